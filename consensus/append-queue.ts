@@ -48,8 +48,8 @@ function checkText(name: string, text: string, bytesMax: number): void {
   if (bytes > bytesMax) throw tooLarge(`${name} of ${bytes} bytes`, bytesMax);
 }
 
-function tooLarge(what: string, max: number): LogError {
-  return new LogError('too-large', `${what}; at most ${max}`);
+function tooLarge(description: string, max: number): LogError {
+  return new LogError('too-large', `${description}; at most ${max}`);
 }
 
 /** A pending append. Exactly one of `resolve` and `reject` is called, once. */

@@ -7,7 +7,7 @@
 import { LogError, type Position } from './event-log.ts';
 import { checkpointKey, sideRange } from './level-keys.ts';
 import type { LevelStore } from './level-store.ts';
-import { sideValue } from './side-entry.ts';
+import { decodeSideEntry } from './side-entry.ts';
 import { decodeSignedHead, encodeSignedHead, type SignedHead, signHead } from './signed-head.ts';
 import type { Signer } from './signing.ts';
 
@@ -54,11 +54,11 @@ export class Checkpoints {
     context: CheckpointContext,
     closed: AbortSignal,
   ): Promise<Checkpoints> {
-    const created = new Checkpoints(store, context, closed);
+    const checkpoints = new Checkpoints(store, context, closed);
     const [last] = await store.db.entries(sideRange('checkpoints'), 1, true);
-    if (last) created.#lastPosition = last[0].readBigUInt64BE(1);
-    void created.#follow();
-    return created;
+    if (last) checkpoints.#lastPosition = last[0].readBigUInt64BE(1);
+    void checkpoints.#follow();
+    return checkpoints;
   }
 
   /** Stored checkpoints at or after `from`, in order. */
@@ -66,7 +66,7 @@ export class Checkpoints {
     const range = { gte: checkpointKey(from), lt: sideRange('checkpoints').lt };
     const entries = await this.#store.db.entries(range, limit);
     return entries.map(([key, stored]) => {
-      const checkpoint = decodeSignedHead(sideValue(key, stored));
+      const checkpoint = decodeSignedHead(decodeSideEntry(key, stored));
       if (!checkpoint)
         throw new LogError('log-damaged', 'a stored checkpoint is malformed', key.readBigUInt64BE(1));
       return checkpoint;
@@ -75,7 +75,7 @@ export class Checkpoints {
 
   async #follow(): Promise<void> {
     while (!this.#closed.aborted) {
-      const headMoved = this.#store.moved();
+      const headMoved = this.#store.waitForChange();
       const uncoveredEvents = this.#store.state.position - this.#lastPosition;
       if (uncoveredEvents >= CHECKPOINT_EVENTS) await this.#writeCheckpoint();
       else if (uncoveredEvents > 0n && !this.#cancel) {

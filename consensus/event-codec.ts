@@ -18,10 +18,10 @@ const SIGNATURE_BYTES = 64;
 const TRAILER_BYTES = HASH_BYTES + SIGNATURE_BYTES;
 const FORMAT = 1;
 const FIXED_BYTES = 1 + 8 + 4 + 8 + 8 + 4;
-const POSITION_AT = 1;
+const POSITION_OFFSET = 1;
 const REDACTED = 2;
-const REDACTED_BY_AT = 1 + HASH_BYTES;
-const REDACTED_BYTES = REDACTED_BY_AT + 8;
+const REDACTED_BY_OFFSET = 1 + HASH_BYTES;
+const REDACTED_BYTES = REDACTED_BY_OFFSET + 8;
 
 /** The `prev` hash of the first event. */
 export const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
@@ -33,37 +33,37 @@ export function encodeCanonical(event: UnsignedEvent): Buffer {
   const texts = [event.id, event.stream, event.kind, event.actor, event.node, event.reason];
   const textBytes = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text), 0);
   const out = Buffer.allocUnsafe(FIXED_BYTES + textBytes + HASH_BYTES + 4 + event.payload.length);
-  let at = out.writeUInt8(FORMAT, 0);
-  at = out.writeBigUInt64BE(event.position, at);
-  at = out.writeUInt32BE(event.generation, at);
-  at = out.writeBigUInt64BE(BigInt(event.version), at);
-  at = out.writeBigUInt64BE(BigInt(event.atMs), at);
-  at = out.writeUInt32BE(event.schema, at);
+  let offset = out.writeUInt8(FORMAT, 0);
+  offset = out.writeBigUInt64BE(event.position, offset);
+  offset = out.writeUInt32BE(event.generation, offset);
+  offset = out.writeBigUInt64BE(BigInt(event.version), offset);
+  offset = out.writeBigUInt64BE(BigInt(event.atMs), offset);
+  offset = out.writeUInt32BE(event.schema, offset);
   for (const text of texts) {
-    const length = out.write(text, at + 4);
-    at = out.writeUInt32BE(length, at) + length;
+    const length = out.write(text, offset + 4);
+    offset = out.writeUInt32BE(length, offset) + length;
   }
-  out.set(event.prev, at);
-  at = out.writeUInt32BE(event.payload.length, at + HASH_BYTES);
-  out.set(event.payload, at);
+  out.set(event.prev, offset);
+  offset = out.writeUInt32BE(event.payload.length, offset + HASH_BYTES);
+  out.set(event.payload, offset);
   return out;
 }
 
-export function hashOf(canonical: Uint8Array): Buffer {
+export function sha256Digest(canonical: Uint8Array): Buffer {
   return digestOf('sha256', canonical, 'buffer');
 }
 
-export function recordOf(canonical: Buffer, hash: Uint8Array, signature: Uint8Array): Buffer {
+export function buildRecord(canonical: Buffer, hash: Uint8Array, signature: Uint8Array): Buffer {
   return Buffer.concat([canonical, hash, signature]);
 }
 
 /** Encodes a stored event to its record. */
-export function recordOfEvent(event: StoredEvent): Buffer {
-  const record = recordOf(encodeCanonical(event), event.hash, event.signature);
+export function encodeRecord(event: StoredEvent): Buffer {
+  const record = buildRecord(encodeCanonical(event), event.hash, event.signature);
   if (event.redacted === undefined) return record;
   const redacted = Buffer.concat([Buffer.alloc(REDACTED_BYTES, REDACTED), record]);
-  redacted.writeBigUInt64BE(event.redacted, REDACTED_BY_AT);
-  redacted.set(hashOf(redacted.subarray(REDACTED_BY_AT)), 1);
+  redacted.writeBigUInt64BE(event.redacted, REDACTED_BY_OFFSET);
+  redacted.set(sha256Digest(redacted.subarray(REDACTED_BY_OFFSET)), 1);
   return redacted;
 }
 
@@ -76,14 +76,14 @@ interface DecodeHints {
   readonly position: Position;
   readonly prev: Uint8Array | null;
   /** The previous event, whose strings usually repeat. */
-  readonly before: StoredEvent | null;
+  readonly previousEvent: StoredEvent | null;
 }
 
 /** Decodes a record without verifying it. Throws RangeError if its lengths are inconsistent. */
 export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): StoredEvent {
   if (!isRedactedRecord(record)) return decodeFields(record, hints);
   const event = decodeFields(record.subarray(REDACTED_BYTES), hints);
-  const redacted = record.readBigUInt64BE(REDACTED_BY_AT);
+  const redacted = record.readBigUInt64BE(REDACTED_BY_OFFSET);
   if (redacted <= event.position) throw new RangeError('event record: redacted by an earlier event');
   return { ...event, redacted };
 }
@@ -91,30 +91,30 @@ export function decodeRecord(record: Buffer, hints: DecodeHints | null = null): 
 function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   const end = record.length - TRAILER_BYTES;
   if (end < FIXED_BYTES || record[0] !== FORMAT) throw new RangeError('not an event record');
-  let at = FIXED_BYTES;
+  let offset = FIXED_BYTES;
   const text = (expected?: string): string => {
-    const from = at + 4;
-    at = from + record.readUInt32BE(at);
-    if (at > end) throw new RangeError('event record: text beyond its end');
-    return expected !== undefined && equalsAscii(record, from, at, expected)
+    const from = offset + 4;
+    offset = from + record.readUInt32BE(offset);
+    if (offset > end) throw new RangeError('event record: text beyond its end');
+    return expected !== undefined && equalsAscii(record, from, offset, expected)
       ? expected
-      : record.toString('utf8', from, at);
+      : record.toString('utf8', from, offset);
   };
-  const before = hints?.before;
+  const previousEvent = hints?.previousEvent;
   const id = text();
   const stream = text();
-  const kind = text(before?.kind);
-  const actor = text(before?.actor);
-  const node = text(before?.node);
-  const reason = text(before?.reason);
-  const payloadAt = at + HASH_BYTES + 4;
-  if (payloadAt > end || record.readUInt32BE(payloadAt - 4) !== end - payloadAt) {
+  const kind = text(previousEvent?.kind);
+  const actor = text(previousEvent?.actor);
+  const node = text(previousEvent?.node);
+  const reason = text(previousEvent?.reason);
+  const payloadOffset = offset + HASH_BYTES + 4;
+  if (payloadOffset > end || record.readUInt32BE(payloadOffset - 4) !== end - payloadOffset) {
     throw new RangeError('event record: payload length');
   }
   // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
   const { buffer, byteOffset } = record;
   const view = (from: number, to: number): Uint8Array => new Uint8Array(buffer, byteOffset + from, to - from);
-  const samePosition = hints !== null && readSafeInteger(record, POSITION_AT) === Number(hints.position);
+  const samePosition = hints !== null && readSafeInteger(record, POSITION_OFFSET) === Number(hints.position);
   return {
     id,
     stream,
@@ -123,12 +123,15 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
     atMs: readSafeInteger(record, 21),
     actor,
     reason,
-    payload: view(payloadAt, end),
-    position: samePosition ? hints.position : record.readBigUInt64BE(POSITION_AT),
+    payload: view(payloadOffset, end),
+    position: samePosition ? hints.position : record.readBigUInt64BE(POSITION_OFFSET),
     generation: record.readUInt32BE(9),
     version: readSafeInteger(record, 13),
     node,
-    prev: hints?.prev && hashEqualsAt(record, at, hints.prev) ? hints.prev : view(at, at + HASH_BYTES),
+    prev:
+      hints?.prev && hashEqualsAt(record, offset, hints.prev)
+        ? hints.prev
+        : view(offset, offset + HASH_BYTES),
     hash: record.subarray(end, end + HASH_BYTES), // A Buffer, as on the write path, because it becomes the head's hash.
     signature: view(end + HASH_BYTES, record.length),
   };
@@ -144,20 +147,20 @@ function equalsAscii(record: Buffer, from: number, to: number, text: string): bo
   return true;
 }
 
-function hashEqualsAt(record: Buffer, at: number, hash: Uint8Array): boolean {
-  for (let i = 0; i < HASH_BYTES; i++) if (record[at + i] !== hash[i]) return false;
+function hashEqualsAt(record: Buffer, offset: number, hash: Uint8Array): boolean {
+  for (let i = 0; i < HASH_BYTES; i++) if (record[offset + i] !== hash[i]) return false;
   return true;
 }
 
 /** A u64 that was a safe integer when it was written. */
-function readSafeInteger(record: Buffer, at: number): number {
-  return record.readUInt32BE(at) * 0x1_0000_0000 + record.readUInt32BE(at + 4);
+function readSafeInteger(record: Buffer, offset: number): number {
+  return record.readUInt32BE(offset) * 0x1_0000_0000 + record.readUInt32BE(offset + 4);
 }
 
 /** Compares the digest as a string: a Buffer costs twice as much, and a replay does this a million times. */
 function hashMatches(record: Buffer, end: number): boolean {
   if (isRedactedRecord(record))
-    return hashOf(record.subarray(REDACTED_BY_AT)).equals(record.subarray(1, REDACTED_BY_AT));
+    return sha256Digest(record.subarray(REDACTED_BY_OFFSET)).equals(record.subarray(1, REDACTED_BY_OFFSET));
   const hash = digestOf('sha256', new Uint8Array(record.buffer, record.byteOffset, end), 'binary');
   for (let i = 0; i < HASH_BYTES; i++) if (record[end + i] !== hash.charCodeAt(i)) return false;
   return true;
@@ -165,30 +168,31 @@ function hashMatches(record: Buffer, end: number): boolean {
 
 /**
  * Decodes a record that must be at `position` and follow `prev` (null if unknown). Throws `log-damaged` if its hash,
- * position or link is wrong, so an altered event is never served. `before` is only an optimisation.
+ * position or link is wrong, so an altered event is never served. `previousEvent` is only a hint.
  */
-export function checkedEvent(
+export function decodeVerifiedEvent(
   record: Buffer,
   position: Position,
   prev: Uint8Array | null,
-  before: StoredEvent | null = null,
+  previousEvent: StoredEvent | null = null,
 ): StoredEvent {
   const end = record.length - TRAILER_BYTES;
-  if (end < FIXED_BYTES) throw damaged(position, 'is too short');
-  if (!hashMatches(record, end)) throw damaged(position, 'does not match its hash');
+  if (end < FIXED_BYTES) throw damagedEventError(position, 'is too short');
+  if (!hashMatches(record, end)) throw damagedEventError(position, 'does not match its hash');
   let event: StoredEvent;
   try {
-    event = decodeRecord(record, { position, prev, before });
+    event = decodeRecord(record, { position, prev, previousEvent });
   } catch (error) {
-    throw damaged(position, (error as Error).message);
+    throw damagedEventError(position, (error as Error).message);
   }
-  if (event.position !== position) throw damaged(position, `is missing, found ${event.position} instead`);
+  if (event.position !== position)
+    throw damagedEventError(position, `is missing, found ${event.position} instead`);
   if (prev !== null && event.prev !== prev) {
-    throw damaged(position, 'does not follow the event before it');
+    throw damagedEventError(position, 'does not follow the event before it');
   }
   return event;
 }
 
-export function damaged(position: Position, what: string): LogError {
-  return new LogError('log-damaged', `event ${position} ${what}`, position);
+export function damagedEventError(position: Position, problem: string): LogError {
+  return new LogError('log-damaged', `event ${position} ${problem}`, position);
 }

@@ -6,7 +6,7 @@
  * depend on the group, and is delivered only once the group is durable.
  */
 import type { PendingAppend } from './append-queue.ts';
-import { encodeCanonical, hashOf, recordOf } from './event-codec.ts';
+import { buildRecord, encodeCanonical, sha256Digest } from './event-codec.ts';
 import {
   type AppendResult,
   type ExpectedVersion,
@@ -28,7 +28,7 @@ export interface SealedEvent {
 }
 
 export interface Validation {
-  readonly waiting: PendingAppend;
+  readonly pending: PendingAppend;
   /** The batch's position in the log or in this group; null if it is rejected. */
   readonly appended: AppendResult | null;
   /** True if the result holds regardless of what else is committed, here or on another node. */
@@ -45,7 +45,7 @@ export interface ValidatedGroup {
 /** The lookups that validation needs, as of the head. */
 export interface LogLookups {
   /** Where each event id was recorded, or null. */
-  positionsOfIds(ids: readonly string[]): Promise<(Position | null)[]>;
+  findPositions(ids: readonly string[]): Promise<(Position | null)[]>;
   /** The number of events in a stream. */
   streamVersion(stream: string): Promise<number>;
 }
@@ -54,18 +54,18 @@ export interface LogLookups {
 export class StreamVersions {
   readonly #cache = new Map<string, number>();
 
-  async of(streams: ReadonlySet<string>, facts: LogLookups): Promise<Map<string, number>> {
+  async load(streams: ReadonlySet<string>, lookups: LogLookups): Promise<Map<string, number>> {
     const versions = new Map<string, number>();
     await Promise.all(
       [...streams].map(async (stream) => {
-        versions.set(stream, this.#cache.get(stream) ?? (await facts.streamVersion(stream)));
+        versions.set(stream, this.#cache.get(stream) ?? (await lookups.streamVersion(stream)));
       }),
     );
     return versions;
   }
 
   /** Must be called for every event that the log commits. */
-  note(events: readonly SealedEvent[]): void {
+  record(events: readonly SealedEvent[]): void {
     if (this.#cache.size + events.length > KNOWN_STREAMS_MAX) this.#cache.clear();
     for (const { event } of events) {
       if (isRedaction(event)) this.#cache.clear(); // It may have renamed streams.
@@ -80,23 +80,27 @@ export class StreamVersions {
 
 /** `head` carries the generation for the new events. */
 export async function validateGroup(
-  waiting: readonly PendingAppend[],
+  pending: readonly PendingAppend[],
   head: Head,
-  context: { facts: LogLookups; versions: StreamVersions; signer: Signer },
+  context: { lookups: LogLookups; versions: StreamVersions; signer: Signer },
 ): Promise<ValidatedGroup> {
-  const { facts, versions, signer } = context;
-  const ids = waiting.flatMap((w) => w.batch.map((newEvent) => newEvent.id));
-  const positions = await facts.positionsOfIds(ids);
+  const { lookups, versions, signer } = context;
+  const ids = pending.flatMap((append) => append.batch.map((newEvent) => newEvent.id));
+  const positions = await lookups.findPositions(ids);
   const recorded = new Map<string, Position>();
   for (const [i, position] of positions.entries()) if (position !== null) recorded.set(ids[i]!, position);
-  const group = new Group(head, { recorded, versions: await versions.of(streamsOf(waiting), facts) }, signer);
-  const validations = waiting.map((w) => group.validate(w));
+  const group = new Group(
+    head,
+    { recorded, versions: await versions.load(collectStreams(pending), lookups) },
+    signer,
+  );
+  const validations = pending.map((append) => group.validate(append));
   return { sealed: group.sealed, validations };
 }
 
-function streamsOf(waiting: readonly PendingAppend[]): Set<string> {
+function collectStreams(pending: readonly PendingAppend[]): Set<string> {
   const streams = new Set<string>();
-  for (const { batch, expect } of waiting) {
+  for (const { batch, expect } of pending) {
     for (const newEvent of batch) streams.add(newEvent.stream);
     if (typeof expect === 'object' && 'stream' in expect) streams.add(expect.stream);
   }
@@ -128,39 +132,39 @@ class Group {
   }
 
   /** Validates a batch and adds it to the group if it passes. */
-  validate(waiting: PendingAppend): Validation {
-    const { batch, expect } = waiting;
+  validate(pending: PendingAppend): Validation {
+    const { batch, expect } = pending;
     const recordedPositions = batch.map((newEvent) => this.#ids.get(newEvent.id));
     if (recordedPositions.some((position) => position !== undefined))
-      return this.#repeated(waiting, recordedPositions);
-    const conflict = this.#conflictOf(expect);
+      return this.#validateRepeat(pending, recordedPositions);
+    const conflict = this.#findConflict(expect);
     if (conflict) {
-      const settle = (): void => waiting.reject(conflict);
-      return { waiting, appended: null, isFinal: this.#isStale(expect), settle };
+      const settle = (): void => pending.reject(conflict);
+      return { pending, appended: null, isFinal: this.#isStale(expect), settle };
     }
     const first = this.#position + 1n;
     for (const newEvent of batch) this.#seal(newEvent);
     const appended = { first, last: this.#position, repeated: false };
-    return { waiting, appended, isFinal: false, settle: () => waiting.resolve(appended) };
+    return { pending, appended, isFinal: false, settle: () => pending.resolve(appended) };
   }
 
   /** Repeating the same ids returns the same result. A batch that matches only in part, or in another order, is a conflict. */
-  #repeated(waiting: PendingAppend, recordedPositions: readonly (Position | undefined)[]): Validation {
+  #validateRepeat(pending: PendingAppend, recordedPositions: readonly (Position | undefined)[]): Validation {
     const first = recordedPositions[0];
     if (first !== undefined && recordedPositions.every((position, i) => position === first + BigInt(i))) {
       const last = first + BigInt(recordedPositions.length - 1);
       const appended = { first, last, repeated: true };
       const isFinal = last <= this.#head.position;
-      return { waiting, appended, isFinal, settle: () => waiting.resolve(appended) };
+      return { pending, appended, isFinal, settle: () => pending.resolve(appended) };
     }
     const known = recordedPositions.find((position) => position !== undefined)!;
     const message = `an id of this batch was recorded in another one, at position ${known}`;
     const refusal = new LogError('version-conflict', message, known);
     const isFinal = known <= this.#head.position;
-    return { waiting, appended: null, isFinal, settle: () => waiting.reject(refusal) };
+    return { pending, appended: null, isFinal, settle: () => pending.reject(refusal) };
   }
 
-  #conflictOf(expect: ExpectedVersion): LogError | null {
+  #findConflict(expect: ExpectedVersion): LogError | null {
     if (expect === 'any') return null;
     if ('head' in expect) {
       if (expect.head === this.#position) return null;
@@ -188,11 +192,11 @@ class Group {
       ...{ node: this.#signer.node, prev: this.#hash },
     };
     const canonical = encodeCanonical(unsigned);
-    const hash = hashOf(canonical);
+    const hash = sha256Digest(canonical);
     const signature = this.#signer.sign(hash);
     this.sealed.push({
       event: { ...unsigned, hash, signature },
-      record: recordOf(canonical, hash, signature),
+      record: buildRecord(canonical, hash, signature),
     });
     this.#position = position;
     this.#hash = hash;

@@ -110,7 +110,7 @@ export interface EventLog {
   /** One stream's events in order, verified. */
   readStream(stream: string): AsyncIterable<StoredEvent>;
   /** Tails the local log from any position, in order and without gaps. The handler's promise provides back-pressure. */
-  subscribe(from: Position, on: (event: StoredEvent) => Promise<void> | void): Subscription;
+  subscribe(from: Position, handler: (event: StoredEvent) => Promise<void> | void): Subscription;
   head(level: 'local' | 'quorum'): Promise<Head>;
   readonly snapshots: SnapshotStore;
   status(): LogStatus;

@@ -31,10 +31,10 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
   if (bytes.length !== FILE_BYTES) {
     return { state: null, problem: `head file has ${bytes.length} bytes instead of ${FILE_BYTES}` };
   }
-  const slots = [slotOf(bytes, 0), slotOf(bytes, 1)] as const;
+  const slots = [decodeSlot(bytes, 0), decodeSlot(bytes, 1)] as const;
   const states = slots.filter((slot) => slot !== 'empty' && slot !== 'damaged');
   const state = states.reduce<LogState | null>(
-    (newest, s) => (newest && newest.writes > s.writes ? newest : s),
+    (newest, candidate) => (newest && newest.writes > candidate.writes ? newest : candidate),
     null,
   );
   const damagedSlot = slots.indexOf('damaged');
@@ -46,7 +46,7 @@ export async function readHeadFile(path: string): Promise<HeadFileContent | null
   return { state, problem: '' };
 }
 
-function slotOf(bytes: Buffer, index: number): LogState | 'empty' | 'damaged' {
+function decodeSlot(bytes: Buffer, index: number): LogState | 'empty' | 'damaged' {
   const slot = bytes.subarray(index * SLOT_BYTES, (index + 1) * SLOT_BYTES);
   if (slot.every((byte) => byte === 0)) return 'empty';
   if (slot.subarray(STATE_BYTES).some((byte) => byte !== 0)) return 'damaged';
@@ -77,7 +77,7 @@ export class HeadFile {
       await syncFolder(dirname(path));
     }
     const bytes = await readFile(path);
-    const [first, second] = [slotOf(bytes, 0), slotOf(bytes, 1)].map((slot) =>
+    const [first, second] = [decodeSlot(bytes, 0), decodeSlot(bytes, 1)].map((slot) =>
       slot === 'empty' || slot === 'damaged' ? -1n : slot.writes,
     );
     return new HeadFile(await open(path, 'r+'), first! > second! ? 1 : 0);

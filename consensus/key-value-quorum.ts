@@ -103,7 +103,7 @@ export interface KeyValueQuorum {
    */
   watch(
     request: KeyRange & { readonly from?: bigint },
-    on: (changes: readonly WatchChange[], revision: bigint) => void,
+    listener: (changes: readonly WatchChange[], revision: bigint) => void,
   ): Watch;
   /** Keys attached to the lease are deleted if it is not renewed within `ttlMs` (rounded to whole seconds). */
   grant(ttlMs: number): Promise<Lease>;

@@ -81,7 +81,7 @@ export class LevelDatabase {
   }
 
   /** A range in chunks. No iterator stays open between them, so writes may intervene and a reopen does no harm. */
-  async *everything(range: KeyRange, chunkEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
+  async *scan(range: KeyRange, chunkEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
     for (let { gte } = range; ; ) {
       const entries = await this.entries({ ...range, gte }, chunkEntries);
       const last = entries.at(-1);
@@ -110,7 +110,7 @@ export class LevelDatabase {
    * Compacts until no file contains the values of a deleted key. One pass is not enough, because the value and its
    * tombstone may land in the same new table. A second tombstone sits above that table, and merging them drops both.
    */
-  async forget(key: Buffer, range: { gte: Buffer; lt: Buffer }): Promise<void> {
+  async purgeKey(key: Buffer, range: { gte: Buffer; lt: Buffer }): Promise<void> {
     await this.#read((db) => db.compactRange(range.gte, range.lt));
     await this.write([{ type: 'del', key }]);
     await this.#read((db) => db.compactRange(range.gte, range.lt));

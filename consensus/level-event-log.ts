@@ -29,7 +29,7 @@ export class LevelEventLog extends LevelLog {
   /** Throws `log-damaged` when LevelDB cannot open its files at all. */
   static async open(options: LevelLogOptions): Promise<LevelEventLog> {
     const store = await LevelStore.open(options);
-    return new LevelEventLog(options, await LevelLog.partsOf(store, options));
+    return new LevelEventLog(options, await LevelLog.createParts(store, options));
   }
 
   append(

@@ -33,7 +33,7 @@ export function eventKey(position: Position): Buffer {
   return key;
 }
 
-export function positionOfEventKey(key: Buffer): Position {
+export function parseEventKey(key: Buffer): Position {
   return key.readBigUInt64BE(1);
 }
 
@@ -52,7 +52,7 @@ export function streamRange(stream: string, version = 1): { gte: Buffer; lte: Bu
   return { gte: streamKey(stream, version), lte: streamKey(stream, Number.MAX_SAFE_INTEGER) };
 }
 
-export function versionOfStreamKey(key: Buffer): number {
+export function parseStreamKeyVersion(key: Buffer): number {
   return Number(key.readBigUInt64BE(key.length - 8));
 }
 
@@ -60,7 +60,7 @@ export function idKey(id: string): Buffer {
   return Buffer.concat([Buffer.of(ID), Buffer.from(id, 'utf8')]);
 }
 
-export function positionValue(position: Position): Buffer {
+export function encodePosition(position: Position): Buffer {
   const value = Buffer.allocUnsafe(8);
   value.writeBigUInt64BE(position);
   return value;

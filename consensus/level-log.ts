@@ -19,15 +19,15 @@ import type {
   StoredEvent,
   Subscription,
 } from './event-log.ts';
-import { streamEvents, verifiedChunks } from './level-read.ts';
+import { readVerifiedChunks, streamEvents } from './level-read.ts';
 import type { LevelStore, StoreOptions } from './level-store.ts';
 import type { LocalLog, VaultStore } from './local-log.ts';
-import { copyOfLog, type LogChunk } from './log-copy.ts';
+import { copyLog, type LogChunk } from './log-copy.ts';
 import { Purge } from './purge.ts';
 import { type ScrubReport, scrubStore } from './scrub.ts';
 import { type SignedHead, signHead } from './signed-head.ts';
 import type { KeyRing, Signer } from './signing.ts';
-import { snapshotFiles } from './snapshot-files.ts';
+import { createSnapshotStore } from './snapshot-files.ts';
 import { followTail } from './tail.ts';
 
 const END: Position = 2n ** 64n - 1n;
@@ -64,7 +64,7 @@ export abstract class LevelLog implements LocalLog {
     this.closing = parts.closing;
     this.checkpoints = parts.checkpoints;
     this.notices = parts.store.notices;
-    this.snapshots = snapshotFiles(options.folder, parts.store);
+    this.snapshots = createSnapshotStore(options.folder, parts.store);
     this.purging = new Purge(parts.store, {
       folder: options.folder,
       closed: parts.closing.signal,
@@ -72,7 +72,7 @@ export abstract class LevelLog implements LocalLog {
     });
   }
 
-  protected static async partsOf(store: LevelStore, options: LevelLogOptions): Promise<LevelLogParts> {
+  protected static async createParts(store: LevelStore, options: LevelLogOptions): Promise<LevelLogParts> {
     const closing = new AbortController();
     const { clusterId, signer, clock = SYSTEM_CLOCK } = options;
     const checkpoints = await Checkpoints.start(store, { clusterId, signer, clock }, closing.signal);
@@ -88,19 +88,19 @@ export abstract class LevelLog implements LocalLog {
   abstract close(): Promise<void>;
 
   async *read(from: Position, to: Position = END): AsyncGenerator<StoredEvent> {
-    for await (const events of verifiedChunks(this.store, from, to)) yield* events;
+    for await (const events of readVerifiedChunks(this.store, from, to)) yield* events;
   }
 
   readPieces(from: Position, to: Position = END): AsyncGenerator<StoredEvent[]> {
-    return verifiedChunks(this.store, from, to);
+    return readVerifiedChunks(this.store, from, to);
   }
 
   readStream(stream: string): AsyncGenerator<StoredEvent> {
     return streamEvents(this.store, stream);
   }
 
-  subscribe(from: Position, on: (event: StoredEvent) => Promise<void> | void): Subscription {
-    return followTail(this.store, from, on, this.closing.signal);
+  subscribe(from: Position, handler: (event: StoredEvent) => Promise<void> | void): Subscription {
+    return followTail(this.store, from, handler, this.closing.signal);
   }
 
   signExport(): SignedHead {
@@ -109,7 +109,7 @@ export abstract class LevelLog implements LocalLog {
   }
 
   copy(): AsyncGenerator<LogChunk> {
-    return copyOfLog(this.store);
+    return copyLog(this.store);
   }
 
   lastRedaction(): Position {
@@ -122,10 +122,10 @@ export abstract class LevelLog implements LocalLog {
 
   scrub(options: { unhurried: boolean }): Promise<ScrubReport> {
     const { signal } = this.closing;
-    const throttle = async (tookMs: number): Promise<void> => {
+    const throttle = async (elapsedMs: number): Promise<void> => {
       signal.throwIfAborted();
       if (!options.unhurried) return;
-      const pauseMs = Math.min(tookMs * SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MS_MAX);
+      const pauseMs = Math.min(elapsedMs * SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MS_MAX);
       await sleep(pauseMs, undefined, { signal, ref: false });
     };
     const knownHead = (): Position | null => {

@@ -2,12 +2,12 @@
  * Verified reads of the local log by range, stream or event id. Every event is checked against its hash before it is
  * returned. A mismatch throws `log-damaged` and is recorded in the store.
  */
-import { checkedEvent, damaged, NO_HASH } from './event-codec.ts';
+import { damagedEventError, decodeVerifiedEvent, NO_HASH } from './event-codec.ts';
 import type { LogLookups } from './event-group.ts';
 import type { Position, StoredEvent } from './event-log.ts';
-import { eventKey, idKey, readPosition, streamRange, versionOfStreamKey } from './level-keys.ts';
+import { eventKey, idKey, parseStreamKeyVersion, readPosition, streamRange } from './level-keys.ts';
 import type { LevelStore } from './level-store.ts';
-import { damageOf } from './open-check.ts';
+import { toDamage } from './open-check.ts';
 
 const CHUNK_EVENTS = 1000; // About 4 ms of verification before yielding to the event loop.
 const STREAM_EVENTS = 500;
@@ -18,7 +18,7 @@ type Entry = readonly [key: Buffer, value: Buffer];
  * Yields events [from, to] in chunks of at most CHUNK_EVENTS, each verified and linked to its predecessor. Stops at the
  * current head.
  */
-export async function* verifiedChunks(
+export async function* readVerifiedChunks(
   store: LevelStore,
   from: Position,
   to: Position,
@@ -34,7 +34,7 @@ export async function* verifiedChunks(
     let prefetched = fetch(next);
     while (next <= last) {
       const records = await prefetched;
-      if (records.length === 0) throw damaged(next, 'is missing');
+      if (records.length === 0) throw damagedEventError(next, 'is missing');
       const after = next + BigInt(records.length);
       // Prefetch the next chunk while this one is verified and consumed.
       if (after <= last) {
@@ -43,7 +43,7 @@ export async function* verifiedChunks(
       }
       const events: StoredEvent[] = [];
       for (const record of records) {
-        previous = checkedEvent(record, next, previous?.hash ?? NO_HASH, previous);
+        previous = decodeVerifiedEvent(record, next, previous?.hash ?? NO_HASH, previous);
         events.push(previous);
         next += 1n;
       }
@@ -55,9 +55,9 @@ export async function* verifiedChunks(
 }
 
 /** The store lookups needed to validate an append. */
-export function lookupsOf(store: LevelStore): LogLookups {
+export function createLookups(store: LevelStore): LogLookups {
   return {
-    positionsOfIds: (ids) => positionsOfIds(store, ids),
+    findPositions: (ids) => findPositions(store, ids),
     streamVersion: (stream) => streamVersion(store, stream),
   };
 }
@@ -66,8 +66,8 @@ export function lookupsOf(store: LevelStore): LogLookups {
 async function streamVersion(store: LevelStore, stream: string): Promise<number> {
   const [last] = await store.db.entries(streamRange(stream), 1, true);
   if (!last) return 0;
-  const version = versionOfStreamKey(last[0]);
-  return (await indexedEvent(store, last, stream, version)) ? version : streamVersion(store, stream);
+  const version = parseStreamKeyVersion(last[0]);
+  return (await readIndexedEvent(store, last, stream, version)) ? version : streamVersion(store, stream);
 }
 
 export async function* streamEvents(store: LevelStore, stream: string): AsyncGenerator<StoredEvent> {
@@ -77,7 +77,7 @@ export async function* streamEvents(store: LevelStore, stream: string): AsyncGen
     if (entries.length === 0 || (await isBeingRenamed(store, entries[0]!, version))) return;
     const events: (StoredEvent | null)[] = [];
     for (const [i, entry] of entries.entries())
-      events.push(await indexedEvent(store, entry, stream, version + i));
+      events.push(await readIndexedEvent(store, entry, stream, version + i));
     if (!events.every((event) => event !== null)) continue;
     for (const event of events) {
       if (event.position > head) return; // Written, but not yet known to be durable.
@@ -93,13 +93,13 @@ export async function* streamEvents(store: LevelStore, stream: string): AsyncGen
  */
 async function isBeingRenamed(store: LevelStore, [key, value]: Entry, version: number): Promise<boolean> {
   const position = readPosition(value);
-  if (versionOfStreamKey(key) === version || position === null) return false;
+  if (parseStreamKeyVersion(key) === version || position === null) return false;
   const { redacted = 0n } = await store.eventAt(position);
   return redacted > store.state.position || position < store.lastRedaction;
 }
 
 /** Where each event id was recorded, or null. */
-async function positionsOfIds(store: LevelStore, ids: readonly string[]): Promise<(Position | null)[]> {
+async function findPositions(store: LevelStore, ids: readonly string[]): Promise<(Position | null)[]> {
   const values = await store.db.getMany(ids.map(idKey));
   return Promise.all(
     values.map(async (value, i) => {
@@ -107,14 +107,14 @@ async function positionsOfIds(store: LevelStore, ids: readonly string[]): Promis
       const position = readPosition(value);
       const event = position === null ? null : await store.eventAt(position);
       if (event?.id !== ids[i])
-        throw recordDamage(store, damaged(position ?? 0n, 'does not match its id index entry'));
+        throw recordDamage(store, damagedEventError(position ?? 0n, 'does not match its id index entry'));
       return event.position;
     }),
   );
 }
 
 /** Returns null if a redaction has moved the event to another stream since its index entry was read. */
-async function indexedEvent(
+async function readIndexedEvent(
   store: LevelStore,
   [key, value]: Entry,
   stream: string,
@@ -124,12 +124,12 @@ async function indexedEvent(
   const event = position === null ? null : await store.eventAt(position);
   if (event?.stream === stream && event.version === version) return event;
   if (event?.redacted !== undefined && !(await store.db.get(key))?.equals(value)) return null;
-  throw recordDamage(store, damaged(position ?? 0n, `is not version ${version} of its stream`));
+  throw recordDamage(store, damagedEventError(position ?? 0n, `is not version ${version} of its stream`));
 }
 
 /** Records the damage that a read found. If LevelDB gives no position, the position being read is used. */
 function recordDamage(store: LevelStore, error: unknown, at: Position | null = null): unknown {
-  const damage = damageOf(error);
-  store.noteDamage({ ...damage, position: damage.position ?? at });
+  const damage = toDamage(error);
+  store.reportDamage({ ...damage, position: damage.position ?? at });
   return error;
 }

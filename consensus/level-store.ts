@@ -3,7 +3,7 @@
  * reads, and a head that advances only when everything is durable.
  *
  * A write is one synced LevelDB batch followed by a synced write of the head file. Only then does `state` advance and
- * the write resolve (in a cluster the head file may lag briefly, see `headFileTrails`). Readers never see beyond
+ * the write resolve (in a cluster the head file may lag briefly, see `deferHeadFileSync`). Readers never see beyond
  * `state`.
  *
  * A failed write blocks further writes. After a full disk the store reopens once there is space. Any other failure
@@ -15,15 +15,15 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import { markClosed, markOpen } from './clean-close.ts';
-import { checkedEvent, damaged } from './event-codec.ts';
+import { damagedEventError, decodeVerifiedEvent } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
 import { syncFolder } from './files.ts';
 import { HeadFile, readHeadFile } from './head-file.ts';
 import { isDiskFull, LevelDatabase } from './level-database.ts';
 import { eventKey, META_KEY, PURGE_KEY, readPosition, streamRange } from './level-keys.ts';
-import { tablesBytes, tablesProblem } from './leveldb/check-tables.ts';
+import { findTablesProblem, totalTableBytes } from './leveldb/check-tables.ts';
 import { EMPTY_STATE, type LogState } from './log-state.ts';
-import { checkAtOpen, type Damage, damageOf } from './open-check.ts';
+import { checkAtOpen, type Damage, toDamage } from './open-check.ts';
 import { removePurgeFolder, undoPartialExchange } from './purge-files.ts';
 import { isRedaction, REDACTION_STREAM } from './redaction.ts';
 import { RedactionCheck } from './redaction-check.ts';
@@ -48,7 +48,7 @@ export interface StoreOptions {
   readonly freeBytesMin?: number;
   readonly checkedBytesMax?: number;
   /** Acknowledges a write before the head file is synced. For logs whose events are also replicated elsewhere. */
-  readonly headFileTrails?: boolean;
+  readonly deferHeadFileSync?: boolean;
 }
 
 interface Failure {
@@ -83,8 +83,8 @@ export class LevelStore {
     const folder = join(options.folder, 'log');
     await undoPartialExchange(options.folder);
     const crashed = await markOpen(options.folder);
-    if (crashed || (await tablesBytes(folder)) <= (options.checkedBytesMax ?? CHECKED_BYTES_MAX)) {
-      const problem = await tablesProblem(folder);
+    if (crashed || (await totalTableBytes(folder)) <= (options.checkedBytesMax ?? CHECKED_BYTES_MAX)) {
+      const problem = await findTablesProblem(folder);
       if (problem) throw new LogError('log-damaged', problem);
     }
     const store = new LevelStore(await LevelDatabase.open(folder), options);
@@ -134,12 +134,12 @@ export class LevelStore {
   }
 
   /** Keeps only the first damage, since later findings usually follow from it. */
-  noteDamage(damage: Damage): void {
+  reportDamage(damage: Damage): void {
     if (!this.#damage) this.#damage = damage;
   }
 
   /** Resolves when the head has moved since the call, or the store is closed. */
-  moved(): Promise<void> {
+  waitForChange(): Promise<void> {
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
@@ -157,7 +157,7 @@ export class LevelStore {
   }
 
   /** Rejects with the error that a write would get now. Recovers from a full disk if there is space again. */
-  admit(): Promise<void> {
+  checkWritable(): Promise<void> {
     return this.exclusive(() => this.#assertWritable());
   }
 
@@ -170,11 +170,11 @@ export class LevelStore {
   async eventAt(position: Position): Promise<StoredEvent> {
     try {
       const record = await this.db.get(eventKey(position));
-      if (!record) throw damaged(position, 'is missing');
-      return checkedEvent(record, position, null);
+      if (!record) throw damagedEventError(position, 'is missing');
+      return decodeVerifiedEvent(record, position, null);
     } catch (error) {
-      const damage = damageOf(error);
-      this.noteDamage({ ...damage, position: damage.position ?? position });
+      const damage = toDamage(error);
+      this.reportDamage({ ...damage, position: damage.position ?? position });
       throw error;
     }
   }
@@ -246,13 +246,13 @@ export class LevelStore {
     const path = this.#headPath();
     await this.#headFile?.close();
     this.#headFile = null;
-    const allowedLag = this.#options.headFileTrails ? HEAD_FILE_LAG_MAX : 1n;
-    const found = await checkAtOpen(this.db, await readHeadFile(path), allowedLag);
-    this.#damage ??= found.damage;
-    this.notices.push(...found.notices);
-    if (!this.#damage) this.#headFile = await HeadFile.open(path, found.rewriteHeadFile ? found.state : null);
-    this.#state = found.state;
-    await this.#readRedactionState().catch((error) => this.noteDamage(damageOf(error)));
+    const allowedLag = this.#options.deferHeadFileSync ? HEAD_FILE_LAG_MAX : 1n;
+    const check = await checkAtOpen(this.db, await readHeadFile(path), allowedLag);
+    this.#damage ??= check.damage;
+    this.notices.push(...check.notices);
+    if (!this.#damage) this.#headFile = await HeadFile.open(path, check.rewriteHeadFile ? check.state : null);
+    this.#state = check.state;
+    await this.#readRedactionState().catch((error) => this.reportDamage(toDamage(error)));
   }
 
   async #readRedactionState(): Promise<void> {
@@ -274,7 +274,7 @@ export class LevelStore {
       await this.db.write([{ type: 'put', key: META_KEY, value: meta }]);
     else if (!stored?.equals(meta)) {
       const reason = 'the log has damaged metadata or belongs to another cluster';
-      this.noteDamage({ position: null, reason, foreign: true });
+      this.reportDamage({ position: null, reason, foreign: true });
     }
   }
 
@@ -307,7 +307,7 @@ export class LevelStore {
   }
 
   async #commit(change: Change): Promise<void> {
-    const { operations, next, misfit } = await batchForChange(change, this.#state, {
+    const { operations, next, invalidRedaction } = await batchForChange(change, this.#state, {
       value: (key) => this.db.get(key),
       event: (position) => this.eventAt(position),
     });
@@ -316,17 +316,20 @@ export class LevelStore {
     try {
       this.#headFile!.throwIfFailed();
       await this.db.write(operations);
-      if (this.#options.headFileTrails) this.#headFile!.writeSoon(next);
+      if (this.#options.deferHeadFileSync) this.#headFile!.writeSoon(next);
       else await this.#headFile!.write(next);
     } catch (error) {
       this.#fail(error);
       throw new LogError('unresolved', `the event log could not be written: ${(error as Error).message}`);
     }
     this.#state = next;
-    if (redaction) [this.#lastRedaction, this.#needsPurge] = [redaction.position, true];
-    let wrong = misfit;
-    for (const { event } of change.events) wrong ??= this.#redactions.take(event);
-    if (wrong) this.noteDamage(damageOf(damaged(wrong.position, wrong.problem)));
+    if (redaction) {
+      this.#lastRedaction = redaction.position;
+      this.#needsPurge = true;
+    }
+    let invalid = invalidRedaction;
+    for (const { event } of change.events) invalid ??= this.#redactions.check(event);
+    if (invalid) this.reportDamage(toDamage(damagedEventError(invalid.position, invalid.problem)));
     this.#wake();
   }
 

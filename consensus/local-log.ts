@@ -35,7 +35,7 @@ export interface LocalLog extends EventLog {
   copy(): AsyncIterable<LogChunk>;
   /** The position of the last redaction event; 0 if there is none. */
   lastRedaction(): Position;
-  /** Resolves when no file of this gateway's log contains what has been redacted. It also happens by itself. */
+  /** Resolves when no file of this gateway's log contains what has been redacted. Also runs automatically. */
   purge(): Promise<void>;
   /** Verifies the whole log once. `status` reports any damage from then on. */
   scrub(options: { unhurried: boolean }): Promise<ScrubReport>;

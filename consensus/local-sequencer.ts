@@ -7,12 +7,12 @@
 import { AppendQueue, type GroupLimits, type PendingAppend } from './append-queue.ts';
 import { StreamVersions, type Validation, validateGroup } from './event-group.ts';
 import type { AppendResult, ExpectedVersion, NewEvent } from './event-log.ts';
-import { lookupsOf } from './level-read.ts';
+import { createLookups } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 import type { Signer } from './signing.ts';
 import type { Change } from './store-change.ts';
 
-const GROUP: GroupLimits = {
+const GROUP_LIMITS: GroupLimits = {
   events: 1000, // Bounds signing, which blocks the event loop, to about 50 ms.
   bytes: 8 * 1024 * 1024, // A LevelDB batch exists in memory three times.
 };
@@ -42,13 +42,13 @@ export class LocalSequencer {
 
   async #run(): Promise<void> {
     while (this.#queue.length > 0) {
-      const group = this.#queue.take(GROUP);
+      const group = this.#queue.take(GROUP_LIMITS);
       try {
         const validations = await this.#store.write(() => this.#decide(group));
         for (const validation of validations) validation.settle();
       } catch (error) {
         this.#versions.clear(); // The cache may hold versions from the failed write.
-        for (const waiting of group) waiting.reject(error);
+        for (const pending of group) pending.reject(error);
       }
     }
     this.#running = null;
@@ -57,10 +57,10 @@ export class LocalSequencer {
   async #decide(
     group: readonly PendingAppend[],
   ): Promise<{ change: Change | null; result: readonly Validation[] }> {
-    const context = { facts: lookupsOf(this.#store), versions: this.#versions, signer: this.#signer };
+    const context = { lookups: createLookups(this.#store), versions: this.#versions, signer: this.#signer };
     const { sealed, validations } = await validateGroup(group, this.#store.state, context);
     if (sealed.length === 0) return { change: null, result: validations };
-    this.#versions.note(sealed);
+    this.#versions.record(sealed);
     return { change: { events: sealed, side: [] }, result: validations };
   }
 }

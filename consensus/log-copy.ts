@@ -26,28 +26,30 @@ export interface LogChunk {
 }
 
 /** Throws `log-damaged` if the log is known to be damaged, and `version-conflict` if a redaction intervenes. */
-export async function* copyOfLog(store: LevelStore): AsyncGenerator<LogChunk> {
+export async function* copyLog(store: LevelStore): AsyncGenerator<LogChunk> {
   // Read the mutable data in full between two writes. A LevelDB snapshot held open for a slow reader would keep values
   // erased in the meantime in the files, even after its release.
-  const { state, lastRedaction, meta, sides } = await store.exclusive(async () => {
+  const {
+    state,
+    lastRedaction,
+    meta,
+    sides: sideChunks,
+  } = await store.exclusive(async () => {
     if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
     const meta = (await store.db.get(META_KEY)) ?? Buffer.alloc(0);
-    const sides: Buffer[] = [];
+    const sideChunks: Buffer[] = [];
     for (const space of ['vault', 'checkpoints'] as const)
-      for await (const entries of store.db.everything(sideRange(space), CHUNK_ENTRIES))
-        sides.push(encodeChunk(entries));
-    return { state: store.state, lastRedaction: store.lastRedaction, meta, sides };
+      for await (const entries of store.db.scan(sideRange(space), CHUNK_ENTRIES))
+        sideChunks.push(encodeChunk(entries));
+    return { state: store.state, lastRedaction: store.lastRedaction, meta, sides: sideChunks };
   });
   const { position } = state;
   const chunk = (entries: Entries): LogChunk => ({ position, octets: encodeChunk(entries) });
-  for (let bytes = sides.shift(); bytes; bytes = sides.shift()) yield { position, octets: bytes };
-  for await (const entries of store.db.everything(
-    { gte: eventKey(1n), lte: eventKey(position) },
-    CHUNK_ENTRIES,
-  ))
+  for (let bytes = sideChunks.shift(); bytes; bytes = sideChunks.shift()) yield { position, octets: bytes };
+  for await (const entries of store.db.scan({ gte: eventKey(1n), lte: eventKey(position) }, CHUNK_ENTRIES))
     yield chunk(entries);
   for (const range of INDEX_RANGES) {
-    for await (const entries of store.db.everything(range, CHUNK_ENTRIES))
+    for await (const entries of store.db.scan(range, CHUNK_ENTRIES))
       yield chunk(entries.filter(([, value]) => (readPosition(value) ?? 0n) <= position));
   }
   if ((await store.exclusive(async () => store.lastRedaction)) !== lastRedaction)
@@ -71,18 +73,22 @@ function encodeChunk(entries: Entries): Buffer {
 
 function decodeChunk(chunk: Buffer): WriteOperation[] {
   const operations: WriteOperation[] = [];
-  for (let at = 0; at < chunk.length; ) {
-    const keyAt = at + LENGTHS_BYTES;
-    if (keyAt > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
-    const valueAt = keyAt + chunk.readUInt32BE(at);
-    at = valueAt + chunk.readUInt32BE(at + 4);
-    if (at > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
-    operations.push({ type: 'put', key: chunk.subarray(keyAt, valueAt), value: chunk.subarray(valueAt, at) });
+  for (let offset = 0; offset < chunk.length; ) {
+    const keyOffset = offset + LENGTHS_BYTES;
+    if (keyOffset > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
+    const valueOffset = keyOffset + chunk.readUInt32BE(offset);
+    offset = valueOffset + chunk.readUInt32BE(offset + 4);
+    if (offset > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
+    operations.push({
+      type: 'put',
+      key: chunk.subarray(keyOffset, valueOffset),
+      value: chunk.subarray(valueOffset, offset),
+    });
   }
   return operations;
 }
 
-export interface LogFromCopy {
+export interface LogRestorer {
   add(chunk: Buffer): Promise<void>;
   /** Call after the last chunk. It does not verify the log; the scrub does that. */
   finish(): Promise<void>;
@@ -90,7 +96,7 @@ export interface LogFromCopy {
 }
 
 /** `folder` is as for `LevelStore`, and must not contain a log yet. */
-export async function logFromCopy(folder: string): Promise<LogFromCopy> {
+export async function restoreLogFromCopy(folder: string): Promise<LogRestorer> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const db = await LevelDatabase.open(join(folder, 'log'));
   return {

@@ -4,7 +4,7 @@
  *
  *   "SGLH" | u32 1 | u32 generation | u64 position | u64 writes | 32 hash | 32 vault | 32 checkpoints | 32 SHA-256
  */
-import { HASH_BYTES, hashOf, NO_HASH } from './event-codec.ts';
+import { HASH_BYTES, NO_HASH, sha256Digest } from './event-codec.ts';
 import type { Head } from './event-log.ts';
 
 export interface LogState extends Head {
@@ -18,9 +18,9 @@ export interface LogState extends Head {
 
 const MAGIC = Buffer.from('SGLH');
 const FORMAT = 1;
-const DIGESTS_AT = 28;
-const CHECK_AT = DIGESTS_AT + 3 * HASH_BYTES;
-export const STATE_BYTES = CHECK_AT + HASH_BYTES;
+const DIGESTS_OFFSET = 28;
+const CHECKSUM_OFFSET = DIGESTS_OFFSET + 3 * HASH_BYTES;
+export const STATE_BYTES = CHECKSUM_OFFSET + HASH_BYTES;
 
 export const EMPTY_STATE: LogState = {
   position: 0n,
@@ -38,10 +38,10 @@ export function encodeState(state: LogState): Buffer {
   out.writeUInt32BE(state.generation, 8);
   out.writeBigUInt64BE(state.position, 12);
   out.writeBigUInt64BE(state.writes, 20);
-  out.set(state.hash, DIGESTS_AT);
-  out.set(state.vault, DIGESTS_AT + HASH_BYTES);
-  out.set(state.checkpoints, DIGESTS_AT + 2 * HASH_BYTES);
-  out.set(hashOf(out.subarray(0, CHECK_AT)), CHECK_AT);
+  out.set(state.hash, DIGESTS_OFFSET);
+  out.set(state.vault, DIGESTS_OFFSET + HASH_BYTES);
+  out.set(state.checkpoints, DIGESTS_OFFSET + 2 * HASH_BYTES);
+  out.set(sha256Digest(out.subarray(0, CHECKSUM_OFFSET)), CHECKSUM_OFFSET);
   return out;
 }
 
@@ -49,9 +49,9 @@ export function encodeState(state: LogState): Buffer {
 export function decodeState(bytes: Buffer): LogState | null {
   if (bytes.length !== STATE_BYTES || !bytes.subarray(0, 4).equals(MAGIC)) return null;
   if (bytes.readUInt32BE(4) !== FORMAT) return null;
-  if (!hashOf(bytes.subarray(0, CHECK_AT)).equals(bytes.subarray(CHECK_AT))) return null;
+  if (!sha256Digest(bytes.subarray(0, CHECKSUM_OFFSET)).equals(bytes.subarray(CHECKSUM_OFFSET))) return null;
   const digest = (n: number): Buffer =>
-    bytes.subarray(DIGESTS_AT + n * HASH_BYTES, DIGESTS_AT + (n + 1) * HASH_BYTES);
+    bytes.subarray(DIGESTS_OFFSET + n * HASH_BYTES, DIGESTS_OFFSET + (n + 1) * HASH_BYTES);
   return {
     generation: bytes.readUInt32BE(8),
     position: bytes.readBigUInt64BE(12),
@@ -63,6 +63,6 @@ export function decodeState(bytes: Buffer): LogState | null {
 }
 
 /** Adds an entry's checksum to a digest, or removes it again. */
-export function xorDigest(digest: Uint8Array, check: Uint8Array): Uint8Array {
-  return digest.map((byte, i) => byte ^ check[i]!);
+export function xorDigest(digest: Uint8Array, checksum: Uint8Array): Uint8Array {
+  return digest.map((byte, i) => byte ^ checksum[i]!);
 }

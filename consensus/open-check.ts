@@ -5,13 +5,13 @@
  * The head file is written after LevelDB, so a log that is one write ahead is the normal result of a crash between the
  * two. A log that is behind has lost acknowledged data.
  */
-import { checkedEvent, NO_HASH } from './event-codec.ts';
+import { decodeVerifiedEvent, NO_HASH } from './event-codec.ts';
 import { LogError, type Position } from './event-log.ts';
 import type { HeadFileContent } from './head-file.ts';
 import { type LevelDatabase, UNFLUSHED_BYTES } from './level-database.ts';
-import { eventKey, HEAD_KEY, positionOfEventKey, sideRange } from './level-keys.ts';
+import { eventKey, HEAD_KEY, parseEventKey, sideRange } from './level-keys.ts';
 import { decodeState, EMPTY_STATE, type LogState, xorDigest } from './log-state.ts';
-import { sideValue, storedChecksum } from './side-entry.ts';
+import { decodeSideEntry, storedChecksum } from './side-entry.ts';
 
 export interface Damage {
   /** The first missing or damaged event; null if the damage is not in an event. */
@@ -99,7 +99,7 @@ function compareWithHeadFile(
 
 async function lastPosition(db: LevelDatabase): Promise<Position> {
   const [last] = await db.entries({ gte: eventKey(0n), lte: eventKey(2n ** 64n - 1n) }, 1, true);
-  return last ? positionOfEventKey(last[0]) : 0n;
+  return last ? parseEventKey(last[0]) : 0n;
 }
 
 /** Checks the first event, then walks back from the last over everything that a write-ahead log could have lost. */
@@ -111,9 +111,9 @@ async function checkEnds(db: LevelDatabase, state: LogState, last: Position): Pr
   if (last === 0n) return null;
   const [first] = await db.values({ gte: eventKey(0n), lte: eventKey(last) }, 1);
   try {
-    checkedEvent(first!, 1n, NO_HASH);
+    decodeVerifiedEvent(first!, 1n, NO_HASH);
   } catch (error) {
-    return damageOf(error);
+    return toDamage(error);
   }
   return checkRecentEvents(db, state);
 }
@@ -134,17 +134,17 @@ async function checkRecentEvents(db: LevelDatabase, state: LogState): Promise<Da
     }
     if (entries.length === 0) return { position: 1n, reason: `events 1 to ${expected} are missing` };
     for (const [key, record] of entries) {
-      const position = positionOfEventKey(key);
+      const position = parseEventKey(key);
       if (position !== expected) {
         damage = { position: position + 1n, reason: `events ${position + 1n} to ${expected} are missing` };
         hash = null;
       }
       try {
-        const event = checkedEvent(record, position, null);
+        const event = decodeVerifiedEvent(record, position, null);
         if (hash && Buffer.compare(event.hash, hash) !== 0) damage = brokenLinkAfter(position, state);
         hash = event.prev;
       } catch (error) {
-        damage = damageOf(error);
+        damage = toDamage(error);
         hash = null;
       }
       bytes += key.length + record.length;
@@ -163,21 +163,21 @@ function brokenLinkAfter(position: Position, head: LogState): Damage {
 async function checkVault(db: LevelDatabase, state: LogState): Promise<Damage | null> {
   let digest: Uint8Array = EMPTY_STATE.vault;
   try {
-    for await (const chunk of db.everything(sideRange('vault'), CHECK_EVENTS)) {
+    for await (const chunk of db.scan(sideRange('vault'), CHECK_EVENTS)) {
       for (const [key, stored] of chunk) {
-        sideValue(key, stored);
+        decodeSideEntry(key, stored);
         digest = xorDigest(digest, storedChecksum(stored));
       }
     }
   } catch (error) {
-    return damageOf(error);
+    return toDamage(error);
   }
   if (Buffer.compare(digest, state.vault) === 0) return null;
   return { position: null, reason: 'the vault does not hold what was written to it' };
 }
 
 /** Converts a `log-damaged` error to a value and rethrows anything else. */
-export function damageOf(error: unknown): Damage {
+export function toDamage(error: unknown): Damage {
   if (!(error instanceof LogError) || error.code !== 'log-damaged') throw error;
   return { position: error.actual, reason: error.message };
 }

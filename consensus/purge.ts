@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { LogError, type Position } from './event-log.ts';
 import { LevelDatabase } from './level-database.ts';
 import { HEAD_KEY, META_KEY, sideRange } from './level-keys.ts';
-import { verifiedChunks } from './level-read.ts';
+import { readVerifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
-import { tablesBytes } from './leveldb/check-tables.ts';
+import { totalTableBytes } from './leveldb/check-tables.ts';
 import { exchangeDatabases, newDatabaseFolder, removePurgeFolder } from './purge-files.ts';
 import { removeStaleSnapshots } from './snapshot-files.ts';
 import { eventPuts } from './store-change.ts';
@@ -66,9 +66,9 @@ export class Purge {
 
   async #follow(): Promise<void> {
     while (!this.#options.closed.aborted) {
-      const moved = this.#store.moved();
+      const changed = this.#store.waitForChange();
       if (this.#store.needsPurge) this.#schedule(DELAY_MS);
-      await moved;
+      await changed;
     }
   }
 
@@ -124,8 +124,8 @@ export class Purge {
 
   async #assertSpace(): Promise<void> {
     const { folder } = this.#options;
-    await this.#store.admit();
-    const needed = (await tablesBytes(join(folder, 'log'))) + SPARE_BYTES;
+    await this.#store.checkWritable();
+    const needed = (await totalTableBytes(join(folder, 'log'))) + SPARE_BYTES;
     const { bavail, bsize } = await statfs(folder);
     if (bavail * bsize < needed)
       throw new LogError(
@@ -141,7 +141,7 @@ export class Purge {
     rewrites: LevelStore['rewrites'],
   ): Promise<Position> {
     const { position } = this.#store.state;
-    for await (const events of verifiedChunks(this.#store, after + 1n, position)) {
+    for await (const events of readVerifiedChunks(this.#store, after + 1n, position)) {
       if (this.#options.closed.aborted) throw closedError();
       if (this.#store.rewrites !== rewrites) break;
       await copy.write(events.flatMap((event) => eventPuts(event)));
@@ -152,7 +152,7 @@ export class Purge {
   async #copyMutableEntries(copy: LevelDatabase): Promise<void> {
     const single = [META_KEY, HEAD_KEY].map((key) => ({ gte: key, lte: key }));
     for (const range of [sideRange('vault'), sideRange('checkpoints'), ...single]) {
-      for await (const entries of this.#store.db.everything(range, SIDE_ENTRIES))
+      for await (const entries of this.#store.db.scan(range, SIDE_ENTRIES))
         await copy.write(entries.map(([key, value]) => ({ type: 'put', key, value })));
     }
   }

@@ -15,6 +15,7 @@ import {
   type StoredEvent,
 } from './event-log.ts';
 import {
+  applyRedaction,
   contentHash,
   encodeRedactions,
   isRedaction,
@@ -24,9 +25,8 @@ import {
   REDACTION_STREAM,
   type RedactableField,
   type Redaction,
-  redactedEvent,
 } from './redaction.ts';
-import { piecesOf } from './redaction-pieces.ts';
+import { diffToPieces } from './redaction-pieces.ts';
 
 const EVENT_BYTES = 256 * 1024; // A redaction event is closed at this size, which is about 1,000 redactions.
 const REWRITTEN_BYTES = 4 * 1024 * 1024; // What one append rewrites, unless a renamed stream is larger.
@@ -36,12 +36,12 @@ export interface RedactPorts {
   readonly log: Pick<EventLog, 'read' | 'readStream' | 'head'>;
   append(batch: readonly NewEvent[], expect: ExpectedVersion): Promise<AppendResult>;
   /** Throws if the event must not get this content. */
-  permit(event: StoredEvent, content: RedactedContent): void;
+  assertAllowed(event: StoredEvent, content: RedactedContent): void;
 }
 
 export type RedactionMeta = Pick<NewEvent, 'actor' | 'atMs'>;
 
-interface Planned {
+interface PlannedRedaction {
   readonly redaction: Redaction;
   readonly from: string;
   readonly to: string;
@@ -55,30 +55,33 @@ export async function redactEvents(
   meta: RedactionMeta,
 ): Promise<Position | null> {
   let checked = (await ports.log.head('local')).position;
-  const planned = await plan(ports, changes);
-  const renamed = await renamedStreams(ports, planned);
+  const planned = await planRedactions(ports, changes);
+  const renamed = await validateRenames(ports, planned);
   let last: Position | null = null;
-  for (const group of groupsOf(planned)) {
-    const batch = eventsOf(group, meta);
-    last = await appendUndisturbed(ports, batch, { checked, renamed });
+  for (const group of splitIntoGroups(planned)) {
+    const batch = buildRedactionEvents(group, meta);
+    last = await appendIfUnchanged(ports, batch, { checked, renamed });
     checked = last;
     for (const { from, to } of group) for (const stream of [from, to]) renamed.delete(stream);
   }
   return last;
 }
 
-async function plan(ports: RedactPorts, changes: readonly RedactedContent[]): Promise<Planned[]> {
+async function planRedactions(
+  ports: RedactPorts,
+  changes: readonly RedactedContent[],
+): Promise<PlannedRedaction[]> {
   if (new Set(changes.map(({ position }) => position)).size < changes.length)
     throw new TypeError('an event is listed twice in one redaction');
-  const planned: Planned[] = [];
+  const planned: PlannedRedaction[] = [];
   for (const content of changes.toSorted((a, b) => Number(a.position - b.position))) {
     const event = await eventAt(ports, content.position);
     if (differingFields(event, content).length === 0) continue;
     if (event.redacted !== content.redacted) throw conflict(`event ${event.position} was redacted meanwhile`);
     if (isRedaction(event) || isRedaction(content)) throw new TypeError('a redaction cannot be redacted');
-    ports.permit(event, content);
-    const edits = editsOf(event, content);
-    const result = redactedEvent(event, edits, 0n);
+    ports.assertAllowed(event, content);
+    const edits = computeEdits(event, content);
+    const result = applyRedaction(event, edits, 0n);
     if (differingFields(result, content).length > 0) throw new TypeError('new content must be UTF-8');
     const redaction = { position: Number(event.position), hash: contentHash(result), ...edits };
     const { stream, payload } = event;
@@ -87,16 +90,23 @@ async function plan(ports: RedactPorts, changes: readonly RedactedContent[]): Pr
   return planned;
 }
 
-function editsOf(event: StoredEvent, content: RedactedContent): Partial<Record<RedactableField, Piece[]>> {
+function computeEdits(
+  event: StoredEvent,
+  content: RedactedContent,
+): Partial<Record<RedactableField, Piece[]>> {
   const edits: Partial<Record<RedactableField, Piece[]>> = {};
   for (const field of differingFields(event, content))
-    edits[field] = piecesOf(Buffer.from(event[field]), Buffer.from(content[field]));
+    edits[field] = diffToPieces(Buffer.from(event[field]), Buffer.from(content[field]));
   return edits;
 }
 
 /** What this change adds to a redaction event. Those of a renamed stream must together fit into one batch. */
 export function redactionBytes(event: StoredEvent, content: RedactedContent): number {
-  const redaction = { position: Number(event.position), hash: '0'.repeat(64), ...editsOf(event, content) };
+  const redaction = {
+    position: Number(event.position),
+    hash: '0'.repeat(64),
+    ...computeEdits(event, content),
+  };
   return Buffer.byteLength(JSON.stringify(redaction)) + 1;
 }
 
@@ -110,8 +120,11 @@ function differingFields(event: StoredEvent, content: RedactedContent): Redactab
 }
 
 /** The old and new names. Events keep their versions, so a stream can only move whole, and to an unused name. */
-async function renamedStreams({ log }: RedactPorts, planned: readonly Planned[]): Promise<Set<string>> {
-  const length = async (stream: string): Promise<number> => {
+async function validateRenames(
+  { log }: RedactPorts,
+  planned: readonly PlannedRedaction[],
+): Promise<Set<string>> {
+  const streamLength = async (stream: string): Promise<number> => {
     let version = 0;
     for await (const event of log.readStream(stream)) version = event.version;
     return version;
@@ -120,9 +133,9 @@ async function renamedStreams({ log }: RedactPorts, planned: readonly Planned[])
   const moving = planned.filter(({ from, to }) => from !== to);
   for (const [from, events] of Map.groupBy(moving, (event) => event.from)) {
     const { to, redaction } = events[0]!;
-    if (to === '' || events.some((event) => event.to !== to) || names.has(to) || (await length(to)) > 0)
+    if (to === '' || events.some((event) => event.to !== to) || names.has(to) || (await streamLength(to)) > 0)
       throw new TypeError(`the stream of event ${redaction.position} needs one new name that is not in use`);
-    if ((await length(from)) !== events.length)
+    if ((await streamLength(from)) !== events.length)
       throw conflict(`the stream of event ${redaction.position} has further events`);
     names.add(from).add(to);
   }
@@ -130,14 +143,15 @@ async function renamedStreams({ log }: RedactPorts, planned: readonly Planned[])
 }
 
 /** One group per append. A renamed stream is never split. */
-function groupsOf(planned: readonly Planned[]): Planned[][] {
-  const groups: Planned[][] = [];
+function splitIntoGroups(planned: readonly PlannedRedaction[]): PlannedRedaction[][] {
+  const groups: PlannedRedaction[][] = [];
   let [rewritten, recorded] = [Number.POSITIVE_INFINITY, 0];
   const units = Map.groupBy(planned, ({ from, to, redaction }) => (from === to ? redaction.position : from));
   for (const unit of units.values()) {
     if (rewritten >= REWRITTEN_BYTES || recorded >= EVENT_BYTES) {
       groups.push([]);
-      [rewritten, recorded] = [0, 0];
+      rewritten = 0;
+      recorded = 0;
     }
     for (const event of unit) {
       groups.at(-1)!.push(event);
@@ -148,7 +162,10 @@ function groupsOf(planned: readonly Planned[]): Planned[][] {
   return groups;
 }
 
-function eventsOf(group: readonly Planned[], { actor, atMs }: RedactionMeta): NewEvent[] {
+function buildRedactionEvents(
+  group: readonly PlannedRedaction[],
+  { actor, atMs }: RedactionMeta,
+): NewEvent[] {
   const lists: Redaction[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const { redaction } of group) {
@@ -165,7 +182,7 @@ function eventsOf(group: readonly Planned[], { actor, atMs }: RedactionMeta): Ne
 }
 
 /** Appends unless an event after `checked` has invalidated the plan. Returns the batch's last position. */
-async function appendUndisturbed(
+async function appendIfUnchanged(
   { log, append }: RedactPorts,
   batch: readonly NewEvent[],
   { checked, renamed }: { checked: Position; renamed: ReadonlySet<string> },

@@ -23,7 +23,7 @@ export class RedactionCheck {
   }
 
   /** Takes the events in order. */
-  take(event: StoredEvent): RedactionProblem | null {
+  check(event: StoredEvent): RedactionProblem | null {
     const { position, redacted } = event;
     if (redacted !== undefined) {
       if (isRedaction(event)) return { position, problem: 'is a redaction, which cannot be redacted' };
@@ -32,15 +32,18 @@ export class RedactionCheck {
       this.#redactedBy?.set(position, redacted);
     }
     const problem = isRedaction(event) ? this.#confirm(event) : null;
-    return problem ?? this.unconfirmed((by) => by <= position);
+    return problem ?? this.findUnconfirmed((redactedBy) => redactedBy <= position);
   }
 
-  /** A redacted event that is still unconfirmed although its redaction event `isDue`; null if there is none. */
-  unconfirmed(isDue: (by: Position) => boolean = () => true): RedactionProblem | null {
-    for (const [by, waiting] of this.#unconfirmed) {
+  /** A redacted event that is still unconfirmed although its redaction event is due; null if there is none. */
+  findUnconfirmed(isDue: (redactedBy: Position) => boolean = () => true): RedactionProblem | null {
+    for (const [redactedBy, waiting] of this.#unconfirmed) {
       const [position] = waiting.keys();
-      if (position !== undefined && isDue(by))
-        return { position, problem: `is marked as redacted, but event ${by} does not confirm its content` };
+      if (position !== undefined && isDue(redactedBy))
+        return {
+          position,
+          problem: `is marked as redacted, but event ${redactedBy} does not confirm its content`,
+        };
     }
     return null;
   }

@@ -7,7 +7,7 @@
  * A changed field is a list of pieces, each a text or a range of the field's previous bytes. A redacted event keeps its
  * position, link, hash and signature. Its id is replaced, so that its hash cannot confirm a guess at what was removed.
  */
-import { encodeCanonical, hashOf } from './event-codec.ts';
+import { encodeCanonical, sha256Digest } from './event-codec.ts';
 import type { NewEvent, Position, StoredEvent } from './event-log.ts';
 
 export const REDACTION_STREAM = 'redactions';
@@ -52,12 +52,12 @@ function isPiece(piece: Piece): boolean {
 }
 
 /** The event after the redaction event at position `by` has changed it. */
-export function redactedEvent(
+export function applyRedaction(
   event: StoredEvent,
   edits: Omit<Redaction, 'position' | 'hash'>,
   by: Position,
 ): StoredEvent {
-  const edited = (field: RedactableField): Buffer => {
+  const applyEdits = (field: RedactableField): Buffer => {
     const before = Buffer.from(event[field]);
     const pieces = edits[field]?.map((piece) =>
       typeof piece === 'string' ? Buffer.from(piece) : before.subarray(piece[0], piece[0] + piece[1]),
@@ -67,15 +67,15 @@ export function redactedEvent(
   return {
     ...event,
     id: `redacted-${event.position}`,
-    stream: edited('stream').toString('utf8'),
-    actor: edited('actor').toString('utf8'),
-    reason: edited('reason').toString('utf8'),
-    payload: edited('payload'),
+    stream: applyEdits('stream').toString('utf8'),
+    actor: applyEdits('actor').toString('utf8'),
+    reason: applyEdits('reason').toString('utf8'),
+    payload: applyEdits('payload'),
     redacted: by,
   };
 }
 
 /** What a redaction event records about the result. */
 export function contentHash(event: StoredEvent): string {
-  return hashOf(encodeCanonical(event)).toString('hex');
+  return sha256Digest(encodeCanonical(event)).toString('hex');
 }

@@ -6,16 +6,16 @@
  */
 
 import { join } from 'node:path';
-import { damaged } from './event-codec.ts';
+import { damagedEventError } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
 import { idKey, readPosition, sideRange, streamKey } from './level-keys.ts';
-import { verifiedChunks } from './level-read.ts';
+import { readVerifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
-import { tablesProblem } from './leveldb/check-tables.ts';
+import { findTablesProblem } from './leveldb/check-tables.ts';
 import { EMPTY_STATE, xorDigest } from './log-state.ts';
-import { type Damage, damageOf } from './open-check.ts';
+import { type Damage, toDamage } from './open-check.ts';
 import { RedactionCheck } from './redaction-check.ts';
-import { type SideSpace, sideValue, storedChecksum } from './side-entry.ts';
+import { decodeSideEntry, type SideSpace, storedChecksum } from './side-entry.ts';
 import { decodeSignedHead, verifySignedHead } from './signed-head.ts';
 import { type KeyRing, verifySignature } from './signing.ts';
 
@@ -29,7 +29,7 @@ export interface ScrubOptions {
   /** The last position known to exist, which is beyond the local head while catching up. Null if unknown. */
   readonly knownHead: () => Position | null;
   /** Awaited after each chunk, with the time that the chunk took. */
-  readonly throttle: (tookMs: number) => Promise<void>;
+  readonly throttle: (elapsedMs: number) => Promise<void>;
 }
 
 export interface ScrubReport {
@@ -49,15 +49,15 @@ export async function scrubStore(store: LevelStore, options: ScrubOptions): Prom
     await scrubSideEntries(store, 'checkpoints', options);
     return { checkedTo, damage: null, repaired: await store.repairHeadFile() };
   } catch (error) {
-    const damage = damageOf(error);
-    store.noteDamage(damage);
+    const damage = toDamage(error);
+    store.reportDamage(damage);
     return { checkedTo, damage, repaired: '' };
   }
 }
 
 async function scrubTables(store: LevelStore, options: ScrubOptions): Promise<void> {
   const rewrites = await store.exclusive(async () => store.rewrites);
-  const problem = await tablesProblem(join(options.folder, 'log'), options.throttle);
+  const problem = await findTablesProblem(join(options.folder, 'log'), options.throttle);
   if (problem && store.rewrites !== rewrites) return scrubTables(store, options); // The files may have been replaced.
   if (problem) throw new LogError('log-damaged', problem);
 }
@@ -65,15 +65,15 @@ async function scrubTables(store: LevelStore, options: ScrubOptions): Promise<vo
 async function scrubEvents(store: LevelStore, to: Position, options: ScrubOptions): Promise<void> {
   const redactions = new RedactionCheck('whole-log');
   let started = performance.now();
-  for await (const chunk of verifiedChunks(store, 1n, to)) {
-    for (let at = 0; at < chunk.length; at += PARALLEL_SIGNATURES) {
-      const events = chunk.slice(at, at + PARALLEL_SIGNATURES);
+  for await (const chunk of readVerifiedChunks(store, 1n, to)) {
+    for (let offset = 0; offset < chunk.length; offset += PARALLEL_SIGNATURES) {
+      const events = chunk.slice(offset, offset + PARALLEL_SIGNATURES);
       const valid = await Promise.all(events.map((event) => verifySignature(event, options.keys)));
       const forged = events[valid.indexOf(false)];
-      if (forged) throw damaged(forged.position, `is not signed by ${forged.node}`);
+      if (forged) throw damagedEventError(forged.position, `is not signed by ${forged.node}`);
       for (const event of events) {
-        const wrong = redactions.take(event);
-        if (wrong) throw damaged(wrong.position, wrong.problem);
+        const invalid = redactions.check(event);
+        if (invalid) throw damagedEventError(invalid.position, invalid.problem);
       }
       await scrubIndexes(store, events);
       await options.throttle(performance.now() - started);
@@ -82,8 +82,8 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
   }
   // Redactions that were recorded after the scrub began are checked by the next one.
   const head = await store.exclusive(async () => options.knownHead());
-  const wrong = redactions.unconfirmed((by) => head !== null && by > head);
-  if (wrong) throw damaged(wrong.position, wrong.problem);
+  const invalid = redactions.findUnconfirmed((redactedBy) => head !== null && redactedBy > head);
+  if (invalid) throw damagedEventError(invalid.position, invalid.problem);
 }
 
 /** Every event must be found by stream and by id, using point lookups as the log itself does. */
@@ -93,7 +93,7 @@ async function scrubIndexes(store: LevelStore, events: readonly StoredEvent[]): 
   for (const [i, { position, redacted }] of events.entries()) {
     if ([byStream[i], byId[i]].every((found) => found && readPosition(found) === position)) continue;
     const current = await store.eventAt(position);
-    if (current.redacted === redacted) throw damaged(position, 'is not found by the indexes');
+    if (current.redacted === redacted) throw damagedEventError(position, 'is not found by the indexes');
     await scrubIndexes(store, [current]); // It was redacted after it had been read.
   }
 }
@@ -102,14 +102,14 @@ async function scrubSideEntries(store: LevelStore, space: SideSpace, options: Sc
   // Read the entries and their digest together, between two writes.
   const { chunks, expected } = await store.exclusive(async () => {
     const chunks: [Buffer, Buffer][][] = [];
-    for await (const chunk of store.db.everything(sideRange(space), SIDE_ENTRIES)) chunks.push(chunk);
+    for await (const chunk of store.db.scan(sideRange(space), SIDE_ENTRIES)) chunks.push(chunk);
     return { chunks, expected: store.state[space] };
   });
   let digest: Uint8Array = EMPTY_STATE[space];
   for (const chunk of chunks) {
     const started = performance.now();
     for (const [key, stored] of chunk) {
-      const value = sideValue(key, stored);
+      const value = decodeSideEntry(key, stored);
       digest = xorDigest(digest, storedChecksum(stored));
       if (space === 'checkpoints') await checkCheckpoint(store, key.readBigUInt64BE(1), value, options.keys);
     }
@@ -128,8 +128,8 @@ async function checkCheckpoint(
 ): Promise<void> {
   const checkpoint = decodeSignedHead(value);
   const valid = checkpoint?.position === position && verifySignedHead(checkpoint, keys);
-  if (!valid) throw damaged(position, 'has a checkpoint that is not signed');
+  if (!valid) throw damagedEventError(position, 'has a checkpoint that is not signed');
   const event = await store.eventAt(position);
   if (Buffer.compare(event.hash, checkpoint.hash) !== 0)
-    throw damaged(position, 'does not match its checkpoint');
+    throw damagedEventError(position, 'does not match its checkpoint');
 }

@@ -5,7 +5,7 @@
  *
  *   stored value = SHA-256(u32 key length | key | value) | value
  */
-import { HASH_BYTES, hashOf } from './event-codec.ts';
+import { HASH_BYTES, sha256Digest } from './event-codec.ts';
 import { LogError } from './event-log.ts';
 
 export type SideSpace = 'vault' | 'checkpoints';
@@ -17,8 +17,8 @@ export interface SideChange {
   readonly value: Uint8Array | null;
 }
 
-export function sideEntry(key: Buffer, value: Uint8Array): Buffer {
-  return Buffer.concat([checksumOf(key, value), value]);
+export function encodeSideEntry(key: Buffer, value: Uint8Array): Buffer {
+  return Buffer.concat([computeChecksum(key, value), value]);
 }
 
 /** The checksum that precedes a stored value, unverified. */
@@ -27,16 +27,16 @@ export function storedChecksum(stored: Buffer): Buffer {
 }
 
 /** The value of a stored entry. Throws `log-damaged` when it was altered. */
-export function sideValue(key: Buffer, stored: Buffer): Buffer {
+export function decodeSideEntry(key: Buffer, stored: Buffer): Buffer {
   const value = stored.subarray(HASH_BYTES);
-  if (stored.length < HASH_BYTES || !checksumOf(key, value).equals(storedChecksum(stored))) {
+  if (stored.length < HASH_BYTES || !computeChecksum(key, value).equals(storedChecksum(stored))) {
     throw new LogError('log-damaged', 'a vault or checkpoint entry was altered on disk');
   }
   return value;
 }
 
-function checksumOf(key: Buffer, value: Uint8Array): Buffer {
+function computeChecksum(key: Buffer, value: Uint8Array): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(key.length);
-  return hashOf(Buffer.concat([length, key, value]));
+  return sha256Digest(Buffer.concat([length, key, value]));
 }

@@ -29,14 +29,14 @@ export function signHead(
   const { position, hash, generation } = head;
   const { clusterId, atMs, signer } = context;
   const unsigned = { purpose, clusterId, generation, position, hash, atMs, node: signer.node };
-  return { ...unsigned, signature: signer.sign(Buffer.from(linesOf(unsigned))) };
+  return { ...unsigned, signature: signer.sign(Buffer.from(formatHead(unsigned))) };
 }
 
 export function verifySignedHead(signed: SignedHead, keys: KeyRing): boolean {
-  return verifyMessageSignature(signed.node, Buffer.from(linesOf(signed)), signed.signature, keys);
+  return verifyMessageSignature(signed.node, Buffer.from(formatHead(signed)), signed.signature, keys);
 }
 
-function linesOf(head: Unsigned): string {
+function formatHead(head: Unsigned): string {
   const fields = [
     `sealgate ${head.purpose} 1`,
     head.clusterId,
@@ -53,7 +53,7 @@ function linesOf(head: Unsigned): string {
 
 /** The stored form: the lines, then the signature in base64url. */
 export function encodeSignedHead(signed: SignedHead): Buffer {
-  return Buffer.from(`${linesOf(signed)}${Buffer.from(signed.signature).toString('base64url')}\n`);
+  return Buffer.from(`${formatHead(signed)}${Buffer.from(signed.signature).toString('base64url')}\n`);
 }
 
 /** Returns null if it is malformed. */

@@ -21,7 +21,7 @@ export interface Signer {
  */
 export type KeyRing = (node: string, position?: Position) => KeyObject | null;
 
-export function signerOf(node: string, privateKey: KeyObject): Signer {
+export function createSigner(node: string, privateKey: KeyObject): Signer {
   return { node, sign: (message) => sign(null, message, privateKey) };
 }
 

@@ -19,24 +19,24 @@ const FORMAT = 1;
 const HEADER_BYTES = 20 + HASH_BYTES;
 const NAME = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
 
-export function snapshotFiles(logFolder: string, store: LevelStore): SnapshotStore {
+export function createSnapshotStore(logFolder: string, store: LevelStore): SnapshotStore {
   const folder = join(logFolder, FOLDER);
-  const pathOf = (name: string): string => {
+  const snapshotPath = (name: string): string => {
     if (!NAME.test(name)) throw new TypeError(`snapshot name ${JSON.stringify(name)}`);
     return join(folder, name);
   };
   return {
     async save(name, at, data) {
-      const path = pathOf(name);
+      const path = snapshotPath(name);
       await mkdir(folder, { recursive: true, mode: 0o700 });
-      const header = headerOf(at);
+      const header = encodeHeader(at);
       const digest = createHash('sha256').update(header).update(data).digest();
       await replaceFile(path, [header, data, digest]);
       if (at.position < store.lastRedaction) await rm(path, { force: true });
       await syncFolder(folder);
     },
     async load(name) {
-      const snapshot = decode(await readIfExists(pathOf(name)));
+      const snapshot = decode(await readIfExists(snapshotPath(name)));
       return snapshot && (await isUsable(store, snapshot.at)) ? snapshot : null;
     },
   };
@@ -53,7 +53,7 @@ export async function removeStaleSnapshots(logFolder: string, store: LevelStore)
   await syncFolder(folder);
 }
 
-function headerOf(at: Head): Buffer {
+function encodeHeader(at: Head): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
   header.writeUInt32BE(FORMAT, 4);

@@ -3,13 +3,13 @@
  * back-pressure, and at most one chunk is read ahead.
  */
 import type { Position, StoredEvent, Subscription } from './event-log.ts';
-import { verifiedChunks } from './level-read.ts';
+import { readVerifiedChunks } from './level-read.ts';
 import type { LevelStore } from './level-store.ts';
 
 export function followTail(
   store: LevelStore,
   from: Position,
-  on: (event: StoredEvent) => Promise<void> | void,
+  handler: (event: StoredEvent) => Promise<void> | void,
   closed: AbortSignal,
 ): Subscription {
   const stopping = new AbortController();
@@ -22,16 +22,16 @@ export function followTail(
   async function follow(): Promise<void> {
     let next = from < 1n ? 1n : from;
     while (!stop.aborted) {
-      const moved = store.moved(); // Register before reading the head, so that no change is missed.
+      const changed = store.waitForChange(); // Register before reading the head, so that no change is missed.
       const head = store.state.position;
-      for await (const events of verifiedChunks(store, next, head)) {
+      for await (const events of readVerifiedChunks(store, next, head)) {
         for (const event of events) {
           if (stop.aborted) return;
-          await on(event);
+          await handler(event);
           next = event.position + 1n;
         }
       }
-      if (store.state.position < next) await Promise.race([moved, stopped]);
+      if (store.state.position < next) await Promise.race([changed, stopped]);
     }
   }
   return { done: follow(), stop: () => stopping.abort() };

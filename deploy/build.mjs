@@ -43,10 +43,10 @@ const BUILT_IN = /^import (?:(\w+)(?:, )?)?(?:(\{.*\})|\* as (\w+))? from "(node
 const lazyBuiltIns = {
   name: 'lazy-built-ins',
   renderChunk: (code) =>
-    code.replace(BUILT_IN, (_, whole, named, space, id) =>
-      [whole, named?.replaceAll(' as ', ': '), space]
-        .filter((what) => what !== undefined)
-        .map((what) => `const ${what} = globalThis.process.getBuiltinModule('${id}');`)
+    code.replace(BUILT_IN, (_, defaultImport, named, namespace, id) =>
+      [defaultImport, named?.replaceAll(' as ', ': '), namespace]
+        .filter((binding) => binding !== undefined)
+        .map((binding) => `const ${binding} = globalThis.process.getBuiltinModule('${id}');`)
         .join(' '),
     ),
 };
@@ -92,7 +92,7 @@ const { output } = await bundle.write({
 });
 
 /** The name, version and licence of a package. A few packages have no licence file and only name the licence in their manifest. */
-function licenceOf(folder) {
+function readLicence(folder) {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = readdirSync(folder).filter((file) => /^(licen[sc]e|copying|notice)/i.test(file));
   if (files.length === 0 && !license) throw new Error(`${name} has no licence`);
@@ -104,6 +104,6 @@ const folders = output
   .flatMap((file) => file.moduleIds ?? [])
   .flatMap((id) => /^(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(relative(ROOT, id)) ?? []);
 // The bundle includes some of rolldown's runtime code.
-const inside = [...new Set([...folders, 'node_modules/rolldown/'])].sort();
-const licences = inside.map((folder) => licenceOf(join(ROOT, folder)));
+const bundled = [...new Set([...folders, 'node_modules/rolldown/'])].sort();
+const licences = bundled.map((folder) => readLicence(join(ROOT, folder)));
 writeFileSync(join(ROOT, 'dist/licenses.md'), `# Packages inside these files\n\n${licences.join('\n\n')}\n`);

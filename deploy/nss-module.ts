@@ -1,7 +1,7 @@
 /** Reads the roots in NSS's libnssckbi.so, which is certdata.txt compiled into a PKCS #11 module. */
 import { hash } from 'node:crypto';
 import type { RootPurpose } from '#domain/pki/certificates/public-roots.ts';
-import { type ListEntry, utcTime } from '#node/admin/features/pki/public-roots/certdata.ts';
+import { type ListEntry, parseUtcTime } from '#node/admin/features/pki/public-roots/certdata.ts';
 import { ensureAddon } from '#node/pki/hsm/addon.ts';
 
 // From NSS's pkcs11n.h.
@@ -30,7 +30,7 @@ export async function readNssModule(path: string, purpose: RootPurpose): Promise
   function readDistrustDate(certificate: Buffer, line: number): number | null {
     try {
       const date = read(certificate, ATTRIBUTES[purpose].distrustAfter);
-      return date.length > 1 ? utcTime(date, line) : null;
+      return date.length > 1 ? parseUtcTime(date, line) : null;
     } catch (error) {
       if ((error as Error).message === 'CKR_ATTRIBUTE_TYPE_INVALID') return null;
       throw error;

@@ -13,7 +13,7 @@ import { node24, ROOT } from './node24.mjs';
 const STAMPS = join(ROOT, '.build');
 const SOURCES = ['node', 'domain', 'consensus', 'projections', 'locales'];
 
-function hashOf(paths) {
+function hashPaths(paths) {
   const hash = createHash('sha256');
   const visit = (path) => {
     const full = join(ROOT, path);
@@ -36,19 +36,19 @@ function stampIs(name, value) {
 
 /**
  * Runs a step and writes its stamp, under a lock: after an upgrade, units that start together would otherwise all run
- * it in the same folder. A process that had to wait finds the stamp and the `made` file, and skips the step.
+ * it in the same folder. A process that had to wait finds the stamp and the output file, and skips the step.
  */
 const ONCE = `stamp=$0 value=$1 made=$2; shift 2
 [ -e "$made" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$value" ] && exit
 : >"$stamp"; "$@" && printf %s "$value" >"$stamp"`;
 
-function runOnce(name, value, made, [command, ...args], what) {
+function runOnce(name, value, output, [command, ...args], description) {
   mkdirSync(STAMPS, { recursive: true });
-  const once = [join(STAMPS, 'lock'), 'sh', '-c', ONCE, join(STAMPS, name), value, made, command, ...args];
+  const once = [join(STAMPS, 'lock'), 'sh', '-c', ONCE, join(STAMPS, name), value, output, command, ...args];
   // Standard output belongs to the command that follows, which may print JSON.
   const result = spawnSync('flock', once, { cwd: ROOT, stdio: ['ignore', 2, 2] });
   if (result.status !== 0) {
-    console.error(`${what} failed (${result.error?.message ?? `exit code ${result.status}`})`);
+    console.error(`${description} failed (${result.error?.message ?? `exit code ${result.status}`})`);
     process.exit(1);
   }
 }
@@ -58,14 +58,14 @@ function runOnce(name, value, made, [command, ...args], what) {
  * kept, since a developer may run any command after a pull.
  */
 export function ensureInstalled({ withTools: wantsTools }) {
-  const lock = hashOf(['package-lock.json', 'package.json', 'admin-ui/package.json']);
+  const lock = hashPaths(['package-lock.json', 'package.json', 'admin-ui/package.json']);
   const withTools = wantsTools || existsSync(join(STAMPS, 'installed-all'));
-  const wanted = withTools ? 'installed-all' : 'installed';
-  if (existsSync(join(ROOT, 'node_modules')) && stampIs(wanted, lock)) return;
+  const stamp = withTools ? 'installed-all' : 'installed';
+  if (existsSync(join(ROOT, 'node_modules')) && stampIs(stamp, lock)) return;
   console.error(withTools ? 'Installing packages and test tools …' : 'Installing packages …');
   // npm checks "engines" against the Node that runs npm, but the product runs on the Node 24 installed here.
   const install = ['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
-  runOnce(wanted, lock, 'node_modules', withTools ? install : [...install, '--omit=dev'], 'npm ci');
+  runOnce(stamp, lock, 'node_modules', withTools ? install : [...install, '--omit=dev'], 'npm ci');
 }
 
 /** Builds the admin UI, which includes the manual, if its sources have changed. */
@@ -74,7 +74,7 @@ export function ensurePageBuilt() {
     join('admin-ui', p),
   );
   const manual = ['docs', ...readdirSync(ROOT).filter((name) => name.endsWith('.md'))];
-  const sources = hashOf([...ui, ...manual, 'locales', 'package-lock.json']);
+  const sources = hashPaths([...ui, ...manual, 'locales', 'package-lock.json']);
   if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
   console.error('Building the admin UI …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];
@@ -83,7 +83,7 @@ export function ensurePageBuilt() {
 
 /** Bundles the program into `dist/` if its sources have changed. */
 export function ensureProgramBuilt() {
-  const sources = hashOf([...SOURCES, 'deploy/build.mjs', 'package-lock.json']);
+  const sources = hashPaths([...SOURCES, 'deploy/build.mjs', 'package-lock.json']);
   if (existsSync(join(ROOT, 'dist/main.js')) && stampIs('program', sources)) return;
   runOnce('program', sources, 'dist/main.js', [node24(), 'deploy/build.mjs'], 'The program build');
 }
@@ -92,7 +92,7 @@ export function ensureProgramBuilt() {
  * Whether the folder is absent, or belongs to this user and is closed to others. A symbolic link never is. Users other
  * than root often have a group of their own, which may write.
  */
-function isOwn(folder) {
+function isPrivateFolder(folder) {
   try {
     const { uid, mode } = lstatSync(folder);
     return uid === process.getuid() && (mode & (uid === 0 ? 0o022 : 0o002)) === 0;
@@ -109,5 +109,5 @@ function isOwn(folder) {
  */
 export function compileCache() {
   const cache = join(STAMPS, 'compile-cache');
-  return [ROOT, STAMPS, cache].every(isOwn) ? cache : undefined;
+  return [ROOT, STAMPS, cache].every(isPrivateFolder) ? cache : undefined;
 }

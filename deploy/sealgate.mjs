@@ -20,7 +20,7 @@ function startsDemoPair() {
   return words === 'demo pair' && spawnSync('etcd', ['--version']).status === 0;
 }
 
-async function prepared() {
+async function prepare() {
   if (!existsSync(source)) return { main: join(ROOT, 'dist/main.js'), env: process.env };
   const { compileCache, ensureInstalled, ensurePageBuilt } = await import('./prepare.mjs');
   ensureInstalled({ withTools: false });
@@ -28,7 +28,7 @@ async function prepared() {
   return { main: source, env: { NODE_COMPILE_CACHE: compileCache(), ...process.env } };
 }
 
-const { main, env } = await prepared();
+const { main, env } = await prepare();
 const child = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec "$0" "$@"', node24(), main, ...args], {
   stdio: 'inherit',
   env: { ...env, SEALGATE_LAUNCHER: String(process.pid) },

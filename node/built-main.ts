@@ -8,9 +8,9 @@
 
 const HEAP_OPTION = /^--(?:max-semi-space-size|initial-old-space-size)=/;
 /** These processes keep the options, because their worker threads need the same heap sizes. */
-const WITH_THREADS = ['protect', 'hsm'];
+const THREADED_PROCESSES = ['protect', 'hsm'];
 
-if (!process.argv.slice(2, 4).some((arg) => WITH_THREADS.includes(arg))) {
+if (!process.argv.slice(2, 4).some((arg) => THREADED_PROCESSES.includes(arg))) {
   for (const option of process.execArgv) {
     const [name] = HEAP_OPTION.exec(option) ?? [];
     if (name) process.getBuiltinModule('node:v8').setFlagsFromString(`${name}0`);

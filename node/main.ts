@@ -34,7 +34,7 @@ const PROCESSES: Record<ProcessName, LoadProcess> = {
   webmail: () => import('#node/partners/webmail/start.ts'),
 };
 
-const wantsHelp = (argv: readonly string[]): boolean => argv.includes('--help') || argv.includes('-h');
+const hasHelpFlag = (argv: readonly string[]): boolean => argv.includes('--help') || argv.includes('-h');
 
 /** The process that the arguments start, and its options. Returns null for a CLI command. */
 function parseProcessArgs([command = '', ...rest]: readonly string[]): {
@@ -47,10 +47,10 @@ function parseProcessArgs([command = '', ...rest]: readonly string[]): {
     throw new SettingsError(`sealgate run NAME: one of ${Object.keys(PROCESSES).join(', ')}`);
   }
   if (!isProcess(command)) return null;
-  const isBare = (rest[0] ?? '-').startsWith('-') && !rest.includes('--json');
+  const hasNoSubcommand = (rest[0] ?? '-').startsWith('-') && !rest.includes('--json');
   const isCommand =
-    (['keys', 'hsm'].includes(command) && !(isBare && (isSupervised() || isUnit()))) ||
-    (command === 'webmail' && !isBare);
+    (['keys', 'hsm'].includes(command) && !(hasNoSubcommand && (isSupervised() || isUnit()))) ||
+    (command === 'webmail' && !hasNoSubcommand);
   return isCommand ? null : { name: command, args: rest };
 }
 
@@ -60,21 +60,21 @@ const loadRunner = () => import('#node/host/supervisor/run-process.ts');
 
 async function main(argv: readonly string[]): Promise<void> {
   const [command = '--help', ...args] = argv;
-  const target = wantsHelp(argv) ? null : parseProcessArgs(argv);
+  const target = hasHelpFlag(argv) ? null : parseProcessArgs(argv);
   if (target) {
     await (await loadRunner()).runProcess(target.name, target.args, PROCESSES[target.name]);
   } else if (command === 'rights' && args.length === 0) {
     process.exitCode = await (await import('#node/host/systemd/prepare-units.ts')).prepareUnits();
-  } else if (command === 'network' && args[0] === 'serve' && !wantsHelp(argv)) {
+  } else if (command === 'network' && args[0] === 'serve' && !hasHelpFlag(argv)) {
     // Runs as root, and therefore reads no settings.
     await (await import('#node/host/network/serve-network.ts')).serveNetwork(args.slice(1));
-  } else if (command === 'cluster' && args[0] === 'serve-address' && !wantsHelp(argv)) {
+  } else if (command === 'cluster' && args[0] === 'serve-address' && !hasHelpFlag(argv)) {
     await (await import('#node/host/address/serve-address.ts')).serveAddress(args.slice(1));
-  } else if (command === 'start' && !wantsHelp(argv)) {
+  } else if (command === 'start' && !hasHelpFlag(argv)) {
     await (await loadRunner()).runSupervisor(args);
   } else {
-    const { commandLine } = await import('#node/admin/cli/command-line.ts');
-    process.exitCode = await commandLine([command, ...args]);
+    const { runCommandLine } = await import('#node/admin/cli/command-line.ts');
+    process.exitCode = await runCommandLine([command, ...args]);
   }
 }
 

@@ -21,7 +21,7 @@ export class ApiTokensProjection extends TableProjection<KnownApiToken> {
   }
 
   /** The operator's tokens that are neither revoked, expired nor invalidated. */
-  liveTokensOf(operator: string, now: number): KnownApiToken[] {
+  listActiveTokens(operator: string, now: number): KnownApiToken[] {
     return [...this.rows.values()].filter(
       ({ status, makerDisabled, facts }) =>
         facts.maker === `operator/${operator}` && status === 'made' && !makerDisabled && now < facts.until,

@@ -6,7 +6,11 @@ import {
   approvalDecider,
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
-import type { ApprovalPolicy, ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
+import type {
+  ApprovalPolicy,
+  ConfigurableAction,
+  GuardedAction,
+} from '#domain/admin/approvals/approval-policy.ts';
 import {
   ALWAYS_APPROVED_ACTIONS,
   APPROVAL_POLICY_STREAM,
@@ -36,12 +40,12 @@ interface SavedApprovals {
 }
 
 export class ApprovalsProjection implements Projection<SavedApprovals> {
-  readonly #organisationOf: (actor: string) => string | null;
-  readonly #rightsOf: (actor: string) => readonly string[];
-  readonly #all = new Map<string, KnownApproval>();
+  readonly #getOrganisation: (actor: string) => string | null;
+  readonly #getRights: (actor: string) => readonly string[];
+  readonly #approvals = new Map<string, KnownApproval>();
   policy: ApprovalPolicy = approvalPolicyDecider.zero;
 
-  get demandedFor(): readonly ChosenAct[] {
+  get demandedFor(): readonly ConfigurableAction[] {
     return requiredActions(this.policy);
   }
 
@@ -50,11 +54,11 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
   }
 
   constructor(
-    organisationOf: (actor: string) => string | null,
-    rightsOf: (actor: string) => readonly string[],
+    getOrganisation: (actor: string) => string | null,
+    getRights: (actor: string) => readonly string[],
   ) {
-    this.#organisationOf = organisationOf;
-    this.#rightsOf = rightsOf;
+    this.#getOrganisation = getOrganisation;
+    this.#getRights = getRights;
   }
 
   apply(event: RecordedEvent): void {
@@ -62,67 +66,67 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
       this.policy = evolve(approvalPolicyDecider, this.policy, event);
       return;
     }
-    if (/^(?:operator|role)\//.test(event.stream)) this.#expireUnbacked(event.atMs);
+    if (/^(?:operator|role)\//.test(event.stream)) this.#expireUnauthorised(event.atMs);
     const id = streamId(event, 'approval');
     if (id === null) return;
-    const before = this.#all.get(id);
+    const before = this.#approvals.get(id);
     const change = decodeEvent<ApprovalEvent>(approvalDecider, event);
     const after = approvalDecider.evolve(before ?? approvalDecider.zero, change);
     if (after.status === 'absent') return;
     const { actor: by, atMs, reason } = event;
     if (change.type === 'ApprovalUseUndone' && !before?.decision) {
-      this.#all.delete(id);
+      this.#approvals.delete(id);
       return;
     }
     const isDecision = change.type === 'ApprovalGiven' || change.type === 'ApprovalDeclined';
-    this.#all.set(id, {
+    this.#approvals.set(id, {
       ...after,
-      organisation: before ? before.organisation : this.#organisationOf(after.facts.by),
+      organisation: before ? before.organisation : this.#getOrganisation(after.facts.by),
       reason: before?.reason ?? reason,
       decision: isDecision ? { by, atMs, reason } : (before?.decision ?? null),
       ...(after.status === 'used' && { usedAtMs: atMs }),
       ...(change.type === 'ApprovalUseUndone' && { usedAtMs: 0 }),
-      ...(change.type === 'ApprovalGiven' && { approverRights: this.#rightsOf(by) }),
+      ...(change.type === 'ApprovalGiven' && { approverRights: this.#getRights(by) }),
     });
-    if (change.type === 'ApprovalUseUndone') this.#expireUnbacked(atMs);
+    if (change.type === 'ApprovalUseUndone') this.#expireUnauthorised(atMs);
   }
 
   /** An unused approval expires when its approver is disabled or loses a right. */
-  #expireUnbacked(atMs: number): void {
+  #expireUnauthorised(atMs: number): void {
     for (const approval of this.open(atMs)) {
       const { facts, decision, approverRights = [] } = approval;
-      const rights = decision ? this.#rightsOf(decision.by) : [];
+      const rights = decision ? this.#getRights(decision.by) : [];
       if (approverRights.some((right) => !rights.includes(right)))
-        this.#all.set(facts.approvalId, { ...approval, facts: { ...facts, until: atMs } });
+        this.#approvals.set(facts.approvalId, { ...approval, facts: { ...facts, until: atMs } });
     }
   }
 
   save(): SavedApprovals {
-    return { all: this.#all, policy: this.policy };
+    return { all: this.#approvals, policy: this.policy };
   }
 
   restore(saved: SavedApprovals): void {
-    refill(this.#all, saved.all);
+    refill(this.#approvals, saved.all);
     this.policy = saved.policy;
   }
 
   /** Lifting a requirement needs approval whenever any action does. */
-  isDemandedFor(act: GuardedAct): boolean {
-    if (act === 'end-consent') return this.demandedFor.length > 0;
-    return [...this.demandedFor, ...ALWAYS_APPROVED_ACTIONS].some((item) => item === act);
+  isRequiredFor(action: GuardedAction): boolean {
+    if (action === 'end-consent') return this.demandedFor.length > 0;
+    return [...this.demandedFor, ...ALWAYS_APPROVED_ACTIONS].some((item) => item === action);
   }
 
   /** The requests that can still be approved or used. */
   open(atMs: number): KnownApproval[] {
-    return [...this.#all.values()].filter((approval) => isOpen(approval, atMs));
+    return [...this.#approvals.values()].filter((approval) => isOpen(approval, atMs));
   }
 
   get(id: string): KnownApproval | null {
-    return this.#all.get(id) ?? null;
+    return this.#approvals.get(id) ?? null;
   }
 
   /** Oldest first. */
   all(): Iterable<KnownApproval> {
-    return this.#all.values();
+    return this.#approvals.values();
   }
 }

@@ -2,8 +2,8 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
-  type Authority,
-  authorityDecider,
+  type CertificateAuthority,
+  caDecider,
   type RevokedList,
   type RevokedSerial,
   revokedEntries,
@@ -12,14 +12,14 @@ import { type TrustAnchor, trustAnchorDecider } from '#domain/pki/certificates/t
 import { CategoryProjection } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
-export type ActiveAuthority = Extract<Authority, { status: 'active' }>;
+export type ActiveAuthority = Extract<CertificateAuthority, { status: 'active' }>;
 export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
 
 /** Revocations are saved as an array, newest first, because a linked list of thousands is too deep to serialise. */
 interface SavedAuthorities {
   readonly authorities: readonly {
     readonly id: string;
-    readonly state: Authority;
+    readonly state: CertificateAuthority;
     readonly revoked: readonly RevokedSerial[];
   }[];
   readonly anchors: ReadonlyMap<string, TrustAnchor>;
@@ -27,7 +27,7 @@ interface SavedAuthorities {
 }
 
 export class AuthoritiesProjection implements Projection<SavedAuthorities> {
-  readonly #authorities = new CategoryProjection('authority', authorityDecider);
+  readonly #authorities = new CategoryProjection('authority', caDecider);
   readonly #anchors = new CategoryProjection('anchor', trustAnchorDecider);
   /** Increases with every change, to invalidate data derived from anchors and CRLs. */
   revision = 0;
@@ -45,7 +45,7 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   }
 
   restore(saved: SavedAuthorities): void {
-    const authorities = saved.authorities.map(({ id, state, revoked }): [string, Authority] => [
+    const authorities = saved.authorities.map(({ id, state, revoked }): [string, CertificateAuthority] => [
       id,
       state.status === 'absent' ? state : { ...state, revoked: toLinkedList(revoked) },
     ]);
@@ -55,17 +55,18 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
   }
 
   *authorities(): Iterable<ActiveAuthority> {
-    for (const a of this.#authorities.byId.values()) if (a.status === 'active') yield a;
+    for (const authority of this.#authorities.byId.values())
+      if (authority.status === 'active') yield authority;
   }
 
   /** The active anchors: those that operators trust, and our own CAs. */
   *anchors(): Iterable<KnownAnchor> {
-    for (const a of this.#anchors.byId.values()) if (a.status === 'trusted') yield a;
+    for (const anchor of this.#anchors.byId.values()) if (anchor.status === 'trusted') yield anchor;
   }
 
   anchor(sha256: string): KnownAnchor | null {
-    const a = this.#anchors.byId.get(sha256);
-    return a && a.status !== 'absent' ? a : null;
+    const anchor = this.#anchors.byId.get(sha256);
+    return anchor && anchor.status !== 'absent' ? anchor : null;
   }
 }
 
@@ -80,28 +81,25 @@ const OFFLINE_CRL_WARNING_MS = 30 * DAY_MS; // Time to fetch the offline key.
 const CRL_WARNING_MS = 2 * DAY_MS; // CRLs are renewed four days before expiry, so something is wrong.
 const CA_WARNING_MS = 365 * DAY_MS; // By then, the certificates that it issues have been cut short for a year.
 
-export interface AuthorityConcern {
+export interface CaWarning {
   readonly code: 'authority-list-ending' | 'authority-list-incomplete' | 'authority-ending';
   readonly name: string;
   readonly untilMs: number;
 }
 
-export function authorityConcerns(
+export function listCaWarnings(
   authorities: Pick<AuthoritiesProjection, 'authorities'>,
   nowMs: number,
-): AuthorityConcern[] {
-  const all = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
-  const newest = new Set(new Map(all.map((item) => [item.facts.purpose, item])).values());
-  return all.flatMap((item) => [
-    ...crlConcerns(item, nowMs),
-    ...(newest.has(item) ? expiryConcerns(item, nowMs) : []),
+): CaWarning[] {
+  const unexpired = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
+  const newest = new Set(new Map(unexpired.map((ca) => [ca.facts.purpose, ca])).values());
+  return unexpired.flatMap((ca) => [
+    ...crlWarnings(ca, nowMs),
+    ...(newest.has(ca) ? expiryWarnings(ca, nowMs) : []),
   ]);
 }
 
-function crlConcerns(
-  { facts, crl, crlIsDue, keyIsAway }: ActiveAuthority,
-  nowMs: number,
-): AuthorityConcern[] {
+function crlWarnings({ facts, crl, crlIsDue, keyIsAway }: ActiveAuthority, nowMs: number): CaWarning[] {
   if (!crl) return [];
   const details = { name: facts.subject, untilMs: crl.nextUpdate };
   if (keyIsAway && crlIsDue) return [{ code: 'authority-list-incomplete', ...details }];
@@ -109,7 +107,7 @@ function crlConcerns(
   return crl.nextUpdate < nowMs + warningMs ? [{ code: 'authority-list-ending', ...details }] : [];
 }
 
-function expiryConcerns({ facts }: ActiveAuthority, nowMs: number): AuthorityConcern[] {
+function expiryWarnings({ facts }: ActiveAuthority, nowMs: number): CaWarning[] {
   if (facts.notAfter >= nowMs + CA_WARNING_MS) return [];
   return [{ code: 'authority-ending', name: facts.subject, untilMs: facts.notAfter }];
 }

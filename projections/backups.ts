@@ -15,14 +15,14 @@ export interface NamedRun extends BackupRun {
   readonly name: string;
 }
 
-interface Saved {
+interface BackupsState {
   readonly planned: PlannedBackups | null;
   /** Newest first. */
   readonly runs: readonly NamedRun[];
 }
 
-export class BackupsProjection extends StateProjection<Saved> {
-  protected state: Saved = { planned: null, runs: [] };
+export class BackupsProjection extends StateProjection<BackupsState> {
+  protected state: BackupsState = { planned: null, runs: [] };
 
   apply(event: RecordedEvent): void {
     const { planned, runs } = this.state;
@@ -31,13 +31,13 @@ export class BackupsProjection extends StateProjection<Saved> {
     }
     const name = streamId(event, BACKUP_STREAMS);
     if (name === null) return;
-    const at = runs.findIndex((run) => run.name === name);
-    const run = evolve(backupDecider, runs[at] ?? null, event);
+    const index = runs.findIndex((run) => run.name === name);
+    const run = evolve(backupDecider, runs[index] ?? null, event);
     if (!run) return;
-    if (at >= 0) this.state = { planned, runs: runs.with(at, { ...run, name }) };
+    if (index >= 0) this.state = { planned, runs: runs.with(index, { ...run, name }) };
     else {
       const tested = this.lastTested(run.gateway);
-      const dropped = this.of(run.gateway).slice(RUNS_MAX - 1);
+      const dropped = this.listByGateway(run.gateway).slice(RUNS_MAX - 1);
       const retained = runs.filter((item) => item === tested || !dropped.includes(item));
       this.state = { planned, runs: [{ ...run, name }, ...retained] };
     }
@@ -52,12 +52,12 @@ export class BackupsProjection extends StateProjection<Saved> {
     return this.state.runs;
   }
 
-  of(gateway: string): NamedRun[] {
+  listByGateway(gateway: string): NamedRun[] {
     return this.state.runs.filter((run) => run.gateway === gateway);
   }
 
   /** The newest backup that has been restored successfully. */
   lastTested(gateway: string): NamedRun | null {
-    return this.of(gateway).find(hasPassed) ?? null;
+    return this.listByGateway(gateway).find(hasPassed) ?? null;
   }
 }

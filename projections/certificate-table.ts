@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
-import type { Certificate, CertificateFacts } from '#domain/pki/certificates/certificate.ts';
+import type { Certificate, CertificateDetails } from '#domain/pki/certificates/certificate.ts';
 import { StoredCertificate, type TextStore } from './text-store.ts';
 
 // Rows of short strings are packed into one buffer: there is no per-string overhead, and hex fingerprints take half the
@@ -19,7 +19,7 @@ const HEX = /^(?:[0-9a-f]{2})*$/;
  * Row layout: the number of strings; the fingerprints' size in bytes (doubled, plus one if they are hex-decoded); the
  * other strings' size; each string's length; then the fingerprints and the other strings, concatenated.
  */
-class PackedTexts {
+class PackedStrings {
   #bytes = Buffer.alloc(BYTES_MIN);
   #used = 0;
 
@@ -86,10 +86,10 @@ export type CertificateRow = Exclude<Certificate, { status: 'absent' }> & {
 
 /** The fields that thousands of rows share, stored once. */
 type SharedFields = Pick<CertificateRow, 'status' | 'origin' | 'authorityId' | 'trust' | 'importedBy'> &
-  Pick<CertificateFacts, 'issuer' | 'usages'>;
+  Pick<CertificateDetails, 'issuer' | 'usages'>;
 
 /** The fields that few rows have. */
-interface SparseFields extends Pick<CertificateRow, 'revocation'>, Pick<CertificateFacts, 'keyId'> {
+interface SparseFields extends Pick<CertificateRow, 'revocation'>, Pick<CertificateDetails, 'keyId'> {
   /** Kept in memory for CAs, because path building reads them all. */
   readonly der: string | null;
 }
@@ -119,7 +119,7 @@ const NUMBERS_PER_ROW = 7;
 export class CertificateTable {
   #texts: TextStore;
   /** Per row: fingerprint, public key digest, serial number, subject, addresses. */
-  readonly #names = new PackedTexts();
+  readonly #names = new PackedStrings();
   #numbers = new Float64Array(NUMBERS_PER_ROW * ROWS_MIN);
   #sharedFields: SharedFields[] = [];
   readonly #sharedFieldIndexes = new Map<string, number>();
@@ -139,37 +139,37 @@ export class CertificateTable {
   }
 
   /** Returns the new row's index. */
-  add(known: CertificateRow): number {
-    const { sha256, publicKeySha256, serial, subject, addresses, usages, keyId, der } = known.facts;
+  add(certificate: CertificateRow): number {
+    const { sha256, publicKeySha256, serial, subject, addresses, usages, keyId, der } = certificate.facts;
     const row = this.#size++;
     if (this.#numbers.length < this.#size * NUMBERS_PER_ROW) {
       const grown = new Float64Array(this.#numbers.length * 2);
       grown.set(this.#numbers);
       this.#numbers = grown;
     }
-    const isAuthority = usages.includes('ca');
-    this.#set(row, 'notBefore', known.facts.notBefore);
-    this.#set(row, 'notAfter', known.facts.notAfter);
+    const isCa = usages.includes('ca');
+    this.#set(row, 'notBefore', certificate.facts.notBefore);
+    this.#set(row, 'notAfter', certificate.facts.notAfter);
     this.#set(row, 'names', this.#names.add([sha256, publicKeySha256, serial], [subject, ...addresses]));
-    this.#set(row, 'text', isAuthority ? -1 : this.#texts.put(der));
-    if (keyId !== null || isAuthority)
-      this.#sparseFields.set(row, { revocation: null, keyId, der: isAuthority ? der : null });
-    this.change(row, known);
+    this.#set(row, 'text', isCa ? -1 : this.#texts.put(der));
+    if (keyId !== null || isCa)
+      this.#sparseFields.set(row, { revocation: null, keyId, der: isCa ? der : null });
+    this.update(row, certificate);
     return row;
   }
 
   /** Updates a row's state. The certificate's contents never change. */
-  change(row: number, known: CertificateRow): void {
-    this.#set(row, 'firstPosition', Number(known.firstPosition));
-    this.#set(row, 'trustSince', known.trustSince);
-    this.#set(row, 'kind', this.#internSharedFields(known));
-    const { revocation } = known;
+  update(row: number, certificate: CertificateRow): void {
+    this.#set(row, 'firstPosition', Number(certificate.firstPosition));
+    this.#set(row, 'trustSince', certificate.trustSince);
+    this.#set(row, 'kind', this.#internSharedFields(certificate));
+    const { revocation } = certificate;
     if (revocation !== null)
       this.#sparseFields.set(row, { ...(this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS), revocation });
   }
 
   at(row: number): CertificateRow {
-    const { issuer, usages, ...kind } = this.#sharedFields[this.#get(row, 'kind')]!;
+    const { issuer, usages, ...shared } = this.#sharedFields[this.#get(row, 'kind')]!;
     const { revocation, keyId, der } = this.#sparseFields.get(row) ?? NO_SPARSE_FIELDS;
     const names = this.#names.at(this.#get(row, 'names'));
     const [sha256, publicKeySha256, serial, subject] = names as [string, string, string, string];
@@ -186,7 +186,7 @@ export class CertificateTable {
       keyId,
     };
     return {
-      ...kind,
+      ...shared,
       facts:
         der === null ? new StoredCertificate(facts, this.#texts, this.#get(row, 'text')) : { ...facts, der },
       trustSince: this.#get(row, 'trustSince'),
@@ -208,7 +208,8 @@ export class CertificateTable {
     this.#size = numbers.length / NUMBERS_PER_ROW;
     this.#sharedFields = [...kinds];
     this.#sharedFieldIndexes.clear();
-    for (const [number, kind] of kinds.entries()) this.#sharedFieldIndexes.set(JSON.stringify(kind), number);
+    for (const [number, shared] of kinds.entries())
+      this.#sharedFieldIndexes.set(JSON.stringify(shared), number);
     this.#sparseFields = new Map(rare);
   }
 
@@ -222,7 +223,11 @@ export class CertificateTable {
 
   #internSharedFields({ status, origin, authorityId, trust, importedBy, facts }: CertificateRow): number {
     const { issuer, usages } = facts;
-    const kind = { status, origin, authorityId, trust, importedBy, issuer, usages };
-    return memoised(this.#sharedFieldIndexes, JSON.stringify(kind), () => this.#sharedFields.push(kind) - 1);
+    const shared = { status, origin, authorityId, trust, importedBy, issuer, usages };
+    return memoised(
+      this.#sharedFieldIndexes,
+      JSON.stringify(shared),
+      () => this.#sharedFields.push(shared) - 1,
+    );
   }
 }

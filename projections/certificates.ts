@@ -30,7 +30,7 @@ const isBlocked = ({ status, trust }: KnownCertificate): boolean =>
   status === 'revoked' || trust === 'distrusted';
 
 export class CertificatesProjection implements Projection<SavedCertificates> {
-  readonly #all: CertificateTable;
+  readonly #table: CertificateTable;
   readonly #byFingerprint = new RowIndex();
   readonly #byKey = new RowIndex();
   readonly #byAddress = new RowIndex();
@@ -46,19 +46,19 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   #authorityCache: readonly KnownCertificate[] | null = null;
 
   constructor(texts: TextStore) {
-    this.#all = new CertificateTable(texts);
+    this.#table = new CertificateTable(texts);
   }
 
   /** Call before restoring rows that refer to another store. */
   useTexts(texts: TextStore): void {
-    this.#all.useTexts(texts);
+    this.#table.useTexts(texts);
   }
 
   apply(event: RecordedEvent): void {
     const id = streamId(event, 'certificate');
     if (id === null) return;
-    const row = this.#rowOf(id);
-    const before = row === null ? null : this.#all.at(row);
+    const row = this.#findRow(id);
+    const before = row === null ? null : this.#table.at(row);
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (change.type === 'CertificateErased') {
       if (row !== null) this.#erased.add(row);
@@ -77,16 +77,16 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       // received.
       const isReimport = change.type === 'CertificateImported' && isOnlyInDirectory(before);
       const { firstPosition, importedBy } = isReimport ? arrival : before;
-      this.#all.change(row, { ...after, facts: before.facts, firstPosition, importedBy });
+      this.#table.update(row, { ...after, facts: before.facts, firstPosition, importedBy });
     } else {
-      const known = { ...after, ...arrival };
-      this.#addToIndexes(this.#all.add(known), known);
+      const certificate = { ...after, ...arrival };
+      this.#addToIndexes(this.#table.add(certificate), certificate);
     }
   }
 
-  #rowOf(sha256: string): number | null {
+  #findRow(sha256: string): number | null {
     const matches = (row: number): boolean => {
-      const { facts, origin } = this.#all.at(row);
+      const { facts, origin } = this.#table.at(row);
       return facts.sha256 === sha256 && (origin === 'own-ca' || !this.#erased.has(row));
     };
     return this.#byFingerprint.findLast(sha256, matches);
@@ -99,10 +99,10 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     if (usages.includes('ca')) this.#authorities.add(row);
     for (const address of new Set(addresses.map((item) => item.toLowerCase()))) {
       const matches = (other: number): boolean =>
-        !this.#erased.has(other) && hasAddress(this.#all.at(other), address);
+        !this.#erased.has(other) && hasAddress(this.#table.at(other), address);
       const last = this.#byAddress.findLast(address, matches);
       if (last === null) this.#contested.delete(address);
-      else if (this.#all.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
+      else if (this.#table.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
       if (origin === 'changed-key') this.#contested.add(address); // The other key may be an OpenPGP key.
       this.#byAddress.add(address, row);
     }
@@ -110,7 +110,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   save(): SavedCertificates {
     return {
-      all: this.#all.save(),
+      all: this.#table.save(),
       indexes: this.#indexes.map((index) => index.save()),
       authorities: this.#authorities,
       contested: this.#contested,
@@ -119,8 +119,8 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   restore({ all, indexes, authorities, contested, erased }: SavedCertificates): void {
-    this.#all.restore(all);
-    for (const [at, index] of this.#indexes.entries()) index.restore(indexes[at]!);
+    this.#table.restore(all);
+    for (const [position, index] of this.#indexes.entries()) index.restore(indexes[position]!);
     this.#authorities = new Set(authorities);
     this.#authorityCache = null;
     this.#contested = new Set(contested);
@@ -129,52 +129,58 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
 
   /** An erased person's certificate is returned only if it is revoked or distrusted, and has no contents. */
   get(sha256: string): KnownCertificate | null {
-    const row = this.#rowOf(sha256);
-    const known = row === null ? null : this.#all.at(row);
-    return known && (isBlocked(known) || !isBlankCertificate(known.facts)) ? known : null;
+    const row = this.#findRow(sha256);
+    const certificate = row === null ? null : this.#table.at(row);
+    return certificate && (isBlocked(certificate) || !isBlankCertificate(certificate.facts))
+      ? certificate
+      : null;
   }
 
   /** Like `get`, but only a certificate that can be shown. */
-  withContents(sha256: string): KnownCertificate | null {
-    const known = this.get(sha256);
-    return known && !isBlankCertificate(known.facts) ? known : null;
+  getWithContents(sha256: string): KnownCertificate | null {
+    const certificate = this.get(sha256);
+    return certificate && !isBlankCertificate(certificate.facts) ? certificate : null;
   }
 
   /** The revoked and distrusted certificates of erased people that had this public key. */
-  blankOfKey(publicKeySha256: string): KnownCertificate[] {
+  listErasedByKey(publicKeySha256: string): KnownCertificate[] {
     return this.#byKey
-      .of(publicKeySha256)
-      .map((row) => this.#all.at(row))
-      .filter((known) => known.facts.publicKeySha256 === publicKeySha256)
-      .filter((known) => isBlocked(known) && isBlankCertificate(known.facts));
+      .candidates(publicKeySha256)
+      .map((row) => this.#table.at(row))
+      .filter((certificate) => certificate.facts.publicKeySha256 === publicKeySha256)
+      .filter((certificate) => isBlocked(certificate) && isBlankCertificate(certificate.facts));
   }
 
   /** Whether a certificate from our own CA is still known but no longer listed. */
   isErased(sha256: string): boolean {
-    const row = this.#rowOf(sha256);
+    const row = this.#findRow(sha256);
     return row !== null && this.#erased.has(row);
   }
 
   /** The certificates for this address, in the order they became known, excluding those that are `isOnlyInDirectory`. */
-  ofAddress(address: string): KnownCertificate[] {
-    return this.withAddress(address).filter((known) => !isOnlyInDirectory(known));
+  listByAddress(address: string): KnownCertificate[] {
+    return this.listAllByAddress(address).filter((certificate) => !isOnlyInDirectory(certificate));
   }
 
-  /** Like `ofAddress`, but including those that are only in a directory. */
-  withAddress(address: string): KnownCertificate[] {
+  /** Like `listByAddress`, but including those that are only in a directory. */
+  listAllByAddress(address: string): KnownCertificate[] {
     const lower = address.toLowerCase();
-    return this.#known(this.#byAddress.of(lower)).filter((known) => hasAddress(known, lower));
+    return this.#loadVisible(this.#byAddress.candidates(lower)).filter((certificate) =>
+      hasAddress(certificate, lower),
+    );
   }
 
   /** The certificates for a public key (hex SHA-256 of its SubjectPublicKeyInfo), excluding those that are `isOnlyInDirectory`. */
-  ofKey(publicKeySha256: string): KnownCertificate[] {
-    const known = this.#known(this.#byKey.of(publicKeySha256));
-    return known.filter((item) => item.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(item));
+  listByKey(publicKeySha256: string): KnownCertificate[] {
+    const certificates = this.#loadVisible(this.#byKey.candidates(publicKeySha256));
+    return certificates.filter(
+      (item) => item.facts.publicKeySha256 === publicKeySha256 && !isOnlyInDirectory(item),
+    );
   }
 
   /** CA certificates, candidates for path building. */
   authorities(): readonly KnownCertificate[] {
-    this.#authorityCache ??= this.#known([...this.#authorities]);
+    this.#authorityCache ??= this.#loadVisible([...this.#authorities]);
     return this.#authorityCache;
   }
 
@@ -184,23 +190,23 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   *all(): Iterable<KnownCertificate> {
-    for (let row = 0; row < this.#all.size; row++) {
-      const known = this.#erased.has(row) ? null : this.#all.at(row);
-      if (known && !isBlankCertificate(known.facts)) yield known;
+    for (let row = 0; row < this.#table.size; row++) {
+      const certificate = this.#erased.has(row) ? null : this.#table.at(row);
+      if (certificate && !isBlankCertificate(certificate.facts)) yield certificate;
     }
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#table.size;
   }
 
   /** Addresses a public key is recorded for. */
-  addressesOfKey(publicKeySha256: string): string[] {
-    return [...new Set(this.ofKey(publicKeySha256).flatMap(({ facts }) => facts.addresses))];
+  listAddressesByKey(publicKeySha256: string): string[] {
+    return [...new Set(this.listByKey(publicKeySha256).flatMap(({ facts }) => facts.addresses))];
   }
 
-  #known(rows: readonly number[]): KnownCertificate[] {
-    const known = rows.filter((row) => !this.#erased.has(row)).map((row) => this.#all.at(row));
-    return known.filter(({ facts }) => !isBlankCertificate(facts));
+  #loadVisible(rows: readonly number[]): KnownCertificate[] {
+    const certificates = rows.filter((row) => !this.#erased.has(row)).map((row) => this.#table.at(row));
+    return certificates.filter(({ facts }) => !isBlankCertificate(facts));
   }
 }

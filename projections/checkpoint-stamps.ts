@@ -2,7 +2,7 @@
 
 import {
   STAMPS_STREAM,
-  type Stamps,
+  type StampsState,
   stampIntervalSetting,
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
@@ -11,7 +11,7 @@ import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 interface SavedStamps {
   readonly everyMinutes: number | null;
-  readonly stamps: Stamps;
+  readonly stamps: StampsState;
   readonly lastChange: bigint;
 }
 

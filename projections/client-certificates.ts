@@ -16,7 +16,7 @@ import { type RecordedEvent, streamId } from './recorded-event.ts';
 /** Primary address → hex SHA-256 digests of certificates. */
 type Holders = Map<string, readonly string[]>;
 
-const NOBODY: Holders = new Map();
+const NO_HOLDERS: Holders = new Map();
 
 export class ClientCertificatesProjection extends TableProjection<Holders> {
   apply(event: RecordedEvent): void {
@@ -45,13 +45,13 @@ export class ClientCertificatesProjection extends TableProjection<Holders> {
 
   /** `directory` is the directory's key. */
   holders(directory: string): ReadonlyMap<string, readonly string[]> {
-    return this.rows.get(directory) ?? NOBODY;
+    return this.rows.get(directory) ?? NO_HOLDERS;
   }
 
   /** The certificates of the user whom `lists` identify by this address. An address shared by several users has none. */
-  of(address: string, lists: Pick<DirectoryProjection, 'personOf'>): string[] {
+  listByAddress(address: string, lists: Pick<DirectoryProjection, 'findPrimaryAddress'>): string[] {
     if (this.rows.size === 0) return [];
-    const primary = lists.personOf(address) ?? entryKey(address);
+    const primary = lists.findPrimaryAddress(address) ?? entryKey(address);
     return [...this.rows.values()].flatMap((holders) => holders.get(primary) ?? []);
   }
 }

@@ -15,7 +15,7 @@ export interface NamedCloudServer extends KnownCloudServer {
 
 export class CloudServersProjection extends CategoryProjection<CloudServer> {
   /** Mail domain → the server that its mail is routed back to. */
-  #mailboxes = new Map<string, string>();
+  #serverByDomain = new Map<string, string>();
 
   constructor() {
     super('cloud-server', cloudServerDecider);
@@ -23,13 +23,13 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
 
   override apply(event: RecordedEvent): boolean {
     const applied = super.apply(event);
-    if (applied) this.#indexMailboxes();
+    if (applied) this.#indexDomains();
     return applied;
   }
 
   override restore(saved: ReadonlyMap<string, CloudServer>): void {
     super.restore(saved);
-    this.#indexMailboxes();
+    this.#indexDomains();
   }
 
   get(name: string): NamedCloudServer | null {
@@ -43,19 +43,19 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
   }
 
   /** Whether mail is returned to at least one server. */
-  get takesMail(): boolean {
-    return this.#mailboxes.size > 0;
+  get hasReturnRoutes(): boolean {
+    return this.#serverByDomain.size > 0;
   }
 
   /** The server that hosts this address's mailbox, if mail is returned to it. */
-  mailboxesOf(address: string): string | null {
-    return this.#mailboxes.get(domainOf(address).toLowerCase()) ?? null;
+  findMailboxServer(address: string): string | null {
+    return this.#serverByDomain.get(domainOf(address).toLowerCase()) ?? null;
   }
 
-  #indexMailboxes(): void {
-    const open = this.all().filter(({ returns }) => returns);
-    this.#mailboxes = new Map(
-      open.flatMap(({ name, settings }) => settings.domains.map((domain) => [domain, name] as const)),
+  #indexDomains(): void {
+    const returning = this.all().filter(({ returns }) => returns);
+    this.#serverByDomain = new Map(
+      returning.flatMap(({ name, settings }) => settings.domains.map((domain) => [domain, name] as const)),
     );
   }
 }

@@ -18,7 +18,7 @@ interface SavedContact {
 export class ContactProjection implements Projection<SavedContact> {
   readonly #links = new CategoryProjection(UPLOAD_LINK, uploadLinkDecider);
   settings: ContactSettings = contactSetting.zero;
-  /** Whether visitors have ever been able to write. */
+  /** Whether visitors have ever been able to send a message. */
   wasEverOpen = false;
 
   apply(event: RecordedEvent): void {
@@ -43,7 +43,7 @@ export class ContactProjection implements Projection<SavedContact> {
   }
 
   /** The ids of the links from or to an address. */
-  linksOf(address: string): string[] {
+  listLinkIds(address: string): string[] {
     const key = addressKey(address);
     return [...this.links]
       .filter(([, { owner, issuedTo }]) => addressKey(owner) === key || addressKey(issuedTo) === key)
@@ -51,7 +51,7 @@ export class ContactProjection implements Projection<SavedContact> {
   }
 
   /** The mailboxes on a mail domain's contact page. */
-  mailboxesOf(domain: string): ContactMailbox[] {
+  listMailboxes(domain: string): ContactMailbox[] {
     return this.settings.mailboxes.filter(({ address }) => domainOf(addressKey(address)) === domain);
   }
 }

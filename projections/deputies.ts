@@ -1,28 +1,28 @@
 /** Delegations by absent user, including expired ones. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type Delegation, type DeputyState, deputyDecider } from '#domain/users/deputy.ts';
+import { type Delegation, type DelegationState, delegationDecider } from '#domain/users/deputy.ts';
 import { evolve, TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 interface Row {
-  readonly state: DeputyState;
+  readonly state: DelegationState;
   readonly atMs: number;
 }
 
-export class DeputiesProjection extends TableProjection<Row> {
+export class DelegationsProjection extends TableProjection<Row> {
   apply(event: RecordedEvent): void {
     const address = streamId(event, 'deputy');
     if (address === null) return;
-    this.rows.set(address, { state: evolve(deputyDecider, this.of(address), event), atMs: event.atMs });
+    this.rows.set(address, { state: evolve(delegationDecider, this.get(address), event), atMs: event.atMs });
   }
 
-  of(address: string): DeputyState {
+  get(address: string): DelegationState {
     return this.rows.get(addressKey(address))?.state ?? null;
   }
 
   /** When the delegation was last changed. */
-  namedAtMs(address: string): number {
+  changedAtMs(address: string): number {
     return this.rows.get(addressKey(address))?.atMs ?? 0;
   }
 

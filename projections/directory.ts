@@ -2,11 +2,16 @@
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { displayNameOf, idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
-import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
-import { type GroupPath, groupCycles, groupPaths, withAncestorGroups } from '#domain/users/nested-groups.ts';
-import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
+import { type DirectoryNames, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
+import { findDisplayName, isAddress, isGroupAddress, listEntryIds } from '#domain/users/aliases.ts';
+import { entryKey, type ListEntry, unpackEntries } from '#domain/users/list-entry.ts';
+import {
+  findGroupCycles,
+  findGroupPaths,
+  type GroupPath,
+  withAncestorGroups,
+} from '#domain/users/nested-groups.ts';
+import { type UserList, type UserListEvent, userListDecider } from '#domain/users/people-list.ts';
 import { TableProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
@@ -18,22 +23,23 @@ export interface Holder {
   readonly takenAtMs: number;
 }
 
-const addressesIn = ({ name, also }: ListEntry): string[] => [name, ...also].filter(isAddress).map(entryKey);
+const entryAddresses = ({ name, also }: ListEntry): string[] =>
+  [name, ...also].filter(isAddress).map(entryKey);
 
 /** `holders` is keyed by the address's `entryKey`. `before` is the entry being replaced. */
-function noteHolder(
+function recordHolder(
   holders: Map<string, Holder>,
   entry: ListEntry,
   before: ListEntry | undefined,
   atMs: number,
 ): void {
-  const ids = idsOf(entry);
+  const ids = listEntryIds(entry);
   if (ids.length === 0) return;
   const isSame = (others: readonly string[]): boolean => others.some((id) => ids.includes(id));
-  const previousAddresses = before && isSame(idsOf(before)) ? addressesIn(before) : [];
-  for (const address of addressesIn(entry)) {
-    const known = holders.get(address);
-    if (!known || isSame(known.ids)) holders.set(address, { ids, takenAtMs: known?.takenAtMs ?? 0 });
+  const previousAddresses = before && isSame(listEntryIds(before)) ? entryAddresses(before) : [];
+  for (const address of entryAddresses(entry)) {
+    const existing = holders.get(address);
+    if (!existing || isSame(existing.ids)) holders.set(address, { ids, takenAtMs: existing?.takenAtMs ?? 0 });
     // An address shared by several users does not change hands whenever one of them is updated.
     else if (!previousAddresses.includes(address)) holders.set(address, { ids, takenAtMs: atMs });
   }
@@ -44,25 +50,25 @@ class KeysByName {
   readonly #keys = new Map<string, string | string[]>();
 
   add(name: string, key: string): void {
-    const known = this.#keys.get(name);
-    if (known === undefined || known === key) this.#keys.set(name, key);
-    else if (typeof known === 'string') this.#keys.set(name, [known, key]);
-    else if (!known.includes(key)) known.push(key);
+    const existing = this.#keys.get(name);
+    if (existing === undefined || existing === key) this.#keys.set(name, key);
+    else if (typeof existing === 'string') this.#keys.set(name, [existing, key]);
+    else if (!existing.includes(key)) existing.push(key);
   }
 
   get(name: string): readonly string[] {
-    const known = this.#keys.get(name) ?? [];
-    return typeof known === 'string' ? [known] : known;
+    const existing = this.#keys.get(name) ?? [];
+    return typeof existing === 'string' ? [existing] : existing;
   }
 }
 
 /** Id → the addresses whose last and only holder was that account. */
-function addressesById(all: readonly ReadonlyMap<string, Holder>[]): KeysByName {
+function indexAddressesById(all: readonly ReadonlyMap<string, Holder>[]): KeysByName {
   const found = new KeysByName();
   for (const holders of all) {
     for (const [address, { ids }] of holders) {
-      const [id, another] = ids;
-      if (id !== undefined && another === undefined) found.add(id, address);
+      const [id, second] = ids;
+      if (id !== undefined && second === undefined) found.add(id, address);
     }
   }
   return found;
@@ -73,7 +79,7 @@ export type ListFilter = (list: string) => boolean;
 
 export interface ImportedList {
   readonly name: string;
-  readonly state: PeopleList;
+  readonly state: UserList;
   /** Keyed by the `entryKey` of their names. */
   readonly entries: Map<string, ListEntry>;
   /** The holder of every address that a connected directory has ever supplied, keyed by `entryKey`. */
@@ -90,7 +96,7 @@ interface Index {
   /** Alias (address, distinguished name or account) → keys of the entries that have it. */
   readonly also: KeysByName;
   /** `idKey` → current and former addresses. */
-  readonly held: KeysByName;
+  readonly byAccountId: KeysByName;
 }
 
 export class DirectoryProjection extends TableProjection<ImportedList> {
@@ -103,8 +109,8 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const id = streamId(event, 'people-list');
     if (id === null) return;
     const before = this.rows.get(id);
-    const change = decodeEvent<PeopleListEvent>(peopleListDecider, event);
-    const state = peopleListDecider.evolve(before?.state ?? peopleListDecider.zero, change);
+    const change = decodeEvent<UserListEvent>(userListDecider, event);
+    const state = userListDecider.evolve(before?.state ?? userListDecider.zero, change);
     const entries = before?.entries ?? new Map<string, ListEntry>();
     const holders = before?.holders ?? new Map<string, Holder>();
     let name = before?.name ?? id;
@@ -113,10 +119,10 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
       holders.clear();
     } else {
       name = change.list;
-      for (const gone of change.gone) entries.delete(entryKey(gone));
-      for (const entry of unpacked(change)) {
+      for (const removed of change.gone) entries.delete(entryKey(removed));
+      for (const entry of unpackEntries(change)) {
         const key = entryKey(entry.name);
-        if (change.directory !== undefined) noteHolder(holders, entry, entries.get(key), event.atMs);
+        if (change.directory !== undefined) recordHolder(holders, entry, entries.get(key), event.atMs);
         entries.set(key, entry);
       }
     }
@@ -146,22 +152,25 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   }
 
   /** The attributes and groups of a user. `addresses` are all the addresses of one user. */
-  about(addresses: readonly string[], isVisible?: ListFilter): PersonFacts {
+  getUserFacts(addresses: readonly string[], isVisible?: ListFilter): UserFacts {
     const lists = [...this.rows.values()].filter(({ name }) => isVisible?.(name) ?? true);
     if (lists.length === 0) return UNLISTED;
     const { entries, groups } = this.#lookUp(addresses, lists);
     if (entries.length === 0 && groups.length === 0) return UNLISTED;
-    const groupsOf = (key: string): string[] => this.#entriesOf(key, lists).flatMap((entry) => entry.groups);
-    return { attributes: mergeAttributes(entries), groups: withAncestorGroups(groups, groupsOf) };
+    const getParentGroups = (key: string): string[] =>
+      this.#findEntries(key, lists).flatMap((entry) => entry.groups);
+    return { attributes: mergeAttributes(entries), groups: withAncestorGroups(groups, getParentGroups) };
   }
 
-  /** The groups of `about`, each with its membership path. */
+  /** The groups of `getUserFacts`, each with its membership path. */
   groupPaths(addresses: readonly string[]): GroupPath[] {
-    return groupPaths(this.#lookUp(addresses).groups, this.#groupsOf);
+    return findGroupPaths(this.#lookUp(addresses).groups, this.#getParentGroups);
   }
 
   /** The lists that have data about this user, each with that data. */
-  listsWith(addresses: readonly string[]): { readonly list: ImportedList; readonly person: PersonFacts }[] {
+  findListsContaining(
+    addresses: readonly string[],
+  ): { readonly list: ImportedList; readonly person: UserFacts }[] {
     const { keys } = this.#lookUp(addresses);
     return this.lists().flatMap((list) => {
       const entries = keys.flatMap((key) => list.entries.get(key) ?? []);
@@ -179,15 +188,15 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     readonly entries: readonly ListEntry[];
     readonly groups: readonly string[];
   } {
-    const [{ also }, groups] = [this.#indexed(), this.#groupNames()];
+    const [{ also }, groups] = [this.#getIndex(), this.#groupNames()];
     const named = addresses
       .map(entryKey)
       .flatMap((key) => [key, ...also.get(key), ...this.#renamedFrom(key)]);
     const keys = [...new Set([...named, ...named.flatMap((key) => this.#formerNames(key))])];
-    const entries = keys.flatMap((key) => this.#entriesOf(key, lists));
+    const entries = keys.flatMap((key) => this.#findEntries(key, lists));
     // A group with its own address can be a recipient, like a user.
-    const own = keys.flatMap((key) => groups.get(key) ?? []);
-    return { keys, entries, groups: [...own, ...entries.flatMap((entry) => entry.groups)] };
+    const ownGroups = keys.flatMap((key) => groups.get(key) ?? []);
+    return { keys, entries, groups: [...ownGroups, ...entries.flatMap((entry) => entry.groups)] };
   }
 
   /**
@@ -195,20 +204,20 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
    * of date.
    */
   #renamedFrom(address: string): readonly string[] {
-    const ids = this.#holdersOf(address).flatMap((holder) => holder.ids);
+    const ids = this.#findHolders(address).flatMap((holder) => holder.ids);
     if (ids.length === 0 || this.#isAssigned(address, ({ directory }) => directory !== null)) return [];
-    return ids.flatMap((id) => this.peopleNamed(id));
+    return ids.flatMap((id) => this.findUsersByName(id));
   }
 
-  #holdersOf(address: string): Holder[] {
+  #findHolders(address: string): Holder[] {
     return [...this.rows.values()].flatMap(({ holders }) => holders.get(address) ?? []);
   }
 
-  /** Whether a user or group has the address in any list that `counts`. */
-  #isAssigned(address: string, counts: (list: ImportedList) => boolean): boolean {
-    const keys = [address, ...this.peopleNamed(address)];
+  /** Whether a user or group has the address in any list that passes the filter. */
+  #isAssigned(address: string, includeList: (list: ImportedList) => boolean): boolean {
+    const keys = [address, ...this.findUsersByName(address)];
     return this.lists()
-      .filter(counts)
+      .filter(includeList)
       .some(({ state, entries }) =>
         keys.some((key) => {
           const entry = entries.get(key);
@@ -220,45 +229,47 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
 
   /** This user's other addresses that appear in group lists, each of which was the primary one when its list was imported. */
   #formerNames(key: string): string[] {
-    const others = this.#entriesOf(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
+    const others = this.#findEntries(key).flatMap(({ also }) => also.filter(isAddress).map(entryKey));
     return others.filter(
-      (item) => this.#entriesOf(item).some((entry) => !isGroupAddress(entry)) && this.personOf(item) === key,
+      (item) =>
+        this.#findEntries(item).some((entry) => !isGroupAddress(entry)) &&
+        this.findPrimaryAddress(item) === key,
     );
   }
 
   /** The name of the entry for an address, or null if there is none or several. */
-  nameOf(address: string): string | null {
+  findEntryName(address: string): string | null {
     const key = entryKey(address);
-    const direct = this.#entriesOf(key).find((entry) => !isGroupAddress(entry))?.name;
-    const [only, another] = this.#indexed().also.get(key);
-    const isUnique = only !== undefined && another === undefined;
-    return direct ?? (isUnique ? (this.#entriesOf(only)[0]?.name ?? null) : null);
+    const direct = this.#findEntries(key).find((entry) => !isGroupAddress(entry))?.name;
+    const [only, second] = this.#getIndex().also.get(key);
+    const isUnique = only !== undefined && second === undefined;
+    return direct ?? (isUnique ? (this.#findEntries(only)[0]?.name ?? null) : null);
   }
 
   /** The display name of the one user who has this address. */
-  displayNameOf(address: string): string | null {
-    const entries = this.#entriesOf(this.personOf(address) ?? entryKey(address));
-    return entries.map(displayNameOf).find((name) => name !== null) ?? null;
+  getDisplayName(address: string): string | null {
+    const entries = this.#findEntries(this.findPrimaryAddress(address) ?? entryKey(address));
+    return entries.map(findDisplayName).find((name) => name !== null) ?? null;
   }
 
   /** The primary addresses of all users who have this alias. */
-  peopleNamed(key: string): readonly string[] {
-    return this.#indexed().also.get(entryKey(key));
+  findUsersByName(key: string): readonly string[] {
+    return this.#getIndex().also.get(entryKey(key));
   }
 
   /** The primary address of the one user who has this address. Group lists are ignored, since they may still have a former one. */
-  personOf(address: string): string | null {
+  findPrimaryAddress(address: string): string | null {
     const key = entryKey(address);
     for (const { state, entries } of this.rows.values())
       if (state.kind === 'people' && entries.has(key)) return key;
-    const [only = null, another] = this.#indexed().also.get(key);
-    return another === undefined ? only : null;
+    const [only = null, second] = this.#getIndex().also.get(key);
+    return second === undefined ? only : null;
   }
 
   /** All email addresses of the user with this address, or just the address if it identifies no single user. */
-  addressesOf(address: string): string[] {
-    const name = this.nameOf(address);
-    const aliases = name === null ? [] : this.#entriesOf(entryKey(name)).flatMap((entry) => entry.also);
+  listAddresses(address: string): string[] {
+    const name = this.findEntryName(address);
+    const aliases = name === null ? [] : this.#findEntries(entryKey(name)).flatMap((entry) => entry.also);
     return [address, ...(name === null ? [] : [name]), ...aliases].filter(isAddress);
   }
 
@@ -266,25 +277,25 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
    * The addresses of the same account, even a deleted one. Former addresses are included only if nobody else has had
    * them since.
    */
-  addressesOfAccount(address: string): { readonly present: string[]; readonly former: string[] } {
+  listAccountAddresses(address: string): { readonly present: string[]; readonly former: string[] } {
     const key = entryKey(address);
     const isFormer = (item: string): boolean =>
-      this.#holdersOf(item).length === 1 && !this.#isAssigned(item, () => true);
-    const [id, another] = this.#holdersOf(key).flatMap(({ ids }) => ids);
-    if (id === undefined || another !== undefined) return { present: [], former: [] };
-    const [name] = this.peopleNamed(id);
-    if (!isFormer(key) && this.personOf(key) !== name) return { present: [], former: [] };
+      this.#findHolders(item).length === 1 && !this.#isAssigned(item, () => true);
+    const [id, second] = this.#findHolders(key).flatMap(({ ids }) => ids);
+    if (id === undefined || second !== undefined) return { present: [], former: [] };
+    const [name] = this.findUsersByName(id);
+    if (!isFormer(key) && this.findPrimaryAddress(key) !== name) return { present: [], former: [] };
     return {
-      present: name === undefined ? [] : this.addressesOf(name),
-      former: this.#indexed().held.get(id).filter(isFormer),
+      present: name === undefined ? [] : this.listAddresses(name),
+      former: this.#getIndex().byAccountId.get(id).filter(isFormer),
     };
   }
 
   /** When a directory reassigned this address to another account. 0 if it never did, or if several users share it. */
   takenAtMs(address: string): number {
     const key = entryKey(address);
-    if (this.peopleNamed(key).length > 1) return 0;
-    return Math.max(0, ...this.#holdersOf(key).map(({ takenAtMs }) => takenAtMs));
+    if (this.findUsersByName(key).length > 1) return 0;
+    return Math.max(0, ...this.#findHolders(key).map(({ takenAtMs }) => takenAtMs));
   }
 
   isGroup(name: string): boolean {
@@ -294,24 +305,25 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
   names(): DirectoryNames {
     if (this.#names) return this.#names;
     const groups = this.#groupNames();
-    const people: ListEntry[] = [];
+    const users: ListEntry[] = [];
     for (const { entries } of this.lists())
-      for (const [key, entry] of entries) if (!groups.has(key) && !isGroupAddress(entry)) people.push(entry);
+      for (const [key, entry] of entries) if (!groups.has(key) && !isGroupAddress(entry)) users.push(entry);
     this.#names = {
-      groups: withAncestorGroups(directGroups(people), this.#groupsOf),
-      attributes: mergeAttributes(people),
+      groups: withAncestorGroups(directGroups(users), this.#getParentGroups),
+      attributes: mergeAttributes(users),
     };
     return this.#names;
   }
 
   /** The membership cycles among groups. */
   cycles(): string[][] {
-    return groupCycles(this.#groupNames().values(), this.#groupsOf);
+    return findGroupCycles(this.#groupNames().values(), this.#getParentGroups);
   }
 
-  readonly #groupsOf = (key: string): string[] => this.#entriesOf(key).flatMap(({ groups }) => groups);
+  readonly #getParentGroups = (key: string): string[] =>
+    this.#findEntries(key).flatMap(({ groups }) => groups);
 
-  #entriesOf(key: string, lists: readonly ImportedList[] = [...this.rows.values()]): ListEntry[] {
+  #findEntries(key: string, lists: readonly ImportedList[] = [...this.rows.values()]): ListEntry[] {
     return lists.flatMap(({ entries }) => entries.get(key) ?? []);
   }
 
@@ -324,14 +336,14 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     return groups;
   }
 
-  #indexed(): Index {
+  #getIndex(): Index {
     if (this.#index) return this.#index;
     const also = new KeysByName();
     for (const { entries } of this.rows.values()) {
       for (const [key, entry] of entries) for (const other of entry.also) also.add(entryKey(other), key);
     }
-    const held = addressesById([...this.rows.values()].map(({ holders }) => holders));
-    this.#index = { also, held };
+    const byAccountId = indexAddressesById([...this.rows.values()].map(({ holders }) => holders));
+    this.#index = { also, byAccountId };
     return this.#index;
   }
 }
@@ -346,8 +358,8 @@ function mergeAttributes(entries: readonly ListEntry[]): Record<string, string[]
   const found = new Map<string, Set<string>>();
   for (const { attributes } of entries) {
     for (const [name, values] of Object.entries(attributes)) {
-      const known = memoised(found, name, () => new Set<string>());
-      for (const value of values) known.add(value);
+      const existing = memoised(found, name, () => new Set<string>());
+      for (const value of values) existing.add(value);
     }
   }
   return Object.fromEntries([...found].map(([name, values]) => [name, [...values]]));

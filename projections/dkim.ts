@@ -24,8 +24,8 @@ export class DkimProjection implements Projection<SavedDkim> {
     this.version += 1;
   }
 
-  of(domain: string): DomainDkim {
-    return this.#domains.stateOf(domain);
+  get(domain: string): DomainDkim {
+    return this.#domains.getState(domain);
   }
 
   all(): Iterable<readonly [string, DomainDkim]> {
@@ -33,8 +33,8 @@ export class DkimProjection implements Projection<SavedDkim> {
   }
 
   /** Returns null if the domain does not sign. */
-  signingOf(domain: string): DkimKeys | null {
-    return this.of(domain).find(({ status }) => status === 'signing') ?? null;
+  getSigningKeys(domain: string): DkimKeys | null {
+    return this.get(domain).find(({ status }) => status === 'signing') ?? null;
   }
 
   save(): SavedDkim {

@@ -20,11 +20,11 @@ export interface ErasureRecord {
   readonly erased: ErasedAddress | null;
 }
 
-type Indexed = ErasedAddress & { readonly record: ErasureRecord };
+type IndexEntry = ErasedAddress & { readonly record: ErasureRecord };
 
 /** By address or pseudonym, oldest first. */
 export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]> {
-  #index: PseudonymIndex<Indexed> | null = null;
+  #index: PseudonymIndex<IndexEntry> | null = null;
 
   apply(event: RecordedEvent): void {
     const address = streamId(event, 'erasure');
@@ -35,8 +35,8 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
     const latest = underWay ?? previous;
     const erased = latest?.pseudonym ? { ...latest.pseudonym, untilMs: latest.at } : null;
     const { position, atMs, actor, reason } = event;
-    const ended = before.filter((item) => item.underWay === null);
-    this.rows.set(address, [...ended, { address, position, atMs, actor, reason, underWay, erased }]);
+    const completed = before.filter((item) => item.underWay === null);
+    this.rows.set(address, [...completed, { address, position, atMs, actor, reason, underWay, erased }]);
     this.#index = null;
   }
 
@@ -46,40 +46,40 @@ export class ErasuresProjection extends TableProjection<readonly ErasureRecord[]
   }
 
   /** The erasures of an address or with this pseudonym, oldest first. `address` must be an `addressKey`. */
-  of(address: string): ErasureRecord[] {
-    const byDigest = this.#indexed().of(address);
+  listByAddress(address: string): ErasureRecord[] {
+    const byDigest = this.#getIndex().findByAddress(address);
     const all = new Set([...(this.rows.get(address) ?? []), ...byDigest.map(({ record }) => record)]);
     return [...all].sort((a, b) => Number(a.position - b.position));
   }
 
   /** Returns null if the address was never erased. */
-  lastOf(address: string): ErasureRecord | null {
-    return this.of(address).at(-1) ?? null;
+  findLatest(address: string): ErasureRecord | null {
+    return this.listByAddress(address).at(-1) ?? null;
   }
 
-  /** The names under which the log keeps what this address has left behind. */
-  pseudonymsOf(address: string): string[] {
-    return this.#indexed()
-      .covering(address)
+  /** The pseudonyms under which the log keeps this address's remaining data. */
+  listPseudonyms(address: string): string[] {
+    return this.#getIndex()
+      .findCovering(address)
       .map((erased) => pseudonymFor(erased, address));
   }
 
   /** Whether a value from that time contains an address that has been erased since. */
   covers(value: unknown, atMs: number): boolean {
     const isErased = (address: string): boolean =>
-      this.#indexed()
-        .covering(address)
+      this.#getIndex()
+        .findCovering(address)
         .some(({ untilMs }) => atMs <= untilMs);
-    const without = (text: string): string =>
+    const removeErased = (text: string): string =>
       replaceAddresses(text, (address) => (isErased(address) ? '' : null));
-    return this.rows.size > 0 && someString(value, (text) => without(text) !== text);
+    return this.rows.size > 0 && someString(value, (text) => removeErased(text) !== text);
   }
 
   all(): ErasureRecord[] {
     return [...this.rows.values()].flat();
   }
 
-  #indexed(): PseudonymIndex<Indexed> {
+  #getIndex(): PseudonymIndex<IndexEntry> {
     this.#index ??= new PseudonymIndex(
       this.all().flatMap((record) => (record.erased ? [{ ...record.erased, record }] : [])),
     );

@@ -8,8 +8,8 @@ import {
   type ExternalIssuerEvent,
   type ExternalIssuers,
   externalIssuersDecider,
+  findIssuerForRequest,
   issuerId,
-  issuerOfRequest,
 } from '#domain/pki/certificates/external-issuers.ts';
 import {
   type ExternalRequest,
@@ -21,9 +21,9 @@ import {
   type ExternalRevocation,
   externalRevocationDecider,
 } from '#domain/pki/certificates/external-revocation.ts';
-import { type PersonEvent, personDecider } from '#domain/users/person.ts';
+import { type UserEvent, userDecider } from '#domain/users/person.ts';
 import { evolve } from './folds.ts';
-import type { PeopleProjection } from './people.ts';
+import type { UsersProjection } from './people.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
 /** A certificate that an external issuer issued at our request. */
@@ -60,9 +60,9 @@ interface SavedIssuing {
 }
 
 const NO_ORDERS: OrderCounts = { month: '', orders: 0, unusable: 0 };
-const NOBODY = ''; // Holds the certificates of erased users.
+const ERASED_HOLDER = ''; // Holds the certificates of erased users.
 
-const monthOf = (at: Instant): string => new Date(at).toISOString().slice(0, 7);
+const toMonth = (at: Instant): string => new Date(at).toISOString().slice(0, 7);
 
 export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   issuers: ExternalIssuers = externalIssuersDecider.zero;
@@ -70,13 +70,13 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   /** By `issuerId`. Kept when an issuer is removed, so that reconnecting does not reset its limit. */
   readonly #counts = new Map<string, OrderCounts>();
   /** By the user's current address. */
-  readonly #held = new Map<string, readonly OrderedCertificate[]>();
+  readonly #certificatesByHolder = new Map<string, readonly OrderedCertificate[]>();
   readonly #revocations = new Map<string, ExternalRevocation>();
-  readonly #people: Pick<PeopleProjection, 'stateOf'>;
+  readonly #users: Pick<UsersProjection, 'getState'>;
 
-  /** `people` must get each event first. */
-  constructor(people: Pick<PeopleProjection, 'stateOf'>) {
-    this.#people = people;
+  /** `users` must get each event first. */
+  constructor(users: Pick<UsersProjection, 'getState'>) {
+    this.#users = users;
   }
 
   apply(event: RecordedEvent): void {
@@ -84,10 +84,11 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     const address = streamId(event, 'external-request');
     if (address !== null) this.#applyRequest(address, decodeEvent(externalRequestDecider, event));
     const user = streamId(event, 'person');
-    if (user !== null && this.#held.has(user)) this.#applyPerson(user, decodeEvent(personDecider, event));
+    if (user !== null && this.#certificatesByHolder.has(user))
+      this.#applyUser(user, decodeEvent(userDecider, event));
     const sha256 = streamId(event, 'external-revocation');
     if (sha256 !== null)
-      this.#revocations.set(sha256, evolve(externalRevocationDecider, this.revocationOf(sha256), event));
+      this.#revocations.set(sha256, evolve(externalRevocationDecider, this.getRevocation(sha256), event));
   }
 
   #applyIssuer(event: RecordedEvent): void {
@@ -95,85 +96,91 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     this.issuers = externalIssuersDecider.evolve(this.issuers, change);
     const counts = this.#counts.get(issuerId(change));
     if (counts) this.#counts.set(issuerId(change), { ...counts, unusable: 0 });
-    for (const holder of this.#held.keys())
-      this.#change(holder, (item) => {
-        const issuer = issuerOfRequest(this.issuers, item.address, item);
+    for (const holder of this.#certificatesByHolder.keys())
+      this.#updateCertificates(holder, (item) => {
+        const issuer = findIssuerForRequest(this.issuers, item.address, item);
         return issuer ? { autoRevoke: issuer.autoRevoke === true } : {};
       });
   }
 
   #applyRequest(address: string, change: ExternalRequestEvent): void {
-    const before = this.requestOf(address);
+    const before = this.getRequest(address);
     if (change.type === 'ExternalRequestErased') {
       const left = { at: change.at, account: null };
-      this.#change(address, (item) => ({ address: item.address.slice(item.address.lastIndexOf('@')), left }));
-      this.#move(address, NOBODY);
+      this.#updateCertificates(address, (item) => ({
+        address: item.address.slice(item.address.lastIndexOf('@')),
+        left,
+      }));
+      this.#move(address, ERASED_HOLDER);
       this.#requests.delete(address);
       return;
     }
     const after = externalRequestDecider.evolve(before, change);
     this.#requests.set(address, after);
     if (after.status === 'none') return;
-    const issuer = issuerOfRequest(this.issuers, address, after);
-    if (issuer) this.#count(issuer, before, change);
+    const issuer = findIssuerForRequest(this.issuers, address, after);
+    if (issuer) this.#updateCounts(issuer, before, change);
     if (change.type !== 'ExternalRequestAnswered' || before.status !== 'waiting') return;
     const { certificate: sha256, notAfter, at } = change;
     const origin = { address, issuer: before.issuer, group: before.group };
     const ordered = { sha256, ...origin, at, notAfter, autoRevoke: issuer?.autoRevoke === true, left: null };
-    const others = this.heldBy(address).filter((item) => item.notAfter > at && item.sha256 !== sha256);
-    this.#held.set(address, [...others, ordered]);
-    if (this.#people.stateOf(address).status === 'removed') this.#leave(address, at);
+    const others = this.listByHolder(address).filter((item) => item.notAfter > at && item.sha256 !== sha256);
+    this.#certificatesByHolder.set(address, [...others, ordered]);
+    if (this.#users.getState(address).status === 'removed') this.#markLeft(address, at);
   }
 
-  #count(issuer: ExternalIssuer, before: ExternalRequest, change: ExternalRequestEvent): void {
+  #updateCounts(issuer: ExternalIssuer, before: ExternalRequest, change: ExternalRequestEvent): void {
     const counts = this.#counts.get(issuerId(issuer)) ?? NO_ORDERS;
     const update = (fields: Partial<OrderCounts>) =>
       this.#counts.set(issuerId(issuer), { ...counts, ...fields });
     if (change.type === 'ExternallyRequested') {
       // A gateway whose clock is behind must not start the count again.
-      const month = [counts.month, monthOf(change.at)].sort()[1]!;
+      const month = [counts.month, toMonth(change.at)].sort()[1]!;
       update({ month, orders: month === counts.month ? counts.orders + 1 : 1 });
     } else if (change.type === 'ExternalRequestAnswered') update({ unusable: 0 });
     else if (change.type === 'ExternalRequestRefused' && before.status === 'waiting') {
       if (isUnusable(change)) update({ unusable: counts.unusable + 1 });
-      else if (monthOf(before.since) === counts.month) update({ orders: Math.max(0, counts.orders - 1) });
+      else if (toMonth(before.since) === counts.month) update({ orders: Math.max(0, counts.orders - 1) });
     }
   }
 
-  #applyPerson(address: string, change: PersonEvent): void {
+  #applyUser(address: string, change: UserEvent): void {
     const { at } = change;
-    if (change.type === 'PersonRemoved' || change.type === 'PersonRetired') this.#leave(address, at);
+    if (change.type === 'PersonRemoved' || change.type === 'PersonRetired') this.#markLeft(address, at);
     if (change.type !== 'PersonEnrolled') return;
     // Unless the directory restores the same account, the address may now belong to someone else.
-    this.#change(address, ({ left }) => ({
+    this.#updateCertificates(address, ({ left }) => ({
       left: left && (left.account === change.link?.id ? null : { at: left.at, account: null }),
     }));
   }
 
-  #leave(address: string, at: Instant): void {
-    const person = this.#people.stateOf(address);
-    const retired = person.status === 'removed' ? person.retired : undefined;
+  #markLeft(address: string, at: Instant): void {
+    const user = this.#users.getState(address);
+    const retired = user.status === 'removed' ? user.retired : undefined;
     // A renamed user still gets mail at the old address, encrypted to its certificate.
     if (retired?.now) this.#move(address, addressKey(retired.now));
     else
-      this.#change(address, ({ left }) =>
+      this.#updateCertificates(address, ({ left }) =>
         left?.account === null ? {} : { left: { at, account: retired?.link.id ?? null } },
       );
   }
 
-  #change(holder: string, change: (item: OrderedCertificate) => Partial<OrderedCertificate>): void {
-    const changed = this.heldBy(holder).map((item) => ({ ...item, ...change(item) }));
-    if (changed.length > 0) this.#held.set(holder, changed);
+  #updateCertificates(
+    holder: string,
+    patch: (item: OrderedCertificate) => Partial<OrderedCertificate>,
+  ): void {
+    const changed = this.listByHolder(holder).map((item) => ({ ...item, ...patch(item) }));
+    if (changed.length > 0) this.#certificatesByHolder.set(holder, changed);
   }
 
   #move(from: string, to: string): void {
-    const moved = this.heldBy(from);
-    this.#held.delete(from);
-    if (moved.length > 0) this.#held.set(to, [...this.heldBy(to), ...moved]);
+    const moved = this.listByHolder(from);
+    this.#certificatesByHolder.delete(from);
+    if (moved.length > 0) this.#certificatesByHolder.set(to, [...this.listByHolder(to), ...moved]);
   }
 
   /** `address` must be canonical and in lower case. */
-  requestOf(address: string): ExternalRequest {
+  getRequest(address: string): ExternalRequest {
     return this.#requests.get(address) ?? externalRequestDecider.zero;
   }
 
@@ -183,26 +190,26 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   }
 
   /** Includes the certificates for the user's former addresses. `address` must be canonical and in lower case. */
-  heldBy(address: string): readonly OrderedCertificate[] {
-    return this.#held.get(address) ?? [];
+  listByHolder(address: string): readonly OrderedCertificate[] {
+    return this.#certificatesByHolder.get(address) ?? [];
   }
 
   /** The last certificate that was ordered for this address, unless its user has left. */
-  latestOf(address: string): OrderedCertificate | null {
-    return this.heldBy(address).findLast((item) => item.address === address && !item.left) ?? null;
+  findLatestCertificate(address: string): OrderedCertificate | null {
+    return this.listByHolder(address).findLast((item) => item.address === address && !item.left) ?? null;
   }
 
   ordered(): OrderedCertificate[] {
-    return [...this.#held.values()].flat();
+    return [...this.#certificatesByHolder.values()].flat();
   }
 
   /** `orders` covers the calendar month (UTC) of `at`. */
-  countsOf(issuer: Pick<ExternalIssuer, 'domain' | 'group'>, at: Instant): Omit<OrderCounts, 'month'> {
+  getOrderCounts(issuer: Pick<ExternalIssuer, 'domain' | 'group'>, at: Instant): Omit<OrderCounts, 'month'> {
     const { month, orders, unusable } = this.#counts.get(issuerId(issuer)) ?? NO_ORDERS;
-    return { orders: month >= monthOf(at) ? orders : 0, unusable };
+    return { orders: month >= toMonth(at) ? orders : 0, unusable };
   }
 
-  revocationOf(sha256: string): ExternalRevocation {
+  getRevocation(sha256: string): ExternalRevocation {
     return this.#revocations.get(sha256) ?? externalRevocationDecider.zero;
   }
 
@@ -213,14 +220,14 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
 
   save(): SavedIssuing {
     const { issuers, requests, revocations } = this;
-    return { issuers, requests, revocations, counts: this.#counts, held: this.#held };
+    return { issuers, requests, revocations, counts: this.#counts, held: this.#certificatesByHolder };
   }
 
   restore(saved: SavedIssuing): void {
     this.issuers = saved.issuers;
     refill(this.#requests, saved.requests);
     refill(this.#counts, saved.counts);
-    refill(this.#held, saved.held);
+    refill(this.#certificatesByHolder, saved.held);
     refill(this.#revocations, saved.revocations);
   }
 }

@@ -82,7 +82,7 @@ export class CategoryProjection<State> extends TableProjection<NonNullable<State
   apply(event: RecordedEvent): boolean {
     const id = streamId(event, this.#category);
     if (id === null) return false;
-    const state = evolve(this.#fold, this.stateOf(id), event);
+    const state = evolve(this.#fold, this.getState(id), event);
     if (state === null || state === undefined) this.rows.delete(id);
     else this.rows.set(id, state);
     this.version += 1;
@@ -95,7 +95,7 @@ export class CategoryProjection<State> extends TableProjection<NonNullable<State
   }
 
   /** The decider's initial state if the stream has no events. */
-  stateOf(id: string): State {
+  getState(id: string): State {
     return this.rows.get(id) ?? this.#fold.zero;
   }
 

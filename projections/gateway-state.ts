@@ -31,7 +31,7 @@ export function sectionRows(
   return SECTION_ROWS[section](models, settings);
 }
 
-export function gatewayState(models: ReadModels, settings = new SettingStreams()): GatewayState {
+export function buildGatewayState(models: ReadModels, settings = new SettingStreams()): GatewayState {
   const { published } = models.policy;
   const sections = STATE_SECTIONS.map((section) => [section, sectionRows(section, { models, settings })]);
   return {
@@ -50,7 +50,7 @@ export interface RowDifference {
   readonly fields: readonly { readonly name: string; readonly before: unknown; readonly after: unknown }[];
 }
 
-export function sectionDifference(
+export function diffSection(
   section: StateSection,
   before: readonly StateRow[],
   after: readonly StateRow[],

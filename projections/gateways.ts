@@ -100,7 +100,10 @@ export class GatewaysProjection extends StateProjection<Gateways> {
   /** The raw key that must sign an event of `node` at `position`, or null if that node may not write there. */
   signerAt(node: string, position: bigint): string | null {
     const span = this.state.spans.find(
-      (s) => s.node === node && position > s.from && (s.to === null || position <= s.to),
+      (candidate) =>
+        candidate.node === node &&
+        position > candidate.from &&
+        (candidate.to === null || position <= candidate.to),
     );
     return span?.publicKey ?? null;
   }

@@ -39,7 +39,7 @@ export const KEY_ROWS = {
       keyMark: shortDigest(facts.publicKey),
     })),
   reach: (models) =>
-    [...models.reach.all()].map(({ target, keys, mark, firstUse = null }) => ({
+    [...models.keyAssignments.all()].map(({ target, keys, mark, firstUse = null }) => ({
       id: target,
       keys: keys.map(({ key }) => key),
       tagMark: mark,

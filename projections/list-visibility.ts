@@ -5,7 +5,7 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ListFilter } from './directory.ts';
 import type { ReadModels } from './read-models.ts';
 
-export type VisibilityModels = Pick<ReadModels, 'organisations' | 'listOrganisations' | 'people'>;
+export type VisibilityModels = Pick<ReadModels, 'organisations' | 'listOrganisations' | 'users'>;
 
 /**
  * An assigned list serves its organisation only. Any other list describes each organisation's users to that organisation,
@@ -13,17 +13,17 @@ export type VisibilityModels = Pick<ReadModels, 'organisations' | 'listOrganisat
  * Returns undefined if every list is visible.
  */
 export function visibleLists(
-  { organisations, listOrganisations, people }: VisibilityModels,
+  { organisations, listOrganisations, users }: VisibilityModels,
   organisation: string,
   address: string,
   isStrict = false,
 ): ListFilter | undefined {
-  if (!organisations.areSeveral() && listOrganisations.byId.size === 0) return undefined;
+  if (!organisations.hasMultiple() && listOrganisations.byId.size === 0) return undefined;
   const isHidden = (other: string): boolean => organisations.areIsolated(organisation, other, isStrict);
-  const owner = people.organisationOf(address);
+  const owner = users.findOrganisation(address);
   if (owner !== null && isHidden(owner)) return () => false;
   return (list) => {
-    const assigned = listOrganisations.stateOf(list.toLowerCase());
+    const assigned = listOrganisations.getState(list.toLowerCase());
     if (assigned !== null) return assigned === organisation || assigned === ALL_ORGANISATIONS;
     return owner !== null || !isHidden(FIRST_ORGANISATION);
   };

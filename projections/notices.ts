@@ -16,9 +16,9 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
 
   /**
    * The template of this address's domain, else the default for all domains, else undefined for the built-in texts. The
-   * default speaks for the first organisation, so no other uses it.
+   * default belongs to the first organisation, so no other uses it.
    */
-  templateFor(address: string, organisation: string | null): NoticeTemplate | undefined {
+  findTemplate(address: string, organisation: string | null): NoticeTemplate | undefined {
     const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
     return this.rows.get(domainOf(address)) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
   }

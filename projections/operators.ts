@@ -43,7 +43,7 @@ export class CustomRolesProjection extends CategoryProjection<readonly string[] 
   }
 
   /** The union of these roles' permissions. */
-  permissionsOf(names: readonly string[]): string[] {
+  listPermissions(names: readonly string[]): string[] {
     return [...new Set(names.flatMap((name) => this.rows.get(name) ?? []))];
   }
 }

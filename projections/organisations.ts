@@ -14,14 +14,14 @@ export class OrganisationsProjection extends CategoryProjection<Organisation> {
     return [FIRST_ORGANISATION, ...others.sort()];
   }
 
-  areSeveral(): boolean {
+  hasMultiple(): boolean {
     for (const { status } of this.rows.values()) if (status === 'here') return true;
     return false;
   }
 
   /** The first organisation has no setting of its own: it is isolated from those that are. */
   isIsolated(name: string): boolean {
-    const state = this.stateOf(name);
+    const state = this.getState(name);
     return state.status === 'here' && state.isIsolated;
   }
 
@@ -30,9 +30,9 @@ export class OrganisationsProjection extends CategoryProjection<Organisation> {
     return [...this.rows.values()].some((state) => state.status !== 'here' || state.isIsolated);
   }
 
-  /** Whether one's rules must not see the other's data. With `isStrict`, that holds for any two organisations. */
-  areIsolated(one: string, other: string, isStrict = false): boolean {
-    return one !== other && (isStrict || this.isIsolated(one) || this.isIsolated(other));
+  /** Whether each organisation's data is hidden from the other's rules. `isStrict` treats all as isolated. */
+  areIsolated(a: string, b: string, isStrict = false): boolean {
+    return a !== b && (isStrict || this.isIsolated(a) || this.isIsolated(b));
   }
 
   has(name: string): boolean {

@@ -14,7 +14,7 @@ interface SavedOwnKeys {
 }
 
 export class OwnKeysProjection implements Projection<SavedOwnKeys> {
-  readonly #all = new Map<string, OwnKey>();
+  readonly #keys = new Map<string, OwnKey>();
   readonly #byAddress = new IdIndex();
   readonly #byFingerprint = new IdIndex();
   #companyKeyId: string | null = null;
@@ -26,34 +26,34 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
     }
     const keyId = streamId(event, 'key');
     if (keyId === null) return;
-    const before = this.#all.get(keyId) ?? keyRecordDecider.zero;
+    const before = this.#keys.get(keyId) ?? keyRecordDecider.zero;
     const after = evolve(keyRecordDecider, before, event);
     // An erasure blanks the public key in the log.
     if (after.status === 'absent' || after.facts.publicKey === '') this.#remove(keyId);
     else if (before.status === 'absent') this.#add(keyId, after);
-    else this.#all.set(keyId, after);
+    else this.#keys.set(keyId, after);
   }
 
   #remove(keyId: string): void {
-    const { owner, fingerprint } = this.#all.get(keyId)?.facts ?? {};
-    this.#all.delete(keyId);
+    const { owner, fingerprint } = this.#keys.get(keyId)?.facts ?? {};
+    this.#keys.delete(keyId);
     if (owner?.kind === 'person') this.#byAddress.remove(owner.address.toLowerCase(), keyId);
     if (fingerprint !== undefined) this.#byFingerprint.remove(fingerprint, keyId);
   }
 
   #add(keyId: string, key: OwnKey): void {
-    this.#all.set(keyId, key);
+    this.#keys.set(keyId, key);
     const { owner, fingerprint } = key.facts;
     if (owner.kind === 'person') this.#byAddress.add(owner.address.toLowerCase(), keyId);
     if (fingerprint !== undefined) this.#byFingerprint.add(fingerprint, keyId);
   }
 
   save(): SavedOwnKeys {
-    return { all: this.#all, companyKeyId: this.#companyKeyId };
+    return { all: this.#keys, companyKeyId: this.#companyKeyId };
   }
 
   restore(saved: SavedOwnKeys): void {
-    this.#all.clear();
+    this.#keys.clear();
     this.#byAddress.clear();
     this.#byFingerprint.clear();
     for (const [keyId, key] of saved.all) this.#add(keyId, key);
@@ -66,30 +66,30 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
   }
 
   get(keyId: string): OwnKey | null {
-    return this.#all.get(keyId) ?? null;
+    return this.#keys.get(keyId) ?? null;
   }
 
   /**
    * In the order they became known, including retired and revoked keys, which still decrypt old mail. The superseded
    * record of a renewed OpenPGP key is omitted, since its successor has all its secrets.
    */
-  ofAddress(address: string): OwnKey[] {
-    const all = this.#byAddress.of(address.toLowerCase()).map((id) => this.#all.get(id)!);
-    return all.filter(({ facts, status }) => facts.technology !== 'openpgp' || status !== 'retired');
+  listByAddress(address: string): OwnKey[] {
+    const keys = this.#byAddress.get(address.toLowerCase()).map((id) => this.#keys.get(id)!);
+    return keys.filter(({ facts, status }) => facts.technology !== 'openpgp' || status !== 'retired');
   }
 
   /** All records for an OpenPGP primary key: one per owner and per renewal. */
-  allOfFingerprint(fingerprint: string): OwnKey[] {
-    return this.#byFingerprint.of(fingerprint).map((id) => this.#all.get(id)!);
+  listByFingerprint(fingerprint: string): OwnKey[] {
+    return this.#byFingerprint.get(fingerprint).map((id) => this.#keys.get(id)!);
   }
 
   /** The key's current record. */
-  ofFingerprint(fingerprint: string): OwnKey | null {
-    const all = this.allOfFingerprint(fingerprint);
-    return all.findLast(({ status }) => status !== 'retired') ?? all.at(-1) ?? null;
+  findByFingerprint(fingerprint: string): OwnKey | null {
+    const records = this.listByFingerprint(fingerprint);
+    return records.findLast(({ status }) => status !== 'retired') ?? records.at(-1) ?? null;
   }
 
   all(): Iterable<OwnKey> {
-    return this.#all.values();
+    return this.#keys.values();
   }
 }

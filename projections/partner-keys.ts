@@ -21,7 +21,7 @@ interface SavedPartnerKeys {
 
 export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   #texts: TextStore;
-  readonly #all = new Map<string, PartnerKeyRow>();
+  readonly #keys = new Map<string, PartnerKeyRow>();
   readonly #byAddress = new IdIndex();
   readonly #untrusted = new Set<string>();
 
@@ -37,12 +37,12 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   apply(event: RecordedEvent): void {
     const fingerprint = streamId(event, 'openpgp');
     if (fingerprint === null) return;
-    const before = this.#all.get(fingerprint);
+    const before = this.#keys.get(fingerprint);
     const after = evolve(partnerKeyDecider, before ?? partnerKeyDecider.zero, event);
     if (after.status === 'absent') {
       for (const address of before?.facts.addresses ?? [])
         this.#byAddress.remove(address.toLowerCase(), fingerprint);
-      this.#all.delete(fingerprint);
+      this.#keys.delete(fingerprint);
       this.#untrusted.delete(fingerprint);
       return;
     }
@@ -59,10 +59,10 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
     });
   }
 
-  #put(known: PartnerKeyRow): void {
-    const { fingerprint, status, facts } = known;
-    const before = this.#all.get(fingerprint);
-    this.#all.set(fingerprint, known);
+  #put(key: PartnerKeyRow): void {
+    const { fingerprint, status, facts } = key;
+    const before = this.#keys.get(fingerprint);
+    this.#keys.set(fingerprint, key);
     if (status === 'untrusted' && !isBlankPartnerKey(facts)) this.#untrusted.add(fingerprint);
     else this.#untrusted.delete(fingerprint);
     if (before?.facts === facts) return;
@@ -73,48 +73,48 @@ export class PartnerKeysProjection implements Projection<SavedPartnerKeys> {
   }
 
   save(): SavedPartnerKeys {
-    return { all: this.#all };
+    return { all: this.#keys };
   }
 
   restore(saved: SavedPartnerKeys): void {
-    const all = [...saved.all.values()];
-    this.#all.clear();
+    const rows = [...saved.all.values()];
+    this.#keys.clear();
     this.#byAddress.clear();
     this.#untrusted.clear();
-    for (const { facts, ...known } of all)
-      this.#put({ ...known, facts: new StoredPartnerKey(facts, this.#texts, facts.place) });
+    for (const { facts, ...key } of rows)
+      this.#put({ ...key, facts: new StoredPartnerKey(facts, this.#texts, facts.place) });
   }
 
   /** An erased person's key is returned only if it is revoked or distrusted, and has no contents. */
   get(fingerprint: string): KnownPartnerKey | null {
-    const known = this.#all.get(fingerprint);
-    return known?.status === 'revoked' || known?.status === 'distrusted'
-      ? known
-      : this.withContents(fingerprint);
+    const key = this.#keys.get(fingerprint);
+    return key?.status === 'revoked' || key?.status === 'distrusted'
+      ? key
+      : this.getWithContents(fingerprint);
   }
 
   /** Like `get`, but only a key that can be shown. */
-  withContents(fingerprint: string): KnownPartnerKey | null {
-    const known = this.#all.get(fingerprint);
-    return known && !isBlankPartnerKey(known.facts) ? known : null;
+  getWithContents(fingerprint: string): KnownPartnerKey | null {
+    const key = this.#keys.get(fingerprint);
+    return key && !isBlankPartnerKey(key.facts) ? key : null;
   }
 
   /** In the order they became known. */
-  ofAddress(address: string): KnownPartnerKey[] {
-    const keys = this.#byAddress.of(address.toLowerCase()).map((id) => this.#all.get(id)!);
+  listByAddress(address: string): KnownPartnerKey[] {
+    const keys = this.#byAddress.get(address.toLowerCase()).map((id) => this.#keys.get(id)!);
     return keys.sort((a, b) => Number(a.firstPosition - b.firstPosition));
   }
 
   /** The keys that are neither trusted nor distrusted. */
   untrusted(): KnownPartnerKey[] {
-    return [...this.#untrusted].map((id) => this.#all.get(id)!);
+    return [...this.#untrusted].map((id) => this.#keys.get(id)!);
   }
 
   *all(): Iterable<KnownPartnerKey> {
-    for (const known of this.#all.values()) if (!isBlankPartnerKey(known.facts)) yield known;
+    for (const key of this.#keys.values()) if (!isBlankPartnerKey(key.facts)) yield key;
   }
 
   get size(): number {
-    return this.#all.size;
+    return this.#keys.size;
   }
 }

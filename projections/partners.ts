@@ -2,7 +2,12 @@
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type Partner, type PartnerEvent, partnerDecider, withDomain } from '#domain/pki/partners/partner.ts';
+import {
+  mergeDomainSettings,
+  type Partner,
+  type PartnerEvent,
+  partnerDecider,
+} from '#domain/pki/partners/partner.ts';
 import type { KnownCertificate } from './certificates.ts';
 import { TableProjection } from './folds.ts';
 import type { KnownPartnerKey } from './partner-keys.ts';
@@ -18,24 +23,24 @@ export class PartnersProjection extends TableProjection<Partner> {
   }
 
   /** The initial state if nothing has been recorded. */
-  ofAddress(address: string): Partner {
+  get(address: string): Partner {
     return this.rows.get(addressKey(address)) ?? partnerDecider.zero;
   }
 
   /** The id of the key that was trusted on first use for this address, or null. */
   pinnedKey(address: string): string | null {
-    return this.ofAddress(address).pinned?.key ?? null;
+    return this.get(address).pinned?.key ?? null;
   }
 
   /** Whether this certificate or OpenPGP key was trusted on first use for one of its addresses. */
-  hasPinned(known: KnownCertificate | KnownPartnerKey): boolean {
-    const id = 'fingerprint' in known ? `openpgp/${known.fingerprint}` : `smime/${known.facts.sha256}`;
-    return known.facts.addresses.some((address) => this.pinnedKey(address) === id);
+  hasPinned(key: KnownCertificate | KnownPartnerKey): boolean {
+    const id = 'fingerprint' in key ? `openpgp/${key.fingerprint}` : `smime/${key.facts.sha256}`;
+    return key.facts.addresses.some((address) => this.pinnedKey(address) === id);
   }
 
   /** Includes the settings chosen for the whole domain. */
-  inForce(address: string): Partner {
-    return withDomain(this.ofAddress(address), this.ofAddress(domainOf(address)));
+  getEffective(address: string): Partner {
+    return mergeDomainSettings(this.get(address), this.get(domainOf(address)));
   }
 
   all(): Iterable<Partner> {

@@ -6,7 +6,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type PdfAccess, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
 import { type PdfInvitation, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
-import { anySenderOf, type PdfPair, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
+import { type PdfPair, pdfPairDecider, wildcardSender } from '#domain/partners/pdf/pdf-pair.ts';
 import { type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import {
   DEFAULT_TEMPLATE,
@@ -28,7 +28,8 @@ interface SavedPdf {
   readonly policy: PdfPolicy;
 }
 
-const idOf = (sender: string, recipient: string): string => `${addressKey(sender)}/${addressKey(recipient)}`;
+const pairId = (sender: string, recipient: string): string =>
+  `${addressKey(sender)}/${addressKey(recipient)}`;
 
 export class PdfProjection implements Projection<SavedPdf> {
   readonly #pairs = new CategoryProjection('pdf-pair', pdfPairDecider);
@@ -67,15 +68,15 @@ export class PdfProjection implements Projection<SavedPdf> {
    * The sender half of the password's pair: this sender or, if the policy says so, all senders. A recipient whose password
    * was imported for all senders keeps sharing one, except with senders who have their own.
    */
-  senderOfPair(sender: string, recipient: string, organisation: string | null): string {
-    const anySender = anySenderOf(organisation ?? FIRST_ORGANISATION);
+  resolvePairSender(sender: string, recipient: string, organisation: string | null): string {
+    const anySender = wildcardSender(organisation ?? FIRST_ORGANISATION);
     if (this.policy.passwordPer === 'recipient') return anySender;
     const isImported = this.pair(anySender, recipient).passwords.some(({ origin }) => origin === 'imported');
     return isImported && this.pair(sender, recipient).passwords.length === 0 ? anySender : sender;
   }
 
   pair(sender: string, recipient: string): PdfPair {
-    return this.#pairs.stateOf(idOf(sender, recipient));
+    return this.#pairs.getState(pairId(sender, recipient));
   }
 
   /** Excludes pairs whose passwords were erased. */
@@ -84,7 +85,7 @@ export class PdfProjection implements Projection<SavedPdf> {
   }
 
   invitation(sender: string, recipient: string): PdfInvitation {
-    return this.#invitations.stateOf(idOf(sender, recipient));
+    return this.#invitations.getState(pairId(sender, recipient));
   }
 
   *openInvitations(): Iterable<OpenInvitation> {
@@ -98,14 +99,14 @@ export class PdfProjection implements Projection<SavedPdf> {
   }
 
   access(sender: string, recipient: string): PdfAccess {
-    return this.#accesses.stateOf(idOf(sender, recipient));
+    return this.#accesses.getState(pairId(sender, recipient));
   }
 
   /**
    * A mail domain's template, else the default for all domains, else the built-in one. The default names the first
    * organisation, so no other uses it.
    */
-  templateOf(domain: string, organisation: string | null): TemplateRecord {
+  getTemplate(domain: string, organisation: string | null): TemplateRecord {
     const shared = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION ? DEFAULT_TEMPLATE : domain;
     return this.#templates.byId.get(domain) ?? this.#templates.byId.get(shared) ?? EMPTY_TEMPLATE;
   }

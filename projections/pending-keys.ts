@@ -3,7 +3,7 @@
  * certificates that conflict with one in use, which is never replaced silently.
  */
 import type { KnownCertificate } from './certificates.ts';
-import { perAddress } from './per-address.ts';
+import { memoiseByAddress } from './per-address.ts';
 import type { ReadModels } from './read-models.ts';
 
 export interface UndecidedKey {
@@ -14,13 +14,13 @@ export interface UndecidedKey {
   readonly inUse: string | null;
 }
 
-export function undecidedKeys(
+export function listUndecidedKeys(
   { partnerKeys, certificates, partners }: ReadModels,
   atMs: number,
 ): UndecidedKey[] {
-  const found: UndecidedKey[] = [];
-  const trustedOf = perAddress((address) => {
-    const keys = partnerKeys.ofAddress(address);
+  const undecided: UndecidedKey[] = [];
+  const findTrustedKey = memoiseByAddress((address) => {
+    const keys = partnerKeys.listByAddress(address);
     const pinned = partners.pinnedKey(address);
     return (
       keys.find(({ status }) => status === 'trusted') ??
@@ -31,24 +31,30 @@ export function undecidedKeys(
     const { fingerprint, facts } = key;
     if ((facts.expiresAt !== null && facts.expiresAt <= atMs) || partners.hasPinned(key)) continue;
     const address = facts.addresses[0] ?? '';
-    const used = trustedOf(address);
-    found.push({ id: `openpgp/${fingerprint}`, address, inUse: used ? `openpgp/${used.fingerprint}` : null });
+    const used = findTrustedKey(address);
+    undecided.push({
+      id: `openpgp/${fingerprint}`,
+      address,
+      inUse: used ? `openpgp/${used.fingerprint}` : null,
+    });
   }
-  const usableOf = perAddress((address) =>
-    certificates.ofAddress(address).filter((item) => item.trust !== 'distrusted' && encryptsNow(item, atMs)),
+  const listUsable = memoiseByAddress((address) =>
+    certificates
+      .listByAddress(address)
+      .filter((item) => item.trust !== 'distrusted' && canEncryptAt(item, atMs)),
   );
-  const candidatesOf = perAddress((address) =>
-    earliestCandidates(usableOf(address).filter((item) => !isChangedKey(item))),
+  const listCandidates = memoiseByAddress((address) =>
+    earliestCandidates(listUsable(address).filter((item) => !isChangedKey(item))),
   );
   const conflicting = [...certificates.contestedAddresses()]
-    .flatMap(usableOf)
+    .flatMap(listUsable)
     .filter(({ trust }) => trust === 'by-path');
   const unique = [...new Map(conflicting.map((item) => [item.facts.sha256, item])).values()];
   for (const item of unique.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
     for (const address of item.facts.addresses) {
-      const used = candidatesOf(address).find((other) => precedes(other, item));
+      const used = listCandidates(address).find((other) => precedes(other, item));
       if (!used && !isChangedKey(item)) continue;
-      found.push({
+      undecided.push({
         id: `smime/${item.facts.sha256}`,
         address,
         inUse: used ? `smime/${used.facts.sha256}` : null,
@@ -56,7 +62,7 @@ export function undecidedKeys(
       break;
     }
   }
-  return found;
+  return undecided;
 }
 
 /** Without a trusted CA, it is not used even after the earlier key has expired. */
@@ -83,7 +89,7 @@ function earliestCandidates(all: readonly KnownCertificate[]): KnownCertificate[
   return candidates;
 }
 
-function encryptsNow({ status, facts }: KnownCertificate, atMs: number): boolean {
+function canEncryptAt({ status, facts }: KnownCertificate, atMs: number): boolean {
   return (
     status === 'known' &&
     facts.usages.includes('encrypt') &&

@@ -11,19 +11,19 @@ import {
   type RecipientCheck,
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { type Person, type PersonEvent, personDecider } from '#domain/users/person.ts';
+import { type User, type UserEvent, userDecider } from '#domain/users/person.ts';
 import { type Seats, seatLimitSetting } from '#domain/users/seats.ts';
 import type { ErasuresProjection } from './erasures.ts';
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
-interface PersonRow {
-  readonly state: Person;
+interface UserRow {
+  readonly state: User;
   readonly sinceMs: number;
   readonly byOperator: boolean;
 }
 
-export type EnrolledPerson = Extract<Person, { status: 'enrolled' }> & {
+export type EnrolledUser = Extract<User, { status: 'enrolled' }> & {
   readonly sinceMs: number;
   /** Enrolled by an operator, not by a message or a directory. */
   readonly byOperator: boolean;
@@ -38,21 +38,21 @@ export interface OurDomain {
   readonly sinceMs: number;
 }
 
-interface SavedPeople {
-  readonly people: ReadonlyMap<string, PersonRow>;
+interface SavedUsers {
+  readonly people: ReadonlyMap<string, UserRow>;
   readonly domains: ReadonlyMap<string, { state: MailDomain; sinceMs: number }>;
   readonly seatLimit: number | null;
 }
 
-export class PeopleProjection implements Projection<SavedPeople> {
-  readonly #people = new Map<string, PersonRow>();
+export class UsersProjection implements Projection<SavedUsers> {
+  readonly #users = new Map<string, UserRow>();
   readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
 
   #seatLimit = seatLimitSetting.zero;
   #domainOwners: Readonly<Record<string, string>> | null = null;
-  readonly #erasures: Pick<ErasuresProjection, 'pseudonymsOf'>;
+  readonly #erasures: Pick<ErasuresProjection, 'listPseudonyms'>;
 
-  constructor(erasures: Pick<ErasuresProjection, 'pseudonymsOf'>) {
+  constructor(erasures: Pick<ErasuresProjection, 'listPseudonyms'>) {
     this.#erasures = erasures;
   }
 
@@ -72,79 +72,79 @@ export class PeopleProjection implements Projection<SavedPeople> {
     const address = streamId(event, 'person');
     if (address === null) return;
     const key = address.toLowerCase();
-    const before = this.#people.get(key);
-    const change = decodeEvent<PersonEvent>(personDecider, event);
-    const state = personDecider.evolve(before?.state ?? personDecider.zero, change);
+    const before = this.#users.get(key);
+    const change = decodeEvent<UserEvent>(userDecider, event);
+    const state = userDecider.evolve(before?.state ?? userDecider.zero, change);
     const byOperator =
       change.type === 'PersonEnrolled'
         ? change.link === undefined && !/^(?:node\/|system$)/.test(event.actor)
         : (before?.byOperator ?? false);
-    this.#people.set(key, { state, sinceMs: before?.sinceMs ?? event.atMs, byOperator });
+    this.#users.set(key, { state, sinceMs: before?.sinceMs ?? event.atMs, byOperator });
   }
 
-  save(): SavedPeople {
-    return { people: this.#people, domains: this.#domains, seatLimit: this.#seatLimit };
+  save(): SavedUsers {
+    return { people: this.#users, domains: this.#domains, seatLimit: this.#seatLimit };
   }
 
-  restore(saved: SavedPeople): void {
-    refill(this.#people, saved.people);
+  restore(saved: SavedUsers): void {
+    refill(this.#users, saved.people);
     refill(this.#domains, saved.domains);
     this.#domainOwners = null;
     this.#seatLimit = saved.seatLimit;
   }
 
-  domainOf(address: string): OurDomain | null {
-    const row = this.#rowOf(address);
-    return row ? ourDomain(row) : null;
+  findDomain(address: string): OurDomain | null {
+    const row = this.#findDomainRow(address);
+    return row ? toOurDomain(row) : null;
   }
 
-  #rowOf(address: string): { state: MailDomain; sinceMs: number } | undefined {
+  #findDomainRow(address: string): { state: MailDomain; sinceMs: number } | undefined {
     return this.#domains.get(domainOf(address).toLowerCase());
   }
 
   /** Returns null for an address outside our domains. */
-  organisationOf(address: string): string | null {
-    const state = this.#rowOf(address)?.state; // Called ten times per message, so avoid building a row.
+  findOrganisation(address: string): string | null {
+    const state = this.#findDomainRow(address)?.state; // Called ten times per message, so avoid building a row.
     return state?.status === 'ours' ? (state.organisation ?? FIRST_ORGANISATION) : null;
   }
 
-  person(address: string): EnrolledPerson | null {
-    const row = this.#people.get(address.toLowerCase());
-    return row ? enrolledPerson(row) : null;
+  findEnrolled(address: string): EnrolledUser | null {
+    const row = this.#users.get(address.toLowerCase());
+    return row ? toEnrolledUser(row) : null;
   }
 
   /** Includes users who no longer hold a seat, even if they were erased. */
-  stateOf(address: string): Person {
-    const row = this.#people.get(address.toLowerCase());
+  getState(address: string): User {
+    const row = this.#users.get(address.toLowerCase());
     if (row) return row.state;
-    const wasErased = this.#erasures.pseudonymsOf(address).some((pseudonym) => this.#people.has(pseudonym));
-    return wasErased || isPseudonym(address) ? { status: 'removed' } : personDecider.zero;
+    const wasErased = this.#erasures.listPseudonyms(address).some((pseudonym) => this.#users.has(pseudonym));
+    return wasErased || isPseudonym(address) ? { status: 'removed' } : userDecider.zero;
   }
 
   /** Former addresses of current users, which still receive mail. */
   *formerAddresses(): Iterable<string> {
-    for (const { state } of this.#people.values())
-      if (state.status === 'removed' && state.retired?.now && this.person(state.retired.now))
+    for (const { state } of this.#users.values())
+      if (state.status === 'removed' && state.retired?.now && this.findEnrolled(state.retired.now))
         yield state.retired.address;
   }
 
   /** Whether the address has a seat or would get one on demand. A removed user never does. */
   mayHaveSeat(address: string): boolean {
-    const { status } = this.stateOf(address);
+    const { status } = this.getState(address);
     if (status === 'enrolled') return true;
-    return status !== 'removed' && this.domainOf(address)?.settings.enrolAtFirstNeed === true;
+    return status !== 'removed' && this.findDomain(address)?.settings.enrolAtFirstNeed === true;
   }
 
   seats(): Seats {
     let taken = 0;
-    for (const { state } of this.#people.values()) if (state.status === 'enrolled') taken += 1;
+    for (const { state } of this.#users.values()) if (state.status === 'enrolled') taken += 1;
     return { taken, limit: this.#seatLimit };
   }
 
-  *people(): Iterable<EnrolledPerson> {
-    for (const row of this.#people.values()) {
-      const person = enrolledPerson(row);
-      if (person) yield person;
+  *people(): Iterable<EnrolledUser> {
+    for (const row of this.#users.values()) {
+      const user = toEnrolledUser(row);
+      if (user) yield user;
     }
   }
 
@@ -158,16 +158,16 @@ export class PeopleProjection implements Projection<SavedPeople> {
 
   *domains(): Iterable<OurDomain> {
     for (const row of this.#domains.values()) {
-      const ours = ourDomain(row);
-      if (ours) yield ours;
+      const domain = toOurDomain(row);
+      if (domain) yield domain;
     }
   }
 }
 
-const enrolledPerson = ({ state, ...row }: PersonRow): EnrolledPerson | null =>
+const toEnrolledUser = ({ state, ...row }: UserRow): EnrolledUser | null =>
   state.status === 'enrolled' ? { ...state, ...row } : null;
 
-function ourDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): OurDomain | null {
+function toOurDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): OurDomain | null {
   if (state.status !== 'ours') return null;
   const { domain, settings, organisation = FIRST_ORGANISATION } = state;
   const { recipientCheck = DEFAULT_RECIPIENT_CHECK, published = true } = state;

@@ -1,5 +1,5 @@
 /**
- * The rule sets: the common one and those of individual organisations. Each (a `book`) has a published version and a draft,
+ * The rule sets: the common one and those of individual organisations. Each has a published version and a draft,
  * with author, time and reason.
  */
 
@@ -82,25 +82,25 @@ export class PolicyProjection extends TableProjection<SavedRuleSet> {
 
   /** The common rule set. */
   get published(): PublishedRuleSet | null {
-    return this.of(null).published;
+    return this.get(null).published;
   }
 
   get draft(): RuleSetDraft | null {
-    return this.of(null).draft;
+    return this.get(null).draft;
   }
 
   get version(): number {
-    return this.of(null).version;
+    return this.get(null).version;
   }
 
   /** An organisation's own rule set, which may be empty. Null selects the common one. */
-  of(organisation: string | null): SavedRuleSet {
+  get(organisation: string | null): SavedRuleSet {
     return this.rows.get(organisation ?? COMMON) ?? NONE;
   }
 
   /** The rule set that applies to an organisation: its own, else the common one, for which `owner` is null. */
-  inForce(organisation: string): (PublishedRuleSet & { readonly owner: string | null }) | null {
-    const own = this.of(organisation).published;
+  getEffective(organisation: string): (PublishedRuleSet & { readonly owner: string | null }) | null {
+    const own = this.get(organisation).published;
     const published = own ?? this.published;
     return published && { ...published, owner: own ? organisation : null };
   }
@@ -117,7 +117,7 @@ export class PolicyProjection extends TableProjection<SavedRuleSet> {
   }
 
   /** Every published rule set. */
-  *allInForce(): Iterable<PublishedRuleSet & { readonly owner: string | null }> {
+  *allPublished(): Iterable<PublishedRuleSet & { readonly owner: string | null }> {
     for (const [owner, { published }] of this.rows)
       if (published) yield { ...published, owner: owner === COMMON ? null : owner };
   }

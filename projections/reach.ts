@@ -5,7 +5,7 @@ import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import {
   type KeyAssignments,
   keyAssignmentDecider,
-  withoutTag,
+  stripSubaddress,
 } from '#domain/pki/partners/key-assignments.ts';
 import { CategoryProjection } from './folds.ts';
 
@@ -22,28 +22,28 @@ export class KeyAssignmentsProjection extends CategoryProjection<KeyAssignments>
   }
 
   /** The initial state if nothing has been recorded. */
-  of(target: string): KeyAssignments {
-    return this.stateOf(addressKey(target));
+  get(target: string): KeyAssignments {
+    return this.getState(addressKey(target));
   }
 
   /** The keys assigned to the address and, with `withDomain`, to its domain. */
-  keysFor(address: string, withDomain: boolean): AssignedKey[] {
-    const ofDomain = withDomain ? this.of(domainOf(address)).keys : [];
-    return [...this.of(address).keys, ...ofDomain.map(({ key }) => ({ key, since: 0 }))];
+  listAssignedKeys(address: string, withDomain: boolean): AssignedKey[] {
+    const domainKeys = withDomain ? this.get(domainOf(address)).keys : [];
+    return [...this.get(address).keys, ...domainKeys.map(({ key }) => ({ key, since: 0 }))];
   }
 
   /** The address, followed by the address without its tag if the domain uses subaddressing. */
-  namesOf(address: string): string[] {
-    const base = withoutTag(address, this.of(domainOf(address)).mark);
+  listAddressVariants(address: string): string[] {
+    const base = stripSubaddress(address, this.get(domainOf(address)).mark);
     return base === null ? [address] : [address, base];
   }
 
   trustsFirstUse(domain: string): boolean {
-    return this.of(domain).firstUse ?? this.of(EVERY_DOMAIN).firstUse ?? false;
+    return this.get(domain).firstUse ?? this.get(EVERY_DOMAIN).firstUse ?? false;
   }
 
   /** Addresses and domains that a certificate or key is assigned to. */
-  targetsOf(key: string): string[] {
+  listTargets(key: string): string[] {
     const assignments = [...this.all()].filter(({ keys }) => keys.some((item) => item.key === key));
     return assignments.map(({ target }) => target);
   }

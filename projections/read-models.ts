@@ -14,7 +14,7 @@ import { CheckpointStampsProjection } from './checkpoint-stamps.ts';
 import { ClientCertificatesProjection } from './client-certificates.ts';
 import { CloudServersProjection } from './cloud-servers.ts';
 import { ContactProjection } from './contact.ts';
-import { DeputiesProjection } from './deputies.ts';
+import { DelegationsProjection } from './deputies.ts';
 import { DevicesProjection } from './devices.ts';
 import { DirectoryProjection } from './directory.ts';
 import { DkimProjection } from './dkim.ts';
@@ -30,13 +30,13 @@ import { OwnKeysProjection } from './own-keys.ts';
 import { PartnerKeysProjection } from './partner-keys.ts';
 import { PartnersProjection } from './partners.ts';
 import { PdfProjection } from './pdf.ts';
-import { PeopleProjection } from './people.ts';
+import { UsersProjection } from './people.ts';
 import { PolicyProjection } from './policy.ts';
 import { KeyAssignmentsProjection } from './reach.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 import { SignInProjection } from './sign-in.ts';
 import {
-  AlarmChannelsProjection,
+  AlertChannelsProjection,
   ConnectionPolicyProjection,
   DirectoriesProjection,
   DiscoverySettingsProjection,
@@ -46,7 +46,7 @@ import {
   SmsProjection,
   TimeStampsProjection,
 } from './single-streams.ts';
-import { type TextStore, textsInMemory } from './text-store.ts';
+import { createMemoryTextStore, type TextStore } from './text-store.ts';
 import { UpgradeProjection } from './upgrade.ts';
 import { UploadedKeysProjection } from './uploaded-keys.ts';
 import { WebmailProjection } from './webmail.ts';
@@ -64,30 +64,30 @@ interface SavedModels {
 
 export class ReadModels implements Projection<SavedModels> {
   /** In the order in which a snapshot stores them. */
-  readonly #all: Projection[] = [];
+  readonly #projections: Projection[] = [];
   #texts: TextStore;
 
   readonly certificates: CertificatesProjection;
   readonly ownKeys = new OwnKeysProjection();
   readonly partnerKeys: PartnerKeysProjection;
   readonly erasures = this.#add(new ErasuresProjection());
-  readonly people = this.#add(new PeopleProjection(this.erasures));
+  readonly users = this.#add(new UsersProjection(this.erasures));
   readonly authorities = this.#add(new AuthoritiesProjection());
   readonly publicRoots = this.#add(new PublicRootsProjection('smime'));
   readonly tlsRoots = this.#add(new PublicRootsProjection('tls'));
   readonly policy = this.#add(new PolicyProjection());
   readonly operators = this.#add(new OperatorsProjection());
-  readonly ownRoles = this.#add(new CustomRolesProjection());
+  readonly customRoles = this.#add(new CustomRolesProjection());
   readonly roleSplit = this.#add(new RoleSplitProjection());
   readonly signIn = this.#add(new SignInProjection());
   readonly partners = this.#add(new PartnersProjection());
   readonly gateways = this.#add(new GatewaysProjection());
   readonly pdf = this.#add(new PdfProjection());
-  readonly reach = this.#add(new KeyAssignmentsProjection());
+  readonly keyAssignments = this.#add(new KeyAssignmentsProjection());
   readonly approvals = this.#add(
     new ApprovalsProjection(
-      (actor) => this.#organisationOf(actor),
-      (actor) => this.#rightsOf(actor),
+      (actor) => this.#getActorOrganisation(actor),
+      (actor) => this.#getActorRights(actor),
     ),
   );
   readonly apiTokens = this.#add(new ApiTokensProjection());
@@ -102,14 +102,14 @@ export class ReadModels implements Projection<SavedModels> {
   readonly sms = this.#add(new SmsProjection());
   readonly phoneNumbers = this.#add(new CategoryProjection(PHONE_NUMBER, phoneRecordDecider));
   readonly backups = this.#add(new BackupsProjection());
-  readonly externalIssuing = this.#add(new ExternalIssuingProjection(this.people));
+  readonly externalIssuing = this.#add(new ExternalIssuingProjection(this.users));
   readonly organisations = this.#add(new OrganisationsProjection());
   readonly listOrganisations = this.#add(new CategoryProjection(LIST_ORGANISATION, listOrganisationDecider));
   readonly directory = this.#add(new DirectoryProjection());
   readonly directories = this.#add(new DirectoriesProjection());
   readonly clientCertificates = this.#add(new ClientCertificatesProjection());
   readonly checkpointStamps = this.#add(new CheckpointStampsProjection());
-  readonly deputies = this.#add(new DeputiesProjection());
+  readonly delegations = this.#add(new DelegationsProjection());
   readonly notices = this.#add(new NoticesProjection());
   readonly cloudServers = this.#add(new CloudServersProjection());
   readonly devices = this.#add(new DevicesProjection());
@@ -118,7 +118,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly contact = this.#add(new ContactProjection());
   readonly webmail = this.#add(new WebmailProjection());
   readonly uploadedKeys = this.#add(new UploadedKeysProjection(this.webmail));
-  readonly alarmChannels = this.#add(new AlarmChannelsProjection());
+  readonly alertChannels = this.#add(new AlertChannelsProjection());
   readonly upgrade = this.#add(new UpgradeProjection());
   readonly goLive = this.#add(new GoLiveProjection());
   /** The last position that was applied; 0 before the first event. */
@@ -127,20 +127,20 @@ export class ReadModels implements Projection<SavedModels> {
   revision = 0n;
 
   /** `texts` stores the full certificates and keys of external users. */
-  constructor(texts: TextStore = textsInMemory()) {
+  constructor(texts: TextStore = createMemoryTextStore()) {
     this.#texts = texts;
     this.certificates = new CertificatesProjection(texts);
     this.partnerKeys = new PartnerKeysProjection(texts);
-    this.#all.unshift(this.certificates, this.ownKeys, this.partnerKeys);
+    this.#projections.unshift(this.certificates, this.ownKeys, this.partnerKeys);
   }
 
   #add<P extends Projection>(projection: P): P {
-    this.#all.push(projection);
+    this.#projections.push(projection);
     return projection;
   }
 
   /** The organisation that an operator or token is restricted to. */
-  #organisationOf(actor: string): string | null {
+  #getActorOrganisation(actor: string): string | null {
     const token = [...this.apiTokens.all()].find(
       ({ facts }) => tokenActor(facts.tokenId, facts.maker) === actor,
     );
@@ -150,11 +150,11 @@ export class ReadModels implements Projection<SavedModels> {
   }
 
   /** An operator's scope, roles and custom permissions. Empty while the operator is disabled. */
-  #rightsOf(actor: string): string[] {
+  #getActorRights(actor: string): string[] {
     const operator = this.operators.get(actor.replace('operator/', ''));
     if (operator?.status !== 'enabled') return [];
     const { organisation, roles, ownRoles = [] } = operator;
-    return [`scope/${organisation ?? ''}`, ...roles, ...this.ownRoles.permissionsOf(ownRoles)];
+    return [`scope/${organisation ?? ''}`, ...roles, ...this.customRoles.listPermissions(ownRoles)];
   }
 
   /** Throws on a gap in the positions, since an incomplete fold would serve the wrong policy. */
@@ -168,7 +168,7 @@ export class ReadModels implements Projection<SavedModels> {
 
   /** Applies an event that is not in the log. Only `restoreRows` undoes it. */
   applyProvisional(event: RecordedEvent): void {
-    for (const projection of this.#all) projection.apply(event);
+    for (const projection of this.#projections) projection.apply(event);
     this.revision += 1n;
   }
 
@@ -178,11 +178,11 @@ export class ReadModels implements Projection<SavedModels> {
 
   /** Leaves out the text store, which only grows. */
   saveRows(): readonly unknown[] {
-    return this.#all.map((projection) => projection.save());
+    return this.#projections.map((projection) => projection.save());
   }
 
   restoreRows(rows: readonly unknown[]): void {
-    for (const [index, projection] of this.#all.entries()) projection.restore(rows[index]);
+    for (const [index, projection] of this.#projections.entries()) projection.restore(rows[index]);
     this.revision += 1n;
   }
 

@@ -25,9 +25,9 @@ export interface Projection<Saved = unknown> {
 }
 
 /** Replaces a map's contents with these rows. */
-export function refill<K, V>(index: Map<K, V>, rows: ReadonlyMap<K, V>): void {
-  index.clear();
-  for (const [key, value] of rows) index.set(key, value);
+export function refill<K, V>(map: Map<K, V>, rows: ReadonlyMap<K, V>): void {
+  map.clear();
+  for (const [key, value] of rows) map.set(key, value);
 }
 
 /** The part of the stream's name after `prefix/`, or null for another category. */

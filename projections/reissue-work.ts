@@ -3,32 +3,32 @@
 import type { Instant } from '#domain/kernel/decider.ts';
 import type { ReissueScope } from '#domain/pki/certificates/reissue.ts';
 import type { KnownCertificate } from './certificates.ts';
-import type { EnrolledPerson } from './people.ts';
+import type { EnrolledUser } from './people.ts';
 import type { ReadModels } from './read-models.ts';
 
-type Models = Pick<ReadModels, 'people' | 'certificates' | 'externalIssuing'>;
+type Models = Pick<ReadModels, 'users' | 'certificates' | 'externalIssuing'>;
 /** When a certificate was issued. */
 export type IssuedAt = (facts: KnownCertificate['facts']) => Instant;
 
 /** The enrolled users in scope whose current certificate was issued before `before`. */
-export function* peopleToReissue(
-  { people, certificates, externalIssuing }: Models,
+export function* usersToReissue(
+  { users, certificates, externalIssuing }: Models,
   scope: ReissueScope,
   before: Instant,
   issuedAt: IssuedAt,
-): Generator<EnrolledPerson> {
-  for (const person of people.people()) {
-    if (scope.kind === 'domain' && !isInDomain(scope.domain, person.address)) continue;
-    const current = [person.smime?.signature, person.smime?.encryption].flatMap((item) =>
+): Generator<EnrolledUser> {
+  for (const user of users.people()) {
+    if (scope.kind === 'domain' && !isInDomain(scope.domain, user.address)) continue;
+    const current = [user.smime?.signature, user.smime?.encryption].flatMap((item) =>
       item ? (certificates.get(item.certificate) ?? []) : [],
     );
     if (scope.kind === 'authority' && !current.some((item) => item.authorityId === scope.authorityId))
       continue;
     // External CAs backdate their certificates, so these count from their arrival.
-    const ordered = externalIssuing.heldBy(person.address);
+    const ordered = externalIssuing.listByHolder(user.address);
     const isOld = ({ facts }: KnownCertificate): boolean =>
       (ordered.find(({ sha256 }) => sha256 === facts.sha256)?.at ?? issuedAt(facts)) < before;
-    if (current.some(isOld)) yield person;
+    if (current.some(isOld)) yield user;
   }
 }
 
@@ -52,7 +52,7 @@ export function* certificatesToRevoke(
 }
 
 /** The same for external CAs that revoke automatically. A certificate without a successor is left out. */
-export function* orderedToRevoke(
+export function* orderedCertificatesToRevoke(
   { certificates, externalIssuing }: Models,
   scope: ReissueScope,
   before: Instant,
@@ -62,8 +62,12 @@ export function* orderedToRevoke(
   for (const { sha256, address, autoRevoke, notAfter, at: arrivedAt } of externalIssuing.ordered()) {
     if (!autoRevoke || arrivedAt >= before || notAfter < at) continue;
     if (scope.kind === 'domain' && !isInDomain(scope.domain, address)) continue;
-    const known = certificates.get(sha256);
-    if (known?.status === 'known' && (externalIssuing.latestOf(address)?.at ?? 0) >= before) yield known;
+    const certificate = certificates.get(sha256);
+    if (
+      certificate?.status === 'known' &&
+      (externalIssuing.findLatestCertificate(address)?.at ?? 0) >= before
+    )
+      yield certificate;
   }
 }
 

@@ -24,24 +24,24 @@ export class RowIndex {
   add(key: string, row: number): void {
     if (this.#size === this.#newest.length) this.#grow();
     const entry = this.#size++ * NUMBERS_PER_ENTRY;
-    this.#entries[entry + OFFSETS.hash] = hashOf(key);
+    this.#entries[entry + OFFSETS.hash] = fnv1aHash(key);
     this.#entries[entry + OFFSETS.row] = row;
     this.#link(entry);
   }
 
   /** The rows that may have this key, in insertion order. */
-  of(key: string): number[] {
-    const found: number[] = [];
+  candidates(key: string): number[] {
+    const rows: number[] = [];
     this.findLast(key, (row) => {
-      found.push(row);
+      rows.push(row);
       return false;
     });
-    return found.reverse();
+    return rows.reverse();
   }
 
   /** The newest row that may have this key and satisfies `matches`. */
   findLast(key: string, matches: (row: number) => boolean): number | null {
-    const hash = hashOf(key);
+    const hash = fnv1aHash(key);
     const entries = this.#entries;
     let entry = this.#newest[hash & (this.#newest.length - 1)]!;
     for (; entry !== NONE; entry = entries[entry + OFFSETS.before]!)
@@ -71,13 +71,13 @@ export class RowIndex {
     grown.set(this.#entries);
     this.#entries = grown;
     this.#newest = new Int32Array(this.#newest.length * 2).fill(NONE);
-    for (let number = 0; number < this.#size; number++) this.#link(number * NUMBERS_PER_ENTRY);
+    for (let i = 0; i < this.#size; i++) this.#link(i * NUMBERS_PER_ENTRY);
   }
 }
 
 /** 32-bit FNV-1a: fast, but not collision-resistant. */
-export function hashOf(text: string): number {
+export function fnv1aHash(text: string): number {
   let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return hash ^ (hash >>> 15);
 }

@@ -15,15 +15,15 @@ import { type StateRow, shortDigest } from './state-row.ts';
 /** Cached, because rows are requested after every event and a rule set may have thousands of rules. */
 const RULE_ROWS_CACHE = new WeakMap<RuleSet, readonly StateRow[]>();
 
-const ruleSetsOf = (models: ReadModels) =>
-  [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.of(owner) }));
+const listRuleSets = (models: ReadModels) =>
+  [null, ...models.organisations.names()].map((owner) => ({ owner, ...models.policy.get(owner) }));
 
 /**
  * A rule in an organisation's own rule set has an id like `town: Board`. `follows` changes only for the neighbours of a
  * moved rule.
  */
 function ruleRows(models: ReadModels): StateRow[] {
-  return ruleSetsOf(models).flatMap(({ owner, published }) => {
+  return listRuleSets(models).flatMap(({ owner, published }) => {
     if (!published) return [];
     const { rules } = published.book;
     const rows =
@@ -40,7 +40,7 @@ function ruleRows(models: ReadModels): StateRow[] {
 
 /** Everything in a rule set except its rules: lists, commands, switches, and any pending draft. The common one is `*`. */
 function ruleSetRows(models: ReadModels): StateRow[] {
-  return ruleSetsOf(models).flatMap(({ owner, published, draft }) => {
+  return listRuleSets(models).flatMap(({ owner, published, draft }) => {
     if (!published && !draft) return [];
     const { rules: _, version: __, ...rest } = published?.book ?? {};
     return {
@@ -130,7 +130,7 @@ const PDF_AND_WEBMAIL_ROWS = {
 export const SECTION_ROWS = {
   organisations: (models) =>
     models.organisations.names().map((name) => {
-      const { published } = models.policy.of(name);
+      const { published } = models.policy.get(name);
       const isIsolated = models.organisations.isIsolated(name);
       const lists = [...models.listOrganisations.byId].flatMap(([list, owner]) =>
         owner === name || owner === ALL_ORGANISATIONS ? [list] : [],
@@ -138,11 +138,11 @@ export const SECTION_ROWS = {
       return { id: name, rulesPosition: published && String(published.position), isIsolated, lists };
     }),
   mailDomains: (models) =>
-    [...models.people.domains()].map(({ domain, settings, ...rest }) => {
+    [...models.users.domains()].map(({ domain, settings, ...rest }) => {
       return { id: domain, ...settings, ...rest };
     }),
   people: (models) =>
-    [...models.people.people()].map(({ address, name, language, smime, openPgp, link, sinceMs }) => ({
+    [...models.users.people()].map(({ address, name, language, smime, openPgp, link, sinceMs }) => ({
       id: address,
       name,
       language,
@@ -182,7 +182,7 @@ export const SECTION_ROWS = {
       [...holders].map(([address, certificates]) => ({ id: `${directory}/${address}`, certificates })),
     ),
   deputies: (models) =>
-    [...models.deputies.all()].map(({ address, from, until, ...rest }) => ({
+    [...models.delegations.all()].map(({ address, from, until, ...rest }) => ({
       id: address,
       fromMs: from,
       untilMs: until,
@@ -199,7 +199,7 @@ export const SECTION_ROWS = {
       state: operator.status,
       mustChange: operator.mustChange,
       passwordMark: shortDigest(operator.passwordHash),
-      ...factorsOf(models.signIn.credentialsOf(operator.operatorId)),
+      ...authFactorFields(models.signIn.getCredentials(operator.operatorId)),
       createdAtMs: operator.createdAtMs,
     })),
   consent: (models) => models.approvals.policy.map((act) => ({ id: act })),
@@ -233,8 +233,8 @@ export const SECTION_ROWS = {
     })),
   dkim: (models) => [
     { id: 'checks', ...models.dkim.checks },
-    ...[...models.dkim.all()].flatMap(([domain, all]) =>
-      all.map(({ name, status, since, keys }) => ({
+    ...[...models.dkim.all()].flatMap(([domain, keySets]) =>
+      keySets.map(({ name, status, since, keys }) => ({
         id: `${name}._domainkey.${domain}`,
         state: status,
         sinceMs: since,
@@ -246,7 +246,7 @@ export const SECTION_ROWS = {
     models.connectionPolicy.rules.map(({ name, ...rule }, i) => ({ id: name, place: i + 1, ...rule })),
   receiveLimits: (models) =>
     Object.entries(models.connectionPolicy.limits).map(([name, value]) => ({ id: name, value })),
-  roles: (models) => [...models.ownRoles.all].map(([id, permissions]) => ({ id, permissions })),
+  roles: (models) => [...models.customRoles.all].map(([id, permissions]) => ({ id, permissions })),
   tokens: (models) =>
     [...models.apiTokens.all()].map(({ status, facts: { tokenId, maker, scope, organisation, until } }) => ({
       id: tokenId,
@@ -257,7 +257,7 @@ export const SECTION_ROWS = {
       state: status,
     })),
   alarmChannels: (models) =>
-    models.alarmChannels.all().map(({ name, kind, target, least, sealed }) => ({
+    models.alertChannels.all().map(({ name, kind, target, least, sealed }) => ({
       id: name,
       kind,
       target,
@@ -288,19 +288,20 @@ export const SECTION_ROWS = {
       state: status,
     })),
   domainKeyDiscovery: ({ discoverySettings, domainPublications, discoveredDomains }) => {
-    const idsOf = (keys: readonly DomainKey[]) => keys.map((key) => `${key.technology}/${key.fingerprint}`);
+    const toKeyIds = (keys: readonly DomainKey[]) =>
+      keys.map((key) => `${key.technology}/${key.fingerprint}`);
     return [
       { id: '*', ...discoverySettings.settings },
       ...[...domainPublications.byId].map(([domain, { issued, keys, signers }]) => ({
         id: `published ${domain}`,
         issuedAtMs: issued * 1000,
-        keys: idsOf(keys),
+        keys: toKeyIds(keys),
         signingKey: signers[0]?.publicKey ?? null,
       })),
       ...[...discoveredDomains.byId].map(([domain, { accepted, pending }]) => ({
         id: `discovered ${domain}`,
         issuedAtMs: accepted.issued * 1000,
-        keys: idsOf(accepted.keys),
+        keys: toKeyIds(accepted.keys),
         signingKey: accepted.signer,
         pendingSigningKey: pending?.signer ?? null,
       })),
@@ -325,10 +326,10 @@ export const SECTION_ROWS = {
     models.gateways.members.map(({ node, name, role, site, peerAddress, etcdClient, etcdPeer }) => {
       return { id: name, node, role, site, peerAddress, etcdClient, etcdPeer };
     }),
-  settings: (models, settings) => [...settings.rows(), ...machineRows(models)],
+  settings: (models, settings) => [...settings.rows(), ...backupAndClusterRows(models)],
 } satisfies Record<string, (models: ReadModels, settings: SettingStreams) => readonly StateRow[]>;
 
-const factorsOf = ({ app, passkeys, recovery, identity }: Credentials) => ({
+const authFactorFields = ({ app, passkeys, recovery, identity }: Credentials) => ({
   hasApp: app !== null,
   appAddedAtMs: app?.at ?? null,
   recoveryCodes: recovery.length,
@@ -337,7 +338,7 @@ const factorsOf = ({ app, passkeys, recovery, identity }: Credentials) => ({
   identity,
 });
 
-const machineRows = ({ backups, gateways }: ReadModels): StateRow[] => [
+const backupAndClusterRows = ({ backups, gateways }: ReadModels): StateRow[] => [
   ...[...Map.groupBy(backups.runs, ({ gateway }) => gateway)].map(([gateway, [last]]) => ({
     id: `last-backup/${gateway}`,
     name: last?.name,

@@ -18,7 +18,7 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
-import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
+import { QUARANTINE_DIGEST_STREAM, quarantineDigestDecider } from '#domain/mail/held-digest.ts';
 import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
@@ -35,16 +35,16 @@ interface Setting {
   /** A stream name, or a prefix such as `certificate-profile/`. */
   readonly stream: string;
   readonly decider: Fold<unknown>;
-  fieldsOf(state: unknown): Fields | null;
+  toFields(state: unknown): Fields | null;
 }
 
-/** `fieldsOf` selects what an auditor sees, never a secret, and returns null if the setting does not exist. */
+/** `toFields` selects what an auditor sees, never a secret, and returns null if the setting does not exist. */
 function setting<State>(
   stream: string,
   decider: Fold<State>,
-  fieldsOf: (state: State) => Fields | null,
+  toFields: (state: State) => Fields | null,
 ): Setting {
-  return { stream, decider, fieldsOf };
+  return { stream, decider, toFields };
 }
 
 const sharedFields = (server: string, { certificate, order }: SharedServer): Fields => ({
@@ -108,7 +108,7 @@ const ORDERED_SETTINGS: readonly Setting[] = [
     })),
   })),
   declared(keyStorageSetting),
-  setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
+  setting(QUARANTINE_DIGEST_STREAM, quarantineDigestDecider, ({ settings }) => settings && { ...settings }),
   declared(previewSetting),
   setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
   setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
@@ -151,7 +151,7 @@ const SETTINGS: readonly Setting[] = [...ORDERED_SETTINGS, ...LOG_SETTINGS.filte
 const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');
 
 export class SettingStreams {
-  readonly #all = new Map(
+  readonly #streams = new Map(
     SETTINGS.filter((item) => !isPrefix(item)).map((item) => [
       item.stream,
       { setting: item, state: item.decider.zero },
@@ -163,14 +163,14 @@ export class SettingStreams {
       isPrefix(item) ? event.stream.startsWith(item.stream) : event.stream === item.stream,
     );
     if (!found) return;
-    const { state } = this.#all.get(event.stream) ?? { state: found.decider.zero };
-    this.#all.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
+    const { state } = this.#streams.get(event.stream) ?? { state: found.decider.zero };
+    this.#streams.set(event.stream, { setting: found, state: evolve(found.decider, state, event) });
   }
 
   /** Each row's id is its stream name. */
   rows(): StateRow[] {
-    return [...this.#all].flatMap(([id, { setting: definition, state }]) => {
-      const fields = definition.fieldsOf(state);
+    return [...this.#streams].flatMap(([id, { setting: definition, state }]) => {
+      const fields = definition.toFields(state);
       return fields ? [{ ...fields, id }] : [];
     });
   }

@@ -8,26 +8,26 @@ import {
   SESSION_GRACE_MS,
 } from '#domain/admin/operators/provider-grant.ts';
 import {
-  isRunning,
+  isSessionActive,
   SESSION_ABSOLUTE_MS,
   type Session,
   type SessionEvent,
   sessionDecider,
 } from '#domain/admin/operators/session.ts';
 import {
-  requirementsOf,
+  resolveProviderRequirements,
   SIGN_IN_STREAM,
   type SignInSettings,
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { evolve, StateProjection } from './folds.ts';
 import { type RecordedEvent, streamId } from './recorded-event.ts';
 
-const SESSIONS_FORMAT = formatOf({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;
-const CHECKS_FORMAT = formatOf({ kind: 'ProviderGrantReceived', schema: 1 }) ?? 1;
+const SESSIONS_FORMAT = findLogFormat({ kind: 'OperatorSignedIn', schema: 1 }) ?? 1;
+const CHECKS_FORMAT = findLogFormat({ kind: 'ProviderGrantReceived', schema: 1 }) ?? 1;
 
 interface SignInState {
   settings: SignInSettings;
@@ -67,12 +67,12 @@ export class SignInProjection extends StateProjection<SignInState> {
     if (disabled !== null) state.disabled.set(disabled, this.timesDisabled(disabled) + 1);
     const operator = streamId(event, 'operator-credentials');
     if (operator !== null) {
-      state.credentials.set(operator, evolve(credentialsDecider, this.credentialsOf(operator), event));
+      state.credentials.set(operator, evolve(credentialsDecider, this.getCredentials(operator), event));
       if (event.kind === 'OperatorBound') state.linkedAt.set(operator, event.atMs);
     }
     if (streamId(event, 'provider-grant') !== null) {
       const response = decodeEvent<GrantEvent>(grantDecider, event);
-      const account = grantDecider.evolve(this.providerAccountOf(response.operator), response);
+      const account = grantDecider.evolve(this.getProviderAccount(response.operator), response);
       state.providerAccounts.set(response.operator, account);
     }
     const id = streamId(event, 'operator-session');
@@ -84,9 +84,9 @@ export class SignInProjection extends StateProjection<SignInState> {
     const session = sessionDecider.evolve(sessions.get(id) ?? null, event);
     if (session !== null) sessions.set(id, session);
     if (event.type !== 'OperatorSignedIn') return;
-    for (const [old, { openedAt, method }] of sessions) {
-      const isUnacknowledged = method === 'break-glass' && !settings.acknowledged.includes(old);
-      if (event.at - openedAt > SESSION_ABSOLUTE_MS && !isUnacknowledged) sessions.delete(old);
+    for (const [sessionId, { openedAt, method }] of sessions) {
+      const isUnacknowledged = method === 'break-glass' && !settings.acknowledged.includes(sessionId);
+      if (event.at - openedAt > SESSION_ABSOLUTE_MS && !isUnacknowledged) sessions.delete(sessionId);
     }
   }
 
@@ -95,12 +95,12 @@ export class SignInProjection extends StateProjection<SignInState> {
   }
 
   /** False while an older version can still open the log, since a mere sign-in must not prevent a downgrade. */
-  get takesSessions(): boolean {
+  get canRecordSessions(): boolean {
     return this.state.logFormat >= SESSIONS_FORMAT;
   }
 
   /** False while recording an account check would prevent a downgrade. */
-  get takesChecks(): boolean {
+  get canRecordChecks(): boolean {
     return this.state.logFormat >= CHECKS_FORMAT;
   }
 
@@ -112,7 +112,7 @@ export class SignInProjection extends StateProjection<SignInState> {
     return this.state.sessions;
   }
 
-  credentialsOf(operator: string): Credentials {
+  getCredentials(operator: string): Credentials {
     return this.state.credentials.get(operator) ?? credentialsDecider.zero;
   }
 
@@ -126,56 +126,60 @@ export class SignInProjection extends StateProjection<SignInState> {
   }
 
   /** The operator's subject at the current identity provider, or null if they sign in locally. */
-  subjectOf(operator: string): string | null {
-    const { identity } = this.credentialsOf(operator);
+  getSubject(operator: string): string | null {
+    const { identity } = this.getCredentials(operator);
     return identity !== null && identity.issuer === this.settings.provider?.issuer ? identity.subject : null;
   }
 
-  providerAccountOf(operator: string): ProviderAccount {
+  getProviderAccount(operator: string): ProviderAccount {
     return this.state.providerAccounts.get(operator) ?? grantDecider.zero;
   }
 
   operatorsWithGrants(): string[] {
-    return [...this.state.providerAccounts.keys()].filter((operator) => this.grantOf(operator) !== null);
+    return [...this.state.providerAccounts.keys()].filter((operator) => this.getGrant(operator) !== null);
   }
 
   /** Null unless checks are on and the grant is from the current provider, client and link. */
-  grantOf(operator: string): ProviderAccount['grant'] {
-    const [{ grant }, { provider }] = [this.providerAccountOf(operator), this.settings];
+  getGrant(operator: string): ProviderAccount['grant'] {
+    const [{ grant }, { provider }] = [this.getProviderAccount(operator), this.settings];
     if (!grant || !provider?.checkAccounts) return null;
     const isForProvider = grant.issuer === provider.issuer && grant.clientId === provider.clientId;
-    return isForProvider && grant.subject === this.subjectOf(operator) ? grant : null;
+    return isForProvider && grant.subject === this.getSubject(operator) ? grant : null;
   }
 
   /** Null if the operator is not checked. */
-  #graceStartOf(operator: string): number | null {
-    if (!this.settings.provider?.checkAccounts || this.subjectOf(operator) === null) return null;
+  #getGraceStart(operator: string): number | null {
+    if (!this.settings.provider?.checkAccounts || this.getSubject(operator) === null) return null;
     const { checksSince, linkedAt } = this.state;
-    return Math.max(this.providerAccountOf(operator).confirmedAt, checksSince, linkedAt.get(operator) ?? 0);
+    return Math.max(this.getProviderAccount(operator).confirmedAt, checksSince, linkedAt.get(operator) ?? 0);
   }
 
   /** When the operator's API tokens stop working, unless the provider confirms the account. Null if it is not checked. */
-  tokenDeadlineOf(operator: string): number | null {
-    const start = this.#graceStartOf(operator);
-    return start === null ? null : start + requirementsOf(this.settings.provider ?? {}).graceHours * HOUR_MS;
+  getTokenDeadline(operator: string): number | null {
+    const start = this.#getGraceStart(operator);
+    return start === null
+      ? null
+      : start + resolveProviderRequirements(this.settings.provider ?? {}).graceHours * HOUR_MS;
   }
 
   /** A refusal still applies after the checks are turned off, or the operator is unlinked. */
-  suspendsToken(operator: string, madeAt: number, now: number): boolean {
-    const { refusal, refusedAt } = this.providerAccountOf(operator);
-    return (refusal !== null && madeAt <= refusedAt) || now > (this.tokenDeadlineOf(operator) ?? Infinity);
+  isTokenSuspended(operator: string, createdAt: number, now: number): boolean {
+    const { refusal, refusedAt } = this.getProviderAccount(operator);
+    return (
+      (refusal !== null && createdAt <= refusedAt) || now > (this.getTokenDeadline(operator) ?? Infinity)
+    );
   }
 
   /** Whether the provider has refused the session's operator, or has not confirmed them for too long. */
   lacksConfirmation({ operator, openedAt }: Session, now: number): boolean {
-    if (openedAt < this.providerAccountOf(operator).refusedAt) return true;
-    const start = this.#graceStartOf(operator);
+    if (openedAt < this.getProviderAccount(operator).refusedAt) return true;
+    const start = this.#getGraceStart(operator);
     return start !== null && now > Math.max(start, openedAt) + SESSION_GRACE_MS;
   }
 
   hasRunningSession(operator: string, now: number): boolean {
     return [...this.sessions.values()].some(
-      (session) => session.operator === operator && isRunning(session, now),
+      (session) => session.operator === operator && isSessionActive(session, now),
     );
   }
 }

@@ -1,18 +1,18 @@
 /** Read models that each follow a single stream. */
 
 import {
-  ALARM_CHANNELS_STREAM,
-  type AlarmChannels,
-  alarmChannelsDecider,
+  ALERT_CHANNELS_STREAM,
+  type AlertChannelList,
+  alertChannelsDecider,
 } from '#domain/admin/operators/alert-channels.ts';
 import {
+  getSharedServer,
   HOST_SERVERS,
   type HostServer,
   SHARED_CERTIFICATES_STREAM,
   type SharedCertificates,
   type SharedServer,
   sharedCertificatesDecider,
-  sharedServer,
 } from '#domain/admin/system/shared-certificates.ts';
 import {
   CONNECTION_POLICY_STREAM,
@@ -37,7 +37,7 @@ import {
   DIRECTORIES_STREAM,
   type Directory,
   directoriesDecider,
-  directoryNamed,
+  findDirectory,
 } from '#domain/users/directories.ts';
 import { StreamProjection } from './folds.ts';
 
@@ -102,12 +102,12 @@ export class SmsProjection extends StreamProjection<SmsConfiguration> {
 }
 
 /** The alert channels. They have a read model because they are needed most when the log is unavailable. */
-export class AlarmChannelsProjection extends StreamProjection<AlarmChannels> {
+export class AlertChannelsProjection extends StreamProjection<AlertChannelList> {
   constructor() {
-    super(ALARM_CHANNELS_STREAM, alarmChannelsDecider);
+    super(ALERT_CHANNELS_STREAM, alertChannelsDecider);
   }
 
-  all(): AlarmChannels {
+  all(): AlertChannelList {
     return this.state;
   }
 }
@@ -118,8 +118,8 @@ export class DirectoriesProjection extends StreamProjection<ReadonlyMap<string, 
     super(DIRECTORIES_STREAM, directoriesDecider);
   }
 
-  named(name: string): Directory | null {
-    return directoryNamed(this.state, name);
+  find(name: string): Directory | null {
+    return findDirectory(this.state, name);
   }
 
   all(): Directory[] {
@@ -153,15 +153,15 @@ export class SharedCertificatesProjection extends StreamProjection<SharedCertifi
     super(SHARED_CERTIFICATES_STREAM, sharedCertificatesDecider);
   }
 
-  of(server: string): SharedServer {
-    return sharedServer(this.state, server);
+  get(server: string): SharedServer {
+    return getSharedServer(this.state, server);
   }
 
-  /** The host names that have a certificate or an order. `key` is the argument of `of`. */
+  /** The host names that have a certificate or an order. `key` is the argument of `get`. */
   hosts(): (SharedServer & { readonly key: string; readonly server: HostServer; readonly host: string })[] {
     return Object.entries(this.state.servers).flatMap(([key, shared]) => {
       const [name, host = ''] = key.split('/');
-      const server = HOST_SERVERS.find((one) => one === name);
+      const server = HOST_SERVERS.find((candidate) => candidate === name);
       return server && host && (shared.certificate ?? shared.order) ? [{ ...shared, key, server, host }] : [];
     });
   }

@@ -1,5 +1,5 @@
 /** A JSON row of the gateway's state. It contains no secrets or password hashes. */
-import { hashOf } from './row-index.ts';
+import { fnv1aHash } from './row-index.ts';
 
 /** A row's `id` identifies the same item in every state. */
 export interface StateRow {
@@ -12,4 +12,4 @@ export interface StateRow {
  * only a sealed one, or a hash that is salted or of random text, which cannot be guessed.
  */
 export const shortDigest = (text: string | null | undefined): string | null =>
-  text ? (hashOf(text) >>> 0).toString(16).padStart(8, '0') : null;
+  text ? (fnv1aHash(text) >>> 0).toString(16).padStart(8, '0') : null;

@@ -3,8 +3,8 @@
  * external users take 150 MB.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
-import type { CertificateFacts, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
-import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
+import type { CertificateDetails, CertificateUsage } from '#domain/pki/certificates/certificate.ts';
+import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 export interface TextStore {
   /** Stores unpadded base64url text and returns its handle. */
   put(text: string): number;
@@ -13,17 +13,17 @@ export interface TextStore {
   save(): unknown;
   /** Replaces the contents with a saved state, or empties the store for null. Throws if the saved texts are gone. */
   restore(saved: unknown): void;
-  /** An empty store that replaces this one. This one still serves its handles, but its texts are no longer on disk by name. */
+  /** An empty store that replaces this one. This one still serves its handles, but its file is unlinked. */
   successor(): TextStore;
 }
 
-export function textsInMemory(): TextStore {
+export function createMemoryTextStore(): TextStore {
   let texts: string[] = [];
   return {
     put: (text) => texts.push(text) - 1,
     get: (handle) => texts[handle]!,
     save: () => texts,
-    successor: textsInMemory,
+    successor: createMemoryTextStore,
     restore(saved) {
       texts = [...((saved as readonly string[] | null) ?? [])];
     },
@@ -31,7 +31,7 @@ export function textsInMemory(): TextStore {
 }
 
 /** Facts whose large value is read from a store on demand. Note that spreading (`...`) omits that value. */
-export class StoredCertificate implements CertificateFacts {
+export class StoredCertificate implements CertificateDetails {
   readonly sha256: string;
   readonly addresses: readonly string[];
   readonly subject: string;
@@ -45,7 +45,7 @@ export class StoredCertificate implements CertificateFacts {
   readonly #texts: TextStore;
   readonly #handle: number;
 
-  constructor(facts: Omit<CertificateFacts, 'der'>, texts: TextStore, handle: number) {
+  constructor(facts: Omit<CertificateDetails, 'der'>, texts: TextStore, handle: number) {
     this.sha256 = facts.sha256;
     this.addresses = facts.addresses;
     this.subject = facts.subject;
@@ -65,7 +65,7 @@ export class StoredCertificate implements CertificateFacts {
   }
 }
 
-export class StoredPartnerKey implements PartnerKeyFacts {
+export class StoredPartnerKey implements PartnerKeyDetails {
   readonly addresses: readonly string[];
   readonly userIds: readonly string[];
   readonly createdAt: number;
@@ -75,7 +75,7 @@ export class StoredPartnerKey implements PartnerKeyFacts {
   readonly place: number;
   readonly #texts: TextStore;
 
-  constructor(facts: Omit<PartnerKeyFacts, 'publicKey'>, texts: TextStore, handle: number) {
+  constructor(facts: Omit<PartnerKeyDetails, 'publicKey'>, texts: TextStore, handle: number) {
     this.addresses = facts.addresses;
     this.userIds = facts.userIds;
     this.createdAt = facts.createdAt;

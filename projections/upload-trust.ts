@@ -9,18 +9,18 @@ import type { KnownCertificate } from './certificates.ts';
 import type { KnownPartnerKey } from './partner-keys.ts';
 import type { ReadModels } from './read-models.ts';
 
-type Models = Pick<ReadModels, 'uploadedKeys' | 'organisations' | 'people'>;
+type Models = Pick<ReadModels, 'uploadedKeys' | 'organisations' | 'users'>;
 
 /** `unattributed`: an earlier release did not record the account, and it may have been this organisation's. */
 function uploadTrust(
-  { uploadedKeys, organisations, people }: Models,
+  { uploadedKeys, organisations, users }: Models,
   stream: string,
   organisation: string | null,
 ): 'applies' | 'foreign' | 'unattributed' {
   const uploads = uploadedKeys.uploads(stream);
   if (uploads.length === 0 || !organisations.mayHaveIsolated()) return 'applies';
   const isShared = (domain: string): boolean => {
-    const owner = people.organisationOf(`postmaster@${domain}`);
+    const owner = users.findOrganisation(`postmaster@${domain}`);
     return owner !== null && organisation !== null && !organisations.areIsolated(owner, organisation);
   };
   if (uploads.some((domains) => domains.length > 0 && domains.every(isShared))) return 'applies';
@@ -31,39 +31,47 @@ export const isForeignUpload = (models: Models, stream: string, organisation: st
   uploadTrust(models, stream, organisation) !== 'applies';
 
 /** Such a key is not used, but its owner must not get unencrypted mail instead. */
-export function unattributedUpload(
+export function checkUnattributedUpload(
   models: ReadModels,
   address: string,
   organisation: string,
 ): FailedLookup | undefined {
   if (!models.organisations.mayHaveIsolated()) return undefined;
   const streams = {
-    smime: models.certificates.ofAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
-    openpgp: models.partnerKeys.ofAddress(address).map(({ fingerprint }) => partnerKeyStream(fingerprint)),
+    smime: models.certificates.listByAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
+    openpgp: models.partnerKeys
+      .listByAddress(address)
+      .map(({ fingerprint }) => partnerKeyStream(fingerprint)),
   };
   const methods = (['smime', 'openpgp'] as const).filter((method) =>
     streams[method].some((stream) => uploadTrust(models, stream, organisation) === 'unattributed'),
   );
   if (methods.length === 0) return undefined;
-  const why = 'an operator must trust or distrust the key that was uploaded in webmail';
-  return { failure: 'key-lookup-failed', methods, why, isKeyKnown: true };
+  return {
+    failure: 'key-lookup-failed',
+    methods,
+    why: 'an operator must trust or distrust the key that was uploaded in webmail',
+    isKeyKnown: true,
+  };
 }
 
 export const certificateAsSeenBy = (
   models: Models,
-  known: KnownCertificate,
+  certificate: KnownCertificate,
   organisation: string | null,
 ): KnownCertificate =>
-  isForeignUpload(models, certificateStream(known.facts.sha256), organisation)
-    ? { ...known, trust: 'by-path' }
-    : known;
+  isForeignUpload(models, certificateStream(certificate.facts.sha256), organisation)
+    ? { ...certificate, trust: 'by-path' }
+    : certificate;
 
 export const certificatesSeenBy = (
   models: ReadModels,
   address: string,
   organisation: string | null,
 ): KnownCertificate[] =>
-  models.certificates.ofAddress(address).map((known) => certificateAsSeenBy(models, known, organisation));
+  models.certificates
+    .listByAddress(address)
+    .map((certificate) => certificateAsSeenBy(models, certificate, organisation));
 
 export const partnerKeysSeenBy = (
   models: ReadModels,
@@ -71,9 +79,9 @@ export const partnerKeysSeenBy = (
   organisation: string | null,
 ): KnownPartnerKey[] =>
   models.partnerKeys
-    .ofAddress(address)
-    .map((known) =>
-      isForeignUpload(models, partnerKeyStream(known.fingerprint), organisation)
-        ? { ...known, status: 'untrusted' }
-        : known,
+    .listByAddress(address)
+    .map((key) =>
+      isForeignUpload(models, partnerKeyStream(key.fingerprint), organisation)
+        ? { ...key, status: 'untrusted' }
+        : key,
     );

@@ -7,11 +7,12 @@ import { TableProjection } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import type { WebmailProjection } from './webmail.ts';
 
-const UPLOADED_FOR = 'uploaded in webmail, in the account for ';
+const UPLOAD_REASON_PREFIX = 'uploaded in webmail, in the account for ';
 const TRUST_EVENT = /^(?:Certificate|PartnerKey)(Trusted|Distrusted|Revoked|Erased)$/;
 
 /** The reason for the events of an upload. It names the account in a way that every log format can hold. */
-export const uploadReason = (accountSender: string): string => `${UPLOADED_FOR}${domainOf(accountSender)}`;
+export const uploadReason = (accountSender: string): string =>
+  `${UPLOAD_REASON_PREFIX}${domainOf(accountSender)}`;
 
 /** The mail domain of the account's sender. Releases up to 0.3.0 did not record the account, so there may be several. */
 type Upload = readonly string[];
@@ -31,9 +32,9 @@ export class UploadedKeysProjection extends TableProjection<readonly Upload[]> {
       this.rows.delete(stream);
       return;
     }
-    const upload = reason.startsWith(UPLOADED_FOR)
-      ? [reason.slice(UPLOADED_FOR.length)]
-      : this.#webmail.accountsOf(actor.slice('partner/'.length)).map(({ sender }) => domainOf(sender));
+    const upload = reason.startsWith(UPLOAD_REASON_PREFIX)
+      ? [reason.slice(UPLOAD_REASON_PREFIX.length)]
+      : this.#webmail.listAccounts(actor.slice('partner/'.length)).map(({ sender }) => domainOf(sender));
     this.rows.set(stream, [...this.uploads(stream), upload]);
   }
 

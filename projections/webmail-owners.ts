@@ -7,33 +7,41 @@ import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ReadModels } from './read-models.ts';
 
-export type OwnerModels = Pick<ReadModels, 'organisations' | 'people' | 'webmail'>;
+export type OwnerModels = Pick<ReadModels, 'organisations' | 'users' | 'webmail'>;
 
 /** Equal for senders who share accounts. Null for a removed domain that may have been an isolated organisation's. */
-function ownerOf({ organisations, people }: OwnerModels, sender: string): string | null {
-  const organisation = people.organisationOf(sender);
+function findOwner({ organisations, users }: OwnerModels, sender: string): string | null {
+  const organisation = users.findOrganisation(sender);
   if (organisation === null) return organisations.mayHaveIsolated() ? null : FIRST_ORGANISATION;
   return organisations.isIsolated(organisation) ? organisation : FIRST_ORGANISATION;
 }
 
 /** Whether this sender's messages may go to the account, and its password to this sender. */
 export const isAccountFor = (models: OwnerModels, account: WebmailAccount, sender: string): boolean =>
-  ownerOf(models, account.sender) === ownerOf(models, sender);
+  findOwner(models, account.sender) === findOwner(models, sender);
 
-export const accountsFor = (models: OwnerModels, address: string, sender: string): WebmailAccount[] =>
-  models.webmail.accountsOf(address).filter((account) => isAccountFor(models, account, sender));
+export const listAccountsForSender = (
+  models: OwnerModels,
+  address: string,
+  sender: string,
+): WebmailAccount[] =>
+  models.webmail.listAccounts(address).filter((account) => isAccountFor(models, account, sender));
 
 /** The account that receives this sender's new messages. If it is not open, the next message opens one. */
-export const currentAccountFor = (models: OwnerModels, address: string, sender: string): WebmailAccount =>
-  currentAccount(accountsFor(models, address, sender));
+export const getCurrentAccountForSender = (
+  models: OwnerModels,
+  address: string,
+  sender: string,
+): WebmailAccount => currentAccount(listAccountsForSender(models, address, sender));
 
 /** Groups the accounts of one address. */
-export const byOwner = (models: OwnerModels, accounts: readonly WebmailAccount[]): WebmailAccount[][] => [
-  ...Map.groupBy(accounts, ({ sender }) => ownerOf(models, sender)).values(),
-];
+export const groupByOwner = (
+  models: OwnerModels,
+  accounts: readonly WebmailAccount[],
+): WebmailAccount[][] => [...Map.groupBy(accounts, ({ sender }) => findOwner(models, sender)).values()];
 
 /** The open accounts that receive an address's new messages, one for each owner. */
 export const currentAccounts = (models: OwnerModels, address: string): WebmailAccount[] =>
-  byOwner(models, models.webmail.accountsOf(address))
+  groupByOwner(models, models.webmail.listAccounts(address))
     .map(currentAccount)
     .filter(({ status }) => status === 'open');

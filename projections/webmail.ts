@@ -5,13 +5,13 @@ import { type WebmailAccount, webmailAccountDecider } from '#domain/partners/web
 import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServer,
-  type WebmailServerFacts,
+  type WebmailServerDetails,
   webmailServerDecider,
 } from '#domain/partners/webmail/webmail-server.ts';
 import { CategoryProjection, evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
 
-export interface NamedWebmailServer extends WebmailServerFacts {
+export interface NamedWebmailServer extends WebmailServerDetails {
   readonly name: string;
   readonly since: number;
   /** A gateway has registered it. An operator's server may have the same kind of name. */
@@ -87,18 +87,18 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   }
 
   /** Every account that the address has ever had a stream for, the usual one first. */
-  accountsOf(address: string): WebmailAccount[] {
+  listAccounts(address: string): WebmailAccount[] {
     const key = addressKey(address);
     return [key, ...(this.#suffixed.get(key) ?? [])].flatMap((id) => this.#accounts.get(id) ?? []);
   }
 
   /** The accounts of each address that may have several. */
   *accountGroups(): Iterable<WebmailAccount[]> {
-    for (const address of this.#suffixed.keys()) yield this.accountsOf(address);
+    for (const address of this.#suffixed.keys()) yield this.listAccounts(address);
   }
 
   /** Looks up an account by its name on the webmail servers. */
-  accountNamed(name: string): WebmailAccount | null {
+  findAccountByName(name: string): WebmailAccount | null {
     const id = this.#names.get(name);
     return id === undefined ? null : (this.#accounts.get(id) ?? null);
   }

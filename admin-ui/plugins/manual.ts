@@ -24,7 +24,7 @@ function servedPath(path: string): string {
 }
 
 /** Builds a heading's anchor the way GitHub does, so that the same links work in both places. */
-const anchorOf = (heading: string): string =>
+const slugify = (heading: string): string =>
   heading
     .replace(/\]\([^)]*\)/g, '')
     .toLowerCase()
@@ -34,7 +34,7 @@ const anchorOf = (heading: string): string =>
 /** Adds the files that the page refers to to `linked`. */
 function renderPage(path: string, linked: Set<string>): string {
   const headings: { depth: number; id: string; html: string }[] = [];
-  const urlOf = (href: string): string | null => {
+  const resolveUrl = (href: string): string | null => {
     if (/^(https?:|mailto:|#)/.test(href)) return escapeHtml(href);
     const [file = '', anchor] = href.split('#');
     const target = posix.join(posix.dirname(path), file);
@@ -45,24 +45,24 @@ function renderPage(path: string, linked: Set<string>): string {
   const markdown = new Marked({
     renderer: {
       heading({ tokens, depth, text }) {
-        let id = anchorOf(text);
-        for (let n = 1; headings.some((other) => other.id === id); n++) id = `${anchorOf(text)}-${n}`;
+        let id = slugify(text);
+        for (let n = 1; headings.some((other) => other.id === id); n++) id = `${slugify(text)}-${n}`;
         const html = this.parser.parseInline(tokens);
         headings.push({ depth, id, html: html.replace(/<[^>]*>/g, '') });
         return `<h${depth} id="${id}">${html}</h${depth}>\n`;
       },
       link({ href, tokens }) {
-        const [url, label] = [urlOf(href), this.parser.parseInline(tokens)];
+        const [url, label] = [resolveUrl(href), this.parser.parseInline(tokens)];
         if (url === null) return label;
         const download = /^\/.*\.txt$/.test(url) ? ` download="${escapeHtml(posix.basename(href))}"` : '';
         return `<a href="${url}"${download}>${label}</a>`;
       },
       image({ href, text }) {
-        const url = urlOf(href);
+        const url = resolveUrl(href);
         return url?.startsWith('/') ? `<img src="${url}" alt="${escapeHtml(text)}">` : escapeHtml(text);
       },
       html: ({ text }) => (text.startsWith('<!--') ? '' : escapeHtml(text)),
-      // Regions that scroll need the focus, for keyboard users.
+      // Scrollable regions must be focusable for keyboard users.
       code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
       table(token) {
         return `<div class="table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>\n`;

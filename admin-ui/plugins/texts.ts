@@ -19,38 +19,42 @@ const MODULE = 'virtual:texts';
 type Texts = { readonly [key: string]: string | Texts };
 
 /** The source text of a module and of all our modules that it imports statically. */
-function staticSources(entry: string): string {
+function readStaticSources(entry: string): string {
   const files = new Set([entry]);
-  let all = '';
+  let combined = '';
   for (const file of files) {
     const source = readFileSync(file, 'utf8');
-    all += source;
+    combined += source;
     for (const [, path = ''] of source.matchAll(/^import (?!type )[^;]*?'([.#][^']+\.tsx?)';/gm))
       files.add(path.startsWith(ALIAS) ? join(SOURCES, path.slice(ALIAS.length)) : join(dirname(file), path));
   }
-  return all;
+  return combined;
 }
 
 /** The keys that code may use. `prefixes` end in a dot and stand for all keys below them. */
-function keysNamedIn(source: string): { names: Set<string>; prefixes: string[] } {
-  const found = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, key = '']) => key);
-  const prefixes = [...found(/`(\w[\w.-]*)\.[\w-]*\$\{/g), ...found(/\btopic="([\w.-]+)"/g)];
+function findReferencedKeys(source: string): { names: Set<string>; prefixes: string[] } {
+  const findAll = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, key = '']) => key);
+  const prefixes = [...findAll(/`(\w[\w.-]*)\.[\w-]*\$\{/g), ...findAll(/\btopic="([\w.-]+)"/g)];
   return {
-    names: new Set(found(/['"](\w[\w.-]*)(?=['"])/g)),
+    names: new Set(findAll(/['"](\w[\w.-]*)(?=['"])/g)),
     prefixes: [...new Set(prefixes)].map((prefix) => `${prefix}.`),
   };
 }
 
-function splitTexts(texts: Texts, named: ReturnType<typeof keysNamedIn>): { start: Texts; rest: Texts } {
-  const isNamed = (key: string): boolean =>
-    named.prefixes.some((prefix) => key.startsWith(prefix)) ||
-    named.names.has(key.replace(/_[a-z]+$/, '')) || // Without a plural or context suffix.
-    named.names.has(/^(.+\..+)\.[^.]+$/.exec(key)?.[1] ?? ''); // A dialog's topic. Single words are too common for that.
-  const select = (part: Texts, prefix: string, wanted: boolean): Texts =>
+function splitTexts(
+  texts: Texts,
+  referenced: ReturnType<typeof findReferencedKeys>,
+): { start: Texts; rest: Texts } {
+  const isReferenced = (key: string): boolean =>
+    referenced.prefixes.some((prefix) => key.startsWith(prefix)) ||
+    referenced.names.has(key.replace(/_[a-z]+$/, '')) || // Without a plural or context suffix.
+    referenced.names.has(/^(.+\..+)\.[^.]+$/.exec(key)?.[1] ?? ''); // A dialog's topic. Single words are too common for that.
+  const select = (part: Texts, prefix: string, keepReferenced: boolean): Texts =>
     Object.fromEntries(
       Object.entries(part).flatMap(([name, value]): [string, string | Texts][] => {
-        if (typeof value === 'string') return isNamed(prefix + name) === wanted ? [[name, value]] : [];
-        const inner = select(value, `${prefix}${name}.`, wanted);
+        if (typeof value === 'string')
+          return isReferenced(prefix + name) === keepReferenced ? [[name, value]] : [];
+        const inner = select(value, `${prefix}${name}.`, keepReferenced);
         return Object.keys(inner).length > 0 ? [[name, inner]] : [];
       }),
     );
@@ -58,11 +62,11 @@ function splitTexts(texts: Texts, named: ReturnType<typeof keysNamedIn>): { star
 }
 
 export function textsOnDemand(): Plugin {
-  let named: ReturnType<typeof keysNamedIn>;
+  let referenced: ReturnType<typeof findReferencedKeys>;
   return {
     name: 'texts-on-demand',
     buildStart() {
-      named = keysNamedIn(staticSources(join(SOURCES, 'main.tsx')));
+      referenced = findReferencedKeys(readStaticSources(join(SOURCES, 'main.tsx')));
     },
     resolveId: { filter: { id: /^virtual:texts/ }, handler: (id) => `\0${id}` },
     load: {
@@ -70,15 +74,15 @@ export function textsOnDemand(): Plugin {
       handler(id) {
         const [, language, part] = /\/(\w+)-(start|rest|errors)$/.exec(id) ?? [];
         if (language === undefined)
-          return `export const START_PREFIXES = ${JSON.stringify(named.prefixes)};
-            export const CATALOGUES = { ${['en', 'de', 'nl'].map(loaders)} };`;
+          return `export const START_PREFIXES = ${JSON.stringify(referenced.prefixes)};
+            export const CATALOGUES = { ${['en', 'de', 'nl'].map(loaderSource)} };`;
         const folder = join(LOCALES, language, 'admin');
         const files = readdirSync(folder)
           .filter((name) => name.endsWith('errors.json') === (part === 'errors'))
           .map((name) => join(folder, name));
         for (const file of files) this.addWatchFile(file);
         const texts = Object.assign({}, ...files.map((file) => JSON.parse(readFileSync(file, 'utf8'))));
-        const selected = part === 'start' || part === 'rest' ? splitTexts(texts, named)[part] : texts;
+        const selected = part === 'start' || part === 'rest' ? splitTexts(texts, referenced)[part] : texts;
         return `export default ${JSON.stringify(selected)};`;
       },
     },
@@ -94,5 +98,5 @@ export function textsOnDemand(): Plugin {
   };
 }
 
-const loaders = (language: string): string =>
+const loaderSource = (language: string): string =>
   `${language}: { ${['start', 'rest', 'errors'].map((part) => `${part}: () => import('${MODULE}/${language}-${part}')`)} }`;

@@ -10,13 +10,13 @@ import { createRoot } from 'react-dom/client';
 import { queryClient } from './api/query-client.ts';
 import { router } from './app/router.tsx';
 import { ThemeProvider } from './app/theme.tsx';
-import { keepFocus } from './components/focus.ts';
+import { installFocusRestoration } from './components/focus.ts';
 import { Toasts } from './components/toast.tsx';
-import { startLanguages } from './locale/languages.ts';
+import { initLanguages } from './locale/languages.ts';
 
 // A top-level `await` would make the bundler emit a separate file for each lazily loaded page.
-void startLanguages().then(() => {
-  keepFocus();
+void initLanguages().then(() => {
+  installFocusRestoration();
   createRoot(document.getElementById('root') as HTMLElement).render(
     <StrictMode>
       <ThemeProvider>

@@ -15,10 +15,10 @@ type Named = { readonly name: string };
 
 const authMethod = <Request>(
   name: string,
-  fieldsOf: (request: Request) => MessageFields,
+  toFields: (request: Request) => MessageFields,
 ): Method<Request, ResponseHeader> => ({
   path: `/etcdserverpb.Auth/${name}`,
-  encode: (request) => encode(fieldsOf(request)),
+  encode: (request) => encode(toFields(request)),
   decode: readHeaderOnly,
 });
 

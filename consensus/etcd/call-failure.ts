@@ -49,29 +49,29 @@ const REFUSALS: readonly (readonly [RefusalReason, RegExp])[] = [
 
 /** `code` and `details` of gRPC's ServiceError. */
 export function errorFromStatus(code: status, details: string): QuorumError | EtcdRefusal {
-  if (DEFINITELY_NOT_APPLIED.some((start) => details.startsWith(start)))
+  if (DEFINITELY_NOT_APPLIED.some((prefix) => details.startsWith(prefix)))
     return new QuorumError('unavailable', details);
   switch (code) {
     case status.PERMISSION_DENIED:
     case status.UNAUTHENTICATED:
       return new QuorumError('denied', details);
     case status.INVALID_ARGUMENT:
-      if (NOT_A_USER.some((start) => details.startsWith(start))) return new QuorumError('denied', details);
-      return refusalOf(details);
+      if (NOT_A_USER.some((prefix) => details.startsWith(prefix))) return new QuorumError('denied', details);
+      return toRefusal(details);
     case status.RESOURCE_EXHAUSTED:
       // Without the `grpc:` prefix, it was the response that exceeded our own limit.
-      if (details.startsWith('grpc: received message larger than max')) return refusalOf(details);
+      if (details.startsWith('grpc: received message larger than max')) return toRefusal(details);
       return new QuorumError(details.includes('database space exceeded') ? 'no-space' : 'unclear', details);
     case status.OUT_OF_RANGE:
       return details.includes('has been compacted')
         ? new QuorumError('compacted', details)
-        : refusalOf(details);
+        : toRefusal(details);
     case status.NOT_FOUND:
-      return details.includes('lease') ? new QuorumError('not-found', details) : refusalOf(details);
+      return details.includes('lease') ? new QuorumError('not-found', details) : toRefusal(details);
     case status.FAILED_PRECONDITION:
     case status.ALREADY_EXISTS:
     case status.UNIMPLEMENTED:
-      return refusalOf(details);
+      return toRefusal(details);
     case status.OK:
     case status.CANCELLED:
     case status.UNKNOWN:
@@ -84,7 +84,7 @@ export function errorFromStatus(code: status, details: string): QuorumError | Et
   }
 }
 
-function refusalOf(details: string): EtcdRefusal {
+function toRefusal(details: string): EtcdRefusal {
   const reason = REFUSALS.find(([, pattern]) => pattern.test(details))?.[0] ?? 'other';
   return new EtcdRefusal(reason, details);
 }

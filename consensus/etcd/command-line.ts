@@ -51,23 +51,23 @@ export interface MemberStartOptions {
 const ELECTION_HEARTBEATS = 10;
 export const SNAPSHOT_COUNT = 10_000; // The default of 3.6. The earlier 100,000 keeps several hundred MB in memory.
 const COMPACTION_RETENTION = '10m'; // A watch that falls further behind must restart.
-const CORRUPT_CHECK_EVERY = '6h';
+const CORRUPT_CHECK_INTERVAL = '6h';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9.-]{0,80}$/;
 
-export function commandLine(version: EtcdVersion, start: MemberStartOptions): string[] {
-  const { self, members, files } = start;
+export function buildCommandLine(version: EtcdVersion, options: MemberStartOptions): string[] {
+  const { self, members, files } = options;
   for (const { name } of [self, ...members])
     if (!NAME.test(name)) throw new RangeError(`invalid member name: ${JSON.stringify(name)}`);
   return [
     ...option('name', self.name),
-    ...option('data-dir', start.dataFolder),
+    ...option('data-dir', options.dataFolder),
     ...option('initial-cluster', members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')),
-    ...option('initial-cluster-state', start.state),
-    ...option('initial-cluster-token', start.token),
-    ...option('listen-peer-urls', start.listenPeer),
+    ...option('initial-cluster-state', options.state),
+    ...option('initial-cluster-token', options.token),
+    ...option('listen-peer-urls', options.listenPeer),
     ...option('initial-advertise-peer-urls', self.peerUrl),
-    ...option('listen-client-urls', start.listenClient),
-    ...option('advertise-client-urls', start.clientUrl),
+    ...option('listen-client-urls', options.listenClient),
+    ...option('advertise-client-urls', options.clientUrl),
     '--client-cert-auth',
     ...option('trusted-ca-file', files.clientCa),
     ...option('cert-file', files.serverCertificate),
@@ -78,17 +78,17 @@ export function commandLine(version: EtcdVersion, start: MemberStartOptions): st
     ...option('peer-key-file', files.peerKey),
     '--pre-vote',
     '--strict-reconfig-check',
-    ...option('heartbeat-interval', String(start.heartbeatMs)),
-    ...option('election-timeout', String(start.heartbeatMs * ELECTION_HEARTBEATS)),
+    ...option('heartbeat-interval', String(options.heartbeatMs)),
+    ...option('election-timeout', String(options.heartbeatMs * ELECTION_HEARTBEATS)),
     ...option('snapshot-count', String(SNAPSHOT_COUNT)),
     ...option('max-wals', '1'), // Old segments may hold erased data. etcd still keeps all that it needs to start.
-    ...option('quota-backend-bytes', String(start.quotaBytes)),
+    ...option('quota-backend-bytes', String(options.quotaBytes)),
     ...option('auto-compaction-mode', 'periodic'),
     ...option('auto-compaction-retention', COMPACTION_RETENTION),
     '--enable-grpc-gateway=false',
     ...option('logger', 'zap'),
     ...option('log-outputs', 'stderr'),
-    ...versionSpecificFlags(version, start.corruptCheck),
+    ...versionSpecificFlags(version, options.corruptCheck),
   ];
 }
 
@@ -101,7 +101,7 @@ function versionSpecificFlags({ minor }: EtcdVersion, corruptCheck: boolean): st
     ...(minor < 6 ? ['--enable-v2=false'] : []),
     // The peer CA issues only member certificates, and behind NAT a member's source address does not match its name.
     `--${experimental}peer-skip-client-san-verification`,
-    ...(corruptCheck ? option(`${experimental}corrupt-check-time`, CORRUPT_CHECK_EVERY) : []),
+    ...(corruptCheck ? option(`${experimental}corrupt-check-time`, CORRUPT_CHECK_INTERVAL) : []),
   ];
 }
 

@@ -65,7 +65,7 @@ export class EndpointSet {
           return await send(endpoint, kind === 'change' ? remainingMs : Math.min(remainingMs, ATTEMPT_MS));
         } catch (error) {
           if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
-          if (!signal?.aborted) endpoint.noteFailure();
+          if (!signal?.aborted) endpoint.markFailing();
           lastError = new QuorumError(error.code, withAddress(endpoint.address, error.message));
           if (error.code === 'unclear' && kind === 'change') throw lastError;
           if (error.code === 'unclear' && kind === 'repeatable') mayBeApplied = true;

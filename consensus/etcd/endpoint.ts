@@ -22,7 +22,7 @@ import type { Method } from './method.ts';
 
 /** An intercontinental TCP and TLS handshake takes 4 round trips of 300 ms. */
 const CONNECT_MS = 2_000;
-const PROBE_EVERY_MS = 500;
+const PROBE_INTERVAL_MS = 500;
 const PROBE_MS = 1_000;
 const RECEIVED_BYTES_MAX = 64 * 1024 * 1024; // The reader splits larger catch-up ranges, such as 100 events of 1 MiB.
 
@@ -149,10 +149,10 @@ export class Endpoint {
   }
 
   /** Marks the member as failing. Others are tried first until it responds to a probe. */
-  noteFailure(): void {
+  markFailing(): void {
     if (this.#failing || this.#closed) return;
     this.#failing = true;
-    this.#probeLater();
+    this.#scheduleProbe();
   }
 
   close(): void {
@@ -161,14 +161,14 @@ export class Endpoint {
     this.#client.close();
   }
 
-  #probeLater(): void {
+  #scheduleProbe(): void {
     this.#probe = setTimeout(() => {
       void this.#isResponsive().then((responsive) => {
         if (this.#closed) return;
         if (responsive) this.#failing = false;
-        else this.#probeLater();
+        else this.#scheduleProbe();
       });
-    }, PROBE_EVERY_MS);
+    }, PROBE_INTERVAL_MS);
     this.#probe.unref();
   }
 
@@ -183,17 +183,17 @@ export class Endpoint {
   }
 
   /** Waits until the channel is connected, or has failed so that a call reports the cause immediately. */
-  async #ready(withinMs: number): Promise<void> {
-    const endMs = performance.now() + withinMs;
+  async #ready(timeoutMs: number): Promise<void> {
+    const endMs = performance.now() + timeoutMs;
     for (;;) {
       if (this.#closed) throw new QuorumError('unavailable', `${this.address}: closed`);
       const channel = this.#client.getChannel();
       const state = channel.getConnectivityState(true);
       if (state === connectivityState.READY || state === connectivityState.TRANSIENT_FAILURE) return;
-      const leftMs = endMs - performance.now();
-      if (leftMs <= 0) throw new QuorumError('unavailable', `${this.address}: no connection`);
+      const remainingMs = endMs - performance.now();
+      if (remainingMs <= 0) throw new QuorumError('unavailable', `${this.address}: no connection`);
       await new Promise<void>((resolve) => {
-        channel.watchConnectivityState(state, Date.now() + leftMs, () => resolve());
+        channel.watchConnectivityState(state, Date.now() + remainingMs, () => resolve());
       });
     }
   }

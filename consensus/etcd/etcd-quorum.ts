@@ -60,20 +60,20 @@ export class EtcdQuorum implements KeyValueQuorum {
           endpoint.unary(TXN, request, { timeoutMs, signal }),
         ),
     );
-    this.#leader.note(header.raftTerm);
+    this.#leader.recordTerm(header.raftTerm);
     const { revision } = header;
-    return { succeeded, revision, results: results.map((result) => this.#keys.ownResult(result)) };
+    return { succeeded, revision, results: results.map((result) => this.#keys.stripResultPrefix(result)) };
   }
 
   async range(request: RangeRequest, options: CallOptions = {}): Promise<RangeResult> {
     const query = { timeoutMs: RANGE_MS, ...options, kind: 'read' } as const;
     const { header, values, more } = await this.#endpoints.call(RANGE, this.#keys.range(request), query);
-    this.#leader.note(header.raftTerm);
-    return { values: values.map((value) => this.#keys.own(value)), more, revision: header.revision };
+    this.#leader.recordTerm(header.raftTerm);
+    return { values: values.map((value) => this.#keys.stripPrefix(value)), more, revision: header.revision };
   }
 
-  watch(...[request, on]: Parameters<KeyValueQuorum['watch']>): Watch {
-    const watch = new EtcdWatch(this.#endpoints, this.#keys, request, on);
+  watch(...[request, listener]: Parameters<KeyValueQuorum['watch']>): Watch {
+    const watch = new EtcdWatch(this.#endpoints, this.#keys, request, listener);
     this.#watches.add(watch);
     const forget = (): void => void this.#watches.delete(watch);
     watch.done.then(forget, forget);

@@ -16,7 +16,7 @@ import type { KeySpace } from './key-space.ts';
 import { WATCH, type WatchMessage, type WatchResponse } from './watch-messages.ts';
 
 const OPEN_MS = 5_000; // Total across all members.
-const PROBE_EVERY_MS = 1_000;
+const PROBE_INTERVAL_MS = 1_000;
 const IDLE_TIMEOUT_MS = 5_000; // A loaded member responds late. This allows for three elections.
 
 type OnChanges = (changes: readonly WatchChange[], revision: bigint) => void;
@@ -72,13 +72,13 @@ export class EtcdWatch implements Watch {
       fail = reject;
       const liveness = this.#monitorLiveness(endpoint, stream, timeoutMs, (error) => fail(error));
       stream.on('data', (bytes: Uint8Array) => {
-        liveness.seen();
+        liveness.markAlive();
         if (this.#ended || this.#stream !== stream) return;
         try {
           const response = WATCH.decode(bytes);
           this.#handleResponse(response);
           if (response.created) {
-            liveness.stands();
+            liveness.markEstablished();
             fail = (error) => this.#end(error);
             resolve();
           }
@@ -107,7 +107,7 @@ export class EtcdWatch implements Watch {
     let lastMs = performance.now();
     let timeoutMs = openMs;
     let probing = false;
-    const seen = (): void => {
+    const markAlive = (): void => {
       lastMs = performance.now();
     };
     const timer = setInterval(
@@ -116,14 +116,14 @@ export class EtcdWatch implements Watch {
           clearInterval(timer);
           stream.cancel();
           fail(new QuorumError('unavailable', 'the watch stream is silent'));
-        } else if (probing) void isResponsive(endpoint).then((alive) => alive && seen());
+        } else if (probing) void isResponsive(endpoint).then((alive) => alive && markAlive());
       },
-      Math.min(PROBE_EVERY_MS, openMs),
+      Math.min(PROBE_INTERVAL_MS, openMs),
     );
     timer.unref();
     return {
-      seen,
-      stands: () => {
+      markAlive,
+      markEstablished: () => {
         timeoutMs = IDLE_TIMEOUT_MS;
         probing = true;
       },
@@ -133,7 +133,7 @@ export class EtcdWatch implements Watch {
 
   #handleResponse(response: WatchResponse): void {
     if (response.canceled) throw cancellationError(response);
-    const changes = response.changes.map((change) => this.#keys.ownChange(change));
+    const changes = response.changes.map((change) => this.#keys.stripChangePrefix(change));
     const last = changes.at(-1);
     if (last) this.#onChanges(changes, last.value.modRevision);
   }

@@ -45,7 +45,7 @@ const prefixRange = (path: string): { key: string; end: string } => ({
 });
 
 /** Each voter has its own superuser, so that access can be revoked when the gateway is removed. */
-export const administratorOf = (node: string): string => `${ROOT_USER}-${node}`;
+export const adminUserName = (node: string): string => `${ROOT_USER}-${node}`;
 
 /**
  * Enables authentication, after which only certificates of known users are accepted. The caller's certificate must have
@@ -76,13 +76,13 @@ export async function grantAdministratorAccess(
   administration: EtcdAdministration,
   node: string,
 ): Promise<void> {
-  const user = administratorOf(node);
+  const user = adminUserName(node);
   await ignoreIfExists(administration.change(USER_ADD, { name: user }));
   await administration.change(USER_GRANT_ROLE, { user, role: ROOT_USER });
 }
 
 export async function revokeGatewayAccess(administration: EtcdAdministration, node: string): Promise<void> {
-  await ignoreRefusal('absent', administration.change(USER_DELETE, { name: administratorOf(node) }));
+  await ignoreRefusal('absent', administration.change(USER_DELETE, { name: adminUserName(node) }));
   await ignoreRefusal('absent', administration.change(USER_DELETE, { name: node }));
   await ignoreRefusal('absent', administration.change(ROLE_DELETE, { name: node }));
 }

@@ -24,24 +24,26 @@ export class KeySpace {
   }
 
   txn(txn: Txn): Txn {
-    const compare = txn.compare.map((one): Compare => ({ ...one, key: this.prefix + one.key }));
-    const operation = (one: Operation): Operation =>
-      one.type === 'put' ? { ...one, key: this.prefix + one.key } : this.range(one);
-    return { compare, success: txn.success.map(operation), failure: (txn.failure ?? []).map(operation) };
+    const compare = txn.compare.map(
+      (comparison): Compare => ({ ...comparison, key: this.prefix + comparison.key }),
+    );
+    const addPrefix = (operation: Operation): Operation =>
+      operation.type === 'put' ? { ...operation, key: this.prefix + operation.key } : this.range(operation);
+    return { compare, success: txn.success.map(addPrefix), failure: (txn.failure ?? []).map(addPrefix) };
   }
 
-  own(value: KeyValue): KeyValue {
+  stripPrefix(value: KeyValue): KeyValue {
     if (!value.key.startsWith(this.prefix)) throw new Error('etcd returned a key outside the prefix');
     return { ...value, key: value.key.slice(this.prefix.length) };
   }
 
-  ownResult(result: OperationResult): OperationResult {
+  stripResultPrefix(result: OperationResult): OperationResult {
     if (result.type !== 'range') return result;
-    return { ...result, values: result.values.map((value) => this.own(value)) };
+    return { ...result, values: result.values.map((value) => this.stripPrefix(value)) };
   }
 
-  ownChange({ type, value, previous }: WatchChange): WatchChange {
-    const own = { type, value: this.own(value) };
-    return previous ? { ...own, previous: this.own(previous) } : own;
+  stripChangePrefix({ type, value, previous }: WatchChange): WatchChange {
+    const stripped = { type, value: this.stripPrefix(value) };
+    return previous ? { ...stripped, previous: this.stripPrefix(previous) } : stripped;
   }
 }

@@ -147,12 +147,12 @@ function readDeleted(reader: FieldReader): number {
   return Number(deleted);
 }
 
-const NO_OCTETS = new Uint8Array(0);
+const EMPTY_BYTES = new Uint8Array(0);
 
 /** mvccpb.KeyValue. */
 export function readKeyValue(reader: FieldReader): KeyValue {
   let key = '';
-  let value: Uint8Array = NO_OCTETS;
+  let value: Uint8Array = EMPTY_BYTES;
   let createRevision = 0n;
   let modRevision = 0n;
   let lease = 0n;

@@ -9,7 +9,7 @@ import type { Endpoint } from './endpoint.ts';
 
 /** A commit normally completes by then, even between continents. */
 const POLL_AFTER_MS = 300;
-const POLL_EVERY_MS = 150;
+const POLL_INTERVAL_MS = 150;
 /** Status is served from memory, so a member that misses this timeout is unresponsive. */
 const STATUS_MS = 1_500;
 /** A term observed longer ago than this may not be that of the leader receiving the write. */
@@ -20,7 +20,7 @@ export class LeaderGuard {
   #observedMs = Number.NEGATIVE_INFINITY;
 
   /** Records the Raft term of a response. */
-  note(term: bigint): void {
+  recordTerm(term: bigint): void {
     this.#observedMs = performance.now();
     if (term > this.#term) this.#term = term;
   }
@@ -32,18 +32,18 @@ export class LeaderGuard {
     call: (signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
     const abandon = new AbortController();
-    const known = performance.now() - this.#observedMs < FRESH_MS ? this.#term : null;
+    const knownTerm = performance.now() - this.#observedMs < FRESH_MS ? this.#term : null;
     let done = false;
     let timer: NodeJS.Timeout;
     const poll = async (term: bigint | null): Promise<void> => {
-      const status = await statusOf(endpoint);
+      const status = await fetchStatus(endpoint);
       if (done) return;
       if (status === 'denied') return; // An external etcd may deny status requests. The timeout still applies.
       const isGone = !status || status.leader === 0n || (term !== null && status.raftTerm > term);
       if (isGone) abandon.abort();
-      else timer = setTimeout(() => void poll(status.raftTerm), POLL_EVERY_MS);
+      else timer = setTimeout(() => void poll(status.raftTerm), POLL_INTERVAL_MS);
     };
-    timer = setTimeout(() => void poll(known), POLL_AFTER_MS);
+    timer = setTimeout(() => void poll(knownTerm), POLL_AFTER_MS);
     try {
       return await call(signal ? AbortSignal.any([signal, abandon.signal]) : abandon.signal);
     } catch (error) {
@@ -57,7 +57,7 @@ export class LeaderGuard {
 }
 
 /** Null when the member does not answer. */
-async function statusOf(endpoint: Endpoint): Promise<MemberStatus | 'denied' | null> {
+async function fetchStatus(endpoint: Endpoint): Promise<MemberStatus | 'denied' | null> {
   try {
     return await endpoint.unary(STATUS, null, { timeoutMs: STATUS_MS, leaderless: true });
   } catch (error) {

@@ -66,22 +66,22 @@ function contentBytes(fields: MessageFields): number {
 }
 
 function writeFields(target: Buffer, start: number, fields: MessageFields): number {
-  let at = start;
+  let offset = start;
   for (const field of fields) {
     if (!field) continue;
-    at = writeVarint(target, at, field.tag);
+    offset = writeVarint(target, offset, field.tag);
     const { content } = field;
     if (typeof content === 'bigint') {
-      at = writeVarint(target, at, content);
+      offset = writeVarint(target, offset, content);
       continue;
     }
-    at = writeVarint(target, at, field.contentBytes);
+    offset = writeVarint(target, offset, field.contentBytes);
     if (content instanceof Uint8Array) {
-      target.set(content, at);
-      at += content.length;
-    } else at = writeFields(target, at, content);
+      target.set(content, offset);
+      offset += content.length;
+    } else offset = writeFields(target, offset, content);
   }
-  return at;
+  return offset;
 }
 
 function varintBytes(value: number | bigint): number {
@@ -91,11 +91,11 @@ function varintBytes(value: number | bigint): number {
 }
 
 function writeVarint(target: Buffer, start: number, value: number | bigint): number {
-  let at = start;
+  let offset = start;
   let rest = BigInt(value);
-  for (; rest > 0x7fn; rest >>= 7n) target[at++] = Number(rest & 0x7fn) | 0x80;
-  target[at++] = Number(rest);
-  return at;
+  for (; rest > 0x7fn; rest >>= 7n) target[offset++] = Number(rest & 0x7fn) | 0x80;
+  target[offset++] = Number(rest);
+  return offset;
 }
 
 /** A malformed message: either side has a bug, or the server is not etcd. */
@@ -112,18 +112,18 @@ export class ProtobufError extends Error {
  */
 export class FieldReader {
   number = 0;
-  readonly #octets: Uint8Array;
+  readonly #bytes: Uint8Array;
   #offset = 0;
   #wireType = VARINT;
   #valueConsumed = true;
 
   constructor(bytes: Uint8Array) {
-    this.#octets = bytes;
+    this.#bytes = bytes;
   }
 
   next(): boolean {
     if (!this.#valueConsumed) this.#skip();
-    if (this.#offset >= this.#octets.length) return false;
+    if (this.#offset >= this.#bytes.length) return false;
     const tag = Number(this.#varint());
     this.number = Math.floor(tag / 8);
     this.#wireType = tag % 8;
@@ -181,8 +181,8 @@ export class FieldReader {
 
   #take(length: number): Uint8Array {
     const end = this.#offset + length;
-    if (end > this.#octets.length) throw new ProtobufError('a field ends beyond its message');
-    const taken = this.#octets.subarray(this.#offset, end);
+    if (end > this.#bytes.length) throw new ProtobufError('a field ends beyond its message');
+    const taken = this.#bytes.subarray(this.#offset, end);
     this.#offset = end;
     return taken;
   }
@@ -193,7 +193,7 @@ export class FieldReader {
     let scale = 1;
     let high = 0n;
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
-      const byte = this.#octets[this.#offset++];
+      const byte = this.#bytes[this.#offset++];
       if (byte === undefined) throw new ProtobufError('a number ends beyond its message');
       if (count < 7) {
         low += (byte & 0x7f) * scale;

@@ -6,7 +6,7 @@
  */
 import type { EtcdAdministration } from './etcd-administration.ts';
 
-export interface Reclaimed {
+export interface ReclaimResult {
   /** Total over the members that were defragmented. */
   readonly beforeBytes: number;
   readonly afterBytes: number;
@@ -21,15 +21,15 @@ export async function reclaimSpace(
   administration: EtcdAdministration,
   addresses: readonly string[],
   quotaBytes: number,
-): Promise<Reclaimed> {
-  const { known, left } = await statuses(administration, addresses);
+): Promise<ReclaimResult> {
+  const { responding, left } = await fetchStatuses(administration, addresses);
   let newest = 0n;
-  for (const { status } of known) if (status.revision > newest) newest = status.revision;
+  for (const { status } of responding) if (status.revision > newest) newest = status.revision;
   if (newest > 0n) await administration.compact(newest);
   let beforeBytes = 0;
   let afterBytes = 0;
   const full = new Set<bigint>();
-  const leaderLast = [...known].sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
+  const leaderLast = [...responding].sort((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
   for (const { address, status } of leaderLast) {
     await administration.defragment(address);
     const { dbBytes } = await administration.status(address);
@@ -51,15 +51,15 @@ type RespondingMember = {
 
 const isLeader = ({ status }: RespondingMember): boolean => status.leader === status.memberId;
 
-async function statuses(administration: EtcdAdministration, addresses: readonly string[]) {
-  const known: RespondingMember[] = [];
+async function fetchStatuses(administration: EtcdAdministration, addresses: readonly string[]) {
+  const responding: RespondingMember[] = [];
   const left: string[] = [];
   for (const address of addresses) {
     try {
-      known.push({ address, status: await administration.status(address) });
+      responding.push({ address, status: await administration.status(address) });
     } catch {
       left.push(address);
     }
   }
-  return { known, left };
+  return { responding, left };
 }

@@ -38,9 +38,9 @@ const PATCH_BEFORE_NEXT_MINOR = new Map([
 
 /** Parses the output of `etcd --version` or a bare version (`3.5.33`). Returns null if it contains none. */
 export function parseEtcdVersion(output: string): EtcdVersion | null {
-  const found = /^(?:etcd Version: *v?)?(\d{1,4})\.(\d{1,4})\.(\d{1,4})(?:[-+\s]|$)/m.exec(output);
-  if (!found) return null;
-  return { major: Number(found[1]), minor: Number(found[2]), patch: Number(found[3]) };
+  const match = /^(?:etcd Version: *v?)?(\d{1,4})\.(\d{1,4})\.(\d{1,4})(?:[-+\s]|$)/m.exec(output);
+  if (!match) return null;
+  return { major: Number(match[1]), minor: Number(match[2]), patch: Number(match[3]) };
 }
 
 export const formatEtcdVersion = ({ major, minor, patch }: EtcdVersion): string =>

@@ -29,25 +29,25 @@ interface HardState {
 export interface CommitRecord {
   /** Where to write the record. The rest of the segment is truncated. */
   readonly offset: number;
-  readonly octets: Uint8Array;
+  readonly bytes: Uint8Array;
   /** Entries that were not known to be committed. */
   readonly entries: bigint;
 }
 
 /** Takes the whole newest segment. Returns null if all its entries are committed or it cannot be parsed. */
-export function commitRecordFor(segment: Buffer): CommitRecord | null {
+export function buildCommitRecord(segment: Buffer): CommitRecord | null {
   let state: HardState | null = null;
   let last = 0n;
   let offset = 0;
-  let sum = 0;
-  for (const { end, type, crc, data } of recordsOf(segment)) {
-    if (type === CRC) sum = crc;
+  let checksum = 0;
+  for (const { end, type, crc, data } of readRecords(segment)) {
+    if (type === CRC) checksum = crc;
     else {
-      const next = crc32c(data, 0, data.length, sum);
+      const next = crc32c(data, 0, data.length, checksum);
       if (next !== crc) break; // A torn write, which etcd truncates too.
-      sum = next;
-      if (type === STATE) state = stateOf(data);
-      else if (type === ENTRY) last = indexOf(data); // Rewriting an entry discards all later ones.
+      checksum = next;
+      if (type === STATE) state = decodeHardState(data);
+      else if (type === ENTRY) last = decodeEntryIndex(data); // Rewriting an entry discards all later ones.
     }
     offset = end;
   }
@@ -56,10 +56,10 @@ export function commitRecordFor(segment: Buffer): CommitRecord | null {
   const data = encode([oneofInteger(1, term), oneofInteger(2, vote), oneofInteger(3, last)]);
   const record = encode([
     oneofInteger(1, STATE),
-    oneofInteger(2, crc32c(data, 0, data.length, sum)),
+    oneofInteger(2, crc32c(data, 0, data.length, checksum)),
     bytes(3, data),
   ]);
-  return { offset, octets: framed(record), entries: last - state.commit };
+  return { offset, bytes: toFrame(record), entries: last - state.commit };
 }
 
 interface WalRecord {
@@ -71,7 +71,7 @@ interface WalRecord {
 }
 
 /** Stops at the first incomplete record. */
-function* recordsOf(segment: Buffer): Generator<WalRecord> {
+function* readRecords(segment: Buffer): Generator<WalRecord> {
   for (let at = 0; at + FRAME_BYTES <= segment.length; ) {
     const frame = segment.readBigUInt64LE(at);
     const padding = Number((frame >> 56n) & 0x7n);
@@ -97,7 +97,7 @@ function* recordsOf(segment: Buffer): Generator<WalRecord> {
   }
 }
 
-function stateOf(data: Uint8Array): HardState {
+function decodeHardState(data: Uint8Array): HardState {
   const values = [0n, 0n, 0n, 0n];
   const reader = new FieldReader(data);
   while (reader.next()) if (reader.number <= 3) values[reader.number] = reader.unsigned();
@@ -105,13 +105,13 @@ function stateOf(data: Uint8Array): HardState {
   return { term, vote, commit };
 }
 
-function indexOf(entry: Uint8Array): bigint {
+function decodeEntryIndex(entry: Uint8Array): bigint {
   const reader = new FieldReader(entry);
   while (reader.next()) if (reader.number === 3) return reader.unsigned();
   return 0n;
 }
 
-function framed(record: Uint8Array): Buffer {
+function toFrame(record: Uint8Array): Buffer {
   const padding = (FRAME_BYTES - (record.length % FRAME_BYTES)) % FRAME_BYTES;
   const out = Buffer.alloc(FRAME_BYTES + record.length + padding);
   const paddingFlag = padding === 0 ? 0n : BigInt(0x80 | padding) << 56n;

@@ -1,18 +1,18 @@
 /** Verifies the checksums (table.ts) of all live table files (manifest.ts) of a LevelDB, whether it is open or not. */
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { tablesInUse } from './manifest.ts';
+import { listLiveTables } from './manifest.ts';
 import { tableProblem } from './table.ts';
 
 /** Describes the first damaged file; empty if all are intact. `throttle` is awaited after each file, as in the scrub. */
-export async function tablesProblem(
+export async function findTablesProblem(
   folder: string,
-  throttle: (tookMs: number) => Promise<void> = async () => {},
+  throttle: (elapsedMs: number) => Promise<void> = async () => {},
 ): Promise<string> {
   try {
-    for (const name of (await tablesInUse(folder)) ?? []) {
+    for (const name of (await listLiveTables(folder)) ?? []) {
       const started = performance.now();
-      const problem = await fileProblem(folder, name);
+      const problem = await findFileProblem(folder, name);
       if (problem) return `LevelDB file ${name}: ${problem}`;
       await throttle(performance.now() - started);
     }
@@ -23,21 +23,21 @@ export async function tablesProblem(
   }
 }
 
-async function fileProblem(folder: string, name: string): Promise<string> {
+async function findFileProblem(folder: string, name: string): Promise<string> {
   try {
     return tableProblem(await readFile(join(folder, name)));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     // A compaction may have replaced it since the list was read.
-    return (await tablesInUse(folder))?.includes(name) ? 'is missing' : '';
+    return (await listLiveTables(folder))?.includes(name) ? 'is missing' : '';
   }
 }
 
 /** Total size of the tables that a check would read. */
-export async function tablesBytes(folder: string): Promise<number> {
+export async function totalTableBytes(folder: string): Promise<number> {
   let names: string[];
   try {
-    names = (await tablesInUse(folder)) ?? [];
+    names = (await listLiveTables(folder)) ?? [];
   } catch (error) {
     if (error instanceof RangeError) return 0; // The check itself will report it.
     throw error;

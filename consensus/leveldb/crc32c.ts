@@ -14,8 +14,8 @@ for (let n = 0; n < 256; n++) {
 }
 for (let k = 1; k < 8; k++) {
   for (let n = 0; n < 256; n++) {
-    const before = TABLES[k - 1]![n]!;
-    TABLES[k]![n] = (before >>> 8) ^ TABLES[0]![before & 0xff]!;
+    const previous = TABLES[k - 1]![n]!;
+    TABLES[k]![n] = (previous >>> 8) ^ TABLES[0]![previous & 0xff]!;
   }
 }
 const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
@@ -23,9 +23,9 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
   ...[Int32Array, Int32Array, Int32Array, Int32Array],
 ];
 
-/** The unsigned checksum of bytes [from, to). `before` is the checksum of the preceding data. */
-export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, before = 0): number {
-  let crc = ~before;
+/** The unsigned checksum of bytes [from, to). `initial` is the checksum of the preceding data. */
+export function crc32c(bytes: Uint8Array, from = 0, to: number = bytes.length, initial = 0): number {
+  let crc = ~initial;
   let at = from;
   for (; at + 8 <= to; at += 8) {
     const low = crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24));

@@ -14,7 +14,7 @@ const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 };
 const NUMBER_TAGS: readonly number[] = [2, 3, 4, 9]; // Log number, next file, last sequence, previous log.
 
 /** Names of the live table files; null if there is no database yet. Throws RangeError if the manifest is damaged. */
-export async function tablesInUse(folder: string): Promise<string[] | null> {
+export async function listLiveTables(folder: string): Promise<string[] | null> {
   const current = await readIfExists(join(folder, 'CURRENT'));
   if (!current) return null;
   const name = current.toString('latin1');
@@ -22,8 +22,8 @@ export async function tablesInUse(folder: string): Promise<string[] | null> {
   const manifest = await readIfExists(join(folder, name.trim()));
   if (!manifest) throw new RangeError(`${name.trim()} is missing`);
   const live = new Set<number>();
-  for (const record of recordsOf(manifest)) applyEdit(record, live);
-  return [...live].map((number) => `${String(number).padStart(6, '0')}.ldb`);
+  for (const record of readRecords(manifest)) applyEdit(record, live);
+  return [...live].map((fileNumber) => `${String(fileNumber).padStart(6, '0')}.ldb`);
 }
 
 async function readIfExists(path: string): Promise<Buffer | null> {
@@ -35,13 +35,13 @@ async function readIfExists(path: string): Promise<Buffer | null> {
   }
 }
 
-function recordsOf(file: Buffer): Buffer[] {
+function readRecords(file: Buffer): Buffer[] {
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= file.length; ) {
-    const left = BLOCK_BYTES - (at % BLOCK_BYTES);
-    if (left < HEADER_BYTES) {
-      at += left;
+    const remaining = BLOCK_BYTES - (at % BLOCK_BYTES);
+    if (remaining < HEADER_BYTES) {
+      at += remaining;
       continue;
     }
     const type = file[at + 6]!;
@@ -61,29 +61,29 @@ function recordsOf(file: Buffer): Buffer[] {
 
 function applyEdit(edit: Buffer, live: Set<number>): void {
   let at = 0;
-  const number = (): number => {
+  const readNumber = (): number => {
     const [value, end] = readVarint(edit, at);
     at = end;
     return value;
   };
   const skipText = (): void => {
-    const length = number(); // Read the length first, because that advances `at`.
+    const length = readNumber(); // Read the length first, because that advances `at`.
     at += length;
   };
   while (at < edit.length) {
-    const tag = number();
+    const tag = readNumber();
     if (tag === TAG.comparator) skipText();
-    else if (NUMBER_TAGS.includes(tag)) number();
+    else if (NUMBER_TAGS.includes(tag)) readNumber();
     else if (tag === TAG.compactPointer) {
-      number();
+      readNumber();
       skipText();
     } else if (tag === TAG.deletedFile) {
-      number();
-      live.delete(number());
+      readNumber();
+      live.delete(readNumber());
     } else if (tag === TAG.newFile) {
-      number();
-      live.add(number());
-      number();
+      readNumber();
+      live.add(readNumber());
+      readNumber();
       skipText();
       skipText();
     } else throw new RangeError(`manifest: tag ${tag}`);

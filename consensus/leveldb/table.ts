@@ -31,31 +31,31 @@ export function tableProblem(file: Buffer): string {
 }
 
 function checkTable(file: Buffer): void {
-  const footerAt = file.length - FOOTER_BYTES;
-  if (footerAt < 0 || !file.subarray(footerAt + HANDLES_BYTES).equals(MAGIC))
+  const footerOffset = file.length - FOOTER_BYTES;
+  if (footerOffset < 0 || !file.subarray(footerOffset + HANDLES_BYTES).equals(MAGIC))
     throw new RangeError('no footer');
-  const handles = file.subarray(footerAt, footerAt + HANDLES_BYTES);
-  const [metaIndex, indexAt] = readHandle(handles, 0);
-  const [index, end] = readHandle(handles, indexAt);
+  const handles = file.subarray(footerOffset, footerOffset + HANDLES_BYTES);
+  const [metaIndex, indexOffset] = readHandle(handles, 0);
+  const [index, end] = readHandle(handles, indexOffset);
   if (handles.subarray(end).some((byte) => byte !== 0)) throw new RangeError('footer');
-  const blocks = entriesOf(blockAt(file, index)).map((value) => readHandle(value, 0)[0]);
-  const filters = entriesOf(blockAt(file, metaIndex)).map((value) => readHandle(value, 0)[0]);
+  const blocks = readBlockValues(readBlock(file, index)).map((value) => readHandle(value, 0)[0]);
+  const filters = readBlockValues(readBlock(file, metaIndex)).map((value) => readHandle(value, 0)[0]);
   let next = 0;
   for (const block of [...blocks, ...filters, metaIndex, index]) {
     if (block.offset !== next) throw new RangeError(`no block at ${next}`);
-    checkSum(file, block);
+    verifyChecksum(file, block);
     next = block.offset + block.size + TRAILER_BYTES;
   }
-  if (next !== footerAt) throw new RangeError(`unexpected bytes between ${next} and the footer`);
+  if (next !== footerOffset) throw new RangeError(`unexpected bytes between ${next} and the footer`);
 }
 
 function readHandle(bytes: Uint8Array, at: number): [Handle, number] {
-  const [offset, sizeAt] = readVarint(bytes, at);
-  const [size, end] = readVarint(bytes, sizeAt);
+  const [offset, sizeOffset] = readVarint(bytes, at);
+  const [size, end] = readVarint(bytes, sizeOffset);
   return [{ offset, size }, end];
 }
 
-function checkSum(file: Buffer, { offset, size }: Handle): void {
+function verifyChecksum(file: Buffer, { offset, size }: Handle): void {
   const end = offset + size;
   if (end + TRAILER_BYTES > file.length) throw new RangeError(`block at ${offset} beyond the file`);
   if (maskedCrc32c(file, offset, end + 1) !== file.readUInt32LE(end + 1)) {
@@ -63,24 +63,24 @@ function checkSum(file: Buffer, { offset, size }: Handle): void {
   }
 }
 
-function blockAt(file: Buffer, handle: Handle): Uint8Array {
-  checkSum(file, handle);
+function readBlock(file: Buffer, handle: Handle): Uint8Array {
+  verifyChecksum(file, handle);
   const end = handle.offset + handle.size;
   const stored = file.subarray(handle.offset, end);
   return file[end] === SNAPPY ? uncompressSnappy(stored) : stored;
 }
 
 /** The values of a block. The keys are prefix-compressed and not needed here. */
-function entriesOf(block: Uint8Array): Uint8Array[] {
+function readBlockValues(block: Uint8Array): Uint8Array[] {
   const view = new DataView(block.buffer, block.byteOffset, block.length);
   const restarts = view.getUint32(block.length - 4, true);
   const end = block.length - 4 * (restarts + 1);
   const values: Uint8Array[] = [];
   for (let at = 0; at < end; ) {
-    const [, unsharedAt] = readVarint(block, at);
-    const [unshared, lengthAt] = readVarint(block, unsharedAt);
-    const [length, keyAt] = readVarint(block, lengthAt);
-    at = keyAt + unshared + length;
+    const [, unsharedOffset] = readVarint(block, at);
+    const [unshared, lengthOffset] = readVarint(block, unsharedOffset);
+    const [length, keyOffset] = readVarint(block, lengthOffset);
+    at = keyOffset + unshared + length;
     if (at > end) throw new RangeError('index entry');
     values.push(block.subarray(at - length, at));
   }

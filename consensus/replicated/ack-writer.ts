@@ -14,7 +14,7 @@ export interface AckPorts {
   readonly node: string;
   readonly clock: LogClock;
   readonly head: () => Head;
-  readonly everyMs: number;
+  readonly intervalMs: number;
   readonly timeoutMs: number;
 }
 
@@ -31,11 +31,11 @@ export class AckWriter {
     this.#ports = ports;
   }
 
-  /** Writes any change every `everyMs` until `close`. */
+  /** Writes any change every `intervalMs` until `close`. */
   start(): void {
     const tick = (): void => {
       void this.write();
-      this.#cancel = this.#ports.clock.after(this.#ports.everyMs, tick);
+      this.#cancel = this.#ports.clock.after(this.#ports.intervalMs, tick);
     };
     tick();
   }
@@ -60,8 +60,8 @@ export class AckWriter {
       this.#rerunRequested = false;
       const { quorum, node, clock, timeoutMs } = this.#ports;
       const { position, hash, generation } = this.#ports.head();
-      const isKnown = position === this.#acked && clock.elapsedMs() - this.#ackedMs < RENEW_MS;
-      if (isKnown) continue;
+      const isPublished = position === this.#acked && clock.elapsedMs() - this.#ackedMs < RENEW_MS;
+      if (isPublished) continue;
       const value = encodeAck({ position, hash, generation, atMs: clock.nowMs() });
       try {
         await quorum.txn(

@@ -43,7 +43,7 @@ export class Applier {
         const first = unstored[0]?.event;
         const follows = first?.position === head.position + 1n && Buffer.compare(first.prev, head.hash) === 0;
         if (!follows) unstored = [];
-        this.#versions.note(unstored);
+        this.#versions.record(unstored);
         return unstored;
       });
     } catch (error) {

@@ -10,7 +10,7 @@
  * The body contains the event id, so a blob belongs to one event and is deleted when that event is trimmed.
  */
 import { hash as digestOf } from 'node:crypto';
-import { decodeRecord, encodeCanonical, isRedactedRecord, recordOf } from '../event-codec.ts';
+import { buildRecord, decodeRecord, encodeCanonical, isRedactedRecord } from '../event-codec.ts';
 import type { SealedEvent } from '../event-group.ts';
 import type { StoredEvent } from '../event-log.ts';
 import type { Operation } from '../key-value-quorum.ts';
@@ -37,20 +37,24 @@ export function bodyBytes(event: StoredEvent): number {
   return event.payload.length + Buffer.byteLength(event.reason);
 }
 
-export function wholeValue(sealed: SealedEvent): Uint8Array {
+export function encodeInlineValue(sealed: SealedEvent): Uint8Array {
   return Buffer.concat([Buffer.of(WHOLE), sealed.record]);
 }
 
-export function shortValue({ event }: SealedEvent, body: Uint8Array): Uint8Array {
+export function encodeShortValue({ event }: SealedEvent, body: Uint8Array): Uint8Array {
   const head = Buffer.alloc(SHORT_BYTES);
   head[0] = SHORT;
   head.set(digestOf('sha256', body, 'buffer'), 1);
   head.writeUInt32BE(body.length, 1 + DIGEST_BYTES);
   const bare = encodeCanonical({ ...event, reason: '', payload: new Uint8Array() });
-  return Buffer.concat([head, recordOf(bare, event.hash, event.signature)]);
+  return Buffer.concat([head, buildRecord(bare, event.hash, event.signature)]);
 }
 
-export function bodyOf({ id, reason, payload }: Pick<StoredEvent, 'id' | 'reason' | 'payload'>): Buffer {
+export function encodeEventBody({
+  id,
+  reason,
+  payload,
+}: Pick<StoredEvent, 'id' | 'reason' | 'payload'>): Buffer {
   return Buffer.concat(
     [Buffer.from(id), Buffer.from(reason), payload].flatMap((part) => [u32(part.length), part]),
   );
@@ -77,7 +81,7 @@ export function blobChunkKeys(blob: BlobRef): string[] {
 }
 
 /** The blob that a value refers to; null if it has none or is malformed. */
-export function blobOf(value: Uint8Array): BlobRef | null {
+export function parseBlobRef(value: Uint8Array): BlobRef | null {
   if (value[0] !== SHORT || value.length <= SHORT_BYTES) return null;
   const data = Buffer.from(value.buffer, value.byteOffset, value.length);
   const bytes = data.readUInt32BE(1 + DIGEST_BYTES);
@@ -86,18 +90,18 @@ export function blobOf(value: Uint8Array): BlobRef | null {
 }
 
 /** Reconstructs an event's record from its value and, for a short form, the blob's `body`. Returns null if they do not match. */
-export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | null {
+export function decodeEventValue(value: Uint8Array, body: Buffer | null): Buffer | null {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
   // The quorum holds only originals. A redacted record would let anyone who can write to it choose the content.
   if (bytes[0] === WHOLE) return isRedactedRecord(bytes.subarray(1)) ? null : bytes.subarray(1);
-  const blob = blobOf(value);
+  const blob = parseBlobRef(value);
   if (!blob || !body || digestOf('sha256', body) !== blob.sha256) return null;
   try {
     const event = decodeRecord(bytes.subarray(SHORT_BYTES));
-    const [id, reason, payload] = partsOf(body);
+    const [id, reason, payload] = splitBody(body);
     if (id.toString('utf8') !== event.id) return null;
     const canonical = encodeCanonical({ ...event, reason: reason.toString('utf8'), payload });
-    return recordOf(canonical, event.hash, event.signature);
+    return buildRecord(canonical, event.hash, event.signature);
   } catch (error) {
     if (error instanceof RangeError) return null;
     throw error;
@@ -105,12 +109,12 @@ export function recordOfValue(value: Uint8Array, body: Buffer | null): Buffer | 
 }
 
 /** The unverified event hash in a value; null if the value is too short. */
-export function hashOfValue(value: Uint8Array): Uint8Array | null {
+export function extractEventHash(value: Uint8Array): Uint8Array | null {
   const trailerBytes = DIGEST_BYTES + 64;
   return value.length <= trailerBytes ? null : value.subarray(-trailerBytes, -64);
 }
 
-function partsOf(body: Buffer): [Buffer, Buffer, Buffer] {
+function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {
   const parts: Buffer[] = [];
   for (let at = 0; parts.length < 3; ) {
     const from = at + 4;

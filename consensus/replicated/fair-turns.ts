@@ -19,12 +19,12 @@ export class AppendFairness {
   }
 
   /** Must be called for every stored event. */
-  note(node: string, elapsedMs: number): void {
+  recordAppend(node: string, elapsedMs: number): void {
     if (node !== this.#node) this.#lastSeen.set(node, elapsedMs);
   }
 
-  noteRoundTrip(tookMs: number): void {
-    this.#roundTripMs += (tookMs - this.#roundTripMs) * ROUND_TRIP_WEIGHT;
+  recordRoundTrip(durationMs: number): void {
+    this.#roundTripMs += (durationMs - this.#roundTripMs) * ROUND_TRIP_WEIGHT;
   }
 
   /** How long to pause after our own append; 0 without contention. */

@@ -8,11 +8,11 @@ import type { CallOptions, Compare, KeyValueQuorum, Operation } from '../key-val
 import {
   blobPuts,
   bodyBytes,
-  bodyOf,
+  encodeEventBody,
+  encodeInlineValue,
+  encodeShortValue,
   INLINE_BODY_BYTES_MAX,
   LARGE_GROUP_BODY_BYTES_MAX,
-  shortValue,
-  wholeValue,
 } from './event-value.ts';
 import { eventKey } from './quorum-keys.ts';
 
@@ -26,17 +26,17 @@ export interface GroupPuts {
   readonly blobs: readonly (readonly Put[])[];
 }
 
-export function putsOf(sealed: readonly SealedEvent[]): GroupPuts {
-  const inlineBytes = sealed.reduce((sum, one) => sum + (isLarge(one) ? 0 : one.record.length), 0);
+export function buildGroupPuts(sealed: readonly SealedEvent[]): GroupPuts {
+  const inlineBytes = sealed.reduce((sum, item) => sum + (isLarge(item) ? 0 : item.record.length), 0);
   const bodyMax = inlineBytes > EVENTS_BYTES_MAX ? LARGE_GROUP_BODY_BYTES_MAX : INLINE_BODY_BYTES_MAX;
   const events: Put[] = [];
   const blobs: Put[][] = [];
-  for (const one of sealed) {
-    const key = eventKey(one.event.position);
-    if (bodyBytes(one.event) <= bodyMax) events.push({ type: 'put', key, value: wholeValue(one) });
+  for (const item of sealed) {
+    const key = eventKey(item.event.position);
+    if (bodyBytes(item.event) <= bodyMax) events.push({ type: 'put', key, value: encodeInlineValue(item) });
     else {
-      const body = bodyOf(one.event);
-      events.push({ type: 'put', key, value: shortValue(one, body) });
+      const body = encodeEventBody(item.event);
+      events.push({ type: 'put', key, value: encodeShortValue(item, body) });
       blobs.push(blobPuts(body));
     }
   }
@@ -73,7 +73,7 @@ export class BlobWriter {
   }
 
   /** Call when the blobs may have been deleted or are no longer needed. */
-  forget(): void {
+  reset(): void {
     this.#revisions.clear();
   }
 }

@@ -42,20 +42,20 @@ export async function importRecords(ports: ImportPorts, records: AsyncIterable<U
   const verify = (event: StoredEvent): Promise<boolean> => verifySignature(event, keys);
   const shouldContinue = (): boolean => true;
   await importSegments(
-    { store, applier, follows: decodeNextEvent, changesKeys, verify, shouldContinue, committed: null },
-    withTheirRedactions(records),
+    { store, applier, decodeNext: decodeNextEvent, changesKeys, verify, shouldContinue, committed: null },
+    bufferUntilRedacted(records),
   );
 }
 
 /** Holds back a redacted record and all later ones until its redaction event has come, since no other source has it. */
-async function* withTheirRedactions(records: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const held: Uint8Array[] = [];
-  let awaited = 0n;
+async function* bufferUntilRedacted(records: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const buffered: Uint8Array[] = [];
+  let awaitedPosition = 0n;
   for await (const record of records) {
     const { position, redacted = 0n } = decodeRecord(Buffer.from(record));
-    if (redacted > awaited) awaited = redacted;
-    held.push(record);
-    if (position >= awaited) yield* held.splice(0);
+    if (redacted > awaitedPosition) awaitedPosition = redacted;
+    buffered.push(record);
+    if (position >= awaitedPosition) yield* buffered.splice(0);
   }
 }
 
@@ -71,7 +71,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     store: levelReplicaStore(local.files),
     peers: { segments: noSegments },
     verify: (event) => verifySignature(event, keys),
-    follows: decodeNextEvent,
+    decodeNext: decodeNextEvent,
     mayWrite: () => false,
     random: Math.random,
   });

@@ -15,7 +15,7 @@ const CHUNK_EVENTS = 500; // Events per write.
 export interface SegmentPorts {
   readonly store: Pick<ReplicaStore, 'head'>;
   readonly applier: Pick<Applier, 'apply'>;
-  readonly follows: NextEventDecoder;
+  readonly decodeNext: NextEventDecoder;
   /** True for an event that may change the key ring. It is stored before the next event is verified. */
   readonly changesKeys: (event: Pick<StoredEvent, 'stream'>) => boolean;
   /** Whether the event is signed by a gateway authorised at its position. */
@@ -31,14 +31,14 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
   let last: Pick<StoredEvent, 'position' | 'hash'> = ports.store.head;
   let chunk: SealedEvent[] = [];
   const flush = async (): Promise<void> => {
-    const good = await signedPrefix(chunk, ports.verify);
-    if (good.length > 0) await ports.applier.apply(good);
-    if (good.length < chunk.length)
+    const verified = await verifiedPrefix(chunk, ports.verify);
+    if (verified.length > 0) await ports.applier.apply(verified);
+    if (verified.length < chunk.length)
       throw new LogError('log-damaged', 'a gateway sent an event without a valid signature');
     chunk = [];
   };
   for await (const record of records) {
-    const sealed = ports.follows(Buffer.from(record), last.position + 1n, last.hash);
+    const sealed = ports.decodeNext(Buffer.from(record), last.position + 1n, last.hash);
     if (!sealed) break;
     if (ports.committed !== null && (sealed.event.redacted ?? 0n) > ports.committed) break;
     chunk.push(sealed);
@@ -50,7 +50,7 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
 }
 
 /** The longest prefix of the events whose signatures are valid. */
-export async function signedPrefix(
+export async function verifiedPrefix(
   chained: readonly SealedEvent[],
   verify: (event: StoredEvent) => boolean | Promise<boolean>,
 ): Promise<SealedEvent[]> {

@@ -42,7 +42,7 @@ export class StandbyAckGate {
   }
 
   /** Number of events acknowledged while stored only on this gateway. */
-  get alone(): bigint {
+  get unreplicatedEvents(): bigint {
     return this.#unreplicatedEvents;
   }
 

@@ -30,8 +30,8 @@ export class PendingAppends {
     return this.#waiting;
   }
 
-  setDeadline(waiting: PendingAppend, deadlineMs: number): void {
-    this.#deadlines.set(waiting, deadlineMs);
+  setDeadline(pending: PendingAppend, deadlineMs: number): void {
+    this.#deadlines.set(pending, deadlineMs);
   }
 
   /** Takes as many more from the queue as fit. */
@@ -40,62 +40,62 @@ export class PendingAppends {
   }
 
   /** Marks appends sent at this head revision as in doubt. Returns those that were not in doubt before. */
-  markInDoubt(waiting: readonly PendingAppend[], revision: bigint): PendingAppend[] {
-    const newlyInDoubt = waiting.filter((append) => !this.#inDoubt.has(append));
+  markInDoubt(appends: readonly PendingAppend[], revision: bigint): PendingAppend[] {
+    const newlyInDoubt = appends.filter((append) => !this.#inDoubt.has(append));
     for (const append of newlyInDoubt) this.#inDoubt.set(append, revision);
     return newlyInDoubt;
   }
 
   /** Marks appends as definitely not committed. */
-  clearDoubt(waiting: readonly PendingAppend[]): void {
-    for (const append of waiting) this.#inDoubt.delete(append);
+  clearDoubt(appends: readonly PendingAppend[]): void {
+    for (const append of appends) this.#inDoubt.delete(append);
   }
 
   /**
    * Call after validating at this head revision. An append sent at an older revision that is not in the log can no
    * longer be committed.
    */
-  noteValidated(validations: readonly Validation[], revision: bigint): void {
-    for (const { waiting, appended } of validations) {
-      const sentAt = this.#inDoubt.get(waiting);
-      if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#inDoubt.delete(waiting);
+  markValidated(validations: readonly Validation[], revision: bigint): void {
+    for (const { pending, appended } of validations) {
+      const sentAt = this.#inDoubt.get(pending);
+      if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#inDoubt.delete(pending);
     }
   }
 
   /** Settles those that are still pending. */
   settle(validations: readonly Validation[]): void {
     const settled = new Set<PendingAppend>();
-    for (const { waiting, appended, settle } of validations) {
-      if (!this.#waiting.includes(waiting)) continue;
-      settled.add(waiting);
+    for (const { pending, appended, settle } of validations) {
+      if (!this.#waiting.includes(pending)) continue;
+      settled.add(pending);
       // Found in the log after an unknown outcome, so this append recorded it and it is not a repeat.
-      const isOwn = this.#inDoubt.delete(waiting) && appended?.repeated;
-      if (isOwn) waiting.resolve({ ...appended, repeated: false });
+      const isOwn = this.#inDoubt.delete(pending) && appended?.repeated;
+      if (isOwn) pending.resolve({ ...appended, repeated: false });
       else settle();
     }
-    this.#waiting = this.#waiting.filter((waiting) => !settled.has(waiting));
+    this.#waiting = this.#waiting.filter((pending) => !settled.has(pending));
   }
 
   /** Rejects the given appends (default: all) with the error, or with `unresolved` if they are in doubt. */
   reject(error: unknown, appends: readonly PendingAppend[] = this.#waiting): void {
     const rejected = new Set(appends);
-    for (const waiting of rejected) {
-      const isInDoubt = this.#inDoubt.delete(waiting);
-      waiting.reject(isInDoubt ? unresolved('no clear answer from the quorum') : error);
+    for (const pending of rejected) {
+      const isInDoubt = this.#inDoubt.delete(pending);
+      pending.reject(isInDoubt ? unresolved('no clear answer from the quorum') : error);
     }
-    this.#waiting = this.#waiting.filter((waiting) => !rejected.has(waiting));
+    this.#waiting = this.#waiting.filter((pending) => !rejected.has(pending));
   }
 
   /** For appends that the quorum committed but that cannot be read locally. */
   leaveUnresolved(reason: string): void {
-    for (const waiting of this.#waiting) waiting.reject(unresolved(reason));
+    for (const pending of this.#waiting) pending.reject(unresolved(reason));
     this.clearDoubt(this.#waiting);
     this.#waiting = [];
   }
 
   /** Rejects appends that are past their deadline, including those still in the queue. */
   expire(nowMs: number, error: LogError): void {
-    const isExpired = (waiting: PendingAppend): boolean => nowMs >= this.#deadlines.get(waiting)!;
+    const isExpired = (pending: PendingAppend): boolean => nowMs >= this.#deadlines.get(pending)!;
     this.reject(error, [...this.#waiting.filter(isExpired), ...this.#queue.remove(isExpired)]);
   }
 }

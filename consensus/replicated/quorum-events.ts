@@ -4,17 +4,17 @@
  */
 import type { Position } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, keyAfter } from '../key-value-quorum.ts';
-import { blobChunkKey, blobChunkKeys, blobOf, recordOfValue } from './event-value.ts';
-import { EVENTS, eventKey, FLOOR, HEAD, positionOf } from './quorum-keys.ts';
+import { blobChunkKey, blobChunkKeys, decodeEventValue, parseBlobRef } from './event-value.ts';
+import { EVENTS, eventKey, FLOOR, HEAD, parsePosition } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 
 export const FETCH_EVENTS = 100; // At most 1 MiB of short forms and inline bodies, as one append wrote them.
 const BUFFERED_EVENTS_MAX = 2000; // How many events the watch may buffer ahead of the tail. Any more are fetched again later.
 
 /** The value of an event key, with the position parsed from the key. */
-export interface FoundEvent {
+export interface EventEntry {
   readonly position: Position;
-  readonly found: KeyValue;
+  readonly entry: KeyValue;
 }
 
 export class QuorumEvents {
@@ -30,10 +30,10 @@ export class QuorumEvents {
   }
 
   /** Buffers an event delivered by the watch or in a response. */
-  keep(position: Position, found: KeyValue): void {
-    const known = this.#buffer.get(position);
-    if (known && known.modRevision >= found.modRevision) return;
-    if (known || this.#buffer.size < BUFFERED_EVENTS_MAX) this.#buffer.set(position, found);
+  addToBuffer(position: Position, entry: KeyValue): void {
+    const existing = this.#buffer.get(position);
+    if (existing && existing.modRevision >= entry.modRevision) return;
+    if (existing || this.#buffer.size < BUFFERED_EVENTS_MAX) this.#buffer.set(position, entry);
   }
 
   /** Discards buffered events up to and including a position. */
@@ -46,18 +46,18 @@ export class QuorumEvents {
   }
 
   /** Contiguous buffered events starting at `from`; empty if that one is not buffered. */
-  buffered(from: Position, to: Position): FoundEvent[] {
-    const events: FoundEvent[] = [];
+  buffered(from: Position, to: Position): EventEntry[] {
+    const events: EventEntry[] = [];
     for (let position = from; position <= to && events.length < FETCH_EVENTS; position += 1n) {
-      const found = this.#buffer.get(position);
-      if (!found) break;
-      events.push({ position, found });
+      const entry = this.#buffer.get(position);
+      if (!entry) break;
+      events.push({ position, entry });
     }
     return events;
   }
 
   /** Fetches contiguous events starting at `from`, and updates the head and floor from the same revision. */
-  async fetch(from: Position): Promise<FoundEvent[]> {
+  async fetch(from: Position): Promise<EventEntry[]> {
     const events = { key: eventKey(from), end: eventKey(from + BigInt(FETCH_EVENTS)) };
     const success = [{ key: HEAD }, { key: FLOOR }, events].map((range) => ({
       type: 'range' as const,
@@ -65,30 +65,30 @@ export class QuorumEvents {
     }));
     const { results } = await this.#quorum.txn({ compare: [], success }, { timeoutMs: this.#timeoutMs });
     const [head, floor, range] = results.map((result) => (result.type === 'range' ? result.values : []));
-    this.#view.noteContact();
-    if (floor?.[0]) this.#view.noteFloor(floor[0]);
-    if (head?.[0]) this.#view.noteHead(head[0]);
-    return contiguous(range ?? [], from);
+    this.#view.recordContact();
+    if (floor?.[0]) this.#view.observeFloor(floor[0]);
+    if (head?.[0]) this.#view.observeHead(head[0]);
+    return takeContiguous(range ?? [], from);
   }
 
   /** Reconstructs the record for a value. Returns null if its blob is missing or does not match. */
-  async recordOf({ value }: KeyValue): Promise<Buffer | null> {
-    const blob = blobOf(value);
-    if (!blob) return recordOfValue(value, null);
+  async loadRecord({ value }: KeyValue): Promise<Buffer | null> {
+    const blob = parseBlobRef(value);
+    if (!blob) return decodeEventValue(value, null);
     const range = { key: blobChunkKey(blob, 0), end: keyAfter(blobChunkKey(blob, 9)) };
     const { values } = await this.#quorum.range(range, { timeoutMs: this.#timeoutMs });
     const keys = new Set(blobChunkKeys(blob));
     const body = Buffer.concat(values.filter(({ key }) => keys.has(key)).map((chunk) => chunk.value));
-    return recordOfValue(value, body);
+    return decodeEventValue(value, body);
   }
 }
 
-function contiguous(values: readonly KeyValue[], from: Position): FoundEvent[] {
-  const events: FoundEvent[] = [];
-  for (const found of values) {
+function takeContiguous(values: readonly KeyValue[], from: Position): EventEntry[] {
+  const events: EventEntry[] = [];
+  for (const entry of values) {
     const position = from + BigInt(events.length);
-    if (positionOf(found.key, EVENTS) !== position) break;
-    events.push({ position, found });
+    if (parsePosition(entry.key, EVENTS) !== position) break;
+    events.push({ position, entry });
   }
   return events;
 }

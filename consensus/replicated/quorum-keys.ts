@@ -40,7 +40,7 @@ export function ackKey(node: string): string {
 }
 
 /** Returns null if the key is not `prefix` followed by a position. */
-export function positionOf(key: string, prefix: string): Position | null {
+export function parsePosition(key: string, prefix: string): Position | null {
   const digits = key.slice(prefix.length);
   return key.startsWith(prefix) && /^\d{16}$/.test(digits) ? BigInt(digits) : null;
 }
@@ -99,8 +99,8 @@ function json(value: object): Uint8Array {
 /** Returns an empty object for anything that is not a JSON object. */
 function parseObject(value: Uint8Array): Record<string, unknown> {
   try {
-    const found: unknown = JSON.parse(Buffer.from(value).toString('utf8'));
-    return typeof found === 'object' && found !== null ? (found as Record<string, unknown>) : {};
+    const parsed: unknown = JSON.parse(Buffer.from(value).toString('utf8'));
+    return typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : {};
   } catch {
     return {};
   }

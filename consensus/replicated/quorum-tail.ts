@@ -16,9 +16,9 @@ import { type Head, LogError, type Position, type StoredEvent } from '../event-l
 import { type KeyValueQuorum, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
 import type { PeerLog } from '../peer-log.ts';
 import type { Applier } from './applier.ts';
-import { importSegments, type SegmentPorts, signedPrefix } from './import-segments.ts';
-import type { FoundEvent, QuorumEvents } from './quorum-events.ts';
-import { EVENTS, FLOOR, HEAD, positionOf, TAIL_RANGE } from './quorum-keys.ts';
+import { importSegments, type SegmentPorts, verifiedPrefix } from './import-segments.ts';
+import type { EventEntry, QuorumEvents } from './quorum-events.ts';
+import { EVENTS, FLOOR, HEAD, parsePosition, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import type { TamperWatch } from './tamper-watch.ts';
@@ -34,7 +34,7 @@ export interface ReplicaPorts extends Pick<SegmentPorts, 'changesKeys'> {
   readonly clock: LogClock;
 }
 
-export interface TailPorts extends ReplicaPorts, Pick<SegmentPorts, 'verify' | 'follows'> {
+export interface TailPorts extends ReplicaPorts, Pick<SegmentPorts, 'verify' | 'decodeNext'> {
   readonly peers: PeerLog;
   readonly pollMs: number;
 }
@@ -99,10 +99,10 @@ export class QuorumTail {
     const { quorum, tamper } = this.#ports;
     const watch = quorum.watch({ ...TAIL_RANGE, from }, (changes) => this.#onChanges(changes));
     this.#watch = watch;
-    const ended = (): void => {
+    const onEnded = (): void => {
       if (this.#watch === watch) this.#watch = null; // The next poll starts a new watch.
     };
-    watch.done.then(ended, ended);
+    watch.done.then(onEnded, onEnded);
     tamper.sweep();
   }
 
@@ -111,15 +111,15 @@ export class QuorumTail {
     const { view, store, events, tamper } = this.#ports;
     for (const { type, value } of changes) {
       if (value.key === HEAD) {
-        if (type === 'put') view.noteHead(value);
+        if (type === 'put') view.observeHead(value);
         else void view.refresh();
       } else if (value.key === FLOOR) {
-        if (type === 'put') view.noteFloor(value);
+        if (type === 'put') view.observeFloor(value);
       } else {
-        const position = positionOf(value.key, EVENTS);
+        const position = parsePosition(value.key, EVENTS);
         if (position === null) continue;
         if (position <= store.head.position) tamper.suspect(position, value);
-        else if (type === 'put') events.keep(position, value);
+        else if (type === 'put') events.addToBuffer(position, value);
       }
     }
     void this.advance();
@@ -154,12 +154,12 @@ export class QuorumTail {
   }
 
   /** Stores the valid prefix of the events. Returns false if nothing was stored. */
-  async #storeValid(local: Head, found: readonly FoundEvent[]): Promise<boolean> {
-    const accepted = await this.#validPrefix(local, found);
+  async #storeValid(local: Head, entries: readonly EventEntry[]): Promise<boolean> {
+    const accepted = await this.#validPrefix(local, entries);
     if (accepted.length === 0) return false;
     await this.#store(accepted);
     for (const [i] of accepted.entries()) {
-      const { position, found: value } = found[i]!;
+      const { position, entry: value } = entries[i]!;
       this.#ports.tamper.markVerified(position, value.modRevision);
     }
     return this.#ports.store.head.position > local.position;
@@ -174,18 +174,18 @@ export class QuorumTail {
     return false;
   }
 
-  async #validPrefix(local: Head, found: readonly FoundEvent[]): Promise<SealedEvent[]> {
+  async #validPrefix(local: Head, entries: readonly EventEntry[]): Promise<SealedEvent[]> {
     const chained: SealedEvent[] = [];
     let prev = local.hash;
-    for (const { position, found: value } of found) {
-      const record = await this.#ports.events.recordOf(value);
-      const sealed = record && this.#ports.follows(record, position, prev);
+    for (const { position, entry: value } of entries) {
+      const record = await this.#ports.events.loadRecord(value);
+      const sealed = record && this.#ports.decodeNext(record, position, prev);
       if (!sealed) break;
       chained.push(sealed);
       prev = sealed.event.hash;
       if (this.#ports.changesKeys(sealed.event)) break;
     }
-    return signedPrefix(chained, this.#ports.verify);
+    return verifiedPrefix(chained, this.#ports.verify);
   }
 
   async #store(accepted: readonly SealedEvent[]): Promise<void> {
@@ -195,12 +195,12 @@ export class QuorumTail {
 
   /** Fetches from other gateways the events that are missing or invalid in the quorum. */
   async #catchUp(local: Head, head: Head): Promise<boolean> {
-    const { peers, view, store, applier, follows, changesKeys, verify } = this.#ports;
+    const { peers, view, store, applier, decodeNext, changesKeys, verify } = this.#ports;
     const next = local.position + 1n;
     const shouldContinue = ({ position }: StoredEvent): boolean => !this.#closed && position < head.position;
     try {
       await importSegments(
-        { store, applier, follows, changesKeys, verify, shouldContinue, committed: head.position },
+        { store, applier, decodeNext, changesKeys, verify, shouldContinue, committed: head.position },
         peers.segments(next),
       );
     } catch (error) {

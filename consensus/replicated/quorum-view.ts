@@ -22,7 +22,7 @@ export interface QuorumViewOptions {
   readonly clusterId: string;
   /** The highest generation that this gateway has seen. An older one is rejected. */
   readonly generation: number;
-  readonly lookTimeoutMs: number;
+  readonly pollTimeoutMs: number;
   readonly clock: LogClock;
 }
 
@@ -86,27 +86,28 @@ export class QuorumView {
   }
 
   /** Records that a majority has responded. */
-  noteContact(): void {
+  recordContact(): void {
     this.#noQuorumReason = '';
-    this.#noteHealthy();
+    this.#updateHealthyAt();
   }
 
   /** Reads the current generation, head and floor from the quorum. Returns the revision, or null if there is no response. */
   async refresh(): Promise<bigint | null> {
-    const { quorum, lookTimeoutMs } = this.#options;
-    const knownBefore = this.#head?.revision ?? 0n;
+    const { quorum, pollTimeoutMs } = this.#options;
+    const previousRevision = this.#head?.revision ?? 0n;
     try {
       const success = [META, HEAD, FLOOR].map((key) => ({ type: 'range' as const, key }));
-      const { results, revision } = await quorum.txn({ compare: [], success }, { timeoutMs: lookTimeoutMs });
+      const { results, revision } = await quorum.txn({ compare: [], success }, { timeoutMs: pollTimeoutMs });
       const [meta, head, floor] = results.map((result) =>
         result.type === 'range' ? result.values[0] : undefined,
       );
-      this.noteContact();
-      this.#noteMeta(meta);
-      if (floor) this.noteFloor(floor);
-      if (revision < knownBefore) this.#noteAltered('the quorum has lost changes that it had acknowledged');
-      else if (head) this.noteHead(head);
-      else if (meta) this.#noteAltered('the head is gone from the quorum');
+      this.recordContact();
+      this.#checkMeta(meta);
+      if (floor) this.observeFloor(floor);
+      if (revision < previousRevision)
+        this.#reportTampering('the quorum has lost changes that it had acknowledged');
+      else if (head) this.observeHead(head);
+      else if (meta) this.#reportTampering('the head is gone from the quorum');
       return revision;
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
@@ -116,33 +117,33 @@ export class QuorumView {
     }
   }
 
-  noteHead({ value, modRevision }: KeyValue): void {
+  observeHead({ value, modRevision }: KeyValue): void {
     const previous = this.#head;
     if (this.#fencedReason !== null || (previous && modRevision <= previous.revision)) return;
     const head = decodeHead(value);
-    if (!head) this.#noteAltered('the head in the quorum cannot be read');
+    if (!head) this.#reportTampering('the head in the quorum cannot be read');
     else if (previous && head.position < previous.position) {
-      this.#noteAltered(`the head in the quorum went back from ${previous.position} to ${head.position}`);
+      this.#reportTampering(`the head in the quorum went back from ${previous.position} to ${head.position}`);
     } else if (
       previous &&
       head.position === previous.position &&
       Buffer.compare(head.hash, previous.hash) !== 0
     ) {
-      this.#noteAltered(`the head in the quorum is another event ${head.position}`);
+      this.#reportTampering(`the head in the quorum is another event ${head.position}`);
     } else {
       this.#tamperReason = '';
       this.#head = { ...head, revision: modRevision };
-      this.#noteHealthy();
+      this.#updateHealthyAt();
     }
   }
 
   /** Records a head written by our own transaction. */
-  noteOwnHead(head: QuorumHead): void {
+  recordOwnHead(head: QuorumHead): void {
     if (this.#fencedReason !== null || (this.#head && head.revision <= this.#head.revision)) return;
     this.#head = head;
   }
 
-  noteFloor({ value, modRevision }: KeyValue): void {
+  observeFloor({ value, modRevision }: KeyValue): void {
     const floor = decodeHead(value);
     if (!floor || modRevision <= this.#floorRevision) return;
     if (this.#floor && floor.position < this.#floor.position) return;
@@ -151,25 +152,25 @@ export class QuorumView {
   }
 
   /** Checks the generation metadata in a response. */
-  #noteMeta(found: KeyValue | undefined): void {
-    const meta = found && decodeMeta(found.value);
+  #checkMeta(entry: KeyValue | undefined): void {
+    const meta = entry && decodeMeta(entry.value);
     const { clusterId, generation } = this.#options;
-    if (!found) this.#noteAltered('the quorum holds no log yet');
-    else if (!meta) this.#noteAltered("the quorum's log has a format that this version does not support");
+    if (!entry) this.#reportTampering('the quorum holds no log yet');
+    else if (!meta) this.#reportTampering("the quorum's log has a format that this version does not support");
     else if (meta.clusterId !== clusterId)
       this.#fence(`the quorum belongs to another cluster, ${meta.clusterId}`);
     else if (meta.generation < generation) {
       this.#fence(`the quorum is at generation ${meta.generation}, this gateway has seen ${generation}`);
-    } else if (!this.#meta) this.#meta = { generation: meta.generation, revision: found.modRevision };
-    else if (!isDeepStrictEqual(this.#meta, { generation: meta.generation, revision: found.modRevision })) {
+    } else if (!this.#meta) this.#meta = { generation: meta.generation, revision: entry.modRevision };
+    else if (!isDeepStrictEqual(this.#meta, { generation: meta.generation, revision: entry.modRevision })) {
       this.#fence(
         `generation ${meta.generation} has begun while this gateway was in ${this.#meta.generation}`,
       );
     }
   }
 
-  #noteAltered(what: string): void {
-    this.#tamperReason = what;
+  #reportTampering(reason: string): void {
+    this.#tamperReason = reason;
   }
 
   #fence(reason: string): void {
@@ -177,7 +178,7 @@ export class QuorumView {
     this.#head = null; // Nothing of that history may be followed.
   }
 
-  #noteHealthy(): void {
+  #updateHealthyAt(): void {
     if (this.problem === '') this.#healthyAtMs = this.#options.clock.elapsedMs();
   }
 }

@@ -18,7 +18,7 @@ import type { LevelDatabase } from '../level-database.ts';
 import { eventKey, sideRange } from '../level-keys.ts';
 import { LevelStore, type StoreOptions } from '../level-store.ts';
 import type { PeerLog } from '../peer-log.ts';
-import { type SideChange, type SideSpace, sideValue } from '../side-entry.ts';
+import { decodeSideEntry, type SideChange, type SideSpace } from '../side-entry.ts';
 import { decodeNextEvent } from './replica-store.ts';
 
 const CHUNK_EVENTS = 500; // Events per write. Each write costs two syncs.
@@ -30,17 +30,17 @@ export interface RebuildOptions {
   readonly local: LevelDatabase | null;
   readonly source: PeerLog;
   /** The head to reach, with its hash. */
-  readonly goal: Head;
+  readonly target: Head;
   /** A local event that must be fetched although it looks intact, because its redaction is not confirmed. */
   readonly distrusted: Position | null;
 }
 
-/** Returns the number of events fetched from `source`. Rejects with a LogError if the goal cannot be reached. */
+/** Returns the number of events fetched from `source`. Rejects with a LogError if the target cannot be reached. */
 export async function rebuildLog({
   store: storeOptions,
   local,
   source,
-  goal,
+  target,
   distrusted,
 }: RebuildOptions): Promise<number> {
   const folder = join(storeOptions.folder, 'rebuilt');
@@ -48,17 +48,17 @@ export async function rebuildLog({
   const store = await LevelStore.open({ ...storeOptions, folder });
   let fetched = 0;
   try {
-    while (store.state.position < goal.position) {
+    while (store.state.position < target.position) {
       const before = store.state.position;
-      if (local) await copyEvents(store, local, goal, distrusted);
-      if (store.state.position < goal.position)
-        fetched += await fetchEvents(store, source, goal, local !== null);
+      if (local) await copyEvents(store, local, target, distrusted);
+      if (store.state.position < target.position)
+        fetched += await fetchEvents(store, source, target, local !== null);
       if (store.state.position === before) {
         throw new LogError('log-damaged', `no other gateway provided event ${before + 1n}`, before + 1n);
       }
     }
-    if (Buffer.compare(store.state.hash, goal.hash) !== 0) {
-      throw new LogError('log-damaged', `event ${goal.position} differs on the other gateways`);
+    if (Buffer.compare(store.state.hash, target.hash) !== 0) {
+      throw new LogError('log-damaged', `event ${target.position} differs on the other gateways`);
     }
     if (store.damage) throw new LogError('log-damaged', store.damage.reason, store.damage.position);
     if (local)
@@ -96,13 +96,13 @@ export async function finishRebuild(folder: string): Promise<void> {
 async function copyEvents(
   store: LevelStore,
   local: LevelDatabase,
-  goal: Head,
+  target: Head,
   distrusted: Position | null,
 ): Promise<void> {
   for (;;) {
     const { position } = store.state;
-    if (position >= goal.position) return;
-    const range = { gte: eventKey(position + 1n), lte: eventKey(goal.position) };
+    if (position >= target.position) return;
+    const range = { gte: eventKey(position + 1n), lte: eventKey(target.position) };
     const records = await readOr(() => local.values(range, CHUNK_EVENTS), []);
     const suspect = distrusted === null ? -1 : Number(distrusted - position - 1n);
     const trusted = suspect < 0 ? records : records.slice(0, suspect);
@@ -114,14 +114,14 @@ async function copyEvents(
 async function fetchEvents(
   store: LevelStore,
   source: PeerLog,
-  goal: Head,
+  target: Head,
   singleChunk: boolean,
 ): Promise<number> {
   let fetched = 0;
   let chunk: Buffer[] = [];
   for await (const record of source.segments(store.state.position + 1n)) {
     chunk.push(Buffer.from(record));
-    const isLast = store.state.position + BigInt(chunk.length) >= goal.position;
+    const isLast = store.state.position + BigInt(chunk.length) >= target.position;
     if (chunk.length < CHUNK_EVENTS && !isLast) continue;
     const added = await appendVerified(store, chunk);
     fetched += added;
@@ -149,13 +149,13 @@ async function appendVerified(store: LevelStore, records: readonly Buffer[]): Pr
 
 /** Copies the intact side entries. The vault is later reconciled with the quorum for missing and erased entries. */
 async function copySideEntries(store: LevelStore, local: LevelDatabase, space: SideSpace): Promise<void> {
-  const chunks = local.everything(sideRange(space), SIDE_ENTRIES);
+  const chunks = local.scan(sideRange(space), SIDE_ENTRIES);
   for (;;) {
     const next = await readOr(() => chunks.next(), { done: true as const, value: undefined });
     if (next.done) return;
     const side: SideChange[] = [];
     for (const [key, stored] of next.value) {
-      const value = await readOr(async () => sideValue(key, stored), null);
+      const value = await readOr(async () => decodeSideEntry(key, stored), null);
       if (value) side.push({ space, key, value });
     }
     await store.write(async () => ({ change: { events: [], side }, result: undefined }));

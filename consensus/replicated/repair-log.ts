@@ -11,7 +11,7 @@ import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts
 import type { LevelDatabase } from '#consensus/level-database.ts';
 import { eventKey, HEAD_KEY } from '#consensus/level-keys.ts';
 import { LevelStore, type StoreOptions } from '#consensus/level-store.ts';
-import { tablesProblem } from '#consensus/leveldb/check-tables.ts';
+import { findTablesProblem } from '#consensus/leveldb/check-tables.ts';
 import { decodeState } from '#consensus/log-state.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
 import { QuorumEvents } from './quorum-events.ts';
@@ -69,15 +69,15 @@ async function tryRebuild(ports: RepairPorts, damaged: LevelStore | null): Promi
   const db = damaged?.db ?? null;
   try {
     // Some corrupt bytes make LevelDB abort the process, so it must not read tables with bad checksums.
-    const isReadable = db !== null && (await tablesProblem(join(ports.store.folder, 'log'))) === '';
+    const isReadable = db !== null && (await findTablesProblem(join(ports.store.folder, 'log'))) === '';
     const local = isReadable ? db : null;
-    const goal = await knownHead(ports, local);
+    const target = await findKnownHead(ports, local);
     const position = damaged?.damage?.position ?? null;
     const record =
       position === null ? undefined : await local?.get(eventKey(position)).catch(() => undefined);
     const distrusted = record && isRedactedRecord(record) ? position : null;
     const source = remoteSource(ports);
-    return goal && (await rebuildLog({ store: ports.store, local, source, goal, distrusted }));
+    return target && (await rebuildLog({ store: ports.store, local, source, target, distrusted }));
   } catch (error) {
     if (error instanceof LogError || error instanceof QuorumError) return null;
     throw error;
@@ -85,7 +85,10 @@ async function tryRebuild(ports: RepairPorts, damaged: LevelStore | null): Promi
 }
 
 /** The latest head known to have been durable on this gateway, or else the quorum's head. */
-async function knownHead({ store, view }: RepairPorts, local: LevelDatabase | null): Promise<Head | null> {
+async function findKnownHead(
+  { store, view }: RepairPorts,
+  local: LevelDatabase | null,
+): Promise<Head | null> {
   const file = (await readHeadFile(join(store.folder, 'head')))?.state ?? null;
   const stored = await local?.get(HEAD_KEY).catch(() => undefined);
   const levelDbState = stored ? decodeState(stored) : null;
@@ -107,8 +110,8 @@ function remoteSource({ quorum, peers, view, timeoutMs }: RepairPorts): PeerLog 
         await view.refresh();
         while (view.floor && next > view.floor.position) {
           const found = await events.fetch(next);
-          for (const { found: value } of found) {
-            const record = await events.recordOf(value);
+          for (const { entry: value } of found) {
+            const record = await events.loadRecord(value);
             if (!record) return;
             yield record;
             next += 1n;

@@ -2,17 +2,17 @@
  * The local log as replication sees it: lookups at the head, and appending events after it. It is an interface so that
  * simulations can run the replication core on an in-memory log.
  */
-import { checkedEvent } from '../event-codec.ts';
+import { decodeVerifiedEvent } from '../event-codec.ts';
 import type { LogLookups, SealedEvent } from '../event-group.ts';
 import type { Head, Position, StoredEvent } from '../event-log.ts';
-import { lookupsOf } from '../level-read.ts';
+import { createLookups } from '../level-read.ts';
 import type { LevelStore } from '../level-store.ts';
 
 export interface ReplicaStore extends LogLookups {
   /** The last locally durable event. */
   readonly head: Head;
   /** Rejects with a LogError if the store currently accepts no writes. */
-  admit(): Promise<void>;
+  checkWritable(): Promise<void>;
   /** Runs while the head cannot move. */
   exclusive<T>(run: () => Promise<T>): Promise<T>;
   /** `build` receives the current head and returns the events to append. Durable once resolved. */
@@ -22,11 +22,11 @@ export interface ReplicaStore extends LogLookups {
 
 export function levelReplicaStore(store: LevelStore): ReplicaStore {
   return {
-    ...lookupsOf(store),
+    ...createLookups(store),
     get head() {
       return store.state;
     },
-    admit: () => store.admit(),
+    checkWritable: () => store.checkWritable(),
     exclusive: (run) => store.exclusive(run),
     eventAt: (position) => store.eventAt(position),
     write: (build) =>
@@ -42,7 +42,7 @@ export type NextEventDecoder = (record: Buffer, position: Position, prev: Uint8A
 
 export const decodeNextEvent: NextEventDecoder = (record, position, prev) => {
   try {
-    return { event: checkedEvent(record, position, prev), record };
+    return { event: decodeVerifiedEvent(record, position, prev), record };
   } catch {
     return null;
   }

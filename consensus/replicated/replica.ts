@@ -30,7 +30,7 @@ import { ReplicatedSequencer } from './replicated-sequencer.ts';
 import { TamperWatch } from './tamper-watch.ts';
 import type { ReplicationTiming } from './timing.ts';
 
-export interface ReplicaOptions extends Pick<SegmentPorts, 'verify' | 'follows' | 'changesKeys'> {
+export interface ReplicaOptions extends Pick<SegmentPorts, 'verify' | 'decodeNext' | 'changesKeys'> {
   readonly quorum: KeyValueQuorum;
   readonly peers: PeerLog;
   readonly store: ReplicaStore;
@@ -56,12 +56,12 @@ export class Replica {
   constructor(options: ReplicaOptions) {
     const { quorum, store, clock, timing, signer, random } = options;
     const versions = new StreamVersions();
-    const turns = new AppendFairness(signer.node, random);
-    const view = new QuorumView({ ...options, lookTimeoutMs: timing.lookTimeoutMs });
+    const fairness = new AppendFairness(signer.node, random);
+    const view = new QuorumView({ ...options, pollTimeoutMs: timing.pollTimeoutMs });
     const events = new QuorumEvents(quorum, view, timing.txnTimeoutMs);
     const tamper = new TamperWatch({ quorum, store, view, events, timeoutMs: timing.txnTimeoutMs });
     const onStored: OnStored = (stored) => {
-      for (const { node } of stored) turns.note(node, clock.elapsedMs());
+      for (const { node } of stored) fairness.recordAppend(node, clock.elapsedMs());
       options.onStored(stored);
     };
     const applier = new Applier(store, versions, onStored);
@@ -71,7 +71,7 @@ export class Replica {
     this.view = view;
     this.tamper = tamper;
     this.tail = new QuorumTail({ ...shared, verify, pollMs: timing.pollMs });
-    this.#sequencer = new ReplicatedSequencer({ ...shared, tail: this.tail, versions, turns });
+    this.#sequencer = new ReplicatedSequencer({ ...shared, tail: this.tail, versions, fairness });
   }
 
   /** Resolves after the first poll of the quorum, whatever its outcome. */

@@ -49,7 +49,7 @@ export interface ReplicatedLogOptions extends LevelLogOptions {
   /** Set on the only voter of a pair, whose appends wait for the standby. */
   readonly ackWait?: StandbyOptions;
   /** Set on the standby of a pair, which acknowledges immediately because the voter waits for it. */
-  readonly ackAtOnce?: boolean;
+  readonly ackImmediately?: boolean;
   readonly timing?: Partial<ReplicationTiming>;
 }
 
@@ -78,12 +78,12 @@ export class ReplicatedEventLog extends LevelLog {
     this.#mode = options.mode;
     this.#sharedCheckpoints = new SharedCheckpoints({
       ...{ quorum, clusterId, signer, keys, timeoutMs },
-      everyEvents: timing.checkpointEvents,
+      intervalEvents: timing.checkpointEvents,
     });
     const onStored = (events: readonly StoredEvent[]): void => {
       options.onStored?.(events);
-      this.#sharedCheckpoints.note(events);
-      if (options.ackAtOnce) void this.#acks.write();
+      this.#sharedCheckpoints.onStored(events);
+      if (options.ackImmediately) void this.#acks.write();
       void this.#sharedCheckpoints.write();
     };
     this.#replica = new Replica({
@@ -92,14 +92,14 @@ export class ReplicatedEventLog extends LevelLog {
       store: levelReplicaStore(store),
       generation: Math.max(options.generation ?? 1, store.state.generation),
       verify: (event) => verifySignature(event, keys),
-      follows: decodeNextEvent,
+      decodeNext: decodeNextEvent,
       mayWrite: (position) => keys(signer.node, position) !== null,
       changesKeys: options.changesKeys ?? (() => false),
       random: Math.random,
     });
     const head = (): Head => this.localHead();
     const { node } = signer;
-    this.#acks = new AckWriter({ quorum, node, clock, head, everyMs: timing.ackMs, timeoutMs });
+    this.#acks = new AckWriter({ quorum, node, clock, head, intervalMs: timing.ackMs, timeoutMs });
     const vault = { quorum, clusterId, signer, keys, timeoutMs, local: new VaultSpace(store) };
     this.vault = new ReplicatedVault(vault);
     this.#mirror = new VaultMirror({ ...vault, store, clock });
@@ -109,17 +109,17 @@ export class ReplicatedEventLog extends LevelLog {
   /** Throws `log-damaged` if LevelDB cannot open its files and no other gateway is available to repair from. */
   static async open(options: ReplicatedLogOptions): Promise<ReplicatedEventLog> {
     const { quorum, peers, clusterId, generation = 1, clock = SYSTEM_CLOCK } = options;
-    const { lookTimeoutMs, txnTimeoutMs } = { ...REPLICATION_TIMING, ...options.timing };
-    const view = new QuorumView({ quorum, clusterId, generation, lookTimeoutMs, clock });
+    const { pollTimeoutMs, txnTimeoutMs } = { ...REPLICATION_TIMING, ...options.timing };
+    const view = new QuorumView({ quorum, clusterId, generation, pollTimeoutMs, clock });
     const repairPorts = {
-      store: { ...options, headFileTrails: true },
+      store: { ...options, deferHeadFileSync: true },
       quorum,
       peers,
       view,
       timeoutMs: txnTimeoutMs,
     };
     const store = await openRepaired(repairPorts);
-    const log = new ReplicatedEventLog(options, await LevelLog.partsOf(store, options), repairPorts);
+    const log = new ReplicatedEventLog(options, await LevelLog.createParts(store, options), repairPorts);
     await log.#replica.start();
     const vaultSynced = log.#mirror.start();
     if (log.#replica.problem === '') await vaultSynced; // Without a quorum the sync fails and is retried later.
@@ -189,7 +189,7 @@ export class ReplicatedEventLog extends LevelLog {
   async #signLastRedaction(): Promise<void> {
     const { lastRedaction, damage } = this.store;
     if (damage || lastRedaction <= (this.#replica.view.floor?.position ?? 0n)) return;
-    this.#sharedCheckpoints.note([await this.store.eventAt(lastRedaction)]);
+    this.#sharedCheckpoints.onStored([await this.store.eventAt(lastRedaction)]);
     void this.#sharedCheckpoints.write();
   }
 
@@ -215,9 +215,9 @@ export class ReplicatedEventLog extends LevelLog {
     const standbyGate = this.#standbyGate;
     const standbyWarning =
       standbyGate && !standbyGate.isStandbyAlive
-        ? `the standby is away; ${standbyGate.alone} events are stored on this gateway only`
+        ? `the standby is away; ${standbyGate.unreplicatedEvents} events are stored on this gateway only`
         : '';
-    return [this.#replica.tamper.warning, this.#mirror.refused, this.purging.warning, standbyWarning]
+    return [this.#replica.tamper.warning, this.#mirror.tamperWarning, this.purging.warning, standbyWarning]
       .filter((text) => text !== '')
       .join('; ');
   }

@@ -25,15 +25,15 @@ import {
 import { QuorumError, type TxnResult } from '../key-value-quorum.ts';
 import type { Signer } from '../signing.ts';
 import type { AppendFairness } from './fair-turns.ts';
-import { BlobWriter, putsOf } from './group-puts.ts';
+import { BlobWriter, buildGroupPuts } from './group-puts.ts';
 import { PendingAppends } from './pending-appends.ts';
 import { FETCH_EVENTS } from './quorum-events.ts';
-import { EVENTS, encodeHead, eventKey, HEAD, META, positionOf } from './quorum-keys.ts';
+import { EVENTS, encodeHead, eventKey, HEAD, META, parsePosition } from './quorum-keys.ts';
 import type { QuorumTail, ReplicaPorts } from './quorum-tail.ts';
 import type { QuorumHead } from './quorum-view.ts';
 import type { ReplicationTiming } from './timing.ts';
 
-const GROUP: GroupLimits = {
+const GROUP_LIMITS: GroupLimits = {
   events: BATCH_EVENTS_MAX, // Each event uses one of the 128 operations allowed in a transaction.
   bytes: 512 * 1024, // Payload bytes. With names and signatures this stays below the 1 MiB of a transaction.
 };
@@ -43,7 +43,7 @@ const REMOVED = 'this gateway was removed from the cluster';
 export interface SequencerPorts extends ReplicaPorts {
   readonly tail: QuorumTail;
   readonly versions: StreamVersions;
-  readonly turns: AppendFairness;
+  readonly fairness: AppendFairness;
   readonly signer: Signer;
   /** False once this gateway's signature is no longer valid. An event from it would then block all other gateways. */
   readonly mayWrite: (position: Position) => boolean;
@@ -101,7 +101,7 @@ export class ReplicatedSequencer {
   async #run(): Promise<void> {
     const hasPending = (): boolean => !this.#pending.isEmpty || this.#queue.length > 0;
     while (hasPending()) {
-      this.#pending.fill(GROUP);
+      this.#pending.fill(GROUP_LIMITS);
       try {
         await this.#round();
       } catch (error) {
@@ -113,10 +113,10 @@ export class ReplicatedSequencer {
   }
 
   async #round(): Promise<void> {
-    await this.#ports.store.admit();
+    await this.#ports.store.checkWritable();
     const attempt = await this.#validate();
     if (!attempt) return this.#catchUp();
-    this.#pending.noteValidated(attempt.validations, attempt.head.revision);
+    this.#pending.markValidated(attempt.validations, attempt.head.revision);
     this.#pending.settle(attempt.validations.filter((validation) => validation.isFinal));
     if (attempt.sealed.length > 0) await this.#send(attempt);
     else if (!this.#pending.isEmpty) await this.#confirm(attempt);
@@ -132,15 +132,19 @@ export class ReplicatedSequencer {
       const { position, hash } = store.head;
       if (!this.#ports.mayWrite(position + 1n)) throw new LogError('fenced', REMOVED);
       const base = { position, hash, generation: view.generation };
-      const validated = await validateGroup(this.#upToKeyChange(), base, { facts: store, versions, signer });
+      const validated = await validateGroup(this.#upToKeyChange(), base, {
+        lookups: store,
+        versions,
+        signer,
+      });
       return { head, ...validated };
     });
   }
 
   /** Ends the group after an event that may change the key ring, since it could revoke this gateway's right to write. */
   #upToKeyChange(): readonly PendingAppend[] {
-    const at = this.#pending.waiting.findIndex(({ batch }) => batch.some(this.#ports.changesKeys));
-    return this.#pending.waiting.slice(0, at === -1 ? undefined : at + 1);
+    const index = this.#pending.waiting.findIndex(({ batch }) => batch.some(this.#ports.changesKeys));
+    return this.#pending.waiting.slice(0, index === -1 ? undefined : index + 1);
   }
 
   async #catchUp(): Promise<void> {
@@ -159,8 +163,8 @@ export class ReplicatedSequencer {
   }
 
   async #send(attempt: Attempt): Promise<void> {
-    const { clock, timing, turns, view } = this.#ports;
-    const { events, blobs } = putsOf(attempt.sealed);
+    const { clock, timing, fairness, view } = this.#ports;
+    const { events, blobs } = buildGroupPuts(attempt.sealed);
     const blobCompares = await this.#blobs.put(blobs, { timeoutMs: timing.txnTimeoutMs });
     const last = attempt.sealed.at(-1)!.event;
     const { position } = attempt.head;
@@ -185,23 +189,23 @@ export class ReplicatedSequencer {
       const code = error instanceof QuorumError ? error.code : null;
       if (code !== 'unclear' && code !== 'no-space') throw error;
       const own = attempt.validations.filter(({ appended }) => appended && !appended.repeated);
-      const sent = own.map(({ waiting }) => waiting);
+      const sent = own.map(({ pending }) => pending);
       const newlyInDoubt = this.#pending.markInDoubt(sent, attempt.head.revision);
       if (code === 'unclear') throw error;
       return this.#onNoSpace(attempt, newlyInDoubt, error as QuorumError);
     }
-    view.noteContact();
-    turns.noteRoundTrip(clock.elapsedMs() - startedMs);
+    view.recordContact();
+    fairness.recordRoundTrip(clock.elapsedMs() - startedMs);
     if (response.succeeded) await this.#onCommitted(attempt, response.revision);
     else await this.#onConflict(attempt, response);
   }
 
   async #onCommitted({ sealed, validations }: Attempt, revision: bigint): Promise<void> {
-    const { view, applier, tamper, turns, clock } = this.#ports;
+    const { view, applier, tamper, fairness, clock } = this.#ports;
     const { position, hash, generation } = sealed.at(-1)!.event;
-    view.noteOwnHead({ position, hash, generation, revision });
+    view.recordOwnHead({ position, hash, generation, revision });
     for (const { event } of sealed) tamper.markVerified(event.position, revision);
-    this.#blobs.forget();
+    this.#blobs.reset();
     try {
       await applier.apply(sealed);
     } catch (error) {
@@ -210,7 +214,7 @@ export class ReplicatedSequencer {
       return;
     }
     this.#pending.settle(validations);
-    const pauseMs = turns.pauseMs(clock.elapsedMs());
+    const pauseMs = fairness.pauseMs(clock.elapsedMs());
     if (pauseMs > 0) await this.#pause(pauseMs);
   }
 
@@ -219,13 +223,13 @@ export class ReplicatedSequencer {
     const { view, events, tail } = this.#ports;
     const [found, missed] = results.map((result) => (result.type === 'range' ? result.values : []));
     for (const value of missed ?? []) {
-      const position = positionOf(value.key, EVENTS);
-      if (position !== null) events.keep(position, value);
+      const position = parsePosition(value.key, EVENTS);
+      if (position !== null) events.addToBuffer(position, value);
     }
-    if (found?.[0]) view.noteHead(found[0]);
+    if (found?.[0]) view.observeHead(found[0]);
     // The head is unchanged, so the generation changed or a blob was deleted.
     if (found?.[0]?.modRevision === head.revision) {
-      this.#blobs.forget();
+      this.#blobs.reset();
       await view.refresh();
     }
     await tail.advance();

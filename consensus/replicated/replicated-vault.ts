@@ -13,13 +13,13 @@ import {
 } from '../key-value-quorum.ts';
 import type { VaultStore } from '../local-log.ts';
 import {
+  decodeSignedEntry,
+  encodeSignedEntry,
   entryChecksum,
   entryKey,
   erasureKey,
   LOCAL_ERASURE_PREFIX,
-  signedEntry,
   type VaultContext,
-  valueOfEntry,
 } from './vault-entry.ts';
 
 const ATTEMPTS_MAX = 5; // An attempt fails only if another gateway changes the same entry or a response is lost.
@@ -39,10 +39,10 @@ export class ReplicatedVault implements VaultStore {
 
   async get(name: string): Promise<Uint8Array | null> {
     checkName(name);
-    const localValue = await this.#local(name);
+    const localValue = await this.#getLocal(name);
     if (localValue) return localValue;
-    const found = await this.#asLogError(() => this.#find(name));
-    return found ? this.#valueOf(found) : null;
+    const entry = await this.#asLogError(() => this.#find(name));
+    return entry ? this.#decodeValue(entry) : null;
   }
 
   async put(name: string, value: Uint8Array, options: { onlyIfAbsent?: boolean } = {}): Promise<Uint8Array> {
@@ -58,8 +58,8 @@ export class ReplicatedVault implements VaultStore {
     checkName(name);
     const stored = await this.#asLogError(() => this.#withRetries(() => this.#replaceOnce(name, from, to)));
     if (stored !== 'replaced') return false;
-    const check = entryChecksum(name, from);
-    await this.#ports.local.put(LOCAL_ERASURE_PREFIX + check, this.#erasureOf(check));
+    const checksum = entryChecksum(name, from);
+    await this.#ports.local.put(LOCAL_ERASURE_PREFIX + checksum, this.#createErasure(checksum));
     await this.#ports.local.put(name, to);
     return true;
   }
@@ -72,7 +72,8 @@ export class ReplicatedVault implements VaultStore {
     checkName(name);
     const erasures = await this.#asLogError(() => this.#withRetries(() => this.#eraseOnce(name)));
     // Store the erasures first, so that a generation starting at this moment has them too.
-    for (const { check, value } of erasures) await this.#ports.local.put(LOCAL_ERASURE_PREFIX + check, value);
+    for (const { checksum, value } of erasures)
+      await this.#ports.local.put(LOCAL_ERASURE_PREFIX + checksum, value);
     await this.#ports.local.delete(name);
   }
 
@@ -81,10 +82,10 @@ export class ReplicatedVault implements VaultStore {
     const key = entryKey(name);
     const erasure = { key: erasureKey(entryChecksum(name, value)), createRevision: 0n };
     const found = await this.#find(name);
-    const current = found && this.#valueOf(found);
+    const current = found && this.#decodeValue(found);
     if (current && (onlyIfAbsent || Buffer.compare(current, value) === 0)) return current;
     const compare = [{ key, modRevision: found?.modRevision ?? 0n }, erasure];
-    const entry: Operation = { type: 'put', key, value: signedEntry(key, value, this.#ports) };
+    const entry: Operation = { type: 'put', key, value: encodeSignedEntry(key, value, this.#ports) };
     const failure: Operation[] = [{ type: 'range', key: erasure.key }];
     const { succeeded, results } = await this.#txn(compare, [entry], failure);
     if (succeeded) return value;
@@ -98,39 +99,39 @@ export class ReplicatedVault implements VaultStore {
   async #replaceOnce(name: string, from: Uint8Array, to: Uint8Array): Promise<'replaced' | 'other' | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
-    const current = found && this.#valueOf(found);
+    const current = found && this.#decodeValue(found);
     if (!found || !current) return 'other';
     if (Buffer.compare(current, to) === 0) return 'replaced';
     if (Buffer.compare(current, from) !== 0) return 'other';
-    const old = entryChecksum(name, from);
+    const oldChecksum = entryChecksum(name, from);
     const erasureRecord = { key: erasureKey(entryChecksum(name, to)), createRevision: 0n };
     const success: Operation[] = [
-      { type: 'put', key, value: signedEntry(key, to, this.#ports) },
-      { type: 'put', key: erasureKey(old), value: this.#erasureOf(old) },
+      { type: 'put', key, value: encodeSignedEntry(key, to, this.#ports) },
+      { type: 'put', key: erasureKey(oldChecksum), value: this.#createErasure(oldChecksum) },
     ];
     const compare = [{ key, modRevision: found.modRevision }, erasureRecord];
     return (await this.#txn(compare, success, [])).succeeded ? 'replaced' : null;
   }
 
   /** Returns the stored erasures, or null to retry. */
-  async #eraseOnce(name: string): Promise<{ check: string; value: Uint8Array }[] | null> {
+  async #eraseOnce(name: string): Promise<{ checksum: string; value: Uint8Array }[] | null> {
     const key = entryKey(name);
     const found = await this.#find(name);
-    const localValue = await this.#local(name);
-    const values = [found && this.#valueOf(found), localValue].filter((value) => value !== null);
-    const checks = new Set(values.map((value) => entryChecksum(name, value)));
-    const erasures = [...checks].map((check) => ({ check, value: this.#erasureOf(check) }));
+    const localValue = await this.#getLocal(name);
+    const values = [found && this.#decodeValue(found), localValue].filter((value) => value !== null);
+    const checksums = new Set(values.map((value) => entryChecksum(name, value)));
+    const erasures = [...checksums].map((checksum) => ({ checksum, value: this.#createErasure(checksum) }));
     if (!found && erasures.length === 0) return [];
     const puts = erasures.map(
-      ({ check, value }): Operation => ({ type: 'put', key: erasureKey(check), value }),
+      ({ checksum, value }): Operation => ({ type: 'put', key: erasureKey(checksum), value }),
     );
     const compare = [{ key, modRevision: found?.modRevision ?? 0n }];
     const { succeeded } = await this.#txn(compare, [{ type: 'delete', key }, ...puts], []);
     return succeeded ? erasures : null;
   }
 
-  #erasureOf(check: string): Uint8Array {
-    return signedEntry(erasureKey(check), new Uint8Array(), this.#ports);
+  #createErasure(checksum: string): Uint8Array {
+    return encodeSignedEntry(erasureKey(checksum), new Uint8Array(), this.#ports);
   }
 
   async #find(name: string): Promise<KeyValue | null> {
@@ -139,12 +140,12 @@ export class ReplicatedVault implements VaultStore {
   }
 
   /** A value not signed by a gateway of this cluster is treated as absent. */
-  #valueOf({ key, value }: KeyValue): Uint8Array | null {
-    return valueOfEntry(key, value, this.#ports);
+  #decodeValue({ key, value }: KeyValue): Uint8Array | null {
+    return decodeSignedEntry(key, value, this.#ports);
   }
 
   /** Also returns null if the local vault is damaged, so that the caller falls back to the quorum. */
-  async #local(name: string): Promise<Uint8Array | null> {
+  async #getLocal(name: string): Promise<Uint8Array | null> {
     try {
       return await this.#ports.local.get(name);
     } catch (error) {
@@ -158,11 +159,11 @@ export class ReplicatedVault implements VaultStore {
   }
 
   /** All operations here are idempotent, so an unknown outcome is simply retried. */
-  async #withRetries<T>(once: () => Promise<T | null>): Promise<T> {
+  async #withRetries<T>(tryOnce: () => Promise<T | null>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
-        const done = await once();
-        if (done !== null) return done;
+        const result = await tryOnce();
+        if (result !== null) return result;
         if (attempt === ATTEMPTS_MAX) throw new QuorumError('unclear', 'the entry keeps changing');
       } catch (error) {
         const mayBeApplied = error instanceof QuorumError && ['unclear', 'no-space'].includes(error.code);

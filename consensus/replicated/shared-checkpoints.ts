@@ -23,7 +23,7 @@ export interface CheckpointPorts {
   readonly clusterId: string;
   readonly signer: Signer;
   readonly keys: KeyRing;
-  readonly everyEvents: number;
+  readonly intervalEvents: number;
   readonly timeoutMs: number;
 }
 
@@ -58,10 +58,10 @@ export class SharedCheckpoints {
   }
 
   /** Signs a checkpoint for each newly stored event that falls on the interval or is a redaction. */
-  note(events: readonly StoredEvent[]): void {
-    const { clusterId, signer, everyEvents } = this.#ports;
+  onStored(events: readonly StoredEvent[]): void {
+    const { clusterId, signer, intervalEvents } = this.#ports;
     for (const event of events) {
-      if (event.position % BigInt(everyEvents) !== 0n && !isRedaction(event)) continue;
+      if (event.position % BigInt(intervalEvents) !== 0n && !isRedaction(event)) continue;
       this.#unpublished.push(signHead('checkpoint', event, { clusterId, signer, atMs: event.atMs }));
     }
   }
@@ -79,14 +79,14 @@ export class SharedCheckpoints {
     }
   }
 
-  async #add(own: SignedHead): Promise<void> {
+  async #add(ownHead: SignedHead): Promise<void> {
     const { quorum, timeoutMs } = this.#ports;
-    const key = checkpointKey(own.position);
+    const key = checkpointKey(ownHead.position);
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const [found] = (await quorum.range({ key }, { timeoutMs })).values;
-      const heads = found ? decodeCheckpoint(found.value, own.position, this.#ports) : new Map();
-      if (heads.has(own.node)) return;
-      const lines = [...heads.values(), own].map((head) => encodeSignedHead(head).toString('utf8'));
+      const heads = found ? decodeCheckpoint(found.value, ownHead.position, this.#ports) : new Map();
+      if (heads.has(ownHead.node)) return;
+      const lines = [...heads.values(), ownHead].map((head) => encodeSignedHead(head).toString('utf8'));
       const value = Buffer.from(JSON.stringify(lines));
       const compare = [{ key, modRevision: found?.modRevision ?? 0n }];
       const { succeeded } = await quorum.txn(

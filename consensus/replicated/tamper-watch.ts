@@ -4,13 +4,13 @@
  * logs. An event that is redacted locally cannot be restored, and is fetched from a gateway by whoever lacks it. The
  * quorum is etcd, and the floor is the last event trimmed from it.
  */
-import { recordOfEvent } from '../event-codec.ts';
+import { encodeRecord } from '../event-codec.ts';
 import type { Position, StoredEvent } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
-import { recordOfValue } from './event-value.ts';
-import { BlobWriter, putsOf } from './group-puts.ts';
+import { decodeEventValue } from './event-value.ts';
+import { BlobWriter, buildGroupPuts } from './group-puts.ts';
 import type { QuorumEvents } from './quorum-events.ts';
-import { EVENTS, eventKey, FLOOR, positionOf } from './quorum-keys.ts';
+import { EVENTS, eventKey, FLOOR, parsePosition } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import { decodeNextEvent, type ReplicaStore } from './replica-store.ts';
 
@@ -93,14 +93,14 @@ export class TamperWatch {
       const request = { key: eventKey(next), end, limit: SWEEP_KEYS, keysOnly: true };
       const response = await quorum.range(request, { timeoutMs });
       for (const { key } of response.values) {
-        const position = positionOf(key, EVENTS);
+        const position = parsePosition(key, EVENTS);
         if (position === null) continue;
         for (; next < position; next += 1n) this.suspect(next, null);
         next = position + 1n;
       }
       more = response.more;
     }
-    for (; next < positionOf(end, EVENTS)!; next += 1n) this.suspect(next, null);
+    for (; next < parsePosition(end, EVENTS)!; next += 1n) this.suspect(next, null);
   }
 
   async #checkAll(): Promise<void> {
@@ -113,16 +113,16 @@ export class TamperWatch {
     }
   }
 
-  async #matchesLocal(found: KeyValue, local: StoredEvent): Promise<boolean> {
-    if (found.value.length === 0) return false;
-    const record = recordOfValue(found.value, null) ?? (await this.#ports.events.recordOf(found));
+  async #matchesLocal(entry: KeyValue, local: StoredEvent): Promise<boolean> {
+    if (entry.value.length === 0) return false;
+    const record = decodeEventValue(entry.value, null) ?? (await this.#ports.events.loadRecord(entry));
     if (!record || !isOriginalOf(local, record)) return false;
     const verifiedRevision = this.#verifiedRevisions.get(local.position);
     // A gateway rewrites an event only to restore it.
-    if (verifiedRevision !== undefined && verifiedRevision !== found.modRevision) {
+    if (verifiedRevision !== undefined && verifiedRevision !== entry.modRevision) {
       this.#warn(local.position, 'deleted or altered', ', and another gateway has put it back');
     }
-    this.markVerified(local.position, found.modRevision);
+    this.markVerified(local.position, entry.modRevision);
     return true;
   }
 
@@ -131,21 +131,21 @@ export class TamperWatch {
     const { quorum, view, timeoutMs } = this.#ports;
     const success = [FLOOR, eventKey(position)].map((key) => ({ type: 'range' as const, key }));
     const { results } = await quorum.txn({ compare: [], success }, { timeoutMs });
-    const [floor, found] = results.map((result) => (result.type === 'range' ? result.values[0] : undefined));
-    if (floor) view.noteFloor(floor);
+    const [floor, entry] = results.map((result) => (result.type === 'range' ? result.values[0] : undefined));
+    if (floor) view.observeFloor(floor);
     if (!view.floor || position <= view.floor.position) return;
-    if (found && (await this.#matchesLocal(found, local))) return;
-    this.#warn(position, found ? 'altered' : 'deleted');
-    if (local.redacted === undefined) await this.#restore(local, found?.modRevision ?? 0n);
+    if (entry && (await this.#matchesLocal(entry, local))) return;
+    this.#warn(position, entry ? 'altered' : 'deleted');
+    if (local.redacted === undefined) await this.#restore(local, entry?.modRevision ?? 0n);
   }
 
-  #warn(position: Position, what: string, suffix = ''): void {
-    this.#warning = `event ${position} was ${what} in the quorum by someone other than the gateways${suffix}`;
+  #warn(position: Position, change: string, suffix = ''): void {
+    this.#warning = `event ${position} was ${change} in the quorum by someone other than the gateways${suffix}`;
   }
 
   async #restore(local: StoredEvent, revision: bigint): Promise<void> {
     const { quorum, timeoutMs } = this.#ports;
-    const { events, blobs } = putsOf([{ event: local, record: recordOfEvent(local) }]);
+    const { events, blobs } = buildGroupPuts([{ event: local, record: encodeRecord(local) }]);
     await new BlobWriter(quorum).put(blobs, { timeoutMs });
     const compare = [{ key: eventKey(local.position), modRevision: revision }];
     const { succeeded, revision: repaired } = await quorum.txn({ compare, success: events }, { timeoutMs });
@@ -154,9 +154,9 @@ export class TamperWatch {
 }
 
 function isOriginalOf(local: StoredEvent, record: Buffer): boolean {
-  const found = decodeNextEvent(record, local.position, local.prev)?.event;
-  if (!found) return false;
+  const entry = decodeNextEvent(record, local.position, local.prev)?.event;
+  if (!entry) return false;
   return (
-    Buffer.compare(found.hash, local.hash) === 0 && Buffer.compare(found.signature, local.signature) === 0
+    Buffer.compare(entry.hash, local.hash) === 0 && Buffer.compare(entry.signature, local.signature) === 0
   );
 }

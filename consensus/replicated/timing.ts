@@ -3,7 +3,7 @@ export interface ReplicationTiming {
   /** Interval between polls of the quorum's head. Bounds the delay from a silent watch and in detecting quorum loss. */
   readonly pollMs: number;
   /** A poll without a response within this time means that there is no quorum. */
-  readonly lookTimeoutMs: number;
+  readonly pollTimeoutMs: number;
   /** Timeout of one transaction. An election takes 1 to 2.5 s. */
   readonly txnTimeoutMs: number;
   /** How long an append is retried before it fails. */
@@ -18,7 +18,7 @@ export interface ReplicationTiming {
 
 export const REPLICATION_TIMING: ReplicationTiming = {
   pollMs: 2000,
-  lookTimeoutMs: 3000,
+  pollTimeoutMs: 3000,
   txnTimeoutMs: 5000,
   appendTimeoutMs: 10_000,
   backoffMsMin: 20,

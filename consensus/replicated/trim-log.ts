@@ -15,7 +15,7 @@ import {
   prefixEnd,
 } from '../key-value-quorum.ts';
 import type { KeyRing } from '../signing.ts';
-import { blobChunkKey, blobOf, hashOfValue } from './event-value.ts';
+import { blobChunkKey, extractEventHash, parseBlobRef } from './event-value.ts';
 import {
   ACKS,
   BLOBS,
@@ -28,7 +28,7 @@ import {
   eventKey,
   FLOOR,
   HEAD,
-  positionOf,
+  parsePosition,
 } from './quorum-keys.ts';
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
@@ -45,7 +45,7 @@ export interface TrimRules {
   readonly gateways: readonly string[];
   /** Wall clock, used only to determine how long a gateway has been silent. */
   readonly nowMs: number;
-  readonly keptEvents?: bigint;
+  readonly retainedEvents?: bigint;
   /** The position of the last redaction event. No events are kept for catching up until the floor has reached it. */
   readonly lastRedaction?: Position;
   /** A gateway that has acknowledged nothing for this long no longer holds back the floor. */
@@ -76,11 +76,11 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
   const plan = await planTrim(options);
   if (!plan) return { floor: 0n, removed: 0, heldBy: 'head or floor cannot be read' };
   const { floor, next, heldBy } = plan;
-  const rises = next.position > floor.position;
-  if (rises && !(await raiseFloor(plan.floorValue, next, options))) {
+  const canRaise = next.position > floor.position;
+  if (canRaise && !(await raiseFloor(plan.floorValue, next, options))) {
     return { floor: floor.position, removed: 0, heldBy: 'another gateway is trimming' };
   }
-  const { position: lowest } = rises ? next : floor;
+  const { position: lowest } = canRaise ? next : floor;
   const removed = await removeUpTo(lowest, options);
   await removeOldCheckpoints(lowest, options);
   await removeOrphans(lowest, options);
@@ -89,7 +89,7 @@ export async function trimLog(options: TrimOptions): Promise<TrimReport> {
 }
 
 /** Reports what the quorum retains and why, without changing it. Returns null if that cannot be read. */
-export async function trimState(rules: TrimRules): Promise<TrimState | null> {
+export async function readTrimState(rules: TrimRules): Promise<TrimState | null> {
   const plan = await planTrim(rules);
   if (!plan) return null;
   return { head: plan.head.position, floor: plan.floor.position, heldBy: plan.heldBy };
@@ -114,9 +114,13 @@ async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
   const floorValue = floors?.[0];
   const floor = floorValue && decodeHead(floorValue.value);
   if (!head || !floorValue || !floor) return null;
-  const holdsRedacted = floor.position < (rules.lastRedaction ?? 0n);
-  const limit = limitOf(head, acks ?? [], holdsRedacted ? { ...rules, keptEvents: 0n } : rules);
-  const next = await newFloor(limit.position, floor.position, rules);
+  const containsRedacted = floor.position < (rules.lastRedaction ?? 0n);
+  const limit = computeTrimLimit(
+    head,
+    acks ?? [],
+    containsRedacted ? { ...rules, retainedEvents: 0n } : rules,
+  );
+  const next = await findNewFloor(limit.position, floor.position, rules);
   const waitsForCheckpoint = limit.position > floor.position && next.position < limit.position;
   return {
     head,
@@ -127,12 +131,12 @@ async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
   };
 }
 
-function limitOf(
+function computeTrimLimit(
   head: Head,
   acks: readonly KeyValue[],
-  { gateways, nowMs, keptEvents = RETAINED_EVENTS, silentMs = UNRESPONSIVE_MS }: TrimRules,
+  { gateways, nowMs, retainedEvents = RETAINED_EVENTS, silentMs = UNRESPONSIVE_MS }: TrimRules,
 ): { position: Position; heldBy: string } {
-  let limit = { position: head.position - keptEvents, heldBy: '' };
+  let limit = { position: head.position - retainedEvents, heldBy: '' };
   for (const { key, value } of acks) {
     const node = key.slice(ACKS.length);
     const ack = decodeAck(value);
@@ -144,13 +148,13 @@ function limitOf(
 }
 
 /** The newest checkpoint up to the limit for which a majority of the gateways signed the same hash. */
-async function newFloor(limit: Position, floor: Position, options: TrimRules): Promise<Head> {
+async function findNewFloor(limit: Position, floor: Position, options: TrimRules): Promise<Head> {
   const none = { position: 0n, hash: new Uint8Array(), generation: 0 };
   if (limit <= floor) return none;
   const range = { key: checkpointKey(floor + 1n), end: checkpointKey(limit + 1n) };
   const { values } = await options.quorum.range(range, options);
   for (const { key, value } of [...values].reverse()) {
-    const position = positionOf(key, CHECKPOINTS);
+    const position = parsePosition(key, CHECKPOINTS);
     if (position === null) continue;
     const signed = [...decodeCheckpoint(value, position, options).values()];
     const first = signed.find(({ node }) => options.gateways.includes(node));
@@ -166,7 +170,7 @@ async function newFloor(limit: Position, floor: Position, options: TrimRules): P
 /** A checkpoint can become the floor only if it matches the event in the quorum. */
 async function matchesQuorum({ position, hash }: Head, { quorum, timeoutMs }: TrimRules): Promise<boolean> {
   const { values } = await quorum.range({ key: eventKey(position) }, { timeoutMs });
-  const found = values[0] && hashOfValue(values[0].value);
+  const found = values[0] && extractEventHash(values[0].value);
   return found !== undefined && found !== null && Buffer.compare(found, hash) === 0;
 }
 
@@ -187,7 +191,7 @@ async function removeUpTo(floor: Position, options: TrimOptions): Promise<number
     const { values } = await quorum.range(range, { timeoutMs });
     const last = values.at(-1);
     if (!last) return removed;
-    const blobs = values.map(({ value }) => blobOf(value)).filter((blob) => blob !== null);
+    const blobs = values.map(({ value }) => parseBlobRef(value)).filter((blob) => blob !== null);
     const deletes: Operation[] = blobs.map((blob) => {
       const prefix = `${BLOBS}${blob.sha256}/`;
       return { type: 'delete', key: prefix, end: prefixEnd(prefix) };
@@ -235,7 +239,7 @@ async function referencedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptio
   for (let more = true; more; ) {
     const page = await quorum.range({ key, end: prefixEnd(EVENTS), limit: PAGE_EVENTS }, { timeoutMs });
     for (const { value } of page.values) {
-      const blob = blobOf(value);
+      const blob = parseBlobRef(value);
       if (blob) referenced.add(blobChunkKey(blob, 0));
     }
     more = page.more;

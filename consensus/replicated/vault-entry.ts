@@ -9,7 +9,7 @@
  * `<check>` is the entry's checksum in LevelDB (side-entry.ts), which reveals neither name nor value.
  */
 import { vaultKey } from '../level-keys.ts';
-import { sideEntry, storedChecksum } from '../side-entry.ts';
+import { encodeSideEntry, storedChecksum } from '../side-entry.ts';
 import { type KeyRing, type Signer, verifyMessageSignature } from '../signing.ts';
 
 export const VAULT = 'vault/';
@@ -30,8 +30,8 @@ export function entryKey(name: string): string {
   return ENTRY + name;
 }
 
-export function erasureKey(check: string): string {
-  return ERASURE + check;
+export function erasureKey(checksum: string): string {
+  return ERASURE + checksum;
 }
 
 /** Maps a quorum key to its name in the local vault. Returns null for other keys. */
@@ -48,32 +48,36 @@ export function quorumKey(name: string): string {
 }
 
 export function entryChecksum(name: string, value: Uint8Array): string {
-  return storedChecksum(sideEntry(vaultKey(name), value)).toString('hex');
+  return storedChecksum(encodeSideEntry(vaultKey(name), value)).toString('hex');
 }
 
-export function signedEntry(key: string, value: Uint8Array, { clusterId, signer }: VaultContext): Uint8Array {
+export function encodeSignedEntry(
+  key: string,
+  value: Uint8Array,
+  { clusterId, signer }: VaultContext,
+): Uint8Array {
   const { node } = signer;
-  const signature = signer.sign(messageOf({ clusterId, node, key, value }));
+  const signature = signer.sign(signedData({ clusterId, node, key, value }));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(Buffer.byteLength(node));
   return Buffer.concat([Buffer.of(FORMAT), length, Buffer.from(node), signature, value]);
 }
 
 /** The value of a signed entry; null if it is malformed or not signed by a gateway of this cluster. */
-export function valueOfEntry(key: string, stored: Uint8Array, context: VaultContext): Buffer | null {
+export function decodeSignedEntry(key: string, stored: Uint8Array, context: VaultContext): Buffer | null {
   const bytes = Buffer.from(stored);
   if (bytes[0] !== FORMAT || bytes.length < 5) return null;
   const nodeEnd = 5 + bytes.readUInt32BE(1);
-  const valueAt = nodeEnd + SIGNATURE_BYTES;
-  if (valueAt > bytes.length) return null;
+  const valueOffset = nodeEnd + SIGNATURE_BYTES;
+  if (valueOffset > bytes.length) return null;
   const node = bytes.toString('utf8', 5, nodeEnd);
-  const value = bytes.subarray(valueAt);
-  const message = messageOf({ clusterId: context.clusterId, node, key, value });
-  const isValid = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueAt), context.keys);
+  const value = bytes.subarray(valueOffset);
+  const message = signedData({ clusterId: context.clusterId, node, key, value });
+  const isValid = verifyMessageSignature(node, message, bytes.subarray(nodeEnd, valueOffset), context.keys);
   return isValid ? value : null;
 }
 
-function messageOf(entry: { clusterId: string; node: string; key: string; value: Uint8Array }): Buffer {
+function signedData(entry: { clusterId: string; node: string; key: string; value: Uint8Array }): Buffer {
   const { clusterId, node, key, value } = entry;
   const head = `sealgate vault 1\n${clusterId}\n${node}\n${Buffer.byteLength(key)}\n${key}\n`;
   return Buffer.concat([Buffer.from(head), value]);

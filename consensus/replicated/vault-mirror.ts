@@ -16,17 +16,17 @@ import type { LevelStore } from '../level-store.ts';
 import { storedChecksum } from '../side-entry.ts';
 import type { VaultPorts } from './replicated-vault.ts';
 import {
+  decodeSignedEntry,
+  encodeSignedEntry,
   entryChecksum,
   erasureKey,
   LOCAL_ERASURE_PREFIX,
   localName,
   quorumKey,
-  signedEntry,
   VAULT,
-  valueOfEntry,
 } from './vault-entry.ts';
 
-const COMPARE_MS = 3_600_000; // A change that the watch missed is repaired within the hour.
+const COMPARE_INTERVAL_MS = 3_600_000; // A change that the watch missed is repaired within the hour.
 const RETRY_MS = 2000;
 const PAGE_KEYS = 500; // A wrapped key is a few hundred bytes.
 const RANGE = { key: VAULT, end: prefixEnd(VAULT) };
@@ -51,7 +51,7 @@ export class VaultMirror {
   }
 
   /** Describes tampering with the vault in the quorum; empty if none was seen. */
-  get refused(): string {
+  get tamperWarning(): string {
     return this.#tamperWarning;
   }
 
@@ -70,7 +70,7 @@ export class VaultMirror {
   async #compareAndFollow(): Promise<void> {
     if (this.#closed) return;
     this.#cancel?.();
-    let nextMs = COMPARE_MS;
+    let nextMs = COMPARE_INTERVAL_MS;
     try {
       const { revision } = await this.#ports.quorum.range({ key: VAULT }, this.#ports);
       if (!this.#watch && !this.#closed) this.#follow(revision + 1n);
@@ -95,11 +95,11 @@ export class VaultMirror {
       void this.#serially(() => this.#onChanges(changes));
     });
     this.#watch = watch;
-    const ended = (): void => {
+    const onEnded = (): void => {
       if (this.#watch === watch) this.#watch = null;
       if (!this.#closed) this.#schedule(RETRY_MS);
     };
-    watch.done.then(ended, ended);
+    watch.done.then(onEnded, onEnded);
   }
 
   async #onChanges(changes: readonly WatchChange[]): Promise<void> {
@@ -120,8 +120,8 @@ export class VaultMirror {
   /** Syncs one key from its current value in the quorum, since a watch notification may be stale. */
   async #syncKey(key: string): Promise<void> {
     const { values } = await this.#ports.quorum.range({ key }, this.#ports);
-    const [found] = values;
-    if (found) await this.#applyEntry(found);
+    const [entry] = values;
+    if (entry) await this.#applyEntry(entry);
     else await this.#onMissing(key);
   }
 
@@ -133,9 +133,9 @@ export class VaultMirror {
         { key: next, end: RANGE.end, limit: PAGE_KEYS },
         this.#ports,
       );
-      for (const found of page.values) {
-        seen.add(found.key);
-        await this.#applyEntry(found);
+      for (const entry of page.values) {
+        seen.add(entry.key);
+        await this.#applyEntry(entry);
       }
       more = page.more && page.values.length > 0;
       next = `${page.values.at(-1)?.key ?? next}\0`;
@@ -146,11 +146,11 @@ export class VaultMirror {
   }
 
   /** Copies a quorum entry to the local vault if a gateway signed it and it has not been erased. */
-  async #applyEntry(found: KeyValue): Promise<void> {
+  async #applyEntry(entry: KeyValue): Promise<void> {
     const { local } = this.#ports;
-    const name = localName(found.key);
+    const name = localName(entry.key);
     if (name === null) return;
-    const value = valueOfEntry(found.key, found.value, this.#ports);
+    const value = decodeSignedEntry(entry.key, entry.value, this.#ports);
     if (!value) {
       this.#tamperWarning = `an entry of the vault in the quorum is not signed by a gateway of this cluster`;
       return;
@@ -158,10 +158,10 @@ export class VaultMirror {
     const localValue = await local.get(name);
     if (name.startsWith(LOCAL_ERASURE_PREFIX)) {
       if (localValue) return;
-      await local.put(name, found.value);
+      await local.put(name, entry.value);
       this.#erased.add(name.slice(LOCAL_ERASURE_PREFIX.length));
     } else if (await local.get(LOCAL_ERASURE_PREFIX + entryChecksum(name, value)))
-      await this.#removeErased(found, name);
+      await this.#removeErased(entry, name);
     else if (!localValue || Buffer.compare(localValue, value) !== 0) {
       await local.put(name, value);
       if (localValue) this.#erased.delete(entryChecksum(name, localValue));
@@ -182,18 +182,18 @@ export class VaultMirror {
     if (this.#erased.size === 0) return;
     const { local, quorum } = this.#ports;
     const erased = new Set(this.#erased);
-    for (const name of await this.#localNames((_, check) => erased.has(check))) {
+    for (const name of await this.#localNames((_, checksum) => erased.has(checksum))) {
       const { values } = await quorum.range({ key: quorumKey(name) }, this.#ports);
       if (values[0]) await this.#applyEntry(values[0]);
       const localValue = await local.get(name);
       if (localValue && erased.has(entryChecksum(name, localValue))) await local.delete(name);
     }
-    for (const check of erased) this.#erased.delete(check);
+    for (const checksum of erased) this.#erased.delete(checksum);
   }
 
-  async #localNames(matches: (name: string, check: string) => boolean): Promise<string[]> {
+  async #localNames(matches: (name: string, checksum: string) => boolean): Promise<string[]> {
     const names: string[] = [];
-    for await (const chunk of this.#ports.store.db.everything(sideRange('vault'), PAGE_KEYS)) {
+    for await (const chunk of this.#ports.store.db.scan(sideRange('vault'), PAGE_KEYS)) {
       for (const [key, stored] of chunk) {
         const name = key.toString('utf8', 1);
         if (matches(name, storedChecksum(stored).toString('hex'))) names.push(name);
@@ -215,7 +215,7 @@ export class VaultMirror {
       this.#erased.delete(entryChecksum(name, localValue));
       return;
     }
-    const value = isErasure ? localValue : signedEntry(key, localValue, this.#ports);
+    const value = isErasure ? localValue : encodeSignedEntry(key, localValue, this.#ports);
     const compare = [key, erasure].map((absent) => ({ key: absent, createRevision: 0n }));
     await quorum.txn({ compare, success: [{ type: 'put', key, value }] }, this.#ports);
   }

@@ -10,16 +10,16 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { join, resolve } from 'node:path';
 import { debianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
-import { putProvenance, toolVersions } from '../debian/provenance.ts';
+import { toolVersions, writeProvenance } from '../debian/provenance.ts';
 import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
-import { sourceOf } from '../debian/source.ts';
-import { putFile } from '../debian/tree.ts';
-import { makeDebianLayer } from './debian-layer.ts';
-import { customEtcd, imageBill } from './image-bill.ts';
+import { resolveSource } from '../debian/source.ts';
+import { writeTreeFile } from '../debian/tree.ts';
+import { buildDebianLayer } from './debian-layer.ts';
+import { buildImageSbom, describeCustomEtcd } from './image-bill.ts';
 import { writeArchive, writeLayout } from './oci-layout.ts';
-import { fillSealgateTree, packTree } from './sealgate-layer.ts';
+import { packTree, populateSealgateTree } from './sealgate-layer.ts';
 
-const BILL_PATH = 'usr/share/doc/sealgate/image.cdx.json';
+const IMAGE_SBOM_PATH = 'usr/share/doc/sealgate/image.cdx.json';
 
 export interface ImageOptions {
   /** Default: `.build/container`. */
@@ -46,30 +46,30 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     ...(options.debian === undefined && { mmdebstrap: 'mmdebstrap' }),
   });
   const out = resolve(options.out ?? join(ROOT, '.build/container'));
-  const source = sourceOf();
+  const source = resolveSource();
   const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
-  const others = etcd.map(customEtcd);
+  const extraComponents = etcd.map(describeCustomEtcd);
   const packageFile = debianPackage({ quick: options.quick ?? false });
   const architecture = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Architecture').trim();
   mkdirSync(out, { recursive: true });
   const debian = resolve(options.debian ?? join(out, 'debian.tar'));
-  if (options.debian === undefined) makeDebianLayer(debian);
+  if (options.debian === undefined) buildDebianLayer(debian);
   const scratch = mkdtempSync(join(ROOT, '.build/container-'));
   try {
-    const [tree, upper] = [join(scratch, 'tree'), join(scratch, 'sealgate.tar')];
+    const [tree, upperLayer] = [join(scratch, 'tree'), join(scratch, 'sealgate.tar')];
     mkdirSync(tree);
-    await fillSealgateTree(tree, packageFile, etcd[0]);
-    const bill = imageBill(tree, debian, others, join(scratch, 'debian'));
-    putFile(tree, BILL_PATH, bill);
-    packTree(tree, upper, source.seconds);
+    await populateSealgateTree(tree, packageFile, etcd[0]);
+    const sbom = buildImageSbom(tree, debian, extraComponents, join(scratch, 'debian'));
+    writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
+    packTree(tree, upperLayer, source.seconds);
     const created = new Date(source.seconds * 1000).toISOString().replace('.000', '');
     const tag = source.version.replaceAll(/[+~]/g, '-');
     const layout = join(out, 'layout');
     const digest = writeLayout(layout, {
       ...{ tag, architecture, created },
       layers: [
-        { file: debian, about: `mmdebstrap ${SUITE}` },
-        { file: upper, about: `sealgate ${source.version}` },
+        { file: debian, createdBy: `mmdebstrap ${SUITE}` },
+        { file: upperLayer, createdBy: `sealgate ${source.version}` },
       ],
       labels: {
         title: 'Sealgate',
@@ -82,10 +82,10 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     });
     const archive = join(out, `sealgate_${source.version}_${architecture}.tar`);
     writeArchive(layout, tag, archive);
-    const [billFile, compose] = [`${archive}.cdx.json`, join(out, 'compose.yaml')];
-    writeFileSync(billFile, bill);
+    const [sbomFile, compose] = [`${archive}.cdx.json`, join(out, 'compose.yaml')];
+    writeFileSync(sbomFile, sbom);
     copyFileSync(join(import.meta.dirname, 'compose.yaml'), compose);
-    putProvenance([archive, billFile, compose], {
+    writeProvenance([archive, sbomFile, compose], {
       ...{ kind: 'container-image', source, parameters: { suite: SUITE, quick: options.quick ?? false } },
       inputs: [packageFile, debian, ...etcd],
       tools: toolVersions('mmdebstrap', 'umoci', 'skopeo', 'tar'),

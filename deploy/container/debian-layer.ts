@@ -20,8 +20,8 @@ const HOOKS = [
 ];
 
 /** Writes the layer as a tar file, using the current Debian packages. Requires root or user namespaces. */
-export function makeDebianLayer(file: string): void {
-  const draft = `${file}.draft.tar`;
+export function buildDebianLayer(file: string): void {
+  const tempFile = `${file}.draft.tar`;
   const excludeOptions = EXCLUDED.map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`);
   execFileSync(
     'mmdebstrap',
@@ -33,12 +33,12 @@ export function makeDebianLayer(file: string): void {
       '--dpkgopt=path-include=/usr/share/doc/*/copyright',
       ...HOOKS.map((hook) => `--customize-hook=${hook}`),
       SUITE,
-      draft,
+      tempFile,
     ],
     {
       env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
       stdio: ['ignore', 'ignore', 'inherit'],
     },
   );
-  renameSync(draft, file);
+  renameSync(tempFile, file);
 }

@@ -37,7 +37,7 @@ export interface ImageSpec {
   /** ISO 8601. */
   readonly created: string;
   /** Tar files, base layer first. */
-  readonly layers: readonly { readonly file: string; readonly about: string }[];
+  readonly layers: readonly { readonly file: string; readonly createdBy: string }[];
   /** Without the `org.opencontainers.image.` prefix. */
   readonly labels: Readonly<Record<string, string>>;
 }
@@ -52,19 +52,19 @@ const run = (program: string, ...args: string[]): unknown =>
 
 /** `umoci` has no option for health checks. Returns the manifest's digest. */
 function addHealthCheck(layout: string): string {
-  const fileOf = (digest: string): string => join(layout, 'blobs', digest.replace(':', '/'));
-  function change<T>(descriptor: Descriptor, edit: (content: T) => void): void {
-    const content = JSON.parse(readFileSync(fileOf(descriptor.digest), 'utf8')) as T;
+  const blobPath = (digest: string): string => join(layout, 'blobs', digest.replace(':', '/'));
+  function rewriteBlob<T>(descriptor: Descriptor, edit: (content: T) => void): void {
+    const content = JSON.parse(readFileSync(blobPath(descriptor.digest), 'utf8')) as T;
     edit(content);
     const bytes = Buffer.from(JSON.stringify(content));
     descriptor.digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
     descriptor.size = bytes.length;
-    writeFileSync(fileOf(descriptor.digest), bytes);
+    writeFileSync(blobPath(descriptor.digest), bytes);
   }
   const indexFile = join(layout, 'index.json');
   const index = JSON.parse(readFileSync(indexFile, 'utf8')) as { manifests: [Descriptor] };
-  change<{ config: Descriptor }>(index.manifests[0], (manifest) =>
-    change<{ config: object }>(manifest.config, ({ config }) =>
+  rewriteBlob<{ config: Descriptor }>(index.manifests[0], (manifest) =>
+    rewriteBlob<{ config: object }>(manifest.config, ({ config }) =>
       Object.assign(config, { Healthcheck: HEALTH_CHECK }),
     ),
   );
@@ -81,8 +81,8 @@ export function writeLayout(
   rmSync(layout, { recursive: true, force: true });
   run('umoci', 'init', `--layout=${layout}`);
   run('umoci', 'new', image);
-  for (const { file, about } of layers) {
-    const history = [`--history.created=${created}`, `--history.created_by=${about}`];
+  for (const { file, createdBy } of layers) {
+    const history = [`--history.created=${created}`, `--history.created_by=${createdBy}`];
     run('umoci', 'raw', 'add-layer', image, ...history, file);
   }
   const annotations = Object.entries(labels).map(

@@ -4,15 +4,15 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { ROOT, runTool } from '../debian/run-tool.ts';
-import { normaliseTree, putFile } from '../debian/tree.ts';
+import { normaliseTree, writeTreeFile } from '../debian/tree.ts';
 
-const HERE = import.meta.dirname;
+const SCRIPT_DIR = import.meta.dirname;
 const PROGRAM = 'usr/lib/sealgate';
 const DOC_DIR = 'usr/share/doc/sealgate';
 
 /** A single file that bundles `zod` and `yaml`. `dist/` bundles them too, so their licences are already shipped. */
-async function containerProgram(): Promise<string> {
-  const bundle = await rolldown({ cwd: ROOT, input: join(HERE, 'inside/main.ts'), platform: 'node' });
+async function bundleContainerProgram(): Promise<string> {
+  const bundle = await rolldown({ cwd: ROOT, input: join(SCRIPT_DIR, 'inside/main.ts'), platform: 'node' });
   // Strip comments: they name source files, by build-machine paths if packages are symlinked.
   const { output } = await bundle.generate({
     format: 'esm',
@@ -22,7 +22,7 @@ async function containerProgram(): Promise<string> {
 }
 
 /** Populates the empty folder `tree`. `etcd` is a binary to use instead of Debian's. */
-export async function fillSealgateTree(
+export async function populateSealgateTree(
   tree: string,
   packageFile: string,
   etcd: string | undefined,
@@ -33,7 +33,7 @@ export async function fillSealgateTree(
   });
   const [node] = globSync(`${PROGRAM}/**/bin/node`, { cwd: tree });
   if (!node) throw new Error(`${packageFile} has no Node`);
-  putFile(tree, `${PROGRAM}/dist/container.js`, await containerProgram());
+  writeTreeFile(tree, `${PROGRAM}/dist/container.js`, await bundleContainerProgram());
   for (const [name, file] of Object.entries({ sealgate: 'main.js', 'sealgate-container': 'container.js' })) {
     const lines = [
       '#!/bin/sh',
@@ -41,10 +41,10 @@ export async function fillSealgateTree(
       'ulimit -c 0',
       `exec /${node} /${PROGRAM}/dist/${file} "$@"\n`,
     ];
-    putFile(tree, `usr/bin/${name}`, lines.join('\n'), 0o755);
+    writeTreeFile(tree, `usr/bin/${name}`, lines.join('\n'), 0o755);
   }
-  putFile(tree, `${DOC_DIR}/compose.yaml`, readFileSync(join(HERE, 'compose.yaml')));
-  if (etcd !== undefined) putFile(tree, 'usr/bin/etcd', readFileSync(etcd), 0o755);
+  writeTreeFile(tree, `${DOC_DIR}/compose.yaml`, readFileSync(join(SCRIPT_DIR, 'compose.yaml')));
+  if (etcd !== undefined) writeTreeFile(tree, 'usr/bin/etcd', readFileSync(etcd), 0o755);
 }
 
 /** Packs reproducibly: order, owners, modes and timestamps do not depend on the build machine. */

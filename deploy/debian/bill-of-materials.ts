@@ -20,7 +20,7 @@ export interface Component {
   readonly properties?: readonly { name: string; value: string }[];
 }
 
-export interface Bill {
+export interface Sbom {
   readonly bomFormat: 'CycloneDX';
   readonly specVersion: '1.6';
   readonly version: 1;
@@ -30,7 +30,7 @@ export interface Bill {
 }
 
 /** A third-party component of the package. */
-export interface Part {
+export interface ThirdPartyPart {
   readonly ref: string;
   readonly type: Component['type'];
   readonly name: string;
@@ -47,24 +47,24 @@ export interface Part {
   /** The file's hash, if the component is a single file. */
   readonly sha256?: string;
   /** The `ref` of each component that it depends on or embeds. */
-  readonly needs: readonly string[];
+  readonly dependencies: readonly string[];
 }
 
-export const BILL_PATH = 'usr/share/doc/sealgate/sbom.cdx.json';
+export const SBOM_PATH = 'usr/share/doc/sealgate/sbom.cdx.json';
 
-const licenceOf = (spdx: string): Licence =>
+const toLicence = (spdx: string): Licence =>
   /[ +]|^LicenseRef-/.test(spdx) ? { expression: spdx } : { license: { id: spdx } };
 
-export function billOfMaterials(parts: readonly Part[], direct: readonly string[], source: Source): Bill {
+export function buildSbom(parts: readonly ThirdPartyPart[], direct: readonly string[], source: Source): Sbom {
   const purl = `pkg:deb/sealgate/sealgate@${encodeURIComponent(source.version)}`;
   const component: Component = {
     ...{ 'bom-ref': purl, type: 'application', name: 'sealgate', version: source.version, purl },
-    licenses: [licenceOf('Apache-2.0')],
+    licenses: [toLicence('Apache-2.0')],
     properties: [{ name: 'sealgate:commit', value: source.commit }],
   };
   const components = parts.map(
     ({ ref, type, name, version, purl, licence, paths, sha512, sha256 }): Component => ({
-      ...{ 'bom-ref': ref, type, name, version, purl, licenses: [licenceOf(licence)] },
+      ...{ 'bom-ref': ref, type, name, version, purl, licenses: [toLicence(licence)] },
       ...(sha512 && { hashes: [{ alg: 'SHA-512', content: sha512 }] }),
       ...(sha256 && { hashes: [{ alg: 'SHA-256', content: sha256 }] }),
       properties: paths.map((path) => ({ name: 'sealgate:path', value: `/usr/lib/sealgate/${path}` })),
@@ -76,13 +76,14 @@ export function billOfMaterials(parts: readonly Part[], direct: readonly string[
     components,
     dependencies: [
       { ref: purl, dependsOn: direct },
-      ...parts.map(({ ref, needs }) => ({ ref, dependsOn: needs })),
+      ...parts.map(({ ref, dependencies }) => ({ ref, dependsOn: dependencies })),
     ],
   };
 }
 
 /** Reads the bill of materials of the package that is installed or unpacked under `root`. */
-export const installedBill = (root: string): Bill => JSON.parse(readFileSync(join(root, BILL_PATH), 'utf8'));
+export const readInstalledSbom = (root: string): Sbom =>
+  JSON.parse(readFileSync(join(root, SBOM_PATH), 'utf8'));
 
 /**
  * The bill of materials of an image: Sealgate, its components, and every package that `status` (the content of
@@ -90,11 +91,11 @@ export const installedBill = (root: string): Bill => JSON.parse(readFileSync(joi
  * text, the entry refers to the file.
  */
 export function withDebianPackages(
-  bill: Bill,
+  sbom: Sbom,
   status: string,
   image: { name: string; type: 'container' | 'operating-system'; root: string },
-): Bill {
-  const sealgate = bill.metadata.component;
+): Sbom {
+  const sealgate = sbom.metadata.component;
   const packages = status
     .split(/\n\n+/)
     .map((paragraph) => (name: string) => new RegExp(`^${name}: (.*)$`, 'm').exec(paragraph)?.[1] ?? '')
@@ -102,7 +103,7 @@ export function withDebianPackages(
     .map((field): Component => {
       const [name, version] = [field('Package'), field('Version')];
       const purl = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}?arch=${field('Architecture')}`;
-      const licenses = debianLicences(image.root, name).map((found) => ({ license: { name: found } }));
+      const licenses = debianLicences(image.root, name).map((licence) => ({ license: { name: licence } }));
       const properties = [{ name: 'sealgate:debian-source', value: field('Source') || name }];
       return { 'bom-ref': purl, type: 'library', name, version, purl, licenses, properties };
     })
@@ -112,10 +113,10 @@ export function withDebianPackages(
   const imageComponent: Component = { 'bom-ref': `${type}:${name}`, type, name, version: sealgate.version };
   const dependsOn = [sealgate, ...packages].map((component) => component['bom-ref']);
   return {
-    ...bill,
-    metadata: { ...bill.metadata, component: imageComponent },
-    components: [sealgate, ...bill.components, ...packages],
-    dependencies: [{ ref: imageComponent['bom-ref'], dependsOn }, ...bill.dependencies],
+    ...sbom,
+    metadata: { ...sbom.metadata, component: imageComponent },
+    components: [sealgate, ...sbom.components, ...packages],
+    dependencies: [{ ref: imageComponent['bom-ref'], dependsOn }, ...sbom.dependencies],
   };
 }
 
@@ -124,19 +125,19 @@ function debianLicences(root: string, name: string): string[] {
   if (!existsSync(join(root, path)))
     throw new Error(`${name} has no known licence: ${path} is not in the image`);
   const names = [...readFileSync(join(root, path), 'utf8').matchAll(/^License: *(\S.*?) *$/gm)].map(
-    ([, n]) => n!,
+    ([, licence]) => licence!,
   );
   return names.length > 0 ? [...new Set(names)].sort() : [`see ${path}`];
 }
 
 /** A UUID derived from `text` (RFC 9562 §5.8). */
-export function uuidOf(text: string): string {
+export function deriveUuid(text: string): string {
   const hash = createHash('sha256').update(text).digest('hex');
   return hash.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5');
 }
 
-export function billText(bill: Bill): string {
-  const content = { ...bill, serialNumber: undefined };
-  const serialNumber = `urn:uuid:${uuidOf(JSON.stringify(content))}`;
+export function formatSbom(sbom: Sbom): string {
+  const content = { ...sbom, serialNumber: undefined };
+  const serialNumber = `urn:uuid:${deriveUuid(JSON.stringify(content))}`;
   return `${JSON.stringify({ ...content, serialNumber }, null, 1)}\n`;
 }

@@ -18,15 +18,15 @@ import {
   rmSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { BILL_PATH } from './bill-of-materials.ts';
-import { putControl } from './control.ts';
-import { putCommandDocumentation, putDocumentation } from './documentation.ts';
-import { putNpmPackages } from './npm-packages.ts';
-import { builtCheckout, builtCopy, putProgram } from './program.ts';
-import { type Build, putProvenance, statementFileOf, statementOf, toolVersions } from './provenance.ts';
+import { SBOM_PATH } from './bill-of-materials.ts';
+import { writeControl } from './control.ts';
+import { writeCommandDocumentation, writeDocumentation } from './documentation.ts';
+import { copyNpmPackages } from './npm-packages.ts';
+import { buildCleanCopy, buildInCheckout, installProgram } from './program.ts';
+import { type Build, buildStatement, statementPath, toolVersions, writeProvenance } from './provenance.ts';
 import { ROOT } from './run-tool.ts';
-import { type Source, sourceOf } from './source.ts';
-import { normaliseTree, putFile } from './tree.ts';
+import { resolveSource, type Source } from './source.ts';
+import { normaliseTree, writeTreeFile } from './tree.ts';
 import { type SystemFile, systemFiles } from './units/system-files.ts';
 
 export interface PackageOptions {
@@ -40,7 +40,7 @@ export interface PackageOptions {
 }
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
-const HERE = import.meta.dirname;
+const SCRIPT_DIR = import.meta.dirname;
 
 function architecture(): string {
   const name = ARCHITECTURES[process.arch];
@@ -48,52 +48,59 @@ function architecture(): string {
   return name;
 }
 
-function fileOf({ out, quick }: PackageOptions, { version }: Source): string {
+function packagePath({ out, quick }: PackageOptions, { version }: Source): string {
   const folder = resolve(out ?? join(ROOT, '.build/packages', quick ? 'quick' : ''));
   return join(folder, `sealgate_${version}_${architecture()}.deb`);
 }
 
 /** All inputs that determine the package. An earlier commit is packaged with the current scripts. */
-function buildOf(options: PackageOptions, source: Source): Build {
+function describeBuild(options: PackageOptions, source: Source): Build {
   const scripts = globSync(['*.ts', 'preinst', 'lintian-overrides', '{one-service,licences}/*'], {
-    cwd: HERE,
+    cwd: SCRIPT_DIR,
   }).sort();
   const recipe = createHash('sha256');
-  for (const name of scripts) recipe.update(`${name}\0`).update(readFileSync(join(HERE, name)));
-  const earlier = options.commit !== undefined && { scriptsSha256: recipe.digest('hex') };
+  for (const name of scripts) recipe.update(`${name}\0`).update(readFileSync(join(SCRIPT_DIR, name)));
+  const scriptParameters = options.commit !== undefined && { scriptsSha256: recipe.digest('hex') };
   const tools = toolVersions('npm', 'c++', 'ld', 'dpkg-deb');
-  return { kind: 'debian-package', source, parameters: { quick: options.quick ?? false, ...earlier }, tools };
+  return {
+    kind: 'debian-package',
+    source,
+    parameters: { quick: options.quick ?? false, ...scriptParameters },
+    tools,
+  };
 }
 
 /** Returns the package's path. An existing package is reused if the working tree is clean and its provenance matches. */
 export function debianPackage(options: PackageOptions = {}): string {
-  const source = sourceOf(options);
-  const file = fileOf(options, source);
-  const files = [file, billFileOf(file)];
+  const source = resolveSource(options);
+  const file = packagePath(options, source);
+  const files = [file, sbomPath(file)];
   const isBuilt =
     !source.dirty &&
-    [...files, statementFileOf(file)].every((path) => existsSync(path)) &&
-    readFileSync(statementFileOf(file), 'utf8') === statementOf(files, buildOf(options, source));
+    [...files, statementPath(file)].every((path) => existsSync(path)) &&
+    readFileSync(statementPath(file), 'utf8') === buildStatement(files, describeBuild(options, source));
   return isBuilt ? file : buildPackage(options);
 }
 
 /** A copy of the bill of materials is written next to the package. */
-const billFileOf = (file: string): string => `${file}.cdx.json`;
+const sbomPath = (file: string): string => `${file}.cdx.json`;
 
 /** Builds the package unconditionally and returns its path. */
 export function buildPackage(options: PackageOptions): string {
-  const source = sourceOf(options);
-  const file = fileOf(options, source);
-  const build = buildOf(options, source);
+  const source = resolveSource(options);
+  const file = packagePath(options, source);
+  const build = describeBuild(options, source);
   mkdirSync(join(ROOT, '.build'), { recursive: true });
   mkdirSync(dirname(file), { recursive: true });
   const scratch = mkdtempSync(join(ROOT, '.build/package-'));
   try {
     const tree = join(scratch, 'tree');
-    const isEarlier = options.commit !== undefined;
+    const isEarlierCommit = options.commit !== undefined;
     const sources =
-      options.quick && !isEarlier ? builtCheckout() : builtCopy(source, isEarlier, join(scratch, 'sources'));
-    fill(tree, sources, source, isEarlier);
+      options.quick && !isEarlierCommit
+        ? buildInCheckout()
+        : buildCleanCopy(source, isEarlierCommit, join(scratch, 'sources'));
+    populateTree(tree, sources, source, isEarlierCommit);
     normaliseTree(tree, source.seconds);
     const packed = join(scratch, 'package.deb');
     execFileSync(
@@ -108,28 +115,29 @@ export function buildPackage(options: PackageOptions): string {
     );
     copyFileSync(packed, `${file}.${process.pid}`);
     renameSync(`${file}.${process.pid}`, file); // Atomic, so a partial package is never visible.
-    copyFileSync(join(tree, BILL_PATH), billFileOf(file));
-    putProvenance([file, billFileOf(file)], build);
+    copyFileSync(join(tree, SBOM_PATH), sbomPath(file));
+    writeProvenance([file, sbomPath(file)], build);
     return file;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-function fill(tree: string, sources: string, source: Source, isEarlier: boolean): void {
+function populateTree(tree: string, sources: string, source: Source, isEarlierCommit: boolean): void {
   const program = join(tree, 'usr/lib/sealgate');
-  const own = isEarlier ? join(HERE, 'one-service') : HERE;
-  const text = (name: string): string => readFileSync(join(own, name), 'utf8');
-  putProgram(sources, program, source.version, isEarlier);
-  putNpmPackages(sources, program);
-  putDocumentation(tree, sources, source);
-  if (!isEarlier) putCommandDocumentation(tree, source);
-  const oneService = (): SystemFile[] => [
-    { path: 'usr/lib/systemd/system/sealgate.service', text: text('sealgate.service'), mode: 0o644 },
+  const scriptDir = isEarlierCommit ? join(SCRIPT_DIR, 'one-service') : SCRIPT_DIR;
+  const readScript = (name: string): string => readFileSync(join(scriptDir, name), 'utf8');
+  installProgram(sources, program, source.version, isEarlierCommit);
+  copyNpmPackages(sources, program);
+  writeDocumentation(tree, sources, source);
+  if (!isEarlierCommit) writeCommandDocumentation(tree, source);
+  const singleUnitFiles = (): SystemFile[] => [
+    { path: 'usr/lib/systemd/system/sealgate.service', text: readScript('sealgate.service'), mode: 0o644 },
   ];
-  for (const file of isEarlier ? oneService() : systemFiles()) putFile(tree, file.path, file.text, file.mode);
-  const launcher = text('sealgate.sh').replaceAll('@NODE@', `node-linux-${process.arch}`);
-  putFile(tree, 'usr/bin/sealgate', launcher, 0o755);
-  putFile(tree, 'etc/sealgate/sealgate.yaml', text('sealgate.yaml'));
-  putControl(tree, { scripts: own, version: source.version, architecture: architecture() });
+  for (const file of isEarlierCommit ? singleUnitFiles() : systemFiles())
+    writeTreeFile(tree, file.path, file.text, file.mode);
+  const launcher = readScript('sealgate.sh').replaceAll('@NODE@', `node-linux-${process.arch}`);
+  writeTreeFile(tree, 'usr/bin/sealgate', launcher, 0o755);
+  writeTreeFile(tree, 'etc/sealgate/sealgate.yaml', readScript('sealgate.yaml'));
+  writeControl(tree, { scripts: scriptDir, version: source.version, architecture: architecture() });
 }

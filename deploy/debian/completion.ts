@@ -4,47 +4,48 @@ import { defaultCommand, loadAllCommands } from '#node/admin/cli/topics.ts';
 
 const COMMANDS = await loadAllCommands();
 
-/** What may follow the one or two words of a command, or no word at all. */
-interface Offer {
+/** The completions after a command of zero, one or two words. */
+interface Completions {
   readonly words: Set<string>;
-  readonly valued: Set<string>;
+  readonly valueOptions: Set<string>;
   readonly switches: Set<string>;
 }
 
-function offers(): Map<string, Offer> {
-  const all = new Map<string, Offer>();
-  const at = (name: string): Offer => {
-    if (!all.has(name)) all.set(name, { words: new Set(), valued: new Set(), switches: new Set(['--help']) });
-    return all.get(name)!;
+function collectCompletions(): Map<string, Completions> {
+  const byCommand = new Map<string, Completions>();
+  const entry = (name: string): Completions => {
+    if (!byCommand.has(name))
+      byCommand.set(name, { words: new Set(), valueOptions: new Set(), switches: new Set(['--help']) });
+    return byCommand.get(name)!;
   };
   for (const [name, { args = {}, options, run }] of COMMANDS) {
     const [topic = '', subcommand] = name.split(' ');
-    at('').words.add(topic);
-    if (subcommand) at(topic).words.add(subcommand);
-    for (const choice of Object.values(args)[0]?.type?.choices ?? []) at(name).words.add(choice);
-    const targets = name === defaultCommand(topic) ? [at(name), at(topic)] : [at(name)];
+    entry('').words.add(topic);
+    if (subcommand) entry(topic).words.add(subcommand);
+    for (const choice of Object.values(args)[0]?.type?.choices ?? []) entry(name).words.add(choice);
+    const targets = name === defaultCommand(topic) ? [entry(name), entry(topic)] : [entry(name)];
     for (const [key, { type, short }] of Object.entries<Parameter>({
       ...(run && GLOBAL_OPTIONS),
       ...options,
     }))
-      for (const { valued, switches } of targets) {
-        const flags = type ? valued : switches;
+      for (const { valueOptions, switches } of targets) {
+        const flags = type ? valueOptions : switches;
         flags.add(`--${optionName(key)}`);
         if (short) flags.add(`-${short}`);
       }
   }
-  for (const word of ['help', 'version']) at('').words.add(word);
-  at('').switches.add('--version');
-  return all;
+  for (const word of ['help', 'version']) entry('').words.add(word);
+  entry('').switches.add('--version');
+  return byCommand;
 }
 
-const listed = (words: Set<string>): string => [...words].sort().join(' ');
+const joinSorted = (words: Set<string>): string => [...words].sort().join(' ');
 
-/** For bash and zsh alike. */
-function table(): string {
-  const rows = [...offers()].map(
-    ([name, { words, valued, switches }]) =>
-      `    '${name}') next='${listed(words)}' valued='${listed(valued)}' switches='${listed(switches)}' ;;`,
+/** The functions shared by bash and zsh. */
+function shellFunctions(): string {
+  const rows = [...collectCompletions()].map(
+    ([name, { words, valueOptions, switches }]) =>
+      `    '${name}') next='${joinSorted(words)}' valued='${joinSorted(valueOptions)}' switches='${joinSorted(switches)}' ;;`,
   );
   return `_sealgate_table() {
   case "$1" in
@@ -74,7 +75,7 @@ _sealgate_offer() {
 }
 
 export const bashCompletion = (): string => `# Completion of sealgate(1) for bash.
-${table()}
+${shellFunctions()}
 _sealgate() {
   local offer
   _sealgate_offer "\${COMP_WORDS[COMP_CWORD]}" "\${COMP_WORDS[@]:1:COMP_CWORD-1}"
@@ -85,26 +86,26 @@ complete -o default -F _sealgate sealgate
 `;
 
 export const zshCompletion = (): string => `#compdef sealgate
-${table()}
+${shellFunctions()}
 local offer
 _sealgate_offer "$PREFIX" "\${(@)words[2,CURRENT-1]}"
 compadd -- \${=offer} || _files
 `;
 
 export function fishCompletion(): string {
-  const all = offers();
-  const lines = [...all].flatMap(([name, { words, valued, switches }]) => {
+  const byCommand = collectCompletions();
+  const lines = [...byCommand].flatMap(([name, { words, valueOptions, switches }]) => {
     const flag = (option: string): string => option.replace(/^--/, '-l ').replace(/^-(?=.$)/, '-s ');
-    const within = `complete -c sealgate -n '__sealgate_in "${name}"'`;
+    const prefix = `complete -c sealgate -n '__sealgate_in "${name}"'`;
     return [
       ...(words.size > 0
-        ? [`complete -c sealgate -n '__sealgate_after "${name}"' -f -a '${listed(words)}'`]
+        ? [`complete -c sealgate -n '__sealgate_after "${name}"' -f -a '${joinSorted(words)}'`]
         : []),
-      ...(valued.size > 0 ? [`${within} -r ${[...valued].map(flag).join(' ')}`] : []),
-      `${within} ${[...switches].map(flag).join(' ')}`,
+      ...(valueOptions.size > 0 ? [`${prefix} -r ${[...valueOptions].map(flag).join(' ')}`] : []),
+      `${prefix} ${[...switches].map(flag).join(' ')}`,
     ];
   });
-  const pairs = [...all.keys()].filter((name) => name.includes(' ')).map((name) => `'${name}'`);
+  const pairs = [...byCommand.keys()].filter((name) => name.includes(' ')).map((name) => `'${name}'`);
   return `# Completion of sealgate(1) for fish.
 function __sealgate_after
   set -l words (commandline -opc)

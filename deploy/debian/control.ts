@@ -4,7 +4,7 @@ import { globSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { MAINTAINER } from './documentation.ts';
 import { runTool } from './run-tool.ts';
-import { filesOf, putFile } from './tree.ts';
+import { listFiles, writeTreeFile } from './tree.ts';
 
 const DEPENDS = ['adduser', 'init-system-helpers (>= 1.54)', 'debconf | debconf-2.0', 'systemd', 'acl'];
 export const RECOMMENDS = ['etcd-server', 'iproute2', 'keepalived'];
@@ -22,10 +22,10 @@ interface Control {
  * Derives library dependencies from the symbols in use. The add-on is compiled here, so it depends on the build
  * machine's library versions.
  */
-function librariesFor(tree: string): string {
+function libraryDependencies(tree: string): string {
   const binaries = globSync('usr/lib/sealgate/node_modules/{node-linux-*/bin/node,**/*.node}', { cwd: tree });
   mkdirSync(join(tree, 'DEBIAN'), { recursive: true });
-  putFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
+  writeTreeFile(tree, '../debian/control', 'Source: sealgate\n\nPackage: sealgate\nArchitecture: any\n');
   const paths = binaries.map((binary) => join(tree, binary));
   const output = runTool(join(tree, '..'), 'dpkg-shlibdeps', '-O', '--warnings=0', ...paths);
   rmSync(join(tree, '../debian'), { recursive: true });
@@ -33,31 +33,31 @@ function librariesFor(tree: string): string {
 }
 
 /** Must run last, because it describes the whole tree. */
-export function putControl(tree: string, { scripts, version, architecture }: Control): void {
+export function writeControl(tree: string, { scripts, version, architecture }: Control): void {
   const script = (name: string): string => readFileSync(join(scripts, name), 'utf8');
-  const files = filesOf(tree);
-  const settings = files.filter((path) => path.startsWith('etc/'));
+  const files = listFiles(tree);
+  const conffiles = files.filter((path) => path.startsWith('etc/'));
   const program = createHash('sha256').update(script('postinst'));
   let kilobytes = 0;
   let sums = '';
-  const count = (path: string, content: Buffer): void => {
+  const addFile = (path: string, content: Buffer): void => {
     kilobytes += Math.ceil(content.length / 1024); // Not du, whose result depends on the file system.
-    if (!settings.includes(path)) sums += `${createHash('md5').update(content).digest('hex')}  ${path}\n`;
+    if (!conffiles.includes(path)) sums += `${createHash('md5').update(content).digest('hex')}  ${path}\n`;
   };
   for (const path of files) {
     const content = readFileSync(join(tree, path));
-    count(path, content);
+    addFile(path, content);
     if (!NON_PROGRAM_FILES.test(path)) program.update(`${path}\0${content.length}\0`).update(content);
   }
   const programHash = program.digest('hex'); // Compared by preinst.
-  putFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
-  count('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
+  writeTreeFile(tree, 'usr/lib/sealgate/program.sha256', `${programHash}\n`);
+  addFile('usr/lib/sealgate/program.sha256', Buffer.from(`${programHash}\n`));
   const control = `Package: sealgate
 Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${kilobytes}
-Depends: ${[librariesFor(tree), ...DEPENDS].join(', ')}
+Depends: ${[libraryDependencies(tree), ...DEPENDS].join(', ')}
 Recommends: ${RECOMMENDS.join(', ')}
 Suggests: chromium
 Section: mail
@@ -67,13 +67,13 @@ Description: email encryption gateway for S/MIME, OpenPGP, PDF and webmail
  and encrypts outgoing mail, and decrypts and verifies incoming mail, according
  to a central policy. Users keep their existing mail clients.
 `;
-  putFile(tree, 'DEBIAN/control', control);
-  putFile(tree, 'DEBIAN/md5sums', sums);
-  putFile(tree, 'DEBIAN/conffiles', settings.map((path) => `/${path}\n`).join(''));
-  putFile(tree, 'DEBIAN/templates', readFileSync(join(scripts, 'templates')));
+  writeTreeFile(tree, 'DEBIAN/control', control);
+  writeTreeFile(tree, 'DEBIAN/md5sums', sums);
+  writeTreeFile(tree, 'DEBIAN/conffiles', conffiles.map((path) => `/${path}\n`).join(''));
+  writeTreeFile(tree, 'DEBIAN/templates', readFileSync(join(scripts, 'templates')));
   for (const name of ['preinst', 'postinst', 'prerm', 'postrm']) {
     const text = readFileSync(join(name === 'preinst' ? import.meta.dirname : scripts, name), 'utf8');
     const filled = text.replaceAll('@VERSION@', version).replaceAll('@PROGRAM@', programHash);
-    putFile(tree, `DEBIAN/${name}`, filled, 0o755);
+    writeTreeFile(tree, `DEBIAN/${name}`, filled, 0o755);
   }
 }

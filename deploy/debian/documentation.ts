@@ -2,13 +2,13 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { BILL_PATH, billOfMaterials, billText } from './bill-of-materials.ts';
+import { buildSbom, formatSbom, SBOM_PATH } from './bill-of-materials.ts';
 import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
-import { componentsOf } from './components.ts';
+import { findComponents } from './components.ts';
 import { checkLicences, copyrightText } from './licences.ts';
 import { manualPage } from './manual-page.ts';
 import type { Source } from './source.ts';
-import { filesOf, putFile } from './tree.ts';
+import { listFiles, writeTreeFile } from './tree.ts';
 
 /** Top-level pages that are installed in `/usr/share/doc/sealgate` together with the content of `docs/`. */
 const TOP_LEVEL_PAGES = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md'];
@@ -20,12 +20,12 @@ const LINK = /(!?\[[^\]]*\])\((?![a-z]+:|#)([^)#\s]+)(#[^)\s]*)?\)/g;
  */
 export function shippedDocs(sources: string): Map<string, string | Buffer> {
   const pages = TOP_LEVEL_PAGES.filter((page) => existsSync(join(sources, page))); // An earlier commit lacks some.
-  const paths = [...pages, ...filesOf(join(sources, 'docs')).map((path) => `docs/${path}`)];
+  const paths = [...pages, ...listFiles(join(sources, 'docs')).map((path) => `docs/${path}`)];
   const installedPath = (path: string): string => path.replace(/^docs(\/|$)/, '');
-  const relinked = (path: string, text: string): string =>
-    text.replace(LINK, (whole, label: string, link: string, anchor = '') => {
+  const rewriteLinks = (path: string, text: string): string =>
+    text.replace(LINK, (match, label: string, link: string, anchor = '') => {
       const target = posix.join(posix.dirname(path), link);
-      if (!existsSync(join(sources, target))) return whole; // An example, not a link.
+      if (!existsSync(join(sources, target))) return match; // An example, not a link.
       if (!TOP_LEVEL_PAGES.includes(target) && !target.startsWith('docs/'))
         return `${label.slice(1, -1)} (\`${target}\` in the source)`;
       return `${label}(${posix.relative(posix.dirname(installedPath(path)), installedPath(target))}${anchor})`;
@@ -33,7 +33,7 @@ export function shippedDocs(sources: string): Map<string, string | Buffer> {
   return new Map(
     paths.map((path) => {
       const content = readFileSync(join(sources, path));
-      return [installedPath(path), path.endsWith('.md') ? relinked(path, content.toString()) : content];
+      return [installedPath(path), path.endsWith('.md') ? rewriteLinks(path, content.toString()) : content];
     }),
   );
 }
@@ -47,14 +47,14 @@ const DOC_DIR = 'usr/share/doc/sealgate';
  */
 const LINKED_PAGES = ['reference/configuration.md', 'guides/operating.md'];
 
-const packed = (text: string): Buffer => gzipSync(text, { level: 9 });
+const gzip = (text: string): Buffer => gzipSync(text, { level: 9 });
 
-export function putDocumentation(tree: string, sources: string, source: Source): void {
-  const { parts, direct } = componentsOf(join(tree, 'usr/lib/sealgate'), sources);
+export function writeDocumentation(tree: string, sources: string, source: Source): void {
+  const { parts, direct } = findComponents(join(tree, 'usr/lib/sealgate'), sources);
   checkLicences(parts);
-  putFile(tree, BILL_PATH, billText(billOfMaterials(parts, direct, source)));
-  putFile(tree, join(DOC_DIR, 'copyright'), copyrightText(parts));
-  for (const [path, content] of shippedDocs(sources)) putFile(tree, join(DOC_DIR, path), content);
+  writeTreeFile(tree, SBOM_PATH, formatSbom(buildSbom(parts, direct, source)));
+  writeTreeFile(tree, join(DOC_DIR, 'copyright'), copyrightText(parts));
+  for (const [path, content] of shippedDocs(sources)) writeTreeFile(tree, join(DOC_DIR, path), content);
   for (const page of LINKED_PAGES)
     if (existsSync(join(tree, DOC_DIR, page))) symlinkSync(page, join(tree, DOC_DIR, posix.basename(page)));
   const changes = `sealgate (${source.version}) stable; urgency=medium
@@ -64,15 +64,15 @@ export function putDocumentation(tree: string, sources: string, source: Source):
 
  -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
 `;
-  putFile(tree, join(DOC_DIR, 'changelog.gz'), packed(changes));
+  writeTreeFile(tree, join(DOC_DIR, 'changelog.gz'), gzip(changes));
   const overrides = readFileSync(join(import.meta.dirname, 'lintian-overrides'));
-  putFile(tree, 'usr/share/lintian/overrides/sealgate', overrides);
+  writeTreeFile(tree, 'usr/share/lintian/overrides/sealgate', overrides);
 }
 
 /** These describe the current checkout's commands, so the package of an earlier commit omits them. */
-export function putCommandDocumentation(tree: string, source: Source): void {
-  putFile(tree, 'usr/share/man/man1/sealgate.1.gz', packed(manualPage(source)));
-  putFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());
-  putFile(tree, 'usr/share/zsh/vendor-completions/_sealgate', zshCompletion());
-  putFile(tree, 'usr/share/fish/vendor_completions.d/sealgate.fish', fishCompletion());
+export function writeCommandDocumentation(tree: string, source: Source): void {
+  writeTreeFile(tree, 'usr/share/man/man1/sealgate.1.gz', gzip(manualPage(source)));
+  writeTreeFile(tree, 'usr/share/bash-completion/completions/sealgate', bashCompletion());
+  writeTreeFile(tree, 'usr/share/zsh/vendor-completions/_sealgate', zshCompletion());
+  writeTreeFile(tree, 'usr/share/fish/vendor_completions.d/sealgate.fish', fishCompletion());
 }

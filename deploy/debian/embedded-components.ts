@@ -1,12 +1,12 @@
 /** Libraries that are compiled into the binaries of npm packages, and so appear in no lockfile. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Part } from './bill-of-materials.ts';
-import { sha256Of } from './provenance.ts';
+import type { ThirdPartyPart } from './bill-of-materials.ts';
+import { sha256File } from './provenance.ts';
 import { runScript, runTool } from './run-tool.ts';
 
 /** By licence, named as in `process.versions`. If a newer Node adds a library, the build fails until it is listed here. */
-const IN_NODE: Readonly<Record<string, string>> = {
+const NODE_LIBRARIES: Readonly<Record<string, string>> = {
   MIT: 'acorn ada ares brotli llhttp merve nbytes ncrypto nghttp2 nghttp3 ngtcp2 simdutf undici uv uvwasi',
   'MIT AND Apache-2.0': 'amaro',
   'Apache-2.0': 'openssl simdjson',
@@ -16,82 +16,95 @@ const IN_NODE: Readonly<Record<string, string>> = {
   Zlib: 'zlib',
   'LicenseRef-public-domain': 'tz',
 };
-const licenceInNode = (name: string): string =>
-  Object.entries(IN_NODE).find(([, names]) => names.split(' ').includes(name))?.[0] ?? '';
+const nodeLibraryLicence = (name: string): string =>
+  Object.entries(NODE_LIBRARIES).find(([, names]) => names.split(' ').includes(name))?.[0] ?? '';
 
 const ABI_VERSIONS = ['modules', 'napi'];
 const UPSTREAM_NAMES: Readonly<Record<string, string>> = { ares: 'c-ares', uv: 'libuv', tz: 'tzdata' };
 
-function embedded(name: string, version: string, licence: string, path: string, text: string): Part {
+function createPart(
+  name: string,
+  version: string,
+  licence: string,
+  path: string,
+  text: string,
+): ThirdPartyPart {
   const purl = `pkg:generic/${name}@${encodeURIComponent(version)}`;
   const ref = `${path}#${name}`;
-  return { ref, type: 'library', name, version, purl, licence, text, paths: [path], needs: [] };
+  return { ref, type: 'library', name, version, purl, licence, text, paths: [path], dependencies: [] };
 }
 
-function inNode(program: string, folder: string): Part[] {
+function nodeComponents(program: string, folder: string): ThirdPartyPart[] {
   const path = `${folder}/bin/node`;
   const output = runTool(program, join(program, path), '--print', 'JSON.stringify(process.versions)');
   const { node, ...libraries } = JSON.parse(output) as Record<string, string>;
   const text = `Compiled into Node.js. Their notices are part of the text of node-linux-${process.arch} in this file.`;
   return [
     {
-      ...embedded('node', node!, 'MIT', path, text),
+      ...createPart('node', node!, 'MIT', path, text),
       type: 'application',
-      sha256: sha256Of(join(program, path)),
+      sha256: sha256File(join(program, path)),
     },
     ...Object.entries(libraries)
       .filter(([name, version]) => version !== '' && !ABI_VERSIONS.includes(name))
       .map(([name, version]) =>
-        embedded(UPSTREAM_NAMES[name] ?? name, version, licenceInNode(name), path, text),
+        createPart(UPSTREAM_NAMES[name] ?? name, version, nodeLibraryLicence(name), path, text),
       ),
   ];
 }
 
-function inLevel(program: string, folder: string): Part[] {
+function levelComponents(program: string, folder: string): ThirdPartyPart[] {
   const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
   const path = `${folder}/prebuilds/linux-${process.arch}`;
   const [leveldb] = globSync('deps/leveldb/leveldb-*', { cwd: join(program, folder) });
   const header = read('deps/snappy/linux/snappy-stubs-public.h');
-  const snappy = [...header.matchAll(/^#define SNAPPY_(?:MAJOR|MINOR|PATCHLEVEL) (\d+)/gm)].map(([, n]) => n);
+  const snappy = [...header.matchAll(/^#define SNAPPY_(?:MAJOR|MINOR|PATCHLEVEL) (\d+)/gm)].map(
+    ([, digits]) => digits,
+  );
   return [
-    embedded('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
-    embedded('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
+    createPart('leveldb', leveldb!.split('-').at(-1)!, 'BSD-3-Clause', path, read(`${leveldb}/LICENSE`)),
+    createPart('snappy', snappy.join('.'), 'BSD-3-Clause', path, read('deps/snappy/snappy/COPYING')),
   ];
 }
 
-function inHarfbuzz(program: string, folder: string): Part[] {
+function harfbuzzComponents(program: string, folder: string): ThirdPartyPart[] {
   const script = "console.log((await import('harfbuzzjs')).versionString())";
   const version = runScript(program, script).trim();
   const text = readFileSync(join(import.meta.dirname, 'licences/harfbuzz.txt'), 'utf8');
-  return [embedded('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
+  return [createPart('harfbuzz', version, 'MIT-Modern-Variant', `${folder}/dist/harfbuzz.wasm`, text)];
 }
 
-function inPkcs11(program: string, folder: string): Part[] {
+function pkcs11Components(program: string, folder: string): ThirdPartyPart[] {
   const read = (path: string): string => readFileSync(join(program, folder, path), 'utf8');
   const path = `${folder}/build/Release/pkcs11.node`;
   const { version, license } = JSON.parse(read('package.json'));
   const header = /\/\* (License to copy.*?)\*\//s.exec(read('includes/pkcs11/pkcs11.h'))?.[1] ?? '';
   const notice = header.replace(/^ \* ?/gm, '');
   const types = read('includes/pkcs11/pkcs11t.h');
-  const cryptoki = [...types.matchAll(/^#define CRYPTOKI_VERSION_M(?:AJ|IN)OR +(\d+)/gm)].map(([, n]) => n);
+  const cryptoki = [...types.matchAll(/^#define CRYPTOKI_VERSION_M(?:AJ|IN)OR +(\d+)/gm)].map(
+    ([, digits]) => digits,
+  );
   const compiled =
     'Compiled by the build of this package from the sources of pkcs11js, whose text is in this file.';
   return [
-    { ...embedded('pkcs11.node', version, license, path, compiled), sha256: sha256Of(join(program, path)) },
-    embedded('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
+    {
+      ...createPart('pkcs11.node', version, license, path, compiled),
+      sha256: sha256File(join(program, path)),
+    },
+    createPart('cryptoki-headers', cryptoki.join('.'), 'LicenseRef-RSA-Cryptoki', path, notice),
   ];
 }
 
-const KNOWN: Readonly<Record<string, (program: string, folder: string) => Part[]>> = {
-  [`node-linux-${process.arch}`]: inNode,
-  'classic-level': inLevel,
-  harfbuzzjs: inHarfbuzz,
-  pkcs11js: inPkcs11,
+const SCANNERS: Readonly<Record<string, (program: string, folder: string) => ThirdPartyPart[]>> = {
+  [`node-linux-${process.arch}`]: nodeComponents,
+  'classic-level': levelComponents,
+  harfbuzzjs: harfbuzzComponents,
+  pkcs11js: pkcs11Components,
 };
 
 /** The components embedded in the npm package `name` in `folder`. Throws if the package has a binary that is not described here. */
-export function embeddedComponents(program: string, folder: string, name: string): Part[] {
-  if (Object.hasOwn(KNOWN, name)) return KNOWN[name]!(program, folder);
+export function embeddedComponents(program: string, folder: string, name: string): ThirdPartyPart[] {
+  if (Object.hasOwn(SCANNERS, name)) return SCANNERS[name]!(program, folder);
   const [binary] = globSync('**/*.{node,wasm,so}', {
     cwd: join(program, folder),
     exclude: ['node_modules/**'],

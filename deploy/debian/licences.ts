@@ -1,7 +1,7 @@
 /** Checks the licences of third-party components and generates the `copyright` file with their texts. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Part } from './bill-of-materials.ts';
+import type { ThirdPartyPart } from './bill-of-materials.ts';
 
 /** These only require that their text is distributed with the software. */
 const PERMISSIVE =
@@ -18,7 +18,7 @@ const COPYLEFT: Readonly<Record<string, string>> = {
   'ical.js': 'MPL-2.0',
 };
 
-type Licensed = Pick<Part, 'name' | 'licence' | 'text' | 'paths'>;
+type Licensed = Pick<ThirdPartyPart, 'name' | 'licence' | 'text' | 'paths'>;
 
 function isAllowed({ name, licence, paths }: Licensed): boolean {
   // Data rather than code. Its notice names the source, and `sealgate roots update` replaces it.
@@ -42,7 +42,7 @@ export function checkLicences(parts: readonly Licensed[]): void {
 }
 
 /** The licences and notices of an npm package. A package that only names its licence gets the standard text. */
-export function licenceTextOf(folder: string, licence: string): string {
+export function readLicenceText(folder: string, licence: string): string {
   const texts = readdirSync(folder, { withFileTypes: true })
     .filter(
       (entry) =>
@@ -60,20 +60,20 @@ export function licenceTextOf(folder: string, licence: string): string {
 }
 
 /** Groups components that have the same licence text. */
-export function copyrightText(parts: readonly Part[]): string {
-  const own = `Sealgate
+export function copyrightText(parts: readonly ThirdPartyPart[]): string {
+  const header = `Sealgate
 Copyright the Sealgate developers. Licensed under the Apache License, Version 2.0: /usr/share/common-licenses/Apache-2.0
 
 The package also contains the following third-party components; sbom.cdx.json in this folder lists their locations.
 Licence texts that they refer to: /usr/share/common-licenses/GPL-2, /usr/share/common-licenses/GPL-3, /usr/share/common-licenses/LGPL-3.
 `;
   const sections = [...Map.groupBy(parts, ({ text }) => text.replaceAll('\r\n', '\n').trim())].map(
-    ([text, same]) => {
-      const names = same.map(
+    ([text, group]) => {
+      const names = group.map(
         ({ name, version, licence }) => `${[name, version].join(' ').trim()} (${licence})`,
       );
       return `${names.join('\n')}\n\n${text}\n`;
     },
   );
-  return [own, ...sections].join(`\n${'-'.repeat(80)}\n`);
+  return [header, ...sections].join(`\n${'-'.repeat(80)}\n`);
 }

@@ -20,20 +20,20 @@ export type Lockfile = Readonly<Record<string, LockedPackage>>;
 /** A peer dependency of `@trpc/server`, needed only for type checking. */
 const TYPE_ONLY_PACKAGES = ['typescript'];
 
-export const lockfileOf = (sources: string): Lockfile =>
+export const readLockfile = (sources: string): Lockfile =>
   JSON.parse(readFileSync(join(sources, 'package-lock.json'), 'utf8')).packages;
 
-export const nameAt = (folder: string): string => folder.split('node_modules/').at(-1)!;
+export const packageName = (folder: string): string => folder.split('node_modules/').at(-1)!;
 
 /** An SPDX expression, or empty. Some packages write its operator in lower case. */
-export const licenceAt = (lockfile: Lockfile, folder: string): string =>
+export const packageLicence = (lockfile: Lockfile, folder: string): string =>
   (lockfile[folder]?.license ?? '').replaceAll(' or ', ' OR ');
 
 /**
  * Resolves the dependencies of the package in `folder` as Node does. An optional dependency counts if it is installed
  * under `root`.
  */
-export function dependenciesOf(lockfile: Lockfile, folder: string, root: string): string[] {
+export function resolveDependencies(lockfile: Lockfile, folder: string, root: string): string[] {
   const locked = lockfile[folder]!;
   const { dependencies, optionalDependencies = {}, peerDependencies = {}, peerDependenciesMeta } = locked;
   const peers = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta?.[name]?.optional);
@@ -56,7 +56,8 @@ export function dependenciesOf(lockfile: Lockfile, folder: string, root: string)
  * optional peers.
  */
 export function neededPackages(lockfile: Lockfile, root: string): Set<string> {
-  const needed = new Set(dependenciesOf(lockfile, '', root));
-  for (const folder of needed) for (const next of dependenciesOf(lockfile, folder, root)) needed.add(next);
+  const needed = new Set(resolveDependencies(lockfile, '', root));
+  for (const folder of needed)
+    for (const next of resolveDependencies(lockfile, folder, root)) needed.add(next);
   return needed;
 }

@@ -6,8 +6,8 @@ import type { Source } from './source.ts';
 
 const COMMANDS = await loadAllCommands();
 
-/** In ASCII: `man` reads a page by the locale of its reader. */
-const escaped = (text: string): string =>
+/** Escapes to ASCII, because `man` decodes a page in the user's locale. */
+const escapeRoff = (text: string): string =>
   text
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
@@ -16,29 +16,29 @@ const escaped = (text: string): string =>
     .replaceAll("'", '\\(aq')
     .replace(
       /[^\n -~]/gu,
-      (sign) => `\\[u${sign.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}]`,
+      (char) => `\\[u${char.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}]`,
     )
     .replace(/^\./gm, '\\&.');
 
-/** What is typed as it stands is bold, what stands for something is italic. A line may break after a bar. */
-const usageOf = (usage: string): string =>
+/** Literals are bold and placeholders are italic. A line may break after a bar. */
+const formatUsage = (usage: string): string =>
   usage
     .replace(/\s+/g, ' ')
     .split(/([A-Z][A-Z0-9_]*|[a-z-][a-z0-9.-]*)/)
     .map((chunk, index) =>
       index % 2 === 0
-        ? escaped(chunk).replace(/[|,]/g, '$&\\:')
-        : `\\f${/^[A-Z]/.test(chunk) ? 'I' : 'B'}${escaped(chunk)}\\fR`,
+        ? escapeRoff(chunk).replace(/[|,]/g, '$&\\:')
+        : `\\f${/^[A-Z]/.test(chunk) ? 'I' : 'B'}${escapeRoff(chunk)}\\fR`,
     )
     .join('');
 
-const entryOf = ([term, text]: readonly [string, string]): string =>
-  `.TP 4\n${usageOf(term)}\n${escaped(text)}`;
+const formatEntry = ([term, text]: readonly [string, string]): string =>
+  `.TP 4\n${formatUsage(term)}\n${escapeRoff(text)}`;
 
 function commandEntry([name, command]: readonly [string, Command]): string {
-  const options = describeOptions(command.options).map(entryOf);
+  const options = describeOptions(command.options).map(formatEntry);
   return [
-    entryOf([usage(name, command), describeCommand(command)]),
+    formatEntry([usage(name, command), describeCommand(command)]),
     ...(options.length > 0 ? ['.RS', ...options, '.RE'] : []),
   ].join('\n');
 }
@@ -49,7 +49,7 @@ export function manualPage({ seconds, version }: Pick<Source, 'seconds' | 'versi
   const sections = [...topics.keys()]
     .sort()
     .flatMap((topic) => [
-      `.SS ${escaped(`${topic}: ${TOPICS.get(topic)?.summary}`)}`,
+      `.SS ${escapeRoff(`${topic}: ${TOPICS.get(topic)?.summary}`)}`,
       ...topics.get(topic)!.map(commandEntry),
     ]);
   return `.TH SEALGATE 1 ${day} "Sealgate ${version}" "Sealgate manual"
@@ -73,7 +73,7 @@ The commands work on this machine's gateway; run them as root.
 Start and stop the gateway with
 .BR "systemctl start sealgate" " and " "systemctl stop sealgate" .
 .SH OPTIONS
-${describeOptions(GLOBAL_OPTIONS).map(entryOf).join('\n')}
+${describeOptions(GLOBAL_OPTIONS).map(formatEntry).join('\n')}
 .SH COMMANDS
 ${sections.join('\n')}
 .SH EXIT STATUS

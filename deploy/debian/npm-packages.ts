@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { packageFolders } from './components.ts';
-import { lockfileOf, neededPackages } from './lockfile.ts';
+import { neededPackages, readLockfile } from './lockfile.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
@@ -43,13 +43,13 @@ export function installNpmPackages(folder: string, ...args: string[]): void {
 }
 
 /** Copies the packages from a fresh install in `sources`, or from a cache when building the checkout itself. */
-export function putNpmPackages(sources: string, program: string): void {
-  const from = sources === ROOT ? cached() : join(sources, 'node_modules');
+export function copyNpmPackages(sources: string, program: string): void {
+  const from = sources === ROOT ? ensureCache() : join(sources, 'node_modules');
   runTool(ROOT, 'cp', '--archive', '--link', from, join(program, 'node_modules'));
-  if (sources !== ROOT) finish(sources, program);
+  if (sources !== ROOT) compileAndPrune(sources, program);
 }
 
-function cached(): string {
+function ensureCache(): string {
   const hash = createHash('sha256');
   const inputs = [
     join(ROOT, 'package-lock.json'),
@@ -67,7 +67,7 @@ function cached(): string {
     for (const file of ['package.json', 'package-lock.json', 'admin-ui/package.json'])
       copyFileSync(join(ROOT, file), join(scratch, file));
     installNpmPackages(scratch, '--workspaces=false');
-    finish(ROOT, scratch);
+    compileAndPrune(ROOT, scratch);
     if (!existsSync(cache)) renameSync(join(scratch, 'node_modules'), cache); // A concurrent build may have finished first.
     return cache;
   } finally {
@@ -76,10 +76,10 @@ function cached(): string {
 }
 
 /** Compiles the PKCS#11 add-on as `sealgate hsm build` does, then removes unneeded files. */
-function finish(sources: string, program: string): void {
+function compileAndPrune(sources: string, program: string): void {
   const modules = join(program, 'node_modules');
   const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
-  const lockfile = lockfileOf(sources);
+  const lockfile = readLockfile(sources);
   if (lockfile['node_modules/pkcs11js']) {
     copyFileSync(ADDON, join(program, 'addon.mts')); // It resolves the package relative to its own location.
     const build = "(await import('./addon.mts')).buildAddon()";

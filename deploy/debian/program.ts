@@ -6,7 +6,7 @@ import { ROOT, runScript, runTool } from './run-tool.ts';
 import type { Source } from './source.ts';
 
 /** Fast, but trusts the checkout's `dist/` and `node_modules/`. */
-export function builtCheckout(): string {
+export function buildInCheckout(): string {
   const build = "const p = await import('./deploy/prepare.mjs'); p.ensurePageBuilt(); p.ensureProgramBuilt()";
   runScript(ROOT, build);
   return ROOT;
@@ -16,7 +16,7 @@ export function builtCheckout(): string {
  * Builds from a clean copy, using only files known to git and packages from the lockfile. Earlier commits run as
  * TypeScript, as they did from a checkout.
  */
-export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder: string): string {
+export function buildCleanCopy({ commit, dirty }: Source, isEarlierCommit: boolean, folder: string): string {
   mkdirSync(folder);
   if (dirty) {
     const paths = runTool(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
@@ -26,27 +26,27 @@ export function builtCopy({ commit, dirty }: Source, isEarlier: boolean, folder:
     runTool(ROOT, 'git', 'archive', '--output', `${folder}.tar`, commit);
     runTool(folder, 'tar', '-xf', `${folder}.tar`);
   }
-  if (isEarlier && existsSync(join(folder, 'deploy/debian/units')))
+  if (isEarlierCommit && existsSync(join(folder, 'deploy/debian/units')))
     throw new Error(`${commit} has units of its own: check it out, and run its own \`npm run package\``);
   installNpmPackages(folder);
-  const page = { root: 'admin-ui', logLevel: 'warn', build: { license: { fileName: 'licenses.md' } } };
-  runScript(folder, `await (await import('vite')).build(${JSON.stringify(page)})`);
-  if (!isEarlier) runTool(folder, process.execPath, 'deploy/build.mjs');
+  const viteConfig = { root: 'admin-ui', logLevel: 'warn', build: { license: { fileName: 'licenses.md' } } };
+  runScript(folder, `await (await import('vite')).build(${JSON.stringify(viteConfig)})`);
+  if (!isEarlierCommit) runTool(folder, process.execPath, 'deploy/build.mjs');
   return folder;
 }
 
 /** Installs the files of the npm package, except its launcher. `node/platform/runtime/version.ts` reads the version. */
-export function putProgram(
+export function installProgram(
   sources: string,
   program: string,
   debianVersion: string,
-  isEarlier: boolean,
+  isEarlierCommit: boolean,
 ): void {
   const manifest = JSON.parse(readFileSync(join(sources, 'package.json'), 'utf8')) as { files: string[] };
-  const wanted = isEarlier
+  const patterns = isEarlierCommit
     ? ['node', 'domain', 'consensus', 'projections', 'admin-ui/dist']
     : manifest.files.filter((path) => !path.startsWith('deploy/'));
-  for (const path of globSync(wanted, { cwd: sources }))
+  for (const path of globSync(patterns, { cwd: sources }))
     cpSync(join(sources, path), join(program, path), { recursive: true });
   writeFileSync(
     join(program, 'package.json'),

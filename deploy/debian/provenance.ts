@@ -22,10 +22,10 @@ export interface Build {
 
 export const SUMS_FILE = 'SHA256SUMS';
 
-export const sha256Of = (file: string): string =>
+export const sha256File = (file: string): string =>
   runTool(ROOT, 'sha256sum', '--zero', '--', file).slice(0, 64);
 
-export const statementFileOf = (file: string): string => `${file}.intoto.json`;
+export const statementPath = (file: string): string => `${file}.intoto.json`;
 
 /** The first line of each tool's `--version` output, plus the version of the Node that runs the build. */
 export function toolVersions(...programs: string[]): Record<string, string> {
@@ -33,10 +33,10 @@ export function toolVersions(...programs: string[]): Record<string, string> {
   return { node: process.versions.node, ...Object.fromEntries(output) };
 }
 
-const resourceDescriptor = (file: string) => ({ name: basename(file), digest: { sha256: sha256Of(file) } });
+const resourceDescriptor = (file: string) => ({ name: basename(file), digest: { sha256: sha256File(file) } });
 
 /** All `files` are in one folder. The first is the artefact; the others accompany it, such as its bill of materials. */
-export function statementOf(
+export function buildStatement(
   files: readonly string[],
   { kind, source, parameters, inputs = [], tools }: Build,
 ): string {
@@ -68,14 +68,14 @@ export function statementOf(
 }
 
 /** Writes the statement next to the first file and updates SHA256SUMS, keeping the entries of other files that still exist. */
-export function putProvenance(files: readonly string[], build: Build): void {
-  const statement = statementFileOf(files[0]!);
-  writeFileSync(statement, statementOf(files, build));
+export function writeProvenance(files: readonly string[], build: Build): void {
+  const statement = statementPath(files[0]!);
+  writeFileSync(statement, buildStatement(files, build));
   const folder = dirname(statement);
   const sums = join(folder, SUMS_FILE);
   const lines = existsSync(sums) ? readFileSync(sums, 'utf8').trim().split('\n') : [];
   const hashes = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
-  for (const file of [...files, statement]) hashes.set(basename(file), sha256Of(file));
+  for (const file of [...files, statement]) hashes.set(basename(file), sha256File(file));
   const names = [...hashes.keys()].filter((name) => name !== '' && existsSync(join(folder, name))).sort();
   writeFileSync(sums, names.map((name) => `${hashes.get(name)}  ${name}\n`).join(''));
 }

@@ -23,7 +23,7 @@ const DEBIAN_VERSION = /^\d[A-Za-z0-9.+~]*$/;
  *
  * Without `commit`, the source is the working tree.
  */
-export function sourceOf(options: { commit?: string; version?: string } = {}, root = ROOT): Source {
+export function resolveSource(options: { commit?: string; version?: string } = {}, root = ROOT): Source {
   const git = (...args: string[]): string => runTool(root, 'git', ...args).trim();
   const commit = git('rev-parse', '--verify', '--end-of-options', `${options.commit ?? 'HEAD'}^{commit}`);
   const dirty = options.commit === undefined && git('status', '--porcelain', '--untracked-files=all') !== '';

@@ -2,7 +2,7 @@
 import { chmodSync, lstatSync, lutimesSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
-export function putFile(tree: string, to: string, content: string | Uint8Array, mode = 0o644): void {
+export function writeTreeFile(tree: string, to: string, content: string | Uint8Array, mode = 0o644): void {
   const path = join(tree, to);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, content);
@@ -10,7 +10,7 @@ export function putFile(tree: string, to: string, content: string | Uint8Array, 
 }
 
 /** The relative paths of the regular files under a folder, in locale-independent order. */
-export function filesOf(folder: string): string[] {
+export function listFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))

@@ -7,15 +7,15 @@
  */
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { billText, installedBill, withDebianPackages } from '../debian/bill-of-materials.ts';
+import { formatSbom, readInstalledSbom, withDebianPackages } from '../debian/bill-of-materials.ts';
 import { debianPackage } from '../debian/build-package.ts';
-import { putProvenance, sha256Of, toolVersions } from '../debian/provenance.ts';
+import { sha256File, toolVersions, writeProvenance } from '../debian/provenance.ts';
 import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
-import { sourceOf } from '../debian/source.ts';
-import { putFile } from '../debian/tree.ts';
+import { resolveSource } from '../debian/source.ts';
+import { writeTreeFile } from '../debian/tree.ts';
 import { debianBase } from './debian-base.ts';
-import { identifiersOf } from './identifiers.ts';
-import { makeRootTree } from './root-tree.ts';
+import { deriveIdentifiers } from './identifiers.ts';
+import { buildRootTree } from './root-tree.ts';
 import { writeDisk } from './write-disk.ts';
 
 export interface DiskImageOptions {
@@ -29,12 +29,12 @@ export interface DiskImageOptions {
 
 const CACHE = join(ROOT, '.build/disk-image');
 
-const BILL_PATH = 'usr/share/doc/sealgate-disk-image/sbom.cdx.json';
+const IMAGE_SBOM_PATH = 'usr/share/doc/sealgate-disk-image/sbom.cdx.json';
 
-function billOf(tree: string): string {
+function buildImageSbom(tree: string): string {
   const status = readFileSync(join(tree, 'var/lib/dpkg/status'), 'utf8');
   const image = { name: 'sealgate-disk-image', type: 'operating-system', root: tree } as const;
-  return billText(withDebianPackages(installedBill(tree), status, image));
+  return formatSbom(withDebianPackages(readInstalledSbom(tree), status, image));
 }
 
 /** Returns the image's path. */
@@ -45,25 +45,25 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   process.umask(0o022);
   const out = resolve(options.out ?? CACHE);
   for (const folder of [CACHE, out]) mkdirSync(folder, { recursive: true });
-  const source = sourceOf();
+  const source = resolveSource();
   const { seconds } = source;
   const deb = resolve(options.package ?? debianPackage({ quick: options.quick }));
   const version = runTool(ROOT, 'dpkg-deb', '--field', deb, 'Version').trim();
   const base = debianBase(CACHE);
-  const identifiers = identifiersOf(`${source.commit} ${sha256Of(deb)} ${sha256Of(base)}`);
+  const identifiers = deriveIdentifiers(`${source.commit} ${sha256File(deb)} ${sha256File(base)}`);
   const image = join(out, `sealgate_${version}_amd64.raw`);
   const scratch = mkdtempSync(join(out, 'scratch-'));
   try {
     const [tree, file] = [join(scratch, 'tree'), join(scratch, 'disk.raw')];
-    await makeRootTree(tree, { base, debianPackage: deb, identifiers, seconds });
-    const bill = billOf(tree);
-    putFile(tree, BILL_PATH, bill);
+    await buildRootTree(tree, { base, debianPackage: deb, identifiers, seconds });
+    const sbom = buildImageSbom(tree);
+    writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
     writeDisk({ file, tree, scratch, identifiers, seconds });
     renameSync(file, image); // Atomic, so a partial image is never visible.
-    const billFile = image.replace(/raw$/, 'cdx.json');
-    writeFileSync(billFile, bill);
+    const sbomFile = image.replace(/raw$/, 'cdx.json');
+    writeFileSync(sbomFile, sbom);
     const tools = toolVersions('mmdebstrap', 'sfdisk', 'mcopy');
-    putProvenance([image, billFile], {
+    writeProvenance([image, sbomFile], {
       kind: 'disk-image',
       source: { ...source, version },
       inputs: [deb, base],

@@ -37,7 +37,7 @@ export function debianBase(folder: string): string {
     `base-${new Date().toISOString().slice(0, 10)}-${hash.digest('hex').slice(0, 8)}.tar`,
   );
   if (existsSync(file)) return file;
-  for (const old of globSync('base-*', { cwd: folder })) rmSync(join(folder, old));
+  for (const stale of globSync('base-*', { cwd: folder })) rmSync(join(folder, stale));
   execFileSync('mmdebstrap', [...args, `${file}.part`, '-'], {
     env: { ...process.env, SOURCE_DATE_EPOCH: String(SUITE_SECONDS) },
     input: sources,

@@ -15,10 +15,10 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
-import { putFile } from '../debian/tree.ts';
+import { writeTreeFile } from '../debian/tree.ts';
 import type { Identifiers } from './identifiers.ts';
 
-const HERE = fileURLToPath(new URL('./', import.meta.url));
+const SCRIPT_DIR = fileURLToPath(new URL('./', import.meta.url));
 const KERNEL_OPTIONS = 'console=ttyS0,115200 console=tty0 loglevel=3';
 const ENABLED = [
   'systemd-networkd',
@@ -53,21 +53,21 @@ interface RootTreeInputs {
 }
 
 /** Replaces each `@NAME@` placeholder in the files. */
-function putFiles(tree: string, names: Readonly<Record<string, string>>): void {
-  for (const name of globSync('**', { cwd: join(HERE, 'files') })) {
-    const from = join(HERE, 'files', name);
+function installFiles(tree: string, names: Readonly<Record<string, string>>): void {
+  for (const name of globSync('**', { cwd: join(SCRIPT_DIR, 'files') })) {
+    const from = join(SCRIPT_DIR, 'files', name);
     if (statSync(from).isDirectory()) continue;
     const text = readFileSync(from, 'utf8').replace(/@([A-Z]+)@/g, (_, placeholder) => names[placeholder]!);
-    putFile(tree, name, text, text.startsWith('#!') ? 0o755 : 0o644);
+    writeTreeFile(tree, name, text, text.startsWith('#!') ? 0o755 : 0o644);
   }
 }
 
-async function putConsole(tree: string): Promise<void> {
+async function installConsole(tree: string): Promise<void> {
   const folder = join(tree, 'usr/local/lib/sealgate-console');
   const output = { file: join(folder, 'console.mjs'), format: 'esm', minify: 'dce-only' } as const;
   // Omit source paths, which would reveal the checkout's location.
   await build({
-    input: join(HERE, 'console/main.ts'),
+    input: join(SCRIPT_DIR, 'console/main.ts'),
     platform: 'node',
     experimental: { attachDebugInfo: 'none' },
     output,
@@ -76,11 +76,11 @@ async function putConsole(tree: string): Promise<void> {
   for (const name of ['rolldown', 'zod'])
     writeFileSync(
       join(folder, `${name}-license.txt`),
-      readFileSync(join(HERE, '../../node_modules', name, 'LICENSE')),
+      readFileSync(join(SCRIPT_DIR, '../../node_modules', name, 'LICENSE')),
     );
 }
 
-export async function makeRootTree(
+export async function buildRootTree(
   tree: string,
   { base, debianPackage, identifiers, seconds }: RootTreeInputs,
 ): Promise<void> {
@@ -99,8 +99,8 @@ export async function makeRootTree(
   runInTree('dpkg', '--force-unsafe-io', '--log=/dev/null', '--install', '/tmp/sealgate.deb');
   appendFileSync(join(tree, 'etc/sealgate/sealgate.yaml'), WEB_SETTINGS);
 
-  putFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
-  await putConsole(tree);
+  installFiles(tree, { ROOT: identifiers.root, EFI: identifiers.efi, KERNEL: KERNEL_OPTIONS });
+  await installConsole(tree);
   runInTree('systemctl', '--quiet', 'enable', ...ENABLED);
   runInTree('systemctl', '--quiet', 'disable', 'etcd');
   runInTree('systemctl', '--quiet', 'mask', 'etcd'); // The gateway starts its own.

@@ -69,7 +69,7 @@ function partition(disk: Disk): void {
 }
 
 /** Does the work of grub-bios-setup, which requires a mounted disk: patches the sector of the next stage into each stage. */
-function putBiosLoader(disk: Disk): void {
+function writeBiosLoader(disk: Disk): void {
   const [modules, coreImage] = [join(disk.tree, 'usr/lib/grub/i386-pc'), join(disk.scratch, 'core.img')];
   const args = [
     '--format=i386-pc',
@@ -87,12 +87,12 @@ function putBiosLoader(disk: Disk): void {
 }
 
 /** Installs the loader at the fallback path, which firmware tries on an unknown disk. */
-function putEfiLoader(disk: Disk): void {
+function writeEfiLoader(disk: Disk): void {
   const { tree, scratch, identifiers } = disk;
   const file = join(scratch, 'efi.img');
-  const kind = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
+  const formatOptions = ['--invariant', '-i', identifiers.efi.slice(0, 8), '-F', '32', '-s', '1'];
   const geometry = ['-h', String(sectors(EFI.startMib)), '-C', file, String(EFI.mib * 1024)];
-  runImageTool(disk, 'usr/sbin/mkfs.fat', [...kind, ...geometry]);
+  runImageTool(disk, 'usr/sbin/mkfs.fat', [...formatOptions, ...geometry]);
   const settings = join(scratch, 'grub.cfg');
   writeFileSync(
     settings,
@@ -109,7 +109,7 @@ function putEfiLoader(disk: Disk): void {
   writeAt(disk, EFI.startMib * MIB, readFileSync(file));
 }
 
-function putRoot(disk: Disk): void {
+function writeRootFileSystem(disk: Disk): void {
   const { root, hashSeed } = disk.identifiers;
   const extended = `offset=${ROOT.startMib * MIB},hash_seed=${hashSeed},nodiscard,assume_storage_prezeroed=1`;
   const args = ['-q', '-F', '-t', 'ext4', '-L', 'sealgate', '-U', root, '-J', 'size=128', '-E', extended];
@@ -120,7 +120,7 @@ export function writeDisk(disk: Disk): void {
   writeFileSync(disk.file, '');
   truncateSync(disk.file, DISK_MIB * MIB);
   partition(disk);
-  putEfiLoader(disk);
-  putRoot(disk);
-  putBiosLoader(disk);
+  writeEfiLoader(disk);
+  writeRootFileSystem(disk);
+  writeBiosLoader(disk);
 }

@@ -5,7 +5,7 @@
  */
 import ts from 'typescript';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { type AnswerSchemas, COMPONENTS } from '#node/admin/server/rest/openapi-document.ts';
+import { COMPONENTS, type ResponseSchemas } from '#node/admin/server/rest/openapi-document.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 import { wireSchemas } from './wire-schemas.ts';
 
@@ -15,7 +15,7 @@ const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description,
 /** Generated clients use component names, so a response keeps its published name although its type is now derived. */
 const PUBLISHED_RESPONSES: Readonly<Record<string, string>> = { 'queue.previewSettings': 'PreviewSettings' };
 
-function buildSchemas(): AnswerSchemas {
+function buildSchemas(): ResponseSchemas {
   const { config } = ts.readConfigFile('tsconfig.json', ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, process.cwd());
   const program = ts.createProgram([ROUTER_FILE], options);

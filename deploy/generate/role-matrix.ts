@@ -1,11 +1,11 @@
 /** Generates the table of which role may call which procedure. */
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { areaOf } from '#node/admin/server/api/access-rules.ts';
+import { procedureArea } from '#node/admin/server/api/access-rules.ts';
 import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
 
 const mayCall = (procedure: string, role: Role, organisation: string | null = null): boolean =>
-  ACCESS_RULES.allowedFor({ roles: [role], organisation }).has(procedure);
+  ACCESS_RULES.allowedProcedures({ roles: [role], organisation }).has(procedure);
 
 export function generateRoleMatrix(): string {
   const head = [
@@ -21,7 +21,7 @@ export function generateRoleMatrix(): string {
     `\`${procedure.name}\``,
     ...ROLES.map((role) => mark(mayCall(procedure.name, role))),
     mark(mayCall(procedure.name, 'administrator', 'any')),
-    procedure.access === 'public' ? 'before sign-in' : code(areaOf(procedure)),
+    procedure.access === 'public' ? 'before sign-in' : code(procedureArea(procedure)),
     code(exposedAction(procedure)),
   ]);
   return [

@@ -3,7 +3,7 @@ import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import type { DeclaredSetting } from '#domain/kernel/setting.ts';
 import { SETTING_SECTIONS } from '#node/admin/apply/setting-sections.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { rolesOf } from '#node/admin/server/api/access-rules.ts';
+import { allowedRoles } from '#node/admin/server/api/access-rules.ts';
 import {
   ENTRY_NAMES,
   isCommon,
@@ -25,7 +25,7 @@ function fileSettingRow(name: string): string[] {
 function logSettingRows({ name, schema, zero, admin: { change } }: DeclaredSetting<unknown>): string[][] {
   const procedure = ADMIN_PROCEDURES.find((candidate) => candidate.name === change?.name);
   if (!change || !procedure) return [];
-  const roles = [rolesOf(procedure)].flat().map((role) => role.replace('ca-', 'CA-').replace('-', ' '));
+  const roles = [allowedRoles(procedure)].flat().map((role) => role.replace('ca-', 'CA-').replace('-', ' '));
   const hasSection = SETTING_SECTIONS.some((section) => section.name === name);
   const guarded =
     change.harmless === 'unless-turned-on' ? 'turning it on' : change.harmless ? 'some fields' : 'yes';

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SUMS_FILE, sha256Of, statementFileOf } from '../debian/provenance.ts';
+import { SUMS_FILE, sha256File, statementPath } from '../debian/provenance.ts';
 
 /** The message is for the maintainer, one problem per line. */
 export class ReleaseError extends Error {}
@@ -43,7 +43,7 @@ type Hashes = ReadonlyMap<string, string>;
 
 const SUMS_LINE = /^([0-9a-f]{64}) {2}(\w[\w.+~-]*)$/;
 
-function refuse(problems: readonly string[]): void {
+function throwIfAny(problems: readonly string[]): void {
   if (problems.length > 0) throw new ReleaseError(problems.join('\n'));
 }
 
@@ -61,13 +61,13 @@ function parseSums(sums: string): Hashes {
 function fileProblems(folder: string, hashes: Hashes): string[] {
   const changed = [...hashes].flatMap(([name, hash]) => {
     if (!existsSync(join(folder, name))) return `${name}: no such file`;
-    return sha256Of(join(folder, name)) === hash ? [] : `${name}: does not match ${SUMS_FILE}`;
+    return sha256File(join(folder, name)) === hash ? [] : `${name}: does not match ${SUMS_FILE}`;
   });
   const unlisted = readdirSync(folder).filter((name) => name.startsWith('sealgate_') && !hashes.has(name));
   return [...changed, ...unlisted.map((name) => `${name}: not listed in ${SUMS_FILE}`)];
 }
 
-function buildOf(folder: string, file: string, hashes: Hashes) {
+function readBuild(folder: string, file: string, hashes: Hashes) {
   const { subject, predicate } = JSON.parse(readFileSync(join(folder, file), 'utf8')) as Statement;
   const { externalParameters: parameters, resolvedDependencies: inputs } = predicate.buildDefinition;
   const name = subject[0]?.name;
@@ -98,17 +98,17 @@ export function checkRelease(folder: string): Release {
   if (!existsSync(sumsFile)) throw new ReleaseError(`${sumsFile}: no such file; build the release first`);
   const sums = readFileSync(sumsFile, 'utf8');
   const hashes = parseSums(sums);
-  refuse(fileProblems(folder, hashes));
+  throwIfAny(fileProblems(folder, hashes));
 
   const files = [...hashes.keys()];
-  const statements = files.filter((name) => name.endsWith(statementFileOf('')));
-  const builds = statements.map((file) => buildOf(folder, file, hashes));
+  const statements = files.filter((name) => name.endsWith(statementPath('')));
+  const builds = statements.map((file) => readBuild(folder, file, hashes));
   const described = new Set(builds.flatMap((build) => build.files));
   const isMixed = new Set(builds.map(({ version, commit }) => `${version} ${commit}`)).size > 1;
   const origins = builds.map(
     ({ name, version, commit }) => `  ${name}: version ${version}, commit ${commit}`,
   );
-  refuse([
+  throwIfAny([
     ...builds.flatMap((build) => build.problems),
     ...files.filter((name) => !described.has(name)).map((name) => `${name}: has no provenance`),
     ...(isMixed ? ['The files come from different commits or versions:', ...origins] : []),

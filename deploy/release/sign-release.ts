@@ -14,7 +14,7 @@ import { checkRelease, ReleaseError } from './check-release.ts';
 const SIGNATURE_FILE = `${SUMS_FILE}.sign`;
 
 /** Returns the fingerprint of the primary key, if the signature is valid for exactly this text. */
-function signerOf(signature: string, text: string): string | undefined {
+function verifySigner(signature: string, text: string): string | undefined {
   const verify = ['--batch', '--status-fd', '1', '--verify', '--', signature, '-'];
   const { status, stdout } = spawnSync('gpg', verify, { input: text, encoding: 'utf8' });
   return status === 0 ? /^\[GNUPG:\] VALIDSIG .* (\w+)$/m.exec(stdout)?.[1] : undefined;
@@ -24,7 +24,7 @@ function signRelease(folder: string, key: string): void {
   const { version, commit, files, sums } = checkRelease(folder);
   console.log([`Sealgate ${version}, commit ${commit}`, ...files.map((name) => `  ${name}`)].join('\n'));
   const signature = join(folder, SIGNATURE_FILE);
-  const draft = `${signature}.${process.pid}`;
+  const tempFile = `${signature}.${process.pid}`;
   try {
     // GnuPG finds the terminal for its passphrase or PIN prompt through standard input.
     const sign = [
@@ -32,18 +32,18 @@ function signRelease(folder: string, key: string): void {
       key,
       '--armor',
       '--output',
-      draft,
+      tempFile,
       '--detach-sign',
       join(folder, SUMS_FILE),
     ];
     if (spawnSync('gpg', sign, { stdio: 'inherit' }).status !== 0)
       throw new ReleaseError(`GnuPG could not sign with the key ${key}.`);
-    const signer = signerOf(draft, sums);
+    const signer = verifySigner(tempFile, sums);
     if (!signer) throw new ReleaseError(`The signature is not valid for the ${SUMS_FILE} that was checked.`);
-    renameSync(draft, signature);
+    renameSync(tempFile, signature);
     console.log(`Signed with the key ${signer}\n${signature}`);
   } finally {
-    rmSync(draft, { force: true });
+    rmSync(tempFile, { force: true });
   }
 }
 

@@ -6,7 +6,7 @@ import {
   PATCH_RECOMMENDED,
   parseEtcdVersion,
 } from '#consensus/etcd/version-rules.ts';
-import { examine, type Finding, type Result } from './findings.ts';
+import { type Finding, type Result, runCheck } from './findings.ts';
 import { type Sources, taggedVersions } from './sources.ts';
 import { compareWithNewest, newest } from './versions.ts';
 
@@ -22,15 +22,19 @@ async function checkInstalled(releases: Promise<string[]>): Promise<Result> {
 export function checkEtcd(sources: Sources): Promise<Finding[]> {
   const releases = taggedVersions(sources, 'etcd-io/etcd');
   const recommended = [...PATCH_RECOMMENDED].map(([minor, patch]) =>
-    examine(`recommended for 3.${minor}`, async () =>
+    runCheck(`recommended for 3.${minor}`, async () =>
       compareWithNewest(`3.${minor}.${patch}`, newest(await releases, `3.${minor}`)),
     ),
   );
-  const newestLine = examine('newest known line', async () =>
+  const newestLine = runCheck('newest known line', async () =>
     compareWithNewest(
       `3.${Math.max(...PATCH_RECOMMENDED.keys())}`,
       newest(await releases).replace(/\.\d+$/, ''),
     ),
   );
-  return Promise.all([...recommended, newestLine, examine('installed here', () => checkInstalled(releases))]);
+  return Promise.all([
+    ...recommended,
+    newestLine,
+    runCheck('installed here', () => checkInstalled(releases)),
+  ]);
 }

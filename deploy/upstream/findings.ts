@@ -11,7 +11,7 @@ export interface Finding extends Result {
 }
 
 /** Any error makes the subject "not checked". */
-export async function examine(subject: string, check: () => Promise<Result>): Promise<Finding> {
+export async function runCheck(subject: string, check: () => Promise<Result>): Promise<Finding> {
   try {
     return { subject, ...(await check()) };
   } catch (error) {

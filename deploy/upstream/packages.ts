@@ -1,8 +1,8 @@
 /** Compares the direct and indirect npm dependencies with the registry. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockfileOf, nameAt } from '../debian/lockfile.ts';
-import { examine, type Finding, type Result } from './findings.ts';
+import { packageName, readLockfile } from '../debian/lockfile.ts';
+import { type Finding, type Result, runCheck } from './findings.ts';
 import { HELD_PACKAGES } from './held-packages.ts';
 import { RUNTIME_PACKAGES } from './runtime.ts';
 import { npm, publishedVersions, type Sources } from './sources.ts';
@@ -28,8 +28,8 @@ async function checkDirect(sources: Sources, name: string, specifier: string): P
 }
 
 function lockedPackages(project: string): Set<string> {
-  const entries = Object.entries(lockfileOf(project));
-  return new Set(entries.map(([folder, { version }]) => `${nameAt(folder)} ${version}`));
+  const entries = Object.entries(readLockfile(project));
+  return new Set(entries.map(([folder, { version }]) => `${packageName(folder)} ${version}`));
 }
 
 /** Updates a copy of the lockfile. */
@@ -46,7 +46,7 @@ async function checkIndirect(sources: Sources): Promise<Result> {
 export async function checkPackages(sources: Sources): Promise<Finding[]> {
   const direct: Finding[] = [];
   for (const [name, specifier] of MANIFESTS.flatMap(directDependencies))
-    direct.push(await examine(name, () => checkDirect(sources, name, specifier)));
+    direct.push(await runCheck(name, () => checkDirect(sources, name, specifier)));
   const findings = direct.filter(({ status }) => status !== 'current');
   const current = direct.length - findings.length;
   if (current > 0)
@@ -55,5 +55,5 @@ export async function checkPackages(sources: Sources): Promise<Finding[]> {
       status: 'current',
       detail: `${current} of ${direct.length}`,
     });
-  return [...findings, await examine('indirect dependencies', () => checkIndirect(sources))];
+  return [...findings, await runCheck('indirect dependencies', () => checkIndirect(sources))];
 }

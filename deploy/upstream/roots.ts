@@ -1,6 +1,6 @@
 /** Compares the shipped lists of public roots with the releases of NSS. */
 import { readFileSync } from 'node:fs';
-import { examine, type Finding } from './findings.ts';
+import { type Finding, runCheck } from './findings.ts';
 import { type Sources, taggedVersions } from './sources.ts';
 import { compareWithNewest, newest } from './versions.ts';
 
@@ -11,7 +11,7 @@ export function checkRoots(sources: Sources): Promise<Finding[]> {
   const releases = taggedVersions(sources, 'mozilla/nss');
   return Promise.all(
     Object.entries(SNAPSHOTS).map(([purpose, file]) =>
-      examine(`${purpose} roots from NSS`, async () => {
+      runCheck(`${purpose} roots from NSS`, async () => {
         const available = newest(await releases);
         return compareWithNewest(JSON.parse(readFileSync(`${FOLDER}/${file}`, 'utf8')).version, available);
       }),

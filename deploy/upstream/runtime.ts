@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { examine, type Finding, type Result } from './findings.ts';
+import { type Finding, type Result, runCheck } from './findings.ts';
 import { npm, publishedVersions, type Sources, taggedVersions } from './sources.ts';
 import { compareWithNewest, newest } from './versions.ts';
 
@@ -20,10 +20,10 @@ export function checkRuntime(sources: Sources): Promise<Finding[]> {
     compareWithNewest(pinnedVersion(name), newest(versions, bundledLine()));
   return Promise.all([
     ...RUNTIME_PACKAGES.map((name) =>
-      examine(name, async () => compare(name, (await publishedVersions(sources, name)).versions)),
+      runCheck(name, async () => compare(name, (await publishedVersions(sources, name)).versions)),
     ),
     // The npm packages can lag behind a security release.
-    examine('nodejs/node', async () => compare(LOCAL_PACKAGE, await taggedVersions(sources, 'nodejs/node'))),
+    runCheck('nodejs/node', async () => compare(LOCAL_PACKAGE, await taggedVersions(sources, 'nodejs/node'))),
   ]);
 }
 
@@ -48,10 +48,10 @@ export async function runSmokeTests(sources: Sources): Promise<Finding[]> {
   const line = bundledLine();
   const published = publishedVersions(sources, LOCAL_PACKAGE);
   return [
-    await examine(`Node.js ${line}`, async () =>
+    await runCheck(`Node.js ${line}`, async () =>
       smokeTest(sources, newest((await published).versions, line)),
     ),
-    await examine('newest Node.js', async () => {
+    await runCheck('newest Node.js', async () => {
       const version = newest((await published).versions);
       if (Number.parseInt(version, 10) < NEWEST_SUPPORTED_LINE)
         throw new Error(`the source ends at ${version}, before ${NEWEST_SUPPORTED_LINE}`);

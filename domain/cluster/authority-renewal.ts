@@ -10,7 +10,7 @@ import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant, Timed } from '#domain/kernel/decider.ts';
 import type { GatewayRole } from './gateway-role.ts';
 
-export interface NodeAuthority {
+export interface NodeCa {
   /** The version of the CA's signing key, which identifies it in the vault. Each renewal increases it. */
   readonly series: number;
   /** DER. */
@@ -18,20 +18,20 @@ export interface NodeAuthority {
 }
 
 /** The cluster's internal CAs: for gateways, etcd members and etcd clients. */
-export interface NodeAuthorities {
-  readonly gateway: NodeAuthority;
-  readonly peer: NodeAuthority;
-  readonly client: NodeAuthority;
+export interface NodeCas {
+  readonly gateway: NodeCa;
+  readonly peer: NodeCa;
+  readonly client: NodeCa;
 }
 
-export type SomeAuthorities = Partial<NodeAuthorities>;
+export type PartialNodeCas = Partial<NodeCas>;
 export const RENEWAL_STEPS = ['trust', 'issue', 'retire'] as const;
 export type RenewalStep = (typeof RENEWAL_STEPS)[number];
 
-export interface AuthorityRenewal {
+export interface CaRenewal {
   readonly step: RenewalStep;
   /** The new CAs during `trust`, and the old ones afterwards. With an external etcd, only the gateway CA. */
-  readonly other: SomeAuthorities;
+  readonly other: PartialNodeCas;
   /** Node ids of the members that have completed this step. */
   readonly taken: readonly string[];
 }
@@ -39,7 +39,7 @@ export interface AuthorityRenewal {
 export type RenewalCommand = Timed<
   | {
       type: 'AnnounceAuthorities';
-      authorities: SomeAuthorities;
+      authorities: PartialNodeCas;
       /** The number of removed members when the keys were generated. A member removed since then may know them. */
       removals: number;
     }
@@ -47,7 +47,7 @@ export type RenewalCommand = Timed<
 >;
 
 export type RenewalEvent = Timed<
-  | { type: 'NodeAuthoritiesAnnounced'; authorities: SomeAuthorities }
+  | { type: 'NodeAuthoritiesAnnounced'; authorities: PartialNodeCas }
   | { type: 'NodeAuthoritiesTaken'; node: string; step: RenewalStep }
   | { type: 'NodeAuthoritiesAdvanced'; step: Exclude<RenewalStep, 'trust'> | 'done' }
 >;
@@ -55,8 +55,8 @@ export type RenewalEvent = Timed<
 /** The part of the cluster state that a renewal affects. */
 export interface RenewalState {
   /** The CAs that currently issue certificates. */
-  readonly authorities: NodeAuthorities;
-  readonly renewal: AuthorityRenewal | null;
+  readonly authorities: NodeCas;
+  readonly renewal: CaRenewal | null;
   /** The CA keys may be compromised: a gateway was removed and no renewal has started since. */
   readonly authoritiesAreKnown: boolean;
 }
@@ -84,13 +84,13 @@ export function decideRenewal(command: RenewalCommand, cluster: RenewingCluster)
   const { node, step } = command;
   if (!members.some((member) => member.node === node)) return null;
   if (renewal?.step !== step || renewal.taken.includes(node)) return [];
-  const taken: RenewalEvent = { type: 'NodeAuthoritiesTaken', node, step, at };
-  return [taken, ...advance({ ...renewal, taken: [...renewal.taken, node] }, members, at)];
+  const completed: RenewalEvent = { type: 'NodeAuthoritiesTaken', node, step, at };
+  return [completed, ...advanceRenewal({ ...renewal, taken: [...renewal.taken, node] }, members, at)];
 }
 
 /** Advances once all members have completed the step, which a member's removal can also bring about. */
-export function advance(
-  renewal: AuthorityRenewal | null,
+export function advanceRenewal(
+  renewal: CaRenewal | null,
   members: RenewingCluster['members'],
   at: Instant,
 ): RenewalEvent[] {
@@ -112,7 +112,7 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
       const { step } = event;
       if (step === 'done') return { ...state, renewal: null };
       if (step === 'retire') return { ...state, renewal: { ...renewal, step, taken: [] } };
-      const names = Object.keys(renewal.other) as (keyof NodeAuthorities)[];
+      const names = Object.keys(renewal.other) as (keyof NodeCas)[];
       const former = Object.fromEntries(names.map((name) => [name, authorities[name]]));
       const next = { ...authorities, ...renewal.other };
       return { ...state, authorities: next, renewal: { step, other: former, taken: [] } };
@@ -124,28 +124,28 @@ export function evolveRenewal<State extends RenewalState>(state: State, event: R
  * A new generation (the etcd cluster rebuilt after a lost majority) has its own etcd CAs but keeps the gateway CA. All members
  * must repeat the current step.
  */
-export function inNewGeneration<State extends RenewalState>(state: State, started: NodeAuthorities): State {
+export function enterNewGeneration<State extends RenewalState>(state: State, newCas: NodeCas): State {
   const { renewal, authorities } = state;
   const { gateway } = renewal?.other ?? {};
   return {
     ...state,
-    authorities: { ...started, gateway: authorities.gateway },
+    authorities: { ...newCas, gateway: authorities.gateway },
     renewal: renewal && gateway ? { step: renewal.step, other: { gateway }, taken: [] } : null,
   };
 }
 
 /** The CAs that are trusted in addition to the issuing ones. */
-export function alsoTrusted({ renewal }: Pick<RenewalState, 'renewal'>): SomeAuthorities {
+export function additionalTrustedCas({ renewal }: Pick<RenewalState, 'renewal'>): PartialNodeCas {
   return renewal === null || renewal.step === 'retire' ? {} : renewal.other;
 }
 
 /** The trusted CAs of one kind, oldest first. */
-export function trustedOf(
-  name: keyof NodeAuthorities,
-  authorities: NodeAuthorities,
-  alsoTrusted: SomeAuthorities,
-): readonly NodeAuthority[] {
-  const other = alsoTrusted[name];
+export function listTrustedCas(
+  name: keyof NodeCas,
+  authorities: NodeCas,
+  additional: PartialNodeCas,
+): readonly NodeCa[] {
+  const other = additional[name];
   const trusted = other ? [authorities[name], other] : [authorities[name]];
   return trusted.sort((a, b) => a.series - b.series);
 }
@@ -154,7 +154,7 @@ export function trustedOf(
  * The version of the next CA keys. It changes with every removal, so that no key is used that was generated while a since
  * removed gateway was a member.
  */
-export function nextCaKeyVersion({ gateway, peer, client }: NodeAuthorities, removals: number): number {
+export function nextCaKeyVersion({ gateway, peer, client }: NodeCas, removals: number): number {
   return Math.max(gateway.series, peer.series, client.series) + Math.max(1, removals);
 }
 
@@ -171,7 +171,7 @@ export function pendingMembers<Member extends RenewedMember>({
   renewal,
   members,
 }: {
-  readonly renewal: AuthorityRenewal | null;
+  readonly renewal: CaRenewal | null;
   readonly members: readonly Member[];
 }): { readonly gateways: readonly Member[]; readonly witnesses: readonly Member[] } {
   const pending = renewal === null ? [] : members.filter(({ node }) => !renewal.taken.includes(node));

@@ -10,8 +10,8 @@ export interface Clock {
 
 const clocksAgree = (a: Clock, b: Clock): boolean => Math.abs(a.offsetMs - b.offsetMs) <= CLOCK_TOLERANCE_MS;
 
-export const isTrusted = (clock: Clock, all: readonly Clock[]): boolean =>
-  all.filter((other) => clocksAgree(clock, other)).length > all.length / 2;
+export const isClockTrusted = (clock: Clock, clocks: readonly Clock[]): boolean =>
+  clocks.filter((other) => clocksAgree(clock, other)).length > clocks.length / 2;
 
 export interface Drift<C extends Clock> {
   readonly clock: C;
@@ -23,18 +23,18 @@ export interface Drift<C extends Clock> {
 }
 
 /** Without a trusted clock, as in a pair, the earliest is the reference, so that all gateways report the same drift. */
-export function driftsOf<C extends Clock>(all: readonly C[]): Drift<C>[] {
-  const trusted = all.filter((clock) => isTrusted(clock, all));
-  const [earliest] = all.toSorted((a, b) => a.offsetMs - b.offsetMs);
+export function findClockDrifts<C extends Clock>(clocks: readonly C[]): Drift<C>[] {
+  const trusted = clocks.filter((clock) => isClockTrusted(clock, clocks));
+  const [earliest] = clocks.toSorted((a, b) => a.offsetMs - b.offsetMs);
   if (!earliest) return [];
-  const reference = trusted.length > 0 ? trusted : all.filter((clock) => clocksAgree(clock, earliest));
+  const reference = trusted.length > 0 ? trusted : clocks.filter((clock) => clocksAgree(clock, earliest));
   const baseMs = reference.reduce((sum, { offsetMs }) => sum + offsetMs, 0) / reference.length;
-  return all
+  return clocks
     .filter((clock) => !reference.includes(clock))
     .map((clock) => ({
       clock,
       aheadMs: clock.offsetMs - baseMs,
       reference,
-      suspects: trusted.length > 0 ? [clock] : all,
+      suspects: trusted.length > 0 ? [clock] : clocks,
     }));
 }

@@ -4,7 +4,7 @@
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant, Timed } from '#domain/kernel/decider.ts';
-import type { NodeAuthorities, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
+import type { NodeCas, RenewalCommand, RenewalEvent } from './authority-renewal.ts';
 import type { DepartureCommand, DepartureEvent } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import type { SwitchoverCommand } from './switchover.ts';
@@ -19,7 +19,7 @@ export interface MemberAddresses {
   readonly etcdPeer: string;
 }
 
-export interface MemberFacts extends MemberAddresses {
+export interface MemberDetails extends MemberAddresses {
   readonly node: string;
   readonly name: string;
   /**
@@ -30,7 +30,7 @@ export interface MemberFacts extends MemberAddresses {
   readonly nodeKey: Base64Url;
 }
 
-interface DivergenceFacts {
+interface DivergenceDetails {
   readonly node: string;
   readonly generation: number;
   readonly from: string;
@@ -41,14 +41,14 @@ export type ClusterCommand = Timed<
   | {
       type: 'FormCluster';
       clusterId: string;
-      founder: MemberFacts;
-      authorities: NodeAuthorities;
+      founder: MemberDetails;
+      authorities: NodeCas;
       /** The cluster uses an external etcd, so no gateway votes. */
       external: boolean;
     }
   | {
       type: 'AdmitMember';
-      member: MemberFacts;
+      member: MemberDetails;
       /** `auto` picks the role that the cluster needs. */
       role: GatewayRole | 'auto';
     }
@@ -68,9 +68,9 @@ export type ClusterCommand = Timed<
       from: string;
       survivor: string;
       dead: readonly string[];
-      authorities: NodeAuthorities;
+      authorities: NodeCas;
     }
-  | ({ type: 'RecordDivergence' } & DivergenceFacts)
+  | ({ type: 'RecordDivergence' } & DivergenceDetails)
   | { type: 'RecordKeyRotation'; rotation: string }
   | RenewalCommand
   | DepartureCommand
@@ -83,11 +83,11 @@ export type ClusterEvent = Timed<
       clusterId: string;
       generation: number;
       founder: string;
-      authorities: NodeAuthorities;
+      authorities: NodeCas;
     }
   | { type: 'ExternalEngineChosen' }
-  | ({ type: 'GatewayAdmitted'; role: GatewayRole } & MemberFacts)
-  | ({ type: 'WitnessAdmitted' } & MemberFacts)
+  | ({ type: 'GatewayAdmitted'; role: GatewayRole } & MemberDetails)
+  | ({ type: 'WitnessAdmitted' } & MemberDetails)
   | { type: 'GatewayRoleChanged'; node: string; role: GatewayRole }
   | ({ type: 'MemberAddressesChanged'; node: string } & MemberAddresses)
   | { type: 'GatewayRemoved'; node: string }
@@ -97,9 +97,9 @@ export type ClusterEvent = Timed<
       generation: number;
       from: string;
       dead: readonly string[];
-      authorities: NodeAuthorities;
+      authorities: NodeCas;
     }
-  | ({ type: 'DivergenceFound' } & DivergenceFacts)
+  | ({ type: 'DivergenceFound' } & DivergenceDetails)
   | { type: 'ClusterKeyRotated'; rotation: string }
   | RenewalEvent
   | DepartureEvent

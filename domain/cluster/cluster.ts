@@ -8,19 +8,19 @@
  */
 import { accept, type Decider, type Decision, type Instant, refuse } from '#domain/kernel/decider.ts';
 import {
-  advance,
+  advanceRenewal,
   decideRenewal,
+  enterNewGeneration,
   evolveRenewal,
-  inNewGeneration,
   type RenewalState,
 } from './authority-renewal.ts';
-import type { ClusterCommand, ClusterEvent, MemberAddresses, MemberFacts } from './cluster-messages.ts';
+import type { ClusterCommand, ClusterEvent, MemberAddresses, MemberDetails } from './cluster-messages.ts';
 import {
   type Departure,
   type DepartureRefusal,
   decideDeparture,
   evolveDeparture,
-  isInProgress,
+  isDepartureInProgress,
 } from './departure.ts';
 import type { GatewayRole } from './gateway-role.ts';
 import { decideSwitchover, isSwitchingOver, type SwitchoverRefusal } from './switchover.ts';
@@ -38,7 +38,7 @@ export type ClusterRefusal =
   | DepartureRefusal
   | SwitchoverRefusal;
 
-export type ClusterMemberState = MemberFacts & { readonly role: GatewayRole };
+export type ClusterMemberState = MemberDetails & { readonly role: GatewayRole };
 
 export type Cluster =
   | { readonly status: 'single' }
@@ -84,11 +84,11 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
     if (command.type === 'FormCluster') {
       if (cluster.status !== 'single') return refuse('already-formed');
       const { clusterId, founder, authorities, external, at } = command;
-      const chosen: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
+      const externalEvents: ClusterEvent[] = external ? [{ type: 'ExternalEngineChosen', at }] : [];
       return accept(
         { type: 'ClusterFormed', clusterId, generation: 1, founder: founder.node, authorities, at },
-        ...chosen,
-        { type: 'GatewayAdmitted', ...factsOf(founder), role: external ? 'gateway' : 'voter', at },
+        ...externalEvents,
+        { type: 'GatewayAdmitted', ...pickMemberDetails(founder), role: external ? 'gateway' : 'voter', at },
       );
     }
     if (cluster.status === 'single') return refuse('not-formed');
@@ -97,18 +97,18 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
       case 'AdmitMember':
         return admit(command, cluster);
       case 'ChangeAddresses': {
-        const known = cluster.members.find(({ node }) => node === command.node);
-        if (!known) return refuse('unknown-member');
-        const addresses = addressesOf(command);
-        if (sameAddresses(known, addresses)) return accept();
-        return accept({ type: 'MemberAddressesChanged', node: known.node, ...addresses, at: command.at });
+        const existing = cluster.members.find(({ node }) => node === command.node);
+        if (!existing) return refuse('unknown-member');
+        const addresses = pickAddresses(command);
+        if (hasSameAddresses(existing, addresses)) return accept();
+        return accept({ type: 'MemberAddressesChanged', node: existing.node, ...addresses, at: command.at });
       }
       case 'RemoveMember':
         return remove(command, cluster);
       case 'CompleteDeparture': {
-        const { node, begun: started, at } = command;
+        const { node, begun: begunAt, at } = command;
         const { departure } = cluster;
-        if (!isInProgress(departure, node, started) || departure.aim !== 'out') return accept();
+        if (!isDepartureInProgress(departure, node, begunAt) || departure.aim !== 'out') return accept();
         return remove({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
       }
       case 'BeginDeparture':
@@ -147,13 +147,19 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
       case 'ExternalEngineChosen':
         return { ...cluster, external: true };
       case 'GatewayAdmitted':
-        return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: event.role }] };
+        return {
+          ...cluster,
+          members: [...cluster.members, { ...pickMemberDetails(event), role: event.role }],
+        };
       case 'WitnessAdmitted':
-        return { ...cluster, members: [...cluster.members, { ...factsOf(event), role: 'witness' }] };
+        return {
+          ...cluster,
+          members: [...cluster.members, { ...pickMemberDetails(event), role: 'witness' }],
+        };
       case 'GatewayRoleChanged':
         return withMemberChanged(cluster, event.node, { role: event.role });
       case 'MemberAddressesChanged':
-        return withMemberChanged(cluster, event.node, addressesOf(event));
+        return withMemberChanged(cluster, event.node, pickAddresses(event));
       case 'GatewayRemoved':
       case 'WitnessRemoved': {
         const { node } = event;
@@ -163,7 +169,7 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
         return { ...cluster, members, removed: [...cluster.removed, node], departure, authoritiesAreKnown };
       }
       case 'GenerationStarted': // Cancels any departure, because all remaining gateways are needed.
-        return inNewGeneration(
+        return enterNewGeneration(
           { ...cluster, generation: event.generation, departure: null },
           event.authorities,
         );
@@ -191,18 +197,18 @@ function admit(
   { members, removed, external }: FormedCluster,
 ): Decision<ClusterEvent, ClusterRefusal> {
   if (removed.includes(member.node)) return refuse('removed-member');
-  const known = members.find(({ node }) => node === member.node);
-  if (known) return known.publicKey === member.publicKey ? accept() : refuse('name-taken');
+  const existing = members.find(({ node }) => node === member.node);
+  if (existing) return existing.publicKey === member.publicKey ? accept() : refuse('name-taken');
   if (members.some(({ name }) => name === member.name)) return refuse('name-taken');
   if (external && role !== 'auto' && role !== 'gateway') return refuse('external-engine');
-  const decided = rolesAfterAdmission(members, external ? 'gateway' : role);
-  if (typeof decided === 'string') return refuse(decided);
-  const facts = factsOf(member);
+  const result = rolesAfterAdmission(members, external ? 'gateway' : role);
+  if (typeof result === 'string') return refuse(result);
+  const details = pickMemberDetails(member);
   const admitted: ClusterEvent =
-    decided.role === 'witness'
-      ? { type: 'WitnessAdmitted', ...facts, at }
-      : { type: 'GatewayAdmitted', ...facts, role: decided.role, at };
-  return accept(admitted, ...roleEvents(decided.changes, at));
+    result.role === 'witness'
+      ? { type: 'WitnessAdmitted', ...details, at }
+      : { type: 'GatewayAdmitted', ...details, role: result.role, at };
+  return accept(admitted, ...toRoleEvents(result.changes, at));
 }
 
 function remove(
@@ -212,13 +218,13 @@ function remove(
   if (removed.includes(node)) return accept();
   const leaving = members.find((member) => member.node === node);
   if (!leaving) return refuse('unknown-member');
-  const decided = rolesAfterRemoval(members, leaving, toPair);
-  if (typeof decided === 'string') return refuse(decided);
+  const result = rolesAfterRemoval(members, leaving, toPair);
+  if (typeof result === 'string') return refuse(result);
   const type = leaving.role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved';
   const remaining = members.filter((member) => member !== leaving);
   // The removal comes last, because a gateway that removes itself cannot sign any later event. Promotions come first,
   // so that no prefix of the log has too few voters.
-  return accept(...roleEvents(decided, at), ...advance(renewal, remaining, at), { type, node, at });
+  return accept(...toRoleEvents(result, at), ...advanceRenewal(renewal, remaining, at), { type, node, at });
 }
 
 /**
@@ -241,14 +247,14 @@ function startGeneration(
   });
   return accept(
     { type: 'GenerationStarted', generation: command.generation, from, dead, authorities, at },
-    ...roleEvents(roles, at),
+    ...toRoleEvents(roles, at),
     ...dropped.map(({ node, role }): ClusterEvent => {
       return { type: role === 'witness' ? 'WitnessRemoved' : 'GatewayRemoved', node, at };
     }),
   );
 }
 
-function roleEvents(changes: readonly RoleChange[], at: Instant): ClusterEvent[] {
+function toRoleEvents(changes: readonly RoleChange[], at: Instant): ClusterEvent[] {
   return changes.map(({ node, role }) => ({ type: 'GatewayRoleChanged', node, role, at }));
 }
 
@@ -257,20 +263,20 @@ function withMemberChanged(
   node: string,
   change: Partial<ClusterMemberState>,
 ): Cluster {
-  const members = cluster.members.map((m) => (m.node === node ? { ...m, ...change } : m));
+  const members = cluster.members.map((member) => (member.node === node ? { ...member, ...change } : member));
   return { ...cluster, members };
 }
 
-function factsOf(source: MemberFacts): MemberFacts {
+function pickMemberDetails(source: MemberDetails): MemberDetails {
   const { node, name, publicKey, nodeKey } = source;
-  return { node, name, publicKey, nodeKey, ...addressesOf(source) };
+  return { node, name, publicKey, nodeKey, ...pickAddresses(source) };
 }
 
-function addressesOf({ site, peerAddress, etcdClient, etcdPeer }: MemberAddresses): MemberAddresses {
+function pickAddresses({ site, peerAddress, etcdClient, etcdPeer }: MemberAddresses): MemberAddresses {
   return { site, peerAddress, etcdClient, etcdPeer };
 }
 
-function sameAddresses(a: MemberAddresses, b: MemberAddresses): boolean {
+function hasSameAddresses(a: MemberAddresses, b: MemberAddresses): boolean {
   return (
     a.site === b.site &&
     a.peerAddress === b.peerAddress &&

@@ -1,14 +1,14 @@
-/** What a site does when it is cut off from the others and can make no second copy. The choice is a value of `spool.shadow`. */
+/** What a site does when it is cut off from the others and cannot make a shadow copy. Stored as `spool.shadow`. */
 import type { GatewayRole } from './gateway-role.ts';
 
 export const CUT_OFF_CHOICES = ['accept', 'defer'] as const;
 export type CutOffChoice = (typeof CUT_OFF_CHOICES)[number];
 
 /** The shared setting that records the choice. */
-export const settingFor = (choice: CutOffChoice) =>
+export const cutOffSetting = (choice: CutOffChoice) =>
   ({ scope: 'cluster', name: 'spool.shadow', value: choice === 'accept' ? 'prefer' : 'require' }) as const;
 
 /** A witness processes no mail, so its site does not count. */
-export const hasSeveralSites = (
+export const hasMultipleSites = (
   members: readonly { readonly site: string; readonly role: GatewayRole }[],
 ): boolean => new Set(members.filter(({ role }) => role !== 'witness').map(({ site }) => site)).size > 1;

@@ -11,11 +11,11 @@ import type { GatewayRole } from './gateway-role.ts';
 import { rolesAfterRemoval, type VoterRefusal } from './voters.ts';
 
 /** `empty`: it stays a member but accepts no mail. `out`: it is removed once it is drained. */
-export type DepartureAim = 'empty' | 'out';
+export type DepartureGoal = 'empty' | 'out';
 
 export interface Departure {
   readonly node: string;
-  readonly aim: DepartureAim;
+  readonly aim: DepartureGoal;
   /** Allows three voters to shrink to one voter and a standby if no member can take over the vote. */
   readonly toPair: boolean;
   /** The start time, which distinguishes it from earlier departures of the same gateway. */
@@ -25,7 +25,7 @@ export interface Departure {
 }
 
 export type DepartureCommand = Timed<
-  | { type: 'BeginDeparture'; node: string; aim: DepartureAim; toPair: boolean }
+  | { type: 'BeginDeparture'; node: string; aim: DepartureGoal; toPair: boolean }
   | { type: 'CallOffDeparture'; node: string }
   | {
       type: 'GiveUpDeparture';
@@ -37,7 +37,7 @@ export type DepartureCommand = Timed<
 >;
 
 export type DepartureEvent = Timed<
-  | { type: 'DepartureBegun'; node: string; aim: DepartureAim; toPair: boolean }
+  | { type: 'DepartureBegun'; node: string; aim: DepartureGoal; toPair: boolean }
   | { type: 'DepartureCalledOff'; node: string }
   | { type: 'DepartureGivenUp'; node: string; why: string }
 >;
@@ -61,7 +61,7 @@ export function decideDeparture(
     case 'CallOffDeparture':
       return departure?.node === node ? accept({ type: 'DepartureCalledOff', node, at }) : accept();
     case 'GiveUpDeparture':
-      if (!isInProgress(departure, node, command.begun)) return accept();
+      if (!isDepartureInProgress(departure, node, command.begun)) return accept();
       return accept({ type: 'DepartureGivenUp', node, why: command.why, at });
   }
 }
@@ -80,17 +80,18 @@ function begin(
     if (aim === 'empty' || (departure.aim === 'out' && departure.toPair === toPair)) return accept();
   }
   const isLast = !members.some((member) => member !== leaving && member.role !== 'witness');
-  const roles = aim === 'out' ? rolesAfterRemoval(members, leaving, toPair) : isLast ? 'last-gateway' : [];
+  if (aim !== 'out' && isLast) return refuse('last-gateway');
+  const roles = aim === 'out' ? rolesAfterRemoval(members, leaving, toPair) : [];
   if (typeof roles === 'string') return refuse(roles);
   return accept({ type: 'DepartureBegun', node, aim, toPair, at });
 }
 
-export function isInProgress(
+export function isDepartureInProgress(
   departure: Departure | null,
   node: string,
-  started: Instant,
+  begunAt: Instant,
 ): departure is Departure {
-  return departure?.node === node && departure.at === started && departure.givenUp === '';
+  return departure?.node === node && departure.at === begunAt && departure.givenUp === '';
 }
 
 export function evolveDeparture(departure: Departure | null, event: DepartureEvent): Departure | null {

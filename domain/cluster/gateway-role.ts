@@ -7,5 +7,5 @@
 export type GatewayRole = 'voter' | 'gateway' | 'standby' | 'witness';
 
 /** Whether the member counts towards etcd's majority. */
-export const votes = ({ role }: { readonly role: GatewayRole }): boolean =>
+export const isVoting = ({ role }: { readonly role: GatewayRole }): boolean =>
   role === 'voter' || role === 'witness';

@@ -65,7 +65,7 @@ export type KeyStoreRefusal = 'already-lives-there' | 'not-ready';
 
 export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreState, KeyStoreRefusal> = {
   zero: { home: 'software', move: null, moves: 0, tokens: [] },
-  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 }, // legacy name
+  schemas: { GatewayTokenTold: 1, ClusterKeyMoveBegun: 1, ClusterKeyMoved: 1 },
 
   decide(command, state) {
     const { at } = command;
@@ -73,13 +73,13 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
       case 'TellToken': {
         const { node, token, wrappingKey, lacks } = command;
         const trusts = [...command.trusts].sort();
-        const published = state.tokens.find((one) => one.node === node);
-        const isKnown =
+        const published = state.tokens.find((entry) => entry.node === node);
+        const isUnchanged =
           published?.token === token &&
           published.wrappingKey === wrappingKey &&
-          sameNames(published.trusts, trusts) &&
+          hasSameNames(published.trusts, trusts) &&
           published.lacks?.mechanism === lacks?.mechanism;
-        return isKnown
+        return isUnchanged
           ? accept()
           : accept({
               type: 'GatewayTokenTold',
@@ -95,7 +95,8 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
         const { to, gateways } = command;
         if (state.move?.to === to) return accept();
         if (state.move === null && state.home === to) return refuse('already-lives-there');
-        if (to === 'token' && missingForTokens(state, gateways).length > 0) return refuse('not-ready');
+        if (to === 'token' && findUnmetTokenPrerequisites(state, gateways).length > 0)
+          return refuse('not-ready');
         return accept({ type: 'ClusterKeyMoveBegun', number: state.moves + 1, to, at });
       }
       case 'EndKeyMove': {
@@ -110,11 +111,15 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
     switch (event.type) {
       case 'GatewayTokenTold': {
         const { node, token, wrappingKey, trusts, lacks } = event;
-        const isSameKey = state.tokens.some((one) => one.node === node && one.wrappingKey === wrappingKey);
+        const isSameKey = state.tokens.some(
+          (entry) => entry.node === node && entry.wrappingKey === wrappingKey,
+        );
         const others = state.tokens
-          .filter((one) => one.node !== node)
+          .filter((entry) => entry.node !== node)
           // Trust in a gateway's old wrapping key does not carry over to a new one.
-          .map((one) => (isSameKey ? one : { ...one, trusts: one.trusts.filter((name) => name !== node) }));
+          .map((entry) =>
+            isSameKey ? entry : { ...entry, trusts: entry.trusts.filter((name) => name !== node) },
+          );
         return {
           ...state,
           tokens: [...others, { node, token, wrappingKey, trusts, ...(lacks && { lacks }) }],
@@ -131,22 +136,22 @@ export const keyStoreDecider: Decider<KeyStoreCommand, KeyStoreEvent, KeyStoreSt
 };
 
 /** An unmet prerequisite for storing the key in tokens. */
-export type MissingForTokens =
+export type TokenPrerequisite =
   | { readonly node: string; readonly missing: 'token' }
   | { readonly node: string; readonly missing: 'mechanism'; readonly mechanism: string }
   /** The security officer of this gateway's token has not marked the key of `of` as trusted. */
   | { readonly node: string; readonly missing: 'trust'; readonly of: string };
 
-export function missingForTokens(
+export function findUnmetTokenPrerequisites(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
-): MissingForTokens[] {
+): TokenPrerequisite[] {
   const published = new Map(tokens.map((token) => [token.node, token]));
-  return gateways.flatMap((node): MissingForTokens[] => {
+  return gateways.flatMap((node): TokenPrerequisite[] => {
     const token = published.get(node);
     if (!token) return [{ node, missing: 'token' }];
     const others = gateways
-      .flatMap((of) => published.get(of) ?? [])
+      .flatMap((otherNode) => published.get(otherNode) ?? [])
       .filter((other) => !isSameToken(token, other));
     const { lacks } = token;
     if (lacks && (lacks.to === 'seal' || others.length > 0))
@@ -169,16 +174,16 @@ export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
   a.token === b.token && a.wrappingKey === b.wrappingKey;
 
 /** Tokens that only removed gateways used and that the token of `node` still trusts. */
-export function surplusTrust(
+export function findStaleTokenTrust(
   { tokens }: Pick<KeyStoreState, 'tokens'>,
   gateways: readonly string[],
 ): { readonly node: string; readonly of: GatewayToken }[] {
   const memberTokens = tokens.filter(({ node }) => gateways.includes(node));
   const orphanedTokens = tokens.filter(
-    ({ wrappingKey }) => !memberTokens.some((one) => one.wrappingKey === wrappingKey),
+    ({ wrappingKey }) => !memberTokens.some((entry) => entry.wrappingKey === wrappingKey),
   );
   return memberTokens.flatMap(({ node, trusts }) =>
-    orphanedTokens.filter((of) => trusts.includes(of.node)).map((of) => ({ node, of })),
+    orphanedTokens.filter((orphan) => trusts.includes(orphan.node)).map((orphan) => ({ node, of: orphan })),
   );
 }
 
@@ -189,5 +194,5 @@ export function surplusTrust(
 export const secretsVersion = ({ moves }: Pick<KeyStoreState, 'moves'>, removals: number): number =>
   moves + removals;
 
-const sameNames = (a: readonly string[], b: readonly string[]): boolean =>
+const hasSameNames = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((name, index) => name === b[index]);

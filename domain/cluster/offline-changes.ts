@@ -11,13 +11,13 @@ export const OFFLINE_LOG_FORMAT = 4;
 export const offlineStream = (gateway: string): string => `offline/${gateway}`;
 
 /** The reason of an event that was made offline. */
-export const madeOffline = (gateway: string, reason: string): string =>
+export const formatOfflineReason = (gateway: string, reason: string): string =>
   `made offline on ${gateway}${reason === '' ? '' : `: ${reason}`}`;
 
 export type OfflineChangesMerged = Timed<{
   type: 'OfflineChangesMerged';
   gateway: string;
-  /** The last log position that the gateway had seen, in decimal. Its decisions in the meantime name this position. */
+  /** The last log position that the gateway had seen, in decimal. Its offline changes refer to this position. */
   base: string;
   changes: number;
 }>;
@@ -25,6 +25,6 @@ export type OfflineChangesMerged = Timed<{
 export const offlineMergeDecider: Decider<OfflineChangesMerged, OfflineChangesMerged, null> = {
   zero: null,
   schemas: { OfflineChangesMerged: 1 },
-  decide: (merged) => accept(merged),
+  decide: (event) => accept(event),
   evolve: () => null,
 };

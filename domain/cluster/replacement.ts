@@ -52,7 +52,7 @@ export const replacementDecider: Decider<
       if (!running || (command.node !== null && command.node !== running.node)) return accept();
       return accept({ type: 'ReplacementEnded', node: running.node, at: command.at });
     }
-    if (running === null) return accept({ type: 'ReplacementBegun', ...replacementFields(command) });
+    if (running === null) return accept({ type: 'ReplacementBegun', ...pickReplacementFields(command) });
     if (running.node !== command.node) return refuse('another-replacement');
     // A repeated request continues the replacement, and may change `withoutDrain`.
     const { withoutDrain, at } = command;
@@ -60,9 +60,17 @@ export const replacementDecider: Decider<
     return accept({ type: 'ReplacementBegun', ...running, withoutDrain, at });
   },
 
-  evolve: (_, event) => (event.type === 'ReplacementBegun' ? replacementFields(event) : null),
+  evolve: (_, event) => (event.type === 'ReplacementBegun' ? pickReplacementFields(event) : null),
 };
 
-function replacementFields({ node, name, role, voters, known, withoutDrain, at }: Replacement): Replacement {
+function pickReplacementFields({
+  node,
+  name,
+  role,
+  voters,
+  known,
+  withoutDrain,
+  at,
+}: Replacement): Replacement {
   return { node, name, role, voters, known, withoutDrain: withoutDrain ?? null, at };
 }

@@ -32,7 +32,7 @@ export function decideSwitchover(
 ): Decision<RoleChanged, SwitchoverRefusal> {
   const { at } = command;
   const node = command.type === 'BeginSwitchover' ? command.to : command.standby;
-  const member = members.find((one) => one.node === node);
+  const member = members.find((candidate) => candidate.node === node);
   if (!member) return refuse('unknown-member');
   if (command.type === 'EndSwitchover')
     return isSwitchingOver(members)

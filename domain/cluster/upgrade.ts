@@ -38,8 +38,8 @@ interface UpgradeRequest {
   readonly version: string;
   /** In upgrade order. */
   readonly gateways: readonly UpgradedGateway[];
-  /** How long a gateway may be unresponsive or unhealthy in one step. */
-  readonly patienceMs: number; // legacy name
+  /** The step timeout: how long a gateway may be unresponsive or unhealthy in one step. */
+  readonly patienceMs: number;
   /** No gateway hands over its messages. */
   readonly withoutDrain: boolean;
 }
@@ -81,17 +81,17 @@ export type UpgradeEvent = Timed<
 export type UpgradeRefusal = 'another-upgrade' | 'no-upgrade' | 'nothing-to-upgrade';
 
 /** The gateway whose turn it is, even while the upgrade is stopped; null if none is in progress. */
-export const currentGatewayOf = (upgrade: Upgrade | null): UpgradedGateway | null =>
+export const getUpgradingGateway = (upgrade: Upgrade | null): UpgradedGateway | null =>
   upgrade?.state === 'running' || upgrade?.state === 'stopped'
     ? (upgrade.gateways[upgrade.done] ?? null)
     : null;
 
 /** A gateway whose upgrade failed stays drained, because it cannot be trusted with mail. */
-export const keepsDrained = (upgrade: Upgrade | null, node: string): boolean =>
-  currentGatewayOf(upgrade)?.node === node && upgrade?.step !== 'wait' && upgrade?.step !== 'accept';
+export const shouldStayDrained = (upgrade: Upgrade | null, node: string): boolean =>
+  getUpgradingGateway(upgrade)?.node === node && upgrade?.step !== 'wait' && upgrade?.step !== 'accept';
 
-/** The step to resume at. What the previous step established may no longer hold by the time an operator resumes. */
-const RESUMED_AT: Readonly<Record<UpgradeStep, UpgradeStep>> = {
+/** The step to resume at. The previous step's result may be stale by the time an operator resumes. */
+const RESUME_STEP: Readonly<Record<UpgradeStep, UpgradeStep>> = {
   wait: 'wait',
   drain: 'wait',
   install: 'drain',
@@ -113,15 +113,15 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
 
   decide(command, upgrade) {
     const { at } = command;
-    const current = currentGatewayOf(upgrade);
+    const current = getUpgradingGateway(upgrade);
     if (command.type === 'BeginUpgrade') {
-      const { version, gateways, patienceMs, withoutDrain } = command; // legacy name
+      const { version, gateways, patienceMs, withoutDrain } = command;
       if (current !== null)
         return upgrade?.state === 'running' && upgrade.version === version
           ? accept()
           : refuse('another-upgrade');
       if (gateways.length === 0) return refuse('nothing-to-upgrade');
-      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at }); // legacy name
+      return accept({ type: 'UpgradeBegun', version, gateways, patienceMs, withoutDrain, at });
     }
     if (upgrade === null || current === null)
       return command.type === 'ResumeUpgrade' ? refuse('no-upgrade') : accept();
@@ -134,7 +134,7 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
         const step = UPGRADE_STEPS[UPGRADE_STEPS.indexOf(upgrade.step) + 1];
         if (step) return accept({ type: 'UpgradeStepBegun', name, step, way: command.way, at });
         const upgraded = { type: 'GatewayUpgraded', name, version: upgrade.version, at } as const;
-        return accept(upgraded, ...completed(upgrade.gateways.length - upgrade.done - 1, at));
+        return accept(upgraded, ...completionEvents(upgrade.gateways.length - upgrade.done - 1, at));
       }
       case 'StopUpgrade':
         return accept({ type: 'UpgradeStopped', name, step: upgrade.step, cause: command.cause, at });
@@ -144,10 +144,10 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
         const gateways = upgrade.gateways.filter(
           ({ node }, index) => index < upgrade.done || members.includes(node),
         );
-        const step = members.includes(current.node) ? RESUMED_AT[upgrade.step] : 'wait';
+        const step = members.includes(current.node) ? RESUME_STEP[upgrade.step] : 'wait';
         const withoutDrain = upgrade.withoutDrain || command.withoutDrain;
         const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
-        return accept(resumed, ...completed(gateways.length - upgrade.done, at));
+        return accept(resumed, ...completionEvents(gateways.length - upgrade.done, at));
       }
       case 'CallOffUpgrade':
         return accept({ type: 'UpgradeEnded', end: 'called-off', at });
@@ -157,29 +157,29 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
   evolve(upgrade, event) {
     const nextRevision = { revision: (upgrade?.revision ?? 0) + 1, at: event.at };
     if (event.type === 'UpgradeBegun') {
-      const { version, gateways, patienceMs, withoutDrain } = event; // legacy name
-      const request = { version, gateways, patienceMs, withoutDrain }; // legacy name
+      const { version, gateways, patienceMs, withoutDrain } = event;
+      const request = { version, gateways, patienceMs, withoutDrain };
       return { ...request, state: 'running', done: 0, step: 'wait', way: null, cause: '', ...nextRevision };
     }
     if (upgrade === null) return null;
-    const before = { ...upgrade, ...nextRevision };
+    const next = { ...upgrade, ...nextRevision };
     switch (event.type) {
       case 'UpgradeStepBegun':
-        return { ...before, step: event.step, way: event.way };
+        return { ...next, step: event.step, way: event.way };
       case 'GatewayUpgraded':
-        return { ...before, done: upgrade.done + 1, step: 'wait', way: null };
+        return { ...next, done: upgrade.done + 1, step: 'wait', way: null };
       case 'UpgradeStopped':
-        return { ...before, state: 'stopped', cause: event.cause };
+        return { ...next, state: 'stopped', cause: event.cause };
       case 'UpgradeResumed': {
         const { gateways, step, withoutDrain } = event;
         const way = step === 'wait' ? null : upgrade.way;
-        return { ...before, state: 'running', cause: '', gateways, step, way, withoutDrain };
+        return { ...next, state: 'running', cause: '', gateways, step, way, withoutDrain };
       }
       case 'UpgradeEnded':
-        return { ...before, state: event.end };
+        return { ...next, state: event.end };
     }
   },
 };
 
-const completed = (remaining: number, at: Instant): UpgradeEvent[] =>
+const completionEvents = (remaining: number, at: Instant): UpgradeEvent[] =>
   remaining === 0 ? [{ type: 'UpgradeEnded', end: 'complete', at }] : [];

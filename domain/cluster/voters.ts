@@ -4,7 +4,7 @@
  * A witness votes but processes no mail. A second gateway is a standby (a non-voting synchronous replica) until a third member
  * joins, and then all three vote. Further gateways only follow, unless the operator asks for five voters.
  */
-import { type GatewayRole, votes } from './gateway-role.ts';
+import { type GatewayRole, isVoting } from './gateway-role.ts';
 
 export interface RoleChange {
   readonly node: string;
@@ -26,35 +26,35 @@ interface Member {
 }
 
 const VOTERS_MAX = 5;
-const VOTERS_USUAL = 3;
+const VOTERS_DEFAULT = 3;
 
 /** The new member's role, and the resulting role changes for the others. */
 export function rolesAfterAdmission(
   members: readonly Member[],
   request: GatewayRole | 'auto',
 ): { readonly role: GatewayRole; readonly changes: readonly RoleChange[] } | VoterRefusal {
-  const voters = members.filter(votes).length;
-  const others = members.filter((member) => !votes(member));
-  const first = others[0];
+  const voters = members.filter(isVoting).length;
+  const nonVoters = members.filter((member) => !isVoting(member));
+  const first = nonVoters[0];
   if (request === 'gateway') return { role: 'gateway', changes: [] };
   if (request === 'standby') {
-    const needed = voters === 1 && !others.some(({ role }) => role === 'standby');
-    return needed ? { role: 'standby', changes: [] } : 'no-standby-needed';
+    const isNeeded = voters === 1 && !nonVoters.some(({ role }) => role === 'standby');
+    return isNeeded ? { role: 'standby', changes: [] } : 'no-standby-needed';
   }
   if (request === 'auto') {
-    if (voters >= VOTERS_USUAL) return { role: 'gateway', changes: [] };
+    if (voters >= VOTERS_DEFAULT) return { role: 'gateway', changes: [] };
     if (!first) return { role: 'standby', changes: [] };
   }
   const role = request === 'witness' ? 'witness' : 'voter';
   if (voters >= VOTERS_MAX) return 'too-many-voters';
   // Voters are added in twos: the new member and the first non-voter.
   if (!first) return voters === 1 ? 'two-voters' : 'even-voters';
-  return { role, changes: promotion(others, first) };
+  return { role, changes: promote(nonVoters, first) };
 }
 
 /** Promotes one member to voter. Any other standby is no longer needed and becomes an ordinary gateway. */
-function promotion(others: readonly Member[], promoted: Member): RoleChange[] {
-  const formerStandbys = others.filter(({ node, role }) => role === 'standby' && node !== promoted.node);
+function promote(nonVoters: readonly Member[], promoted: Member): RoleChange[] {
+  const formerStandbys = nonVoters.filter(({ node, role }) => role === 'standby' && node !== promoted.node);
   return [
     { node: promoted.node, role: 'voter' },
     ...formerStandbys.map(({ node }): RoleChange => ({ node, role: 'gateway' })),
@@ -67,24 +67,25 @@ export function rolesAfterRemoval(
   leaving: Member,
   toPair: boolean,
 ): readonly RoleChange[] | VoterRefusal {
-  const staying = members.filter(({ node }) => node !== leaving.node);
-  if (!staying.some(({ role }) => role !== 'witness')) return 'last-gateway';
-  if (!votes(leaving)) return leaving.role === 'standby' ? nextStandby(staying) : [];
-  const voters = staying.filter(votes);
-  const replacement = staying.find((member) => !votes(member));
+  const remaining = members.filter(({ node }) => node !== leaving.node);
+  if (!remaining.some(({ role }) => role !== 'witness')) return 'last-gateway';
+  if (!isVoting(leaving)) return leaving.role === 'standby' ? chooseNextStandby(remaining) : [];
+  const voters = remaining.filter(isVoting);
+  const replacement = remaining.find((member) => !isVoting(member));
   // A new voter must copy etcd's data from an existing one.
   if (replacement && voters.length === 0) return 'only-voter';
   if (replacement) return [{ node: replacement.node, role: 'voter' }];
   if (voters.length === 0) return 'last-gateway';
-  if (voters.length === VOTERS_MAX - 1) return reduceVoters(voters, VOTERS_USUAL);
+  if (voters.length === VOTERS_MAX - 1) return reduceVoters(voters, VOTERS_DEFAULT);
   if (!toPair) return 'three-to-two';
   if (voters.some(({ role }) => role === 'witness')) return 'three-to-two'; // A pair has no witness, so the witness must be removed first.
   return reduceVoters(voters, 1);
 }
 
 /** A single voter needs a standby, which receives every change before it is acknowledged. */
-function nextStandby(staying: readonly Member[]): RoleChange[] {
-  const next = staying.filter(votes).length === 1 ? staying.find((member) => !votes(member)) : undefined;
+function chooseNextStandby(remaining: readonly Member[]): RoleChange[] {
+  const next =
+    remaining.filter(isVoting).length === 1 ? remaining.find((member) => !isVoting(member)) : undefined;
   return next ? [{ node: next.node, role: 'standby' }] : [];
 }
 

@@ -67,8 +67,8 @@ export function decodeEvent<Event extends Typed>(
   stored: EncodedEvent,
 ): Event {
   const schemas: Readonly<Record<string, number>> = decider.schemas;
-  const known = Object.hasOwn(schemas, stored.kind) ? schemas[stored.kind] : undefined;
-  if (known === undefined || stored.schema > known) {
+  const maxSchema = Object.hasOwn(schemas, stored.kind) ? schemas[stored.kind] : undefined;
+  if (maxSchema === undefined || stored.schema > maxSchema) {
     throw new EventFormatError(`event ${stored.kind}, schema ${stored.schema}, is not known here`);
   }
   // The cast is safe: the log is chained and signed, and its payloads were typed when written.

@@ -5,4 +5,4 @@ export type Language = (typeof LANGUAGES)[number];
 export const isLanguage = (value: unknown): value is Language => LANGUAGES.includes(value as Language);
 
 /** The locale for dates and times. */
-export const localeOf = (language: Language): string => (language === 'en' ? 'en-GB' : language);
+export const toLocale = (language: Language): string => (language === 'en' ? 'en-GB' : language);

@@ -123,7 +123,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
 export const LOG_FORMAT = FORMATS.length;
 
 /** The format that introduced a form, or null if no format lists it. */
-export function formatOf({
+export function findLogFormat({
   kind,
   schema,
 }: {
@@ -131,7 +131,7 @@ export function formatOf({
   readonly schema: number;
 }): number | null {
   const form = schema === 1 ? kind : `${kind}:${schema}`;
-  const index = FORMATS.findIndex((known) => known.has(form));
+  const index = FORMATS.findIndex((format) => format.has(form));
   return index === -1 ? null : index + 1;
 }
 
@@ -146,8 +146,8 @@ export type LogFormatRaised = Timed<{
 /** The state is the log's current format, which never decreases. */
 export const logFormatDecider: Decider<RaiseLogFormat, LogFormatRaised, number> = {
   zero: 1,
-  decide: ({ format, at }, reached) =>
-    format > reached ? accept({ type: 'LogFormatRaised', format, at }) : accept(),
+  decide: ({ format, at }, current) =>
+    format > current ? accept({ type: 'LogFormatRaised', format, at }) : accept(),
   evolve: (_, { format }) => format,
   schemas: { LogFormatRaised: 1 },
 };

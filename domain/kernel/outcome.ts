@@ -66,6 +66,6 @@ export const failed = (name: FailureName, detail: string): Failure => ({ kind: '
 
 /** For example `5.7.3`. */
 export function enhancedCode(name: FailureName): string {
-  const row = FAILURES[name];
-  return `${row.permanent ? 5 : 4}.${row.code}`;
+  const failure = FAILURES[name];
+  return `${failure.permanent ? 5 : 4}.${failure.code}`;
 }

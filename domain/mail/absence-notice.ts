@@ -1,15 +1,15 @@
 /** Recognises the text of an out-of-office reply: it is short, says that its author is away, and quotes nothing. Pure. */
-import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
+import { extractHtmlText } from '#domain/formats/html/html-tokens.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { firstTexts, isHtml, textOfPart } from './text-parts.ts';
+import { decodeTextPart, findOpeningTexts, isHtml } from './text-parts.ts';
 
 /** Leaves room for two languages, a signature and a disclaimer. */
 const TEXT_CHARS_MAX = 3000;
 /** Outlook wraps a few lines in tens of kilobytes of styles. */
 const PART_BYTES_MAX = 128 * 1024;
 
-/** In the first person, because a patient can be absent too. */
+/** First-person phrases only, so that a message about someone else's absence does not match. */
 const ABSENCE_PHRASES = [
   /\bout of (?:the |my )?office\b/i,
   /\b(?:I am|I['’]m|I will be|I['’]ll be) (?:\w+ly )?(?:away|absent|back|unavailable|not (?:available|in the office)|travell?ing|on (?:\w+ )?(?:leave|holiday|vacation))\b/i,
@@ -18,7 +18,7 @@ const ABSENCE_PHRASES = [
   /\bje (?:suis|serai)\b[^.]{0,40}(?:absent|en congé|en vacances|de retour|en déplacement)/i,
 ];
 
-const QUOTATION_SIGNS = [
+const QUOTATION_PATTERNS = [
   /^[ \t]*>/m,
   /^[ \t]*(?:from|von|van|de|subject|betreff|onderwerp|objet) ?:/im,
   /\b(?:wrote|schrieb|schreef|écrit|geschrieben)\b.{0,100}:/i,
@@ -26,24 +26,24 @@ const QUOTATION_SIGNS = [
 ];
 
 /** Returns the notice as plain text, or null if the message is anything else. */
-export function absenceNoticeOf(octets: Octets, root: MimeEntity): string | null {
-  const parts = firstTexts(octets, root);
+export function extractAbsenceNotice(octets: Octets, root: MimeEntity): string | null {
+  const parts = findOpeningTexts(octets, root);
   const part = parts.find((candidate) => !isHtml(candidate)) ?? parts[0];
   if (!part || part.end - part.bodyStart > PART_BYTES_MAX) return null;
-  const source = textOfPart(octets, part);
+  const source = decodeTextPart(octets, part);
   if (source === null) return null;
-  const text = (isHtml(part) ? plainText(source) : source).trim();
-  if (text.length > TEXT_CHARS_MAX || QUOTATION_SIGNS.some((sign) => sign.test(text))) return null;
+  const text = (isHtml(part) ? htmlToPlainText(source) : source).trim();
+  if (text.length > TEXT_CHARS_MAX || QUOTATION_PATTERNS.some((pattern) => pattern.test(text))) return null;
   const line = text.replace(/\s+/g, ' ');
   return ABSENCE_PHRASES.some((phrase) => phrase.test(line)) ? text : null;
 }
 
-function plainText(html: string): string {
+function htmlToPlainText(html: string): string {
   const marked = html
     .replace(/\s+/g, ' ')
     .replace(/<(?=br\b|\/(?:p|div|tr|li)>)/gi, '\n<')
     .replace(/<(?=blockquote\b)/gi, '\n&gt; <');
-  return textOfHtml(marked)
+  return extractHtmlText(marked)
     .split('\n')
     .map((line) => line.trim())
     .join('\n')

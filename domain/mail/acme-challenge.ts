@@ -5,12 +5,12 @@
 import { Buffer } from 'node:buffer';
 import {
   addressField,
-  dateText,
   firstValue,
+  formatHeaderDate,
   type Header,
   structuredField,
 } from '#domain/formats/mime/header.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { referenceFields } from './dsn.ts';
 
@@ -20,14 +20,14 @@ const TOKEN_CHARACTERS_MIN = 22; // 128 bits.
  * The first part of the token, or null if the message is not a challenge (a reply to one is not). §3.1 requires
  * `Auto-Submitted`, but some CAs omit it.
  */
-export function challengeToken(header: Header): string | null {
+export function parseChallengeToken(header: Header): string | null {
   if (!/^auto-generated\b/i.test(firstValue(header, 'auto-submitted') ?? 'auto-generated')) return null;
-  const [, written] = /^ACME:\s+(.+)$/s.exec(subjectOf(header)) ?? [];
-  const token = written?.replace(/\s/g, '').replace(/=+$/, '') ?? '';
+  const [, rawToken] = /^ACME:\s+(.+)$/s.exec(decodeSubject(header)) ?? [];
+  const token = rawToken?.replace(/\s/g, '').replace(/=+$/, '') ?? '';
   return token.length >= TOKEN_CHARACTERS_MIN && /^[\w-]+$/.test(token) ? token : null;
 }
 
-interface ResponseFacts {
+interface ResponseInput {
   /** The header of the challenge. */
   readonly original: Header;
   /** The address that received the challenge. */
@@ -39,14 +39,14 @@ interface ResponseFacts {
 }
 
 /** Plain ASCII, because some CAs read the text without decoding it. */
-export function challengeResponse(facts: ResponseFacts): Uint8Array[] {
-  const { original, from, to, response, nowMs, messageId } = facts;
+export function buildChallengeResponse(input: ResponseInput): Uint8Array[] {
+  const { original, from, to, response, nowMs, messageId } = input;
   const text = ['-----BEGIN ACME RESPONSE-----', response, '-----END ACME RESPONSE-----', ''];
   return [
-    structuredField('Date', dateText(nowMs)),
+    structuredField('Date', formatHeaderDate(nowMs)),
     addressField('From', from),
     addressField('To', to),
-    structuredField('Subject', `Re: ACME: ${challengeToken(original)}`),
+    structuredField('Subject', `Re: ACME: ${parseChallengeToken(original)}`),
     structuredField('Message-ID', messageId),
     ...referenceFields(original),
     structuredField('Auto-Submitted', 'auto-replied'),
@@ -54,5 +54,5 @@ export function challengeResponse(facts: ResponseFacts): Uint8Array[] {
     structuredField('Content-Type', 'text/plain; charset=us-ascii'),
     structuredField('Content-Transfer-Encoding', '7bit'),
     asciiBytes(`\r\n${text.join('\r\n')}`),
-  ].map((piece) => Buffer.from(piece));
+  ].map((chunk) => Buffer.from(chunk));
 }

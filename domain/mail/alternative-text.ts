@@ -1,9 +1,9 @@
 /** Checks whether a message's HTML has exactly the same characters as its plain text, ignoring white space and formatting. */
 
-import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
+import { extractHtmlText } from '#domain/formats/html/html-tokens.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
@@ -11,14 +11,14 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 const OCTETS_MAX = 4 * 1024 * 1024;
 
 /** False when it cannot be determined. */
-export function sameText(octets: Octets, text: MimeEntity, html: MimeEntity): boolean {
+export function isHtmlSameAsText(octets: Octets, text: MimeEntity, html: MimeEntity): boolean {
   if (Math.max(text.end - text.bodyStart, html.end - html.bodyStart) > OCTETS_MAX) return false;
   const [plain, markup] = [text, html].map((part) => {
     const charset = part.contentType.parameters.get('charset') ?? 'utf-8';
-    return decodeCharset(charset, gather(decodedBody(octets, part)));
+    return decodeCharset(charset, concatChunks(decodedBody(octets, part)));
   });
   if (plain == null || markup == null) return false;
-  return withoutBlanks(textOfHtml(markup)) === withoutBlanks(plain);
+  return stripWhitespace(extractHtmlText(markup)) === stripWhitespace(plain);
 }
 
-const withoutBlanks = (text: string): string => text.replace(/[\s\u200b\ufeff]+/g, '');
+const stripWhitespace = (text: string): string => text.replace(/[\s\u200b\ufeff]+/g, '');

@@ -1,6 +1,6 @@
 /** Reads what a message's header claims about its author and how it got here. */
 
-import { addressListIn, parseFrom } from '#domain/formats/address/address-list.ts';
+import { parseAddressField, parseFrom } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
@@ -10,25 +10,25 @@ import { isAutomatic } from './notice.ts';
 
 const ADDRESSED_TO_MAX = 100; // Enough to find the internal user among them.
 
-export function claimOf(entity: MimeEntity, { sender }: Pick<Envelope, 'sender'>): AuthorClaim {
+export function parseAuthorClaim(entity: MimeEntity, { sender }: Pick<Envelope, 'sender'>): AuthorClaim {
   const { header } = entity;
   const from = parseFrom(header.fields);
-  const [sentBy, ...more] = addressesIn(header, ['sender']);
+  const [sentBy, ...extraSenders] = getHeaderAddresses(header, ['sender']);
   return {
     from: from.ok ? from.address.text : null,
-    sentBy: more.length === 0 ? (sentBy ?? null) : null,
+    sentBy: extraSenders.length === 0 ? (sentBy ?? null) : null,
     ...(sentBy !== undefined && hasCalendar(entity) && { hasCalendar: true }),
-    passedOn: wasForwarded(header),
+    isForwarded: wasForwarded(header),
     isBounce: sender === null && isBounce(entity),
-    addressedTo: addressesIn(header, ['resent-from', 'to', 'cc']).slice(0, ADDRESSED_TO_MAX),
+    addressedTo: getHeaderAddresses(header, ['resent-from', 'to', 'cc']).slice(0, ADDRESSED_TO_MAX),
   };
 }
 
 /** Canonical addresses. A field that cannot be parsed contributes none. */
-export function addressesIn(header: Header, names: readonly string[]): string[] {
+export function getHeaderAddresses(header: Header, names: readonly string[]): string[] {
   return names.flatMap((name) =>
     fieldsNamed(header, name).flatMap((field) => {
-      const list = addressListIn(field);
+      const list = parseAddressField(field);
       return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
     }),
   );

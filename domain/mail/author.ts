@@ -27,7 +27,7 @@ export interface AuthorClaim {
   /** It is a calendar message of any kind. */
   readonly hasCalendar?: boolean;
   /** The message originally came from outside. */
-  readonly passedOn: boolean;
+  readonly isForwarded: boolean;
   /** The message is a delivery report, which has no author. */
   readonly isBounce: boolean;
   /** The canonical recipient addresses in the header. */
@@ -35,10 +35,10 @@ export interface AuthorClaim {
 }
 
 /** The claim of a message that its author sent directly. */
-export const plainClaim = (from: string | null): AuthorClaim => ({
+export const directClaim = (from: string | null): AuthorClaim => ({
   from,
   sentBy: null,
-  passedOn: false,
+  isForwarded: false,
   isBounce: false,
   addressedTo: [],
 });
@@ -47,35 +47,41 @@ export interface LocalUsers {
   /** The address is in one of our mail domains. */
   isOurs(address: string): boolean;
   /** The address belongs to a licensed user. */
-  isPerson(address: string): boolean;
+  isUser(address: string): boolean;
 }
 
 export interface Author {
   /** Null if the author is not an internal user. */
   readonly address: string | null;
   /** The reason for a null address, for the trace; otherwise empty. */
-  readonly whyNot: Reason;
+  readonly missingReason: Reason;
 }
 
-const authoredBy = (address: string): Author => ({ address, whyNot: '' });
-const noAuthor = (whyNot: Reason): Author => ({ address: null, whyNot });
+const authoredBy = (address: string): Author => ({ address, missingReason: '' });
+const noAuthor = (missingReason: Reason): Author => ({ address: null, missingReason });
 
 /** Only for messages from inside. `mailFrom` is null for the null reverse-path. */
-export function authorOf(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
-  const author = claimedAuthor(claim, mailFrom, users);
+export function resolveAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
+  const author = resolveClaimedAuthor(claim, mailFrom, users);
   const { from, sentBy, hasCalendar } = claim;
   // A Sender outside our domains is a calendar service, such as Google's, that sends for the user in From.
-  if (!hasCalendar || from === null || sentBy === null || !users.isOurs(sentBy) || isSame(sentBy, from))
+  if (
+    !hasCalendar ||
+    from === null ||
+    sentBy === null ||
+    !users.isOurs(sentBy) ||
+    isSameAddress(sentBy, from)
+  )
     return author;
   if (author.address !== from) return author;
-  const isProven = mailFrom !== null && isSame(sentBy, mailFrom);
+  const isProven = mailFrom !== null && isSameAddress(sentBy, mailFrom);
   return isProven ? authoredBy(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
 }
 
-function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
-  const { from, sentBy, passedOn, isBounce } = claim;
+function resolveClaimedAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
+  const { from, sentBy, isForwarded, isBounce } = claim;
   if (isBounce) return noAuthor(reason('cause.deliveryReport'));
-  if (passedOn) return noAuthor(reason('cause.redirected'));
+  if (isForwarded) return noAuthor(reason('cause.redirected'));
   if (from !== null && !users.isOurs(from)) return noAuthor(reason('cause.externalFrom'));
   if (mailFrom === null) return from === null ? noAuthor(reason('cause.noSender')) : authoredBy(from);
   const isRewritten = isRewrittenSender(mailFrom);
@@ -84,11 +90,11 @@ function claimedAuthor(claim: AuthorClaim, mailFrom: string | null, users: Local
       ? authoredBy(mailFrom)
       : noAuthor(reason('cause.senderNotInternal'));
   }
-  if (isSame(from, mailFrom)) return authoredBy(from);
+  if (isSameAddress(from, mailFrom)) return authoredBy(from);
   if (isRewritten || !isInLocalDomain(mailFrom, users))
     return noAuthor(reason('cause.externalEnvelopeSender'));
-  if (!users.isPerson(mailFrom)) return authoredBy(from);
-  return sentBy !== null && isSame(sentBy, mailFrom) ? authoredBy(from) : authoredBy(mailFrom);
+  if (!users.isUser(mailFrom)) return authoredBy(from);
+  return sentBy !== null && isSameAddress(sentBy, mailFrom) ? authoredBy(from) : authoredBy(mailFrom);
 }
 
 /** An external sender whose message an internal user forwards to an address that the sender should not learn (RFC 3464 §4.2). */
@@ -98,7 +104,7 @@ export interface ExternalSender {
 }
 
 /** Null if reports about this message from inside go to an internal user or to nobody. */
-export function externalSenderOf(
+export function findExternalSender(
   claim: AuthorClaim,
   mailFrom: string | null,
   author: Author,
@@ -115,14 +121,14 @@ export function externalSenderOf(
  */
 export const isRewrittenSender = (address: string): boolean => /^(?:srs[01][=+-]|[^@]*\+srs=)/i.test(address);
 
-const isSame = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
+const isSameAddress = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
 
 /** Bounce addresses often have a host name of their own: `bounces.example.org`. */
 const isInLocalDomain = (address: string, users: LocalUsers): boolean =>
-  inParentDomains(address).some((item) => users.isOurs(item));
+  parentDomainAddresses(address).some((candidate) => users.isOurs(candidate));
 
 /** A placeholder address in the domain of `address` and in each of its parent domains, innermost first. */
-function inParentDomains(address: string): string[] {
+function parentDomainAddresses(address: string): string[] {
   const labels = domainOf(address).split('.');
   return labels.map((_, index) => `x@${labels.slice(index).join('.')}`);
 }
@@ -140,18 +146,18 @@ export function wasForwarded(header: Header): boolean {
  * may sign.
  *
  * MAIL FROM decides, even if it is an application's bounce address or was written by a redirecting mailbox. Otherwise
- * the header decides: the internal recipient of a forwarded external message, or From. `organisationOf` returns null
+ * the header decides: the internal recipient of a forwarded external message, or From. `findOrganisation` returns null
  * for external domains. The result is null if no internal address is involved.
  */
-export function organisationOfMail(
-  { from, passedOn, addressedTo }: Pick<AuthorClaim, 'from' | 'passedOn' | 'addressedTo'>,
+export function resolveMessageOrganisation(
+  { from, isForwarded, addressedTo }: Pick<AuthorClaim, 'from' | 'isForwarded' | 'addressedTo'>,
   mailFrom: string | null,
-  organisationOf: (address: string) => string | null,
+  findOrganisation: (address: string) => string | null,
 ): string | null {
-  const candidates = passedOn ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
-  for (const address of candidates.filter((item) => item !== null)) {
-    for (const placeholder of inParentDomains(address)) {
-      const found = organisationOf(placeholder);
+  const candidates = isForwarded ? [mailFrom, ...addressedTo, from] : [mailFrom, from, ...addressedTo];
+  for (const address of candidates.filter((candidate) => candidate !== null)) {
+    for (const placeholder of parentDomainAddresses(address)) {
+      const found = findOrganisation(placeholder);
       if (found !== null) return found;
     }
   }

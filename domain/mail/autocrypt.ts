@@ -12,7 +12,7 @@ const FIELD_BYTES_MAX = 10 * 1024;
 const LINE_CHARACTERS = 72; // With its leading space, a line stays within the 78 of RFC 5322 §2.1.1.
 
 /** Null if the key is too large or the address does not fit in an ASCII field. */
-export function autocryptField(address: string, minimalKey: Uint8Array): Uint8Array | null {
+export function buildAutocryptField(address: string, minimalKey: Uint8Array): Uint8Array | null {
   if (!isAscii(address) || /[;\s"]/.test(address)) return null;
   const base64 = Buffer.from(minimalKey).toString('base64');
   const lines = base64.match(new RegExp(`.{1,${LINE_CHARACTERS}}`, 'g')) ?? [];
@@ -23,22 +23,22 @@ export function autocryptField(address: string, minimalKey: Uint8Array): Uint8Ar
 }
 
 /** The binary key from the sender's valid Autocrypt field; null if there is no such field or more than one. */
-export function autocryptKey(header: Header, from: string): Uint8Array | null {
-  const keys = fieldsNamed(header, 'autocrypt').flatMap((field) => keyIn(field, from) ?? []);
+export function readAutocryptKey(header: Header, from: string): Uint8Array | null {
+  const keys = fieldsNamed(header, 'autocrypt').flatMap((field) => parseKeyData(field, from) ?? []);
   return keys.length === 1 ? (keys[0] ?? null) : null;
 }
 
 /** §2.1: an unknown attribute invalidates the field unless it starts with `_`, and the key must come last. */
-function keyIn({ raw, value }: HeaderField, from: string): Uint8Array | null {
+function parseKeyData({ raw, value }: HeaderField, from: string): Uint8Array | null {
   if (raw.length > FIELD_BYTES_MAX) return null;
   const attributes = value.split(';').map((attribute): [string, string] => {
     const equals = attribute.indexOf('=');
     return [attribute.slice(0, equals).trim(), attribute.slice(equals + 1).replace(/\s+/g, '')];
   });
   const [name, keydata] = attributes.pop() ?? ['', ''];
-  const address = attributes.filter(([item]) => item === 'addr');
-  const isKnown = attributes.every(([item]) => /^(?:addr|prefer-encrypt|_.*)$/.test(item));
-  if (name !== 'keydata' || !isKnown || address.length !== 1) return null;
-  if (addressKey(address[0]?.[1] ?? '') !== addressKey(from)) return null;
+  const addrAttributes = attributes.filter(([attribute]) => attribute === 'addr');
+  const isKnown = attributes.every(([attribute]) => /^(?:addr|prefer-encrypt|_.*)$/.test(attribute));
+  if (name !== 'keydata' || !isKnown || addrAttributes.length !== 1) return null;
+  if (addressKey(addrAttributes[0]?.[1] ?? '') !== addressKey(from)) return null;
   return /^[A-Za-z0-9+/]{40,}={0,2}$/.test(keydata) ? Buffer.from(keydata, 'base64') : null;
 }

@@ -2,18 +2,18 @@
  * Reads bounces, read receipts and automatic replies. A header field alone never makes a message one of them: it also
  * needs the report's structure or the null sender. Pure.
  */
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
-import { fieldText, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { concatChunks, decodeFieldText, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { absenceNoticeOf } from './absence-notice.ts';
-import { addressesIn, isBounce } from './author-claim.ts';
+import { extractAbsenceNotice } from './absence-notice.ts';
+import { getHeaderAddresses, isBounce } from './author-claim.ts';
 import { hasCalendar } from './meeting-request.ts';
-import { firstTexts, textOfPart } from './text-parts.ts';
-import { attachedHeader, idKeys, idsIn, topicKeyOf } from './thread-keys.ts';
+import { decodeTextPart, findOpeningTexts } from './text-parts.ts';
+import { attachedHeader, parseMessageIds, readMessageIds, subjectTopicKey } from './thread-keys.ts';
 
 /** RFC 3464 §2.3.3, most important first. */
 export const DELIVERY_ACTIONS = ['failed', 'delayed', 'delivered', 'relayed', 'expanded'] as const;
@@ -28,7 +28,7 @@ export interface ReportedRecipient {
 }
 
 export type AutomaticMessage = {
-  /** The Message-ID of the message that this one answers. */
+  /** The Message-ID of the message that this one replies to. */
   readonly originalId: string | null;
   /** Its subject, as far as this one shows it. */
   readonly originalSubject: string;
@@ -61,44 +61,45 @@ const DISPOSITION =
 const DEFAULT_STATUS = { failed: '5.0.0', delayed: '4.0.0' } as const;
 
 /** For a message from inside. `sender` is the envelope sender. Null for any other kind of message. */
-export function automaticMessageOf(
+export function parseAutomaticMessage(
   octets: Octets,
   root: MimeEntity,
   sender: string | null,
 ): AutomaticMessage | null {
-  const receipt = receiptOf(octets, root);
+  const receipt = parseReceipt(octets, root);
   if (receipt) return receipt;
-  // A ticket system's answer and a redirected message have a sender. Their text must reach the recipient.
+  // A ticket system's reply and a redirected message have a sender. Their text must reach the recipient.
   if (sender !== null) return null;
-  return isBounce(root) ? bounceOf(octets, root) : replyOf(octets, root);
+  return isBounce(root) ? parseBounce(octets, root) : parseAutoReply(octets, root);
 }
 
 /** Ties the message to its conversation if its own header does not. */
-export function answeredKeys({ originalId, originalSubject }: AutomaticMessage): string[] {
+export function originalMessageKeys({ originalId, originalSubject }: AutomaticMessage): string[] {
   if (originalId !== null) return [originalId];
-  return originalSubject === '' ? [] : [topicKeyOf(originalSubject)];
+  return originalSubject === '' ? [] : [subjectTopicKey(originalSubject)];
 }
 
-function answerTo(header: Header): Pick<AutomaticMessage, 'originalId' | 'originalSubject'> {
+function parseOriginal(header: Header): Pick<AutomaticMessage, 'originalId' | 'originalSubject'> {
   return {
-    originalId: idsIn(header, 'in-reply-to')[0] ?? idsIn(header, 'references').at(-1) ?? null,
-    originalSubject: subjectOf(header).replace(/^[^:]*:/, ''),
+    originalId:
+      readMessageIds(header, 'in-reply-to')[0] ?? readMessageIds(header, 'references').at(-1) ?? null,
+    originalSubject: decodeSubject(header).replace(/^[^:]*:/, ''),
   };
 }
 
 /** The groups of fields in the machine-readable part of a report. */
-function reportFields(octets: Octets, report: MimeEntity, type: string): Header[] {
+function readReportFields(octets: Octets, report: MimeEntity, type: string): Header[] {
   const part = report.children.find(({ contentType }) =>
     [`message/${type}`, `message/global-${type}`].includes(contentType.value),
   );
   if (!part || part.end - part.bodyStart > REPORT_BYTES_MAX) return [];
-  return fieldText(gather(decodedBody(octets, part)))
+  return decodeFieldText(concatChunks(decodedBody(octets, part)))
     .split(/\r?\n(?:\r?\n)+/)
     .flatMap((group) => parseHeader(utf8Bytes(group), 0) ?? []);
 }
 
 /** Prefers the address that the sender wrote to. */
-function recipientIn(fields: Header): string | undefined {
+function parseRecipient(fields: Header): string | undefined {
   return ['original-recipient', 'final-recipient']
     .map((name) => ADDRESS.exec(firstValue(fields, name) ?? '')?.[1])
     .find((address) => address !== undefined);
@@ -107,43 +108,45 @@ function recipientIn(fields: Header): string | undefined {
 const hasOriginalRecipient = (fields: Header): boolean =>
   ADDRESS.test(firstValue(fields, 'original-recipient') ?? '');
 
-function receiptOf(octets: Octets, root: MimeEntity): AutomaticMessage | null {
+function parseReceipt(octets: Octets, root: MimeEntity): AutomaticMessage | null {
   const report = root.contentType.value === 'multipart/signed' ? root.children[0] : root;
   if (report?.contentType.value !== 'multipart/report') return null;
-  for (const fields of reportFields(octets, report, 'disposition-notification')) {
+  for (const fields of readReportFields(octets, report, 'disposition-notification')) {
     const [, mode, disposition] = DISPOSITION.exec(firstValue(fields, 'disposition') ?? '') ?? [];
-    const recipient = recipientIn(fields) ?? addressesIn(root.header, ['from'])[0];
+    const recipient = parseRecipient(fields) ?? getHeaderAddresses(root.header, ['from'])[0];
     if (mode === undefined || disposition === undefined || recipient === undefined) continue;
-    const { originalId, originalSubject } = answerTo(root.header);
+    const { originalId, originalSubject } = parseOriginal(root.header);
     return {
       kind: 'receipt',
       recipient,
       isOriginal: hasOriginalRecipient(fields),
       mode,
       disposition: disposition.toLowerCase(),
-      originalId: idsIn(fields, 'original-message-id')[0] ?? originalId,
+      originalId: readMessageIds(fields, 'original-message-id')[0] ?? originalId,
       originalSubject,
     };
   }
   return null;
 }
 
-function bounceOf(octets: Octets, root: MimeEntity): AutomaticMessage {
-  const returned =
+function parseBounce(octets: Octets, root: MimeEntity): AutomaticMessage {
+  const returnedHeader =
     root.children.map((part) => attachedHeader(octets, part)).find((header) => header !== null) ??
-    headerInText(octets, root);
+    findHeaderInText(octets, root);
   const original = {
     originalId:
-      (returned && idKeys([firstValue(returned, 'message-id') ?? ''])[0]) ?? answerTo(root.header).originalId,
-    originalSubject: returned ? subjectOf(returned) : '',
+      (returnedHeader && parseMessageIds([firstValue(returnedHeader, 'message-id') ?? ''])[0]) ??
+      parseOriginal(root.header).originalId,
+    originalSubject: returnedHeader ? decodeSubject(returnedHeader) : '',
   };
-  const groups = reportFields(octets, root, 'delivery-status');
-  const reported = groups.flatMap(reportedRecipient);
+  const groups = readReportFields(octets, root, 'delivery-status');
+  const reported = groups.flatMap(parseReportedRecipient);
   const envelopeId = groups[0] && ENVELOPE_ID.exec(firstValue(groups[0], 'original-envelope-id') ?? '')?.[0];
   const recipients = reported.length > 0 ? reported : failedRecipients(root.header);
   if (recipients.length > 0) return { kind: 'bounce', recipients, envelopeId, ...original };
   // The postmaster also sends files, such as DMARC reports.
-  const isReport = isFromMailSystem(root.header) && (returned !== null || attachmentsOf(root).length === 0);
+  const isReport =
+    isFromMailSystem(root.header) && (returnedHeader !== null || listAttachments(root).length === 0);
   return { kind: isReport ? 'report' : 'unrecognised', ...original };
 }
 
@@ -152,10 +155,10 @@ const isFromMailSystem = (header: Header): boolean =>
   /\b(?:mailer-daemon|postmaster)\b/i.test(firstValue(header, 'from') ?? '') &&
   firstValue(header, 'x-ms-journal-report') === null;
 
-function reportedRecipient(fields: Header): ReportedRecipient[] {
-  const address = recipientIn(fields);
-  const given = firstValue(fields, 'action')?.toLowerCase();
-  const action = DELIVERY_ACTIONS.find((name) => given?.startsWith(name));
+function parseReportedRecipient(fields: Header): ReportedRecipient[] {
+  const address = parseRecipient(fields);
+  const rawAction = firstValue(fields, 'action')?.toLowerCase();
+  const action = DELIVERY_ACTIONS.find((name) => rawAction?.startsWith(name));
   if (address === undefined || action === undefined) return [];
   const fallback = action === 'failed' || action === 'delayed' ? DEFAULT_STATUS[action] : '2.0.0';
   const status = STATUS.exec(firstValue(fields, 'status') ?? '')?.[0] ?? fallback;
@@ -164,16 +167,16 @@ function reportedRecipient(fields: Header): ReportedRecipient[] {
 
 /** Older versions of Exim write a bounce as plain text. */
 const failedRecipients = (header: Header): ReportedRecipient[] =>
-  addressesIn(header, ['x-failed-recipients']).map((address) => ({
+  getHeaderAddresses(header, ['x-failed-recipients']).map((address) => ({
     address,
     action: 'failed',
     status: DEFAULT_STATUS.failed,
   }));
 
 /** The header of the copy that follows a line such as `------ This is a copy of the message ------`. */
-function headerInText(octets: Octets, root: MimeEntity): Header | null {
-  const [part] = firstTexts(octets, root);
-  const text = (part && textOfPart(octets, part)) ?? '';
+function findHeaderInText(octets: Octets, root: MimeEntity): Header | null {
+  const [part] = findOpeningTexts(octets, root);
+  const text = (part && decodeTextPart(octets, part)) ?? '';
   const [, copy] = text.split(/^---.*\r?\n(?:\r?\n)+/m, 2);
   const [fields] = copy?.split(/\r?\n\r?\n/, 1) ?? [];
   return fields === undefined ? null : parseHeader(utf8Bytes(fields), 0);
@@ -184,19 +187,19 @@ const REPLY_PREFIX =
   /^(?:automatic reply|out of office|automatische antwort|automatisch antwoord|réponse automatique)\s?:/i;
 
 /** Exchange marks its out-of-office replies `auto-generated`, as any application may, and does not always name their source. */
-function claimsToReply(header: Header): boolean {
+function isMarkedAutoReply(header: Header): boolean {
   const autoSubmitted = firstValue(header, 'auto-submitted') ?? '';
   return (
     /^auto-replied\b/i.test(autoSubmitted) ||
     /^mailbox rules agent$/i.test(firstValue(header, 'x-ms-exchange-generated-message-source') ?? '') ||
-    (/^auto-generated\b/i.test(autoSubmitted) && REPLY_PREFIX.test(subjectOf(header)))
+    (/^auto-generated\b/i.test(autoSubmitted) && REPLY_PREFIX.test(decodeSubject(header)))
   );
 }
 
-/** Only an answer to a message can be an absence notice, whose text may be sent unencrypted. */
-function replyOf(octets: Octets, root: MimeEntity): AutomaticMessage | null {
-  if (!claimsToReply(root.header) || attachmentsOf(root).length > 0 || hasCalendar(root)) return null;
-  const original = answerTo(root.header);
-  const text = original.originalId === null ? null : absenceNoticeOf(octets, root);
+/** Only a reply to a message can be an absence notice, whose text may be sent unencrypted. */
+function parseAutoReply(octets: Octets, root: MimeEntity): AutomaticMessage | null {
+  if (!isMarkedAutoReply(root.header) || listAttachments(root).length > 0 || hasCalendar(root)) return null;
+  const original = parseOriginal(root.header);
+  const text = original.originalId === null ? null : extractAbsenceNotice(octets, root);
   return text === null ? { kind: 'reply', ...original } : { kind: 'absence', text, ...original };
 }

@@ -14,30 +14,32 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-/** Null if the data is not text. For UTF-16, see `textOfUtf16`. */
-export function charsetOf(pieces: Iterable<Uint8Array>): 'us-ascii' | 'utf-8' | 'windows-1252' | null {
+/** Null if the data is not text. For UTF-16, see `decodeUtf16Text`. */
+export function detectTextCharset(
+  chunks: Iterable<Uint8Array>,
+): 'us-ascii' | 'utf-8' | 'windows-1252' | null {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let isAscii = true;
   let isUtf8 = true;
   let isWestern = true;
-  for (const piece of pieces) {
-    for (const octet of piece) {
+  for (const chunk of chunks) {
+    for (const octet of chunk) {
       if (octet > 0x7f) {
         isAscii = false;
         isWestern &&= WESTERN.has(octet);
       } else if (CONTROLS.has(octet)) return null;
     }
-    isUtf8 &&= decodes(decoder, piece);
+    isUtf8 &&= canDecode(decoder, chunk);
     if (!isUtf8 && !isWestern) return null;
   }
   if (isAscii) return 'us-ascii';
-  if (isUtf8 && decodes(decoder)) return 'utf-8';
+  if (isUtf8 && canDecode(decoder)) return 'utf-8';
   return isWestern ? 'windows-1252' : null;
 }
 
-function decodes(decoder: InstanceType<typeof TextDecoder>, piece?: Uint8Array): boolean {
+function canDecode(decoder: InstanceType<typeof TextDecoder>, chunk?: Uint8Array): boolean {
   try {
-    decoder.decode(piece, { stream: piece !== undefined });
+    decoder.decode(chunk, { stream: chunk !== undefined });
     return true;
   } catch {
     return false; // Not UTF-8.
@@ -45,7 +47,7 @@ function decodes(decoder: InstanceType<typeof TextDecoder>, piece?: Uint8Array):
 }
 
 /** Decodes a Windows text file that starts with a UTF-16 byte order mark. Null for anything else. */
-export function textOfUtf16(bytes: Uint8Array): string | null {
+export function decodeUtf16Text(bytes: Uint8Array): string | null {
   const byteOrderMark = ((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0);
   if (byteOrderMark !== 0xfffe && byteOrderMark !== 0xfeff) return null;
   const decoded = decodeText(bytes);

@@ -12,7 +12,14 @@ import type { Language } from '#domain/kernel/language.ts';
 import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { statusTexts } from './status-texts.ts';
-import { firstTexts, isHtml, type Replacement, replaceText, textOfPart, withReplaced } from './text-parts.ts';
+import {
+  decodeTextPart,
+  findOpeningTexts,
+  isHtml,
+  type Replacement,
+  replaceText,
+  streamWithReplacements,
+} from './text-parts.ts';
 
 export function bodyNotice(status: string, language: Language, customText: NoticeText | undefined): string {
   const builtIn = { subject: '', text: statusTexts(language)('bodyFrame', { status }) };
@@ -35,7 +42,7 @@ export function withBodyNotice(
   position: 'top' | 'bottom',
 ): Iterable<Uint8Array> | null {
   const replaced = textsWithNotice(octets, root, notice, position);
-  return replaced.length === 0 ? null : withReplaced(octets, root, replaced);
+  return replaced.length === 0 ? null : streamWithReplacements(octets, root, replaced);
 }
 
 export function textsWithNotice(
@@ -44,16 +51,19 @@ export function textsWithNotice(
   notice: BodyNotice,
   position: 'top' | 'bottom',
 ): Replacement[] {
-  return firstTexts(octets, root).flatMap((part) => {
-    const text = textOfPart(octets, part);
+  return findOpeningTexts(octets, root).flatMap((part) => {
+    const text = decodeTextPart(octets, part);
     if (text === null) return [];
     return [
-      replaceText(part, isHtml(part) ? inHtml(text, notice, position) : inPlain(text, notice.text, position)),
+      replaceText(
+        part,
+        isHtml(part) ? insertIntoHtml(text, notice, position) : insertIntoText(text, notice.text, position),
+      ),
     ];
   });
 }
 
-const inPlain = (text: string, notice: string, position: 'top' | 'bottom'): string =>
+const insertIntoText = (text: string, notice: string, position: 'top' | 'bottom'): string =>
   position === 'top' ? `${notice}\n\n${text}` : `${text.trimEnd()}\n\n${notice}\n`;
 
 /** Inline `!important` styles take precedence over the message's own, so the message cannot hide the notice. */
@@ -78,7 +88,7 @@ const NOTICE_STYLE = [
 const BUTTON_STYLE =
   'display:inline-block;margin:8px 0 4px;padding:10px 18px;border-radius:6px;background:#1b2733;color:#ffffff;font-weight:bold;text-decoration:none';
 
-function inHtml(html: string, { text, link, label }: BodyNotice, position: 'top' | 'bottom'): string {
+function insertIntoHtml(html: string, { text, link, label }: BodyNotice, position: 'top' | 'bottom'): string {
   const address = link === undefined ? '' : escapeHtml(link);
   const anchor =
     label === undefined
@@ -86,28 +96,28 @@ function inHtml(html: string, { text, link, label }: BodyNotice, position: 'top'
       : `<a href="${address}" style="${BUTTON_STYLE}">${escapeHtml(label)}</a>`;
   const lines = text.split('\n').map((line) => (line === link ? anchor : escapeHtml(line)));
   const noticeHtml = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
-  const { markup, end } = withoutHidden(html);
+  const { markup, end } = blankHiddenMarkup(html);
   const body = markup.search(/<body[\s>]/i);
-  const start = body === -1 ? afterHead(markup) : endOfTag(markup, body, true) + 1;
+  const start = body === -1 ? findHeadEnd(markup) : endOfTag(markup, body, true) + 1;
   const closing = Math.max(start, markup.toLowerCase().lastIndexOf('</body'));
   const at = position === 'top' ? start : closing === start ? end : closing;
   return `${html.slice(0, at)}${noticeHtml}${html.slice(at)}`;
 }
 
-function afterHead(markup: string): number {
+function findHeadEnd(markup: string): number {
   const head = /<\/head\s*>/i.exec(markup) ?? /^\s*(?:<!doctype[^>]*>\s*)?(?:<html[^>]*>)?/i.exec(markup);
   return head === null ? 0 : head.index + head[0].length;
 }
 
 /** Replaces comments and scripts with blanks of the same length. `end` is the start of an unterminated one, if any. */
-function withoutHidden(html: string): { readonly markup: string; readonly end: number } {
+function blankHiddenMarkup(html: string): { readonly markup: string; readonly end: number } {
   let end = html.length;
   const hidden =
     /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|textarea|xmp|template)\b[\s\S]*?(?:<\/\1\s*>|$)/gi;
-  const markup = html.replace(hidden, (whole, element: string | undefined, at: number) => {
-    const isEnded = element === undefined ? /(?:--!?|^<!--?)>$/.test(whole) : /<\/\w+\s*>$/.test(whole);
-    if (!isEnded) end = at;
-    return ' '.repeat(whole.length);
+  const markup = html.replace(hidden, (match, element: string | undefined, at: number) => {
+    const isTerminated = element === undefined ? /(?:--!?|^<!--?)>$/.test(match) : /<\/\w+\s*>$/.test(match);
+    if (!isTerminated) end = at;
+    return ' '.repeat(match.length);
   });
   return { markup, end };
 }

@@ -1,4 +1,4 @@
-/** Reads a binary format from a stream of pieces, once, without keeping what it skips. */
+/** Reads a binary format from a stream of chunks in one pass, without buffering skipped bytes. */
 
 /** The content does not have the structure that its reader expects. */
 class UnexpectedContent extends Error {}
@@ -8,7 +8,7 @@ export function expectContent(isAsExpected: boolean): asserts isAsExpected {
 }
 
 /** Returns null if `read` finds unexpected content. */
-export function unlessUnexpected<T>(read: () => T): T | null {
+export function tryParse<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {
@@ -20,23 +20,23 @@ export function unlessUnexpected<T>(read: () => T): T | null {
 export class ByteReader {
   /** The number of bytes read so far. */
   position = 0;
-  readonly #pieces: Iterator<Uint8Array>;
-  #piece: Uint8Array = new Uint8Array(0);
+  readonly #chunks: Iterator<Uint8Array>;
+  #chunk: Uint8Array = new Uint8Array(0);
   #at = 0;
 
-  constructor(pieces: Iterable<Uint8Array>) {
-    this.#pieces = pieces[Symbol.iterator]();
+  constructor(chunks: Iterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.iterator]();
   }
 
   /** The next byte without consuming it; null at the end. */
   peek(): number | null {
-    while (this.#at >= this.#piece.length) {
-      const next = this.#pieces.next();
+    while (this.#at >= this.#chunk.length) {
+      const next = this.#chunks.next();
       if (next.done) return null;
-      this.#piece = next.value;
+      this.#chunk = next.value;
       this.#at = 0;
     }
-    return this.#piece[this.#at] ?? null;
+    return this.#chunk[this.#at] ?? null;
   }
 
   byte(): number {
@@ -54,13 +54,13 @@ export class ByteReader {
     return value;
   }
 
-  /** Passes the skipped bytes to `onPiece`, which must copy what it keeps. */
-  skip(sizeBytes: number, onPiece?: (piece: Uint8Array) => void): void {
+  /** Passes the skipped bytes to `onChunk`, which must copy what it keeps. */
+  skip(sizeBytes: number, onChunk?: (chunk: Uint8Array) => void): void {
     const end = this.position + sizeBytes;
     while (this.position < end) {
       expectContent(this.peek() !== null);
-      const count = Math.min(end - this.position, this.#piece.length - this.#at);
-      onPiece?.(this.#piece.subarray(this.#at, this.#at + count));
+      const count = Math.min(end - this.position, this.#chunk.length - this.#at);
+      onChunk?.(this.#chunk.subarray(this.#at, this.#at + count));
       this.#at += count;
       this.position += count;
     }

@@ -1,6 +1,6 @@
-/** What rules need to know about an iCalendar part (RFC 5545): its method, and the files embedded in it. Pure. */
+/** Reads the method and the embedded files of an iCalendar part (RFC 5545), for rules. */
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
@@ -11,9 +11,9 @@ export const isCalendarPart = ({ contentType }: MimeEntity): boolean =>
   contentType.value === 'text/calendar' || contentType.value === 'application/ics';
 
 /** The unfolded content lines, without empty ones; null if the part is too large to inspect. */
-export function calendarLines(octets: Octets, entity: MimeEntity): string[] | null {
+export function readCalendarLines(octets: Octets, entity: MimeEntity): string[] | null {
   if (entity.end - entity.bodyStart > CALENDAR_BYTES_MAX) return null;
-  return latin1Text(gather(decodedBody(octets, entity)))
+  return latin1Text(concatChunks(decodedBody(octets, entity)))
     .replace(/^\xef\xbb\xbf/, '')
     .replace(/\r?\n[ \t]/g, '')
     .split(/[\r\n]+/)
@@ -36,12 +36,13 @@ export function embedsFile(line: string): boolean {
 const MEETING_COMPONENT = /^BEGIN:(?:VEVENT|VALARM|VTIMEZONE|STANDARD|DAYLIGHT|VLOCATION)$/i;
 
 /** The iTIP method (RFC 5546 §1.4) in upper case; null unless the lines are one calendar with nothing but events in it. */
-export function eventMethodOf(lines: readonly string[]): string | null {
-  const isOne = /^BEGIN:VCALENDAR$/i.test(lines[0] ?? '') && /^END:VCALENDAR$/i.test(lines.at(-1) ?? '');
+export function parseEventMethod(lines: readonly string[]): string | null {
+  const isSingleCalendar =
+    /^BEGIN:VCALENDAR$/i.test(lines[0] ?? '') && /^END:VCALENDAR$/i.test(lines.at(-1) ?? '');
   const inner = lines.slice(1, -1);
-  const isForeign = (line: string): boolean =>
+  const isUnexpected = (line: string): boolean =>
     /^END:VCALENDAR$/i.test(line) || (/^BEGIN:/i.test(line) && !MEETING_COMPONENT.test(line));
   const [method, ...others] = inner.filter((line) => /^METHOD:/i.test(line));
-  if (!isOne || method === undefined || others.length > 0 || inner.some(isForeign)) return null;
+  if (!isSingleCalendar || method === undefined || others.length > 0 || inner.some(isUnexpected)) return null;
   return method.slice('METHOD:'.length).toUpperCase();
 }

@@ -19,25 +19,25 @@ import type {
   DelegateFacts,
   FailedLookup,
   MailFacts,
-  PersonFacts,
   PublicSigners,
   RecipientFacts,
+  UserFacts,
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { commandFacts } from '#domain/policy/subject-commands.ts';
 import { type Author, wasForwarded } from './author.ts';
-import { addressesIn, isBounce } from './author-claim.ts';
-import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
-import { isWhollyClearSigned, protectionOf } from './protection-kind.ts';
+import { getHeaderAddresses, isBounce } from './author-claim.ts';
+import { extractMessageProperties, type MessageProperties, sensitivityLabels } from './properties.ts';
+import { detectProtection, isWhollyClearSigned } from './protection-kind.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
-import { wholeEncryptionOf } from './whole-encryption.ts';
+import { detectWholeEncryption } from './whole-encryption.ts';
 
 /** The keys that an internal user's own mail client can decrypt with. */
 export interface ClientKeys {
   readonly certificate: Uint8Array | null;
-  readonly whyNoCertificate: Reason;
+  readonly noCertificateReason: Reason;
   readonly openPgpKey: Uint8Array | null;
-  readonly whyNoOpenPgpKey: Reason;
+  readonly noOpenPgpKeyReason: Reason;
 }
 
 interface EncryptionKeys extends ClientKeys {
@@ -53,22 +53,22 @@ export interface Absence {
   readonly alone: boolean;
 }
 
-/** What the read models know about the sender, the recipients and their keys. `ruleBook` is the rule set that applies. */
-export interface PeopleFacts {
-  readonly sender: { readonly isOurs: boolean; readonly enrolled: boolean } | null;
+/** Data from the read models about the sender, the recipients and their keys. */
+export interface ParticipantFacts {
+  readonly sender: { readonly isInternal: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
   readonly publicSigners?: PublicSigners;
-  readonly senderPerson: PersonFacts;
+  readonly senderPerson: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: Marks;
   readonly recipients: readonly (EncryptionKeys & {
     readonly address: string;
-    readonly isOurs: boolean;
+    readonly isInternal: boolean;
     readonly enrolled: boolean;
-    readonly ruleBook: { readonly organisation: string };
-    readonly senderIsOther?: boolean;
-    readonly senderPerson?: PersonFacts;
-    readonly person: PersonFacts;
+    readonly ruleSet: { readonly organisation: string };
+    readonly isSenderInOtherOrganisation?: boolean;
+    readonly senderPerson?: UserFacts;
+    readonly person: UserFacts;
     readonly comesBack?: boolean;
     readonly keySearch: Reason;
     readonly form?: MailForm | undefined;
@@ -81,38 +81,42 @@ export interface PeopleFacts {
 }
 
 /** `commands` maps each active command to the words that senders may write in braces for it. */
-export function classifyMail(
+export function classifyMessage(
   mail: ParsedMail,
-  people: PeopleFacts,
+  participants: ParticipantFacts,
   commands: Readonly<Record<string, readonly string[]>>,
 ): ClassifiedMail {
   const from = parseFrom(mail.entity.header.fields);
-  const properties = propertiesOf(mail.octets, mail.entity);
+  const properties = extractMessageProperties(mail.octets, mail.entity);
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
-  const wordsGiven = acceptsCommands ? properties.markedWords : [];
-  const hasAbsent = people.recipients.some(({ absent }) => absent);
-  const addressed = new Set(hasAbsent ? people.recipients.map(({ address }) => addressKey(address)) : []);
+  const wordsGiven = acceptsCommands ? properties.commandCandidates : [];
+  const hasAbsent = participants.recipients.some(({ absent }) => absent);
+  const addressed = new Set(
+    hasAbsent ? participants.recipients.map(({ address }) => addressKey(address)) : [],
+  );
   return {
     ...mail,
-    facts: mailFacts(mail, people, properties, commandFacts(wordsGiven, commands)),
+    facts: mailFacts(mail, participants, properties, commandFacts(wordsGiven, commands)),
     wordsGiven,
     from: from.ok ? from.address.text : null,
-    recipientFacts: new Map(people.recipients.map((r) => [r.address, recipientFacts(r, addressed)])),
+    recipientFacts: new Map(
+      participants.recipients.map((recipient) => [recipient.address, recipientFacts(recipient, addressed)]),
+    ),
     visible: visibleRecipients(mail.entity.header),
   };
 }
 
 function mailFacts(
   mail: ParsedMail,
-  people: PeopleFacts,
-  properties: MailProperties,
+  participants: ParticipantFacts,
+  properties: MessageProperties,
   commands: Pick<MailFacts, 'commands' | 'inferredCommands'>,
 ): MailFacts {
   const { session, envelope } = mail.header;
-  const root = protectionOf(mail.octets, mail.entity);
+  const root = detectProtection(mail.octets, mail.entity);
   const outside = session.zone === 'outside';
-  const encryption = outside ? null : wholeEncryptionOf(mail.octets, mail.entity);
+  const encryption = outside ? null : detectWholeEncryption(mail.octets, mail.entity);
   const isClearSigned =
     !outside && root?.kind === 'inline-signed' && isWhollyClearSigned(mail.octets, mail.entity);
   const isLabelledEncrypted = !outside && root?.kind === 'encrypted';
@@ -125,13 +129,13 @@ function mailFacts(
     ...(session.provenBy && session.authenticatedAs && { submittedBy: session.authenticatedAs }),
     receivedAtMs: session.receivedAtMs,
     sender: envelope.sender,
-    author: people.author.address,
-    whyNotOurs: people.author.whyNot,
+    author: participants.author.address,
+    whyNotOurs: participants.author.missingReason,
     isBounce: envelope.sender === null && isBounce(mail.entity),
-    ...(people.publicSigners && { publicSigners: people.publicSigners }),
-    senderIsOurs: people.sender?.isOurs ?? people.author.address !== null,
-    senderEnrolled: people.sender?.enrolled ?? false,
-    senderPerson: people.senderPerson,
+    ...(participants.publicSigners && { publicSigners: participants.publicSigners }),
+    senderIsOurs: participants.sender?.isInternal ?? participants.author.address !== null,
+    senderEnrolled: participants.sender?.enrolled ?? false,
+    senderPerson: participants.senderPerson,
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
     attachments:
@@ -144,54 +148,54 @@ function mailFacts(
     isSigned: root?.kind === 'signed' || (outside ? properties.isSigned : isClearSigned),
     ...(isOpenPgpMessage && { isOpenPgpMessage }),
     isCalendar: properties.isCalendar,
-    ...(!outside && conversationFacts(people.conversationMarks ?? 0)),
+    ...(!outside && conversationFacts(participants.conversationMarks ?? 0)),
     isSealed: root !== null,
     ...commands,
     header: (name) =>
-      fieldsNamed(mail.entity.header, name.toLowerCase()).map((f) => decodeEncodedWords(f.value)),
+      fieldsNamed(mail.entity.header, name.toLowerCase()).map((field) => decodeEncodedWords(field.value)),
   };
 }
 
 /** The facts about one recipient that rules can test. */
 function recipientFacts(
-  r: PeopleFacts['recipients'][number],
+  recipient: ParticipantFacts['recipients'][number],
   addressed: ReadonlySet<string>,
 ): RecipientFacts {
   return {
-    address: r.address,
-    isOurs: r.isOurs,
-    enrolled: r.enrolled,
-    organisation: r.ruleBook.organisation,
-    ...(r.senderIsOther && { senderIsOther: true }),
-    ...(r.senderPerson && { senderPerson: r.senderPerson }),
-    person: r.person,
-    ...(r.comesBack && { comesBack: true }),
+    address: recipient.address,
+    isOurs: recipient.isInternal,
+    enrolled: recipient.enrolled,
+    organisation: recipient.ruleSet.organisation,
+    ...(recipient.isSenderInOtherOrganisation && { senderIsOther: true }),
+    ...(recipient.senderPerson && { senderPerson: recipient.senderPerson }),
+    person: recipient.person,
+    ...(recipient.comesBack && { comesBack: true }),
     possible: {
-      smime: r.certificate !== null,
-      openpgp: r.openPgpKey !== null,
-      pdf: r.pdf.whyNot === '',
-      webmail: r.webmail?.whyNot === '',
+      smime: recipient.certificate !== null,
+      openpgp: recipient.openPgpKey !== null,
+      pdf: recipient.pdf.unavailableReason === '',
+      webmail: recipient.webmail?.unavailableReason === '',
     },
     impossibleBecause: {
-      smime: r.whyNoCertificate,
-      openpgp: r.whyNoOpenPgpKey,
-      pdf: r.pdf.whyNot,
-      webmail: r.webmail?.whyNot ?? reason('cause.noWebmailServer'),
+      smime: recipient.noCertificateReason,
+      openpgp: recipient.noOpenPgpKeyReason,
+      pdf: recipient.pdf.unavailableReason,
+      webmail: recipient.webmail?.unavailableReason ?? reason('cause.noWebmailServer'),
     },
-    hasPdfPassword: r.pdf.hasPassword,
-    ...(r.webmail?.hasAccount && { hasWebmailAccount: true }),
-    ...(r.sms && { sms: r.sms }),
-    ...(r.keySearch !== '' && { keySearch: r.keySearch }),
-    ...(r.failedLookup && { failedLookups: [r.failedLookup] }),
-    ...(r.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
-    ...(r.mayUseDomainKey && { mayUseDomainKey: true }),
-    form: r.form,
-    exactProfile: r.exactProfile,
-    ...(r.client && { client: clientFacts(r.client) }),
-    ...(r.absent && {
+    hasPdfPassword: recipient.pdf.hasPassword,
+    ...(recipient.webmail?.hasAccount && { hasWebmailAccount: true }),
+    ...(recipient.sms && { sms: recipient.sms }),
+    ...(recipient.keySearch !== '' && { keySearch: recipient.keySearch }),
+    ...(recipient.failedLookup && { failedLookups: [recipient.failedLookup] }),
+    ...(recipient.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
+    ...(recipient.mayUseDomainKey && { mayUseDomainKey: true }),
+    form: recipient.form,
+    exactProfile: recipient.exactProfile,
+    ...(recipient.client && { client: clientFacts(recipient.client) }),
+    ...(recipient.absent && {
       absent: {
-        alone: r.absent.alone,
-        readers: r.absent.readers.map((reader) => delegateFacts(reader, addressed)),
+        alone: recipient.absent.alone,
+        readers: recipient.absent.readers.map((delegate) => delegateFacts(delegate, addressed)),
       },
     }),
   };
@@ -199,34 +203,34 @@ function recipientFacts(
 
 /** Delegates read mail in a mail client; they are never sent a password-protected PDF. */
 const delegateFacts = (
-  reader: Absence['readers'][number],
+  delegate: Absence['readers'][number],
   addressed: ReadonlySet<string>,
 ): DelegateFacts => ({
-  address: reader.address,
-  withPrivate: reader.withPrivate,
-  isAddressed: addressed.has(addressKey(reader.address)),
+  address: delegate.address,
+  withPrivate: delegate.withPrivate,
+  isAddressed: addressed.has(addressKey(delegate.address)),
   possible: {
-    smime: reader.certificate !== null,
-    openpgp: reader.openPgpKey !== null,
+    smime: delegate.certificate !== null,
+    openpgp: delegate.openPgpKey !== null,
     pdf: false,
     webmail: false,
   },
   impossibleBecause: {
-    smime: reader.whyNoCertificate,
-    openpgp: reader.whyNoOpenPgpKey,
+    smime: delegate.noCertificateReason,
+    openpgp: delegate.noOpenPgpKeyReason,
     pdf: reason('cause.notForDelegates'),
     webmail: reason('cause.notForDelegates'),
   },
-  ...(reader.failedLookup && { failedLookups: [reader.failedLookup] }),
-  ...(reader.client && { client: clientFacts(reader.client) }),
+  ...(delegate.failedLookup && { failedLookups: [delegate.failedLookup] }),
+  ...(delegate.client && { client: clientFacts(delegate.client) }),
 });
 
 const clientFacts = (keys: ClientKeys): ClientFacts => ({
   possible: { smime: keys.certificate !== null, openpgp: keys.openPgpKey !== null },
-  impossibleBecause: { smime: keys.whyNoCertificate, openpgp: keys.whyNoOpenPgpKey },
+  impossibleBecause: { smime: keys.noCertificateReason, openpgp: keys.noOpenPgpKeyReason },
 });
 
 /** All addresses in To and Cc. To be safe, a field that cannot be parsed makes nobody visible. */
 export function visibleRecipients(header: Header): Set<string> {
-  return new Set(addressesIn(header, ['to', 'cc']).map(addressKey));
+  return new Set(getHeaderAddresses(header, ['to', 'cc']).map(addressKey));
 }

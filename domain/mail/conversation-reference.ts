@@ -7,15 +7,15 @@ import { hash } from 'node:crypto';
 import type { Header } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
-import { type HeaderEdit, replaceNamed } from './rewrite.ts';
-import { idsIn, messageIdKeys } from './thread-keys.ts';
+import { type HeaderEdit, replaceField } from './rewrite.ts';
+import { messageIdKeys, readMessageIds } from './thread-keys.ts';
 
 const DIGEST_CHARS = 24;
 const REFERENCE = /^<[0-9a-f]{24}\.protected(-subject)?@([^<>@]+)>$/i;
 
 export interface MarkedConversation {
   readonly marks: Marks;
-  /** One of them may lack the stored marks when the reply reaches it. */
+  /** Another gateway may lack the stored marks when the reply reaches it. */
   readonly hasOtherGateways: boolean;
 }
 
@@ -42,19 +42,19 @@ export function addConversationReference(
   const referenceTo = (root: string): string => `<${hash('sha256', root).slice(0, DIGEST_CHARS)}${suffix}`;
   const [messageId] = messageIdKeys(header);
   if (messageId === undefined)
-    return replaceNamed(header, 'message-id', utf8Bytes(`Message-ID: ${referenceTo(spoolId)}\r\n`));
+    return replaceField(header, 'message-id', utf8Bytes(`Message-ID: ${referenceTo(spoolId)}\r\n`));
   if (!hasOtherGateways) return [];
   const ids = ancestorIds(header).filter(fitsOnLine);
   if (ids.some((id) => id.endsWith(suffix) && REFERENCE.test(id))) return [];
   const value = [referenceTo(ids[0] ?? messageId), ...ids].join('\r\n ');
-  return replaceNamed(header, 'references', utf8Bytes(`References: ${value}\r\n`));
+  return replaceField(header, 'references', utf8Bytes(`References: ${value}\r\n`));
 }
 
-/** What a reply would copy: References, or else In-Reply-To if that has a single ID. */
+/** The IDs that a reply would copy: References, or else In-Reply-To if that has a single ID. */
 function ancestorIds(header: Header): string[] {
-  const references = idsIn(header, 'references');
+  const references = readMessageIds(header, 'references');
   if (references.length > 0) return references;
-  const parents = idsIn(header, 'in-reply-to');
+  const parents = readMessageIds(header, 'in-reply-to');
   return parents.length === 1 ? parents : [];
 }
 

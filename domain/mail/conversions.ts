@@ -1,5 +1,5 @@
-/** What the gateway's conversions could not carry over, and how the reader is informed. The originals are attached to the message. */
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+/** Content lost in the gateway's conversions, and the notices about it. The originals are attached to the message. */
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { OutlookOnly } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
@@ -32,16 +32,16 @@ export function conversionNotices(conversions: Conversions, language: Language):
   const { votingOptions, votes } = outlookOnly;
   const sentences = [
     t('report.converted.outlookOnly'),
-    ...listed(t('report.converted.votingOptions'), votingOptions),
-    ...listed(t('report.converted.vote'), votes),
+    ...formatLabels(t('report.converted.votingOptions'), votingOptions),
+    ...formatLabels(t('report.converted.vote'), votes),
   ];
   return [...notices, sentences.join(' ')];
 }
 
 /** The labels are the sender's words, so they are quoted. */
-function listed(heading: string, labels: readonly string[]): string[] {
+function formatLabels(heading: string, labels: readonly string[]): string[] {
   const quoted = labels.slice(0, LABELS_MAX).map((label) => {
-    const text = cleanLine(stripBidiControls(label)).slice(0, LABEL_CHARACTERS_MAX).toWellFormed();
+    const text = sanitizeLine(stripBidiControls(label)).slice(0, LABEL_CHARACTERS_MAX).toWellFormed();
     return `"${text.replaceAll('"', "'")}"`;
   });
   return quoted.length === 0 ? [] : [`${heading} ${quoted.join(', ')}.`];

@@ -12,22 +12,22 @@ import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import {
   addressField,
-  dateText,
   firstValue,
+  formatHeaderDate,
   type Header,
   HeaderField,
   structuredField,
   textField,
 } from '#domain/formats/mime/header.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead } from '#domain/partners/notices/notice-content.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { type ReportKind, reportLanguages, reportTexts } from './report-texts.ts';
 
@@ -45,7 +45,7 @@ export interface DsnRecipient {
   readonly retryUntilMs?: number;
 }
 
-interface DsnFacts {
+interface DsnInput {
   readonly kind: ReportKind;
   /** The gateway's own name. */
   readonly reportingMta: string;
@@ -73,42 +73,42 @@ interface DsnFacts {
   /** An external sender may be forged, so the report stays small: it has no logo. */
   readonly toOutside?: boolean;
   /** The custom texts of the sender's mail domain, if any. */
-  readonly own?: Partial<Record<Language, NoticeText>> | undefined;
+  readonly customText?: Partial<Record<Language, NoticeText>> | undefined;
 }
 
 /** Reports are small, so all chunks are built at once. */
-export function buildDsn(facts: DsnFacts): Uint8Array[] {
-  const languages = facts.languages ?? reportLanguages(undefined);
-  const encoding = facts.content && transferEncodingOf(facts.content);
-  const from = `MAILER-DAEMON@${facts.fromDomain ?? facts.reportingMta}`;
-  const { subject, entity } = humanReadablePart(facts, from, languages, Boolean(encoding));
+export function buildDsn(input: DsnInput): Uint8Array[] {
+  const languages = input.languages ?? reportLanguages(undefined);
+  const encoding = input.content && detectTransferEncoding(input.content);
+  const from = `MAILER-DAEMON@${input.fromDomain ?? input.reportingMta}`;
+  const { subject, entity } = humanReadablePart(input, from, languages, Boolean(encoding));
   const fields: Uint8Array[] = [
-    structuredField('Date', dateText(facts.nowMs)),
+    structuredField('Date', formatHeaderDate(input.nowMs)),
     structuredField('From', `Mail Delivery System <${from}>`),
-    addressField('To', facts.sender),
+    addressField('To', input.sender),
     textField('Subject', subject),
-    structuredField('Message-ID', facts.messageId),
+    structuredField('Message-ID', input.messageId),
     structuredField('Auto-Submitted', 'auto-replied'), // RFC 3834 §5
-    ...referenceFields(facts.original),
+    ...referenceFields(input.original),
     structuredField('MIME-Version', '1.0'),
   ];
-  const parts = [entity(), statusPart(facts)];
-  if (facts.content && encoding) {
+  const parts = [entity(), statusPart(input)];
+  if (input.content && encoding) {
     // RFC 2045 §6.4: an enclosing entity declares the widest encoding of its parts.
     const declared = encoding === '8bit' ? [structuredField('Content-Transfer-Encoding', encoding)] : [];
     fields.push(...declared);
     parts.push(
-      entityPieces(Buffer.concat([structuredField('Content-Type', 'message/rfc822'), ...declared]), [
-        facts.content,
+      entityChunks(Buffer.concat([structuredField('Content-Type', 'message/rfc822'), ...declared]), [
+        input.content,
       ]),
     );
-  } else if (facts.original !== null) parts.push(originalPart(facts.original, facts.opened === true));
+  } else if (input.original !== null) parts.push(originalPart(input.original, input.opened === true));
   const type = 'multipart/report; report-type=delivery-status';
-  return [...multipart(Buffer.concat(fields), type, facts.boundary, parts)];
+  return [...multipart(Buffer.concat(fields), type, input.boundary, parts)];
 }
 
 /** Null for binary content, which message/rfc822 cannot carry over every hop (RFC 2046 §5.2.1). */
-function transferEncodingOf(content: Uint8Array): '7bit' | '8bit' | null {
+function detectTransferEncoding(content: Uint8Array): '7bit' | '8bit' | null {
   const text = latin1Text(content);
   if (text.split('\r\n').some((line) => line.length > 998 || /[\0\r\n]/.test(line))) return null;
   return isAscii(text) ? '7bit' : '8bit';
@@ -117,8 +117,8 @@ function transferEncodingOf(content: Uint8Array): '7bit' | '8bit' | null {
 const SUBJECT_CHARACTERS_MAX = 200;
 
 /** Empty if the report must not disclose the subject. */
-const subjectOfMail = ({ original, opened }: DsnFacts): string =>
-  original === null || opened ? '' : oneLine(subjectOf(original), SUBJECT_CHARACTERS_MAX);
+const quotableSubject = ({ original, opened }: DsnInput): string =>
+  original === null || opened ? '' : toSingleLine(decodeSubject(original), SUBJECT_CHARACTERS_MAX);
 
 /** RFC 5322 §3.6.4. Returns no fields if the Message-ID is missing or unusual. */
 export function referenceFields(original: Header | null): Uint8Array[] {
@@ -129,88 +129,94 @@ export function referenceFields(original: Header | null): Uint8Array[] {
 
 /** RFC 6522 §3 allows a multipart/alternative here. */
 function humanReadablePart(
-  facts: DsnFacts,
+  input: DsnInput,
   from: string,
   languages: readonly Language[],
   hasContent: boolean,
 ): ReturnType<typeof noticeBody> {
-  const { kind, sender: to, fromDomain = facts.reportingMta } = facts;
+  const { kind, sender: to, fromDomain = input.reportingMta } = input;
   const [language = 'en'] = languages;
   // Many clients do not show the quoted fields, and a sender may have sent several messages.
-  const about = subjectOfMail(facts);
-  const texts = languages.map((each) =>
-    reportText({ ...facts, language: each, about, hasContent, own: facts.own?.[each] }),
+  const originalSubject = quotableSubject(input);
+  const texts = languages.map((textLanguage) =>
+    reportText({
+      ...input,
+      language: textLanguage,
+      originalSubject,
+      hasContent,
+      customText: input.customText?.[textLanguage],
+    }),
   );
   const content = {
     subject: texts[0]?.subject ?? '',
     text: texts.map(({ text }) => text).join('\n\n--\n\n'),
   };
-  const letterhead = facts.letterhead ?? letterheadFrom(EMPTY_TEMPLATE, undefined, fromDomain, language);
+  const letterhead = input.letterhead ?? buildLetterhead(EMPTY_TEMPLATE, undefined, fromDomain, language);
   return noticeBody(
     { kind, language, content, from, to },
-    facts.toOutside ? { ...letterhead, logo: null } : letterhead,
+    input.toOutside ? { ...letterhead, logo: null } : letterhead,
   );
 }
 
-interface ReportTextFacts {
+interface ReportTextInput {
   readonly kind: ReportKind;
   readonly language: Language;
   /** The original subject; empty if the report must not disclose it. */
-  readonly about: string;
+  readonly originalSubject: string;
   readonly recipients: readonly Pick<DsnRecipient, 'address' | 'text' | 'status'>[];
-  readonly own?: NoticeText | undefined;
+  readonly customText?: NoticeText | undefined;
   /** The full message is attached. */
   readonly hasContent?: boolean;
 }
 
 /** The human-readable part of a report, in one language. */
-export function reportText(facts: ReportTextFacts): NoticeText {
-  const { kind, language, about, recipients, own, hasContent } = facts;
+export function reportText(input: ReportTextInput): NoticeText {
+  const { kind, language, originalSubject, recipients, customText, hasContent } = input;
   const t = reportTexts(language);
   const title = t(`kinds.${kind}.subject`);
   const lines = recipients.map(({ address, text, status }) => {
     const reason = typeof text === 'string' ? text : text[language];
-    return `  ${address}\n    ${oneLine(reason, 500)} (${status})`;
+    return `  ${address}\n    ${toSingleLine(reason, 500)} (${status})`;
   });
   const closing = t(
     hasContent && kind === 'failed' ? 'kinds.failed.closingWithContent' : `kinds.${kind}.closing`,
   );
   const builtIn = {
-    subject: about === '' ? title : t('subjectLine', { title, subject: about }),
+    subject: originalSubject === '' ? title : t('subjectLine', { title, subject: originalSubject }),
     text: [t(`kinds.${kind}.greeting`), '', t(`kinds.${kind}.recipients`), ...lines, '', closing].join('\n'),
   };
-  return applyCustomText(own, builtIn, { recipients: lines.join('\n'), subject: about });
+  return applyCustomText(customText, builtIn, { recipients: lines.join('\n'), subject: originalSubject });
 }
 
 /** RFC 3464 §2: the per-message fields, then a group of fields for each recipient. */
-function statusPart(facts: DsnFacts): Iterable<Uint8Array> {
+function statusPart(input: DsnInput): Iterable<Uint8Array> {
   const groups: Uint8Array[] = [];
-  if (facts.envid !== null) groups.push(statusField('Original-Envelope-Id', facts.envid));
-  groups.push(statusField('Reporting-MTA', `dns; ${facts.reportingMta}`));
-  groups.push(statusField('Arrival-Date', dateText(facts.arrivalMs)));
-  for (const recipient of facts.recipients) {
+  if (input.envid !== null) groups.push(statusField('Original-Envelope-Id', input.envid));
+  groups.push(statusField('Reporting-MTA', `dns; ${input.reportingMta}`));
+  groups.push(statusField('Arrival-Date', formatHeaderDate(input.arrivalMs)));
+  for (const recipient of input.recipients) {
     groups.push(asciiBytes('\r\n'));
     if (recipient.orcpt !== null)
-      groups.push(statusField('Original-Recipient', typedAddress(recipient.orcpt)));
-    groups.push(statusField('Final-Recipient', typedAddress(`rfc822;${recipient.address}`)));
-    groups.push(statusField('Action', facts.kind));
+      groups.push(statusField('Original-Recipient', formatTypedAddress(recipient.orcpt)));
+    groups.push(statusField('Final-Recipient', formatTypedAddress(`rfc822;${recipient.address}`)));
+    groups.push(statusField('Action', input.kind));
     groups.push(statusField('Status', recipient.status));
     if (recipient.remote !== undefined) {
       groups.push(statusField('Remote-MTA', `dns; ${recipient.remote.mta}`));
       groups.push(statusField('Diagnostic-Code', `smtp; ${recipient.remote.reply}`));
     }
-    if (facts.kind === 'delayed' && recipient.retryUntilMs !== undefined) {
-      groups.push(statusField('Will-Retry-Until', dateText(recipient.retryUntilMs)));
+    if (input.kind === 'delayed' && recipient.retryUntilMs !== undefined) {
+      groups.push(statusField('Will-Retry-Until', formatHeaderDate(recipient.retryUntilMs)));
     }
   }
-  return entityPieces(structuredField('Content-Type', 'message/delivery-status'), groups);
+  return entityChunks(structuredField('Content-Type', 'message/delivery-status'), groups);
 }
 
 /** Forces untrusted text (a reply, an ORCPT) into one printable ASCII line, because building a report must never fail. */
 export const statusField = (name: string, value: string): Uint8Array =>
-  structuredField(name, oneLine(value, 900).replace(/[^\x20-\x7e]/g, '?'));
+  structuredField(name, toSingleLine(value, 900).replace(/[^\x20-\x7e]/g, '?'));
 
-function oneLine(text: string, charactersMax: number): string {
+function toSingleLine(text: string, charactersMax: number): string {
   return text
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .replace(/ {2,}/g, ' ')
@@ -219,7 +225,7 @@ function oneLine(text: string, charactersMax: number): string {
 }
 
 /** RFC 3464 §2.3.2; a non-ASCII address has the type `utf-8` and an ASCII form (RFC 6533 §3 `utf-8-addr-xtext`). */
-export function typedAddress(typed: string): string {
+export function formatTypedAddress(typed: string): string {
   const semicolon = typed.indexOf(';');
   const type = typed.slice(0, semicolon).trim() || 'rfc822';
   const address = typed.slice(semicolon + 1).trim();
@@ -232,22 +238,22 @@ export function typedAddress(typed: string): string {
 
 /** The fields by which senders recognise their message. Never Bcc, Received or anything that a rule added. */
 const QUOTED_AS_RECEIVED = ['date', 'from', 'to', 'cc', 'subject', 'message-id', 'in-reply-to', 'references'];
-const QUOTED_WHEN_OPENED = ['date', 'message-id'];
+const QUOTED_WHEN_DECRYPTED = ['date', 'message-id'];
 /** Long recipient lists are not repeated. */
 const QUOTED_FIELD_CHARACTERS_MAX = 2_000;
 /** The recommended line length of RFC 5322 §2.1.1. */
 const QUOTED_LINE_OCTETS = 78;
 
 /** RFC 6522 §4 */
-function originalPart(original: Header, opened: boolean): Iterable<Uint8Array> {
-  const quoted = opened ? QUOTED_WHEN_OPENED : QUOTED_AS_RECEIVED;
+function originalPart(original: Header, isDecrypted: boolean): Iterable<Uint8Array> {
+  const quoted = isDecrypted ? QUOTED_WHEN_DECRYPTED : QUOTED_AS_RECEIVED;
   const fields = original.fields.filter((field) => quoted.includes(field.key)).map(quotedField);
-  return entityPieces(structuredField('Content-Type', 'text/rfc822-headers'), fields);
+  return entityChunks(structuredField('Content-Type', 'text/rfc822-headers'), fields);
 }
 
 /** Quotes a field as it appears in the message, encoded words included, but without overlong lines or stray line breaks. */
 function quotedField(field: HeaderField): Uint8Array {
-  const value = oneLine(field.value, QUOTED_FIELD_CHARACTERS_MAX);
+  const value = toSingleLine(field.value, QUOTED_FIELD_CHARACTERS_MAX);
   const raw = utf8Bytes(`${field.name}: ${value}\r\n`);
   const normalised = normaliseField(new HeaderField(raw, field.name.length, 0), QUOTED_LINE_OCTETS);
   // A non-ASCII local part has no ASCII form. The field is only for display here, so encode it as text.

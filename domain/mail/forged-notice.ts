@@ -8,21 +8,21 @@
  * would vouch for them.
  */
 
-import { indexedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
-import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { buildIndexedSkeleton, toSkeleton } from '#domain/formats/address/look-alike.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { statusTexts } from './status-texts.ts';
 import {
-  inlineTexts,
+  findInlineTexts,
   isHtml,
   type Replacement,
   replaceText,
   replaceWithContent,
-  withReplaced,
+  streamWithReplacements,
 } from './text-parts.ts';
 
 /** Shorter phrases could occur in any text. */
@@ -35,11 +35,11 @@ const PLACEHOLDER = '[…]';
 
 /** The phrases of the notices in all languages. `customTexts` are the custom texts of mail domains. */
 export function noticePhrases(customTexts: readonly string[]): string[] {
-  const built = LANGUAGES.map(statusTexts)
+  const builtIn = LANGUAGES.map(statusTexts)
     .flatMap((t) => [t('bodyFrame'), t('report.valid'), t('report.byGateway')])
     .flatMap((text) => text.split(/\{\{\w+\}\}/));
-  const literal = [...built, ...customTexts.flatMap(linesAroundStatus)];
-  return [...new Set(literal.map(skeletonOf))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
+  const literal = [...builtIn, ...customTexts.flatMap(linesAroundStatus)];
+  return [...new Set(literal.map(toSkeleton))].filter((skeleton) => skeleton.length >= LETTERS_MIN);
 }
 
 /** The nearest line on each side of the status. Text further away, such as a greeting, could occur in any message. */
@@ -53,66 +53,66 @@ function linesAroundStatus(text: string): string[] {
  * Returns the cleaned message in chunks, or null if it has no imitation. Call it repeatedly: one pass removes an
  * enclosing signature, and the next removes the text.
  */
-export function withoutForgedNotice(
+export function removeForgedNotice(
   octets: Octets,
   root: MimeEntity,
   phrases: readonly string[],
 ): Iterable<Uint8Array> | null {
-  const texts = inlineTexts(root).flatMap((part): Replacement[] => {
+  const texts = findInlineTexts(root).flatMap((part): Replacement[] => {
     // Mail clients also show a text that is very long, or whose charset they have to guess.
     const charset = part.contentType.parameters.get('charset') ?? '';
-    const text = bodyText(gather(decodedBody(octets, part)), charset, isHtml(part));
-    const clean = withoutPhrases(text, isHtml(part), phrases);
+    const text = decodeBodyText(concatChunks(decodedBody(octets, part)), charset, isHtml(part));
+    const clean = removePhrases(text, isHtml(part), phrases);
     return clean === text ? [] : [replaceText(part, clean)];
   });
   if (texts.length === 0) return null;
   const forged = texts.map(([part]) => part);
-  const signed = [...entitiesOf(root)].find(
+  const signed = [...walkEntities(root)].find(
     (entity) =>
       entity.contentType.value === 'multipart/signed' &&
       forged.some(({ start }) => start >= entity.start && start < entity.end),
   );
   const [content] = signed?.children ?? [];
-  return withReplaced(
+  return streamWithReplacements(
     octets,
     root,
     signed && content ? [replaceWithContent(octets, signed, content)] : texts,
   );
 }
 
-export function withoutPhrases(text: string, isMarkup: boolean, phrases: readonly string[]): string {
+export function removePhrases(text: string, isMarkup: boolean, phrases: readonly string[]): string {
   let clean = text;
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
-    const found = findPhrase(clean, isMarkup, phrases);
-    if (found.length === 0) return clean;
-    const pieces: string[] = [];
+    const ranges = findPhrases(clean, isMarkup, phrases);
+    if (ranges.length === 0) return clean;
+    const segments: string[] = [];
     let at = 0;
-    for (const [start, end] of found) {
+    for (const [start, end] of ranges) {
       const tags = isMarkup ? (clean.slice(start, end).match(/<[^>]*>/g) ?? []) : [];
-      pieces.push(clean.slice(at, start), PLACEHOLDER, ...tags);
+      segments.push(clean.slice(at, start), PLACEHOLDER, ...tags);
       at = end;
     }
-    clean = pieces.join('') + clean.slice(at);
+    clean = segments.join('') + clean.slice(at);
   }
   return PLACEHOLDER;
 }
 
 /** Returns non-overlapping ranges of the text, in order. */
-function findPhrase(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
-  const { characters, starts, ends } = isMarkup ? visibleInHtml(text) : visibleInPlainText(text);
-  const { letters, offsets } = indexedSkeleton(characters);
+function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {
+  const { characters, starts, ends } = isMarkup ? readVisibleHtml(text) : readVisibleText(text);
+  const { letters, offsets } = buildIndexedSkeleton(characters);
   const skeleton = letters.join('');
-  const found: [number, number][] = [];
+  const ranges: [number, number][] = [];
   for (const phrase of phrases) {
     for (let at = skeleton.indexOf(phrase); at !== -1; at = skeleton.indexOf(phrase, at + phrase.length)) {
       const first = offsets[at] as number;
       const last = offsets[at + phrase.length - 1] as number;
-      found.push([starts[first] as number, ends[last] as number]);
+      ranges.push([starts[first] as number, ends[last] as number]);
     }
   }
-  found.sort(([a], [b]) => a - b);
+  ranges.sort(([a], [b]) => a - b);
   let previousEnd = 0;
-  return found.filter(([start, end]) => {
+  return ranges.filter(([start, end]) => {
     if (start < previousEnd) return false;
     previousEnd = end;
     return true;
@@ -125,18 +125,23 @@ interface VisibleText {
   readonly ends: number[];
 }
 
-function visibleInPlainText(text: string): VisibleText {
+function readVisibleText(text: string): VisibleText {
   const visible: VisibleText = { characters: [], starts: [], ends: [] };
   let at = 0;
   for (const character of text) {
     if (at < CHARACTERS_MAX || at > text.length - CHARACTERS_MAX)
-      put(visible, character, at, character.length);
+      addCharacter(visible, character, at, character.length);
     at += character.length;
   }
   return visible;
 }
 
-function put({ characters, starts, ends }: VisibleText, character: string, at: number, length: number): void {
+function addCharacter(
+  { characters, starts, ends }: VisibleText,
+  character: string,
+  at: number,
+  length: number,
+): void {
   characters.push(character);
   starts.push(at);
   ends.push(at + length);
@@ -150,13 +155,18 @@ const TOKEN =
   /<!--(?:-?>|[\s\S]*?(?:--!?>|$))|<(script|style|title|template)\b[\s\S]*?(?:<\/\1\s*>|$)|<[a-z/!?][^>]*(?:>|$)|&(#x?[0-9a-f]{1,8}|[a-z]{2,10});?|[\s\S]/giu;
 
 /** The visible characters of HTML, with character references decoded. */
-function visibleInHtml(html: string): VisibleText {
+function readVisibleHtml(html: string): VisibleText {
   const visible: VisibleText = { characters: [], starts: [], ends: [] };
   for (const match of html.matchAll(TOKEN)) {
-    const [whole, , reference] = match;
+    const [token, , reference] = match;
     const isFar = match.index >= CHARACTERS_MAX && match.index <= html.length - CHARACTERS_MAX;
-    if (isFar || (whole.length > 2 && whole.startsWith('<'))) continue;
-    put(visible, reference === undefined ? whole : decodeReference(reference), match.index, whole.length);
+    if (isFar || (token.length > 2 && token.startsWith('<'))) continue;
+    addCharacter(
+      visible,
+      reference === undefined ? token : decodeReference(reference),
+      match.index,
+      token.length,
+    );
   }
   return visible;
 }

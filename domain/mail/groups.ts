@@ -3,7 +3,7 @@
  * decrypted for that recipient), provided no Bcc recipient is revealed.
  */
 
-import { addressKey, withAddress } from '#domain/formats/address/address.ts';
+import { addressKey, findByAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/plan.ts';
 import { conversionTokens } from './conversions.ts';
@@ -22,7 +22,7 @@ export interface CopyGroup {
   /** The recipients whose plans produced this copy. */
   readonly plannedFor: readonly string[];
   /** An additional copy, such as for an archive or a delegate, besides the one that the recipient gets. */
-  readonly beside?: true;
+  readonly isExtraCopy?: true;
   /** The link that replaces the attachments in `version`. */
   readonly filesLink?: string;
 }
@@ -30,14 +30,14 @@ export interface CopyGroup {
 /** Each function returns equal strings for recipients who can share a message. */
 export interface RecipientTraits {
   /** The S/MIME algorithms that the recipient supports. */
-  abilities(recipient: string): string;
+  algorithms(recipient: string): string;
   /** The language of the status. */
   language(recipient: string): string;
   /** The organisation whose rules apply. Organisations never share a copy. */
   organisation(recipient: string): string;
 }
 
-interface PartialGroup extends Pick<CopyGroup, 'pass' | 'copy' | 'version' | 'beside'> {
+interface PartialGroup extends Pick<CopyGroup, 'pass' | 'copy' | 'version' | 'isExtraCopy'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
   readonly plannedFor: string[];
@@ -53,29 +53,29 @@ export function groupCopies(
   separate: ReadonlySet<string> = new Set(),
 ): CopyGroup[] {
   const groups = new Map<string, PartialGroup>();
-  const original = undecryptedVersions(mail);
+  const toUndecrypted = undecryptedVersions(mail);
   const versions = new Map<Version, number>();
   const passes = Math.max(0, ...mail.plans.map((plan) => plan.copies.length));
   for (let pass = 0; pass < passes; pass++) {
     for (const plan of mail.plans) {
       const copy = plan.copies[pass];
-      const opened = mail.versions.get(plan.recipient);
-      if (!copy || !opened) continue;
-      const version = copy.decrypt && !copy.untouched ? opened : original(opened);
+      const decrypted = mail.versions.get(plan.recipient);
+      if (!copy || !decrypted) continue;
+      const version = copy.decrypt && !copy.untouched ? decrypted : toUndecrypted(decrypted);
       if (!versions.has(version)) versions.set(version, versions.size);
       const { sign, encrypt } = copy.protection;
-      const reader = readerOf(copy, plan.recipient);
-      const algorithms = (contentEncryption(encrypt) ?? sign) === 'smime' ? traits.abilities(reader) : '';
+      const reader = keyOwner(copy, plan.recipient);
+      const algorithms = (contentEncryption(encrypt) ?? sign) === 'smime' ? traits.algorithms(reader) : '';
       const language = copy.verify || conversionTokens(version).length > 0 ? traits.language(reader) : '';
-      const beside = isExtraCopy(copy, plan);
+      const isExtra = isAdditionalCopy(copy, plan);
       const key = JSON.stringify([
         pass,
         versions.get(version),
-        keyOf(mail, reader, copy),
+        groupKey(mail, reader, copy),
         algorithms,
         language,
         traits.organisation(plan.recipient),
-        beside,
+        isExtra,
         copy.deliverTo === plan.recipient && separate.has(plan.recipient) && addressKey(plan.recipient),
         mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
@@ -86,10 +86,10 @@ export function groupCopies(
         recipients: new Map(),
         encryptTo: new Set(),
         plannedFor: [],
-        ...(beside && { beside }),
+        ...(isExtra && { isExtraCopy: isExtra }),
       };
       groups.set(key, group);
-      const recipient = deliveredTo(mail, plan.recipient, copy);
+      const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);
       if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
       group.encryptTo.add(reader);
       group.plannedFor.push(plan.recipient);
@@ -104,18 +104,18 @@ export function groupCopies(
 }
 
 /** Whose keys protect the copy: the recipient's, unless someone else reads it in their place. */
-export const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
+export const keyOwner = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
   protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
 
-const isExtraCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
+const isAdditionalCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>
   deliverTo !== recipient && copies.some((copy) => copy.deliverTo === recipient);
 
 /**
  * Delivery reports name the original recipient, wherever the copy goes (RFC 3464 §4.2), and follow that recipient's
  * NOTIFY parameter.
  */
-function deliveredTo({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
-  const original = withAddress(header.envelope.recipients, address) ?? { address };
+function toEnvelopeRecipient({ header }: PlannedMail, address: string, copy: Copy): EnvelopeRecipient {
+  const original = findByAddress(header.envelope.recipients, address) ?? { address };
   if (copy.deliverTo === address) return original;
   return { ...original, address: copy.deliverTo, knownAs: original.knownAs ?? address };
 }
@@ -136,9 +136,9 @@ function undecryptedVersions(mail: PlannedMail): (version: Version) => Version {
   };
 }
 
-function keyOf(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
+function groupKey(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
   const { deliverTo, ...rest } = copy;
-  const elsewhere = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
+  const redirectTarget = deliverTo === recipient && copy.protectFor === undefined ? '' : deliverTo;
   // An encrypted message reveals its recipients' key IDs, so each Bcc recipient gets a separate ciphertext.
   const encrypt = contentEncryption(copy.protection.encrypt);
   // A PDF password belongs to one sender and recipient, and a mailbox or a link to it belongs to one owner.
@@ -149,5 +149,5 @@ function keyOf(mail: PlannedMail, recipient: string, copy: Copy): unknown[] {
     (encrypt !== null && !mail.visible.has(addressKey(recipient)));
   // An address that is listed twice, in any letter case, has one mailbox and gets the message once.
   const owner = encrypt === 'webmail' ? addressKey(recipient) : recipient;
-  return [rest, elsewhere, needsOwnCopy ? owner : ''];
+  return [rest, redirectTarget, needsOwnCopy ? owner : ''];
 }

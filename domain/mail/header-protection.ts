@@ -9,11 +9,11 @@
  */
 import { Buffer } from 'node:buffer';
 import { isNeverProtected, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields, isContentField } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, bufferOver, latin1Text } from '#domain/formats/mime/text.ts';
+import { asBuffer, asciiBytes, latin1Text } from '#domain/formats/mime/text.ts';
 import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
@@ -51,48 +51,48 @@ export function protectHeader(
     // Bcc recipients must not be revealed.
     if (isContentField(field) || field.key === 'hp-outer' || field.key === 'bcc') continue;
     hasVersion ||= field.key === 'mime-version';
-    const outside = encrypts && policy === 'hidden' ? hiddenForm(field) : normaliseField(field);
-    if (outside !== null) outer.push(outside);
+    const outerField = encrypts && policy === 'hidden' ? obscureField(field) : normaliseField(field);
+    if (outerField !== null) outer.push(outerField);
     if (isNeverProtected(field.key) || !isUserFacing(field.key)) continue;
     copies.push(normaliseField(field, LINE_LENGTH_RECOMMENDED));
     // RFC 9788 §2.2.1: HP-Outer is only for encrypted messages, and only for fields that appear outside.
-    if (encrypts && outside !== null) hpOuterFields.push(asciiBytes('HP-Outer: '), outside);
+    if (encrypts && outerField !== null) hpOuterFields.push(asciiBytes('HP-Outer: '), outerField);
   }
   if (!hasVersion) outer.push(structuredField('MIME-Version', '1.0'));
   const hpParameters = `hp="${encrypts ? 'cipher' : 'clear'}"; protected-headers="v1"`;
-  const content = withHpParameters(contentFields(entity, encoding, charset), entity, charset, hpParameters);
+  const content = addHpParameters(contentFields(entity, encoding, charset), entity, charset, hpParameters);
   const inner = Buffer.concat([...copies, ...hpOuterFields, content]);
-  return { outer: Buffer.concat(outer), inner, sevenBit: isSevenBit(inspect([inner])) };
+  return { outer: Buffer.concat(outer), inner, sevenBit: isSevenBit(inspectForTransport([inner])) };
 }
 
 /** RFC 9788 §3.2.1 */
-function hiddenForm(field: HeaderField): Uint8Array | null {
+function obscureField(field: HeaderField): Uint8Array | null {
   if (isTrace(field.key)) return normaliseField(field);
   if (field.key === 'subject') return structuredField(field.name, '[...]');
-  const leftOut = field.key === 'comments' || field.key === 'keywords' || field.key === 'thread-topic';
-  return leftOut ? null : normaliseField(field);
+  const isOmitted = field.key === 'comments' || field.key === 'keywords' || field.key === 'thread-topic';
+  return isOmitted ? null : normaliseField(field);
 }
 
 /** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */
-function withHpParameters(
+function addHpParameters(
   fields: Uint8Array,
   entity: MimeEntity,
   charset: string | null,
   hpParameters: string,
 ): Uint8Array {
   const text = latin1Text(fields);
-  const given = /^content-type[ \t]*:(?:[^\n]*\r\n)(?:[ \t][^\n]*\r\n)*/im.exec(text);
-  if (given === null) {
+  const match = /^content-type[ \t]*:(?:[^\n]*\r\n)(?:[ \t][^\n]*\r\n)*/im.exec(text);
+  if (match === null) {
     return Buffer.concat([
       structuredField('Content-Type', `text/plain; charset=us-ascii; ${hpParameters}`),
       fields,
     ]);
   }
   const { value, parameters, malformed } = entity.contentType;
-  const buffer = bufferOver(fields);
-  const before = buffer.subarray(0, given.index);
-  const after = buffer.subarray(given.index + given[0].length);
-  if (malformed || parameters.has('hp') || parameters.has('protected-headers') || /;\s*$/.test(given[0])) {
+  const buffer = asBuffer(fields);
+  const before = buffer.subarray(0, match.index);
+  const after = buffer.subarray(match.index + match[0].length);
+  if (malformed || parameters.has('hp') || parameters.has('protected-headers') || /;\s*$/.test(match[0])) {
     const otherParameters = new Map(parameters);
     for (const name of ['hp', 'protected-headers']) otherParameters.delete(name);
     if (charset !== null) otherParameters.set('charset', charset);
@@ -102,6 +102,6 @@ function withHpParameters(
     );
     return Buffer.concat([before, rewritten, after]);
   }
-  const marked = `${given[0].slice(0, -2)};\r\n ${hpParameters}\r\n`;
+  const marked = `${match[0].slice(0, -2)};\r\n ${hpParameters}\r\n`;
   return Buffer.concat([before, Buffer.from(marked, 'latin1'), after]);
 }

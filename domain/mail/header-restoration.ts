@@ -10,7 +10,7 @@
 import { Buffer } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
-import { dispositionOf } from '#domain/formats/mime/attachment.ts';
+import { getDisposition } from '#domain/formats/mime/attachment.ts';
 import { isNeverProtected, isStructural, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
 import { type Header, type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
@@ -40,11 +40,11 @@ export function restoreHeader(
   content: MimeEntity,
   signerAddresses: readonly string[],
 ): RestoredHeader {
-  const wrapped = wrappedMail(outer, content);
+  const wrapped = findWrappedMessage(outer, content);
   const payload = wrapped ?? content;
-  const scheme = wrapped === null ? schemeOf(payload) : 'wrapped';
+  const scheme = wrapped === null ? detectScheme(payload) : 'wrapped';
   const inner = scheme === null ? [] : payload.header.fields.filter((field) => !isNeverProtected(field.key));
-  const fromMismatch = inner.length === 0 ? null : mismatchOf(outer, inner);
+  const fromMismatch = inner.length === 0 ? null : findFromMismatch(outer, inner);
   const trusted = fromMismatch === null || isSigner(fromMismatch.inner, signerAddresses);
   const fromInner = inner.filter((field) => trusted || (field.key !== 'from' && field.key !== 'sender'));
   const replaced = new Set(fromInner.map((field) => field.key));
@@ -65,7 +65,7 @@ export function restoreHeader(
     ...fromInner.map(terminatedField),
     ...contentFieldsWithoutHp(payload),
   ]);
-  return { fields, payload, scheme, confidential: confidentialOf(outer, inner), fromMismatch };
+  return { fields, payload, scheme, confidential: findConfidentialFields(outer, inner), fromMismatch };
 }
 
 const PROTECTED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7-mime)$/;
@@ -74,43 +74,44 @@ const PROTECTED = /^(?:multipart\/(?:signed|encrypted)|application\/(?:x-)?pkcs7
  * RFC 9788 §4.10.1: returns the message inside a `message/rfc822` that is the entire content, unless it is itself
  * protected. A message from a different author was forwarded as an attachment, and remains one.
  */
-function wrappedMail(outer: Header, content: MimeEntity): MimeEntity | null {
+function findWrappedMessage(outer: Header, content: MimeEntity): MimeEntity | null {
   const { contentType, children } = content;
-  const [mail] = children;
-  if (!/^message\/(?:rfc822|global)$/.test(contentType.value) || mail === undefined) return null;
+  const [message] = children;
+  if (!/^message\/(?:rfc822|global)$/.test(contentType.value) || message === undefined) return null;
   if (contentType.parameters.get('forwarded')?.toLowerCase() === 'yes') return null;
-  if (dispositionOf(content) === 'attachment') return null;
-  if (PROTECTED.test(mail.contentType.value) || schemeOf(mail) !== null) return null;
-  const [outside, inside] = [parseFrom(outer.fields), parseFrom(mail.header.fields)];
+  if (getDisposition(content) === 'attachment') return null;
+  if (PROTECTED.test(message.contentType.value) || detectScheme(message) !== null) return null;
+  const [outerFrom, innerFrom] = [parseFrom(outer.fields), parseFrom(message.header.fields)];
   const isSame =
-    outside.ok && inside.ok && addressKey(outside.address.text) === addressKey(inside.address.text);
-  return isSame ? mail : null;
+    outerFrom.ok && innerFrom.ok && addressKey(outerFrom.address.text) === addressKey(innerFrom.address.text);
+  return isSame ? message : null;
 }
 
-function schemeOf(payload: MimeEntity): RestoredHeader['scheme'] {
+function detectScheme(payload: MimeEntity): RestoredHeader['scheme'] {
   const { parameters } = payload.contentType;
   const hp = parameters.get('hp')?.toLowerCase();
   if (hp === 'clear' || hp === 'cipher') return 'hp';
   return parameters.get('protected-headers')?.toLowerCase() === 'v1' ? 'legacy' : null;
 }
 
-function mismatchOf(outer: Header, inner: readonly HeaderField[]): RestoredHeader['fromMismatch'] {
+function findFromMismatch(outer: Header, inner: readonly HeaderField[]): RestoredHeader['fromMismatch'] {
   if (!inner.some((field) => field.key === 'from')) return null; // The outer From is used.
-  const outside = parseFrom(outer.fields);
-  const inside = parseFrom(inner);
-  const texts = {
-    outer: outside.ok ? outside.address.text : '',
-    inner: inside.ok ? inside.address.text : '',
+  const outerFrom = parseFrom(outer.fields);
+  const innerFrom = parseFrom(inner);
+  const addresses = {
+    outer: outerFrom.ok ? outerFrom.address.text : '',
+    inner: innerFrom.ok ? innerFrom.address.text : '',
   };
-  if (outside.ok && inside.ok && addressKey(texts.outer) === addressKey(texts.inner)) return null;
-  return texts;
+  if (outerFrom.ok && innerFrom.ok && addressKey(addresses.outer) === addressKey(addresses.inner))
+    return null;
+  return addresses;
 }
 
 const isSigner = (address: string, signerAddresses: readonly string[]): boolean =>
   address !== '' && signerAddresses.some((signer) => addressKey(signer) === addressKey(address));
 
 /** RFC 9788 §4.3: a field is confidential when no field outside has its name and value. */
-function confidentialOf(outer: Header, inner: readonly HeaderField[]): string[] {
+function findConfidentialFields(outer: Header, inner: readonly HeaderField[]): string[] {
   const visible = new Set(outer.fields.map((field) => `${field.key}:${field.value}`));
   const names = inner
     .filter((field) => !visible.has(`${field.key}:${field.value}`))

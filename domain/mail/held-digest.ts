@@ -2,11 +2,11 @@
  * The daily quarantine digest for administrators: its schedule, its recipients and the last day it was sent. Disabled
  * by default. The gateway that records a day sends that day's digest, so a cluster sends it only once.
  *
- * Stream `held-digest`. "Held" means quarantined.
+ * Stream `held-digest`. In stored names, "held" means quarantined.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
-export const HELD_DIGEST_STREAM = 'held-digest';
+export const QUARANTINE_DIGEST_STREAM = 'held-digest';
 
 const ADDRESSES_MAX = 20;
 
@@ -26,24 +26,29 @@ export interface WallTime {
   readonly time: string;
 }
 
-export type HeldDigestCommand = Timed<
+export type QuarantineDigestCommand = Timed<
   /** `setAt` is the local time of the change. Null `settings` disable the digest. */
   | { type: 'SetHeldDigest'; settings: DigestSettings | null; setAt: WallTime }
   | { type: 'TellHeld'; day: string; mails: number }
 >;
 
-export type HeldDigestEvent = Timed<
+export type QuarantineDigestEvent = Timed<
   | { type: 'HeldDigestSet'; settings: DigestSettings | null; setAt: WallTime }
   | { type: 'HeldDigestSent'; day: string; mails: number }
 >;
 
-export interface HeldDigest {
+export interface QuarantineDigestState {
   readonly settings: DigestSettings | null;
   /** The last day for which no digest is due any more. */
   readonly day: string;
 }
 
-export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, HeldDigest, 'malformed'> = {
+export const quarantineDigestDecider: Decider<
+  QuarantineDigestCommand,
+  QuarantineDigestEvent,
+  QuarantineDigestState,
+  'malformed'
+> = {
   zero: { settings: null, day: '' },
   schemas: { HeldDigestSet: 1, HeldDigestSent: 1 },
 
@@ -55,8 +60,8 @@ export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, Held
     }
     const { settings, setAt, at } = command;
     if (settings !== null) {
-      const isTime = /^(?:[01]\d|2[0-3]):[0-5]\d$/.test(settings.time);
-      if (!isTime || settings.to.length === 0 || settings.to.length > ADDRESSES_MAX)
+      const isValidTime = /^(?:[01]\d|2[0-3]):[0-5]\d$/.test(settings.time);
+      if (!isValidTime || settings.to.length === 0 || settings.to.length > ADDRESSES_MAX)
         return refuse('malformed');
     }
     if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
@@ -67,10 +72,10 @@ export const heldDigestDecider: Decider<HeldDigestCommand, HeldDigestEvent, Held
     if (event.type === 'HeldDigestSent') return { ...state, day: event.day };
     const { settings, setAt } = event;
     // If today's time has already passed, the first digest is sent tomorrow.
-    const isOver = settings !== null && setAt.time >= settings.time;
-    return { settings, day: isOver && setAt.day > state.day ? setAt.day : state.day };
+    const hasPassed = settings !== null && setAt.time >= settings.time;
+    return { settings, day: hasPassed && setAt.day > state.day ? setAt.day : state.day };
   },
 };
 
-export const isDigestDue = ({ settings, day }: HeldDigest, now: WallTime): boolean =>
+export const isDigestDue = ({ settings, day }: QuarantineDigestState, now: WallTime): boolean =>
   settings !== null && now.day > day && now.time >= settings.time;

@@ -7,18 +7,23 @@
  * links. The operation is idempotent.
  */
 
-import { attributesOf, decodeReferences, htmlTokens, REFERENCE } from '#domain/formats/html/html-tokens.ts';
+import {
+  decodeReferences,
+  parseHtmlAttributes,
+  REFERENCE,
+  tokenizeHtml,
+} from '#domain/formats/html/html-tokens.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { isSafeValue, SafeStyles } from './html-style.ts';
 
-const names = (list: string): ReadonlySet<string> => new Set(list.split(' '));
+const nameSet = (list: string): ReadonlySet<string> => new Set(list.split(' '));
 /** Closed at the end if they are still open, so that their style does not reach the next part of the message. */
-const CONTAINERS = names(
+const CONTAINERS = nameSet(
   'b i u s em strong small big sub sup span div center font blockquote q pre code tt kbd samp var cite abbr address del ins ' +
     'strike mark bdi ul ol dl table h1 h2 h3 h4 h5 h6 article aside section header footer main figure figcaption',
 );
-const OTHER_ALLOWED = names('p br hr wbr li dt dd caption col colgroup thead tbody tfoot tr td th');
-const ATTRIBUTES = names(
+const OTHER_ALLOWED = nameSet('p br hr wbr li dt dd caption col colgroup thead tbody tfoot tr td th');
+const ATTRIBUTES = nameSet(
   'align valign dir lang colspan rowspan span width height border cellpadding cellspacing bgcolor color face size start type value',
 );
 const EMBEDDED_IMAGE = /^data:image\/(?:png|jpe?g|gif|webp|bmp);base64,[a-z0-9+/=]+$/i;
@@ -31,10 +36,10 @@ type ImageIds = ReadonlyMap<string, string>;
 export function disarmHtml(html: string, imageIds: ImageIds = new Map()): string {
   const styles = new SafeStyles(html.length * 4 + 65_536);
   const writer = new Writer(styles, imageIds);
-  for (const token of htmlTokens(html)) {
+  for (const token of tokenizeHtml(html)) {
     if (token.kind === 'text') writer.text(token.text);
     else if (token.kind === 'sheet') styles.addSheet(token.text);
-    else if (token.kind === 'open') writer.open(token.name, attributesOf(token.attributes));
+    else if (token.kind === 'open') writer.open(token.name, parseHtmlAttributes(token.attributes));
     else if (token.kind === 'close') writer.close(token.name);
   }
   return writer.end();
@@ -49,7 +54,7 @@ class Writer {
   /** Text since the last tag that was written. */
   #text = '';
   #body = '';
-  #link: { readonly target: string; words: string } | null = null;
+  #link: { readonly target: string; text: string } | null = null;
 
   constructor(styles: SafeStyles, imageIds: ImageIds) {
     this.#styles = styles;
@@ -57,23 +62,23 @@ class Writer {
   }
 
   text(text: string): void {
-    if (this.#link) this.#link.words += text;
+    if (this.#link) this.#link.text += text;
     // The text of a link is often a URL without its scheme.
     this.#text += this.#link
-      ? text.replace(/\S+/g, (word) => (word.includes('/') ? defanged(word) : word))
+      ? text.replace(/\S+/g, (word) => (word.includes('/') ? defang(word) : word))
       : text;
   }
 
   open(element: string, attributes: Attributes): void {
     if (element === 'html' || element === 'body')
-      this.#body = this.#attributes(element, attributes) || this.#body;
-    else if (element === 'img') this.#image(attributes);
+      this.#body = this.#formatAttributes(element, attributes) || this.#body;
+    else if (element === 'img') this.#writeImage(attributes);
     else if (element === 'a') {
       this.#endLink();
-      this.#start('span', this.#attributes(element, attributes));
-      this.#link = { target: linkTarget(attributes.get('href') ?? ''), words: '' };
+      this.#writeStartTag('span', this.#formatAttributes(element, attributes));
+      this.#link = { target: linkTarget(attributes.get('href') ?? ''), text: '' };
     } else if (CONTAINERS.has(element) || OTHER_ALLOWED.has(element))
-      this.#start(element, this.#attributes(element, attributes));
+      this.#writeStartTag(element, this.#formatAttributes(element, attributes));
     else this.#text += ' '; // `a<x>b` must not become one word.
   }
 
@@ -97,38 +102,38 @@ class Writer {
   }
 
   #write(markup: string): void {
-    if (this.#text !== '') this.#out.push(escapeText(withAddressesDefanged(this.#text)));
+    if (this.#text !== '') this.#out.push(escapeText(defangUrls(this.#text)));
     this.#text = '';
     this.#out.push(markup);
   }
 
-  #start(element: string, attributes: string): void {
+  #writeStartTag(element: string, attributes: string): void {
     if (CONTAINERS.has(element)) this.#open.set(element, (this.#open.get(element) ?? 0) + 1);
     this.#write(`<${element}${attributes}>`);
   }
 
   #endLink(): void {
     if (!this.#link) return;
-    const { target, words: linkText } = this.#link;
+    const { target, text: linkText } = this.#link;
     this.#link = null;
     if (target !== '' && withoutScheme(target) !== withoutScheme(decodeReferences(linkText)))
-      this.#text += escapeAll(` <${defanged(target).replace(/^([a-z]+):/i, '$1[:]')}>`);
+      this.#text += escapeAll(` <${defang(target).replace(/^([a-z]+):/i, '$1[:]')}>`);
     this.close('span');
   }
 
-  #image(attributes: Attributes): void {
-    const source = this.#embedded(attributes.get('src'));
+  #writeImage(attributes: Attributes): void {
+    const source = this.#embeddedImageUrl(attributes.get('src'));
     const alt = (attributes.get('alt') ?? '').trim();
     if (source === null) this.#text += alt === '' ? ' ' : `[${alt}]`;
     else {
-      const described = alt === '' ? '' : ` alt="${escapeText(alt)}"`;
-      this.#write(`<img src="${source}"${described}${this.#attributes('img', attributes)}>`);
+      const altAttribute = alt === '' ? '' : ` alt="${escapeText(alt)}"`;
+      this.#write(`<img src="${source}"${altAttribute}${this.#formatAttributes('img', attributes)}>`);
     }
   }
 
   /** The escaped address of an image that the message itself contains; null for any other. */
-  #embedded(given = ''): string | null {
-    const source = given.replace(/\s+/g, '');
+  #embeddedImageUrl(rawSource = ''): string | null {
+    const source = rawSource.replace(/\s+/g, '');
     if (EMBEDDED_IMAGE.test(source)) return source;
     // RFC 2392 §2: the identifier is written as a URL.
     const address = source.replace(/^cid:/i, 'cid:');
@@ -141,21 +146,21 @@ class Writer {
     return escapeAll(decoded === `cid:${id}` ? address : `cid:${id}`);
   }
 
-  #attributes(element: string, attributes: Attributes): string {
+  #formatAttributes(element: string, attributes: Attributes): string {
     let safeAttributes = '';
-    for (const [name, given] of attributes) {
-      const value = given.trim();
+    for (const [name, rawValue] of attributes) {
+      const value = rawValue.trim();
       if (ATTRIBUTES.has(name) && isSafeValue(value.replace(/^[+-](?=\d$)/, '')))
         safeAttributes += ` ${name}="${value}"`;
     }
-    const background = this.#embedded(attributes.get('background'));
+    const background = this.#embeddedImageUrl(attributes.get('background'));
     if (background !== null) safeAttributes += ` background="${background}"`;
-    const style = this.#styles.styleOf(element, attributes);
+    const style = this.#styles.computeStyle(element, attributes);
     return style === '' ? safeAttributes : `${safeAttributes} style="${style}"`;
   }
 }
 
-/** Empty when the link leads nowhere that a reader could go. */
+/** Empty if the link has no target that a reader could open. */
 function linkTarget(href: string): string {
   const target = stripBidiControls(href)
     .replace(/\p{Cc}+/gu, '')
@@ -170,19 +175,19 @@ const withoutScheme = (address: string): string =>
     .replace(/\/$/, '');
 
 /** The usual notation for an address that must not be followed by accident: `https[:]//example[.]org`. */
-const defanged = (address: string): string =>
+const defang = (address: string): string =>
   address.replace(/\.(?=[\p{L}\p{N}])/gu, '[.]').replaceAll('://', '[:]//');
 
 /** Clients make links of web addresses in text. */
-function withAddressesDefanged(text: string): string {
-  const spelled = text.replace(REFERENCE, (reference) => {
+function defangUrls(text: string): string {
+  const decoded = text.replace(REFERENCE, (reference) => {
     const character = decodeReferences(reference);
     return /^[.:/w]$/i.test(character) ? character : reference;
   });
-  if (!/:\/\/|www\./i.test(spelled)) return spelled;
-  return spelled.replace(/\S+/g, (word) => {
+  if (!/:\/\/|www\./i.test(decoded)) return decoded;
+  return decoded.replace(/\S+/g, (word) => {
     const start = word.search(/:\/\/|www\./i);
-    return start === -1 ? word : word.slice(0, start) + defanged(word.slice(start));
+    return start === -1 ? word : word.slice(0, start) + defang(word.slice(start));
   });
 }
 

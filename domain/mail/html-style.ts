@@ -25,9 +25,9 @@ export function isSafeValue(value: string): boolean {
   return /^[\p{L}\d #%.,/-]*$/u.test(rest) && !/(?<!\p{L})-[\d.]|\d\p{L}*-[\d.]/u.test(rest);
 }
 
-const withoutComments = (css: string): string => css.replace(/\/\*[\s\S]*?(?:\*\/|$)|<!--|-->/g, ' ');
+const stripComments = (css: string): string => css.replace(/\/\*[\s\S]*?(?:\*\/|$)|<!--|-->/g, ' ');
 
-function safeDeclarations(css: string): Declarations {
+function parseSafeDeclarations(css: string): Declarations {
   const declarations: Declarations = new Map();
   for (const declaration of css.replace(/url\([^()]*\)|!\s?important/gi, ' ').split(';')) {
     const colon = declaration.indexOf(':');
@@ -65,9 +65,9 @@ export class SafeStyles {
     this.#budget = budget;
   }
 
-  /** Takes the top-level rules with simple selectors. */
+  /** Adds the top-level rules with simple selectors. */
   addSheet(sheet: string): void {
-    const css = withoutComments(sheet);
+    const css = stripComments(sheet);
     let depth = 0;
     let from = 0;
     let selectors = '';
@@ -75,14 +75,14 @@ export class SafeStyles {
       const before = css.slice(from, index);
       from = index + 1;
       if (brace === '{' && depth === 0) selectors = before.slice(before.lastIndexOf(';') + 1);
-      if (brace === '}' && depth === 1) this.#addRule(selectors, safeDeclarations(before));
+      if (brace === '}' && depth === 1) this.#addRule(selectors, parseSafeDeclarations(before));
       depth = Math.max(0, depth + (brace === '{' ? 1 : -1));
     }
   }
 
   #addRule(selectors: string, declarations: Declarations): void {
-    for (const given of selectors.split(',')) {
-      const selector = given.trim().toLowerCase();
+    for (const rawSelector of selectors.split(',')) {
+      const selector = rawSelector.trim().toLowerCase();
       if (!SIMPLE_SELECTOR.test(selector) || this.#selectors >= SELECTORS_MAX) continue;
       this.#selectors += 1;
       const rule = this.#rules.get(selector) ?? new Map<string, string>();
@@ -92,7 +92,7 @@ export class SafeStyles {
   }
 
   /** The value for the element's `style` attribute; empty when it has no style. */
-  styleOf(element: string, attributes: ReadonlyMap<string, string>): string {
+  computeStyle(element: string, attributes: ReadonlyMap<string, string>): string {
     const style: Declarations = new Map();
     if (this.#rules.size > 0 && this.#budget > 0) {
       const classes = (attributes.get('class') ?? '').toLowerCase().split(/\s+/, CLASSES_MAX);
@@ -108,7 +108,7 @@ export class SafeStyles {
       }
     }
     const inlineStyle = attributes.get('style');
-    if (inlineStyle !== undefined) override(style, safeDeclarations(withoutComments(inlineStyle)));
+    if (inlineStyle !== undefined) override(style, parseSafeDeclarations(stripComments(inlineStyle)));
     return [...style].map(([name, value]) => `${name}:${value}`).join(';');
   }
 }

@@ -23,7 +23,7 @@ interface ActionTarget {
   readonly at: Instant;
 }
 
-export type MailAct =
+export type MessageAction =
   | ({ readonly type: 'QueuedMailRetried' } & ActionTarget)
   /** The message is put on hold: it stays in the queue but is not retried until it is resumed. */
   | ({ readonly type: 'QueuedMailStopped' } & ActionTarget)
@@ -48,12 +48,12 @@ export type DomainQueueActed = Timed<{
   mails: number;
 }>;
 
-export interface RecordAct {
+export interface RecordAction {
   readonly type: 'RecordAct';
-  readonly act: MailAct | DomainQueueActed;
+  readonly act: MessageAction | DomainQueueActed;
 }
 
-export const mailActsDecider: Decider<RecordAct, MailAct | DomainQueueActed, null> = {
+export const messageActionsDecider: Decider<RecordAction, MessageAction | DomainQueueActed, null> = {
   zero: null,
   decide: ({ act }) =>
     accept(

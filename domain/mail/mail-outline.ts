@@ -1,13 +1,13 @@
 /**
- * What an administrator may see of a quarantined message: its addressing and routing fields and its MIME tree. Never
+ * The outline of a quarantined message that administrators may see: its addressing and routing fields and its MIME tree. Never
  * the subject, the text or the content of a part. Pure.
  */
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
-import { protectionOf } from './protection-kind.ts';
+import { detectProtection } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 
 /** Fields that only say who, when or by which route. Any other field may be content (Subject, Comments, Keywords). */
@@ -53,7 +53,7 @@ export interface MailOutline {
   readonly isCut: boolean;
 }
 
-export function outlineOf(octets: Octets, root: MimeEntity): MailOutline {
+export function buildOutline(octets: Octets, root: MimeEntity): MailOutline {
   const fields = root.header.fields
     .filter(({ key }) => TRACE_FIELDS.has(key))
     .slice(0, FIELDS_MAX)
@@ -73,16 +73,16 @@ function collect(octets: Octets, entity: MimeEntity, depth: number, parts: Outli
     depth,
     type: displayText(entity.contentType.value, NAME_CHARACTERS_MAX),
     sizeBytes: entity.end - entity.bodyStart,
-    name: displayText(fileNameOf(entity), NAME_CHARACTERS_MAX),
-    protection: protectionIn(octets, entity),
+    name: displayText(getFileName(entity), NAME_CHARACTERS_MAX),
+    protection: describeProtection(octets, entity),
   });
   return entity.children.every((child) => collect(octets, child, depth + 1, parts));
 }
 
-function protectionIn(octets: Octets, entity: MimeEntity): OutlinePart['protection'] {
-  const found = protectionOf(octets, entity);
-  if (found === null) return null;
-  const { technology, kind } = found;
+function describeProtection(octets: Octets, entity: MimeEntity): OutlinePart['protection'] {
+  const protection = detectProtection(octets, entity);
+  if (protection === null) return null;
+  const { technology, kind } = protection;
   if (kind === 'opaque') return { technology, kind: 'unclear' };
   if (kind === 'inline-encrypted') return { technology, kind: 'encrypted' };
   return { technology, kind: kind === 'inline-signed' ? 'signed' : kind };

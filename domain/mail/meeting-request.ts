@@ -1,10 +1,10 @@
 /** Whether a whole message is a meeting request, a reply to one or a cancellation (RFC 6047), and nothing else. Pure. */
-import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { calendarLines, embedsFile, eventMethodOf, isCalendarPart } from './calendar-object.ts';
-import { attachmentFactsOf } from './carried-files.ts';
+import { embedsFile, isCalendarPart, parseEventMethod, readCalendarLines } from './calendar-object.ts';
+import { collectAttachmentFacts } from './carried-files.ts';
 
 const METHODS: ReadonlySet<string> = new Set(['REQUEST', 'REPLY', 'CANCEL']);
 
@@ -15,34 +15,34 @@ interface CalendarPart {
 }
 
 export function isMeetingRequest(octets: Octets, root: MimeEntity): boolean {
-  const parts = calendarParts(root, null);
+  const parts = findCalendarParts(root, null);
   const request = parts.find(({ isFile }) => !isFile)?.entity;
-  const lines = request && calendarLines(octets, request);
+  const lines = request && readCalendarLines(octets, request);
   if (!request || !lines || lines.some(embedsFile)) return false;
-  const method = eventMethodOf(lines) ?? '';
+  const method = parseEventMethod(lines) ?? '';
   const label = request.contentType.parameters.get('method')?.toUpperCase() ?? method;
   if (!METHODS.has(method) || label !== method) return false;
   // Google Calendar and Thunderbird attach the same request a second time, as invite.ics.
   const text = lines.join('\n');
   const copies = new Set(parts.map(({ entity }) => entity));
   return (
-    [...copies].every((part) => part === request || calendarLines(octets, part)?.join('\n') === text) &&
-    attachmentFactsOf(octets, root, copies).length === 0
+    [...copies].every((part) => part === request || readCalendarLines(octets, part)?.join('\n') === text) &&
+    collectAttachmentFacts(octets, root, copies).length === 0
   );
 }
 
 /** True for any calendar message, whatever its method and attachments. Exchange marks those it packs into winmail.dat. */
 export const hasCalendar = (root: MimeEntity): boolean =>
-  calendarParts(root, null).length > 0 ||
+  findCalendarParts(root, null).length > 0 ||
   firstValue(root.header, 'x-ms-exchange-meetingforward-message') !== null ||
   /calendarmessage/i.test(firstValue(root.header, 'content-class') ?? '');
 
-/** Those of the message itself, not of attached messages. */
-function calendarParts(entity: MimeEntity, parent: MimeEntity | null): CalendarPart[] {
+/** Ignores the calendar parts of attached messages. */
+function findCalendarParts(entity: MimeEntity, parent: MimeEntity | null): CalendarPart[] {
   if (entity.contentType.value.startsWith('multipart/'))
-    return entity.children.flatMap((child) => calendarParts(child, entity));
+    return entity.children.flatMap((child) => findCalendarParts(child, entity));
   if (!isCalendarPart(entity)) return [];
   const isBody = parent === null || /^multipart\/(?:alternative|signed)$/.test(parent.contentType.value);
-  const isNamed = fileNameOf(entity) !== '' || dispositionOf(entity) === 'attachment';
+  const isNamed = getFileName(entity) !== '' || getDisposition(entity) === 'attachment';
   return [{ entity, isFile: entity.contentType.value !== 'text/calendar' || (isNamed && !isBody) }];
 }

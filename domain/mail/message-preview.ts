@@ -1,4 +1,4 @@
-/** What a reviewer sees of a quarantined message: plain text only, never markup or the bytes of a file. */
+/** The preview of a quarantined message: plain text only, never markup or the bytes of a file. */
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
 export interface PreviewField {

@@ -49,7 +49,7 @@ export interface SampleRequest {
   readonly nowMs: number;
   readonly timeZone: string;
   /** The custom text of this kind. */
-  readonly own?: NoticeText | undefined;
+  readonly customText?: NoticeText | undefined;
 }
 
 const SENDER_NAME = 'Alice Martin';
@@ -64,25 +64,37 @@ const VERDICT: Verdict = {
 export function sampleNotice(request: SampleRequest): Notice {
   const { kind, language, domain } = request;
   const user = `alice@${domain}`;
-  const content = samples(request, user)[kind]();
+  const content = sampleBuilders(request, user)[kind]();
   return isForExternalUser(kind)
     ? { kind, language, content, from: user, fromName: SENDER_NAME, to: RECIPIENT, toName: 'Bob Weber' }
     : { kind, language, content, from: `MAILER-DAEMON@${domain}`, to: user };
 }
 
-function samples(request: SampleRequest, user: string): Record<NoticeKind, () => NoticeContent> {
-  const { language, domain, url, nowMs, timeZone, own } = request;
+function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind, () => NoticeContent> {
+  const { language, domain, url, nowMs, timeZone, customText } = request;
   const t = noticeTexts(language);
   const { subject } = PDF_LABELS[language];
   const untilMs = nowMs + 14 * DAY_MS;
   const facts = { sender: SENDER_NAME, address: RECIPIENT, link: url, url, untilMs, timeZone };
   const password = { sharedBy: SENDER_NAME };
   const report = (kind: ReportKind, status: string, text: string | Record<Language, string> = '…') =>
-    reportText({ kind, language, about: subject, recipients: [{ address: RECIPIENT, text, status }], own });
+    reportText({
+      kind,
+      language,
+      originalSubject: subject,
+      recipients: [{ address: RECIPIENT, text, status }],
+      customText,
+    });
   return {
     acknowledge: () =>
       senderNotice({
-        ...{ language, subject, own, stated: null, writtenAt: formatZonedTime(nowMs, language, timeZone) },
+        ...{
+          language,
+          subject,
+          customText,
+          stated: null,
+          writtenAt: formatZonedTime(nowMs, language, timeZone),
+        },
         recipients: [
           { address: RECIPIENT, outcome: { kind: 'smime', isSigned: true } },
           { address: `carol@${domain}`, outcome: { kind: 'inside' } },
@@ -90,7 +102,7 @@ function samples(request: SampleRequest, user: string): Record<NoticeKind, () =>
       }),
     alert: () =>
       alertText({
-        ...{ language, timeZone, own, sender: user, receivedAtMs: nowMs, traceId: 'gateway-1.1.01J…' },
+        ...{ language, timeZone, customText, sender: user, receivedAtMs: nowMs, traceId: 'gateway-1.1.01J…' },
         recipients: [{ address: RECIPIENT, rule: '…' }],
       }),
     returned: () => report('failed', '5.7.3', translations('failures.recipient-key-missing')),
@@ -100,11 +112,11 @@ function samples(request: SampleRequest, user: string): Record<NoticeKind, () =>
     body() {
       const header = parseHeader(new Uint8Array(0), 0);
       const status = header ? statusReport(VERDICT, header, [], language) : '';
-      return { subject: '', text: bodyNotice(status, language, own) };
+      return { subject: '', text: bodyNotice(status, language, customText) };
     },
     newMessage: () => newMessageNotice(language, { ...facts, password }),
     webmailInvitation: () => invitationNotice(language, { ...facts, isReminder: false }),
-    webmailReminder: () => mailboxReminder(language, { ...facts, endsAtMs: untilMs }),
+    webmailReminder: () => mailboxReminder(language, { ...facts, expiresAtMs: untilMs }),
     newPassword: () => newPasswordNotice(language, { ...facts, password, isTwoFactorRemoved: false }),
     twoFactorRemoved: () => twoFactorRemovedNotice(language, facts),
     signInCode: () => codeNotice(language, { site: 'webmail', code: '48201937', minutes: 10 }),
@@ -137,7 +149,7 @@ function samples(request: SampleRequest, user: string): Record<NoticeKind, () =>
     }),
     receipt: () =>
       receiptNotice(language, {
-        news: 'read',
+        kind: 'read',
         subject,
         recipient: RECIPIENT,
         writtenAtMs: nowMs,

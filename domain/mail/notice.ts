@@ -10,14 +10,14 @@ import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import {
   addressField,
-  dateText,
   firstValue,
+  formatHeaderDate,
   type Header,
   namedAddressField,
   structuredField,
   textField,
 } from '#domain/formats/mime/header.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { noticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
@@ -29,7 +29,7 @@ export const NOTICE_HEADER = 'X-Sealgate-Notice';
 
 const BOUNDARY = '=_notice'; // `=_` occurs in neither quoted-printable nor base64.
 
-export interface NoticeFacts extends Notice {
+export interface NoticeInput extends Notice {
   readonly letterhead: Letterhead;
   readonly nowMs: number;
   readonly messageId: string;
@@ -44,34 +44,34 @@ export interface NoticeFacts extends Notice {
 }
 
 /** Throws `HeaderFieldRefused` when a field holds a line break or a control character. */
-export function buildNotice(facts: NoticeFacts): Uint8Array[] {
-  const { subject, entity } = noticeBody(facts, facts.letterhead);
+export function buildNotice(input: NoticeInput): Uint8Array[] {
+  const { subject, entity } = noticeBody(input, input.letterhead);
   const mailbox = (field: string, address: string, name: string | undefined): Uint8Array =>
     name === undefined ? addressField(field, address) : namedAddressField(field, name, address);
   const fields = Buffer.concat([
-    structuredField('Date', dateText(facts.nowMs)),
-    mailbox('From', facts.from, facts.fromName),
-    mailbox('To', facts.to, facts.toName),
+    structuredField('Date', formatHeaderDate(input.nowMs)),
+    mailbox('From', input.from, input.fromName),
+    mailbox('To', input.to, input.toName),
     textField('Subject', subject),
-    structuredField('Message-ID', facts.messageId),
-    ...referenceFields(facts.original ?? null),
-    structuredField('Auto-Submitted', facts.isReply ? 'auto-replied' : 'auto-generated'),
-    ...(facts.mark === undefined ? [] : [structuredField(NOTICE_HEADER, facts.mark)]),
+    structuredField('Message-ID', input.messageId),
+    ...referenceFields(input.original ?? null),
+    structuredField('Auto-Submitted', input.isReply ? 'auto-replied' : 'auto-generated'),
+    ...(input.mark === undefined ? [] : [structuredField(NOTICE_HEADER, input.mark)]),
     structuredField('MIME-Version', '1.0'),
   ]);
-  if (!facts.csv) return [...entity(fields)];
+  if (!input.csv) return [...entity(fields)];
   const fileFields = Buffer.concat([
     structuredField('Content-Type', 'text/csv; charset=utf-8'),
-    structuredField('Content-Disposition', `attachment; filename="${facts.csv.name}"`),
+    structuredField('Content-Disposition', `attachment; filename="${input.csv.name}"`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  const file = entityPieces(fileFields, encodeBase64([utf8Bytes(facts.csv.text)]));
+  const file = entityChunks(fileFields, encodeBase64([utf8Bytes(input.csv.text)]));
   return [...multipart(fields, 'multipart/mixed', BOUNDARY, [entity(), file])];
 }
 
 /** Whether an automatic reply is allowed (RFC 3834 §2): not to automatic messages, list mail or bounces. */
-export function mayAutoReply(sender: string | null, header: Header): boolean {
-  if (sender === null || isProgramAddress(sender)) return false;
+export function canAutoReply(sender: string | null, header: Header): boolean {
+  if (sender === null || isAutomatedSender(sender)) return false;
   return !isAutomatic(header) && !isFromList(header);
 }
 
@@ -91,7 +91,7 @@ export function isFromList(header: Header): boolean {
 }
 
 /** RFC 3834 §2 and RFC 2142: local parts used by automated senders. */
-const isProgramAddress = (address: string): boolean =>
+const isAutomatedSender = (address: string): boolean =>
   /^(?:mailer-daemon|no-?reply|do-?not-?reply|owner-[^@]*|[^@]*-(?:request|owner|bounces?))@/i.test(address);
 
 /**
@@ -103,14 +103,17 @@ const isProgramAddress = (address: string): boolean =>
  */
 export function reportDomain(to: string, hostname: string, organisation: string | null | undefined): string {
   const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
-  return isFirst ? hostname : domainOf(to);
+  return isFirst ? hostname : lowerCaseDomain(to);
 }
 
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+const lowerCaseDomain = (address: string): string =>
+  address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /**
  * The organisation that owns an address. `owners` maps mail domains to organisations, and is empty or absent if there
  * is only one.
  */
-export const ownerOf = (address: string, owners: Readonly<Record<string, string>> = {}): string | null =>
-  owners[domainOf(address)] ?? null;
+export const findOwningOrganisation = (
+  address: string,
+  owners: Readonly<Record<string, string>> = {},
+): string | null => owners[lowerCaseDomain(address)] ?? null;

@@ -1,6 +1,6 @@
 /** The packet sequence of an OpenPGP message (RFC 9580 §4.2, §10.3). Nothing is verified or decrypted. */
 import { Buffer } from 'node:buffer';
-import { ByteReader, expectContent, unlessUnexpected } from './byte-reader.ts';
+import { ByteReader, expectContent, tryParse } from './byte-reader.ts';
 
 const MARKER = 10;
 /** Public-key and symmetric-key encrypted session keys. */
@@ -11,9 +11,9 @@ const ENCRYPTED_DATA: ReadonlySet<number> = new Set([9, 18, 20]);
 const READABLE: ReadonlySet<number> = new Set([2, 4, 8, 11]);
 
 /** True if the bytes are session keys followed by one packet of encrypted data, and nothing else. */
-export function isEncryptedOpenPgp(pieces: Iterable<Uint8Array>): boolean {
+export function isEncryptedOpenPgp(chunks: Iterable<Uint8Array>): boolean {
   const read = (): boolean => {
-    const reader = new ByteReader(pieces);
+    const reader = new ByteReader(chunks);
     let type = skipPacket(reader);
     if (type === MARKER) type = skipPacket(reader);
     expectContent(SESSION_KEYS.has(type));
@@ -21,7 +21,7 @@ export function isEncryptedOpenPgp(pieces: Iterable<Uint8Array>): boolean {
     reader.expectEnd();
     return ENCRYPTED_DATA.has(type);
   };
-  return unlessUnexpected(read) ?? false;
+  return tryParse(read) ?? false;
 }
 
 /** True if armoured data that starts with this base64 line can be read without a key. */

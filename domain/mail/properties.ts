@@ -3,30 +3,30 @@
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { markedWords, subjectForRules } from '#domain/formats/mime/subject.ts';
+import { decodeSubjectLeniently, findCommandCandidates } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { AttachmentFacts, SensitivityLabel } from '#domain/policy/facts.ts';
 import { withContextWords } from '#domain/policy/status-tag-words.ts';
-import { attachmentFactsOf } from './carried-files.ts';
+import { collectAttachmentFacts } from './carried-files.ts';
 import { isMeetingRequest } from './meeting-request.ts';
 import { isAutomatic, isFromList } from './notice.ts';
-import { protectionsIn } from './protection-kind.ts';
-import { fileBytes, separateFiles } from './separate-files.ts';
+import { findProtections } from './protection-kind.ts';
+import { estimateFileBytes, findSeparableFiles } from './separate-files.ts';
 import { isReplyOrForward } from './thread-keys.ts';
 
 const LABELS_MAX = 50; // Each organisation that handles a message adds one.
 const PROPERTY = /^msip_label_([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})_(\w+)$/i;
 
-export interface MailProperties {
+export interface MessageProperties {
   readonly subject: string;
   /** The subject's words in braces or square brackets. They are commands only if the rule set defines them. */
-  readonly markedWords: readonly string[];
+  readonly commandCandidates: readonly string[];
   readonly sizeBytes: number;
   readonly attachments: readonly AttachmentFacts[];
   readonly filesBytes: number;
   readonly priority: 'high' | 'normal' | 'low';
   readonly sensitivity: 'personal' | 'private' | 'company-confidential' | null;
-  /** Judged by structure, anywhere in the message. `opaque` S/MIME without a type counts as encrypted. */
+  /** Determined by structure, anywhere in the message. `opaque` S/MIME without a type counts as encrypted. */
   readonly isEncrypted: boolean;
   readonly isSigned: boolean;
   readonly isCalendar: boolean;
@@ -36,18 +36,18 @@ export interface MailProperties {
   readonly isFromList: boolean;
 }
 
-export function propertiesOf(octets: Octets, entity: MimeEntity): MailProperties {
+export function extractMessageProperties(octets: Octets, entity: MimeEntity): MessageProperties {
   const { header } = entity;
-  const subject = subjectForRules(header);
-  const kinds = new Set(protectionsIn(octets, entity).map((found) => found.kind));
+  const subject = decodeSubjectLeniently(header);
+  const kinds = new Set(findProtections(octets, entity).map((protection) => protection.kind));
   return {
     subject,
-    markedWords: withContextWords(markedWords(subject), subject, isReplyOrForward(header)),
+    commandCandidates: withContextWords(findCommandCandidates(subject), subject, isReplyOrForward(header)),
     sizeBytes: octets.sizeBytes,
-    attachments: attachmentFactsOf(octets, entity),
-    filesBytes: separateFiles(entity).reduce((sum, file) => sum + fileBytes(file), 0),
-    priority: priorityOf(header),
-    sensitivity: sensitivityOf(header),
+    attachments: collectAttachmentFacts(octets, entity),
+    filesBytes: findSeparableFiles(entity).reduce((sum, file) => sum + estimateFileBytes(file), 0),
+    priority: parsePriority(header),
+    sensitivity: parseSensitivity(header),
     isEncrypted: kinds.has('encrypted') || kinds.has('opaque') || kinds.has('inline-encrypted'),
     isSigned: kinds.has('signed') || kinds.has('inline-signed'),
     isCalendar: isMeetingRequest(octets, entity),
@@ -58,7 +58,7 @@ export function propertiesOf(octets: Octets, entity: MimeEntity): MailProperties
 }
 
 /** Importance (RFC 2156 §5.3.4) takes precedence over the legacy fields X-Priority (1–5), X-MSMail-Priority and Priority. */
-function priorityOf(header: Header): MailProperties['priority'] {
+function parsePriority(header: Header): MessageProperties['priority'] {
   const value = ['importance', 'x-priority', 'x-msmail-priority', 'priority']
     .map((name) => firstValue(header, name)?.toLowerCase() ?? '')
     .find((text) => text !== '');
@@ -68,7 +68,7 @@ function priorityOf(header: Header): MailProperties['priority'] {
 }
 
 /** RFC 2156 §5.3.5 */
-export function sensitivityOf(header: Header): MailProperties['sensitivity'] {
+export function parseSensitivity(header: Header): MessageProperties['sensitivity'] {
   const value = firstValue(header, 'sensitivity')?.toLowerCase();
   // Not every mailer uses the RFC's spelling.
   if (/^(?:(?:company|organi[sz]ation)[-_ ]?)?confidential$/.test(value ?? '')) return 'company-confidential';
@@ -87,12 +87,12 @@ export function sensitivityOf(header: Header): MailProperties['sensitivity'] {
  */
 export function sensitivityLabels(header: Header): SensitivityLabel[] {
   const labels = new Map<string, { name: string; enabled: string[] }>();
-  for (const [property, value] of propertiesIn(header)) {
+  for (const [property, value] of labelProperties(header)) {
     const [, guid, key] = PROPERTY.exec(property) ?? [];
     if (guid === undefined || key === undefined) continue;
-    const known = labels.get(guid.toLowerCase());
-    if (!known && labels.size >= LABELS_MAX) continue;
-    const label = known ?? { name: '', enabled: [] };
+    const existing = labels.get(guid.toLowerCase());
+    if (!existing && labels.size >= LABELS_MAX) continue;
+    const label = existing ?? { name: '', enabled: [] };
     labels.set(guid.toLowerCase(), label);
     if (key.toLowerCase() === 'name' && value !== '') label.name = value;
     if (key.toLowerCase() === 'enabled') label.enabled.push(value.toLowerCase());
@@ -102,16 +102,16 @@ export function sensitivityLabels(header: Header): SensitivityLabel[] {
     .map(([guid, { name }]) => ({ guid, name }));
 }
 
-function* propertiesIn({ fields }: Header): Generator<readonly [string, string]> {
+function* labelProperties({ fields }: Header): Generator<readonly [string, string]> {
   for (const { key, value } of fields) {
     if (key === 'msip_labels') {
       for (const part of decodeEncodedWords(value).split(';')) {
         const equals = part.indexOf('=');
-        if (equals !== -1) yield [part.slice(0, equals).trim(), oneLine(part.slice(equals + 1))];
+        if (equals !== -1) yield [part.slice(0, equals).trim(), toSingleLine(part.slice(equals + 1))];
       }
-    } else if (key.startsWith('msip_label_')) yield [key, oneLine(decodeEncodedWords(value))];
+    } else if (key.startsWith('msip_label_')) yield [key, toSingleLine(decodeEncodedWords(value))];
   }
 }
 
 /** A long name may be folded. */
-const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim();
+const toSingleLine = (text: string): string => text.replace(/\s+/g, ' ').trim();

@@ -6,13 +6,13 @@ const BEGIN = '-----BEGIN PGP MESSAGE-----';
 const END = '-----END PGP MESSAGE-----';
 
 /** Quotation marks and indentation, then the dash-escaping of a signed text (RFC 9580 §7.2). */
-const unquoted = (line: string): string => line.replace(/^[>|\s]*(?:- (?=-))?/, '').trimEnd();
+const unquote = (line: string): string => line.replace(/^[>|\s]*(?:- (?=-))?/, '').trimEnd();
 
 /** Each message as well-formed armour with CRLF line endings. One that is cut off is returned too, and fails to decrypt. */
-export function quotedArmour(text: string): string[] {
+export function extractQuotedArmour(text: string): string[] {
   const blocks: { readonly headers: string[]; readonly data: string[] }[] = [];
   let current: (typeof blocks)[number] | null = null;
-  for (const line of text.split(/\r\n?|\n/).map(unquoted)) {
+  for (const line of text.split(/\r\n?|\n/).map(unquote)) {
     if (line === BEGIN) {
       current = { headers: [], data: [] };
       blocks.push(current);
@@ -28,8 +28,8 @@ const ATTRIBUTION = /^\*?(?:From|Von|Van|De)\s?:|(?:wrote|schrieb|schreef|a écr
 const ATTRIBUTION_CHARS_MAX = 500;
 
 /** The address that the text names as the author of the forwarded message. Only a hint: anyone can type it. */
-export function quotedAuthor(text: string): string | null {
-  for (const line of text.split(/\r\n?|\n/).map(unquoted)) {
+export function findQuotedAuthor(text: string): string | null {
+  for (const line of text.split(/\r\n?|\n/).map(unquote)) {
     if (line.length > ATTRIBUTION_CHARS_MAX || !ATTRIBUTION.test(line)) continue;
     const parsed = parseMailbox(/[^\s<>[\]():"',;]+@[^\s<>[\]():"',;]+/.exec(line)?.[0] ?? '');
     if (parsed.ok) return parsed.address.text;

@@ -1,4 +1,4 @@
-/** What the bounce of a notification quotes: the sender's own message, since the sender has never seen the notification. Pure. */
+/** The bounce of a notification quotes the sender's own message, because the sender never saw the notification. */
 
 import { Buffer } from 'node:buffer';
 import { fieldsNamed } from '#domain/formats/mime/header.ts';
@@ -8,9 +8,9 @@ const REPORTED_FIELDS = ['date', 'from', 'subject', 'message-id'];
 const FIELD_BYTES_MAX = 1000; // The queue header is read for every delivery attempt.
 
 /** The header fields by which the sender recognises the message in a bounce, in base64. */
-export function reportedOriginal({ entity, plans }: PlannedMail): string {
-  const isSecret = plans.some(({ asks }) => asks?.hidesSubject);
-  const fields = REPORTED_FIELDS.filter((name) => name !== 'subject' || !isSecret)
+export function encodeReportedFields({ entity, plans }: PlannedMail): string {
+  const hidesSubject = plans.some(({ asks }) => asks?.hidesSubject);
+  const fields = REPORTED_FIELDS.filter((name) => name !== 'subject' || !hidesSubject)
     .flatMap((name) => fieldsNamed(entity.header, name).slice(0, 1))
     .filter(({ raw }) => raw.length <= FIELD_BYTES_MAX);
   return Buffer.concat(fields.map(({ raw }) => raw)).toString('base64');

@@ -6,13 +6,13 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
 import type { ParsedMail } from './stages.ts';
 
-export function asksForRetry({ header, entity }: ParsedMail, recipient: string): boolean {
+export function isDecryptionRetryRequest({ header, entity }: ParsedMail, recipient: string): boolean {
   const { sender } = header.envelope;
   if (sender === null || addressKey(sender) !== addressKey(recipient)) return false;
-  return [...entitiesOf(entity)].some((part) =>
+  return [...walkEntities(entity)].some((part) =>
     /\bencryption=not-opened\b/.test(firstValue(part.header, 'x-sealgate-status') ?? ''),
   );
 }

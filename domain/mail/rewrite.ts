@@ -13,15 +13,15 @@ export type HeaderEdit =
   | { readonly kind: 'append'; readonly bytes: Uint8Array };
 
 /** Deletes every field of that name (lower case). */
-export function deleteNamed(header: Header, key: string): HeaderEdit[] {
+export function deleteFields(header: Header, key: string): HeaderEdit[] {
   return header.fields
     .filter((field) => field.key === key)
     .map((field) => ({ kind: 'delete', start: field.start, end: field.end }));
 }
 
 /** Replaces the first field with that name and deletes the others. Appends the field if there is none. */
-export function replaceNamed(header: Header, key: string, bytes: Uint8Array): HeaderEdit[] {
-  const [first, ...others] = deleteNamed(header, key);
+export function replaceField(header: Header, key: string, bytes: Uint8Array): HeaderEdit[] {
+  const [first, ...others] = deleteFields(header, key);
   if (first === undefined || first.kind !== 'delete') return [{ kind: 'append', bytes }];
   return [{ ...first, kind: 'replace', bytes }, ...others];
 }
@@ -33,10 +33,10 @@ export function* applyEdits(
   edits: readonly HeaderEdit[],
 ): Generator<Uint8Array> {
   for (const edit of edits) if (edit.kind === 'prepend') yield edit.bytes;
-  const inside = edits.filter((edit) => edit.kind === 'delete' || edit.kind === 'replace');
-  inside.sort((a, b) => a.start - b.start);
+  const inPlaceEdits = edits.filter((edit) => edit.kind === 'delete' || edit.kind === 'replace');
+  inPlaceEdits.sort((a, b) => a.start - b.start);
   let at = header.start;
-  for (const edit of inside) {
+  for (const edit of inPlaceEdits) {
     if (edit.start < at || edit.end > header.end)
       throw new RangeError('header edits overlap or leave the header');
     if (edit.start > at) yield octets.slice(at, edit.start);

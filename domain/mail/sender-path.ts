@@ -17,29 +17,29 @@ const ROUTED_LOCAL =
 const DOTTED_LOCAL = /^[\w#$&'*+\-/=?^`{|}~.]+$/;
 
 /** RFC 5321 appendix C: a source route is accepted and ignored. */
-export function withoutRoute(path: string): string {
+export function stripSourceRoute(path: string): string {
   return path.replace(SOURCE_ROUTE, '');
 }
 
 /** `path` is the non-empty text between the angle brackets. */
 export function parseSenderPath(path: string): SenderPath {
-  const text = withoutRoute(path);
+  const text = stripSourceRoute(path);
   const strict = parseMailbox(text);
   if (strict.ok) return { ok: true, address: strict.address.text };
   const at = text.lastIndexOf('@');
-  const domain = domainOf(text.slice(at + 1));
+  const domain = parseLenientDomain(text.slice(at + 1));
   if (at < 1 || domain === null) return strict;
   const local = text.slice(0, at);
   // The strict parser checks everything else: length, invisible characters and encoded words.
   const safeLocal = DOTTED_LOCAL.test(local) ? `"${local}"` : local.replace(/[%!]/g, '_');
   const result = parseMailbox(`${safeLocal}@${domain.safe}`);
   if (!result.ok) return result;
-  const written = ROUTED_LOCAL.test(local) ? local : result.address.local;
-  return { ok: true, address: `${written}@${domain.text}` };
+  const localPart = ROUTED_LOCAL.test(local) ? local : result.address.local;
+  return { ok: true, address: `${localPart}@${domain.text}` };
 }
 
 /** `safe` is a substitute of the same length that the strict parser accepts. */
-function domainOf(text: string): { text: string; safe: string } | null {
+function parseLenientDomain(text: string): { text: string; safe: string } | null {
   const name = text.replace(/\.$/, '');
   const safe = canonicalDomain(name.replaceAll('_', 'x'));
   if (safe === null) return null;

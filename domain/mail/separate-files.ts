@@ -3,13 +3,13 @@
  *
  * Parts that belong to a signature, an HTML page or a meeting stay in place. All other octets are preserved.
  */
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
-import { withoutFiles } from '#domain/formats/mime/loose-files.ts';
+import { detachFiles } from '#domain/formats/mime/loose-files.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { contentFields, entityPieces, messageFields } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { contentFields, entityChunks, messageFields } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { type BodyNotice, withBodyNotice } from './body-notice.ts';
 
@@ -17,8 +17,8 @@ const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 const UNPROTECTED_MULTIPART = /^multipart\/(?:mixed|alternative|related)$/;
 
 /** In message order. */
-export function separateFiles(root: MimeEntity): MimeEntity[] {
-  const attached = new Set(attachmentsOf(root).map(({ entity }) => entity));
+export function findSeparableFiles(root: MimeEntity): MimeEntity[] {
+  const attached = new Set(listAttachments(root).map(({ entity }) => entity));
   const collect = (entity: MimeEntity): MimeEntity[] => {
     const type = entity.contentType.value;
     if (attached.has(entity)) return CALENDAR.test(type) ? [] : [entity];
@@ -30,16 +30,18 @@ export function separateFiles(root: MimeEntity): MimeEntity[] {
 }
 
 /** The decoded and encoded size of one base64 line (RFC 2045 §6.8). */
-const LINE = { file: 57, mail: 78 };
+const BASE64_LINE_BYTES = { decoded: 57, encoded: 78 };
 
 /** Estimates the decoded size to within a few octets, without decoding. */
-export function fileBytes(entity: MimeEntity): number {
-  const written = entity.end - entity.bodyStart;
+export function estimateFileBytes(entity: MimeEntity): number {
+  const encodedBytes = entity.end - entity.bodyStart;
   const isBase64 = entity.encoding === 'base64';
-  return isBase64 ? Math.round((written * LINE.file) / LINE.mail) : written;
+  return isBase64
+    ? Math.round((encodedBytes * BASE64_LINE_BYTES.decoded) / BASE64_LINE_BYTES.encoded)
+    : encodedBytes;
 }
 
-/** Returns the message in chunks. `files` must come from `separateFiles`. */
+/** Returns the message in chunks. `files` must come from `findSeparableFiles`. */
 export function replaceFilesWithLink(
   octets: Octets,
   root: MimeEntity,
@@ -52,15 +54,15 @@ export function replaceFilesWithLink(
     if (files.has(entity)) return true;
     // Visit every child, so that each multipart that becomes empty is removed as a whole.
     const remaining = entity.children.filter((child) => !isEmptied(child));
-    const isAll =
+    const isEmpty =
       UNPROTECTED_MULTIPART.test(entity.contentType.value) &&
       entity.children.length > 0 &&
       remaining.length === 0;
-    if (isAll) emptied.add(entity);
-    return isAll;
+    if (isEmpty) emptied.add(entity);
+    return isEmpty;
   };
   if (isEmptied(root)) return [messageFields(root), textPart(notice)];
-  const rest = withoutFiles(octets, root, emptied).octets;
+  const rest = detachFiles(octets, root, emptied).octets;
   const parsed = parseMime(rest);
   if (parsed.kind !== 'continue') throw new Error('the message cannot be parsed after editing');
   return (
@@ -70,9 +72,9 @@ export function replaceFilesWithLink(
 }
 
 const textPart = ({ text }: BodyNotice): Uint8Array =>
-  gather(
-    entityPieces(
-      gather([
+  concatChunks(
+    entityChunks(
+      concatChunks([
         structuredField('Content-Type', 'text/plain; charset=utf-8'),
         structuredField('Content-Transfer-Encoding', 'quoted-printable'),
       ]),

@@ -62,12 +62,12 @@ export interface Version extends Conversions {
   readonly hidesSubject?: boolean;
 }
 
-export interface OpenedMail extends ClassifiedMail {
+export interface DecryptedMail extends ClassifiedMail {
   /** By recipient; recipients with the same plaintext share one. */
   readonly versions: ReadonlyMap<string, Version>;
 }
 
-export interface PlannedMail extends OpenedMail {
+export interface PlannedMail extends DecryptedMail {
   readonly plans: readonly RecipientPlan[];
 }
 
@@ -79,7 +79,7 @@ export interface OutgoingMail {
   /** The recipients of the received message that this copy is for. */
   readonly plannedFor: readonly string[];
   /** An additional copy besides the recipients' own: a delivery failure alerts an administrator, not the sender. */
-  readonly beside?: true;
+  readonly isExtraCopy?: true;
   readonly copy: Copy;
   readonly zone: 'inside' | 'outside';
   readonly sevenBit: boolean;
@@ -94,7 +94,7 @@ export interface OutgoingMail {
   readonly note?: Reason;
 }
 
-/** What a webmail message needs in addition to its encrypted content. */
+/** The data that a webmail message needs in addition to its encrypted content. */
 export interface MailboxCopy {
   /** Every one of these servers receives the message. */
   readonly servers: readonly string[];
@@ -105,7 +105,7 @@ export interface MailboxCopy {
 }
 
 /** A recipient whose copy is bounced. */
-export interface ReturnedRecipient {
+export interface BouncedRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly failure: FailureName;
   readonly text: string;
@@ -113,7 +113,7 @@ export interface ReturnedRecipient {
   readonly explanation?: Readonly<Record<Language, string>>;
 }
 
-export interface HeldRecipient {
+export interface QuarantinedRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly reason: string;
   /** The methods that would release the message once available. If empty, it must be released manually. */
@@ -160,21 +160,21 @@ export interface OutgoingNotice {
   /** A delivery report quotes the sender's own message instead of this one, which the sender has never seen. */
   readonly standsForMessage?: true;
   /** The recipients who cannot open the message without a password in this notice. */
-  readonly passwordsOf?: readonly string[];
+  readonly passwordRecipients?: readonly string[];
   /** The rule notices that this message fulfils. */
-  readonly tells?: readonly RuleNotice[];
+  readonly ruleNotices?: readonly RuleNotice[];
 }
 
 export interface ProtectedMail extends PlannedMail {
   readonly outgoing: readonly OutgoingMail[];
-  readonly returned: readonly ReturnedRecipient[];
-  readonly held: readonly HeldRecipient[];
+  readonly bounced: readonly BouncedRecipient[];
+  readonly quarantined: readonly QuarantinedRecipient[];
   /** The language of reports to the sender. Absent if the sender is external. */
   readonly senderLanguage?: Language | undefined;
   /** The custom texts of the sender's mail domain. If absent, the built-in ones are used. */
   readonly senderNotices?: NoticeTemplate | undefined;
   /** Set if the sender is external. Reports then name only the recipients that the sender wrote to. */
-  readonly stranger: ExternalSender | null;
+  readonly externalSender: ExternalSender | null;
   readonly notices: readonly OutgoingNotice[];
   /** By recipient. */
   readonly earlierNotices?: ReadonlyMap<string, readonly EarlierNotice[]>;

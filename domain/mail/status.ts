@@ -12,22 +12,22 @@ import { Buffer } from 'node:buffer';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, type Header, structuredField, textField } from '#domain/formats/mime/header.ts';
-import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
+import { decodeSubject, sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { type Conversions, conversionNotices, conversionTokens } from './conversions.ts';
-import { type HeaderEdit, replaceNamed } from './rewrite.ts';
+import { type HeaderEdit, replaceField } from './rewrite.ts';
 import { type StatusTexts, statusTexts } from './status-texts.ts';
 import { type SignaturePhrase, subjectTag } from './subject-tags.ts';
 import type { TimeStampReport, Verdict } from './verdict.ts';
 
-interface StatusFacts {
+interface StatusInput {
   /** The message as it will be sent, with forgeries removed. */
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
   /** The names (one word each) of the key files that were removed from the message. */
-  readonly takenOut?: readonly string[];
+  readonly removedKeyFiles?: readonly string[];
   readonly conversions?: Conversions;
   /** `problems` tags the subject only if something is wrong or could not be decrypted. */
   readonly tagSubject: boolean | 'problems';
@@ -38,40 +38,43 @@ interface StatusFacts {
 }
 
 /** The edits that add the status. Empty if the message was not protected and nothing was removed from it. */
-export async function statusEdits(facts: StatusFacts): Promise<HeaderEdit[]> {
-  const { entity, verdict, takenOut = [], conversions = {} } = facts;
-  const language = facts.language ?? 'en';
+export async function statusEdits(input: StatusInput): Promise<HeaderEdit[]> {
+  const { entity, verdict, removedKeyFiles = [], conversions = {} } = input;
+  const language = input.language ?? 'en';
   const converted = conversionTokens(conversions);
-  const token = statusToken(verdict) ?? (takenOut.length + converted.length > 0 ? 'not-protected' : null);
+  const token =
+    statusToken(verdict) ?? (removedKeyFiles.length + converted.length > 0 ? 'not-protected' : null);
   if (token === null) return [];
   const line = [
-    statusLine(token, verdict, facts.spoolId),
-    ...takenOut.map((name) => `taken-out=${asToken(name)}`),
-    ...converted.map((what) => `converted=${what}`),
+    statusLine(token, verdict, input.spoolId),
+    ...removedKeyFiles.map((name) => `taken-out=${asToken(name)}`),
+    ...converted.map((conversion) => `converted=${conversion}`),
   ].join('; ');
-  const protection = statusReport(verdict, entity.header, takenOut, language);
+  const protection = statusReport(verdict, entity.header, removedKeyFiles, language);
   const report = collapseWhitespace([protection, ...conversionNotices(conversions, language)].join(' '));
-  const mac = Buffer.from(await facts.mac(macInput(line, report, entity.header))).toString('base64');
+  const mac = Buffer.from(await input.mac(macInput(line, report, entity.header))).toString('base64');
   const edits: HeaderEdit[] = [
     { kind: 'append', bytes: structuredField('X-Sealgate-Status', `${line}; mac=${mac}`) },
     { kind: 'append', bytes: textField('X-Sealgate-Report', report) },
   ];
-  const tag = tagOf(verdict, language, facts.tagSubject);
+  const tag = chooseSubjectTag(verdict, language, input.tagSubject);
   if (tag === '') return edits;
-  const subject = `${tag} ${subjectOf(entity.header)}`.trim();
-  return [...edits, ...replaceNamed(entity.header, 'subject', textField('Subject', cleanLine(subject)))];
+  const subject = `${tag} ${decodeSubject(entity.header)}`.trim();
+  return [...edits, ...replaceField(entity.header, 'subject', textField('Subject', sanitizeLine(subject)))];
 }
 
 /** The human-readable report. Empty if the message was not protected and nothing was removed from it. */
 export function statusReport(
   verdict: Verdict,
   header: Header,
-  takenOut: readonly string[],
+  removedKeyFiles: readonly string[],
   language: Language,
 ): string {
   const removedFilesText =
-    takenOut.length > 0 ? `${statusTexts(language)('report.takenOut')} ${takenOut.join(', ')}.` : '';
-  return collapseWhitespace(cleanLine(`${statusText(verdict, header, language)} ${removedFilesText}`));
+    removedKeyFiles.length > 0
+      ? `${statusTexts(language)('report.takenOut')} ${removedKeyFiles.join(', ')}.`
+      : '';
+  return collapseWhitespace(sanitizeLine(`${statusText(verdict, header, language)} ${removedFilesText}`));
 }
 
 /** A gateway's signature is not reported as `verified`, which means that the sender signed. */
@@ -93,14 +96,18 @@ function statusToken({ signature, encryption, left, writtenIn }: Verdict): strin
 }
 
 /** Empty if the subject is not tagged. */
-function tagOf(verdict: Verdict, language: Language, tagSubject: boolean | 'problems'): string {
+function chooseSubjectTag(verdict: Verdict, language: Language, tagSubject: boolean | 'problems'): string {
   const { encryption, signature } = verdict;
-  const isBad =
+  const hasProblem =
     encryption === 'not-opened' || (signature === 'not-verified' && verdict.problem !== 'signed-apart');
-  if (tagSubject === false || (tagSubject === 'problems' && !isBad)) return '';
+  if (tagSubject === false || (tagSubject === 'problems' && !hasProblem)) return '';
   const undecrypted = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
-  const opened = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
-  return subjectTag(language, encryption === 'not-opened' ? undecrypted : opened, signaturePhrase(verdict));
+  const decrypted = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
+  return subjectTag(
+    language,
+    encryption === 'not-opened' ? undecrypted : decrypted,
+    signaturePhrase(verdict),
+  );
 }
 
 function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
@@ -146,7 +153,7 @@ function statusLine(token: string, verdict: Verdict, spoolId: string): string {
     const { place, address } = verdict.writtenIn;
     parts.push(`${place === 'upload-link' ? 'issued-to' : 'writer'}=${asToken(address)}`);
   }
-  for (const what of new Set(verdict.left?.map((item) => item.what))) parts.push(`left=${what}`);
+  for (const kind of new Set(verdict.left?.map((entry) => entry.what))) parts.push(`left=${kind}`);
   for (const algorithm of usedAlgorithms(verdict)) parts.push(`used=${asToken(algorithm)}`);
   for (const algorithm of weakAlgorithms(verdict)) parts.push(`weak=${asToken(algorithm)}`);
   return parts.join('; ');
@@ -164,9 +171,9 @@ const asToken = (text: string): string =>
     );
 
 function macInput(line: string, report: string, { fields }: Header): Uint8Array {
-  const bound = fields.filter((field) => /^(?:message-id|from|date)$/.test(field.key));
-  const named = bound.map((field) => `${field.key}:${field.value}`);
-  const lines = ['sealgate-status 1', line, ...named, `report:${report}`];
+  const coveredFields = fields.filter((field) => /^(?:message-id|from|date)$/.test(field.key));
+  const fieldLines = coveredFields.map((field) => `${field.key}:${field.value}`);
+  const lines = ['sealgate-status 1', line, ...fieldLines, `report:${report}`];
   return utf8Bytes(lines.map((text) => `${text}\n`).join(''));
 }
 
@@ -174,16 +181,16 @@ function macInput(line: string, report: string, { fields }: Header): Uint8Array 
  * Whether a gateway with the same key added the status to this very message, as when a content scanner hands a message
  * back. `mac` is the same as for `statusEdits`.
  */
-export async function hasOurStatus(header: Header, mac: StatusFacts['mac']): Promise<boolean> {
+export async function hasOurStatus(header: Header, mac: StatusInput['mac']): Promise<boolean> {
   const [status, report] = ['x-sealgate-status', 'x-sealgate-report'].map((name) =>
     fieldsNamed(header, name),
   );
   if (status?.length !== 1 || report?.length !== 1) return false;
-  const [, line, given] =
+  const [, line, receivedMac] =
     /^(v=1; .*); mac=([A-Za-z0-9+/]+=*)$/.exec(collapseWhitespace(status[0]!.value)) ?? [];
-  if (line === undefined || given === undefined) return false;
+  if (line === undefined || receivedMac === undefined) return false;
   const text = collapseWhitespace(decodeEncodedWords(report[0]!.value));
-  return Buffer.from(given, 'base64').equals(await mac(macInput(line, text, header)));
+  return Buffer.from(receivedMac, 'base64').equals(await mac(macInput(line, text, header)));
 }
 
 /** Relays may refold header fields. */
@@ -206,39 +213,40 @@ function weakAlgorithms(verdict: Verdict): string[] {
 function statusText(verdict: Verdict, header: Header, language: Language): string {
   const t = statusTexts(language);
   const { writtenIn } = verdict;
-  if (writtenIn) return cleanLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
+  if (writtenIn)
+    return sanitizeLine(t(`report.writtenIn.${writtenIn.place}`, { address: writtenIn.address }));
   const sentences = [...encryptionTexts(verdict, t), ...signatureTexts(verdict, header, t)];
   if (verdict.timeStamp && mentionsTime(verdict)) sentences.push(timeStampText(verdict.timeStamp, t));
   const revokedAtMs = verdict.signer?.revokedLaterAtMs;
-  if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: timeText(revokedAtMs) }));
-  for (const what of ['encrypted', 'signed'] as const) {
-    const reasons = new Set(verdict.left?.filter((item) => item.what === what).map(({ why }) => why));
-    for (const why of reasons) sentences.push(`${t(`report.left.${what}`)} ${t(`report.whyLeft.${why}`)}.`);
+  if (revokedAtMs !== undefined) sentences.push(t('report.revokedLater', { at: formatUtcTime(revokedAtMs) }));
+  for (const kind of ['encrypted', 'signed'] as const) {
+    const reasons = new Set(verdict.left?.filter((entry) => entry.what === kind).map(({ why }) => why));
+    for (const reason of reasons)
+      sentences.push(`${t(`report.left.${kind}`)} ${t(`report.whyLeft.${reason}`)}.`);
   }
   const weak = weakAlgorithms(verdict);
   if (weak.length > 0) sentences.push(`${t('report.weak')} ${weak.join(', ')}.`);
-  return cleanLine(sentences.join(' '));
+  return sanitizeLine(sentences.join(' '));
 }
 
 function encryptionTexts({ layers, encryption, signature, left }: Verdict, t: StatusTexts): string[] {
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const [opened, undecrypted] = [true, false].map((is) =>
-    encrypted.filter((layer) => (layer.outcome === 'opened') === is),
-  ) as [typeof encrypted, typeof encrypted];
-  const isPart = (some: typeof encrypted): boolean =>
-    some.length > 0 && some.every((layer) => layer.whole === false);
+  const decrypted = encrypted.filter((layer) => layer.outcome === 'opened');
+  const undecrypted = encrypted.filter((layer) => layer.outcome !== 'opened');
+  const isPartial = (group: typeof encrypted): boolean =>
+    group.length > 0 && group.every((layer) => layer.whole === false);
   const sentences: string[] = [];
-  if (opened.length > 0 || encryption === 'opened')
-    sentences.push(isPart(opened) ? t('report.partOpened') : t('report.opened'));
+  if (decrypted.length > 0 || encryption === 'opened')
+    sentences.push(isPartial(decrypted) ? t('report.partOpened') : t('report.opened'));
   if (undecrypted.length > 0 || (encryption === 'not-opened' && !left))
-    sentences.push(isPart(undecrypted) ? t('report.partNotOpened') : t('report.notOpened'));
+    sentences.push(isPartial(undecrypted) ? t('report.partNotOpened') : t('report.notOpened'));
   if (undecrypted.some((layer) => layer.reason === 'weak-cipher')) sentences.push(t('report.weakCipher'));
   for (const method of new Set(undecrypted.flatMap((layer) => layer.unknownMethod ?? []))) {
     sentences.push(t('report.unknownCipher', { method }));
   }
   // A valid inner signature is a stronger guarantee than authenticated encryption.
   const isSigned = signature === 'valid' || signature === 'gateway';
-  if (!isSigned && opened.some((layer) => !layer.authenticated && !layer.signedInside))
+  if (!isSigned && decrypted.some((layer) => !layer.authenticated && !layer.signedInside))
     sentences.push(t('report.notAuthenticated'));
   return sentences;
 }
@@ -266,10 +274,10 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
   if (problem === 'signed-apart') return [t('report.signedApart', { signer: signerLabel })];
   if (problem === 'around-encryption')
     return [t('report.signedAround', { signer: signerLabel }), ...unchecked];
-  const isOther = problem === 'address-mismatch' || problem === 'gateway-not-trusted';
-  const named = isOther && signer !== null ? `: ${signerLabel}` : '';
+  const isOtherSigner = problem === 'address-mismatch' || problem === 'gateway-not-trusted';
+  const signerSuffix = isOtherSigner && signer !== null ? `: ${signerLabel}` : '';
   const result = problem === 'issuer-unavailable' ? t('report.notCheckable') : t('report.notVerified');
-  return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${named}.`];
+  return [`${result} ${t(`report.problems.${problem ?? 'malformed'}`)}${signerSuffix}.`];
 }
 
 /** The signing time is irrelevant if the signature is invalid for some reason other than expiry. */
@@ -277,11 +285,11 @@ const mentionsTime = ({ problem, timeStamp }: Verdict): boolean =>
   problem === null || problem === 'expired' || timeStamp?.outcome !== 'valid';
 
 /** A language-neutral format: `2030-01-15 09:30 UTC`. */
-const timeText = (atMs: number): string =>
+const formatUtcTime = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 function timeStampText(stamp: TimeStampReport, t: StatusTexts): string {
-  const at = stamp.outcome === 'valid' ? timeText(stamp.atMs) : '';
+  const at = stamp.outcome === 'valid' ? formatUtcTime(stamp.atMs) : '';
   const authority = stamp.outcome === 'wrong' ? '' : stamp.authority;
   return t(`report.timeStamp.${stamp.outcome}`, { at, authority });
 }

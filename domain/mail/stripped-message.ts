@@ -1,5 +1,5 @@
 /**
- * Writes a bounce, read receipt or automatic reply anew, so that it can leave unencrypted. Nothing is removed from the
+ * Rebuilds a bounce, read receipt or automatic reply so that it can be sent unencrypted. Nothing is removed from the
  * original; instead, only what `automatic-message.ts` has recognised is carried over. A server's diagnostic text is not,
  * because it can quote the message. Pure.
  */
@@ -7,18 +7,18 @@ import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { type Header, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
-import { asciiBytes, gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Stripping } from '#domain/policy/automatic-messages.ts';
-import { addressesIn } from './author-claim.ts';
+import { getHeaderAddresses } from './author-claim.ts';
 import { type AutomaticMessage, DELIVERY_ACTIONS, type ReportedRecipient } from './automatic-message.ts';
-import { statusField, typedAddress } from './dsn.ts';
+import { formatTypedAddress, statusField } from './dsn.ts';
 import { reportLanguages, reportTexts } from './report-texts.ts';
 
 /** Encryption would leave these readable too. */
-const KEPT_FIELDS: ReadonlySet<string> = new Set([
+const RETAINED_FIELDS: ReadonlySet<string> = new Set([
   'received',
   'date',
   'from',
@@ -32,7 +32,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
 const SUBJECT_CHARS_MAX = 200;
 
 type Texts = ReturnType<typeof reportTexts>;
-type Pieces = Iterable<Uint8Array>;
+type Chunks = Iterable<Uint8Array>;
 
 interface StripOptions {
   readonly stripping: Stripping;
@@ -42,28 +42,28 @@ interface StripOptions {
 }
 
 /** `header` is that of the original. */
-export function strippedMessage(
+export function buildStrippedMessage(
   message: AutomaticMessage,
   header: Header,
   options: StripOptions,
 ): Uint8Array {
   const { stripping, language, boundary } = options;
-  const mayQuote = stripping === 'quotes';
-  const [author = ''] = addressesIn(header, ['from']);
-  const wording = (each: Language) => wordingOf(message, author, reportTexts(each));
+  const canQuote = stripping === 'quotes';
+  const [author = ''] = getHeaderAddresses(header, ['from']);
+  const wording = (textLanguage: Language) => getWording(message, author, reportTexts(textLanguage));
   const { title } = wording(language);
-  const subject = mayQuote ? fullSubject(message, header, title, reportTexts(language)) : title;
+  const subject = canQuote ? fullSubject(message, header, title, reportTexts(language)) : title;
   const fields = Buffer.concat([
-    ...header.fields.filter(({ key }) => KEPT_FIELDS.has(key)).map(({ raw }) => raw),
+    ...header.fields.filter(({ key }) => RETAINED_FIELDS.has(key)).map(({ raw }) => raw),
     textField('Subject', subject),
     structuredField('Auto-Submitted', 'auto-replied'),
     structuredField('MIME-Version', '1.0'),
   ]);
   const explanation = reportLanguages(language)
-    .map((each) => wording(each).text)
+    .map((textLanguage) => wording(textLanguage).text)
     .join('\n\n--\n\n');
-  const report = (type: string, ...parts: Pieces[]): Uint8Array =>
-    gather(
+  const report = (type: string, ...parts: Chunks[]): Uint8Array =>
+    concatChunks(
       multipart(fields, `multipart/report; report-type=${type}`, boundary, [textPart(explanation), ...parts]),
     );
   switch (message.kind) {
@@ -71,23 +71,23 @@ export function strippedMessage(
       return report(
         'delivery-status',
         deliveryStatusPart(message, options.reportingMta),
-        ...returnedHeaderPart(message, mayQuote),
+        ...returnedHeaderPart(message, canQuote),
       );
     case 'receipt':
       return report('disposition-notification', dispositionPart(message));
     default:
-      return gather([
+      return concatChunks([
         fields,
-        ...textPart(message.kind === 'absence' && mayQuote ? message.text : explanation),
+        ...textPart(message.kind === 'absence' && canQuote ? message.text : explanation),
       ]);
   }
 }
 
-const shortened = (subject: string): string => subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed();
+const truncateSubject = (subject: string): string => subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed();
 
 function fullSubject(message: AutomaticMessage, header: Header, title: string, t: Texts): string {
-  if (message.kind !== 'bounce') return shortened(subjectOf(header)) || title;
-  const subject = shortened(message.originalSubject);
+  if (message.kind !== 'bounce') return truncateSubject(decodeSubject(header)) || title;
+  const subject = truncateSubject(message.originalSubject);
   return subject === '' ? title : t('subjectLine', { title, subject });
 }
 
@@ -97,7 +97,7 @@ function receiptKind({ mode, disposition }: Extract<AutomaticMessage, { kind: 'r
   return disposition === 'deleted' && /^automatic-action/i.test(mode) ? 'deleted' : 'notDisplayed';
 }
 
-function wordingOf(message: AutomaticMessage, author: string, t: Texts): { title: string; text: string } {
+function getWording(message: AutomaticMessage, author: string, t: Texts): { title: string; text: string } {
   switch (message.kind) {
     case 'bounce':
       return bounceWording(message.recipients, t);
@@ -149,25 +149,25 @@ const recipientLine =
     return `  ${address} (${status})${cause ? `\n    ${t(`stripped.causes.${cause}`)}` : ''}`;
   };
 
-function textPart(text: string): Pieces {
+function textPart(text: string): Chunks {
   const fields = Buffer.concat([
     structuredField('Content-Type', 'text/plain; charset=utf-8'),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
-  return entityPieces(fields, encodeQuotedPrintable([utf8Bytes(`${text}\n`.replace(/\r?\n|\r/g, '\r\n'))]));
+  return entityChunks(fields, encodeQuotedPrintable([utf8Bytes(`${text}\n`.replace(/\r?\n|\r/g, '\r\n'))]));
 }
 
 /** Both fields name the same address, so that an internal alias or forwarding address stays private. */
 function recipientFields(address: string, isOriginal = false): Uint8Array[] {
   const names = isOriginal ? ['Original-Recipient', 'Final-Recipient'] : ['Final-Recipient'];
-  return names.map((name) => statusField(name, typedAddress(`rfc822;${address}`)));
+  return names.map((name) => statusField(name, formatTypedAddress(`rfc822;${address}`)));
 }
 
 function deliveryStatusPart(
   { recipients, envelopeId }: Extract<AutomaticMessage, { kind: 'bounce' }>,
   reportingMta: string,
-): Pieces {
-  return entityPieces(structuredField('Content-Type', 'message/delivery-status'), [
+): Chunks {
+  return entityChunks(structuredField('Content-Type', 'message/delivery-status'), [
     ...(envelopeId === undefined ? [] : [statusField('Original-Envelope-Id', envelopeId)]),
     statusField('Reporting-MTA', `dns; ${reportingMta}`),
     ...recipients.flatMap(({ address, isOriginal, action, status }) => [
@@ -179,19 +179,19 @@ function deliveryStatusPart(
   ]);
 }
 
-function returnedHeaderPart({ originalId, originalSubject }: AutomaticMessage, mayQuote: boolean): Pieces[] {
+function returnedHeaderPart({ originalId, originalSubject }: AutomaticMessage, canQuote: boolean): Chunks[] {
   const fields = [
     ...(originalId === null ? [] : [statusField('Message-ID', originalId)]),
-    ...(mayQuote && originalSubject !== '' ? [textField('Subject', shortened(originalSubject))] : []),
+    ...(canQuote && originalSubject !== '' ? [textField('Subject', truncateSubject(originalSubject))] : []),
   ];
   return fields.length === 0
     ? []
-    : [entityPieces(structuredField('Content-Type', 'text/rfc822-headers'), fields)];
+    : [entityChunks(structuredField('Content-Type', 'text/rfc822-headers'), fields)];
 }
 
-function dispositionPart(receipt: Extract<AutomaticMessage, { kind: 'receipt' }>): Pieces {
+function dispositionPart(receipt: Extract<AutomaticMessage, { kind: 'receipt' }>): Chunks {
   const { recipient, originalId, mode, disposition } = receipt;
-  return entityPieces(structuredField('Content-Type', 'message/disposition-notification'), [
+  return entityChunks(structuredField('Content-Type', 'message/disposition-notification'), [
     ...recipientFields(recipient, receipt.isOriginal),
     ...(originalId === null ? [] : [statusField('Original-Message-ID', originalId)]),
     statusField('Disposition', `${mode}; ${disposition}`),

@@ -1,6 +1,6 @@
 /** The tags in front of a subject that report a message's encryption and signature. */
 
-import { commandWord } from '#domain/formats/mime/subject.ts';
+import { normalizeCommand } from '#domain/formats/mime/subject.ts';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { isDelegateTag } from './delegate-mark.ts';
 import { statusTexts } from './status-texts.ts';
@@ -37,13 +37,13 @@ export function subjectTag(
 
 /** Every possible tag. Anything that resembles one is removed from the subject of incoming mail. */
 export const SUBJECT_TAGS: Record<Language, readonly string[]> = {
-  en: tagsIn('en'),
-  de: tagsIn('de'),
-  nl: tagsIn('nl'),
-  fr: tagsIn('fr'),
+  en: listTags('en'),
+  de: listTags('de'),
+  nl: listTags('nl'),
+  fr: listTags('fr'),
 };
 
-function tagsIn(language: Language): string[] {
+function listTags(language: Language): string[] {
   return [null, ...ENCRYPTION_PHRASES]
     .flatMap((encryption) =>
       [null, ...SIGNATURE_PHRASES].map((signature) => subjectTag(language, encryption, signature)),
@@ -53,25 +53,27 @@ function tagsIn(language: Language): string[] {
 
 const BRACKETED = /\[[^[\]]{1,300}\]/g;
 
-const folded = (tag: string): string => `[${commandWord(tag.slice(1, -1)).replaceAll('’', "'")}]`;
-const isOwn = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegateTag(tag);
+const normalizeTag = (tag: string): string => `[${normalizeCommand(tag.slice(1, -1)).replaceAll('’', "'")}]`;
+const isGatewayTag = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegateTag(tag);
 
-const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(folded));
+const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(normalizeTag));
 const ENCRYPTED_TAGS: ReadonlySet<string> = new Set(
   LANGUAGES.flatMap((language) =>
-    [null, ...SIGNATURE_PHRASES].map((signature) => folded(subjectTag(language, 'encrypted', signature))),
+    [null, ...SIGNATURE_PHRASES].map((signature) =>
+      normalizeTag(subjectTag(language, 'encrypted', signature)),
+    ),
   ),
 );
 
 /** Whether the subject has the tag of a message that was decrypted or written in a browser, in any language. */
 export const hasEncryptedTag = (subject: string): boolean =>
-  subject.match(BRACKETED)?.some((tag) => ENCRYPTED_TAGS.has(folded(tag))) ?? false;
+  subject.match(BRACKETED)?.some((tag) => ENCRYPTED_TAGS.has(normalizeTag(tag))) ?? false;
 
 /**
  * Removes the gateway's own tags from a subject, in any language and position, so that replies do not carry them
  * outside. Returns the subject unchanged if it has none.
  */
-export function withoutOwnTags(subject: string): string {
-  const rest = subject.replace(BRACKETED, (tag) => (isOwn(folded(tag)) ? '' : tag));
+export function removeGatewayTags(subject: string): string {
+  const rest = subject.replace(BRACKETED, (tag) => (isGatewayTag(normalizeTag(tag)) ? '' : tag));
   return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
 }

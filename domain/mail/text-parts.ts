@@ -1,15 +1,15 @@
 /** Finds and replaces the text parts that a reader sees in a message. Everything else is preserved byte for byte. */
 import { Buffer } from 'node:buffer';
-import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { contentFields, entityPieces, messageFields } from '#domain/formats/mime/split-header.ts';
-import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { contentFields, entityChunks, messageFields } from '#domain/formats/mime/split-header.ts';
+import { concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { protectionOf } from './protection-kind.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { detectProtection } from './protection-kind.ts';
 
 /** A text is held in memory while it is edited. A years-long thread has about 1 MiB. */
 const OCTETS_MAX = 4 * 1024 * 1024;
@@ -17,32 +17,33 @@ const OCTETS_MAX = 4 * 1024 * 1024;
 export const isHtml = ({ contentType }: MimeEntity): boolean => contentType.value === 'text/html';
 
 const isText = (part: MimeEntity): boolean =>
-  (part.contentType.value === 'text/plain' || isHtml(part)) && dispositionOf(part) !== 'attachment';
+  (part.contentType.value === 'text/plain' || isHtml(part)) && getDisposition(part) !== 'attachment';
 
 /** A file, even if clients show it inline. */
-const isNamedText = (part: MimeEntity): boolean => isText(part) && fileNameOf(part) !== '';
+const isNamedText = (part: MimeEntity): boolean => isText(part) && getFileName(part) !== '';
 
 /** All text parts that are shown inline, including those of attached messages. */
-export const inlineTexts = (root: MimeEntity): MimeEntity[] =>
-  [...entitiesOf(root)].filter((part) => part.children.length === 0 && isText(part));
+export const findInlineTexts = (root: MimeEntity): MimeEntity[] =>
+  [...walkEntities(root)].filter((part) => part.children.length === 0 && isText(part));
 
 /** Each alternative of the message's opening text. Empty if it is signed or encrypted for the reader's mail client. */
-export function firstTexts(octets: Octets, entity: MimeEntity): MimeEntity[] {
+export function findOpeningTexts(octets: Octets, entity: MimeEntity): MimeEntity[] {
   const type = entity.contentType.value;
-  if (protectionOf(octets, entity) !== null) return [];
+  if (detectProtection(octets, entity) !== null) return [];
   if (entity.children.length === 0) return isText(entity) && !isNamedText(entity) ? [entity] : [];
-  if (type === 'multipart/alternative') return entity.children.flatMap((child) => firstTexts(octets, child));
+  if (type === 'multipart/alternative')
+    return entity.children.flatMap((child) => findOpeningTexts(octets, child));
   const first = entity.children.find((child) => !isNamedText(child));
-  return first && type.startsWith('multipart/') ? firstTexts(octets, first) : [];
+  return first && type.startsWith('multipart/') ? findOpeningTexts(octets, first) : [];
 }
 
 /** Null if the part is too large or its charset is unknown. */
-export function textOfPart(octets: Octets, part: MimeEntity): string | null {
+export function decodeTextPart(octets: Octets, part: MimeEntity): string | null {
   if (part.end - part.bodyStart > OCTETS_MAX) return null;
   const charset = part.contentType.parameters.get('charset');
-  const bytes = gather(decodedBody(octets, part));
+  const bytes = concatChunks(decodedBody(octets, part));
   const isDeclared = charset !== undefined && charset.toLowerCase() !== 'us-ascii';
-  return isDeclared ? decodeCharset(charset, bytes) : bodyText(bytes, '', isHtml(part));
+  return isDeclared ? decodeCharset(charset, bytes) : decodeBodyText(bytes, '', isHtml(part));
 }
 
 /** An entity and its replacement, which does not include the enclosing message's fields. */
@@ -50,44 +51,44 @@ export type Replacement = readonly [entity: MimeEntity, pieces: Iterable<Uint8Ar
 
 export function replaceText(part: MimeEntity, text: string): Replacement {
   const body = encodeQuotedPrintable([utf8Bytes(text.replace(/\r?\n|\r/g, '\r\n'))]);
-  return [part, entityPieces(contentFields(part, 'quoted-printable', 'utf-8'), body)];
+  return [part, entityChunks(contentFields(part, 'quoted-printable', 'utf-8'), body)];
 }
 
 /** Replaces a multipart/signed with its unchanged first part, dropping the signature. */
 export const replaceWithContent = (octets: Octets, signed: MimeEntity, content: MimeEntity): Replacement => [
   signed,
-  entityPieces(contentFields(content, null), octets.chunks(content.bodyStart, content.end)),
+  entityChunks(contentFields(content, null), octets.chunks(content.bodyStart, content.end)),
 ];
 
 /** The replaced entities must not be nested. */
-export function* withReplaced(
+export function* streamWithReplacements(
   octets: Octets,
   root: MimeEntity,
-  replaced: readonly Replacement[],
+  replacements: readonly Replacement[],
 ): Generator<Uint8Array> {
   let at = root.start;
-  for (const [entity, pieces] of replaced.toSorted(([a], [b]) => a.start - b.start)) {
+  for (const [entity, chunks] of replacements.toSorted(([a], [b]) => a.start - b.start)) {
     yield* octets.chunks(at, entity.start);
     if (entity === root) yield Buffer.from(messageFields(root));
-    yield* pieces;
+    yield* chunks;
     at = entity.end;
   }
   yield* octets.chunks(at, octets.sizeBytes);
 }
 
-/** Like `withReplaced`, with random access. Only the replacements are held in memory. */
-export function octetsWithReplaced(
+/** Like `streamWithReplacements`, with random access. Only the replacements are held in memory. */
+export function octetsWithReplacements(
   octets: Octets,
   root: MimeEntity,
-  replaced: readonly Replacement[],
+  replacements: readonly Replacement[],
 ): Octets {
-  const all: Octets[] = [];
+  const segments: Octets[] = [];
   let at = root.start;
-  for (const [entity, pieces] of replaced.toSorted(([a], [b]) => a.start - b.start)) {
-    all.push(windowOf(octets, at, entity.start));
-    if (entity === root) all.push(octetsOf(messageFields(root)));
-    all.push(octetsOf(gather(pieces)));
+  for (const [entity, chunks] of replacements.toSorted(([a], [b]) => a.start - b.start)) {
+    segments.push(sliceOctets(octets, at, entity.start));
+    if (entity === root) segments.push(toOctets(messageFields(root)));
+    segments.push(toOctets(concatChunks(chunks)));
     at = entity.end;
   }
-  return joinOctets([...all, windowOf(octets, at, octets.sizeBytes)]);
+  return joinOctets([...segments, sliceOctets(octets, at, octets.sizeBytes)]);
 }

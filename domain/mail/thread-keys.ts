@@ -3,13 +3,13 @@
  * angle brackets, `index:` with the root of Outlook's Thread-Index, or `topic:` with a subject. Pure.
  */
 import { Buffer } from 'node:buffer';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { subjectForRules } from '#domain/formats/mime/subject.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import { hasEncryptedTag } from './subject-tags.ts';
 
 const REFERENCE_FIELDS = [
@@ -18,9 +18,9 @@ const REFERENCE_FIELDS = [
   'x-forwarded-message-id',
   'x-ms-exchange-parent-message-id',
 ];
-/** What programs write for a missing ID. It would tie all their messages together. */
+/** Placeholders that programs write for a missing ID. They would link unrelated messages. */
 const PLACEHOLDER_ID = /^<(?:null|nil|none|undefined|false|0)?>$/i;
-/** Of a longer field, the first and the latest count, as when a client trims it. */
+/** A longer list keeps its first and latest IDs, as when a client trims it. */
 const IDS_MAX = 200;
 /** MS-OXOMSG §2.2.1.3. Each reply or forward appends five bytes. */
 const INDEX_ROOT_BYTES = 22;
@@ -64,9 +64,12 @@ export const TAG_KEY = 'tag:';
 export const presumedKey = (id: string): string => `presumed:${id}`;
 
 /** The keys under which later messages will refer to this one. */
-export function ownKeys(header: Header): string[] {
+export function ownThreadKeys(header: Header): string[] {
   // A client that trims References keeps the first entry.
-  const ids = [...idsIn(header, 'message-id').slice(0, 1), ...idsIn(header, 'references').slice(0, 1)];
+  const ids = [
+    ...readMessageIds(header, 'message-id').slice(0, 1),
+    ...readMessageIds(header, 'references').slice(0, 1),
+  ];
   const index = threadIndex(header);
   // Some clients write no references, and Exchange gives a message without an index one that the gateway never sees.
   return [...ids, ...(index ? [indexKey(index)] : []), topicKey(untaggedSubject(header))];
@@ -76,9 +79,9 @@ export function ownKeys(header: Header): string[] {
 export function referencedKeys(octets: Octets, root: MimeEntity): string[] {
   const keys = parentKeys(root.header);
   // It names only its parent, which may be a colleague's forward that never passed the gateway.
-  if (idsIn(root.header, 'x-forwarded-message-id').length > 0)
+  if (readMessageIds(root.header, 'x-forwarded-message-id').length > 0)
     keys.push(BARE_FORWARD_KEY, ...parentTopicKeys(root.header));
-  for (const entity of entitiesOf(root)) {
+  for (const entity of walkEntities(root)) {
     const attached = attachedHeader(octets, entity);
     if (!attached) continue;
     keys.push(...messageIdKeys(attached), ...parentKeys(attached));
@@ -90,18 +93,18 @@ export function referencedKeys(octets: Octets, root: MimeEntity): string[] {
 }
 
 export const tagKeys = (header: Header): string[] =>
-  hasEncryptedTag(subjectForRules(header)) ? [TAG_KEY] : [];
+  hasEncryptedTag(decodeSubjectLeniently(header)) ? [TAG_KEY] : [];
 
 /** Stricter than the search for a parent, which may take `HR:` for a prefix because a wrong guess only adds protection. */
 export const isReplyOrForward = (header: Header): boolean =>
-  REFERENCE_FIELDS.some((name) => idsIn(header, name).length > 0) ||
+  REFERENCE_FIELDS.some((name) => readMessageIds(header, name).length > 0) ||
   (threadIndex(header)?.length ?? 0) > INDEX_ROOT_BYTES ||
   COMMON_PREFIX.test(untaggedSubject(header));
 
-export const messageIdKeys = (header: Header): string[] => idsIn(header, 'message-id');
+export const messageIdKeys = (header: Header): string[] => readMessageIds(header, 'message-id');
 
 function parentKeys(header: Header): string[] {
-  const ids = REFERENCE_FIELDS.flatMap((name) => idsIn(header, name));
+  const ids = REFERENCE_FIELDS.flatMap((name) => readMessageIds(header, name));
   const index = threadIndex(header);
   if (!index)
     return ids.length === 0 && COMMON_PREFIX.test(untaggedSubject(header)) ? parentTopicKeys(header) : ids;
@@ -113,11 +116,11 @@ function parentKeys(header: Header): string[] {
   return [indexKey(index), ...parentTopicKeys(header), ...threadTopic];
 }
 
-export const idsIn = (header: Header, name: string): string[] =>
-  idKeys(fieldsNamed(header, name).map(({ value }) => value));
+export const readMessageIds = (header: Header, name: string): string[] =>
+  parseMessageIds(fieldsNamed(header, name).map(({ value }) => value));
 
 /** Also accepts IDs that are folded, encoded, escaped as in HTML or missing a bracket. */
-export function idKeys(values: readonly string[]): string[] {
+export function parseMessageIds(values: readonly string[]): string[] {
   const ids = values.flatMap((value) => {
     const text = decodeEncodedWords(value).replaceAll('&lt;', '<').replaceAll('&gt;', '>');
     return text.match(/<[^<>]+>|(?<![^\s,;<>])[^\s,;<>@]+@[^\s,;<>]+/g) ?? text.match(/^[^\s<>]+$/) ?? [];
@@ -147,12 +150,12 @@ function parentTopicKeys(header: Header): string[] {
 }
 
 /** The key of the message with this decoded subject. */
-export const topicKeyOf = (subject: string): string => topicKey(withoutTags(subject));
+export const subjectTopicKey = (subject: string): string => topicKey(stripTags(subject));
 
 const untaggedSubject = (header: Header, field = 'subject'): string =>
-  withoutTags(decodeEncodedWords(firstValue(header, field) ?? ''));
+  stripTags(decodeEncodedWords(firstValue(header, field) ?? ''));
 
-function withoutTags(text: string): string {
+function stripTags(text: string): string {
   const subject = text.slice(0, TOPIC_CHARS_MAX);
   const withoutTrailer = subject.replace(FORWARD_TRAILER, '');
   return (withoutTrailer === subject ? subject : `Fwd: ${withoutTrailer}`)
@@ -170,12 +173,12 @@ export function attachedHeader(octets: Octets, entity: MimeEntity): Header | nul
   );
   const [child] = entity.children;
   if (child) return isMessage ? child.header : null;
-  if (!isMessage && !/\.eml$/i.test(fileNameOf(entity))) return null;
+  if (!isMessage && !/\.eml$/i.test(getFileName(entity))) return null;
   let start = Buffer.alloc(0);
-  for (const piece of decodedBody(octets, entity)) {
-    start = Buffer.concat([start, piece]);
+  for (const chunk of decodedBody(octets, entity)) {
+    start = Buffer.concat([start, chunk]);
     if (start.length >= ATTACHED_BYTES_MAX) break;
   }
-  const parsed = parseMime(octetsOf(start));
+  const parsed = parseMime(toOctets(start));
   return parsed.kind === 'continue' ? parsed.mail.header : null;
 }

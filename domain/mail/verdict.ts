@@ -3,7 +3,7 @@
  *
  * It is part of the message's type from decryption to the last pipeline stage, so no stage can lose it.
  */
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 
 export type Technology = 'smime' | 'openpgp';
 
@@ -108,7 +108,7 @@ export type LayerReport =
   | { readonly kind: 'compressed'; readonly technology: Technology };
 
 /** Protected content that the gateway left untouched, and why. */
-export interface LeftClosed {
+export interface UnprocessedContent {
   readonly what: 'encrypted' | 'signed';
   readonly why:
     | 'beside-html' // if it were decrypted, an attacker's HTML could exfiltrate the text (EFAIL)
@@ -121,7 +121,7 @@ export interface LeftClosed {
 export interface Verdict {
   readonly layers: readonly LayerReport[];
   /** Absent if nothing was left untouched. */
-  readonly left?: readonly LeftClosed[];
+  readonly left?: readonly UnprocessedContent[];
   /** `valid` and `gateway` require that the deciding signature has that outcome and covers the whole message. */
   readonly signature: 'valid' | 'gateway' | 'not-verified' | 'none';
   readonly encryption: 'opened' | 'not-opened' | 'none';
@@ -134,7 +134,7 @@ export interface Verdict {
   /** The time stamp of the deciding signature. */
   readonly timeStamp?: TimeStampReport;
   /** Set if a signed-in external user wrote the message in the portal or webmail, so that it arrived protected. */
-  readonly writtenIn?: WrittenIn;
+  readonly writtenIn?: BrowserOrigin;
 }
 
 export const NO_PROTECTION: Verdict = {
@@ -153,7 +153,10 @@ export const asUndecrypted = (layer: LayerReport): LayerReport =>
  * Combines the layers into a verdict. The deciding signature is one by the sender over the whole message, regardless of
  * any others; failing that, one by the gateway of the sender's domain; failing that, the closest match.
  */
-export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClosed[] = []): Verdict {
+export function computeVerdict(
+  layers: readonly LayerReport[],
+  left: readonly UnprocessedContent[] = [],
+): Verdict {
   const signed = layers.filter((layer) => layer.kind === 'signed');
   const trustedOutcome = (['valid', 'gateway'] as const).find((outcome) =>
     signed.some((layer) => layer.outcome === outcome && layer.whole),
@@ -162,9 +165,9 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
     trustedOutcome && signed.findLast((layer) => layer.outcome === trustedOutcome && layer.whole);
   // An intact signature around the encryption must not hide a bad one.
   const others = signed.filter((layer) => layer.problem !== 'around-encryption');
-  const ofSender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
+  const bySender = others.findLast((layer) => layer.signer !== null && layer.problem !== 'address-mismatch');
   const closest =
-    trusted ?? others.findLast((layer) => layer.onBehalf) ?? ofSender ?? others.at(-1) ?? signed.at(-1);
+    trusted ?? others.findLast((layer) => layer.onBehalf) ?? bySender ?? others.at(-1) ?? signed.at(-1);
   // Nor must a signature that anyone could have added.
   const broken = others.findLast(({ problem }) => problem === 'bytes-altered' || problem === 'revoked');
   const result = closest?.unconfirmed ? (broken ?? closest) : closest;
@@ -186,7 +189,7 @@ export function verdictOf(layers: readonly LayerReport[], left: readonly LeftClo
 
 const BROWSER_LISTENERS = ['portal', 'webmail', 'contact-page', 'upload-link'] as const;
 
-export interface WrittenIn {
+export interface BrowserOrigin {
   readonly place: (typeof BROWSER_LISTENERS)[number];
   /** The user who signed in or entered a code. For an upload link, only the address that it was issued to. */
   readonly address: string;
@@ -198,7 +201,12 @@ export interface WrittenIn {
  *
  * Only those listeners authenticate external users; a device's session also has `provenBy`.
  */
-export function writtenIn({ listener, zone, authenticatedAs, provenBy }: SessionFacts): WrittenIn | null {
+export function findBrowserOrigin({
+  listener,
+  zone,
+  authenticatedAs,
+  provenBy,
+}: SessionInfo): BrowserOrigin | null {
   if (zone !== 'outside' || authenticatedAs === null || provenBy !== undefined) return null;
   const place = BROWSER_LISTENERS.find((name) => name === listener);
   return place ? { place, address: authenticatedAs } : null;

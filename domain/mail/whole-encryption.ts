@@ -5,24 +5,24 @@
 import { Buffer } from 'node:buffer';
 import { isMboxSeparator } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { linesOf } from '#domain/formats/mime/text.ts';
+import { readBodyLines } from '#domain/formats/mime/text.ts';
 import { decodedBody, isUuencode } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { expectContent, unlessUnexpected } from './byte-reader.ts';
+import { expectContent, tryParse } from './byte-reader.ts';
 import { isEnvelopedCms } from './cms-structure.ts';
 import { isEncryptedOpenPgp } from './openpgp-structure.ts';
-import { protectionOf } from './protection-kind.ts';
+import { detectProtection } from './protection-kind.ts';
 import type { Technology } from './verdict.ts';
 
 /** The technology that encrypts all content of the message; null if anything in it may be readable without a key. */
-export function wholeEncryptionOf(octets: Octets, root: MimeEntity): Technology | null {
-  const claimed = protectionOf(octets, root);
+export function detectWholeEncryption(octets: Octets, root: MimeEntity): Technology | null {
+  const claimed = detectProtection(octets, root);
   if (claimed?.kind !== 'encrypted' && claimed?.kind !== 'inline-encrypted') return null;
   const isProven = (): boolean => {
     if (claimed.technology === 'smime') return isEnvelopedCms(strictBody(octets, root));
     return claimed.kind === 'encrypted' ? isWholePgpMime(octets, root) : isEncryptedArmour(octets, root);
   };
-  return unlessUnexpected(isProven) ? claimed.technology : null;
+  return tryParse(isProven) ? claimed.technology : null;
 }
 
 /** RFC 3156 §4 */
@@ -47,7 +47,7 @@ const CONTROL_WORDS: ReadonlySet<string> = new Set(['version', '1']);
 const NO_WORDS: ReadonlySet<string> = new Set();
 
 function consistsOf(text: Iterable<Uint8Array>, allowed: ReadonlySet<string>): boolean {
-  for (const line of linesOf(text)) {
+  for (const line of readBodyLines(text)) {
     const words = line.toLowerCase().match(/[^\s.,:()/-]+/g) ?? [];
     if (!words.every((word) => allowed.has(word))) return false;
   }
@@ -61,7 +61,7 @@ const hasOnlyFields = ({ header }: MimeEntity): boolean =>
 function strictBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
   expectContent(hasOnlyFields(entity) && !isUuencode(entity.encoding));
   if (entity.encoding !== 'base64') return decodedBody(octets, entity);
-  return strictBase64(linesOf(octets.chunks(entity.bodyStart, entity.end)));
+  return strictBase64(readBodyLines(octets.chunks(entity.bodyStart, entity.end)));
 }
 
 const BATCH_CHARACTERS = 65_536;
@@ -75,15 +75,15 @@ function* strictBase64(lines: Iterable<string>): Generator<Uint8Array> {
     isPadded ||= text.endsWith('=');
     batch += text;
     if (batch.length < BATCH_CHARACTERS) continue;
-    const whole = batch.length - (batch.length % 4);
-    yield Buffer.from(batch.slice(0, whole), 'base64');
-    batch = batch.slice(whole);
+    const alignedLength = batch.length - (batch.length % 4);
+    yield Buffer.from(batch.slice(0, alignedLength), 'base64');
+    batch = batch.slice(alignedLength);
   }
   yield Buffer.from(batch, 'base64');
 }
 
 const isEncryptedArmour = (octets: Octets, entity: MimeEntity): boolean =>
-  isEncryptedOpenPgp(strictBase64(armouredLines(linesOf(strictBody(octets, entity)))));
+  isEncryptedOpenPgp(strictBase64(armouredLines(readBodyLines(strictBody(octets, entity)))));
 
 const ARMOUR_HEADER = /^(?:Version|Comment|Charset|Hash|MessageID):.{0,120}$/;
 const ARMOUR_HEADERS_MAX = 5;

@@ -14,7 +14,7 @@ export const CODE_DIGITS = 8;
 export const CODE_VALID_MINUTES = 10; // Long enough for a retry after greylisting.
 const GUESSES_PER_CODE = 5;
 const GUESSES_PER_PASSWORD = 100; // NIST SP 800-63B §5.2.2.
-/** Limits on messages that lead to no sign-in. */
+/** Limits on the codes sent since the last successful sign-in. */
 const SENDING_LIMITS = [
   { count: 5, periodMs: HOUR_MS },
   { count: 10, periodMs: DAY_MS },
@@ -24,8 +24,8 @@ const SENDING_LIMITS = [
 export type OneTimeCodeCommand = Timed<
   /** Renews a code that is still valid, so that it does not matter which of several messages the user reads. */
   | { type: 'IssueCode'; id: string }
-  | { type: 'TryCode'; id: string; isRight: boolean }
-  | { type: 'TryShortPassword'; isRight: boolean }
+  | { type: 'TryCode'; id: string; isCorrect: boolean }
+  | { type: 'TryShortPassword'; isCorrect: boolean }
 >;
 
 export type OneTimeCodeEvent = Timed<
@@ -47,7 +47,7 @@ const isValid = ({ id, issuedAt, failures }: OneTimeCode, at: Instant): boolean 
   id !== '' && failures < GUESSES_PER_CODE && at < (issuedAt.at(-1) ?? 0) + CODE_VALID_MINUTES * MINUTE_MS;
 
 /** The milliseconds until another code may be issued, or 0. */
-export const waitForCode = ({ issuedAt }: OneTimeCode, at: Instant): number =>
+export const codeCooldownMs = ({ issuedAt }: OneTimeCode, at: Instant): number =>
   Math.max(
     0,
     ...SENDING_LIMITS.map(({ count, periodMs }) => (issuedAt.at(-count) ?? -periodMs) + periodMs - at),
@@ -65,15 +65,15 @@ export const oneTimeCodeDecider: Decider<
   decide(command, code) {
     const { at } = command;
     if (command.type === 'IssueCode') {
-      if (waitForCode(code, at) > 0) return refuse('too-many');
+      if (codeCooldownMs(code, at) > 0) return refuse('too-many');
       return accept({ type: 'OneTimeCodeIssued', id: isValid(code, at) ? code.id : command.id, at });
     }
-    const mayGuess =
+    const canGuess =
       command.type === 'TryCode'
         ? command.id === code.id && isValid(code, at)
         : code.failures < GUESSES_PER_PASSWORD;
-    if (!mayGuess) return refuse('expired');
-    return accept({ type: command.isRight ? 'OneTimeCodeAccepted' : 'OneTimeCodeRejected', at });
+    if (!canGuess) return refuse('expired');
+    return accept({ type: command.isCorrect ? 'OneTimeCodeAccepted' : 'OneTimeCodeRejected', at });
   },
 
   evolve(code, event) {

@@ -159,33 +159,33 @@ export const isRedirected = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
 /** The sign-in methods that an action names. */
-export const signInOfAction = (action: Action): z.infer<typeof signIn> | undefined =>
+export const getSignInMethods = (action: Action): z.infer<typeof signIn> | undefined =>
   'signIn' in action ? action.signIn : undefined;
 
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
 
 /** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
 export function passOrderProblems(passes: readonly Pass[]): [number, Reason][] {
-  const terminalActionOf = ({ actions }: Pass): string | null =>
+  const findTerminalAction = ({ actions }: Pass): string | null =>
     actions.find((action) => TERMINAL_ACTIONS.includes(action.do))?.do ?? null;
   const isUnencrypted = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
   return passes.flatMap((pass, index): [number, Reason][] => {
-    const ended = passes
+    const earlierTerminal = passes
       .slice(0, index)
-      .map(terminalActionOf)
+      .map(findTerminalAction)
       .find((end) => end !== null);
-    if (ended) return [[index, reason('problem.passUnreached', { action: ended })]];
-    if (terminalActionOf(pass) === 'hold' && index > 0)
+    if (earlierTerminal) return [[index, reason('problem.passUnreached', { action: earlierTerminal })]];
+    if (findTerminalAction(pass) === 'hold' && index > 0)
       return [
         [index, "'hold' keeps all copies back, those of the passes before it, too: make a rule of its own"],
       ];
-    const scans = ({ actions }: Pass): boolean => actions.some((action) => action.do === 'scan');
-    if (scans(pass) && passes.slice(0, index).some(scans))
+    const hasScan = ({ actions }: Pass): boolean => actions.some((action) => action.do === 'scan');
+    if (hasScan(pass) && passes.slice(0, index).some(hasScan))
       return [[index, reason('problem.actionTwice', { action: 'scan' })]];
     const duplicates = passes
       .slice(0, index)
       .filter((other) => other.deliverTo === pass.deliverTo && !isRedirected(other) && !isRedirected(pass))
-      .some((other) => terminalActionOf(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
+      .some((other) => findTerminalAction(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
     return duplicates ? [[index, reason('problem.bothCopies')]] : [];
   });
 }
@@ -221,7 +221,7 @@ export type HeaderEdit =
   | { readonly kind: 'delete'; readonly name: string };
 
 /** Lists every action, so that a new one does not compile until it is handled here. */
-export function headerEditOf(action: Action): HeaderEdit[] {
+export function toHeaderEdits(action: Action): HeaderEdit[] {
   switch (action.do) {
     case 'addHeader':
       return [{ kind: 'add', name: action.name, value: action.value }];

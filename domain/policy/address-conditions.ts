@@ -1,6 +1,5 @@
 /**
- * Conditions on the sender and the recipient. The fields of a definition (`sees`, `doubts`, `begin`) are described in
- * condition-kind.ts.
+ * Conditions on the sender and the recipient. The fields of a definition are described in condition-kind.ts.
  */
 import { z } from 'zod';
 import type { Matcher } from '#domain/formats/patterns/pattern.ts';
@@ -12,12 +11,12 @@ import {
   text,
   yesNo,
 } from './condition-kind.ts';
-import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from './facts.ts';
 import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
 interface AddressConditionSpec {
   test(matches: Matcher): Test;
-  readonly sees: DescribeValue;
+  readonly describeValue: DescribeValue;
 }
 
 /**
@@ -25,13 +24,13 @@ interface AddressConditionSpec {
  * matches the whole domain and `.example.org` its subdomains; `/…/` is a regular expression (no lookaround or
  * backreferences); `list:NAME` matches any entry of a named list.
  */
-const addresses = (spec: AddressConditionSpec): ConditionDefinition<string | string[]> => ({
+const addressCondition = (spec: AddressConditionSpec): ConditionDefinition<string | string[]> => ({
   since: 1,
   schema: z.union([text, z.array(text).min(1)]),
   test: (operand, { lists }) => spec.test(compileOperand(operand, 'address', lists)),
-  sees: spec.sees,
+  describeValue: spec.describeValue,
   problems: (operand, { lists }) => operandProblems(operand, 'address', lists),
-  doubts: (operand, { lists }) => addressWarnings(operand, lists),
+  warnings: (operand, { lists }) => addressWarnings(operand, lists),
   field: { type: 'patterns' },
   begin: [], // An example value would remain next to whatever the user types.
 });
@@ -45,42 +44,43 @@ export const ADDRESS_CONDITIONS = {
   direction: choice({
     since: 1,
     options: ['outgoing', 'incoming', 'internal'],
-    test: (operand) => (mail, recipient) => directionOf(mail.zone, recipient.isOurs) === operand,
-    sees: (mail, recipient) => directionOf(mail.zone, recipient.isOurs),
+    test: (operand) => (mail, recipient) => getDirection(mail.zone, recipient.isOurs) === operand,
+    describeValue: (mail, recipient) => getDirection(mail.zone, recipient.isOurs),
   }),
-  sender: addresses({
+  sender: addressCondition({
     test: (matches) => (mail) =>
       [mail.sender, mail.author].some((address) => address !== null && matches(address)),
-    sees: ({ sender, author }) => [...new Set([sender, author])].filter((one) => one !== null).join(', '),
+    describeValue: ({ sender, author }) =>
+      [...new Set([sender, author])].filter((address) => address !== null).join(', '),
   }),
-  recipient: addresses({
+  recipient: addressCondition({
     test: (matches) => (_mail, recipient) => matches(recipient.address),
-    sees: (_mail, { address }) => address,
+    describeValue: (_mail, { address }) => address,
   }),
   possible: choice({
     since: 1,
-    sinceOf: (operand) => (operand === 'webmail' ? 3 : 1),
+    requiredSchema: (operand) => (operand === 'webmail' ? 3 : 1),
     options: ['smime', 'openpgp', 'pdf', 'webmail', 'none'],
     test:
       (operand) =>
       (_mail, { possible }) =>
         operand === 'none' ? !possible.smime && !possible.openpgp : possible[operand] === true,
-    sees: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
+    describeValue: (_mail, { possible }) => METHODS.filter((method) => possible[method]).join(', ') || 'none',
   }),
   pdfPassword: yesNo({
     since: 1,
-    is: (_mail, recipient) => recipient.hasPdfPassword,
+    isTrue: (_mail, recipient) => recipient.hasPdfPassword,
   }),
   webmailAccount: yesNo({
     since: 3,
-    is: (_mail, recipient) => recipient.hasWebmailAccount === true,
+    isTrue: (_mail, recipient) => recipient.hasWebmailAccount === true,
   }),
   enrolled: choice({
     since: 1,
     options: ['sender', 'recipient'],
     test: (operand) => (mail, recipient) =>
       operand === 'sender' ? isSenderEnrolled(mail, recipient) : recipient.enrolled,
-    sees: (mail, recipient) =>
+    describeValue: (mail, recipient) =>
       [
         ...(isSenderEnrolled(mail, recipient) ? ['sender'] : []),
         ...(recipient.enrolled ? ['recipient'] : []),
@@ -88,14 +88,14 @@ export const ADDRESS_CONDITIONS = {
   }),
   senderIsOurs: yesNo({
     since: 1,
-    is: (mail, recipient) => mail.senderIsOurs && !recipient.senderIsOther,
+    isTrue: (mail, recipient) => mail.senderIsOurs && !recipient.senderIsOther,
   }),
   nullSender: yesNo({
     since: 1,
-    is: (mail) => mail.sender === null,
+    isTrue: (mail) => mail.sender === null,
   }),
   isBounce: yesNo({
     since: 2,
-    is: (mail) => mail.isBounce,
+    isTrue: (mail) => mail.isBounce,
   }),
 } as const;

@@ -7,7 +7,7 @@ import { compileOperand, isList, operandProblems, quoteWarnings } from './named-
 import type { Definitions } from './rule-set-definitions.ts';
 
 /** All specified properties must match. */
-interface Attachment {
+interface AttachmentOperand {
   any?: boolean | undefined;
   name?: string | undefined;
   type?: string | undefined;
@@ -38,52 +38,60 @@ export const awaitsDecryptedFiles = (mail: MailFacts, recipient: RecipientFacts)
   mail.isEncrypted && recipient.isOurs && !recipient.detectedFiles;
 
 /** The three-valued form of the condition: `perhaps` if the result depends on content that cannot be inspected. */
-export function attachmentMatch(
-  operand: Attachment,
+export function compileAttachmentMatch(
+  operand: AttachmentOperand,
   definitions: Definitions,
 ): (mail: MailFacts, recipient: RecipientFacts) => PartialMatch {
-  if (operand.detectedType !== undefined) return detectedMatch(operand, operand.detectedType, definitions);
-  const matches = (part: Attachment): ((attachments: MailFacts['attachments']) => boolean) =>
-    filesTest(part, definitions);
-  const all = matches(operand);
-  const counted = matches({ any: operand.any, countOver: operand.countOver });
-  const matched = matches({ name: operand.name, type: operand.type });
-  const named = matches({ any: true, name: operand.name });
+  if (operand.detectedType !== undefined)
+    return compileDetectedMatch(operand, operand.detectedType, definitions);
+  const compile = (part: AttachmentOperand): ((attachments: MailFacts['attachments']) => boolean) =>
+    compileFilesTest(part, definitions);
+  const matchesAll = compile(operand);
+  const matchesCount = compile({ any: operand.any, countOver: operand.countOver });
+  const matchesNameAndType = compile({ name: operand.name, type: operand.type });
+  const matchesName = compile({ any: true, name: operand.name });
   return ({ attachments }) => {
     const visible = attachments.filter(({ isOpaque }) => !isOpaque);
     if (visible.length < attachments.length) {
       if (operand.any === false) return visible.length > 0 ? 'never' : 'perhaps';
-      return counted(visible) && matched(attachments) ? 'always' : 'perhaps';
+      return matchesCount(visible) && matchesNameAndType(attachments) ? 'always' : 'perhaps';
     }
-    if (all(attachments)) return 'always';
-    return counted(attachments) && named(attachments.filter(({ type }) => type === '')) ? 'perhaps' : 'never';
+    if (matchesAll(attachments)) return 'always';
+    return matchesCount(attachments) && matchesName(attachments.filter(({ type }) => type === ''))
+      ? 'perhaps'
+      : 'never';
   };
 }
 
-function detectedMatch(
-  { any, countOver, name, type }: Attachment,
+function compileDetectedMatch(
+  { any, countOver, name, type }: AttachmentOperand,
   detectedType: string | string[],
   definitions: Definitions,
 ): (mail: MailFacts, recipient: RecipientFacts) => PartialMatch {
   if (any === false) return () => 'never';
-  const counted = attachmentMatch({ countOver }, definitions);
-  const declared = filesTest({ name, type }, definitions);
-  const detected = compileOperand(detectedType, 'text', definitions.lists);
+  const matchesCount = compileAttachmentMatch({ countOver }, definitions);
+  const matchesDeclared = compileFilesTest({ name, type }, definitions);
+  const matchesDetected = compileOperand(detectedType, 'text', definitions.lists);
   return (mail, recipient) => {
     const received =
       mail.detectedFiles ??
       mail.attachments.map((file) => ({ ...file, detectedType: file.isOpaque ? '' : file.type }));
     const files = [...received, ...(recipient.detectedFiles ?? [])];
-    const count = countOver === undefined ? 'always' : counted(mail, recipient);
-    if (files.some((file) => file.detectedType !== '' && detected(file.detectedType) && declared([file])))
+    const count = countOver === undefined ? 'always' : matchesCount(mail, recipient);
+    if (
+      files.some(
+        (file) => file.detectedType !== '' && matchesDetected(file.detectedType) && matchesDeclared([file]),
+      )
+    )
       return count;
-    const isOpen = awaitsDecryptedFiles(mail, recipient) || files.some((file) => file.detectedType === '');
-    return count !== 'never' && isOpen ? 'perhaps' : 'never';
+    const isUndecided =
+      awaitsDecryptedFiles(mail, recipient) || files.some((file) => file.detectedType === '');
+    return count !== 'never' && isUndecided ? 'perhaps' : 'never';
   };
 }
 
-function filesTest(
-  operand: Attachment,
+function compileFilesTest(
+  operand: AttachmentOperand,
   { lists }: Definitions,
 ): (attachments: MailFacts['attachments']) => boolean {
   const name = operand.name === undefined ? null : compileOperand(operand.name, 'text', lists);
@@ -95,13 +103,13 @@ function filesTest(
       if (files.length <= operand.countOver) return false;
     }
     if (!name && !type) return true;
-    return attachments.some((one) => (!name || name(one.name)) && (!type || type(one.type)));
+    return attachments.some((file) => (!name || name(file.name)) && (!type || type(file.type)));
   };
 }
 
-export const attachment: ConditionDefinition<Attachment> = {
+export const attachment: ConditionDefinition<AttachmentOperand> = {
   since: 1,
-  sinceOf: ({ detectedType }) => (detectedType === undefined ? 1 : 7),
+  requiredSchema: ({ detectedType }) => (detectedType === undefined ? 1 : 7),
   schema: z.strictObject({
     any: z.boolean().optional(),
     name: text.optional(),
@@ -111,13 +119,13 @@ export const attachment: ConditionDefinition<Attachment> = {
   }),
   test: (operand, definitions) => {
     if (operand.detectedType !== undefined) {
-      const result = attachmentMatch(operand, definitions);
+      const result = compileAttachmentMatch(operand, definitions);
       return (mail, recipient) => result(mail, recipient) === 'always';
     }
-    const matches = filesTest(operand, definitions);
+    const matches = compileFilesTest(operand, definitions);
     return ({ attachments }) => matches(attachments);
   },
-  sees: ({ attachments, detectedFiles }, recipient, { detectedType }) =>
+  describeValue: ({ attachments, detectedFiles }, recipient, { detectedType }) =>
     (detectedType !== undefined && (detectedFiles || recipient.detectedFiles)
       ? // The names of decrypted files are content.
         [
@@ -139,15 +147,21 @@ export const attachment: ConditionDefinition<Attachment> = {
     ...operandProblems([name, type], 'part', lists),
     ...operandProblems(detectedType, 'text', lists),
   ],
-  doubts: ({ name = '', type = '', detectedType = [] }, { lists }) => [
+  warnings: ({ name = '', type = '', detectedType = [] }, { lists }) => [
     // Only a warning: older versions accepted such rule sets, and they must stay valid.
     ...regExpProblems([name, type]).map((problem) => `${problem}: it can never match`),
     ...quoteWarnings(name, 'text', lists),
     ...(name === '' || isList(name, lists) ? [] : nameWarnings(name)),
     ...[type, detectedType]
       .flat()
-      .filter((one) => one !== '' && !isRegExp(one) && !isList(one, lists) && !/^[^/]+\/|^[^/]*\*/.test(one))
-      .map((one) => `'${one}' cannot match a media type such as 'application/pdf' or 'image/*'`),
+      .filter(
+        (pattern) =>
+          pattern !== '' &&
+          !isRegExp(pattern) &&
+          !isList(pattern, lists) &&
+          !/^[^/]+\/|^[^/]*\*/.test(pattern),
+      )
+      .map((pattern) => `'${pattern}' cannot match a media type such as 'application/pdf' or 'image/*'`),
   ],
   field: { type: 'attachment' },
   begin: { any: true },

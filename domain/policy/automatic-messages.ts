@@ -1,6 +1,6 @@
 /**
  * The option `stripAutomaticMessages`. A bounce or read receipt works only as an unwrapped report, and nobody signs in to
- * read an out-of-office reply. Where a rule would encrypt one, the gateway sends it without what needed the protection
+ * read an out-of-office reply. Where a rule would encrypt one, the gateway sends it without the sensitive content
  * (domain/mail/stripped-message.ts). Pure.
  */
 import type { Action, Pass } from './actions.ts';
@@ -8,7 +8,7 @@ import type { CompiledRuleSet } from './compile.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from './facts.ts';
 import { OVERRIDES } from './overrides.ts';
 import { type Reason, reason } from './reasons.ts';
-import { type ActionNamed, isOwnPass } from './rule-actions.ts';
+import { type ActionNamed, isRecipientPass } from './rule-actions.ts';
 import { usesSignIn } from './stricter-actions.ts';
 import { chooseTls } from './verified-tls.ts';
 
@@ -35,23 +35,23 @@ export const isReleasableBounce = (pass: Pass, mail: MailFacts, recipient: Recip
   mail.automatic !== undefined &&
   !recipient.isOurs &&
   !recipient.exactProfile &&
-  isOwnPass(pass);
+  isRecipientPass(pass);
 
-export function forAutomaticMessage(pass: Pass, context: Context, reasons: Reason[]): Handling {
+export function handleAutomaticMessage(pass: Pass, context: Context, reasons: Reason[]): Handling {
   const { ruleSet, mail, recipient, overriddenRules } = context;
   const encrypt = pass.actions.find((action) => action.do === 'encrypt');
   const strip = (stripping: Stripping): Handling => {
     reasons.push(reason(`step.stripped.${stripping}`));
-    return { pass: without(pass, ['sign', 'encrypt', 'linkFiles', 'attachKeys']), stripping };
+    return { pass: withoutActions(pass, ['sign', 'encrypt', 'linkFiles', 'attachKeys']), stripping };
   };
   const isReleased = overriddenRules.includes(OVERRIDES.bounce) && isReleasableBounce(pass, mail, recipient);
   if (encrypt && isReleased && directMethods(pass, encrypt, recipient).length === 0) return strip('all');
 
   const kind = mail.automatic;
   if (!ruleSet.book.stripAutomaticMessages || kind === undefined || kind === 'unrecognised') return { pass };
-  if (recipient.isOurs || recipient.exactProfile || !isOwnPass(pass)) return { pass };
+  if (recipient.isOurs || recipient.exactProfile || !isRecipientPass(pass)) return { pass };
   if (kind !== 'absence' && kind !== 'reply') {
-    if (!encrypt) return { pass: without(pass, ['sign']) };
+    if (!encrypt) return { pass: withoutActions(pass, ['sign']) };
     // The rule for bounces comes before those for content, so nothing has searched the subject.
     const isUnsearched = kind === 'bounce' && ruleSet.testsContent;
     return strip(kind === 'report' || isUnsearched || mayBeProtected(encrypt, context) ? 'all' : 'quotes');
@@ -72,12 +72,12 @@ const directMethods = (pass: Pass, { methods }: ActionNamed<'encrypt'>, recipien
       : isSignMethod(method) && recipient.possible[method],
   );
 
-const without = (pass: Pass, names: readonly Action['do'][]): Pass => ({
+const withoutActions = (pass: Pass, names: readonly Action['do'][]): Pass => ({
   ...pass,
   actions: pass.actions.filter((action) => !names.includes(action.do)),
 });
 
-/** With `conversationExceptions`, a decrypted message may have left no mark by which to recognise its answer. */
+/** With `conversationExceptions`, a decrypted message may have left no mark by which to recognise its reply. */
 function mayBeProtected(encrypt: ActionNamed<'encrypt'>, context: Context): boolean {
   const { ruleSet, mail, recipient, isConfidential } = context;
   return (

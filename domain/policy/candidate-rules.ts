@@ -6,29 +6,29 @@
  * against a rule. A rule that the message asks for is combined with each candidate after it (combine-rules.ts).
  */
 
-import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
+import { compileAttachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
 import { combineRules } from './combine-rules.ts';
 import { type CompiledRule, type CompiledRuleSet, chooseRule, isSkipped } from './compile.ts';
 import { type Condition, compileCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import { type ContentSearch, contentTest } from './content-condition.ts';
 import { needsDecryptedTypes } from './detected-types.ts';
-import { type Party, personOf } from './directory-conditions.ts';
+import { getUserFacts, type Party } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { AUTHENTICATION_CONDITIONS } from './message-conditions.ts';
 import { OVERRIDES } from './overrides.ts';
 import { OPPOSITE } from './partial-match.ts';
-import { ruleFilter } from './rule-filter.ts';
+import { createRuleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
-import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
+import { compileDefinitions, type Definitions } from './rule-set-definitions.ts';
 
 interface Evaluation {
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
   /** Collects the parties whose unknown directory data a condition needed. */
-  readonly sides: Set<Party>;
+  readonly unknownParties: Set<Party>;
   /** Collects the searches that left a condition on content undecided. */
-  readonly doubts: ContentSearch[];
+  readonly undecidedSearches: ContentSearch[];
   /** SPF, DKIM and the other authentication checks have not run yet. */
   readonly isEarly: boolean;
 }
@@ -36,13 +36,13 @@ interface Evaluation {
 type Evaluator = (evaluation: Evaluation) => PartialMatch;
 
 export interface CandidateRules {
-  /** In rule set order. Unless `endsSurely` is set, it is also possible that no rule applies. */
+  /** In rule set order. Unless `hasDefiniteMatch` is set, it is also possible that no rule applies. */
   readonly rules: readonly CompiledRule[];
-  readonly endsSurely: boolean;
+  readonly hasDefiniteMatch: boolean;
   /** The parties whose directory data would settle the result. */
-  readonly sides: ReadonlySet<Party>;
+  readonly unknownParties: ReadonlySet<Party>;
   /** The searches that have not been made, or whose unreadable content is left to an operator. */
-  readonly doubts: readonly ContentSearch[];
+  readonly undecidedSearches: readonly ContentSearch[];
 }
 
 /** True for nearly all messages, unless rules test content. Otherwise the decision needs `candidateRules`. */
@@ -73,105 +73,118 @@ export function candidateRules(
   overriddenRules: readonly string[],
   isEarly = false,
 ): CandidateRules {
-  const sides = new Set<Party>();
+  const unknownParties = new Set<Party>();
   const rules: CompiledRule[] = [];
-  const doubts: ContentSearch[] = [];
+  const undecidedSearches: ContentSearch[] = [];
   /** The combination of the requested rules that certainly match. */
   let requested: CompiledRule | undefined;
-  const perhapsRequested: CompiledRule[] = [];
+  const possiblyRequested: CompiledRule[] = [];
   const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
     if (isSkipped(rule.rule, overriddenRules)) return 'on';
-    const own: ContentSearch[] = [];
-    const result = evaluatorOf(ruleSet, rule)({ mail, recipient: facts, sides, doubts: own, isEarly });
+    const ruleSearches: ContentSearch[] = [];
+    const result = getEvaluator(
+      ruleSet,
+      rule,
+    )({ mail, recipient: facts, unknownParties, undecidedSearches: ruleSearches, isEarly });
     if (result === 'never') return 'never';
-    // An operator has released the message from the quarantine that this doubt caused.
+    // An operator has released the message from the quarantine that this uncertainty caused.
     const isReleased =
-      own.length === 0
+      ruleSearches.length === 0
         ? overriddenRules.includes(rule.rule.name)
         : overriddenRules.includes(OVERRIDES.unreadable) &&
-          stops(rule) &&
-          own.every(({ key }) => facts.content?.[key]);
-    if (result === 'perhaps' && sides.size === 0 && isReleased) return 'on';
-    doubts.push(...own);
+          stopsMessage(rule) &&
+          ruleSearches.every(({ key }) => facts.content?.[key]);
+    if (result === 'perhaps' && unknownParties.size === 0 && isReleased) return 'on';
+    undecidedSearches.push(...ruleSearches);
     const combined = requested ? combineRules(requested, rule) : rule;
     const isRequest = isRequested(rule, mail, facts);
-    rules.push(...perhapsRequested.map((earlier) => combineRules(earlier, rule)));
+    rules.push(...possiblyRequested.map((earlier) => combineRules(earlier, rule)));
     if (result === 'perhaps') {
-      // An operator overrides the doubt by this rule's name.
+      // An operator overrides the uncertain match by this rule's name.
       rules.push({ ...combined, searches: rule.searches, rule: { ...combined.rule, name: rule.rule.name } });
-      if (isRequest) perhapsRequested.push(combined);
+      if (isRequest) possiblyRequested.push(combined);
     } else if (isRequest) requested = combined;
     else rules.push(combined);
     return result === 'always' && !isRequest ? 'end' : 'on';
   });
   if (!last && requested) rules.push(requested);
-  return { rules, endsSurely: last !== null || requested !== undefined, sides, doubts };
+  return {
+    rules,
+    hasDefiniteMatch: last !== null || requested !== undefined,
+    unknownParties,
+    undecidedSearches,
+  };
 }
 
-const stops = ({ rule }: CompiledRule): boolean =>
+const stopsMessage = ({ rule }: CompiledRule): boolean =>
   rule.passes.some(({ actions }) =>
-    actions.some((one) => ['hold', 'delete', 'backToSender'].includes(one.do)),
+    actions.some((action) => ['hold', 'delete', 'backToSender'].includes(action.do)),
   );
 
-/** Evaluates one rule on its own. `sides` and `doubts` are as in `CandidateRules`. */
+/** Evaluates one rule on its own. The other fields of the result are as in `CandidateRules`. */
 export function evaluateRule(
   ruleSet: CompiledRuleSet,
   rule: CompiledRule,
   mail: MailFacts,
   recipient: RecipientFacts,
   isEarly = false,
-): Pick<CandidateRules, 'sides' | 'doubts'> & { readonly match: PartialMatch } {
-  const sides = new Set<Party>();
-  const doubts: ContentSearch[] = [];
-  return { match: evaluatorOf(ruleSet, rule)({ mail, recipient, sides, doubts, isEarly }), sides, doubts };
+): Pick<CandidateRules, 'unknownParties' | 'undecidedSearches'> & { readonly match: PartialMatch } {
+  const unknownParties = new Set<Party>();
+  const undecidedSearches: ContentSearch[] = [];
+  return {
+    match: getEvaluator(ruleSet, rule)({ mail, recipient, unknownParties, undecidedSearches, isEarly }),
+    unknownParties,
+    undecidedSearches,
+  };
 }
 
-const filter = ruleFilter<CompiledRule>();
-const earlyFilter = ruleFilter<CompiledRule>();
+const filter = createRuleFilter<CompiledRule>();
+const earlyFilter = createRuleFilter<CompiledRule>();
 
 /** Compiled the first time a rule is uncertain, which never happens for most rule sets. */
-const compiled = new WeakMap<CompiledRule, Evaluator>();
+const evaluatorCache = new WeakMap<CompiledRule, Evaluator>();
 /** Each list is compiled once, however many rules refer to it. */
 const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
 
-function evaluatorOf({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
-  const cached = compiled.get(rule);
+function getEvaluator({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
+  const cached = evaluatorCache.get(rule);
   if (cached) return cached;
-  const definitions = definitionsByRuleSet.get(ruleSet) ?? definitionsOf(ruleSet);
+  const definitions = definitionsByRuleSet.get(ruleSet) ?? compileDefinitions(ruleSet);
   definitionsByRuleSet.set(ruleSet, definitions);
   const evaluator = compileEvaluator(rule.rule.when, definitions);
-  compiled.set(rule, evaluator);
+  evaluatorCache.set(rule, evaluator);
   return evaluator;
 }
 
-function compileEvaluator(c: Condition, definitions: Definitions): Evaluator {
-  if ('not' in c) {
-    const member = compileEvaluator(c.not, definitions);
+function compileEvaluator(condition: Condition, definitions: Definitions): Evaluator {
+  if ('not' in condition) {
+    const member = compileEvaluator(condition.not, definitions);
     return (evaluation) => OPPOSITE[member(evaluation)];
   }
-  if ('all' in c) return compileGroup(c.all, definitions, 'never', 'always');
-  if ('any' in c) return compileGroup(c.any, definitions, 'always', 'never');
-  if ('attachment' in c) {
-    const result = attachmentMatch(c.attachment, definitions);
+  if ('all' in condition) return compileGroup(condition.all, definitions, 'never', 'always');
+  if ('any' in condition) return compileGroup(condition.any, definitions, 'always', 'never');
+  if ('attachment' in condition) {
+    const result = compileAttachmentMatch(condition.attachment, definitions);
     return ({ mail, recipient }) => result(mail, recipient);
   }
-  if ('content' in c) {
-    const { search, match } = contentTest(c.content, definitions);
-    return ({ recipient, doubts }) => {
+  if ('content' in condition) {
+    const { search, match } = contentTest(condition.content, definitions);
+    return ({ recipient, undecidedSearches }) => {
       const result = match(recipient);
-      if (result === 'perhaps') doubts.push(search);
+      if (result === 'perhaps') undecidedSearches.push(search);
       return result;
     };
   }
-  const test = compileCondition(c, definitions);
-  const side = 'group' in c ? c.group.of : 'attribute' in c ? c.attribute.of : null;
-  const isAboutChecks = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in c);
-  return ({ mail, recipient, sides, isEarly }) => {
-    if (isAboutChecks && isEarly) return 'perhaps';
+  const test = compileCondition(condition, definitions);
+  const party =
+    'group' in condition ? condition.group.of : 'attribute' in condition ? condition.attribute.of : null;
+  const needsAuthentication = Object.keys(AUTHENTICATION_CONDITIONS).some((kind) => kind in condition);
+  return ({ mail, recipient, unknownParties, isEarly }) => {
+    if (needsAuthentication && isEarly) return 'perhaps';
     const matches = test(mail, recipient);
-    const unknown = side && personOf(side, mail, recipient).unknown;
-    if (!side || !unknown || (matches && !unknown.isOld)) return matches ? 'always' : 'never';
-    sides.add(side);
+    const unknown = party && getUserFacts(party, mail, recipient).unknown;
+    if (!party || !unknown || (matches && !unknown.isOld)) return matches ? 'always' : 'never';
+    unknownParties.add(party);
     return 'perhaps';
   };
 }
@@ -183,19 +196,19 @@ function compileGroup(
   decisive: PartialMatch,
   otherwise: PartialMatch,
 ): Evaluator {
-  const all = members.map((member) => compileEvaluator(member, definitions));
+  const evaluators = members.map((member) => compileEvaluator(member, definitions));
   return (evaluation) => {
     // Directory data and content are needed only if the known facts have not already decided the group.
-    const sides = new Set<Party>();
-    const doubts: ContentSearch[] = [];
+    const unknownParties = new Set<Party>();
+    const undecidedSearches: ContentSearch[] = [];
     const results: PartialMatch[] = [];
-    for (const member of all) {
-      const result = member({ ...evaluation, sides, doubts });
+    for (const member of evaluators) {
+      const result = member({ ...evaluation, unknownParties, undecidedSearches });
       if (result === decisive) return decisive;
       results.push(result);
     }
-    for (const side of sides) evaluation.sides.add(side);
-    evaluation.doubts.push(...doubts);
+    for (const party of unknownParties) evaluation.unknownParties.add(party);
+    evaluation.undecidedSearches.push(...undecidedSearches);
     return results.includes('perhaps') ? 'perhaps' : otherwise;
   };
 }

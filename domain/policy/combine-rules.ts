@@ -5,7 +5,13 @@
 import type { Action, Pass } from './actions.ts';
 import type { CompiledRule } from './compile.ts';
 import type { Rule } from './rule.ts';
-import { actionsNamed, deliversToRecipient, endsMessage, isOwnPass, ownAction } from './rule-actions.ts';
+import {
+  actionsNamed,
+  deliversToRecipient,
+  endsMessage,
+  isRecipientPass,
+  recipientAction,
+} from './rule-actions.ts';
 import { isExceptionTo } from './rule-overlap.ts';
 import { stricterEncrypt, stricterScan, usesSignIn, withStricterSignIn } from './stricter-actions.ts';
 
@@ -23,9 +29,9 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
   const combines = [...(requested.combines ?? [requested.rule.name]), later.rule.name];
   // One command must not cancel another, as in `{sign} {secure}`.
   if (
-    !ownAction(requested.rule, 'encrypt') &&
+    !recipientAction(requested.rule, 'encrypt') &&
     later.requests.length > 0 &&
-    ownAction(later.rule, 'encrypt')
+    recipientAction(later.rule, 'encrypt')
   ) {
     const rule = { ...later.rule, passes: withChecks(later.rule.passes, [requested.rule]) };
     return { ...later, rule, combines };
@@ -35,19 +41,21 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
     requested.rule,
     later.rule,
   ]);
-  if (isSame(passes, requested.rule.passes)) return requested;
+  if (isDeepEqual(passes, requested.rule.passes)) return requested;
   // Notices, alerts and the release from quarantine refer to the more specific rule.
-  const named = isBinding && ownAction(requested.rule, 'encrypt') ? later : requested;
-  return { ...named, rule: { ...named.rule, passes }, combines };
+  const primary = isBinding && recipientAction(requested.rule, 'encrypt') ? later : requested;
+  return { ...primary, rule: { ...primary.rule, passes }, combines };
 }
 
-const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[] {
   // A command that does not encrypt is ignored altogether if it would remove protection (plan-commands.ts).
-  if (!ownAction(requested, 'encrypt')) return requested.passes;
+  if (!recipientAction(requested, 'encrypt')) return requested.passes;
   const changeOwnPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
-    requested.passes.map((pass) => (isOwnPass(pass) ? { ...pass, actions: change(pass.actions) } : pass));
+    requested.passes.map((pass) =>
+      isRecipientPass(pass) ? { ...pass, actions: change(pass.actions) } : pass,
+    );
   if (deliversToRecipient(later))
     return changeOwnPasses((actions) => [
       ...actions.flatMap((action) => tighten(action, later, isBinding)),
@@ -67,33 +75,36 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
 }
 
 function tighten(action: Action, later: Rule, isBinding: boolean): Action[] {
-  const encrypt = ownAction(later, 'encrypt');
+  const encrypt = recipientAction(later, 'encrypt');
   if (action.do === 'encrypt' && encrypt) return [stricterEncrypt(action, encrypt, isBinding)];
   if (action.do === 'sign' && isBinding && action.timeStamp !== 'required')
-    return [{ ...action, timeStamp: ownAction(later, 'sign')?.timeStamp ?? action.timeStamp }];
+    return [{ ...action, timeStamp: recipientAction(later, 'sign')?.timeStamp ?? action.timeStamp }];
   if (action.do !== 'linkFiles' || !encrypt) return [action];
   // Linking puts the whole message into a webmail mailbox.
-  const mailbox = ownAction(later, 'linkFiles') ?? (usesSignIn(encrypt.methods) ? encrypt : undefined);
+  const mailbox = recipientAction(later, 'linkFiles') ?? (usesSignIn(encrypt.methods) ? encrypt : undefined);
   if (mailbox) return [withStricterSignIn(action, mailbox, isBinding)];
   return isBinding && encrypt.otherwise !== 'clear' && !encrypt.methods.includes('tls') ? [] : [action];
 }
 
 function missingActions(actions: readonly Action[], later: Rule): Action[] {
-  return (later.passes.find(isOwnPass)?.actions ?? []).filter((action) => {
+  return (later.passes.find(isRecipientPass)?.actions ?? []).filter((action) => {
     if (action.do === 'addHeader' || action.do === 'deleteHeader')
-      return !actions.some((own) => isSame(own, action));
-    return (action.do === 'sign' || action.do === 'route') && !actions.some((own) => own.do === action.do);
+      return !actions.some((existing) => isDeepEqual(existing, action));
+    return (
+      (action.do === 'sign' || action.do === 'route') &&
+      !actions.some((existing) => existing.do === action.do)
+    );
   });
 }
 
 /** Adds the virus scans and alerts of `rules`. They apply to the whole message, whichever pass has them. */
 function withChecks(passes: readonly Pass[], rules: readonly Rule[]): Pass[] {
-  const all = rules.flatMap((rule) => rule.passes);
-  const scans = actionsNamed(all, 'scan');
+  const allPasses = rules.flatMap((rule) => rule.passes);
+  const scans = actionsNamed(allPasses, 'scan');
   const alerted = actionsNamed(passes, 'alert').flatMap(({ to }) => to);
   const added = [
     ...(actionsNamed(passes, 'scan').length === 0 ? scans.slice(0, 1) : []),
-    ...actionsNamed(all, 'alert').filter(({ to }) => !to.every((address) => alerted.includes(address))),
+    ...actionsNamed(allPasses, 'alert').filter(({ to }) => !to.every((address) => alerted.includes(address))),
   ];
   return passes.map((pass, index) => ({
     ...pass,

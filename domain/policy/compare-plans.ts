@@ -1,4 +1,4 @@
-/** Compares two plans for a recipient by the protection they provide. `asks` are their side effects. Pure. */
+/** Compares two plans for a recipient by the protection they provide. `asks` holds their side effects. Pure. */
 
 import { METHOD_STRENGTH } from './facts.ts';
 import type { Copy, Protection, RecipientPlan } from './plan.ts';
@@ -17,32 +17,36 @@ export function protectsAsWell(plan: RecipientPlan, other: RecipientPlan): boole
     plan.end.kind === 'delivered' &&
     other.end.kind === 'delivered' &&
     plan.copies.length === other.copies.length &&
-    other.copies.every((copy) => plan.copies.some((own) => isAsGood(own, copy)))
+    other.copies.every((copy) => plan.copies.some((candidate) => isCopyAsProtected(candidate, copy)))
   );
 }
 
-function isAsGood(copy: Copy, other: Copy): boolean {
-  const rest = ({ protection: _, untouched: __, ...more }: Copy): string => serialiseFacts(more);
-  return rest(copy) === rest(other) && isProtectedAsWell(copy.protection, other.protection);
+function isCopyAsProtected(copy: Copy, other: Copy): boolean {
+  const serialiseOtherFields = ({ protection: _, untouched: __, ...fields }: Copy): string =>
+    serialiseFacts(fields);
+  return (
+    serialiseOtherFields(copy) === serialiseOtherFields(other) &&
+    isProtectedAsWell(copy.protection, other.protection)
+  );
 }
 
 const weakness = (methods: readonly SignInMethod[] = []): number =>
   SIGN_IN_METHODS.indexOf(weakestSignIn(methods));
 
-function isProtectedAsWell(one: Protection, other: Protection): boolean {
-  if (one.stripping === 'all') return true;
+function isProtectedAsWell(protection: Protection, other: Protection): boolean {
+  if (protection.stripping === 'all') return true;
   if (other.stripping === 'all')
-    return one.encrypt !== null && one.encrypt !== 'tls' && one.headers === 'hidden';
-  if (other.stripping) return one.stripping !== undefined || one.encrypt !== null;
+    return protection.encrypt !== null && protection.encrypt !== 'tls' && protection.headers === 'hidden';
+  if (other.stripping) return protection.stripping !== undefined || protection.encrypt !== null;
   const strength = ({ encrypt }: Protection): number => (encrypt === null ? 0 : METHOD_STRENGTH[encrypt]);
   return (
-    strength(one) >= strength(other) &&
-    (other.encrypt === null || weakness(one.signIn) <= weakness(other.signIn)) &&
-    (one.sign !== null || other.sign === null || one.encrypt === 'webmail') &&
-    (other.timeStamp === undefined || one.timeStamp === other.timeStamp) &&
-    (!other.toClient || one.toClient === true) &&
-    (other.headers === 'copied' || one.headers === 'hidden') &&
-    (other.signAs === undefined || one.signAs === other.signAs)
+    strength(protection) >= strength(other) &&
+    (other.encrypt === null || weakness(protection.signIn) <= weakness(other.signIn)) &&
+    (protection.sign !== null || other.sign === null || protection.encrypt === 'webmail') &&
+    (other.timeStamp === undefined || protection.timeStamp === other.timeStamp) &&
+    (!other.toClient || protection.toClient === true) &&
+    (other.headers === 'copied' || protection.headers === 'hidden') &&
+    (other.signAs === undefined || protection.signAs === other.signAs)
   );
 }
 

@@ -1,24 +1,24 @@
 /** Compiles a rule set into one function per rule, so that decisions involve no parsing: 1,000 rules take about a millisecond. */
 
-import { compileCondition, singleConditionsIn } from './condition.ts';
+import { compileCondition, flattenConditions } from './condition.ts';
 import type { Test } from './condition-kind.ts';
 import { type ContentSearch, contentTest } from './content-condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { compileOperand } from './named-lists.ts';
 import { confidentialConditions, requestConditions } from './protection-requests.ts';
 import { isEnabled, type Rule } from './rule.ts';
-import { ruleFilter } from './rule-filter.ts';
+import { createRuleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
-import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
+import { compileDefinitions, type Definitions } from './rule-set-definitions.ts';
 
 export interface CompiledRule {
   readonly rule: Rule;
-  /** Among the enabled rules. */
+  /** The index among the enabled rules. */
   readonly position: number;
   readonly matches: Test;
   /** Whether a keyword or content that the rule encrypts is present. Null if it tests for none. */
   readonly isConfidential: Test | null;
-  /** Those of its conditions on content. */
+  /** The searches that its content conditions need. */
   readonly searches: readonly ContentSearch[];
   /** The tests by which a message asks for this rule's protection (protection-requests.ts). */
   readonly requests: readonly Test[];
@@ -43,23 +43,27 @@ export interface CompiledRuleSet {
 }
 
 /** The rule set must have passed `parseRuleSet`. */
-export function compileRuleSet(book: RuleSet): CompiledRuleSet {
-  const definitions = definitionsOf(book);
-  const enabled = book.rules.filter(isEnabled).map((rule, position) => ({
+export function compileRuleSet(source: RuleSet): CompiledRuleSet {
+  const definitions = compileDefinitions(source);
+  const enabled = source.rules.filter(isEnabled).map((rule, position) => ({
     rule,
     position,
     matches: compileCondition(rule.when, definitions),
     isConfidential: confidentialTest(rule, definitions),
-    searches: singleConditionsIn(rule.when).flatMap((c) =>
-      'content' in c ? [contentTest(c.content, definitions).search] : [],
+    searches: flattenConditions(rule.when).flatMap((condition) =>
+      'content' in condition ? [contentTest(condition.content, definitions).search] : [],
     ),
-    requests: requestConditions(rule, book).map((request) => compileCondition(request, definitions)),
+    requests: requestConditions(rule, source).map((request) => compileCondition(request, definitions)),
   }));
   const rules = enabled.filter(({ rule }) => !rule.monitor);
   const monitors = enabled.filter(({ rule }) => rule.monitor);
-  const encryptsEverything = compileOperand(book.conversationExceptions ?? [], 'address', definitions.lists);
+  const encryptsEverything = compileOperand(
+    source.conversationExceptions ?? [],
+    'address',
+    definitions.lists,
+  );
   return {
-    book,
+    book: source,
     rules,
     monitors,
     testsRequests: rules.some(({ requests }) => requests.length > 0),
@@ -70,15 +74,17 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
 }
 
 export const testsConversation = ({ when }: Rule): boolean =>
-  singleConditionsIn(when).some((single) => 'protectedConversation' in single);
+  flattenConditions(when).some((single) => 'protectedConversation' in single);
 
 function confidentialTest(rule: Rule, definitions: Definitions): Test | null {
   // A reply inherits the marks of its conversation, and does not start one.
-  const any = confidentialConditions(rule).filter((condition) => !('protectedConversation' in condition));
-  return any.length === 0 ? null : compileCondition({ any }, definitions);
+  const conditions = confidentialConditions(rule).filter(
+    (condition) => !('protectedConversation' in condition),
+  );
+  return conditions.length === 0 ? null : compileCondition({ any: conditions }, definitions);
 }
 
-const filter = ruleFilter<CompiledRule>();
+const filter = createRuleFilter<CompiledRule>();
 
 /**
  * The first rule that matches for this recipient, or null. A rule listed in `overriddenRules` is skipped as long as it has a

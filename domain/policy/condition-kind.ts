@@ -33,16 +33,21 @@ export interface ConditionDefinition<Operand> {
   /** The event schema version that introduced this kind. Older gateways in a cluster cannot read it. */
   readonly since: number;
   /** For values that were introduced later than the kind. */
-  sinceOf?(operand: Operand): number;
+  requiredSchema?(operand: Operand): number;
   readonly schema: z.ZodType<Operand>;
   /** Called once per rule. The returned test runs for each message and recipient. */
-  test(operand: Operand, names: Definitions): Test;
+  test(operand: Operand, definitions: Definitions): Test;
   /** The tested value, to explain why the condition did or did not match. */
-  sees(mail: MailFacts, recipient: RecipientFacts, operand: Operand, names: Definitions): string;
+  describeValue(
+    mail: MailFacts,
+    recipient: RecipientFacts,
+    operand: Operand,
+    definitions: Definitions,
+  ): string;
   /** Errors that the schema cannot detect. They make the rule set invalid. */
-  problems?(operand: Operand, names: Definitions): readonly Reason[];
-  /** Warnings that the condition can never match; the rule set stays valid. `people` is null if the directory is not consulted. */
-  doubts?(operand: Operand, names: Definitions, people: DirectoryNames | null): readonly Reason[];
+  problems?(operand: Operand, definitions: Definitions): readonly Reason[];
+  /** Warnings that the condition can never match; the rule set stays valid. `directory` is null if the directory is not consulted. */
+  warnings?(operand: Operand, definitions: Definitions, directory: DirectoryNames | null): readonly Reason[];
   readonly field: ConditionField;
   /** The field's initial value. */
   readonly begin: Operand;
@@ -50,35 +55,37 @@ export interface ConditionDefinition<Operand> {
 
 export const text = z.string().min(1).max(1000);
 
-interface YesNo {
+interface YesNoSpec {
   readonly since: number;
-  readonly is: Test;
+  readonly isTrue: Test;
 }
 
-export const yesNo = ({ since, is }: YesNo): ConditionDefinition<boolean> => ({
+export const yesNo = ({ since, isTrue }: YesNoSpec): ConditionDefinition<boolean> => ({
   since,
   schema: z.boolean(),
-  test: (operand) => (mail, recipient) => is(mail, recipient) === operand,
-  sees: (mail, recipient) => (is(mail, recipient) ? 'yes' : 'no'),
+  test: (operand) => (mail, recipient) => isTrue(mail, recipient) === operand,
+  describeValue: (mail, recipient) => (isTrue(mail, recipient) ? 'yes' : 'no'),
   field: { type: 'yesno' },
   begin: true,
 });
 
-interface Choice<Option extends string> {
+interface ChoiceSpec<Option extends string> {
   readonly since: number;
-  sinceOf?(operand: Option): number;
+  requiredSchema?(operand: Option): number;
   /** The first is the default. */
   readonly options: readonly [Option, ...Option[]];
   test(operand: Option): Test;
-  readonly sees: DescribeValue;
+  readonly describeValue: DescribeValue;
 }
 
-export const choice = <const Option extends string>(spec: Choice<Option>): ConditionDefinition<Option> => ({
+export const choice = <const Option extends string>(
+  spec: ChoiceSpec<Option>,
+): ConditionDefinition<Option> => ({
   since: spec.since,
-  ...(spec.sinceOf && { sinceOf: spec.sinceOf }),
+  ...(spec.requiredSchema && { requiredSchema: spec.requiredSchema }),
   schema: z.enum(spec.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
   test: spec.test,
-  sees: spec.sees,
+  describeValue: spec.describeValue,
   field: { type: 'choice', options: spec.options },
   begin: spec.options[0],
 });

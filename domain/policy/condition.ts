@@ -45,24 +45,24 @@ export const conditionSchema: z.ZodType<Condition> = z.lazy(() =>
 );
 
 /** The condition must have passed the schema. */
-export function compileCondition(c: Condition, definitions: Definitions): Test {
-  if ('all' in c) {
-    const tests = c.all.map((member) => compileCondition(member, definitions));
-    return (m, r) => tests.every((t) => t(m, r));
+export function compileCondition(condition: Condition, definitions: Definitions): Test {
+  if ('all' in condition) {
+    const tests = condition.all.map((member) => compileCondition(member, definitions));
+    return (mail, recipient) => tests.every((test) => test(mail, recipient));
   }
-  if ('any' in c) {
-    const tests = c.any.map((member) => compileCondition(member, definitions));
-    return (m, r) => tests.some((t) => t(m, r));
+  if ('any' in condition) {
+    const tests = condition.any.map((member) => compileCondition(member, definitions));
+    return (mail, recipient) => tests.some((test) => test(mail, recipient));
   }
-  if ('not' in c) {
-    const test = compileCondition(c.not, definitions);
-    return (m, r) => !test(m, r);
+  if ('not' in condition) {
+    const test = compileCondition(condition.not, definitions);
+    return (mail, recipient) => !test(mail, recipient);
   }
-  const { definition, operand } = definitionOf(c);
+  const { definition, operand } = getDefinition(condition);
   return definition.test(operand, definitions);
 }
 
-export function definitionOf(single: SingleCondition): { definition: AnyDefinition; operand: unknown } {
+export function getDefinition(single: SingleCondition): { definition: AnyDefinition; operand: unknown } {
   const [kind, operand] = Object.entries(single)[0] as [Kind, unknown];
   return { definition: DEFINITIONS[kind], operand };
 }
@@ -70,45 +70,47 @@ export function definitionOf(single: SingleCondition): { definition: AnyDefiniti
 type Check = (definition: AnyDefinition, operand: unknown) => readonly Reason[] | undefined;
 
 /** Errors that the schema cannot detect. */
-export function conditionProblems(c: Condition, definitions: Definitions): RuleSetProblem[] {
-  return collectProblems(c, (definition, operand) => definition.problems?.(operand, definitions));
+export function conditionProblems(condition: Condition, definitions: Definitions): RuleSetProblem[] {
+  return collectProblems(condition, (definition, operand) => definition.problems?.(operand, definitions));
 }
 
 /** Warnings about conditions that are valid but can never match. */
 export function conditionWarnings(
-  c: Condition,
+  condition: Condition,
   definitions: Definitions,
-  people: DirectoryNames | null,
+  directory: DirectoryNames | null,
 ): RuleSetProblem[] {
-  return collectProblems(c, (definition, operand) => definition.doubts?.(operand, definitions, people));
+  return collectProblems(condition, (definition, operand) =>
+    definition.warnings?.(operand, definitions, directory),
+  );
 }
 
-function collectProblems(c: Condition, check: Check, path = '', depth = 0): RuleSetProblem[] {
+function collectProblems(condition: Condition, check: Check, path = '', depth = 0): RuleSetProblem[] {
   if (depth > DEPTH_MAX) return [problemAt(path, reason('problem.nestedTooDeeply'))];
-  const inner = (member: Condition, step: string): RuleSetProblem[] =>
+  const checkMember = (member: Condition, step: string): RuleSetProblem[] =>
     collectProblems(member, check, `${path}.${step}`, depth + 1);
-  if ('all' in c) return c.all.flatMap((member, i) => inner(member, `all.${i}`));
-  if ('any' in c) return c.any.flatMap((member, i) => inner(member, `any.${i}`));
-  if ('not' in c) return inner(c.not, 'not');
-  const { definition, operand } = definitionOf(c);
-  return (check(definition, operand) ?? []).map((why) => problemAt(path, why));
+  if ('all' in condition) return condition.all.flatMap((member, i) => checkMember(member, `all.${i}`));
+  if ('any' in condition) return condition.any.flatMap((member, i) => checkMember(member, `any.${i}`));
+  if ('not' in condition) return checkMember(condition.not, 'not');
+  const { definition, operand } = getDefinition(condition);
+  return (check(definition, operand) ?? []).map((problem) => problemAt(path, problem));
 }
 
 /** Every single condition at any depth, in order. */
-export function singleConditionsIn(c: Condition): SingleCondition[] {
-  if ('all' in c) return c.all.flatMap(singleConditionsIn);
-  if ('any' in c) return c.any.flatMap(singleConditionsIn);
-  return 'not' in c ? singleConditionsIn(c.not) : [c];
+export function flattenConditions(condition: Condition): SingleCondition[] {
+  if ('all' in condition) return condition.all.flatMap(flattenConditions);
+  if ('any' in condition) return condition.any.flatMap(flattenConditions);
+  return 'not' in condition ? flattenConditions(condition.not) : [condition];
 }
 
 /** The lowest event schema version that supports every kind in the condition. */
-export function schemaOfCondition(c: Condition): number {
-  return singleConditionsIn(c)
-    .map(definitionOf)
-    .map(({ definition, operand }) => definition.sinceOf?.(operand) ?? definition.since)
+export function conditionSchemaVersion(condition: Condition): number {
+  return flattenConditions(condition)
+    .map(getDefinition)
+    .map(({ definition, operand }) => definition.requiredSchema?.(operand) ?? definition.since)
     .reduce((highest, since) => Math.max(highest, since), 1);
 }
 
 /** The subject commands that a condition refers to. */
-export const commandsIn = (c: Condition): string[] =>
-  singleConditionsIn(c).flatMap((single) => ('command' in single ? [single.command] : []));
+export const referencedCommands = (condition: Condition): string[] =>
+  flattenConditions(condition).flatMap((single) => ('command' in single ? [single.command] : []));

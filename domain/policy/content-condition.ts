@@ -5,11 +5,11 @@ import { z } from 'zod';
 import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
 import { COUNT_MAX, type ContentQuery, DETECTORS } from './content/content-query.ts';
 import type { Place, PlacedQuery } from './content/inspection.ts';
-import { findingReasons, totalOf } from './content-facts.ts';
+import { findingReasons, totalCount } from './content-facts.ts';
 import type { RecipientFacts } from './facts.ts';
 import { formatReason, type Reason, reason, reasonList } from './reasons.ts';
 import type { Definitions } from './rule-set-definitions.ts';
-import { contentQuery, contentQueryProblems } from './written-content-query.ts';
+import { contentQueryProblems, resolveContentQuery } from './written-content-query.ts';
 
 const PLACES = ['subject', 'body', 'attachments'] as const satisfies Place[];
 
@@ -38,7 +38,7 @@ export interface ContentSearch extends PlacedQuery {
 
 interface ContentTest {
   readonly search: ContentSearch;
-  /** `perhaps` if the search has not been made, or if it is left to an operator to judge unreadable content. */
+  /** `perhaps` if the search has not been made, or if it is left to an operator to review unreadable content. */
   match(recipient: RecipientFacts): PartialMatch;
 }
 
@@ -46,30 +46,33 @@ const UNREADABLE_MATCH = { match: 'always', 'no-match': 'never', hold: 'perhaps'
 const KEY_CHARS = 20;
 
 /** By a rule set's lists, then by operand: hashing a long list takes milliseconds. */
-const tests = new WeakMap<object, WeakMap<Operand, ContentTest>>();
+const testCache = new WeakMap<object, WeakMap<Operand, ContentTest>>();
 
 export function contentTest(operand: Operand, { lists }: Definitions): ContentTest {
-  const known = tests.get(lists.written) ?? new WeakMap<Operand, ContentTest>();
-  const test = known.get(operand) ?? compileTest(operand, contentQuery(operand, lists));
-  tests.set(lists.written, known.set(operand, test));
+  const cache = testCache.get(lists.entries) ?? new WeakMap<Operand, ContentTest>();
+  const test = cache.get(operand) ?? compileTest(operand, resolveContentQuery(operand, lists));
+  testCache.set(lists.entries, cache.set(operand, test));
   return test;
 }
 
-function compileTest({ atLeast = 1, unreadable, in: written }: Operand, query: ContentQuery): ContentTest {
-  const places = PLACES.filter((place) => written?.includes(place) ?? true);
+function compileTest(
+  { atLeast = 1, unreadable, in: selectedPlaces }: Operand,
+  query: ContentQuery,
+): ContentTest {
+  const places = PLACES.filter((place) => selectedPlaces?.includes(place) ?? true);
   const key = hash('sha256', JSON.stringify([query, places])).slice(0, KEY_CHARS);
   return {
     search: { key, query, in: places },
     match(recipient) {
       const finding = recipient.content?.[key];
       if (!finding) return 'perhaps';
-      if (totalOf(finding) >= atLeast) return 'always';
+      if (totalCount(finding) >= atLeast) return 'always';
       return finding.unreadable.length === 0 ? 'never' : UNREADABLE_MATCH[unreadable];
     },
   };
 }
 
-export function contentSeen({ key }: ContentSearch, recipient: RecipientFacts): Reason {
+export function describeContentFinding({ key }: ContentSearch, recipient: RecipientFacts): Reason {
   const finding = recipient.content?.[key];
   if (!finding) return reason('content.notNeeded');
   const found = findingReasons(finding);
@@ -83,16 +86,16 @@ export const content: ConditionDefinition<Operand> = {
     const { match } = contentTest(operand, definitions);
     return (_mail, recipient) => match(recipient) === 'always';
   },
-  sees: (_mail, recipient, operand, definitions) =>
-    formatReason(contentSeen(contentTest(operand, definitions).search, recipient)),
+  describeValue: (_mail, recipient, operand, definitions) =>
+    formatReason(describeContentFinding(contentTest(operand, definitions).search, recipient)),
   problems: (operand, { lists }) => {
     const { words = [], patterns = [], detectors = [] } = operand;
     return words.length + patterns.length + detectors.length === 0
       ? [reason('content.problem.empty')]
       : contentQueryProblems(operand, lists);
   },
-  doubts: (operand, { lists }) => {
-    const { words, patterns, detectors } = contentQuery(operand, lists);
+  warnings: (operand, { lists }) => {
+    const { words, patterns, detectors } = resolveContentQuery(operand, lists);
     const entries = words.flatMap((list) => list.entries);
     const isOpenEnded = patterns.length + detectors.length > 0 || entries.some((word) => /[*/]/.test(word));
     const { atLeast = 1 } = operand;

@@ -1,4 +1,4 @@
-/** What was found in a message's content: counts and causes, never text or file names. Pure. */
+/** Findings in a message's content: counts and causes, never text or file names. Pure. */
 import type { ContentCounts, CountKey } from './content/content-query.ts';
 import type { Inspection, UnreadableCause } from './content/inspection.ts';
 import { type Reason, reason } from './reasons.ts';
@@ -12,15 +12,15 @@ export interface ContentFinding {
 /** By the key of the search (content-condition.ts). A search that no decision needed is absent. */
 export type ContentFacts = Readonly<Record<string, ContentFinding>>;
 
-/** What a rule's conditions found. */
+/** The findings of one rule's conditions. */
 export interface RuleFinding extends ContentFinding {
   readonly rule: string;
 }
 
 export const NOTHING_FOUND: ContentFinding = { counts: {}, unreadable: [] };
 
-/** `forms` are the results for several forms of one message, so the highest count stands. */
-export function findingOf(forms: readonly Inspection[]): ContentFinding {
+/** `forms` are the results for several forms of one message, so the highest count is used. */
+export function toContentFinding(forms: readonly Inspection[]): ContentFinding {
   const counts: Partial<Record<CountKey, number>> = {};
   for (const form of forms) {
     const places = Object.values(form.counts);
@@ -34,7 +34,7 @@ export function findingOf(forms: readonly Inspection[]): ContentFinding {
   return { counts, unreadable: [...new Set(causes)] };
 }
 
-/** The searches may have found the same values, so the highest count stands. */
+/** The searches may have found the same values, so the highest count is used. */
 export function mergeFindings(findings: readonly ContentFinding[]): ContentFinding {
   const counts: Partial<Record<CountKey, number>> = {};
   for (const finding of findings)
@@ -43,11 +43,11 @@ export function mergeFindings(findings: readonly ContentFinding[]): ContentFindi
   return { counts, unreadable: [...new Set(findings.flatMap(({ unreadable }) => unreadable))] };
 }
 
-export const totalOf = ({ counts }: ContentFinding): number =>
+export const totalCount = ({ counts }: ContentFinding): number =>
   Object.values(counts).reduce<number>((sum, count = 0) => sum + count, 0);
 
 export const isEmptyFinding = (finding: ContentFinding): boolean =>
-  finding.unreadable.length === 0 && totalOf(finding) === 0;
+  finding.unreadable.length === 0 && totalCount(finding) === 0;
 
 function countReason(key: string, count: number): Reason {
   const [kind = '', name = ''] = key.split(':');

@@ -1,6 +1,6 @@
 /** Ready-made content rules for health, finance and legal mail, which can be added to any rule set. Pure. */
 import type { Action } from './actions.ts';
-import { commandsIn } from './condition.ts';
+import { referencedCommands } from './condition.ts';
 import type { Detector } from './content/content-query.ts';
 import {
   FINANCE_DOCUMENTS,
@@ -13,21 +13,23 @@ import {
 import { partialMatch } from './partial-match.ts';
 import { isProtective } from './protection-downgrades.ts';
 import { appliesOnlyOnRequest } from './protection-requests.ts';
-import { decides, type Rule } from './rule.ts';
-import { actionsNamed, ownAction } from './rule-actions.ts';
+import { isEnforced, type Rule } from './rule.ts';
+import { actionsNamed, recipientAction } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
 import { encryptsBounces, protectionLosses } from './weakened-rules.ts';
 
 export const CONTENT_TEMPLATES = ['health', 'finance', 'legal'] as const;
 export type ContentTemplate = (typeof CONTENT_TEMPLATES)[number];
 
-interface Signs {
+interface Indicators {
   readonly words: readonly string[];
   readonly detectors: readonly Detector[];
   readonly atLeast: number;
 }
 
-const TEMPLATES: Readonly<Record<ContentTemplate, { name: string; documents: Signs; terms: Signs }>> = {
+const TEMPLATES: Readonly<
+  Record<ContentTemplate, { name: string; documents: Indicators; terms: Indicators }>
+> = {
   health: {
     name: 'Health data',
     documents: {
@@ -56,7 +58,7 @@ const TEMPLATES: Readonly<Record<ContentTemplate, { name: string; documents: Sig
 
 interface TemplateOptions {
   readonly name?: string | undefined;
-  /** Whether what cannot be read, such as a photo or a scanned letter, is encrypted too. Default: true. */
+  /** Whether unreadable content, such as a photo or a scanned letter, is encrypted too. Default: true. */
   readonly encryptUnreadable?: boolean | undefined;
   /** Default: true. */
   readonly monitor?: boolean;
@@ -95,7 +97,7 @@ export function withContentTemplate(
     .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
     .findLast((action) => action.do === 'scan');
   // The subject may be where the data is.
-  const actions = (options.actions ?? siteActions(outgoing)).map(
+  const actions = (options.actions ?? defaultActions(outgoing)).map(
     (action): Action => (action.do === 'encrypt' ? { ...action, headers: 'hidden' } : action),
   );
   const rule: Rule = {
@@ -104,27 +106,27 @@ export function withContentTemplate(
     when: { all: [{ direction: 'outgoing' }, { any }] },
     passes: [{ actions: structuredClone([...(scan ? [scan] : []), ...actions]) }],
   };
-  const weakensIt = (other: Rule): boolean =>
+  const isWeaker = (other: Rule): boolean =>
     !encryptsBounces(other) &&
     !appliesOnlyOnRequest(other, ruleSet) &&
     other.passes.length === 1 &&
     protectionLosses(other, rule).length > 0 &&
     protectionLosses(rule, other).length === 0;
   const next =
-    outgoing.find((other) => !isProtective(other) || weakensIt(other)) ?? outgoing.find(takesAllOutgoing);
+    outgoing.find((other) => !isProtective(other) || isWeaker(other)) ?? outgoing.find(matchesAllOutgoing);
   return { ...rest, lists, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
 }
 
 /** Verified TLS cannot hide the subject from the recipient's provider, so a rule that allows it is not copied. */
-function siteActions(outgoing: readonly Rule[]): Action[] {
+function defaultActions(outgoing: readonly Rule[]): Action[] {
   const signs = actionsNamed(
     outgoing.flatMap(({ passes }) => passes),
     'sign',
   );
   const onlyIfTrusted = signs.some((sign) => sign.onlyIfTrusted);
   const keyword = outgoing
-    .filter(({ when }) => commandsIn(when).includes('secure'))
-    .flatMap((rule) => ownAction(rule, 'encrypt') ?? [])
+    .filter(({ when }) => referencedCommands(when).includes('secure'))
+    .flatMap((rule) => recipientAction(rule, 'encrypt') ?? [])
     .findLast(({ otherwise, methods }) => otherwise !== 'clear' && !methods.includes('tls'));
   return [
     { do: 'sign', form: 'clear', ...(onlyIfTrusted && { onlyIfTrusted }) },
@@ -137,13 +139,13 @@ function siteActions(outgoing: readonly Rule[]): Action[] {
   ];
 }
 
-export const takesAllOutgoing = ({ when }: Rule): boolean =>
+export const matchesAllOutgoing = ({ when }: Rule): boolean =>
   partialMatch(when, { direction: 'outgoing' }) === 'always';
 
 /** The rules that can decide an outgoing message. */
 export function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
   const possible = rules.filter(
-    (rule) => decides(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
+    (rule) => isEnforced(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
   );
-  return possible.slice(0, possible.findIndex(takesAllOutgoing) + 1 || undefined);
+  return possible.slice(0, possible.findIndex(matchesAllOutgoing) + 1 || undefined);
 }

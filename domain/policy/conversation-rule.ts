@@ -2,12 +2,12 @@
 
 import type { Action, Pass } from './actions.ts';
 import { testsConversation } from './compile.ts';
-import { commandsIn } from './condition.ts';
-import { rulesForOutgoing, takesAllOutgoing } from './content-templates.ts';
+import { referencedCommands } from './condition.ts';
+import { matchesAllOutgoing, rulesForOutgoing } from './content-templates.ts';
 import { isProtective } from './protection-downgrades.ts';
 import { confidentialConditions } from './protection-requests.ts';
 import type { Rule } from './rule.ts';
-import { ownAction } from './rule-actions.ts';
+import { recipientAction } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** Whether a reply could leave unencrypted. A disabled rule for conversations counts as the operator's decision. */
@@ -30,14 +30,14 @@ export function withConversationRule(ruleSet: RuleSet, name = 'Protected convers
     when: { all: [{ direction: 'outgoing' }, { protectedConversation: true }] },
     passes: structuredClone(keywordPasses(outgoing) ?? defaultPasses(outgoing)),
   };
-  const next = outgoing.find((other) => !isProtective(other) || takesAllOutgoing(other));
+  const next = outgoing.find((other) => !isProtective(other) || matchesAllOutgoing(other));
   return { ...ruleSet, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
 }
 
 /** The rule for `{secure}` has the methods that the site has chosen. */
 function keywordPasses(outgoing: readonly Rule[]): Pass[] | undefined {
   const rules = outgoing.filter(
-    (rule) => commandsIn(rule.when).includes('secure') && ownAction(rule, 'encrypt'),
+    (rule) => referencedCommands(rule.when).includes('secure') && recipientAction(rule, 'encrypt'),
   );
   return (rules.findLast(isProtective) ?? rules.map(withoutPlainText).findLast(isProtective))?.passes;
 }
@@ -53,12 +53,12 @@ function withoutPlainText(rule: Rule): Rule {
 /** Keeps the virus scan, signature and archive copies of the general rule for outgoing mail. */
 function defaultPasses(outgoing: readonly Rule[]): Pass[] {
   const general = outgoing.at(-1)?.passes ?? [];
-  const own = general.find(({ deliverTo }) => deliverTo === undefined)?.actions ?? [];
+  const ownActions = general.find(({ deliverTo }) => deliverTo === undefined)?.actions ?? [];
   return [
     ...general.filter(({ deliverTo }) => deliverTo !== undefined),
     {
       actions: [
-        ...own.filter((action) => action.do === 'scan' || action.do === 'sign'),
+        ...ownActions.filter((action) => action.do === 'scan' || action.do === 'sign'),
         {
           do: 'encrypt',
           methods: ['smime', 'openpgp', 'pdf'],

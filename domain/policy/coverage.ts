@@ -5,7 +5,7 @@
 
 import type { Direction } from './facts.ts';
 import { partialMatch } from './partial-match.ts';
-import { decides, type Rule } from './rule.ts';
+import { isEnforced, type Rule } from './rule.ts';
 
 /** The directions for which rules are evaluated. */
 export const DIRECTIONS = ['outgoing', 'incoming', 'internal'] as const satisfies readonly Direction[];
@@ -18,7 +18,7 @@ export interface CoverageGap {
 
 export function coverageGaps({ rules }: { readonly rules: readonly Rule[] }): CoverageGap[] {
   return DIRECTIONS.flatMap((direction) => {
-    const results = rules.filter(decides).map(({ when }) => partialMatch(when, { direction }));
+    const results = rules.filter(isEnforced).map(({ when }) => partialMatch(when, { direction }));
     if (results.includes('always')) return [];
     return [{ direction, covered: results.includes('perhaps') ? 'some' : 'none' }];
   });

@@ -22,27 +22,27 @@ const RANGE = /^(\S+) to (\S+)$/;
 /** Uses the leap year 2000, so that 29 February is valid. */
 const isYearly = (text: string): boolean => /^\d\d-\d\d$/.test(text) && isDate(`2000-${text}`);
 
-function dayProblem(written: string): Reason | null {
-  const [, first, last] = RANGE.exec(written) ?? [];
+function dayProblem(entry: string): Reason | null {
+  const [, first, last] = RANGE.exec(entry) ?? [];
   if (first === undefined || last === undefined)
-    return isDate(written) || isYearly(written) ? null : reason('problem.date', { date: written });
+    return isDate(entry) || isYearly(entry) ? null : reason('problem.date', { date: entry });
   const invalid = [first, last].find((day) => !isDate(day));
   if (invalid !== undefined) return reason('problem.date', { date: invalid });
-  return first <= last ? null : reason('problem.dateRange', { range: written });
+  return first <= last ? null : reason('problem.dateRange', { range: entry });
 }
 
 export const namedDayProblems = (days: NamedDays): RuleSetProblem[] =>
-  Object.entries(days).flatMap(([name, written]) =>
-    written.flatMap((day, i) => {
-      const why = dayProblem(day);
-      return why === null ? [] : [problemAt(`days.${name}.${i}`, why)];
+  Object.entries(days).flatMap(([name, entries]) =>
+    entries.flatMap((day, i) => {
+      const problem = dayProblem(day);
+      return problem === null ? [] : [problemAt(`days.${name}.${i}`, problem)];
     }),
   );
 
 /** Returns a test for whether a date (`2026-12-25`) is in the list. */
-export function compileDays(written: readonly string[]): (date: string) => boolean {
-  const single = new Set(written);
-  const ranges = written.flatMap((day) => {
+export function compileDays(entries: readonly string[]): (date: string) => boolean {
+  const single = new Set(entries);
+  const ranges = entries.flatMap((day) => {
     const [, first, last] = RANGE.exec(day) ?? [];
     return first !== undefined && last !== undefined ? [{ first, last }] : [];
   });

@@ -4,14 +4,14 @@
  */
 
 import type { CompiledRuleSet } from './compile.ts';
-import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from './facts.ts';
 import { monitorReasons } from './monitor-rules.ts';
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { effectiveFacts } from './plan-commands.ts';
 import { withContentFindings } from './plan-content.ts';
 import { planWithConversation } from './plan-conversation.ts';
 import { type DelegateView, planDelegates } from './plan-delegates.ts';
-import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
+import { allFailedLookups, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planWithFirstDecision } from './plan-first-decision.ts';
 import { planKeys } from './plan-keys.ts';
 import { planScan } from './plan-scan.ts';
@@ -35,20 +35,20 @@ export interface DecisionView {
 }
 
 /** The view for a single recipient. The other envelope recipients stay available, because a rule may refer to them. */
-export const viewOfOne = (view: DecisionView, recipient: RecipientFacts): DecisionView => ({
+export const singleRecipientView = (view: DecisionView, recipient: RecipientFacts): DecisionView => ({
   ...view,
   recipients: [recipient],
   others: [...view.recipients, ...(view.others ?? [])],
 });
 
 /** Returns the rule set that applies to a recipient. */
-export type RuleSetFor = (recipient: string) => CompiledRuleSet;
+export type RuleSetLookup = (recipient: string) => CompiledRuleSet;
 
-export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPlan[] {
-  const { mail, recipients, past, isPortalCopy } = view;
-  const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));
-  const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan =>
-    planWithFirstDecision(ruleSetFor(recipient.address), recipient, past, (ruleSet) =>
+export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] {
+  const { mail, recipients, past: overriddenRules, isPortalCopy } = view;
+  const others = new Map([...recipients, ...(view.others ?? [])].map((party) => [party.address, party]));
+  const planOne = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan =>
+    planWithFirstDecision(ruleSetFor(recipient.address), recipient, overriddenRules, (ruleSet) =>
       applyRules(ruleSet, recipient, others),
     );
   const applyRules = (
@@ -57,9 +57,9 @@ export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPla
     others: ReadonlyMap<string, RecipientFacts>,
   ): RecipientPlan => {
     const planFor = (facts: RecipientFacts): RecipientPlan =>
-      planWithConversation(ruleSet, mail, facts, past, others);
+      planWithConversation(ruleSet, mail, facts, overriddenRules, others);
     const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
-    const view = { book: ruleSet, mail: effectiveFacts(mail, planned), recipient, past, others };
+    const view = { ruleSet, mail: effectiveFacts(mail, planned), recipient, overriddenRules, others };
     const complete = planTlsFallback(
       planDelegates(planKeys(planned, mail, recipient), view),
       mail,
@@ -67,25 +67,27 @@ export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPla
     );
     return withMonitors(complete, view);
   };
-  const hasFailures = [...others.values()].some((one) => failedLookupsOf(one).length > 0);
+  const hasFailures = [...others.values()].some((party) => allFailedLookups(party).length > 0);
   const assumed = hasFailures
-    ? new Map([...others].map(([address, one]) => [address, withKeysAssumed(one)]))
+    ? new Map([...others].map(([address, party]) => [address, withKeysAssumed(party)]))
     : null;
   const planBeforeScan = (recipient: RecipientFacts): RecipientPlan => {
     if (isPortalCopy) return planPortalCopy(recipient.address, ruleSetFor(recipient.address));
-    const plan = planOf(recipient, others);
+    const plan = planOne(recipient, others);
     if (!assumed) return plan;
-    const withKeys = planOf(withKeysAssumed(recipient), assumed);
+    const withKeys = planOne(withKeysAssumed(recipient), assumed);
     const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => others.get(protectFor) ?? []);
-    const failed = [recipient, ...forwarded].flatMap(failedLookupsOf);
+    const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
     return planFailedLookup(plan, withKeys, failed, mail);
   };
-  return recipients.map((recipient) => planScan(planBeforeScan(recipient), recipient.scan, mail, past));
+  return recipients.map((recipient) =>
+    planScan(planBeforeScan(recipient), recipient.scan, mail, overriddenRules),
+  );
 }
 
-function withMonitors(plan: RecipientPlan, { book, mail, recipient }: DelegateView): RecipientPlan {
-  if (book.monitors.length === 0 || directionOf(mail.zone, recipient.isOurs) === 'relay') return plan;
-  return { ...plan, reasons: [...plan.reasons, ...monitorReasons(book, mail, recipient, plan.rule)] };
+function withMonitors(plan: RecipientPlan, { ruleSet, mail, recipient }: DelegateView): RecipientPlan {
+  if (ruleSet.monitors.length === 0 || getDirection(mail.zone, recipient.isOurs) === 'relay') return plan;
+  return { ...plan, reasons: [...plan.reasons, ...monitorReasons(ruleSet, mail, recipient, plan.rule)] };
 }
 
 /** An external user's own copy of a portal reply is always a PDF, regardless of the rules (SpoolHeader.portalCopy). */

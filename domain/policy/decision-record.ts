@@ -5,8 +5,8 @@
  * A record contains subjects, attachment names and directory data, so it is stored encrypted (node/storage/decisions/).
  * It never contains a message body.
  */
-import { singleConditionsIn } from './condition.ts';
-import { type DecisionView, decide, type RuleSetFor } from './decide.ts';
+import { flattenConditions } from './condition.ts';
+import { type DecisionView, decide, type RuleSetLookup } from './decide.ts';
 import type { RecipientPlan } from './plan.ts';
 import { parseFacts, recordingFacts, serialiseFacts } from './recorded-facts.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -30,7 +30,7 @@ export interface DecisionRecord {
  * may test them.
  */
 export function decideAndRecord(
-  ruleSetFor: RuleSetFor,
+  ruleSetFor: RuleSetLookup,
   view: DecisionView,
   fields: Iterable<string>,
 ): Pick<DecisionRecord, 'view' | 'plans'> {
@@ -60,6 +60,8 @@ function withLowerCaseHeaders(view: DecisionView): DecisionView {
 
 /** The header fields that the rules test, in lower case. Disabled rules count, so that enabling one can be previewed. */
 export function referencedFields({ rules }: RuleSet): Set<string> {
-  const conditions = rules.flatMap(({ when }) => singleConditionsIn(when));
-  return new Set(conditions.flatMap((c) => ('header' in c ? [c.header.name.toLowerCase()] : [])));
+  const conditions = rules.flatMap(({ when }) => flattenConditions(when));
+  return new Set(
+    conditions.flatMap((condition) => ('header' in condition ? [condition.header.name.toLowerCase()] : [])),
+  );
 }

@@ -2,7 +2,7 @@
 import type { RuleSet } from './rule-set.ts';
 
 /** The default rule set, restricted to what log format 2 supports if the gateway cannot read a newer format. */
-export function defaultRuleSetIn(format: number): RuleSet {
+export function defaultRuleSetForFormat(format: number): RuleSet {
   if (format > 2) return DEFAULT_RULE_SET;
   const text = JSON.stringify(DEFAULT_RULE_SET);
   return JSON.parse(text.replaceAll('"isBounce"', '"nullSender"').replaceAll('"problems"', 'false'));

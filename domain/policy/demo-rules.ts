@@ -3,8 +3,8 @@
  * limited to the sample domains, and never send a message unencrypted. Pure.
  */
 import type { Action } from './actions.ts';
-import { type Condition, commandsIn } from './condition.ts';
-import { takesAllOutgoing } from './content-templates.ts';
+import { type Condition, referencedCommands } from './condition.ts';
+import { matchesAllOutgoing } from './content-templates.ts';
 import { SECURE_WORDS } from './foreign-keywords.ts';
 import type { Rule } from './rule.ts';
 import { conjuncts } from './rule-overlap.ts';
@@ -58,7 +58,7 @@ export function withDemoRules(ruleSet: RuleSet): RuleSet {
   return {
     ...ruleSet,
     commands: { secure: SECURE_COMMAND, ...ruleSet.commands },
-    rules: ruleSet.rules.toSpliced(ruleSet.rules.findIndex(takesAllOutgoing), 0, ...DEMO_RULES),
+    rules: ruleSet.rules.toSpliced(ruleSet.rules.findIndex(matchesAllOutgoing), 0, ...DEMO_RULES),
   };
 }
 
@@ -80,7 +80,7 @@ export function withoutDemoRules(ruleSet: RuleSet): RuleSet | null {
   const isUsed =
     ruleSet.conversationOverride === 'secure' ||
     Object.values(otherCommands).flat().includes('~secure') ||
-    rules.some(({ when }) => commandsIn(when).includes('secure'));
+    rules.some(({ when }) => referencedCommands(when).includes('secure'));
   const isUnchanged = JSON.stringify(secure) === JSON.stringify(SECURE_COMMAND);
   return { ...ruleSet, commands: isUnchanged && !isUsed ? otherCommands : ruleSet.commands, rules };
 }

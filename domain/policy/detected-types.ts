@@ -1,7 +1,7 @@
 /** Determines whether a decision needs the types of the attachments by their content. Pure. */
 import { awaitsDecryptedFiles } from './attachment-condition.ts';
-import { type Condition, singleConditionsIn } from './condition.ts';
-import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { type Condition, flattenConditions } from './condition.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from './facts.ts';
 import { partialMatch } from './partial-match.ts';
 import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -9,9 +9,11 @@ import type { RuleSet } from './rule-set.ts';
 const conditionsByRuleSet = new WeakMap<RuleSet, readonly Condition[]>();
 
 const testsDetectedType = (when: Condition): boolean =>
-  singleConditionsIn(when).some((c) => 'attachment' in c && c.attachment.detectedType !== undefined);
+  flattenConditions(when).some(
+    (condition) => 'attachment' in condition && condition.attachment.detectedType !== undefined,
+  );
 
-function conditionsOf(ruleSet: RuleSet): readonly Condition[] {
+function detectedTypeConditions(ruleSet: RuleSet): readonly Condition[] {
   const conditions =
     conditionsByRuleSet.get(ruleSet) ??
     ruleSet.rules
@@ -22,15 +24,15 @@ function conditionsOf(ruleSet: RuleSet): readonly Condition[] {
   return conditions;
 }
 
-const mayApply = (ruleSet: RuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
-  conditionsOf(ruleSet).some(
-    (when) => partialMatch(when, { direction: directionOf(mail.zone, recipient.isOurs) }) !== 'never',
+const canApply = (ruleSet: RuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
+  detectedTypeConditions(ruleSet).some(
+    (when) => partialMatch(when, { direction: getDirection(mail.zone, recipient.isOurs) }) !== 'never',
   );
 
 /** For the message as it was received. */
 export const needsDetectedTypes = (ruleSet: RuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
-  mail.attachments.length > 0 && mayApply(ruleSet, mail, recipient);
+  mail.attachments.length > 0 && canApply(ruleSet, mail, recipient);
 
 /** For the recipient's version, after decryption. */
 export const needsDecryptedTypes = (ruleSet: RuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
-  awaitsDecryptedFiles(mail, recipient) && mayApply(ruleSet, mail, recipient);
+  awaitsDecryptedFiles(mail, recipient) && canApply(ruleSet, mail, recipient);

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { type ConditionDefinition, text } from './condition-kind.ts';
-import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
+import { type MailFacts, type RecipientFacts, UNLISTED, type UserFacts } from './facts.ts';
 import { compileOperand, type NamedLists, operandProblems } from './named-lists.ts';
 import { reason } from './reasons.ts';
 
@@ -25,11 +25,11 @@ interface GroupOperand {
 
 const patterns = z.union([text, z.array(text).min(1)]);
 
-export const personOf = (of: Party, mail: MailFacts, recipient: RecipientFacts): PersonFacts =>
-  (of === 'sender' ? (recipient.senderPerson ?? mail.senderPerson) : recipient.person) ?? UNLISTED;
+export const getUserFacts = (party: Party, mail: MailFacts, recipient: RecipientFacts): UserFacts =>
+  (party === 'sender' ? (recipient.senderPerson ?? mail.senderPerson) : recipient.person) ?? UNLISTED;
 
 /** The values of an attribute, looked up case-insensitively under any of its aliases. */
-function valuesOf(attributes: PersonFacts['attributes'], operand: string): readonly string[] {
+function attributeValues(attributes: UserFacts['attributes'], operand: string): readonly string[] {
   const canonicalName = attributeName(operand).toLowerCase();
   return Object.entries(attributes).flatMap(([name, values]) =>
     attributeName(name).toLowerCase() === canonicalName ? values : [],
@@ -37,7 +37,7 @@ function valuesOf(attributes: PersonFacts['attributes'], operand: string): reado
 }
 
 /** Adds a note if the directory data is incomplete. */
-function formatValues(values: readonly string[], { unknown }: PersonFacts): string {
+function formatValues(values: readonly string[], { unknown }: UserFacts): string {
   const notes = unknown ? [`incomplete: no response from the directory ${unknown.directory}`] : [];
   return [...(values.length > 0 ? [values.join(', ')] : []), ...notes].join('; ');
 }
@@ -54,16 +54,17 @@ const attribute: ConditionDefinition<AttributeOperand> = {
   schema: z.strictObject({ of: z.enum(PARTIES), name: text, matches: patterns }),
   test: ({ of, name, matches }, { lists }) => {
     const test = compileOperand(matches, 'text', lists);
-    return (mail, recipient) => valuesOf(personOf(of, mail, recipient).attributes, name).some(test);
+    return (mail, recipient) =>
+      attributeValues(getUserFacts(of, mail, recipient).attributes, name).some(test);
   },
-  sees(mail, recipient, { of, name }) {
-    const person = personOf(of, mail, recipient);
-    return formatValues(valuesOf(person.attributes, name), person);
+  describeValue(mail, recipient, { of, name }) {
+    const user = getUserFacts(of, mail, recipient);
+    return formatValues(attributeValues(user.attributes, name), user);
   },
   problems: ({ matches }, { lists }) => operandProblems(matches, 'text', lists),
-  doubts: ({ name, matches }, { lists }, people) => {
-    if (people === null) return [];
-    const values = valuesOf(people.attributes, name);
+  warnings: ({ name, matches }, { lists }, directory) => {
+    if (directory === null) return [];
+    const values = attributeValues(directory.attributes, name);
     if (values.length === 0) return [reason('problem.noAttribute', { name })];
     return unmatchedPatterns(matches, values, lists).map((pattern) =>
       reason('problem.noValue', { name: attributeName(name), pattern }),
@@ -78,17 +79,19 @@ const group: ConditionDefinition<GroupOperand> = {
   schema: z.strictObject({ of: z.enum(PARTIES), is: patterns }),
   test: ({ of, is }, { lists }) => {
     const test = compileOperand(is, 'text', lists);
-    return (mail, recipient) => personOf(of, mail, recipient).groups.some(test);
+    return (mail, recipient) => getUserFacts(of, mail, recipient).groups.some(test);
   },
-  sees(mail, recipient, { of }) {
-    const person = personOf(of, mail, recipient);
-    return formatValues(person.groups, person);
+  describeValue(mail, recipient, { of }) {
+    const user = getUserFacts(of, mail, recipient);
+    return formatValues(user.groups, user);
   },
   problems: ({ is }, { lists }) => operandProblems(is, 'text', lists),
-  doubts: ({ is }, { lists }, people) =>
-    people === null
+  warnings: ({ is }, { lists }, directory) =>
+    directory === null
       ? []
-      : unmatchedPatterns(is, people.groups, lists).map((pattern) => reason('problem.noGroup', { pattern })),
+      : unmatchedPatterns(is, directory.groups, lists).map((pattern) =>
+          reason('problem.noGroup', { pattern }),
+        ),
   field: { type: 'group' },
   begin: { of: 'sender', is: '*' },
 };

@@ -3,10 +3,10 @@
  * choice of rule or a sign-in by SMS actually depends. Pure.
  */
 
-import { signInOfAction } from './actions.ts';
+import { getSignInMethods } from './actions.ts';
 import { candidateRules, evaluateRule } from './candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
-import { personOf } from './directory-conditions.ts';
+import { getUserFacts } from './directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 
 /** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
@@ -16,22 +16,25 @@ export function requiredDirectoryLookups(
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
 ): string[] {
-  const hasPendingLookup = [personOf('sender', mail, recipient), recipient.person].some(
-    (one) => one?.unknown?.because === 'not-asked',
+  const hasPendingLookup = [getUserFacts('sender', mail, recipient), recipient.person].some(
+    (user) => user?.unknown?.because === 'not-asked',
   );
   if (!hasPendingLookup) return [];
   // A command that would remove protection is ignored, so the rules are also evaluated without commands.
   const variants = mail.commands.size > 0 ? [mail, { ...mail, commands: new Set<string>() }] : [mail];
-  const candidates = variants.map((one) => candidateRules(ruleSet, one, recipient, overriddenRules, true));
-  const sides = new Set(candidates.flatMap((one) => [...one.sides]));
+  const candidates = variants.map((variant) =>
+    candidateRules(ruleSet, variant, recipient, overriddenRules, true),
+  );
+  const parties = new Set(candidates.flatMap((candidate) => [...candidate.unknownParties]));
   for (const monitor of ruleSet.monitors)
-    for (const side of evaluateRule(ruleSet, monitor, mail, recipient, true).sides) sides.add(side);
+    for (const party of evaluateRule(ruleSet, monitor, mail, recipient, true).unknownParties)
+      parties.add(party);
   const mayUseSms = ({ rule }: CompiledRule): boolean =>
-    rule.passes.some(({ actions }) => actions.some((action) => signInOfAction(action)?.includes('sms')));
+    rule.passes.some(({ actions }) => actions.some((action) => getSignInMethods(action)?.includes('sms')));
   if (recipient.sms === 'directory-pending' && candidates.some(({ rules }) => rules.some(mayUseSms)))
-    sides.add('recipient');
-  return [...sides].flatMap((side) => {
-    const { unknown } = personOf(side, mail, recipient);
+    parties.add('recipient');
+  return [...parties].flatMap((party) => {
+    const { unknown } = getUserFacts(party, mail, recipient);
     return unknown?.because === 'not-asked' ? unknown.addresses : [];
   });
 }

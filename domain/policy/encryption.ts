@@ -56,13 +56,13 @@ export function chooseEncryption(
   reasons: Reason[],
 ): EncryptionChoice {
   const { actions } = pass;
-  const action = actions.find((one) => one.do === 'encrypt');
+  const action = actions.find((candidate) => candidate.do === 'encrypt');
   if (!action) return { method: null };
   const isInbound = recipient.isOurs && (action.to === 'client' || mail.zone === 'outside');
-  const decrypts = actions.some((one) => one.do === 'decrypt');
-  const closed =
+  const decrypts = actions.some((candidate) => candidate.do === 'decrypt');
+  const isAlreadyEncrypted =
     isInbound || mail.zone === 'inside' ? arrivesEncrypted(mail, recipient, decrypts) : mail.isEncrypted;
-  if (closed) {
+  if (isAlreadyEncrypted) {
     reasons.push(reason('step.alreadyEncrypted'));
     return { method: null };
   }
@@ -98,14 +98,14 @@ function encryptToClient(
   reasons: Reason[],
 ): EncryptionChoice {
   const { client, possible, impossibleBecause } = recipient;
-  const known = client ?? {
+  const clientKeys = client ?? {
     possible: { smime: false, openpgp: false },
     impossibleBecause: { smime: NO_CLIENT_KEY, openpgp: NO_CLIENT_KEY },
   };
   const clientFacts: RecipientFacts = {
     ...recipient,
-    possible: { ...possible, ...known.possible },
-    impossibleBecause: { ...impossibleBecause, ...known.impossibleBecause },
+    possible: { ...possible, ...clientKeys.possible },
+    impossibleBecause: { ...impossibleBecause, ...clientKeys.impossibleBecause },
   };
   reasons.push(reason('step.toClient'));
   return chooseMethod(pass, action, clientFacts, true, reasons);
@@ -117,7 +117,8 @@ const encryptedWith = (method: Method): Reason =>
     : reason(method === 'pdf' ? 'step.encryptedPdf' : 'step.webmail');
 
 /** Nothing watches for TLS to become possible. */
-const awaited = (methods: readonly Method[]): Method[] => methods.filter((method) => method !== 'tls');
+const awaitableMethods = (methods: readonly Method[]): Method[] =>
+  methods.filter((method) => method !== 'tls');
 
 function chooseMethod(
   pass: Pass,
@@ -150,7 +151,9 @@ function chooseMethod(
         if (isSignMethod(method)) return { method, toClient };
         if ('obstacle' in choice) reasons.push(reason('step.noSms', { cause: smsCause(choice.obstacle) }));
         // A message that is waiting for a password can proceed with a key that arrives in the meantime.
-        const preferred = awaited(methods.slice(0, i)).filter((one) => one !== 'webmail' || !obstacle);
+        const preferred = awaitableMethods(methods.slice(0, i)).filter(
+          (candidate) => candidate !== 'webmail' || !obstacle,
+        );
         return { method, ...(preferred.length > 0 && { preferred }), ...('signIn' in choice && choice) };
       }
       obstacle = choice.obstacle;
@@ -173,8 +176,13 @@ function chooseMethod(
   reasons.push(reason(`step.noEncryption.${otherwise}`));
   if (otherwise === 'clear' && exactProfile) {
     reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
-    return { impossible: 'back-to-sender', waitsFor: awaited(methods), toClient };
+    return { impossible: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
   }
   if (otherwise === 'clear') return { method: null };
-  return { impossible: otherwise, waitsFor: awaited(methods), toClient, ...(obstacle && { obstacle }) };
+  return {
+    impossible: otherwise,
+    waitsFor: awaitableMethods(methods),
+    toClient,
+    ...(obstacle && { obstacle }),
+  };
 }

@@ -5,13 +5,13 @@
  */
 
 import { isSkipped } from './compile.ts';
-import { type Condition, compileCondition, definitionOf, type SingleCondition } from './condition.ts';
-import { contentSeen, contentTest } from './content-condition.ts';
+import { type Condition, compileCondition, getDefinition, type SingleCondition } from './condition.ts';
+import { contentTest, describeContentFinding } from './content-condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import type { Reason } from './reasons.ts';
 import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
-import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
+import { compileDefinitions, type Definitions } from './rule-set-definitions.ts';
 
 export type EvaluatedCondition =
   | {
@@ -52,7 +52,7 @@ export function explainRules(
   decidedBy: string | null = null,
 ): EvaluatedRule[] {
   const evaluated: EvaluatedRule[] = [];
-  const definitions = definitionsOf(ruleSet);
+  const definitions = compileDefinitions(ruleSet);
   let isReached = decidedBy === null;
   for (const rule of ruleSet.rules.filter(isEnabled)) {
     const when = evaluate(rule.when, mail, recipient, definitions);
@@ -82,11 +82,17 @@ function evaluate(
   if ('all' in condition) return { group: 'all', holds, members: members(condition.all) };
   if ('any' in condition) return { group: 'any', holds, members: members(condition.any) };
   if ('not' in condition) return { group: 'not', holds, members: members([condition.not]) };
-  const { definition, operand } = definitionOf(condition);
-  const saw = definition.sees(mail, recipient, operand, definitions);
-  const shortened = saw.length <= VALUE_CHARS_MAX ? saw : `${saw.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
-  if (!('content' in condition)) return { condition, holds, saw: shortened };
+  const { definition, operand } = getDefinition(condition);
+  const saw = definition.describeValue(mail, recipient, operand, definitions);
+  const truncated = saw.length <= VALUE_CHARS_MAX ? saw : `${saw.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
+  if (!('content' in condition)) return { condition, holds, saw: truncated };
   const { search, match } = contentTest(condition.content, definitions);
   const undecided = match(recipient) === 'perhaps' && ({ isUndecided: true } as const);
-  return { condition, holds, saw: shortened, sawCode: contentSeen(search, recipient), ...undecided };
+  return {
+    condition,
+    holds,
+    saw: truncated,
+    sawCode: describeContentFinding(search, recipient),
+    ...undecided,
+  };
 }

@@ -1,4 +1,7 @@
-/** The facts that rules can test about a message and its recipients, all taken from one snapshot at one log position. */
+/**
+ * The facts that rules can test about a message and its recipients, all taken from one snapshot at one
+ * log position. Decision records store them (decision-record.ts), so their field names must not change.
+ */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
@@ -36,17 +39,17 @@ export interface SensitivityLabel {
 }
 
 /** A user's directory data (node/mail/protect/directory/user-directory.ts). */
-export interface PersonFacts {
+export interface UserFacts {
   /** Values by attribute name, such as `department`. The names are those of domain/users/attribute-names.ts. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;
   /** Includes the groups that contain these groups. */
   readonly groups: readonly string[];
   /** Absent if the data is complete. */
-  readonly unknown?: UnknownPerson;
+  readonly unknown?: PendingDirectoryLookup;
 }
 
 /** Describes a directory lookup whose result is missing or out of date. */
-export interface UnknownPerson {
+export interface PendingDirectoryLookup {
   /** The addresses to look up. There may be two for a sender. */
   readonly addresses: readonly string[];
   /** `not-asked`: no rule has needed the lookup yet. `silent`: the directory does not respond. */
@@ -62,10 +65,10 @@ export interface UnknownPerson {
 }
 
 /** The quarantine reason for a message that is released once the directory responds. */
-export const PERSON_UNKNOWN = 'person-unknown';
+export const USER_UNKNOWN = 'person-unknown';
 
 /** The facts for an address that is in no directory. */
-export const UNLISTED: PersonFacts = { attributes: {}, groups: [] };
+export const UNLISTED: UserFacts = { attributes: {}, groups: [] };
 
 export interface AttachmentFacts {
   readonly name: string;
@@ -115,7 +118,7 @@ export interface MailFacts {
   readonly senderIsOurs: boolean;
   readonly senderEnrolled: boolean;
   /** The combined directory data of the envelope sender and the author; absent if neither is listed. */
-  readonly senderPerson?: PersonFacts;
+  readonly senderPerson?: UserFacts;
   readonly subject: string;
   readonly sizeBytes: number;
   readonly attachments: readonly AttachmentFacts[];
@@ -207,9 +210,9 @@ export interface RecipientFacts {
    */
   readonly senderIsOther?: boolean;
   /** Replaces the message's `senderPerson`, which is that of another recipient's organisation. */
-  readonly senderPerson?: PersonFacts;
+  readonly senderPerson?: UserFacts;
   /** Absent if the recipient is in no directory. */
-  readonly person?: PersonFacts;
+  readonly person?: UserFacts;
   /**
    * The address belongs to another organisation on this gateway. The message will re-enter the gateway, which decrypts
    * what it encrypted.
@@ -238,13 +241,13 @@ export interface RecipientFacts {
   readonly absent?: { readonly readers: readonly DelegateFacts[]; readonly alone: boolean };
   /** The message is marked as personal or private inside its encrypted content. */
   readonly isPrivate?: boolean;
-  /** What was found in this recipient's version of the message. Absent if no rule needed it. */
+  /** The content findings in this recipient's version of the message. Absent if no rule needed it. */
   readonly content?: ContentFacts;
   /** The files in this recipient's version of an encrypted message. Absent unless a rule needs them. */
   readonly detectedFiles?: readonly DetectedFile[];
-  /** What was found for draft rules. Only the test of a draft reads it. */
+  /** The content findings for draft rules. Only the test of a draft reads it. */
   readonly draftContent?: ContentFacts;
-  /** What the virus scanners found in this recipient's version. Absent if it was not scanned. */
+  /** The virus scan result for this recipient's version. Absent if it was not scanned. */
   readonly scan?: ScanResult;
   /** A PDF password already exists for this sender and recipient. */
   readonly hasPdfPassword: boolean;
@@ -276,7 +279,7 @@ export interface RecipientFacts {
 }
 
 /** `relay` is mail from outside to outside, which the gateway never delivers. */
-export function directionOf(zone: Zone, recipientIsOurs: boolean): Direction {
+export function getDirection(zone: Zone, recipientIsOurs: boolean): Direction {
   if (zone === 'inside') return recipientIsOurs ? 'internal' : 'outgoing';
   return recipientIsOurs ? 'incoming' : 'relay';
 }

@@ -1,4 +1,4 @@
-/** What a message keeps of its first decision for one recipient, so that a later decision cannot protect it less. Pure. */
+/** The stored part of a message's first decision for one recipient, so that a later decision cannot protect it less. Pure. */
 
 import type { Pass } from './actions.ts';
 import type { SignInMethod } from './sign-in-methods.ts';

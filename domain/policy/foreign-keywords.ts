@@ -3,7 +3,7 @@
  * These delimiters also occur in ordinary subjects, so only words that mean encryption count, whatever the rule set
  * defines. Pure.
  */
-import { commandWord } from '#domain/formats/mime/subject.ts';
+import { normalizeCommand } from '#domain/formats/mime/subject.ts';
 import { consistsOfKeywords } from './mistyped-commands.ts';
 
 /** The words with which the templates offer encryption. */
@@ -38,9 +38,9 @@ const BARE_WORD =
 const END_CHARS = 1000;
 
 export function hasForeignKeyword(subject: string): boolean {
-  const ends =
+  const truncated =
     subject.length > 2 * END_CHARS ? `${subject.slice(0, END_CHARS)} ${subject.slice(-END_CHARS)}` : subject;
-  const line = commandWord(ends.normalize('NFKC'));
+  const line = normalizeCommand(truncated.normalize('NFKC'));
   const texts = FORMS.flatMap((form) => [...line.matchAll(form)].map(({ groups }) => groups?.text ?? ''));
   if (BARE_WORD.test(subject)) return true;
   return texts.some((text) => consistsOfKeywords(text, KEYWORDS));

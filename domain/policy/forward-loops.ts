@@ -8,18 +8,18 @@ import type { NamedLists } from './named-lists.ts';
 import { partialMatch } from './partial-match.ts';
 import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import { rulesByRecipient } from './rules-by-recipient.ts';
+import { indexRulesByRecipient } from './rules-by-recipient.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
-export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSetProblem[] {
+export function findForwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSetProblem[] {
   const forwarding = rules.filter(isForward);
   if (forwarding.length < 2) return [];
-  const targets = new Set(forwarding.flatMap(targetsOf));
-  const indexesFor = rulesByRecipient(rules, lists);
+  const targets = new Set(forwarding.flatMap(redirectTargets));
+  const indexesFor = indexRulesByRecipient(rules, lists);
   const problems = new Map<string, RuleSetProblem>();
   for (const direction of DIRECTIONS)
     for (const start of targets) {
-      const hops = loopFrom(start, direction, { rules, lists, indexesFor });
+      const hops = findLoop(start, direction, { rules, lists, indexesFor });
       const last = hops.at(-1);
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
@@ -44,17 +44,17 @@ interface IndexedRules {
  * Follows the redirections that apply to every message. Returns the hops if they lead back to `start`, and otherwise an
  * empty list.
  */
-function loopFrom(start: string, direction: Direction, { rules, lists, indexesFor }: IndexedRules): Hop[] {
+function findLoop(start: string, direction: Direction, { rules, lists, indexesFor }: IndexedRules): Hop[] {
   const hops: Hop[] = [];
   const seen = new Set<string>();
   for (let address = start; !seen.has(address); ) {
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
-    const mayMatch = (at: number): boolean => partialMatch((rules[at] as Rule).when, known) !== 'never';
-    const index = indexesFor(address).find(mayMatch) ?? -1;
+    const canMatch = (index: number): boolean => partialMatch((rules[index] as Rule).when, known) !== 'never';
+    const index = indexesFor(address).find(canMatch) ?? -1;
     const rule = rules[index];
     if (!rule || !isForward(rule) || partialMatch(rule.when, known) !== 'always') return [];
-    const [to] = targetsOf(rule);
+    const [to] = redirectTargets(rule);
     if (to === undefined || to === address) return [];
     hops.push({ rule: index, to });
     if (to === start) return hops;
@@ -66,5 +66,5 @@ function loopFrom(start: string, direction: Direction, { rules, lists, indexesFo
 /** Whether the rule redirects the message to a single other address. */
 const isForward = ({ passes }: Rule): boolean => passes.length === 1 && passes[0]?.deliverTo !== undefined;
 
-const targetsOf = ({ passes }: Rule): string[] =>
+const redirectTargets = ({ passes }: Rule): string[] =>
   passes.flatMap(({ deliverTo }) => (deliverTo === undefined ? [] : [deliverTo.toLowerCase()]));

@@ -9,7 +9,7 @@
 import type { Action, Pass } from './actions.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { reason } from './reasons.ts';
-import { addressesIn } from './referenced-addresses.ts';
+import { canonicalAddresses } from './referenced-addresses.ts';
 
 export interface Forwarding {
   readonly address: string;
@@ -24,23 +24,24 @@ const NO_TLS = { level: null, cause: reason('cause.tls.redirected') };
 
 /** A forwarding target has no webmail mailbox for linked attachments. */
 const appliesToTargets = ({ do: name }: Action): boolean => name !== 'linkFiles';
-const isNoProtection = ({ do: name }: Action): boolean => name !== 'sign' && name !== 'encrypt';
+const isNotProtectionAction = ({ do: name }: Action): boolean => name !== 'sign' && name !== 'encrypt';
 
 /**
  * `organisation` is the one whose rules apply. An address of another organisation on this gateway counts as external,
  * even for incoming mail.
  */
-export function forwardingsOf(
+export function planForwardings(
   pass: Pass,
   mail: MailFacts,
   { organisation, isPartlyEncrypted }: Pick<RecipientFacts, 'organisation' | 'isPartlyEncrypted'>,
   others: ReadonlyMap<string, RecipientFacts>,
 ): Forwarding[] {
-  const action = pass.actions.find((one) => one.do === 'forward');
+  const action = pass.actions.find((candidate) => candidate.do === 'forward');
   // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
   const toClient =
-    mail.zone === 'outside' || pass.actions.some((one) => one.do === 'encrypt' && one.to === 'client');
-  return addressesIn(action?.to ?? []).map((address) => {
+    mail.zone === 'outside' ||
+    pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
+  return canonicalAddresses(action?.to ?? []).map((address) => {
     const known = others.get(address);
     const recipient: RecipientFacts = {
       address,
@@ -56,9 +57,9 @@ export function forwardingsOf(
       tls: NO_TLS,
     };
     const { deliverTo: _, ...rest } = pass;
-    const all = pass.actions.filter(appliesToTargets);
-    const actions = recipient.isOurs && !toClient ? all.filter(isNoProtection) : all;
-    const decrypts = pass.actions.some((one) => one.do === 'decrypt');
+    const applicable = pass.actions.filter(appliesToTargets);
+    const actions = recipient.isOurs && !toClient ? applicable.filter(isNotProtectionAction) : applicable;
+    const decrypts = pass.actions.some((candidate) => candidate.do === 'decrypt');
     return {
       address,
       pass: { ...rest, actions },

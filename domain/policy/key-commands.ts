@@ -3,7 +3,7 @@
  * keys and certificates. A rule set can rename them in its own commands (docs/guides/rules.md).
  */
 
-import { commandWord, markedWords, wordsInBraces } from '#domain/formats/mime/subject.ts';
+import { findCommandCandidates, normalizeCommand, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { SignMethod } from './facts.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 import { typoTarget } from './subject-commands.ts';
@@ -20,44 +20,44 @@ export const KEY_COMMAND_NAMES: readonly string[] = Object.keys(KEY_COMMANDS);
 export const isKeyCommand = (word: string): boolean => Object.hasOwn(KEY_COMMANDS, word);
 
 /** Commands as a rule set defines them: each name maps to the word, or the alternative words, that senders type. */
-export type WrittenCommands = Readonly<Record<string, string | readonly string[]>>;
+export type ConfiguredCommands = Readonly<Record<string, string | readonly string[]>>;
 
 /**
- * Maps each command to all the words that trigger it, normalised by `commandWord`. `configured` holds the rule set's
+ * Maps each command to all the words that trigger it, normalised by `normalizeCommand`. `configured` holds the rule set's
  * commands. A word used for one of them no longer triggers a built-in command.
  */
-export function effectiveCommands(configured: WrittenCommands): Record<string, readonly string[]> {
-  const own = Object.entries(configured).map(
-    ([command, words]) => [command, [words].flat().map(commandWord)] as const,
+export function effectiveCommands(configured: ConfiguredCommands): Record<string, readonly string[]> {
+  const custom = Object.entries(configured).map(
+    ([command, words]) => [command, [words].flat().map(normalizeCommand)] as const,
   );
-  const written = new Set(own.flatMap(([, words]) => words));
-  const builtIn = KEY_COMMAND_NAMES.filter((word) => !written.has(word));
-  return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(own) };
+  const customWords = new Set(custom.flatMap(([, words]) => words));
+  const builtIn = KEY_COMMAND_NAMES.filter((word) => !customWords.has(word));
+  return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(custom) };
 }
 
 /** Warns about words that cannot be written in braces, and about words that trigger two commands. */
-export function commandWarnings(configured: WrittenCommands): RuleSetProblem[] {
+export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[] {
   const commandByWord = new Map<string, string>();
   return Object.entries(configured).flatMap(([command, words]) =>
-    [words].flat().flatMap((written) => {
-      const word = commandWord(written);
+    [words].flat().flatMap((rawWord) => {
+      const word = normalizeCommand(rawWord);
       const other = commandByWord.get(word);
       commandByWord.set(word, command);
       const target = typoTarget(word);
       if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
         return [
-          { path: `commands.${command}`, message: `'${written}' refers to a command that is not defined` },
+          { path: `commands.${command}`, message: `'${rawWord}' refers to a command that is not defined` },
         ];
-      if (word.startsWith('#') && !markedWords(word).includes(word))
+      if (word.startsWith('#') && !findCommandCandidates(word).includes(word))
         return [
           {
             path: `commands.${command}`,
-            message: `'${written}' is not a valid command: write one word after #`,
+            message: `'${rawWord}' is not a valid command: write one word after #`,
           },
         ];
       const message =
         wordsInBraces(`{${word}}`)[0] !== word
-          ? `'${written}' is not a valid command: use at most 60 characters, without braces`
+          ? `'${rawWord}' is not a valid command: use at most 60 characters, without braces`
           : other !== undefined && `{${word}} also belongs to the command '${other}', so it triggers both`;
       return message ? [{ path: `commands.${command}`, message }] : [];
     }),

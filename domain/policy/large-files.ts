@@ -29,9 +29,9 @@ export function chooseFiles(
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
   const isLarge = (isSealed ? sizeBytes : filesBytes) > action.above * MEGABYTE;
   if (!isLarge) return KEEP_ATTACHED;
-  const whyNot = reasonToKeepAttached(mail, recipient, deliverTo);
-  if (whyNot !== '') {
-    reasons.push(reason('step.filesKept', { cause: whyNot }));
+  const keepReason = reasonToKeepAttached(mail, recipient, deliverTo);
+  if (keepReason !== '') {
+    reasons.push(reason('step.filesKept', { cause: keepReason }));
     return KEEP_ATTACHED;
   }
   if (recipient.possible.webmail) {

@@ -21,13 +21,13 @@ type Clock = (atMs: number) => LocalTime;
 /** Creating a formatter costs more than a thousand conversions. */
 const clocks = new Map<string, Clock>();
 
-export function clockIn(timeZone: string): Clock {
-  const clock = clocks.get(timeZone) ?? makeClock(timeZone);
+export function zonedClock(timeZone: string): Clock {
+  const clock = clocks.get(timeZone) ?? createClock(timeZone);
   clocks.set(timeZone, clock);
   return clock;
 }
 
-function makeClock(timeZone: string): Clock {
+function createClock(timeZone: string): Clock {
   const format = new Intl.DateTimeFormat('en-CA', {
     timeZone,
     calendar: 'iso8601',
@@ -53,12 +53,12 @@ function makeClock(timeZone: string): Clock {
   };
 }
 
-export const dayOf = (atMs: number, timeZone: string): string => clockIn(timeZone)(atMs).date;
+export const localDate = (atMs: number, timeZone: string): string => zonedClock(timeZone)(atMs).date;
 
 /** The first instant of a date. Searches by quarter-hours, of which every UTC offset is a multiple. */
 export function dayStartMs(date: string, timeZone: string): number {
   let atMs = Date.parse(date) - DAY_MS;
-  while (dayOf(atMs, timeZone) < date) atMs += 15 * MINUTE_MS;
+  while (localDate(atMs, timeZone) < date) atMs += 15 * MINUTE_MS;
   return atMs;
 }
 
@@ -67,7 +67,7 @@ export const dayBefore = (date: string): string =>
   new Date(Date.parse(date) - DAY_MS).toISOString().slice(0, 10);
 
 /** Monday is 0; 1970-01-01 was a Thursday. */
-export const weekdayOf = (date: string): number => (Math.floor(Date.parse(date) / DAY_MS) + 3) % 7;
+export const weekdayIndex = (date: string): number => (Math.floor(Date.parse(date) / DAY_MS) + 3) % 7;
 
 /** Whether the text is an existing date in the form `2026-12-24`. */
 export function isDate(text: string): boolean {

@@ -21,13 +21,13 @@ export interface CheckResults {
 
 /** The library may return non-standard results. These become `permerror`, so that nothing relies on them. */
 export const parseAuthResult = (result: unknown): AuthResult =>
-  AUTH_RESULTS.find((known) => known === result) ?? 'permerror';
+  AUTH_RESULTS.find((candidate) => candidate === result) ?? 'permerror';
 
 /**
  * The checks that show the envelope sender to be forged, or null if it is safe to send a bounce there. An SPF pass
  * takes precedence, because SPF checks that very address: a mailing list fails DMARC but uses its own envelope sender.
  */
-export function forgedSender(checked: CheckedMail | null | undefined): string | null {
+export function findSenderForgery(checked: CheckedMail | null | undefined): string | null {
   if (!checked || checked.words.spf === 'pass') return null;
   const { spf, dmarc } = checked.words;
   const failures = [...(spf === 'fail' ? ['SPF fail'] : []), ...(dmarc === 'fail' ? ['DMARC fail'] : [])];

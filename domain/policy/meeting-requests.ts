@@ -25,17 +25,17 @@ export function unencryptedMeetingWarnings(
     ),
   );
   if (encryptingRules.length === 0) return [];
-  const named = encryptingRules.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
+  const ruleNames = encryptingRules.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
   const more = encryptingRules.length - NAMED_MAX;
-  const why = reason(more > 0 ? 'problem.meetingsMore' : 'problem.meetings', { rules: named, more });
-  return [problemAt('meetingRequests', why)];
+  const problem = reason(more > 0 ? 'problem.meetingsMore' : 'problem.meetings', { rules: ruleNames, more });
+  return [problemAt('meetingRequests', problem)];
 }
 
 export const MEETING_FORMS = ['encrypted', 'signed', 'untouched'] as const;
 export type MeetingForm = (typeof MEETING_FORMS)[number];
 
 /** Applies the meeting request setting to a pass. */
-export function forMeeting(
+export function applyMeetingSetting(
   pass: Pass,
   { isCalendar, commands, conversation }: MailFacts,
   form: MeetingForm | undefined,

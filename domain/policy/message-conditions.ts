@@ -1,9 +1,9 @@
 /**
- * Conditions on the message itself and on how it was received. The fields of a definition (`sees`, `doubts`, `begin`) are
+ * Conditions on the message itself and on how it was received. The fields of a definition are
  * described in condition-kind.ts.
  */
 import { z } from 'zod';
-import { compilePart, compilePatterns } from '#domain/formats/patterns/pattern.ts';
+import { compilePatterns, compileSubstring } from '#domain/formats/patterns/pattern.ts';
 import { FIELD_NAME } from './actions.ts';
 import { attachment } from './attachment-condition.ts';
 import { type ConditionDefinition, choice, text, yesNo } from './condition-kind.ts';
@@ -18,7 +18,7 @@ import { time } from './time-condition.ts';
  * A condition on the SPF, DKIM or DMARC result of a message from outside. If no check was run, it never matches and its
  * negation always does, so a rule against forgery should test for `fail`.
  */
-const result = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
+const authenticationCondition = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
   choice({
     since: 2,
     options: ['fail', ...AUTH_RESULTS.filter((word) => word !== 'fail')],
@@ -26,20 +26,20 @@ const result = (method: keyof CheckResults): ConditionDefinition<AuthResult> =>
       (operand) =>
       ({ authentication }) =>
         authentication?.[method] === operand,
-    sees: ({ authentication }) => authentication?.[method] ?? '',
+    describeValue: ({ authentication }) => authentication?.[method] ?? '',
   });
 
 export const AUTHENTICATION_CONDITIONS = {
-  dmarc: result('dmarc'),
-  dkim: result('dkim'),
-  spf: result('spf'),
+  dmarc: authenticationCondition('dmarc'),
+  dkim: authenticationCondition('dkim'),
+  spf: authenticationCondition('spf'),
 } as const;
 
 const listener: ConditionDefinition<string> = {
   since: 1,
   schema: text,
   test: (operand) => (mail) => mail.listener === operand,
-  sees: (mail) => mail.listener,
+  describeValue: (mail) => mail.listener,
   field: { type: 'text' },
   begin: 'inside',
 };
@@ -51,7 +51,7 @@ const submittedBy: ConditionDefinition<string> = {
     const matches = compilePatterns(operand, 'text');
     return ({ submittedBy: device }) => device !== undefined && matches(device);
   },
-  sees: (mail) => mail.submittedBy ?? '',
+  describeValue: (mail) => mail.submittedBy ?? '',
   field: { type: 'text' },
   begin: 'scanner',
 };
@@ -64,7 +64,8 @@ const label: ConditionDefinition<string | string[]> = {
     const matches = compileOperand(operand, 'text', lists);
     return ({ labels }) => labels.some(({ guid, name }) => matches(guid) || (name !== '' && matches(name)));
   },
-  sees: ({ labels }) => labels.map(({ guid, name }) => (name === '' ? guid : `${name} (${guid})`)).join(', '),
+  describeValue: ({ labels }) =>
+    labels.map(({ guid, name }) => (name === '' ? guid : `${name} (${guid})`)).join(', '),
   problems: (operand, { lists }) => operandProblems(operand, 'text', lists),
   field: { type: 'texts' },
   begin: 'Confidential',
@@ -78,12 +79,12 @@ const subjectContains: ConditionDefinition<string> = {
   // For compatibility, `*` is a literal character here. In a list it is a wildcard.
   test: (operand, { lists }) => {
     const [name] = splitPatterns(operand, 'part', lists).names;
-    const matches = name === undefined ? compilePart(operand) : lists.matcher(name, 'part');
+    const matches = name === undefined ? compileSubstring(operand) : lists.matcher(name, 'part');
     return (mail) => matches(mail.subject);
   },
-  sees: ({ subject }) => subject,
+  describeValue: ({ subject }) => subject,
   problems: (operand, { lists }) => operandProblems(operand, 'part', lists),
-  doubts: (operand, { lists }) => quoteWarnings(operand, 'part', lists),
+  warnings: (operand, { lists }) => quoteWarnings(operand, 'part', lists),
   field: { type: 'text' },
   begin: 'confidential',
 };
@@ -92,7 +93,7 @@ const command: ConditionDefinition<string> = {
   since: 1,
   schema: text,
   test: (operand) => (mail) => mail.commands.has(operand),
-  sees: ({ commands }) => [...commands].join(', '),
+  describeValue: ({ commands }) => [...commands].join(', '),
   problems: (operand, { commands }) =>
     Object.hasOwn(commands, operand) ? [] : [reason('problem.unknownCommand', { name: operand })],
   field: { type: 'command', own: KEY_COMMAND_NAMES },
@@ -103,7 +104,7 @@ const sizeOver: ConditionDefinition<number> = {
   since: 1,
   schema: z.number().int().nonnegative(),
   test: (operand) => (mail) => mail.sizeBytes > operand,
-  sees: ({ sizeBytes }) => String(sizeBytes),
+  describeValue: ({ sizeBytes }) => String(sizeBytes),
   field: { type: 'megabytes' },
   begin: 10 * MEGABYTE,
 };
@@ -115,9 +116,9 @@ const header: ConditionDefinition<{ name: string; matches?: string | undefined }
     const test = matches === undefined ? () => true : compileOperand(matches, 'text', lists);
     return (mail) => mail.header(name).some((value) => test(value));
   },
-  sees: (mail, _recipient, { name }) => mail.header(name).join(', '),
+  describeValue: (mail, _recipient, { name }) => mail.header(name).join(', '),
   problems: ({ matches = '' }, { lists }) => operandProblems(matches, 'text', lists),
-  doubts: ({ name, matches = '' }, { lists }) => [
+  warnings: ({ name, matches = '' }, { lists }) => [
     ...(FIELD_NAME.test(name) ? [] : [`'${name}' is not a valid header field name`]),
     ...quoteWarnings(matches, 'text', lists),
   ],
@@ -129,7 +130,7 @@ const always: ConditionDefinition<true> = {
   since: 1,
   schema: z.literal(true),
   test: () => () => true,
-  sees: () => '',
+  describeValue: () => '',
   field: { type: 'nothing' },
   begin: true,
 };
@@ -140,19 +141,19 @@ export const MESSAGE_CONDITIONS = {
   command,
   protectedConversation: yesNo({
     since: 8,
-    is: (mail) => mail.conversation !== undefined,
+    isTrue: (mail) => mail.conversation !== undefined,
   }),
   isEncrypted: yesNo({
     since: 1,
-    is: (mail) => mail.isEncrypted,
+    isTrue: (mail) => mail.isEncrypted,
   }),
   isSigned: yesNo({
     since: 1,
-    is: (mail) => mail.isSigned,
+    isTrue: (mail) => mail.isSigned,
   }),
   isCalendar: yesNo({
     since: 1,
-    is: (mail) => mail.isCalendar,
+    isTrue: (mail) => mail.isCalendar,
   }),
   sizeOver,
   attachment,
@@ -160,13 +161,13 @@ export const MESSAGE_CONDITIONS = {
     since: 1,
     options: ['high', 'normal', 'low'],
     test: (operand) => (mail) => mail.priority === operand,
-    sees: (mail) => mail.priority,
+    describeValue: (mail) => mail.priority,
   }),
   sensitivity: choice({
     since: 1,
     options: ['personal', 'private', 'company-confidential'],
     test: (operand) => (mail) => mail.sensitivity === operand,
-    sees: (mail) => mail.sensitivity ?? '',
+    describeValue: (mail) => mail.sensitivity ?? '',
   }),
   label,
   header,
@@ -175,7 +176,7 @@ export const MESSAGE_CONDITIONS = {
   submittedBy,
   peerTls: yesNo({
     since: 1,
-    is: (mail) => mail.peerTls,
+    isTrue: (mail) => mail.peerTls,
   }),
   always,
 } as const;

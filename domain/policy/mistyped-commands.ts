@@ -1,16 +1,16 @@
 /** Decides whether a word in a subject is a misspelling of a command. Words have the form that `markedWords` returns. Pure. */
 
-/** `offered` are all the words of one command. */
-export function isMisspelling(written: string, offered: readonly string[]): boolean {
-  if (written.includes('=')) return false; // It belongs to a command that takes a value.
-  const word = bareWord(written);
-  if (!written.startsWith('#') && (joinsCommands(word, offered) || extendsCommand(word, offered)))
+/** `commandWords` are all the words of one command. */
+export function isMisspelling(typed: string, commandWords: readonly string[]): boolean {
+  if (typed.includes('=')) return false; // It belongs to a command that takes a value.
+  const word = bareWord(typed);
+  if (!typed.startsWith('#') && (joinsCommands(word, commandWords) || extendsCommand(word, commandWords)))
     return true;
-  return offered.some((expected) => {
+  return commandWords.some((expected) => {
     if (takesValue(expected)) return false;
     const command = bareWord(expected);
-    if (written.startsWith('#')) return expected.startsWith('#') && isCloseMiss(word, command);
-    return written.startsWith('[') ? isCloseMiss(word, command) : isNearMiss(word, command);
+    if (typed.startsWith('#')) return expected.startsWith('#') && isCloseMiss(word, command);
+    return typed.startsWith('[') ? isCloseMiss(word, command) : isNearMiss(word, command);
   });
 }
 
@@ -18,7 +18,7 @@ export function isMisspelling(written: string, offered: readonly string[]): bool
 export function consistsOfKeywords(text: string, keywords: readonly string[]): boolean {
   const isKeyword = (word: string): boolean =>
     extendsCommand(word, keywords) ||
-    keywords.some((keyword) => word[0] === keyword[0] && isWithin(1, word, bareWord(keyword)));
+    keywords.some((keyword) => word[0] === keyword[0] && isWithinEditDistance(1, word, bareWord(keyword)));
   const words =
     bareWord(text)
       .replace(FILLERS, '')
@@ -27,17 +27,17 @@ export function consistsOfKeywords(text: string, keywords: readonly string[]): b
 }
 
 /** As in `[secure/urgent]` and `[secrue encrypt]`. Only a comma separates commands. */
-function joinsCommands(text: string, offered: readonly string[]): boolean {
+function joinsCommands(text: string, commandWords: readonly string[]): boolean {
   const isCommand = (word: string): boolean =>
-    offered.some((expected) => !takesValue(expected) && isCloseMiss(word, bareWord(expected)));
+    commandWords.some((expected) => !takesValue(expected) && isCloseMiss(word, bareWord(expected)));
   const words = text.replace(FILLERS, '').match(/[^ /;+&|-]+/g) ?? [];
   return words.length > 0 && words.every(isCommand);
 }
 
 /** As in `[sendsecure]`, `[SecureMail]` and `[secure - lab results]`. */
-function extendsCommand(text: string, offered: readonly string[]): boolean {
+function extendsCommand(text: string, commandWords: readonly string[]): boolean {
   const [start = ''] = text.split(/ [-–] /);
-  return offered.map(bareWord).some((command) => {
+  return commandWords.map(bareWord).some((command) => {
     const at = start.indexOf(command);
     if (at === -1 || text === command) return false;
     return [start.slice(0, at), start.slice(at + command.length)].every((rest) => FILLER.test(rest));
@@ -59,7 +59,7 @@ function isNearMiss(word: string, command: string): boolean {
   if (command.length < 4) return word === command;
   // For example {encryption}, {secure!} and {send secure}.
   if (word.split(' ').some((part) => part.startsWith(command) && !part.includes('_'))) return true;
-  return isWithin(command.length < 6 ? 1 : 2, word, command);
+  return isWithinEditDistance(command.length < 6 ? 1 : 2, word, command);
 }
 
 /** Words that senders add to a command, as in `[send secure]`. */
@@ -70,7 +70,7 @@ const FILLER_WORDS = [
 ];
 const FILLERS = new RegExp(`\\b(?:${FILLER_WORDS.join('|')})\\b`, 'g');
 const FILLER = new RegExp(`^(?:${FILLER_WORDS.join('|')})?$`);
-const ENDINGS = ['ed', 'ly', 'ion'];
+const SUFFIXES = ['ed', 'ly', 'ion'];
 /** Ordinary words that are close to a command of the templates. */
 const OTHER_WORDS = new Set([
   'eilig',
@@ -92,17 +92,25 @@ function isCloseMiss(text: string, command: string): boolean {
     .replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
   if (command.length < 5) return word === command;
   if (OTHER_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
-  if (isWithin(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;
+  if (isWithinEditDistance(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;
   const sorted = (letters: string): string => [...letters].sort().join('');
   if (word[0] === command[0] && sorted(word) === sorted(command)) return true;
-  return ENDINGS.some((ending) => isWithin(1, word, `${command}${ending}`.replace(/eed$/, 'ed')));
+  return SUFFIXES.some((suffix) =>
+    isWithinEditDistance(1, word, `${command}${suffix}`.replace(/eed$/, 'ed')),
+  );
 }
 
 /** Damerau-Levenshtein: an edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
-function isWithin(edits: number, a: string, b: string): boolean {
+function isWithinEditDistance(edits: number, a: string, b: string): boolean {
   if (a === b) return true;
   if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
-  if (a[0] === b[0]) return isWithin(edits, a.slice(1), b.slice(1));
-  const after = (inA: number, inB: number): boolean => isWithin(edits - 1, a.slice(inA), b.slice(inB));
-  return after(1, 0) || after(0, 1) || after(1, 1) || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
+  if (a[0] === b[0]) return isWithinEditDistance(edits, a.slice(1), b.slice(1));
+  const matchesAfter = (skipA: number, skipB: number): boolean =>
+    isWithinEditDistance(edits - 1, a.slice(skipA), b.slice(skipB));
+  return (
+    matchesAfter(1, 0) ||
+    matchesAfter(0, 1) ||
+    matchesAfter(1, 1) ||
+    (a[0] === b[1] && a[1] === b[0] && matchesAfter(2, 2))
+  );
 }

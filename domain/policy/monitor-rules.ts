@@ -6,11 +6,11 @@ import { evaluateRule } from './candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
 import { ruleFindingReason } from './content-facts.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { findingsOf, positionOf } from './plan-content.ts';
+import { ruleFindings, rulePosition } from './plan-content.ts';
 import { type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 
-/** What a rule would have done. `unreadable`: quarantine, because the content could not be read. */
+/** The effect that a rule would have had. `unreadable`: quarantine, because the content could not be read. */
 export const MONITOR_EFFECTS = ['encrypt', 'hold', 'unreadable', 'bounce', 'delete', 'deliver'] as const;
 export type MonitorEffect = (typeof MONITOR_EFFECTS)[number];
 
@@ -27,41 +27,42 @@ export function monitorReasons(
   decidedBy: string | null,
 ): Reason[] {
   return reachedMonitors(ruleSet, decidedBy).flatMap((monitor) => {
-    const { match, doubts } = evaluateRule(ruleSet, monitor, mail, recipient);
+    const { match, undecidedSearches } = evaluateRule(ruleSet, monitor, mail, recipient);
     if (match === 'never') return [];
     const rule = monitor.rule.name;
-    const isUnreadable = doubts.length > 0 && doubts.every(({ key }) => recipient.content?.[key]);
+    const isUnreadable =
+      undecidedSearches.length > 0 && undecidedSearches.every(({ key }) => recipient.content?.[key]);
     if (match === 'perhaps' && !isUnreadable) return [reason('monitor.undecided', { rule })];
-    const effect = match === 'always' ? effectOf(monitor.rule) : 'unreadable';
+    const effect = match === 'always' ? monitorEffect(monitor.rule) : 'unreadable';
     return [
       reason(`monitor.would.${effect}`, { rule }),
-      ...findingsOf(monitor, recipient).map(ruleFindingReason),
+      ...ruleFindings(monitor, recipient).map(ruleFindingReason),
     ];
   });
 }
 
 export function reachedMonitors(ruleSet: CompiledRuleSet, decidedBy: string | null): CompiledRule[] {
-  const end = positionOf(ruleSet, decidedBy);
+  const end = rulePosition(ruleSet, decidedBy);
   return ruleSet.monitors.filter(({ position }) => position < end);
 }
 
 /** From the actions alone: keys are not looked up for a rule that does not act. */
-function effectOf({ passes }: Rule): MonitorEffect {
-  const has = (name: string, among = passes): boolean =>
-    among.some(({ actions }) => actions.some((action) => action.do === name));
-  if (has('hold')) return 'hold';
-  if (has('backToSender')) return 'bounce';
-  if (has('delete')) return 'delete';
-  const own = passes.filter(({ deliverTo }) => deliverTo === undefined);
-  return has('encrypt', own) ? 'encrypt' : 'deliver';
+function monitorEffect({ passes }: Rule): MonitorEffect {
+  const hasAction = (name: string, searched = passes): boolean =>
+    searched.some(({ actions }) => actions.some((action) => action.do === name));
+  if (hasAction('hold')) return 'hold';
+  if (hasAction('backToSender')) return 'bounce';
+  if (hasAction('delete')) return 'delete';
+  const ownPasses = passes.filter(({ deliverTo }) => deliverTo === undefined);
+  return hasAction('encrypt', ownPasses) ? 'encrypt' : 'deliver';
 }
 
 const MATCH_CODE = 'monitor.would.';
 
 /** The matches among the reasons of a decision. */
 export const monitorMatches = (reasons: readonly Reason[] = []): MonitorMatch[] =>
-  reasons.flatMap((one) =>
-    typeof one !== 'string' && one.code.startsWith(MATCH_CODE)
-      ? [{ rule: String(one.params?.rule), effect: one.code.slice(MATCH_CODE.length) as MonitorEffect }]
+  reasons.flatMap((step) =>
+    typeof step !== 'string' && step.code.startsWith(MATCH_CODE)
+      ? [{ rule: String(step.params?.rule), effect: step.code.slice(MATCH_CODE.length) as MonitorEffect }]
       : [],
   );

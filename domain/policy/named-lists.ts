@@ -6,11 +6,8 @@
  */
 
 import { z } from 'zod';
-import {
-  addressPatternProblems,
-  addressPatternProblemsAs,
-} from '#domain/formats/patterns/address-pattern.ts';
-import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
+import { addressPatternProblems, checkAddressPatterns } from '#domain/formats/patterns/address-pattern.ts';
+import { compilePatterns, compileSubstrings, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { type Reason, reason } from './reasons.ts';
@@ -24,13 +21,13 @@ export const listsSchema = z.record(
   z.array(z.string().min(1).max(1000)).min(1).max(ENTRIES_MAX),
 );
 
-type WrittenLists = z.infer<typeof listsSchema>;
+type ListDefinitions = z.infer<typeof listsSchema>;
 
 /** How a condition compares values: as addresses, as whole texts or as substrings. */
 export type Comparison = 'address' | 'text' | 'part';
 
 export interface NamedLists {
-  readonly written: WrittenLists;
+  readonly entries: ListDefinitions;
   /** The rule set has a `lists` key, even if it is empty. */
   readonly isDefined: boolean;
   /** Compiled on first use and shared by all rules. */
@@ -39,57 +36,58 @@ export interface NamedLists {
   addressWarnings(name: string): readonly string[];
 }
 
-export function namedLists(written: WrittenLists | undefined): NamedLists {
+export function compileNamedLists(definitions: ListDefinitions | undefined): NamedLists {
   const matcherCache = new Map<string, Matcher>();
   const warningCache = new Map<string, readonly string[]>();
   return {
-    written: written ?? {},
-    isDefined: written !== undefined,
+    entries: definitions ?? {},
+    isDefined: definitions !== undefined,
     matcher(name, comparison) {
       const key = `${comparison} ${name}`;
-      const cached = matcherCache.get(key) ?? compileEntries(entriesOf(written ?? {}, name), comparison);
+      const cached =
+        matcherCache.get(key) ?? compileEntries(listEntries(definitions ?? {}, name), comparison);
       matcherCache.set(key, cached);
       return cached;
     },
     addressWarnings(name) {
-      const cached = warningCache.get(name) ?? warningsAbout(name, entriesOf(written ?? {}, name));
+      const cached = warningCache.get(name) ?? listWarnings(name, listEntries(definitions ?? {}, name));
       warningCache.set(name, cached);
       return cached;
     },
   };
 }
 
-const entriesOf = (written: WrittenLists, name: string): readonly string[] =>
-  Object.hasOwn(written, name) ? written[name]! : [];
+const listEntries = (definitions: ListDefinitions, name: string): readonly string[] =>
+  Object.hasOwn(definitions, name) ? definitions[name]! : [];
 
 function compileEntries(entries: readonly string[], comparison: Comparison): Matcher {
-  return comparison === 'part' ? compileParts(entries) : compilePatterns(entries, comparison);
+  return comparison === 'part' ? compileSubstrings(entries) : compilePatterns(entries, comparison);
 }
 
 interface SplitPatterns {
   /** The names of the referenced lists. */
   readonly names: readonly string[];
   /** The patterns written in the condition itself. */
-  readonly own: readonly string[];
+  readonly inline: readonly string[];
 }
 
 /** One string may contain several addresses mixed with list references. */
-const AMONG_ADDRESSES = /(?<![^\s,;])list:([^\s,;]+)/gi;
-const WHOLE_TEXT = /^\s*list:(\S+)\s*$/i;
+const LIST_IN_ADDRESSES = /(?<![^\s,;])list:([^\s,;]+)/gi;
+const LIST_REFERENCE = /^\s*list:(\S+)\s*$/i;
 
 export function splitPatterns(
-  written: string | readonly string[],
+  operand: string | readonly string[],
   comparison: Comparison,
   lists: NamedLists,
 ): SplitPatterns {
   const names: string[] = [];
-  const own = [written]
+  const inline = [operand]
     .flat()
     .filter((text) => text !== '')
     .flatMap((text) => {
       if (isRegExp(text.trim()) || (comparison !== 'address' && !lists.isDefined)) return [text];
       const rest = text.replace(
-        comparison === 'address' ? AMONG_ADDRESSES : WHOLE_TEXT,
+        comparison === 'address' ? LIST_IN_ADDRESSES : LIST_REFERENCE,
         (_, name: string) => {
           names.push(name.toLowerCase());
           return ',';
@@ -97,7 +95,7 @@ export function splitPatterns(
       );
       return rest === text || /[^\s,;]/.test(rest) ? [rest] : [];
     });
-  return { names, own };
+  return { names, inline };
 }
 
 export const isList = (text: string, lists: NamedLists): boolean =>
@@ -105,45 +103,45 @@ export const isList = (text: string, lists: NamedLists): boolean =>
 
 /** Matches a value that is in one of the lists or matches one of the other patterns. */
 export function compileOperand(
-  written: string | readonly string[],
+  operand: string | readonly string[],
   comparison: 'address' | 'text',
   lists: NamedLists,
 ): Matcher {
-  const { names, own } = splitPatterns(written, comparison, lists);
+  const { names, inline } = splitPatterns(operand, comparison, lists);
   const matchers = names.map((name) => lists.matcher(name, comparison));
-  if (own.length > 0) matchers.push(compilePatterns(own, comparison));
-  const [only] = matchers;
-  if (only !== undefined && matchers.length === 1) return only;
+  if (inline.length > 0) matchers.push(compilePatterns(inline, comparison));
+  const [first] = matchers;
+  if (first !== undefined && matchers.length === 1) return first;
   return (value) => matchers.some((matches) => matches(value));
 }
 
 /** Replaces list references with their entries, for callers that do not have the rule set. */
-export function expandPatterns(written: string | readonly string[], lists: NamedLists): string[] {
-  const { names, own } = splitPatterns(written, 'address', lists);
-  return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))];
+export function expandPatterns(operand: string | readonly string[], lists: NamedLists): string[] {
+  const { names, inline } = splitPatterns(operand, 'address', lists);
+  return [...inline, ...names.flatMap((name) => listEntries(lists.entries, name))];
 }
 
 /** Reports unknown lists and invalid regular expressions. */
 export function operandProblems(
-  written: string | readonly string[],
+  operand: string | readonly string[],
   comparison: Comparison,
   lists: NamedLists,
 ): Reason[] {
-  const { names, own } = splitPatterns(written, comparison, lists);
-  const unknown = names.filter((name) => !Object.hasOwn(lists.written, name));
+  const { names, inline } = splitPatterns(operand, comparison, lists);
+  const unknown = names.filter((name) => !Object.hasOwn(lists.entries, name));
   return [
     ...unknown.map((name) => reason('problem.unknownList', { name })),
-    ...(comparison === 'part' ? [] : regExpProblems(own)),
+    ...(comparison === 'part' ? [] : regExpProblems(inline)),
   ];
 }
 
 const WARNINGS_MAX = 5; // Per list, because every condition that uses the list repeats them.
 
 /** Warns about patterns that no address can match, in the condition and in the lists it refers to. */
-export function addressWarnings(written: string | readonly string[], lists: NamedLists): Reason[] {
-  const { names, own } = splitPatterns(written, 'address', lists);
-  const phrase = (pattern: string): Reason => reason('problem.noAddress', { pattern });
-  const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblemsAs(own, phrase) : [];
+export function addressWarnings(operand: string | readonly string[], lists: NamedLists): Reason[] {
+  const { names, inline } = splitPatterns(operand, 'address', lists);
+  const describe = (pattern: string): Reason => reason('problem.noAddress', { pattern });
+  const ownWarnings = inline.length > 0 || names.length === 0 ? checkAddressPatterns(inline, describe) : [];
   return [...ownWarnings, ...names.flatMap(lists.addressWarnings)];
 }
 
@@ -153,9 +151,9 @@ const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’]
  * Users add quotation marks out of search engine habit, and word processors make them curly, which YAML treats as part
  * of the text.
  */
-export function quoteWarnings(written: string, comparison: 'text' | 'part', lists: NamedLists): string[] {
-  const { names, own } = splitPatterns(written, comparison, lists);
-  return [...own, ...names.flatMap((name) => entriesOf(lists.written, name))]
+export function quoteWarnings(operand: string, comparison: 'text' | 'part', lists: NamedLists): string[] {
+  const { names, inline } = splitPatterns(operand, comparison, lists);
+  return [...inline, ...names.flatMap((name) => listEntries(lists.entries, name))]
     .filter((text) => QUOTED.test(text))
     .slice(0, WARNINGS_MAX)
     .map(
@@ -164,15 +162,15 @@ export function quoteWarnings(written: string, comparison: 'text' | 'part', list
     );
 }
 
-const warningsAbout = (name: string, entries: readonly string[]): string[] =>
+const listWarnings = (name: string, entries: readonly string[]): string[] =>
   entries.length === 0
     ? []
     : addressPatternProblems(entries)
         .slice(0, WARNINGS_MAX)
         .map((problem) => `list '${name}': ${problem}`);
 
-export function listProblems(written: WrittenLists): RuleSetProblem[] {
-  return Object.entries(written).flatMap(([name, entries]) =>
+export function listProblems(definitions: ListDefinitions): RuleSetProblem[] {
+  return Object.entries(definitions).flatMap(([name, entries]) =>
     entries.flatMap((entry, i) => {
       const message = isRegExp(entry) ? regExpProblem(entry) : nestedProblem(entry);
       return message === null ? [] : [{ path: `lists.${name}.${i}`, message }];
@@ -181,4 +179,4 @@ export function listProblems(written: WrittenLists): RuleSetProblem[] {
 }
 
 const nestedProblem = (entry: string): string | null =>
-  WHOLE_TEXT.test(entry) ? 'lists cannot be nested: name both in the condition' : null;
+  LIST_REFERENCE.test(entry) ? 'lists cannot be nested: name both in the condition' : null;

@@ -1,7 +1,7 @@
 /** How the emails about a protected message are signed: its notification, and invitations, reminders and codes. */
 import type { SignMethod } from './facts.ts';
 import type { DomainSigningMode } from './plan.ts';
-import { decides } from './rule.ts';
+import { isEnforced } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 export interface NoticeSigning {
@@ -16,12 +16,12 @@ export interface NoticeSigning {
  * For an email whose message, and therefore whose rule, is not at hand. It is signed only if every rule that delivers
  * by this method signs, since a signature from a CA that the recipient does not trust causes a warning.
  */
-export function noticeSigningOf(
+export function findNoticeSigning(
   ruleSet: RuleSet | undefined,
   delivery: 'webmail' | 'pdf',
 ): NoticeSigning | undefined {
   const signatures = (ruleSet?.rules ?? [])
-    .filter(decides)
+    .filter(isEnforced)
     .flatMap(({ passes }) => passes)
     .filter(({ actions }) =>
       actions.some((action) =>

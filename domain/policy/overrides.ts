@@ -15,5 +15,5 @@ export const OVERRIDES = {
 type OverrideKind = keyof typeof OVERRIDES;
 
 /** Undefined for the name of a rule. */
-export const overrideKindOf = (rule: string | null | undefined): OverrideKind | undefined =>
+export const getOverrideKind = (rule: string | null | undefined): OverrideKind | undefined =>
   (Object.keys(OVERRIDES) as OverrideKind[]).find((kind) => OVERRIDES[kind] === rule);

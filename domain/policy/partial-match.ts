@@ -14,7 +14,7 @@ export interface KnownFacts {
   readonly commands?: ReadonlySet<string>;
 }
 
-const definite = (holds: boolean): PartialMatch => (holds ? 'always' : 'never');
+const definite = (isMatch: boolean): PartialMatch => (isMatch ? 'always' : 'never');
 export const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
   always: 'never',
   perhaps: 'perhaps',
@@ -22,28 +22,28 @@ export const OPPOSITE: Readonly<Record<PartialMatch, PartialMatch>> = {
 };
 
 /** Cached, because a condition is evaluated for every address that its rule set forwards to. */
-const matchers = new WeakMap<NamedLists, Map<Condition, Matcher>>();
+const matcherCache = new WeakMap<NamedLists, Map<Condition, Matcher>>();
 
-export function partialMatch(c: Condition, known: KnownFacts): PartialMatch {
-  if ('always' in c) return 'always';
-  if ('not' in c) return OPPOSITE[partialMatch(c.not, known)];
-  if ('all' in c) {
-    const results = c.all.map((member) => partialMatch(member, known));
+export function partialMatch(condition: Condition, known: KnownFacts): PartialMatch {
+  if ('always' in condition) return 'always';
+  if ('not' in condition) return OPPOSITE[partialMatch(condition.not, known)];
+  if ('all' in condition) {
+    const results = condition.all.map((member) => partialMatch(member, known));
     if (results.includes('never')) return 'never';
     return results.includes('perhaps') ? 'perhaps' : 'always';
   }
-  if ('any' in c) {
-    const results = c.any.map((member) => partialMatch(member, known));
+  if ('any' in condition) {
+    const results = condition.any.map((member) => partialMatch(member, known));
     if (results.includes('always')) return 'always';
     return results.includes('perhaps') ? 'perhaps' : 'never';
   }
-  if ('direction' in c && known.direction) return definite(c.direction === known.direction);
-  if ('command' in c && known.commands) return definite(known.commands.has(c.command));
-  if ('recipient' in c && known.recipient) {
+  if ('direction' in condition && known.direction) return definite(condition.direction === known.direction);
+  if ('command' in condition && known.commands) return definite(known.commands.has(condition.command));
+  if ('recipient' in condition && known.recipient) {
     const { address, lists } = known.recipient;
-    const cache = matchers.get(lists) ?? new Map<Condition, Matcher>();
-    const matches = cache.get(c) ?? compileOperand(c.recipient, 'address', lists);
-    matchers.set(lists, cache.set(c, matches));
+    const cache = matcherCache.get(lists) ?? new Map<Condition, Matcher>();
+    const matches = cache.get(condition) ?? compileOperand(condition.recipient, 'address', lists);
+    matcherCache.set(lists, cache.set(condition, matches));
     return definite(matches(address));
   }
   return 'perhaps';

@@ -4,7 +4,7 @@
  */
 
 import type { CompiledRuleSet } from './compile.ts';
-import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from './facts.ts';
 import type { RecipientPlan } from './plan.ts';
 import { planUnderUncertainty } from './plan-uncertain.ts';
 import { PROTECTION_LEVEL, planLevel } from './protection-order.ts';
@@ -21,27 +21,27 @@ export function planWithCommands(
   const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, others);
   if (mail.commands.size === 0 || ruleSet.book.commandsMayUnprotect) return plan;
   if (!leavesUnencrypted(plan, mail, recipient)) return plan;
-  const without = planUnderUncertainty(ruleSet, withoutCommands(mail), recipient, overriddenRules, others);
+  const plainPlan = planUnderUncertainty(ruleSet, omitCommands(mail), recipient, overriddenRules, others);
   // If no rule matches without the command, nothing requires encryption: the command is what allows the message to be
   // sent at all.
-  if (without.rule === null || leavesUnencrypted(without, mail, recipient)) return plan;
+  if (plainPlan.rule === null || leavesUnencrypted(plainPlan, mail, recipient)) return plan;
   const ignored = reason('step.commandsIgnored', { rule: plan.rule ?? '' });
-  return { ...without, ignoresCommands: true, reasons: [...without.reasons, ignored] };
+  return { ...plainPlan, ignoresCommands: true, reasons: [...plainPlan.reasons, ignored] };
 }
 
-const NONE: ReadonlySet<string> = new Set();
+const NO_COMMANDS: ReadonlySet<string> = new Set();
 
-export const withoutCommands = (mail: MailFacts): MailFacts => ({ ...mail, commands: NONE });
+export const omitCommands = (mail: MailFacts): MailFacts => ({ ...mail, commands: NO_COMMANDS });
 
 /** The facts against which the plan's rules were evaluated. */
 export const effectiveFacts = (mail: MailFacts, { ignoresCommands }: RecipientPlan): MailFacts =>
-  ignoresCommands ? withoutCommands(mail) : mail;
+  ignoresCommands ? omitCommands(mail) : mail;
 
 export function leavesUnencrypted(
   plan: RecipientPlan,
   mail: MailFacts,
   { address, isOurs }: RecipientFacts,
 ): boolean {
-  if (directionOf(mail.zone, isOurs) !== 'outgoing' || mail.isEncrypted) return false;
+  if (getDirection(mail.zone, isOurs) !== 'outgoing' || mail.isEncrypted) return false;
   return planLevel(plan, address) === PROTECTION_LEVEL.unencrypted;
 }

@@ -1,4 +1,4 @@
-/** Adds to a plan what was found in the content, and whether the plan is due to it. Pure. */
+/** Adds the content findings to a plan, and whether they were decisive. Pure. */
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
 import {
   isEmptyFinding,
@@ -11,11 +11,11 @@ import type { RecipientFacts } from './facts.ts';
 import type { RecipientPlan } from './plan.ts';
 
 /** The position in the rule set of the rule that applied. If none did, every rule comes before it. */
-export const positionOf = ({ rules }: CompiledRuleSet, name: string | null): number =>
+export const rulePosition = ({ rules }: CompiledRuleSet, name: string | null): number =>
   rules.find(({ rule }) => rule.name === name)?.position ?? Infinity;
 
 /** At most one, for all conditions of the rule. */
-export function findingsOf({ rule, searches }: CompiledRule, { content }: RecipientFacts): RuleFinding[] {
+export function ruleFindings({ rule, searches }: CompiledRule, { content }: RecipientFacts): RuleFinding[] {
   const finding = mergeFindings(searches.flatMap(({ key }) => content?.[key] ?? []));
   return isEmptyFinding(finding) ? [] : [{ rule: rule.name, ...finding }];
 }
@@ -28,12 +28,14 @@ export function withContentFindings(
   planFor: (recipient: RecipientFacts) => RecipientPlan,
 ): RecipientPlan {
   if (!recipient.content) return plan;
-  const end = positionOf(ruleSet, plan.rule);
-  const findings = ruleSet.rules.flatMap((rule) => (rule.position > end ? [] : findingsOf(rule, recipient)));
+  const end = rulePosition(ruleSet, plan.rule);
+  const findings = ruleSet.rules.flatMap((rule) =>
+    rule.position > end ? [] : ruleFindings(rule, recipient),
+  );
   if (findings.length === 0) return plan;
   const searches = ruleSet.rules.flatMap((rule) => rule.searches);
   const content = Object.fromEntries(searches.map(({ key }) => [key, NOTHING_FOUND]));
-  const isDecisive = outcomeOf(plan) !== outcomeOf(planFor({ ...recipient, content }));
+  const isDecisive = visibleOutcome(plan) !== visibleOutcome(planFor({ ...recipient, content }));
   const notifiesSender = isDecisive && ruleSet.book.contentNotices !== false;
   return {
     ...plan,
@@ -42,8 +44,8 @@ export function withContentFindings(
   };
 }
 
-/** What a sender would notice. */
-function outcomeOf({ recipient, end, copies }: RecipientPlan): string {
+/** The part of the outcome that a sender would notice. */
+function visibleOutcome({ recipient, end, copies }: RecipientPlan): string {
   if (end.kind !== 'delivered') return end.kind;
   return String(copies.find(({ deliverTo }) => deliverTo === recipient)?.protection.encrypt);
 }

@@ -12,11 +12,11 @@ import { planUnderUncertainty } from './plan-uncertain.ts';
 import { type Reason, reason } from './reasons.ts';
 
 export interface DelegateView {
-  readonly book: CompiledRuleSet;
+  readonly ruleSet: CompiledRuleSet;
   readonly mail: MailFacts;
   readonly recipient: RecipientFacts;
   /** The `hold` rules that an operator has overridden for this message. */
-  readonly past: readonly string[];
+  readonly overriddenRules: readonly string[];
   /** As for `planRecipient`. */
   readonly others?: ReadonlyMap<string, RecipientFacts>;
 }
@@ -24,31 +24,38 @@ export interface DelegateView {
 export function planDelegates(plan: RecipientPlan, view: DelegateView): RecipientPlan {
   const { recipient } = view;
   const { readers = [], alone = false } = recipient.absent ?? {};
-  const isOwn = (copy: Copy): boolean => copy.deliverTo === recipient.address;
-  if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isOwn)) return plan;
+  const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
+  if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isForRecipient)) return plan;
   const reasons = [...plan.reasons];
   const copies: Copy[] = [];
   for (const delegate of readers) {
     const { address } = delegate;
-    const result = copiesFor(delegate, view);
+    const result = planDelegateCopies(delegate, view);
     if (Array.isArray(result)) {
       reasons.push(reason('step.delegateCopy', { address }));
       copies.push(...result);
     } else reasons.push(reason('step.noDelegateCopy', { address, cause: result }));
   }
-  const remaining = alone && copies.length > 0 ? plan.copies.filter((copy) => !isOwn(copy)) : plan.copies;
+  const remaining =
+    alone && copies.length > 0 ? plan.copies.filter((copy) => !isForRecipient(copy)) : plan.copies;
   return { ...plan, copies: [...remaining, ...copies], reasons };
 }
 
 /** Returns the delegate's copies, or the reason why there are none. */
-function copiesFor(
+function planDelegateCopies(
   delegate: DelegateFacts,
-  { book, mail, recipient, past, others }: DelegateView,
+  { ruleSet, mail, recipient, overriddenRules, others }: DelegateView,
 ): Copy[] | Reason {
   if (!delegate.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
     return reason('cause.private');
   if (delegate.isAddressed) return reason('cause.delegateIsRecipient');
-  const delegatePlan = planUnderUncertainty(book, mail, asDelegate(recipient, delegate), past, others);
+  const delegatePlan = planUnderUncertainty(
+    ruleSet,
+    mail,
+    asDelegate(recipient, delegate),
+    overriddenRules,
+    others,
+  );
   if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
   const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
@@ -59,10 +66,10 @@ function copiesFor(
 
 /** The absent user's facts, with the delegate's keys. */
 export function asDelegate(
-  { absent: _, client: __, ...same }: RecipientFacts,
+  { absent: _, client: __, ...facts }: RecipientFacts,
   { possible, impossibleBecause, client }: DelegateFacts,
 ): RecipientFacts {
-  return { ...same, possible, impossibleBecause, ...(client && { client }) };
+  return { ...facts, possible, impossibleBecause, ...(client && { client }) };
 }
 
 /** Whether the sensitivity marks a message as personal rather than business mail. */

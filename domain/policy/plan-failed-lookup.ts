@@ -8,14 +8,14 @@
 
 import { protectsAsWell } from './compare-plans.ts';
 import type { FailedLookup, MailFacts, RecipientFacts } from './facts.ts';
-import { bounceOrHold, type Copy, type RecipientPlan } from './plan.ts';
-import { effectOf } from './plan-uncertain.ts';
+import { bounceOrQuarantine, type Copy, type RecipientPlan } from './plan.ts';
+import { planEffectKey } from './plan-uncertain.ts';
 import { joinReasons, reason, uniqueReasons } from './reasons.ts';
 
 /** The failed lookups of a recipient and of the recipient's delegates. */
-export const failedLookupsOf = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>
+export const allFailedLookups = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>
   absent
-    ? [...failedLookups, ...absent.readers.flatMap((reader) => reader.failedLookups ?? [])]
+    ? [...failedLookups, ...absent.readers.flatMap((delegate) => delegate.failedLookups ?? [])]
     : failedLookups;
 
 /** The facts as they would be had every failed lookup produced a usable key or TLS policy. */
@@ -43,17 +43,17 @@ export function planFailedLookup(
   mail: MailFacts,
 ): RecipientPlan {
   const [first] = failed;
-  if (!first || effectOf(plan) === effectOf(withKeys)) return plan;
+  if (!first || planEffectKey(plan) === planEffectKey(withKeys)) return plan;
   if (plan.end.kind === 'delivered' && protectsAsWell(plan, withKeys)) return plan;
   const causes = uniqueReasons(failed.map(({ failure, why }) => reason(`step.${failure}`, { cause: why })));
   const waiting = { ...plan, awaitsLookup: joinReasons(causes), reasons: [...plan.reasons, ...causes] };
-  const end = bounceOrHold(mail, first.failure, '');
+  const end = bounceOrQuarantine(mail, first.failure, '');
   const isExposed = (copy: Copy): boolean =>
     isUnencrypted(copy) &&
-    !withKeys.copies.some((one) => one.deliverTo === copy.deliverTo && isUnencrypted(one));
+    !withKeys.copies.some((other) => other.deliverTo === copy.deliverTo && isUnencrypted(other));
   if (!plan.copies.some(isExposed)) {
-    const isBouncedForIt = plan.end.kind === 'back-to-sender' && withKeys.end.kind !== 'back-to-sender';
-    return isBouncedForIt ? { ...waiting, end } : waiting;
+    const isBouncedByFailure = plan.end.kind === 'back-to-sender' && withKeys.end.kind !== 'back-to-sender';
+    return isBouncedByFailure ? { ...waiting, end } : waiting;
   }
   if (first.allowsUnencrypted && !failed.some(({ isKeyKnown }) => isKeyKnown))
     return {

@@ -37,11 +37,11 @@ export function planWithFirstDecision(
   if (isStopped(current) && !hasLostKey && satisfies(current, first.encrypted, first)) return current;
   if (first.obstacle) return quarantine(current, first, recipient);
 
-  const earlier = withoutServed(planWith(firstRuleAlone(ruleSet, first)), first);
+  const earlier = withoutServed(planWith(compileFirstRule(ruleSet, first)), first);
   const required = first.encrypted.length > 0 ? first.encrypted : requiredByRule(earlier, first);
   if (!hasLostKey && satisfies(current, required, first) && !losesStripping(current, earlier)) return current;
-  const mayEnd = isDelivered(earlier) || (wasWaiting && lacksKey(earlier));
-  if (!mayEnd || !satisfies(earlier, required, first)) return quarantine(current, first, recipient);
+  const canEnd = isDelivered(earlier) || (wasWaiting && lacksKey(earlier));
+  if (!canEnd || !satisfies(earlier, required, first)) return quarantine(current, first, recipient);
   const asks = current.asks?.scan && { ...current.asks, ...earlier.asks, scan: current.asks.scan };
   return {
     ...earlier,
@@ -106,7 +106,7 @@ function withoutServed(plan: RecipientPlan, { served }: FirstDecision): Recipien
 }
 
 /** Verified TLS is no substitute for encrypted content, even if the rule lists it. */
-function firstRuleAlone(
+function compileFirstRule(
   { book }: CompiledRuleSet,
   { rule, passes, encrypted }: FirstDecision,
 ): CompiledRuleSet {
@@ -124,11 +124,11 @@ function firstRuleAlone(
   });
 }
 
-/** For a message that was waiting: what its rule gives it now or, if nothing, the least that the rule accepts. */
+/** For a message that was waiting: the protection that its rule gives now, or else the minimum that it accepts. */
 function requiredByRule(earlier: RecipientPlan, { passes }: FirstDecision): EncryptedCopy[] {
   if (!isStopped(earlier)) return encryptedCopies(earlier);
-  const own = passes.filter(({ deliverTo }) => deliverTo === undefined);
-  return encryptActions(own.length > 0 ? own : passes).map(({ methods, headers = 'copied' }) => ({
+  const ownPasses = passes.filter(({ deliverTo }) => deliverTo === undefined);
+  return encryptActions(ownPasses.length > 0 ? ownPasses : passes).map(({ methods, headers = 'copied' }) => ({
     encrypt: methods.includes('tls') ? 'tls' : 'smime',
     headers,
   }));
@@ -144,12 +144,12 @@ function satisfies(
   return required.every((first) => {
     const address = first.deliverTo ?? recipient;
     const isMain = first.deliverTo === undefined || first.isDiverted;
-    const same = copies.filter(
+    const matching = copies.filter(
       ({ deliverTo }) => deliverTo === address || (isMain && deliverTo === recipient),
     );
-    const isReplaced = isMain && same.length === 0 && isDelivered(plan) && !served.includes(address);
+    const isReplaced = isMain && matching.length === 0 && isDelivered(plan) && !served.includes(address);
     if (isReplaced && copies.length === 0) return false;
-    return (isReplaced ? copies : same).every((copy) => protectsAsWell(copy, first));
+    return (isReplaced ? copies : matching).every((copy) => protectsAsWell(copy, first));
   });
 }
 

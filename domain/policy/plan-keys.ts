@@ -27,7 +27,8 @@ export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: Recipi
     reasons.push(reason('step.keysSeparate', { methods }));
     return { ...basePlan, keysApart: kinds };
   };
-  if (plan.end.kind !== 'delivered') return lacksKey(plan.end) ? sentInstead(sendSeparately()) : basePlan;
+  if (plan.end.kind !== 'delivered')
+    return lacksKey(plan.end) ? markOnlyKeysSent(sendSeparately()) : basePlan;
   const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
   if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
   const copies = plan.copies.map((copy): Copy => {
@@ -49,24 +50,24 @@ const lacksKey = (end: RecipientPlan['end']): boolean =>
   (end.kind === 'hold' && (end.waitsFor ?? []).length > 0);
 
 /** The bounce explains that only the keys were sent, and what to do next. */
-function sentInstead(plan: RecipientPlan): RecipientPlan {
+function markOnlyKeysSent(plan: RecipientPlan): RecipientPlan {
   const { end } = plan;
   return end.kind === 'back-to-sender' ? { ...plan, end: { ...end, failure: 'only-keys-sent' } } : plan;
 }
 
 /** The plan for a sender who has no keys to send. */
 export function planWithoutKeys(plan: RecipientPlan): RecipientPlan {
-  if (!wantsKeys(plan)) return plan;
+  if (!attachesKeys(plan)) return plan;
   const { keysApart: _, ...rest } = plan;
   return { ...rest, copies: [], end: { kind: 'back-to-sender', failure: 'own-keys-missing', text: '' } };
 }
 
-export const wantsKeys = ({ keysApart, copies }: RecipientPlan): boolean =>
+export const attachesKeys = ({ keysApart, copies }: RecipientPlan): boolean =>
   keysApart !== undefined || copies.some(({ keys }) => keys !== undefined);
 
 /** The kinds of key that any of the plans needs. */
-export const keyKindsOf = (plans: readonly RecipientPlan[]): SignMethod[] => [
+export const requiredKeyKinds = (plans: readonly RecipientPlan[]): SignMethod[] => [
   ...new Set(
-    plans.flatMap((plan) => [...(plan.keysApart ?? []), ...plan.copies.flatMap((c) => c.keys ?? [])]),
+    plans.flatMap((plan) => [...(plan.keysApart ?? []), ...plan.copies.flatMap((copy) => copy.keys ?? [])]),
   ),
 ];

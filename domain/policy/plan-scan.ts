@@ -8,7 +8,7 @@
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { MailFacts } from './facts.ts';
 import { OVERRIDES } from './overrides.ts';
-import { bounceOrHold, type RecipientPlan } from './plan.ts';
+import { bounceOrQuarantine, type RecipientPlan } from './plan.ts';
 import { type Reason, reason } from './reasons.ts';
 import type { ScanPolicy } from './scan.ts';
 import type { ScanResult } from './scan-result.ts';
@@ -18,14 +18,14 @@ interface Finding {
   readonly detail?: string;
   readonly action: ScanPolicy['infected' | 'unscannable'];
   readonly override: string;
-  readonly why: Reason;
+  readonly reason: Reason;
 }
 
-/** A message that no copy is made of is not scanned. If it is quarantined, it is scanned on release. */
+/** A message without copies is not scanned. If it is quarantined, it is scanned on release. */
 export const needsScan = ({ asks, copies }: RecipientPlan): boolean =>
   asks?.scan !== undefined && copies.length > 0;
 
-/** `overridden` names what operators have released the message from. */
+/** `overridden` lists the findings that operators have overridden by releasing the message. */
 export function planScan(
   plan: RecipientPlan,
   result: ScanResult | undefined,
@@ -35,19 +35,22 @@ export function planScan(
   const policy = plan.asks?.scan;
   if (!policy || !needsScan(plan)) return plan;
   if (!result) return { ...plan, reasons: [...plan.reasons, reason('scan.planned')] };
-  const findings = findingsOf(result, policy);
+  const findings = scanFindings(result, policy);
   const clean = reason(result.isUnsure ? 'scan.unsure' : 'scan.clean', { scanners: result.scanners });
-  const reasons = [...plan.reasons, ...(findings.length > 0 ? findings.map(({ why }) => why) : [clean])];
+  const reasons = [
+    ...plan.reasons,
+    ...(findings.length > 0 ? findings.map(({ reason }) => reason) : [clean]),
+  ];
   const finding = findings.find(
     ({ action, override }) => action !== 'deliver' && !overridden.includes(override),
   );
   if (!finding) return { ...plan, reasons };
   const { keysApart: _, awaitsLookup: __, content: ___, ...rest } = plan;
-  return { ...rest, copies: [], end: endOf(finding, mail), reasons };
+  return { ...rest, copies: [], end: toPlanEnd(finding, mail), reasons };
 }
 
 /** The most serious comes first. */
-function findingsOf({ scanners, virus, unscannable, isSpam }: ScanResult, policy: ScanPolicy): Finding[] {
+function scanFindings({ scanners, virus, unscannable, isSpam }: ScanResult, policy: ScanPolicy): Finding[] {
   const findings: Finding[] = [];
   if (virus !== undefined)
     findings.push({
@@ -55,28 +58,28 @@ function findingsOf({ scanners, virus, unscannable, isSpam }: ScanResult, policy
       detail: virus,
       action: policy.infected,
       override: OVERRIDES.virus,
-      why: reason('scan.infected', { virus, scanner: scanners.at(-1) ?? '' }),
+      reason: reason('scan.infected', { virus, scanner: scanners.at(-1) ?? '' }),
     });
   if (isSpam)
     findings.push({
       failure: 'spam',
       action: policy.spam ?? 'deliver',
       override: OVERRIDES.spam,
-      why: reason('scan.spam'),
+      reason: reason('scan.spam'),
     });
   if (unscannable)
     findings.push({
       failure: `not-scanned-${unscannable}`,
       action: policy.unscannable,
       override: OVERRIDES.notScanned,
-      why: reason(`failure.not-scanned-${unscannable}`),
+      reason: reason(`failure.not-scanned-${unscannable}`),
     });
   return findings;
 }
 
-function endOf({ failure, detail, action, override }: Finding, mail: MailFacts): RecipientPlan['end'] {
+function toPlanEnd({ failure, detail, action, override }: Finding, mail: MailFacts): RecipientPlan['end'] {
   if (action === 'delete') return { kind: 'deleted' };
-  const bounce = action === 'back-to-sender' ? bounceOrHold(mail, failure, '') : null;
+  const bounce = action === 'back-to-sender' ? bounceOrQuarantine(mail, failure, '') : null;
   if (bounce?.kind === 'back-to-sender') return bounce;
   return { kind: 'hold', reason: detail ? `${failure}: ${detail}` : failure, byRule: true, override };
 }

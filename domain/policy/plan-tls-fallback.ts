@@ -1,7 +1,7 @@
 /** The plan for a recipient whose message was bound to verified TLS, and is decided again after a failure or a takeover. Pure. */
 
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { bounceOrHold, type RecipientPlan } from './plan.ts';
+import { bounceOrQuarantine, type RecipientPlan } from './plan.ts';
 import { reason } from './reasons.ts';
 
 /**
@@ -16,10 +16,10 @@ export function planTlsFallback(
   const hasFailed = tlsFailure !== undefined || retriesTls;
   if (!hasFailed && !wasBoundToTls) return plan;
   const { keysApart: _, ...rest } = plan;
-  const own = plan.copies.filter(({ deliverTo }) => deliverTo === address);
+  const ownCopies = plan.copies.filter(({ deliverTo }) => deliverTo === address);
   // A rule that was changed in the meantime may only redirect the message.
-  const copies = own.length === 0 && plan.end.kind === 'delivered' ? plan.copies : own;
-  const end = bounceOrHold(mail, 'tls-failed', '');
+  const copies = ownCopies.length === 0 && plan.end.kind === 'delivered' ? plan.copies : ownCopies;
+  const end = bounceOrQuarantine(mail, 'tls-failed', '');
   if (copies.some(({ protection }) => protection.encrypt === null)) {
     const cut = plan.reasons.findIndex((step) => Object(step).code === 'step.noEncryption.clear');
     const steps = cut < 0 ? plan.reasons : plan.reasons.slice(0, cut);

@@ -11,8 +11,8 @@ import { hasUnknownFiles } from './attachment-condition.ts';
 import { candidateRules, firstMatchDecides } from './candidate-rules.ts';
 import { protectsAsWell } from './compare-plans.ts';
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
-import { personOf } from './directory-conditions.ts';
-import { type MailFacts, PERSON_UNKNOWN, type RecipientFacts } from './facts.ts';
+import { getUserFacts } from './directory-conditions.ts';
+import { type MailFacts, type RecipientFacts, USER_UNKNOWN } from './facts.ts';
 import { OVERRIDES } from './overrides.ts';
 import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { formatReason, type Reason, reason } from './reasons.ts';
@@ -28,42 +28,56 @@ export function planUnderUncertainty(
 ): RecipientPlan {
   if (firstMatchDecides(ruleSet, mail, recipient, overriddenRules))
     return planRecipient(ruleSet, mail, recipient, overriddenRules, others);
-  const planBy = (rules: readonly CompiledRule[]): RecipientPlan =>
+  const planWithRules = (rules: readonly CompiledRule[]): RecipientPlan =>
     planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, others);
-  const { rules, endsSurely, sides, doubts } = candidateRules(ruleSet, mail, recipient, overriddenRules);
-  const [unknown] = [...sides].flatMap((side) => personOf(side, mail, recipient).unknown ?? []);
-  const isCertain = !unknown && doubts.length === 0 && !hasUnknownFiles(mail, recipient);
-  if (isCertain && !rules.some(({ combines }) => combines)) return planBy(ruleSet.rules);
-  const plans = rules.map((rule) => withCombination(planBy([{ ...rule, matches: () => true }]), rule));
-  if (!endsSurely) plans.push(planBy([]));
+  const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = candidateRules(
+    ruleSet,
+    mail,
+    recipient,
+    overriddenRules,
+  );
+  const [unknown] = [...unknownParties].flatMap(
+    (party) => getUserFacts(party, mail, recipient).unknown ?? [],
+  );
+  const isCertain = !unknown && undecidedSearches.length === 0 && !hasUnknownFiles(mail, recipient);
+  if (isCertain && !rules.some(({ combines }) => combines)) return planWithRules(ruleSet.rules);
+  const plans = rules.map((rule) => withCombination(planWithRules([{ ...rule, matches: () => true }]), rule));
+  if (!hasDefiniteMatch) plans.push(planWithRules([]));
   const [first, ...rest] = plans;
-  if (first && rest.every((other) => effectOf(other) === effectOf(first))) return first;
+  if (first && rest.every((other) => planEffectKey(other) === planEffectKey(first))) return first;
   const candidates = [
     ...new Set(rules.map(({ rule }) => `'${rule.name}'`)),
-    ...(endsSurely ? [] : [reason('step.orNoRule')]),
+    ...(hasDefiniteMatch ? [] : [reason('step.orNoRule')]),
   ];
-  const isSearched = doubts.every(({ key }) => recipient.content?.[key]);
-  const needsOperator = doubts.length > 0 && !(isSearched && overriddenRules.includes(OVERRIDES.unreadable));
+  const isSearched = undecidedSearches.every(({ key }) => recipient.content?.[key]);
+  const needsOperator =
+    undecidedSearches.length > 0 && !(isSearched && overriddenRules.includes(OVERRIDES.unreadable));
   if (!unknown) {
     if (needsOperator) {
-      const doubtful = rules.findIndex(({ searches }) => searches.some(({ key }) => key === doubts[0]?.key));
-      return holdForContent(plans[Math.max(doubtful, 0)]!, candidates, isSearched);
+      const undecidedIndex = rules.findIndex(({ searches }) =>
+        searches.some(({ key }) => key === undecidedSearches[0]?.key),
+      );
+      return holdForContent(plans[Math.max(undecidedIndex, 0)]!, candidates, isSearched);
     }
-    return doubts.length > 0 ? afterRelease(plans, candidates) : strictestForUnknownFiles(plans, candidates);
+    return undecidedSearches.length > 0
+      ? afterRelease(plans, candidates)
+      : strictestForUnknownFiles(plans, candidates);
   }
-  const party = sides.size > 1 ? 'both' : sides.has('sender') ? 'sender' : 'recipient';
+  const party = unknownParties.size > 1 ? 'both' : unknownParties.has('sender') ? 'sender' : 'recipient';
   const cause = reason(`cause.directory.${party}`, { directory: unknown.directory });
   const params = { cause, rules: candidates };
-  const why = formatReason(cause);
-  const inDoubt = { waitMs: unknown.waitMs, why };
-  const strictest = plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, other)));
+  const causeText = formatReason(cause);
+  const inDoubt = { waitMs: unknown.waitMs, why: causeText };
+  const strictest = plans.find((plan) =>
+    plans.every((other) => plan === other || protectsAsWell(plan, other)),
+  );
   if (strictest && !needsOperator && unknown.otherwise === 'strictest')
     return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', params)] };
   return {
     recipient: recipient.address,
     rule: null,
     copies: [],
-    end: { kind: 'hold', reason: `${PERSON_UNKNOWN}: ${why}` },
+    end: { kind: 'hold', reason: `${USER_UNKNOWN}: ${causeText}` },
     inDoubt,
     reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', params)],
   };
@@ -82,15 +96,23 @@ function holdForContent(
   rules: readonly Reason[],
   isSearched: boolean,
 ): RecipientPlan {
-  const why = isSearched ? 'content-unreadable' : 'content-not-searched';
+  const failure = isSearched ? 'content-unreadable' : 'content-not-searched';
   return {
     recipient,
     rule,
     copies: [],
-    end: { kind: 'hold', reason: why, byRule: true, ...(isSearched && { override: OVERRIDES.unreadable }) },
-    // Whoever watches the rule must learn that a message waits for them.
+    end: {
+      kind: 'hold',
+      reason: failure,
+      byRule: true,
+      ...(isSearched && { override: OVERRIDES.unreadable }),
+    },
+    // The rule's alert recipients must learn that a message is waiting for review.
     ...(asks && { asks: { ...asks, makeKeys: [] } }),
-    reasons: [...reasons.slice(0, 2), reason('step.undecided', { cause: reason(`failure.${why}`), rules })],
+    reasons: [
+      ...reasons.slice(0, 2),
+      reason('step.undecided', { cause: reason(`failure.${failure}`), rules }),
+    ],
   };
 }
 
@@ -99,7 +121,7 @@ function afterRelease(plans: readonly RecipientPlan[], rules: readonly Reason[])
   const encrypts = ({ recipient, copies }: RecipientPlan): boolean =>
     copies.some(({ deliverTo, protection }) => deliverTo === recipient && protection.encrypt !== null);
   const plan =
-    strictestOf(plans) ??
+    findStrictest(plans) ??
     plans.find(({ end }) => end.kind === 'hold' || end.kind === 'back-to-sender') ??
     plans.find(encrypts) ??
     plans.at(-1)!;
@@ -107,16 +129,18 @@ function afterRelease(plans: readonly RecipientPlan[], rules: readonly Reason[])
   return { ...plan, reasons: [...plan.reasons, reason('step.strictest', { cause, rules })] };
 }
 
-function strictestOf(plans: readonly RecipientPlan[]): RecipientPlan | undefined {
-  const strictestBy = (demands: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
-    plans.find((one) => plans.every((other) => one === other || protectsAsWell(one, demands(other))));
+function findStrictest(plans: readonly RecipientPlan[]): RecipientPlan | undefined {
+  const strictestBy = (toRequirement: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
+    plans.find((plan) =>
+      plans.every((other) => plan === other || protectsAsWell(plan, toRequirement(other))),
+    );
   return strictestBy((plan) => plan) ?? strictestBy(withoutClearSignatures);
 }
 
 /** `plans` has at least two entries, the first from a rule that may or may not match. */
 function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
   const params = { cause: reason('cause.opaqueAttachments'), rules };
-  const strictest = strictestOf(plans);
+  const strictest = findStrictest(plans);
   if (strictest) return { ...strictest, reasons: [...strictest.reasons, reason('step.strictest', params)] };
   const { recipient, rule, reasons } = plans[0]!;
   const end = { kind: 'hold', reason: CONTENT_UNKNOWN, byRule: true } as const;
@@ -138,5 +162,5 @@ const withoutClearSignatures = (plan: RecipientPlan): RecipientPlan => ({
 });
 
 /** Equal for plans that have the same effect. */
-export const effectOf = ({ copies, end, keysApart, asks }: RecipientPlan): string =>
+export const planEffectKey = ({ copies, end, keysApart, asks }: RecipientPlan): string =>
   serialiseFacts([copies, end, keysApart, asks]);

@@ -5,36 +5,36 @@
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { type Action, type HeaderEdit, headerEditOf, isRedirected, type Pass } from './actions.ts';
-import { forAutomaticMessage, isReleasableBounce, type Stripping } from './automatic-messages.ts';
+import { type Action, type HeaderEdit, isRedirected, type Pass, toHeaderEdits } from './actions.ts';
+import { handleAutomaticMessage, isReleasableBounce, type Stripping } from './automatic-messages.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
-import { commandsIn } from './condition.ts';
+import { referencedCommands } from './condition.ts';
 import type { RuleFinding } from './content-facts.ts';
 import { CLIENT_KEY_MISSING, chooseEncryption, type EncryptionChoice, SMS_FAILURES } from './encryption.ts';
 import {
-  directionOf,
+  getDirection,
   type MailFacts,
   type Method,
-  PERSON_UNKNOWN,
   type RecipientFacts,
   type SignMethod,
   type SmsObstacle,
+  USER_UNKNOWN,
   type VerifiedTlsLevel,
 } from './facts.ts';
-import { type Forwarding, forwardingsOf } from './forward.ts';
+import { type Forwarding, planForwardings } from './forward.ts';
 import { chooseFiles, type FilesChoice } from './large-files.ts';
-import { forMeeting } from './meeting-requests.ts';
-import { OVERRIDES, overrideKindOf } from './overrides.ts';
-import { forProtectedReply } from './protected-reply.ts';
+import { applyMeetingSetting } from './meeting-requests.ts';
+import { getOverrideKind, OVERRIDES } from './overrides.ts';
+import { protectReply } from './protected-reply.ts';
 import { methodName, type Reason, reason } from './reasons.ts';
 import { chooseRoute } from './route.ts';
 import type { Rule } from './rule.ts';
-import { type SideEffects, sideEffectsOf } from './side-effects.ts';
+import { collectSideEffects, type SideEffects } from './side-effects.ts';
 import type { SignInMethod } from './sign-in-methods.ts';
 import { isTypoCommand } from './subject-commands.ts';
 
 /** `if-possible`: send without a timestamp rather than delay the message. */
-export type TimeStampDemand = 'if-possible' | 'required';
+export type TimeStampRequirement = 'if-possible' | 'required';
 
 /** Sign with the keys of the author's domain: always, or with `domain-if-needed` only if the author has none. */
 export type DomainSigningMode = 'domain' | 'domain-if-needed';
@@ -46,7 +46,7 @@ export interface Protection {
   /** A webmail message is not signed itself; this method signs the email that announces it. */
   readonly signsNotification?: SignMethod;
   /** Whether the signature is timestamped. Default: no. */
-  readonly timeStamp?: TimeStampDemand;
+  readonly timeStamp?: TimeStampRequirement;
   /** Default: the author's own keys. */
   readonly signAs?: DomainSigningMode;
   readonly encrypt: Method | null;
@@ -60,7 +60,7 @@ export interface Protection {
   readonly toClient?: true;
   /** For webmail and PDF, how the recipient may sign in, strongest first. Default: with a password. */
   readonly signIn?: readonly SignInMethod[];
-  /** An automatic message is not encrypted, but written anew without what needed the protection. */
+  /** An automatic message is not encrypted, but rebuilt without the sensitive content. */
   readonly stripping?: Stripping;
 }
 
@@ -113,7 +113,7 @@ export interface RecipientPlan {
         readonly waitsFor?: readonly Method[];
         /** Quarantined by the rule's `hold` action. An operator may release the message past that rule. */
         readonly byRule?: true;
-        /** What an operator overrides by releasing the message, instead of the rule. */
+        /** The finding that an operator overrides by releasing the message, instead of the rule. */
         readonly override?: string;
       }
     | { readonly kind: 'back-to-sender'; readonly failure: FailureName; readonly text: string };
@@ -127,7 +127,7 @@ export interface RecipientPlan {
   readonly awaitsLookup?: Reason;
   /** The rules were evaluated as if the subject contained no commands (plan-commands.ts). */
   readonly ignoresCommands?: true;
-  /** What the rules up to this one found. */
+  /** The content findings of the rules up to this one. */
   readonly content?: {
     readonly findings: readonly RuleFinding[];
     /** The outcome or the method would otherwise be different. */
@@ -156,7 +156,7 @@ export function planRecipient(
   const reasons: Reason[] = [];
   let sideEffects: SideEffects | null = null;
   let passes: readonly Pass[] | undefined;
-  const direction = directionOf(mail.zone, recipient.isOurs);
+  const direction = getDirection(mail.zone, recipient.isOurs);
   reasons.push(reason(`step.direction.${direction}`));
   const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
     recipient: recipient.address,
@@ -172,7 +172,7 @@ export function planRecipient(
     return plan(null, [], { kind: 'hold', reason: 'relay from outside' });
   }
   for (const rule of overriddenRules) {
-    const kind = overrideKindOf(rule);
+    const kind = getOverrideKind(rule);
     reasons.push(kind ? reason(`step.releasedDespite.${kind}`) : reason('step.released', { rule }));
   }
   const chosen = chooseRule(ruleSet, mail, recipient, overriddenRules);
@@ -180,35 +180,35 @@ export function planRecipient(
     reasons.push(reason('step.noRule'));
     // The operator wanted the message delivered, but no rule says how. It is neither sent unencrypted nor bounced.
     if (overriddenRules.length > 0) return plan(null, [], { kind: 'hold', reason: 'no other rule matches' });
-    return plan(null, [], bounceOrHold(mail, 'no-rule-matches', ''));
+    return plan(null, [], bounceOrQuarantine(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
   if (chosen.combines) passes = chosen.rule.passes;
   reasons.push(reason('step.rule', { rule: name }));
   if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
-  sideEffects = sideEffectsOf(chosen.rule, mail, recipient, reasons);
+  sideEffects = collectSideEffects(chosen.rule, mail, recipient, reasons);
   const copies: Copy[] = [];
   for (const configured of chosen.rule.passes) {
-    const byRule = forMeeting(
+    const byRule = applyMeetingSetting(
       configured,
       mail,
       ruleSet.book.meetingRequests,
       ruleSet.testsConversation,
       reasons,
     );
-    const pass = forProtectedReply(byRule, mail, recipient, reasons);
+    const pass = protectReply(byRule, mail, recipient, reasons);
     if (!isRedirected(pass)) {
       const isConfidential = chosen.isConfidential !== null || chosen.combines !== undefined;
       const context = { ruleSet, mail, recipient, isConfidential, overriddenRules };
-      const { pass: own, stripping } = forAutomaticMessage(pass, context, reasons);
-      const result = performPass(own, mail, recipient, reasons);
+      const { pass: effectivePass, stripping } = handleAutomaticMessage(pass, context, reasons);
+      const result = performPass(effectivePass, mail, recipient, reasons);
       if ('copy' in result) copies.push(withStripping(result.copy, stripping));
       else if (result.end.kind === 'hold') {
         const isReleasable = result.end.waitsFor !== undefined && isReleasableBounce(pass, mail, recipient);
         return plan(name, [], { ...result.end, ...(isReleasable && { override: OVERRIDES.bounce }) });
       } else return plan(name, copies, withTypoFailure(result.end, chosen.rule, ruleSet, mail));
     }
-    for (const forwarding of forwardingsOf(pass, mail, recipient, others)) {
+    for (const forwarding of planForwardings(pass, mail, recipient, others)) {
       // A rule for many recipients may forward to one of them, who must not get the message twice.
       if (!isRedirected(pass) && addressKey(forwarding.address) === addressKey(recipient.address)) continue;
       const result = performForwarding(forwarding, reasons);
@@ -233,7 +233,7 @@ function withTypoFailure(
   if (end.kind !== 'back-to-sender' || end.failure !== 'no-rule-matches') return end;
   const isTypo = (name: string): boolean =>
     mail.commands.has(name) && isTypoCommand(ruleSet.commands[name] ?? []);
-  return commandsIn(when).some(isTypo) ? { ...end, failure: 'mistyped-command' } : end;
+  return referencedCommands(when).some(isTypo) ? { ...end, failure: 'mistyped-command' } : end;
 }
 
 function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassResult {
@@ -242,15 +242,19 @@ function performForwarding(forwarding: Forwarding, reasons: Reason[]): PassResul
   const result = performPass(pass, mail, recipient, reasons);
   if ('copy' in result) {
     const { decrypt, protection } = result.copy;
-    const mayDecrypt = recipient.isOurs || protection.encrypt !== null;
-    const copy = { ...result.copy, deliverTo: address, protectFor: address, decrypt: decrypt && mayDecrypt };
+    const canDecrypt = recipient.isOurs || protection.encrypt !== null;
+    const copy = { ...result.copy, deliverTo: address, protectFor: address, decrypt: decrypt && canDecrypt };
     return { copy };
   }
   return { end: { kind: 'hold', reason: `cannot be forwarded to ${address} as the rule says` } };
 }
 
 /** A message with neither sender nor author cannot be bounced. It is quarantined so that it is not lost. */
-export function bounceOrHold(mail: MailFacts, failure: FailureName, text: string): RecipientPlan['end'] {
+export function bounceOrQuarantine(
+  mail: MailFacts,
+  failure: FailureName,
+  text: string,
+): RecipientPlan['end'] {
   if (mail.sender === null && mail.author === null)
     return { kind: 'hold', reason: `${failure}, and there is no sender to return it to` };
   return { kind: 'back-to-sender', failure, text };
@@ -269,30 +273,30 @@ function isJournalPass(
     action.do === 'encrypt'
       ? action.methods.join() === 'tls'
       : ['nothing', 'route', 'scan'].includes(action.do);
-  return directionOf(zone, recipient.isOurs) === 'outgoing' && actions.every(isOnlyTransport);
+  return getDirection(zone, recipient.isOurs) === 'outgoing' && actions.every(isOnlyTransport);
 }
 
 function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, reasons: Reason[]): PassResult {
-  const find = <W extends Action['do']>(name: W): Extract<Action, { do: W }> | undefined =>
-    pass.actions.find((a): a is Extract<Action, { do: W }> => a.do === name);
+  const find = <Name extends Action['do']>(name: Name): Extract<Action, { do: Name }> | undefined =>
+    pass.actions.find((action): action is Extract<Action, { do: Name }> => action.do === name);
   const hold = find('hold');
   if (hold) return { end: { kind: 'hold', reason: hold.reason ?? 'held by rule', byRule: true } };
   if (find('delete')) return { end: { kind: 'deleted' } };
   const bounce = find('backToSender');
-  if (bounce) return { end: bounceOrHold(mail, 'no-rule-matches', bounce.text ?? '') };
+  if (bounce) return { end: bounceOrQuarantine(mail, 'no-rule-matches', bounce.text ?? '') };
   const isJournal = isJournalPass(pass, mail, recipient);
   const deliverTo = isJournal ? recipient.address : (pass.deliverTo ?? recipient.address);
-  const headerEdits = pass.actions.flatMap(headerEditOf);
+  const headerEdits = pass.actions.flatMap(toHeaderEdits);
   const route = () => chooseRoute(find('route')?.via, pass.deliverTo, recipient, reasons);
   if (find('nothing')) {
     reasons.push(reason('step.unchanged'));
-    const none = { untouched: true, decrypt: false, verify: null, protection: UNPROTECTED, headerEdits };
-    return { copy: { deliverTo, ...none, ...(isJournal && { isJournal }), ...route() } };
+    const unchanged = { untouched: true, decrypt: false, verify: null, protection: UNPROTECTED, headerEdits };
+    return { copy: { deliverTo, ...unchanged, ...(isJournal && { isJournal }), ...route() } };
   }
   const encryption = chooseEncryption(pass, mail, recipient, reasons);
-  if ('impossible' in encryption) return { end: withoutKey(encryption, mail) };
+  if ('impossible' in encryption) return { end: endWithoutKey(encryption, mail) };
   const files = chooseFiles(find('linkFiles'), encryption.method, mail, recipient, deliverTo, reasons);
-  if ('impossible' in files) return { end: withoutMailbox(files, mail) };
+  if ('impossible' in files) return { end: endWithoutMailbox(files, mail) };
   const sign = trustedSigning(find('sign'), encryption.method, mail, recipient, reasons);
   const signature = chooseSignature(sign, contentEncryption(encryption.method), mail, reasons);
   if ('end' in signature) return signature;
@@ -338,23 +342,25 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
 }
 
 /** The end of a message that only an SMS code would open. */
-function withoutSms(
+function endWithoutSms(
   obstacle: SmsObstacle,
   otherwise: 'back-to-sender' | 'hold',
   waitsFor: readonly Method[],
   mail: MailFacts,
 ): RecipientPlan['end'] {
-  if (obstacle === 'directory-pending') return { kind: 'hold', reason: PERSON_UNKNOWN };
+  if (obstacle === 'directory-pending') return { kind: 'hold', reason: USER_UNKNOWN };
   const failure = SMS_FAILURES[obstacle];
-  return otherwise === 'hold' ? { kind: 'hold', reason: failure, waitsFor } : bounceOrHold(mail, failure, '');
+  return otherwise === 'hold'
+    ? { kind: 'hold', reason: failure, waitsFor }
+    : bounceOrQuarantine(mail, failure, '');
 }
 
-function withoutMailbox(
+function endWithoutMailbox(
   { impossible, obstacle }: Extract<FilesChoice, { impossible: unknown }>,
   mail: MailFacts,
 ): RecipientPlan['end'] {
-  if (obstacle) return withoutSms(obstacle, impossible, ['webmail'], mail);
-  if (impossible === 'back-to-sender') return bounceOrHold(mail, 'message-too-large', '');
+  if (obstacle) return endWithoutSms(obstacle, impossible, ['webmail'], mail);
+  if (impossible === 'back-to-sender') return bounceOrQuarantine(mail, 'message-too-large', '');
   return { kind: 'hold', reason: 'its files are too large, and cannot go by webmail' };
 }
 
@@ -363,16 +369,20 @@ type SignatureChoice = { method: SignMethod | null } & Pick<
   'timeStamp' | 'signAs' | 'signsNotification'
 >;
 
-function withoutKey(
+function endWithoutKey(
   { impossible, waitsFor, toClient, obstacle }: Extract<EncryptionChoice, { impossible: unknown }>,
   mail: MailFacts,
 ): RecipientPlan['end'] {
-  if (obstacle) return withoutSms(obstacle, impossible, waitsFor, mail);
+  if (obstacle) return endWithoutSms(obstacle, impossible, waitsFor, mail);
   const missing = 'recipient-key-missing';
-  const end = bounceOrHold(mail, missing, '');
+  const end = bounceOrQuarantine(mail, missing, '');
   if (impossible === 'back-to-sender' && end.kind !== 'hold') return end;
-  const held = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
-  return { kind: 'hold', reason: toClient ? held.replace(missing, CLIENT_KEY_MISSING) : held, waitsFor };
+  const holdReason = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
+  return {
+    kind: 'hold',
+    reason: toClient ? holdReason.replace(missing, CLIENT_KEY_MISSING) : holdReason,
+    waitsFor,
+  };
 }
 
 const notSigned = (cause: Reason): Reason => reason('step.notSigned', { cause });
@@ -423,15 +433,15 @@ function chooseSignature(
   // Only the connection proves that a message is from inside, and the gateway signs only for its own addresses.
   if (mail.zone !== 'inside' && mail.sender !== null) {
     reasons.push(notSigned(reason('cause.notFromInside')));
-    return { end: bounceOrHold(mail, 'sender-not-ours', '') };
+    return { end: bounceOrQuarantine(mail, 'sender-not-ours', '') };
   }
   // A message that an internal user merely passes on remains its original author's and is not signed.
   if (mail.author === null) {
     reasons.push(notSigned(mail.whyNotOurs));
     return { method: null };
   }
-  const encrypts = encryption === 'pdf' ? null : encryption;
-  const method = encrypts ?? action.method ?? 'smime';
+  const keyMethod = encryption === 'pdf' ? null : encryption;
+  const method = keyMethod ?? action.method ?? 'smime';
   const code = encryption === 'pdf' ? 'step.coverSigned' : 'step.signed';
   reasons.push(reason(code, { method: methodName(method), signer: signerNames(mail.author, action.as) }));
   const chosen = { method, ...(action.as && { signAs: action.as }) };

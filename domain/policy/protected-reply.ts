@@ -9,7 +9,7 @@ import { type Reason, reason } from './reasons.ts';
 const ENDS_MESSAGE: readonly Action['do'][] = ['hold', 'delete', 'backToSender'];
 
 /** Changes a pass only if it could send the reply unencrypted. */
-export function forProtectedReply(
+export function protectReply(
   pass: Pass,
   { isVisitorReply, conversation }: MailFacts,
   recipient: RecipientFacts,
@@ -17,12 +17,16 @@ export function forProtectedReply(
 ): Pass {
   if (!isVisitorReply && conversation !== 'portal') return pass;
   if (recipient.isOurs || pass.deliverTo !== undefined) return pass;
-  const own = pass.actions.find((action) => action.do === 'encrypt');
-  if (own ? own.otherwise !== 'clear' : pass.actions.some((action) => ENDS_MESSAGE.includes(action.do)))
+  const existing = pass.actions.find((action) => action.do === 'encrypt');
+  if (
+    existing
+      ? existing.otherwise !== 'clear'
+      : pass.actions.some((action) => ENDS_MESSAGE.includes(action.do))
+  )
     return pass;
-  const { methods = ['smime', 'openpgp'] as const, headers = 'copied' } = own ?? {};
+  const { methods = ['smime', 'openpgp'] as const, headers = 'copied' } = existing ?? {};
   const encrypt: Action = {
-    ...own,
+    ...existing,
     do: 'encrypt',
     methods: [...methods],
     headers,
@@ -36,7 +40,7 @@ export function forProtectedReply(
     } else encrypt.methods.push(...passwordMethods(recipient));
   }
   reasons.push(reason(isVisitorReply ? 'step.visitorReply' : 'step.portalReply'));
-  const others = pass.actions.filter((action) => action !== own && action.do !== 'nothing');
+  const others = pass.actions.filter((action) => action !== existing && action.do !== 'nothing');
   return { ...pass, actions: [...others, encrypt] };
 }
 

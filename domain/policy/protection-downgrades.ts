@@ -4,64 +4,72 @@
  * but are not trusted to say what does not. Pure.
  */
 import type { Pass } from './actions.ts';
-import { type Condition, commandsIn } from './condition.ts';
+import { type Condition, referencedCommands } from './condition.ts';
 import { partialMatch } from './partial-match.ts';
 import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 import { conjuncts, excludes } from './rule-overlap.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
-const NONE: ReadonlySet<string> = new Set();
+const NO_COMMANDS: ReadonlySet<string> = new Set();
 /** Commands are honoured only in mail from inside. */
 const FROM_INSIDE = ['outgoing', 'internal'] as const;
 
-export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
-  const commands = new Set(rules.flatMap(({ when }) => commandsIn(when)));
+export function findProtectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
+  const commands = new Set(rules.flatMap(({ when }) => referencedCommands(when)));
   const problems = new Map<string, RuleSetProblem>();
   for (const command of commands)
     for (const direction of FROM_INSIDE) {
       const withCommand = { direction, commands: new Set([command]) };
-      const without = { direction, commands: NONE };
+      const withoutCommand = { direction, commands: NO_COMMANDS };
       for (const [index, rule] of rules.entries()) {
-        const protects = isProtective(rule);
+        const isProtecting = isProtective(rule);
         const isTurnedOn =
-          partialMatch(rule.when, without) === 'never' && partialMatch(rule.when, withCommand) !== 'never';
+          partialMatch(rule.when, withoutCommand) === 'never' &&
+          partialMatch(rule.when, withCommand) !== 'never';
         const isTurnedOff =
-          partialMatch(rule.when, withCommand) === 'never' && partialMatch(rule.when, without) !== 'never';
-        if (protects ? !isTurnedOff : !isTurnedOn) continue;
+          partialMatch(rule.when, withCommand) === 'never' &&
+          partialMatch(rule.when, withoutCommand) !== 'never';
+        if (isProtecting ? !isTurnedOff : !isTurnedOn) continue;
         // The rule that would apply instead.
-        const other = nextRule(rules, index, protects ? withCommand : without, !protects, rule);
+        const other = nextRule(
+          rules,
+          index,
+          isProtecting ? withCommand : withoutCommand,
+          !isProtecting,
+          rule,
+        );
         if (!other) continue;
-        const [weak, strong] = protects ? [other, rule] : [rule, other];
-        const why = reason('problem.downgrade', { command, strong: strong.name, weak: weak.name });
-        problems.set(`${index} ${command}`, problemAt(`rules.${index}.when`, why));
+        const [weak, strong] = isProtecting ? [other, rule] : [rule, other];
+        const problem = reason('problem.downgrade', { command, strong: strong.name, weak: weak.name });
+        problems.set(`${index} ${command}`, problemAt(`rules.${index}.when`, problem));
       }
     }
   return [...problems.values()];
 }
 
-/** The first rule after `index` whose protectiveness equals `protects`. The search stops at a rule that always matches. */
+/** The first rule after `index` for which `isProtective` equals `isProtecting`. The search stops at a rule that always matches. */
 function nextRule(
   rules: readonly Rule[],
   index: number,
   known: Parameters<typeof partialMatch>[1],
-  protects: boolean,
+  isProtecting: boolean,
   from: Rule,
 ): Rule | null {
   for (const rule of rules.slice(index + 1)) {
-    const answer = partialMatch(rule.when, known);
-    if (answer === 'never' || excludes(from.when, rule.when)) continue;
-    if (isProtective(rule) === protects) return rule;
-    if (answer === 'always') return null;
+    const match = partialMatch(rule.when, known);
+    if (match === 'never' || excludes(from.when, rule.when)) continue;
+    if (isProtective(rule) === isProtecting) return rule;
+    if (match === 'always') return null;
   }
   return null;
 }
 
 /** Whether the rule never delivers the message to the recipient unencrypted. */
 export const isProtective = ({ passes, when }: Rule): boolean =>
-  passes.every((pass) => pass.deliverTo !== undefined || protects(pass)) || isEncryptedAlready(when);
+  passes.every((pass) => pass.deliverTo !== undefined || isProtectivePass(pass)) || isEncryptedAlready(when);
 
-const protects = ({ actions }: Pass): boolean =>
+const isProtectivePass = ({ actions }: Pass): boolean =>
   actions.some(
     (action) =>
       ['hold', 'delete', 'backToSender'].includes(action.do) ||

@@ -4,7 +4,7 @@
  */
 import type { Condition, SingleCondition } from './condition.ts';
 import type { Rule } from './rule.ts';
-import { deliversToRecipient, ownAction } from './rule-actions.ts';
+import { deliversToRecipient, recipientAction } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
 
 const REQUEST_KINDS = ['command', 'subjectContains', 'header', 'sensitivity', 'label', 'priority'];
@@ -27,12 +27,12 @@ function affirmedConditions(condition: Condition, isNegated = false): SingleCond
   return isNegated ? [] : [condition];
 }
 
-const requestsIn = (condition: Condition): SingleCondition[] =>
+const findRequests = (condition: Condition): SingleCondition[] =>
   affirmedConditions(condition).filter(isRequest);
 
 /** The conditions by which the rule encrypts a message for what it says, rather than for who exchanges it. */
 export function confidentialConditions(rule: Rule): SingleCondition[] {
-  if (!ownAction(rule, 'encrypt')) return [];
+  if (!recipientAction(rule, 'encrypt')) return [];
   return affirmedConditions(rule.when).filter(
     (condition) => isRequest(condition) || 'content' in condition || 'attachment' in condition,
   );
@@ -44,10 +44,10 @@ export function requestConditions(
   { commandsMayUnprotect }: Pick<RuleSet, 'commandsMayUnprotect'>,
 ): SingleCondition[] {
   if (!deliversToRecipient(rule)) return [];
-  const encrypt = ownAction(rule, 'encrypt');
-  if (encrypt && encrypt.otherwise !== 'clear') return requestsIn(rule.when);
+  const encrypt = recipientAction(rule, 'encrypt');
+  if (encrypt && encrypt.otherwise !== 'clear') return findRequests(rule.when);
   // A rule that does not encrypt is usually an exemption, which commands cannot give unless the rule set allows it.
-  return requestsIn(rule.when).filter((condition) =>
+  return findRequests(rule.when).filter((condition) =>
     'command' in condition ? !commandsMayUnprotect : encrypt !== undefined,
   );
 }

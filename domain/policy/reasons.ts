@@ -25,13 +25,15 @@ export const methodName = (method: keyof typeof catalogue.method): Message => re
 
 /** Removes duplicates, comparing by value. */
 export const uniqueReasons = (reasons: readonly Reason[]): Reason[] =>
-  reasons.length < 2 ? [...reasons] : [...new Map(reasons.map((one) => [JSON.stringify(one), one])).values()];
+  reasons.length < 2
+    ? [...reasons]
+    : [...new Map(reasons.map((item) => [JSON.stringify(item), item])).values()];
 
 const format = createFormatter(catalogue);
 
 /** In English. */
-export const formatReason = (one: Reason): string =>
-  typeof one === 'string' ? one : format(one.code as ReasonCode, one.params);
+export const formatReason = (item: Reason): string =>
+  typeof item === 'string' ? item : format(item.code as ReasonCode, item.params);
 
 /** In English. Gateways of earlier versions send no code. */
 export const formatResult = ({ result, resultCode }: { result: string; resultCode?: Reason }): string =>

@@ -7,15 +7,15 @@
  */
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 
-type ByName = (name: string) => unknown;
+type FactLookup = (name: string) => unknown;
 
 /** A replayed rule needs a fact that was not recorded when the message was decided. */
 export class NotRecorded extends Error {
   readonly code = 'not-recorded';
-  readonly asked: string;
-  constructor(asked: string) {
-    super(`'${asked}' was not recorded`);
-    this.asked = asked;
+  readonly factName: string;
+  constructor(factName: string) {
+    super(`'${factName}' was not recorded`);
+    this.factName = factName;
   }
 }
 
@@ -25,15 +25,15 @@ const recordedResults = new WeakMap<object, Map<string, unknown>>();
 export function recordingFacts<Facts extends object>(facts: Facts): Facts {
   const recording = { ...facts } as Record<string, unknown>;
   for (const [name, fact] of Object.entries(facts)) {
-    if (typeof fact === 'function') recording[name] = recordingFunction(fact as ByName);
+    if (typeof fact === 'function') recording[name] = recordingFunction(fact as FactLookup);
   }
   return recording as Facts;
 }
 
-function recordingFunction(lookUp: ByName): ByName {
+function recordingFunction(lookup: FactLookup): FactLookup {
   const results = new Map<string, unknown>();
-  const recording: ByName = (name) => {
-    if (!results.has(name)) results.set(name, lookUp(name));
+  const recording: FactLookup = (name) => {
+    if (!results.has(name)) results.set(name, lookup(name));
     return results.get(name);
   };
   recordedResults.set(recording, results);
@@ -126,7 +126,7 @@ function decode(value: unknown): unknown {
 }
 
 const recordedFunction =
-  (results: ReadonlyMap<string, unknown>): ByName =>
+  (results: ReadonlyMap<string, unknown>): FactLookup =>
   (name) => {
     if (!results.has(name)) throw new NotRecorded(name);
     return results.get(name);

@@ -7,8 +7,8 @@ import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** The distinct addresses in canonical form, as used for looking up facts and for sending. */
-export function addressesIn(written: readonly string[]): string[] {
-  const canonical = written.map((text) => {
+export function canonicalAddresses(addresses: readonly string[]): string[] {
+  const canonical = addresses.map((text) => {
     const parsed = parseMailbox(text);
     return parsed.ok ? parsed.address.text : text;
   });
@@ -26,8 +26,8 @@ export function referencedAddresses(
   const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
     ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
     : candidateRules(ruleSet, mail, recipient, overriddenRules).rules;
-  const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
-  return addressesIn(
+  const actions = rules.flatMap((compiled) => compiled?.rule.passes.flatMap((pass) => pass.actions) ?? []);
+  return canonicalAddresses(
     actions.flatMap((action) =>
       (action.do === 'forward' || action.do === 'alert') && actionNames.includes(action.do) ? action.to : [],
     ),
@@ -36,12 +36,12 @@ export function referencedAddresses(
 
 /** The distinct addresses to which a rule set sends copies, forwarded messages or alerts, as written there. */
 export function copyRecipients(ruleSet: RuleSet): string[] {
-  const found = ruleSet.rules
+  const recipients = ruleSet.rules
     .filter(isEnabled)
     .flatMap(({ passes }) => passes)
     .flatMap(({ deliverTo, actions }) => [
       ...(deliverTo === undefined ? [] : [deliverTo]),
       ...actions.flatMap((action) => (action.do === 'forward' || action.do === 'alert' ? action.to : [])),
     ]);
-  return [...new Set(found)];
+  return [...new Set(recipients)];
 }

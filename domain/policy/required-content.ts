@@ -3,39 +3,42 @@
 import { candidateRules, evaluateRule } from './candidate-rules.ts';
 import type { CompiledRuleSet } from './compile.ts';
 import type { ContentSearch } from './content-condition.ts';
-import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
+import { getDirection, type MailFacts, type RecipientFacts } from './facts.ts';
 import { reachedMonitors } from './monitor-rules.ts';
-import { leavesUnencrypted, withoutCommands } from './plan-commands.ts';
+import { leavesUnencrypted, omitCommands } from './plan-commands.ts';
 import { conversationVariants } from './plan-conversation.ts';
 import { asDelegate } from './plan-delegates.ts';
 import { withKeysAssumed } from './plan-failed-lookup.ts';
 import { planUnderUncertainty } from './plan-uncertain.ts';
 
-type Searches = (
+type SearchFinder = (
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
 ) => ContentSearch[];
 
-const missing = (searches: readonly ContentSearch[], { content }: RecipientFacts): ContentSearch[] =>
+const filterMissing = (searches: readonly ContentSearch[], { content }: RecipientFacts): ContentSearch[] =>
   searches.filter(({ key }) => !content?.[key]);
 
 /** The searches that are still missing, for every variant of the facts that `decide` evaluates. */
-export const requiredSearches: Searches = (ruleSet, mail, recipient, overriddenRules) =>
+export const requiredSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) =>
   conversationVariants(mail).flatMap((variant) =>
     missingSearches(ruleSet, variant, recipient, overriddenRules),
   );
 
-const missingSearches: Searches = (ruleSet, mail, recipient, overriddenRules) => {
-  if (!ruleSet.testsContent || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
+const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) => {
+  if (!ruleSet.testsContent || getDirection(mail.zone, recipient.isOurs) === 'relay') return [];
   const { failedLookups, absent } = recipient;
   const variants = [recipient, ...(failedLookups || absent ? [withKeysAssumed(recipient)] : [])].flatMap(
-    (one) => [one, ...(one.absent?.readers ?? []).map((delegate) => asDelegate(one, delegate))],
+    (variant) => [
+      variant,
+      ...(variant.absent?.readers ?? []).map((delegate) => asDelegate(variant, delegate)),
+    ],
   );
   return variants.flatMap((facts) => {
     const searchesFor = (variant: MailFacts): ContentSearch[] =>
-      missing(candidateRules(ruleSet, variant, facts, overriddenRules).doubts, facts);
+      filterMissing(candidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
     const searches = searchesFor(mail);
     // A command that would remove protection is ignored (plan-commands.ts).
     const mayIgnoreCommands =
@@ -43,7 +46,7 @@ const missingSearches: Searches = (ruleSet, mail, recipient, overriddenRules) =>
       !ruleSet.book.commandsMayUnprotect &&
       (searches.length > 0 ||
         leavesUnencrypted(planUnderUncertainty(ruleSet, mail, facts, overriddenRules), mail, facts));
-    return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(withoutCommands(mail))])] : searches;
+    return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(omitCommands(mail))])] : searches;
   });
 };
 
@@ -54,8 +57,8 @@ export const monitorSearches = (
   recipient: RecipientFacts,
   decidedBy: string | null,
 ): ContentSearch[] =>
-  directionOf(mail.zone, recipient.isOurs) === 'relay'
+  getDirection(mail.zone, recipient.isOurs) === 'relay'
     ? []
     : reachedMonitors(ruleSet, decidedBy).flatMap((monitor) =>
-        missing(evaluateRule(ruleSet, monitor, mail, recipient).doubts, recipient),
+        filterMissing(evaluateRule(ruleSet, monitor, mail, recipient).undecidedSearches, recipient),
       );

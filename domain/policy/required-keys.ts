@@ -3,7 +3,7 @@
  * encrypt with it. Only then is a key lookup worthwhile. Pure.
  */
 import type { CompiledRuleSet } from './compile.ts';
-import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
+import { getDirection, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
 import { planWithConversation } from './plan-conversation.ts';
 
 /** Empty if the recipient has a personal or assigned key, unless the rule does not allow its kind and discovery applies. */
@@ -16,7 +16,7 @@ export function requiredKeys(
   const { possible } = recipient;
   if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
   const hasKey = (possible.smime || possible.openpgp) && !recipient.hasOnlyDomainKey;
-  if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing') return [];
+  if (getDirection(mail.zone, recipient.isOurs) !== 'outgoing') return [];
   if (hasKey && !recipient.mayUseDomainKey) return [];
   const required = new Set<SignMethod>();
   const recording: RecipientFacts['possible'] = {

@@ -5,7 +5,11 @@ import { type Reason, reason } from './reasons.ts';
 import { isEnabled, type Rule } from './rule.ts';
 
 /** The routes that the enabled rules name. */
-export const routesIn = ({ rules }: { readonly rules: readonly Rule[] }): { rule: string; via: string }[] =>
+export const referencedRoutes = ({
+  rules,
+}: {
+  readonly rules: readonly Rule[];
+}): { rule: string; via: string }[] =>
   rules
     .filter(isEnabled)
     .flatMap(({ name, passes }) =>

@@ -16,13 +16,13 @@ export const endsMessage = ({ actions }: Pass): boolean =>
   actions.some((action) => TERMINAL_ACTIONS.includes(action.do));
 
 /** Whether the pass makes a copy for the envelope recipient. */
-export const isOwnPass = (pass: Pass): boolean =>
+export const isRecipientPass = (pass: Pass): boolean =>
   pass.deliverTo === undefined && !isRedirected(pass) && !endsMessage(pass);
 
-export const deliversToRecipient = ({ passes }: Rule): boolean => passes.some(isOwnPass);
+export const deliversToRecipient = ({ passes }: Rule): boolean => passes.some(isRecipientPass);
 
 /** The action that applies to the envelope recipient's copy. */
-export const ownAction = <Name extends Action['do']>(
+export const recipientAction = <Name extends Action['do']>(
   { passes }: Rule,
   name: Name,
-): ActionNamed<Name> | undefined => actionsNamed(passes.filter(isOwnPass), name)[0];
+): ActionNamed<Name> | undefined => actionsNamed(passes.filter(isRecipientPass), name)[0];

@@ -27,15 +27,15 @@ interface Filtered<Rule> {
 }
 
 /** Nearly every rule tests the direction, so internal and external recipients are filtered separately. */
-type BySide<Rule> = readonly [theirs: Filtered<Rule>, ours: Filtered<Rule>];
+type BySide<Rule> = readonly [external: Filtered<Rule>, internal: Filtered<Rule>];
 
 const FEW_RULES = 8; // Up to this many, evaluating the rules again is cheaper than caching.
 
 /** Create one filter per kind of evaluation. It caches results for as long as a message's facts are in use. */
-export function ruleFilter<Rule>(): RuleFilter<Rule> {
+export function createRuleFilter<Rule>(): RuleFilter<Rule> {
   const cache = new WeakMap<MailFacts, Map<readonly Rule[], BySide<Rule>>>();
 
-  function filteredFor(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Filtered<Rule> {
+  function getFiltered(rules: readonly Rule[], mail: MailFacts, isOurs: boolean): Filtered<Rule> {
     const byRuleSet = cache.get(mail) ?? new Map<readonly Rule[], BySide<Rule>>();
     const sides: BySide<Rule> = byRuleSet.get(rules) ?? [
       { evaluated: 0, remaining: [] },
@@ -47,7 +47,7 @@ export function ruleFilter<Rule>(): RuleFilter<Rule> {
 
   return (rules, mail, recipient, evaluate) => {
     if (rules.length <= FEW_RULES) return rules.find((rule) => evaluate(rule, recipient) === 'end') ?? null;
-    const filtered = filteredFor(rules, mail, recipient.isOurs);
+    const filtered = getFiltered(rules, mail, recipient.isOurs);
     for (const rule of filtered.remaining) if (evaluate(rule, recipient) === 'end') return rule;
     let reads = 0;
     const counting = new Proxy(recipient, {
@@ -58,10 +58,10 @@ export function ruleFilter<Rule>(): RuleFilter<Rule> {
     });
     while (filtered.evaluated < rules.length) {
       const rule = rules[filtered.evaluated] as Rule;
-      const before = reads;
+      const readsBefore = reads;
       const step = evaluate(rule, counting);
       filtered.evaluated += 1;
-      if (step !== 'never' || reads > before) filtered.remaining.push(rule);
+      if (step !== 'never' || reads > readsBefore) filtered.remaining.push(rule);
       if (step === 'end') return rule;
     }
     return null;

@@ -8,18 +8,19 @@
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRedirected } from './actions.ts';
 import type { Condition } from './condition.ts';
-import { expandPatterns, namedLists } from './named-lists.ts';
-import { decides, type Rule } from './rule.ts';
+import { compileNamedLists, expandPatterns } from './named-lists.ts';
+import { isEnforced, type Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** Returns address patterns for `compilePatterns`. */
 export function ruleOnlyRecipients(ruleSet: RuleSet): string[] {
-  const lists = namedLists(ruleSet.lists);
+  const lists = compileNamedLists(ruleSet.lists);
   const patterns = ruleSet.rules
-    .filter((rule) => decides(rule) && bypassesRecipient(rule))
+    .filter((rule) => isEnforced(rule) && bypassesRecipient(rule))
     .flatMap(({ when }) => {
-      const found = recipientsOf(when);
-      return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : expandPatterns(found, lists);
+      const found = matchedRecipients(when);
+      if (found === 'all') return ['*'];
+      return found === 'unspecified' ? [] : expandPatterns(found, lists);
     });
   return [...new Set(patterns)].sort();
 }
@@ -34,27 +35,27 @@ function bypassesRecipient({ passes }: Rule): boolean {
     (pass) =>
       pass.deliverTo !== undefined ||
       isRedirected(pass) ||
-      pass.actions.some((a) => ['hold', 'delete', 'backToSender'].includes(a.do)),
+      pass.actions.some((action) => ['hold', 'delete', 'backToSender'].includes(action.do)),
   );
 }
 
-/** `unsaid`: the condition tests something other than recipients. */
-type Recipients = readonly string[] | 'everybody' | 'unsaid';
+/** `unspecified`: the condition tests something other than recipients. */
+type Recipients = readonly string[] | 'all' | 'unspecified';
 
-function recipientsOf(condition: Condition): Recipients {
+function matchedRecipients(condition: Condition): Recipients {
   if ('recipient' in condition) return [condition.recipient].flat();
-  if ('always' in condition) return 'everybody';
-  if ('direction' in condition) return condition.direction === 'incoming' ? 'everybody' : [];
+  if ('always' in condition) return 'all';
+  if ('direction' in condition) return condition.direction === 'incoming' ? 'all' : [];
   if ('all' in condition) {
-    const parts = condition.all.map(recipientsOf);
+    const parts = condition.all.map(matchedRecipients);
     const named = parts.find((part) => Array.isArray(part));
-    return named ?? (parts.includes('unsaid') ? 'unsaid' : 'everybody');
+    return named ?? (parts.includes('unspecified') ? 'unspecified' : 'all');
   }
   if ('any' in condition) {
-    const parts = condition.any.map(recipientsOf);
-    if (parts.includes('everybody')) return 'everybody';
+    const parts = condition.any.map(matchedRecipients);
+    if (parts.includes('all')) return 'all';
     const named = parts.flatMap((part) => (typeof part === 'string' ? [] : part));
-    return named.length > 0 ? named : 'unsaid';
+    return named.length > 0 ? named : 'unspecified';
   }
-  return 'unsaid';
+  return 'unspecified';
 }

@@ -1,5 +1,5 @@
 /** Compares the conditions of two rules without a message. Pure. */
-import { type Condition, type SingleCondition, singleConditionsIn } from './condition.ts';
+import { type Condition, flattenConditions, type SingleCondition } from './condition.ts';
 
 /** The conditions that must all hold. */
 export const conjuncts = (condition: Condition): Condition[] =>
@@ -20,7 +20,7 @@ const isGeneralKind = (condition: SingleCondition): boolean =>
 
 /** Whether the condition describes mail at large, as `isBounce: false` does, not particular senders, recipients or content. */
 function isGeneral(condition: Condition): boolean {
-  if (singleConditionsIn(condition).every(isGeneralKind)) return true;
+  if (flattenConditions(condition).every(isGeneralKind)) return true;
   return 'not' in condition
     ? Object.values(condition.not)[0] === true
     : Object.values(condition)[0] === false;

@@ -1,4 +1,4 @@
-/** Writes a rule set from what an administrator knows: when to encrypt, how, and what happens to the rest. Pure. */
+/** Builds a rule set from an administrator's choices: when and how to encrypt, and how to treat other mail. Pure. */
 
 import { z } from 'zod';
 import type { Action } from './actions.ts';
@@ -56,7 +56,7 @@ export type RuleChoices = z.infer<typeof ruleChoicesSchema>;
 
 type Encrypt = ActionNamed<'encrypt'>;
 
-/** What the list of senders and its rule are called. */
+/** The names of the sender list and of its rule. */
 interface SenderNames {
   readonly list: string;
   readonly rule: string;

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type NamedDays, namedDayProblems, namedDaysSchema } from './date-lists.ts';
 import { effectiveCommands } from './key-commands.ts';
-import { listProblems, listsSchema, type NamedLists, namedLists } from './named-lists.ts';
+import { compileNamedLists, listProblems, listsSchema, type NamedLists } from './named-lists.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
 const COMMAND_WORDS_MAX = 50; // Enough for one per European language.
@@ -25,7 +25,7 @@ export const definitionSchemas = {
   days: namedDaysSchema.optional(),
 };
 
-type WrittenDefinitions = z.infer<z.ZodObject<typeof definitionSchemas>>;
+type RawDefinitions = z.infer<z.ZodObject<typeof definitionSchemas>>;
 
 export interface Definitions {
   /** The words that trigger each command, normalised by `commandWord`. */
@@ -34,13 +34,13 @@ export interface Definitions {
   readonly days: NamedDays;
 }
 
-export const definitionsOf = ({ commands, lists, days = {} }: WrittenDefinitions): Definitions => ({
+export const compileDefinitions = ({ commands, lists, days = {} }: RawDefinitions): Definitions => ({
   commands: effectiveCommands(commands),
-  lists: namedLists(lists),
+  lists: compileNamedLists(lists),
   days,
 });
 
-export const definitionProblems = ({ lists = {}, days = {} }: WrittenDefinitions): RuleSetProblem[] => [
+export const definitionProblems = ({ lists = {}, days = {} }: RawDefinitions): RuleSetProblem[] => [
   ...listProblems(lists),
   ...namedDayProblems(days),
 ];

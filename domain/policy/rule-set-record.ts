@@ -8,10 +8,10 @@
  * publish an invalid one.
  */
 
-import { commandWord } from '#domain/formats/mime/subject.ts';
+import { normalizeCommand } from '#domain/formats/mime/subject.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
-import { type Action, signInOfAction } from './actions.ts';
-import { CONDITION_KINDS, schemaOfCondition } from './condition.ts';
+import { type Action, getSignInMethods } from './actions.ts';
+import { CONDITION_KINDS, conditionSchemaVersion } from './condition.ts';
 import type { Rule } from './rule.ts';
 import { parseRuleSet, type RuleSet } from './rule-set.ts';
 import { SMS_WORD, typoTarget } from './subject-commands.ts';
@@ -23,8 +23,8 @@ export const ruleSetStream = (organisation: string | null): string =>
   organisation === null ? RULE_SET_STREAM : `${RULE_SET_STREAM}/${organisation}`;
 
 /**
- * The schema version that added all keys except `OLD_KEYS`, commands with several words, `NEW_ACTIONS` and several
- * action options.
+ * The schema version that added all keys except `SCHEMA_1_KEYS`, commands with several words, `SCHEMA_2_ACTIONS`
+ * and several action options.
  */
 const WITH_EXTENSIONS = 2;
 /** The schema version that added webmail. */
@@ -42,7 +42,7 @@ const WITH_SIGN_IN = 6;
 const WITH_CONTENT_POLICY = 7;
 /** The schema version that added `stripAutomaticMessages` and `onlyIfTrusted`. */
 const WITH_AUTOMATIC_MESSAGES = 8;
-const NEW_ACTIONS: ReadonlySet<string> = new Set([
+const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
   'forward',
   'makeKeys',
@@ -85,9 +85,9 @@ export interface RuleSetRecord {
 }
 
 /** The rule set keys of schema version 1. */
-const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
+const SCHEMA_1_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
-export const schemaOfRuleSet = (ruleSet: RuleSet): number =>
+export const ruleSetSchemaVersion = (ruleSet: RuleSet): number =>
   Math.max(
     ruleSet.rules.some(({ disabled }) => disabled !== undefined) ? WITH_DISABLED_RULES : 1,
     ruleSet.contentNotices !== undefined || ruleSet.rules.some(({ monitor }) => monitor !== undefined)
@@ -96,20 +96,20 @@ export const schemaOfRuleSet = (ruleSet: RuleSet): number =>
     (ruleSet.conversationExceptions ?? ruleSet.conversationOverride)
       ? CONDITION_KINDS.protectedConversation.since
       : 1,
-    schemaOfVocabulary(ruleSet),
+    vocabularySchemaVersion(ruleSet),
   );
 
 /** The lowest schema version that has all the commands, conditions and actions that the rule set uses. */
-export function schemaOfVocabulary(ruleSet: RuleSet): number {
-  const words = Object.values(ruleSet.commands).flat().map(commandWord);
+export function vocabularySchemaVersion(ruleSet: RuleSet): number {
+  const words = Object.values(ruleSet.commands).flat().map(normalizeCommand);
   const hasForms = words.some((word) => /^(?:\[.+\]|#.+)$/.test(word) || typoTarget(word) !== null);
-  const isOld =
-    Object.entries(ruleSet).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
+  const isSchema1 =
+    Object.entries(ruleSet).every(([key, value]) => value === undefined || SCHEMA_1_KEYS.has(key)) &&
     !Object.values(ruleSet.commands).some(Array.isArray);
   return ruleSet.rules.reduce(
-    (schema, rule) => Math.max(schema, schemaOfRule(rule)),
+    (schema, rule) => Math.max(schema, ruleSchemaVersion(rule)),
     Math.max(
-      isOld ? 1 : WITH_EXTENSIONS,
+      isSchema1 ? 1 : WITH_EXTENSIONS,
       hasForms ? WITH_COMMAND_FORMS : 1,
       words.includes(SMS_WORD) ? WITH_SIGN_IN : 1,
       ruleSet.stripAutomaticMessages === undefined ? 1 : WITH_AUTOMATIC_MESSAGES,
@@ -117,11 +117,11 @@ export function schemaOfVocabulary(ruleSet: RuleSet): number {
   );
 }
 
-function schemaOfRule({ when, passes }: Rule): number {
+function ruleSchemaVersion({ when, passes }: Rule): number {
   const actions = passes.flatMap((pass) => pass.actions);
-  const isNew = actions.some(
+  const usesExtensions = actions.some(
     (action) =>
-      NEW_ACTIONS.has(action.do) ||
+      SCHEMA_2_ACTIONS.has(action.do) ||
       (action.do === 'encrypt' && action.to !== undefined) ||
       (action.do === 'verify' && (action.tagSubject === 'problems' || action.inBody !== undefined)) ||
       (action.do === 'sign' && (action.timeStamp !== undefined || action.as !== undefined)),
@@ -129,11 +129,11 @@ function schemaOfRule({ when, passes }: Rule): number {
   const hasWebmail = actions.some(
     (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
   );
-  const hasSignIn = actions.some((action) => signInOfAction(action) || 'expiresAfterDays' in action);
+  const hasSignIn = actions.some((action) => getSignInMethods(action) || 'expiresAfterDays' in action);
   return Math.max(
-    schemaOfCondition(when),
+    conditionSchemaVersion(when),
     actions.some((action) => action.do === 'scan') ? WITH_CONTENT_POLICY : 1,
-    isNew ? WITH_EXTENSIONS : 1,
+    usesExtensions ? WITH_EXTENSIONS : 1,
     actions.some((action) => action.do === 'route') ? WITH_CONTENT_POLICY : 1,
     hasWebmail ? WITH_WEBMAIL : 1,
     actions.some((action) => action.do === 'encrypt' && action.methods.includes('tls'))
@@ -153,7 +153,7 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     RuleBookPublished: RULE_SET_SCHEMA,
   },
   // A rule set that uses no new features can be published during a rolling upgrade.
-  schemaOf: (event) => ('book' in event ? schemaOfRuleSet(event.book) : 1),
+  schemaOf: (event) => ('book' in event ? ruleSetSchemaVersion(event.book) : 1),
 
   decide(command, record) {
     const { draft } = record;

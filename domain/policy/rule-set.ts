@@ -11,22 +11,22 @@ import { passOrderProblems, passProblems } from './actions.ts';
 import { conditionProblems, conditionWarnings } from './condition.ts';
 import { text } from './condition-kind.ts';
 import type { DirectoryNames } from './facts.ts';
-import { forwardLoops } from './forward-loops.ts';
+import { findForwardLoops } from './forward-loops.ts';
 import { commandWarnings } from './key-commands.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
 import { operandProblems } from './named-lists.ts';
-import { protectionDowngrades } from './protection-downgrades.ts';
+import { findProtectionDowngrades } from './protection-downgrades.ts';
 import { type Reason, reason } from './reasons.ts';
-import { decides, isEnabled, type Rule, ruleSchema } from './rule.ts';
+import { isEnabled, isEnforced, type Rule, ruleSchema } from './rule.ts';
 import {
+  compileDefinitions,
   type Definitions,
   definitionProblems,
   definitionSchemas,
-  definitionsOf,
 } from './rule-set-definitions.ts';
 import { scanWarnings } from './scan-coverage.ts';
 import { problemAt, type RuleSetProblem, schemaProblems } from './schema-problems.ts';
-import { shadowedRules } from './shadowed-rules.ts';
+import { findShadowedRules } from './shadowed-rules.ts';
 
 const RULE_SET_BYTES_MAX = 900_000; // An event is limited to 1 MiB.
 const RULES_MAX = 5000; // 1,000 rules take a millisecond to evaluate; the rest is headroom.
@@ -35,7 +35,7 @@ const RULES_MAX = 5000; // 1,000 rules take a millisecond to evaluate; the rest 
 export const WEAK_CIPHERS = ['3des', 'rc2', 'rc4', 'des'] as const;
 export type WeakCipher = (typeof WEAK_CIPHERS)[number];
 
-/** By default, it is unpacked unless that would break a signature that has yet to be verified. */
+/** By default, `winmail.dat` is unpacked unless that would break a signature that has yet to be verified. */
 const UNPACK_WINMAIL = ['always', 'never'] as const;
 export type UnpackWinmail = (typeof UNPACK_WINMAIL)[number];
 
@@ -53,10 +53,10 @@ export const ruleSetSchema = z.strictObject({
   autocrypt: z.boolean().optional(),
   /** Removes attached key files from a message once they have been imported. Default: false. */
   detachKeys: z.boolean().optional(),
-  /** How much of a rule's protection applies to meeting requests, which few calendars accept encrypted. Default: all of it. */
+  /** How much of a rule's protection applies to meeting requests, which few calendars accept encrypted. Default: all. */
   meetingRequests: z.enum(MEETING_FORMS).optional(),
   /**
-   * Sends bounces, read receipts and out-of-office replies without what they quote, where a rule would encrypt them.
+   * Sends bounces, read receipts and out-of-office replies without the quoted message, where a rule would encrypt them.
    * Default: false.
    */
   stripAutomaticMessages: z.boolean().optional(),
@@ -77,12 +77,12 @@ export type RuleSet = z.infer<typeof ruleSetSchema>;
  * Parses a rule set and checks what the schema cannot: names, patterns and mutually exclusive actions.
  *
  * `doubts` are warnings about probable mistakes, such as a condition that can never match, or that matches no one in
- * the user directory (`people`; null skips that check). They do not make the rule set invalid, because older versions
+ * the user directory (`directoryNames`; null skips that check). They do not make the rule set invalid, because older versions
  * accepted it.
  */
 export function parseRuleSet(
   input: unknown,
-  people: DirectoryNames | null = null,
+  directoryNames: DirectoryNames | null = null,
 ): { book: RuleSet; doubts: RuleSetProblem[] } | { problems: RuleSetProblem[] } {
   const parsed = ruleSetSchema.safeParse(input);
   if (!parsed.success) {
@@ -91,7 +91,7 @@ export function parseRuleSet(
   const firstIndexByName = new Map<string, number>();
   for (const [i, { name }] of parsed.data.rules.entries())
     if (!firstIndexByName.has(name)) firstIndexByName.set(name, i);
-  const definitions = definitionsOf(parsed.data);
+  const definitions = compileDefinitions(parsed.data);
   const problems = [
     ...definitionProblems(parsed.data),
     ...conversationProblems(parsed.data, definitions),
@@ -102,23 +102,23 @@ export function parseRuleSet(
   problems.push(...sizeProblems(parsed.data));
   if (problems.length === 0)
     problems.push(
-      ...checkRules(parsed.data.rules, decides, (rules) => forwardLoops(rules, definitions.lists)),
+      ...checkRules(parsed.data.rules, isEnforced, (rules) => findForwardLoops(rules, definitions.lists)),
     );
   if (problems.length > 0) return { problems };
   const warnings = checkRules(parsed.data.rules, isEnabled, (rules) => [
     ...rules.flatMap(({ when }, i) =>
-      conditionWarnings(when, definitions, people).map((problem) => ({
+      conditionWarnings(when, definitions, directoryNames).map((problem) => ({
         ...problem,
         path: `rules.${i}.when${problem.path}`,
       })),
     ),
-    ...shadowedRules(rules),
+    ...findShadowedRules(rules),
     ...scanWarnings(rules),
   ]);
   warnings.push(
-    ...checkRules(parsed.data.rules, decides, (rules) => [
+    ...checkRules(parsed.data.rules, isEnforced, (rules) => [
       ...unencryptedMeetingWarnings(rules, parsed.data.meetingRequests),
-      ...(parsed.data.commandsMayUnprotect ? [] : protectionDowngrades(rules)),
+      ...(parsed.data.commandsMayUnprotect ? [] : findProtectionDowngrades(rules)),
     ]),
   );
   return { book: parsed.data, doubts: [...commandWarnings(parsed.data.commands), ...warnings] };
@@ -163,14 +163,14 @@ function ruleProblems(
   isDuplicateName: boolean,
 ): RuleSetProblem[] {
   const problems: RuleSetProblem[] = [];
-  const report = (path: string, why: Reason): void =>
-    void problems.push(problemAt(`rules.${index}.${path}`, why));
+  const report = (path: string, problem: Reason): void =>
+    void problems.push(problemAt(`rules.${index}.${path}`, problem));
   if (isDuplicateName) report('name', reason('problem.nameTwice', { name: rule.name }));
   for (const { path, message, messageCode } of conditionProblems(rule.when, definitions))
     report(`when${path}`, messageCode ?? message);
-  rule.passes.forEach((pass, p) => {
-    for (const message of passProblems(pass)) report(`passes.${p}.actions`, message);
+  rule.passes.forEach((pass, passIndex) => {
+    for (const message of passProblems(pass)) report(`passes.${passIndex}.actions`, message);
   });
-  for (const [p, message] of passOrderProblems(rule.passes)) report(`passes.${p}`, message);
+  for (const [passIndex, message] of passOrderProblems(rule.passes)) report(`passes.${passIndex}`, message);
   return problems;
 }

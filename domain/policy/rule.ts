@@ -18,4 +18,4 @@ export type Rule = z.infer<typeof ruleSchema>;
 export const isEnabled = ({ disabled }: Rule): boolean => disabled !== true;
 
 /** Whether the rule can apply to a message. */
-export const decides = (rule: Rule): boolean => isEnabled(rule) && rule.monitor !== true;
+export const isEnforced = (rule: Rule): boolean => isEnabled(rule) && rule.monitor !== true;

@@ -3,8 +3,8 @@
 import { DIRECTIONS } from './coverage.ts';
 import { partialMatch } from './partial-match.ts';
 import { reason } from './reasons.ts';
-import { decides, type Rule } from './rule.ts';
-import { type ScanPolicy, scanPolicyOf } from './scan.ts';
+import { isEnforced, type Rule } from './rule.ts';
+import { findScanPolicy, type ScanPolicy } from './scan.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 type Direction = (typeof DIRECTIONS)[number];
@@ -12,26 +12,26 @@ type Direction = (typeof DIRECTIONS)[number];
 const mayMatch = ({ when }: Rule, direction: Direction): boolean =>
   partialMatch(when, { direction }) !== 'never';
 
-const scans = (rule: Rule): boolean => decides(rule) && scanPolicyOf(rule.passes) !== null;
+const hasScanAction = (rule: Rule): boolean => isEnforced(rule) && findScanPolicy(rule.passes) !== null;
 
-const delivers = ({ passes }: Rule): boolean =>
+const deliversMessage = ({ passes }: Rule): boolean =>
   passes.some(
     ({ actions }) => !actions.some((action) => ['hold', 'delete', 'backToSender'].includes(action.do)),
   );
 
-export const usesScan = (rules: readonly Rule[]): boolean => rules.some(scans);
+export const usesScan = (rules: readonly Rule[]): boolean => rules.some(hasScanAction);
 
 /**
  * For an external user's own copy of a portal reply, to which no rule applies. An infected copy is dropped, because the reply
- * itself gets what its rule says.
+ * itself is handled by its rule.
  */
 export const portalCopyScan = (rules: readonly Rule[]): ScanPolicy | null =>
-  rules.some((rule) => scans(rule) && mayMatch(rule, 'incoming'))
+  rules.some((rule) => hasScanAction(rule) && mayMatch(rule, 'incoming'))
     ? { infected: 'delete', unscannable: 'deliver' }
     : null;
 
 export function scanWarnings(rules: readonly Rule[]): RuleSetProblem[] {
-  const scanning = rules.filter(scans);
+  const scanning = rules.filter(hasScanAction);
   if (scanning.length === 0) return [];
   const scanned = DIRECTIONS.flatMap((direction) => {
     const first = scanning.find((rule) => mayMatch(rule, direction));
@@ -39,13 +39,13 @@ export function scanWarnings(rules: readonly Rule[]): RuleSetProblem[] {
   });
   return rules.flatMap((rule, index) => {
     const path = `rules.${index}.passes`;
-    const policy = scanPolicyOf(rule.passes);
+    const policy = findScanPolicy(rule.passes);
     if (policy) {
       const bounces = [policy.infected, policy.unscannable].includes('back-to-sender');
       return bounces && mayMatch(rule, 'incoming') ? [problemAt(path, reason('scan.backscatter'))] : [];
     }
     const other =
-      decides(rule) && delivers(rule) && scanned.find(({ direction }) => mayMatch(rule, direction));
+      isEnforced(rule) && deliversMessage(rule) && scanned.find(({ direction }) => mayMatch(rule, direction));
     return other ? [problemAt(path, reason('scan.missing', { rule: other.name }))] : [];
   });
 }

@@ -1,4 +1,4 @@
-/** What the virus scanners found, as a fact of a decision. */
+/** The virus scanners' findings, as input to a policy decision. */
 
 export type UnscannableCause = 'encrypted' | 'too-large' | 'unsupported' | 'skipped';
 
@@ -10,7 +10,7 @@ export interface ScanResult {
   readonly virus?: string;
   /** Why some or all of the content was not checked. */
   readonly unscannable?: UnscannableCause;
-  /** Nothing was found, but these scanners say the same of files that they cannot read. */
+  /** Nothing was found, but these scanners also report unreadable files as clean. */
   readonly isUnsure?: true;
   readonly isSpam?: true;
 }

@@ -12,10 +12,10 @@ export interface RuleSetProblem {
   readonly messageCode?: Message;
 }
 
-export const problemAt = (path: string, why: Reason): RuleSetProblem => ({
+export const problemAt = (path: string, cause: Reason): RuleSetProblem => ({
   path,
-  message: formatReason(why),
-  ...(typeof why !== 'string' && { messageCode: why }),
+  message: formatReason(cause),
+  ...(typeof cause !== 'string' && { messageCode: cause }),
 });
 
 export const EMAIL_EXPECTED = formatReason(reason('problem.emailExpected'));
@@ -30,7 +30,7 @@ export function schemaProblems(
 ): RuleSetProblem[] {
   const path = [...parentPath, ...issue.path];
   const value = valueAt(input, path);
-  const problem = (why: Reason): RuleSetProblem[] => [problemAt(path.join('.'), why)];
+  const problem = (cause: Reason): RuleSetProblem[] => [problemAt(path.join('.'), cause)];
   const last = path.at(-1);
   if (last === 'otherwise' && (value === undefined || value === null))
     return problem(reason('problem.otherwiseMissing'));

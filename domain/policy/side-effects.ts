@@ -2,9 +2,9 @@
 
 import type { MailFacts, RecipientFacts, SignMethod } from './facts.ts';
 import { type Reason, reason } from './reasons.ts';
-import { addressesIn } from './referenced-addresses.ts';
+import { canonicalAddresses } from './referenced-addresses.ts';
 import type { Rule } from './rule.ts';
-import { type ScanPolicy, scanPolicyOf } from './scan.ts';
+import { findScanPolicy, type ScanPolicy } from './scan.ts';
 
 export interface SideEffects {
   /** The sender is notified of the outcome. */
@@ -19,7 +19,7 @@ export interface SideEffects {
 }
 
 /** Returns null if the rule has no side effects. */
-export function sideEffectsOf(
+export function collectSideEffects(
   { passes }: Rule,
   mail: MailFacts,
   recipient: RecipientFacts,
@@ -27,7 +27,7 @@ export function sideEffectsOf(
 ): SideEffects | null {
   const actions = passes.flatMap((pass) => pass.actions);
   const acknowledge = actions.some((action) => action.do === 'acknowledge');
-  const alertTo = addressesIn(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
+  const alertTo = canonicalAddresses(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
   const makeKeys = actions.flatMap((action) => {
     if (action.do !== 'makeKeys') return [];
     const address = action.for === 'sender' ? mail.author : recipient.isOurs ? recipient.address : null;
@@ -36,13 +36,13 @@ export function sideEffectsOf(
     else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));
     return address === null ? [] : [{ address, kinds: action.kinds }];
   });
-  const encrypts = actions.filter((action) => action.do === 'encrypt');
+  const encryptActions = actions.filter((action) => action.do === 'encrypt');
   const hidesSubject =
-    encrypts.some(({ headers }) => headers === 'hidden') ||
-    (encrypts.length > 0 && recipient.form?.headers === 'hidden');
+    encryptActions.some(({ headers }) => headers === 'hidden') ||
+    (encryptActions.length > 0 && recipient.form?.headers === 'hidden');
   if (acknowledge) reasons.push(reason('step.acknowledged'));
   if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
-  const scan = scanPolicyOf(passes);
+  const scan = findScanPolicy(passes);
   if (!scan && !acknowledge && !hidesSubject && alertTo.length + makeKeys.length === 0) return null;
   return { acknowledge, alertTo, makeKeys, hidesSubject, ...(scan && { scan }) };
 }

@@ -18,13 +18,13 @@ export function chooseSignIn(
 ): SignInChoice {
   if (!allowed) return {};
   const signIn = SIGN_IN_METHODS.filter(
-    (one) => allowed.includes(one) && (one !== 'sms' || sms === 'possible'),
+    (method) => allowed.includes(method) && (method !== 'sms' || sms === 'possible'),
   );
   if (sms !== 'possible' && allowed.includes('sms')) {
     if (signIn.length === 0) return { obstacle: sms };
     reasons.push(reason('step.noSms', { cause: smsCause(sms) }));
   }
-  reasons.push(reason('step.signIn', { methods: signIn.map((one) => reason(`signIn.${one}`)) }));
+  reasons.push(reason('step.signIn', { methods: signIn.map((method) => reason(`signIn.${method}`)) }));
   return signIn.join() === DEFAULT_SIGN_IN.join() ? {} : { signIn };
 }
 

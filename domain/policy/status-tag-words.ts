@@ -1,8 +1,8 @@
 /**
- * Tells the gateway's own subject tags, which replies carry, from the same words typed by a sender. Someone who types
+ * Distinguishes the gateway's own subject tags, which replies carry, from the same words typed by a sender. Someone who types
  * `[encrypted]` expects encryption. Pure.
  */
-import { commandWord } from '#domain/formats/mime/subject.ts';
+import { normalizeCommand } from '#domain/formats/mime/subject.ts';
 import de from '#locales/de/status.json' with { type: 'json' };
 import en from '#locales/en/status.json' with { type: 'json' };
 import fr from '#locales/fr/status.json' with { type: 'json' };
@@ -10,12 +10,12 @@ import nl from '#locales/nl/status.json' with { type: 'json' };
 import { hasForeignKeyword } from './foreign-keywords.ts';
 
 const TAGS = [en, de, nl, fr].map(({ subjectTags }) => subjectTags);
-const bracketed = (text: string): string => `[${commandWord(text)}]`;
-const ENCRYPTED_WORDS = new Set(TAGS.map(({ encrypted }) => bracketed(encrypted)));
+const toBracketedWord = (text: string): string => `[${normalizeCommand(text)}]`;
+const ENCRYPTED_WORDS = new Set(TAGS.map(({ encrypted }) => toBracketedWord(encrypted)));
 
 /** The words that `markedWords` finds in the tags. */
 export const STATUS_TAG_WORDS: ReadonlySet<string> = new Set(
-  TAGS.flatMap((tags) => Object.values(tags).flatMap((phrase) => phrase.split(',').map(bracketed))),
+  TAGS.flatMap((tags) => Object.values(tags).flatMap((phrase) => phrase.split(',').map(toBracketedWord))),
 );
 
 /** Among the words of a subject, this stands for a typed tag. `markedWords` never returns it. */
@@ -49,7 +49,7 @@ function withTypedTag(words: readonly string[], subject: string, isReply: boolea
   if (!words.some((word) => ENCRYPTED_WORDS.has(word))) return words;
   const isTyped = [...subject.matchAll(/[[［]([^[\]［］]{1,200})[\]］]/gu)].some(
     ({ 0: tag, 1: text = '', index }) => {
-      const items = text.split(',').map(bracketed);
+      const items = text.split(',').map(toBracketedWord);
       if (!items.some((item) => ENCRYPTED_WORDS.has(item))) return false;
       // Nobody types `[encrypted, signature valid]`.
       if (items.length > 1) return !items.every((item) => STATUS_TAG_WORDS.has(item));

@@ -26,39 +26,41 @@ export function commandFacts(
   words: readonly string[],
   commands: Commands,
 ): Pick<MailFacts, 'commands' | 'inferredCommands'> {
-  const written = [...words, ...(words.some((word) => /^sms ?=/.test(word)) ? [SMS_WORD] : [])];
-  const given = commandsGiven(written, commands);
-  const inferred = [...given].filter((name) => !commands[name]?.some((word) => written.includes(word)));
-  return { commands: given, inferredCommands: inferred.length > 0 ? inferred : undefined };
+  const subjectWords = [...words, ...(words.some((word) => /^sms ?=/.test(word)) ? [SMS_WORD] : [])];
+  const matchedNames = matchCommands(subjectWords, commands);
+  const inferred = [...matchedNames].filter(
+    (name) => !commands[name]?.some((word) => subjectWords.includes(word)),
+  );
+  return { commands: matchedNames, inferredCommands: inferred.length > 0 ? inferred : undefined };
 }
 
-function commandsGiven(words: readonly string[], commands: Commands): Set<string> {
+function matchCommands(words: readonly string[], commands: Commands): Set<string> {
   if (words.length === 0) return new Set();
-  const written = new Set(words);
+  const subjectWords = new Set(words);
   const defined = new Set(Object.values(commands).flat());
-  const isReply = written.delete(IN_REPLY);
+  const isReply = subjectWords.delete(IN_REPLY);
   // A keyword such as `#encrypt` keeps the meaning that the rule set gives it.
   const isForeign =
-    written.delete(FOREIGN_KEYWORD) &&
-    ![...defined].some((word) => word.startsWith('#') && written.has(word) && hasForeignKeyword(word));
-  const unknown = [...written].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
+    subjectWords.delete(FOREIGN_KEYWORD) &&
+    ![...defined].some((word) => word.startsWith('#') && subjectWords.has(word) && hasForeignKeyword(word));
+  const unknown = [...subjectWords].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
   // In a reply, a word such as `[Secure Message]` is usually the other side's tag. The reply is encrypted, not bounced.
   const secureWords = commands[SECURE] ?? [];
   if (isReply && unknown.some((word) => word.startsWith('[') && isMisspelling(word, secureWords)))
-    written.add(secureWords[0]!);
+    subjectWords.add(secureWords[0]!);
   const isTagCommand = words.some((word) => defined.has(word) && STATUS_TAG_WORDS.has(word));
   const isMistyped = (name: string | null): boolean => {
     const correct = name !== null && Object.hasOwn(commands, name) ? (commands[name] ?? []) : [];
-    if (correct.length === 0 || correct.some((word) => written.has(word))) return false;
+    if (correct.length === 0 || correct.some((word) => subjectWords.has(word))) return false;
     return unknown.some((word) => (word === TYPED_TAG ? !isTagCommand : isMisspelling(word, correct)));
   };
   const matched = Object.entries(commands).filter(([, expected]) =>
-    expected.some((word) => written.has(word) || isMistyped(typoTarget(word))),
+    expected.some((word) => subjectWords.has(word) || isMistyped(typoTarget(word))),
   );
-  const given = new Set(matched.map(([command]) => command));
+  const matchedNames = new Set(matched.map(([command]) => command));
   // The templates of release 0.2.0 have no rule for misspellings.
-  if (!defined.has(`${TYPO_OF}${SECURE}`) && isMistyped(SECURE)) given.add(SECURE);
+  if (!defined.has(`${TYPO_OF}${SECURE}`) && isMistyped(SECURE)) matchedNames.add(SECURE);
   // Not bounced: a reply may have inherited the keyword, or a later rule may offer it with `subjectContains`.
-  if (isForeign && secureWords.length > 0 && !isMistyped(SECURE)) given.add(SECURE);
-  return given;
+  if (isForeign && secureWords.length > 0 && !isMistyped(SECURE)) matchedNames.add(SECURE);
+  return matchedNames;
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { ConditionDefinition } from './condition-kind.ts';
 import { compileDays } from './date-lists.ts';
-import { clockIn, dayBefore, isDate, isTimeZone, weekdayOf } from './local-time.ts';
+import { dayBefore, isDate, isTimeZone, weekdayIndex, zonedClock } from './local-time.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
@@ -26,13 +26,13 @@ interface Range {
   readonly end: number;
 }
 
-const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)-(?:([01]\d|2[0-3]):([0-5]\d)|24:00)$/;
+const TIME_RANGE = /^([01]\d|2[0-3]):([0-5]\d)-(?:([01]\d|2[0-3]):([0-5]\d)|24:00)$/;
 const MINUTES_PER_DAY = 24 * 60;
 
 /** Parses a range into minutes of the day. Returns null if it is invalid. */
 function parseRange(hours: string): Range | null {
-  const [all, beginHour, beginMinute, endHour, endMinute] = CLOCK.exec(hours) ?? [];
-  if (all === undefined) return null;
+  const [match, beginHour, beginMinute, endHour, endMinute] = TIME_RANGE.exec(hours) ?? [];
+  if (match === undefined) return null;
   const begin = Number(beginHour) * 60 + Number(beginMinute);
   const end = endHour === undefined ? MINUTES_PER_DAY : Number(endHour) * 60 + Number(endMinute);
   return begin === end ? null : { begin, end };
@@ -42,7 +42,7 @@ function parseRange(hours: string): Range | null {
  * The date that a time counts towards, or null if it is outside the range. A range that spans midnight counts towards
  * the day it begins.
  */
-function dayOf(date: string, minute: number, { begin, end }: Range): string | null {
+function effectiveDate(date: string, minute: number, { begin, end }: Range): string | null {
   if (begin < end) return begin <= minute && minute < end ? date : null;
   if (minute >= begin) return date;
   return minute < end ? dayBefore(date) : null;
@@ -50,7 +50,10 @@ function dayOf(date: string, minute: number, { begin, end }: Range): string | nu
 
 const ALL_DAY: Range = { begin: 0, end: MINUTES_PER_DAY };
 
-function problemsOf({ zone, hours, days, from, until, weekdays }: Time, definitions: Definitions): string[] {
+function validateTime(
+  { zone, hours, days, from, until, weekdays }: Time,
+  definitions: Definitions,
+): string[] {
   const dates = [from, until].filter((date) => date !== undefined);
   return [
     ...(isTimeZone(zone) ? [] : [`unknown time zone '${zone}': use a name such as Europe/Berlin`]),
@@ -79,25 +82,25 @@ export const time: ConditionDefinition<Time> = {
     zone: z.string().min(1).max(100),
   }),
   test: ({ zone, weekdays, hours, days, from, until }, definitions) => {
-    const clock = clockIn(zone);
+    const clock = zonedClock(zone);
     const range = hours === undefined ? ALL_DAY : parseRange(hours);
     const weekdayIndexes = weekdays && new Set(weekdays.map((day) => WEEKDAYS.indexOf(day)));
     const isInDateList = days === undefined ? null : compileDays(definitions.days[days] ?? []);
     return ({ receivedAtMs }) => {
       const { date, minuteOfDay } = clock(receivedAtMs);
-      const day = range && dayOf(date, minuteOfDay, range);
+      const day = range && effectiveDate(date, minuteOfDay, range);
       if (day === null) return false;
-      if (weekdayIndexes && !weekdayIndexes.has(weekdayOf(day))) return false;
+      if (weekdayIndexes && !weekdayIndexes.has(weekdayIndex(day))) return false;
       if (isInDateList && !isInDateList(day)) return false;
       return (from === undefined || from <= day) && (until === undefined || day <= until);
     };
   },
-  sees: ({ receivedAtMs }, _recipient, { zone }) => {
-    const { date, minuteOfDay } = clockIn(zone)(receivedAtMs);
+  describeValue: ({ receivedAtMs }, _recipient, { zone }) => {
+    const { date, minuteOfDay } = zonedClock(zone)(receivedAtMs);
     const pad = (n: number): string => String(n).padStart(2, '0');
-    return `${WEEKDAYS[weekdayOf(date)]} ${date} ${pad(Math.floor(minuteOfDay / 60))}:${pad(minuteOfDay % 60)} ${zone}`;
+    return `${WEEKDAYS[weekdayIndex(date)]} ${date} ${pad(Math.floor(minuteOfDay / 60))}:${pad(minuteOfDay % 60)} ${zone}`;
   },
-  problems: problemsOf,
+  problems: validateTime,
   field: { type: 'time', weekdays: WEEKDAYS },
   begin: { weekdays: ['sat', 'sun'], zone: 'Europe/Berlin' },
 };

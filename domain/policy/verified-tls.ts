@@ -30,15 +30,15 @@ export function chooseTls(
 export const isTlsCause = (step: Reason, cause: 'failed' | 'notLookedUp'): boolean =>
   typeof step !== 'string' && Object(step.params?.cause).code === `cause.tls.${cause}`;
 
-const usage = new WeakMap<RuleSet, boolean>();
+const usesTlsCache = new WeakMap<RuleSet, boolean>();
 
 /** Whether any rule names the method. */
 export function usesTls(ruleSet: RuleSet): boolean {
   const isUsed =
-    usage.get(ruleSet) ??
+    usesTlsCache.get(ruleSet) ??
     ruleSet.rules
       .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
       .some((action) => action.do === 'encrypt' && action.methods.includes('tls'));
-  usage.set(ruleSet, isUsed);
+  usesTlsCache.set(ruleSet, isUsed);
   return isUsed;
 }

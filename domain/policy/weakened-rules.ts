@@ -4,12 +4,12 @@
  */
 import type { Condition } from './condition.ts';
 import { DIRECTIONS } from './coverage.ts';
-import { compileOperand, type NamedLists, namedLists, splitPatterns } from './named-lists.ts';
+import { compileNamedLists, compileOperand, type NamedLists, splitPatterns } from './named-lists.ts';
 import { partialMatch } from './partial-match.ts';
 import { appliesOnlyOnRequest } from './protection-requests.ts';
 import { reason } from './reasons.ts';
-import { decides, type Rule } from './rule.ts';
-import { actionsNamed, deliversToRecipient, endsMessage, ownAction } from './rule-actions.ts';
+import { isEnforced, type Rule } from './rule.ts';
+import { actionsNamed, deliversToRecipient, endsMessage, recipientAction } from './rule-actions.ts';
 import { conjuncts, excludes, isExceptionTo } from './rule-overlap.ts';
 import type { RuleSet } from './rule-set.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
@@ -21,10 +21,10 @@ const WARNINGS_PER_RULE_MAX = 5;
 
 type Loss = 'stop' | 'encryption' | 'methods' | 'signIn' | 'subject' | 'scan' | 'alert';
 
-/** A requested rule gains these from a later rule without any change to what it says itself. */
+/** A rule that applies on request inherits these from a later rule; its own actions stay unchanged. */
 const ADDITIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
 
-/** What `later` demands and `earlier` does not provide. */
+/** The protection that `later` requires and `earlier` does not provide. */
 export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
   if (!deliversToRecipient(earlier)) return [];
   if (!deliversToRecipient(later)) return later.passes.some(endsMessage) ? ['stop'] : [];
@@ -33,21 +33,23 @@ export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
   const [scan] = actionsNamed(later.passes, 'scan');
   if (scan && (!ownScan || JSON.stringify(stricterScan(ownScan, scan)) !== JSON.stringify(ownScan)))
     losses.push('scan');
-  const alerted = ({ passes }: Rule): string[] => actionsNamed(passes, 'alert').flatMap(({ to }) => to);
-  if (alerted(later).some((address) => !alerted(earlier).includes(address))) losses.push('alert');
+  const alertRecipients = ({ passes }: Rule): string[] =>
+    actionsNamed(passes, 'alert').flatMap(({ to }) => to);
+  if (alertRecipients(later).some((address) => !alertRecipients(earlier).includes(address)))
+    losses.push('alert');
   return losses;
 }
 
 function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
-  const own = ownAction(earlier, 'encrypt');
-  const demanded = ownAction(later, 'encrypt');
-  if (!demanded || requires(earlier, 'isEncrypted')) return [];
-  if (!own || (own.otherwise === 'clear' && demanded.otherwise !== 'clear')) return ['encryption'];
-  const stricter = stricterEncrypt(own, demanded, true);
+  const current = recipientAction(earlier, 'encrypt');
+  const required = recipientAction(later, 'encrypt');
+  if (!required || requires(earlier, 'isEncrypted')) return [];
+  if (!current || (current.otherwise === 'clear' && required.otherwise !== 'clear')) return ['encryption'];
+  const stricter = stricterEncrypt(current, required, true);
   const losses: Loss[] = [];
-  if (own.methods.some((method) => !stricter.methods.includes(method))) losses.push('methods');
-  if (stricter.signIn !== own.signIn) losses.push('signIn');
-  if (stricter.headers !== own.headers) losses.push('subject');
+  if (current.methods.some((method) => !stricter.methods.includes(method))) losses.push('methods');
+  if (stricter.signIn !== current.signIn) losses.push('signIn');
+  if (stricter.headers !== current.headers) losses.push('subject');
   return losses;
 }
 
@@ -57,30 +59,30 @@ const requires = ({ when }: Rule, fact: 'isEncrypted' | 'isBounce' | 'nullSender
 /** The rule that every template starts with. It must come first, because a bounce cannot be bounced. */
 export const encryptsBounces = (rule: Rule): boolean =>
   (requires(rule, 'isBounce') || requires(rule, 'nullSender')) &&
-  ownAction(rule, 'encrypt')?.otherwise === 'hold';
+  recipientAction(rule, 'encrypt')?.otherwise === 'hold';
 
-export function weakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
-  const lists = namedLists(ruleSet.lists);
-  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => decides(rule));
+export function findWeakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
+  const lists = compileNamedLists(ruleSet.lists);
+  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => isEnforced(rule));
   const actions = ruleSet.rules.map(({ passes }) => JSON.stringify(passes));
-  const reach = Math.ceil(COMPARISONS_MAX / rules.length);
+  const windowSize = Math.ceil(COMPARISONS_MAX / rules.length);
   return rules.flatMap(([index, earlier], position) => {
     const isRequested = appliesOnlyOnRequest(earlier, ruleSet);
     if (encryptsBounces(earlier) || isOptOutCommand(earlier)) return [];
-    const mayOverlap = overlapTest(earlier.when, lists);
+    const mayOverlap = createOverlapTest(earlier.when, lists);
     const warnings: RuleSetProblem[] = [];
-    for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + reach)) {
+    for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + windowSize)) {
       if (actions[laterIndex] === actions[index] || !mayOverlap(later.when)) continue;
       const losses = protectionLosses(earlier, later).filter(
         (loss) => !isRequested || !ADDITIONS.includes(loss),
       );
       if (losses.length === 0 || isExceptionTo(earlier.when, later.when)) continue;
-      const why = reason(isRequested ? 'problem.weakens.combined' : 'problem.weakens.hidden', {
+      const warning = reason(isRequested ? 'problem.weakens.combined' : 'problem.weakens.hidden', {
         weak: earlier.name,
         strong: later.name,
         losses: losses.map((loss) => reason(`problem.weakens.loss.${loss}`)),
       });
-      warnings.push(problemAt(`rules.${index}.when`, why));
+      warnings.push(problemAt(`rules.${index}.when`, warning));
       if (warnings.length === WARNINGS_PER_RULE_MAX) break;
     }
     return warnings;
@@ -93,13 +95,13 @@ export const isWeakeningWarning = ({ messageCode }: Pick<RuleSetProblem, 'messag
 /** protection-downgrades.ts reports these, unless the rule set allows them. */
 const isOptOutCommand = (rule: Rule): boolean =>
   conjuncts(rule.when).some((part) => 'command' in part) &&
-  (ownAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';
+  (recipientAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';
 
 /**
  * If both rules name senders, or recipients, they overlap only if the earlier rule covers one that the later rule names.
  * Otherwise they are unrelated, or the earlier one is an exception, such as one address within a domain.
  */
-function overlapTest(earlier: Condition, lists: NamedLists): (later: Condition) => boolean {
+function createOverlapTest(earlier: Condition, lists: NamedLists): (later: Condition) => boolean {
   const directions = DIRECTIONS.filter((direction) => partialMatch(earlier, { direction }) !== 'never');
   const matchers = addressConditions(earlier).map(({ kind, patterns }) => ({
     kind,
@@ -107,9 +109,9 @@ function overlapTest(earlier: Condition, lists: NamedLists): (later: Condition) 
   }));
   const coversAny = ({ kind, patterns }: AddressCondition): boolean =>
     matchers.every(
-      (own) =>
-        own.kind !== kind ||
-        sampleAddresses(patterns, lists).some((address) => address === null || own.matches(address)),
+      (matcher) =>
+        matcher.kind !== kind ||
+        sampleAddresses(patterns, lists).some((address) => address === null || matcher.matches(address)),
     );
   return (later) =>
     addressConditions(later).every(coversAny) &&
@@ -132,9 +134,9 @@ const SAMPLES_PER_LIST_MAX = 100;
 
 /** One address that each pattern matches, or null for a regular expression. */
 function sampleAddresses(patterns: string | readonly string[], lists: NamedLists): (string | null)[] {
-  const { names, own } = splitPatterns(patterns, 'address', lists);
-  const listed = names.flatMap((name) => lists.written[name]?.slice(0, SAMPLES_PER_LIST_MAX) ?? []);
-  return [...own, ...listed]
+  const { names, inline } = splitPatterns(patterns, 'address', lists);
+  const listed = names.flatMap((name) => lists.entries[name]?.slice(0, SAMPLES_PER_LIST_MAX) ?? []);
+  return [...inline, ...listed]
     .flatMap((text) => text.match(/[^\s,;<>]+/g) ?? [])
     .map((pattern) => {
       if (pattern.startsWith('/')) return null;

@@ -5,7 +5,7 @@ import type { ContentQuery, Detector, WordList } from './content/content-query.t
 import type { NamedLists } from './named-lists.ts';
 import { type Reason, reason } from './reasons.ts';
 
-interface WrittenQuery {
+interface RawContentQuery {
   readonly words?: string | readonly string[] | undefined;
   readonly patterns?: string | readonly string[] | undefined;
   readonly detectors?: Detector | readonly Detector[] | undefined;
@@ -14,26 +14,26 @@ interface WrittenQuery {
 const PROBLEMS_MAX = 5; // Per list, because every condition that uses the list repeats them.
 
 const listName = (word: string): string | undefined => /^\s*list:(\S+)\s*$/i.exec(word)?.[1]?.toLowerCase();
-const distinct = <T extends string>(written: T | readonly T[] = []): T[] => [
-  ...new Set<T>(typeof written === 'string' ? [written] : written),
+const distinct = <T extends string>(values: T | readonly T[] = []): T[] => [
+  ...new Set<T>(typeof values === 'string' ? [values] : values),
 ];
 
 /** Replaces references to named lists with their entries. An unknown list is empty. */
-export function contentQuery(written: WrittenQuery, lists: NamedLists): ContentQuery {
-  const words = distinct(written.words);
-  const own = words.filter((word) => listName(word) === undefined);
+export function resolveContentQuery(query: RawContentQuery, lists: NamedLists): ContentQuery {
+  const words = distinct(query.words);
+  const inlineWords = words.filter((word) => listName(word) === undefined);
   const named = distinct(words.flatMap((word) => listName(word) ?? [])).map(
-    (name): WordList => ({ name, entries: Object.hasOwn(lists.written, name) ? lists.written[name]! : [] }),
+    (name): WordList => ({ name, entries: Object.hasOwn(lists.entries, name) ? lists.entries[name]! : [] }),
   );
   return {
-    words: own.length > 0 ? [{ name: null, entries: own }, ...named] : named,
-    patterns: [written.patterns ?? []].flat(),
-    detectors: distinct(written.detectors),
+    words: inlineWords.length > 0 ? [{ name: null, entries: inlineWords }, ...named] : named,
+    patterns: [query.patterns ?? []].flat(),
+    detectors: distinct(query.detectors),
   };
 }
 
-export function contentQueryProblems(written: WrittenQuery, lists: NamedLists): Reason[] {
-  const { words, patterns } = contentQuery(written, lists);
+export function contentQueryProblems(query: RawContentQuery, lists: NamedLists): Reason[] {
+  const { words, patterns } = resolveContentQuery(query, lists);
   return [
     ...words.flatMap(wordListProblems),
     ...patterns.flatMap((pattern) => patternProblem(pattern) ?? []),

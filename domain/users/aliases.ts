@@ -11,17 +11,18 @@ const DISPLAY_NAME_PREFIX = 'name:';
 const GROUP_PREFIX = 'group:';
 const ID_PREFIX = 'id:';
 
-const escaped = (character: string): string => `\\${character.charCodeAt(0).toString(16)}`; // RFC 4514 §2.4
+const escapeCharacter = (character: string): string => `\\${character.charCodeAt(0).toString(16)}`; // RFC 4514 §2.4
 
 /** A distinguished name can also contain an @: `mail=jo@example.org,ou=People,o=Example`. */
 export const isAddress = (name: string): boolean => /@[^,]*$/.test(name);
 
 /** The key for a distinguished name, escaped so that it never ends like an email address. */
 export const distinguishedKey = (name: string): string =>
-  entryKey(normaliseDn(name)).replace(/@(?=[^,]*$)/g, escaped);
+  entryKey(normaliseDn(name)).replace(/@(?=[^,]*$)/g, escapeCharacter);
 
 /** The key for a `uid`. */
-export const accountKey = (uid: string): string => `uid=${entryKey(uid).replace(/[,;|=@]/g, escaped)}`;
+export const accountKey = (uid: string): string =>
+  `uid=${entryKey(uid).replace(/[,;|=@]/g, escapeCharacter)}`;
 
 /** The key for a display name or common name. */
 export const displayNameKey = (name: string): string => `${DISPLAY_NAME_PREFIX}${entryKey(name)}`;
@@ -30,24 +31,25 @@ export const displayNameKey = (name: string): string => `${DISPLAY_NAME_PREFIX}$
 export const displayNameAlias = (name: string): string => `${DISPLAY_NAME_PREFIX}${name.trim()}`;
 
 /** Prefers a full name to an account name. Earlier versions stored names in lower case, so those are capitalised. */
-export function displayNameOf({ also }: ListEntry): string | null {
-  const names = also.filter((item) => item.startsWith(DISPLAY_NAME_PREFIX)).map(withoutKind);
+export function findDisplayName({ also }: ListEntry): string | null {
+  const names = also.filter((item) => item.startsWith(DISPLAY_NAME_PREFIX)).map(stripNamePrefix);
   const name = names.find((item) => item.includes(' ')) ?? names[0] ?? null;
   if (name === null || name !== name.toLowerCase()) return name;
   return name.replace(/(?<=^|[\s-])\p{Ll}/gu, (letter) => letter.toUpperCase());
 }
 
-export const withoutKind = (name: string): string =>
+export const stripNamePrefix = (name: string): string =>
   name.startsWith(DISPLAY_NAME_PREFIX) ? name.slice(DISPLAY_NAME_PREFIX.length) : name;
 
 /** Marks a group's email address, which counts as a member of the group but is not a user. */
 export const groupAddressKey = (group: string): string =>
-  `${GROUP_PREFIX}${entryKey(group).replace(/@/g, escaped)}`;
+  `${GROUP_PREFIX}${entryKey(group).replace(/@/g, escapeCharacter)}`;
 
 export const isGroupAddress = ({ also }: ListEntry): boolean =>
   also.some((item) => item.startsWith(GROUP_PREFIX));
 
 /** The key for an `objectGUID` or `entryUUID`, which survives any renaming. */
-export const idKey = (id: string): string => `${ID_PREFIX}${entryKey(id).replace(/@/g, escaped)}`;
+export const idKey = (id: string): string => `${ID_PREFIX}${entryKey(id).replace(/@/g, escapeCharacter)}`;
 
-export const idsOf = ({ also }: ListEntry): string[] => also.filter((item) => item.startsWith(ID_PREFIX));
+export const listEntryIds = ({ also }: ListEntry): string[] =>
+  also.filter((item) => item.startsWith(ID_PREFIX));

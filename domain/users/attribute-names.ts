@@ -5,7 +5,7 @@
  */
 
 /** Each attribute's column headings in English, German and Dutch spreadsheets, Active Directory and Exchange. */
-const KNOWN: Readonly<Record<string, readonly string[]>> = {
+const STANDARD_HEADINGS: Readonly<Record<string, readonly string[]>> = {
   department: ['department', 'dept', 'departmentname', 'abteilung', 'afdeling'],
   title: [
     'title',
@@ -33,23 +33,25 @@ export const DIRECTORY_ATTRIBUTES: readonly string[] = [
   ...Array.from({ length: 15 }, (_, i) => `extensionAttribute${i + 1}`),
 ];
 
-const BY_TITLE = new Map(
-  Object.entries(KNOWN).flatMap(([name, titles]) => titles.map((title) => [title, name] as const)),
+const ATTRIBUTE_BY_HEADING = new Map(
+  Object.entries(STANDARD_HEADINGS).flatMap(([name, titles]) =>
+    titles.map((title) => [title, name] as const),
+  ),
 );
 
 /** The standard attribute for a column heading or a name in a rule, or null if there is none. */
-export function standardAttribute(written: string): string | null {
-  const plain = written.toLowerCase().replace(/[\s._-]+/g, '');
+export function standardAttribute(rawName: string): string | null {
+  const normalized = rawName.toLowerCase().replace(/[\s._-]+/g, '');
   // The custom attributes of Active Directory and Exchange.
-  const custom = /^(?:extension|custom)attribute(\d{1,2})$/.exec(plain);
-  return custom ? `extensionAttribute${custom[1]}` : (BY_TITLE.get(plain) ?? null);
+  const custom = /^(?:extension|custom)attribute(\d{1,2})$/.exec(normalized);
+  return custom ? `extensionAttribute${custom[1]}` : (ATTRIBUTE_BY_HEADING.get(normalized) ?? null);
 }
 
 /**
  * Further column headings, which apply only when a file is read. Lists and rules that use one of them as an attribute's
  * own name must keep matching, so `attributeName` leaves them unchanged.
  */
-const HEADERS: Readonly<Record<string, readonly string[]>> = {
+const EXTRA_HEADINGS: Readonly<Record<string, readonly string[]>> = {
   department: ['service', 'département'],
   title: ['employeetitle', 'fonction', 'poste'],
   company: ['companyname', 'firmenname', 'bedrijfsnaam', 'société', 'entreprise'],
@@ -61,6 +63,6 @@ const HEADERS: Readonly<Record<string, readonly string[]>> = {
 
 /** `key` is a heading in lower case, without spaces and punctuation. */
 export const headerAttribute = (key: string): string | null =>
-  Object.keys(HEADERS).find((name) => HEADERS[name]?.includes(key)) ?? null;
+  Object.keys(EXTRA_HEADINGS).find((name) => EXTRA_HEADINGS[name]?.includes(key)) ?? null;
 
-export const attributeName = (written: string): string => standardAttribute(written) ?? written.trim();
+export const attributeName = (rawName: string): string => standardAttribute(rawName) ?? rawName.trim();

@@ -1,6 +1,6 @@
 /** Parses the contents of a cell: multiple values, distinguished names, and addresses in any notation. */
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
-import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
 
 const VALUE_CHARS_MAX = 200; // Enough for a department or group. Longer texts are descriptions, which rules do not use.
 
@@ -12,23 +12,23 @@ export const isTypeName = (cell: string): boolean =>
 
 /** csvde writes non-ASCII text as hex: `X'4dc3bc'`. */
 function decodeHexCell(cell: string): string {
-  const octets = /^X'((?:[0-9a-f]{2})+)'$/i.exec(cell.trim())?.[1];
-  return octets === undefined ? cell : Buffer.from(octets, 'hex').toString('utf8');
+  const hex = /^X'((?:[0-9a-f]{2})+)'$/i.exec(cell.trim())?.[1];
+  return hex === undefined ? cell : Buffer.from(hex, 'hex').toString('utf8');
 }
 
-export const oneLine = (text: string): string =>
+export const toSingleLine = (text: string): string =>
   text
     .normalize('NFC')
     .replace(/[\p{Cc}\u2028\u2029\ufffd]+/gu, ' ')
     .trim();
 
 /** Values are separated by semicolons, vertical bars or line breaks, but not commas. */
-export const valuesIn = (cell: string): string[] => cleanValues(cell.split(/[;|\n]/));
+export const parseCellValues = (cell: string): string[] => cleanValues(cell.split(/[;|\n]/));
 
 const cleanValues = (values: readonly string[]): string[] => [
   ...new Set(
     values
-      .map((value) => oneLine(decodeHexCell(value)))
+      .map((value) => toSingleLine(decodeHexCell(value)))
       .filter((value) => value !== '' && [...value].length <= VALUE_CHARS_MAX),
   ),
 ];
@@ -45,8 +45,8 @@ export function normaliseDn(name: string): string {
   if (!/[\\#]|\s[,=]|[,=]\s/.test(name) || !isDistinguishedName(name)) return name;
   return name
     .replace(/#'[01]*'B$/, '')
-    .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (all, run?: string, sign?: string) =>
-      run === undefined ? (sign ?? all) : decodeHexEscapes(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
+    .replace(/((?:\\[0-9a-f]{2})+)|\\.|\s*([,=])\s*/gis, (match, run?: string, sign?: string) =>
+      run === undefined ? (sign ?? match) : decodeHexEscapes(run).replace(/[,+"\\<>;=#]/g, '\\$&'),
     );
 }
 
@@ -58,7 +58,7 @@ const decodeHexEscapes = (run: string): string =>
  * component or before the next name's first. In a list that PowerShell joined with commas, the next name starts after
  * the last DC.
  */
-const BETWEEN_NAMES =
+const NAME_SEPARATOR =
   /\n|(?<!\\)[;|]\s*(?=[a-z][\w-]*=)|(?<=(?:^|[,;|\n]\s*)(?:DC|O|C)=[^,;|\n]*)[;|]|(?<=DC=[^,;|\n]*),\s*(?!(?:DC|O|C|L|ST)=)(?=[a-z][\w-]*=)/i;
 
 /** Also accepts a name with a single component. */
@@ -66,11 +66,11 @@ export const isDirectoryName = (name: string): boolean =>
   /^(?:CN|OU|uid)=/i.test(name) || isDistinguishedName(name);
 
 /** Splits distinguished names, plain names or a mix. A list of only plain names may also be comma-separated. */
-export function namesIn(cell: string): string[] {
+export function parseCellNames(cell: string): string[] {
   const text = decodeHexCell(cell);
-  const names = text.includes('=') ? text.split(BETWEEN_NAMES).map(oneLine) : [];
+  const names = text.includes('=') ? text.split(NAME_SEPARATOR).map(toSingleLine) : [];
   if (names.some(isDirectoryName))
-    return names.flatMap((name) => (isDirectoryName(name) ? name : valuesIn(name)));
+    return names.flatMap((name) => (isDirectoryName(name) ? name : parseCellValues(name)));
   return cleanValues(/[;|\n]/.test(text) ? text.split(/[;|\n]/) : text.split(','));
 }
 
@@ -78,15 +78,15 @@ export function namesIn(cell: string): string[] {
 export function commonName(name: string): string {
   if (!isDistinguishedName(name)) return name;
   const first = /^[\w-]+=((?:\\.|[^,\\])*)/s.exec(name)?.[1] ?? name;
-  const octets = first.replace(/(?:\\[0-9a-f]{2})+/gi, decodeHexEscapes);
-  return oneLine(octets.replace(/\\(.)/gs, '$1'));
+  const decoded = first.replace(/(?:\\[0-9a-f]{2})+/gi, decodeHexEscapes);
+  return toSingleLine(decoded.replace(/\\(.)/gs, '$1'));
 }
 
 export interface FoundAddresses {
   /** Canonical, in lower case. */
   readonly addresses: readonly string[];
   /** Values that are not valid addresses. */
-  readonly wrong: readonly string[];
+  readonly invalid: readonly string[];
 }
 
 /** `X400:C=DE;A= ;P=Example;S=Doe;`: each part ends with a semicolon. */
@@ -99,7 +99,7 @@ const oneProxyAddressPerLine = (cell: string): string =>
     : cell;
 
 /** Exchange's primary address (`SMTP:jo@example.org`) comes first. X400 and other address types are ignored. */
-export function addressesIn(cell: string): FoundAddresses {
+export function parseCellAddresses(cell: string): FoundAddresses {
   const items = oneProxyAddressPerLine(decodeHexCell(cell))
     .replace(X400, '')
     .split(/[;|\n]/);
@@ -108,17 +108,17 @@ export function addressesIn(cell: string): FoundAddresses {
   const smtp = proxyAddresses
     .map((item) => /^\s*(smtp|SMTP):(.*)$/i.exec(item))
     .filter((item) => item !== null);
-  const all = [
+  const candidates = [
     ...smtp.filter(([, kind]) => kind === 'SMTP').map(([, , address = '']) => address.trim()),
-    ...writtenAddresses(plain),
+    ...splitAddressInput(plain),
     ...smtp.filter(([, kind]) => kind !== 'SMTP').map(([, , address = '']) => address.trim()),
   ];
   const addresses = new Set<string>();
-  const wrong: string[] = [];
-  for (const item of all) {
+  const invalid: string[] = [];
+  for (const item of candidates) {
     const parsed = parseMailbox(item);
     if (parsed.ok) addresses.add(addressKey(parsed.address.text));
-    else wrong.push(item);
+    else invalid.push(item);
   }
-  return { addresses: [...addresses], wrong };
+  return { addresses: [...addresses], invalid };
 }

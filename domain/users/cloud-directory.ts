@@ -63,7 +63,7 @@ const ENDPOINTS = {
 };
 
 /** Both are origins, without a trailing slash. */
-export const endpointsOf = ({ provider, signInUrl, apiUrl }: CloudDirectory) => ({
+export const resolveEndpoints = ({ provider, signInUrl, apiUrl }: CloudDirectory) => ({
   signInUrl: new URL(signInUrl || ENDPOINTS[provider].signInUrl).origin,
   apiUrl: new URL(apiUrl || ENDPOINTS[provider].apiUrl).origin,
 });
@@ -74,4 +74,4 @@ export const cloudLabel = (cloud: CloudDirectory): string =>
 
 /** Identifies whose users are read, and from where. */
 export const cloudSource = (cloud: CloudDirectory): string =>
-  [cloudLabel(cloud), ...Object.values(endpointsOf(cloud))].join(' ');
+  [cloudLabel(cloud), ...Object.values(resolveEndpoints(cloud))].join(' ');

@@ -10,7 +10,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
-export const deputyStream = (address: string): string => `deputy/${addressKey(address)}`;
+export const delegationStream = (address: string): string => `deputy/${addressKey(address)}`;
 
 /** Longer than any temporary leave. Permanent forwarding belongs on the mail server. */
 const DURATION_MS_MAX = 400 * DAY_MS;
@@ -28,16 +28,21 @@ export interface Delegation {
   readonly withPrivate: boolean;
 }
 
-export type DeputyCommand = Timed<({ type: 'AppointDeputy' } & Delegation) | { type: 'DismissDeputy' }>;
+export type DelegationCommand = Timed<({ type: 'AppointDeputy' } & Delegation) | { type: 'DismissDeputy' }>;
 
-export type DeputyEvent = Timed<({ type: 'DeputyAppointed' } & Delegation) | { type: 'DeputyDismissed' }>;
+export type DelegationEvent = Timed<({ type: 'DeputyAppointed' } & Delegation) | { type: 'DeputyDismissed' }>;
 
-export type DeputyRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
+export type DelegationRefusal = 'no-deputy' | 'own-deputy' | 'no-such-time';
 
 /** May be a past or future delegation. */
-export type DeputyState = Delegation | null;
+export type DelegationState = Delegation | null;
 
-export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, DeputyRefusal> = {
+export const delegationDecider: Decider<
+  DelegationCommand,
+  DelegationEvent,
+  DelegationState,
+  DelegationRefusal
+> = {
   zero: null,
   schemas: { DeputyAppointed: 1, DeputyDismissed: 1 },
 
@@ -47,7 +52,7 @@ export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, Dep
       return state === null || state.until <= at
         ? refuse('no-deputy')
         : accept({ type: 'DeputyDismissed', at });
-    const delegation = delegationOf(command);
+    const delegation = toDelegation(command);
     const { address, deputy, from, until } = delegation;
     if (addressKey(address) === addressKey(deputy)) return refuse('own-deputy');
     if (until <= from || until <= at || until - from > DURATION_MS_MAX) return refuse('no-such-time');
@@ -55,53 +60,56 @@ export const deputyDecider: Decider<DeputyCommand, DeputyEvent, DeputyState, Dep
     return isSame ? accept() : accept({ type: 'DeputyAppointed', ...delegation, at });
   },
 
-  evolve: (_, event) => (event.type === 'DeputyAppointed' ? delegationOf(event) : null),
+  evolve: (_, event) => (event.type === 'DeputyAppointed' ? toDelegation(event) : null),
 };
 
-function delegationOf(source: Delegation): Delegation {
+function toDelegation(source: Delegation): Delegation {
   const { address, deputy, from, until, keepsMail, withPrivate } = source;
   return { address, deputy, from, until, keepsMail, withPrivate };
 }
 
-export interface Reader {
+export interface ActiveDelegate {
   readonly address: string;
   readonly withPrivate: boolean;
 }
 
 /**
  * The delegates who read an address's mail at a given time: its delegate, that user's delegate if they are away too,
- * and so on, stopping at a cycle. `alone` means that the absent user does not receive the mail.
+ * and so on, stopping at a cycle. `delegatesOnly` means that the absent user does not receive the mail.
  */
-export function readersFor(
+export function resolveDelegates(
   address: string,
   atMs: Instant,
-  deputyOf: (address: string) => DeputyState,
-): { readonly readers: readonly Reader[]; readonly alone: boolean } {
-  const readers: Reader[] = [];
+  getDelegation: (address: string) => DelegationState,
+): { readonly delegates: readonly ActiveDelegate[]; readonly delegatesOnly: boolean } {
+  const delegates: ActiveDelegate[] = [];
   const visited = new Set([addressKey(address)]);
   let withPrivate = true;
-  let alone = false;
+  let delegatesOnly = false;
   for (let absent = address; ; ) {
-    const found = deputyOf(absent);
-    if (found === null || atMs < found.from || atMs >= found.until) break;
-    if (visited.has(addressKey(found.deputy))) break;
-    if (absent === address) alone = !found.keepsMail;
-    withPrivate &&= found.withPrivate;
-    visited.add(addressKey(found.deputy));
-    readers.push({ address: found.deputy, withPrivate });
-    absent = found.deputy;
+    const delegation = getDelegation(absent);
+    if (delegation === null || atMs < delegation.from || atMs >= delegation.until) break;
+    if (visited.has(addressKey(delegation.deputy))) break;
+    if (absent === address) delegatesOnly = !delegation.keepsMail;
+    withPrivate &&= delegation.withPrivate;
+    visited.add(addressKey(delegation.deputy));
+    delegates.push({ address: delegation.deputy, withPrivate });
+    absent = delegation.deputy;
   }
-  return { readers, alone };
+  return { delegates, delegatesOnly };
 }
 
 /** Whether this delegation would route the mail of `address` back to it while everyone in the chain is away. */
-export function formsCycle(delegation: Delegation, deputyOf: (address: string) => DeputyState): boolean {
+export function formsCycle(
+  delegation: Delegation,
+  getDelegation: (address: string) => DelegationState,
+): boolean {
   const visited = new Set<string>();
   let { from, until } = delegation;
   for (let absent = delegation.deputy; !visited.has(addressKey(absent)); ) {
     if (addressKey(absent) === addressKey(delegation.address)) return true;
     visited.add(addressKey(absent));
-    const next = deputyOf(absent);
+    const next = getDelegation(absent);
     if (next === null) return false;
     from = Math.max(from, next.from);
     until = Math.min(until, next.until);

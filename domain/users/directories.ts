@@ -49,7 +49,7 @@ export const directoryLookupSchema = z.strictObject({
 export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 
 /** A domain matches all its addresses, but not those of its subdomains. */
-export function isPartnerOf({ partners }: DirectoryLookup, address: string): boolean {
+export function isLookupPartner({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
   const domain = domainOf(key);
   return partners.some((item) =>
@@ -62,7 +62,7 @@ export const DIRECTORIES_STREAM = 'directories';
 const DIRECTORIES_MAX = 50;
 const SERVERS_MAX = 10;
 const GROUPS_MAX = 200;
-const FOLLOWED_MAX = 50;
+const REFERRAL_SERVERS_MAX = 50;
 const REASONS_MAX = 20; // Enough for an operator to read; the preview shows them all.
 
 const text = (charactersMax: number) =>
@@ -78,7 +78,7 @@ const listName = (defaultName: string) =>
     .default(defaultName);
 
 /** The servers (`host` or `host:port`) to which referrals are followed, with the same credentials. */
-export const followedServersSchema = z
+export const referralServersSchema = z
   .array(
     z
       .string()
@@ -86,7 +86,7 @@ export const followedServersSchema = z
       .max(300)
       .regex(/^(?:\[[0-9a-f:.]+\]|[^\s/?#@:,;[\]]+)(?::\d{1,5})?$/i, FIELD_MESSAGES.hostNameOnly),
   )
-  .max(FOLLOWED_MAX)
+  .max(REFERRAL_SERVERS_MAX)
   .default([]);
 
 const directoryFields = z.strictObject({
@@ -103,7 +103,7 @@ const directoryFields = z.strictObject({
     )
     .max(SERVERS_MAX)
     .default([]),
-  follow: followedServersSchema,
+  follow: referralServersSchema,
   /** Use STARTTLS on an `ldap://` connection. */
   startTls: z.boolean().default(false),
   /** The CAs (PEM) to trust for the server's certificate, or null for the public CAs. */
@@ -154,15 +154,15 @@ export const WITHOUT_LDAP = {
 } as const;
 
 export const directorySchema = directoryFields.superRefine((settings, context) => {
-  const problem = (field: string, message: string): void =>
+  const addProblem = (field: string, message: string): void =>
     context.addIssue({ code: 'custom', path: [field], message });
   if (settings.cloud === undefined) {
-    if (settings.servers.length === 0) problem('servers', FIELD_MESSAGES.serverMissing);
+    if (settings.servers.length === 0) addProblem('servers', FIELD_MESSAGES.serverMissing);
     return;
   }
   for (const field of Object.keys(WITHOUT_LDAP) as (keyof typeof WITHOUT_LDAP)[])
     if (JSON.stringify(settings[field]) !== JSON.stringify(WITHOUT_LDAP[field]))
-      problem(field, FIELD_MESSAGES.ldapOnly);
+      addProblem(field, FIELD_MESSAGES.ldapOnly);
 });
 
 export type DirectorySettings = z.infer<typeof directorySchema>;
@@ -170,7 +170,8 @@ export type DirectorySettings = z.infer<typeof directorySchema>;
 /** Why synchronisation is halted until an operator reviews it. */
 export interface HaltReason {
   /**
-   * `rule`: a rule would no longer match anyone; `name` says which and why. `namesake`: a group's name is in use, and would gain
+   * `rule`: a rule would no longer match anyone; `name` says which and why. `namesake`: a group's name is in use, and
+   * would gain
    * members from a new group or from one of several with that name.
    */
   readonly what: 'people' | 'seats' | 'certificates' | 'group' | 'rule' | 'namesake';
@@ -179,9 +180,10 @@ export interface HaltReason {
   readonly after: number;
 }
 
-export const endsRule = (halts: readonly HaltReason[]): boolean => halts.some(({ what }) => what === 'rule');
+export const breaksRule = (halts: readonly HaltReason[]): boolean =>
+  halts.some(({ what }) => what === 'rule');
 
-export const onlyNamesakes = (halts: readonly HaltReason[]): boolean =>
+export const hasOnlyNameClashes = (halts: readonly HaltReason[]): boolean =>
   halts.length > 0 && halts.every(({ what }) => what === 'namesake');
 
 export function describeHalt({ what, name, before, after }: HaltReason): string {
@@ -193,7 +195,7 @@ export function describeHalt({ what, name, before, after }: HaltReason): string 
 export type DirectoryCondition =
   /**
    * `unwritten`: why certificates could not be published although reading succeeded. `doubts`: the number of group
-   * members in doubt.
+   * members that could not be identified with certainty.
    */
   | { readonly kind: 'well'; readonly unwritten?: string; readonly doubts?: number }
   /** The directory is unreachable. `since` is the time of the last successful read. */
@@ -229,7 +231,7 @@ export type Directories = ReadonlyMap<string, Directory>;
 /** The key by which seats refer to a directory. */
 export const directoryKey = (name: string): string => name.toLowerCase();
 
-export const directoryNamed = (directories: Directories, name: string): Directory | null =>
+export const findDirectory = (directories: Directories, name: string): Directory | null =>
   directories.get(directoryKey(name)) ?? null;
 
 export const directoriesDecider: Decider<
@@ -246,14 +248,14 @@ export const directoriesDecider: Decider<
     const { at } = command;
     if (command.type === 'SetDirectory') return decideSettings(command.settings, directories, at);
     const { name } = command;
-    const known = directoryNamed(directories, name);
+    const existing = findDirectory(directories, name);
     if (command.type === 'RemoveDirectory')
-      return known === null ? accept() : accept({ type: 'DirectoryRemoved', name, at });
-    if (known === null) return refuse('no-such-directory');
+      return existing === null ? accept() : accept({ type: 'DirectoryRemoved', name, at });
+    if (existing === null) return refuse('no-such-directory');
     if (command.type === 'StartDirectory')
-      return known.isStarted ? accept() : accept({ type: 'DirectoryStarted', name, at });
+      return existing.isStarted ? accept() : accept({ type: 'DirectoryStarted', name, at });
     const condition = truncateReasons(command.condition);
-    if (isSameCondition(known.condition, condition)) return accept();
+    if (isSameCondition(existing.condition, condition)) return accept();
     return accept({ type: 'DirectoryConditionTold', name, condition, at });
   },
 
@@ -262,23 +264,23 @@ export const directoriesDecider: Decider<
     if (event.type === 'DirectorySet') {
       // Parsing fills in defaults for fields added since the event was recorded.
       const settings = directorySchema.parse(event.settings);
-      const known = directoryNamed(before, settings.name);
-      const isStarted = known?.isStarted === true && hasSameScope(known.settings, settings);
+      const existing = findDirectory(before, settings.name);
+      const isStarted = existing?.isStarted === true && hasSameScope(existing.settings, settings);
       return after.set(directoryKey(settings.name), {
         settings,
         isStarted,
-        condition: known?.condition ?? { kind: 'well' },
+        condition: existing?.condition ?? { kind: 'well' },
       });
     }
     const key = directoryKey(event.name);
-    const known = before.get(key);
+    const existing = before.get(key);
     if (event.type === 'DirectoryRemoved') after.delete(key);
-    else if (known)
+    else if (existing)
       after.set(
         key,
         event.type === 'DirectoryStarted'
-          ? { ...known, isStarted: true }
-          : { ...known, condition: event.condition },
+          ? { ...existing, isStarted: true }
+          : { ...existing, condition: event.condition },
       );
     return after;
   },
@@ -301,9 +303,9 @@ function decideSettings(
   const otherLists = others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]);
   if (otherLists.some((list) => lists.includes(directoryKey(list))))
     return refuse('list-of-another-directory');
-  const known = directoryNamed(directories, settings.name);
-  if (known === null && directories.size >= DIRECTORIES_MAX) return refuse('too-many');
-  if (JSON.stringify(known?.settings) === JSON.stringify(settings)) return accept();
+  const existing = findDirectory(directories, settings.name);
+  if (existing === null && directories.size >= DIRECTORIES_MAX) return refuse('too-many');
+  if (JSON.stringify(existing?.settings) === JSON.stringify(settings)) return accept();
   return accept({ type: 'DirectorySet', settings, at });
 }
 
@@ -313,8 +315,8 @@ function hasSameScope(before: DirectorySettings, after: DirectorySettings): bool
     const { base, follow, peopleFilter, groupsFilter, peopleList, groupsList, seats } = item;
     const { cloud } = item;
     const source = cloud && [cloudSource(cloud), cloud.provider === 'entra' && cloud.readsMailboxes];
-    const more = [seats, item.readsCertificates, item.publishes, source];
-    return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...more]);
+    const otherFields = [seats, item.readsCertificates, item.publishes, source];
+    return JSON.stringify([base, follow, peopleFilter, groupsFilter, peopleList, groupsList, ...otherFields]);
   };
   return scopeKey(before) === scopeKey(after);
 }

@@ -11,7 +11,7 @@ export const domainKeysAddress = (domain: string): string => `${DECRYPTION_LOCAL
 export const domainSignerAddress = (domain: string): string => `${SIGNING_LOCAL_PART}@${domain}`;
 
 /** The domain for one of these reserved addresses, or null for a user's address. `address` must be canonical. */
-export function domainOfKeys(address: string): string | null {
+export function parseDomainKeysAddress(address: string): string | null {
   const at = address.lastIndexOf('@');
   const local = address.slice(0, at).toLowerCase();
   return local === DECRYPTION_LOCAL_PART || local === SIGNING_LOCAL_PART ? address.slice(at + 1) : null;

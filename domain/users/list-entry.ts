@@ -23,7 +23,7 @@ export interface ListChange {
 }
 
 /** `before` is keyed by `entryKey`. With `isPartial`, entries missing from the file are kept. */
-export function listChange(
+export function diffList(
   before: ReadonlyMap<string, ListEntry>,
   after: readonly ListEntry[],
   { isPartial = false } = {},
@@ -34,12 +34,12 @@ export function listChange(
   const seen = new Set<string>();
   for (const entry of after) {
     const key = entryKey(entry.name);
-    const known = before.get(key);
-    if (known) seen.add(key);
-    if (!known) added.push(entry);
-    else if (!isSameEntry(known, entry)) {
+    const existing = before.get(key);
+    if (existing) seen.add(key);
+    if (!existing) added.push(entry);
+    else if (!isSameEntry(existing, entry)) {
       changed.push(entry);
-      if (losesSomething(known, entry)) losing.push(entry.name);
+      if (losesData(existing, entry)) losing.push(entry.name);
     }
   }
   const gone: string[] = [];
@@ -48,13 +48,13 @@ export function listChange(
 }
 
 /** `HR` replacing `Sales` is a move, not a loss. A missing column or a truncated file only removes data. */
-const losesSomething = (before: ListEntry, after: ListEntry): boolean =>
+const losesData = (before: ListEntry, after: ListEntry): boolean =>
   isProperSubset(before.groups, after.groups) ||
   Object.keys(before.attributes).some((name) => !Object.hasOwn(after.attributes, name));
 
 function isProperSubset(before: readonly string[], after: readonly string[]): boolean {
-  const [had, has] = [new Set(before.map(entryKey)), new Set(after.map(entryKey))];
-  return had.size > has.size && [...has].every((group) => had.has(group));
+  const [beforeKeys, afterKeys] = [new Set(before.map(entryKey)), new Set(after.map(entryKey))];
+  return beforeKeys.size > afterKeys.size && [...afterKeys].every((group) => beforeKeys.has(group));
 }
 
 /** Ignores order, and the case of aliases. */
@@ -88,10 +88,10 @@ interface PackedEntry {
   readonly groups?: readonly number[];
 }
 
-const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value)) + 1;
+const jsonSize = (value: unknown): number => Buffer.byteLength(JSON.stringify(value)) + 1;
 
 /** Packs the entries into chunks of at most `bytesMax` bytes of JSON, give or take one entry. */
-export function packed(entries: readonly ListEntry[], bytesMax: number): PackedEntries[] {
+export function packEntries(entries: readonly ListEntry[], bytesMax: number): PackedEntries[] {
   const chunks: PackedEntries[] = [];
   let indexes = new Map<string, number>();
   let rows: PackedEntry[] = [];
@@ -101,9 +101,9 @@ export function packed(entries: readonly ListEntry[], bytesMax: number): PackedE
     [indexes, rows, bytes] = [new Map(), [], 0];
   };
   const intern = (text: string): number => {
-    const known = indexes.get(text);
-    if (known !== undefined) return known;
-    bytes += sizeOf(text);
+    const existing = indexes.get(text);
+    if (existing !== undefined) return existing;
+    bytes += jsonSize(text);
     indexes.set(text, indexes.size);
     return indexes.size - 1;
   };
@@ -118,7 +118,7 @@ export function packed(entries: readonly ListEntry[], bytesMax: number): PackedE
       ...(groups.length > 0 && { groups: groups.map(intern) }),
     };
     rows.push(row);
-    bytes += sizeOf(row);
+    bytes += jsonSize(row);
     if (bytes >= bytesMax) flush();
   }
   flush();
@@ -127,7 +127,7 @@ export function packed(entries: readonly ListEntry[], bytesMax: number): PackedE
 
 const NONE: readonly never[] = [];
 
-export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
+export function unpackEntries({ texts, entries }: PackedEntries): ListEntry[] {
   const textAt = (index: number): string => {
     const found = texts[index];
     if (found === undefined) throw new Error('an entry refers to a missing string');
@@ -137,7 +137,7 @@ export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
   const singleValues = new Map<string, readonly string[]>();
   const sharedAttributes = new Map<string, ListEntry['attributes']>();
   const sharedGroups = new Map<string, readonly string[]>();
-  const attributesOf = (pairs: readonly number[]): ListEntry['attributes'] => {
+  const unpackAttributes = (pairs: readonly number[]): ListEntry['attributes'] => {
     // A Map, because a column may be called `constructor`.
     const attributes = new Map<string, readonly string[]>();
     for (let at = 0; at < pairs.length; at += 2) {
@@ -153,7 +153,7 @@ export function unpacked({ texts, entries }: PackedEntries): ListEntry[] {
   return entries.map(({ name, also = NONE, attributes = NONE, groups = NONE }) => ({
     name,
     also,
-    attributes: memoised(sharedAttributes, attributes.join(), () => attributesOf(attributes)),
+    attributes: memoised(sharedAttributes, attributes.join(), () => unpackAttributes(attributes)),
     groups: memoised(sharedGroups, groups.join(), () => groups.map(textAt)),
   }));
 }

@@ -85,7 +85,7 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
     if (command.type === 'AddMailDomain') {
       if (state.status === 'ours') return refuse('already-ours');
       if (!CANONICAL_DOMAIN.test(command.domain)) return refuse('not-a-domain');
-      const settings = settingsOf(command.settings);
+      const settings = pickSettings(command.settings);
       const { domain, organisation = FIRST_ORGANISATION, at } = command;
       const events: MailDomainEvent[] = [{ type: 'MailDomainAdded', domain, settings, at }];
       // Set atomically, so that another organisation's rules never apply to the domain's mail.
@@ -95,8 +95,8 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
     if (state.status !== 'ours') return refuse('not-ours');
     switch (command.type) {
       case 'ChangeMailDomain': {
-        const settings = settingsOf(command.settings);
-        if (sameSettings(settings, state.settings)) return accept();
+        const settings = pickSettings(command.settings);
+        if (isSameSettings(settings, state.settings)) return accept();
         return accept({ type: 'MailDomainChanged', settings, at: command.at });
       }
       case 'ChooseOrganisation': {
@@ -137,12 +137,12 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
   },
 };
 
-function settingsOf(source: MailDomainSettings): MailDomainSettings {
+function pickSettings(source: MailDomainSettings): MailDomainSettings {
   const { enrolAtFirstNeed, certificatesPerPerson, language } = source;
   return { enrolAtFirstNeed, certificatesPerPerson, language };
 }
 
-function sameSettings(a: MailDomainSettings, b: MailDomainSettings): boolean {
+function isSameSettings(a: MailDomainSettings, b: MailDomainSettings): boolean {
   return (
     a.enrolAtFirstNeed === b.enrolAtFirstNeed &&
     a.certificatesPerPerson === b.certificatesPerPerson &&

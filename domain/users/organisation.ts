@@ -6,7 +6,7 @@
  *
  * The rules of an isolated organisation see nothing of other organisations' lists and webmail accounts, and theirs see
  * nothing of its own; its messages go to separate accounts.
- * One that an earlier release added is not isolated until an administrator says so, because its
+ * An organisation added by an earlier release is not isolated until an administrator enables it, because its
  * encryption rules may depend on that data.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';

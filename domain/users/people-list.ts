@@ -5,9 +5,9 @@
  * Stream `people-list/<name>`, with the name in lower case. Lists neither grant nor remove seats.
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-import { type ListEntry, type PackedEntries, packed } from './list-entry.ts';
+import { type ListEntry, type PackedEntries, packEntries } from './list-entry.ts';
 
-export const peopleListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
+export const userListStream = (list: string): string => `people-list/${list.toLowerCase()}`;
 
 /** In a `groups` list, each entry is a member (user or group) with the groups it belongs to. */
 export const LIST_KINDS = ['people', 'groups'] as const;
@@ -20,7 +20,7 @@ const LOSS_SHARE_MAX = 0.1;
 const IMPORT_BYTES_MAX = 7.5 * 1024 * 1024;
 const PART_BYTES_MAX = 500 * 1024; // Half the maximum event size.
 
-export type PeopleListCommand = Timed<
+export type UserListCommand = Timed<
   | {
       type: 'ImportPeopleList';
       list: string;
@@ -41,7 +41,7 @@ export type PeopleListCommand = Timed<
   | { type: 'RemovePeopleList' }
 >;
 
-export type PeopleListEvent = Timed<
+export type UserListEvent = Timed<
   | ({
       type: 'PeopleListImported';
       list: string;
@@ -54,9 +54,9 @@ export type PeopleListEvent = Timed<
   | { type: 'PeopleListRemoved' }
 >;
 
-export type PeopleListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
+export type UserListRefusal = 'list-changed' | 'list-of-other-kind' | 'takes-many' | 'list-too-large';
 
-export interface PeopleList {
+export interface UserList {
   /** Null if the list does not exist. */
   readonly kind: ListKind | null;
   readonly size: number;
@@ -65,7 +65,7 @@ export interface PeopleList {
 
 export const removesTooMany = (losing: number, size: number): boolean => losing > size * LOSS_SHARE_MAX;
 
-export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, PeopleList, PeopleListRefusal> = {
+export const userListDecider: Decider<UserListCommand, UserListEvent, UserList, UserListRefusal> = {
   zero: { kind: null, size: 0, version: 0 },
   schemas: { PeopleListImported: 1, PeopleListRemoved: 1 },
 
@@ -78,10 +78,10 @@ export const peopleListDecider: Decider<PeopleListCommand, PeopleListEvent, Peop
     if (version !== before.version) return refuse('list-changed');
     if (set.length === 0 && gone.length === 0) return accept();
     if (!confirmed && removesTooMany(losing, before.size)) return refuse('takes-many');
-    const parts = packed(set, PART_BYTES_MAX);
+    const parts = packEntries(set, PART_BYTES_MAX);
     if (parts.length * PART_BYTES_MAX > IMPORT_BYTES_MAX) return refuse('list-too-large');
     const events = (parts.length > 0 ? parts : [{ texts: [], entries: [] }]).map(
-      (part, index): PeopleListEvent => ({
+      (part, index): UserListEvent => ({
         type: 'PeopleListImported',
         list,
         kind,

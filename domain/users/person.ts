@@ -12,7 +12,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 import type { Language } from '#domain/kernel/language.ts';
 
 /** All spellings of an address share one stream. */
-export const personStream = (address: string): string => `person/${addressKey(address)}`;
+export const userStream = (address: string): string => `person/${addressKey(address)}`;
 
 /** One of our keys and its certificate. */
 export interface CertifiedKey {
@@ -31,7 +31,7 @@ export interface SmimeKeys {
   readonly notAfter: Instant;
 }
 
-export const keysOf = ({ signature, encryption, postQuantum = [] }: SmimeKeys): CertifiedKey[] => [
+export const listSmimeKeys = ({ signature, encryption, postQuantum = [] }: SmimeKeys): CertifiedKey[] => [
   signature,
   encryption,
   ...postQuantum,
@@ -51,7 +51,7 @@ export interface DirectoryLink {
   readonly id: string;
 }
 
-export type PersonCommand = Timed<
+export type UserCommand = Timed<
   | {
       type: 'EnrolPerson';
       address: string;
@@ -76,7 +76,7 @@ export type PersonCommand = Timed<
   | { type: 'RemovePerson' }
 >;
 
-export type PersonEvent = Timed<
+export type UserEvent = Timed<
   | { type: 'PersonEnrolled'; address: string; name: string; language: Language; link?: DirectoryLink }
   | { type: 'PersonChanged'; name: string; language: Language }
   | { type: 'PersonEquippedWithSmime'; smime: SmimeKeys }
@@ -86,7 +86,7 @@ export type PersonEvent = Timed<
   | { type: 'PersonRemoved' }
 >;
 
-export type PersonRefusal =
+export type UserRefusal =
   'not-enrolled' | 'withdrawn' | 'of-another-directory' | 'malformed-address' | 'malformed-name';
 
 interface ProvisionedKeys {
@@ -94,17 +94,17 @@ interface ProvisionedKeys {
   readonly openPgp: OpenPgpKeyRef | null;
 }
 
-interface RetiredPerson extends ProvisionedKeys {
+interface RetiredUser extends ProvisionedKeys {
   readonly address: string;
   readonly link: DirectoryLink;
   /** The user's new address, or null if they have left. */
   readonly now: string | null;
 }
 
-export type Person =
+export type User =
   | { readonly status: 'absent' }
   /** `retired` is set if a directory removed the user; it may restore them with their keys. */
-  | { readonly status: 'removed'; readonly retired?: RetiredPerson }
+  | { readonly status: 'removed'; readonly retired?: RetiredUser }
   | ({
       readonly status: 'enrolled';
       readonly address: string;
@@ -116,7 +116,7 @@ export type Person =
 
 export const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
 
-export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRefusal> = {
+export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
   zero: { status: 'absent' },
   schemas: {
     PersonEnrolled: 2,
@@ -132,23 +132,23 @@ export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRe
     return event.type === 'PersonEquippedWithSmime' && event.smime.postQuantum ? 2 : 1;
   },
 
-  decide(command, person) {
+  decide(command, user) {
     if (command.type === 'EnrolPerson') {
       const { address, name, language, link, at } = command;
-      if (person.status === 'enrolled') return accept();
-      if (person.status === 'removed' && (command.atFirstNeed || (link && !person.retired)))
+      if (user.status === 'enrolled') return accept();
+      if (user.status === 'removed' && (command.atFirstNeed || (link && !user.retired)))
         return refuse('withdrawn');
       // Callers use the strict address parser. This check only keeps unparsed input out of the log.
       if (!/^[^\s@]+@[^\s@]+$/.test(address)) return refuse('malformed-address');
       if (!isDisplayName(name)) return refuse('malformed-name');
       return accept({ type: 'PersonEnrolled', address, name, language, ...(link && { link }), at });
     }
-    if (person.status !== 'enrolled') {
+    if (user.status !== 'enrolled') {
       const { type } = command;
       const isAlreadyRemoved =
-        person.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
+        user.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
       // Removal by an operator overrides retirement, so the directory can no longer restore the user.
-      if (type === 'RemovePerson' && isAlreadyRemoved && person.retired)
+      if (type === 'RemovePerson' && isAlreadyRemoved && user.retired)
         return accept({ type: 'PersonRemoved', at: command.at });
       return isAlreadyRemoved ? accept() : refuse('not-enrolled');
     }
@@ -156,7 +156,7 @@ export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRe
       case 'ChangePerson': {
         const { name, language, at } = command;
         if (!isDisplayName(name)) return refuse('malformed-name');
-        if (name === person.name && language === person.language) return accept();
+        if (name === user.name && language === user.language) return accept();
         return accept({ type: 'PersonChanged', name, language, at });
       }
       case 'EquipWithSmime':
@@ -165,39 +165,39 @@ export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRe
         return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
       case 'LinkPerson': {
         const { link, at } = command;
-        const isSame = JSON.stringify(link) === JSON.stringify(person.link);
+        const isSame = JSON.stringify(link) === JSON.stringify(user.link);
         return isSame ? accept() : accept({ type: 'PersonLinked', link, at });
       }
       case 'RetirePerson':
-        if (person.link?.directory !== command.directory) return refuse('of-another-directory');
+        if (user.link?.directory !== command.directory) return refuse('of-another-directory');
         return accept({ type: 'PersonRetired', now: command.now, at: command.at });
       case 'RemovePerson':
         return accept({ type: 'PersonRemoved', at: command.at });
     }
   },
 
-  evolve(person, event) {
+  evolve(user, event) {
     if (event.type === 'PersonEnrolled') {
       const { address, name, language, link } = event;
-      const retired = person.status === 'removed' ? person.retired : undefined;
+      const retired = user.status === 'removed' ? user.retired : undefined;
       // The address may since have been assigned to someone else.
       const isSame = link !== undefined && retired?.link.id === link.id;
       const { smime, openPgp } = isSame ? retired : NO_KEYS;
       return { status: 'enrolled', address, name, language, smime, openPgp, ...(link && { link }) };
     }
     if (event.type === 'PersonRemoved') return { status: 'removed' };
-    if (person.status !== 'enrolled') return person;
+    if (user.status !== 'enrolled') return user;
     switch (event.type) {
       case 'PersonChanged':
-        return { ...person, name: event.name, language: event.language };
+        return { ...user, name: event.name, language: event.language };
       case 'PersonEquippedWithSmime':
-        return { ...person, smime: event.smime };
+        return { ...user, smime: event.smime };
       case 'PersonEquippedWithOpenPgp':
-        return { ...person, openPgp: event.openPgp };
+        return { ...user, openPgp: event.openPgp };
       case 'PersonLinked':
-        return { ...person, link: event.link };
+        return { ...user, link: event.link };
       case 'PersonRetired': {
-        const { address, smime, openPgp, link } = person;
+        const { address, smime, openPgp, link } = user;
         if (!link) return { status: 'removed' };
         return { status: 'removed', retired: { address, smime, openPgp, link, now: event.now } };
       }

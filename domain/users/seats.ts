@@ -27,7 +27,7 @@ export interface Seats {
 }
 
 /** `nearly` means that 90% to 100% of the seats are taken. */
-export function seatsConcern({ taken, limit }: Seats): 'nearly' | 'exceeded' | null {
+export function seatUsageWarning({ taken, limit }: Seats): 'nearly' | 'exceeded' | null {
   if (limit === null) return null;
   if (taken > limit) return 'exceeded';
   return taken >= limit * WARNING_SHARE ? 'nearly' : null;

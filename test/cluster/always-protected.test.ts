@@ -9,7 +9,7 @@ import { after, before, it } from 'node:test';
 import { seededRandom } from '../support/fault/seeded-random.ts';
 import { gnupgPartner } from '../support/gateway/gnupg-partner.ts';
 import { opensslPartner } from '../support/gateway/openssl.ts';
-import { partsOf, pdfPartner } from '../support/gateway/pdf-partner.ts';
+import { decodeParts, pdfPartner } from '../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
 
@@ -225,7 +225,7 @@ async function checkInvariants() {
     const exposed = message?.protectedFor.find((address) => mail.recipients.includes(address));
     assert.equal(exposed, undefined, describe(`${message?.secret} left readable for ${exposed}`));
 
-    const pdf = partsOf(mail).find(({ type }) => type === 'application/pdf')?.body;
+    const pdf = decodeParts(mail).find(({ type }) => type === 'application/pdf')?.body;
     // While the sender's server defers, the notice is still on its way.
     if (!pdf || opened.has(mail.raw) || pair.deferred.has(INSIDE)) continue;
     const opens = () =>

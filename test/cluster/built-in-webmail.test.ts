@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import {
@@ -59,7 +59,7 @@ describe('built-in webmail on a pair', () => {
   it('is a shared setting, with a shared certificate', async () => {
     const section = { builtIn: false, linkPort: await freePort(), freeBytesMin: 0 };
     const entries = [{ name: 'webmail', scope: 'cluster', value: JSON.stringify(section) }];
-    await voter.admin.change('settings.changeNetwork', { entries });
+    await voter.admin.mutate('settings.changeNetwork', { entries });
     const listener = ['--address', '127.0.0.1', '--port', String(ports.voter)];
     await sealgate('webmail', 'enable', ...listener, '--url', 'https://mail.example.org/');
     assert.doesNotMatch(readFileSync(voter.settingsFile, 'utf8'), /webmail/);
@@ -85,7 +85,7 @@ describe('built-in webmail on a pair', () => {
   it('lets the recipient read and reply on the standby when the voter has died', async () => {
     await pdfStage(voter).send({ to: [mia], subject: 'Before the failure' });
     await readInbox(urlOf('standby'), 'Before the failure');
-    await dies(voter);
+    await killWithEtcd(voter);
     await pdfStage(standby).send({ to: [mia], subject: 'During the failure' });
     const visitor = await readInbox(
       urlOf('standby'),

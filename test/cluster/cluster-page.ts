@@ -6,7 +6,7 @@ import { builtPage } from '../support/e2e/built-page.ts';
 import { allowPasswordOnly } from '../support/gateway/password-only.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
-const PATIENCE_MS = 240_000; // Long enough for a gateway to join, catch up and vote on two busy cores.
+const TIMEOUT_MS = 240_000; // Long enough for a gateway to join, catch up and vote on two busy cores.
 const PASSWORD = 'correct horse battery';
 
 export interface ClusterPageOf {
@@ -18,10 +18,10 @@ export async function clusterPageOf(gateway: Gateway, role = 'system-operator'):
   builtPage();
   const operator = { id: 'nora', name: 'Nora', roles: [role], reason: 'test' };
   await allowPasswordOnly(gateway.admin);
-  const made = await gateway.admin.change<{ password: string }>('operators.create', operator);
+  const made = await gateway.admin.mutate<{ password: string }>('operators.create', operator);
   const browser = await testBrowser();
   const page = await browser.context.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   await page.goto(gateway.webUrl);
   await page.locator('input[autocomplete=username]').fill(operator.id);
   await page.locator('input[autocomplete=current-password]').fill(made.password);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { killAll } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { publishRules } from '../support/gateway/dkim-stage.ts';
@@ -90,11 +90,12 @@ after(async () => {
 
 it('previews a message that another gateway has quarantined', async () => {
   await soon(() => write(['bob@review.example']).then(Boolean, () => false));
-  const held = async () => (await stays.admin.query<{ rows: HeldRow[] }>('queue.heldEverywhere', {})).rows;
-  await soon(async () => (await held()).length === 1);
-  const { holdId } = (await held())[0]!;
-  await stays.admin.change('queue.setPreview', { enabled: true, reason: 'test' });
-  const { parts } = await stays.admin.change<MessagePreview>('queue.preview', { holdId, reason: 'test' });
+  const listQuarantined = async () =>
+    (await stays.admin.query<{ rows: QuarantineRow[] }>('queue.heldEverywhere', {})).rows;
+  await soon(async () => (await listQuarantined()).length === 1);
+  const { holdId } = (await listQuarantined())[0]!;
+  await stays.admin.mutate('queue.setPreview', { enabled: true, reason: 'test' });
+  const { parts } = await stays.admin.mutate<MessagePreview>('queue.preview', { holdId, reason: 'test' });
   assert.match(parts[0]?.text ?? '', new RegExp(SECRET));
 });
 

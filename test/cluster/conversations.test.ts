@@ -7,7 +7,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { conversationCatchUpAlerts } from '#node/admin/features/policy/rules/conversation-alerts.ts';
 import { behindFlagPath, searchFiles, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import { opensslPartner } from '../support/gateway/openssl.ts';
@@ -31,8 +31,8 @@ it('encrypts replies on a gateway that joined later and has lost its majority', 
   const { first } = cluster;
   await addDomain(first, 'example.org');
   const { version } = await first.admin.query<{ version: number }>('policy.state');
-  await first.admin.change('policy.saveDraft', { book: ruleSetTemplate('where-possible'), version });
-  await first.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await first.admin.mutate('policy.saveDraft', { book: ruleSetTemplate('where-possible'), version });
+  await first.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   const early = await send(first, '[secure] Before the cluster');
   await cluster.init();
   const second = await cluster.join('gateway');
@@ -43,7 +43,7 @@ it('encrypts replies on a gateway that joined later and has lost its majority', 
   const areCopied = async (): Promise<boolean> =>
     (await searchFiles(second.layout.conversations, ids)).every(Boolean);
   await until(areCopied, 60_000, () => cluster.output());
-  await dies(first);
+  await killWithEtcd(first);
 
   for (const id of ids)
     assert.match((await send(second, 'Re: Test', `In-Reply-To: ${id}\r\n`)).text, /application\/pdf/);
@@ -77,7 +77,7 @@ it('encrypts the reply to a decrypted message on a gateway that has never heard 
   await submit(first.outsidePort, { from: PATIENT, to: [ALICE], mail });
   const decrypted = () => pair.mails(ALICE).find(({ text }) => text.includes('Positive'));
   await pair.eventually(() => decrypted() !== undefined, 'not decrypted');
-  await dies(first);
+  await killWithEtcd(first);
   await second.start();
   assert.deepEqual(await searchFiles(second.layout.conversations, ['<results@client.example>']), [0]);
 
@@ -123,7 +123,7 @@ it('encrypts follow-ups on a gateway that was down, until it has caught up', asy
   assert.equal(await isReadable(first, 'original', '[secure] Results', '<results@example.org>'), false);
   await pair.processed();
   await pair.eventually(() => readdirSync(first.layout.queueReady).length === 0, 'still queued');
-  await dies(first);
+  await killWithEtcd(first);
   await second.start();
   assert.equal(await isReadable(second, 'follow-up', 'Re: Results', '<results@example.org>'), false);
   const afterAnswer = '<answer@client.example> <results@example.org>';
@@ -152,7 +152,7 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   await pair.eventually(() => !existsSync(behindFlagPath(conversations)), 'still behind');
   process.kill(childrenOf(standby.process().pid!).find(({ name }) => name === 'protect')!.pid, 'SIGSTOP');
   const original = await pair.send(standby, [PATIENT], { subject: '[secure] Results' });
-  await dies(standby);
+  await killWithEtcd(standby);
   const isNoticed = () => existsSync(takeoverFlagPath(conversations)) || pair.mails(PATIENT).length > 0;
   await pair.eventually(isNoticed, 'the failure was not noticed');
 

@@ -7,12 +7,12 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { unquoted } from '../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { DAY, make } from '../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, makeCertificate } from '../support/node/formats/crypto/x509/made-certificate.ts';
 
 const WITHIN_MS = 120_000;
 const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
@@ -61,7 +61,7 @@ async function forward(from: string, count: number): Promise<string> {
   );
   const mails = second.delivered.slice(seen);
   for (const { recipients } of mails) assert.deepEqual(recipients, [from]);
-  return mails.map(({ text }) => unquoted(text)).join('\n');
+  return mails.map(({ text }) => decodeQuotedPrintable(text)).join('\n');
 }
 
 const secretsIn = (text: string): string[] =>
@@ -71,7 +71,7 @@ it("decrypts with expired, revoked and retired keys, and takes the other gateway
   const { first } = cluster;
   const run = (...words: string[]) => succeeds(cli(first.settingsFile, ...words, '--reason', 'test'));
   for (const [name, shape] of Object.entries(KEYS)) {
-    const { certificate, key } = make({ name, notBefore: Date.now() - 9 * DAY, ...shape });
+    const { certificate, key } = makeCertificate({ name, notBefore: Date.now() - 9 * DAY, ...shape });
     const pem = openssl.run(['x509', '-inform', 'DER'], Buffer.from(certificate.der));
     const file = openssl.file(`${name}.pem`, `${pem}${key.export({ type: 'pkcs8', format: 'pem' })}`);
     const plain = `Content-Type: text/plain\r\n\r\nSECRET-${name}\r\n`;

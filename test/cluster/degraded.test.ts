@@ -9,12 +9,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
-import { tellsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './tells-condition.ts';
 
 const WITHIN_MS = 120_000;
 let cluster: ScratchCluster;
@@ -33,26 +33,26 @@ after(() => cluster?.remove());
 describe('a pair without a witness', () => {
   it('is healthy while both gateways are up', async () => {
     for (const gateway of [voter, standby]) {
-      const { ready } = await tellsCondition(cluster, gateway, 'well', null);
+      const { ready } = await assertReportsCondition(cluster, gateway, 'well', null);
       assert.ok(ready);
     }
   });
 
   it('reports a single copy when the standby is gone, and what is stored on one gateway only', async () => {
-    await dies(standby);
-    await tellsCondition(cluster, voter, 'one-copy', /Mail is not replicated/);
+    await killWithEtcd(standby);
+    await assertReportsCondition(cluster, voter, 'one-copy', /Mail is not replicated/);
     await addDomain(voter, 'alone.example');
-    const told = await tellsCondition(
+    const reported = await assertReportsCondition(
       cluster,
       voter,
       'one-copy',
       /Event log notice: the standby is away; [1-9]\d* events are stored on this gateway only/,
     );
-    assert.ok(told.ready);
-    assert.ok(told.alarms.includes('log-notice'), String(told.alarms));
+    assert.ok(reported.ready);
+    assert.ok(reported.alarms.includes('log-notice'), String(reported.alarms));
     assert.match(await (await fetch(`${voter.webUrl}/metrics`)).text(), /^sealgate_log_notice 1$/m);
     await standby.start();
-    await tellsCondition(cluster, voter, 'well', null);
+    await assertReportsCondition(cluster, voter, 'well', null);
   });
 
   it('finds a standby that has moved, by the address in its settings', async () => {
@@ -73,18 +73,18 @@ describe('a pair without a witness', () => {
       return silent.length === 0;
     };
     await until(answersThere, WITHIN_MS, () => cluster.output());
-    await tellsCondition(cluster, voter, 'well', null);
+    await assertReportsCondition(cluster, voter, 'well', null);
   });
 
   it('reports on the standby that the voter is gone: mail flows, and changes wait for an operator', async () => {
-    await dies(voter);
-    const told = await tellsCondition(
+    await killWithEtcd(voter);
+    const reported = await assertReportsCondition(
       cluster,
       standby,
       'pair-apart',
       /is unreachable: no changes can be made/,
     );
-    assert.ok(told.ready);
+    assert.ok(reported.ready);
     await assert.rejects(
       addDomain(standby, 'nobody-agrees.example'),
       /Changes cannot be saved at the moment/,

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
@@ -80,8 +80,8 @@ after(async () => {
 
 async function publish(rules: RuleSet['rules']): Promise<void> {
   const { version } = await stays.admin.query<{ version: number }>('policy.state');
-  await stays.admin.change('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
-  await stays.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await stays.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
+  await stays.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
 /** Retries until the listener knows the domain. */
@@ -93,7 +93,8 @@ async function accepted(subject: string, ...names: string[]): Promise<void> {
   await until(sent, WITHIN_MS, () => cluster.output());
 }
 
-const held = (on: Gateway): Promise<HeldRow[]> => on.admin.query<HeldRow[]>('queue.held');
+const listQuarantined = (on: Gateway): Promise<QuarantineRow[]> =>
+  on.admin.query<QuarantineRow[]>('queue.held');
 
 /** `<subject> <recipient>`, in order. */
 const delivered = ({ mails }: NextHop): string[] =>
@@ -114,7 +115,10 @@ describe('a gateway that is removed while it is running', () => {
     await accepted('released', 'review');
     let last = '';
     const settled = async (): Promise<boolean> => {
-      const [rows, waiting] = [await leaves.admin.query<QueueRow[]>('queue.list'), await held(leaves)];
+      const [rows, waiting] = [
+        await leaves.admin.query<QueueRow[]>('queue.list'),
+        await listQuarantined(leaves),
+      ];
       last = JSON.stringify([rows, waiting]);
       return rows.length === 6 && !rows.some((row) => row.isUnprocessed) && waiting.length === 3;
     };
@@ -124,8 +128,8 @@ describe('a gateway that is removed while it is running', () => {
     await succeeds(cli(leaves.settingsFile, 'queue', 'stop', queueId, '--reason', 'wrong price'));
     await succeeds(cli(leaves.settingsFile, 'queue', 'bounce', '--domain', GIVEN_UP, '--reason', 'closed'));
     // The other gateway's rules would quarantine the released message, and deliver the quarantined ones.
-    const { holdId } = (await held(leaves)).find(({ rule }) => rule === REVIEW.name)!;
-    await leaves.admin.change('queue.actOnHeld', {
+    const { holdId } = (await listQuarantined(leaves)).find(({ rule }) => rule === REVIEW.name)!;
+    await leaves.admin.mutate('queue.actOnHeld', {
       act: 'pastRule',
       holdIds: [holdId],
       reason: 'read',
@@ -159,14 +163,15 @@ describe('a gateway that is removed while it is running', () => {
 
   it('hands its quarantined messages to the other gateway, where they can be released', async () => {
     await until(
-      async () => (await held(stays)).length === 2,
+      async () => (await listQuarantined(stays)).length === 2,
       WITHIN_MS,
       () => cluster.output(),
     );
-    for (const { holdId } of await held(stays)) await stays.admin.change('queue.release', { holdId });
+    for (const { holdId } of await listQuarantined(stays))
+      await stays.admin.mutate('queue.release', { holdId });
     const expected = ['both byhand', 'waits byhand'];
     await until(
-      () => expected.every((one) => delivered(ofStays).includes(one)),
+      () => expected.every((delivery) => delivered(ofStays).includes(delivery)),
       WITHIN_MS,
       () => `${delivered(ofStays)}\n${cluster.output()}`,
     );

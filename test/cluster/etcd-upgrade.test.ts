@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { readDataVersion } from '#node/cluster/membership/etcd/data-version.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -20,7 +20,7 @@ import { until } from '../support/gateway/until.ts';
 const NEXT_ETCD = process.env.SEALGATE_TEST_NEXT_ETCD;
 const WAIT_MS = 120_000;
 const REFUSED = /etcd 3\.99\.0 must not run on the data of etcd 3\.\d+: upgrade all members to 3\.\d+ first/;
-const original = await etcdProgram('etcd');
+const original = await checkEtcdBinary('etcd');
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-etcd-upgrade-'));
 const tooNew = join(folder, 'too-new');
 let current = original.path;
@@ -130,7 +130,7 @@ it('refuses a jump on a witness', async () => {
 it('upgrades one member at a time, and can go back only until the last one', {
   skip: NEXT_ETCD === undefined && 'SEALGATE_TEST_NEXT_ETCD is not set',
 }, async () => {
-  const next = await etcdProgram(NEXT_ETCD!);
+  const next = await checkEtcdBinary(NEXT_ETCD!);
   for (const program of [next.path, original.path, next.path]) {
     install(program);
     await restartWitness();

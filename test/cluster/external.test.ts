@@ -29,15 +29,16 @@ let nobody: ReturnType<OperatorsEtcd['settings']>;
 /** The administrative call counts before the cluster was formed. */
 let callsBefore: Record<string, number>;
 
-const theirs = () => etcd.members.quorum({ prefix: '/tenants/' });
+const otherTenant = () => etcd.members.quorum({ prefix: '/tenants/' });
 const put = (key: string) =>
-  theirs().txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('theirs') }] });
-const isThere = async (key: string): Promise<boolean> => (await theirs().range({ key })).values.length === 1;
+  otherTenant().txn({ compare: [], success: [{ type: 'put', key, value: Buffer.from('theirs') }] });
+const isThere = async (key: string): Promise<boolean> =>
+  (await otherTenant().range({ key })).values.length === 1;
 
 /** The oldest event stored under the cluster's prefix. */
 async function firstKept(): Promise<string> {
   const range = { key: 'sealgate/gen1/events/', end: 'sealgate/gen1/events0', limit: 1, keysOnly: true };
-  return (await theirs().range(range)).values[0]?.key ?? '';
+  return (await otherTenant().range(range)).values[0]?.key ?? '';
 }
 
 async function send(by: Gateway, words: string): Promise<void> {
@@ -73,7 +74,7 @@ describe('an external etcd', () => {
     assert.match(error, /"\/tenants\/sealgate\/config\/theirs".*left as they are.*prefix of its own/);
     assert.ok(await isThere('sealgate/config/theirs'));
     assert.equal((await cluster.status(cluster.first)).mode, 'single');
-    await theirs().txn({ compare: [], success: [{ type: 'delete', key: 'sealgate/config/theirs' }] });
+    await otherTenant().txn({ compare: [], success: [{ type: 'delete', key: 'sealgate/config/theirs' }] });
   });
 
   it('is rejected for a user without permissions, with an error that names the required ones', async () => {
@@ -149,7 +150,7 @@ describe('an external etcd', () => {
     const gone = await cluster.status(second!);
     const trusted = (name: 'gateway' | 'client') =>
       readFileSync(authorityFile(first!.layout.cluster, name), 'utf8');
-    const [ofGateways, ofEngine] = [trusted('gateway'), trusted('client')];
+    const [gatewayCas, etcdCas] = [trusted('gateway'), trusted('client')];
     await second!.stop();
     const away = async (): Promise<boolean> =>
       (await cluster.status(first!)).members.some(({ node, alive }) => node === gone.self && alive === false);
@@ -160,15 +161,15 @@ describe('an external etcd', () => {
     assert.match(out, /remove its user from the external etcd yourself/);
     assert.equal((await cluster.status(first!)).members.length, 1);
     await cluster.alone(first!);
-    assert.notEqual(trusted('gateway'), ofGateways);
-    assert.equal(trusted('client'), ofEngine); // Unused: etcd's CAs belong to its operator.
+    assert.notEqual(trusted('gateway'), gatewayCas);
+    assert.equal(trusted('client'), etcdCas); // Unused: etcd's CAs belong to its operator.
     await addDomain(first!, 'alone-again.example');
   });
 
   it('gets a new generation from the longest log after losing its data', async () => {
     const { first } = cluster;
     const emptied = { key: 'sealgate/gen1/', end: 'sealgate/gen10' };
-    await theirs().txn({ compare: [], success: [{ type: 'delete', ...emptied }] });
+    await otherTenant().txn({ compare: [], success: [{ type: 'delete', ...emptied }] });
     await cluster.settled(first, ({ writable }) => !writable);
     const words = ['cluster', 'recover', '--confirm-dead', 'none', '--reason', 'their disk died'];
     await succeeds(cli(first.settingsFile, ...words));

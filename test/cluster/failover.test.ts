@@ -28,11 +28,11 @@ import { describeInOwnNetwork } from '../support/cluster/own-network.ts';
 import { type TestBrowser, testBrowser } from '../support/e2e/browser.ts';
 import { type CapturedMail, mailCatcher } from '../support/gateway/mail-catcher.ts';
 import { allowPasswordOnly } from '../support/gateway/password-only.ts';
-import { passwordIn, pdfOf, pdfPartner, textOf } from '../support/gateway/pdf-partner.ts';
-import { cookieOf, portalVisitor } from '../support/gateway/portal-visitor.ts';
+import { extractPdf, extractPdfPassword, extractText, pdfPartner } from '../support/gateway/pdf-partner.ts';
+import { extractCookie, portalVisitor } from '../support/gateway/portal-visitor.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { visitorAt, passwordIn as webmailPasswordIn } from '../support/gateway/webmail-stage.ts';
+import { visitorAt, extractWebmailPassword as webmailPasswordIn } from '../support/gateway/webmail-stage.ts';
 
 const WITHIN_MS = 120_000;
 /** The goal is 10 s. This limit still catches a failover that waits for a TCP timeout or for an operator. */
@@ -202,9 +202,9 @@ async function firstSignedMessage(route: Route, user: string) {
 /** A recipient's first PDF. Returns a check that its password opens it and allows a reply. */
 async function firstPdf(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
-  const pdf = pdfOf(await arrival(recipient, about(id)));
-  const password = passwordIn(
-    await arrival(user, (mail) => about(id)(mail) && textOf(mail).includes('Password: ')),
+  const pdf = extractPdf(await arrival(recipient, about(id)));
+  const password = extractPdfPassword(
+    await arrival(user, (mail) => about(id)(mail) && extractText(mail).includes('Password: ')),
     recipient,
   );
   assert.match(reader.text(pdf, password), /The secret text/);
@@ -212,9 +212,9 @@ async function firstPdf(route: Route, user: string, recipient: string) {
     const visitor = portalVisitor(`https://${SERVICE}`);
     const signedIn = await visitor.signIn(reader.link(pdf, password), password);
     assert.equal(signedIn.status, 303, await signedIn.text());
-    const [cookie, text] = [cookieOf(signedIn), `Reply number ${++serial}.`];
+    const [cookie, text] = [extractCookie(signedIn), `Reply number ${++serial}.`];
     await visitor.reply(cookie, await visitor.formOf(cookie, text, {}));
-    await arrival(user, (mail) => mail.sender === recipient && textOf(mail).includes(text));
+    await arrival(user, (mail) => mail.sender === recipient && extractText(mail).includes(text));
   };
 }
 
@@ -222,7 +222,7 @@ async function firstPdf(route: Route, user: string, recipient: string) {
 async function newWebmailAccount(route: Route, user: string, recipient: string) {
   const id = await send(route, user, recipient);
   const password = webmailPasswordIn(
-    await arrival(user, (mail) => about(id)(mail) && textOf(mail).includes('Password: ')),
+    await arrival(user, (mail) => about(id)(mail) && extractText(mail).includes('Password: ')),
   );
   await arrival(recipient, () => true);
   return async (): Promise<void> => {
@@ -253,7 +253,7 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     [victim.node],
   );
   const direct = via(victim.hostname, 2525);
-  const held = await send(direct, 'ann@example.com', 'bob@held.example');
+  const quarantinedMessage = await send(direct, 'ann@example.com', 'bob@held.example');
   const deferred = await send(direct, 'ann@example.com', 'bob@late.example');
   await eventually(async () => (await quarantined(victim)).length === 1, 'not quarantined');
   const routes = {
@@ -284,7 +284,7 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     async () => (await quarantined(survivor)).length === 1,
     'the quarantine is not taken over',
   );
-  assert.equal(copiesOf(held).length, 0);
+  assert.equal(copiesOf(quarantinedMessage).length, 0);
 
   await victim.powerOn();
   await pair.converged();
@@ -298,9 +298,9 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
     '--reason',
     'approved',
   );
-  await arrival('bob@held.example', about(held));
+  await arrival('bob@held.example', about(quarantinedMessage));
   await pair.succeedsOnBoth('cluster', 'address');
-  assert.deepEqual([copiesOf(held).length, late.mails.length], [1, 1]);
+  assert.deepEqual([copiesOf(quarantinedMessage).length, late.mails.length], [1, 1]);
 }
 
 describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () => {

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { Wires } from '../support/cluster/wires.ts';
-import { leaderOf, lose } from '../support/fault/cluster-nemesis.ts';
+import { lose, waitForLeader } from '../support/fault/cluster-nemesis.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
@@ -59,19 +59,19 @@ describe('gateways at distant sites', () => {
   });
 
   it("keep working when the leader's site is lost", async () => {
-    const leader = await leaderOf(cluster.gateways);
+    const leader = await waitForLeader(cluster.gateways);
     await lose(leader);
-    const [one, two] = cluster.gateways.filter((gateway) => gateway !== leader) as [Gateway, Gateway];
+    const [first, second] = cluster.gateways.filter((gateway) => gateway !== leader) as [Gateway, Gateway];
     await until(
       () =>
-        addDomain(one, 'without-a-place.example').then(
+        addDomain(first, 'without-a-place.example').then(
           () => true,
           () => false,
         ),
       WITHIN_MS,
       () => cluster.output(),
     );
-    await cluster.appears(two, 'without-a-place.example');
-    await accepts(two, 'without a place');
+    await cluster.appears(second, 'without-a-place.example');
+    await accepts(second, 'without a place');
   });
 });

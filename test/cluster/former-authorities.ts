@@ -7,13 +7,13 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import { authorityFile, pemOf } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { authorityFile, certificateToPem } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
 import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
-import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
-import { peerClient, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
+import { createPeerClient, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
 const ASK_MS = 60_000; // An accepted client gets a response immediately; this allows for a busy machine.
@@ -40,16 +40,16 @@ export async function forge(thief: Layout, victim: KnownMember): Promise<Forged>
     peer: authorityOf('peer'),
     client: authorityOf('client'),
   };
-  const keys = keysClient(thief);
+  const keys = createKeysClient(thief);
   try {
     const publicKeys = Object.fromEntries(FORGED.map((name): [NodeCertificate, Buffer] => [name, spki]));
-    const hosts = hostsOfMember(victim.node, victim);
+    const hosts = toMemberHosts(victim.node, victim);
     const issued = await issueCertificates(keys, authorities, hosts, publicKeys, Date.now());
     return {
       certificates: {
-        gateway: pemOf(issued.gateway!),
-        'etcd-peer': pemOf(issued['etcd-peer']!),
-        'etcd-root': pemOf(issued['etcd-root']!),
+        gateway: certificateToPem(issued.gateway!),
+        'etcd-peer': certificateToPem(issued['etcd-peer']!),
+        'etcd-root': certificateToPem(issued['etcd-root']!),
       },
       key: privateKey.export({ format: 'pem', type: 'pkcs8' }) as string,
     };
@@ -71,12 +71,12 @@ export async function opened(
   member: Pick<Layout, 'cluster'>,
 ): Promise<Opened> {
   const ca = (name: 'gateway' | 'client') => readFileSync(authorityFile(member.cluster, name), 'utf8');
-  const address = endpointOf(target.etcdClient);
+  const address = urlToEndpoint(target.etcdClient);
   const credentials = { ca: ca('client'), certificate: certificates['etcd-root'], key };
   const access = new EtcdAdministration({ endpoints: [address], credentials });
-  const peers = peerClient({
+  const peers = createPeerClient({
     tls: () => ({ cert: certificates.gateway, key, ca: ca('gateway') }),
-    addressOf: () => target.peerAddress,
+    resolveAddress: () => target.peerAddress,
   });
   try {
     return {
@@ -84,7 +84,7 @@ export async function opened(
         () => true,
         () => false,
       ),
-      peer: await answersAsMember(endpointOf(target.etcdPeer), certificates['etcd-peer'], key),
+      peer: await answersAsMember(urlToEndpoint(target.etcdPeer), certificates['etcd-peer'], key),
       gateway: await peers
         .request(target.node, { method: 'GET', path: '/log/segments/1', timeoutMs: ASK_MS })
         .then(({ status }) => status !== 401),

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { type SmallDisk, smallDisk } from '../support/fault/small-disk.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -34,7 +34,7 @@ before(async () => {
 });
 after(async () => {
   await third?.stop();
-  if (third) await stopEngines(third.layout);
+  if (third) await stopEtcdMembers(third.layout);
   disk?.remove();
   await cluster?.remove();
   rmSync(folder, { recursive: true, force: true });
@@ -56,8 +56,8 @@ const answers = (by: Gateway, words: string, code: string): Promise<void> =>
 it('keeps working without the full gateway, which loses nothing and recovers automatically', async () => {
   const full = third!;
   for (const gateway of cluster.gateways) await answers(gateway, 'before', '250');
-  const engine = etcdFolder(full.layout, 1);
-  const wasPid = runningEtcd(engine);
+  const etcdPath = etcdFolder(full.layout, 1);
+  const wasPid = findEtcdPid(etcdPath);
   disk!.fill();
   await answers(full, 'refused', '421 4.3.1');
   // Changes fill the remaining space in etcd's preallocated files.
@@ -65,7 +65,7 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
   const ended = async (): Promise<boolean> => {
     changes += 1;
     await addDomain(cluster.first, `full-${changes}.example`);
-    return runningEtcd(engine) !== wasPid || (await isBehind(full));
+    return findEtcdPid(etcdPath) !== wasPid || (await isBehind(full));
   };
   await until(ended, WAIT_MS, () => `the full one takes all changes\n${cluster.output()}`);
   await answers(cluster.first, 'without the full one', '250');
@@ -80,14 +80,14 @@ it('keeps working without the full gateway, which loses nothing and recovers aut
     new Set(await Promise.all(cluster.gateways.map(headOf))).size === 1;
   await until(heads, WAIT_MS, () => `heads differ\n${cluster.output()}`);
   await until(
-    () => runningEtcd(engine) !== null,
+    () => findEtcdPid(etcdPath) !== null,
     WAIT_MS,
     () => `its etcd does not come back\n${cluster.output()}`,
   );
 });
 
 async function headOf({ layout }: Gateway): Promise<string> {
-  const ledger = ledgerClient(layout.ledgerSocket);
+  const ledger = createLedgerClient(layout.ledgerSocket);
   try {
     const { position, hash } = await ledger.head();
     return `${position} ${Buffer.from(hash).toString('hex')}`;
@@ -97,6 +97,6 @@ async function headOf({ layout }: Gateway): Promise<string> {
 }
 
 async function isBehind(full: Gateway): Promise<boolean> {
-  const [mine, theirs] = await Promise.all([full, cluster.first].map(headOf));
-  return Number(mine!.split(' ')[0]) < Number(theirs!.split(' ')[0]);
+  const [fullHead, firstHead] = await Promise.all([full, cluster.first].map(headOf));
+  return Number(fullHead!.split(' ')[0]) < Number(firstHead!.split(' ')[0]);
 }

@@ -1,11 +1,11 @@
 /** A real pair whose mail goes to one scripted server, which defers the recipients that a test names. */
 import { readdirSync } from 'node:fs';
 import { parse } from 'yaml';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { killAll } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
-import { partsOf } from '../support/gateway/pdf-partner.ts';
+import { decodeParts } from '../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
@@ -22,7 +22,7 @@ export const PASS_EVERYTHING = {
 
 /** All that can be read without a key or password. */
 export const readableText = (mail: CapturedMail): string =>
-  [mail.text, ...partsOf(mail).map(({ body }) => body.toString('utf8'))].join('\n');
+  [mail.text, ...decodeParts(mail).map(({ body }) => body.toString('utf8'))].join('\n');
 
 export type HandoverPair = Awaited<ReturnType<typeof handoverPair>>;
 
@@ -71,7 +71,7 @@ export async function handoverPair(firstSettings = {}) {
   }
 
   const change = <T>(procedure: string, input: object) =>
-    cluster.first.admin.change<T>(procedure, { reason: 'test', ...input });
+    cluster.first.admin.mutate<T>(procedure, { reason: 'test', ...input });
 
   const isCopied = async (): Promise<boolean> => {
     const holds = (holder: Gateway, name: string) =>
@@ -93,9 +93,9 @@ export async function handoverPair(firstSettings = {}) {
     change,
     template: async (name: string) =>
       parse((await succeeds(cli(cluster.first.settingsFile, 'policy', 'template', name))).out),
-    async publish(book: object) {
+    async publish(ruleSet: object) {
       const { version } = await cluster.first.admin.query<{ version: number }>('policy.state');
-      await cluster.first.admin.change('policy.saveDraft', { book, version });
+      await cluster.first.admin.mutate('policy.saveDraft', { book: ruleSet, version });
       await change('policy.publish', { version: version + 1 });
     },
     /** Returns its ID. */
@@ -129,7 +129,7 @@ export async function handoverPair(firstSettings = {}) {
       ),
     ],
     async quarantine() {
-      const lists = cluster.gateways.map(({ admin }) => admin.query<HeldRow[]>('queue.held'));
+      const lists = cluster.gateways.map(({ admin }) => admin.query<QuarantineRow[]>('queue.held'));
       return (await Promise.all(lists)).flat();
     },
     async drain(gateway: Gateway) {

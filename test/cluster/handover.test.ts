@@ -14,7 +14,7 @@ import { childrenOf } from '../support/fault/process-tree.ts';
 import { freePort } from '../support/free-port.ts';
 import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../support/gateway/openssl.ts';
-import { pdfOf, pdfPartner, textOf } from '../support/gateway/pdf-partner.ts';
+import { extractPdf, extractText, pdfPartner } from '../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { webmailServer } from '../support/gateway/webmail-server.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
@@ -51,7 +51,7 @@ before(async () => {
   const [port, linkPort] = await Promise.all([freePort(), freePort()]);
   pair = await handoverPair({ webmail: { port, linkPort, linkHost: '127.0.0.1', freeBytesMin: 0 } });
   [first, second] = pair.cluster.gateways as [Gateway, Gateway];
-  await first.admin.change('webmail.addServer', { name: 'dmz', token: /SGW1\.\S+/.exec(first.output())![0] });
+  await first.admin.mutate('webmail.addServer', { name: 'dmz', token: /SGW1\.\S+/.exec(first.output())![0] });
   await pair.change('webmail.setPolicy', {
     policy: webmailPolicySchema.parse({ url: `http://127.0.0.1:${port}/` }),
   });
@@ -80,9 +80,9 @@ async function onlyMail(address: string) {
 
 async function assertUsablePdf(address: string) {
   const mail = await onlyMail(address);
-  const opens = () => pair.passwords().some((password) => qpdf.opens(pdfOf(mail), password));
+  const opens = () => pair.passwords().some((password) => qpdf.opens(extractPdf(mail), password));
   await pair.eventually(opens, `no password opens the PDF for ${address}`);
-  const link = /http\S+/.exec(textOf(mail))![0];
+  const link = /http\S+/.exec(extractText(mail))![0];
   await pair.eventually(async () => (await fetch(link)).status === 200, `no online copy at ${link}`);
 }
 
@@ -199,7 +199,7 @@ describe('a gateway that takes over', () => {
     await pair.eventually(() => queuedFor(otherThan(owner), invited).length === 0, 'not taken over');
     pair.deferred.clear();
 
-    const link = /http\S+/.exec(textOf(await onlyMail(invited)))![0];
+    const link = /http\S+/.exec(extractText(await onlyMail(invited)))![0];
     assert.equal((await fetch(link)).status, 200);
     const trace = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
     assert.match(trace.out, /451 4\.2\.0 not now/, 'the invitation stays in the trace of its message');
@@ -332,7 +332,7 @@ describe('a gateway that takes over', () => {
       await pair.eventually(() => queuedFor(second, kept).length === 1, 'the copy is not deferred');
       await queueCommand(second, 'hold', queuedFor(second, kept)[0]!);
       await pair.change('webmail.close', { address: closed });
-      await second.admin.change('webmail.recall', { spoolId, recipient: recalled, reason: 'test' });
+      await second.admin.mutate('webmail.recall', { spoolId, recipient: recalled, reason: 'test' });
       await pair.synchronise();
       const accounts = async () =>
         (await first.admin.query('webmail.accounts', { address: closed })) as object;
@@ -386,7 +386,7 @@ describe('a gateway that takes over', () => {
     for (const name of ['pdf-late', 'pdf-reset', 'either', 'pdf-early']) await assertUsablePdf(client(name));
     assert.match((await onlyMail(client('key-valid'))).text, /enveloped-data/i);
     assert.equal(
-      (await fetch(/http\S+/.exec(textOf(await onlyMail(client('webmail-late'))))![0])).status,
+      (await fetch(/http\S+/.exec(extractText(await onlyMail(client('webmail-late'))))![0])).status,
       200,
     );
     await onlyMail(ARCHIVE);
@@ -395,7 +395,7 @@ describe('a gateway that takes over', () => {
     assert.match(trace.out, /whose decision still applies/);
     await succeeds(cli(first.settingsFile, 'trace', message.spoolId, '--replay'));
     const { mail } = await first.admin.query('mails.get', { spoolId: reset.spoolId });
-    const [replayed] = (await first.admin.change('decisions.replay', { spoolId: reset.spoolId })).recipients;
+    const [replayed] = (await first.admin.mutate('decisions.replay', { spoolId: reset.spoolId })).recipients;
     assert.equal(mail.decision.position, replayed.position);
     assert.equal(mail.decision.ruleBookPosition, replayed.ruleBook.position);
 
@@ -431,7 +431,7 @@ describe('a gateway that takes over', () => {
     await pair.eventually(() => noticesAbout(message).length === 2, 'the notice or the bounce is missing');
     assert.equal(
       noticesAbout(message)
-        .map(textOf)
+        .map(extractText)
         .join()
         .match(/Password: /g)?.length,
       2,

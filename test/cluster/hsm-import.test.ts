@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
-import { keepAway } from '../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../support/gateway/keep-away.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
@@ -36,7 +36,7 @@ const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(holds, 120_000, () => cluster.output());
 const hsm = ({ settingsFile }: Gateway, ...words: string[]) => cli(settingsFile, 'hsm', ...words);
 const keyOf = async ({ admin }: Gateway, address: string) =>
-  (await admin.query<ResidentKeys>('residentKeys.read')).keys.find(({ owner }) => owner === address);
+  (await admin.query<HsmKeysOverview>('residentKeys.read')).keys.find(({ owner }) => owner === address);
 
 before(async () => {
   cluster = await ScratchCluster.start();
@@ -48,7 +48,7 @@ before(async () => {
   await addDomain(first, 'example.org');
   bob = gnupgPartner(BOB);
   const base64 = bob.run(['--export', BOB]).toString('base64');
-  await first.admin.change('certificates.import', { fileName: 'bob.gpg', base64, password: '', reason });
+  await first.admin.mutate('certificates.import', { fileName: 'bob.gpg', base64, password: '', reason });
   const tokens = async () => (await first.admin.query<MasterKeyStatus>('keyHome.status')).gateways;
   await soon(async () => (await tokens()).filter(({ token }) => token !== null).length === 2);
 });
@@ -59,7 +59,7 @@ after(async () => {
 });
 
 async function createKey({ admin }: Gateway, address: string): Promise<string> {
-  const [id = ''] = await admin.change<string[]>('certificates.createKeys', {
+  const [id = ''] = await admin.mutate<string[]>('certificates.createKeys', {
     address,
     technology: 'openpgp',
   });
@@ -92,7 +92,7 @@ describe('a key that is imported on one gateway', () => {
 
   it('keeps its sealed copy until the other token has it too', async () => {
     id = await createKey(first, ALICE);
-    const giveBack = keepAway(second, 'hsm');
+    const giveBack = keepProcessDown(second, 'hsm');
     try {
       await succeeds(hsm(first, 'import', ALICE, '--reason', reason));
       const refused = await hsm(first, 'erase-copies', ALICE, '--reason', reason);
@@ -106,9 +106,9 @@ describe('a key that is imported on one gateway', () => {
 
   it('serves a gateway without an HSM while the first token is unavailable', async () => {
     await soon(async () => (await keyOf(without, ALICE))?.sealedCopy === false);
-    const giveBack = keepAway(first, 'hsm');
+    const giveBack = keepProcessDown(first, 'hsm');
     await exchange(without, ALICE, id).finally(giveBack);
-    const { use } = await without.admin.query<ResidentKeys>('residentKeys.read');
+    const { use } = await without.admin.query<HsmKeysOverview>('residentKeys.read');
     assert.ok(use && use.forwarded.operations - use.forwarded.failed >= 2);
     await soon(async () => (await hsm(first, 'status')).code === 0);
   });

@@ -13,17 +13,17 @@ import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
-import { hsmClient } from '#node/pki/hsm/client.ts';
+import { createHsmClient } from '#node/pki/hsm/client.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
 import { TokenKey, TokenKeys } from '#node/pki/keys/process/token-keys.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { keepAway } from '../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../support/gateway/keep-away.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
-import { ownAuthorities } from '../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../support/gateway/own-authorities.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
@@ -64,9 +64,9 @@ function start({ gateway, soft }: Site): Promise<void> {
 }
 
 before(async () => {
-  const one = device('token-1');
-  cluster = await ScratchCluster.start({ settings: { hsm: one.token.settings } });
-  first = { ...one, gateway: cluster.first };
+  const firstDevice = device('token-1');
+  cluster = await ScratchCluster.start({ settings: { hsm: firstDevice.token.settings } });
+  first = { ...firstDevice, gateway: cluster.first };
   await cluster.init();
   const two = device('token-2');
   second = { ...two, gateway: await cluster.join('auto', cluster.first, { hsm: two.token.settings }) };
@@ -75,8 +75,8 @@ before(async () => {
   await addDomain(first.gateway, OURS);
   partner = opensslPartner(bob);
   const file = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '', reason };
-  await first.gateway.admin.change('certificates.import', file);
-  root = (await ownAuthorities(first.gateway)).root;
+  await first.gateway.admin.mutate('certificates.import', file);
+  root = (await exportOwnCas(first.gateway)).root;
 });
 after(async () => {
   await cluster?.remove();
@@ -87,7 +87,7 @@ after(async () => {
 const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
   until(holds, WITHIN_MS, () => cluster.output());
 const home = ({ gateway }: Site) => gateway.admin.query<MasterKeyStatus>('keyHome.status');
-const residents = ({ gateway }: Site) => gateway.admin.query<ResidentKeys>('residentKeys.read');
+const residents = ({ gateway }: Site) => gateway.admin.query<HsmKeysOverview>('residentKeys.read');
 const hsm = ({ gateway }: Site, ...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
 
 /** Runs `sealgate hsm …` with the security officer's PIN. */
@@ -102,7 +102,7 @@ function asOfficer({ gateway, soft, token }: Site, ...words: string[]): Promise<
 
 /** The cluster keys that can be found on a gateway's disk, and the IDs of the sealing keys in its token. */
 async function keysOf({ gateway: { layout } }: Site) {
-  const [ledger, token] = [ledgerClient(layout.ledgerSocket), hsmClient(layout)];
+  const [ledger, token] = [createLedgerClient(layout.ledgerSocket), createHsmClient(layout)];
   try {
     const { node } = await ledger.identity();
     const box = (await ledger.vault.get(`cluster-key/${node}`)) ?? assert.fail('no cluster key');
@@ -263,7 +263,7 @@ describe('two gateways with a token each', () => {
     await start(first);
     await cluster.whole(first.gateway);
     await cluster.whole(second.gateway);
-    const giveBack = keepAway(first.gateway, 'hsm');
+    const giveBack = keepProcessDown(first.gateway, 'hsm');
     try {
       await write(first, 'by-the-copy');
       await leavesSigned('by-the-copy');

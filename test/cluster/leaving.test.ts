@@ -8,18 +8,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { loadGatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type KnownMember, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { etcdEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { createQuorumClient, etcdEndpoints } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain as change, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
 import { flowsUntil } from './flowing.ts';
 import { forge, opened } from './former-authorities.ts';
-import { tellsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './tells-condition.ts';
 
 const ASK_MS = 10_000;
 const APPEARS_MS = 120_000; // Includes the start of a gateway on two busy cores.
@@ -36,7 +36,7 @@ after(() => cluster?.remove());
 
 describe('a cluster of three', () => {
   it('reports that it is healthy', async () => {
-    await tellsCondition(cluster, cluster.first, 'well', null);
+    await assertReportsCondition(cluster, cluster.first, 'well', null);
   });
 });
 
@@ -44,14 +44,14 @@ describe("a gateway's etcd member", () => {
   it('outlives the gateway: kill -9 costs no vote, and the next start adopts it', async () => {
     const [, second] = cluster.gateways as [Gateway, Gateway];
     const folder = join(second.layout.etcd, 'gen1');
-    const pid = runningEtcd(folder);
+    const pid = findEtcdPid(folder);
     assert.ok(pid);
     await second.stop('SIGKILL');
-    assert.equal(runningEtcd(folder), pid);
+    assert.equal(findEtcdPid(folder), pid);
     await change(cluster.first, 'while-away.example');
     await second.start();
     await cluster.appears(second, 'while-away.example');
-    assert.equal(runningEtcd(folder), pid);
+    assert.equal(findEtcdPid(folder), pid);
   });
 });
 
@@ -59,18 +59,18 @@ describe('a gateway that is down together with its etcd member', () => {
   it('interrupts neither mail nor changes; without a majority, changes are rejected with a clear error', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await third.stop('SIGKILL');
-    await stopEngines(third.layout);
+    await stopEtcdMembers(third.layout);
     await change(second, 'third-is-gone.example');
     await cluster.appears(first, 'third-is-gone.example');
-    await tellsCondition(
+    await assertReportsCondition(
       cluster,
       first,
       'gateway-gone',
       /No response from gw-3\. The other gateways continue to process mail/,
     );
     await second.stop('SIGKILL');
-    await stopEngines(second.layout);
-    await tellsCondition(cluster, first, 'cut-off', /Not accepting mail: this gateway is isolated/);
+    await stopEtcdMembers(second.layout);
+    await assertReportsCondition(cluster, first, 'cut-off', /Not accepting mail: this gateway is isolated/);
     const refused = change(first, 'nobody-agrees.example');
     await assert.rejects(refused, /Changes cannot be saved at the moment/);
     const { code, out } = await cli(first.settingsFile, 'cluster');
@@ -88,7 +88,7 @@ describe('a removed member', () => {
     const three = await cli(settingsFile, 'cluster', 'remove', 'gw-3', '--without-drain', '--reason', 'test');
     assert.equal(three.code, 1);
     assert.match(three.error, /Two voting members would be left/);
-    const there = cluster.first.admin.change('cluster.remove', { member: 'gw-3', reason: 'test' });
+    const there = cluster.first.admin.mutate('cluster.remove', { member: 'gw-3', reason: 'test' });
     await assert.rejects(there, /gw-3 is running and has not handed over its messages/);
     const unknown = await cli(settingsFile, 'cluster', 'remove', 'gw-9', '--reason', 'test');
     assert.match(unknown.error, /There is no member/);
@@ -172,15 +172,15 @@ async function refusedNow(removed: Gateway): Promise<void> {
 /** Its files give no access to etcd or the other gateways, and decrypt none of their messages. */
 async function knowsNothingAnyMore({ layout }: Gateway): Promise<void> {
   const file = readClusterFile(layout)!;
-  const engine = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
+  const endpoints = etcdEndpoints({ ...file, members: file.members.filter(({ name }) => name === 'gw-1') });
   for (const as of ['etcd-client', 'etcd-root'] as const) {
-    const quorum = quorumAccess(layout, file, engine, as);
+    const quorum = createQuorumClient(layout, file, endpoints, as);
     await assert.rejects(quorum.range({ key: 'head' }, { timeoutMs: ASK_MS }), { code: 'unavailable' }, as);
     quorum.close();
   }
-  const peers = peerClient({
-    tls: () => ({ ...gatewayTls(layout), ca: gatewayTls(cluster.first.layout).ca }),
-    addressOf: (node) => file.members.find((member) => member.node === node)?.peerAddress ?? null,
+  const peers = createPeerClient({
+    tls: () => ({ ...loadGatewayTls(layout), ca: loadGatewayTls(cluster.first.layout).ca }),
+    resolveAddress: (node) => file.members.find((member) => member.node === node)?.peerAddress ?? null,
   });
   const { node } = file.members.find(({ name }) => name === 'gw-1')!;
   const asked = { method: 'GET', path: '/log/segments/1', timeoutMs: ASK_MS };

@@ -9,13 +9,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { promisify } from 'node:util';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
 import { type RunningHaproxy, runHaproxy } from '../support/haproxy.ts';
-import { SmtpTalk } from '../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../support/node/mail/receive/smtp-talk.ts';
 import { type Postfix, postconfLines, postfix } from '../support/node/mail/send/real-servers.ts';
 
 const WITHIN_MS = 60_000;
@@ -87,12 +87,12 @@ async function allUpExcept(down: RegExp): Promise<void> {
 }
 
 async function sendThroughHaproxy(to: string, by: Gateway[]): Promise<void> {
-  const talk = await SmtpTalk.to(25, FRONT, CLIENT);
-  await talk.expect(220);
-  await talk.says('EHLO client.example', 250);
-  await talk.envelope('a@partner.example', to);
-  await talk.says('From: a@partner.example\r\nSubject: test\r\n\r\ntext\r\n.', 250);
-  talk.close();
+  const smtp = await RawSmtpClient.to(25, FRONT, CLIENT);
+  await smtp.expect(220);
+  await smtp.says('EHLO client.example', 250);
+  await smtp.envelope('a@partner.example', to);
+  await smtp.says('From: a@partner.example\r\nSubject: test\r\n\r\ntext\r\n.', 250);
+  smtp.close();
   const { text } = await Promise.any(by.map((gateway) => gateway.arrival(to)));
   assert.ok(text.includes(`from client.example ([${CLIENT}])`), text);
 }
@@ -133,7 +133,7 @@ it('still names a gateway that is down; the other, which requires a copy, stops 
     WITHIN_MS,
     () => file,
   );
-  await dies(first);
+  await killWithEtcd(first);
   await allUpExcept(/gw-1$|^(smtp|submission)/);
   assert.equal((await fetch(`http://${FRONT}:${webPort}/healthz`)).status, 200);
   assert.equal((await print(second, 'haproxy', '--bind', FRONT)).out, printed);

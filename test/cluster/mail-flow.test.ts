@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { comesToRest } from '../support/gateway/disk-changes.ts';
+import { waitForDiskIdle } from '../support/gateway/disk-changes.ts';
 import { publishRules, selectorsIn } from '../support/gateway/dkim-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { SmtpTalk } from '../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../support/node/mail/receive/smtp-talk.ts';
 
 const WITHIN_MS = 30_000;
 const OURS = 'ours.example';
@@ -46,11 +46,11 @@ async function selectorsOf(on: Gateway): Promise<string[]> {
 
 describe('a cluster of two', () => {
   it('writes nothing while idle, although leases are renewed every second', async () => {
-    await Promise.all([first, second].map(({ layout }) => comesToRest(layout, 2200)));
+    await Promise.all([first, second].map(({ layout }) => waitForDiskIdle(layout, 2200)));
   });
 
   it('signs on both gateways with DKIM keys generated on one, and stops on both', async () => {
-    const { name } = await first.admin.change<DkimKeysRow>('dkim.make', { domain: OURS, reason });
+    const { name } = await first.admin.mutate<DkimKeysRow>('dkim.make', { domain: OURS, reason });
     await succeeds(cli(first.settingsFile, 'dkim', 'use', OURS, name, '--unchecked', '--reason', reason));
     const signs = async (): Promise<boolean> => (await selectorsOf(second)).join() === `${name},${name}-ed`;
     await until(signs, WITHIN_MS, () => `the other gateway does not sign\n${second.output()}`);
@@ -64,10 +64,10 @@ describe('a cluster of two', () => {
     writeFileSync(file, '- name: Blocked\n  senders: { refused: bad@partner.example }\n');
     await succeeds(cli(second.settingsFile, 'door', 'set', file, '--reason', reason));
     const isRefused = async (): Promise<boolean> => {
-      const talk = await SmtpTalk.greeted(first.outsidePort);
-      talk.raw('MAIL FROM:<bad@partner.example>\r\n');
-      const answer = await talk.answer();
-      talk.close();
+      const smtp = await RawSmtpClient.greeted(first.outsidePort);
+      smtp.raw('MAIL FROM:<bad@partner.example>\r\n');
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.code === 550;
     };
     await until(isRefused, WITHIN_MS, () => 'the rule does not count on the other gateway');
@@ -76,29 +76,29 @@ describe('a cluster of two', () => {
   it('recognises on one gateway a device that was added on the other, and restricts it to its senders', async () => {
     const words = ['--senders', `scan@${OURS}`, '--by-address', 'yes', '--peers', '127.0.0.1'];
     await succeeds(cli(first.settingsFile, 'devices', 'add', 'scanner', ...words));
-    const isHeld = async (): Promise<boolean> => {
-      const talk = await SmtpTalk.greeted(second.insidePort);
-      talk.raw(`MAIL FROM:<a@${OURS}>\r\n`);
-      const answer = await talk.answer();
-      talk.close();
+    const isQuarantined = async (): Promise<boolean> => {
+      const smtp = await RawSmtpClient.greeted(second.insidePort);
+      smtp.raw(`MAIL FROM:<a@${OURS}>\r\n`);
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.code === 550;
     };
-    await until(isHeld, WITHIN_MS, () => 'the device is not known on the other gateway');
+    await until(isQuarantined, WITHIN_MS, () => 'the device is not known on the other gateway');
   });
 
   it('emails the alerts of a stopped gateway from the other, and reports when both are stopped', async () => {
     const target = `it@${OURS}`;
-    await second.admin.change('alarms.setChannel', { name: 'team', kind: 'mail', target, reason });
+    await second.admin.mutate('alarms.setChannel', { name: 'team', kind: 'mail', target, reason });
     const test = async () =>
-      (await second.admin.change<{ problem: string | null }>('alarms.test', { name: 'team' })).problem;
-    await second.admin.change('system.setRunLevel', { level: 'stopped', reason });
+      (await second.admin.mutate<{ problem: string | null }>('alarms.test', { name: 'team' })).problem;
+    await second.admin.mutate('system.setRunLevel', { level: 'stopped', reason });
     await until(
       async () => (await test()) === null,
       WITHIN_MS,
       () => cluster.output(),
     );
     await first.arrival(target, ({ text }) => text.includes('Alert test on gw-2'));
-    await first.admin.change('system.setRunLevel', { level: 'stopped', reason });
+    await first.admin.mutate('system.setRunLevel', { level: 'stopped', reason });
     assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the email');
   });
 });

@@ -12,7 +12,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { allowPasswordOnly } from '../support/gateway/password-only.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -49,7 +49,7 @@ const isSignedIn = async ({ cookie }: WebClient, { webUrl }: Gateway): Promise<b
   (await Object.assign(webClient(webUrl), { cookie }).query('session.current')).data !== null;
 const currentStep = (): number => Math.floor(Date.now() / TOTP_STEP_MS);
 const addOperator = (id: string) =>
-  voter.admin.change<{ password: string }>('operators.create', {
+  voter.admin.mutate<{ password: string }>('operators.create', {
     id,
     name: id,
     roles: ['auditor'],
@@ -103,7 +103,7 @@ describe('the lone standby', () => {
   let offline: WebClient;
 
   it('honours a session that was opened on the voter', async () => {
-    await dies(voter);
+    await killWithEtcd(voter);
     await cluster.settled(standby, ({ writable }) => !writable);
     assert.ok(await isSignedIn(earlier, standby));
   });

@@ -9,10 +9,10 @@ import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { Wires } from '../support/cluster/wires.ts';
-import { unquoted } from '../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../support/gateway/mail-catcher.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
@@ -61,7 +61,7 @@ async function emailed(gateway: Gateway, recipient: string, pattern: RegExp): Pr
   const find = (): string | undefined =>
     gateway.delivered
       .filter(({ recipients }) => recipients.includes(recipient))
-      .map(({ text }) => pattern.exec(unquoted(text))?.[1])
+      .map(({ text }) => pattern.exec(decodeQuotedPrintable(text))?.[1])
       .find(Boolean);
   await soon(() => find() !== undefined);
   return find() ?? '';
@@ -133,11 +133,11 @@ describe('webmail on a pair', () => {
     await cluster.settled(voter, ({ condition, writable }) => condition === 'well' && writable);
     await pdfStage(voter).setPolicy({ selfRegistration: true });
     const policy = { ...(await voter.admin.query<object>('webmail.policy')), secondFactor: 'mail' };
-    await voter.admin.change('webmail.setPolicy', { policy, reason: 'test' });
+    await voter.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });
     await soon(
       async () => (await standby.admin.query<typeof policy>('webmail.policy')).secondFactor === 'mail',
     );
-    await dies(voter);
+    await killWithEtcd(voter);
     await pdfStage(standby).send({ to: [noah], subject: 'Sent without a voter' });
     const visitor = visitorAt(server.url);
     const welcome = await (await visitor.get(await emailed(standby, noah, /(\/welcome\/\S+)/))).text();

@@ -14,9 +14,15 @@ import { Wires } from '../support/cluster/wires.ts';
 import { freePort } from '../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
-import { type PdfPartner, passwordIn, pdfOf, pdfPartner, textOf } from '../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  extractText,
+  type PdfPartner,
+  pdfPartner,
+} from '../support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
-import { cookieOf, portalVisitor } from '../support/gateway/portal-visitor.ts';
+import { extractCookie, portalVisitor } from '../support/gateway/portal-visitor.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
@@ -110,10 +116,10 @@ async function assertDecrypts(on: Gateway, user: string, file: string): Promise<
 async function firstPdf(on: Gateway, recipient: string) {
   const stage = pdfStage(on);
   const id = await stage.send({ to: [recipient], subject: 'Your results' });
-  const pdf = pdfOf(await stage.carrierFor(recipient, id));
-  const hasPassword = (mail: Parameters<typeof textOf>[0]) =>
-    mail.text.includes(`In-Reply-To: ${id}`) && textOf(mail).includes('Password: ');
-  const password = passwordIn(await on.arrival(alice, hasPassword), recipient);
+  const pdf = extractPdf(await stage.carrierFor(recipient, id));
+  const hasPassword = (mail: Parameters<typeof extractText>[0]) =>
+    mail.text.includes(`In-Reply-To: ${id}`) && extractText(mail).includes('Password: ');
+  const password = extractPdfPassword(await on.arrival(alice, hasPassword), recipient);
   const link = reader.link(pdf, password);
   const signIn = (at: Gateway, typed = password) =>
     portalVisitor(portals.get(at)!).signIn(link.replace(PUBLIC, portals.get(at)!), typed);
@@ -122,10 +128,10 @@ async function firstPdf(on: Gateway, recipient: string) {
 
 async function assertReplies(at: Gateway, pdf: Awaited<ReturnType<typeof firstPdf>>): Promise<void> {
   const visitor = portalVisitor(portals.get(at)!);
-  const cookie = cookieOf(await pdf.signIn(at));
+  const cookie = extractCookie(await pdf.signIn(at));
   const typed = `Thank you ${++count}.`;
   await visitor.reply(cookie, await visitor.formOf(cookie, typed, {}));
-  await at.arrival(alice, (mail) => textOf(mail).includes(typed));
+  await at.arrival(alice, (mail) => extractText(mail).includes(typed));
 }
 
 const recorded = async (on: Gateway, search: string): Promise<readonly AuditRow[]> =>
@@ -161,7 +167,7 @@ describe('a pair whose line is cut', () => {
     await standby.start();
     await assertDecrypts(standby, 'dora@example.org', certificates[0]!);
     await assertReplies(standby, pdfs[0]!);
-    await assert.rejects(standby.admin.change('people.addDomain', { domain: 'b.example', reason: 'test' }));
+    await assert.rejects(standby.admin.mutate('people.addDomain', { domain: 'b.example', reason: 'test' }));
   });
 
   it('merges when the line is back, after which every key and password works on both', async () => {
@@ -181,7 +187,7 @@ describe('a pair whose line is cut', () => {
     const file = await firstMessage(standby, 'emil@example.org');
     const pdf = await firstPdf(standby, 'other@clients.example');
     const pair = { sender: alice, recipient: 'other@clients.example', reason: 'test' };
-    await assert.rejects(standby.admin.change('pdf.reset', pair), /Changes cannot be saved/);
+    await assert.rejects(standby.admin.mutate('pdf.reset', pair), /Changes cannot be saved/);
     await standby.stop();
     await succeeds(
       cli(voter.settingsFile, 'cluster', 'remove', 'gw-2', '--without-drain', '--reason', 'test'),

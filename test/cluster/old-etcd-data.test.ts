@@ -7,7 +7,7 @@ import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
@@ -22,7 +22,7 @@ after(() => cluster?.remove());
 
 async function stopped(gateway: Gateway): Promise<void> {
   await gateway.stop();
-  await stopEngines(gateway.layout);
+  await stopEtcdMembers(gateway.layout);
 }
 
 it('is rebuilt from the others when etcd cannot use its data', async () => {

@@ -12,7 +12,7 @@ import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
@@ -35,7 +35,7 @@ before(async () => {
     settings: { spool: { shadow: 'prefer' }, cluster: { offlineLimitMs: 'off' } },
   });
   await addOurDomain(cluster.first, 'example.org');
-  await cluster.first.admin.change('certificates.import', {
+  await cluster.first.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: bob.certificate.toString('base64'),
     password: '',
@@ -52,11 +52,14 @@ async function statusOf(gateway: Gateway): Promise<GatewayStatus> {
 }
 
 /** Waits until the gateway's status satisfies the predicate. */
-async function tells(gateway: Gateway, holds: (status: GatewayStatus) => boolean): Promise<GatewayStatus> {
+async function waitForStatus(
+  gateway: Gateway,
+  condition: (status: GatewayStatus) => boolean,
+): Promise<GatewayStatus> {
   let last: GatewayStatus | null = null;
   const asked = async (): Promise<boolean> => {
     last = await statusOf(gateway);
-    return holds(last);
+    return condition(last);
   };
   await until(asked, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
   return last as unknown as GatewayStatus;
@@ -97,11 +100,11 @@ describe('a gateway without a majority', () => {
     const { first } = cluster;
     for (const other of cluster.gateways.slice(1)) {
       await other.stop('SIGKILL');
-      await stopEngines(other.layout);
+      await stopEtcdMembers(other.layout);
     }
     await cluster.settled(first, ({ condition, writable }) => condition === 'no-majority' && !writable);
     await bobWrites('first');
-    await tells(first, ({ line }) => line.facts === 1);
+    await waitForStatus(first, ({ line }) => line.facts === 1);
     await bobWrites('second');
     assert.equal((await statusOf(first)).line.facts, 1, 'the same announcement once');
     const protect = childrenOf(first.process().pid as number).find(({ name }) => name === 'protect')!;
@@ -109,13 +112,13 @@ describe('a gateway without a majority', () => {
     await until(
       () =>
         childrenOf(first.process().pid as number).some(
-          (one) => one.name === 'protect' && one.pid !== protect.pid,
+          (child) => child.name === 'protect' && child.pid !== protect.pid,
         ),
       WITHIN_MS,
       () => cluster.output(),
     );
     await bobWrites('third');
-    await tells(first, ({ line }) => line.facts > 0);
+    await waitForStatus(first, ({ line }) => line.facts > 0);
     assert.equal(await learnt(first), 0);
   });
 
@@ -123,7 +126,7 @@ describe('a gateway without a majority', () => {
     const { first } = cluster;
     const mail = `From: ${DORA}\r\nTo: ${BOB}\r\nSubject: needs a key\r\n\r\nhello\r\n`;
     await submit(first.insidePort, { from: DORA, to: [BOB], mail });
-    const { line } = await tells(first, (status) => status.line.waits.length > 0);
+    const { line } = await waitForStatus(first, (status) => status.line.waits.length > 0);
     assert.equal(line.waits[0]?.mails, 1);
     assert.match(line.waits[0]?.reason ?? '', /has to be recorded first, .*no-quorum/);
     const { code, out } = await cli(first.settingsFile, 'status');
@@ -141,7 +144,7 @@ describe('a gateway without a majority', () => {
   it('records what it learnt once and in order, and sends the deferred message, when the majority is back', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await Promise.all([second.start(), third.start()]);
-    await tells(first, ({ line }) => line.facts === 0 && line.waits.length === 0);
+    await waitForStatus(first, ({ line }) => line.facts === 0 && line.waits.length === 0);
     const { text } = await first.arrival(BOB);
     assert.match(text, /smime-type=enveloped-data/);
     assert.deepEqual(

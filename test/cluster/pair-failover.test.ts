@@ -11,12 +11,12 @@ import { createServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parse } from 'yaml';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { ownersOf, untilTwoCopies } from '../support/cluster/two-copies.ts';
+import { findOwners, untilTwoCopies } from '../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
@@ -24,7 +24,7 @@ import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
-const [HELD, LATER, NOW] = [`held@${OURS}`, `later@${OURS}`, `now@${OURS}`];
+const [QUARANTINED, LATER, NOW] = [`held@${OURS}`, `later@${OURS}`, `now@${OURS}`];
 let cluster: ScratchCluster;
 let first: Gateway;
 let second: Gateway;
@@ -55,8 +55,8 @@ const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> 
   until(condition, WITHIN_MS, () => cluster.output());
 const recipientsOf = (subject: string): string[] =>
   hop.mails.flatMap(({ raw, to }) => (raw.includes(`<${subject}@partner.example>`) ? to : [])).sort();
-const held = async (on: Gateway): Promise<string[]> =>
-  (await on.admin.query<HeldRow[]>('queue.held')).map(({ spoolId }) => spoolId);
+const quarantinedIds = async (on: Gateway): Promise<string[]> =>
+  (await on.admin.query<QuarantineRow[]>('queue.held')).map(({ spoolId }) => spoolId);
 const countsOf = ({ layout }: Gateway) => readCounts(layout.shadowCounts)!;
 
 const switchover = ({ settingsFile }: Gateway, ...words: string[]) =>
@@ -66,23 +66,27 @@ const rolesOn = async (gateway: Gateway): Promise<string[]> =>
 
 describe('a pair without a witness', () => {
   it("delivers the dead voter's messages once, and keeps quarantined ones quarantined", async () => {
-    const mixed = await acceptMessage(first, 'mixed', [HELD, LATER, NOW]);
+    const mixed = await acceptMessage(first, 'mixed', [QUARANTINED, LATER, NOW]);
     const deferred = await acceptMessage(first, 'deferred', [LATER]);
-    await eventually(async () => recipientsOf('mixed').length === 1 && (await held(first)).length === 1);
+    await eventually(
+      async () => recipientsOf('mixed').length === 1 && (await quarantinedIds(first)).length === 1,
+    );
     await untilTwoCopies([first, second], [mixed, deferred], WITHIN_MS, () => cluster.output());
-    await dies(first);
+    await killWithEtcd(first);
     isDeferring = false;
     await acceptMessage(second, 'meanwhile', [NOW]);
     await eventually(() => recipientsOf('mixed').length + recipientsOf('deferred').length === 3);
-    await eventually(async () => recipientsOf('meanwhile').length === 1 && (await held(second)).length === 1);
+    await eventually(
+      async () => recipientsOf('meanwhile').length === 1 && (await quarantinedIds(second)).length === 1,
+    );
     const { takeover, takenOver, possibleDoubles } = countsOf(second);
     assert.deepEqual([takeover?.outlook, takenOver, possibleDoubles], ['done', 2, 0]);
     await assert.rejects(addDomain(second, 'no-fork.example'));
 
     await first.start();
-    await eventually(() => countsOf(second).takenOver === 0 && ownersOf([first], deferred).length === 0);
+    await eventually(() => countsOf(second).takenOver === 0 && findOwners([first], deferred).length === 0);
     await untilTwoCopies([first, second], [mixed], WITHIN_MS, () => cluster.output());
-    assert.deepEqual([await held(first), await held(second)], [[], [mixed]]);
+    assert.deepEqual([await quarantinedIds(first), await quarantinedIds(second)], [[], [mixed]]);
     assert.deepEqual(['mixed', 'deferred', 'meanwhile'].map(recipientsOf), [[LATER, NOW], [LATER], [NOW]]);
   });
 
@@ -94,14 +98,14 @@ describe('a pair without a witness', () => {
       isDeferring = true;
       const ids = await Promise.all(pair.map((gateway, n) => acceptMessage(gateway, subjects[n]!, [LATER])));
       await untilTwoCopies(pair, ids, WITHIN_MS, () => cluster.output());
-      await Promise.all(pair.map((gateway) => dies(gateway)));
+      await Promise.all(pair.map((gateway) => killWithEtcd(gateway)));
       isDeferring = false;
 
       await pair[0]!.start();
       await eventually(() => subjects.every((subject) => recipientsOf(subject).length > 0));
       await pair[1]!.start();
       for (const gateway of pair) await cluster.whole(gateway);
-      await eventually(() => ids.every((id) => ownersOf(pair, id).length === 0));
+      await eventually(() => ids.every((id) => findOwners(pair, id).length === 0));
       assert.deepEqual(subjects.map(recipientsOf), [[LATER], [LATER]]);
     });
 
@@ -131,7 +135,7 @@ describe('a pair without a witness', () => {
       assert.equal(etcdHasData(first.layout, 1), false);
       assert.match((await switchover(second, '--to', 'gw-2', '--reason', 'again')).out, /already the voter/);
       // Nobody follows this one, as after an interrupted command.
-      await second.admin.change('cluster.switchover', { member: 'gw-1', reason: 'and back' });
+      await second.admin.mutate('cluster.switchover', { member: 'gw-1', reason: 'and back' });
       await cluster.settled(
         second,
         (status) => status.switchover === null && status.members[1]?.role === 'standby',
@@ -162,9 +166,9 @@ describe('a pair without a witness', () => {
     assert.match((await leave()).error, /sealgate cluster switchover/);
     await succeeds(switchover(second, '--reason', 'retire gw-1'));
     await succeeds(leave());
-    await dies(first);
+    await killWithEtcd(first);
     await cluster.alone(second);
     await addDomain(second, 'alone.example');
-    assert.equal((await held(second)).length, 1);
+    assert.equal((await quarantinedIds(second)).length, 1);
   });
 });

@@ -13,16 +13,16 @@ import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import type { RuleSetState } from '#node/admin/features/policy/rules/policy-types.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
-import { DAY, pem, person, root } from '../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, pem, root, userCertificate } from '../support/node/formats/crypto/x509/made-certificate.ts';
 import { shiftedClock } from '../support/shifted-clock.ts';
 
 const WITHIN_MS = 120_000;
@@ -89,7 +89,7 @@ const delivered = (to: string): string[] =>
 /** The alert has reached each channel exactly once. */
 async function sentOnce(code: string, name = ''): Promise<void> {
   const counts = (): number[] => [
-    hooked.filter((one) => one.event === 'raised' && one.id.endsWith(`${code} ${name}`.trim())).length,
+    hooked.filter((call) => call.event === 'raised' && call.id.endsWith(`${code} ${name}`.trim())).length,
     delivered(TEAM).filter((mail) =>
       new RegExp(`\nCritical: .*\r?\nAlert ${code} on`).test(mail.replace(/=\r?\n/g, '')),
     ).length,
@@ -118,20 +118,20 @@ it('warns before a cluster is created on addresses that no other machine can rea
     { name: 'sign', when: { direction: 'outgoing' }, passes: [{ actions: [{ do: 'sign', form: 'clear' }] }] },
     ...published!.book.rules.filter(({ name }) => name === 'Incoming'),
   ];
-  await voter.admin.change('policy.saveDraft', { book: { ...published!.book, rules }, version });
-  await voter.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await voter.admin.mutate('policy.saveDraft', { book: { ...published!.book, rules }, version });
+  await voter.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   standby = await cluster.join();
   await cluster.whole(standby);
   await quarantineByRule(cluster, [voter, standby]);
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
   for (const [kind, target] of Object.entries({ mail: TEAM, webhook: url }))
-    await voter.admin.change('alarms.setChannel', { name: kind, kind, target, reason: 'test' });
+    await voter.admin.mutate('alarms.setChannel', { name: kind, kind, target, reason: 'test' });
 });
 
 it('reports a clock that is behind, where a message for a new certificate waits until it is corrected', async () => {
   const file = join(cluster.folder, 'bob.pem');
   const validity = { notBefore: Date.now() - 60_000, notAfter: Date.now() + DAY };
-  const bob = person(root(validity), { mail: [BOB], usage: ['keyAgreement'], ...validity });
+  const bob = userCertificate(root(validity), { mail: [BOB], usage: ['keyAgreement'], ...validity });
   writeFileSync(file, pem(bob.certificate.der));
   await succeeds(cli(voter.settingsFile, 'certs', 'import', file));
   await succeeds(cli(voter.settingsFile, 'certs', 'trust', bob.certificate.sha256, '--reason', 'test'));
@@ -168,7 +168,7 @@ it("says on the standby how many of the dead voter's messages wait, until when, 
   const ids = [];
   for (const subject of ['one', 'two']) ids.push(await acceptMessage(voter, subject, [`held@${OURS}`]));
   await untilTwoCopies([voter, standby], ids, WITHIN_MS, () => cluster.output());
-  await dies(voter);
+  await killWithEtcd(voter);
   for (const command of ['cluster', 'status']) {
     const waiting =
       /2 messages accepted by gw-1 are waiting\. This gateway delivers its copies at 20\S+ \S+ UTC/;
@@ -190,6 +190,6 @@ it('says on a witness whether it votes', async () => {
   for (const command of ['status', 'cluster'])
     assert.match((await succeeds(cli(file, command))).out, /^witness is a witness.*\nit votes/);
   assert.match((await cli(file, 'queue')).error, /This machine is a witness/);
-  await stopEngines(layoutOf(join(dirname(file), 'data')));
+  await stopEtcdMembers(dataLayout(join(dirname(file), 'data')));
   await reports(file, 'status', /does not vote\. Command: sealgate witness start/);
 });

@@ -11,14 +11,14 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 import { type NextHop, nextHop } from '../support/node/mail/send/next-hop.ts';
 import { type Replacing, replacing } from './replacing.ts';
-import { tellsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './tells-condition.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
@@ -72,7 +72,7 @@ async function demandsCopies(): Promise<void> {
   writeFileSync(first.settingsFile, `${settings}spool:\n  shadow: require\n`);
   await first.start();
   const sentence = /Not accepting mail: .*must be replicated to another gateway, and none is responding/;
-  const { ready } = await tellsCondition(cluster, first, 'no-second-copy', sentence);
+  const { ready } = await assertReportsCondition(cluster, first, 'no-second-copy', sentence);
   assert.equal(ready, false);
   await addDomain(first, 'changes-can-be-made.example');
   await assert.rejects(send(first, 'not accepted'), /421/);
@@ -114,12 +114,12 @@ describe('a pair of gateways', () => {
       );
     await cluster.whole(second);
     await until(accepted, WITHIN_MS, () => cluster.output());
-    await dies(second);
+    await killWithEtcd(second);
     await addDomain(first, 'second-is-gone.example');
     await arrives(ofFirst, 'accepted');
     await send(first, 'alone');
     await arrives(ofFirst, 'alone');
-    await tellsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
+    await assertReportsCondition(cluster, first, 'one-copy', /Mail is not replicated/);
     await demandsCopies();
     ofSecond.script = {};
     await second.start();
@@ -128,7 +128,7 @@ describe('a pair of gateways', () => {
   });
 
   it('keeps working when the other gateway dies', async () => {
-    await dies(first);
+    await killWithEtcd(first);
     await cluster.settled(second, ({ writable, members }) => writable && members.some((m) => !m.alive));
     await addDomain(second, 'first-is-gone.example');
     await first.start();

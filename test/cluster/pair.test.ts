@@ -7,10 +7,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { ownersOf, untilTwoCopies } from '../support/cluster/two-copies.ts';
+import { findOwners, untilTwoCopies } from '../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
@@ -60,7 +60,8 @@ async function domainsOf(gateway: Gateway): Promise<string[]> {
   return rows.map(({ domain }) => domain);
 }
 
-const held = (on: Gateway): Promise<HeldRow[]> => on.admin.query<HeldRow[]>('queue.held');
+const listQuarantined = (on: Gateway): Promise<QuarantineRow[]> =>
+  on.admin.query<QuarantineRow[]>('queue.held');
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(
     condition,
@@ -104,7 +105,7 @@ describe('a pair without a witness', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    await dies(first);
+    await killWithEtcd(first);
     await writing;
     await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
     const known = new Set(await domainsOf(second));
@@ -123,21 +124,23 @@ describe('a pair without a witness', () => {
     await quarantineByRule(cluster, [first, second]);
     waiting.copied = await acceptMessage(first, 'copied', RECIPIENTS);
     waiting.bounced = await acceptMessage(first, 'bounced', [`held@${OURS}`], 'a@later.example');
-    await eventually(async () => (await held(first)).length === 2 && recipientsOf('copied').length === 1);
+    await eventually(
+      async () => (await listQuarantined(first)).length === 2 && recipientsOf('copied').length === 1,
+    );
     for (const [name, heir] of [
       ['gw-1', second],
       ['gw-2', first],
     ] as const) {
       const words = ['cluster', 'drain', name, '--reason', 'maintenance'];
       await succeeds(cli(heir.settingsFile, ...words));
-      await eventually(async () => (await held(heir)).length === 2);
+      await eventually(async () => (await listQuarantined(heir)).length === 2);
       await haveTwoCopies(waiting.copied, waiting.bounced);
       await succeeds(cli(heir.settingsFile, ...words, '--cancel'));
     }
     // Its bounce is deferred, so the copy stays.
-    const { holdId } = (await held(first)).find(({ spoolId }) => spoolId === waiting.bounced)!;
+    const { holdId } = (await listQuarantined(first)).find(({ spoolId }) => spoolId === waiting.bounced)!;
     await succeeds(cli(first.settingsFile, 'queue', 'return', holdId, '--reason', 'unwanted'));
-    await eventually(async () => (await held(first)).length === 1);
+    await eventually(async () => (await listQuarantined(first)).length === 1);
   });
 
   it('continues without the standby, and reports that', async () => {
@@ -164,7 +167,7 @@ describe('a pair without a witness', () => {
   });
 
   it('promotes the standby with one command when the voter is permanently lost', async () => {
-    await dies(first);
+    await killWithEtcd(first);
     await second.start();
     await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
     const words = ['cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'burnt'];
@@ -175,10 +178,10 @@ describe('a pair without a witness', () => {
     await cluster.appears(second, 'goes-on.example');
     await mailPasses(second, 'after-the-promotion');
     await eventually(() =>
-      [waiting.copied, waiting.bounced].every((id) => ownersOf([second], id).length === 1),
+      [waiting.copied, waiting.bounced].every((id) => findOwners([second], id).length === 1),
     );
     assert.deepEqual(
-      (await held(second)).map(({ spoolId }) => spoolId),
+      (await listQuarantined(second)).map(({ spoolId }) => spoolId),
       [waiting.copied],
     );
   });
@@ -187,8 +190,10 @@ describe('a pair without a witness', () => {
     isDeferring = false;
     await first.start();
     await assert.rejects(acceptMessage(first, 'refused', RECIPIENTS), /421/);
-    const told = await cluster.settled(first, ({ reason }) => reason.includes('removed with generation 2'));
-    assert.equal(told.writable, false);
+    const removedStatus = await cluster.settled(first, ({ reason }) =>
+      reason.includes('removed with generation 2'),
+    );
+    assert.equal(removedStatus.writable, false);
     assert.ok((await domainsOf(first)).includes('first-alone.example'));
     await assert.rejects(addDomain(first, 'from-the-dead.example'));
     await eventually(async () => (await fetch(`${first.webUrl}/readyz`)).status === 503);
@@ -214,11 +219,11 @@ describe('a pair without a witness', () => {
   it('recovers the messages that only the old voter had, and delivers each once', async () => {
     await haveTwoCopies(waiting.copied, waiting.alone);
     assert.deepEqual(
-      [ownersOf([first, second], waiting.copied), ownersOf([first, second], waiting.alone)],
+      [findOwners([first, second], waiting.copied), findOwners([first, second], waiting.alone)],
       [[second], [first]],
     );
     for (const gateway of [first, second]) {
-      const [row, ...others] = await held(gateway);
+      const [row, ...others] = await listQuarantined(gateway);
       assert.deepEqual(others, []);
       // On a busy machine the command stops waiting for the result.
       const { code, error } = await cli(
@@ -234,7 +239,7 @@ describe('a pair without a witness', () => {
     }
     await eventually(
       () =>
-        Object.values(waiting).every((id) => ownersOf([first, second], id).length === 0) &&
+        Object.values(waiting).every((id) => findOwners([first, second], id).length === 0) &&
         ['copied', 'alone'].every((subject) => recipientsOf(subject).length >= 3),
     );
     const all = RECIPIENTS.toSorted();

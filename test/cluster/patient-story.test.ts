@@ -15,7 +15,7 @@ import { type TestBrowser, testBrowser } from '../support/e2e/browser.ts';
 import { accessible } from '../support/e2e/look.ts';
 import { freePort } from '../support/free-port.ts';
 import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
-import { passwordIn, pdfOf } from '../support/gateway/pdf-partner.ts';
+import { extractPdf, extractPdfPassword } from '../support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '../support/gateway/pdf-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
@@ -67,8 +67,8 @@ async function arrived(to: string, matches: (mail: CapturedMail) => boolean): Pr
 
 async function rulesForAll(): Promise<void> {
   const stage = pdfStage(dies);
-  await dies.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await dies.admin.change('certificates.createKeys', { address: alice, technology: 'smime', reason: 'test' });
+  await dies.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await dies.admin.mutate('certificates.createKeys', { address: alice, technology: 'smime', reason: 'test' });
   await stage.setPolicy({ portalUrl: PUBLIC });
   const encrypt = (method: 'pdf' | 'smime') => ({
     actions: [
@@ -89,13 +89,13 @@ describe('a patient', () => {
     await rulesForAll();
     const stage = pdfStage(dies);
     const id = await stage.send({ to: [patient], subject: 'Your knee', body: 'How is the knee today?' });
-    const password = passwordIn(await stage.noticeAbout(id), patient);
-    const letter = await readByPdfJs(pdfOf(await stage.carrierFor(patient, id)), password);
-    assert.match(letter.text, /How is the knee today\?/);
-    assert.equal(letter.links.length, 1);
+    const password = extractPdfPassword(await stage.noticeAbout(id), patient);
+    const pdf = await readByPdfJs(extractPdf(await stage.carrierFor(patient, id)), password);
+    assert.match(pdf.text, /How is the knee today\?/);
+    assert.equal(pdf.links.length, 1);
 
     const page = await browser.context.newPage();
-    await page.goto(letter.links[0]!.replace(PUBLIC, front.url));
+    await page.goto(pdf.links[0]!.replace(PUBLIC, front.url));
     await page.getByLabel('Password').fill(password);
     await page.getByRole('button', { name: 'Continue' }).click();
     await page.getByText('Your knee').waitFor();
@@ -134,7 +134,7 @@ describe('a patient', () => {
       patient,
       (mail) => mail.sender === alice && mail.text.includes('application/pdf'),
     );
-    const own = await readByPdfJs(pdfOf(copy), password);
+    const own = await readByPdfJs(extractPdf(copy), password);
     assert.match(own.text, /Better\. I send a photo\./);
     assert.deepEqual(own.attachments, ['knee.jpg']);
     const answers = stay.flatMap((g) => g.delivered).filter((mail) => mail.sender === patient);

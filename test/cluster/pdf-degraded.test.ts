@@ -10,16 +10,22 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
-import { type PdfPartner, passwordIn, pdfOf, pdfPartner, textOf } from '../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  extractText,
+  type PdfPartner,
+  pdfPartner,
+} from '../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../support/gateway/pdf-stage.ts';
-import { cookieOf, type PortalVisitor, portalVisitor } from '../support/gateway/portal-visitor.ts';
+import { extractCookie, type PortalVisitor, portalVisitor } from '../support/gateway/portal-visitor.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
 
@@ -60,7 +66,7 @@ before(async () => {
   standby = await cluster.join('standby', voter, { portal: { port: second } });
   for (const gateway of [voter, standby]) await cluster.whole(gateway);
   stage = pdfStage(standby);
-  await standby.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await standby.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await stage.setPolicy({ portalUrl: PUBLIC });
   await stage.publish([
     {
@@ -73,7 +79,7 @@ before(async () => {
     { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'decrypt' }] }] },
   ]);
   known = await conversationWith(KNOWN);
-  cookie = cookieOf(await visitor.signIn(known.link(standbyPortal), known.password));
+  cookie = extractCookie(await visitor.signIn(known.link(standbyPortal), known.password));
 });
 after(async () => {
   await cluster?.remove();
@@ -83,18 +89,18 @@ after(async () => {
 /** Sends the first message to a recipient, through the standby. */
 async function conversationWith(recipient: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject: 'Your results', body: 'How are you?' });
-  const pdf = pdfOf(await stage.carrierFor(recipient, id));
-  const password = passwordIn(await stage.noticeAbout(id), recipient);
+  const pdf = extractPdf(await stage.carrierFor(recipient, id));
+  const password = extractPdfPassword(await stage.noticeAbout(id), recipient);
   const address = reader.link(pdf, password);
   return { password, link: (portalUrl) => address.replace(PUBLIC, portalUrl) };
 }
 
 /** Waits until the standby's status satisfies the predicate. */
-async function tells(holds: (status: GatewayStatus) => boolean): Promise<readonly Alert[]> {
+async function waitForAlerts(condition: (status: GatewayStatus) => boolean): Promise<readonly Alert[]> {
   let last: { status: GatewayStatus; alarms: readonly Alert[] } | null = null;
   const asked = async (): Promise<boolean> => {
     last = await standby.admin.query<{ status: GatewayStatus; alarms: readonly Alert[] }>('status.overview');
-    return holds(last.status);
+    return condition(last.status);
   };
   await until(asked, WITHIN_MS, () => `${JSON.stringify(last, null, 1)}\n${cluster.output()}`);
   return last!.alarms;
@@ -108,21 +114,21 @@ const answers = (): number => standby.delivered.filter((mail) => mail.sender ===
 
 describe('a gateway that cannot reach the log', () => {
   it('keeps using an existing password', async () => {
-    await dies(voter);
+    await killWithEtcd(voter);
     await cluster.settled(standby, ({ writable }) => !writable);
     const id = await stage.send({ to: [KNOWN], subject: 'again' });
-    assert.ok(reader.opens(pdfOf(await stage.carrierFor(KNOWN, id)), known.password));
+    assert.ok(reader.opens(extractPdf(await stage.carrierFor(KNOWN, id)), known.password));
     assert.deepEqual(stage.noticesAbout(id), []);
   });
 
   it('defers a message that needs a first password, reports it separately, and does not bounce it', async () => {
     waiting = await stage.send({ to: [FRESH], subject: 'needs a password' });
-    const alarms = await tells(({ line }) => line.waits.length > 0);
-    const told = alarms.find(({ code }) => code === 'mails-waiting');
-    assert.equal(told?.facts.count, 1);
-    assert.match(String(told?.facts.reason), /password for a PDF cannot be generated/);
-    assert.ok(!alarms.some(({ code }) => code === 'mails-held'), 'nobody has to decide');
-    const [row] = await standby.admin.query<HeldRow[]>('queue.held');
+    const alerts = await waitForAlerts(({ line }) => line.waits.length > 0);
+    const alert = alerts.find(({ code }) => code === 'mails-waiting');
+    assert.equal(alert?.facts.count, 1);
+    assert.match(String(alert?.facts.reason), /password for a PDF cannot be generated/);
+    assert.ok(!alerts.some(({ code }) => code === 'mails-held'), 'nobody has to decide');
+    const [row] = await standby.admin.query<QuarantineRow[]>('queue.held');
     assert.deepEqual(row?.recipients, [FRESH]);
     assert.match(row?.reason ?? '', /waits: no password can be generated while the event log is read-only/);
     const { out } = await succeeds(cli(standby.settingsFile, 'queue'));
@@ -130,10 +136,10 @@ describe('a gateway that cannot reach the log', () => {
       out,
       /1 message is waiting and will be retried automatically: the password for a PDF cannot be generated/,
     );
-    const held = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
-    assert.match(held.out, /fresh@partner\.example.*waits: no password can be generated/);
+    const quarantineOutput = await succeeds(cli(standby.settingsFile, 'queue', 'held'));
+    assert.match(quarantineOutput.out, /fresh@partner\.example.*waits: no password can be generated/);
     const notice = await stage.noticeAbout(waiting);
-    assert.match(textOf(notice), /as soon as a password is available\. You do not need to do anything/);
+    assert.match(extractText(notice), /as soon as a password is available\. You do not need to do anything/);
     assert.ok(!standby.delivered.some(({ text }) => text.includes('multipart/report')), 'no bounce');
   });
 
@@ -142,13 +148,13 @@ describe('a gateway that cannot reach the log', () => {
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent');
     assert.equal((await visitor.reply(cookie, answer)).headers.get('location'), './sent', 'pressed twice');
     const mail = await standby.arrival(alice, ({ sender }) => sender === KNOWN);
-    assert.match(textOf(mail), /Typed on a telephone\./);
+    assert.match(extractText(mail), /Typed on a telephone\./);
     const copy = await standby.arrival(
       KNOWN,
       ({ sender, text }) => sender === alice && !/^Message-ID: <letter-/m.test(text),
     );
-    assert.match(reader.text(pdfOf(copy), known.password), /Typed on a telephone\./);
-    await tells(({ line }) => line.facts === 1);
+    assert.match(reader.text(extractPdf(copy), known.password), /Typed on a telephone\./);
+    await waitForAlerts(({ line }) => line.facts === 1);
   });
 
   it('rejects sign-ins, which must be counted first, and password changes, with an explanation', async () => {
@@ -166,15 +172,15 @@ describe('a gateway that cannot reach the log', () => {
   it('records everything once when the log is back, and sends the deferred message automatically', async () => {
     await voter.start();
     const carrier = await stage.carrierFor(FRESH, waiting);
-    const notices = (): string[] => stage.noticesAbout(waiting).map(textOf);
+    const notices = (): string[] => stage.noticesAbout(waiting).map(extractText);
     await until(
       () => notices().some((text) => text.includes('Password: ')),
       WITHIN_MS,
       () => `${notices().join('\n')}\n${cluster.output()}`,
     );
-    const told = stage.noticesAbout(waiting).find((mail) => textOf(mail).includes('Password: '))!;
-    assert.ok(reader.opens(pdfOf(carrier), passwordIn(told, FRESH)));
-    await tells(({ line }) => line.facts === 0 && line.waits.length === 0);
+    const notice = stage.noticesAbout(waiting).find((mail) => extractText(mail).includes('Password: '))!;
+    assert.ok(reader.opens(extractPdf(carrier), extractPdfPassword(notice, FRESH)));
+    await waitForAlerts(({ line }) => line.facts === 0 && line.waits.length === 0);
     for (const gateway of [standby, voter]) {
       await until(
         async () => (await recorded(gateway, 'PdfReplySent')) === 1,

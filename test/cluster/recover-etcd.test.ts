@@ -10,10 +10,15 @@ import { isDeepStrictEqual } from 'node:util';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { decodeHead, HEAD } from '#consensus/replicated/quorum-keys.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { jsonBytes, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
-import { dies, killAll } from '../support/cluster/kill-gateway.ts';
+import { createQuorumClient } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
+import {
+  jsonBytes,
+  parseSpoolClaim,
+  SPOOL_PREFIX,
+  type SpoolClaim,
+} from '#node/cluster/membership/etcd/member-keys.ts';
+import { killAll, killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { until } from '../support/gateway/until.ts';
@@ -25,19 +30,19 @@ const asked = (dead: string): string[] => [
   ...['cluster', 'recover', '--confirm-dead', dead, '--reason', 'burnt'],
 ];
 
-function engineOf({ layout }: Gateway): EtcdQuorum {
+function connectToEtcd({ layout }: Gateway): EtcdQuorum {
   const file = readClusterFile(layout)!;
   const self = file.members.find(({ node }) => node === file.node)!;
-  return quorumAccess(layout, file, [endpointOf(self.etcdClient)]);
+  return createQuorumClient(layout, file, [urlToEndpoint(self.etcdClient)]);
 }
 
 /** What a gateway's own etcd member knows: the head of the log, and the owner of a gateway's spool. */
 async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim: SpoolClaim | null }> {
-  const quorum = engineOf(on);
+  const quorum = connectToEtcd(on);
   try {
     const [head] = (await quorum.range({ key: HEAD, serializable: true })).values;
-    const [claim] = (await quorum.range({ key: SPOOL + node, serializable: true })).values;
-    return { head: decodeHead(head!.value)!.position, claim: spoolOf(claim) };
+    const [claim] = (await quorum.range({ key: SPOOL_PREFIX + node, serializable: true })).values;
+    return { head: decodeHead(head!.value)!.position, claim: parseSpoolClaim(claim) };
   } finally {
     quorum.close();
   }
@@ -45,9 +50,9 @@ async function knownTo(on: Gateway, node: string): Promise<{ head: bigint; claim
 
 /** Claims a spool, like a gateway that adopts the messages of a lost one. */
 async function takenOver(by: Gateway, node: string): Promise<void> {
-  const quorum = engineOf(by);
+  const quorum = connectToEtcd(by);
   const value = jsonBytes({ epoch: EPOCH, owner: readClusterFile(by.layout)!.node } satisfies SpoolClaim);
-  await quorum.txn({ compare: [], success: [{ type: 'put', key: SPOOL + node, value }] });
+  await quorum.txn({ compare: [], success: [{ type: 'put', key: SPOOL_PREFIX + node, value }] });
   quorum.close();
 }
 
@@ -73,8 +78,8 @@ describe('a survivor whose log was behind its own etcd member', () => {
       () => `the engine of the survivor is behind\n${cluster.output()}`,
     );
     assert.equal((await knownTo(first, node)).claim?.epoch, EPOCH);
-    await dies(second);
-    await dies(third);
+    await killWithEtcd(second);
+    await killWithEtcd(third);
     await first.start();
     await cluster.settled(first, ({ writable }) => !writable);
     const before = await first.admin.query<{ domain: string }[]>('people.domains');
@@ -118,8 +123,8 @@ describe('a survivor whose etcd data cannot be read', () => {
     const [first, second] = cluster.gateways as [Gateway, Gateway];
     await cluster.whole(first);
     await addDomain(first, 'known.example');
-    await dies(second);
-    await dies(first);
+    await killWithEtcd(second);
+    await killWithEtcd(first);
     const log = join(first.layout.etcd, 'gen1', 'data', 'member', 'wal');
     for (const name of readdirSync(log)) writeFileSync(join(log, name), 'no log of etcd');
     await first.start();
@@ -129,14 +134,14 @@ describe('a survivor whose etcd data cannot be read', () => {
       first,
       ({ generation, writable }) => generation === 2 && writable,
     );
-    const told = warnings.find((warning) => warning.includes('could not be read'));
-    assert.ok(told, JSON.stringify(warnings));
-    const [folder = ''] = /\S*left-gen1-\d+/.exec(told) ?? [];
+    const unreadWarning = warnings.find((warning) => warning.includes('could not be read'));
+    assert.ok(unreadWarning, JSON.stringify(warnings));
+    const [folder = ''] = /\S*left-gen1-\d+/.exec(unreadWarning) ?? [];
     assert.ok(existsSync(folder));
     await cluster.appears(first, 'known.example');
     await cluster.alone(first);
     await addDomain(first, 'goes-on.example');
     rmSync(folder, { recursive: true });
-    await cluster.settled(first, (status) => !status.warnings.includes(told));
+    await cluster.settled(first, (status) => !status.warnings.includes(unreadWarning));
   });
 });

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { dies, killAll } from '../support/cluster/kill-gateway.ts';
+import { killAll, killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
@@ -24,7 +24,7 @@ describe('a survivor whose log was behind that of another', () => {
     await killAll(second);
     await addDomain(first, 'only-with-the-other.example');
     await cluster.appears(third, 'only-with-the-other.example');
-    await dies(first);
+    await killWithEtcd(first);
     await second.start();
     await cluster.settled(second, ({ writable }) => !writable);
     const before = await second.admin.query<{ domain: string }[]>('people.domains');

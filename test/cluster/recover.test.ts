@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
-import { tellsCondition } from './tells-condition.ts';
+import { assertReportsCondition } from './tells-condition.ts';
 
 let cluster: ScratchCluster;
 let first: Gateway;
@@ -64,11 +64,11 @@ describe('the survivor of a lost majority', () => {
   it('continues in a new generation with everything it knew', async () => {
     await addDomain(first, 'known-to-all.example');
     for (const gateway of [second, third]) await cluster.appears(gateway, 'known-to-all.example');
-    await dies(first);
+    await killWithEtcd(first);
     await addDomain(second, 'only-two-know.example');
     await cluster.appears(third, 'only-two-know.example');
-    await dies(second);
-    await dies(third);
+    await killWithEtcd(second);
+    await killWithEtcd(third);
     const asked = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'] as const;
     await calledOff(asked);
     await first.start();
@@ -109,9 +109,16 @@ describe('the survivor of a lost majority', () => {
 
   it('rejects a gateway that was declared dead, which starts no etcd member but may rejoin', async () => {
     await second.start();
-    const told = await cluster.settled(second, ({ reason }) => reason.includes('removed with generation 2'));
-    assert.equal(told.writable, false);
-    await tellsCondition(cluster, second, 'superseded', /The cluster has continued without this gateway/);
+    const removedStatus = await cluster.settled(second, ({ reason }) =>
+      reason.includes('removed with generation 2'),
+    );
+    assert.equal(removedStatus.writable, false);
+    await assertReportsCondition(
+      cluster,
+      second,
+      'superseded',
+      /The cluster has continued without this gateway/,
+    );
     assert.ok(!existsSync(join(second.layout.etcd, 'gen2')));
     await assert.rejects(addDomain(second, 'from-the-dead.example'));
     await second.stop();

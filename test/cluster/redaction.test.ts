@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
-import { filesContaining, META, replacing } from '../support/consensus/redactions.ts';
+import { filesContaining, META, pseudonymise } from '../support/consensus/redactions.ts';
 import { until } from '../support/gateway/until.ts';
 
 const WITHIN_MS = 240_000;
@@ -22,7 +22,7 @@ async function cleared(folder: string): Promise<void> {
 it('redacts an event on every gateway of a cluster', async (t) => {
   const cluster = await ScratchCluster.start({ settings: { cluster: { log: { trimEveryMs: '1s' } } } });
   const { first } = cluster;
-  const ledger = ledgerClient(first.layout.ledgerSocket);
+  const ledger = createLedgerClient(first.layout.ledgerSocket);
   t.after(async () => {
     ledger.close();
     await cluster.remove();
@@ -34,7 +34,7 @@ it('redacts an event on every gateway of a cluster', async (t) => {
     (await succeeds(cli(first.settingsFile, 'domains', '--at', before))).out;
   assert.match(await pastDomains(), /quixberg/);
 
-  await ledger.redact(replacing(await ledger.read(1n, 10_000), 'quixberg', 'erased'), META);
+  await ledger.redact(pseudonymise(await ledger.read(1n, 10_000), 'quixberg', 'erased'), META);
   assert.match(await pastDomains(), /erased\.example/);
   await cluster.appears(first, 'erased.example');
   await cleared(first.layout.ledger);

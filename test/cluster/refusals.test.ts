@@ -9,16 +9,22 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { etcdEndpoints, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { createQuorumClient, etcdEndpoints } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { joinCluster } from '#node/cluster/membership/join/join-cluster.ts';
-import { readToken } from '#node/cluster/membership/join/join-token.ts';
+import { parseJoinToken } from '#node/cluster/membership/join/join-token.ts';
 import { requestJoin } from '#node/cluster/membership/join/request-join.ts';
 import type { JoinRequest } from '#node/cluster/membership/join-protocol.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
-import { cli, cliUnder, ScratchCluster, type Stranger, succeeds } from '../support/cluster/run-cluster.ts';
+import {
+  cli,
+  cliUnder,
+  ScratchCluster,
+  succeeds,
+  type UnjoinedGateway,
+} from '../support/cluster/run-cluster.ts';
 
 const HOUR_MS = 3_600_000;
 const ID = 2; // An index into the parts of a token: SG1, CA, ID, secret.
@@ -31,7 +37,7 @@ before(async () => {
 after(() => cluster?.remove());
 
 async function head(): Promise<string> {
-  const ledger = ledgerClient(cluster.first.layout.ledgerSocket);
+  const ledger = createLedgerClient(cluster.first.layout.ledgerSocket);
   try {
     const { position, hash } = await ledger.head();
     return `${position} ${Buffer.from(hash).toString('hex')}`;
@@ -41,7 +47,11 @@ async function head(): Promise<string> {
 }
 
 /** Asserts that the join fails with this error, and that neither the cluster nor the joining gateway's folder has changed. */
-async function refused(joining: (stranger: Stranger) => Promise<unknown>, words: RegExp, node?: string) {
+async function refused(
+  joining: (stranger: UnjoinedGateway) => Promise<unknown>,
+  words: RegExp,
+  node?: string,
+) {
   const was = await head();
   const stranger = await cluster.stranger({}, node);
   await assert.rejects(joining(stranger), words);
@@ -51,12 +61,12 @@ async function refused(joining: (stranger: Stranger) => Promise<unknown>, words:
 
 const byCommand =
   (...words: readonly string[]) =>
-  ({ settingsFile }: Stranger) =>
+  ({ settingsFile }: UnjoinedGateway) =>
     succeeds(cli(settingsFile, 'cluster', 'join', ...words));
 
 const joinAt =
   ([address, token]: readonly [string, string], nowMs: () => number) =>
-  ({ settingsFile, layout }: Stranger) =>
+  ({ settingsFile, layout }: UnjoinedGateway) =>
     joinCluster({ settings: loadSettings(settingsFile, undefined), layout, address, token, nowMs });
 
 describe('a join', () => {
@@ -93,7 +103,7 @@ describe('a join', () => {
     );
     const [address, token] = await cluster.token('gateway');
     await refused(
-      () => requestJoin(address, readToken(token)!, requestOf(token, '0.0.9')),
+      () => requestJoin(address, parseJoinToken(token)!, requestOf(token, '0.0.9')),
       new RegExp(`than the cluster \\(${VERSION}\\)\\. Upgrade it, then join`),
     );
   });
@@ -136,9 +146,9 @@ describe('an interrupted join', () => {
 });
 
 /** Its files are consistent, and the cluster recognises it by them. */
-async function isMember({ layout }: Stranger, name: string): Promise<void> {
+async function isMember({ layout }: UnjoinedGateway, name: string): Promise<void> {
   const { members } = await cluster.status(cluster.first);
-  const member = members.find((one) => one.name === name);
+  const member = members.find((candidate) => candidate.name === name);
   const identity = loadIdentity(layout.ledger, '');
   assert.equal(identity.node, member?.node);
   assert.equal(readClusterFile(layout)?.node, member?.node);
@@ -154,7 +164,7 @@ async function isMember({ layout }: Stranger, name: string): Promise<void> {
 async function expire(token: string): Promise<void> {
   const { layout } = cluster.first;
   const file = readClusterFile(layout)!;
-  const root = quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
+  const root = createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
     const key = `token/${token.split('.')[ID]}`;
     const [found] = (await root.range({ key })).values;
@@ -167,7 +177,7 @@ async function expire(token: string): Promise<void> {
 }
 
 function requestOf(token: string, version: string): JoinRequest {
-  const { id, secret } = readToken(token)!;
+  const { id, secret } = parseJoinToken(token)!;
   return {
     ...{
       v: 1,

@@ -9,7 +9,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { readClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { acceptMessage } from '../support/cluster/waiting-messages.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -32,7 +32,7 @@ after(async () => {
 describe('a lost voter', () => {
   it('the replace command prints the steps and the join instructions, and is interrupted', async () => {
     const [first, , third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    await dies(third);
+    await killWithEtcd(third);
     await cluster.settled(first, ({ members }) => members.some(({ alive }) => !alive));
     const plan = await cli(first.settingsFile, 'cluster', 'replace', 'gw-3', '--dry-run');
     assert.match(plan.out, /a join token is created.* new gateway[\s\S]*gw-3 .* is removed/);

@@ -41,8 +41,8 @@ before(async () => {
     when: { direction },
     passes,
   }));
-  await first.admin.change('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
-  await first.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await first.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
+  await first.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   await cluster.appears(second, 'ours.example');
   await send(second.outsidePort, BOB, ANNA);
   await second.arrival(ANNA);

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../support/cluster/waiting-messages.ts';
@@ -29,7 +29,7 @@ before(async () => {
   target = join(cluster.folder, 'backups');
   keyFile = join(cluster.folder, 'backup.key');
   mkdirSync(target);
-  const { privateKey, publicKey } = await newAgeKey();
+  const { privateKey, publicKey } = await generateAgeKey();
   writeFileSync(keyFile, privateKey);
   const plan = ['--keys', publicKey, '--to', target, '--every-hours', '0', '--reason', 'test'];
   await succeeds(cli(second.settingsFile, 'backup', 'set', ...plan));
@@ -38,17 +38,17 @@ after(() => cluster?.remove());
 
 /** Backs up a running gateway and returns the backup's name. */
 async function backup({ settingsFile }: Gateway): Promise<string> {
-  const { out: told } = await succeeds(cli(settingsFile, 'backup', 'now', '--reason', 'test'));
-  assert.match(told, /a private key signed/);
-  return told.slice(0, told.indexOf(':'));
+  const { out: output } = await succeeds(cli(settingsFile, 'backup', 'now', '--reason', 'test'));
+  assert.match(output, /a private key signed/);
+  return output.slice(0, output.indexOf(':'));
 }
 
 async function restore(name: string, { layout, settingsFile }: Gateway): Promise<void> {
   rmSync(layout.root, { recursive: true });
-  const { out: told } = await succeeds(
+  const { out: output } = await succeeds(
     cli(settingsFile, 'restore', target, '--name', name, '--key', keyFile),
   );
-  assert.match(told, /member of a cluster/);
+  assert.match(output, /member of a cluster/);
 }
 
 describe('the backup of a gateway', () => {
@@ -83,7 +83,7 @@ describe('the backup of a gateway', () => {
     const copy = await backup(first);
     await first.stop();
     await second.stop();
-    await stopEngines(first.layout);
+    await stopEtcdMembers(first.layout);
     await restore(copy, first);
     assert.ok(!existsSync(first.layout.etcd));
     await first.start();

@@ -20,23 +20,23 @@ export interface RunningCommand {
 export function runningCommand(on: Gateway, ...words: readonly string[]): RunningCommand {
   const line = [PROGRAM, ...words, '--config', on.settingsFile];
   const child = spawn(process.execPath, line, { stdio: ['ignore', 'pipe', 'pipe'] });
-  let said = '';
+  let output = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (piece: Buffer) => {
-      said += piece.toString('utf8');
+      output += piece.toString('utf8');
     });
   }
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   return {
-    said: () => said,
+    said: () => output,
     ended,
     async says(what) {
       await until(
-        () => what.test(said),
+        () => what.test(output),
         WITHIN_MS,
-        () => said,
+        () => output,
       );
-      return what.exec(said)!;
+      return what.exec(output)!;
     },
     async kill() {
       child.kill('SIGKILL');

@@ -16,7 +16,7 @@ import { after, before, describe, it } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { dies } from '../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -182,7 +182,7 @@ describe('the TLS certificates of a pair', () => {
   });
 
   it('stay in use on a standby that restarts while the voter is dead, which serves mail, portal and admin UI', async () => {
-    await dies(voter);
+    await killWithEtcd(voter);
     await standby.stop();
     rmSync(sharedCertificatePath(standby.layout, 'receive')); // As if it had stopped just before installing it.
     await standby.start();

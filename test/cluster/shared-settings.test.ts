@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { SettingsComparison } from '#node/admin/features/system/settings/settings-types.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import { publishRules } from '../support/gateway/dkim-stage.ts';
@@ -85,7 +85,7 @@ it('applies a change on all gateways, one after the other', async () => {
   const { out } = await succeeds(change(second, 'set', 'receive.sizeBytesMax', '7000000'));
   assert.match(out, /^receive\.sizeBytesMax \(cluster\)$[\s\S]*^gw-2: up to date\ngw-1: up to date$/m);
   for (const gateway of [first, second]) assert.match(await greet(gateway), /SIZE 7000000\b/);
-  const restartOf = (gateway: Gateway) => supervisorClient(gateway.layout).lastRestart();
+  const restartOf = (gateway: Gateway) => createSupervisorClient(gateway.layout).lastRestart();
   const line = first
     .output()
     .split('\n')

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { acceptMessage } from '../support/cluster/waiting-messages.ts';
 import { Wires } from '../support/cluster/wires.ts';
@@ -48,7 +48,7 @@ async function passes(gateway: Gateway, subject: string): Promise<void> {
 const allUse = (mode: string): Promise<void> =>
   eventually(() =>
     cluster.gateways.every(
-      ({ layout }) => spoolPolicyFrom(layout.spoolPolicy, () => {}).current()?.shadow === mode,
+      ({ layout }) => watchSpoolPolicy(layout.spoolPolicy, () => {}).current()?.shadow === mode,
     ),
   );
 

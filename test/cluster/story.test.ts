@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import { allowPasswordOnly } from '../support/gateway/password-only.ts';
@@ -65,7 +65,7 @@ describe('a cluster of three', () => {
   it('shows a change made on any gateway on all', async () => {
     for (const [i, gateway] of cluster.gateways.entries()) {
       const domain = `from-${i + 1}.example`;
-      await gateway.admin.change('people.addDomain', { domain, reason: 'test' });
+      await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
       for (const other of cluster.gateways) {
         const shown = async (): Promise<boolean> => {
           const rows = await other.admin.query<{ domain: string }[]>('people.domains');
@@ -80,7 +80,7 @@ describe('a cluster of three', () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     await allowPasswordOnly(first.admin);
     const operator = { id: 'otto', name: 'Otto', roles: ['auditor'] };
-    const { password } = await first.admin.change<{ password: string }>('operators.create', operator);
+    const { password } = await first.admin.mutate<{ password: string }>('operators.create', operator);
     const post = (on: Gateway, path: string, body: object, more: Record<string, string> = {}) =>
       fetch(`${on.webUrl}/${path}`, {
         method: 'POST',
@@ -98,7 +98,7 @@ describe('a cluster of three', () => {
     const isOut = async (): Promise<boolean> =>
       !(await Promise.all(cluster.gateways.map(isIn))).includes(true);
     await until(isOut, APPEARS_MS, () => cluster.output());
-    const { token } = await first.admin.change<{ token: string }>('tokens.make', {
+    const { token } = await first.admin.mutate<{ token: string }>('tokens.make', {
       name: 't',
       scope: ['read'],
     });
@@ -107,7 +107,7 @@ describe('a cluster of three', () => {
   });
 
   it('provisions a user once, although all gateways need the keys at the same moment', async () => {
-    const imported = await cluster.gateways[1]!.admin.change<ImportReport>('certificates.import', {
+    const imported = await cluster.gateways[1]!.admin.mutate<ImportReport>('certificates.import', {
       fileName: 'bob.pem',
       base64: partner.certificate.toString('base64'),
       password: '',
@@ -137,14 +137,14 @@ describe('a cluster of three', () => {
   });
 
   it('restarts, from another gateway, the very process that relays the request', async () => {
-    await cluster.first.admin.change('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
+    await cluster.first.admin.mutate('system.restart', { gateway: 'gw-2', process: 'peer', reason: 'test' });
     assert.match(cluster.gateways[1]!.output(), /"processes":\["peer"\],"msg":"restart requested"/);
   });
 
   it('erases a user on all gateways, including one that was down', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
     const hasDataKey = async ({ layout }: Gateway): Promise<boolean> => {
-      const ledger = ledgerClient(layout.ledgerSocket);
+      const ledger = createLedgerClient(layout.ledgerSocket);
       const names = await ledger.vault.names('data-key/person/').finally(() => ledger.close());
       return names.includes(`data-key/person/${ALICE}`);
     };
@@ -154,7 +154,7 @@ describe('a cluster of three', () => {
       );
     assert.deepEqual([await hasDataKey(third), hasTraces(third)], [true, true]);
     await third.stop();
-    await second.admin.change('erasure.erase', {
+    await second.admin.mutate('erasure.erase', {
       address: ALICE,
       confirm: ALICE,
       despiteWaiting: true,

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { killAll, pidsOf } from '../support/cluster/kill-gateway.ts';
+import { killAll, listPids } from '../support/cluster/kill-gateway.ts';
 import { ScratchCluster } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -47,7 +47,7 @@ before(async () => {
   stays = cluster.first;
   dies = await cluster.join('gateway', cluster.first, settingsWith(ofDies));
   for (const domain of [DOMAIN, LARGE]) {
-    await stays.admin.change('people.addDomain', { domain, reason: 'test' });
+    await stays.admin.mutate('people.addDomain', { domain, reason: 'test' });
   }
   await inCluster();
 });
@@ -198,9 +198,9 @@ describe('a gateway that dies permanently', () => {
       () => cluster.output(),
     );
     // A message that was on its disk but not yet acknowledged may be delivered now, because no other gateway had it.
-    const since = [...delivered(ofDies)].filter(([one, count]) => count > (before.get(one) ?? 0));
+    const since = [...delivered(ofDies)].filter(([id, count]) => count > (before.get(id) ?? 0));
     assert.deepEqual(
-      since.filter(([one]) => delivered(ofStays).has(one)),
+      since.filter(([id]) => delivered(ofStays).has(id)),
       [],
     );
   });
@@ -218,7 +218,7 @@ describe('a paused gateway', () => {
       () => 'nothing was tried',
     );
     const { epoch } = ownSpool(dies);
-    const pids = pidsOf(dies);
+    const pids = listPids(dies);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     await until(
       () => names.every((name) => delivered(ofStays).has(name)),

@@ -14,7 +14,7 @@ interface Readiness {
 }
 
 /** Waits for the condition, and expects `sentence` in the output of `sealgate status`. Returns the `/readyz` response. */
-export async function tellsCondition(
+export async function assertReportsCondition(
   cluster: ScratchCluster,
   gateway: Gateway,
   condition: ClusterCondition,

@@ -9,9 +9,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { MailFlow, MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import type {
+  MailFlow,
+  MailPage,
+  MessageTraceResult,
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { childrenOf } from '../support/fault/process-tree.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
@@ -96,16 +100,16 @@ describe('the traces of a cluster', () => {
       published: { book: RuleSet };
     }>('policy.state');
     const hold = { name: 'By hand', when: { recipient: byHand }, passes: [{ actions: [{ do: 'hold' }] }] };
-    const book = { ...published.book, rules: [hold, ...published.book.rules] };
-    await first.admin.change('policy.saveDraft', { book, version });
-    await first.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+    const ruleSet = { ...published.book, rules: [hold, ...published.book.rules] };
+    await first.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+    await first.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
     const from = 'held@elsewhere.example';
     const mail = `From: ${from}\r\nSubject: hello\r\n\r\nhello\r\n`;
-    let rows: HeldEverywhere['rows'] = [];
+    let rows: ClusterQuarantineList['rows'] = [];
     const isListed = async (): Promise<boolean> => {
       // That gateway delivers the message until it has received the rules above.
       await submit(second.outsidePort, { from, to: [byHand], mail }).catch(() => '');
-      ({ rows } = await first.admin.query<HeldEverywhere>('queue.heldEverywhere', { sender: from }));
+      ({ rows } = await first.admin.query<ClusterQuarantineList>('queue.heldEverywhere', { sender: from }));
       return rows.length > 0;
     };
     await until(isListed, WITHIN_MS, () => cluster.output());
@@ -144,12 +148,12 @@ describe('the traces of a cluster', () => {
       });
     await until(copied, WITHIN_MS, () => cluster.output());
     await third.stop('SIGKILL');
-    await stopEngines(third.layout);
+    await stopEtcdMembers(third.layout);
     for (const gateway of [first, second]) {
       const page = await found(gateway, ({ silent }) => silent.length > 0);
       assert.deepEqual(page.silent, [{ name: 'gw-3', hasCopy: true }]);
       assert.ok(origins(page).includes(`${spoolId} gw-3 copy`), origins(page).join('\n'));
-      const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId });
+      const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId });
       assert.equal(mail?.state, 'sent');
     }
     const { out } = await succeeds(cli(first.settingsFile, 'trace', '--search', '@partner.example'));

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { stopEngines } from '../support/cluster/etcd-leash.ts';
+import { stopEtcdMembers } from '../support/cluster/etcd-leash.ts';
 import { addDomain, cli, ScratchCluster } from '../support/cluster/run-cluster.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
@@ -40,7 +40,7 @@ describe("a cluster's etcd", () => {
 
   it('waits a limited time for a gateway that is down, which later catches up from another', async () => {
     await third.stop('SIGKILL');
-    await stopEngines(third.layout);
+    await stopEtcdMembers(third.layout);
     const has = (await cluster.status(cluster.first)).members.find(({ name }) => name === 'gw-3')?.position;
     for (let i = 0; i < CHANGES; i++) await addDomain(cluster.first, `more-${i}.example`);
     await cluster.settled(cluster.first, ({ room }) => Number(room?.floor) > Number(has));

@@ -8,10 +8,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { DiscoveryState } from '#node/admin/features/pki/discovery/discovery-service.ts';
-import { shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { loadShippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import { Wires } from '../support/cluster/wires.ts';
-import { type OpensslAuthority, opensslAuthority } from '../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
@@ -28,7 +28,7 @@ let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 let resolver: Resolver;
-let publicCa: OpensslAuthority;
+let publicCa: OpensslCa;
 
 const change = async ({ settingsFile }: Gateway, ...words: string[]): Promise<string> =>
   (await succeeds(cli(settingsFile, ...words, '--reason', 'test'))).out;
@@ -53,7 +53,7 @@ async function publishedZones(): Promise<Parameters<typeof startResolver>[0]> {
 }
 
 before(async () => {
-  publicCa = opensslAuthority('Stand-in');
+  publicCa = opensslCa('Stand-in');
   const plain = ['partner.example', 'plain.example'].map((zone) => ({ zone, signed: false, records: [] }));
   resolver = await startResolver([...(await publishedZones()), ...plain]);
   const settings = { fetch: { resolver: resolver.server }, cluster: { offlineLimitMs: 3_600_000 } };
@@ -93,7 +93,7 @@ async function send(on: Gateway, to: string): Promise<string> {
 
 it('activates a certificate that one gateway kept when its root joins the public list on the other', async () => {
   assert.match(await receiveSigned(standby, PAUL), /unconfirmed=issuer-unknown/);
-  const shipped = (await shippedList()).roots.map(({ der }) => ({
+  const shipped = (await loadShippedList()).roots.map(({ der }) => ({
     certificate: Buffer.from(der, 'base64url'),
   }));
   const file = join(voter.folder, 'roots.csv');
@@ -106,7 +106,7 @@ it('activates a certificate that one gateway kept when its root joins the public
 });
 
 it('distrusts a TLS root on every gateway', async () => {
-  await change(voter, 'roots', 'distrust', `tls/${(await shippedList('tls')).roots[0]!.sha256}`);
+  await change(voter, 'roots', 'distrust', `tls/${(await loadShippedList('tls')).roots[0]!.sha256}`);
   await soon(async () => readFileSync(standby.layout.tlsRoots, 'utf8').includes('"isDistrusted":true'));
 });
 

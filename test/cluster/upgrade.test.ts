@@ -11,7 +11,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { ClusterStage, wrongOf } from '../support/fault/cluster-stage.ts';
+import { ClusterStage, listViolations } from '../support/fault/cluster-stage.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 
 const OLD = '2';
@@ -35,7 +35,7 @@ after(async () => {
 /** Writes an event that was introduced in format 3. */
 async function writeNew(on: Gateway, chosenCharactersMin: number): Promise<void> {
   const { policy } = await on.admin.query<{ policy: PdfPolicy }>('pdf.policy');
-  await on.admin.change('pdf.setPolicy', { policy: { ...policy, chosenCharactersMin }, reason: 'test' });
+  await on.admin.mutate('pdf.setPolicy', { policy: { ...policy, chosenCharactersMin }, reason: 'test' });
 }
 
 async function upgrade(gateway: Gateway): Promise<void> {
@@ -71,7 +71,7 @@ it('loses and rejects nothing, and writes no newer format until the last gateway
   await writeNew(first, 21);
   const result = await stage.end(1);
   t.diagnostic(JSON.stringify(result));
-  assert.deepEqual(wrongOf(result), []);
+  assert.deepEqual(listViolations(result), []);
   assert.ok(result.accepted > 30 && result.changes > 30);
 });
 

@@ -33,13 +33,13 @@ interface Dialer {
 async function dialer(folder: string): Promise<Dialer> {
   const child = spawn(process.execPath, ['test/cluster/child-dialer.ts', String(port), folder]);
   children.push(child);
-  let heard = '';
+  let received = '';
   child.stdout.on('data', (piece: Buffer) => {
-    heard += piece.toString('utf8');
+    received += piece.toString('utf8');
   });
-  const connected = (): boolean => heard.includes('connected');
+  const connected = (): boolean => received.includes('connected');
   await until(connected, ANSWER_MS, () => 'not connected');
-  return { say: (text) => void child.stdin.write(text), heard: () => heard };
+  return { say: (text) => void child.stdin.write(text), heard: () => received };
 }
 
 const arrives = (text: () => string | undefined, wanted: string): Promise<void> =>

@@ -13,8 +13,8 @@ import { CONTENT_RULE, DOCUMENT_MAIL } from '../support/gateway/document-mail.ts
 import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../support/gateway/openssl.ts';
 import { addOurDomain } from '../support/gateway/our-domain.ts';
-import { ownAuthorities } from '../support/gateway/own-authorities.ts';
-import { passwordIn, pdfOf } from '../support/gateway/pdf-partner.ts';
+import { exportOwnCas } from '../support/gateway/own-authorities.ts';
+import { extractPdf, extractPdfPassword } from '../support/gateway/pdf-partner.ts';
 import { pdfStage } from '../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
@@ -33,7 +33,7 @@ let gnupg: GnupgPartner;
 
 async function importKey(fileName: string, key: Buffer): Promise<void> {
   const file = { fileName, base64: key.toString('base64'), password: '', reason: 'test' };
-  const { entries } = await gateway.admin.change<ImportReport>('certificates.import', file);
+  const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
   assert.equal(entries[0]?.outcome, 'imported');
 }
 
@@ -78,7 +78,7 @@ describe('S/MIME', () => {
 
   it('OpenSSL decrypts and verifies an outgoing message', async () => {
     const signed = cms('-decrypt -recip cert.pem -inkey key.pem', await sendSecret(SMIME_PARTNER));
-    openssl.file('root.pem', (await ownAuthorities(gateway)).root);
+    openssl.file('root.pem', (await exportOwnCas(gateway)).root);
     const content = cms('-verify -CAfile root.pem -purpose smimesign -signer signer.pem', signed);
     assert.ok(content.includes(SECRET));
     assert.equal(openssl.run(['x509', '-in', 'signer.pem', '-noout', '-email']).toString().trim(), ALICE);
@@ -101,7 +101,7 @@ describe('S/MIME', () => {
 describe('OpenPGP', () => {
   it('GnuPG decrypts and verifies an outgoing message', async () => {
     const request = { address: ALICE, technology: 'openpgp' };
-    const [id] = await gateway.admin.change<string[]>('certificates.createKeys', request);
+    const [id] = await gateway.admin.mutate<string[]>('certificates.createKeys', request);
     gnupg.run(['--import'], await exportKey(id, 'openpgp-armored'));
     const { output, status } = gnupg.decrypt(await sendSecret(OPENPGP_PARTNER));
     assert.ok(output.includes(SECRET));
@@ -125,8 +125,8 @@ describe('PDF', () => {
     const encrypt = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'copied' };
     await stage.publish([{ name: 'PDF', when: { always: true }, passes: [{ actions: [encrypt] }] }]);
     const id = await stage.send({ to: [PDF_PARTNER], subject: 'Results', body: SECRET });
-    const pdf = pdfOf(await stage.carrierFor(PDF_PARTNER, id));
-    const password = passwordIn(await stage.noticeAbout(id), PDF_PARTNER);
+    const pdf = extractPdf(await stage.carrierFor(PDF_PARTNER, id));
+    const password = extractPdfPassword(await stage.noticeAbout(id), PDF_PARTNER);
     assert.ok((await readByPdfJs(pdf, password)).text.includes(SECRET));
     await assert.rejects(readByPdfJs(pdf, ''), { name: 'PasswordException' });
   });

@@ -22,13 +22,13 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64').re
 const html = (id: string): string => `<html><body><p>Hello Bob</p><img src="cid:${id}"></body></html>`;
 
 const parts = (boundary: string, ...list: readonly string[]): string =>
-  `${list.map((one) => `--${boundary}\n${one}\n`).join('')}--${boundary}--\n`;
+  `${list.map((part) => `--${boundary}\n${part}\n`).join('')}--${boundary}--\n`;
 const TEXT = 'Content-Type: text/plain; charset="us-ascii"\n\nHello Bob\n';
 const alternative = (boundary: string, ...list: readonly string[]): string =>
   `Content-Type: multipart/alternative;\n\tboundary="${boundary}"\n\n${parts(boundary, ...list)}`;
 
 /** The content header fields and the content; line endings are LF. */
-export const PROGRAM_MAILS: Readonly<Record<string, string>> = {
+export const CLIENT_MESSAGES: Readonly<Record<string, string>> = {
   'Outlook: a picture within the text': `Content-Type: multipart/related;\n\tboundary="_004_R";\n\ttype="multipart/alternative"\n\n${parts(
     '_004_R',
     alternative(

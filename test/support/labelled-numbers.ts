@@ -37,8 +37,9 @@ function fill(random: Random, mask: string): string {
 
 const products = (digits: string, weights: readonly number[]): number[] =>
   [...digits].map((digit, at) => Number(digit) * weights[at % weights.length]!);
-const sum = (values: number[]): number => values.reduce((all, one) => all + one, 0);
-const crossSum = (values: number[]): number => sum(values.map((one) => (one % 10) + Math.floor(one / 10)));
+const sum = (values: number[]): number => values.reduce((all, value) => all + value, 0);
+const crossSum = (values: number[]): number =>
+  sum(values.map((value) => (value % 10) + Math.floor(value / 10)));
 const withLuhn = (body: string): string =>
   body + ((10 - (crossSum(products([...body].reverse().join(''), [2, 1])) % 10)) % 10);
 const withEan = (body: string): string => body + ((10 - (sum(products(body, [1, 3])) % 10)) % 10);
@@ -77,7 +78,7 @@ const KINDS: Readonly<Record<Detector, Kind>> = {
       );
       const [country, bban] = [account.slice(0, 2), account.slice(2)];
       const number = BigInt(
-        `${bban}${country}00`.replace(/[A-Z]/g, (one) => String(Number.parseInt(one, 36))),
+        `${bban}${country}00`.replace(/[A-Z]/g, (character) => String(Number.parseInt(character, 36))),
       );
       return country + String(98n - (number % 97n)).padStart(2, '0') + bban;
     },
@@ -219,11 +220,11 @@ function grouped(value: string, groups: readonly number[], separator: string): s
   return parts.filter((part) => part !== '').join(separator);
 }
 
-/** `each` samples per detector, and nine times as many look-alikes. */
-export function labelledNumbers(seed: number, each: number): Sample[] {
+/** `perDetector` samples per detector, and nine times as many look-alikes. */
+export function labelledNumbers(seed: number, perDetector: number): Sample[] {
   const random = seeded(seed);
   const numbers = Object.entries(KINDS).flatMap(([label, kind]) =>
-    Array.from({ length: each }, (): Sample => {
+    Array.from({ length: perDetector }, (): Sample => {
       const value = kind.value(random);
       const text = pick(random, WITH_NUMBER)
         .replace('{name}', pick(random, kind.names))

@@ -1,7 +1,7 @@
 /** An isolated Ethernet segment whose machines are network namespaces. Needs root and iproute2. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { hostOf } from '#node/platform/service-address/local-addresses.ts';
+import { stripCidrPrefix } from '#node/platform/service-address/local-addresses.ts';
 
 export interface SubnetMachine {
   /** The path of its network namespace. */
@@ -50,7 +50,8 @@ export function subnet() {
         namespace: `/run/netns/${name}`,
         command: (...args) => ['ip', ['netns', 'exec', name, ...args]],
         ip: (...args) => ip('-n', name, ...args),
-        has: (cidr) => ip('-n', name, '-brief', 'address', 'show', 'eth0').includes(` ${hostOf(cidr)}/`),
+        has: (cidr) =>
+          ip('-n', name, '-brief', 'address', 'show', 'eth0').includes(` ${stripCidrPrefix(cidr)}/`),
         recreateInterface() {
           ip('-n', name, 'link', 'delete', 'eth0');
           createInterface();

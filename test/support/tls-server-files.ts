@@ -25,7 +25,7 @@ export function tlsServerFiles(folder: string, altName = 'IP:127.0.0.1'): TlsSer
       at(`${name}.key`),
     ];
     const issuer = by === null ? [] : ['-CA', at(`${by}.pem`), '-CAkey', at(`${by}.key`)];
-    const facts = ['-subj', `/CN=${name}`, ...extensions.flatMap((one) => ['-addext', one])];
+    const facts = ['-subj', `/CN=${name}`, ...extensions.flatMap((extension) => ['-addext', extension])];
     execFileSync('openssl', ['req', '-x509', ...key, ...issuer, ...facts, '-out', at(`${name}.pem`)], {
       stdio: 'pipe',
     });

@@ -19,7 +19,7 @@ const URL_CHARS_MAX = 3_500; // The server accepts up to 4,000 characters in a p
 const RATE_LIMIT_RETRIES = 15;
 const RATE_LIMIT_WAIT_MS = 2_000; // The longest Retry-After, which the lowest limit causes.
 
-/** The refusals that the operator can lift: by re-authenticating, or by giving up the option to downgrade. */
+/** The refusals that the operator can override: by re-authenticating, or by giving up the option to downgrade. */
 export type ConfirmableRefusal = 'needs-confirmation' | 'ends-downgrade';
 
 /** Each resolves to whether the operator has confirmed. */

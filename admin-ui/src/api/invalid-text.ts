@@ -2,10 +2,13 @@
 import type { TFunction } from 'i18next';
 import type { ApiError } from './client.ts';
 
-type Invalid = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
+type ValidationIssue = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
 
 /** Why the gateway rejected a field's value. */
-export function invalidText({ message, messageCode, limit, constraint }: Invalid, t: TFunction): string {
+export function invalidText(
+  { message, messageCode, limit, constraint }: ValidationIssue,
+  t: TFunction,
+): string {
   if (messageCode) {
     // The most common messages have a full sentence under `error.value`.
     const keys = [`error.value.${messageCode}`, `invalid.${messageCode}`, `invalidLimit.${messageCode}`];

@@ -8,7 +8,7 @@ export const VIEWED_AT: string | null = new URLSearchParams(location.search).get
 
 let pastMs: number | null = null;
 
-export function stopClockAt(atMs: number): void {
+export function freezeClockAt(atMs: number): void {
   pastMs = atMs;
 }
 

@@ -18,7 +18,7 @@ export const USER_QUERIES = [trpc.people, trpc.directory.seats];
 export const WEBMAIL_QUERIES = [trpc.webmail, trpc.contact];
 
 /** The port on which this gateway accepts internal mail, for use in help texts. An ellipsis until it is known. */
-export function useInsidePort(): string {
+export function useInternalPort(): string {
   const { data } = useQuery(trpc.status.overview.queryOptions());
   return String(data?.status.listeners.find(({ zone }) => zone === 'inside')?.port ?? '…');
 }

@@ -17,8 +17,8 @@ const RETRY_MS = 5_000; // While the gateway is restarting or unreachable.
 
 const isNetworkError = (error: unknown): boolean => isApiError(error) && !error.data;
 
-/** Leaves nothing for the next operator who signs in on this page. */
-export function forgetSession(): void {
+/** Clears all cached data, so that the next operator to sign in does not see it. */
+export function clearSession(): void {
   const queryKey = trpc.session.current.queryKey();
   // Keep the session query: `AuthGate` observes it and would not notice a replacement.
   queryClient.removeQueries({ predicate: (query) => !matchQuery({ queryKey, exact: true }, query) });
@@ -27,7 +27,7 @@ export function forgetSession(): void {
 }
 
 function onError(error: unknown): void {
-  if (isSignedOut(error) && queryClient.getQueryData(trpc.session.current.queryKey())) forgetSession();
+  if (isSignedOut(error) && queryClient.getQueryData(trpc.session.current.queryKey())) clearSession();
   // The operator must now change their password or set up 2FA, for example because demo mode has ended.
   if (isApiError(error) && error.data?.code === 'PRECONDITION_FAILED' && !error.data.refusal)
     void invalidate(trpc.session.current);

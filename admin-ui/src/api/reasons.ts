@@ -2,16 +2,16 @@
 import type { TFunction } from 'i18next';
 
 /** The server's `Reason`, with the lists that may appear among its parameters. */
-export type Value =
+export type ReasonValue =
   | string
   | number
-  | readonly Value[]
-  | { readonly code: string; readonly params?: Readonly<Record<string, Value>> };
+  | readonly ReasonValue[]
+  | { readonly code: string; readonly params?: Readonly<Record<string, ReasonValue>> };
 
-/** `english` is shown if there is no code (an earlier version wrote the record) or the code is unknown (a later one did). */
-export function reasonText(value: Value | undefined, english: string, t: TFunction): string {
+/** Returns `fallback` if the code is missing (a record from an older version) or unknown (from a newer one). */
+export function reasonText(value: ReasonValue | undefined, fallback: string, t: TFunction): string {
   let isKnown = true;
-  const format = (part: Value): string => {
+  const format = (part: ReasonValue): string => {
     if (typeof part !== 'object') return String(part);
     if (!('code' in part)) return part.map(format).join(', ');
     // Filled in a single pass, so that placeholders inside a value (a rule name) are never expanded.
@@ -19,25 +19,25 @@ export function reasonText(value: Value | undefined, english: string, t: TFuncti
     if (template === '') isKnown = false;
     return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => format(part.params?.[name] ?? ''));
   };
-  const text = value === undefined ? english : format(value);
-  return isKnown ? text : english;
+  const text = value === undefined ? fallback : format(value);
+  return isKnown ? text : fallback;
 }
 
 /** An error or a warning about a rule set. */
 export const problemText = (
-  { message, messageCode }: { message: string; messageCode?: Value },
+  { message, messageCode }: { message: string; messageCode?: ReasonValue },
   t: TFunction,
 ): string => reasonText(messageCode, message, t);
 
 /** The outcome of a dry run, replay or draft comparison. */
 export function resultText(
-  { result, resultCode }: { result: string; resultCode?: Value },
+  { result, resultCode }: { result: string; resultCode?: ReasonValue },
   t: TFunction,
 ): string {
-  return capitalised(reasonText(resultCode, result, t));
+  return capitalise(reasonText(resultCode, result, t));
 }
 
-export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export const capitalise = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Why a message was stopped. `stored` is a failure code, possibly followed by details such as a virus name, or free text. */
 export function failureText(stored: string, t: TFunction): string {

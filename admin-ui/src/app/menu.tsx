@@ -14,10 +14,10 @@ import { linkTo, useCurrentPage, useMenu } from './use-navigation.ts';
 const REFRESH_MS = 30_000;
 const COUNT_SHOWN_MAX = 999;
 
-const useCounters = (isNeeded: boolean) =>
+const useCounters = (isEnabled: boolean) =>
   useQuery(
     trpc.status.counters.queryOptions(undefined, {
-      enabled: useCan()('status.counters') && isNeeded,
+      enabled: useCan()('status.counters') && isEnabled,
       staleTime: REFRESH_MS,
       refetchInterval: REFRESH_MS,
     }),
@@ -26,9 +26,9 @@ const useCounters = (isNeeded: boolean) =>
 /** On every other page, tells the operator that an approved request is waiting to be used. */
 export function ApprovedRequestNotice() {
   const { t } = useTranslation();
-  const isElsewhere = useCurrentPage().page?.name !== 'approvals';
+  const isOtherPage = useCurrentPage().page?.name !== 'approvals';
   const { data } = useCounters(useCan()('approvals.list'));
-  if (!isElsewhere || !data?.approved?.count) return null;
+  if (!isOtherPage || !data?.approved?.count) return null;
   return (
     <Notice tone="good" title={t('approvals.yourRequestApproved')}>
       <TextLink to="/approvals" underline="always">
@@ -59,15 +59,15 @@ interface PageLinkProps {
 function PageLink({ pages, isCurrent, children, ...props }: PageLinkProps) {
   const { t } = useTranslation();
   const counter = useCounter(pages);
-  const meaning = counter && t(`nav.counter.${counter.name}`, { number: counter.count });
-  const isMore = counter && (counter.isPartial || counter.count > COUNT_SHOWN_MAX);
+  const description = counter && t(`nav.counter.${counter.name}`, { number: counter.count });
+  const hasMore = counter && (counter.isPartial || counter.count > COUNT_SHOWN_MAX);
   return (
     <Link
       {...linkTo(pages[0] as Page)}
       {...props}
       activeOptions={{ exact: true }}
       {...(isCurrent && { 'aria-current': 'page', 'data-status': 'active' })}
-      title={counter?.isPartial ? `${meaning}. ${t('nav.counter.partial')}` : (meaning ?? undefined)}
+      title={counter?.isPartial ? `${description}. ${t('nav.counter.partial')}` : (description ?? undefined)}
     >
       {children}
       {counter && (
@@ -75,21 +75,21 @@ function PageLink({ pages, isCurrent, children, ...props }: PageLinkProps) {
           className="sg-counter"
           aria-hidden // The link's title says it in words.
           data-kind={counter.name}
-          data-count={`${Math.min(counter.count, COUNT_SHOWN_MAX)}${isMore ? '+' : ''}`}
+          data-count={`${Math.min(counter.count, COUNT_SHOWN_MAX)}${hasMore ? '+' : ''}`}
         />
       )}
     </Link>
   );
 }
 
-export function Menu({ onChosen }: { onChosen(): void }) {
+export function Menu({ onNavigate }: { onNavigate(): void }) {
   const { t } = useTranslation();
   const id = useId();
   const current = useCurrentPage().item;
   const items = useMenu();
   const renderItem = ({ label, icon: Icon, pages }: MenuItem) => (
     <li key={label}>
-      <PageLink pages={pages} className="sg-nav" isCurrent={label === current?.label} onClick={onChosen}>
+      <PageLink pages={pages} className="sg-nav" isCurrent={label === current?.label} onClick={onNavigate}>
         <Icon size={17} stroke={1.7} aria-hidden />
         {t(label)}
       </PageLink>
@@ -120,11 +120,11 @@ export function PageTabs() {
   );
 }
 
-/** Redirects to the first page below a path that the operator is offered. */
-export function FirstPage({ below }: { below: string }) {
+/** Redirects to the first page under a path that is in the operator's menu. */
+export function FirstPage({ pathPrefix }: { pathPrefix: string }) {
   const pages = useMenu()
     .flatMap(({ pages }) => pages)
-    .filter(({ to }) => to.startsWith(below));
+    .filter(({ to }) => to.startsWith(pathPrefix));
   // Reports have no figures in a past state, so start with the rules.
   const policy = VIEWED_AT === null ? undefined : pages.find(({ name }) => name === 'policy');
   return <Navigate {...linkTo(policy ?? pages[0] ?? { to: '/' })} replace />;

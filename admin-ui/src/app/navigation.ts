@@ -29,17 +29,17 @@ import {
 import type { LinkProps } from '@tanstack/react-router';
 
 export interface Page {
-  /** The label is `nav.page.<name>`, and further words that find the page are `keywords.<name>`. */
+  /** The label is `nav.page.<name>`, and its search keywords are `keywords.<name>`. */
   readonly name: string;
   readonly to: NonNullable<LinkProps['to']>;
   /** The search parameters that select this view, if several pages share a path. */
   readonly search?: Readonly<Record<string, string>>;
-  /** The page is offered to operators who may call one of these procedures. */
-  readonly needs: readonly string[];
-  /** Replaces `needs` at a past moment. */
-  readonly needsInPast?: readonly string[];
-  /** Operators who may call this procedure can follow a link to the page, although it is not offered to them. */
-  readonly opensWith?: string;
+  /** The page is available to operators who may call one of these procedures. */
+  readonly requires: readonly string[];
+  /** Replaces `requires` when a past state is viewed. */
+  readonly requiresInPast?: readonly string[];
+  /** Operators who may call this procedure can follow a link to the page, even if it is not in their menu. */
+  readonly linkRequires?: string;
   /** The section of the manual: a file in `docs/` without `.md`, and optionally an anchor. */
   readonly help: string;
   /** The number shown beside the page's menu item and tab. */
@@ -61,20 +61,29 @@ export interface MenuItem {
 const page = (
   name: string,
   to: Page['to'],
-  needs: string | readonly string[],
+  requires: string | readonly string[],
   help: string,
   options: Partial<Page> = {},
-): Page => ({ name, to, needs: [needs].flat(), help, ...options });
+): Page => ({ name, to, requires: [requires].flat(), help, ...options });
 
 /** An item that is labelled like its only page. */
-const single = (group: MenuItem['group'], icon: Icon, ...only: Parameters<typeof page>): MenuItem => ({
+const singleItem = (
+  group: MenuItem['group'],
+  icon: Icon,
+  ...pageArgs: Parameters<typeof page>
+): MenuItem => ({
   group,
   icon,
-  label: `nav.page.${only[0]}`,
-  pages: [page(...only)],
+  label: `nav.page.${pageArgs[0]}`,
+  pages: [page(...pageArgs)],
 });
 
-const tabbed = (group: MenuItem['group'], icon: Icon, name: string, pages: readonly Page[]): MenuItem => ({
+const tabbedItem = (
+  group: MenuItem['group'],
+  icon: Icon,
+  name: string,
+  pages: readonly Page[],
+): MenuItem => ({
   group,
   icon,
   label: `nav.item.${name}`,
@@ -85,16 +94,16 @@ const UNLISTED = { isUnlisted: true };
 
 // biome-ignore format: a table, with one page on each line.
 export const MENU: readonly MenuItem[] = [
-  single('mail', IconHeartbeat, 'overview', '/', 'status.overview', 'operations/monitoring#overview-page'),
-  single('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
-  single('mail', IconMailPause, 'quarantine', '/mails', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'quarantine' }, counter: 'quarantined' }),
-  single('mail', IconClock, 'queue', '/mails', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'queue' }, counter: 'queued' }),
-  single('mail', IconMailX, 'rejected', '/mails', 'mails.list', 'guides/operating#message-tracking', { search: { view: 'rejected' } }),
-  single('mail', IconChartBar, 'reports', '/reports', 'reports.monthly', 'operations/monitoring#monthly-report', { needsInPast: ['reports.recipients'] }),
-  single('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
+  singleItem('mail', IconHeartbeat, 'overview', '/', 'status.overview', 'operations/monitoring#overview-page'),
+  singleItem('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
+  singleItem('mail', IconMailPause, 'quarantine', '/mails', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'quarantine' }, counter: 'quarantined' }),
+  singleItem('mail', IconClock, 'queue', '/mails', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'queue' }, counter: 'queued' }),
+  singleItem('mail', IconMailX, 'rejected', '/mails', 'mails.list', 'guides/operating#message-tracking', { search: { view: 'rejected' } }),
+  singleItem('mail', IconChartBar, 'reports', '/reports', 'reports.monthly', 'operations/monitoring#monthly-report', { requiresInPast: ['reports.recipients'] }),
+  singleItem('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
 
-  single('encryption', IconListDetails, 'policy', '/rules', 'policy.state', 'guides/rules'),
-  tabbed('encryption', IconCertificate, 'certificates', [
+  singleItem('encryption', IconListDetails, 'policy', '/rules', 'policy.state', 'guides/rules'),
+  tabbedItem('encryption', IconCertificate, 'certificates', [
     page('certificates', '/certificates', 'certificates.list', 'guides/keys'),
     page('conflicts', '/certificates/conflicts', 'certificates.conflicts', 'guides/keys#keys-learned-from-incoming-mail'),
     page('trusted', '/certificates/trusted', 'publicRoots.list', 'guides/trust'),
@@ -107,19 +116,19 @@ export const MENU: readonly MenuItem[] = [
     page('bulkImport', '/certificates/import', 'imports.unfinished', 'guides/keys#bulk-import', UNLISTED),
     page('recovery', '/certificates/recovery', 'certificates.recoverable', 'guides/keys#recover-a-users-keys', UNLISTED),
   ]),
-  single('encryption', IconFileText, 'pdf', '/pdf', ['pdf.statistics', 'pdf.pairs'], 'guides/pdfmail'),
-  single('encryption', IconMailbox, 'webmail', '/webmail', ['webmail.statistics', 'webmail.servers'], 'guides/webmail'),
+  singleItem('encryption', IconFileText, 'pdf', '/pdf', ['pdf.statistics', 'pdf.pairs'], 'guides/pdfmail'),
+  singleItem('encryption', IconMailbox, 'webmail', '/webmail', ['webmail.statistics', 'webmail.servers'], 'guides/webmail'),
 
-  tabbed('users', IconUsers, 'users', [
+  tabbedItem('users', IconUsers, 'users', [
     page('users', '/people', 'people.search', 'guides/operating#users'),
     page('directories', '/people/directories', ['directories.list', 'directory.lists'], 'guides/directories'),
     page('delegates', '/people/delegates', 'deputies.list', 'guides/operating#delegates'),
     page('erasure', '/people/erasure', 'erasure.list', 'operations/erasure'),
   ]),
-  single('users', IconAddressBook, 'externalUsers', '/external-users', 'externalUsers.list', 'guides/operating#external-users'),
-  single('users', IconWorld, 'domains', '/domains', 'people.domains', 'guides/operating#mail-domains'),
+  singleItem('users', IconAddressBook, 'externalUsers', '/external-users', 'externalUsers.list', 'guides/operating#external-users'),
+  singleItem('users', IconWorld, 'domains', '/domains', 'people.domains', 'guides/operating#mail-domains'),
 
-  tabbed('configuration', IconRoute, 'mailFlow', [
+  tabbedItem('configuration', IconRoute, 'mailFlow', [
     page('routes', '/mail-flow/routes', 'settings.state', 'guides/mail-flow#routes'),
     page('listeners', '/mail-flow/listeners', 'settings.state', 'guides/mail-flow#listeners'),
     page('limits', '/mail-flow/limits', ['door.state', 'settings.state'], 'guides/mail-flow#limits'),
@@ -130,18 +139,18 @@ export const MENU: readonly MenuItem[] = [
     page('scanners', '/mail-flow/scanners', 'scanners.state', 'guides/virus-scanning'),
     page('dkim', '/mail-flow/dkim', 'dkim.state', 'guides/mail-flow#dkim-arc-and-authentication-results'),
   ]),
-  tabbed('configuration', IconSettings, 'system', [
+  tabbedItem('configuration', IconSettings, 'system', [
     page('gateways', '/system/machines', 'system.machines', 'operations/system'),
     page('serverCertificates', '/system/certificates', 'serverCertificates.list', 'operations/system#tls-certificates'),
     page('network', '/system/network', 'network.view', 'operations/system#network'),
     page('backup', '/system/backup', 'backups.state', 'operations/backup'),
     page('settings', '/system/settings', 'settings.state', 'reference/configuration'),
-    page('setup', '/system/setup', 'setup.carryOut', 'install/first-run#use-the-setup-wizard', { opensWith: 'setup.state' }),
+    page('setup', '/system/setup', 'setup.carryOut', 'install/first-run#use-the-setup-wizard', { linkRequires: 'setup.state' }),
   ]),
-  single('configuration', IconServer2, 'cluster', '/cluster', 'cluster.status', 'operations/clustering', { needsInPast: ['keyHome.status'] }),
-  single('configuration', IconBell, 'alerts', '/system/alarms', 'alarms.channels', 'operations/monitoring#alert-channels', { counter: 'alerts' }),
+  singleItem('configuration', IconServer2, 'cluster', '/cluster', 'cluster.status', 'operations/clustering', { requiresInPast: ['keyHome.status'] }),
+  singleItem('configuration', IconBell, 'alerts', '/system/alarms', 'alarms.channels', 'operations/monitoring#alert-channels', { counter: 'alerts' }),
 
-  tabbed('access', IconShieldCheck, 'operators', [
+  tabbedItem('access', IconShieldCheck, 'operators', [
     page('operators', '/operators', 'operators.list', 'operations/roles'),
     page('signIn', '/operators/sign-in', 'signIn.state', 'operations/sign-in'),
     page('roles', '/operators/roles', 'roles.list', 'operations/roles#custom-roles'),
@@ -149,8 +158,8 @@ export const MENU: readonly MenuItem[] = [
     // Not `organisations.list`, which every operator may call in order to select a rule set.
     page('organisations', '/operators/organisations', 'operators.list', 'guides/organisations'),
   ]),
-  single('access', IconChecks, 'approvals', '/approvals', 'approvals.list', 'operations/roles#four-eyes-approval', { counter: 'approvals' }),
-  tabbed('access', IconBook2, 'auditLog', [
+  singleItem('access', IconChecks, 'approvals', '/approvals', 'approvals.list', 'operations/roles#four-eyes-approval', { counter: 'approvals' }),
+  tabbedItem('access', IconBook2, 'auditLog', [
     page('events', '/log', 'audit.events', 'operations/audit#search-the-audit-log'),
     page('compare', '/log/difference', 'audit.difference', 'operations/audit#compare-two-states'),
     page('history', '/log/history', 'audit.history', 'operations/audit#view-the-history-of-an-item'),
@@ -163,12 +172,12 @@ const ACCOUNT = page('account', '/password', 'session.current', 'operations/sign
 export const PAGES: readonly Page[] = [...MENU.flatMap(({ pages }) => pages), ACCOUNT];
 
 /** The page at a URL. A URL that is not listed, such as that of one message, belongs to the closest page above it. */
-export function pageAt(path: string, search: Readonly<Record<string, unknown>>): Page | undefined {
+export function findPage(path: string, search: Readonly<Record<string, unknown>>): Page | undefined {
   const matches = ({ to, search: view = {} }: Page): boolean =>
     (path === to || path.startsWith(`${to}/`)) &&
     Object.entries(view).every(([name, value]) => search[name] === value);
-  const precision = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
-  return PAGES.filter(matches).sort((a, b) => precision(b) - precision(a))[0];
+  const specificity = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
+  return PAGES.filter(matches).sort((a, b) => specificity(b) - specificity(a))[0];
 }
 
 export const helpUrl = ({ help }: Page): string => `/manual/${help.replace(/#|$/, '.html$&')}`;

@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Outlet, useLocation } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { stopClockAt, urlAt } from '#ui/api/past.ts';
+import { freezeClockAt, urlAt } from '#ui/api/past.ts';
 import { SessionContext, useSession } from '#ui/auth/use-session.ts';
 import { formatTime } from '#ui/components/format.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
@@ -26,13 +26,13 @@ export default function PastPages({ at }: { at: string }) {
     queryKey: trpc.audit.moment.queryKey({ at }),
     async queryFn() {
       const moment = await api.audit.moment.query({ at });
-      if (moment.state === 'ready') stopClockAt(moment.atMs);
+      if (moment.state === 'ready') freezeClockAt(moment.atMs);
       return moment;
     },
     staleTime: Infinity,
     refetchInterval: ({ state }) => state.data?.state === 'reading' && !state.error && RETRY_MS,
   });
-  const back = (
+  const backLink = (
     <Anchor href={urlAt(null, page)} size="sm" fw={600} c="inherit" underline="always">
       {t('past.back')}
     </Anchor>
@@ -45,7 +45,7 @@ export default function PastPages({ at }: { at: string }) {
         ) : (
           <ReplayProgress done={data?.done ?? 0} total={data?.total ?? 0} />
         )}
-        {back}
+        {backLink}
       </Stack>
     );
   }
@@ -58,7 +58,7 @@ export default function PastPages({ at }: { at: string }) {
         <section className="sg-past" aria-label={t('past.mark')}>
           <IconHistory size={20} aria-hidden />
           <RowTitle flex="1 1 12rem">{t('past.banner', { time, position: data.position })}</RowTitle>
-          {back}
+          {backLink}
         </section>
         <Outlet />
         <Caption>{t('past.limits')}</Caption>

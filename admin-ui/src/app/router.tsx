@@ -20,7 +20,7 @@ import { OverviewPage } from '#ui/pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
 import { FirstPage } from './menu.tsx';
 
-const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
+const toSearchText = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
 type Search<Name extends string> = { [Key in Name]?: string | undefined };
 
@@ -28,14 +28,14 @@ type Search<Name extends string> = { [Key in Name]?: string | undefined };
 const textParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>) =>
-    Object.fromEntries(names.map((name) => [name, text(search[name]) || undefined])) as Search<Name>;
+    Object.fromEntries(names.map((name) => [name, toSearchText(search[name]) || undefined])) as Search<Name>;
 
 /** Like `textParams`, but also accepts numbers, which is how the router parses digits. */
 const scalarParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>): Search<Name> =>
     Object.fromEntries(
-      names.flatMap((name) => (search[name] ? [[name, text(String(search[name]))]] : [])),
+      names.flatMap((name) => (search[name] ? [[name, toSearchText(String(search[name]))]] : [])),
     ) as never;
 
 type SetupSearch = Search<'step' | 'from' | 'to'> & { since?: number | undefined };
@@ -56,7 +56,7 @@ const root = createRootRoute({
 });
 
 const overview = createRoute({ getParentRoute: () => root, path: '/', component: OverviewPage });
-const mails = createRoute({
+const messages = createRoute({
   getParentRoute: () => root,
   path: '/mails',
   validateSearch: scalarParams(
@@ -155,7 +155,7 @@ const systemSettings = createRoute({
 
 /** A path that only leads to the pages below it. */
 const section = <Path extends string>(path: Path) =>
-  createRoute({ getParentRoute: () => root, path, component: () => <FirstPage below={path} /> });
+  createRoute({ getParentRoute: () => root, path, component: () => <FirstPage pathPrefix={path} /> });
 
 /** A lazily loaded page without search parameters. */
 const page = <Path extends string, Name extends string>(
@@ -167,7 +167,7 @@ const page = <Path extends string, Name extends string>(
 export const router = createRouter({
   routeTree: root.addChildren([
     overview,
-    mails,
+    messages,
     quarantine,
     page('/mails/$spoolId', () => import('#ui/pages/messages/message-page.tsx'), 'MessagePage'),
     certificates,

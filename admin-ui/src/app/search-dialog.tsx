@@ -12,7 +12,8 @@ import './search.css';
 
 const SEARCH_CHARS_MAX = 200;
 
-const keyOf = (group: string, { label, link }: SearchResult): string => JSON.stringify([group, label, link]);
+const optionKey = (group: string, { label, link }: SearchResult): string =>
+  JSON.stringify([group, label, link]);
 
 export default function SearchDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
@@ -24,7 +25,7 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
   const search = text.trim();
   const { groups, failed, isLoading } = useSearchResults(search);
   const options = groups.flatMap(({ name, results }) =>
-    results.map((result) => ({ result, key: keyOf(name, result) })),
+    results.map((result) => ({ result, key: optionKey(name, result) })),
   );
   const indexOf = (key: string): number => options.findIndex((option) => option.key === key);
   const selected = Math.max(0, indexOf(selectedKey));
@@ -45,7 +46,7 @@ export default function SearchDialog({ onClose }: { onClose(): void }) {
     else setSelectedKey(option.key);
   };
   const renderOption = (group: string, result: SearchResult) => {
-    const index = indexOf(keyOf(group, result));
+    const index = indexOf(optionKey(group, result));
     return (
       // biome-ignore lint/a11y/useKeyWithClickEvents lint/a11y/useFocusableInteractive: the combobox has the focus and handles the keys.
       <div

@@ -1,4 +1,4 @@
-/** What the global search finds. Each source is searched only if the operator may see it. */
+/** The results of the global search. Each source is searched only if the operator may see it. */
 
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQueries } from '@tanstack/react-query';
@@ -13,7 +13,7 @@ import { SWITCHES } from '#ui/pages/system/settings/declared-settings.ts';
 import { searchableSettings } from '#ui/pages/system/settings/setting-texts.ts';
 import { MENU, PAGES } from './navigation.ts';
 import { FORMS, fieldLabels } from './search-fields.ts';
-import { linkTo, useIsOffered } from './use-navigation.ts';
+import { linkTo, useIsPageAvailable } from './use-navigation.ts';
 
 const DEBOUNCE_MS = 200;
 const GROUP_ROWS = 5;
@@ -36,38 +36,38 @@ export interface ResultGroup {
 
 interface Lookup {
   readonly name: string;
-  readonly needs: string;
+  readonly requires: string;
   readonly source: QueryScope;
   applies?(search: string): boolean;
   find(search: string): Promise<SearchResult[]>;
 }
 
-function textsIn(value: unknown): string[] {
+function collectStrings(value: unknown): string[] {
   if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(collectStrings) : [];
 }
 
 const LOOKUPS: readonly Lookup[] = [
   {
     name: 'rules',
-    needs: 'policy.state',
+    requires: 'policy.state',
     source: trpc.policy.state,
     async find(search) {
       const { rules = [], commands = {} } = (await api.policy.state.query()).published?.book ?? {};
-      const all = rules.map(({ name, when }) => {
-        const values = textsIn(when);
+      const candidates = rules.map(({ name, when }) => {
+        const values = collectStrings(when);
         // A rule that tests a subject command is also found by that command's keywords.
         const keywords = Object.entries(commands).flatMap(([command, words]) =>
           values.includes(command) ? words : [],
         );
         return { label: name, keywords: [...values, ...keywords].join(' '), link: linkTo({ to: '/rules' }) };
       });
-      return bestMatches(all, search).slice(0, GROUP_ROWS);
+      return bestMatches(candidates, search).slice(0, GROUP_ROWS);
     },
   },
   {
     name: 'users',
-    needs: 'people.search',
+    requires: 'people.search',
     source: trpc.people.search,
     async find(search) {
       const { rows } = await api.people.search.query({ search, pageRows: GROUP_ROWS });
@@ -80,7 +80,7 @@ const LOOKUPS: readonly Lookup[] = [
   },
   {
     name: 'externalUsers',
-    needs: 'externalUsers.list',
+    requires: 'externalUsers.list',
     source: trpc.externalUsers.list,
     async find(search) {
       const { rows } = await api.externalUsers.list.query({ search, pageRows: GROUP_ROWS });
@@ -89,23 +89,23 @@ const LOOKUPS: readonly Lookup[] = [
   },
   {
     name: 'domains',
-    needs: 'people.domains',
+    requires: 'people.domains',
     source: trpc.people.domains,
     async find(search) {
       const domains = await api.people.domains.query();
-      const all = domains.map(({ domain }) => ({
+      const candidates = domains.map(({ domain }) => ({
         label: domain,
         keywords: `@${domain}`,
         link: domainLink(domain),
       }));
-      return bestMatches(all, search).slice(0, GROUP_ROWS);
+      return bestMatches(candidates, search).slice(0, GROUP_ROWS);
     },
   },
   {
     name: 'messages',
-    needs: 'mails.list',
+    requires: 'mails.list',
     source: trpc.mails.list,
-    // Any other text would start a search of all gateways at each key. The link to message tracking covers it.
+    // Any other text would start a search of all gateways on each keystroke. The link to message tracking covers it.
     applies: (search) => ID.test(search),
     async find(search) {
       const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS, rejected: 'include' });
@@ -121,12 +121,12 @@ const LOOKUPS: readonly Lookup[] = [
 function useLocalResults(search: string): { before: ResultGroup[]; after: ResultGroup } {
   const { t } = useTranslation();
   const can = useCan();
-  const offered = PAGES.filter(useIsOffered());
-  const pages = offered.map((page) => {
+  const availablePages = PAGES.filter(useIsPageAvailable());
+  const pages = availablePages.map((page) => {
     const item = MENU.find((candidate) => candidate.pages.includes(page));
-    const place = item && t(item.pages.length > 1 ? item.label : `nav.group.${item.group}`);
-    const keywords = `${place ?? ''} ${t(`keywords.${page.name}`, '')}`;
-    return { label: t(`nav.page.${page.name}`), detail: place, keywords, link: linkTo(page) };
+    const section = item && t(item.pages.length > 1 ? item.label : `nav.group.${item.group}`);
+    const keywords = `${section ?? ''} ${t(`keywords.${page.name}`, '')}`;
+    return { label: t(`nav.page.${page.name}`), detail: section, keywords, link: linkTo(page) };
   });
   const settings = (can('settings.state') ? searchableSettings(t) : []).map(
     ({ name, formPage, ...texts }) => ({
@@ -140,7 +140,7 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
     labels: [`switches.${name}.label`],
   }));
   const fields = [...FORMS, ...switches].flatMap((form) => {
-    const page = offered.find(({ name }) => name === form.page);
+    const page = availablePages.find(({ name }) => name === form.page);
     if (!page) return [];
     const detail = t(`nav.page.${page.name}`);
     const link = linkTo(form.tab ? { to: page.to, search: { tab: form.tab } } : page);
@@ -148,26 +148,26 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
   });
   // Every address and domain has a page, even one that the gateway has only sent mail to.
   const domain = settings.some(({ detail }) => detail === search) ? undefined : DOMAIN.exec(search)?.[1];
-  const direct = ADDRESS.test(search)
+  const directLinks = ADDRESS.test(search)
     ? [{ label: search, link: addressLink(search.toLowerCase()) }]
     : domain
       ? [{ label: domain, link: domainLink(domain.toLowerCase()) }]
       : [];
   const lists = [
-    { name: 'messages', needs: 'mails.list', to: '/mails' },
-    { name: 'certificates', needs: 'certificates.list', to: '/certificates' },
-    { name: 'auditLog', needs: 'audit.events', to: '/log' },
+    { name: 'messages', requires: 'mails.list', to: '/mails' },
+    { name: 'certificates', requires: 'certificates.list', to: '/certificates' },
+    { name: 'auditLog', requires: 'audit.events', to: '/log' },
   ] as const;
   return {
     before: [
       { name: 'pages', results: bestMatches(pages, search).slice(0, GROUP_ROWS) },
       { name: 'settings', results: bestMatches([...settings, ...fields], search).slice(0, GROUP_ROWS) },
-      { name: 'direct', results: direct },
+      { name: 'direct', results: directLinks },
     ],
     after: {
       name: 'lists',
       results: lists
-        .filter(({ needs }) => can(needs))
+        .filter(({ requires }) => can(requires))
         .map(({ name, to }) => ({
           label: t(`globalSearch.in.${name}`, { search }),
           link: { to, search: { search } },
@@ -186,7 +186,8 @@ export function useSearchResults(search: string): {
   const { before, after } = useLocalResults(search);
   const [debounced] = useDebouncedValue(search, DEBOUNCE_MS);
   const lookups = LOOKUPS.filter(
-    ({ needs, applies }) => search.length >= LOOKUP_CHARS_MIN && can(needs) && (applies?.(search) ?? true),
+    ({ requires, applies }) =>
+      search.length >= LOOKUP_CHARS_MIN && can(requires) && (applies?.(search) ?? true),
   );
   const queries = useQueries({
     queries: lookups.map(({ source, find }) => ({
@@ -208,7 +209,7 @@ export function useSearchResults(search: string): {
 }
 
 /** Ignores case, accents, spaces, hyphens and apostrophes, so that "smarthost" finds "Smart host". */
-const fold = (text: string): string =>
+const normalize = (text: string): string =>
   text
     .toLowerCase()
     .normalize('NFD')
@@ -222,10 +223,10 @@ function bestMatches<Entry extends { readonly label: string; readonly keywords: 
   entries: readonly Entry[],
   search: string,
 ): Entry[] {
-  const phrase = fold(search);
-  const words = search.split(/\s+/).map(fold);
-  const rankOf = (entry: Entry): number => {
-    const [label, keywords] = [fold(entry.label), fold(entry.keywords)];
+  const phrase = normalize(search);
+  const words = search.split(/\s+/).map(normalize);
+  const getRank = (entry: Entry): number => {
+    const [label, keywords] = [normalize(entry.label), normalize(entry.keywords)];
     return [
       label === phrase,
       label.startsWith(phrase),
@@ -235,7 +236,7 @@ function bestMatches<Entry extends { readonly label: string; readonly keywords: 
     ].indexOf(true);
   };
   return entries
-    .map((entry) => ({ entry, rank: rankOf(entry) }))
+    .map((entry) => ({ entry, rank: getRank(entry) }))
     .filter(({ rank }) => rank !== -1)
     .sort((a, b) => a.rank - b.rank)
     .map(({ entry }) => entry);

@@ -9,7 +9,7 @@ import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '#ui/api/past.ts';
 import { useCan, useSession, useSignOut } from '#ui/auth/use-session.ts';
 import { RowButton, SubtleButton } from '#ui/components/buttons.tsx';
-import { HeaderParts, PageHeader } from '#ui/components/layout.tsx';
+import { HeaderPartsContext, PageHeader } from '#ui/components/layout.tsx';
 import { Logo } from '#ui/components/logo.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '#ui/components/preferences.tsx';
@@ -19,13 +19,13 @@ import { toastError } from '#ui/components/toast.tsx';
 import { ApprovedRequestNotice, FirstPage, Menu, PageTabs } from './menu.tsx';
 import { helpUrl } from './navigation.ts';
 import { SearchButton } from './search-button.tsx';
-import { useCurrentPage, useIsOffered, useMenu } from './use-navigation.ts';
+import { useCurrentPage, useIsPageAvailable, useMenu } from './use-navigation.ts';
 
 const HEADER_PARTS = { tabs: <PageTabs />, help: <HelpLink /> };
 
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
-  const { opened, isHidden, burger, open, close } = usePhoneMenu();
+  const { opened, isHidden, burger, open, close } = useMobileMenu();
   const session = useSession();
   const signOut = useSignOut();
   return (
@@ -52,10 +52,10 @@ export function Shell({ children }: { children: ReactNode }) {
           </Group>
           <SearchButton onOpen={close} />
           <div className="sg-menu">
-            <Menu onChosen={close} />
+            <Menu onNavigate={close} />
           </div>
           <Stack gap={4} pt={4}>
-            <PastButton />
+            <PointInTimeButton />
             <Group gap="xs" wrap="nowrap">
               <Box flex={1}>
                 <ColourSchemeSwitch />
@@ -91,9 +91,9 @@ export function Shell({ children }: { children: ReactNode }) {
       <main id="main" tabIndex={-1}>
         <Stack gap="md">
           <ApprovedRequestNotice />
-          <HeaderParts value={HEADER_PARTS}>
+          <HeaderPartsContext value={HEADER_PARTS}>
             <RequirePermission>{children}</RequirePermission>
-          </HeaderParts>
+          </HeaderPartsContext>
         </Stack>
       </main>
     </div>
@@ -103,17 +103,17 @@ export function Shell({ children }: { children: ReactNode }) {
 const DESKTOP_QUERY = '(min-width: 48em)'; // Mantine's `sm` breakpoint.
 
 /** On a phone the menu is either hidden or overlays the page. Escape closes it and returns the focus to its button. */
-function usePhoneMenu() {
-  const isPhone = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
+function useMobileMenu() {
+  const isMobile = !useMediaQuery(DESKTOP_QUERY, true, { getInitialValueInEffect: false });
   const [isRequested, setRequested] = useState(false);
   const burger = useRef<HTMLButtonElement>(null);
-  const opened = isPhone && isRequested;
+  const opened = isMobile && isRequested;
   const close = (): void => {
     if (opened) burger.current?.focus();
     setRequested(false);
   };
   useWindowEvent('keydown', ({ key }) => key === 'Escape' && close());
-  return { opened, isHidden: isPhone && !opened, burger, open: () => setRequested(true), close };
+  return { opened, isHidden: isMobile && !opened, burger, open: () => setRequested(true), close };
 }
 
 /** Opens in another tab, so that a form keeps its input. */
@@ -137,7 +137,7 @@ function HelpLink() {
 const PointInTimeDialog = lazy(() => import('./point-in-time-dialog.tsx'));
 
 /** The menu button for viewing a past state, shown to operators who have that permission. */
-function PastButton() {
+function PointInTimeButton() {
   const { t } = useTranslation();
   const [opened, setOpened] = useState(false);
   if (!useCan()('audit.moment')) return null;
@@ -160,14 +160,14 @@ function PastButton() {
 function RequirePermission({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
   const can = useCan();
-  const isOffered = useIsOffered();
+  const isAvailable = useIsPageAvailable();
   const hasPages = useMenu().length > 0;
   const { page, isExact } = useCurrentPage();
-  if (!page || !isExact || isOffered(page) || can(page.opensWith ?? '')) return children;
+  if (!page || !isExact || isAvailable(page) || can(page.linkRequires ?? '')) return children;
   // The overview covers the whole gateway, so an operator limited to one organisation starts at their first page.
-  if (page.to === '/' && hasPages) return <FirstPage below="/" />;
+  if (page.to === '/' && hasPages) return <FirstPage pathPrefix="/" />;
   // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
-  if (VIEWED_AT !== null || (page.isDemoOnly && page.needs.some(can))) return children;
+  if (VIEWED_AT !== null || (page.isDemoOnly && page.requires.some(can))) return children;
   return (
     <>
       <PageHeader title={t(`nav.page.${page.name}`)} />

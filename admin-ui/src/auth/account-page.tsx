@@ -19,11 +19,11 @@ export function AccountPage() {
   const { t } = useTranslation();
   const { method, needsLocalFactor } = useSession();
   const sessions = useQuery(trpc.session.list.queryOptions());
-  const done = (text: string): void => {
+  const onSaved = (text: string): void => {
     toast(t(text));
     void invalidate(...ACCOUNT_QUERIES);
   };
-  const end = useAction(
+  const signOutSessions = useAction(
     (rows: readonly SessionRow[]) => endSessions(rows, (id) => api.session.end.mutate({ id }), t),
     { invalidates: ACCOUNT_QUERIES },
   );
@@ -35,11 +35,11 @@ export function AccountPage() {
         <Notice tone="calm">{t(needsLocalFactor ? 'sso.accountNeedsFactor' : `account.${method}`)}</Notice>
       )}
       {method !== 'break-glass' && <TwoFactorSettings />}
-      <ErrorNotice error={end.error} />
+      <ErrorNotice error={signOutSessions.error} />
       <QueryResult query={sessions}>
         {(rows) => (
           <Surface title={t('sessions.title')} flush>
-            <SessionList rows={rows} onEnd={end.mutate} />
+            <SessionList rows={rows} onEnd={signOutSessions.mutate} />
           </Surface>
         )}
       </QueryResult>
@@ -47,7 +47,7 @@ export function AccountPage() {
         <Stack maw={420} gap="xs">
           <Title order={2}>{t('password.title')}</Title>
           <Text c="dimmed">{t('password.lead')}</Text>
-          <PasswordForm onChanged={() => done('password.done')} />
+          <PasswordForm onChanged={() => onSaved('password.done')} />
         </Stack>
       )}
     </>

@@ -28,16 +28,16 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
         <BodyText>{t('confirm.lead')}</BodyText>
         {method !== 'provider' && (
           <CredentialsForm
-            signsIn={false}
-            offersPasskey={passkeys.length > 0}
+            isSignIn={false}
+            allowPasskey={passkeys.length > 0}
             onAuthenticated={onAuthenticated}
           />
         )}
         {method === 'provider' && hasFactor && (
           <CredentialsForm
-            signsIn={false}
-            offersPasskey={false}
-            onlyStep={{ kind: 'second-step', app, passkeys }}
+            isSignIn={false}
+            allowPasskey={false}
+            initialStep={{ kind: 'second-step', app, passkeys }}
             onAuthenticated={onAuthenticated}
           />
         )}

@@ -15,57 +15,61 @@ type SecondStep = Extract<SignInResult, { kind: 'second-step' }>;
 
 interface CredentialsFormProps {
   /** False when an operator who is already signed in re-authenticates. */
-  readonly signsIn: boolean;
-  readonly offersPasskey: boolean;
+  readonly isSignIn: boolean;
+  readonly allowPasskey: boolean;
   /** Skips the password, which an operator who uses single sign-on does not have. */
-  readonly onlyStep?: SecondStep;
+  readonly initialStep?: SecondStep;
   onAuthenticated(): unknown;
 }
 
-function useCredentials({ signsIn, onlyStep, onAuthenticated }: CredentialsFormProps) {
+function useCredentials({ isSignIn, initialStep, onAuthenticated }: CredentialsFormProps) {
   // Not `useForm`, whose library would add 5 KB to the first download.
-  const [typed, setTyped] = useState({ name: '', password: '', code: '' });
-  const field = (name: keyof typeof typed) => ({
-    value: typed[name],
+  const [values, setValues] = useState({ name: '', password: '', code: '' });
+  const field = (name: keyof typeof values) => ({
+    value: values[name],
     onChange: ({ target: { value } }: ChangeEvent<HTMLInputElement>) =>
-      setTyped((old) => ({ ...old, [name]: value })),
+      setValues((previous) => ({ ...previous, [name]: value })),
   });
-  const [step, setStep] = useState<SecondStep | null>(onlyStep ?? null);
-  const send = useMutation({
+  const [step, setStep] = useState<SecondStep | null>(initialStep ?? null);
+  const submit = useMutation({
     async mutationFn(method: 'typed' | 'passkey'): Promise<SignInResult> {
       const passkey = method === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
       const isPasskeyOnly = passkey !== null && step === null;
       const credentials = {
-        ...(!isPasskeyOnly && !onlyStep && { password: typed.password }),
-        ...(passkey ? { passkey } : step && { code: typed.code }),
+        ...(!isPasskeyOnly && !initialStep && { password: values.password }),
+        ...(passkey ? { passkey } : step && { code: values.code }),
       };
-      if (!signsIn) return api.session.confirm.mutate({ ...credentials, replaceCookie: true });
-      return api.session.signIn.mutate({ ...credentials, ...(!isPasskeyOnly && { name: typed.name }) });
+      if (!isSignIn) return api.session.confirm.mutate({ ...credentials, replaceCookie: true });
+      return api.session.signIn.mutate({ ...credentials, ...(!isPasskeyOnly && { name: values.name }) });
     },
     async onSuccess(result) {
       if (result.kind === 'second-step') setStep(result);
       else if (result.kind === 'wrong') setStep(null);
       const staysOnSecondStep = result.kind === 'second-step' || (step !== null && result.kind !== 'wrong');
-      setTyped((old) => ({ ...old, code: '', password: staysOnSecondStep ? old.password : '' }));
+      setValues((previous) => ({
+        ...previous,
+        code: '',
+        password: staysOnSecondStep ? previous.password : '',
+      }));
       if (result.kind === 'signed-in' || result.kind === 'confirmed') await onAuthenticated();
     },
   });
-  return { step, send, field, back: () => setStep(null) };
+  return { step, submit, field, goBack: () => setStep(null) };
 }
 
 export function CredentialsForm(props: CredentialsFormProps) {
   const { t } = useTranslation();
-  const { signsIn, offersPasskey } = props;
-  const { step, send, field, back } = useCredentials(props);
-  const isSubmittingWith = (method: string): boolean => send.isPending && send.variables === method;
+  const { isSignIn, allowPasskey } = props;
+  const { step, submit, field, goBack } = useCredentials(props);
+  const isSubmittingWith = (method: string): boolean => submit.isPending && submit.variables === method;
   return (
     <StackForm
       onSubmit={(event) => {
         event.preventDefault();
-        send.mutate('typed');
+        submit.mutate('typed');
       }}
     >
-      {step === null && signsIn && (
+      {step === null && isSignIn && (
         <TextInput
           label={t('signIn.name')}
           autoComplete="username"
@@ -97,20 +101,20 @@ export function CredentialsForm(props: CredentialsFormProps) {
           />
         </>
       )}
-      {send.data && (
-        <Rejection result={send.data} isPasskey={send.variables === 'passkey'} signsIn={signsIn} />
+      {submit.data && (
+        <Rejection result={submit.data} isPasskey={submit.variables === 'passkey'} isSignIn={isSignIn} />
       )}
-      <ErrorNotice error={send.error} />
+      <ErrorNotice error={submit.error} />
       <Button type="submit" loading={isSubmittingWith('typed')}>
-        {t(signsIn ? 'signIn.action' : 'confirm.action')}
+        {t(isSignIn ? 'signIn.action' : 'confirm.action')}
       </Button>
-      {supportsPasskeys() && (step ? step.passkeys.length > 0 : offersPasskey) && (
-        <SecondaryButton loading={isSubmittingWith('passkey')} onClick={() => send.mutate('passkey')}>
+      {supportsPasskeys() && (step ? step.passkeys.length > 0 : allowPasskey) && (
+        <SecondaryButton loading={isSubmittingWith('passkey')} onClick={() => submit.mutate('passkey')}>
           {t('secondStep.usePasskey')}
         </SecondaryButton>
       )}
-      {step && signsIn && (
-        <Button variant="subtle" onClick={back}>
+      {step && isSignIn && (
+        <Button variant="subtle" onClick={goBack}>
           {t('provider.back')}
         </Button>
       )}
@@ -121,10 +125,10 @@ export function CredentialsForm(props: CredentialsFormProps) {
 interface RejectionProps {
   readonly result: SignInResult;
   readonly isPasskey: boolean;
-  readonly signsIn: boolean;
+  readonly isSignIn: boolean;
 }
 
-function Rejection({ result, isPasskey, signsIn }: RejectionProps) {
+function Rejection({ result, isPasskey, isSignIn }: RejectionProps) {
   const { t } = useTranslation();
   switch (result.kind) {
     case 'wait':
@@ -137,8 +141,9 @@ function Rejection({ result, isPasskey, signsIn }: RejectionProps) {
       );
     case 'wrong':
     case 'wrong-second-step': {
-      const typed = result.kind !== 'wrong' ? 'secondStep.wrong' : signsIn ? 'signIn.wrong' : 'confirm.wrong';
-      return <Notice tone="bad">{t(isPasskey ? 'secondStep.wrongPasskey' : typed)}</Notice>;
+      const messageKey =
+        result.kind !== 'wrong' ? 'secondStep.wrong' : isSignIn ? 'signIn.wrong' : 'confirm.wrong';
+      return <Notice tone="bad">{t(isPasskey ? 'secondStep.wrongPasskey' : messageKey)}</Notice>;
     }
     case 'password-expired':
     case 'use-provider':

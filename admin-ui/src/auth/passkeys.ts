@@ -14,7 +14,7 @@ const ALGORITHMS = [-7, -8, -257]; // ES256, EdDSA, RS256 (COSE)
 export const supportsPasskeys = (): boolean =>
   browserSupportsWebAuthn() && !/^[\d.]+$|:/.test(location.hostname);
 
-const descriptors = (ids: readonly string[]) => ids.map((id) => ({ type: 'public-key' as const, id }));
+const toDescriptors = (ids: readonly string[]) => ids.map((id) => ({ type: 'public-key' as const, id }));
 
 function throwNoPasskey(): never {
   throw new TextError('secondStep.noPasskey');
@@ -29,7 +29,7 @@ export async function createPasskey(operator: string, credentialIds: readonly st
       rp: { name: 'Sealgate' },
       user: { id: userId, name: operator, displayName: operator },
       pubKeyCredParams: ALGORITHMS.map((alg) => ({ type: 'public-key', alg })),
-      excludeCredentials: descriptors(credentialIds),
+      excludeCredentials: toDescriptors(credentialIds),
       authenticatorSelection: { residentKey: 'preferred', userVerification: 'preferred' },
     },
   }).catch(throwNoPasskey);
@@ -43,7 +43,7 @@ export async function signWithPasskey(credentialIds: readonly string[] | null) {
   const { id, response } = await startAuthentication({
     optionsJSON: {
       challenge,
-      allowCredentials: descriptors(credentialIds ?? []),
+      allowCredentials: toDescriptors(credentialIds ?? []),
       userVerification: credentialIds === null ? 'required' : 'discouraged',
     },
   }).catch(throwNoPasskey);

@@ -13,7 +13,7 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const { t } = useTranslation();
   const form = useForm({ current: '', next: '', again: '' });
   const { current, next, again: repeated } = form.values;
-  const change = useMutation({
+  const changePassword = useMutation({
     mutationFn: () => api.session.changePassword.mutate({ current, next }),
     onSuccess: () => {
       form.reset();
@@ -24,7 +24,7 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const isUnchanged = next !== '' && next === current;
   const isMismatch = repeated !== '' && repeated !== next;
   const submit = form.onSubmit(() => {
-    if (next.length >= PASSWORD_CHARS_MIN && !isUnchanged && next === repeated) change.mutate();
+    if (next.length >= PASSWORD_CHARS_MIN && !isUnchanged && next === repeated) changePassword.mutate();
   });
   return (
     <form className="sg-surface" onSubmit={submit} style={{ padding: 'var(--mantine-spacing-lg)' }}>
@@ -50,8 +50,8 @@ export function PasswordForm({ onChanged }: { onChanged(): void }) {
           error={isMismatch ? t('newPassword.different') : null}
           required
         />
-        <ErrorNotice error={change.error} />
-        <Button type="submit" loading={change.isPending}>
+        <ErrorNotice error={changePassword.error} />
+        <Button type="submit" loading={changePassword.isPending}>
           {t('newPassword.action')}
         </Button>
       </Stack>

@@ -14,7 +14,7 @@ export type SessionRow = Awaited<ReturnType<typeof api.signIn.sessions.query>>[n
   readonly isThis?: boolean;
 };
 
-/** Says so if a session could be ended only on this gateway. */
+/** Shows a warning if a session could be ended only on this gateway. */
 export async function endSessions(
   rows: readonly SessionRow[],
   end: (id: string) => Promise<{ isEverywhere: boolean }>,
@@ -37,7 +37,7 @@ export function SessionList({
   onEnd: ((rows: readonly SessionRow[]) => void) | null;
 }) {
   const { t } = useTranslation();
-  const methodOf = (row: SessionRow): string => t(`sessions.method.${row.method}`);
+  const methodLabel = (row: SessionRow): string => t(`sessions.method.${row.method}`);
   return (
     <DataTable
       bare
@@ -50,7 +50,7 @@ export function SessionList({
       }
       columns={[
         { label: t('sessions.operator'), value: (row) => row.operator, filter: true },
-        { label: t('sessions.by'), value: methodOf, filter: true },
+        { label: t('sessions.by'), value: methodLabel, filter: true },
         { label: t('sessions.address'), value: (row) => row.address },
         { label: t('sessions.opened'), value: (row) => row.openedAtMs, isTime: true },
         { label: t('sessions.used'), value: (row) => row.usedAtMs, isTime: true },

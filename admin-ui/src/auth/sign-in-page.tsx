@@ -38,8 +38,8 @@ export function SignInPage() {
         <ErrorNotice error={redirect.error} />
         <div className="sg-surface" style={{ padding: 'var(--mantine-spacing-lg)' }}>
           <CredentialsForm
-            signsIn
-            offersPasskey={methods?.passkeys ?? false}
+            isSignIn
+            allowPasskey={methods?.passkeys ?? false}
             onAuthenticated={() => invalidate(trpc.session.current)}
           />
         </div>

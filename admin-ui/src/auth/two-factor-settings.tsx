@@ -40,11 +40,11 @@ export function TwoFactorSettings({ onSetUp = () => {} }: { onSetUp?(): void }) 
 function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void }) {
   const { t } = useTranslation();
   const [codes, setCodes] = useState<readonly string[]>([]);
-  const [addsPasskey, setAddsPasskey] = useState(false);
+  const [isAddingPasskey, setAddingPasskey] = useState(false);
   const app = useAction(() => api.session.beginApp.mutate({ host: location.hostname }));
   const onClose = (): void => {
     app.reset();
-    setAddsPasskey(false);
+    setAddingPasskey(false);
   };
   const refresh = () => invalidate(...ACCOUNT_QUERIES, trpc.session.current);
   const onAdded = async ({ recoveryCodes }: AddFactorResult): Promise<void> => {
@@ -58,7 +58,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     onSetUp();
   };
   const { appSinceMs, passkeys, recoveryCodes: count } = factors;
-  const since = (atMs: number): string => t('factors.since', { day: formatDate(atMs) });
+  const formatSince = (atMs: number): string => t('factors.since', { day: formatDate(atMs) });
   const remove = (factor: string) => () => api.session.removeFactor.mutate({ factor }).then(refresh);
   const renew = () => api.session.renewRecoveryCodes.mutate().then(onAdded);
   return (
@@ -66,7 +66,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
       {appSinceMs !== null && (
         <FactorItem
           name={t('factors.app')}
-          details={since(appSinceMs)}
+          details={formatSince(appSinceMs)}
           action="remove"
           onConfirm={remove('app')}
         />
@@ -75,7 +75,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
         <FactorItem
           key={id}
           name={name}
-          details={`${t('factors.passkey')} · ${page} · ${since(sinceMs)}`}
+          details={`${t('factors.passkey')} · ${page} · ${formatSince(sinceMs)}`}
           action="remove"
           onConfirm={remove(id)}
         />
@@ -97,13 +97,15 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
           {appSinceMs === null && (
             <SecondaryButton {...actionProps(app)}>{t('factors.addApp')}</SecondaryButton>
           )}
-          <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddsPasskey(true)}>
+          <SecondaryButton disabled={!supportsPasskeys()} onClick={() => setAddingPasskey(true)}>
             {t('factors.addPasskey')}
           </SecondaryButton>
         </Group>
       </Stack>
       {app.data && <AppDialog enrolment={app.data} {...{ onAdded, onClose }} />}
-      {addsPasskey && <PasskeyDialog known={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />}
+      {isAddingPasskey && (
+        <PasskeyDialog existingIds={passkeys.map(({ id }) => id)} {...{ onAdded, onClose }} />
+      )}
       {codes.length > 0 && <RecoveryCodes codes={codes} onClose={onCodesSaved} />}
     </>
   );
@@ -157,20 +159,20 @@ interface AddDialogProps extends AddFactorCallbacks {
   readonly label: string;
   readonly maxLength: number;
   readonly children: ReactNode;
-  add(typed: string): Promise<AddFactorResult>;
+  add(value: string): Promise<AddFactorResult>;
 }
 
 function AddDialog({ title, label, maxLength, children, add, onAdded, onClose }: AddDialogProps) {
   const { t } = useTranslation();
-  const form = useForm({ typed: '' });
-  const addFactor = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
+  const form = useForm({ value: '' });
+  const addFactor = useMutation({ mutationFn: () => add(form.values.value), onSuccess: onAdded });
   return (
     <Dialog opened title={title} onClose={onClose}>
       <StackForm onSubmit={form.onSubmit(() => addFactor.mutate())}>
         {children}
         <TextInput
           label={label}
-          {...form.field('typed')}
+          {...form.field('value')}
           autoComplete="off"
           maxLength={maxLength}
           required
@@ -206,11 +208,15 @@ function AppDialog({ enrolment, ...props }: AddFactorCallbacks & { enrolment: Ap
   );
 }
 
-function PasskeyDialog({ known, ...props }: AddFactorCallbacks & { known: readonly string[] }) {
+function PasskeyDialog({ existingIds, ...props }: AddFactorCallbacks & { existingIds: readonly string[] }) {
   const { t } = useTranslation();
   const operator = useSession().name;
   const add = async (name: string) =>
-    api.session.addPasskey.mutate({ ...(await createPasskey(operator, known)), name, page: location.origin });
+    api.session.addPasskey.mutate({
+      ...(await createPasskey(operator, existingIds)),
+      name,
+      page: location.origin,
+    });
   return (
     <AddDialog
       title={t('factors.addPasskey')}

@@ -46,7 +46,7 @@ function parse<Edits>(text: string | null): Edits | null {
   }
 }
 
-/** `names` identify the operator and what is edited. Null stands for no edits. */
+/** `names` identify the operator and the edited item. Null means that there are no edits. */
 export function useUnsavedEdits<Edits>(
   names: readonly string[],
 ): [Edits | null, (change: (current: Edits | null) => Edits | null) => void] {
@@ -61,7 +61,7 @@ export function useUnsavedEdits<Edits>(
   ];
 }
 
-export function forgetUnsavedEdits(): void {
+export function clearUnsavedEdits(): void {
   inMemory.clear();
   try {
     for (const key of Object.keys(localStorage)) if (key.startsWith(PREFIX)) localStorage.removeItem(key);

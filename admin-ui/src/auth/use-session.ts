@@ -3,10 +3,10 @@
 import { useQuery } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
 import { api } from '#ui/api/client.ts';
-import { forgetSession, trpc } from '#ui/api/query-client.ts';
+import { clearSession, trpc } from '#ui/api/query-client.ts';
 import type { SessionState } from '#ui/api/types.ts';
 import { setTimeZone } from '#ui/components/time-zone.ts';
-import { forgetUnsavedEdits } from './unsaved-edits.ts';
+import { clearUnsavedEdits } from './unsaved-edits.ts';
 
 export function useSessionQuery() {
   return useQuery({
@@ -36,9 +36,9 @@ export function useCan(): (procedure: string) => boolean {
 
 export function useSignOut(): () => Promise<void> {
   return async () => {
-    forgetUnsavedEdits(); // First, because the call fails if the session has already expired.
+    clearUnsavedEdits(); // First, because the call fails if the session has already expired.
     await api.session.signOut.mutate();
-    forgetSession();
+    clearSession();
   };
 }
 

@@ -3,7 +3,7 @@ import { linkOptions } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import { TextLink } from './links.tsx';
 
-/** The page redirects to `/external-users` if the address is not one of ours. */
+/** The page redirects to `/external-users` if the address is not internal. */
 export const addressLink = (address: string) => linkOptions({ to: '/people/$address', params: { address } });
 
 export const domainLink = (domain: string) => linkOptions({ to: '/domains/$domain', params: { domain } });

@@ -99,9 +99,9 @@ const HEX_COLOUR = /^#[0-9a-f]{6}$/i;
 function ColourField({ value, onChange }: FieldProps<PdfTemplate['accent']>) {
   const { t } = useTranslation();
   const [text, setText] = useState(value ?? '');
-  const change = ({ currentTarget: { value: typed } }: ChangeEvent<HTMLInputElement>): void => {
-    setText(typed);
-    onChange(HEX_COLOUR.test(typed) ? typed.toLowerCase() : null);
+  const handleChange = ({ currentTarget: { value: input } }: ChangeEvent<HTMLInputElement>): void => {
+    setText(input);
+    onChange(HEX_COLOUR.test(input) ? input.toLowerCase() : null);
   };
   const picker = (
     <input
@@ -109,7 +109,7 @@ function ColourField({ value, onChange }: FieldProps<PdfTemplate['accent']>) {
       className="sg-swatch"
       aria-label={t('pdf.template.pickAccent')}
       value={value ?? '#ffffff'}
-      onChange={change}
+      onChange={handleChange}
     />
   );
   return (
@@ -119,7 +119,7 @@ function ColourField({ value, onChange }: FieldProps<PdfTemplate['accent']>) {
       error={text !== '' && value === null}
       leftSection={picker}
       value={text}
-      onChange={change}
+      onChange={handleChange}
     />
   );
 }

@@ -10,7 +10,7 @@ const FAILURES_SHOWN = 3;
 /** A failure does not stop the other rows. If all of them fail, the first error is thrown. Resolves to the results of the others. */
 export async function runForEach<Row, Result>(
   rows: readonly Row[],
-  nameOf: (row: Row) => string,
+  getName: (row: Row) => string,
   run: (row: Row) => Promise<Result>,
 ): Promise<Result[]> {
   const { t } = i18next;
@@ -23,7 +23,7 @@ export async function runForEach<Row, Result>(
       // The operator has declined to re-authenticate, and would be asked again for every row.
       const refusal = isApiError(error) ? error.data?.refusal : null;
       const isDeclined = refusal === 'needs-confirmation' || refusal === 'ends-downgrade';
-      failures.push({ name: nameOf(row), error });
+      failures.push({ name: getName(row), error });
       if (isDeclined) break;
     }
   }

@@ -22,7 +22,7 @@ export function badgeColumn<Row>(
   };
 }
 
-/** A day without the time, which the export still has. */
+/** Shows only the date. The export includes the time. */
 export function dateColumn<Row>(label: string, value: (row: Row) => number | null): Column<Row> {
   const render = (row: Row) => {
     const atMs = value(row);
@@ -34,14 +34,16 @@ export function dateColumn<Row>(label: string, value: (row: Row) => number | nul
 export const expiresSoon = (atMs: number | null, nowMs = viewedNowMs()): boolean =>
   atMs !== null && atMs < nowMs + SOON_DAYS * DAY_MS;
 
-/** The time left: red once it is over, and amber in the last 30 days. */
+/** The time until expiry: red once expired, and amber in the last 30 days. */
 export function ExpiryBadge({ atMs }: { atMs: number }) {
   const { t } = useTranslation();
-  const leftMs = atMs - viewedNowMs();
-  if (leftMs < 0) return <StatusBadge tone="bad">{t('expiry.expired')}</StatusBadge>;
+  const remainingMs = atMs - viewedNowMs();
+  if (remainingMs < 0) return <StatusBadge tone="bad">{t('expiry.expired')}</StatusBadge>;
   return (
     <StatusBadge tone={expiresSoon(atMs) ? 'warn' : 'none'}>
-      {leftMs < DAY_MS ? t('expiry.withinDay') : t('expiry.inDays', { count: Math.round(leftMs / DAY_MS) })}
+      {remainingMs < DAY_MS
+        ? t('expiry.withinDay')
+        : t('expiry.inDays', { count: Math.round(remainingMs / DAY_MS) })}
     </StatusBadge>
   );
 }

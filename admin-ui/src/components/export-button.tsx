@@ -22,53 +22,57 @@ interface ExportButtonProps<Row> {
 }
 
 /** The last file saved. It is kept while the next part is fetched, so that a failed fetch can be retried. */
-interface Saved<Row> {
+interface SavedPart<Row> {
   readonly part: number;
   readonly count: number;
   readonly gaps: readonly string[];
-  readonly rest: PartialRows<Row>['rest'];
+  readonly rest: PartialRows<Row>['fetchRest'];
 }
 
 export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row>) {
   const { t } = useTranslation();
-  const [saved, setSaved] = useState<Saved<Row> | null>(null);
+  const [saved, setSaved] = useState<SavedPart<Row> | null>(null);
   const save = useMutation({
-    async mutationFn({ part, get }: { part: number; get: typeof rows }) {
-      const result = await get();
-      const { rows: all, gaps = [], rest }: PartialRows<Row> = 'rows' in result ? result : { rows: result };
+    async mutationFn({ part, fetchRows }: { part: number; fetchRows: typeof rows }) {
+      const result = await fetchRows();
+      const {
+        rows: partRows,
+        gaps = [],
+        fetchRest,
+      }: PartialRows<Row> = 'rows' in result ? result : { rows: result };
       const nameParts = [
         name,
-        ...(rest || part > 1 ? [t('list.part', { part })] : []),
+        ...(fetchRest || part > 1 ? [t('list.part', { part })] : []),
         ...(gaps.length > 0 ? [t('list.incomplete')] : []),
       ];
       saveBlob(
         `${nameParts.join(', ')}.csv`,
-        new Blob([toCsv(all, columns, locale())], { type: 'text/csv' }),
+        new Blob([toCsv(partRows, columns, locale())], { type: 'text/csv' }),
       );
-      setSaved({ count: all.length, gaps, rest, part });
+      setSaved({ count: partRows.length, gaps, rest: fetchRest, part });
     },
   });
-  const { count, gaps = [], rest, part = 0 } = saved ?? {};
+  const { count, gaps = [], rest: fetchRest, part = 0 } = saved ?? {};
   return (
     <>
       <SubtleButton
         leftSection={<IconDownload size={16} aria-hidden />}
         title={t('list.exportOf', { name })}
         loading={save.isPending}
-        onClick={() => save.mutate({ part: 1, get: rows })}
+        onClick={() => save.mutate({ part: 1, fetchRows: rows })}
       >
         {t('list.export')}
       </SubtleButton>
-      {(rest || gaps.length > 0) && (
+      {(fetchRest || gaps.length > 0) && (
         <Box w="100%">
           <Notice tone="warn" title={t('list.notAll')}>
-            {[...(rest ? [t('list.cut', { part, count })] : []), ...gaps].join(' ')}
-            {rest && (
+            {[...(fetchRest ? [t('list.cut', { part, count })] : []), ...gaps].join(' ')}
+            {fetchRest && (
               <SecondaryButton
                 display="block"
                 mt="xs"
                 size="xs"
-                onClick={() => save.isPending || save.mutate({ part: part + 1, get: rest })}
+                onClick={() => save.isPending || save.mutate({ part: part + 1, fetchRows: fetchRest })}
               >
                 {t('list.nextPart', { part: part + 1 })}
               </SecondaryButton>

@@ -96,13 +96,16 @@ export function TrustedCaField({ value, onChange }: FieldProps<string | null>) {
   );
 }
 
-interface User {
+interface BindCredentials {
   readonly dn: string;
   readonly password: string;
 }
 
 /** Applies a change to bind credentials. Returns null, for an anonymous bind, if both fields are empty. */
-export function changedUser(user: User | null, change: Partial<User>): User | null {
-  const changed = { dn: '', password: '', ...user, ...change };
+export function updateBindCredentials(
+  credentials: BindCredentials | null,
+  change: Partial<BindCredentials>,
+): BindCredentials | null {
+  const changed = { dn: '', password: '', ...credentials, ...change };
   return changed.dn === '' && changed.password === '' ? null : changed;
 }

@@ -2,12 +2,12 @@
 import type { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
 
-type Exported = Awaited<ReturnType<typeof api.certificates.export.query>>;
+type ExportedFile = Awaited<ReturnType<typeof api.certificates.export.query>>;
 
 const FILE_BYTES_MAX = 10.5 * 1024 * 1024; // The most that the server accepts for any file. It reports lower limits itself.
 const CHUNK_CHARS = 0x8000; // Stays below the limit on the number of function arguments.
 
-export function saveFile({ fileName, mediaType, base64 }: Exported): void {
+export function saveFile({ fileName, mediaType, base64 }: ExportedFile): void {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
   saveBlob(fileName, new Blob([bytes], { type: mediaType }));
 }
@@ -41,8 +41,8 @@ export async function fileAsBase64(file: Blob): Promise<string> {
   requireUploadable(file);
   const bytes = new Uint8Array(await file.arrayBuffer());
   let text = '';
-  for (let at = 0; at < bytes.length; at += CHUNK_CHARS) {
-    text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_CHARS));
+  for (let offset = 0; offset < bytes.length; offset += CHUNK_CHARS) {
+    text += String.fromCharCode(...bytes.subarray(offset, offset + CHUNK_CHARS));
   }
   return btoa(text);
 }

@@ -64,7 +64,7 @@ function findFocusTarget({ element, ancestors }: FocusRecord): HTMLElement | und
   return [area?.querySelector(`[data-autofocus], ${sameLabel}`), area].find(isFocusable);
 }
 
-function restore(): void {
+function restoreFocus(): void {
   const focused = document.activeElement;
   if (focused !== document.body && !focused?.matches(':disabled')) return;
   const last = records.at(-1);
@@ -84,10 +84,10 @@ function rememberInputDevice({ type }: Event): void {
 }
 
 /** Call once at start-up. */
-export function keepFocus(): void {
+export function installFocusRestoration(): void {
   document.addEventListener('focusin', rememberFocus);
   for (const type of ['keydown', 'pointerdown']) addEventListener(type, rememberInputDevice, true);
-  new MutationObserver(restore).observe(document.body, {
+  new MutationObserver(restoreFocus).observe(document.body, {
     subtree: true,
     childList: true,
     attributeFilter: ['disabled', 'data-loading'],

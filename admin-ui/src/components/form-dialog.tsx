@@ -107,14 +107,14 @@ export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSub
   /** False for routine actions (docs/operations/audit.md). */
   readonly needsReason?: boolean;
   /** Text that the user must type to confirm a change that is hard to undo. */
-  readonly word?: string;
+  readonly confirmationText?: string;
   onConfirm(reason: string): Promise<unknown>;
 }
 
 /** Every procedure that requires a reason has the same bounds for it. */
 const REASON = INPUTS.tokens.revoke.reason;
 
-export const singleLine = (text: string): string => text.replace(/[\r\n]+/g, ' ');
+export const toSingleLine = (text: string): string => text.replace(/[\r\n]+/g, ' ');
 
 /** A reason is a single line. The field is a text area only so that a long reason wraps. */
 function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
@@ -125,11 +125,17 @@ function submitOnEnter(event: KeyboardEvent<HTMLTextAreaElement>): void {
 }
 
 /** A form dialog that also asks for a reason, which is recorded in the audit log. */
-export function ReasonDialog({ needsReason = true, word, onConfirm, children, ...props }: ReasonDialogProps) {
+export function ReasonDialog({
+  needsReason = true,
+  confirmationText,
+  onConfirm,
+  children,
+  ...props
+}: ReasonDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ reason: '', confirmation: '' });
   const reason = form.values.reason.trim();
-  const isConfirmed = word === undefined || form.values.confirmation.trim() === word;
+  const isConfirmed = confirmationText === undefined || form.values.confirmation.trim() === confirmationText;
   const reset = (): void => {
     form.reset();
     props.form?.reset();
@@ -145,7 +151,7 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
       <Textarea
         label={t('reason.label')}
         description={needsReason ? `${t('reason.help')} ${t('reason.short')}` : t('reason.optional')}
-        {...form.parsed('reason', singleLine)}
+        {...form.parsed('reason', toSingleLine)}
         onKeyDown={submitOnEnter}
         required={needsReason}
         maxLength={REASON.maxLength}
@@ -153,9 +159,9 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
         minRows={2}
         data-autofocus
       />
-      {word !== undefined && (
+      {confirmationText !== undefined && (
         <TextInput
-          label={t('reason.word', { word })}
+          label={t('reason.word', { confirmationText })}
           {...form.field('confirmation')}
           autoComplete="off"
           required

@@ -33,14 +33,14 @@ export function Time({ atMs, dateOnly = false }: { atMs: number; dateOnly?: bool
 }
 
 export function formatBytes(bytes: number): string {
-  const steps = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
-  const step = Math.min(steps.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
+  const units = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
+  const exponent = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
   return new Intl.NumberFormat(locale(), {
     style: 'unit',
-    unit: steps[step],
-    unitDisplay: step === 0 ? 'long' : 'short', // The short form of a byte has no plural.
-    maximumFractionDigits: step === 0 ? 0 : 1,
-  }).format(bytes / 1024 ** step);
+    unit: units[exponent],
+    unitDisplay: exponent === 0 ? 'long' : 'short', // The short form of a byte has no plural.
+    maximumFractionDigits: exponent === 0 ? 0 : 1,
+  }).format(bytes / 1024 ** exponent);
 }
 
 const DURATIONS: readonly [string, number][] = [
@@ -51,9 +51,10 @@ const DURATIONS: readonly [string, number][] = [
   ['millisecond', 1_000],
 ];
 
-export function formatDuration(us: number): string {
-  const [unit, size] = DURATIONS.find(([, one]) => us >= one) ?? (['millisecond', 1_000] as const);
-  const value = us / size;
+export function formatDuration(microseconds: number): string {
+  const [unit, size] =
+    DURATIONS.find(([, unitUs]) => microseconds >= unitUs) ?? (['millisecond', 1_000] as const);
+  const value = microseconds / size;
   return new Intl.NumberFormat(locale(), {
     style: 'unit',
     unit,

@@ -67,12 +67,12 @@ interface PageHeaderProps {
   readonly view?: string;
 }
 
-/** What the frame adds to the header of the page inside it. */
-export const HeaderParts = createContext<{ readonly tabs?: ReactNode; readonly help?: ReactNode }>({});
+/** The elements that the shell adds to the page header. */
+export const HeaderPartsContext = createContext<{ readonly tabs?: ReactNode; readonly help?: ReactNode }>({});
 
 /** Its height does not depend on the description or the actions, so that nothing moves between a page's tabs. */
 export function PageHeader({ title, lead, actions, view }: PageHeaderProps) {
-  const { tabs, help } = useContext(HeaderParts);
+  const { tabs, help } = useContext(HeaderPartsContext);
   useEffect(() => {
     document.title = `${title} · Sealgate`;
   }, [title]);

@@ -31,7 +31,7 @@ export interface PartialRows<Row> {
   /** Sentences that describe what is missing from the rows. */
   readonly gaps?: readonly string[];
   /** Fetches the following rows. Absent if there are none. */
-  readonly rest?: () => Promise<PartialRows<Row>>;
+  readonly fetchRest?: () => Promise<PartialRows<Row>>;
 }
 
 export interface ListView {
@@ -42,7 +42,7 @@ export interface ListView {
   readonly order: string;
 }
 
-export function textOf<Row>(column: Column<Row>, row: Row): string {
+export function cellText<Row>(column: Column<Row>, row: Row): string {
   const value = column.value(row) ?? '';
   return column.isTime && typeof value === 'number' ? toWallTime(value).replace('T', ' ') : String(value);
 }
@@ -55,11 +55,15 @@ export function applyView<Row>(
 ): readonly Row[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const matching = rows.filter((row) => {
-    if (columns.some((c) => Object.hasOwn(filters, c.label) && filters[c.label] !== textOf(c, row)))
+    if (
+      columns.some(
+        (column) => Object.hasOwn(filters, column.label) && filters[column.label] !== cellText(column, row),
+      )
+    )
       return false;
     if (words.length === 0) return true;
-    const all = columns.map((column) => textOf(column, row).toLowerCase());
-    return words.every((word) => all.some((text) => text.includes(word)));
+    const cellTexts = columns.map((column) => cellText(column, row).toLowerCase());
+    return words.every((word) => cellTexts.some((text) => text.includes(word)));
   });
   const sortColumn = order === '' ? undefined : columns[Math.abs(Number(order))];
   if (!sortColumn) return matching;
@@ -79,14 +83,17 @@ export function applyView<Row>(
 export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[], locale: string): string {
   const hasDecimalComma = (0.5).toLocaleString(locale).includes(',');
   const separator = hasDecimalComma || locale.endsWith('-CH') ? ';' : ',';
-  const number = (text: string): string => (hasDecimalComma ? text.replace(/^(-?\d+)\./, '$1,') : text);
-  const quoted = (text: string): string =>
+  const localiseNumber = (text: string): string =>
+    hasDecimalComma ? text.replace(/^(-?\d+)\./, '$1,') : text;
+  const quote = (text: string): string =>
     `"${text.replace(/^(?=\s*[=+\-@]|[\t\r])/, "'").replaceAll('"', '""')}"`;
   const cell = (column: Column<Row>, row: Row): string =>
-    typeof column.value(row) === 'number' ? number(textOf(column, row)) : quoted(textOf(column, row));
+    typeof column.value(row) === 'number'
+      ? localiseNumber(cellText(column, row))
+      : quote(cellText(column, row));
   const lines = [
-    columns.map(({ label, isTime }) => quoted(isTime ? `${label} (${timeZone()})` : label)),
-    ...rows.map((row) => columns.map((c) => cell(c, row))),
+    columns.map(({ label, isTime }) => quote(isTime ? `${label} (${timeZone()})` : label)),
+    ...rows.map((row) => columns.map((column) => cell(column, row))),
   ];
   return `\uFEFF${lines.map((cells) => `${cells.join(separator)}\r\n`).join('')}`;
 }
@@ -100,23 +107,23 @@ export async function fetchAllPages<Row>(
     pageRows: number;
   }) => Promise<{ readonly rows: readonly Row[]; readonly total: number }>,
 ): Promise<Row[]> {
-  const all: Row[] = [];
+  const allRows: Row[] = [];
   for (let page = 0; ; page++) {
     const { rows, total } = await fetchPage({ page, pageRows: PAGE_ROWS });
-    all.push(...rows);
-    if ((page + 1) * PAGE_ROWS >= total) return all;
+    allRows.push(...rows);
+    if ((page + 1) * PAGE_ROWS >= total) return allRows;
   }
 }
 
-interface Batch<Row> extends Omit<PartialRows<Row>, 'rest'> {
+interface Batch<Row> extends Omit<PartialRows<Row>, 'fetchRest'> {
   /** The cursor of the next batch, or null at the end. */
   readonly next: string | null;
 }
 
-/** For lists of unbounded length. Fetches up to `batchesMax` batches for one file; `rest` fetches the next file. */
+/** For lists of unbounded length. Fetches up to `maxBatches` batches for one file; `fetchRest` fetches the next file. */
 export async function fetchByCursor<Row>(
   fetchPage: (next: string | null) => Promise<Batch<Row>>,
-  batchesMax: number,
+  maxBatches: number,
   from: string | null = null,
 ): Promise<PartialRows<Row>> {
   const batches: Batch<Row>[] = [];
@@ -125,10 +132,10 @@ export async function fetchByCursor<Row>(
     const batch = await fetchPage(next);
     batches.push(batch);
     next = batch.next;
-  } while (next !== null && batches.length < batchesMax);
+  } while (next !== null && batches.length < maxBatches);
   return {
     rows: batches.flatMap(({ rows }) => rows),
     gaps: [...new Set(batches.flatMap(({ gaps = [] }) => gaps))],
-    ...(next !== null && { rest: () => fetchByCursor(fetchPage, batchesMax, next) }),
+    ...(next !== null && { fetchRest: () => fetchByCursor(fetchPage, maxBatches, next) }),
   };
 }

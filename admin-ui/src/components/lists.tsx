@@ -10,7 +10,7 @@ import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
 import { type FieldProps, SearchField } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
-import { applyView, type Column, fetchAllPages, type ListView, textOf } from './list-view.ts';
+import { applyView, type Column, cellText, fetchAllPages, type ListView } from './list-view.ts';
 import { QueryResult } from './query-result.tsx';
 import { type RowButtonsProps, useRowButtons } from './row-buttons.tsx';
 import { SelectField } from './select-field.tsx';
@@ -21,7 +21,7 @@ import { useRestoredState } from './use-restored-state.ts';
 const PAGE_ROWS = 50;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
 const DEBOUNCE_MS = 250;
-const UNSETTLED_POLL_MS = 2_000;
+const PENDING_POLL_MS = 2_000;
 const DEFAULT_VIEW: ListView = { search: '', filters: {}, order: '' };
 
 interface FrameProps {
@@ -40,7 +40,7 @@ interface DataTableProps<Row> extends TableProps<Row>, FrameProps, RowButtonsPro
   readonly bare?: boolean;
   /** The order of the rows has a meaning, so they cannot be sorted. */
   readonly ordered?: boolean;
-  /** Turns to the page with this row whenever the key changes or the row moves. */
+  /** Jumps to the page with this row whenever the key changes or the row moves. */
   readonly followKey?: string | undefined;
   /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
   readonly truncationNote?: string | false;
@@ -55,14 +55,14 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
   const isFiltered = view.search !== '' || Object.keys(view.filters).length > 0;
   const hasFields = isFiltered || rows.length > SHORT_LIST_ROWS_MAX;
   const matching = applyView(rows, columns, view);
-  const [followed, setFollowed] = useState(-1);
+  const [followedIndex, setFollowedIndex] = useState(-1);
   const position = props.followKey ? matching.findIndex((row) => props.rowKey(row) === props.followKey) : -1;
-  if (position !== followed) {
-    setFollowed(position);
+  if (position !== followedIndex) {
+    setFollowedIndex(position);
     if (position !== -1) setPage(Math.floor(position / PAGE_ROWS));
   }
   const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
-  const onView = (change: Partial<ListView>): void => {
+  const onViewChange = (change: Partial<ListView>): void => {
     setView({ ...view, ...change });
     setPage(0);
   };
@@ -71,7 +71,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
     <>
       {(hasFields || toolbar) && (
         <div className="sg-table-bar">
-          {hasFields && <ViewFields {...{ rows, columns, view, onView }} />}
+          {hasFields && <ViewFields {...{ rows, columns, view, onViewChange }} />}
           {toolbar}
         </div>
       )}
@@ -81,12 +81,12 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
         rowActions={rowActions}
         rows={matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
         order={view.order}
-        onOrder={ordered || rows.length < 2 ? undefined : (order) => onView({ order })}
+        onOrderChange={ordered || rows.length < 2 ? undefined : (order) => onViewChange({ order })}
       />
       {matching.length === 0 && (isFiltered ? <NoResults /> : empty)}
       {matching.length > 0 && rows.length > 1 && (
         <div className="sg-table-bar">
-          <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />
+          <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPageChange={setPage} />
           <ExportButton
             name={name}
             columns={columns}
@@ -108,30 +108,30 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
 
 interface ViewFieldsProps<Row> extends Pick<TableProps<Row>, 'rows' | 'columns'> {
   readonly view: ListView;
-  onView(change: Partial<ListView>): void;
+  onViewChange(change: Partial<ListView>): void;
 }
 
-function ViewFields<Row>({ rows, columns, view, onView }: ViewFieldsProps<Row>) {
-  const valuesOf = (column: Column<Row>): string[] =>
-    [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
+function ViewFields<Row>({ rows, columns, view, onViewChange }: ViewFieldsProps<Row>) {
+  const distinctValues = (column: Column<Row>): string[] =>
+    [...new Set([...rows.map((row) => cellText(column, row)), view.filters[column.label] ?? ''])]
       .filter(Boolean)
       .sort();
-  const filter = (label: string, value: string): void => {
+  const setFilter = (label: string, value: string): void => {
     const { [label]: _, ...others } = view.filters;
-    onView({ filters: value === '' ? others : { ...others, [label]: value } });
+    onViewChange({ filters: value === '' ? others : { ...others, [label]: value } });
   };
   return (
     <>
-      <TableSearch value={view.search} onChange={(search) => onView({ search })} />
+      <TableSearch value={view.search} onChange={(search) => onViewChange({ search })} />
       {columns
         .filter((column) => column.filter)
         .map((column) => (
           <TableFilter
             key={column.label}
             label={column.label}
-            choices={valuesOf(column).map((value) => ({ value, label: value }))}
+            choices={distinctValues(column).map((value) => ({ value, label: value }))}
             value={view.filters[column.label] ?? ''}
-            onChange={(choice) => filter(column.label, choice)}
+            onChange={(choice) => setFilter(column.label, choice)}
           />
         ))}
     </>
@@ -198,7 +198,7 @@ interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps
     readonly queryFn?: QueryFunction<{ readonly rows: readonly Row[]; readonly total: number }, ProcedureKey>;
   };
   /** The page is refetched while this is true of one of its rows. */
-  isUnsettled?(row: Row): boolean;
+  isPending?(row: Row): boolean;
   onSearch?(search: string): void;
 }
 
@@ -210,27 +210,27 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   const criteria = { search, ...(order !== '' && { order }) };
   const pageQuery = (page: number, pageRows = PAGE_ROWS) => props.pageQuery({ ...criteria, page, pageRows });
   const criteriaKey = JSON.stringify(pageQuery(0).queryKey);
-  const [hasUnsettled, setHasUnsettled] = useState(false);
+  const [hasPending, setHasPending] = useState(false);
   const [paging, setPaging] = useRestoredState(`${props.name} paging`, { criteriaKey, page: 0 });
   const page = paging.criteriaKey === criteriaKey ? paging.page : 0;
   const setPage = (next: number): void => setPaging({ criteriaKey, page: next });
   const query = useQuery({
     ...pageQuery(page),
     placeholderData: keepPreviousData,
-    ...(hasUnsettled && { refetchInterval: UNSETTLED_POLL_MS }),
+    ...(hasPending && { refetchInterval: PENDING_POLL_MS }),
   });
-  const isUnsettled = query.data?.rows.some((row) => props.isUnsettled?.(row)) ?? false;
-  if (isUnsettled !== hasUnsettled) setHasUnsettled(isUnsettled);
+  const pageHasPending = query.data?.rows.some((row) => props.isPending?.(row)) ?? false;
+  if (pageHasPending !== hasPending) setHasPending(pageHasPending);
   if (paging.criteriaKey !== criteriaKey) setPage(0);
   // Go back a page if the last row of the last page was removed.
   else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
   const [wasLong, setWasLong] = useState(false);
   if (!wasLong && (query.data?.total ?? 0) > SHORT_LIST_ROWS_MAX) setWasLong(true);
   const { rowActions, dialog } = useRowButtons(props);
-  const hasBars = !props.compact || wasLong;
+  const showToolbars = !props.compact || wasLong;
   return (
     <Surface title={props.title} aside={props.aside} flush>
-      {hasBars && (
+      {showToolbars && (
         <div className="sg-table-bar">
           <TableSearch
             placeholder={props.placeholder}
@@ -246,11 +246,11 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
       <QueryResult query={query}>
         {({ rows, total }) => (
           <>
-            <Table {...props} rowActions={rowActions} rows={rows} order={order} onOrder={setOrder} />
+            <Table {...props} rowActions={rowActions} rows={rows} order={order} onOrderChange={setOrder} />
             {total === 0 && (search === '' ? (props.empty ?? <NoResults />) : <NoResults />)}
-            {total > 0 && hasBars && (
+            {total > 0 && showToolbars && (
               <div className="sg-table-bar">
-                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPageChange={setPage} />
                 <ExportButton
                   name={props.name}
                   columns={props.columns}
@@ -274,11 +274,11 @@ interface PagerProps {
   readonly page: number;
   readonly total: number;
   readonly pageRows: number;
-  onPage(page: number): void;
+  onPageChange(page: number): void;
 }
 
 /** Moves through a long list. `page` is zero-based; the displayed numbers start at 1. */
-function Pager({ page, total, pageRows, onPage }: PagerProps) {
+function Pager({ page, total, pageRows, onPageChange }: PagerProps) {
   const { t } = useTranslation();
   const pages = Math.ceil(total / pageRows);
   return (
@@ -290,7 +290,7 @@ function Pager({ page, total, pageRows, onPage }: PagerProps) {
             size="sm"
             total={pages}
             value={page + 1}
-            onChange={(value) => onPage(value - 1)}
+            onChange={(value) => onPageChange(value - 1)}
             getControlProps={(control) => ({ 'aria-label': t(`pager.${control}`) })}
           />
         )}

@@ -13,17 +13,17 @@ interface OrganisationSelectProps extends FieldProps<string> {
   /** The label of the empty choice, which stands for all organisations or for their shared settings. */
   readonly none: string;
   /** Show it even if there is only one organisation. */
-  readonly always?: boolean;
+  readonly alwaysVisible?: boolean;
 }
 
-export function OrganisationSelect({ none, always, ...field }: OrganisationSelectProps) {
+export function OrganisationSelect({ none, alwaysVisible, ...field }: OrganisationSelectProps) {
   const { t } = useTranslation();
   const { data = [] } = useQuery(trpc.organisations.list.queryOptions());
-  if (data.length < 2 && !always) return null;
+  if (data.length < 2 && !alwaysVisible) return null;
   return (
     <SelectField
       {...field}
-      maw={always ? undefined : 360}
+      maw={alwaysVisible ? undefined : 360}
       data={[
         { value: '', label: none },
         ...data.map(({ name }) => ({ value: name, label: organisationName(name, t) })),

@@ -7,7 +7,7 @@ import { type KeyboardEvent, useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { ExportButton } from './export-button.tsx';
 import { formatNumber, formatTime } from './format.tsx';
-import { scaleOf } from './plot-scale.ts';
+import { computeTicks } from './plot-scale.ts';
 import { Hint } from './text.tsx';
 import './plot.css';
 
@@ -31,14 +31,14 @@ interface PlotProps {
   readonly aggregation: 'sum' | 'most';
 }
 
-interface DrawingProps extends PlotProps {
+interface ChartProps extends PlotProps {
   readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
   /** The values of the grid lines, from the top. */
   readonly ticks: readonly number[];
 }
 
 const sum = (values: readonly (number | null)[]): number =>
-  values.reduce((all: number, one) => all + (one ?? 0), 0);
+  values.reduce((total: number, value) => total + (value ?? 0), 0);
 
 export function Plot(props: PlotProps) {
   const { title, times, stepMs, series } = props;
@@ -46,25 +46,25 @@ export function Plot(props: PlotProps) {
   const id = useId();
   const date = { day: 'numeric', month: 'short' } as const;
   // A day is labelled by its midpoint, which falls on the right date even after a daylight saving change.
-  const labelOf = (fromMs: number): string =>
+  const formatLabel = (fromMs: number): string =>
     stepMs < DAY_MS
       ? formatTime(fromMs, { ...date, hour: 'numeric', minute: '2-digit' })
       : formatTime(fromMs + stepMs / 2, date);
-  const steps = times.map((fromMs) => ({ fromMs, label: labelOf(fromMs) }));
+  const steps = times.map((fromMs) => ({ fromMs, label: formatLabel(fromMs) }));
   const maxTotal = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
-  const drawing = { ...props, steps, ticks: scaleOf(maxTotal) };
+  const chartProps = { ...props, steps, ticks: computeTicks(maxTotal) };
   return (
     <section className="sg-plot" aria-labelledby={id}>
       <Text component="h3" size="sm" fw={600} id={id}>
         {title}
       </Text>
-      {maxTotal > 0 ? <Drawing {...drawing} /> : <Hint>{t('plot.nothing')}</Hint>}
-      {maxTotal > 0 && <PlotTable {...drawing} />}
+      {maxTotal > 0 ? <Chart {...chartProps} /> : <Hint>{t('plot.nothing')}</Hint>}
+      {maxTotal > 0 && <PlotTable {...chartProps} />}
     </section>
   );
 }
 
-function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
+function Chart({ ticks, title, steps, series, aggregation }: ChartProps) {
   const { t } = useTranslation();
   const [selected, setSelected] = useState<number | null>(null);
   const last = steps.length - 1;
@@ -77,18 +77,18 @@ function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
   const periodLabel =
     activeStep === null ? t(`plot.${aggregation}`) : t('plot.from', { time: steps[activeStep]?.label });
   const onKeyDown = (event: KeyboardEvent): void => {
-    const at = activeStep ?? last;
-    const to = {
-      ArrowLeft: at - 1,
-      ArrowDown: at - 1,
-      ArrowRight: at + 1,
-      ArrowUp: at + 1,
+    const current = activeStep ?? last;
+    const target = {
+      ArrowLeft: current - 1,
+      ArrowDown: current - 1,
+      ArrowRight: current + 1,
+      ArrowUp: current + 1,
       Home: 0,
       End: last,
     }[event.key];
-    if (to === undefined) return;
+    if (target === undefined) return;
     event.preventDefault();
-    setSelected(Math.max(0, Math.min(last, to)));
+    setSelected(Math.max(0, Math.min(last, target)));
   };
   return (
     <>
@@ -99,7 +99,7 @@ function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
         aria-valuemin={0}
         aria-valuemax={last}
         aria-valuenow={activeStep ?? last}
-        aria-valuetext={`${periodLabel}: ${series.map((one) => `${one.name} ${legendValue(one)}`).join(', ')}`}
+        aria-valuetext={`${periodLabel}: ${series.map((item) => `${item.name} ${legendValue(item)}`).join(', ')}`}
         onKeyDown={onKeyDown}
         onFocus={() => setSelected(activeStep ?? last)}
         onBlur={() => setSelected(null)}
@@ -110,7 +110,7 @@ function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
             <span key={tick}>{formatNumber(tick)}</span>
           ))}
         </div>
-        <Columns {...{ steps, series, ticks, activeStep }} onPoint={setSelected} />
+        <Columns {...{ steps, series, ticks, activeStep }} onHover={setSelected} />
         <div className="sg-plot-times" aria-hidden>
           <span>{steps[0]?.label}</span>
           <span>{steps[Math.floor(steps.length / 2)]?.label}</span>
@@ -121,10 +121,10 @@ function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
         <li>
           <b>{periodLabel}:</b>
         </li>
-        {series.map((one) => (
-          <li key={one.name}>
-            <i style={{ background: `var(--sg-${one.colour})` }} />
-            {one.name} <b>{legendValue(one)}</b>
+        {series.map((item) => (
+          <li key={item.name}>
+            <i style={{ background: `var(--sg-${item.colour})` }} />
+            {item.name} <b>{legendValue(item)}</b>
           </li>
         ))}
       </ul>
@@ -132,12 +132,12 @@ function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
   );
 }
 
-interface ColumnsProps extends Pick<DrawingProps, 'steps' | 'series' | 'ticks'> {
+interface ColumnsProps extends Pick<ChartProps, 'steps' | 'series' | 'ticks'> {
   readonly activeStep: number | null;
-  onPoint(step: number): void;
+  onHover(step: number): void;
 }
 
-function Columns({ steps, series, ticks, activeStep, onPoint }: ColumnsProps) {
+function Columns({ steps, series, ticks, activeStep, onHover }: ColumnsProps) {
   const toPercent = (columns: number): string => `${(100 * columns) / steps.length}%`;
   const toHeight = (value: number): number => (HEIGHT * value) / (ticks[0] ?? 1);
   return (
@@ -146,9 +146,9 @@ function Columns({ steps, series, ticks, activeStep, onPoint }: ColumnsProps) {
         <line key={tick} x2="100%" y1={HEIGHT - toHeight(tick)} y2={HEIGHT - toHeight(tick)} />
       ))}
       {steps.map(({ fromMs }, step) => {
-        const values = series.map((one) => one.values[step] ?? 0);
+        const values = series.map((item) => item.values[step] ?? 0);
         return (
-          <g key={fromMs} onPointerEnter={() => onPoint(step)}>
+          <g key={fromMs} onPointerEnter={() => onHover(step)}>
             <rect
               x={toPercent(step)}
               width={toPercent(1)}
@@ -175,7 +175,7 @@ function Columns({ steps, series, ticks, activeStep, onPoint }: ColumnsProps) {
   );
 }
 
-function PlotTable({ title, steps, series }: DrawingProps) {
+function PlotTable({ title, steps, series }: ChartProps) {
   const { t } = useTranslation();
   const [isOpen, setOpen] = useState(false);
   const cell = (value: number | null | undefined): string =>

@@ -8,7 +8,7 @@ import { BodyText } from './text.tsx';
 import { fromWallTime, toWallTime } from './time-zone.ts';
 
 /** Formats a moment for a `datetime-local` input. */
-function localTime(moment: string): string {
+function toLocalTimeInput(moment: string): string {
   const time = new Date(moment);
   if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';
   return toWallTime(time.getTime()).slice(0, 16);
@@ -25,7 +25,7 @@ interface PointInTimeFieldsProps {
 export function PointInTimeFields({ label, initial, onChange }: PointInTimeFieldsProps) {
   const { t } = useTranslation();
   const [inputs, setInputs] = useState({
-    time: localTime(initial),
+    time: toLocalTimeInput(initial),
     position: /^(\d+)(@|$)/.exec(initial)?.[1] ?? '',
   });
   const update = (time: string, position: string): void => {

@@ -20,7 +20,7 @@ interface PolicyFormProps<Policy extends object> {
   readonly action: string;
   readonly explanation: string;
   /** The toast to show after saving. */
-  readonly saved: string;
+  readonly successMessage: string;
   /** The queries to refetch after saving. */
   readonly invalidates: readonly QueryScope[];
   onSave(policy: Policy, reason: string): Promise<unknown>;
@@ -31,7 +31,7 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
   const { policy, readOnly, action } = props;
   const { t } = useTranslation();
   const form = useForm(policy);
-  const changed = JSON.stringify(form.values) !== JSON.stringify(policy);
+  const isDirty = JSON.stringify(form.values) !== JSON.stringify(policy);
   return (
     <fieldset disabled={readOnly} className="sg-fieldset">
       <Stack gap="md">
@@ -40,14 +40,14 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
           <Group>
             <ReasonButton
               needsReason={props.needsReason ?? false}
-              button={<Button disabled={!changed}>{action}</Button>}
+              button={<Button disabled={!isDirty}>{action}</Button>}
               title={action}
               explanation={props.explanation}
               onConfirm={(reason) => props.onSave(form.values, reason)}
-              success={props.saved}
+              success={props.successMessage}
               invalidates={props.invalidates}
             />
-            <SecondaryButton disabled={!changed} onClick={form.reset}>
+            <SecondaryButton disabled={!isDirty} onClick={form.reset}>
               {t('cancel')}
             </SecondaryButton>
           </Group>

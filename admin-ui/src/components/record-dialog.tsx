@@ -5,14 +5,14 @@ import { useTranslation } from 'react-i18next';
 import { TextError } from '#ui/api/error-text.ts';
 import { ReasonDialog } from './form-dialog.tsx';
 import {
+  applyFieldTexts,
   type ConfigRecord,
   type Field,
   type FieldTexts,
-  idOf,
-  problemsOf,
-  reportedProblems,
-  textsOf,
-  withTexts,
+  fieldId,
+  parseServerProblems,
+  toFieldTexts,
+  validateFields,
 } from './record.ts';
 import { SelectField } from './select-field.tsx';
 import { type Form, useForm } from './use-form.ts';
@@ -26,8 +26,8 @@ export interface RecordDialogProps {
   readonly record: ConfigRecord;
   /** Problems that depend on several fields or on other records, by field id. */
   problems?(edited: ConfigRecord, texts: FieldTexts): Record<string, string | false | undefined>;
-  /** What precedes the paths of this record's fields in the gateway's error messages. */
-  placeOf?(edited: ConfigRecord): string;
+  /** The prefix of this record's field paths in the gateway's error messages. */
+  errorPathPrefix?(edited: ConfigRecord): string;
   children?(edited: ConfigRecord): ReactNode;
   onSave(edited: ConfigRecord, reason: string, texts: FieldTexts): Promise<unknown>;
   onEdit?(): void;
@@ -38,29 +38,29 @@ export function RecordDialog(props: RecordDialogProps) {
   const { topic, fields } = props;
   const { t } = useTranslation();
   const [record] = useState(props.record);
-  const form = useForm(textsOf(fields, record), props.onEdit);
+  const form = useForm(toFieldTexts(fields, record), props.onEdit);
   const texts = form.values;
-  const edited = withTexts(fields, record, texts);
+  const edited = applyFieldTexts(fields, record, texts);
   const advanced = fields.filter(({ isAdvanced }) => isAdvanced);
-  const [isExpanded, setIsExpanded] = useState(() => advanced.some((field) => texts[idOf(field)]));
+  const [isExpanded, setIsExpanded] = useState(() => advanced.some((field) => texts[fieldId(field)]));
 
   function check(problems: Record<string, string | false | undefined>): boolean {
-    if (advanced.some((field) => problems[idOf(field)])) setIsExpanded(true);
+    if (advanced.some((field) => problems[fieldId(field)])) setIsExpanded(true);
     return form.check(problems);
   }
 
   async function save(reason: string): Promise<void> {
     await props.onSave(edited, reason, texts).catch((error: Error) => {
       const report = error instanceof TextError ? String(error.cause) : error.message;
-      throw check(reportedProblems(fields, props.placeOf?.(edited), report))
+      throw check(parseServerProblems(fields, props.errorPathPrefix?.(edited), report))
         ? error
         : new TextError('record.notSaved');
     });
   }
 
-  const inputs = (shown: readonly Field[]) => (
+  const renderInputs = (visibleFields: readonly Field[]) => (
     <SimpleGrid cols={{ base: 1, xs: 2 }} verticalSpacing="sm">
-      {shown.map((field) => (
+      {visibleFields.map((field) => (
         <div key={field.path} style={field.isWide ? { gridColumn: '1 / -1' } : undefined}>
           <FieldInput topic={topic} field={field} form={form} isFirst={field === fields[0]} />
         </div>
@@ -75,16 +75,16 @@ export function RecordDialog(props: RecordDialogProps) {
       explanation={props.explanation}
       action={t('record.save')}
       validate={() =>
-        check(problemsOf(fields, record, texts, t)) && check(props.problems?.(edited, texts) ?? {})
+        check(validateFields(fields, record, texts, t)) && check(props.problems?.(edited, texts) ?? {})
       }
       onConfirm={save}
       onClose={props.onClose}
     >
-      {inputs(fields.filter(({ isAdvanced }) => !isAdvanced))}
+      {renderInputs(fields.filter(({ isAdvanced }) => !isAdvanced))}
       {advanced.length > 0 && (
         <details open={isExpanded} onToggle={({ currentTarget }) => setIsExpanded(currentTarget.open)}>
           <summary style={{ cursor: 'pointer', paddingBlock: 4 }}>{t('record.advanced')}</summary>
-          {inputs(advanced)}
+          {renderInputs(advanced)}
         </details>
       )}
       {props.children?.(edited)}
@@ -101,7 +101,7 @@ interface FieldInputProps {
 
 function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
   const { t } = useTranslation();
-  const id = idOf(field);
+  const id = fieldId(field);
   const name = t(field.labelKey ?? `${topic}.field.${id}`);
   const { value, onChange, error } = form.field(id);
   const texts = {

@@ -40,23 +40,23 @@ export interface RecordList<Row> {
   /** The values that a new row starts with. */
   readonly blank: Partial<Row>;
   readonly canEdit: boolean;
-  labelOf(row: Row): string;
+  getLabel(row: Row): string;
   /** Where a new row belongs. By default, at the end. */
-  positionOf?(row: Row, others: readonly Row[]): number;
+  findPosition?(row: Row, others: readonly Row[]): number;
   /** Whether the operator chooses the position. */
   readonly isOrdered?: boolean;
   problems?(
     row: Row,
     others: readonly Row[],
     texts: FieldTexts,
-    old?: Row,
+    previous?: Row,
   ): Record<string, string | false | undefined>;
   /** Shown in the dialogs. There is no row when one is deleted. */
   notes?(row?: Row): ReactNode;
   save(change: RowChange<Row>): Promise<unknown>;
 }
 
-/** `list` is as it was when the operator began, so that saving fails if someone else has changed it since. */
+/** `list` is a snapshot from when editing began, so that saving fails if someone else has changed it since. */
 export type RowAction<Row> = { readonly list: RecordList<Row> } & (
   | { readonly kind: 'edit'; readonly row?: Row | undefined }
   | { readonly kind: 'delete'; readonly row: Row }
@@ -72,9 +72,9 @@ export function RowDialog<Row extends ConfigRecord>({
   const { t } = useTranslation();
   const { list } = action;
   const { topic, texts = topic } = list;
-  const old = action.row;
-  const others = list.rows.filter((row) => row !== old);
-  const [position, setPosition] = useState(old ? String(list.rows.indexOf(old)) : '');
+  const previous = action.row;
+  const others = list.rows.filter((row) => row !== previous);
+  const [position, setPosition] = useState(previous ? String(list.rows.indexOf(previous)) : '');
   const [warning, setWarning] = useState<SaveWarning | null>(null);
   const [isConfirmed, setIsConfirmed] = useState(false);
   const clearWarning = (): void => {
@@ -90,7 +90,7 @@ export function RowDialog<Row extends ConfigRecord>({
   if (action.kind === 'delete')
     return (
       <ReasonDialog
-        title={t(`${texts}.delete`, { name: list.labelOf(action.row) })}
+        title={t(`${texts}.delete`, { name: list.getLabel(action.row) })}
         explanation={t(`${texts}.deleteText`)}
         action={t('record.delete')}
         dangerous
@@ -102,27 +102,31 @@ export function RowDialog<Row extends ConfigRecord>({
         {warning?.render(isConfirmed, setIsConfirmed)}
       </ReasonDialog>
     );
-  const indexOf = (row: ConfigRecord): number =>
-    position === '' ? (list.positionOf?.(row as Row, others) ?? others.length) : Number(position);
+  const insertIndex = (row: ConfigRecord): number =>
+    position === '' ? (list.findPosition?.(row as Row, others) ?? others.length) : Number(position);
   const positions = [
-    ...(old ? [] : [{ value: '', label: t('record.automatic') }]),
+    ...(previous ? [] : [{ value: '', label: t('record.automatic') }]),
     { value: '0', label: t('record.first') },
     ...others.map((row, index) => ({
       value: String(index + 1),
-      label: t('record.after', { name: list.labelOf(row) }),
+      label: t('record.after', { name: list.getLabel(row) }),
     })),
   ];
   return (
     <RecordDialog
       topic={topic}
-      title={t(old ? `${texts}.edit` : `${texts}.add`)}
+      title={t(previous ? `${texts}.edit` : `${texts}.add`)}
       fields={list.fields}
-      record={old ?? list.blank}
-      problems={(row, typed) => list.problems?.(row as Row, others, typed, old) ?? {}}
-      placeOf={(row) => String(indexOf(row))}
-      onSave={(record, reason, typed) => {
+      record={previous ?? list.blank}
+      problems={(row, fieldTexts) => list.problems?.(row as Row, others, fieldTexts, previous) ?? {}}
+      errorPathPrefix={(row) => String(insertIndex(row))}
+      onSave={(record, reason, fieldTexts) => {
         const row = record as Row;
-        return save({ rows: others.toSpliced(indexOf(row), 0, row), reason, edited: { row, texts: typed } });
+        return save({
+          rows: others.toSpliced(insertIndex(row), 0, row),
+          reason,
+          edited: { row, texts: fieldTexts },
+        });
       }}
       onEdit={clearWarning}
       onClose={onClose}
@@ -166,7 +170,7 @@ export function RecordTable<Row extends ConfigRecord>({
   const { t } = useTranslation();
   const [action, setAction] = useState<RowAction<Row> | null>(null);
   const { topic, texts = topic, canEdit, isOrdered } = list;
-  const number: Column<Row> = {
+  const numberColumn: Column<Row> = {
     label: t('record.number'),
     value: (row) => list.rows.indexOf(row) + 1,
     width: '3rem',
@@ -176,7 +180,7 @@ export function RecordTable<Row extends ConfigRecord>({
       <RowButton
         key={kind}
         c={kind === 'delete' ? 'var(--mantine-color-error)' : undefined}
-        aria-label={`${t(`record.${kind}`)}: ${list.labelOf(row)}`}
+        aria-label={`${t(`record.${kind}`)}: ${list.getLabel(row)}`}
         onClick={() => setAction({ list, kind, row })}
       >
         {t(`record.${kind}`)}
@@ -198,7 +202,7 @@ export function RecordTable<Row extends ConfigRecord>({
           </Group>
         }
         rows={rows}
-        columns={isOrdered ? [number, ...columns] : columns}
+        columns={isOrdered ? [numberColumn, ...columns] : columns}
         rowKey={(row) => String(list.rows.indexOf(row))}
         ordered={isOrdered}
         rowActions={canEdit ? rowActions : undefined}

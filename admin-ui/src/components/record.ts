@@ -4,7 +4,7 @@ import { formatNumber } from './format.tsx';
 import { splitList } from './use-form.ts';
 
 export type ConfigRecord = Readonly<Record<string, unknown>>;
-/** The text of each field, by `idOf`. */
+/** The text of each field, by `fieldId`. */
 export type FieldTexts = Record<string, string>;
 
 const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: 3_600_000 } as const;
@@ -18,9 +18,9 @@ export interface Field {
   readonly kind: 'text' | 'list' | 'lines' | 'number' | 'numbers' | 'choice' | 'switch' | 'password';
   /** The empty choice removes the key. */
   readonly choices?: readonly string[];
-  /** What applies while the key is absent. */
+  /** The default if the key is absent. */
   readonly fallback?: string | number;
-  /** What an emptied field stores. By default, the key is removed. */
+  /** The value stored for an empty field. By default, the key is removed. */
   readonly emptyAs?: string;
   readonly required?: boolean;
   /** The unit of the input and of its bounds. The record has bytes or milliseconds. */
@@ -49,7 +49,7 @@ const SYNTAXES = {
   domain: (text: string) => /^(?:[^\s@]*@)?[\p{L}\d.*_-]+$/u.test(text),
 };
 
-export const idOf = ({ path }: Pick<Field, 'path'>): string => path.replaceAll('.', '_');
+export const fieldId = ({ path }: Pick<Field, 'path'>): string => path.replaceAll('.', '_');
 
 export const valueAt = (record: ConfigRecord, path: string): unknown =>
   path.split('.').reduce<unknown>((part, key) => (part as ConfigRecord | null | undefined)?.[key], record);
@@ -64,51 +64,55 @@ export function withValue(record: ConfigRecord, path: string, value: unknown): C
   return Object.fromEntries(Object.entries(record).filter(([name]) => name !== key));
 }
 
-const sizeOf = ({ unit }: Field): number => (unit ? UNITS[unit] : 1);
+const unitFactor = ({ unit }: Field): number => (unit ? UNITS[unit] : 1);
 
-function textOf(field: Field, record: ConfigRecord): string {
+function toFieldText(field: Field, record: ConfigRecord): string {
   const showsFallback = field.kind === 'choice' || field.emptyAs !== undefined;
   const value = valueAt(record, field.path) ?? (showsFallback ? field.fallback : undefined);
   if (value === undefined || value === false || value === field.emptyAs) return '';
-  const item = (part: unknown): string =>
-    String(typeof part === 'number' ? Number((part / sizeOf(field)).toFixed(3)) : part);
+  const formatItem = (part: unknown): string =>
+    String(typeof part === 'number' ? Number((part / unitFactor(field)).toFixed(3)) : part);
   return [value]
     .flat()
-    .map(item)
+    .map(formatItem)
     .join(field.kind === 'lines' ? '\n' : ', ');
 }
 
-export const textsOf = (fields: readonly Field[], record: ConfigRecord): FieldTexts =>
-  Object.fromEntries(fields.map((field) => [idOf(field), textOf(field, record)]));
+export const toFieldTexts = (fields: readonly Field[], record: ConfigRecord): FieldTexts =>
+  Object.fromEntries(fields.map((field) => [fieldId(field), toFieldText(field, record)]));
 
-function itemsOf({ kind }: Field, text: string): string[] {
+function splitItems({ kind }: Field, text: string): string[] {
   if (kind === 'list' || kind === 'numbers') return splitList(text);
   return (kind === 'lines' ? text.split('\n') : [text]).map((item) => item.trim()).filter(Boolean);
 }
 
-function parsedValue(field: Field, text: string): unknown {
-  const items = itemsOf(field, text);
+function parseValue(field: Field, text: string): unknown {
+  const items = splitItems(field, text);
   if (items.length === 0) return field.emptyAs;
-  const numbers = items.map((item) => Math.round(Number(item) * sizeOf(field)));
+  const numbers = items.map((item) => Math.round(Number(item) * unitFactor(field)));
   const values = { list: items, lines: items, numbers, number: numbers[0], switch: true };
   return field.kind in values ? values[field.kind as keyof typeof values] : items[0];
 }
 
 export const changedFields = (fields: readonly Field[], record: ConfigRecord, texts: FieldTexts): Field[] =>
-  fields.filter((field) => texts[idOf(field)] !== textOf(field, record));
+  fields.filter((field) => texts[fieldId(field)] !== toFieldText(field, record));
 
 /** Applies only the fields that were edited, so that every other key stays exactly as it is. */
-export const withTexts = (fields: readonly Field[], record: ConfigRecord, texts: FieldTexts): ConfigRecord =>
+export const applyFieldTexts = (
+  fields: readonly Field[],
+  record: ConfigRecord,
+  texts: FieldTexts,
+): ConfigRecord =>
   changedFields(fields, record, texts)
     .filter(({ kind }) => kind !== 'password')
     .reduce(
-      (result, field) => withValue(result, field.path, parsedValue(field, texts[idOf(field)] ?? '')),
+      (result, field) => withValue(result, field.path, parseValue(field, texts[fieldId(field)] ?? '')),
       record,
     );
 
-function problemOf(field: Field, text: string, t: TFunction): string | undefined {
+function validateField(field: Field, text: string, t: TFunction): string | undefined {
   const { kind, syntax, min = 1, max = Number.MAX_SAFE_INTEGER } = field;
-  const items = itemsOf(field, text);
+  const items = splitItems(field, text);
   if (items.length === 0) return field.required ? t('record.problem.required') : undefined;
   const invalid = syntax && items.find((item) => !SYNTAXES[syntax](item));
   if (invalid) return t(`record.problem.${syntax}`, { value: invalid });
@@ -122,24 +126,29 @@ function problemOf(field: Field, text: string, t: TFunction): string | undefined
 }
 
 /** A value that the gateway already has is accepted, even outside the form's bounds. */
-export function problemsOf(fields: readonly Field[], record: ConfigRecord, texts: FieldTexts, t: TFunction) {
+export function validateFields(
+  fields: readonly Field[],
+  record: ConfigRecord,
+  texts: FieldTexts,
+  t: TFunction,
+) {
   const changed = changedFields(fields, record, texts);
-  const checked = fields.filter((field) => changed.includes(field) || texts[idOf(field)] === '');
+  const checked = fields.filter((field) => changed.includes(field) || texts[fieldId(field)] === '');
   return Object.fromEntries(
-    checked.map((field) => [idOf(field), problemOf(field, texts[idOf(field)] ?? '', t)]),
+    checked.map((field) => [fieldId(field), validateField(field, texts[fieldId(field)] ?? '', t)]),
   );
 }
 
-/** Assigns lines such as `send.routes.2.host: …` to fields. `place` is what precedes the path, such as the row's index. */
-export function reportedProblems(
+/** Assigns lines such as `send.routes.2.host: …` to fields. `prefix` precedes the path, such as the row's index. */
+export function parseServerProblems(
   fields: readonly Field[],
-  place: string | undefined,
+  prefix: string | undefined,
   report: string,
 ): FieldTexts {
   const problems = fields.flatMap((field) => {
-    const path = place === undefined ? field.path : `${place}.${field.path}`;
+    const path = prefix === undefined ? field.path : `${prefix}.${field.path}`;
     const line = new RegExp(`(?:^|[ .])${path}(?:\\.\\d+)?: (.+)$`, 'm').exec(report);
-    return line ? [[idOf(field), line[1]]] : [];
+    return line ? [[fieldId(field), line[1]]] : [];
   });
   return Object.fromEntries(problems);
 }

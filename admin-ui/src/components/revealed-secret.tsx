@@ -4,7 +4,7 @@ import type { ReactNode } from 'react';
 import { CopyTextButton } from './buttons.tsx';
 
 /** Digits are spaced in groups for reading aloud. The gaps are not characters, so that a copy opens the PDF. */
-function grouped(password: string): ReactNode {
+function groupDigits(password: string): ReactNode {
   if (!/^(?:\d{5})+$/.test(password)) return password;
   return [...password.matchAll(/\d{5}/g)].map(({ 0: digits, index }) => (
     <Box key={index} component="span" ml={index === 0 ? 0 : 'xs'}>
@@ -17,7 +17,7 @@ export function RevealedSecret({ password }: { password: string }) {
   return (
     <Group>
       <Code fz="lg" p="sm" className="sg-long">
-        {grouped(password)}
+        {groupDigits(password)}
       </Code>
       <CopyTextButton text={password} />
     </Group>

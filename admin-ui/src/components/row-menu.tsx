@@ -10,17 +10,17 @@ interface RowMenuProps<Action> {
   readonly items: readonly {
     readonly action: Action;
     readonly icon: Icon;
-    readonly shown: boolean;
+    readonly visible: boolean;
     readonly dangerous?: boolean;
   }[];
   /** Extra items, shown first. */
   readonly children?: ReactNode;
-  labelOf(action: Action): string;
+  getLabel(action: Action): string;
   onAction(action: Action): void;
 }
 
 export function RowMenu<Action extends string>(props: RowMenuProps<Action>) {
-  const { label, items, children, labelOf, onAction } = props;
+  const { label, items, children, getLabel, onAction } = props;
   return (
     <Menu position="bottom-end">
       <Menu.Target>
@@ -29,7 +29,7 @@ export function RowMenu<Action extends string>(props: RowMenuProps<Action>) {
       <Menu.Dropdown>
         {children}
         {items
-          .filter(({ shown }) => shown)
+          .filter(({ visible }) => visible)
           .map(({ action, icon: Icon, dangerous }) => (
             <Menu.Item
               key={action}
@@ -37,7 +37,7 @@ export function RowMenu<Action extends string>(props: RowMenuProps<Action>) {
               leftSection={<Icon size={16} aria-hidden />}
               onClick={() => onAction(action)}
             >
-              {labelOf(action)}
+              {getLabel(action)}
             </Menu.Item>
           ))}
       </Menu.Dropdown>

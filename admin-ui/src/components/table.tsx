@@ -7,7 +7,7 @@ import { type MouseEvent, type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SubtleButton } from './buttons.tsx';
 import { formatNumber, Time } from './format.tsx';
-import { type Column, textOf } from './list-view.ts';
+import { type Column, cellText } from './list-view.ts';
 import './table.css';
 
 export interface TableProps<Row> {
@@ -35,7 +35,7 @@ export interface TableProps<Row> {
 interface Sorting {
   /** A column's `order`, prefixed with `-` for descending. Empty for the default order. */
   readonly order?: string;
-  onOrder?(order: string): void;
+  onOrderChange?(order: string): void;
 }
 
 export function Table<Row>(props: TableProps<Row> & Sorting) {
@@ -45,13 +45,14 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
   const columns = props.columns.filter(({ hidden }) => !hidden);
   const selectable = bulkActions ? rows.filter(isSelectable) : [];
   const selected = selectable.filter((row) => keys.has(rowKey(row)));
-  const select = (chosen: readonly Row[]): void => setKeys(new Set(chosen.map(rowKey)));
-  const labelOf = (row: Row): string => props.rowLabel?.(row) ?? (columns[0] ? textOf(columns[0], row) : '');
+  const select = (selection: readonly Row[]): void => setKeys(new Set(selection.map(rowKey)));
+  const getRowLabel = (row: Row): string =>
+    props.rowLabel?.(row) ?? (columns[0] ? cellText(columns[0], row) : '');
   return (
     <div className="sg-table">
       <table aria-label={name} hidden={rows.length === 0}>
         <thead>
-          <tr data-label={props.onOrder && t('list.order')}>
+          <tr data-label={props.onOrderChange && t('list.order')}>
             {bulkActions && (
               <th className="sg-select">
                 <SelectBox
@@ -63,7 +64,12 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
               </th>
             )}
             {columns.map((column) => (
-              <Heading key={column.label} column={column} order={props.order} onOrder={props.onOrder} />
+              <Heading
+                key={column.label}
+                column={column}
+                order={props.order}
+                onOrderChange={props.onOrderChange}
+              />
             ))}
             {rowActions && (
               <th>
@@ -84,7 +90,7 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
                 <td className="sg-select">
                   {isSelectable(row) && (
                     <SelectBox
-                      label={t('list.select', { name: labelOf(row) })}
+                      label={t('list.select', { name: getRowLabel(row) })}
                       checked={selected.includes(row)}
                       onChange={(checked) =>
                         select(checked ? [...selected, row] : selected.filter((other) => other !== row))
@@ -99,15 +105,15 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
                   data-label={column.label}
                   data-fit={column.fit ?? (column.isTime && 'nowrap')}
                   style={column.width ? { width: column.width } : undefined}
-                  title={column.fit === 'truncate' ? textOf(column, row) : undefined}
+                  title={column.fit === 'truncate' ? cellText(column, row) : undefined}
                 >
                   <div>
                     {onOpen && index === 0 ? (
                       <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
-                        {contentOf(column, row) ?? labelOf(row)}
+                        {renderCell(column, row) ?? getRowLabel(row)}
                       </button>
                     ) : (
-                      contentOf(column, row)
+                      renderCell(column, row)
                     )}
                   </div>
                 </td>
@@ -132,7 +138,7 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
   );
 }
 
-function contentOf<Row>(column: Column<Row>, row: Row): ReactNode {
+function renderCell<Row>(column: Column<Row>, row: Row): ReactNode {
   if (column.render) return column.render(row);
   const value = column.value(row);
   if (typeof value !== 'number') return value || null;
@@ -146,15 +152,15 @@ function isPlainClick({ currentTarget, target }: MouseEvent): boolean {
 }
 
 /** Successive clicks sort ascending, descending, and in the default order. */
-function Heading<Row>({ column, order = '', onOrder }: { column: Column<Row> } & Sorting) {
+function Heading<Row>({ column, order = '', onOrderChange }: { column: Column<Row> } & Sorting) {
   const { label, order: key, fit } = column;
-  if (key === undefined || !onOrder) return <th data-fit={fit}>{label}</th>;
+  if (key === undefined || !onOrderChange) return <th data-fit={fit}>{label}</th>;
   const direction = order === key ? 'ascending' : order === `-${key}` ? 'descending' : undefined;
   const next = direction === 'ascending' ? `-${key}` : direction === 'descending' ? '' : key;
   const Arrow = direction === 'descending' ? IconArrowDown : IconArrowUp;
   return (
     <th aria-sort={direction} data-fit={fit}>
-      <button type="button" onClick={() => onOrder(next)}>
+      <button type="button" onClick={() => onOrderChange(next)}>
         {label}
         <Arrow size={14} aria-hidden />
       </button>

@@ -23,9 +23,9 @@ interface TemplateEditorProps<Template> {
   load(): Promise<readonly { readonly domain: string; readonly template: Template }[]>;
   /**
    * `own` is null if the domain has no template of its own. `language` is null if its users' language is unknown.
-   * `inherited` is the default template, unless the domain belongs to a further organisation.
+   * `inherited` is the default template, unless the domain belongs to an additional organisation.
    */
-  form(
+  renderForm(
     domain: string,
     own: Template | null,
     language: MailLanguage | null,
@@ -33,7 +33,7 @@ interface TemplateEditorProps<Template> {
   ): ReactNode;
 }
 
-export function TemplateEditor<Template>({ title, source, load, form }: TemplateEditorProps<Template>) {
+export function TemplateEditor<Template>({ title, source, load, renderForm }: TemplateEditorProps<Template>) {
   const { t } = useTranslation();
   const [domain, setDomain] = useState(ALL_DOMAINS);
   const query = useQuery({
@@ -70,7 +70,7 @@ export function TemplateEditor<Template>({ title, source, load, form }: Template
               }))}
             />
             <div key={`${domain} ${JSON.stringify(own)}`}>
-              {form(domain, own, language, organisation === 'first' ? fallback : null)}
+              {renderForm(domain, own, language, organisation === 'first' ? fallback : null)}
             </div>
           </Surface>
         );

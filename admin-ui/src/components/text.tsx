@@ -34,7 +34,7 @@ export const ItemTitle = (props: StyledTextProps) => <StyledText fw={600} long {
 export const MonoText = (props: StyledTextProps) => <StyledText size="xs" ff="monospace" long {...props} />;
 
 /** One entry of a `DataList`. */
-export function Fact({ label, children }: { label: string; children: ReactNode }) {
+export function DataListEntry({ label, children }: { label: string; children: ReactNode }) {
   return (
     <DataList.Item>
       <DataList.ItemLabel>{label}</DataList.ItemLabel>

@@ -32,10 +32,10 @@ export function fromWallTime(text: string): number {
   const offsetAt = (atMs: number): number =>
     Date.parse(`${toWallTime(atMs)}Z`) - Math.floor(atMs / 1000) * 1000;
   const [before, after] = [wallMs - offsetAt(wallMs - DAY_MS), wallMs - offsetAt(wallMs + DAY_MS)];
-  const fits = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;
-  return fits(before) || !fits(after) ? before : after;
+  const isValid = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;
+  return isValid(before) || !isValid(after) ? before : after;
 }
 
 /** The choices of a time zone field. The browser's list lacks UTC and aliases, so they are added. */
-export const timeZonesWith = (current: string): string[] =>
+export const timeZoneOptions = (current: string): string[] =>
   [...new Set([current, 'UTC', ...Intl.supportedValuesOf('timeZone')])].filter(Boolean).sort();

@@ -23,7 +23,7 @@ function setToasts(next: typeof toasts): void {
   for (const listener of listeners) listener();
 }
 
-const dismiss = (id: number): void => setToasts(toasts.filter((one) => one.id !== id));
+const dismiss = (id: number): void => setToasts(toasts.filter((item) => item.id !== id));
 
 /** A success message disappears by itself; a warning stays until the user closes it. */
 export function toast(text: string, tone?: 'warn'): void {

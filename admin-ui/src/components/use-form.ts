@@ -14,10 +14,10 @@ type Path<Values> = Values extends unknown
     }[keyof Values & string]
   : never;
 
-type ValueAt<Values, At> = Values extends unknown
-  ? At extends keyof Values
-    ? Values[At]
-    : At extends `${infer Parent extends keyof Values & string}.${infer Child}`
+type ValueAt<Values, FieldPath> = Values extends unknown
+  ? FieldPath extends keyof Values
+    ? Values[FieldPath]
+    : FieldPath extends `${infer Parent extends keyof Values & string}.${infer Child}`
       ? ValueAt<Values[Parent], Child>
       : never
   : never;
@@ -29,13 +29,13 @@ type TextChange = string | ChangeEvent<HTMLInputElement | HTMLTextAreaElement>;
 export interface Form<Values extends object>
   extends Pick<UseFormReturnType<Values>, 'values' | 'setValues' | 'reset' | 'onSubmit'> {
   /** Props that bind an input to a value. */
-  field<At extends Path<Values>>(
-    path: At,
-  ): { value: ValueAt<Values, At>; onChange: OnChange; error?: string };
+  field<FieldPath extends Path<Values>>(
+    path: FieldPath,
+  ): { value: ValueAt<Values, FieldPath>; onChange: OnChange; error?: string };
   /** Props for a text input or select whose text is converted on each change. Null is shown as empty. */
-  parsed<At extends Path<Values>>(
-    path: At,
-    parse: (text: string) => ValueAt<Values, At>,
+  parsed<FieldPath extends Path<Values>>(
+    path: FieldPath,
+    parse: (text: string) => ValueAt<Values, FieldPath>,
   ): { value: string; onChange(change: TextChange): void; error?: string };
   /** Props that bind a checkbox or switch to a value. */
   checkbox(path: Path<Values>): { checked: boolean; onChange: OnChange };
@@ -53,11 +53,11 @@ export function useForm<Values extends object>(initialValues: Values, onEdit?: (
     return { value, onChange, ...(error && { error }) };
   };
   const check = (problems: object): boolean => {
-    const found = Object.entries(problems).filter(([, problem]) => problem);
-    form.setErrors(Object.fromEntries(found));
-    if (found.length > 0)
+    const errors = Object.entries(problems).filter(([, problem]) => problem);
+    form.setErrors(Object.fromEntries(errors));
+    if (errors.length > 0)
       requestAnimationFrame(() => document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus());
-    return found.length === 0;
+    return errors.length === 0;
   };
   return {
     ...form,

@@ -4,13 +4,13 @@ import { useState } from 'react';
 const saved = new Map<string, unknown>();
 
 /** The router gives each history entry a key. */
-const slotOf = (name: string): string => `${history.state?.key} ${name}`;
+const storageKey = (name: string): string => `${history.state?.key} ${name}`;
 
 /** `name` must be unique on the page. */
 export function useRestoredState<Value>(name: string, initial: Value): [Value, (value: Value) => void] {
-  const [value, setValue] = useState(() => (saved.get(slotOf(name)) as Value | undefined) ?? initial);
+  const [value, setValue] = useState(() => (saved.get(storageKey(name)) as Value | undefined) ?? initial);
   const save = (next: Value): void => {
-    saved.set(slotOf(name), next);
+    saved.set(storageKey(name), next);
     setValue(next);
   };
   return [value, save];

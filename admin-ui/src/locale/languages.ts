@@ -5,7 +5,7 @@
 import { CATALOGUES, type Part, START_PREFIXES } from 'virtual:texts';
 import i18next from 'i18next';
 import { initReactI18next } from 'react-i18next';
-import { orMissingFile, reloadWhenReachable } from '#ui/loading/missing-file.ts';
+import { reloadWhenReachable, wrapLoadError } from '#ui/loading/missing-file.ts';
 
 export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
 export type Language = keyof typeof LANGUAGES;
@@ -22,7 +22,7 @@ function preferredLanguage(): Language {
     // Storage is disabled, so fall back to the browser's language.
   }
   if (isLanguage(stored)) return stored;
-  return navigator.languages.map((l) => l.slice(0, 2)).find(isLanguage) ?? 'en';
+  return navigator.languages.map((tag) => tag.slice(0, 2)).find(isLanguage) ?? 'en';
 }
 
 const loaded = new Set<string>();
@@ -31,7 +31,7 @@ const neededParts = new Set<Part>(['start']);
 
 async function load(language: Language, part: Part): Promise<void> {
   if (loaded.has(language + part)) return;
-  const texts = await orMissingFile(CATALOGUES[language][part]());
+  const texts = await wrapLoadError(CATALOGUES[language][part]());
   if (loaded.has(language + part)) return;
   loaded.add(language + part);
   i18next.addResourceBundle(language, 'translation', texts.default, true);
@@ -51,7 +51,7 @@ export const loadErrorTexts = (): Promise<void> => loadPart('errors');
  * @public
  */
 export async function withTexts<Module>(loading: Promise<Module>): Promise<Module> {
-  const [module] = await Promise.all([orMissingFile(loading), loadPart('rest')]);
+  const [module] = await Promise.all([wrapLoadError(loading), loadPart('rest')]);
   return module;
 }
 
@@ -83,7 +83,7 @@ export async function setLanguage(language: Language): Promise<void> {
   });
 }
 
-export async function startLanguages(): Promise<void> {
+export async function initLanguages(): Promise<void> {
   await i18next.use(initReactI18next).init({
     fallbackLng: false,
     resources: {},

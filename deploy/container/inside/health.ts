@@ -10,11 +10,11 @@ import { get as getOverTls } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { checkServerIdentity } from 'node:tls';
 import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
-import { WEBMAIL_STATE_TEXTS, webmailState } from '#node/host/supervisor/webmail-state.ts';
+import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webmail-state.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
-import { ContainerError, ownLayout, waitingFor, witnessIn } from './volume.ts';
+import { ContainerError, containerLayout, findWitness, missingPrerequisite } from './volume.ts';
 
 const TIMEOUT_MS = 10_000; // etcd times out after 7 s, the container runtime after 15 s.
 
@@ -34,15 +34,15 @@ function requestEtcdHealth(
 }
 
 export async function checkHealth(): Promise<number> {
-  const missing = waitingFor();
+  const missing = missingPrerequisite();
   if (missing !== null) throw new ContainerError(`Waiting for ${missing}`);
-  const layout = ownLayout();
+  const layout = containerLayout();
   if (isWebmailOnly(layout)) {
-    const state = await webmailState(loadSettings(undefined, undefined), layout);
+    const state = await getWebmailState(loadSettings(undefined, undefined), layout);
     console.log(WEBMAIL_STATE_TEXTS[state]);
     return state === 'paired' ? 0 : 1;
   }
-  const witness = witnessIn(layout);
+  const witness = findWitness(layout);
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const request = witness
     ? requestEtcdHealth(layout, witness, signal)

@@ -14,19 +14,19 @@ import { z } from 'zod';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { loadSettings, readSettingsText } from '#node/platform/config/load-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { listPaths } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   ContainerError,
+  containerLayout,
+  findWitness,
   hasSettings,
-  joinsAs,
+  joinRole,
   memberSettings,
-  ownLayout,
   type Role,
   VOLUME,
-  witnessIn,
 } from './volume.ts';
 
 const DRAFT = `${SETTINGS_FILE}.joining`;
@@ -48,12 +48,12 @@ function sealgate(args: readonly string[], input = ''): string {
 
 /** The first invitation initialises a cluster on this gateway. */
 export async function invite(role: Role): Promise<number> {
-  const { tryOut, cluster } = loadSettings(SETTINGS_FILE, undefined);
-  if (tryOut)
+  const { tryOut: isDemo, cluster } = loadSettings(SETTINGS_FILE, undefined);
+  if (isDemo)
     throw new ContainerError(
       'This gateway is in demo mode and delivers no mail. Finish the setup in the admin UI first.',
     );
-  if (readClusterFile(ownLayout()) === null) {
+  if (readClusterFile(containerLayout()) === null) {
     const etcdOptions = cluster.external ? ['--external'] : [];
     sealgate(['cluster', 'init', ...etcdOptions, '--reason', `a ${role} is invited`]);
   }
@@ -89,7 +89,7 @@ function writeDraft({ settings }: Invitation): void {
   for (const [key, value] of Object.entries(cluster.etcd)) document.setIn(['cluster', 'etcd', key], value);
   if (document.hasIn(['cluster', 'site'])) document.deleteIn(['cluster', 'site']);
   writeDurable(DRAFT, String(document));
-  const missing = pathsIn(settingsSchema, loadSettings(DRAFT, undefined))
+  const missing = listPaths(settingsSchema, loadSettings(DRAFT, undefined))
     .filter(({ entry, path }) => entry[0] !== 'data' && !existsSync(path))
     .map(({ entry, path }) => `\n  ${path} (${entry.join('.')})`);
   if (missing.length > 0)
@@ -101,13 +101,13 @@ function writeDraft({ settings }: Invitation): void {
 export async function acceptInvitation(): Promise<number> {
   const invitation = parseInvitation(await text(process.stdin));
   const { role, address, token } = invitation;
-  if (role !== joinsAs())
+  if (role !== joinRole())
     throw new ContainerError(
       `The invitation is for a ${role}, and this container does not have SEALGATE_JOINS_AS=${role}.`,
     );
   const args = [role === 'witness' ? role : 'cluster', 'join', address, '--token-file', '-'];
   if (hasSettings()) {
-    if (!witnessIn(ownLayout()))
+    if (!findWitness(containerLayout()))
       throw new ContainerError(
         'This volume already belongs to a gateway. To join, start with an empty volume.',
       );
@@ -116,7 +116,7 @@ export async function acceptInvitation(): Promise<number> {
     return 0;
   }
   // If both exist, an earlier join was interrupted just before its last step.
-  if (readClusterFile(ownLayout()) === null || !existsSync(DRAFT)) {
+  if (readClusterFile(containerLayout()) === null || !existsSync(DRAFT)) {
     writeDraft(invitation);
     sealgate([...args, '--config', DRAFT], token);
   }

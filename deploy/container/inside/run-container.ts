@@ -16,7 +16,7 @@ import { stringify } from 'yaml';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { settingsOfText } from '#node/platform/config/load-settings.ts';
+import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/never-inside.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -24,13 +24,13 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import {
   ContainerError,
+  containerLayout,
+  findWitness,
   hasSettings,
-  joinsAs,
+  joinRole,
   memberSettings,
-  ownLayout,
+  missingPrerequisite,
   VOLUME,
-  waitingFor,
-  witnessIn,
 } from './volume.ts';
 
 const POLL_MS = 500;
@@ -50,8 +50,8 @@ function lockVolume(): void {
 function writeInitialSettings(): void {
   const entries = stringify({ ...memberSettings(), tryOut: true, web: { address: '0.0.0.0' } });
   const text = `# Settings of this container. All keys: /usr/share/doc/sealgate/reference/configuration.md\n${entries}`;
-  settingsOfText(
-    { text, lossIn: () => null },
+  parseSettingsText(
+    { text, findEncodingLoss: () => null },
     SETTINGS_FILE,
     'SEALGATE_NODE, SEALGATE_CLUSTER_HOST',
     undefined,
@@ -76,12 +76,14 @@ export async function runContainer(): Promise<number> {
   const stopping = new AbortController();
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => stopping.abort());
   lockVolume();
-  const role = joinsAs();
+  const role = joinRole();
   if (!hasSettings() && role === null) writeInitialSettings();
-  if (waitingFor() !== null)
-    console.log(`This ${role === 'webmail' ? 'webmail server' : role} is waiting for ${waitingFor()}`);
-  if (role !== 'webmail') removeEtcdPidFiles(ownLayout());
-  while (waitingFor() !== null) {
+  if (missingPrerequisite() !== null)
+    console.log(
+      `This ${role === 'webmail' ? 'webmail server' : role} is waiting for ${missingPrerequisite()}`,
+    );
+  if (role !== 'webmail') removeEtcdPidFiles(containerLayout());
+  while (missingPrerequisite() !== null) {
     if (stopping.signal.aborted) return 0;
     await sleep(POLL_MS);
   }
@@ -89,8 +91,8 @@ export async function runContainer(): Promise<number> {
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
     process.env[NEVER_INSIDE_VARIABLE] = mappedAddresses().join(' ');
   process.env.SEALGATE_DEMO_WEBMAIL_ADDRESS = '0.0.0.0'; // A port mapping cannot reach the loopback address.
-  const layout = ownLayout();
-  const args = witnessIn(layout) ? ['witness', 'start'] : ['start'];
+  const layout = containerLayout();
+  const args = findWitness(layout) ? ['witness', 'start'] : ['start'];
   const child = spawn('sealgate', args, { stdio: ['ignore', 1, 1] });
   stopping.signal.addEventListener('abort', () => child.kill('SIGTERM'));
   const [code] = (await once(child, 'exit')) as [number | null];
@@ -100,7 +102,7 @@ export async function runContainer(): Promise<number> {
 }
 
 /** The router addresses in one hexadecimal column of a routing table (proc_net(5)). */
-function routersIn(table: string, column: number): Buffer[] {
+function readRouters(table: string, column: number): Buffer[] {
   return (readTextIfExists(`/proc/net/${table}`) ?? '')
     .split('\n')
     .map((line) => line.trim().split(/\s+/)[column] ?? '')
@@ -109,12 +111,12 @@ function routersIn(table: string, column: number): Buffer[] {
 }
 
 function mappedAddresses(): string[] {
-  const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
+  const interfaceAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return [
     ...new Set([
-      ...routersIn('route', 2).map((bytes) => bytes.reverse().join('.')), // Little-endian on amd64 and arm64.
-      ...routersIn('ipv6_route', 4).map((bytes) => bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
-      ...own.filter(({ internal }) => !internal).map(({ address }) => address),
+      ...readRouters('route', 2).map((bytes) => bytes.reverse().join('.')), // Little-endian on amd64 and arm64.
+      ...readRouters('ipv6_route', 4).map((bytes) => bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:')),
+      ...interfaceAddresses.filter(({ internal }) => !internal).map(({ address }) => address),
     ]),
   ];
 }

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type KnownMember, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
@@ -20,13 +20,15 @@ export const VOLUME = dirname(SETTINGS_FILE);
 export const hasSettings = (): boolean => existsSync(SETTINGS_FILE);
 
 /** Without settings, the data folder is `data/` in the working directory, which is the volume. */
-export const ownLayout = (): Layout => layoutOf(loadSettings(undefined, undefined).data);
+export const containerLayout = (): Layout => dataLayout(loadSettings(undefined, undefined).data);
 
 /** What the container still needs before it can start, or null. */
-export function waitingFor(): string | null {
-  if (joinsAs() !== 'webmail') return hasSettings() ? null : 'an invitation: sealgate-container join';
+export function missingPrerequisite(): string | null {
+  if (joinRole() !== 'webmail') return hasSettings() ? null : 'an invitation: sealgate-container join';
   try {
-    return hasSettings() && isWebmailOnly(ownLayout()) ? null : 'its settings: sealgate webmail-only enable';
+    return hasSettings() && isWebmailOnly(containerLayout())
+      ? null
+      : 'its settings: sealgate webmail-only enable';
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     return `valid settings: ${error.message}`; // The administrator may still be copying them in.
@@ -34,7 +36,7 @@ export function waitingFor(): string | null {
 }
 
 /** Returns null if the container starts as a standalone gateway. */
-export function joinsAs(): Role | 'webmail' | null {
+export function joinRole(): Role | 'webmail' | null {
   const role = process.env.SEALGATE_JOINS_AS || null;
   if (role === null || role === 'gateway' || role === 'witness' || role === 'webmail') return role;
   throw new ContainerError(`SEALGATE_JOINS_AS: gateway, witness or webmail, not ${role}`);
@@ -48,14 +50,14 @@ export function memberSettings() {
     node,
     data: 'data',
     cluster: {
-      peer: { address: '0.0.0.0', advertise: `${bracketed(host)}:2528` },
+      peer: { address: '0.0.0.0', advertise: `${bracketHost(host)}:2528` },
       etcd: { address: '0.0.0.0', advertiseHost: host },
     },
   };
 }
 
 /** The witness's membership record, or null if the data folder does not belong to a witness. */
-export function witnessIn(layout: Layout): KnownMember | null {
+export function findWitness(layout: Layout): KnownMember | null {
   const file = readClusterFile(layout);
   return file?.members.find(({ node, role }) => node === file.node && role === 'witness') ?? null;
 }

@@ -1,10 +1,10 @@
 /** The helper that runs keepalived (ADR 0024). It starts only if virtual IP addresses are set. */
 import { HELPER_FOLDER } from '#node/host/address/keepalived-process.ts';
-import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/platform/runtime/unit.ts';
+import { PACKAGE_DATA, serviceUnitName, UNIT_SOCKETS, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { sandbox } from './sandbox.ts';
 
 export const ADDRESS_SOCKET = `${UNIT_SOCKETS}/address.sock`;
-export const ADDRESS_USER = unitNameOf('address');
+export const ADDRESS_USER = serviceUnitName('address');
 
 const CAPABILITIES = 'CAP_NET_ADMIN CAP_NET_RAW';
 
@@ -48,7 +48,7 @@ Documentation=man:sealgate(1)
 
 [Socket]
 ListenStream=${ADDRESS_SOCKET}
-SocketUser=${unitNameOf('web')}
+SocketUser=${serviceUnitName('web')}
 SocketMode=0600
 FlushPending=yes
 TriggerLimitIntervalSec=0

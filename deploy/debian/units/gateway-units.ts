@@ -3,7 +3,7 @@ import { PACKAGE_DATA, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { SOCKET_UNITS, SUPERVISED } from './process-units.ts';
 import { sandbox } from './sandbox.ts';
 
-const WITNESS_MARK = `${PACKAGE_DATA}/cluster/witness.key`;
+const WITNESS_MARKER = `${PACKAGE_DATA}/cluster/witness.key`;
 const SOCKETS = [...SOCKET_UNITS, 'sealgate-address.socket'].join(' ');
 
 const GATEWAY = `[Unit]
@@ -13,7 +13,7 @@ Wants=network-online.target sealgate-witness.service
 Requires=sealgate-rights.service
 Wants=${SOCKETS}
 After=network-online.target sealgate-rights.service ${SOCKETS}
-ConditionPathExists=!${WITNESS_MARK}
+ConditionPathExists=!${WITNESS_MARKER}
 StartLimitIntervalSec=0
 
 [Service]
@@ -40,7 +40,7 @@ RuntimeDirectoryMode=0750
 # It must be able to see and kill a hung process. Network access is for remote syslog.
 ${sandbox({
   network: true,
-  writes: '-/etc/sealgate',
+  writablePath: '-/etc/sealgate',
   overrides: { AmbientCapabilities: 'CAP_KILL', CapabilityBoundingSet: 'CAP_KILL', ProtectProc: 'default' },
 })}
 [Install]
@@ -61,7 +61,7 @@ ExecStartPre=+/usr/bin/mkdir -p -m 0700 ${PACKAGE_DATA}
 ExecStart=/usr/bin/sealgate rights
 SyslogIdentifier=sealgate-rights
 ${sandbox({
-  links: true,
+  symlinks: true,
   overrides: {
     ReadWritePaths: `-${PACKAGE_DATA} /etc/sealgate`,
     CapabilityBoundingSet: 'CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID',
@@ -78,7 +78,7 @@ Documentation=man:sealgate(1)
 PartOf=sealgate.service
 Requires=sealgate-rights.service sealgate-etcd.socket
 After=network-online.target sealgate-rights.service sealgate-etcd.socket
-ConditionPathExists=${WITNESS_MARK}
+ConditionPathExists=${WITNESS_MARKER}
 StartLimitIntervalSec=0
 
 [Service]

@@ -1,6 +1,6 @@
 /** A service and its activation socket (node/platform/runtime/unit.ts) for each process, for the backup job and for etcd. */
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
-import { PACKAGE_DATA, UNIT_SOCKETS, UNIT_VARIABLE, unitNameOf } from '#node/platform/runtime/unit.ts';
+import { PACKAGE_DATA, serviceUnitName, UNIT_SOCKETS, UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { ADDRESS_SOCKET } from './address-units.ts';
 import { type SandboxOptions, sandbox } from './sandbox.ts';
 
@@ -36,7 +36,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>
     'admin UI',
     {
       ...SERVER,
-      writes: '-/etc/sealgate',
+      writablePath: '-/etc/sealgate',
       runsIp: true,
       overrides: {
         Environment: [
@@ -47,7 +47,7 @@ const PROCESSES: Readonly<Record<ProcessName, readonly [string, SandboxOptions]>
     },
   ],
   portal: ['reply portal', SERVER],
-  webmail: ['webmail', { ...SERVER, links: true }],
+  webmail: ['webmail', { ...SERVER, symlinks: true }],
   publish: ['key server', SERVER],
   receive: ['SMTP server', SERVER],
 };
@@ -59,44 +59,50 @@ interface ActivatedService {
   /** The user who may start the service. */
   readonly caller: string;
   readonly commands: string;
-  readonly needs: SandboxOptions;
+  readonly sandboxOptions: SandboxOptions;
 }
 
 const SERVICES: readonly ActivatedService[] = [
   ...PROCESS_NAMES.map((name) => ({
     name,
     description: PROCESSES[name][0],
-    user: unitNameOf(name),
+    user: serviceUnitName(name),
     caller: 'sealgate',
     commands: `ExecStart=${RUN_WORDS} /run/sealgate/${name}.words`,
-    needs: PROCESSES[name][1],
+    sandboxOptions: PROCESSES[name][1],
   })),
   {
     name: 'backup',
     description: 'backup job',
-    user: unitNameOf('backup'),
-    caller: unitNameOf('web'),
+    user: serviceUnitName('backup'),
+    caller: serviceUnitName('web'),
     commands: `ExecStart=${NODE} --max-semi-space-size=4 /usr/lib/sealgate/dist/job.js\nExecStopPost=${CLEAR_UNPACKED}`,
-    needs: {},
+    sandboxOptions: {},
   },
   {
     name: 'etcd',
     description: 'etcd for cluster consensus',
-    user: unitNameOf('ledger'),
-    caller: unitNameOf('ledger'),
+    user: serviceUnitName('ledger'),
+    caller: serviceUnitName('ledger'),
     commands: `ExecStart=${RUN_WORDS} ${PACKAGE_DATA}/etcd/etcd.words`,
-    needs: { network: true },
+    sandboxOptions: { network: true },
   },
 ];
 
 /** The services that stop with the gateway. */
-export const SUPERVISED = [...PROCESS_NAMES, 'backup'].map((name) => `${unitNameOf(name)}.service`);
-export const SOCKET_UNITS = SERVICES.map(({ name }) => `${unitNameOf(name)}.socket`);
+export const SUPERVISED = [...PROCESS_NAMES, 'backup'].map((name) => `${serviceUnitName(name)}.service`);
+export const SOCKET_UNITS = SERVICES.map(({ name }) => `${serviceUnitName(name)}.socket`);
 
-const serviceOf = ({ name, description, user, commands, needs }: ActivatedService): string => `[Unit]
+const renderServiceUnit = ({
+  name,
+  description,
+  user,
+  commands,
+  sandboxOptions,
+}: ActivatedService): string => `[Unit]
 Description=Sealgate: ${description}
 Documentation=man:sealgate(1)
-Requires=${unitNameOf(name)}.socket
+Requires=${serviceUnitName(name)}.socket
 After=network.target
 # At shutdown, the gateway stops its processes itself, in the right order.
 Before=sealgate.service
@@ -106,15 +112,15 @@ StartLimitIntervalSec=0
 [Service]
 User=${user}
 Environment=${UNIT_VARIABLE}=${name} SEALGATE_CONFIG=/etc/sealgate/sealgate.yaml
-SyslogIdentifier=${unitNameOf(name)}
+SyslogIdentifier=${serviceUnitName(name)}
 WorkingDirectory=${PACKAGE_DATA}
 ${commands}
 KillMode=mixed
 TimeoutStopSec=30
-${sandbox(needs)}`;
+${sandbox(sandboxOptions)}`;
 
-const socketOf = ({ name, caller }: ActivatedService): string => `[Unit]
-Description=Sealgate: starts ${unitNameOf(name)}.service
+const renderSocketUnit = ({ name, caller }: ActivatedService): string => `[Unit]
+Description=Sealgate: starts ${serviceUnitName(name)}.service
 Documentation=man:sealgate(1)
 
 [Socket]
@@ -130,7 +136,7 @@ TriggerLimitIntervalSec=0
 export const processUnits = (): Record<string, string> =>
   Object.fromEntries(
     SERVICES.flatMap((unit) => [
-      [`${unitNameOf(unit.name)}.service`, serviceOf(unit)],
-      [`${unitNameOf(unit.name)}.socket`, socketOf(unit)],
+      [`${serviceUnitName(unit.name)}.service`, renderServiceUnit(unit)],
+      [`${serviceUnitName(unit.name)}.socket`, renderSocketUnit(unit)],
     ]),
   );

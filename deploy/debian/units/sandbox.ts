@@ -6,23 +6,30 @@ export interface SandboxOptions {
   /** Ports below 1024. */
   readonly lowPorts?: true;
   /** A writable path in addition to the data folder, where ACLs control access. */
-  readonly writes?: string;
+  readonly writablePath?: string;
   /** Allows creating symbolic links. One in a shared folder could trick another process into overwriting its own files. */
-  readonly links?: true;
+  readonly symlinks?: true;
   /** `ip` drops its inherited capabilities, and fails if it is not allowed to. */
   readonly runsIp?: true;
   /** Directives that override the defaults of the same name. */
   readonly overrides?: Readonly<Record<string, string | readonly string[]>>;
 }
 
-export function sandbox({ network, lowPorts, writes, links, runsIp, overrides }: SandboxOptions): string {
+export function sandbox({
+  network,
+  lowPorts,
+  writablePath,
+  symlinks,
+  runsIp,
+  overrides,
+}: SandboxOptions): string {
   const capabilities = lowPorts ? 'CAP_NET_BIND_SERVICE' : '';
   const lines: Record<string, string | readonly string[]> = {
     UMask: '0077',
     LimitCORE: '0',
     LimitNOFILE: '65536',
     ProtectSystem: 'strict',
-    ReadWritePaths: ['/var/lib/sealgate', ...(writes ? [writes] : [])].join(' '),
+    ReadWritePaths: ['/var/lib/sealgate', ...(writablePath ? [writablePath] : [])].join(' '),
     AmbientCapabilities: capabilities,
     CapabilityBoundingSet: capabilities,
     PrivateNetwork: network ? 'no' : 'yes',
@@ -33,7 +40,7 @@ export function sandbox({ network, lowPorts, writes, links, runsIp, overrides }:
     SystemCallArchitectures: 'native',
     SystemCallFilter: [
       '@system-service',
-      `~@privileged @resources mknod mknodat${links ? '' : ' symlink symlinkat'}`,
+      `~@privileged @resources mknod mknodat${symlinks ? '' : ' symlink symlinkat'}`,
       ...(runsIp ? ['capset'] : []),
     ],
     SystemCallErrorNumber: 'EPERM',

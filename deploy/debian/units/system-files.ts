@@ -1,6 +1,6 @@
 /** The package's systemd files: units and system users. */
 import { readFileSync } from 'node:fs';
-import { ALL_PROCESSES, userOf } from '#node/host/systemd/rights-table.ts';
+import { ALL_PROCESSES, systemUserName } from '#node/host/systemd/rights-table.ts';
 import { ADDRESS_UNITS, ADDRESS_USER } from './address-units.ts';
 import { GATEWAY_UNITS } from './gateway-units.ts';
 import { processUnits, RUN_WORDS } from './process-units.ts';
@@ -19,9 +19,11 @@ const readSibling = (name: string): string => readFileSync(new URL(name, import.
  * of `web`, which may write them.
  */
 const USERS = [
-  ...ALL_PROCESSES.map((name) => `u ${userOf(name)} - "Sealgate${name === 'start' ? '' : ` ${name}`}"\n`),
-  ...ALL_PROCESSES.filter((name) => name !== 'start').map((name) => `m ${userOf(name)} sealgate\n`),
-  `m sealgate ${userOf('web')}\n`,
+  ...ALL_PROCESSES.map(
+    (name) => `u ${systemUserName(name)} - "Sealgate${name === 'start' ? '' : ` ${name}`}"\n`,
+  ),
+  ...ALL_PROCESSES.filter((name) => name !== 'start').map((name) => `m ${systemUserName(name)} sealgate\n`),
+  `m sealgate ${systemUserName('web')}\n`,
   `u ${ADDRESS_USER} - "Sealgate address"\n`,
 ].join('');
 

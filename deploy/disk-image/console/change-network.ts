@@ -6,7 +6,7 @@ import { applyPlan, planChange, waitUntilApplied } from '#node/host/network/appl
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { RESOLVED_FILE } from '#node/host/network/network-files.ts';
 import { readNetwork, runProgram } from '#node/host/network/read-network.ts';
-import { askNetwork, type Dialog } from './network-questions.ts';
+import { type Dialog, promptForNetwork } from './network-questions.ts';
 
 async function apply(change: NetworkChange): Promise<void> {
   // Revert any unconfirmed change from the admin UI now. If it were reverted later, this change would be lost too.
@@ -21,18 +21,18 @@ async function apply(change: NetworkChange): Promise<void> {
 export async function changeNetwork(dialog: Dialog): Promise<boolean> {
   const { interfaces } = await readNetwork('/');
   if (interfaces.length === 0) {
-    dialog.say('No network card was found.');
+    dialog.print('No network card was found.');
     return false;
   }
-  dialog.say('Press Ctrl-C to leave the network unchanged.');
-  const change = await askNetwork(dialog, interfaces);
-  dialog.say('Please wait.');
+  dialog.print('Press Ctrl-C to leave the network unchanged.');
+  const change = await promptForNetwork(dialog, interfaces);
+  dialog.print('Please wait.');
   try {
     await apply(change);
   } catch (error) {
-    dialog.say(`The change failed: ${(error as Error).message}`);
+    dialog.print(`The change failed: ${(error as Error).message}`);
     return false;
   }
-  dialog.say('The network is configured.');
+  dialog.print('The network is configured.');
   return true;
 }

@@ -56,7 +56,7 @@ async function installCertificate(): Promise<void> {
       ...['req', '-quiet', '-x509', '-subj', '/CN=sealgate'],
       ...['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc'],
       ...['-not_before', notBefore, '-days', CERTIFICATE_DAYS, '-out', certificate, '-keyout', key],
-      ...extensions.flatMap((one) => ['-addext', one]),
+      ...extensions.flatMap((extension) => ['-addext', extension]),
     ]);
     const options = ['--allow-name-mismatch', '--reason', REASON];
     await gatewayCommand('system', 'upload-certificate', 'web', certificate, key, ...options);
@@ -69,7 +69,7 @@ async function installCertificate(): Promise<void> {
  * Returns null once the initial password is no longer valid. Rejects while the gateway is not ready; the next call
  * resumes from there.
  */
-export async function firstPassword(): Promise<string | null> {
+export async function ensureFirstPassword(): Promise<string | null> {
   const state = readState();
   if (state.stage === 'over') return null;
   const event = await newestEvent();
@@ -77,7 +77,7 @@ export async function firstPassword(): Promise<string | null> {
   if (state.stage === 'shown' && event.hash === state.event) {
     if (!(await hasExpired(event))) return state.password;
     writeState({ stage: 'password' });
-    return firstPassword();
+    return ensureFirstPassword();
   }
   // An event with our own reason means that the machine went down before the password was stored.
   const isUntouched = event.kind === 'OperatorAdded' || event.reason.startsWith(REASON);

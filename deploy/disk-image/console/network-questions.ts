@@ -1,39 +1,39 @@
 /** Prompts for the network configuration. An invalid answer prints an error and repeats the prompt. */
 import { BlockList, isIPv4 } from 'node:net';
-import { type NetworkChange, networkChange } from '#node/host/network/network-change.ts';
+import { type NetworkChange, networkChangeSchema } from '#node/host/network/network-change.ts';
 import type { LinkState } from '#node/host/network/read-network.ts';
 
 export interface Dialog {
   /** Rejects if the user cancels. */
-  ask(query: string): Promise<string>;
-  say(line: string): void;
+  prompt(query: string): Promise<string>;
+  print(line: string): void;
 }
 
-type Card = Pick<LinkState, 'name' | 'mac' | 'isUp'>;
+type NetworkCard = Pick<LinkState, 'name' | 'mac' | 'isUp'>;
 
 async function promptUntilValid(
-  { ask, say }: Dialog,
+  { prompt, print }: Dialog,
   query: string,
   validate: (response: string) => string | null,
 ): Promise<string> {
   for (;;) {
-    const response = (await ask(`${query}: `)).trim();
+    const response = (await prompt(`${query}: `)).trim();
     const problem = validate(response);
     if (problem === null) return response;
-    say(`  ${problem}`);
+    print(`  ${problem}`);
   }
 }
 
-async function chooseCard(dialog: Dialog, cards: readonly Card[]): Promise<string> {
+async function chooseCard(dialog: Dialog, cards: readonly NetworkCard[]): Promise<string> {
   for (const { name, mac, isUp } of cards)
-    dialog.say(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
+    dialog.print(`Network card ${name}, ${mac}, ${isUp ? 'connected' : 'no link'}`);
   const names = cards.map(({ name }) => name);
   const defaultName = (cards.find(({ isUp }) => isUp) ?? cards[0]!).name;
   if (cards.length === 1) return defaultName;
-  const chosen = await promptUntilValid(dialog, `Card (empty: ${defaultName})`, (response) =>
+  const selected = await promptUntilValid(dialog, `Card (empty: ${defaultName})`, (response) =>
     response === '' || names.includes(response) ? null : `Type one of ${names.join(', ')}.`,
   );
-  return chosen || defaultName;
+  return selected || defaultName;
 }
 
 /** The first and last address of a subnet are not host addresses, except in /31 and /32 networks (RFC 3021). */
@@ -46,7 +46,7 @@ function isNetworkOrBroadcast(host: string, bits: number): boolean {
 function addressProblem(name: string, range: string): string | null {
   const [host = '', bits] = range.split('/');
   const change = { interfaces: [{ name, dhcp: false, addresses: [range], routes: [] }] };
-  if (!isIPv4(host) || !networkChange.safeParse(change).success)
+  if (!isIPv4(host) || !networkChangeSchema.safeParse(change).success)
     return 'Type an IPv4 address of this machine with its prefix, such as 192.0.2.10/24.';
   return isNetworkOrBroadcast(host, Number(bits))
     ? 'That is the address of the network, or its broadcast address.'
@@ -64,10 +64,13 @@ function routerProblem(range: string, router: string): string | null {
     : `That is not a host address in the network of ${range}.`;
 }
 
-const dnsOf = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
+const parseDns = (response: string) => ({ servers: response.split(/[\s,]+/).filter(Boolean), search: [] });
 
 /** `cards` must not be empty. If the result has no `dns`, only DNS servers from DHCP are used. */
-export async function askNetwork(dialog: Dialog, cards: readonly Card[]): Promise<NetworkChange> {
+export async function promptForNetwork(
+  dialog: Dialog,
+  cards: readonly NetworkCard[],
+): Promise<NetworkChange> {
   for (;;) {
     const name = await chooseCard(dialog, cards);
     const isDhcp = (response: string): boolean => response.toLowerCase() === 'dhcp';
@@ -84,7 +87,7 @@ export async function askNetwork(dialog: Dialog, cards: readonly Card[]): Promis
       dialog,
       `DNS servers (empty: ${dhcp ? 'from DHCP' : 'none'})`,
       (response) =>
-        response === '' || networkChange.safeParse({ dns: dnsOf(response) }).success
+        response === '' || networkChangeSchema.safeParse({ dns: parseDns(response) }).success
           ? null
           : 'Type one to three IP addresses, with spaces between them.',
     );
@@ -95,9 +98,9 @@ export async function askNetwork(dialog: Dialog, cards: readonly Card[]): Promis
     );
     if (/^n/i.test(confirmation)) continue;
     const routes = router === '' ? [] : [{ to: 'default', via: router }];
-    return networkChange.parse({
+    return networkChangeSchema.parse({
       interfaces: [{ name, dhcp, addresses: dhcp ? [] : [range], routes }],
-      ...(servers !== '' && { dns: dnsOf(servers) }),
+      ...(servers !== '' && { dns: parseDns(servers) }),
     });
   }
 }

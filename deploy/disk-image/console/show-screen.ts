@@ -29,7 +29,7 @@ async function promptWhile<T>(
   }
 }
 
-const pause = (): Promise<unknown> => withTerminal(({ ask }) => ask('Press Enter. '));
+const pause = (): Promise<unknown> => withTerminal(({ prompt }) => prompt('Press Enter. '));
 
 async function networkDialog(condition: () => boolean): Promise<void> {
   if ((await promptWhile(() => condition() && !hasRootPassword(), changeNetwork)) === false) await pause();
@@ -37,23 +37,23 @@ async function networkDialog(condition: () => boolean): Promise<void> {
 
 /** Resolves when the user chooses to log in. */
 export async function showScreen(): Promise<void> {
-  let hasAsked = false;
+  let hasPrompted = false;
   for (;;) {
     const text = currentText();
     process.stdout.write(CLEAR);
-    if (!hasAsked && needsAddress() && !hasRootPassword()) {
-      hasAsked = true;
+    if (!hasPrompted && needsAddress() && !hasRootPassword()) {
+      hasPrompted = true;
       console.log('Sealgate email encryption gateway\n\nThis machine did not get an address from DHCP.');
       // The other console may finish first, or DHCP may respond late.
       await networkDialog(needsAddress);
       continue;
     }
     process.stdout.write(text);
-    const typed = await promptWhile(
+    const input = await promptWhile(
       () => currentText() === text,
-      ({ ask }) => ask('Type a letter and Enter: '),
+      ({ prompt }) => prompt('Type a letter and Enter: '),
     );
-    const choice = typed?.trim().toLowerCase();
+    const choice = input?.trim().toLowerCase();
     if (hasRootPassword()) {
       if (choice === 'l') return;
     } else if (choice === 'n') await networkDialog(() => true);

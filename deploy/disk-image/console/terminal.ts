@@ -5,7 +5,7 @@ import type { Dialog } from './network-questions.ts';
 
 export interface Terminal extends Dialog {
   /** Prompts without echoing the input. */
-  askSecret(query: string): Promise<string>;
+  promptSecret(query: string): Promise<string>;
 }
 
 /** Returns null if cancelled by Ctrl-C, Ctrl-D or `signal`. Releases the terminal for other programs afterwards. */
@@ -28,24 +28,24 @@ export async function withTerminal<T>(
     signal,
   });
   // Buffers lines that are pasted before their prompt appears.
-  const typed = lines[Symbol.asyncIterator]();
+  const inputLines = lines[Symbol.asyncIterator]();
   const cancelled = new Error('cancelled');
   let isOpen = true;
   lines.once('close', () => {
     isOpen = false;
   });
   lines.on('SIGTSTP', () => {}); // There is no shell to resume a suspended process.
-  async function ask(query: string): Promise<string> {
+  async function prompt(query: string): Promise<string> {
     if (isOpen) {
       lines.setPrompt(query);
       lines.prompt();
     }
-    const { done, value } = await typed.next();
+    const { done, value } = await inputLines.next();
     if (done) throw cancelled;
     return value;
   }
-  async function askSecret(query: string): Promise<string> {
-    const response = ask(query);
+  async function promptSecret(query: string): Promise<string> {
+    const response = prompt(query);
     isSecret = true;
     const secret = await response;
     isSecret = false;
@@ -53,7 +53,7 @@ export async function withTerminal<T>(
     return secret;
   }
   try {
-    return await interact({ ask, askSecret, say: (line) => console.log(line) });
+    return await interact({ prompt, promptSecret, print: (line) => console.log(line) });
   } catch (error) {
     if (error === cancelled) return null;
     throw error;

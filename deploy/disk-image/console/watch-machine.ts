@@ -6,11 +6,11 @@ import { statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { PACKAGE_DATA } from '#node/platform/runtime/unit.ts';
-import { firstPassword } from './first-sign-in.ts';
+import { ensureFirstPassword } from './first-sign-in.ts';
 import { gatewayCommand } from './gateway-command.ts';
 import { type AdminPage, type ConsoleStatus, STATUS_FILE } from './status.ts';
 
@@ -25,16 +25,16 @@ type Listener = Pick<AdminPage, 'address' | 'port'>;
 /** The image's default. If the admin UI has moved, the gateway reports its address. */
 const DEFAULT_LISTENER: Listener = { address: '0.0.0.0', port: 8080 };
 
-const ownAddresses = (): string[] =>
-  Object.values(networkInterfaces()).flatMap((all = []) =>
-    all.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => address),
+const localAddresses = (): string[] =>
+  Object.values(networkInterfaces()).flatMap((addresses = []) =>
+    addresses.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => address),
   );
 
 async function configuredListener(): Promise<Listener> {
   const { entries } = await gatewayCommand<{ entries: { name: string; value: string }[] }>('config');
-  const entry = (wanted: string): string =>
+  const entry = (key: string): string =>
     entries
-      .find(({ name }) => name === wanted)!
+      .find(({ name }) => name === key)!
       .value.trim()
       .replace(/^["']|["']$/g, '');
   return { address: entry('web.address'), port: Number(entry('web.port')) };
@@ -45,26 +45,26 @@ function probeAdminUi({ address, port }: Listener): Promise<AdminPage | null> {
   const host = ['0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address;
   return new Promise((resolve) => {
     const socket = connect({ host, port, rejectUnauthorized: false, timeout: TIMEOUT_MS });
-    const end = (page: AdminPage | null): void => {
+    const finish = (page: AdminPage | null): void => {
       socket.destroy();
       resolve(page);
     };
     socket.once('secureConnect', () =>
-      end({ address, port, fingerprint: socket.getPeerCertificate().fingerprint256 }),
+      finish({ address, port, fingerprint: socket.getPeerCertificate().fingerprint256 }),
     );
-    socket.once('timeout', () => end(null));
+    socket.once('timeout', () => finish(null));
     socket.on('error', ({ code }: NodeJS.ErrnoException) =>
-      end(code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? { address, port, fingerprint: null } : null),
+      finish(code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? { address, port, fingerprint: null } : null),
     );
   });
 }
 
 export async function watchMachine(): Promise<never> {
-  let known = { listener: DEFAULT_LISTENER, changedMs: 0 };
+  let cached = { listener: DEFAULT_LISTENER, changedMs: 0 };
   let queriedMs = performance.now();
   let [written, lastError] = ['', ''];
-  function show(found: Omit<ConsoleStatus, 'addresses'>): boolean {
-    const status: ConsoleStatus = { addresses: ownAddresses(), ...found };
+  function publish(result: Omit<ConsoleStatus, 'addresses'>): boolean {
+    const status: ConsoleStatus = { addresses: localAddresses(), ...result };
     const text = JSON.stringify(status);
     if (text !== written) writeDurable(STATUS_FILE, text);
     written = text;
@@ -72,23 +72,23 @@ export async function watchMachine(): Promise<never> {
   }
   const notReady = { page: null, firstPassword: null };
   async function check(): Promise<Omit<ConsoleStatus, 'addresses'>> {
-    if (isWebmailOnly(layoutOf(PACKAGE_DATA))) return { ...notReady, isWebmailOnly: true };
+    if (isWebmailOnly(dataLayout(PACKAGE_DATA))) return { ...notReady, isWebmailOnly: true };
     const changedMs = statSync(SETTINGS_FILE).mtimeMs;
-    const isResponding = (await probeAdminUi(known.listener)) !== null;
-    if (known.changedMs !== changedMs && (isResponding || performance.now() - queriedMs > CONFIG_RETRY_MS)) {
+    const isResponding = (await probeAdminUi(cached.listener)) !== null;
+    if (cached.changedMs !== changedMs && (isResponding || performance.now() - queriedMs > CONFIG_RETRY_MS)) {
       queriedMs = performance.now();
-      known = { listener: await configuredListener(), changedMs };
+      cached = { listener: await configuredListener(), changedMs };
     }
     if (!isResponding) return notReady;
-    return { firstPassword: await firstPassword(), page: await probeAdminUi(known.listener) };
+    return { firstPassword: await ensureFirstPassword(), page: await probeAdminUi(cached.listener) };
   }
-  show(notReady);
+  publish(notReady);
   for (;;) {
-    const found = await check().catch(({ message }: Error) => {
+    const result = await check().catch(({ message }: Error) => {
       if (message !== lastError) console.error(message.trim());
       lastError = message;
       return notReady;
     });
-    await sleep(show(found) ? SLOW_POLL_MS : FAST_POLL_MS);
+    await sleep(publish(result) ? SLOW_POLL_MS : FAST_POLL_MS);
   }
 }

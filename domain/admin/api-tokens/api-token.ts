@@ -12,7 +12,7 @@ export const apiTokenStream = (tokenId: string): string => `api-token/${tokenId}
 /** A forgotten token expires within a year. */
 export const TOKEN_DAYS_MAX = 366;
 
-export interface ApiTokenFacts {
+export interface ApiTokenDetails {
   /** The name its creator chose, plus some random digits. */
   readonly tokenId: string;
   /** Hex. */
@@ -27,16 +27,16 @@ export interface ApiTokenFacts {
 }
 
 export type ApiTokenCommand = Timed<
-  ({ type: 'MakeApiToken'; days: number } & Omit<ApiTokenFacts, 'until'>) | { type: 'RevokeApiToken' }
+  ({ type: 'MakeApiToken'; days: number } & Omit<ApiTokenDetails, 'until'>) | { type: 'RevokeApiToken' }
 >;
 
-export type ApiTokenEvent = Timed<({ type: 'ApiTokenMade' } & ApiTokenFacts) | { type: 'ApiTokenRevoked' }>;
+export type ApiTokenEvent = Timed<({ type: 'ApiTokenMade' } & ApiTokenDetails) | { type: 'ApiTokenRevoked' }>;
 
 type ApiTokenRefusal = 'already-exists' | 'unknown' | 'malformed';
 
 export type ApiToken =
   | { readonly status: 'absent' }
-  | { readonly status: 'made' | 'revoked'; readonly facts: ApiTokenFacts; readonly madeAt: Instant };
+  | { readonly status: 'made' | 'revoked'; readonly facts: ApiTokenDetails; readonly madeAt: Instant };
 
 export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, ApiTokenRefusal> = {
   zero: { status: 'absent' },
@@ -64,7 +64,7 @@ export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, 
 
 // The actor recorded in events: the token and its creator, who is accountable for it.
 
-export const tokenActor = (tokenId: string, maker: string): string => `token/${tokenId} of ${maker}`;
+export const tokenActor = (tokenId: string, creator: string): string => `token/${tokenId} of ${creator}`;
 
 /** The token's creator if the actor is a token, otherwise the actor itself. */
 export const accountableActor = (actor: string): string => actor.replace(/^token\/\S+ of /, '');

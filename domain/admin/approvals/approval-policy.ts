@@ -5,7 +5,7 @@
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
 /**
- * Actions that can make messages or passwords reach somebody new, by topic. The server enforces their approval for every
+ * Actions that can widen access to messages or passwords, by topic. The server enforces their approval for every
  * procedure that declares one. Events that name them have schema 2.
  */
 const ACCESS_ACTIONS = [
@@ -33,7 +33,8 @@ const ACCESS_ACTIONS = [
   'preview-message',
 ] as const;
 
-export const isAccessAction = (act: string): boolean => (ACCESS_ACTIONS as readonly string[]).includes(act);
+export const isAccessAction = (action: string): boolean =>
+  (ACCESS_ACTIONS as readonly string[]).includes(action);
 
 /** The actions for which approval can be required individually. Their names are stored in the log and must not change. */
 export const APPROVABLE_ACTIONS = [
@@ -53,41 +54,41 @@ export const APPROVABLE_ACTIONS = [
   'recover-cluster',
   ...ACCESS_ACTIONS,
 ] as const;
-export type ChosenAct = (typeof APPROVABLE_ACTIONS)[number];
+export type ConfigurableAction = (typeof APPROVABLE_ACTIONS)[number];
 
 /** The actions that need approval whatever the policy says. */
 export const ALWAYS_APPROVED_ACTIONS = [
   /** Decrypt archived mail for e-discovery. */
   'decrypt-archive',
 ] as const;
-export type ApprovableAct = ChosenAct | (typeof ALWAYS_APPROVED_ACTIONS)[number];
+export type ApprovableAction = ConfigurableAction | (typeof ALWAYS_APPROVED_ACTIONS)[number];
 
 /**
  * `end-consent` lifts a requirement, which needs approval whenever any action does. `stop-encryption`, such as revoking a
  * key, never needs approval and is only reported.
  */
-export type GuardedAct = ApprovableAct | 'end-consent' | 'stop-encryption';
+export type GuardedAction = ApprovableAction | 'end-consent' | 'stop-encryption';
 
-interface Request {
+interface ApprovalSubject {
   /** May be an action from a newer version, which nobody can approve on this gateway. */
   readonly act: string;
   /** The request's details. For `end-consent`, `acts` lists the actions that would no longer need approval. */
   readonly about: Readonly<Record<string, string>>;
 }
 
-/** `acts` lists the actions that the approver is permitted to perform. */
-export function mayApprove({ act, about }: Request, acts: readonly string[]): boolean {
+/** The approver must be permitted to perform every action that the request covers. */
+export function canApprove({ act, about }: ApprovalSubject, permittedActions: readonly string[]): boolean {
   const needed = act === 'end-consent' ? (about.acts ?? '').split(', ') : [act];
-  return needed.every((item) => acts.includes(item));
+  return needed.every((action) => permittedActions.includes(action));
 }
 
 export const APPROVAL_POLICY_STREAM = 'consent-policy';
 
 /** `all` is content protection: it covers every action, including those that later versions add. */
-export type ApprovalPolicy = readonly (ChosenAct | 'all')[];
+export type ApprovalPolicy = readonly (ConfigurableAction | 'all')[];
 
-export const requiredActions = (policy: ApprovalPolicy): ChosenAct[] =>
-  APPROVABLE_ACTIONS.filter((act) => policy.includes('all') || policy.includes(act));
+export const requiredActions = (policy: ApprovalPolicy): ConfigurableAction[] =>
+  APPROVABLE_ACTIONS.filter((action) => policy.includes('all') || policy.includes(action));
 
 export type DemandConsent = Timed<{
   type: 'DemandConsent';
@@ -106,13 +107,14 @@ export const approvalPolicyDecider: Decider<
 > = {
   zero: [],
   schemas: { ConsentDemanded: 2 },
-  schemaOf: ({ acts }) => (acts.some((act) => act === 'all' || isAccessAction(act)) ? 2 : 1),
+  schemaOf: ({ acts }) => (acts.some((action) => action === 'all' || isAccessAction(action)) ? 2 : 1),
 
-  decide(command, before) {
-    const acts = [...APPROVABLE_ACTIONS, 'all' as const].filter((act) => command.acts.includes(act));
-    if (acts.join() === before.join()) return accept();
+  decide(command, current) {
+    const acts = [...APPROVABLE_ACTIONS, 'all' as const].filter((action) => command.acts.includes(action));
+    if (acts.join() === current.join()) return accept();
     // Nobody could approve, and the requirement could then only be lifted on the host itself.
-    if (acts.some((act) => !before.includes(act)) && command.persons < 2) return refuse('no-second-person');
+    if (acts.some((action) => !current.includes(action)) && command.persons < 2)
+      return refuse('no-second-person');
     return accept({ type: 'ConsentDemanded', acts, at: command.at });
   },
 

@@ -11,16 +11,16 @@
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type GuardedAct, isAccessAction, mayApprove } from './approval-policy.ts';
+import { canApprove, type GuardedAction, isAccessAction } from './approval-policy.ts';
 
 export const approvalStream = (approvalId: string): string => `approval/${approvalId}`;
 
 /** Long enough for a request made on a Friday to last until Monday evening. */
 export const REQUEST_LIFETIME_MS = 4 * DAY_MS;
 
-interface RequestFacts {
+interface RequestDetails {
   readonly approvalId: string;
-  readonly act: GuardedAct;
+  readonly act: GuardedAction;
   /** A summary for the approver, as short names and values. */
   readonly about: Readonly<Record<string, string>>;
   /** Hex SHA-256 of every input that determines the action. */
@@ -32,10 +32,10 @@ interface RequestFacts {
   readonly call?: { readonly procedure: string; readonly input: string } | undefined;
 }
 
-type Waiver = Pick<RequestFacts, 'approvalId' | 'act' | 'about' | 'by'>;
+type Waiver = Pick<RequestDetails, 'approvalId' | 'act' | 'about' | 'by'>;
 
 export type ApprovalCommand = Timed<
-  | ({ type: 'AskApproval' } & Omit<RequestFacts, 'until'>)
+  | ({ type: 'AskApproval' } & Omit<RequestDetails, 'until'>)
   /** `acts` lists the actions that `by` is permitted to perform. */
   | { type: 'Approve'; by: string; acts: readonly string[] }
   | { type: 'Decline'; by: string; acts: readonly string[] }
@@ -45,7 +45,7 @@ export type ApprovalCommand = Timed<
 >;
 
 export type ApprovalEvent = Timed<
-  | ({ type: 'ApprovalAsked' } & RequestFacts)
+  | ({ type: 'ApprovalAsked' } & RequestDetails)
   | { type: 'ApprovalGiven'; by: string }
   /** Also recorded when the requester withdraws the request. */
   | { type: 'ApprovalDeclined'; by: string }
@@ -69,7 +69,7 @@ export type Approval =
   | { readonly status: 'absent' }
   | {
       readonly status: 'asked' | 'approved' | 'declined' | 'used';
-      readonly facts: RequestFacts;
+      readonly facts: RequestDetails;
       readonly askedAt: Instant;
     };
 
@@ -120,11 +120,11 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
         // The CLI user could be anyone, including the requester.
         if (!by.startsWith('operator/')) return refuse('not-a-person');
         if (by === accountableActor(facts.by)) return refuse('own-request');
-        if (!mayApprove(facts, command.acts)) return refuse('wrong-role');
+        if (!canApprove(facts, command.acts)) return refuse('wrong-role');
         return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
       case 'Decline':
         // An approval can be withdrawn until it is used.
-        if (by !== accountableActor(facts.by) && !mayApprove(facts, command.acts))
+        if (by !== accountableActor(facts.by) && !canApprove(facts, command.acts))
           return refuse('wrong-role');
         return accept({ type: 'ApprovalDeclined', by, at });
       case 'UseApproval':

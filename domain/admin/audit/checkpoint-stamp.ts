@@ -50,7 +50,7 @@ export type StampEvent =
   | ({ readonly type: 'CheckpointStamped' } & Stamp)
   | { readonly type: 'CheckpointStampFailed'; readonly why: string; readonly at: Instant };
 
-export interface Stamps {
+export interface StampsState {
   readonly last: Pick<Stamp, 'position' | 'authority' | 'at'> | null;
   /** The first failure since the last stamp. */
   readonly failure: { readonly why: string; readonly at: Instant } | null;
@@ -58,7 +58,7 @@ export interface Stamps {
   readonly version: number;
 }
 
-export const stampsDecider: Decider<StampCommand, StampEvent, Stamps, never> = {
+export const stampsDecider: Decider<StampCommand, StampEvent, StampsState, never> = {
   zero: { last: null, failure: null, version: 0 },
   decide(command, { last, failure }) {
     const { at } = command;
@@ -70,11 +70,10 @@ export const stampsDecider: Decider<StampCommand, StampEvent, Stamps, never> = {
     if (last && BigInt(position) <= BigInt(last.position)) return accept();
     return accept({ type: 'CheckpointStamped', position, hash, token, authority, at });
   },
-  evolve(before, event) {
+  evolve(state, event) {
     const { at } = event;
-    const version = before.version + 1;
-    if (event.type === 'CheckpointStampFailed')
-      return { ...before, failure: { why: event.why, at }, version };
+    const version = state.version + 1;
+    if (event.type === 'CheckpointStampFailed') return { ...state, failure: { why: event.why, at }, version };
     return { last: { position: event.position, authority: event.authority, at }, failure: null, version };
   },
   schemas: { CheckpointStamped: 1, CheckpointStampFailed: 1 },

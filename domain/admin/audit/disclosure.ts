@@ -1,6 +1,6 @@
 /**
  * Records that an operator viewed a secret, searched traces or exported data without changing anything. The event envelope holds the
- * actor and the reason. Stream `disclosure/<what>`, with one event per occurrence.
+ * actor and the reason. Stream `disclosure/<procedure>`, with one event per occurrence.
  */
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 
@@ -19,7 +19,7 @@ export interface DescribedDisclosure extends Omit<Disclosure, 'at'> {
   readonly isNew?: true;
 }
 
-export const disclosureStream = (what: string): string => `disclosure/${what}`;
+export const disclosureStream = (procedure: string): string => `disclosure/${procedure}`;
 
 /** Accepts every command, since it records something that has already happened. */
 export const disclosureDecider: Decider<Disclosure, Disclosure, null> = {

@@ -48,19 +48,22 @@ export interface PlannedBackups {
   readonly redirectedAt: Instant;
 }
 
-const fieldsOf = (value: object): string => JSON.stringify(Object.entries(value).sort());
-const destinationKey = ({ keys, target }: BackupPlan): string => `${keys.join()} ${fieldsOf(target)}`;
+const serializeFields = (value: object): string => JSON.stringify(Object.entries(value).sort());
+const destinationKey = ({ keys, target }: BackupPlan): string => `${keys.join()} ${serializeFields(target)}`;
 const planKey = (plan: BackupPlan): string =>
   [destinationKey(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
 
 export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null> = {
   zero: null,
-  decide: ({ plan, at }, before) =>
-    before && planKey(before.plan) === planKey(plan) ? accept() : accept({ type: 'BackupPlanSet', plan, at }),
-  evolve: (before, { plan, at }) => ({
+  decide: ({ plan, at }, current) =>
+    current && planKey(current.plan) === planKey(plan)
+      ? accept()
+      : accept({ type: 'BackupPlanSet', plan, at }),
+  evolve: (current, { plan, at }) => ({
     plan,
-    scheduledAt: before && before.plan.everyHours > 0 ? before.scheduledAt : at,
-    redirectedAt: before && destinationKey(before.plan) === destinationKey(plan) ? before.redirectedAt : at,
+    scheduledAt: current && current.plan.everyHours > 0 ? current.scheduledAt : at,
+    redirectedAt:
+      current && destinationKey(current.plan) === destinationKey(plan) ? current.redirectedAt : at,
   }),
   schemas: { BackupPlanSet: 1 },
 };
@@ -78,7 +81,7 @@ const AFTER_ERASURE_MS = 10 * 60_000; // Coalesces a series of erasures into one
 export const RETAINED_BACKUPS_MIN = 3;
 
 /** The start times of the last tested and the last attempted backup, or null. */
-export interface LastBackups {
+export interface BackupHistory {
   readonly testedAt: Instant | null;
   readonly triedAt: Instant | null;
   /** The number of backups stored since the last tested one that failed their restore test. */
@@ -92,7 +95,7 @@ export interface LastBackups {
  */
 export function nextBackupAt(
   planned: PlannedBackups,
-  { testedAt, triedAt, untested = 0 }: LastBackups,
+  { testedAt, triedAt, untested = 0 }: BackupHistory,
   erasedAt: Instant,
 ): Instant | null {
   const { plan, redirectedAt } = planned;
@@ -107,7 +110,11 @@ export function nextBackupAt(
   return erasedAt >= testedAt ? Math.min(regular, erasedAt + AFTER_ERASURE_MS) : regular;
 }
 
-export function isBackupOld({ plan, scheduledAt }: PlannedBackups, testedAt: Instant | null, now: Instant) {
+export function isBackupOverdue(
+  { plan, scheduledAt }: PlannedBackups,
+  testedAt: Instant | null,
+  now: Instant,
+) {
   if (plan.everyHours === 0) return false;
   if (testedAt === null) return now - scheduledAt > OVERDUE_AFTER_MS;
   return now - testedAt > plan.everyHours * HOUR_MS + OVERDUE_AFTER_MS;

@@ -1,14 +1,14 @@
 /**
- * Checks a rule set together with the gateway that runs it: can a stranger open what these rules send? Pure.
+ * Checks that the gateway is configured so that a new recipient can open the messages that a rule set sends.
  *
- * A finding has the code and the facts of an alert, and its texts are in `locales/<language>/admin/alerts.json`.
+ * A finding has an alert's code and facts. Its texts are in `locales/<language>/admin/alerts.json`.
  */
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { isDemoRule } from '#domain/policy/demo-rules.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { linkProblem } from './link-host.ts';
-import { type RuleNeeds, ruleNeeds, type Services } from './rule-needs.ts';
+import { findLinkProblem } from './link-host.ts';
+import { analyzeRuleNeeds, type RuleNeeds, type Services } from './rule-needs.ts';
 
 /** The item of the go-live checklist under which each finding is listed. */
 export const FINDING_ITEMS = {
@@ -38,7 +38,7 @@ export interface Finding {
   readonly source?: Site | 'branding' | 'listener' | 'certificate';
 }
 
-/** Why the gateway's own server cannot answer a link. `mismatch`: its certificate is for other names. */
+/** Why the gateway's own server cannot serve a link. `mismatch`: its certificate is for other names. */
 export type ServerProblem = 'off' | 'loopback' | 'noCertificate' | 'mismatch' | 'untrusted';
 
 export interface SenderDomain {
@@ -70,10 +70,10 @@ export interface ConfigurationFacts extends Services {
   serverProblem(site: Site, host: string): ServerProblem | null;
 }
 
-const NAMES_SHOWN = 3;
+const MAX_NAMES_SHOWN = 3;
 
 export function checkConfiguration(ruleSet: RuleSet, facts: ConfigurationFacts): Finding[] {
-  const needs = cachedNeeds(ruleSet, facts);
+  const needs = getCachedNeeds(ruleSet, facts);
   const findings = [...methodFindings(needs, facts), ...passwordFindings(needs, facts)];
   // In demo mode nothing leaves the machine.
   if (facts.isDemo) return findings;
@@ -89,46 +89,48 @@ export function checkConfiguration(ruleSet: RuleSet, facts: ConfigurationFacts):
 /** Alerts are polled every few seconds, and a rule set may have thousands of rules. */
 const needsCache = new WeakMap<RuleSet, { readonly key: string; readonly needs: readonly RuleNeeds[] }>();
 
-function cachedNeeds(ruleSet: RuleSet, services: Services): readonly RuleNeeds[] {
+function getCachedNeeds(ruleSet: RuleSet, services: Services): readonly RuleNeeds[] {
   const key = JSON.stringify([services.webmailServers, services.webmailUrl, services.hasSmsProvider]);
   const cached = needsCache.get(ruleSet);
   if (cached?.key === key) return cached.needs;
   // The demo's rules match only sample addresses.
   const rules = ruleSet.rules.filter((rule) => !isDemoRule(rule));
-  const needs = ruleNeeds({ ...ruleSet, rules }, services);
+  const needs = analyzeRuleNeeds({ ...ruleSet, rules }, services);
   needsCache.set(ruleSet, { key, needs });
   return needs;
 }
 
 /** Semicolons, because rule names often contain commas. */
-function shortList(names: readonly string[]): string {
+function formatShortList(names: readonly string[]): string {
   const unique = [...new Set(names)];
-  const hidden = unique.length - NAMES_SHOWN;
-  return unique.slice(0, NAMES_SHOWN).join('; ') + (hidden > 0 ? ` (+${hidden})` : '');
+  const hidden = unique.length - MAX_NAMES_SHOWN;
+  return unique.slice(0, MAX_NAMES_SHOWN).join('; ') + (hidden > 0 ? ` (+${hidden})` : '');
 }
 
-function ruleFinding(
+function createRuleFindings(
   code: Finding['code'],
   rules: readonly { readonly rule: string }[],
   { organisation }: ConfigurationFacts,
   details: Finding['facts'] = {},
 ): Finding[] {
   if (rules.length === 0) return [];
-  const names = shortList(rules.map(({ rule }) => rule));
+  const names = formatShortList(rules.map(({ rule }) => rule));
   const name = [organisation, details.context].filter(Boolean).join(' ');
   return [{ code, facts: { ...details, name, rules: organisation ? `${names} (${organisation})` : names } }];
 }
 
 function methodFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts): Finding[] {
-  const all = needs.flatMap(({ rule, obstacles }) => obstacles.map((obstacle) => ({ rule, ...obstacle })));
-  const groups = Map.groupBy(all, ({ code, effect }) => `${code} ${effect}`);
+  const ruleObstacles = needs.flatMap(({ rule, obstacles }) =>
+    obstacles.map((obstacle) => ({ rule, ...obstacle })),
+  );
+  const groups = Map.groupBy(ruleObstacles, ({ code, effect }) => `${code} ${effect}`);
   const incomingOnly = needs.filter(({ isIncomingOnly }) => isIncomingOnly);
   return [
     ...[...groups.values()].flatMap((group) => {
       const { code, effect } = group[0]!;
-      return ruleFinding(code, group, facts, { context: effect });
+      return createRuleFindings(code, group, facts, { context: effect });
     }),
-    ...ruleFinding('method-not-incoming', incomingOnly, facts),
+    ...createRuleFindings('method-not-incoming', incomingOnly, facts),
   ];
 }
 
@@ -162,10 +164,10 @@ function linkFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts): F
 }
 
 function siteFindings(site: Site, defaultUrl: string, facts: ConfigurationFacts): Finding[] {
-  const used = facts.domains.map((domain) => domain[`${site}Url`] ?? defaultUrl);
-  return [...new Set(used.length > 0 ? used : [defaultUrl])].flatMap((url): Finding[] => {
+  const urls = facts.domains.map((domain) => domain[`${site}Url`] ?? defaultUrl);
+  return [...new Set(urls.length > 0 ? urls : [defaultUrl])].flatMap((url): Finding[] => {
     const source = url === defaultUrl ? site : 'branding';
-    const problem = linkProblem(url);
+    const problem = findLinkProblem(url);
     if (problem === 'loopback') return [{ code: 'link-loopback', facts: { name: url }, source }];
     const findings: Finding[] = [];
     if (problem) findings.push({ code: 'link-not-public', facts: { name: url, context: problem }, source });
@@ -183,7 +185,7 @@ function siteFindings(site: Site, defaultUrl: string, facts: ConfigurationFacts)
 
 function demoFindings({ rules }: RuleSet, facts: ConfigurationFacts): Finding[] {
   const demoRules = rules.filter((rule) => !rule.disabled && isDemoRule(rule));
-  const findings = ruleFinding(
+  const findings = createRuleFindings(
     'demo-rules',
     demoRules.map(({ name }) => ({ rule: name })),
     facts,
@@ -197,7 +199,7 @@ function signatureFindings(needs: readonly RuleNeeds[], facts: ConfigurationFact
   const untrustedDomains = ({ signsAs }: RuleNeeds): string[] =>
     facts.domains.flatMap(({ domain, hasPublicCa }) => (signsAs && !hasPublicCa[signsAs] ? [domain] : []));
   const rules = needs.filter((rule) => untrustedDomains(rule).length > 0);
-  return ruleFinding('signature-untrusted', rules, facts, {
-    domains: shortList(rules.flatMap(untrustedDomains)),
+  return createRuleFindings('signature-untrusted', rules, facts, {
+    domains: formatShortList(rules.flatMap(untrustedDomains)),
   });
 }

@@ -1,4 +1,4 @@
-/** Tells from a URL alone whether a recipient on the Internet can follow it. Pure. */
+/** Determines from a URL alone whether a recipient on the Internet can reach it. */
 
 /**
  * `loopback`: it leads to the recipient's own device. The others may work on an intranet: a `private` address, an
@@ -13,7 +13,7 @@ const INTERNAL_NAME = /\.(?:local|localdomain|internal|intranet|private|corp|hom
 const EXAMPLE_NAME = /\.(?:example|test|invalid)$|(?:^|\.)example\.(?:com|net|org)$/;
 
 /** Null if nothing in the URL prevents it. DNS and firewalls are not tested. */
-export function linkProblem(url: string): LinkProblem | null {
+export function findLinkProblem(url: string): LinkProblem | null {
   // The parser normalises an address as browsers do, such as `127.1`, `2130706433` or `[0:0::1]`.
   const parsed = URL.parse(url);
   if (!parsed) return 'internal';

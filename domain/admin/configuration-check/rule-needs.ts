@@ -1,18 +1,18 @@
 /**
- * Finds out what a rule set needs from the gateway, by asking the planner how it would treat a stranger: a recipient
+ * Determines what a rule set needs from the gateway by running the planner for a new recipient, meaning one
  * who has no key, password or account. Only the planner knows when a method is unavailable. Pure.
  */
 import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
-import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
+import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import { isRedirected, type Pass } from '#domain/policy/actions.ts';
 import { chooseEncryption } from '#domain/policy/encryption.ts';
 import type { Direction, MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import { chooseFiles } from '#domain/policy/large-files.ts';
-import { type NamedLists, namedLists } from '#domain/policy/named-lists.ts';
+import { compileNamedLists, type NamedLists } from '#domain/policy/named-lists.ts';
 import { partialMatch } from '#domain/policy/partial-match.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
-import { decides, type Rule } from '#domain/policy/rule.ts';
+import { isEnforced, type Rule } from '#domain/policy/rule.ts';
 import { actionsNamed, endsMessage } from '#domain/policy/rule-actions.ts';
 import { conjuncts } from '#domain/policy/rule-overlap.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -46,20 +46,20 @@ export interface RuleNeeds {
   readonly isIncomingOnly: boolean;
   readonly usesWebmail: boolean;
   readonly usesPdf: boolean;
-  /** A stranger needs a password to open the message. */
+  /** A new recipient needs a password to open the message. */
   readonly usesPassword: boolean;
-  /** Whose S/MIME signature a stranger gets. */
+  /** The signer of the S/MIME signature that a new recipient gets. */
   readonly signsAs: 'author' | 'domain' | null;
 }
 
 const SENDER = 'sender@gateway.invalid';
-const STRANGER = 'stranger@internet.invalid';
+const NEW_RECIPIENT = 'stranger@internet.invalid';
 const ALL_SERVICES: Services = { webmailServers: 1, webmailUrl: 'https://', hasSmsProvider: true };
 const EFFECTS = { 'back-to-sender': 'bounce', hold: 'hold' } as const;
 const FILE_EFFECTS = { 'back-to-sender': 'filesBounce', hold: 'filesHold' } as const;
 
 /** An ordinary outgoing message, with attachments that are large enough for any `linkFiles` action. */
-const MESSAGE: MailFacts = {
+const SAMPLE_MESSAGE: MailFacts = {
   zone: 'inside',
   listener: '',
   peerTls: true,
@@ -86,35 +86,35 @@ const MESSAGE: MailFacts = {
 };
 
 /** One entry for each rule that can apply to a message. */
-export function ruleNeeds({ rules, lists }: RuleSet, services: Services): RuleNeeds[] {
-  const definedLists = namedLists(lists);
-  return rules.filter(decides).map((rule) => needsOfRule(rule, definedLists, services));
+export function analyzeRuleNeeds({ rules, lists }: RuleSet, services: Services): RuleNeeds[] {
+  const definedLists = compileNamedLists(lists);
+  return rules.filter(isEnforced).map((rule) => analyzeRule(rule, definedLists, services));
 }
 
-function needsOfRule(rule: Rule, lists: NamedLists, services: Services): RuleNeeds {
-  const mayMatch = (direction: Direction): boolean => partialMatch(rule.when, { direction }) !== 'never';
-  const delivering = rule.passes.filter((pass) => !endsMessage(pass) && !isRedirected(pass));
-  const isFromInside = mayMatch('outgoing') || mayMatch('internal');
+function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNeeds {
+  const canMatch = (direction: Direction): boolean => partialMatch(rule.when, { direction }) !== 'never';
+  const deliveryPasses = rule.passes.filter((pass) => !endsMessage(pass) && !isRedirected(pass));
+  const isFromInside = canMatch('outgoing') || canMatch('internal');
   const required = requiredMethods(rule);
-  const planWith = (assumed: Partial<Services>): PassOutcome[] => {
-    const recipient = stranger({ ...services, ...assumed }, required);
+  const planWith = (overrides: Partial<Services>): PassOutcome[] => {
+    const recipient = createNewRecipient({ ...services, ...overrides }, required);
     // Such a rule waits for webmail on purpose, and later rules apply meanwhile.
     if (!isFromInside || (required.has('webmail') && !recipient.possible.webmail)) return [];
-    return delivering.map((pass) => planPass(pass, recipient));
+    return deliveryPasses.map((pass) => planPass(pass, recipient));
   };
   const actual = planWith({});
   const intended = planWith(ALL_SERVICES);
   // The planner stops at a missing webmail server, which would hide a missing SMS provider.
   const withWebmail = planWith({ ...ALL_SERVICES, hasSmsProvider: services.hasSmsProvider });
   const outcomes = actual.length > 0 ? [...actual, ...intended] : [];
-  const recipient = { address: STRANGER, lists };
-  const reachesStrangers =
+  const recipient = { address: NEW_RECIPIENT, lists };
+  const reachesNewRecipients =
     !required.has('smime') && partialMatch(rule.when, { direction: 'outgoing', recipient }) !== 'never';
-  const signed = reachesStrangers ? outcomes.find(({ signsAs }) => signsAs !== null) : undefined;
+  const signed = reachesNewRecipients ? outcomes.find(({ signsAs }) => signsAs !== null) : undefined;
   return {
     rule: rule.name,
     obstacles: [...actual, ...withWebmail].flatMap(({ obstacles }) => obstacles),
-    isIncomingOnly: !isFromInside && mayMatch('incoming') && namesPasswordMethod(delivering),
+    isIncomingOnly: !isFromInside && canMatch('incoming') && usesPasswordMethod(deliveryPasses),
     usesWebmail: outcomes.some(({ usesWebmail }) => usesWebmail),
     usesPdf: outcomes.some(({ usesPdf }) => usesPdf),
     usesPassword: outcomes.some(({ usesPassword }) => usesPassword),
@@ -122,7 +122,7 @@ function needsOfRule(rule: Rule, lists: NamedLists, services: Services): RuleNee
   };
 }
 
-const namesPasswordMethod = (passes: readonly Pass[]): boolean =>
+const usesPasswordMethod = (passes: readonly Pass[]): boolean =>
   actionsNamed(passes, 'encrypt').some(
     ({ methods }) => methods.includes('pdf') || methods.includes('webmail'),
   );
@@ -137,28 +137,28 @@ function requiredMethods({ when }: Rule): Set<Method> {
   return methods;
 }
 
-function stranger(services: Services, required: ReadonlySet<Method>): RecipientFacts {
-  const { whyNot } = webmailFactsOf({
+function createNewRecipient(services: Services, required: ReadonlySet<Method>): RecipientFacts {
+  const { unavailableReason } = computeWebmailFacts({
     sender: SENDER,
     senderIsOurs: true,
-    zone: MESSAGE.zone,
-    receivedAt: MESSAGE.receivedAtMs,
+    zone: SAMPLE_MESSAGE.zone,
+    receivedAt: SAMPLE_MESSAGE.receivedAtMs,
     account: webmailAccountDecider.zero,
     policy: { ...DEFAULT_WEBMAIL_POLICY, url: services.webmailUrl },
     servers: services.webmailServers,
   });
   const noKey = reason('cause.unknownAddress');
   return {
-    address: STRANGER,
+    address: NEW_RECIPIENT,
     isOurs: false,
     enrolled: false,
     possible: {
       smime: required.has('smime'),
       openpgp: required.has('openpgp'),
       pdf: true,
-      webmail: whyNot === '',
+      webmail: unavailableReason === '',
     },
-    impossibleBecause: { smime: noKey, openpgp: noKey, pdf: '', webmail: whyNot },
+    impossibleBecause: { smime: noKey, openpgp: noKey, pdf: '', webmail: unavailableReason },
     hasPdfPassword: false,
     ...(services.hasSmsProvider && { sms: 'possible' }),
   };
@@ -170,13 +170,20 @@ const NOT_SENT = { usesWebmail: false, usesPdf: false, usesPassword: false, sign
 
 function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   const steps: Reason[] = [];
-  const encryption = chooseEncryption(pass, MESSAGE, recipient, steps);
+  const encryption = chooseEncryption(pass, SAMPLE_MESSAGE, recipient, steps);
   if ('impossible' in encryption)
-    return { ...NOT_SENT, obstacles: obstaclesIn(steps, EFFECTS[encryption.impossible]) };
+    return { ...NOT_SENT, obstacles: findObstacles(steps, EFFECTS[encryption.impossible]) };
   const { method } = encryption;
   const fileSteps: Reason[] = [];
   const [linkFiles] = actionsNamed([pass], 'linkFiles');
-  const files = chooseFiles(linkFiles, method, MESSAGE, recipient, pass.deliverTo ?? STRANGER, fileSteps);
+  const files = chooseFiles(
+    linkFiles,
+    method,
+    SAMPLE_MESSAGE,
+    recipient,
+    pass.deliverTo ?? NEW_RECIPIENT,
+    fileSteps,
+  );
   const linked = 'areSeparate' in files && files.areSeparate ? files : null;
   const mailbox = method === 'webmail' ? encryption : linked;
   const [sign] = actionsNamed([pass], 'sign');
@@ -185,8 +192,8 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   const signer = sign?.as === 'domain' ? 'domain' : 'author';
   return {
     obstacles: [
-      ...obstaclesIn(steps, method === null ? 'clear' : 'fallback'),
-      ...obstaclesIn(fileSteps, 'impossible' in files ? FILE_EFFECTS[files.impossible] : 'attached'),
+      ...findObstacles(steps, method === null ? 'clear' : 'fallback'),
+      ...findObstacles(fileSteps, 'impossible' in files ? FILE_EFFECTS[files.impossible] : 'attached'),
     ],
     usesWebmail: mailbox !== null,
     usesPdf: method === 'pdf',
@@ -196,7 +203,7 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   };
 }
 
-function obstaclesIn(steps: readonly Reason[], effect: Effect): Obstacle[] {
+function findObstacles(steps: readonly Reason[], effect: Effect): Obstacle[] {
   return steps.flatMap((step): Obstacle[] => {
     if (typeof step === 'string') return [];
     const cause = step.params?.cause;

@@ -5,11 +5,11 @@
  */
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 
-export const ALARM_CHANNELS_STREAM = 'alarm-channels';
+export const ALERT_CHANNELS_STREAM = 'alarm-channels';
 
 const CHANNELS_MAX = 20; // Every channel is tried on every poll.
 
-export interface AlarmChannel {
+export interface AlertChannel {
   readonly name: string;
   readonly kind: 'mail' | 'webhook' | 'syslog';
   /** An email address, a syslog server's address, or a webhook's origin (its path is often secret). */
@@ -20,20 +20,20 @@ export interface AlarmChannel {
   readonly sealed: string | null;
 }
 
-export type AlarmChannelCommand = Timed<
-  { type: 'SetAlarmChannel'; channel: AlarmChannel } | { type: 'RemoveAlarmChannel'; name: string }
+export type AlertChannelCommand = Timed<
+  { type: 'SetAlarmChannel'; channel: AlertChannel } | { type: 'RemoveAlarmChannel'; name: string }
 >;
 
-export type AlarmChannelEvent = Timed<
-  { type: 'AlarmChannelSet'; channel: AlarmChannel } | { type: 'AlarmChannelRemoved'; name: string }
+export type AlertChannelEvent = Timed<
+  { type: 'AlarmChannelSet'; channel: AlertChannel } | { type: 'AlarmChannelRemoved'; name: string }
 >;
 
-export type AlarmChannels = readonly AlarmChannel[];
+export type AlertChannelList = readonly AlertChannel[];
 
-export const alarmChannelsDecider: Decider<
-  AlarmChannelCommand,
-  AlarmChannelEvent,
-  AlarmChannels,
+export const alertChannelsDecider: Decider<
+  AlertChannelCommand,
+  AlertChannelEvent,
+  AlertChannelList,
   'too-many'
 > = {
   zero: [],
@@ -43,15 +43,20 @@ export const alarmChannelsDecider: Decider<
     const { at } = command;
     if (command.type === 'RemoveAlarmChannel') {
       const { name } = command;
-      return channels.some((item) => item.name === name)
+      return channels.some((other) => other.name === name)
         ? accept({ type: 'AlarmChannelRemoved', name, at })
         : accept();
     }
     const { name, kind, target, least, sealed } = command.channel;
     const channel = { name, kind, target, least, sealed };
-    const known = channels.find((item) => item.name === name);
-    if (known === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
-    if (known?.kind === kind && known.target === target && known.least === least && known.sealed === sealed)
+    const existing = channels.find((other) => other.name === name);
+    if (existing === undefined && channels.length >= CHANNELS_MAX) return refuse('too-many');
+    if (
+      existing?.kind === kind &&
+      existing.target === target &&
+      existing.least === least &&
+      existing.sealed === sealed
+    )
       return accept();
     return accept({ type: 'AlarmChannelSet', channel, at });
   },

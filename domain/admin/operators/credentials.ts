@@ -90,14 +90,17 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
 
   decide(command, credentials) {
     const { at } = command;
-    const hasPasskey = (id: string): boolean => credentials.passkeys.some((item) => item.id === id);
-    const firstCodes = ({ digests }: FirstFactor): CredentialsEvent[] =>
+    const hasPasskey = (id: string): boolean => credentials.passkeys.some((passkey) => passkey.id === id);
+    const initialRecoveryCodeEvents = ({ digests }: FirstFactor): CredentialsEvent[] =>
       hasFactor(credentials) ? [] : [{ type: 'OperatorRecoveryCodesMade', digests, at }];
     switch (command.type) {
       case 'AddApp': {
         const { secret, step, keeps } = command;
         if (credentials.app !== null) return refuse('already-exists');
-        return accept({ type: 'OperatorAppAdded', secret, step, keeps, at }, ...firstCodes(command));
+        return accept(
+          { type: 'OperatorAppAdded', secret, step, keeps, at },
+          ...initialRecoveryCodeEvents(command),
+        );
       }
       case 'AddPasskey': {
         const { id, publicKey, name, origin } = command.passkey;
@@ -105,7 +108,10 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
         if (credentials.passkeys.length >= PASSKEYS_MAX) return refuse('too-many');
         const passkey = { id, publicKey, name, origin };
         const { keeps } = command;
-        return accept({ type: 'OperatorPasskeyAdded', passkey, keeps, at }, ...firstCodes(command));
+        return accept(
+          { type: 'OperatorPasskeyAdded', passkey, keeps, at },
+          ...initialRecoveryCodeEvents(command),
+        );
       }
       case 'MakeRecoveryCodes':
         if (!hasFactor(credentials)) return refuse('unknown');
@@ -139,37 +145,41 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
 
   evolve(credentials, event) {
     const { at } = event;
-    const next = ({ keeps }: SurvivingSession): Credentials => ({
+    const nextGeneration = ({ keeps }: SurvivingSession): Credentials => ({
       ...credentials,
       generation: credentials.generation + 1,
       keeps,
     });
     switch (event.type) {
       case 'OperatorAppAdded':
-        return { ...next(event), app: { secret: event.secret, usedStep: event.step, at } };
+        return { ...nextGeneration(event), app: { secret: event.secret, usedStep: event.step, at } };
       case 'OperatorPasskeyAdded':
-        return { ...next(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
+        return { ...nextGeneration(event), passkeys: [...credentials.passkeys, { ...event.passkey, at }] };
       case 'OperatorRecoveryCodesMade':
         return { ...credentials, recovery: event.digests };
       case 'OperatorFactorRemoved': {
-        const survives = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
+        const isRetained = (factor: string): boolean => event.factor !== 'all' && event.factor !== factor;
         const remaining = {
-          app: survives('app') ? credentials.app : null,
-          passkeys: credentials.passkeys.filter(({ id }) => survives(id)),
+          app: isRetained('app') ? credentials.app : null,
+          passkeys: credentials.passkeys.filter(({ id }) => isRetained(id)),
         };
-        return { ...next(event), ...remaining, recovery: hasFactor(remaining) ? credentials.recovery : [] };
+        return {
+          ...nextGeneration(event),
+          ...remaining,
+          recovery: hasFactor(remaining) ? credentials.recovery : [],
+        };
       }
       case 'OperatorAppCodeUsed':
         return { ...credentials, app: credentials.app && { ...credentials.app, usedStep: event.step } };
       case 'OperatorRecoveryCodeUsed':
-        return { ...credentials, recovery: credentials.recovery.filter((item) => item !== event.digest) };
+        return { ...credentials, recovery: credentials.recovery.filter((digest) => digest !== event.digest) };
       case 'OperatorPasskeyUsed':
         return {
           ...credentials,
           challenges: [...credentials.challenges, event.challenge].slice(-RECENT_CHALLENGES_MAX),
         };
       case 'OperatorBound':
-        return { ...next({ keeps: null }), identity: event.identity };
+        return { ...nextGeneration({ keeps: null }), identity: event.identity };
     }
   },
 };

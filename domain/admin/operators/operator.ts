@@ -12,7 +12,7 @@ export const operatorStream = (operatorId: string): string => `operator/${operat
 /** The administrator that the first start creates. */
 export const FIRST_OPERATOR = 'admin';
 
-interface OperatorFacts {
+interface OperatorDetails {
   readonly operatorId: string;
   readonly name: string;
   readonly passwordHash: string;
@@ -27,7 +27,7 @@ export type OperatorCommand = Timed<
       ownRoles?: readonly string[] | undefined;
       /** The only organisation that the operator can access. If absent, all organisations and the gateway itself. */
       organisation?: string | undefined;
-    } & OperatorFacts)
+    } & OperatorDetails)
   | {
       type: 'ChooseScope';
       /** Null means all organisations and the gateway itself. */
@@ -48,7 +48,7 @@ export type OperatorCommand = Timed<
 >;
 
 export type OperatorEvent = Timed<
-  | ({ type: 'OperatorAdded' } & OperatorFacts)
+  | ({ type: 'OperatorAdded' } & OperatorDetails)
   | { type: 'OperatorScopeChosen'; organisation: string | null }
   | { type: 'OperatorRolesChanged'; roles: readonly Role[] }
   | { type: 'OperatorOwnRolesChosen'; ownRoles: readonly string[] }
@@ -68,7 +68,7 @@ export type Operator =
       readonly ownRoles?: readonly string[];
       /** Absent or null means unrestricted. */
       readonly organisation?: string | null;
-    } & OperatorFacts);
+    } & OperatorDetails);
 
 const SIGN_IN_NAME = /^[a-z0-9][a-z0-9._-]{0,63}$/; // Safe in URLs, file names and log lines.
 const ARGON2ID_HASH = /^\$argon2id\$v=19\$m=\d+,t=\d+,p=\d+\$[A-Za-z0-9+/]+\$[A-Za-z0-9+/]+$/;
@@ -157,28 +157,29 @@ function changeRoles(
   operator: Exclude<Operator, { status: 'absent' }>,
 ): Decision<OperatorEvent, OperatorRefusal> {
   const { at } = command;
-  const before = operator.ownRoles ?? [];
+  const currentCustomRoles = operator.ownRoles ?? [];
   const roles = sortedRoles(command.roles);
-  const ownRoles = sortedNames(command.ownRoles ?? before);
+  const ownRoles = sortedNames(command.ownRoles ?? currentCustomRoles);
   if (roles.length + ownRoles.length === 0) return refuse('no-role');
   if (!roles.includes('administrator') && isLastAdministrator(operator, command))
     return refuse('last-administrator');
   const events: OperatorEvent[] = [];
   if (roles.join() !== operator.roles.join()) events.push({ type: 'OperatorRolesChanged', roles, at });
-  if (ownRoles.join() !== before.join()) events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
+  if (ownRoles.join() !== currentCustomRoles.join())
+    events.push({ type: 'OperatorOwnRolesChosen', ownRoles, at });
   return accept(...events);
 }
 
 /** Guards against locking out all administrators. */
 function isLastAdministrator(
   operator: Operator & { status: 'enabled' | 'disabled' },
-  facts: { readonly otherAdministrators: number },
+  counts: { readonly otherAdministrators: number },
 ): boolean {
   return (
     operator.status === 'enabled' &&
     operator.roles.includes('administrator') &&
     (operator.organisation ?? null) === null &&
-    facts.otherAdministrators === 0
+    counts.otherAdministrators === 0
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the identity provider last said about a linked operator's account. Each sign-in yields a grant, whose refresh
- * token lets the gateway ask again until the provider refuses it.
+ * The last known status of a linked operator's account at the identity provider. Each sign-in yields a grant, whose refresh
+ * token lets the gateway recheck the account until the provider rejects the token.
  */
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -33,7 +33,7 @@ export type GrantEvent = Timed<
     /** `refreshToken` is present if it replaces the previous one. */
     | { type: 'ProviderAccountConfirmed'; grantId: string; refreshToken?: string }
     | { type: 'ProviderCheckFailed'; grantId: string; problem: string; refreshToken?: string }
-    /** `grantId` is null if it was a sign-in that showed that the operator has no role. */
+    /** `grantId` is null if a sign-in revealed that the operator has no role. */
     | { type: 'ProviderAccountRefused'; grantId: string | null; problem: string }
   )
 >;
@@ -46,7 +46,7 @@ export interface ProviderAccount {
   readonly failure: { readonly at: Instant; readonly problem: string } | null;
   /** The provider's reason, until the operator signs in again. */
   readonly refusal: string | null;
-  /** Sessions that were opened before this have ended for good. */
+  /** Sessions opened before this time are permanently invalid. */
   readonly refusedAt: Instant;
 }
 

@@ -23,12 +23,12 @@ export const roleSplitDecider: Decider<
 };
 
 /** The permissions that a holder of these roles and permissions has only until the split is confirmed. */
-export function permissionsKept(roles: readonly Role[], permissions: readonly string[]): string[] {
+export function legacyPermissions(roles: readonly Role[], permissions: readonly string[]): string[] {
   if (roles.includes('administrator')) return [];
-  const changesKeys = roles.includes('user-operator') || permissions.includes('change-certificates');
-  if (roles.includes('ca-operator')) return changesKeys ? [] : ['change-certificates'];
+  const canChangeKeys = roles.includes('user-operator') || permissions.includes('change-certificates');
+  if (roles.includes('ca-operator')) return canChangeKeys ? [] : ['change-certificates'];
   if (permissions.includes('change-trust')) return [];
   if (permissions.includes('change-certificates')) return ['change-trust'];
-  const seesTrust = roles.includes('auditor') || permissions.includes('see-trust');
-  return permissions.includes('see-certificates') && !seesTrust ? ['see-trust'] : [];
+  const canViewTrust = roles.includes('auditor') || permissions.includes('see-trust');
+  return permissions.includes('see-certificates') && !canViewTrust ? ['see-trust'] : [];
 }

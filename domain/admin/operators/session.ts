@@ -58,8 +58,8 @@ export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null>
 
   evolve(session, event) {
     if (event.type === 'OperatorSignedIn') {
-      const { type: _, at, ...opening } = event;
-      return session ?? { ...opening, openedAt: at, usedAt: at, isEnded: false };
+      const { type: _, at, ...start } = event;
+      return session ?? { ...start, openedAt: at, usedAt: at, isEnded: false };
     }
     if (session === null) return null;
     if (event.type === 'OperatorSessionEnded') return { ...session, isEnded: true };
@@ -72,5 +72,5 @@ export const sessionDecider: Decider<SessionEvent, SessionEvent, Session | null>
   },
 };
 
-export const isRunning = ({ isEnded, usedAt, openedAt }: Session, now: Instant): boolean =>
+export const isSessionActive = ({ isEnded, usedAt, openedAt }: Session, now: Instant): boolean =>
   !isEnded && now - usedAt <= SESSION_IDLE_MS && now - openedAt <= SESSION_ABSOLUTE_MS;

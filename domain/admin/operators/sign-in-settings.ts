@@ -30,7 +30,7 @@ export const NEW_GATEWAY_POLICY: SignInPolicy = {
   callsPerMinute: 3_000,
 };
 
-export function policyInForce(recorded: RecordedSignInPolicy, isDemo: boolean): SignInPolicy {
+export function effectiveSignInPolicy(recorded: RecordedSignInPolicy, isDemo: boolean): SignInPolicy {
   const { confirmDangerous, initialPasswordHours = 0, callsPerMinute = 0, secondFactorAfterDemo } = recorded;
   const secondFactor = recorded.secondFactor || (secondFactorAfterDemo === true && !isDemo);
   return { secondFactor, confirmDangerous, initialPasswordHours, callsPerMinute };
@@ -50,22 +50,22 @@ export interface ProviderRequirements {
 
 const DEFAULT_REQUIREMENTS: ProviderRequirements = { checkAccounts: false, graceHours: 24, acr: [], amr: [] };
 
-/** Fills in what is missing, from `base` or from the defaults. */
-export const requirementsOf = (
-  given: { readonly [Key in keyof ProviderRequirements]?: ProviderRequirements[Key] | undefined },
+/** Fills in missing values from `base` or from the defaults. */
+export const resolveProviderRequirements = (
+  overrides: { readonly [Key in keyof ProviderRequirements]?: ProviderRequirements[Key] | undefined },
   base = DEFAULT_REQUIREMENTS,
 ): ProviderRequirements => ({
-  checkAccounts: given.checkAccounts ?? base.checkAccounts,
-  graceHours: given.graceHours ?? base.graceHours,
-  acr: given.acr ?? base.acr,
-  amr: given.amr ?? base.amr,
+  checkAccounts: overrides.checkAccounts ?? base.checkAccounts,
+  graceHours: overrides.graceHours ?? base.graceHours,
+  acr: overrides.acr ?? base.acr,
+  amr: overrides.amr ?? base.amr,
 });
 
 /** Leaves out requirements that are all at their defaults, so that older versions can read the event. */
-function compact(provider: Provider): Provider {
+function omitDefaultRequirements(provider: Provider): Provider {
   const { checkAccounts: _c, graceHours: _g, acr: _acr, amr: _amr, ...rest } = provider;
-  const requirements = requirementsOf(provider);
-  return isSame(requirements, DEFAULT_REQUIREMENTS) ? rest : { ...rest, ...requirements };
+  const requirements = resolveProviderRequirements(provider);
+  return isDeepEqual(requirements, DEFAULT_REQUIREMENTS) ? rest : { ...rest, ...requirements };
 }
 
 /** OpenID Connect. */
@@ -110,8 +110,8 @@ export interface SignInSettings {
   readonly acknowledged: readonly string[];
 }
 
-const isSame = (a: object | null, b: object | null): boolean =>
-  canonicalJson({ it: a }).join() === canonicalJson({ it: b }).join();
+const isDeepEqual = (a: object | null, b: object | null): boolean =>
+  canonicalJson({ value: a }).join() === canonicalJson({ value: b }).join();
 
 export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 'already-exists'> = {
   // Everything is off by default, so that scripts keep working after an upgrade.
@@ -147,11 +147,13 @@ export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 
           ...(callsPerMinute ? { callsPerMinute } : {}),
           ...(command.policy.secondFactorAfterDemo && { secondFactorAfterDemo: true }),
         };
-        return isSame(policy, settings.policy) ? accept() : accept({ type: 'SignInPolicySet', policy, at });
+        return isDeepEqual(policy, settings.policy)
+          ? accept()
+          : accept({ type: 'SignInPolicySet', policy, at });
       }
       case 'SetProvider': {
-        const provider = command.provider && compact(command.provider);
-        if (isSame(provider, settings.provider)) return accept();
+        const provider = command.provider && omitDefaultRequirements(command.provider);
+        if (isDeepEqual(provider, settings.provider)) return accept();
         if (provider === null) return accept({ type: 'SignInProviderRemoved', at });
         return accept({ type: 'SignInProviderSet', provider, at });
       }

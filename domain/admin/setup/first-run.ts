@@ -16,20 +16,20 @@ import { isSameRulesAnswer } from './saved-choices.ts';
 export const firstRunStream = (node: string): string => `first-run/${node}`;
 
 const LIST_MAX = 50; // Entered by hand; longer lists are managed in the admin UI.
-const word = z
+const wordSchema = z
   .string()
   .trim()
   .min(1)
   .max(320)
   .regex(/^[^\s\p{Cc}]*$/u, FIELD_MESSAGES.singleWord);
-const host = word.regex(/^[a-z0-9.:-]+$/i, FIELD_MESSAGES.hostOrIpAddress);
+const host = wordSchema.regex(/^[a-z0-9.:-]+$/i, FIELD_MESSAGES.hostOrIpAddress);
 const port = z.number().int().min(1).max(65_535);
 const server = {
   host,
   port: port.default(25),
   tls: z.enum(['none', 'opportunistic', 'mandatory', 'verified']).default('opportunistic'),
 };
-const ranges = z.array(word).min(1).max(LIST_MAX);
+const ranges = z.array(wordSchema).min(1).max(LIST_MAX);
 /** Must fit in a common name with " Mail CA" appended. */
 const organisationName = z
   .string()
@@ -38,7 +38,7 @@ const organisationName = z
 const country = z.string().regex(/^[A-Z]{2}$/, FIELD_MESSAGES.capitalCountryCode);
 const webmailSite = {
   /** Defaults to the host name. */
-  url: word.regex(/^https:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/?$/i, FIELD_MESSAGES.publicUrl).optional(),
+  url: wordSchema.regex(/^https:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/?$/i, FIELD_MESSAGES.publicUrl).optional(),
   /** The port that webmail listens on. */
   port: port.optional(),
 };
@@ -50,7 +50,7 @@ export const answersSchema = z.strictObject({
     .nullish(),
   hostname: host.nullish(),
   timeZone: z.string().refine(isTimeZone, FIELD_MESSAGES.timeZone).nullish(),
-  domains: z.array(word).min(1).max(LIST_MAX).nullish(),
+  domains: z.array(wordSchema).min(1).max(LIST_MAX).nullish(),
   mailServer: z
     .discriminatedUnion('kind', [
       z.strictObject({
@@ -75,7 +75,7 @@ export const answersSchema = z.strictObject({
       insidePort: port,
       outsidePort: port,
     })
-    .refine((item) => item.insidePort !== item.outsidePort, FIELD_MESSAGES.differentPorts)
+    .refine((listen) => listen.insidePort !== listen.outsidePort, FIELD_MESSAGES.differentPorts)
     .nullish(),
   nextHop: z
     .discriminatedUnion('kind', [
@@ -89,7 +89,10 @@ export const answersSchema = z.strictObject({
         kind: z.literal('own'),
         organization: organisationName,
         country,
-        crlUrl: word.regex(/^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i, FIELD_MESSAGES.crlUrl),
+        crlUrl: wordSchema.regex(
+          /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
+          FIELD_MESSAGES.crlUrl,
+        ),
       }),
       z.strictObject({ kind: z.literal('import') }),
     ])
@@ -114,7 +117,7 @@ export const answersSchema = z.strictObject({
     .nullish(),
   /** A rule set template, instead of `encryption`. */
   rules: z
-    .strictObject({ book: z.enum(RULE_SET_TEMPLATES), always: z.array(word).max(LIST_MAX).default([]) })
+    .strictObject({ book: z.enum(RULE_SET_TEMPLATES), always: z.array(wordSchema).max(LIST_MAX).default([]) })
     .nullish(),
 });
 
@@ -123,10 +126,10 @@ export type Answers = z.infer<typeof answersSchema>;
 const SCHEMA_2_ANSWERS = ['organisation', 'inbound', 'encryption', 'webmail'] as const;
 
 /** `rules` and `encryption` answer the same question, so each replaces the other. */
-function merged(before: Answers, given: Answers): Answers {
-  const answers = { ...before, ...given };
-  if (given.rules && before.encryption) answers.encryption = null;
-  if (given.encryption && before.rules) answers.rules = null;
+function mergeAnswers(saved: Answers, updates: Answers): Answers {
+  const answers = { ...saved, ...updates };
+  if (updates.rules && saved.encryption) answers.encryption = null;
+  if (updates.encryption && saved.rules) answers.rules = null;
   return answers;
 }
 
@@ -152,7 +155,7 @@ export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> 
   },
   evolve(run, event) {
     if (event.type === 'FirstRunDeclined') return { ...run, isDeclined: true };
-    const answers = merged(run.answers, event.answers);
+    const answers = mergeAnswers(run.answers, event.answers);
     const isChanged = !isSameRulesAnswer(answers, run.answers);
     return { ...run, answers, rulesAnsweredAt: isChanged ? event.at : run.rulesAnsweredAt };
   },

@@ -1,4 +1,4 @@
-/** Reads the setup's answer about the rules, in whichever form it was given. Pure. */
+/** Compares the setup wizard's answers about the rules, which are stored in one of two forms. */
 import type { RuleChoices } from '#domain/policy/rule-set-choices.ts';
 
 interface RulesAnswer {
@@ -7,7 +7,7 @@ interface RulesAnswer {
 }
 
 /** The saved choices, or those that the wizard shows for a saved template. Null if there is no answer yet. */
-export function savedChoices({ encryption, rules }: RulesAnswer): RuleChoices | null {
+export function toRuleChoices({ encryption, rules }: RulesAnswer): RuleChoices | null {
   if (encryption) return encryption;
   if (!rules) return null;
   return {
@@ -24,11 +24,11 @@ export function savedChoices({ encryption, rules }: RulesAnswer): RuleChoices | 
 
 /** The wizard saves an untouched answer again in its own form, which must not count as a change. */
 export function isSameRulesAnswer(a: RulesAnswer, b: RulesAnswer): boolean {
-  return canonical(a) === canonical(b);
+  return canonicalize(a) === canonicalize(b);
 }
 
-function canonical(answer: RulesAnswer): string {
-  const saved = savedChoices(answer);
+function canonicalize(answer: RulesAnswer): string {
+  const saved = toRuleChoices(answer);
   if (saved === null) return '';
   const { content, journalWithoutTls = false, ...others } = saved;
   const choices = { ...others, content: content.toSorted(), journalWithoutTls };

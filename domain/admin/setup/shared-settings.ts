@@ -21,7 +21,7 @@ export interface SharedChange extends ChangedEntry {
   readonly scope: string;
 }
 
-export interface GatewayPlace {
+export interface GatewayLocation {
   readonly node: string;
   readonly site: string;
 }
@@ -41,7 +41,7 @@ export interface SharedSettings {
   } | null;
 }
 
-type Command = Timed<
+type SharedSettingsCommand = Timed<
   | {
       type: 'ChangeSharedSettings';
       gateway: string;
@@ -54,22 +54,25 @@ type Command = Timed<
   | { type: 'RollBackSharedSettings'; revision: number; problem: string }
 >;
 
-type Event = Timed<
+type SharedSettingsEvent = Timed<
   | { type: 'SettingsSharingEnabled' }
   | { type: 'SharedSettingsChanged'; gateway: string; entries: readonly SharedChange[] }
   | { type: 'SharedSettingsRolledBack'; problem: string }
 >;
 
 /** The scopes that apply to a gateway, narrowest first. */
-export const scopesOf = ({ node, site }: GatewayPlace): string[] => [
+export const applicableScopes = ({ node, site }: GatewayLocation): string[] => [
   `gateway:${node}`,
   ...(site === '' ? [] : [`site:${site}`]),
   'cluster',
 ];
 
 /** The value of each name that applies to a gateway. */
-export function valuesFor(values: readonly SharedValue[], place: GatewayPlace): SharedValue[] {
-  const widestFirst = scopesOf(place)
+export function resolveSharedValues(
+  values: readonly SharedValue[],
+  location: GatewayLocation,
+): SharedValue[] {
+  const widestFirst = applicableScopes(location)
     .reverse()
     .flatMap((scope) => values.filter((value) => value.scope === scope));
   return [...new Map(widestFirst.map((value) => [value.name, value])).values()];
@@ -79,26 +82,40 @@ const isSameEntry = (a: Omit<SharedValue, 'value'>, b: Omit<SharedValue, 'value'
   a.scope === b.scope && a.name === b.name;
 
 /** An empty value removes the entry from its scope. */
-export const withValues = (values: readonly SharedValue[], changes: readonly SharedValue[]): SharedValue[] =>
+export const applySharedValues = (
+  values: readonly SharedValue[],
+  changes: readonly SharedValue[],
+): SharedValue[] =>
   changes
-    .reduce((all, change) => [...all.filter((known) => !isSameEntry(known, change)), change], [...values])
+    .reduce(
+      (merged, change) => [...merged.filter((existing) => !isSameEntry(existing, change)), change],
+      [...values],
+    )
     .filter(({ value }) => value !== '');
 
-export function sharedChanges(before: readonly SharedValue[], after: readonly SharedValue[]): SharedChange[] {
+export function diffSharedValues(
+  before: readonly SharedValue[],
+  after: readonly SharedValue[],
+): SharedChange[] {
   const entries = [...after, ...before.filter((old) => !after.some((value) => isSameEntry(old, value)))];
   return entries
     .map((entry) => {
-      const valueIn = (all: readonly SharedValue[]): string =>
-        all.find((value) => isSameEntry(value, entry))?.value ?? '';
-      return { scope: entry.scope, name: entry.name, before: valueIn(before), after: valueIn(after) };
+      const findValue = (values: readonly SharedValue[]): string =>
+        values.find((value) => isSameEntry(value, entry))?.value ?? '';
+      return { scope: entry.scope, name: entry.name, before: findValue(before), after: findValue(after) };
     })
     .filter((change) => change.before !== change.after);
 }
 
-const side = (entries: readonly SharedChange[], which: 'before' | 'after'): SharedValue[] =>
-  entries.map((entry) => ({ scope: entry.scope, name: entry.name, value: entry[which] }));
+const toValues = (entries: readonly SharedChange[], side: 'before' | 'after'): SharedValue[] =>
+  entries.map((entry) => ({ scope: entry.scope, name: entry.name, value: entry[side] }));
 
-export const sharedSettingsDecider: Decider<Command, Event, SharedSettings, 'settings-changed'> = {
+export const sharedSettingsDecider: Decider<
+  SharedSettingsCommand,
+  SharedSettingsEvent,
+  SharedSettings,
+  'settings-changed'
+> = {
   zero: { isDefault: false, revision: 0, values: [], last: null },
   decide(command, { isDefault, revision, values, last }) {
     const { at } = command;
@@ -106,9 +123,9 @@ export const sharedSettingsDecider: Decider<Command, Event, SharedSettings, 'set
       return command.revision === revision && last?.problem === null
         ? accept({ type: 'SharedSettingsRolledBack', problem: command.problem, at })
         : accept();
-    const entries = sharedChanges(values, withValues(values, command.values));
+    const entries = diffSharedValues(values, applySharedValues(values, command.values));
     if (entries.length > 0 && command.revision !== revision) return refuse('settings-changed');
-    const events: Event[] = [];
+    const events: SharedSettingsEvent[] = [];
     if (command.makesDefault && !isDefault) events.push({ type: 'SettingsSharingEnabled', at });
     if (entries.length > 0)
       events.push({ type: 'SharedSettingsChanged', gateway: command.gateway, entries, at });
@@ -122,17 +139,17 @@ export const sharedSettingsDecider: Decider<Command, Event, SharedSettings, 'set
         return { ...state, isDefault: true };
       case 'SharedSettingsChanged': {
         const { gateway, entries, at } = event;
-        const changed = withValues(values, side(entries, 'after'));
+        const changed = applySharedValues(values, toValues(entries, 'after'));
         return { ...state, revision, values: changed, last: { gateway, atMs: at, entries, problem: null } };
       }
       case 'SharedSettingsRolledBack': {
-        const restored = withValues(values, side(last?.entries ?? [], 'before'));
+        const restored = applySharedValues(values, toValues(last?.entries ?? [], 'before'));
         return { ...state, revision, values: restored, last: last && { ...last, problem: event.problem } };
       }
     }
   },
   schemas: { SettingsSharingEnabled: 1, SharedSettingsChanged: 2, SharedSettingsRolledBack: 1 },
-  // Earlier releases refuse shared settings that include `webmail`.
+  // Earlier releases reject shared settings that include `webmail`.
   schemaOf: (event) =>
     event.type === 'SharedSettingsChanged' && event.entries.some(({ name }) => name === 'webmail') ? 2 : 1,
 };

@@ -1,4 +1,4 @@
-/** What a failover drill observed. */
+/** The results of a failover drill. */
 
 export const DRILL_SERVICES = ['smtp', 'portal', 'key-server', 'admin-ui'] as const;
 export type DrillService = (typeof DRILL_SERVICES)[number];
@@ -13,9 +13,9 @@ export interface DrillMeasurement {
   readonly service: DrillService;
   /** `host:port` */
   readonly endpoint: string;
-  /** From taking the gateway out of service until only others answered. Null if that did not happen in time. */
+  /** Time from taking the gateway out of service until only others responded. Null on timeout. */
   readonly failoverMs: number | null;
-  /** The gateways that gave the last answers. Empty if there was no answer, or if it does not identify the gateway. */
+  /** The gateways that responded last. Empty if there was no response or it does not identify the gateway. */
   readonly answeredBy: readonly string[];
 }
 

@@ -14,15 +14,15 @@ export const SHARED_CERTIFICATES_STREAM = 'shared-certificates';
 
 const RETRY_MS = 15 * MINUTE_MS; // Let's Encrypt allows five failed challenges an hour.
 const RETRY_MS_MAX = 12 * HOUR_MS;
-const RENEW_AFTER = 2 / 3; // Of the lifetime: 30 days before a 90-day certificate expires.
+const RENEWAL_LIFETIME_FRACTION = 2 / 3; // 30 days before a 90-day certificate expires.
 
-/** When to try again after this many earlier failures. `askedAtMs` is the time that the CA asked for. */
-export const retryTime = (failures: number, nowMs: number, askedAtMs = 0): number =>
-  nowMs + Math.min(Math.max(RETRY_MS * 2 ** failures, askedAtMs - nowMs), RETRY_MS_MAX);
+/** When to try again after this many earlier failures. `retryAtMs` is the time that the CA requested. */
+export const nextRetryTime = (failures: number, nowMs: number, retryAtMs = 0): number =>
+  nowMs + Math.min(Math.max(RETRY_MS * 2 ** failures, retryAtMs - nowMs), RETRY_MS_MAX);
 
 /** A certificate that is already due when it arrives points to a wrong clock, and must not be reordered in a loop. */
 export function renewalTime(notBeforeMs: number, notAfterMs: number, nowMs: number): number {
-  const dueAtMs = Math.round(notBeforeMs + (notAfterMs - notBeforeMs) * RENEW_AFTER);
+  const dueAtMs = Math.round(notBeforeMs + (notAfterMs - notBeforeMs) * RENEWAL_LIFETIME_FRACTION);
   return dueAtMs <= nowMs ? nowMs + RETRY_MS_MAX : Math.max(dueAtMs, nowMs + RETRY_MS);
 }
 
@@ -52,7 +52,7 @@ export interface SharedCertificate {
   /** SHA-256 of the public key, in hex. */
   readonly keyId: string;
   readonly key: RecordedSecret;
-  /** How many gateways had been removed when the key was first stored. Those removed later know it. */
+  /** How many gateways had been removed when the key was first stored. Any removed later has the key. */
   readonly removals: number;
 }
 
@@ -92,9 +92,9 @@ type SharedCommand = Timed<
     | { type: 'Remove' }
     | { type: 'Order'; terms: AcmeTerms }
     | { type: 'StopOrdering' }
-    | { type: 'BeginAttempt'; seen: OrderVersion; gateway: string }
-    | { type: 'FailAttempt'; seen: OrderVersion; problem: string; askedAtMs: number }
-    | { type: 'CompleteAttempt'; seen: OrderVersion; certificate: SharedCertificate; dueAtMs: number }
+    | { type: 'BeginAttempt'; expected: OrderVersion; gateway: string }
+    | { type: 'FailAttempt'; expected: OrderVersion; problem: string; askedAtMs: number }
+    | { type: 'CompleteAttempt'; expected: OrderVersion; certificate: SharedCertificate; dueAtMs: number }
   )
 >;
 
@@ -110,17 +110,17 @@ type SharedEvent = Timed<
   )
 >;
 
-/** The servers that can have a further certificate for each domain's own host name. */
+/** The servers that can have an additional certificate for each domain's own host name. */
 export const HOST_SERVERS = ['portal', 'webmail'] as const;
 export type HostServer = (typeof HOST_SERVERS)[number];
 
 /** The `server` under which a host name's certificate is recorded. */
 export const hostKey = (server: HostServer, host: string): string => `${server}/${host}`;
 
-const NOTHING: SharedServer = { certificate: null, order: null };
+const EMPTY_SERVER: SharedServer = { certificate: null, order: null };
 
-export const sharedServer = ({ servers }: SharedCertificates, server: string): SharedServer =>
-  servers[server] ?? NOTHING;
+export const getSharedServer = ({ servers }: SharedCertificates, server: string): SharedServer =>
+  servers[server] ?? EMPTY_SERVER;
 
 export const sharedCertificatesDecider: Decider<
   SharedCommand,
@@ -141,7 +141,7 @@ export const sharedCertificatesDecider: Decider<
 
   decide(command, state) {
     const { server, at } = command;
-    const { certificate, order } = sharedServer(state, server);
+    const { certificate, order } = getSharedServer(state, server);
     switch (command.type) {
       case 'Upload': {
         const { keyId } = command.certificate;
@@ -156,15 +156,15 @@ export const sharedCertificatesDecider: Decider<
       case 'StopOrdering':
         return order ? accept({ type: 'SharedCertificateOrderEnded', server, at }) : accept();
     }
-    if (order?.id !== command.seen.id || order.attempts !== command.seen.attempts)
+    if (order?.id !== command.expected.id || order.attempts !== command.expected.attempts)
       return refuse('superseded');
     if (command.type === 'BeginAttempt') {
-      const dueAtMs = retryTime(order.failures, at);
+      const dueAtMs = nextRetryTime(order.failures, at);
       return accept({ type: 'SharedCertificateAttemptBegun', server, gateway: command.gateway, dueAtMs, at });
     }
     if (order.attempt?.problem !== null) return refuse('superseded');
     if (command.type === 'FailAttempt') {
-      const dueAtMs = retryTime(order.failures - 1, at, command.askedAtMs);
+      const dueAtMs = nextRetryTime(order.failures - 1, at, command.askedAtMs);
       return accept({
         type: 'SharedCertificateAttemptFailed',
         server,
@@ -180,7 +180,7 @@ export const sharedCertificatesDecider: Decider<
   evolve(state, event) {
     const servers = {
       ...state.servers,
-      [event.server]: evolveServer(sharedServer(state, event.server), event),
+      [event.server]: evolveServer(getSharedServer(state, event.server), event),
     };
     if (event.type !== 'SharedCertificateUploaded') return { ...state, servers };
     const { keyId, removals } = event.certificate;
@@ -189,14 +189,14 @@ export const sharedCertificatesDecider: Decider<
 };
 
 function evolveServer({ certificate, order }: SharedServer, event: SharedEvent): SharedServer {
-  const settled = { failures: 0, attempt: null, problem: '' };
+  const cleared = { failures: 0, attempt: null, problem: '' };
   switch (event.type) {
     case 'SharedCertificateUploaded':
       return { certificate: event.certificate, order: null };
     case 'SharedCertificateRemoved':
-      return NOTHING;
+      return EMPTY_SERVER;
     case 'SharedCertificateOrdered':
-      return { certificate, order: { ...event.terms, ...settled, attempts: 0, dueAtMs: event.at } };
+      return { certificate, order: { ...event.terms, ...cleared, attempts: 0, dueAtMs: event.at } };
     case 'SharedCertificateOrderEnded':
       return { certificate, order: null };
     case 'SharedCertificateAttemptBegun': {
@@ -214,7 +214,7 @@ function evolveServer({ certificate, order }: SharedServer, event: SharedEvent):
       // Counted as an attempt, so that a gateway that has not seen the certificate cannot begin another.
       return {
         certificate: event.certificate,
-        order: order && { ...order, ...settled, attempts: order.attempts + 1, dueAtMs: event.dueAtMs },
+        order: order && { ...order, ...cleared, attempts: order.attempts + 1, dueAtMs: event.dueAtMs },
       };
   }
 }

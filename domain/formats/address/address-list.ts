@@ -45,21 +45,21 @@ export function parseFrom(fields: Iterable<Field>): FromResult {
     from = field;
   }
   if (from === null) return { ok: false, reason: 'from-missing', address: null };
-  const list = addressListIn(from);
+  const list = parseAddressField(from);
   if (!list.ok) return { ok: false, reason: 'from-malformed', address: list.reason };
   if (list.hasGroup) return { ok: false, reason: 'from-group', address: null };
   if (list.mailboxes.length > 1) return { ok: false, reason: 'from-several-addresses', address: null };
-  const only = list.mailboxes[0];
-  if (only === undefined) return { ok: false, reason: 'from-malformed', address: 'empty' };
-  return { ok: true, address: only.address, name: only.name };
+  const mailbox = list.mailboxes[0];
+  if (mailbox === undefined) return { ok: false, reason: 'from-malformed', address: 'empty' };
+  return { ok: true, address: mailbox.address, name: mailbox.name };
 }
 
-const lists = new WeakMap<Field, AddressListResult>();
+const listCache = new WeakMap<Field, AddressListResult>();
 
 /** Cached, because several stages read the same field. */
-export function addressListIn(field: Field): AddressListResult {
-  const list = lists.get(field) ?? parseAddressList(field.value);
-  lists.set(field, list);
+export function parseAddressField(field: Field): AddressListResult {
+  const list = listCache.get(field) ?? parseAddressList(field.value);
+  listCache.set(field, list);
   return list;
 }
 
@@ -154,13 +154,16 @@ function readMailbox(element: ListElement): ListedMailbox | ReturnType<typeof re
     if (unquoted.includes('@') && unquoted !== inAngle) return refuseList('several-at');
     const result = parseMailbox(inAngle);
     if (!result.ok) return result;
-    return { address: result.address, name: displayName(element.words) || displayName(element.comment) };
+    return {
+      address: result.address,
+      name: decodeDisplayName(element.words) || decodeDisplayName(element.comment),
+    };
   }
   const result = parseMailbox(trimCharacters(element.bare, '( \t'));
-  return result.ok ? { address: result.address, name: displayName(element.comment) } : result;
+  return result.ok ? { address: result.address, name: decodeDisplayName(element.comment) } : result;
 }
 
-function displayName(text: string): string {
+function decodeDisplayName(text: string): string {
   return decodeEncodedWords(text)
     .replace(/[\u0000-\u001f\u007f-\u009f]+/g, ' ')
     .replace(/ {2,}/g, ' ')

@@ -8,7 +8,7 @@
  */
 import { domainToASCII, domainToUnicode } from 'node:url';
 
-const SHORT_MAX = 16; // Up to this length, a linear search is cheaper than a map.
+const LINEAR_SEARCH_MAX = 16; // Up to this length, a linear search is cheaper than a map.
 
 export type AddressRefusal =
   | 'empty'
@@ -156,21 +156,21 @@ interface Addressed {
   readonly address: string;
 }
 
-const tables = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>();
+const indexCache = new WeakMap<readonly Addressed[], ReadonlyMap<string, Addressed>>();
 
 /**
  * Returns the first entry with exactly this address. Stages call this once per recipient, so a long list is indexed on
  * first use and must not change afterwards.
  */
-export function withAddress<Item extends Addressed>(
+export function findByAddress<Item extends Addressed>(
   list: readonly Item[],
   address: string,
 ): Item | undefined {
-  if (list.length <= SHORT_MAX) return list.find((item) => item.address === address);
-  let table = tables.get(list);
-  if (!table) {
-    table = new Map(list.toReversed().map((item) => [item.address, item]));
-    tables.set(list, table);
+  if (list.length <= LINEAR_SEARCH_MAX) return list.find((item) => item.address === address);
+  let index = indexCache.get(list);
+  if (!index) {
+    index = new Map(list.toReversed().map((item) => [item.address, item]));
+    indexCache.set(list, index);
   }
-  return table.get(address) as Item | undefined;
+  return index.get(address) as Item | undefined;
 }

@@ -11,7 +11,7 @@ export interface DisplayedAddress {
 /** A name may contain commas, so each entry ends with its address. */
 const ENTRY = /(?:([^\s<>@,]+@[^\s<>,]+)|(.*?)<([^\s<>@]+@[^\s<>]+)>)(?:, |$)/gy;
 
-export function displayedAddresses(list: string): DisplayedAddress[] {
+export function parseDisplayedAddresses(list: string): DisplayedAddress[] {
   return [...list.matchAll(ENTRY)].map(([, bare, label = '', address = '']) => ({
     address: bare ?? address,
     // Outlook repeats the address as the name of an unknown recipient.
@@ -20,11 +20,11 @@ export function displayedAddresses(list: string): DisplayedAddress[] {
 }
 
 /** The first name that the lists give for `address`, or empty. */
-export function nameIn(lists: readonly string[], address: string): string {
-  const isNamed = (one: DisplayedAddress): boolean =>
-    one.name !== '' && addressKey(one.address) === addressKey(address);
-  return lists.flatMap(displayedAddresses).find(isNamed)?.name ?? '';
+export function findDisplayName(lists: readonly string[], address: string): string {
+  const isNamed = (entry: DisplayedAddress): boolean =>
+    entry.name !== '' && addressKey(entry.address) === addressKey(address);
+  return lists.flatMap(parseDisplayedAddresses).find(isNamed)?.name ?? '';
 }
 
-export const formatDisplayed = ({ name, address }: DisplayedAddress): string =>
+export const formatDisplayedAddress = ({ name, address }: DisplayedAddress): string =>
   name === '' ? address : `${name} <${address}>`;

@@ -46,9 +46,9 @@ const cache = new Map<string, string>();
 const CACHE_SIZE_MAX = 5_000;
 
 /** The skeleton of one character: zero or more lower-case letters. */
-export function skeletonOfCharacter(character: string): string {
-  const found = cache.get(character);
-  if (found !== undefined) return found;
+export function characterSkeleton(character: string): string {
+  const cached = cache.get(character);
+  if (cached !== undefined) return cached;
   let skeleton = '';
   for (const part of character.normalize('NFKD')) {
     const letter = LATIN_CONFUSABLE.get(part) ?? part.toLowerCase().replace('ß', 'ss').replace('æ', 'ae');
@@ -67,7 +67,7 @@ export function joinSkeleton(parts: Iterable<string>): string {
     .replace(/([aou])e/g, '$1');
 }
 
-export const skeletonOf = (text: string): string => joinSkeleton(Array.from(text, skeletonOfCharacter));
+export const toSkeleton = (text: string): string => joinSkeleton(Array.from(text, characterSkeleton));
 
 /** A skeleton and, for each of its letters, the index of the source character. */
 export interface IndexedSkeleton {
@@ -76,11 +76,11 @@ export interface IndexedSkeleton {
 }
 
 /** Builds a searchable skeleton of a longer text, with the same letters that `joinSkeleton` would produce. */
-export function indexedSkeleton(characters: readonly string[]): IndexedSkeleton {
+export function buildIndexedSkeleton(characters: readonly string[]): IndexedSkeleton {
   let letters: string[] = [];
   let offsets: number[] = [];
   for (const [index, character] of characters.entries()) {
-    for (const letter of skeletonOfCharacter(character)) {
+    for (const letter of characterSkeleton(character)) {
       letters.push(letter);
       offsets.push(index);
     }

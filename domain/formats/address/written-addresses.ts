@@ -18,46 +18,50 @@ const TOKEN =
 const ADDRESS_LIKE = /[@.*?]/;
 
 /** The addresses, domains or patterns in the text, in order and without display names. */
-export function writtenAddresses(text: string): string[] {
+export function splitAddressInput(text: string): string[] {
   const found: string[] = [];
   let words: string[] = [];
   let quoted: string | null = null;
   /** Words that are not an address may be the first half of a name with a comma: `Doe, Jo <jo@example.org>`. */
   let surname: string | null = null;
   const endItem = (): void => {
-    if (quoted !== null && words.length === 0) found.push(...writtenAddresses(quoted));
-    else if (words.length > 1 && !areAlike(words)) found.push(words.join(' '));
+    if (quoted !== null && words.length === 0) found.push(...splitAddressInput(quoted));
+    else if (words.length > 1 && !areSameKind(words)) found.push(words.join(' '));
     else found.push(...words);
     words = [];
     quoted = null;
   };
-  for (const [all, quotedLocal, name, address, separator, word] of clean(text).matchAll(TOKEN)) {
+  for (const [token, quotedLocal, name, address, separator, word] of normalizeInput(text).matchAll(TOKEN)) {
     if (separator !== undefined) {
-      const before = found.length;
-      const plain = quoted === null && words.length > 0 && !words.some((w) => ADDRESS_LIKE.test(w));
+      const countBefore = found.length;
+      const isPlainWord =
+        quoted === null && words.length > 0 && !words.some((candidate) => ADDRESS_LIKE.test(candidate));
       endItem();
-      surname = plain && separator === ',' ? (found[before] ?? null) : null;
+      surname = isPlainWord && separator === ',' ? (found[countBefore] ?? null) : null;
     } else if (address !== undefined) {
-      const other = words.some((w) => w.includes('@') && w !== address.trim());
+      const hasOtherAddress = words.some(
+        (candidate) => candidate.includes('@') && candidate !== address.trim(),
+      );
       if (surname !== null) found.pop();
-      found.push(other ? `${words.join(' ')} <${address}>` : stripDecoration(address.trim()));
+      found.push(hasOtherAddress ? `${words.join(' ')} <${address}>` : stripDecoration(address.trim()));
       words = [];
       quoted = null;
       surname = null;
     } else if (name !== undefined) quoted = name.slice(1, -1).replace(/\\(.)/g, '$1');
-    else if (quotedLocal !== undefined || word !== undefined) words.push(stripDecoration(quotedLocal ?? all));
-    else if (all.trim() !== '') words.push(all); // An unmatched bracket or quote, which is rejected later.
+    else if (quotedLocal !== undefined || word !== undefined)
+      words.push(stripDecoration(quotedLocal ?? token));
+    else if (token.trim() !== '') words.push(token); // An unmatched bracket or quote, which is rejected later.
   }
   endItem();
   return found;
 }
 
 /** A space separates words only if all are addresses or all are domains. Otherwise it may be a typo inside one address. */
-const areAlike = (words: readonly string[]): boolean =>
+const areSameKind = (words: readonly string[]): boolean =>
   words.every((word) => word.includes('@')) ||
   words.every((word) => !word.includes('@') && ADDRESS_LIKE.test(word));
 
-const clean = (text: string): string =>
+const normalizeInput = (text: string): string =>
   text.normalize('NFC').replace(INVISIBLE, '').replace(CURLY_QUOTES, '"').replace(COMMENT, ' ');
 
 /** Strips a `mailto:` prefix and a sentence's full stop. */

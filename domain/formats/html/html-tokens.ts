@@ -7,14 +7,14 @@ export type HtmlToken =
   | { readonly kind: 'open' | 'close'; readonly name: string; readonly attributes: string };
 
 /** Elements that are skipped along with their content, which is not readable text. */
-const SKIPPED = new Set(
+const SKIPPED_ELEMENTS = new Set(
   (
     'script style title template iframe object applet svg math textarea select noembed noframes xmp ' +
     'plaintext audio video canvas frameset'
   ).split(' '),
 );
 
-export function* htmlTokens(html: string): Generator<HtmlToken> {
+export function* tokenizeHtml(html: string): Generator<HtmlToken> {
   let at = 0;
   let textStart = 0;
   let quotesAreBalanced = true; // Until a tag with an unterminated quote is found.
@@ -39,7 +39,7 @@ export function* htmlTokens(html: string): Generator<HtmlToken> {
     const name = start[2]?.toLowerCase();
     if (name !== undefined) {
       const kind = start[1] === '/' ? 'close' : 'open';
-      if (kind === 'open' && SKIPPED.has(name) && html[end - 1] !== '/') {
+      if (kind === 'open' && SKIPPED_ELEMENTS.has(name) && html[end - 1] !== '/') {
         const [contentEnd, elementEnd] = endOfElement(html, at, name);
         if (name === 'style') yield { kind: 'sheet', text: html.slice(at, contentEnd) };
         at = elementEnd;
@@ -74,18 +74,18 @@ function endOfElement(html: string, from: number, name: string): [number, number
 }
 
 /** Decoded values by lower-case name. As in browsers, the first of duplicate attributes wins. */
-export function attributesOf(source: string): Map<string, string> {
+export function parseHtmlAttributes(source: string): Map<string, string> {
   const attributes = new Map<string, string>();
-  for (const [, given, ...values] of source.matchAll(
+  for (const [, rawName, ...values] of source.matchAll(
     /([^\s/=]+)(?:\s*=\s*(?:"([^"]*)"?|'([^']*)'?|(\S*)))?/g,
   )) {
-    const name = given!.toLowerCase();
+    const name = rawName!.toLowerCase();
     if (!attributes.has(name)) attributes.set(name, decodeReferences(values.join('')));
   }
   return attributes;
 }
 
-const NAMED = new Map(
+const NAMED_REFERENCES = new Map(
   Object.entries({
     amp: '&',
     lt: '<',
@@ -103,17 +103,17 @@ export const REFERENCE = /&(?:#\d{1,7}|#x[0-9a-f]{1,6}|[a-z][a-z0-9]{1,31});/gi;
 
 /** Decodes numeric references and the names of markup characters. Other names stay as they are. */
 export function decodeReferences(text: string): string {
-  return text.replace(REFERENCE, (whole) => {
-    const name = whole.slice(1, -1).toLowerCase();
-    if (!name.startsWith('#')) return NAMED.get(name) ?? whole;
+  return text.replace(REFERENCE, (reference) => {
+    const name = reference.slice(1, -1).toLowerCase();
+    if (!name.startsWith('#')) return NAMED_REFERENCES.get(name) ?? reference;
     const code = name[1] === 'x' ? Number.parseInt(name.slice(2), 16) : Number(name.slice(1));
-    return code <= 0x10ffff ? String.fromCodePoint(code) : whole;
+    return code <= 0x10ffff ? String.fromCodePoint(code) : reference;
   });
 }
 
 /** The visible characters without any layout, for comparing texts. */
-export function textOfHtml(html: string): string {
+export function extractHtmlText(html: string): string {
   let text = '';
-  for (const token of htmlTokens(html)) if (token.kind === 'text') text += decodeReferences(token.text);
+  for (const token of tokenizeHtml(html)) if (token.kind === 'text') text += decodeReferences(token.text);
   return text;
 }

@@ -5,10 +5,10 @@
 import { Buffer } from 'node:buffer';
 import { encodeBase64 } from './base64.ts';
 import { structuredField } from './header.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from './octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from './octets.ts';
 import { formatParameterised } from './parameters.ts';
-import { contentFields, entityPieces, messageFields } from './split-header.ts';
-import { asciiBytes, gather } from './text.ts';
+import { contentFields, entityChunks, messageFields } from './split-header.ts';
+import { asciiBytes, concatChunks } from './text.ts';
 import type { MimeEntity } from './tree.ts';
 
 /** A file small enough to be held in memory. */
@@ -20,19 +20,19 @@ export interface SmallFile {
 }
 
 /** `octets` is the whole message and `root` its structure. Not for messages that their author signed or encrypted. */
-export function withFiles(
+export function attachFiles(
   octets: Octets,
   root: MimeEntity,
   files: readonly SmallFile[],
   newBoundary: () => string,
 ): Octets {
-  const parts = (boundary: string): Uint8Array =>
-    Buffer.concat(files.flatMap((file) => [Buffer.from(`\r\n--${boundary}\r\n`), filePart(file)]));
+  const encodeParts = (boundary: string): Uint8Array =>
+    Buffer.concat(files.flatMap((file) => [Buffer.from(`\r\n--${boundary}\r\n`), buildFilePart(file)]));
   const last = root.children.at(-1);
   if (last && root.contentType.value === 'multipart/mixed' && !root.defects.includes('not-closed')) {
     const boundary = root.contentType.parameters.get('boundary')?.trimEnd() ?? '';
-    const rest = windowOf(octets, last.end, octets.sizeBytes);
-    return joinOctets([windowOf(octets, 0, last.end), octetsOf(parts(boundary)), rest]);
+    const rest = sliceOctets(octets, last.end, octets.sizeBytes);
+    return joinOctets([sliceOctets(octets, 0, last.end), toOctets(encodeParts(boundary)), rest]);
   }
   const boundary = newBoundary();
   const start = Buffer.concat([
@@ -42,16 +42,16 @@ export function withFiles(
     contentFields(root, null),
     asciiBytes('\r\n'),
   ]);
-  const end = Buffer.concat([parts(boundary), asciiBytes(`\r\n--${boundary}--\r\n`)]);
-  return joinOctets([octetsOf(start), windowOf(octets, root.bodyStart, root.end), octetsOf(end)]);
+  const end = Buffer.concat([encodeParts(boundary), asciiBytes(`\r\n--${boundary}--\r\n`)]);
+  return joinOctets([toOctets(start), sliceOctets(octets, root.bodyStart, root.end), toOctets(end)]);
 }
 
-function filePart({ name, mediaType, charset, octets }: SmallFile): Uint8Array {
-  const encoded = charset === undefined ? [] : [['charset', charset] as const];
+function buildFilePart({ name, mediaType, charset, octets }: SmallFile): Uint8Array {
+  const charsetParameter = charset === undefined ? [] : [['charset', charset] as const];
   const fields = Buffer.concat([
-    structuredField('Content-Type', formatParameterised(mediaType, [...encoded, ['name', name]])),
+    structuredField('Content-Type', formatParameterised(mediaType, [...charsetParameter, ['name', name]])),
     structuredField('Content-Disposition', formatParameterised('attachment', [['filename', name]])),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  return gather(entityPieces(fields, encodeBase64([octets])));
+  return concatChunks(entityChunks(fields, encodeBase64([octets])));
 }

@@ -22,8 +22,8 @@ const PROTOCOL_TYPES = new Set([
 ]);
 
 /** In message order. An attached message counts as one attachment, whatever it contains. */
-export function attachmentsOf(root: MimeEntity): Attachment[] {
-  const list: Attachment[] = [];
+export function listAttachments(root: MimeEntity): Attachment[] {
+  const attachments: Attachment[] = [];
   const collect = (entity: MimeEntity, inRelated: boolean): void => {
     const type = entity.contentType.value;
     if (type.startsWith('multipart/') && entity.children.length > 0) {
@@ -31,39 +31,39 @@ export function attachmentsOf(root: MimeEntity): Attachment[] {
         collect(child, inRelated || (type === 'multipart/related' && i > 0));
       });
     } else if (isAttachment(entity, entity === root, inRelated))
-      list.push({ name: fileNameOf(entity), type, entity });
+      attachments.push({ name: getFileName(entity), type, entity });
   };
   collect(root, false);
-  return list;
+  return attachments;
 }
 
 function isAttachment(entity: MimeEntity, isRoot: boolean, inRelated: boolean): boolean {
   const type = entity.contentType.value;
   if (PROTOCOL_TYPES.has(type)) return false;
-  const disposition = dispositionOf(entity);
+  const disposition = getDisposition(entity);
   if (isRoot && /^application\/(?:x-)?pkcs7-mime$/.test(type)) return false;
   if (disposition === 'attachment') return true;
   if (inRelated) return false; // An inline image.
-  return !type.startsWith('text/') || fileNameOf(entity) !== '';
+  return !type.startsWith('text/') || getFileName(entity) !== '';
 }
 
 /** Whether a reader saves the part as a file, so that its line ends are content and must not be normalised. */
 export const isFile = (part: MimeEntity): boolean =>
   !/^(?:text\/|application\/pgp(?:-signature|-encrypted)?$)/.test(part.contentType.value) ||
-  fileNameOf(part) !== '' ||
-  dispositionOf(part) === 'attachment';
+  getFileName(part) !== '' ||
+  getDisposition(part) === 'attachment';
 
 /** Outlook's `winmail.dat`, recognised without decoding it. */
 export function isWinmail(entity: MimeEntity): boolean {
   if (entity.children.length > 0) return false;
   return (
     /^application\/(?:vnd\.)?ms-tnef$/.test(entity.contentType.value) ||
-    /^winmail\d*\.dat$/i.test(fileNameOf(entity))
+    /^winmail\d*\.dat$/i.test(getFileName(entity))
   );
 }
 
 /** The disposition type (RFC 2183): `inline`, `attachment`, some other token, or empty. */
-export function dispositionOf(entity: MimeEntity): string {
+export function getDisposition(entity: MimeEntity): string {
   return parseParameterised(firstValue(entity.header, 'content-disposition') ?? '').value;
 }
 
@@ -71,27 +71,27 @@ const WORD_CHARACTERS_MAX = 60;
 
 /** The file name as a single word, so that an untrusted name cannot pass for part of the gateway's own text. */
 export const fileLabel = (entity: MimeEntity): string =>
-  (fileNameOf(entity) || entity.contentType.value)
+  (getFileName(entity) || entity.contentType.value)
     .slice(0, WORD_CHARACTERS_MAX)
     .replace(/[^\p{L}\p{N}._@+-]+/gu, '_');
 
 /** The `filename` parameter (RFC 2183 §2.3), or else the older `name`. Encoded words there violate RFC 2047 but are common. */
-export function fileNameOf(entity: MimeEntity): string {
-  const name = fileNames.get(entity) ?? readFileName(entity);
-  fileNames.set(entity, name);
+export function getFileName(entity: MimeEntity): string {
+  const name = fileNameCache.get(entity) ?? readFileName(entity);
+  fileNameCache.set(entity, name);
   return name;
 }
 
 /** Cached, because nearly every stage needs the name. */
-const fileNames = new WeakMap<MimeEntity, string>();
+const fileNameCache = new WeakMap<MimeEntity, string>();
 
 function readFileName(entity: MimeEntity): string {
   const disposition = firstValue(entity.header, 'content-disposition');
-  const given =
+  const rawName =
     (disposition === null ? undefined : parseParameterised(disposition).parameters.get('filename')) ??
     entity.contentType.parameters.get('name') ??
     '';
-  return stripBidiControls(decodeEncodedWords(given))
+  return stripBidiControls(decodeEncodedWords(rawName))
     .replace(/[\u0000-\u001f\u007f-\u009f]/g, '')
     .trim();
 }

@@ -4,7 +4,7 @@
  * Input chunks can have any size, and output chunks have about the same size. At most a partial line is buffered.
  */
 import { Buffer } from 'node:buffer';
-import { bufferOver } from './text.ts';
+import { asBuffer } from './text.ts';
 
 /** RFC 2045 §6.8: 76 characters per line. */
 const LINE_OCTETS = 57;
@@ -16,22 +16,22 @@ export const base64Size = (sizeBytes: number): number =>
   4 * Math.ceil(sizeBytes / 3) + 2 * Math.ceil(sizeBytes / LINE_OCTETS);
 
 /** Produces lines of 76 characters. Every line ends with CRLF, including the last. */
-export function* encodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* encodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   let rest = Buffer.alloc(0);
-  for (const piece of pieces) {
+  for (const chunk of chunks) {
     let from = 0;
     if (rest.length > 0) {
-      from = Math.min(LINE_OCTETS - rest.length, piece.length);
-      rest = Buffer.concat([rest, piece.subarray(0, from)]);
+      from = Math.min(LINE_OCTETS - rest.length, chunk.length);
+      rest = Buffer.concat([rest, chunk.subarray(0, from)]);
       if (rest.length < LINE_OCTETS) continue;
       yield encodeLines(rest);
     }
-    const buffer = bufferOver(piece);
-    const whole = from + Math.floor((piece.length - from) / LINE_OCTETS) * LINE_OCTETS;
-    for (; from < whole; from = Math.min(from + RUN_OCTETS, whole)) {
-      yield encodeLines(buffer.subarray(from, Math.min(from + RUN_OCTETS, whole)));
+    const buffer = asBuffer(chunk);
+    const wholeLinesEnd = from + Math.floor((chunk.length - from) / LINE_OCTETS) * LINE_OCTETS;
+    for (; from < wholeLinesEnd; from = Math.min(from + RUN_OCTETS, wholeLinesEnd)) {
+      yield encodeLines(buffer.subarray(from, Math.min(from + RUN_OCTETS, wholeLinesEnd)));
     }
-    rest = Buffer.from(buffer.subarray(whole)); // Copied, because the source may reuse the chunk.
+    rest = Buffer.from(buffer.subarray(wholeLinesEnd)); // Copied, because the source may reuse the chunk.
   }
   if (rest.length > 0) yield encodeLines(rest);
 }
@@ -39,12 +39,12 @@ export function* encodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Arra
 function encodeLines(bytes: Buffer): Buffer {
   const text = bytes.toString('base64');
   const sizeBytes = base64Size(bytes.length);
-  const endsBytes = sizeBytes - text.length;
+  const lineEndBytes = sizeBytes - text.length;
   const out = Buffer.allocUnsafe(sizeBytes);
-  out.write(text, endsBytes, 'latin1'); // Written at the end of the buffer; each line then moves up to make room for its CRLF.
+  out.write(text, lineEndBytes, 'latin1'); // Written at the end of the buffer; each line then moves up to make room for its CRLF.
   const view = new DataView(out.buffer, out.byteOffset, sizeBytes);
   let to = 0;
-  let from = endsBytes;
+  let from = lineEndBytes;
   for (; from + 76 < sizeBytes; from += 76, to += 78) moveLine(view, from, to);
   out.copyWithin(to, from);
   view.setUint16(sizeBytes - 2, 0x0d0a);
@@ -66,22 +66,22 @@ function moveLine(view: DataView, from: number, to: number): void {
 }
 
 /** Skips characters outside the alphabet (RFC 2045 §6.8). Padding ends a group, so concatenated encodings decode correctly. */
-export function* decodeBase64(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* decodeBase64(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   const slow = new Base64Decoder();
   let rest = Buffer.alloc(0);
   let joined = rest; // Reused for every chunk, and never yielded.
-  for (const piece of pieces) {
-    let buffer = bufferOver(piece);
+  for (const chunk of chunks) {
+    let buffer = asBuffer(chunk);
     if (rest.length > 0) {
-      const sizeBytes = rest.length + piece.length;
-      if (joined.length < sizeBytes) joined = Buffer.allocUnsafe(piece.length + LINE_REST_MAX);
+      const sizeBytes = rest.length + chunk.length;
+      if (joined.length < sizeBytes) joined = Buffer.allocUnsafe(chunk.length + LINE_REST_MAX);
       joined.set(rest);
-      joined.set(piece, rest.length);
+      joined.set(chunk, rest.length);
       buffer = joined.subarray(0, sizeBytes);
     }
     let at = 0;
     while (at < buffer.length) {
-      const run = slow.isBetweenGroups ? uniformLines(buffer, at) : null;
+      const run = slow.isBetweenGroups ? findUniformLines(buffer, at) : null;
       const decoded = run === null ? null : nativeDecode(buffer, at, run);
       if (decoded !== null) {
         yield decoded;
@@ -116,7 +116,7 @@ interface Run {
  * The run of lines from `at` that end like the first and are as long, provided that length is a multiple of four. It
  * stops before a line with padding, which would send the whole run down the slow path.
  */
-function uniformLines(buffer: Buffer, at: number): Run | null {
+function findUniformLines(buffer: Buffer, at: number): Run | null {
   const lf = buffer.indexOf(0x0a, at);
   const crBytes = buffer[lf - 1] === 0x0d ? 1 : 0;
   const characters = lf - crBytes - at;
@@ -157,11 +157,11 @@ class Base64Decoder {
     return this.#count === 0;
   }
 
-  decode(piece: Uint8Array): Buffer {
-    const out = Buffer.allocUnsafe(Math.ceil((piece.length + 3) / 4) * 3 + 3);
+  decode(chunk: Uint8Array): Buffer {
+    const out = Buffer.allocUnsafe(Math.ceil((chunk.length + 3) / 4) * 3 + 3);
     let n = 0;
-    for (let i = 0; i < piece.length; i += 1) {
-      const value = VALUES[piece[i]!]!;
+    for (let i = 0; i < chunk.length; i += 1) {
+      const value = VALUES[chunk[i]!]!;
       if (value < 64) {
         this.#bits = (this.#bits << 6) | value;
         this.#count += 1;

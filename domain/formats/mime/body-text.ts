@@ -5,19 +5,20 @@ import { decodeCharset } from './encoded-word.ts';
 const FALLBACK_CHARSET = 'windows-1252';
 /** HTML Standard §13.2.3.2: the declaration must be within the first 1,024 octets. */
 const DECLARATION_OCTETS = 1_024;
-const DECLARED = /<meta[^>]{0,200}charset\s*=\s*["']?\s*([\w.:-]{1,40})/i;
+const META_CHARSET = /<meta[^>]{0,200}charset\s*=\s*["']?\s*([\w.:-]{1,40})/i;
 
 /** `charset` is the part's declared charset, or empty. An HTML document may declare its own. */
-export function bodyText(octets: Uint8Array, charset: string, isHtml: boolean): string {
-  const named = charset !== '' && charset.toLowerCase() !== 'us-ascii' ? charset : declaredIn(octets, isHtml);
-  const text = named === '' ? null : decodeCharset(named, octets);
+export function decodeBodyText(octets: Uint8Array, charset: string, isHtml: boolean): string {
+  const label =
+    charset !== '' && charset.toLowerCase() !== 'us-ascii' ? charset : findDeclaredCharset(octets, isHtml);
+  const text = label === '' ? null : decodeCharset(label, octets);
   return (text ?? decodeUtf8(octets) ?? decodeCharset(FALLBACK_CHARSET, octets)!).replace(/^\ufeff/, '');
 }
 
-function declaredIn(octets: Uint8Array, isHtml: boolean): string {
+function findDeclaredCharset(octets: Uint8Array, isHtml: boolean): string {
   if (!isHtml) return '';
   const start = decodeCharset(FALLBACK_CHARSET, octets.subarray(0, DECLARATION_OCTETS))!;
-  const name = DECLARED.exec(start)?.[1] ?? '';
+  const name = META_CHARSET.exec(start)?.[1] ?? '';
   // A declaration that was readable as ASCII cannot be right about UTF-16.
   return /^utf-?16/i.test(name) ? '' : name;
 }

@@ -10,11 +10,17 @@ import { Buffer } from 'node:buffer';
 import { isFile } from './attachment.ts';
 import { decodeBase64, encodeBase64 } from './base64.ts';
 import { isStrippedInTransit } from './field-classes.ts';
-import { endsWithCrlf, type Findings, inspect, isSevenBit, lineEndsToCrlf } from './findings.ts';
+import {
+  endsWithCrlf,
+  inspectForTransport,
+  isSevenBit,
+  lineEndsToCrlf,
+  type TransportFindings,
+} from './findings.ts';
 import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from './quoted-printable.ts';
 import { contentFields, isContentField } from './split-header.ts';
-import { guessedCharset } from './stray-text.ts';
+import { guessTextCharset } from './stray-text.ts';
 import { asciiBytes, latin1Text, sizeOf } from './text.ts';
 import { normaliseField } from './tidy-field.ts';
 import type { MimeEntity } from './tree.ts';
@@ -37,13 +43,13 @@ export type SigningPurpose = 'smime' | 'openpgp';
 
 export function prepareForSigning(octets: Octets, entity: MimeEntity, purpose: SigningPurpose): PreparedBody {
   const plan = planBody({ octets, purpose }, entity);
-  const steps = plan.steps ?? [copy(entity.bodyStart, entity.end)];
+  const steps = plan.steps ?? [copyStep(entity.bodyStart, entity.end)];
   return {
     encoding: plan.encoding,
     charset: plan.charset ?? null,
     sevenBit: plan.sevenBit,
     unchanged: plan.steps === null,
-    body: () => run(octets, steps),
+    body: () => runSteps(octets, steps),
     sizeBytes: () => steps.reduce((sum, step) => sum + sizeOfStep(octets, step), 0),
   };
 }
@@ -70,29 +76,29 @@ interface Context {
   readonly purpose: SigningPurpose;
 }
 
-const copy = (start: number, end: number): Step => ({ start, end, decode: '', transforms: [] });
+const copyStep = (start: number, end: number): Step => ({ start, end, decode: '', transforms: [] });
 
 function sizeOfStep(octets: Octets, step: Step): number {
   const isCopy = 'start' in step && step.decode === '' && step.transforms.length === 0;
-  return isCopy ? step.end - step.start : sizeOf(run(octets, [step]));
+  return isCopy ? step.end - step.start : sizeOf(runSteps(octets, [step]));
 }
 
-function* run(octets: Octets, steps: readonly Step[]): Generator<Uint8Array> {
+function* runSteps(octets: Octets, steps: readonly Step[]): Generator<Uint8Array> {
   for (const step of steps) {
     if ('bytes' in step) {
       yield step.bytes;
       continue;
     }
-    let pieces: Iterable<Uint8Array> = octets.chunks(step.start, step.end);
-    if (step.decode === 'base64') pieces = decodeBase64(pieces);
-    if (step.decode === 'quoted-printable') pieces = decodeQuotedPrintable(pieces);
+    let chunks: Iterable<Uint8Array> = octets.chunks(step.start, step.end);
+    if (step.decode === 'base64') chunks = decodeBase64(chunks);
+    if (step.decode === 'quoted-printable') chunks = decodeQuotedPrintable(chunks);
     for (const transform of step.transforms) {
-      if (transform === 'ascii') pieces = onlyAscii(pieces);
-      if (transform === 'crlf') pieces = lineEndsToCrlf(pieces);
-      if (transform === 'to-quoted-printable') pieces = encodeQuotedPrintable(pieces);
-      if (transform === 'to-base64') pieces = encodeBase64(pieces);
+      if (transform === 'ascii') chunks = replaceNonAscii(chunks);
+      if (transform === 'crlf') chunks = lineEndsToCrlf(chunks);
+      if (transform === 'to-quoted-printable') chunks = encodeQuotedPrintable(chunks);
+      if (transform === 'to-base64') chunks = encodeBase64(chunks);
     }
-    yield* pieces;
+    yield* chunks;
   }
 }
 
@@ -105,12 +111,12 @@ function planBody(context: Context, entity: MimeEntity): Plan {
 }
 
 function planUntouched({ octets }: Context, entity: MimeEntity): Plan {
-  const findings = inspect(octets.chunks(entity.bodyStart, entity.end));
+  const findings = inspectForTransport(octets.chunks(entity.bodyStart, entity.end));
   return { steps: null, encoding: null, sevenBit: isSevenBit(findings) };
 }
 
 function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
-  const findings = inspect(octets.chunks(entity.bodyStart, entity.end));
+  const findings = inspectForTransport(octets.chunks(entity.bodyStart, entity.end));
   const type = entity.contentType.value;
   const hasStrayBytes = entity.encoding === 'base64' && findings.highOctets > 0;
   // Either mislabelled plain text, or base64 with a footer, whose 8-bit bytes decoders skip (RFC 2045 §6.8).
@@ -142,23 +148,23 @@ function planLeaf({ octets, purpose }: Context, entity: MimeEntity): Plan {
     const encoding = declared === '8bit' || declared === 'binary' ? '7bit' : null;
     return { steps: null, encoding, sevenBit };
   }
-  const known = isIdentity(declared) || declared === 'base64' || declared === 'quoted-printable';
+  const isKnownEncoding = isIdentity(declared) || declared === 'base64' || declared === 'quoted-printable';
   // RFC 2046 §5.2: only message/rfc822 and message/global may be other than 7-bit, and no message type may be encoded.
-  if (!known || type.startsWith('message/') || type.startsWith('multipart/')) {
+  if (!isKnownEncoding || type.startsWith('message/') || type.startsWith('multipart/')) {
     return { steps: null, encoding: null, sevenBit };
   }
   // A file's line endings are part of its content.
   const keepsLineEndings =
     isFile(entity) && (!isIdentity(declared) || findings.hasBareLineEnd || lacksFinalCrlf);
   const encoding =
-    keepsLineEndings && isIdentity(declared) ? 'base64' : encodingFor(declared, findings, isText);
+    keepsLineEndings && isIdentity(declared) ? 'base64' : chooseEncoding(declared, findings, isText);
   const transforms: Transform[] = isText && !findings.hasNul && !keepsLineEndings ? ['crlf'] : [];
   if (encoding !== '7bit') transforms.push(encoding === 'base64' ? 'to-base64' : 'to-quoted-printable');
   const step: Step = { start: entity.bodyStart, end: entity.end, decode: declared, transforms };
   const lacksCharset = /^(?:us-ascii)?$/i.test(entity.contentType.parameters.get('charset') ?? '');
   const charset =
     isText && lacksCharset && findings.highOctets > 0 && isIdentity(declared)
-      ? guessedCharset(octets.chunks(entity.bodyStart, entity.end))
+      ? guessTextCharset(octets.chunks(entity.bodyStart, entity.end))
       : null;
   return { steps: [step], encoding, charset, sevenBit: true };
 }
@@ -168,15 +174,15 @@ const startsAsBase64 = (octets: Octets, { bodyStart, end }: MimeEntity): boolean
     latin1Text(octets.slice(bodyStart, Math.min(bodyStart + 100, end))),
   );
 
-function* onlyAscii(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const piece of pieces) yield piece.map((octet) => (octet > 0x7f ? 0x3f : octet));
+function* replaceNonAscii(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
+  for (const chunk of chunks) yield chunk.map((octet) => (octet > 0x7f ? 0x3f : octet));
 }
 
 const isIdentity = (encoding: string): boolean => /^(?:7bit|8bit|binary)$/.test(encoding);
 
-function encodingFor(
+function chooseEncoding(
   declared: string,
-  findings: Findings,
+  findings: TransportFindings,
   isText: boolean,
 ): 'quoted-printable' | 'base64' | '7bit' {
   if (!isIdentity(declared)) return declared === 'base64' ? 'base64' : 'quoted-printable';
@@ -192,7 +198,7 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   let changed = false;
   let sevenBit = true;
   let at = entity.bodyStart;
-  const between = (to: number, isComment: boolean): void => {
+  const addBetween = (to: number, isComment: boolean): void => {
     const part = planBetween(context.octets, at, to, isComment);
     changed ||= part.changed;
     sevenBit &&= part.sevenBit;
@@ -200,27 +206,27 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
     at = to;
   };
   const isMultipart = entity.contentType.value.startsWith('multipart/');
-  if (isMultipart) between(entity.preambleEnd, true);
+  if (isMultipart) addBetween(entity.preambleEnd, true);
   for (const child of entity.children) {
-    between(child.start, false);
+    addBetween(child.start, false);
     const plan = planBody(context, child);
     const header = planHeader(context.octets, child, plan, isMultipart);
-    steps.push(...header.steps, ...(plan.steps ?? [copy(child.bodyStart, child.end)]));
+    steps.push(...header.steps, ...(plan.steps ?? [copyStep(child.bodyStart, child.end)]));
     changed ||= header.changed || plan.steps !== null;
     sevenBit &&= header.sevenBit && plan.sevenBit;
     at = child.end;
   }
-  between(entity.epilogueStart, false);
-  between(entity.end, true);
-  const label = entity.encoding !== '7bit'; // RFC 2045 §6.4: a 7-bit multipart needs no other label.
-  return { steps: changed ? steps : null, encoding: label && sevenBit ? '7bit' : null, sevenBit };
+  addBetween(entity.epilogueStart, false);
+  addBetween(entity.end, true);
+  const hasEncodingLabel = entity.encoding !== '7bit'; // RFC 2045 §6.4: a 7-bit multipart needs no other label.
+  return { steps: changed ? steps : null, encoding: hasEncodingLabel && sevenBit ? '7bit' : null, sevenBit };
 }
 
 /** Plans a delimiter, preamble or epilogue. The last two have no transfer encoding, so non-7-bit text is escaped in place. */
 function planBetween(octets: Octets, start: number, end: number, isComment: boolean) {
   if (end <= start) return { steps: [], changed: false, sevenBit: true };
-  const findings = inspect(octets.chunks(start, end));
-  if (isSevenBit(findings)) return { steps: [copy(start, end)], changed: false, sevenBit: true };
+  const findings = inspectForTransport(octets.chunks(start, end));
+  if (isSevenBit(findings)) return { steps: [copyStep(start, end)], changed: false, sevenBit: true };
   if (isComment) {
     const escaped: Step = { start, end, decode: '', transforms: ['crlf', 'to-quoted-printable'] };
     return { steps: [escaped], changed: true, sevenBit: true };
@@ -238,15 +244,16 @@ function planHeader(octets: Octets, child: MimeEntity, plan: Plan, inMultipart: 
   const { encoding, charset = null } = plan;
   const original = octets.slice(child.start, child.bodyStart);
   const unchanged =
-    isSevenBit(inspect([original])) && (child.bodyStart > child.headerEnd || child.end === child.headerEnd);
+    isSevenBit(inspectForTransport([original])) &&
+    (child.bodyStart > child.headerEnd || child.end === child.headerEnd);
   const { fields } = child.header;
   const retainedFields = inMultipart ? fields.filter((field) => !isStrippedInTransit(field.key)) : fields;
   if (encoding === null && unchanged && retainedFields.length === fields.length) {
-    return { steps: [copy(child.start, child.bodyStart)], changed: false, sevenBit: true };
+    return { steps: [copyStep(child.start, child.bodyStart)], changed: false, sevenBit: true };
   }
   const others = retainedFields
     .filter((field) => !isContentField(field))
     .map((field) => normaliseField(field));
   const bytes = Buffer.concat([...others, contentFields(child, encoding, charset), asciiBytes('\r\n')]);
-  return { steps: [{ bytes }], changed: true, sevenBit: isSevenBit(inspect([bytes])) };
+  return { steps: [{ bytes }], changed: true, sevenBit: isSevenBit(inspectForTransport([bytes])) };
 }

@@ -10,17 +10,17 @@ import { Buffer } from 'node:buffer';
 import { encodeBase64 } from './base64.ts';
 import { structuredField } from './header.ts';
 import { formatParameter } from './parameters.ts';
-import { entityPieces } from './split-header.ts';
+import { entityChunks } from './split-header.ts';
 import { asciiBytes } from './text.ts';
 
-type Pieces = Iterable<Uint8Array>;
+type Chunks = Iterable<Uint8Array>;
 
 /** A multipart of any subtype. Each part is a complete entity. */
 export function* multipart(
   outer: Uint8Array,
   contentType: string,
   boundary: string,
-  parts: Iterable<Pieces>,
+  parts: Iterable<Chunks>,
 ): Generator<Uint8Array> {
   yield outer;
   yield structuredField('Content-Type', `${contentType}; ${formatParameter('boundary', boundary)}`);
@@ -35,8 +35,8 @@ export function* multipart(
 export function multipartSigned(
   outer: Uint8Array,
   signature: { readonly protocol: string; readonly micalg: string; readonly boundary: string },
-  signed: Pieces,
-  signaturePart: Pieces,
+  signed: Chunks,
+  signaturePart: Chunks,
 ): Generator<Uint8Array> {
   const type = `multipart/signed; ${formatParameter('protocol', signature.protocol)}; ${formatParameter('micalg', signature.micalg)}`;
   return multipart(outer, type, signature.boundary, [signed, signaturePart]);
@@ -80,23 +80,23 @@ const PGP_MESSAGE_FIELDS = Buffer.concat([
 ]);
 
 /** RFC 8551 §3.2. */
-export function pkcs7Mime(outer: Uint8Array, smimeType: SmimeType, der: Pieces): Generator<Uint8Array> {
-  return entityPieces(Buffer.concat([outer, PKCS7_FIELDS[smimeType]]), encodeBase64(der));
+export function pkcs7Mime(outer: Uint8Array, smimeType: SmimeType, der: Chunks): Generator<Uint8Array> {
+  return entityChunks(Buffer.concat([outer, PKCS7_FIELDS[smimeType]]), encodeBase64(der));
 }
 
 /** The second part of a multipart/signed (RFC 8551 §3.5.3). */
-export function pkcs7SignaturePart(der: Pieces): Generator<Uint8Array> {
-  return entityPieces(PKCS7_SIGNATURE_FIELDS, encodeBase64(der));
+export function pkcs7SignaturePart(der: Chunks): Generator<Uint8Array> {
+  return entityChunks(PKCS7_SIGNATURE_FIELDS, encodeBase64(der));
 }
 
 /** RFC 3156 §5. `armour` is the ASCII armour of the detached signature. */
-export function pgpSignaturePart(armour: Pieces): Generator<Uint8Array> {
-  return entityPieces(PGP_SIGNATURE_FIELDS, armour);
+export function pgpSignaturePart(armour: Chunks): Generator<Uint8Array> {
+  return entityChunks(PGP_SIGNATURE_FIELDS, armour);
 }
 
 /** RFC 3156 §4. `armour` is the ASCII armour of the encrypted message. */
-export function pgpEncrypted(outer: Uint8Array, boundary: string, armour: Pieces): Generator<Uint8Array> {
-  const version = entityPieces(PGP_VERSION_FIELDS, [asciiBytes('Version: 1\r\n')]);
+export function pgpEncrypted(outer: Uint8Array, boundary: string, armour: Chunks): Generator<Uint8Array> {
+  const version = entityChunks(PGP_VERSION_FIELDS, [asciiBytes('Version: 1\r\n')]);
   const type = 'multipart/encrypted; protocol="application/pgp-encrypted"';
-  return multipart(outer, type, boundary, [version, entityPieces(PGP_MESSAGE_FIELDS, armour)]);
+  return multipart(outer, type, boundary, [version, entityChunks(PGP_MESSAGE_FIELDS, armour)]);
 }

@@ -6,17 +6,17 @@
 import { Buffer } from 'node:buffer';
 import { beginsField, HEADER_BYTES_MAX, isMboxSeparator } from './header.ts';
 import type { Octets } from './octets.ts';
-import { bufferOver, latin1Text } from './text.ts';
+import { asBuffer, latin1Text } from './text.ts';
 
 /** A forward-only sliding window: consumed bytes are dropped and new ones are appended on demand. */
 class ByteWindow {
   bytes: Buffer = Buffer.alloc(0);
   /** The source offset of `bytes[0]`. */
   start = 0;
-  readonly #pieces: Iterator<Uint8Array>;
+  readonly #chunks: Iterator<Uint8Array>;
 
   constructor(octets: Octets) {
-    this.#pieces = octets.chunks()[Symbol.iterator]();
+    this.#chunks = octets.chunks()[Symbol.iterator]();
   }
 
   /** The offset after the last byte in the window. */
@@ -25,26 +25,26 @@ class ByteWindow {
   }
 
   /** Drops the bytes before `keepFrom` and appends the next chunk. Returns false at the end of the input. */
-  more(keepFrom: number): boolean {
+  advance(keepFrom: number): boolean {
     // Copy first, because requesting the next chunk invalidates the current one.
     const retained = Buffer.from(this.bytes.subarray(Math.max(0, keepFrom - this.start)));
     this.start = this.end - retained.length;
-    const next = this.#pieces.next();
+    const next = this.#chunks.next();
     if (next.done === true) this.bytes = retained;
-    else this.bytes = retained.length === 0 ? bufferOver(next.value) : Buffer.concat([retained, next.value]);
+    else this.bytes = retained.length === 0 ? asBuffer(next.value) : Buffer.concat([retained, next.value]);
     return next.done !== true;
   }
 
-  /** Like `more`, but passes over chunks without `octet`, and keeps only their last `keepBytes`. */
-  moreWith(octet: number, keepBytes: number): boolean {
+  /** Like `advance`, but skips chunks without `octet`, and keeps only their last `keepBytes`. */
+  advanceTo(octet: number, keepBytes: number): boolean {
     while (true) {
       const keepFrom = Math.max(this.start, this.end - keepBytes);
       const retained = Buffer.from(this.bytes.subarray(keepFrom - this.start));
-      const next = this.#pieces.next();
+      const next = this.#chunks.next();
       this.start = keepFrom;
       this.bytes = retained;
       if (next.done === true) return false;
-      const chunk = bufferOver(next.value);
+      const chunk = asBuffer(next.value);
       if (chunk.length < keepBytes || chunk.includes(octet)) {
         this.bytes = Buffer.concat([retained, chunk]);
         return true;
@@ -61,7 +61,7 @@ class ByteWindow {
 
   /** Releases the source early. */
   close(): void {
-    this.#pieces.return?.();
+    this.#chunks.return?.();
   }
 }
 
@@ -111,12 +111,12 @@ interface HeaderLines {
 
 export class DelimiterReader {
   readonly #window: ByteWindow;
-  readonly #isAwaited: (boundary: string) => boolean;
+  readonly #isActiveBoundary: (boundary: string) => boolean;
 
-  /** `isAwaited` decides which boundaries (one character per octet) are currently active. */
-  constructor(octets: Octets, isAwaited: (boundary: string) => boolean) {
+  /** `isActiveBoundary` decides which boundaries (one character per octet) are currently active. */
+  constructor(octets: Octets, isActiveBoundary: (boundary: string) => boolean) {
     this.#window = new ByteWindow(octets);
-    this.#isAwaited = isAwaited;
+    this.#isActiveBoundary = isActiveBoundary;
   }
 
   /** A copy of [from, to) from the most recently read header. */
@@ -167,7 +167,7 @@ export class DelimiterReader {
   }
 
   /**
-   * Decides whether the non-field line [odd, from) is a damaged header line (a field broken in two) rather than the
+   * Decides whether the non-field line [badLine, from) is a damaged header line (a field broken in two) rather than the
    * first line of the body. That is assumed if a once-only field that has not been seen yet follows soon.
    */
   #headerContinues(start: number, badLine: number, from: number): boolean {
@@ -197,7 +197,7 @@ export class DelimiterReader {
       if (end - start > HEADER_BYTES_MAX) return -2;
       if (found !== -1) return end;
       searched = this.#window.end;
-      if (!this.#window.more(Math.max(0, start - 2))) return -1;
+      if (!this.#window.advance(Math.max(0, start - 2))) return -1;
     }
   }
 
@@ -219,7 +219,7 @@ export class DelimiterReader {
       while (
         lf === -1 &&
         this.#window.end - line <= DELIMITER_LINE_OCTETS_MAX &&
-        this.#window.more(keepFrom)
+        this.#window.advance(keepFrom)
       ) {
         lf = this.#window.bytes.indexOf(0x0a, line - this.#window.start);
       }
@@ -244,7 +244,7 @@ export class DelimiterReader {
       const found = dash === -1 ? -1 : bytes.indexOf(LINE_WITH_DASHES, dash - 1);
       if (found !== -1) return start + found + 1;
       from = Math.max(from, end - 2); // The window may end with `\n-`.
-      if (!this.#window.moreWith(DASH, 4)) return -1;
+      if (!this.#window.advanceTo(DASH, 4)) return -1;
       from = Math.max(from, this.#window.start);
     }
   }
@@ -257,8 +257,8 @@ export class DelimiterReader {
     // RFC 2046 §5.1.1 `transport-padding`
     const name = text.slice(2).replace(/[ \t]*\r?$/, '');
     let closes = false;
-    if (!this.#isAwaited(name)) {
-      closes = name.endsWith('--') && this.#isAwaited(name.slice(0, -2));
+    if (!this.#isActiveBoundary(name)) {
+      closes = name.endsWith('--') && this.#isActiveBoundary(name.slice(0, -2));
       if (!closes) return null;
     }
     let start = line;

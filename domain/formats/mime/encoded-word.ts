@@ -5,8 +5,8 @@
  * unknown charset or malformed text is left as it is.
  */
 import { Buffer, isUtf8 } from 'node:buffer';
-import { encodingOf } from '#domain/kernel/text/decode-text.ts';
-import { bufferOver, latin1Text } from './text.ts';
+import { detectTextEncoding } from '#domain/kernel/text/decode-text.ts';
+import { asBuffer, latin1Text } from './text.ts';
 
 /**
  * RFC 2047 §2: charset, `*language` (RFC 2231 §5) ignored, encoding, text. Some programs leave a `?` in the text unencoded.
@@ -18,33 +18,33 @@ const ENCODED_WORD = /=\?([^?*\s]{1,40})(?:\*[^?\s]*)?\?([bq])\?([^?]*(?:(?<!=)\
 const OCTETS_PER_WORD_MAX = 45;
 
 /** A fallback decoder for a charset (lower case) that the platform does not support. Null leaves the word as it is. */
-type UnknownCharset = (charset: string, bytes: Uint8Array) => string | null;
+type FallbackDecoder = (charset: string, bytes: Uint8Array) => string | null;
 
 /** Decodes all encoded words in a text. White space between two of them is dropped (RFC 2047 §6.2). */
 export function decodeEncodedWords(
   text: string,
-  unknown: UnknownCharset = () => null,
+  fallback: FallbackDecoder = () => null,
   decode = decodeCharset,
 ): string {
   if (!text.includes('=?')) return text;
   let out = '';
   let end = 0;
-  let open: Run | null = null;
+  let currentRun: Run | null = null;
   for (const match of text.matchAll(ENCODED_WORD)) {
     const between = text.slice(end, match.index);
     const charset = match[1]!.toLowerCase();
     const bytes = match[2]!.toLowerCase() === 'b' ? Buffer.from(match[3]!, 'base64') : decodeQ(match[3]!);
-    const adjacent: boolean = open !== null && /^[ \t]*$/.test(between);
-    if (open !== null && adjacent && open.charset === charset) {
-      open.bytes.push(bytes);
-      open.raw += between + match[0];
+    const isAdjacent: boolean = currentRun !== null && /^[ \t]*$/.test(between);
+    if (currentRun !== null && isAdjacent && currentRun.charset === charset) {
+      currentRun.bytes.push(bytes);
+      currentRun.raw += between + match[0];
     } else {
-      out += textOf(open, unknown, decode) + (adjacent ? '' : between);
-      open = { charset, bytes: [bytes], raw: match[0] };
+      out += decodeRun(currentRun, fallback, decode) + (isAdjacent ? '' : between);
+      currentRun = { charset, bytes: [bytes], raw: match[0] };
     }
     end = match.index + match[0].length;
   }
-  return out + textOf(open, unknown, decode) + text.slice(end);
+  return out + decodeRun(currentRun, fallback, decode) + text.slice(end);
 }
 
 /** Adjacent words in the same charset. They are decoded together, because a multi-byte character may be split between two. */
@@ -54,10 +54,10 @@ interface Run {
   raw: string;
 }
 
-function textOf(run: Run | null, unknown: UnknownCharset, decode: typeof decodeCharset): string {
+function decodeRun(run: Run | null, fallback: FallbackDecoder, decode: typeof decodeCharset): string {
   if (run === null) return '';
   const bytes = Buffer.concat(run.bytes);
-  return decode(run.charset, bytes) ?? unknown(run.charset, bytes) ?? run.raw;
+  return decode(run.charset, bytes) ?? fallback(run.charset, bytes) ?? run.raw;
 }
 
 /** For a charset that the platform lacks but a mail client may support. Most agree with Latin-1 on ASCII. */
@@ -65,7 +65,7 @@ export const decodeLeniently = (_charset: string, bytes: Uint8Array): string => 
 
 /** RFC 2152. Bytes outside ASCII are not allowed, but occur in mislabelled text. */
 function decodeUtf7(bytes: Uint8Array): string {
-  const text = bufferOver(bytes).toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+  const text = asBuffer(bytes).toString(isUtf8(bytes) ? 'utf8' : 'latin1');
   return text.replace(/\+([A-Za-z0-9+/]*)-?/g, (_, base64: string) => {
     const utf16 = Buffer.from(base64, 'base64');
     return base64 === ''
@@ -88,8 +88,10 @@ function listAddedSyllables(): Map<number, string> {
       if (lead > 0xa0 && trail > 0xa0) standard.push(lead, trail);
       else if (/[A-Za-z\x81-\xfe]/.test(String.fromCharCode(trail))) free.push(lead * 256 + trail);
   const known = new Set(new TextDecoder('euc-kr').decode(Uint8Array.from(standard)));
-  const all = Array.from({ length: 11_172 }, (_, index) => String.fromCharCode(0xac00 + index));
-  return new Map(all.filter((one) => !known.has(one)).map((one, index) => [free[index]!, one]));
+  const syllables = Array.from({ length: 11_172 }, (_, index) => String.fromCharCode(0xac00 + index));
+  return new Map(
+    syllables.filter((syllable) => !known.has(syllable)).map((syllable, index) => [free[index]!, syllable]),
+  );
 }
 
 /** Korean labels stand for code page 949, of which the platform decodes only EUC-KR. */
@@ -126,7 +128,8 @@ const standardLabel = (charset: string): string =>
 export function decodeCharset(charset: string, bytes: Uint8Array): string | null {
   if (/utf[-_]?7\s*$/i.test(charset)) return decodeUtf7(bytes);
   // These labels leave the byte order open (RFC 2781 §4.3), but the platform takes them for little-endian.
-  const isBigEndian = /^(?:utf-16|unicode|.*ucs-2)$/i.test(charset) && encodingOf(bytes) === 'utf-16be';
+  const isBigEndian =
+    /^(?:utf-16|unicode|.*ucs-2)$/i.test(charset) && detectTextEncoding(bytes) === 'utf-16be';
   try {
     const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : standardLabel(charset));
     if (decoder.encoding === 'euc-kr') return decodeKorean(bytes);

@@ -1,11 +1,11 @@
 /** Finds content that would not pass through every relay unchanged (RFC 5321 §2.3.7 and §4.5.3.1.6, RFC 8551 §3.1.3). */
 import { Buffer } from 'node:buffer';
 import type { Octets } from './octets.ts';
-import { endOfPlainLines, endOfPrintable, LINE_OCTETS_MAX, TOP_BITS, viewOf } from './plain-lines.ts';
+import { endOfPlainLines, endOfPrintable, LINE_OCTETS_MAX, TOP_BITS, toDataView } from './plain-lines.ts';
 
 const LINE_WITH_CRLF_OCTETS_MAX = 1000;
 
-export interface Findings {
+export interface TransportFindings {
   readonly sizeBytes: number;
   /** Octets above 127. */
   readonly highOctets: number;
@@ -23,7 +23,7 @@ const CR = 0x0d;
 const LF = 0x0a;
 const FROM = [0x46, 0x72, 0x6f, 0x6d, 0x20];
 
-export function inspect(pieces: Iterable<Uint8Array>): Findings {
+export function inspectForTransport(chunks: Iterable<Uint8Array>): TransportFindings {
   let sizeBytes = 0;
   let highOctets = 0;
   let hasNul = false;
@@ -35,9 +35,9 @@ export function inspect(pieces: Iterable<Uint8Array>): Findings {
   let fromMatched = 0;
   let last = 0;
   let beforeCr = 0;
-  for (const piece of pieces) {
-    const { length } = piece;
-    const view = viewOf(piece);
+  for (const chunk of chunks) {
+    const { length } = chunk;
+    const view = toDataView(chunk);
     sizeBytes += length;
     for (let i = 0; i < length; i += 1) {
       if (column === 0 && last !== CR) {
@@ -48,12 +48,12 @@ export function inspect(pieces: Iterable<Uint8Array>): Findings {
         if (end > i) {
           column += end - i;
           if (column > LINE_OCTETS_MAX) hasLongLine = true;
-          last = piece[end - 1]!;
+          last = chunk[end - 1]!;
           i = end;
           if (i === length) break;
         }
       }
-      const octet = piece[i]!;
+      const octet = chunk[i]!;
       if (octet === LF) {
         if (last !== CR) hasBareLineEnd = true;
         const before = last === CR ? beforeCr : last;
@@ -83,7 +83,7 @@ export function inspect(pieces: Iterable<Uint8Array>): Findings {
 }
 
 /** 7bit data as defined by RFC 2045 §2.7: no 8-bit octets or NULs, short lines, and only CRLF line endings. */
-export function isSevenBit(findings: Findings): boolean {
+export function isSevenBit(findings: TransportFindings): boolean {
   return findings.highOctets === 0 && !findings.hasNul && !findings.hasBareLineEnd && !findings.hasLongLine;
 }
 
@@ -92,14 +92,14 @@ export function endsWithCrlf(octets: Octets, end: number): boolean {
   return first === CR && second === LF;
 }
 
-/** Converted in one step, which allocates twice as much. */
+/** The most bytes converted in one step, which allocates twice this size. */
 const CONVERTED_BYTES_MAX = 64 * 1024;
 
-export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* lineEndsToCrlf(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   let afterCr = false;
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += CONVERTED_BYTES_MAX) {
-      const part = piece.subarray(at, at + CONVERTED_BYTES_MAX);
+  for (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += CONVERTED_BYTES_MAX) {
+      const part = chunk.subarray(at, at + CONVERTED_BYTES_MAX);
       yield withCrlf(part, afterCr);
       afterCr = part[part.length - 1] === CR;
     }
@@ -108,17 +108,17 @@ export function* lineEndsToCrlf(pieces: Iterable<Uint8Array>): Generator<Uint8Ar
 }
 
 /** A CR at the end is left for the next call to complete. */
-function withCrlf(piece: Uint8Array, followsCr: boolean): Uint8Array {
-  const { length } = piece;
+function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
+  const { length } = chunk;
   const out = new Uint8Array(length * 2 + 1);
-  const [source, target] = [viewOf(piece), viewOf(out)];
+  const [source, target] = [toDataView(chunk), toDataView(out)];
   let afterCr = followsCr;
   let n = 0;
   for (let at = 0; at < length; ) {
     for (; !afterCr && at + 4 < length; at += 4, n += 4) {
-      const four = source.getInt32(at, true);
-      if (((four - 0x0e0e0e0e) & ~four & TOP_BITS) !== 0) break; // One of them is CR or lower.
-      target.setInt32(n, four, true);
+      const word = source.getInt32(at, true);
+      if (((word - 0x0e0e0e0e) & ~word & TOP_BITS) !== 0) break; // One of them is CR or lower.
+      target.setInt32(n, word, true);
     }
     const octet = source.getUint8(at++);
     if (afterCr !== (octet === LF)) out[n++] = afterCr ? LF : CR;
@@ -129,11 +129,11 @@ function withCrlf(piece: Uint8Array, followsCr: boolean): Uint8Array {
 }
 
 /** Whether any line is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
-export function hasLongLine(pieces: Iterable<Uint8Array>): boolean {
+export function hasLongLine(chunks: Iterable<Uint8Array>): boolean {
   /** How many octets of the current line were in earlier chunks. */
   let carried = 0;
-  for (const piece of pieces) {
-    const octets = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+  for (const chunk of chunks) {
+    const octets = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
     let start = -carried;
     while (octets.length - start >= LINE_WITH_CRLF_OCTETS_MAX) {
       const end = octets.lastIndexOf(LF, start + LINE_WITH_CRLF_OCTETS_MAX - 1);

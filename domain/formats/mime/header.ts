@@ -6,7 +6,7 @@
  */
 
 import { encodeWords } from './encoded-word.ts';
-import { bufferOver, fieldText, isAscii, latin1Text, trimCharacters, utf8Bytes } from './text.ts';
+import { asBuffer, decodeFieldText, isAscii, latin1Text, trimCharacters, utf8Bytes } from './text.ts';
 
 /** Postfix truncates at 100 KiB and Exchange rejects at 256 KiB. Long `To` and `Received` lists stay far below that. */
 export const HEADER_BYTES_MAX = 262_144;
@@ -30,7 +30,7 @@ export class HeaderField {
     this.end = start + raw.length;
   }
 
-  movedBy(distance: number): HeaderField {
+  shiftedBy(distance: number): HeaderField {
     return new HeaderField(this.#raw, this.#colon, this.start + distance);
   }
 
@@ -52,7 +52,9 @@ export class HeaderField {
 
   /** The value, unfolded (RFC 5322 §2.2.3: only line endings are removed) and trimmed. Encoded words are not decoded. */
   get value(): string {
-    this.#value ??= trimCharacters(fieldText(this.#raw.subarray(this.#colon + 1)).replace(/\r?\n/g, ''));
+    this.#value ??= trimCharacters(
+      decodeFieldText(this.#raw.subarray(this.#colon + 1)).replace(/\r?\n/g, ''),
+    );
     return this.#value;
   }
 }
@@ -69,14 +71,14 @@ export interface Header {
 /** Parses a header block without its empty line. Returns null if it exceeds the limits. The result refers to `bytes`. */
 export function parseHeader(bytes: Uint8Array, start: number): Header | null {
   if (bytes.length > HEADER_BYTES_MAX) return null;
-  const buffer = bufferOver(bytes);
+  const buffer = asBuffer(bytes);
   const fields: HeaderField[] = [];
   const malformed: { start: number; end: number; raw: Uint8Array }[] = [];
   let at = 0;
   while (at < buffer.length) {
     let end = endOfLine(buffer, at);
     while (end < buffer.length && isBlank(buffer[end]!)) end = endOfLine(buffer, end);
-    const colon = colonOf(buffer, at, end);
+    const colon = findColon(buffer, at, end);
     if (colon === -1) malformed.push({ start: start + at, end: start + end, raw: bytes.subarray(at, end) });
     else fields.push(new HeaderField(bytes.subarray(at, end), colon - at, start + at));
     if (fields.length + malformed.length > HEADER_FIELDS_MAX) return null;
@@ -111,12 +113,12 @@ export function isMboxSeparator(line: Uint8Array): boolean {
 
 /** Whether a line starts a field. A URL does not count. */
 export function beginsField(line: Uint8Array): boolean {
-  const colon = colonOf(line, 0, line.length);
+  const colon = findColon(line, 0, line.length);
   return colon !== -1 && !(line[colon + 1] === 0x2f && line[colon + 2] === 0x2f);
 }
 
 /** The position of the colon if a field name (RFC 5322 §3.6.8 `ftext`) precedes it, otherwise -1. */
-function colonOf(buffer: Uint8Array, start: number, end: number): number {
+function findColon(buffer: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end && buffer[at]! > 0x20 && buffer[at]! < 0x7f && buffer[at] !== 0x3a) at += 1;
   if (at === start) return -1;
@@ -144,9 +146,9 @@ const LINE_LENGTH_MAX = 998;
  */
 export function textField(name: string, text: string): Uint8Array {
   assertNoControls(text);
-  const plain =
+  const isPlain =
     isAscii(text) && !text.includes('=?') && text.trim() === text && !/ {2}|[^ ]{900}|\t/.test(text);
-  return writeField(name, plain ? text : encodeWords(text));
+  return writeField(name, isPlain ? text : encodeWords(text));
 }
 
 /** Writes a structured field (addresses, parameters). The value must be ASCII; it is folded at spaces and not otherwise changed. */
@@ -203,11 +205,12 @@ function writeField(name: string, value: string): Uint8Array {
     line += word;
   }
   lines.push(line);
-  if (lines.some((l) => l.length > LINE_LENGTH_MAX)) throw new HeaderFieldRefused('line-too-long');
+  if (lines.some((foldedLine) => foldedLine.length > LINE_LENGTH_MAX))
+    throw new HeaderFieldRefused('line-too-long');
   return utf8Bytes(`${lines.join('\r\n')}\r\n`);
 }
 
 /** Formats an RFC 5322 §3.3 date. Always UTC, because a gateway has no time zone of its own. */
-export function dateText(ms: number): string {
+export function formatHeaderDate(ms: number): string {
   return new Date(ms).toUTCString().replace('GMT', '+0000');
 }

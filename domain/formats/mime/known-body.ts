@@ -1,16 +1,16 @@
 /** Gives an entity a new header without searching its body for delimiters again, which would read all of it. */
 import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
-import { type Octets, windowOf } from './octets.ts';
+import { type Octets, sliceOctets } from './octets.ts';
 import { type MimeEntity, parseMime } from './tree.ts';
 
 /** Like `parseMime`, for `octets` that consist of any header, its empty line, and the unchanged body of `known`. */
 export function parseWithKnownBody(octets: Octets, known: MimeEntity): Outcome<MimeEntity> {
-  const distance = octets.sizeBytes - known.end;
+  const offset = octets.sizeBytes - known.end;
   const isRegularMultipart = known.contentType.value.startsWith('multipart/') && known.defects.length === 0;
-  const head = isRegularMultipart ? parseMime(windowOf(octets, 0, known.bodyStart + distance)) : null;
+  const head = isRegularMultipart ? parseMime(sliceOctets(octets, 0, known.bodyStart + offset)) : null;
   if (head?.kind !== 'continue' || !opensSameMultipart(head.mail, known)) return parseMime(octets);
   const { header, headerEnd, contentType, encoding } = head.mail;
-  return proceed({ ...movedBody(known, distance), start: 0, header, headerEnd, contentType, encoding });
+  return proceed({ ...shiftBody(known, offset), start: 0, header, headerEnd, contentType, encoding });
 }
 
 /** `head` has no body, and so no parts. */
@@ -20,29 +20,29 @@ const opensSameMultipart = (head: MimeEntity, known: MimeEntity): boolean =>
   head.contentType.value === known.contentType.value &&
   head.contentType.parameters.get('boundary') === known.contentType.parameters.get('boundary');
 
-const movedBody = (entity: MimeEntity, distance: number): MimeEntity => ({
+const shiftBody = (entity: MimeEntity, offset: number): MimeEntity => ({
   ...entity,
-  bodyStart: entity.bodyStart + distance,
-  preambleEnd: entity.preambleEnd + distance,
-  children: entity.children.map((child) => moved(child, distance)),
-  epilogueStart: entity.epilogueStart + distance,
-  end: entity.end + distance,
+  bodyStart: entity.bodyStart + offset,
+  preambleEnd: entity.preambleEnd + offset,
+  children: entity.children.map((child) => shiftEntity(child, offset)),
+  epilogueStart: entity.epilogueStart + offset,
+  end: entity.end + offset,
 });
 
-function moved(entity: MimeEntity, distance: number): MimeEntity {
+function shiftEntity(entity: MimeEntity, offset: number): MimeEntity {
   const { start, end, fields, malformed } = entity.header;
   return {
-    ...movedBody(entity, distance),
-    start: entity.start + distance,
-    headerEnd: entity.headerEnd + distance,
+    ...shiftBody(entity, offset),
+    start: entity.start + offset,
+    headerEnd: entity.headerEnd + offset,
     header: {
-      start: start + distance,
-      end: end + distance,
-      fields: fields.map((field) => field.movedBy(distance)),
+      start: start + offset,
+      end: end + offset,
+      fields: fields.map((field) => field.shiftedBy(offset)),
       malformed: malformed.map((line) => ({
         ...line,
-        start: line.start + distance,
-        end: line.end + distance,
+        start: line.start + offset,
+        end: line.end + offset,
       })),
     },
   };

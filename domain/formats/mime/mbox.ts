@@ -19,7 +19,7 @@ const GROUP_LINES = 1000;
 const QUOTED = { mboxrd: /^>+From /, mboxo: /^>From / };
 
 /**
- * Judges by the start of a file, allowing for a byte order mark and empty lines. `From :` is a header field in obsolete syntax.
+ * Checks the start of a file, allowing for a byte order mark and empty lines. `From :` is a header field in obsolete syntax.
  * A file that was cut out of a larger one begins in the middle of a message.
  */
 export function isMbox(start: Buffer): boolean {
@@ -34,7 +34,7 @@ const isEmpty = (line: Buffer | null): boolean =>
   line !== null && line.at(-1) === LF && (line.length === 1 || (line.length === 2 && line[0] === 0x0d));
 
 /** The messages of a file for which `isMbox` holds, without separators and quoting. Null stands for one above `bytesMax`. */
-export function* mboxMessages(
+export function* readMboxMessages(
   chunks: Iterable<Buffer>,
   quoting: MboxQuoting,
   bytesMax: number,
@@ -44,11 +44,14 @@ export function* mboxMessages(
   let groups: Buffer[] = [];
   let sizeBytes = 0;
   let previous: Buffer | null = null;
-  const message = (all: Buffer[]): Buffer | null =>
+  const buildMessage = (messageLines: Buffer[]): Buffer | null =>
     sizeBytes > bytesMax
       ? null
-      : Buffer.concat([...groups, ...(isEmpty(all.at(-1) ?? null) ? all.slice(0, -1) : all)]);
-  for (const [line, next] of withNext(linesIn(chunks))) {
+      : Buffer.concat([
+          ...groups,
+          ...(isEmpty(messageLines.at(-1) ?? null) ? messageLines.slice(0, -1) : messageLines),
+        ]);
+  for (const [line, next] of withNext(splitLines(chunks))) {
     const start =
       previous?.at(-1) === LF && (line[0] === 0x46 || line[0] === 0x3e) ? line.toString('latin1') : '';
     if (lines === null) {
@@ -58,7 +61,7 @@ export function* mboxMessages(
         .trimStart();
       if (text !== '') lines = text.startsWith('From ') ? [] : [line];
     } else if (start.startsWith('From ') && isSeparator(previous, start, next)) {
-      yield message(lines);
+      yield buildMessage(lines);
       [lines, groups, sizeBytes] = [[], [], 0];
     } else {
       if (lines.length === GROUP_LINES) groups.push(Buffer.concat(lines.splice(0)));
@@ -67,7 +70,7 @@ export function* mboxMessages(
     }
     previous = line;
   }
-  if (lines !== null) yield message(lines);
+  if (lines !== null) yield buildMessage(lines);
 }
 
 const isSeparator = (previous: Buffer | null, line: string, next: Buffer | null): boolean =>
@@ -77,7 +80,7 @@ const isSeparator = (previous: Buffer | null, line: string, next: Buffer | null)
     next !== null && beginsField(next),
   ].filter(Boolean).length >= 2;
 
-function* linesIn(chunks: Iterable<Buffer>): Generator<Buffer> {
+function* splitLines(chunks: Iterable<Buffer>): Generator<Buffer> {
   let rest: Buffer = Buffer.alloc(0);
   for (const chunk of chunks) {
     const data = Buffer.concat([rest, chunk]);

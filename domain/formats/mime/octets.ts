@@ -5,7 +5,7 @@
  * all of it in memory. Ranges are half-open. Reads are synchronous, because the pipeline runs in its own worker threads
  * and the bytes come from the page cache.
  */
-import { gather, sizeOf } from './text.ts';
+import { concatChunks, sizeOf } from './text.ts';
 
 export interface Octets {
   readonly sizeBytes: number;
@@ -16,7 +16,7 @@ export interface Octets {
 }
 
 /** Wraps an in-memory array. */
-export function octetsOf(bytes: Uint8Array): Octets {
+export function toOctets(bytes: Uint8Array): Octets {
   return {
     sizeBytes: bytes.length,
     slice: (start, end) => bytes.subarray(start, end),
@@ -27,7 +27,7 @@ export function octetsOf(bytes: Uint8Array): Octets {
 }
 
 /** A view of [start, end), with offsets relative to `start`. */
-export function windowOf(octets: Octets, start: number, end: number): Octets {
+export function sliceOctets(octets: Octets, start: number, end: number): Octets {
   return {
     sizeBytes: end - start,
     slice: (from, to) => octets.slice(start + from, start + to),
@@ -51,32 +51,32 @@ export function joinOctets(parts: readonly Octets[]): Octets {
     sizeBytes,
     chunks,
     slice(start, end) {
-      const whole = new Uint8Array(end - start);
+      const result = new Uint8Array(end - start);
       let at = 0;
-      for (const piece of chunks(start, end)) {
-        whole.set(piece, at);
-        at += piece.length;
+      for (const chunk of chunks(start, end)) {
+        result.set(chunk, at);
+        at += chunk.length;
       }
-      return whole;
+      return result;
     },
   };
 }
 
 /**
- * Octets that are regenerated on every read, so that large files can stay in their most compact form. `pieces` must
+ * Octets that are regenerated on every read, so that large files can stay in their most compact form. `generate` must
  * produce the same bytes each time.
  */
-export function replayed(pieces: () => Iterable<Uint8Array>): Octets {
-  const sizeBytes = sizeOf(pieces());
+export function replayableOctets(generate: () => Iterable<Uint8Array>): Octets {
+  const sizeBytes = sizeOf(generate());
   function* chunks(start = 0, end = sizeBytes): Iterable<Uint8Array> {
     let at = 0;
-    for (const piece of pieces()) {
+    for (const chunk of generate()) {
       if (at >= end) return;
       const from = Math.max(start - at, 0);
-      const to = Math.min(end - at, piece.length);
-      if (from < to) yield piece.subarray(from, to);
-      at += piece.length;
+      const to = Math.min(end - at, chunk.length);
+      if (from < to) yield chunk.subarray(from, to);
+      at += chunk.length;
     }
   }
-  return { sizeBytes, chunks, slice: (start, end) => gather(chunks(start, end)) };
+  return { sizeBytes, chunks, slice: (start, end) => concatChunks(chunks(start, end)) };
 }

@@ -23,7 +23,7 @@ export function parseParameterised(text: string): Parameterised {
   const parts = splitParts(text);
   let malformed = parts.malformed || parts.list.length > PARAMETERS_MAX + 1;
   const plain = new Map<string, string>();
-  const pieces = new Map<string, Map<number, { text: string; extended: boolean }>>();
+  const sections = new Map<string, Map<number, { text: string; extended: boolean }>>();
   for (const part of parts.list.slice(1, PARAMETERS_MAX + 1)) {
     const equals = part.indexOf('=');
     if (equals === -1) {
@@ -31,8 +31,8 @@ export function parseParameterised(text: string): Parameterised {
       continue;
     }
     const name = part.slice(0, equals).trim().toLowerCase();
-    const written = part.slice(equals + 1).trim();
-    const value = /^(?:file)?name$/.test(name) ? unquoteFileName(written) : unquote(written);
+    const rawValue = part.slice(equals + 1).trim();
+    const value = /^(?:file)?name$/.test(name) ? unquoteFileName(rawValue) : unquote(rawValue);
     // RFC 2231 §3 and §4: `name*`, `name*0`, `name*0*`
     const match = /^([^*\s]+)\*(?:(\d{1,3})(\*)?)?$/.exec(name);
     if (match === null) {
@@ -42,14 +42,14 @@ export function parseParameterised(text: string): Parameterised {
     }
     const base = match[1]!;
     const index = match[2] === undefined ? 0 : Number(match[2]);
-    const list = pieces.get(base) ?? new Map<number, { text: string; extended: boolean }>();
-    pieces.set(base, list);
+    const list = sections.get(base) ?? new Map<number, { text: string; extended: boolean }>();
+    sections.set(base, list);
     if (list.has(index)) malformed = true;
     else list.set(index, { text: value, extended: match[2] === undefined || match[3] !== undefined });
   }
   const parameters = new Map(plain);
-  for (const [name, list] of pieces) {
-    const joined = joinPieces(list);
+  for (const [name, list] of sections) {
+    const joined = joinSections(list);
     if (joined === null) malformed = true;
     else parameters.set(name, joined); // The extended form is preferred (RFC 6266 §4.3).
   }
@@ -57,26 +57,26 @@ export function parseParameterised(text: string): Parameterised {
 }
 
 /** RFC 2231 §4.1: the first section names the charset, and all sections are decoded together. */
-function joinPieces(list: ReadonlyMap<number, { text: string; extended: boolean }>): string | null {
+function joinSections(list: ReadonlyMap<number, { text: string; extended: boolean }>): string | null {
   const first = list.get(0);
   if (first === undefined) return null;
   let charset = 'utf-8';
   const bytes: Buffer[] = [];
   for (let i = 0; i < list.size; i += 1) {
-    const piece = list.get(i);
-    if (piece === undefined) return null;
-    let text = piece.text;
-    if (i === 0 && piece.extended) {
+    const section = list.get(i);
+    if (section === undefined) return null;
+    let text = section.text;
+    if (i === 0 && section.extended) {
       const quotes = /^([^']*)'[^']*'/.exec(text);
       if (quotes !== null) {
         if (quotes[1] !== '') charset = quotes[1]!;
         text = text.slice(quotes[0].length);
       }
     }
-    bytes.push(piece.extended ? percentDecode(text) : Buffer.from(text, 'utf8'));
+    bytes.push(section.extended ? percentDecode(text) : Buffer.from(text, 'utf8'));
   }
-  const all = Buffer.concat(bytes);
-  return decodeCharset(charset, all) ?? all.toString(isUtf8(all) ? 'utf8' : 'latin1');
+  const joined = Buffer.concat(bytes);
+  return decodeCharset(charset, joined) ?? joined.toString(isUtf8(joined) ? 'utf8' : 'latin1');
 }
 
 export function percentDecode(text: string): Buffer {
@@ -187,19 +187,19 @@ export function formatParameter(name: string, value: string): string {
   }
   if (encoded.length <= 60) return `${name}*=UTF-8''${encoded}`;
   // RFC 2231 §4.1: split into sections to keep lines short, but never inside `%XX`.
-  const pieces = encoded.match(/(?:%[0-9A-F]{2}|[^%]){1,20}/g)!;
-  return pieces.map((piece, i) => `${name}*${i}*=${i === 0 ? "UTF-8''" : ''}${piece}`).join('; ');
+  const sections = encoded.match(/(?:%[0-9A-F]{2}|[^%]){1,20}/g)!;
+  return sections.map((section, i) => `${name}*${i}*=${i === 0 ? "UTF-8''" : ''}${section}`).join('; ');
 }
 
 /** Formats a field value from parsed input, however malformed. The result is ASCII, free of controls and bounded in length. */
 export function formatParameterised(value: string, parameters: Iterable<readonly [string, string]>): string {
-  const token = (text: string): string =>
+  const toToken = (text: string): string =>
     text.replace(/[^\w!#$&'*+.^`{|}~/-]/g, '_').slice(0, TOKEN_CHARACTERS_MAX);
-  const plain = (text: string): string =>
+  const toPlainText = (text: string): string =>
     text.replace(/[\u0000-\u001f\u007f\u0085\u2028\u2029]/g, ' ').slice(0, VALUE_CHARACTERS_MAX);
   const named = [...parameters].filter(([name]) => name !== '');
-  const list = named.map(([name, text]) => formatParameter(token(name), plain(text)));
-  return [token(value), ...list].join('; ');
+  const list = named.map(([name, text]) => formatParameter(toToken(name), toPlainText(text)));
+  return [toToken(value), ...list].join('; ');
 }
 
 /** Real media type names have up to 80 characters. */

@@ -1,4 +1,4 @@
-/** Skips the text that no transport treats specially, which makes up nearly all mail, many octets at a time. */
+/** Fast scanning of plain text that needs no special treatment in transport, which is nearly all mail. */
 import { Buffer, isAscii } from 'node:buffer';
 
 /** RFC 5322 §2.1.1, without CRLF. */
@@ -10,10 +10,10 @@ const CR = 0x0d;
 const LF = 0x0a;
 const SPACE = 0x20;
 const DOT = 0x2e;
-const F = 0x46;
+const CAPITAL_F = 0x46;
 
-export const viewOf = (piece: Uint8Array): DataView =>
-  new DataView(piece.buffer, piece.byteOffset, piece.length);
+export const toDataView = (chunk: Uint8Array): DataView =>
+  new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
 
 /**
  * Skips whole lines of 7-bit text that end in CRLF. It stops at or before a line that is too long, begins with a dot or
@@ -38,15 +38,15 @@ function hasPlainEnds(view: DataView, line: number, end: number): boolean {
   if (view.getUint16(end, true) !== CRLF) return false;
   const first = view.getUint8(line);
   if (first === DOT || (end > line && view.getUint8(end - 1) <= SPACE)) return false;
-  return !(first === F && end - line > 4 && view.getUint8(line + 4) === SPACE);
+  return !(first === CAPITAL_F && end - line > 4 && view.getUint8(line + 4) === SPACE);
 }
 
-/** These keep a failed attempt cheap in relation to the lines before it. */
+/** These thresholds keep the cost of a failed block scan small relative to the lines already scanned. */
 const EQUAL_LINES_MIN = 4;
 const EQUAL_WIDTH_MIN = 60;
 const FIRST_BLOCK_LINES = 16;
 const block = Buffer.allocUnsafeSlow(16 * 1024);
-const blockView = viewOf(block);
+const blockView = toDataView(block);
 
 /**
  * Skips plain lines of `width` octets, such as base64, in blocks of growing size. In a copy without the expected line
@@ -78,12 +78,12 @@ export function endOfPrintable(view: DataView, start: number, length: number): n
     const second = view.getInt32(end + 4, true);
     const inFirst = (first | (first - 0x20202020)) & TOP_BITS;
     const inSecond = (second | (second - 0x20202020)) & TOP_BITS;
-    if (inFirst !== 0) return end + firstMarked(inFirst);
-    if (inSecond !== 0) return end + 4 + firstMarked(inSecond);
+    if (inFirst !== 0) return end + firstMarkedIndex(inFirst);
+    if (inSecond !== 0) return end + 4 + firstMarkedIndex(inSecond);
   }
   while (end < length && view.getInt8(end) >= 0x20) end += 1;
   return end;
 }
 
 /** The index of the first octet whose top bit is set. A borrow can mark only later ones by mistake. */
-const firstMarked = (marks: number): number => (31 - Math.clz32(marks & -marks)) >> 3;
+const firstMarkedIndex = (marks: number): number => (31 - Math.clz32(marks & -marks)) >> 3;

@@ -17,10 +17,10 @@ const isSpace = (octet: number): boolean => octet === 0x20 || octet === 0x09;
 
 const HEX_DIGITS = Buffer.from('0123456789ABCDEF');
 
-export function* encodeQuotedPrintable(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* encodeQuotedPrintable(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   const encoder = new Encoder();
-  for (const piece of pieces) {
-    const bytes = encoder.encode(piece);
+  for (const chunk of chunks) {
+    const bytes = encoder.encode(chunk);
     if (bytes.length > 0) yield bytes;
   }
   const last = encoder.finish();
@@ -29,93 +29,93 @@ export function* encodeQuotedPrintable(pieces: Iterable<Uint8Array>): Generator<
 
 class Encoder {
   #out = Buffer.alloc(0);
-  #n = 0;
+  #length = 0;
   #column = 0;
-  #space = 0; // A pending space or tab, whose encoding depends on what follows; 0 if none.
-  #cr = false;
+  #pendingSpace = 0; // A pending space or tab, whose encoding depends on what follows; 0 if none.
+  #hasPendingCr = false;
 
-  encode(piece: Uint8Array): Buffer {
+  encode(chunk: Uint8Array): Buffer {
     // Worst case: three characters per octet, a three-character soft break per 25 octets, and any pending output.
-    this.#out = Buffer.allocUnsafe(piece.length * 3 + Math.ceil(piece.length / 8) + 32);
-    this.#n = 0;
-    for (let i = 0; i < piece.length; i += 1) this.#take(piece[i]!);
-    return this.#out.subarray(0, this.#n);
+    this.#out = Buffer.allocUnsafe(chunk.length * 3 + Math.ceil(chunk.length / 8) + 32);
+    this.#length = 0;
+    for (let i = 0; i < chunk.length; i += 1) this.#consume(chunk[i]!);
+    return this.#out.subarray(0, this.#length);
   }
 
   finish(): Buffer {
     this.#out = Buffer.allocUnsafe(32);
-    this.#n = 0;
-    this.#flushSpace(this.#cr ? 'literal' : 'encoded');
-    if (this.#cr) this.#encoded(CR);
-    return this.#out.subarray(0, this.#n);
+    this.#length = 0;
+    this.#flushSpace(this.#hasPendingCr ? 'literal' : 'encoded');
+    if (this.#hasPendingCr) this.#writeEncoded(CR);
+    return this.#out.subarray(0, this.#length);
   }
 
-  #take(octet: number): void {
-    if (this.#cr) {
-      this.#cr = false;
+  #consume(octet: number): void {
+    if (this.#hasPendingCr) {
+      this.#hasPendingCr = false;
       if (octet === LF) {
         this.#flushSpace('encoded'); // RFC 2045 §6.7 (3): a line must not end with white space.
-        this.#out[this.#n] = CR;
-        this.#out[this.#n + 1] = LF;
-        this.#n += 2;
+        this.#out[this.#length] = CR;
+        this.#out[this.#length + 1] = LF;
+        this.#length += 2;
         this.#column = 0;
         return;
       }
       this.#flushSpace('literal');
-      this.#encoded(CR);
+      this.#writeEncoded(CR);
     }
     if (octet === CR) {
-      this.#cr = true;
+      this.#hasPendingCr = true;
       return;
     }
     this.#flushSpace('literal');
-    if (isSpace(octet)) this.#space = octet;
-    else if (octet < 0x21 || octet > 0x7e || octet === EQUALS) this.#encoded(octet);
-    else this.#literal(octet);
+    if (isSpace(octet)) this.#pendingSpace = octet;
+    else if (octet < 0x21 || octet > 0x7e || octet === EQUALS) this.#writeEncoded(octet);
+    else this.#writeLiteral(octet);
   }
 
-  #flushSpace(how: 'literal' | 'encoded'): void {
-    if (this.#space === 0) return;
-    const space = this.#space;
-    this.#space = 0;
-    if (how === 'literal') this.#literal(space);
-    else this.#encoded(space);
+  #flushSpace(mode: 'literal' | 'encoded'): void {
+    if (this.#pendingSpace === 0) return;
+    const space = this.#pendingSpace;
+    this.#pendingSpace = 0;
+    if (mode === 'literal') this.#writeLiteral(space);
+    else this.#writeEncoded(space);
   }
 
-  #literal(octet: number): void {
-    if (this.#column >= LINE_CHARACTERS) this.#softBreak();
+  #writeLiteral(octet: number): void {
+    if (this.#column >= LINE_CHARACTERS) this.#writeSoftBreak();
     // Encode `F`, `.` and `-` at the start of a line; see the comment at the top of this file.
     if (this.#column === 0 && (octet === 0x46 || octet === 0x2e || octet === 0x2d)) {
-      this.#encoded(octet);
+      this.#writeEncoded(octet);
       return;
     }
-    this.#out[this.#n] = octet;
-    this.#n += 1;
+    this.#out[this.#length] = octet;
+    this.#length += 1;
     this.#column += 1;
   }
 
-  #encoded(octet: number): void {
-    if (this.#column + 3 > LINE_CHARACTERS) this.#softBreak();
-    this.#out[this.#n] = EQUALS;
-    this.#out[this.#n + 1] = HEX_DIGITS[octet >> 4]!;
-    this.#out[this.#n + 2] = HEX_DIGITS[octet & 15]!;
-    this.#n += 3;
+  #writeEncoded(octet: number): void {
+    if (this.#column + 3 > LINE_CHARACTERS) this.#writeSoftBreak();
+    this.#out[this.#length] = EQUALS;
+    this.#out[this.#length + 1] = HEX_DIGITS[octet >> 4]!;
+    this.#out[this.#length + 2] = HEX_DIGITS[octet & 15]!;
+    this.#length += 3;
     this.#column += 3;
   }
 
-  #softBreak(): void {
-    this.#out[this.#n] = EQUALS;
-    this.#out[this.#n + 1] = CR;
-    this.#out[this.#n + 2] = LF;
-    this.#n += 3;
+  #writeSoftBreak(): void {
+    this.#out[this.#length] = EQUALS;
+    this.#out[this.#length + 1] = CR;
+    this.#out[this.#length + 2] = LF;
+    this.#length += 3;
     this.#column = 0;
   }
 }
 
-export function* decodeQuotedPrintable(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* decodeQuotedPrintable(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   const decoder = new Decoder();
-  for (const piece of pieces) {
-    const bytes = decoder.decode(piece);
+  for (const chunk of chunks) {
+    const bytes = decoder.decode(chunk);
     if (bytes.length > 0) yield bytes;
   }
   const last = decoder.finish();
@@ -127,41 +127,41 @@ const PENDING_SPACES_MAX = 1_000;
 
 class Decoder {
   #out = Buffer.alloc(0);
-  #n = 0;
+  #length = 0;
   #spaces: number[] = [];
   /** The position within `=XX` or a soft break: after `=`, after the first digit, or after white space or CR. */
   #state: 'text' | 'equals' | 'digit' | 'break' = 'text';
   #digit = 0;
 
-  decode(piece: Uint8Array): Buffer {
-    this.#out = Buffer.allocUnsafe(piece.length + this.#spaces.length + 4);
-    this.#n = 0;
-    for (let i = 0; i < piece.length; i += 1) {
+  decode(chunk: Uint8Array): Buffer {
+    this.#out = Buffer.allocUnsafe(chunk.length + this.#spaces.length + 4);
+    this.#length = 0;
+    for (let i = 0; i < chunk.length; i += 1) {
       if (this.#state === 'text' && this.#spaces.length === 0) {
-        const end = endOfPlainRun(piece, i);
-        this.#out.set(piece.subarray(i, end), this.#n);
-        this.#n += end - i;
+        const end = endOfPlainRun(chunk, i);
+        this.#out.set(chunk.subarray(i, end), this.#length);
+        this.#length += end - i;
         i = end;
-        if (i === piece.length) break;
+        if (i === chunk.length) break;
       }
-      const octet = piece[i]!;
-      if (this.#state === 'text') this.#takeText(octet);
-      else this.#takeEscape(octet);
+      const octet = chunk[i]!;
+      if (this.#state === 'text') this.#consumeText(octet);
+      else this.#consumeEscape(octet);
     }
-    return this.#out.subarray(0, this.#n);
+    return this.#out.subarray(0, this.#length);
   }
 
   finish(): Buffer {
     this.#out = Buffer.allocUnsafe(4);
-    this.#n = 0;
+    this.#length = 0;
     if (this.#state === 'digit') {
       this.#put(EQUALS);
       this.#put(this.#digit);
     }
-    return this.#out.subarray(0, this.#n); // A trailing `=` or trailing white space is dropped.
+    return this.#out.subarray(0, this.#length); // A trailing `=` or trailing white space is dropped.
   }
 
-  #takeText(octet: number): void {
+  #consumeText(octet: number): void {
     if (isSpace(octet) && this.#spaces.length < PENDING_SPACES_MAX) {
       this.#spaces.push(octet);
       return;
@@ -174,7 +174,7 @@ class Decoder {
     else this.#put(octet);
   }
 
-  #takeEscape(octet: number): void {
+  #consumeEscape(octet: number): void {
     if (this.#state === 'equals' && hexValue(octet) !== -1) {
       this.#state = 'digit';
       this.#digit = octet;
@@ -200,25 +200,25 @@ class Decoder {
       this.#state = 'text';
       this.#put(EQUALS); // Not a soft break after all, so what followed is text.
     }
-    this.#takeText(octet);
+    this.#consumeText(octet);
   }
 
   #put(octet: number): void {
-    this.#out[this.#n] = octet;
-    this.#n += 1;
+    this.#out[this.#length] = octet;
+    this.#length += 1;
   }
 }
 
 /** The end of a run of literal text: before `=`, a line ending, or white space that may precede one. */
-function endOfPlainRun(piece: Uint8Array, start: number): number {
-  const stop = Math.min(piece.length, start + PENDING_SPACES_MAX); // Bounds the backward scan, which keeps the time linear.
+function endOfPlainRun(chunk: Uint8Array, start: number): number {
+  const stop = Math.min(chunk.length, start + PENDING_SPACES_MAX); // Bounds the backward scan, which keeps the time linear.
   let end = start;
   while (end < stop) {
-    const octet = piece[end]!;
+    const octet = chunk[end]!;
     if (octet === EQUALS || octet === CR || octet === LF) break;
     end += 1;
   }
-  while (end > start && isSpace(piece[end - 1]!)) end -= 1;
+  while (end > start && isSpace(chunk[end - 1]!)) end -= 1;
   return end;
 }
 

@@ -4,24 +4,24 @@
  *
  * The repairs insert a missing empty line after a header, make fields acceptable to any relay (`normaliseField`),
  * replace an invalid Content-Type and declare a missing boundary. Text that a defect leaves outside all parts
- * (`strayTexts`) becomes a part of its own. A well-formed message keeps its structure. Signed or encrypted content is
+ * (`findStrayTexts`) becomes a part of its own. A well-formed message keeps its structure. Signed or encrypted content is
  * never modified.
  */
 import { Buffer } from 'node:buffer';
-import { inspect, isSevenBit } from './findings.ts';
+import { inspectForTransport, isSevenBit } from './findings.ts';
 import { HeaderField, structuredField } from './header.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from './octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from './octets.ts';
 import { formatParameterised } from './parameters.ts';
 import { contentFields, isContentField } from './split-header.ts';
 import {
+  detectBoundary,
+  findStrayTexts,
+  findUnindentedParameters,
   REPAIRED_BYTES_MAX,
   type StrayTexts,
-  strayTexts,
   textEntity,
-  unindentedParameters,
-  usedBoundary,
 } from './stray-text.ts';
-import { asciiBytes, bufferOver, gather } from './text.ts';
+import { asBuffer, asciiBytes, concatChunks } from './text.ts';
 import { normaliseField } from './tidy-field.ts';
 import { decodedBody } from './transfer.ts';
 import type { MimeEntity } from './tree.ts';
@@ -31,28 +31,28 @@ import { endOfScriptFields } from './unended-header.ts';
  * Returns the repaired message, which must be parsed again, or null if it needs no repair. `newBoundary` must return a
  * boundary that does not occur in the message.
  */
-export function repairMail(octets: Octets, root: MimeEntity, newBoundary: () => string): Octets | null {
+export function repairMessage(octets: Octets, root: MimeEntity, newBoundary: () => string): Octets | null {
   const writer = new Writer(octets);
   repairEntity(writer, root, newBoundary);
   writer.copy(root.end, octets.sizeBytes);
-  return writer.changed ? joinOctets(writer.pieces()) : null;
+  return writer.changed ? joinOctets(writer.segments()) : null;
 }
 
 /**
  * Inserts the empty line after the header, without which programs disagree about where the header ends. Returns null if
  * it is not missing. This is the only repair applied to a message that must otherwise stay unchanged.
  */
-export function withHeaderEnded(octets: Octets, root: MimeEntity): Octets | null {
+export function terminateHeader(octets: Octets, root: MimeEntity): Octets | null {
   const { headerEnd, bodyStart, end } = root;
   if (bodyStart !== headerEnd || end === bodyStart) return null;
-  const header = windowOf(octets, 0, headerEnd);
-  return joinOctets([header, octetsOf(asciiBytes('\r\n')), windowOf(octets, headerEnd, octets.sizeBytes)]);
+  const header = sliceOctets(octets, 0, headerEnd);
+  return joinOctets([header, toOctets(asciiBytes('\r\n')), sliceOctets(octets, headerEnd, octets.sizeBytes)]);
 }
 
 class Writer {
   readonly octets: Octets;
   changed = false;
-  readonly #pieces: Octets[] = [];
+  readonly #segments: Octets[] = [];
   #from = 0;
   #to = 0;
 
@@ -73,17 +73,17 @@ class Writer {
   write(bytes: Uint8Array): void {
     this.#flush();
     this.#from = this.#to;
-    this.#pieces.push(octetsOf(bytes));
+    this.#segments.push(toOctets(bytes));
     this.changed = true;
   }
 
-  pieces(): readonly Octets[] {
+  segments(): readonly Octets[] {
     this.#flush();
-    return this.#pieces;
+    return this.#segments;
   }
 
   #flush(): void {
-    if (this.#to > this.#from) this.#pieces.push(windowOf(this.octets, this.#from, this.#to));
+    if (this.#to > this.#from) this.#segments.push(sliceOctets(this.octets, this.#from, this.#to));
     this.#from = this.#to;
   }
 }
@@ -96,7 +96,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
   const type = entity.contentType.value;
   const isProtected = SIGNED_OR_ENCRYPTED.test(type);
   if (!isProtected && (indentParameters(writer, entity) || decodeMultipart(writer, entity))) return;
-  const stray = newBoundary === null || isProtected ? null : strayTexts(writer.octets, entity);
+  const stray = newBoundary === null || isProtected ? null : findStrayTexts(writer.octets, entity);
   if (newBoundary !== null && stray !== null) {
     wrap(writer, entity, stray, newBoundary);
     return;
@@ -115,7 +115,7 @@ function repairEntity(writer: Writer, entity: MimeEntity, newBoundary: (() => st
 
 /** Returns whether it wrote the entity. Any other fault is left for the next pass. */
 function indentParameters(writer: Writer, entity: MimeEntity): boolean {
-  const lines = unindentedParameters(writer.octets, entity);
+  const lines = findUnindentedParameters(writer.octets, entity);
   if (lines.length === 0) return false;
   let at = entity.start;
   for (const line of lines) {
@@ -133,8 +133,11 @@ function decodeMultipart(writer: Writer, entity: MimeEntity): boolean {
   if (encoding !== 'base64' || !defects.includes('no-parts') || defects.includes('header-malformed'))
     return false;
   if (end - bodyStart > REPAIRED_BYTES_MAX) return false;
-  const body = bufferOver(gather(decodedBody(writer.octets, entity)));
-  if (!body.includes(`--${contentType.parameters.get('boundary')}\r\n`) || !isSevenBit(inspect([body])))
+  const body = asBuffer(concatChunks(decodedBody(writer.octets, entity)));
+  if (
+    !body.includes(`--${contentType.parameters.get('boundary')}\r\n`) ||
+    !isSevenBit(inspectForTransport([body]))
+  )
     return false;
   const fields = header.fields.filter(({ key }) => key !== 'content-transfer-encoding');
   writer.write(Buffer.concat([...fields.map((field) => normaliseField(field)), asciiBytes('\r\n')]));
@@ -144,7 +147,7 @@ function decodeMultipart(writer: Writer, entity: MimeEntity): boolean {
 
 function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): void {
   const lines = [...entity.header.fields, ...entity.header.malformed].sort((a, b) => a.start - b.start);
-  const guessed = guessedContentType(writer.octets, entity);
+  const guessed = guessContentType(writer.octets, entity);
   let needsGuess = guessed !== null;
   for (const line of lines) {
     if (line.start >= fieldsEnd) return;
@@ -160,7 +163,7 @@ function writeHeader(writer: Writer, entity: MimeEntity, fieldsEnd: number): voi
 }
 
 /** Null if the existing Content-Type is correct or absent. */
-function guessedContentType(octets: Octets, entity: MimeEntity): Uint8Array | null {
+function guessContentType(octets: Octets, entity: MimeEntity): Uint8Array | null {
   const { contentType, defects, bodyStart, end } = entity;
   const parameters = new Map(contentType.parameters);
   const isUnparsed =
@@ -172,7 +175,7 @@ function guessedContentType(octets: Octets, entity: MimeEntity): Uint8Array | nu
     if (!defects.includes('content-type-guessed')) return null;
     return structuredField('Content-Type', formatParameterised(contentType.value, parameters));
   }
-  const boundary = usedBoundary(octets, entity);
+  const boundary = detectBoundary(octets, entity);
   parameters.delete('boundary');
   if (boundary !== null) parameters.set('boundary', boundary);
   const value = boundary === null ? 'text/plain' : contentType.value;
@@ -198,15 +201,20 @@ function writeBody(
 /** Writes the entity and its stray texts, in order, as the parts of a new multipart/mixed. */
 function wrap(writer: Writer, entity: MimeEntity, stray: StrayTexts, newBoundary: () => string): void {
   const boundary = newBoundary();
-  const others = entity.header.fields.filter((field) => !isContentField(field)).map((f) => normaliseField(f));
+  const otherFields = entity.header.fields
+    .filter((field) => !isContentField(field))
+    .map((field) => normaliseField(field));
   writer.write(
-    Buffer.concat([...others, structuredField('Content-Type', `multipart/mixed; boundary="${boundary}"`)]),
+    Buffer.concat([
+      ...otherFields,
+      structuredField('Content-Type', `multipart/mixed; boundary="${boundary}"`),
+    ]),
   );
   const delimiter = asciiBytes(`\r\n--${boundary}\r\n`);
   for (const text of stray.before) writer.write(Buffer.concat([delimiter, textEntity(text)]));
   writer.write(Buffer.concat([delimiter, contentFields(entity, null), asciiBytes('\r\n')]));
-  const from = stray.takesPreamble ? entity.preambleEnd : entity.bodyStart;
-  writeBody(writer, entity, from, stray.takesEpilogue ? entity.epilogueStart : entity.end, newBoundary);
+  const from = stray.includesPreamble ? entity.preambleEnd : entity.bodyStart;
+  writeBody(writer, entity, from, stray.includesEpilogue ? entity.epilogueStart : entity.end, newBoundary);
   for (const part of stray.after) writer.write(Buffer.concat([delimiter, part]));
   writer.write(asciiBytes(`\r\n--${boundary}--\r\n`));
 }

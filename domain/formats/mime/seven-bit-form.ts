@@ -7,36 +7,36 @@
  */
 import { Buffer } from 'node:buffer';
 import { prepareForSigning } from './canonical.ts';
-import { type Findings, inspect } from './findings.ts';
+import { inspectForTransport, type TransportFindings } from './findings.ts';
 import { structuredField } from './header.ts';
 import type { Octets } from './octets.ts';
-import { contentFields, entityPieces, isContentField } from './split-header.ts';
+import { contentFields, entityChunks, isContentField } from './split-header.ts';
 import { normaliseField } from './tidy-field.ts';
 import { type MimeEntity, parseMime } from './tree.ts';
 
 export interface SevenBitForm {
-  readonly findings: Findings;
+  readonly findings: TransportFindings;
   pieces(): Iterable<Uint8Array>;
 }
 
 /** Returns null if the MIME structure exceeds the parser's limits. */
-export function sevenBitForm(octets: Octets): SevenBitForm | null {
+export function toSevenBitForm(octets: Octets): SevenBitForm | null {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') return null;
   const entity = parsed.mail;
   const { encoding, charset, body } = prepareForSigning(octets, entity, 'smime');
   const header = octets.slice(entity.start, entity.headerEnd);
   const isHeaderUnchanged = encoding === null && charset === null && header.every((octet) => octet < 0x80);
-  const fields = isHeaderUnchanged ? header : encodedHeader(entity, encoding, charset);
-  const pieces = (): Iterable<Uint8Array> => entityPieces(fields, body());
-  return { findings: inspect(pieces()), pieces };
+  const fields = isHeaderUnchanged ? header : encodeHeader(entity, encoding, charset);
+  const pieces = (): Iterable<Uint8Array> => entityChunks(fields, body());
+  return { findings: inspectForTransport(pieces()), pieces };
 }
 
-function encodedHeader(entity: MimeEntity, encoding: string | null, charset: string | null): Uint8Array {
-  const others = entity.header.fields.filter((field) => !isContentField(field));
-  const hasVersion = others.some(({ key }) => key === 'mime-version');
+function encodeHeader(entity: MimeEntity, encoding: string | null, charset: string | null): Uint8Array {
+  const otherFields = entity.header.fields.filter((field) => !isContentField(field));
+  const hasVersion = otherFields.some(({ key }) => key === 'mime-version');
   return Buffer.concat([
-    ...others.map((field) => normaliseField(field)),
+    ...otherFields.map((field) => normaliseField(field)),
     ...(hasVersion ? [] : [structuredField('MIME-Version', '1.0')]),
     contentFields(entity, encoding, charset),
   ]);

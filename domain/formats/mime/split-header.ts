@@ -18,37 +18,37 @@ export function contentFields(
   encoding: string | null,
   charset: string | null = null,
 ): Uint8Array {
-  const pieces: Uint8Array[] = [];
+  const lines: Uint8Array[] = [];
   const { contentType } = entity;
   for (const field of entity.header.fields) {
     if (!isContentField(field)) continue;
     if (charset !== null && field.key === 'content-type') continue;
-    if (encoding === null || field.key !== 'content-transfer-encoding') pieces.push(normaliseField(field));
+    if (encoding === null || field.key !== 'content-transfer-encoding') lines.push(normaliseField(field));
   }
   if (charset !== null) {
     const parameters = new Map([...contentType.parameters, ['charset', charset] as const]);
     const value = formatParameterised(contentType.value, parameters);
-    pieces.unshift(structuredField('Content-Type', value));
+    lines.unshift(structuredField('Content-Type', value));
   }
-  if (encoding !== null) pieces.push(structuredField('Content-Transfer-Encoding', encoding));
-  return Buffer.concat(pieces);
+  if (encoding !== null) lines.push(structuredField('Content-Transfer-Encoding', encoding));
+  return Buffer.concat(lines);
 }
 
 /** All other fields, unchanged and in order. MIME-Version is added if it is missing (RFC 2045 §4). */
 export function messageFields(entity: MimeEntity): Uint8Array {
-  const pieces: Uint8Array[] = [];
+  const lines: Uint8Array[] = [];
   let hasVersion = false;
   for (const field of entity.header.fields) {
     if (isContentField(field)) continue;
     hasVersion ||= field.key === 'mime-version';
-    pieces.push(terminatedField(field));
+    lines.push(terminatedField(field));
   }
-  if (!hasVersion) pieces.push(structuredField('MIME-Version', '1.0'));
-  return Buffer.concat(pieces);
+  if (!hasVersion) lines.push(structuredField('MIME-Version', '1.0'));
+  return Buffer.concat(lines);
 }
 
 /** Builds an entity from its CRLF-terminated fields and its body. */
-export function* entityPieces(fields: Uint8Array, body: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* entityChunks(fields: Uint8Array, body: Iterable<Uint8Array>): Generator<Uint8Array> {
   yield fields;
   yield asciiBytes('\r\n');
   yield* body;

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { isMboxSeparator, structuredField } from './header.ts';
 import type { Octets } from './octets.ts';
-import { asciiBytes, isAscii, latin1Text, linesOf } from './text.ts';
+import { asciiBytes, isAscii, latin1Text, readBodyLines } from './text.ts';
 import { type MimeEntity, PARTS_MAX } from './tree.ts';
 
 /** Stray text is held in memory, and is usually a footer or a sentence. Longer text stays where it is. */
@@ -20,11 +20,11 @@ export interface StrayTexts {
   /** Whole entities, unlike `before`. */
   readonly after: readonly Uint8Array[];
   /** The preamble or epilogue has moved to `before` or `after`, and must be dropped from the entity. */
-  readonly takesPreamble: boolean;
-  readonly takesEpilogue: boolean;
+  readonly includesPreamble: boolean;
+  readonly includesEpilogue: boolean;
 }
 
-export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | null {
+export function findStrayTexts(octets: Octets, entity: MimeEntity): StrayTexts | null {
   const malformedLines = entity.header.malformed
     .filter(({ raw }) => !isMboxSeparator(raw))
     .map(({ raw }) => raw);
@@ -33,16 +33,18 @@ export function strayTexts(octets: Octets, entity: MimeEntity): StrayTexts | nul
   const boundary = entity.contentType.parameters.get('boundary') ?? '';
   // Without the empty line, the text after the header was not written as a preamble.
   const followsHeader = isMultipart && entity.bodyStart === entity.headerEnd;
-  const preamble = followsHeader ? textIn(octets, entity.bodyStart, entity.preambleEnd, boundary) : null;
+  const preamble = followsHeader
+    ? readStrayText(octets, entity.bodyStart, entity.preambleEnd, boundary)
+    : null;
   const isClosedEarly = isMultipart && hasPartInEpilogue(octets, entity);
-  const after = isClosedEarly ? partsInEpilogue(octets, entity, boundary) : [];
+  const after = isClosedEarly ? readEpilogueParts(octets, entity, boundary) : [];
   if (preamble !== null && !NOTICE.test(latin1Text(preamble))) before.push(preamble);
   if (before.length === 0 && after.length === 0) return null;
   return {
     before,
     after,
-    takesPreamble: preamble !== null && before.includes(preamble),
-    takesEpilogue: after.length > 0,
+    includesPreamble: preamble !== null && before.includes(preamble),
+    includesEpilogue: after.length > 0,
   };
 }
 
@@ -57,7 +59,7 @@ export function hasPartInEpilogue(octets: Octets, { contentType, epilogueStart, 
   if (end - epilogueStart <= 2) return false;
   let isFirst = true;
   let isOpen = false;
-  for (const line of linesOf(octets.chunks(epilogueStart, end))) {
+  for (const line of readBodyLines(octets.chunks(epilogueStart, end))) {
     const text = line.trimEnd();
     if (text === delimiter) isOpen = true;
     else if (text !== '' && text !== `${delimiter}--`) {
@@ -69,16 +71,20 @@ export function hasPartInEpilogue(octets: Octets, { contentType, epilogueStart, 
 }
 
 /** Returns complete entities. */
-function partsInEpilogue(octets: Octets, { epilogueStart, end }: MimeEntity, boundary: string): Uint8Array[] {
+function readEpilogueParts(
+  octets: Octets,
+  { epilogueStart, end }: MimeEntity,
+  boundary: string,
+): Uint8Array[] {
   if (end - epilogueStart > REPAIRED_BYTES_MAX) return [];
   const escaped = boundary.replace(/\W/g, '\\$&');
-  const pieces = latin1Text(octets.slice(epilogueStart, end)).split(
+  const sections = latin1Text(octets.slice(epilogueStart, end)).split(
     new RegExp(`(?:^|\\r?\\n)--${escaped}(?:--)?[ \\t]*(?=\\r?\\n|$)`),
     PARTS_MAX,
   );
-  if (pieces.length === PARTS_MAX) return [];
-  return pieces
-    .map((piece) => piece.replace(/^[\r\n]+/, ''))
+  if (sections.length === PARTS_MAX) return [];
+  return sections
+    .map((section) => section.replace(/^[\r\n]+/, ''))
     .filter((text) => /\S/.test(text))
     .map((text) => {
       const bytes = Buffer.from(text, 'latin1');
@@ -87,7 +93,7 @@ function partsInEpilogue(octets: Octets, { epilogueStart, end }: MimeEntity, bou
 }
 
 /** Offsets of the lines that continue a Content-Type or Content-Disposition field, but lack the leading white space. */
-export function unindentedParameters(octets: Octets, { header, end, defects }: MimeEntity): number[] {
+export function findUnindentedParameters(octets: Octets, { header, end, defects }: MimeEntity): number[] {
   if (!defects.includes('header-malformed')) return [];
   return header.fields
     .filter(({ key }) => key === 'content-type' || key === 'content-disposition')
@@ -97,7 +103,7 @@ export function unindentedParameters(octets: Octets, { header, end, defects }: M
 
 const PARAMETER = /^(?:(?:file)?name[*\d]*|boundary|charset)=/i;
 
-function textIn(octets: Octets, start: number, end: number, boundary: string): Buffer | null {
+function readStrayText(octets: Octets, start: number, end: number, boundary: string): Buffer | null {
   if (end <= start || end - start > TEXT_OCTETS_MAX) return null;
   const text = latin1Text(octets.slice(start, end));
   const lines = text.split('\n').filter((line) => !line.startsWith(`--${boundary}`)); // Drops repeated close delimiters.
@@ -109,17 +115,17 @@ export function textEntity(text: Uint8Array): Uint8Array {
   const fields = isAscii(latin1Text(text))
     ? []
     : [
-        structuredField('Content-Type', `text/plain; charset=${guessedCharset([text])}`),
+        structuredField('Content-Type', `text/plain; charset=${guessTextCharset([text])}`),
         structuredField('Content-Transfer-Encoding', '8bit'),
       ];
   return Buffer.concat([...fields, asciiBytes('\r\n'), text]);
 }
 
 /** Guesses the charset of undeclared text: UTF-8 if it is valid, otherwise the legacy Western code page. */
-export function guessedCharset(pieces: Iterable<Uint8Array>): 'utf-8' | 'windows-1252' {
+export function guessTextCharset(chunks: Iterable<Uint8Array>): 'utf-8' | 'windows-1252' {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
-    for (const piece of pieces) decoder.decode(piece, { stream: true });
+    for (const chunk of chunks) decoder.decode(chunk, { stream: true });
     decoder.decode();
     return 'utf-8';
   } catch {
@@ -131,7 +137,7 @@ export function guessedCharset(pieces: Iterable<Uint8Array>): 'utf-8' | 'windows
 const SEARCH_OCTETS = 65_536;
 
 /** Finds the real boundary of a multipart that declares none or a wrong one: a `--…` line followed by a header or an empty line. */
-export function usedBoundary(octets: Octets, { bodyStart, end }: MimeEntity): string | null {
+export function detectBoundary(octets: Octets, { bodyStart, end }: MimeEntity): string | null {
   const text = latin1Text(octets.slice(bodyStart, Math.min(end, bodyStart + SEARCH_OCTETS)));
   const found = /^--([^\s"\\]{1,70})[ \t]*\r?\n(?=\r?\n|content-[\w-]+:)/im.exec(text);
   return found?.[1] ?? null;

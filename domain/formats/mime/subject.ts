@@ -5,17 +5,17 @@ import { decodeEncodedWords, decodeLeniently } from './encoded-word.ts';
 import { firstValue, type Header } from './header.ts';
 
 /** The decoded subject with control characters replaced by spaces; empty if there is none. */
-export function subjectOf(header: Header): string {
-  return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? ''));
+export function decodeSubject(header: Header): string {
+  return sanitizeLine(decodeEncodedWords(firstValue(header, 'subject') ?? ''));
 }
 
 /** For rules, which must find a command or a keyword even in an unknown charset. Other characters may then be wrong. */
-export function subjectForRules(header: Header): string {
-  return cleanLine(decodeEncodedWords(firstValue(header, 'subject') ?? '', decodeLeniently));
+export function decodeSubjectLeniently(header: Header): string {
+  return sanitizeLine(decodeEncodedWords(firstValue(header, 'subject') ?? '', decodeLeniently));
 }
 
 /** Makes text safe for one line of a header field or a page, where it cannot change the direction of the text around it. */
-export function cleanLine(text: string): string {
+export function sanitizeLine(text: string): string {
   return stripBidiControls(text)
     .replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]+/g, ' ')
     .trim();
@@ -27,9 +27,9 @@ export function cleanLine(text: string): string {
  */
 const COMMAND = /[{｛]\s*([^{}\s](?:[^{}]{0,59}?|[^{}=]{0,59}=[^{}]{1,130}?))\s*[}｝]/gu;
 
-/** The words in braces, in order and normalised by `commandWord`. The rule set decides which of them are commands. */
+/** The words in braces, in order and normalised by `normalizeCommand`. The rule set decides which of them are commands. */
 export function wordsInBraces(subject: string): string[] {
-  return textsInBraces(subject).map(commandWord);
+  return textsInBraces(subject).map(normalizeCommand);
 }
 
 /** Text in square brackets, which may be a list of words or carry a value. */
@@ -43,7 +43,7 @@ const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
 /** The same for square brackets, as in `[secure` and `(secure]`. A Chinese keyboard types them as `【】`. */
 const HALF_BRACKETED = /[[［【] ?(\p{L}{1,60})(?![\p{L}\p{N}-])|(?<![\p{L}-])(\p{L}{1,60}) ?[\]］】]/gu;
 
-const bracketedWord = (text: string): string => `[${commandWord(text)}]`;
+const bracketedWord = (text: string): string => `[${normalizeCommand(text)}]`;
 /** `pw:secret` is the word `[pw:]`. */
 const itemWord = (item: string): string => bracketedWord(item.replace(/(?<!\s)\s*:.*/su, ':'));
 const valueWords = (text: string): string[] =>
@@ -51,14 +51,14 @@ const valueWords = (text: string): string[] =>
     .split(',')
     .filter((item) => item.includes(':'))
     .map(itemWord);
-const hashedWord = (text: string): string => `#${commandWord(text)}`;
+const hashedWord = (text: string): string => `#${normalizeCommand(text)}`;
 
 /**
  * Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, `{c` or `c}` as `{c`, and `#d` as
  * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`, and `[g` or `g]` as `[g`.
  */
-export function markedWords(subject: string): string[] {
-  const halves = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
+export function findCommandCandidates(subject: string): string[] {
+  const halfBraced = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
   const halfBracketed = subject.normalize('NFC').replace(BRACKETED, '|').matchAll(HALF_BRACKETED);
   return [
     ...wordsInBraces(subject),
@@ -67,13 +67,13 @@ export function markedWords(subject: string): string[] {
     ]),
     ...[...subject.matchAll(UNCLOSED)].flatMap(([, text = '']) => valueWords(text)),
     ...[...subject.matchAll(HASHED)].map(([, text = '']) => hashedWord(text)),
-    ...[...halves].map(([, opened, closed = '']) => `{${commandWord(opened ?? closed)}`),
-    ...[...halfBracketed].map(([, opened, closed = '']) => `[${commandWord(opened ?? closed)}`),
+    ...[...halfBraced].map(([, opened, closed = '']) => `{${normalizeCommand(opened ?? closed)}`),
+    ...[...halfBracketed].map(([, opened, closed = '']) => `[${normalizeCommand(opened ?? closed)}`),
   ];
 }
 
 /** Normalises case, Unicode composition (macOS decomposes ü) and the white space of folded lines. */
-export function commandWord(text: string): string {
+export function normalizeCommand(text: string): string {
   return text.normalize('NFC').toLowerCase().replace(/\s+/g, ' ').trim();
 }
 
@@ -84,10 +84,10 @@ export function textsInBraces(subject: string): string[] {
 
 /**
  * Removes the given commands from a subject, or returns it unchanged if it has none. `commands` are normalised by
- * `commandWord` and have no braces. One that ends with `=` is removed along with its value; one in square brackets
+ * `normalizeCommand` and have no braces. One that ends with `=` is removed along with its value; one in square brackets
  * or after `#` is written that way instead of in braces.
  */
-export function withoutCommands(subject: string, commands: ReadonlySet<string>): string {
+export function removeCommands(subject: string, commands: ReadonlySet<string>): string {
   let rest = subject;
   // `{sec{secure}ure}` becomes a command once the inner one is removed.
   for (let depth = 0; depth < DEPTH_MAX; depth += 1) {
@@ -101,15 +101,15 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
 const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a command through.
 
 function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): string {
-  const rest = withoutUnclosedValue(subject, commands)
-    .replace(COMMAND, (whole, word: string) => (isCommand(commandWord(word), commands) ? '' : whole))
-    .replace(BRACKETED, (whole, text: string) => withoutItems(whole, text, commands))
-    .replace(HASHED, (whole, word: string) => (commands.has(hashedWord(word)) ? '' : whole));
+  const rest = removeUnclosedValue(subject, commands)
+    .replace(COMMAND, (match, word: string) => (isCommand(normalizeCommand(word), commands) ? '' : match))
+    .replace(BRACKETED, (match, text: string) => removeListItems(match, text, commands))
+    .replace(HASHED, (match, word: string) => (commands.has(hashedWord(word)) ? '' : match));
   return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
 }
 
 /** The value ends at the next closing bracket, or with the subject. */
-function withoutUnclosedValue(subject: string, commands: ReadonlySet<string>): string {
+function removeUnclosedValue(subject: string, commands: ReadonlySet<string>): string {
   const found = [...subject.matchAll(UNCLOSED)].find(([, text = '']) =>
     valueWords(text).some((word) => commands.has(word)),
   );
@@ -118,15 +118,15 @@ function withoutUnclosedValue(subject: string, commands: ReadonlySet<string>): s
 }
 
 /** A value, which may be a password, can contain commas, so nothing after it is kept. */
-function withoutItems(whole: string, text: string, commands: ReadonlySet<string>): string {
+function removeListItems(match: string, text: string, commands: ReadonlySet<string>): string {
   if (commands.has(bracketedWord(text))) return '';
   const items = text.split(',');
-  const valueAt = items.findIndex((item) => item.includes(':') && commands.has(itemWord(item)));
-  const kept = items
-    .slice(0, valueAt < 0 ? undefined : valueAt)
+  const valueIndex = items.findIndex((item) => item.includes(':') && commands.has(itemWord(item)));
+  const remaining = items
+    .slice(0, valueIndex < 0 ? undefined : valueIndex)
     .filter((item) => !commands.has(itemWord(item)));
-  if (kept.length === items.length) return whole;
-  return kept.length === 0 ? '' : `[${kept.join(',').trim()}]`;
+  if (remaining.length === items.length) return match;
+  return remaining.length === 0 ? '' : `[${remaining.join(',').trim()}]`;
 }
 
 function isCommand(word: string, commands: ReadonlySet<string>): boolean {

@@ -2,13 +2,13 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 
 /** A Buffer view of the same memory, for its native search methods. */
-export function bufferOver(bytes: Uint8Array): Buffer {
+export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** One character per octet, so that positions in the text are positions in the bytes. */
 export function latin1Text(bytes: Uint8Array): string {
-  return bufferOver(bytes).toString('latin1');
+  return asBuffer(bytes).toString('latin1');
 }
 
 const WESTERN = new TextDecoder('windows-1252');
@@ -18,27 +18,27 @@ const WESTERN = new TextDecoder('windows-1252');
  * invalid octets in UTF-8 become U+FFFD. Raw octets inside an encoded word are escaped, so that they are decoded in
  * that word's charset.
  */
-export function fieldText(bytes: Uint8Array): string {
+export function decodeFieldText(bytes: Uint8Array): string {
   const latin1 = latin1Text(bytes);
   if (isAscii(latin1)) return latin1;
-  const buffer = Buffer.from(latin1.replace(Q_WORD, withRawOctetsEscaped), 'latin1');
-  return isMeantAsUtf8(buffer) ? buffer.toString('utf8') : WESTERN.decode(buffer);
+  const buffer = Buffer.from(latin1.replace(Q_WORD, escapeRawOctets), 'latin1');
+  return looksLikeUtf8(buffer) ? buffer.toString('utf8') : WESTERN.decode(buffer);
 }
 
-const isMeantAsUtf8 = (buffer: Buffer): boolean => /[^\0-\x7f\ufffd]/.test(buffer.toString('utf8'));
+const looksLikeUtf8 = (buffer: Buffer): boolean => /[^\0-\x7f\ufffd]/.test(buffer.toString('utf8'));
 
 /** RFC 2047 §2 and §4.2. Each class stops at `?`: linear time. */
 const Q_WORD = /=\?([^?\s]{1,80})\?q\?([^?]*)\?=/gi;
 const WESTERN_LABEL = /^(?:iso-8859-15?|windows-1252|us-ascii)$/i;
 
 /** Programs that forget to escape also confuse UTF-8 and Latin-1; the octets show which one it is. */
-function withRawOctetsEscaped(word: string, label: string, text: string): string {
+function escapeRawOctets(word: string, label: string, text: string): string {
   if (isAscii(text)) return word;
   const octets = Buffer.from(text, 'latin1');
   let charset = label;
   if (!/=[89a-f][0-9a-f]/i.test(text)) {
     if (WESTERN_LABEL.test(label) && isUtf8(octets)) charset = 'utf-8';
-    else if (/^utf-?8$/i.test(label) && !isMeantAsUtf8(octets)) charset = 'windows-1252';
+    else if (/^utf-?8$/i.test(label) && !looksLikeUtf8(octets)) charset = 'windows-1252';
   }
   const escaped = text.replace(/[\x80-\xff]/g, (c) => `=${c.charCodeAt(0).toString(16).toUpperCase()}`);
   return `=?${charset}?Q?${escaped}?=`;
@@ -74,16 +74,16 @@ export function trimCharacters(text: string, characters = ' \t'): string {
 }
 
 /** Concatenates all chunks into one array. Only for small data (headers, notices). */
-export function gather(pieces: Iterable<Uint8Array>): Uint8Array {
-  const list: Uint8Array[] = [];
-  for (const piece of pieces) list.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
-  return Buffer.concat(list);
+export function concatChunks(chunks: Iterable<Uint8Array>): Uint8Array {
+  const copies: Uint8Array[] = [];
+  for (const chunk of chunks) copies.push(Uint8Array.from(chunk)); // Copied, because the source may reuse the chunk.
+  return Buffer.concat(copies);
 }
 
 /** The total size of the chunks. Used as a first pass where a length must be written before the data. */
-export function sizeOf(pieces: Iterable<Uint8Array>): number {
+export function sizeOf(chunks: Iterable<Uint8Array>): number {
   let sizeBytes = 0;
-  for (const piece of pieces) sizeBytes += piece.length;
+  for (const chunk of chunks) sizeBytes += chunk.length;
   return sizeBytes;
 }
 
@@ -91,12 +91,12 @@ export function sizeOf(pieces: Iterable<Uint8Array>): number {
 
 const LINE_CHARACTERS_MAX = 65_536;
 
-/** Runs of whole lines, without the last LF. A very long line is returned in several pieces, which bounds memory. */
-export function* lineRunsOf(pieces: Iterable<Uint8Array>): Generator<string, void> {
+/** Yields batches of whole lines, without the last LF. A very long line is returned in several pieces, which bounds memory. */
+export function* readLineBatches(chunks: Iterable<Uint8Array>): Generator<string, void> {
   let rest = '';
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += LINE_CHARACTERS_MAX) {
-      const text = latin1Text(piece.subarray(at, at + LINE_CHARACTERS_MAX));
+  for (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += LINE_CHARACTERS_MAX) {
+      const text = latin1Text(chunk.subarray(at, at + LINE_CHARACTERS_MAX));
       const end = text.lastIndexOf('\n');
       if (end !== -1) yield rest + text.slice(0, end);
       rest = end === -1 ? rest + text : text.slice(end + 1);
@@ -109,18 +109,18 @@ export function* lineRunsOf(pieces: Iterable<Uint8Array>): Generator<string, voi
 }
 
 /** The first match of a pattern that does not span lines. */
-export function findLine(pieces: Iterable<Uint8Array>, pattern: RegExp): RegExpExecArray | null {
-  for (const run of lineRunsOf(pieces)) {
-    const match = pattern.exec(run);
+export function findLine(chunks: Iterable<Uint8Array>, pattern: RegExp): RegExpExecArray | null {
+  for (const batch of readLineBatches(chunks)) {
+    const match = pattern.exec(batch);
     if (match) return match;
   }
   return null;
 }
 
-export const linesIn = (run: string): string[] =>
-  run.split('\n').map((line) => (line.endsWith('\r') ? line.slice(0, -1) : line));
+export const splitLineBatch = (batch: string): string[] =>
+  batch.split('\n').map((line) => (line.endsWith('\r') ? line.slice(0, -1) : line));
 
 /** Without line endings. */
-export function* linesOf(pieces: Iterable<Uint8Array>): Generator<string, void> {
-  for (const run of lineRunsOf(pieces)) yield* linesIn(run);
+export function* readBodyLines(chunks: Iterable<Uint8Array>): Generator<string, void> {
+  for (const batch of readLineBatches(chunks)) yield* splitLineBatch(batch);
 }

@@ -28,13 +28,13 @@ export function normaliseField(field: HeaderField, octetsMax = LINE_OCTETS_MAX):
     const parsed = parseParameterised(value);
     // Clients do not look for encoded words inside an RFC 2231 value.
     const parameters = [...parsed.parameters].map(
-      ([name, given]) => [name, isAscii(given) ? given : decodeEncodedWords(given)] as const,
+      ([name, parameter]) => [name, isAscii(parameter) ? parameter : decodeEncodedWords(parameter)] as const,
     );
     return structuredField(field.name, formatParameterised(parsed.value, parameters));
   }
-  if (ADDRESS_FIELDS.test(field.key)) return utf8Field(field.name, makeFoldable(asciiAddresses(value)));
+  if (ADDRESS_FIELDS.test(field.key)) return utf8Field(field.name, makeFoldable(toAsciiAddresses(value)));
   if (ID_FIELDS.test(field.key))
-    return structuredField(field.name, makeFoldable(value.replace(/[^\0-\x7f]+/gu, hex)));
+    return structuredField(field.name, makeFoldable(value.replace(/[^\0-\x7f]+/gu, percentEncode)));
   const staysAsWritten = isStructured(field.key) ? isAscii(value) : isAscii(text) && !hasOverlongWord(value);
   return structuredField(field.name, staysAsWritten ? makeFoldable(value) : encodeWordsOnce(value));
 }
@@ -60,14 +60,14 @@ const isStructured = (key: string): boolean =>
   );
 
 /** An ID is encoded the same way in every field, so that threading still works. */
-const hex = (text: string): string => encodeURIComponent(text.toWellFormed());
+const percentEncode = (text: string): string => encodeURIComponent(text.toWellFormed());
 
 /** Ends every line of a field with CRLF, including an unterminated last line. A bare CR becomes a space. */
 export function terminatedField(field: HeaderField): Uint8Array {
   const text = latin1Text(field.raw);
-  const whole = text.replace(/\r*\n/g, '\r\n').replace(/\r(?!\n)/g, ' ');
-  if (whole === text && whole.endsWith('\r\n')) return field.raw;
-  return Buffer.from(whole.endsWith('\r\n') ? whole : `${whole}\r\n`, 'latin1');
+  const terminated = text.replace(/\r*\n/g, '\r\n').replace(/\r(?!\n)/g, ' ');
+  if (terminated === text && terminated.endsWith('\r\n')) return field.raw;
+  return Buffer.from(terminated.endsWith('\r\n') ? terminated : `${terminated}\r\n`, 'latin1');
 }
 
 /**
@@ -77,27 +77,27 @@ export function terminatedField(field: HeaderField): Uint8Array {
  * An unmatched opening character is skipped. The search for its closing character stops where the next opening one
  * could begin, and `\"` never opens a string. Otherwise a field full of them would take quadratic time.
  */
-const PIECES = /\((?:[^()\\]|\\[^(])*\)|<[^<>]*>|(?:"(?:[^"\\]|\\.)*"|\\.|[^"(<,;:\\])+/gu;
+const ADDRESS_TOKENS = /\((?:[^()\\]|\\[^(])*\)|<[^<>]*>|(?:"(?:[^"\\]|\\.)*"|\\.|[^"(<,;:\\])+/gu;
 const QUOTED = /\\.|"((?:[^"\\]|\\.)*)"/gu;
 
-function asciiAddresses(value: string): string {
-  return value.replace(PIECES, (piece, at: number) => {
-    if (isAscii(piece)) return piece;
-    if (piece.startsWith('(')) return `(${encodeWordsOnce(piece.slice(1, -1))})`;
-    if (piece.startsWith('<')) return asciiDomain(piece);
-    const text = piece.trim();
-    const around = piece.split(text);
-    const isName = value[at + piece.length] === '<' || !text.includes('@');
-    if (!isName) return around.join(asciiDomain(text));
-    const plain = text.replace(QUOTED, (all, inner?: string) => inner?.replace(/\\(.)/gu, '$1') ?? all);
-    return around.join(encodeWordsOnce(plain));
+function toAsciiAddresses(value: string): string {
+  return value.replace(ADDRESS_TOKENS, (token, at: number) => {
+    if (isAscii(token)) return token;
+    if (token.startsWith('(')) return `(${encodeWordsOnce(token.slice(1, -1))})`;
+    if (token.startsWith('<')) return toAsciiDomain(token);
+    const text = token.trim();
+    const padding = token.split(text);
+    const isName = value[at + token.length] === '<' || !text.includes('@');
+    if (!isName) return padding.join(toAsciiDomain(text));
+    const plain = text.replace(QUOTED, (match, inner?: string) => inner?.replace(/\\(.)/gu, '$1') ?? match);
+    return padding.join(encodeWordsOnce(plain));
   });
 }
 
-const asciiDomain = (text: string): string =>
-  text.replace(/@([^\s@<>]+)(?=[\s>]*$)/u, (whole, domain: string) => {
+const toAsciiDomain = (text: string): string =>
+  text.replace(/@([^\s@<>]+)(?=[\s>]*$)/u, (match, domain: string) => {
     const ascii = domainToASCII(domain);
-    return ascii === '' ? whole : `@${ascii}`;
+    return ascii === '' ? match : `@${ascii}`;
   });
 
 const WORD_LENGTH_MAX = 900;
@@ -107,8 +107,8 @@ const hasOverlongWord = (value: string): boolean =>
 /** Inserts white space for folding where the syntax allows it and, failing that, anywhere, as any relay would. */
 function makeFoldable(value: string): string {
   if (!hasOverlongWord(value)) return value;
-  const spaced = value.replace(/\\.|"(?:[^"\\]|\\.)*"|,(?=\S)|>(?=<)|;(?=\S)/gu, (found) =>
-    found.length === 1 ? `${found} ` : found,
+  const spaced = value.replace(/\\.|"(?:[^"\\]|\\.)*"|,(?=\S)|>(?=<)|;(?=\S)/gu, (match) =>
+    match.length === 1 ? `${match} ` : match,
   );
   return spaced.replace(/\S+/gu, (word) => word.match(/.{1,900}/gu)!.join(' '));
 }

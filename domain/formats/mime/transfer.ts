@@ -6,14 +6,14 @@ import { fieldsNamed } from './header.ts';
 import type { Octets } from './octets.ts';
 import { parseParameterised } from './parameters.ts';
 import { decodeQuotedPrintable } from './quoted-printable.ts';
-import { lineRunsOf, linesIn, linesOf } from './text.ts';
+import { readBodyLines, readLineBatches, splitLineBatch } from './text.ts';
 import type { MimeEntity } from './tree.ts';
 
-const DATA = /^[ -`]{1,86}$/;
+const UUENCODED_LINE = /^[ -`]{1,86}$/;
 
 /** Streams the decoded body; can be called repeatedly. An unknown encoding yields the raw octets (RFC 2045 §6.4). */
 export function decodedBody(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
-  return decoded(octets.chunks(entity.bodyStart, entity.end), octets, entity);
+  return decodeChunks(octets.chunks(entity.bodyStart, entity.end), octets, entity);
 }
 
 const PREFIX_OCTETS = 256;
@@ -21,21 +21,21 @@ const PREFIX_OCTETS = 256;
 /** Like `decodedBody`, for callers that read only the start. The first chunk is small, to avoid decoding a large one needlessly. */
 export function decodedPrefix(octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
   function* body(): Generator<Uint8Array> {
-    const front = Math.min(entity.bodyStart + PREFIX_OCTETS, entity.end);
-    yield* octets.chunks(entity.bodyStart, front);
-    yield* octets.chunks(front, entity.end);
+    const prefixEnd = Math.min(entity.bodyStart + PREFIX_OCTETS, entity.end);
+    yield* octets.chunks(entity.bodyStart, prefixEnd);
+    yield* octets.chunks(prefixEnd, entity.end);
   }
-  return decoded(body(), octets, entity);
+  return decodeChunks(body(), octets, entity);
 }
 
-function decoded(body: Iterable<Uint8Array>, octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
-  if (isUuencode(entity.encoding) && isOneUuencodedFile(octets.chunks(entity.bodyStart, entity.end)))
+function decodeChunks(body: Iterable<Uint8Array>, octets: Octets, entity: MimeEntity): Iterable<Uint8Array> {
+  if (isUuencode(entity.encoding) && isSingleUuencodedFile(octets.chunks(entity.bodyStart, entity.end)))
     return decodeUuencode(body);
   if (entity.encoding === 'base64') return decodeBase64(body);
   return entity.encoding === 'quoted-printable' ? decodeQuotedPrintable(body) : body;
 }
 
-/** What programs write, by mistake too, for a body that is not encoded. Some put its charset or type there. */
+/** Labels, valid or not, that programs use for an unencoded body. Some write its charset or type. */
 const NOT_ENCODED =
   /^(?:|\d{1,2}[-_ ]?bits?|binary|none|plain|text(?:\/.*)?|utf-?8|(?:us-)?ascii|iso-?8859.*|windows-.*)$/;
 
@@ -49,20 +49,20 @@ export const hasUnknownEncoding = ({ header, encoding }: MimeEntity): boolean =>
 export const isUuencode = (encoding: string): boolean => /^(?:x-)?uue(?:ncode)?$/.test(encoding);
 
 /** True if the body is one encoded file and nothing else, so that decoding drops no text. */
-function isOneUuencodedFile(body: Iterable<Uint8Array>): boolean {
+function isSingleUuencodedFile(body: Iterable<Uint8Array>): boolean {
   let state: 'before' | 'data' | 'after' = 'before';
-  for (const line of linesOf(body)) {
+  for (const line of readBodyLines(body)) {
     if (line.trim() === '') continue;
     if (state === 'before' && /^begin +[0-7]{3,4} /.test(line)) state = 'data';
     else if (state === 'data' && line.trimEnd() === 'end') state = 'after';
-    else if (state !== 'data' || !DATA.test(line)) return false;
+    else if (state !== 'data' || !UUENCODED_LINE.test(line)) return false;
   }
   return state === 'after';
 }
 
 export function* decodeUuencode(body: Iterable<Uint8Array>): Generator<Uint8Array> {
-  for (const run of lineRunsOf(body)) {
-    const dataLines = linesIn(run).filter((line) => DATA.test(line));
+  for (const batch of readLineBatches(body)) {
+    const dataLines = splitLineBatch(batch).filter((line) => UUENCODED_LINE.test(line));
     const bytes = Buffer.concat(dataLines.map(decodeLine));
     if (bytes.length > 0) yield bytes;
   }

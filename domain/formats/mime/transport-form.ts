@@ -6,12 +6,12 @@
  */
 import { isFile } from './attachment.ts';
 import { encodeBase64 } from './base64.ts';
-import { endsWithCrlf, type Findings, inspect, lineEndsToCrlf } from './findings.ts';
+import { endsWithCrlf, inspectForTransport, lineEndsToCrlf, type TransportFindings } from './findings.ts';
 import type { Octets } from './octets.ts';
 import { contentFields, isContentField, messageFields } from './split-header.ts';
 import { asciiBytes, latin1Text } from './text.ts';
 import { terminatedField } from './tidy-field.ts';
-import { entitiesOf, type MimeEntity } from './tree.ts';
+import { type MimeEntity, walkEntities } from './tree.ts';
 
 interface TransportForm {
   readonly pieces: Iterable<Uint8Array>;
@@ -22,8 +22,8 @@ interface TransportForm {
 }
 
 /** Returns null if the message can be sent as it is. `root` spans all of `octets`. */
-export function transportForm(octets: Octets, root: MimeEntity): TransportForm | null {
-  const findings = inspect(octets.chunks());
+export function toTransportForm(octets: Octets, root: MimeEntity): TransportForm | null {
+  const findings = inspectForTransport(octets.chunks());
   if (!isBinary(findings) && endsWithCrlf(octets, root.end)) return null;
   const changed = new Set<MimeEntity>();
   const markChanged = (entity: MimeEntity, isSigned: boolean): boolean => {
@@ -36,7 +36,7 @@ export function transportForm(octets: Octets, root: MimeEntity): TransportForm |
   };
   if (!markChanged(root, false) && !findings.hasBareLineEnd) return null;
   const unsigned: MimeEntity[] = [];
-  for (const entity of entitiesOf(root)) {
+  for (const entity of walkEntities(root)) {
     const content = signedContent(entity);
     if (content && changed.has(content) && entity.start >= (unsigned.at(-1)?.end ?? 0)) unsigned.push(entity);
   }
@@ -46,20 +46,20 @@ export function transportForm(octets: Octets, root: MimeEntity): TransportForm |
   const mayChangeStructure = starts.some((start, i) =>
     hasBareCr(octets.chunks(start, encoded[i]?.bodyStart ?? textEnd)),
   );
-  return { pieces: rewritten(octets, changed, root, true), unsigned, mayChangeStructure };
+  return { pieces: rewriteEntity(octets, changed, root, true), unsigned, mayChangeStructure };
 }
 
-function hasBareCr(pieces: Iterable<Uint8Array>): boolean {
+function hasBareCr(chunks: Iterable<Uint8Array>): boolean {
   let last = '';
-  for (const piece of pieces) {
-    const text = last + latin1Text(piece);
+  for (const chunk of chunks) {
+    const text = last + latin1Text(chunk);
     if (/\r[^\n]/.test(text)) return true;
     last = text.slice(-1);
   }
   return last === '\r';
 }
 
-const isBinary = (findings: Findings): boolean =>
+const isBinary = (findings: TransportFindings): boolean =>
   findings.hasBareLineEnd || findings.hasNul || findings.hasLongLine;
 
 const signedContent = ({ contentType, children }: MimeEntity): MimeEntity | undefined =>
@@ -70,7 +70,7 @@ function needsBase64(octets: Octets, part: MimeEntity, isSigned: boolean): boole
   // RFC 2045 §6.4: composite types must not be encoded.
   if (!/^(?:7bit|8bit|binary)$/.test(encoding) || /^(?:message|multipart)\//.test(contentType.value))
     return false;
-  const findings = inspect(octets.chunks(bodyStart, end));
+  const findings = inspectForTransport(octets.chunks(bodyStart, end));
   if (findings.hasNul) return true;
   if (!isFile(part)) {
     // As a line end, a bare CR could start a delimiter.
@@ -85,30 +85,35 @@ function needsBase64(octets: Octets, part: MimeEntity, isSigned: boolean): boole
 }
 
 /** `replaced`: the entity whose position and non-content fields `entity` takes. */
-function* rewritten(
+function* rewriteEntity(
   octets: Octets,
   changed: ReadonlySet<MimeEntity>,
   entity: MimeEntity,
   isMessage: boolean,
   replaced = entity,
 ): Generator<Uint8Array> {
-  const text = (start: number, end: number) => lineEndsToCrlf(octets.chunks(start, end));
-  if (!changed.has(entity)) return yield* text(entity.start, entity.end);
+  const readText = (start: number, end: number) => lineEndsToCrlf(octets.chunks(start, end));
+  if (!changed.has(entity)) return yield* readText(entity.start, entity.end);
   const content = signedContent(entity);
-  if (content && changed.has(content)) return yield* rewritten(octets, changed, content, isMessage, replaced);
+  if (content && changed.has(content))
+    return yield* rewriteEntity(octets, changed, content, isMessage, replaced);
   const isLeaf = entity.children.length === 0;
   if (isLeaf || replaced !== entity) {
-    const others = isMessage
+    const otherFields = isMessage
       ? [messageFields(replaced)]
       : replaced.header.fields.filter((field) => !isContentField(field)).map(terminatedField);
-    yield* lineEndsToCrlf([...others, contentFields(entity, isLeaf ? 'base64' : null), asciiBytes('\r\n')]);
-  } else yield* text(entity.start, entity.bodyStart);
+    yield* lineEndsToCrlf([
+      ...otherFields,
+      contentFields(entity, isLeaf ? 'base64' : null),
+      asciiBytes('\r\n'),
+    ]);
+  } else yield* readText(entity.start, entity.bodyStart);
   if (isLeaf) return yield* encodeBase64(octets.chunks(entity.bodyStart, entity.end));
   let at = entity.bodyStart;
   for (const child of entity.children) {
-    yield* text(at, child.start);
-    yield* rewritten(octets, changed, child, entity.contentType.value.startsWith('message/'));
+    yield* readText(at, child.start);
+    yield* rewriteEntity(octets, changed, child, entity.contentType.value.startsWith('message/'));
     at = child.end;
   }
-  yield* text(at, entity.end);
+  yield* readText(at, entity.end);
 }

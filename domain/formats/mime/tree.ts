@@ -72,9 +72,9 @@ export function parseMime(octets: Octets): Outcome<MimeEntity> {
 }
 
 /** Every entity of the tree, parents before children. */
-export function* entitiesOf(entity: MimeEntity): Generator<MimeEntity> {
+export function* walkEntities(entity: MimeEntity): Generator<MimeEntity> {
   yield entity;
-  for (const child of entity.children) yield* entitiesOf(child);
+  for (const child of entity.children) yield* walkEntities(child);
 }
 
 class TreeReader {
@@ -138,7 +138,7 @@ class TreeReader {
     }
     this.#headersBytes += lines.headerEnd - start;
     if (this.#headersBytes > HEADERS_BYTES_MAX) return 'total header size too large';
-    const entity = newEntity(header, bodyStart, defaultType);
+    const entity = createEntity(header, bodyStart, defaultType);
     if (textFollows) entity.defects.push('header-malformed');
     if (!lines.ended) entity.defects.push('header-not-ended');
     if (this.root === null) this.root = entity;
@@ -159,15 +159,15 @@ class TreeReader {
       if (!isMultipart) return null;
     }
     if (!isMultipart) return this.#openEntity('text/plain');
-    const boundary = boundaryOf(entity);
+    const boundary = getBoundary(entity);
     if (boundary === '' || boundary.length > BOUNDARY_OCTETS_MAX) {
       entity.defects.push('boundary-missing');
       return null;
     }
     entity.defects.push('no-parts', 'not-closed'); // Cleared when the delimiters are found.
-    const waiting = this.#activeBoundaries.get(boundary);
-    if (waiting === undefined) this.#activeBoundaries.set(boundary, [entity]);
-    else waiting.push(entity);
+    const multiparts = this.#activeBoundaries.get(boundary);
+    if (multiparts === undefined) this.#activeBoundaries.set(boundary, [entity]);
+    else multiparts.push(entity);
     return null;
   }
 
@@ -187,29 +187,29 @@ class TreeReader {
   }
 
   #releaseBoundary(multipart: MutableEntity): void {
-    const boundary = boundaryOf(multipart);
-    const waiting = this.#activeBoundaries.get(boundary);
-    if (waiting?.at(-1) !== multipart) return;
-    if (waiting.length === 1) this.#activeBoundaries.delete(boundary);
-    else waiting.pop();
+    const boundary = getBoundary(multipart);
+    const multiparts = this.#activeBoundaries.get(boundary);
+    if (multiparts?.at(-1) !== multipart) return;
+    if (multiparts.length === 1) this.#activeBoundaries.delete(boundary);
+    else multiparts.pop();
   }
 }
 
 /** One character per octet, for comparison with delimiter lines. A boundary cannot end with a space (RFC 2046 §5.1.1). */
-function boundaryOf(entity: MutableEntity): string {
+function getBoundary(entity: MutableEntity): string {
   return Buffer.from(entity.contentType.parameters.get('boundary') ?? '', 'utf8')
     .toString('latin1')
     .trimEnd();
 }
 
-function newEntity(header: Header, bodyStart: number, defaultType: string): MutableEntity {
+function createEntity(header: Header, bodyStart: number, defaultType: string): MutableEntity {
   const defects: MimeDefect[] = header.malformed.length > 0 ? ['header-malformed'] : [];
   let contentType: Parameterised = { value: defaultType, parameters: new Map(), malformed: false };
-  const given = firstValue(header, 'content-type');
-  if (given !== null && given !== '') {
-    contentType = parseParameterised(given);
+  const declared = firstValue(header, 'content-type');
+  if (declared !== null && declared !== '') {
+    contentType = parseParameterised(declared);
     if (!/^[^\s/]+\/[^\s/]+$/.test(contentType.value)) {
-      contentType = guessedType(given, firstValue(header, 'content-disposition') ?? '');
+      contentType = guessType(declared, firstValue(header, 'content-disposition') ?? '');
       defects.push('content-type-guessed');
     }
     if (contentType.malformed) defects.push('content-type-malformed');
@@ -223,7 +223,7 @@ function newEntity(header: Header, bodyStart: number, defaultType: string): Muta
     end: -1,
     header,
     contentType,
-    encoding: encodingOf(header),
+    encoding: parseTransferEncoding(header),
     children: [],
     preambleEnd: -1,
     epilogueStart: -1,
@@ -234,25 +234,25 @@ function newEntity(header: Header, bodyStart: number, defaultType: string): Muta
 /** The encodings that mail clients decode. With any other, they show the raw octets. */
 const ENCODINGS = /^(?:7bit|8bit|binary|base64|quoted-printable|(?:x-)?uue(?:ncode)?)$/;
 
-function encodingOf(header: Header): string {
-  const given = parseParameterised(firstValue(header, 'content-transfer-encoding') ?? '').value.replaceAll(
+function parseTransferEncoding(header: Header): string {
+  const declared = parseParameterised(firstValue(header, 'content-transfer-encoding') ?? '').value.replaceAll(
     '"',
     '',
   );
-  if (given === '') return '7bit';
-  return ENCODINGS.test(given) ? given : '8bit';
+  if (declared === '') return '7bit';
+  return ENCODINGS.test(declared) ? declared : '8bit';
 }
 
 /**
  * Guesses the type for a Content-Type without `type/subtype`. RFC 2045 §5.2 recommends text/plain, but that is wrong
  * for a named file or a non-text major type. A missing semicolon (`text/html charset=utf-8`) is inserted.
  */
-function guessedType(given: string, disposition: string): Parameterised {
-  const whole = /^\s*([\w.+-]+\/[\w.+-]+)[\s,:]+(?=\S)/.exec(given);
-  if (whole !== null) {
-    return { ...parseParameterised(`${whole[1]}; ${given.slice(whole[0].length)}`), malformed: true };
+function guessType(declared: string, disposition: string): Parameterised {
+  const match = /^\s*([\w.+-]+\/[\w.+-]+)[\s,:]+(?=\S)/.exec(declared);
+  if (match !== null) {
+    return { ...parseParameterised(`${match[1]}; ${declared.slice(match[0].length)}`), malformed: true };
   }
-  const { value, parameters } = parseParameterised(given);
+  const { value, parameters } = parseParameterised(declared);
   const isFile = parameters.has('name') || /^\s*attachment|filename/i.test(disposition);
   let type = 'text/plain';
   if (parameters.has('boundary')) type = 'multipart/mixed';

@@ -50,19 +50,19 @@ const VALUE_PATTERNS = new Map([
 /** RFC 5322 §2.1.1. Programs fold a line when the next word would exceed this length. */
 const LINE_LENGTH_RECOMMENDED = 78;
 /** Some programs fold this many characters earlier. */
-const FOLDED_EARLY = 18;
+const EARLY_FOLD_MARGIN = 18;
 
 /** The size of the field without any indented body text. A folded line is either long or ends in the middle of a list. */
 function fieldSizeWithoutText(field: HeaderField): number {
   const lines = latin1Text(field.raw).match(/[^\n]*\n|[^\n]+$/g) ?? [];
   let size = lines[0]?.length ?? 0;
   for (let i = 1; i < lines.length; i += 1) {
-    const before = lines[i - 1]!.trimEnd();
+    const previousLine = lines[i - 1]!.trimEnd();
     const word = /^\s*(\S*)/.exec(lines[i]!)![1]!;
     const isFolded =
-      /[;,:=]$/.test(before) ||
+      /[;,:=]$/.test(previousLine) ||
       /^[<=]/.test(word) ||
-      before.length + 1 + word.length > LINE_LENGTH_RECOMMENDED - FOLDED_EARLY;
+      previousLine.length + 1 + word.length > LINE_LENGTH_RECOMMENDED - EARLY_FOLD_MARGIN;
     if (!isFolded && word !== '') return size;
     size += lines[i]!.length;
   }

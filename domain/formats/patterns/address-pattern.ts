@@ -5,18 +5,18 @@
  * form would never match, so its rule would never apply.
  */
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
 import { isRegExp, regExpProblem } from './regexp-pattern.ts';
 
 /** Splits `/one/, /two/`. No address contains a slash, a comma and another slash in sequence. */
 const BETWEEN_REGEXPS = /(?<=\/)\s*[,;]\s*(?=\/)/;
 
 /** The canonical form of each pattern in a list. Regular expressions are left unchanged. */
-export function addressPatterns(written: string | readonly string[]): string[] {
-  return [written].flat().flatMap((text) => {
+export function parseAddressPatterns(input: string | readonly string[]): string[] {
+  return [input].flat().flatMap((text) => {
     const trimmed = text.trim();
     if (isRegExp(trimmed)) return trimmed.split(BETWEEN_REGEXPS);
-    return writtenAddresses(text).map(canonicalPattern);
+    return splitAddressInput(text).map(canonicalPattern);
   });
 }
 
@@ -37,29 +37,29 @@ function canonicalDomainPattern(domain: string): string {
     .join('.');
 }
 
-/** Whether any address can match a pattern from `addressPatterns`. Builds a sample address and runs the strict parser on it. */
+/** Whether any address can match a pattern from `parseAddressPatterns`. Builds a sample address and runs the strict parser on it. */
 function canMatch(pattern: string): boolean {
   // `%` and `!` are rejected only in some contexts.
-  const filled = pattern.replace(/[*?%!]/g, 'a');
-  if (filled.startsWith('.')) return parseMailbox(`a@a${filled}`).ok;
-  if (filled.startsWith('@')) return parseMailbox(`a${filled}`).ok;
-  return parseMailbox(filled.includes('@') ? filled : `a@${filled}`).ok;
+  const sample = pattern.replace(/[*?%!]/g, 'a');
+  if (sample.startsWith('.')) return parseMailbox(`a@a${sample}`).ok;
+  if (sample.startsWith('@')) return parseMailbox(`a${sample}`).ok;
+  return parseMailbox(sample.includes('@') ? sample : `a@${sample}`).ok;
 }
 
 /** Reports the invalid regular expressions in a list, and the patterns that no address can match. */
-export const addressPatternProblems = (written: string | readonly string[]): string[] =>
-  addressPatternProblemsAs(written, (pattern) => `'${pattern}' can never match: ${SYNTAX_HINT}`);
+export const addressPatternProblems = (input: string | readonly string[]): string[] =>
+  checkAddressPatterns(input, (pattern) => `'${pattern}' can never match: ${SYNTAX_HINT}`);
 
-/** `unmatchable` describes a pattern that no address can match. */
-export function addressPatternProblemsAs<Problem>(
-  written: string | readonly string[],
-  unmatchable: (pattern: string) => Problem,
+/** `describeUnmatchable` describes a pattern that no address can match. */
+export function checkAddressPatterns<Problem>(
+  input: string | readonly string[],
+  describeUnmatchable: (pattern: string) => Problem,
 ): (Problem | string)[] {
-  const patterns = addressPatterns(written);
+  const patterns = parseAddressPatterns(input);
   if (patterns.length === 0) return ['an address or a domain is missing'];
   return patterns.flatMap((pattern): (Problem | string)[] => {
     if (isRegExp(pattern)) return [regExpProblem(pattern) ?? []].flat();
-    return canMatch(pattern) ? [] : [unmatchable(pattern)];
+    return canMatch(pattern) ? [] : [describeUnmatchable(pattern)];
   });
 }
 

@@ -1,7 +1,7 @@
 /** Matchers for the address and text patterns of rules: exact, wildcard, domain, subdomains and regular expression. */
 import { domainOf } from '#domain/formats/address/address.ts';
-import { comparable } from '#domain/kernel/text/comparable.ts';
-import { addressPatterns } from './address-pattern.ts';
+import { toComparable } from '#domain/kernel/text/comparable.ts';
+import { parseAddressPatterns } from './address-pattern.ts';
 import { compileRegExp } from './regexp-pattern.ts';
 
 export type Matcher = (value: string) => boolean;
@@ -11,7 +11,7 @@ export function compilePatterns(patterns: string | readonly string[], kind: 'add
   return kind === 'address' ? compileAddresses(patterns) : compileTexts([patterns].flat());
 }
 
-/** Whether a pattern from `addressPatterns` matches exactly one address, ignoring case. */
+/** Whether a pattern from `parseAddressPatterns` matches exactly one address, ignoring case. */
 export const isWholeAddress = (pattern: string): boolean =>
   !/^[./]|[*?]/.test(pattern) && pattern.lastIndexOf('@') > 0;
 
@@ -19,18 +19,19 @@ export const isWholeAddress = (pattern: string): boolean =>
  * Plain addresses and domains cost one set lookup, even by the thousand. Only patterns with `*`, `?` or slashes are
  * tried in turn.
  */
-function compileAddresses(written: string | readonly string[]): Matcher {
-  const patterns = addressPatterns(written);
-  const [only] = patterns;
-  return only !== undefined && patterns.length === 1 ? compileAddress(only) : compileMany(patterns);
+function compileAddresses(input: string | readonly string[]): Matcher {
+  const patterns = parseAddressPatterns(input);
+  const [first] = patterns;
+  return first !== undefined && patterns.length === 1 ? compileAddress(first) : compileMany(patterns);
 }
 
-let last = { given: '', lower: '' };
+let lowerCaseCache = { original: '', lower: '' };
 
 /** Caches the last result, because one address is tested against many rules in a row. */
 function lowerCase(address: string): string {
-  if (address !== last.given) last = { given: address, lower: address.toLowerCase() };
-  return last.lower;
+  if (address !== lowerCaseCache.original)
+    lowerCaseCache = { original: address, lower: address.toLowerCase() };
+  return lowerCaseCache.lower;
 }
 
 /** The fast path for a single pattern. Most conditions have only one, and there may be a thousand conditions. */
@@ -42,19 +43,19 @@ function compileAddress(pattern: string): Matcher {
     return (value) => matches(lowerCase(value));
   }
   if (pattern.lastIndexOf('@') > 0) return (value) => lowerCase(value) === pattern;
-  const end = pattern.startsWith('.') || pattern.startsWith('@') ? pattern : `@${pattern}`;
-  return (value) => lowerCase(value).endsWith(end);
+  const suffix = pattern.startsWith('.') || pattern.startsWith('@') ? pattern : `@${pattern}`;
+  return (value) => lowerCase(value).endsWith(suffix);
 }
 
 function compileMany(patterns: readonly string[]): Matcher {
   const exact = new Set<string>();
   const domains = new Set<string>();
   const parents = new Set<string>();
-  const others: Matcher[] = [];
+  const matchers: Matcher[] = [];
   for (const pattern of patterns) {
     const regexp = compileRegExp(pattern);
-    if (regexp) others.push(regexp);
-    else if (/[*?]/.test(pattern)) others.push(compileWildcardAddress(pattern));
+    if (regexp) matchers.push(regexp);
+    else if (/[*?]/.test(pattern)) matchers.push(compileWildcardAddress(pattern));
     else if (pattern.startsWith('.')) parents.add(pattern);
     else if (pattern.lastIndexOf('@') > 0) exact.add(pattern);
     else domains.add(pattern.slice(pattern.indexOf('@') + 1));
@@ -64,7 +65,7 @@ function compileMany(patterns: readonly string[]): Matcher {
     if (exact.has(address)) return true;
     const domain = domainOf(address);
     return (
-      domains.has(domain) || isSubdomainOf(domain, parents) || others.some((matches) => matches(address))
+      domains.has(domain) || isSubdomainOf(domain, parents) || matchers.some((matches) => matches(address))
     );
   };
 }
@@ -78,45 +79,45 @@ function isSubdomainOf(domain: string, parents: ReadonlySet<string>): boolean {
 }
 
 function compileWildcardAddress(pattern: string): Matcher {
-  if (pattern.startsWith('.')) return domainMatcher(`*${pattern}`);
-  if (!pattern.includes('@')) return domainMatcher(pattern);
-  return pattern.startsWith('@') ? domainMatcher(pattern.slice(1)) : wildcard(pattern);
+  if (pattern.startsWith('.')) return compileDomain(`*${pattern}`);
+  if (!pattern.includes('@')) return compileDomain(pattern);
+  return pattern.startsWith('@') ? compileDomain(pattern.slice(1)) : compileWildcard(pattern);
 }
 
 /** Matches the whole value. */
 function compileTexts(patterns: readonly string[]): Matcher {
   const exact = new Set<string>();
-  const others: Matcher[] = [];
+  const matchers: Matcher[] = [];
   for (const pattern of patterns) {
     const regexp = compileTextRegExp(pattern);
-    if (regexp) others.push(regexp);
-    else if (/[*?]/.test(pattern)) others.push(compileText(pattern));
-    else exact.add(comparable(pattern));
+    if (regexp) matchers.push(regexp);
+    else if (/[*?]/.test(pattern)) matchers.push(compileText(pattern));
+    else exact.add(toComparable(pattern));
   }
-  const [only] = others;
-  if (only !== undefined && patterns.length === 1) return only;
-  return (value) => exact.has(comparable(value)) || others.some((matches) => matches(value));
+  const [first] = matchers;
+  if (first !== undefined && patterns.length === 1) return first;
+  return (value) => exact.has(toComparable(value)) || matchers.some((matches) => matches(value));
 }
 
 /** Matches anywhere in the value. */
-export function compileParts(patterns: readonly string[]): Matcher {
+export function compileSubstrings(patterns: readonly string[]): Matcher {
   const matchers = patterns.map(
     (pattern): Matcher =>
       compileTextRegExp(pattern) ??
-      (/[*?]/.test(pattern) ? compileText(`*${pattern}*`) : compilePart(pattern)),
+      (/[*?]/.test(pattern) ? compileText(`*${pattern}*`) : compileSubstring(pattern)),
   );
   return (value) => matchers.some((matches) => matches(value));
 }
 
 /** Matches a literal substring, without wildcards. */
-export function compilePart(text: string): Matcher {
-  const part = comparable(text);
-  return (value) => comparable(value).includes(part);
+export function compileSubstring(text: string): Matcher {
+  const part = toComparable(text);
+  return (value) => toComparable(value).includes(part);
 }
 
 function compileText(pattern: string): Matcher {
-  const matches = wildcard(comparable(pattern));
-  return (value) => matches(comparable(value));
+  const matches = compileWildcard(toComparable(pattern));
+  return (value) => matches(toComparable(value));
 }
 
 /** Also tests the original value, because an expression may look for characters that `comparable` removes. */
@@ -125,13 +126,13 @@ function compileTextRegExp(pattern: string): Matcher | null {
   if (!matches) return null;
   return (value) => {
     if (matches(value)) return true;
-    const normalised = comparable(value);
+    const normalised = toComparable(value);
     return normalised !== value.toLowerCase() && matches(normalised);
   };
 }
 
-function domainMatcher(domain: string): Matcher {
-  const matches = wildcard(domain);
+function compileDomain(domain: string): Matcher {
+  const matches = compileWildcard(domain);
   return (value) => matches(domainOf(value));
 }
 
@@ -142,7 +143,7 @@ const QUESTION = 0x3f;
  * Supports only `*` and `?`. Runs in linear time, because the administrator's pattern is never turned into a regular
  * expression.
  */
-function wildcard(pattern: string): Matcher {
+function compileWildcard(pattern: string): Matcher {
   if (!/[*?]/.test(pattern)) return (value) => value === pattern;
   // Comparing the literal prefix and suffix is cheap and nearly always decides the match.
   const head = /^[^*?]*/.exec(pattern)?.[0] ?? '';

@@ -68,7 +68,7 @@ export interface CloudOrigin {
   readonly inMark?: string;
 }
 
-export interface SessionFacts {
+export interface SessionInfo {
   /** Unique per TCP session, for the trace. */
   readonly sessionId: string;
   /** Name of the listener in the configuration. */
@@ -109,7 +109,7 @@ export interface SpoolHeader {
   /** `<node>.<epoch>.<ulid>`. The epoch increases whenever another gateway takes over the node's spool or hands it back. */
   readonly spoolId: string;
   readonly envelope: Envelope;
-  readonly session: SessionFacts;
+  readonly session: SessionInfo;
   /** The size of the message that follows, with CRLF line endings, without dot-stuffing, and including our Received field. */
   readonly sizeBytes: number;
   /** The Message-ID generated on receipt if the message had none, so that reprocessing gives the same result; otherwise null. */
@@ -119,16 +119,16 @@ export interface SpoolHeader {
   /** The message has waited for a PDF password, so its sender is notified when it is released. */
   readonly pdfWaited?: true;
   /** The rule notices that were sent before the message was quarantined, so that none is sent twice. */
-  readonly told?: readonly RuleNotice[]; // legacy name
+  readonly told?: readonly RuleNotice[];
   /** The rules that quarantined the message and that an administrator overrode. Their `hold` action no longer applies. */
   readonly pastRules?: readonly string[];
   /** When an administrator last overrode a rule to release the message, or when it came back from the queue. */
   readonly releasedAtMs?: number;
-  /** When the pipeline took it up again after the quarantine. The lifetime of its queue entries starts then. */
+  /** When the message re-entered the pipeline from quarantine. The lifetime of its queue entries starts then. */
   readonly requeuedAtMs?: number;
-  /** The message has come back from the queue because verified TLS failed, with this error. It takes another method. */
+  /** The error with which verified TLS failed. The message has returned from the queue to use another method. */
   readonly tlsFailure?: string;
-  /** How often it was then quarantined for lack of another method. Each release tries verified TLS again. */
+  /** The number of times it was then quarantined for lack of another method. Each release tries verified TLS again. */
   readonly tlsRetries?: number;
   /** Present once the pipeline has run. Each `decision` is a `FirstDecision` (domain/policy/first-decision.ts). */
   readonly firstDecisions?: readonly { readonly recipients: readonly string[]; readonly decision: object }[];
@@ -136,9 +136,9 @@ export interface SpoolHeader {
   readonly isInterrupted?: true;
   /** The content is not a message, but queue entries that the gateway has generated. It has no recipients of its own. */
   readonly isSystemMail?: true;
-  /** How often a gateway that took the message over had to decide it again. */
+  /** The number of times that the rules were re-evaluated after another gateway took the message over. */
   readonly redecisions?: number;
-  /** Encrypts the outcomes that go to the holder of its copy, in base64. In the original, it derives from the file key. */
+  /** Base64 key that encrypts the outcomes sent to the shadow copy's holder. The original derives it from the file key. */
   readonly outcomeKey?: string;
   /**
    * An administrator bounced the message. Rules are skipped, and the sender gets a report with this text (or a default

@@ -12,13 +12,13 @@ export class ByteCursor {
     this.#octets = octets;
   }
 
-  get left(): number {
+  get remaining(): number {
     return this.#octets.length - this.#at;
   }
 
   /** A view, never a copy. */
   take(sizeBytes: number): Buffer {
-    if (sizeBytes > this.left) throw new TnefError('it is truncated or corrupt');
+    if (sizeBytes > this.remaining) throw new TnefError('it is truncated or corrupt');
     this.#at += sizeBytes;
     return this.#octets.subarray(this.#at - sizeBytes, this.#at);
   }

@@ -23,10 +23,10 @@ const CHARSETS: Readonly<Record<number, string>> = {
 };
 
 /** The Western European code page, which is also the default. */
-export const WESTERN = 1252;
+export const WESTERN_CODE_PAGE = 1252;
 
 /** Null for code pages that mail clients may not support, such as those of DOS. */
-export function charsetOfCodePage(codePage: number): string | null {
+export function codePageToCharset(codePage: number): string | null {
   if (codePage >= 1250 && codePage <= 1258) return `windows-${codePage}`;
   if (codePage >= 28591 && codePage <= 28605) return `iso-8859-${codePage - 28590}`;
   return CHARSETS[codePage] ?? null;
@@ -36,10 +36,10 @@ export function charsetOfCodePage(codePage: number): string | null {
 const REDEFINES_ASCII = [1200, 1201, 12000, 12001, 20106, 20107, 20108, 52936, 65000];
 
 /** Whether `decodeCodePage` has to guess what this text means. */
-export function isGuessed(codePage: number, octets: Uint8Array): boolean {
-  if (codePage === WESTERN) return false;
+export function isCharsetGuessed(codePage: number, octets: Uint8Array): boolean {
+  if (codePage === WESTERN_CODE_PAGE) return false;
   const text = octets.subarray(0, octets.findLastIndex((octet) => octet !== 0) + 1);
-  const charset = charsetOfCodePage(codePage);
+  const charset = codePageToCharset(codePage);
   if (charset !== null) return !isDecodable(charset, text);
   if (text.length === 0) return false;
   return REDEFINES_ASCII.includes(codePage) || !isAscii(text) || !isDecodable(`cp${codePage}`, text);
@@ -47,6 +47,6 @@ export function isGuessed(codePage: number, octets: Uint8Array): boolean {
 
 /** An unknown code page is read as Western European, because unaccented letters are the same in most of them. */
 export function decodeCodePage(codePage: number, octets: Uint8Array): string {
-  const charset = charsetOfCodePage(codePage) ?? charsetOfCodePage(WESTERN)!;
+  const charset = codePageToCharset(codePage) ?? codePageToCharset(WESTERN_CODE_PAGE)!;
   return decodeCharset(charset, octets) ?? Buffer.from(octets).toString('latin1');
 }

@@ -16,12 +16,12 @@ const INITIAL_DICTIONARY = Buffer.from(
 
 /** Throws TnefError on invalid input, or if the result would exceed `bytesMax`: the data can expand eightfold. */
 export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
-  const head = new ByteCursor(octets);
-  head.u32(); // The compressed size, which programs calculate inconsistently.
-  const rawBytes = head.u32();
-  const kind = head.u32();
-  const checksum = head.u32();
-  const body = head.rest();
+  const cursor = new ByteCursor(octets);
+  cursor.u32(); // The compressed size, which programs calculate inconsistently.
+  const rawBytes = cursor.u32();
+  const kind = cursor.u32();
+  const checksum = cursor.u32();
+  const body = cursor.rest();
   if (rawBytes > bytesMax) throw new TnefError('its message body is too large');
   if (kind === UNCOMPRESSED) return body.subarray(0, rawBytes);
   if (kind !== COMPRESSED) throw new TnefError('its message body uses an unknown compression format');

@@ -1,17 +1,22 @@
 /** Reads the MAPI property lists in `winmail.dat` ([MS-OXTNEF] §2.1.3.4). Property IDs are those of [MS-OXPROPS]. */
 import type { Buffer } from 'node:buffer';
 import { type ByteCursor, TnefError } from './byte-cursor.ts';
-import { decodeCodePage, isGuessed } from './code-page.ts';
+import { decodeCodePage, isCharsetGuessed } from './code-page.ts';
 
 const TYPE = { boolean: 0x000b, object: 0x000d, string8: 0x001e, unicode: 0x001f, binary: 0x0102 } as const;
 /** [MS-OXCDATA] §2.11.1: the size of each fixed-length type, padded to four octets. */
 const FIXED_BYTES: Readonly<Record<number, number>> = {
   ...{ 2: 4, 3: 4, 4: 4, 5: 8, 6: 8, 7: 8, 10: 4, 11: 4, 20: 8, 64: 8, 72: 16 },
 };
-const VARIABLE: ReadonlySet<number> = new Set([TYPE.object, TYPE.string8, TYPE.unicode, TYPE.binary]);
-const MULTIPLE = 0x1000;
+const VARIABLE_LENGTH_TYPES: ReadonlySet<number> = new Set([
+  TYPE.object,
+  TYPE.string8,
+  TYPE.unicode,
+  TYPE.binary,
+]);
+const MULTI_VALUE_FLAG = 0x1000;
 /** IDs from here on are named properties, followed by their property set and name. */
-const NAMED_FROM = 0x8000;
+const FIRST_NAMED_ID = 0x8000;
 const GUID_BYTES = 16;
 
 interface Property {
@@ -29,18 +34,18 @@ export class MapiProperties {
   }
 
   /** Reads one list, keeping the first value of each property. Throws TnefError. */
-  read(from: ByteCursor): this {
-    for (let left = from.u32(); left > 0; left -= 1) {
-      const tag = from.u32();
-      const type = tag & 0xffff & ~MULTIPLE;
-      const key = tag >>> 16 >= NAMED_FROM ? namedKey(from) : `${tag >>> 16}`;
+  read(cursor: ByteCursor): this {
+    for (let remaining = cursor.u32(); remaining > 0; remaining -= 1) {
+      const tag = cursor.u32();
+      const type = tag & 0xffff & ~MULTI_VALUE_FLAG;
+      const key = tag >>> 16 >= FIRST_NAMED_ID ? readNamedKey(cursor) : `${tag >>> 16}`;
       const fixedBytes = FIXED_BYTES[type];
-      const isVariable = VARIABLE.has(type);
+      const isVariable = VARIABLE_LENGTH_TYPES.has(type);
       if (!isVariable && fixedBytes === undefined)
         throw new TnefError('it contains an unknown MAPI property type');
-      const count = isVariable || (tag & MULTIPLE) !== 0 ? from.u32() : 1;
+      const count = isVariable || (tag & MULTI_VALUE_FLAG) !== 0 ? cursor.u32() : 1;
       for (let i = 0; i < count; i += 1) {
-        const value = fixedBytes === undefined ? readSizedValue(from) : from.take(fixedBytes);
+        const value = fixedBytes === undefined ? readSizedValue(cursor) : cursor.take(fixedBytes);
         if (i === 0 && !this.#byId.has(key)) this.#byId.set(key, { type, value });
       }
     }
@@ -50,15 +55,15 @@ export class MapiProperties {
   /** Whether a string is in an unknown code page. */
   get hasGuessedText(): boolean {
     return [...this.#byId.values()].some(
-      ({ type, value }) => type === TYPE.string8 && isGuessed(this.#codePage, value),
+      ({ type, value }) => type === TYPE.string8 && isCharsetGuessed(this.#codePage, value),
     );
   }
 
   /** Empty if the property is absent. */
   text(id: number | string): string {
-    const found = this.#byId.get(`${id}`);
-    if (found === undefined) return '';
-    const { type, value } = found;
+    const property = this.#byId.get(`${id}`);
+    if (property === undefined) return '';
+    const { type, value } = property;
     if (type !== TYPE.unicode && type !== TYPE.string8) return '';
     const text = type === TYPE.unicode ? value.toString('utf16le') : decodeCodePage(this.#codePage, value);
     return truncateAtNul(text);
@@ -66,17 +71,17 @@ export class MapiProperties {
 
   /** The raw value of a binary or 8-bit string property. */
   octets(id: number | string): Buffer | null {
-    const found = this.#byId.get(`${id}`);
-    return found === undefined || found.type === TYPE.object || found.type === TYPE.unicode
+    const property = this.#byId.get(`${id}`);
+    return property === undefined || property.type === TYPE.object || property.type === TYPE.unicode
       ? null
-      : found.value;
+      : property.value;
   }
 
   /** An embedded object's interface ID and data. */
   object(id: number): { readonly kind: string; readonly octets: Buffer } | null {
-    const found = this.#byId.get(`${id}`);
-    if (found?.type !== TYPE.object || found.value.length < GUID_BYTES) return null;
-    const { value } = found;
+    const property = this.#byId.get(`${id}`);
+    if (property?.type !== TYPE.object || property.value.length < GUID_BYTES) return null;
+    const { value } = property;
     return { kind: value.toString('hex', 0, GUID_BYTES), octets: value.subarray(GUID_BYTES) };
   }
 
@@ -86,8 +91,8 @@ export class MapiProperties {
   }
 
   isTrue(id: number | string): boolean {
-    const found = this.#byId.get(`${id}`);
-    return found?.type === TYPE.boolean && found.value.readUInt16LE(0) !== 0;
+    const property = this.#byId.get(`${id}`);
+    return property?.type === TYPE.boolean && property.value.readUInt16LE(0) !== 0;
   }
 
   /** Reads a FILETIME (units of 100 ns since 1601). Null if it is absent or implausible. */
@@ -109,17 +114,17 @@ export const truncateAtNul = (text: string): string => {
 };
 
 /** The key of a named property in `MapiProperties`. `set` is the property set's GUID in hex, in stored byte order. */
-export const named = (set: string, id: number): string => `${set}/${id}`;
+export const namedPropertyKey = (set: string, id: number): string => `${set}/${id}`;
 
-function namedKey(from: ByteCursor): string {
-  const set = from.take(GUID_BYTES).toString('hex');
-  if (from.u32() === 0) return named(set, from.u32());
-  return `${set}/"${truncateAtNul(readSizedValue(from).toString('utf16le'))}"`;
+function readNamedKey(cursor: ByteCursor): string {
+  const set = cursor.take(GUID_BYTES).toString('hex');
+  if (cursor.u32() === 0) return namedPropertyKey(set, cursor.u32());
+  return `${set}/"${truncateAtNul(readSizedValue(cursor).toString('utf16le'))}"`;
 }
 
-function readSizedValue(from: ByteCursor): Buffer {
-  const sizeBytes = from.u32();
-  const value = from.take(sizeBytes);
-  from.take(Math.min(-sizeBytes & 3, from.left)); // The last value may lack its padding.
+function readSizedValue(cursor: ByteCursor): Buffer {
+  const sizeBytes = cursor.u32();
+  const value = cursor.take(sizeBytes);
+  cursor.take(Math.min(-sizeBytes & 3, cursor.remaining)); // The last value may lack its padding.
   return value;
 }

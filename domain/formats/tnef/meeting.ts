@@ -4,8 +4,8 @@
  * Only single meetings are converted; recurring ones are left to Outlook.
  */
 import { Buffer } from 'node:buffer';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
-import { named } from './mapi-properties.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { namedPropertyKey } from './mapi-properties.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
 /** The addresses from the message header. */
@@ -30,16 +30,16 @@ const MEETING = '90dad86e0b451b1098da00aa003f1305';
 /** [MS-OXPROPS] */
 const PROPERTY = {
   submitted: 0x0039,
-  sequence: named(APPOINTMENT, 0x8201),
-  location: named(APPOINTMENT, 0x8208),
-  start: named(APPOINTMENT, 0x820d),
-  end: named(APPOINTMENT, 0x820e),
-  isAllDay: named(APPOINTMENT, 0x8215),
-  isSeries: named(APPOINTMENT, 0x8223),
-  isCounterProposal: named(APPOINTMENT, 0x8257),
-  isException: named(MEETING, 0x000a),
-  id: named(MEETING, 0x0003),
-  cleanId: named(MEETING, 0x0023),
+  sequence: namedPropertyKey(APPOINTMENT, 0x8201),
+  location: namedPropertyKey(APPOINTMENT, 0x8208),
+  start: namedPropertyKey(APPOINTMENT, 0x820d),
+  end: namedPropertyKey(APPOINTMENT, 0x820e),
+  isAllDay: namedPropertyKey(APPOINTMENT, 0x8215),
+  isSeries: namedPropertyKey(APPOINTMENT, 0x8223),
+  isCounterProposal: namedPropertyKey(APPOINTMENT, 0x8257),
+  isException: namedPropertyKey(MEETING, 0x000a),
+  id: namedPropertyKey(MEETING, 0x0003),
+  cleanId: namedPropertyKey(MEETING, 0x0023),
 } as const;
 
 export interface Meeting {
@@ -54,27 +54,27 @@ export const isCounterProposal = ({ properties }: OutlookMessage): boolean =>
   properties.isTrue(PROPERTY.isCounterProposal);
 
 /** Null if data that iCalendar requires is missing. */
-export function meetingOf(
+export function toMeeting(
   { messageClass, subject, text, properties }: OutlookMessage,
   participants: MailParticipants,
 ): Meeting | null {
   const kind = KINDS.find(([pattern]) => pattern.test(messageClass));
   const start = properties.timeMs(PROPERTY.start);
   const end = properties.timeMs(PROPERTY.end);
-  const id = uidOf(properties.octets(PROPERTY.cleanId) ?? properties.octets(PROPERTY.id));
+  const id = parseUid(properties.octets(PROPERTY.cleanId) ?? properties.octets(PROPERTY.id));
   if (!kind || start === null || end === null || id === null || participants.author === '') return null;
   if (properties.isTrue(PROPERTY.isSeries) || properties.isTrue(PROPERTY.isException)) return null;
-  const [, method, answer] = kind;
+  const [, method, participationStatus] = kind;
   const organizer = method === 'REPLY' ? participants.to[0] : participants.author;
   if (organizer === undefined) return null;
-  const attendee = (address: string, role: string) =>
-    `ATTENDEE;ROLE=${role};PARTSTAT=${answer}${method === 'REQUEST' ? ';RSVP=TRUE' : ''}:mailto:${address}`;
+  const formatAttendee = (address: string, role: string) =>
+    `ATTENDEE;ROLE=${role};PARTSTAT=${participationStatus}${method === 'REQUEST' ? ';RSVP=TRUE' : ''}:mailto:${address}`;
   const attendees =
     method === 'REPLY'
-      ? [attendee(participants.author, 'REQ-PARTICIPANT')]
+      ? [formatAttendee(participants.author, 'REQ-PARTICIPANT')]
       : [
-          ...participants.to.map((address) => attendee(address, 'REQ-PARTICIPANT')),
-          ...participants.cc.map((address) => attendee(address, 'OPT-PARTICIPANT')),
+          ...participants.to.map((address) => formatAttendee(address, 'REQ-PARTICIPANT')),
+          ...participants.cc.map((address) => formatAttendee(address, 'OPT-PARTICIPANT')),
         ];
   const location = properties.text(PROPERTY.location);
   const lines = [
@@ -83,14 +83,14 @@ export function meetingOf(
     'VERSION:2.0',
     `METHOD:${method}`,
     'BEGIN:VEVENT',
-    `UID:${escaped(id)}`,
-    `DTSTAMP:${utc(properties.timeMs(PROPERTY.submitted) ?? start)}`,
-    `DTSTART:${utc(start)}`,
-    `DTEND:${utc(end)}`,
+    `UID:${escapeText(id)}`,
+    `DTSTAMP:${formatUtc(properties.timeMs(PROPERTY.submitted) ?? start)}`,
+    `DTSTART:${formatUtc(start)}`,
+    `DTEND:${formatUtc(end)}`,
     `SEQUENCE:${Math.max(0, properties.number(PROPERTY.sequence) ?? 0)}`,
-    `SUMMARY:${escaped(subject)}`,
-    ...(location === '' ? [] : [`LOCATION:${escaped(location)}`]),
-    ...(text.trim() === '' ? [] : [`DESCRIPTION:${escaped(text.slice(0, DESCRIPTION_CHARS_MAX))}`]),
+    `SUMMARY:${escapeText(subject)}`,
+    ...(location === '' ? [] : [`LOCATION:${escapeText(location)}`]),
+    ...(text.trim() === '' ? [] : [`DESCRIPTION:${escapeText(text.slice(0, DESCRIPTION_CHARS_MAX))}`]),
     `ORGANIZER:mailto:${organizer}`,
     ...attendees,
     ...(method === 'CANCEL' ? ['STATUS:CANCELLED'] : []),
@@ -98,20 +98,20 @@ export function meetingOf(
     'END:VEVENT',
     'END:VCALENDAR',
   ];
-  return { method, text: lines.map((line) => `${folded(cleanLine(line))}\r\n`).join('') };
+  return { method, text: lines.map((line) => `${foldLine(sanitizeLine(line))}\r\n`).join('') };
 }
 
 /** The full text is in the message body anyway. */
 const DESCRIPTION_CHARS_MAX = 20_000;
 
 /** `20261102T090000Z` */
-const utc = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
+const formatUtc = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 
 /** RFC 5545 §3.3.11 */
-const escaped = (text: string): string => text.replace(/[\\;,]/g, '\\$&').replace(/\r?\n/g, '\\n');
+const escapeText = (text: string): string => text.replace(/[\\;,]/g, '\\$&').replace(/\r?\n/g, '\\n');
 
 /** RFC 5545 §3.1: lines of at most 75 octets, never cut within a character. */
-function folded(line: string): string {
+function foldLine(line: string): string {
   let out = '';
   let size = 0;
   for (const character of line) {
@@ -130,7 +130,7 @@ const FOREIGN_ID = 'vCal-Uid\x01\0\0\0';
 const HEAD_BYTES = 40;
 
 /** [MS-OXCICAL] §2.1.3.1.1.20.26: a UID from another program is embedded as text. Otherwise the instance date is zeroed. */
-function uidOf(octets: Buffer | null): string | null {
+function parseUid(octets: Buffer | null): string | null {
   if (octets === null || octets.length < HEAD_BYTES) return null;
   const data = octets.toString('latin1', HEAD_BYTES);
   if (data.startsWith(FOREIGN_ID)) return data.slice(FOREIGN_ID.length).replace(/\0.*$/s, '') || null;

@@ -1,24 +1,24 @@
 /** Features of an Outlook message that ordinary MIME parts cannot express. */
 import type { Buffer } from 'node:buffer';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
-import { decodeCodePage, WESTERN } from './code-page.ts';
-import { named } from './mapi-properties.ts';
-import { isCounterProposal, isMeeting, type MailParticipants, meetingOf } from './meeting.ts';
+import { decodeCodePage, WESTERN_CODE_PAGE } from './code-page.ts';
+import { namedPropertyKey } from './mapi-properties.ts';
+import { isCounterProposal, isMeeting, type MailParticipants, toMeeting } from './meeting.ts';
 import type { OutlookMessage } from './outlook-message.ts';
 
 /** PSETID_Common, as stored. */
 const COMMON = '0820060000000000c000000000000046';
 /** [MS-OXPROPS] */
 const PROPERTY = {
-  reminderSet: named(COMMON, 0x8503),
-  verbStream: named(COMMON, 0x8520),
-  verbResponse: named(COMMON, 0x8524),
-  flagRequest: named(COMMON, 0x8530),
+  reminderSet: namedPropertyKey(COMMON, 0x8503),
+  verbStream: namedPropertyKey(COMMON, 0x8520),
+  verbResponse: namedPropertyKey(COMMON, 0x8524),
+  flagRequest: namedPropertyKey(COMMON, 0x8530),
 } as const;
 
 /** Messages, posts, documents and automatic replies. Any other class below `IPM.Note` is a custom form with fields of its own. */
-const ORDINARY =
+const STANDARD_MESSAGE_CLASS =
   /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
 
 /** Lists the features as phrases for the trace, including those of attached messages. */
@@ -26,20 +26,20 @@ export function outlookOnlyFeatures(message: OutlookMessage, participants: MailP
   const { properties, messageClass, files } = message;
   const features: string[] = [];
   if (isMeeting(message)) {
-    if (meetingOf(message, participants) === null) features.push('a recurring or incomplete meeting');
+    if (toMeeting(message, participants) === null) features.push('a recurring or incomplete meeting');
     else if (isCounterProposal(message)) features.push('a proposal for a new meeting time');
-  } else if (!ORDINARY.test(messageClass))
-    features.push(`an item of message class ${cleanLine(messageClass).slice(0, 60)}`);
+  } else if (!STANDARD_MESSAGE_CLASS.test(messageClass))
+    features.push(`an item of message class ${sanitizeLine(messageClass).slice(0, 60)}`);
   else if (properties.text(PROPERTY.flagRequest) !== '' || properties.isTrue(PROPERTY.reminderSet))
     features.push('a follow-up flag');
   if (votingOptions(message)?.length !== 0) features.push('voting buttons');
-  if (voteOf(message) !== '') features.push('a voting response');
+  if (getVote(message) !== '') features.push('a voting response');
   const attached = files.flatMap((file) => (file.kind === 'message' ? [file.message] : []));
   return [...features, ...attached.flatMap((inner) => outlookOnlyFeatures(inner, participants))];
 }
 
 /** The option that the sender chose; empty when the message is not a vote. */
-export const voteOf = ({ properties }: OutlookMessage): string => properties.text(PROPERTY.verbResponse);
+export const getVote = ({ properties }: OutlookMessage): string => properties.text(PROPERTY.verbResponse);
 
 /** The labels of the voting buttons; null when they cannot be read. */
 export function votingOptions({ properties }: OutlookMessage): string[] | null {
@@ -58,19 +58,19 @@ const VERB_FLAGS_BYTES = 29;
 
 /** [MS-OXOMSG] §2.2.1.74: the verbs with ANSI names, then the same names in Unicode. */
 function readVerbs(stream: Buffer): string[] {
-  const from = new ByteCursor(stream);
-  from.u16(); // The version.
+  const cursor = new ByteCursor(stream);
+  cursor.u16(); // The version.
   const verbs: { readonly type: number; name: string }[] = [];
-  for (let left = from.u32(); left > 0; left -= 1) {
-    verbs.push({ type: from.u32(), name: decodeCodePage(WESTERN, from.take(from.u8())) });
-    for (let strings = 0; strings < 3; strings += 1) from.take(from.u8());
-    from.take(VERB_FLAGS_BYTES);
+  for (let remaining = cursor.u32(); remaining > 0; remaining -= 1) {
+    verbs.push({ type: cursor.u32(), name: decodeCodePage(WESTERN_CODE_PAGE, cursor.take(cursor.u8())) });
+    for (let strings = 0; strings < 3; strings += 1) cursor.take(cursor.u8());
+    cursor.take(VERB_FLAGS_BYTES);
   }
-  if (from.left > 2) {
-    from.u16(); // The second version.
+  if (cursor.remaining > 2) {
+    cursor.u16(); // The second version.
     for (const verb of verbs) {
-      verb.name = from.take(from.u8() * 2).toString('utf16le');
-      from.take(from.u8() * 2);
+      verb.name = cursor.take(cursor.u8() * 2).toString('utf16le');
+      cursor.take(cursor.u8() * 2);
     }
   }
   return verbs.filter(({ type }) => type === VOTE_VERB).map(({ name }) => name);

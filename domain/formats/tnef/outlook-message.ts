@@ -9,10 +9,10 @@ export interface OutlookMessage {
   readonly text: string;
   readonly html: OutlookHtml | null;
   readonly files: readonly OutlookFile[];
-  readonly people: readonly OutlookPerson[];
+  readonly recipients: readonly OutlookRecipient[];
   readonly properties: MapiProperties;
   /** Content that cannot be converted, as phrases for the trace. */
-  readonly notRead: readonly string[];
+  readonly unconverted: readonly string[];
   /** The embedded OLE objects among that content. */
   readonly objects: readonly Buffer[];
 }
@@ -24,7 +24,7 @@ export interface OutlookHtml {
   readonly text: string;
 }
 
-interface FileFacts {
+interface FileDetails {
   /** As the sender gave it; may be empty. */
   readonly name: string;
   /** Without angle brackets; empty if the body does not refer to the file. */
@@ -32,10 +32,10 @@ interface FileFacts {
 }
 
 export type OutlookFile =
-  | (FileFacts & { readonly kind: 'file'; readonly mediaType: string; readonly octets: Buffer })
-  | (FileFacts & { readonly kind: 'message'; readonly message: OutlookMessage });
+  | (FileDetails & { readonly kind: 'file'; readonly mediaType: string; readonly octets: Buffer })
+  | (FileDetails & { readonly kind: 'message'; readonly message: OutlookMessage });
 
-export interface OutlookPerson {
+export interface OutlookRecipient {
   readonly name: string;
   /** Empty if the recipient has only an Exchange-internal address. */
   readonly address: string;

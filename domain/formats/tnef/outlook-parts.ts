@@ -3,14 +3,19 @@ import { Buffer } from 'node:buffer';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { dateText, namedAddressField, structuredField, textField } from '#domain/formats/mime/header.ts';
+import {
+  formatHeaderDate,
+  namedAddressField,
+  structuredField,
+  textField,
+} from '#domain/formats/mime/header.ts';
 import { formatParameter, formatParameterised, parseParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { type MailParticipants, meetingOf } from './meeting.ts';
-import type { OutlookFile, OutlookMessage, OutlookPerson } from './outlook-message.ts';
+import { type MailParticipants, toMeeting } from './meeting.ts';
+import type { OutlookFile, OutlookMessage, OutlookRecipient } from './outlook-message.ts';
 
 /** Produces a complete entity, with the same octets on every call. */
 export type Part = () => Iterable<Uint8Array>;
@@ -18,7 +23,7 @@ export type Part = () => Iterable<Uint8Array>;
 export interface PartSettings {
   readonly newBoundary: () => string;
   /** The media type for a file name; empty if it is unknown. */
-  readonly mediaTypeOf: (name: string) => string;
+  readonly lookupMediaType: (name: string) => string;
 }
 
 export interface OutlookParts {
@@ -33,53 +38,54 @@ export interface OutlookParts {
 
 const NO_FIELDS = new Uint8Array(0);
 
-export function partsOf(
+export function toMimeParts(
   message: OutlookMessage,
-  people: MailParticipants,
+  participants: MailParticipants,
   settings: PartSettings,
 ): OutlookParts {
   const { html, text, files, messageClass } = message;
   const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? smimePart(files) : null;
-  const meeting = meetingOf(message, people);
+  const meeting = toMeeting(message, participants);
   const inlineFiles = new Set(files.filter((file) => isReferencedIn(file, html?.text ?? '')));
-  const page =
-    html && entity([['Content-Type', `text/html; ${formatParameter('charset', html.charset)}`]], html.octets);
-  const pictures = [...inlineFiles].map((file) => filePart(file, people, settings, 'inline'));
+  const htmlPart =
+    html &&
+    base64Part([['Content-Type', `text/html; ${formatParameter('charset', html.charset)}`]], html.octets);
+  const images = [...inlineFiles].map((file) => filePart(file, participants, settings, 'inline'));
   return {
     plain: text.trim() === '' ? null : textPart(text),
     rich:
-      page &&
-      (pictures.length === 0
-        ? page
-        : joined('multipart/related; type="text/html"', [page, ...pictures], settings)),
+      htmlPart &&
+      (images.length === 0
+        ? htmlPart
+        : multipartPart('multipart/related; type="text/html"', [htmlPart, ...images], settings)),
     calendar:
       meeting &&
-      entity(
+      base64Part(
         [['Content-Type', `text/calendar; charset=utf-8; method=${meeting.method}`]],
         utf8Bytes(meeting.text),
       ),
     files: files
       .filter((file) => !inlineFiles.has(file))
-      .map((file) => filePart(file, people, settings, 'attachment')),
+      .map((file) => filePart(file, participants, settings, 'attachment')),
     sealed,
   };
 }
 
 /** List the preferred form last (RFC 2046 §5.1.4). A single part is returned as it is; null if there are none. */
-export function alternative(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
-  return oneOf('multipart/alternative', parts, settings);
+export function alternativePart(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+  return combineParts('multipart/alternative', parts, settings);
 }
 
-export function mixed(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
-  return oneOf('multipart/mixed', parts, settings);
+export function mixedPart(parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+  return combineParts('multipart/mixed', parts, settings);
 }
 
-function oneOf(type: string, parts: readonly (Part | null)[], settings: PartSettings): Part | null {
+function combineParts(type: string, parts: readonly (Part | null)[], settings: PartSettings): Part | null {
   const nonNull = parts.filter((part) => part !== null);
-  return nonNull.length > 1 ? joined(type, nonNull, settings) : (nonNull[0] ?? null);
+  return nonNull.length > 1 ? multipartPart(type, nonNull, settings) : (nonNull[0] ?? null);
 }
 
-function joined(type: string, parts: readonly Part[], { newBoundary }: PartSettings): Part {
+function multipartPart(type: string, parts: readonly Part[], { newBoundary }: PartSettings): Part {
   const boundary = newBoundary();
   return () =>
     multipart(
@@ -95,22 +101,22 @@ function textPart(text: string): Part {
     structuredField('Content-Type', 'text/plain; charset=utf-8'),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
-  return () => entityPieces(fields, encodeQuotedPrintable(lineEndsToCrlf([utf8Bytes(text)])));
+  return () => entityChunks(fields, encodeQuotedPrintable(lineEndsToCrlf([utf8Bytes(text)])));
 }
 
-function entity(fields: readonly (readonly [string, string])[], octets: Uint8Array): Part {
-  const all = [...fields, ['Content-Transfer-Encoding', 'base64'] as const];
-  const header = Buffer.concat(all.map(([name, value]) => structuredField(name, value)));
-  return () => entityPieces(header, encodeBase64([octets]));
+function base64Part(fields: readonly (readonly [string, string])[], octets: Uint8Array): Part {
+  const allFields = [...fields, ['Content-Transfer-Encoding', 'base64'] as const];
+  const header = Buffer.concat(allFields.map(([name, value]) => structuredField(name, value)));
+  return () => entityChunks(header, encodeBase64([octets]));
 }
 
 /** An image that the HTML refers to is inline, not an attachment. */
-const isReferencedIn = ({ contentId }: OutlookFile, page: string): boolean =>
-  contentId !== '' && page.toLowerCase().includes(`cid:${contentId.toLowerCase()}`);
+const isReferencedIn = ({ contentId }: OutlookFile, html: string): boolean =>
+  contentId !== '' && html.toLowerCase().includes(`cid:${contentId.toLowerCase()}`);
 
 function filePart(
   file: OutlookFile,
-  people: MailParticipants,
+  participants: MailParticipants,
   settings: PartSettings,
   disposition: 'inline' | 'attachment',
 ): Part {
@@ -118,23 +124,28 @@ function filePart(
   const id: [string, string][] = /^[\x21-\x7e]{1,200}$/.test(contentId)
     ? [['Content-ID', `<${contentId}>`]]
     : [];
-  if (file.kind === 'message') return messagePart(file.message, cleanLine(file.name), people, settings);
-  const name = cleanLine(file.name);
-  const named = name === '' ? [] : ([['name', name]] as const);
-  const type = formatParameterised(mediaTypeOf(file.mediaType, name, settings), named);
-  const fileName = name === '' ? [] : ([['filename', name]] as const);
-  return entity(
-    [['Content-Type', type], ...id, ['Content-Disposition', formatParameterised(disposition, fileName)]],
+  if (file.kind === 'message')
+    return messagePart(file.message, sanitizeLine(file.name), participants, settings);
+  const name = sanitizeLine(file.name);
+  const nameParameter = name === '' ? [] : ([['name', name]] as const);
+  const type = formatParameterised(chooseMediaType(file.mediaType, name, settings), nameParameter);
+  const fileNameParameter = name === '' ? [] : ([['filename', name]] as const);
+  return base64Part(
+    [
+      ['Content-Type', type],
+      ...id,
+      ['Content-Disposition', formatParameterised(disposition, fileNameParameter)],
+    ],
     file.octets,
   );
 }
 
 /** A base64-encoded file must not have a multipart or message type (RFC 2045 §6.4). */
-function mediaTypeOf(given: string, name: string, settings: PartSettings): string {
-  const { value } = parseParameterised(given);
+function chooseMediaType(declared: string, name: string, settings: PartSettings): string {
+  const { value } = parseParameterised(declared);
   const isUsable = /^[\w.+-]+\/[\w.+-]+$/.test(value) && !/^(?:multipart|message)\//.test(value);
   if (isUsable && value !== 'application/octet-stream') return value;
-  return settings.mediaTypeOf(name) || 'application/octet-stream';
+  return settings.lookupMediaType(name) || 'application/octet-stream';
 }
 
 /** [MS-OXOSMIME] §2.1.3: a single file, which is either the entity as it was signed or the bare CMS message. */
@@ -149,7 +160,7 @@ function smimePart(files: readonly OutlookFile[]): Part | null {
     ...(smimeType === undefined ? [] : ([['smime-type', smimeType]] as const)),
     ['name', 'smime.p7m'],
   ]);
-  return entity(
+  return base64Part(
     [
       ['Content-Type', type],
       ['Content-Disposition', 'attachment; filename=smime.p7m'],
@@ -178,7 +189,7 @@ function messagePart(
   outer: MailParticipants,
   settings: PartSettings,
 ): Part {
-  const { properties, people } = message;
+  const { properties, recipients } = message;
   const author = {
     name: properties.text(PROPERTY.authorName) || properties.text(PROPERTY.senderName),
     address: [PROPERTY.authorSmtp, PROPERTY.authorAddress, PROPERTY.senderSmtp, PROPERTY.senderAddress]
@@ -188,21 +199,24 @@ function messagePart(
   const sentMs = properties.timeMs(PROPERTY.submitted) ?? properties.timeMs(PROPERTY.received);
   const messageId = properties.text(PROPERTY.messageId);
   const inner = { author: author.address ?? outer.author, to: [], cc: [] };
-  const parts = partsOf(message, inner, settings);
+  const parts = toMimeParts(message, inner, settings);
   const body =
     parts.sealed ??
-    mixed([alternative([parts.plain, parts.rich, parts.calendar], settings), ...parts.files], settings);
+    mixedPart(
+      [alternativePart([parts.plain, parts.rich, parts.calendar], settings), ...parts.files],
+      settings,
+    );
   const fields = Buffer.concat([
-    ...personField('From', author.name, author.address ?? ''),
-    ...peopleField('To', 'to', people),
-    ...peopleField('Cc', 'cc', people),
-    textField('Subject', cleanLine(message.subject)),
-    ...(sentMs === null ? [] : [structuredField('Date', dateText(sentMs))]),
+    ...mailboxField('From', author.name, author.address ?? ''),
+    ...recipientsField('To', 'to', recipients),
+    ...recipientsField('Cc', 'cc', recipients),
+    textField('Subject', sanitizeLine(message.subject)),
+    ...(sentMs === null ? [] : [structuredField('Date', formatHeaderDate(sentMs))]),
     ...(/^<[\x21-\x7e]{1,500}>$/.test(messageId) ? [structuredField('Message-ID', messageId)] : []),
     structuredField('MIME-Version', '1.0'),
   ]);
-  const title = cleanLine(name || message.subject).slice(0, 100);
-  const outside = Buffer.concat([
+  const title = sanitizeLine(name || message.subject).slice(0, 100);
+  const outerFields = Buffer.concat([
     structuredField('Content-Type', 'message/rfc822'),
     structuredField(
       'Content-Disposition',
@@ -210,31 +224,35 @@ function messagePart(
     ),
   ]);
   return function* () {
-    yield* entityPieces(outside, [fields]);
+    yield* entityChunks(outerFields, [fields]);
     yield* (body ?? textPart(''))();
   };
 }
 
-function peopleField(name: string, role: OutlookPerson['role'], all: readonly OutlookPerson[]): Uint8Array[] {
-  const people = all.filter((person) => person.role === role);
-  return people.length === 0 ? [] : [addressesField(name, people)];
+function recipientsField(
+  name: string,
+  role: OutlookRecipient['role'],
+  recipients: readonly OutlookRecipient[],
+): Uint8Array[] {
+  const matching = recipients.filter((recipient) => recipient.role === role);
+  return matching.length === 0 ? [] : [addressesField(name, matching)];
 }
 
-function personField(name: string, person: string, address: string): Uint8Array[] {
-  return person === '' && address === '' ? [] : [addressesField(name, [{ name: person, address }])];
+function mailboxField(name: string, displayName: string, address: string): Uint8Array[] {
+  return displayName === '' && address === '' ? [] : [addressesField(name, [{ name: displayName, address }])];
 }
 
 /** A name without an Internet address is written as an empty group (RFC 6854). */
 function addressesField(
   field: string,
-  people: readonly { readonly name: string; readonly address: string }[],
+  mailboxes: readonly { readonly name: string; readonly address: string }[],
 ): Uint8Array {
-  const written = people.map(({ name, address }) => {
+  const formatted = mailboxes.map(({ name, address }) => {
     const isUsable = /^[\x21-\x7e]{1,64}@[\x21-\x7e]{1,255}$/.test(address) && !/[<>,;"\\]/.test(address);
     if (name === '' && isUsable) return address;
-    const whole = Buffer.from(namedAddressField('X', cleanLine(name), 'x')).toString('latin1');
-    const phrase = whole.replace(/\r\n/g, '').slice('X:'.length, -' <x>'.length).trim();
+    const sampleField = Buffer.from(namedAddressField('X', sanitizeLine(name), 'x')).toString('latin1');
+    const phrase = sampleField.replace(/\r\n/g, '').slice('X:'.length, -' <x>'.length).trim();
     return isUsable ? `${phrase} <${address}>` : `${phrase}:;`;
   });
-  return structuredField(field, written.join(', '));
+  return structuredField(field, formatted.join(', '));
 }

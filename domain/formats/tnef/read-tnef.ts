@@ -7,10 +7,10 @@
  */
 import { Buffer } from 'node:buffer';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
-import { charsetOfCodePage, decodeCodePage, isGuessed, WESTERN } from './code-page.ts';
+import { codePageToCharset, decodeCodePage, isCharsetGuessed, WESTERN_CODE_PAGE } from './code-page.ts';
 import { decompressRtf } from './compressed-rtf.ts';
 import { MapiProperties, truncateAtNul } from './mapi-properties.ts';
-import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookPerson } from './outlook-message.ts';
+import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookRecipient } from './outlook-message.ts';
 import { readRtfBody } from './rtf-body.ts';
 
 const SIGNATURE = 0x223e9f78;
@@ -85,49 +85,56 @@ export interface TnefBudget {
   rtfBytes: number;
 }
 
-export const newTnefBudget = (): TnefBudget => ({ rtfBytes: RTF_BYTES_MAX });
+export const createTnefBudget = (): TnefBudget => ({ rtfBytes: RTF_BYTES_MAX });
 
 /** Throws TnefError. */
 export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): OutlookMessage {
   if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
   if (depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
-  const from = new ByteCursor(octets.subarray(6));
+  const cursor = new ByteCursor(octets.subarray(6));
   const files: RawAttachment[] = [];
   const texts = new Map<number, Buffer>();
-  let codePage = WESTERN;
+  let codePage = WESTERN_CODE_PAGE;
   let properties = new MapiProperties(codePage);
-  let people: OutlookPerson[] = [];
+  let recipients: OutlookRecipient[] = [];
   let hasGuessedText = false;
-  while (from.left > 0 && !isPadding(from.rest())) {
-    from.u8(); // The level, which the attribute implies.
-    const attribute = from.u16();
-    from.u16();
-    const data = from.take(from.u32());
-    from.u16(); // The checksum, which some programs get wrong.
-    hasGuessedText ||= TEXT_ATTRIBUTES.includes(attribute) && isGuessed(codePage, data);
-    if (attribute === ATTRIBUTE.codePage && data.length >= 4) codePage = data.readUInt32LE(0) || WESTERN;
+  while (cursor.remaining > 0 && !isPadding(cursor.rest())) {
+    cursor.u8(); // The level, which the attribute implies.
+    const attribute = cursor.u16();
+    cursor.u16();
+    const data = cursor.take(cursor.u32());
+    cursor.u16(); // The checksum, which some programs get wrong.
+    hasGuessedText ||= TEXT_ATTRIBUTES.includes(attribute) && isCharsetGuessed(codePage, data);
+    if (attribute === ATTRIBUTE.codePage && data.length >= 4)
+      codePage = data.readUInt32LE(0) || WESTERN_CODE_PAGE;
     else if (attribute === ATTRIBUTE.messageProperties)
       properties = new MapiProperties(codePage).read(new ByteCursor(data));
-    else if (attribute === ATTRIBUTE.recipients) people = readRecipients(data, codePage);
+    else if (attribute === ATTRIBUTE.recipients) recipients = readRecipients(data, codePage);
     else if (attribute === ATTRIBUTE.attachRenderData) {
       if (files.length >= FILES_MAX) throw new TnefError(`it has more than ${FILES_MAX} attachments`);
       files.push({ title: '', content: null, properties: null });
-    } else if (!takeFilePart(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
+    } else if (!applyAttachmentAttribute(files.at(-1), attribute, data, codePage)) texts.set(attribute, data);
   }
-  const textOf = (attribute: number) =>
+  const decodeAttribute = (attribute: number) =>
     truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
   hasGuessedText ||= properties.hasGuessedText || files.some((file) => file.properties?.hasGuessedText);
-  const notRead = hasGuessedText ? [GUESSED_TEXT] : [];
+  const unconverted = hasGuessedText ? [GUESSED_TEXT] : [];
   const objects: Buffer[] = [];
-  const body = bodyOf({ properties, text: textOf(ATTRIBUTE.body), codePage, notRead, budget });
-  return {
-    messageClass: properties.text(PROPERTY.messageClass) || textOf(ATTRIBUTE.messageClass),
-    subject: properties.text(PROPERTY.subject) || textOf(ATTRIBUTE.subject),
-    ...body,
-    files: files.flatMap((raw) => fileOf(raw, { budget, depth, notRead, objects })),
-    people,
+  const body = readBody({
     properties,
-    notRead,
+    text: decodeAttribute(ATTRIBUTE.body),
+    codePage,
+    notRead: unconverted,
+    budget,
+  });
+  return {
+    messageClass: properties.text(PROPERTY.messageClass) || decodeAttribute(ATTRIBUTE.messageClass),
+    subject: properties.text(PROPERTY.subject) || decodeAttribute(ATTRIBUTE.subject),
+    ...body,
+    files: files.flatMap((raw) => toOutlookFiles(raw, { budget, depth, notRead: unconverted, objects })),
+    recipients,
+    properties,
+    unconverted,
     objects,
   };
 }
@@ -136,7 +143,7 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
 const isPadding = (rest: Buffer): boolean =>
   rest.length < 9 && rest.every((octet) => octet === 0 || octet === 0x0d || octet === 0x0a);
 
-function takeFilePart(
+function applyAttachmentAttribute(
   file: RawAttachment | undefined,
   attribute: number,
   data: Buffer,
@@ -159,9 +166,9 @@ interface ReadContext {
   readonly objects: Buffer[];
 }
 
-function fileOf(
+function toOutlookFiles(
   { title, content, properties }: RawAttachment,
-  { budget, depth, notRead, objects }: ReadContext,
+  { budget, depth, notRead: unconverted, objects }: ReadContext,
 ): OutlookFile[] {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
@@ -169,14 +176,14 @@ function fileOf(
   const object = properties?.object(PROPERTY.attachContent) ?? null;
   if (object?.kind === MESSAGE_OBJECT) {
     const message = readTnef(object.octets, budget, depth + 1);
-    notRead.push(...message.notRead);
+    unconverted.push(...message.unconverted);
     const displayName = name || properties?.text(PROPERTY.displayName) || '';
     return [{ kind: 'message', name: displayName, contentId, message }];
   }
   const octets = content ?? properties?.octets(PROPERTY.attachContent) ?? null;
   const isObject = object !== null || properties?.number(PROPERTY.attachMethod) === OLE;
   if (isObject || octets === null) {
-    notRead.push(isObject ? 'an embedded OLE object' : 'a link to an external file');
+    unconverted.push(isObject ? 'an embedded OLE object' : 'a link to an external file');
     const embedded = object?.octets ?? octets;
     if (embedded) objects.push(embedded);
     return [];
@@ -193,24 +200,24 @@ interface RawBody {
   readonly budget: TnefBudget;
 }
 
-function bodyOf(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
-  const { properties, codePage, notRead, budget } = raw;
+function readBody(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
+  const { properties, codePage, notRead: unconverted, budget } = raw;
   const text = properties.text(PROPERTY.body) || raw.text;
-  const html = htmlOf(properties, codePage);
+  const html = readHtml(properties, codePage);
   if (html !== null) return { text, html };
   const compressed = properties.octets(PROPERTY.compressedRtf);
   if (compressed === null || compressed.length === 0) return { text, html: null };
   const rtf = decompressRtf(compressed, budget.rtfBytes);
   budget.rtfBytes -= rtf.length;
   const body = readRtfBody(rtf);
-  if (body.hasPictures) notRead.push('an image embedded in the RTF body');
-  if (body.hasGuessedText) notRead.push(GUESSED_TEXT);
+  if (body.hasPictures) unconverted.push('an image embedded in the RTF body');
+  if (body.hasGuessedText) unconverted.push(GUESSED_TEXT);
   if (body.kind === 'text') return { text: text || body.text, html: null };
   return { text, html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text } };
 }
 
 /** The HTML uses the Internet code page, which differs from the code page of the properties. */
-function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | null {
+function readHtml(properties: MapiProperties, codePage: number): OutlookHtml | null {
   const unicode = properties.text(PROPERTY.html);
   const stored = properties.octets(PROPERTY.html);
   if (stored === null || stored.length === 0) {
@@ -219,27 +226,27 @@ function htmlOf(properties: MapiProperties, codePage: number): OutlookHtml | nul
   }
   const end = stored.indexOf(0);
   const octets = end < 0 ? stored : stored.subarray(0, end);
-  const page = properties.number(PROPERTY.internetCodePage) ?? codePage;
-  const charset = charsetOfCodePage(page);
-  if (charset === null) throw new TnefError(`its message body uses unsupported code page ${page}`);
-  return { octets, charset, text: decodeCodePage(page, octets) };
+  const htmlCodePage = properties.number(PROPERTY.internetCodePage) ?? codePage;
+  const charset = codePageToCharset(htmlCodePage);
+  if (charset === null) throw new TnefError(`its message body uses unsupported code page ${htmlCodePage}`);
+  return { octets, charset, text: decodeCodePage(htmlCodePage, octets) };
 }
 
 /** [MS-OXTNEF] §2.1.3.5.1: one property list per recipient. */
-function readRecipients(data: Buffer, codePage: number): OutlookPerson[] {
-  const from = new ByteCursor(data);
-  const count = from.u32();
-  const people: OutlookPerson[] = [];
+function readRecipients(data: Buffer, codePage: number): OutlookRecipient[] {
+  const cursor = new ByteCursor(data);
+  const count = cursor.u32();
+  const recipients: OutlookRecipient[] = [];
   for (let i = 0; i < count; i += 1) {
     if (i >= RECIPIENTS_MAX) throw new TnefError(`it has more than ${RECIPIENTS_MAX} recipients`);
-    const item = new MapiProperties(codePage).read(from);
-    const type = (item.number(PROPERTY.recipientType) ?? 1) & 0xf;
-    const address = item.text(PROPERTY.smtpAddress) || item.text(PROPERTY.emailAddress);
-    people.push({
-      name: item.text(PROPERTY.displayName),
+    const properties = new MapiProperties(codePage).read(cursor);
+    const type = (properties.number(PROPERTY.recipientType) ?? 1) & 0xf;
+    const address = properties.text(PROPERTY.smtpAddress) || properties.text(PROPERTY.emailAddress);
+    recipients.push({
+      name: properties.text(PROPERTY.displayName),
       address: address.includes('@') ? address : '',
       role: type === 2 ? 'cc' : type === 3 ? 'bcc' : 'to',
     });
   }
-  return people;
+  return recipients;
 }

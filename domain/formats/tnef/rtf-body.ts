@@ -21,7 +21,7 @@ const HEADER_OCTETS = 4_096;
 
 /** Throws TnefError. */
 export function readRtfBody(rtf: Buffer): RtfBody {
-  const origin = originOf(rtf);
+  const origin = detectOrigin(rtf);
   const writer = origin === 'rich' ? new HtmlWriter() : new PlainWriter();
   const reader = new RtfReader(writer);
   writer.colours = reader.colours;
@@ -36,30 +36,30 @@ export function readRtfBody(rtf: Buffer): RtfBody {
 }
 
 /** The format of the text before it was converted to RTF. */
-function originOf(rtf: Buffer): 'html' | 'text' | 'rich' {
+function detectOrigin(rtf: Buffer): 'html' | 'text' | 'rich' {
   const found = /\\from(html|text)/.exec(rtf.toString('latin1', 0, HEADER_OCTETS))?.[1];
   return found === 'html' || found === 'text' ? found : 'rich';
 }
 
-class Pieces {
-  readonly #pieces: string[] = [];
+class BoundedStringBuilder {
+  readonly #parts: string[] = [];
   #size = 0;
 
   add(text: string): void {
     this.#size += text.length;
     if (this.#size > CHARACTERS_MAX) throw new TnefError('its message body is too large');
-    this.#pieces.push(text);
+    this.#parts.push(text);
   }
 
   join(): string {
-    return this.#pieces.join('');
+    return this.#parts.join('');
   }
 }
 
 /** Reproduces encapsulated HTML or plain text. */
 class PlainWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
-  readonly #out = new Pieces();
+  readonly #out = new BoundedStringBuilder();
 
   text(text: string): void {
     this.#out.add(text);
@@ -81,7 +81,7 @@ class PlainWriter implements RtfWriter {
 /** Renders paragraphs, tables, links and character formatting as HTML. */
 class HtmlWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
-  readonly #out = new Pieces();
+  readonly #out = new BoundedStringBuilder();
   #line = '';
   #isInTable = false;
   #row: string[] = [];
@@ -92,7 +92,7 @@ class HtmlWriter implements RtfWriter {
     const { bold, italic, underline, struck, size, colour } = format;
     const rgb = this.colours[colour];
     const style = [size > 0 ? `font-size:${size / 2}pt` : '', colour > 0 && rgb ? `color:${rgb}` : ''].filter(
-      (item) => item !== '',
+      (declaration) => declaration !== '',
     );
     let result = escapeHtml(text).replace(/ {2}/g, ' &nbsp;');
     if (struck) result = `<s>${result}</s>`;

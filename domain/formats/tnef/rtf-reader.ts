@@ -5,8 +5,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
-import { decodeCodePage, isGuessed, WESTERN } from './code-page.ts';
-import { type RtfToken, rtfTokens } from './rtf-tokens.ts';
+import { decodeCodePage, isCharsetGuessed, WESTERN_CODE_PAGE } from './code-page.ts';
+import { type RtfToken, tokenizeRtf } from './rtf-tokens.ts';
 
 export interface RtfStyle {
   readonly bold: boolean;
@@ -26,7 +26,7 @@ interface State {
   destination: Destination;
   font: number;
   /** The number of fallback octets after `\uN`. */
-  substitute: number;
+  fallbackLength: number;
   /** Content that only RTF readers show (\htmlrtf). */
   forRtfOnly: boolean;
   style: RtfStyle;
@@ -96,13 +96,13 @@ export class RtfReader {
   hasGuessedText = false;
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
-  readonly #outer: State[] = [];
-  #state: State = { destination: 'text', font: -1, substitute: 1, forRtfOnly: false, style: PLAIN };
-  #codePage = WESTERN;
+  readonly #groupStack: State[] = [];
+  #state: State = { destination: 'text', font: -1, fallbackLength: 1, forRtfOnly: false, style: PLAIN };
+  #codePage = WESTERN_CODE_PAGE;
   /** The octets of the current run. They are decoded together, because a character may span several. */
   #octets: Buffer[] = [];
   /** The run's most recent octets, which were escaped individually. */
-  #single: number[] = [];
+  #escapedOctets: number[] = [];
   #toSkip = 0;
   #isStarred = false;
   #rgb = [0, 0, 0, 0];
@@ -113,7 +113,7 @@ export class RtfReader {
   #data: Buffer[] = [];
   #hex = '';
   /** The depths of the open groups that are outside the body. */
-  readonly #outside: number[] = [];
+  readonly #outsideBodyDepths: number[] = [];
 
   constructor(writer: RtfWriter) {
     this.#writer = writer;
@@ -121,41 +121,41 @@ export class RtfReader {
 
   /** Whether every group has been closed. */
   get isComplete(): boolean {
-    return this.#outer.length === 0;
+    return this.#groupStack.length === 0;
   }
 
   /** Throws TnefError. */
   read(rtf: Buffer): void {
-    for (const token of rtfTokens(rtf)) this.#take(token);
+    for (const token of tokenizeRtf(rtf)) this.#handleToken(token);
     this.#flush();
   }
 
-  #take(token: RtfToken): void {
-    if (token.kind === 'text') this.#takeText(token.octets);
-    else if (token.kind === 'word') this.#takeWord(token.word, token.parameter);
-    else if (token.kind === 'open' || token.kind === 'close') this.#takeBrace(token.kind);
+  #handleToken(token: RtfToken): void {
+    if (token.kind === 'text') this.#handleText(token.octets);
+    else if (token.kind === 'word') this.#handleWord(token.word, token.parameter);
+    else if (token.kind === 'open' || token.kind === 'close') this.#handleBrace(token.kind);
     else if (token.kind === 'binary' && isData(this.#state.destination)) this.#data.push(token.octets);
   }
 
-  #takeBrace(kind: 'open' | 'close'): void {
+  #handleBrace(kind: 'open' | 'close'): void {
     this.#flush();
     this.#toSkip = 0;
     this.#isStarred = false;
     if (kind === 'open') {
-      if (this.#outer.length >= DEPTH_MAX) throw new TnefError('its RTF body is nested too deeply');
-      this.#outer.push({ ...this.#state });
+      if (this.#groupStack.length >= DEPTH_MAX) throw new TnefError('its RTF body is nested too deeply');
+      this.#groupStack.push({ ...this.#state });
       return;
     }
-    if (this.#linkDepth === this.#outer.length && this.#linkDepth > 0) {
+    if (this.#linkDepth === this.#groupStack.length && this.#linkDepth > 0) {
       this.#linkDepth = 0;
       this.#writer.endLink();
     }
-    if (this.#outside.at(-1) === this.#outer.length) {
-      this.#outside.pop();
+    if (this.#outsideBodyDepths.at(-1) === this.#groupStack.length) {
+      this.#outsideBodyDepths.pop();
       this.#writer.mark('par');
     }
     const { destination } = this.#state;
-    this.#state = this.#outer.pop() ?? this.#state;
+    this.#state = this.#groupStack.pop() ?? this.#state;
     if (isData(destination) && this.#state.destination !== destination) {
       const octets = Buffer.concat([...this.#data, Buffer.from(this.#hex.replace(/\s+/g, ''), 'hex')]);
       [this.#data, this.#hex] = [[], ''];
@@ -163,26 +163,26 @@ export class RtfReader {
     }
   }
 
-  #takeText(given: Buffer): void {
-    const octets = given.subarray(Math.min(this.#toSkip, given.length));
-    this.#toSkip -= given.length - octets.length;
+  #handleText(input: Buffer): void {
+    const octets = input.subarray(Math.min(this.#toSkip, input.length));
+    this.#toSkip -= input.length - octets.length;
     if (octets.length === 0) return;
     if (this.#state.destination === 'colours') this.#endColours(octets);
     else if (isData(this.#state.destination)) this.#hex += octets.toString('latin1');
     else {
-      this.#joinSingle();
+      this.#flushEscapedOctets();
       this.#octets.push(octets);
     }
   }
 
-  #takeWord(word: string, parameter: number | null): void {
+  #handleWord(word: string, parameter: number | null): void {
     if (word === "'") {
       if (this.#toSkip > 0) this.#toSkip -= 1;
-      else this.#single.push(parameter ?? 0);
+      else this.#escapedOctets.push(parameter ?? 0);
       return;
     }
     if (word === 'u') {
-      this.#unicode(parameter ?? 0);
+      this.#handleUnicode(parameter ?? 0);
       return;
     }
     this.#flush();
@@ -190,17 +190,17 @@ export class RtfReader {
     else {
       const isStarred = this.#isStarred;
       this.#isStarred = false;
-      if (!this.#takeDestination(word, isStarred)) this.#takeFormat(word, parameter);
+      if (!this.#handleDestination(word, isStarred)) this.#handleFormat(word, parameter);
     }
   }
 
   /** Returns true if the word changes the group's destination. */
-  #takeDestination(word: string, isStarred: boolean): boolean {
+  #handleDestination(word: string, isStarred: boolean): boolean {
     const { destination } = this.#state;
     if (this.#writer.embedded && (isData(word) || OUTSIDE_BODY.has(word))) {
       this.#state.destination = isData(word) ? word : 'text';
-      if (!isData(word) && this.#outside.at(-1) !== this.#outer.length) {
-        this.#outside.push(this.#outer.length);
+      if (!isData(word) && this.#outsideBodyDepths.at(-1) !== this.#groupStack.length) {
+        this.#outsideBodyDepths.push(this.#groupStack.length);
         this.#writer.mark('par');
       }
       return true;
@@ -224,19 +224,19 @@ export class RtfReader {
     const address = /HYPERLINK\s+(?:\\l\s+)?"([^"]+)"/i.exec(this.#field)?.[1];
     this.#field = '';
     if (address === undefined || this.#linkDepth > 0) return;
-    this.#linkDepth = this.#outer.length;
+    this.#linkDepth = this.#groupStack.length;
     this.#writer.link(address);
   }
 
-  #takeFormat(word: string, parameter: number | null): void {
+  #handleFormat(word: string, parameter: number | null): void {
     const state = this.#state;
     const isOn = parameter !== 0;
     const { style } = state;
-    if (word === 'ansicpg') this.#codePage = parameter || WESTERN;
+    if (word === 'ansicpg') this.#codePage = parameter || WESTERN_CODE_PAGE;
     else if (Object.hasOwn(DOCUMENT_PAGES, word)) this.#codePage = DOCUMENT_PAGES[word]!;
     else if (word === 'cpg' && parameter && state.destination === 'fonts')
       this.#fonts.set(state.font, parameter);
-    else if (word === 'uc') state.substitute = Math.max(0, parameter ?? 1);
+    else if (word === 'uc') state.fallbackLength = Math.max(0, parameter ?? 1);
     else if (word === 'htmlrtf') state.forRtfOnly = isOn;
     else if (word === 'f') state.font = parameter ?? -1;
     else if (word === 'fcharset') this.#fonts.set(state.font, this.#fontCodePage(parameter ?? 0));
@@ -252,24 +252,24 @@ export class RtfReader {
     else if (word === 'fs') state.style = { ...style, size: parameter ?? 0 };
     else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
     else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
-    else if (STRUCTURE_WORDS.has(word) && this.#isVisible()) this.#takeStructureWord(word);
+    else if (STRUCTURE_WORDS.has(word) && this.#isVisible()) this.#handleStructureWord(word);
   }
 
   #fontCodePage(charset: number): number {
     return NEUTRAL_CHARSETS.includes(charset) ? this.#codePage : (FONT_PAGES[charset] ?? UNKNOWN_PAGE);
   }
 
-  #takeStructureWord(word: string): void {
+  #handleStructureWord(word: string): void {
     if (this.#state.destination !== 'html') this.#writer.mark(word);
     else if (word === 'par' || word === 'line') this.#write('\r\n');
     else if (word === 'tab') this.#write('\t');
   }
 
-  #unicode(parameter: number): void {
+  #handleUnicode(parameter: number): void {
     if (this.#toSkip > 0) this.#toSkip = 0;
     this.#flush();
     const unit = String.fromCharCode(parameter & 0xffff);
-    this.#toSkip = this.#state.substitute;
+    this.#toSkip = this.#state.fallbackLength;
     // The halves of a surrogate pair arrive one after the other.
     if (/[\ud800-\udbff]/.test(unit)) this.#surrogate = unit;
     else {
@@ -278,20 +278,20 @@ export class RtfReader {
     }
   }
 
-  #joinSingle(): void {
-    if (this.#single.length > 0) this.#octets.push(Buffer.from(this.#single));
-    this.#single = [];
+  #flushEscapedOctets(): void {
+    if (this.#escapedOctets.length > 0) this.#octets.push(Buffer.from(this.#escapedOctets));
+    this.#escapedOctets = [];
   }
 
   #flush(): void {
-    if (this.#single.length > 0) this.#joinSingle();
+    if (this.#escapedOctets.length > 0) this.#flushEscapedOctets();
     if (this.#octets.length === 0) return;
     const octets = this.#octets.length === 1 ? this.#octets[0]! : Buffer.concat(this.#octets);
     this.#octets = [];
     // [MS-OXRTFEX] §2.1.3.1.4: tags use the document's code page, and text uses that of its font.
     const fontCodePage = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
     const codePage = fontCodePage ?? this.#codePage;
-    this.hasGuessedText ||= this.#isVisible() && isGuessed(codePage, octets);
+    this.hasGuessedText ||= this.#isVisible() && isCharsetGuessed(codePage, octets);
     this.#write(decodeCodePage(codePage === UNKNOWN_PAGE ? this.#codePage : codePage, octets));
   }
 
@@ -309,9 +309,9 @@ export class RtfReader {
   #endColours(octets: Buffer): void {
     for (const octet of octets) {
       if (octet !== 0x3b) continue;
-      const [red = 0, green = 0, blue = 0, given] = this.#rgb;
+      const [red = 0, green = 0, blue = 0, isSet] = this.#rgb;
       const hex = [red, green, blue].map((part) => (part & 0xff).toString(16).padStart(2, '0')).join('');
-      this.colours.push(given ? `#${hex}` : null);
+      this.colours.push(isSet ? `#${hex}` : null);
       this.#rgb = [0, 0, 0, 0];
     }
   }

@@ -21,7 +21,7 @@ const isDigit = (octet: number | undefined): boolean => octet !== undefined && o
 const WORD_LETTERS_MAX = 32;
 const DIGITS_MAX = 10;
 
-export function* rtfTokens(rtf: Buffer): Generator<RtfToken> {
+export function* tokenizeRtf(rtf: Buffer): Generator<RtfToken> {
   let at = 0;
   while (at < rtf.length) {
     const octet = rtf[at]!;
@@ -30,7 +30,7 @@ export function* rtfTokens(rtf: Buffer): Generator<RtfToken> {
       at += 1;
     } else if (octet === CR || octet === LF) at += 1;
     else if (octet === BACKSLASH) {
-      const { token, end } = controlAt(rtf, at + 1);
+      const { token, end } = readControlWord(rtf, at + 1);
       yield token;
       at = end;
       if (token.kind === 'word' && token.word === 'bin') {
@@ -49,8 +49,8 @@ const isSpecial = (octet: number): boolean =>
   octet === BACKSLASH || octet === OPEN || octet === CLOSE || octet === CR || octet === LF;
 
 /** `at` is the position after the backslash. */
-function controlAt(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
-  if (!isLetter(rtf[at])) return symbolAt(rtf, at);
+function readControlWord(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
+  if (!isLetter(rtf[at])) return readControlSymbol(rtf, at);
   let end = at;
   while (isLetter(rtf[end]) && end - at < WORD_LETTERS_MAX) end += 1;
   const word = rtf.toString('latin1', at, end);
@@ -62,7 +62,7 @@ function controlAt(rtf: Buffer, at: number): { readonly token: RtfToken; readonl
   return { token: { kind: 'word', word, parameter }, end };
 }
 
-function symbolAt(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
+function readControlSymbol(rtf: Buffer, at: number): { readonly token: RtfToken; readonly end: number } {
   const symbol = rtf.toString('latin1', at, at + 1);
   if (symbol === '\\' || symbol === '{' || symbol === '}')
     return { token: { kind: 'text', octets: rtf.subarray(at, at + 1) }, end: at + 1 };

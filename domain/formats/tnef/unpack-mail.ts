@@ -15,18 +15,18 @@ import {
   HeaderFieldRefused,
   structuredField,
 } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, replayed, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, replayableOctets, sliceOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { TnefError } from './byte-cursor.ts';
 import type { MailParticipants } from './meeting.ts';
-import { outlookOnlyFeatures, voteOf, votingOptions } from './outlook-features.ts';
+import { getVote, outlookOnlyFeatures, votingOptions } from './outlook-features.ts';
 import type { OutlookMessage } from './outlook-message.ts';
-import { alternative, mixed, type Part, type PartSettings, partsOf } from './outlook-parts.ts';
-import { isTnef, newTnefBudget, readTnef, type TnefBudget } from './read-tnef.ts';
-import { hasSameText, isBlankText, textBefore } from './same-text.ts';
+import { alternativePart, mixedPart, type Part, type PartSettings, toMimeParts } from './outlook-parts.ts';
+import { createTnefBudget, isTnef, readTnef, type TnefBudget } from './read-tnef.ts';
+import { findTextBefore, hasSameText, isBlankText } from './same-text.ts';
 
 /** The file is decoded in memory. This is twice the message size limit of most servers. */
 const TNEF_OCTETS_MAX = 50_000_000;
@@ -38,7 +38,7 @@ export interface UnpackSettings extends PartSettings {
   readonly insideSignatures?: boolean;
 }
 
-export interface UnpackedMail {
+export interface UnpackResult {
   /** The whole message, or null if nothing changed. */
   readonly octets: Octets | null;
   /** What happened to each file, for the trace. */
@@ -52,23 +52,23 @@ export interface UnpackedMail {
 /** The Content-Description of a `winmail.dat` that is kept alongside its unpacked parts. */
 const RETAINED_DESCRIPTION = 'Original Outlook message (unpacked)';
 
-export const isKeptWinmail = (entity: MimeEntity): boolean =>
+export const isRetainedWinmail = (entity: MimeEntity): boolean =>
   isWinmail(entity) && firstValue(entity.header, 'content-description') === RETAINED_DESCRIPTION;
 
 /** Unpacking such a message again would duplicate its text and files. */
 export function isAlreadyUnpacked(root: MimeEntity): boolean {
-  const files = [...entitiesOf(root)].filter(isWinmail);
-  return files.length > 0 && files.every(isKeptWinmail);
+  const files = [...walkEntities(root)].filter(isWinmail);
+  return files.length > 0 && files.every(isRetainedWinmail);
 }
 
 /** Whether Outlook could load something when it shows this `winmail.dat`. True when it cannot be read. */
-export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
-  const isRich = ({ html, notRead, files }: OutlookMessage): boolean =>
+export function containsRichText(octets: Octets, file: MimeEntity): boolean {
+  const isRich = ({ html, unconverted, files }: OutlookMessage): boolean =>
     html !== null ||
-    notRead.length > 0 ||
-    files.some((item) => item.kind === 'message' && isRich(item.message));
+    unconverted.length > 0 ||
+    files.some((attached) => attached.kind === 'message' && isRich(attached.message));
   try {
-    return isRich(readFile(octets, file, newTnefBudget()));
+    return isRich(readFile(octets, file, createTnefBudget()));
   } catch (error) {
     if (error instanceof TnefError) return true;
     throw error;
@@ -76,36 +76,40 @@ export function holdsRichText(octets: Octets, file: MimeEntity): boolean {
 }
 
 /** Null if the message has no `winmail.dat`. */
-export function unpackMail(octets: Octets, root: MimeEntity, settings: UnpackSettings): UnpackedMail | null {
+export function unpackWinmail(
+  octets: Octets,
+  root: MimeEntity,
+  settings: UnpackSettings,
+): UnpackResult | null {
   const tnefParts = findTnefParts(root, settings.insideSignatures ?? false);
   if (tnefParts.length === 0) return null;
   const changes: Change[] = [];
   const notes: string[] = [];
   const retainedMessages: OutlookMessage[] = [];
-  const budget = newTnefBudget();
+  const budget = createTnefBudget();
   let hasUnread = false;
   for (const [i, tnefPart] of tnefParts.entries()) {
     const result = i < FILES_MAX ? unpackTnefPart(octets, tnefPart, settings, budget) : TOO_MANY;
     notes.push(result.note);
     changes.push(...result.changes);
     hasUnread ||= result.changes.length === 0;
-    if (result.kept) retainedMessages.push(result.kept);
+    if (result.retained) retainedMessages.push(result.retained);
   }
   const outlookOnly = {
     votingOptions: retainedMessages.flatMap((message) => votingOptions(message) ?? []),
-    votes: retainedMessages.map(voteOf).filter((vote) => vote !== ''),
+    votes: retainedMessages.map(getVote).filter((vote) => vote !== ''),
   };
   return {
-    octets: changes.length === 0 ? null : rewritten(octets, changes),
+    octets: changes.length === 0 ? null : applyChanges(octets, changes),
     notes: [...new Set(notes)],
     hasUnread,
     ...(retainedMessages.length > 0 && { outlookOnly }),
   };
 }
 
-const leftUnchanged = (why: string): Unpacked => ({
+const leftUnchanged = (reason: string): Unpacked => ({
   changes: [],
-  note: `winmail.dat was not unpacked: ${why}`,
+  note: `winmail.dat was not unpacked: ${reason}`,
 });
 
 interface Change {
@@ -118,19 +122,19 @@ interface Unpacked {
   readonly changes: readonly Change[];
   readonly note: string;
   /** The message in the file, if the file is kept alongside its parts. */
-  readonly kept?: OutlookMessage;
+  readonly retained?: OutlookMessage;
 }
 
 const TOO_MANY = leftUnchanged(`the message has more than ${FILES_MAX} winmail.dat files`);
 
-function rewritten(octets: Octets, changes: readonly Change[]): Octets {
+function applyChanges(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
   let at = 0;
   for (const { start, end, pieces } of changes.toSorted((a, b) => a.start - b.start)) {
-    parts.push(windowOf(octets, at, start), replayed(pieces));
+    parts.push(sliceOctets(octets, at, start), replayableOctets(pieces));
     at = end;
   }
-  return joinOctets([...parts, windowOf(octets, at, octets.sizeBytes)]);
+  return joinOctets([...parts, sliceOctets(octets, at, octets.sizeBytes)]);
 }
 
 interface TnefPart {
@@ -186,9 +190,9 @@ function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): Outlook
       throw new TnefError(`it is larger than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
     pieces.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
   }
-  const whole = Buffer.concat(pieces);
-  if (!isTnef(whole)) throw new TnefError('it is not in TNEF format');
-  return readTnef(whole, budget);
+  const tnef = Buffer.concat(pieces);
+  if (!isTnef(tnef)) throw new TnefError('it is not in TNEF format');
+  return readTnef(tnef, budget);
 }
 
 function planReplacement(
@@ -198,45 +202,50 @@ function planReplacement(
   settings: PartSettings,
 ): Unpacked {
   const { file, parent, mail } = tnefPart;
-  const participants = participantsOf(mail.header);
-  const parts = partsOf(message, participants, settings);
-  const text = parent?.contentType.value === 'multipart/mixed' ? textBefore(parent, file) : null;
+  const participants = parseParticipants(mail.header);
+  const parts = toMimeParts(message, participants, settings);
+  const text = parent?.contentType.value === 'multipart/mixed' ? findTextBefore(parent, file) : null;
   const isBlank = text !== null && isBlankText(octets, text);
   if (parts.sealed !== null) {
     const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
     const isAlone = parent === null || (parent === mail && others.length === 0);
-    const change = isAlone ? wholeMail(mail, parts.sealed) : inPlace(parent, file, [parts.sealed], settings);
+    const change = isAlone
+      ? replaceContent(mail, parts.sealed)
+      : replacePart(parent, file, [parts.sealed], settings);
     return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
   const isSame = text !== null && hasSameText(octets, text, message);
   const isPlain = text?.contentType.value === 'text/plain';
-  const notRead = new Set([...message.notRead, ...outlookOnlyFeatures(message, participants)]);
-  const staysAttached = notRead.size > 0;
+  const unconverted = new Set([...message.unconverted, ...outlookOnlyFeatures(message, participants)]);
+  const staysAttached = unconverted.size > 0;
   const note = staysAttached
-    ? `winmail.dat was unpacked, but remains attached because it contains ${[...notRead].join(', ')}`
+    ? `winmail.dat was unpacked, but remains attached because it contains ${[...unconverted].join(', ')}`
     : 'winmail.dat was unpacked';
-  const result = { note, ...(staysAttached && { kept: message }) };
+  const result = { note, ...(staysAttached && { retained: message }) };
   const changes: Change[] = [];
   const body: Part[] = [];
   if (isSame && isPlain && (parts.rich ?? parts.calendar) !== null) {
-    const own: Part = () => octets.chunks(text.start, text.end);
+    const original: Part = () => octets.chunks(text.start, text.end);
     changes.push({
       start: text.start,
       end: text.end,
-      pieces: alternative([own, parts.rich, parts.calendar], settings)!,
+      pieces: alternativePart([original, parts.rich, parts.calendar], settings)!,
     });
   } else {
-    const own = alternative(isSame ? [parts.calendar] : [parts.plain, parts.rich, parts.calendar], settings);
-    if (own !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: own });
-    else if (own !== null) body.push(own);
+    const tnefBody = alternativePart(
+      isSame ? [parts.calendar] : [parts.plain, parts.rich, parts.calendar],
+      settings,
+    );
+    if (tnefBody !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: tnefBody });
+    else if (tnefBody !== null) body.push(tnefBody);
   }
-  const all = [...body, ...parts.files, ...(staysAttached ? [retainedWinmailPart(octets, file)] : [])];
+  const newParts = [...body, ...parts.files, ...(staysAttached ? [retainedWinmailPart(octets, file)] : [])];
   if (parent === null) {
-    const content = mixed(all, settings);
+    const content = mixedPart(newParts, settings);
     if (content === null) return leftUnchanged('it is empty');
-    return { changes: [wholeMail(mail, content)], ...result };
+    return { changes: [replaceContent(mail, content)], ...result };
   }
-  return { changes: [...changes, inPlace(parent, file, all, settings)], ...result };
+  return { changes: [...changes, replacePart(parent, file, newParts, settings)], ...result };
 }
 
 /** Only its content fields, because the file may be the whole message. */
@@ -255,7 +264,7 @@ function retainedWinmailPart(octets: Octets, file: MimeEntity): Part {
 }
 
 /** Replaces the content of a message and keeps its header. */
-function wholeMail(mail: MimeEntity, content: Part): Change {
+function replaceContent(mail: MimeEntity, content: Part): Change {
   const pieces = function* (): Generator<Uint8Array> {
     yield messageFields(mail);
     yield* content();
@@ -263,7 +272,7 @@ function wholeMail(mail: MimeEntity, content: Part): Change {
   return { start: mail.start, end: mail.end, pieces };
 }
 
-function inPlace(
+function replacePart(
   parent: MimeEntity,
   file: MimeEntity,
   parts: readonly Part[],
@@ -271,15 +280,15 @@ function inPlace(
 ): Change {
   const { start, end } = file;
   const at = parent.children.indexOf(file);
-  const before = parent.children[at - 1];
-  if (parts.length === 0 && before !== undefined) {
+  const previous = parent.children[at - 1];
+  if (parts.length === 0 && previous !== undefined) {
     // Also remove the preceding delimiter.
-    return { start: before.end, end, pieces: () => [] };
+    return { start: previous.end, end, pieces: () => [] };
   }
   const boundary = parent.contentType.parameters.get('boundary')?.trimEnd() ?? '';
   if (parent.contentType.value !== 'multipart/mixed' || parts.length < 2) {
-    const item = mixed(parts, settings);
-    return { start, end, pieces: item ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
+    const combined = mixedPart(parts, settings);
+    return { start, end, pieces: combined ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
   }
   const pieces = function* (): Generator<Uint8Array> {
     for (const [i, part] of parts.entries()) {
@@ -290,7 +299,7 @@ function inPlace(
   return { start, end, pieces };
 }
 
-function participantsOf(header: Header): MailParticipants {
+function parseParticipants(header: Header): MailParticipants {
   const addresses = (name: string): string[] =>
     fieldsNamed(header, name).flatMap(({ value }) => {
       const list = parseAddressList(value);

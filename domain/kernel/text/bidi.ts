@@ -13,7 +13,7 @@ const POP_ISOLATE = '\u2069';
 export const stripBidiControls = (text: string): string => text.replace(BIDI_CONTROLS, '');
 
 /** Isolates the text so that its surroundings treat it as a single character. For lines that we lay out. */
-export function isolated(text: string): string {
-  const bare = stripBidiControls(text);
-  return RIGHT_TO_LEFT.test(bare) ? `${FIRST_STRONG_ISOLATE}${bare}${POP_ISOLATE}` : bare;
+export function isolateBidi(text: string): string {
+  const stripped = stripBidiControls(text);
+  return RIGHT_TO_LEFT.test(stripped) ? `${FIRST_STRONG_ISOLATE}${stripped}${POP_ISOLATE}` : stripped;
 }

@@ -9,7 +9,7 @@ const NEEDS_NORMALISING = /[^\x20-\x7e]| {2}/;
 /** Soft hyphens, and zero-width spaces and joiners. */
 const INVISIBLE = /[\u00ad\u200b-\u200d\u2060\ufeff]+/g;
 
-export function comparable(text: string): string {
+export function toComparable(text: string): string {
   if (!NEEDS_NORMALISING.test(text)) return text.toLowerCase();
   const visible = text.normalize('NFC').replace(INVISIBLE, '').replace(/\s+/g, ' ');
   // A search for only an invisible character must not match every text.

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from './field-messages.ts';
 
 /** Text with no control characters other than line feeds. */
-export const prose = z
+export const customTextSchema = z
   .string()
   .max(2000)
   .regex(/^[^\p{Cc}\u2028\u2029]*(?:\n[^\p{Cc}\u2028\u2029]*)*$/u, FIELD_MESSAGES.prose);
@@ -19,6 +19,6 @@ export const fillPlaceholders = (text: string, values: Readonly<Record<string, s
   );
 
 /** The distinct placeholder names in the text. */
-export const placeholdersIn = (text: string): string[] => [
+export const findPlaceholders = (text: string): string[] => [
   ...new Set(Array.from(text.matchAll(/\{([A-Za-z]+)\}/g), ([, name]) => name as string)),
 ];

@@ -27,14 +27,14 @@ const LINE_END = /\r\n?|\n/g;
  * U+0A0D, which is unassigned, is a single-byte CRLF read as UTF-16LE. Appending to a UTF-16 file with `echo … >> file`
  * on Windows leaves either this or an odd number of bytes.
  */
-const NO_UTF16 = /[\0\u0a0d]/;
+const INVALID_UTF16 = /[\0\u0a0d]/;
 
 /** `encoding` is given for a later part of a file, which has no byte-order mark. */
-export function decodeText(bytes: Uint8Array, encoding = encodingOf(bytes)): DecodedText {
+export function decodeText(bytes: Uint8Array, encoding = detectTextEncoding(bytes)): DecodedText {
   if (OFFICE_SIGNATURES.some((signature) => signature.every((octet, at) => bytes[at] === octet)))
     return { kind: 'refused', line: 1, reason: OFFICE_FILE };
   const text = new TextDecoder(encoding).decode(bytes).replace(/^\ufeff+/, '');
-  const invalidAt = text.search(encoding === 'utf-8' ? /\0/ : NO_UTF16);
+  const invalidAt = text.search(encoding === 'utf-8' ? /\0/ : INVALID_UTF16);
   if (invalidAt >= 0) return { kind: 'refused', line: lineAt(text, invalidAt), reason: DAMAGED };
   try {
     new TextDecoder(encoding, { fatal: true }).decode(bytes);
@@ -47,7 +47,7 @@ export function decodeText(bytes: Uint8Array, encoding = encodingOf(bytes)): Dec
 }
 
 /** Detects the encoding from the byte-order mark or, failing that, from the zero byte next to each ASCII character in UTF-16. */
-export function encodingOf(bytes: Uint8Array): TextEncoding {
+export function detectTextEncoding(bytes: Uint8Array): TextEncoding {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
@@ -55,13 +55,13 @@ export function encodingOf(bytes: Uint8Array): TextEncoding {
   const lineFeed = bytes.indexOf(0x0a);
   const zero = bytes.indexOf(0);
   if (zero < 0 || (lineFeed >= 0 && zero > lineFeed + 1)) return 'utf-8';
-  let odd = 0;
-  let all = 0;
+  let oddCount = 0;
+  let zeroCount = 0;
   for (let at = zero; at >= 0; at = bytes.indexOf(0, at + 1)) {
-    all++;
-    odd += at % 2;
+    zeroCount++;
+    oddCount += at % 2;
   }
-  return odd * 2 > all ? 'utf-16le' : 'utf-16be';
+  return oddCount * 2 > zeroCount ? 'utf-16le' : 'utf-16be';
 }
 
 function lineAt(text: string, at: number): number {

@@ -2,7 +2,7 @@
  * Regular expression matching in linear time. JavaScript's backtracking matcher can take minutes for `a*a*a*b` on a few
  * lines of text. This reports whether there is a match, not where.
  */
-import { advance, END, regExpAutomaton } from './regexp-automaton.ts';
+import { advance, createAutomaton, END } from './regexp-automaton.ts';
 import { compileProgram } from './regexp-program.ts';
 
 /** Returns null if the expression is too large. It must be valid in JavaScript with the flags `iu`. */
@@ -13,14 +13,14 @@ export function linearRegExp(source: string): ((text: string) => boolean) | null
     const regexp = new RegExp(source, 'iu');
     return (text) => regexp.test(text);
   }
-  const automaton = regExpAutomaton(program);
+  const automaton = createAutomaton(program);
   return (text) => {
     let set = automaton.start(END);
     for (const character of text) {
       set = advance(automaton, set, character.codePointAt(0)!);
-      if (set.wasFound) return true;
+      if (set.hasMatch) return true;
     }
-    return advance(automaton, set, END).wasFound;
+    return advance(automaton, set, END).hasMatch;
   };
 }
 

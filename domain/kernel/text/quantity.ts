@@ -10,15 +10,15 @@ interface Dimension {
 const KB = 1024; // Binary, as in the admin UI, Exchange and nginx.
 const DAY = 86_400_000;
 
-const named = (names: string, size: number): Record<string, number> =>
+const unitAliases = (names: string, size: number): Record<string, number> =>
   Object.fromEntries(names.split(' ').map((name) => [name, size]));
 
 const SIZE: Dimension = {
   units: {
-    ...named('b byte bytes', 1),
-    ...named('k kb kib', KB),
-    ...named('m mb mib', KB ** 2),
-    ...named('g gb gib', KB ** 3),
+    ...unitAliases('b byte bytes', 1),
+    ...unitAliases('k kb kib', KB),
+    ...unitAliases('m mb mib', KB ** 2),
+    ...unitAliases('g gb gib', KB ** 3),
   },
   noun: 'size',
   examples: '500KB or 50MB',
@@ -26,12 +26,12 @@ const SIZE: Dimension = {
 
 const TIME: Dimension = {
   units: {
-    ...named('ms', 1),
-    ...named('s sec second seconds', 1000),
-    ...named('m min minute minutes', 60_000),
-    ...named('h hour hours', 3_600_000),
-    ...named('d day days', DAY),
-    ...named('w week weeks', 7 * DAY),
+    ...unitAliases('ms', 1),
+    ...unitAliases('s sec second seconds', 1000),
+    ...unitAliases('m min minute minutes', 60_000),
+    ...unitAliases('h hour hours', 3_600_000),
+    ...unitAliases('d day days', DAY),
+    ...unitAliases('w week weeks', 7 * DAY),
   },
   noun: 'duration',
   examples: '30s, 5m, 4h or 5d',
@@ -61,11 +61,11 @@ const MEASURES: readonly Measure[] = [
 const TERM = String.raw`(\d+(?:\.\d{1,2})?) ?([a-z]+) ?`;
 const QUANTITY = new RegExp(`^(?:${TERM}){1,4}$`);
 
-const measureOf = (setting: string): Measure | undefined => MEASURES.find(({ name }) => name.test(setting));
+const findMeasure = (setting: string): Measure | undefined => MEASURES.find(({ name }) => name.test(setting));
 
 /** Converts the text to the setting's unit. Returns null if it is not a quantity in a suitable unit. */
 export function parseQuantity(setting: string, text: string): number | null {
-  const measure = measureOf(setting);
+  const measure = findMeasure(setting);
   const lower = text.toLowerCase();
   if (!measure || !QUANTITY.test(lower)) return null;
   const { units } = measure.dimension;
@@ -78,7 +78,7 @@ export function parseQuantity(setting: string, text: string): number | null {
 
 /** Describes the expected value, for an error message. Returns null if the setting has no unit. */
 export function expectedQuantity(setting: string): string | null {
-  const measure = measureOf(setting);
+  const measure = findMeasure(setting);
   if (!measure) return null;
   if (measure.unit === 'days') return 'a number of days';
   return `a ${measure.dimension.noun} such as ${measure.dimension.examples}`;
@@ -86,26 +86,26 @@ export function expectedQuantity(setting: string): string | null {
 
 /** Formats a value of this setting in the largest unit that divides it. */
 export function formatQuantity(setting: string, value: number): string {
-  const measure = measureOf(setting);
+  const measure = findMeasure(setting);
   if (!measure || value === 0) return String(value);
   const { units } = measure.dimension;
   const amount = value * (units[measure.unit] as number);
-  const sizeOf = (name: string): number => units[name.toLowerCase()] as number;
+  const unitSize = (name: string): number => units[name.toLowerCase()] as number;
   const names = measure.dimension === TIME ? ['d', 'h', 'm', 's', 'ms'] : ['GB', 'MB', 'KB', 'B'];
-  const unit = names.find((name) => amount % sizeOf(name) === 0);
-  return unit ? `${amount / sizeOf(unit)}${unit}` : String(value);
+  const unit = names.find((name) => amount % unitSize(name) === 0);
+  return unit ? `${amount / unitSize(unit)}${unit}` : String(value);
 }
 
-/** Explains why a number without a unit is unlikely to be what its writer meant. Zero is never questioned. */
-export function implausibleNumber(setting: string, value: number): string | null {
-  const measure = measureOf(setting);
+/** Explains why a number without a unit is probably a mistake. Zero is always accepted. */
+export function checkImplausibleNumber(setting: string, value: number): string | null {
+  const measure = findMeasure(setting);
   if (!measure || value <= 0 || value >= measure.plausibleFrom) return null;
   const { unit, dimension } = measure;
   return `${value} means ${value} ${unit}: add a unit, as in ${dimension.examples}, or write ${value}${unit === 'ms' ? 'ms' : 'B'} if you mean it`;
 }
 
 /** In much of Europe `1.000` means a thousand, but it parses as one. */
-export function ambiguousNumber(text: string): string | null {
+export function checkAmbiguousNumber(text: string): string | null {
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return null;
   return `${text} is ambiguous: write ${text.replace('.', '')} or ${Number(text) % 1 === 0 ? Number(text) : `${text}0`}`;
 }

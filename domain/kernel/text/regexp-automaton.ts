@@ -1,17 +1,17 @@
 /** Runs a compiled regular expression: simulates the NFA, and caches each set of states and its transitions (a lazy DFA). */
 import type { Assertion, Program, State } from './regexp-program.ts';
 
-/** What is next to a position, for `^`, `$` and `\b`. */
-type Side = 'end' | 'word' | 'other';
+/** The kind of character next to a position, for `^`, `$` and `\b`. */
+type CharacterClass = 'end' | 'word' | 'other';
 
 /** Stands for a character beyond either end of the text. */
 export const END = -1;
 
 export interface StateSet {
   readonly states: readonly number[];
-  readonly before: Side;
+  readonly before: CharacterClass;
   /** A match ended just before the last character. Only that character could decide a `$` or `\b`. */
-  readonly wasFound: boolean;
+  readonly hasMatch: boolean;
   readonly afterAscii: (StateSet | undefined)[];
   readonly afterOther: Map<number, StateSet>;
 }
@@ -40,51 +40,51 @@ export function advance(automaton: Automaton, set: StateSet, code: number): Stat
   );
 }
 
-export function regExpAutomaton(program: Program, { isAnchored, hasLines }: Options = {}): Automaton {
-  const known = new Map<string, StateSet>();
-  let starts: Partial<Record<Side, StateSet>> = {};
-  const sideOf = (code: number): Side => {
+export function createAutomaton(program: Program, { isAnchored, hasLines }: Options = {}): Automaton {
+  const cache = new Map<string, StateSet>();
+  let starts: Partial<Record<CharacterClass, StateSet>> = {};
+  const classify = (code: number): CharacterClass => {
     if (code === END || (hasLines && code === 10)) return 'end';
     return WORD.test(String.fromCodePoint(code)) ? 'word' : 'other';
   };
-  const setOf = (states: readonly number[], before: Side, wasFound: boolean): StateSet => {
-    const key = `${before} ${wasFound} ${states.join()}`;
-    const found = known.get(key);
-    if (found) return found;
-    if (known.size >= SETS_MAX) {
+  const internSet = (states: readonly number[], before: CharacterClass, hasMatch: boolean): StateSet => {
+    const key = `${before} ${hasMatch} ${states.join()}`;
+    const cached = cache.get(key);
+    if (cached) return cached;
+    if (cache.size >= SETS_MAX) {
       // A scan that still holds an old set must not keep all the others alive.
-      for (const old of known.values()) {
+      for (const old of cache.values()) {
         old.afterAscii.length = 0;
         old.afterOther.clear();
       }
-      known.clear();
+      cache.clear();
       starts = {};
     }
-    const created: StateSet = { states, before, wasFound, afterAscii: [], afterOther: new Map() };
-    known.set(key, created);
+    const created: StateSet = { states, before, hasMatch, afterAscii: [], afterOther: new Map() };
+    cache.set(key, created);
     return created;
   };
   return {
     start(previous) {
-      const side = sideOf(previous);
-      const set = starts[side] ?? setOf(isAnchored ? [program.start] : [], side, false);
+      const side = classify(previous);
+      const set = starts[side] ?? internSet(isAnchored ? [program.start] : [], side, false);
       starts[side] = set;
       return set;
     },
     step(set, code) {
-      const side = sideOf(code);
+      const side = classify(code);
       const from = isAnchored ? [...set.states] : [...set.states, program.start];
       const character = code === END ? null : String.fromCodePoint(code);
       const states = new Set<number>();
-      let wasFound = false;
-      for (const state of reachable(program, from, set.before, side)) {
-        if (state.kind === 'found') wasFound = true;
-        else if (character !== null && state.fits(character)) states.add(state.next);
+      let hasMatch = false;
+      for (const state of epsilonClosure(program, from, set.before, side)) {
+        if (state.kind === 'found') hasMatch = true;
+        else if (character !== null && state.matches(character)) states.add(state.next);
       }
-      const next = setOf(
+      const next = internSet(
         [...states].sort((a, b) => a - b),
         side,
-        wasFound,
+        hasMatch,
       );
       if (set.afterOther.size >= CHARACTERS_MAX) set.afterOther.clear();
       if (code >= 0 && code < 128) set.afterAscii[code] = next;
@@ -94,24 +94,29 @@ export function regExpAutomaton(program: Program, { isAnchored, hasLines }: Opti
   };
 }
 
-type Reached = Extract<State, { kind: 'character' | 'found' }>;
+type ReachedState = Extract<State, { kind: 'character' | 'found' }>;
 
-/** The states reachable without consuming a character. Empties `open`. */
-function reachable({ states }: Program, open: number[], before: Side, after: Side): Reached[] {
+/** The states reachable without consuming a character. Empties `pending`. */
+function epsilonClosure(
+  { states }: Program,
+  pending: number[],
+  before: CharacterClass,
+  after: CharacterClass,
+): ReachedState[] {
   const seen = new Set<number>();
-  const reached: Reached[] = [];
-  for (let index = open.pop(); index !== undefined; index = open.pop()) {
+  const reached: ReachedState[] = [];
+  for (let index = pending.pop(); index !== undefined; index = pending.pop()) {
     if (seen.has(index)) continue;
     seen.add(index);
     const state = states[index]!;
-    if (state.kind === 'both') open.push(state.first, state.second);
+    if (state.kind === 'both') pending.push(state.first, state.second);
     else if (state.kind !== 'here') reached.push(state);
-    else if (assertionHolds(state.assertion, before, after)) open.push(state.next);
+    else if (assertionHolds(state.assertion, before, after)) pending.push(state.next);
   }
   return reached;
 }
 
-function assertionHolds(assertion: Assertion, before: Side, after: Side): boolean {
+function assertionHolds(assertion: Assertion, before: CharacterClass, after: CharacterClass): boolean {
   if (assertion === '^') return before === 'end';
   if (assertion === '$') return after === 'end';
   return ((before === 'word') !== (after === 'word')) === (assertion === '\\b');

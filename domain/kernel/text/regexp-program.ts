@@ -9,7 +9,7 @@ export type Assertion = '^' | '$' | '\\b' | '\\B';
 
 /** `next` is the index of the following state. */
 export type State =
-  | { readonly kind: 'character'; readonly fits: (character: string) => boolean; next: number }
+  | { readonly kind: 'character'; readonly matches: (character: string) => boolean; next: number }
   | { readonly kind: 'both'; first: number; second: number }
   | { readonly kind: 'here'; readonly assertion: Assertion; next: number }
   | { readonly kind: 'found' };
@@ -42,88 +42,90 @@ export function compileProgram(
   let at = 0;
 
   const add = (state: State): number => {
-    if (states.length >= STATES_MAX) throw new TooLarge();
+    if (states.length >= STATES_MAX) throw new UnsupportedExpression();
     return states.push(state) - 1;
   };
-  const take = (token: RegExp): RegExpExecArray | null => {
+  const consume = (token: RegExp): RegExpExecArray | null => {
     token.lastIndex = at;
     const match = token.exec(source);
     if (match) at = token.lastIndex;
     return match;
   };
 
-  function alternatives(): Fragment {
-    const parts = [sequence()];
+  function parseAlternation(): Fragment {
+    const parts = [parseSequence()];
     while (source[at] === '|') {
       at += 1;
-      parts.push(sequence());
+      parts.push(parseSequence());
     }
     return (next) =>
       parts.map((part) => part(next)).reduceRight((second, first) => add({ kind: 'both', first, second }));
   }
 
-  function sequence(): Fragment {
+  function parseSequence(): Fragment {
     const parts: Fragment[] = [];
-    while (at < source.length && source[at] !== '|' && source[at] !== ')') parts.push(repeated(one()));
+    while (at < source.length && source[at] !== '|' && source[at] !== ')')
+      parts.push(parseQuantifier(parseAtom()));
     if (direction === 'backward') parts.reverse();
     return (next) => parts.reduceRight((following, part) => part(following), next);
   }
 
-  function one(): Fragment {
+  function parseAtom(): Fragment {
     if (source[at] === '(') {
-      if (source.startsWith('(?', at) && !/^\(\?[:<]/.test(source.slice(at, at + 3))) throw new TooLarge();
-      take(GROUP);
-      const inner = alternatives();
+      if (source.startsWith('(?', at) && !/^\(\?[:<]/.test(source.slice(at, at + 3)))
+        throw new UnsupportedExpression();
+      consume(GROUP);
+      const inner = parseAlternation();
       at += 1; // Skip the `)`.
       return inner;
     }
-    const [atom] = take(ATOM) ?? [];
-    if (atom === undefined) throw new TooLarge();
+    const [atom] = consume(ATOM) ?? [];
+    if (atom === undefined) throw new UnsupportedExpression();
     if (Object.hasOwn(MIRRORED, atom)) {
       const assertion = direction === 'forward' ? (atom as Assertion) : MIRRORED[atom as Assertion];
       return (next) => add({ kind: 'here', assertion, next });
     }
-    const fits = characterMatcher(atom);
-    return (next) => add({ kind: 'character', fits, next });
+    const matches = characterMatcher(atom);
+    return (next) => add({ kind: 'character', matches, next });
   }
 
-  function repeated(part: Fragment): Fragment {
-    const match = take(QUANTIFIER);
+  function parseQuantifier(part: Fragment): Fragment {
+    const match = consume(QUANTIFIER);
     if (!match) return part;
     const [, sign, min = '0', comma, max = ''] = match;
-    if (sign !== undefined) return times(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
-    return times(part, Number(min), comma === undefined ? Number(min) : max === '' ? null : Number(max));
+    if (sign !== undefined) return repeat(part, sign === '+' ? 1 : 0, sign === '?' ? 1 : null);
+    return repeat(part, Number(min), comma === undefined ? Number(min) : max === '' ? null : Number(max));
   }
 
   /** A null `max` means unbounded. */
-  function times(part: Fragment, min: number, max: number | null): Fragment {
-    if (Math.max(min, max ?? 0) > STATES_MAX) throw new TooLarge();
+  function repeat(part: Fragment, min: number, max: number | null): Fragment {
+    if (Math.max(min, max ?? 0) > STATES_MAX) throw new UnsupportedExpression();
     return (next) => {
-      let begin = next;
+      let entry = next;
       if (max === null) {
         const loop = { kind: 'both' as const, first: next, second: next };
-        begin = add(loop);
-        loop.first = part(begin);
+        entry = add(loop);
+        loop.first = part(entry);
       }
       for (let n = min; n < (max ?? 0); n += 1)
-        begin = add({ kind: 'both', first: part(begin), second: next });
-      for (let n = 0; n < min; n += 1) begin = part(begin);
-      return begin;
+        entry = add({ kind: 'both', first: part(entry), second: next });
+      for (let n = 0; n < min; n += 1) entry = part(entry);
+      return entry;
     };
   }
 
   try {
-    const whole = alternatives();
+    const root = parseAlternation();
     if (at !== source.length) return null;
-    const start = whole(add({ kind: 'found' }));
+    const start = root(add({ kind: 'found' }));
     return { states, start };
   } catch (error) {
-    if (error instanceof TooLarge) return null;
+    if (error instanceof UnsupportedExpression) return null;
     throw error;
   }
 }
 
-class TooLarge extends Error {}
+class UnsupportedExpression extends Error {}
 
 /** Matching a single character takes constant time for any class. */
 function characterMatcher(atom: string): (character: string) => boolean {

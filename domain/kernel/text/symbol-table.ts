@@ -9,16 +9,16 @@ export interface SymbolTable {
   decode(encoded: string): string[];
 }
 
-export function symbolTable(): SymbolTable {
+export function createSymbolTable(): SymbolTable {
   const symbols = new Map<string, string>();
   const texts: string[] = [];
-  const symbolOf = (text: string): string =>
+  const intern = (text: string): string =>
     memoised(symbols, text, () => {
       const index = texts.push(text) - 1;
       return String.fromCodePoint(index < SURROGATES.from ? index : index + SURROGATES.count);
     });
   return {
-    encode: (list) => list.map(symbolOf).join(''),
+    encode: (list) => list.map(intern).join(''),
     decode(encoded) {
       const list: string[] = [];
       for (let at = 0; at < encoded.length; at++) {

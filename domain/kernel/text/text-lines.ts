@@ -7,13 +7,13 @@ export interface TextLine {
 /** Deeper quotes keep their text but are clamped to this depth. */
 const QUOTE_DEPTH_MAX = 8;
 
-export function textLines(text: string, isFlowed: boolean, deletesSpace: boolean): readonly TextLine[] {
-  const lines = linesOf(text);
+export function parseTextLines(text: string, isFlowed: boolean, deletesSpace: boolean): readonly TextLine[] {
+  const lines = splitQuotedLines(text);
   return isFlowed ? joinFlowed(lines, deletesSpace) : lines;
 }
 
 /** RFC 3676 §4.5 */
-function linesOf(text: string): TextLine[] {
+function splitQuotedLines(text: string): TextLine[] {
   return text.split(/\r\n|\n|\r/).map((raw) => {
     const quotePrefix = /^>(?: ?>)*/.exec(raw)?.[0] ?? '';
     const depth = quotePrefix.replaceAll(' ', '').length;
@@ -25,15 +25,15 @@ function linesOf(text: string): TextLine[] {
 /** RFC 3676 §4.1, §4.2 and §4.4: a trailing space continues the line, and a leading space is stuffing. */
 function joinFlowed(lines: readonly TextLine[], deletesSpace: boolean): TextLine[] {
   const out: TextLine[] = [];
-  let flows = false;
+  let isContinued = false;
   for (const line of lines) {
     const text = line.depth === 0 ? line.text.replace(/^ /, '') : line.text;
     const last = out.at(-1);
-    if (flows && last !== undefined && last.depth === line.depth && text !== '-- ') {
+    if (isContinued && last !== undefined && last.depth === line.depth && text !== '-- ') {
       const start = deletesSpace ? last.text.slice(0, -1) : last.text;
       out[out.length - 1] = { depth: line.depth, text: start + text };
     } else out.push({ depth: line.depth, text });
-    flows = text.endsWith(' ') && text !== '-- ';
+    isContinued = text.endsWith(' ') && text !== '-- ';
   }
   return out;
 }

@@ -12,9 +12,9 @@ const EXPECTED: Readonly<Record<string, string>> = {
   record: 'a mapping of keys to values is expected',
 };
 
-/** `written` is the value in the file. A password in a URL is masked. */
-export function valueProblem(issue: z.core.$ZodIssue, written: unknown): string {
-  const value = typeof written === 'string' ? written.replace(/^(\w+:\/\/).*@/s, '$1***@') : written;
+/** `rawValue` is the value in the file. A password in a URL is masked. */
+export function valueProblem(issue: z.core.$ZodIssue, rawValue: unknown): string {
+  const value = typeof rawValue === 'string' ? rawValue.replace(/^(\w+:\/\/).*@/s, '$1***@') : rawValue;
   if (issue.code === 'unrecognized_keys')
     return `unknown key ${issue.keys.map((key) => `'${key}'`).join(', ')}`;
   if (issue.code === 'invalid_value' && issue.values.some((allowed) => String(allowed) === value))

@@ -1,16 +1,16 @@
 /** PowerShell fragments shared by the Exchange Online setup script and its undo script. */
 
 import type { ExchangeObject, ExchangeSetup, Settings } from './exchange-setup.ts';
-import { powerShellValue, splatted } from './powershell-value.ts';
+import { formatSplat, powerShellValue } from './powershell-value.ts';
 
 const ARC_NOTE = 'Trusted ARC sealers that Sealgate added: ';
 const TNEF_NOTE = 'Before Sealgate, TNEFEnabled of the remote domain Default was: ';
 
-const indented = (lines: readonly string[]): string[] => lines.map((line) => (line ? `    ${line}` : line));
+const indent = (lines: readonly string[]): string[] => lines.map((line) => (line ? `    ${line}` : line));
 
 export const block = (head: string, lines: readonly string[]): string[] => [
   `${head} {`,
-  ...indented(lines),
+  ...indent(lines),
   '}',
 ];
 
@@ -30,14 +30,14 @@ function findObject({ kind, name }: Pick<ExchangeObject, 'kind' | 'name'>): stri
 
 /** Creates the object, or updates it if it exists. A rule placed at the `end` is moved after any rules created since. */
 export function setObject(object: ExchangeObject, position?: number | 'end'): string[] {
-  const { kind, settings, waits } = object;
+  const { kind, settings, startsDisabled } = object;
   const order: Settings = typeof position === 'number' ? { Priority: position } : {};
   return [
     ...findObject(object),
-    ...assigned('$settings', splatted({ ...settings, ...order })),
+    ...assign('$settings', formatSplat({ ...settings, ...order })),
     ...block('if ($found.Count -eq 0)', [
       ...block(`if ($PSCmdlet.ShouldProcess($name, 'New-${kind}'))`, [
-        `New-${kind} -Name $name @settings -Enabled ${powerShellValue(!waits)} -ErrorAction Stop | Out-Null`,
+        `New-${kind} -Name $name @settings -Enabled ${powerShellValue(!startsDisabled)} -ErrorAction Stop | Out-Null`,
       ]),
     ]),
     ...block(`elseif ($PSCmdlet.ShouldProcess($name, 'Set-${kind}'))`, [
@@ -55,20 +55,20 @@ export function removeObject(object: Pick<ExchangeObject, 'kind' | 'name'>): str
   ];
 }
 
-export function switchObject(object: ExchangeObject, on: boolean): string[] {
+export function toggleObject(object: ExchangeObject, isEnabled: boolean): string[] {
   const { kind } = object;
-  const verb = on ? 'Enable' : 'Disable';
+  const verb = isEnabled ? 'Enable' : 'Disable';
   const command =
     kind === 'TransportRule'
       ? `${verb}-TransportRule -Identity $name -Confirm:$false -ErrorAction Stop`
-      : `Set-${kind} -Identity $name -Enabled ${powerShellValue(on)} -ErrorAction Stop`;
+      : `Set-${kind} -Identity $name -Enabled ${powerShellValue(isEnabled)} -ErrorAction Stop`;
   return [
     ...findObject(object),
     ...block(`if ($found.Count -eq 1 -and $PSCmdlet.ShouldProcess($name, '${verb}'))`, [command]),
   ];
 }
 
-const assigned = (variable: string, [first = '', ...lines]: readonly string[]): string[] => [
+const assign = (variable: string, [first = '', ...lines]: readonly string[]): string[] => [
   `${variable} = ${first}`,
   ...lines,
 ];
@@ -88,7 +88,7 @@ export function checkTenant({ tenantId }: Pick<ExchangeSetup, 'tenantId'>): stri
 }
 
 /** Sets `$sealers`. Exchange returns them as either one string or several. */
-const arcSealers: readonly string[] = [
+const READ_ARC_SEALERS: readonly string[] = [
   '$listed = @(Get-ArcConfig -ErrorAction Stop | Select-Object -ExpandProperty ArcTrustedSealers)',
   "$sealers = @(($listed -join ',') -split '[,\\s]+' | Where-Object { $_ })",
 ];
@@ -103,8 +103,8 @@ const readNote = (connector: ExchangeObject, prefix: string): string[] => [
   ]),
 ];
 
-const writeNote = ({ kind }: ExchangeObject, what: string): string =>
-  `Set-${kind} -Identity $name -Comment ${what} -ErrorAction Stop`;
+const writeNote = ({ kind }: ExchangeObject, expression: string): string =>
+  `Set-${kind} -Identity $name -Comment ${expression} -ErrorAction Stop`;
 
 /**
  * Makes exactly these of the gateway's domains trusted ARC sealers. Sealers that were trusted before are left alone.
@@ -113,11 +113,11 @@ const writeNote = ({ kind }: ExchangeObject, what: string): string =>
  * are recorded in our connectors' comments, from which the undo script restores them. The record is written both before
  * and after the change, so that it is complete even if a command fails in between.
  */
-export const trustSeals = (connector: ExchangeObject, domains: readonly string[]): string[] => [
+export const trustArcSealers = (connector: ExchangeObject, domains: readonly string[]): string[] => [
   ...readNote(connector, ARC_NOTE),
   `$desired = ${powerShellValue(domains)}`,
   "$added = @($note -split ',' | Where-Object { $_ })",
-  ...arcSealers,
+  ...READ_ARC_SEALERS,
   '$missing = @($desired | Where-Object { $sealers -notcontains $_ })',
   '$others = @($sealers | Where-Object { $added -notcontains $_ -or $desired -contains $_ })',
   ...block(

@@ -11,14 +11,14 @@ import {
   removeObject,
   restoreTnef,
   setObject,
-  switchObject,
-  trustSeals,
+  toggleObject,
+  trustArcSealers,
 } from './exchange-blocks.ts';
 import {
-  connectorsOf,
+  buildConnectors,
+  buildTransportRules,
   type ExchangeObject,
   type ExchangeSetup,
-  rulesOf,
   testKeyword,
 } from './exchange-setup.ts';
 import { powerShellValue } from './powershell-value.ts';
@@ -44,20 +44,22 @@ const HEAD = [
 ];
 
 export function exchangeScript(setup: ExchangeSetup): string {
-  const { toGateway, fromGateway, nobodyElse } = connectorsOf(setup);
-  const { first, last } = rulesOf(setup);
-  const initiallyDisabled = [...first, ...last, nobodyElse].filter(({ waits, wanted }) => waits && wanted);
-  const deselected = [...first, ...last, nobodyElse].filter(({ wanted }) => !wanted);
+  const { toGateway, fromGateway, rejectBypass } = buildConnectors(setup);
+  const { first, last } = buildTransportRules(setup);
+  const initiallyDisabled = [...first, ...last, rejectBypass].filter(
+    ({ startsDisabled, isDesired }) => startsDisabled && isDesired,
+  );
+  const deselected = [...first, ...last, rejectBypass].filter(({ isDesired }) => !isDesired);
   const sections: readonly (readonly [string, readonly string[]])[] = [
-    ['Check the tenant', [...checkTenant(setup), ...acceptedDomain(setup.certificateName)]],
+    ['Check the tenant', [...checkTenant(setup), ...checkAcceptedDomain(setup.certificateName)]],
     ['Connector to the gateway', setObject(toGateway)],
-    ['Connector from the gateway', [...setObject(fromGateway), ...isEnabled]],
-    ['Trusted ARC sealers', trustSeals(fromGateway, setup.arcDomains)],
+    ['Connector from the gateway', [...setObject(fromGateway), ...CHECK_INBOUND_ENABLED]],
+    ['Trusted ARC sealers', trustArcSealers(fromGateway, setup.arcDomains)],
     [
       'TNEF (winmail.dat) setting of the Default remote domain',
       setup.choices.noTnef ? disableTnef(toGateway) : restoreTnef(toGateway),
     ],
-    ['Reject mail that bypasses the gateway', nobodyElse.wanted ? setObject(nobodyElse) : []],
+    ['Reject mail that bypasses the gateway', rejectBypass.isDesired ? setObject(rejectBypass) : []],
     ['Remove options that are no longer selected', deselected.flatMap(removeObject)],
     [
       'Rules that run before all others',
@@ -65,18 +67,18 @@ export function exchangeScript(setup: ExchangeSetup): string {
     ],
     [
       'Rules that run after all others',
-      [...lastPriority, ...last.filter(isSelected).flatMap((rule) => setObject(rule, 'end'))],
+      [...READ_LAST_PRIORITY, ...last.filter(isSelected).flatMap((rule) => setObject(rule, 'end'))],
     ],
-    ['Warn about existing rules that stop rule processing', rulesThatStop(setup)],
+    ['Warn about existing rules that stop rule processing', warnAboutStoppingRules(setup)],
     ['Enable or disable routing through the gateway', switchCommands(initiallyDisabled)],
   ];
   const body = sections.flatMap(([title, lines]) => (lines.length > 0 ? ['', `# ${title}`, ...lines] : []));
   return [...HEAD, ...body, '', ...closingMessages(setup), ''].join('\r\n');
 }
 
-const isSelected = ({ wanted }: ExchangeObject): boolean => wanted;
+const isSelected = ({ isDesired }: ExchangeObject): boolean => isDesired;
 
-const acceptedDomain = (name: string): string[] => [
+const checkAcceptedDomain = (name: string): string[] => [
   `$certificate = ${powerShellValue(name)}`,
   '$accepted = @(Get-AcceptedDomain -ResultSize Unlimited -ErrorAction Stop | Where-Object { [string]$_.DomainName -eq $certificate })',
   ...block('if ($accepted.Count -eq 0)', [
@@ -84,17 +86,17 @@ const acceptedDomain = (name: string): string[] => [
   ]),
 ];
 
-const isEnabled = [
+const CHECK_INBOUND_ENABLED = [
   '$enabled = @(Get-InboundConnector -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.Name -eq $name -and $_.Enabled })',
   ...block('if ($enabled.Count -eq 0 -and -not $WhatIfPreference)', [
     "Write-Warning ('The connector ' + $name + ' is disabled. Ask Microsoft Support to enable it. The Sealgate admin UI provides a template for the request.')",
   ]),
 ];
 
-const lastPriority = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop).Count - 1'];
+const READ_LAST_PRIORITY = ['$end = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop).Count - 1'];
 
 /** Warns about tenant rules that stop rule processing, because the mail they match would leave unprotected. */
-const rulesThatStop = ({ name }: ExchangeSetup): string[] => [
+const warnAboutStoppingRules = ({ name }: ExchangeSetup): string[] => [
   `$rulePrefix = ${powerShellValue(`Sealgate ${name}: `)}`,
   "$stopping = @(Get-TransportRule -ResultSize Unlimited -ErrorAction Stop | Where-Object { $_.State -eq 'Enabled' -and $_.StopRuleProcessing -and -not $_.Name.StartsWith($rulePrefix) })",
   ...block('foreach ($rule in $stopping)', [
@@ -109,11 +111,11 @@ function switchCommands(initiallyDisabled: readonly ExchangeObject[]): string[] 
       ...block('if ($enabled.Count -eq 0)', [
         "throw 'Routing was not enabled: the connector from the gateway is disabled, so mail would be lost.'",
       ]),
-      ...initiallyDisabled.flatMap((item) => switchObject(item, true)),
+      ...initiallyDisabled.flatMap((object) => toggleObject(object, true)),
     ]),
     ...block(
       'if ($SwitchOff)',
-      initiallyDisabled.toReversed().flatMap((item) => switchObject(item, false)),
+      initiallyDisabled.toReversed().flatMap((object) => toggleObject(object, false)),
     ),
   ];
 }

@@ -22,7 +22,7 @@ export interface ExchangeSetup {
   /** The `d=` domains of the gateway's ARC seals; empty if it does not seal. */
   readonly arcDomains: readonly string[];
   /** The secret tokens that the gateway adds to the messages it returns to the tenant. */
-  readonly words: Readonly<Record<'outgoing' | 'incoming', string>>;
+  readonly tokens: Readonly<Record<'outgoing' | 'incoming', string>>;
   /** Which system receives mail from the Internet first. */
   readonly mx: 'gateway' | 'cloud';
   readonly choices: ExchangeChoices;
@@ -45,33 +45,33 @@ export interface ExchangeObject {
   readonly name: string;
   readonly settings: Settings;
   /** The object diverts or rejects mail, so it is created disabled and enabled once the tests have passed. */
-  readonly waits: boolean;
+  readonly startsDisabled: boolean;
   /** If false, the object is removed in case an earlier run created it. */
-  readonly wanted: boolean;
+  readonly isDesired: boolean;
 }
 
 /** The subject keyword that routes a test message through the gateway before the setup is switched on. */
 export const testKeyword = ({ name }: Pick<ExchangeSetup, 'name'>): string =>
   `sealgatetest${name.replaceAll(/[^a-z0-9]/g, '')}`;
 
-const objectName = (setup: Pick<ExchangeSetup, 'name'>, what: string): string =>
-  `Sealgate ${setup.name}: ${what}`; // At most 64 characters: up to 40 for the name and 14 for `what`.
+const objectName = (setup: Pick<ExchangeSetup, 'name'>, purpose: string): string =>
+  `Sealgate ${setup.name}: ${purpose}`; // At most 64 characters: up to 40 for the name and 14 for `purpose`.
 
-const connector = (kind: ExchangeObject['kind'], name: string, settings: Settings): ExchangeObject => ({
+const createObject = (kind: ExchangeObject['kind'], name: string, settings: Settings): ExchangeObject => ({
   kind,
   name,
   settings,
-  waits: false,
-  wanted: true,
+  startsDisabled: false,
+  isDesired: true,
 });
 
 export interface Connectors {
   readonly toGateway: ExchangeObject;
   readonly fromGateway: ExchangeObject;
-  readonly nobodyElse: ExchangeObject;
+  readonly rejectBypass: ExchangeObject;
 }
 
-export function connectorsOf(setup: ExchangeSetup): Connectors {
+export function buildConnectors(setup: ExchangeSetup): Connectors {
   const { gatewayHosts, tlsName, certificateName, mx, choices } = setup;
   const byCertificate: Settings = {
     SenderDomains: ['*'],
@@ -83,7 +83,7 @@ export function connectorsOf(setup: ExchangeSetup): Connectors {
     EFSkipLastIP: mx === 'gateway',
   };
   return {
-    toGateway: connector('OutboundConnector', objectName(setup, 'to gateway'), {
+    toGateway: createObject('OutboundConnector', objectName(setup, 'to gateway'), {
       ConnectorType: 'OnPremises',
       IsTransportRuleScoped: true,
       UseMXRecord: false,
@@ -92,34 +92,34 @@ export function connectorsOf(setup: ExchangeSetup): Connectors {
       TlsDomain: tlsName,
       CloudServicesMailEnabled: false,
     }),
-    fromGateway: connector('InboundConnector', objectName(setup, 'from gateway'), {
+    fromGateway: createObject('InboundConnector', objectName(setup, 'from gateway'), {
       ConnectorType: 'OnPremises',
       ...byCertificate,
       CloudServicesMailEnabled: false,
     }),
-    nobodyElse: {
-      ...connector('InboundConnector', objectName(setup, 'nobody else'), {
+    rejectBypass: {
+      ...createObject('InboundConnector', objectName(setup, 'nobody else'), {
         ConnectorType: 'Partner',
         ...byCertificate,
       }),
-      waits: true,
-      wanted: mx === 'gateway' && choices.onlyFromGateway,
+      startsDisabled: true,
+      isDesired: mx === 'gateway' && choices.onlyFromGateway,
     },
   };
 }
 
-export interface Rules {
+export interface TransportRules {
   /** Rules that run before all of the tenant's own, in this order. */
   readonly first: readonly ExchangeObject[];
   /** Rules that run after the tenant's own, because anything those add must be in the message before it is signed. */
   readonly last: readonly ExchangeObject[];
 }
 
-export function rulesOf(setup: ExchangeSetup): Rules {
-  const { words, mx, choices } = setup;
-  const rule = (what: string, comment: string, settings: Settings, more = {}): ExchangeObject => ({
-    ...connector('TransportRule', objectName(setup, what), { Comments: comment, ...settings }),
-    ...more,
+export function buildTransportRules(setup: ExchangeSetup): TransportRules {
+  const { tokens, mx, choices } = setup;
+  const rule = (purpose: string, comment: string, settings: Settings, overrides = {}): ExchangeObject => ({
+    ...createObject('TransportRule', objectName(setup, purpose), { Comments: comment, ...settings }),
+    ...overrides,
   });
   const toGateway: Settings = {
     RouteMessageOutboundConnector: objectName(setup, 'to gateway'),
@@ -130,43 +130,48 @@ export function rulesOf(setup: ExchangeSetup): Rules {
     SentToScope: 'NotInOrganization',
     SenderDomainIs: setup.domains,
   };
-  const out: Settings = {
+  const outgoing: Settings = {
     ...fromInside,
     ExceptIfHeaderContainsMessageHeader: CLOUD_HEADERS.outgoing,
-    ExceptIfHeaderContainsWords: [words.outgoing],
+    ExceptIfHeaderContainsWords: [tokens.outgoing],
     ExceptIfMessageTypeMatches: 'OOF',
     ...toGateway,
   };
-  const into: Settings = {
+  const incoming: Settings = {
     RecipientDomainIs: setup.domains,
     ExceptIfFromScope: 'InOrganization',
     ExceptIfHeaderContainsMessageHeader: CLOUD_HEADERS.incoming,
-    ExceptIfHeaderContainsWords: [words.incoming],
+    ExceptIfHeaderContainsWords: [tokens.incoming],
     ...toGateway,
   };
-  const returned = (direction: 'outgoing' | 'incoming'): Settings => ({
+  const returnedCondition = (direction: 'outgoing' | 'incoming'): Settings => ({
     HeaderContainsMessageHeader: CLOUD_HEADERS[direction],
-    HeaderContainsWords: [words[direction]],
+    HeaderContainsWords: [tokens[direction]],
   });
-  const tested: Settings = { SubjectContainsWords: [testKeyword(setup)] };
-  const waits = { waits: true };
+  const testCondition: Settings = { SubjectContainsWords: [testKeyword(setup)] };
+  const initiallyDisabled = { waits: true };
   const throughCloud = { wanted: mx === 'cloud' };
   return {
     first: [
       rule('returned out', 'Sends mail that the gateway has signed or encrypted without further changes.', {
-        ...returned('outgoing'),
+        ...returnedCondition('outgoing'),
         RemoveHeader: CLOUD_HEADERS.outgoing,
         StopRuleProcessing: true,
       }),
-      rule('test in', 'Routes incoming test messages to the gateway.', { ...into, ...tested }, throughCloud),
-      rule('in', 'Routes incoming mail to the gateway.', into, { ...waits, ...throughCloud }),
+      rule(
+        'test in',
+        'Routes incoming test messages to the gateway.',
+        { ...incoming, ...testCondition },
+        throughCloud,
+      ),
+      rule('in', 'Routes incoming mail to the gateway.', incoming, { ...initiallyDisabled, ...throughCloud }),
       rule('returned in', 'Removes the marker header of the gateway from mail for your mailboxes.', {
-        ...returned('incoming'),
+        ...returnedCondition('incoming'),
         RemoveHeader: CLOUD_HEADERS.incoming,
       }),
     ],
     last: [
-      rule('test out', 'Routes outgoing test messages to the gateway.', { ...out, ...tested }),
+      rule('test out', 'Routes outgoing test messages to the gateway.', { ...outgoing, ...testCondition }),
       // A rule can exclude only one message type, so meetings get a separate rule that stops processing.
       rule(
         'meetings',
@@ -177,9 +182,9 @@ export function rulesOf(setup: ExchangeSetup): Rules {
           RemoveHeader: CLOUD_HEADERS.outgoing,
           StopRuleProcessing: true,
         },
-        { ...waits, wanted: choices.meetingsPass },
+        { ...initiallyDisabled, wanted: choices.meetingsPass },
       ),
-      rule('out', 'Routes outgoing mail to the gateway.', out, waits),
+      rule('out', 'Routes outgoing mail to the gateway.', outgoing, initiallyDisabled),
     ],
   };
 }
@@ -190,8 +195,8 @@ export function rulesOf(setup: ExchangeSetup): Rules {
  * See:
  * learn.microsoft.com/exchange/mail-flow-best-practices/use-connectors-to-configure-mail-flow/inbound-connector-faq.
  */
-export function supportRequest(setup: ExchangeSetup): string {
-  const { fromGateway } = connectorsOf(setup);
+export function formatSupportRequest(setup: ExchangeSetup): string {
+  const { fromGateway } = buildConnectors(setup);
   return `Subject: Please enable an inbound connector of type OnPremises
 
 Our tenant: ${setup.tenantId}

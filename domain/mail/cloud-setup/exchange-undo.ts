@@ -4,8 +4,13 @@
  * It works in two steps, because mail may still be in transit: first it stops routing mail to the gateway, and then,
  * with `-Finish`, it removes the return route.
  */
-import { block, checkTenant, removeObject, restoreTnef, trustSeals } from './exchange-blocks.ts';
-import { connectorsOf, type ExchangeObject, type ExchangeSetup, rulesOf } from './exchange-setup.ts';
+import { block, checkTenant, removeObject, restoreTnef, trustArcSealers } from './exchange-blocks.ts';
+import {
+  buildConnectors,
+  buildTransportRules,
+  type ExchangeObject,
+  type ExchangeSetup,
+} from './exchange-setup.ts';
 
 const HEAD = [
   '#Requires -Version 5.1',
@@ -25,18 +30,18 @@ const HEAD = [
 ];
 
 export function exchangeUndoScript(setup: ExchangeSetup): string {
-  const { toGateway, fromGateway, nobodyElse } = connectorsOf(setup);
-  const { first, last } = rulesOf(setup);
+  const { toGateway, fromGateway, rejectBypass } = buildConnectors(setup);
+  const { first, last } = buildTransportRules(setup);
   const rules = [...last.toReversed(), ...first];
-  const isForReturned = ({ settings }: ExchangeObject): boolean => 'HeaderContainsWords' in settings;
+  const isReturnRule = ({ settings }: ExchangeObject): boolean => 'HeaderContainsWords' in settings;
   const lines = [
     '',
     '# Check the tenant',
     ...checkTenant(setup),
     '',
     '# Stop routing mail to the gateway',
-    ...rules.filter((rule) => !isForReturned(rule)).flatMap(removeObject),
-    ...removeObject(nobodyElse),
+    ...rules.filter((rule) => !isReturnRule(rule)).flatMap(removeObject),
+    ...removeObject(rejectBypass),
     '',
     ...block('if (-not $Finish)', [
       ...block('if (-not $WhatIfPreference)', [
@@ -46,11 +51,11 @@ export function exchangeUndoScript(setup: ExchangeSetup): string {
     ]),
     '',
     '# Restore the tenant settings',
-    ...trustSeals(fromGateway, []),
+    ...trustArcSealers(fromGateway, []),
     ...restoreTnef(toGateway),
     '',
     '# Remove the connectors and the rules for mail from the gateway',
-    ...rules.filter(isForReturned).flatMap(removeObject),
+    ...rules.filter(isReturnRule).flatMap(removeObject),
     ...removeObject(fromGateway),
     ...removeObject(toGateway),
     '',

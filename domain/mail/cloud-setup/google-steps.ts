@@ -12,7 +12,7 @@ import { type ExchangeSetup, testKeyword } from './exchange-setup.ts';
 
 export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHosts' | 'mx'> {
   /** The secret header tokens: `proof` identifies the tenant, and the others mark mail that the gateway has processed. */
-  readonly words: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
+  readonly tokens: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
   /** Outgoing mail is relayed through Google. */
   readonly relays: boolean;
   /** Google rejects mail from the Internet that did not come through the gateway. */
@@ -50,16 +50,16 @@ export function googleHostFields([primary = '', ...others]: readonly string[]): 
     enter(`${kind} port`, '25'),
     enter(`${kind} load %`, String(load)),
   ];
-  const shareOf = (i: number): number => Math.floor((100 + i) / others.length);
+  const loadShare = (i: number): number => Math.floor((100 + i) / others.length);
   return [
     choose('Specify email server', 'Multiple hosts'),
     ...fields('Primary', primary, 100),
-    ...others.flatMap((host, i) => fields('Secondary', host, shareOf(i))),
+    ...others.flatMap((host, i) => fields('Secondary', host, loadShare(i))),
   ];
 }
 
 export function googleSteps(setup: GoogleSetup): GoogleStep[] {
-  const { name, gatewayHosts, mx, words, relays, onlyFromGateway } = setup;
+  const { name, gatewayHosts, mx, tokens, relays, onlyFromGateway } = setup;
   const host = `Sealgate ${name}`;
   const rule = (id: 'outgoing' | 'incoming', messages: string, header: string): GoogleStep => ({
     id,
@@ -69,12 +69,12 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
       choose('Email messages to affect', messages),
       choose('Expressions', 'If ALL of the following match the message'),
       choose('Advanced content match', 'Full headers, Not contains text'),
-      enter('Content', words[id]),
+      enter('Content', tokens[id]),
       choose('Advanced content match', 'Subject, Contains text'),
       enter('Content', testKeyword(setup)),
       choose('If the above expressions match', 'Modify message'),
       enter('Add custom headers: header', header),
-      enter('Add custom headers: value', words.proof),
+      enter('Add custom headers: value', tokens.proof),
       choose('Change route', host),
       choose('Show options: Account types to affect', 'Users, Groups and Unrecognized / Catch-all'),
     ],

@@ -13,27 +13,27 @@ export function powerShellValue(value: PowerShellValue): string {
   if (value === null) return '$null';
   if (typeof value === 'boolean') return value ? '$true' : '$false';
   if (typeof value === 'number') return String(value);
-  if (typeof value === 'string') return textValue(value);
-  return `@(${value.map(textValue).join(', ')})`;
+  if (typeof value === 'string') return formatString(value);
+  return `@(${value.map(formatString).join(', ')})`;
 }
 
-const PIECES = /[\x20-\x7e]+|[^\x20-\x7e]/g;
+const SEGMENTS = /[\x20-\x7e]+|[^\x20-\x7e]/g;
 
 /** The expression starts with a string, so that each `+` concatenates instead of adding numbers. */
-function textValue(text: string): string {
-  const pieces = (text.match(PIECES) ?? []).map((piece) =>
-    /^[\x20-\x7e]/.test(piece) ? quoted(piece) : `[char]${piece.charCodeAt(0)}`,
+function formatString(text: string): string {
+  const segments = (text.match(SEGMENTS) ?? []).map((segment) =>
+    /^[\x20-\x7e]/.test(segment) ? quote(segment) : `[char]${segment.charCodeAt(0)}`,
   );
-  if (pieces.length === 0) return "''";
-  if (pieces.length === 1 && pieces[0]?.startsWith("'")) return pieces[0];
-  return `(${[pieces[0]?.startsWith("'") ? [] : "''", pieces].flat().join(' + ')})`;
+  if (segments.length === 0) return "''";
+  if (segments.length === 1 && segments[0]?.startsWith("'")) return segments[0];
+  return `(${[segments[0]?.startsWith("'") ? [] : "''", segments].flat().join(' + ')})`;
 }
 
 /** Inside single quotes, the only special character is the quote itself, which is doubled. */
-const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+const quote = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 /** A hash table of cmdlet parameters for splatting, one per line: `@{ Name = 'value' … }`. */
-export function splatted(values: Readonly<Record<string, PowerShellValue>>): string[] {
+export function formatSplat(values: Readonly<Record<string, PowerShellValue>>): string[] {
   const lines = Object.entries(values).map(([name, value]) => `    ${name} = ${powerShellValue(value)}`);
   return ['@{', ...lines, '}'];
 }

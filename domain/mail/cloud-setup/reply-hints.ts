@@ -22,5 +22,5 @@ const HINTS = [
 
 export type ReplyHint = (typeof HINTS)[number][0] | 'other';
 
-export const hintOf = (reply: string): ReplyHint =>
+export const findReplyHint = (reply: string): ReplyHint =>
   HINTS.find(([, pattern]) => pattern.test(reply))?.[0] ?? 'other';

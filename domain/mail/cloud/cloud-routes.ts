@@ -24,7 +24,7 @@ export interface CloudRouting {
 }
 
 /** Null if the message does not go to a cloud mail server. */
-export function cloudDestinationOf(address: string, routing: CloudRouting): CloudDestination | null {
+export function findCloudDestination(address: string, routing: CloudRouting): CloudDestination | null {
   const server = Object.hasOwn(routing.in, address) ? routing.in[address] : undefined;
   if (server !== undefined) return `in/${server}`;
   return routing.out === null ? null : `out/${routing.out}`;

@@ -18,7 +18,7 @@ export type CloudKind = (typeof CLOUD_KINDS)[number];
  * does not route it to the gateway again.
  */
 export const TOKEN_USES = ['proof', 'outgoing', 'incoming'] as const;
-export type WordUse = (typeof TOKEN_USES)[number];
+export type TokenUse = (typeof TOKEN_USES)[number];
 
 export interface CloudToken {
   /** The SHA-256 of the token, in base64url. */
@@ -56,11 +56,11 @@ export type CloudServerCommand = Timed<
       type: 'AddCloudServer';
       name: string;
       settings: CloudSettings;
-      words: Readonly<Record<WordUse, CloudToken>>;
+      words: Readonly<Record<TokenUse, CloudToken>>;
     }
   | { type: 'ChangeCloudServer'; settings: CloudSettings }
-  | { type: 'ChangeCloudWord'; use: WordUse; word: CloudToken }
-  | { type: 'DropOldCloudWord'; use: WordUse }
+  | { type: 'ChangeCloudWord'; use: TokenUse; word: CloudToken }
+  | { type: 'DropOldCloudWord'; use: TokenUse }
   | { type: 'SetCloudCertificate'; certificate: CloudCertificate }
   | { type: 'PassCloudTest'; test: CloudTest }
   | { type: 'SwitchCloudReturn'; on: boolean }
@@ -69,8 +69,8 @@ export type CloudServerCommand = Timed<
 
 export type CloudServerEvent = Timed<
   | { type: 'CloudServerSet'; settings: CloudSettings }
-  | { type: 'CloudWordSet'; use: WordUse; word: CloudToken }
-  | { type: 'OldCloudWordDropped'; use: WordUse }
+  | { type: 'CloudWordSet'; use: TokenUse; word: CloudToken }
+  | { type: 'OldCloudWordDropped'; use: TokenUse }
   | { type: 'CloudCertificateSet'; certificate: CloudCertificate }
   | { type: 'CloudTestPassed'; test: CloudTest }
   | { type: 'CloudReturnSwitched'; on: boolean }
@@ -84,7 +84,7 @@ export type CloudServerRefusal =
 export interface KnownCloudServer {
   readonly status: 'here';
   readonly settings: CloudSettings;
-  readonly words: Readonly<Partial<Record<WordUse, CloudTokenVersions>>>;
+  readonly words: Readonly<Partial<Record<TokenUse, CloudTokenVersions>>>;
   readonly certificate: CloudCertificate | null;
   /** When each test last passed. Changing a setting that the test depends on clears the entry. */
   readonly passed: Readonly<Partial<Record<CloudTest, Instant>>>;
@@ -119,27 +119,30 @@ export const cloudServerDecider: Decider<
       if (state.status === 'here') return refuse('already-there');
       const settings = cloudSettingsSchema.safeParse(command.settings);
       if (!settings.success || !NAME.test(command.name)) return refuse('malformed');
-      const words = TOKEN_USES.map((use): CloudServerEvent => {
-        return { type: 'CloudWordSet', use, word: tokenOf(command.words[use]), at };
+      const tokenEvents = TOKEN_USES.map((use): CloudServerEvent => {
+        return { type: 'CloudWordSet', use, word: pickTokenFields(command.words[use]), at };
       });
-      return accept<CloudServerEvent>({ type: 'CloudServerSet', settings: settings.data, at }, ...words);
+      return accept<CloudServerEvent>(
+        { type: 'CloudServerSet', settings: settings.data, at },
+        ...tokenEvents,
+      );
     }
     if (state.status !== 'here') return refuse('unknown');
     switch (command.type) {
       case 'ChangeCloudServer': {
-        const read = cloudSettingsSchema.safeParse(command.settings);
-        if (!read.success || read.data.kind !== state.settings.kind) return refuse('malformed');
-        const settings = read.data;
+        const parsed = cloudSettingsSchema.safeParse(command.settings);
+        if (!parsed.success || parsed.data.kind !== state.settings.kind) return refuse('malformed');
+        const settings = parsed.data;
         if (JSON.stringify(settings) === JSON.stringify(state.settings)) return accept();
         if (state.returns && routeKey(settings) !== routeKey(state.settings)) return refuse('in-use');
-        const problem = state.returns ? returnBlocker({ ...state, settings }) : null;
+        const problem = state.returns ? findReturnBlocker({ ...state, settings }) : null;
         return problem ? refuse(problem) : accept({ type: 'CloudServerSet', settings, at });
       }
       case 'ChangeCloudWord': {
         const { use } = command;
         // A third token would invalidate one that the cloud rules may still use.
         if (state.words[use]?.before) return refuse('old-word-counts');
-        return accept({ type: 'CloudWordSet', use, word: tokenOf(command.word), at });
+        return accept({ type: 'CloudWordSet', use, word: pickTokenFields(command.word), at });
       }
       case 'DropOldCloudWord':
         return state.words[command.use]?.before
@@ -162,7 +165,7 @@ export const cloudServerDecider: Decider<
         return accept({ type: 'CloudTestPassed', test: command.test, at });
       case 'SwitchCloudReturn': {
         if (command.on === state.returns) return accept();
-        const problem = command.on ? returnBlocker(state) : null;
+        const problem = command.on ? findReturnBlocker(state) : null;
         return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });
       }
       case 'RemoveCloudServer':
@@ -170,43 +173,43 @@ export const cloudServerDecider: Decider<
     }
   },
 
-  evolve(before, event) {
+  evolve(state, event) {
     if (event.type === 'CloudServerRemoved') return { status: 'removed' };
     if (event.type === 'CloudServerSet') {
       const settings = cloudSettingsSchema.parse(event.settings);
-      if (before.status !== 'here') return { ...INITIAL_STATE, settings };
-      const isSameRoute = routeKey(settings) === routeKey(before.settings);
-      return { ...before, settings, passed: isSameRoute ? before.passed : {} };
+      if (state.status !== 'here') return { ...INITIAL_STATE, settings };
+      const isSameRoute = routeKey(settings) === routeKey(state.settings);
+      return { ...state, settings, passed: isSameRoute ? state.passed : {} };
     }
-    if (before.status !== 'here') return before;
+    if (state.status !== 'here') return state;
     switch (event.type) {
       case 'CloudWordSet': {
-        const words = { now: event.word, before: before.words[event.use]?.now ?? null };
-        return { ...before, words: { ...before.words, [event.use]: words } };
+        const versions = { now: event.word, before: state.words[event.use]?.now ?? null };
+        return { ...state, words: { ...state.words, [event.use]: versions } };
       }
       case 'OldCloudWordDropped': {
-        const known = before.words[event.use];
-        return known
-          ? { ...before, words: { ...before.words, [event.use]: { ...known, before: null } } }
-          : before;
+        const versions = state.words[event.use];
+        return versions
+          ? { ...state, words: { ...state.words, [event.use]: { ...versions, before: null } } }
+          : state;
       }
       case 'CloudCertificateSet': {
         const { names } = event.certificate;
-        const isRenewed = before.certificate?.names.every((name) => names.includes(name)) ?? false;
-        const { arrival } = before.passed;
-        const passed = isRenewed ? before.passed : arrival === undefined ? {} : { arrival };
-        return { ...before, certificate: event.certificate, passed };
+        const isRenewed = state.certificate?.names.every((name) => names.includes(name)) ?? false;
+        const { arrival } = state.passed;
+        const passed = isRenewed ? state.passed : arrival === undefined ? {} : { arrival };
+        return { ...state, certificate: event.certificate, passed };
       }
       case 'CloudTestPassed':
-        return { ...before, passed: { ...before.passed, [event.test]: event.at } };
+        return { ...state, passed: { ...state.passed, [event.test]: event.at } };
       case 'CloudReturnSwitched':
-        return { ...before, returns: event.on };
+        return { ...state, returns: event.on };
     }
   },
 };
 
 /** Why mail cannot be returned to the server yet, or null if it can. */
-export function returnBlocker({
+export function findReturnBlocker({
   settings: { kind, wayOut },
   certificate,
   passed,
@@ -217,7 +220,7 @@ export function returnBlocker({
   return isTested ? null : 'not-tested';
 }
 
-const tokenOf = ({ digest, sealed }: CloudToken): CloudToken => ({ digest, sealed });
+const pickTokenFields = ({ digest, sealed }: CloudToken): CloudToken => ({ digest, sealed });
 
 const INITIAL_STATE: Omit<KnownCloudServer, 'settings'> = {
   status: 'here',

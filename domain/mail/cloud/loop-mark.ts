@@ -18,14 +18,14 @@ const MAC_CHARACTERS = 27; // 160 bits.
 /** An HMAC with a cluster key. */
 type Mac = (data: Uint8Array) => Promise<Uint8Array>;
 
-export async function makeLoopMark(
+export async function createLoopMark(
   destination: CloudDestination,
   header: Header,
   atMs: number,
   mac: Mac,
 ): Promise<string> {
   const at = atMs.toString(36);
-  return `v1.${at}.${await macOf(destination, header, at, mac)}`;
+  return `v1.${at}.${await computeMac(destination, header, at, mac)}`;
 }
 
 export async function isValidLoopMark(
@@ -35,12 +35,17 @@ export async function isValidLoopMark(
   nowMs: number,
   mac: Mac,
 ): Promise<boolean> {
-  const [, at = '', given] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(loopMark ?? '') ?? [];
-  if (given === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
-  return given === (await macOf(destination, header, at, mac));
+  const [, at = '', receivedMac] = /^v1\.([0-9a-z]{1,12})\.([\w-]+)$/.exec(loopMark ?? '') ?? [];
+  if (receivedMac === undefined || Math.abs(nowMs - Number.parseInt(at, 36)) > VALID_MS) return false;
+  return receivedMac === (await computeMac(destination, header, at, mac));
 }
 
-async function macOf(destination: CloudDestination, header: Header, at: string, mac: Mac): Promise<string> {
+async function computeMac(
+  destination: CloudDestination,
+  header: Header,
+  at: string,
+  mac: Mac,
+): Promise<string> {
   const from = parseFrom(header.fields);
   const author = from.ok ? addressKey(from.address.text) : '';
   const parts = ['cloud mark', destination, at, firstValue(header, 'message-id') ?? '', author];

@@ -1,8 +1,8 @@
 /** Compiles connection rules, to find the rule that matches a connection and its decision at each SMTP step. Pure. */
 
-import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
+import { compilePatterns, compileSubstrings, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { type ConnectionRule, NULL_SENDER, type OptionalFeature } from './connection-rule.ts';
-import { checksOf, type DnsCheck, type DnsChecks } from './receive-limits.ts';
+import { type DnsCheck, type DnsChecks, resolveDnsChecks } from './receive-limits.ts';
 import { POLICY_REJECTIONS, type Rejection } from './rejections.ts';
 
 /** The connection attributes that rules can test. */
@@ -19,12 +19,12 @@ export interface CompiledRule {
   /** Null if the client may connect. */
   readonly connection: Rejection | null;
   /** The commands and EHLO keywords that are neither offered nor accepted. */
-  readonly without: ReadonlySet<string>;
+  readonly disabledFeatures: ReadonlySet<string>;
   /** `address` is null for the null reverse-path. */
-  ofSender(address: string | null): Rejection | null;
-  ofRecipient(address: string): Rejection | null;
+  checkSender(address: string | null): Rejection | null;
+  checkRecipient(address: string): Rejection | null;
   /** `lines` are the unfolded `Received` fields. */
-  ofReceived(lines: readonly string[]): Rejection | null;
+  checkReceived(lines: readonly string[]): Rejection | null;
 }
 
 /** Compiles CIDR ranges into a matcher. A value that is not an IP address never matches. */
@@ -32,17 +32,20 @@ export type RangesMatcher = (ranges: readonly string[]) => Matcher;
 
 export type FindRule = (client: ClientConnection) => CompiledRule | null;
 
-export function compileRules(rules: readonly ConnectionRule[], inRanges: RangesMatcher): FindRule {
-  const compiled = rules.map((rule) => ({ matches: compileCondition(rule, inRanges), ...compileRule(rule) }));
+export function compileRules(rules: readonly ConnectionRule[], compileRanges: RangesMatcher): FindRule {
+  const compiled = rules.map((rule) => ({
+    matches: compileCondition(rule, compileRanges),
+    ...compileRule(rule),
+  }));
   return (client) => compiled.find(({ matches }) => matches(client)) ?? null;
 }
 
 function compileCondition(
   { peers, listeners, localAddresses, localPorts }: ConnectionRule,
-  inRanges: RangesMatcher,
+  compileRanges: RangesMatcher,
 ): (client: ClientConnection) => boolean {
-  const isPeer = peers && inRanges(peers);
-  const isLocal = localAddresses && inRanges(localAddresses);
+  const isPeer = peers && compileRanges(peers);
+  const isLocal = localAddresses && compileRanges(localAddresses);
   return (client) =>
     (isPeer?.(client.peer) ?? true) &&
     (listeners?.includes(client.listener) ?? true) &&
@@ -60,29 +63,30 @@ function compileRule(rule: ConnectionRule): CompiledRule {
   const { senders = {}, recipients = {}, received = {}, without = [] } = rule;
   const acceptsSender = compileList(senders);
   const acceptsRecipient = compileList(recipients);
-  const isForbidden = received.forbidden ? compileParts(received.forbidden) : null;
-  const { connection, connectionLater, sender, recipient, tooManyHops, forbiddenHop } = POLICY_REJECTIONS;
+  const isForbidden = received.forbidden ? compileSubstrings(received.forbidden) : null;
+  const { connection, connectionDeferred, sender, recipient, tooManyHops, forbiddenHop } = POLICY_REJECTIONS;
   return {
     rule,
-    connection: rule.connect === undefined ? null : rule.connect === 'refuse' ? connection : connectionLater,
-    without: new Set(without.flatMap((item) => [item, ...(IMPLIED[item] ?? [])])),
-    ofSender(address) {
+    connection:
+      rule.connect === undefined ? null : rule.connect === 'refuse' ? connection : connectionDeferred,
+    disabledFeatures: new Set(without.flatMap((feature) => [feature, ...(IMPLIED[feature] ?? [])])),
+    checkSender(address) {
       // Delivery reports must get through (RFC 5321 §4.5.5) unless a rule rejects them explicitly.
       const isAccepted = address === null ? !senders.refused?.includes(NULL_SENDER) : acceptsSender(address);
       return isAccepted ? null : sender;
     },
-    ofRecipient: (address) => (acceptsRecipient(address) ? null : recipient),
-    ofReceived(lines) {
+    checkRecipient: (address) => (acceptsRecipient(address) ? null : recipient),
+    checkReceived(lines) {
       if (received.most !== undefined && lines.length > received.most) return tooManyHops;
       return isForbidden && lines.some(isForbidden) ? forbiddenHop : null;
     },
   };
 }
 
-function compileList({ allowed, refused }: NonNullable<ConnectionRule['senders']>): Matcher {
-  const [isAllowed, isRefused] = [allowed, refused].map((patterns) => {
-    const written = patterns?.filter((pattern) => pattern !== NULL_SENDER) ?? [];
-    return written.length === 0 ? null : compilePatterns(written, 'address');
+function compileList({ allowed, refused: rejection }: NonNullable<ConnectionRule['senders']>): Matcher {
+  const [isAllowed, isRefused] = [allowed, rejection].map((patterns) => {
+    const addressPatterns = patterns?.filter((pattern) => pattern !== NULL_SENDER) ?? [];
+    return addressPatterns.length === 0 ? null : compilePatterns(addressPatterns, 'address');
   });
   const hasAllowList = allowed !== undefined;
   return (address) => !isRefused?.(address) && (!hasAllowList || (isAllowed?.(address) ?? false));
@@ -115,22 +119,25 @@ export const replyLine = ({ code, status, text }: Rejection): string => `${code}
  * rejection that applies before any rule.
  */
 export function explainConnection(
-  found: CompiledRule | null,
+  matched: CompiledRule | null,
   { sender, recipient, isSecure = false }: SampleTransaction,
-  dnsForAll: DnsChecks,
+  globalDnsChecks: DnsChecks,
   connection: Rejection | null = null,
 ): ExplainedConnection {
-  const step = (name: ExplainedStep['step'], refused: Rejection | null | undefined): ExplainedStep => ({
+  const step = (name: ExplainedStep['step'], rejection: Rejection | null | undefined): ExplainedStep => ({
     step: name,
-    refusal: refused ? replyLine(refused) : null,
+    refusal: rejection ? replyLine(rejection) : null,
   });
-  const connect = step('connect', connection ?? found?.connection);
+  const connect = step('connect', connection ?? matched?.connection);
   if (connect.refusal !== null) return { steps: [connect], dns: [] };
   const steps = [connect];
-  if (found?.rule.tls === 'required') {
-    steps.push(step('encryption', isSecure ? null : POLICY_REJECTIONS.tlsFirst));
+  if (matched?.rule.tls === 'required') {
+    steps.push(step('encryption', isSecure ? null : POLICY_REJECTIONS.tlsRequired));
   }
-  if (sender !== undefined) steps.push(step('sender', found?.ofSender(sender)));
-  if (recipient !== undefined) steps.push(step('recipient', found?.ofRecipient(recipient)));
-  return { steps, dns: checksOf(found?.rule.dns, dnsForAll).map(([check, then]) => ({ check, then })) };
+  if (sender !== undefined) steps.push(step('sender', matched?.checkSender(sender)));
+  if (recipient !== undefined) steps.push(step('recipient', matched?.checkRecipient(recipient)));
+  return {
+    steps,
+    dns: resolveDnsChecks(matched?.rule.dns, globalDnsChecks).map(([check, then]) => ({ check, then })),
+  };
 }

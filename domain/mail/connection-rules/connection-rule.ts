@@ -44,8 +44,8 @@ const listOf = <T extends z.ZodType>(entry: T) =>
     (value) => (value === undefined || Array.isArray(value) ? value : [value]),
     z.array(entry).min(1).max(ENTRIES_MAX),
   );
-const isRange = (written: string): boolean =>
-  [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((form) => form.safeParse(written).success);
+const isRange = (value: string): boolean =>
+  [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((schema) => schema.safeParse(value).success);
 const ranges = listOf(text.refine(isRange, FIELD_MESSAGES.ipRangeExpected));
 const toUpperCase = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
 
@@ -149,8 +149,10 @@ function patternProblems({ senders = {}, recipients = {}, received = {} }: Conne
     messages.map((message) => ({ path, message }));
   return [
     ...lists.flatMap(([path, patterns = []]) => {
-      const written = path.startsWith('senders') ? patterns.filter((item) => item !== NULL_SENDER) : patterns;
-      return written.length === 0 ? [] : problemsAt(path, addressPatternProblems(written));
+      const addressPatterns = path.startsWith('senders')
+        ? patterns.filter((pattern) => pattern !== NULL_SENDER)
+        : patterns;
+      return addressPatterns.length === 0 ? [] : problemsAt(path, addressPatternProblems(addressPatterns));
     }),
     ...problemsAt('received.forbidden', regExpProblems(received.forbidden ?? [])),
   ];

@@ -48,10 +48,13 @@ export const receiveLimitsSchema = z.strictObject({
 export type ReceiveLimits = z.infer<typeof receiveLimitsSchema>;
 
 /** A rule's checks override the global ones; `off` in a rule disables a check. */
-export function checksOf(rule: DnsChecks = {}, all: DnsChecks = {}): [DnsCheck, 'later' | 'refuse'][] {
-  const actions = { ...all, ...rule };
+export function resolveDnsChecks(
+  rule: DnsChecks = {},
+  globalChecks: DnsChecks = {},
+): [DnsCheck, 'later' | 'refuse'][] {
+  const actions = { ...globalChecks, ...rule };
   return (Object.keys(actions) as DnsCheck[]).flatMap((check) => {
-    const then = actions[check];
-    return then === undefined || then === 'off' ? [] : [[check, then]];
+    const action = actions[check];
+    return action === undefined || action === 'off' ? [] : [[check, action]];
   });
 }

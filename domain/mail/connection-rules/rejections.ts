@@ -11,14 +11,14 @@ const rejection = (code: number, status: string, text: string): Rejection => ({ 
 
 export const POLICY_REJECTIONS = {
   connection: rejection(554, '5.7.1', 'Access denied'),
-  connectionLater: rejection(421, '4.7.1', 'Access temporarily denied, try again later'),
+  connectionDeferred: rejection(421, '4.7.1', 'Access temporarily denied, try again later'),
   tooManyConnections: rejection(421, '4.7.0', 'Too many connections, try again later'),
-  tooManyMails: rejection(450, '4.7.0', 'Too many messages, try again later'),
+  tooManyMessages: rejection(450, '4.7.0', 'Too many messages, try again later'),
   tooManyRecipients: rejection(450, '4.7.0', 'Too many recipients, try again later'),
   command: rejection(502, '5.5.1', 'Command not allowed'),
   parameter: rejection(555, '5.5.4', 'Parameter not recognized'),
   /** RFC 3207 §4 */
-  tlsFirst: rejection(530, '5.7.0', 'Must issue a STARTTLS command first'),
+  tlsRequired: rejection(530, '5.7.0', 'Must issue a STARTTLS command first'),
   sender: rejection(550, '5.7.1', 'Sender address rejected'),
   recipient: rejection(550, '5.7.1', 'Recipient address rejected'),
   tooManyHops: rejection(554, '5.4.6', 'Too many hops'),
@@ -33,7 +33,7 @@ const DNS_REJECTIONS: Readonly<Record<DnsCheck, readonly [status: string, text: 
   recipientDomain: ['1.2', 'Recipient domain cannot receive mail'],
 };
 
-export function dnsRejection(check: DnsCheck, then: 'later' | 'refuse'): Rejection {
+export function dnsRejection(check: DnsCheck, action: 'later' | 'refuse'): Rejection {
   const [status, text] = DNS_REJECTIONS[check];
-  return then === 'later' ? rejection(450, `4.${status}`, text) : rejection(550, `5.${status}`, text);
+  return action === 'later' ? rejection(450, `4.${status}`, text) : rejection(550, `5.${status}`, text);
 }

@@ -37,7 +37,7 @@ export type DeviceCertificate =
   | { readonly by: 'fingerprint'; readonly sha256: string }
   | { readonly by: 'name'; readonly name: string; readonly authority: string };
 
-interface DevicePasswordFacts {
+interface DevicePasswordChange {
   readonly verifier: string;
   /** Until when the current password remains valid alongside the new one. Null expires it immediately. */
   readonly oldUntilMs: number | null;
@@ -46,7 +46,7 @@ interface DevicePasswordFacts {
 export type DeviceCommand = Timed<
   | { type: 'AddDevice'; name: string; settings: DeviceSettings }
   | { type: 'ChangeDevice'; settings: DeviceSettings }
-  | ({ type: 'SetDevicePassword' } & DevicePasswordFacts)
+  | ({ type: 'SetDevicePassword' } & DevicePasswordChange)
   | { type: 'DropDevicePasswords' }
   | { type: 'TrustDeviceCertificate'; certificate: DeviceCertificate }
   | { type: 'DistrustDeviceCertificate'; certificate: DeviceCertificate }
@@ -56,7 +56,7 @@ export type DeviceCommand = Timed<
 
 export type DeviceEvent = Timed<
   | { type: 'DeviceSet'; settings: DeviceSettings }
-  | ({ type: 'DevicePasswordSet' } & DevicePasswordFacts)
+  | ({ type: 'DevicePasswordSet' } & DevicePasswordChange)
   | { type: 'DevicePasswordsDropped' }
   | { type: 'DeviceCertificateTrusted'; certificate: DeviceCertificate }
   | { type: 'DeviceCertificateDistrusted'; certificate: DeviceCertificate }
@@ -121,16 +121,16 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
       case 'DropDevicePasswords':
         return device.passwords.length === 0 ? accept() : accept({ type: 'DevicePasswordsDropped', at });
       case 'TrustDeviceCertificate': {
-        const certificate = certificateOf(command.certificate);
+        const certificate = normalizeCertificate(command.certificate);
         if (certificate === null) return refuse('malformed');
         if (certificate.by === 'name' && SHARED_NAME.test(certificate.name)) return refuse('shared-name');
-        if (has(device, certificate)) return accept();
+        if (hasCertificate(device, certificate)) return accept();
         if (device.certificates.length >= CERTIFICATES_MAX) return refuse('too-many');
         return accept({ type: 'DeviceCertificateTrusted', certificate, at });
       }
       case 'DistrustDeviceCertificate': {
-        const certificate = certificateOf(command.certificate);
-        if (certificate === null || !has(device, certificate)) return refuse('unknown');
+        const certificate = normalizeCertificate(command.certificate);
+        if (certificate === null || !hasCertificate(device, certificate)) return refuse('unknown');
         return accept({ type: 'DeviceCertificateDistrusted', certificate, at });
       }
       case 'SwitchDevice':
@@ -140,32 +140,32 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
     }
   },
 
-  evolve(before, event) {
+  evolve(device, event) {
     if (event.type === 'DeviceRemoved') return { status: 'removed' };
     if (event.type === 'DeviceSet') {
       const settings = deviceSettingsSchema.parse(event.settings);
-      if (before.status === 'here') return { ...before, settings };
+      if (device.status === 'here') return { ...device, settings };
       return { status: 'here', settings, passwords: [], certificates: [], isOn: true };
     }
-    if (before.status !== 'here') return before;
+    if (device.status !== 'here') return device;
     switch (event.type) {
       case 'DevicePasswordSet': {
         const { verifier, oldUntilMs, at } = event;
-        const [last] = before.passwords;
+        const [last] = device.passwords;
         const old = last && oldUntilMs !== null ? [{ ...last, untilMs: oldUntilMs }] : [];
-        return { ...before, passwords: [{ verifier, setAt: at, untilMs: null }, ...old] };
+        return { ...device, passwords: [{ verifier, setAt: at, untilMs: null }, ...old] };
       }
       case 'DevicePasswordsDropped':
-        return { ...before, passwords: [] };
+        return { ...device, passwords: [] };
       case 'DeviceCertificateTrusted':
-        return { ...before, certificates: [...before.certificates, event.certificate] };
+        return { ...device, certificates: [...device.certificates, event.certificate] };
       case 'DeviceCertificateDistrusted':
         return {
-          ...before,
-          certificates: before.certificates.filter((item) => !isSame(item, event.certificate)),
+          ...device,
+          certificates: device.certificates.filter((other) => !isSameCertificate(other, event.certificate)),
         };
       case 'DeviceSwitched':
-        return { ...before, isOn: event.on };
+        return { ...device, isOn: event.on };
     }
   },
 };
@@ -175,33 +175,35 @@ function decideSettings(
   current: DeviceSettings | null,
   at: Instant,
 ): Decision<DeviceEvent, DeviceRefusal> {
-  const read = deviceSettingsSchema.safeParse(requested);
+  const parsed = deviceSettingsSchema.safeParse(requested);
   // Authentication by address requires at least one address.
-  if (!read.success || (read.data.byAddress && read.data.peers.length === 0)) return refuse('malformed');
-  if (JSON.stringify(read.data) === JSON.stringify(current)) return accept();
-  return accept({ type: 'DeviceSet', settings: read.data, at });
+  if (!parsed.success || (parsed.data.byAddress && parsed.data.peers.length === 0))
+    return refuse('malformed');
+  if (JSON.stringify(parsed.data) === JSON.stringify(current)) return accept();
+  return accept({ type: 'DeviceSet', settings: parsed.data, at });
 }
 
 /** Normalises a certificate for storage. Null if it cannot identify a device. */
-function certificateOf(given: DeviceCertificate): DeviceCertificate | null {
-  if (given.by === 'fingerprint') {
-    const sha256 = given.sha256.replace(/[:\s]/g, '').toLowerCase();
+function normalizeCertificate(certificate: DeviceCertificate): DeviceCertificate | null {
+  if (certificate.by === 'fingerprint') {
+    const sha256 = certificate.sha256.replace(/[:\s]/g, '').toLowerCase();
     return /^[0-9a-f]{64}$/.test(sha256) ? { by: 'fingerprint', sha256 } : null;
   }
-  const name = given.name.toLowerCase();
-  const isKnown = given.authority === 'public' || given.authority.startsWith('-----BEGIN CERTIFICATE-----');
-  return isKnown && /^[a-z0-9]([a-z0-9._-]{0,251}[a-z0-9])?$/.test(name)
-    ? { by: 'name', name, authority: given.authority }
+  const name = certificate.name.toLowerCase();
+  const isValidCa =
+    certificate.authority === 'public' || certificate.authority.startsWith('-----BEGIN CERTIFICATE-----');
+  return isValidCa && /^[a-z0-9]([a-z0-9._-]{0,251}[a-z0-9])?$/.test(name)
+    ? { by: 'name', name, authority: certificate.authority }
     : null;
 }
 
 /** Compares field by field, because stored certificates have a different key order in JSON. */
-const isSame = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
+const isSameCertificate = (a: DeviceCertificate, b: DeviceCertificate): boolean =>
   a.by === 'fingerprint'
     ? b.by === 'fingerprint' && a.sha256 === b.sha256
     : b.by === 'name' && a.name === b.name && a.authority === b.authority;
-const has = ({ certificates }: KnownDevice, certificate: DeviceCertificate): boolean =>
-  certificates.some((item) => isSame(item, certificate));
+const hasCertificate = ({ certificates }: KnownDevice, certificate: DeviceCertificate): boolean =>
+  certificates.some((other) => isSameCertificate(other, certificate));
 
 /** An address pattern as in rules: `scan@example.org`, `example.org`, `*`. */
 const pattern = z

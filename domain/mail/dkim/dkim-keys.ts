@@ -56,15 +56,15 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
   zero: [],
   schemas: { DkimKeysMade: 1, DkimSigningBegun: 1, DkimSigningStopped: 1, DkimKeysRevoked: 1 },
 
-  decide(command, all) {
+  decide(command, keySets) {
     const { at } = command;
     if (command.type === 'StopDkimSigning') {
-      return all.some(({ status }) => status === 'signing')
+      return keySets.some(({ status }) => status === 'signing')
         ? accept({ type: 'DkimSigningStopped', at })
         : accept();
     }
     const { name } = command;
-    const known = all.find((item) => item.name === name);
+    const existing = keySets.find((keySet) => keySet.name === name);
     if (command.type === 'MakeDkimKeys') {
       const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
         algorithm,
@@ -75,35 +75,35 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
       if (keys.length === 0 || !keys.every(({ selector }) => SELECTOR.test(selector)))
         return refuse('malformed');
       // Never reuse a selector, or a signature by the old key would be verified against the new one (RFC 6376 §3.1).
-      const used = new Set(all.flatMap((item) => item.keys.map(({ selector }) => selector)));
-      if (known || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
-      if (all.some(({ status }) => status === 'new')) return refuse('others-wait');
+      const used = new Set(keySets.flatMap((keySet) => keySet.keys.map(({ selector }) => selector)));
+      if (existing || keys.some(({ selector }) => used.has(selector))) return refuse('already-known');
+      if (keySets.some(({ status }) => status === 'new')) return refuse('others-wait');
       return accept({ type: 'DkimKeysMade', name, keys, at });
     }
-    if (!known) return refuse('unknown');
+    if (!existing) return refuse('unknown');
     if (command.type === 'RevokeDkimKeys') {
-      return known.status === 'revoked' ? accept() : accept({ type: 'DkimKeysRevoked', name, at });
+      return existing.status === 'revoked' ? accept() : accept({ type: 'DkimKeysRevoked', name, at });
     }
-    if (known.status === 'revoked') return refuse('revoked');
-    return known.status === 'signing' ? accept() : accept({ type: 'DkimSigningBegun', name, at });
+    if (existing.status === 'revoked') return refuse('revoked');
+    return existing.status === 'signing' ? accept() : accept({ type: 'DkimSigningBegun', name, at });
   },
 
-  evolve(all, event) {
+  evolve(keySets, event) {
     const { at } = event;
-    const former = (item: DkimKeys): DkimKeys =>
-      item.status === 'signing' ? { ...item, status: 'former', since: at } : item;
+    const retire = (keySet: DkimKeys): DkimKeys =>
+      keySet.status === 'signing' ? { ...keySet, status: 'former', since: at } : keySet;
     switch (event.type) {
       case 'DkimKeysMade':
-        return [...all, { name: event.name, keys: event.keys, status: 'new', since: at }];
+        return [...keySets, { name: event.name, keys: event.keys, status: 'new', since: at }];
       case 'DkimSigningBegun':
-        return all.map((item) =>
-          item.name === event.name ? { ...item, status: 'signing', since: at } : former(item),
+        return keySets.map((keySet) =>
+          keySet.name === event.name ? { ...keySet, status: 'signing', since: at } : retire(keySet),
         );
       case 'DkimSigningStopped':
-        return all.map(former);
+        return keySets.map(retire);
       case 'DkimKeysRevoked':
-        return all.map((item) =>
-          item.name === event.name ? { ...item, status: 'revoked', since: at } : item,
+        return keySets.map((keySet) =>
+          keySet.name === event.name ? { ...keySet, status: 'revoked', since: at } : keySet,
         );
     }
   },

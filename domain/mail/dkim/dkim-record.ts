@@ -20,23 +20,23 @@ export function dkimRecord(
 }
 
 /** Formats a record for a zone file, as strings of at most 255 octets. */
-export const zoneText = (record: string): string =>
+export const formatZoneRecord = (record: string): string =>
   (record.match(new RegExp(`.{1,${STRING_BYTES_MAX}}`, 'g')) ?? []).map((part) => `"${part}"`).join(' ');
 
 export type PublishedKey = 'ours' | 'revoked' | 'another' | 'missing' | 'several';
 
 /** `texts` are all TXT records at the key's DNS name. */
-export function checkRecord(
+export function checkDkimRecord(
   texts: readonly string[],
   key: Pick<DkimKey, 'algorithm' | 'publicKey'>,
 ): PublishedKey {
-  const found = texts.filter((text) => /(?:^|;)\s*p\s*=/.test(text));
-  const [text] = found;
+  const keyRecords = texts.filter((text) => /(?:^|;)\s*p\s*=/.test(text));
+  const [text] = keyRecords;
   if (text === undefined) return 'missing';
-  if (found.length > 1) return 'several'; // RFC 6376 §3.6.2.2: the result is undefined.
-  const tags = tagsOf(text);
+  if (keyRecords.length > 1) return 'several'; // RFC 6376 §3.6.2.2: the result is undefined.
+  const tags = parseTags(text);
   if (tags.get('p') === '') return 'revoked';
-  const expected = tagsOf(dkimRecord(key));
+  const expected = parseTags(dkimRecord(key));
   const isSame =
     tags.get('p') === expected.get('p') &&
     (tags.get('k') ?? 'rsa') === expected.get('k') &&
@@ -46,7 +46,7 @@ export function checkRecord(
   return isSame ? 'ours' : 'another';
 }
 
-const tagsOf = (text: string): Map<string, string> =>
+const parseTags = (text: string): Map<string, string> =>
   new Map(
     text.split(';').flatMap((part) => {
       const at = part.indexOf('=');

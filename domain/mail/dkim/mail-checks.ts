@@ -38,5 +38,5 @@ export const mailChecksSetting = defineSetting({
   admin: { audit: 'own-section' },
 });
 
-export const checksAt = ({ listeners }: MailChecks, listener: string): boolean =>
+export const isListenerChecked = ({ listeners }: MailChecks, listener: string): boolean =>
   listeners === 'all' || listeners.includes(listener);

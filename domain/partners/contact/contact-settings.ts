@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { defineSetting } from '#domain/kernel/setting.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
+import { commandWordSchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { sendingLimitsSchema, UNSET_SENDING_LIMITS } from './sending-limits.ts';
 
 export const UPLOAD_DAYS_MAX = 365;
@@ -30,7 +30,7 @@ export const contactSettingsSchema = z.strictObject({
   /** Turning this off also suspends the existing links. */
   uploadLinks: z.boolean().default(false),
   /** The subject command that adds an upload link to a message. */
-  uploadCommand: commandWord.default('upload'),
+  uploadCommand: commandWordSchema.default('upload'),
   /** How long a link is valid, unless an operator chooses another period for it. */
   uploadDays: z.number().int().min(1).max(UPLOAD_DAYS_MAX).default(14),
   ...sendingLimitsSchema.shape,

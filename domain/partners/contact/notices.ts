@@ -35,7 +35,7 @@ export interface IssuedLink {
   readonly revokeUrl: string;
 }
 
-interface UploadLinksFacts {
+interface UploadLinksInput {
   readonly subject: string;
   readonly date: string;
   /** False if the message could not be changed, so that its sender must pass the links on. */
@@ -43,10 +43,10 @@ interface UploadLinksFacts {
   readonly links: readonly IssuedLink[];
 }
 
-/** Tells a sender about the upload links that her subject command created. */
+/** Notifies a sender of the upload links that their subject command created. */
 export function uploadLinksNotice(
   language: Language,
-  { areAdded, links, ...values }: UploadLinksFacts,
+  { areAdded, links, ...values }: UploadLinksInput,
 ): NoticeContent {
   const t = noticeTexts(language);
   const state = areAdded ? 'added' : 'notAdded';
@@ -64,7 +64,7 @@ export function uploadLinksNotice(
   };
 }
 
-/** What is added to the sender's message. */
+/** The upload invitation that is added to the sender's message. */
 export function uploadInvitation(
   language: Language,
   { url, date }: { readonly url: string; readonly date: string },

@@ -5,7 +5,7 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 const MEGABYTE = 1024 * 1024;
 
 /** 0 means no limit. */
-const limit = (byDefault: number) => z.number().int().min(0).max(1_000_000).default(byDefault);
+const limit = (defaultValue: number) => z.number().int().min(0).max(1_000_000).default(defaultValue);
 
 export const sendingLimitsSchema = z.strictObject({
   /** Per external user. */
@@ -45,19 +45,19 @@ export interface Usage {
 }
 
 /**
- * How long it takes until `next` fits into a sliding window; 0 if it fits now. It always fits into an empty window, so
- * that no message is too large for good.
+ * The time until `next` fits into a sliding window; 0 if it fits now. It always fits into an empty window, so
+ * that no message is permanently too large.
  */
-function waitUntilFits(
-  earlier: readonly Usage[],
+function slidingWindowWaitMs(
+  history: readonly Usage[],
   next: Usage,
   { max, windowMs }: { readonly max: number; readonly windowMs: number },
-  weigh: (usage: Usage) => number,
+  weight: (usage: Usage) => number,
 ): number {
   if (max === 0) return 0;
-  let total = weigh(next);
-  for (const usage of earlier.toSorted((a, b) => b.atMs - a.atMs)) {
-    total += weigh(usage);
+  let total = weight(next);
+  for (const usage of history.toSorted((a, b) => b.atMs - a.atMs)) {
+    total += weight(usage);
     // A time in the future, left by a wrong clock, counts as now.
     if (total > max) return Math.max(0, Math.min(usage.atMs, next.atMs) + windowMs - next.atMs);
   }
@@ -65,31 +65,31 @@ function waitUntilFits(
 }
 
 /** The time until another event is allowed, if there may be `max` of them in `windowMs`. */
-export const rateWaitMs = (earlier: readonly Usage[], max: number, windowMs: number, atMs: number): number =>
-  waitUntilFits(earlier, { atMs, sizeBytes: 0 }, { max, windowMs }, () => 1);
+export const rateWaitMs = (history: readonly Usage[], max: number, windowMs: number, atMs: number): number =>
+  slidingWindowWaitMs(history, { atMs, sizeBytes: 0 }, { max, windowMs }, () => 1);
 
-export interface EarlierMessages {
-  readonly ofSender: readonly Usage[];
-  readonly ofNetwork: readonly Usage[];
+export interface UsageHistory {
+  readonly fromSender: readonly Usage[];
+  readonly fromNetwork: readonly Usage[];
   readonly toRecipient?: readonly Usage[];
 }
 
 /** Returns the limit with the longest wait, or null if the message may be sent. */
-export function limitReached(
+export function findReachedLimit(
   limits: SendingLimits,
-  { ofSender, ofNetwork, toRecipient = [] }: EarlierMessages,
+  { fromSender, fromNetwork, toRecipient = [] }: UsageHistory,
   next: Usage,
 ): LimitReached | null {
-  const perHour = (earlier: readonly Usage[], max: number): number =>
-    rateWaitMs(earlier, max, HOUR_MS, next.atMs);
+  const perHour = (history: readonly Usage[], max: number): number =>
+    rateWaitMs(history, max, HOUR_MS, next.atMs);
   const perDay = { max: limits.megabytesPerDay * MEGABYTE, windowMs: DAY_MS };
-  const all: LimitReached[] = [
-    { limit: 'messages', waitMs: perHour(ofSender, limits.messagesPerHour) },
-    { limit: 'size', waitMs: waitUntilFits(ofSender, next, perDay, ({ sizeBytes }) => sizeBytes) },
-    { limit: 'network', waitMs: perHour(ofNetwork, limits.networkMessagesPerHour) },
+  const waits: LimitReached[] = [
+    { limit: 'messages', waitMs: perHour(fromSender, limits.messagesPerHour) },
+    { limit: 'size', waitMs: slidingWindowWaitMs(fromSender, next, perDay, ({ sizeBytes }) => sizeBytes) },
+    { limit: 'network', waitMs: perHour(fromNetwork, limits.networkMessagesPerHour) },
     { limit: 'recipient', waitMs: perHour(toRecipient, limits.recipientMessagesPerHour) },
   ];
-  return all.filter(({ waitMs }) => waitMs > 0).sort((a, b) => b.waitMs - a.waitMs)[0] ?? null;
+  return waits.filter(({ waitMs }) => waitMs > 0).sort((a, b) => b.waitMs - a.waitMs)[0] ?? null;
 }
 
 /** Whether a mailbox that holds `storedBytes` of its owner's own messages has no room for another. */

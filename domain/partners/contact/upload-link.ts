@@ -8,7 +8,7 @@ export const UPLOAD_LINK = 'upload-link';
 
 export const uploadLinkStream = (id: string): string => `${UPLOAD_LINK}/${id}`;
 
-interface UploadLinkFacts {
+interface UploadLinkDetails {
   /** The user who receives the uploads. */
   readonly owner: string;
   /** The external address that the link is for. Uploads arrive from it. */
@@ -16,7 +16,7 @@ interface UploadLinkFacts {
   readonly expiresAt: Instant;
 }
 
-export interface UploadLink extends UploadLinkFacts {
+export interface UploadLink extends UploadLinkDetails {
   readonly createdAt: Instant;
   readonly revokedAt: Instant | null;
 }
@@ -29,10 +29,10 @@ export function uploadLinkState({ revokedAt, expiresAt }: UploadLink, at: Instan
 }
 
 type UploadLinkCommand = Timed<
-  ({ type: 'CreateUploadLink' } & UploadLinkFacts) | { type: 'RevokeUploadLink' | 'EraseUploadLink' }
+  ({ type: 'CreateUploadLink' } & UploadLinkDetails) | { type: 'RevokeUploadLink' | 'EraseUploadLink' }
 >;
 type UploadLinkEvent = Timed<
-  ({ type: 'UploadLinkCreated' } & UploadLinkFacts) | { type: 'UploadLinkRevoked' | 'UploadLinkErased' }
+  ({ type: 'UploadLinkCreated' } & UploadLinkDetails) | { type: 'UploadLinkRevoked' | 'UploadLinkErased' }
 >;
 
 export const uploadLinkDecider: Decider<UploadLinkCommand, UploadLinkEvent, UploadLink | null, 'unknown'> = {

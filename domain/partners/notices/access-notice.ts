@@ -1,4 +1,4 @@
-/** The email that tells a user that an operator has given somebody access to their messages or passwords. */
+/** The email that notifies a user that an operator has granted someone access to their messages or passwords. */
 import type { Language } from '#domain/kernel/language.ts';
 import type { NoticeContent } from './notice-content.ts';
 import { noticeTexts } from './notice-texts.ts';

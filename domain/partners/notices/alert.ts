@@ -7,7 +7,7 @@ import { formatZonedTime } from './date-format.ts';
 import { applyCustomText, type NoticeText } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
 
-export interface AlertFacts {
+export interface AlertInput {
   readonly language: Language;
   /** MAIL FROM. */
   readonly sender: string | null;
@@ -15,34 +15,42 @@ export interface AlertFacts {
   readonly receivedAtMs: number;
   readonly timeZone: string;
   readonly traceId: string;
-  /** What content rules found. */
+  /** The findings of content rules. */
   readonly findings?: readonly ContentFinding[];
   /** The custom text of the mail domain that receives the alert. */
-  readonly own?: NoticeText | undefined;
+  readonly customText?: NoticeText | undefined;
   /** Set if this is the last alert for these rules until `untilMs`. */
   readonly pause?: { readonly count: number; readonly untilMs: number } | null;
 }
 
-export function alertText(facts: AlertFacts): NoticeText {
-  const t = noticeTexts(facts.language);
-  const recipients = facts.recipients
+export function alertText(input: AlertInput): NoticeText {
+  const t = noticeTexts(input.language);
+  const recipients = input.recipients
     .map(({ address, rule }) => `  ${address}\n    ${t('ruleAlert.rule', { name: rule })}`)
     .join('\n');
-  const sender = facts.sender ?? t('ruleAlert.noSender');
-  const timeOf = (atMs: number): string => formatZonedTime(atMs, facts.language, facts.timeZone);
-  const time = timeOf(facts.receivedAtMs);
+  const sender = input.sender ?? t('ruleAlert.noSender');
+  const formatTime = (atMs: number): string => formatZonedTime(atMs, input.language, input.timeZone);
+  const time = formatTime(input.receivedAtMs);
   const paragraphs = [
     t('ruleAlert.greeting'),
     `${t('ruleAlert.sender')}\n  ${sender}`,
     `${t('ruleAlert.recipients')}\n${recipients}`,
-    ...(facts.findings?.length ? [findingsText(facts.language, facts.findings)] : []),
+    ...(input.findings?.length ? [findingsText(input.language, input.findings)] : []),
     `${t('ruleAlert.time')}\n  ${time}`,
-    `${t('ruleAlert.trace')}\n  ${facts.traceId}`,
+    `${t('ruleAlert.trace')}\n  ${input.traceId}`,
     t('ruleAlert.closing'),
   ];
   const builtIn = { subject: t('ruleAlert.subject'), text: paragraphs.join('\n\n') };
-  const notice = applyCustomText(facts.own, builtIn, { recipients, sender, time, trace: facts.traceId });
-  if (!facts.pause) return notice;
-  const { count, untilMs } = facts.pause;
-  return { ...notice, text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: timeOf(untilMs) })}` };
+  const notice = applyCustomText(input.customText, builtIn, {
+    recipients,
+    sender,
+    time,
+    trace: input.traceId,
+  });
+  if (!input.pause) return notice;
+  const { count, untilMs } = input.pause;
+  return {
+    ...notice,
+    text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: formatTime(untilMs) })}`,
+  };
 }

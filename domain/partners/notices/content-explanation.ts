@@ -1,4 +1,4 @@
-/** Says in an email what content rules found in a message: the kinds of values and their number, never text or names of lists. Pure. */
+/** Describes content rule findings in an email: the kinds of values and their counts, never text or list names. */
 import type { Language } from '#domain/kernel/language.ts';
 import { COUNT_MAX, type Detector } from '#domain/policy/content/content-query.ts';
 import type { ContentFinding } from '#domain/policy/content-facts.ts';
@@ -6,13 +6,13 @@ import { noticeTexts } from './notice-texts.ts';
 
 type Kind = Detector | 'words' | 'pattern';
 
-const kindOf = (key: string): Kind => (key.startsWith('list:') ? 'words' : (key.split(':')[0] as Kind));
+const findingKind = (key: string): Kind => (key.startsWith('list:') ? 'words' : (key.split(':')[0] as Kind));
 
-/** Several rules may have found the same values, so the highest count of each kind stands. */
+/** Several rules may have found the same values, so the highest count of each kind is used. */
 function countsByKind(findings: readonly ContentFinding[]): Map<Kind, number> {
   const highest = new Map<Kind, number>();
   for (const { counts } of findings)
-    for (const [kind, entries] of Map.groupBy(Object.entries(counts), ([key]) => kindOf(key))) {
+    for (const [kind, entries] of Map.groupBy(Object.entries(counts), ([key]) => findingKind(key))) {
       const sum = entries.reduce((total, [, count = 0]) => total + count, 0);
       highest.set(kind, Math.max(highest.get(kind) ?? 0, sum));
     }

@@ -1,6 +1,6 @@
 /** Formats dates in the reader's language. */
 
-import { type Language, localeOf } from '#domain/kernel/language.ts';
+import { type Language, toLocale } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 
 /** Date and time with the UTC offset. Returns the field unchanged if it is not a valid date (RFC 5322 §3.3). */
@@ -12,7 +12,7 @@ export function formatDateField(field: string, language: Language): string {
 }
 
 /** The time in a Date field, or null if it is not a valid date. */
-export const timeOfDateField = (field: string): number | null => parseDateField(field)?.atMs ?? null;
+export const parseDateFieldMs = (field: string): number | null => parseDateField(field)?.atMs ?? null;
 
 const zonedFormats = new Map<string, Intl.DateTimeFormat>();
 
@@ -21,7 +21,7 @@ export function formatZonedTime(atMs: number, language: Language, timeZone: stri
   const key = `${language} ${timeZone}`;
   const format =
     zonedFormats.get(key) ??
-    new Intl.DateTimeFormat(localeOf(language), {
+    new Intl.DateTimeFormat(toLocale(language), {
       ...{ day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit' },
       ...{ timeZone, timeZoneName: 'short' },
     });
@@ -31,10 +31,12 @@ export function formatZonedTime(atMs: number, language: Language, timeZone: stri
 
 /** `offset` is empty for UTC. */
 function parseDateField(field: string): { atMs: number; localMs: number; offset: string } | null {
-  const bare = field.replace(/\([^()]*\)/g, '').trim();
-  const offset = /(?<=[\s\d])([+-])(\d\d)(\d\d)$/.exec(bare);
+  const withoutComments = field.replace(/\([^()]*\)/g, '').trim();
+  const offset = /(?<=[\s\d])([+-])(\d\d)(\d\d)$/.exec(withoutComments);
   // Without a zone, the date would be parsed in this machine's time zone.
-  const ms = Date.parse(offset === null && /\d$/.test(bare) ? `${bare}Z` : bare);
+  const ms = Date.parse(
+    offset === null && /\d$/.test(withoutComments) ? `${withoutComments}Z` : withoutComments,
+  );
   if (Number.isNaN(ms)) return null;
   const minutes =
     offset === null ? 0 : Number(`${offset[1]}1`) * (Number(offset[2]) * 60 + Number(offset[3]));
@@ -53,14 +55,14 @@ function formatDateTime(ms: number, language: Language): string {
   let format = formats.get(language);
   if (format === undefined) {
     const options = { dateStyle: 'long', timeStyle: 'short', timeZone: 'UTC' } as const;
-    format = new Intl.DateTimeFormat(localeOf(language), options);
+    format = new Intl.DateTimeFormat(toLocale(language), options);
     formats.set(language, format);
   }
   return format.format(new Date(ms));
 }
 
 export const formatDay = (ms: number, language: Language, timeZone = 'UTC'): string =>
-  new Intl.DateTimeFormat(localeOf(language), { dateStyle: 'long', timeZone }).format(ms);
+  new Intl.DateTimeFormat(toLocale(language), { dateStyle: 'long', timeZone }).format(ms);
 
 /** Formats a range of local times. `endMs` is null if unknown, and exclusive for whole days. */
 export function formatDateRange(
@@ -69,7 +71,7 @@ export function formatDateRange(
   isWholeDays: boolean,
   language: Language,
 ): string {
-  const format = new Intl.DateTimeFormat(localeOf(language), {
+  const format = new Intl.DateTimeFormat(toLocale(language), {
     ...{ weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', timeZone: 'UTC' },
     ...(isWholeDays ? {} : { hour: '2-digit', minute: '2-digit' }),
   });

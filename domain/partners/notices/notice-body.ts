@@ -4,7 +4,7 @@ import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import {
@@ -26,12 +26,16 @@ export interface RenderedNotice {
 }
 
 /** `data` embeds the logo in the HTML, for a preview. */
-export function renderNotice(notice: Notice, letterhead: Letterhead, logoAs: 'cid' | 'data'): RenderedNotice {
+export function renderNotice(
+  notice: Notice,
+  letterhead: Letterhead,
+  logoMode: 'cid' | 'data',
+): RenderedNotice {
   const { language } = notice;
   const { subject, blocks } = arrangeNotice(notice, letterhead);
   const { logo, links } = letterhead;
   const logoUrl =
-    logo && (logoAs === 'cid' ? `cid:${contentIdOf(logo)}` : `data:${logo.type};base64,${logo.base64}`);
+    logo && (logoMode === 'cid' ? `cid:${logoContentId(logo)}` : `data:${logo.type};base64,${logo.base64}`);
   const footer = [
     ...footerLines(letterhead).map((line) => line.text),
     ...links.map((link) => linkText(link, language, ' ')),
@@ -87,13 +91,13 @@ function textPart(subtype: 'plain' | 'html', text: string): Iterable<Uint8Array>
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
   const bytes = utf8Bytes(`${text.replace(/\r?\n|\r/g, '\r\n').trimEnd()}\r\n`);
-  return entityPieces(fields, encodeQuotedPrintable([bytes]));
+  return entityChunks(fields, encodeQuotedPrintable([bytes]));
 }
 
 type Logo = NonNullable<Letterhead['logo']>;
 
 /** Differs between logos (RFC 2045 §7), because mail clients cache images by it. */
-function contentIdOf({ base64 }: Logo): string {
+function logoContentId({ base64 }: Logo): string {
   let sum = 0;
   for (let i = 0; i < base64.length; i += 1) sum = (Math.imul(sum, 31) + base64.charCodeAt(i)) >>> 0;
   return `logo.${sum}@notice.invalid`;
@@ -103,9 +107,9 @@ function logoPart(logo: Logo): Iterable<Uint8Array> {
   const { type, base64 } = logo;
   const fields = Buffer.concat([
     structuredField('Content-Type', type),
-    structuredField('Content-ID', `<${contentIdOf(logo)}>`),
+    structuredField('Content-ID', `<${logoContentId(logo)}>`),
     structuredField('Content-Disposition', `inline; filename=logo.${type === 'image/png' ? 'png' : 'jpg'}`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  return entityPieces(fields, encodeBase64([Buffer.from(base64, 'base64')]));
+  return entityChunks(fields, encodeBase64([Buffer.from(base64, 'base64')]));
 }

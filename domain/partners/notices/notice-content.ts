@@ -2,11 +2,11 @@
  * The content of an email that the gateway writes, and its arrangement into blocks. The text part and the HTML part are
  * rendered from the same blocks, so they cannot disagree.
  */
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { isolated } from '#domain/kernel/text/bidi.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
-import { isAddedKind, isForExternalUser, type NoticeKind, type NoticeTexts } from './notice-template.ts';
+import { isForExternalUser, isSchema2Kind, type NoticeKind, type NoticeTexts } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
 
 export interface NoticeButton {
@@ -68,8 +68,8 @@ const ANNOUNCEMENTS: readonly NoticeKind[] = [
 const NAME_CHARS_MAX = 100;
 
 /** A name that is safe in a header field and in a sentence. Undefined if it is empty or merely an address. */
-export function displayName(name: string | undefined): string | undefined {
-  const clean = cleanLine(name ?? '')
+export function toSafeDisplayName(name: string | undefined): string | undefined {
+  const clean = sanitizeLine(name ?? '')
     .slice(0, NAME_CHARS_MAX)
     .toWellFormed();
   return clean === '' || clean.includes('@') ? undefined : clean;
@@ -84,37 +84,37 @@ export function arrangeNotice(
   const essentials: NoticeBlock[] = [
     ...(code === undefined ? [] : [{ type: 'code', text: code } as const]),
     ...(buttons.length === 0 ? [] : [{ type: 'buttons', buttons } as const]),
-    ...paragraphs(details ?? ''),
+    ...toParagraphs(details ?? ''),
   ];
-  const builtIn = [...paragraphs(text), ...essentials];
+  const builtIn = [...toParagraphs(text), ...essentials];
   // The other kinds have placeholders of their own, so their content already includes the custom text.
-  if (!isAddedKind(kind)) return { subject, blocks: builtIn };
+  if (!isSchema2Kind(kind)) return { subject, blocks: builtIn };
   const custom = letterhead.texts?.[kind];
   const fill = (template: string): string =>
     fillPlaceholders(template, {
       title: subject,
       company: letterhead.company,
-      sender: isolated(notice.fromName ?? notice.from),
-      recipient: isolated(notice.toName ?? notice.to),
+      sender: isolateBidi(notice.fromName ?? notice.from),
+      recipient: isolateBidi(notice.toName ?? notice.to),
     });
-  const finalSubject = (custom?.subject && cleanLine(fill(custom.subject))) || subject;
+  const finalSubject = (custom?.subject && sanitizeLine(fill(custom.subject))) || subject;
   if (custom?.text) {
     const [before = '', ...after] = custom.text.split('{details}').map(fill);
     const required = details === undefined ? builtIn : essentials;
     return {
       subject: finalSubject,
-      blocks: [...paragraphs(before), ...required, ...paragraphs(after.join(''))],
+      blocks: [...toParagraphs(before), ...required, ...toParagraphs(after.join(''))],
     };
   }
   if (!isForExternalUser(kind)) return { subject: finalSubject, blocks: builtIn };
   const opening = (ANNOUNCEMENTS.includes(kind) && fill(letterhead.mailText)) || salutation(notice);
   return {
     subject: finalSubject,
-    blocks: [...paragraphs(opening), ...builtIn, ...paragraphs(closing(notice, letterhead))],
+    blocks: [...toParagraphs(opening), ...builtIn, ...toParagraphs(closing(notice, letterhead))],
   };
 }
 
-const paragraphs = (text: string): NoticeBlock[] =>
+const toParagraphs = (text: string): NoticeBlock[] =>
   text
     .replace(/\r\n?/g, '\n')
     .split(/\n\s*\n/)

@@ -102,12 +102,12 @@ function lineHtml(line: string): string {
 function buttonHtml({ label, url, isMinor }: NoticeButton, emphasis: string | null): string {
   const colour = isMinor ? null : emphasis;
   const background = colour ?? '#f1f3f5';
-  const other = colour === null ? ' other' : '';
+  const secondaryClass = colour === null ? ' other' : '';
   const cell = `border:1px solid ${colour ?? '#8b929c'};border-radius:6px;mso-padding-alt:13px 24px`;
   const link = `display:block;padding:13px 24px;border-radius:6px;background:${background};color:${contrastColour(background)};${FONT};font-size:17px;line-height:24px;font-weight:bold;text-decoration:none`;
   return (
-    `<table ${TABLE} style="margin:0 0 10px"><tr><td class="button${other}" align="center" bgcolor="${background}" style="${cell}">` +
-    `<a${other && ' class="other"'} href="${escapeHtml(url)}" style="${link}">${escapeHtml(label)}</a></td></tr></table>`
+    `<table ${TABLE} style="margin:0 0 10px"><tr><td class="button${secondaryClass}" align="center" bgcolor="${background}" style="${cell}">` +
+    `<a${secondaryClass && ' class="other"'} href="${escapeHtml(url)}" style="${link}">${escapeHtml(label)}</a></td></tr></table>`
   );
 }
 

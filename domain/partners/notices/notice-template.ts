@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { fillPlaceholders, placeholdersIn, prose } from '#domain/kernel/text/custom-texts.ts';
+import { customTextSchema, fillPlaceholders, findPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 export const ALL_DOMAINS = '*';
@@ -18,7 +18,7 @@ export const noticeTemplateStream = (domain: string): string => `notice-template
  * The placeholders of each notice; the first is required in its text. `returned` is the gateway's own bounce; `failed`,
  * `delayed` and `relayed` are delivery reports; `body` is the security status inserted into a message's text.
  */
-const FIRST_KINDS = {
+const SCHEMA_1_KINDS = {
   acknowledge: ['recipients', 'subject', 'date'],
   alert: ['recipients', 'sender', 'time', 'trace'],
   returned: ['recipients', 'subject'],
@@ -33,7 +33,7 @@ const TO_USER = ['details', 'title', 'company'] as const;
 const TO_EXTERNAL = [...TO_USER, 'sender', 'recipient'] as const;
 
 /** Stored only if they have a custom text, and then with schema 2. After a release, another kind needs another schema. */
-const ADDED_KINDS = {
+const SCHEMA_2_KINDS = {
   newMessage: TO_EXTERNAL,
   webmailInvitation: TO_EXTERNAL,
   webmailReminder: TO_EXTERNAL,
@@ -58,22 +58,22 @@ const ADDED_KINDS = {
   adminReport: TO_USER,
 } as const;
 
-export const NOTICE_PLACEHOLDERS = { ...FIRST_KINDS, ...ADDED_KINDS } as const;
+export const NOTICE_PLACEHOLDERS = { ...SCHEMA_1_KINDS, ...SCHEMA_2_KINDS } as const;
 
-type AddedKind = keyof typeof ADDED_KINDS;
+type Schema2Kind = keyof typeof SCHEMA_2_KINDS;
 export type NoticeKind = keyof typeof NOTICE_PLACEHOLDERS;
 export const NOTICE_KINDS = Object.keys(NOTICE_PLACEHOLDERS) as readonly NoticeKind[];
 
-export const isAddedKind = (kind: string): kind is AddedKind => Object.hasOwn(ADDED_KINDS, kind);
+export const isSchema2Kind = (kind: string): kind is Schema2Kind => Object.hasOwn(SCHEMA_2_KINDS, kind);
 
-/** Such a notice is a letter, with a salutation and a closing. */
+/** Such a notice has a salutation and a closing. */
 export const isForExternalUser = (kind: NoticeKind): boolean => NOTICE_PLACEHOLDERS[kind] === TO_EXTERNAL;
 
-const line = prose.max(200).regex(/^[^\n]*$/, FIELD_MESSAGES.singleLine);
-const noticeSchema = z.strictObject({ subject: line.default(''), text: prose.default('') });
-const addedKindsShape = Object.fromEntries(
-  Object.keys(ADDED_KINDS).map((kind) => [kind, noticeSchema.optional()]),
-) as Record<AddedKind, z.ZodOptional<typeof noticeSchema>>;
+const line = customTextSchema.max(200).regex(/^[^\n]*$/, FIELD_MESSAGES.singleLine);
+const noticeSchema = z.strictObject({ subject: line.default(''), text: customTextSchema.default('') });
+const schema2KindsShape = Object.fromEntries(
+  Object.keys(SCHEMA_2_KINDS).map((kind) => [kind, noticeSchema.optional()]),
+) as Record<Schema2Kind, z.ZodOptional<typeof noticeSchema>>;
 const everyKindSchema = z.strictObject({
   acknowledge: noticeSchema.prefault({}),
   alert: noticeSchema.prefault({}),
@@ -82,12 +82,14 @@ const everyKindSchema = z.strictObject({
   delayed: noticeSchema.prefault({}),
   relayed: noticeSchema.prefault({}),
   body: noticeSchema.prefault({}),
-  ...addedKindsShape,
+  ...schema2KindsShape,
 } satisfies Record<NoticeKind, unknown>);
 const textsSchema = everyKindSchema.overwrite(
   (texts) =>
     Object.fromEntries(
-      Object.entries(texts).filter(([kind, custom]) => !isAddedKind(kind) || custom?.subject || custom?.text),
+      Object.entries(texts).filter(
+        ([kind, custom]) => !isSchema2Kind(kind) || custom?.subject || custom?.text,
+      ),
     ) as typeof texts,
 );
 
@@ -117,16 +119,16 @@ export function noticeProblems(template: NoticeTemplate): NoticeProblem[] {
   const languages = Object.keys(template) as Language[];
   return languages.flatMap((language) =>
     NOTICE_KINDS.flatMap((kind) => {
-      const known: readonly string[] = NOTICE_PLACEHOLDERS[kind];
+      const placeholders: readonly string[] = NOTICE_PLACEHOLDERS[kind];
       const required = NOTICE_PLACEHOLDERS[kind][0];
       const { subject, text } = template[language][kind] ?? { subject: '', text: '' };
       const unknown = (['subject', 'text'] as const).flatMap((field) =>
-        placeholdersIn(field === 'subject' ? subject : text)
+        findPlaceholders(field === 'subject' ? subject : text)
           // The required placeholder spans several lines, so it cannot go into a subject.
-          .filter((word) => !known.includes(word) || (field === 'subject' && word === required))
+          .filter((word) => !placeholders.includes(word) || (field === 'subject' && word === required))
           .map((word) => ({ language, kind, field, problem: 'unknown' as const, word })),
       );
-      const isMissing = text !== '' && !placeholdersIn(text).includes(required);
+      const isMissing = text !== '' && !findPlaceholders(text).includes(required);
       return isMissing
         ? [
             ...unknown,
@@ -166,17 +168,18 @@ export const noticeTemplateDecider: Decider<
   zero: null,
   schemas: { NoticeTemplateSet: 2, NoticeTemplateRemoved: 1 },
   schemaOf: (event) =>
-    event.type === 'NoticeTemplateSet' && Object.values(event.template).flatMap(Object.keys).some(isAddedKind)
+    event.type === 'NoticeTemplateSet' &&
+    Object.values(event.template).flatMap(Object.keys).some(isSchema2Kind)
       ? 2
       : 1,
 
-  decide(command, before) {
+  decide(command, current) {
     if (command.type === 'RemoveNoticeTemplate') {
-      return before === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
+      return current === null ? refuse('unknown') : accept({ type: 'NoticeTemplateRemoved', at: command.at });
     }
     const parsed = noticeTemplateSchema.safeParse(command.template);
     if (!parsed.success || noticeProblems(parsed.data).length > 0) return refuse('malformed');
-    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
+    if (JSON.stringify(parsed.data) === JSON.stringify(current)) return accept();
     return accept({
       type: 'NoticeTemplateSet',
       domain: command.domain,
@@ -185,6 +188,6 @@ export const noticeTemplateDecider: Decider<
     });
   },
 
-  evolve: (_before, event) =>
+  evolve: (_current, event) =>
     event.type === 'NoticeTemplateSet' ? noticeTemplateSchema.parse(event.template) : null,
 };

@@ -18,8 +18,8 @@ const PATHS = /[/\\:*?"<>|\u2044\u2215\u29f8\ufe68\uff0f\uff3c]/g;
 const DEVICES = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
 /** Returns `fallback` if nothing is left of the name. */
-export function safeName(given: string, fallback: string): string {
-  const clean = given
+export function sanitizeAttachmentName(name: string, fallback: string): string {
+  const clean = name
     .toWellFormed()
     .replace(CONTROLS, '')
     .replace(HIDDEN, '')
@@ -31,38 +31,40 @@ export function safeName(given: string, fallback: string): string {
 }
 
 /** Renames a second `a.pdf` to `a (2).pdf`. Ignores case, as some file systems do. */
-export const distinctNames = (names: readonly string[]): string[] => names.map(nameDistinguisher());
+export const deduplicateNames = (names: readonly string[]): string[] => names.map(createNameDeduplicator());
 
-/** Like `distinctNames`, for names that arrive one at a time. */
-export function nameDistinguisher(): (name: string) => string {
+/** Like `deduplicateNames`, for names that arrive one at a time. */
+export function createNameDeduplicator(): (name: string) => string {
   const usedNames = new Set<string>();
   const counts = new Map<string, number>();
   return (name) => {
-    const key = keyOf(name);
+    const key = comparisonKey(name);
     let count = counts.get(key) ?? 1;
-    let chosen = name;
-    while (usedNames.has(keyOf(chosen))) {
+    let candidate = name;
+    while (usedNames.has(comparisonKey(candidate))) {
       count += 1;
-      const { stem, ending } = partsOf(name);
-      chosen = `${stem} (${count})${ending}`;
+      const { stem, extension } = splitExtension(name);
+      candidate = `${stem} (${count})${extension}`;
     }
     counts.set(key, count);
-    usedNames.add(keyOf(chosen));
-    return chosen;
+    usedNames.add(comparisonKey(candidate));
+    return candidate;
   };
 }
 
-const keyOf = (name: string): string => name.normalize('NFC').toLowerCase();
+const comparisonKey = (name: string): string => name.normalize('NFC').toLowerCase();
 
-function partsOf(name: string): { stem: string; ending: string } {
+function splitExtension(name: string): { stem: string; extension: string } {
   const dot = name.lastIndexOf('.');
   const hasExtension = dot > 0 && name.length - dot <= EXTENSION_CHARS_MAX;
-  return hasExtension ? { stem: name.slice(0, dot), ending: name.slice(dot) } : { stem: name, ending: '' };
+  return hasExtension
+    ? { stem: name.slice(0, dot), extension: name.slice(dot) }
+    : { stem: name, extension: '' };
 }
 
 function truncate(name: string): string {
-  const { stem, ending } = partsOf(name);
-  let bytesLeft = NAME_BYTES_MAX - Buffer.byteLength(ending);
+  const { stem, extension } = splitExtension(name);
+  let bytesLeft = NAME_BYTES_MAX - Buffer.byteLength(extension);
   if (Buffer.byteLength(stem) <= bytesLeft) return name;
   let truncated = '';
   for (const character of stem) {
@@ -70,5 +72,5 @@ function truncate(name: string): string {
     if (bytesLeft < 0) break;
     truncated += character;
   }
-  return `${truncated.trimEnd()}${ending}`;
+  return `${truncated.trimEnd()}${extension}`;
 }

@@ -16,7 +16,7 @@ import {
   textField,
 } from '#domain/formats/mime/header.ts';
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDay } from '../notices/date-format.ts';
@@ -46,7 +46,7 @@ const OUTER_FIELDS = new Set([
 
 const ADDRESS_FIELDS = ['from', 'sender', 'reply-to', 'to', 'cc'];
 
-export interface CarrierFacts {
+export interface CarrierInput {
   /** The original header, without Bcc and subject commands. */
   readonly header: Header;
   /** Lower-case names of the fields that a rule added; these are meant to be visible. */
@@ -69,24 +69,24 @@ export interface CarrierFacts {
   /** The attachments are in webmail instead of the PDF. */
   readonly hasLinkedFiles?: boolean;
   /** The recipient gets the password by SMS, not from the sender. */
-  readonly isPasswordTexted?: boolean;
+  readonly isPasswordSentBySms?: boolean;
   readonly boundary: string;
   readonly pdf: Iterable<Uint8Array>;
 }
 
 /** Yields the whole message as 7-bit chunks. Iterates over the PDF once. */
-export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
-  const t = noticeTexts(facts.language);
-  const visibleFields = new Set([...OUTER_FIELDS, ...facts.added]);
-  const replacedFields = facts.ownCopyFor === null ? [] : ADDRESS_FIELDS;
-  const fields = facts.header.fields
+export function buildCarrierMessage(input: CarrierInput): Generator<Uint8Array> {
+  const t = noticeTexts(input.language);
+  const visibleFields = new Set([...OUTER_FIELDS, ...input.added]);
+  const replacedFields = input.ownCopyFor === null ? [] : ADDRESS_FIELDS;
+  const fields = input.header.fields
     .filter(
       (field) => visibleFields.has(field.key) && field.key !== 'subject' && !field.key.startsWith('content-'),
     )
     .filter((field) => !replacedFields.includes(field.key))
     .map(terminatedField);
-  const { language, sender, fromName, toName, ownCopyFor } = facts;
-  const addresses = { language, from: sender, to: facts.recipient };
+  const { language, sender, fromName, toName, ownCopyFor } = input;
+  const addresses = { language, from: sender, to: input.recipient };
   const body = noticeBody(
     ownCopyFor === null
       ? {
@@ -94,28 +94,28 @@ export function carrierMail(facts: CarrierFacts): Generator<Uint8Array> {
           fromName,
           toName,
           kind: 'pdfCarrier',
-          content: carrierNotice({ ...facts, sender: fromName ?? sender }),
+          content: carrierNotice({ ...input, sender: fromName ?? sender }),
         }
       : {
           ...addresses,
           kind: 'pdfCopy',
-          content: ownCopyNotice(language, addresseesOf(facts.header) || sender),
+          content: ownCopyNotice(language, formatToAddresses(input.header) || sender),
         },
-    facts.letterhead,
+    input.letterhead,
   );
   const outer = Buffer.concat([
     ...fields,
-    ...(facts.ownCopyFor === null
+    ...(input.ownCopyFor === null
       ? []
-      : [addressField('From', facts.sender), addressField('To', facts.ownCopyFor)]),
-    textField('Subject', facts.subject ?? body.subject),
+      : [addressField('From', input.sender), addressField('To', input.ownCopyFor)]),
+    textField('Subject', input.subject ?? body.subject),
     structuredField('MIME-Version', '1.0'),
   ]);
-  const parts = [body.entity(), pdfPart(t('pdfCarrier.fileName'), facts.pdf)];
-  return multipart(outer, 'multipart/mixed', facts.boundary, parts);
+  const parts = [body.entity(), pdfPart(t('pdfCarrier.fileName'), input.pdf)];
+  return multipart(outer, 'multipart/mixed', input.boundary, parts);
 }
 
-function addresseesOf(header: Header): string {
+function formatToAddresses(header: Header): string {
   const list = parseAddressList(firstValue(header, 'to') ?? '');
   return list.ok ? list.mailboxes.map(({ address }) => address.text).join(', ') : '';
 }
@@ -125,11 +125,11 @@ export function carrierNotice({
   sender,
   button,
   links: { read, forgot } = {},
-  isPasswordTexted,
+  isPasswordSentBySms,
   hasLinkedFiles,
 }: Pick<
-  CarrierFacts,
-  'language' | 'sender' | 'button' | 'links' | 'hasLinkedFiles' | 'isPasswordTexted'
+  CarrierInput,
+  'language' | 'sender' | 'button' | 'links' | 'hasLinkedFiles' | 'isPasswordSentBySms'
 >): NoticeContent {
   const t = noticeTexts(language);
   return {
@@ -139,16 +139,16 @@ export function carrierNotice({
       ...(read ? [{ label: t('pdfCarrier.read'), url: read }] : []),
       ...(forgot ? [{ label: t('pdfCarrier.forgot'), url: forgot, isMinor: true }] : []),
     ],
-    details: `${t(isPasswordTexted ? 'pdfCarrier.passwordBySms' : 'pdfCarrier.password')}\n\n${t(`pdfCarrier.button.${button ?? 'none'}`)}`,
+    details: `${t(isPasswordSentBySms ? 'pdfCarrier.passwordBySms' : 'pdfCarrier.password')}\n\n${t(`pdfCarrier.button.${button ?? 'none'}`)}`,
   };
 }
 
 /** The text without salutation, closing and footer, as the PDF template's preview shows it. */
 export function carrierText(
-  facts: Parameters<typeof carrierNotice>[0] & { readonly mailText: string },
+  input: Parameters<typeof carrierNotice>[0] & { readonly mailText: string },
 ): string {
-  const { text, details } = carrierNotice(facts);
-  return [facts.mailText, text, details].filter(Boolean).join('\n\n');
+  const { text, details } = carrierNotice(input);
+  return [input.mailText, text, details].filter(Boolean).join('\n\n');
 }
 
 export function ownCopyNotice(language: Language, sender: string): NoticeContent {
@@ -159,7 +159,7 @@ export function ownCopyNotice(language: Language, sender: string): NoticeContent
 /** Precedes the first PDF if the recipient is to choose the password. */
 export function pdfInvitationNotice(
   language: Language,
-  facts: {
+  input: {
     readonly sender: string;
     readonly link: string;
     readonly untilMs: number;
@@ -168,7 +168,7 @@ export function pdfInvitationNotice(
   },
 ): NoticeContent {
   const t = noticeTexts(language);
-  const { sender, link, untilMs, timeZone, isReminder } = facts;
+  const { sender, link, untilMs, timeZone, isReminder } = input;
   return {
     subject: t(isReminder ? 'pdfInvitation.reminder' : 'pdfInvitation.subject', { sender }),
     text: t('pdfInvitation.text', { sender }),
@@ -183,5 +183,5 @@ function pdfPart(fileName: string, pdf: Iterable<Uint8Array>): Iterable<Uint8Arr
     structuredField('Content-Disposition', `attachment; ${formatParameter('filename', fileName)}`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  return entityPieces(fields, encodeBase64(pdf));
+  return entityChunks(fields, encodeBase64(pdf));
 }

@@ -3,7 +3,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
-interface Forgotten {
+interface ForgottenPasswordInput {
   readonly recipient: string;
   /** When the message was sent. */
   readonly date: string;
@@ -13,10 +13,10 @@ interface Forgotten {
   readonly resetCommand: string;
 }
 
-export function forgottenPasswordNotice(language: Language, facts: Forgotten): NoticeContent {
+export function forgottenPasswordNotice(language: Language, input: ForgottenPasswordInput): NoticeContent {
   const t = noticeTexts(language);
-  const { recipient, date, password } = facts;
-  const command = `{${facts.resetCommand}}`;
+  const { recipient, date, password } = input;
+  const command = `{${input.resetCommand}}`;
   const common = {
     subject: t('pdfForgotten.subject', { recipient }),
     text: t('pdfForgotten.text', { recipient, date }),

@@ -2,36 +2,39 @@
 
 import { Buffer } from 'node:buffer';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
-import { attachmentsOf, dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { getDisposition, getFileName, listAttachments } from '#domain/formats/mime/attachment.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { cleanLine, subjectOf } from '#domain/formats/mime/subject.ts';
+import { decodeSubject, sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isolated } from '#domain/kernel/text/bidi.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 
 /** A long thread is about 100 kB, and the markup of a newsletter about 1 MB. */
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
-export function textOf(bytes: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
-  const pieces: Uint8Array[] = [];
+export function readPartText(bytes: Octets, entity: MimeEntity): { text: string; isCut: boolean } {
+  const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   let isCut = false;
-  for (const piece of decodedBody(bytes, entity)) {
+  for (const decodedChunk of decodedBody(bytes, entity)) {
     const remaining = TEXT_BYTES_MAX - sizeBytes;
-    isCut = piece.length > remaining;
-    const chunk = Uint8Array.from(isCut ? piece.subarray(0, remaining) : piece); // The source may reuse the chunk.
-    pieces.push(chunk);
+    isCut = decodedChunk.length > remaining;
+    const chunk = Uint8Array.from(isCut ? decodedChunk.subarray(0, remaining) : decodedChunk); // The source may reuse the chunk.
+    chunks.push(chunk);
     sizeBytes += chunk.length;
     if (isCut) break;
   }
   const charset = entity.contentType.parameters.get('charset') ?? '';
-  return { text: bodyText(Buffer.concat(pieces), charset, entity.contentType.value === 'text/html'), isCut };
+  return {
+    text: decodeBodyText(Buffer.concat(chunks), charset, entity.contentType.value === 'text/html'),
+    isCut,
+  };
 }
 
-export interface MailHeading {
+export interface MessageHeading {
   readonly from: string;
   readonly to: string;
   readonly cc: string;
@@ -43,13 +46,13 @@ export interface MailHeading {
 /** `picture`: an image that a mail client shows between or below the texts. `mail`: a forwarded message. */
 export type DisplayedPart =
   | { readonly kind: 'text' | 'picture' | 'invitation'; readonly entity: MimeEntity }
-  | { readonly kind: 'mail'; readonly content: MailContent };
+  | { readonly kind: 'mail'; readonly content: MessageContent };
 
-export interface MailContent {
-  readonly heading: MailHeading;
+export interface MessageContent {
+  readonly heading: MessageHeading;
   /** The visible parts, in display order. */
-  readonly shown: readonly DisplayedPart[];
-  /** The text parts among `shown`. */
+  readonly displayed: readonly DisplayedPart[];
+  /** The text parts among `displayed`. */
   readonly texts: readonly MimeEntity[];
   /** By Content-ID without its brackets. */
   readonly pictures: ReadonlyMap<string, MimeEntity>;
@@ -72,13 +75,13 @@ const FORWARDED_MAX = 20;
 const PICTURE = /^image\/(?:jpe?g|pjpeg|png|gif)$/;
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 
-export function mailContent(root: MimeEntity, depth = 0): MailContent {
-  const attachments: MailAttachment[] = attachmentsOf(root);
+export function extractMessageContent(root: MimeEntity, depth = 0): MessageContent {
+  const attachments: MailAttachment[] = listAttachments(root);
   const attached = new Set(attachments.map(({ entity }) => entity));
-  const shown: DisplayedPart[] = [];
+  const displayed: DisplayedPart[] = [];
   const pictures = new Map<string, MimeEntity>();
   const attach = (entity: MimeEntity, name: string) =>
-    attachments.push({ name: fileNameOf(entity) || name, type: entity.contentType.value, entity });
+    attachments.push({ name: getFileName(entity) || name, type: entity.contentType.value, entity });
   const collect = (entity: MimeEntity): void => {
     if (attached.has(entity)) {
       showAttached(entity);
@@ -90,28 +93,29 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
       else if (type === 'multipart/related') collectRelated(entity);
       else if (type === 'multipart/signed') collect(entity.children[0]!);
       else for (const child of entity.children) collect(child);
-    } else if (type === 'text/plain' || type === 'text/html') shown.push({ kind: 'text', entity });
+    } else if (type === 'text/plain' || type === 'text/html') displayed.push({ kind: 'text', entity });
     else if (type === 'text/calendar') {
       attach(entity, 'invitation.ics');
-      invite(entity);
+      showInvitation(entity);
     } else if (type.startsWith('text/')) attach(entity, '');
   };
   /** An invitation often comes both as a part and as a file. Show it once, before the text. */
-  const invite = (entity: MimeEntity): void => {
-    if (!shown.some(({ kind }) => kind === 'invitation')) shown.unshift({ kind: 'invitation', entity });
+  const showInvitation = (entity: MimeEntity): void => {
+    if (!displayed.some(({ kind }) => kind === 'invitation'))
+      displayed.unshift({ kind: 'invitation', entity });
   };
   /** Some attachments are also displayed inline. */
   const showAttached = (entity: MimeEntity): void => {
     const type = entity.contentType.value;
     const [inner] = entity.children;
-    if (CALENDAR.test(type)) invite(entity);
+    if (CALENDAR.test(type)) showInvitation(entity);
     // RFC 2183 §2.10: an image without a disposition is displayed.
-    else if (PICTURE.test(type) && dispositionOf(entity) !== 'attachment')
-      shown.push({ kind: 'picture', entity });
+    else if (PICTURE.test(type) && getDisposition(entity) !== 'attachment')
+      displayed.push({ kind: 'picture', entity });
     else if (type.startsWith('message/') && inner !== undefined && depth < FORWARDED_DEPTH_MAX) {
-      if (shown.filter(({ kind }) => kind === 'mail').length >= FORWARDED_MAX) return;
-      const content = mailContent(inner, depth + 1);
-      shown.push({ kind: 'mail', content });
+      if (displayed.filter(({ kind }) => kind === 'mail').length >= FORWARDED_MAX) return;
+      const content = extractMessageContent(inner, depth + 1);
+      displayed.push({ kind: 'mail', content });
       // Lift its attachments out, since few recipients can open an attached message.
       attachments.push(...content.attachments);
     }
@@ -128,45 +132,45 @@ export function mailContent(root: MimeEntity, depth = 0): MailContent {
   const collectRelated = (entity: MimeEntity): void => {
     const start = bareId(entity.contentType.parameters.get('start') ?? '');
     const main =
-      entity.children.find((child) => start !== '' && contentIdOf(child) === start) ?? entity.children[0]!;
-    for (const child of entity.children) if (child !== main) keepPicture(child);
+      entity.children.find((child) => start !== '' && getContentId(child) === start) ?? entity.children[0]!;
+    for (const child of entity.children) if (child !== main) collectPicture(child);
     collect(main);
   };
-  const keepPicture = (entity: MimeEntity): void => {
+  const collectPicture = (entity: MimeEntity): void => {
     if (attached.has(entity)) return;
-    if (entity.children.length > 0) for (const child of entity.children) keepPicture(child);
+    if (entity.children.length > 0) for (const child of entity.children) collectPicture(child);
     else {
-      const id = contentIdOf(entity) || `${entity.start}`;
-      const earlier = pictures.get(id);
-      if (earlier) pictures.set(`${earlier.start}`, earlier); // A repeated Content-ID must not hide a file.
+      const id = getContentId(entity) || `${entity.start}`;
+      const existing = pictures.get(id);
+      if (existing) pictures.set(`${existing.start}`, existing); // A repeated Content-ID must not hide a file.
       pictures.set(id, entity);
     }
   };
   // Images that the text references may also be sent as attachments.
   for (const { entity } of attachments) {
-    const id = contentIdOf(entity);
+    const id = getContentId(entity);
     if (id !== '' && entity.contentType.value.startsWith('image/')) pictures.set(id, entity);
   }
   collect(root);
-  const texts = shown.flatMap((part) => (part.kind === 'text' ? [part.entity] : []));
-  return { heading: headingOf(root.header), shown, texts, pictures, attachments };
+  const texts = displayed.flatMap((part) => (part.kind === 'text' ? [part.entity] : []));
+  return { heading: toHeading(root.header), displayed, texts, pictures, attachments };
 }
 
 function containsType(entity: MimeEntity, type: string): boolean {
   return entity.contentType.value === type || entity.children.some((child) => containsType(child, type));
 }
 
-const contentIdOf = (entity: MimeEntity): string => bareId(firstValue(entity.header, 'content-id') ?? '');
+const getContentId = (entity: MimeEntity): string => bareId(firstValue(entity.header, 'content-id') ?? '');
 
 const bareId = (id: string): string => id.trim().replace(/^<|>$/g, '');
 
-function headingOf(header: Header): MailHeading {
+function toHeading(header: Header): MessageHeading {
   return {
-    from: addressesOf(header, 'from'),
-    to: addressesOf(header, 'to'),
-    cc: addressesOf(header, 'cc'),
-    subject: subjectOf(header),
-    date: cleanLine(firstValue(header, 'date') ?? ''),
+    from: formatAddressField(header, 'from'),
+    to: formatAddressField(header, 'to'),
+    cc: formatAddressField(header, 'cc'),
+    subject: decodeSubject(header),
+    date: sanitizeLine(firstValue(header, 'date') ?? ''),
   };
 }
 
@@ -174,17 +178,17 @@ function headingOf(header: Header): MailHeading {
 function formatAddresses(value: string): string {
   const list = parseAddressList(value);
   if (!list.ok || list.mailboxes.length === 0) {
-    const text = cleanLine(decodeEncodedWords(value));
-    return isolated(text.replace(/^"((?:[^"\\]|\\.)*)"(?=\s*<)/, '$1'));
+    const text = sanitizeLine(decodeEncodedWords(value));
+    return isolateBidi(text.replace(/^"((?:[^"\\]|\\.)*)"(?=\s*<)/, '$1'));
   }
   return list.mailboxes
     .map(({ name, address }) =>
-      name === '' ? address.text : `${isolated(cleanLine(name))} <${address.text}>`,
+      name === '' ? address.text : `${isolateBidi(sanitizeLine(name))} <${address.text}>`,
     )
     .join(', ');
 }
 
-function addressesOf(header: Header, key: string): string {
+function formatAddressField(header: Header, key: string): string {
   const text = fieldsNamed(header, key)
     .map((field) => formatAddresses(field.value))
     .join(', ');
@@ -192,14 +196,14 @@ function addressesOf(header: Header, key: string): string {
 }
 
 /** The part that a `cid:` address names. */
-export function namedPart(source: string, byId: ReadonlyMap<string, MimeEntity>): MimeEntity | undefined {
+export function findPartByCid(source: string, byId: ReadonlyMap<string, MimeEntity>): MimeEntity | undefined {
   if (!/^cid:/i.test(source)) return undefined;
   const id = bareId(source.slice(4));
-  return byId.get(id) ?? byId.get(decoded(id));
+  return byId.get(id) ?? byId.get(decodeCid(id));
 }
 
 /** RFC 2392 §2: the identifier is URL-encoded. */
-function decoded(id: string): string {
+function decodeCid(id: string): string {
   try {
     return decodeURIComponent(id);
   } catch {

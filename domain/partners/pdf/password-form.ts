@@ -1,5 +1,5 @@
 /**
- * Generates PDF passwords that can be read out over the phone, and validates user-chosen ones. Pure: the caller
+ * Generates PDF passwords that can be read out over the phone, and validates user-chosen ones. The caller
  * supplies the random bytes.
  */
 
@@ -49,7 +49,8 @@ export function generatePassword(form: PasswordForm, random: Uint8Array): string
   }
   const parts: string[] = [];
   if (form === 'words') {
-    for (let at = 0; at < random.length; at += WORD_BYTES) parts.push(wordOf(random[at]!, random[at + 1]!));
+    for (let at = 0; at < random.length; at += WORD_BYTES)
+      parts.push(toProquint(random[at]!, random[at + 1]!));
   } else {
     for (let at = 0; at < random.length; at += GROUP_LENGTH) {
       const bytes = [...random.subarray(at, at + GROUP_LENGTH)];
@@ -59,7 +60,7 @@ export function generatePassword(form: PasswordForm, random: Uint8Array): string
   return parts.join('-');
 }
 
-function wordOf(high: number, low: number): string {
+function toProquint(high: number, low: number): string {
   const n = (high << 8) | low;
   const consonant = (shift: number): string => CONSONANTS[(n >> shift) & 15]!;
   const vowel = (shift: number): string => VOWELS[(n >> shift) & 3]!;
@@ -67,7 +68,7 @@ function wordOf(high: number, low: number): string {
 }
 
 /** Groups a numeric password for reading out (`48213 90577 12006`). Returns null for any other password. */
-export function spokenDigits(password: string): string | null {
+export function groupDigits(password: string): string | null {
   if (!/^\d+$/.test(password) || password.length % SPOKEN_DIGITS !== 0) return null;
   return (password.match(/\d{5}/g) ?? []).join(' ');
 }
@@ -79,7 +80,7 @@ export function generatedLength(form: PasswordForm, bits: number): number {
 
 export type PasswordProblem = 'too-short' | 'too-long' | 'odd-character' | 'too-simple' | 'names-a-person';
 
-interface ChosenRules {
+interface ChosenPasswordRules {
   readonly charactersMin: number;
   readonly encryption: 'aes-256' | 'aes-128';
 }
@@ -90,7 +91,7 @@ interface ChosenRules {
  */
 export function validateChosenPassword(
   password: string,
-  { charactersMin, encryption }: ChosenRules,
+  { charactersMin, encryption }: ChosenPasswordRules,
   addresses: readonly string[],
 ): PasswordProblem | null {
   const prepared = saslPrep(password);
@@ -111,9 +112,9 @@ export function validateChosenPassword(
  * Normalises a password for comparison. Generated passwords ignore case and separators, because they are passed on by
  * phone. Chosen ones are only normalised by RFC 4013; the result is empty if that fails.
  */
-export function comparable(password: string, isGenerated: boolean): string {
-  // Text copied from an SMS or an email can include line breaks and direction marks, which SASLprep refuses.
+export function normalizePassword(password: string, isGenerated: boolean): string {
+  // Text copied from an SMS or an email can include line breaks and direction marks, which SASLprep rejects.
   const prepared = saslPrep(isGenerated ? password.replace(/[\s\p{Cf}]/gu, '') : password);
-  const normal = 'text' in prepared ? prepared.text : '';
-  return isGenerated ? normal.toLowerCase().replace(/[\s\-\u2010-\u2015]+/gu, '') : normal;
+  const normalized = 'text' in prepared ? prepared.text : '';
+  return isGenerated ? normalized.toLowerCase().replace(/[\s\-\u2010-\u2015]+/gu, '') : normalized;
 }

@@ -1,5 +1,5 @@
 /**
- * Account lockout for a partner (an external recipient) in the PDF reply portal: each wrong password increases the delay
+ * Account lockout for an external recipient in the PDF reply portal: each wrong password increases the delay
  * before the next attempt, up to a day. An attempt is recorded before the password is checked and counts as failed until it
  * succeeds, so concurrent attempts do not yield extra guesses.
  *
@@ -59,7 +59,7 @@ export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAcce
         return {
           ...access,
           failures,
-          lockedUntil: Math.max(access.lockedUntil, event.at + waitAfter(failures)),
+          lockedUntil: Math.max(access.lockedUntil, event.at + lockoutDelayMs(failures)),
         };
       }
       case 'PdfLoginSucceeded':
@@ -76,7 +76,7 @@ export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAcce
 };
 
 /** The delay in milliseconds after this many consecutive failures. */
-function waitAfter(failures: number): number {
+function lockoutDelayMs(failures: number): number {
   if (failures < FREE_FAILURES) return 0;
   return Math.min(FIRST_WAIT_MS * 2 ** (failures - FREE_FAILURES), WAIT_MS_MAX);
 }

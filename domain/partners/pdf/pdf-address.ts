@@ -13,7 +13,7 @@ export const pdfAddressStream = (digest: string): string => `pdf-address/${diges
 const FREE_FAILURES = 10; // A whole company may share one address.
 const FIRST_WAIT_MS = 5_000;
 const WAIT_MS_MAX = 30 * 60_000; // Longer would lock out a whole company.
-const FORGET_MS = 86_400_000;
+const RESET_AFTER_MS = 86_400_000;
 
 export type PdfAddressCommand = Timed<{ type: 'FailPdfAddress' } | { type: 'ClearPdfAddress' }>;
 
@@ -42,10 +42,10 @@ export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, PdfA
 
   evolve(address, event) {
     if (event.type === 'PdfAddressCleared') return { ...pdfAddressDecider.zero, last: event.at };
-    const before = event.at - address.last < FORGET_MS ? address.failures : 0;
-    const failures = before + 1;
-    const beyond = failures - FREE_FAILURES;
-    const wait = beyond < 0 ? 0 : Math.min(FIRST_WAIT_MS * 2 ** beyond, WAIT_MS_MAX);
-    return { failures, last: event.at, lockedUntil: event.at + wait };
+    const recentFailures = event.at - address.last < RESET_AFTER_MS ? address.failures : 0;
+    const failures = recentFailures + 1;
+    const excess = failures - FREE_FAILURES;
+    const waitMs = excess < 0 ? 0 : Math.min(FIRST_WAIT_MS * 2 ** excess, WAIT_MS_MAX);
+    return { failures, last: event.at, lockedUntil: event.at + waitMs };
   },
 };

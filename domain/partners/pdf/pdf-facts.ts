@@ -1,5 +1,5 @@
 /**
- * Tells the rules whether a message to one recipient can be protected as a PDF. Pure.
+ * Determines, for the rules, whether a message to one recipient can be protected as a PDF.
  *
  * No existing password is required: one is generated for the first PDF, or the message waits until the recipient has chosen
  * one.
@@ -15,7 +15,7 @@ export interface PdfFacts {
   /** This sender and recipient (the `pair`) share a current password. */
   readonly hasPassword: boolean;
   /** Why no PDF can be made; empty when one can. */
-  readonly whyNot: Reason;
+  readonly unavailableReason: Reason;
 }
 
 export interface PdfFactsInput {
@@ -28,17 +28,17 @@ export interface PdfFactsInput {
   readonly at: Instant;
 }
 
-export function pdfFactsOf(input: PdfFactsInput): PdfFacts {
+export function computePdfFacts(input: PdfFactsInput): PdfFacts {
   const hasPassword = currentPassword(input.pair, input.at) !== null;
-  return { hasPassword, whyNot: whyNot(input, hasPassword) };
+  return { hasPassword, unavailableReason: findUnavailableReason(input, hasPassword) };
 }
 
-function whyNot(input: PdfFactsInput, hasPassword: boolean): Reason {
+function findUnavailableReason(input: PdfFactsInput, hasPassword: boolean): Reason {
   const { sender, senderIsOurs, zone, invitation, receivedAt } = input;
   if (sender === null) return reason('cause.noSenderForPassword');
   // The connection proves that the sender is internal; passwords are disclosed only to internal users.
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
-  const ended = invitation.status === 'expired' ? (invitation.endedAt ?? 0) : 0;
-  if (!hasPassword && receivedAt <= ended) return reason('cause.notRegistered');
+  const expiredAt = invitation.status === 'expired' ? (invitation.endedAt ?? 0) : 0;
+  if (!hasPassword && receivedAt <= expiredAt) return reason('cause.notRegistered');
   return '';
 }

@@ -1,8 +1,8 @@
 /**
- * Self-registration of a partner (an external recipient) for PDF mail: invited because a message is waiting, reminded, then
+ * Self-registration of an external recipient for PDF mail: invited because a message is waiting, reminded, then
  * registered or expired.
  *
- * Stream `pdf-invitation/<sender>/<recipient>`. Waiting messages are delivered once the partner has chosen a password.
+ * Stream `pdf-invitation/<sender>/<recipient>`. Waiting messages are delivered once the recipient has chosen a password.
  * If the invitation expires they bounce, and a later message starts a new invitation.
  */
 
@@ -12,7 +12,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 export const pdfInvitationStream = (sender: string, recipient: string): string =>
   `pdf-invitation/${addressKey(sender)}/${addressKey(recipient)}`;
 
-interface InvitationFacts {
+interface InvitationDetails {
   readonly sender: string;
   readonly recipient: string;
   /** The waiting message and its sender. */
@@ -22,14 +22,14 @@ interface InvitationFacts {
 }
 
 export type PdfInvitationCommand = Timed<
-  | ({ type: 'InvitePdfPartner' } & InvitationFacts)
+  | ({ type: 'InvitePdfPartner' } & InvitationDetails)
   | { type: 'RemindPdfPartner'; number: number }
   | { type: 'AcceptPdfInvitation' }
   | { type: 'ExpirePdfInvitation' }
 >;
 
 export type PdfInvitationEvent = Timed<
-  | ({ type: 'PdfPartnerInvited' } & InvitationFacts)
+  | ({ type: 'PdfPartnerInvited' } & InvitationDetails)
   | { type: 'PdfPartnerReminded'; number: number }
   | { type: 'PdfInvitationAccepted' }
   | { type: 'PdfInvitationExpired' }
@@ -43,7 +43,7 @@ export type PdfInvitation =
       readonly reminders: number;
       /** When it was accepted or expired. */
       readonly endedAt: Instant | null;
-    } & InvitationFacts);
+    } & InvitationDetails);
 
 export const pdfInvitationDecider: Decider<
   PdfInvitationCommand,
@@ -84,8 +84,8 @@ export const pdfInvitationDecider: Decider<
   evolve(invitation, event) {
     if (event.type === 'PdfPartnerInvited') {
       const { sender, recipient, spoolId, invitedBy, expiresAt, at } = event;
-      const begin = { status: 'open', reminders: 0, endedAt: null } as const;
-      return { ...begin, sender, recipient, spoolId, invitedBy, since: at, expiresAt };
+      const initial = { status: 'open', reminders: 0, endedAt: null } as const;
+      return { ...initial, sender, recipient, spoolId, invitedBy, since: at, expiresAt };
     }
     if (invitation.status === 'absent') return invitation;
     switch (event.type) {

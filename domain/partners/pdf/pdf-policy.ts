@@ -12,9 +12,9 @@ import {
 } from './password-form.ts';
 
 /** The name of a subject command, written in braces. */
-export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, FIELD_MESSAGES.lowerCaseWord);
+export const commandWordSchema = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, FIELD_MESSAGES.lowerCaseWord);
 /** Plain HTTP is allowed only for loopback addresses. */
-export const webAddress = z
+export const webAddressSchema = z
   .string()
   .max(500)
   .regex(
@@ -34,8 +34,8 @@ export const pdfPolicySchema = z.strictObject({
   /** How a generated password reaches the recipient: through the sender, an external messenger, or by SMS if a number is known. */
   delivery: z.enum(['sender', 'sms', 'messenger']).default('sender'),
   /** The messenger's endpoint (docs/guides/pdfmail.md). */
-  messengerUrl: webAddress.nullable().default(null),
-  /** The partner chooses a password before the first message is sent: in the portal for PDFs, otherwise in webmail. */
+  messengerUrl: webAddressSchema.nullable().default(null),
+  /** The recipient chooses a password before the first message is sent: in the portal for PDFs, otherwise in webmail. */
   selfRegistration: z.boolean().default(false),
   registration: z
     .strictObject({
@@ -47,7 +47,10 @@ export const pdfPolicySchema = z.strictObject({
   /** Whether senders may give the password in the subject, where internal mail servers can see it. */
   senderMayState: z.boolean().default(false),
   commands: z
-    .strictObject({ password: commandWord.default('pdf-password'), reset: commandWord.default('pdf-reset') })
+    .strictObject({
+      password: commandWordSchema.default('pdf-password'),
+      reset: commandWordSchema.default('pdf-reset'),
+    })
     .prefault({}),
   encryption: z.enum(['aes-256', 'aes-128']).default('aes-256'),
   /** The subject of the carrier message: generic, or copied from the original. */
@@ -55,11 +58,11 @@ export const pdfPolicySchema = z.strictObject({
   /** Attach the original message to the PDF. */
   attachOriginal: z.boolean().default(false),
   /** The URL of the reply portal, or null for PDFs without a reply button. */
-  portalUrl: webAddress
+  portalUrl: webAddressSchema
     .regex(/^https:/)
     .nullable()
     .default(null),
-  /** The portal's second factor. `mail` is a code emailed to the partner. */
+  /** The portal's second factor. `mail` is a code emailed to the recipient. */
   secondFactor: z.enum(['none', 'mail']).default('none'),
   replyExpiresAfterDays: z.number().int().min(1).max(3650).default(180),
   /** Also store the message on the webmail servers, and link the PDF's button to it. */
@@ -71,7 +74,7 @@ export const pdfPolicySchema = z.strictObject({
 export type PdfPolicy = z.infer<typeof pdfPolicySchema>;
 
 /** Without a portal, only webmail users can register; PDF passwords are then generated as usual. */
-export const registersForPdf = ({ selfRegistration, portalUrl }: PdfPolicy): boolean =>
+export const allowsPdfRegistration = ({ selfRegistration, portalUrl }: PdfPolicy): boolean =>
   selfRegistration && portalUrl !== null;
 
 /** Only the portal can ask for the second factor that the policy requires for replies. */
@@ -79,7 +82,7 @@ export const repliesInWebmail = ({ singleSignIn, secondFactor }: PdfPolicy): boo
   singleSignIn === true && secondFactor === 'none';
 
 /** Earlier releases reject these settings, so they are kept only while they are on. */
-export const withoutUnusedSettings = ({ readOnline, singleSignIn, ...others }: PdfPolicy): PdfPolicy => ({
+export const omitUnusedSettings = ({ readOnline, singleSignIn, ...others }: PdfPolicy): PdfPolicy => ({
   ...others,
   ...(readOnline && { readOnline }),
   ...(singleSignIn && { singleSignIn }),
@@ -88,7 +91,7 @@ export const withoutUnusedSettings = ({ readOnline, singleSignIn, ...others }: P
 export const DEFAULT_PDF_POLICY: PdfPolicy = pdfPolicySchema.parse({});
 
 interface PolicyFacts {
-  /** Partners can choose a password in webmail, so no portal is needed. */
+  /** Recipients can choose a password in webmail, so no portal is needed. */
   readonly hasWebmail?: boolean;
 }
 
@@ -100,15 +103,15 @@ function findRefusal(policy: PdfPolicy, { hasWebmail }: PolicyFacts) {
 }
 
 /** The schema versions that introduced numeric passwords and `readOnline`. */
-const DIGITS = 2;
-const READ_ONLINE = 3;
+const DIGITS_SCHEMA = 2;
+const READ_ONLINE_SCHEMA = 3;
 /** The schema version of log format 4. */
-const CURRENT = 4;
+const CURRENT_SCHEMA = 4;
 
 /** A policy without the newer settings can still be set during a rolling upgrade. */
 function oldestVersion({ delivery, singleSignIn, readOnline }: PdfPolicy): number {
-  if (delivery === 'sms' || singleSignIn === true) return CURRENT;
-  return readOnline === undefined ? DIGITS : READ_ONLINE;
+  if (delivery === 'sms' || singleSignIn === true) return CURRENT_SCHEMA;
+  return readOnline === undefined ? DIGITS_SCHEMA : READ_ONLINE_SCHEMA;
 }
 
 export const pdfPolicySetting = defineSetting({
@@ -118,10 +121,10 @@ export const pdfPolicySetting = defineSetting({
   field: 'policy',
   schema: pdfPolicySchema,
   initial: DEFAULT_PDF_POLICY,
-  normalise: withoutUnusedSettings,
+  normalise: omitUnusedSettings,
   refusal: findRefusal,
   restore: (stored) => pdfPolicySchema.parse(stored),
-  versions: { newest: CURRENT, oldestFor: oldestVersion },
+  versions: { newest: CURRENT_SCHEMA, oldestFor: oldestVersion },
   admin: {
     change: {
       name: 'pdf.setPolicy',

@@ -28,13 +28,13 @@ export const pdfRepliesDecider: Decider<PdfReplyCommand, PdfReplyEvent, readonly
   zero: [],
   schemas: { PdfReplySent: 1 },
 
-  decide({ submission, spoolId, attachments, sizeBytes, at }, before) {
-    if (before.some((reply) => reply.submission === submission)) return accept();
+  decide({ submission, spoolId, attachments, sizeBytes, at }, replies) {
+    if (replies.some((reply) => reply.submission === submission)) return accept();
     return accept({ type: 'PdfReplySent', submission, spoolId, attachments, sizeBytes, at });
   },
 
-  evolve: (before, { submission, spoolId, attachments, sizeBytes, at }) => [
-    ...before,
+  evolve: (replies, { submission, spoolId, attachments, sizeBytes, at }) => [
+    ...replies,
     { submission, spoolId, attachments, sizeBytes, at },
   ],
 };

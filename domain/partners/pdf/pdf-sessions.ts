@@ -25,7 +25,7 @@ export type PdfSessionEnded = Timed<{ type: 'PdfSessionEnded'; session: string; 
 export const pdfSessionsDecider: Decider<EndPdfSession, PdfSessionEnded, readonly PdfSessionEnded[]> = {
   zero: [],
   decide: ({ session, expiresAt, at }, ended) =>
-    ended.some((one) => one.session === session)
+    ended.some((entry) => entry.session === session)
       ? accept()
       : accept({ type: 'PdfSessionEnded', session, expiresAt, at }),
   evolve: (ended, event) => [...ended.filter(({ expiresAt }) => expiresAt > event.at), event],

@@ -12,7 +12,8 @@ export type PreparedPassword = { readonly text: string } | { readonly refused: P
 /** RFC 3454 C.1.2: mapped to a space. */
 const SPACES = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/g;
 /** RFC 3454 B.1: mapped to nothing. */
-const NOTHING = /\u00ad|\u034f|\u1806|[\u180b-\u180d]|[\u200c\u200d]|\u2060|[\ufe00-\ufe0f]|\ufeff/g;
+const MAPPED_TO_NOTHING =
+  /\u00ad|\u034f|\u1806|[\u180b-\u180d]|[\u200c\u200d]|\u2060|[\ufe00-\ufe0f]|\ufeff/g;
 /** RFC 3454 C.2.1, C.2.2, C.3 to C.9. U+FFFD indicates undecodable bytes. */
 const PROHIBITED = new RegExp(
   [
@@ -25,18 +26,20 @@ const PROHIBITED = new RegExp(
 );
 const RIGHT_TO_LEFT =
   '\\p{Script=Hebrew}\\p{Script=Arabic}\\p{Script=Syriac}\\p{Script=Thaana}\\p{Script=Nko}';
-const RIGHT = new RegExp(`(?=\\p{L})[${RIGHT_TO_LEFT}]`, 'u');
-const LEFT = new RegExp(`(?=\\p{L})[^${RIGHT_TO_LEFT}]`, 'u');
+const RTL_LETTER = new RegExp(`(?=\\p{L})[${RIGHT_TO_LEFT}]`, 'u');
+const LTR_LETTER = new RegExp(`(?=\\p{L})[^${RIGHT_TO_LEFT}]`, 'u');
 
 export function saslPrep(password: string): PreparedPassword {
-  const text = password.replace(SPACES, ' ').replace(NOTHING, '').normalize('NFKC');
+  const text = password.replace(SPACES, ' ').replace(MAPPED_TO_NOTHING, '').normalize('NFKC');
   if (text === '') return { refused: 'empty' };
   if (PROHIBITED.test(text)) return { refused: 'prohibited' };
-  return RIGHT.test(text) && !isConsistentlyRightToLeft(text) ? { refused: 'mixed-direction' } : { text };
+  return RTL_LETTER.test(text) && !isConsistentlyRightToLeft(text)
+    ? { refused: 'mixed-direction' }
+    : { text };
 }
 
 /** RFC 3454 §6: right-to-left text must start and end with a right-to-left character and contain no left-to-right ones. */
 function isConsistentlyRightToLeft(text: string): boolean {
   const characters = [...text];
-  return !LEFT.test(text) && RIGHT.test(characters[0]!) && RIGHT.test(characters.at(-1)!);
+  return !LTR_LETTER.test(text) && RTL_LETTER.test(characters[0]!) && RTL_LETTER.test(characters.at(-1)!);
 }

@@ -13,7 +13,7 @@ export interface PdfSubjectCommands {
 
 export const NO_PDF_COMMANDS: PdfSubjectCommands = { password: null, reset: false };
 
-export function pdfCommandsOf(subject: string, words: PdfPolicy['commands']): PdfSubjectCommands {
+export function parsePdfCommands(subject: string, words: PdfPolicy['commands']): PdfSubjectCommands {
   let { password, reset } = NO_PDF_COMMANDS;
   for (const text of textsInBraces(subject)) {
     const [word = '', ...rest] = text.split('=');

@@ -1,6 +1,6 @@
 /** The letterhead of a mail domain's emails, from its branding and its custom texts. */
 
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 import { telUrl } from '../notices/contact-details.ts';
@@ -8,18 +8,18 @@ import type { Letterhead } from '../notices/notice-content.ts';
 import type { NoticeTemplate } from '../notices/notice-template.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 import { standardTemplate } from './standard-texts.ts';
-import { footerOf, type TemplateRecord } from './template-record.ts';
+import { findFooter, type TemplateRecord } from './template-record.ts';
 
 /** A footer may use the placeholders of a PDF. Their values are confidential, so an unencrypted email omits them. */
 const OMITTED = { sender: '', recipient: '', subject: '', date: '', until: '' };
 
-export function letterheadFrom(
+export function buildLetterhead(
   record: TemplateRecord,
   notices: NoticeTemplate | undefined,
   domain: string,
   language: Language,
 ): Letterhead {
-  const company = cleanLine(record.company) || domain;
+  const company = sanitizeLine(record.company) || domain;
   const t = noticeTexts(language);
   const { address = '', phone = '', email = '', legalUrl = '', privacyUrl = '' } = record.contact ?? {};
   return {
@@ -35,7 +35,7 @@ export function letterheadFrom(
       { label: t('layout.legalNotice'), url: legalUrl },
       { label: t('layout.privacy'), url: privacyUrl },
     ].filter(({ url }) => url !== ''),
-    footer: fillPlaceholders(footerOf(record, language), { ...OMITTED, company }),
+    footer: fillPlaceholders(findFooter(record, language), { ...OMITTED, company }),
     mailText: record.texts[language].mailText,
     texts: notices?.[language],
   };

@@ -8,10 +8,10 @@
 import { z } from 'zod';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
-import { prose } from '#domain/kernel/text/custom-texts.ts';
+import { customTextSchema } from '#domain/kernel/text/custom-texts.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { contactDetailsSchema } from '../notices/contact-details.ts';
-import { webAddress } from './pdf-policy.ts';
+import { webAddressSchema } from './pdf-policy.ts';
 
 /** Applies to domains without their own template. */
 export const DEFAULT_TEMPLATE = '*';
@@ -22,24 +22,24 @@ export const templateStream = (domain: string): string => `pdf-template/${domain
 const LOGO_CHARS_MAX = 350_000;
 
 const colour = z.string().regex(/^#[0-9a-f]{6}$/, FIELD_MESSAGES.colour);
-const siteUrl = webAddress.refine((url) => URL.canParse(url), FIELD_MESSAGES.url);
+const siteUrl = webAddressSchema.refine((url) => URL.canParse(url), FIELD_MESSAGES.url);
 const textsSchema = z.strictObject({
-  coverTitle: prose.default(''),
-  cover: prose.default(''),
-  lastTitle: prose.default(''),
-  last: prose.default(''),
-  replyButton: prose.default(''),
+  coverTitle: customTextSchema.default(''),
+  cover: customTextSchema.default(''),
+  lastTitle: customTextSchema.default(''),
+  last: customTextSchema.default(''),
+  replyButton: customTextSchema.default(''),
   /** Shown below the button; also explains how to reply without it. */
-  replyHint: prose.default(''),
+  replyHint: customTextSchema.default(''),
   /** Shown on every page: legal notice, address. */
-  footer: prose.default(''),
+  footer: customTextSchema.default(''),
   /** Shown in the carrier message, before the explanation. */
-  mailText: prose.default(''),
+  mailText: customTextSchema.default(''),
 });
 
 export const templateSchema = z.strictObject({
   /** Name of the organisation as partners know it. */
-  company: prose.default(''),
+  company: customTextSchema.default(''),
   logo: z
     .strictObject({
       type: z.enum(['image/png', 'image/jpeg']),
@@ -74,8 +74,8 @@ export type TemplateRecord = z.infer<typeof templateSchema>;
 export const EMPTY_TEMPLATE: TemplateRecord = templateSchema.parse({});
 
 /** A footer holds legal details, so one in another language is better than none. */
-export const footerOf = ({ texts }: TemplateRecord, language: Language): string =>
-  [language, ...LANGUAGES].map((one) => texts[one].footer).find((footer) => footer !== '') ?? '';
+export const findFooter = ({ texts }: TemplateRecord, language: Language): string =>
+  [language, ...LANGUAGES].map((candidate) => texts[candidate].footer).find((footer) => footer !== '') ?? '';
 
 export type TemplateCommand = Timed<
   { type: 'SetPdfTemplate'; domain: string; template: TemplateRecord } | { type: 'RemovePdfTemplate' }
@@ -85,7 +85,7 @@ export type TemplateEvent = Timed<
 >;
 
 /** The form in which a template is stored. Older versions can read it unless it uses one of these fields. */
-export function withoutEmptyFields({
+export function omitEmptyFields({
   contact,
   webmailUrl,
   portalUrl,
@@ -114,16 +114,17 @@ export const templateDecider: Decider<
     return (contact ?? webmailUrl ?? portalUrl) === undefined ? 1 : 2;
   },
 
-  decide(command, before) {
+  decide(command, current) {
     if (command.type === 'RemovePdfTemplate') {
-      return before === null ? refuse('unknown') : accept({ type: 'PdfTemplateRemoved', at: command.at });
+      return current === null ? refuse('unknown') : accept({ type: 'PdfTemplateRemoved', at: command.at });
     }
     const parsed = templateSchema.safeParse(command.template);
     if (!parsed.success) return refuse('malformed');
-    const template = withoutEmptyFields(parsed.data);
-    if (JSON.stringify(template) === JSON.stringify(before)) return accept();
+    const template = omitEmptyFields(parsed.data);
+    if (JSON.stringify(template) === JSON.stringify(current)) return accept();
     return accept({ type: 'PdfTemplateSet', domain: command.domain, template, at: command.at });
   },
 
-  evolve: (_before, event) => (event.type === 'PdfTemplateSet' ? templateSchema.parse(event.template) : null),
+  evolve: (_current, event) =>
+    event.type === 'PdfTemplateSet' ? templateSchema.parse(event.template) : null,
 };

@@ -3,7 +3,7 @@
  *
  * Placeholders in braces are replaced in a single pass; nothing is evaluated.
  */
-import { isolated } from '#domain/kernel/text/bidi.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 
 /** Paragraphs are separated by a blank line. */
@@ -47,5 +47,5 @@ export interface TextValues {
 export const fillText = (text: string, { sender, ...values }: TextValues): string =>
   fillPlaceholders(text, {
     sender,
-    ...Object.fromEntries(Object.entries(values).map(([word, value]) => [word, isolated(value)])),
+    ...Object.fromEntries(Object.entries(values).map(([word, value]) => [word, isolateBidi(value)])),
   });

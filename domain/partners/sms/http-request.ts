@@ -1,4 +1,4 @@
-/** Fills in the templates of an SMS provider. Each value is escaped for the place where it stands. Pure. */
+/** Fills in the templates of an SMS provider. Each value is escaped for its context. */
 
 import { Buffer } from 'node:buffer';
 import type { SmsProvider } from './sms-settings.ts';
@@ -10,15 +10,15 @@ export interface SmsValues {
   readonly secret: string;
 }
 
-/** A single pass, so that a value is never taken for a placeholder. */
+/** A single pass, so that a value is never mistaken for a placeholder. */
 export function fillTemplate(
   template: string,
   values: SmsValues,
   encode = (value: string): string => value,
 ): string {
-  const all = { ...values, digits: values.number.slice(1) };
-  return template.replace(/\{(number|digits|text|secret)\}/g, (_, name: keyof typeof all) =>
-    encode(all[name].toWellFormed()),
+  const placeholders = { ...values, digits: values.number.slice(1) };
+  return template.replace(/\{(number|digits|text|secret)\}/g, (_, name: keyof typeof placeholders) =>
+    encode(placeholders[name].toWellFormed()),
   );
 }
 
@@ -27,11 +27,11 @@ const BODIES = {
   json: { type: 'application/json', encode: (value: string): string => JSON.stringify(value).slice(1, -1) },
 };
 
-export function httpRequestOf(provider: Extract<SmsProvider, { kind: 'http' }>, values: SmsValues) {
+export function buildSmsRequest(provider: Extract<SmsProvider, { kind: 'http' }>, values: SmsValues) {
   const { request, user } = provider;
   const body = request === 'get' ? null : BODIES[request];
   const credentials = Buffer.from(`${user}:${values.secret}`).toString('base64');
-  const own = provider.headers.map((line) => {
+  const customHeaders = provider.headers.map((line) => {
     const colon = line.indexOf(':');
     const value = line.slice(colon + 2).replaceAll('{secret}', () => values.secret);
     return [line.slice(0, colon).toLowerCase(), value] as const;
@@ -39,7 +39,7 @@ export function httpRequestOf(provider: Extract<SmsProvider, { kind: 'http' }>, 
   const headers: Record<string, string> = {
     ...(body && { 'content-type': body.type }),
     ...(user !== null && { authorization: `Basic ${credentials}` }),
-    ...Object.fromEntries(own),
+    ...Object.fromEntries(customHeaders),
   };
   return {
     method: body ? ('POST' as const) : ('GET' as const),

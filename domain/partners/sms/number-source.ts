@@ -1,7 +1,7 @@
 /** Decides where an external user's mobile number comes from: an operator's entry, a directory, or else a sender. Pure. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
+import type { UserFacts } from '#domain/policy/facts.ts';
 import { countryCodeOf, parsePhoneNumber } from './phone-number.ts';
 import type { PhoneRecord } from './phone-record.ts';
 import type { SmsSettings } from './sms-settings.ts';
@@ -11,10 +11,10 @@ export type NumberSource =
   | { readonly kind: 'directory'; readonly number: string; readonly country: string }
   | { readonly kind: 'no-number' | 'directory-pending' };
 
-export function numberSourceOf(
+export function findNumberSource(
   { directoryAttribute, defaultCountry }: SmsSettings,
   record: PhoneRecord | null,
-  { attributes, unknown }: PersonFacts,
+  { attributes, unknown }: UserFacts,
 ): NumberSource {
   const stored = record && ({ kind: 'record', record, country: record.country } as const);
   if (stored && record.givenBy === null) return stored;
@@ -26,7 +26,7 @@ export function numberSourceOf(
 }
 
 /** The record if only other senders have given its number. Using it would let them redirect this sender's messages. */
-export function recordOfOthers(source: NumberSource, sender: string | null): PhoneRecord | null {
+export function recordFromOtherSenders(source: NumberSource, sender: string | null): PhoneRecord | null {
   if (source.kind !== 'record' || source.record.givenBy === null) return null;
   return sender !== null && source.record.senders.includes(addressKey(sender)) ? null : source.record;
 }

@@ -28,11 +28,11 @@ export function parsePhoneNumber(text: string, defaultCountry: string | null): s
   if (!country) return null;
   // Otherwise `41791234567` would get a second country code.
   if (!prefix && !digits.startsWith('0') && !NO_TRUNK_PREFIX.includes(country)) return null;
-  const written = prefix ? digits.slice(country.length) : digits;
+  const nationalDigits = prefix ? digits.slice(country.length) : digits;
   // As in `+41 (0)79 …`.
   const national = KEEPS_ZERO.includes(country)
-    ? written
-    : written.replace(TRUNK_PREFIX[country] ?? /^0/, '');
+    ? nationalDigits
+    : nationalDigits.replace(TRUNK_PREFIX[country] ?? /^0/, '');
   const { length } = national;
   const isComplete =
     LENGTHS[country]?.includes(length) ?? (length >= 7 && length <= (prefix ? 15 - country.length : 11));
@@ -40,4 +40,5 @@ export function parsePhoneNumber(text: string, defaultCountry: string | null): s
 }
 
 /** Enough for its owner to recognise the number. */
-export const maskedNumber = (number: string): string => `+${countryCodeOf(number)} ••• ••${number.slice(-2)}`;
+export const maskPhoneNumber = (number: string): string =>
+  `+${countryCodeOf(number)} ••• ••${number.slice(-2)}`;

@@ -41,8 +41,8 @@ export const phoneRecordDecider: Decider<
     if (command.type === 'RemovePhoneNumber')
       return record ? accept({ type: 'PhoneNumberRemoved', at: command.at }) : refuse('unknown');
     // A sender confirms another sender's number by repeating its secret.
-    const confirms = record?.givenBy && record.secret.nonce === command.secret.nonce;
-    if (record && command.givenBy && !confirms) return refuse('already-known');
+    const isConfirmation = record?.givenBy && record.secret.nonce === command.secret.nonce;
+    if (record && command.givenBy && !isConfirmation) return refuse('already-known');
     return accept({ ...command, type: 'PhoneNumberSet' });
   },
 

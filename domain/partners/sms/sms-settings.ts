@@ -76,20 +76,20 @@ export interface SmsConfiguration {
 export const allowsCountry = ({ countries }: NumberRules, country: string): boolean =>
   countries.length === 0 || countries.includes(country);
 
-function templatesOf(provider: SmsProvider): string {
+function joinTemplates(provider: SmsProvider): string {
   if (provider.kind === 'mail') return [provider.to, provider.subject, '{text}'].join('\n');
   return [provider.url, provider.request === 'get' ? '' : provider.body].join('\n');
 }
 
 export const needsSecret = (provider: SmsProvider): boolean =>
-  templatesOf(provider).includes('{secret}') ||
+  joinTemplates(provider).includes('{secret}') ||
   (provider.kind === 'http' && (provider.user !== null || provider.headers.join().includes('{secret}')));
 
 /** A stored secret is kept only while it goes to the same place, so that it cannot be read by redirecting it. */
-export function keepsSecret(before: SmsProvider | null, after: SmsProvider | null): boolean {
-  const hostOf = (provider: SmsProvider | null): string | undefined =>
+export function canKeepSecret(current: SmsProvider | null, next: SmsProvider | null): boolean {
+  const providerHost = (provider: SmsProvider | null): string | undefined =>
     provider?.kind === 'mail' ? provider.to.split('@')[1] : provider?.url.match(/^\w+:\/\/[^/?]+/)?.[0];
-  return hostOf(before) === hostOf(after);
+  return providerHost(current) === providerHost(next);
 }
 
 const REQUIRED_PLACEHOLDERS = [/\{(?:number|digits)\}/, /\{text\}/];
@@ -112,7 +112,7 @@ export const smsSetting = defineSetting({
   }),
   refusal({ settings: { provider }, secret }) {
     if (provider === null) return null;
-    if (!REQUIRED_PLACEHOLDERS.every((placeholder) => placeholder.test(templatesOf(provider))))
+    if (!REQUIRED_PLACEHOLDERS.every((placeholder) => placeholder.test(joinTemplates(provider))))
       return 'sms-placeholder-missing';
     return needsSecret(provider) && secret === null ? 'sms-secret-missing' : null;
   },

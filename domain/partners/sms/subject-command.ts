@@ -1,6 +1,6 @@
 /** The subject command with which a sender gives the recipient's mobile number: `{sms=+41…}` or `[sms:+41…]`. Pure. */
 
-import { markedWords, textsInBraces } from '#domain/formats/mime/subject.ts';
+import { findCommandCandidates, textsInBraces } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { SMS_WORD } from '#domain/policy/subject-commands.ts';
@@ -12,19 +12,19 @@ export const SMS_COMMAND_WORDS: readonly string[] = [SMS_WORD, '[sms:]'];
 
 type Unusable = { readonly kind: 'invalid' | 'country-not-allowed' };
 
-/** What became of the command. `kept`: another number is known, which `number` shows masked. */
+/** The outcome of the command. `kept`: another number is known, which `number` shows masked. */
 export type NumberOutcome =
   | Unusable
   | { readonly kind: 'ambiguous' | 'unavailable' }
   | { readonly kind: 'stored' | 'kept'; readonly recipient: string; readonly number: string };
 
 /** Returns null if the subject has no such command. Two different numbers are invalid. */
-export function numberInSubject(
+export function parseSubjectNumber(
   subject: string,
   rules: NumberRules,
 ): { readonly kind: 'number'; readonly number: string } | Unusable | null {
   const braced = textsInBraces(subject).flatMap((text) => /^sms\s*=(.*)$/is.exec(text)?.[1] ?? []);
-  const bracketed = markedWords(subject).includes('[sms:]')
+  const bracketed = findCommandCandidates(subject).includes('[sms:]')
     ? [...subject.matchAll(/[[［,]\s*sms\s*:([^[\]［］,]*)/gi)].map(([, text = '']) => text)
     : [];
   const numbers = new Set(

@@ -9,7 +9,7 @@ type Accounts = readonly WebmailAccount[];
 const isOpen = ({ status }: WebmailAccount): boolean => status === 'open';
 
 /** The accounts that operators see and act on: the open ones, or else those that were closed last. */
-export function presentAccounts(accounts: Accounts): WebmailAccount[] {
+export function visibleAccounts(accounts: Accounts): WebmailAccount[] {
   if (accounts.some(isOpen)) return accounts.filter(isOpen);
   const closed = accounts.filter(({ opened }) => opened > 0);
   const lastAt = Math.max(...closed.map((account) => account.closed?.at ?? 0));
@@ -23,9 +23,9 @@ export function presentAccounts(accounts: Accounts): WebmailAccount[] {
 export function currentAccount(accounts: Accounts): WebmailAccount {
   const open = accounts.filter(isOpen);
   return (
-    preferredAmong(accounts.filter(isRival)) ??
+    choosePreferred(accounts.filter(isCandidate)) ??
     open.find(({ isSelfRegistered }) => !isSelfRegistered) ??
-    presentAccounts(accounts.filter((account) => !isOpen(account)))[0] ??
+    visibleAccounts(accounts.filter((account) => !isOpen(account)))[0] ??
     webmailAccountDecider.zero
   );
 }
@@ -35,22 +35,22 @@ export function currentAccount(accounts: Accounts): WebmailAccount {
  * when an invitation is accepted.
  */
 export function accountsToSupersede(accounts: Accounts): WebmailAccount[] {
-  const rivals = accounts.filter(isRival);
-  const preferred = preferredAmong(rivals);
-  return rivals.filter((account) => account !== preferred);
+  const candidates = accounts.filter(isCandidate);
+  const preferred = choosePreferred(candidates);
+  return candidates.filter((account) => account !== preferred);
 }
 
-const isRival = (account: WebmailAccount): boolean => isOpen(account) && !account.isSuperseded;
+const isCandidate = (account: WebmailAccount): boolean => isOpen(account) && !account.isSuperseded;
 
 /**
  * A password that was passed on separately is trusted. One of several self-registrations is not: an attacker may have
  * used one invitation while the recipient, noticing nothing, used another. An unused invitation is as good as a new one.
  */
-function preferredAmong(rivals: Accounts): WebmailAccount | undefined {
-  if (rivals.length < 2) return rivals[0];
-  const issued = rivals.filter(({ isSelfRegistered }) => !isSelfRegistered);
+function choosePreferred(candidates: Accounts): WebmailAccount | undefined {
+  if (candidates.length < 2) return candidates[0];
+  const issued = candidates.filter(({ isSelfRegistered }) => !isSelfRegistered);
   // The recipient is more likely to follow the latest link.
-  const invited = rivals
+  const invited = candidates
     .filter(({ invitedUntil }) => invitedUntil !== null)
     .sort((a, b) => b.openedAt - a.openedAt);
   return issued.find(({ chosenAt }) => chosenAt !== null) ?? issued[0] ?? invited[0];

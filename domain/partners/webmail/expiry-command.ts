@@ -5,7 +5,7 @@ import { wordsInBraces } from '#domain/formats/mime/subject.ts';
 export const EXPIRY_COMMANDS = ['expires=', 'expire=', 'ablauf=', 'vervalt='];
 
 /** The number of days, or null if the subject has no such command. */
-export function expiryDaysIn(subject: string): number | 'invalid' | null {
+export function parseExpiryDays(subject: string): number | 'invalid' | null {
   for (const word of wordsInBraces(subject)) {
     const [, keyword, value = ''] = /^([^= ]+) ?= ?(.*)$/.exec(word) ?? [];
     if (!EXPIRY_COMMANDS.includes(`${keyword}=`)) continue;

@@ -22,7 +22,7 @@ export type SenderNotification = 'read' | 'ended';
 /** The recipient also got an email: one with a link to the attachments, or one with the message as a PDF. */
 export type OnlinePart = 'files' | 'pdf';
 
-export interface RequestFacts {
+export interface RequestDetails {
   readonly recipient: string;
   /** Who is notified of the result. */
   readonly sender: string;
@@ -35,34 +35,37 @@ export interface RequestFacts {
   readonly others?: readonly string[];
 }
 
-interface Response {
+interface ServerResponse {
   readonly server: string;
   readonly found: RecallFinding;
   readonly node: string;
 }
 
-/** `requestedAt` tells successive expiries apart. */
-type Confirmation = Response & { readonly action: 'withdraw' | 'expire'; readonly requestedAt: Instant };
+/** `requestedAt` distinguishes successive expiries. */
+type Confirmation = ServerResponse & {
+  readonly action: 'withdraw' | 'expire';
+  readonly requestedAt: Instant;
+};
 
 export type MessageStatusCommand = Timed<
-  | ({ type: 'TakeLetterBack' } & RequestFacts)
-  | ({ type: 'AnswerForLetter' } & Response)
-  | ({ type: 'WithdrawAccess' } & RequestFacts)
-  | ({ type: 'SetExpiry'; untilMs: Instant } & RequestFacts)
+  | ({ type: 'TakeLetterBack' } & RequestDetails)
+  | ({ type: 'AnswerForLetter' } & ServerResponse)
+  | ({ type: 'WithdrawAccess' } & RequestDetails)
+  | ({ type: 'SetExpiry'; untilMs: Instant } & RequestDetails)
   | ({ type: 'ConfirmAccessChange' } & Confirmation)
   | { type: 'TellOfLetter'; what: SenderNotification; node: string }
 >;
 
 export type MessageStatusEvent = Timed<
-  | ({ type: 'WebmailLetterRecalled' } & RequestFacts)
-  | ({ type: 'WebmailRecallAnswered' } & Response)
-  | ({ type: 'WebmailAccessWithdrawn' } & RequestFacts)
-  | ({ type: 'WebmailExpirySet'; untilMs: Instant } & RequestFacts)
+  | ({ type: 'WebmailLetterRecalled' } & RequestDetails)
+  | ({ type: 'WebmailRecallAnswered' } & ServerResponse)
+  | ({ type: 'WebmailAccessWithdrawn' } & RequestDetails)
+  | ({ type: 'WebmailExpirySet'; untilMs: Instant } & RequestDetails)
   | ({ type: 'WebmailAccessChangeConfirmed' } & Confirmation)
   | { type: 'WebmailSenderTold'; what: SenderNotification; node: string }
 >;
 
-interface AccessRequest extends RequestFacts {
+interface AccessRequest extends RequestDetails {
   readonly at: Instant;
   /** Only for an expiry. */
   readonly untilMs?: Instant;
@@ -82,7 +85,7 @@ export interface MessageStatus extends Readonly<Record<AccessChange['action'], A
 export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus> = {
   zero: { recall: null, withdraw: null, expire: null, notifiedBy: {} },
   schemas: {
-    ...{ WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 }, // legacy name
+    ...{ WebmailLetterRecalled: 1, WebmailRecallAnswered: 1, WebmailSenderTold: 1 },
     ...{ WebmailAccessWithdrawn: 1, WebmailExpirySet: 1, WebmailAccessChangeConfirmed: 1 },
   },
 
@@ -91,7 +94,7 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
       case 'TakeLetterBack':
         return status.recall ? accept() : accept({ ...command, type: 'WebmailLetterRecalled' });
       case 'AnswerForLetter':
-        return awaits(status.recall, command.server)
+        return isAwaiting(status.recall, command.server)
           ? accept({ ...command, type: 'WebmailRecallAnswered' })
           : accept();
       case 'WithdrawAccess':
@@ -104,7 +107,7 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
       case 'ConfirmAccessChange': {
         const request = status[command.action];
         const isCurrent = command.action === 'withdraw' || request?.at === command.requestedAt;
-        return isCurrent && awaits(request, command.server)
+        return isCurrent && isAwaiting(request, command.server)
           ? accept({ ...command, type: 'WebmailAccessChangeConfirmed' })
           : accept();
       }
@@ -115,28 +118,36 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
     }
   },
 
-  evolve(before, event) {
+  evolve(status, event) {
     switch (event.type) {
       case 'WebmailLetterRecalled':
-        return { ...before, recall: requestOf(event) };
+        return { ...status, recall: toAccessRequest(event) };
       case 'WebmailAccessWithdrawn':
-        return { ...before, withdraw: requestOf(event) };
+        return { ...status, withdraw: toAccessRequest(event) };
       case 'WebmailExpirySet':
-        return { ...before, expire: { ...requestOf(event), untilMs: event.untilMs } };
+        return { ...status, expire: { ...toAccessRequest(event), untilMs: event.untilMs } };
       case 'WebmailRecallAnswered':
-        return withResponse(before, 'recall', event);
+        return withResponse(status, 'recall', event);
       case 'WebmailAccessChangeConfirmed':
-        return withResponse(before, event.action, event);
+        return withResponse(status, event.action, event);
       case 'WebmailSenderTold':
-        return { ...before, notifiedBy: { ...before.notifiedBy, [event.what]: event.node } };
+        return { ...status, notifiedBy: { ...status.notifiedBy, [event.what]: event.node } };
     }
   },
 };
 
-const awaits = (request: AccessRequest | null, server: string): boolean =>
+const isAwaiting = (request: AccessRequest | null, server: string): boolean =>
   request !== null && request.end === null && request.found[server] === undefined;
 
-function requestOf({ recipient, sender, servers, by, part, others, at }: Timed<RequestFacts>): AccessRequest {
+function toAccessRequest({
+  recipient,
+  sender,
+  servers,
+  by,
+  part,
+  others,
+  at,
+}: Timed<RequestDetails>): AccessRequest {
   return {
     recipient,
     sender,
@@ -154,17 +165,17 @@ function requestOf({ recipient, sender, servers, by, part, others, at }: Timed<R
 function withResponse(
   status: MessageStatus,
   action: AccessChange['action'],
-  { server, found: finding, node }: Response,
+  { server, found: finding, node }: ServerResponse,
 ): MessageStatus {
   const request = status[action];
   if (!request) return status;
   const found = { ...request.found, [server]: finding };
   const findings = request.servers.map((name) => found[name]);
-  return { ...status, [action]: { ...request, found, end: endOf(action, findings), node } };
+  return { ...status, [action]: { ...request, found, end: combineFindings(action, findings), node } };
 }
 
 /** A message that was read on any server counts as read. */
-function endOf(
+function combineFindings(
   action: AccessChange['action'],
   findings: readonly (RecallFinding | undefined)[],
 ): RecallFinding | null {
@@ -188,15 +199,15 @@ const RESULTS: Readonly<Record<AccessChange['action'], Readonly<Record<RecallFin
 };
 
 /** Null if there is no such request, or a server has yet to respond. */
-function resultOf(status: MessageStatus, action: AccessChange['action']): AccessResult | null {
+function getResult(status: MessageStatus, action: AccessChange['action']): AccessResult | null {
   const end = status[action]?.end;
   return end ? RESULTS[action][end] : null;
 }
 
-/** The result that removed the message for good, if any. Further requests change nothing. */
-export function finalResultOf(status: MessageStatus): AccessResult | null {
-  const recalled = resultOf(status, 'recall');
-  return recalled === 'taken-back' ? recalled : resultOf(status, 'withdraw');
+/** The result that permanently removed the message, if any. Further requests change nothing. */
+export function getFinalResult(status: MessageStatus): AccessResult | null {
+  const recalled = getResult(status, 'recall');
+  return recalled === 'taken-back' ? recalled : getResult(status, 'withdraw');
 }
 
 /** The result for all of a recipient's copies, or null until each has one. */
@@ -204,6 +215,6 @@ export function combinedResult(
   copies: readonly MessageStatus[],
   action: AccessChange['action'],
 ): AccessResult | null {
-  const results = copies.map((status) => finalResultOf(status) ?? resultOf(status, action));
-  return results.includes(null) ? null : (ACCESS_RESULTS.find((one) => results.includes(one)) ?? null);
+  const results = copies.map((status) => getFinalResult(status) ?? getResult(status, action));
+  return results.includes(null) ? null : (ACCESS_RESULTS.find((result) => results.includes(result)) ?? null);
 }

@@ -3,7 +3,7 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { isolated } from '#domain/kernel/text/bidi.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatDay, formatSize } from '#domain/partners/notices/date-format.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
@@ -19,7 +19,7 @@ export type KnownPassword = 'own' | 'separately' | 'sms' | { readonly sharedBy: 
 /** Asks the recipient to choose a password. Until then, `link` opens the mailbox. */
 export function invitationNotice(
   language: Language,
-  facts: {
+  input: {
     readonly sender: string;
     readonly link: string;
     readonly address: string;
@@ -29,7 +29,7 @@ export function invitationNotice(
   },
 ): NoticeContent {
   const t = noticeTexts(language);
-  const { sender, link, address, untilMs, timeZone, isReminder } = facts;
+  const { sender, link, address, untilMs, timeZone, isReminder } = input;
   return {
     subject: t(isReminder ? 'webmailAccount.reminderSubject' : 'webmailAccount.invitationSubject', {
       sender,
@@ -46,7 +46,7 @@ export function invitationNotice(
 /** `sender` is a contact whom the recipient knows. */
 export function newPasswordNotice(
   language: Language,
-  facts: {
+  input: {
     readonly sender: string;
     readonly url: string;
     readonly password: Exclude<KnownPassword, 'own'>;
@@ -54,7 +54,7 @@ export function newPasswordNotice(
   },
 ): NoticeContent {
   const t = noticeTexts(language);
-  const { sender, url, password, isTwoFactorRemoved } = facts;
+  const { sender, url, password, isTwoFactorRemoved } = input;
   const paragraphs = [
     typeof password === 'string'
       ? t('webmailAccount.passwordSeparately')
@@ -83,15 +83,15 @@ export function twoFactorRemovedNotice(
   };
 }
 
-/** Says how a code opens the message, or returns null if none does. */
+/** Explains how a code opens the message, or returns null if none does. */
 function codeText(language: Language, signIn: readonly SignInMethod[] = []): string | null {
-  const method = signIn.find((one) => one !== 'password');
+  const method = signIn.find((candidate) => candidate !== 'password');
   return method === undefined ? null : noticeTexts(language)(`signIn.by.${method}`);
 }
 
 export function newMessageNotice(
   language: Language,
-  facts: {
+  input: {
     readonly sender: string;
     readonly link: string;
     readonly address: string;
@@ -100,14 +100,14 @@ export function newMessageNotice(
   },
 ): NoticeContent {
   const t = noticeTexts(language);
-  const { sender, link, address, password } = facts;
+  const { sender, link, address, password } = input;
   const opening = {
     subject: t('newMessage.subject', { sender }),
     text: t('newMessage.intro', { sender }),
     buttons: [{ label: t('buttons.readMessage'), url: link }],
   };
   const warning = t('newMessage.replyWarning');
-  const code = codeText(language, facts.signIn);
+  const code = codeText(language, input.signIn);
   if (code !== null) return { ...opening, details: `${code}\n\n${t('newMessage.unknownSender')} ${warning}` };
   if (password === 'own') return { ...opening, details: `${t('newMessage.signIn')} ${warning}` };
   const source =
@@ -118,24 +118,24 @@ export function newMessageNotice(
   return { ...opening, details: `${credentials}\n\n${t('newMessage.unknownSender')} ${warning}` };
 }
 
-/** Several messages are waiting or, if `endsAtMs` is set, an unread message from `sender` expires at that time. */
+/** Several messages are waiting or, if `expiresAtMs` is set, an unread message from `sender` expires at that time. */
 export function mailboxReminder(
   language: Language,
-  facts: {
+  input: {
     readonly sender: string;
     readonly link: string;
-    readonly endsAtMs: number | null;
+    readonly expiresAtMs: number | null;
     readonly timeZone: string;
   },
 ): NoticeContent {
   const t = noticeTexts(language);
-  const { sender, link, endsAtMs, timeZone } = facts;
+  const { sender, link, expiresAtMs, timeZone } = input;
   const text =
-    endsAtMs === null
+    expiresAtMs === null
       ? t('reminder.waiting', { sender })
-      : t('reminder.expiring', { sender, day: formatDay(endsAtMs, language, timeZone) });
+      : t('reminder.expiring', { sender, day: formatDay(expiresAtMs, language, timeZone) });
   return {
-    subject: t(endsAtMs === null ? 'reminder.waitingSubject' : 'reminder.expiringSubject'),
+    subject: t(expiresAtMs === null ? 'reminder.waitingSubject' : 'reminder.expiringSubject'),
     text: `${text}\n\n${t('reminder.signIn')}`,
     buttons: [{ label: t('buttons.openMailbox'), url: link }],
   };
@@ -177,7 +177,7 @@ export function linkedFilesText(
     .slice(0, LISTED_FILES_MAX)
     .map(
       ({ name, sizeBytes }) =>
-        `• ${isolated(name || t('linkedFiles.unnamed'))} (${formatSize(sizeBytes, language)})`,
+        `• ${isolateBidi(name || t('linkedFiles.unnamed'))} (${formatSize(sizeBytes, language)})`,
     );
   const count = files.length - listed.length;
   // A PDF's last page names the last full day, and the two dates must agree.

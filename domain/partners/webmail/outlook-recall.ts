@@ -13,18 +13,18 @@ const RECALL_SENTENCE =
 const REPLY_PREFIXES = /^(?:(?:\p{L}{1,3}|antw|doorst)\s*:\s*)+/iu;
 
 /** The part of a subject that a message and its recall have in common. */
-export const topicOf = (subject: string): string =>
+export const subjectTopic = (subject: string): string =>
   subject.normalize('NFC').replace(/\s+/g, ' ').trim().replace(REPLY_PREFIXES, '').toLowerCase();
 
 /**
  * The topic of the recalled message, or null for any other message. A prefix alone proves nothing: "Rückruf" also
  * asks for a phone call, and "Rappel" is a reminder.
  */
-export function recalledTopic(header: Header, subject: string, textOf: () => string): string | null {
+export function findRecalledTopic(header: Header, subject: string, getText: () => string): string | null {
   // In every language, Exchange writes the class of the recalled item into this field.
   const isMarked = /^IPM\./i.test(firstValue(header, 'x-callingtelephonenumber') ?? '');
-  const isRecall = isMarked || (RECALL_PREFIX.test(subject.normalize('NFC')) && hasRecallSentence(textOf()));
-  return isRecall ? topicOf(subject.replace(PREFIX, '')) : null;
+  const isRecall = isMarked || (RECALL_PREFIX.test(subject.normalize('NFC')) && hasRecallSentence(getText()));
+  return isRecall ? subjectTopic(subject.replace(PREFIX, '')) : null;
 }
 
 const hasRecallSentence = (text: string): boolean =>

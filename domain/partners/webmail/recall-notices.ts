@@ -31,7 +31,7 @@ export function recallButtons(
 type ReceiptKind = SenderNotification | AccessResult | 'stopped' | 'pending' | 'deferred';
 
 export interface Receipt {
-  readonly news: ReceiptKind;
+  readonly kind: ReceiptKind;
   /** Empty if a rule hides it, or if it is not known. */
   readonly subject: string;
   readonly recipient: string;
@@ -51,21 +51,11 @@ export function receiptNotice(
   language: Language,
   receipt: Receipt & { readonly timeZone: string; readonly links?: RecallLinks | null },
 ): NoticeContent & { readonly fromName: string } {
-  const {
-    news: kind,
-    subject,
-    recipient,
-    writtenAtMs,
-    atMs,
-    part,
-    untilMs = atMs,
-    timeZone,
-    links,
-  } = receipt;
+  const { kind, subject, recipient, writtenAtMs, atMs, part, untilMs = atMs, timeZone, links } = receipt;
   const t = noticeTexts(language);
   const isPartRemoved = part !== undefined && (kind === 'taken-back' || kind === 'withdrawn');
   const title = isPartRemoved ? t(`receipt.partSubjects.${part}`) : t(`receipt.subjects.${kind}`);
-  const facts = {
+  const params = {
     quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
     recipient,
     sentOn: formatDay(writtenAtMs, language, timeZone),
@@ -73,8 +63,8 @@ export function receiptNotice(
   };
   const paragraphs = [
     isPartRemoved
-      ? t(`receipt.partTexts.${part}`, facts)
-      : t(part === 'pdf' && kind === 'ended' ? 'receipt.filesNotOpened' : `receipt.texts.${kind}`, facts),
+      ? t(`receipt.partTexts.${part}`, params)
+      : t(part === 'pdf' && kind === 'ended' ? 'receipt.filesNotOpened' : `receipt.texts.${kind}`, params),
     ...(isPartRemoved && kind === 'withdrawn' ? [t('receipt.partWasOpened')] : []),
     ...(part ? [t(`recallOffer.stays.${part}`)] : []),
     ...(links ? [] : [t('receipt.closing')]),

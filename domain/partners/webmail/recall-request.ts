@@ -23,7 +23,7 @@ export type RequestedChange =
   { readonly action: 'recall' | 'withdraw' } | { readonly action: 'expire'; readonly days: number };
 
 /** Matches all languages, since the reply may not be in the language of the notice. */
-export function requestedChange(text: string): RequestedChange | null {
+export function parseRequestedChange(text: string): RequestedChange | null {
   const match = ANY_REQUEST.exec(text.normalize('NFC'));
   if (!match) return null;
   const { withdraw, days } = match.groups ?? {};
@@ -31,7 +31,7 @@ export function requestedChange(text: string): RequestedChange | null {
   return { action: withdraw === undefined ? 'recall' : 'withdraw' };
 }
 
-/** Those that the phrases above can contain. */
+/** The HTML entities that the phrases above can contain. */
 const ENTITIES = new Map(
   Object.entries({
     ...{ nbsp: ' ', quot: '"', apos: "'", rsquo: '’' },
@@ -39,7 +39,7 @@ const ENTITIES = new Map(
   }),
 );
 
-export const withoutMarkup = (html: string): string =>
+export const stripMarkup = (html: string): string =>
   html
     .replace(/<(style|script|head|title)\b[\s\S]*?<\/\1\s*>/gi, ' ')
     .replace(/<(?:br|\/p|\/div)\b[^>]*>/gi, '\n')

@@ -13,7 +13,7 @@ import { type NumberOutcome, numberOutcomeText } from '#domain/partners/sms/subj
 import type { ContentFinding } from '#domain/policy/content-facts.ts';
 import type { NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { type PasswordProblem, spokenDigits } from '../pdf/password-form.ts';
+import { groupDigits, type PasswordProblem } from '../pdf/password-form.ts';
 import type { OnlinePart } from './message-status.ts';
 import { type RecallLinks, recallButtons } from './recall-notices.ts';
 
@@ -29,7 +29,7 @@ type Outcome =
   | { readonly kind: 'pdf' | 'webmail'; readonly password: NoticePassword }
   | { readonly kind: 'inside' | 'returned' | 'held' | 'deleted' }
   | { readonly kind: 'smime' | 'openpgp' | 'tls' | 'clear'; readonly isSigned: boolean }
-  /** The partner was asked to choose a password; `until` in milliseconds since 1970. */
+  /** The recipient was asked to choose a password; `until` in milliseconds since 1970. */
   | { readonly kind: 'registration'; readonly until: number }
   /** The event log cannot accept a new password right now, or the messenger (such as an SMS gateway) is not responding. */
   | { readonly kind: 'waiting' };
@@ -50,24 +50,24 @@ export interface SenderNotice {
   readonly recipients: readonly { readonly address: string; readonly outcome: RecipientOutcome }[];
   /** Why the password given in the subject was rejected. */
   readonly stated: PasswordProblem | null;
-  /** What became of a mobile number in the subject. */
+  /** The outcome for a mobile number in the subject. */
   readonly numberOutcome?: NumberOutcome | null;
   /** The custom text of the sender's mail domain. */
-  readonly own?: NoticeText | undefined;
-  /** What content rules found, if that decided the outcome. */
+  readonly customText?: NoticeText | undefined;
+  /** The findings of content rules, if they decided the outcome. */
   readonly findings?: readonly ContentFinding[];
   /** Set on the last notice that content causes before a pause. */
   readonly pausedUntilMs?: number | undefined;
   /** Absent if nothing can be recalled. */
-  readonly recall?: RecallFacts | undefined;
+  readonly recall?: RecallOffer | undefined;
   /** Why the subject's expiry command was not applied, or not to every recipient. */
   readonly expiryProblem?: 'invalid' | 'onlyWebmail' | undefined;
 }
 
-export interface RecallFacts {
+export interface RecallOffer {
   /** Null if the only way is to reply to the notice. */
   readonly links: RecallLinks | null;
-  /** What stays with the recipients who also got an email. */
+  /** The parts that cannot be recalled, because the recipients also got an email. */
   readonly parts: readonly OnlinePart[];
   /** When the message leaves webmail, in the sender's local time. */
   readonly expiresAt: string | null;
@@ -77,14 +77,14 @@ export function senderNotice(notice: SenderNotice): NoticeContent & { readonly f
   const { language, writtenAt: date, recall, expiryProblem } = notice;
   const t = noticeTexts(language);
   const subject = truncate(notice.subject);
-  const { ofPdfs, ofMailboxes } = disclosedPasswords(notice);
-  const hasPasswords = ofPdfs.length + ofMailboxes.length > 0;
+  const { pdfPasswords, mailboxPasswords } = disclosedPasswords(notice);
+  const hasPasswords = pdfPasswords.length + mailboxPasswords.length > 0;
   const recipients = [
     notice.recipients.map(({ address, outcome }) => recipientText(notice, address, outcome)).join('\n\n'),
     ...contentTexts(notice),
-    ...(hasPasswords ? [passwordInstructions(language, ofPdfs, ofMailboxes)] : []),
-    ...(ofPdfs.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
-    ...(ofMailboxes.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
+    ...(hasPasswords ? [passwordInstructions(language, pdfPasswords, mailboxPasswords)] : []),
+    ...(pdfPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
+    ...(mailboxPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
     ...(notice.numberOutcome ? [numberOutcomeText(language, notice.numberOutcome)] : []),
     ...(notice.stated ? [t(`sender.subjectPasswordRejected.${notice.stated}`)] : []),
     ...(expiryProblem ? [t(`recallOffer.expiryProblems.${expiryProblem}`)] : []),
@@ -106,7 +106,7 @@ export function senderNotice(notice: SenderNotice): NoticeContent & { readonly f
   };
   return {
     fromName: t('sender.fromName'),
-    ...applyCustomText(notice.own, builtIn, { recipients, subject, date }),
+    ...applyCustomText(notice.customText, builtIn, { recipients, subject, date }),
     ...(recall?.links && {
       buttons: recallButtons(language, recall.links, 'recall'),
       details: t('recallOffer.details'),
@@ -122,7 +122,7 @@ function contentTexts({ language, findings = [], pausedUntilMs, timeZone = 'UTC'
   return [explanation, noticeTexts(language)('content.pause', { time })];
 }
 
-function recallTexts(language: Language, { links, parts, expiresAt }: RecallFacts): string[] {
+function recallTexts(language: Language, { links, parts, expiresAt }: RecallOffer): string[] {
   const t = noticeTexts(language);
   return [
     ...(links && expiresAt ? [t('recallOffer.expires', { time: expiresAt })] : []),
@@ -133,35 +133,38 @@ function recallTexts(language: Language, { links, parts, expiresAt }: RecallFact
   ];
 }
 
-type Disclosed = Extract<NoticePassword, { kind: 'told' }>;
+type DisclosedPassword = Extract<NoticePassword, { kind: 'told' }>;
 
-function disclosedPasswords({ recipients }: SenderNotice): { ofPdfs: Disclosed[]; ofMailboxes: Disclosed[] } {
-  const isDisclosed = (password: NoticePassword | undefined): password is Disclosed =>
+function disclosedPasswords({ recipients }: SenderNotice): {
+  pdfPasswords: DisclosedPassword[];
+  mailboxPasswords: DisclosedPassword[];
+} {
+  const isDisclosed = (password: NoticePassword | undefined): password is DisclosedPassword =>
     password?.kind === 'told';
-  const of = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
+  const passwordsByKind = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
     recipients.flatMap(({ outcome }) => (outcome.kind === kind ? [outcome.password] : []));
-  const ofFiles = recipients.map(({ outcome }) => outcome.files);
+  const filePasswords = recipients.map(({ outcome }) => outcome.files);
   return {
-    ofPdfs: of('pdf').filter(isDisclosed),
-    ofMailboxes: [...of('webmail'), ...ofFiles].filter(isDisclosed),
+    pdfPasswords: passwordsByKind('pdf').filter(isDisclosed),
+    mailboxPasswords: [...passwordsByKind('webmail'), ...filePasswords].filter(isDisclosed),
   };
 }
 
 function passwordInstructions(
   language: Language,
-  ofPdfs: readonly Disclosed[],
-  ofMailboxes: readonly Disclosed[],
+  pdfPasswords: readonly DisclosedPassword[],
+  mailboxPasswords: readonly DisclosedPassword[],
 ): string {
   const t = noticeTexts(language);
-  const isDigits = ({ text }: Disclosed): boolean => spokenDigits(text) !== null;
+  const isDigits = ({ text }: DisclosedPassword): boolean => groupDigits(text) !== null;
   // Webmail ignores case and spaces in a generated password; a PDF reader does not.
-  const mustBeExact = !ofPdfs.every(isDigits);
+  const mustBeExact = !pdfPasswords.every(isDigits);
   return [
     t('sender.sharePassword'),
-    ...(ofPdfs.length > 0
+    ...(pdfPasswords.length > 0
       ? [t('sender.passwordReused'), t(mustBeExact ? 'sender.enterExactly' : 'sender.enterDigits')]
       : []),
-    ...(ofMailboxes.length > 0 ? [t('sender.passwordTemporary')] : []),
+    ...(mailboxPasswords.length > 0 ? [t('sender.passwordTemporary')] : []),
   ].join(' ');
 }
 
@@ -196,7 +199,7 @@ function passwordText(language: Language, password: NoticePassword): string {
   const t = noticeTexts(language);
   if (password.kind !== 'told') return t(`sender.passwordIs.${password.kind}`);
   const text = t('sender.password', { password: password.text });
-  const spoken = spokenDigits(password.text);
+  const spoken = groupDigits(password.text);
   return spoken === null ? text : `${text}\n    ${t('sender.readOut', { spoken })}`;
 }
 

@@ -2,7 +2,7 @@
 import type { Language } from '#domain/kernel/language.ts';
 import type { NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { spokenDigits } from '../pdf/password-form.ts';
+import { groupDigits } from '../pdf/password-form.ts';
 
 const SMS_CHARS_MAX = 160;
 const ORGANISATION_CHARS_MAX = 40;
@@ -18,8 +18,8 @@ export function codeSms(
 ): string {
   const name = organisation.slice(0, ORGANISATION_CHARS_MAX).toWellFormed();
   const text = noticeTexts(language)('signIn.sms', { code, organisation: name });
-  const bound = `${text}\n\n@${host} #${code}`;
-  return host !== '' && bound.length <= SMS_CHARS_MAX ? bound : text;
+  const originBound = `${text}\n\n@${host} #${code}`;
+  return host !== '' && originBound.length <= SMS_CHARS_MAX ? originBound : text;
 }
 
 export function passwordRequestNotice(
@@ -53,7 +53,7 @@ export function passwordIssuedNotice(
   return {
     subject: t('signIn.issuedSubject', { address }),
     text: t('signIn.issued', { address }),
-    code: spokenDigits(password) ?? password,
+    code: groupDigits(password) ?? password,
     details: `${t('signIn.issuedDetails')} ${t('sender.passwordTemporary')}`,
   };
 }

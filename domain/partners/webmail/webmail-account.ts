@@ -1,5 +1,5 @@
 /**
- * The webmail account of a partner (an external recipient). The first message opens it, with an initial password and the key
+ * The webmail account of an external user (`partner` in stored names). The first message opens it, with an initial password and the key
  * that its messages are sealed to. It can later have its password reset or 2FA removed, and be closed and reopened.
  *
  * Stream `webmail-account/<address>`, shared by all senders of an organisation. The private key is stored sealed in the event log, so a
@@ -19,7 +19,7 @@ import type { PasswordLock } from './password-lock.ts';
 export const webmailAccountStream = (address: string, suffix = ''): string =>
   `webmail-account/${addressKey(address)}${suffix && `/${suffix}`}`;
 
-export const streamOfAccount = ({ address, suffix }: Pick<WebmailAccount, 'address' | 'suffix'>): string =>
+export const accountStream = ({ address, suffix }: Pick<WebmailAccount, 'address' | 'suffix'>): string =>
   webmailAccountStream(address, suffix);
 
 /** The stream of the same address's usual account. A domain contains no slash. */
@@ -147,7 +147,7 @@ export interface WebmailAccount {
   /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
   readonly untold: number | null;
   /** The version of the last change that the partner was notified of. */
-  readonly told: number; // legacy name
+  readonly told: number;
   /** The version at which 2FA was last removed, or 0. A second factor set up before then is void. */
   readonly secondRemoved: number;
   /** The partner's choice, or null for the language of the sender's mail domain. */
@@ -189,7 +189,7 @@ export const webmailAccountDecider: Decider<
     reminders: 0,
     closed: null,
     untold: null,
-    told: 0, // legacy name
+    told: 0,
     secondRemoved: 0,
     language: null,
     version: 0,
@@ -204,7 +204,7 @@ export const webmailAccountDecider: Decider<
     WebmailLanguageSet: 1,
     WebmailSecondStepRemoved: 1,
     WebmailAccountClosed: 1,
-    WebmailChangeTold: 1, // legacy name
+    WebmailChangeTold: 1,
     WebmailAccountErased: 1,
     WebmailAccountSuperseded: 1,
     WebmailAccountDiscarded: 1,
@@ -226,19 +226,19 @@ export const webmailAccountDecider: Decider<
           invitedUntil,
           ...(command.isCodeOnly && { isCodeOnly: true as const }),
         };
-        return accept({ type: ACCOUNT_OPENED, ...namesOf(command), publicKey, key, ...created, at });
+        return accept({ type: ACCOUNT_OPENED, ...pickNames(command), publicKey, key, ...created, at });
       }
       case 'ReopenWebmailAccount':
         if (account.status === 'open') return refuse('already-open');
         if (account.opened === 0) return refuse('unknown');
-        return accept({ type: 'WebmailAccountReopened', at }, resetOf(command));
+        return accept({ type: 'WebmailAccountReopened', at }, toResetEvent(command));
       case 'EraseWebmailAccount':
         if (account.opened === 0) return accept();
         return accept({ type: 'WebmailAccountErased', publicKey: command.publicKey, at });
       case 'DiscardWebmailAccount':
         if (account.version > 0) return accept();
         return accept(
-          { type: 'WebmailAccountDiscarded', ...namesOf(command), at },
+          { type: 'WebmailAccountDiscarded', ...pickNames(command), at },
           { type: 'WebmailAccountErased', publicKey: command.publicKey, at },
         );
       // Record the notification regardless of the account's current status.
@@ -249,7 +249,7 @@ export const webmailAccountDecider: Decider<
     if (account.status !== 'open') return refuse('unknown');
     switch (command.type) {
       case 'ResetWebmailPassword':
-        return accept(resetOf(command));
+        return accept(toResetEvent(command));
       case 'NoteWebmailPassword':
         if (account.password !== command.password) return accept();
         return accept({ type: 'WebmailPasswordChosen', at });
@@ -279,16 +279,16 @@ export const webmailAccountDecider: Decider<
     }
   },
 
-  evolve(before, event) {
-    const account = { ...before, version: before.version + 1 };
+  evolve(state, event) {
+    const account = { ...state, version: state.version + 1 };
     const { version } = account;
     switch (event.type) {
       case 'WebmailAccountOpened': {
         const { address, name, suffix = '', publicKey, lock, spoolId, sender, invitedUntil, at } = event;
-        const { firstPassword: _, ...former } = account;
+        const { firstPassword: _, ...previous } = account;
         return {
-          ...former,
-          ...FRESH,
+          ...previous,
+          ...NEW_PASSWORD_STATE,
           ...(event.isCodeOnly && { firstPassword: 0 }),
           ...{ status: 'open', address, name, publicKey, lock, spoolId, sender, invitedUntil },
           ...{ opened: version, openedAt: at, password: version, passwordAt: at },
@@ -296,7 +296,7 @@ export const webmailAccountDecider: Decider<
           closed: null,
           // An invitation needs the mailbox to exist. Otherwise the first message creates it.
           untold: invitedUntil === null ? null : version,
-          told: version, // legacy name
+          told: version,
         };
       }
       case 'WebmailAccountReopened':
@@ -308,7 +308,7 @@ export const webmailAccountDecider: Decider<
         // An operator who resets a password passes it on personally.
         return {
           ...account,
-          ...FRESH,
+          ...NEW_PASSWORD_STATE,
           ...password,
           ...(!hasPassword(account) && { firstPassword: version }),
           isSelfRegistered: false,
@@ -339,7 +339,7 @@ export const webmailAccountDecider: Decider<
       case 'WebmailAccountSuperseded':
         return { ...account, isSuperseded: true };
       case 'WebmailAccountDiscarded':
-        return { ...account, ...namesOf(event), status: 'closed' };
+        return { ...account, ...pickNames(event), status: 'closed' };
       case 'WebmailAccountErased': {
         const { address, name, suffix } = account; // The webmail servers must be updated.
         const pending = { publicKey: event.publicKey, secondRemoved: version, untold: version };
@@ -354,21 +354,21 @@ export const webmailAccountDecider: Decider<
         };
       }
       case 'WebmailChangeTold':
-        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account; // legacy name
+        return event.change === account.untold ? { ...account, untold: null, told: event.change } : account;
     }
   },
 };
 
-const namesOf = ({ address, name, suffix }: AccountNames): AccountNames => ({
+const pickNames = ({ address, name, suffix }: AccountNames): AccountNames => ({
   address,
   name,
   ...(suffix && { suffix }),
 });
 
-function resetOf(command: ResetPassword & { readonly at: Instant }): WebmailAccountEvent {
+function toResetEvent(command: ResetPassword & { readonly at: Instant }): WebmailAccountEvent {
   const { password, lock, spoolId, sender, by, at } = command;
   return { type: PASSWORD_RESET, password, lock, spoolId, sender, by, at };
 }
 
 /** The state of a newly issued password. */
-const FRESH = { handedOver: false, chosenAt: null, reminders: 0 };
+const NEW_PASSWORD_STATE = { handedOver: false, chosenAt: null, reminders: 0 };

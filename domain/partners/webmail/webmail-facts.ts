@@ -1,4 +1,4 @@
-/** Tells the rules whether a message to one recipient can be delivered to webmail. Pure. */
+/** Determines, for the rules, whether a message to one recipient can be delivered to webmail. */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
@@ -9,11 +9,11 @@ import type { WebmailPolicy } from './webmail-policy.ts';
 export interface WebmailFacts {
   readonly hasAccount: boolean;
   /** The recipient has an open account that belongs to another organisation. It does not count for `hasAccount`. */
-  readonly isOthers?: true;
+  readonly belongsToOtherOrganisation?: true;
   /** With content protection, no sender may reset the password, which opens every sender's messages. */
   readonly resetNeedsApproval?: true;
-  /** Why it cannot; empty when it can. */
-  readonly whyNot: Reason;
+  /** Why webmail delivery is not possible; empty if it is. */
+  readonly unavailableReason: Reason;
 }
 
 interface WebmailFactsInput {
@@ -26,11 +26,11 @@ interface WebmailFactsInput {
   readonly receivedAt: Instant;
 }
 
-export function webmailFactsOf(input: WebmailFactsInput): WebmailFacts {
-  return { hasAccount: input.account.status === 'open', whyNot: whyNot(input) };
+export function computeWebmailFacts(input: WebmailFactsInput): WebmailFacts {
+  return { hasAccount: input.account.status === 'open', unavailableReason: findUnavailableReason(input) };
 }
 
-function whyNot(input: WebmailFactsInput): Reason {
+function findUnavailableReason(input: WebmailFactsInput): Reason {
   const { sender, senderIsOurs, zone, policy, servers, account, receivedAt } = input;
   if (servers === 0) return reason('cause.noWebmailServer');
   if (policy.url === null) return reason('cause.noWebmailUrl');
@@ -39,6 +39,6 @@ function whyNot(input: WebmailFactsInput): Reason {
   if (zone !== 'inside' || !senderIsOurs) return reason('cause.senderNotInternal');
   // Messages that waited for an expired invitation bounce or use another method. A later message starts a new
   // invitation.
-  const ended = account.closed?.by === 'gateway' ? account.closed.at : 0;
-  return receivedAt <= ended ? reason('cause.notRegistered') : '';
+  const expiredAt = account.closed?.by === 'gateway' ? account.closed.at : 0;
+  return receivedAt <= expiredAt ? reason('cause.notRegistered') : '';
 }

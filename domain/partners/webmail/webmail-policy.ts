@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
+import { commandWordSchema } from '#domain/partners/pdf/pdf-policy.ts';
 
 export const webmailPolicySchema = z.strictObject({
   /** Where partners sign in; null disables webmail delivery. Plain HTTP is allowed only on loopback, for testing. */
@@ -34,7 +34,7 @@ export const webmailPolicySchema = z.strictObject({
   /** Senders get a notice for every webmail message, from which they can recall it, withdraw access or set an expiry. */
   senderControl: z.boolean().default(false),
   /** The subject command with which a sender resets the partner's password. */
-  resetCommand: commandWord.default('webmail-reset'),
+  resetCommand: commandWordSchema.default('webmail-reset'),
   /** Limits per reply. */
   filesMax: z.number().int().min(1).max(100).default(20),
   attachmentsMbMax: z.number().int().min(1).max(1000).default(25),
@@ -50,7 +50,7 @@ const SCHEMA_2_FIELDS: readonly string[] = [
   'shortPasswords',
 ] satisfies (keyof WebmailPolicy)[];
 
-const recorded = (policy: WebmailPolicy): Partial<WebmailPolicy> =>
+const toRecordedPolicy = (policy: WebmailPolicy): Partial<WebmailPolicy> =>
   Object.fromEntries(
     Object.entries(policy).filter(
       ([name, value]) =>
@@ -65,11 +65,11 @@ export const webmailPolicySetting = defineSetting({
   field: 'policy',
   schema: webmailPolicySchema,
   initial: DEFAULT_WEBMAIL_POLICY,
-  store: recorded,
+  store: toRecordedPolicy,
   restore: (stored) => webmailPolicySchema.parse(stored),
   versions: {
     newest: 2,
-    oldestFor: (policy) => (SCHEMA_2_FIELDS.some((name) => name in recorded(policy)) ? 2 : 1),
+    oldestFor: (policy) => (SCHEMA_2_FIELDS.some((name) => name in toRecordedPolicy(policy)) ? 2 : 1),
   },
   admin: {
     change: {

@@ -9,7 +9,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 
 export const webmailServerStream = (name: string): string => `webmail-server/${name}`;
 
-export interface WebmailServerFacts {
+export interface WebmailServerDetails {
   readonly host: string;
   readonly port: number;
   /** SHA-256 of its certificate, hex. */
@@ -23,19 +23,19 @@ export interface WebmailServerFacts {
 }
 
 export type WebmailServerCommand = Timed<
-  | { type: 'AddWebmailServer'; name: string; server: WebmailServerFacts }
-  /** Adds it, or replaces its facts in one step, so that no message finds itself without a server. */
-  | { type: 'ReplaceWebmailServer'; name: string; server: WebmailServerFacts }
+  | { type: 'AddWebmailServer'; name: string; server: WebmailServerDetails }
+  /** Adds the server or replaces it atomically, so that one is always available. */
+  | { type: 'ReplaceWebmailServer'; name: string; server: WebmailServerDetails }
   | { type: 'RemoveWebmailServer' }
 >;
 
 export type WebmailServerEvent = Timed<
-  { type: 'WebmailServerAdded'; server: WebmailServerFacts } | { type: 'WebmailServerRemoved' }
+  { type: 'WebmailServerAdded'; server: WebmailServerDetails } | { type: 'WebmailServerRemoved' }
 >;
 
 export type WebmailServer =
   | { readonly status: 'absent' | 'removed' }
-  | { readonly status: 'here'; readonly server: WebmailServerFacts; readonly since: Instant };
+  | { readonly status: 'here'; readonly server: WebmailServerDetails; readonly since: Instant };
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
 
@@ -62,7 +62,7 @@ export const webmailServerDecider: Decider<
     });
   },
 
-  evolve: (_before, event) =>
+  evolve: (_state, event) =>
     event.type === 'WebmailServerAdded'
       ? { status: 'here', server: event.server, since: event.at }
       : { status: 'removed' },

@@ -9,18 +9,18 @@ import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { RevocationReason } from './certificate.ts';
 
-export const authorityStream = (authorityId: string): string => `authority/${authorityId}`;
+export const caStream = (authorityId: string): string => `authority/${authorityId}`;
 
 /** The self-signed root CA that every installation creates first. */
-export const ROOT_AUTHORITY_ID = 'internal';
+export const ROOT_CA_ID = 'internal';
 
 /** What an intermediate CA issues: certificates for users, or for the gateway's own TLS servers. */
-export type AuthorityPurpose = 'people' | 'servers';
+export type CaPurpose = 'people' | 'servers';
 
-export interface AuthorityFacts {
+export interface CaDetails {
   readonly authorityId: string;
   /** Absent for a root, which issues whatever no intermediate CA does. */
-  readonly purpose?: AuthorityPurpose;
+  readonly purpose?: CaPurpose;
   readonly keyId: string;
   /** Its certificate, DER. */
   readonly der: Base64Url;
@@ -43,8 +43,8 @@ export interface RevokedSerial {
 
 export type RevokedList = { readonly line: RevokedSerial; readonly before: RevokedList } | null;
 
-export type AuthorityCommand = Timed<
-  | ({ type: 'CreateAuthority' } & AuthorityFacts)
+export type CaCommand = Timed<
+  | ({ type: 'CreateAuthority' } & CaDetails)
   | { type: 'RevokeSerial'; serial: string; reason: RevocationReason; notAfter: Instant }
   | { type: 'RevokeSerials'; serials: readonly SerialWithExpiry[]; reason: RevocationReason }
   | ({ type: 'RecordCrl' } & IssuedCrl)
@@ -54,8 +54,8 @@ export type AuthorityCommand = Timed<
   | { type: 'LendAuthorityKey'; until: Instant }
 >;
 
-export type AuthorityEvent = Timed<
-  | ({ type: 'AuthorityCreated' } & AuthorityFacts)
+export type CaEvent = Timed<
+  | ({ type: 'AuthorityCreated' } & CaDetails)
   | { type: 'SerialRevoked'; serial: string; reason: RevocationReason; notAfter: Instant }
   | { type: 'SerialsRevoked'; serials: readonly SerialWithExpiry[]; reason: RevocationReason }
   | ({ type: 'CrlIssued' } & IssuedCrl)
@@ -63,14 +63,14 @@ export type AuthorityEvent = Timed<
   | { type: 'AuthorityKeyLent'; until: Instant }
 >;
 
-export type AuthorityRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
+export type CaRefusal = 'already-exists' | 'unknown' | 'crl-number-not-next' | 'key-is-here';
 
 /** A hex serial number and its certificate's expiry. */
 export type SerialWithExpiry = Pick<RevokedSerial, 'serial' | 'notAfter'>;
 
 /**
  * A complete CRL or, for a long one, only its signature and the number of revocations at the time. Thousands of entries
- * do not fit in an event, and the rest can be rebuilt from the stream (node/pki/ca/own-authority.ts).
+ * do not fit in an event, and the rest can be rebuilt from the stream (node/pki/ca/own-ca.ts).
  */
 export type IssuedCrl = {
   readonly number: number;
@@ -81,11 +81,11 @@ export type IssuedCrl = {
   | { readonly der?: never; readonly signature: Base64Url; readonly revokedCount: number }
 );
 
-export type Authority =
+export type CertificateAuthority =
   | { readonly status: 'absent' }
   | {
       readonly status: 'active';
-      readonly facts: AuthorityFacts;
+      readonly facts: CaDetails;
       /** A linked list, newest first, so that folding many revocations takes linear time. */
       readonly revoked: RevokedList;
       readonly crl: IssuedCrl | null;
@@ -95,7 +95,7 @@ export type Authority =
       readonly keyIsAway?: true;
     };
 
-export const authorityDecider: Decider<AuthorityCommand, AuthorityEvent, Authority, AuthorityRefusal> = {
+export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefusal> = {
   zero: { status: 'absent' },
   schemas: {
     AuthorityCreated: 2,
@@ -110,100 +110,97 @@ export const authorityDecider: Decider<AuthorityCommand, AuthorityEvent, Authori
     return event.type === 'CrlIssued' && event.der === undefined ? 2 : 1;
   },
 
-  decide(command, authority) {
+  decide(command, ca) {
     if (command.type === 'CreateAuthority') {
-      if (authority.status !== 'absent') return refuse('already-exists');
-      return accept({ type: 'AuthorityCreated', ...factsOf(command), at: command.at });
+      if (ca.status !== 'absent') return refuse('already-exists');
+      return accept({ type: 'AuthorityCreated', ...pickCaDetails(command), at: command.at });
     }
-    if (authority.status === 'absent') return refuse('unknown');
+    if (ca.status === 'absent') return refuse('unknown');
     switch (command.type) {
       case 'RevokeSerial': {
         const { serial, reason, notAfter, at } = command;
-        if (revokedEntries(authority.revoked).some((line) => line.serial === serial)) return accept();
+        if (revokedEntries(ca.revoked).some((entry) => entry.serial === serial)) return accept();
         return accept({ type: 'SerialRevoked', serial, reason, notAfter, at });
       }
       case 'RecordCrl': {
         const { type: _, at, ...crl } = command;
-        if (crl.number !== nextCrlNumber(authority)) return refuse('crl-number-not-next');
+        if (crl.number !== nextCrlNumber(ca)) return refuse('crl-number-not-next');
         return accept({ type: 'CrlIssued', ...crl, at });
       }
       case 'RevokeSerials': {
         const { reason, at } = command;
-        const known = new Set(revokedEntries(authority.revoked).map(({ serial }) => serial));
-        const serials = command.serials.filter(({ serial }) => !known.has(serial));
+        const revokedSerials = new Set(revokedEntries(ca.revoked).map(({ serial }) => serial));
+        const serials = command.serials.filter(({ serial }) => !revokedSerials.has(serial));
         return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
       }
       case 'RemoveAuthorityKey':
-        return authority.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
+        return ca.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
       case 'LendAuthorityKey':
-        if (!authority.keyIsAway) return refuse('key-is-here');
+        if (!ca.keyIsAway) return refuse('key-is-here');
         return accept({ type: 'AuthorityKeyLent', until: command.until, at: command.at });
     }
   },
 
-  evolve(authority, event) {
+  evolve(ca, event) {
     if (event.type === 'AuthorityCreated') {
-      return { status: 'active', facts: factsOf(event), revoked: null, crl: null, crlIsDue: true };
+      return { status: 'active', facts: pickCaDetails(event), revoked: null, crl: null, crlIsDue: true };
     }
-    if (authority.status === 'absent') return authority;
+    if (ca.status === 'absent') return ca;
     switch (event.type) {
       case 'SerialRevoked': {
         const { serial, reason, notAfter, at } = event;
         const line = { serial, reason, notAfter, revokedAt: at };
-        return { ...authority, revoked: { line, before: authority.revoked }, crlIsDue: true };
+        return { ...ca, revoked: { line, before: ca.revoked }, crlIsDue: true };
       }
       case 'SerialsRevoked': {
         const { serials, reason, at: revokedAt } = event;
         const revoked = serials.reduce<RevokedList>(
-          (before, item) => ({ line: { ...item, reason, revokedAt }, before }),
-          authority.revoked,
+          (before, serial) => ({ line: { ...serial, reason, revokedAt }, before }),
+          ca.revoked,
         );
-        return { ...authority, revoked, crlIsDue: true };
+        return { ...ca, revoked, crlIsDue: true };
       }
       case 'CrlIssued': {
         const { type: _, at: __, ...crl } = event;
-        return { ...authority, crl, crlIsDue: false };
+        return { ...ca, crl, crlIsDue: false };
       }
       case 'AuthorityKeyRemoved':
-        return { ...authority, keyIsAway: true };
+        return { ...ca, keyIsAway: true };
       case 'AuthorityKeyLent':
-        return authority; // For the audit log only: the loan expires by itself.
+        return ca; // For the audit log only: the loan expires by itself.
     }
   },
 };
 
-export function nextCrlNumber(authority: Authority): number {
-  return authority.status === 'active' && authority.crl ? authority.crl.number + 1 : 1;
+export function nextCrlNumber(ca: CertificateAuthority): number {
+  return ca.status === 'active' && ca.crl ? ca.crl.number + 1 : 1;
 }
 
 /** The entries for a CRL issued at `thisUpdate`. An entry remains until its certificate expires. */
-export function crlEntries(authority: Authority, thisUpdate: Instant): readonly RevokedSerial[] {
-  if (authority.status === 'absent') return [];
-  return revokedEntries(authority.revoked).filter((line) => line.notAfter >= thisUpdate);
+export function crlEntries(ca: CertificateAuthority, thisUpdate: Instant): readonly RevokedSerial[] {
+  if (ca.status === 'absent') return [];
+  return revokedEntries(ca.revoked).filter((entry) => entry.notAfter >= thisUpdate);
 }
 
 /** The entries of the most recently issued CRL, which excludes later revocations. */
-export function issuedCrlEntries(authority: Authority): readonly RevokedSerial[] {
-  if (authority.status === 'absent' || !authority.crl) return [];
-  const { crl } = authority;
-  const entries = revokedEntries(authority.revoked).slice(
-    0,
-    crl.der === undefined ? crl.revokedCount : undefined,
-  );
-  return entries.filter((line) => line.notAfter >= crl.thisUpdate);
+export function issuedCrlEntries(ca: CertificateAuthority): readonly RevokedSerial[] {
+  if (ca.status === 'absent' || !ca.crl) return [];
+  const { crl } = ca;
+  const entries = revokedEntries(ca.revoked).slice(0, crl.der === undefined ? crl.revokedCount : undefined);
+  return entries.filter((entry) => entry.notAfter >= crl.thisUpdate);
 }
 
-export const countRevoked = (authority: Authority): number =>
-  authority.status === 'absent' ? 0 : revokedEntries(authority.revoked).length;
+export const countRevoked = (ca: CertificateAuthority): number =>
+  ca.status === 'absent' ? 0 : revokedEntries(ca.revoked).length;
 
 /** In the order of revocation. */
 export function revokedEntries(list: RevokedList): RevokedSerial[] {
   const entries: RevokedSerial[] = [];
-  for (let rest = list; rest; rest = rest.before) entries.push(rest.line);
+  for (let node = list; node; node = node.before) entries.push(node.line);
   return entries.reverse();
 }
 
-function factsOf(source: AuthorityFacts): AuthorityFacts {
+function pickCaDetails(source: CaDetails): CaDetails {
   const { authorityId, purpose, keyId, der, sha256, subject, notAfter, crlUrl } = source;
   const facts = { authorityId, keyId, der, sha256, subject, notAfter, crlUrl };
   return purpose === undefined ? facts : { ...facts, purpose };

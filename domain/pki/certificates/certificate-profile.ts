@@ -9,8 +9,8 @@ export const ALL_DOMAINS = '*';
 export const profileStream = (domain: string): string => `certificate-profile/${domain}`;
 
 /** Every mail client supports RSA. Elliptic-curve keys are smaller and much faster to generate. */
-export const PERSON_KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
-export type PersonKey = (typeof PERSON_KEYS)[number];
+export const USER_KEY_TYPES = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
+export type UserKeyType = (typeof USER_KEY_TYPES)[number];
 
 /**
  * Additional post-quantum keys: an encryption key, and optionally a signing key of the same strength, 768 with 65 (NIST
@@ -26,7 +26,7 @@ export type PostQuantumKeys = (typeof POST_QUANTUM_KEYS)[number];
 
 export interface CertificateProfile {
   readonly validityDays: number;
-  readonly key: PersonKey;
+  readonly key: UserKeyType;
   /** `two`: separate certificates for signing and encryption. */
   readonly certificates: 'one' | 'two';
   /** If null, the subject contains only the email address. */
@@ -66,30 +66,36 @@ export const certificateProfileDecider: Decider<
   schemas: { CertificateProfileSet: 2, CertificateProfileRemoved: 1 },
   schemaOf: (event) => (event.type === 'CertificateProfileSet' && event.profile.postQuantum ? 2 : 1),
 
-  decide(command, before) {
+  decide(command, current) {
     const { at } = command;
     if (command.type === 'RemoveCertificateProfile') {
-      return before === null ? accept() : accept({ type: 'CertificateProfileRemoved', at });
+      return current === null ? accept() : accept({ type: 'CertificateProfileRemoved', at });
     }
     const { domain, profile } = command;
     const { validityDays } = profile;
     if (!(validityDays >= VALIDITY_DAYS_MIN && validityDays <= VALIDITY_DAYS_MAX)) {
       return refuse('validity-out-of-range');
     }
-    const normalised = profileOf(profile);
-    if (before && JSON.stringify(profileOf(before)) === JSON.stringify(normalised)) return accept();
+    const normalised = normalizeProfile(profile);
+    if (current && JSON.stringify(normalizeProfile(current)) === JSON.stringify(normalised)) return accept();
     return accept({ type: 'CertificateProfileSet', domain, profile: normalised, at });
   },
 
   evolve: (_, event) => (event.type === 'CertificateProfileSet' ? event.profile : null),
 };
 
-function profileOf(profile: CertificateProfile): CertificateProfile {
+function normalizeProfile(profile: CertificateProfile): CertificateProfile {
   const { validityDays, key, certificates, organization, postQuantum } = profile;
-  const named = organization && {
+  const organizationFields = organization && {
     name: organization.name,
     identifier: organization.identifier,
     country: organization.country,
   };
-  return { validityDays, key, certificates, organization: named, ...(postQuantum && { postQuantum }) };
+  return {
+    validityDays,
+    key,
+    certificates,
+    organization: organizationFields,
+    ...(postQuantum && { postQuantum }),
+  };
 }

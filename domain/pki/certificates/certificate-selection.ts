@@ -24,47 +24,47 @@ export interface Candidate {
 
 type UnusableReason = 'not-yet-valid' | 'expired' | 'revoked' | 'distrusted' | 'wrong-usage' | 'not-trusted';
 
-export interface Choice<C extends Candidate> {
+export interface CandidateChoice<C extends Candidate> {
   readonly inUse: C | null;
   /** Usable candidates with a different key, for an operator to resolve. */
   readonly conflicts: readonly C[];
-  readonly unfit: readonly { readonly candidate: C; readonly why: UnusableReason }[];
+  readonly unusable: readonly { readonly candidate: C; readonly why: UnusableReason }[];
 }
 
 /**
- * `pathIsGood` validates the path, including revocation, at `at`. It is called only for `by-path` candidates that are
+ * `isPathValid` validates the path, including revocation, at `at`. It is called only for `by-path` candidates that are
  * otherwise usable. The order of the candidates does not matter.
  */
 export function chooseCandidate<C extends Candidate>(
   candidates: readonly C[],
   usage: 'sign' | 'encrypt',
   at: Instant,
-  pathIsGood: (candidate: C) => boolean,
-): Choice<C> {
+  isPathValid: (candidate: C) => boolean,
+): CandidateChoice<C> {
   const usable: C[] = [];
-  const unfit: { candidate: C; why: UnusableReason }[] = [];
+  const unusable: { candidate: C; why: UnusableReason }[] = [];
   for (const candidate of candidates) {
-    const why = unusableReason(candidate, usage, at, pathIsGood);
+    const why = unusableReason(candidate, usage, at, isPathValid);
     if (why === null) usable.push(candidate);
-    else unfit.push({ candidate, why });
+    else unusable.push({ candidate, why });
   }
-  const keySeen = firstSeenByKey(usable);
+  const keyFirstSeen = firstSeenByKey(usable);
   const inUse = usable.reduce<C | null>(
-    (best, next) => (best && !precedes(next, best, keySeen) ? best : next),
+    (best, next) => (best && !precedes(next, best, keyFirstSeen) ? best : next),
     null,
   );
   const conflicts = usable.filter(
     (candidate) =>
       inUse !== null && candidate.publicKeyId !== inUse.publicKeyId && candidate.trust !== 'trusted',
   );
-  return { inUse, conflicts, unfit };
+  return { inUse, conflicts, unusable };
 }
 
 function unusableReason<C extends Candidate>(
   candidate: C,
   usage: 'sign' | 'encrypt',
   at: Instant,
-  pathIsGood: (candidate: C) => boolean,
+  isPathValid: (candidate: C) => boolean,
 ): UnusableReason | null {
   if (candidate.revoked) return 'revoked';
   if (candidate.trust === 'distrusted') return 'distrusted';
@@ -72,15 +72,15 @@ function unusableReason<C extends Candidate>(
   if (candidate.notAfter !== null && at > candidate.notAfter) return 'expired'; // RFC 5280 §4.1.2.5: inclusive.
   if (!candidate.usages.includes(usage)) return 'wrong-usage';
   if (candidate.trust === 'untrusted') return 'not-trusted';
-  if (candidate.trust === 'by-path' && !pathIsGood(candidate)) return 'not-trusted';
+  if (candidate.trust === 'by-path' && !isPathValid(candidate)) return 'not-trusted';
   return null;
 }
 
 /** A total order. Explicit trust comes before a valid path, most recently trusted first. Among paths, the key seen first wins. */
-function precedes(a: Candidate, b: Candidate, keySeen: ReadonlyMap<string, number>): boolean {
+function precedes(a: Candidate, b: Candidate, keyFirstSeen: ReadonlyMap<string, number>): boolean {
   if (a.trust !== b.trust) return a.trust === 'trusted';
   const trustRecency = a.trust === 'trusted' ? b.trustSince - a.trustSince : 0;
-  const key = keySeen.get(a.publicKeyId)! - keySeen.get(b.publicKeyId)!;
+  const key = keyFirstSeen.get(a.publicKeyId)! - keyFirstSeen.get(b.publicKeyId)!;
   const lifetime = (a.notAfter ?? Number.MAX_VALUE) - (b.notAfter ?? Number.MAX_VALUE); // A renewal lasts longer.
   const order = a.trust === 'trusted' ? [trustRecency, -lifetime] : [key, -lifetime];
   const first = [...order, b.firstSeen - a.firstSeen].find((difference) => difference !== 0);

@@ -38,7 +38,7 @@ export type RevocationReason =
   | 'aACompromise';
 
 /** Extracted from the DER once, so that projections need no parser. */
-export interface CertificateFacts {
+export interface CertificateDetails {
   /** Lower-case hex digest of the DER. */
   readonly sha256: string;
   readonly der: Base64Url;
@@ -59,7 +59,7 @@ export interface CertificateFacts {
 }
 
 /** Whether an erasure has left only the fingerprint and serial number, which keep a blocked certificate blocked. */
-export const isBlankCertificate = ({ subject, addresses, usages }: CertificateFacts): boolean =>
+export const isBlankCertificate = ({ subject, addresses, usages }: CertificateDetails): boolean =>
   subject === '' && addresses.length === 0 && usages.length === 0;
 
 export type CertificateCommand = Timed<
@@ -68,8 +68,8 @@ export type CertificateCommand = Timed<
       origin: Exclude<CertificateOrigin, 'own-ca'>;
       /** The addresses for which this public key is already recorded (from the read model). */
       keyKnownFor: readonly string[];
-    } & CertificateFacts)
-  | ({ type: 'RecordIssuedCertificate'; authorityId: string } & CertificateFacts)
+    } & CertificateDetails)
+  | ({ type: 'RecordIssuedCertificate'; authorityId: string } & CertificateDetails)
   /** `again` also records it if the certificate is trusted already, because who vouches for it determines who may use it. */
   | { type: 'TrustCertificate'; again?: boolean }
   | { type: 'DistrustCertificate' }
@@ -82,8 +82,8 @@ export type CertificateCommand = Timed<
 >;
 
 export type CertificateEvent = Timed<
-  | ({ type: 'CertificateImported'; origin: Exclude<CertificateOrigin, 'own-ca'> } & CertificateFacts)
-  | ({ type: 'CertificateIssued'; authorityId: string } & CertificateFacts)
+  | ({ type: 'CertificateImported'; origin: Exclude<CertificateOrigin, 'own-ca'> } & CertificateDetails)
+  | ({ type: 'CertificateIssued'; authorityId: string } & CertificateDetails)
   | { type: 'CertificateTrusted' }
   | { type: 'CertificateDistrusted' }
   | { type: 'CertificateErased' }
@@ -103,7 +103,7 @@ export type Certificate =
   | { readonly status: 'absent' }
   | {
       readonly status: 'known' | 'revoked';
-      readonly facts: CertificateFacts;
+      readonly facts: CertificateDetails;
       readonly origin: CertificateOrigin;
       /** The issuing CA, if it is one of ours. */
       readonly authorityId: string | null;
@@ -114,14 +114,16 @@ export type Certificate =
     };
 
 /** Anyone who can write the directory entry could have forged it, so it proves nothing until an operator trusts it. */
-export const isOnlyInDirectory = (known: { origin: CertificateOrigin; trust: CertificateTrust }): boolean =>
-  known.origin === 'directory' && known.trust !== 'trusted';
+export const isOnlyInDirectory = (certificate: {
+  origin: CertificateOrigin;
+  trust: CertificateTrust;
+}): boolean => certificate.origin === 'directory' && certificate.trust !== 'trusted';
 
 /** Whether a certificate from a message or key server counts as new. It does if it is only known from a directory contact. */
-export const isNewCertificate = (known: Certificate | null): boolean =>
-  known === null ||
-  known.status === 'absent' ||
-  (known.status === 'known' && known.origin === 'directory' && known.trust === 'by-path');
+export const isNewCertificate = (certificate: Certificate | null): boolean =>
+  certificate === null ||
+  certificate.status === 'absent' ||
+  (certificate.status === 'known' && certificate.origin === 'directory' && certificate.trust === 'by-path');
 
 export const certificateDecider: Decider<
   CertificateCommand,
@@ -144,7 +146,7 @@ export const certificateDecider: Decider<
     if (command.type === 'RecordIssuedCertificate') {
       if (certificate.status !== 'absent') return refuse('already-known');
       const { authorityId, at } = command;
-      return accept({ type: 'CertificateIssued', authorityId, ...factsOf(command), at });
+      return accept({ type: 'CertificateIssued', authorityId, ...pickCertificateDetails(command), at });
     }
     if (command.type === 'EraseCertificate')
       return certificate.status === 'absent'
@@ -171,10 +173,10 @@ export const certificateDecider: Decider<
     if (event.type === 'CertificateImported') {
       // An operator who imports a leaf certificate vouches for it. Making a CA a trust anchor takes a separate command.
       const vouched = event.origin === 'operator' && !event.usages.includes('ca');
-      return known(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
+      return createKnownState(event, event.origin, null, vouched ? 'trusted' : 'by-path', event.at);
     }
     if (event.type === 'CertificateIssued') {
-      return known(event, 'own-ca', event.authorityId, 'trusted', event.at);
+      return createKnownState(event, 'own-ca', event.authorityId, 'trusted', event.at);
     }
     if (certificate.status === 'absent') return certificate;
     switch (event.type) {
@@ -199,7 +201,7 @@ function decideImport(
     if (command.origin === 'operator') return refuse('already-known');
     if (command.origin === 'directory' || !isNewCertificate(certificate)) return accept();
   }
-  const facts = factsOf(command);
+  const facts = pickCertificateDetails(command);
   const isCa = facts.usages.includes('ca');
   // An operator can assign a certificate that has no address.
   if (facts.addresses.length === 0 && !isCa && command.origin !== 'operator') return refuse('no-address');
@@ -209,8 +211,8 @@ function decideImport(
   return accept({ type: 'CertificateImported', origin: command.origin, ...facts, at: command.at });
 }
 
-function known(
-  facts: CertificateFacts,
+function createKnownState(
+  facts: CertificateDetails,
   origin: CertificateOrigin,
   authorityId: string | null,
   trust: CertificateTrust,
@@ -218,7 +220,7 @@ function known(
 ): Certificate {
   return {
     status: 'known',
-    facts: factsOf(facts),
+    facts: pickCertificateDetails(facts),
     origin,
     authorityId,
     trust,
@@ -227,7 +229,7 @@ function known(
   };
 }
 
-function factsOf(source: CertificateFacts): CertificateFacts {
+function pickCertificateDetails(source: CertificateDetails): CertificateDetails {
   const { sha256, der, addresses, subject, issuer, serial, notBefore, notAfter } = source;
   const { usages, publicKeySha256, keyId } = source;
   return {

@@ -18,15 +18,15 @@ export type RecordExpiryNotices = Timed<{ type: 'TellEndings'; things: readonly 
 
 export type ExpiryNoticesRecorded = Timed<{ type: 'EndingsTold'; things: readonly ExpiringItem[] }>;
 
-const nameOf = ({ thing, endsAt }: ExpiringItem): string => `${thing} ${endsAt}`;
+const noticeKey = ({ thing, endsAt }: ExpiringItem): string => `${thing} ${endsAt}`;
 
 /** The state is the set of notices already sent. */
 export const expiryNoticeDecider: Decider<RecordExpiryNotices, ExpiryNoticesRecorded, ReadonlySet<string>> = {
   zero: new Set(),
   decide({ things, at }, notified) {
-    const fresh = things.filter((item) => !notified.has(nameOf(item)));
-    return fresh.length === 0 ? accept() : accept({ type: 'EndingsTold', things: fresh, at });
+    const unsent = things.filter((item) => !notified.has(noticeKey(item)));
+    return unsent.length === 0 ? accept() : accept({ type: 'EndingsTold', things: unsent, at });
   },
-  evolve: (notified, { things }) => new Set([...notified, ...things.map(nameOf)]),
-  schemas: { EndingsTold: 1 }, // legacy name
+  evolve: (notified, { things }) => new Set([...notified, ...things.map(noticeKey)]),
+  schemas: { EndingsTold: 1 },
 };

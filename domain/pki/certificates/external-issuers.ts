@@ -125,9 +125,9 @@ export const externalIssuersDecider: Decider<
 
   decide(command, issuers) {
     const { domain, group, at } = command;
-    const known = issuers.find((item) => isSameIssuer(item, command));
+    const existing = issuers.find((candidate) => isSameIssuer(candidate, command));
     if (command.type === 'RemoveExternalIssuer') {
-      if (!known) return refuse('unknown');
+      if (!existing) return refuse('unknown');
       return accept({ type: 'ExternalIssuerRemoved', domain, ...(group !== undefined && { group }), at });
     }
     const { url, trust, protocol, account } = command;
@@ -140,14 +140,14 @@ export const externalIssuersDecider: Decider<
     if (protocol !== 'est' && protocol !== 'acme' && !(command.product ?? command.fingerprint))
       return refuse('malformed');
     if ((protocol === 'acme') !== (account !== undefined)) return refuse('malformed');
-    const issuer = issuerOf(command);
-    if (known && JSON.stringify(issuerOf(known)) === JSON.stringify(issuer)) return accept();
+    const issuer = normalizeIssuer(command);
+    if (existing && JSON.stringify(normalizeIssuer(existing)) === JSON.stringify(issuer)) return accept();
     return accept({ type: 'ExternalIssuerSet', ...issuer, at });
   },
 
   evolve(issuers, event) {
-    const others = issuers.filter((item) => !isSameIssuer(item, event));
-    return event.type === 'ExternalIssuerRemoved' ? others : [...others, issuerOf(event)];
+    const others = issuers.filter((candidate) => !isSameIssuer(candidate, event));
+    return event.type === 'ExternalIssuerRemoved' ? others : [...others, normalizeIssuer(event)];
   },
 };
 
@@ -157,7 +157,7 @@ export const issuerId = ({ domain, group }: IssuerId): string =>
 
 export const isSameIssuer = (a: IssuerId, b: IssuerId): boolean => issuerId(a) === issuerId(b);
 
-function issuerOf(issuer: ExternalIssuer): ExternalIssuer {
+function normalizeIssuer(issuer: ExternalIssuer): ExternalIssuer {
   const { domain, protocol, url, user, trust, account, identity } = issuer;
   const present = SCHEMA_2_FIELDS.filter((field) => issuer[field] !== undefined);
   return {
@@ -173,34 +173,38 @@ function issuerOf(issuer: ExternalIssuer): ExternalIssuer {
 }
 
 /** The issuers that may serve an address, by precedence: those for groups first, and its own domain before `*`. */
-export function issuersOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer[] {
-  const own = domainOf(address).toLowerCase();
+export function listIssuersForAddress(issuers: ExternalIssuers, address: string): ExternalIssuer[] {
+  const addressDomain = domainOf(address).toLowerCase();
   const rank = ({ domain, group }: ExternalIssuer): string =>
-    `${Number(group === undefined)}${Number(domain !== own)}${entryKey(group ?? '')}`;
+    `${Number(group === undefined)}${Number(domain !== addressDomain)}${entryKey(group ?? '')}`;
   return issuers
-    .filter(({ domain }) => domain === own || domain === ALL_DOMAINS)
+    .filter(({ domain }) => domain === addressDomain || domain === ALL_DOMAINS)
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
 }
 
 /** The external issuer for a member of these groups, or null for our own CA. */
-export function issuerOfAddress(
+export function findIssuerForAddress(
   issuers: ExternalIssuers,
   address: string,
   groups: readonly string[] = [],
 ): ExternalIssuer | null {
-  const isMember = (group: string): boolean => groups.some((item) => entryKey(item) === entryKey(group));
+  const isMember = (group: string): boolean =>
+    groups.some((candidate) => entryKey(candidate) === entryKey(group));
   return (
-    issuersOfAddress(issuers, address).find(({ group }) => group === undefined || isMember(group)) ?? null
+    listIssuersForAddress(issuers, address).find(({ group }) => group === undefined || isMember(group)) ??
+    null
   );
 }
 
 /** The issuer that a request went to or, if that was removed, another for the same server. Null if there is none. */
-export function issuerOfRequest(
+export function findIssuerForRequest(
   issuers: ExternalIssuers,
   address: string,
   request: { readonly issuer: string; readonly group?: string | undefined },
 ): ExternalIssuer | null {
-  const sameServer = issuersOfAddress(issuers, address).filter(({ url }) => url === request.issuer);
+  const sameServer = listIssuersForAddress(issuers, address).filter(({ url }) => url === request.issuer);
   const group = entryKey(request.group ?? '');
-  return sameServer.find((item) => entryKey(item.group ?? '') === group) ?? sameServer.at(-1) ?? null;
+  return (
+    sameServer.find((candidate) => entryKey(candidate.group ?? '') === group) ?? sameServer.at(-1) ?? null
+  );
 }

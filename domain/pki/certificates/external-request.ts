@@ -23,7 +23,7 @@ export interface RequestForKey {
 const UNUSABLE = 'the CA issued an unusable certificate: ';
 
 /** The reason to record if the gateway rejects a certificate. Unlike a rejected request, it may have been charged for. */
-export const unusableBecause = (problem: string): string => `${UNUSABLE}${problem}`;
+export const formatUnusableReason = (problem: string): string => `${UNUSABLE}${problem}`;
 
 export const isUnusable = ({ why }: { readonly why: string }): boolean => why.startsWith(UNUSABLE);
 
@@ -40,7 +40,7 @@ export interface RetryState {
   readonly resume: string;
 }
 
-interface RequestAnswer {
+interface IssuerResponse {
   /** Hex SHA-256. */
   readonly certificate: string;
   readonly notAfter: Instant;
@@ -50,10 +50,10 @@ export type ExternalRequestCommand = Timed<
   /** Erased together with the user and the key. */
   | { type: 'EraseExternalRequest' }
   | ({ type: 'RequestExternally' } & RequestForKey)
-  /** `instead` is the `resume` value that this command expects to replace. */
-  | ({ type: 'PutOffExternalRequest'; instead: string } & RetryState)
+  /** Rejected unless the current `resume` value equals `expectedResume`. */
+  | ({ type: 'PutOffExternalRequest'; expectedResume: string } & RetryState)
   | { type: 'RefuseExternalRequest'; why: string }
-  | ({ type: 'AnswerExternalRequest' } & RequestAnswer)
+  | ({ type: 'AnswerExternalRequest' } & IssuerResponse)
 >;
 
 export type ExternalRequestEvent = Timed<
@@ -61,7 +61,7 @@ export type ExternalRequestEvent = Timed<
   | ({ type: 'ExternallyRequested' } & RequestForKey)
   | ({ type: 'ExternalRequestPutOff' } & RetryState)
   | { type: 'ExternalRequestRefused'; why: string }
-  | ({ type: 'ExternalRequestAnswered' } & RequestAnswer)
+  | ({ type: 'ExternalRequestAnswered' } & IssuerResponse)
 >;
 
 interface SentRequest extends RequestForKey {
@@ -108,8 +108,8 @@ export const externalRequestDecider: Decider<
     if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
     switch (command.type) {
       case 'PutOffExternalRequest': {
-        const { askAt, why, resume, instead } = command;
-        if (state.resume !== instead) return refuse('went-on'); // For example, by a message that arrived meanwhile.
+        const { askAt, why, resume, expectedResume } = command;
+        if (state.resume !== expectedResume) return refuse('went-on'); // For example, by a message that arrived meanwhile.
         return accept({ type: 'ExternalRequestPutOff', askAt, why, resume, at });
       }
       case 'RefuseExternalRequest':
@@ -125,7 +125,7 @@ export const externalRequestDecider: Decider<
     if (event.type === 'ExternalRequestErased') return externalRequestDecider.zero;
     if (event.type === 'ExternallyRequested') {
       const { keyId, request, issuer, at } = event;
-      const renews = certificateOf(requestForIssuer(state, issuer));
+      const renews = lastIssuedCertificate(requestForIssuer(state, issuer));
       const sent = { keyId, request, issuer, ...groupField(event), renews };
       return { status: 'waiting', ...sent, since: at, askAt: at, why: '', resume: '' };
     }
@@ -158,7 +158,7 @@ export function requestForIssuer(state: ExternalRequest, issuer: string): Extern
 }
 
 /** Hex SHA-256 of the most recently issued certificate. */
-export function certificateOf(state: ExternalRequest): string | null {
+export function lastIssuedCertificate(state: ExternalRequest): string | null {
   if (state.status === 'none') return null;
   return state.status === 'answered' ? state.certificate : state.renews;
 }

@@ -10,25 +10,25 @@ import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 export const externalRevocationStream = (sha256: string): string => `external-revocation/${sha256}`;
 
 /** `operator`: it was revoked by other means, such as the CA's website. */
-type Witness = 'ca' | 'operator';
+type ConfirmedBy = 'ca' | 'operator';
 
 type RevocationCommand = Timed<
-  | { type: 'ConfirmExternalRevocation'; by: Witness }
+  | { type: 'ConfirmExternalRevocation'; by: ConfirmedBy }
   /** `askAt` is the earliest time for the next attempt. */
-  | { type: 'FailExternalRevocation'; why: string; askAt: Instant }
+  | { type: 'FailExternalRevocation'; problem: string; askAt: Instant }
 >;
 
 type RevocationEvent = Timed<
-  | { type: 'ExternalRevocationConfirmed'; by: Witness }
+  | { type: 'ExternalRevocationConfirmed'; by: ConfirmedBy }
   | { type: 'ExternalRevocationFailed'; why: string; askAt: Instant }
 >;
 
 export type ExternalRevocation =
   | { readonly status: 'none' }
   | { readonly status: 'failed'; readonly why: string; readonly askAt: Instant; readonly failures: number }
-  | { readonly status: 'confirmed'; readonly by: Witness };
+  | { readonly status: 'confirmed'; readonly by: ConfirmedBy };
 
-const failuresOf = (state: ExternalRevocation): number => (state.status === 'failed' ? state.failures : 0);
+const failureCount = (state: ExternalRevocation): number => (state.status === 'failed' ? state.failures : 0);
 
 export const externalRevocationDecider: Decider<RevocationCommand, RevocationEvent, ExternalRevocation> = {
   zero: { status: 'none' },
@@ -39,13 +39,13 @@ export const externalRevocationDecider: Decider<RevocationCommand, RevocationEve
     if (state.status === 'confirmed') return accept();
     if (command.type === 'ConfirmExternalRevocation')
       return accept({ type: 'ExternalRevocationConfirmed', by: command.by, at });
-    const waitMs = Math.max(MINUTE_MS * 2 ** failuresOf(state), command.askAt - at);
+    const waitMs = Math.max(MINUTE_MS * 2 ** failureCount(state), command.askAt - at);
     const askAt = at + Math.min(waitMs, DAY_MS);
-    return accept({ type: 'ExternalRevocationFailed', why: command.why, askAt, at });
+    return accept({ type: 'ExternalRevocationFailed', why: command.problem, askAt, at });
   },
 
   evolve: (state, event) =>
     event.type === 'ExternalRevocationConfirmed'
       ? { status: 'confirmed', by: event.by }
-      : { status: 'failed', why: event.why, askAt: event.askAt, failures: failuresOf(state) + 1 },
+      : { status: 'failed', why: event.why, askAt: event.askAt, failures: failureCount(state) + 1 },
 };

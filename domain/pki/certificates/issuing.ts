@@ -7,12 +7,12 @@
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-import { type AuthorityPurpose, ROOT_AUTHORITY_ID } from './authority.ts';
+import { type CaPurpose, ROOT_CA_ID } from './authority.ts';
 
 export const ISSUING_STREAM = 'issuing-authorities';
 
 /** A CA that has a key but no certificate yet. */
-export interface AuthorityRequest {
+export interface CaRequest {
   readonly authorityId: string;
   readonly keyId: string;
   /** PKCS#10, DER. */
@@ -20,32 +20,32 @@ export interface AuthorityRequest {
 }
 
 export type IssuingCommand = Timed<
-  | { type: 'ChooseIssuingAuthority'; purpose: AuthorityPurpose; authorityId: string }
-  | ({ type: 'RequestAuthority' } & AuthorityRequest)
+  | { type: 'ChooseIssuingAuthority'; purpose: CaPurpose; authorityId: string }
+  | ({ type: 'RequestAuthority' } & CaRequest)
   | { type: 'DropAuthorityRequest'; authorityId: string }
 >;
 
 export type IssuingEvent = Timed<
-  | { type: 'IssuingAuthorityChosen'; purpose: AuthorityPurpose; authorityId: string }
-  | ({ type: 'AuthorityRequested' } & AuthorityRequest)
+  | { type: 'IssuingAuthorityChosen'; purpose: CaPurpose; authorityId: string }
+  | ({ type: 'AuthorityRequested' } & CaRequest)
   | { type: 'AuthorityRequestDropped'; authorityId: string }
 >;
 
-export interface IssuingAuthorities {
+export interface IssuingCas {
   readonly people: string;
   readonly servers: string;
   /** Every CA there has been, root first. All of them keep issuing CRLs. */
   readonly known: readonly string[];
-  readonly requests: readonly AuthorityRequest[];
+  readonly requests: readonly CaRequest[];
   /** The number of ids allocated for each purpose. */
-  readonly numbers: Readonly<Record<AuthorityPurpose, number>>;
+  readonly numbers: Readonly<Record<CaPurpose, number>>;
 }
 
-export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingAuthorities, 'unknown'> = {
+export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, 'unknown'> = {
   zero: {
-    people: ROOT_AUTHORITY_ID,
-    servers: ROOT_AUTHORITY_ID,
-    known: [ROOT_AUTHORITY_ID],
+    people: ROOT_CA_ID,
+    servers: ROOT_CA_ID,
+    known: [ROOT_CA_ID],
     requests: [],
     numbers: { people: 0, servers: 0 },
   },
@@ -64,26 +64,27 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingAuthor
         return accept({ type: 'AuthorityRequested', authorityId, keyId, request, at });
       }
       case 'DropAuthorityRequest':
-        if (!issuing.requests.some((item) => item.authorityId === authorityId)) return refuse('unknown');
+        if (!issuing.requests.some((request) => request.authorityId === authorityId))
+          return refuse('unknown');
         return accept({ type: 'AuthorityRequestDropped', authorityId, at });
     }
   },
 
   evolve(issuing, event) {
     const { authorityId } = event;
-    const others = issuing.requests.filter((item) => item.authorityId !== authorityId);
+    const others = issuing.requests.filter((request) => request.authorityId !== authorityId);
     switch (event.type) {
       case 'IssuingAuthorityChosen': {
         const { purpose } = event;
         const isNew = !issuing.known.includes(authorityId);
         const known = isNew ? [...issuing.known, authorityId] : issuing.known;
-        const numbers = counted(issuing, purpose, isNew && others.length === issuing.requests.length);
+        const numbers = incrementNumber(issuing, purpose, isNew && others.length === issuing.requests.length);
         return { ...issuing, [purpose]: authorityId, known, requests: others, numbers };
       }
       case 'AuthorityRequested': {
         const { keyId, request } = event;
         const requests = [...others, { authorityId, keyId, request }];
-        return { ...issuing, requests, numbers: counted(issuing, 'people', true) };
+        return { ...issuing, requests, numbers: incrementNumber(issuing, 'people', true) };
       }
       case 'AuthorityRequestDropped':
         return { ...issuing, requests: others };
@@ -91,10 +92,9 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingAuthor
   },
 };
 
-function counted({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose, isNew: boolean) {
+function incrementNumber({ numbers }: IssuingCas, purpose: CaPurpose, isNew: boolean) {
   return isNew ? { ...numbers, [purpose]: numbers[purpose] + 1 } : numbers;
 }
 
 /** The number in ids such as `people-1`. The id appears in the CRL's URL, and the number in the CA's name. */
-export const nextAuthorityNumber = ({ numbers }: IssuingAuthorities, purpose: AuthorityPurpose): number =>
-  numbers[purpose] + 1;
+export const nextCaNumber = ({ numbers }: IssuingCas, purpose: CaPurpose): number => numbers[purpose] + 1;

@@ -57,22 +57,22 @@ export interface OwnerNotices {
   readonly notified: ReadonlySet<string>;
 }
 
-const nameOf = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
+const noticeKey = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
 
 export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices> = {
   zero: { wanted: ownerNoticesSetting.zero, notified: new Set() },
-  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
+  schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 },
 
   decide(command, { wanted, notified }) {
     const { at } = command;
-    const fresh = wanted ? command.things.filter((item) => !notified.has(nameOf(item))) : [];
-    return fresh.length === 0
+    const unsent = wanted ? command.things.filter((item) => !notified.has(noticeKey(item))) : [];
+    return unsent.length === 0
       ? accept()
-      : accept({ type: 'OwnersTold', things: fresh.slice(0, ITEMS_MAX), at });
+      : accept({ type: 'OwnersTold', things: unsent.slice(0, ITEMS_MAX), at });
   },
 
   evolve(state, event) {
     if (event.type === 'OwnerNoticesChosen') return { ...state, wanted: event.wanted };
-    return { ...state, notified: new Set([...state.notified, ...event.things.map(nameOf)]) };
+    return { ...state, notified: new Set([...state.notified, ...event.things.map(noticeKey)]) };
   },
 };

@@ -71,7 +71,7 @@ export interface ListChanges {
   })[];
 }
 
-/** Why a list is applied only if an operator insists. */
+/** Why a list is applied only if an operator forces it. */
 export type ListConcern = 'much-shorter' | 'older';
 
 export interface PublicRoots {
@@ -135,20 +135,21 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
   decide(command, store) {
     const { at } = command;
     if (command.type === 'ConfigurePublicRoots') {
-      const before = store.settings;
-      const { enabled = before.enabled, additions = before.additions, url = before.url } = command;
+      const current = store.settings;
+      const { enabled = current.enabled, additions = current.additions, url = current.url } = command;
       if (url !== null && !/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url)) return refuse('malformed');
-      if (enabled === before.enabled && additions === before.additions && url === before.url) return accept();
+      if (enabled === current.enabled && additions === current.additions && url === current.url)
+        return accept();
       return accept({ type: 'PublicRootsConfigured', enabled, additions, url, at });
     }
     if (command.type === 'UpdatePublicRoots') {
       const { origin, roots, force } = command;
       if (roots.length === 0) return refuse('malformed');
-      const changes = changesTo(store, command);
+      const changes = diffRootList(store, command);
       if (!hasChanges(changes)) {
         const newerByMs = origin.asOf - (store.origin?.asOf ?? 0);
         if (newerByMs <= (origin.kind === 'download' ? CONFIRM_MS : 0)) return accept();
-      } else if (!force && concernsAbout(store, command).length > 0) return refuse('doubtful-root-list');
+      } else if (!force && findListConcerns(store, command).length > 0) return refuse('doubtful-root-list');
       return accept({ type: 'PublicRootsUpdated', origin, ...changes, at });
     }
     const root = managedRoots(store).find(({ sha256 }) => sha256 === command.sha256);
@@ -161,8 +162,8 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
     return accept({ type, sha256, subject, publicKeySha256, at });
   },
 
-  evolve(before, event) {
-    const store = { ...before, version: before.version + 1 };
+  evolve(state, event) {
+    const store = { ...state, version: state.version + 1 };
     switch (event.type) {
       case 'PublicRootsConfigured': {
         const { enabled, additions, url, at } = event;
@@ -170,14 +171,14 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
         return { ...store, settings: { enabled, additions, url }, enabledAt };
       }
       case 'PublicRootsUpdated': {
-        const gone = new Set(event.removed.map(({ sha256 }) => sha256));
+        const removedIds = new Set(event.removed.map(({ sha256 }) => sha256));
         const dates = new Map(event.changed.map(({ sha256, distrustAfter }) => [sha256, { distrustAfter }]));
-        const kept = store.roots.filter(({ sha256 }) => !gone.has(sha256));
-        const roots = [...kept.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added];
+        const remaining = store.roots.filter(({ sha256 }) => !removedIds.has(sha256));
+        const roots = [...remaining.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added];
         const { origin } = event;
         const newestAsOf = Math.max(store.newestAsOf, origin.asOf);
         const removed = store.roots
-          .filter(({ sha256 }) => gone.has(sha256))
+          .filter(({ sha256 }) => removedIds.has(sha256))
           .map((root) => ({ ...root, removedAt: event.at }));
         return { ...store, origin, newestAsOf, roots, removed: [...store.removed, ...removed] };
       }
@@ -206,13 +207,13 @@ const hasChanges = ({ added, removed, changed }: ListChanges): boolean =>
   added.length + removed.length + changed.length > 0;
 
 /** The CCADB gives only the day, and NSS a time within it. */
-const dayOf = (time: Instant | null): number => (time === null ? Infinity : Math.floor(time / DAY_MS));
+const toDayNumber = (time: Instant | null): number => (time === null ? Infinity : Math.floor(time / DAY_MS));
 
 /**
  * The first list needs no approval. Later, a root that is old or was removed before always does, because it may come
  * from an outdated list.
  */
-export function changesTo(store: PublicRoots, { roots, needApproval = [] }: RootList): ListChanges {
+export function diffRootList(store: PublicRoots, { roots, needApproval = [] }: RootList): ListChanges {
   const current = new Map(store.roots.map((root) => [root.sha256, root]));
   const listed = new Set(roots.map(({ sha256 }) => sha256));
   const needsApproval = ({ sha256, notBefore }: PublicRoot): boolean =>
@@ -230,21 +231,21 @@ export function changesTo(store: PublicRoots, { roots, needApproval = [] }: Root
       .map(({ sha256, subject }) => ({ sha256, subject })),
     changed: roots.flatMap(({ sha256, subject, distrustAfter }) => {
       const before = current.get(sha256)?.distrustAfter;
-      if (before === undefined || dayOf(before) === dayOf(distrustAfter)) return [];
+      if (before === undefined || toDayNumber(before) === toDayNumber(distrustAfter)) return [];
       return [{ sha256, subject, before, distrustAfter }];
     }),
   };
 }
 
 /** Neither list format has a date or an end marker, so age and truncation are also inferred from the content. */
-export function concernsAbout(store: PublicRoots, list: RootList): ListConcern[] {
-  const changes = changesTo(store, list);
+export function findListConcerns(store: PublicRoots, list: RootList): ListConcern[] {
+  const changes = diffRootList(store, list);
   if (store.origin === null || !hasChanges(changes)) return [];
   const newest = (roots: readonly PublicRoot[]): Instant => Math.max(...roots.map((root) => root.notBefore));
   const isOlder =
     list.origin.asOf < store.origin.asOf ||
     newest(list.roots) < newest(store.roots) ||
-    changes.changed.some(({ before, distrustAfter }) => dayOf(distrustAfter) > dayOf(before));
+    changes.changed.some(({ before, distrustAfter }) => toDayNumber(distrustAfter) > toDayNumber(before));
   const isMuchShorter = changes.removed.length > store.roots.length * REMOVED_SHARE_MAX;
   return [...(isMuchShorter ? (['much-shorter'] as const) : []), ...(isOlder ? (['older'] as const) : [])];
 }

@@ -44,9 +44,9 @@ export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeSta
   schemas: { TimeStampServerSet: 1, TimeStampServerRemoved: 1 },
 
   decide(command, { servers }) {
-    const known = servers.find((server) => server.url === command.url);
+    const existing = servers.find((server) => server.url === command.url);
     if (command.type === 'RemoveTimeStampServer') {
-      if (!known) return refuse('unknown');
+      if (!existing) return refuse('unknown');
       return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
     }
     const { url, user, policy, trusted, at } = command;
@@ -54,21 +54,21 @@ export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeSta
       return refuse('malformed');
     }
     if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
-    if (!known && servers.length >= SERVERS_MAX) return refuse('too-many');
+    if (!existing && servers.length >= SERVERS_MAX) return refuse('too-many');
     const server: TimeStampServer = { url, user, policy, trusted };
-    if (JSON.stringify(known) === JSON.stringify(server)) return accept();
+    if (JSON.stringify(existing) === JSON.stringify(server)) return accept();
     return accept({ type: 'TimeStampServerSet', ...server, at });
   },
 
-  evolve(before, event) {
-    const version = before.version + 1;
-    const { servers } = before;
+  evolve(state, event) {
+    const version = state.version + 1;
+    const { servers } = state;
     if (event.type === 'TimeStampServerRemoved') {
       return { version, servers: servers.filter(({ url }) => url !== event.url) };
     }
     const { url, user, policy, trusted } = event;
     const server: TimeStampServer = { url, user, policy, trusted };
-    const at = servers.findIndex((item) => item.url === url);
-    return { version, servers: at < 0 ? [...servers, server] : servers.with(at, server) };
+    const index = servers.findIndex((other) => other.url === url);
+    return { version, servers: index < 0 ? [...servers, server] : servers.with(index, server) };
   },
 };

@@ -9,7 +9,7 @@ import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/
 
 export const anchorStream = (sha256: string): string => `anchor/${sha256}`;
 
-export interface AnchorFacts {
+export interface AnchorDetails {
   readonly sha256: string;
   readonly der: Base64Url;
   readonly subject: string;
@@ -17,17 +17,17 @@ export interface AnchorFacts {
 }
 
 export type AnchorCommand = Timed<
-  ({ type: 'AddTrustAnchor'; isCa: boolean } & AnchorFacts) | { type: 'RemoveTrustAnchor' }
+  ({ type: 'AddTrustAnchor'; isCa: boolean } & AnchorDetails) | { type: 'RemoveTrustAnchor' }
 >;
 
 export type AnchorEvent = Timed<
-  ({ type: 'TrustAnchorAdded' } & AnchorFacts) | { type: 'TrustAnchorRemoved' }
+  ({ type: 'TrustAnchorAdded' } & AnchorDetails) | { type: 'TrustAnchorRemoved' }
 >;
 
 export type AnchorRefusal = 'unknown' | 'not-a-ca' | 'expired';
 
 export type TrustAnchor =
-  { readonly status: 'absent' } | { readonly status: 'trusted' | 'removed'; readonly facts: AnchorFacts };
+  { readonly status: 'absent' } | { readonly status: 'trusted' | 'removed'; readonly facts: AnchorDetails };
 
 export const trustAnchorDecider: Decider<AnchorCommand, AnchorEvent, TrustAnchor, AnchorRefusal> = {
   zero: { status: 'absent' },

@@ -1,5 +1,5 @@
 /**
- * What another domain has published, and which signing key speaks for it. The first statement pins its signing key.
+ * The keys that another domain has published, and its signing key. The first statement pins its signing key.
  * A later one must be newer, and either be signed by that key or be approved by an operator.
  *
  * Stream `discovered-domain/<domain>`. The keys are kept here and not among the certificates and keys of external
@@ -70,34 +70,40 @@ export const discoveredDomainDecider: Decider<Command, DiscoveredDomainEvent, Di
     DomainKeyForgotten: 1,
   },
 
-  decide(command, known) {
+  decide(command, current) {
     const { at } = command;
     if (command.type === 'ObserveStatement') {
-      const type = effectOf(command.statement, known);
+      const type = statementEventType(command.statement, current);
       return type ? accept({ type, statement: command.statement, at }) : accept();
     }
-    if (!known) return refuse('unknown');
+    if (!current) return refuse('unknown');
     if (command.type === 'ForgetDomain') return accept({ type: 'DomainKeyForgotten', at });
     const { signer } = command;
-    if (known.pending?.signer !== signer) return refuse('no-pending-change');
+    if (current.pending?.signer !== signer) return refuse('no-pending-change');
     const type = command.type === 'ApproveSigner' ? 'DomainKeyChangeApproved' : 'DomainKeyChangeRejected';
     return accept({ type, signer, at });
   },
 
-  evolve(known, event) {
+  evolve(current, event) {
     switch (event.type) {
       case 'DomainKeyForgotten':
         return null;
       case 'DomainKeyChangePending':
-        return known && { ...known, pending: event.statement };
+        return current && { ...current, pending: event.statement };
       case 'DomainKeyChangeApproved':
-        return known?.pending ? { ...known, accepted: known.pending, since: event.at, pending: null } : known;
+        return current?.pending
+          ? { ...current, accepted: current.pending, since: event.at, pending: null }
+          : current;
       case 'DomainKeyChangeRejected':
         return (
-          known && { ...known, pending: null, rejectedSigners: [...known.rejectedSigners, event.signer] }
+          current && {
+            ...current,
+            pending: null,
+            rejectedSigners: [...current.rejectedSigners, event.signer],
+          }
         );
       default: {
-        const { pending = null, rejectedSigners = [] } = known ?? {};
+        const { pending = null, rejectedSigners = [] } = current ?? {};
         const newer = pending && pending.issued > event.statement.issued ? pending : null;
         return { accepted: event.statement, since: event.at, pending: newer, rejectedSigners };
       }
@@ -106,15 +112,15 @@ export const discoveredDomainDecider: Decider<Command, DiscoveredDomainEvent, Di
 };
 
 /** The event that a statement causes, or null if it changes nothing. */
-export function effectOf(
+export function statementEventType(
   { issued, signer, endorsers, keys }: VerifiedStatement,
-  known: DiscoveredDomain,
+  current: DiscoveredDomain,
 ): Extract<DiscoveredDomainEvent, { statement: unknown }>['type'] | null {
-  if (known && issued <= known.accepted.issued) return null;
-  if (!known || [signer, ...endorsers].includes(known.accepted.signer)) {
+  if (current && issued <= current.accepted.issued) return null;
+  if (!current || [signer, ...endorsers].includes(current.accepted.signer)) {
     if (keys.length === 0) return 'DomainKeyWithdrawn';
-    return known ? 'DomainKeyUpdated' : 'DomainKeyDiscovered';
+    return current ? 'DomainKeyUpdated' : 'DomainKeyDiscovered';
   }
-  const isNew = !known.rejectedSigners.includes(signer) && issued > (known.pending?.issued ?? 0);
+  const isNew = !current.rejectedSigners.includes(signer) && issued > (current.pending?.issued ?? 0);
   return isNew ? 'DomainKeyChangePending' : null;
 }

@@ -1,13 +1,13 @@
 /** The recipients whose domain keys are discovered. Off by default. */
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
-import { addressPatterns, matchesAny } from '#domain/pki/partners/key-search.ts';
+import { addressPatternsSchema, matchesAny } from '#domain/pki/partners/key-search.ts';
 
 export const discoverySettingsSchema = z.strictObject({
   enabled: z.boolean(),
   /** Empty means all. */
-  only: addressPatterns.default([]),
-  except: addressPatterns.default([]),
+  only: addressPatternsSchema.default([]),
+  except: addressPatternsSchema.default([]),
 });
 
 export type DiscoverySettings = z.infer<typeof discoverySettingsSchema>;

@@ -27,6 +27,6 @@ export const exportDecider: Decider<ExportCommand, ExportEvent, number> = {
     if (command.type === 'RecordRevocationExport') return accept({ type: 'RevocationExported', keyId, at });
     return accept({ type: 'PrivateKeyExported', keyId, certificate: command.certificate, at });
   },
-  evolve: (times) => times + 1,
+  evolve: (count) => count + 1,
   schemas: { PrivateKeyExported: 1, RevocationExported: 1 },
 };

@@ -22,7 +22,7 @@ export type HsmKeyUris = Readonly<Record<string, string>>;
 /** For an OpenPGP key in an HSM: the id in the token of the primary key and of each subkey, by fingerprint. */
 export type HsmParts = Readonly<Record<string, string>>;
 
-export interface KeyFacts {
+export interface KeyDetails {
   readonly keyId: string;
   readonly technology: 'smime' | 'openpgp';
   readonly usage: KeyUsage;
@@ -44,20 +44,20 @@ export interface KeyFacts {
 }
 
 /** The subject whose data key seals the secret. That data key is erased with the owner. */
-export const subjectOf = (owner: KeyOwner): string =>
+export const ownerSubject = (owner: KeyOwner): string =>
   owner.kind === 'person' ? `person/${owner.address}` : `authority/${owner.id}`;
 
 /** An imported key has its own subject, because its owner is not yet known when the secret is sealed. */
 export const importSubject = (keyId: string): string => `import/${keyId}`;
-export const isImported = ({ secret, imported }: KeyFacts): boolean =>
+export const isImported = ({ secret, imported }: KeyDetails): boolean =>
   imported ?? secret?.subject.startsWith('import/') ?? false;
 
-export const hasSealedCopy = ({ secret, secretErased }: KeyFacts): boolean =>
+export const hasSealedCopy = ({ secret, secretErased }: KeyDetails): boolean =>
   secret !== undefined && !secretErased;
 
 export type KeyCommand = Timed<
-  | ({ type: 'RecordGeneratedKey' } & KeyFacts)
-  | ({ type: 'RecordImportedKey'; origin: KeyImportOrigin } & KeyFacts)
+  | ({ type: 'RecordGeneratedKey' } & KeyDetails)
+  | ({ type: 'RecordImportedKey'; origin: KeyImportOrigin } & KeyDetails)
   /** The key has been copied into this gateway's token and works there. */
   | { type: 'MoveKeyToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
   | { type: 'RecordSecretErasure' }
@@ -80,8 +80,8 @@ type KeyImportOrigin = 'pkcs12' | 'pkcs8' | 'openpgp';
 export type KeyRevocationReason = 'compromised' | 'superseded' | 'owner-left' | 'unspecified';
 
 export type KeyEvent = Timed<
-  | ({ type: 'KeyGenerated' } & KeyFacts)
-  | ({ type: 'KeyImported'; origin: KeyImportOrigin } & KeyFacts)
+  | ({ type: 'KeyGenerated' } & KeyDetails)
+  | ({ type: 'KeyImported'; origin: KeyImportOrigin } & KeyDetails)
   /** OpenPGP: the same key after it was extended, certified or revoked. */
   | { type: 'KeyUpdated'; publicKey: Base64Url }
   | { type: 'KeyMovedToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
@@ -97,7 +97,11 @@ export type KeyRefusal = 'already-known' | 'unknown' | 'revoked';
 
 export type KeyRecord =
   | { readonly status: 'absent' }
-  | { readonly status: 'active' | 'retired' | 'revoked'; readonly facts: KeyFacts; readonly since: Instant };
+  | {
+      readonly status: 'active' | 'retired' | 'revoked';
+      readonly facts: KeyDetails;
+      readonly since: Instant;
+    };
 
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
   zero: { status: 'absent' },
@@ -121,11 +125,16 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
   decide(command, key) {
     if (command.type === 'RecordGeneratedKey') {
       if (key.status !== 'absent') return refuse('already-known');
-      return accept({ type: 'KeyGenerated', ...factsOf(command), at: command.at });
+      return accept({ type: 'KeyGenerated', ...pickKeyDetails(command), at: command.at });
     }
     if (command.type === 'RecordImportedKey') {
       if (key.status !== 'absent') return refuse('already-known');
-      return accept({ type: 'KeyImported', ...factsOf(command), origin: command.origin, at: command.at });
+      return accept({
+        type: 'KeyImported',
+        ...pickKeyDetails(command),
+        origin: command.origin,
+        at: command.at,
+      });
     }
     if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
     const { at } = command;
@@ -168,7 +177,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     switch (event.type) {
       case 'KeyGenerated':
       case 'KeyImported':
-        return { status: 'active', facts: factsOf(event), since: event.at };
+        return { status: 'active', facts: pickKeyDetails(event), since: event.at };
     }
     if (key.status === 'absent') return key;
     switch (event.type) {
@@ -201,7 +210,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
   },
 };
 
-function factsOf(source: KeyFacts): KeyFacts {
+function pickKeyDetails(source: KeyDetails): KeyDetails {
   const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident, hsmParts, imported } =
     source;
   return {

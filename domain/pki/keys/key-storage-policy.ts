@@ -2,17 +2,17 @@
  * Which new private keys are generated and kept in the hardware security module (HSM). All others are sealed in the
  * log.
  *
- * One stream for all gateways. A key's "residence" is where it is stored. The policy does not move existing keys.
+ * One stream for all gateways. Stored names call a key's storage its "residence". The policy does not move existing keys.
  */
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
-import type { KeyFacts } from './key-record.ts';
+import type { KeyDetails } from './key-record.ts';
 
 export const HSM_OPENPGP_ALGORITHMS = ['rsa3072', 'rsa4096', 'nistp256', 'nistp384', 'curve25519'] as const;
 export type HsmOpenPgpAlgorithm = (typeof HSM_OPENPGP_ALGORITHMS)[number];
 
 /** For each kind of key, whether new ones live in the HSM. */
-export interface KeyResidence {
+export interface KeyStoragePolicy {
   readonly authorities: boolean;
   /** Users' signing-only keys. */
   readonly signing: boolean;
@@ -24,7 +24,7 @@ export interface KeyResidence {
   readonly openpgp?: HsmOpenPgpAlgorithm;
 }
 
-const keyStorageSchema: z.ZodType<KeyResidence> = z.object({
+const keyStorageSchema: z.ZodType<KeyStoragePolicy> = z.object({
   authorities: z.boolean(),
   signing: z.boolean(),
   decryption: z.boolean(),
@@ -47,17 +47,19 @@ export const HSM_KEY_KINDS = ['authorities', 'signing', 'decryption', 'dkim', 'o
 export type HsmKeyKind = (typeof HSM_KEY_KINDS)[number];
 
 /** A key that both signs and decrypts counts as a decryption key. */
-export function kindOfKey({
+export function hsmKeyKind({
   usage,
   owner,
-}: Pick<KeyFacts, 'usage' | 'owner'>): Exclude<HsmKeyKind, 'openpgp'> {
+}: Pick<KeyDetails, 'usage' | 'owner'>): Exclude<HsmKeyKind, 'openpgp'> {
   if (usage === 'authority') return 'authorities';
   if (usage === 'sign') return owner.kind === 'person' ? 'signing' : 'dkim';
   return 'decryption';
 }
 
-export const isMadeInHsm = (policy: KeyResidence, key: Pick<KeyFacts, 'usage' | 'owner'>): boolean =>
-  policy[kindOfKey(key)];
+export const isGeneratedInHsm = (
+  policy: KeyStoragePolicy,
+  key: Pick<KeyDetails, 'usage' | 'owner'>,
+): boolean => policy[hsmKeyKind(key)];
 
 /** Whether the policy requires separate keys for signing and decryption. */
-export const separatesKeys = ({ signing, decryption }: KeyResidence): boolean => signing !== decryption;
+export const separatesKeys = ({ signing, decryption }: KeyStoragePolicy): boolean => signing !== decryption;

@@ -18,7 +18,7 @@ export const partnerKeyStream = (fingerprint: string): string => `openpgp/${fing
 type PartnerKeyOrigin = 'operator' | 'mail' | 'autocrypt' | 'wkd' | 'dane' | 'hkp' | 'ldap';
 
 /** The key's properties, taken from its valid self-signatures. */
-export interface PartnerKeyFacts {
+export interface PartnerKeyDetails {
   /** Binary transferable public key. */
   readonly publicKey: Base64Url;
   /** Canonical addresses of its user ids. */
@@ -31,7 +31,7 @@ export interface PartnerKeyFacts {
 }
 
 /** Whether an erasure has left only the fingerprint, which keeps a blocked key blocked. */
-export const isBlankPartnerKey = (facts: PartnerKeyFacts): boolean =>
+export const isBlankPartnerKey = (facts: PartnerKeyDetails): boolean =>
   facts.userIds.length === 0 && facts.publicKey === '';
 
 export type PartnerKeyCommand = Timed<
@@ -41,7 +41,7 @@ export type PartnerKeyCommand = Timed<
       origin: PartnerKeyOrigin;
       /** The key contains its owner's revocation. */
       revoked?: boolean;
-    } & PartnerKeyFacts)
+    } & PartnerKeyDetails)
   /** `again` also records it if the key is trusted already, because who vouches for it determines who may use it. */
   | { type: 'TrustPartnerKey'; again?: boolean }
   | { type: 'DistrustPartnerKey' }
@@ -50,8 +50,8 @@ export type PartnerKeyCommand = Timed<
 >;
 
 export type PartnerKeyEvent = Timed<
-  | ({ type: 'PartnerKeyImported'; fingerprint: string; origin: PartnerKeyOrigin } & PartnerKeyFacts)
-  | ({ type: 'PartnerKeyUpdated'; origin: PartnerKeyOrigin } & PartnerKeyFacts)
+  | ({ type: 'PartnerKeyImported'; fingerprint: string; origin: PartnerKeyOrigin } & PartnerKeyDetails)
+  | ({ type: 'PartnerKeyUpdated'; origin: PartnerKeyOrigin } & PartnerKeyDetails)
   | { type: 'PartnerKeyTrusted' }
   | { type: 'PartnerKeyDistrusted' }
   | { type: 'PartnerKeyErased' }
@@ -67,7 +67,7 @@ export type PartnerKey =
       readonly status: 'untrusted' | 'trusted' | 'distrusted' | 'revoked';
       readonly fingerprint: string;
       readonly origin: PartnerKeyOrigin;
-      readonly facts: PartnerKeyFacts;
+      readonly facts: PartnerKeyDetails;
     };
 
 export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, PartnerKey, PartnerKeyRefusal> = {
@@ -109,7 +109,7 @@ export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, Part
         status: origin === 'operator' ? 'trusted' : 'untrusted',
         fingerprint,
         origin,
-        facts: factsOf(event),
+        facts: pickKeyDetails(event),
       };
     }
     if (key.status === 'absent') return key;
@@ -117,7 +117,7 @@ export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, Part
       case 'PartnerKeyErased':
         return { status: 'absent' };
       case 'PartnerKeyUpdated':
-        return { ...key, facts: factsOf(event) };
+        return { ...key, facts: pickKeyDetails(event) };
       case 'PartnerKeyTrusted':
         return { ...key, status: 'trusted' };
       case 'PartnerKeyDistrusted':
@@ -133,7 +133,7 @@ function decideImport(
   key: PartnerKey,
 ): Decision<PartnerKeyEvent, PartnerKeyRefusal> {
   const { fingerprint, origin, at } = command;
-  const facts = factsOf(command);
+  const facts = pickKeyDetails(command);
   // An operator can assign a key that has no address.
   if (facts.addresses.length === 0 && origin !== 'operator') return refuse('no-address');
   const revoked: PartnerKeyEvent[] = command.revoked ? [{ type: 'PartnerKeyRevoked', at }] : [];
@@ -147,12 +147,12 @@ function decideImport(
     return accept();
   }
   // An update from outside may extend a key's validity but not add addresses.
-  const added = facts.addresses.some((address) => !key.facts.addresses.includes(address));
-  if (added && origin !== 'operator') return refuse('address-change-needs-operator');
+  const addsAddress = facts.addresses.some((address) => !key.facts.addresses.includes(address));
+  if (addsAddress && origin !== 'operator') return refuse('address-change-needs-operator');
   return accept({ type: 'PartnerKeyUpdated', origin, ...facts, at }, ...revoked);
 }
 
-function factsOf(source: PartnerKeyFacts): PartnerKeyFacts {
+function pickKeyDetails(source: PartnerKeyDetails): PartnerKeyDetails {
   const { publicKey, addresses, userIds, createdAt, expiresAt, usages } = source;
   return { publicKey, addresses, userIds, createdAt, expiresAt, usages };
 }

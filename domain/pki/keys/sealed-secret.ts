@@ -28,12 +28,12 @@ export interface SealedSecret {
 /** The subject of a data key that its owner's other keys do not share, as when it is created without a majority. `tag` is random, or empty for the common prefix. */
 export const offlineSubject = (owner: string, tag: string): string => `${owner}#offline-${tag}`;
 
-export const ownerOfSubject = (subject: string): string => subject.replace(/#offline-[0-9a-f]{16}$/, '');
+export const subjectOwner = (subject: string): string => subject.replace(/#offline-[0-9a-f]{16}$/, '');
 
-export function recordSecret({ v, subject, nonce, ciphertext }: SealedSecret): RecordedSecret {
+export function toRecordedSecret({ v, subject, nonce, ciphertext }: SealedSecret): RecordedSecret {
   return { v, subject, nonce: toBase64Url(nonce), ciphertext: toBase64Url(ciphertext) };
 }
 
-export function secretOfRecord({ v, subject, nonce, ciphertext }: RecordedSecret): SealedSecret {
+export function fromRecordedSecret({ v, subject, nonce, ciphertext }: RecordedSecret): SealedSecret {
   return { v, subject, nonce: fromBase64Url(nonce), ciphertext: fromBase64Url(ciphertext) };
 }

@@ -11,7 +11,7 @@ export type DkimFault =
   | 'dkim-not-aligned'
   | 'dkim-partial'; // it leaves part of the body, or the message's structure, open to change
 
-/** What became of a key. These codes are stored in message traces. */
+/** The outcome for a key. These codes are stored in message traces. */
 export type FirstUseOutcome =
   | 'accepted'
   | 'not-signed' // this key did not sign the whole message as its From address

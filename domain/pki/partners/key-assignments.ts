@@ -13,13 +13,13 @@ export const keyAssignmentStream = (target: string): string => `reach/${addressK
 
 /** The subaddress separator. `none`: the domain has no subaddressing, so every address is a distinct user. */
 export const SUBADDRESS_SEPARATORS = ['+', '-', 'none'] as const;
-export type TagMark = (typeof SUBADDRESS_SEPARATORS)[number];
+export type SubaddressSeparator = (typeof SUBADDRESS_SEPARATORS)[number];
 
 export type KeyAssignmentCommand = Timed<
   /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
   | { type: 'AssignKey'; target: string; key: string }
   | { type: 'UnassignKey'; target: string; key: string }
-  | { type: 'ChooseTagMark'; target: string; mark: TagMark }
+  | { type: 'ChooseTagMark'; target: string; mark: SubaddressSeparator }
   /** `target` is a domain or `EVERY_DOMAIN`. Null removes its setting. */
   | { type: 'ChooseFirstUse'; target: string; enabled: boolean | null }
 >;
@@ -27,14 +27,14 @@ export type KeyAssignmentCommand = Timed<
 export type KeyAssignmentEvent = Timed<
   | { type: 'KeyAssigned'; target: string; key: string }
   | { type: 'KeyUnassigned'; target: string; key: string }
-  | { type: 'TagMarkChosen'; target: string; mark: TagMark }
+  | { type: 'TagMarkChosen'; target: string; mark: SubaddressSeparator }
   | { type: 'FirstUseChosen'; target: string; enabled: boolean | null }
 >;
 
 export interface KeyAssignments {
   readonly target: string;
   readonly keys: readonly { readonly key: string; readonly since: Instant }[];
-  readonly mark: TagMark;
+  readonly mark: SubaddressSeparator;
   /** Null or absent if the setting for all domains applies. */
   readonly firstUse?: boolean | null;
 }
@@ -61,7 +61,7 @@ export const keyAssignmentDecider: Decider<
         : accept({ type: 'FirstUseChosen', target, enabled, at });
     }
     const { key } = command;
-    const isAssigned = assignments.keys.some((item) => item.key === key);
+    const isAssigned = assignments.keys.some((assignment) => assignment.key === key);
     if (command.type === 'AssignKey')
       return isAssigned ? accept() : accept({ type: 'KeyAssigned', target, key, at });
     return isAssigned ? accept({ type: 'KeyUnassigned', target, key, at }) : refuse('unknown');
@@ -83,9 +83,9 @@ export const keyAssignmentDecider: Decider<
 };
 
 /** The canonical address without its tag; null when it has none. */
-export function withoutTag(address: string, mark: TagMark): string | null {
-  if (mark === 'none' || address.startsWith('"')) return null;
+export function stripSubaddress(address: string, separator: SubaddressSeparator): string | null {
+  if (separator === 'none' || address.startsWith('"')) return null;
   const at = address.lastIndexOf('@');
-  const tag = address.slice(0, at).indexOf(mark);
+  const tag = address.slice(0, at).indexOf(separator);
   return tag > 0 ? address.slice(0, tag) + address.slice(at) : null;
 }

@@ -17,7 +17,7 @@ export const DISCOVERY_SOURCE = 'domain key discovery';
 const SOURCES_MAX = 20;
 const PATTERNS_MAX = 200;
 
-export const addressPatterns = z
+export const addressPatternsSchema = z
   .array(z.string().max(320))
   .max(PATTERNS_MAX)
   .refine((values) => values.length === 0 || addressPatternProblems(values).length === 0, {
@@ -28,7 +28,7 @@ const common = {
   /** A unique name, shown in the message trace and the log. */
   name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, FIELD_MESSAGES.singleLineName),
   /** The addresses to look up here. Empty means all. */
-  addresses: addressPatterns.default([]),
+  addresses: addressPatternsSchema.default([]),
   /**
    * Trust keys from this source. Otherwise a certificate needs a path to a trusted CA, and an OpenPGP key needs an
    * operator's trust.
@@ -80,7 +80,7 @@ export const keySearchSchema = z.strictObject({
   /** Queried in order until one finds a key. */
   sources: z.array(keySourceSchema).max(SOURCES_MAX).default([]),
   /** Addresses that are never looked up. */
-  never: addressPatterns.default([]),
+  never: addressPatternsSchema.default([]),
   /** The timeout for one lookup across all sources. */
   waitMs: z.number().int().min(1000).max(60_000).default(10_000),
 });
@@ -115,7 +115,7 @@ const TECHNOLOGIES: Readonly<Record<KeySource['kind'], readonly ('smime' | 'open
 };
 
 /** The sources to query for this address, in order. */
-export function sourcesFor(
+export function selectKeySources(
   { sources, never }: KeySearch,
   address: string,
   methods: readonly ('smime' | 'openpgp')[],
@@ -123,7 +123,7 @@ export function sourcesFor(
   if (sources.length === 0 || matchesAny(never, address)) return [];
   return sources.filter(
     ({ kind, addresses }) =>
-      TECHNOLOGIES[kind].some((item) => methods.includes(item)) &&
+      TECHNOLOGIES[kind].some((technology) => methods.includes(technology)) &&
       (addresses.length === 0 || matchesAny(addresses, address)),
   );
 }

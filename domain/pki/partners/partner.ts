@@ -48,7 +48,7 @@ export type ProfileName = BuiltInProfile | `own-${string}`;
 const MANDATORY_PROFILES: ReadonlySet<ProfileName> = new Set(['energy-market', 'energy-market-cbc']);
 
 /** The profile's name if its algorithms are mandatory, otherwise null. */
-export const exactProfile = ({ profile }: Partner): ProfileName | null =>
+export const mandatoryProfile = ({ profile }: Partner): ProfileName | null =>
   profile && MANDATORY_PROFILES.has(profile.name) ? profile.name : null;
 
 /** Capabilities in the sender's order of preference, taken only from messages with a valid signature. */
@@ -121,7 +121,7 @@ const needsSchema2 = ({
   !address.includes('@');
 
 /** Merges in the domain's settings. Those chosen for the address take precedence. */
-export function withDomain(partner: Partner, domain: Partner): Partner {
+export function mergeDomainSettings(partner: Partner, domain: Partner): Partner {
   const form = { ...domain.form, ...partner.form };
   const profile = partner.profile ?? domain.profile;
   return { ...partner, profile, form: partner.form || domain.form ? form : undefined };
@@ -162,29 +162,29 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
     if (command.type === 'ErasePartner')
       return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
     if (command.type === 'TrustOnFirstUse') {
-      const { type: _, replaces, ...first } = command;
+      const { type: _, replaces, ...firstKey } = command;
       const pinned = partner.pinned?.key ?? null;
-      if (pinned === first.key) return accept();
+      if (pinned === firstKey.key) return accept();
       return pinned === replaces
-        ? accept({ type: 'KeyTrustedOnFirstUse', ...first })
+        ? accept({ type: 'KeyTrustedOnFirstUse', ...firstKey })
         : refuse('already-known');
     }
     if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
     const { address, capabilities, at } = command;
     switch (command.type) {
       case 'LearnCapabilities':
-        return learn(command, partner);
+        return decideLearnCapabilities(command, partner);
       case 'ChooseProfile': {
         const { profile } = command;
         const { signForm, headers } = command.form ?? partner.form ?? {};
         const isSameForm = signForm === partner.form?.signForm && headers === partner.form?.headers;
         if (isSameForm && (partner.profile?.name ?? 'automatic') === profile) {
-          if (sameList(partner.profile?.capabilities ?? [], capabilities)) return accept();
+          if (isSameCapabilityList(partner.profile?.capabilities ?? [], capabilities)) return accept();
         }
         const form = { ...(signForm && { signForm }), ...(headers && { headers }) };
         const isUnset = !signForm && !headers;
-        const chosen = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
-        return accept(isUnset ? chosen : { ...chosen, form });
+        const event = { type: 'PartnerProfileChosen', address, profile, capabilities, at } as const;
+        return accept(isUnset ? event : { ...event, form });
       }
     }
   },
@@ -213,7 +213,7 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
   },
 };
 
-function learn(
+function decideLearnCapabilities(
   command: PartnerCommand & { type: 'LearnCapabilities' },
   { announced }: Partner,
 ): Decision<PartnerEvent, PartnerRefusal> {
@@ -221,23 +221,29 @@ function learn(
   const signedAt = Math.min(command.signedAt, at);
   // A replayed old message must not restore outdated capabilities.
   if (announced && signedAt < announced.signedAt) return accept();
-  const settled = !announced || at - announced.learntAt >= SETTLED_AFTER_MS;
-  const capabilities = settled
+  const isSettled = !announced || at - announced.learntAt >= SETTLED_AFTER_MS;
+  const capabilities = isSettled
     ? command.capabilities
     : intersection(announced.capabilities, command.capabilities);
-  if (announced && sameList(announced.capabilities, capabilities)) return accept();
+  if (announced && isSameCapabilityList(announced.capabilities, capabilities)) return accept();
   return accept({ type: 'PartnerCapabilitiesLearnt', address, capabilities, certificate, signedAt, at });
 }
 
-const sameCapability = (a: Capability, b: Capability): boolean =>
+const isSameCapability = (a: Capability, b: Capability): boolean =>
   a.oid === b.oid && a.parameters === b.parameters;
 
-function sameList(a: readonly Capability[], b: readonly Capability[]): boolean {
-  return a.length === b.length && a.every((item, at) => sameCapability(item, b[at] as Capability));
+function isSameCapabilityList(a: readonly Capability[], b: readonly Capability[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every((capability, index) => isSameCapability(capability, b[index] as Capability))
+  );
 }
 
-function intersection(before: readonly Capability[], now: readonly Capability[]): readonly Capability[] {
-  return before.filter((item) => now.some((other) => sameCapability(item, other)));
+function intersection(
+  previous: readonly Capability[],
+  current: readonly Capability[],
+): readonly Capability[] {
+  return previous.filter((capability) => current.some((other) => isSameCapability(capability, other)));
 }
 
 /** The message format that the user's client needs. The rules decide anything that is absent. */

@@ -10,7 +10,7 @@ import {
 export interface CombinedQuery {
   readonly query: ContentQuery;
   /** Takes the counts of `query`, and returns those that the query at `index` would have had alone. */
-  countsOf(index: number, counts: ContentCounts): ContentCounts;
+  splitCounts(index: number, counts: ContentCounts): ContentCounts;
 }
 
 interface CacheNode {
@@ -37,23 +37,23 @@ function combine(queries: readonly ContentQuery[]): CombinedQuery {
   const patterns: string[] = [];
   // Per query, its own key for each key of the combined query.
   const keys = queries.map((query) => {
-    const own = new Map<string, CountKey>(query.detectors.map((detector) => [detector, detector]));
+    const keyMap = new Map<string, CountKey>(query.detectors.map((detector) => [detector, detector]));
     for (const [key, lists] of Map.groupBy(query.words, wordListKey)) {
       const list = { name: `n${words.length}`, entries: lists.flatMap(({ entries }) => entries) };
       words.push(list);
-      own.set(wordListKey(list), key);
+      keyMap.set(wordListKey(list), key);
     }
     for (const [index, pattern] of query.patterns.entries())
-      own.set(patternKey(patterns.push(pattern) - 1), patternKey(index));
-    return own;
+      keyMap.set(patternKey(patterns.push(pattern) - 1), patternKey(index));
+    return keyMap;
   });
   return {
     query: { words, patterns, detectors: [...new Set(queries.flatMap(({ detectors }) => detectors))] },
-    countsOf: (index, counts) =>
+    splitCounts: (index, counts) =>
       Object.fromEntries(
         Object.entries(counts).flatMap(([key, count]) => {
-          const own = keys[index]!.get(key);
-          return own ? [[own, count]] : [];
+          const originalKey = keys[index]!.get(key);
+          return originalKey ? [[originalKey, count]] : [];
         }),
       ),
   };

@@ -9,10 +9,10 @@ import {
   wordListKey,
 } from './content-query.ts';
 import type { NumberChecks } from './detector-forms.ts';
-import { detectorSearch } from './detector-search.ts';
+import { createDetectorSearch } from './detector-search.ts';
 import { type LabelKind, labelSequences, NumberLabels } from './number-labels.ts';
 import { compilePatternSearch } from './pattern-search.ts';
-import { REACH, type Search, type TextWindows, textWindows } from './text-windows.ts';
+import { CONTEXT_CHARS, createTextWindows, type Search, type TextWindows } from './text-windows.ts';
 import { WordAutomaton } from './word-automaton.ts';
 import { WordSearch } from './word-search.ts';
 import { spellings } from './word-symbols.ts';
@@ -44,17 +44,17 @@ interface Term {
 
 /** `checks` is needed only for a query with detectors. */
 export function compileContentMatcher(query: ContentQuery, checks: NumberChecks | null): ContentMatcher {
-  const words = wordAutomaton(query, checks === null ? [] : labelSequences());
+  const words = buildWordAutomaton(query, checks === null ? [] : labelSequences());
   const patterns = [
     ...query.patterns.map((pattern, index) => ({ key: patternKey(index), pattern })),
     ...query.words.flatMap((list) =>
       list.entries.filter(isRegExp).map((pattern) => ({ key: wordListKey(list), pattern })),
     ),
-  ].map(({ key, pattern }) => ({ key, begin: compilePatternSearch(pattern) }));
+  ].map(({ key, pattern }) => ({ key, createSearch: compilePatternSearch(pattern) }));
 
-  const searchesOf = (count: Count, isFull: (key: CountKey) => boolean): Search[] => {
-    const searches = patterns.map(({ key, begin }): Search => {
-      const search = begin((value) => count(key, hashOf(value)));
+  const createSearches = (count: Count, isFull: (key: CountKey) => boolean): Search[] => {
+    const searches = patterns.map(({ key, createSearch }): Search => {
+      const search = createSearch((value) => count(key, fnv1a(value)));
       return (window) => (isFull(key) ? undefined : search(window));
     });
     const labels = new NumberLabels();
@@ -64,20 +64,20 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
       );
       // It reads ahead, because a label may follow its number.
       searches.push((window) =>
-        search.read({ ...window, to: Math.min(window.text.length, window.to + REACH / 2) }),
+        search.read({ ...window, to: Math.min(window.text.length, window.to + CONTEXT_CHARS / 2) }),
       );
     }
     if (checks !== null) {
-      const found = (key: CountKey, value: string): void => count(key, hashOf(value));
-      searches.push(detectorSearch(query.detectors, checks, labels, found, isFull));
+      const onFound = (key: CountKey, value: string): void => count(key, fnv1a(value));
+      searches.push(createDetectorSearch(query.detectors, checks, labels, onFound, isFull));
     }
     return searches;
   };
-  return { scan: (known = {}) => contentScan(searchesOf, known) };
+  return { scan: (known = {}) => createContentScan(createSearches, known) };
 }
 
-function contentScan(
-  searchesOf: (count: Count, isFull: (key: CountKey) => boolean) => Search[],
+function createContentScan(
+  createSearches: (count: Count, isFull: (key: CountKey) => boolean) => Search[],
   known: FoundValues,
 ): ContentScan {
   const values = new Map(Object.entries(known).map(([key, hashes]) => [key, new Set(hashes)]));
@@ -96,8 +96,8 @@ function contentScan(
   return {
     write(chunk) {
       if (windows === null) {
-        const searches = searchesOf(count, (key) => values.get(key)?.size === COUNT_MAX);
-        windows = textWindows((window) => {
+        const searches = createSearches(count, (key) => values.get(key)?.size === COUNT_MAX);
+        windows = createTextWindows((window) => {
           for (const search of searches) search(window);
         });
       }
@@ -116,29 +116,29 @@ function contentScan(
 }
 
 /** Words and the labels of numbers share one pass. Entries that differ only in case or accents are one value. */
-function wordAutomaton(
+function buildWordAutomaton(
   { words }: ContentQuery,
   labels: readonly [number[], LabelKind][],
 ): WordAutomaton<Term | LabelKind> | null {
   const sequences = words.flatMap((list) => {
     const terms = new Map<string, Term>();
     return list.entries.flatMap((entry): [number[], Term][] => {
-      const all = isRegExp(entry) ? [] : spellings(entry);
-      const names = all.map((symbols) => String.fromCharCode(...symbols));
+      const variants = isRegExp(entry) ? [] : spellings(entry);
+      const names = variants.map((symbols) => String.fromCharCode(...symbols));
       const term = names.map((name) => terms.get(name)).find(Boolean) ?? {
         key: wordListKey(list),
-        hash: hashOf(names[0] ?? ''),
+        hash: fnv1a(names[0] ?? ''),
       };
       for (const name of names) terms.set(name, term);
-      return all.map((symbols) => [symbols, term]);
+      return variants.map((symbols) => [symbols, term]);
     });
   });
-  const all = [...sequences, ...labels];
-  return all.length === 0 ? null : new WordAutomaton<Term | LabelKind>(all);
+  const allSequences = [...sequences, ...labels];
+  return allSequences.length === 0 ? null : new WordAutomaton<Term | LabelKind>(allSequences);
 }
 
 /** FNV-1a. Among 1,000 values, two collide in one message of 8,000, which lowers its count by one. */
-function hashOf(value: string): number {
+function fnv1a(value: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < value.length; at += 1) hash = Math.imul(hash ^ value.charCodeAt(at), 0x01000193);
   return hash;

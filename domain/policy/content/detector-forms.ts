@@ -1,5 +1,5 @@
 /**
- * How people write each kind of number, and what they call it. The expressions have a bounded length, so JavaScript's
+ * The formats and labels of each kind of number. The expressions have a bounded length, so JavaScript's
  * own matcher runs them in linear time.
  */
 import type { Detector } from './content-query.ts';
@@ -12,9 +12,9 @@ export interface NumberChecks {
 
 export interface DetectorForm {
   /** Finds candidates in every accepted spelling. */
-  readonly written: RegExp;
+  readonly candidate: RegExp;
   readonly digitsMin: number;
-  /** Those of the usual spellings that count wherever they stand. */
+  /** The usual spellings that count in any context. */
   readonly certain?: RegExp;
   /** Spellings that count unless they are labelled as something else, or are part of a URL or a longer number. */
   readonly usual?: RegExp;
@@ -27,21 +27,22 @@ export interface DetectorForm {
 }
 
 /** Between two groups: punctuation, spaces, the border of a table cell, or a line break, also in a quoted reply. */
-export const BETWEEN = String.raw`(?: ?[.\-] ?|[ \t]{1,3}| ?-?\n[> ]{0,6})`;
+export const GROUP_SEPARATOR = String.raw`(?: ?[.\-] ?|[ \t]{1,3}| ?-?\n[> ]{0,6})`;
 
 /** Writes out counted digits, as `\d\d\d\d` for `\d{4}`. V8 runs that several times faster than a counted loop. */
-export const unrolled = (source: string): string =>
+export const unrollDigits = (source: string): string =>
   source.replace(/\\d\{(\d+)(?:,(\d+))?\}/g, (_, min: string, max: string = min) =>
     '\\d'.repeat(Number(min)).concat(max === min ? '' : `\\d{0,${Number(max) - Number(min)}}`),
   );
 
-const grouped = (...lengths: number[]): string => lengths.map((n) => String.raw`\d{${n}}`).join(BETWEEN);
+const grouped = (...lengths: number[]): string =>
+  lengths.map((n) => String.raw`\d{${n}}`).join(GROUP_SEPARATOR);
 /** One digit in each box of a form. */
 const boxed = (length: number): string =>
   String.raw`\d(?=[ \t]\d[ \t])(?<!\d[ \t]\d)(?:[ \t]\d){${length - 1}}(?![ \t]\d\b)`;
 /** An underscore may touch a number, as in a file name. */
 const anyOf = (...forms: string[]): RegExp =>
-  new RegExp(String.raw`(?<![A-Za-z\d])(?:${unrolled(forms.join('|'))})(?![A-Za-z\d])`, 'g');
+  new RegExp(String.raw`(?<![A-Za-z\d])(?:${unrollDigits(forms.join('|'))})(?![A-Za-z\d])`, 'g');
 /** A label may touch the number, as in `BSN123456782`. */
 const plain = (lengths: string, label: string): string =>
   String.raw`(?:${label}|${label.toLowerCase()})?\d{${lengths}}`;
@@ -60,13 +61,13 @@ const words = (text: string): string[] => text.split(/,\s+/);
 
 export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   // Only the start: the country determines the length.
-  iban: { written: /(?<![A-Za-z\d])(?:IBAN)?[A-Za-z]{2} ?\d\d/g, digitsMin: 6, certain: /^/, labels: [] },
+  iban: { candidate: /(?<![A-Za-z\d])(?:IBAN)?[A-Za-z]{2} ?\d\d/g, digitsMin: 6, certain: /^/, labels: [] },
   'payment-card': {
     digitsMin: 14,
-    written: anyOf(
+    candidate: anyOf(
       String.raw`\d{14,19}`,
       String.raw`${grouped(4, 4, 4, 4)}(?:[ \-]\d{3})?`,
-      String.raw`${grouped(4, 6)}${BETWEEN}\d{4,5}`,
+      String.raw`${grouped(4, 6)}${GROUP_SEPARATOR}\d{4,5}`,
       grouped(4, 4, 4, 3),
       boxed(16),
     ),
@@ -78,7 +79,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'us-ssn': {
     digitsMin: 7,
-    written: anyOf(grouped(3, 2, 4), plain('7,9', 'SSN'), boxed(9)),
+    candidate: anyOf(grouped(3, 2, 4), plain('7,9', 'SSN'), boxed(9)),
     usual: /^\d{3}-\d\d-\d{4}$|^SSN/i,
     length: 9,
     range: /(?<!0000)$/,
@@ -86,7 +87,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'uk-nhs': {
     digitsMin: 10,
-    written: anyOf(grouped(3, 3, 4), plain('10', 'NHS'), boxed(10)),
+    candidate: anyOf(grouped(3, 3, 4), plain('10', 'NHS'), boxed(10)),
     // With hyphens, or outside the ranges of England and Wales, it is more likely a North American telephone number.
     usual: /^[467]\d\d \d{3} \d{4}$|^NHS/i,
     range: /^(?!(\d)\1{9})/,
@@ -94,8 +95,8 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'uk-nino': {
     digitsMin: 6,
-    written: anyOf(
-      String.raw`[A-Za-z]{2}${BETWEEN}?(?:\d{6}|${grouped(2, 2, 2)})(?:${BETWEEN}?[A-D]|[a-d]| [b-d])?`,
+    candidate: anyOf(
+      String.raw`[A-Za-z]{2}${GROUP_SEPARATOR}?(?:\d{6}|${grouped(2, 2, 2)})(?:${GROUP_SEPARATOR}?[A-D]|[a-d]| [b-d])?`,
     ),
     usual: /^[A-Z]{2}[\d -]+[A-D]$/,
     // Words that are not a prefix, as in "on 12.03.24".
@@ -104,7 +105,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'de-kvnr': {
     digitsMin: 9,
-    written: anyOf(String.raw`[A-Za-z][ \-]?(?:\d{9}|${grouped(3, 3, 3)}|${boxed(9)})`),
+    candidate: anyOf(String.raw`[A-Za-z][ \-]?(?:\d{9}|${grouped(3, 3, 3)}|${boxed(9)})`),
     usual: /^[A-Z]\d{9}$/,
     labels:
       words(`kvnr, kv nr, kv nummer, *versichertennummer*, *versichertennr, versicherten nr, versicherten id,
@@ -112,7 +113,9 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'de-svnr': {
     digitsMin: 11,
-    written: anyOf(String.raw`\d\d(?:${BETWEEN}|/)?\d{6}(?:${BETWEEN}|/)?[A-Za-z](?:${BETWEEN}|/)?\d\d ?\d`),
+    candidate: anyOf(
+      String.raw`\d\d(?:${GROUP_SEPARATOR}|/)?\d{6}(?:${GROUP_SEPARATOR}|/)?[A-Za-z](?:${GROUP_SEPARATOR}|/)?\d\d ?\d`,
+    ),
     usual: /[A-Z]/,
     labels:
       words(`svnr, sv nr, sv nummer, rvnr, rv nr, rv nummer, vsnr, sozialversicherung*, rentenversicherung*,
@@ -120,7 +123,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'nl-bsn': {
     digitsMin: 8,
-    written: anyOf(plain('8,9', 'BSN'), grouped(4, 2, 3), grouped(3, 3, 3), boxed(9)),
+    candidate: anyOf(plain('8,9', 'BSN'), grouped(4, 2, 3), grouped(3, 3, 3), boxed(9)),
     usual: /^\d{4}\.\d\d\.\d{3}$|^BSN/i,
     length: 9,
     range: /^(?!00)/,
@@ -129,7 +132,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
   'ch-ahv': {
     digitsMin: 13,
-    written: anyOf(String.raw`756(?:${BETWEEN}?\d){10}`),
+    candidate: anyOf(String.raw`756(?:${GROUP_SEPARATOR}?\d){10}`),
     certain: /^756\.\d{4}\.\d{4}\.\d\d$/,
     usual: /^756(?:\d{10}|[ .-]\d{4}[ .-]\d{4}[ .-]\d\d)$/,
     labels: words(`ahv, ahvn, ahvnr, ahvnummer, avs, navs, oasi, sozialversicherung*, versichertennummer,
@@ -137,7 +140,7 @@ export const DETECTOR_FORMS: Readonly<Record<Detector, DetectorForm>> = {
   },
 };
 
-/** What numbers that merely look alike are called, in English, German, Dutch and French. */
+/** Labels of other numbers that look similar, in English, German, Dutch and French. */
 export const OTHER_LABELS: readonly string[] =
   words(`order, po, invoice, inv, ref, reference, ticket, case, tracking,
   parcel, shipment, consignment, booking, transaction, serial, s n, imei, ean, gtin, isbn, sku, part, item, article,

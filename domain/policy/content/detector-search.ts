@@ -1,6 +1,6 @@
 /** Finds account, card and personal numbers: by their spelling, then their context, then their check digits. */
 import type { Detector } from './content-query.ts';
-import { BETWEEN, DETECTOR_FORMS, type NumberChecks, unrolled } from './detector-forms.ts';
+import { DETECTOR_FORMS, GROUP_SEPARATOR, type NumberChecks, unrollDigits } from './detector-forms.ts';
 import type { Labelling, NumberLabels } from './number-labels.ts';
 import type { Search, TextWindow } from './text-windows.ts';
 
@@ -10,41 +10,43 @@ interface Candidate {
   readonly end: number;
 }
 
-interface Stretch {
+interface Span {
   readonly first: number;
   readonly last: number;
   readonly digits: number;
 }
 
-export function detectorSearch(
+export function createDetectorSearch(
   detectors: readonly Detector[],
   checks: NumberChecks,
   labels: NumberLabels,
-  found: (detector: Detector, value: string) => void,
+  onFound: (detector: Detector, value: string) => void,
   isFull: (detector: Detector) => boolean,
 ): Search {
   /** A number may extend into the next window, where its last groups must not count as another. */
   const foundUntil = new Map<Detector, number>();
   return (window) => {
     const { text, to, offset } = window;
-    const stretches = stretchesWithDigits(window);
-    if (stretches.length === 0 && to === text.length) return;
+    const spans = findDigitSpans(window);
+    if (spans.length === 0 && to === text.length) return;
     labels.open(window);
-    const joined = stretches.map((stretch) => textOf(text, stretch)).join('\n');
+    const joined = spans.map((span) => sliceSpan(text, span)).join('\n');
     const candidates = detectors
-      .filter((detector) => !isFull(detector) && (labels.names(detector) || mayBeUsual(detector, joined)))
-      .flatMap((detector) => candidatesIn(window, stretches, detector, labels.names(detector), checks))
+      .filter(
+        (detector) => !isFull(detector) && (labels.hasLabelFor(detector) || mayBeUsual(detector, joined)),
+      )
+      .flatMap((detector) => findCandidates(window, spans, detector, labels.hasLabelFor(detector), checks))
       .sort((a, b) => a.start - b.start);
     for (const candidate of candidates) {
       const { detector, start, end } = candidate;
       if (start + offset < (foundUntil.get(detector) ?? 0)) continue;
-      const labelling = labels.of(detector, start, end);
+      const labelling = labels.classify(detector, start, end);
       if (!isPlausible(text, candidate, labelling)) continue;
       const value = validValue(detector, text.slice(start, end), labelling, checks);
       if (value === null) continue;
       if (labelling === 'own' || labelling === 'near') labels.noteListed(detector, end);
       foundUntil.set(detector, end + offset);
-      found(detector, value);
+      onFound(detector, value);
     }
     labels.close();
   };
@@ -56,24 +58,23 @@ const DIGITS = /\d(?:\D{0,9}\d){5,64}/g;
 const MARGIN = 20;
 const DIGITS_COUNTED = Math.max(...Object.values(DETECTOR_FORMS).map(({ digitsMin }) => digitsMin));
 
-/** The usual spellings without their anchors. Without a label, a stretch that has none of them needs no closer look. */
+/** The usual spellings without their anchors. Without a label, a span that has none of them is skipped. */
 const USUAL_ANYWHERE = new Map(
   Object.entries(DETECTOR_FORMS).map(([detector, { usual }]) => [
     detector,
-    usual && new RegExp(unrolled(usual.source).replace(/(?<!\[)\^|\$/g, ''), usual.flags),
+    usual && new RegExp(unrollDigits(usual.source).replace(/(?<!\[)\^|\$/g, ''), usual.flags),
   ]),
 );
 
 const mayBeUsual = (detector: Detector, text: string): boolean =>
   USUAL_ANYWHERE.get(detector)?.test(text) ?? true;
 
-const startOf = ({ first }: Stretch): number => Math.max(0, first - 2);
-const textOf = (text: string, stretch: Stretch): string =>
-  text.slice(startOf(stretch), stretch.last + MARGIN);
+const spanStart = ({ first }: Span): number => Math.max(0, first - 2);
+const sliceSpan = (text: string, span: Span): string => text.slice(spanStart(span), span.last + MARGIN);
 
-/** The one pass over the whole text. Only these stretches are searched for each detector. */
-function stretchesWithDigits({ text }: TextWindow): Stretch[] {
-  const stretches: Stretch[] = [];
+/** The one pass over the whole text. Only these spans are searched for each detector. */
+function findDigitSpans({ text }: TextWindow): Span[] {
+  const spans: Span[] = [];
   DIGITS.lastIndex = 0;
   for (let match = DIGITS.exec(text); match !== null; match = DIGITS.exec(text)) {
     const [first, last] = [Math.max(0, match.index - MARGIN), DIGITS.lastIndex + MARGIN];
@@ -82,38 +83,38 @@ function stretchesWithDigits({ text }: TextWindow): Stretch[] {
       const code = text.charCodeAt(at);
       if (code >= 48 && code <= 57) digits += 1;
     }
-    const previous = stretches.at(-1);
-    if (previous === undefined || first > previous.last) stretches.push({ first, last, digits });
+    const previous = spans.at(-1);
+    if (previous === undefined || first > previous.last) spans.push({ first, last, digits });
     else Object.assign(previous, { last, digits: previous.digits + digits });
   }
-  return stretches;
+  return spans;
 }
 
-function candidatesIn(
+function findCandidates(
   { text, from, to }: TextWindow,
-  stretches: readonly Stretch[],
+  spans: readonly Span[],
   detector: Detector,
-  isNamed: boolean,
+  isLabelled: boolean,
   checks: NumberChecks,
 ): Candidate[] {
-  const { written, usual, digitsMin } = DETECTOR_FORMS[detector];
+  const { candidate, usual, digitsMin } = DETECTOR_FORMS[detector];
   const candidates: Candidate[] = [];
-  for (const one of stretches) {
-    const { first, last, digits } = one;
+  for (const span of spans) {
+    const { first, last, digits } = span;
     if (digits < digitsMin) continue;
-    const [base, stretch] = [startOf(one), textOf(text, one)];
-    if (!isNamed && !mayBeUsual(detector, stretch)) continue;
-    written.lastIndex = Math.max(first, from) - base;
-    for (let match = written.exec(stretch); match !== null; match = written.exec(stretch)) {
+    const [base, spanText] = [spanStart(span), sliceSpan(text, span)];
+    if (!isLabelled && !mayBeUsual(detector, spanText)) continue;
+    candidate.lastIndex = Math.max(first, from) - base;
+    for (let match = candidate.exec(spanText); match !== null; match = candidate.exec(spanText)) {
       const start = base + match.index;
       if (start >= Math.min(to, last)) break;
       const end =
         detector === 'iban'
           ? ibanEnd(text, start + match[0].length, match[0], checks)
           : start + match[0].length;
-      if (end !== null && (isNamed || (usual?.test(match[0]) ?? true)))
+      if (end !== null && (isLabelled || (usual?.test(match[0]) ?? true)))
         candidates.push({ detector, start, end });
-      written.lastIndex = match.index + 1; // If this candidate is invalid, a valid one may begin within it.
+      candidate.lastIndex = match.index + 1; // If this candidate is invalid, a valid one may begin within it.
     }
   }
   return candidates;
@@ -125,7 +126,8 @@ function ibanEnd(text: string, from: number, head: string, checks: NumberChecks)
   const length = checks.ibanLength(head.replace(/^IBAN/, '').slice(0, 2).toUpperCase());
   if (length === null) return null;
   const rest =
-    ibanRests.get(length) ?? new RegExp(String.raw`(?:${BETWEEN}?[A-Za-z\d]){${length - 4}}(?!\d)`, 'y');
+    ibanRests.get(length) ??
+    new RegExp(String.raw`(?:${GROUP_SEPARATOR}?[A-Za-z\d]){${length - 4}}(?!\d)`, 'y');
   ibanRests.set(length, rest);
   rest.lastIndex = from;
   return rest.test(text) ? rest.lastIndex : null;
@@ -134,14 +136,14 @@ function ibanEnd(text: string, from: number, head: string, checks: NumberChecks)
 function isPlausible(text: string, { detector, start, end }: Candidate, labelling: Labelling): boolean {
   if (labelling === 'own') return true;
   const { certain, usual } = DETECTOR_FORMS[detector];
-  const written = text.slice(start, end);
-  if (certain?.test(written)) return true;
-  if (labelling === 'other' || (labelling === 'none' && !usual?.test(written))) return false;
-  return !isEmbedded(text.slice(Math.max(0, start - 64), start), written, text.slice(end, end + 6));
+  const raw = text.slice(start, end);
+  if (certain?.test(raw)) return true;
+  if (labelling === 'other' || (labelling === 'none' && !usual?.test(raw))) return false;
+  return !isEmbedded(text.slice(Math.max(0, start - 64), start), raw, text.slice(end, end + 6));
 }
 
 /** Whether a number is part of a URL, a fraction, a telephone number or a longer identifier. */
-function isEmbedded(before: string, written: string, after: string): boolean {
+function isEmbedded(before: string, raw: string, after: string): boolean {
   const near = before.slice(-6);
   if (/(?:[A-Za-z\d]-|\d[./]|\+|\+\d{1,3} |\(0\) ?)$/.test(near) || /^(?:[-.]\d|[@+=])/.test(after))
     return true;
@@ -150,25 +152,27 @@ function isEmbedded(before: string, written: string, after: string): boolean {
     /[/?&]/.test(before.slice(Math.max(before.lastIndexOf(' '), before.lastIndexOf('\n')) + 1))
   )
     return true;
-  if (!/\d \d/.test(written)) return false;
-  // The groups continue. A year or a postcode next to the number looks the same, which is the price.
+  if (!/\d \d/.test(raw)) return false;
+  // The groups continue. A year or a postcode next to the number looks the same, and is missed.
   return /(?:\s\d{4}|[A-Z]{2}\d\d) $/.test(near) || /^ \d{4}\b/.test(after);
 }
 
 function validValue(
   detector: Detector,
-  written: string,
+  raw: string,
   labelling: Labelling,
   checks: NumberChecks,
 ): string | null {
   const { length = 0, range } = DETECTOR_FORMS[detector];
-  const compact = written.toUpperCase().replace(/^(?:IBAN|SSN|NHS|BSN)|[^A-Z\d]/g, '');
+  const compact = raw.toUpperCase().replace(/^(?:IBAN|SSN|NHS|BSN)|[^A-Z\d]/g, '');
   if (compact.length < length && labelling !== 'own') return null;
   const value = compact.padStart(length, '0');
   // Three more digits after a card number are usually its security code.
   const readings =
-    detector === 'payment-card' && /\D\d{3}$/.test(written) ? [value.slice(0, 16), value] : [value];
-  const valid = readings.find((one) => (range?.test(one) ?? true) && checks.isValid[detector](one));
+    detector === 'payment-card' && /\D\d{3}$/.test(raw) ? [value.slice(0, 16), value] : [value];
+  const valid = readings.find(
+    (reading) => (range?.test(reading) ?? true) && checks.isValid[detector](reading),
+  );
   // The last letter of a National Insurance number is optional.
   return (detector === 'uk-nino' ? valid?.slice(0, 8) : valid) ?? null;
 }

@@ -1,4 +1,4 @@
-/** What the surrounding words and the column heading say about a number. */
+/** Classifies a number by the surrounding words and the column heading. */
 import { DETECTORS, type Detector } from './content-query.ts';
 import { DETECTOR_FORMS, OTHER_LABELS } from './detector-forms.ts';
 import { LINE_MAX, type TextWindow } from './text-windows.ts';
@@ -26,7 +26,7 @@ interface Heading {
 const NEAR = 300;
 const AFTER = 32;
 const DELIMITERS = ['\t', ';', '|', ','];
-/** What may stand between a label and its number: the rest of the word, "number", punctuation, a dialling code. */
+/** The text allowed between a label and its number: the rest of the word, "number", punctuation, a dialling code. */
 const LEAD_IN =
   /^\p{L}{0,20}(?:[^\p{L}\d]{1,4}(?:number|nummer|numéro|num|no|nr|n|id|code|is|ist|lautet|est)\b){0,3}(?!, )[^\p{L}\d]{0,12}(?:\+?\d{1,3}[ .-])?$/iu;
 
@@ -40,7 +40,7 @@ export function labelSequences(): [number[], LabelKind][] {
 }
 
 /**
- * The labels of one text. For each window, `add` its labels and those just after it, then call `open`, `of` for its numbers
+ * The labels of one text. For each window, `add` its labels and those just after it, then call `open`, `classify` for its numbers
  * from left to right, and `close`.
  */
 export class NumberLabels {
@@ -74,12 +74,12 @@ export class NumberLabels {
   }
 
   /** Whether the text so far has a label for the detector at all. */
-  names(detector: Detector): boolean {
+  hasLabelFor(detector: Detector): boolean {
     return this.#named.has(detector);
   }
 
   /** `start` and `end` are positions in the window. */
-  of(detector: Detector, start: number, end: number): Labelling {
+  classify(detector: Detector, start: number, end: number): Labelling {
     this.#passTo(start);
     const byColumn = this.#byColumn(detector, start);
     if (byColumn === 'own' || this.#leadsTo(detector, start) || this.#follows(detector, end)) return 'own';
@@ -142,12 +142,12 @@ export class NumberLabels {
     const { text, offset } = this.#window;
     const { start, end } = this.#line;
     const line = text.slice(start, end);
-    const delimiter = DELIMITERS.find((one) => line.includes(one));
+    const delimiter = DELIMITERS.find((candidate) => line.includes(candidate));
     if (delimiter === undefined || line.length > LINE_MAX || /\d(?:[ .-]?\d){6}/.test(line)) return;
     const current = this.#heading;
     const isProse = delimiter === ',' && /, \p{Ll}|,$/u.test(line);
     if (isProse && current?.delimiter !== delimiter) return;
-    const columnAt = columnsOf(line, delimiter);
+    const columnAt = columnIndexes(line, delimiter);
     const kinds = new Map<number, Set<LabelKind>>();
     let hasDetector = false;
     for (let i = this.#passed; (this.#labels[i]?.end ?? Infinity) - offset <= end; i += 1) {
@@ -171,11 +171,11 @@ export class NumberLabels {
     const { start, end } = this.#line;
     if (this.#row === undefined) {
       const row =
-        end - start > LINE_MAX ? null : columnsOf(this.#window.text.slice(start, end), heading.delimiter);
+        end - start > LINE_MAX ? null : columnIndexes(this.#window.text.slice(start, end), heading.delimiter);
       const columns = (row?.[end - start] ?? 0) + 1;
       // A spreadsheet omits the empty cells at the end of a row.
-      const fits = columns === heading.columns || (heading.delimiter === '\t' && columns > 1);
-      this.#row = fits ? row : null;
+      const isTableRow = columns === heading.columns || (heading.delimiter === '\t' && columns > 1);
+      this.#row = isTableRow ? row : null;
     }
     if (this.#row === null) return null;
     const kinds = heading.kinds.get(this.#row[position - start]!);
@@ -188,7 +188,7 @@ export class NumberLabels {
 }
 
 /** The column at each position of a line, and at its end. A delimiter belongs to the cell that it ends. */
-function columnsOf(line: string, delimiter: string): number[] {
+function columnIndexes(line: string, delimiter: string): number[] {
   const columns = [0];
   let column = 0;
   let isQuoted = false;

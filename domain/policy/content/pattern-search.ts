@@ -1,21 +1,21 @@
 /**
  * Finds the matches of a regular expression in linear time. One automaton reads the text until a match ends. A second reads
- * backwards to where that match begins, and a third extends it as far as possible. Those two read at most `REACH`
+ * backwards to where that match begins, and a third extends it as far as possible. Those two read at most `CONTEXT_CHARS`
  * characters beyond that end: a longer match is found, but only a part of it is reported.
  */
-import { type Automaton, advance, END, regExpAutomaton } from '#domain/kernel/text/regexp-automaton.ts';
+import { type Automaton, advance, createAutomaton, END } from '#domain/kernel/text/regexp-automaton.ts';
 import { compileProgram } from '#domain/kernel/text/regexp-program.ts';
-import { REACH, type Search } from './text-windows.ts';
+import { CONTEXT_CHARS, type Search } from './text-windows.ts';
 
 /** The pattern, between slashes, must have passed `contentQueryProblems`. */
-export function compilePatternSearch(pattern: string): (found: (value: string) => void) => Search {
+export function compilePatternSearch(pattern: string): (onFound: (value: string) => void) => Search {
   const source = pattern.slice(1, -1).normalize('NFC');
   const [forward, backward] = [compileProgram(source), compileProgram(source, 'backward')];
   if (forward === null || backward === null) throw new Error(`${pattern}: not a supported pattern`);
-  const finder = regExpAutomaton(forward, { hasLines: true });
-  const toStart = regExpAutomaton(backward, { hasLines: true, isAnchored: true });
-  const toEnd = regExpAutomaton(forward, { hasLines: true, isAnchored: true });
-  return (found) => {
+  const finder = createAutomaton(forward, { hasLines: true });
+  const toStart = createAutomaton(backward, { hasLines: true, isAnchored: true });
+  const toEnd = createAutomaton(forward, { hasLines: true, isAnchored: true });
+  return (onFound) => {
     let carried = finder.start(END);
     let position = 1;
     let previousEnd = 1;
@@ -25,18 +25,18 @@ export function compilePatternSearch(pattern: string): (found: (value: string) =
       while (at < to) {
         const unit = text.charCodeAt(at);
         const cached = unit < 128 ? set.afterAscii[unit] : undefined;
-        if (cached !== undefined && cached.wasFound === false) {
+        if (cached !== undefined && cached.hasMatch === false) {
           set = cached;
           at += 1;
           continue;
         }
         const code = text.codePointAt(at)!;
         set = advance(finder, set, code);
-        if (set.wasFound) {
-          const start = matchStart(toStart, text, at, Math.max(previousEnd - offset, at - REACH + 2));
+        if (set.hasMatch) {
+          const start = matchStart(toStart, text, at, Math.max(previousEnd - offset, at - CONTEXT_CHARS + 2));
           const end = matchEnd(toEnd, text, start, at);
           if (end > start) {
-            found(text.slice(start, end).toLowerCase());
+            onFound(text.slice(start, end).toLowerCase());
             previousEnd = end + offset;
             set = finder.start(codeBefore(text, end));
             at = end;
@@ -64,20 +64,20 @@ function matchStart(automaton: Automaton, text: string, end: number, floor: numb
   for (let at = end; at >= floor && set.states.length > 0; ) {
     const code = codeBefore(text, at);
     set = advance(automaton, set, code);
-    if (set.wasFound) start = at;
+    if (set.hasMatch) start = at;
     at -= width(code);
   }
   return start;
 }
 
 function matchEnd(automaton: Automaton, text: string, start: number, firstEnd: number): number {
-  const limit = Math.min(text.length, firstEnd + REACH);
+  const limit = Math.min(text.length, firstEnd + CONTEXT_CHARS);
   let end = firstEnd;
   let set = automaton.start(codeBefore(text, start));
   for (let at = start; at < limit && set.states.length > 0; ) {
     const code = text.codePointAt(at)!;
     set = advance(automaton, set, code);
-    if (set.wasFound && at > end) end = at;
+    if (set.hasMatch && at > end) end = at;
     at += width(code);
   }
   return end;

@@ -4,10 +4,10 @@
  */
 
 /** How far a matcher may look before and after the part of a window that it searches. */
-export const REACH = 256;
+export const CONTEXT_CHARS = 256;
 /** A line up to this length is never divided between the searched parts of two windows. */
 export const LINE_MAX = 4096;
-const BLOCK = 32_768;
+const BLOCK_CHARS = 32_768;
 
 /** The whole text is framed by two line feeds, so every character has neighbours. */
 export interface TextWindow {
@@ -27,21 +27,21 @@ export interface TextWindows {
   end(): void;
 }
 
-export function textWindows(search: Search): TextWindows {
+export function createTextWindows(search: Search): TextWindows {
   let raw = '';
   let text = '\n';
   let from = 1;
   let offset = 0;
   const takeBlock = (): void => {
     const cut = blockEnd(raw);
-    text = [text, normalise(raw.slice(0, cut))].join('');
+    text = [text, normaliseText(raw.slice(0, cut))].join('');
     raw = raw.slice(cut);
-    if (text.length - from <= LINE_MAX + REACH) return;
-    const limit = text.length - REACH;
+    if (text.length - from <= LINE_MAX + CONTEXT_CHARS) return;
+    const limit = text.length - CONTEXT_CHARS;
     const lineStart = text.lastIndexOf('\n', limit - 1) + 1;
     const to = lineStart > limit - LINE_MAX ? lineStart : limit;
     search({ text, from, to, offset });
-    const dropped = Math.max(0, to - REACH);
+    const dropped = Math.max(0, to - CONTEXT_CHARS);
     text = text.slice(dropped);
     from = to - dropped;
     offset += dropped;
@@ -49,10 +49,10 @@ export function textWindows(search: Search): TextWindows {
   return {
     write(chunk) {
       raw += chunk;
-      while (raw.length > BLOCK) takeBlock();
+      while (raw.length > BLOCK_CHARS) takeBlock();
     },
     end() {
-      text = [text, normalise(raw), '\n'].join(''); // Unlike `+`, this makes a flat string, which is faster to read.
+      text = [text, normaliseText(raw), '\n'].join(''); // Unlike `+`, this makes a flat string, which is faster to read.
       search({ text, from, to: text.length, offset });
     },
   };
@@ -60,11 +60,11 @@ export function textWindows(search: Search): TextWindows {
 
 /** Cuts before a character that normalisation never combines with the one before it. */
 function blockEnd(raw: string): number {
-  for (let at = BLOCK; at > BLOCK - REACH; at -= 1) {
+  for (let at = BLOCK_CHARS; at > BLOCK_CHARS - CONTEXT_CHARS; at -= 1) {
     const code = raw.charCodeAt(at);
     if ((code > 32 && code < 127) || (code >= 0x4e00 && code <= 0xd7a3)) return at;
   }
-  return raw.codePointAt(BLOCK - 1)! > 0xffff ? BLOCK - 1 : BLOCK;
+  return raw.codePointAt(BLOCK_CHARS - 1)! > 0xffff ? BLOCK_CHARS - 1 : BLOCK_CHARS;
 }
 
 const UNUSUAL = /[^\t-\r -~¡-¬®-İ‘-„•…€]/;
@@ -75,7 +75,7 @@ const COMPATIBLE = /[\u00a0\u2000-\u200a\u202f\u205f\u3000Ĳĳ\ufb00-\ufdef\ufe7
 const EXCESS_MARKS = /(\p{M}{8})\p{M}+/gu;
 
 /** Removes the differences that a reader does not see. Every line break becomes a line feed. */
-export function normalise(text: string): string {
+export function normaliseText(text: string): string {
   const lines = text.replace(/\r\n?|[\v\f\u0085\u2028\u2029]/g, '\n');
   if (!UNUSUAL.test(lines)) return lines;
   return lines

@@ -12,7 +12,7 @@ export class WordAutomaton<Value> {
   /** The state of the longest proper suffix. */
   readonly #fallback: Int32Array;
   /** The longest suffix, or the state itself, at which a sequence ends; 0 if there is none. */
-  readonly #ending: Int32Array;
+  readonly #output: Int32Array;
   readonly #values = new Map<number, Value[]>();
   /** Holds only transitions to cached states at which nothing ends; the others are -1. */
   readonly #cache: Int16Array;
@@ -23,20 +23,20 @@ export class WordAutomaton<Value> {
     this.#parent = new Int32Array(size);
     this.#symbol = new Uint16Array(size);
     this.#fallback = new Int32Array(size);
-    this.#ending = new Int32Array(size);
+    this.#output = new Int32Array(size);
     this.#cache = new Int16Array(Math.min(size, CACHED_STATES) * COMMON_SYMBOLS).fill(-1);
     // Built level by level, so that a state's suffixes are complete before it, and have lower numbers.
     let count = 1;
-    let open = sequences.map(([symbols, value]) => ({ symbols, value, state: 0 }));
-    for (let depth = 0; open.length > 0; depth += 1) {
-      for (const one of open) {
-        const symbol = one.symbols[depth]!;
-        const slot = this.#slot(one.state, symbol);
-        if (this.#slots[slot] === 0) this.#add(count++, slot, one.state, symbol);
-        one.state = this.#slots[slot]!;
-        if (depth === one.symbols.length - 1) this.#endAt(one.state, one.value);
+    let pending = sequences.map(([symbols, value]) => ({ symbols, value, state: 0 }));
+    for (let depth = 0; pending.length > 0; depth += 1) {
+      for (const sequence of pending) {
+        const symbol = sequence.symbols[depth]!;
+        const slot = this.#slot(sequence.state, symbol);
+        if (this.#slots[slot] === 0) this.#add(count++, slot, sequence.state, symbol);
+        sequence.state = this.#slots[slot]!;
+        if (depth === sequence.symbols.length - 1) this.#endAt(sequence.state, sequence.value);
       }
-      open = open.filter(({ symbols }) => symbols.length > depth + 1);
+      pending = pending.filter(({ symbols }) => symbols.length > depth + 1);
     }
   }
 
@@ -47,7 +47,7 @@ export class WordAutomaton<Value> {
     if (isCached && this.#cache[index]! >= 0) return this.#cache[index]!;
     const isRepeatedGap = symbol === GAP && state !== 0 && this.#symbol[state] === GAP;
     const next = isRepeatedGap ? state : this.#follow(state, symbol);
-    if (isCached && next < CACHED_STATES && !this.hasEndings(next)) this.#cache[index] = next;
+    if (isCached && next < CACHED_STATES && !this.hasMatches(next)) this.#cache[index] = next;
     return next;
   }
 
@@ -68,14 +68,14 @@ export class WordAutomaton<Value> {
     return at;
   }
 
-  hasEndings(state: number): boolean {
-    return this.#ending[state] !== 0;
+  hasMatches(state: number): boolean {
+    return this.#output[state] !== 0;
   }
 
   /** Reports the sequences that end at a state, longest first. */
-  endings(state: number, position: number, found: (value: Value, position: number) => void): void {
-    for (let at = this.#ending[state]!; at !== 0; at = this.#ending[this.#fallback[at]!]!)
-      for (const value of this.#values.get(at)!) found(value, position);
+  reportMatches(state: number, position: number, onMatch: (value: Value, position: number) => void): void {
+    for (let at = this.#output[state]!; at !== 0; at = this.#output[this.#fallback[at]!]!)
+      for (const value of this.#values.get(at)!) onMatch(value, position);
   }
 
   #add(state: number, slot: number, parent: number, symbol: number): void {
@@ -84,11 +84,11 @@ export class WordAutomaton<Value> {
     this.#parent[state] = parent;
     this.#symbol[state] = symbol;
     this.#fallback[state] = fallback;
-    this.#ending[state] = this.#ending[fallback]!;
+    this.#output[state] = this.#output[fallback]!;
   }
 
   #endAt(state: number, value: Value): void {
-    this.#ending[state] = state;
+    this.#output[state] = state;
     const values = this.#values.get(state) ?? [];
     if (!values.includes(value)) values.push(value);
     this.#values.set(state, values);

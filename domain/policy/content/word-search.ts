@@ -2,18 +2,18 @@
 import type { TextWindow } from './text-windows.ts';
 import type { WordAutomaton } from './word-automaton.ts';
 import {
-  ALONE,
-  classOf,
+  charClass,
+  charKind,
   DIGIT,
   firstSymbol,
   GAP,
   HYPHEN,
   IGNORED,
-  kindOf,
   LETTER,
   PLAIN_DIGITS,
   PLAIN_LETTERS,
   SEPARATOR,
+  STANDALONE,
   secondSymbol,
 } from './word-symbols.ts';
 
@@ -24,18 +24,18 @@ const READINGS_MAX = 4;
 /** The search in one text. */
 export class WordSearch<Value> {
   readonly #automaton: WordAutomaton<Value>;
-  readonly #found: (value: Value, end: number) => void;
+  readonly #onMatch: (value: Value, end: number) => void;
   readonly #cursor = { state: 0 };
   #previous = SEPARATOR;
   #position = 0;
   /** A hyphen at the end of a line may divide one word or join two. These states follow the other readings. */
-  #others: number[] = [];
+  #alternativeStates: number[] = [];
   #isInHyphenation = false;
 
   /** `end` is the position in the whole text at which the word was recognised. */
-  constructor(automaton: WordAutomaton<Value>, found: (value: Value, end: number) => void) {
+  constructor(automaton: WordAutomaton<Value>, onMatch: (value: Value, end: number) => void) {
     this.#automaton = automaton;
-    this.#found = found;
+    this.#onMatch = onMatch;
     this.#cursor.state = automaton.next(0, GAP);
   }
 
@@ -45,7 +45,8 @@ export class WordSearch<Value> {
     while (at < to) {
       this.#readCharacter(text, at, offset);
       at += 1;
-      if (this.#others.length > 0 || (this.#previous !== LETTER && this.#previous !== DIGIT)) continue;
+      if (this.#alternativeStates.length > 0 || (this.#previous !== LETTER && this.#previous !== DIGIT))
+        continue;
       at = this.#automaton.skim(
         this.#cursor,
         text,
@@ -53,18 +54,18 @@ export class WordSearch<Value> {
         to,
         this.#previous === DIGIT ? PLAIN_DIGITS : PLAIN_LETTERS,
       );
-      if (kindOf(classOf(text.charCodeAt(at - 1))) === SEPARATOR) this.#previous = SEPARATOR;
+      if (charKind(charClass(text.charCodeAt(at - 1))) === SEPARATOR) this.#previous = SEPARATOR;
     }
     this.#position = Math.max(this.#position, to + offset);
   }
 
   #readCharacter(text: string, at: number, offset: number): void {
     const code = text.charCodeAt(at);
-    const bits = classOf(code);
-    const kind = kindOf(bits);
+    const bits = charClass(code);
+    const kind = charKind(bits);
     if (kind === IGNORED) return;
     const previous = this.#previous;
-    if (previous !== SEPARATOR && (kind !== previous || kind === ALONE)) {
+    if (previous !== SEPARATOR && (kind !== previous || kind === STANDALONE)) {
       if (code === HYPHEN && previous === LETTER) this.#noteHyphenation(text, at);
       this.#feed(GAP, at + offset);
     } else if (kind === SEPARATOR) this.#automaton.next(this.#cursor.state, GAP); // Fills the cache.
@@ -82,21 +83,22 @@ export class WordSearch<Value> {
   #feed(symbol: number, position: number): void {
     const before = this.#cursor.state;
     this.#cursor.state = this.#step(before, symbol, position);
-    if (this.#others.length > 0 || this.#isInHyphenation) this.#feedOthers(before, symbol, position);
+    if (this.#alternativeStates.length > 0 || this.#isInHyphenation)
+      this.#feedAlternatives(before, symbol, position);
   }
 
-  #feedOthers(before: number, symbol: number, position: number): void {
-    const joined = this.#isInHyphenation ? [...this.#others, before] : [];
-    const stepped = this.#others.map((state) => this.#step(state, symbol, position));
-    this.#others = [...joined, ...stepped]
-      .filter((state, index, all) => state !== this.#cursor.state && all.indexOf(state) === index)
+  #feedAlternatives(before: number, symbol: number, position: number): void {
+    const joined = this.#isInHyphenation ? [...this.#alternativeStates, before] : [];
+    const stepped = this.#alternativeStates.map((state) => this.#step(state, symbol, position));
+    this.#alternativeStates = [...joined, ...stepped]
+      .filter((state, index, states) => state !== this.#cursor.state && states.indexOf(state) === index)
       .slice(0, READINGS_MAX);
     this.#isInHyphenation = false;
   }
 
   #step(state: number, symbol: number, position: number): number {
     const next = this.#automaton.next(state, symbol);
-    if (this.#automaton.hasEndings(next)) this.#automaton.endings(next, position, this.#found);
+    if (this.#automaton.hasMatches(next)) this.#automaton.reportMatches(next, position, this.#onMatch);
     return next;
   }
 }

@@ -2,8 +2,8 @@
 import { entryKey } from '#domain/users/list-entry.ts';
 import {
   type AddressReplacer,
+  baseMailbox,
   isSpeltOut,
-  mailboxOf,
   mentionKey,
   namePattern,
   replaceAddresses,
@@ -48,50 +48,50 @@ export class DataSubject {
     this.#accounts = new Set(identity.accounts);
     this.#names = namePattern(identity.names);
     this.#uniqueNames = namePattern(identity.uniqueNames);
-    this.#replacer = (address, written) => {
+    this.#replacer = (address, original) => {
       if (addresses.has(address)) return addresses.get(address)!;
-      const isVariant = !address.includes('/') && addresses.has(mailboxOf(address));
+      const isVariant = !address.includes('/') && addresses.has(baseMailbox(address));
       // Unless this is an address in use, its last part is offered next.
-      const endsWithTheirs = addresses.has(mailboxOf(address.replace(/^.*[/=?&|#]/s, '')));
-      if ((isVariant || endsWithTheirs) && isInUse(address)) return written;
+      const endsWithOwnAddress = addresses.has(baseMailbox(address.replace(/^.*[/=?&|#]/s, '')));
+      if ((isVariant || endsWithOwnAddress) && isInUse(address)) return original;
       return isVariant ? pseudonymFor(pseudonym, address) : null;
     };
   }
 
-  withoutAddresses(text: string): string {
-    let rest = replaceAddresses(replaceEscapedAddresses(text, this.#replacer), this.#replacer);
-    for (const [address, pseudonym] of this.#addresses) rest = replaceInRegExp(rest, address, pseudonym);
-    return rest;
+  redactAddresses(text: string): string {
+    let result = replaceAddresses(replaceEscapedAddresses(text, this.#replacer), this.#replacer);
+    for (const [address, pseudonym] of this.#addresses) result = replaceInRegExp(result, address, pseudonym);
+    return result;
   }
 
   hasAddressIn(text: string): boolean {
-    return this.withoutAddresses(text) !== text;
+    return this.redactAddresses(text) !== text;
   }
 
-  /** `isAboutThem`: the text is known to concern this person, so a name in it is not a namesake's. */
-  withoutMentions(text: string, isAboutThem = false): string {
+  /** `isAboutSubject`: the text is known to concern this person, so a name in it is not someone else's. */
+  redactMentions(text: string, isAboutSubject = false): string {
     if (this.#accounts.has(entryKey(text))) return ERASED_NAME;
-    const names = isAboutThem ? this.#names : this.#uniqueNames;
-    const rest = this.withoutAddresses(text);
-    return names ? rest.replace(names, ERASED_NAME) : rest;
+    const names = isAboutSubject ? this.#names : this.#uniqueNames;
+    const result = this.redactAddresses(text);
+    return names ? result.replace(names, ERASED_NAME) : result;
   }
 
   /** For settings and requested changes. Anyone can choose a name, so it must not remove hosts, IDs or keywords. */
-  withoutClearMentions(text: string): string {
+  redactUnambiguousMentions(text: string): string {
     if (text.includes('=') && this.#accounts.has(entryKey(text))) return ERASED_NAME;
-    const rest = this.withoutAddresses(text);
-    if (!this.#uniqueNames) return rest;
-    return rest.replace(this.#uniqueNames, (match, at: number) =>
-      isSpeltOut(match, rest.slice(at + match.length)) ? ERASED_NAME : match,
+    const result = this.redactAddresses(text);
+    if (!this.#uniqueNames) return result;
+    return result.replace(this.#uniqueNames, (match, at: number) =>
+      isSpeltOut(match, result.slice(at + match.length)) ? ERASED_NAME : match,
     );
   }
 
   isMentionedIn(text: string): boolean {
-    return this.withoutMentions(text) !== text;
+    return this.redactMentions(text) !== text;
   }
 
   /** A quick test of serialised JSON, which may give false positives. */
-  mayBeIn(json: string): boolean {
+  mayAppearIn(json: string): boolean {
     if (json.includes('\\') || json.includes('"/') || this.isMentionedIn(json)) return true;
     const lower = this.#accounts.size === 0 ? '' : entryKey(json);
     return [...this.#accounts].some((account) => lower.includes(account));
@@ -100,7 +100,7 @@ export class DataSubject {
   /** The new name of a list entry, or null if it is someone else's. */
   entryName(name: string): string | null {
     if (this.#accounts.has(entryKey(name))) return pseudonymFor(this.#pseudonym, entryKey(name));
-    const replaced = this.withoutAddresses(name);
+    const replaced = this.redactAddresses(name);
     return replaced === name ? null : replaced;
   }
 }

@@ -71,7 +71,7 @@ export interface Remaining {
 
 interface Findings {
   readonly address: string;
-  /** What is to be erased. */
+  /** The items to erase. */
   readonly goes: Erasable;
   readonly remains: readonly Remaining[];
 }
@@ -120,7 +120,7 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
     const { address, goes: toErase, remains, pseudonym } = command;
     const begun = { type: 'ErasureBegun', address, goes: toErase, remains, at } as const;
     if (!state?.pseudonym) return accept<ErasureEvent>(begun, { type: 'PseudonymChosen', ...pseudonym, at });
-    return countsOf(toErase).length === 0 ? accept() : accept(begun);
+    return countErasable(toErase).length === 0 ? accept() : accept(begun);
   },
 
   evolve(before, event) {
@@ -132,8 +132,8 @@ export const erasureDecider: Decider<ErasureCommand, ErasureEvent, ErasureInProg
     const { address, at } = event;
     // Keep the earliest findings, which are the most complete: an erased key is no longer detected as shared.
     const remains = mergeRemaining(before?.remains ?? [], event.remains);
-    const goes = mergeErasable(before?.goes ?? {}, event.goes);
-    return { address, at, remains, goes, pseudonym: before?.pseudonym ?? null };
+    const toErase = mergeErasable(before?.goes ?? {}, event.goes);
+    return { address, at, remains, goes: toErase, pseudonym: before?.pseudonym ?? null };
   },
 };
 
@@ -145,14 +145,14 @@ export function mergeRemaining(...lists: (readonly Remaining[])[]): Remaining[] 
   }));
 }
 
-function mergeErasable(item: Erasable, other: Erasable): Erasable {
-  const all = ERASED_KINDS.map(
-    (kind) => [kind, [...new Set([...(item[kind] ?? []), ...(other[kind] ?? [])])]] as const,
+function mergeErasable(a: Erasable, b: Erasable): Erasable {
+  const merged = ERASED_KINDS.map(
+    (kind) => [kind, [...new Set([...(a[kind] ?? []), ...(b[kind] ?? [])])]] as const,
   );
-  return Object.fromEntries(all.filter(([, ids]) => ids.length > 0));
+  return Object.fromEntries(merged.filter(([, ids]) => ids.length > 0));
 }
 
-export function countsOf(toErase: Erasable): { readonly kind: ErasedKind; readonly count: number }[] {
+export function countErasable(toErase: Erasable): { readonly kind: ErasedKind; readonly count: number }[] {
   return ERASED_KINDS.map((kind) => ({ kind, count: toErase[kind]?.length ?? 0 })).filter(
     ({ count }) => count > 0,
   );

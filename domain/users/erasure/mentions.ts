@@ -18,25 +18,21 @@ export function mentionKey(address: string): string {
 }
 
 /** The address behind a subaddress (RFC 5233), or behind the return path of a forwarder (SRS) or mailing list (VERP). */
-export function mailboxOf(address: string): string {
+export function baseMailbox(address: string): string {
   if (!/[+=]/.test(address)) return address;
-  const forwarded = /^srs0[=+-][^=]*=[^=]*=([^=]+)=(.+)@[^@]*$/i.exec(address);
-  const listed = /\+([^=]+)=([^=]+\.[^=]+)@[^@]*$/.exec(address);
-  const inner = forwarded
-    ? `${forwarded[2]}@${forwarded[1]}`
-    : listed
-      ? `${listed[1]}@${listed[2]}`
-      : address;
+  const srs = /^srs0[=+-][^=]*=[^=]*=([^=]+)=(.+)@[^@]*$/i.exec(address);
+  const verp = /\+([^=]+)=([^=]+\.[^=]+)@[^@]*$/.exec(address);
+  const inner = srs ? `${srs[2]}@${srs[1]}` : verp ? `${verp[1]}@${verp[2]}` : address;
   return inner.replace(/^([^+"]+)\+[^@]*@/, '$1@');
 }
 
 /**
- * Returns the replacement, the text as `written` to keep an address, or null if the address is not known. `address` is
+ * Returns the replacement, the `original` text to keep an address, or null if the address is not known. `address` is
  * a `mentionKey`.
  */
-export type AddressReplacer = (address: string, written: string) => string | null;
+export type AddressReplacer = (address: string, original: string) => string | null;
 
-/** Only whole addresses are offered: `ann@example.org` is neither in `joann@example.org` nor in `ann@example.org.uk`. */
+/** Only whole addresses match: `ann@example.org` is neither in `joann@example.org` nor in `ann@example.org.uk`. */
 export function replaceAddresses(text: string, replacer: AddressReplacer): string {
   let result = '';
   let copied = 0;
@@ -45,7 +41,9 @@ export function replaceAddresses(text: string, replacer: AddressReplacer): strin
     DOMAIN.lastIndex = at + sign.length;
     const domain = (DOMAIN.exec(text)?.[0] ?? '').replace(/[.-]+$/, '').replace(FILE_EXTENSION, '');
     const end = at + sign.length + domain.length;
-    for (const start of domain === '' ? [] : startsOf(text, Math.max(earliest, at - PREFIX_CHARS_MAX), at)) {
+    for (const start of domain === ''
+      ? []
+      : findLocalPartStarts(text, Math.max(earliest, at - PREFIX_CHARS_MAX), at)) {
       const local = text.slice(start, at);
       const address = mentionKey(`${sign === '@' ? local : local.replace(/%2b/gi, '+')}@${domain}`);
       const replacement = replacer(address, text.slice(start, end));
@@ -60,7 +58,7 @@ export function replaceAddresses(text: string, replacer: AddressReplacer): strin
 }
 
 /** Where the local part that ends at `at` may begin, longest first. */
-function startsOf(text: string, earliest: number, at: number): number[] {
+function findLocalPartStarts(text: string, earliest: number, at: number): number[] {
   if (text[at - 1] === '"') {
     const quote = text.lastIndexOf('"', at - 2);
     return quote >= earliest ? [quote] : [];
@@ -86,10 +84,10 @@ const ESCAPES = /\\+|[[\]]/g;
 /** The same for addresses as a regular expression spells them: `ann\.berg@example\.org` or `ann[.]berg@example[.]org`. */
 export function replaceEscapedAddresses(text: string, replacer: AddressReplacer): string {
   if (!text.includes('@') || !/\\|\[[.+]\]/.test(text)) return text;
-  return text.replace(ESCAPED_ADDRESS, (written) => {
-    const plain = written.replace(ESCAPES, '');
+  return text.replace(ESCAPED_ADDRESS, (original) => {
+    const plain = original.replace(ESCAPES, '');
     const replaced = replaceAddresses(plain, replacer);
-    return replaced === plain ? written : replaced;
+    return replaced === plain ? original : replaced;
   });
 }
 
@@ -99,7 +97,7 @@ export function replaceEscapedAddresses(text: string, replacer: AddressReplacer)
  */
 export function replaceInRegExp(text: string, address: string, replacement: string): string {
   if (!isRegExp(text)) return text;
-  const spelling = (part: string): RegExp => {
+  const toEscapedPattern = (part: string): RegExp => {
     const source = part.replace(
       /[^\p{L}\p{N}]/gu,
       (sign) => `[\\\\[]?\\u{${sign.codePointAt(0)!.toString(16)}}\\]?`,
@@ -107,13 +105,13 @@ export function replaceInRegExp(text: string, address: string, replacement: stri
     return new RegExp(`(?<![\\p{L}\\p{N}._\\\\-])${source}(?![\\p{L}\\p{N}_-]|\\\\\\.)`, 'giu');
   };
   const localPartOf = (whole: string): string => whole.slice(0, whole.lastIndexOf('@'));
-  if (!spelling(domainOf(address)).test(text) || regExpProblem(text) !== null) return text;
+  if (!toEscapedPattern(domainOf(address)).test(text) || regExpProblem(text) !== null) return text;
   if (!compileRegExp(text)?.(address)) return text;
-  return text.replace(spelling(localPartOf(address)), localPartOf(replacement));
+  return text.replace(toEscapedPattern(localPartOf(address)), localPartOf(replacement));
 }
 
 /** The words of a personal name, or of a phone number. */
-export const wordsOf = (name: string): string[] =>
+export const splitNameWords = (name: string): string[] =>
   name.normalize('NFC').match(/[\p{L}\p{N}\p{M}'’+]+/gu) ?? [];
 
 /**
@@ -122,16 +120,16 @@ export const wordsOf = (name: string): string[] =>
  */
 export function namePattern(names: readonly string[]): RegExp | null {
   const forms = names
-    .map(wordsOf)
+    .map(splitNameWords)
     .filter((words) => words.join('').length > 2)
     .flatMap((words) => [words, [...words.slice(-1), ...words.slice(0, -1)], [...words.slice(1), words[0]!]])
     .map((words) => words.map((word) => word.replaceAll('+', '\\+')).join('[\\s.,_\\\\-]{1,3}'))
     .flatMap((form) => [form, form.normalize('NFD')])
     .sort((a, b) => b.length - a.length);
   if (forms.length === 0) return null;
-  const any = [...new Set(forms)].join('|');
+  const alternatives = [...new Set(forms)].join('|');
   return new RegExp(
-    `(?<![\\p{L}\\p{N}]-?|@[\\w.-]{0,255})(?:${any})(?!-?[\\p{L}\\p{N}]|[\\w.+-]{0,64}@)`,
+    `(?<![\\p{L}\\p{N}]-?|@[\\w.-]{0,255})(?:${alternatives})(?!-?[\\p{L}\\p{N}]|[\\w.+-]{0,64}@)`,
     'giu',
   );
 }
@@ -150,11 +148,11 @@ export const isSpeltOut = (match: string, following: string): boolean =>
   (/\s/.test(match) && !/\.\S|\n/.test(match)) || FILE_EXTENSION.test(/^\.\w+/.exec(following)?.[0] ?? '');
 
 /** Copies a JSON value with each string changed. `field` is the name of the nearest enclosing field. */
-export function mapStrings<T>(value: T, change: (text: string, field: string) => string, field = ''): T {
-  if (typeof value === 'string') return change(value, field) as T;
-  if (Array.isArray(value)) return value.map((item) => mapStrings(item, change, field)) as T;
+export function mapStrings<T>(value: T, transform: (text: string, field: string) => string, field = ''): T {
+  if (typeof value === 'string') return transform(value, field) as T;
+  if (Array.isArray(value)) return value.map((item) => mapStrings(item, transform, field)) as T;
   if (typeof value !== 'object' || value === null) return value;
-  const fields = Object.entries(value).map(([name, item]) => [name, mapStrings(item, change, name)]);
+  const fields = Object.entries(value).map(([name, item]) => [name, mapStrings(item, transform, name)]);
   return Object.fromEntries(fields) as T;
 }
 

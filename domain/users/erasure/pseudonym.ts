@@ -1,16 +1,16 @@
 /**
- * What stands for an erased address: a random pseudonym in the event log, and salted digests by which a gateway
- * recognises the address when it meets it again.
+ * The replacement for an erased address: a random pseudonym in the event log, and salted digests by which a gateway
+ * recognises the address if it appears again.
  */
 
 import { hash } from 'node:crypto';
-import { mailboxOf, mentionKey } from './mentions.ts';
+import { baseMailbox, mentionKey } from './mentions.ts';
 
 export interface Pseudonym {
   readonly pseudonym: string;
   /** Shared by all erasures, so that an address is looked up with one hash. */
   readonly salt: string;
-  /** Of the address, followed by those of its aliases. */
+  /** The digest of the address, followed by those of its aliases. */
   readonly digests: readonly string[];
 }
 
@@ -53,14 +53,16 @@ export class PseudonymIndex<Item extends Pseudonym> {
   }
 
   /** The erasures of this address, and of users whose alias it was. */
-  of(address: string): Item[] {
+  findByAddress(address: string): Item[] {
     return [...this.#salts].flatMap((salt) => this.#byDigest.get(addressDigest(salt, address)) ?? []);
   }
 
-  /** Also those of the address behind a subaddress or a forwarder's return path. */
-  covering(address: string): Item[] {
+  /** Also finds the erasures of the address behind a subaddress or a forwarder's return path. */
+  findCovering(address: string): Item[] {
     if (this.#salts.size === 0) return [];
-    const mailbox = mailboxOf(address);
-    return mailbox === address ? this.of(address) : [...this.of(address), ...this.of(mailbox)];
+    const mailbox = baseMailbox(address);
+    return mailbox === address
+      ? this.findByAddress(address)
+      : [...this.findByAddress(address), ...this.findByAddress(mailbox)];
   }
 }

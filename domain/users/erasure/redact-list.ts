@@ -5,8 +5,9 @@ import type { DataSubject } from './data-subject.ts';
 
 export type ImportedPart = PackedEntries & { readonly gone: readonly string[] };
 
-/** These name another person. In any other attribute, an equal name is a namesake's or a department's. */
-const ABOUT_OTHERS = /manag|supervis|assist|secretar|deputy|owner|vorgesetzt|vertret|leidinggevend/;
+/** These name another person. In any other attribute, an equal name is someone else's or a department's. */
+const PERSON_REFERENCE_ATTRIBUTE =
+  /manag|supervis|assist|secretar|deputy|owner|vorgesetzt|vertret|leidinggevend/;
 
 /**
  * `testedAttributes` are those that the rules use, in lower case. `isComplete` is false if the person is still named in
@@ -17,31 +18,36 @@ export function redactList(
   subject: DataSubject,
   testedAttributes: ReadonlySet<string>,
 ): { readonly part: ImportedPart; readonly isComplete: boolean } {
-  const [fixed, aboutOthers, used] = [new Set<number>(), new Set<number>(), new Set<number>()];
+  const [preserved, personReferences, used] = [new Set<number>(), new Set<number>(), new Set<number>()];
   const entries = part.entries.map((entry) => {
     const { also = [], attributes = [], groups = [] } = entry;
     const name = subject.entryName(entry.name);
     if (name !== null) {
       // The account's ID and its other addresses record when an address passed to someone else.
-      const kept = also.filter(
+      const keptAliases = also.filter(
         (item) => (isAddress(item) || item.startsWith('id:')) && !subject.isMentionedIn(item),
       );
-      return { name, ...(kept.length > 0 && { also: kept }) };
+      return { name, ...(keptAliases.length > 0 && { also: keptAliases }) };
     }
-    for (const index of groups) fixed.add(index);
-    for (let at = 0; at < attributes.length; at += 2) {
-      const [attribute, value] = [attributes[at]!, attributes[at + 1]!];
+    for (const index of groups) preserved.add(index);
+    for (let offset = 0; offset < attributes.length; offset += 2) {
+      const [attribute, value] = [attributes[offset]!, attributes[offset + 1]!];
       const title = part.texts[attribute]!.toLowerCase();
-      fixed.add(attribute);
-      (testedAttributes.has(title) ? fixed : ABOUT_OTHERS.test(title) ? aboutOthers : used).add(value);
+      preserved.add(attribute);
+      (testedAttributes.has(title)
+        ? preserved
+        : PERSON_REFERENCE_ATTRIBUTE.test(title)
+          ? personReferences
+          : used
+      ).add(value);
     }
-    return also.length > 0 ? { ...entry, also: also.map((item) => subject.withoutAddresses(item)) } : entry;
+    return also.length > 0 ? { ...entry, also: also.map((item) => subject.redactAddresses(item)) } : entry;
   });
   let isComplete = true;
   const texts = part.texts.map((text, index) => {
-    if (fixed.has(index)) isComplete &&= !subject.isMentionedIn(text);
-    else if (used.has(index)) return subject.withoutAddresses(text);
-    else return aboutOthers.has(index) ? subject.withoutMentions(text) : '';
+    if (preserved.has(index)) isComplete &&= !subject.isMentionedIn(text);
+    else if (used.has(index)) return subject.redactAddresses(text);
+    else return personReferences.has(index) ? subject.redactMentions(text) : '';
     return text;
   });
   const gone = part.gone.map((name) => subject.entryName(name) ?? name);

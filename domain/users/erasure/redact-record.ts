@@ -1,5 +1,5 @@
 /**
- * Removes one person from the events that are records about people. The result still folds: an address becomes a
+ * Removes one person from the events that are records about people. The result can still be replayed: an address becomes a
  * pseudonym, and a certificate or key keeps only its fingerprint and status.
  *
  * All other streams are settings. Changing one that is in force would change how other people's mail is handled.
@@ -10,8 +10,8 @@ import { mapStrings } from './mentions.ts';
 export type Payload = Readonly<Record<string, unknown>>;
 
 /** The categories whose fields may all hold free text. */
-const FREE_TEXT = new Set(['approval', 'disclosure', 'directory-certificates', 'erasure']);
-const NEVER_FREE_TEXT = new Set([
+const FREE_TEXT_CATEGORIES = new Set(['approval', 'disclosure', 'directory-certificates', 'erasure']);
+const STRUCTURED_FIELDS = new Set([
   ...['act', 'acts', 'by', 'what', 'kind', 'approvalId', 'procedure', 'organisation'],
   ...['address', 'pseudonym', 'salt', 'digests'],
 ]);
@@ -19,8 +19,8 @@ const NEVER_FREE_TEXT = new Set([
 /** How a request to set mobile numbers shows each one: `ann@example.org …1234`. */
 const NUMBER_ENDING = /(?<!\S)(\S+) …\d{1,4}/g;
 
-const RECORDS = new Set([
-  ...FREE_TEXT,
+const RECORD_CATEGORIES = new Set([
+  ...FREE_TEXT_CATEGORIES,
   ...['person', 'deputy', 'partner', 'reach', 'phone-number', 'upload-link', 'mail', 'backup'],
   ...['certificate', 'openpgp', 'key', 'key-export', 'client-certificates', 'reissue'],
   ...['external-request', 'external-revocation', 'ending-notice', 'owner-notice'],
@@ -28,9 +28,9 @@ const RECORDS = new Set([
   ...['webmail-account', 'webmail-news', 'webmail-letter', 'one-time-code'],
 ]);
 
-export const categoryOf = (stream: string): string => stream.split('/', 1)[0]!;
+export const streamCategory = (stream: string): string => stream.split('/', 1)[0]!;
 
-export const isRecord = (stream: string): boolean => RECORDS.has(categoryOf(stream));
+export const isRecord = (stream: string): boolean => RECORD_CATEGORIES.has(streamCategory(stream));
 
 export const BLANK_CERTIFICATE = { der: '', addresses: [], subject: '', usages: [], keyId: null };
 
@@ -48,7 +48,7 @@ const OWN_FIELDS: Readonly<Record<string, Payload>> = {
 interface Relation {
   /** The stream, or the key that it describes, is the person's own. */
   readonly isOwn: boolean;
-  readonly isAboutThem: boolean;
+  readonly isAboutSubject: boolean;
 }
 
 export function redactRecord(
@@ -57,25 +57,26 @@ export function redactRecord(
   subject: DataSubject,
   relation: Relation,
 ): Payload {
-  const category = categoryOf(stream);
-  const { isOwn, isAboutThem } = relation;
+  const category = streamCategory(stream);
+  const { isOwn, isAboutSubject } = relation;
   const blanks = Object.entries((isOwn && OWN_FIELDS[category]) || {}).filter(([name]) => name in payload);
   const isSelfSigned = isOwn && 'issuer' in payload && payload.issuer === payload.subject;
   const blanked = { ...payload, ...Object.fromEntries(blanks), ...(isSelfSigned && { issuer: '' }) };
-  const redacted = (text: string, field: string): string => {
+  const redactField = (text: string, field: string): string => {
     if (text.startsWith('operator/')) return text;
-    const isFreeText = field === 'why' || (FREE_TEXT.has(category) && !NEVER_FREE_TEXT.has(field));
+    const isFreeText =
+      field === 'why' || (FREE_TEXT_CATEGORIES.has(category) && !STRUCTURED_FIELDS.has(field));
     // A list of directory entries is about many people.
-    const isOnlyAboutThem = isAboutThem && category !== 'directory-certificates';
-    if (!isFreeText) return subject.withoutAddresses(text);
-    if (category !== 'approval') return subject.withoutMentions(text, isOnlyAboutThem);
-    if (!isAboutThem) return subject.withoutClearMentions(text);
-    const withoutDigits = text.replace(NUMBER_ENDING, (all, address: string) =>
-      subject.hasAddressIn(address) ? `${address} …` : all,
+    const isOnlyAboutSubject = isAboutSubject && category !== 'directory-certificates';
+    if (!isFreeText) return subject.redactAddresses(text);
+    if (category !== 'approval') return subject.redactMentions(text, isOnlyAboutSubject);
+    if (!isAboutSubject) return subject.redactUnambiguousMentions(text);
+    const withoutDigits = text.replace(NUMBER_ENDING, (match, address: string) =>
+      subject.hasAddressIn(address) ? `${address} …` : match,
     );
-    return subject.withoutMentions(withoutDigits, true);
+    return subject.redactMentions(withoutDigits, true);
   };
-  const result = mapStrings(blanked, redacted);
+  const result = mapStrings(blanked, redactField);
   // The digest could confirm a guess, and would let a request be used that no longer shows what it does.
   const isChangedRequest =
     category === 'approval' && 'digest' in payload && JSON.stringify(result) !== JSON.stringify(payload);

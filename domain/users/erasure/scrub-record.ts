@@ -10,19 +10,19 @@ import { ERASED_ADDRESS, type ErasedAddress, PseudonymIndex } from './pseudonym.
 export type RecordScrubber = (json: string, atMs?: number) => string | null;
 
 /** The longest that fits is used. */
-const STAND_INS = [ERASED_ADDRESS, 'x@invalid', 'x@x'];
+const PLACEHOLDERS = [ERASED_ADDRESS, 'x@invalid', 'x@x'];
 const CACHED_MAX = 100_000;
 
-export const isStandIn = (address: string): boolean => STAND_INS.includes(address);
+export const isErasedPlaceholder = (address: string): boolean => PLACEHOLDERS.includes(address);
 
-export function recordScrubber(erased: readonly ErasedAddress[]): RecordScrubber {
+export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordScrubber {
   const index = new PseudonymIndex(erased);
   const lastMs = Math.max(...erased.map(({ untilMs }) => untilMs));
   const cache = new Map<string, number>();
   function erasedUntil(address: string): number {
     if (cache.size >= CACHED_MAX) cache.clear();
     const untilMs =
-      cache.get(address) ?? Math.max(-1, ...index.covering(address).map((item) => item.untilMs));
+      cache.get(address) ?? Math.max(-1, ...index.findCovering(address).map((item) => item.untilMs));
     cache.set(address, untilMs);
     return untilMs;
   }
@@ -30,30 +30,37 @@ export function recordScrubber(erased: readonly ErasedAddress[]): RecordScrubber
   return (json, atMs = Number(/"atMs":(\d+)/.exec(json)?.[1] ?? 0)) => {
     if (atMs > lastMs) return null;
     const scrub = (text: string): string =>
-      replaceAddresses(text, (address, written) =>
+      replaceAddresses(text, (address, original) =>
         atMs <= erasedUntil(address)
-          ? (STAND_INS.find(({ length }) => length <= written.length) ?? '')
+          ? (PLACEHOLDERS.find(({ length }) => length <= original.length) ?? '')
           : null,
       );
-    const isIn = (value: unknown): boolean => someString(value, (text) => scrub(text) !== text);
+    const hasErasedAddress = (value: unknown): boolean => someString(value, (text) => scrub(text) !== text);
     // An escape sequence can hide where an address begins.
-    if (!json.includes('\\') && !isIn(json)) return null;
+    if (!json.includes('\\') && !hasErasedAddress(json)) return null;
     const record = parseJsonOrNull(json);
-    if (record === null) return isIn(json) ? '' : null; // Truncated by a crash.
-    return isIn(record) ? JSON.stringify(mapStrings(withoutNames(record, isIn, false), scrub)) : null;
+    if (record === null) return hasErasedAddress(json) ? '' : null; // Truncated by a crash.
+    return hasErasedAddress(record)
+      ? JSON.stringify(mapStrings(blankNames(record, hasErasedAddress, false), scrub))
+      : null;
   };
 }
 
 /** Names have no digest, so the fields that can hold the person's name are emptied. */
-function withoutNames(value: unknown, isIn: (value: unknown) => boolean, isFromThem: boolean): unknown {
-  if (Array.isArray(value)) return value.map((item) => withoutNames(item, isIn, isFromThem));
+function blankNames(
+  value: unknown,
+  hasErasedAddress: (value: unknown) => boolean,
+  isFromErased: boolean,
+): unknown {
+  if (Array.isArray(value)) return value.map((item) => blankNames(item, hasErasedAddress, isFromErased));
   if (typeof value !== 'object' || value === null) return value;
   const fields = value as Record<string, unknown>;
-  const isSender = isFromThem || isIn(fields.sender);
+  const isSender = isFromErased || hasErasedAddress(fields.sender);
   const copy = Object.fromEntries(
-    Object.entries(fields).map(([name, item]) => [name, withoutNames(item, isIn, isSender)]),
+    Object.entries(fields).map(([name, item]) => [name, blankNames(item, hasErasedAddress, isSender)]),
   );
-  const isSigner = 'fingerprint' in fields && typeof fields.name === 'string' && (isSender || isIn(fields));
+  const isSigner =
+    'fingerprint' in fields && typeof fields.name === 'string' && (isSender || hasErasedAddress(fields));
   if (isSigner) return { ...copy, name: '', ...(fields.issuer === fields.name && { issuer: '' }) };
   // An operator's reason is also in the event log.
   return 'by' in fields && typeof fields.reason === 'string' ? { ...copy, reason: '' } : copy;

@@ -80,24 +80,29 @@ export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {
     'A certificate order is pending at an external CA. The gateway will neither collect nor revoke it: cancel it at the CA.',
 };
 
-export const erasedLine = ({ kind, count }: { readonly kind: ErasedKind; readonly count: number }): string =>
-  `${ERASED_TEXTS[kind]}: ${count}`;
+export const formatErasedLine = ({
+  kind,
+  count,
+}: {
+  readonly kind: ErasedKind;
+  readonly count: number;
+}): string => `${ERASED_TEXTS[kind]}: ${count}`;
 
-export const remainsLine = ({ kind, count, names }: Remaining): string =>
+export const formatRemainingLine = ({ kind, count, names }: Remaining): string =>
   REMAINING_TEXTS[kind](count, names.join(', '));
 
-export function statementOf(
+export function buildErasureStatement(
   erased: readonly { readonly kind: ErasedKind; readonly count: number }[],
   remains: readonly Remaining[],
 ): string[] {
-  const listed = (title: string, lines: readonly string[]): string[] =>
+  const formatSection = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `- ${line}`)];
   const keys = erased.filter(({ kind }) => kind === 'data-key');
   const others = erased.filter(({ kind }) => kind !== 'data-key');
   return [
-    ...listed('Deleted from the disk of this gateway:', keys.map(erasedLine)),
-    ...listed('Removed or deactivated:', others.map(erasedLine)),
+    ...formatSection('Deleted from the disk of this gateway:', keys.map(formatErasedLine)),
+    ...formatSection('Removed or deactivated:', others.map(formatErasedLine)),
     'The address and name were removed from the event log, except as stated below. The address was also removed from the message traces, decision records and alert history of this gateway.',
-    ...listed('What remains:', remains.map(remainsLine)),
+    ...formatSection('What remains:', remains.map(formatRemainingLine)),
   ];
 }

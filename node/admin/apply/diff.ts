@@ -24,11 +24,12 @@ function formatValue(value: unknown): string {
 }
 
 export function diff(before: unknown, after: unknown, path: readonly string[] = []): string[] {
-  const at = path.length === 0 ? '' : `${path.join('.')}: `;
-  const field = (mapping: Mapping, key: string) => (Object.hasOwn(mapping, key) ? mapping[key] : undefined);
+  const prefix = path.length === 0 ? '' : `${path.join('.')}: `;
+  const getField = (mapping: Mapping, key: string) =>
+    Object.hasOwn(mapping, key) ? mapping[key] : undefined;
   const diffFields = (from: Mapping, to: Mapping): string[] =>
     [...new Set([...Object.keys(to), ...Object.keys(from)])].flatMap((key) =>
-      diff(field(from, key), field(to, key), [...path, key]),
+      diff(getField(from, key), getField(to, key), [...path, key]),
     );
   if (isMapping(before) && isMapping(after)) return diffFields(before, after);
   if (Array.isArray(before) && Array.isArray(after)) {
@@ -38,26 +39,26 @@ export function diff(before: unknown, after: unknown, path: readonly string[] = 
         Object.fromEntries(names.map((name, i) => [name, list[i]]));
       const commonNames = oldNames.filter((name) => newNames.includes(name));
       const isAppended = commonNames.every((name, i) => newNames[i] === name);
-      const order = isAppended ? [] : [`~ ${at}in the order ${newNames.join(', ')}`];
+      const order = isAppended ? [] : [`~ ${prefix}in the order ${newNames.join(', ')}`];
       return [...diffFields(byName(oldNames, before), byName(newNames, after)), ...order];
     }
     if (before.some(isMapping) || after.some(isMapping)) return diffFields({ ...before }, { ...after });
     // One line per entry, so that truncating a long list of addresses cannot hide an added one.
-    const onlyIn = (sign: string, one: unknown[], other: unknown[]): string[] => {
-      const known = new Set(other.map((entry) => JSON.stringify(entry)));
-      return one
-        .filter((entry) => !known.has(JSON.stringify(entry)))
-        .map((entry) => `${sign} ${at}${formatValue(entry)}`);
+    const diffEntries = (sign: string, list: unknown[], otherList: unknown[]): string[] => {
+      const otherEntries = new Set(otherList.map((entry) => JSON.stringify(entry)));
+      return list
+        .filter((entry) => !otherEntries.has(JSON.stringify(entry)))
+        .map((entry) => `${sign} ${prefix}${formatValue(entry)}`);
     };
-    const lines = [...onlyIn('+', after, before), ...onlyIn('-', before, after)];
+    const lines = [...diffEntries('+', after, before), ...diffEntries('-', before, after)];
     if (lines.length > 0) return lines;
   }
   if (JSON.stringify(before) === JSON.stringify(after)) return [];
-  if (before === undefined) return [`+ ${at}${formatValue(after)}`];
+  if (before === undefined) return [`+ ${prefix}${formatValue(after)}`];
   return [
     after === undefined
-      ? `- ${at}${formatValue(before)}`
-      : `~ ${at}${formatValue(before)} → ${formatValue(after)}`,
+      ? `- ${prefix}${formatValue(before)}`
+      : `~ ${prefix}${formatValue(before)} → ${formatValue(after)}`,
   ];
 }
 

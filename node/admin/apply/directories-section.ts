@@ -21,16 +21,16 @@ import {
 
 const SECTION = 'directories';
 
-const currentSettings = async (api: Api): Promise<DirectorySettings[]> =>
+const fetchDirectories = async (api: Api): Promise<DirectorySettings[]> =>
   (await api.directories.list.query()).map(({ settings }) => settings);
 
-function exported({ name, user, cloud, ...settings }: DirectorySettings): Mapping {
+function toExportFormat({ name, user, cloud, ...settings }: DirectorySettings): Mapping {
   const { secret, ...connection } = cloud ?? {};
   return { ...(cloud && { cloud: connection }), ...settings, user: user && { dn: user.dn } };
 }
 
 /** Replaces `passwordFile` or `secretFile` with an empty value, which means the stored one. */
-function withoutFile(context: PlanContext, path: Path, input: unknown, field: 'password' | 'secret') {
+function extractSecretFile(context: PlanContext, path: Path, input: unknown, field: 'password' | 'secret') {
   if (!isMapping(input)) return { value: input, file: undefined };
   const { [`${field}File`]: file, ...rest } = input;
   if (field in rest)
@@ -38,7 +38,7 @@ function withoutFile(context: PlanContext, path: Path, input: unknown, field: 'p
   return { value: { ...rest, [field]: '' }, file };
 }
 
-const connectionOf = ({ servers, follow, startTls, authority, user, cloud }: DirectorySettings): string =>
+const connectionKey = ({ servers, follow, startTls, authority, user, cloud }: DirectorySettings): string =>
   JSON.stringify([
     ...[servers, follow, startTls, authority, user?.dn],
     ...[cloud?.provider, cloud?.signInUrl, cloud?.apiUrl],
@@ -52,18 +52,18 @@ function planDirectory(
   input: Mapping,
   current: DirectorySettings | undefined,
 ): Step[] {
-  const user = withoutFile(context, [...path, 'user'], input.user, 'password');
-  const cloud = withoutFile(context, [...path, 'cloud'], input.cloud, 'secret');
-  const given = {
+  const user = extractSecretFile(context, [...path, 'user'], input.user, 'password');
+  const cloud = extractSecretFile(context, [...path, 'cloud'], input.cloud, 'secret');
+  const overrides = {
     ...{ ...input, name: current?.name ?? name },
     ...(user.value !== undefined && { user: user.value }),
     ...(cloud.value !== undefined && { cloud: cloud.value }),
   };
-  const desired = validate(context, path, directorySchema, merge(current ?? {}, given));
+  const desired = validate(context, path, directorySchema, merge(current ?? {}, overrides));
   if (!desired) return [];
-  const lines = diff(current ? exported(current) : {}, exported(desired));
+  const lines = diff(current ? toExportFormat(current) : {}, toExportFormat(desired));
   if (current && lines.length === 0) return [];
-  const isNewConnection = !current || connectionOf(current) !== connectionOf(desired);
+  const isNewConnection = !current || connectionKey(current) !== connectionKey(desired);
   const isRenewed = cloud.file !== undefined && current?.cloud?.expiresOn !== desired.cloud?.expiresOn;
   const settings = { ...desired };
   if (desired.user && isNewConnection)
@@ -75,7 +75,9 @@ function planDirectory(
   const { api } = context;
   async function run(reason: string): Promise<string | undefined> {
     await api.directories.set.mutate({ settings, reason });
-    const row = (await api.directories.list.query()).find((one) => one.settings.name === settings.name);
+    const row = (await api.directories.list.query()).find(
+      (directory) => directory.settings.name === settings.name,
+    );
     return row?.isStarted ? undefined : 'not read until you confirm it: see sealgate directories preview';
   }
   return [{ sign: current ? '~' : '+', path, lines, run }];
@@ -84,15 +86,19 @@ function planDirectory(
 export const directoriesSection: Section = {
   name: SECTION,
   current: async (api) =>
-    Object.fromEntries((await currentSettings(api)).map((settings) => [settings.name, exported(settings)])),
+    Object.fromEntries(
+      (await fetchDirectories(api)).map((settings) => [settings.name, toExportFormat(settings)]),
+    ),
   async plan(input, context) {
     const { api } = context;
-    const all = new Map((await currentSettings(api)).map((one) => [directoryKey(one.name), one]));
+    const existing = new Map(
+      (await fetchDirectories(api)).map((settings) => [directoryKey(settings.name), settings]),
+    );
     const entries = parseEntries(context, SECTION, input, directoryKey, z.record(z.string(), z.unknown()));
     const steps = [...entries].flatMap(([key, { path, desired }]) =>
-      desired ? planDirectory(context, path, String(path[1]), desired, all.get(key)) : [],
+      desired ? planDirectory(context, path, String(path[1]), desired, existing.get(key)) : [],
     );
-    for (const name of namesToPrune(context, SECTION, all.keys(), entries)) {
+    for (const name of namesToPrune(context, SECTION, existing.keys(), entries)) {
       const run = (reason: string) => api.directories.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: [SECTION, name], lines: [], run });
     }

@@ -16,14 +16,14 @@ import {
   validate,
 } from './section.ts';
 
-async function organisationNames(api: Api): Promise<string[]> {
+async function fetchOrganisationNames(api: Api): Promise<string[]> {
   const rows = await api.organisations.list.query();
   return rows.map(({ name }) => name).filter((name) => name !== FIRST_ORGANISATION);
 }
 
 export const organisationsSection: Section = {
   name: 'organisations',
-  current: organisationNames,
+  current: fetchOrganisationNames,
   async plan(input, context) {
     const { api, planned } = context;
     const names = validate(context, ['organisations'], z.array(z.string()), input);
@@ -44,7 +44,12 @@ export const organisationsSection: Section = {
       const run = (reason: string) => api.organisations.add.mutate({ name, reason });
       steps.push({ sign: '+', path: ['organisations', name], lines: [], run });
     }
-    for (const name of namesToPrune(context, 'organisations', await organisationNames(api), new Set(names))) {
+    for (const name of namesToPrune(
+      context,
+      'organisations',
+      await fetchOrganisationNames(api),
+      new Set(names),
+    )) {
       planned.organisations.delete(name);
       const run = (reason: string) => api.organisations.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: ['organisations', name], lines: [], run });
@@ -53,7 +58,7 @@ export const organisationsSection: Section = {
   },
 };
 
-export function knownOrganisation(context: PlanContext, name: string, path: Path): string | null {
+export function checkOrganisationExists(context: PlanContext, name: string, path: Path): string | null {
   if (context.planned.organisations.has(name)) return name;
   context.problem(path, `there is no organisation ${name}: add it under organisations`);
   return null;
@@ -69,7 +74,7 @@ const domainSchema = z
   .partial();
 type Domain = z.infer<typeof domainSchema>;
 
-async function currentDomains(api: Api): Promise<Map<string, Domain>> {
+async function fetchDomains(api: Api): Promise<Map<string, Domain>> {
   const rows = await api.people.domains.query();
   return new Map(
     rows.map(({ domain, organisation = FIRST_ORGANISATION, language, recipientCheck, published }) => [
@@ -100,10 +105,10 @@ async function setDomain(
 
 export const domainsSection: Section = {
   name: 'domains',
-  current: async (api) => Object.fromEntries(await currentDomains(api)),
+  current: async (api) => Object.fromEntries(await fetchDomains(api)),
   async plan(input, context) {
     const { api, planned } = context;
-    const all = await currentDomains(api);
+    const existing = await fetchDomains(api);
     const parseName = (rawName: string, path: Path): string | null => {
       const domain = canonicalDomain(rawName);
       if (domain !== null && inputSchema('people.addDomain', 'domain').safeParse(domain).success)
@@ -114,10 +119,10 @@ export const domainsSection: Section = {
     const entries = parseEntries(context, 'domains', input, parseName, domainSchema);
     const steps: Step[] = [];
     for (const [domain, { path, desired = {} }] of entries) {
-      const current = all.get(domain);
+      const current = existing.get(domain);
       const after = { ...current, ...desired };
       if (desired.organisation !== undefined)
-        knownOrganisation(context, desired.organisation, [...path, 'organisation']);
+        checkOrganisationExists(context, desired.organisation, [...path, 'organisation']);
       planned.domains.set(domain, after.organisation ?? FIRST_ORGANISATION);
       if (current && current.published === undefined && desired.published !== undefined) {
         context.warn([...path, 'published'], 'left unchanged: this gateway has no key server');
@@ -128,7 +133,7 @@ export const domainsSection: Section = {
       const run = (reason: string) => setDomain(api, domain, current, after, reason);
       steps.push({ sign: current ? '~' : '+', path, lines, run });
     }
-    for (const domain of namesToPrune(context, 'domains', all.keys(), entries)) {
+    for (const domain of namesToPrune(context, 'domains', existing.keys(), entries)) {
       planned.domains.delete(domain);
       const run = (reason: string) => api.people.removeDomain.mutate({ domain, reason });
       const lines = ['incoming mail for it is no longer accepted'];

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { isRole, ROLES } from '#domain/admin/operators/role.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { diff } from './diff.ts';
-import { knownOrganisation } from './domain-sections.ts';
+import { checkOrganisationExists } from './domain-sections.ts';
 import {
   inputSchema,
   namesToPrune,
@@ -16,19 +16,19 @@ import {
   validate,
 } from './section.ts';
 
-const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
+const sortUnique = (names: readonly string[]): string[] => [...new Set(names)].sort();
 
-export async function currentRoles(api: Api): Promise<Map<string, string[]>> {
+export async function fetchRoles(api: Api): Promise<Map<string, string[]>> {
   const { roles } = await api.roles.list.query();
-  return new Map(roles.map(({ name, permissions }) => [name, sorted(permissions)]));
+  return new Map(roles.map(({ name, permissions }) => [name, sortUnique(permissions)]));
 }
 
 export const rolesSection: Section = {
   name: 'roles',
-  current: async (api) => Object.fromEntries(await currentRoles(api)),
+  current: async (api) => Object.fromEntries(await fetchRoles(api)),
   async plan(input, context) {
     const { api, planned } = context;
-    const all = await currentRoles(api);
+    const existing = await fetchRoles(api);
     const parseName = (rawName: string, path: Path): string | null => {
       if (isRole(rawName)) context.problem(path, 'this is a built-in role, which cannot be changed');
       return validate(context, path, inputSchema('roles.set', 'name'), rawName) ?? null;
@@ -37,12 +37,12 @@ export const rolesSection: Section = {
     const steps: Step[] = [];
     for (const [name, { path, desired = [] }] of entries) {
       planned.roles.add(name);
-      const permissions = sorted(desired);
-      const lines = diff(all.get(name) ?? [], permissions);
+      const permissions = sortUnique(desired);
+      const lines = diff(existing.get(name) ?? [], permissions);
       const run = (reason: string) => api.roles.set.mutate({ name, permissions, reason });
-      if (lines.length > 0) steps.push({ sign: all.has(name) ? '~' : '+', path, lines, run });
+      if (lines.length > 0) steps.push({ sign: existing.has(name) ? '~' : '+', path, lines, run });
     }
-    for (const name of namesToPrune(context, 'roles', all.keys(), entries)) {
+    for (const name of namesToPrune(context, 'roles', existing.keys(), entries)) {
       planned.roles.delete(name);
       const run = (reason: string) => api.roles.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: ['roles', name], lines: [], run });
@@ -61,24 +61,24 @@ interface Operator {
 
 const operatorSchema = z.strictObject({
   name: inputSchema('operators.create', 'name').exactOptional(),
-  roles: z.array(z.string()).min(1).transform(sorted),
+  roles: z.array(z.string()).min(1).transform(sortUnique),
   organisation: z.string().nullable().exactOptional(),
   enabled: z.boolean().exactOptional(),
 });
 
-async function currentOperators(api: Api): Promise<Map<string, Operator>> {
+async function fetchOperators(api: Api): Promise<Map<string, Operator>> {
   const rows = await api.operators.list.query();
   return new Map(
     rows.map(({ id, name, roles, ownRoles = [], organisation, enabled }) => [
       id,
-      { name, roles: sorted([...roles, ...ownRoles]), organisation, enabled },
+      { name, roles: sortUnique([...roles, ...ownRoles]), organisation, enabled },
     ]),
   );
 }
 
 const isAdministrator = ({ roles, organisation, enabled }: Operator): boolean =>
   enabled && organisation === null && roles.includes('administrator');
-const customRolesOf = ({ roles }: Operator): string[] => roles.filter((role) => !isRole(role));
+const getCustomRoles = ({ roles }: Operator): string[] => roles.filter((role) => !isRole(role));
 
 /** Restrictions come first, so that the operator never has more rights in between than before or after. */
 async function setOperator(
@@ -89,7 +89,7 @@ async function setOperator(
   reason: string,
 ): Promise<string | null> {
   const { name, organisation, enabled } = after;
-  const roles = { roles: after.roles.filter(isRole), ownRoles: customRolesOf(after) };
+  const roles = { roles: after.roles.filter(isRole), ownRoles: getCustomRoles(after) };
   const setEnabled = () => api.operators.setEnabled.mutate({ id, enabled, reason });
   const setScope = () => api.operators.setScope.mutate({ id, organisation, reason });
   if (!current) {
@@ -108,26 +108,27 @@ async function setOperator(
 }
 
 function checkOperator(context: PlanContext, path: Path, after: Operator): void {
-  if (after.organisation !== null) knownOrganisation(context, after.organisation, [...path, 'organisation']);
-  const known = [...ROLES, ...context.planned.roles];
-  for (const role of after.roles.filter((one) => !known.includes(one)))
-    context.problem([...path, 'roles'], `'${role}' is not one of ${known.join(', ')}`);
+  if (after.organisation !== null)
+    checkOrganisationExists(context, after.organisation, [...path, 'organisation']);
+  const knownRoles = [...ROLES, ...context.planned.roles];
+  for (const role of after.roles.filter((name) => !knownRoles.includes(name)))
+    context.problem([...path, 'roles'], `'${role}' is not one of ${knownRoles.join(', ')}`);
 }
 
 export const operatorsSection: Section = {
   name: 'operators',
-  current: async (api) => Object.fromEntries(await currentOperators(api)),
+  current: async (api) => Object.fromEntries(await fetchOperators(api)),
   async plan(input, context) {
     const { api, planned } = context;
-    const all = await currentOperators(api);
+    const existing = await fetchOperators(api);
     const parseName = (rawName: string, path: Path) =>
       validate(context, path, inputSchema('operators.create', 'id'), rawName) ?? null;
     const entries = parseEntries(context, 'operators', input, parseName, operatorSchema);
-    const result = new Map(all);
+    const plannedOperators = new Map(existing);
     const steps: Step[] = [];
     for (const [id, { path, desired }] of entries) {
       if (!desired) continue;
-      const current = all.get(id);
+      const current = existing.get(id);
       const name = current?.name ?? desired.name ?? '';
       if (name !== (desired.name ?? name))
         context.warn([...path, 'name'], `stays '${name}': a name cannot be changed`);
@@ -135,22 +136,24 @@ export const operatorsSection: Section = {
       if (!after.enabled && desired.enabled === undefined)
         context.warn(path, 'stays disabled; write `enabled: true` to change that');
       checkOperator(context, path, after);
-      result.set(id, after);
-      planned.operators.set(id, { organisation: after.organisation, ownRoles: customRolesOf(after) });
+      plannedOperators.set(id, after);
+      planned.operators.set(id, { organisation: after.organisation, ownRoles: getCustomRoles(after) });
       const lines = diff(current ?? {}, after);
       if (lines.length === 0) continue;
       const run = (reason: string) => setOperator(api, id, current, after, reason);
       // A new administrator is added before the old one is removed.
-      steps[isAdministrator(after) ? 'unshift' : 'push']({ sign: current ? '~' : '+', path, lines, run });
+      const step: Step = { sign: current ? '~' : '+', path, lines, run };
+      if (isAdministrator(after)) steps.unshift(step);
+      else steps.push(step);
     }
-    const enabled = [...all].filter(([, operator]) => operator.enabled).map(([id]) => id);
+    const enabled = [...existing].filter(([, operator]) => operator.enabled).map(([id]) => id);
     for (const id of namesToPrune(context, 'operators', enabled, entries)) {
-      result.delete(id);
+      plannedOperators.delete(id);
       const run = (reason: string) => api.operators.setEnabled.mutate({ id, enabled: false, reason });
       const lines = ['is disabled, which invalidates their tokens; the name stays in the log'];
       steps.push({ sign: '-', path: ['operators', id], lines, run });
     }
-    if (![...result.values()].some(isAdministrator))
+    if (![...plannedOperators.values()].some(isAdministrator))
       context.problem(['operators'], 'no administrator of the whole gateway would be left: name one');
     return steps;
   },

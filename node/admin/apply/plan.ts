@@ -13,12 +13,12 @@ import { readConfigText } from '#node/platform/config/written-text.ts';
 import { isMapping, type Mapping } from './diff.ts';
 import { directoriesSection } from './directories-section.ts';
 import { domainsSection, organisationsSection } from './domain-sections.ts';
-import { currentRoles, operatorsSection, rolesSection } from './operator-sections.ts';
+import { fetchRoles, operatorsSection, rolesSection } from './operator-sections.ts';
 import {
   connectionLimitsSection,
   connectionRulesSection,
-  organisationRuleBooksSection,
-  ruleBookSection,
+  organisationRuleSetsSection,
+  ruleSetSection,
 } from './rule-sections.ts';
 import type { Path, PlanContext, Section, Step } from './section.ts';
 import { keyServersSection, smsSection, timeStampServersSection } from './server-sections.ts';
@@ -37,11 +37,11 @@ const SECTIONS: readonly Section[] = [
   timeStampServersSection,
   smsSection,
   ...SETTING_SECTIONS,
-  ruleBookSection,
-  organisationRuleBooksSection,
+  ruleSetSection,
+  organisationRuleSetsSection,
 ];
 
-const LINE_CHARS = 110;
+const YAML_LINE_WIDTH = 110;
 const FILE_HEADER = `# For: sealgate apply FILE
 # Passwords of servers and certificates of time-stamp authorities are not included. Another gateway needs them as passwordFile, secretFile and trustedFile.
 `;
@@ -50,20 +50,20 @@ export interface Plan {
   /** Each begins with the file and line. If there are any, there are no steps. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
-  /** In execution order. `place` is the file and line. */
-  readonly steps: readonly (Step & { readonly place: string })[];
+  /** In execution order. `location` is the file and line. */
+  readonly steps: readonly (Step & { readonly location: string })[];
 }
 
 export async function planFile(api: Api, file: string, prune: boolean): Promise<Plan> {
-  const refused = (...problems: string[]): Plan => ({ problems, warnings: [], steps: [] });
-  const { text, lossIn } = readConfigText(file);
+  const failedPlan = (...problems: string[]): Plan => ({ problems, warnings: [], steps: [] });
+  const { text, findEncodingLoss } = readConfigText(file);
   const yaml = readYaml(text);
   if ('problems' in yaml)
-    return refused(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));
-  const loss = lossIn(yaml.value);
-  if (loss !== null) return refused(`${loss.place}: ${loss.problem}`);
+    return failedPlan(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));
+  const loss = findEncodingLoss(yaml.value);
+  if (loss !== null) return failedPlan(`${loss.place}: ${loss.problem}`);
   if (!isMapping(yaml.value))
-    return refused(
+    return failedPlan(
       `${file}:1: expected a mapping of sections; sealgate apply export writes a file to start from`,
     );
 
@@ -77,38 +77,39 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
     api,
     prune,
     folder: dirname(file),
-    planned: await currentNames(api),
+    planned: await fetchCurrentNames(api),
     problem: (path, message) => void problems.push(locate(path, message)),
     warn: (path, message) => void warnings.push(locate(path, message)),
   };
   const steps = await planSections(yaml.value, context);
-  const lines = (all: typeof problems): string[] =>
-    all.sort((a, b) => a.line - b.line).map(({ line, text }) => `${file}:${line}: ${text}`);
-  if (problems.length > 0) return refused(...lines(problems));
+  const formatMessages = (messages: typeof problems): string[] =>
+    messages.sort((a, b) => a.line - b.line).map(({ line, text }) => `${file}:${line}: ${text}`);
+  if (problems.length > 0) return failedPlan(...formatMessages(problems));
   return {
     problems: [],
-    warnings: lines(warnings),
-    steps: steps.map((step) => ({ ...step, place: `${file}:${yaml.lineOf(step.path)}` })),
+    warnings: formatMessages(warnings),
+    steps: steps.map((step) => ({ ...step, location: `${file}:${yaml.lineOf(step.path)}` })),
   };
 }
 
 async function planSections(input: Mapping, context: PlanContext): Promise<Step[]> {
   const names = SECTIONS.map(({ name }) => name);
-  for (const name of Object.keys(input).filter((one) => !names.includes(one)))
+  for (const name of Object.keys(input).filter((key) => !names.includes(key)))
     context.problem([name], `there is no such section; the sections are ${names.join(', ')}`);
-  const [settings, removals]: [Step[], Step[]] = [[], []];
+  const changes: Step[] = [];
+  const removals: Step[] = [];
   for (const { name, plan } of SECTIONS.filter((section) => Object.hasOwn(input, section.name))) {
     const steps = await plan(input[name], context);
-    settings.push(...steps.filter(({ sign }) => sign !== '-'));
+    changes.push(...steps.filter(({ sign }) => sign !== '-'));
     removals.unshift(...steps.filter(({ sign }) => sign === '-'));
   }
   for (const { path } of removals) rejectIfInUse(path, context);
-  return [...settings, ...removals];
+  return [...changes, ...removals];
 }
 
 function rejectIfInUse([section, name]: Path, context: PlanContext): void {
   const { domains, operators } = context.planned;
-  const users = [
+  const dependents = [
     ...[...domains].filter(([, organisation]) => section === 'organisations' && organisation === name),
     ...[...operators].filter(([, { organisation, ownRoles }]) =>
       section === 'organisations'
@@ -116,20 +117,20 @@ function rejectIfInUse([section, name]: Path, context: PlanContext): void {
         : section === 'roles' && ownRoles?.includes(String(name)),
     ),
   ];
-  if (users.length > 0)
+  if (dependents.length > 0)
     context.problem(
       [String(section)],
-      `${name} cannot be removed while it is used by ${users.map(([user]) => user).join(', ')}`,
+      `${name} cannot be removed while it is used by ${dependents.map(([dependent]) => dependent).join(', ')}`,
     );
 }
 
-async function currentNames(api: Api): Promise<PlanContext['planned']> {
+async function fetchCurrentNames(api: Api): Promise<PlanContext['planned']> {
   const organisations = await api.organisations.list.query();
   const operators = await api.operators.list.query();
   return {
     organisations: new Set([FIRST_ORGANISATION, ...organisations.map(({ name }) => name)]),
     domains: new Map(organisations.flatMap(({ name, domains }) => domains.map((domain) => [domain, name]))),
-    roles: new Set((await currentRoles(api)).keys()),
+    roles: new Set((await fetchRoles(api)).keys()),
     operators: new Map(operators.map((operator) => [operator.id, operator])),
     webmailUrl: (await api.webmail.policy.query()).url,
   };
@@ -140,6 +141,6 @@ export async function exportState(api: Api): Promise<{ value: Mapping; text: str
   for (const { name, current } of SECTIONS) value[name] = await current(api);
   return {
     value,
-    text: FILE_HEADER + stringify(value, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false }),
+    text: FILE_HEADER + stringify(value, { lineWidth: YAML_LINE_WIDTH, aliasDuplicateObjects: false }),
   };
 }

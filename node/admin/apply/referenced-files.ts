@@ -24,11 +24,11 @@ export function readPassword(
   context: PlanContext,
   parent: Path,
   name: unknown,
-  what: 'password' | 'secret' = 'password',
+  kind: 'password' | 'secret' = 'password',
 ): string | undefined {
-  const path = [...parent, `${what}File`];
+  const path = [...parent, `${kind}File`];
   if (typeof name !== 'string') {
-    const content = what === 'password' ? 'the password of this user' : 'the secret or key';
+    const content = kind === 'password' ? 'the password of this user' : 'the secret or key';
     context.problem(path, `is missing: name a file that contains ${content}`);
     return undefined;
   }

@@ -6,13 +6,13 @@ import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
 import { coverageGaps, describeGap } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { isDemoRule } from '#domain/policy/demo-rules.ts';
-import { routesIn } from '#domain/policy/route.ts';
+import { referencedRoutes } from '#domain/policy/route.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import type { ConnectionRulesChangeResult } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { diff, type Mapping, merge } from './diff.ts';
-import { knownOrganisation } from './domain-sections.ts';
+import { checkOrganisationExists } from './domain-sections.ts';
 import {
   inputSchema,
   namesToPrune,
@@ -29,13 +29,13 @@ const CONVERSATION_WARNING =
   'Replies to protected messages can leave unencrypted. Add a rule with the condition protectedConversation.';
 
 const subPath = (path: Path, dotted: string): Path => [...path, ...dotted.split('.').filter(Boolean)];
-const policyState = (api: Api, organisation?: string) => api.policy.state.query({ organisation });
+const fetchPolicyState = (api: Api, organisation?: string) => api.policy.state.query({ organisation });
 const listOrganisations = (api: Api) => api.organisations.list.query();
 
 /** The warnings of `policy publish`, for the settings that the file's earlier sections will have made. */
 async function configurationWarnings(
   { api, planned }: PlanContext,
-  book: RuleSet,
+  ruleSet: RuleSet,
   organisation: string | undefined,
   isNew: boolean,
 ): Promise<string[]> {
@@ -48,11 +48,11 @@ async function configurationWarnings(
   const { webmailUrl, hasSmsProvider, pdf } = planned;
   const findings = await api.policy.check.mutate({
     organisation: isNew ? undefined : organisation,
-    book,
+    book: ruleSet,
     planned: { webmailUrl, hasSmsProvider, pdf, domains },
   });
   return [
-    ...(lacksConversationRule(book) ? [CONVERSATION_WARNING] : []),
+    ...(lacksConversationRule(ruleSet) ? [CONVERSATION_WARNING] : []),
     ...findings.map(({ sentence }) => sentence),
   ];
 }
@@ -64,15 +64,15 @@ async function planRules(
   organisation?: string,
 ): Promise<Step[]> {
   const { api } = context;
-  const read = parseRuleSet(input);
-  if ('problems' in read) {
-    for (const problem of read.problems) context.problem(subPath(path, problem.path), problem.message);
+  const parsed = parseRuleSet(input);
+  if ('problems' in parsed) {
+    for (const problem of parsed.problems) context.problem(subPath(path, problem.path), problem.message);
     return [];
   }
-  const { book } = read;
+  const { book } = parsed;
   const isNew =
     organisation !== undefined && !(await listOrganisations(api)).some(({ name }) => name === organisation);
-  const state = isNew ? null : await policyState(api, organisation);
+  const state = isNew ? null : await fetchPolicyState(api, organisation);
   const current = state?.published?.book ?? DEFAULT_RULE_SET;
   const lines = diff(current, book);
   if (state?.isCommon) lines.push('~ its own rules instead of the common ones');
@@ -82,21 +82,22 @@ async function planRules(
   const draft = state?.draft ?? null;
   if (draft && diff(draft.book, book).length > 0)
     context.problem(path, `${draft.by} has saved another draft: publish it, or run sealgate policy discard`);
-  const routes = routesIn(book);
+  const routes = referencedRoutes(book);
   const names = routes.length === 0 ? [] : await api.policy.routes.query(isNew ? {} : { organisation });
+  const report = isNew ? context.warn : context.problem;
   for (const { rule, via } of routes.filter(({ via }) => !names.includes(via)))
-    (isNew ? context.warn : context.problem)(path, `the rule '${rule}' uses the unknown route '${via}'`);
+    report(path, `the rule '${rule}' uses the unknown route '${via}'`);
   // Only the gateway can check user groups and attributes.
-  const { doubts } = await api.policy.checkSource.mutate({ source: JSON.stringify(book) });
-  for (const warning of doubts) context.warn(subPath(path, warning.path), warning.message);
+  const { doubts: sourceWarnings } = await api.policy.checkSource.mutate({ source: JSON.stringify(book) });
+  for (const warning of sourceWarnings) context.warn(subPath(path, warning.path), warning.message);
   for (const gap of coverageGaps(book)) context.warn(path, describeGap(gap));
   for (const warning of await configurationWarnings(context, book, organisation, isNew))
     context.warn(path, warning);
   const run = async (reason: string): Promise<void> => {
-    const { version } = state ?? (await policyState(api, organisation));
+    const { version } = state ?? (await fetchPolicyState(api, organisation));
     // An existing draft may await four-eyes approval, which is tied to its version.
     if (!draft) await api.policy.saveDraft.mutate({ organisation, book, version, reason });
-    const saved = await policyState(api, organisation);
+    const saved = await fetchPolicyState(api, organisation);
     if (diff(saved.draft?.book, book).length > 0)
       throw new CommandFailed('Someone else has changed the draft in the meantime.');
     await api.policy.publish.mutate({ organisation, version: saved.version, reason });
@@ -104,22 +105,22 @@ async function planRules(
   return [{ sign: '~', path, lines, run }];
 }
 
-export const ruleBookSection: Section = {
+export const ruleSetSection: Section = {
   name: 'ruleBook',
-  current: async (api) => (await policyState(api)).published?.book ?? DEFAULT_RULE_SET,
+  current: async (api) => (await fetchPolicyState(api)).published?.book ?? DEFAULT_RULE_SET,
   plan: (input, context) => planRules(context, ['ruleBook'], input),
 };
 
-export const organisationRuleBooksSection: Section = {
+export const organisationRuleSetsSection: Section = {
   name: 'organisationRuleBooks',
   async current(api) {
-    const books: Record<string, unknown> = {};
+    const ruleSets: Record<string, unknown> = {};
     for (const { name, ownRules } of await listOrganisations(api))
-      if (ownRules) books[name] = (await policyState(api, name)).published?.book;
-    return books;
+      if (ownRules) ruleSets[name] = (await fetchPolicyState(api, name)).published?.book;
+    return ruleSets;
   },
   async plan(input, context) {
-    const parseName = (rawName: string, path: Path) => knownOrganisation(context, rawName, path);
+    const parseName = (rawName: string, path: Path) => checkOrganisationExists(context, rawName, path);
     const entries = parseEntries(context, 'organisationRuleBooks', input, parseName, z.unknown());
     const steps: Step[] = [];
     for (const [name, { path, desired }] of entries)
@@ -128,49 +129,49 @@ export const organisationRuleBooksSection: Section = {
   },
 };
 
-const connectionState = (api: Api) => api.door.state.query(); // legacy name
+const fetchConnectionPolicy = (api: Api) => api.door.state.query();
 
-function listObjections({ problems, missed }: ConnectionRulesChangeResult): string[] {
-  const force = 'To set these rules anyway: sealgate connection-rules set --force';
+function listRuleProblems({ problems, missed }: ConnectionRulesChangeResult): string[] {
+  const forceHint = 'To set these rules anyway: sealgate connection-rules set --force';
   return [
     ...problems.map(({ message }) => message),
     ...missed.map(
       ({ rule, peer }) =>
-        `the rule '${rule}' would have rejected mail from ${peer} in the last 7 days. ${force}`,
+        `the rule '${rule}' would have rejected mail from ${peer} in the last 7 days. ${forceHint}`,
     ),
   ];
 }
 
 export const connectionRulesSection: Section = {
   name: 'connectionRules',
-  current: async (api) => (await connectionState(api)).rules,
+  current: async (api) => (await fetchConnectionPolicy(api)).rules,
   async plan(input, context) {
     const { api } = context;
     const path = ['connectionRules'];
-    const read = readConnectionRules(input);
-    if ('problems' in read) {
-      for (const problem of read.problems) context.problem(subPath(path, problem.path), problem.message);
+    const parsed = readConnectionRules(input);
+    if ('problems' in parsed) {
+      for (const problem of parsed.problems) context.problem(subPath(path, problem.path), problem.message);
       return [];
     }
-    const { rules, version } = await connectionState(api);
-    const lines = diff(rules, read.rules);
+    const { rules, version } = await fetchConnectionPolicy(api);
+    const lines = diff(rules, parsed.rules);
     if (lines.length === 0) return [];
-    rejectLostEntries(context, path, rules, read.rules);
-    const setRules = api.door.setRules; // legacy name
-    const set = async (reason: string, dryRun: boolean): Promise<string[]> =>
-      listObjections(await setRules.mutate({ source: JSON.stringify(input), version, dryRun, reason }));
-    for (const objection of await set('dry run', true)) context.problem(path, objection);
+    rejectLostEntries(context, path, rules, parsed.rules);
+    const setRules = api.door.setRules;
+    const applyRules = async (reason: string, dryRun: boolean): Promise<string[]> =>
+      listRuleProblems(await setRules.mutate({ source: JSON.stringify(input), version, dryRun, reason }));
+    for (const problem of await applyRules('dry run', true)) context.problem(path, problem);
     const run = async (reason: string): Promise<void> => {
-      const [objection] = await set(reason, false);
-      if (objection !== undefined) throw new CommandFailed(objection);
+      const [problem] = await applyRules(reason, false);
+      if (problem !== undefined) throw new CommandFailed(problem);
     };
     return [{ sign: '~', path, lines, run }];
   },
 };
 
 /** Only the limits set in the event log. The others come from `sealgate.yaml`. */
-async function currentLimits(api: Api): Promise<Mapping> {
-  const { limits } = await connectionState(api);
+async function fetchLimits(api: Api): Promise<Mapping> {
+  const { limits } = await fetchConnectionPolicy(api);
   return Object.fromEntries(
     limits.filter(({ from }) => from === 'log').map(({ name, value }) => [name, value]),
   );
@@ -178,19 +179,19 @@ async function currentLimits(api: Api): Promise<Mapping> {
 
 export const connectionLimitsSection: Section = {
   name: 'connectionLimits',
-  current: currentLimits,
+  current: fetchLimits,
   async plan(input, context) {
     const { api } = context;
     const path = ['connectionLimits'];
-    const current = await currentLimits(api);
-    const all = validate(context, path, inputSchema('door.setLimits', 'limits'), merge(current, input));
-    if (!all) return [];
+    const current = await fetchLimits(api);
+    const merged = validate(context, path, inputSchema('door.setLimits', 'limits'), merge(current, input));
+    if (!merged) return [];
     const namesInFile = new Set(Object.keys(input as Mapping));
     const dropped = namesToPrune(context, 'connectionLimits', Object.keys(current), namesInFile);
-    const limits = { ...all, ...Object.fromEntries(dropped.map((name) => [name, null])) };
+    const limits = { ...merged, ...Object.fromEntries(dropped.map((name) => [name, null])) };
     const after = Object.fromEntries(Object.entries(limits).filter(([, value]) => value !== null));
     const lines = diff(current, after);
-    const run = (reason: string) => api.door.setLimits.mutate({ limits, reason }); // legacy name
+    const run = (reason: string) => api.door.setLimits.mutate({ limits, reason });
     return lines.length === 0 ? [] : [{ sign: '~', path, lines, run }];
   },
 };

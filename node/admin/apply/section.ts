@@ -70,9 +70,9 @@ export function validate<T>(
   schema: z.ZodType<T>,
   value: unknown,
 ): T | undefined {
-  const read = schema.safeParse(value);
-  if (read.success) return read.data;
-  for (const issue of read.error.issues) {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  for (const issue of parsed.error.issues) {
     const actual = issue.path.reduce(
       (inner, step) => (inner as Record<PropertyKey, unknown> | null)?.[step],
       value,
@@ -128,13 +128,13 @@ export function rejectLostEntries(
   desired: readonly { name: string }[],
 ): void {
   const lost = current
-    .filter(({ name }) => !desired.some((one) => one.name === name))
+    .filter(({ name }) => !desired.some((entry) => entry.name === name))
     .map(({ name }) => `'${name}'`);
   if (lost.length > 0 && !context.prune)
     context.problem(path, `this would remove ${lost.join(', ')}: add it to the file, or give --prune`);
 }
 
-export function ownDomain(context: PlanContext, rawName: string, path: Path): string | null {
+export function parseOwnDomain(context: PlanContext, rawName: string, path: Path): string | null {
   const domain = canonicalDomain(rawName);
   if (domain !== null && context.planned.domains.has(domain)) return domain;
   context.problem(path, `${rawName} is not one of your mail domains: add it under domains`);

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import {
-  keepsSecret,
+  canKeepSecret,
   needsSecret,
   smsSetting,
   smsSettingsSchema,
@@ -17,7 +17,7 @@ import { timeStampDecider } from '#domain/pki/certificates/time-stamp-servers.ts
 import { type KeySearch, keySearchSchema, keySearchSetting } from '#domain/pki/partners/key-search.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { diff, isMapping, merge } from './diff.ts';
 import { readPassword, readReferencedFile } from './referenced-files.ts';
 import {
@@ -32,10 +32,10 @@ import {
   validate,
 } from './section.ts';
 
-const currentSearch = async (api: Api): Promise<KeySearch> => (await api.keySearch.state.query()).search;
+const fetchKeySearch = async (api: Api): Promise<KeySearch> => (await api.keySearch.state.query()).search;
 
 /** Converts the sources to the gateway's schema, in which an empty password means the stored one. */
-function withoutPasswordFiles(context: PlanContext, input: unknown, files: Map<number, unknown>): unknown {
+function extractPasswordFiles(context: PlanContext, input: unknown, files: Map<number, unknown>): unknown {
   if (!isMapping(input) || !Array.isArray(input.sources)) return input;
   const sources = input.sources.map((source: unknown, index) => {
     if (!isMapping(source) || !isMapping(source.user)) return source;
@@ -54,18 +54,18 @@ function withoutPasswordFiles(context: PlanContext, input: unknown, files: Map<n
 export const keyServersSection: Section = {
   name: 'keyServers',
   async current(api) {
-    const search = await currentSearch(api);
-    const sources = search.sources.map((one) =>
-      one.kind === 'ldap' && one.user ? { ...one, user: { dn: one.user.dn } } : one,
+    const search = await fetchKeySearch(api);
+    const sources = search.sources.map((source) =>
+      source.kind === 'ldap' && source.user ? { ...source, user: { dn: source.user.dn } } : source,
     );
     return { ...search, sources };
   },
   async plan(input, context) {
     const { api } = context;
     const path = ['keyServers'];
-    const current = await currentSearch(api);
+    const current = await fetchKeySearch(api);
     const files = new Map<number, unknown>();
-    const merged = merge(current, withoutPasswordFiles(context, input, files));
+    const merged = merge(current, extractPasswordFiles(context, input, files));
     const desired = validate(context, path, keySearchSchema, merged);
     const lines = desired ? diff(current, desired) : [];
     if (!desired || lines.length === 0) return [];
@@ -107,7 +107,7 @@ export const smsSection: Section = {
     const decision = smsSetting.decide({ value: { settings, secret: '' }, at: 0 }, smsSetting.zero);
     if (decision.kind === 'refused')
       context.problem([...path, 'provider'], refusal(decision.refusal).message);
-    const isStored = hasSecret && keepsSecret(current.provider, provider) && passwordFile === undefined;
+    const isStored = hasSecret && canKeepSecret(current.provider, provider) && passwordFile === undefined;
     const secret =
       provider && needsSecret(provider) && !isStored ? readPassword(context, path, passwordFile) : undefined;
     return [{ sign: '~', path, lines, run: (reason) => api.sms.set.mutate({ settings, secret, reason }) }];
@@ -115,14 +115,14 @@ export const smsSection: Section = {
 };
 
 const SECTION = 'timeStampServers';
-const stampSchema = z.strictObject({
+const timeStampServerSchema = z.strictObject({
   user: inputSchema('timeStamps.set', 'user'),
   passwordFile: z.string().optional(),
   policy: inputSchema('timeStamps.set', 'policy'),
   /** The CA certificates that are trusted for time stamps; null for none. */
   trustedFile: z.string().nullable().optional(),
 });
-const currentStampServers = (api: Api) => api.timeStamps.servers.query();
+const fetchTimeStampServers = (api: Api) => api.timeStamps.servers.query();
 
 function parseUrl(context: PlanContext, rawName: string, path: Path): string | null {
   const url = URL.parse(rawName);
@@ -133,7 +133,7 @@ function parseUrl(context: PlanContext, rawName: string, path: Path): string | n
 
 function readTrustedFile(file: string): { base64: string; fingerprints: string[] } {
   const bytes = readFileSync(file);
-  const fingerprints = certificatesInFile(bytes).map(({ sha256 }) => sha256);
+  const fingerprints = readCertificateFile(bytes).map(({ sha256 }) => sha256);
   if (fingerprints.length === 0) throw new Error(`${file} contains no certificate`);
   return { base64: bytes.toString('base64'), fingerprints };
 }
@@ -142,23 +142,23 @@ export const timeStampServersSection: Section = {
   name: SECTION,
   current: async (api) =>
     Object.fromEntries(
-      (await currentStampServers(api)).map(({ url, user, policy }) => [url, { user, policy }]),
+      (await fetchTimeStampServers(api)).map(({ url, user, policy }) => [url, { user, policy }]),
     ),
   async plan(input, context) {
     const { api } = context;
-    const all = await currentStampServers(api);
+    const existing = await fetchTimeStampServers(api);
     const parseName = (rawName: string, path: Path) => parseUrl(context, rawName, path);
-    const entries = parseEntries(context, SECTION, input, parseName, stampSchema);
+    const entries = parseEntries(context, SECTION, input, parseName, timeStampServerSchema);
     const steps: Step[] = [];
-    const none = { user: null, policy: null, trusted: [] };
-    const servers = all.map(({ url }) => ({ url, ...none }));
+    const defaults = { user: null, policy: null, trusted: [] };
+    const servers = existing.map(({ url }) => ({ url, ...defaults }));
     for (const [url, { path, desired }] of entries) {
       if (!desired) continue;
-      const row = all.find((one) => one.url === url);
+      const row = existing.find((server) => server.url === url);
       const current = {
         user: row?.user ?? null,
         policy: row?.policy ?? null,
-        trusted: row?.trusted.map((one) => one.fingerprint) ?? [],
+        trusted: row?.trusted.map((certificate) => certificate.fingerprint) ?? [],
       };
       const { user = current.user, policy = current.policy, trustedFile } = desired;
       const file =
@@ -183,7 +183,7 @@ export const timeStampServersSection: Section = {
             ? refusal('too-many').message
             : 'policy must be an OID, and trustedFile may contain at most ten certificates',
         );
-      if (!row) servers.push({ url, ...none });
+      if (!row) servers.push({ url, ...defaults });
       const password =
         user === null || user === current.user
           ? undefined
@@ -192,7 +192,7 @@ export const timeStampServersSection: Section = {
       const run = (reason: string) => api.timeStamps.set.mutate({ ...input, reason });
       steps.push({ sign: row ? '~' : '+', path, lines, run });
     }
-    const urls = all.map(({ url }) => url);
+    const urls = existing.map(({ url }) => url);
     for (const url of namesToPrune(context, SECTION, urls, entries)) {
       const run = (reason: string) => api.timeStamps.remove.mutate({ url, reason });
       steps.push({ sign: '-', path: [SECTION, url], lines: [], run });

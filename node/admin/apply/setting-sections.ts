@@ -10,8 +10,8 @@ import {
   type NoticeTemplate,
   noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
-import { pdfPolicySchema, pdfPolicySetting, withoutUnusedSettings } from '#domain/partners/pdf/pdf-policy.ts';
-import { templateSchema, withoutEmptyFields } from '#domain/partners/pdf/template-record.ts';
+import { omitUnusedSettings, pdfPolicySchema, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { omitEmptyFields, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
 import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
@@ -24,10 +24,10 @@ import { diff, merge } from './diff.ts';
 import {
   inputSchema,
   namesToPrune,
-  ownDomain,
   type Path,
   type PlanContext,
   parseEntries,
+  parseOwnDomain,
   type Section,
   type Step,
   validate,
@@ -43,7 +43,7 @@ interface Setting<Value> {
 }
 
 /** Fields that the file omits keep their values. */
-function setting<Value>({ name, schema, current, check, set }: Setting<Value>): Section {
+function settingSection<Value>({ name, schema, current, check, set }: Setting<Value>): Section {
   return {
     name,
     current,
@@ -77,7 +77,7 @@ function declaredSetting<Value>(
   { name, field, schema, admin }: DeclaredSetting<Value>,
   own: Partial<Setting<NoInfer<Value>>> = {},
 ): Section {
-  return setting<Value>({
+  return settingSection<Value>({
     name,
     schema,
     current: async (api) => schema.parse((await procedure(api, admin.read).query())[field ?? '']),
@@ -92,26 +92,33 @@ interface DomainSetting<Value> extends Pick<Setting<Value>, 'name' | 'schema' | 
   current(api: Api): Promise<readonly (readonly [string, Value])[]>;
 }
 
-function domainSetting<Value>({ name, schema, set, remove, current, check }: DomainSetting<Value>): Section {
+function domainSettingSection<Value>({
+  name,
+  schema,
+  set,
+  remove,
+  current,
+  check,
+}: DomainSetting<Value>): Section {
   return {
     name,
     current: async (api) => Object.fromEntries(await current(api)),
     async plan(input, context) {
       const { api } = context;
-      const all = new Map(await current(api));
+      const existing = new Map(await current(api));
       const parseName = (rawName: string, path: Path) =>
-        rawName === ALL_DOMAINS || all.has(rawName) ? rawName : ownDomain(context, rawName, path);
+        rawName === ALL_DOMAINS || existing.has(rawName) ? rawName : parseOwnDomain(context, rawName, path);
       const entries = parseEntries(context, name, input, parseName, z.unknown());
       const steps: Step[] = [];
       for (const [domain, { path, desired }] of entries) {
-        const after = validate(context, path, schema, merge(all.get(domain), desired));
-        const lines = diff(all.get(domain) ?? {}, after);
-        if (after === undefined || (all.has(domain) && lines.length === 0)) continue;
+        const after = validate(context, path, schema, merge(existing.get(domain), desired));
+        const lines = diff(existing.get(domain) ?? {}, after);
+        if (after === undefined || (existing.has(domain) && lines.length === 0)) continue;
         await check?.(after, context, path);
         const run = (reason: string) => set(api, domain, after, reason);
-        steps.push({ sign: all.has(domain) ? '~' : '+', path, lines, run });
+        steps.push({ sign: existing.has(domain) ? '~' : '+', path, lines, run });
       }
-      for (const domain of namesToPrune(context, name, all.keys(), entries)) {
+      for (const domain of namesToPrune(context, name, existing.keys(), entries)) {
         const run = (reason: string) => remove(api, domain, reason);
         steps.push({ sign: '-', path: [name, domain], lines: [], run });
       }
@@ -132,7 +139,7 @@ const webmailPolicy = declaredSetting(webmailPolicySetting, {
 });
 
 const pdfPolicy = declaredSetting(pdfPolicySetting, {
-  schema: pdfPolicySchema.transform(withoutUnusedSettings),
+  schema: pdfPolicySchema.transform(omitUnusedSettings),
   current: async (api) => (await api.pdf.policy.query()).policy,
   check(policy, context, path) {
     context.planned.pdf = policy;
@@ -149,11 +156,11 @@ const contact = declaredSetting(contactSetting, {
   current: async (api) => (await api.contact.settings.query()).settings,
   check({ mailboxes = [] }, context, path) {
     for (const { address } of mailboxes)
-      ownDomain(context, address.slice(address.lastIndexOf('@') + 1), [...path, 'mailboxes']);
+      parseOwnDomain(context, address.slice(address.lastIndexOf('@') + 1), [...path, 'mailboxes']);
   },
 });
 
-const mailChecks = setting({
+const mailChecks = settingSection({
   name: 'mailChecks',
   schema: z.strictObject({
     listeners: inputSchema('dkim.chooseChecks', 'listeners').transform((names) =>
@@ -167,25 +174,25 @@ const mailChecks = setting({
   }),
   current: async (api) => (await api.dkim.state.query()).checks,
   async check({ listeners, sealer }, context, path) {
-    if (sealer !== null) ownDomain(context, sealer, [...path, 'sealer']);
-    const state = await context.api.door.state.query(); // legacy name
-    const known = state.listeners.map(({ name }) => name);
+    if (sealer !== null) parseOwnDomain(context, sealer, [...path, 'sealer']);
+    const state = await context.api.door.state.query();
+    const listenerNames = state.listeners.map(({ name }) => name);
     for (const name of listeners === 'all' ? [] : listeners)
-      if (!known.includes(name))
-        context.problem([...path, 'listeners'], `'${name}' is not one of ${known.join(', ')}`);
+      if (!listenerNames.includes(name))
+        context.problem([...path, 'listeners'], `'${name}' is not one of ${listenerNames.join(', ')}`);
   },
   set: (api, checks, reason) =>
     api.dkim.chooseChecks.mutate({ ...checks, reason } as Input<'dkim.chooseChecks'>),
 });
 
-const heldDigest = setting({
+const quarantineDigest = settingSection({
   name: 'heldDigest',
   schema: inputSchema('queue.setDigest', 'settings'),
   current: (api) => api.queue.digest.query(),
   check(settings, context, path) {
     if (settings === null) return;
     for (const address of settings.to)
-      ownDomain(context, address.slice(address.indexOf('@') + 1), [...path, 'to']);
+      parseOwnDomain(context, address.slice(address.indexOf('@') + 1), [...path, 'to']);
     try {
       new Intl.DateTimeFormat('en', { timeZone: settings.zone });
     } catch {
@@ -196,17 +203,17 @@ const heldDigest = setting({
     api.queue.setDigest.mutate({ settings, reason } as Input<'queue.setDigest'>),
 });
 
-const reportRecipients = setting({
+const reportRecipients = settingSection({
   name: 'reportRecipients',
   schema: inputSchema('reports.setRecipients', 'to'),
   current: (api) => api.reports.recipients.query(),
   check(to, context, path) {
-    for (const address of to) ownDomain(context, address.slice(address.indexOf('@') + 1), path);
+    for (const address of to) parseOwnDomain(context, address.slice(address.indexOf('@') + 1), path);
   },
   set: (api, to, reason) => api.reports.setRecipients.mutate({ to: [...to], reason }),
 });
 
-const publicRoots = setting({
+const publicRoots = settingSection({
   name: 'publicRoots',
   schema: z.strictObject({
     enabled: z.boolean(),
@@ -224,7 +231,7 @@ const seatLimit = declaredSetting(seatLimitSetting, {
   current: async (api) => (await api.directory.seats.query()).limit,
 });
 
-const certificateProfiles = domainSetting({
+const certificateProfiles = domainSettingSection({
   name: 'certificateProfiles',
   schema: inputSchema('issuance.setProfile', 'profile'),
   set: (api, domain, profile, reason) => api.issuance.setProfile.mutate({ domain, profile, reason }),
@@ -239,7 +246,7 @@ const certificateProfiles = domainSetting({
   },
 });
 
-const noticeTemplates = domainSetting({
+const noticeTemplates = domainSettingSection({
   name: 'noticeTemplates',
   schema: inputSchema('notices.setTemplate', 'template'),
   set: (api, domain, template, reason) => api.notices.setTemplate.mutate({ domain, template, reason }),
@@ -257,9 +264,9 @@ const noticeTemplates = domainSetting({
   },
 });
 
-const pdfTemplates = domainSetting({
+const pdfTemplates = domainSettingSection({
   name: 'pdfTemplates',
-  schema: templateSchema.transform(withoutEmptyFields),
+  schema: templateSchema.transform(omitEmptyFields),
   set(api, domain, fields, reason) {
     // The gateway would keep an omitted field.
     const template = { contact: {}, webmailUrl: null, portalUrl: null, ...fields };
@@ -269,28 +276,28 @@ const pdfTemplates = domainSetting({
   current: async (api) => (await api.pdf.templates.query()).map((row) => [row.domain, row.template]),
 });
 
-const FIRST_USE = 'trustOnFirstUse';
+const FIRST_USE_SECTION = 'trustOnFirstUse';
 
 /** The default for all domains is listed only while it is on. */
-async function currentFirstUse(api: Api): Promise<Map<string, boolean>> {
+async function fetchFirstUseSettings(api: Api): Promise<Map<string, boolean>> {
   const settings = await api.certificates.firstUse.query();
   const listed = settings.filter(({ domain, enabled }) => enabled || domain !== EVERY_DOMAIN);
   return new Map(listed.map(({ domain, enabled }) => [domain, enabled]));
 }
 
 const trustOnFirstUse: Section = {
-  name: FIRST_USE,
-  current: async (api) => Object.fromEntries(await currentFirstUse(api)),
+  name: FIRST_USE_SECTION,
+  current: async (api) => Object.fromEntries(await fetchFirstUseSettings(api)),
   async plan(input, context) {
-    const current = await currentFirstUse(context.api);
+    const current = await fetchFirstUseSettings(context.api);
     const parseName = (rawName: string, path: Path): string | null => {
       const domain = rawName === EVERY_DOMAIN ? rawName : canonicalDomain(rawName);
       if (domain === null) context.problem(path, `${rawName} is not a domain name`);
       return domain;
     };
-    const choose = (domain: string, enabled: boolean | null) => (reason: string) =>
+    const setFirstUse = (domain: string, enabled: boolean | null) => (reason: string) =>
       context.api.certificates.chooseFirstUse.mutate({ domain, enabled, reason });
-    const entries = parseEntries(context, FIRST_USE, input, parseName, z.boolean());
+    const entries = parseEntries(context, FIRST_USE_SECTION, input, parseName, z.boolean());
     const steps: Step[] = [];
     for (const [domain, { path, desired }] of entries) {
       const before = current.get(domain) ?? (domain === EVERY_DOMAIN ? false : undefined);
@@ -298,10 +305,10 @@ const trustOnFirstUse: Section = {
       if (desired && context.planned.domains.has(domain))
         context.problem(path, `${domain} is one of your own mail domains`);
       const sign = before === undefined ? '+' : '~';
-      steps.push({ sign, path, lines: diff(before, desired), run: choose(domain, desired) });
+      steps.push({ sign, path, lines: diff(before, desired), run: setFirstUse(domain, desired) });
     }
-    for (const domain of namesToPrune(context, FIRST_USE, current.keys(), entries))
-      steps.push({ sign: '-', path: [FIRST_USE, domain], lines: [], run: choose(domain, null) });
+    for (const domain of namesToPrune(context, FIRST_USE_SECTION, current.keys(), entries))
+      steps.push({ sign: '-', path: [FIRST_USE_SECTION, domain], lines: [], run: setFirstUse(domain, null) });
     return steps;
   },
 };
@@ -317,7 +324,7 @@ const ORDERED_SECTIONS: readonly Section[] = [
   certificateProfiles,
   publicRoots,
   mailChecks,
-  heldDigest,
+  quarantineDigest,
   declaredSetting(previewSetting),
   reportRecipients,
   declaredSetting(ownerNoticesSetting),

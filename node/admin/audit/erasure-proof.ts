@@ -7,14 +7,14 @@
  */
 
 import { createHash } from 'node:crypto';
-import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
+import { encodeCanonical, sha256Digest } from '#consensus/event-codec.ts';
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
 import { ed25519PublicKey, verifySignature } from '#consensus/signing.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider } from '#domain/users/erasure/erasure.ts';
 import { addressDigest } from '#domain/users/erasure/pseudonym.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { eventLine, headerLine, parseHeader, parseLine } from './export-format.ts';
+import { formatEventLine, formatHeaderLine, parseHeader, parseLine } from './export-format.ts';
 
 export interface ProvenErasure {
   readonly address: string;
@@ -23,7 +23,7 @@ export interface ProvenErasure {
 }
 
 /** `position` must be that of an AddressErased event. Returns null if that event has been redacted. */
-export async function erasureProof(
+export async function createErasureProof(
   ledger: Pick<LedgerPort, 'identity' | 'signers' | 'read'>,
   position: Position,
   address: string,
@@ -38,17 +38,18 @@ export async function erasureProof(
   return event.redacted === undefined ? renderStatement(clusterId, key, event, address).text : null;
 }
 
-/** The event has only a pseudonym and a digest. `claimed` is shown if it matches that digest. */
+/** The event has only a pseudonym and a digest. `claimedAddress` is shown if it matches that digest. */
 function renderStatement(
   clusterId: string,
   key: Uint8Array,
   event: StoredEvent,
-  claimed: string,
+  claimedAddress: string,
 ): { address: string; text: string } {
   const erased = decodeEvent<ErasureEvent>(erasureDecider, event);
   if (erased.type !== 'AddressErased') throw new Error('is not about a completed erasure');
   const { of } = erased;
-  const address = of && addressDigest(of.salt, claimed) === of.digest ? claimed : erased.address;
+  const address =
+    of && addressDigest(of.salt, claimedAddress) === of.digest ? claimedAddress : erased.address;
   const lines = [
     'Sealgate: statement of an erasure',
     '',
@@ -63,21 +64,22 @@ function renderStatement(
     `Event ${event.position} of the log ${clusterId}`,
     `Signed by ${event.node}, key ${createHash('sha256').update(key).digest('hex')}`,
     '',
-    headerLine(clusterId, { [event.node]: Buffer.from(key).toString('base64url') }) + eventLine(event),
+    formatHeaderLine(clusterId, { [event.node]: Buffer.from(key).toString('base64url') }) +
+      formatEventLine(event),
   ];
   return { address, text: lines.join('\n') };
 }
 
 /** Returns what the file proves on its own, or a description of what is wrong with it. */
 export async function readErasureProof(text: string): Promise<ProvenErasure | { readonly problem: string }> {
-  const [header = '', last = ''] = text.split(/(?<=\n)/).slice(-2);
+  const [header = '', lastLine = ''] = text.split(/(?<=\n)/).slice(-2);
   try {
     const { clusterId, keys } = parseHeader(Buffer.from(header));
-    const line = parseLine(Buffer.from(last));
+    const line = parseLine(Buffer.from(lastLine));
     if (line.kind !== 'event') throw new Error('no event');
     const { event } = line;
     const key = Buffer.from(keys[event.node] ?? '', 'base64url');
-    const isIntact = hashOf(encodeCanonical(event)).equals(event.hash);
+    const isIntact = sha256Digest(encodeCanonical(event)).equals(event.hash);
     if (!isIntact || !(await verifySignature(event, () => ed25519PublicKey(key))))
       return { problem: 'its signature is invalid' };
     const expected = renderStatement(clusterId, key, event, /^Address: (.*)$/m.exec(text)?.[1] ?? '');

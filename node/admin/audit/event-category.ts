@@ -1,11 +1,11 @@
-/** Separates the changes that people make from sign-ins, from searches and from the gateway's own work. Pure. */
+/** Separates the changes that operators make from sign-ins, from searches and from the gateway's own work. Pure. */
 
 export const EVENT_CATEGORIES = ['changes', 'sign-ins', 'searches', 'system'] as const;
 export type EventCategory = (typeof EVENT_CATEGORIES)[number];
 
 const SYSTEM_ACTOR = /^(?:system|node\/.*)$/;
 
-/** Recorded in a person's name, although nobody asked for them. */
+/** Attributed to an operator, but generated automatically. */
 const BOOKKEEPING = new Set(['OperatorSessionUsed', 'ApiRequestBegun', 'ApiRequestEnded']);
 
 const SIGN_INS = new Set([
@@ -27,7 +27,7 @@ const SIGN_INS = new Set([
 ]);
 
 /** An unknown actor or kind counts as a change, so that the default view does not hide it. */
-export function categoryOf({
+export function categorizeEvent({
   kind,
   actor,
 }: {

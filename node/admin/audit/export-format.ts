@@ -20,47 +20,47 @@ import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 const FORMAT_NAME = 'sealgate-log-export';
 
-const position = z.string().regex(/^\d{1,20}$/);
-const hex = z.string().regex(/^[0-9a-f]{64}$/);
-const bytes = z.string().regex(/^[A-Za-z0-9_-]*$/);
+const positionSchema = z.string().regex(/^\d{1,20}$/);
+const hexSchema = z.string().regex(/^[0-9a-f]{64}$/);
+const base64urlSchema = z.string().regex(/^[A-Za-z0-9_-]*$/);
 /** A lone surrogate would be hashed as U+FFFD, giving one event two representations. */
-const wellFormed = z.string().refine((text) => text.isWellFormed());
-const count = z.number().int().nonnegative();
+const wellFormedString = z.string().refine((text) => text.isWellFormed());
+const countSchema = z.number().int().nonnegative();
 
 const headerSchema = z.strictObject({
   format: z.literal(FORMAT_NAME),
   version: z.literal([1, 2]),
-  clusterId: wellFormed,
-  keys: z.record(z.string(), bytes),
+  clusterId: wellFormedString,
+  keys: z.record(z.string(), base64urlSchema),
 });
 
 const eventSchema = z.strictObject({
-  position,
-  generation: count,
-  stream: wellFormed,
-  streamVersion: count,
-  kind: wellFormed,
-  schema: count,
-  atMs: count,
-  actor: wellFormed,
-  reason: wellFormed,
-  id: wellFormed,
-  node: wellFormed,
-  payload: z.union([z.string(), z.strictObject({ base64url: bytes })]),
-  prev: hex,
-  hash: hex,
-  signature: bytes,
-  redactedBy: position.optional(),
+  position: positionSchema,
+  generation: countSchema,
+  stream: wellFormedString,
+  streamVersion: countSchema,
+  kind: wellFormedString,
+  schema: countSchema,
+  atMs: countSchema,
+  actor: wellFormedString,
+  reason: wellFormedString,
+  id: wellFormedString,
+  node: wellFormedString,
+  payload: z.union([z.string(), z.strictObject({ base64url: base64urlSchema })]),
+  prev: hexSchema,
+  hash: hexSchema,
+  signature: base64urlSchema,
+  redactedBy: positionSchema.optional(),
 });
 
 const headSchema = z.strictObject({
-  clusterId: wellFormed,
-  generation: count,
-  position,
-  hash: hex,
-  atMs: count,
-  node: wellFormed,
-  signature: bytes,
+  clusterId: wellFormedString,
+  generation: countSchema,
+  position: positionSchema,
+  hash: hexSchema,
+  atMs: countSchema,
+  node: wellFormedString,
+  signature: base64urlSchema,
 });
 
 const lineSchema = z.union([
@@ -75,7 +75,7 @@ export type ExportLine =
   | { readonly kind: 'event'; readonly event: StoredEvent }
   | { readonly kind: 'checkpoint' | 'end'; readonly head: SignedHead };
 
-export function headerLine(
+export function formatHeaderLine(
   clusterId: string,
   keys: Readonly<Record<string, string>>,
   version: ExportHeader['version'] = 1,
@@ -83,82 +83,84 @@ export function headerLine(
   return `${JSON.stringify({ format: FORMAT_NAME, version, clusterId, keys })}\n`;
 }
 
-export function eventLine(e: StoredEvent): string {
-  const text = Buffer.from(e.payload).toString('utf8');
-  const isText = Buffer.from(text, 'utf8').equals(e.payload);
+export function formatEventLine(event: StoredEvent): string {
+  const text = Buffer.from(event.payload).toString('utf8');
+  const isText = Buffer.from(text, 'utf8').equals(event.payload);
   return `${JSON.stringify({
     event: {
-      position: String(e.position),
-      generation: e.generation,
-      stream: e.stream,
-      streamVersion: e.version,
-      kind: e.kind,
-      schema: e.schema,
-      atMs: e.atMs,
-      actor: e.actor,
-      reason: e.reason,
-      id: e.id,
-      node: e.node,
-      payload: isText ? text : { base64url: base64url(e.payload) },
-      prev: toHex(e.prev),
-      hash: toHex(e.hash),
-      signature: base64url(e.signature),
-      redactedBy: e.redacted?.toString(),
+      position: String(event.position),
+      generation: event.generation,
+      stream: event.stream,
+      streamVersion: event.version,
+      kind: event.kind,
+      schema: event.schema,
+      atMs: event.atMs,
+      actor: event.actor,
+      reason: event.reason,
+      id: event.id,
+      node: event.node,
+      payload: isText ? text : { base64url: base64url(event.payload) },
+      prev: toHex(event.prev),
+      hash: toHex(event.hash),
+      signature: base64url(event.signature),
+      redactedBy: event.redacted?.toString(),
     },
   })}\n`;
 }
 
-export function headLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
+export function formatHeadLine(kind: 'checkpoint' | 'end', head: SignedHead): string {
   const { clusterId, generation, atMs, node } = head;
-  const written = {
+  const fields = {
     ...{ clusterId, generation, position: String(head.position), hash: toHex(head.hash) },
     ...{ atMs, node, signature: base64url(head.signature) },
   };
-  return `${JSON.stringify({ [kind]: written })}\n`;
+  return `${JSON.stringify({ [kind]: fields })}\n`;
 }
 
 /** `line` includes its line feed. Throws an Error that describes the problem. */
 export function parseHeader(line: Buffer): ExportHeader {
   const header = headerSchema.safeParse(parseJsonOrNull(line.toString('utf8')));
   if (!header.success) throw new Error('is not the header of an exported log');
-  const canonical = headerLine(header.data.clusterId, header.data.keys, header.data.version);
+  const canonical = formatHeaderLine(header.data.clusterId, header.data.keys, header.data.version);
   if (!Buffer.from(canonical).equals(line)) throw new Error('is not in the canonical export format');
   return header.data;
 }
 
 export function parseLine(line: Buffer): ExportLine {
-  const read = lineSchema.safeParse(parseJsonOrNull(line.toString('utf8')));
-  if (!read.success) throw new Error('is not a line of an exported log');
-  const result = lineOf(read.data);
-  const canonical = result.kind === 'event' ? eventLine(result.event) : headLine(result.kind, result.head);
+  const parsed = lineSchema.safeParse(parseJsonOrNull(line.toString('utf8')));
+  if (!parsed.success) throw new Error('is not a line of an exported log');
+  const result = toExportLine(parsed.data);
+  const canonical =
+    result.kind === 'event' ? formatEventLine(result.event) : formatHeadLine(result.kind, result.head);
   if (!Buffer.from(canonical).equals(line)) throw new Error('is not in the canonical export format');
   return result;
 }
 
-function lineOf(read: z.infer<typeof lineSchema>): ExportLine {
-  if ('checkpoint' in read) return { kind: 'checkpoint', head: headOf('checkpoint', read.checkpoint) };
-  if ('end' in read) return { kind: 'end', head: headOf('export', read.end) };
-  const { streamVersion, payload, redactedBy, ...e } = read.event;
+function toExportLine(parsed: z.infer<typeof lineSchema>): ExportLine {
+  if ('checkpoint' in parsed)
+    return { kind: 'checkpoint', head: toSignedHead('checkpoint', parsed.checkpoint) };
+  if ('end' in parsed) return { kind: 'end', head: toSignedHead('export', parsed.end) };
+  const { streamVersion, payload, redactedBy, ...fields } = parsed.event;
   const event: StoredEvent = {
-    ...e,
-    position: BigInt(e.position),
+    ...fields,
+    position: BigInt(fields.position),
     version: streamVersion,
     payload: typeof payload === 'string' ? Buffer.from(payload) : Buffer.from(payload.base64url, 'base64url'),
-    prev: Buffer.from(e.prev, 'hex'),
-    hash: Buffer.from(e.hash, 'hex'),
-    signature: Buffer.from(e.signature, 'base64url'),
+    prev: Buffer.from(fields.prev, 'hex'),
+    hash: Buffer.from(fields.hash, 'hex'),
+    signature: Buffer.from(fields.signature, 'base64url'),
     ...(redactedBy !== undefined && { redacted: BigInt(redactedBy) }),
   };
   return { kind: 'event', event };
 }
 
-function headOf(purpose: HeadPurpose, read: z.infer<typeof headSchema>): SignedHead {
+function toSignedHead(purpose: HeadPurpose, parsed: z.infer<typeof headSchema>): SignedHead {
   return {
-    ...read,
+    ...parsed,
     purpose,
-    position: BigInt(read.position),
-    hash: Buffer.from(read.hash, 'hex'),
-    signature: Buffer.from(read.signature, 'base64url'),
+    position: BigInt(parsed.position),
+    hash: Buffer.from(parsed.hash, 'hex'),
+    signature: Buffer.from(parsed.signature, 'base64url'),
   };
 }
 

@@ -7,11 +7,11 @@ import { open, rename, rm } from 'node:fs/promises';
 import { LogError, type Position } from '#consensus/event-log.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { eventLine, headerLine, headLine } from './export-format.ts';
+import { formatEventLine, formatHeaderLine, formatHeadLine } from './export-format.ts';
 import { readUntil } from './read-until.ts';
 
-const CHECKPOINT_BATCH = 100;
-const WRITE_CHARS = 1024 * 1024;
+const CHECKPOINT_BATCH_SIZE = 100;
+const WRITE_BUFFER_CHARS = 1024 * 1024;
 
 /** The ledger operations that an export needs. */
 export type ExportSource = Pick<
@@ -56,27 +56,27 @@ export async function* exportChunks(ledger: ExportSource): AsyncGenerator<string
   const signers = Object.entries(await ledger.signers());
   const keys = signers.map(([node, raw]) => [node, Buffer.from(raw).toString('base64url')] as const);
   const version = (await ledger.lastRedaction()) > 0n ? 2 : 1;
-  let text = headerLine(clusterId, Object.fromEntries(keys), version);
+  let text = formatHeaderLine(clusterId, Object.fromEntries(keys), version);
   for await (const event of readUntil(ledger, { position: head.position })) {
     if ((event.redacted ?? 0n) > head.position)
       throw new LogError('version-conflict', 'an erasure changed the log during the export: export it again');
-    text += eventLine(event);
+    text += formatEventLine(event);
     while (!checkpoint.done && checkpoint.value.position <= event.position) {
-      text += headLine('checkpoint', checkpoint.value);
+      text += formatHeadLine('checkpoint', checkpoint.value);
       checkpoint = await checkpoints.next();
     }
-    if (text.length >= WRITE_CHARS) {
+    if (text.length >= WRITE_BUFFER_CHARS) {
       yield text;
       text = '';
     }
   }
-  yield text + headLine('end', head);
+  yield text + formatHeadLine('end', head);
   return head;
 }
 
 async function* checkpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
   for (let from = 1n; ; ) {
-    const chunk = await ledger.checkpoints(from, CHECKPOINT_BATCH);
+    const chunk = await ledger.checkpoints(from, CHECKPOINT_BATCH_SIZE);
     for (const checkpoint of chunk) {
       if (checkpoint.position > last) return;
       yield checkpoint;

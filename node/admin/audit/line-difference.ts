@@ -9,12 +9,12 @@ export interface ChangedLine {
 /** Bounds the running time. With more edits than this, everything between the common ends is reported as replaced. */
 const EDITS_MAX = 4000;
 
-const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
+const splitLines = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
 
 /** Returns the changed lines in document order. */
-export function lineDifference(before: string, after: string): ChangedLine[] {
-  const a = linesOf(before);
-  const b = linesOf(after);
+export function diffTextLines(before: string, after: string): ChangedLine[] {
+  const a = splitLines(before);
+  const b = splitLines(after);
   // Trim the common prefix and suffix first, so that one large inserted block is reported exactly even beyond
   // EDITS_MAX.
   const shorter = Math.min(a.length, b.length);
@@ -25,11 +25,11 @@ export function lineDifference(before: string, after: string): ChangedLine[] {
   const removed = a.slice(head, a.length - tail);
   const added = b.slice(head, b.length - tail);
   const changes = diffArrays(removed, added, { maxEditLength: EDITS_MAX });
-  if (!changes) return [...changedLines('removed', removed), ...changedLines('added', added)];
+  if (!changes) return [...toChangedLines('removed', removed), ...toChangedLines('added', added)];
   return changes
     .filter((change) => change.added || change.removed)
-    .flatMap((change) => changedLines(change.added ? 'added' : 'removed', change.value));
+    .flatMap((change) => toChangedLines(change.added ? 'added' : 'removed', change.value));
 }
 
-const changedLines = (kind: ChangedLine['kind'], lines: string[]): ChangedLine[] =>
+const toChangedLines = (kind: ChangedLine['kind'], lines: string[]): ChangedLine[] =>
   lines.map((text) => ({ kind, text }));

@@ -1,5 +1,5 @@
 /**
- * Folds read models from the first event up to a given moment, and then on to later ones. Yields to the event loop
+ * Folds read models from the first event up to a point in time, and can then advance further. Yields to the event loop
  * between batches.
  *
  * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.

@@ -8,22 +8,22 @@ export class MomentError extends Error {
   readonly code = 'no-such-moment';
 }
 
-const POSITION = /^(?<position>\d{1,18})(?:@(?<time>.+))?$/;
-const TIME = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
+const POSITION_PATTERN = /^(?<position>\d{1,18})(?:@(?<time>.+))?$/;
+const timeSchema = z.union([z.iso.datetime({ offset: true }), z.iso.date()]);
 
 /** Parses `now`, `812`, `2026-03-14` (midnight UTC), `2026-03-14T09:30:00Z` or `812@2026-03-14T09:30:00Z`. Throws MomentError. */
-export function readMoment(text: string): Moment {
+export function parseMoment(text: string): Moment {
   if (text === 'now') return null;
-  const { position, time } = POSITION.exec(text)?.groups ?? { time: text };
+  const { position, time } = POSITION_PATTERN.exec(text)?.groups ?? { time: text };
   if (position !== undefined && time === undefined) return { position: BigInt(position) };
-  if (time === undefined || !TIME.safeParse(time).success)
+  if (time === undefined || !timeSchema.safeParse(time).success)
     throw new MomentError('enter a log position, or a time such as 2026-03-14T09:30:00Z');
   const atMs = Date.parse(time);
   return position === undefined ? { atMs } : { position: BigInt(position), atMs };
 }
 
-/** The inverse of `readMoment`. */
-export function momentText(moment: Moment): string {
+/** The inverse of `parseMoment`. */
+export function formatMoment(moment: Moment): string {
   if (moment === null) return 'now';
   const time = moment.atMs === undefined ? [] : [new Date(moment.atMs).toISOString()];
   return [...('position' in moment ? [moment.position] : []), ...time].join('@');

@@ -5,11 +5,11 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import {
+  buildGatewayState,
+  diffSection,
   type GatewayState,
-  gatewayState,
   type RowDifference,
   STATE_SECTIONS,
-  sectionDifference,
 } from '#projections/gateway-state.ts';
 import type { LogFold } from './log-fold.ts';
 import { type Moment, MomentError } from './moment.ts';
@@ -29,15 +29,15 @@ export interface Changes {
   readonly streams: readonly { readonly stream: string; readonly events: readonly ChangeRow[] }[];
 }
 
-const stateOf = (fold: LogFold): PastState => ({
-  ...gatewayState(fold.models, fold.settings),
+const toPastState = (fold: LogFold): PastState => ({
+  ...buildGatewayState(fold.models, fold.settings),
   atMs: fold.atMs,
 });
 
 /** `fold` must not be past `moment`. */
 export async function stateAt(fold: LogFold, moment: Moment): Promise<PastState> {
   await fold.advanceTo(moment);
-  return stateOf(fold);
+  return toPastState(fold);
 }
 
 /** `fold` must not be past `from`. */
@@ -47,14 +47,14 @@ export async function changesBetween(fold: LogFold, from: Moment, to: Moment): P
     throw new MomentError('the second moment is before the first');
   const causes = new RowCauses(fold);
   await fold.advanceTo(to, ({ stream, position, atMs, kind, actor, reason }) =>
-    causes.note(stream, { position: String(position), atMs, kind, actor, reason }),
+    causes.record(stream, { position: String(position), atMs, kind, actor, reason }),
   );
-  const after = stateOf(fold);
+  const after = toPastState(fold);
   const differences: Changes['differences'][number][] = [];
   for (const section of STATE_SECTIONS) {
     await setImmediate(); // Yield to the event loop.
-    for (const difference of sectionDifference(section, before[section], after[section]))
-      differences.push({ ...difference, events: causes.of(difference) });
+    for (const difference of diffSection(section, before[section], after[section]))
+      differences.push({ ...difference, events: causes.findCauses(difference) });
   }
   const streams = [...causes.streams].map(([stream, events]) => ({ stream, events }));
   return { from: before, to: after, differences, streams };

@@ -17,7 +17,7 @@ import {
   disclosureStream,
 } from '#domain/admin/audit/disclosure.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { type AddressReplacer, mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -31,8 +31,8 @@ import {
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 3000; // A user is waiting, and a leader election takes longer.
-const REPEAT_MS = 3_600_000;
-const REPEATS_MAX = 10_000;
+const DEDUPLICATION_WINDOW_MS = 3_600_000;
+const RECENT_SEARCHES_MAX = 10_000;
 const PENDING_FILE = /^unrecorded-[0-9a-f-]+\.json$/;
 
 export interface DisclosurePorts {
@@ -58,9 +58,11 @@ async function tryAppend(ports: DisclosurePorts, pending: PendingDisclosure): Pr
   try {
     if (!(await ports.ledger.status()).writable) return false;
     const logFormat = foldStream(logFormatDecider, await ports.ledger.readStream(LOG_FORMAT_STREAM));
-    const isKnown = (kind: Disclosure['type']): boolean => logFormat >= (formatOf({ kind, schema: 1 }) ?? 1);
-    const type = pending.isSearch && isKnown('TracesSearched') ? 'TracesSearched' : pending.disclosure.type;
-    if (!isKnown(type)) return false;
+    const isSupported = (kind: Disclosure['type']): boolean =>
+      logFormat >= (findLogFormat({ kind, schema: 1 }) ?? 1);
+    const type =
+      pending.isSearch && isSupported('TracesSearched') ? 'TracesSearched' : pending.disclosure.type;
+    if (!isSupported(type)) return false;
     await append(ports, { ...pending.disclosure, type }, pending.meta);
     return true;
   } catch (error) {
@@ -90,44 +92,40 @@ export async function recordDisclosure(
  * Records a search once an hour, however often its caller pages or refreshes it. Erased addresses are replaced, so that
  * verifying an erasure does not undo it.
  */
-export function disclosureRecorder(ports: DisclosurePorts, erasedAs: AddressReplacer) {
+export function createDisclosureRecorder(ports: DisclosurePorts, pseudonymize: AddressReplacer) {
   const recent = new Map<string, { readonly atMs: number; readonly recorded: Promise<void> }>();
   return ({ repeatKey, isNew, ...details }: DescribedDisclosure, meta: CommandMeta): Promise<void> => {
     const record = (): Promise<void> =>
       recordDisclosure(
         ports,
-        { ...details, about: replaceAddresses(details.about, erasedAs) },
-        { ...meta, reason: replaceAddresses(meta.reason, erasedAs) },
+        { ...details, about: replaceAddresses(details.about, pseudonymize) },
+        { ...meta, reason: replaceAddresses(meta.reason, pseudonymize) },
       );
     if (repeatKey === undefined) return record();
     const key = createHash('sha256').update(`${meta.actor} ${details.what} ${repeatKey}`).digest('base64');
-    const last = recent.get(key);
-    if (last && !isNew && Math.abs(meta.atMs - last.atMs) < REPEAT_MS) return last.recorded;
+    const previous = recent.get(key);
+    if (previous && !isNew && Math.abs(meta.atMs - previous.atMs) < DEDUPLICATION_WINDOW_MS)
+      return previous.recorded;
     const recorded = record();
     recorded.catch(() => recent.delete(key));
     recent.delete(key);
     recent.set(key, { atMs: meta.atMs, recorded });
-    if (recent.size > REPEATS_MAX) recent.delete(recent.keys().next().value!);
+    if (recent.size > RECENT_SEARCHES_MAX) recent.delete(recent.keys().next().value!);
     return recorded;
   };
 }
 
 /** Appends the pending records if the log is writable. */
-export async function recordWaitingDisclosures(
+export async function flushPendingDisclosures(
   ports: DisclosurePorts,
-  erasedAs: AddressReplacer = () => null,
+  pseudonymize: AddressReplacer = () => null,
 ): Promise<void> {
   const { web } = ports.layout;
   const names = existsSync(web) ? readdirSync(web).filter((name) => PENDING_FILE.test(name)) : [];
   for (const name of names) {
     const pending = JSON.parse(readFileSync(join(web, name), 'utf8')) as PendingDisclosure;
-    if (
-      !(await tryAppend(
-        ports,
-        mapStrings(pending, (text) => replaceAddresses(text, erasedAs)),
-      ))
-    )
-      return;
+    const redacted = mapStrings(pending, (text) => replaceAddresses(text, pseudonymize));
+    if (!(await tryAppend(ports, redacted))) return;
     rmSync(join(web, name));
   }
 }

@@ -6,10 +6,10 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import {
+  diffSection,
   type RowDifference,
   STATE_SECTIONS,
   type StateSection,
-  sectionDifference,
   sectionRows,
 } from '#projections/gateway-state.ts';
 import type { LogFold } from './log-fold.ts';
@@ -71,7 +71,7 @@ const HIGH_VOLUME_KINDS = [
 const LARGE_KINDS = new Set([...Object.values(LARGE_SECTIONS).map(([kind]) => kind), ...HIGH_VOLUME_KINDS]);
 const SMALL_SECTIONS = STATE_SECTIONS.filter((section) => !LARGE_SECTIONS[section]);
 
-/** Create it at the earlier moment, then pass each later event to `note`. */
+/** Create it at the earlier moment, then pass each later event to `record`. */
 export class RowCauses {
   /** Every event, by stream, in the order in which the streams were first touched. */
   readonly streams = new Map<string, ChangeRow[]>();
@@ -84,28 +84,28 @@ export class RowCauses {
     this.#rows = new Map(SMALL_SECTIONS.map((section) => [section, sectionRows(section, fold)]));
   }
 
-  note(stream: string, event: ChangeRow): void {
-    add(this.streams, stream, event);
+  record(stream: string, event: ChangeRow): void {
+    addToIndex(this.streams, stream, event);
     if (LARGE_KINDS.has(beforeSlash(stream))) return;
     for (const [section, before] of this.#rows) {
       const after = sectionRows(section, this.#fold);
-      for (const { id } of sectionDifference(section, before, after))
-        add(this.#eventsByRow, `${section} ${id}`, event);
+      for (const { id } of diffSection(section, before, after))
+        addToIndex(this.#eventsByRow, `${section} ${id}`, event);
       this.#rows.set(section, after);
     }
   }
 
   /** The events that caused a difference, oldest first. */
-  of({ section, id }: RowDifference): readonly ChangeRow[] {
-    const large = LARGE_SECTIONS[section];
-    if (!large) return this.#eventsByRow.get(`${section} ${id}`) ?? [];
-    const [kind, nameOf = String] = large;
-    const stream = `${kind}/${nameOf(id)}`;
+  findCauses({ section, id }: RowDifference): readonly ChangeRow[] {
+    const largeSection = LARGE_SECTIONS[section];
+    if (!largeSection) return this.#eventsByRow.get(`${section} ${id}`) ?? [];
+    const [kind, toStreamName = String] = largeSection;
+    const stream = `${kind}/${toStreamName(id)}`;
     return this.streams.get(stream) ?? this.streams.get(addressKey(stream)) ?? [];
   }
 }
 
-function add(index: Map<string, ChangeRow[]>, key: string, event: ChangeRow): void {
+function addToIndex(index: Map<string, ChangeRow[]>, key: string, event: ChangeRow): void {
   const events = index.get(key);
   if (events) events.push(event);
   else index.set(key, [event]);

@@ -12,10 +12,10 @@ import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 
-const BLOCK_HASHES = 4096;
+const HASHES_PER_BLOCK = 4096;
 
 const payloadSchema = z.object({
   position: z.string().regex(/^[1-9]\d{0,14}$/),
@@ -23,14 +23,14 @@ const payloadSchema = z.object({
   token: z.base64url(),
 });
 
-export interface StampOptions {
+export interface TimeStampOptions {
   /** The root certificates of trusted timestamp authorities. If absent, any authority is accepted. */
   readonly roots?: readonly X509Certificate[];
   /** Called for each valid timestamp with the text that it covers and its token. */
   onStamp?(position: string, text: string, token: Uint8Array): void;
 }
 
-export interface StampsReport {
+export interface TimeStampReport {
   readonly count: number;
   /** Events up to this position existed at that time. */
   readonly last: { readonly position: string; readonly atMs: number } | null;
@@ -40,27 +40,27 @@ export interface StampsReport {
   readonly areTrusted: boolean;
 }
 
-export class StampCheck {
-  readonly #options: StampOptions;
-  /** The hashes of the events after the last timestamped head, keyed by position / BLOCK_HASHES. */
+export class TimeStampVerifier {
+  readonly #options: TimeStampOptions;
+  /** The hashes of the events after the last timestamped head, keyed by position / HASHES_PER_BLOCK. */
   readonly #blocks = new Map<number, Buffer>();
   readonly #authorities = new Map<string, string>();
   #count = 0;
-  #last: StampsReport['last'] = null;
+  #last: TimeStampReport['last'] = null;
 
-  constructor(options: StampOptions) {
+  constructor(options: TimeStampOptions) {
     this.#options = options;
   }
 
   /** Call for every event in order, once its hash is verified. Returns the problem, or null if there is none. */
-  take(event: StoredEvent, clusterId: string): string | null {
+  verifyEvent(event: StoredEvent, clusterId: string): string | null {
     this.#hashSlot(Number(event.position)).set(event.hash);
     return event.stream === STAMPS_STREAM && event.kind === 'CheckpointStamped'
       ? this.#check(event, clusterId)
       : null;
   }
 
-  report(): StampsReport {
+  report(): TimeStampReport {
     const authorities = [...this.#authorities].map(([fingerprint, name]) => ({ name, fingerprint }));
     return {
       count: this.#count,
@@ -76,15 +76,15 @@ export class StampCheck {
     ).data;
     if (!payload) return 'is not a time stamp';
     const position = Number(payload.position);
-    const isBetween = position > Number(this.#last?.position ?? 0) && position < event.position;
-    if (!isBetween || this.#hashSlot(position).toString('hex') !== payload.hash)
+    const isInRange = position > Number(this.#last?.position ?? 0) && position < event.position;
+    if (!isInRange || this.#hashSlot(position).toString('hex') !== payload.hash)
       return 'stamps a head that this log never had';
     const text = stampedText(clusterId, payload);
     const token = Buffer.from(payload.token, 'base64url');
     const stamp = readTimeStamp(token, Buffer.from(text));
     if (!stamp) return 'has a time stamp that does not cover this log';
     const { certificate, certificates, atMs } = stamp;
-    const name = nameText(certificate.subject);
+    const name = formatDn(certificate.subject);
     const { roots } = this.#options;
     if (roots) {
       const pools = {
@@ -99,17 +99,17 @@ export class StampCheck {
     this.#count += 1;
     this.#last = { position: payload.position, atMs };
     for (const block of this.#blocks.keys())
-      if ((block + 1) * BLOCK_HASHES <= position) this.#blocks.delete(block);
+      if ((block + 1) * HASHES_PER_BLOCK <= position) this.#blocks.delete(block);
     this.#options.onStamp?.(payload.position, text, token);
     return null;
   }
 
   #hashSlot(position: number): Buffer {
-    const number = Math.floor(position / BLOCK_HASHES);
-    const block = this.#blocks.get(number) ?? Buffer.alloc(BLOCK_HASHES * HASH_BYTES);
-    this.#blocks.set(number, block);
-    const at = (position % BLOCK_HASHES) * HASH_BYTES;
-    return block.subarray(at, at + HASH_BYTES);
+    const blockIndex = Math.floor(position / HASHES_PER_BLOCK);
+    const block = this.#blocks.get(blockIndex) ?? Buffer.alloc(HASHES_PER_BLOCK * HASH_BYTES);
+    this.#blocks.set(blockIndex, block);
+    const offset = (position % HASHES_PER_BLOCK) * HASH_BYTES;
+    return block.subarray(offset, offset + HASH_BYTES);
   }
 }
 

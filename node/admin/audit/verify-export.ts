@@ -7,14 +7,14 @@
  */
 import { createHash, type KeyObject } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { encodeCanonical, hashOf, NO_HASH } from '#consensus/event-codec.ts';
+import { encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
 import { isRedaction } from '#consensus/redaction.ts';
 import { RedactionCheck, type RedactionProblem } from '#consensus/redaction-check.ts';
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/signing.ts';
 import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
-import { StampCheck, type StampOptions, type StampsReport } from './stamp-check.ts';
+import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from './stamp-check.ts';
 
 const LINE_BYTES_MAX = 16 * 1024 * 1024; // A 1 MiB payload grows at most sixfold in JSON.
 const ED25519_BYTES = 32;
@@ -28,7 +28,7 @@ export interface AuditReport {
   /** The number of events and checkpoints that were verified. */
   readonly events: string;
   readonly checkpoints: number;
-  readonly stamps: StampsReport;
+  readonly stamps: TimeStampReport;
   /** The events whose content is proved only as of an erasure, and the time of the last one. */
   readonly redacted: { readonly events: number; readonly lastAtMs: number | null };
   /** When the ledger signed the end of this file, or null if the signed end is missing. */
@@ -41,7 +41,7 @@ export interface AuditReport {
   } | null;
 }
 
-export interface VerifyOptions extends StampOptions {
+export interface VerifyOptions extends TimeStampOptions {
   /** Raw Ed25519 public keys in base64url by node id, obtained from another source. */
   readonly publicKeys?: Readonly<Record<string, string>>;
   /** Called for each event that is valid so far; a later line may still fail. */
@@ -50,12 +50,12 @@ export interface VerifyOptions extends StampOptions {
 
 /** Rejects only when the file cannot be read. */
 export async function verifyExport(path: string, options: VerifyOptions = {}): Promise<AuditReport> {
-  const check = new ExportCheck(options);
-  for await (const line of linesOf(path)) {
-    await check.line(line);
-    if (check.wrong) break;
+  const verifier = new ExportVerifier(options);
+  for await (const line of readLines(path)) {
+    await verifier.addLine(line);
+    if (verifier.failure) break;
   }
-  return check.report();
+  return verifier.report();
 }
 
 /** A problem with an event or head. Without a position, it refers to the next expected event. */
@@ -67,17 +67,17 @@ class VerificationError extends Error {
   }
 }
 
-function assertRedactions(wrong: RedactionProblem | null): void {
-  if (wrong) throw new VerificationError(wrong.problem, wrong.position);
+function assertRedactions(violation: RedactionProblem | null): void {
+  if (violation) throw new VerificationError(violation.problem, violation.position);
 }
 
-class ExportCheck {
-  wrong: AuditReport['firstWrong'] = null;
+class ExportVerifier {
+  failure: AuditReport['firstWrong'] = null;
   readonly #options: VerifyOptions;
-  readonly #stamps: StampCheck;
+  readonly #stamps: TimeStampVerifier;
   #header: ExportHeader | null = null;
   #keys: KeyRing = () => null;
-  #line = 0;
+  #lineNumber = 0;
   #position: Position = 0n;
   /** Increases when a cluster recovers from a lost majority, and never decreases. */
   #generation = 1;
@@ -89,13 +89,13 @@ class ExportCheck {
 
   constructor(options: VerifyOptions) {
     this.#options = options;
-    this.#stamps = new StampCheck(options);
+    this.#stamps = new TimeStampVerifier(options);
   }
 
-  async line(line: Buffer): Promise<void> {
-    this.#line += 1;
+  async addLine(line: Buffer): Promise<void> {
+    this.#lineNumber += 1;
     try {
-      if (this.#line === 1) this.#verifyHeader(parseHeader(line));
+      if (this.#lineNumber === 1) this.#verifyHeader(parseHeader(line));
       else await this.#verifyLine(line);
     } catch (error) {
       if (error instanceof VerificationError) this.#fail(error.message, error.position);
@@ -104,13 +104,13 @@ class ExportCheck {
   }
 
   report(): AuditReport {
-    if (!this.wrong && !this.#end) this.#fail('the file ends without the signed end: its tail is missing');
+    if (!this.failure && !this.#end) this.#fail('the file ends without the signed end: its tail is missing');
     const keys = Object.entries(this.#header?.keys ?? {}).map(([node, raw]) => ({
       node,
       fingerprint: createHash('sha256').update(Buffer.from(raw, 'base64url')).digest('hex'),
     }));
     return {
-      ok: this.wrong === null,
+      ok: this.failure === null,
       clusterId: this.#header?.clusterId ?? '',
       keys,
       events: String(this.#position),
@@ -118,17 +118,17 @@ class ExportCheck {
       stamps: this.#stamps.report(),
       redacted: this.#redacted,
       exportedAtMs: this.#end?.atMs ?? null,
-      firstWrong: this.wrong,
+      firstWrong: this.failure,
     };
   }
 
   /** By default the problem is at the next expected position, or in the header. */
   #fail(problem: string, position: Position = this.#header ? this.#position + 1n : 0n): void {
-    this.wrong = { position: String(position), line: this.#line, problem };
+    this.failure = { position: String(position), line: this.#lineNumber, problem };
   }
 
   #verifyHeader(header: ExportHeader): void {
-    const known = new Map<string, KeyObject>();
+    const keysByNode = new Map<string, KeyObject>();
     for (const [node, raw] of Object.entries(header.keys)) {
       const expected = this.#options.publicKeys?.[node];
       if (this.#options.publicKeys && expected !== raw) throw new Error(`holds a different key for ${node}`);
@@ -136,9 +136,9 @@ class ExportCheck {
       if (bytes.length !== ED25519_BYTES || bytes.toString('base64url') !== raw) {
         throw new Error(`holds no Ed25519 key for ${node}`);
       }
-      known.set(node, ed25519PublicKey(bytes));
+      keysByNode.set(node, ed25519PublicKey(bytes));
     }
-    this.#keys = (node) => known.get(node) ?? null;
+    this.#keys = (node) => keysByNode.get(node) ?? null;
     this.#header = header;
   }
 
@@ -158,16 +158,19 @@ class ExportCheck {
       throw new VerificationError('does not follow the event before it');
     if (event.redacted !== undefined && this.#header?.version === 1)
       throw new VerificationError('is marked as redacted, which version 1 does not allow');
-    if (event.redacted === undefined && Buffer.compare(hashOf(encodeCanonical(event)), event.hash) !== 0) {
+    if (
+      event.redacted === undefined &&
+      Buffer.compare(sha256Digest(encodeCanonical(event)), event.hash) !== 0
+    ) {
       throw new VerificationError('does not match its hash');
     }
     if (event.generation < this.#generation) throw new VerificationError('is from an older generation');
     if (!(await verifySignature(event, this.#keys)))
       throw new VerificationError(`is not signed by ${event.node}`);
-    assertRedactions(this.#redactions.take(event));
+    assertRedactions(this.#redactions.check(event));
     if (event.redacted !== undefined) this.#redacted.events += 1;
     if (isRedaction(event)) this.#redacted.lastAtMs = event.atMs;
-    const problem = this.#stamps.take(event, this.#header?.clusterId ?? '');
+    const problem = this.#stamps.verifyEvent(event, this.#header?.clusterId ?? '');
     if (problem !== null) throw new VerificationError(problem);
     this.#options.onEvent?.(event);
     this.#position = expected;
@@ -176,38 +179,43 @@ class ExportCheck {
   }
 
   #verifyHead(kind: 'checkpoint' | 'end', head: SignedHead): void {
-    const what = kind === 'end' ? 'the signed end' : 'a checkpoint';
-    const at = this.#position;
+    const label = kind === 'end' ? 'the signed end' : 'a checkpoint';
+    const currentPosition = this.#position;
     // A head beyond the current position refers to events that are not in the file.
-    if (head.position > at)
-      throw new VerificationError(`events ${at + 1n} to ${head.position} are missing before ${what}`);
+    if (head.position > currentPosition)
+      throw new VerificationError(
+        `events ${currentPosition + 1n} to ${head.position} are missing before ${label}`,
+      );
     const matches =
-      head.position === at &&
+      head.position === currentPosition &&
       head.generation === this.#generation &&
       head.clusterId === this.#header?.clusterId &&
       Buffer.compare(head.hash, this.#hash) === 0;
-    if (!matches) throw new VerificationError(`${what} does not belong to this log`, at);
+    if (!matches) throw new VerificationError(`${label} does not belong to this log`, currentPosition);
     if (!verifySignedHead(head, this.#keys))
-      throw new VerificationError(`${what} is not signed by ${head.node}`, at);
-    if (kind === 'end') assertRedactions(this.#redactions.unconfirmed());
-    if (kind === 'end') this.#end = head;
-    else this.#checkpoints += 1;
+      throw new VerificationError(`${label} is not signed by ${head.node}`, currentPosition);
+    if (kind === 'end') {
+      assertRedactions(this.#redactions.findUnconfirmed());
+      this.#end = head;
+    } else {
+      this.#checkpoints += 1;
+    }
   }
 }
 
 /** Yields lines including their line feed, which the last line may lack. */
-async function* linesOf(path: string): AsyncGenerator<Buffer> {
+async function* readLines(path: string): AsyncGenerator<Buffer> {
   let parts: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
-    let at = 0;
-    for (let end = chunk.indexOf(10, at); end >= 0; end = chunk.indexOf(10, at)) {
-      yield Buffer.concat([...parts, chunk.subarray(at, end + 1)]);
+    let offset = 0;
+    for (let end = chunk.indexOf(10, offset); end >= 0; end = chunk.indexOf(10, offset)) {
+      yield Buffer.concat([...parts, chunk.subarray(offset, end + 1)]);
       parts = [];
       bytes = 0;
-      at = end + 1;
+      offset = end + 1;
     }
-    const rest = chunk.subarray(at);
+    const rest = chunk.subarray(offset);
     bytes += rest.length;
     if (rest.length > 0 && bytes <= LINE_BYTES_MAX) parts.push(rest); // A longer line is truncated, and so fails verification.
   }

@@ -15,15 +15,15 @@ import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { behindFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 
-export const MAIL_FILE = '.sgf';
+export const MESSAGE_FILE_SUFFIX = '.sgf';
 
 /** In the order in which messages move through them. */
 export const mailFolders = (layout: Layout): string[] => [
   layout.portalReady,
   layout.webmailSubmissions,
-  layout.spoolHold,
+  layout.spoolQuarantine,
   layout.spoolReady,
-  layout.spoolHold,
+  layout.spoolQuarantine,
   layout.spoolKept,
   layout.queueReports,
   layout.queueReady,
@@ -31,13 +31,13 @@ export const mailFolders = (layout: Layout): string[] => [
 ];
 
 /** One for each gateway whose messages have copies here. It holds those copies, and the records about them. */
-export const ownerFolders = ({ shadow }: Layout): string[] =>
-  entriesOf(shadow).flatMap((entry) => (entry.isDirectory() ? [join(shadow, entry.name)] : []));
+export const shadowFolders = ({ shadow }: Layout): string[] =>
+  readEntries(shadow).flatMap((entry) => (entry.isDirectory() ? [join(shadow, entry.name)] : []));
 
 /** Includes a database that is being replaced, under its usual name. */
-export function subfolders(folder: string): string[] {
-  const names = entriesOf(folder).flatMap((entry) =>
-    entry.isFile() ? [] : entry.name.replace(TRANSIENT, ''),
+export function listSubfolders(folder: string): string[] {
+  const names = readEntries(folder).flatMap((entry) =>
+    entry.isFile() ? [] : entry.name.replace(TRANSIENT_NAME, ''),
   );
   return [...new Set(names)].map((name) => join(folder, name));
 }
@@ -46,16 +46,16 @@ export function subfolders(folder: string): string[] {
 const historyFolders = (layout: Layout): string[] => [
   layout.traceIndex,
   layout.reportCounts,
-  ...subfolders(layout.traceCopyIndexes),
+  ...listSubfolders(layout.traceCopyIndexes),
   layout.trace,
-  ...subfolders(layout.traceCopies),
+  ...listSubfolders(layout.traceCopies),
 ];
 
-const webmailRows = ({ webmail }: Layout): string => join(webmail, 'rows');
+const webmailRowsFolder = ({ webmail }: Layout): string => join(webmail, 'rows');
 
-export const isMessage = (layout: Layout, path: string): boolean =>
+export const isMessageFile = (layout: Layout, path: string): boolean =>
   path.startsWith(`${layout.shadow}/`)
-    ? path.endsWith(MAIL_FILE)
+    ? path.endsWith(MESSAGE_FILE_SUFFIX)
     : mailFolders(layout).some((folder) => path.startsWith(`${folder}/`));
 
 function excludedPaths(layout: Layout): ReadonlySet<string> {
@@ -78,50 +78,50 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     layout.erasureProgress,
     // Copied as snapshots.
     ...historyFolders(layout),
-    webmailRows(layout),
+    webmailRowsFolder(layout),
     layout.traceCopyIndexes,
     layout.traceCopies,
     // Messages that are not yet accepted, or already finished.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
-    ...[layout.portalBackendIncoming, layout.systemMailIncoming, layout.webmailWritten],
+    ...[layout.portalBackendIncoming, layout.systemMailIncoming, layout.webmailDrafts],
     // May contain keys that have since been erased.
     ...[join(root, 'diverged'), join(web, 'imports')],
   ]);
 }
 
 /** Temporary files, and whole data folders that were set aside. */
-const TRANSIENT = /\.(tmp|new)$|^before-join-/;
+const TRANSIENT_NAME = /\.(tmp|new)$|^before-join-/;
 
 /**
  * Yields paths, listing each folder only when it is reached. Message files can be yielded repeatedly; the caller copies
  * each once. A path that ends in a slash is a folder whose files must be copied as of one moment (folder-snapshot.ts).
  */
-export function* dataFiles(layout: Layout): Generator<string> {
+export function* listDataFiles(layout: Layout): Generator<string> {
   const excluded = excludedPaths(layout);
-  function* filesIn(folders: string[], kind: 'messages' | 'records'): Generator<string> {
+  function* listFiles(folders: string[], kind: 'messages' | 'records'): Generator<string> {
     for (const folder of folders)
-      for (const path of filesBelow(folder, excluded))
-        if (isMessage(layout, path) === (kind === 'messages')) yield path;
+      for (const path of walkFiles(folder, excluded))
+        if (isMessageFile(layout, path) === (kind === 'messages')) yield path;
   }
-  const messages = (): string[] => [...ownerFolders(layout), ...mailFolders(layout)];
-  const markers = [layout.spoolDone, layout.queueCommands, layout.queueState];
-  yield* filesIn(messages(), 'messages');
-  yield* filesIn([...markers, ...ownerFolders(layout)], 'records');
-  yield* filesIn(messages(), 'messages');
-  yield `${webmailRows(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
-  yield* filesBelow(layout.root, new Set([...excluded, ...messages(), ...markers]));
+  const messageFolders = (): string[] => [...shadowFolders(layout), ...mailFolders(layout)];
+  const markerFolders = [layout.spoolDone, layout.queueCommands, layout.queueState];
+  yield* listFiles(messageFolders(), 'messages');
+  yield* listFiles([...markerFolders, ...shadowFolders(layout)], 'records');
+  yield* listFiles(messageFolders(), 'messages');
+  yield `${webmailRowsFolder(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
+  yield* walkFiles(layout.root, new Set([...excluded, ...messageFolders(), ...markerFolders]));
   // After a restore, other processes need these before `web` has started.
   yield* [layout.sharedSettings, layout.tlsRoots].filter((path) => existsSync(path));
   yield* historyFolders(layout).map((folder) => `${folder}/`);
 }
 
-export function* filesBelow(folder: string, excluded: ReadonlySet<string> = new Set()): Generator<string> {
-  for (const entry of entriesOf(folder)) {
+export function* walkFiles(folder: string, excluded: ReadonlySet<string> = new Set()): Generator<string> {
+  for (const entry of readEntries(folder)) {
     const path = join(folder, entry.name);
-    if (excluded.has(path) || TRANSIENT.test(entry.name)) continue;
+    if (excluded.has(path) || TRANSIENT_NAME.test(entry.name)) continue;
     if (entry.isFile()) yield path;
-    else if (entry.isDirectory()) yield* filesBelow(path, excluded);
+    else if (entry.isDirectory()) yield* walkFiles(path, excluded);
     else if (entry.isSymbolicLink()) yield* followLink(path, excluded);
   }
 }
@@ -130,10 +130,10 @@ export function* filesBelow(folder: string, excluded: ReadonlySet<string> = new 
 function* followLink(path: string, excluded: ReadonlySet<string>): Generator<string> {
   const target = statSync(path, { throwIfNoEntry: false });
   if (target?.isFile()) yield path;
-  else if (target?.isDirectory()) yield* filesBelow(path, excluded);
+  else if (target?.isDirectory()) yield* walkFiles(path, excluded);
 }
 
-function entriesOf(folder: string): Dirent[] {
+function readEntries(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch (error) {

@@ -1,5 +1,5 @@
 /**
- * Captures one moment of a folder whose files only make sense together, without the help of the process that writes
+ * Takes a snapshot of a folder whose files only make sense together, without the help of the process that writes
  * them: a LevelDB database, or journals that rotate. An open file stays readable when it is renamed or deleted, and
  * these files grow only at their end. The result is what the writer would find after being killed at that moment.
  */
@@ -11,7 +11,7 @@ import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 const ATTEMPTS_MAX = 600;
 const RETRY_MS = 100;
 /** Temporary files, and LevelDB's lock and diagnostics. */
-const NOT_NEEDED = /\.(tmp|new|dbtmp)$|^(LOCK|LOG|LOG\.old)$/;
+const IGNORED_FILES = /\.(tmp|new|dbtmp)$|^(LOCK|LOG|LOG\.old)$/;
 
 export interface OpenFile {
   readonly path: string;
@@ -25,18 +25,18 @@ export async function snapshotFolder(folder: string): Promise<OpenFile[]> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     // A database that is being replaced is briefly at `.tmp` (node/storage/trace/history-database.ts).
     if (![folder, `${folder}.tmp`, folder].some((path) => existsSync(path))) return [];
-    const files = openUnlessChanging(folder);
+    const files = openIfStable(folder);
     if (files) return files;
     await sleep(RETRY_MS);
   }
   throw new BackupError(`The files in ${folder} kept changing. Try again when the gateway is less busy.`);
 }
 
-function openUnlessChanging(folder: string): OpenFile[] | null {
+function openIfStable(folder: string): OpenFile[] | null {
   const files: OpenFile[] = [];
   try {
     const before = fingerprint(folder);
-    for (const name of fileNames(folder)) {
+    for (const name of listFileNames(folder)) {
       const path = join(folder, name);
       const fd = openSync(path, 'r');
       files.push({ path, fd, stats: fstatSync(fd) });
@@ -50,14 +50,14 @@ function openUnlessChanging(folder: string): OpenFile[] | null {
   return null;
 }
 
-const fileNames = (folder: string): string[] =>
+const listFileNames = (folder: string): string[] =>
   readdirSync(folder, { withFileTypes: true })
-    .flatMap((entry) => (entry.isDirectory() || NOT_NEEDED.test(entry.name) ? [] : entry.name))
+    .flatMap((entry) => (entry.isDirectory() || IGNORED_FILES.test(entry.name) ? [] : entry.name))
     .sort();
 
 /** Changes when a file is added, renamed or removed, and when LevelDB records another set of tables in its manifest. */
 function fingerprint(folder: string): string {
-  return fileNames(folder)
+  return listFileNames(folder)
     .map((name) => {
       const { ino, size } = statSync(join(folder, name));
       return `${name} ${ino} ${name.startsWith('MANIFEST-') ? size : ''}`;

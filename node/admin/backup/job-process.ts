@@ -14,8 +14,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { connectToUnit, isPackaged } from '#node/platform/runtime/unit.ts';
 
 const PROGRAM = fileURLToPath(new URL('./job.ts', import.meta.url));
@@ -43,7 +43,7 @@ export type JobMessage =
   | { readonly kind: 'problem'; readonly problem: string };
 
 interface JobProcess {
-  readonly notifications: AsyncIterator<[JobMessage]>;
+  readonly events: AsyncIterator<[JobMessage]>;
   readonly output: Readable;
   readonly input: Writable;
   /** Stops the process and removes the files of its restore test. */
@@ -52,26 +52,23 @@ interface JobProcess {
 
 /** Removes what a restore test left behind after a power failure. For the service, systemd does this. */
 export function clearJobFolder(data: string): void {
-  if (!isPackaged()) rmSync(layoutOf(data).unpacked, { recursive: true, force: true });
+  if (!isPackaged()) rmSync(dataLayout(data).unpacked, { recursive: true, force: true });
 }
 
 export interface BackupJob {
   /** Finishes without an error only if the backup is complete. */
   written(): AsyncIterable<Uint8Array>;
   /** Restores the backup, as fetched from the store, into a scratch folder. */
-  test(stored: AsyncIterable<Uint8Array>): Promise<RestoreTestResult>;
+  testRestore(stored: AsyncIterable<Uint8Array>): Promise<RestoreTestResult>;
   /** Stops the process and removes the scratch folder. */
   end(): Promise<void>;
 }
 
 export async function startJob(request: JobRequest, signal: AbortSignal): Promise<BackupJob> {
-  const { notifications, output, input, end } = await (isPackaged() ? startUnit : spawnChild)(
-    request,
-    signal,
-  );
+  const { events, output, input, end } = await (isPackaged() ? startUnit : spawnChild)(request, signal);
 
   async function nextMessage(): Promise<JobMessage> {
-    const [message] = ((await notifications.next()).value ?? []) as [JobMessage?];
+    const [message] = ((await events.next()).value ?? []) as [JobMessage?];
     if (!message) throw new BackupError('The backup process exited early. See the log of the web process.');
     if (message.kind === 'problem') throw new BackupError(message.problem);
     return message;
@@ -82,9 +79,9 @@ export async function startJob(request: JobRequest, signal: AbortSignal): Promis
       yield* output;
       await nextMessage();
     },
-    async test(stored) {
+    async testRestore(stored) {
       let storeError: unknown = null;
-      async function* watched(): AsyncGenerator<Uint8Array> {
+      async function* trackErrors(): AsyncGenerator<Uint8Array> {
         try {
           for await (const chunk of stored) yield chunk;
         } catch (error) {
@@ -93,7 +90,7 @@ export async function startJob(request: JobRequest, signal: AbortSignal): Promis
         }
       }
       // The pipe breaks if the process finds a fault, which it then reports in a message.
-      await pipeline(watched(), input).catch(() => {});
+      await pipeline(trackErrors(), input).catch(() => {});
       if (storeError) throw storeError;
       const message = await nextMessage();
       if (message.kind !== 'proved')
@@ -105,8 +102,8 @@ export async function startJob(request: JobRequest, signal: AbortSignal): Promis
 }
 
 async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
-  const clear = () => rm(layoutOf(request.data).unpacked, { recursive: true, force: true });
-  await clear();
+  const removeScratchFolder = () => rm(dataLayout(request.data).unpacked, { recursive: true, force: true });
+  await removeScratchFolder();
   const child = spawn(process.execPath, ['--max-semi-space-size=4', PROGRAM], {
     stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
     killSignal: 'SIGKILL',
@@ -115,18 +112,18 @@ async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<Job
   const exited = new Promise((resolve) =>
     child.once('exit', resolve).on('error', () => child.pid ?? resolve(null)),
   );
-  const notifications = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
+  const events = on(child, 'message', { close: ['disconnect'] }) as AsyncIterator<[JobMessage]>;
   // Attach a listener immediately: Node discards the unread output of a child that has exited.
   const output = child.stdout!.on('readable', () => {});
   child.send(request, () => {}); // If the child has died, the missing response reveals it.
   return {
-    notifications,
+    events,
     output,
     input: child.stdin!,
     async end() {
       child.kill('SIGKILL');
       await exited;
-      await clear();
+      await removeScratchFolder();
     },
   };
 }
@@ -134,26 +131,25 @@ async function spawnChild(request: JobRequest, signal: AbortSignal): Promise<Job
 async function startUnit(request: JobRequest, signal: AbortSignal): Promise<JobProcess> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     const emitter = new EventEmitter();
-    const notifications = on(emitter, 'message', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
-    const messages = await connectToService();
-    const bytes = await connectToService();
+    const events = on(emitter, 'message', { close: ['close'] }) as AsyncIterator<[JobMessage]>;
+    const messageSocket = await connectToService();
+    const dataSocket = await connectToService();
     const end = async (): Promise<void> => {
       signal.removeEventListener('abort', end);
-      messages.destroy();
-      bytes.destroy();
+      messageSocket.destroy();
+      dataSocket.destroy();
     };
     signal.addEventListener('abort', end);
     // Decouple the two directions, because reading a socket to its end closes it.
-    const output = bytes.pipe(new PassThrough());
-    bytes.on('close', () => output.end());
-    messages.on(
+    const output = dataSocket.pipe(new PassThrough());
+    dataSocket.on('close', () => output.end());
+    messageSocket.on(
       'data',
-      frameReader((message) => emitter.emit('message', message)),
+      createFrameReader((message) => emitter.emit('message', message)),
     );
-    messages.on('end', () => messages.destroy()).on('close', () => emitter.emit('close'));
-    messages.write(encodeFrame(request));
-    if (!signal.aborted && !(await notifications.next()).done)
-      return { notifications, output, input: bytes, end };
+    messageSocket.on('end', () => messageSocket.destroy()).on('close', () => emitter.emit('close'));
+    messageSocket.write(encodeFrame(request));
+    if (!signal.aborted && !(await events.next()).done) return { events, output, input: dataSocket, end };
     await end();
     await sleep(RETRY_MS, null, { signal });
   }

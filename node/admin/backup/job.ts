@@ -12,13 +12,13 @@ import { rmSync, statfsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { encryptBackup, generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
-import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
+import { acceptUnitConnections, isStartedBySocket } from '#node/platform/runtime/unit.ts';
 import type { JobMessage, JobRequest } from './job-process.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
@@ -38,7 +38,7 @@ async function run({ request, input, output, notify }: JobChannel): Promise<void
   // Read the settings afresh, since they may have changed after the gateway started.
   const settings =
     settingsFile === null ? { ...settingsSchema.parse({}), data } : loadSettings(settingsFile, data);
-  const ephemeralKey = await newAgeKey();
+  const ephemeralKey = await generateAgeKey();
   let plainBytes = 0;
   const backup = encryptBackup([...publicKeys, ephemeralKey.publicKey], async (write) => {
     plainBytes = await writeBackup({ settings, name, madeAtMs }, write);
@@ -47,7 +47,7 @@ async function run({ request, input, output, notify }: JobChannel): Promise<void
   await notify({ kind: 'written' });
   await once(input, 'readable');
   requireFreeSpace(settings, plainBytes);
-  const { unpacked } = layoutOf(data);
+  const { unpacked } = dataLayout(data);
   const stored = { source: input, privateKeys: [ephemeralKey.privateKey] };
   const manifest = await unpackBackup(stored, unpacked, false);
   await notify({ kind: 'proved', proof: await verifyBackup(unpackedLayout(unpacked), manifest) });
@@ -66,7 +66,7 @@ function requireFreeSpace({ data, receive }: Settings, plainBytes: number): void
 async function childProcessChannel(): Promise<JobChannel> {
   const [request] = (await once(process, 'message')) as [JobRequest];
   process.once('disconnect', () => {
-    rmSync(layoutOf(request.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(dataLayout(request.data).unpacked, { recursive: true, force: true, maxRetries: 3 });
     process.exit(1);
   });
   const notify: JobChannel['notify'] = (notification) =>
@@ -76,13 +76,15 @@ async function childProcessChannel(): Promise<JobChannel> {
 
 /** systemd removes the unpacked files. */
 async function systemdChannel(): Promise<JobChannel> {
-  const [messages, bytes] = (await unitCallers(2)) as [Socket, Socket];
-  messages.once('end', () => process.exit(0)).once('close', () => process.exit(0));
-  const request = await new Promise<unknown>((resolve) => messages.on('data', frameReader(resolve)));
+  const [messageSocket, dataSocket] = (await acceptUnitConnections(2)) as [Socket, Socket];
+  messageSocket.once('end', () => process.exit(0)).once('close', () => process.exit(0));
+  const request = await new Promise<unknown>((resolve) =>
+    messageSocket.on('data', createFrameReader(resolve)),
+  );
   const notify: JobChannel['notify'] = (notification) =>
-    new Promise((resolve) => messages.write(encodeFrame(notification), resolve));
+    new Promise((resolve) => messageSocket.write(encodeFrame(notification), resolve));
   await notify({ kind: 'begun' });
-  return { request: request as JobRequest, input: bytes, output: bytes, notify };
+  return { request: request as JobRequest, input: dataSocket, output: dataSocket, notify };
 }
 
 const channel = await (isStartedBySocket() ? systemdChannel() : childProcessChannel());

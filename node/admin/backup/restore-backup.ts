@@ -17,7 +17,7 @@ import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { mailFolders, ownerFolders } from './data-files.ts';
+import { mailFolders, shadowFolders } from './data-files.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
 import { type EncryptedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
@@ -43,7 +43,7 @@ export interface RestoreRecord {
 }
 
 /** Unpacks the backup into `folder` and verifies it. The caller removes the folder. */
-export async function verifiedBackup(
+export async function unpackAndVerify(
   request: RestoreRequest,
   folder: string,
   durable: boolean,
@@ -68,12 +68,12 @@ export async function restoreBackup(
   lockEmptyFolder(layout);
   rmSync(unpacked, { recursive: true, force: true });
   try {
-    const verified = await verifiedBackup(request, unpacked, true);
+    const verified = await unpackAndVerify(request, unpacked, true);
     const staged = unpackedLayout(unpacked);
-    if (!withMail) dropMail(staged);
+    if (!withMail) removeMailFolders(staged);
     if (verified.isMember) await markRestored(staged);
-    const note: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
-    writeDurable(staged.restored, JSON.stringify(note));
+    const record: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
+    writeDurable(staged.restored, JSON.stringify(record));
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))
       if (entry.isDirectory()) syncFolder(join(entry.parentPath, entry.name));
     const settings = restoreSettings(unpacked, verified.manifest, { settingsFile, data: root });
@@ -87,16 +87,16 @@ export async function restoreBackup(
 
 /** Takes the lock of `sealgate start` and holds it until this process exits. */
 function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
-  const inUse = new BackupError(
+  const inUseError = new BackupError(
     `Sealgate is running on the data folder ${root}. Stop it, or specify an empty folder with --data.`,
   );
-  if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUse;
+  if (isLocked(root, 'start') || isLocked(root, 'ledger')) throw inUseError;
   mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
   const allowedEntries = [basename(processLocks), basename(unpacked), 'lost+found'];
-  const [found] = readdirSync(root).filter((name) => !allowedEntries.includes(name));
-  if (found !== undefined) {
+  const [unexpectedEntry] = readdirSync(root).filter((name) => !allowedEntries.includes(name));
+  if (unexpectedEntry !== undefined) {
     throw new BackupError(
-      `The data folder ${root} is not empty (${found}). Move its contents elsewhere, or specify an empty folder with --data.`,
+      `The data folder ${root} is not empty (${unexpectedEntry}). Move its contents elsewhere, or specify an empty folder with --data.`,
     );
   }
   if (statSync(root).uid !== process.getuid?.()) {
@@ -104,11 +104,11 @@ function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
       `The data folder ${root} belongs to another user, who could not read the restored files. Run this command as that user.`,
     );
   }
-  if (!takeLock(root, 'start', false)) throw inUse;
+  if (!takeLock(root, 'start', false)) throw inUseError;
 }
 
 /** Also drops the shadow copies of other gateways' messages, which this one would deliver after `cluster recover`. */
-function dropMail(layout: Layout): void {
+function removeMailFolders(layout: Layout): void {
   const folders = [
     ...[
       ...mailFolders(layout),
@@ -117,7 +117,7 @@ function dropMail(layout: Layout): void {
       layout.webmailState,
       layout.queueCommands,
     ],
-    ...ownerFolders(layout),
+    ...shadowFolders(layout),
   ];
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 }

@@ -10,7 +10,7 @@ import type { Manifest } from '#node/admin/backup/format/manifest.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { subfolders } from './data-files.ts';
+import { listSubfolders } from './data-files.ts';
 
 const NO_FILE = 0;
 
@@ -19,11 +19,11 @@ type Translate = (json: string) => string;
 
 /** Rejects if a database does not open. */
 export async function restoreCheckpoints(layout: Layout, { journalInodes = {} }: Manifest): Promise<void> {
-  function translator(journals: string): Translate {
+  function createTranslator(journalFolder: string): Translate {
     const inodes = new Map<number, number>();
     for (const [name, inode] of Object.entries(journalInodes)) {
       const path = join(layout.root, name);
-      if (dirname(path) === journals) inodes.set(inode, statSync(path).ino);
+      if (dirname(path) === journalFolder) inodes.set(inode, statSync(path).ino);
     }
     return (json) =>
       JSON.stringify(parseJsonOrNull(json), (key, value) =>
@@ -31,13 +31,13 @@ export async function restoreCheckpoints(layout: Layout, { journalInodes = {} }:
       );
   }
 
-  const translate = translator(layout.trace);
+  const translate = createTranslator(layout.trace);
   const flow = readTextIfExists(layout.flowCounts);
   if (flow !== null) writeDurable(layout.flowCounts, translate(flow));
   await translateRows(layout.reportCounts, 'progress', translate);
   await translateRows(layout.traceIndex, 'tail!', translate);
-  for (const index of subfolders(layout.traceCopyIndexes))
-    await translateRows(index, 'tail!', translator(join(layout.traceCopies, basename(index))));
+  for (const index of listSubfolders(layout.traceCopyIndexes))
+    await translateRows(index, 'tail!', createTranslator(join(layout.traceCopies, basename(index))));
 }
 
 async function translateRows(folder: string, prefix: string, translate: Translate): Promise<void> {

@@ -10,7 +10,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { ENTRY, type Manifest } from '#node/admin/backup/format/manifest.ts';
 import { readSettingsText } from '#node/platform/config/load-settings.ts';
-import { yamlSource } from '#node/platform/config/read-yaml.ts';
+import { normaliseYaml } from '#node/platform/config/read-yaml.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 export interface RestoredSettings {
@@ -24,32 +24,32 @@ export interface RestoredSettings {
 /** Returns null for a backup made in demo mode without a settings file. */
 export function restoreSettings(
   unpacked: string,
-  { named }: Manifest,
+  { named: referencedFiles }: Manifest,
   { settingsFile, data }: { settingsFile: string; data: string },
 ): RestoredSettings | null {
-  const saved = join(unpacked, ENTRY.settings);
-  if (!existsSync(saved)) return null;
+  const backedUpFile = join(unpacked, ENTRY.settings);
+  if (!existsSync(backedUpFile)) return null;
   const folder = dirname(settingsFile);
   mkdirSync(folder, { recursive: true });
-  const { text } = readSettingsText(saved, ENTRY.settings);
+  const { text } = readSettingsText(backedUpFile, ENTRY.settings);
   // Expand YAML anchors, so that a single setting can be changed wherever its value came from.
-  const originalDocument = parseDocument(yamlSource(text));
+  const originalDocument = parseDocument(normaliseYaml(text));
   const hasAnchors = /(^|\s)\*[\w-]+\s*($|[,\]}#])/m.test(text);
   const document = hasAnchors
     ? parseDocument(JSON.stringify(originalDocument.toJS(), null, 2))
     : originalDocument;
   const changed: { entry: string; path: string }[] = [];
-  const change = (entry: readonly (string | number)[], path: string): void => {
+  const setPath = (entry: readonly (string | number)[], path: string): void => {
     document.setIn(entry, path);
     changed.push({ entry: entry.join('.'), path });
   };
-  if (resolve(folder, String(document.get('data') ?? 'data')) !== data) change(['data'], data);
+  if (resolve(folder, String(document.get('data') ?? 'data')) !== data) setPath(['data'], data);
   let filesFolder: string | null = null;
-  for (const [index, { entry, path, inData }] of named.entries()) {
+  for (const [index, { entry, path, inData }] of referencedFiles.entries()) {
     const currentPath = resolve(folder, String(document.getIn(entry)));
     // An uploaded or ACME certificate is restored with the data folder, and is renewed only there.
     if (inData !== undefined && existsSync(join(unpacked, ENTRY.data, inData))) {
-      if (currentPath !== join(data, inData)) change(entry, join(data, inData));
+      if (currentPath !== join(data, inData)) setPath(entry, join(data, inData));
       continue;
     }
     const bytes = readFileSync(join(unpacked, ENTRY.named + index));
@@ -57,11 +57,11 @@ export function restoreSettings(
     filesFolder ??= mkdtempSync(join(folder, 'restored-files-'));
     const target = join(filesFolder, `${index + 1}-${basename(path)}`);
     writeDurable(target, bytes);
-    change(entry, relative(folder, target));
+    setPath(entry, relative(folder, target));
   }
   const before = existsSync(settingsFile) ? `${settingsFile}.before-restore-${Date.now()}` : null;
   if (before) writeDurable(before, readFileSync(settingsFile));
-  writeDurable(settingsFile, changed.length > 0 ? document.toString() : readFileSync(saved));
+  writeDurable(settingsFile, changed.length > 0 ? document.toString() : readFileSync(backedUpFile));
   return { file: settingsFile, before, changed };
 }
 

@@ -18,11 +18,11 @@ import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import { TokenKeys } from '#node/pki/keys/process/token-keys.ts';
 import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
+import { assertLogReadable } from '#node/storage/ledger/log/format-gate.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
-import { filesBelow, MAIL_FILE } from './data-files.ts';
+import { MESSAGE_FILE_SUFFIX, walkFiles } from './data-files.ts';
 
 /** Only `keys` talks to the HSM. Here an HSM key is known by its id and never used. */
 const NO_HSM = new TokenKeys({} as never);
@@ -30,9 +30,9 @@ const NO_HSM = new TokenKeys({} as never);
 export async function verifyBackup(layout: Layout, manifest: Manifest): Promise<RestoreTestResult> {
   try {
     const { position } = manifest;
-    const folders = [layout.spoolHold, layout.spoolReady, layout.queueReports, layout.queueReady];
-    const files = folders.flatMap((folder) => [...filesBelow(folder)]);
-    const messages = files.filter((path) => path.endsWith(MAIL_FILE)).length;
+    const folders = [layout.spoolQuarantine, layout.spoolReady, layout.queueReports, layout.queueReady];
+    const files = folders.flatMap((folder) => [...walkFiles(folder)]);
+    const messages = files.filter((path) => path.endsWith(MESSAGE_FILE_SUFFIX)).length;
     return { position, mails: messages, key: await verifyLog(layout, manifest) };
   } catch (error) {
     throw new BackupError(`No gateway could start from this backup: ${(error as Error).message}.`);
@@ -47,11 +47,11 @@ async function verifyLog(layout: Layout, manifest: Manifest): Promise<RestoreTes
   );
   const log = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.ring });
   try {
-    await refuseNewerLog(log);
-    for await (const event of log.readStream(CLUSTER_STREAM)) ring.note([event]);
+    await assertLogReadable(log);
+    for await (const event of log.readStream(CLUSTER_STREAM)) ring.apply([event]);
     const { checkedTo, damage } = await log.scrub({ unhurried: false });
-    const fault = damage ?? log.files.damage;
-    if (fault) throw new Error(fault.reason);
+    const corruption = damage ?? log.files.damage;
+    if (corruption) throw new Error(corruption.reason);
     if (String(checkedTo) !== manifest.position) throw new Error(`its log ends at ${checkedTo}`);
     return await testKey(layout, log, node);
   } finally {
@@ -66,7 +66,7 @@ async function testKey(layout: Layout, log: LevelEventLog, node: string): Promis
   const clusterKey = await ClusterKey.load(holder, false);
   if (clusterKey.storeKind === 'token') return 'in-hsm';
   const keys = new KeyCache(logAsLedger(log), new VaultKeys(log.vault, clusterKey));
-  let found: RestoreTestResult['key'] = 'none';
+  let outcome: RestoreTestResult['key'] = 'none';
   for await (const { stream, version } of log.read(1n)) {
     if (version !== 1 || !stream.startsWith(keyStream(''))) continue;
     const keyId = stream.slice(keyStream('').length);
@@ -74,13 +74,17 @@ async function testKey(layout: Layout, log: LevelEventLog, node: string): Promis
       if (error instanceof KeysError && error.code === 'no-such-key') return null; // Erased.
       throw error;
     });
-    if (storedKey && 'residence' in storedKey) found = 'in-hsm';
+    if (storedKey && 'uriByGateway' in storedKey) outcome = 'in-hsm';
     if (storedKey?.form !== 'pkcs8' || !['rsa', 'ec'].includes(storedKey.key.asymmetricKeyType ?? ''))
       continue;
-    const recorded = createPublicKey({ key: await keys.publicKeyOf(keyId), format: 'der', type: 'spki' });
+    const recordedPublicKey = createPublicKey({
+      key: await keys.readPublicKey(keyId),
+      format: 'der',
+      type: 'spki',
+    });
     const message = randomBytes(32);
-    if (verify('sha256', message, recorded, sign('sha256', message, storedKey.key))) return 'used';
+    if (verify('sha256', message, recordedPublicKey, sign('sha256', message, storedKey.key))) return 'used';
     throw new Error(`the private key ${keyId} does not match its public key`);
   }
-  return found;
+  return outcome;
 }

@@ -10,25 +10,25 @@ import { open, readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { promisify } from 'node:util';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
-import { paddingOf, TAR_END, tarHeader } from '#node/admin/backup/format/tar.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { BACKUP_FORMAT, ENTRY, type Manifest, signManifest } from '#node/admin/backup/format/manifest.ts';
+import { TAR_END, tarHeader, tarPadding } from '#node/admin/backup/format/tar.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { pathsIn } from '#node/platform/config/settings-files.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { listPaths } from '#node/platform/config/settings-files.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
-import { dataFiles, isMessage, MAIL_FILE } from './data-files.ts';
+import { isMessageFile, listDataFiles, MESSAGE_FILE_SUFFIX } from './data-files.ts';
 import { type OpenFile, snapshotFolder } from './folder-snapshot.ts';
 
-const READ_BYTES = 256 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024;
 const readAt = promisify(read);
 
 /** The vendor's library; the PIN, which must not be stored with what it protects; and a folder that is filled externally. */
 const EXCLUDED_SETTINGS = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
 
-type Write = (bytes: Uint8Array) => Promise<void>;
+type WriteBytes = (bytes: Uint8Array) => Promise<void>;
 
 export interface BackupRequest {
   readonly settings: Settings;
@@ -37,22 +37,25 @@ export interface BackupRequest {
 }
 
 /** Returns the number of bytes written. */
-export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, out: Write): Promise<number> {
-  const layout = layoutOf(settings.data);
+export async function writeBackup(
+  { settings, name, madeAtMs }: BackupRequest,
+  out: WriteBytes,
+): Promise<number> {
+  const layout = dataLayout(settings.data);
   const hash = createHash('sha256');
   let writtenBytes = 0;
-  const write: Write = (bytes) => {
+  const write: WriteBytes = (bytes) => {
     hash.update(bytes);
     writtenBytes += bytes.length;
     return out(bytes);
   };
-  const add = (entry: string, bytes: Uint8Array): Promise<void> => {
-    const head = tarHeader({ name: entry, sizeBytes: bytes.length, changedAtMs: madeAtMs });
-    return write(Buffer.concat([head, bytes, paddingOf(bytes.length)]));
+  const addEntry = (entry: string, bytes: Uint8Array): Promise<void> => {
+    const header = tarHeader({ name: entry, sizeBytes: bytes.length, modifiedAtMs: madeAtMs });
+    return write(Buffer.concat([header, bytes, tarPadding(bytes.length)]));
   };
   const { withdrawn, journalInodes } = await writeData(layout, write);
-  const files = await writeSettings(settings, add);
-  const position = await writeLog(layout, add);
+  const files = await writeSettings(settings, addEntry);
+  const position = await writeLog(layout, addEntry);
   const { signer, publicKey } = loadIdentity(layout.ledger, settings.node);
   const manifest: Manifest = {
     ...{ format: BACKUP_FORMAT, name, madeAtMs, position, withdrawn, ...files },
@@ -61,19 +64,19 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
     publicKey: publicKey.toString('base64url'),
     digest: hash.copy().digest('hex'),
   };
-  await add(ENTRY.manifest, signedManifest(manifest, signer));
+  await addEntry(ENTRY.manifest, signManifest(manifest, signer));
   await write(TAR_END);
   return writtenBytes;
 }
 
 async function writeData(
   layout: Layout,
-  write: Write,
+  write: WriteBytes,
 ): Promise<Pick<Manifest, 'withdrawn' | 'journalInodes'>> {
   const journalInodes: Record<string, number> = {};
   const copied = new Set<string>();
   const withdrawn = new Set<string>();
-  for (const path of dataFiles(layout)) {
+  for (const path of listDataFiles(layout)) {
     if (path.endsWith('/')) {
       Object.assign(journalInodes, await writeSnapshot(layout, path.slice(0, -1), write));
       continue;
@@ -91,14 +94,18 @@ async function writeData(
     if (!isIntact) withdrawn.add(relativePath);
     else {
       withdrawn.delete(relativePath);
-      if (isMessage(layout, path)) copied.add(path);
+      if (isMessageFile(layout, path)) copied.add(path);
     }
   }
   return { withdrawn: [...withdrawn], journalInodes };
 }
 
 /** Returns the inodes of the journals among the files. */
-async function writeSnapshot(layout: Layout, folder: string, write: Write): Promise<Record<string, number>> {
+async function writeSnapshot(
+  layout: Layout,
+  folder: string,
+  write: WriteBytes,
+): Promise<Record<string, number>> {
   const journalInodes: Record<string, number> = {};
   const files = await snapshotFolder(folder);
   try {
@@ -118,35 +125,38 @@ async function writeSnapshot(layout: Layout, folder: string, write: Write): Prom
 async function writeFile(
   { path, fd, stats: before }: OpenFile,
   name: string,
-  write: Write,
+  write: WriteBytes,
 ): Promise<boolean> {
-  await write(tarHeader({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
+  await write(tarHeader({ name, sizeBytes: before.size, modifiedAtMs: before.mtimeMs }));
   let isComplete = true;
-  for (let at = 0; at < before.size; at += READ_BYTES) {
-    const chunk = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
-    const { bytesRead } = await readAt(fd, chunk, 0, chunk.length, at);
+  for (let offset = 0; offset < before.size; offset += READ_CHUNK_BYTES) {
+    const chunk = Buffer.alloc(Math.min(READ_CHUNK_BYTES, before.size - offset));
+    const { bytesRead } = await readAt(fd, chunk, 0, chunk.length, offset);
     isComplete &&= bytesRead === chunk.length;
     await write(chunk);
   }
-  const padding = paddingOf(before.size);
+  const padding = tarPadding(before.size);
   if (padding.length > 0) await write(padding);
   // Once a message has moved on, its file is reused for the next one (node/storage/spool/spare-files.ts).
-  return isComplete && (!path.endsWith(MAIL_FILE) || isUnchanged(path, before));
+  return isComplete && (!path.endsWith(MESSAGE_FILE_SUFFIX) || isUnchanged(path, before));
 }
 
 function isUnchanged(path: string, before: Stats): boolean {
-  const now = statSync(path, { throwIfNoEntry: false });
-  return now?.ino === before.ino && now.mtimeMs === before.mtimeMs;
+  const current = statSync(path, { throwIfNoEntry: false });
+  return current?.ino === before.ino && current.mtimeMs === before.mtimeMs;
 }
 
-type Add = (entry: string, bytes: Uint8Array) => Promise<void>;
+type AddEntry = (entry: string, bytes: Uint8Array) => Promise<void>;
 
-async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifest, 'named' | 'leftOut'>> {
+async function writeSettings(
+  settings: Settings,
+  addEntry: AddEntry,
+): Promise<Pick<Manifest, 'named' | 'leftOut'>> {
   const named: Manifest['named'] = [];
   const leftOut: Manifest['leftOut'] = [];
   if (settings.file === undefined) return { named, leftOut };
-  await add(ENTRY.settings, await readFile(settings.file));
-  for (const { entry, path } of pathsIn(settingsSchema, settings)) {
+  await addEntry(ENTRY.settings, await readFile(settings.file));
+  for (const { entry, path } of listPaths(settingsSchema, settings)) {
     if (entry.join('.') === 'data') continue;
     // The passwords of shared routes are listed under `send.credentials` too.
     if (settings.shared?.includes(entry.slice(0, 2).join('.')) && entry[1] === 'routes') continue;
@@ -156,7 +166,7 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
       leftOut.push({ entry: [...entry], path });
       continue;
     }
-    await add(ENTRY.named + named.length, bytes);
+    await addEntry(ENTRY.named + named.length, bytes);
     const inData = relative(settings.data, path);
     named.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
   }
@@ -164,14 +174,14 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
 }
 
 /** Returns the position at which the log was copied. */
-async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
-  const ledger = ipcClient<unknown, LedgerStreams>(ledgerSocket);
+async function writeLog({ ledgerSocket }: Layout, addEntry: AddEntry): Promise<string> {
+  const ledger = createIpcClient<unknown, LedgerStreams>(ledgerSocket);
   let chunks = 0;
   let position = 0n;
   try {
     await ledger.stream('copy', null, (chunk) => {
       position = chunk.position;
-      return add(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
+      return addEntry(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
     }).done;
   } catch (error) {
     throw new BackupError(`The log could not be read: ${(error as Error).message}. See sealgate status.`);

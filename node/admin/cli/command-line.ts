@@ -10,7 +10,7 @@ import { type Command, UsageError } from './core/command.ts';
 import { commandHelp, fullListing, overviewHelp, topicHelp, usage } from './help.ts';
 import { defaultCommand, loadTopic, TOPICS } from './topics.ts';
 
-interface Resolved {
+interface ResolvedCommand {
   readonly topic: string;
   /** Empty for an unknown topic. */
   readonly commands: ReadonlyMap<string, Command>;
@@ -21,26 +21,31 @@ interface Resolved {
   readonly isImplicit: boolean;
 }
 
-export async function resolveCommand(words: readonly string[]): Promise<Resolved> {
+export async function resolveCommand(words: readonly string[]): Promise<ResolvedCommand> {
   const [first = '', second = ''] = words;
   const renamed = RENAMED_COMMANDS.get(`${first} ${second}`);
-  const [topic = ''] = (renamed ?? (first.includes(' ') ? '' : (RENAMED_COMMANDS.get(first) ?? first))).split(
-    ' ',
-  );
+  const currentName = renamed ?? (first.includes(' ') ? '' : (RENAMED_COMMANDS.get(first) ?? first));
+  const [topic = ''] = currentName.split(' ');
   const commands = await loadTopic(topic);
   const name = renamed ?? `${topic} ${second}`;
-  const explicit = (name: string) => ({ topic, commands, name, argv: words.slice(2), isImplicit: false });
-  if (commands.has(name)) return explicit(name);
+  const resolveExplicit = (name: string) => ({
+    topic,
+    commands,
+    name,
+    argv: words.slice(2),
+    isImplicit: false,
+  });
+  if (commands.has(name)) return resolveExplicit(name);
   const fallback = defaultCommand(topic);
   // `list` works in every topic that shows something, but `apply list` and `restore list` name a file.
   if (second === 'list' && !['apply', 'restore'].includes(topic)) {
     const list = TOPICS.get(topic)?.list;
-    return explicit(list ? `${topic} ${list}` : fallback);
+    return resolveExplicit(list ? `${topic} ${list}` : fallback);
   }
   return { topic, commands, name: fallback, argv: words.slice(1), isImplicit: true };
 }
 
-async function help(words: readonly string[]): Promise<string> {
+async function renderHelp(words: readonly string[]): Promise<string> {
   const { topic, commands, name, isImplicit } = await resolveCommand(
     words.filter((word) => !word.startsWith('-')),
   );
@@ -49,26 +54,28 @@ async function help(words: readonly string[]): Promise<string> {
   return command && !isImplicit ? commandHelp(name, command) : topicHelp(topic, commands);
 }
 
-export async function commandLine(words: readonly string[]): Promise<number> {
+export async function runCommandLine(words: readonly string[]): Promise<number> {
   const [first = '--help', ...rest] = words;
   const print = (text: string): number => {
     console.log(text);
     return 0;
   };
-  if (first === 'help') return print(TOPICS.has(rest[0] ?? '') ? await help(rest) : await fullListing());
-  if ([first, ...rest].some((word) => word === '--help' || word === '-h')) return print(await help(words));
+  if (first === 'help')
+    return print(TOPICS.has(rest[0] ?? '') ? await renderHelp(rest) : await fullListing());
+  if ([first, ...rest].some((word) => word === '--help' || word === '-h'))
+    return print(await renderHelp(words));
   if (['version', '--version', '-v'].includes(first)) return print(VERSION);
 
   const { topic, commands, name, argv, isImplicit } = await resolveCommand(words);
-  const { suggestion } = await import('./parse.ts');
+  const { suggestName } = await import('./parse.ts');
   const fail = (...lines: string[]): number => {
     console.error(lines.join('\n'));
     return 2;
   };
-  const advice = (typed: string) => (COMMAND_HINTS.has(typed) ? `\n${COMMAND_HINTS.get(typed)}` : null);
+  const findHint = (input: string) => (COMMAND_HINTS.has(input) ? `\n${COMMAND_HINTS.get(input)}` : null);
   if (commands.size === 0)
     return fail(
-      `sealgate: unknown command '${first}'${advice(first) ?? suggestion(first, [...TOPICS.keys(), 'help', 'version'])}`,
+      `sealgate: unknown command '${first}'${findHint(first) ?? suggestName(first, [...TOPICS.keys(), 'help', 'version'])}`,
       'See: sealgate --help',
     );
 
@@ -77,7 +84,7 @@ export async function commandLine(words: readonly string[]): Promise<number> {
   const word = isImplicit && commands.size > 1 ? argv[0]?.match(/^[^-].*/s)?.[0] : undefined;
   const subcommands = [...commands.keys()].flatMap((key) => key.split(' ').slice(1));
   const hint = (): string =>
-    word === undefined ? '' : (advice(`${topic} ${word}`) ?? suggestion(word, subcommands));
+    word === undefined ? '' : (findHint(`${topic} ${word}`) ?? suggestName(word, subcommands));
   if (!command || (word !== undefined && !command.args))
     return fail(
       `sealgate ${topic}: ${word === undefined ? 'a command is required' : `unknown command '${word}'${hint()}`}`,

@@ -8,7 +8,7 @@ const WIDTH = 100;
 const TERM_WIDTH_MAX = 32; // A longer term gets a line of its own.
 export const EXIT_STATUS = '0 on success, 1 if the command failed or found a problem, 2 on a usage error';
 
-const join = (...lines: Lines[]): string => flatten(lines).join('\n');
+const joinLines = (...lines: Lines[]): string => flatten(lines).join('\n');
 
 const withValue = (name: string, { type }: Parameter): string =>
   type ? `${name} ${type.placeholder}` : name;
@@ -41,7 +41,8 @@ export function usage(
   ];
   const alternatives = terms.filter(({ key }) => either.includes(key));
   const words = terms.flatMap(({ key, parameter, term }) => {
-    if (key === alternatives[0]?.key) return `(${alternatives.map((one) => one.term).join(' | ')})`;
+    if (key === alternatives[0]?.key)
+      return `(${alternatives.map((alternative) => alternative.term).join(' | ')})`;
     if (either.includes(key)) return [];
     return parameter.isRequired ? term : `[${term}]`;
   });
@@ -90,7 +91,7 @@ export function overviewHelp(): string {
     );
     return [`${title}:`, cells.map((cell, i) => i % 2 === 0 && `${cell}${cells[i + 1] ?? ''}`.trimEnd())];
   });
-  return join(
+  return joinLines(
     'Usage: sealgate TOPIC [COMMAND] [OPTIONS]',
     '',
     groups,
@@ -103,7 +104,7 @@ const example = (topic: string): Lines => ['', 'Example:', `  sealgate ${TOPICS.
 
 export function commandHelp(name: string, command: Command): string {
   const [topic = ''] = name.split(' ');
-  return join(
+  return joinLines(
     `Usage: ${wrap(`sealgate ${usage(name, command)}`, 'Usage: '.length)}`,
     '',
     wrap(describeCommand(command)),
@@ -127,7 +128,7 @@ export function topicHelp(topic: string, commands: ReadonlyMap<string, Command>)
     usage(key.slice(topic.length + 1) || '(none)', { summary, args }),
     key === name && key !== topic ? `${summary} (default)` : summary,
   ]);
-  return join(
+  return joinLines(
     `Usage: sealgate ${topic} ${fallback ? '[COMMAND]' : 'COMMAND'} [OPTIONS]`,
     '',
     TOPICS.get(topic)?.summary,
@@ -146,7 +147,7 @@ export async function fullListing(): Promise<string> {
     `sealgate ${usage(name, commands.get(current) as Command, FORMER_OPTIONS[current])}`,
     `    ${text}`,
   ];
-  return join(
+  return joinLines(
     [...commands].map(([name, command]) => {
       const [topic = ''] = name.split(' ');
       return [

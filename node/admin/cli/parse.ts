@@ -26,7 +26,7 @@ const createParser = (): Parser =>
     .configureOutput({ outputError() {} });
 
 /** Commander's "Did you mean …?" for a mistyped name; empty if nothing is similar. */
-export function suggestion(word: string, names: Iterable<string>): string {
+export function suggestName(word: string, names: Iterable<string>): string {
   const parser = createParser();
   for (const name of names) parser.command(name);
   try {
@@ -82,11 +82,11 @@ export function parseArguments(name: string, command: Command, argv: readonly st
     })),
   ];
   if (words.length > 0) throw new UsageError(`unexpected argument '${words[0]}'`);
-  const isGiven = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
-  const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isGiven(value));
+  const isProvided = (value: RawValue): boolean => value === true || (value?.length ?? 0) > 0;
+  const missing = parameters.find(({ parameter, value }) => parameter.isRequired && !isProvided(value));
   if (missing) throw new UsageError(`${missing.label} is required`);
   const alternatives = parameters.filter(({ key }) => either.includes(key));
-  if (alternatives.length > 0 && !alternatives.some(({ value }) => isGiven(value)))
+  if (alternatives.length > 0 && !alternatives.some(({ value }) => isProvided(value)))
     throw new UsageError(`${alternatives.map(({ label }) => label).join(' or ')} is required`);
 
   const globals = Object.entries(GLOBAL_OPTIONS).map(([key, option]) => [key, option.read(raw[key], key)]);

@@ -1,9 +1,9 @@
 /** Runs one command: parses its arguments, connects to the gateway, and prints its result or error. */
 
-import { momentText } from '#node/admin/audit/moment.ts';
-import { adminClient, CommandFailed, type OperatorPassword } from '#node/admin/client/admin-client.ts';
+import { formatMoment } from '#node/admin/audit/moment.ts';
+import { CommandFailed, createAdminClient, type OperatorPassword } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -26,17 +26,17 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const settings = command.ignoresSettings
       ? settingsSchema.parse({})
       : loadSettings(globals.config, globals.data);
-    const layout = layoutOf(settings.data);
+    const layout = dataLayout(settings.data);
     followTlsRoots(layout, { error: () => console.error(`Warning: cannot read ${layout.tlsRoots}`) });
     if (globals.at !== undefined && !command.supportsAt)
       throw new UsageError(
         '--at is not supported: this command makes a change, or shows data that is not in the event log',
       );
     const past = globals.at === undefined ? null : moment.parse(globals.at, '--at');
-    const at = past && momentText(past);
+    const at = past && formatMoment(past);
     const operator = readCredentials(globals);
     input = readInput();
-    const api = createApi(adminClient(layout, operator, at, confirmNewFormat));
+    const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat));
     const { json } = globals;
     const context: CommandContext = {
       layout,
@@ -50,13 +50,13 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     return (await command.run(context, input)) === false ? 1 : 0;
   } catch (error) {
     if (error instanceof CommandFailed && error.invalid.length > 0) {
-      const given = parameters.map(({ key, label, parameter: { type } }) => ({
+      const provided = parameters.map(({ key, label, parameter: { type } }) => ({
         key,
         label,
         type,
         value: input[key],
       }));
-      console.error([...new Set(error.invalid.map((field) => describeInvalid(field, given)))].join('; '));
+      console.error([...new Set(error.invalid.map((field) => describeInvalid(field, provided)))].join('; '));
       return 1;
     }
     const message = error instanceof TextFileError ? error.message : failureMessage(error);

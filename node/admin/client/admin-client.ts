@@ -25,7 +25,7 @@ import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
-import { startCommandOf } from '#node/platform/runtime/unit.ts';
+import { startCommand } from '#node/platform/runtime/unit.ts';
 
 const BAD_CREDENTIALS =
   'Incorrect operator name or password. With two-factor authentication, also pass an unused code: --operator-code CODE';
@@ -66,7 +66,7 @@ export function isAccessDenied(path: string): boolean {
 /** The `refusal` of every command that needs a gateway and is run on a witness. */
 export const ON_WITNESS = 'on-witness';
 
-export function noGateway(layout: Layout): CommandFailed {
+export function noGatewayError(layout: Layout): CommandFailed {
   const denied = [SETTINGS_FILE, layout.webSocket].find(isAccessDenied);
   if (denied !== undefined)
     return new CommandFailed(
@@ -80,13 +80,13 @@ export function noGateway(layout: Layout): CommandFailed {
   if (isWebmailOnly(layout))
     return new CommandFailed('This machine runs only a webmail server. Run the command on a gateway.');
   return new CommandFailed(
-    `No gateway is responding in ${layout.root}. Is it running (${startCommandOf(layout.root)}), and is this its data directory?`,
+    `No gateway is responding in ${layout.root}. Is it running (${startCommand(layout.root)}), and is this its data directory?`,
   );
 }
 
 export interface AdminClient {
   query<T>(procedure: string, input?: unknown): Promise<T>;
-  change<T>(procedure: string, input: unknown): Promise<T>;
+  mutate<T>(procedure: string, input: unknown): Promise<T>;
 }
 
 export interface OperatorPassword {
@@ -100,14 +100,15 @@ export interface OperatorPassword {
  * `at`: the point in time that every call refers to. `confirmNewFormat` is called with a warning before a change that rules
  * out a downgrade, and rejects to prevent it.
  */
-export function adminClient(
+export function createAdminClient(
   layout: Layout,
   operator: OperatorPassword | null = null,
   at: string | null = null,
   confirmNewFormat?: (warning: string) => Promise<void>,
 ): AdminClient {
-  const user = systemUser(layout);
-  const account = operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
+  const user = findSystemUser(layout);
+  const basicCredentials =
+    operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
   const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
   const call = <T>(method: 'GET' | 'POST', path: string, input: unknown, keepsFormat = false): Promise<T> =>
     new Promise((resolve, reject) => {
@@ -118,7 +119,7 @@ export function adminClient(
         [REQUEST_HEADER]: 'cli',
         ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),
         ...(at === null ? {} : { [AT_HEADER]: at }),
-        ...(account === null ? {} : { authorization: `Basic ${account}` }),
+        ...(basicCredentials === null ? {} : { authorization: `Basic ${basicCredentials}` }),
         ...(code ? { [CODE_HEADER]: code } : {}),
         ...(keepsFormat ? { [KEEP_FORMAT_HEADER]: '1' } : {}),
         ...(body === null ? {} : { 'content-type': 'application/json' }),
@@ -128,15 +129,16 @@ export function adminClient(
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('end', () => {
           try {
-            if (response.statusCode === 401 && account !== null) throw new CommandFailed(BAD_CREDENTIALS);
-            resolve(resultOf<T>(JSON.parse(Buffer.concat(chunks).toString('utf8')), input));
+            if (response.statusCode === 401 && basicCredentials !== null)
+              throw new CommandFailed(BAD_CREDENTIALS);
+            resolve(unwrapResponse<T>(JSON.parse(Buffer.concat(chunks).toString('utf8')), input));
           } catch (error) {
             const invalid = `Invalid response on ${layout.webSocket}. Check that this program and the gateway are the same version.`;
             reject(error instanceof CommandFailed ? error : new CommandFailed(invalid));
           }
         });
       });
-      outgoing.on('error', () => reject(noGateway(layout)));
+      outgoing.on('error', () => reject(noGatewayError(layout)));
       outgoing.end(body ?? undefined);
     });
   return {
@@ -144,7 +146,7 @@ export function adminClient(
       const search = input === undefined ? '' : `?input=${encodeURIComponent(JSON.stringify(input))}`;
       return call('GET', `/trpc/${procedure}${search}`, input);
     },
-    async change<T>(procedure: string, input: unknown): Promise<T> {
+    async mutate<T>(procedure: string, input: unknown): Promise<T> {
       const path = `/trpc/${procedure}`;
       try {
         return await call<T>('POST', path, input, confirmNewFormat !== undefined);
@@ -168,17 +170,20 @@ interface ApiResponse {
   };
 }
 
-function resultOf<T>({ result, error }: ApiResponse, input: unknown): T {
+function unwrapResponse<T>({ result, error }: ApiResponse, input: unknown): T {
   if (result) return result.data as T;
   const valueAt = (field: string) => field.split('.').reduce((inner, key) => Object(inner)[key], input);
-  const invalid = (error?.data?.invalid ?? []).map((one) => ({ ...one, value: valueAt(one.field) }));
+  const invalid = (error?.data?.invalid ?? []).map((invalidField) => ({
+    ...invalidField,
+    value: valueAt(invalidField.field),
+  }));
   const problems = invalid.map(({ field, message }) => `${field}: ${message}`).join('; ');
   const message = problems || error?.message || 'empty response from the gateway';
   throw new CommandFailed(message, error?.data?.refusal ?? null, invalid);
 }
 
 /** The system account behind a command, for the audit log. Null for the gateway's own user, unless it was reached through `sudo`. */
-function systemUser({ root }: Layout): string | null {
+function findSystemUser({ root }: Layout): string | null {
   if (process.env.SUDO_USER) return process.env.SUDO_USER;
   const uid = process.getuid?.();
   try {

@@ -23,7 +23,7 @@ const clientLink =
   () =>
   ({ op: { type, path, input } }) =>
     observable((observer) => {
-      const response = type === 'query' ? client.query(path, input) : client.change(path, input ?? {});
+      const response = type === 'query' ? client.query(path, input) : client.mutate(path, input ?? {});
       response.then((data) => {
         observer.next({ result: { data } });
         observer.complete();

@@ -12,11 +12,11 @@ import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { scannerMetrics } from '#node/admin/features/mail/scanners/scanner-metrics.ts';
 import type { ScannersService } from '#node/admin/features/mail/scanners/scanners-service.ts';
-import { flowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
+import { formatFlowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { isLoopbackPeer } from '#node/platform/auth/peer-list.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
@@ -52,7 +52,7 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
     Object.assign(registry.getSingleMetric(`sealgate_web_nodejs_active_${name}_total`) ?? {}, {
       type: 'untyped',
     });
-  const record = gatewayGauges(registry);
+  const updateGauges = createGatewayGauges(registry);
 
   app.get('/healthz', (request, reply) => {
     const { status, headers } = sources.drill(request.headers);
@@ -66,18 +66,18 @@ export function serveHealth(app: FastifyInstance, sources: HealthSources): void 
   app.get('/readyz', async (_request, reply) => {
     const status = await statusOrNull(sources.status);
     const ready = status !== null && isReady(status);
-    const alarms =
-      status === null ? ['status-unreachable'] : allAlerts(status, Date.now()).map((a) => a.code);
+    const alertCodes =
+      status === null ? ['status-unreachable'] : allAlerts(status, Date.now()).map((alert) => alert.code);
     const mode = status === null ? 'unknown' : (status.cluster?.condition ?? 'single');
-    return reply.code(ready ? 200 : 503).send({ ready, mode, alarms });
+    return reply.code(ready ? 200 : 503).send({ ready, mode, alarms: alertCodes });
   });
 
   app.get('/metrics', async (request, reply) => {
     if (!isLocal(request) && !(await sources.isSignedIn(request))) {
       return reply.code(403).type('text/plain').send('metrics are available only from this host\n');
     }
-    record(await statusOrNull(sources.status), sources.signIn);
-    const flow = flowMetrics(await sources.flow.totals());
+    updateGauges(await statusOrNull(sources.status), sources.signIn);
+    const flow = formatFlowMetrics(await sources.flow.totals());
     const scans = scannerMetrics((await sources.scanners.state().catch(() => null))?.scanners ?? []);
     return reply.type(registry.contentType).send(`${await registry.metrics()}\n${scans}${flow}`);
   });
@@ -94,7 +94,7 @@ async function statusOrNull(service: StatusService): Promise<GatewayStatus | nul
 
 type MakeGauge = <L extends string>(name: string, help: string, labelNames?: L[]) => Gauge<L>;
 
-function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signIn: SignIn) => void {
+function createGatewayGauges(registry: Registry): (status: GatewayStatus | null, signIn: SignIn) => void {
   const gauge: MakeGauge = (name, help, labelNames = []) =>
     new Gauge({ name: `sealgate_${name}`, help, labelNames, registers: [registry] });
   const ready = gauge('ready', 'Whether the gateway accepts and processes mail');
@@ -109,7 +109,7 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
   const copies = gauge('spool_copies', 'Second copies of accepted messages in the cluster', ['state']);
   const age = gauge('queue_oldest_seconds', 'Age of the oldest message in the queue');
   const signIns = gauge('sign_ins', 'Sign-ins to the admin UI since the process started', ['outcome']);
-  const open = gauge('sessions', 'Open sessions of operators');
+  const openSessions = gauge('sessions', 'Open sessions of operators');
   const recordCluster = clusterGauges(gauge);
   const recordWebmail = webmailGauges(gauge);
   const recordAlerts = alertGauges(gauge);
@@ -121,7 +121,7 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
     signIns.set({ outcome: 'right' }, signIn.counts.signedIn);
     signIns.set({ outcome: 'wrong' }, signIn.counts.wrong);
     signIns.set({ outcome: 'locked' }, signIn.counts.wait);
-    open.set(signIn.sessions.count());
+    openSessions.set(signIn.sessions.count());
     if (status === null) return;
     for (const { name, state } of status.processes) up.set({ process: name }, Number(state === 'ready'));
     head.set(Number(status.log?.head ?? 0));
@@ -145,7 +145,7 @@ function gatewayGauges(registry: Registry): (status: GatewayStatus | null, signI
 
 /** Gauges for active alerts, expiry times and the latest backup. */
 function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
-  const alarms = gauge('alarms', 'Alerts that are currently active, including new ones', [
+  const alertGauge = gauge('alarms', 'Alerts that are currently active, including new ones', [
     'code',
     'severity',
   ]);
@@ -159,10 +159,10 @@ function alertGauges(gauge: MakeGauge): (status: GatewayStatus | null) => void {
     'When the newest verified backup started; 0 if there is none',
   );
   return (status) => {
-    for (const item of [alarms, expiries]) item.reset();
+    for (const item of [alertGauge, expiries]) item.reset();
     if (status === null) return;
     backup.set(Math.floor((status.backupAtMs ?? 0) / 1000));
-    for (const { code, severity } of allAlerts(status, Date.now())) alarms.inc({ code, severity });
+    for (const { code, severity } of allAlerts(status, Date.now())) alertGauge.inc({ code, severity });
     for (const [kind, atMs] of Object.entries(status.firstEndsMs))
       expiries.set({ kind }, Math.floor(atMs / 1000));
   };
@@ -189,7 +189,7 @@ function webmailGauges(gauge: MakeGauge): (webmail: GatewayStatus['webmail']) =>
 }
 
 /** Populated only while this gateway is a cluster member. */
-function clusterGauges(gauge: MakeGauge): (cluster: ClusterGlance | null) => void {
+function clusterGauges(gauge: MakeGauge): (cluster: ClusterSummary | null) => void {
   const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
   const generation = gauge('cluster_generation', 'Generation of the cluster');
   const up = gauge('cluster_member_up', 'Whether a cluster member is up', ['member', 'role']);
@@ -208,8 +208,8 @@ function clusterGauges(gauge: MakeGauge): (cluster: ClusterGlance | null) => voi
   return (cluster) => {
     for (const item of [condition, generation, up, behind, clock, offline]) item.reset();
     if (cluster === null) return;
-    for (const word of CLUSTER_CONDITIONS)
-      condition.set({ condition: word }, Number(word === cluster.condition));
+    for (const candidate of CLUSTER_CONDITIONS)
+      condition.set({ condition: candidate }, Number(candidate === cluster.condition));
     generation.set(cluster.generation);
     offline.set(cluster.offline.changes);
     for (const { name, role, alive, behind: events, clockOffsetMs } of cluster.members) {

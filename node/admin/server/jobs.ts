@@ -1,27 +1,30 @@
 /** The admin server's background jobs. A job that must run on only one gateway asks the cluster for leadership. */
 
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
-import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import { providerChecksJob } from '#node/admin/features/access/operators/provider-checks.ts';
-import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
-import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
-import { monthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
-import { builtInWebmailJob } from '#node/admin/features/partners/webmail/register-built-in.ts';
-import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
-import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
-import { tlsRootsPublisher } from '#node/admin/features/pki/public-roots/publish-tls-roots.ts';
-import { publishDue } from '#node/admin/features/policy/rules/policy-service.ts';
-import { rememberEndpoints } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import { flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createProviderChecksJob } from '#node/admin/features/access/operators/provider-checks.ts';
+import { createCheckpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
+import { createDigestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { createMonthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
+import { createBuiltInWebmailJob } from '#node/admin/features/partners/webmail/register-built-in.ts';
+import { createPublicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
+import { createHsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { createTlsRootsPublisher } from '#node/admin/features/pki/public-roots/publish-tls-roots.ts';
+import { publishDueDrafts } from '#node/admin/features/policy/rules/policy-service.ts';
+import { refreshEndpoints } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
-import { applianceDaemon, rollbackRecorder } from '#node/admin/features/system/network/network-service.ts';
+import {
+  connectApplianceDaemon,
+  createRollbackRecorder,
+} from '#node/admin/features/system/network/network-service.ts';
 import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
-import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { erasedAs, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { findErasedPlaceholder, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ServerDeps } from './services.ts';
 
@@ -34,36 +37,40 @@ export function adminJobs(
   tls: ServerCertificates,
 ): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
-  const validator = certificateValidator(models, validate, nowMs);
-  const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
-  const leader = (job: string) => () => cluster.leads(job);
+  const validator = createCertificateValidator(models, validate, nowMs);
+  const authority = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
+  const isLeaderFor = (job: string) => () => cluster.isLeader(job);
   return [
     { name: 'record system actions', ...FREQUENT_JOB, run: () => recordPendingActions(deps) },
-    { name: 'record network rollbacks', ...FREQUENT_JOB, run: rollbackRecorder(deps, applianceDaemon()) },
+    {
+      name: 'record network rollbacks',
+      ...FREQUENT_JOB,
+      run: createRollbackRecorder(deps, connectApplianceDaemon()),
+    },
     { name: 'renew ACME certificates', ...FREQUENT_JOB, run: tls.renewOwn },
     { name: 'renew shared certificates', ...FREQUENT_JOB, run: tls.renewShared },
     { name: 'install shared certificates', ...FREQUENT_JOB, run: tls.installShared },
     { name: 'install host certificates', ...FREQUENT_JOB, run: tls.installHosts },
-    { name: 'install the TLS roots', ...FREQUENT_JOB, run: tlsRootsPublisher(deps) },
+    { name: 'install the TLS roots', ...FREQUENT_JOB, run: createTlsRootsPublisher(deps) },
     { name: 'continue the upgrade', ...FREQUENT_JOB, run: upgrades.poll },
     {
       name: 'publish scheduled rule sets',
       intervalMs: 5 * SECOND_MS,
       detached: true,
-      run: () => publishDue(deps),
+      run: () => publishDueDrafts(deps),
     },
     {
       name: 'time-stamp the event log',
       intervalMs: 2 * SECOND_MS,
       runAtStart: true,
-      run: checkpointStampJob({ ...deps, validator }, leader('checkpoint-stamps')),
+      run: createCheckpointStampJob({ ...deps, validator }, isLeaderFor('checkpoint-stamps')),
     },
     {
       name: 'finish erasures',
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
       detached: true,
-      run: () => finishErasures({ ...deps, authority }, leader('erasures')),
+      run: () => finishErasures({ ...deps, authority }, isLeaderFor('erasures')),
     },
     {
       name: 'erase addresses from local files',
@@ -76,32 +83,32 @@ export function adminJobs(
     {
       name: 'update domain key statements',
       ...FREQUENT_JOB,
-      run: publicationUpdater({ ...deps, authority }, leader('domain-keys')),
+      run: createPublicationUpdater({ ...deps, authority }, isLeaderFor('domain-keys')),
     },
     {
       name: 'record exports',
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
-      run: () => recordWaitingDisclosures(deps, (address) => erasedAs(models, address)),
+      run: () => flushPendingDisclosures(deps, (address) => findErasedPlaceholder(models, address)),
     },
     {
       name: 'synchronise directories',
       intervalMs: 20 * SECOND_MS,
-      run: directorySyncJob({ ...deps, leads: leader('directories') }),
+      run: createDirectorySyncJob({ ...deps, isLeader: isLeaderFor('directories') }),
     },
     {
       name: 'send the quarantine digest',
       intervalMs: MINUTE_MS,
       runAtStart: true,
       detached: true,
-      run: digestJob(deps),
+      run: createDigestJob(deps),
     },
     {
       name: 'send the monthly report',
       intervalMs: 5 * MINUTE_MS,
       runAtStart: true,
       detached: true,
-      run: monthlyReportJob(deps, leader('monthly-report')),
+      run: createMonthlyReportJob(deps, isLeaderFor('monthly-report')),
     },
     {
       name: 'start scheduled backups',
@@ -113,10 +120,10 @@ export function adminJobs(
       name: 'learn the endpoints of other gateways',
       ...FREQUENT_JOB,
       intervalMs: 10 * SECOND_MS,
-      run: () => rememberEndpoints(deps),
+      run: () => refreshEndpoints(deps),
     },
-    builtInWebmailJob(deps),
-    hsmHandlesJob(deps),
-    providerChecksJob(deps, operatorsService(deps), leader('provider-checks')),
+    createBuiltInWebmailJob(deps),
+    createHsmHandlesJob(deps),
+    createProviderChecksJob(deps, createOperatorsService(deps), isLeaderFor('provider-checks')),
   ];
 }

@@ -5,46 +5,55 @@
  * one must therefore start no timer, open nothing and write nothing: background work belongs in jobs.ts.
  */
 
-import { disclosureRecorder } from '#node/admin/audit/record-disclosure.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { accessAlerts, guardService } from '#node/admin/features/access/approvals/guard-service.ts';
+import { createDisclosureRecorder } from '#node/admin/audit/record-disclosure.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import {
+  createAccessAlertSource,
+  createGuardService,
+} from '#node/admin/features/access/approvals/guard-service.ts';
 import { breakGlassAlerts } from '#node/admin/features/access/operators/break-glass.ts';
 import type { CodeClaims } from '#node/admin/features/access/operators/code-claims.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { providerAlerts } from '#node/admin/features/access/operators/provider-status.ts';
 import type { SessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
-import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { correspondence } from '#node/admin/features/access/organisations/scoped-mail.ts';
+import { createSignInService } from '#node/admin/features/access/operators/sign-in-service.ts';
+import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { createCorrespondenceCheck } from '#node/admin/features/access/organisations/scoped-mail.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
+import { createRolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import {
   checkpointStampAlerts,
-  checkpointStampsService,
+  createCheckpointStampsService,
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
-import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
-import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
+import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { createPastDeps } from '#node/admin/features/audit/log/past-deps.ts';
 import type { PastService } from '#node/admin/features/audit/log/past-service.ts';
-import { pastService } from '#node/admin/features/audit/log/past-service.ts';
-import { logExportService } from '#node/admin/features/audit/log-export/log-download.ts';
-import { cloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
-import { cloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
-import { connectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { mailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
-import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
-import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import { ediscoveryService } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
-import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
-import { holdForKey } from '#node/admin/features/mail/queue/key-holds.ts';
-import { previewService } from '#node/admin/features/mail/queue/preview-service.ts';
-import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { createPastService } from '#node/admin/features/audit/log/past-service.ts';
+import { createLogExportService } from '#node/admin/features/audit/log-export/log-download.ts';
+import { createCloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
+import { createCloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
+import { createConnectionRulesService } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { createMailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
+import { createDevicesService } from '#node/admin/features/mail/devices/devices-service.ts';
+import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { createEdiscoveryService } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
+import {
+  createClusterTraces,
+  type QueryGateways,
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
+import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
+import {
+  createDigestService,
+  type DigestService,
+} from '#node/admin/features/mail/queue/quarantine-digest.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import { scannerAlerts, scannersService } from '#node/admin/features/mail/scanners/scanners-service.ts';
-import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
+import { createScannersService, scannerAlerts } from '#node/admin/features/mail/scanners/scanners-service.ts';
+import { createTlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
-import { goLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
+import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { createGoLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
 import { configurationAlerts } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import type { LocalReports } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
@@ -67,17 +76,17 @@ import { importsService } from '#node/admin/features/pki/imports/imports-service
 import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
 import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
-import { rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
+import { createRootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
 import { publicRootsService } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
 import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { decisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
-import type { recordReader } from '#node/admin/features/policy/records/record-reader.ts';
+import type { createRecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import {
   conversationAlerts,
   conversationCatchUpAlerts,
 } from '#node/admin/features/policy/rules/conversation-alerts.ts';
-import { dryRunLookups, dryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
+import { createDryRunLookups, createDryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { routeAlerts } from '#node/admin/features/policy/rules/named-routes.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
@@ -85,30 +94,30 @@ import { backupService } from '#node/admin/features/system/backup/backup-service
 import { backupAlerts } from '#node/admin/features/system/backup/backup-status.ts';
 import { builtInWebmailService } from '#node/admin/features/system/built-in-webmail/built-in-service.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
-import { failoverDrill } from '#node/admin/features/system/drill/drill-service.ts';
+import { createFailoverDrill } from '#node/admin/features/system/drill/drill-service.ts';
 import { endpointsService } from '#node/admin/features/system/endpoints/endpoints-service.ts';
 import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { logSettingsService } from '#node/admin/features/system/log-settings/log-settings-service.ts';
 import {
-  applianceDaemon,
+  connectApplianceDaemon,
   networkAlerts,
   networkService,
 } from '#node/admin/features/system/network/network-service.ts';
 import type { Retention } from '#node/admin/features/system/retention/retention.ts';
-import { serverCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
+import { createServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { addressAlerts } from '#node/admin/features/system/service-address/address-alerts.ts';
-import type { AddressKeeper } from '#node/admin/features/system/service-address/address-keeper.ts';
+import type { AddressMonitor } from '#node/admin/features/system/service-address/address-keeper.ts';
 import { serviceAddressService } from '#node/admin/features/system/service-address/address-service.ts';
-import { settingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
-import { clusterSettings } from '#node/admin/features/system/settings/cluster-settings.ts';
+import { createSettingsApplier } from '#node/admin/features/system/settings/apply-settings.ts';
+import { createClusterSettings } from '#node/admin/features/system/settings/cluster-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import { setupService } from '#node/admin/features/system/setup/setup-service.ts';
-import { upgradeAlerts, upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { createUpgrades, upgradeAlerts } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import type { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
-import { erasedAs, erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
+import type { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { erasureService, findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
 import type { EraseLocally } from '#node/admin/features/users/erasure/local-erasure.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { externalUsersService } from '#node/admin/features/users/users/external-users-service.ts';
@@ -120,17 +129,17 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { clusterClient } from '#node/cluster/administration/client.ts';
-import type { othersClient } from '#node/cluster/peer/others-client.ts';
-import { installerAt } from '#node/host/upgrade/installer.ts';
+import type { createPeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { createInstaller } from '#node/host/upgrade/installer.ts';
 import type { ArchiveCalls } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { tlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import type { validateClient } from '#node/pki/revocation/client.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
-import { mayDownloadRoots } from '#node/pki/validation/root-download.ts';
-import type { fetchClient } from '#node/platform/fetch/client.ts';
+import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import type { createValidateClient } from '#node/pki/revocation/client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { canDownloadRoots } from '#node/pki/validation/root-download.ts';
+import type { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 import type { AccessRules } from './api/access-rules.ts';
 
@@ -142,31 +151,31 @@ type FeatureServices = ReturnType<typeof featureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
-  readonly address: AddressKeeper;
+  readonly address: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
   readonly archive: ArchiveCalls;
   readonly cluster: ReturnType<typeof clusterClient>;
-  readonly others: ReturnType<typeof othersClient>;
+  readonly others: ReturnType<typeof createPeerProxyClient>;
   readonly gateways: OtherGateways;
-  readonly fetch: ReturnType<typeof fetchClient>;
+  readonly fetch: ReturnType<typeof createFetchClient>;
   readonly outbox: SessionOutbox;
   readonly codes: CodeClaims;
-  readonly validate: ReturnType<typeof validateClient>;
+  readonly validate: ReturnType<typeof createValidateClient>;
   readonly journal: ReturnType<typeof openJournal>;
   readonly backups: BackupRunner;
-  readonly reader: ReturnType<typeof recordReader>;
+  readonly reader: ReturnType<typeof createRecordReader>;
   readonly queryGateways: QueryGateways;
   readonly localReports: LocalReports;
   readonly queue: Omit<QueueService, keyof DigestService>;
-  readonly readings: ReturnType<typeof readings>;
+  readonly readings: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;
   readonly retention: Retention;
 }
 
 /** Builds the services for the present. `services.past` builds those of past moments on demand. */
 export function createServices(deps: ServerDeps, access: AccessRules): ReturnType<typeof buildServices> {
-  const past: ReturnType<typeof pastService> = pastService(deps, (models, atMs) =>
-    buildServices(pastDeps(deps, models, atMs), access, past),
+  const past: ReturnType<typeof createPastService> = createPastService(deps, (models, atMs) =>
+    buildServices(createPastDeps(deps, models, atMs), access, past),
   );
   const current = buildServices(deps, access, past);
   return { ...current, stop: () => past.stop().then(current.stop) };
@@ -176,38 +185,44 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
   const built = featureServices(deps, access, past);
   const services: AdminServices = {
     ...built.services,
-    disclose: disclosureRecorder(deps, (address) => erasedAs(deps.models, address)),
+    disclose: createDisclosureRecorder(deps, (address) => findErasedPlaceholder(deps.models, address)),
   };
-  return { ...built, services, within: scopedServices(services, deps, deps.queryGateways) };
+  return { ...built, services, forOrganisation: scopedServices(services, deps, deps.queryGateways) };
 }
 
 function featureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
   const { settings, ledger, keys, models, nowMs, fetch, validate, queryGateways, queue } = deps;
-  const validator = certificateValidator(models, validate, nowMs);
-  const authority = certificateAuthority({ ledger, keys }, caSettingsOf(settings));
-  const people = createDirectoryCache({ models, fetch, keys, nowMs });
-  const dryRunner = dryRuns(
-    dryRunLookups(deps, validator, people, correspondence(models, queryGateways), tlsLookup(deps)),
+  const validator = createCertificateValidator(models, validate, nowMs);
+  const authority = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
+  const directoryCache = createDirectoryCache({ models, fetch, keys, nowMs });
+  const dryRunner = createDryRuns(
+    createDryRunLookups(
+      deps,
+      validator,
+      directoryCache,
+      createCorrespondenceCheck(models, queryGateways),
+      createTlsLookup(deps),
+    ),
     settings.hostname,
     nowMs,
   );
-  const trace = clusterTraces(queryGateways);
-  const applier = settingsApplier(deps);
-  const sharedSettings = clusterSettings(deps, applier);
-  const operators = operatorsService(deps);
+  const trace = createClusterTraces(queryGateways);
+  const applier = createSettingsApplier(deps);
+  const sharedSettings = createClusterSettings(deps, applier);
+  const operators = createOperatorsService(deps);
   const users = usersService(deps);
   const policy = policyService(deps, dryRunner);
-  const cloud = cloudService(deps, queryGateways);
-  const tls = serverCertificates(deps, applier.isBusy);
-  const scanners = scannersService(deps);
+  const cloud = createCloudService(deps, queryGateways);
+  const tls = createServerCertificates(deps, applier.isBusy);
+  const scanners = createScannersService(deps);
   const rootDeps = {
     ...deps,
-    mayDownload: mayDownloadRoots(settings),
-    leads: async () => (await deps.ledger.status()).writable && deps.cluster.leads('public-roots'),
-    caughtUp: () => awaitReadModels(deps),
+    mayDownload: canDownloadRoots(settings),
+    isLeader: async () => (await deps.ledger.status()).writable && deps.cluster.isLeader('public-roots'),
+    waitForCatchUp: () => awaitReadModels(deps),
   };
-  const publicRoots = rootMaintenance(rootDeps, 'smime');
-  const tlsRoots = rootMaintenance(rootDeps, 'tls');
+  const publicRoots = createRootMaintenance(rootDeps, 'smime');
+  const tlsRoots = createRootMaintenance(rootDeps, 'tls');
   const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).
     checkpointStamps: checkpointStampAlerts(models),
@@ -224,11 +239,11 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     discovery: discoveryAlerts(deps),
     keySearch: keySearchAlerts(deps),
     signIn: breakGlassAlerts(deps),
-    contentAccess: accessAlerts(deps, access),
+    contentAccess: createAccessAlertSource(deps, access),
     singleSignOn: providerAlerts(models),
     system: systemAlerts(deps),
     serverCertificates: tls.alerts,
-    network: networkAlerts(applianceDaemon()),
+    network: networkAlerts(connectApplianceDaemon()),
     publicRoots: publicRoots.alerts,
     tlsRoots: tlsRoots.alerts,
     settings: sharedSettings.alerts,
@@ -236,68 +251,68 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     upgrade: upgradeAlerts(models),
   };
   const status = statusService(deps, alertSources);
-  const upgrading = upgrades(deps, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));
+  const upgradeManager = createUpgrades(deps, status, createInstaller(process.env.SEALGATE_UPGRADE_SOCKET));
   const settingsEntries = settingsService(deps, applier, sharedSettings);
-  const drill = failoverDrill(deps, status, tls.service.list);
-  const checklist = goLiveChecklist({
+  const drill = createFailoverDrill(deps, status, tls.service.list);
+  const checklist = createGoLiveChecklist({
     ...deps,
     servers: tls.service.list,
     latestDrill: drill.service.status,
   });
   const branding = pdfService(deps);
-  const dkim = dkimService(deps);
+  const dkim = createDkimService(deps);
   const webmail = webmailService({ ...deps, traces: trace });
   const services = {
     status,
-    alarms: alertsService(deps),
+    alarms: createAlertsService(deps),
     checklist: checklist.service,
     reports: reportsService(deps),
     certificates: certificatesService({
       ...deps,
       validator,
       authority,
-      holdForKey: (key, by) => holdForKey(queue, trace, key, by),
+      holdForKey: (key, by) => holdMessagesForKey(queue, trace, key, by),
     }),
     imports: importsService(deps),
-    approvals: approvalsService(deps, access),
-    guard: guardService(deps),
+    approvals: createApprovalsService(deps, access),
+    guard: createGuardService(deps),
     keySearch: keySearchService(deps),
     publicRoots: publicRootsService(deps),
     authorities: authoritiesService({ ...deps, authority }),
     issuance: issuanceService(deps),
-    issuers: issuersService({ ...deps, directory: people }),
+    issuers: issuersService({ ...deps, directory: directoryCache }),
     people: users,
     externalUsers: externalUsersService(deps),
-    directory: directoryService({ ...deps, people }),
+    directory: directoryService({ ...deps, directoryCache }),
     directories: directoriesService(deps),
     deputies: delegatesService(deps),
     erasure: erasureService({ ...deps, authority }),
-    logExport: logExportService(ledger, nowMs),
-    checkpointStamps: checkpointStampsService(deps),
+    logExport: createLogExportService(ledger, nowMs),
+    checkpointStamps: createCheckpointStampsService(deps),
     policy,
     decisions: decisionsService({ ...deps, traces: trace }),
-    queue: guardedRelease({ ...queue, ...digestService(deps) }, deps),
-    preview: previewService(deps),
-    ediscovery: ediscoveryService(deps),
-    tlsOut: tlsOutService(deps),
+    queue: withReleaseApproval({ ...queue, ...createDigestService(deps) }, deps),
+    preview: createPreviewService(deps),
+    ediscovery: createEdiscoveryService(deps),
+    tlsOut: createTlsOutService(deps),
     pdf: branding,
     contact: contactService(deps),
     webmail,
     notices: noticesService(deps),
     domainKeys: domainKeysService({ ...deps, authority }),
     discovery: discoveryService({ ...deps, authority }),
-    sms: smsService({ ...deps, directory: people }),
-    phoneNumbers: phoneNumbersService({ ...deps, directory: people }),
+    sms: smsService({ ...deps, directory: directoryCache }),
+    phoneNumbers: phoneNumbersService({ ...deps, directory: directoryCache }),
     residentKeys: hsmKeysService(deps),
     timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),
-    system: systemService(deps, status, applianceDaemon()),
+    system: systemService(deps, status, connectApplianceDaemon()),
     serverCertificates: tls.service,
-    network: networkService(deps, applianceDaemon()),
+    network: networkService(deps, connectApplianceDaemon()),
     scanners,
     dkim,
-    connectionRules: connectionRulesService(deps),
-    signIn: signInService(withoutWaitingSessions(deps), operators),
+    connectionRules: createConnectionRulesService(deps),
+    signIn: createSignInService(withoutWaitingSessions(deps), operators),
     settings: settingsEntries,
     logSettings: logSettingsService(deps),
     builtInWebmail: builtInWebmailService(deps, settingsEntries),
@@ -306,7 +321,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
       ...deps,
       applier,
       authority,
-      people: users,
+      users,
       policy,
       branding,
       dkim,
@@ -314,27 +329,27 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
       tls: tls.service,
     }),
     operators,
-    roles: rolesService(deps),
+    roles: createRolesService(deps),
     tokens: tokensService(deps),
-    organisations: organisationsService(deps),
-    audit: auditService(ledger, models),
+    organisations: createOrganisationsService(deps),
+    audit: createAuditService(ledger, models),
     past,
     cloud,
-    cloudGuide: cloudGuideService({ ...deps, traces: trace, cloud }),
-    devices: devicesService(deps),
+    cloudGuide: createCloudGuideService({ ...deps, traces: trace, cloud }),
+    devices: createDevicesService(deps),
     cluster: clusterService(deps),
     endpoints: endpointsService(deps),
-    upgrade: upgrading.service,
+    upgrade: upgradeManager.service,
     drill: drill.service,
     masterKey: masterKeyService(deps),
-    mailbox: settings.tryOut ? mailboxService({ ...deps, traces: trace }) : null,
+    mailbox: settings.tryOut ? createMailboxService({ ...deps, traces: trace }) : null,
   };
   return {
     services,
     trace,
     checklist,
     drill,
-    upgrading,
+    upgrading: upgradeManager,
     tls,
     sharedSettings,
     rootJobs: [publicRoots.job, tlsRoots.job],
@@ -344,4 +359,4 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
 
 /** Sessions still waiting in the outbox do not belong in a past view. */
 const withoutWaitingSessions = (deps: ServerDeps): ServerDeps =>
-  deps.past ? { ...deps, outbox: { ...deps.outbox, waiting: () => [] } } : deps;
+  deps.past ? { ...deps, outbox: { ...deps.outbox, pendingSessionEvents: () => [] } } : deps;

@@ -10,36 +10,36 @@ import { type CreateFastifyContextOptions, fastifyTRPCPlugin } from '@trpc/serve
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
-import { policyOf } from '#node/admin/features/access/operators/sign-in-deps.ts';
+import { getSignInPolicy } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import type { ServiceView } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
 import { serveMailboxFiles } from '#node/admin/features/mail/demo/mailbox-files.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { type CallLimits, callLimits } from '#node/admin/server/api/call-limits.ts';
+import { type CallLimits, createCallLimits } from '#node/admin/server/api/call-limits.ts';
 import type { AdminContext, AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import {
   ANONYMOUS_BODY_BYTES_MAX,
   AT_HEADER,
   BODY_BYTES_MAX,
   CODE_HEADER,
+  findRejection,
   IDLE_HEADER,
   KEEP_FORMAT_HEADER,
-  rejectionOf,
   SYSTEM_USER_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
-import { type SecurityLog, securityLog } from '#node/admin/server/api/security-log.ts';
+import { createSecurityLog, type SecurityLog } from '#node/admin/server/api/security-log.ts';
 import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
 import { type Publications, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { type DrillResponder, drillResponder } from '#node/platform/http/drill-responder.ts';
+import { createDrillResponder, type DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
-import { ownSocket } from '#node/platform/ipc/own-socket.ts';
+import { listenOnUnixSocket } from '#node/platform/ipc/own-socket.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
@@ -62,9 +62,9 @@ export interface WebDeps {
   readonly signIn: SessionDeps;
   readonly publications: Publications;
   /** The folder of the built admin UI; defaults to the one in this tree. */
-  readonly pageRoot?: string | undefined;
+  readonly uiRoot?: string | undefined;
   /** The services for one organisation's operators. */
-  readonly within: (organisation: string) => ServiceView;
+  readonly forOrganisation: (organisation: string) => ServiceView;
 }
 
 type ApiDeps = Omit<WebDeps, 'signIn'> &
@@ -77,28 +77,28 @@ export interface WebServer {
 }
 
 /** The local command line. Anyone who can open the socket owns the gateway's files anyway. */
-const COMMAND_LINE: Caller = {
+const CLI_CALLER: Caller = {
   actor: 'cli',
   name: 'cli',
   roles: ['administrator'],
-  procedures: ACCESS_RULES.allowedFor({ roles: ['administrator'], organisation: null }),
-  areas: ACCESS_RULES.areasOf({ roles: ['administrator'], organisation: null }),
+  procedures: ACCESS_RULES.allowedProcedures({ roles: ['administrator'], organisation: null }),
+  areas: ACCESS_RULES.changeableAreas({ roles: ['administrator'], organisation: null }),
   organisation: null,
   mustChange: false,
 };
 
 /** Metrics cover all organisations, and are not available to a session that has yet to complete its sign-in. */
-const seesWholeGateway = (caller: Caller | null): boolean =>
+const hasGatewayWideAccess = (caller: Caller | null): boolean =>
   caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
 
 const mayReadMailbox = (caller: Caller | null): boolean =>
-  seesWholeGateway(caller) && caller?.procedures.has('mailbox.get') === true;
+  hasGatewayWideAccess(caller) && caller?.procedures.has('mailbox.get') === true;
 
 /** How a request is authenticated: by session cookie, or by arriving over the socket. */
 interface RequestAuth {
   readonly tls: boolean;
-  tokenOf(request: FastifyRequest): string | null;
-  callerOf(request: FastifyRequest): Promise<Caller | null>;
+  readToken(request: FastifyRequest): string | null;
+  resolveCaller(request: FastifyRequest): Promise<Caller | null>;
   setToken(reply: FastifyReply, token: string | null): void;
 }
 
@@ -106,13 +106,13 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const { settings, layout, log } = context;
   const signIn = new SignIn(deps.signIn, deps.services.operators, ACCESS_RULES);
   const { address, port, trustedProxies } = settings.web;
-  const certificate = await listenerCertificate(context, 'web');
-  const https = certificate.first && { ...certificate.first, ...STRICT_TLS };
-  const browserApp = newApp(https, trustedProxies);
+  const certificate = await loadListenerCertificate(context, 'web');
+  const https = certificate.initial && { ...certificate.initial, ...STRICT_TLS };
+  const browserApp = createApp(https, trustedProxies);
   const cookies = cookieAuth(signIn, https !== null);
-  const warn = securityLog(log, deps.signIn.nowMs);
-  const limits = callLimits(() => policyOf(deps.signIn).callsPerMinute, deps.signIn.nowMs, warn);
-  const api = { ...deps, signIn, log, warn, drill: drillResponder(settings.node, layout, log) };
+  const warn = createSecurityLog(log, deps.signIn.nowMs);
+  const limits = createCallLimits(() => getSignInPolicy(deps.signIn).callsPerMinute, deps.signIn.nowMs, warn);
+  const api = { ...deps, signIn, log, warn, drill: createDrillResponder(settings.node, layout, log) };
   serveApi(browserApp, cookies, api, limits);
   serveRestApi(browserApp, {
     access: ACCESS_RULES,
@@ -121,38 +121,38 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     warn,
     limits,
     describe: async () => (await import('./describe-api.ts')).describeApi(),
-    isSignedIn: async (request) => (await cookies.callerOf(request)) !== null,
-    contextOf: (caller, request) => requestContext(api, caller, request),
+    isSignedIn: async (request) => (await cookies.resolveCaller(request)) !== null,
+    createContext: (caller, request) => requestContext(api, caller, request),
   });
   servePublications(browserApp, '/crl/*', deps.publications);
   const { mailbox } = deps.services;
   if (mailbox)
     serveMailboxFiles(browserApp, mailbox, async (request) =>
-      mayReadMailbox(await cookies.callerOf(request)),
+      mayReadMailbox(await cookies.resolveCaller(request)),
     );
-  await serveAdminUi(browserApp, deps.pageRoot ?? UI_ROOT, {
+  await serveAdminUi(browserApp, deps.uiRoot ?? UI_ROOT, {
     tls: https !== null,
     hasFrames: mailbox !== null,
   });
 
-  const connections = new OpenConnections({ most: Infinity, perNetwork: Infinity });
+  const connections = new OpenConnections({ total: Infinity, perNetwork: Infinity });
   connections.attachTo(browserApp.server);
   requireProxyProtocol(browserApp.server, settings.web.proxyProtocol, log);
   browserApp.server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, { remoteAddress }: TLSSocket) => {
     // A load balancer's check connects and hangs up.
     if (code !== 'ECONNRESET') warn({ address: remoteAddress, error: code }, 'TLS handshake failed');
   });
-  browserApp.addHook('preClose', async () => connections.end());
+  browserApp.addHook('preClose', async () => connections.closeAll());
 
-  const socketApp = newApp(null, []);
+  const socketApp = createApp(null, []);
   serveApi(socketApp, socketAuth(signIn), api, () => 0);
   await socketApp.ready();
-  const socket = await ownSocket(layout.webSocket, {
+  const socket = await listenOnUnixSocket(layout.webSocket, {
     onConnection: (connection) => socketApp.server.emit('connection', connection),
     onLoss: (error) => log.error({ error: error.message }, 'socket of the command line'),
   });
 
-  certificate.onNew((renewed) =>
+  certificate.onChange((renewed) =>
     (browserApp.server as HttpsServer).setSecureContext({ ...renewed, ...STRICT_TLS }),
   );
   const listening = await browserApp.listen({ host: address, port });
@@ -174,7 +174,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   };
 }
 
-function newApp(
+function createApp(
   https: { cert: Buffer; key: Buffer } | null,
   trustedProxies: readonly string[],
 ): FastifyInstance {
@@ -215,7 +215,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
     signIn,
     isSignedIn: async (request) =>
       (await mayReadMetrics(services, ACCESS_RULES, request.headers.authorization)) ||
-      seesWholeGateway(await auth.callerOf(request)),
+      hasGatewayWideAccess(await auth.resolveCaller(request)),
   });
   app.register(async (api) => {
     // Attach the hooks to the routes, so that they apply however a request spells the path.
@@ -224,7 +224,10 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
     });
     api.addHook('onRequest', async (request, reply) => {
       reply.header('cache-control', 'no-store');
-      const rejection = await rejectionOf(request, async () => (await auth.callerOf(request)) !== null);
+      const rejection = await findRejection(
+        request,
+        async () => (await auth.resolveCaller(request)) !== null,
+      );
       if (rejection === null) return;
       const [status, error] = rejection;
       warn({ address: request.ip, error }, 'request rejected');
@@ -237,10 +240,10 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
         maxBatchSize: BATCH_CALLS_MAX,
         allowMethodOverride: true, // The admin UI sends queries by POST, to keep search terms out of URLs.
         async createContext({ req, res }: CreateFastifyContextOptions): Promise<AdminContext> {
-          const caller = await auth.callerOf(req);
+          const caller = await auth.resolveCaller(req);
           return {
             ...requestContext(deps, caller, req),
-            token: auth.tokenOf(req),
+            token: auth.readToken(req),
             setToken: (token) => auth.setToken(res, token),
             countCall(procedure) {
               const waitSeconds = caller === null ? 0 : limits(caller.actor, procedure);
@@ -264,10 +267,10 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
 
 /** A request's context, without a session cookie. */
 function requestContext(deps: ApiDeps, caller: Caller | null, request: FastifyRequest): AdminContext {
-  const { services, trace, within, signIn, log } = deps;
+  const { services, trace, forOrganisation, signIn, log } = deps;
   const organisation = caller?.organisation ?? null;
   return {
-    ...(organisation === null ? { services, trace } : within(organisation)),
+    ...(organisation === null ? { services, trace } : forOrganisation(organisation)),
     access: ACCESS_RULES,
     signIn,
     log,
@@ -284,29 +287,29 @@ function requestContext(deps: ApiDeps, caller: Caller | null, request: FastifyRe
 function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
   // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
   // that terminates TLS says so in X-Forwarded-Proto.
-  const cookieFor = ({ protocol }: FastifyRequest) =>
+  const cookieOptions = ({ protocol }: FastifyRequest) =>
     tls || protocol === 'https'
-      ? { name: '__Host-sealgate', more: '; Secure' }
-      : { name: 'sealgate', more: '' };
-  const tokenOf = (request: FastifyRequest): string | null => {
+      ? { name: '__Host-sealgate', attributes: '; Secure' }
+      : { name: 'sealgate', attributes: '' };
+  const readToken = (request: FastifyRequest): string | null => {
     for (const pair of (request.headers.cookie ?? '').split(';')) {
       const [key, value] = pair.trim().split('=');
-      if (key === cookieFor(request).name && value) return value;
+      if (key === cookieOptions(request).name && value) return value;
     }
     return null;
   };
   return {
     tls,
-    tokenOf,
-    async callerOf(request) {
-      const token = tokenOf(request);
-      return token === null ? null : signIn.callerOf(token, request.headers[IDLE_HEADER] === undefined);
+    readToken,
+    async resolveCaller(request) {
+      const token = readToken(request);
+      return token === null ? null : signIn.resolveSession(token, request.headers[IDLE_HEADER] === undefined);
     },
     setToken(reply, token) {
-      const { name, more } = cookieFor(reply.request);
+      const { name, attributes } = cookieOptions(reply.request);
       reply.header(
         'set-cookie',
-        `${name}=${token ?? ''}; Path=/; HttpOnly; SameSite=Strict${more}${token === null ? '; Max-Age=0' : ''}`,
+        `${name}=${token ?? ''}; Path=/; HttpOnly; SameSite=Strict${attributes}${token === null ? '; Max-Age=0' : ''}`,
       );
     },
   };
@@ -315,17 +318,19 @@ function cookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
 function socketAuth(signIn: SignIn): RequestAuth {
   return {
     tls: false,
-    tokenOf: () => null,
-    async callerOf({ headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: codeHeader } }) {
+    readToken: () => null,
+    async resolveCaller({
+      headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: codeHeader },
+    }) {
       if (authorization === undefined)
         return typeof user === 'string'
-          ? { ...COMMAND_LINE, systemUser: user.slice(0, USER_CHARS_MAX) }
-          : COMMAND_LINE;
+          ? { ...CLI_CALLER, systemUser: user.slice(0, USER_CHARS_MAX) }
+          : CLI_CALLER;
       // RFC 7617 §2: the first colon ends the name.
       const [, name = '', password = ''] =
         /^([^:]*):(.*)$/s.exec(Buffer.from(authorization.replace(/^Basic /, ''), 'base64').toString()) ?? [];
       const [run, code] = codeHeader?.toString().split(' ') ?? [];
-      return signIn.callerBy(name, password, run && code ? { run, code } : null);
+      return signIn.authenticateCommandLine(name, password, run && code ? { run, code } : null);
     },
     setToken: () => {},
   };

@@ -1,9 +1,9 @@
 /**
- * ClusterPort and ClusterAdministration over the ledger's socket. As with `ledgerClient`, calls survive a restart of
+ * ClusterPort and ClusterAdministration over the ledger's socket. As with `createLedgerClient`, calls survive a restart of
  * the ledger.
  */
 
-import { type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient, type IpcStream } from '#node/platform/ipc/client.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
 import {
@@ -21,23 +21,23 @@ export interface ClusterClient extends ClusterPort, ClusterAdministration {
 }
 
 export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): ClusterClient {
-  const ipc = ipcClient<ClusterCalls, LedgerStreams>(socketPath);
+  const ipc = createIpcClient<ClusterCalls, LedgerStreams>(socketPath);
   const closed = new AbortController();
 
   const call: Call<ClusterCalls> = (method, params) =>
     retryWhileDisconnected(() => ipc.call(method, params), waitMs, closed.signal);
 
-  async function follow(on: (view: ClusterView) => void, stop: AbortSignal): Promise<void> {
-    let running: IpcStream | null = null;
-    stop.addEventListener('abort', () => running?.stop(), { once: true });
+  async function follow(listener: (view: ClusterView) => void, stop: AbortSignal): Promise<void> {
+    let stream: IpcStream | null = null;
+    stop.addEventListener('abort', () => stream?.stop(), { once: true });
     let pauseMs = RETRY_MIN_MS;
     while (!stop.aborted) {
-      running = ipc.stream('cluster.follow', null, (view) => {
+      stream = ipc.stream('cluster.follow', null, (view) => {
         pauseMs = RETRY_MIN_MS;
-        if (!stop.aborted) on(view);
+        if (!stop.aborted) listener(view);
       });
       // The stream fails only if the ledger is down or shutting down, so always reconnect.
-      await running.done.catch(() => {});
+      await stream.done.catch(() => {});
       await pause(pauseMs, stop);
       pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS);
     }
@@ -45,16 +45,16 @@ export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_M
 
   return {
     view: () => call('cluster.view', null),
-    follow(on) {
+    follow(listener) {
       const stopping = new AbortController();
-      const done = follow(on, AbortSignal.any([closed.signal, stopping.signal]));
+      const done = follow(listener, AbortSignal.any([closed.signal, stopping.signal]));
       return { done, stop: () => stopping.abort() };
     },
     claimSpool: (node, epoch) => call('cluster.claimSpool', { node, epoch }),
     renewSpool: (epoch) => call('cluster.renewSpool', { epoch }),
-    leads: (job) => call('cluster.leads', { job }),
-    form: (meta) => call('cluster.form', { meta }),
-    token: (role, meta) => call('cluster.token', { role, meta }),
+    isLeader: (job) => call('cluster.leads', { job }),
+    formCluster: (meta) => call('cluster.form', { meta }),
+    createToken: (role, meta) => call('cluster.token', { role, meta }),
     admit: (request) => call('cluster.admit', request),
     remove: (request, meta) => call('cluster.remove', { request, meta }),
     readmit: (node, request) => call('cluster.readmit', { node, request }),

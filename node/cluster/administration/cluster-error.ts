@@ -29,6 +29,6 @@ export class ClusterError extends Error {
 /** Operator messages for the cluster decider's refusal codes. */
 const REFUSAL_MESSAGES: Readonly<Record<string, string>> = catalogue.clusterRefusal;
 
-export function refusedBecause(code: string): ClusterError {
+export function clusterRefusalError(code: string): ClusterError {
   return new ClusterError(code === 'removed-member' ? 'removed' : 'refused', REFUSAL_MESSAGES[code] ?? code);
 }

@@ -28,7 +28,7 @@ export interface EtcdMember {
   readonly answers: boolean;
 }
 
-/** How much of the log etcd holds. */
+/** etcd's storage usage for the log. */
 export interface EtcdStorage {
   /** Decimal positions of the last trimmed event and of the newest event. */
   readonly floor: string;
@@ -65,7 +65,7 @@ export interface ClusterDetails {
 }
 
 /** The details of a gateway that uses no etcd and has nothing to report. */
-export const NO_DETAILS: ClusterDetails = {
+export const EMPTY_CLUSTER_DETAILS: ClusterDetails = {
   engine: [],
   external: '',
   room: null,
@@ -95,8 +95,8 @@ export interface RecoverRequest {
 
 export interface ClusterAdministration {
   /** Turns a standalone gateway into a cluster of one. The ledger is reopened afterwards. */
-  form(meta: CommandMeta): Promise<void>;
-  token(role: GatewayRole | 'auto', meta: CommandMeta): Promise<NewToken>;
+  formCluster(meta: CommandMeta): Promise<void>;
+  createToken(role: GatewayRole | 'auto', meta: CommandMeta): Promise<NewToken>;
   /** The token determines the role and the operator on whose behalf the member is admitted. */
   admit(request: JoinRequest): Promise<Admission>;
   /** Removes a member permanently. Other gateways remove a live gateway only with `force`. */

@@ -23,11 +23,11 @@ import {
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** An election or a restart of etcd is over sooner, and needs no offline changes. */
-const OUTAGE_MS_MIN = 2000;
-const SAVE_CONTACT_EVERY_MS = 60_000;
+const OUTAGE_MIN_MS = 2000;
+const SAVE_CONTACT_INTERVAL_MS = 60_000;
 
-const base = z.string().transform(BigInt);
-const generation = z.int();
+const positionSchema = z.string().transform(BigInt);
+const generationSchema = z.int();
 const eventSchema = z.object({
   ...{ id: z.string(), stream: z.string(), kind: z.string(), schema: z.number() },
   ...{ atMs: z.number(), actor: z.string(), reason: z.string() },
@@ -36,9 +36,9 @@ const eventSchema = z.object({
 /** A line of the file. This is a storage format. */
 const lineSchema = z.union([
   z.object({ setAside: z.literal(true) }), // Ends a journal. The next line starts another.
-  z.object({ base, generation, events: z.array(eventSchema).min(1) }),
+  z.object({ base: positionSchema, generation: generationSchema, events: z.array(eventSchema).min(1) }),
   z.object({
-    ...{ base, generation, owner: z.string(), subject: z.string() },
+    ...{ base: positionSchema, generation: generationSchema, owner: z.string(), subject: z.string() },
     wrapped: z.string().transform((text) => Buffer.from(text, 'base64url')),
   }),
 ]);
@@ -63,18 +63,18 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
   const file = new SyncedLines(layout.offlineJournal);
   const lock = new Lock();
   let journal = emptyJournal();
-  let aside: readonly Journal[] = [];
-  const all = (): Journal[] => [...aside, journal];
-  for (const line of file.read()) remember(line);
+  let archived: readonly Journal[] = [];
+  const allJournals = (): Journal[] => [...archived, journal];
+  for (const line of file.read()) applyLine(line);
   let savedContactMs = Number(readTextIfExists(layout.majorityContact)) || null;
   let contactMs = savedContactMs;
   let outageSinceMs: number | null = null;
 
-  function remember(line: unknown): void {
+  function applyLine(line: unknown): void {
     const entry = lineSchema.parse(line);
     journal.lines.push(line);
     if ('setAside' in entry) {
-      aside = [...aside, journal];
+      archived = [...archived, journal];
       journal = emptyJournal();
       return;
     }
@@ -89,29 +89,29 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
   }
 
   /** The distance counts in both directions, so that setting the clock back does not extend the limit for long. */
-  const hasRoom = (): boolean =>
+  const isWithinLimits = (): boolean =>
     limitMs !== 'off' &&
     contactMs !== null &&
     Math.abs(nowMs() - contactMs) < limitMs &&
-    all().reduce((sum, { bytes }) => sum + bytes, 0) < JOURNAL_BYTES_MAX;
+    allJournals().reduce((sum, { bytes }) => sum + bytes, 0) < JOURNAL_BYTES_MAX;
 
   function status(): OfflineStatus {
     const isCutOff =
       log.status().obstacle === 'no-quorum' &&
       outageSinceMs !== null &&
-      Math.abs(nowMs() - outageSinceMs) >= OUTAGE_MS_MIN;
+      Math.abs(nowMs() - outageSinceMs) >= OUTAGE_MIN_MS;
     const untilMs = limitMs === 'off' || contactMs === null ? null : contactMs + limitMs;
-    const changes = all().reduce((sum, one) => sum + one.changes.size, 0);
-    return { active: isCutOff && hasRoom(), untilMs, changes };
+    const changes = allJournals().reduce((sum, entry) => sum + entry.changes.size, 0);
+    return { active: isCutOff && isWithinLimits(), untilMs, changes };
   }
 
   /** Also accepts lines while there is a majority, because the gateway works offline until its merge is complete. */
   async function add(line: Line): Promise<void> {
     const { obstacle, reason } = log.status();
-    if (!hasRoom() || (obstacle !== null && obstacle !== 'no-quorum'))
+    if (!isWithinLimits() || (obstacle !== null && obstacle !== 'no-quorum'))
       throw new LogError('no-quorum', reason || 'changes made offline are being merged');
     await file.append(line);
-    remember(line);
+    applyLine(line);
   }
 
   return {
@@ -121,15 +121,15 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       outageSinceMs = obstacle === 'no-quorum' ? (outageSinceMs ?? nowMs()) : null;
       if (!writable || mode === 'single' || limitMs === 'off') return;
       const now = nowMs();
-      if (savedContactMs === null || Math.abs(now - savedContactMs) >= SAVE_CONTACT_EVERY_MS) {
+      if (savedContactMs === null || Math.abs(now - savedContactMs) >= SAVE_CONTACT_INTERVAL_MS) {
         if (!(await isSupported())) return;
         writeDurable(layout.majorityContact, String(now));
         savedContactMs = now;
       }
       contactMs = now;
     },
-    read: () => lock.run(async () => contentsOf(journal)[0] ?? null),
-    readAside: () => lock.run(async () => aside.flatMap(contentsOf)),
+    read: () => lock.run(async () => toOfflineJournals(journal)[0] ?? null),
+    readAside: () => lock.run(async () => archived.flatMap(toOfflineJournals)),
     addChange: (batch, base) =>
       lock.run(async () => {
         if (journal.changes.has(batch[0]?.id ?? '')) return;
@@ -146,12 +146,12 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
         return key;
       }),
     dataKey: async (subject) =>
-      all()
+      allJournals()
         .flatMap(({ dataKeys }) => [...dataKeys.values()])
         .find((key) => key.subject === subject)?.wrapped ?? null,
     async readStream(stream) {
       // Read first: a merge empties the journal after appending to the log.
-      const pending = all().flatMap(({ streams }) => streams.get(stream) ?? []);
+      const pending = allJournals().flatMap(({ streams }) => streams.get(stream) ?? []);
       const recorded = await log.readStream(stream);
       const missing = pending.filter(({ id }) => !recorded.some((event) => event.id === id));
       return [...recorded, ...missing.map((event, i) => asStoredEvent(event, 0n, recorded.length + i + 1))];
@@ -159,7 +159,7 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
     clear: (entries) =>
       lock.run(async () => {
         if (entries !== journal.changes.size + journal.dataKeys.size) return false;
-        await file.rewrite(aside.flatMap(({ lines }) => lines));
+        await file.rewrite(archived.flatMap(({ lines }) => lines));
         journal = emptyJournal();
         return true;
       }),
@@ -168,13 +168,15 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
         if (journal.base === null) return;
         const line: Line = { setAside: true };
         await file.append(line);
-        remember(line);
+        applyLine(line);
       }),
     clearAside: (id) =>
       lock.run(async () => {
-        const kept = aside.filter((one) => contentsOf(one).some((contents) => journalId(contents) !== id));
-        await file.rewrite([...kept, journal].flatMap(({ lines }) => lines));
-        aside = kept;
+        const remaining = archived.filter((candidate) =>
+          toOfflineJournals(candidate).some((contents) => journalId(contents) !== id),
+        );
+        await file.rewrite([...remaining, journal].flatMap(({ lines }) => lines));
+        archived = remaining;
       }),
     close: () => lock.run(() => file.close()),
   };
@@ -192,7 +194,7 @@ interface Journal {
   readonly dataKeys: Map<string, OfflineDataKey>;
 }
 
-const contentsOf = ({ base, generation, changes, dataKeys }: Journal): OfflineJournal[] =>
+const toOfflineJournals = ({ base, generation, changes, dataKeys }: Journal): OfflineJournal[] =>
   base === null
     ? []
     : [{ base, generation, changes: [...changes.values()], dataKeys: [...dataKeys.values()] }];

@@ -7,18 +7,22 @@ import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   type ClusterAdministration,
-  NO_DETAILS,
+  EMPTY_CLUSTER_DETAILS,
   type OpenedLedger,
 } from '#node/cluster/administration/port.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import type { FormPorts } from '#node/cluster/membership/member/form-cluster.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import type { FormClusterPorts } from '#node/cluster/membership/member/form-cluster.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { gatedAppend, maxReadableFormat, refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
+import {
+  assertLogReadable,
+  createGatedAppend,
+  maxReadableFormat,
+} from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 
@@ -48,13 +52,13 @@ async function openStandalone(
     signer,
     keys: (name) => (name === node ? verifyKey : null),
   });
-  await refuseNewerLog(log).catch(async (error: Error) => {
+  await assertLogReadable(log).catch(async (error: Error) => {
     await log.close();
     throw error;
   });
-  const keys = keysClient(layout);
+  const keys = createKeysClient(layout);
   const cluster = standaloneCluster(settings, identity);
-  const append = gatedAppend(log, () => cluster.view());
+  const append = createGatedAppend(log, () => cluster.view());
   const ports = { settings, layout, identity, ledger: logAsLedger(log, append), keys };
   return {
     log,
@@ -85,7 +89,7 @@ function standaloneCluster(settings: Settings, { clusterId, node }: LedgerIdenti
         name: settings.node,
         role: 'voter',
         site: settings.cluster.site,
-        peerAddress: advertise ?? `${bracketed(address)}:${port}`,
+        peerAddress: advertise ?? `${bracketHost(address)}:${port}`,
         alive: true,
         spoolEpoch: FIRST_EPOCH,
         spoolOwner: node,
@@ -102,35 +106,35 @@ function standaloneCluster(settings: Settings, { clusterId, node }: LedgerIdenti
   };
   return {
     view: async () => view,
-    follow(on) {
-      on(view);
+    follow(listener) {
+      listener(view);
       return { done: new Promise(() => {}), stop() {} };
     },
     claimSpool: async (owner) => ({ claimed: false, epoch: FIRST_EPOCH, owner }),
     renewSpool: async () => ({ renewed: false, epoch: FIRST_EPOCH, owner: node }),
-    leads: async () => true,
+    isLeader: async () => true,
   };
 }
 
 /** ClusterAdministration of a standalone gateway, which can only form a cluster. */
-function standaloneAdministration(ports: FormPorts, reopen: () => void): ClusterAdministration {
-  const notMember = async (): Promise<never> => {
+function standaloneAdministration(ports: FormClusterPorts, reopen: () => void): ClusterAdministration {
+  const rejectNotMember = async (): Promise<never> => {
     throw new ClusterError(
       'not-member',
       'This gateway is not a member of a cluster: sealgate cluster init, or join.',
     );
   };
   return {
-    async form(meta) {
+    async formCluster(meta) {
       const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // Loaded lazily, because it pulls in the etcd client.
       await formCluster(ports, meta);
       reopen();
     },
-    token: notMember,
-    admit: notMember,
-    remove: notMember,
-    readmit: notMember,
-    recover: notMember,
-    details: async () => NO_DETAILS,
+    createToken: rejectNotMember,
+    admit: rejectNotMember,
+    remove: rejectNotMember,
+    readmit: rejectNotMember,
+    recover: rejectNotMember,
+    details: async () => EMPTY_CLUSTER_DETAILS,
   };
 }

@@ -16,7 +16,7 @@ import type { FaultListener, IpcService } from '#node/platform/ipc/server.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
-import { permitRedaction } from '#node/storage/ledger/log/redaction-rules.ts';
+import { assertRedactionAllowed } from '#node/storage/ledger/log/redaction-rules.ts';
 import type { OfflinePort } from '#node/storage/ledger/offline-port.ts';
 import {
   CHUNK_BYTES,
@@ -42,7 +42,7 @@ type Push = (chunk: WireChunk) => Promise<void>;
  * Runs one call at a time, because outsiders can trigger it. Callers that arrive meanwhile share the next call, so no
  * result is stale.
  */
-function coalesced<T>(call: () => Promise<T>): () => Promise<T> {
+function coalesce<T>(call: () => Promise<T>): () => Promise<T> {
   const lock = new Lock();
   let next: Promise<T> | null = null;
   return () => {
@@ -54,21 +54,22 @@ function coalesced<T>(call: () => Promise<T>): () => Promise<T> {
   };
 }
 
-export function ledgerService(
+export function createLedgerService(
   { log, append, cluster, administration, signers }: OpenedLedger,
   offline: OfflinePort,
   identity: LedgerIdentity,
   onFault: FaultListener,
 ): IpcService<ClusterCalls, LedgerStreams> {
   const { clusterId, node, publicKey } = identity;
-  const quorumHead = coalesced(() => log.head('quorum'));
+  const quorumHead = coalesce(() => log.head('quorum'));
   return {
     calls: {
       append: ({ batch, expect }) => {
         if (batch.some(isRedaction)) throw new TypeError('only the ledger records redactions');
         return append(batch, expect);
       },
-      redact: ({ changes, meta }) => redactEvents({ log, append, permit: permitRedaction }, changes, meta),
+      redact: ({ changes, meta }) =>
+        redactEvents({ log, append, assertAllowed: assertRedactionAllowed }, changes, meta),
       lastRedaction: () => log.lastRedaction(),
       purge: () => log.purge(),
       read: (request) => readChunk(log, request),
@@ -122,10 +123,10 @@ class EventChunk {
   }
 
   take(): WireEvents {
-    const sent = this.#asRecords ? encodeRecordList(this.events) : this.events;
+    const batch = this.#asRecords ? encodeRecordList(this.events) : this.events;
     this.events = [];
     this.#bytes = 0;
-    return sent;
+    return batch;
   }
 }
 
@@ -162,13 +163,13 @@ async function pushTail(
 ): Promise<void> {
   const chunk = new EventChunk(asRecords);
   if (from > log.status().localHead) await push({ events: chunk.take(), caughtUp: true });
-  let behind = log.status().localHead - from > LONG_TAIL_EVENTS;
+  let isFarBehind = log.status().localHead - from > LONG_TAIL_EVENTS;
   const subscription = log.subscribe(from, async (event) => {
-    const full = chunk.add(event);
+    const isFull = chunk.add(event);
     const caughtUp = event.position === log.status().localHead;
-    if (full || caughtUp) await push({ events: chunk.take(), caughtUp });
-    if (!caughtUp || !behind) return;
-    behind = false;
+    if (isFull || caughtUp) await push({ events: chunk.take(), caughtUp });
+    if (!caughtUp || !isFarBehind) return;
+    isFarBehind = false;
     collectGarbage();
   });
   const stop = (): void => subscription.stop();
@@ -198,9 +199,9 @@ function clusterCalls(cluster: ClusterPort, administration: ClusterAdministratio
     'cluster.view': () => cluster.view(),
     'cluster.claimSpool': ({ node, epoch }) => cluster.claimSpool(node, epoch),
     'cluster.renewSpool': ({ epoch }) => cluster.renewSpool(epoch),
-    'cluster.leads': ({ job }) => cluster.leads(job),
-    'cluster.form': ({ meta }) => administration.form(meta),
-    'cluster.token': ({ role, meta }) => administration.token(role, meta),
+    'cluster.leads': ({ job }) => cluster.isLeader(job),
+    'cluster.form': ({ meta }) => administration.formCluster(meta),
+    'cluster.token': ({ role, meta }) => administration.createToken(role, meta),
     'cluster.admit': (request) => administration.admit(request),
     'cluster.remove': ({ request, meta }) => administration.remove(request, meta),
     'cluster.readmit': ({ node, request }) => administration.readmit(node, request),

@@ -10,8 +10,8 @@ import type { LocalLog } from '#consensus/local-log.ts';
 import { OFFLINE_LOG_FORMAT } from '#domain/cluster/offline-changes.ts';
 import type { ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
-import { interruptedJoin } from '#node/cluster/membership/join/pending-join.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { wasJoinInterrupted } from '#node/cluster/membership/join/pending-join.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { type Scheduler, startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -22,17 +22,17 @@ import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import { publishHead } from '#node/storage/spool/published-head.ts';
 import { openOfflineJournal } from './offline-journal.ts';
 import { openLedger } from './open-ledger.ts';
-import { ledgerService } from './serve-ledger.ts';
+import { createLedgerService } from './serve-ledger.ts';
 
-const SCRUB_EVERY_MS = 6 * 3_600_000; // Finds damage within a shift, while the newest backup is still intact.
-const SCRUB_FIRST_MS = 10_000; // Lets the other processes start first.
-const STATUS_EVERY_MS = 1000;
+const SCRUB_INTERVAL_MS = 6 * 3_600_000; // Finds damage within a shift, while the newest backup is still intact.
+const SCRUB_INITIAL_DELAY_MS = 10_000; // Lets the other processes start first.
+const STATUS_INTERVAL_MS = 1000;
 const MAJORITY_POLL_MS = 500;
-const REOPEN_AFTER_MS = 500; // Lets the triggering call return first, and coalesces several triggers.
+const REOPEN_DELAY_MS = 500; // Lets the triggering call return first, and coalesces several triggers.
 
 export const start: StartProcess = async (context) => {
   const { log, layout, settings } = context;
-  if (interruptedJoin(layout)) {
+  if (wasJoinInterrupted(layout)) {
     throw new Error(
       'joining a cluster was interrupted: run sealgate cluster join again, with the same token',
     );
@@ -43,18 +43,18 @@ export const start: StartProcess = async (context) => {
   const identity = loadIdentity(layout.ledger, settings.node);
   let running = run();
   let stopping = false;
-  let reopening: NodeJS.Timeout | null = null;
+  let reopenTimer: NodeJS.Timeout | null = null;
 
   /** Reopens everything, as after a restart, when the gateway's cluster state has changed. Callers wait and retry. */
   function reopen(): void {
-    if (stopping || reopening) return;
-    reopening = setTimeout(reopenNow, REOPEN_AFTER_MS);
+    if (stopping || reopenTimer) return;
+    reopenTimer = setTimeout(reopenNow, REOPEN_DELAY_MS);
   }
 
   function reopenNow(): void {
-    reopening = null;
+    reopenTimer = null;
     running = running
-      .then((before) => before.stop())
+      .then((previous) => previous.stop())
       .then(() => (stopping ? { stop: async () => {} } : run()));
     running.catch((error: Error) => {
       log.fatal({ error: error.message }, 'the event log cannot be opened again');
@@ -73,35 +73,35 @@ export const start: StartProcess = async (context) => {
       layout,
       limitMs: settings.cluster.offlineLimitMs,
       log: { ...logAsLedger(events), status: () => events.status() },
-      isSupported: () => allRead(OFFLINE_LOG_FORMAT, opened),
+      isSupported: () => canAllGatewaysRead(OFFLINE_LOG_FORMAT, opened),
       nowMs: () => Date.now(),
     });
     const { localHead, mode } = events.status();
-    const tracking = {
+    const majorityJob = {
       name: 'track the majority',
       intervalMs: MAJORITY_POLL_MS,
       run: journal.poll,
       runAtStart: true,
     };
-    const mayWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
-    const jobs = startJobs(log, mayWorkOffline ? [tracking] : []);
-    const publishing = await publishHead(layout.publishedHead, events, log);
-    const server = await ipcServer<ClusterCalls, LedgerStreams>(
+    const canWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
+    const jobs = startJobs(log, canWorkOffline ? [majorityJob] : []);
+    const headPublisher = await publishHead(layout.publishedHead, events, log);
+    const server = await startIpcServer<ClusterCalls, LedgerStreams>(
       layout.ledgerSocket,
-      ledgerService(opened, journal, identity, onFault),
+      createLedgerService(opened, journal, identity, onFault),
     );
-    const watching = watchStatus(events, log);
-    const scrubbing = scrubRegularly(events, log);
+    const statusTimer = watchStatus(events, log);
+    const scrubber = scheduleScrubs(events, log);
     log.info(
       { node: identity.node, clusterId: identity.clusterId, mode, head: String(localHead) },
       'event log open',
     );
     return {
       async stop() {
-        void watching.stop();
-        scrubbing.stop();
+        void statusTimer.stop();
+        scrubber.stop();
         await server.close();
-        publishing.stop();
+        headPublisher.stop();
         await jobs.stop();
         await journal.close();
         await opened.close();
@@ -113,14 +113,14 @@ export const start: StartProcess = async (context) => {
   return {
     async stop() {
       stopping = true;
-      if (reopening) clearTimeout(reopening);
+      if (reopenTimer) clearTimeout(reopenTimer);
       await (await running).stop();
     },
   };
 };
 
 /** Whether every gateway can read events of this format. */
-async function allRead(format: number, { log, cluster }: OpenedLedger): Promise<boolean> {
+async function canAllGatewaysRead(format: number, { log, cluster }: OpenedLedger): Promise<boolean> {
   if ((await currentLogFormat(log)) >= format) return true;
   return (await cluster.view()).members.every(({ role, reads }) => role === 'witness' || reads >= format);
 }
@@ -140,11 +140,11 @@ function watchStatus(events: LocalLog, log: Log): Scheduler {
       );
   };
   return startJobs(log, [
-    { name: 'watch the event log', intervalMs: STATUS_EVERY_MS, run: check, runAtStart: true },
+    { name: 'watch the event log', intervalMs: STATUS_INTERVAL_MS, run: check, runAtStart: true },
   ]);
 }
 
-function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
+function scheduleScrubs(events: LocalLog, log: Log): { stop(): void } {
   let timer: NodeJS.Timeout | null = null;
   let stopped = false;
   const schedule = (delayMs: number): void => {
@@ -158,9 +158,9 @@ function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {
     } catch (error) {
       if (!stopped) log.warn({ error: (error as Error).message }, 'scrub of the event log was interrupted');
     }
-    if (!stopped) schedule(SCRUB_EVERY_MS);
+    if (!stopped) schedule(SCRUB_INTERVAL_MS);
   };
-  schedule(SCRUB_FIRST_MS);
+  schedule(SCRUB_INITIAL_DELAY_MS);
   return {
     stop() {
       stopped = true;

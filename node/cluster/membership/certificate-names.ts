@@ -3,4 +3,4 @@ export const NODE_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-c
 export type NodeCertificate = (typeof NODE_CERTIFICATES)[number];
 
 /** DER certificates or SubjectPublicKeyInfo, keyed by certificate name. */
-export type ByCertificate = Partial<Record<NodeCertificate, Uint8Array>>;
+export type DerByCertificateName = Partial<Record<NodeCertificate, Uint8Array>>;

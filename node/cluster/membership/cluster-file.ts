@@ -10,7 +10,7 @@ import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
-export const knownMember = z.strictObject({
+export const knownMemberSchema = z.strictObject({
   node: z.string(),
   name: z.string(),
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
@@ -22,14 +22,14 @@ export const knownMember = z.strictObject({
 });
 
 /** An internal CA of the cluster. `series` is the version number of its key. */
-const nodeAuthority = z.strictObject({ series: z.number().int().positive(), certificate: z.string() });
-export const nodeAuthorities = z.strictObject({
-  gateway: nodeAuthority,
-  peer: nodeAuthority,
-  client: nodeAuthority,
+const nodeAuthoritySchema = z.strictObject({ series: z.number().int().positive(), certificate: z.string() });
+export const nodeAuthoritiesSchema = z.strictObject({
+  gateway: nodeAuthoritySchema,
+  peer: nodeAuthoritySchema,
+  client: nodeAuthoritySchema,
 });
 
-export const someAuthorities = nodeAuthorities.partial();
+export const partialAuthoritiesSchema = nodeAuthoritiesSchema.partial();
 
 const clusterFileSchema = z.strictObject({
   format: z.literal(1),
@@ -45,7 +45,7 @@ const clusterFileSchema = z.strictObject({
   admittedAt: z.string().regex(/^\d{1,20}$/),
   /** This generation's etcd has yet to be initialised with this gateway's head and vault. */
   forming: z.boolean(),
-  members: z.array(knownMember),
+  members: z.array(knownMemberSchema),
   /** An operator requested a new generation here. It is complete when `generation` matches and nothing is pending. */
   recovering: z
     .strictObject({
@@ -58,7 +58,7 @@ const clusterFileSchema = z.strictObject({
     .default(null),
   /** The generation has started here, but its event has not been recorded yet. */
   pending: z
-    .strictObject({ from: z.string(), atMs: z.number(), authorities: nodeAuthorities })
+    .strictObject({ from: z.string(), atMs: z.number(), authorities: nodeAuthoritiesSchema })
     .nullable()
     .default(null),
   /** An older log of this machine that was set aside and has yet to be checked for events missing from the current log. */
@@ -73,9 +73,9 @@ const clusterFileSchema = z.strictObject({
 });
 
 /** Initial values for a new member's file. */
-export const NOTHING_PENDING = { recovering: null, pending: null, aside: null, removed: '' } as const;
+export const CLUSTER_FILE_DEFAULTS = { recovering: null, pending: null, aside: null, removed: '' } as const;
 
-export type KnownMember = z.infer<typeof knownMember>;
+export type KnownMember = z.infer<typeof knownMemberSchema>;
 export type ClusterFile = z.infer<typeof clusterFileSchema>;
 
 /** Returns null on a standalone gateway. Throws if the file is unreadable, which must never be mistaken for standalone mode. */
@@ -103,7 +103,7 @@ export function isWitness(layout: Layout): boolean {
   return file?.members.find(({ node }) => node === file.node)?.role === 'witness';
 }
 
-export function knownMemberOf(member: KnownMember): KnownMember {
+export function toKnownMember(member: KnownMember): KnownMember {
   const { node, name, role, site, peerAddress, etcdClient, etcdPeer } = member;
   return { node, name, role, site, peerAddress, etcdClient, etcdPeer };
 }

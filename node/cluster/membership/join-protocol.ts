@@ -8,8 +8,8 @@
 import { z } from 'zod';
 import { CUT_OFF_CHOICES } from '#domain/cluster/cut-off-site.ts';
 import { sharedFileSchema } from '#node/platform/config/shared-file.ts';
-import type { ByCertificate } from './certificate-names.ts';
-import { knownMember, nodeAuthorities, someAuthorities } from './cluster-file.ts';
+import type { DerByCertificateName } from './certificate-names.ts';
+import { knownMemberSchema, nodeAuthoritiesSchema, partialAuthoritiesSchema } from './cluster-file.ts';
 
 export const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
@@ -21,7 +21,7 @@ export const JOIN_BODY_BYTES_MAX = 64 * 1024; // Five public keys and some names
 const base64url = z.string().regex(/^[A-Za-z0-9_-]{1,4000}$/);
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
 const url = z.string().regex(/^https:\/\/[^\s/]+:\d{1,5}$/);
-const byCertificate = z.strictObject({
+const certificatesSchema = z.strictObject({
   gateway: base64url.optional(),
   'etcd-server': base64url.optional(),
   'etcd-peer': base64url.optional(),
@@ -42,7 +42,7 @@ export const joinRequestSchema = z.strictObject({
   /** Empty for a witness, which does not receive the cluster key. */
   nodeKey: base64url.or(z.literal('')),
   /** SubjectPublicKeyInfo, DER. */
-  publicKeys: byCertificate,
+  publicKeys: certificatesSchema,
   site: z.string().max(63),
   peerAddress: z
     .string()
@@ -70,15 +70,15 @@ export const joinResponseSchema = z.strictObject({
   admittedAt: z.string().regex(/^\d{1,20}$/),
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
   engine: z.enum(['own', 'external']).default('own'),
-  authorities: nodeAuthorities,
+  authorities: nodeAuthoritiesSchema,
   /** Additional CAs to trust during a renewal. */
-  alsoTrusted: someAuthorities.default({}),
-  certificates: byCertificate,
+  alsoTrusted: partialAuthoritiesSchema.default({}),
+  certificates: certificatesSchema,
   /** For a witness: the current members according to etcd. */
   engineMembers: z
     .array(z.strictObject({ name: z.string(), peerUrl: url, learner: z.boolean() }))
     .default([]),
-  members: z.array(knownMember),
+  members: z.array(knownMemberSchema),
   /** Omitted if nothing is shared, because older versions do not know the field. */
   settings: sharedFileSchema.optional(),
 });
@@ -110,15 +110,15 @@ export type JoinRefusal = (typeof JOIN_REFUSALS)[number];
 
 export const joinRefusalSchema = z.object({ refusal: z.enum(JOIN_REFUSALS), detail: z.string() });
 
-export function encodeCertificates(parts: ByCertificate): z.infer<typeof byCertificate> {
+export function encodeCertificates(certificates: DerByCertificateName): z.infer<typeof certificatesSchema> {
   return Object.fromEntries(
-    Object.entries(parts).map(([part, der]) => [part, Buffer.from(der).toString('base64url')]),
+    Object.entries(certificates).map(([part, der]) => [part, Buffer.from(der).toString('base64url')]),
   );
 }
 
-export function decodeCertificates(parts: z.infer<typeof byCertificate>): ByCertificate {
+export function decodeCertificates(certificates: z.infer<typeof certificatesSchema>): DerByCertificateName {
   return Object.fromEntries(
-    Object.entries(parts).map(([part, text]) => [part, Buffer.from(text ?? '', 'base64url')]),
+    Object.entries(certificates).map(([part, text]) => [part, Buffer.from(text ?? '', 'base64url')]),
   );
 }
 

@@ -1,7 +1,7 @@
 /** The addresses at which other machines reach this gateway, from its settings (docs/reference/configuration.md, `cluster`). */
 import type { MemberAddresses } from '#domain/cluster/cluster-messages.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 /** The host names that a member's certificates must contain. */
@@ -14,16 +14,16 @@ export interface MemberHosts {
 
 export function ownAddresses({ cluster }: Settings): MemberAddresses {
   const { peer, etcd, site } = cluster;
-  const host = bracketed(etcd.advertiseHost ?? etcd.address);
+  const host = bracketHost(etcd.advertiseHost ?? etcd.address);
   return {
     site,
-    peerAddress: peer.advertise ?? `${bracketed(peer.address)}:${peer.port}`,
+    peerAddress: peer.advertise ?? `${bracketHost(peer.address)}:${peer.port}`,
     etcdClient: `https://${host}:${etcd.clientPort}`,
     etcdPeer: `https://${host}:${etcd.peerPort}`,
   };
 }
 
-export function hostsOfMember(
+export function toMemberHosts(
   node: string,
   { peerAddress, etcdClient, etcdPeer }: MemberAddresses,
 ): MemberHosts {

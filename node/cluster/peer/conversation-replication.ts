@@ -22,12 +22,18 @@ import {
   takeoverFlagPath,
 } from '#node/storage/conversations/mark-files.ts';
 import type { PeerClient } from './link/peer-client.ts';
-import { jsonReply, type PeerReply, type PeerRequest, type PeerRoute, wholeBody } from './link/peer-route.ts';
+import {
+  jsonReply,
+  type PeerReply,
+  type PeerRequest,
+  type PeerRoute,
+  readWholeBody,
+} from './link/peer-route.ts';
 
-const COMPARE_MS = 2000;
+const COMPARE_INTERVAL_MS = 2000;
 const CATCH_UP_POLL_MS = 500;
-const ADOPTION_MS = 5000; // For adopted messages to reach the pipeline, where replies wait for them.
-const BATCH_MS = 50; // Under load, one request carries the marks of many messages.
+const ADOPTION_GRACE_MS = 5000; // For adopted messages to reach the pipeline, where replies wait for them.
+const BATCH_DELAY_MS = 50; // Under load, one request carries the marks of many messages.
 const CHUNK_BYTES = 256 * 1024;
 const TIMEOUT_MS = 5000;
 
@@ -38,7 +44,7 @@ const listingSchema = z.object({
 type Listing = z.infer<typeof listingSchema>;
 
 /** Release 0.3.0 keeps no marks. */
-const UNSUPPORTED: Listing = { sizes: {}, isBehind: true };
+const UNSUPPORTED_LISTING: Listing = { sizes: {}, isBehind: true };
 
 interface ReplicationPorts {
   readonly folder: string;
@@ -76,12 +82,12 @@ export function replicateConversations({
   const targets = new Map<string, Target>();
   const received = new Set<string>();
   /** The listing to catch up with, by gateway. Under load its latest one would always be ahead. */
-  const awaited = new Map<string, Listing>();
+  const awaitedListings = new Map<string, Listing>();
   let takeoverEndsMs = -Infinity;
   let isBehind = true;
   writeFileSync(behindFlagPath(folder), '', { mode: FILE_MODE });
 
-  function offer(names: readonly string[]): void {
+  function enqueue(names: readonly string[]): void {
     for (const node of gateways() ?? []) {
       const target: Target = targets.get(node) ?? {
         node,
@@ -102,7 +108,7 @@ export function replicateConversations({
     try {
       for (const name of pending) {
         pending.delete(name);
-        if (await sendFile(target, name)) await sleep(BATCH_MS);
+        if (await sendFile(target, name)) await sleep(BATCH_DELAY_MS);
       }
       target.isFailing = false;
     } catch (error) {
@@ -113,7 +119,7 @@ export function replicateConversations({
         );
       target.isFailing = true;
       target.sizes = null;
-      await sleep(BATCH_MS);
+      await sleep(BATCH_DELAY_MS);
     }
     target.isSending = false;
   }
@@ -123,7 +129,7 @@ export function replicateConversations({
     const { node } = target;
     target.sizes ??= (await fetchListing(node)).sizes;
     const { sizes } = target;
-    if (sizes === UNSUPPORTED.sizes) return false;
+    if (sizes === UNSUPPORTED_LISTING.sizes) return false;
     const path = join(folder, name);
     let offset = sizes[name] ?? 0;
     const size = fileSize(path);
@@ -149,7 +155,7 @@ export function replicateConversations({
   async function fetchListing(node: string): Promise<Listing> {
     const request = { method: 'GET', path: '/conversations', timeoutMs: TIMEOUT_MS } as const;
     const { status, body } = await client.request(node, request);
-    if (status === 404) return UNSUPPORTED;
+    if (status === 404) return UNSUPPORTED_LISTING;
     if (status >= 300) throw new Error(`status ${status}`);
     return listingSchema.parse(JSON.parse(body.toString('utf8')));
   }
@@ -157,7 +163,7 @@ export function replicateConversations({
   /** Several gateways may send the same bytes, so they are written at their offset instead of being appended. */
   async function receive({ path: [name = ''], query, body }: PeerRequest): Promise<PeerReply> {
     const offset = Number(query.get('at') ?? Number.NaN);
-    const bytes = await wholeBody(body, CHUNK_BYTES);
+    const bytes = await readWholeBody(body, CHUNK_BYTES);
     if (!isMarkFile(name) || !Number.isSafeInteger(offset) || offset < 0 || !bytes) return { status: 400 };
     const path = join(folder, name);
     if (offset > fileSize(path)) return { status: 409 };
@@ -174,19 +180,19 @@ export function replicateConversations({
 
   function compareAll(): void {
     for (const target of targets.values()) target.sizes = null;
-    offer([...fileSizes(folder).keys()].filter((name) => !isExpired(name, Date.now())));
+    enqueue([...fileSizes(folder).keys()].filter((name) => !isExpired(name, Date.now())));
   }
 
   /** Returns the gateway's listing once everything in it has arrived here, and otherwise null. */
-  async function receivedListing(node: string): Promise<Listing | null> {
-    const listing = awaited.get(node) ?? (await fetchListing(node).catch(() => null));
+  async function getListingIfComplete(node: string): Promise<Listing | null> {
+    const listing = awaitedListings.get(node) ?? (await fetchListing(node).catch(() => null));
     if (!listing) return null;
     const ownSizes = fileSizes(folder);
     const hasAll = Object.entries(listing.sizes).every(
       ([name, size]) => isExpired(name, Date.now()) || size <= (ownSizes.get(name) ?? 0),
     );
-    if (hasAll && listing.isBehind) awaited.delete(node);
-    else awaited.set(node, listing);
+    if (hasAll && listing.isBehind) awaitedListings.delete(node);
+    else awaitedListings.set(node, listing);
     return hasAll ? listing : null;
   }
 
@@ -194,7 +200,7 @@ export function replicateConversations({
   async function checkCaughtUp(): Promise<void> {
     const nodes = isBehind ? gateways() : null;
     if (nodes === null) return;
-    const listings = await Promise.all(nodes.map(receivedListing));
+    const listings = await Promise.all(nodes.map(getListingIfComplete));
     if (listings.includes(null) && !listings.some((listing) => listing?.isBehind === false)) return;
     rmSync(behindFlagPath(folder), { force: true });
     isBehind = false;
@@ -202,13 +208,13 @@ export function replicateConversations({
 
   function flagTakeover(): void {
     const path = takeoverFlagPath(folder);
-    if (awaitsTakeover()) takeoverEndsMs = performance.now() + ADOPTION_MS;
+    if (awaitsTakeover()) takeoverEndsMs = performance.now() + ADOPTION_GRACE_MS;
     if (performance.now() > takeoverEndsMs) rmSync(path, { force: true });
     else if (!existsSync(path)) writeFileSync(path, '', { mode: FILE_MODE });
   }
 
   const watcher = watch(folder, (_event, name) => {
-    if (name && isMarkFile(name) && !received.has(name)) offer([name]);
+    if (name && isMarkFile(name) && !received.has(name)) enqueue([name]);
   });
   watcher.on('error', ({ message }) => log.warn({ error: message }, 'cannot watch protected conversations'));
   const listFiles = async (): Promise<PeerReply> =>
@@ -220,7 +226,7 @@ export function replicateConversations({
     ],
     jobs: [
       { name: 'flag a pending takeover', intervalMs: CATCH_UP_POLL_MS, run: flagTakeover },
-      { name: 'copy protected conversations', intervalMs: COMPARE_MS, run: compareAll },
+      { name: 'copy protected conversations', intervalMs: COMPARE_INTERVAL_MS, run: compareAll },
       {
         name: 'catch up on protected conversations',
         intervalMs: CATCH_UP_POLL_MS,

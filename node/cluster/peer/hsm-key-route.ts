@@ -7,7 +7,7 @@
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { type ClosableRoute, jsonReply, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { type ClosableRoute, jsonReply, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import {
   type ForwardedOperationsPort,
   type ForwardRequest,
@@ -17,15 +17,15 @@ import {
 } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
-import { type ClusterMember, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
+import { type ClusterMember, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 
 const BODY_BYTES_MAX = 16 * 1024 * 1024; // Enough to sign a CRL with 400,000 serial numbers.
 const IN_FLIGHT_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
 
 export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): ClosableRoute {
-  const keys = ipcClient<ForwardedOperationsPort>(layout.keysGatewaysSocket);
+  const keys = createIpcClient<ForwardedOperationsPort>(layout.keysGatewaysSocket);
   let inFlight = 0;
   return {
     route: {
@@ -35,7 +35,7 @@ export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Closabl
         if (inFlight >= IN_FLIGHT_MAX) return jsonReply({ code: 'unavailable', message: 'too busy' }, 409);
         inFlight += 1;
         try {
-          const bytes = await wholeBody(body, BODY_BYTES_MAX);
+          const bytes = await readWholeBody(body, BODY_BYTES_MAX);
           const operation = bytes && (decodeFrame(bytes) as HsmOperation | null); // `keys` validates it.
           if (!operation) return { status: 400 };
           const response = await keys.call('operateFor', { gateway: from, operation });
@@ -59,7 +59,7 @@ export function candidateGateways(
     readonly members: readonly Pick<ClusterMember, 'node' | 'role' | 'alive'>[];
   } | null,
 ): string[] {
-  const others = view ? otherGatewaysIn(view) : [];
+  const others = view ? listOtherGateways(view) : [];
   return others.toSorted((a, b) => Number(b.alive) - Number(a.alive)).map(({ node }) => node);
 }
 
@@ -72,14 +72,14 @@ export async function requestHsmOperation(
   members: readonly string[],
   { gateways, operation }: ForwardRequest,
 ): Promise<HsmResult> {
-  const untilMs = performance.now() + operationTimeoutMs(operation);
+  const deadlineMs = performance.now() + operationTimeoutMs(operation);
   const candidates = gateways === null ? members : members.filter((node) => gateways.includes(node));
   const body = encodeFrame(operation);
   const reasons: string[] = [];
   let unsupportedCount = 0; // HSMs that cannot do this with the key. Another one might.
   for (const [index, node] of candidates.entries()) {
     // Split the remaining time, so that one that hangs leaves some for the others.
-    const timeoutMs = Math.max(1, Math.round((untilMs - performance.now()) / (candidates.length - index)));
+    const timeoutMs = Math.max(1, Math.round((deadlineMs - performance.now()) / (candidates.length - index)));
     try {
       const response = await client.request(node, { method: 'POST', path: '/resident-key', body, timeoutMs });
       if (response.status === 200) return (decodeFrame(response.body) as { answer: HsmResult }).answer;
@@ -92,19 +92,19 @@ export async function requestHsmOperation(
       reasons.push(`${node}: ${(error as Error).message}`);
     }
   }
-  const tried = reasons.length === 0 ? IN_NO_TOKEN : reasons.join('; ');
-  throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${tried}`);
+  const detail = reasons.length === 0 ? IN_NO_TOKEN : reasons.join('; ');
+  throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${detail}`);
 }
 
 /** Returns null if the bytes are not a frame. */
 function decodeFrame(bytes: Buffer): unknown {
-  let found: unknown = null;
+  let decoded: unknown = null;
   try {
-    frameReader((message) => {
-      found = message;
+    createFrameReader((message) => {
+      decoded = message;
     })(bytes);
   } catch {
     return null;
   }
-  return found;
+  return decoded;
 }

@@ -11,11 +11,16 @@ import {
   readmitRequestSchema,
   SHADOW_HEADER,
 } from '#node/cluster/membership/join-protocol.ts';
-import { jsonBody, jsonReply, type PeerReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
+import {
+  jsonReply,
+  type PeerReply,
+  type PeerRoute,
+  readJsonRequestBody,
+} from '#node/cluster/peer/link/peer-route.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const READMIT_BODY_BYTES_MAX = 64 * 1024; // Four public keys.
-const JOINS_MAX = 8;
+const CONCURRENT_JOINS_MAX = 8;
 const WRONG_TOKEN_DELAY_MS = 1000;
 
 /**
@@ -39,7 +44,9 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
       method: 'POST',
       prefix: 'generation',
       async handle({ from, body }) {
-        const request = readmitRequestSchema.safeParse(await jsonBody(body, READMIT_BODY_BYTES_MAX));
+        const request = readmitRequestSchema.safeParse(
+          await readJsonRequestBody(body, READMIT_BODY_BYTES_MAX),
+        );
         if (!request.success) return { status: 400 };
         const readmission = await cluster.readmit(from, request.data);
         if (readmission.kind === 'refused') return jsonReply(readmission, 503);
@@ -54,7 +61,7 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
 /**
  * `POST join`: a gateway presents a token and requests admission. It needs no client certificate.
  *
- * At most JOINS_MAX requests are handled concurrently, each costing one ledger lookup. The response to a wrong secret
+ * At most CONCURRENT_JOINS_MAX requests are handled concurrently, each costing one ledger lookup. The response to a wrong secret
  * is delayed by WRONG_TOKEN_DELAY_MS to slow down guessing.
  */
 export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string, log: Log): PeerRoute {
@@ -64,11 +71,11 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string,
     prefix: 'join',
     open: true,
     async handle({ body }) {
-      if (inFlight >= JOINS_MAX) return { status: 503 };
+      if (inFlight >= CONCURRENT_JOINS_MAX) return { status: 503 };
       inFlight += 1;
       try {
-        const request = joinRequestSchema.safeParse(await jsonBody(body, JOIN_BODY_BYTES_MAX));
-        if (!request.success) return refusal('malformed');
+        const request = joinRequestSchema.safeParse(await readJsonRequestBody(body, JOIN_BODY_BYTES_MAX));
+        if (!request.success) return refusalReply('malformed');
         const admission = await cluster.admit(request.data);
         if (admission.kind === 'admitted') {
           log.info({ member: request.data.node, role: admission.answer.role }, 'a member was admitted');
@@ -77,7 +84,7 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string,
         }
         log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');
         if (admission.refusal === 'wrong-token') await sleep(WRONG_TOKEN_DELAY_MS);
-        return refusal(admission.refusal, admission.detail);
+        return refusalReply(admission.refusal, admission.detail);
       } finally {
         inFlight -= 1;
       }
@@ -85,6 +92,6 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string,
   };
 }
 
-function refusal(code: JoinRefusal, detail = ''): PeerReply {
+function refusalReply(code: JoinRefusal, detail = ''): PeerReply {
   return jsonReply({ refusal: code, detail }, 403);
 }

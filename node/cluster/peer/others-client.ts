@@ -8,7 +8,7 @@ import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/uncopied.ts';
 import type { ForwardingPort } from '#node/pki/keys/forwarding-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Method, Request } from '#node/platform/ipc/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { Probe } from './probes.ts';
@@ -35,7 +35,7 @@ export interface OthersPort extends ForwardingPort {
 
 const MARGIN_MS = 500; // In case `peer` itself is down.
 
-export interface OthersClient {
+export interface PeerProxyClient {
   /** `withinMs` overrides PEER_QUERY_TIMEOUT_MS. */
   trace(node: string, query: string, withinMs?: number): Promise<string | null>;
   waiting(node: string, query: string, withinMs: number): Promise<string | null>;
@@ -45,16 +45,16 @@ export interface OthersClient {
   close(): void;
 }
 
-export function othersClient(layout: Layout): OthersClient {
-  const ipc = ipcClient<OthersPort>(layout.othersSocket);
+export function createPeerProxyClient(layout: Layout): PeerProxyClient {
+  const ipc = createIpcClient<OthersPort>(layout.peerRequestSocket);
   const call = <Name extends Method<OthersPort>>(
     method: Name,
     params: Request<OthersPort[Name]>,
-    limitMs: number,
+    timeoutMs: number,
   ) =>
     withTimeout(
       ipc.call(method, params).catch(() => null),
-      limitMs + MARGIN_MS,
+      timeoutMs + MARGIN_MS,
     );
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>

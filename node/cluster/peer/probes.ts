@@ -12,13 +12,13 @@ import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 
 const INTERVAL_MS = 2000;
 const TIMEOUT_MS = 3000; // Also limits the error of the clock comparison.
-const CLOCK_KEPT_MS = 5 * 60_000; // A restart of the other gateway does not settle a disagreement.
-const PUBLISH_EVERY_MS = 30_000; // Well within the clock tolerance, so that a process that starts finds a recent comparison.
-const PUBLISH_CHANGE_MS = 3000; // More than the error of a comparison.
+const CLOCK_READING_TTL_MS = 5 * 60_000; // A restart of the other gateway does not settle a disagreement.
+const PUBLISH_INTERVAL_MS = 30_000; // Well within the clock tolerance, so that a process that starts finds a recent comparison.
+const PUBLISH_THRESHOLD_MS = 3000; // More than the error of a comparison.
 const HALF_SECOND_MS = 500; // `Date` is truncated to seconds.
 
 const reportSchema = z.object({
@@ -37,34 +37,34 @@ export interface Probe {
   readonly report: Report | null;
 }
 
-export function gatewayProbes(
+export function createGatewayProbes(
   { settings, layout, log }: ProcessContext,
   client: Pick<PeerClient, 'request'>,
   view: () => ClusterView | null,
 ): { readonly route: PeerRoute; readonly job: Job; latest(): readonly Probe[] } {
   const runLevel = followRunLevel(layout, log);
   /** The last reading of each clock, with our monotonic time, so that it stays valid if our clock is set. */
-  const readings = new Map<string, { readonly theirMs: number; readonly elapsedMs: number }>();
+  const readings = new Map<string, { readonly remoteMs: number; readonly elapsedMs: number }>();
   let probes: readonly Probe[] = [];
 
-  function offsetOf(node: string): number | null {
+  function clockOffset(node: string): number | null {
     const reading = readings.get(node);
     const ageMs = performance.now() - (reading?.elapsedMs ?? 0);
-    return reading && ageMs < CLOCK_KEPT_MS ? Math.round(reading.theirMs + ageMs - Date.now()) : null;
+    return reading && ageMs < CLOCK_READING_TTL_MS ? Math.round(reading.remoteMs + ageMs - Date.now()) : null;
   }
 
   async function probe(node: string): Promise<Probe> {
     const sentMs = performance.now();
     const request = { method: 'GET', path: '/probe', timeoutMs: TIMEOUT_MS } as const;
     const response = await client.request(node, request).catch(() => null);
-    const theirMs = Date.parse(response?.headers.date ?? '') + HALF_SECOND_MS;
-    const tookMs = performance.now() - sentMs;
+    const remoteMs = Date.parse(response?.headers.date ?? '') + HALF_SECOND_MS;
+    const roundTripMs = performance.now() - sentMs;
     // It takes longer than the timeout only if this process was stalled.
-    if (!Number.isNaN(theirMs) && tookMs <= TIMEOUT_MS)
-      readings.set(node, { theirMs, elapsedMs: sentMs + tookMs / 2 });
+    if (!Number.isNaN(remoteMs) && roundTripMs <= TIMEOUT_MS)
+      readings.set(node, { remoteMs, elapsedMs: sentMs + roundTripMs / 2 });
     const report =
       reportSchema.safeParse(parseJsonOrNull(response?.body.toString('utf8') ?? '')).data ?? null;
-    return { node, responds: response !== null, clockOffsetMs: offsetOf(node), report };
+    return { node, responds: response !== null, clockOffsetMs: clockOffset(node), report };
   }
 
   let published = { atMs: 0, offsetsMs: [] as number[] };
@@ -72,13 +72,13 @@ export function gatewayProbes(
   async function run(): Promise<void> {
     const current = view();
     if (current === null) return;
-    probes = await Promise.all(otherGatewaysIn(current).map(({ node }) => probe(node)));
+    probes = await Promise.all(listOtherGateways(current).map(({ node }) => probe(node)));
     const offsetsMs = probes.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []);
     const atMs = Date.now();
     const hasChanged =
       offsetsMs.length !== published.offsetsMs.length ||
-      offsetsMs.some((offsetMs, i) => Math.abs(offsetMs - published.offsetsMs[i]!) > PUBLISH_CHANGE_MS);
-    if (!hasChanged && Math.abs(atMs - published.atMs) < PUBLISH_EVERY_MS) return;
+      offsetsMs.some((offsetMs, i) => Math.abs(offsetMs - published.offsetsMs[i]!) > PUBLISH_THRESHOLD_MS);
+    if (!hasChanged && Math.abs(atMs - published.atMs) < PUBLISH_INTERVAL_MS) return;
     writeClockComparison(layout, { atMs, offsetsMs });
     published = { atMs, offsetsMs };
   }

@@ -1,14 +1,14 @@
 /**
  * Queries between the `web` processes of two gateways. `peer` forwards `GET trace?q=<query>` to the local `web` process,
  * which has the index, and `POST waiting`, with which it lists queued messages and performs operator actions on them. In
- * the other direction, `web` calls `requestTrace` and `requestWaiting`.
+ * the other direction, `web` calls `requestTrace` and `requestQueueQuery`.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { queryText } from '#node/cluster/peer/link/peer-query.ts';
-import { type ClosableRoute, jsonBody, jsonReply } from '#node/cluster/peer/link/peer-route.ts';
+import { type ClosableRoute, jsonReply, readJsonRequestBody } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
 import { type OthersPort, PEER_QUERY_TIMEOUT_MS } from './others-client.ts';
 
@@ -22,14 +22,14 @@ export interface WebPort {
   waiting(request: { question: unknown }): unknown;
 }
 
-export function waitingRoute(layout: Layout): ClosableRoute {
-  const web = ipcClient<WebPort>(layout.traceSocket);
+export function queueQueryRoute(layout: Layout): ClosableRoute {
+  const web = createIpcClient<WebPort>(layout.traceSocket);
   return {
     route: {
       method: 'POST',
       prefix: 'waiting',
       async handle({ body }) {
-        const query = await jsonBody(body, REQUEST_BYTES_MAX);
+        const query = await readJsonRequestBody(body, REQUEST_BYTES_MAX);
         if (query === null) return { status: 400 };
         try {
           return jsonReply(await web.call('waiting', { question: query }));
@@ -42,7 +42,7 @@ export function waitingRoute(layout: Layout): ClosableRoute {
   };
 }
 
-export function requestWaiting(
+export function requestQueueQuery(
   client: Pick<PeerClient, 'request'>,
   { node, question: query, withinMs }: Request<OthersPort['waiting']>,
 ): Promise<string | null> {
@@ -51,7 +51,7 @@ export function requestWaiting(
 }
 
 export function traceRoute(layout: Layout): ClosableRoute {
-  const web = ipcClient<WebPort>(layout.traceSocket);
+  const web = createIpcClient<WebPort>(layout.traceSocket);
   return {
     route: {
       method: 'GET',

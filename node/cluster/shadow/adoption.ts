@@ -16,7 +16,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { spooledFileOf } from '#node/storage/spool/spool-id.ts';
+import { spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { CopyStore } from './copy-store.ts';
 import { writePriorProgress } from './done-recipients.ts';
 import type { Admission } from './leftovers.ts';
@@ -26,7 +26,7 @@ import type { Progress } from './shadow-protocol.ts';
 import type { SpoolState } from './takeover.ts';
 
 const BATCH_SIZE = 200; // Messages per sync.
-const ADMIT_TRIES = 25; // For a handover. With the pauses, this takes half of the owner's timeout.
+const ADMIT_ATTEMPTS = 25; // For a handover. With the pauses, this takes half of the owner's timeout.
 const ADMIT_PAUSE_MS = 100;
 
 export interface Grant {
@@ -40,7 +40,7 @@ export interface AdoptionPorts {
   readonly layout: Layout;
   readonly self: () => string;
   readonly store: CopyStore;
-  readonly notesOf: (owner: string) => OwnerNotes;
+  readonly getOwnerNotes: (owner: string) => OwnerNotes;
   /** Requests a grant from the claimant of the owner's spool. Returns null if it does not respond. */
   readonly requestGrant: (
     claimant: string,
@@ -50,7 +50,7 @@ export interface AdoptionPorts {
     copyEpoch: number,
   ) => Promise<Grant | null>;
   readonly admit: (ids: readonly string[]) => Promise<Admission>;
-  readonly actsOn: (id: string) => Promise<OperatorActions>;
+  readonly getOperatorActions: (id: string) => Promise<OperatorActions>;
   /**
    * These messages now belong to this gateway and have no copy. Called before the pipeline sees them, since it may
    * finish one quickly.
@@ -67,43 +67,48 @@ export interface Adoption {
   close(): Promise<void>;
 }
 
-export function adoption(ports: AdoptionPorts): Adoption {
-  const { layout, store, notesOf, log } = ports;
-  let ready: Promise<FolderSync> | null = null;
+export function createAdoption(ports: AdoptionPorts): Adoption {
+  const { layout, store, getOwnerNotes, log } = ports;
+  let readyFolderSync: Promise<FolderSync> | null = null;
   /** A repeated request must not move a message that is being moved. */
   const moving = new Lock();
 
-  const copyIdsOf = (owner: string, epoch: number): ReadonlySet<string> =>
-    store.epochsOf(owner).find((one) => one.epoch === epoch)?.ids ?? new Set();
+  const getCopyIds = (owner: string, epoch: number): ReadonlySet<string> =>
+    store.listEpochs(owner).find((stored) => stored.epoch === epoch)?.ids ?? new Set();
 
   /** Returns the number moved. The others remain copies. */
   async function moveAdmitted(
     owner: string,
     epoch: number,
     ids: readonly string[],
-    claim: number,
+    claimEpoch: number,
   ): Promise<number> {
     const admission = await ports.admit(ids);
-    const held = copyIdsOf(owner, epoch);
-    const owned = admission.owned.filter((id) => held.has(id));
-    await notesOf(owner).noteAdopted(owned, claim, ports.self());
+    const storedIds = getCopyIds(owner, epoch);
+    const owned = admission.owned.filter((id) => storedIds.has(id));
+    await getOwnerNotes(owner).recordAdopted(owned, claimEpoch, ports.self());
     await store.discard(owner, owned);
-    const admitted = admission.ready.filter((id) => held.has(id));
-    await move(owner, epoch, admitted.sort(), claim); // Oldest first, since ids start with the time.
+    const admitted = admission.ready.filter((id) => storedIds.has(id));
+    await move(owner, epoch, admitted.sort(), claimEpoch); // Oldest first, since ids start with the time.
     return admitted.length;
   }
 
-  async function move(owner: string, epoch: number, ids: readonly string[], claim: number): Promise<void> {
-    const notes = notesOf(owner);
+  async function move(
+    owner: string,
+    epoch: number,
+    ids: readonly string[],
+    claimEpoch: number,
+  ): Promise<void> {
+    const notes = getOwnerNotes(owner);
     mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
-    ready ??= FolderSync.open(layout.spoolReady);
-    for (let at = 0; at < ids.length; at += BATCH_SIZE) {
-      const batch = ids.slice(at, at + BATCH_SIZE);
-      await notes.noteAdopted(batch, claim, ports.self());
-      const actions = await Promise.all(batch.map(ports.actsOn));
-      const messages = batch.map((spoolId, n): Progress => {
-        const { recipients = [], left = [] } = notes.progressOf(spoolId) ?? {};
-        const { deleted, deletedQueueIds, released } = actions[n]!;
+    readyFolderSync ??= FolderSync.open(layout.spoolReady);
+    for (let offset = 0; offset < ids.length; offset += BATCH_SIZE) {
+      const batch = ids.slice(offset, offset + BATCH_SIZE);
+      await notes.recordAdopted(batch, claimEpoch, ports.self());
+      const actions = await Promise.all(batch.map(ports.getOperatorActions));
+      const messages = batch.map((spoolId, i): Progress => {
+        const { recipients = [], left = [] } = notes.getProgress(spoolId) ?? {};
+        const { deleted, deletedQueueIds, released } = actions[i]!;
         return {
           spoolId,
           recipients: [...recipients, ...deleted],
@@ -111,56 +116,56 @@ export function adoption(ports: AdoptionPorts): Adoption {
         };
       });
       ports.onAdopting(messages);
-      for (const [n, message] of messages.entries()) {
-        const { bounced } = actions[n]!;
+      for (const [i, message] of messages.entries()) {
+        const { bounced } = actions[i]!;
         writePriorProgress(layout, message, bounced);
-        store.moveOut(owner, epoch, message.spoolId, spooledFileOf(layout, message.spoolId));
+        store.moveOut(owner, epoch, message.spoolId, spoolFilePath(layout, message.spoolId));
       }
-      await (await ready).sync();
+      await (await readyFolderSync).sync();
       await store.syncMoves(owner, epoch);
       notes.forgetProgress(batch);
     }
   }
 
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
-  async function adoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
-    const held = [...copyIdsOf(owner, epoch)];
-    const notes = notesOf(owner);
-    const own = held.filter((id) => notes.adopterOf(id) === ports.self());
-    const undecided = held.filter((id) => notes.adopterOf(id) === null);
-    if (undecided.length === 0 || state.owner === owner) return own;
-    if (state.owner === ports.self()) return [...own, ...undecided];
+  async function findAdoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
+    const storedIds = [...getCopyIds(owner, epoch)];
+    const notes = getOwnerNotes(owner);
+    const alreadyAdopted = storedIds.filter((id) => notes.getAdopter(id) === ports.self());
+    const undecided = storedIds.filter((id) => notes.getAdopter(id) === null);
+    if (undecided.length === 0 || state.owner === owner) return alreadyAdopted;
+    if (state.owner === ports.self()) return [...alreadyAdopted, ...undecided];
     const grant = await ports.requestGrant(state.owner, owner, state.epoch, undecided, epoch);
-    if (grant === null) return own;
+    if (grant === null) return alreadyAdopted;
     await store.discard(owner, grant.taken);
-    return [...own, ...grant.granted];
+    return [...alreadyAdopted, ...grant.granted];
   }
 
   return {
     async adopt(owner, epoch, state) {
-      const ids = await adoptable(owner, epoch, state);
+      const ids = await findAdoptable(owner, epoch, state);
       if (ids.length === 0) return;
       const messages = await moving.run(() => moveAdmitted(owner, epoch, ids, state.epoch));
       if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'messages of another gateway adopted');
     },
     take: (owner, ids) =>
       moving.run(async () => {
-        for (const { epoch, ids: held } of store.epochsOf(owner)) {
-          for (let tries = 0; tries < ADMIT_TRIES && ids.some((id) => held.has(id)); tries++) {
-            if (tries > 0) await sleep(ADMIT_PAUSE_MS);
-            const left = ids.filter((id) => held.has(id));
-            await moveAdmitted(owner, epoch, left, epoch);
+        for (const { epoch, ids: storedIds } of store.listEpochs(owner)) {
+          for (let attempt = 0; attempt < ADMIT_ATTEMPTS && ids.some((id) => storedIds.has(id)); attempt++) {
+            if (attempt > 0) await sleep(ADMIT_PAUSE_MS);
+            const remaining = ids.filter((id) => storedIds.has(id));
+            await moveAdmitted(owner, epoch, remaining, epoch);
           }
         }
         // Includes those from an earlier request whose response was lost.
-        const taken = ids.filter((id) => notesOf(owner).adopterOf(id) === ports.self());
-        const isMoved = store.epochsOf(owner).every((one) => !taken.some((id) => one.ids.has(id)));
+        const taken = ids.filter((id) => getOwnerNotes(owner).getAdopter(id) === ports.self());
+        const isMoved = store.listEpochs(owner).every((stored) => !taken.some((id) => stored.ids.has(id)));
         if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');
         return taken;
       }),
     async close() {
       await moving.idle();
-      await (await ready)?.close();
+      await (await readyFolderSync)?.close();
     },
   };
 }

@@ -59,11 +59,11 @@ export async function callInBatches<T>(
   ids: readonly string[],
   callBatch: (chunk: readonly string[]) => Promise<readonly T[] | null>,
 ): Promise<T[] | null> {
-  const all: T[] = [];
-  for (let at = 0; at < ids.length; at += IDS_MAX) {
-    const response = await callBatch(ids.slice(at, at + IDS_MAX));
+  const results: T[] = [];
+  for (let offset = 0; offset < ids.length; offset += IDS_MAX) {
+    const response = await callBatch(ids.slice(offset, offset + IDS_MAX));
     if (response === null) return null;
-    all.push(...response);
+    results.push(...response);
   }
-  return all;
+  return results;
 }

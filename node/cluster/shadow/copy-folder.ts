@@ -24,7 +24,7 @@ import { writeSynced } from '#node/storage/spool/synced-file.ts';
 const RECYCLED_BYTES_MAX = 128 * 1024; // Covers most messages. RECYCLED_FILES_MAX of them take at most 128 MB, typically about 16 MB.
 const RECYCLED_FILES_MAX = 1024; // Covers a few seconds in which arrivals outpace deliveries.
 const RECYCLED_TTL_MS = 60_000;
-const WRITE_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
+const WRITE_BUFFER_BYTES = 1024 * 1024; // Write buffer for a streamed copy. Eight large messages at once need about 16 MB.
 
 const writeAt = promisify(write);
 
@@ -53,19 +53,21 @@ export class CopyFolder {
     this.#path = path;
   }
 
-  /** Writes the bytes durably to a temporary file (a draft) and returns its path. */
-  async draftOf(bytes: Buffer): Promise<string> {
+  /** Writes the bytes durably to a temporary file and returns its path. */
+  async writeTemp(bytes: Buffer): Promise<string> {
     // Sealed messages come in size steps. Overwriting a file of the same size syncs only data, no metadata.
-    const at = this.#recycled.findIndex(({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length);
-    const [recycled] = at === -1 ? [] : this.#recycled.splice(at, 1);
+    const index = this.#recycled.findIndex(
+      ({ sizeBytes, isUsable }) => isUsable && sizeBytes === bytes.length,
+    );
+    const [recycled] = index === -1 ? [] : this.#recycled.splice(index, 1);
     if (recycled && (await overwriteRecycled(recycled.path, bytes))) return recycled.path;
     const path = this.#newTempPath();
     await writeSynced(path, bytes);
     return path;
   }
 
-  /** Like `draftOf`, for data too large to hold in memory. */
-  async streamedDraftOf(chunks: AsyncIterable<Buffer>): Promise<string> {
+  /** Like `writeTemp`, for data too large to hold in memory. */
+  async streamToTemp(chunks: AsyncIterable<Buffer>): Promise<string> {
     const path = this.#newTempPath();
     try {
       await writeStreamed(path, chunks);
@@ -77,8 +79,8 @@ export class CopyFolder {
   }
 
   /** Renames the temporary file to the copy's name. This is durable after the next `sync`. */
-  name(tempPath: string, id: string, sizeBytes: number): void {
-    renameSync(tempPath, this.#pathOf(id));
+  commit(tempPath: string, id: string, sizeBytes: number): void {
+    renameSync(tempPath, this.#copyPath(id));
     if (sizeBytes <= RECYCLED_BYTES_MAX) this.#sizes.set(id, sizeBytes);
   }
 
@@ -96,9 +98,9 @@ export class CopyFolder {
     this.#sizes.delete(id);
     try {
       if (sizeBytes === undefined || this.#recycled.length >= RECYCLED_FILES_MAX)
-        return await unlink(this.#pathOf(id));
+        return await unlink(this.#copyPath(id));
       const path = this.#newTempPath();
-      renameSync(this.#pathOf(id), path);
+      renameSync(this.#copyPath(id), path);
       this.#recycled.push({ path, sizeBytes, sinceMs: performance.now(), isUsable: false });
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -116,7 +118,7 @@ export class CopyFolder {
     await (await this.#sync)?.close();
   }
 
-  #pathOf(id: string): string {
+  #copyPath(id: string): string {
     return join(this.#path, `${id}${SPOOL_FILE_SUFFIX}`);
   }
 
@@ -126,9 +128,9 @@ export class CopyFolder {
   }
 
   async #removeRecycled(beforeMs: number): Promise<void> {
-    const old = this.#recycled.filter(({ sinceMs }) => sinceMs < beforeMs);
-    this.#recycled = this.#recycled.slice(old.length);
-    for (const { path } of old) await unlink(path).catch(() => {}); // Leftovers are removed at the next start.
+    const expired = this.#recycled.filter(({ sinceMs }) => sinceMs < beforeMs);
+    this.#recycled = this.#recycled.slice(expired.length);
+    for (const { path } of expired) await unlink(path).catch(() => {}); // Leftovers are removed at the next start.
   }
 }
 
@@ -165,7 +167,7 @@ async function writeStreamed(path: string, body: AsyncIterable<Buffer>): Promise
     for await (const chunk of body) {
       chunks.push(chunk);
       bytes += chunk.length;
-      if (bytes >= WRITE_BYTES) await flush();
+      if (bytes >= WRITE_BUFFER_BYTES) await flush();
     }
     await flush();
     await file.datasync();

@@ -14,30 +14,30 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { type CopyRequest, copyRequests } from './copy-requests.ts';
-import { holdersFor } from './holder-choice.ts';
-import { claimedResponseSchema, STILL_HERE } from './shadow-protocol.ts';
+import { type CopyRequest, createCopySender } from './copy-requests.ts';
+import { rankHolders } from './holder-choice.ts';
+import { claimedResponseSchema, STATUS_IN_LOCAL_SPOOL } from './shadow-protocol.ts';
 import {
   BACKOFF_MS,
   COPY_BYTES_PER_MS,
   COPY_TIMEOUT_MS,
   HOLDER_TIMEOUT_MS,
-  REJECTED_MS,
+  REJECTED_RETRY_MS,
   SHORT_COPY_TIMEOUT_MS,
 } from './timing.ts';
 
 const PAUSE_MS = 100; // Pause between rounds through the holders.
 const POSTPONED_MAX = 100_000;
-const MS = 1_000_000n;
+const NS_PER_MS = 1_000_000n;
 
-export interface CopyMakerPorts {
+export interface CopierPorts {
   readonly client: Pick<PeerClient, 'request'>;
   readonly view: () => ClusterView | null;
   /** Our epoch; null while it is unknown or being renewed. */
   readonly epoch: () => number | null;
   readonly nowNs: () => bigint;
   /** Whether it is currently safe to place a copy on this node. */
-  readonly mayHold: (node: string) => boolean;
+  readonly canHold: (node: string) => boolean;
   /** Discards an unwanted copy that the node may have. */
   readonly discard: (node: string, spoolId: string) => void;
   /** True while a discard of this copy is unacknowledged. */
@@ -64,7 +64,7 @@ export type CopyResult = { readonly holder: string | null; readonly mayExist?: t
  */
 type CopyPurpose = 'require' | 'prefer' | 'repair';
 
-export interface CopyMaker {
+export interface Copier {
   copy(
     spoolId: string,
     sizeBytes: number,
@@ -75,34 +75,32 @@ export interface CopyMaker {
   canCopy(): boolean;
 }
 
-export function copyMaker(ports: CopyMakerPorts): CopyMaker {
+export function createCopier(ports: CopierPorts): Copier {
   const { nowNs, prefersSpeed = () => false } = ports;
-  const request = copyRequests(ports.client);
+  const request = createCopySender(ports.client);
   const backoffUntil = new Map<string, bigint>();
   const rejectsUntil = new Map<string, bigint>();
   const unresponsiveSince = new Map<string, bigint>();
   /** By `<node> <spoolId>`: messages that the holder still had in its own spool. */
   const postponed = new Map<string, { untilNs: bigint; waitMs: number }>();
-  const deadlineIn = (ms: number): bigint => nowNs() + BigInt(ms) * MS;
+  const deadlineIn = (ms: number): bigint => nowNs() + BigInt(ms) * NS_PER_MS;
   const isPostponed = (node: string, spoolId: string): boolean =>
     nowNs() < (postponed.get(`${node} ${spoolId}`)?.untilNs ?? 0n);
   const isBackingOff = (node: string): boolean => nowNs() < (backoffUntil.get(node) ?? 0n);
 
-  function isWorthTrying(node: string, purpose: CopyPurpose): boolean {
+  function shouldTry(node: string, purpose: CopyPurpose): boolean {
     if (!ports.hasPendingDiscards(node)) unresponsiveSince.delete(node);
     if (purpose === 'require') return true;
     if (nowNs() < (rejectsUntil.get(node) ?? 0n)) return false;
     const sinceNs = unresponsiveSince.get(node);
     const waitMs = prefersSpeed() ? SHORT_COPY_TIMEOUT_MS : COPY_TIMEOUT_MS;
-    return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(waitMs) * MS);
+    return sinceNs === undefined || (purpose === 'prefer' && nowNs() - sinceNs < BigInt(waitMs) * NS_PER_MS);
   }
 
   function candidates(purpose: CopyPurpose): string[] {
     const view = ports.view();
     if (view === null) return [];
-    return holdersFor(view, isBackingOff).filter(
-      (node) => ports.mayHold(node) && isWorthTrying(node, purpose),
-    );
+    return rankHolders(view, isBackingOff).filter((node) => ports.canHold(node) && shouldTry(node, purpose));
   }
 
   async function put(
@@ -114,7 +112,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
     try {
       const response = await request({ ...copy, epoch, body: body() });
       if (response.status === 204) return ports.epoch() === epoch ? 'copied' : 'deposed';
-      if (response.status === STILL_HERE) return 'still-there';
+      if (response.status === STATUS_IN_LOCAL_SPOOL) return 'still-there';
       if (response.status === 409) {
         const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
         if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
@@ -128,7 +126,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
 
   function postpone(key: string): void {
     if (postponed.size >= POSTPONED_MAX) postponed.clear();
-    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_MS / 2), BACKOFF_MS);
+    const waitMs = Math.min(2 * (postponed.get(key)?.waitMs ?? REJECTED_RETRY_MS / 2), BACKOFF_MS);
     postponed.set(key, { untilNs: deadlineIn(waitMs), waitMs });
   }
 
@@ -136,13 +134,15 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
     canCopy: () => candidates('repair').length > 0,
     async copy(spoolId, sizeBytes, body, purpose) {
       const transferMs = Math.ceil(sizeBytes / COPY_BYTES_PER_MS);
-      const endNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
-      const leftMs = (): number => Number((endNs - nowNs()) / MS);
+      const deadlineNs = deadlineIn(COPY_TIMEOUT_MS + transferMs);
+      const remainingMs = (): number => Number((deadlineNs - nowNs()) / NS_PER_MS);
       const tried = new Set<string>();
       let mayExist = false;
-      while (leftMs() > 0) {
-        const holders = candidates(purpose).filter((one) => !isPostponed(one, spoolId));
-        const node = holders.find((one) => !tried.has(one) && !ports.isDiscarding(one, spoolId));
+      while (remainingMs() > 0) {
+        const holders = candidates(purpose).filter((candidate) => !isPostponed(candidate, spoolId));
+        const node = holders.find(
+          (candidate) => !tried.has(candidate) && !ports.isDiscarding(candidate, spoolId),
+        );
         if (node === undefined) {
           if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
           tried.clear();
@@ -150,11 +150,11 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
           continue;
         }
         tried.add(node);
-        const beganNs = nowNs();
-        const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, leftMs());
+        const startedNs = nowNs();
+        const timeoutMs = Math.min(HOLDER_TIMEOUT_MS + transferMs, remainingMs());
         const isOwned = purpose === 'repair';
         const outcome = await put({ node, spoolId, sizeBytes, timeoutMs, isOwned }, body);
-        if (outcome === 'copied' && ports.mayHold(node)) {
+        if (outcome === 'copied' && ports.canHold(node)) {
           for (const failures of [backoffUntil, rejectsUntil, unresponsiveSince]) failures.delete(node);
           postponed.delete(`${node} ${spoolId}`);
           return { holder: node };
@@ -167,8 +167,9 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         if (outcome !== 'rejected') ports.discard(node, spoolId);
         mayExist ||= outcome !== 'rejected' && outcome !== 'unsent';
         backoffUntil.set(node, deadlineIn(BACKOFF_MS));
-        if (outcome !== 'silent' && outcome !== 'unsent') rejectsUntil.set(node, deadlineIn(REJECTED_MS));
-        else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, beganNs);
+        if (outcome !== 'silent' && outcome !== 'unsent')
+          rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
+        else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
       }
       return { holder: null, ...(mayExist && !prefersSpeed() && { mayExist }) };
     },

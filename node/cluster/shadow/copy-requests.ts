@@ -43,13 +43,13 @@ interface QueuedCopy {
 interface HolderQueue {
   waiting: QueuedCopy[];
   waitingBytes: number;
-  underWay: number;
+  inFlight: number;
   cancel: (() => void) | null;
 }
 
 const NO_BATCHING_MS = 60_000; // How long to send copies singly to a holder whose version does not support batches.
 
-export function copyRequests(
+export function createCopySender(
   client: Pick<PeerClient, 'request'>,
 ): (copy: CopyRequest) => Promise<CopyResponse> {
   const queues = new Map<string, HolderQueue>();
@@ -84,26 +84,27 @@ export function copyRequests(
     if (response.status !== 204) return group.map(() => response);
     const statuses = (response.headers[STATUSES_HEADER] ?? '').split(',').map(Number);
     // 500 is an internal error on the holder, which may or may not have stored the copy.
-    return group.map((_, n) => ({ status: statuses[n] || 500, body: response.body }));
+    return group.map((_, i) => ({ status: statuses[i] || 500, body: response.body }));
   }
 
   function send(key: string, queue: HolderQueue): void {
     const group = queue.waiting;
     queue.cancel?.();
     Object.assign(queue, { waiting: [], waitingBytes: 0, cancel: null });
-    queue.underWay += 1;
-    const responses = group.length === 1 ? sendSingle(group[0]!.copy).then((one) => [one]) : sendBatch(group);
-    for (const [n, { resolve }] of group.entries()) resolve(responses.then((all) => all[n]!));
-    const ended = (): void => {
-      queue.underWay -= 1;
+    queue.inFlight += 1;
+    const responses =
+      group.length === 1 ? sendSingle(group[0]!.copy).then((response) => [response]) : sendBatch(group);
+    for (const [i, { resolve }] of group.entries()) resolve(responses.then((results) => results[i]!));
+    const onSettled = (): void => {
+      queue.inFlight -= 1;
       if (queue.waiting.length > 0) send(key, queue);
-      else if (queue.underWay === 0) queues.delete(key);
+      else if (queue.inFlight === 0) queues.delete(key);
     };
-    responses.then(ended, ended);
+    responses.then(onSettled, onSettled);
   }
 
   function schedule(key: string, queue: HolderQueue): void {
-    if (queue.underWay > 0) {
+    if (queue.inFlight > 0) {
       const timer = setTimeout(send, BATCH_DELAY_MS, key, queue);
       queue.cancel = () => clearTimeout(timer);
     } else {
@@ -119,7 +120,7 @@ export function copyRequests(
       bytes instanceof Uint8Array && bytes.length === sizeBytes && sizeBytes <= COPIES_BYTES_MAX;
     if (!isSmall || cannotBatch || copy.isOwned || timeoutMs < HOLDER_TIMEOUT_MS) return sendSingle(copy);
     const key = `${node} ${epoch}`;
-    const queue = queues.get(key) ?? { waiting: [], waitingBytes: 0, underWay: 0, cancel: null };
+    const queue = queues.get(key) ?? { waiting: [], waitingBytes: 0, inFlight: 0, cancel: null };
     queues.set(key, queue);
     if (queue.waiting.length === COPIES_MAX || queue.waitingBytes + sizeBytes > COPIES_BYTES_MAX)
       send(key, queue);

@@ -14,7 +14,7 @@ import {
   type PeerReply,
   type PeerRequest,
   type PeerRoute,
-  wholeBody,
+  readWholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
 import { findHandler, type Method, type Request, type Result } from '#node/platform/ipc/port.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -33,8 +33,8 @@ import {
   SHADOW_REQUESTS,
   type ShadowPort,
   SIZE_HEADER,
+  STATUS_IN_LOCAL_SPOOL,
   STATUSES_HEADER,
-  STILL_HERE,
 } from './shadow-protocol.ts';
 import type { StandbyTakeover } from './standby-takeover.ts';
 import type { Takeover } from './takeover.ts';
@@ -42,13 +42,13 @@ import type { Takeover } from './takeover.ts';
 export interface CopyRoutesPorts {
   readonly self: () => string;
   readonly store: CopyStore;
-  readonly notesOf: (owner: string) => OwnerNotes;
+  readonly getOwnerNotes: (owner: string) => OwnerNotes;
   readonly takeover: Takeover;
-  readonly standby: Pick<StandbyTakeover, 'respond' | 'heardFrom'>;
+  readonly standby: Pick<StandbyTakeover, 'respond' | 'recordContact'>;
   readonly promises: TakeoverPromises;
   readonly adoption: Pick<Adoption, 'take'>;
   /** The message is in the local spool, or may turn out to be. */
-  readonly isHere: (id: string) => boolean;
+  readonly isInLocalSpool: (id: string) => boolean;
   /** This gateway owns the message and has not finished it. */
   readonly owns: (id: string) => boolean;
   /** Called when another gateway was restored from a backup and has therefore lost copies of our messages. */
@@ -77,40 +77,42 @@ const FENCED_METHODS: ReadonlySet<string> = new Set<Method<ShadowPort>>([
 ]);
 
 export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
-  const { store, notesOf, takeover, promises, adoption } = ports;
+  const { store, getOwnerNotes, takeover, promises, adoption } = ports;
 
-  function refusal(owner: string, epoch: number): PeerReply | null {
-    ports.standby.heardFrom(owner);
-    const state = takeover.refusalOf(owner, epoch);
+  function checkEpoch(owner: string, epoch: number): PeerReply | null {
+    ports.standby.recordContact(owner);
+    const state = takeover.findNewerClaim(owner, epoch);
     return state === null ? null : jsonReply(state, 409);
   }
 
   async function put(request: PeerRequest): Promise<PeerReply> {
     const [id = ''] = request.path;
-    const epoch = numberIn(request, EPOCH_HEADER);
-    const sizeBytes = numberIn(request, SIZE_HEADER);
+    const epoch = parseNumberHeader(request, EPOCH_HEADER);
+    const sizeBytes = parseNumberHeader(request, SIZE_HEADER);
     if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
-    const refused = refusal(request.from, epoch);
-    if (refused !== null) return refused;
-    const notes = notesOf(request.from);
-    if (request.headers[OWNED_HEADER] === '1' && !ports.isHere(id) && !notes.unclaimed.has(id))
-      await notes.noteBack(id);
+    const rejection = checkEpoch(request.from, epoch);
+    if (rejection !== null) return rejection;
+    const notes = getOwnerNotes(request.from);
+    if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !notes.unclaimed.has(id))
+      await notes.recordReturned(id);
     return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
   }
 
-  async function putAll(request: PeerRequest): Promise<PeerReply> {
-    const epoch = numberIn(request, EPOCH_HEADER);
-    const copies = copiesIn(request);
+  async function putBatch(request: PeerRequest): Promise<PeerReply> {
+    const epoch = parseNumberHeader(request, EPOCH_HEADER);
+    const copies = parseCopiesHeader(request);
     if (epoch === null || copies === null) return { status: 400 };
-    const refused = refusal(request.from, epoch);
-    if (refused !== null) return refused;
+    const rejection = checkEpoch(request.from, epoch);
+    if (rejection !== null) return rejection;
     const totalBytes = copies.at(-1)!.end;
-    const whole = wholeBody(request.body, totalBytes).catch(() => null);
-    const storing = copies.map(({ id, start, end }) => {
-      const bytes = whole.then((all) => (all?.length === totalBytes ? all.subarray(start, end) : null));
+    const bodyPromise = readWholeBody(request.body, totalBytes).catch(() => null);
+    const statuses = copies.map(({ id, start, end }) => {
+      const bytes = bodyPromise.then((body) =>
+        body?.length === totalBytes ? body.subarray(start, end) : null,
+      );
       return storeCopy(request.from, epoch, id, bytes, end - start);
     });
-    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(storing)).join(',') } };
+    return { status: 204, headers: { [STATUSES_HEADER]: (await Promise.all(statuses)).join(',') } };
   }
 
   /** Stores one copy and returns its HTTP status. */
@@ -121,7 +123,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     body: CopyBody,
     size: number,
   ): Promise<number> {
-    if (ports.isHere(id) || notesOf(owner).adopterOf(id) === ports.self()) return STILL_HERE;
+    if (ports.isInLocalSpool(id) || getOwnerNotes(owner).getAdopter(id) === ports.self())
+      return STATUS_IN_LOCAL_SPOOL;
     if (!takeover.admitCopy(owner)) return 503;
     try {
       await store.put(owner, epoch, id, body, size);
@@ -139,55 +142,56 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    * Handles a returning owner's query. Every copy here from before its new epoch counts as adopted, even if it has not
    * been moved yet. That is recorded before responding, because the owner drops those messages.
    */
-  async function adoptedOf(
+  async function handleAdoptedQuery(
     owner: string,
     { since, epoch, ids }: Request<ShadowPort['adopted']>,
   ): Promise<AdoptedResponse> {
-    const notes = notesOf(owner);
+    const notes = getOwnerNotes(owner);
     returnEpochs.set(owner, epoch);
-    const held = new Set<string>();
-    for (const one of store.epochsOf(owner)) if (one.epoch < epoch) for (const id of one.ids) held.add(id);
-    const heldIds = ids.filter((id) => held.has(id));
-    await notes.noteAdopted(heldIds, epoch, ports.self());
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(owner))
+      if (stored.epoch < epoch) for (const id of stored.ids) storedIds.add(id);
+    const presentIds = ids.filter((id) => storedIds.has(id));
+    await notes.recordAdopted(presentIds, epoch, ports.self());
     const adopted = notes.adoptedSince(since, ids);
-    const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
+    const byNode = Map.groupBy(adopted, (id) => notes.getAdopter(id) ?? '');
     byNode.delete(ports.self());
-    const granted = [...byNode].map(([node, theirs]) => ({ node, ids: theirs }));
+    const granted = [...byNode].map(([node, nodeIds]) => ({ node, ids: nodeIds }));
     return { ids: adopted, claimants: notes.claimantsSince(since), granted };
   }
 
   /** Responds with 503 unless this gateway currently decides about these messages. */
-  async function grantTo(
+  async function handleGrant(
     holder: string,
     { of, epoch, ids }: Request<ShadowPort['grant']>,
     copyEpoch: number,
   ): Promise<Response<'grant'>> {
-    const state = takeover.stateOf(of);
-    const isMine = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isMine || (returnEpochs.get(of) ?? 0) > epoch) return UNAVAILABLE;
-    const notes = notesOf(of);
-    const held = new Set<string>();
-    for (const one of store.epochsOf(of)) for (const id of one.ids) held.add(id);
+    const state = takeover.getSpoolState(of);
+    const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
+    if (!isClaimant || (returnEpochs.get(of) ?? 0) > epoch) return UNAVAILABLE;
+    const notes = getOwnerNotes(of);
+    const storedIds = new Set<string>();
+    for (const stored of store.listEpochs(of)) for (const id of stored.ids) storedIds.add(id);
     const granted = ids.filter(
-      (id) => !held.has(id) && (notes.adopterOf(id, copyEpoch) ?? holder) === holder,
+      (id) => !storedIds.has(id) && (notes.getAdopter(id, copyEpoch) ?? holder) === holder,
     );
-    await notes.noteAdopted(granted, epoch, holder, copyEpoch);
-    const given = new Set(granted);
-    return { granted, taken: ids.filter((id) => !given.has(id)) };
+    await notes.recordAdopted(granted, epoch, holder, copyEpoch);
+    const grantedIds = new Set(granted);
+    return { granted, taken: ids.filter((id) => !grantedIds.has(id)) };
   }
 
   /** Responds with 503 until the takeover has processed all local copies of these messages. */
-  async function takenOver({
+  async function handleTakenOverQuery({
     of,
     since,
     ids,
   }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
-    const isHeld = (id: string): boolean => store.epochsOf(of).some((one) => one.ids.has(id));
-    if (ids.some(isHeld)) return UNAVAILABLE;
+    const isStored = (id: string): boolean => store.listEpochs(of).some((stored) => stored.ids.has(id));
+    if (ids.some(isStored)) return UNAVAILABLE;
     // The gateway that first took a message over may since have been removed, along with its notes.
-    const notes = notesOf(of);
+    const notes = getOwnerNotes(of);
     const taken = ids.filter(
-      (id) => notes.adopterOf(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
+      (id) => notes.getAdopter(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
     );
     return { taken };
   }
@@ -197,58 +201,58 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    * its own or done.
    */
   async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
-    const notes = notesOf(owner);
-    for (const one of store.epochsOf(owner)) {
-      if (one.epoch >= epoch) continue;
-      const unadopted = [...one.ids].filter((id) => notes.adopterOf(id) === null);
+    const notes = getOwnerNotes(owner);
+    for (const stored of store.listEpochs(owner)) {
+      if (stored.epoch >= epoch) continue;
+      const unadopted = [...stored.ids].filter((id) => notes.getAdopter(id) === null);
       await store.discard(owner, unadopted);
     }
   }
 
   const handlers: ShadowHandlers = {
     async discard({ ids }, { from }) {
-      const notes = notesOf(from);
+      const notes = getOwnerNotes(from);
       // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
-      const theirs = ids.filter((id) => notes.adopterOf(id) !== ports.self());
-      await store.discard(from, theirs);
-      notes.forgetProgress(theirs);
+      const unadopted = ids.filter((id) => notes.getAdopter(id) !== ports.self());
+      await store.discard(from, unadopted);
+      notes.forgetProgress(unadopted);
     },
     async progress({ progress }, { from }) {
-      await notesOf(from).addProgress(progress);
+      await getOwnerNotes(from).addProgress(progress);
     },
     async held({ epoch }, { from, path }) {
       if (path[1] === 'all') {
         ports.onRestored();
-        return { ids: store.epochsOf(from).flatMap(({ ids }) => [...ids]) };
+        return { ids: store.listEpochs(from).flatMap(({ ids }) => [...ids]) };
       }
       await discardObsoleteCopies(from, epoch);
-      const held = store.epochsOf(from).find((copies) => copies.epoch === epoch);
-      return { ids: [...(held?.ids ?? [])] };
+      const current = store.listEpochs(from).find((copies) => copies.epoch === epoch);
+      return { ids: [...(current?.ids ?? [])] };
     },
     async 'not-claimed'({ forMs }, { from }) {
       if (takeover.isClaiming(from)) return { promised: false };
-      promises.give(from, forMs);
+      promises.grant(from, forMs);
       return { promised: true };
     },
-    adopted: (query, { from }) => adoptedOf(from, query),
-    grant: (query, { from, path }) => grantTo(from, query, Number(path[1]) || -1),
-    'taken-over': takenOver,
+    adopted: (query, { from }) => handleAdoptedQuery(from, query),
+    grant: (query, { from, path }) => handleGrant(from, query, Number(path[1]) || -1),
+    'taken-over': handleTakenOverQuery,
     take: async ({ ids }, { from }) => ({ taken: await adoption.take(from, ids) }),
     unclaimed: (query, { from }) => ports.standby.respond(from, query),
   };
 
   async function post(request: PeerRequest): Promise<PeerReply> {
     const [method = ''] = request.path;
-    if (method === 'copies') return putAll(request);
+    if (method === 'copies') return putBatch(request);
     const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
     const handle = findHandler<(query: unknown, request: PeerRequest) => Promise<unknown>>(handlers, method);
     if (!schema || !handle) return { status: 404 };
-    const bytes = await wholeBody(request.body, BODY_BYTES_MAX);
+    const bytes = await readWholeBody(request.body, BODY_BYTES_MAX);
     if (bytes === null) return { status: 413 };
     const query = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
     if (!query.success) return { status: 400 };
-    const refused = FENCED_METHODS.has(method) ? refusal(request.from, query.data.epoch) : null;
-    if (refused !== null) return refused;
+    const rejection = FENCED_METHODS.has(method) ? checkEpoch(request.from, query.data.epoch) : null;
+    if (rejection !== null) return rejection;
     const result = await handle(query.data, request);
     if (result === UNAVAILABLE) return { status: 503 };
     return result === undefined ? { status: 204 } : jsonReply(result);
@@ -260,13 +264,13 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   ];
 }
 
-function numberIn({ headers }: PeerRequest, name: string): number | null {
+function parseNumberHeader({ headers }: PeerRequest, name: string): number | null {
   const text = headers[name];
   return typeof text === 'string' && /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
 /** The offsets of the copies in the body; null if the header is malformed or exceeds the limits. */
-function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
+function parseCopiesHeader({ headers }: PeerRequest): { id: string; start: number; end: number }[] | null {
   const copies = [];
   let start = 0;
   for (const entry of String(headers[COPIES_HEADER]).split(',')) {

@@ -12,16 +12,16 @@
 import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
+import { parseSpoolFileName, SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import { CopyFolder } from './copy-folder.ts';
 
 /** A copy up to this size is buffered and written at once. Larger ones are streamed. */
 const BUFFERED_BYTES_MAX = 512 * 1024;
-const FREE_CHECK_MS = 500;
-const OWNER = /^[a-z0-9-]{1,80}$/;
+const FREE_SPACE_CHECK_MS = 500;
+const OWNER_PATTERN = /^[a-z0-9-]{1,80}$/;
 
 export class CopyError extends Error {
   readonly code: 'cut-off' | 'full';
@@ -34,7 +34,7 @@ export class CopyError extends Error {
 
 export type CopyBody = Readable | Promise<Buffer | null>;
 
-export interface HeldEpoch {
+export interface StoredEpoch {
   readonly epoch: number;
   readonly ids: ReadonlySet<string>;
 }
@@ -46,7 +46,7 @@ export class CopyStore {
   /** By `<owner>/<epoch>`. */
   readonly #folders = new Map<string, CopyFolder>();
   /** Copies being written. A discard can arrive before the write ends, if the owner stopped waiting for it. */
-  readonly #arriving = new Set<{ readonly owner: string; readonly id: string; isVoid: boolean }>();
+  readonly #pendingWrites = new Set<{ readonly owner: string; readonly id: string; isCancelled: boolean }>();
   #freeBytes = 0;
   #freeCheckedMs = Number.NEGATIVE_INFINITY;
 
@@ -59,15 +59,15 @@ export class CopyStore {
       for (const name of readdirSync(join(root, owner))) {
         if (!/^\d+$/.test(name)) continue;
         for (const file of readdirSync(join(root, owner, name))) {
-          const id = spoolIdOfFile(file);
-          if (id !== null) this.#idsOf(owner, Number(name)).add(id);
+          const id = parseSpoolFileName(file);
+          if (id !== null) this.#getOrCreateIds(owner, Number(name)).add(id);
           else rmSync(join(root, owner, name, file), { force: true });
         }
       }
     }
   }
 
-  #idsOf(owner: string, epoch: number): Set<string> {
+  #getOrCreateIds(owner: string, epoch: number): Set<string> {
     const epochs = this.#owners.get(owner) ?? new Map<number, Set<string>>();
     this.#owners.set(owner, epochs);
     const ids = epochs.get(epoch) ?? new Set<string>();
@@ -75,13 +75,13 @@ export class CopyStore {
     return ids;
   }
 
-  folderOf(owner: string): string {
-    if (!OWNER.test(owner)) throw new Error('not a node id');
+  ownerFolder(owner: string): string {
+    if (!OWNER_PATTERN.test(owner)) throw new Error('not a node id');
     return join(this.#root, owner);
   }
 
-  pathOf(owner: string, epoch: number, id: string): string {
-    return join(this.folderOf(owner), String(epoch), `${id}${SPOOL_FILE_SUFFIX}`);
+  copyPath(owner: string, epoch: number, id: string): string {
+    return join(this.ownerFolder(owner), String(epoch), `${id}${SPOOL_FILE_SUFFIX}`);
   }
 
   owners(): string[] {
@@ -91,18 +91,18 @@ export class CopyStore {
   /** Also those without copies. The directory contains this gateway's own state files too. */
   ownersOnDisk(): string[] {
     return readdirSync(this.#root, { withFileTypes: true })
-      .filter((entry) => entry.isDirectory() && OWNER.test(entry.name))
+      .filter((entry) => entry.isDirectory() && OWNER_PATTERN.test(entry.name))
       .map(({ name }) => name);
   }
 
   /** Whether a copy is stored or being written. */
   has(owner: string, id: string): boolean {
-    const isArriving = [...this.#arriving].some((arrival) => arrival.owner === owner && arrival.id === id);
-    return isArriving || this.epochsOf(owner).some(({ ids }) => ids.has(id));
+    const isBeingWritten = [...this.#pendingWrites].some((write) => write.owner === owner && write.id === id);
+    return isBeingWritten || this.listEpochs(owner).some(({ ids }) => ids.has(id));
   }
 
   /** Oldest first. */
-  epochsOf(owner: string): HeldEpoch[] {
+  listEpochs(owner: string): StoredEpoch[] {
     const epochs = [...(this.#owners.get(owner) ?? [])];
     return epochs.map(([epoch, ids]) => ({ epoch, ids })).sort((a, b) => a.epoch - b.epoch);
   }
@@ -124,27 +124,27 @@ export class CopyStore {
   /** `body` is a stream, or a promise of the complete data (null if it will never arrive). */
   async put(owner: string, epoch: number, id: string, body: CopyBody, sizeBytes: number): Promise<void> {
     this.#checkFreeSpace(sizeBytes);
-    const folder = this.#folderFor(owner, epoch);
-    const arrival = { owner, id, isVoid: false };
-    this.#arriving.add(arrival);
+    const folder = this.#getOrCreateFolder(owner, epoch);
+    const write = { owner, id, isCancelled: false };
+    this.#pendingWrites.add(write);
     let tempPath: string | null = null;
     try {
       tempPath = await writeTempFile(folder, body, sizeBytes);
-      if (arrival.isVoid) throw new CopyError('cut-off', 'discarded while it was being written');
-      folder.name(tempPath, id, sizeBytes);
+      if (write.isCancelled) throw new CopyError('cut-off', 'discarded while it was being written');
+      folder.commit(tempPath, id, sizeBytes);
     } catch (error) {
       if (tempPath !== null) rmSync(tempPath, { force: true });
       throw error;
     } finally {
-      this.#arriving.delete(arrival);
+      this.#pendingWrites.delete(write);
     }
-    this.#idsOf(owner, epoch).add(id);
+    this.#getOrCreateIds(owner, epoch).add(id);
     await folder.sync();
   }
 
   #checkFreeSpace(sizeBytes: number): void {
     const nowMs = performance.now();
-    if (nowMs - this.#freeCheckedMs >= FREE_CHECK_MS) {
+    if (nowMs - this.#freeCheckedMs >= FREE_SPACE_CHECK_MS) {
       const { bavail, bsize } = statfsSync(this.#root);
       this.#freeBytes = bavail * bsize;
       this.#freeCheckedMs = nowMs;
@@ -152,12 +152,12 @@ export class CopyStore {
     if (this.#freeBytes - sizeBytes < this.#freeBytesMin) throw new CopyError('full', 'no room for copies');
   }
 
-  #folderFor(owner: string, epoch: number): CopyFolder {
-    const known = this.#folders.get(`${owner}/${epoch}`);
-    if (known) return known;
-    const path = join(this.folderOf(owner), String(epoch));
+  #getOrCreateFolder(owner: string, epoch: number): CopyFolder {
+    const existing = this.#folders.get(`${owner}/${epoch}`);
+    if (existing) return existing;
+    const path = join(this.ownerFolder(owner), String(epoch));
     mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
-    for (const parent of [this.folderOf(owner), this.#root]) syncFolder(parent);
+    for (const parent of [this.ownerFolder(owner), this.#root]) syncFolder(parent);
     const folder = new CopyFolder(path);
     this.#folders.set(`${owner}/${epoch}`, folder);
     return folder;
@@ -165,25 +165,25 @@ export class CopyStore {
 
   /** Discards copies from any epoch. Not synced: a copy that reappears after a power failure is discarded again. */
   async discard(owner: string, ids: readonly string[]): Promise<void> {
-    for (const arrival of this.#arriving) {
-      if (arrival.owner === owner && ids.includes(arrival.id)) arrival.isVoid = true;
+    for (const write of this.#pendingWrites) {
+      if (write.owner === owner && ids.includes(write.id)) write.isCancelled = true;
     }
-    for (const { epoch } of this.epochsOf(owner)) {
-      const held = this.#idsOf(owner, epoch);
-      for (const id of ids) if (held.delete(id)) await this.#folderFor(owner, epoch).remove(id);
+    for (const { epoch } of this.listEpochs(owner)) {
+      const storedIds = this.#getOrCreateIds(owner, epoch);
+      for (const id of ids) if (storedIds.delete(id)) await this.#getOrCreateFolder(owner, epoch).remove(id);
     }
   }
 
   /** Moves the copy, if present, to `target`, where it becomes a local message. The caller syncs the target directory. */
   moveOut(owner: string, epoch: number, id: string, target: string): void {
-    if (!this.#idsOf(owner, epoch).delete(id)) return;
+    if (!this.#getOrCreateIds(owner, epoch).delete(id)) return;
     this.#folders.get(`${owner}/${epoch}`)?.forget(id);
-    renameSync(this.pathOf(owner, epoch, id), target);
+    renameSync(this.copyPath(owner, epoch, id), target);
   }
 
   /** Makes the removal of the moved copies' old names durable, because their files will eventually be overwritten. */
   syncMoves(owner: string, epoch: number): Promise<void> {
-    return this.#folderFor(owner, epoch).sync();
+    return this.#getOrCreateFolder(owner, epoch).sync();
   }
 
   async close(): Promise<void> {
@@ -193,15 +193,14 @@ export class CopyStore {
 
 async function writeTempFile(folder: CopyFolder, body: CopyBody, sizeBytes: number): Promise<string> {
   const isStream = body instanceof Readable;
-  if (isStream && sizeBytes > BUFFERED_BYTES_MAX)
-    return folder.streamedDraftOf(checkedLength(body, sizeBytes));
-  const bytes = await (isStream ? wholeBody(body, sizeBytes) : body);
+  if (isStream && sizeBytes > BUFFERED_BYTES_MAX) return folder.streamToTemp(enforceLength(body, sizeBytes));
+  const bytes = await (isStream ? readWholeBody(body, sizeBytes) : body);
   if (bytes?.length !== sizeBytes)
     throw new CopyError('cut-off', `did not receive the declared ${sizeBytes} bytes`);
-  return folder.draftOf(bytes);
+  return folder.writeTemp(bytes);
 }
 
-async function* checkedLength(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
+async function* enforceLength(body: AsyncIterable<Buffer>, sizeBytes: number): AsyncGenerator<Buffer> {
   let bytes = 0;
   for await (const chunk of body) {
     bytes += chunk.length;

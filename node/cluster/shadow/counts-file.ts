@@ -27,7 +27,7 @@ const countsSchema = z.object({
     })
     .nullable()
     .default(null),
-  /** Messages that the standby has taken over without a majority, and of which the voter does not know yet. */
+  /** Messages that the standby has taken over without a majority, and that the voter has not been notified of yet. */
   takenOver: count.default(0),
   /** Messages adopted from failed gateways since `peer` started. */
   adopted: count,

@@ -8,15 +8,15 @@
  * open.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
-import { bootId, type Extension, readFence, type WrittenFence } from './fence-file.ts';
+import { type FenceExtension, readBootId, readFence, type WrittenFence } from './fence-file.ts';
 import type { Verdict } from './local-wire.ts';
 import type { ProgressClient } from './progress-client.ts';
 import { STEP_MS_MAX } from './timing.ts';
 
 const POLL_MS = 500; // Poll interval for an open fence. It states its own expiry, which nothing can bring forward.
 const CLOSED_POLL_MS = 100;
-const REQUERY_MS = 1000;
-const GO_VALID_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
+const REQUERY_INTERVAL_MS = 1000;
+const GO_VERDICT_TTL_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
 const QUERY_IDS_MAX = 5000;
 
 export interface DeliveryFence {
@@ -30,52 +30,52 @@ export interface DeliveryFence {
 
 export interface DeliveryFencePorts {
   readonly path: string;
-  readonly news: Pick<ProgressClient, 'verdicts' | 'extension'>;
+  readonly progress: Pick<ProgressClient, 'verdicts' | 'extension'>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
 
-export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
-  const { path, news: progress, nowNs, log } = ports;
-  let knownBoot: string | null = null;
-  const boot = (): string => {
-    knownBoot ??= bootId();
-    return knownBoot;
+export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
+  const { path, progress, nowNs, log } = ports;
+  let cachedBootId: string | null = null;
+  const getBootId = (): string => {
+    cachedBootId ??= readBootId();
+    return cachedBootId;
   };
   let fence: WrittenFence | null = null;
-  let extension: Extension | null = null;
-  let extending = false;
-  let checkedMs = Number.NEGATIVE_INFINITY;
-  let failing = false;
+  let extension: FenceExtension | null = null;
+  let isExtending = false;
+  let lastCheckMs = Number.NEGATIVE_INFINITY;
+  let isUnreadable = false;
   const cachedVerdicts = new Map<string, { verdict: Verdict; atMs: number }>();
   const idsToQuery = new Set<string>();
-  let querying = false;
-  let closedMs = 0;
-  let tickedMs = performance.now();
+  let isQuerying = false;
+  let closedForMs = 0;
+  let lastTickMs = performance.now();
 
   function isWithinDeadline(): boolean {
     if (fence === null || nowNs() < fence.openUntilNs) return true;
     return extension?.edition === fence.edition && nowNs() < extension.openUntilNs;
   }
 
-  async function extend(): Promise<void> {
-    extending = true;
+  async function fetchExtension(): Promise<void> {
+    isExtending = true;
     extension = (await progress.extension()) ?? extension;
-    extending = false;
+    isExtending = false;
   }
 
-  function check(): void {
+  function refreshFence(): void {
     const nowMs = performance.now();
-    if (nowMs - checkedMs < (isWithinDeadline() ? POLL_MS : CLOSED_POLL_MS)) return;
-    checkedMs = nowMs;
+    if (nowMs - lastCheckMs < (isWithinDeadline() ? POLL_MS : CLOSED_POLL_MS)) return;
+    lastCheckMs = nowMs;
     try {
-      fence = readFence(path, boot);
-      failing = false;
-      if (fence !== null && !extending) void extend();
+      fence = readFence(path, getBootId);
+      isUnreadable = false;
+      if (fence !== null && !isExtending) void fetchExtension();
     } catch (error) {
-      if (!failing)
+      if (!isUnreadable)
         log.error({ error: (error as Error).message }, 'the fence cannot be read; deliveries are paused');
-      failing = true;
+      isUnreadable = true;
     }
   }
 
@@ -83,42 +83,42 @@ export function deliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     const cached = cachedVerdicts.get(spoolId);
     if (cached?.verdict === 'drop') return 'drop';
     const ageMs = performance.now() - (cached?.atMs ?? Number.NEGATIVE_INFINITY);
-    if (cached?.verdict === 'go' && ageMs < GO_VALID_MS) return 'go';
-    if (ageMs >= REQUERY_MS) idsToQuery.add(spoolId);
+    if (cached?.verdict === 'go' && ageMs < GO_VERDICT_TTL_MS) return 'go';
+    if (ageMs >= REQUERY_INTERVAL_MS) idsToQuery.add(spoolId);
     return 'wait';
   }
 
   async function fetchVerdicts(): Promise<void> {
-    querying = true;
+    isQuerying = true;
     const ids = [...idsToQuery].slice(0, QUERY_IDS_MAX);
     for (const id of ids) idsToQuery.delete(id);
     const verdicts = await progress.verdicts(ids);
     const atMs = performance.now();
-    for (const [n, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[n] ?? 'wait', atMs });
-    querying = false;
+    for (const [i, id] of ids.entries()) cachedVerdicts.set(id, { verdict: verdicts?.[i] ?? 'wait', atMs });
+    isQuerying = false;
   }
 
-  check(); // Fetch the first extension before the first message.
+  refreshFence(); // Fetch the first extension before the first message.
   return {
     verdict(spoolId) {
-      check();
-      if (failing) return 'wait';
+      refreshFence();
+      if (isUnreadable) return 'wait';
       if (fence === null) return 'go';
       if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return verdictFromPeer(spoolId);
       if (isWithinDeadline()) return 'go';
       const verdict = verdictFromPeer(spoolId);
-      return verdict === 'wait' && closedMs >= fence.graceMs ? 'go' : verdict;
+      return verdict === 'wait' && closedForMs >= fence.graceMs ? 'go' : verdict;
     },
     forget: (spoolId) => void cachedVerdicts.delete(spoolId),
     tick() {
-      check();
+      refreshFence();
       const nowMs = performance.now();
-      const stepMs = Math.min(nowMs - tickedMs, STEP_MS_MAX);
-      tickedMs = nowMs;
-      const isOpen = !failing && isWithinDeadline();
-      closedMs = isOpen ? 0 : closedMs + stepMs;
+      const stepMs = Math.min(nowMs - lastTickMs, STEP_MS_MAX);
+      lastTickMs = nowMs;
+      const isOpen = !isUnreadable && isWithinDeadline();
+      closedForMs = isOpen ? 0 : closedForMs + stepMs;
       if (isOpen && (fence === null || fence.askUnless === '')) cachedVerdicts.clear();
-      if (idsToQuery.size > 0 && !querying) void fetchVerdicts();
+      if (idsToQuery.size > 0 && !isQuerying) void fetchVerdicts();
       return isOpen || cachedVerdicts.size > 0;
     },
   };

@@ -12,9 +12,9 @@ import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { bouncedIn, waitingIn } from './progress.ts';
+import { extractBouncedAddresses, extractWaitingAddresses } from './progress.ts';
 
-const doneSchema = z.object({
+const priorProgressSchema = z.object({
   v: z.literal(1),
   recipients: z.array(z.string()),
   left: z.array(z.string()),
@@ -31,7 +31,7 @@ export interface PriorProgress {
   readonly bounced: ReadonlySet<string>;
 }
 
-const pathOf = (layout: Layout, spoolId: string): string => join(layout.spoolDone, `${spoolId}.json`);
+const progressPath = (layout: Layout, spoolId: string): string => join(layout.spoolDone, `${spoolId}.json`);
 
 export function writePriorProgress(
   layout: Layout,
@@ -39,21 +39,21 @@ export function writePriorProgress(
   bounced: readonly string[] = [],
 ): void {
   mkdirSync(layout.spoolDone, { recursive: true, mode: FOLDER_MODE });
-  const path = pathOf(layout, spoolId);
+  const path = progressPath(layout, spoolId);
   replaceFile(path, JSON.stringify({ v: 1, recipients, left, bounced }), FILE_MODE);
 }
 
 /** Returns null if the message was not adopted, or if the file is damaged. */
 export function readPriorProgress(layout: Layout, spoolId: string): PriorProgress | null {
-  const path = pathOf(layout, spoolId);
+  const path = progressPath(layout, spoolId);
   if (!existsSync(path)) return null;
   try {
-    const { recipients, left, bounced } = doneSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+    const { recipients, left, bounced } = priorProgressSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
     return {
       recipients: new Set(recipients),
       left: new Set(left),
-      waiting: waitingIn(left),
-      bounced: new Set([...bounced, ...bouncedIn(left)]),
+      waiting: extractWaitingAddresses(left),
+      bounced: new Set([...bounced, ...extractBouncedAddresses(left)]),
     };
   } catch {
     return null;
@@ -61,6 +61,6 @@ export function readPriorProgress(layout: Layout, spoolId: string): PriorProgres
 }
 
 export function removePriorProgress(layout: Layout, spoolId: string): void {
-  const path = pathOf(layout, spoolId);
+  const path = progressPath(layout, spoolId);
   if (existsSync(path)) rmSync(path, { force: true }); // It rarely exists, and the check is cheaper.
 }

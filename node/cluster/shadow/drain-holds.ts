@@ -6,7 +6,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 
 const fileSchema = z.object({ v: z.literal(1), queueIds: z.array(z.string()) });
 
@@ -30,21 +30,21 @@ export class DrainHolds {
     return this.#queueIds.has(queueId);
   }
 
-  put(queueIds: readonly string[]): void {
+  hold(queueIds: readonly string[]): void {
     const unrequested = queueIds.filter((id) => !this.#requested.has(id));
     if (unrequested.length === 0) return;
     for (const id of unrequested) this.#queueIds.add(id);
     this.#save();
     for (const id of unrequested) {
       this.#requested.add(id);
-      this.#command('hold', id);
+      this.#sendCommand('hold', id);
     }
   }
 
   /** Resumes delivery of these entries here. The command has no effect on one that has already left. */
   release(matches: (queueId: string) => boolean): void {
     const selected = [...this.#queueIds].filter(matches);
-    for (const id of selected) this.#command('release', id);
+    for (const id of selected) this.#sendCommand('release', id);
     this.forget(matches);
   }
 
@@ -58,8 +58,8 @@ export class DrainHolds {
     if (selected.length > 0) this.#save();
   }
 
-  #command(command: 'hold' | 'release', queueId: string): void {
-    dropQueueCommand(this.#layout, { command, queueId, by: 'cluster' }, Date.now());
+  #sendCommand(command: 'hold' | 'release', queueId: string): void {
+    submitQueueCommand(this.#layout, { command, queueId, by: 'cluster' }, Date.now());
   }
 
   #save(): void {

@@ -23,14 +23,14 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { DrainHolds } from './drain-holds.ts';
 import type { DrainState } from './drain-protocol.ts';
 import type { HolderNotifier } from './holder-notifier.ts';
-import { type MessageLocations, messageLocations } from './local-messages.ts';
+import { listMessageLocations, type MessageLocations } from './local-messages.ts';
 import type { MessageRegistry } from './message-registry.ts';
-import { cannotBeCopied } from './uncopied.ts';
-import { partsOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
+import { describeUncopyable } from './uncopied.ts';
+import { listPartsOnHold, listQuarantinedParts, listWaitingMessages } from './waiting-messages.ts';
 
 const POLL_MS = 500;
 const SETTLE_MS = 1000; // `receive` rereads its policy several times within this period (spool-policy.ts).
@@ -56,33 +56,33 @@ export interface DrainPorts {
   /** Drops messages that now belong to another gateway. */
   readonly relinquish: (ids: readonly string[]) => Promise<void>;
   /** Triggers a search for messages that finished without a notification. */
-  readonly compareSoon: () => void;
+  readonly scheduleReconcile: () => void;
   /** Counts messages that another gateway may deliver too. */
-  readonly onDoubtful: (count: number) => void;
+  readonly onPossibleDuplicates: (count: number) => void;
   /** The message cannot be copied, so it must be delivered from here. */
   readonly lacksOriginal: (id: string) => boolean;
   /** Whether another gateway currently accepts copies. */
   readonly canCopy: () => boolean;
   /** Copies are disabled in the settings, so messages that cannot be delivered stay here. */
-  readonly copiesOff: () => boolean;
+  readonly isCopyingDisabled: () => boolean;
   /** True for every node until the membership is known. */
   readonly isMember: (node: string) => boolean;
-  readonly nameOf: (node: string) => string;
+  readonly getNodeName: (node: string) => string;
   readonly onChange: () => void;
   readonly log: Log;
 }
 
 export class Drain {
   readonly #ports: DrainPorts;
-  readonly #marker: string;
+  readonly #markerFile: string;
   readonly #handoverFile: string;
   #handover: Handover | null;
   #draining: boolean;
   #sinceMs = performance.now();
-  #polledMs = Number.NEGATIVE_INFINITY;
+  #lastPollMs = Number.NEGATIVE_INFINITY;
   #holderRemovedMs: number | null = null;
   #handedOver = 0;
-  #waitsFor = '';
+  #blockedReason = '';
   /** Messages that were idle at the last poll. */
   #idle = new Set<string>();
   readonly #holds: DrainHolds;
@@ -90,9 +90,9 @@ export class Drain {
 
   constructor(ports: DrainPorts) {
     this.#ports = ports;
-    this.#marker = join(ports.layout.shadow, 'draining');
+    this.#markerFile = join(ports.layout.shadow, 'draining');
     this.#handoverFile = join(ports.layout.shadow, 'handing.json');
-    this.#draining = existsSync(this.#marker);
+    this.#draining = existsSync(this.#markerFile);
     this.#holds = new DrainHolds(ports.layout, join(ports.layout.shadow, 'on-hold.json'));
     this.#runLevel = followRunLevel(ports.layout, ports.log);
     this.#handover = readHandover(this.#handoverFile);
@@ -115,7 +115,7 @@ export class Drain {
   begin(): void {
     if (this.#draining) return;
     mkdirSync(this.#ports.layout.shadow, { recursive: true, mode: FOLDER_MODE });
-    writeFileSync(this.#marker, '', { mode: FILE_MODE });
+    writeFileSync(this.#markerFile, '', { mode: FILE_MODE });
     this.#draining = true;
     this.#sinceMs = performance.now();
     this.#handedOver = 0;
@@ -127,9 +127,9 @@ export class Drain {
   /** Resumes local processing, except for messages that another gateway may have taken. */
   end(): void {
     if (!this.#draining) return;
-    rmSync(this.#marker, { force: true });
+    rmSync(this.#markerFile, { force: true });
     this.#draining = false;
-    this.#waitsFor = '';
+    this.#blockedReason = '';
     this.#ports.log.warn('accepting mail again');
     this.#ports.onChange();
   }
@@ -138,44 +138,44 @@ export class Drain {
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
     if (this.#draining && unsettledMs > 0) await sleep(unsettledMs);
-    const locations = await messageLocations(this.#ports.layout);
-    const { line, queued, held } = locations;
+    const locations = await listMessageLocations(this.#ports.layout);
+    const { inPipeline, queued, quarantined } = locations;
     // A holder that has not been notified that a message is done would deliver it again when this gateway stops.
     const copied = [...this.#ports.registry.entries()].flatMap(([id, { holder }]) => (holder ? [id] : []));
     return {
       draining: this.#draining,
-      left: new Set([...line, ...queued, ...held, ...copied]).size,
-      inLine: line.size,
+      left: new Set([...inPipeline, ...queued, ...quarantined, ...copied]).size,
+      inLine: inPipeline.size,
       queued: queued.size,
-      held: held.size,
+      held: quarantined.size,
       handedOver: this.#handedOver,
       waitsFor:
-        this.#waitsFor ||
-        (line.size + queued.size > 0 && this.#runLevel() === 'stopped' ? RUN_LEVEL_STOPPED_REASON : ''),
+        this.#blockedReason ||
+        (inPipeline.size + queued.size > 0 && this.#runLevel() === 'stopped' ? RUN_LEVEL_STOPPED_REASON : ''),
     };
   }
 
   /** Call periodically. Rejects with file system errors. */
   async tick(): Promise<void> {
-    if (performance.now() - this.#polledMs < POLL_MS) return;
+    if (performance.now() - this.#lastPollMs < POLL_MS) return;
     if (this.#handover !== null) await this.#completeHandover(this.#handover);
-    if (!this.#draining) this.#holds.release((queueId) => !this.isHandingOver(spoolIdIn(queueId) ?? ''));
+    if (!this.#draining) this.#holds.release((queueId) => !this.isHandingOver(extractSpoolId(queueId) ?? ''));
     else if (this.#handover === null) await this.#poll();
-    this.#polledMs = performance.now();
+    this.#lastPollMs = performance.now();
   }
 
   async #poll(): Promise<void> {
     const { layout, registry } = this.#ports;
-    const locations = await messageLocations(layout);
-    if (!this.#ports.copiesOff()) this.#putOnHold();
-    const isEmpty = locations.line.size + locations.queued.size + locations.held.size === 0;
-    if (isEmpty && registry.counts().mirrored > 0) this.#ports.compareSoon();
+    const locations = await listMessageLocations(layout);
+    if (!this.#ports.isCopyingDisabled()) this.#putOnHold();
+    const isEmpty = locations.inPipeline.size + locations.queued.size + locations.quarantined.size === 0;
+    if (isEmpty && registry.counts().mirrored > 0) this.#ports.scheduleReconcile();
     const previouslyIdle = this.#idle;
-    this.#idle = idleMessages(layout, locations);
+    this.#idle = findIdleMessages(layout, locations);
     const ready = [...this.#idle.intersection(previouslyIdle)];
     const byHolder = Object.groupBy(ready, (id) => registry.get(id)?.holder ?? '');
     const { '': uncopied = [], ...copied } = byHolder;
-    this.#waitsFor = this.#reason(uncopied.length, locations);
+    this.#blockedReason = this.#describeBlocker(uncopied.length, locations);
     for (const [holder, ids = []] of Object.entries(copied))
       await this.#handOver(holder, ids.slice(0, BATCH_SIZE));
   }
@@ -184,11 +184,11 @@ export class Drain {
     return !this.#ports.registry.get(id)?.holder && this.#ports.lacksOriginal(id);
   }
 
-  #reason(uncopied: number, { queued, held }: MessageLocations): string {
-    const stuck = [...queued.union(held)].filter((id) => this.#cannotMove(id)).length;
-    if (stuck > 0 && !this.#ports.copiesOff()) return cannotBeCopied(stuck);
+  #describeBlocker(uncopied: number, { queued, quarantined }: MessageLocations): string {
+    const stuck = [...queued.union(quarantined)].filter((id) => this.#cannotMove(id)).length;
+    if (stuck > 0 && !this.#ports.isCopyingDisabled()) return describeUncopyable(stuck);
     if (uncopied === 0) return '';
-    if (this.#ports.copiesOff())
+    if (this.#ports.isCopyingDisabled())
       return `${uncopied} messages have no copy because spool.shadow is off: this gateway has to deliver them`;
     return this.#ports.canCopy()
       ? `${uncopied} messages have to be copied to another gateway first`
@@ -201,41 +201,43 @@ export class Drain {
     const firstAttemptElapsed = performance.now() - this.#sinceMs > FIRST_ATTEMPT_MS;
     const ids = deferred.flatMap(({ queueId, held }) => (held ? [] : [queueId]));
     // An alert or report without a spool file cannot move either.
-    const stays = (queueId: string): boolean => {
-      const spoolId = spoolIdIn(queueId);
+    const mustStay = (queueId: string): boolean => {
+      const spoolId = extractSpoolId(queueId);
       return spoolId === null || this.#cannotMove(spoolId);
     };
-    this.#holds.put((firstAttemptElapsed ? [...ids, ...fresh] : ids).filter((queueId) => !stays(queueId)));
-    this.#holds.release(stays);
+    this.#holds.hold(
+      (firstAttemptElapsed ? [...ids, ...fresh] : ids).filter((queueId) => !mustStay(queueId)),
+    );
+    this.#holds.release(mustStay);
   }
 
   async #handOver(holder: string, ids: readonly string[]): Promise<void> {
     const { layout, registry, notifier } = this.#ports;
-    const waiting = waitingMessages(layout);
-    const quarantined = quarantinedParts(layout);
-    const onHold = partsOnHold(layout, (queueId) => this.isHolding(queueId));
+    const waiting = listWaitingMessages(layout);
+    const quarantined = listQuarantinedParts(layout);
+    const onHold = listPartsOnHold(layout, (queueId) => this.isHolding(queueId));
     for (const id of ids) {
-      if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
+      if (onHold.has(id)) registry.setHolds(id, onHold.get(id)!, quarantined.get(id));
       const addresses = waiting.get(id)?.addresses;
-      if (addresses) registry.waitsFor(id, [...addresses]);
-      const progress = registry.progressOf(id);
+      if (addresses) registry.setPendingAddresses(id, [...addresses]);
+      const progress = registry.unsentProgress(id);
       if (progress === null) continue;
-      registry.progressSent(progress);
+      registry.markProgressSent(progress);
       notifier.progress(holder, progress);
     }
-    if (!(await notifier.flush(holder))) return this.#waitFor(holder);
+    if (!(await notifier.flush(holder))) return this.#reportUnresponsive(holder);
     const handover = { holder, ids: [...ids] };
     writeHandover(this.#handoverFile, handover);
     this.#handover = handover;
     await this.#completeHandover(handover);
   }
 
-  #waitFor(holder: string): void {
-    this.#waitsFor = `${this.#ports.nameOf(holder)} holds message copies and is not responding`;
+  #reportUnresponsive(holder: string): void {
+    this.#blockedReason = `${this.#ports.getNodeName(holder)} holds message copies and is not responding`;
   }
 
   /** The removed holder may have taken the messages and passed them on. Returns null to retry. */
-  async #takenFromRemoved({ holder, ids }: Handover): Promise<readonly string[] | null> {
+  async #queryAfterHolderRemoval({ holder, ids }: Handover): Promise<readonly string[] | null> {
     this.#holderRemovedMs ??= performance.now();
     const taken = await this.#ports.querySuccessors(holder, ids);
     if (taken === null && performance.now() - this.#holderRemovedMs < SUCCESSORS_WAIT_MS) return null;
@@ -244,24 +246,24 @@ export class Drain {
   }
 
   async #completeHandover(handover: Handover): Promise<void> {
-    const { registry, requestTake, isMember, relinquish, onDoubtful, log } = this.#ports;
+    const { registry, requestTake, isMember, relinquish, onPossibleDuplicates, log } = this.#ports;
     const { holder, ids } = handover;
     const response = await requestTake(holder, ids);
-    if (response === null && isMember(holder)) return this.#waitFor(holder);
-    const taken = response ?? (await this.#takenFromRemoved(handover));
-    if (taken === null) return this.#waitFor(holder);
+    if (response === null && isMember(holder)) return this.#reportUnresponsive(holder);
+    const taken = response ?? (await this.#queryAfterHolderRemoval(handover));
+    if (taken === null) return this.#reportUnresponsive(holder);
     if (response === null && taken.length < ids.length) {
       log.warn(
         { holder, mails: ids.length - taken.length },
         'a gateway that has left may have taken messages: they may arrive twice',
       );
-      onDoubtful(ids.length - taken.length);
+      onPossibleDuplicates(ids.length - taken.length);
     }
     await relinquish(taken);
     const takenIds = new Set(taken);
-    this.#holds.forget((queueId) => takenIds.has(spoolIdIn(queueId) ?? ''));
+    this.#holds.forget((queueId) => takenIds.has(extractSpoolId(queueId) ?? ''));
     // The holder has no copy of these, so a new one must be made.
-    for (const id of ids) if (!takenIds.has(id) && registry.get(id)) registry.note(id, null);
+    for (const id of ids) if (!takenIds.has(id) && registry.get(id)) registry.register(id, null);
     rmSync(this.#handoverFile, { force: true });
     this.#handover = null;
     this.#handedOver += taken.length;
@@ -270,17 +272,20 @@ export class Drain {
 }
 
 /** Messages that are quarantined or on hold, with no part in the pipeline or possibly being delivered. */
-function idleMessages(layout: Layout, { line, queued, held }: MessageLocations): Set<string> {
+function findIdleMessages(
+  layout: Layout,
+  { inPipeline, queued, quarantined }: MessageLocations,
+): Set<string> {
   const { deferred, fresh } = listQueue(layout);
-  const messagesOf = (queueIds: readonly string[]): Set<string> =>
-    new Set(queueIds.flatMap((queueId) => spoolIdIn(queueId) ?? []));
+  const toSpoolIds = (queueIds: readonly string[]): Set<string> =>
+    new Set(queueIds.flatMap((queueId) => extractSpoolId(queueId) ?? []));
   const deferredIds = (isHeld: boolean): string[] =>
-    deferred.flatMap((one) => (Boolean(one.held) === isHeld ? [one.queueId] : []));
-  return messagesOf(deferredIds(true))
+    deferred.flatMap((entry) => (Boolean(entry.held) === isHeld ? [entry.queueId] : []));
+  return toSpoolIds(deferredIds(true))
     .intersection(queued)
-    .union(held)
-    .difference(line)
-    .difference(messagesOf([...fresh, ...deferredIds(false)]));
+    .union(quarantined)
+    .difference(inPipeline)
+    .difference(toSpoolIds([...fresh, ...deferredIds(false)]));
 }
 
 function writeHandover(path: string, handover: Handover): void {

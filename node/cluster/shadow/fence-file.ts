@@ -5,7 +5,7 @@
  * Times use this machine's monotonic clock (`process.hrtime.bigint()`), which restarts at each boot. The file therefore
  * records the boot id, and a file from another boot counts as a closed fence.
  *
- * A lease renewal only extends the time, every few seconds, and is not written. `send` fetches it as an `Extension`,
+ * A lease renewal only extends the time, every few seconds, and is not written. `send` fetches it as an `FenceExtension`,
  * which is valid for one edition of the file. Any other change creates a new edition and so invalidates earlier
  * extensions.
  */
@@ -42,20 +42,20 @@ export interface WrittenFence extends FenceState {
 }
 
 /** Keeps the fence open until this time, as long as the file has this edition. */
-export type Extension = Pick<WrittenFence, 'edition' | 'openUntilNs'>;
+export type FenceExtension = Pick<WrittenFence, 'edition' | 'openUntilNs'>;
 
 export interface FencePublisher {
   /** Throws if the file cannot be written. No extensions are given until a write succeeds. */
   publish(fence: FenceState): void;
   /** Returns null if no fence has been written. */
-  extension(): Extension | null;
+  extension(): FenceExtension | null;
 }
 
-export function bootId(): string {
+export function readBootId(): string {
   return readFileSync(BOOT_ID_FILE, 'utf8').trim();
 }
 
-export function fencePublisher(path: string, boot: string): FencePublisher {
+export function createFencePublisher(path: string, currentBootId: string): FencePublisher {
   let current: WrittenFence | null = null;
   return {
     publish(fence) {
@@ -65,32 +65,39 @@ export function fencePublisher(path: string, boot: string): FencePublisher {
       }
       current = null;
       const next = { ...fence, edition: randomUUID() };
-      writeFence(path, boot, next);
+      writeFence(path, currentBootId, next);
       current = next;
     },
     extension: () => current && { edition: current.edition, openUntilNs: current.openUntilNs },
   };
 }
 
-const isOnlyExtension = (next: FenceState, before: FenceState): boolean =>
-  next.openUntilNs >= before.openUntilNs &&
-  next.askUnless === before.askUnless &&
-  next.graceMs === before.graceMs;
+const isOnlyExtension = (next: FenceState, previous: FenceState): boolean =>
+  next.openUntilNs >= previous.openUntilNs &&
+  next.askUnless === previous.askUnless &&
+  next.graceMs === previous.graceMs;
 
 function writeFence(
   path: string,
-  boot: string,
+  currentBootId: string,
   { edition, openUntilNs, askUnless, graceMs }: WrittenFence,
 ): void {
-  const stored = { v: 1, bootId: boot, edition, openUntilNs: String(openUntilNs), askUnless, graceMs };
+  const stored = {
+    v: 1,
+    bootId: currentBootId,
+    edition,
+    openUntilNs: String(openUntilNs),
+    askUnless,
+    graceMs,
+  };
   replaceFile(path, JSON.stringify(stored), WORLD_READABLE_MODE);
 }
 
 /** Returns null if there is no file, as on a standalone gateway. Throws if it is damaged or unreadable. */
-export function readFence(path: string, boot: () => string): WrittenFence | null {
+export function readFence(path: string, currentBootId: () => string): WrittenFence | null {
   const text = readTextIfExists(path);
   if (text === null) return null;
   const stored = fenceSchema.parse(JSON.parse(text));
-  const openUntilNs = stored.bootId === boot() ? BigInt(stored.openUntilNs) : 0n;
+  const openUntilNs = stored.bootId === currentBootId() ? BigInt(stored.openUntilNs) : 0n;
   return { edition: stored.edition, openUntilNs, askUnless: stored.askUnless, graceMs: stored.graceMs };
 }

@@ -26,12 +26,12 @@ export class GrantNotifier {
   }
 
   /** Durable when it returns. */
-  note(granted: readonly Granted[]): void {
+  record(granted: readonly Granted[]): void {
     let isNew = false;
     for (const { node, ids } of granted) {
-      const known = this.#pending.get(node) ?? new Set();
-      isNew ||= ids.some((id) => !known.has(id));
-      this.#pending.set(node, new Set([...known, ...ids]));
+      const existing = this.#pending.get(node) ?? new Set();
+      isNew ||= ids.some((id) => !existing.has(id));
+      this.#pending.set(node, new Set([...existing, ...ids]));
     }
     if (isNew) this.#save();
   }

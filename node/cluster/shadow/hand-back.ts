@@ -8,25 +8,25 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readHandover } from './drain.ts';
-import { localMessages } from './local-messages.ts';
+import { listLocalMessages } from './local-messages.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
 
 /** Returns the number of undelivered messages in the folder. */
 export async function prepareHandBack(layout: Layout, formerNode: string): Promise<number> {
-  const pathOf = (name: string): string => join(layout.shadow, name);
-  const { live } = await localMessages(layout);
-  const state = readOwnState(pathOf('own.json'));
+  const shadowPath = (name: string): string => join(layout.shadow, name);
+  const { live } = await listLocalMessages(layout);
+  const state = readOwnState(shadowPath('own.json'));
   const { dropped = [], former = [] } = state ?? {};
   for (const { id } of dropped) live.delete(id);
   if (!former.some(({ node }) => node === formerNode)) {
     const since = state?.returning?.since ?? state?.epoch ?? 0;
     // A handover is recorded under the owner's own epoch, a takeover under a later one.
-    const handoverIds = readHandover(pathOf('handing.json'))?.ids ?? [];
+    const handoverIds = readHandover(shadowPath('handing.json'))?.ids ?? [];
     const spools = [
       { node: formerNode, since, ids: [...live] },
       { node: formerNode, since: Math.max(0, since - 1), ids: handoverIds },
     ].filter(({ ids }) => ids.length > 0);
-    writeOwnState(pathOf('own.json'), {
+    writeOwnState(shadowPath('own.json'), {
       v: 1,
       epoch: 1,
       returning: null,
@@ -35,6 +35,6 @@ export async function prepareHandBack(layout: Layout, formerNode: string): Promi
     });
   }
   for (const name of ['handing.json', 'draining', 'grants.json', 'restored.json'])
-    rmSync(pathOf(name), { force: true });
+    rmSync(shadowPath(name), { force: true });
   return live.size;
 }

@@ -2,10 +2,10 @@
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { holdersFor } from './holder-choice.ts';
+import { rankHolders } from './holder-choice.ts';
 import { HOLDER_LOST_MS } from './timing.ts';
 
-const PROBE_EVERY_MS = 1000;
+const PROBE_INTERVAL_MS = 1000;
 const PROBE_TIMEOUT_MS = 3000;
 
 /**
@@ -15,18 +15,18 @@ const PROBE_TIMEOUT_MS = 3000;
 export interface HolderReachability {
   /** Cheap. Call it periodically. */
   poll(): void;
-  readonly nobody: boolean;
+  readonly noneReachable: boolean;
 }
 
-export function holderReachability(ports: {
+export function createHolderReachability(ports: {
   readonly view: () => ClusterView | null;
   readonly client: Pick<PeerClient, 'request'>;
   readonly nowNs: () => bigint;
   readonly isRequired: () => boolean;
 }): HolderReachability {
   let noHolderReachable = false;
-  let probedNs: bigint | null = null;
-  let probing = false;
+  let lastProbeNs: bigint | null = null;
+  let isProbing = false;
 
   async function probe(nodes: readonly string[]): Promise<void> {
     const query = { method: 'GET', path: '/generation', timeoutMs: PROBE_TIMEOUT_MS } as const;
@@ -43,31 +43,31 @@ export function holderReachability(ports: {
   return {
     poll() {
       const view = ports.view();
-      if (view === null || probing) return;
-      const nodes = holdersFor(view, () => false);
+      if (view === null || isProbing) return;
+      const nodes = rankHolders(view, () => false);
       if (!ports.isRequired() || nodes.length === 0) {
         noHolderReachable = nodes.length === 0;
         return;
       }
       const nowNs = ports.nowNs();
-      if (probedNs !== null && nowNs - probedNs < BigInt(PROBE_EVERY_MS) * 1_000_000n) return;
-      probedNs = nowNs;
-      probing = true;
+      if (lastProbeNs !== null && nowNs - lastProbeNs < BigInt(PROBE_INTERVAL_MS) * 1_000_000n) return;
+      lastProbeNs = nowNs;
+      isProbing = true;
       void probe(nodes).finally(() => {
-        probing = false;
+        isProbing = false;
       });
     },
-    get nobody() {
+    get noneReachable() {
       return noHolderReachable;
     },
   };
 }
 
 /** Reports, once each, a gateway that has had no lease for HOLDER_LOST_MS or has been removed, and a gateway that comes up. */
-export function lostHolders(
+export function createLostHolderDetector(
   nowNs: () => bigint,
   notify: (node: string) => void,
-  onArrival: () => void,
+  onNodeUp: () => void,
 ): (view: ClusterView | null) => void {
   const goneSince = new Map<string, bigint>();
   const known = new Set<string>();
@@ -86,7 +86,7 @@ export function lostHolders(
     if (view === null || !view.quorum) return;
     const alive = new Set(view.members.filter((member) => member.alive).map(({ node }) => node));
     for (const node of alive) {
-      if (!known.has(node)) onArrival();
+      if (!known.has(node)) onNodeUp();
       known.add(node);
       goneSince.delete(node);
     }

@@ -9,17 +9,17 @@ import { hash } from 'node:crypto';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-export function holdersFor(view: ClusterView, isBackingOff: (node: string) => boolean): string[] {
+export function rankHolders(view: ClusterView, isBackingOff: (node: string) => boolean): string[] {
   const { departure } = view;
   const leaving = departure?.givenUp === '' ? departure.node : null;
-  const own = view.members.find((member) => member.node === view.self);
+  const self = view.members.find((member) => member.node === view.self);
   return view.members
     .filter(({ node, alive, role }) => node !== view.self && alive && role !== 'witness')
     .map(({ node, site }) => ({
       node,
       rank: [
         Number(isBackingOff(node) || node === leaving),
-        Number(site === (own?.site ?? '')),
+        Number(site === (self?.site ?? '')),
         hash('sha256', `${view.self} ${node}`),
       ] as const,
     }))
@@ -31,7 +31,7 @@ export function holdersFor(view: ClusterView, isBackingOff: (node: string) => bo
  * `auto` requires a copy from three gateways up, where one can fail and copies are still possible. In a pair, that
  * would stop all mail.
  */
-export function shadowModeOf(
+export function resolveShadowMode(
   setting: 'auto' | 'require' | 'prefer' | 'off',
   view: { readonly members: readonly { readonly role: GatewayRole }[] },
 ): 'require' | 'prefer' | 'off' {
@@ -41,7 +41,9 @@ export function shadowModeOf(
 }
 
 /** The members of a pair without a witness; null for any other cluster. */
-export function pairOf({ members }: Pick<ClusterView, 'members'>): { voter: string; standby: string } | null {
+export function findPair({
+  members,
+}: Pick<ClusterView, 'members'>): { voter: string; standby: string } | null {
   const voter = members.find(({ role }) => role === 'voter');
   const standby = members.find(({ role }) => role === 'standby' || role === 'gateway');
   return voter && standby && members.length === 2 ? { voter: voter.node, standby: standby.node } : null;

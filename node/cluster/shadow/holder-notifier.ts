@@ -25,13 +25,13 @@ export interface HolderNotifierPorts {
 interface PendingUpdates {
   readonly discards: Set<string>;
   readonly progress: Map<string, Progress>;
-  sending: boolean;
-  scheduled: boolean;
+  isSending: boolean;
+  isScheduled: boolean;
   /** False after a failure, when it is retried only every RETRY_MS. */
   isResponsive: boolean;
 }
 
-const IDLE = { sending: false, scheduled: false, isResponsive: true };
+const IDLE_STATE = { isSending: false, isScheduled: false, isResponsive: true };
 
 export interface HolderNotifier {
   discard(node: string, spoolId: string): void;
@@ -49,35 +49,35 @@ export interface HolderNotifier {
   stop(): void;
 }
 
-export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
+export function createHolderNotifier(ports: HolderNotifierPorts): HolderNotifier {
   const holders = new Map<string, PendingUpdates>();
   const timer = setInterval(() => {
     for (const node of holders.keys()) void flush(node);
   }, RETRY_MS);
 
-  function pendingFor(node: string): PendingUpdates {
-    const known = holders.get(node);
-    if (known) return known;
-    const created = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE };
+  function getPending(node: string): PendingUpdates {
+    const existing = holders.get(node);
+    if (existing) return existing;
+    const created = { discards: new Set<string>(), progress: new Map<string, Progress>(), ...IDLE_STATE };
     holders.set(node, created);
     return created;
   }
 
   /** Flushes after this turn of the event loop, to batch its updates. */
-  function flushSoon(node: string): void {
-    const pending = pendingFor(node);
-    if (pending.scheduled || pending.sending || !pending.isResponsive) return;
-    pending.scheduled = true;
+  function scheduleFlush(node: string): void {
+    const pending = getPending(node);
+    if (pending.isScheduled || pending.isSending || !pending.isResponsive) return;
+    pending.isScheduled = true;
     setImmediate(() => {
-      pending.scheduled = false;
+      pending.isScheduled = false;
       void flush(node);
     });
   }
 
   async function flush(node: string): Promise<boolean> {
-    const pending = pendingFor(node);
-    if (pending.sending) return false;
-    pending.sending = true;
+    const pending = getPending(node);
+    if (pending.isSending) return false;
+    pending.isSending = true;
     pending.isResponsive = false;
     try {
       while (pending.progress.size > 0) if (!(await sendProgress(node, pending))) return false;
@@ -85,7 +85,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
       pending.isResponsive = true;
       return true;
     } finally {
-      pending.sending = false;
+      pending.isSending = false;
       for (const id of pending.discards) {
         if (pending.discards.size <= PENDING_MAX) break;
         pending.discards.delete(id);
@@ -110,7 +110,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
     }
     const request = (epoch: number) => shadowRequest('progress', { epoch, progress: batch });
     if (!(await post(node, request))) return false;
-    for (const one of batch) if (progress.get(one.spoolId) === one) progress.delete(one.spoolId);
+    for (const sent of batch) if (progress.get(sent.spoolId) === sent) progress.delete(sent.spoolId);
     return true;
   }
 
@@ -131,14 +131,14 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
 
   return {
     discard(node, spoolId) {
-      const pending = pendingFor(node);
+      const pending = getPending(node);
       pending.discards.add(spoolId);
       pending.progress.delete(spoolId);
-      flushSoon(node);
+      scheduleFlush(node);
     },
     progress(node, progress) {
-      pendingFor(node).progress.set(progress.spoolId, progress);
-      flushSoon(node);
+      getPending(node).progress.set(progress.spoolId, progress);
+      scheduleFlush(node);
     },
     isDiscarding: (node, spoolId) => holders.get(node)?.discards.has(spoolId) ?? false,
     hasPendingDiscards: (node) => (holders.get(node)?.discards.size ?? 0) > 0,

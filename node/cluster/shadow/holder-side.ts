@@ -1,13 +1,13 @@
 /** This gateway as a holder: stores copies, serves their owners, and takes over when an owner fails. */
 import { randomUUID } from 'node:crypto';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import { type AdoptionPorts, adoption } from './adoption.ts';
+import { type AdoptionPorts, createAdoption } from './adoption.ts';
 import { callGateway, callInBatches } from './call-gateway.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
-import { operatorActions } from './operator-actions.ts';
+import { loadOperatorActions } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
-import { takeoverPromises } from './promises.ts';
+import { createTakeoverPromises } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';
 import { StandbyTakeover, type StandbyTakeoverPorts } from './standby-takeover.ts';
 import { Takeover } from './takeover.ts';
@@ -16,7 +16,7 @@ export interface HolderSide {
   readonly store: CopyStore;
   readonly takeover: Takeover;
   readonly standby: StandbyTakeover;
-  readonly notesOf: (owner: string) => OwnerNotes;
+  readonly getOwnerNotes: (owner: string) => OwnerNotes;
   readonly routes: readonly PeerRoute[];
   sweepNotes(): Promise<void>;
   stop(): Promise<void>;
@@ -24,29 +24,29 @@ export interface HolderSide {
 
 /** What the holder side needs from the owner side. */
 type OwnerCallbacks = Pick<AdoptionPorts, 'admit' | 'onAdopting'> &
-  Pick<CopyRoutesPorts, 'isHere' | 'owns' | 'onRestored'> &
-  Pick<StandbyTakeoverPorts, 'statesOf' | 'settledEpoch'> & {
+  Pick<CopyRoutesPorts, 'isInLocalSpool' | 'owns' | 'onRestored'> &
+  Pick<StandbyTakeoverPorts, 'getMessageStates' | 'settledEpoch'> & {
     readonly relinquish: (ids: readonly string[]) => Promise<void>;
   };
 
-export function holderSide(
+export function createHolderSide(
   ports: SidePorts,
-  { admit, onAdopting, statesOf, settledEpoch, relinquish, ...ownerCallbacks }: OwnerCallbacks,
+  { admit, onAdopting, getMessageStates, settledEpoch, relinquish, ...ownerCallbacks }: OwnerCallbacks,
 ): HolderSide {
   const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
   const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
   const notes = new Map<string, OwnerNotes>();
-  const notesOf = (owner: string): OwnerNotes => {
-    const known = notes.get(owner) ?? new OwnerNotes(store.folderOf(owner));
-    notes.set(owner, known);
-    return known;
+  const getOwnerNotes = (owner: string): OwnerNotes => {
+    const ownerNotes = notes.get(owner) ?? new OwnerNotes(store.ownerFolder(owner));
+    notes.set(owner, ownerNotes);
+    return ownerNotes;
   };
   const self = (): string => view()?.self ?? '';
-  const adopting = adoption({
+  const adopter = createAdoption({
     layout,
     self,
     store,
-    notesOf,
+    getOwnerNotes,
     async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
       const chunks = await callInBatches(ids, async (chunk) => {
         const query = { of: owner, epoch, ids: chunk };
@@ -54,54 +54,68 @@ export function holderSide(
         return response && [response];
       });
       return (
-        chunks && { granted: chunks.flatMap((one) => one.granted), taken: chunks.flatMap((one) => one.taken) }
+        chunks && {
+          granted: chunks.flatMap((grant) => grant.granted),
+          taken: chunks.flatMap((grant) => grant.taken),
+        }
       );
     },
     admit,
-    actsOn: (id) => operatorActions(ports.ledger, id),
+    getOperatorActions: (id) => loadOperatorActions(ports.ledger, id),
     onAdopting,
     log,
   });
-  const promises = takeoverPromises({ folderOf: (owner) => store.folderOf(owner), bootId, nowNs });
-  const onFollowed = (owner: string, epoch: number, before: string): Promise<void> =>
-    notesOf(owner).noteClaim(epoch, before);
-  const takeover = new Takeover({ cluster, store, promises, adopt: adopting.adopt, onFollowed, log });
+  const promises = createTakeoverPromises({
+    ownerFolder: (owner) => store.ownerFolder(owner),
+    bootId,
+    nowNs,
+  });
+  const recordPreviousClaimant = (owner: string, epoch: number, previousClaimant: string): Promise<void> =>
+    getOwnerNotes(owner).recordClaim(epoch, previousClaimant);
+  const takeover = new Takeover({
+    cluster,
+    store,
+    promises,
+    adopt: adopter.adopt,
+    recordPreviousClaimant,
+    log,
+  });
   const standby = new StandbyTakeover({
-    ...{ view, nowNs, notesOf, statesOf, settledEpoch, log },
+    ...{ view, nowNs, getOwnerNotes, getMessageStates, settledEpoch, log },
     afterMs: () => settings.cluster.takeoverAfterMs,
     nowMs: Date.now,
-    copiesOf: (owner) => [...new Set(store.epochsOf(owner).flatMap(({ ids }) => [...ids]))],
-    mayClaim: promises.mayClaim,
-    take: adopting.take,
-    async giveBack(owner, ids) {
+    listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
+    canClaim: promises.canClaim,
+    take: adopter.take,
+    async returnToOwner(owner, ids) {
       await relinquish(ids);
       await store.discard(owner, ids);
     },
-    isOutdated: (owner, epoch) => takeover.refusalOf(owner, epoch) !== null,
+    isOutdated: (owner, epoch) => takeover.findNewerClaim(owner, epoch) !== null,
     newRound: randomUUID,
   });
   return {
     store,
     takeover,
     standby,
-    notesOf,
+    getOwnerNotes,
     routes: copyRoutes({
       self,
       store,
-      notesOf,
+      getOwnerNotes,
       takeover,
       standby,
       promises,
-      adoption: adopting,
+      adoption: adopter,
       ...ownerCallbacks,
     }),
     async sweepNotes() {
-      for (const owner of store.ownersOnDisk()) notesOf(owner).sweep((id) => store.has(owner, id));
+      for (const owner of store.ownersOnDisk()) getOwnerNotes(owner).sweep((id) => store.has(owner, id));
     },
     async stop() {
       await standby.close();
-      await adopting.close();
-      for (const one of notes.values()) await one.close();
+      await adopter.close();
+      for (const ownerNotes of notes.values()) await ownerNotes.close();
       await store.close();
     },
   };

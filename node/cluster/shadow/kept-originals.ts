@@ -5,15 +5,15 @@
  * If a file were overwritten before the removal of its name is durable, a power failure could restore that name with
  * another message's contents. It therefore stays in `kept` as `<number>.tmp` until that directory is synced.
  *
- * `end` throws system errors. Later failures are logged, and the file is removed at the next start.
+ * `release` throws system errors. Later failures are logged, and the file is removed at the next start.
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
-import { fileRecycler } from '#node/storage/spool/spare-files.ts';
+import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
+import { createFileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
 const BATCH_DELAY_MS = 250; // One sync covers all files released in this period. Nothing waits for it.
@@ -21,18 +21,18 @@ const RELEASED_FILE_NAME = /^\d+\.tmp$/;
 
 export interface RetainedOriginals {
   /**
-   * Removes the original's name immediately, if it exists. `mayBeRead` means that the file may be open, so it must not
+   * Removes the original's name immediately, if it exists. `mayBeOpen` means that the file may be open, so it must not
    * be reused.
    */
-  end(spoolId: string, mayBeRead: boolean): void;
+  release(spoolId: string, mayBeOpen: boolean): void;
   stop(): Promise<void>;
 }
 
-export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): RetainedOriginals {
+export function createRetainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): RetainedOriginals {
   for (const name of existsSync(spoolKept) ? readdirSync(spoolKept) : []) {
     if (RELEASED_FILE_NAME.test(name)) rmSync(join(spoolKept, name), { force: true });
   }
-  const recycler = fileRecycler(spoolSpare);
+  const recycler = createFileRecycler(spoolSpare);
   const released: string[] = [];
   let serial = 0;
   let timer: NodeJS.Timeout | null = null;
@@ -40,8 +40,8 @@ export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): 
 
   async function recycle(paths: readonly string[]): Promise<void> {
     try {
-      await syncNamesIn(spoolKept);
-      for (const path of paths) await recycler.end(path);
+      await syncFolderEntries(spoolKept);
+      for (const path of paths) await recycler.recycle(path);
     } catch (error) {
       log.warn({ error: (error as Error).message }, 'files of finished messages were not removed');
     }
@@ -56,9 +56,9 @@ export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): 
   }
 
   return {
-    end(spoolId, mayBeRead) {
+    release(spoolId, mayBeOpen) {
       const originalPath = join(spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
-      if (mayBeRead) return rmSync(originalPath, { force: true });
+      if (mayBeOpen) return rmSync(originalPath, { force: true });
       const path = join(spoolKept, `${serial++}.tmp`);
       try {
         renameSync(originalPath, path);

@@ -6,13 +6,13 @@
  * them.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { goneFromQueue } from '#node/storage/queue/queue-listing.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { namesIn, originalOf } from './local-messages.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { departedQueueIds } from '#node/storage/queue/queue-listing.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
+import { findOriginalFile, listFileNames } from './local-messages.ts';
 import type { OwnSpool } from './own-spool.ts';
 
-const REPEAT_MS = 5000; // A command can be lost in a crash.
+const COMMAND_RETRY_MS = 5000; // A command can be lost in a crash.
 
 /** Messages in neither list are not ready yet. */
 export interface Admission {
@@ -21,30 +21,33 @@ export interface Admission {
   readonly owned: readonly string[];
 }
 
-export function adoptionCleanup(
+export function createAdoptionCleanup(
   layout: Layout,
   ownSpool: Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain' | 'reclaim'>,
 ): (ids: readonly string[]) => Promise<Admission> {
-  const commandedMs = new Map<string, number>();
+  const lastCommandMs = new Map<string, number>();
 
   function isDue(key: string): boolean {
-    if (commandedMs.has(key)) return false;
-    commandedMs.set(key, performance.now());
+    if (lastCommandMs.has(key)) return false;
+    lastCommandMs.set(key, performance.now());
     return true;
   }
 
   return async (ids) => {
-    for (const [key, atMs] of commandedMs) if (performance.now() - atMs > REPEAT_MS) commandedMs.delete(key);
+    for (const [key, atMs] of lastCommandMs)
+      if (performance.now() - atMs > COMMAND_RETRY_MS) lastCommandMs.delete(key);
     await ownSpool.dropAgain(ids.filter((id) => ownSpool.isDropped(id) && isDue(id)));
-    const withOriginal = new Set(ids.filter((id) => originalOf(layout, id) !== null));
-    const queued = new Set(namesIn(layout.queueReady).map(spoolIdIn));
+    const withOriginal = new Set(ids.filter((id) => findOriginalFile(layout, id) !== null));
+    const queued = new Set(listFileNames(layout.queueReady).map(extractSpoolId));
     const cleared = new Set(ids.filter((id) => !withOriginal.has(id) && !queued.has(id)));
     ownSpool.reclaim([...cleared]);
-    const remembered = [...goneFromQueue(layout)].filter((queueId) => cleared.has(spoolIdIn(queueId) ?? ''));
-    const queueIds = remembered.filter(isDue);
+    const staleQueueIds = [...departedQueueIds(layout)].filter((queueId) =>
+      cleared.has(extractSpoolId(queueId) ?? ''),
+    );
+    const queueIds = staleQueueIds.filter(isDue);
     if (queueIds.length > 0)
-      dropQueueCommand(layout, { command: 'forget', queueIds, by: 'cluster' }, Date.now());
-    for (const queueId of remembered) cleared.delete(spoolIdIn(queueId) ?? '');
+      submitQueueCommand(layout, { command: 'forget', queueIds, by: 'cluster' }, Date.now());
+    for (const queueId of staleQueueIds) cleared.delete(extractSpoolId(queueId) ?? '');
     return { ready: [...cleared], owned: [...withOriginal].filter((id) => !ownSpool.isInDoubt(id)) };
   };
 }

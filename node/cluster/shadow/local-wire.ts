@@ -4,7 +4,7 @@
  * There are two sockets, because a socket's token grants access to all its calls. `receive` can only request a copy.
  * `send` and `protect` can only report progress and check whether a message may be sent.
  */
-import type { Extension } from './fence-file.ts';
+import type { FenceExtension } from './fence-file.ts';
 
 /** For `receive` and the portal back end. */
 export interface ShadowCalls {
@@ -72,7 +72,7 @@ export interface ProgressCalls {
   news(request: { news: readonly ProgressNotification[] }): void;
   verdicts(request: { ids: readonly string[] }): VerdictsReply;
   /** Fetches the fence extension (fence-file.ts). */
-  extension(): Extension | null;
+  extension(): FenceExtension | null;
 }
 
 /** `drop`: another gateway has the message. `wait`: not known yet. */

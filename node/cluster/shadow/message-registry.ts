@@ -8,15 +8,15 @@
  */
 import type { DecidedRecipient, ProgressNotification } from './local-wire.ts';
 import {
-  bouncedEntryOf,
   bouncedMarkers,
-  boundMarker,
-  mergedProgress,
+  mergeProgress,
   onHoldMarker,
   PER_RECIPIENT,
+  parseBouncedQueueId,
   progressCount,
   type QuarantinedPart,
   quarantinedMarker,
+  tlsBoundMarker,
   waitingMarkers,
 } from './progress.ts';
 import type { Progress } from './shadow-protocol.ts';
@@ -27,7 +27,7 @@ export interface MessageEntry {
   /** Accepted since this process started, and no gateway is thought to have a copy (copy-maker.ts). */
   neverCopied: boolean;
   /** Already counted as a possible duplicate. */
-  isDoubtful: boolean;
+  isPossibleDuplicate: boolean;
   /** When the holder was last set, in monotonic nanoseconds. */
   sinceNs: bigint;
   /** Null until the pipeline has decided. */
@@ -42,7 +42,7 @@ export interface MessageEntry {
   /** Part of it was quarantined, so only the disk can show when it is done. */
   held: boolean;
   /** Progress known from previous owners and from the disk. */
-  known: Progress | null;
+  priorProgress: Progress | null;
   /** The number of progress items sent to the holder. A count suffices because progress only grows. */
   sentCount: number;
   /** The same for the progress on this gateway's disk (saved-progress.ts). */
@@ -81,19 +81,19 @@ export class MessageRegistry {
   }
 
   /** Registers a message, or updates the holder of its copy. */
-  note(id: string, holder: string | null): void {
-    const known = this.#messages.get(id);
-    if (known) {
-      if (known.holder !== holder) known.sentCount = 0;
-      known.holder = holder;
-      known.neverCopied &&= holder === null;
-      known.sinceNs = this.#nowNs();
+  register(id: string, holder: string | null): void {
+    const existing = this.#messages.get(id);
+    if (existing) {
+      if (existing.holder !== holder) existing.sentCount = 0;
+      existing.holder = holder;
+      existing.neverCopied &&= holder === null;
+      existing.sinceNs = this.#nowNs();
       return;
     }
     this.#messages.set(id, {
       holder,
       neverCopied: false,
-      isDoubtful: false,
+      isPossibleDuplicate: false,
       sinceNs: this.#nowNs(),
       recipients: null,
       queued: new Set(),
@@ -101,47 +101,52 @@ export class MessageRegistry {
       left: new Set(),
       delivered: new Set(),
       held: false,
-      known: null,
+      priorProgress: null,
       sentCount: 0,
       savedCount: 0,
     });
   }
 
   /** Registers a message that is being accepted although no gateway has taken a copy. */
-  acceptedAlone(id: string): void {
-    this.note(id, null);
+  registerWithoutCopy(id: string): void {
+    this.register(id, null);
     this.#messages.get(id)!.neverCopied = true;
   }
 
-  /** A message that was found on disk. It may have parts that no notification will mention. */
-  found(id: string): void {
+  /** Registers a message that was found on disk. It may have parts that no notification will mention. */
+  registerFromDisk(id: string): void {
     if (this.#messages.has(id)) return;
-    this.note(id, null);
+    this.register(id, null);
     this.#messages.get(id)!.held = true;
   }
 
   /** Adds progress that does not come from this gateway's notifications. */
-  learn(progress: Progress): void {
+  addProgress(progress: Progress): void {
     const message = this.#messages.get(progress.spoolId);
     if (!message) return;
-    const known = mergedProgress(message.known, progress);
-    if (message.known === null || !isSameProgress(known, message.known)) message.sentCount = 0;
-    message.known = known;
+    const merged = mergeProgress(message.priorProgress, progress);
+    if (message.priorProgress === null || !isSameProgress(merged, message.priorProgress))
+      message.sentCount = 0;
+    message.priorProgress = merged;
   }
 
   /** Records that only these addresses are still pending. */
-  waitsFor(spoolId: string, addresses: readonly string[]): void {
-    this.learn({ spoolId, recipients: [], left: waitingMarkers(addresses) });
+  setPendingAddresses(spoolId: string, addresses: readonly string[]): void {
+    this.addProgress({ spoolId, recipients: [], left: waitingMarkers(addresses) });
   }
 
   /** Records that the copies for these addresses are bound to verified TLS. */
-  boundToTls(spoolId: string, addresses: readonly string[]): void {
-    this.learn({ spoolId, recipients: [], left: addresses.map(boundMarker) });
+  markTlsRequired(spoolId: string, addresses: readonly string[]): void {
+    this.addProgress({ spoolId, recipients: [], left: addresses.map(tlsBoundMarker) });
   }
 
   /** Exactly these addresses and queue entries are on hold, and exactly these parts are quarantined by rules. */
-  onHoldFor(spoolId: string, onHold: readonly string[], quarantined: readonly QuarantinedPart[] = []): void {
-    this.learn({ spoolId, recipients: [], left: [onHoldMarker(onHold), quarantinedMarker(quarantined)] });
+  setHolds(spoolId: string, onHold: readonly string[], quarantined: readonly QuarantinedPart[] = []): void {
+    this.addProgress({
+      spoolId,
+      recipients: [],
+      left: [onHoldMarker(onHold), quarantinedMarker(quarantined)],
+    });
   }
 
   forget(id: string): void {
@@ -156,17 +161,17 @@ export class MessageRegistry {
     switch (notification.type) {
       case 'decided':
         // A second decision concerns a released part. The first still applies to the other recipients.
-        message.recipients = mergedRecipients(message.recipients, notification.recipients);
+        message.recipients = mergeRecipients(message.recipients, notification.recipients);
         for (const queueId of notification.queued) message.queued.add(queueId);
         message.held ||= notification.held;
         if (notification.markers?.length)
-          this.learn({ spoolId, recipients: [], left: [...notification.markers] });
+          this.addProgress({ spoolId, recipients: [], left: [...notification.markers] });
         break;
       case 'reported':
         message.queued.add(notification.queueId);
         message.reported.add(notification.queueId);
         if (!notification.bounced) return 'nothing';
-        this.learn({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
+        this.addProgress({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
         break;
       case 'delivered':
         for (const address of notification.to) message.delivered.add(`${notification.queueId} ${address}`);
@@ -179,7 +184,7 @@ export class MessageRegistry {
   }
 
   /** The progress to send to the holder; null if the holder is up to date. */
-  progressOf(id: string): Progress | null {
+  unsentProgress(id: string): Progress | null {
     const progress = this.currentProgress(id);
     return progress && progressCount(progress) > this.#messages.get(id)!.sentCount ? progress : null;
   }
@@ -192,17 +197,20 @@ export class MessageRegistry {
       .filter((recipient) => isRecipientDone(message, recipient, pending.length === 0))
       .map(({ recipient }) => recipient);
     // An entry does not count as done while its bounce is queued.
-    const failed = new Set(pending.map(bouncedEntryOf));
+    const failed = new Set(pending.map(parseBouncedQueueId));
     const left = [...message.left].filter((queueId) => !failed.has(queueId));
-    if (recipients.length > 0 || message.known?.recipients.length) left.push(PER_RECIPIENT);
-    const progress = mergedProgress(message.known, { spoolId: id, recipients, left });
+    if (recipients.length > 0 || message.priorProgress?.recipients.length) left.push(PER_RECIPIENT);
+    const progress = mergeProgress(message.priorProgress, { spoolId: id, recipients, left });
     // Frees the notices that have been sent.
     const current = new Set(progress.left);
-    message.known &&= { ...message.known, left: message.known.left.filter((entry) => current.has(entry)) };
+    message.priorProgress &&= {
+      ...message.priorProgress,
+      left: message.priorProgress.left.filter((entry) => current.has(entry)),
+    };
     return progress;
   }
 
-  progressSent(progress: Progress): void {
+  markProgressSent(progress: Progress): void {
     const message = this.#messages.get(progress.spoolId);
     if (message) message.sentCount = Math.max(message.sentCount, progressCount(progress));
   }
@@ -214,16 +222,18 @@ const hasSameItems = (a: readonly string[], b: readonly string[]): boolean =>
 const isSameProgress = (a: Progress, b: Progress): boolean =>
   hasSameItems(a.recipients, b.recipients) && hasSameItems(a.left, b.left);
 
-function mergedRecipients(
-  before: MessageEntry['recipients'],
+function mergeRecipients(
+  previous: MessageEntry['recipients'],
   latest: readonly DecidedRecipient[],
 ): readonly DecidedRecipient[] {
-  if (before === null && latest.length < 2) return latest;
-  const merged = new Map(before?.map((one) => [one.recipient, one]));
-  for (const one of latest) {
+  if (previous === null && latest.length < 2) return latest;
+  const merged = new Map(previous?.map((decided) => [decided.recipient, decided]));
+  for (const decided of latest) {
     // After failed TLS, the copies for other addresses are not decided again, and may still be queued.
-    const others = merged.get(one.recipient)?.copies.filter(({ deliverTo }) => deliverTo !== one.recipient);
-    merged.set(one.recipient, { ...one, copies: [...(others ?? []), ...one.copies] });
+    const others = merged
+      .get(decided.recipient)
+      ?.copies.filter(({ deliverTo }) => deliverTo !== decided.recipient);
+    merged.set(decided.recipient, { ...decided, copies: [...(others ?? []), ...decided.copies] });
   }
   return [...merged.values()];
 }

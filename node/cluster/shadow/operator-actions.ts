@@ -4,10 +4,10 @@
  * the holder.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
+import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { releasedMarker } from './progress.ts';
 
 export interface OperatorActions {
@@ -20,7 +20,7 @@ export interface OperatorActions {
   readonly released: readonly string[];
 }
 
-const RELEVANT: ReadonlySet<string> = new Set<MailAct['type']>([
+const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>([
   'HeldMailDropped',
   'HeldMailReturned',
   'HeldMailReleased',
@@ -28,9 +28,9 @@ const RELEVANT: ReadonlySet<string> = new Set<MailAct['type']>([
   'QueuedMailReturned',
 ]);
 
-const digestOf = (queueId: string): string | undefined => queueId.split('.').at(-1);
+const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
-export async function operatorActions(
+export async function loadOperatorActions(
   ledger: Pick<LedgerPort, 'readStream'>,
   spoolId: string,
 ): Promise<OperatorActions> {
@@ -38,15 +38,15 @@ export async function operatorActions(
   const deletedQueueIds: string[] = [];
   const released: string[] = [];
   for (const stored of await ledger.readStream(mailStream(spoolId))) {
-    if (!RELEVANT.has(stored.kind)) continue;
-    const act = decodeEvent<MailAct>(mailActsDecider, stored);
-    const { type, part, recipients } = act;
-    if (act.type === 'HeldMailReleased' && act.pastRule !== null)
-      for (const address of recipients) released.push(releasedMarker(address, act.pastRule));
-    if (type === 'QueuedMailDeleted' && part !== unprocessedIdOf(spoolId)) {
+    if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
+    const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
+    const { type, part, recipients } = action;
+    if (action.type === 'HeldMailReleased' && action.pastRule !== null)
+      for (const address of recipients) released.push(releasedMarker(address, action.pastRule));
+    if (type === 'QueuedMailDeleted' && part !== unprocessedQueueId(spoolId)) {
       deletedQueueIds.push(part);
       // A notice can go to a recipient of the message. Its id is not derived from its recipients alone.
-      if (digestOf(part) !== digestOf(queueIdOf(spoolId, 0, recipients))) continue;
+      if (queueIdDigest(part) !== queueIdDigest(buildQueueId(spoolId, 0, recipients))) continue;
     }
     const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
     const outcome = type === 'HeldMailReleased' ? 'released' : isDeleted ? 'deleted' : 'bounced';

@@ -7,8 +7,8 @@
  * - A changed epoch means that messages on this disk may belong to others. No old message is sent until every claimant
  *   has reported which ones were adopted. Those are dropped here, and the rest continue under a new epoch. We wait for
  *   a silent claimant; if it has failed too, only for the grace period (a delay is worse than a duplicate).
- * - In a pair without a witness, the standby takes over without etcd. The voter then also needs the standby's word
- *   (standby-check.ts), and a standby that is alone needs nobody's (standby-takeover.ts).
+ * - In a pair without a witness, the standby takes over without etcd. The voter then also needs its confirmation
+ *   (standby-check.ts), and a standby that is alone needs none (standby-takeover.ts).
  * - A removed gateway delivers nothing. After it rejoins, its old messages wait until every other gateway has reported
  *   which of them it took over (hand-back.ts).
  */
@@ -24,10 +24,10 @@ import { PromiseRequests, type PromiseRequestsPorts } from './promise-requests.t
 import type { StandbyCheck } from './standby-check.ts';
 import { FOREVER_NS, STEP_MS_MAX } from './timing.ts';
 
-const MS = 1_000_000n;
+const NS_PER_MS = 1_000_000n;
 const DROPPED_RETENTION_MS = 3_600_000;
 const NO_PREFIX = '!'; // No spool id has this prefix, so every message needs a verdict.
-const QUERY_FORMER_MS = 1000;
+const HAND_BACK_INTERVAL_MS = 1000;
 
 export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly cluster: Pick<ClusterPort, 'renewSpool'>;
@@ -35,7 +35,7 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   /** True once the registry has been compared with all other gateways since startup and since the last return. */
   readonly registryComplete: () => boolean;
   /** An unreachable gateway may have a copy although none is registered. */
-  readonly mayBeHeld: (id: string) => boolean;
+  readonly mayHaveUnknownCopy: (id: string) => boolean;
   readonly standbyCheck: Pick<StandbyCheck, 'openUntilNs' | 'blocks' | 'isSettled'>;
   /** This gateway is the standby of a pair and has given up waiting for the voter. */
   readonly isAlone: () => boolean;
@@ -67,12 +67,12 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   /** Returns true once that gateway's spool is claimed by another (possibly this one), so that it can deliver nothing more. */
   readonly takeOver: (node: string) => Promise<boolean>;
   /** Keeps these messages here even if that gateway adopted them. It learns this when it returns. */
-  readonly keepFrom: (node: string, ids: readonly string[]) => Promise<void>;
-  readonly onDoubtful: (count: number) => void;
+  readonly retainMessages: (node: string, ids: readonly string[]) => Promise<void>;
+  readonly onPossibleDuplicates: (count: number) => void;
   /** Called when everything on disk is known to be ours. Earlier copies become void once the holders learn that. */
   readonly onReturned: () => void;
-  readonly copiesOff: () => boolean;
-  readonly onEpoch: () => void;
+  readonly isCopyingDisabled: () => boolean;
+  readonly onEpochChanged: () => void;
   readonly log: Log;
 }
 
@@ -81,14 +81,14 @@ export class OwnSpool {
   #state: OwnState | null;
   #view: ClusterView | null = null;
   #leaseUntilNs = 0n;
-  #returning = false;
+  #isResuming = false;
   #waitedMs = 0;
-  #tickedNs = 0n;
-  #published = '';
+  #lastTickNs = 0n;
+  #lastPublished = '';
   readonly #dropped: Set<string>;
   readonly #promises: PromiseRequests;
   readonly #idsBeforeRemoval: Set<string>;
-  #queryFormerAtNs = 0n;
+  #nextHandBackNs = 0n;
 
   constructor(ports: OwnSpoolPorts) {
     this.#ports = ports;
@@ -141,17 +141,17 @@ export class OwnSpool {
       this.publish();
       return;
     }
-    const own = view.members.find(({ node }) => node === view.self);
-    if (!own) return;
+    const self = view.members.find(({ node }) => node === view.self);
+    if (!self) return;
     if (this.#state === null) {
-      const isOwner = own.spoolOwner === view.self;
-      const returning = isOwner ? null : { since: 0, claimants: [own.spoolOwner], renewed: false };
-      this.#save({ v: 1, epoch: own.spoolEpoch, returning, dropped: [] });
-    } else if (own.spoolOwner !== view.self) this.onDeposed(own.spoolEpoch, own.spoolOwner);
-    else if (own.spoolEpoch > this.#state.epoch && !this.#returning) {
+      const isOwner = self.spoolOwner === view.self;
+      const returning = isOwner ? null : { since: 0, claimants: [self.spoolOwner], renewed: false };
+      this.#save({ v: 1, epoch: self.spoolEpoch, returning, dropped: [] });
+    } else if (self.spoolOwner !== view.self) this.onDeposed(self.spoolEpoch, self.spoolOwner);
+    else if (self.spoolEpoch > this.#state.epoch && !this.#isResuming) {
       // We renewed it in an earlier run that ended before saving the new epoch.
-      this.#becomeReturning([], true);
-      this.#save({ ...this.#state, epoch: own.spoolEpoch });
+      this.#markReturning([], true);
+      this.#save({ ...this.#state, epoch: self.spoolEpoch });
     }
     this.#leaseUntilNs = view.leaseUntilNs ?? 0n;
     this.publish();
@@ -164,34 +164,34 @@ export class OwnSpool {
       if (this.#state.returning.claimants.includes(owner)) return;
     }
     this.#ports.log.warn({ epoch, owner }, 'the spool of this gateway was taken over');
-    this.#becomeReturning([owner], false);
+    this.#markReturning([owner], false);
     this.publish();
   }
 
-  #becomeReturning(claimants: readonly string[], renewed: boolean): void {
+  #markReturning(claimants: readonly string[], renewed: boolean): void {
     if (this.#state === null) return;
     const known = this.#state.returning?.claimants ?? [];
     const self = this.#view?.self;
-    const all = [...new Set([...known, ...claimants])].filter((node) => node !== self);
+    const merged = [...new Set([...known, ...claimants])].filter((node) => node !== self);
     const since = this.#state.returning?.since ?? this.#state.epoch;
-    this.#save({ ...this.#state, returning: { since, claimants: all, renewed } });
+    this.#save({ ...this.#state, returning: { since, claimants: merged, renewed } });
   }
 
   #save(state: OwnState): void {
     this.#ports.save(state);
     this.#state = state;
-    this.#ports.onEpoch();
+    this.#ports.onEpochChanged();
   }
 
   /** Call several times a second. Never rejects. */
   async tick(): Promise<void> {
-    const stepMs = Number((this.#ports.nowNs() - this.#tickedNs) / MS);
-    this.#tickedNs = this.#ports.nowNs();
+    const stepMs = Number((this.#ports.nowNs() - this.#lastTickNs) / NS_PER_MS);
+    this.#lastTickNs = this.#ports.nowNs();
     // Count only the time in which this process could have received a response.
     this.#waitedMs = this.isReturning ? this.#waitedMs + Math.min(stepMs, STEP_MS_MAX) : 0;
     try {
       await this.#requestPromises();
-      if (this.isReturning && !this.#returning) await this.#resumeAfterTakeover();
+      if (this.isReturning && !this.#isResuming) await this.#resumeAfterTakeover();
       if (this.isHandingBack) await this.#handBack();
     } catch (error) {
       this.#ports.log.warn({ error: (error as Error).message }, 'own spool: not settled yet');
@@ -213,8 +213,8 @@ export class OwnSpool {
 
   /** Until when no gateway can claim the spool. */
   #ownedUntilNs(): bigint {
-    if (this.#ports.copiesOff()) return FOREVER_NS;
-    const leaseNs = this.#leaseUntilNs - BigInt(this.#ports.marginMs) * MS;
+    if (this.#ports.isCopyingDisabled()) return FOREVER_NS;
+    const leaseNs = this.#leaseUntilNs - BigInt(this.#ports.marginMs) * NS_PER_MS;
     return [leaseNs, this.#promises.untilNs, 0n].reduce((a, b) => (a > b ? a : b));
   }
 
@@ -234,9 +234,9 @@ export class OwnSpool {
   publish(): void {
     const fence = this.fence();
     const text = `${fence.openUntilNs} ${fence.askUnless} ${fence.graceMs}`;
-    if (text === this.#published) return;
+    if (text === this.#lastPublished) return;
     this.#ports.publishFence(fence);
-    this.#published = text;
+    this.#lastPublished = text;
   }
 
   /** Closes the fence, because claims made after this process stops would go unnoticed. */
@@ -258,54 +258,55 @@ export class OwnSpool {
   }
 
   #mayHaveCopy(id: string): boolean {
-    const { registryComplete, registry, mayBeHeld } = this.#ports;
+    const { registryComplete, registry, mayHaveUnknownCopy } = this.#ports;
     const message = registry.get(id);
     if (message?.neverCopied) return false;
     // Until all gateways have reported what they hold, a message without a known holder may still have one.
-    return !registryComplete() || message?.holder !== null || mayBeHeld(id);
+    return !registryComplete() || message?.holder !== null || mayHaveUnknownCopy(id);
   }
 
   /** Call after a delivery. Counts the message once if a gateway that claimed the spool meanwhile can have it too. */
   onDelivered(id: string): void {
-    const { registry, isUnclaimed, nowNs, marginMs, onDoubtful } = this.#ports;
-    const isOwned = nowNs() - BigInt(marginMs) * MS < this.#ownedUntilNs() && !this.isInDoubt(id);
+    const { registry, isUnclaimed, nowNs, marginMs, onPossibleDuplicates } = this.#ports;
+    const isOwned = nowNs() - BigInt(marginMs) * NS_PER_MS < this.#ownedUntilNs() && !this.isInDoubt(id);
     const message = registry.get(id);
     // The previous owner of an unclaimed message counts it, once it knows whether both have sent it.
-    if (isOwned || !message || message.isDoubtful || !this.#mayHaveCopy(id) || isUnclaimed(id)) return;
-    message.isDoubtful = true;
-    onDoubtful(1);
+    if (isOwned || !message || message.isPossibleDuplicate || !this.#mayHaveCopy(id) || isUnclaimed(id))
+      return;
+    message.isPossibleDuplicate = true;
+    onPossibleDuplicates(1);
   }
 
   /** Requests promises only if the lease was not renewed in time, because a promise also keeps the holders from taking over. */
   async #requestPromises(): Promise<void> {
     const { registryComplete, nowNs, leaseTtlMs } = this.#ports;
     const epoch = this.epoch();
-    const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * MS) / 2n;
+    const isLeaseAtRisk = this.#leaseUntilNs - nowNs() < (BigInt(leaseTtlMs) * NS_PER_MS) / 2n;
     if (!isLeaseAtRisk) this.#promises.drop(); // The lease is healthy, so promises are no longer needed.
     if (epoch === null || this.isReturning || !isLeaseAtRisk || !registryComplete()) return;
     await this.#promises.renew(epoch);
   }
 
   /** While we rely on promises, only holders that have promised may get copies. Checked before and after each copy. */
-  mayHold(node: string): boolean {
-    return this.#promises.mayHold(node);
+  canHold(node: string): boolean {
+    return this.#promises.canHold(node);
   }
 
   async #resumeAfterTakeover(): Promise<void> {
-    this.#returning = true;
+    this.#isResuming = true;
     try {
       if (!(await this.#renewEpoch())) return;
-      const adopted = await this.#adoptedByOthers();
+      const adopted = await this.#fetchAdoptedIds();
       if (adopted === null) return;
       await this.relinquish([...adopted]);
       const messages = await this.#ports.messagesOnDisk();
       if (!this.#state?.returning?.renewed) return; // Taken over again meanwhile.
-      for (const id of messages) if (!this.#dropped.has(id)) this.#ports.registry.found(id);
+      for (const id of messages) if (!this.#dropped.has(id)) this.#ports.registry.registerFromDisk(id);
       this.#ports.onReturned();
       this.#save({ ...this.#state, returning: null });
       this.#ports.log.warn({ epoch: this.#state.epoch, dropped: adopted.size }, 'back under a new epoch');
     } finally {
-      this.#returning = false;
+      this.#isResuming = false;
     }
   }
 
@@ -316,7 +317,7 @@ export class OwnSpool {
     // A message that the standby still lists must not look finished here, or both gateways would drop it.
     const { isSettled } = this.#ports.standbyCheck;
     const retained = this.#state.dropped.filter(
-      (one) => !isSettled || atMs - one.atMs < DROPPED_RETENTION_MS,
+      (entry) => !isSettled || atMs - entry.atMs < DROPPED_RETENTION_MS,
     );
     for (const id of ids) this.#dropped.add(id);
     this.#save({ ...this.#state, dropped: [...retained, ...ids.map((id) => ({ id, atMs }))] });
@@ -340,8 +341,8 @@ export class OwnSpool {
 
   async #handBack(): Promise<void> {
     const { queryTakenOver, nowNs, log } = this.#ports;
-    if (this.#state === null || !this.#view?.quorum || nowNs() < this.#queryFormerAtNs) return;
-    this.#queryFormerAtNs = nowNs() + BigInt(QUERY_FORMER_MS) * MS;
+    if (this.#state === null || !this.#view?.quorum || nowNs() < this.#nextHandBackNs) return;
+    this.#nextHandBackNs = nowNs() + BigInt(HAND_BACK_INTERVAL_MS) * NS_PER_MS;
     const taken = new Set<string>();
     for (const { node, since, ids } of this.#state.former ?? []) {
       const response = await queryTakenOver(node, since, ids);
@@ -364,34 +365,34 @@ export class OwnSpool {
     const { renewed, epoch } = await this.#ports.cluster.renewSpool(this.#view.spoolEpoch);
     if (!renewed || !this.#state?.returning || this.#view.spoolEpoch > epoch) return false;
     // Copies from earlier epochs now belong to their holders, and nothing has been copied under this one yet.
-    for (const id of this.#ports.registry.ids()) this.#ports.registry.note(id, null);
+    for (const id of this.#ports.registry.ids()) this.#ports.registry.register(id, null);
     this.#save({ ...this.#state, epoch, returning: { ...this.#state.returning, renewed: true } });
     return true;
   }
 
   /** Returns null while a claimant whose response is needed stays silent. No old message is sent until then. */
-  async #adoptedByOthers(): Promise<Set<string> | null> {
+  async #fetchAdoptedIds(): Promise<Set<string> | null> {
     const { epoch, returning } = this.#state ?? {};
     if (epoch === undefined || !returning) return null;
-    const old = (await this.#ports.messagesOnDisk()).filter(
+    const oldIds = (await this.#ports.messagesOnDisk()).filter(
       (id) => !id.startsWith(this.#prefix(epoch)) && !this.#ports.isUnclaimed(id),
     );
     const adopted = new Set<string>();
     const unresponsive: string[] = [];
     const queried = new Set<string>();
     for (const node of this.#claimants(returning.claimants, queried)) {
-      const response = await this.#ports.queryAdopted(node, returning.since, epoch, old);
+      const response = await this.#ports.queryAdopted(node, returning.since, epoch, oldIds);
       if (response === null) unresponsive.push(node);
       for (const id of response?.ids ?? []) adopted.add(id);
       this.#addClaimants(response?.claimants ?? []);
     }
     if (unresponsive.length === 0) return adopted;
-    const gone = await Promise.all(unresponsive.map((node) => this.#ports.takeOver(node)));
-    if (gone.includes(false)) this.#waitedMs = 0;
-    if (gone.includes(false) || this.#waitedMs < this.#ports.graceMs) return null;
-    const retained = old.filter((id) => !adopted.has(id));
-    for (const node of unresponsive) await this.#ports.keepFrom(node, retained);
-    this.#ports.onDoubtful(retained.length);
+    const takenOver = await Promise.all(unresponsive.map((node) => this.#ports.takeOver(node)));
+    if (takenOver.includes(false)) this.#waitedMs = 0;
+    if (takenOver.includes(false) || this.#waitedMs < this.#ports.graceMs) return null;
+    const retained = oldIds.filter((id) => !adopted.has(id));
+    for (const node of unresponsive) await this.#ports.retainMessages(node, retained);
+    this.#ports.onPossibleDuplicates(retained.length);
     return adopted;
   }
 
@@ -408,6 +409,6 @@ export class OwnSpool {
   #addClaimants(claimants: readonly string[]): void {
     const returning = this.#state?.returning;
     if (!this.#state || !returning || claimants.every((node) => returning.claimants.includes(node))) return;
-    this.#becomeReturning(claimants, returning.renewed);
+    this.#markReturning(claimants, returning.renewed);
   }
 }

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
-import { mergedProgress, trustedProgress } from './progress.ts';
+import { mergeProgress, sanitiseProgress } from './progress.ts';
 import { type Progress, progressSchema } from './shadow-protocol.ts';
 
 const STALE_LINES_MAX = 10_000; // The file is compacted beyond this, at a few megabytes.
@@ -58,7 +58,7 @@ export class OwnerNotes {
     for (const line of this.#progressFile.read()) {
       const progress = progressSchema.safeParse(line);
       this.#lines += 1;
-      if (progress.success) this.#progress.set(progress.data.spoolId, trustedProgress(progress.data));
+      if (progress.success) this.#progress.set(progress.data.spoolId, sanitiseProgress(progress.data));
     }
     for (const line of this.#adoptedFile.read()) {
       const record = adoptionSchema.safeParse(line);
@@ -86,27 +86,27 @@ export class OwnerNotes {
     return this.#ownerChecks;
   }
 
-  async noteOwnerChecks(): Promise<void> {
+  async recordOwnerChecks(): Promise<void> {
     if (this.#ownerChecks) return;
     await this.#adoptedFile.append({ checks: true });
     this.#ownerChecks = true;
   }
 
-  /** Like `noteAdopted`. No epoch has begun for these adoptions, so a returning owner's query does not find them. */
-  noteUnclaimed(ids: readonly string[], to: string): Promise<void> {
+  /** Like `recordAdopted`. No epoch has begun for these adoptions, so a returning owner's query does not find them. */
+  recordUnclaimed(ids: readonly string[], to: string): Promise<void> {
     const unrecorded = ids.filter((id) => !this.#adopted.has(id));
     return this.#record(unrecorded, { epoch: 0, to, unclaimed: true });
   }
 
   /** The owner has given up these unclaimed messages, as if it had handed them over under `epoch`. */
-  async noteKept(ids: readonly string[], epoch: number, to: string): Promise<void> {
+  async recordKept(ids: readonly string[], epoch: number, to: string): Promise<void> {
     if (ids.length === 0) return;
     const record = { epoch, to };
     await this.#adoptedFile.append(...ids.map((id) => ({ id, ...record })));
     for (const id of ids) this.#set(id, record);
   }
 
-  progressOf(spoolId: string): Progress | null {
+  getProgress(spoolId: string): Progress | null {
     return this.#progress.get(spoolId) ?? null;
   }
 
@@ -115,9 +115,9 @@ export class OwnerNotes {
     await this.#compacting;
     const merged = progress
       .filter(({ spoolId }) => !this.#unclaimed.has(spoolId))
-      .map((one) => mergedProgress(this.#progress.get(one.spoolId), trustedProgress(one)));
+      .map((entry) => mergeProgress(this.#progress.get(entry.spoolId), sanitiseProgress(entry)));
     if (merged.length === 0) return;
-    for (const one of merged) this.#progress.set(one.spoolId, one);
+    for (const entry of merged) this.#progress.set(entry.spoolId, entry);
     this.#lines += merged.length;
     await this.#progressFile.append(...merged);
   }
@@ -151,13 +151,13 @@ export class OwnerNotes {
   }
 
   /** The gateway that adopted the message in an epoch after `since`, as far as this gateway decided it. */
-  adopterOf(id: string, since = -1): string | null {
+  getAdopter(id: string, since = -1): string | null {
     const record = this.#adopted.get(id);
     return record && record.epoch > since ? record.to : null;
   }
 
   /** The owner has the message again. Durable when it resolves. */
-  async noteBack(id: string): Promise<void> {
+  async recordReturned(id: string): Promise<void> {
     const record = this.#adopted.get(id);
     if (!record) return;
     this.#set(id, undefined);
@@ -177,8 +177,8 @@ export class OwnerNotes {
    * message, and is durable with all earlier notes once resolved. Adoptions up to epoch `since` are obsolete, because
    * the owner had the message after them.
    */
-  noteAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {
-    const unrecorded = ids.filter((id) => this.adopterOf(id, since) === null && !this.#unclaimed.has(id));
+  recordAdopted(ids: readonly string[], epoch: number, to: string, since = -1): Promise<void> {
+    const unrecorded = ids.filter((id) => this.getAdopter(id, since) === null && !this.#unclaimed.has(id));
     return this.#record(unrecorded, { epoch, to });
   }
 
@@ -195,7 +195,7 @@ export class OwnerNotes {
     await this.#pendingWrite;
   }
 
-  async noteClaim(epoch: number, before: string): Promise<void> {
+  async recordClaim(epoch: number, before: string): Promise<void> {
     if (this.#previousClaimants.get(epoch) === before) return; // A retry.
     await this.#adoptedFile.append({ claim: epoch, before });
     this.#previousClaimants.set(epoch, before);

@@ -4,23 +4,23 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { queueIdOfFile } from '#node/storage/queue/queue-header.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { parseQueueFileName } from '#node/storage/queue/queue-header.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { callGateway, callInBatches, shadowRequest } from './call-gateway.ts';
-import { type CopyMaker, copyMaker } from './copy-maker.ts';
+import { type Copier, createCopier } from './copy-maker.ts';
 import { Drain } from './drain.ts';
-import { type FencePublisher, fencePublisher } from './fence-file.ts';
+import { createFencePublisher, type FencePublisher } from './fence-file.ts';
 import { GrantNotifier } from './grant-notifier.ts';
-import { shadowModeOf } from './holder-choice.ts';
-import { type HolderNotifier, holderNotifier } from './holder-notifier.ts';
-import { type RetainedOriginals, retainedOriginals } from './kept-originals.ts';
-import { localMessages, namesIn } from './local-messages.ts';
+import { resolveShadowMode } from './holder-choice.ts';
+import { createHolderNotifier, type HolderNotifier } from './holder-notifier.ts';
+import { createRetainedOriginals, type RetainedOriginals } from './kept-originals.ts';
+import { listFileNames, listLocalMessages } from './local-messages.ts';
 import { MessageRegistry } from './message-registry.ts';
-import { operatorActions } from './operator-actions.ts';
+import { loadOperatorActions } from './operator-actions.ts';
 import { OwnSpool, type OwnSpoolPorts } from './own-spool.ts';
 import { readOwnState, writeOwnState } from './own-state.ts';
-import { Reconcile } from './reconcile.ts';
+import { CopyReconciler } from './reconcile.ts';
 import { RestoredSpool } from './restored-spool.ts';
 import type { SidePorts } from './shadow-ports.ts';
 import {
@@ -33,17 +33,17 @@ import {
 import { writeSpoolPolicy } from './spool-policy.ts';
 import { StandbyCheck } from './standby-check.ts';
 import { FENCE_MARGIN_MS } from './timing.ts';
-import { messageStates, partsOnHold } from './waiting-messages.ts';
+import { listPartsOnHold, readMessageStates } from './waiting-messages.ts';
 
 export interface OwnerSide {
   readonly registry: MessageRegistry;
   readonly notifier: HolderNotifier;
-  readonly kept: RetainedOriginals;
-  readonly copies: CopyMaker;
-  readonly reconcile: Reconcile;
+  readonly originals: RetainedOriginals;
+  readonly copies: Copier;
+  readonly reconcile: CopyReconciler;
   readonly ownSpool: OwnSpool;
   readonly standbyCheck: StandbyCheck;
-  readonly statesOf: (ids: readonly string[]) => Promise<MessageState[]>;
+  readonly getMessageStates: (ids: readonly string[]) => Promise<MessageState[]>;
   readonly fence: FencePublisher;
   readonly drain: Drain;
   readonly restored: RestoredSpool;
@@ -57,10 +57,10 @@ export interface OwnerSide {
 /** What the owner side needs from the holder side. */
 export type HolderCallbacks = Pick<
   OwnSpoolPorts,
-  'takeOver' | 'keepFrom' | 'onDoubtful' | 'isAlone' | 'isUnclaimed'
+  'takeOver' | 'retainMessages' | 'onPossibleDuplicates' | 'isAlone' | 'isUnclaimed'
 >;
 
-export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): OwnerSide {
+export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): OwnerSide {
   const { settings, layout, client, cluster, view, nowNs, log } = ports;
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
@@ -71,13 +71,13 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     const response = await callGateway(client, holder, 'take', { epoch: currentEpoch, ids }, { onDeposed });
     return response?.taken ?? null;
   };
-  const notifier = holderNotifier({ client, epoch, onDeposed });
-  const mayHold = (node: string): boolean => ownSpool.mayHold(node) && restored.isSettled(node);
+  const notifier = createHolderNotifier({ client, epoch, onDeposed });
+  const canHold = (node: string): boolean => ownSpool.canHold(node) && restored.isSettled(node);
   const isMember = (node: string): boolean => view()?.members.some((member) => member.node === node) ?? true;
   const prefersSpeed = (): boolean => settings.cluster.takeoverAfterMs !== 'never';
-  const copies = copyMaker({ ...notifier, client, view, epoch, nowNs, mayHold, onDeposed, prefersSpeed });
+  const copies = createCopier({ ...notifier, client, view, epoch, nowNs, canHold, onDeposed, prefersSpeed });
   const grants = new GrantNotifier(join(layout.shadow, 'grants.json'));
-  const heldBy = async (node: string): Promise<string[] | null> => {
+  const listRemoteCopies = async (node: string): Promise<string[] | null> => {
     const currentEpoch = epoch();
     // This query voids all copies that nobody adopted, so it must wait until ownership is settled here and known to the
     // holder.
@@ -88,9 +88,9 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     const response = await callGateway(client, node, 'held', { epoch: currentEpoch }, { onDeposed });
     return epoch() === currentEpoch ? (response?.ids ?? null) : null;
   };
-  const kept = retainedOriginals(layout, log);
-  const reconcile: Reconcile = new Reconcile({
-    ...{ layout, registry, copies, notifier, kept, view, heldBy, nowNs, log },
+  const originals = createRetainedOriginals(layout, log);
+  const reconcile: CopyReconciler = new CopyReconciler({
+    ...{ layout, registry, copies, notifier, originals, view, listRemoteCopies, nowNs, log },
     isUnclaimed: holderCallbacks.isUnclaimed,
     ownSpool: () => ownSpool,
     drain: () => drain,
@@ -98,7 +98,7 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
   const accepting = (): boolean => !drain.isDraining && !view()?.superseded;
   const mode = (): 'require' | 'prefer' | 'off' => {
     const currentView = view();
-    return currentView === null ? 'require' : shadowModeOf(settings.spool.shadow, currentView);
+    return currentView === null ? 'require' : resolveShadowMode(settings.spool.shadow, currentView);
   };
   let lastPolicy = '';
   const publishPolicy = (): void => {
@@ -110,26 +110,27 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     writeSpoolPolicy(layout.spoolPolicy, policy);
     lastPolicy = JSON.stringify(policy);
   };
-  const fence = fencePublisher(layout.sendFence, ports.bootId);
+  const fence = createFencePublisher(layout.sendFence, ports.bootId);
   const statePath = join(layout.shadow, 'own.json');
   const { leaseTtlMs } = settings.cluster;
-  const statesOf = (ids: readonly string[]): Promise<MessageState[]> =>
-    messageStates(layout, ids, (queueId) => drain.isHolding(queueId));
+  const getMessageStates = (ids: readonly string[]): Promise<MessageState[]> =>
+    readMessageStates(layout, ids, (queueId) => drain.isHolding(queueId));
   const standbyCheck: StandbyCheck = new StandbyCheck({
-    ...{ view, nowNs, statesOf, log },
+    ...{ view, nowNs, getMessageStates, log },
     waitMs() {
       const { takeoverAfterMs } = settings.cluster;
       return takeoverAfterMs === 'never' ? 0 : Math.min(takeoverAfterMs, settings.spool.selfFenceGraceMs);
     },
     epoch: () => ownSpool.epochForNewIds(),
     request: (node, request) => queryUnclaimed(ports, node, request),
-    mayDecide: () => epoch() !== null && !ownSpool.isReturning,
-    mayLack: (node, id) => ownSpool.isDropped(id) || !restored.isSettled(node),
-    partsOnHold: () => partsOnHold(layout, (queueId) => drain.isHolding(queueId)),
-    wasActedOn: async (id) => Object.values(await operatorActions(ports.ledger, id)).flat().length > 0,
+    canDecide: () => epoch() !== null && !ownSpool.isReturning,
+    mayBeMissing: (node, id) => ownSpool.isDropped(id) || !restored.isSettled(node),
+    partsOnHold: () => listPartsOnHold(layout, (queueId) => drain.isHolding(queueId)),
+    hasOperatorActions: async (id) =>
+      Object.values(await loadOperatorActions(ports.ledger, id)).flat().length > 0,
     relinquish: (ids) => ownSpool.relinquish(ids),
-    onDoubtful: holderCallbacks.onDoubtful,
-    onSettled: () => reconcile.compareSoon(),
+    onPossibleDuplicates: holderCallbacks.onPossibleDuplicates,
+    onSettled: () => reconcile.scheduleReconcile(),
   });
   const ownSpool: OwnSpool = new OwnSpool({
     ...holderCallbacks,
@@ -137,7 +138,7 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     cluster,
     registry,
     registryComplete: () => reconcile.complete,
-    mayBeHeld: (id) => reconcile.mayBeHeld(id),
+    mayHaveUnknownCopy: (id) => reconcile.mayHaveUnknownCopy(id),
     pendingHolders: () => notifier.pendingHolders().filter(isMember), // A removed gateway cannot claim anything.
     nowNs,
     nowMs: Date.now,
@@ -152,18 +153,18 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
       (await callGateway(client, node, 'not-claimed', { epoch, forMs }, { onDeposed }))?.promised ?? null,
     async queryAdopted(node, since, epoch, ids) {
       const response = await queryAdopted(ports, node, since, epoch, ids);
-      if (response !== null) grants.note(response.granted);
+      if (response !== null) grants.record(response.granted);
       return response;
     },
-    queryTakenOver: (of, since, ids) => queryTakenOver(ports, of, since, ids),
+    queryTakenOver: (formerNode, since, ids) => queryTakenOver(ports, formerNode, since, ids),
     messagesOnDisk: async () => {
-      const { live, kept } = await localMessages(layout);
-      return [...new Set([...live, ...kept])];
+      const { live, retained } = await listLocalMessages(layout);
+      return [...new Set([...live, ...retained])];
     },
     dropMessages: async (ids) => dropMessages(layout, new Set(ids), 'cluster', Date.now()),
-    onReturned: () => reconcile.begin(),
-    copiesOff: () => mode() === 'off',
-    onEpoch: publishPolicy,
+    onReturned: () => reconcile.reset(),
+    isCopyingDisabled: () => mode() === 'off',
+    onEpochChanged: publishPolicy,
     log,
   });
   const drain: Drain = new Drain({
@@ -172,17 +173,17 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     notifier,
     requestTake,
     querySuccessors: (holder, ids) => queryTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
-    compareSoon: () => reconcile.compareSoon(),
+    scheduleReconcile: () => reconcile.scheduleReconcile(),
     async relinquish(ids) {
       await ownSpool.relinquish(ids);
-      reconcile.handedOver(ids);
+      reconcile.onHandedOver(ids);
     },
-    onDoubtful: holderCallbacks.onDoubtful,
+    onPossibleDuplicates: holderCallbacks.onPossibleDuplicates,
     lacksOriginal: (id) => reconcile.lacksOriginal(id),
     canCopy: () => copies.canCopy(),
-    copiesOff: () => mode() === 'off',
+    isCopyingDisabled: () => mode() === 'off',
     isMember,
-    nameOf: (node) => view()?.members.find((member) => member.node === node)?.name ?? node,
+    getNodeName: (node) => view()?.members.find((member) => member.node === node)?.name ?? node,
     onChange: publishPolicy,
     log,
   });
@@ -190,24 +191,24 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     layout,
     view,
     log,
-    async queryHeld(node) {
+    async queryCopies(node) {
       const currentEpoch = epoch();
       if (currentEpoch === null || !standbyCheck.isClear(node)) return null;
       const options = { segment: 'all', onDeposed } as const;
       return (await callGateway(client, node, 'held', { epoch: currentEpoch }, options))?.ids ?? null;
     },
     requestTake: (node, ids) => callInBatches(ids, (chunk) => requestTake(node, chunk)),
-    onSettled: () => reconcile.compareSoon(),
+    onSettled: () => reconcile.scheduleReconcile(),
   });
   return {
     registry,
     notifier,
-    kept,
+    originals,
     copies,
     reconcile,
     ownSpool,
     standbyCheck,
-    statesOf,
+    getMessageStates,
     fence,
     drain,
     restored,
@@ -232,7 +233,7 @@ async function queryUnclaimed(
 /** Returns null until every other gateway has responded. */
 async function queryTakenOver(
   { client, view }: SidePorts,
-  of: string,
+  formerNode: string,
   since: number,
   ids: readonly string[],
 ): Promise<string[] | null> {
@@ -242,7 +243,7 @@ async function queryTakenOver(
   const responses = await Promise.all(
     others.map(({ node }) =>
       callInBatches(ids, async (chunk) => {
-        const query = { of, since, ids: chunk };
+        const query = { of: formerNode, since, ids: chunk };
         return (await callGateway(client, node, 'taken-over', query))?.taken ?? null;
       }),
     ),
@@ -277,14 +278,14 @@ async function queryAdopted(
  * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
 function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
-  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolHold, layout.spoolDone]) {
-    for (const name of namesIn(folder)) {
-      if (ids.has(spoolIdIn(name) ?? '')) rmSync(join(folder, name), { force: true });
+  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolQuarantine, layout.spoolDone]) {
+    for (const name of listFileNames(folder)) {
+      if (ids.has(extractSpoolId(name) ?? '')) rmSync(join(folder, name), { force: true });
     }
   }
-  for (const name of namesIn(layout.queueReady)) {
-    const queueId = queueIdOfFile(name);
-    if (queueId === null || !ids.has(spoolIdIn(name) ?? '')) continue;
-    dropQueueCommand(layout, { command: 'delete', queueId, by }, nowMs);
+  for (const name of listFileNames(layout.queueReady)) {
+    const queueId = parseQueueFileName(name);
+    if (queueId === null || !ids.has(extractSpoolId(name) ?? '')) continue;
+    submitQueueCommand(layout, { command: 'delete', queueId, by }, nowMs);
   }
 }

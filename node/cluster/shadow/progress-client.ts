@@ -6,8 +6,8 @@
  * every minute catches up. On a standalone gateway, which has no `spool/shadow.json`, nothing is queued or sent.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import type { Extension } from './fence-file.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import type { FenceExtension } from './fence-file.ts';
 import {
   NOTIFICATIONS_MAX,
   type ProgressCalls,
@@ -16,32 +16,32 @@ import {
 } from './local-wire.ts';
 
 const BATCH_DELAY_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
-const WAITING_MAX = 50_000; // Queue limit while `peer` does not respond.
+const PENDING_MAX = 50_000; // Queue limit while `peer` does not respond.
 
 export interface ProgressClient {
-  notify(batch: ProgressNotification): void;
+  notify(notification: ProgressNotification): void;
   /** Returns null without a response. */
   verdicts(ids: readonly string[]): Promise<readonly Verdict[] | null>;
   /** Returns null without a response, or if there is no extension. */
-  extension(): Promise<Extension | null>;
+  extension(): Promise<FenceExtension | null>;
   /** Sends the remaining notifications. */
   close(): Promise<void>;
 }
 
-export function progressClient(layout: Layout, isInCluster: () => boolean): ProgressClient {
-  const ipc = ipcClient<ProgressCalls>(layout.progressSocket);
-  let waiting: ProgressNotification[] = [];
+export function createProgressClient(layout: Layout, isInCluster: () => boolean): ProgressClient {
+  const ipc = createIpcClient<ProgressCalls>(layout.progressSocket);
+  let pending: ProgressNotification[] = [];
   let timer: NodeJS.Timeout | null = null;
 
   async function flush(): Promise<void> {
     timer = null;
-    const batch = waiting.splice(0, NOTIFICATIONS_MAX);
+    const batch = pending.splice(0, NOTIFICATIONS_MAX);
     try {
       if (batch.length > 0) await ipc.call('news', { news: batch });
     } catch {
-      waiting = [];
+      pending = [];
     }
-    if (waiting.length > 0) schedule(0);
+    if (pending.length > 0) schedule(0);
   }
 
   function schedule(waitMs: number): void {
@@ -49,9 +49,9 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
   }
 
   return {
-    notify(batch) {
+    notify(notification) {
       if (!isInCluster()) return;
-      if (waiting.length < WAITING_MAX) waiting.push(batch);
+      if (pending.length < PENDING_MAX) pending.push(notification);
       schedule(BATCH_DELAY_MS);
     },
     async verdicts(ids) {

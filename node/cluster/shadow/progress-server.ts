@@ -2,11 +2,11 @@
 import { createReadStream, type ReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
-import { arrivingFile } from './local-messages.ts';
+import { findIncomingFile } from './local-messages.ts';
 import type {
   CopyReply,
   CopyRequest,
@@ -17,7 +17,7 @@ import type {
 import type { OwnerSide } from './owner-side.ts';
 import { OUTCOME_DELAY_MS } from './timing.ts';
 
-const READ_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
+const READ_BUFFER_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
 export interface ProgressServerPorts
   extends Pick<OwnerSide, 'registry' | 'copies' | 'ownSpool' | 'fence' | 'reconcile' | 'drain'> {
@@ -44,7 +44,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   }
 
   /** Most messages are delivered before then, and their holder never needs the outcome. */
-  function sendOutcomeSoon(spoolId: string): void {
+  function scheduleOutcome(spoolId: string): void {
     if (decided.push(spoolId) > 1) return;
     outcomeTimer = setTimeout(() => {
       for (const id of decided) reconcile.sendProgress(id);
@@ -55,7 +55,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   async function copy({ spoolId, sizeBytes, bytes }: CopyRequest): Promise<CopyReply> {
     if (!isSpoolId(spoolId)) return { outcome: 'none' };
     const body = (): Uint8Array | ReadStream =>
-      bytes ?? createReadStream(incomingOf(layout, spoolId), { highWaterMark: READ_BYTES });
+      bytes ?? createReadStream(incomingPath(layout, spoolId), { highWaterMark: READ_BUFFER_BYTES });
     const isRequired = ports.isRequired();
     const result = await copies
       .copy(spoolId, sizeBytes, body, isRequired ? 'require' : 'prefer')
@@ -64,23 +64,28 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
         return { holder: null, mayExist: true };
       });
     if (result === 'deposed' || ports.isSuperseded()) return { outcome: 'deposed' };
-    if (result.holder !== null) registry.note(spoolId, result.holder);
-    else if (!isRequired && result.mayExist) registry.note(spoolId, null);
-    else if (!isRequired) registry.acceptedAlone(spoolId);
+    if (result.holder !== null) registry.register(spoolId, result.holder);
+    else if (!isRequired && result.mayExist) registry.register(spoolId, null);
+    else if (!isRequired) registry.registerWithoutCopy(spoolId);
     return { outcome: result.holder === null ? 'none' : 'copied' };
   }
 
   function applyNotifications(notifications: readonly ProgressNotification[]): void {
-    for (const one of notifications) {
-      if (one.type === 'delivered') ownSpool.onDelivered(one.spoolId);
-      const result = registry.apply(one);
+    for (const notification of notifications) {
+      if (notification.type === 'delivered') ownSpool.onDelivered(notification.spoolId);
+      const result = registry.apply(notification);
       if (result === 'done') {
-        changed.delete(one.spoolId);
-        reconcile.done(one.spoolId);
-      } else if (result === 'progress' && one.type === 'decided' && isOnlyQueued(one.spoolId))
-        sendOutcomeSoon(one.spoolId);
-      else if (result === 'progress') changed.add(one.spoolId);
-      if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
+        changed.delete(notification.spoolId);
+        reconcile.done(notification.spoolId);
+      } else if (
+        result === 'progress' &&
+        notification.type === 'decided' &&
+        isOnlyQueued(notification.spoolId)
+      )
+        scheduleOutcome(notification.spoolId);
+      else if (result === 'progress') changed.add(notification.spoolId);
+      if (notification.type === 'gone' && registry.get(notification.spoolId)?.held)
+        reconcile.scheduleReconcile();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
     for (const id of changed) reconcile.sendProgress(id);
@@ -90,7 +95,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   const onFault = (error: unknown, method: string): void =>
     log.error({ method, error: (error as Error).stack }, 'fault');
   const servers: IpcServer[] = [
-    await ipcServer<ShadowCalls>(layout.shadowSocket, {
+    await startIpcServer<ShadowCalls>(layout.shadowSocket, {
       calls: {
         copy,
         possible: () => copies.canCopy(),
@@ -99,7 +104,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       },
       onFault,
     }),
-    await ipcServer<ProgressCalls>(layout.progressSocket, {
+    await startIpcServer<ProgressCalls>(layout.progressSocket, {
       calls: {
         news: ({ news }) => applyNotifications(news),
         extension: ports.fence.extension,
@@ -119,6 +124,6 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
 }
 
 /** The complete file of a message that is being accepted. */
-function incomingOf(layout: Layout, spoolId: string): string {
-  return arrivingFile(layout, spoolId) ?? join(layout.spoolIncoming, `${spoolId}.tmp`);
+function incomingPath(layout: Layout, spoolId: string): string {
+  return findIncomingFile(layout, spoolId) ?? join(layout.spoolIncoming, `${spoolId}.tmp`);
 }

@@ -4,9 +4,9 @@
  * owner.
  */
 import type { MessageRegistry } from './message-registry.ts';
-import { PROMISE_EVERY_MS, PROMISE_MS } from './timing.ts';
+import { PROMISE_MS, PROMISE_RENEW_MS } from './timing.ts';
 
-const MS = 1_000_000n;
+const NS_PER_MS = 1_000_000n;
 
 export interface PromiseRequestsPorts {
   readonly registry: Pick<MessageRegistry, 'entries'>;
@@ -21,7 +21,7 @@ export interface PromiseRequestsPorts {
 export class PromiseRequests {
   readonly #ports: PromiseRequestsPorts;
   #untilNs = 0n;
-  #promisers: ReadonlySet<string> = new Set();
+  #promisingHolders: ReadonlySet<string> = new Set();
   #requestedNs: bigint | null = null;
 
   constructor(ports: PromiseRequestsPorts) {
@@ -37,26 +37,27 @@ export class PromiseRequests {
     this.#untilNs = 0n;
   }
 
-  /** Runs at most once every PROMISE_EVERY_MS. */
+  /** Runs at most once every PROMISE_RENEW_MS. */
   async renew(epoch: number): Promise<void> {
     const { registry, nowNs, marginMs, pendingHolders, requestPromise } = this.#ports;
-    const nowAtNs = nowNs();
-    if (this.#requestedNs !== null && nowAtNs - this.#requestedNs < BigInt(PROMISE_EVERY_MS) * MS) return;
-    this.#requestedNs = nowAtNs;
+    const startedNs = nowNs();
+    if (this.#requestedNs !== null && startedNs - this.#requestedNs < BigInt(PROMISE_RENEW_MS) * NS_PER_MS)
+      return;
+    this.#requestedNs = startedNs;
     const holders = new Set(pendingHolders());
     for (const [, { holder }] of registry.entries()) if (holder !== null) holders.add(holder);
     const responses = await Promise.all([...holders].map((node) => requestPromise(node, epoch, PROMISE_MS)));
-    // A message copied meanwhile may be with a holder that was not asked. Once the promises apply, `mayHold` prevents
+    // A message copied meanwhile may be with a holder that was not asked. Once the promises apply, `canHold` prevents
     // that.
     for (const [, { holder }] of registry.entries()) if (holder !== null && !holders.has(holder)) return;
     if (holders.size === 0 || responses.some((promised) => promised !== true)) return;
-    const untilNs = nowAtNs + BigInt(PROMISE_MS - marginMs) * MS;
+    const untilNs = startedNs + BigInt(PROMISE_MS - marginMs) * NS_PER_MS;
     if (untilNs <= this.#untilNs) return;
     this.#untilNs = untilNs;
-    this.#promisers = holders;
+    this.#promisingHolders = holders;
   }
 
-  mayHold(node: string): boolean {
-    return this.#ports.nowNs() >= this.#untilNs || this.#promisers.has(node);
+  canHold(node: string): boolean {
+    return this.#ports.nowNs() >= this.#untilNs || this.#promisingHolders.has(node);
   }
 }

@@ -15,41 +15,41 @@ import { PROMISE_MS_MAX } from './timing.ts';
 const promiseSchema = z.object({ bootId: z.string(), untilNs: z.string().regex(/^\d{1,20}$/) });
 
 export interface TakeoverPromises {
-  give(owner: string, forMs: number): void;
-  mayClaim(owner: string): boolean;
+  grant(owner: string, durationMs: number): void;
+  canClaim(owner: string): boolean;
 }
 
 export interface PromisesOptions {
-  folderOf(owner: string): string;
+  ownerFolder(owner: string): string;
   readonly bootId: string;
   /** A monotonic clock that starts at boot. */
   readonly nowNs: () => bigint;
 }
 
-export function takeoverPromises({ folderOf, bootId, nowNs }: PromisesOptions): TakeoverPromises {
-  const until = new Map<string, bigint>();
+export function createTakeoverPromises({ ownerFolder, bootId, nowNs }: PromisesOptions): TakeoverPromises {
+  const expiries = new Map<string, bigint>();
 
-  function untilOf(owner: string): bigint {
-    const known = until.get(owner) ?? readPromise(folderOf(owner), bootId);
-    until.set(owner, known);
-    return known;
+  function getExpiry(owner: string): bigint {
+    const expiry = expiries.get(owner) ?? readPromise(ownerFolder(owner), bootId);
+    expiries.set(owner, expiry);
+    return expiry;
   }
 
   return {
-    give(owner, forMs) {
-      const untilNs = nowNs() + BigInt(forMs) * 1_000_000n;
-      if (untilNs <= untilOf(owner)) return;
-      writeDurable(pathIn(folderOf(owner)), JSON.stringify({ bootId, untilNs: String(untilNs) }));
-      until.set(owner, untilNs);
+    grant(owner, durationMs) {
+      const untilNs = nowNs() + BigInt(durationMs) * 1_000_000n;
+      if (untilNs <= getExpiry(owner)) return;
+      writeDurable(promisePath(ownerFolder(owner)), JSON.stringify({ bootId, untilNs: String(untilNs) }));
+      expiries.set(owner, untilNs);
     },
-    mayClaim: (owner) => nowNs() >= untilOf(owner),
+    canClaim: (owner) => nowNs() >= getExpiry(owner),
   };
 }
 
-const pathIn = (folder: string): string => join(folder, 'promise.json');
+const promisePath = (folder: string): string => join(folder, 'promise.json');
 
 function readPromise(folder: string, bootId: string): bigint {
-  const text = readTextIfExists(pathIn(folder));
+  const text = readTextIfExists(promisePath(folder));
   if (text === null) return 0n;
   const promise = promiseSchema.safeParse(parseJsonOrNull(text)).data;
   // A time from another boot or a damaged file is meaningless. The clock started at zero, and no promise lasts longer

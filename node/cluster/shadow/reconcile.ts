@@ -13,42 +13,47 @@ import { createReadStream, openSync, statSync } from 'node:fs';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import type { CopyMaker } from './copy-maker.ts';
+import type { Copier } from './copy-maker.ts';
 import { readPriorProgress, removePriorProgress } from './done-recipients.ts';
 import type { Drain } from './drain.ts';
 import type { HolderNotifier } from './holder-notifier.ts';
 import type { RetainedOriginals } from './kept-originals.ts';
-import { arrivingFile, localMessages, originalOf } from './local-messages.ts';
+import { findIncomingFile, findOriginalFile, listLocalMessages } from './local-messages.ts';
 import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
 import { readSavedProgress, removeSavedProgress, saveProgress } from './saved-progress.ts';
-import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
-import { addressesBoundToTls, partsOnHold, quarantinedParts, waitingMessages } from './waiting-messages.ts';
+import { RECONCILE_INTERVAL_MIN_MS, RECONCILE_INTERVAL_MS, RECONCILE_RETRY_MS } from './timing.ts';
+import {
+  listPartsOnHold,
+  listQuarantinedParts,
+  listTlsBoundAddresses,
+  listWaitingMessages,
+} from './waiting-messages.ts';
 
 const COPY_CONCURRENCY = 4; // In addition to the copies of incoming messages.
 const PAUSE_NS_PER_MESSAGE = 200_000n; // Pause between comparisons, per message: about twenty times the cost of reading its state.
-const UNCOPIED_MS = 2000; // A message that has just moved gets its copy within this time.
-const MS = 1_000_000n;
+const UNCOPIED_GRACE_MS = 2000; // A message that has just moved gets its copy within this time.
+const NS_PER_MS = 1_000_000n;
 
-export interface ReconcilePorts {
+export interface CopyReconcilerPorts {
   readonly layout: Layout;
   readonly registry: MessageRegistry;
-  readonly copies: CopyMaker;
+  readonly copies: Copier;
   readonly notifier: HolderNotifier;
-  readonly kept: Pick<RetainedOriginals, 'end'>;
+  readonly originals: Pick<RetainedOriginals, 'release'>;
   readonly ownSpool: () => Pick<OwnSpool, 'isDropped' | 'isInDoubt' | 'dropAgain'>;
   readonly drain: () => Pick<Drain, 'isHandingOver' | 'isHolding'>;
   /** The message was adopted without a claim. Its previous owner may have it too, and must not get a copy. */
   readonly isUnclaimed: (id: string) => boolean;
   readonly view: () => ClusterView | null;
   /** The ids that a node holds under our epoch; null if it does not respond. */
-  readonly heldBy: (node: string) => Promise<string[] | null>;
+  readonly listRemoteCopies: (node: string) => Promise<string[] | null>;
   readonly nowNs: () => bigint;
   readonly log: Log;
 }
 
-export class Reconcile {
-  readonly #ports: ReconcilePorts;
+export class CopyReconciler {
+  readonly #ports: CopyReconcilerPorts;
   /** Copies of messages that are not here, by `<node> <id>`, and when each was first seen. */
   #orphans = new Map<string, bigint>();
   #isSecondPass = false;
@@ -69,7 +74,7 @@ export class Reconcile {
   #copying = false;
   #isStopped = false;
 
-  constructor(ports: ReconcilePorts) {
+  constructor(ports: CopyReconcilerPorts) {
     this.#ports = ports;
   }
 
@@ -79,14 +84,14 @@ export class Reconcile {
   }
 
   /** Forgets what the others hold, and makes the next comparison due. */
-  begin(): void {
+  reset(): void {
     this.#lostHolders.clear();
     this.#complete = false;
     this.#dueNs = 0n;
   }
 
   /** Brings the next comparison forward. */
-  compareSoon(): void {
+  scheduleReconcile(): void {
     this.#compareRequested = true;
   }
 
@@ -99,10 +104,10 @@ export class Reconcile {
   async compareWhenDue(): Promise<void> {
     const { layout, nowNs, log } = this.#ports;
     // Operators delete quarantined messages and put queued ones on hold without a notification.
-    const mtimes = [layout.spoolHold, layout.queueCommands]
+    const mtimes = [layout.spoolQuarantine, layout.queueCommands]
       .map((folder) => statSync(folder, { bigint: true, throwIfNoEntry: false })?.mtimeNs)
       .join();
-    if (mtimes !== this.#folderMtimes) this.compareSoon();
+    if (mtimes !== this.#folderMtimes) this.scheduleReconcile();
     this.#folderMtimes = mtimes;
     const isDue = nowNs() >= this.#dueNs || (this.#compareRequested && nowNs() >= this.#earliestNs);
     if (this.#comparing || !isDue) return;
@@ -114,8 +119,8 @@ export class Reconcile {
       log.error({ error: (error as Error).message }, 'copies not compared');
     } finally {
       this.#isSecondPass = this.#orphans.size > 0 && !this.#isSecondPass;
-      const waitMs = this.#complete && !this.#isSecondPass ? RECONCILE_MS : RECONCILE_AGAIN_MS;
-      this.#dueNs = nowNs() + BigInt(waitMs) * MS;
+      const waitMs = this.#complete && !this.#isSecondPass ? RECONCILE_INTERVAL_MS : RECONCILE_RETRY_MS;
+      this.#dueNs = nowNs() + BigInt(waitMs) * NS_PER_MS;
       this.#comparing = false;
     }
   }
@@ -123,10 +128,11 @@ export class Reconcile {
   /** Runs a full comparison. Rejects with file system errors. */
   async compare(): Promise<void> {
     const { registry, view } = this.#ports;
-    const beganNs = this.#ports.nowNs();
-    this.#dueNs = beganNs;
-    await this.#readDisk(beganNs);
-    const pauseNs = BigInt(RECONCILE_MS_MIN) * MS + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
+    const startedNs = this.#ports.nowNs();
+    this.#dueNs = startedNs;
+    await this.#scanDisk(startedNs);
+    const pauseNs =
+      BigInt(RECONCILE_INTERVAL_MIN_MS) * NS_PER_MS + BigInt(registry.size) * PAUSE_NS_PER_MESSAGE;
     this.#earliestNs = this.#ports.nowNs() + pauseNs;
     const orphans = new Map<string, bigint>();
     let allResponded = view() !== null;
@@ -135,10 +141,10 @@ export class Reconcile {
       const queriedNs = this.#ports.nowNs();
       const isBeingDiscarded = (id: string): boolean => this.#ports.notifier.isDiscarding(node, id);
       const discardingBefore = new Set([...registry.ids()].filter(isBeingDiscarded));
-      const held = alive ? await this.#ports.heldBy(node) : null;
-      if (held === null) allResponded = false;
+      const remoteIds = alive ? await this.#ports.listRemoteCopies(node) : null;
+      if (remoteIds === null) allResponded = false;
       else {
-        const copies = held.filter((id) => !discardingBefore.has(id) && !isBeingDiscarded(id));
+        const copies = remoteIds.filter((id) => !discardingBefore.has(id) && !isBeingDiscarded(id));
         this.#compareWith(node, new Set(copies), queriedNs, orphans);
       }
     }
@@ -146,39 +152,42 @@ export class Reconcile {
     if (allResponded && this.#dueNs !== 0n) this.#complete = true;
   }
 
-  async #readDisk(beganNs: bigint): Promise<void> {
+  async #scanDisk(startedNs: bigint): Promise<void> {
     const { registry, layout } = this.#ports;
     const ownSpool = this.#ports.ownSpool();
     const registered = new Set(registry.ids()); // One that finishes during the scan must not be registered again.
-    const first = await localMessages(layout);
-    await ownSpool.dropAgain([...first.live]);
-    this.#arriving = first.arriving;
-    for (const id of first.live.difference(registered)) {
-      if (registry.get(id) || ownSpool.isDropped(id) || first.arriving.has(id)) continue;
-      registry.found(id);
+    const firstScan = await listLocalMessages(layout);
+    await ownSpool.dropAgain([...firstScan.live]);
+    this.#arriving = firstScan.arriving;
+    for (const id of firstScan.live.difference(registered)) {
+      if (registry.get(id) || ownSpool.isDropped(id) || firstScan.arriving.has(id)) continue;
+      registry.registerFromDisk(id);
       const saved = readSavedProgress(layout, id);
-      if (saved) registry.learn(saved);
-      const done = readPriorProgress(layout, id);
-      if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
+      if (saved) registry.addProgress(saved);
+      const prior = readPriorProgress(layout, id);
+      if (prior)
+        registry.addProgress({ spoolId: id, recipients: [...prior.recipients], left: [...prior.left] });
     }
-    const second = await localMessages(layout);
+    const secondScan = await listLocalMessages(layout);
     if (this.#isStopped) return;
-    const onDisk = first.live.union(second.live);
-    for (const id of [...registry.ids()]) if (!onDisk.has(id) && this.#isOld(id, beganNs)) this.done(id);
-    for (const id of second.kept) if (!onDisk.has(id) && !registry.get(id)) this.done(id);
+    const onDisk = firstScan.live.union(secondScan.live);
+    for (const id of [...registry.ids()])
+      if (!onDisk.has(id) && this.#predatesScan(id, startedNs)) this.done(id);
+    for (const id of secondScan.retained) if (!onDisk.has(id) && !registry.get(id)) this.done(id);
     this.#substituteFiles = new Map();
     this.#withoutOriginal.clear();
-    for (const [id, addresses] of addressesBoundToTls(layout)) registry.boundToTls(id, addresses);
-    const waiting = waitingMessages(layout);
-    const quarantined = quarantinedParts(layout);
-    const onHold = partsOnHold(layout, (queueId) => this.#ports.drain().isHolding(queueId));
+    for (const [id, addresses] of listTlsBoundAddresses(layout)) registry.markTlsRequired(id, addresses);
+    const waiting = listWaitingMessages(layout);
+    const quarantined = listQuarantinedParts(layout);
+    const onHold = listPartsOnHold(layout, (queueId) => this.#ports.drain().isHolding(queueId));
     for (const id of new Set([...waiting.keys(), ...onHold.keys()])) {
       if (ownSpool.isInDoubt(id)) continue;
       const { addresses, onlyFile } = waiting.get(id) ?? {};
       if (onlyFile) this.#substituteFiles.set(id, onlyFile);
-      else if (!second.kept.has(id) && originalOf(layout, id) === null) this.#withoutOriginal.add(id);
-      if (addresses) registry.waitsFor(id, [...addresses]);
-      if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
+      else if (!secondScan.retained.has(id) && findOriginalFile(layout, id) === null)
+        this.#withoutOriginal.add(id);
+      if (addresses) registry.setPendingAddresses(id, [...addresses]);
+      if (onHold.has(id)) registry.setHolds(id, onHold.get(id)!, quarantined.get(id));
       this.sendProgress(id);
     }
     this.saveProgress();
@@ -199,9 +208,9 @@ export class Reconcile {
   sendProgress(id: string): void {
     const { registry, notifier } = this.#ports;
     const holder = registry.get(id)?.holder;
-    const progress = holder ? registry.progressOf(id) : null;
+    const progress = holder ? registry.unsentProgress(id) : null;
     if (!holder || !progress) return;
-    registry.progressSent(progress);
+    registry.markProgressSent(progress);
     notifier.progress(holder, progress);
   }
 
@@ -209,7 +218,7 @@ export class Reconcile {
   uncopied(): string[] {
     const { registry, view, nowNs } = this.#ports;
     const alive = new Set(view()?.members.flatMap((member) => (member.alive ? [member.node] : [])));
-    const beforeNs = nowNs() - BigInt(UNCOPIED_MS) * MS;
+    const beforeNs = nowNs() - BigInt(UNCOPIED_GRACE_MS) * NS_PER_MS;
     return [...registry.entries()].flatMap(([id, { holder, sinceNs }]) =>
       (holder === null ? sinceNs < beforeNs || this.#lostHolders.has(id) : !alive.has(holder)) ? [id] : [],
     );
@@ -220,53 +229,54 @@ export class Reconcile {
   }
 
   /** True if registered before the comparison began. A later entry is newer than the disk scan. */
-  #isOld(id: string, beganNs: bigint): boolean {
-    return (this.#ports.registry.get(id)?.sinceNs ?? beganNs) < beganNs;
+  #predatesScan(id: string, startedNs: bigint): boolean {
+    return (this.#ports.registry.get(id)?.sinceNs ?? startedNs) < startedNs;
   }
 
   #compareWith(
     node: string,
-    held: ReadonlySet<string>,
+    remoteIds: ReadonlySet<string>,
     queriedNs: bigint,
     orphans: Map<string, bigint>,
   ): void {
     const { registry, notifier } = this.#ports;
-    for (const id of held) {
+    for (const id of remoteIds) {
       const message = registry.get(id);
       if (!message) {
         // The message may be in the process of being accepted.
         if (this.#arriving.has(id)) continue;
         const sinceNs = this.#orphans.get(`${node} ${id}`) ?? queriedNs;
-        if (queriedNs - sinceNs >= BigInt(RECONCILE_AGAIN_MS) * MS) notifier.discard(node, id);
+        if (queriedNs - sinceNs >= BigInt(RECONCILE_RETRY_MS) * NS_PER_MS) notifier.discard(node, id);
         else orphans.set(`${node} ${id}`, sinceNs);
-      } else if (message.holder === null) this.#copied(id, node);
+      } else if (message.holder === null) this.#onCopied(id, node);
       else if (message.holder !== node) notifier.discard(node, id);
     }
     for (const [id, message] of registry.entries()) {
-      if (message.holder === node && message.sinceNs < queriedNs && !held.has(id)) registry.note(id, null);
+      if (message.holder === node && message.sinceNs < queriedNs && !remoteIds.has(id))
+        registry.register(id, null);
     }
   }
 
   /** Cleans up after a finished message. */
   done(id: string): void {
-    const { registry, notifier, kept, layout } = this.#ports;
+    const { registry, notifier, originals, layout } = this.#ports;
     const message = registry.get(id);
     if (message?.holder) notifier.discard(message.holder, id);
     if (!message || message.held || message.savedCount > 0) removeSavedProgress(layout, id);
     if (!message || message.held) removePriorProgress(layout, id);
     this.#discardAtLostHolder(id, null);
     registry.forget(id);
-    kept.end(id, this.#copying);
+    originals.release(id, this.#copying);
   }
 
-  #copied(id: string, holder: string): void {
-    this.#ports.registry.note(id, holder);
+  #onCopied(id: string, holder: string): void {
+    this.#ports.registry.register(id, holder);
     this.#discardAtLostHolder(id, holder);
     this.sendProgress(id);
   }
 
   /** Another gateway now owns these, so a lost holder must not deliver them too. */
-  handedOver(ids: readonly string[]): void {
+  onHandedOver(ids: readonly string[]): void {
     for (const id of ids) this.#discardAtLostHolder(id, null);
   }
 
@@ -277,16 +287,16 @@ export class Reconcile {
   }
 
   /** True if its holder was lost or has not acknowledged the discard. */
-  mayBeHeld(id: string): boolean {
+  mayHaveUnknownCopy(id: string): boolean {
     return this.#lostHolders.has(id) || this.#ports.notifier.hasPending(id);
   }
 
   /** Treats a lost holder as holding nothing. When it returns, its copies are unwanted. */
-  holderLost(node: string): void {
+  onHolderLost(node: string): void {
     let lost = 0;
     for (const [id, { holder }] of this.#ports.registry.entries()) {
       if (holder !== node) continue;
-      this.#ports.registry.note(id, null);
+      this.#ports.registry.register(id, null);
       this.#lostHolders.set(id, node);
       lost += 1;
     }
@@ -294,7 +304,7 @@ export class Reconcile {
   }
 
   /** Copies the messages without a holder, as long as one is available. Never rejects. */
-  async copyAgain(): Promise<void> {
+  async repairCopies(): Promise<void> {
     if (this.#copying || !this.#ports.copies.canCopy()) return;
     this.#copying = true;
     try {
@@ -317,9 +327,9 @@ export class Reconcile {
     const { layout, ownSpool, drain } = this.#ports;
     if (this.#withoutOriginal.has(id) || ownSpool().isInDoubt(id) || drain().isHandingOver(id)) return;
     if (this.#ports.isUnclaimed(id)) return;
-    const path = originalOf(layout, id) ?? this.#substituteFiles.get(id);
+    const path = findOriginalFile(layout, id) ?? this.#substituteFiles.get(id);
     if (path === undefined) {
-      if (this.#ports.registry.get(id)?.held && arrivingFile(layout, id) === null)
+      if (this.#ports.registry.get(id)?.held && findIncomingFile(layout, id) === null)
         this.#withoutOriginal.add(id);
       return;
     }
@@ -343,7 +353,7 @@ export class Reconcile {
       if (message?.holder === null && !result.mayExist) message.neverCopied = neverCopied;
       return;
     }
-    if (this.#ports.registry.get(id)) this.#copied(id, result.holder);
+    if (this.#ports.registry.get(id)) this.#onCopied(id, result.holder);
     else this.#ports.notifier.discard(result.holder, id); // It finished meanwhile.
   }
 }

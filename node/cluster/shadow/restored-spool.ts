@@ -15,7 +15,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { localMessages } from './local-messages.ts';
+import { listLocalMessages } from './local-messages.ts';
 
 const RETRY_MS = 1000;
 
@@ -27,12 +27,12 @@ const stateSchema = z.object({
   settled: z.array(z.string()),
 });
 
-const pathOf = (layout: Layout): string => join(layout.shadow, 'restored.json');
+const statePath = (layout: Layout): string => join(layout.shadow, 'restored.json');
 
 export async function markRestored(layout: Layout): Promise<void> {
-  const { live } = await localMessages(layout);
+  const { live } = await listLocalMessages(layout);
   mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
-  writeDurable(pathOf(layout), JSON.stringify({ v: 1, ids: [...live], settled: [] }));
+  writeDurable(statePath(layout), JSON.stringify({ v: 1, ids: [...live], settled: [] }));
 }
 
 /** The requests resolve to null when the gateway has not responded. */
@@ -40,7 +40,7 @@ export interface RestoredSpoolPorts {
   readonly layout: Layout;
   readonly view: () => ClusterView | null;
   /** The copies that it holds for this gateway, including those from before a takeover of its spool. */
-  readonly queryHeld: (node: string) => Promise<readonly string[] | null>;
+  readonly queryCopies: (node: string) => Promise<readonly string[] | null>;
   readonly requestTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   readonly onSettled: () => void;
   readonly log: Log;
@@ -53,7 +53,7 @@ export class RestoredSpool {
 
   constructor(ports: RestoredSpoolPorts) {
     this.#ports = ports;
-    const text = readTextIfExists(pathOf(ports.layout));
+    const text = readTextIfExists(statePath(ports.layout));
     this.#state = text === null ? null : stateSchema.parse(JSON.parse(text));
   }
 
@@ -69,7 +69,7 @@ export class RestoredSpool {
       ({ node, role }) => node !== currentView.self && role !== 'witness' && !this.isSettled(node),
     );
     if (unsettled.length === 0 && currentView.quorum) {
-      rmSync(pathOf(layout), { force: true });
+      rmSync(statePath(layout), { force: true });
       this.#state = null;
     }
     for (const { node, alive } of unsettled) {
@@ -82,11 +82,11 @@ export class RestoredSpool {
   }
 
   async #settle(node: string): Promise<void> {
-    const { layout, queryHeld, requestTake, onSettled, log } = this.#ports;
-    const held = await queryHeld(node);
-    if (held === null || this.#state === null) return;
+    const { layout, queryCopies, requestTake, onSettled, log } = this.#ports;
+    const remoteIds = await queryCopies(node);
+    if (remoteIds === null || this.#state === null) return;
     const inBackup = new Set(this.#state.ids);
-    const missing = held.filter((id) => !inBackup.has(id));
+    const missing = remoteIds.filter((id) => !inBackup.has(id));
     if (missing.length > 0) {
       const taken = await requestTake(node, missing);
       if (taken?.length)
@@ -94,7 +94,7 @@ export class RestoredSpool {
       return; // The next round sees whether any are left.
     }
     const state = { ...this.#state, settled: [...this.#state.settled, node] };
-    writeDurable(pathOf(layout), JSON.stringify(state));
+    writeDurable(statePath(layout), JSON.stringify(state));
     this.#state = state;
     onSettled();
   }

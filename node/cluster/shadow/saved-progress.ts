@@ -10,24 +10,25 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { lastingProgress, outcomesIn, progressCount } from './progress.ts';
+import { extractOutcomes, progressCount, withoutStateMarkers } from './progress.ts';
 import { type Progress, progressSchema } from './shadow-protocol.ts';
 
-const pathFor = ({ spoolKept }: Layout, spoolId: string): string => join(spoolKept, `${spoolId}.json`);
+const progressPath = ({ spoolKept }: Layout, spoolId: string): string => join(spoolKept, `${spoolId}.json`);
 
 /** Writes only if there is an outcome, and more than `savedCount` to save. Returns the new count. */
 export function saveProgress(layout: Layout, current: Progress, savedCount: number): number {
-  const progress = lastingProgress(current);
-  if (progressCount(progress) === savedCount || outcomesIn(progress.left).length === 0) return savedCount;
-  replaceFile(pathFor(layout, progress.spoolId), JSON.stringify(progress), FILE_MODE);
+  const progress = withoutStateMarkers(current);
+  if (progressCount(progress) === savedCount || extractOutcomes(progress.left).length === 0)
+    return savedCount;
+  replaceFile(progressPath(layout, progress.spoolId), JSON.stringify(progress), FILE_MODE);
   return progressCount(progress);
 }
 
 export function readSavedProgress(layout: Layout, spoolId: string): Progress | null {
-  const text = readTextIfExists(pathFor(layout, spoolId));
+  const text = readTextIfExists(progressPath(layout, spoolId));
   return text === null ? null : (progressSchema.safeParse(parseJsonOrNull(text)).data ?? null);
 }
 
 export function removeSavedProgress(layout: Layout, spoolId: string): void {
-  rmSync(pathFor(layout, spoolId), { force: true });
+  rmSync(progressPath(layout, spoolId), { force: true });
 }

@@ -5,17 +5,17 @@
  * On a standalone gateway this costs no more than reading the clock.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient, type IpcClient } from '#node/platform/ipc/client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { CopyReply, CopyRequest, ShadowCalls } from './local-wire.ts';
-import { spoolPolicyFrom } from './spool-policy.ts';
+import { watchSpoolPolicy } from './spool-policy.ts';
 import { COPY_BYTES_PER_MS, COPY_TIMEOUT_MS, QUERY_TIMEOUT_MS } from './timing.ts';
 
 /** A standalone gateway is always in its first epoch. */
-const EPOCH = 1;
+const STANDALONE_EPOCH = 1;
 
 export interface SecondCopy {
   /** The node and epoch used in the ids of new messages. */
@@ -27,7 +27,7 @@ export interface SecondCopy {
   /** True while a copy is required and no other gateway responds, or `peer` does not. Never rejects. */
   lacksHolder(): Promise<boolean>;
   /** The hook for `SpoolWriter.commit`, which rejects with SpoolError `not-copied`. Null if no copy is needed. */
-  whileSpooling(spoolId: string): SpoolingHook | null;
+  spoolingHook(spoolId: string): SpoolingHook | null;
   close(): void;
 }
 
@@ -36,15 +36,15 @@ const rejectWhileDraining: SpoolingHook = async () => {
   throw new SpoolError('not-copied', 'this gateway is handing over its messages');
 };
 
-export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
-  const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
+export function createSecondCopy(layout: Layout, node: string, log: Log): SecondCopy {
+  const policy = watchSpoolPolicy(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const peer = ipcClient<ShadowCalls>(layout.shadowSocket);
-  const possible = async (): Promise<boolean> =>
+  const peer = createIpcClient<ShadowCalls>(layout.shadowSocket);
+  const isCopyPossible = async (): Promise<boolean> =>
     policy.current()?.shadow !== 'require' || (await peer.call('possible', null).catch(() => false));
   return {
-    idPrefix: () => policy.current() ?? { node, epoch: EPOCH },
+    idPrefix: () => policy.current() ?? { node, epoch: STANDALONE_EPOCH },
     accepting: () => policy.current()?.accepting ?? true,
     async lacksHolder() {
       if (policy.current()?.shadow !== 'require') return false;
@@ -57,10 +57,10 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
       const accepting = await peer.call('accepting', null).catch(() => null);
       return (
         accepting === policy.current()?.accepting &&
-        (!accepting || ((await possible()) && !(await this.lacksHolder())))
+        (!accepting || ((await isCopyPossible()) && !(await this.lacksHolder())))
       );
     },
-    whileSpooling(spoolId) {
+    spoolingHook(spoolId) {
       const { shadow: mode = 'off', accepting = true } = policy.current() ?? {};
       if (!accepting) return rejectWhileDraining;
       if (mode === 'off') return null;

@@ -10,7 +10,7 @@ export interface ShadowPorts extends ProcessContext {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   readonly client: Pick<PeerClient, 'request'>;
   /** The gateway did not respond to its last probe. */
-  readonly isSilent: (node: string) => boolean;
+  readonly isUnresponsive: (node: string) => boolean;
 }
 
 export interface SidePorts extends ShadowPorts {

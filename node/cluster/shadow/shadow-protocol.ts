@@ -22,8 +22,8 @@
  *                               `decision` settles the previous list. Older gateways respond with 404
  *
  * Errors: 409 with the current claim if another gateway has taken over the spool; 503 for a copy while the holder is
- * claiming it; 507 if there is no space; STILL_HERE if the holder has this message in its own spool. Older gateways
- * return STILL_HERE for any message they once had.
+ * claiming it; 507 if there is no space; STATUS_IN_LOCAL_SPOOL if the holder has this message in its own spool. Older gateways
+ * return STATUS_IN_LOCAL_SPOOL for any message they once had.
  */
 
 import { z } from 'zod';
@@ -38,7 +38,7 @@ export const COPIES_HEADER = 'x-sealgate-copies';
 /** `<status>,…` The status that a PUT of each copy would have returned. */
 export const STATUSES_HEADER = 'x-sealgate-statuses';
 export const OWNED_HEADER = 'x-sealgate-owned';
-export const STILL_HERE = 410;
+export const STATUS_IN_LOCAL_SPOOL = 410;
 
 /** Batch limits. They keep the header below 8 KB and the body small enough to buffer. */
 export const COPIES_MAX = 50;

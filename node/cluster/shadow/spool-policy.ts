@@ -2,7 +2,7 @@
  * The file in which `peer` publishes how messages are accepted in a cluster, for processes that cannot call it.
  *
  * Without the file the gateway is standalone: nothing is copied, and messages are named after the `node` setting and
- * epoch 1. The file is reread at most every CHECK_MS. If it is unreadable, the last policy stays in force. After a
+ * epoch 1. The file is reread at most every RELOAD_INTERVAL_MS. If it is unreadable, the last policy stays in force. After a
  * power failure it can be empty, and nothing is then accepted until `peer` has rewritten it.
  */
 
@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 
-const CHECK_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
+const RELOAD_INTERVAL_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
 
 const policySchema = z.object({
   v: z.literal(1),
@@ -28,31 +28,31 @@ const policySchema = z.object({
 export type SpoolPolicy = z.infer<typeof policySchema>;
 
 /** The safe default when the file exists but has never been readable. */
-const UNKNOWN: SpoolPolicy = { v: 1, node: '', epoch: 0, shadow: 'require', accepting: false };
+const FALLBACK_POLICY: SpoolPolicy = { v: 1, node: '', epoch: 0, shadow: 'require', accepting: false };
 
 export interface SpoolPolicySource {
   /** Null outside a cluster. */
   current(): SpoolPolicy | null;
 }
 
-export function spoolPolicyFrom(path: string, onError: (error: Error) => void): SpoolPolicySource {
+export function watchSpoolPolicy(path: string, onError: (error: Error) => void): SpoolPolicySource {
   let policy: SpoolPolicy | null = null;
   let version = '';
   let checkedMs = Number.NEGATIVE_INFINITY;
 
-  function check(): void {
+  function reload(): void {
     try {
       const { ino, mtimeMs, size } = statSync(path);
-      const found = `${ino} ${mtimeMs} ${size}`;
-      if (found === version) return;
+      const fileVersion = `${ino} ${mtimeMs} ${size}`;
+      if (fileVersion === version) return;
       policy = policySchema.parse(JSON.parse(readFileSync(path, 'utf8')));
-      version = found;
+      version = fileVersion;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
         policy = null;
         version = '';
       } else {
-        policy ??= UNKNOWN;
+        policy ??= FALLBACK_POLICY;
         onError(error as Error);
       }
     }
@@ -61,9 +61,9 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
   return {
     current() {
       const nowMs = performance.now();
-      if (nowMs - checkedMs >= CHECK_MS) {
+      if (nowMs - checkedMs >= RELOAD_INTERVAL_MS) {
         checkedMs = nowMs;
-        check();
+        reload();
       }
       return policy;
     },

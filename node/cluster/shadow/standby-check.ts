@@ -8,7 +8,7 @@
  */
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { pairOf } from './holder-choice.ts';
+import { findPair } from './holder-choice.ts';
 import {
   type MessageState,
   UNCLAIMED_MAX,
@@ -17,8 +17,8 @@ import {
 } from './shadow-protocol.ts';
 import { FENCE_MARGIN_MS, FOREVER_NS, QUERY_TIMEOUT_MS, STANDBY_CHECK_MS, STEP_MS_MAX } from './timing.ts';
 
-const MS = 1_000_000n;
-/** A failed request stands for the standby's silence until the next one has failed. */
+const NS_PER_MS = 1_000_000n;
+/** After a failed request, the standby counts as unresponsive until the next request has failed. */
 const FAILURE_VALID_MS = STANDBY_CHECK_MS + QUERY_TIMEOUT_MS + STEP_MS_MAX;
 
 export interface StandbyCheckPorts {
@@ -30,17 +30,17 @@ export interface StandbyCheckPorts {
   /** Returns null without a response. */
   readonly request: (node: string, request: UnclaimedRequest) => Promise<UnclaimedResponse | null>;
   /** False while the ownership of our messages is being settled after a claim. */
-  readonly mayDecide: () => boolean;
+  readonly canDecide: () => boolean;
   /** In the order of the ids. */
-  readonly statesOf: (ids: readonly string[]) => Promise<MessageState[]>;
+  readonly getMessageStates: (ids: readonly string[]) => Promise<MessageState[]>;
   /** The message may be missing here although this gateway has not finished it: it was given up, or a backup lacked it. */
-  readonly mayLack: (node: string, id: string) => boolean;
+  readonly mayBeMissing: (node: string, id: string) => boolean;
   /** For each waiting message, the addresses and queue ids that are on hold here. */
   readonly partsOnHold: () => ReadonlyMap<string, readonly string[]>;
   /** An operator has deleted, bounced or released part of the message. */
-  readonly wasActedOn: (id: string) => Promise<boolean>;
+  readonly hasOperatorActions: (id: string) => Promise<boolean>;
   readonly relinquish: (ids: readonly string[]) => Promise<void>;
-  readonly onDoubtful: (count: number) => void;
+  readonly onPossibleDuplicates: (count: number) => void;
   /** Called when the last message has one owner again. Those kept here have lost their copy. */
   readonly onSettled: () => void;
   readonly log: Log;
@@ -64,15 +64,15 @@ export class StandbyCheck {
   readonly #checks = new Map<string, Check>();
   readonly #running = new Map<string, Promise<void>>();
   /** Messages that both gateways have finished. A decision can be repeated, but they are counted once. */
-  readonly #doubles = new Set<string>();
-  #tickedNs: bigint;
+  readonly #duplicates = new Set<string>();
+  #lastTickNs: bigint;
 
   constructor(ports: StandbyCheckPorts) {
     this.#ports = ports;
-    this.#tickedNs = ports.nowNs();
+    this.#lastTickNs = ports.nowNs();
   }
 
-  #checkOf(node: string): Check {
+  #getCheck(node: string): Check {
     const check = this.#checks.get(node) ?? {
       ...{ knownUntilNs: 0n, listed: new Set<string>(), isClear: false },
       ...{ silentMs: 0, failedNs: null, dueNs: 0n, decision: null },
@@ -82,13 +82,13 @@ export class StandbyCheck {
   }
 
   /** The gateways that may have adopted our messages without a claim. */
-  #suspects(): { node: string; check: Check; isStandby: boolean }[] {
+  #possibleAdopters(): { node: string; check: Check; isStandby: boolean }[] {
     const view = this.#ports.view();
     if (view === null || view.superseded) return [];
-    const pair = pairOf(view);
+    const pair = findPair(view);
     return view.members.flatMap(({ node, role }) => {
       if (node === view.self || role === 'witness') return [];
-      const [check, isStandby] = [this.#checkOf(node), node === pair?.standby];
+      const [check, isStandby] = [this.#getCheck(node), node === pair?.standby];
       return isStandby || !check.isClear ? [{ node, check, isStandby }] : [];
     });
   }
@@ -96,13 +96,13 @@ export class StandbyCheck {
   #presumedDeadUntilNs({ silentMs, failedNs }: Check): bigint {
     return failedNs === null || silentMs < this.#ports.waitMs()
       ? 0n
-      : failedNs + BigInt(FAILURE_VALID_MS) * MS;
+      : failedNs + BigInt(FAILURE_VALID_MS) * NS_PER_MS;
   }
 
   /** Until when every message may be delivered, as far as a takeover without a claim is concerned. */
   get openUntilNs(): bigint {
     let untilNs = FOREVER_NS;
-    for (const { check, isStandby } of this.#suspects()) {
+    for (const { check, isStandby } of this.#possibleAdopters()) {
       const knownNs = check.listed.size > 0 ? 0n : isStandby ? check.knownUntilNs : FOREVER_NS;
       const deadNs = this.#presumedDeadUntilNs(check);
       const openNs = knownNs > deadNs ? knownNs : deadNs;
@@ -114,7 +114,7 @@ export class StandbyCheck {
   /** True if the message must wait, because another gateway has adopted it or has not said so yet. */
   blocks(id: string): boolean {
     const nowNs = this.#ports.nowNs();
-    return this.#suspects().some(
+    return this.#possibleAdopters().some(
       ({ check, isStandby }) =>
         nowNs >= this.#presumedDeadUntilNs(check) &&
         (check.listed.has(id) || (isStandby && nowNs >= check.knownUntilNs)),
@@ -123,24 +123,24 @@ export class StandbyCheck {
 
   /** True if this gateway's last response listed nothing. */
   isClear(node: string): boolean {
-    return this.#checkOf(node).isClear;
+    return this.#getCheck(node).isClear;
   }
 
   /** True if no gateway can still list a message that we have given up. */
   get isSettled(): boolean {
-    return this.#suspects().every(({ check }) => check.isClear);
+    return this.#possibleAdopters().every(({ check }) => check.isClear);
   }
 
   /** Call several times a second. */
   tick(): void {
     const { nowNs, log } = this.#ports;
-    const stepMs = Math.min(Number((nowNs() - this.#tickedNs) / MS), STEP_MS_MAX);
-    this.#tickedNs = nowNs();
-    for (const { node, check } of this.#suspects()) {
+    const stepMs = Math.min(Number((nowNs() - this.#lastTickNs) / NS_PER_MS), STEP_MS_MAX);
+    this.#lastTickNs = nowNs();
+    for (const { node, check } of this.#possibleAdopters()) {
       check.silentMs += stepMs;
       if (this.#running.has(node) || nowNs() < check.dueNs) continue;
-      check.dueNs = nowNs() + BigInt(STANDBY_CHECK_MS) * MS;
-      const running = this.#ask(node, check)
+      check.dueNs = nowNs() + BigInt(STANDBY_CHECK_MS) * NS_PER_MS;
+      const running = this.#query(node, check)
         .catch((error: Error) =>
           log.warn({ node, error: error.message }, 'adopted messages: not settled yet'),
         )
@@ -154,14 +154,15 @@ export class StandbyCheck {
     await Promise.all(this.#running.values());
   }
 
-  async #ask(node: string, check: Check): Promise<void> {
-    const { nowNs, view, epoch, request, mayDecide } = this.#ports;
-    const beganNs = nowNs();
-    const epochOfOther = (): number => view()?.members.find((one) => one.node === node)?.spoolEpoch ?? 0;
-    const yourEpoch = epochOfOther();
-    const decision = mayDecide() ? check.decision : null;
+  async #query(node: string, check: Check): Promise<void> {
+    const { nowNs, view, epoch, request, canDecide } = this.#ports;
+    const startedNs = nowNs();
+    const getPeerEpoch = (): number =>
+      view()?.members.find((member) => member.node === node)?.spoolEpoch ?? 0;
+    const peerEpoch = getPeerEpoch();
+    const decision = canDecide() ? check.decision : null;
     check.decision = null;
-    const response = await request(node, { epoch: epoch(), yourEpoch, decision });
+    const response = await request(node, { epoch: epoch(), yourEpoch: peerEpoch, decision });
     if (response === null) {
       check.failedNs = nowNs();
       return;
@@ -176,55 +177,56 @@ export class StandbyCheck {
     else if (afterMs === null) check.knownUntilNs = FOREVER_NS;
     else
       check.knownUntilNs =
-        beganNs + BigInt(afterMs - Math.min(FENCE_MARGIN_MS, Math.floor(afterMs / 3))) * MS;
-    if (check.isClear || !isReady || !mayDecide() || epochOfOther() !== yourEpoch) return;
+        startedNs + BigInt(afterMs - Math.min(FENCE_MARGIN_MS, Math.floor(afterMs / 3))) * NS_PER_MS;
+    if (check.isClear || !isReady || !canDecide() || getPeerEpoch() !== peerEpoch) return;
     check.decision = await this.#decide(node, response);
     check.dueNs = 0n;
   }
 
   /** Gives up the messages that the other gateway keeps before it is informed, so that none is delivered by both. */
   async #decide(node: string, { round, messages }: UnclaimedResponse): Promise<Check['decision']> {
-    const { statesOf, mayLack, wasActedOn, relinquish, onDoubtful, log } = this.#ports;
-    const states = await statesOf(messages.map(({ id }) => id));
+    const { getMessageStates, mayBeMissing, hasOperatorActions, relinquish, onPossibleDuplicates, log } =
+      this.#ports;
+    const states = await getMessageStates(messages.map(({ id }) => id));
     const onHold = this.#ports.partsOnHold();
-    const mine: string[] = [];
-    const yours: string[] = [];
-    for (const [n, { id, state: there, wasOnHold }] of messages.entries()) {
-      const here = states[n]!;
-      if (mayLack(node, id)) yours.push(id);
-      else if (here === 'finished') {
-        mine.push(id);
-        if (there !== 'finished' || this.#doubles.has(id)) continue;
-        this.#doubles.add(id);
-        onDoubtful(1);
-      } else if (there === 'finished') yours.push(id);
+    const keptIds: string[] = [];
+    const relinquishedIds: string[] = [];
+    for (const [i, { id, state: remote, wasOnHold }] of messages.entries()) {
+      const local = states[i]!;
+      if (mayBeMissing(node, id)) relinquishedIds.push(id);
+      else if (local === 'finished') {
+        keptIds.push(id);
+        if (remote !== 'finished' || this.#duplicates.has(id)) continue;
+        this.#duplicates.add(id);
+        onPossibleDuplicates(1);
+      } else if (remote === 'finished') relinquishedIds.push(id);
       else {
-        const isMine =
-          here === 'unknown' || there === 'unknown'
-            ? haveHoldsChanged(wasOnHold, onHold.get(id)) || (await wasActedOn(id))
-            : isAhead(here, there, wasOnHold);
-        (isMine ? mine : yours).push(id);
+        const shouldKeep =
+          local === 'unknown' || remote === 'unknown'
+            ? haveHoldsChanged(wasOnHold, onHold.get(id)) || (await hasOperatorActions(id))
+            : isAhead(local, remote, wasOnHold);
+        (shouldKeep ? keptIds : relinquishedIds).push(id);
       }
     }
-    if (yours.length > 0) await relinquish(yours);
+    if (relinquishedIds.length > 0) await relinquish(relinquishedIds);
     log.warn(
-      { node, kept: mine.length, dropped: yours.length },
+      { node, kept: keptIds.length, dropped: relinquishedIds.length },
       'messages adopted without a majority settled',
     );
-    return { round, mine, yours };
+    return { round, mine: keptIds, yours: relinquishedIds };
   }
 }
 
-const haveHoldsChanged = (before: readonly string[], now: readonly string[] | undefined): boolean =>
-  now !== undefined && new Set(before).symmetricDifference(new Set(now)).size > 0;
+const haveHoldsChanged = (before: readonly string[], current: readonly string[] | undefined): boolean =>
+  current !== undefined && new Set(before).symmetricDifference(new Set(current)).size > 0;
 
-type Waiting = Exclude<MessageState, string>;
+type WaitingState = Exclude<MessageState, string>;
 
 /** True if a recipient was finished, put on hold or released here, and the other gateway would undo that. */
-function isAhead(here: Waiting, there: Waiting, wasOnHold: readonly string[]): boolean {
-  return there.pending.some((address) => {
-    if (!here.pending.includes(address)) return true;
-    const isOnHold = here.onHold.includes(address);
-    return isOnHold !== wasOnHold.includes(address) && isOnHold !== there.onHold.includes(address);
+function isAhead(local: WaitingState, remote: WaitingState, wasOnHold: readonly string[]): boolean {
+  return remote.pending.some((address) => {
+    if (!local.pending.includes(address)) return true;
+    const isOnHold = local.onHold.includes(address);
+    return isOnHold !== wasOnHold.includes(address) && isOnHold !== remote.onHold.includes(address);
   });
 }

@@ -10,24 +10,24 @@ import { mkdirSync } from 'node:fs';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { isSystemMailId } from '#node/storage/spool/spool-id.ts';
 import { type ShadowCounts, writeCounts } from './counts-file.ts';
 import { drainRoute } from './drain-protocol.ts';
 import { DrainTrigger } from './drain-trigger.ts';
-import { bootId } from './fence-file.ts';
-import { holderReachability, lostHolders } from './holder-availability.ts';
-import { type HolderSide, holderSide } from './holder-side.ts';
-import { adoptionCleanup } from './leftovers.ts';
-import { originalOf } from './local-messages.ts';
-import { ownerSide } from './owner-side.ts';
-import { outcomesIn } from './progress.ts';
+import { readBootId } from './fence-file.ts';
+import { createHolderReachability, createLostHolderDetector } from './holder-availability.ts';
+import { createHolderSide, type HolderSide } from './holder-side.ts';
+import { createAdoptionCleanup } from './leftovers.ts';
+import { findOriginalFile } from './local-messages.ts';
+import { createOwnerSide } from './owner-side.ts';
+import { extractOutcomes } from './progress.ts';
 import { serveProgress } from './progress-server.ts';
 import type { ShadowPorts, SidePorts } from './shadow-ports.ts';
 import { uncopiedRoute } from './uncopied.ts';
 
 const TICK_MS = 250;
-const SWEEP_MS = 30_000;
+const SWEEP_INTERVAL_MS = 30_000;
 
 export interface Shadow {
   readonly routes: readonly PeerRoute[];
@@ -42,55 +42,58 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
   let view: ClusterView | null = null;
   let adopted = 0;
-  let possibleDoubles = 0;
+  let possibleDuplicates = 0;
   const sharedPorts: SidePorts = {
     ...ports,
     view: () => view,
     nowNs: () => process.hrtime.bigint(),
-    bootId: bootId(),
+    bootId: readBootId(),
   };
   const isInSpool = (id: string): boolean =>
-    registry.get(id) !== undefined || originalOf(layout, id) !== null;
-  const holder: HolderSide = holderSide(sharedPorts, {
+    registry.get(id) !== undefined || findOriginalFile(layout, id) !== null;
+  const holder: HolderSide = createHolderSide(sharedPorts, {
     admit: (ids) => admit(ids),
     onAdopting(messages) {
       adopted += messages.length;
       for (const progress of messages) {
-        registry.note(progress.spoolId, null);
-        registry.learn(progress);
+        registry.register(progress.spoolId, null);
+        registry.addProgress(progress);
       }
     },
-    isHere: (id) =>
+    isInLocalSpool: (id) =>
       drain.isHandingOver(id) || ownSpool.mayBeDroppedAgain(id) || (!ownSpool.isDropped(id) && isInSpool(id)),
     owns: (id) => !ownSpool.isInDoubt(id) && isInSpool(id),
-    statesOf: (ids) => owner.statesOf(ids),
+    getMessageStates: (ids) => owner.getMessageStates(ids),
     settledEpoch: () => (ownSpool.isReturning ? null : ownSpool.epoch()),
     relinquish: (ids) => ownSpool.relinquish(ids),
-    onRestored: () => reconcile.compareSoon(),
+    onRestored: () => reconcile.scheduleReconcile(),
   });
-  const onDoubtful = (count: number): void => {
-    possibleDoubles += count;
+  const onPossibleDuplicates = (count: number): void => {
+    possibleDuplicates += count;
   };
-  const owner = ownerSide(sharedPorts, {
+  const owner = createOwnerSide(sharedPorts, {
     takeOver: (node) => holder.takeover.takeOver(node),
-    async keepFrom(node, ids) {
-      const state = holder.takeover.stateOf(node);
+    async retainMessages(node, ids) {
+      const state = holder.takeover.getSpoolState(node);
       if (state !== null && state.owner === view?.self)
-        await holder.notesOf(node).noteAdopted(ids, state.epoch, state.owner, state.epoch - 1);
+        await holder.getOwnerNotes(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
     },
-    onDoubtful,
+    onPossibleDuplicates,
     isAlone: () => holder.standby.isAlone,
     isUnclaimed: (id) => holder.standby.isUnclaimed(id),
   });
   const { registry, ownSpool, reconcile, drain, restored } = owner;
-  const admit = adoptionCleanup(layout, ownSpool);
+  const admit = createAdoptionCleanup(layout, ownSpool);
   const isSuperseded = (): boolean => view?.superseded === true;
   const drainTrigger = new DrainTrigger(drain, () => performance.now());
-  const reachability = holderReachability({ ...sharedPorts, isRequired: () => owner.mode() === 'require' });
-  const checkHolders = lostHolders(
+  const reachability = createHolderReachability({
+    ...sharedPorts,
+    isRequired: () => owner.mode() === 'require',
+  });
+  const checkHolders = createLostHolderDetector(
     sharedPorts.nowNs,
-    (node) => reconcile.holderLost(node),
-    () => reconcile.compareSoon(),
+    (node) => reconcile.onHolderLost(node),
+    () => reconcile.scheduleReconcile(),
   );
   const servers = await serveProgress({
     ...owner,
@@ -98,10 +101,10 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     log,
     isRequired: () => owner.mode() === 'require',
     accepting: () => (view === null ? null : owner.accepting()),
-    lacksHolder: () => view === null || reachability.nobody,
+    lacksHolder: () => view === null || reachability.noneReachable,
     isSuperseded,
   });
-  const following = cluster.follow((latest) => {
+  const subscription = cluster.follow((latest) => {
     view = latest;
     drainTrigger.update(latest);
     ownSpool.onView(latest);
@@ -109,7 +112,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     void holder.takeover.poll(latest);
   });
   /** Without a quorum the leases are stale, so a holder that has failed stays registered. */
-  const isLost = (node: string): boolean => view?.quorum === false && ports.isSilent(node);
+  const isLost = (node: string): boolean => view?.quorum === false && ports.isUnresponsive(node);
   const uncopied = (): string[] => {
     const ids = new Set(reconcile.uncopied());
     for (const [id, message] of registry.entries())
@@ -122,22 +125,24 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     heldFor: holder.store.countsByOwner(),
     ...holder.standby.status(),
     adopted,
-    possibleDoubles,
+    possibleDoubles: possibleDuplicates,
     returning: ownSpool.isReturning || ownSpool.isHandingBack,
     leaving: drain.isDraining,
-    refusing: isSuperseded() || (owner.mode() === 'require' && reachability.nobody),
+    refusing: isSuperseded() || (owner.mode() === 'require' && reachability.noneReachable),
   });
   function hasUndecidedCopy(node: string): boolean {
     const isUndecided = (id: string): boolean =>
-      outcomesIn(holder.notesOf(node).progressOf(id)?.left ?? []).length === 0 && !isSystemMailId(id);
-    return holder.store.epochsOf(node).some(({ ids }) => [...ids].some(isUndecided));
+      extractOutcomes(holder.getOwnerNotes(node).getProgress(id)?.left ?? []).length === 0 &&
+      !isSystemMailId(id);
+    return holder.store.listEpochs(node).some(({ ids }) => [...ids].some(isUndecided));
   }
   function awaitsTakeover(): boolean {
-    const others = view ? otherGatewaysIn(view) : [];
+    const others = view ? listOtherGateways(view) : [];
     // A third gateway may hold copies too. It takes them over when the owner's lease ends.
     const hasOtherHolders = others.length > 1 && view?.quorum === true;
     return others.some(
-      ({ node, alive }) => ports.isSilent(node) && ((hasOtherHolders && alive) || hasUndecidedCopy(node)),
+      ({ node, alive }) =>
+        ports.isUnresponsive(node) && ((hasOtherHolders && alive) || hasUndecidedCopy(node)),
     );
   }
   let lastCounts = '';
@@ -158,7 +163,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     restored.poll();
     void holder.takeover.poll(null);
     if (view !== null && !ownSpool.isReturning) void reconcile.compareWhenDue();
-    void reconcile.copyAgain();
+    void reconcile.repairCopies();
   };
   /** Separate from `tick`, which can wait for seconds for a gateway that is down. */
   const tickPair = async (): Promise<void> => {
@@ -172,7 +177,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const tickers = [
     poll(TICK_MS, tick, onError),
     poll(TICK_MS, tickPair, onError),
-    poll(SWEEP_MS, holder.sweepNotes, onError),
+    poll(SWEEP_INTERVAL_MS, holder.sweepNotes, onError),
   ];
 
   return {
@@ -184,15 +189,15 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     counts,
     awaitsTakeover,
     async stop() {
-      following.stop();
+      subscription.stop();
       reconcile.stop();
-      for (const stopTicks of tickers) await stopTicks();
+      for (const stopTicker of tickers) await stopTicker();
       await owner.standbyCheck.close();
       ownSpool.close();
       owner.notifier.stop();
       await servers.stop();
       reconcile.saveProgress();
-      await owner.kept.stop();
+      await owner.originals.stop();
       await holder.stop();
     },
   };

@@ -21,7 +21,7 @@ export interface SpoolState {
 
 export interface TakeoverPorts {
   readonly cluster: Pick<ClusterPort, 'claimSpool'>;
-  readonly store: Pick<CopyStore, 'owners' | 'epochsOf'>;
+  readonly store: Pick<CopyStore, 'owners' | 'listEpochs'>;
   readonly promises: TakeoverPromises;
   /**
    * Adopts the copies from an epoch before the state's, as far as this gateway is entitled to them. If it rejects, it
@@ -29,7 +29,7 @@ export interface TakeoverPorts {
    */
   readonly adopt: (owner: string, epoch: number, state: SpoolState) => Promise<void>;
   /** Records that the claim we are about to make follows that of a gateway that failed too. Durable once resolved. */
-  readonly onFollowed: (owner: string, epoch: number, before: string) => Promise<void>;
+  readonly recordPreviousClaimant: (owner: string, epoch: number, previousClaimant: string) => Promise<void>;
   readonly log: Log;
 }
 
@@ -45,7 +45,7 @@ export class Takeover {
   }
 
   /** The newest known state of a gateway's spool; null if unknown. */
-  stateOf(owner: string): SpoolState | null {
+  getSpoolState(owner: string): SpoolState | null {
     const member = this.#gateway(owner);
     const published = member ? { epoch: member.spoolEpoch, owner: member.spoolOwner } : null;
     const claimed = this.#claimed.get(owner) ?? null;
@@ -54,8 +54,8 @@ export class Takeover {
   }
 
   /** The state that invalidates an owner's request under `epoch`; null if the request is valid. */
-  refusalOf(owner: string, epoch: number): SpoolState | null {
-    const state = this.stateOf(owner);
+  findNewerClaim(owner: string, epoch: number): SpoolState | null {
+    const state = this.getSpoolState(owner);
     if (state === null) return null;
     return state.epoch > epoch || (state.epoch === epoch && state.owner !== owner) ? state : null;
   }
@@ -68,13 +68,13 @@ export class Takeover {
   /**
    * Call before storing a copy. Returns false while the spool is being claimed.
    *
-   * When a cut line heals, copies arrive before their owner has a lease again. The owner is alive, and may be delivering
+   * When a partition heals, copies arrive before their owner has a lease again. The owner is alive, and may be delivering
    * those messages or have finished them, so it gets a promise without asking for one.
    */
   admitCopy(owner: string): boolean {
     if (this.isClaiming(owner)) return false;
     const { promises } = this.#ports;
-    if (this.#isGone(owner) && promises.mayClaim(owner)) promises.give(owner, PROMISE_MS);
+    if (this.#isGone(owner) && promises.canClaim(owner)) promises.grant(owner, PROMISE_MS);
     return true;
   }
 
@@ -86,13 +86,13 @@ export class Takeover {
 
   async #checkOwner(owner: string): Promise<void> {
     if (this.#busy.has(owner)) return;
-    const epochs = this.#ports.store.epochsOf(owner).filter(({ ids }) => ids.size > 0);
+    const epochs = this.#ports.store.listEpochs(owner).filter(({ ids }) => ids.size > 0);
     if (epochs.length === 0) return;
     try {
       await this.#claim(owner);
-      const state = this.stateOf(owner);
+      const state = this.getSpoolState(owner);
       // A promise also rules out adopting under another gateway's claim, since the owner may still be delivering.
-      if (state === null || (state.owner !== owner && !this.#ports.promises.mayClaim(owner))) return;
+      if (state === null || (state.owner !== owner && !this.#ports.promises.canClaim(owner))) return;
       this.#busy.set(owner, 'adopting');
       for (const { epoch } of epochs) {
         if (epoch < state.epoch) await this.#ports.adopt(owner, epoch, state);
@@ -116,14 +116,14 @@ export class Takeover {
         this.#busy.delete(node);
       }
     }
-    const state = this.stateOf(node);
+    const state = this.getSpoolState(node);
     return state !== null && state.owner !== node;
   }
 
   /** Includes removed gateways, whose accepted messages must still be delivered. */
   #gateway(node: string): ClusterView['former'][number] | undefined {
     const { members = [], former = [] } = this.#view ?? {};
-    return [...members, ...former].find((one) => one.node === node);
+    return [...members, ...former].find((member) => member.node === node);
   }
 
   #isGone(node: string): boolean {
@@ -132,13 +132,13 @@ export class Takeover {
   }
 
   async #claim(owner: string): Promise<void> {
-    const state = this.stateOf(owner);
+    const state = this.getSpoolState(owner);
     if (state === null || state.owner === this.#view?.self) return;
-    const mayBeClaimed = this.#isGone(owner) && this.#isGone(state.owner);
-    if (!mayBeClaimed || !this.#ports.promises.mayClaim(owner)) return;
+    const isClaimable = this.#isGone(owner) && this.#isGone(state.owner);
+    if (!isClaimable || !this.#ports.promises.canClaim(owner)) return;
     this.#busy.set(owner, 'claiming');
     // Record it first, because etcd forgets the previous claimant and its response may be lost.
-    if (state.owner !== owner) await this.#ports.onFollowed(owner, state.epoch + 1, state.owner);
+    if (state.owner !== owner) await this.#ports.recordPreviousClaimant(owner, state.epoch + 1, state.owner);
     const claim = await this.#ports.cluster.claimSpool(owner, state.epoch);
     if (claim.epoch <= state.epoch) return;
     this.#claimed.set(owner, { epoch: claim.epoch, owner: claim.owner });

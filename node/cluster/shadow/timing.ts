@@ -16,22 +16,22 @@ export const BACKOFF_MS = 30_000;
  * Delay before retrying a holder that rejected a copy. For a message that it still has itself, the delay doubles up to
  * BACKOFF_MS.
  */
-export const REJECTED_MS = 1000;
+export const REJECTED_RETRY_MS = 1000;
 /** Retry interval for notifications to a holder. */
 export const RETRY_MS = 200;
 /** Interval between comparisons of the local disk with what the others hold. */
-export const RECONCILE_MS = 60_000;
+export const RECONCILE_INTERVAL_MS = 60_000;
 /** The interval while some gateway has not responded yet. */
-export const RECONCILE_AGAIN_MS = 5000;
+export const RECONCILE_RETRY_MS = 5000;
 /** Minimum interval after a change that only the disk shows. It grows with the number of messages. */
-export const RECONCILE_MS_MIN = 1000;
+export const RECONCILE_INTERVAL_MIN_MS = 1000;
 /** After a holder has been down this long, its copies are recreated elsewhere. */
 export const HOLDER_LOST_MS = 10_000;
 /** No delivery starts within this time before our lease expires. */
 export const FENCE_MARGIN_MS = 3000;
-/** How long a holder promises not to take over. The promise is renewed every PROMISE_EVERY_MS. */
+/** How long a holder promises not to take over. The promise is renewed every PROMISE_RENEW_MS. */
 export const PROMISE_MS = 30_000;
-export const PROMISE_EVERY_MS = 3000;
+export const PROMISE_RENEW_MS = 3000;
 export const PROMISE_MS_MAX = 60_000;
 /** How often the voter of a pair asks the standby what it has adopted. */
 export const STANDBY_CHECK_MS = 1000;

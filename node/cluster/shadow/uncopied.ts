@@ -17,7 +17,7 @@ const uncopiedSchema = z.object({
 
 export type Uncopied = z.infer<typeof uncopiedSchema>;
 
-export const cannotBeCopied = (count: number): string =>
+export const describeUncopyable = (count: number): string =>
   `${count === 1 ? '1 message' : `${count} messages`} cannot be copied (queued before the cluster existed or was fully upgraded, or with spool.shadow: off): deliver, bounce or delete ${count === 1 ? 'it' : 'them'}`;
 
 export function uncopiedRoute(ports: {

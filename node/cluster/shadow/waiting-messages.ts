@@ -9,9 +9,14 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined, type QueuedState } from '#node/storage/queue/queue-state.ts';
-import { heldFileOf, heldMails, isDamaged, STOPPED } from '#node/storage/spool/hold-folder.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { localMessages, namesIn } from './local-messages.ts';
+import {
+  isDamaged,
+  listQuarantineEntries,
+  quarantineFilePath,
+  STOPPED,
+} from '#node/storage/spool/hold-folder.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
+import { listFileNames, listLocalMessages } from './local-messages.ts';
 import type { QuarantinedPart } from './progress.ts';
 import type { MessageState } from './shadow-protocol.ts';
 
@@ -26,49 +31,49 @@ export interface WaitingMessage {
  * says so. The message's own entries are also listed by address, because their ids change with their pending recipients.
  * Addresses that a rule has quarantined are included, because the rule may no longer match by then.
  */
-export function partsOnHold(
+export function listPartsOnHold(
   layout: Layout,
   isHeldByDrain: (queueId: string) => boolean,
 ): Map<string, string[]> {
   const messages = new Map<string, string[]>();
   for (const state of listQueue(layout).deferred) {
-    const spoolId = spoolIdIn(state.queueId);
+    const spoolId = extractSpoolId(state.queueId);
     if (spoolId === null) continue;
     const isForDrain = isHeldByDrain(state.queueId) && !state.isHeldByOperator;
     const isOnHold = state.held && state.heldUntilMs === undefined && !isQuarantined(state) && !isForDrain;
-    const addresses = state.kind === 'mail' ? waitingOf(state) : [];
+    const addresses = state.kind === 'mail' ? pendingAddresses(state) : [];
     const parts = isOnHold ? [...addresses, state.queueId] : [];
     messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...parts]);
   }
-  for (const { spoolId, held } of heldMails(layout)) {
-    if (!held) continue;
-    const addresses = held.reason === STOPPED || held.rule !== undefined ? held.recipients : [];
+  for (const { spoolId, metadata } of listQuarantineEntries(layout)) {
+    if (!metadata) continue;
+    const addresses = metadata.reason === STOPPED || metadata.rule !== undefined ? metadata.recipients : [];
     messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...addresses]);
   }
   return messages;
 }
 
 /** For each message, the parts that rules have quarantined. */
-export function quarantinedParts(layout: Layout): Map<string, QuarantinedPart[]> {
+export function listQuarantinedParts(layout: Layout): Map<string, QuarantinedPart[]> {
   const messages = new Map<string, QuarantinedPart[]>();
-  for (const { spoolId, held } of heldMails(layout)) {
-    if (held?.rule === undefined) continue;
-    const { recipients, rule, reason } = held;
+  for (const { spoolId, metadata } of listQuarantineEntries(layout)) {
+    if (metadata?.rule === undefined) continue;
+    const { recipients, rule, reason } = metadata;
     messages.set(spoolId, [...(messages.get(spoolId) ?? []), { recipients, rule, reason }]);
   }
   return messages;
 }
 
 /** For each deferred queue entry that is bound to verified TLS, its message and its pending addresses. */
-export const addressesBoundToTls = (layout: Layout): [spoolId: string, addresses: string[]][] =>
+export const listTlsBoundAddresses = (layout: Layout): [spoolId: string, addresses: string[]][] =>
   listQueue(layout).deferred.flatMap((state) =>
-    state.isBoundToTls ? [[state.spoolId, waitingOf(state)]] : [],
+    state.isBoundToTls ? [[state.spoolId, pendingAddresses(state)]] : [],
   );
 
-const waitingOf = ({ recipients }: QueuedState): string[] =>
+const pendingAddresses = ({ recipients }: QueuedState): string[] =>
   recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
 
-export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
+export function listWaitingMessages(layout: Layout): Map<string, WaitingMessage> {
   const messages = new Map<string, WaitingMessage>();
   const undetermined = new Set<string | null>();
 
@@ -81,32 +86,37 @@ export function waitingMessages(layout: Layout): Map<string, WaitingMessage> {
   }
 
   function readSpool(): void {
-    for (const { holdId, spoolId, held } of heldMails(layout))
-      add(spoolId, held && !isDamaged(holdId) ? held.recipients : [], heldFileOf(layout, holdId));
-    for (const name of namesIn(layout.spoolReady)) undetermined.add(spoolIdIn(name));
+    for (const { holdId, spoolId, metadata } of listQuarantineEntries(layout))
+      add(
+        spoolId,
+        metadata && !isDamaged(holdId) ? metadata.recipients : [],
+        quarantineFilePath(layout, holdId),
+      );
+    for (const name of listFileNames(layout.spoolReady)) undetermined.add(extractSpoolId(name));
   }
 
   readSpool();
   const { deferred, fresh } = listQueue(layout);
   for (const state of deferred) {
-    const spoolId = spoolIdIn(state.queueId);
-    if (spoolId !== null) add(spoolId, state.kind === 'mail' ? waitingOf(state) : [], null);
+    const spoolId = extractSpoolId(state.queueId);
+    if (spoolId !== null) add(spoolId, state.kind === 'mail' ? pendingAddresses(state) : [], null);
   }
-  for (const name of [...fresh, ...namesIn(layout.queueReports)]) undetermined.add(spoolIdIn(name));
+  for (const name of [...fresh, ...listFileNames(layout.queueReports)])
+    undetermined.add(extractSpoolId(name));
   readSpool();
   for (const id of undetermined) if (id !== null) messages.delete(id);
   return messages;
 }
 
 /** The state of each of these messages on this gateway, in the order of the ids. */
-export async function messageStates(
+export async function readMessageStates(
   layout: Layout,
   ids: readonly string[],
   isHeldByDrain: (queueId: string) => boolean,
 ): Promise<MessageState[]> {
-  const live = (await localMessages(layout)).live.union((await localMessages(layout)).live);
-  const waiting = waitingMessages(layout);
-  const onHold = partsOnHold(layout, isHeldByDrain);
+  const live = (await listLocalMessages(layout)).live.union((await listLocalMessages(layout)).live);
+  const waiting = listWaitingMessages(layout);
+  const onHold = listPartsOnHold(layout, isHeldByDrain);
   return ids.map((id) => {
     const pending = waiting.get(id)?.addresses;
     if (pending) return { pending: [...pending], onHold: onHold.get(id) ?? [] };

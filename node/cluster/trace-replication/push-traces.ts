@@ -1,23 +1,23 @@
 /**
  * Replicates this gateway's trace journals to another gateway, so that they can still be read if this one is lost.
  *
- * The preferred holder of message copies (holder-choice.ts) receives new lines in chunks every PUSH_MS. It reports how
+ * The preferred holder of message copies (holder-choice.ts) receives new lines in chunks every PUSH_INTERVAL_MS. It reports how
  * far its copy is complete, so replication resumes after an outage or a restart. A new holder receives everything that
  * is retained here. Lines that cannot be sent now stay in the journals and are sent later.
  */
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { holdersFor } from '#node/cluster/shadow/holder-choice.ts';
+import { rankHolders } from '#node/cluster/shadow/holder-choice.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
-import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { readNewLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 
-const PUSH_MS = 1000; // Bounds what the copy lacks if this gateway is lost.
+const PUSH_INTERVAL_MS = 1000; // Bounds what the copy lacks if this gateway is lost.
 const CHUNK_TIMEOUT_MS = 10_000; // Allows for a megabyte over a slow link.
 
-export interface PushTracesPorts {
+export interface TracePusherPorts {
   /** The directory of the journals. */
   readonly folder: string;
   readonly client: Pick<PeerClient, 'request'>;
@@ -25,7 +25,7 @@ export interface PushTracesPorts {
   readonly log: Log;
 }
 
-export interface PushTraces {
+export interface TracePusher {
   /** Sends the new lines. Never rejects. */
   push(): Promise<void>;
   stop(): Promise<void>;
@@ -34,10 +34,10 @@ export interface PushTraces {
 /** How far the holder's copy reaches: null if it has nothing, undefined if it has not been queried yet. */
 type HolderPosition = TailCheckpoint | null | undefined;
 
-export function pushTraces(ports: PushTracesPorts): PushTraces {
+export function startTracePusher(ports: TracePusherPorts): TracePusher {
   const { folder, client, view, log } = ports;
   const positions = new Map<string, HolderPosition>();
-  let failing = false;
+  let isFailing = false;
   let running: Promise<void> | null = null;
   let stopped = false;
 
@@ -66,7 +66,7 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
       positions.set(key, await put(holder, journal, probe));
     }
     const from = positions.get(key) ?? null;
-    for (const { lines, checkpoint } of newLines(folder, journal, from)) {
+    for (const { lines, checkpoint } of readNewLines(folder, journal, from)) {
       if (stopped) return;
       const before = positions.get(key);
       const after = await put(holder, journal, { from: before, at: checkpoint, lines });
@@ -77,15 +77,15 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   }
 
   async function pushAll(): Promise<void> {
-    const now = view();
-    const [holder] = now === null ? [] : holdersFor(now, () => false);
+    const currentView = view();
+    const [holder] = currentView === null ? [] : rankHolders(currentView, () => false);
     if (holder === undefined) return;
     try {
       for (const journal of JOURNALS) await pushJournal(holder, journal);
-      failing = false;
+      isFailing = false;
     } catch (error) {
-      if (!failing) log.warn({ holder, error: (error as Error).message }, 'traces are not copied now');
-      failing = true;
+      if (!isFailing) log.warn({ holder, error: (error as Error).message }, 'traces are not copied now');
+      isFailing = true;
     }
   }
 
@@ -96,7 +96,7 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
     return running;
   }
 
-  const jobs = startJobs(log, [{ name: 'copy traces', intervalMs: PUSH_MS, run: push }]);
+  const jobs = startJobs(log, [{ name: 'copy traces', intervalMs: PUSH_INTERVAL_MS, run: push }]);
 
   return {
     push,

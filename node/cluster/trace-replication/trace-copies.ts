@@ -15,15 +15,15 @@ import {
   jsonReply,
   type PeerReply,
   type PeerRequest,
-  wholeBody,
+  readWholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
+import { openRotatedFile, type RotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
 const CHUNK_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
-const POSITION = /^\d{1,20}\.\d{1,16}$/;
+const POSITION_PATTERN = /^\d{1,20}\.\d{1,16}$/;
 
 interface JournalCopy {
   readonly file: RotatedFile;
@@ -31,45 +31,45 @@ interface JournalCopy {
   at: string | null;
 }
 
-export function traceCopies(root: string): ClosableRoute {
+export function traceCopiesRoute(root: string): ClosableRoute {
   const copies = new Map<string, JournalCopy>();
 
-  function forget(owner: string): void {
+  function closeCopies(owner: string): void {
     for (const journal of JOURNALS) {
       copies.get(`${owner}/${journal}`)?.file.close();
       copies.delete(`${owner}/${journal}`);
     }
   }
 
-  function copyOf(owner: string, journal: JournalName): JournalCopy {
+  function getCopy(owner: string, journal: JournalName): JournalCopy {
     const key = `${owner}/${journal}`;
     const folder = join(root, owner);
-    if (!existsSync(folder)) forget(owner);
-    const known = copies.get(key) ?? {
-      file: rotatedFile(folder, journal),
+    if (!existsSync(folder)) closeCopies(owner);
+    const copy = copies.get(key) ?? {
+      file: openRotatedFile(folder, journal),
       at: readPosition(join(folder, `${journal}.at`)),
     };
-    copies.set(key, known);
-    return known;
+    copies.set(key, copy);
+    return copy;
   }
 
   async function put({ from, path, query, body }: PeerRequest): Promise<PeerReply> {
     const [owner = '', name = ''] = path;
-    const journal = JOURNALS.find((one) => one === name);
+    const journal = JOURNALS.find((candidate) => candidate === name);
     const at = query.get('at') ?? '';
-    if (owner !== from || journal === undefined || !POSITION.test(at)) return { status: 400 };
-    const copy = copyOf(owner, journal);
+    if (owner !== from || journal === undefined || !POSITION_PATTERN.test(at)) return { status: 400 };
+    const copy = getCopy(owner, journal);
     if (copy.at === null ? query.get('from') !== 'start' : query.get('from') !== copy.at) {
       return jsonReply({ at: copy.at }, 409);
     }
-    const lines = await wholeBody(body, CHUNK_BYTES_MAX);
+    const lines = await readWholeBody(body, CHUNK_BYTES_MAX);
     if (lines === null) return { status: 413 };
     const folder = join(root, owner);
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     copy.file.append(lines);
     copy.at = at;
-    const state = join(folder, `${journal}.at`);
-    replaceFile(state, at, FILE_MODE);
+    const positionFile = join(folder, `${journal}.at`);
+    replaceFile(positionFile, at, FILE_MODE);
     return { status: 204 };
   }
 
@@ -84,7 +84,7 @@ export function traceCopies(root: string): ClosableRoute {
 function readPosition(path: string): string | null {
   try {
     const text = readFileSync(path, 'utf8');
-    return POSITION.test(text) ? text : null;
+    return POSITION_PATTERN.test(text) ? text : null;
   } catch {
     return null; // There is no file before the first chunk.
   }

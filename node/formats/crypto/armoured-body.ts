@@ -39,4 +39,4 @@ export function decodeArmouredBody(body: string): ArmouredBody {
 
 const CHECKSUM_TAIL_CHARS = 64; // The checksum and trailing white space.
 
-const damaged = (what: string): ArmouredBody => ({ ok: false, damage: `damaged: ${what}` });
+const damaged = (problem: string): ArmouredBody => ({ ok: false, damage: `damaged: ${problem}` });

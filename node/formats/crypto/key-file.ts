@@ -8,7 +8,7 @@ import { decodeArmouredBody } from './armoured-body.ts';
 import { BerCursor } from './asn1/ber-reader.ts';
 import { TAG } from './asn1/tags.ts';
 import type { X509Certificate } from './x509/certificate.ts';
-import { readableCertificates } from './x509/certificate-bundle.ts';
+import { parseReadableCertificates } from './x509/certificate-bundle.ts';
 
 // A block from `-----BEGIN …` to `-----END …` in pasted or saved text.
 //
@@ -21,7 +21,7 @@ export interface KeyBlock {
   /** The whole cleaned block, with LF line endings. */
   readonly text: string;
   /** False if the END line is missing. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
@@ -29,29 +29,29 @@ const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
 const BOUNDARY_LINE =
   /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
 
-function keyBlocks(octets: Uint8Array): KeyBlock[] {
-  const text = textOf(octets)
+function findKeyBlocks(octets: Uint8Array): KeyBlock[] {
+  const text = decodeKeyText(octets)
     .split(/\r\n?|[\n\u2028\u2029]/)
     .map((line) => line.replace(LINE_DECORATION, ''))
     .join('\n');
   const blocks: KeyBlock[] = [];
   let currentBlock: { label: string; from: number } | null = null;
-  const add = (label: string, body: string, isWhole: boolean): void => {
+  const add = (label: string, body: string, isComplete: boolean): void => {
     const lines = [`-----BEGIN ${label}-----`, body.replace(/^\n|\n$/g, ''), `-----END ${label}-----`, ''];
-    blocks.push({ label, text: lines.join('\n'), isWhole });
+    blocks.push({ label, text: lines.join('\n'), isComplete });
   };
   for (const boundary of text.matchAll(BOUNDARY_LINE)) {
-    const [whole, keyword, label = ''] = boundary;
-    const isWhole = keyword === 'END' && label === currentBlock?.label;
-    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), isWhole);
-    currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + whole.length } : null;
+    const [match, keyword, label = ''] = boundary;
+    const isComplete = keyword === 'END' && label === currentBlock?.label;
+    if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from, boundary.index), isComplete);
+    currentBlock = keyword === 'BEGIN' ? { label, from: boundary.index + match.length } : null;
   }
   if (currentBlock) add(currentBlock.label, text.slice(currentBlock.from), false);
   return blocks;
 }
 
 /** The blocks are ASCII, so they are readable even in a file with an unknown encoding. */
-function textOf(octets: Uint8Array): string {
+function decodeKeyText(octets: Uint8Array): string {
   const decoded = decodeText(octets);
   if (decoded.kind === 'text') return decoded.text;
   return Buffer.from(octets).toString('latin1').replaceAll('\0', '');
@@ -60,13 +60,13 @@ function textOf(octets: Uint8Array): string {
 /** An unsupported key store, recognised by its magic bytes, and how to export keys from it. */
 interface UnsupportedKeyStore {
   readonly name: string;
-  readonly begins: Buffer;
-  readonly at: number;
+  readonly magic: Buffer;
+  readonly offset: number;
   readonly reason: string;
 }
 
-const store = (name: string, begins: string | Buffer, reason: string, at = 0): UnsupportedKeyStore => {
-  return { name, begins: Buffer.from(begins), at, reason };
+const store = (name: string, magic: string | Buffer, reason: string, offset = 0): UnsupportedKeyStore => {
+  return { name, magic: Buffer.from(magic), offset, reason };
 };
 
 const TO_PKCS12 =
@@ -93,21 +93,21 @@ export type KeyFilePart =
 
 /** Returns an empty list if the file has no keys or certificates. */
 export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
-  const unsupportedStore = UNSUPPORTED_STORES.find(({ begins, at }) =>
-    begins.equals(octets.subarray(at, at + begins.length)),
+  const unsupportedStore = UNSUPPORTED_STORES.find(({ magic, offset }) =>
+    magic.equals(octets.subarray(offset, offset + magic.length)),
   );
   if (unsupportedStore)
     return [{ kind: 'unreadable', name: unsupportedStore.name, reason: unsupportedStore.reason }];
-  const blocks = keyBlocks(octets);
-  if (blocks.length > 0) return blocks.flatMap(partOfBlock);
-  const binary = partsOfBinary(octets);
+  const blocks = findKeyBlocks(octets);
+  if (blocks.length > 0) return blocks.flatMap(parseBlock);
+  const binary = parseBinary(octets);
   if (binary.length > 0) return binary;
   const text = Buffer.from(octets)
     .toString('latin1')
     .replaceAll('\0', '')
     .replace(/^\u00ef\u00bb\u00bf/, '');
   const isBase64 = /^[\sA-Za-z0-9+/]{100,}={0,2}\s*$/.test(text);
-  return isBase64 ? partsOfBinary(Buffer.from(text, 'base64')) : [];
+  return isBase64 ? parseBinary(Buffer.from(text, 'base64')) : [];
 }
 
 /** Blocks that users mistake for a key or certificate, with an explanation. */
@@ -118,24 +118,24 @@ const NON_KEY_BLOCKS: readonly (readonly [RegExp, string])[] = [
   [/^PGP (MESSAGE|SIGNED MESSAGE|SIGNATURE)/, 'a message or signature, not a key'],
 ];
 
-function partOfBlock({ label, text, isWhole }: KeyBlock): KeyFilePart[] {
+function parseBlock({ label, text, isComplete }: KeyBlock): KeyFilePart[] {
   const unreadable = (reason: string): KeyFilePart[] => [{ kind: 'unreadable', name: label, reason }];
   const other = NON_KEY_BLOCKS.find(([labels]) => labels.test(label));
   if (other) return unreadable(other[1]);
   const isOpenPgp = /^PGP .*KEY BLOCK$/.test(label);
   if (!isOpenPgp && !/CERTIFICATE|PRIVATE KEY$|^PKCS|^CMS$|^PFX$/.test(label)) return []; // CRLs, parameters.
-  if (!isWhole) return unreadable('damaged: its end is missing');
+  if (!isComplete) return unreadable('damaged: its end is missing');
   if (label.endsWith('PRIVATE KEY')) return [{ kind: 'private-key', octets: Buffer.from(text) }];
   const body = decodeArmouredBody(text.slice(text.indexOf('\n'), text.lastIndexOf('-----END')));
   if (!body.ok) return unreadable(body.damage);
   if (isOpenPgp) return [{ kind: 'openpgp', octets: body.octets }];
   // OpenSSL's "TRUSTED CERTIFICATE" has trust settings after the certificate.
-  const [part] = partsOfBinary(body.octets);
+  const [part] = parseBinary(body.octets);
   return [part ?? { kind: 'certificates', octets: body.octets }]; // The certificate parser reports the error.
 }
 
 /** Returns an empty list if the format is not recognised. */
-function partsOfBinary(octets: Uint8Array): KeyFilePart[] {
+function parseBinary(octets: Uint8Array): KeyFilePart[] {
   // RFC 9580 §4.2: the first bit of every packet is set.
   if ((octets[0] ?? 0) >= 0x80) return hasByteOrderMark(octets) ? [] : [{ kind: 'openpgp', octets }];
   if (octets[0] !== TAG.sequence) return [];
@@ -145,7 +145,7 @@ function partsOfBinary(octets: Uint8Array): KeyFilePart[] {
     const elements = new BerCursor(octets);
     while (!elements.atEnd && elements.peek === TAG.sequence) {
       const element = elements.next();
-      parts.push({ kind: kindOf(element.children()), octets: element.raw });
+      parts.push({ kind: detectKind(element.children()), octets: element.raw });
     }
   } catch {
     if (parts.length === 0) return [{ kind: 'certificates', octets }]; // The certificate parser reports the error.
@@ -153,10 +153,10 @@ function partsOfBinary(octets: Uint8Array): KeyFilePart[] {
   return parts;
 }
 
-function kindOf(inside: BerCursor): 'certificates' | 'pkcs12' | 'private-key' {
+function detectKind(fields: BerCursor): 'certificates' | 'pkcs12' | 'private-key' {
   // RFC 7292 §4: version 3. Private keys begin with 0 or 1 (RFC 5958 §2, RFC 8017 §A.1.2, RFC 5915 §3).
-  if (inside.atEnd || inside.peek !== TAG.integer) return 'certificates';
-  return inside.next().content[0] === 3 ? 'pkcs12' : 'private-key';
+  if (fields.atEnd || fields.peek !== TAG.integer) return 'certificates';
+  return fields.next().content[0] === 3 ? 'pkcs12' : 'private-key';
 }
 
 /** UTF-16 and UTF-8 byte order marks also have their first bit set. */
@@ -167,7 +167,9 @@ const hasByteOrderMark = ([a, b, c]: Uint8Array): boolean =>
  * Reads one or more certificates from a PEM, DER, base64 or P7B file, and skips anything else. Throws X509Error
  * `too-large`.
  */
-export function certificatesInFile(octets: Uint8Array): X509Certificate[] {
+export function readCertificateFile(octets: Uint8Array): X509Certificate[] {
   const parts = readKeyFile(octets);
-  return readableCertificates(parts.flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])));
+  return parseReadableCertificates(
+    parts.flatMap((part) => (part.kind === 'certificates' ? [part.octets] : [])),
+  );
 }

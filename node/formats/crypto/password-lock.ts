@@ -7,7 +7,7 @@
 import { type Argon2Parameters, argon2, createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { comparable } from '#domain/partners/pdf/password-form.ts';
+import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 
 const SALT_BYTES = 16;
@@ -16,16 +16,16 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const COSTS = { memoryKib: 65_536, passes: 3, lanes: 4 };
 
-const derive = promisify(
+const argon2id = promisify(
   (parameters: Argon2Parameters, done: (error: Error | null, key: Buffer) => void): void =>
     argon2('argon2id', parameters, done),
 );
 
 type Costs = Pick<PasswordLock, 'memoryKib' | 'passes' | 'lanes' | 'isMade'>;
 
-function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer> {
-  return derive({
-    message: Buffer.from(comparable(password, costs.isMade), 'utf8'),
+function deriveKey(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer> {
+  return argon2id({
+    message: Buffer.from(normalizePassword(password, costs.isMade), 'utf8'),
     nonce: salt,
     parallelism: costs.lanes,
     tagLength: KEY_BYTES,
@@ -35,14 +35,14 @@ function keyOf(password: string, salt: Uint8Array, costs: Costs): Promise<Buffer
 }
 
 /** `isGenerated`: the gateway generated the password, so case and separators are ignored. */
-export async function lockWithPassword(
+export async function encryptWithPassword(
   password: string,
   secret: Uint8Array,
   isGenerated: boolean,
 ): Promise<PasswordLock> {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
-  const key = await keyOf(password, salt, { ...COSTS, isMade: isGenerated });
+  const key = await deriveKey(password, salt, { ...COSTS, isMade: isGenerated });
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
   const encrypted = Buffer.concat([nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
   key.fill(0);
@@ -51,7 +51,7 @@ export async function lockWithPassword(
 
 /** Returns null for a wrong password. */
 export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
-  const key = await keyOf(password, fromBase64Url(lock.salt), lock);
+  const key = await deriveKey(password, fromBase64Url(lock.salt), lock);
   const encrypted = fromBase64Url(lock.box);
   const tagAt = encrypted.length - TAG_BYTES;
   try {

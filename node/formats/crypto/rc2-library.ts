@@ -3,4 +3,4 @@ import { createRequire } from 'node:module';
 
 const load = createRequire(import.meta.url);
 
-export const rc2Library = (): typeof import('node-forge') => load('node-forge');
+export const loadRc2Library = (): typeof import('node-forge') => load('node-forge');

@@ -9,9 +9,9 @@ import type { HashName } from './key-operations/port.ts';
  * With cold caches they take longer than an RSA-3072 encryption itself (130 of 210 µs). Node reads `padding` from
  * whatever object it gets, so it is set on the key object for the duration of the call.
  */
-export function withPadding<T>(key: KeyObject, padding: number, operate: (key: KeyObject) => T): T {
+export function withPadding<T>(key: KeyObject, padding: number, operation: (key: KeyObject) => T): T {
   try {
-    return operate(Object.assign(key, { padding }));
+    return operation(Object.assign(key, { padding }));
   } finally {
     Object.assign(key, { padding: undefined });
   }

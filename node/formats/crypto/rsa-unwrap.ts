@@ -73,18 +73,19 @@ const isZero = (value: number): number => ((value - 1) >>> 31) & 1;
 function isValidPkcs1(block: Buffer, keyStart: number): number {
   let zeros = 0;
   for (let i = 2; i < keyStart - 1; i++) zeros |= isZero(block[i] as number);
-  const wrong = (block[0] as number) | ((block[1] as number) ^ 2) | (block[keyStart - 1] as number) | zeros;
-  return isZero(wrong);
+  const mismatch =
+    (block[0] as number) | ((block[1] as number) ^ 2) | (block[keyStart - 1] as number) | zeros;
+  return isZero(mismatch);
 }
 
 /** RFC 8017 §7.1.2 step 3g: 00 (unmasked seed) label hash, zeros, 01, key. */
 function isValidOaep(unmasked: Buffer, keyStart: number, labelHash: Buffer): number {
-  let wrong = unmasked[0] as number;
+  let mismatch = unmasked[0] as number;
   const labelStart = 1 + labelHash.length;
   for (let i = 0; i < labelHash.length; i++)
-    wrong |= (unmasked[labelStart + i] as number) ^ (labelHash[i] as number);
-  for (let i = labelStart + labelHash.length; i < keyStart - 1; i++) wrong |= unmasked[i] as number;
-  return isZero(wrong | ((unmasked[keyStart - 1] as number) ^ 1));
+    mismatch |= (unmasked[labelStart + i] as number) ^ (labelHash[i] as number);
+  for (let i = labelStart + labelHash.length; i < keyStart - 1; i++) mismatch |= unmasked[i] as number;
+  return isZero(mismatch | ((unmasked[keyStart - 1] as number) ^ 1));
 }
 
 /** The block with seed and data unmasked, in place (RFC 8017 §7.1.2 steps 3b–3f). */

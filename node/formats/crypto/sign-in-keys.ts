@@ -9,7 +9,7 @@ const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex'); // 
 const SEED_BYTES = 32;
 
 /** Maps `method` and each weaker one to its private key. Keys are X25519 in PKCS#8. */
-export function signInKeys(method: SignInMethod, privateKey: Buffer): Map<SignInMethod, Buffer> {
+export function deriveSignInKeys(method: SignInMethod, privateKey: Buffer): Map<SignInMethod, Buffer> {
   const keys = new Map([[method, privateKey]]);
   let stronger = privateKey;
   for (const weaker of SIGN_IN_METHODS.slice(SIGN_IN_METHODS.indexOf(method) + 1)) {

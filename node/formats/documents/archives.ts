@@ -1,64 +1,64 @@
 /** Reads the names and the content of the files in ZIP, tar and gzip archives. */
 import { gunzipSync, type ZlibOptions } from 'node:zlib';
-import { signatureType } from './file-type.ts';
-import { plainText } from './plain-text.ts';
-import { attempt, type Reading, Unreadable } from './reading.ts';
-import { IGNORED_ENTRY, zipEntries } from './zip-archive.ts';
+import { sniffMediaType } from './file-type.ts';
+import { decodePlainText } from './plain-text.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
+import { IGNORED_ENTRY, listZipEntries } from './zip-archive.ts';
 
-export async function readZip(bytes: Buffer, reading: Reading): Promise<void> {
-  for (const entry of await zipEntries(bytes))
-    await attempt(reading, async () => {
-      reading.write(`${entry.name}\n`);
-      await readEntry(entry.name, await entry.content(reading), reading);
+export async function readZip(bytes: Buffer, context: ReaderContext): Promise<void> {
+  for (const entry of await listZipEntries(bytes))
+    await tryRead(context, async () => {
+      context.write(`${entry.name}\n`);
+      await readEntry(entry.name, await entry.content(context), context);
     });
 }
 
 /** The name alone exempts nothing: a metadata file is skipped only if its content is not of a known type either. */
-async function readEntry(name: string, content: Buffer, reading: Reading): Promise<void> {
-  const type = signatureType(content);
+async function readEntry(name: string, content: Buffer, context: ReaderContext): Promise<void> {
+  const type = sniffMediaType(content);
   const isThumbnails = /(?:^|\/)Thumbs\.db$/i.test(name) && content.includes('Catalog', 0, 'utf16le');
   const isMetadata = IGNORED_ENTRY.test(name) && (type === 'application/x-apple-metadata' || isThumbnails);
-  if (!isMetadata) await reading.readFile(content);
+  if (!isMetadata) await context.readFile(content);
 }
 
 /** Decompresses data of an unknown size, within the limit. */
-export function decompressed(
+export function decompressWithinLimit(
   decompress: (bytes: Buffer, options: ZlibOptions) => Buffer,
   bytes: Buffer,
-  reading: Reading,
+  context: ReaderContext,
 ): Buffer {
   try {
-    const content = decompress(bytes, { maxOutputLength: Math.max(1, reading.unpackedBytesLeft()) });
-    reading.unpack(content.length);
+    const content = decompress(bytes, { maxOutputLength: Math.max(1, context.unpackedBytesLeft()) });
+    context.reserveUnpackedBytes(content.length);
     return content;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_BUFFER_TOO_LARGE') throw error;
-    reading.unpack(reading.unpackedBytesLeft()); // The work was done, and the next bomb must not repeat it.
-    throw new Unreadable('too-large');
+    context.reserveUnpackedBytes(context.unpackedBytesLeft()); // The work was done, and the next bomb must not repeat it.
+    throw new UnreadableError('too-large');
   }
 }
 
 /** Some senders of DMARC reports append line breaks to the file. */
-export function readGzip(bytes: Buffer, reading: Reading): Promise<void> {
+export function readGzip(bytes: Buffer, context: ReaderContext): Promise<void> {
   const end = bytes.findLastIndex((byte) => byte !== 0x0d && byte !== 0x0a) + 1;
-  return reading.readFile(decompressed(gunzipSync, bytes.subarray(0, end), reading));
+  return context.readFile(decompressWithinLimit(gunzipSync, bytes.subarray(0, end), context));
 }
 
-const BLOCK = 512;
+const TAR_BLOCK_BYTES = 512;
 
 /** POSIX pax, "ustar Interchange Format". The entries that hold long names are text. */
-export async function readTar(bytes: Buffer, reading: Reading): Promise<void> {
+export async function readTar(bytes: Buffer, context: ReaderContext): Promise<void> {
   for (let at = 0; at < bytes.length; ) {
-    const header = bytes.subarray(at, at + BLOCK);
-    at += BLOCK;
+    const header = bytes.subarray(at, at + TAR_BLOCK_BYTES);
+    at += TAR_BLOCK_BYTES;
     if (header.every((octet) => octet === 0)) continue;
     const size = Number.parseInt(header.toString('latin1', 124, 136), 8);
-    if (!(size >= 0 && at + size <= bytes.length)) throw new Unreadable('damaged');
-    const name = plainText(header.subarray(0, Math.min(100, header.indexOf(0))));
+    if (!(size >= 0 && at + size <= bytes.length)) throw new UnreadableError('damaged');
+    const name = decodePlainText(header.subarray(0, Math.min(100, header.indexOf(0))));
     const content = bytes.subarray(at, at + size);
-    reading.write(`${name}\n`);
-    if (/[xgLK]/.test(header.toString('latin1', 156, 157))) reading.write(`${content.toString()}\n`);
-    else if (size > 0) await readEntry(name, content, reading);
-    at += Math.ceil(size / BLOCK) * BLOCK;
+    context.write(`${name}\n`);
+    if (/[xgLK]/.test(header.toString('latin1', 156, 157))) context.write(`${content.toString()}\n`);
+    else if (size > 0) await readEntry(name, content, context);
+    at += Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
   }
 }

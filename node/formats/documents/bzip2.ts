@@ -1,5 +1,5 @@
 /** Reads a bzip2 file, which may consist of several streams. Its checksums are not verified. */
-import { type Reading, Unreadable } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reading.ts';
 
 const STREAM_MAGIC = 0x42_5a_68;
 const BLOCK_MAGIC = 0x31_41_59_26_53_59;
@@ -36,28 +36,28 @@ class BitReader {
   }
 }
 
-export async function readBzip2(bytes: Buffer, reading: Reading): Promise<void> {
+export async function readBzip2(bytes: Buffer, context: ReaderContext): Promise<void> {
   const input = new BitReader(bytes);
   const blocks: Buffer[] = [];
   while (!input.isAtEnd) {
-    if (input.number(24) !== STREAM_MAGIC) throw new Unreadable('damaged');
+    if (input.number(24) !== STREAM_MAGIC) throw new UnreadableError('damaged');
     input.number(8); // The block size.
     for (let magic = input.number(48); magic !== END_MAGIC; magic = input.number(48)) {
       input.number(32); // The checksum.
       const isRandomised = input.bit() === 1;
-      if (magic !== BLOCK_MAGIC || isRandomised) throw new Unreadable('damaged');
+      if (magic !== BLOCK_MAGIC || isRandomised) throw new UnreadableError('damaged');
       const origin = input.number(24);
-      blocks.push(expandRuns(unsort(readBlock(input), origin), reading));
+      blocks.push(expandRuns(inverseBwt(readBlock(input), origin), context));
     }
     input.number(32);
     input.align();
   }
-  await reading.readFile(Buffer.concat(blocks));
+  await context.readFile(Buffer.concat(blocks));
 }
 
 function moveToFront(list: Uint8Array, index: number): number {
   const value = list[index];
-  if (value === undefined) throw new Unreadable('damaged');
+  if (value === undefined) throw new UnreadableError('damaged');
   list.copyWithin(1, 0, index);
   list[0] = value;
   return value;
@@ -71,7 +71,7 @@ function readCode(input: BitReader, symbolCount: number): HuffmanCode {
   let length = input.number(5);
   for (let symbol = 0; symbol < symbolCount; symbol += 1) {
     while (input.bit()) length += input.bit() ? -1 : 1;
-    if (length < 1 || length > CODE_BITS_MAX) throw new Unreadable('damaged');
+    if (length < 1 || length > CODE_BITS_MAX) throw new UnreadableError('damaged');
     code[length - 1]!.push(symbol);
   }
   return code;
@@ -84,7 +84,7 @@ function readSymbol(input: BitReader, code: HuffmanCode): number {
     if (index < symbols.length) return symbols[index]!;
     index -= symbols.length;
   }
-  throw new Unreadable('damaged');
+  throw new UnreadableError('damaged');
 }
 
 /** Undoes the Huffman and move-to-front coding. */
@@ -116,12 +116,12 @@ function readBlock(input: BitReader): Buffer {
       size = end;
       runWeight *= 2;
     }
-  throw new Unreadable('damaged');
+  throw new UnreadableError('damaged');
 }
 
 /** Undoes the Burrows-Wheeler transform. */
-function unsort(block: Buffer, origin: number): Buffer {
-  if (origin >= block.length) throw new Unreadable('damaged');
+function inverseBwt(block: Buffer, origin: number): Buffer {
+  if (origin >= block.length) throw new UnreadableError('damaged');
   const starts = new Uint32Array(257);
   for (const byte of block) starts[byte + 1]! += 1;
   for (let byte = 1; byte < 256; byte += 1) starts[byte]! += starts[byte - 1]!;
@@ -133,19 +133,19 @@ function unsort(block: Buffer, origin: number): Buffer {
 }
 
 /** Four equal bytes are followed by the number of further ones. */
-function expandRuns(block: Buffer, reading: Reading): Buffer {
-  const pieces: Buffer[] = [];
+function expandRuns(block: Buffer, context: ReaderContext): Buffer {
+  const chunks: Buffer[] = [];
   let start = 0;
   for (let at = 0, run = 0; at < block.length; at += 1) {
     if (run < 4) {
       run = run > 0 && block[at] === block[at - 1] ? run + 1 : 1;
       continue;
     }
-    pieces.push(block.subarray(start, at), Buffer.allocUnsafe(block[at]!).fill(block[at - 1]!));
+    chunks.push(block.subarray(start, at), Buffer.allocUnsafe(block[at]!).fill(block[at - 1]!));
     start = at + 1;
     run = 0;
   }
-  const output = Buffer.concat([...pieces, block.subarray(start)]);
-  reading.unpack(output.length);
+  const output = Buffer.concat([...chunks, block.subarray(start)]);
+  context.reserveUnpackedBytes(output.length);
   return output;
 }

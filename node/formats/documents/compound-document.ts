@@ -1,75 +1,76 @@
-/** Reads what a compound file holds, which the names of its streams tell. */
-import { openCompoundFile, type Storage, streamOf } from './compound-file.ts';
+/** Reads the document in a compound file. The stream names identify its format. */
+import { openCompoundFile, readOleStream, type Storage } from './compound-file.ts';
 import { readExcelBinary } from './excel-binary.ts';
 import { readOutlookItem } from './outlook-item.ts';
 import { readPackagedFile } from './packaged-file.ts';
 import { readPowerPointBinary } from './powerpoint-binary.ts';
-import { attempt, type Reading, Unreadable } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
 import { readWordBinary } from './word-binary.ts';
 
-const GENERIC = 'application/x-ole-storage';
+const GENERIC_TYPE = 'application/x-ole-storage';
 
-type Reader = (storage: Storage, reading: Reading) => Promise<void> | void;
+type Reader = (storage: Storage, context: ReaderContext) => Promise<void> | void;
 
-const wrapped =
+const createStreamReader =
   (name: string): Reader =>
-  (storage, reading) =>
-    reading.readFile(streamOf(storage, name));
+  (storage, context) =>
+    context.readFile(readOleStream(storage, name));
 
-function encrypted(): never {
-  throw new Unreadable('encrypted');
+function rejectEncrypted(): never {
+  throw new UnreadableError('encrypted');
 }
 
 /** The stream that identifies a format, its type and its reader. */
 const FORMATS: readonly (readonly [string, string, Reader])[] = [
-  ['encryptedpackage', GENERIC, encrypted],
-  ['\tdrmcontent', GENERIC, encrypted],
+  ['encryptedpackage', GENERIC_TYPE, rejectEncrypted],
+  ['\tdrmcontent', GENERIC_TYPE, rejectEncrypted],
   ['worddocument', 'application/msword', readWordBinary],
   ['workbook', 'application/vnd.ms-excel', readExcelBinary],
   ['powerpoint document', 'application/vnd.ms-powerpoint', readPowerPointBinary],
   ['__properties_version1.0', 'application/vnd.ms-outlook', readOutlookItem],
-  ['\x01ole10native', GENERIC, readNativeObject],
-  ['package', GENERIC, wrapped('package')],
-  ['package_stream', GENERIC, wrapped('package_stream')],
-  ['project', GENERIC, () => {}], // Macros.
-  ['equation native', GENERIC, () => {}],
-  ['\x03ocxname', GENERIC, readControl],
-  ['contents', GENERIC, (storage, reading) => reading.readEmbedded(streamOf(storage, 'contents'))],
+  ['\x01ole10native', GENERIC_TYPE, readNativeObject],
+  ['package', GENERIC_TYPE, createStreamReader('package')],
+  ['package_stream', GENERIC_TYPE, createStreamReader('package_stream')],
+  ['project', GENERIC_TYPE, () => {}], // Macros.
+  ['equation native', GENERIC_TYPE, () => {}],
+  ['\x03ocxname', GENERIC_TYPE, readControl],
+  ['contents', GENERIC_TYPE, (storage, context) => context.readEmbedded(readOleStream(storage, 'contents'))],
 ];
 
 /** Macros, signatures and the index of named properties. */
-const WITHOUT_CONTENT = /^(?:macros|vba|_vba_project_cur|msodatastore|_xmlsignatures|__nameid_version1\.0)$/;
+const SKIPPED_STORAGES = /^(?:macros|vba|_vba_project_cur|msodatastore|_xmlsignatures|__nameid_version1\.0)$/;
 
-const formatOf = (storage: Storage) => FORMATS.find(([stream]) => storage.streams.has(stream));
+const detectFormat = (storage: Storage) => FORMATS.find(([stream]) => storage.streams.has(stream));
 
-export const compoundType = (bytes: Buffer): string => formatOf(openCompoundFile(bytes))?.[1] ?? GENERIC;
+export const detectCompoundType = (bytes: Buffer): string =>
+  detectFormat(openCompoundFile(bytes))?.[1] ?? GENERIC_TYPE;
 
-export async function readCompoundFile(bytes: Buffer, reading: Reading): Promise<void> {
+export async function readCompoundFile(bytes: Buffer, context: ReaderContext): Promise<void> {
   const root = openCompoundFile(bytes);
-  if (!formatOf(root)) throw new Unreadable('unsupported');
-  await readStorage(root, reading);
+  if (!detectFormat(root)) throw new UnreadableError('unsupported');
+  await readStorage(root, context);
 }
 
 /** Embedded documents, and the attachments of a message, are storages inside it. */
-async function readStorage(storage: Storage, reading: Reading): Promise<void> {
-  const read = formatOf(storage)?.[2];
-  if (read === encrypted) encrypted();
-  if (read) await attempt(reading, () => read(storage, reading));
+async function readStorage(storage: Storage, context: ReaderContext): Promise<void> {
+  const read = detectFormat(storage)?.[2];
+  if (read === rejectEncrypted) rejectEncrypted();
+  if (read) await tryRead(context, () => read(storage, context));
   // Streams whose names begin with a control character describe an object.
-  else if ([...storage.streams.keys()].some((name) => name >= ' ')) reading.unreadable('unsupported');
+  else if ([...storage.streams.keys()].some((name) => name >= ' ')) context.reportUnreadable('unsupported');
   for (const [name, inner] of storage.storages)
-    if (!WITHOUT_CONTENT.test(name)) await readStorage(inner, reading);
+    if (!SKIPPED_STORAGES.test(name)) await readStorage(inner, context);
 }
 
-async function readNativeObject(storage: Storage, reading: Reading): Promise<void> {
-  const data = streamOf(storage, '\x01ole10native').subarray(4);
+async function readNativeObject(storage: Storage, context: ReaderContext): Promise<void> {
+  const data = readOleStream(storage, '\x01ole10native').subarray(4);
   const isPackage = /^\x02\0[^\0-\x1f]/.test(data.toString('latin1', 0, 3));
-  await (isPackage ? readPackagedFile(data, reading) : reading.readEmbedded(data));
+  await (isPackage ? readPackagedFile(data, context) : context.readEmbedded(data));
 }
 
 /** The value of a form control lies among its properties, with one or two bytes per character. */
-function readControl(storage: Storage, reading: Reading): void {
-  const properties = streamOf(storage, 'contents').toString('latin1');
+function readControl(storage: Storage, context: ReaderContext): void {
+  const properties = readOleStream(storage, 'contents').toString('latin1');
   for (const [text] of properties.matchAll(/(?:[ -~\xa0-\xff]\0?){4,1000}/g))
-    reading.writeAside(`${text.replaceAll('\0', '')}\n`);
+    context.writeAuxiliary(`${text.replaceAll('\0', '')}\n`);
 }

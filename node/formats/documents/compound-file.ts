@@ -1,5 +1,5 @@
 /** Opens a compound file ([MS-CFB]), the container of Office 97–2003 documents, Outlook messages and embedded objects. */
-import { Unreadable } from './reading.ts';
+import { UnreadableError } from './reading.ts';
 
 export interface Storage {
   readonly streams: ReadonlyMap<string, () => Buffer>;
@@ -15,39 +15,45 @@ const DEPTH_MAX = 32;
 export function openCompoundFile(file: Buffer): Storage {
   const sectorBytes = file.readUInt16LE(30) === 12 ? 4_096 : 512;
   const sectors = file.subarray(sectorBytes);
-  // In a sound file no sector belongs to two streams. This ends loops, and streams that repeat one another.
+  // In a valid file no sector belongs to two streams. This budget stops loops and overlapping streams.
   let bytesLeft = 3 * file.length;
-  function sector(source: Buffer, sizeBytes: number, index: number): Buffer {
+  function readSector(source: Buffer, sizeBytes: number, index: number): Buffer {
     bytesLeft -= sizeBytes;
-    if (bytesLeft < 0 || index * sizeBytes >= source.length) throw new Unreadable('damaged');
+    if (bytesLeft < 0 || index * sizeBytes >= source.length) throw new UnreadableError('damaged');
     return source.subarray(index * sizeBytes, (index + 1) * sizeBytes);
   }
-  function chain(source: Buffer, sizeBytes: number, table: Buffer, first: number, wanted?: number): Buffer {
-    const pieces: Buffer[] = [];
-    const isComplete = (): boolean => wanted !== undefined && pieces.length * sizeBytes >= wanted;
+  function readChain(
+    source: Buffer,
+    sizeBytes: number,
+    table: Buffer,
+    first: number,
+    lengthBytes?: number,
+  ): Buffer {
+    const chunks: Buffer[] = [];
+    const isComplete = (): boolean => lengthBytes !== undefined && chunks.length * sizeBytes >= lengthBytes;
     for (let at = first; at <= LAST_SECTOR && !isComplete(); at = table.readUInt32LE(at * 4))
-      pieces.push(sector(source, sizeBytes, at));
-    const whole = Buffer.concat(pieces);
-    if (whole.length < (wanted ?? 0)) throw new Unreadable('damaged');
-    return whole.subarray(0, wanted);
+      chunks.push(readSector(source, sizeBytes, at));
+    const data = Buffer.concat(chunks);
+    if (data.length < (lengthBytes ?? 0)) throw new UnreadableError('damaged');
+    return data.subarray(0, lengthBytes);
   }
 
   const tableSectors: Buffer[] = [];
   for (let [list, next] = [file.subarray(76, 512), file.readUInt32LE(68)]; ; ) {
     for (let at = 0; at < list.length && tableSectors.length < file.readUInt32LE(44); at += 4)
-      tableSectors.push(sector(sectors, sectorBytes, list.readUInt32LE(at)));
+      tableSectors.push(readSector(sectors, sectorBytes, list.readUInt32LE(at)));
     if (next > LAST_SECTOR || tableSectors.length >= file.readUInt32LE(44)) break;
-    const more = sector(sectors, sectorBytes, next);
-    [list, next] = [more.subarray(0, -4), more.readUInt32LE(sectorBytes - 4)];
+    const nextSector = readSector(sectors, sectorBytes, next);
+    [list, next] = [nextSector.subarray(0, -4), nextSector.readUInt32LE(sectorBytes - 4)];
   }
   const table = Buffer.concat(tableSectors);
-  const directory = chain(sectors, sectorBytes, table, file.readUInt32LE(48));
-  const miniTable = chain(sectors, sectorBytes, table, file.readUInt32LE(60));
-  const miniSectors = chain(sectors, sectorBytes, table, directory.readUInt32LE(116));
+  const directory = readChain(sectors, sectorBytes, table, file.readUInt32LE(48));
+  const miniTable = readChain(sectors, sectorBytes, table, file.readUInt32LE(60));
+  const miniSectors = readChain(sectors, sectorBytes, table, directory.readUInt32LE(116));
 
   const seen = new Set<number>();
-  function storageAt(parent: Buffer, depth: number): Storage {
-    if (depth > DEPTH_MAX) throw new Unreadable('too-deep');
+  function readStorage(parent: Buffer, depth: number): Storage {
+    if (depth > DEPTH_MAX) throw new UnreadableError('too-deep');
     const [streams, storages] = [new Map<string, () => Buffer>(), new Map<string, Storage>()];
     const pending = [parent.readUInt32LE(76)];
     for (const index of pending) {
@@ -57,19 +63,19 @@ export function openCompoundFile(file: Buffer): Storage {
       pending.push(entry.readUInt32LE(68), entry.readUInt32LE(72));
       const name = entry.toString('utf16le', 0, 64).split('\0')[0]!.toLowerCase();
       const [first, sizeBytes] = [entry.readUInt32LE(116), entry.readUInt32LE(120)];
-      if (entry[66] === STORAGE) storages.set(name, storageAt(entry, depth + 1));
+      if (entry[66] === STORAGE) storages.set(name, readStorage(entry, depth + 1));
       if (entry[66] === STREAM)
         streams.set(name, () =>
           sizeBytes > MINI_STREAM_BYTES_MAX
-            ? chain(sectors, sectorBytes, table, first, sizeBytes)
-            : chain(miniSectors, MINI_SECTOR_BYTES, miniTable, first, sizeBytes),
+            ? readChain(sectors, sectorBytes, table, first, sizeBytes)
+            : readChain(miniSectors, MINI_SECTOR_BYTES, miniTable, first, sizeBytes),
         );
     }
     return { streams, storages };
   }
-  return storageAt(directory, 0);
+  return readStorage(directory, 0);
 }
 
 /** Empty if there is no such stream. Names are in lower case. */
-export const streamOf = (storage: Storage, name: string): Buffer =>
+export const readOleStream = (storage: Storage, name: string): Buffer =>
   storage.streams.get(name)?.() ?? Buffer.alloc(0);

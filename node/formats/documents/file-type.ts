@@ -1,11 +1,11 @@
 /** Recognises the media type of a file by its first bytes. It parses nothing, so it is safe in any process. */
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import { textEncodingOf } from './plain-text.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import { detectTextEncoding } from './plain-text.ts';
 
 const HEAD_BYTES = 4_096;
 /** The offset of the signature of an ISO 9660 or UDF image. */
 const VOLUME_DESCRIPTOR = 32_768;
-/** How much of a file `signatureType` needs, except to find a ZIP file that starts later. */
+/** How much of a file `sniffMediaType` needs, except to find a ZIP file that starts later. */
 export const SIGNATURE_BYTES = VOLUME_DESCRIPTOR + 7;
 
 /** Matched against the head with one character per byte. Short signatures need more than letters, which could begin a text. */
@@ -83,25 +83,28 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
 const LATE_PDF = /^.{0,1024}%PDF-\d\.\d\s{1,4}(?:%|\d+ \d+ obj)/s;
 const ZIP_END_BYTES_MAX = 22 + 0xffff;
 
-function knownType(bytes: Buffer, offset = 0): string | undefined {
+function matchSignature(bytes: Buffer, offset = 0): string | undefined {
   const head = bytes.toString('latin1', offset, offset + HEAD_BYTES);
   return SIGNATURES.find(([signature]) => signature.test(head))?.[1];
 }
 
 /** Download scripts write white space, a byte-order mark or a warning before a file. Zero if no archive follows other bytes. */
-export function archiveOffset(file: Uint8Array): number {
-  const bytes = bufferOver(file);
-  const blank = /^(?:\xef\xbb\xbf|[\t\n\r ])*/.exec(bytes.toString('latin1', 0, HEAD_BYTES))![0].length;
-  const offset = blank > 0 && isArchive(knownType(bytes, blank) ?? '') ? blank : zipOffset(bytes);
-  return offset > 0 && knownType(bytes) === undefined ? offset : 0;
+export function findArchiveOffset(file: Uint8Array): number {
+  const bytes = asBuffer(file);
+  const blankLength = /^(?:\xef\xbb\xbf|[\t\n\r ])*/.exec(bytes.toString('latin1', 0, HEAD_BYTES))![0].length;
+  const offset =
+    blankLength > 0 && isArchive(matchSignature(bytes, blankLength) ?? '')
+      ? blankLength
+      : findZipOffset(bytes);
+  return offset > 0 && matchSignature(bytes) === undefined ? offset : 0;
 }
 
 /** Many binary formats embed a ZIP file, which counts only if it ends the file. The head alone cannot rule that out. */
-function zipOffset(bytes: Buffer): number {
+function findZipOffset(bytes: Buffer): number {
   if (endsInZipDirectory(bytes)) return bytes.indexOf('PK\x03\x04');
   const offset = bytes.subarray(0, SIGNATURE_BYTES).indexOf('PK\x03\x04');
   const isHead = bytes.length === SIGNATURE_BYTES;
-  return offset > 0 && (isHead || textEncodingOf(bytes.subarray(0, offset)) !== null) ? offset : 0;
+  return offset > 0 && (isHead || detectTextEncoding(bytes.subarray(0, offset)) !== null) ? offset : 0;
 }
 
 function endsInZipDirectory(bytes: Buffer): boolean {
@@ -116,21 +119,23 @@ function endsInZipDirectory(bytes: Buffer): boolean {
  * Office documents are `application/zip` or `application/x-ole-storage` here; `readDocument` looks inside. Unknown content
  * is `application/octet-stream`.
  */
-export function signatureType(bytes: Uint8Array): string {
-  const head = bufferOver(bytes).subarray(0, HEAD_BYTES);
+export function sniffMediaType(bytes: Uint8Array): string {
+  const head = asBuffer(bytes).subarray(0, HEAD_BYTES);
   const latin1 = head.toString('latin1');
   if (isMessage(latin1)) return 'message/rfc822';
   if (/^From \S+ .*\r?\n/.test(latin1) && isMessage(latin1.slice(latin1.indexOf('\n') + 1)))
     return 'application/mbox';
-  const known = knownType(head);
+  const known = matchSignature(head);
   if (known) return known;
-  const descriptor = bufferOver(bytes).toString('latin1', VOLUME_DESCRIPTOR, SIGNATURE_BYTES);
+  const descriptor = asBuffer(bytes).toString('latin1', VOLUME_DESCRIPTOR, SIGNATURE_BYTES);
   if (/^[\0\x01](?:CD001|BEA01)\x01/.test(descriptor)) return 'application/x-iso9660-image';
-  const offset = archiveOffset(bytes);
-  if (offset > 0) return knownType(bufferOver(bytes), offset)!;
+  const offset = findArchiveOffset(bytes);
+  if (offset > 0) return matchSignature(asBuffer(bytes), offset)!;
   if (LATE_PDF.test(latin1)) return 'application/pdf';
-  const encoding = textEncodingOf(head);
-  return encoding === null ? 'application/octet-stream' : textType(new TextDecoder(encoding).decode(head));
+  const encoding = detectTextEncoding(head);
+  return encoding === null
+    ? 'application/octet-stream'
+    : detectTextType(new TextDecoder(encoding).decode(head));
 }
 
 /** Including compressed files and disk images, whether or not they can be opened. */
@@ -140,7 +145,7 @@ export const isArchive = (type: string): boolean =>
   );
 
 /** Archives and saved messages. */
-export const holdsFiles = (type: string): boolean =>
+export const isContainerType = (type: string): boolean =>
   isArchive(type) || /\/(?:mbox|rfc822|vnd\.ms-outlook)$/.test(type);
 
 export const isMarkup = (type: string): boolean => /^text\/html$|[/+]xml$/.test(type);
@@ -162,7 +167,7 @@ function isMessage(head: string): boolean {
   );
 }
 
-function textType(head: string): string {
+function detectTextType(head: string): string {
   const start = head.trimStart();
   if (!start.startsWith('<')) return start.startsWith('#!/') ? 'text/x-script' : 'text/plain';
   const root = /<([a-z][\w:.-]*)(?=[\s/>])/i.exec(start)?.[1]?.toLowerCase() ?? '';

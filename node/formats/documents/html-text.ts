@@ -13,26 +13,26 @@ const DATA_URL = /^\s*data:[^,]{0,200};base64,/i;
 
 /**
  * Inline tags do not separate words. A tab separates cells, and a line feed ends a block or a row. Text in attributes and
- * comments comes last, so that it cannot split a word. `embedded` receives the content of `data:` URLs.
+ * comments comes last, so that it cannot split a word. `onEmbedded` receives the content of `data:` URLs.
  */
 export function writeHtmlText(
   html: string,
   write: (text: string) => void,
-  embedded: (bytes: Buffer) => void = () => {},
+  onEmbedded: (bytes: Buffer) => void = () => {},
 ): void {
   const hidden: string[] = [];
   let [attribute, value, gap] = ['', '', ''];
   let [isStyle, isPreformatted, isInCell, isRowStart] = [false, false, false, true];
-  function text(given: string): void {
+  function emitText(raw: string): void {
     if (isStyle) return;
-    const shown = isPreformatted ? given : given.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
-    if (shown === ' ') gap ||= ' ';
+    const normalized = isPreformatted ? raw : raw.replace(/[ \t\r\n\f]{2,}|[\t\r\n\f]/g, ' ');
+    if (normalized === ' ') gap ||= ' ';
     else {
-      write(gap + shown);
+      write(gap + normalized);
       gap = '';
     }
   }
-  function tag(name: string, isOpen: boolean): void {
+  function handleTag(name: string, isOpen: boolean): void {
     if (name === 'style') isStyle = isOpen;
     if (name === 'pre' || name === 'textarea') isPreformatted = isOpen;
     if (name === 'tr' || name === 'table') [gap, isInCell, isRowStart] = ['\n', false, true];
@@ -47,9 +47,9 @@ export function writeHtmlText(
   const tokenizer = new Tokenizer(
     { decodeEntities: true },
     {
-      ontext: (start, end) => text(html.slice(start, end)),
-      ontextentity: (code) => text(String.fromCodePoint(code)),
-      oncdata: (start, end, offset) => text(html.slice(start, end - offset)),
+      ontext: (start, end) => emitText(html.slice(start, end)),
+      ontextentity: (code) => emitText(String.fromCodePoint(code)),
+      oncdata: (start, end, offset) => emitText(html.slice(start, end - offset)),
       oncomment(start, end, offset) {
         const comment = html.slice(start, end - offset);
         if (!/^\[(?:if|endif)\b/.test(comment)) hidden.push(comment);
@@ -57,8 +57,8 @@ export function writeHtmlText(
         else if (!/<(?:xml|style|v:shapetype)\b/.test(comment))
           hidden.push(comment.replace(/^\[[^\]]*\]>?|<[^<>]*(?:>|$)/g, ''));
       },
-      onopentagname: (start, end) => tag(nameAt(start, end), true),
-      onclosetag: (start, end) => tag(nameAt(start, end), false),
+      onopentagname: (start, end) => handleTag(nameAt(start, end), true),
+      onclosetag: (start, end) => handleTag(nameAt(start, end), false),
       onattribname(start, end) {
         [attribute, value] = [nameAt(start, end), ''];
       },
@@ -69,7 +69,7 @@ export function writeHtmlText(
         value += String.fromCodePoint(code);
       },
       onattribend() {
-        if (DATA_URL.test(value)) embedded(Buffer.from(value.slice(value.indexOf(',') + 1), 'base64'));
+        if (DATA_URL.test(value)) onEmbedded(Buffer.from(value.slice(value.indexOf(',') + 1), 'base64'));
         else if (TEXT_ATTRIBUTES.has(attribute) && value !== '') hidden.push(value);
       },
       ondeclaration: ignore,

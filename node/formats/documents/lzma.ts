@@ -1,9 +1,9 @@
 /** Decompresses LZMA and LZMA2, the methods of 7z and xz files. Damaged data throws. */
 import type { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
-import { type Reading, Unreadable } from './reading.ts';
+import { type ReaderContext, UnreadableError } from './reading.ts';
 
 /** A probability has 11 bits, and starts at one half. */
-const probabilities = (count: number): Uint16Array => new Uint16Array(count).fill(1024);
+const createProbabilities = (count: number): Uint16Array => new Uint16Array(count).fill(1024);
 
 class RangeDecoder {
   readonly #input: Buffer;
@@ -65,14 +65,14 @@ class RangeDecoder {
 }
 
 class LengthModel {
-  readonly #choice = probabilities(2);
-  readonly #short = probabilities(128);
-  readonly #medium = probabilities(128);
-  readonly #long = probabilities(256);
+  readonly #choice = createProbabilities(2);
+  readonly #short = createProbabilities(128);
+  readonly #medium = createProbabilities(128);
+  readonly #long = createProbabilities(256);
 
-  read(input: RangeDecoder, phase: number): number {
-    if (!input.bit(this.#choice, 0)) return 2 + input.tree(this.#short, phase * 8, 3);
-    if (!input.bit(this.#choice, 1)) return 10 + input.tree(this.#medium, phase * 8, 3);
+  read(input: RangeDecoder, positionState: number): number {
+    if (!input.bit(this.#choice, 0)) return 2 + input.tree(this.#short, positionState * 8, 3);
+    if (!input.bit(this.#choice, 1)) return 10 + input.tree(this.#medium, positionState * 8, 3);
     return 18 + input.tree(this.#long, 0, 8);
   }
 }
@@ -84,15 +84,15 @@ const STATE_AFTER_LITERAL = [0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 4, 5];
 class LzmaDecoder {
   readonly #contextBits: number;
   readonly #literalMask: number;
-  readonly #phaseMask: number;
+  readonly #positionMask: number;
   readonly #literals: Uint16Array;
-  readonly #isMatch = probabilities(12 * 16);
-  readonly #isRepeat = probabilities(12);
-  readonly #isOlder = probabilities(12 * 3);
-  readonly #isLong = probabilities(12 * 16);
-  readonly #slots = probabilities(4 * 64);
-  readonly #nearBits = probabilities(128);
-  readonly #lowBits = probabilities(16);
+  readonly #isMatch = createProbabilities(12 * 16);
+  readonly #isRepeat = createProbabilities(12);
+  readonly #isOlder = createProbabilities(12 * 3);
+  readonly #isLong = createProbabilities(12 * 16);
+  readonly #slots = createProbabilities(4 * 64);
+  readonly #nearBits = createProbabilities(128);
+  readonly #lowBits = createProbabilities(16);
   readonly #matchLength = new LengthModel();
   readonly #repeatLength = new LengthModel();
   /** The most recent first. */
@@ -100,34 +100,36 @@ class LzmaDecoder {
   #state = 0;
 
   constructor(properties: number) {
-    if (properties >= 9 * 5 * 5) throw new Unreadable('damaged');
+    if (properties >= 9 * 5 * 5) throw new UnreadableError('damaged');
     const literalBits = Math.floor(properties / 9) % 5;
     this.#contextBits = properties % 9;
     this.#literalMask = (1 << literalBits) - 1;
-    this.#phaseMask = (1 << Math.floor(properties / 45)) - 1;
-    this.#literals = probabilities(0x300 << (this.#contextBits + literalBits));
+    this.#positionMask = (1 << Math.floor(properties / 45)) - 1;
+    this.#literals = createProbabilities(0x300 << (this.#contextBits + literalBits));
   }
 
   /** Fills `output` from `start` on. The bytes before it are the dictionary. */
   decode(packed: Buffer, output: Buffer, start: number): void {
     const input = new RangeDecoder(packed);
     for (let at = start; at < output.length; ) {
-      const phase = at & this.#phaseMask;
-      if (!input.bit(this.#isMatch, this.#state * 16 + phase)) {
-        output[at] = this.#literal(input, output, at);
+      const positionState = at & this.#positionMask;
+      if (!input.bit(this.#isMatch, this.#state * 16 + positionState)) {
+        output[at] = this.#decodeLiteral(input, output, at);
         at += 1;
         continue;
       }
       const end =
         at +
-        (input.bit(this.#isRepeat, this.#state) ? this.#repeat(input, phase) : this.#match(input, phase));
+        (input.bit(this.#isRepeat, this.#state)
+          ? this.#decodeRepeat(input, positionState)
+          : this.#decodeMatch(input, positionState));
       const distance = this.#distances[0]!;
-      if (distance > at || end > output.length) throw new Unreadable('damaged');
+      if (distance > at || end > output.length) throw new UnreadableError('damaged');
       for (; at < end; at += 1) output[at] = output[at - distance]!;
     }
   }
 
-  #literal(input: RangeDecoder, output: Buffer, at: number): number {
+  #decodeLiteral(input: RangeDecoder, output: Buffer, at: number): number {
     const context = (at > 0 ? output[at - 1]! : 0) >> (8 - this.#contextBits);
     const offset = 0x300 * (((at & this.#literalMask) << this.#contextBits) + context);
     let node = 1;
@@ -144,8 +146,8 @@ class LzmaDecoder {
   }
 
   /** A match at a new distance. Returns its length. */
-  #match(input: RangeDecoder, phase: number): number {
-    const length = this.#matchLength.read(input, phase);
+  #decodeMatch(input: RangeDecoder, positionState: number): number {
+    const length = this.#matchLength.read(input, positionState);
     const slot = input.tree(this.#slots, Math.min(length - 2, 3) * 64, 6);
     const bits = (slot >> 1) - 1;
     let distance = slot < 4 ? slot : ((2 | (slot & 1)) << bits) >>> 0;
@@ -157,17 +159,17 @@ class LzmaDecoder {
   }
 
   /** A match at one of the last four distances. Returns its length. */
-  #repeat(input: RangeDecoder, phase: number): number {
+  #decodeRepeat(input: RangeDecoder, positionState: number): number {
     const state = this.#state;
     let index = 0;
     while (index < 3 && input.bit(this.#isOlder, state * 3 + index)) index += 1;
-    if (index === 0 && !input.bit(this.#isLong, state * 16 + phase)) {
+    if (index === 0 && !input.bit(this.#isLong, state * 16 + positionState)) {
       this.#state = state < LITERAL_STATES ? 9 : 11;
       return 1;
     }
     this.#moveToFront(index, this.#distances[index]!);
     this.#state = state < LITERAL_STATES ? 8 : 11;
-    return this.#repeatLength.read(input, phase);
+    return this.#repeatLength.read(input, positionState);
   }
 
   #moveToFront(index: number, distance: number): void {
@@ -180,9 +182,9 @@ export function decompressLzma(
   packed: Buffer,
   properties: number,
   sizeBytes: number,
-  reading: Reading,
+  context: ReaderContext,
 ): Buffer {
-  reading.unpack(sizeBytes);
+  context.reserveUnpackedBytes(sizeBytes);
   const output = Buffer.alloc(sizeBytes);
   new LzmaDecoder(properties).decode(packed, output, 0);
   return output;
@@ -213,7 +215,7 @@ function* readChunks(input: ByteCursor): Generator<Chunk> {
       yield { kind, properties, sizeBytes, data: input.take(sizeBytes) };
       continue;
     }
-    if (kind < CHUNK.compressed) throw new Unreadable('damaged');
+    if (kind < CHUNK.compressed) throw new UnreadableError('damaged');
     const packedBytes = input.take(2).readUInt16BE() + 1;
     if (kind >= CHUNK.newProperties) properties = input.u8();
     yield { kind, properties, sizeBytes: ((kind & 0x1f) << 16) + sizeBytes, data: input.take(packedBytes) };
@@ -221,10 +223,10 @@ function* readChunks(input: ByteCursor): Generator<Chunk> {
 }
 
 /** Leaves `input` after the end of the data. */
-export function decompressLzma2(input: ByteCursor, reading: Reading): Buffer {
+export function decompressLzma2(input: ByteCursor, context: ReaderContext): Buffer {
   const chunks = [...readChunks(input)];
   const totalBytes = chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  reading.unpack(totalBytes);
+  context.reserveUnpackedBytes(totalBytes);
   const output = Buffer.alloc(totalBytes);
   let decoder: LzmaDecoder | undefined;
   let dictionaryStart = 0;
@@ -235,7 +237,7 @@ export function decompressLzma2(input: ByteCursor, reading: Reading): Buffer {
     if (kind <= CHUNK.stored) data.copy(output, at);
     else if (decoder)
       decoder.decode(data, output.subarray(dictionaryStart, at + sizeBytes), at - dictionaryStart);
-    else throw new Unreadable('damaged');
+    else throw new UnreadableError('damaged');
     at += sizeBytes;
   }
   return output;

@@ -1,49 +1,49 @@
 /** Reads the properties of an Outlook message, or of one of its recipients or attachments (.msg, [MS-OXMSG] §2.1.3). */
 import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
 import { readRtfBody } from '#domain/formats/tnef/rtf-body.ts';
-import { type Storage, streamOf } from './compound-file.ts';
+import { readOleStream, type Storage } from './compound-file.ts';
 import { writeHtmlText } from './html-text.ts';
-import { plainText } from './plain-text.ts';
-import type { Reading } from './reading.ts';
+import { decodePlainText } from './plain-text.ts';
+import type { ReaderContext } from './reading.ts';
 
 const PROPERTY = /^__substg1\.0_([\da-f]{4})([\da-f]{4})/;
 const [BODY, RTF, HTML, CONTENT, CONTENT_ID] = ['1000', '1009', '1013', '3701', '3712'];
-/** Header fields of the transport and message identifiers, whose numbers would only cause false alarms. */
-const TECHNICAL = new Set(['007d', '1035', '1039', '1042', CONTENT_ID]);
+/** Transport headers and message identifiers, whose digits would only cause false positives. */
+const IGNORED_PROPERTIES = new Set(['007d', '1035', '1039', '1042', CONTENT_ID]);
 
-export async function readOutlookItem(storage: Storage, reading: Reading): Promise<void> {
+export async function readOutlookItem(storage: Storage, context: ReaderContext): Promise<void> {
   const names = [...storage.streams.keys()].sort();
   const isInline = names.some((name) => name.startsWith(`__substg1.0_${CONTENT_ID}`));
   const files: Buffer[] = [];
   const writeHtml = (html: string): void =>
     writeHtmlText(
       html,
-      (text) => reading.writeAside(text),
+      (text) => context.writeAuxiliary(text),
       (file) => files.push(file),
     );
   for (const name of names) {
     const [, id = '', type = ''] = PROPERTY.exec(name) ?? [];
     const isString =
-      /^[01]01[ef]$/.test(type) && !TECHNICAL.has(id) && (type[0] === '0' || name.includes('-'));
+      /^[01]01[ef]$/.test(type) && !IGNORED_PROPERTIES.has(id) && (type[0] === '0' || name.includes('-'));
     if (!isString && ![RTF, HTML, CONTENT].includes(id)) continue;
-    const value = streamOf(storage, name);
+    const value = readOleStream(storage, name);
     if (value.length === 0) continue;
-    if (id === CONTENT) await (isInline ? reading.readEmbedded(value) : reading.readFile(value));
+    if (id === CONTENT) await (isInline ? context.readEmbedded(value) : context.readFile(value));
     else if (id === RTF) {
-      reading.unpack(value.readUInt32LE(4));
+      context.reserveUnpackedBytes(value.readUInt32LE(4));
       const body = readRtfBody(decompressRtf(value, value.readUInt32LE(4)));
-      if (body.hasGuessedText) reading.unreadable('unsupported');
+      if (body.hasGuessedText) context.reportUnreadable('unsupported');
       if (body.kind === 'html') writeHtml(body.text);
-      else reading.writeAside(body.text);
+      else context.writeAuxiliary(body.text);
     } else {
       const text = (
-        type.endsWith('f') ? value.toString('utf16le') : plainText(value, id === HTML)
+        type.endsWith('f') ? value.toString('utf16le') : decodePlainText(value, id === HTML)
       ).replaceAll('\0', '');
       if (id === HTML) writeHtml(text);
-      else if (id === BODY) reading.write(text);
-      else reading.writeAside(text);
+      else if (id === BODY) context.write(text);
+      else context.writeAuxiliary(text);
     }
-    reading.writeAside('\n');
+    context.writeAuxiliary('\n');
   }
-  for (const file of files) await reading.readEmbedded(file);
+  for (const file of files) await context.readEmbedded(file);
 }

@@ -1,10 +1,10 @@
 /** Reads a PDF with PDF.js: pages, form fields, annotations, bookmarks and attached files. Nothing is drawn or executed. */
 import type { PDFDocumentProxy, PDFPageProxy, TextItem } from 'unpdf/pdfjs';
 import { Lock } from '#domain/kernel/lock.ts';
-import { attempt, type Reading, SCAN_CHARACTERS, Unreadable } from './reading.ts';
+import { type ReaderContext, SCAN_CHARACTERS, tryRead, UnreadableError } from './reading.ts';
 
 /** PDF.js skips what it cannot decode, and says so only in these warnings. */
-const LOST_TEXT =
+const LOST_TEXT_WARNING =
   /Invalid stream|getContentStream|getTextContent - ignoring|Filter ".*" is not supported|Unterminated string/;
 
 /** In square points: a unit square that is scaled to more than this holds a picture. */
@@ -12,7 +12,7 @@ const PICTURE_AREA_MIN = 1_000;
 /** Beside some text, a picture smaller than this share of the page is a logo or a signature. */
 const SCAN_SHARE = 0.2;
 /** The numbers that describe paths. A letter takes about 100, and a logo may take thousands. */
-const [OUTLINES_ALONE, OUTLINES_BESIDE_TEXT] = [1_000, 30_000];
+const [PATH_NUMBERS_MIN, PATH_NUMBERS_MIN_WITH_TEXT] = [1_000, 30_000];
 
 interface Annotation {
   readonly contentsObj?: { readonly str: string };
@@ -25,27 +25,27 @@ interface Annotation {
 /** Warnings go to the global console, so only one PDF is open at a time. */
 const consoleLock = new Lock();
 
-export async function readPdf(bytes: Buffer, reading: Reading): Promise<void> {
+export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const files: Buffer[] = [];
-  const read = reading.onlyFiles ? readFiles : readContent;
+  const read = context.onlyFiles ? readFiles : readContent;
   await consoleLock.run(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {
-      if (LOST_TEXT.test(String(message))) reading.unreadable('damaged');
+      if (LOST_TEXT_WARNING.test(String(message))) context.reportUnreadable('damaged');
     };
     try {
-      await attempt(reading, () => withDocument(bytes, reading, (pdf) => read(pdf, reading, files)));
+      await tryRead(context, () => withDocument(bytes, context, (pdf) => read(pdf, context, files)));
     } finally {
       console.warn = warn;
     }
   });
-  if (!bytes.subarray(-64 * 1024).includes('%%EOF')) reading.unreadable('damaged');
-  for (const file of files) await reading.readFile(file);
+  if (!bytes.subarray(-64 * 1024).includes('%%EOF')) context.reportUnreadable('damaged');
+  for (const file of files) await context.readFile(file);
 }
 
 async function withDocument(
   bytes: Buffer,
-  reading: Reading,
+  context: ReaderContext,
   read: (pdf: PDFDocumentProxy) => Promise<void>,
 ): Promise<void> {
   const { getDocument, PasswordException, VerbosityLevel } = await import('unpdf/pdfjs');
@@ -58,7 +58,7 @@ async function withDocument(
     BinaryDataFactory: class {
       /** Without the table of a Chinese, Japanese or Korean encoding, the text in that font is lost. */
       fetch({ kind }: { readonly kind: string }): Promise<never> {
-        if (kind === 'cMapUrl') reading.unreadable('unsupported');
+        if (kind === 'cMapUrl') context.reportUnreadable('unsupported');
         return Promise.reject(new Error('not available'));
       }
     },
@@ -69,22 +69,22 @@ async function withDocument(
     // PDF.js knows only passwords, not certificates or rights management.
     const isEncrypted =
       error instanceof PasswordException || /encryption (?:method|algorithm)/.test(String(error));
-    throw isEncrypted ? new Unreadable('encrypted') : error;
+    throw isEncrypted ? new UnreadableError('encrypted') : error;
   } finally {
     await task.destroy();
   }
 }
 
-async function readContent(pdf: PDFDocumentProxy, reading: Reading, files: Buffer[]): Promise<void> {
-  const attached = new Set((await pdf.getAttachments())?.keys());
+async function readContent(pdf: PDFDocumentProxy, context: ReaderContext, files: Buffer[]): Promise<void> {
+  const attachmentIds = new Set((await pdf.getAttachments())?.keys());
   let [isScan, hasText] = [false, false];
-  for (let number = 1; number <= pdf.numPages; number += 1) {
-    const page = await pdf.getPage(number);
-    const text = await pageText(page);
-    reading.write(text);
+  for (let pageNumber = 1; pageNumber <= pdf.numPages; pageNumber += 1) {
+    const page = await pdf.getPage(pageNumber);
+    const text = await extractPageText(page);
+    context.write(text);
     for (const annotation of (await page.getAnnotations({ intent: 'any' })) as Annotation[]) {
-      reading.write(annotationText(annotation));
-      if (annotation.fileId) attached.add(annotation.fileId);
+      context.write(annotationText(annotation));
+      if (annotation.fileId) attachmentIds.add(annotation.fileId);
     }
     const visible = text.replace(/\s+/g, '');
     isScan ||=
@@ -92,49 +92,49 @@ async function readContent(pdf: PDFDocumentProxy, reading: Reading, files: Buffe
     hasText ||= visible !== '';
     page.cleanup();
   }
-  if (isScan || !hasText) reading.unreadable('no-text');
+  if (isScan || !hasText) context.reportUnreadable('no-text');
   const info = (await pdf.getMetadata()).info as Readonly<Record<string, unknown>>;
   // The pages of such a form only ask for Adobe Reader.
-  if (info.IsXFAPresent && !info.IsAcroFormPresent) reading.unreadable('unsupported');
-  reading.writeAside(linesOf([info.Title, info.Subject, info.Keywords, info.Author]));
+  if (info.IsXFAPresent && !info.IsAcroFormPresent) context.reportUnreadable('unsupported');
+  context.writeAuxiliary(joinLines([info.Title, info.Subject, info.Keywords, info.Author]));
   const bookmarks = (await pdf.getOutline()) ?? [];
   for (const { title, items } of bookmarks) {
-    reading.writeAside(linesOf([title]));
+    context.writeAuxiliary(joinLines([title]));
     for (const item of items) bookmarks.push(item);
   }
-  await readAttached(pdf, attached, reading, files);
+  await readAttachments(pdf, attachmentIds, context, files);
 }
 
-async function readFiles(pdf: PDFDocumentProxy, reading: Reading, files: Buffer[]): Promise<void> {
-  const attached = new Set((await pdf.getAttachments())?.keys());
-  await attempt(reading, async () => {
-    for (let number = 1; number <= pdf.numPages; number += 1) {
-      const page = await pdf.getPage(number);
+async function readFiles(pdf: PDFDocumentProxy, context: ReaderContext, files: Buffer[]): Promise<void> {
+  const attachmentIds = new Set((await pdf.getAttachments())?.keys());
+  await tryRead(context, async () => {
+    for (let pageNumber = 1; pageNumber <= pdf.numPages; pageNumber += 1) {
+      const page = await pdf.getPage(pageNumber);
       for (const { fileId } of (await page.getAnnotations({ intent: 'any' })) as Annotation[])
-        if (fileId) attached.add(fileId);
+        if (fileId) attachmentIds.add(fileId);
     }
   });
-  await readAttached(pdf, attached, reading, files);
+  await readAttachments(pdf, attachmentIds, context, files);
 }
 
-async function readAttached(
+async function readAttachments(
   pdf: PDFDocumentProxy,
   ids: Set<string>,
-  reading: Reading,
+  context: ReaderContext,
   files: Buffer[],
 ): Promise<void> {
-  const named = await pdf.getAttachments();
+  const attachments = await pdf.getAttachments();
   for (const id of ids) {
-    reading.writeAside(linesOf([named?.get(id)?.filename]));
-    const content = named?.get(id)?.content ?? (await pdf.getAttachmentContent(id));
+    context.writeAuxiliary(joinLines([attachments?.get(id)?.filename]));
+    const content = attachments?.get(id)?.content ?? (await pdf.getAttachmentContent(id));
     if (!content) continue; // Only a reference to a file elsewhere.
-    reading.unpack(content.length);
+    context.reserveUnpackedBytes(content.length);
     files.push(Buffer.from(content));
   }
 }
 
 /** A wide gap separates the cells of a table. */
-async function pageText(page: PDFPageProxy): Promise<string> {
+async function extractPageText(page: PDFPageProxy): Promise<string> {
   let text = '';
   let last: TextItem | null = null;
   let gap = '';
@@ -150,34 +150,34 @@ async function pageText(page: PDFPageProxy): Promise<string> {
   return text === '' ? '' : `${text}\n`;
 }
 
-/** `found` is what PDF.js put between the two. It misses gaps between text that was drawn separately. */
-function gapBetween(left: TextItem, right: TextItem, found: string): string {
+/** `defaultGap` is the separator from PDF.js. It misses gaps between text that was drawn separately. */
+function gapBetween(left: TextItem, right: TextItem, defaultGap: string): string {
   const [a, b, , , x, y] = left.transform as [number, number, number, number, number, number];
   const [dx, dy] = [right.transform[4] - x, right.transform[5] - y];
   const [scale, size] = [Math.hypot(a, b), Math.max(left.height, right.height)];
-  if (found === '\n' || Math.abs(dy * a - dx * b) / scale > size) return '\n';
-  if (left.dir !== 'ltr' || right.dir !== 'ltr') return found;
+  if (defaultGap === '\n' || Math.abs(dy * a - dx * b) / scale > size) return '\n';
+  if (left.dir !== 'ltr' || right.dir !== 'ltr') return defaultGap;
   const distance = (dx * a + dy * b) / scale - left.width;
   if (Math.abs(distance) > size) return '\t';
-  return distance > size / 4 ? ' ' : found;
+  return distance > size / 4 ? ' ' : defaultGap;
 }
 
-const linesOf = (values: readonly unknown[]): string =>
+const joinLines = (values: readonly unknown[]): string =>
   values.map((value) => (typeof value === 'string' && value !== '' ? `${value}\n` : '')).join('');
 
-/** A field's name is its label, as in `BSN: 123456782`. An empty field or a box that is not ticked says nothing. */
+/** A field's name is its label, as in `BSN: 123456782`. Empty fields and unticked boxes are skipped. */
 function annotationText({ contentsObj, fieldName = '', fieldValue, textContent = [] }: Annotation): string {
-  const value = linesOf([fieldValue].flat()).replace(/^Off\n$/, '');
-  return (value && `${fieldName}: ${value}`) + linesOf([contentsObj?.str, ...(value ? [] : textContent)]);
+  const value = joinLines([fieldValue].flat()).replace(/^Off\n$/, '');
+  return (value && `${fieldName}: ${value}`) + joinLines([contentsObj?.str, ...(value ? [] : textContent)]);
 }
 
-/** A font that does not say which characters its shapes stand for yields their numbers, many of them control characters. */
+/** A font without a Unicode map yields glyph ids, many of which are control characters. */
 const isGarbled = (text: string): boolean =>
   text.length >= 20 &&
   (text.replace(/[^\0-\x1f\ufffd]+/g, '').length * 12 > text.length ||
     text.replace(/[^\ue000-\uf8ff]+/g, '').length * 2 > text.length);
 
-const scaleOf = (matrix: ArrayLike<number> | null): number =>
+const areaScale = (matrix: ArrayLike<number> | null): number =>
   matrix ? Math.abs(matrix[0]! * matrix[3]! - matrix[1]! * matrix[2]!) : 1;
 
 /**
@@ -196,15 +196,17 @@ async function isPicturePage(page: PDFPageProxy, hasText: boolean): Promise<bool
       saved.push(scale);
     if (operator === OPS.restore || operator === OPS.paintFormXObjectEnd || operator === OPS.endAnnotation)
       scale = saved.pop() ?? 1;
-    if (operator === OPS.paintFormXObjectBegin) scale *= scaleOf(operands[0]);
-    if (operator === OPS.beginAnnotation) scale = scaleOf(operands[2]) * scaleOf(operands[3]);
+    if (operator === OPS.paintFormXObjectBegin) scale *= areaScale(operands[0]);
+    if (operator === OPS.beginAnnotation) scale = areaScale(operands[2]) * areaScale(operands[3]);
     if (operator === OPS.constructPath) pathNumbers += operands[1]?.[0]?.length ?? 0;
     if (operator === OPS.setFillColorN) hasPattern ||= operands[0] === 'TilingPattern';
     if (operator !== OPS.transform) continue;
-    scale *= scaleOf(operands);
+    scale *= areaScale(operands);
     if (scale >= PICTURE_AREA_MIN && fnArray[index + 1] !== OPS.transform) pictureArea += scale;
   }
-  if (!hasText) return pictureArea > 0 || hasPattern || pathNumbers >= OUTLINES_ALONE;
+  if (!hasText) return pictureArea > 0 || hasPattern || pathNumbers >= PATH_NUMBERS_MIN;
   const [left = 0, bottom = 0, right = 0, top = 0] = page.view;
-  return pictureArea >= SCAN_SHARE * (right - left) * (top - bottom) || pathNumbers >= OUTLINES_BESIDE_TEXT;
+  return (
+    pictureArea >= SCAN_SHARE * (right - left) * (top - bottom) || pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT
+  );
 }

@@ -1,11 +1,11 @@
-/** Decodes a text that comes without a credible charset, and notices one that was decoded wrongly. */
+/** Decodes text that has no plausible charset label, and detects text that was decoded incorrectly. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import { encodingOf, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import { detectTextEncoding as encodingOf, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
 
 const HEAD_BYTES = 4_096;
-const WESTERN = new TextDecoder('windows-1252');
+const WINDOWS_1252 = new TextDecoder('windows-1252');
 /** Without those that text uses: white space, the end-of-file mark of DOS, escape, and the separators of HL7 and EDIFACT. */
 const CONTROLS = /[\0-\x08\x0e-\x19]/g;
 const DECLARED =
@@ -15,12 +15,12 @@ const DECLARED =
 export const isBinary = (text: string): boolean => (text.match(CONTROLS)?.length ?? 0) * 50 > text.length;
 
 /** Null if the bytes are not text. `utf-8` also stands for the code pages that extend ASCII. */
-export function textEncodingOf(bytes: Uint8Array): TextEncoding | null {
-  const head = bufferOver(bytes).subarray(0, HEAD_BYTES);
+export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
+  const head = asBuffer(bytes).subarray(0, HEAD_BYTES);
   const encoding = encodingOf(head);
   if (encoding !== 'utf-8') {
     const text = new TextDecoder(encoding).decode(head);
-    // Any bytes decode as UTF-16. Without a byte-order mark, only mostly Latin text is believed.
+    // Any bytes decode as UTF-16. Without a byte-order mark, only mostly Latin text is accepted.
     const isLikely = head[0]! >= 0xfe || text.replace(/[^\t-~]+/g, '').length * 2 > text.length;
     if (isLikely && !isBinary(text)) return encoding;
   }
@@ -28,7 +28,7 @@ export function textEncodingOf(bytes: Uint8Array): TextEncoding | null {
 }
 
 /** The charset that a file names itself. Empty if there is none, or if its bytes already show which one it is. */
-export function declaredCharset(bytes: Buffer, isMarkup: boolean): string {
+export function readDeclaredCharset(bytes: Buffer, isMarkup: boolean): string {
   const head = bytes.toString('latin1', 0, HEAD_BYTES);
   if (/^\+\/v[89+/]/.test(head)) return 'utf-7'; // Its byte-order mark.
   const [, xml, html] = (isMarkup && DECLARED.exec(head)) || [];
@@ -36,11 +36,11 @@ export function declaredCharset(bytes: Buffer, isMarkup: boolean): string {
 }
 
 /** `isMarkup`: XML and HTML may declare their charset. Otherwise a line that is not UTF-8 is read as Windows-1252. */
-export function plainText(bytes: Uint8Array, isMarkup = false): string {
-  const buffer = bufferOver(bytes);
-  const encoding = textEncodingOf(buffer) ?? 'utf-8';
+export function decodePlainText(bytes: Uint8Array, isMarkup = false): string {
+  const buffer = asBuffer(bytes);
+  const encoding = detectTextEncoding(buffer) ?? 'utf-8';
   if (encoding !== 'utf-8') return new TextDecoder(encoding).decode(buffer);
-  const declared = declaredCharset(buffer, isMarkup);
+  const declared = readDeclaredCharset(buffer, isMarkup);
   const isSevenBit = /utf-?7|2022/i.test(declared);
   if (!isSevenBit && isUtf8(buffer)) return new TextDecoder().decode(buffer);
   const decoded = declared === '' ? null : decodeCharset(declared, buffer);
@@ -48,34 +48,34 @@ export function plainText(bytes: Uint8Array, isMarkup = false): string {
   let text = '';
   for (let at = 0; at < buffer.length; ) {
     const line = buffer.subarray(at, buffer.indexOf(0x0a, at) + 1 || buffer.length);
-    text += isUtf8(line) ? line.toString() : westernText(line);
+    text += isUtf8(line) ? line.toString() : decodeWestern(line);
     at += line.length;
   }
   return text;
 }
 
 /** A stray byte does not spoil the UTF-8 around it. Short sequences other than Latin letters and punctuation occur by chance. */
-function westernText(line: Buffer): string {
-  const text = WESTERN.decode(line);
+function decodeWestern(line: Buffer): string {
+  const text = WINDOWS_1252.decode(line);
   return text.replace(
     /(?<![^\0-\x7f])[\xc2-\xf4][^\0-\x7f\xc0-\xff][^\0-\x7f]*/g,
     (run: string, at: number) => {
       const bytes = line.subarray(at, at + run.length);
       // Programs that shorten a text by bytes may cut its last character.
-      const whole = bytes.subarray(
+      const completeBytes = bytes.subarray(
         0,
         bytes.findLastIndex((byte) => byte >= 0xc0),
       );
-      const isCutOff = whole.length >= 4 && isUtf8(whole);
+      const isCutOff = completeBytes.length >= 4 && isUtf8(completeBytes);
       return isCutOff || (/^(?:[\xc2-\xc5\xe2]|.{4})/.test(run) && isUtf8(bytes)) ? bytes.toString() : run;
     },
   );
 }
 
-/** Programs declare their own default whatever the text is in. If the label is not credible, `plainText` decides. */
-export function isCredible(charset: string, bytes: Uint8Array): boolean {
+/** Programs declare their own default whatever the text is in. If the label is implausible, `decodePlainText` decides. */
+export function isPlausibleCharset(charset: string, bytes: Uint8Array): boolean {
   if (/^(?:|(?:us-)?ascii|ansi_x3\.4-1968|utf-?8|iso-8859-1|windows-1252)$/.test(charset)) return false;
-  const encoding = textEncodingOf(bytes);
+  const encoding = detectTextEncoding(bytes);
   if (/utf-?(?:16|32)|ucs|^unicode(?:f...)?$/.test(charset))
     return encoding !== 'utf-8' || bytes.includes(0) || !(bytes.includes(0x20) || isUtf8(bytes));
   if (encoding?.startsWith('utf-16')) return false;
@@ -101,20 +101,20 @@ const FOREIGN_WORDS: readonly (readonly [RegExp, (word: string) => boolean])[] =
 const STRAY_CHARACTERS_MAX = 3;
 
 /** Whether `text` has more than sporadic replacement characters, or words of another script that were read as Western. */
-export function isMisread(bytes: Uint8Array, text: string): boolean {
+export function isMisdecoded(bytes: Uint8Array, text: string): boolean {
   if (isUtf8(bytes)) return false;
   let nonAscii = 0;
-  let wrong = 0;
+  let invalidCount = 0;
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
     if (code > 0x7f) nonAscii += 1;
-    if (code === 0xfffd) wrong += 1;
+    if (code === 0xfffd) invalidCount += 1;
   }
-  const wrongMax = Math.max(STRAY_CHARACTERS_MAX, nonAscii / 20);
+  const invalidMax = Math.max(STRAY_CHARACTERS_MAX, nonAscii / 20);
   for (const [pattern, isForeign] of FOREIGN_WORDS)
     for (const [word] of text.matchAll(pattern)) {
-      if (isForeign(word)) wrong += word.length;
-      if (wrong > wrongMax) return true;
+      if (isForeign(word)) invalidCount += word.length;
+      if (invalidCount > invalidMax) return true;
     }
-  return wrong > wrongMax;
+  return invalidCount > invalidMax;
 }

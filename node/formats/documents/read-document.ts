@@ -3,24 +3,24 @@
  * unpacks, but limits on time and memory are the caller's.
  */
 import { isDecodable } from '#domain/formats/mime/encoded-word.ts';
-import { mboxMessages } from '#domain/formats/mime/mbox.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
+import { readMboxMessages } from '#domain/formats/mime/mbox.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readGzip, readTar, readZip } from './archives.ts';
 import { readBzip2 } from './bzip2.ts';
-import { compoundType, readCompoundFile } from './compound-document.ts';
-import { archiveOffset, isArchive, isCiphertext, isMarkup, signatureType } from './file-type.ts';
+import { detectCompoundType, readCompoundFile } from './compound-document.ts';
+import { findArchiveOffset, isArchive, isCiphertext, isMarkup, sniffMediaType } from './file-type.ts';
 import { writeHtmlText } from './html-text.ts';
-import { packageType, readOfficePackage } from './office-package.ts';
+import { detectPackageType, readOfficePackage } from './office-package.ts';
 import { readPdf } from './pdf-text.ts';
-import { declaredCharset, isBinary, isMisread, plainText } from './plain-text.ts';
+import { decodePlainText, isBinary, isMisdecoded, readDeclaredCharset } from './plain-text.ts';
 import {
-  causeOf,
   type DocumentLimits,
   type DocumentSink,
-  type Reading,
+  type ReaderContext,
   SCAN_CHARACTERS,
-  Unreadable,
+  toUnreadableCause,
+  UnreadableError,
 } from './reading.ts';
 import { readRtf } from './rtf-text.ts';
 import { readSevenZip } from './seven-zip.ts';
@@ -31,7 +31,7 @@ const CHUNK_CHARACTERS = 64 * 1024;
 /** A page scanned in black and white is rarely smaller, and a logo rarely larger. */
 const LARGE_PICTURE_BYTES = 30_000;
 
-type Reader = (bytes: Buffer, reading: Reading) => Promise<void> | void;
+type Reader = (bytes: Buffer, context: ReaderContext) => Promise<void> | void;
 
 const READERS: Readonly<Record<string, Reader>> = {
   'application/gzip': readGzip,
@@ -48,20 +48,20 @@ const READERS: Readonly<Record<string, Reader>> = {
   'text/plain': readText,
   'text/x-script': readText,
 };
-const WITHOUT_TEXT = /^(?:image|audio|video)\/(?!svg)|^application\/dicom$/;
+const MEDIA_TYPES = /^(?:image|audio|video)\/(?!svg)|^application\/dicom$/;
 
-/** The media type. Unlike `signatureType`, it opens containers to tell Office documents apart. */
+/** The media type. Unlike `sniffMediaType`, it opens containers to tell Office documents apart. */
 async function detectType(bytes: Uint8Array): Promise<string> {
-  const signature = signatureType(bytes);
+  const signature = sniffMediaType(bytes);
   try {
-    if (signature === 'application/zip') return (await packageType(bufferOver(bytes))) ?? signature;
-    return signature === 'application/x-ole-storage' ? compoundType(bufferOver(bytes)) : signature;
+    if (signature === 'application/zip') return (await detectPackageType(asBuffer(bytes))) ?? signature;
+    return signature === 'application/x-ole-storage' ? detectCompoundType(asBuffer(bytes)) : signature;
   } catch {
     return signature; // Reading it reports the damage.
   }
 }
 
-/** Returns the media type. Whatever fails, also in the sink, makes the innermost file unreadable. */
+/** Returns the media type. Any failure, including one in the sink, marks the innermost file as unreadable. */
 export async function readDocument(
   bytes: Uint8Array,
   limits: DocumentLimits,
@@ -70,62 +70,62 @@ export async function readDocument(
 ): Promise<string> {
   const type = await detectType(bytes);
   if (sink.file?.(type, depth, bytes) === false) return type;
-  const reading = new FileReading(type, limits, sink, depth);
+  const context = new FileReaderContext(type, limits, sink, depth);
   try {
-    if (depth > limits.depthMax) throw new Unreadable('too-deep');
-    if (isMarkup(type) && !isDecodable(declaredCharset(bufferOver(bytes), true), bytes))
-      reading.unreadable('unsupported');
-    const file = bufferOver(bytes);
-    const signature = signatureType(bytes);
-    const leading = file.subarray(0, isArchive(signature) ? archiveOffset(file) : 0);
-    if (/\S/.test(leading.toString())) await reading.readFile(leading);
+    if (depth > limits.depthMax) throw new UnreadableError('too-deep');
+    if (isMarkup(type) && !isDecodable(readDeclaredCharset(asBuffer(bytes), true), bytes))
+      context.reportUnreadable('unsupported');
+    const file = asBuffer(bytes);
+    const signature = sniffMediaType(bytes);
+    const leading = file.subarray(0, isArchive(signature) ? findArchiveOffset(file) : 0);
+    if (/\S/.test(leading.toString())) await context.readFile(leading);
     const content = signature === 'application/zip' ? file : file.subarray(leading.length);
-    await readerOf(signature, type)(content, reading);
-    if (reading.isScan()) reading.unreadable('no-text');
+    await selectReader(signature, type)(content, context);
+    if (context.isScan()) context.reportUnreadable('no-text');
   } catch (error) {
-    reading.unreadable(causeOf(error));
+    context.reportUnreadable(toUnreadableCause(error));
   }
-  reading.end();
+  context.end();
   return type;
 }
 
-function readerOf(signature: string, type: string): Reader {
+function selectReader(signature: string, type: string): Reader {
   if (signature === 'application/zip') return type === signature ? readZip : readOfficePackage;
   if (signature.startsWith('application/vnd.oasis.')) return readXml;
-  if (signature === 'message/rfc822') return (bytes, reading) => reading.readMessage(bytes);
+  if (signature === 'message/rfc822') return (bytes, context) => context.readMessage(bytes);
   if (signature === 'application/mbox') return readMbox;
-  const cause = isCiphertext(type) ? 'encrypted' : WITHOUT_TEXT.test(type) ? 'no-text' : 'unsupported';
-  return READERS[signature] ?? ((_, reading) => reading.unreadable(cause));
+  const cause = isCiphertext(type) ? 'encrypted' : MEDIA_TYPES.test(type) ? 'no-text' : 'unsupported';
+  return READERS[signature] ?? ((_, context) => context.reportUnreadable(cause));
 }
 
-function readText(bytes: Buffer, reading: Reading): void {
-  const text = plainText(bytes);
-  if (!reading.onlyFiles && isMisread(bytes, text)) reading.unreadable('unsupported');
-  if (/^-----BEGIN PGP MESSAGE-----/m.test(text)) reading.unreadable('encrypted');
+function readText(bytes: Buffer, context: ReaderContext): void {
+  const text = decodePlainText(bytes);
+  if (!context.onlyFiles && isMisdecoded(bytes, text)) context.reportUnreadable('unsupported');
+  if (/^-----BEGIN PGP MESSAGE-----/m.test(text)) context.reportUnreadable('encrypted');
   // The type was recognised by the beginning alone. Binary data or UTF-16 may follow.
   if (/[^\0]\0[^\0]\0[^\0]\0/.test(text) || isBinary(text.replace(/\0{16,}/g, '')))
-    reading.unreadable('unsupported');
-  reading.write(text);
+    context.reportUnreadable('unsupported');
+  context.write(text);
 }
 
-async function readHtml(bytes: Buffer, reading: Reading): Promise<void> {
+async function readHtml(bytes: Buffer, context: ReaderContext): Promise<void> {
   const embedded: Buffer[] = [];
-  const html = plainText(bytes, true);
-  if (!reading.onlyFiles && isMisread(bytes, html)) reading.unreadable('unsupported');
+  const html = decodePlainText(bytes, true);
+  if (!context.onlyFiles && isMisdecoded(bytes, html)) context.reportUnreadable('unsupported');
   writeHtmlText(
     html,
-    (text) => reading.write(text),
+    (text) => context.write(text),
     (file) => embedded.push(file),
   );
-  for (const file of embedded) await reading.readEmbedded(file);
+  for (const file of embedded) await context.readEmbedded(file);
 }
 
-async function readMbox(bytes: Buffer, reading: Reading): Promise<void> {
-  for (const message of mboxMessages([bytes], 'mboxrd', Number.POSITIVE_INFINITY))
-    await reading.readFile(message!);
+async function readMbox(bytes: Buffer, context: ReaderContext): Promise<void> {
+  for (const message of readMboxMessages([bytes], 'mboxrd', Number.POSITIVE_INFINITY))
+    await context.readFile(message!);
 }
 
-class FileReading implements Reading {
+class FileReaderContext implements ReaderContext {
   readonly #type: string;
   readonly #limits: DocumentLimits;
   readonly #sink: DocumentSink;
@@ -151,20 +151,20 @@ class FileReading implements Reading {
   write(text: string): void {
     if (this.onlyFiles) return;
     for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x20) this.#visibleCharacters += 1;
-    this.writeAside(text);
+    this.writeAuxiliary(text);
   }
 
-  writeAside(text: string): void {
+  writeAuxiliary(text: string): void {
     if (this.onlyFiles) return;
     const allowed = text.slice(0, Math.max(0, this.#limits.characters));
     this.#limits.characters -= allowed.length;
     this.#pending += allowed;
     if (allowed !== '') this.#isLineOpen = !allowed.endsWith('\n');
     if (this.#pending.length >= CHUNK_CHARACTERS) this.#flush();
-    if (allowed.length < text.length) throw new Unreadable('too-large');
+    if (allowed.length < text.length) throw new UnreadableError('too-large');
   }
 
-  picture(sizeBytes: number): void {
+  reportPicture(sizeBytes: number): void {
     this.#pictures += 1;
     if (sizeBytes >= LARGE_PICTURE_BYTES) this.#largePictures += 1;
   }
@@ -174,8 +174,8 @@ class FileReading implements Reading {
     return this.#visibleCharacters < expected;
   }
 
-  unreadable(cause: UnreadableCause): void {
-    if (!this.#reported.has(cause)) this.#sink.unreadable(cause, this.#type);
+  reportUnreadable(cause: UnreadableCause): void {
+    if (!this.#reported.has(cause)) this.#sink.reportUnreadable(cause, this.#type);
     this.#reported.add(cause);
   }
 
@@ -183,13 +183,13 @@ class FileReading implements Reading {
     return this.#limits.unpackedBytes;
   }
 
-  unpack(sizeBytes: number): void {
-    if (sizeBytes > this.#limits.unpackedBytes) throw new Unreadable('too-large');
+  reserveUnpackedBytes(sizeBytes: number): void {
+    if (sizeBytes > this.#limits.unpackedBytes) throw new UnreadableError('too-large');
     this.#limits.unpackedBytes -= sizeBytes;
   }
 
   async readFile(bytes: Buffer): Promise<void> {
-    if (this.#limits.files <= 0) throw new Unreadable('too-large');
+    if (this.#limits.files <= 0) throw new UnreadableError('too-large');
     this.#limits.files -= 1;
     this.end();
     await readDocument(bytes, this.#limits, this.#sink, this.#depth + 1);
@@ -197,8 +197,8 @@ class FileReading implements Reading {
 
   async readEmbedded(bytes: Buffer): Promise<void> {
     if (this.onlyFiles) return this.readFile(bytes);
-    const type = signatureType(bytes);
-    if (WITHOUT_TEXT.test(type)) this.picture(bytes.length);
+    const type = sniffMediaType(bytes);
+    if (MEDIA_TYPES.test(type)) this.reportPicture(bytes.length);
     else if (!type.startsWith('font/')) await this.readFile(bytes);
   }
 

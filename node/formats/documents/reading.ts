@@ -1,8 +1,8 @@
-/** What `readDocument` takes from its caller, and what it gives to the reader of each format. */
+/** The types that `readDocument` shares with its caller and with the reader of each format. */
 
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
-/** Reading counts the amounts down, so one object limits all the documents of a message together. */
+/** Readers decrement these values, so one object limits all the documents of a message together. */
 export interface DocumentLimits {
   /** Bytes that may still be unpacked from archives and documents. */
   unpackedBytes: number;
@@ -18,7 +18,7 @@ export interface DocumentSink {
   /** A chunk may end inside a word. A tab separates cells; a line feed ends a paragraph, a row or a file. */
   text(chunk: string): void;
   /** Called at most once per file and cause. `type` is that of the innermost file. The rest is still read. */
-  unreadable(cause: UnreadableCause, type: string): void;
+  reportUnreadable(cause: UnreadableCause, type: string): void;
   /** Reads an email found at level `depth`. Its attachments are one level deeper. */
   message(bytes: Uint8Array, depth: number): Promise<void> | void;
   /** Called with the media type of the document, and of each file in it. A file is not read if this returns false. */
@@ -27,20 +27,20 @@ export interface DocumentSink {
   readonly onlyFiles?: boolean;
 }
 
-/** One file that is being read. */
-export interface Reading {
+/** The output and the limits for one file. */
+export interface ReaderContext {
   /** See `DocumentSink`. */
   readonly onlyFiles: boolean;
   write(text: string): void;
   /** Text that even a scan has, such as properties, page headers and the prompts of a template. */
-  writeAside(text: string): void;
-  /** Notes a picture, which makes a document with little text a scan. */
-  picture(sizeBytes: number): void;
-  unreadable(cause: UnreadableCause): void;
+  writeAuxiliary(text: string): void;
+  /** Records a picture. A document with pictures and little text counts as a scan. */
+  reportPicture(sizeBytes: number): void;
+  reportUnreadable(cause: UnreadableCause): void;
   /** The bytes that may still be unpacked. */
   unpackedBytesLeft(): number;
   /** Call before unpacking. Throws Unreadable if the limit does not allow it. */
-  unpack(sizeBytes: number): void;
+  reserveUnpackedBytes(sizeBytes: number): void;
   /** Reads a file of an archive. Its failures are reported, not thrown. */
   readFile(bytes: Buffer): Promise<void>;
   /** Like `readFile`, but a picture is an illustration of this document. */
@@ -52,7 +52,7 @@ export interface Reading {
 export const SCAN_CHARACTERS = 200;
 
 /** Any other error of a reader means `damaged`. */
-export class Unreadable extends Error {
+export class UnreadableError extends Error {
   override readonly cause: UnreadableCause;
 
   constructor(cause: UnreadableCause) {
@@ -61,14 +61,14 @@ export class Unreadable extends Error {
   }
 }
 
-/** Reads one piece of a file. If that fails, the other pieces are still read. */
-export async function attempt(reading: Reading, read: () => Promise<void> | void): Promise<void> {
+/** Reads one part of a file. A failure is reported, not thrown, so the other parts are still read. */
+export async function tryRead(context: ReaderContext, read: () => Promise<void> | void): Promise<void> {
   try {
     await read();
   } catch (error) {
-    reading.unreadable(causeOf(error));
+    context.reportUnreadable(toUnreadableCause(error));
   }
 }
 
-export const causeOf = (error: unknown): UnreadableCause =>
-  error instanceof Unreadable ? error.cause : 'damaged';
+export const toUnreadableCause = (error: unknown): UnreadableCause =>
+  error instanceof UnreadableError ? error.cause : 'damaged';

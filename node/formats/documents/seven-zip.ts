@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
 import { decompressLzma, decompressLzma2 } from './lzma.ts';
-import { attempt, type Reading, Unreadable } from './reading.ts';
+import { type ReaderContext, tryRead, UnreadableError } from './reading.ts';
 
 const START_HEADER_BYTES = 32;
 const ITEMS_MAX = 20_000;
@@ -55,7 +55,7 @@ class HeaderReader {
   }
 
   expect(id: number): void {
-    if (!this.accept(id)) throw new Unreadable('unsupported');
+    if (!this.accept(id)) throw new UnreadableError('unsupported');
   }
 
   /** The leading ones of the first byte count the bytes that follow. Its other bits are the highest of the number. */
@@ -66,7 +66,7 @@ class HeaderReader {
   }
 
   list<T>(length: number, read: (index: number) => T): T[] {
-    if (length > ITEMS_MAX) throw new Unreadable('too-large');
+    if (length > ITEMS_MAX) throw new UnreadableError('too-large');
     return Array.from({ length }, (_, index) => read(index));
   }
 
@@ -81,16 +81,16 @@ class HeaderReader {
   }
 }
 
-export async function readSevenZip(bytes: Buffer, reading: Reading): Promise<void> {
+export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promise<void> {
   const body = bytes.subarray(START_HEADER_BYTES);
   const headerBytes = body
     .subarray(Number(bytes.readBigUInt64LE(12)))
     .subarray(0, Number(bytes.readBigUInt64LE(20)));
-  let header = new HeaderReader(verified(headerBytes, bytes.readUInt32LE(28)));
+  let header = new HeaderReader(verifyChecksum(headerBytes, bytes.readUInt32LE(28)));
   if (body.length === 0) return;
   if (header.accept(ID.packedHeader))
     header = new HeaderReader(
-      Buffer.concat(readFolders(header, body).map((folder) => unpack(folder, reading))),
+      Buffer.concat(readFolders(header, body).map((folder) => unpack(folder, context))),
     );
   header.expect(ID.header);
   const folders = header.accept(ID.streams) ? readFolders(header, body) : [];
@@ -98,13 +98,13 @@ export async function readSevenZip(bytes: Buffer, reading: Reading): Promise<voi
   header.number();
   for (let id = header.number(); id !== ID.end; id = header.number()) {
     const property = header.input.take(header.number());
-    if (id === ID.names) reading.write(property.toString('utf16le', 1).replaceAll('\0', '\n'));
+    if (id === ID.names) context.write(property.toString('utf16le', 1).replaceAll('\0', '\n'));
   }
   for (const folder of folders)
-    await attempt(reading, async () => {
-      const content = new ByteCursor(unpack(folder, reading));
+    await tryRead(context, async () => {
+      const content = new ByteCursor(unpack(folder, context));
       for (const { sizeBytes, checksum } of folder.files)
-        await reading.readFile(verified(content.take(sizeBytes ?? content.left), checksum));
+        await context.readFile(verifyChecksum(content.take(sizeBytes ?? content.remaining), checksum));
     });
 }
 
@@ -160,23 +160,23 @@ function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
   return { coders, packed: streams.splice(0, streamCount), sizeBytes: 0, checksum: null, files };
 }
 
-function unpack({ coders, packed: [data], sizeBytes, checksum }: Folder, reading: Reading): Buffer {
-  if (coders.some(({ method }) => method === METHOD.aes)) throw new Unreadable('encrypted');
+function unpack({ coders, packed: [data], sizeBytes, checksum }: Folder, context: ReaderContext): Buffer {
+  if (coders.some(({ method }) => method === METHOD.aes)) throw new UnreadableError('encrypted');
   const [coder] = coders;
-  if (!data || !coder || coders.length > 1) throw new Unreadable('unsupported');
+  if (!data || !coder || coders.length > 1) throw new UnreadableError('unsupported');
   switch (coder.method) {
     case METHOD.copy:
-      return verified(data, checksum);
+      return verifyChecksum(data, checksum);
     case METHOD.lzma:
-      return verified(decompressLzma(data, coder.properties.readUInt8(), sizeBytes, reading), checksum);
+      return verifyChecksum(decompressLzma(data, coder.properties.readUInt8(), sizeBytes, context), checksum);
     case METHOD.lzma2:
-      return verified(decompressLzma2(new ByteCursor(data), reading), checksum);
+      return verifyChecksum(decompressLzma2(new ByteCursor(data), context), checksum);
     default:
-      throw new Unreadable('unsupported');
+      throw new UnreadableError('unsupported');
   }
 }
 
-function verified(bytes: Buffer, checksum: number | null): Buffer {
-  if (checksum !== null && crc32(bytes) !== checksum) throw new Unreadable('damaged');
+function verifyChecksum(bytes: Buffer, checksum: number | null): Buffer {
+  if (checksum !== null && crc32(bytes) !== checksum) throw new UnreadableError('damaged');
   return bytes;
 }

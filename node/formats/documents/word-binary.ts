@@ -1,45 +1,45 @@
 /** Reads a Word 97–2003 document ([MS-DOC] §2.4.1). Its text includes headers, notes, comments and text boxes. */
-import { decodeCodePage, WESTERN } from '#domain/formats/tnef/code-page.ts';
-import { type Storage, streamOf } from './compound-file.ts';
-import { notePictures } from './office-art.ts';
-import { type Reading, Unreadable } from './reading.ts';
+import { decodeCodePage, WESTERN_CODE_PAGE } from '#domain/formats/tnef/code-page.ts';
+import { readOleStream, type Storage } from './compound-file.ts';
+import { reportPictures } from './office-art.ts';
+import { type ReaderContext, UnreadableError } from './reading.ts';
 
 const WORD_97 = 0xc0;
 const [IS_ENCRYPTED, USES_TABLE_1, IS_COMPRESSED] = [0x01_00, 0x02_00, 0x40_00_00_00];
 const [CLX_POSITION, CLX_SIZE] = [0x1a2, 0x1a6];
 
-export function readWordBinary(storage: Storage, reading: Reading): void {
-  const document = streamOf(storage, 'worddocument');
+export function readWordBinary(storage: Storage, context: ReaderContext): void {
+  const document = readOleStream(storage, 'worddocument');
   const flags = document.readUInt16LE(10);
-  if (flags & IS_ENCRYPTED) throw new Unreadable('encrypted');
-  if (document.readUInt16LE(2) < WORD_97) throw new Unreadable('unsupported');
-  const table = streamOf(storage, flags & USES_TABLE_1 ? '1table' : '0table');
+  if (flags & IS_ENCRYPTED) throw new UnreadableError('encrypted');
+  if (document.readUInt16LE(2) < WORD_97) throw new UnreadableError('unsupported');
+  const table = readOleStream(storage, flags & USES_TABLE_1 ? '1table' : '0table');
   const clx = table
     .subarray(document.readUInt32LE(CLX_POSITION))
     .subarray(0, document.readUInt32LE(CLX_SIZE));
   let at = 0;
-  while (clx[at] === 1) at += 3 + clx.readUInt16LE(at + 1); // Formatting precedes the table of pieces.
-  const pieces = clx.subarray(at + 5);
+  while (clx[at] === 1) at += 3 + clx.readUInt16LE(at + 1); // Formatting precedes the piece table.
+  const pieceTable = clx.subarray(at + 5);
   const count = (clx.readUInt32LE(at + 1) - 4) / 12;
   let text = '';
   for (let piece = 0; piece < count; piece += 1) {
-    const characters = pieces.readUInt32LE(4 * piece + 4) - pieces.readUInt32LE(4 * piece);
-    const position = pieces.readUInt32LE(4 * (count + 1) + 8 * piece + 2);
+    const characters = pieceTable.readUInt32LE(4 * piece + 4) - pieceTable.readUInt32LE(4 * piece);
+    const position = pieceTable.readUInt32LE(4 * (count + 1) + 8 * piece + 2);
     const isNarrow = (position & IS_COMPRESSED) !== 0;
     const [start, sizeBytes] = isNarrow
       ? [(position - IS_COMPRESSED) / 2, characters]
       : [position, 2 * characters];
-    if (sizeBytes < 0 || start + sizeBytes > document.length) throw new Unreadable('damaged');
-    reading.unpack(sizeBytes);
+    if (sizeBytes < 0 || start + sizeBytes > document.length) throw new UnreadableError('damaged');
+    context.reserveUnpackedBytes(sizeBytes);
     const octets = document.subarray(start, start + sizeBytes);
-    text += isNarrow ? decodeCodePage(WESTERN, octets) : octets.toString('utf16le');
+    text += isNarrow ? decodeCodePage(WESTERN_CODE_PAGE, octets) : octets.toString('utf16le');
   }
-  reading.write(`${withoutMarks(text)}\n`);
-  for (const stream of [document, streamOf(storage, 'data')]) notePictures(stream, reading);
+  context.write(`${stripControlMarks(text)}\n`);
+  for (const stream of [document, readOleStream(storage, 'data')]) reportPictures(stream, context);
 }
 
 /** A cell ends with U+0007, and a row with another. An empty cell therefore looks like the end of a row. */
-const withoutMarks = (text: string): string =>
+const stripControlMarks = (text: string): string =>
   text
     .replace(/\x07\x07|[\r\v\f\x0e]/g, '\n')
     .replaceAll('\x07', '\t')

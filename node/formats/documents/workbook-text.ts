@@ -1,14 +1,16 @@
 /** Writes the sheets of an Excel workbook (.xlsx) as lines of cells. */
-import { type Reading, Unreadable } from './reading.ts';
-import { cellText, columnOf, numberText } from './sheet-cells.ts';
+import { type ReaderContext, UnreadableError } from './reading.ts';
+import { createCellTextCollector, normalizeCellNumber, parseColumnIndex } from './sheet-cells.ts';
 import { parseXml } from './xml-parser.ts';
 
 const COLUMNS_MAX = 16_384;
 
 /** A whole number in full, and in its format if that only adds zeros and separators, as in `000-00-0000`. */
-export function shownNumber(stored: string, format = ''): string {
+export function formatCellNumber(stored: string, format = ''): string {
   const text =
-    /[.e]/i.test(stored) && Number.isInteger(Number(stored)) ? String(Number(stored)) : numberText(stored);
+    /[.e]/i.test(stored) && Number.isInteger(Number(stored))
+      ? String(Number(stored))
+      : normalizeCellNumber(stored);
   const mask = format.replace(/["\\]/g, '');
   const zeros = mask.replaceAll(/[^0]/g, '').length;
   if (
@@ -23,13 +25,15 @@ export function shownNumber(stored: string, format = ''): string {
 }
 
 /** Returns a function that writes a cell, after the separators that lead to it from the previous one. */
-export function cellWriter(reading: Reading): (row: number, column: number, text: string) => void {
+export function createCellWriter(
+  context: ReaderContext,
+): (row: number, column: number, text: string) => void {
   let [lastRow, lastColumn] = [-1, 0];
   return (row, column, text) => {
     if (text === '') return;
     const tabs = row === lastRow ? Math.max(1, column - lastColumn) : column;
     const gap = '\t'.repeat(Math.min(Math.max(0, tabs || 0), COLUMNS_MAX));
-    reading.write((row === lastRow || lastRow < 0 ? gap : `\n${gap}`) + text.replace(/[\t\r\n]+/g, ' '));
+    context.write((row === lastRow || lastRow < 0 ? gap : `\n${gap}`) + text.replace(/[\t\r\n]+/g, ' '));
     [lastRow, lastColumn] = [row, column];
   };
 }
@@ -40,60 +44,64 @@ interface WorkbookReader {
   end(): void;
 }
 
-export function workbookReader(sharedStrings: Buffer, styles: Buffer, reading: Reading): WorkbookReader {
-  const text = cellText();
+export function createWorkbookReader(
+  sharedStrings: Buffer,
+  styles: Buffer,
+  context: ReaderContext,
+): WorkbookReader {
+  const text = createCellTextCollector();
   const strings: string[] = [];
   parseXml(sharedStrings, {
     close: (name, content) => (name === 'si' ? strings.push(text.take()) : text.close(name, content)),
   });
   const isUsed = new Uint8Array(strings.length);
-  const formats = cellFormats(styles);
+  const formats = readCellFormats(styles);
 
-  function shown(value: string, type: string, style: number): string {
-    if (type === 'n') return shownNumber(value, formats[style]);
+  function formatCell(value: string, type: string, style: number): string {
+    if (type === 'n') return formatCellNumber(value, formats[style]);
     if (type !== 's' || value === '') return value;
-    if (strings[Number(value)] === undefined) throw new Unreadable('damaged');
+    if (strings[Number(value)] === undefined) throw new UnreadableError('damaged');
     isUsed[Number(value)] = 1;
     return strings[Number(value)]!;
   }
 
   return {
     readSheet(xml) {
-      const writeCell = cellWriter(reading);
-      const others = new Set<string>();
+      const writeCell = createCellWriter(context);
+      const extraText = new Set<string>();
       let [row, column, type, style] = [0, -1, 'n', 0];
       parseXml(xml, {
         open(name, { r, t = 'n', s }) {
           if (name === 'row') [row, column] = [row + 1, -1];
-          if (name === 'c') [column, type, style] = [r ? columnOf(r) : column + 1, t, Number(s ?? 0)];
+          if (name === 'c') [column, type, style] = [r ? parseColumnIndex(r) : column + 1, t, Number(s ?? 0)];
         },
         close(name, content) {
-          if (name === 'c') writeCell(row, column, shown(text.take(), type, style));
+          if (name === 'c') writeCell(row, column, formatCell(text.take(), type, style));
           else if (/^(?:odd|even|first)(?:Header|Footer)$/.test(name))
-            others.add(content.replace(/&(?:"[^"]*"|\d{1,2}|K[\dA-F]{6}|[A-Z])/g, ' '));
+            extraText.add(content.replace(/&(?:"[^"]*"|\d{1,2}|K[\dA-F]{6}|[A-Z])/g, ' '));
           else if (/^f(?:ormula\d?)?$/.test(name))
-            for (const [quoted] of content.matchAll(/"[^"]*"/g)) others.add(quoted);
+            for (const [quoted] of content.matchAll(/"[^"]*"/g)) extraText.add(quoted);
           else text.close(name, content);
         },
       });
-      reading.writeAside(`\n${[...others].map((item) => `${item}\n`).join('')}`);
+      context.writeAuxiliary(`\n${[...extraText].map((item) => `${item}\n`).join('')}`);
     },
     end() {
-      for (const [index, item] of strings.entries()) if (!isUsed[index]) reading.writeAside(`${item}\n`);
+      for (const [index, item] of strings.entries()) if (!isUsed[index]) context.writeAuxiliary(`${item}\n`);
     },
   };
 }
 
 /** The number format of each cell style, unless it is a built-in one. */
-function cellFormats(styles: Buffer): (string | undefined)[] {
+function readCellFormats(styles: Buffer): (string | undefined)[] {
   const codes = new Map<string, string>();
   const formats: (string | undefined)[] = [];
-  let isOfCells = false;
+  let isInCellXfs = false;
   parseXml(styles, {
     open(name, { numFmtId = '', formatCode = '' }) {
       if (name === 'numFmt') codes.set(numFmtId, formatCode);
-      if (name === 'cellXfs' || name === 'cellStyleXfs') isOfCells = name === 'cellXfs';
-      if (name === 'xf' && isOfCells) formats.push(codes.get(numFmtId));
+      if (name === 'cellXfs' || name === 'cellStyleXfs') isInCellXfs = name === 'cellXfs';
+      if (name === 'xf' && isInCellXfs) formats.push(codes.get(numFmtId));
     },
   });
   return formats;

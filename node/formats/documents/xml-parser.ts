@@ -1,7 +1,7 @@
 /** Parses XML as a stream of elements. Entities that the document declares are neither expanded nor fetched. */
 import { Parser } from 'htmlparser2';
-import { textEncodingOf } from './plain-text.ts';
-import { Unreadable } from './reading.ts';
+import { detectTextEncoding } from './plain-text.ts';
+import { UnreadableError } from './reading.ts';
 
 /** The parser's cost per element grows with the depth. */
 const DEPTH_MAX = 1_000;
@@ -20,19 +20,19 @@ export interface XmlHandler {
 
 export const localName = (name: string): string => name.slice(name.indexOf(':') + 1);
 
-export function xmlParser(handler: XmlHandler): Parser {
+export function createXmlParser(handler: XmlHandler): Parser {
   let text = '';
   let depth = 0;
   return new Parser(
     {
       onopentag(name, attributes) {
         text = '';
-        if (++depth > DEPTH_MAX) throw new Unreadable('too-deep');
+        if (++depth > DEPTH_MAX) throw new UnreadableError('too-deep');
         handler.open?.(localName(name), attributes, name.slice(0, Math.max(0, name.indexOf(':'))));
       },
-      ontext(more) {
-        text += more;
-        handler.text?.(more);
+      ontext(chunk) {
+        text += chunk;
+        handler.text?.(chunk);
       },
       oncomment: (comment) => handler.comment?.(comment),
       onclosetag(name) {
@@ -46,7 +46,7 @@ export function xmlParser(handler: XmlHandler): Parser {
 
 /** Parses a part of an office document, which is in UTF-8 or UTF-16, without decoding all of it at once. */
 export function parseXml(bytes: Buffer, handler: XmlHandler): void {
-  const [parser, decoder] = [xmlParser(handler), new TextDecoder(textEncodingOf(bytes) ?? 'utf-8')];
+  const [parser, decoder] = [createXmlParser(handler), new TextDecoder(detectTextEncoding(bytes) ?? 'utf-8')];
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
     parser.write(decoder.decode(bytes.subarray(at, at + CHUNK_BYTES), { stream: true }));
   parser.end();

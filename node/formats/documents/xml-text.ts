@@ -1,9 +1,9 @@
 /** Reads an XML file: an office document in one file, or data such as an invoice or a clinical document. */
-import { signatureType } from './file-type.ts';
-import { officeMarkup } from './office-markup.ts';
-import { isMisread, plainText } from './plain-text.ts';
-import type { Reading } from './reading.ts';
-import { localName, type XmlHandler, xmlParser } from './xml-parser.ts';
+import { sniffMediaType } from './file-type.ts';
+import { createOfficeMarkupHandler } from './office-markup.ts';
+import { decodePlainText, isMisdecoded } from './plain-text.ts';
+import type { ReaderContext } from './reading.ts';
+import { createXmlParser, localName, type XmlHandler } from './xml-parser.ts';
 
 /** Flat OpenDocument, and the XML formats of Word and Excel. */
 const OFFICE_ROOT = /<(?:office:document|pkg:package|w:wordDocument|(?:ss:)?Workbook)\s/;
@@ -13,35 +13,35 @@ const DRAWING_ROOT = /<svg[\s>]/;
 const DATA_URL = /^data:[^,]{0,200};base64,/;
 const BASE64_CHARACTERS_MIN = 200;
 
-export async function readXml(bytes: Buffer, reading: Reading): Promise<void> {
-  const xml = plainText(bytes, true);
-  if (!reading.onlyFiles && isMisread(bytes, xml)) reading.unreadable('unsupported');
+export async function readXml(bytes: Buffer, context: ReaderContext): Promise<void> {
+  const xml = decodePlainText(bytes, true);
+  if (!context.onlyFiles && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
   const head = xml.slice(0, 4_096);
   const files: Buffer[] = [];
   const handler = OFFICE_ROOT.test(head)
-    ? officeMarkup({
-        write: (text) => reading.write(text),
-        writeAside: (text) => reading.writeAside(text),
-        embedded: (file) => files.push(file),
+    ? createOfficeMarkupHandler({
+        write: (text) => context.write(text),
+        writeAuxiliary: (text) => context.writeAuxiliary(text),
+        onEmbedded: (file) => files.push(file),
       })
-    : dataMarkup(reading, files, DRAWING_ROOT.test(head));
-  xmlParser(handler).end(xml);
-  if (OFFICE_ROOT.test(head) && !OFFICE_END.test(xml.slice(-200))) reading.unreadable('damaged');
-  for (const file of files) await reading.readEmbedded(file);
+    : createDataHandler(context, files, DRAWING_ROOT.test(head));
+  createXmlParser(handler).end(xml);
+  if (OFFICE_ROOT.test(head) && !OFFICE_END.test(xml.slice(-200))) context.reportUnreadable('damaged');
+  for (const file of files) await context.readEmbedded(file);
 }
 
 /** Writes each value after its name, which may be the label that identifies a number. Files in base64 are decoded. */
-function dataMarkup(reading: Reading, files: Buffer[], isDrawing: boolean): XmlHandler {
+function createDataHandler(context: ReaderContext, files: Buffer[], isDrawing: boolean): XmlHandler {
   const names: string[] = [];
   let text = '';
-  function value(label: string, given: string, isText = true): void {
-    const content = given.trim();
-    const file = fileIn(content);
+  function writeValue(label: string, raw: string, isText = true): void {
+    const content = raw.trim();
+    const file = decodeEmbeddedFile(content);
     if (file) files.push(file);
-    else if (content !== '' && isText) reading.write(isDrawing ? `${content}\n` : `${label}: ${content}\n`);
+    else if (content !== '' && isText) context.write(isDrawing ? `${content}\n` : `${label}: ${content}\n`);
   }
   function endText(): void {
-    value(names.at(-1) ?? '', text);
+    writeValue(names.at(-1) ?? '', text);
     text = '';
   }
   return {
@@ -49,12 +49,12 @@ function dataMarkup(reading: Reading, files: Buffer[], isDrawing: boolean): XmlH
       endText();
       names.push(name);
       for (const [key, content] of Object.entries(attributes))
-        if (!/^(?:xmlns|xsi:)/.test(key)) value(`${name} ${localName(key)}`, content, !isDrawing);
+        if (!/^(?:xmlns|xsi:)/.test(key)) writeValue(`${name} ${localName(key)}`, content, !isDrawing);
     },
-    text(more) {
-      text += more;
+    text(chunk) {
+      text += chunk;
     },
-    comment: (comment) => reading.writeAside(`${comment}\n`),
+    comment: (comment) => context.writeAuxiliary(`${comment}\n`),
     close() {
       endText();
       names.pop();
@@ -62,13 +62,13 @@ function dataMarkup(reading: Reading, files: Buffer[], isDrawing: boolean): XmlH
   };
 }
 
-/** Signatures and certificates decode to nothing known, and stay as they are. */
-function fileIn(value: string): Buffer | null {
+/** Returns null for signatures and certificates, which decode to no known file type. */
+function decodeEmbeddedFile(value: string): Buffer | null {
   if (value.length < BASE64_CHARACTERS_MIN) return null;
   const encoded = value.replace(DATA_URL, '');
   if (/[^\w+/=\s]/.test(encoded) || /\S \S{1,30} /.test(encoded.slice(0, BASE64_CHARACTERS_MIN))) return null;
   const file = Buffer.from(encoded, 'base64');
-  const type = signatureType(file);
+  const type = sniffMediaType(file);
   const isText = type !== 'text/plain' || !file.toString('utf8', 0, 100).slice(0, -1).includes('\ufffd');
   return type !== 'application/octet-stream' && isText ? file : null;
 }

@@ -6,13 +6,13 @@
  * must load without file, network or child process permissions. This is checked at startup, and any error prevents the
  * gateway from starting. `encrypt` and `decrypt` must not throw for input of the right length.
  */
-import type { AddedCipher } from '#node/formats/crypto/cms/extension-registry.ts';
+import type { ExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
 
 export interface Extension {
   /** The version of this interface. Later versions will be backward compatible. */
   readonly version: 1;
   /** Content ciphers of S/MIME. */
-  readonly contentCiphers?: readonly AddedCipher[];
+  readonly contentCiphers?: readonly ExtensionCipher[];
   /** Algorithm profiles for partners, in addition to the built-in ones. */
   readonly profiles?: readonly AddedProfile[];
 }

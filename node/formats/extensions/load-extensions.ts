@@ -10,9 +10,9 @@ import { z } from 'zod';
 import { algorithm, readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer } from '#node/formats/crypto/asn1/der-writer.ts';
-import type { AddedCipher } from '#node/formats/crypto/cms/extension-registry.ts';
-import { addCipher, addedCipher, addProfile } from '#node/formats/crypto/cms/extension-registry.ts';
-import { knownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
+import type { ExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
+import { addCipher, addProfile, findExtensionCipher } from '#node/formats/crypto/cms/extension-registry.ts';
+import { findKnownCapability } from '#node/formats/crypto/cms/sending-profiles.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { AddedProfile, Extension } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
@@ -59,7 +59,7 @@ function readExtension(exported: unknown): Extension {
   }
   const extension = exported as Extension;
   for (const cipher of extension.contentCiphers ?? []) {
-    const problem = selfTestProblem(cipher);
+    const problem = selfTestCipher(cipher);
     if (problem !== null) throw new ExtensionError(`the cipher ${cipher.name} ${problem}`);
   }
   return extension;
@@ -69,23 +69,24 @@ const BLOCK_BYTES = 16;
 /** Empty, less than a block, exactly one block, and many blocks. */
 const SIZES = [0, 5, BLOCK_BYTES, 1000];
 
-function selfTestProblem(cipher: AddedCipher): string | null {
+function selfTestCipher(cipher: ExtensionCipher): string | null {
   try {
     return (
-      SIZES.map((size) => roundTrip(cipher, randomBytes(size))).find((problem) => problem !== null) ?? null
+      SIZES.map((size) => checkRoundTrip(cipher, randomBytes(size))).find((problem) => problem !== null) ??
+      null
     );
   } catch (error) {
     return `fails: ${(error as Error).message}`;
   }
 }
 
-function roundTrip(cipher: AddedCipher, content: Buffer): string | null {
+function checkRoundTrip(cipher: ExtensionCipher, content: Buffer): string | null {
   const { authenticated, keyBytes, nonceBytes } = cipher;
   const [key, nonce] = [randomBytes(keyBytes), randomBytes(nonceBytes)];
-  const encrypting = cipher.encrypt(key, nonce);
+  const encryptor = cipher.encrypt(key, nonce);
   const half = content.length >> 1;
-  const pieces = [encrypting.update(content.subarray(0, half)), encrypting.update(content.subarray(half))];
-  const ciphertext = Buffer.concat([...pieces, encrypting.final()]);
+  const chunks = [encryptor.update(content.subarray(0, half)), encryptor.update(content.subarray(half))];
+  const ciphertext = Buffer.concat([...chunks, encryptor.final()]);
   const sizeBytes = authenticated
     ? content.length
     : content.length - (content.length % BLOCK_BYTES) + BLOCK_BYTES;
@@ -93,23 +94,23 @@ function roundTrip(cipher: AddedCipher, content: Buffer): string | null {
     return `turns ${content.length} bytes into ${ciphertext.length} instead of ${sizeBytes}`;
   if (content.length >= BLOCK_BYTES && ciphertext.includes(content.subarray(0, BLOCK_BYTES)))
     return 'does not encrypt';
-  const tag = authenticated ? (encrypting as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
+  const tag = authenticated ? (encryptor as unknown as { getAuthTag(): Buffer }).getAuthTag() : null;
   if (tag !== null && tag.length !== BLOCK_BYTES)
     return `has a tag of ${tag.length} bytes, not ${BLOCK_BYTES}`;
-  const decrypt = (withTag: Buffer | null): Buffer => {
-    const decrypting = cipher.decrypt(key, nonce, null);
-    if (withTag !== null) decrypting.setAuthTag(withTag);
-    return Buffer.concat([decrypting.update(ciphertext), decrypting.final()]);
+  const decrypt = (authTag: Buffer | null): Buffer => {
+    const decryptor = cipher.decrypt(key, nonce, null);
+    if (authTag !== null) decryptor.setAuthTag(authTag);
+    return Buffer.concat([decryptor.update(ciphertext), decryptor.final()]);
   };
   if (!decrypt(tag).equals(content)) return 'does not decrypt what it encrypted';
   return tag !== null && acceptsWrongTag(decrypt, tag) ? 'accepts an invalid tag' : null;
 }
 
 function acceptsWrongTag(decrypt: (tag: Buffer) => Buffer, tag: Buffer): boolean {
-  const wrong = Buffer.from(tag);
-  wrong[0] = wrong[0]! ^ 1;
+  const wrongTag = Buffer.from(tag);
+  wrongTag[0] = wrongTag[0]! ^ 1;
   try {
-    decrypt(wrong);
+    decrypt(wrongTag);
     return true;
   } catch {
     return false;
@@ -124,7 +125,7 @@ export async function loadExtensions(extensions: ExtensionSettings): Promise<voi
     try {
       const extension = readExtension(await importVerified(file, sha256));
       for (const cipher of extension.contentCiphers ?? []) {
-        if (knownCapability(cipher.oid)) throw new ExtensionError(`${cipher.oid} is already built in`);
+        if (findKnownCapability(cipher.oid)) throw new ExtensionError(`${cipher.oid} is already built in`);
         addCipher(cipher);
       }
       for (const profile of extension.profiles ?? []) registerProfile(profile);
@@ -149,9 +150,9 @@ async function importVerified(file: string, sha256: string): Promise<unknown> {
 
 function registerProfile({ name, algorithms }: AddedProfile): void {
   const capabilities = algorithms.map((nameOrOid) => {
-    const known = knownCapability(nameOrOid);
-    if (known) return known;
-    if (addedCipher(nameOrOid) === null)
+    const builtIn = findKnownCapability(nameOrOid);
+    if (builtIn) return builtIn;
+    if (findExtensionCipher(nameOrOid) === null)
       throw new ExtensionError(`the profile ${name} names ${nameOrOid}, which is unknown`);
     return readAlgorithm(new BerCursor(encodeDer(algorithm(nameOrOid, 'absent'))));
   });

@@ -1,11 +1,11 @@
 /**
- * Finds what a virus scanner would skip in a file without saying so: encrypted documents, members beyond its size limit, and
+ * Finds content that a virus scanner would silently skip: encrypted documents, members beyond its size limit, and
  * archives that cannot be unpacked. Call it only in the confined process.
  */
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import { cmsKindOfStart } from '#domain/mail/protection-kind.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import { cmsKindFromPrefix } from '#domain/mail/protection-kind.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
-import { archiveOffset, isArchive, isMarkup } from '#node/formats/documents/file-type.ts';
+import { findArchiveOffset, isArchive, isMarkup } from '#node/formats/documents/file-type.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
 import { isCalendarOrCard } from './embedded-files.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
@@ -25,19 +25,19 @@ export async function checkFile(
 ): Promise<DocumentResult> {
   const causes = new Set<UnreadableCause>();
   const files: Uint8Array[] = [];
-  /** The files around the current one, by depth. */
+  /** The containers of the current file, by depth. */
   const parents: { readonly type: string; readonly hidesFiles: boolean }[] = [];
-  let returnedBytes = 0;
-  function returnFile(file: Uint8Array): void {
-    returnedBytes += file.length;
-    if (returnedBytes > FILE_BYTES_MAX) causes.add('too-large');
+  let collectedBytes = 0;
+  function collectFile(file: Uint8Array): void {
+    collectedBytes += file.length;
+    if (collectedBytes > FILE_BYTES_MAX) causes.add('too-large');
     else files.push(file);
   }
   await readDocument(bytes, left, {
     onlyFiles: true,
     text() {},
-    message: returnFile,
-    unreadable(cause, type) {
+    message: collectFile,
+    reportUnreadable(cause, type) {
       // A scanner reads a program or a flawed document as it is, but a packed file only if it can unpack it.
       const isPacked = isArchive(type) || OFFICE_PACKAGE.test(type);
       const isHidden = cause === 'damaged' || cause === 'unsupported' ? isPacked : cause !== 'no-text';
@@ -48,7 +48,7 @@ export async function checkFile(
       const parent = parents[depth - 1];
       if (parent === undefined) return true;
       if (content.length > memberBytesMax) causes.add('too-large');
-      else if (parent.hidesFiles || isMailFormat(type, content)) returnFile(content);
+      else if (parent.hidesFiles || isMailFormat(type, content)) collectFile(content);
       else return !(OFFICE_PACKAGE.test(parent.type) && type === 'application/xml');
       return false;
     },
@@ -63,8 +63,8 @@ export async function checkFile(
 const hidesFiles = (type: string, content: Uint8Array): boolean =>
   isMarkup(type) ||
   /\/(?:pdf|x-bzip2|x-xz)$/.test(type) ||
-  usesZip64(bufferOver(content)) ||
-  archiveOffset(content) > 0;
+  usesZip64(asBuffer(content)) ||
+  findArchiveOffset(content) > 0;
 
 /** A false match inside compressed data only causes more scanning. */
 function usesZip64(bytes: Buffer): boolean {
@@ -81,6 +81,6 @@ function usesZip64(bytes: Buffer): boolean {
 
 function isMailFormat(type: string, content: Uint8Array): boolean {
   if (type === 'application/vnd.ms-tnef') return true;
-  if (isCalendarOrCard(bufferOver(content))) return /^ATTACH/im.test(bufferOver(content).toString('latin1'));
-  return ['signed', 'compressed'].includes(cmsKindOfStart(content));
+  if (isCalendarOrCard(asBuffer(content))) return /^ATTACH/im.test(asBuffer(content).toString('latin1'));
+  return ['signed', 'compressed'].includes(cmsKindFromPrefix(content));
 }

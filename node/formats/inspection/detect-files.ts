@@ -1,17 +1,17 @@
 /** The types of a message's attachments by their content. A file in an archive is listed under the archive's name. */
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { DetectedFile } from '#domain/policy/facts.ts';
-import { holdsFiles } from '#node/formats/documents/file-type.ts';
-import { budgetedReader } from './document-budget.ts';
-import { messageLimits } from './limits.ts';
+import { isContainerType } from '#node/formats/documents/file-type.ts';
+import { createBudgetedReader } from './document-budget.ts';
+import { createMessageLimits } from './limits.ts';
 import { readMessageParts } from './message-parts.ts';
 import type { DocumentPort } from './port.ts';
 
 /** Only the confined process may open these. Office documents are among them. */
 const isContainer = (type: string): boolean =>
-  type === 'application/x-ole-storage' || (holdsFiles(type) && type !== 'message/rfc822');
+  type === 'application/x-ole-storage' || (isContainerType(type) && type !== 'message/rfc822');
 const NAME_CHARACTERS_MAX = 255;
 
 /** Rejects with the code `unavailable` if a container has to be opened and no process can read it. */
@@ -20,8 +20,8 @@ export async function detectFiles(
   entity: MimeEntity,
   documents: DocumentPort,
 ): Promise<DetectedFile[]> {
-  const limits = messageLimits();
-  const read = budgetedReader(documents, limits);
+  const limits = createMessageLimits();
+  const read = createBudgetedReader(documents, limits);
   const files: DetectedFile[] = [];
   let hasUnknown = false;
   await readMessageParts(octets, entity, {
@@ -44,7 +44,7 @@ export async function detectFiles(
         : { types: [type], unreadable: [] };
       hasUnknown ||= unreadable.some((cause) => cause !== 'no-text');
       for (const detectedType of types)
-        files.push({ name: cleanLine(name).slice(-NAME_CHARACTERS_MAX), type: label, detectedType });
+        files.push({ name: sanitizeLine(name).slice(-NAME_CHARACTERS_MAX), type: label, detectedType });
     },
   });
   return hasUnknown ? [...files, { name: '', type: '', detectedType: '' }] : files;

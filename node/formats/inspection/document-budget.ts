@@ -8,8 +8,8 @@ export type ReadDocument = (
   task: DocumentTask,
 ) => Promise<DocumentResult>;
 
-/** Counts `limits` down. */
-export function budgetedReader(port: DocumentPort, limits: DocumentLimits): ReadDocument {
+/** Decrements `limits` as documents are read. */
+export function createBudgetedReader(port: DocumentPort, limits: DocumentLimits): ReadDocument {
   let readMs = MESSAGE_MS_MAX;
   let waitMs = WAIT_MS_MAX;
   return async ({ bytes, isText, depth }, task) => {

@@ -7,9 +7,9 @@ import { z } from 'zod';
 import { COUNT_MAX, DETECTORS, patternKey, wordListKey } from '#domain/policy/content/content-query.ts';
 import { UNREADABLE_CAUSES } from '#domain/policy/content/inspection.ts';
 import { programOnlyArguments } from '#node/platform/config/permission-arguments.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
-import type { DocumentRequest, DocumentResult, Search } from './port.ts';
+import type { ContentSearch, DocumentRequest, DocumentResult } from './port.ts';
 
 const READY_MS = 30_000;
 const POLL_MS = 50;
@@ -27,10 +27,10 @@ export interface ChildOptions {
  * Why a process ended. Only the first three are the document's fault. `starved`: it did not get its processor time.
  * `killed`: the host ran out of memory.
  */
-type ChildEnd = 'time' | 'memory' | 'crash' | 'stopped' | 'starved' | 'killed';
+type ExitReason = 'time' | 'memory' | 'crash' | 'stopped' | 'starved' | 'killed';
 
 /** V8 aborts when its heap is full. */
-const END_BY_SIGNAL: Partial<Record<NodeJS.Signals, ChildEnd>> = {
+const EXIT_REASON_BY_SIGNAL: Partial<Record<NodeJS.Signals, ExitReason>> = {
   SIGABRT: 'memory',
   SIGKILL: 'killed',
   SIGTERM: 'stopped',
@@ -38,9 +38,9 @@ const END_BY_SIGNAL: Partial<Record<NodeJS.Signals, ChildEnd>> = {
 
 export interface DocumentChild {
   /** One request at a time. Never rejects. */
-  read(request: DocumentRequest): Promise<{ result: DocumentResult | ChildEnd; tookMs: number }>;
+  read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; tookMs: number }>;
   /** False once it has ended, or if it has kept so much memory that the next document would have too little. */
-  isFit(): boolean;
+  isReusable(): boolean;
   /** Resolves when it has exited. */
   stop(): Promise<void>;
 }
@@ -64,12 +64,12 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     cwd: '/',
     detached: true,
   });
-  let ended: ChildEnd | null = null;
+  let exitReason: ExitReason | null = null;
   let settle: (value: unknown) => void = () => {};
   /** Kept only until the process is ready, because a reader may later print parts of a document. */
   let startError: string | null = '';
-  const end = (why: ChildEnd): void => {
-    ended ??= why;
+  const kill = (reason: ExitReason): void => {
+    exitReason ??= reason;
     child.kill('SIGKILL');
   };
   const exited = new Promise<void>((resolve) => {
@@ -78,7 +78,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
       if (child.pid === undefined) resolve();
     });
     child.once('close', (_, signal) => {
-      ended ??= (signal && END_BY_SIGNAL[signal]) ?? 'crash';
+      exitReason ??= (signal && EXIT_REASON_BY_SIGNAL[signal]) ?? 'crash';
       resolve();
     });
   });
@@ -87,7 +87,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     if (startError !== null) startError += chunk.toString();
   });
   const socket = child.stdio?.[3] as Socket | undefined;
-  const onData = frameReader(
+  const onData = createFrameReader(
     (message) => settle(message),
     () => RESULT_BYTES_MAX,
   );
@@ -96,7 +96,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     try {
       onData(chunk);
     } catch {
-      end('crash');
+      kill('crash');
     }
   });
 
@@ -104,11 +104,11 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     timeoutMs: number,
     waitMs: number,
   ): Promise<{ message: unknown; tookMs: number }> {
-    const usedMs = processorClock(child.pid);
-    const timer = setTimeout(() => end(usedMs() >= timeoutMs ? 'time' : 'starved'), timeoutMs + waitMs);
+    const usedMs = startCpuClock(child.pid);
+    const timer = setTimeout(() => kill(usedMs() >= timeoutMs ? 'time' : 'starved'), timeoutMs + waitMs);
     const poll = setInterval(() => {
-      if (usedMs() >= timeoutMs) end('time');
-      if (residentMb(child.pid) > memoryMb) end('memory');
+      if (usedMs() >= timeoutMs) kill('time');
+      if (readResidentMb(child.pid) > memoryMb) kill('memory');
     }, POLL_MS);
     const message = await new Promise((resolve) => {
       settle = resolve;
@@ -119,7 +119,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
   }
 
   if ((await nextMessage(READY_MS, 0)).message !== 'ready') {
-    end('crash');
+    kill('crash');
     const lines = (startError ?? '').split('\n').filter((line) => line !== '');
     throw new Error(lines.find((line) => /^\w*Error\b/.test(line)) ?? lines[0] ?? 'it did not respond');
   }
@@ -127,35 +127,35 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
   preferForOomKill(child.pid);
   return {
     async read(request) {
-      if (ended) return { result: ended, tookMs: 0 };
+      if (exitReason) return { result: exitReason, tookMs: 0 };
       child.stdin?.write(encodeFrame(request));
       const { message, tookMs } = await nextMessage(request.timeoutMs, request.waitMs);
-      const result = ended ? null : validResult(message, request);
-      if (!result) end('crash');
-      return { result: result ?? ended ?? 'crash', tookMs };
+      const result = exitReason ? null : validateResult(message, request);
+      if (!result) kill('crash');
+      return { result: result ?? exitReason ?? 'crash', tookMs };
     },
-    isFit: () => ended === null && residentMb(child.pid) < memoryMb / 2,
+    isReusable: () => exitReason === null && readResidentMb(child.pid) < memoryMb / 2,
     stop() {
-      end('stopped');
+      kill('stopped');
       return exited;
     },
   };
 }
 
 /** Measures the processor time that a process uses from now on, or the elapsed time if the system has no `/proc`. */
-function processorClock(pid: number | undefined): () => number {
-  const [startMs, before] = [performance.now(), processorMs(pid)];
+function startCpuClock(pid: number | undefined): () => number {
+  const [startMs, before] = [performance.now(), readCpuTimeMs(pid)];
   let usedMs = 0;
   return () => {
     const elapsedMs = performance.now() - startMs;
     if (before === null) return elapsedMs;
-    usedMs = Math.max(usedMs, (processorMs(pid) ?? before) - before);
+    usedMs = Math.max(usedMs, (readCpuTimeMs(pid) ?? before) - before);
     return Math.min(usedMs, elapsedMs); // Several threads add up to more.
   };
 }
 
 /** proc_pid_stat(5): `utime` and `stime`, in hundredths of a second. */
-function processorMs(pid: number | undefined): number | null {
+function readCpuTimeMs(pid: number | undefined): number | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -166,7 +166,7 @@ function processorMs(pid: number | undefined): number | null {
 }
 
 /** Zero if the process has exited, or if the system has no `/proc`. */
-function residentMb(pid: number | undefined): number {
+function readResidentMb(pid: number | undefined): number {
   try {
     const sizes = readFileSync(`/proc/${pid}/status`, 'latin1').matchAll(/^Vm(?:RSS|Swap):\s*(\d+) kB/gm);
     return [...sizes].reduce((sum, [, kilobytes]) => sum + Number(kilobytes), 0) / 1024;
@@ -205,8 +205,8 @@ const resultSchema = z.object({
     .optional(),
 });
 
-/** Keeps only what the task asked for, so that no text can reach a decision record. */
-function validResult(message: unknown, { task }: DocumentRequest): DocumentResult | null {
+/** Keeps only the fields that the task requested, so that no text can reach a decision record. */
+function validateResult(message: unknown, { task }: DocumentRequest): DocumentResult | null {
   const { data } = resultSchema.safeParse(message);
   if (!data) return null;
   const { unreadable, left, matches = [], text, types, files, threadKeys } = data;
@@ -217,13 +217,13 @@ function validResult(message: unknown, { task }: DocumentRequest): DocumentResul
   const isValid =
     matches.length === task.searches.length &&
     matches.every(({ counts, found }, i) => {
-      const keys = keysOf(task.searches[i]!);
+      const keys = allowedKeys(task.searches[i]!);
       return Object.keys({ ...counts, ...found }).every((key) => keys.includes(key));
     });
   return isValid ? { unreadable, left, matches } : null;
 }
 
-const keysOf = ({ query }: Search): string[] => [
+const allowedKeys = ({ query }: ContentSearch): string[] => [
   ...DETECTORS,
   ...query.words.map(wordListKey),
   ...query.patterns.map((_, i) => patternKey(i)),

@@ -32,7 +32,7 @@ interface Options extends Partial<Pick<ChildOptions, 'program' | 'memoryMb'>> {
   readonly idleMs?: number;
 }
 
-export function documentProcesses(options: Options = {}): DocumentProcesses {
+export function createDocumentProcesses(options: Options = {}): DocumentProcesses {
   const { program = PROGRAM, memoryMb = PROCESS_MEMORY_MB, idleMs = IDLE_MS, log } = options;
   const running = new Set<DocumentChild>();
   const idle = new Map<DocumentChild, NodeJS.Timeout>();
@@ -43,7 +43,10 @@ export function documentProcesses(options: Options = {}): DocumentProcesses {
 
   async function start(): Promise<DocumentChild> {
     if (!prefix) {
-      const { network, user, ...confinement } = detectConfinement({ reads: program, endsWithParent: true });
+      const { network, user, ...confinement } = detectConfinement({
+        readableScript: program,
+        endsWithParent: true,
+      });
       prefix = confinement.prefix;
       log?.info(
         { ownNetworkNamespace: network === 'none', otherUser: user !== null },
@@ -76,53 +79,53 @@ export function documentProcesses(options: Options = {}): DocumentProcesses {
   }
 
   async function readWith(
-    used: DocumentChild | undefined,
+    reused: DocumentChild | undefined,
     request: DocumentRequest,
-    waitsUntilMs: number,
+    deadlineMs: number,
   ): Promise<DocumentResponse> {
-    const child = used ?? (await start());
-    const waitMs = Math.max(0, waitsUntilMs - performance.now());
+    const child = reused ?? (await start());
+    const waitMs = Math.max(0, deadlineMs - performance.now());
     const { result, tookMs } = await child.read({ ...request, waitMs });
-    if (child.isFit())
+    if (child.isReusable())
       idle.set(
         child,
         setTimeout(() => void retire(child), idleMs),
       );
     else await retire(child);
     if (typeof result !== 'string') return { ...result, tookMs };
-    // An earlier document may be to blame.
-    if (used && result !== 'time' && result !== 'starved' && !isStopped)
-      return readWith(undefined, request, waitsUntilMs);
+    // An earlier document may have caused the failure, so retry in a new process.
+    if (reused && result !== 'time' && result !== 'starved' && !isStopped)
+      return readWith(undefined, request, deadlineMs);
     if (result === 'starved' || result === 'killed') throw readerUnavailable(READER_STARVED);
     if (result === 'stopped') throw readerUnavailable('the document reader was stopped');
     log?.warn({ cause: result }, 'the document reader ended while it read a file');
     return { unreadable: [result === 'crash' ? 'damaged' : 'too-large'], left: request.limits, tookMs };
   }
 
-  function waitForTurn(waitMs: number): Promise<void> {
+  function waitForSlot(waitMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        waiting.delete(enter);
+        waiting.delete(acquire);
         reject(readerUnavailable(BUSY));
       }, waitMs);
-      function enter(): void {
+      function acquire(): void {
         clearTimeout(timer);
-        waiting.delete(enter);
+        waiting.delete(acquire);
         resolve();
       }
-      waiting.add(enter);
+      waiting.add(acquire);
     });
   }
 
   return {
     async read(request) {
       if (request.isOptional && busy > 0) throw readerUnavailable(BUSY);
-      const waitsUntilMs = performance.now() + request.waitMs;
+      const deadlineMs = performance.now() + request.waitMs;
       if (busy < PROCESSES_MAX) busy += 1;
-      else await waitForTurn(request.waitMs);
+      else await waitForSlot(request.waitMs);
       try {
         if (isStopped) throw readerUnavailable('the document reader was stopped');
-        return await readWith(takeIdle(), request, waitsUntilMs);
+        return await readWith(takeIdle(), request, deadlineMs);
       } finally {
         const [next] = waiting;
         if (next) next();

@@ -1,7 +1,7 @@
 /** The text of one file, for an operator's preview. */
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
-import { budgetedReader } from './document-budget.ts';
-import { FILE_BYTES_MAX, messageLimits } from './limits.ts';
+import { createBudgetedReader } from './document-budget.ts';
+import { createMessageLimits, FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentPort } from './port.ts';
 
 interface DocumentText {
@@ -11,13 +11,13 @@ interface DocumentText {
 }
 
 /** Rejects with the code `unavailable` if no process can read it. */
-export async function documentText(
+export async function extractDocumentText(
   bytes: Uint8Array,
   charactersMax: number,
   port: DocumentPort,
 ): Promise<DocumentText> {
   if (bytes.length > FILE_BYTES_MAX) return { text: '', isCut: false, unreadable: ['too-large'] };
-  const read = budgetedReader(port, messageLimits());
+  const read = createBudgetedReader(port, createMessageLimits());
   const { text = '', unreadable } = await read(
     { bytes, isText: false, depth: 0 },
     { do: 'text', charactersMax },

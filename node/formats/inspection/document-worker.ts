@@ -10,10 +10,10 @@ import type { ContentMatcher } from '#domain/policy/content/content-matcher.ts';
 import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
-import { holdsFiles } from '#node/formats/documents/file-type.ts';
+import { isContainerType } from '#node/formats/documents/file-type.ts';
 import { readOutlookThread } from '#node/formats/documents/outlook-thread.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { checkFile } from './check-file.ts';
 import { type PartReader, readArchivedMessage, readFileParts } from './message-parts.ts';
@@ -27,7 +27,7 @@ interface TextSink {
 
 const matchers = boundedCache<ContentMatcher>(64);
 
-async function matcherOf(query: ContentQuery): Promise<ContentMatcher> {
+async function getMatcher(query: ContentQuery): Promise<ContentMatcher> {
   const key = JSON.stringify(query);
   const matcher = matchers.get(key) ?? (await loadContentMatcher(query));
   matchers.set(key, matcher);
@@ -58,7 +58,7 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
     return { unreadable, left, text };
   }
   const scans = await Promise.all(
-    task.searches.map(async ({ query, found }) => (await matcherOf(query)).scan(found)),
+    task.searches.map(async ({ query, found }) => (await getMatcher(query)).scan(found)),
   );
   const unreadable = await readInto(request, {
     write(chunk) {
@@ -75,11 +75,11 @@ async function listTypes({ bytes, limits: left }: DocumentRequest): Promise<Docu
   const [types, causes] = [new Set<string>(), new Set<UnreadableCause>()];
   await readDocument(bytes, left, {
     text() {},
-    unreadable: (cause) => void causes.add(cause),
+    reportUnreadable: (cause) => void causes.add(cause),
     message: () => void causes.add('unsupported'),
     file(type) {
       types.add(type);
-      return holdsFiles(type);
+      return isContainerType(type);
     },
   });
   return { unreadable: [...causes], left, types: [...types] };
@@ -90,7 +90,7 @@ async function readInto(
   sink: TextSink,
 ): Promise<UnreadableCause[]> {
   const causes = new Set<UnreadableCause>();
-  const unreadable = (cause: UnreadableCause): void => void causes.add(cause);
+  const reportUnreadable = (cause: UnreadableCause): void => void causes.add(cause);
   const reader: PartReader = {
     places: new Set(['attachments']),
     limits,
@@ -101,15 +101,15 @@ async function readInto(
       sink.end();
     },
     async document(file, level) {
-      const message = (mail: Uint8Array, at: number): Promise<void> => {
+      const message = (raw: Uint8Array, messageDepth: number): Promise<void> => {
         sink.end();
-        return readArchivedMessage(mail, at, reader);
+        return readArchivedMessage(raw, messageDepth, reader);
       };
-      await readDocument(file, limits, { text: sink.write, unreadable, message }, level);
+      await readDocument(file, limits, { text: sink.write, reportUnreadable, message }, level);
       sink.end();
     },
-    unreadable,
-    unknownCharset: () => unreadable('unsupported'),
+    unreadable: reportUnreadable,
+    unknownCharset: () => reportUnreadable('unsupported'),
   };
   if (isText) await reader.text(new TextDecoder().decode(bytes), []);
   else await readFileParts(bytes, depth, reader);
@@ -122,7 +122,7 @@ await import('unpdf/pdfjs');
 const parent = process.stdin;
 const reply = (message: DocumentResult | 'ready'): void => writeFileSync(3, encodeFrame(message));
 
-/** An exception ends the process, and so does a reader that waits for nothing. The parent reports the document as unreadable. */
+/** An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable. */
 function onRequest(request: unknown): void {
   parent.unref();
   void respond(request as DocumentRequest).then((result) => {
@@ -132,7 +132,7 @@ function onRequest(request: unknown): void {
 }
 parent.on(
   'data',
-  frameReader(onRequest, () => Number.POSITIVE_INFINITY),
+  createFrameReader(onRequest, () => Number.POSITIVE_INFINITY),
 );
 parent.on('close', () => process.exit(0));
 reply('ready');

@@ -1,7 +1,7 @@
 /** Separates the files that are encoded into a plain text or a calendar from the text around them. */
 import { decodeUuencode } from '#domain/formats/mime/transfer.ts';
 import { embedsFile } from '#domain/mail/calendar-object.ts';
-import { filesInText } from '#domain/mail/carried-files.ts';
+import { findFilesInText } from '#domain/mail/carried-files.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 
 export interface SeparatedText {
@@ -14,35 +14,35 @@ export interface SeparatedText {
 
 export const MAY_EMBED = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
 
-export function withoutEncodedFiles(whole: string): SeparatedText {
-  if (!MAY_EMBED.test(whole)) return { text: whole, files: [] };
+export function extractEncodedFiles(source: string): SeparatedText {
+  if (!MAY_EMBED.test(source)) return { text: source, files: [] };
   const files: SeparatedText['files'][number][] = [];
   const opening = /^begin(-base64)? +[0-7]{3,4} +(\S.*)\r?\n/gm;
   let text = '';
   let at = 0;
-  for (let found = opening.exec(whole); found; found = opening.exec(whole)) {
-    const [, isBase64, name = ''] = found;
+  for (let match = opening.exec(source); match; match = opening.exec(source)) {
+    const [, isBase64, name = ''] = match;
     const start = opening.lastIndex;
-    const end = endOfLines(whole, start, isBase64 ? /[A-Za-z0-9+/]+={0,2}\r?\n/y : /[!-`][ -`]{0,85}\r?\n/y);
+    const end = skipLines(source, start, isBase64 ? /[A-Za-z0-9+/]+={0,2}\r?\n/y : /[!-`][ -`]{0,85}\r?\n/y);
     const closing = isBase64 ? /====/y : /(?: ?\r?\n)?end\b/y;
     closing.lastIndex = end;
     opening.lastIndex = end;
-    if (!closing.test(whole)) continue; // Prose, or a damaged file, which is reported below.
-    const data = whole.slice(start, end);
+    if (!closing.test(source)) continue; // Prose, or a damaged file, which is reported below.
+    const data = source.slice(start, end);
     const bytes = isBase64
       ? Buffer.from(data, 'base64')
       : Buffer.concat([...decodeUuencode([Buffer.from(data)])]);
     files.push({ name, bytes });
-    text += whole.slice(at, found.index);
+    text += source.slice(at, match.index);
     at = closing.lastIndex;
   }
-  text += whole.slice(at);
-  if (filesInText([Buffer.from(text)]).length > 0) return { text, files, unreadable: 'unsupported' };
+  text += source.slice(at);
+  if (findFilesInText([Buffer.from(text)]).length > 0) return { text, files, unreadable: 'unsupported' };
   return { text, files, unreadable: /^-----BEGIN PGP MESSAGE-----/m.test(text) ? 'encrypted' : undefined };
 }
 
 /** `line` is sticky. */
-function endOfLines(text: string, start: number, line: RegExp): number {
+function skipLines(text: string, start: number, line: RegExp): number {
   let end = start;
   for (line.lastIndex = start; line.test(text); ) end = line.lastIndex;
   return end;
@@ -53,10 +53,10 @@ export const isCalendarOrCard = (bytes: Buffer): boolean =>
   /^(?:\xef\xbb\xbf)?\s*BEGIN:V(?:CALENDAR|CARD)/i.test(bytes.toString('latin1', 0, 40));
 
 /** Before decoding, because a fold may split a character. */
-export const unfolded = (bytes: Buffer): Buffer =>
+export const unfoldLines = (bytes: Buffer): Buffer =>
   Buffer.from(bytes.toString('latin1').replace(/\r?\n[ \t]/g, ''), 'latin1');
 
-export function calendarContent(unfoldedText: string): SeparatedText {
+export function extractCalendarContent(unfoldedText: string): SeparatedText {
   const files: SeparatedText['files'][number][] = [];
   const html: string[] = [];
   const text = unfoldedText.replace(/^.+$/gm, (line) => {

@@ -7,8 +7,8 @@ export function lazyDocumentProcesses(log?: Log): DocumentProcesses {
   let processes: DocumentProcesses | undefined;
   return {
     read: lazy(async () => {
-      const { documentProcesses } = await import('./document-processes.ts');
-      processes ??= documentProcesses({ ...(log && { log }) });
+      const { createDocumentProcesses } = await import('./document-processes.ts');
+      processes ??= createDocumentProcesses({ ...(log && { log }) });
       return processes.read;
     }),
     stop: async () => processes?.stop(),

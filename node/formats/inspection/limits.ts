@@ -14,7 +14,7 @@ export const WAIT_MS_MAX = 30_000;
 export const PROCESS_MEMORY_MB = 640;
 
 /** Shared by all files of one message. */
-export const messageLimits = (): DocumentLimits => ({
+export const createMessageLimits = (): DocumentLimits => ({
   unpackedBytes: 250 * MB,
   files: 5_000,
   characters: 60_000_000,
@@ -23,7 +23,7 @@ export const messageLimits = (): DocumentLimits => ({
 
 /** For the check before a virus scan, which extracts no text. docs/guides/virus-scanning.md lists them. */
 export const CHECKED_FILE_BYTES_MAX = 128 * MB;
-export const checkLimits = (): DocumentLimits => ({
+export const createScanCheckLimits = (): DocumentLimits => ({
   unpackedBytes: 400 * MB,
   files: 10_000,
   characters: 0,

@@ -1,12 +1,12 @@
 /**
- * Takes a message apart into texts, documents and what cannot be read. It opens what the pipeline opens anyway: MIME,
+ * Splits a message into text, documents and unreadable parts. It parses only formats that the pipeline parses: MIME,
  * HTML, calendars, `winmail.dat`, and signed or compressed S/MIME. Documents are left to the confined process.
  *
  * The content of a part decides how it is read. Its label decides only where it counts.
  */
 import { isUtf8 } from 'node:buffer';
-import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { bodyText } from '#domain/formats/mime/body-text.ts';
+import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
+import { decodeBodyText } from '#domain/formats/mime/body-text.ts';
 import {
   decodeCharset,
   decodeEncodedWords,
@@ -14,37 +14,37 @@ import {
   isDecodable,
 } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { percentDecode } from '#domain/formats/mime/parameters.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
-import { bufferOver, gather } from '#domain/formats/mime/text.ts';
+import { asBuffer, concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
-import { meetingOf } from '#domain/formats/tnef/meeting.ts';
+import { toMeeting } from '#domain/formats/tnef/meeting.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
-import { newTnefBudget, readTnef, type TnefBudget } from '#domain/formats/tnef/read-tnef.ts';
+import { createTnefBudget, readTnef, type TnefBudget } from '#domain/formats/tnef/read-tnef.ts';
 import { isProtocolPart, isSmimeLayer, OPAQUE_TYPE } from '#domain/mail/carried-files.ts';
 import { signedCmsContent } from '#domain/mail/cms-structure.ts';
-import { cmsKindOfStart } from '#domain/mail/protection-kind.ts';
+import { cmsKindFromPrefix } from '#domain/mail/protection-kind.ts';
 import type { Place, UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
-import { isMarkup, signatureType } from '#node/formats/documents/file-type.ts';
+import { isMarkup, sniffMediaType } from '#node/formats/documents/file-type.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
 import {
-  declaredCharset,
+  decodePlainText,
   isBinary,
-  isCredible,
-  isMisread,
-  plainText,
+  isMisdecoded,
+  isPlausibleCharset,
+  readDeclaredCharset,
 } from '#node/formats/documents/plain-text.ts';
 import type { DocumentLimits } from '#node/formats/documents/reading.ts';
 import {
-  calendarContent,
+  extractCalendarContent,
+  extractEncodedFiles,
   isCalendarOrCard,
   type SeparatedText,
-  unfolded,
-  withoutEncodedFiles,
+  unfoldLines,
 } from './embedded-files.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
 import { isSmallPicture } from './small-picture.ts';
@@ -56,7 +56,7 @@ interface FoundFile {
   readonly name: string;
   /** The declared media type; empty if there is none. */
   readonly label: string;
-  /** By its first bytes. */
+  /** The media type detected from its first bytes. */
   readonly type: string;
   readonly bytes: Buffer;
 }
@@ -76,11 +76,11 @@ export interface PartReader {
   file?(file: FoundFile): Promise<void>;
 }
 
-interface Position {
+interface PartContext {
   readonly reader: PartReader;
   readonly tnef: TnefBudget;
   /** The content IDs that the HTML so far refers to. */
-  readonly shown: Set<string>;
+  readonly referencedContentIds: Set<string>;
   /** The number of files and wrappers around the part. */
   readonly depth: number;
   /** Everything inside an attachment counts as an attachment. */
@@ -96,106 +96,118 @@ interface Content {
 }
 
 const ATTACHMENTS: Places = ['attachments'];
-const bodyOf = ({ isAttached }: Position): Places => (isAttached ? ATTACHMENTS : ['body']);
-const anywhere = ({ isAttached }: Position): Places => (isAttached ? ATTACHMENTS : ['body', 'attachments']);
-const startAt = (reader: PartReader, depth: number, isAttached: boolean): Position => ({
+const bodyPlaces = ({ isAttached }: PartContext): Places => (isAttached ? ATTACHMENTS : ['body']);
+const possiblePlaces = ({ isAttached }: PartContext): Places =>
+  isAttached ? ATTACHMENTS : ['body', 'attachments'];
+const createContext = (reader: PartReader, depth: number, isAttached: boolean): PartContext => ({
   reader,
-  tnef: newTnefBudget(),
-  shown: new Set(),
+  tnef: createTnefBudget(),
+  referencedContentIds: new Set(),
   depth,
   isAttached,
 });
-const inside = (at: Position, isAttached: boolean): Position => ({
-  ...at,
-  depth: at.depth + 1,
-  isAttached: at.isAttached || isAttached,
+const nestedContext = (context: PartContext, isAttached: boolean): PartContext => ({
+  ...context,
+  depth: context.depth + 1,
+  isAttached: context.isAttached || isAttached,
 });
 
 export const readMessageParts = (octets: Octets, entity: MimeEntity, reader: PartReader): Promise<void> =>
-  readMessage(octets, entity, startAt(reader, 0, false));
+  readMessage(octets, entity, createContext(reader, 0, false));
 
 export const readFileParts = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
-  readContent({ bytes: bufferOver(bytes), role: 'attachment' }, startAt(reader, depth, true));
+  readContent({ bytes: asBuffer(bytes), role: 'attachment' }, createContext(reader, depth, true));
 
 /** For a message that was found in a document at level `depth`. */
 export const readArchivedMessage = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
-  readMessageBytes(bytes, startAt(reader, depth + 1, true));
+  readMessageBytes(bytes, createContext(reader, depth + 1, true));
 
-async function readMessageBytes(bytes: Uint8Array, at: Position): Promise<void> {
-  const octets = octetsOf(bytes);
+async function readMessageBytes(bytes: Uint8Array, context: PartContext): Promise<void> {
+  const octets = toOctets(bytes);
   const parsed = parseMime(octets);
-  if (parsed.kind === 'failed') at.reader.unreadable('too-large', anywhere(at));
-  else await readMessage(octets, parsed.mail, at);
+  if (parsed.kind === 'failed') context.reader.unreadable('too-large', possiblePlaces(context));
+  else await readMessage(octets, parsed.mail, context);
 }
 
-async function readMessage(octets: Octets, entity: MimeEntity, at: Position): Promise<void> {
-  if (at.isAttached) await readFields(entity, /^(?:subject|from|to|cc)$/, ATTACHMENTS, at);
-  else await readFields(entity, /^subject$/, ['subject'], at);
-  if (isWanted(anywhere(at), at)) await readEntity(octets, entity, null, at);
+async function readMessage(octets: Octets, entity: MimeEntity, context: PartContext): Promise<void> {
+  if (context.isAttached) await readFields(entity, /^(?:subject|from|to|cc)$/, ATTACHMENTS, context);
+  else await readFields(entity, /^subject$/, ['subject'], context);
+  if (isSearched(possiblePlaces(context), context)) await readEntity(octets, entity, null, context);
 }
 
-const isWanted = (places: Places, { reader }: Position): boolean =>
+const isSearched = (places: Places, { reader }: PartContext): boolean =>
   places.some((place) => reader.places.has(place));
 
-async function readFields({ header }: MimeEntity, keys: RegExp, places: Places, at: Position): Promise<void> {
+async function readFields(
+  { header }: MimeEntity,
+  keys: RegExp,
+  places: Places,
+  context: PartContext,
+): Promise<void> {
   for (const { raw, value } of header.fields.filter(({ key }) => keys.test(key))) {
-    if (isMisread(raw, value)) at.reader.unknownCharset(places);
-    await at.reader.text(decodeField(value, places, at), places);
+    if (isMisdecoded(raw, value)) context.reader.unknownCharset(places);
+    await context.reader.text(decodeField(value, places, context), places);
   }
 }
 
-const decodeField = (value: string, places: Places, { reader }: Position): string =>
+const decodeField = (value: string, places: Places, { reader }: PartContext): string =>
   decodeEncodedWords(
     value,
     (charset, bytes) => {
       if (!isDecodable(charset, bytes)) reader.unknownCharset(places);
-      return isUtf8(bytes) ? bufferOver(bytes).toString() : decodeLeniently(charset, bytes);
+      return isUtf8(bytes) ? asBuffer(bytes).toString() : decodeLeniently(charset, bytes);
     },
     (charset, bytes) => {
-      const text = isCredible(charset, bytes) ? decodeCharset(charset, bytes) : plainText(bytes);
-      if (text !== null && isMisread(bytes, text)) reader.unknownCharset(places);
+      const text = isPlausibleCharset(charset, bytes)
+        ? decodeCharset(charset, bytes)
+        : decodePlainText(bytes);
+      if (text !== null && isMisdecoded(bytes, text)) reader.unknownCharset(places);
       return text;
     },
   );
 
-/** `fileNameOf` leaves an encoded word in an unknown charset as it is, and guesses at an RFC 2231 value in one. */
-function decodeFileName(entity: MimeEntity, at: Position): string {
+/** `getFileName` leaves an encoded word in an unknown charset as it is, and guesses at an RFC 2231 value in one. */
+function decodeFileName(entity: MimeEntity, context: PartContext): string {
   for (const key of ['content-disposition', 'content-type']) {
     const field = firstValue(entity.header, key) ?? '';
     const charset = /name\*(?:0\*)?\s*=\s*"?([^';]{1,40})'/i.exec(field)?.[1];
-    if (charset && !isDecodable(charset, percentDecode(field))) at.reader.unknownCharset(ATTACHMENTS);
+    if (charset && !isDecodable(charset, percentDecode(field))) context.reader.unknownCharset(ATTACHMENTS);
   }
-  return decodeField(fileNameOf(entity), ATTACHMENTS, at);
+  return decodeField(getFileName(entity), ATTACHMENTS, context);
 }
 
 async function readEntity(
   octets: Octets,
   entity: MimeEntity,
   parent: MimeEntity | null,
-  at: Position,
+  context: PartContext,
 ): Promise<void> {
   const { contentType: label, children, header } = entity;
-  const name = decodeFileName(entity, at);
+  const name = decodeFileName(entity, context);
   if (header.malformed.length > 0)
-    await at.reader.text(plainText(gather(header.malformed.map(({ raw }) => raw))), bodyOf(at));
-  await readFields(entity, /^content-description$/, ATTACHMENTS, at);
-  if (children.length > 0 && label.value.startsWith('multipart/')) return readMultipart(octets, entity, at);
+    await context.reader.text(
+      decodePlainText(concatChunks(header.malformed.map(({ raw }) => raw))),
+      bodyPlaces(context),
+    );
+  await readFields(entity, /^content-description$/, ATTACHMENTS, context);
+  if (children.length > 0 && label.value.startsWith('multipart/'))
+    return readMultipart(octets, entity, context);
   if (children[0]) {
-    await at.reader.text(name, ATTACHMENTS);
-    await at.reader.file?.({ name, label: label.value, type: 'message/rfc822', bytes: Buffer.alloc(0) });
-    return readMessage(octets, children[0], { ...at, isAttached: true });
+    await context.reader.text(name, ATTACHMENTS);
+    await context.reader.file?.({ name, label: label.value, type: 'message/rfc822', bytes: Buffer.alloc(0) });
+    return readMessage(octets, children[0], { ...context, isAttached: true });
   }
-  const role = roleOf(entity, parent, at);
-  const places = role === 'attachment' ? ATTACHMENTS : anywhere(at);
-  if (!isWanted(places, at)) return;
-  const bytes = boundedBytes(decodedBody(octets, entity));
+  const role = classifyPart(entity, parent, context);
+  const places = role === 'attachment' ? ATTACHMENTS : possiblePlaces(context);
+  if (!isSearched(places, context)) return;
+  const bytes = readBounded(decodedBody(octets, entity));
   if (bytes === null) {
-    await at.reader.text(name, ATTACHMENTS);
-    return at.reader.unreadable('too-large', places);
+    await context.reader.text(name, ATTACHMENTS);
+    return context.reader.unreadable('too-large', places);
   }
   if (isProtocolPart(entity, parent) && isSignature(bytes)) return;
-  if (isOpaque(entity, bytes) || hasUnknownEncoding(entity)) at.reader.unreadable('unsupported', places);
-  await readContent({ bytes, role, name, label }, at);
+  if (isOpaque(entity, bytes) || hasUnknownEncoding(entity)) context.reader.unreadable('unsupported', places);
+  await readContent({ bytes, role, name, label }, context);
 }
 
 /** A multipart without parts is plain text, unless it has parts in a form that only some clients decode. */
@@ -205,12 +217,16 @@ const isOpaque = ({ contentType: { value }, defects }: MimeEntity, bytes: Buffer
     : OPAQUE_TYPE.test(value);
 
 const isSignature = (bytes: Buffer): boolean =>
-  cmsKindOfStart(bytes) === 'signed'
+  cmsKindFromPrefix(bytes) === 'signed'
     ? signedCmsContent([bytes]) === null
     : /^\s*(?:-----BEGIN PGP SIGNATURE-----|Version: 1\s*$)/.test(bytes.toString('latin1', 0, 100));
 
-function roleOf(entity: MimeEntity, parent: MimeEntity | null, { shown }: Position): Content['role'] {
-  const name = fileNameOf(entity);
+function classifyPart(
+  entity: MimeEntity,
+  parent: MimeEntity | null,
+  { referencedContentIds }: PartContext,
+): Content['role'] {
+  const name = getFileName(entity);
   const type = entity.contentType.value;
   const container = parent?.contentType.value;
   if (container === 'multipart/encrypted' || (parent === null && isSmimeLayer(entity))) return 'layer';
@@ -220,97 +236,98 @@ function roleOf(entity: MimeEntity, parent: MimeEntity | null, { shown }: Positi
   // Applications and signature tools also mark the pictures that the text shows as attachments.
   if (
     type.startsWith('image/') &&
-    shown.has(firstValue(entity.header, 'content-id')?.replace(/^<|>$/g, '') ?? '')
+    referencedContentIds.has(firstValue(entity.header, 'content-id')?.replace(/^<|>$/g, '') ?? '')
   )
     return 'inline';
-  if (dispositionOf(entity) === 'attachment' && container !== 'multipart/related') return 'attachment';
+  if (getDisposition(entity) === 'attachment' && container !== 'multipart/related') return 'attachment';
   if (name === '' && /^(?:text|multipart)\//.test(type)) return 'body';
   return type.startsWith('image/') || container === 'multipart/related' ? 'inline' : 'attachment';
 }
 
-async function readMultipart(octets: Octets, entity: MimeEntity, at: Position): Promise<void> {
-  for (const child of entity.children) await readEntity(octets, child, entity, at);
-  if (hasPartInEpilogue(octets, entity)) at.reader.unreadable('damaged', anywhere(at));
+async function readMultipart(octets: Octets, entity: MimeEntity, context: PartContext): Promise<void> {
+  for (const child of entity.children) await readEntity(octets, child, entity, context);
+  if (hasPartInEpilogue(octets, entity)) context.reader.unreadable('damaged', possiblePlaces(context));
   // No client shows the preamble and the epilogue, but they are sent.
   for (const [start, end] of [
     [entity.bodyStart, entity.preambleEnd],
     [entity.epilogueStart, entity.end],
   ] as const) {
     if (end - start <= 2) continue;
-    const bytes = boundedBytes(octets.chunks(start, end));
-    if (bytes === null) at.reader.unreadable('too-large', anywhere(at));
-    else await readText({ bytes, role: 'body' }, false, at);
+    const bytes = readBounded(octets.chunks(start, end));
+    if (bytes === null) context.reader.unreadable('too-large', possiblePlaces(context));
+    else await readText({ bytes, role: 'body' }, false, context);
   }
 }
 
-function boundedBytes(pieces: Iterable<Uint8Array>): Buffer | null {
+function readBounded(chunks: Iterable<Uint8Array>): Buffer | null {
   const copies: Buffer[] = [];
   let sizeBytes = 0;
-  for (const piece of pieces) {
-    sizeBytes += piece.length;
+  for (const chunk of chunks) {
+    sizeBytes += chunk.length;
     if (sizeBytes > FILE_BYTES_MAX) return null;
-    copies.push(Buffer.from(piece)); // The source may reuse the chunk.
+    copies.push(Buffer.from(chunk)); // The source may reuse the chunk.
   }
   return copies.length === 1 ? copies[0]! : Buffer.concat(copies);
 }
 
 /** Adds a second line for a name such as `DischargeLetter.pdf`. */
-function withWordsApart(name: string): string {
-  const apart = name.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' ');
-  return apart === name ? name : `${name}\n${apart}`;
+function splitCamelCase(name: string): string {
+  const spaced = name.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' ');
+  return spaced === name ? name : `${name}\n${spaced}`;
 }
 
 /** A short text with a stray control character is still text. */
 const STRAY_BYTES_MAX = 1024;
 
-async function readContent(content: Content, at: Position): Promise<void> {
+async function readContent(content: Content, context: PartContext): Promise<void> {
   const { bytes, role, name = '', label } = content;
-  const { reader } = at;
-  const places = role === 'attachment' || role === 'inline' ? ATTACHMENTS : anywhere(at);
-  if (!isWanted(role === 'inline' ? anywhere(at) : places, at)) return;
-  if (role !== 'layer') await reader.text(withWordsApart(name), ATTACHMENTS);
+  const { reader } = context;
+  const places = role === 'attachment' || role === 'inline' ? ATTACHMENTS : possiblePlaces(context);
+  if (!isSearched(role === 'inline' ? possiblePlaces(context) : places, context)) return;
+  if (role !== 'layer') await reader.text(splitCamelCase(name), ATTACHMENTS);
   if (bytes.length === 0) return;
   reader.limits.files -= 1;
   if (reader.limits.files < 0) return reader.unreadable('too-large', places);
-  if (at.depth > reader.limits.depthMax) return reader.unreadable('too-deep', places);
-  const type = signatureType(bytes);
+  if (context.depth > reader.limits.depthMax) return reader.unreadable('too-deep', places);
+  const type = sniffMediaType(bytes);
   if (role === 'body') {
-    await readText(content, /html/.test(label?.value ?? ''), at);
+    await readText(content, /html/.test(label?.value ?? ''), context);
     const isStray = type === 'application/octet-stream' && bytes.length <= STRAY_BYTES_MAX;
     if (isStray || /^text\/|xml$|pgp/.test(type)) return;
   }
   if (role === 'inline' && /^image\/(?!svg)/.test(type))
-    return isSmallPicture(bytes, type) ? undefined : reader.unreadable('no-text', anywhere(at));
-  const cms = cmsKindOfStart(bytes);
+    return isSmallPicture(bytes, type) ? undefined : reader.unreadable('no-text', possiblePlaces(context));
+  const cms = cmsKindFromPrefix(bytes);
   const isWrapper = cms !== 'opaque' || /pgp|tnef/.test(type);
   const isFile = role !== 'layer' || !isWrapper;
   if (isFile) await reader.file?.({ name, label: label?.value ?? '', type, bytes });
-  if (cms === 'signed' || cms === 'compressed') return readCms(content, cms, inside(at, isFile));
-  if (type === 'application/vnd.ms-tnef') return readWinmail(bytes, inside(at, isFile));
-  if (cms === 'encrypted' || type === 'application/pgp-encrypted') return readCiphertext(content, places, at);
+  if (cms === 'signed' || cms === 'compressed') return readCms(content, cms, nestedContext(context, isFile));
+  if (type === 'application/vnd.ms-tnef') return readWinmail(bytes, nestedContext(context, isFile));
+  if (cms === 'encrypted' || type === 'application/pgp-encrypted')
+    return readCiphertext(content, places, context);
   if (
     type === 'message/rfc822' ||
     (type === 'text/plain' && /^message\/(?:rfc822|global)$/.test(label?.value ?? ''))
   )
-    return readMessageBytes(bytes, inside(at, true));
+    return readMessageBytes(bytes, nestedContext(context, true));
   if (type === 'text/plain' || type === 'text/html')
     return readText(content, type === 'text/html' || /\.html?$/i.test(name), {
-      ...at,
-      isAttached: at.isAttached || role !== 'layer',
+      ...context,
+      isAttached: context.isAttached || role !== 'layer',
     });
   if (/^image\/(?:png|jpeg|gif)$/.test(type)) return reader.unreadable('no-text', places);
   // The reader gets no label, and XML often lacks a declaration of its own.
-  if (isMarkup(type) && label?.parameters.has('charset') && !declaredCharset(bytes, true)) {
+  if (isMarkup(type) && label?.parameters.has('charset') && !readDeclaredCharset(bytes, true)) {
     const charset = label.parameters.get('charset') ?? '';
     if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.unknownCharset(places);
   }
-  await reader.document(bytes, at.depth, places);
+  await reader.document(bytes, context.depth, places);
 }
 
 /** Readable text may follow an armoured message. */
-async function readCiphertext({ bytes }: Content, places: Places, { reader }: Position): Promise<void> {
+async function readCiphertext({ bytes }: Content, places: Places, { reader }: PartContext): Promise<void> {
   if (!bytes.subarray(0, 100).includes('-----BEGIN PGP')) return reader.unreadable('encrypted', places);
-  const { text, unreadable = 'encrypted' } = withoutEncodedFiles(plainText(bytes));
+  const { text, unreadable = 'encrypted' } = extractEncodedFiles(decodePlainText(bytes));
   reader.unreadable(unreadable, places);
   await reader.text(text.slice(text.indexOf('-----END PGP') + 1), places);
 }
@@ -318,20 +335,20 @@ async function readCiphertext({ bytes }: Content, places: Places, { reader }: Po
 async function readCms(
   { bytes, role, name = '' }: Content,
   kind: 'signed' | 'compressed',
-  at: Position,
+  context: PartContext,
 ): Promise<void> {
-  const { reader } = at;
+  const { reader } = context;
   const inner =
-    kind === 'signed' ? (signedCmsContent([bytes]) ?? 'damaged') : await inflated(bytes, reader.limits);
+    kind === 'signed' ? (signedCmsContent([bytes]) ?? 'damaged') : await inflateCms(bytes, reader.limits);
   if (typeof inner !== 'string')
     return role === 'layer'
-      ? readMessageBytes(inner, at)
-      : readContent({ bytes: bufferOver(inner), role }, at);
+      ? readMessageBytes(inner, context)
+      : readContent({ bytes: asBuffer(inner), role }, context);
   // A detached signature or a list of certificates has no content.
-  if (kind !== 'signed' || !/\.p7[bcs]$/i.test(name)) reader.unreadable(inner, anywhere(at));
+  if (kind !== 'signed' || !/\.p7[bcs]$/i.test(name)) reader.unreadable(inner, possiblePlaces(context));
 }
 
-async function inflated(bytes: Buffer, limits: DocumentLimits): Promise<Buffer | UnreadableCause> {
+async function inflateCms(bytes: Buffer, limits: DocumentLimits): Promise<Buffer | UnreadableCause> {
   const chunks: Uint8Array[] = [];
   const { reason, contentBytes } = await readCompressed({
     cms: [bytes],
@@ -343,74 +360,85 @@ async function inflated(bytes: Buffer, limits: DocumentLimits): Promise<Buffer |
   return reason === 'too-large' ? reason : 'damaged';
 }
 
-async function readWinmail(bytes: Buffer, at: Position): Promise<void> {
+async function readWinmail(bytes: Buffer, context: PartContext): Promise<void> {
   let message: OutlookMessage;
   try {
-    message = readTnef(bytes, at.tnef);
+    message = readTnef(bytes, context.tnef);
   } catch (error) {
-    if (error instanceof TnefError) return at.reader.unreadable('damaged', anywhere(at));
+    if (error instanceof TnefError) return context.reader.unreadable('damaged', possiblePlaces(context));
     throw error;
   }
-  if (message.notRead.length > 0) at.reader.unreadable('unsupported', anywhere(at));
-  await readOutlookMessage(message, at);
+  if (message.unconverted.length > 0) context.reader.unreadable('unsupported', possiblePlaces(context));
+  await readOutlookMessage(message, context);
 }
 
-async function readOutlookMessage(message: OutlookMessage, at: Position): Promise<void> {
+async function readOutlookMessage(message: OutlookMessage, context: PartContext): Promise<void> {
   const { subject, text, html, files, messageClass } = message;
-  await at.reader.text(subject, at.isAttached ? ATTACHMENTS : ['subject']);
-  await at.reader.text(text, bodyOf(at));
-  if (html) await readText({ bytes: Buffer.from(html.text), role: 'body' }, true, at);
-  const meeting = meetingOf(message, { author: '', to: [], cc: [] });
-  if (meeting) await readText({ bytes: Buffer.from(meeting.text), role: 'body' }, false, at);
-  const isSealed = /^IPM\.Note\.SMIME/i.test(messageClass);
+  await context.reader.text(subject, context.isAttached ? ATTACHMENTS : ['subject']);
+  await context.reader.text(text, bodyPlaces(context));
+  if (html) await readText({ bytes: Buffer.from(html.text), role: 'body' }, true, context);
+  const meeting = toMeeting(message, { author: '', to: [], cc: [] });
+  if (meeting) await readText({ bytes: Buffer.from(meeting.text), role: 'body' }, false, context);
+  const isSmime = /^IPM\.Note\.SMIME/i.test(messageClass);
   for (const file of files) {
-    if (file.kind === 'message') await readOutlookMessage(file.message, inside(at, true));
-    else if (isSealed && signatureType(file.octets) === 'message/rfc822')
-      await readMessageBytes(file.octets, at);
+    if (file.kind === 'message') await readOutlookMessage(file.message, nestedContext(context, true));
+    else if (isSmime && sniffMediaType(file.octets) === 'message/rfc822')
+      await readMessageBytes(file.octets, context);
     else {
-      const role = isSealed ? 'layer' : file.contentId === '' ? 'attachment' : 'inline';
-      await readContent({ bytes: file.octets, role, name: file.name }, at);
+      const role = isSmime ? 'layer' : file.contentId === '' ? 'attachment' : 'inline';
+      await readContent({ bytes: file.octets, role, name: file.name }, context);
     }
   }
 }
 
 const TEXT_BYTES_MAX = 1024 * 1024;
 
-async function readText({ bytes, label }: Content, isHtml: boolean, at: Position): Promise<void> {
+async function readText({ bytes, label }: Content, isHtml: boolean, context: PartContext): Promise<void> {
   const parameter = (name: string): string => label?.parameters.get(name)?.toLowerCase() ?? '';
   const charset = parameter('charset');
   const isJoined = parameter('delsp') === 'yes'; // RFC 3676 §4.2: a line break may be inside a word.
-  const isBelieved = isCredible(charset, bytes);
-  function decode(given: Buffer): string {
-    const decoded = isBelieved ? bodyText(given, charset, isHtml) : plainText(given, isHtml);
-    if (isMisread(given, decoded)) at.reader.unknownCharset(bodyOf(at));
+  const useDeclaredCharset = isPlausibleCharset(charset, bytes);
+  function decode(encoded: Buffer): string {
+    const decoded = useDeclaredCharset
+      ? decodeBodyText(encoded, charset, isHtml)
+      : decodePlainText(encoded, isHtml);
+    if (isMisdecoded(encoded, decoded)) context.reader.unknownCharset(bodyPlaces(context));
     return decoded;
   }
-  if (at.reader.longText && bytes.length > TEXT_BYTES_MAX) {
-    const declared = isBelieved ? `; charset=${charset.slice(0, 40).replace(/[^\w.:-]/g, '')}` : '';
+  if (context.reader.longText && bytes.length > TEXT_BYTES_MAX) {
+    const declared = useDeclaredCharset ? `; charset=${charset.slice(0, 40).replace(/[^\w.:-]/g, '')}` : '';
     const header = `Content-Type: text/${isHtml ? 'html' : 'plain'}${declared}${isJoined ? '; delsp=yes' : ''}\r\n\r\n`;
-    return at.reader.longText(Buffer.concat([Buffer.from(header), bytes]), at.depth, anywhere(at));
+    return context.reader.longText(
+      Buffer.concat([Buffer.from(header), bytes]),
+      context.depth,
+      possiblePlaces(context),
+    );
   }
-  if (!isDecodable(isBelieved ? charset : declaredCharset(bytes, isHtml), bytes))
-    at.reader.unknownCharset(bodyOf(at));
-  if (isHtml) return readHtml(decode(bytes), at);
-  if (isCalendarOrCard(bytes)) return readSeparated(calendarContent(decode(unfolded(bytes))), 'inline', at);
+  if (!isDecodable(useDeclaredCharset ? charset : readDeclaredCharset(bytes, isHtml), bytes))
+    context.reader.unknownCharset(bodyPlaces(context));
+  if (isHtml) return readHtml(decode(bytes), context);
+  if (isCalendarOrCard(bytes))
+    return readSeparated(extractCalendarContent(decode(unfoldLines(bytes))), 'inline', context);
   const text = isJoined ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);
   // The type was recognised by the beginning alone. Padding hides nothing.
   if (text.length > STRAY_BYTES_MAX && isBinary(text) && isBinary(text.replace(/\0{16,}/g, '')))
-    at.reader.unreadable('unsupported', anywhere(at));
-  await readSeparated(withoutEncodedFiles(text), 'attachment', at);
+    context.reader.unreadable('unsupported', possiblePlaces(context));
+  await readSeparated(extractEncodedFiles(text), 'attachment', context);
 }
 
-async function readSeparated(content: SeparatedText, role: Content['role'], at: Position): Promise<void> {
-  await at.reader.text(content.text, bodyOf(at));
-  if (content.unreadable) at.reader.unreadable(content.unreadable, anywhere(at));
-  for (const html of content.html ?? []) await readHtml(html, at);
-  for (const file of content.files) await readContent({ ...file, role }, inside(at, false));
+async function readSeparated(
+  content: SeparatedText,
+  role: Content['role'],
+  context: PartContext,
+): Promise<void> {
+  await context.reader.text(content.text, bodyPlaces(context));
+  if (content.unreadable) context.reader.unreadable(content.unreadable, possiblePlaces(context));
+  for (const html of content.html ?? []) await readHtml(html, context);
+  for (const file of content.files) await readContent({ ...file, role }, nestedContext(context, false));
 }
 
-async function readHtml(html: string, at: Position): Promise<void> {
-  for (const [, id] of html.matchAll(/\bcid:([^\s"'<>()]{1,200})/gi)) at.shown.add(id!);
+async function readHtml(html: string, context: PartContext): Promise<void> {
+  for (const [, id] of html.matchAll(/\bcid:([^\s"'<>()]{1,200})/gi)) context.referencedContentIds.add(id!);
   let text = '';
   const files: { name: string; bytes: Buffer }[] = [];
   writeHtmlText(
@@ -421,5 +449,5 @@ async function readHtml(html: string, at: Position): Promise<void> {
     (bytes) => files.push({ name: '', bytes }),
   );
   const isEncrypted = /^\s?-----BEGIN PGP MESSAGE-----/m.test(text);
-  await readSeparated({ text, files, unreadable: isEncrypted ? 'encrypted' : undefined }, 'inline', at);
+  await readSeparated({ text, files, unreadable: isEncrypted ? 'encrypted' : undefined }, 'inline', context);
 }

@@ -1,24 +1,24 @@
 /** Gets the thread keys of attached Outlook messages from the confined process. */
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { UNREAD_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
-import { budgetedReader } from './document-budget.ts';
-import { FILE_BYTES_MAX, messageLimits } from './limits.ts';
+import { createBudgetedReader } from './document-budget.ts';
+import { createMessageLimits, FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentPort } from './port.ts';
 
 /** Rejects with the code `unavailable` if there is such a file and no process can read it. */
-export async function outlookThreadKeys(
+export async function readOutlookThreadKeys(
   octets: Octets,
   root: MimeEntity,
   documents: DocumentPort,
 ): Promise<string[]> {
-  const read = budgetedReader(documents, messageLimits());
+  const read = createBudgetedReader(documents, createMessageLimits());
   const keys: string[] = [];
-  for (const entity of entitiesOf(root)) {
+  for (const entity of walkEntities(root)) {
     if (!isOutlookFile(entity)) continue;
-    const bytes = fileBytes(octets, entity);
+    const bytes = readFileBytes(octets, entity);
     const result = bytes && (await read({ bytes, isText: false, depth: 0 }, { do: 'thread' }));
     for (const key of result?.threadKeys ?? [UNREAD_MESSAGE_KEY]) keys.push(key);
   }
@@ -26,16 +26,16 @@ export async function outlookThreadKeys(
 }
 
 const isOutlookFile = (entity: MimeEntity): boolean =>
-  entity.contentType.value === 'application/vnd.ms-outlook' || /\.msg$/i.test(fileNameOf(entity));
+  entity.contentType.value === 'application/vnd.ms-outlook' || /\.msg$/i.test(getFileName(entity));
 
 /** Null if the file is too large. */
-function fileBytes(octets: Octets, entity: MimeEntity): Buffer | null {
-  const pieces: Uint8Array[] = [];
+function readFileBytes(octets: Octets, entity: MimeEntity): Buffer | null {
+  const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
-  for (const piece of decodedBody(octets, entity)) {
-    sizeBytes += piece.length;
+  for (const chunk of decodedBody(octets, entity)) {
+    sizeBytes += chunk.length;
     if (sizeBytes > FILE_BYTES_MAX) return null;
-    pieces.push(Buffer.from(piece));
+    chunks.push(Buffer.from(chunk));
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }

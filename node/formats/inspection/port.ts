@@ -4,14 +4,14 @@ import type { ContentCounts, ContentQuery } from '#domain/policy/content/content
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import type { DocumentLimits } from '#node/formats/documents/reading.ts';
 
-/** A query, with the hashes of the values that the message has already shown. They are not counted again. */
-export interface Search {
+/** A query, with the hashes of the values already found in the message. They are not counted again. */
+export interface ContentSearch {
   readonly query: ContentQuery;
   readonly found: FoundValues;
 }
 
 export type DocumentTask =
-  | { readonly do: 'count'; readonly searches: readonly Search[] }
+  | { readonly do: 'count'; readonly searches: readonly ContentSearch[] }
   | { readonly do: 'text'; readonly charactersMax: number }
   | { readonly do: 'detect' }
   | { readonly do: 'thread' }
@@ -56,7 +56,7 @@ export interface DocumentResponse extends DocumentResult {
 /** Rejects with the code `unavailable` if no process can be started or is free in time, or if the host is overloaded. */
 export type DocumentPort = (request: DocumentRequest) => Promise<DocumentResponse>;
 
-/** Begins the reason for which a message waits, and selects the advice of the alert. */
+/** The prefix of a deferral reason. It also selects the advice in the alert. */
 export const READER_NOT_STARTED = 'the document reader cannot be started';
 
 export const READER_STARVED = 'the host has too little processor time or memory for the document reader';

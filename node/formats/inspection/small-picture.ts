@@ -1,4 +1,4 @@
-/** Tells a logo, an icon or a banner from a picture that can hold a page of text. */
+/** Distinguishes a logo, an icon or a banner from a picture that can hold a page of text. */
 
 const PIXELS_MAX = 512 * 512;
 /** A signature's banner, such as 600 × 200, is often sent at twice its size for high-resolution screens. */
@@ -7,7 +7,7 @@ const BANNER = { heightMax: 500, ratioMin: 3, widthMax: 2000 };
 const BYTES_MAX = 16 * 1024;
 
 export function isSmallPicture(bytes: Buffer, type: string): boolean {
-  const size = bytes.length < 24 ? null : sizeOf(bytes, type);
+  const size = bytes.length < 24 ? null : readDimensions(bytes, type);
   if (size === null) return bytes.length <= BYTES_MAX;
   const [width, height] = size;
   const isBanner =
@@ -15,7 +15,7 @@ export function isSmallPicture(bytes: Buffer, type: string): boolean {
   return isBanner || width * height <= PIXELS_MAX;
 }
 
-function sizeOf(bytes: Buffer, type: string): [width: number, height: number] | null {
+function readDimensions(bytes: Buffer, type: string): [width: number, height: number] | null {
   if (type === 'image/png') return [bytes.readUInt32BE(16), bytes.readUInt32BE(20)];
   if (type === 'image/gif') return [bytes.readUInt16LE(6), bytes.readUInt16LE(8)];
   if (type !== 'image/jpeg') return null;

@@ -3,15 +3,15 @@
  * Their content is streamed.
  */
 import { Buffer } from 'node:buffer';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isolated } from '#domain/kernel/text/bidi.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { formatSize } from '#domain/partners/notices/date-format.ts';
-import { distinctNames, safeName } from '#domain/partners/pdf/attachment-name.ts';
-import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
+import { deduplicateNames, sanitizeAttachmentName } from '#domain/partners/pdf/attachment-name.ts';
+import type { MessageContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { MailBody } from './mail-body.ts';
 import type { PdfRequest } from './port.ts';
@@ -43,13 +43,13 @@ const EXTENSIONS: Readonly<Record<string, string>> = {
   'text/plain': '.txt',
   'text/vcard': '.vcf',
 };
-export const extensionOf = (type: string): string => EXTENSIONS[type] ?? '.bin';
+export const extensionForType = (type: string): string => EXTENSIONS[type] ?? '.bin';
 /** Types that compress well. They are deflated if small enough to buffer. */
 const DEFLATED = /^(?:text\/|message\/|application\/(?:json|xml|rtf|postscript))|[+/]xml$/;
 const DEFLATED_OCTETS_MAX = 2_000_000;
 
 /** A MIME part as a file. `fallback` is used if it has no name. */
-function fileOfPart(
+function toAttachedFile(
   octets: Octets,
   entity: MimeEntity,
   originalName: string,
@@ -58,7 +58,7 @@ function fileOfPart(
   const type = entity.contentType.value;
   const encoded = entity.end - entity.bodyStart;
   return {
-    name: safeName(originalName, `${fallback}${extensionOf(type)}`),
+    name: sanitizeAttachmentName(originalName, `${fallback}${extensionForType(type)}`),
     type,
     sizeBytes: entity.encoding === 'base64' ? Math.floor((encoded * 3) / 4.1) : encoded,
     relationship: 'Unspecified',
@@ -67,7 +67,7 @@ function fileOfPart(
 }
 
 export function withDistinctNames(files: readonly AttachedFile[]): AttachedFile[] {
-  const names = distinctNames(files.map((file) => file.name));
+  const names = deduplicateNames(files.map((file) => file.name));
   return files.map((file, i) => ({ ...file, name: names[i]! }));
 }
 
@@ -76,13 +76,13 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   const content = file.reserve();
   const parameters = file.reserve();
   // The stream dictionary is not encrypted, so even the type is kept out of it.
-  const Subtype = file.add(name(typeName(attached.type)));
+  const Subtype = file.add(name(safeMediaType(attached.type)));
   const dictionary = { Type: name('EmbeddedFile'), Subtype, Params: parameters };
   let sizeBytes: number;
   if (DEFLATED.test(attached.type) && attached.sizeBytes <= DEFLATED_OCTETS_MAX) {
-    const whole = Buffer.concat([...attached.content()].map((piece) => Uint8Array.from(piece)));
-    sizeBytes = whole.length;
-    file.stream(content, dictionary, whole, true);
+    const data = Buffer.concat([...attached.content()].map((chunk) => Uint8Array.from(chunk)));
+    sizeBytes = data.length;
+    file.stream(content, dictionary, data, true);
   } else {
     sizeBytes = yield* file.longStream(content, dictionary, attached.content());
   }
@@ -97,7 +97,7 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   });
 }
 
-const typeName = (type: string): string =>
+const safeMediaType = (type: string): string =>
   /^[\w.+-]+\/[\w.+-]+$/.test(type) ? type : 'application/octet-stream';
 
 /** For readers that support only the legacy F entry. */
@@ -114,10 +114,10 @@ const LISTED_NAMES_MAX = 12;
  * The files to embed, so that nothing is lost: the attachments, anything that the pages could not show, and the
  * original message.
  */
-export function attachedFiles(
+export function collectAttachedFiles(
   request: Pick<PdfRequest, 'octets' | 'entity' | 'attachOriginal'>,
-  content: MailContent,
-  body: Pick<MailBody, 'shownPictures' | 'cutTexts'>,
+  content: MessageContent,
+  body: Pick<MailBody, 'shownPictures' | 'truncatedTexts'>,
   labels: PdfLabels,
 ): AttachedFile[] {
   const { octets, entity } = request;
@@ -127,14 +127,14 @@ export function attachedFiles(
   );
   const files = [
     ...content.attachments.map((item) =>
-      fileOfPart(octets, item.entity, item.name || subjectAsName(item.entity), labels.attachments),
+      toAttachedFile(octets, item.entity, item.name || subjectAsName(item.entity), labels.attachments),
     ),
-    ...undisplayedImages.map((item) => fileOfPart(octets, item, fileNameOf(item), labels.picture)),
-    ...textFiles(request, body.cutTexts, labels),
+    ...undisplayedImages.map((item) => toAttachedFile(octets, item, getFileName(item), labels.picture)),
+    ...toTextFiles(request, body.truncatedTexts, labels),
   ];
   if (request.attachOriginal || (content.texts.length === 0 && files.length === 0)) {
     files.push({
-      name: safeName(`${labels.originalMessage}.eml`, 'message.eml'),
+      name: sanitizeAttachmentName(`${labels.originalMessage}.eml`, 'message.eml'),
       type: 'message/rfc822',
       sizeBytes: entity.end - entity.start,
       relationship: 'Source',
@@ -146,19 +146,19 @@ export function attachedFiles(
 
 /** Exchange and others leave a forwarded message unnamed, and mail clients show its subject instead. */
 function subjectAsName({ contentType, children: [inner] }: MimeEntity): string {
-  const subject = contentType.value === 'message/rfc822' && inner ? subjectOf(inner.header) : '';
+  const subject = contentType.value === 'message/rfc822' && inner ? decodeSubject(inner.header) : '';
   return subject && `${subject}.eml`;
 }
 
-export const textFiles = (
+export const toTextFiles = (
   { octets }: Pick<PdfRequest, 'octets'>,
   texts: readonly MimeEntity[],
   labels: PdfLabels,
-): AttachedFile[] => texts.map((item) => fileOfPart(octets, item, '', labels.subject));
+): AttachedFile[] => texts.map((item) => toAttachedFile(octets, item, '', labels.subject));
 
-export function namesOf(files: readonly AttachedFile[], { language }: PdfRequest): string {
+export function formatFileList(files: readonly AttachedFile[], { language }: PdfRequest): string {
   const listedNames = files
     .slice(0, LISTED_NAMES_MAX)
-    .map((file) => `${isolated(file.name)} (${formatSize(file.sizeBytes, language)})`);
+    .map((file) => `${isolateBidi(file.name)} (${formatSize(file.sizeBytes, language)})`);
   return listedNames.join('\n') + (files.length > LISTED_NAMES_MAX ? `\n… (${files.length})` : '');
 }

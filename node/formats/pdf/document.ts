@@ -10,7 +10,7 @@ import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
 import { DocumentFont } from './text/document-font.ts';
 import type { Typeface } from './text/typeface.ts';
-import { type DocumentFacts, metadataXml } from './write/metadata.ts';
+import { type DocumentMetadata, metadataXml } from './write/metadata.ts';
 import { type Bookmark, writeOutline } from './write/outline.ts';
 import type { PdfFile } from './write/pdf-file.ts';
 import { formKey, StructureNode, type TaggedForm, writeStructure } from './write/structure.ts';
@@ -32,12 +32,12 @@ export class PdfDocument implements Resources {
     this.flow = new PageFlow(format, (page) => new Painter(page, format.height, this));
   }
 
-  fontFor(face: Typeface): DocumentFont {
+  getFont(face: Typeface): DocumentFont {
     const resource = `F${this.#fonts.size + 1}`;
     return memoised(this.#fonts, face, () => new DocumentFont(face, resource, this.#file.reserve()));
   }
 
-  imageFor(image: PdfImage): { resource: string; ref: PdfRef } {
+  getImage(image: PdfImage): { resource: string; ref: PdfRef } {
     const resource = `I${this.#images.size + 1}`;
     return memoised(this.#images, image, () => ({ resource, ref: this.#writeImage(image) }));
   }
@@ -61,7 +61,7 @@ export class PdfDocument implements Resources {
   }
 
   /** Writes the remaining objects and returns the last chunks of the file. `attachments` are file specifications by name. */
-  finish(facts: DocumentFacts, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
+  finish(facts: DocumentMetadata, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
     const file = this.#file;
     const pages = this.#writePages();
     [...this.#fonts.values()].forEach((font, i) => {
@@ -101,7 +101,7 @@ export class PdfDocument implements Resources {
           Border: [0, 0, 0],
           F: 4, // Printed with the page.
           Contents: node.alt ?? url,
-          A: { S: name('URI'), URI: asciiOctets(url) },
+          A: { S: name('URI'), URI: requireAsciiUrl(url) },
           StructParent: key,
         });
         node.kids.push({ page, annotation, key });
@@ -151,7 +151,7 @@ function subsetTag(index: number): string {
   return `${letters.join('')}${String.fromCharCode(65 + (Math.floor(index / 26) % 26), 65 + (index % 26))}`;
 }
 
-function asciiOctets(address: string): string {
+function requireAsciiUrl(address: string): string {
   if (!/^[\x21-\x7e]+$/.test(address)) throw new Error('a link is ASCII without spaces');
   return address;
 }

@@ -2,12 +2,12 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDateField } from '#domain/partners/notices/date-format.ts';
-import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
+import type { MessageContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
 /** Its attachments are listed in the outer message's heading. */
 export function forwardedRows(
-  { heading }: MailContent,
+  { heading }: MessageContent,
   language: Language,
   labels: PdfLabels,
 ): [string, string][] {

@@ -7,10 +7,10 @@
  */
 
 import type {
-  ForeignMark,
-  ForeignNode,
-  ForeignPages,
-  ForeignValue,
+  ImportedMark,
+  ImportedNode,
+  ImportedPages,
+  ImportedValue,
 } from '#node/formats/pdf/read/imported-pages.ts';
 import type { PdfDocument } from './document.ts';
 import { contentHeight, contentWidth, PAGES_MAX, type PageFormat } from './layout/page-flow.ts';
@@ -33,21 +33,21 @@ export interface ImportPlacement {
   readonly scale: number;
   /** Where the first page starts on the current page, or null to start a new page. */
   readonly firstY: number | null;
-  /** By the links' numbers. */
+  /** Indexed by link number. */
   readonly linkUrls: readonly (string | null)[];
 }
 
 type PlacedForm = TaggedForm & { readonly page: number };
 
 /** Returns false if some pages were omitted. */
-export function importPages(foreign: ForeignPages, placement: ImportPlacement): boolean {
+export function importPages(imported: ImportedPages, placement: ImportPlacement): boolean {
   const { document, format, node, scale, firstY } = placement;
-  const refs = writeObjects(foreign, placement.file);
+  const refs = writeObjects(imported, placement.file);
   const pagesLeft = Math.max(1, PAGES_MAX - document.flow.painters.length);
   const forms: PlacedForm[] = [];
-  for (const [i, page] of foreign.pages.slice(0, pagesLeft).entries()) {
+  for (const [i, page] of imported.pages.slice(0, pagesLeft).entries()) {
     const painter = i === 0 && firstY !== null ? document.flow.painters.at(-1)! : document.flow.startPage();
-    const resources = placement.file.add(pdfValue(page.resources, refs));
+    const resources = placement.file.add(toPdfValue(page.resources, refs));
     const form = document.addForm(page.content, [page.width, page.height], resources);
     const top = i === 0 && firstY !== null ? firstY : format.margin.top;
     painter.form(form, 1 / scale, page.height, {
@@ -65,46 +65,47 @@ export function importPages(foreign: ForeignPages, placement: ImportPlacement): 
     }
     forms.push({ ...form, page: painter.page });
   }
-  for (const item of foreign.structure) addNode(node, item, forms);
-  return foreign.pages.length <= pagesLeft;
+  for (const item of imported.structure) addNode(node, item, forms);
+  return imported.pages.length <= pagesLeft;
 }
 
-function addNode(parent: StructureNode, foreign: ForeignNode, forms: readonly PlacedForm[]): void {
+function addNode(parent: StructureNode, imported: ImportedNode, forms: readonly PlacedForm[]): void {
   // The message is nested in our document, below its subject.
-  const isGroup = foreign.tag === 'Document' || !TAGS.has(foreign.tag);
-  const node = isGroup && foreign.alt === null ? parent : parent.add(isGroup ? 'Div' : tagOf(foreign.tag));
-  if (node !== parent) node.alt = foreign.alt;
-  for (const kid of foreign.kids) {
+  const isGroup = imported.tag === 'Document' || !TAGS.has(imported.tag);
+  const node =
+    isGroup && imported.alt === null ? parent : parent.add(isGroup ? 'Div' : shiftHeadingLevel(imported.tag));
+  if (node !== parent) node.alt = imported.alt;
+  for (const kid of imported.kids) {
     if ('tag' in kid) addNode(node, kid, forms);
     else addMark(node === parent ? parent.add('Span') : node, kid, forms);
   }
 }
 
-function addMark(node: StructureNode, { page, mark }: ForeignMark, forms: readonly PlacedForm[]): void {
+function addMark(node: StructureNode, { page, mark }: ImportedMark, forms: readonly PlacedForm[]): void {
   const form = forms[page];
   if (form !== undefined) node.kids.push({ page: form.page, mark, form });
 }
 
 /** H1 is the subject. */
-function tagOf(tag: string): Tag {
+function shiftHeadingLevel(tag: string): Tag {
   const level = /^H([1-6])$/.exec(tag)?.[1];
   return (level === undefined ? tag : `H${Math.min(6, Number(level) + 1)}`) as Tag;
 }
 
 /** Writes the objects that the pages need. Dangling references become null. */
-function writeObjects({ objects }: ForeignPages, file: PdfFile): ReadonlyMap<number, PdfRef> {
+function writeObjects({ objects }: ImportedPages, file: PdfFile): ReadonlyMap<number, PdfRef> {
   const refs = new Map(objects.map(({ number }) => [number, file.reserve()]));
   for (const { number, value, stream } of objects) {
     const ref = refs.get(number)!;
-    const written = pdfValue(value, refs);
+    const written = toPdfValue(value, refs);
     if (stream === null) file.put(ref, written);
-    else file.stream(ref, withoutInlineStrings(written, file), stream, false);
+    else file.stream(ref, extractInlineStrings(written, file), stream, false);
   }
   return refs;
 }
 
 /** A stream's dictionary is not encrypted, so any entry that contains a string becomes a separate object. */
-function withoutInlineStrings(value: PdfValue, file: PdfFile): PdfDictionary {
+function extractInlineStrings(value: PdfValue, file: PdfFile): PdfDictionary {
   if (!isDictionary(value)) throw new TypeError('a stream without a dictionary');
   const entries = Object.entries(value).map(([key, entry]) => [
     key,
@@ -124,12 +125,12 @@ function containsString(value: PdfValue): boolean {
   );
 }
 
-function pdfValue(value: ForeignValue, refs: ReadonlyMap<number, PdfRef>): PdfValue {
+function toPdfValue(value: ImportedValue, refs: ReadonlyMap<number, PdfRef>): PdfValue {
   if (value === null || typeof value === 'boolean') return value;
   if ('numeral' in value) return new PdfNumeral(value.numeral);
   if ('name' in value) return name(value.name);
   if ('text' in value) return value.text;
   if ('ref' in value) return refs.get(value.ref) ?? null;
-  if ('list' in value) return value.list.map((item) => pdfValue(item, refs));
-  return Object.fromEntries(value.entries.map(([key, entry]) => [key, pdfValue(entry, refs)]));
+  if ('list' in value) return value.list.map((item) => toPdfValue(item, refs));
+  return Object.fromEntries(value.entries.map(([key, entry]) => [key, toPdfValue(entry, refs)]));
 }

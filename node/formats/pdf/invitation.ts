@@ -19,18 +19,22 @@ export function invitationRows(text: string, language: Language, labels: PdfLabe
     const calendar = new ICAL.Component(ICAL.parse(text) as string | unknown[]);
     const event = calendar.getFirstSubcomponent('vevent');
     if (event === null) return [];
-    const declared = (key: string): string => lineOf(event.getFirstPropertyValue(key));
+    const property = (key: string): string => toSingleLine(event.getFirstPropertyValue(key));
     const isCancelled =
-      /^cancel/i.test(lineOf(calendar.getFirstPropertyValue('method'))) ||
-      /^cancelled$/i.test(declared('status'));
+      /^cancel/i.test(toSingleLine(calendar.getFirstPropertyValue('method'))) ||
+      /^cancelled$/i.test(property('status'));
     const organizer = event.getFirstProperty('organizer');
     const rows: [string, string][] = [
-      [labels.event, isCancelled ? `${labels.cancelled}: ${declared('summary')}` : declared('summary')],
-      [labels.when, timesOf(event, language) + (event.hasProperty('rrule') ? `\n${labels.repeats}` : '')],
-      [labels.where, declared('location')],
+      [labels.event, isCancelled ? `${labels.cancelled}: ${property('summary')}` : property('summary')],
+      [
+        labels.when,
+        formatEventTimes(event, language) + (event.hasProperty('rrule') ? `\n${labels.repeats}` : ''),
+      ],
+      [labels.where, property('location')],
       [
         labels.from,
-        lineOf(organizer?.getParameter('cn')) || lineOf(organizer?.getFirstValue()).replace(/^mailto:/i, ''),
+        toSingleLine(organizer?.getParameter('cn')) ||
+          toSingleLine(organizer?.getFirstValue()).replace(/^mailto:/i, ''),
       ],
     ];
     return rows.filter(([, value]) => value !== '');
@@ -39,19 +43,19 @@ export function invitationRows(text: string, language: Language, labels: PdfLabe
   }
 }
 
-const lineOf = (value: unknown): string =>
+const toSingleLine = (value: unknown): string =>
   value === null || value === undefined
     ? ''
     : String(value).replace(/\s+/g, ' ').trim().slice(0, TEXT_CHARS_MAX);
 
-function timesOf(component: ICAL.Component, language: Language): string {
+function formatEventTimes(component: ICAL.Component, language: Language): string {
   const event = new ICAL.Event(component);
   const { startDate, endDate } = event;
   if (!startDate) return '';
-  const zone = startDate.isDate ? '' : zoneOf(startDate, component);
+  const zone = startDate.isDate ? '' : formatTimeZone(startDate, component);
   const range = formatDateRange(
-    wallMs(startDate),
-    endDate ? wallMs(endDate) : null,
+    wallClockMs(startDate),
+    endDate ? wallClockMs(endDate) : null,
     startDate.isDate,
     language,
   );
@@ -59,15 +63,15 @@ function timesOf(component: ICAL.Component, language: Language): string {
 }
 
 /** A UTC offset, as for the message date, or the zone's name if the file does not define it. */
-function zoneOf(start: ICAL.Time, event: ICAL.Component): string {
+function formatTimeZone(start: ICAL.Time, event: ICAL.Component): string {
   if (start.zone === ICAL.Timezone.utcTimezone) return 'UTC';
   if (start.zone === ICAL.Timezone.localTimezone || !start.zone)
-    return lineOf(event.getFirstProperty('dtstart')?.getParameter('tzid'));
+    return toSingleLine(event.getFirstProperty('dtstart')?.getParameter('tzid'));
   const minutes = Math.round(start.utcOffset() / 60);
   const twoDigits = (number: number): string => String(Math.floor(number)).padStart(2, '0');
-  const size = Math.abs(minutes);
-  return `UTC${minutes < 0 ? '-' : '+'}${twoDigits(size / 60)}:${twoDigits(size % 60)}`;
+  const absoluteMinutes = Math.abs(minutes);
+  return `UTC${minutes < 0 ? '-' : '+'}${twoDigits(absoluteMinutes / 60)}:${twoDigits(absoluteMinutes % 60)}`;
 }
 
-const wallMs = ({ year, month, day, hour, minute }: ICAL.Time): number =>
+const wallClockMs = ({ year, month, day, hour, minute }: ICAL.Time): number =>
   Date.UTC(year, month - 1, day, hour, minute);

@@ -2,44 +2,44 @@
  * Converts a message's visible content to blocks: texts, inline images, an invitation and forwarded messages. Also
  * reports which images were shown and which texts were truncated.
  */
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
-import { type MailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
+import { parseTextLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
+import { findPartByCid, type MessageContent, readPartText } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextStyle } from '#node/formats/pdf/text/model.ts';
-import { ALL_SIDES, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { allSides, type Block, type Colour, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { forwardedRows } from './forwarded-rows.ts';
 import { POINTS_PER_PIXEL } from './html/css-values.ts';
-import { htmlBlocks } from './html/html-blocks.ts';
+import { htmlToBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
 import { BODY, GREY, LIGHT, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
-import { MailPictures, placeholderFor } from './mail-pictures.ts';
+import { imagePlaceholder, MailPictures } from './mail-pictures.ts';
 import { headingTable } from './template-pages.ts';
-import { linkStyle, withLinks } from './text/links.ts';
+import { linkify, linkStyle } from './text/links.ts';
 import { gap } from './text/model.ts';
 
 const TAB_COLUMNS = 8;
 const PARAGRAPH_GAP = 8;
 
 function plainTextBlocks(text: string, isFlowed: boolean, deletesSpace: boolean): Block[] {
-  const joined = textLines(text, isFlowed, deletesSpace);
+  const joined = parseTextLines(text, isFlowed, deletesSpace);
   const signature = joined.findLastIndex((line) => line.text === '-- ' || line.text === '--');
   const [body, rest] =
     signature === -1 ? [joined, []] : [joined.slice(0, signature), joined.slice(signature)];
-  return [...blocksOf(body, 0, BODY), ...blocksOf(rest, 0, { ...BODY, colour: GREY })];
+  return [...linesToBlocks(body, 0, BODY), ...linesToBlocks(rest, 0, { ...BODY, colour: GREY })];
 }
 
-function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
+function linesToBlocks(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
   const blocks: Block[] = [];
   for (let i = 0; i < lines.length; ) {
     let end = i;
     if (lines[i]!.depth > depth) {
       while (end < lines.length && lines[end]!.depth > depth) end += 1;
-      const children = blocksOf(lines.slice(i, end), depth + 1, { ...style, colour: GREY });
+      const children = linesToBlocks(lines.slice(i, end), depth + 1, { ...style, colour: GREY });
       blocks.push(gap(PARAGRAPH_GAP), { kind: 'box', tag: 'BlockQuote', style: QUOTE_BOX, children });
     } else if (lines[i]!.text.trim() === '') {
       end = i + 1;
@@ -47,9 +47,9 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
       while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
       const text = lines
         .slice(i, end)
-        .map((line) => withoutTabs(line.text.trimEnd()))
+        .map((line) => expandTabs(line.text.trimEnd()))
         .join('\n');
-      blocks.push(gap(PARAGRAPH_GAP), paragraph(withLinks(text, style)));
+      blocks.push(gap(PARAGRAPH_GAP), paragraph(linkify(text, style)));
     }
     i = end;
   }
@@ -57,7 +57,7 @@ function blocksOf(lines: readonly TextLine[], depth: number, style: TextStyle): 
 }
 
 /** Expands tabs, and preserves leading and repeated spaces as no-break spaces. */
-function withoutTabs(line: string): string {
+function expandTabs(line: string): string {
   let out = '';
   for (const part of line.split(/(\t)/)) {
     out += part === '\t' ? ' '.repeat(TAB_COLUMNS - (out.length % TAB_COLUMNS)) : part;
@@ -70,14 +70,14 @@ export interface MailBody {
   /** The list of link targets. */
   readonly links: readonly Block[];
   readonly shownPictures: ReadonlySet<MimeEntity>;
-  readonly cutTexts: readonly MimeEntity[];
+  readonly truncatedTexts: readonly MimeEntity[];
 }
 
 /** Three hundred pages. */
 const PLAIN_CHARS_MAX = 600_000;
 const PART_GAP = 10;
 /** The background of an invitation. */
-const PALE: Colour = [0.95, 0.96, 0.98];
+const INVITATION_BACKGROUND: Colour = [0.95, 0.96, 0.98];
 
 /** An image that is both shown and attached is stored twice, and many mail servers accept only 25 MB. */
 const DISPLAYED_IMAGES_OCTETS_MAX = 10_000_000;
@@ -89,21 +89,21 @@ export interface BodyStyle {
   readonly height: number;
 }
 
-export function mailBody(octets: Octets, content: MailContent, bodyStyle: BodyStyle): MailBody {
+export function buildMailBody(octets: Octets, content: MessageContent, bodyStyle: BodyStyle): MailBody {
   const writer = new BodyWriter(octets, bodyStyle);
-  const blocks = writer.blocksOf(content);
+  const blocks = writer.convert(content);
   return {
     blocks,
     links: linkList(writer.links.targets, bodyStyle.labels),
     shownPictures: writer.pictures.shown,
-    cutTexts: writer.cutTexts,
+    truncatedTexts: writer.truncatedTexts,
   };
 }
 
 class BodyWriter {
   readonly links = new LinkNotes();
   readonly pictures: MailPictures;
-  readonly cutTexts: MimeEntity[] = [];
+  readonly truncatedTexts: MimeEntity[] = [];
   readonly #octets: Octets;
   readonly #style: BodyStyle;
   #fileOctets = 0;
@@ -114,58 +114,59 @@ class BodyWriter {
     this.pictures = new MailPictures(octets);
   }
 
-  blocksOf(content: MailContent): Block[] {
+  convert(content: MessageContent): Block[] {
     const blocks: Block[] = [];
-    for (const part of content.shown) {
-      if (part.kind === 'mail') blocks.push(...this.#forwarded(part.content));
-      else if (part.kind === 'picture') blocks.push(...this.#picture(part.entity));
-      else if (part.kind === 'invitation') blocks.push(...this.#invitation(part.entity));
-      else blocks.push(...this.#text(part.entity, content));
+    for (const part of content.displayed) {
+      if (part.kind === 'mail') blocks.push(...this.#convertForwarded(part.content));
+      else if (part.kind === 'picture') blocks.push(...this.#convertPicture(part.entity));
+      else if (part.kind === 'invitation') blocks.push(...this.#convertInvitation(part.entity));
+      else blocks.push(...this.#convertText(part.entity, content));
     }
     return blocks;
   }
 
-  #text(entity: MimeEntity, content: MailContent): Block[] {
-    const { text, isCut } = textOf(this.#octets, entity);
+  #convertText(entity: MimeEntity, content: MessageContent): Block[] {
+    const { text, isCut } = readPartText(this.#octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
       const { labels, width, height } = this.#style;
-      const converted = htmlBlocks(text, {
+      const converted = htmlToBlocks(text, {
         ...{ width, height, links: this.links },
-        placeholder: (source, alt) => placeholderFor(namedPart(source.trim(), content.pictures), alt, labels),
+        placeholder: (source, alt) =>
+          imagePlaceholder(findPartByCid(source.trim(), content.pictures), alt, labels),
         picture: (source) => this.pictures.find(source, content.pictures),
       });
-      if (isCut || converted.isCut) this.cutTexts.push(entity);
+      if (isCut || converted.isTruncated) this.truncatedTexts.push(entity);
       return converted.blocks;
     }
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
     const truncated = text.slice(0, PLAIN_CHARS_MAX);
-    if (isCut || truncated.length < text.length) this.cutTexts.push(entity);
+    if (isCut || truncated.length < text.length) this.truncatedTexts.push(entity);
     return plainTextBlocks(truncated, isFlowed, parameters.get('delsp')?.toLowerCase() === 'yes');
   }
 
-  #picture(entity: MimeEntity): Block[] {
+  #convertPicture(entity: MimeEntity): Block[] {
     if (this.pictures.shown.has(entity)) return []; // Already shown in the text.
     this.#fileOctets += entity.end - entity.bodyStart;
-    const image = this.#fileOctets > DISPLAYED_IMAGES_OCTETS_MAX ? null : this.pictures.ofPart(entity);
+    const image = this.#fileOctets > DISPLAYED_IMAGES_OCTETS_MAX ? null : this.pictures.loadPart(entity);
     if (image === null) {
-      const remark = placeholderFor(entity, '', this.#style.labels);
+      const remark = imagePlaceholder(entity, '', this.#style.labels);
       return [gap(PART_GAP), paragraph([textRun(remark, { ...BODY, italic: true, colour: GREY })])];
     }
     const size = { width: image.width * POINTS_PER_PIXEL, height: image.height * POINTS_PER_PIXEL };
-    return [gap(PART_GAP), { kind: 'picture', image, ...size, alt: fileNameOf(entity), place: 'left' }];
+    return [gap(PART_GAP), { kind: 'picture', image, ...size, alt: getFileName(entity), placement: 'left' }];
   }
 
-  #invitation(entity: MimeEntity): Block[] {
+  #convertInvitation(entity: MimeEntity): Block[] {
     const { language, labels } = this.#style;
-    const rows = invitationRows(textOf(this.#octets, entity).text, language, labels);
+    const rows = invitationRows(readPartText(this.#octets, entity).text, language, labels);
     if (rows.length === 0) return [];
-    const style = { ...PLAIN_BOX, padding: ALL_SIDES(8), background: PALE };
+    const style = { ...PLAIN_BOX, padding: allSides(8), background: INVITATION_BACKGROUND };
     return [{ kind: 'box', tag: 'Sect', style, children: [headingTable(rows)] }, gap(PART_GAP)];
   }
 
   /** A forwarded message's heading and text below a rule, as in a mail client. */
-  #forwarded(content: MailContent): Block[] {
+  #convertForwarded(content: MessageContent): Block[] {
     const { language, labels } = this.#style;
     const title = { ...BODY, sizePt: 13.5, bold: true };
     return [
@@ -177,23 +178,23 @@ class BodyWriter {
       gap(4),
       headingTable(forwardedRows(content, language, labels)),
       gap(PART_GAP),
-      ...this.blocksOf(content),
+      ...this.convert(content),
     ];
   }
 }
 
-/** Longer targets are shown in part. */
+/** Longer targets are truncated. */
 const TARGET_CHARS_MAX = 600;
 
 /** The list of link targets, numbered as in the text. */
 export function linkList(targets: readonly string[], labels: PdfLabels): Block[] {
   if (targets.length === 0) return [];
   const style = { ...BODY, sizePt: 10, colour: GREY };
-  const shortened = (target: string): string =>
+  const truncateTarget = (target: string): string =>
     target.length <= TARGET_CHARS_MAX ? target : `${target.slice(0, TARGET_CHARS_MAX).toWellFormed()}…`;
   const items = targets.map((target, i) => ({
     marker: paragraph([textRun(`[${i + 1}]`, style)], { tag: 'Lbl' }),
-    children: [paragraph([textRun(shortened(target), linkStyle(style, target))], { tag: 'LBody' })],
+    children: [paragraph([textRun(truncateTarget(target), linkStyle(style, target))], { tag: 'LBody' })],
   }));
   return [
     gap(18),

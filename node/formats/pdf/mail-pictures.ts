@@ -1,11 +1,11 @@
 /** Resolves the images that a text references, by Content-ID or `data:` URL. Nothing is ever fetched. */
 import { Buffer } from 'node:buffer';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { isolated } from '#domain/kernel/text/bidi.ts';
-import { namedPart } from '#domain/partners/pdf/mail-content.ts';
+import { isolateBidi } from '#domain/kernel/text/bidi.ts';
+import { findPartByCid } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfImage } from './image/image.ts';
 import { readImage } from './image/read-image.ts';
@@ -16,13 +16,13 @@ const PICTURE_OCTETS_MAX = 12_000_000;
 export const PICTURES_OCTETS_MAX = 40_000_000;
 /** Signatures repeat their images, and a gallery has a few dozen. */
 export const PICTURES_MAX = 300;
-const DATA = /^data:image\/[\w.+-]+;base64,/i;
+const DATA_URL = /^data:image\/[\w.+-]+;base64,/i;
 
 export class MailPictures {
   /** The parts that appear on a page. */
   readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
-  readonly #read = new Map<MimeEntity | string, PdfImage | null>();
+  readonly #images = new Map<MimeEntity | string, PdfImage | null>();
   #sizeBytes = 0;
 
   constructor(octets: Octets) {
@@ -32,27 +32,27 @@ export class MailPictures {
   /** Returns null if the image is missing, unsupported, damaged or too large. `byId` holds the parts that `source` may refer to. */
   find(source: string, byId: ReadonlyMap<string, MimeEntity>): PdfImage | null {
     const text = source.trim();
-    if (DATA.test(text))
+    if (DATA_URL.test(text))
       return this.#cached(text, () => Buffer.from(text.slice(text.indexOf(',') + 1), 'base64'));
-    const entity = namedPart(text, byId);
-    return entity === undefined ? null : this.ofPart(entity);
+    const entity = findPartByCid(text, byId);
+    return entity === undefined ? null : this.loadPart(entity);
   }
 
-  ofPart(entity: MimeEntity): PdfImage | null {
-    const image = this.#cached(entity, () => pictureOctets(this.#octets, entity));
+  loadPart(entity: MimeEntity): PdfImage | null {
+    const image = this.#cached(entity, () => readPictureBytes(this.#octets, entity));
     if (image !== null) this.shown.add(entity);
     return image;
   }
 
   #cached(key: MimeEntity | string, read: () => Buffer | null): PdfImage | null {
-    const known = this.#read.get(key);
-    if (known !== undefined) return known;
-    if (this.#read.size >= PICTURES_MAX) return null;
+    const cached = this.#images.get(key);
+    if (cached !== undefined) return cached;
+    if (this.#images.size >= PICTURES_MAX) return null;
     const octets = read();
     const remaining = PICTURES_OCTETS_MAX - this.#sizeBytes;
     const image = octets === null || octets.length > remaining ? null : readImage(octets);
     if (image !== null) this.#sizeBytes += image.octets.length + (image.mask?.length ?? 0);
-    this.#read.set(key, image);
+    this.#images.set(key, image);
     return image;
   }
 }
@@ -61,20 +61,20 @@ export class MailPictures {
  * The text in place of an image that is not shown. `part` is set if the image is in the message, and therefore attached.
  * Any other image without alternative text is a tracking pixel or decoration.
  */
-export function placeholderFor(part: MimeEntity | undefined, alt: string, labels: PdfLabels): string {
+export function imagePlaceholder(part: MimeEntity | undefined, alt: string, labels: PdfLabels): string {
   const text = alt.replace(/\s+/g, ' ').trim();
-  if (part) return `[${isolated(text || fileNameOf(part) || labels.picture)}: ${labels.pictureAttached}]`;
-  return text && `[${isolated(text)}: ${labels.pictureNotShown}]`;
+  if (part) return `[${isolateBidi(text || getFileName(part) || labels.picture)}: ${labels.pictureAttached}]`;
+  return text && `[${isolateBidi(text)}: ${labels.pictureNotShown}]`;
 }
 
 /** Returns null if the image is too large to show. */
-export function pictureOctets(octets: Octets, entity: MimeEntity): Buffer | null {
-  const pieces: Uint8Array[] = [];
+export function readPictureBytes(octets: Octets, entity: MimeEntity): Buffer | null {
+  const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
-  for (const piece of decodedBody(octets, entity)) {
-    sizeBytes += piece.length;
+  for (const chunk of decodedBody(octets, entity)) {
+    sizeBytes += chunk.length;
     if (sizeBytes > PICTURE_OCTETS_MAX) return null;
-    pieces.push(Uint8Array.from(piece)); // The source may reuse the chunk.
+    chunks.push(Uint8Array.from(chunk)); // The source may reuse the chunk.
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }

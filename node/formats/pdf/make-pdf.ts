@@ -6,29 +6,35 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { formatDateField, formatDay } from '#domain/partners/notices/date-format.ts';
-import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
+import { extractMessageContent, type MessageContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextValues } from '#domain/partners/pdf/template.ts';
-import { type PdfSecurity, pdfSecurity } from '#node/formats/crypto/pdf/security.ts';
-import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
+import { createPdfSecurity, type PdfSecurity } from '#node/formats/crypto/pdf/security.ts';
+import type { ImportedPages } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
-import { attachedFiles, namesOf, textFiles, withDistinctNames, writeAttachment } from './attach.ts';
+import {
+  collectAttachedFiles,
+  formatFileList,
+  toTextFiles,
+  withDistinctNames,
+  writeAttachment,
+} from './attach.ts';
 import { PdfDocument } from './document.ts';
 import { importPages } from './import-pages.ts';
-import { layoutContext } from './layout/block.ts';
+import { createLayoutContext } from './layout/block.ts';
 import { contentHeight, contentWidth, PAGES_MAX, type PageFlow } from './layout/page-flow.ts';
-import { portionsOf } from './layout/portions.ts';
+import { splitIntoBatches } from './layout/portions.ts';
 import { gapStrip, type LayoutContext } from './layout/strip.ts';
 import { BODY, GREY, paragraph, textRun } from './layout/styles.ts';
-import { type MailBody, mailBody } from './mail-body.ts';
+import { buildMailBody, type MailBody } from './mail-body.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 import {
-  coverPage,
+  drawCoverPage,
   drawFooters,
+  drawLastPage,
+  drawMessageHeading,
   headingHeight,
-  lastPage,
-  mailHeading,
   type TemplatePages,
 } from './template-pages.ts';
 import { TypefaceCache } from './text/typeface.ts';
@@ -39,7 +45,7 @@ import type { PdfRef } from './write/values.ts';
 /** A third of the default `protect.mailTimeoutMs`. Three hundred pages take a few seconds. */
 const DRAWING_MS_MAX = 40_000;
 
-/** Plain HTTP is for trying webmail on one machine. */
+/** Plain HTTP is allowed only for loopback addresses, to test webmail locally. */
 const BUTTON_URL = /^(?:https:\/\/|http:\/\/(?:127\.0\.0\.1|\[::1\]|localhost)[:/])[\x21-\x7e]+$/;
 
 /** The drawing time spent so far on each message. */
@@ -55,20 +61,20 @@ export interface TextTarget {
   readonly clock?: () => number;
 }
 
-/** Returns false if the output was truncated. The first portion is always placed. */
+/** Returns false if the output was truncated. The first batch is always placed. */
 export function placeBlocks(blocks: readonly Block[], target: TextTarget): boolean {
   const { flow, context, width, node, entity, clock = () => performance.now() } = target;
   let startedMs = clock();
   let isFirst = true;
-  for (const portion of portionsOf(blocks)) {
+  for (const batch of splitIntoBatches(blocks)) {
     if (!isFirst && (drawnMs.get(entity) ?? 0) > DRAWING_MS_MAX) return false;
     isFirst = false;
-    const firstContentIndex = portion.findIndex(({ kind }) => kind !== 'gap');
+    const firstContentIndex = batch.findIndex(({ kind }) => kind !== 'gap');
     const gap = Math.max(
       0,
-      ...portion.slice(0, firstContentIndex).map((item) => (item.kind === 'gap' ? item.height : 0)),
+      ...batch.slice(0, firstContentIndex).map((item) => (item.kind === 'gap' ? item.height : 0)),
     );
-    if (!flow.place([gapStrip(gap), ...context.layOut(portion, width, node)], PAGES_MAX)) return false;
+    if (!flow.place([gapStrip(gap), ...context.layOut(batch, width, node)], PAGES_MAX)) return false;
     const nowMs = clock();
     drawnMs.set(entity, (drawnMs.get(entity) ?? 0) + nowMs - startedMs);
     startedMs = nowMs;
@@ -83,8 +89,8 @@ const typefaces = new TypefaceCache();
 export interface PrintedBody {
   /** The list of links, and the images that the pages show. */
   readonly body: MailBody;
-  readonly pages: ForeignPages;
-  /** By the numbers of the pages' links. */
+  readonly pages: ImportedPages;
+  /** Indexed by link number. */
   readonly linkUrls: readonly (string | null)[];
   /** The ratio of printed size to displayed size. */
   readonly scale: number;
@@ -95,14 +101,14 @@ export interface PrintedBody {
 export function makePdf(request: PdfRequest, printed: PrintedBody | null = null): PdfResult {
   const { reply } = request;
   if (reply !== null && !BUTTON_URL.test(reply.address)) throw new Error('reply link is not https');
-  const security = pdfSecurity(request.algorithm, request.password);
+  const security = createPdfSecurity(request.algorithm, request.password);
   return 'refused' in security
     ? security
-    : { pieces: piecesOf(request, security, printed), notRendered: null };
+    : { chunks: generateChunks(request, security, printed), fallbackReason: null };
 }
 
 /** The shared inputs of the cover, heading and last page. */
-function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { heading }: MailContent) {
+function createPageStyle({ template, language, recipient, reply }: PdfRequest, { heading }: MessageContent) {
   const format = PAGE_FORMATS[template.page];
   const labels = PDF_LABELS[language];
   const values: TextValues = {
@@ -113,48 +119,49 @@ function bodyStyleOf({ template, language, recipient, reply }: PdfRequest, { hea
     date: heading.date === '' ? '' : formatDateField(heading.date, language),
     until: reply === null ? '' : formatDay(reply.untilMs - DAY_MS, language),
   };
-  return { template, format, labels, values, context: layoutContext(typefaces, contentHeight(format)) };
+  return { template, format, labels, values, context: createLayoutContext(typefaces, contentHeight(format)) };
 }
 
 /** The height of the message's heading, in points. */
-export function messageHeadingHeight(request: PdfRequest, content: MailContent, body: MailBody): number {
-  const bodyStyle = bodyStyleOf(request, content);
-  const names = namesOf(attachedFiles(request, content, body, bodyStyle.labels), request);
-  return headingHeight(bodyStyle, content.heading, names);
+export function messageHeadingHeight(request: PdfRequest, content: MessageContent, body: MailBody): number {
+  const pageStyle = createPageStyle(request, content);
+  const names = formatFileList(collectAttachedFiles(request, content, body, pageStyle.labels), request);
+  return headingHeight(pageStyle, content.heading, names);
 }
 
-function* piecesOf(
+function* generateChunks(
   request: PdfRequest,
   security: PdfSecurity,
   printed: PrintedBody | null,
 ): Generator<Uint8Array> {
   const { language, reply, octets } = request;
-  const content = mailContent(request.entity);
+  const content = extractMessageContent(request.entity);
   const { heading } = content;
-  const bodyStyle = bodyStyleOf(request, content);
-  const { format, labels, values } = bodyStyle;
+  const pageStyle = createPageStyle(request, content);
+  const { format, labels, values } = pageStyle;
   const file = new PdfFile(security);
   const document = new PdfDocument(file, format);
-  const pages = { document, ...bodyStyle };
+  const pages = { document, ...pageStyle };
   const contentSize = { width: contentWidth(format), height: contentHeight(format) };
-  const body = printed?.body ?? mailBody(octets, content, { labels, language, ...contentSize });
-  const attached = attachedFiles(request, content, body, labels);
-  coverPage(pages, heading, request);
+  const body = printed?.body ?? buildMailBody(octets, content, { labels, language, ...contentSize });
+  const attached = collectAttachedFiles(request, content, body, labels);
+  drawCoverPage(pages, heading, request);
   // The list shares the last page, if there is one, rather than start a page of its own.
   const links = reply === null ? body.links : [];
   const isComplete = placeMail(
     pages,
-    { entity: request.entity, content, body, names: namesOf(attached, request), printed, links },
+    { entity: request.entity, content, body, names: formatFileList(attached, request), printed, links },
     file,
   );
   yield* file.take();
-  if (reply !== null) lastPage(pages, reply, body.links);
+  if (reply !== null) drawLastPage(pages, reply, body.links);
   drawFooters(pages);
   const specifications = new Map<string, PdfRef>();
   // Truncation by the page limit is known only after layout.
-  const texts = isComplete || body.cutTexts.length > 0 ? [] : textFiles(request, content.texts, labels);
-  const all = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
-  for (const item of all) specifications.set(item.name, yield* writeAttachment(file, item));
+  const texts =
+    isComplete || body.truncatedTexts.length > 0 ? [] : toTextFiles(request, content.texts, labels);
+  const allFiles = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
+  for (const item of allFiles) specifications.set(item.name, yield* writeAttachment(file, item));
   yield* document.finish(
     { title: values.subject, author: stripBidiControls(heading.from), language, createdMs: request.nowMs },
     specifications,
@@ -163,7 +170,7 @@ function* piecesOf(
 
 interface PlacedMail {
   readonly entity: MimeEntity;
-  readonly content: MailContent;
+  readonly content: MessageContent;
   readonly body: MailBody;
   readonly names: string;
   readonly printed: PrintedBody | null;
@@ -178,10 +185,10 @@ function placeMail(
 ): boolean {
   const { document, context, format, labels } = pages;
   const { entity, content, body, names, printed, links } = mail;
-  const node = mailHeading(pages, content.heading, names);
+  const node = drawMessageHeading(pages, content.heading, names);
   const first = document.flow.painters.length - 1;
-  const remark = (text: string) => paragraph([textRun(text, { ...BODY, italic: true, colour: GREY })]);
-  let isComplete = body.cutTexts.length === 0;
+  const note = (text: string) => paragraph([textRun(text, { ...BODY, italic: true, colour: GREY })]);
+  let isComplete = body.truncatedTexts.length === 0;
   if (printed !== null) {
     const { scale, belowHeading, linkUrls } = printed;
     const firstY = belowHeading ? document.flow.y : null;
@@ -190,11 +197,10 @@ function placeMail(
     if (links.length > 0 || !isComplete) document.flow.startPage();
   }
   const isEmpty = body.blocks.length === 0 && printed === null;
-  const blocks = isEmpty ? [remark(labels.emptyMessage)] : [...body.blocks, ...links];
+  const blocks = isEmpty ? [note(labels.emptyMessage)] : [...body.blocks, ...links];
   const target = { flow: document.flow, context, width: contentWidth(format), node, entity };
   isComplete = placeBlocks(blocks, target) && isComplete;
-  if (!isComplete)
-    document.flow.place(context.layOut([remark(labels.cutMessage)], contentWidth(format), node));
+  if (!isComplete) document.flow.place(context.layOut([note(labels.cutMessage)], contentWidth(format), node));
   const children = document.flow.painters
     .slice(first)
     .flatMap((painter) =>

@@ -14,7 +14,7 @@ export interface PdfButton {
   readonly address: string;
   readonly untilMs: number;
   /** The link opens the message itself, not just a reply form. */
-  readonly opensLetter?: true;
+  readonly opensMessage?: true;
 }
 
 export interface PdfRequest {
@@ -41,9 +41,9 @@ export interface PdfRequest {
 
 export type PdfResult =
   | {
-      readonly pieces: Iterable<Uint8Array>;
+      readonly chunks: Iterable<Uint8Array>;
       /** Why the built-in renderer was used as a fallback, or null if it was not. */
-      readonly notRendered: string | null;
+      readonly fallbackReason: string | null;
     }
   /** The password cannot be used; a new one is needed. */
   | { readonly refused: SecurityRefusal };

@@ -5,28 +5,33 @@
  * Plain-text messages always use the built-in renderer, which loses nothing for them.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
+import {
+  extractMessageContent,
+  findPartByCid,
+  type MessageContent,
+  readPartText,
+} from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { PrintPages, PrintPicture, PrintResult } from '#node/formats/render/port.ts';
 import { forwardedRows } from './forwarded-rows.ts';
 import {
-  browserHeading,
-  browserPage,
-  browserPicture,
-  browserRemark,
-  browserTable,
-  browserText,
+  renderHeadingHtml,
+  renderImageHtml,
+  renderRemarkHtml,
+  renderTableHtml,
+  renderTextHtml,
+  sanitizeForBrowser,
 } from './html/browser-page.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { invitationRows } from './invitation.ts';
 import { contentHeight } from './layout/page-flow.ts';
 import { linkList, type MailBody } from './mail-body.ts';
-import { PICTURES_MAX, PICTURES_OCTETS_MAX, pictureOctets, placeholderFor } from './mail-pictures.ts';
+import { imagePlaceholder, PICTURES_MAX, PICTURES_OCTETS_MAX, readPictureBytes } from './mail-pictures.ts';
 import { makePdf, messageHeadingHeight } from './make-pdf.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
@@ -44,27 +49,29 @@ interface PrintableBody {
 }
 
 /** Recipients of one message share its printed pages if their layout is the same. */
-export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise<PdfResult> {
+export function createMailPrinter(print: PrintPages): (request: PdfRequest) => Promise<PdfResult> {
   const printed = new WeakMap<MimeEntity, Map<string, Promise<PrintResult>>>();
 
   function printOnce(request: PdfRequest, printable: PrintableBody, headRoom: number): Promise<PrintResult> {
     const { entity, template, language } = request;
-    const known = memoised(printed, entity, () => new Map<string, Promise<PrintResult>>());
+    const byLayout = memoised(printed, entity, () => new Map<string, Promise<PrintResult>>());
     const key = `${template.page} ${language} ${headRoom}`;
     const { html, pictures } = printable;
-    return memoised(known, key, () => print({ html, pictures, page: PAGE_FORMATS[template.page], headRoom }));
+    return memoised(byLayout, key, () =>
+      print({ html, pictures, page: PAGE_FORMATS[template.page], headRoom }),
+    );
   }
 
   return async (request) => {
-    const content = mailContent(request.entity);
+    const content = extractMessageContent(request.entity);
     if (!containsHtml(content)) return makePdf(request);
-    const printable = printableBody(request.octets, content, request.language);
+    const printable = buildPrintableBody(request.octets, content, request.language);
     const heading = messageHeadingHeight(request, content, printable.body);
     const belowHeading = heading <= contentHeight(PAGE_FORMATS[request.template.page]) * HEADING_SHARE_MAX;
     const outcome = await printOnce(request, printable, belowHeading ? Math.ceil(heading) : 0);
     if (outcome.kind === 'failed') {
       const rendered = makePdf(request);
-      return 'refused' in rendered ? rendered : { ...rendered, notRendered: outcome.why };
+      return 'refused' in rendered ? rendered : { ...rendered, fallbackReason: outcome.reason };
     }
     const { pages, scale } = outcome;
     return makePdf(request, {
@@ -80,61 +87,64 @@ export function mailPrinter(print: PrintPages): (request: PdfRequest) => Promise
 const isHtml = (entity: MimeEntity): boolean => entity.contentType.value === 'text/html';
 
 /** Includes forwarded messages. */
-const containsHtml = ({ shown }: MailContent): boolean =>
-  shown.some((part) =>
+const containsHtml = ({ displayed }: MessageContent): boolean =>
+  displayed.some((part) =>
     part.kind === 'mail' ? containsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
   );
 
-function printableBody(octets: Octets, content: MailContent, language: Language): PrintableBody {
+function buildPrintableBody(octets: Octets, content: MessageContent, language: Language): PrintableBody {
   const labels = PDF_LABELS[language];
   const links = new LinkNotes();
   const linkUrls: (string | null)[] = [];
-  const cutTexts: MimeEntity[] = [];
+  const truncatedTexts: MimeEntity[] = [];
   const pictures = new PagePictures(octets);
 
-  function htmlOf(entity: MimeEntity, byId: MailContent['pictures']): string {
-    const { text, isCut } = textOf(octets, entity);
+  function renderText(entity: MimeEntity, byId: MessageContent['pictures']): string {
+    const { text, isCut } = readPartText(octets, entity);
     const rendered = isHtml(entity)
-      ? browserPage(text, {
+      ? sanitizeForBrowser(text, {
           links,
           linkUrls,
-          picture: (source) => pictures.addressOf(source, byId),
-          placeholder: (source, alt) => placeholderFor(namedPart(source.trim(), byId), alt, labels),
+          picture: (source) => pictures.resolveUrl(source, byId),
+          placeholder: (source, alt) => imagePlaceholder(findPartByCid(source.trim(), byId), alt, labels),
         })
-      : { html: browserText(text), isCut: false };
-    if (isCut || rendered.isCut) cutTexts.push(entity);
+      : { html: renderTextHtml(text), isTruncated: false };
+    if (isCut || rendered.isTruncated) truncatedTexts.push(entity);
     return rendered.html;
   }
 
-  function piecesOf(mail: MailContent): string[] {
-    const pieces: string[] = [];
-    for (const part of mail.shown) {
-      if (part.kind === 'text') pieces.push(htmlOf(part.entity, mail.pictures));
+  function renderSections(mail: MessageContent): string[] {
+    const sections: string[] = [];
+    for (const part of mail.displayed) {
+      if (part.kind === 'text') sections.push(renderText(part.entity, mail.pictures));
       else if (part.kind === 'invitation') {
-        const rows = invitationRows(textOf(octets, part.entity).text, language, labels);
-        if (rows.length > 0) pieces.push(browserTable(rows));
+        const rows = invitationRows(readPartText(octets, part.entity).text, language, labels);
+        if (rows.length > 0) sections.push(renderTableHtml(rows));
       } else if (part.kind === 'mail') {
         const title = part.content.heading.subject || labels.noSubject;
         const rows = forwardedRows(part.content, language, labels);
-        pieces.push(browserHeading(labels.forwarded, title) + browserTable(rows), ...piecesOf(part.content));
+        sections.push(
+          renderHeadingHtml(labels.forwarded, title) + renderTableHtml(rows),
+          ...renderSections(part.content),
+        );
       } else if (!pictures.shown.has(part.entity)) {
-        const address = pictures.addressOfPart(part.entity);
-        pieces.push(
-          address === null
-            ? browserRemark(placeholderFor(part.entity, '', labels))
-            : browserPicture(address, fileNameOf(part.entity)),
+        const url = pictures.urlForPart(part.entity);
+        sections.push(
+          url === null
+            ? renderRemarkHtml(imagePlaceholder(part.entity, '', labels))
+            : renderImageHtml(url, getFileName(part.entity)),
         );
       }
     }
-    return pieces;
+    return sections;
   }
 
-  const html = piecesOf(content).join('<hr>');
+  const html = renderSections(content).join('<hr>');
   const body = {
     blocks: [],
     links: linkList(links.targets, labels),
     shownPictures: pictures.shown,
-    cutTexts,
+    truncatedTexts,
   };
   return { html, pictures: pictures.all, body, linkUrls };
 }
@@ -145,26 +155,26 @@ class PagePictures {
   /** The parts that appear on a page. */
   readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
-  readonly #known = new Map<MimeEntity, string | null>();
+  readonly #urls = new Map<MimeEntity, string | null>();
   #sizeBytes = 0;
 
   constructor(octets: Octets) {
     this.#octets = octets;
   }
 
-  addressOf(source: string, byId: MailContent['pictures']): string | null {
-    const entity = namedPart(source, byId);
-    return entity === undefined ? null : this.addressOfPart(entity);
+  resolveUrl(source: string, byId: MessageContent['pictures']): string | null {
+    const entity = findPartByCid(source, byId);
+    return entity === undefined ? null : this.urlForPart(entity);
   }
 
-  addressOfPart(entity: MimeEntity): string | null {
-    return memoised(this.#known, entity, () => this.#take(entity));
+  urlForPart(entity: MimeEntity): string | null {
+    return memoised(this.#urls, entity, () => this.#register(entity));
   }
 
-  #take(entity: MimeEntity): string | null {
+  #register(entity: MimeEntity): string | null {
     const type = entity.contentType.value;
     if (!PICTURE.test(type) || this.all.length >= PICTURES_MAX) return null;
-    const octets = pictureOctets(this.#octets, entity);
+    const octets = readPictureBytes(this.#octets, entity);
     if (octets === null || this.#sizeBytes + octets.length > PICTURES_OCTETS_MAX) return null;
     this.#sizeBytes += octets.length;
     this.shown.add(entity);

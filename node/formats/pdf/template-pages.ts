@@ -1,10 +1,10 @@
 /** Lays out our own parts of the PDF: the template's cover and last page, the message heading and the page footers. */
 import { Buffer } from 'node:buffer';
-import type { MailHeading } from '#domain/partners/pdf/mail-content.ts';
+import type { MessageHeading } from '#domain/partners/pdf/mail-content.ts';
 import { isStandardCover, type PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import { fillText, type PdfTemplate, type TextValues } from '#domain/partners/pdf/template.ts';
 import {
-  ALL_SIDES,
+  allSides,
   type Block,
   type Cell,
   type Colour,
@@ -18,10 +18,10 @@ import { paintLinks } from './layout/block.ts';
 import { contentWidth, type PageFormat } from './layout/page-flow.ts';
 import type { Painter } from './layout/painter.ts';
 import { fillLines, type Line, prepareParagraph } from './layout/paragraph.ts';
-import { gapStrip, heightOf, type LayoutContext, type Strip } from './layout/strip.ts';
-import { BODY, colourOf, GREY, LIGHT, paragraph, textRun } from './layout/styles.ts';
+import { gapStrip, type LayoutContext, type Strip, totalHeight } from './layout/strip.ts';
+import { BODY, GREY, LIGHT, paragraph, parseTemplateColour, textRun } from './layout/styles.ts';
 import type { PdfButton, PdfRequest } from './port.ts';
-import { linkUrlOf, withLinks } from './text/links.ts';
+import { linkify, toSafeLinkUrl } from './text/links.ts';
 import { gap, type TextStyle } from './text/model.ts';
 import { StructureNode } from './write/structure.ts';
 
@@ -45,9 +45,9 @@ export interface TemplatePages {
 }
 
 /** `isOwnCopy`: the reader wrote the message, so no reply is expected. */
-export function coverPage(
+export function drawCoverPage(
   pages: TemplatePages,
-  heading: MailHeading,
+  heading: MessageHeading,
   { isOwnCopy = false, files }: Pick<PdfRequest, 'isOwnCopy' | 'files'> = {},
 ): void {
   const { document, template, labels, values } = pages;
@@ -56,7 +56,7 @@ export function coverPage(
     : template.texts;
   // The built-in text says that the attachments are inside the document.
   const text = files && isStandardCover(cover) ? labels.linkedFiles.cover : cover;
-  const accent = colourOf(template.accent);
+  const accent = parseTemplateColour(template.accent);
   const node = startTemplatePage(pages, labels.cover, accent);
   const blocks: Block[] = [
     ...letterhead(template),
@@ -64,7 +64,7 @@ export function coverPage(
       tag: 'H1',
     }),
     gap(14),
-    ...paragraphsOf(fillText(text, values)),
+    ...toParagraphs(fillText(text, values)),
     gap(18),
     { kind: 'rule', colour: LIGHT, width: 1 },
     gap(10),
@@ -74,25 +74,29 @@ export function coverPage(
       [labels.date, values.date],
     ]),
   ];
-  const place = (some: readonly Block[]): Strip[] =>
-    pages.context.layOut(some, contentWidth(pages.format), node);
-  document.flow.place(place(blocks));
+  const layOut = (content: readonly Block[]): Strip[] =>
+    pages.context.layOut(content, contentWidth(pages.format), node);
+  document.flow.place(layOut(blocks));
   if (files)
     document.flow.place([
       gapStrip(14),
-      ...place(paragraphsOf(labels.linkedFiles[files.hasSamePassword ? 'text' : 'codeText'])),
+      ...layOut(toParagraphs(labels.linkedFiles[files.hasSamePassword ? 'text' : 'codeText'])),
       gapStrip(12),
       buttonStrip(pages, node, labels.linkedFiles.button, files.address),
     ]);
   if (footerLines(pages).length > FOOTER_LINES_MAX)
-    document.flow.place([gapStrip(18), ...place([footerOf(pages)])]);
+    document.flow.place([gapStrip(18), ...layOut([footerParagraph(pages)])]);
 }
 
 /** The gap below the message heading. */
 const HEADING_GAP = 12;
 
 /** Starts a new page with the subject and addresses. `attached` lists the attachments. */
-export function mailHeading(pages: TemplatePages, heading: MailHeading, attached: string): StructureNode {
+export function drawMessageHeading(
+  pages: TemplatePages,
+  heading: MessageHeading,
+  attached: string,
+): StructureNode {
   const { document, values, format, context } = pages;
   document.flow.startPage();
   const node = document.structure.add('Part');
@@ -110,20 +114,20 @@ export function mailHeading(pages: TemplatePages, heading: MailHeading, attached
 /** In points. */
 export function headingHeight(
   pages: Omit<TemplatePages, 'document'>,
-  heading: MailHeading,
+  heading: MessageHeading,
   attached: string,
 ): number {
   const blocks = headingBlocks(pages, heading, attached);
   const strips = pages.context.layOut(blocks, contentWidth(pages.format), new StructureNode('Part'));
-  return heightOf(strips) + HEADING_GAP;
+  return totalHeight(strips) + HEADING_GAP;
 }
 
 function headingBlocks(
   { template, labels, values }: Pick<TemplatePages, 'template' | 'labels' | 'values'>,
-  heading: MailHeading,
+  heading: MessageHeading,
   attached: string,
 ): Block[] {
-  const title = { ...BODY, sizePt: 17, bold: true, colour: colourOf(template.accent) };
+  const title = { ...BODY, sizePt: 17, bold: true, colour: parseTemplateColour(template.accent) };
   const rows: [string, string][] = [
     [labels.from, heading.from],
     [labels.to, heading.to],
@@ -141,12 +145,12 @@ function headingBlocks(
 }
 
 /** `below` follows the button. */
-export function lastPage(pages: TemplatePages, reply: PdfButton, below: readonly Block[] = []): void {
+export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: readonly Block[] = []): void {
   const { document, template, labels, values, format } = pages;
-  const { lastTitle, last, replyButton, replyHint } = reply.opensLetter
+  const { lastTitle, last, replyButton, replyHint } = reply.opensMessage
     ? { ...template.texts, ...labels.letterOnline }
     : template.texts;
-  const accent = colourOf(template.accent);
+  const accent = parseTemplateColour(template.accent);
   const node = startTemplatePage(pages, fillText(lastTitle, values), accent);
   const width = contentWidth(format);
   const title = { ...BODY, sizePt: 20, bold: true, colour: accent };
@@ -154,7 +158,7 @@ export function lastPage(pages: TemplatePages, reply: PdfButton, below: readonly
     ...letterhead(template),
     paragraph([textRun(fillText(lastTitle, values), title)], { tag: 'H1' }),
     gap(12),
-    ...paragraphsOf(fillText(last, values)),
+    ...toParagraphs(fillText(last, values)),
   ];
   const after: Block[] = [
     paragraph([textRun(fillText(replyHint, values), { ...BODY, sizePt: 9.5, colour: GREY })]),
@@ -169,13 +173,13 @@ export function lastPage(pages: TemplatePages, reply: PdfButton, below: readonly
   ]);
 }
 
-const footerOf = ({ template, values }: TemplatePages): Paragraph =>
-  paragraph(withLinks(fillText(template.texts.footer, values), FOOTER));
+const footerParagraph = ({ template, values }: TemplatePages): Paragraph =>
+  paragraph(linkify(fillText(template.texts.footer, values), FOOTER));
 
 function footerLines(pages: TemplatePages): Line[] {
   const { typefaces } = pages.context;
   const width = contentWidth(pages.format) - PAGE_NUMBER_WIDTH;
-  const lines = fillLines(prepareParagraph(footerOf(pages), typefaces), width, typefaces);
+  const lines = fillLines(prepareParagraph(footerParagraph(pages), typefaces), width, typefaces);
   return lines.filter(({ parts }) => parts.length > 0);
 }
 
@@ -186,7 +190,7 @@ export function drawFooters(pages: TemplatePages): void {
   const { margin } = format;
   const lines = footerLines(pages);
   const shown = lines.slice(0, FOOTER_LINES_MAX);
-  const more =
+  const ellipsis =
     lines.length > shown.length ? firstLine(context, '\u00a0…', FOOTER, PAGE_NUMBER_WIDTH) : undefined;
   const y = format.height - margin.bottom + (shown.length > 1 ? 8 : 16);
   painters.forEach((painter, i) => {
@@ -198,7 +202,7 @@ export function drawFooters(pages: TemplatePages): void {
         const top = y + row * FOOTER_LINE_HEIGHT;
         drawLine(painter, line, margin.left, top);
         paintLinks(painter, document.structure, line, margin.left, top);
-        if (more && row === shown.length - 1) drawLine(painter, more, margin.left + line.width, top);
+        if (ellipsis && row === shown.length - 1) drawLine(painter, ellipsis, margin.left + line.width, top);
       }
     });
   });
@@ -219,15 +223,15 @@ function startTemplatePage(
 function letterhead({ logo, company, accent }: PdfTemplate): Block[] {
   const image = logo === null ? null : readImage(Buffer.from(logo));
   if (image === null) {
-    const style = { ...BODY, sizePt: 13, bold: true, colour: colourOf(accent) };
+    const style = { ...BODY, sizePt: 13, bold: true, colour: parseTemplateColour(accent) };
     return company === '' ? [] : [gap(6), paragraph([textRun(company, style)]), gap(44)];
   }
   const scale = Math.min(LOGO_WIDTH_MAX / image.width, LOGO_HEIGHT_MAX / image.height);
   const size = { width: image.width * scale, height: image.height * scale };
-  return [{ kind: 'picture', image, ...size, alt: company, place: 'left' }, gap(40)];
+  return [{ kind: 'picture', image, ...size, alt: company, placement: 'left' }, gap(40)];
 }
 
-function paragraphsOf(text: string): Block[] {
+function toParagraphs(text: string): Block[] {
   return text
     .split(/\n\s*\n/)
     .flatMap((part): Block[] => [gap(9), paragraph([textRun(part.trim(), { ...BODY, sizePt: 12 })])])
@@ -240,17 +244,17 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
   // A character is about half as wide as the font size.
   const widestLabel = Math.max(...rows.map(([name]) => name.length)) * 5.2 + 12;
   const value = { ...BODY, sizePt: 10.5 };
-  const cell = (text: string, isHead: boolean): Cell => ({
+  const cell = (text: string, isHeader: boolean): Cell => ({
     // Keep the value next to its label, even if it starts with a right-to-left name.
-    children: [{ ...paragraph([textRun(text, isHead ? label : value)]), direction: 'ltr' }],
+    children: [{ ...paragraph([textRun(text, isHeader ? label : value)]), direction: 'ltr' }],
     style: {
       ...PLAIN_BOX,
-      padding: { ...ALL_SIDES(2), left: 0, right: isHead ? 12 : 0 },
-      width: isHead ? { points: widestLabel } : null,
+      padding: { ...allSides(2), left: 0, right: isHeader ? 12 : 0 },
+      width: isHeader ? { points: widestLabel } : null,
     },
     columns: 1,
     rows: 1,
-    isHead,
+    isHeader,
     align: 'top',
   });
   return {
@@ -276,13 +280,13 @@ function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, ad
     height: BUTTON_HEIGHT,
     paint: (painter, x, y) => {
       painter.artifact(() =>
-        painter.roundedRectangle(x, y, width, BUTTON_HEIGHT, 8, colourOf(template.accent)),
+        painter.roundedRectangle(x, y, width, BUTTON_HEIGHT, 8, parseTemplateColour(template.accent)),
       );
       painter.tagged(link, () => {
         if (line)
           drawLine(painter, line, x + (width - line.width) / 2, y + (BUTTON_HEIGHT - line.height) / 2);
       });
-      painter.link(link, { x, y, width, height: BUTTON_HEIGHT }, linkUrlOf(address) ?? address);
+      painter.link(link, { x, y, width, height: BUTTON_HEIGHT }, toSafeLinkUrl(address) ?? address);
     },
   };
 }

@@ -20,18 +20,18 @@ import { printPage } from './print-page.ts';
 const PAGE_BYTES = 4096; // The x86 page size. With larger pages, the effective budget is larger too.
 
 /** The resident memory of a process group, in bytes. Shared pages count once per process. */
-function memoryOf(group: number): number {
+function readGroupMemory(group: number): number {
   let pages = 0;
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
-    const fields = statOf(name);
+    const fields = readProcStat(name);
     // proc(5): after the parenthesised name, field 3 is the state, 5 the group and 24 the resident pages.
     if (fields !== null && Number(fields[2]) === group) pages += Number(fields[21]);
   }
   return pages * PAGE_BYTES;
 }
 
-function statOf(name: string): string[] | null {
+function readProcStat(name: string): string[] | null {
   try {
     const text = readFileSync(`/proc/${name}/stat`, 'latin1');
     return text.slice(text.lastIndexOf(')') + 2).split(' ');
@@ -62,16 +62,22 @@ const ARGUMENTS = [
   '--blink-settings=scriptEnabled=false',
   '--host-resolver-rules=MAP * ~NOTFOUND',
   '--proxy-server=http://127.0.0.1:9',
-  ...['--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
-  ...['--disable-extensions', '--disable-default-apps', '--disable-breakpad', '--disable-crash-reporter'],
-  ...[
-    '--disable-gpu',
-    '--disable-dev-shm-usage',
-    '--no-first-run',
-    '--no-default-browser-check',
-    '--mute-audio',
-  ],
-  ...['--hide-scrollbars', '--font-render-hinting=none', '--password-store=basic'],
+  '--disable-quic',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-extensions',
+  '--disable-default-apps',
+  '--disable-breakpad',
+  '--disable-crash-reporter',
+  '--disable-gpu',
+  '--disable-dev-shm-usage',
+  '--no-first-run',
+  '--no-default-browser-check',
+  '--mute-audio',
+  '--hide-scrollbars',
+  '--font-render-hinting=none',
+  '--password-store=basic',
 ];
 
 export const timeoutReason = (timeoutMs: number): string => `the browser took longer than ${timeoutMs} ms`;
@@ -92,12 +98,12 @@ export async function printOnce(
   try {
     const { pdf, scale } = await printPage(devTools, request);
     const pages = readPages(pdf, PAGES_MAX);
-    if (pages === null) return { kind: 'failed', why: 'the browser produced an unreadable PDF' };
+    if (pages === null) return { kind: 'failed', reason: 'the browser produced an unreadable PDF' };
     return { kind: 'printed', pages, scale };
   } catch (error) {
     return {
       kind: 'failed',
-      why: budget.exceeded() ?? `the browser: ${(error as Error).message.slice(0, 100)}`,
+      reason: budget.exceeded() ?? `the browser: ${(error as Error).message.slice(0, 100)}`,
     };
   } finally {
     budget.stop();
@@ -132,22 +138,22 @@ function watchBudget(
   devTools: DevTools,
 ): Budget {
   let exceeded: string | null = null;
-  const end = (reason: string): void => {
+  const abort = (reason: string): void => {
     exceeded ??= reason;
     if (child.pid !== undefined) killGroup(child.pid);
     devTools.end(new Error(reason));
   };
-  const time = setTimeout(() => end(timeoutReason(timeoutMs)), timeoutMs);
-  const memory = setInterval(() => {
-    if (child.pid !== undefined && memoryOf(child.pid) > memoryMb * 1024 * 1024) {
-      end(`the browser needed more than ${memoryMb} MB`);
+  const timer = setTimeout(() => abort(timeoutReason(timeoutMs)), timeoutMs);
+  const memoryPoll = setInterval(() => {
+    if (child.pid !== undefined && readGroupMemory(child.pid) > memoryMb * 1024 * 1024) {
+      abort(`the browser needed more than ${memoryMb} MB`);
     }
   }, POLL_MS);
   return {
     exceeded: () => exceeded,
     stop() {
-      clearTimeout(time);
-      clearInterval(memory);
+      clearTimeout(timer);
+      clearInterval(memoryPoll);
     },
   };
 }

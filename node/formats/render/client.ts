@@ -3,31 +3,31 @@
  * exception.
  */
 
-import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
+import { importedPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { FRAME_BYTES_MAX } from '#node/platform/ipc/frame.ts';
 import type { PrintPages, RenderPort } from './port.ts';
 
 /** The limit for HTML and images, so that they fit in one frame. */
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
 
-export function renderClient(layout: Layout): PrintPages {
-  const ipc = ipcClient<RenderPort>(layout.renderSocket);
+export function createRenderClient(layout: Layout): PrintPages {
+  const ipc = createIpcClient<RenderPort>(layout.renderSocket);
   return async (request) => {
     const pictureBytes = request.pictures.reduce((sum, { octets }) => sum + octets.length, 0);
     const sizeBytes = request.html.length * 3 + pictureBytes;
-    if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', why: 'too large for a browser' };
+    if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', reason: 'too large for a browser' };
     try {
       const result = await ipc.call('print', request);
       if (result.kind === 'failed') return result;
       // Validate the result, since a message may have compromised the browser.
-      const pages = foreignPagesSchema.safeParse(result.pages);
+      const pages = importedPagesSchema.safeParse(result.pages);
       return pages.success && result.scale >= 1
         ? { kind: 'printed', pages: pages.data, scale: result.scale }
-        : { kind: 'failed', why: 'unusable pages' };
+        : { kind: 'failed', reason: 'unusable pages' };
     } catch (error) {
-      return { kind: 'failed', why: `render process: ${(error as Error).message.slice(0, 100)}` };
+      return { kind: 'failed', reason: `render process: ${(error as Error).message.slice(0, 100)}` };
     }
   };
 }

@@ -22,10 +22,10 @@ export class DevTools {
   readonly #out: Writable;
   readonly #calls = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   readonly #listeners = new Map<string, EventListener>();
-  #pieces: Buffer[] = [];
+  #chunks: Buffer[] = [];
   #sizeBytes = 0;
   #nextId = 1;
-  #ended: Error | null = null;
+  #closeError: Error | null = null;
   /** The page's session, once attached. */
   session: string | null = null;
 
@@ -34,12 +34,12 @@ export class DevTools {
     out.on('error', (error) => this.end(error));
     input.on('error', (error) => this.end(error));
     input.on('close', () => this.end(new Error('the browser exited')));
-    input.on('data', (piece: Buffer) => this.#receive(piece));
+    input.on('data', (chunk: Buffer) => this.#receive(chunk));
   }
 
   call<T>(method: string, params: object = {}): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (this.#ended) return reject(this.#ended);
+      if (this.#closeError) return reject(this.#closeError);
       const id = this.#nextId++;
       this.#calls.set(id, { resolve: resolve as (value: unknown) => void, reject });
       const session = this.session === null ? {} : { sessionId: this.session };
@@ -53,22 +53,22 @@ export class DevTools {
   }
 
   end(error: Error): void {
-    if (this.#ended) return;
-    this.#ended = error;
+    if (this.#closeError) return;
+    this.#closeError = error;
     for (const { reject } of this.#calls.values()) reject(error);
     this.#calls.clear();
   }
 
-  #receive(piece: Buffer): void {
-    let rest = piece;
+  #receive(chunk: Buffer): void {
+    let rest = chunk;
     for (let at = rest.indexOf(0); at >= 0; at = rest.indexOf(0)) {
-      const whole = Buffer.concat([...this.#pieces, rest.subarray(0, at)]).toString('utf8');
-      this.#pieces = [];
+      const text = Buffer.concat([...this.#chunks, rest.subarray(0, at)]).toString('utf8');
+      this.#chunks = [];
       this.#sizeBytes = 0;
       rest = rest.subarray(at + 1);
-      this.#dispatch(whole);
+      this.#dispatch(text);
     }
-    if (rest.length > 0) this.#pieces.push(rest);
+    if (rest.length > 0) this.#chunks.push(rest);
     this.#sizeBytes += rest.length;
     if (this.#sizeBytes > MESSAGE_BYTES_MAX) this.end(new Error('DevTools message too large'));
   }
@@ -85,9 +85,9 @@ export class DevTools {
       this.#listeners.get(message.method ?? '')?.(message.params as never);
       return;
     }
-    const waiting = this.#calls.get(message.id);
+    const pendingCall = this.#calls.get(message.id);
     this.#calls.delete(message.id);
-    if (message.error) waiting?.reject(new Error(message.error.message));
-    else waiting?.resolve(message.result);
+    if (message.error) pendingCall?.reject(new Error(message.error.message));
+    else pendingCall?.resolve(message.result);
   }
 }

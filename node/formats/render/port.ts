@@ -1,7 +1,7 @@
 /** The mail pipeline's interface to the `render` process, which prints HTML onto pages. */
 
 import type { PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
-import type { ForeignPages } from '#node/formats/pdf/read/imported-pages.ts';
+import type { ImportedPages } from '#node/formats/pdf/read/imported-pages.ts';
 
 export interface PrintPicture {
   /** The name by which the HTML refers to it. */
@@ -21,9 +21,9 @@ export interface PrintRequest {
 
 export type PrintResult =
   /** `scale`: the factor by which the pages were enlarged to fit a wide message. */
-  | { readonly kind: 'printed'; readonly pages: ForeignPages; readonly scale: number }
-  /** `why` is for the trace and contains nothing from the message. */
-  | { readonly kind: 'failed'; readonly why: string };
+  | { readonly kind: 'printed'; readonly pages: ImportedPages; readonly scale: number }
+  /** `reason` is for the trace and contains nothing from the message. */
+  | { readonly kind: 'failed'; readonly reason: string };
 
 /** Never rejects. */
 export type PrintPages = (request: PrintRequest) => Promise<PrintResult>;

@@ -8,8 +8,8 @@ import type { DevTools } from './devtools.ts';
 import type { PrintRequest } from './port.ts';
 
 /** A reserved name that never resolves (RFC 6761 §6.4). */
-const PAGE = 'http://mail.invalid/';
-const POLICY =
+const PAGE_URL = 'http://mail.invalid/';
+const CONTENT_SECURITY_POLICY =
   "default-src 'none'; img-src 'self' data:; style-src 'unsafe-inline'; form-action 'none'; base-uri 'none'";
 const POINTS_PER_INCH = 72;
 const PIXELS_PER_POINT = 96 / 72;
@@ -62,7 +62,7 @@ export async function printPage(devTools: DevTools, request: PrintRequest): Prom
   const size = { width: viewportWidth, height: VIEW_HEIGHT, deviceScaleFactor: 1, mobile: false };
   await devTools.call('Emulation.setDeviceMetricsOverride', size);
   const loaded = new Promise<void>((resolve) => devTools.on('Page.loadEventFired', () => resolve()));
-  const { frameId } = await devTools.call<{ frameId: string }>('Page.navigate', { url: PAGE });
+  const { frameId } = await devTools.call<{ frameId: string }>('Page.navigate', { url: PAGE_URL });
   await loaded;
   const { cssContentSize } = await devTools.call<{ cssContentSize: { width: number } }>(
     'Page.getLayoutMetrics',
@@ -81,9 +81,9 @@ function interceptRequests(devTools: DevTools, request: PrintRequest): void {
   const style = `:root { --page: ${pictureHeight(request)}pt }${STYLE}`;
   const page = `<!doctype html><meta charset="utf-8"><style>${style}</style>${html}`;
   const responses = new Map<string, { type: string; body: Buffer }>([
-    [PAGE, { type: 'text/html; charset=utf-8', body: Buffer.from(page, 'utf8') }],
+    [PAGE_URL, { type: 'text/html; charset=utf-8', body: Buffer.from(page, 'utf8') }],
     ...pictures.map(
-      ({ name, type, octets }) => [`${PAGE}${name}`, { type, body: Buffer.from(octets) }] as const,
+      ({ name, type, octets }) => [`${PAGE_URL}${name}`, { type, body: Buffer.from(octets) }] as const,
     ),
   ]);
   const ignore = (): void => {}; // The browser is killed at the timeout, which fails the pending print.
@@ -97,7 +97,7 @@ function interceptRequests(devTools: DevTools, request: PrintRequest): void {
       }
       const responseHeaders = [
         { name: 'Content-Type', value: response.type },
-        { name: 'Content-Security-Policy', value: POLICY },
+        { name: 'Content-Security-Policy', value: CONTENT_SECURITY_POLICY },
         { name: 'X-Content-Type-Options', value: 'nosniff' },
       ];
       const body = response.body.toString('base64');
@@ -136,18 +136,18 @@ async function readPdf(devTools: DevTools, { page }: PrintRequest, scale: number
     paperWidth: inches(page.width),
     paperHeight: inches(page.height),
   });
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let sizeBytes = 0;
   for (;;) {
     const read = { handle: stream, size: READ_BYTES };
-    const piece = await devTools.call<{ data: string; eof: boolean; base64Encoded?: boolean }>(
+    const chunk = await devTools.call<{ data: string; eof: boolean; base64Encoded?: boolean }>(
       'IO.read',
       read,
     );
-    const octets = Buffer.from(piece.data, piece.base64Encoded ? 'base64' : 'latin1');
-    pieces.push(octets);
+    const octets = Buffer.from(chunk.data, chunk.base64Encoded ? 'base64' : 'latin1');
+    chunks.push(octets);
     sizeBytes += octets.length;
     if (sizeBytes > PDF_BYTES_MAX) throw new Error('PDF too large');
-    if (piece.eof) return Buffer.concat(pieces);
+    if (chunk.eof) return Buffer.concat(chunks);
   }
 }

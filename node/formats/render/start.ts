@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
@@ -52,15 +52,15 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       log.info({ network: confinement.network }, 'Chromium prints in its own sandbox');
       return true;
     }
-    // Without a usable sandbox Chromium exits at once. A busy host, as during a boot, is no reason to give it up.
-    if (probe.why === timeoutReason(render.timeoutMs)) {
-      log.warn({ why: probe.why }, 'Chromium could not be tested, and keeps its own sandbox');
+    // Without a usable sandbox Chromium exits at once. A timeout only means a busy host, so keep it.
+    if (probe.reason === timeoutReason(render.timeoutMs)) {
+      log.warn({ why: probe.reason }, 'Chromium could not be tested, and keeps its own sandbox');
       return true;
     }
     const result = await printOnce(PROBE, render, confinement, false);
-    const facts = { network: confinement.network, otherUser: confinement.user !== null };
-    if (result.kind === 'failed') log.error({ ...facts, why: result.why }, 'Chromium does not print');
-    else log.warn(facts, 'Chromium prints without its own sandbox');
+    const logFields = { network: confinement.network, otherUser: confinement.user !== null };
+    if (result.kind === 'failed') log.error({ ...logFields, why: result.reason }, 'Chromium does not print');
+    else log.warn(logFields, 'Chromium prints without its own sandbox');
     return false;
   })();
   const withBrowser = concurrencyLimit(BROWSERS_MAX);
@@ -70,7 +70,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     const request = requestSchema.parse(params);
     const sandbox = await sandboxed;
     if (pending >= BROWSERS_MAX + WAITING_MAX)
-      return { kind: 'failed', why: 'too many messages waiting for the browser' };
+      return { kind: 'failed', reason: 'too many messages waiting for the browser' };
     pending += 1;
     try {
       return await withBrowser(() => printOnce(request, render!, confinement, sandbox));
@@ -79,7 +79,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     }
   }
 
-  const server = await ipcServer<RenderPort>(layout.renderSocket, {
+  const server = await startIpcServer<RenderPort>(layout.renderSocket, {
     calls: { print },
     onFault: (error, method) => log.error({ method, error: (error as Error).name }, 'render fault'),
   });

@@ -1,8 +1,8 @@
 /**
  * Keeps keepalived configured as the gateway's last heartbeat asks, and sets its VRRP priority from the gateway's
- * standing (docs/development/adr/0024-the-service-address.md).
+ * health level (docs/development/adr/0024-the-service-address.md).
  *
- * A gateway takes the addresses only from one with a worse standing, because the holder outranks its equals. VRRP waits
+ * A gateway takes the addresses only from one with a worse health level, because the holder outranks its equals. VRRP waits
  * three advertisements before it does so, which is all the damping that a failed check gets.
  */
 
@@ -14,10 +14,10 @@ import { respondsToHttp } from '#node/platform/ipc/is-listening.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { localAddresses, presentAddresses } from '#node/platform/service-address/local-addresses.ts';
-import type { AddressPlan, Heartbeat, HelperState, Standing } from './address-port.ts';
+import type { AddressPlan, HealthLevel, Heartbeat, HelperState } from './address-port.ts';
 import { managedConfig } from './keepalived-config.ts';
 import { findKeepalived, type Keepalived, startKeepalived } from './keepalived-process.ts';
-import { place } from './placement.ts';
+import { placeAddresses } from './placement.ts';
 
 const TICK_MS = 400;
 const CHECK_INTERVAL_MS = 1000;
@@ -25,10 +25,10 @@ const CHECK_TIMEOUT_MS = 2000;
 const HEARTBEAT_TIMEOUT_MS = 4000;
 const RETRY_MS = 3000;
 /** A keepalived that has run for this long is no longer reported as failing. */
-const SETTLED_MS = 5000;
+const STABLE_AFTER_MS = 5000;
 
 export function vrrpPriority(
-  standing: Exclude<Standing, 'down'>,
+  standing: Exclude<HealthLevel, 'down'>,
   isHolder: boolean,
   configured: number,
 ): number {
@@ -48,7 +48,7 @@ export class AddressHolder {
   readonly #log: Log;
   readonly #priorityFile: string;
   readonly #jobs: { stop(): Promise<void> };
-  #last: Heartbeat & { readonly atMs: number } = { plan: null, isComplete: false, atMs: -Infinity };
+  #lastHeartbeat: Heartbeat & { readonly atMs: number } = { plan: null, isComplete: false, atMs: -Infinity };
   #acceptsMail = false;
   #problem: HelperState['problem'] = null;
   #keepalived: Keepalived | null = null;
@@ -60,7 +60,7 @@ export class AddressHolder {
     this.#log = log;
     this.#priorityFile = join(folder, 'priority');
     const check = async (): Promise<void> => {
-      const { plan } = this.#last;
+      const { plan } = this.#lastHeartbeat;
       this.#acceptsMail = plan !== null && (await acceptsMail(plan.health));
     };
     this.#jobs = startJobs(log, [
@@ -70,8 +70,8 @@ export class AddressHolder {
   }
 
   heartbeat(heartbeat: Heartbeat): HelperState {
-    this.#last = { ...heartbeat, atMs: performance.now() };
-    return { standing: this.#standing(), problem: this.#problem };
+    this.#lastHeartbeat = { ...heartbeat, atMs: performance.now() };
+    return { standing: this.#healthLevel(), problem: this.#problem };
   }
 
   /** Resolves when the addresses are released. */
@@ -80,10 +80,10 @@ export class AddressHolder {
     await this.#release(null);
   }
 
-  #standing(): Standing {
-    const hasAdminUi = performance.now() - this.#last.atMs < HEARTBEAT_TIMEOUT_MS;
+  #healthLevel(): HealthLevel {
+    const hasAdminUi = performance.now() - this.#lastHeartbeat.atMs < HEARTBEAT_TIMEOUT_MS;
     if (!this.#acceptsMail) return hasAdminUi ? 'not-ready' : 'down';
-    return hasAdminUi && this.#last.isComplete ? 'ready' : 'degraded';
+    return hasAdminUi && this.#lastHeartbeat.isComplete ? 'ready' : 'degraded';
   }
 
   async #release(problem: HelperState['problem']): Promise<void> {
@@ -95,11 +95,11 @@ export class AddressHolder {
   }
 
   async #reconcile(): Promise<void> {
-    const { plan } = this.#last;
-    const standing = this.#standing();
+    const { plan } = this.#lastHeartbeat;
+    const standing = this.#healthLevel();
     if (plan === null || standing === 'down') return this.#release(null);
     const local = localAddresses();
-    const placement = place(plan, local);
+    const placement = placeAddresses(plan, local);
     if ('unplaced' in placement) return this.#release({ code: 'no-interface', detail: placement.unplaced });
     const running = this.#keepalived;
     if (running?.failure) return this.#release({ code: 'keepalived-failed', detail: running.failure });
@@ -110,7 +110,7 @@ export class AddressHolder {
     const config = managedConfig(plan, placement, this.#priorityFile);
     const sinceStartMs = performance.now() - this.#startedAtMs;
     if (running) {
-      if (sinceStartMs > SETTLED_MS) this.#problem = null;
+      if (sinceStartMs > STABLE_AFTER_MS) this.#problem = null;
       return running.configure(config);
     }
     // keepalived would delete such an address, and cut the machine off.
@@ -124,7 +124,7 @@ export class AddressHolder {
     this.#keepalived = startKeepalived(setup, placement.addresses, config);
   }
 
-  #setPriority(priority: number, standing: Standing): void {
+  #setPriority(priority: number, standing: HealthLevel): void {
     if (priority === this.#priority) return;
     replaceFile(this.#priorityFile, `${priority - 1}\n`);
     this.#priority = priority;

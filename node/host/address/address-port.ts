@@ -12,37 +12,37 @@ const CALL_TIMEOUT_MS = 3000;
 const PEERS_MAX = 100;
 
 /** Rejects zone identifiers (`%eth0`), for which `isIP` accepts almost any text. */
-export const ipAddress = z.string().refine((text) => /^[0-9a-f.:]+$/i.test(text) && isIP(text) !== 0);
+export const ipAddressSchema = z.string().refine((text) => /^[0-9a-f.:]+$/i.test(text) && isIP(text) !== 0);
 
-const addressPlan = serviceSettings
+const addressPlanSchema = serviceSettings
   .omit({ name: true })
   .extend({
     /** The other gateways' own addresses. */
-    peers: z.array(ipAddress).max(PEERS_MAX),
+    peers: z.array(ipAddressSchema).max(PEERS_MAX),
     /** The health endpoint of this gateway's SMTP server. */
-    health: z.strictObject({ address: ipAddress, port: z.number().int().min(1).max(65_535) }),
+    health: z.strictObject({ address: ipAddressSchema, port: z.number().int().min(1).max(65_535) }),
   })
   .refine(({ addresses }) => addresses.length > 0);
 
 export const heartbeatSchema = z.strictObject({
   /** Null stops keepalived. */
-  plan: addressPlan.nullable(),
+  plan: addressPlanSchema.nullable(),
   /** Whether the processes other than the SMTP server are running. */
   isComplete: z.boolean(),
 });
 
-export type AddressPlan = z.infer<typeof addressPlan>;
+export type AddressPlan = z.infer<typeof addressPlanSchema>;
 export type Heartbeat = z.infer<typeof heartbeatSchema>;
 
 /**
  * How well a gateway can serve, best first. `degraded`: it accepts mail, but another process is down. `not-ready`: it
  * accepts no mail, but its admin UI works. `down`: neither.
  */
-export const STANDINGS = ['ready', 'degraded', 'not-ready', 'down'] as const;
-export type Standing = (typeof STANDINGS)[number];
+export const HEALTH_LEVELS = ['ready', 'degraded', 'not-ready', 'down'] as const;
+export type HealthLevel = (typeof HEALTH_LEVELS)[number];
 
 export interface HelperState {
-  readonly standing: Standing;
+  readonly standing: HealthLevel;
   /** Why keepalived is not running, with the address or message concerned. Null if it is running or about to start. */
   readonly problem: {
     readonly code: 'no-interface' | 'own-address' | 'keepalived-missing' | 'keepalived-failed';

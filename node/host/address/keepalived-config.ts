@@ -3,12 +3,12 @@
  * a directive.
  */
 import { isIPv4 } from 'node:net';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import {
-  hostOf,
   isInSubnet,
   isSameHost,
   type LocalAddress,
+  stripCidrPrefix,
 } from '#node/platform/service-address/local-addresses.ts';
 import type { AddressPlan } from './address-port.ts';
 import type { Placement } from './placement.ts';
@@ -18,7 +18,7 @@ const block = (head: string, lines: readonly string[]): string[] =>
 
 /** The address's last byte, so that two clusters in one subnet differ. */
 function defaultRouterId(cidr: string): number {
-  const host = hostOf(cidr);
+  const host = stripCidrPrefix(cidr);
   const last = isIPv4(host) ? Number(host.split('.')[3]) : Number.parseInt(`0${host.split(':').at(-1)}`, 16);
   return last % 256 || 255;
 }
@@ -27,10 +27,10 @@ function defaultRouterId(cidr: string): number {
 const addressLine = ({ cidr, device }: LocalAddress): string =>
   `${cidr} dev ${device}${cidr.includes(':') ? ' preferred_lft 0' : ''}`;
 
-function instance(
+function vrrpInstance(
   plan: AddressPlan,
   { addresses, source }: Placement,
-  election: readonly string[],
+  electionLines: readonly string[],
 ): string[] {
   const [first, ...others] = addresses;
   const peers = plan.peers.filter((peer) => isInSubnet(peer, source) && !isSameHost(peer, source)).toSorted();
@@ -40,11 +40,11 @@ function instance(
     `interface ${first.device}`,
     `virtual_router_id ${plan.routerId ?? defaultRouterId(first.cidr)}`,
     'advert_int 1',
-    ...election,
+    ...electionLines,
     // After a partition, these make switches and neighbours relearn which gateway has the addresses.
     'higher_prio_send_advert true',
     'garp_master_refresh 30',
-    ...(peers.length > 0 ? [`unicast_src_ip ${hostOf(source)}`] : []),
+    ...(peers.length > 0 ? [`unicast_src_ip ${stripCidrPrefix(source)}`] : []),
     ...block('unicast_peer', peers),
     // Only the first is advertised, so the gateways still agree while one of them has a longer list.
     ...block('virtual_ipaddress', [addressLine(first)]),
@@ -52,21 +52,22 @@ function instance(
   ]);
 }
 
-const fileOf = (...blocks: string[][]): string => `${blocks.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+const joinBlocks = (...blocks: string[][]): string =>
+  `${blocks.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 
 /** For the helper, which writes the VRRP priority, less one, to `priorityFile` (address-holder.ts). It runs no script. */
 export const managedConfig = (plan: AddressPlan, placement: Placement, priorityFile: string): string =>
-  fileOf(
+  joinBlocks(
     block('global_defs', ['max_auto_priority -1']),
     block('track_file standing', [`file "${priorityFile}"`, 'weight 1']),
-    instance(plan, placement, ['priority 1', ...block('track_file', ['standing'])]),
+    vrrpInstance(plan, placement, ['priority 1', ...block('track_file', ['standing'])]),
   );
 
 /** For an administrator's own keepalived, which polls the health endpoint itself. */
 export function standaloneConfig(plan: AddressPlan, placement: Placement): string {
-  const url = `http://${bracketed(plan.health.address)}:${plan.health.port}/readyz`;
+  const url = `http://${bracketHost(plan.health.address)}:${plan.health.port}/readyz`;
   const check = `/usr/bin/curl --fail --silent --globoff --noproxy * --max-time 2 --output /dev/null ${url}`;
-  return fileOf(
+  return joinBlocks(
     block('global_defs', ['enable_script_security']),
     block('vrrp_script sealgate_ready', [
       `script "${check}"`,
@@ -76,7 +77,7 @@ export function standaloneConfig(plan: AddressPlan, placement: Placement): strin
       'fall 2',
       'init_fail',
     ]),
-    instance(plan, placement, [
+    vrrpInstance(plan, placement, [
       `priority ${plan.priority}`,
       'nopreempt',
       ...block('track_script', ['sealgate_ready']),

@@ -18,7 +18,7 @@ import type { LocalAddress } from '#node/platform/service-address/local-addresse
 
 export const HELPER_FOLDER = '/run/sealgate-address';
 
-const STOP_MS = 5000;
+const STOP_TIMEOUT_MS = 5000;
 const SYSTEM_FOLDERS = ['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 const ENVIRONMENT = { PATH: SYSTEM_FOLDERS.join(delimiter) }; // Without systemd's variables, which keepalived would use.
 
@@ -37,18 +37,18 @@ export interface Keepalived {
   stop(): Promise<void>;
 }
 
-const listOf = (folder: string): string => join(folder, 'addresses.json');
+const addressListPath = (folder: string): string => join(folder, 'addresses.json');
 
 /** The addresses that the keepalived of this folder may have assigned. */
-export const managedAddresses = (folder: string): LocalAddress[] =>
-  JSON.parse(readTextIfExists(listOf(folder)) ?? '[]') as LocalAddress[];
+export const readManagedAddresses = (folder: string): LocalAddress[] =>
+  JSON.parse(readTextIfExists(addressListPath(folder)) ?? '[]') as LocalAddress[];
 
-export async function removeLeftovers(folder: string): Promise<void> {
-  for (const { cidr, device } of managedAddresses(folder))
+export async function removeStaleAddresses(folder: string): Promise<void> {
+  for (const { cidr, device } of readManagedAddresses(folder))
     await promisify(execFile)('ip', ['address', 'delete', cidr, 'dev', device], { env: ENVIRONMENT }).catch(
       () => {}, // It is normally gone already.
     );
-  rmSync(listOf(folder), { force: true });
+  rmSync(addressListPath(folder), { force: true });
 }
 
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
@@ -62,23 +62,23 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
 export function startKeepalived(
   { program, folder, log }: { program: string; folder: string; log: Pick<Log, 'info'> },
   addresses: readonly LocalAddress[],
-  firstConfig: string,
+  initialConfig: string,
 ): Keepalived {
-  const [file, pid, vrrpPid] = ['keepalived.conf', 'keepalived.pid', 'vrrp.pid'].map((name) =>
-    join(folder, name),
-  );
-  let config = firstConfig;
+  const file = join(folder, 'keepalived.conf');
+  const pid = join(folder, 'keepalived.pid');
+  const vrrpPid = join(folder, 'vrrp.pid');
+  let config = initialConfig;
   let failure: string | null = null;
   let lastLine = '';
   let isStarted = false;
   let hasLostInterface = false;
-  replaceFile(listOf(folder), JSON.stringify(addresses));
-  replaceFile(file!, config, 0o644);
-  for (const stale of [pid!, vrrpPid!]) rmSync(stale, { force: true });
+  replaceFile(addressListPath(folder), JSON.stringify(addresses));
+  replaceFile(file, config, 0o644);
+  for (const stale of [pid, vrrpPid]) rmSync(stale, { force: true });
   const options = ['--dont-fork', '--dont-respawn', '--vrrp', '--log-console', '--no-syslog'];
   const files = [`--use-file=${file}`, `--pid=${pid}`, `--vrrp_pid=${vrrpPid}`];
   // With the parent-death signal, keepalived releases the addresses even if this process is killed. In the package
-  // systemd sees to that, and its sandbox does not allow setpriv.
+  // systemd ensures that, and its sandbox does not allow setpriv.
   const [command, ...args] = [...(isPackaged() ? [] : ['setpriv', '--pdeathsig', 'TERM']), program];
   const child = spawn(command!, [...args, ...options, ...files], {
     env: ENVIRONMENT,
@@ -93,13 +93,13 @@ export function startKeepalived(
     log.info({ program: 'keepalived' }, text);
   });
   const exited = new Promise<void>((resolve) => {
-    const end = (how: string): void => {
-      failure ??= how;
+    const finish = (reason: string): void => {
+      failure ??= reason;
       resolve();
     };
-    child.on('error', (error) => end(error.message));
+    child.on('error', (error) => finish(error.message));
     child.on('exit', (code, signal) =>
-      end(signal ? `killed by ${signal}` : `exit status ${code}: ${lastLine}`),
+      finish(signal ? `killed by ${signal}` : `exit status ${code}: ${lastLine}`),
     );
   });
   return {
@@ -113,16 +113,16 @@ export function startKeepalived(
     configure(next) {
       if (next === config || !isStarted) return; // Until it has started, SIGHUP would end it.
       config = next;
-      replaceFile(file!, config, 0o644);
+      replaceFile(file, config, 0o644);
       child.kill('SIGHUP');
     },
     async stop() {
       child.kill('SIGTERM');
-      const timer = setTimeout(() => signalGroup(child, 'SIGKILL'), STOP_MS);
+      const timer = setTimeout(() => signalGroup(child, 'SIGKILL'), STOP_TIMEOUT_MS);
       await exited;
       clearTimeout(timer);
       signalGroup(child, 'SIGKILL');
-      await removeLeftovers(folder);
+      await removeStaleAddresses(folder);
     },
   };
 }

@@ -14,20 +14,20 @@ import { json } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { FIRST_PASSED_FD, isStartedBySocket } from '#node/platform/runtime/unit.ts';
 import { AddressHolder } from './address-holder.ts';
 import { type Heartbeat, heartbeatSchema } from './address-port.ts';
-import { HELPER_FOLDER, removeLeftovers } from './keepalived-process.ts';
+import { HELPER_FOLDER, removeStaleAddresses } from './keepalived-process.ts';
 
 const USAGE = 'sealgate cluster serve-address [--folder DIR] [--user NAME]';
 const HEARTBEAT_BYTES_MAX = 16 * 1024;
 
-const NEEDED_CAPABILITIES = 0x3000n; // CAP_NET_ADMIN and CAP_NET_RAW.
+const REQUIRED_CAPABILITIES = 0x3000n; // CAP_NET_ADMIN and CAP_NET_RAW.
 
-function mayAssignAddresses(): boolean {
+function canAssignAddresses(): boolean {
   const [, effective = '0'] = /^CapEff:\s+(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  return (BigInt(`0x${effective}`) & NEEDED_CAPABILITIES) === NEEDED_CAPABILITIES;
+  return (BigInt(`0x${effective}`) & REQUIRED_CAPABILITIES) === REQUIRED_CAPABILITIES;
 }
 
 function parseOptions(args: string[]): { folder: string; user?: string } {
@@ -52,7 +52,7 @@ function prepareFolder(folder: string): void {
     throw new SettingsError(`${folder} must be a folder that only this user can write to.`);
 }
 
-async function listenIn(folder: string, user: string | undefined, server: Server): Promise<void> {
+async function listenOnSocket(folder: string, user: string | undefined, server: Server): Promise<void> {
   const path = join(folder, 'address.sock');
   const id = spawnSync('id', ['-u', ...(user === undefined ? [] : ['--', user])], { encoding: 'utf8' });
   if (id.status !== 0) throw new SettingsError(`--user: there is no user ${user}.`);
@@ -72,7 +72,7 @@ async function readHeartbeat(request: IncomingMessage): Promise<Heartbeat | unde
 
 export async function serveAddress(args: string[]): Promise<void> {
   const options = parseOptions(args);
-  if (!mayAssignAddresses())
+  if (!canAssignAddresses())
     throw new SettingsError(
       'Run this as root, or with the ambient capabilities CAP_NET_ADMIN and CAP_NET_RAW.',
     );
@@ -94,9 +94,9 @@ export async function serveAddress(args: string[]): Promise<void> {
     response.end(JSON.stringify(state));
   });
   if (isStartedBySocket()) await once(server.listen({ fd: FIRST_PASSED_FD }), 'listening');
-  else await listenIn(folder, options.user, server);
+  else await listenOnSocket(folder, options.user, server);
   // Only after binding the socket, so that a second instance exits without removing the first one's addresses.
-  await removeLeftovers(folder);
-  started.resolve(new AddressHolder(folder, processLog('address')));
+  await removeStaleAddresses(folder);
+  started.resolve(new AddressHolder(folder, createProcessLog('address')));
   for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, stop);
 }

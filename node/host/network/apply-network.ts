@@ -8,8 +8,8 @@ import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { LinkSettings, NetworkChange } from './network-change.ts';
-import { linkFile, networkFiles, RESOLV_CONF } from './network-files.ts';
-import { ipLinks, type LinkState, networkFileOf, readNetwork, runProgram } from './read-network.ts';
+import { linkFile, RESOLV_CONF, renderNetworkFiles } from './network-files.ts';
+import { findNetworkFile, type LinkState, readIpLinks, readNetwork, runProgram } from './read-network.ts';
 
 const POLL_MS = 200;
 const POLLS_MAX = 150; // systemd-networkd assigns an address within a second, or up to 30 seconds on a very busy machine.
@@ -29,33 +29,33 @@ export class NetworkRefusal extends Error {
   readonly code = 'refused';
 }
 
-const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
+const ipFamily = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
 
 function validateLink(
   { name, dhcp, addresses, routes }: LinkSettings,
   interfaces: readonly LinkState[],
 ): void {
-  const known = interfaces.find((link) => link.name === name);
-  if (!known) throw new NetworkRefusal(`This machine has no interface ${name}.`);
-  if (known.fixedBy === 'unmanaged')
+  const linkState = interfaces.find((link) => link.name === name);
+  if (!linkState) throw new NetworkRefusal(`This machine has no interface ${name}.`);
+  if (linkState.fixedBy === 'unmanaged')
     throw new NetworkRefusal(
       `${name} is not managed by systemd-networkd, so a change could not be undone. Migrate it first.`,
     );
-  if (known.fixedBy === 'special')
+  if (linkState.fixedBy === 'special')
     throw new NetworkRefusal(
       `${name} has settings that would be lost (a VLAN, a bond, special routes). Change it on the machine.`,
     );
   const onLink = new BlockList();
   onLink.addSubnet('fe80::', 10, 'ipv6');
-  for (const [host = '', bits] of addresses.map((one) => one.split('/')))
-    onLink.addSubnet(host, Number(bits), familyOf(host));
-  const unreachable = routes.find(({ via }) => !onLink.check(via, familyOf(via)));
+  for (const [host = '', bits] of addresses.map((address) => address.split('/')))
+    onLink.addSubnet(host, Number(bits), ipFamily(host));
+  const unreachable = routes.find(({ via }) => !onLink.check(via, ipFamily(via)));
   if (unreachable && !dhcp)
     throw new NetworkRefusal(`The router ${unreachable.via} is not on any network of ${name}.`);
 }
 
 /** The target of /etc/resolv.conf, or null if it is not a symbolic link. */
-function resolverLink(root: string): string | null {
+function readResolverLink(root: string): string | null {
   const path = join(root, RESOLV_CONF);
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
 }
@@ -70,7 +70,7 @@ export async function planChange(
   for (const link of links) validateLink(link, interfaces);
   if (new Set(links.map(({ name }) => name)).size < links.length)
     throw new NetworkRefusal('An interface is named twice.');
-  const resolver = resolverLink(root);
+  const resolver = readResolverLink(root);
   const usesResolved = resolver?.includes('systemd/resolve') ?? false;
   if (change.dns && resolver !== null && !usesResolved)
     throw new NetworkRefusal(
@@ -86,14 +86,14 @@ export async function planChange(
       throw new NetworkRefusal(`This change needs ${service}, which does not run on this machine.`);
     });
   const readCurrent = (path: string): string | null => readTextIfExists(join(root, path));
-  const texts = (await ipLinks(root)).map(({ ifname, ifindex }): [string, string] => {
-    const file = networkFileOf(root, ifindex);
+  const linkFileTexts = (await readIpLinks(root)).map(({ ifname, ifindex }): [string, string] => {
+    const file = findNetworkFile(root, ifindex);
     return [ifname, (file && readCurrent(file)) ?? ''];
   });
-  const files = networkFiles(change, {
+  const files = renderNetworkFiles(change, {
     hosts: readCurrent('etc/hosts') ?? '',
     usesResolved,
-    links: new Map(texts),
+    links: new Map(linkFileTexts),
   });
   const names = links.map(({ name }) => name);
   return {
@@ -131,28 +131,29 @@ export async function applyPlan(root: string, plan: NetworkPlan): Promise<void> 
 /** Flushing the addresses also removes the IPv4 routes. */
 async function clearLinks(root: string, names: readonly string[]): Promise<void> {
   await runProgram(root, 'systemctl', 'stop', 'systemd-networkd');
-  for (const { ifname } of (await ipLinks(root)).filter((link) => names.includes(link.ifname))) {
+  for (const { ifname } of (await readIpLinks(root)).filter((link) => names.includes(link.ifname))) {
     await runProgram(root, 'ip', '-6', 'route', 'flush', 'dev', ifname, 'protocol', 'static');
     await runProgram(root, 'ip', 'address', 'flush', 'dev', ifname, 'scope', 'global');
   }
 }
 
-function canonical(range: string): string {
+function canonicalCidr(range: string): string {
   const [address = '', bits] = range.split('/');
-  return `${new SocketAddress({ address, family: familyOf(address) }).address}/${bits}`;
+  return `${new SocketAddress({ address, family: ipFamily(address) }).address}/${bits}`;
 }
 
 /** Resolves once the interfaces have exactly their new static addresses. A confirmation proves nothing before that. */
 export async function waitUntilApplied(root: string, { interfaces = [] }: NetworkChange): Promise<void> {
-  const sorted = (addresses: readonly string[]): string =>
-    [...new Set(addresses.map(canonical))].sort().join();
+  const toComparable = (addresses: readonly string[]): string =>
+    [...new Set(addresses.map(canonicalCidr))].sort().join();
   for (let polls = 1; ; polls += 1) {
-    const [state, links] = await Promise.all([readNetwork(root), ipLinks(root)]);
+    const [state, links] = await Promise.all([readNetwork(root), readIpLinks(root)]);
     const pending = interfaces.find(({ name, addresses }) => {
       const index = links.find(({ ifname }) => ifname === name)?.ifindex ?? 0;
       const currentAddresses = state.interfaces.find((link) => link.name === name)?.addresses ?? [];
       return (
-        networkFileOf(root, index) !== `/${linkFile(name)}` || sorted(currentAddresses) !== sorted(addresses)
+        findNetworkFile(root, index) !== `/${linkFile(name)}` ||
+        toComparable(currentAddresses) !== toComparable(addresses)
       );
     });
     if (!pending) return;

@@ -57,6 +57,6 @@ const METHODS: Methods<NetworkDaemon> = {
   power: true,
 };
 
-export function networkClient(socket: string): NetworkDaemon {
+export function createNetworkClient(socket: string): NetworkDaemon {
   return portClient<NetworkDaemon>(METHODS, connectPerCall<NetworkDaemon>(socket));
 }

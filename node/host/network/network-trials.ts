@@ -33,7 +33,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   readonly #log: Log;
   #state: SavedState;
   #stage: Trial['stage'] = 'undoing';
-  #untilMs = 0;
+  #deadlineMs = 0;
   #timer: NodeJS.Timeout | undefined;
   readonly #lock = new Lock();
 
@@ -46,7 +46,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
 
   async trials(): ReturnType<NetworkDaemon['trials']> {
     const { open, last } = this.#state;
-    const leftMs = Math.max(0, Math.round(this.#untilMs - performance.now()));
+    const leftMs = Math.max(0, Math.round(this.#deadlineMs - performance.now()));
     return { trial: open && { id: open.id, change: open.change, stage: this.#stage, leftMs }, last };
   }
 
@@ -58,7 +58,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
       this.#save({ ...this.#state, open: { id, change, back } });
       this.#log.warn({ trial: id, change }, 'applying a network change on trial');
       this.#stage = 'applying';
-      this.#untilMs = performance.now() + seconds * 1000;
+      this.#deadlineMs = performance.now() + seconds * 1000;
       this.#schedule(RESPONSE_GRACE_MS, async () => {
         try {
           await applyPlan(this.#root, forward);
@@ -67,7 +67,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
           return this.#undo('failed', (error as Error).message);
         }
         this.#stage = 'waits';
-        this.#untilMs = performance.now() + seconds * 1000;
+        this.#deadlineMs = performance.now() + seconds * 1000;
         this.#schedule(seconds * 1000, () => this.#undo('not-confirmed'));
       });
     });

@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { HELPER_FOLDER, managedAddresses } from '#node/host/address/keepalived-process.ts';
+import { HELPER_FOLDER, readManagedAddresses } from '#node/host/address/keepalived-process.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { isSameHost } from '#node/platform/service-address/local-addresses.ts';
 import type { LinkSettings } from './network-change.ts';
@@ -63,35 +63,35 @@ export async function runProgram(
 }
 
 /** Settings that would be lost if the interface's file were replaced. */
-const SPECIAL =
+const SPECIAL_SETTINGS =
   /^\s*(?:VLAN|MACVLAN|IPVLAN|VXLAN|Tunnel|Bond|Bridge|VRF|MTUBytes|Table|Metric|GatewayOnLink)\s*=|^\[RoutingPolicyRule\]/m;
 
 /** The file from which systemd-networkd configured the interface, or null if it does not manage it. */
-export function networkFileOf(root: string, index: number): string | null {
+export function findNetworkFile(root: string, index: number): string | null {
   const state = readTextIfExists(join(root, 'run/systemd/netif/links', String(index))) ?? '';
   return /^ADMIN_STATE=unmanaged$/m.test(state) ? null : (/^NETWORK_FILE=(.+)$/m.exec(state)?.[1] ?? null);
 }
 
-function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
+function toLinkState(root: string, link: IpLink, allRoutes: readonly IpRoute[]): LinkState {
   // A virtual address must not end up in the interface's static settings.
-  const virtual = managedAddresses(join(root, HELPER_FOLDER));
+  const virtual = readManagedAddresses(join(root, HELPER_FOLDER));
   const addresses = link.addr_info.filter(
     ({ scope, local }) => scope === 'global' && !virtual.some(({ cidr }) => isSameHost(cidr, local)),
   );
-  const cidrsOf = (isDynamic: boolean): string[] =>
+  const listCidrs = (isDynamic: boolean): string[] =>
     addresses
       .filter(({ dynamic = false }) => dynamic === isDynamic)
       .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
   const linkRoutes = allRoutes.filter(({ dev }) => dev === link.ifname);
   const isStatic = ({ protocol = 'boot' }: IpRoute): boolean => protocol === 'static' || protocol === 'boot';
-  const rangeOf = (dst: string): string =>
+  const toRange = (dst: string): string =>
     dst === 'default' || dst.includes('/') ? dst : `${dst}/${dst.includes(':') ? 128 : 32}`;
-  const file = networkFileOf(root, link.ifindex);
+  const file = findNetworkFile(root, link.ifindex);
   const text = file === null ? '' : readOrEmpty(join(root, file));
   const isSpecial =
     link.master !== undefined ||
-    SPECIAL.test(text) ||
-    linkRoutes.some((one) => isStatic(one) && !one.gateway);
+    SPECIAL_SETTINGS.test(text) ||
+    linkRoutes.some((route) => isStatic(route) && !route.gateway);
   return {
     name: link.ifname,
     mac: link.address ?? '',
@@ -99,14 +99,14 @@ function linkOf(root: string, link: IpLink, allRoutes: readonly IpRoute[]): Link
     dhcp:
       /^\s*DHCP\s*=\s*(?:yes|true|ipv4)/m.test(text) ||
       addresses.some(({ family, dynamic }) => family === 'inet' && dynamic),
-    addresses: cidrsOf(false),
-    routes: linkRoutes.flatMap((one) =>
-      isStatic(one) && one.gateway ? [{ to: rangeOf(one.dst), via: one.gateway }] : [],
+    addresses: listCidrs(false),
+    routes: linkRoutes.flatMap((route) =>
+      isStatic(route) && route.gateway ? [{ to: toRange(route.dst), via: route.gateway }] : [],
     ),
     given: [
-      ...cidrsOf(true),
-      ...linkRoutes.flatMap((one) =>
-        !isStatic(one) && one.gateway ? [`${one.dst} via ${one.gateway}`] : [],
+      ...listCidrs(true),
+      ...linkRoutes.flatMap((route) =>
+        !isStatic(route) && route.gateway ? [`${route.dst} via ${route.gateway}`] : [],
       ),
     ],
     fixedBy: isSpecial ? 'special' : file === null && addresses.length > 0 ? 'unmanaged' : null,
@@ -122,26 +122,28 @@ function readOrEmpty(path: string): string {
   }
 }
 
-export const ipLinks = async (root: string): Promise<IpLink[]> =>
+export const readIpLinks = async (root: string): Promise<IpLink[]> =>
   JSON.parse(await runProgram(root, 'ip', '-json', 'address')) as IpLink[];
 
-async function interfacesOf(root: string): Promise<LinkState[]> {
+async function readInterfaces(root: string): Promise<LinkState[]> {
   if (!existsSync(join(root, 'bin/ip')))
-    return Object.entries(networkInterfaces()).flatMap(([name, all = []]): LinkState[] => {
-      const given = all.flatMap(({ cidr, internal }) => (internal || cidr === null ? [] : [cidr]));
-      if (given.length === 0) return [];
-      const mac = all[0]?.mac ?? '';
-      return [{ isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged', name, mac, given }];
+    return Object.entries(networkInterfaces()).flatMap(([name, entries = []]): LinkState[] => {
+      const cidrs = entries.flatMap(({ cidr, internal }) => (internal || cidr === null ? [] : [cidr]));
+      if (cidrs.length === 0) return [];
+      const mac = entries[0]?.mac ?? '';
+      return [
+        { isUp: true, dhcp: false, addresses: [], routes: [], fixedBy: 'unmanaged', name, mac, given: cidrs },
+      ];
     });
-  const routesOf = async (family: string): Promise<IpRoute[]> =>
+  const readRoutes = async (family: string): Promise<IpRoute[]> =>
     JSON.parse((await runProgram(root, 'ip', '-json', family, 'route')) || '[]') as IpRoute[];
-  const [links, ...routes] = await Promise.all([ipLinks(root), routesOf('-4'), routesOf('-6')]);
+  const [links, ...routes] = await Promise.all([readIpLinks(root), readRoutes('-4'), readRoutes('-6')]);
   return links
     .filter(({ flags }) => !flags.includes('LOOPBACK'))
-    .map((link) => linkOf(root, link, routes.flat()));
+    .map((link) => toLinkState(root, link, routes.flat()));
 }
 
-const valuesAfter = (text: string, key: RegExp): string[][] =>
+const parseDirective = (text: string, key: RegExp): string[][] =>
   [...text.matchAll(key)].map(([, args = '']) =>
     args.split(/\s+/).filter((word) => word !== '' && word !== '.'),
   );
@@ -154,16 +156,16 @@ export async function readNetwork(root: string): Promise<NetworkState> {
     'etc/systemd/timesyncd.conf',
     ...globSync('etc/systemd/timesyncd.conf.d/*.conf', { cwd: root }).sort(),
   ];
-  const timeLines = valuesAfter(
+  const timeLines = parseDirective(
     timeFiles.map((file) => readOrEmpty(join(root, file))).join('\n'),
     /^NTP=(.*)$/gm,
   );
   return {
     hostname: hostname(),
-    interfaces: await interfacesOf(root),
+    interfaces: await readInterfaces(root),
     dns: {
-      servers: valuesAfter(resolver, /^nameserver[ \t](.*)$/gm).flat(),
-      search: valuesAfter(resolver, /^search[ \t](.*)$/gm).at(-1) ?? [],
+      servers: parseDirective(resolver, /^nameserver[ \t](.*)$/gm).flat(),
+      search: parseDirective(resolver, /^search[ \t](.*)$/gm).at(-1) ?? [],
     },
     // An empty assignment resets the list.
     timeServers: timeLines.slice(timeLines.findLastIndex((args) => args.length === 0) + 1).flat(),

@@ -11,10 +11,10 @@ import { parseArgs } from 'node:util';
 import { z } from 'zod';
 import { POWER_ACTIONS } from '#domain/admin/system/machine-events.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { NetworkRefusal } from './apply-network.ts';
-import { networkChange, TRIAL_SECONDS_MAX } from './network-change.ts';
+import { networkChangeSchema, TRIAL_SECONDS_MAX } from './network-change.ts';
 import type { NetworkDaemon } from './network-port.ts';
 import { NetworkTrials } from './network-trials.ts';
 import { readNetwork, runProgram } from './read-network.ts';
@@ -23,15 +23,15 @@ const SOCKET_MODE = 0o660;
 
 const idSchema = z.strictObject({ id: z.uuid() });
 const beginSchema = idSchema.extend({
-  change: networkChange,
+  change: networkChangeSchema,
   seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX),
 });
 
 function parseParams<T>(schema: z.ZodType<T>, params: unknown): T {
-  const read = schema.safeParse(params);
-  if (read.success) return read.data;
+  const result = schema.safeParse(params);
+  if (result.success) return result.data;
   throw new NetworkRefusal(
-    read.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
+    result.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
   );
 }
 
@@ -39,7 +39,7 @@ const powerSchema = z.strictObject({ action: z.enum(POWER_ACTIONS) });
 const POWER_TARGETS = { reboot: 'reboot.target', shutdown: 'poweroff.target' } as const;
 
 /** Equivalent to `systemctl reboot` (systemctl(1)), but needs neither logind nor CAP_SYS_BOOT. */
-async function power(root: string, params: unknown): Promise<void> {
+async function runPowerAction(root: string, params: unknown): Promise<void> {
   const target = POWER_TARGETS[parseParams(powerSchema, params).action];
   await runProgram(root, 'systemctl', 'start', '--no-block', '--job-mode=replace-irreversibly', target).catch(
     (error: Error) => {
@@ -56,9 +56,9 @@ export async function serveNetwork(args: string[]): Promise<void> {
       'sealgate network serve --root / --socket PATH\nOn Debian: systemctl enable --now sealgate-network',
     );
   const root = resolve(rootOption);
-  const log = processLog('network');
+  const log = createProcessLog('network');
   const trials = new NetworkTrials(root, log);
-  const server = await ipcServer<NetworkDaemon>(socket, {
+  const server = await startIpcServer<NetworkDaemon>(socket, {
     mode: SOCKET_MODE,
     calls: {
       state: () => readNetwork(root),
@@ -66,7 +66,7 @@ export async function serveNetwork(args: string[]): Promise<void> {
       begin: (params: unknown) => trials.begin(parseParams(beginSchema, params)),
       keep: (params: unknown) => trials.keep(parseParams(idSchema, params)),
       undo: (params: unknown) => trials.undo(parseParams(idSchema, params)),
-      power: (params: unknown) => power(root, params),
+      power: (params: unknown) => runPowerAction(root, params),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { isLocked, type LockHolder, lastHolder, takeLock } from './process-lock.ts';
+import { isLocked, type LockHolder, readLockHolder, takeLock } from './process-lock.ts';
 
-const START = 'start';
+const SUPERVISOR_LOCK = 'start';
 const POLL_MS = 50;
 
 /** Another process owns the data folder; the message names it. */
@@ -16,11 +16,11 @@ export class DataFolderInUseError extends Error {}
 /** For `sealgate start`. `names` are the processes that it will start. */
 export async function claimDataFolder({ layout }: ProcessContext, names: readonly string[]): Promise<void> {
   const { root } = layout;
-  refuseCopy(root, START);
-  if (!takeLock(root, START, false)) throw alreadyRunningError(root, 'Sealgate', START);
+  assertNotRunningCopy(root, SUPERVISOR_LOCK);
+  if (!takeLock(root, SUPERVISOR_LOCK, false)) throw alreadyRunningError(root, 'Sealgate', SUPERVISOR_LOCK);
   for (const name of names) {
     // Orphans of a killed supervisor exit by themselves, and their successors wait for them.
-    if (isLocked(root, name) && !lastHolder(root, name)?.supervised)
+    if (isLocked(root, name) && !readLockHolder(root, name)?.supervised)
       throw alreadyRunningError(root, `The process ${name}`, name);
   }
   // Detects a running version that predates these locks.
@@ -37,29 +37,30 @@ export async function claimProcess(
   supervised: boolean,
 ): Promise<void> {
   const { root } = layout;
-  if (!supervised) refuseCopy(root, name);
+  if (!supervised) assertNotRunningCopy(root, name);
   for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
     if (!supervised) throw alreadyRunningError(root, `The process ${name}`, name);
-    if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waiting for the previous process to exit');
+    if (!isLogged)
+      log.warn({ pid: readLockHolder(root, name)?.pid }, 'waiting for the previous process to exit');
     await sleep(POLL_MS);
   }
 }
 
 /** A folder and its copy hold the same messages and identity, so both would deliver them and sign as the same gateway. */
-function refuseCopy(root: string, name: string): void {
-  const last = lastHolder(root, name);
+function assertNotRunningCopy(root: string, name: string): void {
+  const last = readLockHolder(root, name);
   if (last === null || last.root === root || !isLocked(last.root, name)) return;
-  const first = lastHolder(last.root, name);
-  if (first?.folderId !== last.folderId) return;
+  const otherHolder = readLockHolder(last.root, name);
+  if (otherHolder?.folderId !== last.folderId) return;
   throw new DataFolderInUseError(
-    `One of the data folders ${root} and ${last.root} is a copy of the other, whose gateway runs (${describeHolder(first)}). Stop that one first.`,
+    `One of the data folders ${root} and ${last.root} is a copy of the other, whose gateway runs (${describeHolder(otherHolder)}). Stop that one first.`,
   );
 }
 
-function alreadyRunningError(root: string, what: string, name: string): DataFolderInUseError {
-  const holder = lastHolder(root, name);
+function alreadyRunningError(root: string, subject: string, name: string): DataFolderInUseError {
+  const holder = readLockHolder(root, name);
   return new DataFolderInUseError(
-    `${what} already runs on the data folder ${root}${holder ? ` (${describeHolder(holder)})` : ''}. It was left as it is.`,
+    `${subject} already runs on the data folder ${root}${holder ? ` (${describeHolder(holder)})` : ''}. It was left as it is.`,
   );
 }
 

@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
-import { connectToUnit, unitNameOf, writeUnitVariables } from '#node/platform/runtime/unit.ts';
-import { passLine, passLines } from '#node/platform/syslog/forward-log.ts';
+import { connectToUnit, serviceUnitName, writeUnitVariables } from '#node/platform/runtime/unit.ts';
+import { relayChildLog, relayServiceLine } from '#node/platform/syslog/forward-log.ts';
 import {
   SETTINGS_FOLLOW_VARIABLE,
   type StartResult,
@@ -32,16 +32,16 @@ export interface LaunchRequest {
   onStartResult(notification: StartResult): void;
   onFault(error: Error): void;
   /** Called once, and never before the launch function has returned. */
-  onEnd(how: Readonly<Record<string, unknown>>): void;
+  onExit(details: Readonly<Record<string, unknown>>): void;
 }
 
-export interface Launched {
+export interface LaunchedProcess {
   stop(): void;
   kill(): void;
 }
 
-export function launchChild(request: LaunchRequest): Launched {
-  const { args, environment, forwards, settings, onStartResult, onFault, onEnd } = request;
+export function launchChild(request: LaunchRequest): LaunchedProcess {
+  const { args, environment, forwards, settings, onStartResult, onFault, onExit } = request;
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
     env: {
@@ -52,29 +52,29 @@ export function launchChild(request: LaunchRequest): Launched {
     },
   });
   if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.
-  if (child.stderr) passLines(child.stderr);
+  if (child.stderr) relayChildLog(child.stderr);
   child.once('message', (notification) => onStartResult(notification as StartResult));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);
-    if (pid === undefined) onEnd({ code: null, signal: null }); // Spawning failed (no processes or descriptors left), so no `exit` event follows.
+    if (pid === undefined) onExit({ code: null, signal: null }); // Spawning failed (no processes or descriptors left), so no `exit` event follows.
   });
-  child.on('exit', (code, signal) => onEnd({ code, signal }));
+  child.on('exit', (code, signal) => onExit({ code, signal }));
   return { stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
 }
 
-export function launchUnit(request: LaunchRequest): Launched {
-  const { name, args, environment, forwards, settings, onStartResult, onFault, onEnd } = request;
-  const unit = `${unitNameOf(name)}.service`;
-  const ended = (): void => onEnd({ see: `journalctl -u ${unit}` });
+export function launchUnit(request: LaunchRequest): LaunchedProcess {
+  const { name, args, environment, forwards, settings, onStartResult, onFault, onExit } = request;
+  const unit = `${serviceUnitName(name)}.service`;
+  const reportEnd = (): void => onExit({ see: `journalctl -u ${unit}` });
   let pid: number | null = null;
   let isStopped = false;
   let socket: ReturnType<typeof connectToUnit> | undefined;
 
-  function call(triesLeft: number): void {
+  function connect(retriesLeft: number): void {
     const connection = connectToUnit(name);
     socket = connection;
-    const read = frameReader(onMessage, () => MESSAGE_BYTES_MAX);
+    const read = createFrameReader(onMessage, () => MESSAGE_BYTES_MAX);
     connection.write(encodeFrame({ forwards, settings } satisfies UnitRequest));
     connection.on('data', (chunk) => {
       try {
@@ -87,16 +87,16 @@ export function launchUnit(request: LaunchRequest): Launched {
     connection.on('error', (error: NodeJS.ErrnoException) => error.syscall === 'connect' && onFault(error));
     connection.on('end', () => connection.destroy());
     connection.on('close', () => {
-      if (pid === null && triesLeft > 0)
-        setTimeout(() => (isStopped ? ended() : call(triesLeft - 1)), CONNECT_RETRY_MS);
-      else ended();
+      if (pid === null && retriesLeft > 0)
+        setTimeout(() => (isStopped ? reportEnd() : connect(retriesLeft - 1)), CONNECT_RETRY_MS);
+      else reportEnd();
     });
   }
 
   function onMessage(message: unknown): void {
     const report = message as UnitMessage;
     if ('pid' in report) pid ??= Number(report.pid);
-    else if ('line' in report) passLine(String(report.line));
+    else if ('line' in report) relayServiceLine(String(report.line));
     else onStartResult(report.news);
   }
 
@@ -117,10 +117,10 @@ export function launchUnit(request: LaunchRequest): Launched {
       value ? [`${key}=${value}`] : [],
     );
     writeUnitVariables(`${RUNTIME_DIR}/${name}.words`, [...variables, process.execPath, ...args]);
-    call(CONNECT_RETRIES);
+    connect(CONNECT_RETRIES);
   } catch (error) {
     onFault(error as Error);
-    setImmediate(ended);
+    setImmediate(reportEnd);
   }
   return {
     stop() {

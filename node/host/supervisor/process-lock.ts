@@ -32,30 +32,30 @@ export interface LockHolder {
 /** Keeps the databases from being garbage-collected, which would release their locks. */
 const locks: DatabaseSync[] = [];
 
-const lockFolderOf = (root: string): string => join(root, 'owners');
+const lockFolder = (root: string): string => join(root, 'owners');
 
 /** Holds the lock until this process exits. Returns false if another process has it. */
 export function takeLock(root: string, name: string, supervised: boolean): boolean {
   // Under the permission model the folder already exists and cannot be created
   // (node/platform/config/permission-arguments.ts).
-  if (process.permission === undefined) mkdirSync(lockFolderOf(root), { recursive: true, mode: FOLDER_MODE });
-  const lock = new DatabaseSync(lockFileOf(root, name), { timeout: BUSY_TIMEOUT_MS });
+  if (process.permission === undefined) mkdirSync(lockFolder(root), { recursive: true, mode: FOLDER_MODE });
+  const lock = new DatabaseSync(lockFilePath(root, name), { timeout: BUSY_TIMEOUT_MS });
   // Nothing is written, so no journal file is needed.
   if (!tryExec(lock, 'PRAGMA journal_mode=MEMORY; BEGIN EXCLUSIVE')) return false;
   locks.push(lock);
-  const before = lastHolder(root, name);
-  const folderId = before?.folderId ?? randomUUID();
+  const previous = readLockHolder(root, name);
+  const folderId = previous?.folderId ?? randomUUID();
   const holder: LockHolder = { pid: process.pid, sinceMs: Date.now(), supervised, root, folderId };
-  writeRecord(recordOf(root, name), holder);
-  if (before !== null && before.root !== root) updateOtherCopy(before.root, name, holder);
+  writeRecord(holderRecordPath(root, name), holder);
+  if (previous !== null && previous.root !== root) updateOtherCopy(previous.root, name, holder);
   return true;
 }
 
 /** Records the new holder in the other copy of this folder. */
 function updateOtherCopy(root: string, name: string, holder: LockHolder): void {
-  if (lastHolder(root, name)?.folderId !== holder.folderId) return;
+  if (readLockHolder(root, name)?.folderId !== holder.folderId) return;
   try {
-    writeRecord(recordOf(root, name), holder);
+    writeRecord(holderRecordPath(root, name), holder);
   } catch {
     // It belongs to another user or is read-only, as a backup may be.
   }
@@ -74,24 +74,24 @@ function writeRecord(path: string, holder: LockHolder): void {
 
 /** Whether the lock's holder is alive. Creates no file. */
 export function isLocked(root: string, name: string): boolean {
-  if (!existsSync(lockFileOf(root, name))) return false;
-  const lock = new DatabaseSync(lockFileOf(root, name), { readOnly: true });
+  if (!existsSync(lockFilePath(root, name))) return false;
+  const lock = new DatabaseSync(lockFilePath(root, name), { readOnly: true });
   const isFree = tryExec(lock, 'SELECT 1 FROM sqlite_schema');
   if (isFree) lock.close();
   return !isFree;
 }
 
 /** The current or last holder, or null if none has been recorded. */
-export function lastHolder(root: string, name: string): LockHolder | null {
+export function readLockHolder(root: string, name: string): LockHolder | null {
   try {
-    return JSON.parse(readFileSync(recordOf(root, name), 'utf8')) as LockHolder;
+    return JSON.parse(readFileSync(holderRecordPath(root, name), 'utf8')) as LockHolder;
   } catch {
     return null;
   }
 }
 
-const lockFileOf = (root: string, name: string): string => join(lockFolderOf(root), `${name}.lock`);
-const recordOf = (root: string, name: string): string => join(lockFolderOf(root), `${name}.json`);
+const lockFilePath = (root: string, name: string): string => join(lockFolder(root), `${name}.lock`);
+const holderRecordPath = (root: string, name: string): string => join(lockFolder(root), `${name}.json`);
 
 /** Returns false, and closes the database, if another process has the lock. */
 function tryExec(lock: DatabaseSync, statement: string): boolean {

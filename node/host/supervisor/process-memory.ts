@@ -9,22 +9,22 @@ import type { ProcessName } from './process-table.ts';
  * several times the live data under load (20 MB per `protect` thread, 13 MB in `send`); with less, back-to-back full
  * collections take a tenth of the time per message.
  */
-const OLD_MB: Partial<Record<ProcessName, number>> = { protect: 80, receive: 64, send: 64, web: 80 };
+const OLD_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 80, receive: 64, send: 64, web: 80 };
 
 /**
  * With a 16 MB young generation, most of a message's objects die before a collection has to move them; it shrinks when
  * idle. `web` sees only the traces, and V8 keeps twice this size during a large import or search.
  */
-const YOUNG_MB: Partial<Record<ProcessName, number>> = { protect: 16, receive: 16, send: 16, web: 8 };
+const SEMI_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 16, receive: 16, send: 16, web: 8 };
 
 /**
  * Parallel scavenging costs more than it saves on such short collections. Worker threads need `--expose-gc` to release
  * memory when idle (node/platform/runtime/collect-garbage.ts).
  */
-export function heapOptionsOf(name: ProcessName): string[] {
+export function heapOptions(name: ProcessName): string[] {
   return [
-    `--max-semi-space-size=${YOUNG_MB[name] ?? 4}`,
-    `--initial-old-space-size=${OLD_MB[name] ?? 16}`,
+    `--max-semi-space-size=${SEMI_SPACE_MB[name] ?? 4}`,
+    `--initial-old-space-size=${OLD_SPACE_MB[name] ?? 16}`,
     '--no-parallel-scavenge',
     ...(name === 'protect' ? ['--expose-gc'] : []),
   ];
@@ -34,15 +34,15 @@ export function heapOptionsOf(name: ProcessName): string[] {
 const OFF_MAIL_PATH: readonly ProcessName[] = ['web', 'fetch', 'validate'];
 
 /** These allocate and free a 64 KB block for every step of a large message. */
-const CARRY_MESSAGES: readonly ProcessName[] = ['receive', 'protect', 'send'];
+const ON_MAIL_PATH: readonly ProcessName[] = ['receive', 'protect', 'send'];
 
 /**
  * Blocks above the mmap threshold are returned to the system at once instead of fragmenting the heap (mallopt(3)), and
  * so is free memory above the trim threshold. The 64 KB blocks must stay below both: fresh pages cost more than
  * encrypting them.
  */
-export function mallocOptionsOf(name: ProcessName): NodeJS.ProcessEnv {
-  if (CARRY_MESSAGES.includes(name))
+export function mallocOptions(name: ProcessName): NodeJS.ProcessEnv {
+  if (ON_MAIL_PATH.includes(name))
     return { MALLOC_MMAP_THRESHOLD_: `${256 * 1024}`, MALLOC_TRIM_THRESHOLD_: `${16 * 1024 * 1024}` };
   return OFF_MAIL_PATH.includes(name) ? { MALLOC_MMAP_THRESHOLD_: `${72 * 1024}` } : {};
 }
@@ -57,14 +57,14 @@ const USES_COMPILE_CACHE = import.meta.filename.endsWith('.ts') || Boolean(proce
  * Each process has its own folder for the compile cache. Sandboxed processes have none: a compromised process must not
  * be able to write the code that it runs at its next start.
  */
-export function environmentOf(
+export function processEnvironment(
   name: ProcessName,
   { layout }: ProcessContext,
-  confined: boolean,
+  isSandboxed: boolean,
 ): NodeJS.ProcessEnv {
-  const malloc = mallocOptionsOf(name);
+  const malloc = mallocOptions(name);
   return {
-    NODE_COMPILE_CACHE: USES_COMPILE_CACHE && !confined ? join(layout.root, 'cache', name) : undefined,
+    NODE_COMPILE_CACHE: USES_COMPILE_CACHE && !isSandboxed ? join(layout.root, 'cache', name) : undefined,
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each pool thread keeps freed chunks of large messages in its own arena, 25 MB more at the peak.
     MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (OFF_MAIL_PATH.includes(name) ? '1' : '2'),

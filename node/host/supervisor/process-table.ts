@@ -16,23 +16,23 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { isListening, respondsToHttp } from '#node/platform/ipc/is-listening.ts';
-import { isLocked, lastHolder } from './process-lock.ts';
+import { isLocked, readLockHolder } from './process-lock.ts';
 
 interface ProcessRow {
   /** Which part of mail flow stops without it (`beside`: none). Readiness requires every `accept` process. */
   readonly need: 'accept' | 'deliver' | 'beside';
   /** Whether it is enabled. If absent, it always runs. */
-  isWanted?(settings: Settings, layout: Layout): boolean;
+  isEnabled?(settings: Settings, layout: Layout): boolean;
   /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
   readonly permissions: ((settings: Settings, layout: Layout) => string[]) | null;
   /** Probes its socket, port or heartbeat. */
   probe(settings: Settings, layout: Layout): Promise<boolean>;
 }
 
-const onSocket = (name: keyof Layout & `${string}Socket`) => (_: Settings, layout: Layout) =>
+const socketProbe = (name: keyof Layout & `${string}Socket`) => (_: Settings, layout: Layout) =>
   isListening({ path: layout[name] });
 
-const onPort =
+const portProbe =
   (name: 'portal' | 'webmail' | 'publish') =>
   async ({ [name]: server }: Settings) =>
     server !== undefined && isListening({ host: server.address, port: server.port });
@@ -40,93 +40,101 @@ const onPort =
 /** `sealgate webmail` may share the data folder of a demo gateway, which must not take over its mailboxes. */
 function hasSeparateServer(layout: Layout): boolean {
   const { root, webmail } = layout;
-  if (lastHolder(root, 'webmail')?.supervised === false && isLocked(root, 'webmail')) return true;
+  if (readLockHolder(root, 'webmail')?.supervised === false && isLocked(root, 'webmail')) return true;
   return existsSync(join(webmail, 'owner.json')) && !isDemoStore(webmail) && readOffer(layout) === null;
 }
 
-const TABLE = {
-  ledger: { need: 'accept', permissions: null, probe: onSocket('ledgerSocket') },
+const PROCESS_TABLE = {
+  ledger: { need: 'accept', permissions: null, probe: socketProbe('ledgerSocket') },
   /** Before `keys`, which calls it. */
   hsm: {
     need: 'beside',
-    isWanted: ({ hsm }) => hsm !== undefined,
+    isEnabled: ({ hsm }) => hsm !== undefined,
     permissions: null, // It loads a vendor's library.
-    probe: onSocket('hsmSocket'),
+    probe: socketProbe('hsmSocket'),
   },
-  keys: { need: 'accept', permissions: null, probe: onSocket('keysSocket') },
+  keys: { need: 'accept', permissions: null, probe: socketProbe('keysSocket') },
   /** Runs once this gateway has created or joined a cluster. */
   peer: {
     need: 'beside',
-    isWanted: (_, l) => existsSync(l.clusterFile),
+    isEnabled: (_, layout) => existsSync(layout.clusterFile),
     permissions: null,
-    probe: onSocket('shadowSocket'),
+    probe: socketProbe('shadowSocket'),
   },
   mailbox: {
     need: 'beside',
-    isWanted: ({ tryOut }) => tryOut,
+    isEnabled: ({ tryOut }) => tryOut,
     permissions: null,
-    probe: onSocket('mailboxSocket'),
+    probe: socketProbe('mailboxSocket'),
   },
-  send: { need: 'deliver', permissions: sendPermissions, probe: (_, l) => isAlive(l.sendHeartbeatSocket) },
-  protect: { need: 'accept', permissions: null, probe: (_, l) => isAlive(l.protectHeartbeatSocket) },
-  fetch: { need: 'beside', permissions: null, probe: onSocket('fetchSocket') },
-  validate: { need: 'deliver', permissions: null, probe: onSocket('validateSocket') },
+  send: {
+    need: 'deliver',
+    permissions: sendPermissions,
+    probe: (_, layout) => isAlive(layout.sendHeartbeatSocket),
+  },
+  protect: {
+    need: 'accept',
+    permissions: null,
+    probe: (_, layout) => isAlive(layout.protectHeartbeatSocket),
+  },
+  fetch: { need: 'beside', permissions: null, probe: socketProbe('fetchSocket') },
+  validate: { need: 'deliver', permissions: null, probe: socketProbe('validateSocket') },
   render: {
     need: 'beside',
-    isWanted: ({ render }) => render !== undefined,
+    isEnabled: ({ render }) => render !== undefined,
     permissions: null, // It spawns Chromium.
-    probe: onSocket('renderSocket'),
+    probe: socketProbe('renderSocket'),
   },
-  web: { need: 'beside', permissions: null, probe: onSocket('webSocket') },
+  web: { need: 'beside', permissions: null, probe: socketProbe('webSocket') },
   portal: {
     need: 'beside',
-    isWanted: ({ portal }) => portal !== undefined,
+    isEnabled: ({ portal }) => portal !== undefined,
     permissions: portalPermissions,
-    probe: onPort('portal'),
+    probe: portProbe('portal'),
   },
   webmail: {
     need: 'beside',
-    isWanted: ({ webmail, hasDemoWebmail }, layout) =>
+    isEnabled: ({ webmail, hasDemoWebmail }, layout) =>
       webmail !== undefined || (hasDemoWebmail === true && !hasSeparateServer(layout)),
     permissions: null, // It spawns a sandboxed process for each session.
     probe: async (settings, layout) => {
       const demoPort = settings.hasDemoWebmail && readOffer(layout)?.port;
-      return demoPort ? isListening({ host: '127.0.0.1', port: demoPort }) : onPort('webmail')(settings);
+      return demoPort ? isListening({ host: '127.0.0.1', port: demoPort }) : portProbe('webmail')(settings);
     },
   },
   publish: {
     need: 'beside',
-    isWanted: ({ publish }) => publish !== undefined,
+    isEnabled: ({ publish }) => publish !== undefined,
     permissions: publishPermissions,
-    probe: onPort('publish'),
+    probe: portProbe('publish'),
   },
   receive: {
     need: 'accept',
     permissions: receivePermissions,
     probe: async ({ receive, health }) => {
-      const all = receive.listeners.map(({ address, port }) => isListening({ host: address, port }));
-      if (health) all.push(respondsToHttp(health));
-      return (await Promise.all(all)).every(Boolean);
+      const probes = receive.listeners.map(({ address, port }) => isListening({ host: address, port }));
+      if (health) probes.push(respondsToHttp(health));
+      return (await Promise.all(probes)).every(Boolean);
     },
   },
 } as const satisfies Readonly<Record<string, ProcessRow>>;
 
-export type ProcessName = keyof typeof TABLE;
+export type ProcessName = keyof typeof PROCESS_TABLE;
 
-export const PROCESS_NAMES = Object.keys(TABLE) as readonly ProcessName[];
+export const PROCESS_NAMES = Object.keys(PROCESS_TABLE) as readonly ProcessName[];
 
-const rowOf = (name: ProcessName): ProcessRow => TABLE[name];
+const getRow = (name: ProcessName): ProcessRow => PROCESS_TABLE[name];
 
-export const mailFlowRoleOf = (name: ProcessName): ProcessRow['need'] => rowOf(name).need;
+export const getMailFlowRole = (name: ProcessName): ProcessRow['need'] => getRow(name).need;
 
 export const isProcessEnabled = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
-  rowOf(name).isWanted?.(settings, layout) ?? true;
+  getRow(name).isEnabled?.(settings, layout) ?? true;
 
 /** Returns the Node.js options that confine a process to its own files, and creates the folders it needs. */
-export const permissionsOf = (name: ProcessName, settings: Settings, layout: Layout): string[] =>
-  rowOf(name).permissions?.(settings, layout) ?? [];
+export const buildPermissionArgs = (name: ProcessName, settings: Settings, layout: Layout): string[] =>
+  getRow(name).permissions?.(settings, layout) ?? [];
 
 /** Checks the lock as well, because another program could be listening on the port. */
 export async function isUp(name: ProcessName, settings: Settings, layout: Layout): Promise<boolean> {
-  return isLocked(layout.root, name) && rowOf(name).probe(settings, layout);
+  return isLocked(layout.root, name) && getRow(name).probe(settings, layout);
 }

@@ -2,20 +2,20 @@
 
 import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
-import { processLog, writeLogLine } from '#node/platform/runtime/log.ts';
+import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { isAbandoned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { claimProcess, DataFolderInUseError } from './claim-data-folder.ts';
-import { isLocked, lastHolder } from './process-lock.ts';
+import { isLocked, readLockHolder } from './process-lock.ts';
 import type { ProcessName } from './process-table.ts';
-import { type SupervisorLink, supervisorLink } from './supervisor-link.ts';
+import { connectToSupervisor, type SupervisorLink } from './supervisor-link.ts';
 import { connectToSyncService, SYNC_CLIENTS, serveSyncs } from './sync-service.ts';
 
 export type LoadProcess = () => Promise<{ start: StartProcess }>;
@@ -30,19 +30,19 @@ function parseOptions(command: string, args: string[]): { readonly config?: stri
 }
 
 /** Loaded lazily: the schema and YAML parser take 3 MB, which a process saves if it gets its settings from the supervisor. */
-async function settingsReader(command: string, args: string[]): Promise<() => Settings> {
+async function createSettingsReader(command: string, args: string[]): Promise<() => Settings> {
   const { config, data } = parseOptions(command, args);
   const { loadSettings } = await import('#node/platform/config/load-settings.ts');
   return () => loadSettings(config, data);
 }
 
-function contextOf(command: string, settings: Settings): ProcessContext {
-  const log = processLog(command);
+function createContext(command: string, settings: Settings): ProcessContext {
+  const log = createProcessLog(command);
   // The supervisor has already logged these warnings for its processes.
   if (!isSupervised())
     for (const { place, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
       log.warn({ setting: place }, problem);
-  const context = { settings, layout: layoutOf(settings.data), log };
+  const context = { settings, layout: dataLayout(settings.data), log };
   followLogLevel(context);
   followTlsRoots(context.layout, log);
   return context;
@@ -68,7 +68,7 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
 }
 
 export async function runProcess(name: ProcessName, args: string[], load: LoadProcess): Promise<void> {
-  const link = await supervisorLink();
+  const link = await connectToSupervisor();
   await startProcess(name, args, load, link).catch((error) => exitOnProblem(error, link));
 }
 
@@ -87,7 +87,7 @@ async function startProcess(
     stop();
     setTimeout(() => process.exit(1), STOP_WAIT_MS).unref();
   });
-  const context = contextOf(name, (await link?.settings) ?? (await settingsReader(name, args))());
+  const context = createContext(name, (await link?.settings) ?? (await createSettingsReader(name, args))());
   // A process with the permission model may not read the marker, and cannot work without `ledger` anyway.
   if (!supervised && !process.permission && name !== 'webmail' && isWebmailOnly(context.layout))
     throw new SettingsError(`This machine is in webmail-only mode, and does not run ${name}.`);
@@ -97,8 +97,8 @@ async function startProcess(
   if (process.permission && SYNC_CLIENTS.includes(name)) await connectToSyncService(context);
   if (context.settings.service.addresses.length > 0) {
     const { extendListeners } = await import('#node/platform/service-address/virtual-listeners.ts');
-    const { virtualListenersIn } = await import('#node/platform/service-address/service-listeners.ts');
-    extendListeners(virtualListenersIn(context.settings), context.log);
+    const { getVirtualListeners } = await import('#node/platform/service-address/service-listeners.ts');
+    extendListeners(getVirtualListeners(context.settings), context.log);
   }
   const { start } = await load();
   const running = await start(context).catch(async (error: Error) => {
@@ -120,7 +120,7 @@ async function startProcess(
 /** Demo mode runs its own server, so `sealgate webmail` beside it has nothing to do. */
 async function exitIfDemoRunsWebmail({ settings, layout }: ProcessContext): Promise<void> {
   const { root } = layout;
-  if (!settings.hasDemoWebmail || !lastHolder(root, 'webmail')?.supervised || !isLocked(root, 'webmail'))
+  if (!settings.hasDemoWebmail || !readLockHolder(root, 'webmail')?.supervised || !isLocked(root, 'webmail'))
     return;
   const { loopbackUrl, readOffer } = await import('#node/partners/webmail/protocol/built-in-offer.ts');
   const offer = readOffer(layout);
@@ -130,19 +130,19 @@ async function exitIfDemoRunsWebmail({ settings, layout }: ProcessContext): Prom
 }
 
 export async function runSupervisor(args: string[]): Promise<void> {
-  const read = await settingsReader('start', args);
-  const context = contextOf('start', read());
+  const read = await createSettingsReader('start', args);
+  const context = createContext('start', read());
   if (isWebmailOnly(context.layout)) {
     const { superviseWebmail } = await import('./webmail-supervisor.ts');
     stopOnSignals(await superviseWebmail(context, args), context);
     releaseMemoryWhenIdle(AFTER_START_MS);
     return;
   }
-  const { checkExtensions: tryExtensions } = await import('#node/formats/extensions/check-extensions.ts');
-  tryExtensions(context.settings);
+  const { checkExtensions } = await import('#node/formats/extensions/check-extensions.ts');
+  checkExtensions(context.settings);
   const readSettings = (): Settings => {
     const settings = read();
-    tryExtensions(settings);
+    checkExtensions(settings);
     return settings;
   };
   const { superviseGateway } = await import('./supervisor.ts');

@@ -3,11 +3,11 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Lock } from '#domain/kernel/lock.ts';
-import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
@@ -35,15 +35,15 @@ const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>
 };
 
 /** Of the others, only these depend on `cluster`, so that mail is still accepted while it changes. */
-const READ_CLUSTER: readonly ProcessName[] = ['protect', 'web'];
+const CLUSTER_SETTINGS_READERS: readonly ProcessName[] = ['protect', 'web'];
 
 /** These describe the settings, and do not affect any process. */
-const NOTES: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared'];
+const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared'];
 
 /** Chooses the processes to restart. */
 type Selection = (settings: Settings) => ProcessName[];
 
-interface Supervised {
+interface SupervisorState {
   readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
   readonly started: Promise<unknown>;
   readSettings(): Settings;
@@ -57,21 +57,23 @@ function isAffected(name: ProcessName, before: Settings, after: Settings): boole
   // A built-in webmail server also listens where `peer` does.
   const isBuiltInWebmail = name === 'webmail' && (after.webmail?.builtIn || after.hasDemoWebmail);
   if (isBuiltInWebmail && before.cluster.peer.address !== after.cluster.peer.address) return true;
-  const all = Object.keys({ ...before, ...after }) as (keyof Settings)[];
-  const read =
+  const allKeys = Object.keys({ ...before, ...after }) as (keyof Settings)[];
+  const relevantKeys =
     SETTINGS_READ_BY[name] ??
-    all.filter((key) => !NOTES.includes(key) && (key !== 'cluster' || READ_CLUSTER.includes(name)));
-  return read.some((key) => !isDeepStrictEqual(before[key], after[key]));
+    allKeys.filter(
+      (key) => !METADATA_KEYS.includes(key) && (key !== 'cluster' || CLUSTER_SETTINGS_READERS.includes(name)),
+    );
+  return relevantKeys.some((key) => !isDeepStrictEqual(before[key], after[key]));
 }
 
 /** Restarts processes and tracks the settings that each one runs with. */
-function restarter(
-  { settings: first, layout }: ProcessContext,
-  supervised: Supervised,
+function createRestarter(
+  { settings: initialSettings, layout }: ProcessContext,
+  supervised: SupervisorState,
   isClosed: () => boolean,
 ) {
   const { processes } = supervised;
-  const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, first]));
+  const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, initialSettings]));
   const isSupervised = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
   return {
     /** Throws with a message for the operator. */
@@ -82,14 +84,14 @@ function restarter(
       supervised.useSettings(settings);
       return settings;
     },
-    outdated: (settings: Settings): ProcessName[] =>
+    findOutdated: (settings: Settings): ProcessName[] =>
       PROCESS_NAMES.filter((name) =>
         isProcessEnabled(name, settings, layout)
-          ? !isSupervised(name) || isAffected(name, runningSettings.get(name) ?? first, settings)
+          ? !isSupervised(name) || isAffected(name, runningSettings.get(name) ?? initialSettings, settings)
           : isSupervised(name),
       ),
     /** Stops all before starting any, because one may take over another's port. */
-    async renew(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
+    async restartProcesses(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
       const starts = names.map(async (name) => {
         if (isClosed() || !isProcessEnabled(name, settings, layout)) return [];
@@ -109,13 +111,13 @@ function replaceInSharedFolder(path: string, text: string): void {
 
 export async function serveRestarts(
   context: ProcessContext,
-  supervised: Supervised,
+  supervised: SupervisorState,
 ): Promise<{ close(): Promise<void> }> {
   const { layout, log } = context;
   let closed = false;
-  let last: RestartReport | null = null;
+  let lastReport: RestartReport | null = null;
   const restarting = new Lock();
-  const { read, outdated, renew } = restarter(context, supervised, () => closed);
+  const { read, findOutdated, restartProcesses } = createRestarter(context, supervised, () => closed);
 
   async function restart(
     select: Selection,
@@ -124,24 +126,24 @@ export async function serveRestarts(
   ): Promise<void> {
     const settings = read();
     // Never write to a path of the caller's choice: the supervisor's user controls what every process runs.
-    if (rollback && ![settingsFileOf(context.settings), layout.sharedSettings].includes(rollback.path))
+    if (rollback && ![settingsFilePath(context.settings), layout.sharedSettings].includes(rollback.path))
       throw new Error('The rollback file is not the configuration file.');
     const names = select(settings);
     log.warn({ processes: names }, 'restart requested');
     const restarted = names.filter((name) => isProcessEnabled(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], undone: boolean, webFollows: boolean): void => {
-      last = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
-      notify(last);
+      lastReport = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
+      notify(lastReport);
     };
-    const failed = await renew(
+    const failed = await restartProcesses(
       names.filter((name) => name !== 'web'),
       settings,
     );
     if (names.includes('web') && (failed.length === 0 || !rollback)) {
       report(failed, false, true);
       await sleep(RESPONSE_GRACE_MS);
-      failed.push(...(await renew(['web'], settings)));
+      failed.push(...(await restartProcesses(['web'], settings)));
     }
     if (failed.length === 0 || !rollback || closed) return report(failed, false, false);
     log.error({ failed }, 'the new settings failed; restoring the previous ones');
@@ -149,7 +151,7 @@ export async function serveRestarts(
     else if (rollback.path === layout.sharedSettings) replaceInSharedFolder(rollback.path, rollback.text);
     else writeFileSync(rollback.path, rollback.text, { flush: true });
     const previous = read();
-    report([...failed, ...(await renew(outdated(previous), previous))], true, false);
+    report([...failed, ...(await restartProcesses(findOutdated(previous), previous))], true, false);
   }
 
   const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
@@ -162,15 +164,15 @@ export async function serveRestarts(
         });
     });
 
-  const server = await ipcServer<SupervisorPort>(layout.supervisorSocket, {
+  const server = await startIpcServer<SupervisorPort>(layout.supervisorSocket, {
     calls: {
       restart: ({ name }) =>
         enqueue((settings) => {
           if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack }) => enqueue(outdated, wayBack ?? undefined),
-      last: () => last,
+      reload: ({ wayBack }) => enqueue(findOutdated, wayBack ?? undefined),
+      last: () => lastReport,
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

@@ -62,12 +62,12 @@ export interface SupervisorClient {
   lastRestart(): Promise<RestartReport | null>;
 }
 
-export function supervisorClient(layout: Layout): SupervisorClient {
-  const exists = (): boolean => isLocked(layout.root, 'start');
+export function createSupervisorClient(layout: Layout): SupervisorClient {
+  const isSupervisorRunning = (): boolean => isLocked(layout.root, 'start');
   const call = connectPerCall<SupervisorPort>(layout.supervisorSocket);
 
   async function request(send: () => Promise<RestartResponse>, advice: string): Promise<RestartResponse> {
-    if (!exists())
+    if (!isSupervisorRunning())
       return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${advice}` };
     return send().catch((error: Error) => ({
       kind: 'refused',
@@ -76,7 +76,7 @@ export function supervisorClient(layout: Layout): SupervisorClient {
   }
 
   return {
-    isAvailable: exists,
+    isAvailable: isSupervisorRunning,
     restart: (name) =>
       request(
         () => call('restart', { name }),

@@ -1,8 +1,8 @@
 /** The child's side of launch.ts: reports the result of start-up, and notices when the supervisor is gone. */
 import type { Settings } from '#node/platform/config/settings.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
-import { copyLogLines } from '#node/platform/runtime/log.ts';
-import { isStartedBySocket, unitCallers } from '#node/platform/runtime/unit.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
+import { setLogForwarder } from '#node/platform/runtime/log.ts';
+import { acceptUnitConnections, isStartedBySocket } from '#node/platform/runtime/unit.ts';
 
 /** If a stalled supervisor leaves this much unread, further lines go only to the journal. */
 const UNREAD_BYTES_MAX = 1024 * 1024;
@@ -32,8 +32,8 @@ export interface SupervisorLink {
 }
 
 /** Returns null if this process has no supervisor. */
-export async function supervisorLink(): Promise<SupervisorLink | null> {
-  if (isStartedBySocket()) return unitLink();
+export async function connectToSupervisor(): Promise<SupervisorLink | null> {
+  if (isStartedBySocket()) return connectAsUnit();
   if (!process.channel) return null;
   return {
     settings: new Promise((resolve) => {
@@ -41,21 +41,21 @@ export async function supervisorLink(): Promise<SupervisorLink | null> {
         process.once('message', (message) => resolve(message as Settings));
       else resolve(null);
     }),
-    report: (notification) => new Promise((sent) => process.send?.(notification, sent)),
-    lost: new Promise((lost) => process.once('disconnect', lost)),
+    report: (notification) => new Promise((resolve) => process.send?.(notification, resolve)),
+    lost: new Promise((resolve) => process.once('disconnect', resolve)),
   };
 }
 
-async function unitLink(): Promise<SupervisorLink> {
-  const socket = (await unitCallers(1))[0]!;
+async function connectAsUnit(): Promise<SupervisorLink> {
+  const socket = (await acceptUnitConnections(1))[0]!;
   const send = (notification: UnitMessage): Promise<unknown> =>
-    new Promise((sent) => socket.write(encodeFrame(notification), sent));
+    new Promise((resolve) => socket.write(encodeFrame(notification), resolve));
   const lost = new Promise((resolve) => socket.once('end', resolve).once('close', resolve));
   void send({ pid: process.pid });
-  const requested = new Promise<unknown>((resolve) => socket.on('data', frameReader(resolve)));
+  const requested = new Promise<unknown>((resolve) => socket.on('data', createFrameReader(resolve)));
   const request = (await Promise.race([requested, lost])) as UnitRequest | undefined;
   if (request?.forwards) {
-    copyLogLines((line) => {
+    setLogForwarder((line) => {
       if (socket.writableLength < UNREAD_BYTES_MAX) void send({ line: line.slice(0, LINE_CHARS_MAX) });
     });
   }

@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -20,7 +20,7 @@ import { claimDataFolder } from './claim-data-folder.ts';
 import { notifyReady } from './notify-ready.ts';
 import { isProcessEnabled, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
-import { supervisedProcess } from './supervised-process.ts';
+import { createSupervisedProcess } from './supervised-process.ts';
 import { serveSyncs } from './sync-service.ts';
 
 const MEMBER_POLL_MS = 500; // How soon `peer` starts after `sealgate cluster init`.
@@ -44,9 +44,9 @@ export async function superviseGateway(
   );
   endPowerDrain(layout);
   const syncs = await serveSyncs(context);
-  const current = (): ProcessContext => ({ ...context, settings });
+  const getContext = (): ProcessContext => ({ ...context, settings });
   const processes = new Map(
-    PROCESS_NAMES.map((name) => [name, supervisedProcess(name, { main: MAIN, args }, current)]),
+    PROCESS_NAMES.map((name) => [name, createSupervisedProcess(name, { main: MAIN, args }, getContext)]),
   );
   const enabledProcesses = [...processes].filter(([name]) => isProcessEnabled(name, settings, layout));
 
@@ -74,7 +74,7 @@ export async function superviseGateway(
   // Keep going: the other processes work, and the admin UI may be the way to fix it.
   if (notReady.length > 0)
     console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
-  void Promise.all(enabledProcesses.map(([, child]) => child.served)).then(() => announce(context));
+  void Promise.all(enabledProcesses.map(([, child]) => child.ready)).then(() => printReadyBanner(context));
   notifyReady();
   return {
     async stop() {
@@ -97,17 +97,19 @@ function requirePackagePaths({ settings, layout }: ProcessContext): void {
 }
 
 /** Prints the addresses to standard output. */
-function announce({ settings, layout }: ProcessContext): void {
+function printReadyBanner({ settings, layout }: ProcessContext): void {
   const { listeners } = settings.receive;
   const lines = [
     `Sealgate is ready.`,
-    `  Admin page   ${urlOf(settings.web, usesTls(settings, layout, 'web'))}`,
-    ...listeners.map((l) => `  Mail ${l.zone.padEnd(8)}${bracketed(l.address)}:${l.port}`),
+    `  Admin page   ${formatUrl(settings.web, usesTls(settings, layout, 'web'))}`,
+    ...listeners.map(
+      (listener) => `  Mail ${listener.zone.padEnd(8)}${bracketHost(listener.address)}:${listener.port}`,
+    ),
   ];
   if (settings.portal)
-    lines.push(`  Portal       ${urlOf(settings.portal, usesTls(settings, layout, 'portal'))}`);
+    lines.push(`  Portal       ${formatUrl(settings.portal, usesTls(settings, layout, 'portal'))}`);
   if (settings.webmail)
-    lines.push(`  Webmail      ${urlOf(settings.webmail, usesTls(settings, layout, 'webmail'))}`);
+    lines.push(`  Webmail      ${formatUrl(settings.webmail, usesTls(settings, layout, 'webmail'))}`);
   const demoWebmail =
     settings.hasDemoWebmail && isProcessEnabled('webmail', settings, layout) && readOffer(layout);
   if (demoWebmail) lines.push(`  Webmail      ${loopbackUrl(demoWebmail.port)}`);
@@ -116,6 +118,6 @@ function announce({ settings, layout }: ProcessContext): void {
   console.log(lines.join('\n'));
 }
 
-function urlOf({ address, port }: Pick<Settings['web'], 'address' | 'port'>, isTls: boolean): string {
-  return `${isTls ? 'https' : 'http'}://${bracketed(address)}:${port}/`;
+function formatUrl({ address, port }: Pick<Settings['web'], 'address' | 'port'>, isTls: boolean): string {
+  return `${isTls ? 'https' : 'http'}://${bracketHost(address)}:${port}/`;
 }

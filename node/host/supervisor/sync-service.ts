@@ -5,9 +5,9 @@
  * It has no token, so that units with their own permission options can use it. A sync reads and changes no content.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { delegateSyncs, type SyncPort, syncHandler } from '#node/platform/files/delegated-sync.ts';
-import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { createSyncHandler, delegateSyncs, type SyncPort } from '#node/platform/files/delegated-sync.ts';
+import { createIpcClient, IpcError } from '#node/platform/ipc/client.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import type { ProcessName } from './process-table.ts';
@@ -37,8 +37,8 @@ export function syncedFolders(layout: Layout): string[] {
 }
 
 export function serveSyncs({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): Promise<IpcServer> {
-  return ipcServer<SyncServicePort>(layout.syncSocket, {
-    calls: { sync: syncHandler(syncedFolders(layout)), ping: () => null },
+  return startIpcServer<SyncServicePort>(layout.syncSocket, {
+    calls: { sync: createSyncHandler(syncedFolders(layout)), ping: () => null },
     withoutToken: true,
     onFault: (error, method) => log.error({ method, error: String(error) }, 'sync request failed'),
   });
@@ -46,7 +46,7 @@ export function serveSyncs({ layout, log }: Pick<ProcessContext, 'layout' | 'log
 
 /** Waits until the service is up. A request that is interrupted later is not repeated, since its sync may have failed. */
 export async function connectToSyncService({ layout, log }: ProcessContext): Promise<void> {
-  const client = ipcClient<SyncServicePort>(layout.syncSocket, null);
+  const client = createIpcClient<SyncServicePort>(layout.syncSocket, null);
   await waitFor(
     log,
     'the sync service of "sealgate start" or "sealgate run ledger"',

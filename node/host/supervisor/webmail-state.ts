@@ -17,7 +17,7 @@ export const WEBMAIL_STATE_TEXTS: Readonly<Record<WebmailState, string>> = {
   stopped: 'The webmail server is not responding. Start it, or check its log.',
 };
 
-export async function webmailState(settings: Settings, layout: Layout): Promise<WebmailState> {
+export async function getWebmailState(settings: Settings, layout: Layout): Promise<WebmailState> {
   const { linkAddress, linkPort } = standaloneWebmail(settings);
   const isRunning =
     (await isUp('webmail', settings, layout)) && (await completesHandshake(linkAddress, linkPort));
@@ -29,12 +29,12 @@ export async function webmailState(settings: Settings, layout: Layout): Promise<
 function completesHandshake(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, rejectUnauthorized: false, timeout: HANDSHAKE_TIMEOUT_MS });
-    const end = (isComplete: boolean): void => {
+    const finish = (isComplete: boolean): void => {
       socket.destroy();
       resolve(isComplete);
     };
-    socket.once('secureConnect', () => end(true));
-    socket.once('timeout', () => end(false));
-    socket.on('error', () => end(false));
+    socket.once('secureConnect', () => finish(true));
+    socket.once('timeout', () => finish(false));
+    socket.on('error', () => finish(false));
   });
 }

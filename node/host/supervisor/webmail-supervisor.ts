@@ -5,7 +5,7 @@ import type { ProcessContext, RunningProcess } from '#node/platform/runtime/runn
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
 import { notifyReady } from './notify-ready.ts';
-import { supervisedProcess } from './supervised-process.ts';
+import { createSupervisedProcess } from './supervised-process.ts';
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
 
@@ -15,10 +15,10 @@ export async function superviseWebmail(
 ): Promise<RunningProcess> {
   const { port, linkPort } = standaloneWebmail(context.settings);
   await claimDataFolder(context, ['webmail']);
-  const webmail = supervisedProcess('webmail', { main: MAIN, args }, () => context);
+  const webmail = createSupervisedProcess('webmail', { main: MAIN, args }, () => context);
   const problem = await webmail.start(true, context.settings);
   if (problem !== null) console.log(`The webmail server is not ready yet: ${problem}`);
-  void webmail.served.then(() =>
+  void webmail.ready.then(() =>
     console.log(`The webmail server is ready: port ${port} for browsers, port ${linkPort} for gateways.`),
   );
   notifyReady();

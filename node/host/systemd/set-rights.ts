@@ -11,22 +11,22 @@ import { lstatSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, write
 import { basename, dirname, join, relative } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { contentAcl, folderAcl, type Ids, ROOT_IDS, type Users } from './acl-text.ts';
+import { tokenFilePath } from '#node/platform/ipc/server.ts';
+import { contentAcl, folderAcl, type OwnerIds, ROOT_IDS, type Users } from './acl-text.ts';
 import {
-  type FolderRights,
-  folderRights,
+  type FolderPermissions,
+  folderPermissions,
   type Principal,
-  runFolderOf,
+  runFolder,
   socketLocations,
   TLS_SERVERS,
 } from './rights-table.ts';
-import { RightsError, setfacl } from './setfacl.ts';
+import { PermissionsError, setfacl } from './setfacl.ts';
 
 const BATCH_SIZE = 10_000;
 
-export function setRights(layout: Layout, users: Users): void {
-  const rows = [...folderRights(layout), ...preJoinLogRights(layout)].sort(
+export function applyPermissions(layout: Layout, users: Users): void {
+  const rows = [...folderPermissions(layout), ...preJoinLogPermissions(layout)].sort(
     (a, b) => a.path.length - b.path.length,
   );
   for (const { path } of rows) if (path !== layout.root) ensureFolder(path);
@@ -38,7 +38,7 @@ export function setRights(layout: Layout, users: Users): void {
   const folders = rows.map((row) => folderAcl(row, users)).join('');
   setfacl(['--restore=-'], folders);
 
-  const stamp = join(runFolderOf(layout), 'rights');
+  const stamp = join(runFolder(layout), 'rights');
   // A copy has different inodes and may have lost its ACLs.
   const fingerprint = createHash('sha256')
     .update(`${statSync(layout.keys).ino} ${folders}`)
@@ -48,16 +48,16 @@ export function setRights(layout: Layout, users: Users): void {
   const blocks: string[] = [];
   for (const row of rows) {
     const creators = new Set(
-      [...row.write, ...(row.guests ?? []), ...(row.use ?? [])].map((who) => users[who].uid),
+      [...row.write, ...(row.creators ?? []), ...(row.use ?? [])].map((principal) => users[principal].uid),
     );
-    for (const { path, isFolder, uid, mode } of contentOf(row.path, skippedPaths)) {
-      const owner = ownerOf(row, path, users);
-      const isShown = !isFolder && row.shown?.test(basename(path)) === true;
-      const needed = isShown ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
+    for (const { path, isFolder, uid, mode } of walkFolder(row.path, skippedPaths)) {
+      const owner = resolveOwner(row, path, users);
+      const isWorldReadable = !isFolder && row.worldReadable?.test(basename(path)) === true;
+      const requiredMode = isWorldReadable ? 0o044 : isFolder ? 0o050 : 0o040; // The group bits are the ACL mask.
       const hasRightOwner = row.write.length > 0 ? creators.has(uid) : uid === owner.uid;
-      if (isUnchanged && hasRightOwner && (mode & needed) === needed) continue;
+      if (isUnchanged && hasRightOwner && (mode & requiredMode) === requiredMode) continue;
       const effectiveRow = withLegacyCertificateReader(row, path, layout);
-      blocks.push(contentAcl(effectiveRow, users, { path, owner, isFolder, isShown }));
+      blocks.push(contentAcl(effectiveRow, users, { path, owner, isFolder, isWorldReadable }));
       if (blocks.length === BATCH_SIZE) setfacl(['--restore=-'], blocks.splice(0).join(''));
     }
   }
@@ -66,21 +66,21 @@ export function setRights(layout: Layout, users: Users): void {
 }
 
 /** The log from before a join, which `ledger` searches for events that the cluster lacks. */
-function preJoinLogRights({ root }: Layout): FolderRights[] {
+function preJoinLogPermissions({ root }: Layout): FolderPermissions[] {
   mkdirSync(root, { recursive: true, mode: 0o700 });
   return readdirSync(root)
     .filter((name) => name.startsWith('before-join-'))
-    .flatMap((name): FolderRights[] => [
-      { path: join(root, name), write: [], pass: ['ledger'], isLeftOut: true },
-      { path: join(root, name, 'ledger'), write: ['ledger'], isLeftOut: true },
+    .flatMap((name): FolderPermissions[] => [
+      { path: join(root, name), write: [], traverse: ['ledger'], skipBackup: true },
+      { path: join(root, name, 'ledger'), write: ['ledger'], skipBackup: true },
     ]);
 }
 
 function ensureFolder(path: string): void {
-  const found = lstatSync(path, { throwIfNoEntry: false });
-  if (!found) mkdirSync(path, { mode: 0o700 });
-  else if (!found.isDirectory())
-    throw new RightsError(
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (!stats) mkdirSync(path, { mode: 0o700 });
+  else if (!stats.isDirectory())
+    throw new PermissionsError(
       `${path} has to be a folder. The services follow no link to another disk: mount it there.`,
     );
 }
@@ -88,7 +88,7 @@ function ensureFolder(path: string): void {
 function linkSockets(layout: Layout): void {
   for (const { path, folder } of socketLocations(layout)) {
     if (dirname(path) === folder) continue;
-    for (const link of [path, tokenFileOf(path)]) {
+    for (const link of [path, tokenFilePath(path)]) {
       if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink()) continue;
       rmSync(link, { force: true });
       symlinkSync(join(basename(folder), basename(link)), link);
@@ -97,33 +97,37 @@ function linkSockets(layout: Layout): void {
 }
 
 /** Yields files and folders only; servers recreate their sockets. */
-function* contentOf(
+function* walkFolder(
   folder: string,
   skippedPaths: ReadonlySet<string>,
 ): Generator<{ path: string; isFolder: boolean; uid: number; mode: number }> {
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
-    const found = skippedPaths.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be running and deleting files.
-    if (!found?.isFile() && !found?.isDirectory()) continue;
-    yield { path, isFolder: found.isDirectory(), uid: found.uid, mode: found.mode };
-    if (found.isDirectory()) yield* contentOf(path, skippedPaths);
+    const stats = skippedPaths.has(path) ? undefined : lstatSync(path, { throwIfNoEntry: false }); // etcd may be running and deleting files.
+    if (!stats?.isFile() && !stats?.isDirectory()) continue;
+    yield { path, isFolder: stats.isDirectory(), uid: stats.uid, mode: stats.mode };
+    if (stats.isDirectory()) yield* walkFolder(path, skippedPaths);
   }
 }
 
 /** In a folder owned by root, each file name starts with the name of its process. */
-function ownerOf({ path: folder, write, guests = [] }: FolderRights, path: string, users: Users): Ids {
-  const [first = ''] = relative(folder, path).split(/[./]/);
-  const other: Principal | undefined = first === 'tls-reports' ? 'protect' : undefined;
-  const who = write[0] ?? guests.find((guest) => guest === first || guest === other);
-  return who ? users[who] : ROOT_IDS;
+function resolveOwner(
+  { path: folder, write, creators = [] }: FolderPermissions,
+  path: string,
+  users: Users,
+): OwnerIds {
+  const [namePrefix = ''] = relative(folder, path).split(/[./]/);
+  const aliasOwner: Principal | undefined = namePrefix === 'tls-reports' ? 'protect' : undefined;
+  const principal = write[0] ?? creators.find((guest) => guest === namePrefix || guest === aliasOwner);
+  return principal ? users[principal] : ROOT_IDS;
 }
 
 /** Single-user installations keep all server certificates in one folder. */
 function withLegacyCertificateReader(
-  row: FolderRights,
+  row: FolderPermissions,
   path: string,
   { serverCertificates }: Layout,
-): FolderRights {
+): FolderPermissions {
   const server = TLS_SERVERS.find((name) => path === join(serverCertificates, `${name}.pem`));
   return server ? { ...row, read: [...(row.read ?? []), server] } : row;
 }

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 
 /** The message is for the machine's administrator. */
-export class RightsError extends Error {}
+export class PermissionsError extends Error {}
 
 export function setfacl(args: readonly string[], input = ''): void {
   const { status, stderr, error } = spawnSync('setfacl', args, {
@@ -13,12 +13,14 @@ export function setfacl(args: readonly string[], input = ''): void {
   });
   if (status === 0) return;
   // etcd may have deleted a file since it was listed.
-  const [first] = (stderr ?? '')
+  const [firstError] = (stderr ?? '')
     .split('\n')
     .filter((line) => line !== '' && !line.endsWith('No such file or directory'));
-  if (first === undefined && stderr) return;
-  const hint = first?.endsWith('not supported')
+  if (firstError === undefined && stderr) return;
+  const hint = firstError?.endsWith('not supported')
     ? ' Sealgate needs a file system with POSIX ACLs there: ext4, XFS, Btrfs, or ZFS with acltype=posixacl.'
     : '';
-  throw new RightsError(`Cannot set file owners and permissions: ${first ?? error?.message}.${hint}`);
+  throw new PermissionsError(
+    `Cannot set file owners and permissions: ${firstError ?? error?.message}.${hint}`,
+  );
 }

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { type NamedPath, pathsIn } from '#node/platform/config/settings-files.ts';
+import { listPaths, type NamedPath } from '#node/platform/config/settings-files.ts';
 import type { Users } from './acl-text.ts';
 import { ALL_PROCESSES, type Principal, TLS_SERVERS } from './rights-table.ts';
 import { setfacl } from './setfacl.ts';
@@ -22,7 +22,7 @@ import { setfacl } from './setfacl.ts';
 const FOLDER_MODE = 0o2770;
 /** "Others" are limited to those who may enter the folder. */
 const SETTINGS_MODE = 0o664;
-const OWNER_WRITES = 0o200;
+const OWNER_WRITE_BIT = 0o200;
 
 /** By top-level settings key. */
 const READERS: Readonly<Record<string, readonly Principal[]>> = {
@@ -42,40 +42,46 @@ const READERS: Readonly<Record<string, readonly Principal[]>> = {
 /** Additional readers, by the name of the setting itself. */
 const EXTRA_READERS: typeof READERS = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] };
 
-function readersOf({ entry }: NamedPath): Principal[] {
+function listReaders({ entry }: NamedPath): Principal[] {
   return [...(READERS[String(entry[0])] ?? []), ...(EXTRA_READERS[String(entry.at(-1))] ?? [])];
 }
 
-export function setSettingsRights(file: string, users: Users): void {
+export function applySettingsPermissions(file: string, users: Users): void {
   const folder = realpathSync(dirname(file));
-  const found = lstatSync(file, { throwIfNoEntry: false });
+  const stats = lstatSync(file, { throwIfNoEntry: false });
   // An administrator who has removed the write permission wants the file to be edited only by hand.
-  const isReadOnly = found !== undefined && (found.mode & OWNER_WRITES) === 0;
+  const isReadOnly = stats !== undefined && (stats.mode & OWNER_WRITE_BIT) === 0;
   chownSync(folder, 0, users.web.gid);
   chmodSync(folder, FOLDER_MODE);
   setfacl(['-m', `group::${isReadOnly ? 'r-x' : 'rwx'},group:${users.start.gid}:r-x`, folder]);
   // Revoke access to files that the settings no longer refer to.
-  setfacl(['-R', '-P', '-x', ALL_PROCESSES.map((who) => `user:${users[who].uid}`).join(','), folder]);
-  if (found?.isFile()) {
+  setfacl([
+    '-R',
+    '-P',
+    '-x',
+    ALL_PROCESSES.map((principal) => `user:${users[principal].uid}`).join(','),
+    folder,
+  ]);
+  if (stats?.isFile()) {
     chownSync(file, isReadOnly ? 0 : users.web.uid, users.web.gid);
     chmodSync(file, isReadOnly ? 0o444 : SETTINGS_MODE);
   }
   for (const referenced of referencedPaths(file)) {
-    const readers = readersOf(referenced).map((who) => users[who].uid);
+    const readers = listReaders(referenced).map((principal) => users[principal].uid);
     const path = existsSync(referenced.path) ? realpathSync(referenced.path) : '';
     if (readers.length === 0 || !path.startsWith(`${folder}/`)) continue;
-    const grant = (letters: string): string => readers.map((uid) => `user:${uid}:${letters}`).join(',');
+    const grant = (modes: string): string => readers.map((uid) => `user:${uid}:${modes}`).join(',');
     setfacl(['-R', '-P', '-m', grant('rX'), path]);
     // Also grant access along the path to a symbolic link.
-    for (const end of new Set([path, join(realpathSync(dirname(referenced.path)), 'file')]))
-      for (let ancestor = dirname(end); ancestor.startsWith(`${folder}/`); ancestor = dirname(ancestor))
+    for (const leaf of new Set([path, join(realpathSync(dirname(referenced.path)), 'file')]))
+      for (let ancestor = dirname(leaf); ancestor.startsWith(`${folder}/`); ancestor = dirname(ancestor))
         setfacl(['-m', grant('rx'), ancestor]);
   }
 }
 
 function referencedPaths(file: string): NamedPath[] {
   try {
-    return pathsIn(settingsSchema, loadSettings(file, undefined));
+    return listPaths(settingsSchema, loadSettings(file, undefined));
   } catch (error) {
     if (error instanceof SettingsError) return []; // The supervisor reports the error.
     throw error;

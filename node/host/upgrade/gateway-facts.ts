@@ -3,7 +3,7 @@
  * and any obstacles. Pure.
  */
 import { z } from 'zod';
-import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
+import { type GatewayRole, isVoting } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode } from '#domain/cluster/upgrade.ts';
 import { createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/upgrade-obstacles.json' with { type: 'json' };
@@ -19,11 +19,11 @@ export const obstacle = (code: keyof typeof catalogue.upgradeObstacle, params: P
 const format = createFormatter(catalogue);
 
 /** In English. */
-export const describeObstacle = (found: Obstacle): string =>
-  typeof found === 'string' ? found : format(found.code, found.params);
+export const describeObstacle = (problems: Obstacle): string =>
+  typeof problems === 'string' ? problems : format(problems.code, problems.params);
 
 /** Exchanged between gateways of different versions, so fields may only be added. */
-export const gatewayFacts = z.object({
+export const gatewayFactsSchema = z.object({
   version: z.string(),
   /** A sentence describing the problem. Empty if all processes are up, the log is complete, and it votes if it is a voter. */
   unwell: z.string(),
@@ -36,7 +36,7 @@ export const gatewayFacts = z.object({
   offers: z.array(z.string()).nullable(),
   isInstalling: z.boolean(),
 });
-export type GatewayFacts = z.infer<typeof gatewayFacts>;
+export type GatewayFacts = z.infer<typeof gatewayFactsSchema>;
 
 export interface SurveyedMember {
   readonly node: string;
@@ -59,25 +59,25 @@ export interface Survey {
 
 /** Non-voters go first, so that a broken version shows up without costing a vote. */
 export function upgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
-  const rank = (member: SurveyedMember): number => (votes(member) ? 2 : Number(member.role === 'standby'));
+  const rank = (member: SurveyedMember): number => (isVoting(member) ? 2 : Number(member.role === 'standby'));
   return members
     .filter(({ role, facts }) => role !== 'witness' && facts?.version !== version)
     .sort((a, b) => rank(a) - rank(b));
 }
 
 /** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
-export function obstaclesIn({ members, busy }: Survey): Obstacle[] {
-  const found = members.map(({ name, role, alive, facts }) => {
+export function findUpgradeObstacles({ members, busy }: Survey): Obstacle[] {
+  const problems = members.map(({ name, role, alive, facts }) => {
     if (role === 'witness') return alive === false ? obstacle('witnessDown', { name }) : '';
     if (facts === null) return obstacle(alive ? 'downOrTooOld' : 'gatewayDown', { name });
     if (facts.isInstalling) return obstacle('installing', { name });
     return facts.unwell === '' ? '' : obstacle('unhealthy', { name, detail: facts.unwell });
   });
-  return [busy, ...found].filter((entry) => entry !== '');
+  return [busy, ...problems].filter((entry) => entry !== '');
 }
 
 /** Why the gateway cannot get the version. Empty if it can, or already has it. */
-export function lacksVersion({ name, facts }: SurveyedMember, version: string): Obstacle {
+export function checkVersionAvailable({ name, facts }: SurveyedMember, version: string): Obstacle {
   if (facts === null || facts.version === version) return '';
   if (facts.offers === null)
     return isOlder(version, facts.version) ? obstacle('runsNewer', { name, version: facts.version }) : '';
@@ -94,9 +94,9 @@ function parseVersion(version: string): { release: string; prerelease?: string; 
 const compareNumerically = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
 /** A prerelease precedes its release. The commit count decides only between two packages. */
-function isOlder(version: string, than: string): boolean {
+function isOlder(version: string, other: string): boolean {
   const a = parseVersion(version);
-  const b = parseVersion(than);
+  const b = parseVersion(other);
   if (a.release !== b.release) return compareNumerically(a.release, b.release) < 0;
   if (a.prerelease !== b.prerelease) {
     if (a.prerelease === undefined || b.prerelease === undefined) return b.prerelease === undefined;
@@ -112,7 +112,7 @@ export const outdatedGateways = (
 ): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, targetVersion)).map(({ name }) => name);
 
-export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
+export function chooseDrainMode(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
   const othersAccept = survey.members.some(({ node, facts }) => node !== gateway.node && facts?.acceptsMail);
   if (gateway.facts?.isDrained || !othersAccept) return 'none';
   return withoutDrain || survey.hasDeparture || gateway.facts?.makesCopies === false ? 'pause' : 'hand-over';
@@ -120,12 +120,12 @@ export function drainModeOf(gateway: SurveyedMember, survey: Survey, withoutDrai
 
 /** The versions that every self-installing gateway has or can install, newest last. */
 export function commonVersions({ members }: Survey): string[] {
-  const installing = members.flatMap(({ facts }) =>
+  const selfInstalling = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );
   const isCommon = (offer: string): boolean =>
-    installing.every(({ version, offers }) => version === offer || offers.includes(offer));
+    selfInstalling.every(({ version, offers }) => version === offer || offers.includes(offer));
   // The gateway with the oldest version lists all of them, in apt's order.
-  const lists = installing.map(({ offers }) => offers.filter(isCommon));
+  const lists = selfInstalling.map(({ offers }) => offers.filter(isCommon));
   return lists.sort((a, b) => b.length - a.length)[0] ?? [];
 }

@@ -30,15 +30,15 @@ export interface Installer {
 }
 
 /** `socket` is undefined unless the gateway was installed from the Debian package. */
-export function installerAt(socket: string | undefined): Installer {
+export function createInstaller(socket: string | undefined): Installer {
   return {
     isAvailable: () => socket !== undefined && existsSync(socket),
-    offers: async () => valuesOf('offer', await call(socket, 'offers')),
+    offers: async () => linesWithPrefix('offer', await call(socket, 'offers')),
     async last() {
       const lines = await call(socket, 'last');
-      const [version, started, end] = valuesOf('last', lines)[0]?.split(' ') ?? [];
+      const [version, started, end] = linesWithPrefix('last', lines)[0]?.split(' ') ?? [];
       if (version === undefined) return null;
-      const problem = valuesOf('said', lines).join(' / ');
+      const problem = linesWithPrefix('said', lines).join(' / ');
       return {
         version,
         begunAtMs: Number(started),
@@ -50,7 +50,7 @@ export function installerAt(socket: string | undefined): Installer {
   };
 }
 
-const valuesOf = (prefix: string, lines: readonly string[]): string[] =>
+const linesWithPrefix = (prefix: string, lines: readonly string[]): string[] =>
   lines.flatMap((line) => (line.startsWith(`${prefix} `) ? [line.slice(prefix.length + 1)] : []));
 
 function call(path: string | undefined, request: string): Promise<string[]> {
@@ -65,7 +65,7 @@ function call(path: string | undefined, request: string): Promise<string[]> {
     response.on('error', (error: Error) => fail(`cannot be reached (${error.message})`));
     response.on('line', (line) => {
       if (line !== 'end') return void lines.push(line);
-      const [refusal] = valuesOf('refused', lines);
+      const [refusal] = linesWithPrefix('refused', lines);
       if (refusal === undefined) resolve(lines);
       else fail(`refuses: ${refusal}`);
       socket.destroy();

@@ -3,22 +3,22 @@
  * records its steps, and the others check that it responds. The first failure that any of them sees stops the upgrade.
  */
 import {
-  currentGatewayOf,
+  getUpgradingGateway,
   type Upgrade,
   type UpgradeCommand,
   type UpgradeStep,
 } from '#domain/cluster/upgrade.ts';
-import { type StepOutcome, type StepPorts, upgradeSteps } from './upgrade-steps.ts';
+import { runUpgradeStep, type StepOutcome, type StepPorts } from './upgrade-steps.ts';
 
 /** A process that keeps crashing is still up at some polls. */
-const STEADY_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
+const STABLE_AFTER_MS: Partial<Record<UpgradeStep, number>> = { check: 5000 };
 const CAUSE_CHARS_MAX = 2000;
 
 export interface JobPorts extends StepPorts {
   /** This gateway's name. */
   readonly name: string;
   /** Whether another gateway responds. Null if unknown, because there is no majority here. */
-  answers(node: string): Promise<boolean | null>;
+  isResponding(node: string): Promise<boolean | null>;
   record(command: UpgradeCommand): Promise<void>;
   /** Monotonic. */
   nowMs(): number;
@@ -32,29 +32,29 @@ export class UpgradeJob {
 
   /** Rejects with the log's errors. An outcome that could not be recorded is found again at the next poll. */
   async poll(upgrade: Upgrade | null, ports: JobPorts): Promise<void> {
-    const currentGateway = currentGatewayOf(upgrade);
+    const currentGateway = getUpgradingGateway(upgrade);
     if (upgrade?.state !== 'running' || currentGateway === null) return;
     const isThisGateway = currentGateway.node === ports.node;
     const outcome = await (isThisGateway
-      ? upgradeSteps(upgrade, ports)
+      ? runUpgradeStep(upgrade, ports)
       : watchPeer(currentGateway.node, ports)
-    ).catch(({ message }: Error): StepOutcome => ({ kind: 'waits', why: message }));
-    this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.why : '';
+    ).catch(({ message }: Error): StepOutcome => ({ kind: 'waits', reason: message }));
+    this.waitsFor = isThisGateway && outcome.kind !== 'done' ? outcome.reason : '';
     const { revision, step, patienceMs: timeoutMs } = upgrade; // legacy name
     if (this.#lastOutcome.revision !== revision || this.#lastOutcome.kind !== outcome.kind)
       this.#lastOutcome = { revision, kind: outcome.kind, sinceMs: ports.nowMs() };
     const elapsedMs = ports.nowMs() - this.#lastOutcome.sinceMs;
     const at = Date.now();
     if (outcome.kind === 'done') {
-      const way = outcome.way ?? upgrade.way;
-      if (way && elapsedMs >= (STEADY_MS[step] ?? 0))
-        await ports.record({ type: 'AdvanceUpgrade', revision, way, at });
+      const mode = outcome.mode ?? upgrade.way;
+      if (mode && elapsedMs >= (STABLE_AFTER_MS[step] ?? 0))
+        await ports.record({ type: 'AdvanceUpgrade', revision, way: mode, at });
     } else if (
       outcome.kind === 'fault' ||
       (outcome.kind === 'waits' && this.#isOverdue(upgrade, ports, elapsedMs))
     ) {
       const waited = outcome.kind === 'waits' ? `, after ${Math.round(timeoutMs / 60_000)} min` : '';
-      const cause = `${outcome.why.slice(0, CAUSE_CHARS_MAX)}${waited}`;
+      const cause = `${outcome.reason.slice(0, CAUSE_CHARS_MAX)}${waited}`;
       await ports.record({ type: 'StopUpgrade', revision, cause, at });
     }
   }
@@ -62,12 +62,12 @@ export class UpgradeJob {
   /** A new version that flaps, or keeps restarting this process, must not reset the timeout. */
   #isOverdue(upgrade: Upgrade, { node }: JobPorts, elapsedMs: number): boolean {
     const isVerifying =
-      currentGatewayOf(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
+      getUpgradingGateway(upgrade)?.node === node && (upgrade.step === 'check' || upgrade.step === 'accept');
     return (isVerifying ? Date.now() - upgrade.at : elapsedMs) > upgrade.patienceMs; // legacy name
   }
 }
 
-async function watchPeer(node: string, { answers, name }: JobPorts): Promise<StepOutcome> {
-  if ((await answers(node)) !== false) return { kind: 'goes-on', why: '' };
-  return { kind: 'waits', why: `it is not responding to ${name}` };
+async function watchPeer(node: string, { isResponding, name }: JobPorts): Promise<StepOutcome> {
+  if ((await isResponding(node)) !== false) return { kind: 'goes-on', reason: '' };
+  return { kind: 'waits', reason: `it is not responding to ${name}` };
 }

@@ -10,9 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
-import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { demoCertificateFile, demoOpenPgpFile } from '#node/mail/demo/demo-material.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -28,13 +28,13 @@ export async function importDemoPartner(
   atMs: number,
   waitMs = WAIT_MS,
 ): Promise<boolean> {
-  const until = performance.now() + waitMs;
+  const deadlineMs = performance.now() + waitMs;
   while (!existsSync(demoCertificateFile(layout))) {
-    if (performance.now() > until) return false;
+    if (performance.now() > deadlineMs) return false;
     await sleep(POLL_MS);
   }
   const certificate = readCertificate(readFileSync(demoCertificateFile(layout)));
-  const facts = factsOfCertificate(certificate, null);
+  const facts = toCertificateFacts(certificate, null);
   const stream = certificateStream(facts.sha256);
   if ((await ledger.readStream(stream)).length === 0) {
     const command = {
@@ -44,7 +44,7 @@ export async function importDemoPartner(
       keyKnownFor: [],
       at: atMs,
     };
-    await execute(ledger, certificateDecider, stream, command, metaOf(facts.sha256, atMs));
+    await execute(ledger, certificateDecider, stream, command, createMeta(facts.sha256, atMs));
   }
   const key = await describeKey(readFileSync(demoOpenPgpFile(layout)), atMs);
   const keyStream = partnerKeyStream(key.fingerprint);
@@ -53,15 +53,15 @@ export async function importDemoPartner(
       type: 'ImportPartnerKey' as const,
       fingerprint: key.fingerprint,
       origin: 'operator' as const,
-      ...factsOfPartnerKey(key),
+      ...toPartnerKeyFacts(key),
       at: atMs,
     };
-    await execute(ledger, partnerKeyDecider, keyStream, command, metaOf(key.fingerprint, atMs));
+    await execute(ledger, partnerKeyDecider, keyStream, command, createMeta(key.fingerprint, atMs));
   }
   return true;
 }
 
-function metaOf(fingerprint: string, atMs: number): CommandMeta {
+function createMeta(fingerprint: string, atMs: number): CommandMeta {
   const requestId = `first-start|partner|${fingerprint}`;
   return { requestId, actor: 'system', reason: 'sample recipient for demo mode', atMs };
 }

@@ -5,7 +5,7 @@
  * Idempotent. It runs at every start, in whichever process comes first, so the next start completes an interrupted run.
  */
 
-import { defaultRuleSetIn } from '#domain/policy/default-rule-set.ts';
+import { defaultRuleSetForFormat } from '#domain/policy/default-rule-set.ts';
 import { DEMO_RULES_FORMAT, withDemoRules } from '#domain/policy/demo-rules.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
@@ -20,7 +20,7 @@ export const DEMO_DOMAIN = 'example.org';
 
 export async function ensureInitialState(
   ledger: LedgerPort,
-  authority: CertificateAuthority,
+  ca: CertificateAuthority,
   settings: Settings,
   atMs: number,
 ): Promise<void> {
@@ -30,12 +30,12 @@ export async function ensureInitialState(
     reason: 'first start',
     atMs,
   });
-  await authority.ensure(meta('authority'));
+  await ca.ensure(meta('authority'));
   const { length } = await ledger.readStream(RULE_SET_STREAM);
   if (length < 2) {
     const save = {
       type: 'SaveRuleBookDraft' as const,
-      book: firstRuleSet(settings),
+      book: initialRuleSet(settings),
       at: atMs,
     };
     if (length === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
@@ -50,8 +50,8 @@ export async function ensureInitialState(
   await execute(ledger, mailDomainDecider, stream, add, meta('domain'));
 }
 
-function firstRuleSet({ tryOut }: Settings): RuleSet {
+function initialRuleSet({ tryOut }: Settings): RuleSet {
   const format = maxReadableFormat();
-  const ruleSet = defaultRuleSetIn(format);
+  const ruleSet = defaultRuleSetForFormat(format);
   return tryOut && format >= DEMO_RULES_FORMAT ? withDemoRules(ruleSet) : ruleSet;
 }

@@ -16,10 +16,10 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { issueRoot } from '#node/formats/crypto/x509/issue-authority.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { keyObjectOf, signatureValue } from '#node/pki/keys/process/openpgp-key-object.ts';
-import { makeOpenPgpKey, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
+import { computeSignatureValue, toSigningKeyObject } from '#node/pki/keys/process/openpgp-key-object.ts';
+import { generateOpenPgpKeyPair, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
 import { unlockedPackets } from '#node/pki/keys/process/openpgp-packet.ts';
-import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
+import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -42,9 +42,9 @@ export interface DemoPartner {
   readonly openPgp: { readonly key: PrivateKey; readonly publicKey: Uint8Array };
 }
 
-export async function demoPartner(layout: Layout, atMs: number): Promise<DemoPartner> {
+export async function loadDemoPartner(layout: Layout, atMs: number): Promise<DemoPartner> {
   mkdirSync(layout.mailbox, { recursive: true, mode: FOLDER_MODE });
-  if (!isCurrent(demoCertificateFile(layout), atMs)) await makePartner(layout, atMs);
+  if (!isCurrent(demoCertificateFile(layout), atMs)) await generatePartnerKeys(layout, atMs);
   const openPgp = await readOpenPgpSecret(readFileSync(openPgpSecretFile(layout)));
   return {
     smime: {
@@ -63,8 +63,8 @@ function isCurrent(file: string, atMs: number): boolean {
 }
 
 /** Writes the certificate last: its presence marks the set as complete. */
-async function makePartner(layout: Layout, atMs: number): Promise<void> {
-  const openPgp = await makeOpenPgpKey({
+async function generatePartnerKeys(layout: Layout, atMs: number): Promise<void> {
+  const openPgp = await generateOpenPgpKeyPair({
     userId: { name: DEMO_PARTNER_NAME, address: DEMO_PARTNER_PGP },
     algorithm: 'curve25519',
     expiresInSeconds: VALIDITY_DAYS * 86_400,
@@ -88,7 +88,7 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
       commonName: 'Partner Example Mail CA',
       organization: 'Partner Example',
       country: 'XX',
-      publicKey: spkiOf(createPublicKey(caKey)),
+      publicKey: exportSpki(createPublicKey(caKey)),
       validityDays: CA_VALIDITY_DAYS,
       atMs,
     },
@@ -98,7 +98,7 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
     {
       issuer,
       address: DEMO_PARTNER,
-      publicKey: spkiOf(publicKey),
+      publicKey: exportSpki(publicKey),
       usage: 'both',
       validityDays: VALIDITY_DAYS,
       atMs,
@@ -108,7 +108,7 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
   );
 }
 
-const spkiOf = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
+const exportSpki = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
 
 export type PartnerPort = Pick<
   KeysPort,
@@ -119,7 +119,7 @@ export type PartnerPort = Pick<
  * Implements the operations of the `keys` process locally, with the demo partner's private keys, so that the mailbox
  * can reuse the gateway's decryption and signing code. `keyId` is ignored: there is one key of each kind.
  */
-export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
+export function createPartnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
   const signingKey = { form: 'pkcs8', key: smime.key } as const;
   return {
     sign: async ({ scheme, tbs }) => signWith(signingKey, scheme, tbs),
@@ -127,12 +127,14 @@ export function partnerPort({ smime, openPgp }: DemoPartner): PartnerPort {
       unwrapRsa(smime.key, transport, ciphertext, lengthBytes),
     deriveSharedSecret: async ({ peerPublicKey }) => sharedSecretWith(signingKey, peerPublicKey),
     decapsulate: async ({ ciphertext }) => decapsulateWith(signingKey, ciphertext),
-    openPgpSessionKey: async ({ pkesk }) => sessionKeyOf(openPgp.key, pkesk),
+    openPgpSessionKey: async ({ pkesk }) => decryptSessionKey(openPgp.key, pkesk),
     async openPgpSign(request) {
-      const packet = unlockedPackets(openPgp.key).find((p) => p.getFingerprint() === request.fingerprint);
-      const signer = packet && keyObjectOf(packet);
+      const packet = unlockedPackets(openPgp.key).find(
+        (candidate) => candidate.getFingerprint() === request.fingerprint,
+      );
+      const signer = packet && toSigningKeyObject(packet);
       if (!signer) throw new Error('the partner has no such key');
-      return signatureValue(packet.algorithm, signer, request);
+      return computeSignatureValue(packet.algorithm, signer, request);
     },
   };
 }

@@ -1,6 +1,6 @@
 /** The body and attachments of a message, as its recipient's mail client would present them. Reuses webmail's sanitiser. */
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { documentBytes } from '#node/partners/webmail/mailbox/message-document.ts';
 import {
@@ -9,7 +9,7 @@ import {
   messageParts,
   parseMessage,
 } from '#node/partners/webmail/mailbox/message-parts.ts';
-import { partsForPrinting } from '#node/partners/webmail/pages/message-body.ts';
+import { renderPartsForPrinting } from '#node/partners/webmail/pages/message-body.ts';
 
 const LANGUAGE = 'en';
 
@@ -45,7 +45,7 @@ const NO_CONTENT: MessageContent = {
 };
 
 /** `octets` is null if the recipient cannot read the message. */
-export async function messageContent(octets: Octets | null): Promise<MessageContent> {
+export async function readMessageContent(octets: Octets | null): Promise<MessageContent> {
   const parsed = octets && parseMessage(octets);
   if (!parsed) return NO_CONTENT;
   const body = await messageParts(parsed, {
@@ -64,14 +64,14 @@ export async function messageContent(octets: Octets | null): Promise<MessageCont
       isViewable: isViewable(file),
     })),
     document() {
-      const pieces = partsForPrinting(body.parts, LANGUAGE);
-      return gather(
+      const pieces = renderPartsForPrinting(body.parts, LANGUAGE);
+      return concatChunks(
         documentBytes(parsed.octets, { title: '', language: LANGUAGE, pieces, canBeDark: false }),
       );
     },
     attachment(index) {
       const file = files[index];
-      return file ? { name: file.name, type: file.type, content: gather(file.content()) } : null;
+      return file ? { name: file.name, type: file.type, content: concatChunks(file.content()) } : null;
     },
   };
 }

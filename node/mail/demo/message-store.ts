@@ -15,7 +15,7 @@ export interface StoredMessage extends MessageSummary {
 }
 
 export interface MessageStore {
-  add(mail: { atMs: number; sender: string | null; recipients: readonly string[]; raw: Buffer }): void;
+  add(message: { atMs: number; sender: string | null; recipients: readonly string[]; raw: Buffer }): void;
   /** Newest first. */
   list(): readonly StoredMessage[];
   raw(id: string): Buffer | null;
@@ -36,8 +36,8 @@ export function createMessageStore(): MessageStore {
       totalBytes += raw.length;
       while (messages.length > MESSAGES_MAX || (totalBytes > BYTES_MAX && messages.length > 1)) dropOldest();
     },
-    list: () => messages.map(({ raw: _raw, ...mail }) => mail).reverse(),
-    raw: (id) => messages.find((mail) => mail.id === id)?.raw ?? null,
+    list: () => messages.map(({ raw: _raw, ...message }) => message).reverse(),
+    raw: (id) => messages.find((message) => message.id === id)?.raw ?? null,
     clear() {
       while (messages.length > 0) dropOldest();
     },

@@ -1,13 +1,13 @@
 /** The calls that `web` makes to the demo mailbox. Errors: `no-such-mail`, `not-answerable`. */
 import type { MessageContent, MessageFile } from './message-content.ts';
 import type { StoredMessage } from './message-store.ts';
-import type { KnownToPartner, PartnerReading } from './read-as-partner.ts';
+import type { PartnerTrustStore, PartnerView } from './read-as-partner.ts';
 
-export type OpenedMessage = PartnerReading & Pick<MessageContent, 'hasHtml' | 'attachments'>;
+export type OpenedMessage = PartnerView & Pick<MessageContent, 'hasHtml' | 'attachments'>;
 
 export interface MessageRequest {
   readonly id: string;
-  readonly known: KnownToPartner;
+  readonly known: PartnerTrustStore;
 }
 
 export interface MailboxPort {

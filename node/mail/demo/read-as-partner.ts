@@ -10,38 +10,43 @@ import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { decodeCharset, decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
-import { type SignatureProblem, type Technology, type Verdict, verdictOf } from '#domain/mail/verdict.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
+import {
+  computeVerdict,
+  type SignatureProblem,
+  type Technology,
+  type Verdict,
+} from '#domain/mail/verdict.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import { entityOf, type MailContent } from '#node/mail/protect/pipeline/content/content.ts';
+import { type MailContent, parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { CallMain, MainPort, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
+import { readSenderField } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import { newDecompressionBudget, unwrapLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { rejectUnknownMethod, withOverrides } from '#node/platform/ipc/port.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
-import { type DemoPartner, partnerPort } from './demo-partner.ts';
+import { createPartnerPort, type DemoPartner } from './demo-partner.ts';
 
 const TEXT_CHARS_MAX = 100_000; // The most that the admin UI displays.
 
 /** The trust material that the partner has received from the gateway's users. */
-export interface KnownToPartner {
+export interface PartnerTrustStore {
   /** The gateway's CA certificates, DER. */
   readonly authorities: readonly Uint8Array[];
   /** The sender's OpenPGP public keys, binary. */
   readonly openPgpKeys: readonly Uint8Array[];
 }
 
-export interface PartnerReading {
+export interface PartnerView {
   readonly subject: string;
   /** The first plain text part; empty if there is none or decryption failed. */
   readonly text: string;
@@ -54,51 +59,51 @@ export interface PartnerReading {
   readonly algorithms: readonly string[];
 }
 
-interface ReadMail {
-  readonly reading: PartnerReading;
+interface ReadResult {
+  readonly view: PartnerView;
   /** The certificates included in an S/MIME signature, DER. A reply can be encrypted to them. */
   readonly certificates: readonly Uint8Array[];
   /** The decrypted message; null if it cannot be read. */
   readonly octets: Octets | null;
 }
 
-export interface MailToRead {
+export interface ReadRequest {
   readonly raw: Uint8Array;
   readonly recipients: readonly string[];
-  readonly known: KnownToPartner;
+  readonly known: PartnerTrustStore;
   readonly atMs: number;
 }
 
 export async function readAsPartner(
   layout: Layout,
   partner: DemoPartner,
-  request: MailToRead,
-): Promise<ReadMail> {
-  const outer = entityOf(octetsOf(request.raw));
-  if (!outer) return { reading: UNREADABLE, certificates: [], octets: null };
+  request: ReadRequest,
+): Promise<ReadResult> {
+  const outer = parseContent(toOctets(request.raw));
+  if (!outer) return { view: UNREADABLE, certificates: [], octets: null };
   const certificates: Uint8Array[] = [];
   const from = parseFrom(outer.entity.header.fields);
   const { layers, content, left } = await unwrapLayers(outer, {
-    recipient: keysFor(partner, request.recipients),
+    recipient: buildRecipientKeys(partner, request.recipients),
     ports: {
       settings: { layout: { scratch: join(layout.mailbox, 'scratch') } },
-      callMain: partnerResponder(request.known, certificates),
-      keys: partnerPort(partner),
+      callMain: createPartnerResponder(request.known, certificates),
+      keys: createPartnerPort(partner),
     },
     from: from.ok ? from.address.text : null,
     mail: { spoolId: '', messageId: null },
-    sender: senderOf(outer.entity.header),
+    sender: readSenderField(outer.entity.header),
     atMs: request.atMs,
     budget: newDecompressionBudget(),
-    knowledge: null,
+    validationRevision: null,
     outsideTexts: new Set(),
     weakCiphers: [],
   });
-  const verdict = verdictOf(layers, left);
+  const verdict = computeVerdict(layers, left);
   const displayed = content ?? outer;
-  const reading: PartnerReading = {
-    subject: decodeEncodedWords(subjectOf(displayed) ?? subjectOf(outer) ?? ''),
-    text: verdict.encryption === 'not-opened' ? '' : textOf(displayed),
+  const view: PartnerView = {
+    subject: decodeEncodedWords(readSubject(displayed) ?? readSubject(outer) ?? ''),
+    text: verdict.encryption === 'not-opened' ? '' : extractPlainText(displayed),
     technology: layers[0]?.technology ?? null,
     encryption: verdict.encryption,
     signature: verdict.signature,
@@ -109,10 +114,10 @@ export async function readAsPartner(
       ...new Set(layers.flatMap((layer) => (layer.kind === 'compressed' ? [] : layer.algorithms))),
     ],
   };
-  return { reading, certificates, octets: verdict.encryption === 'not-opened' ? null : displayed.octets };
+  return { view, certificates, octets: verdict.encryption === 'not-opened' ? null : displayed.octets };
 }
 
-const UNREADABLE: PartnerReading = {
+const UNREADABLE: PartnerView = {
   subject: '',
   text: '',
   technology: null,
@@ -125,7 +130,7 @@ const UNREADABLE: PartnerReading = {
 };
 
 /** Each of the partner's addresses has one key. Messages to other addresses stay encrypted. */
-function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[]): RecipientKeys {
+function buildRecipientKeys({ smime, openPgp }: DemoPartner, recipients: readonly string[]): RecipientKeys {
   const certificate = {
     keyId: 'smime',
     certificate: smime.certificate.der,
@@ -136,25 +141,25 @@ function keysFor({ smime, openPgp }: DemoPartner, recipients: readonly string[])
   return {
     address: recipients[0] ?? '',
     language: 'en',
-    isOurs: true,
-    ruleBook: { organisation: '', position: '' },
+    isInternal: true,
+    ruleSet: { organisation: '', position: '' },
     enrolled: true,
     person: UNLISTED,
     certificate: null,
-    whyNoCertificate: '',
+    noCertificateReason: '',
     capabilities: null,
     openPgpKey: null,
-    whyNoOpenPgpKey: '',
+    noOpenPgpKeyReason: '',
     keySearch: '',
     decryptCertificates: recipients.includes(DEMO_PARTNER) ? [certificate] : [],
-    pdf: { hasPassword: false, whyNot: 'a partner' },
+    pdf: { hasPassword: false, unavailableReason: 'a partner' },
     decryptOpenPgp: recipients.includes(DEMO_PARTNER_PGP) ? [key] : [],
   };
 }
 
 /** Validates signers from the partner's point of view. `signerCertificates` collects the message's certificates. */
-function partnerResponder(
-  { authorities, openPgpKeys }: KnownToPartner,
+function createPartnerResponder(
+  { authorities, openPgpKeys }: PartnerTrustStore,
   signerCertificates: Uint8Array[],
 ): CallMain {
   return withOverrides<MainPort>(rejectUnknownMethod, {
@@ -181,21 +186,21 @@ function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]
   return {
     problem: result.ok ? null : isOutsideValidity ? 'expired' : 'not-trusted',
     identity: {
-      name: nameText(leaf.subject),
-      addresses: addressesOf(leaf),
+      name: formatDn(leaf.subject),
+      addresses: certificateAddresses(leaf),
       fingerprint: leaf.sha256,
-      issuer: nameText(leaf.issuer),
+      issuer: formatDn(leaf.issuer),
       claimedAtMs: null,
     },
   };
 }
 
-const subjectOf = ({ entity }: MailContent): string | null => firstValue(entity.header, 'subject');
+const readSubject = ({ entity }: MailContent): string | null => firstValue(entity.header, 'subject');
 
-function textOf({ octets, entity }: MailContent): string {
-  for (const part of entitiesOf(entity)) {
+function extractPlainText({ octets, entity }: MailContent): string {
+  for (const part of walkEntities(entity)) {
     if (part.contentType.value !== 'text/plain' || part.children.length > 0) continue;
-    const bytes = gather(decodedBody(octets, part));
+    const bytes = concatChunks(decodedBody(octets, part));
     const charset = part.contentType.parameters.get('charset') ?? 'utf-8';
     return (decodeCharset(charset, bytes) ?? Buffer.from(bytes).toString('latin1'))
       .replace(/\r\n/g, '\n')

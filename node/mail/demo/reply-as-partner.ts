@@ -11,22 +11,22 @@ import {
   pkcs7Mime,
   pkcs7SignaturePart,
 } from '#domain/formats/mime/compose.ts';
-import { dateText, structuredField, textField } from '#domain/formats/mime/header.ts';
-import { gather, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { formatHeaderDate, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseEncryptionAlgorithms, chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
-import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-usage.ts';
 import { textEntity } from '#node/mail/protect/pipeline/decrypt/payload.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_NAME, DEMO_PARTNER_PGP } from './demo-material.ts';
-import { type DemoPartner, partnerPort } from './demo-partner.ts';
-import { type MailToRead, readAsPartner } from './read-as-partner.ts';
+import { createPartnerPort, type DemoPartner } from './demo-partner.ts';
+import { type ReadRequest, readAsPartner } from './read-as-partner.ts';
 
-const TEXT =
+const REPLY_TEXT =
   'Hello,\n\nThank you, your message arrived safely.\nThis reply is signed and encrypted, too.\n\nBob\n';
 const NO_FIELDS = new Uint8Array(0);
 
@@ -40,16 +40,16 @@ export async function replyAsPartner(
   layout: Layout,
   partner: DemoPartner,
   sender: string | null,
-  request: MailToRead,
+  request: ReadRequest,
 ): Promise<Reply> {
-  const { reading, certificates } = await readAsPartner(layout, partner, request);
-  if (sender === null) throw notAnswerable('The message has no sender to reply to.');
+  const { view, certificates } = await readAsPartner(layout, partner, request);
+  if (sender === null) throw cannotReplyError('The message has no sender to reply to.');
   const from = [DEMO_PARTNER, DEMO_PARTNER_PGP].find((address) => request.recipients.includes(address));
-  if (!from) throw notAnswerable('The message is not addressed to the demo partner.');
-  const outer = outerFields(from, sender, reading.subject, request.atMs);
+  if (!from) throw cannotReplyError('The message is not addressed to the demo partner.');
+  const outer = outerFields(from, sender, view.subject, request.atMs);
   const raw =
     from === DEMO_PARTNER
-      ? await replySmime(partner, outer, certificateOf(sender, certificates), request.atMs)
+      ? await replySmime(partner, outer, pickEncryptionCertificate(sender, certificates), request.atMs)
       : await replyOpenPgp(partner, outer, request.known.openPgpKeys, request.atMs);
   return { raw, from, to: sender };
 }
@@ -59,22 +59,22 @@ function outerFields(from: string, to: string, subject: string, atMs: number): U
     structuredField('From', `${DEMO_PARTNER_NAME} <${from}>`),
     structuredField('To', `<${to}>`),
     textField('Subject', /^re:/i.test(subject) ? subject : `Re: ${subject}`),
-    structuredField('Date', dateText(atMs)),
+    structuredField('Date', formatHeaderDate(atMs)),
     structuredField('Message-ID', `<${randomUUID()}@partner.example>`),
     structuredField('MIME-Version', '1.0'),
   ]);
 }
 
-const replyContent = (): Uint8Array => gather(textEntity('utf-8', [utf8Bytes(TEXT)]));
+const replyContent = (): Uint8Array => concatChunks(textEntity('utf-8', [utf8Bytes(REPLY_TEXT)]));
 
 /** Picks the sender's newest encryption certificate from those in the signature (RFC 8551 §2.5.3). */
-function certificateOf(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
+function pickEncryptionCertificate(sender: string, certificates: readonly Uint8Array[]): X509Certificate {
   const candidates = certificates
     .map((der) => readCertificate(der))
-    .filter((item) => bindsAddress(item, sender) && allowsMailUsage(item, 'encrypt'))
+    .filter((certificate) => bindsAddress(certificate, sender) && allowsMailUsage(certificate, 'encrypt'))
     .sort((a, b) => b.notBeforeMs - a.notBeforeMs);
   if (!candidates[0])
-    throw notAnswerable('The message is not signed, so the certificate of the sender is unknown.');
+    throw cannotReplyError('The message is not signed, so the certificate of the sender is unknown.');
   return candidates[0];
 }
 
@@ -85,7 +85,7 @@ async function replySmime(
   atMs: number,
 ): Promise<Uint8Array> {
   const { certificate } = partner.smime;
-  const port = partnerPort(partner);
+  const port = createPartnerPort(partner);
   const scheme = chooseScheme(certificate, []);
   if (!scheme) throw new Error('no signature scheme for the demo key');
   const content = replyContent();
@@ -99,13 +99,15 @@ async function replySmime(
   });
   const parameters = {
     protocol: 'application/pkcs7-signature',
-    micalg: micalgOf(scheme),
+    micalg: micalgParameter(scheme),
     boundary: newBoundary(),
   };
-  const signed = gather(multipartSigned(NO_FIELDS, parameters, [content], pkcs7SignaturePart([signature])));
-  const sending = chooseEncryptionAlgorithms([{ certificate: recipient, capabilities: null }]);
-  const enveloped = envelop({ sizeBytes: signed.length, chunks: () => [signed] }, sending);
-  return gather(pkcs7Mime(outer, 'enveloped-data', enveloped.chunks()));
+  const signed = concatChunks(
+    multipartSigned(NO_FIELDS, parameters, [content], pkcs7SignaturePart([signature])),
+  );
+  const algorithms = chooseEncryptionAlgorithms([{ certificate: recipient, capabilities: null }]);
+  const enveloped = envelop({ sizeBytes: signed.length, chunks: () => [signed] }, algorithms);
+  return concatChunks(pkcs7Mime(outer, 'enveloped-data', enveloped.chunks()));
 }
 
 async function replyOpenPgp(
@@ -114,15 +116,15 @@ async function replyOpenPgp(
   keys: readonly Uint8Array[],
   atMs: number,
 ): Promise<Uint8Array> {
-  if (keys.length === 0) throw notAnswerable('The sender has no OpenPGP key.');
+  if (keys.length === 0) throw cannotReplyError('The sender has no OpenPGP key.');
   const { message } = await encryptOpenPgp({
     content: replyContent(),
     recipients: keys.map((publicKey) => ({ publicKey, hidden: false })),
-    signer: { keyId: 'openpgp', publicKey: partner.openPgp.publicKey, keys: partnerPort(partner) },
+    signer: { keyId: 'openpgp', publicKey: partner.openPgp.publicKey, keys: createPartnerPort(partner) },
     atMs,
   });
-  return gather(pgpEncrypted(outer, newBoundary(), [message]));
+  return concatChunks(pgpEncrypted(outer, newBoundary(), [message]));
 }
 
-const notAnswerable = (message: string): Error =>
+const cannotReplyError = (message: string): Error =>
   Object.assign(new Error(message), { code: 'not-answerable' });

@@ -9,13 +9,13 @@ import { once } from 'node:events';
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 'smtp-server';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { type DemoPartner, demoPartner } from './demo-partner.ts';
-import { type MessageContent, messageContent } from './message-content.ts';
+import { type DemoPartner, loadDemoPartner } from './demo-partner.ts';
+import { type MessageContent, readMessageContent } from './message-content.ts';
 import { createMessageStore, type MessageStore, type StoredMessage } from './message-store.ts';
 import type { MailboxPort, MessageRequest } from './port.ts';
-import { type MailToRead, readAsPartner } from './read-as-partner.ts';
+import { type ReadRequest, readAsPartner } from './read-as-partner.ts';
 import { replyAsPartner } from './reply-as-partner.ts';
 
 const LOOPBACK = '127.0.0.1';
@@ -23,7 +23,7 @@ const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The gateway's size limit plus the o
 const CLOSE_WAIT_MS = 1000;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const partner = await demoPartner(layout, Date.now());
+  const partner = await loadDemoPartner(layout, Date.now());
   const messages = createMessageStore();
   const sink = new SMTPServer({
     name: 'mailbox.localhost',
@@ -39,7 +39,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
             done(Object.assign(new Error('5.3.4 Message too big'), { responseCode: 552 }));
             return;
           }
-          messages.add({ ...envelopeOf(session), atMs: Date.now(), raw });
+          messages.add({ ...toEnvelope(session), atMs: Date.now(), raw });
           done();
         },
         (error: Error) => done(error),
@@ -49,7 +49,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   sink.on('error', (error) => log.warn({ error: error.message }, 'mailbox connection failed'));
   sink.listen(settings.mailboxPort, LOOPBACK);
   await once(sink.server, 'listening');
-  const service = await ipcServer<MailboxPort>(layout.mailboxSocket, {
+  const service = await startIpcServer<MailboxPort>(layout.mailboxSocket, {
     calls: createCalls(messages, layout, partner),
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
@@ -69,40 +69,41 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
     if (!mail || raw === null) throw Object.assign(new Error(`no message ${id}`), { code: 'no-such-mail' });
     return { mail, raw };
   };
-  const toRead = ({ id, known }: MessageRequest): MailToRead => {
+  const toReadRequest = ({ id, known }: MessageRequest): ReadRequest => {
     const { mail, raw } = find(id);
     return { raw, recipients: mail.recipients, known, atMs: Date.now() };
   };
-  const contentOf = async (id: string): Promise<MessageContent> => {
+  const loadContent = async (id: string): Promise<MessageContent> => {
     const known = { authorities: [], openPgpKeys: [] }; // Needed only to verify signatures.
-    return messageContent((await readAsPartner(layout, partner, toRead({ id, known }))).octets);
+    return readMessageContent((await readAsPartner(layout, partner, toReadRequest({ id, known }))).octets);
   };
   return {
     list: () => messages.list(),
     get: ({ id }) => ({ raw: find(id).raw }),
     async open(request) {
-      const { reading, octets } = await readAsPartner(layout, partner, toRead(request));
-      const { hasHtml, attachments } = await messageContent(octets);
-      return { ...reading, hasHtml, attachments };
+      const { view, octets } = await readAsPartner(layout, partner, toReadRequest(request));
+      const { hasHtml, attachments } = await readMessageContent(octets);
+      return { ...view, hasHtml, attachments };
     },
-    document: async ({ id }) => ({ html: (await contentOf(id)).document() }),
-    attachment: async ({ id, index }) => (await contentOf(id)).attachment(index),
-    answer: (request) => replyAsPartner(layout, partner, find(request.id).mail.sender, toRead(request)),
+    document: async ({ id }) => ({ html: (await loadContent(id)).document() }),
+    attachment: async ({ id, index }) => (await loadContent(id)).attachment(index),
+    answer: (request) =>
+      replyAsPartner(layout, partner, find(request.id).mail.sender, toReadRequest(request)),
     clear: () => messages.clear(),
   };
 }
 
 async function collect(stream: SMTPServerDataStream): Promise<Buffer> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const piece of stream as AsyncIterable<Buffer>) {
-    bytes += piece.length;
-    if (bytes <= SIZE_BYTES_MAX) pieces.push(piece);
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes <= SIZE_BYTES_MAX) chunks.push(chunk);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
-function envelopeOf(session: SMTPServerSession): { sender: string | null; recipients: string[] } {
+function toEnvelope(session: SMTPServerSession): { sender: string | null; recipients: string[] } {
   const { mailFrom, rcptTo } = session.envelope;
   const sender = mailFrom === false || mailFrom.address === '' ? null : mailFrom.address;
   return { sender, recipients: rcptTo.map(({ address }) => address) };

@@ -1,13 +1,13 @@
 /** Describes a captured message from what is visible without keys. Runs once, on arrival, because the admin UI polls the list. */
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { isLanguage } from '#domain/kernel/language.ts';
-import { protectionOf } from '#domain/mail/protection-kind.ts';
+import { detectProtection } from '#domain/mail/protection-kind.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { textOf } from '#domain/partners/pdf/mail-content.ts';
+import { readPartText } from '#domain/partners/pdf/mail-content.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 
 export interface MessageSummary {
@@ -55,12 +55,12 @@ const UNPARSED: MessageSummary = {
 };
 
 export function summarise(raw: Buffer): MessageSummary {
-  const octets = octetsOf(raw);
+  const octets = toOctets(raw);
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') return UNPARSED;
   const { header, contentType, children } = parsed.mail;
   const body = (contentType.value === 'multipart/signed' && children[0]) || parsed.mail;
-  const spoolId = spoolIdOf(header);
+  const spoolId = extractSpoolId(header);
   // Anyone can imitate a notification, but not without a Received field.
   const notice = spoolId === null && isNoticeBody(body) ? readNotice(octets, body) : null;
   return {
@@ -76,18 +76,18 @@ export function summarise(raw: Buffer): MessageSummary {
   };
 }
 
-function spoolIdOf(header: Header): string | null {
+function extractSpoolId(header: Header): string | null {
   const id = /\sid ([\w.-]+)/.exec(firstValue(header, 'received') ?? '')?.[1] ?? '';
   return isSpoolId(id) ? id : null;
 }
 
 function visibleProtection(octets: Octets, entity: MimeEntity): MessageSummary['protection'] {
-  const found = protectionOf(octets, entity);
-  if (found?.kind === 'encrypted') return `${found.technology}-encrypted`;
+  const protection = detectProtection(octets, entity);
+  if (protection?.kind === 'encrypted') return `${protection.technology}-encrypted`;
   const status = firstValue(entity.header, 'x-sealgate-status') ?? '';
   if (/\bstatus=from-/.test(status)) return 'written-online';
   if (/;\s*encryption=opened/.test(status)) return 'opened';
-  return found?.kind === 'signed' ? `${found.technology}-signed` : 'clear';
+  return protection?.kind === 'signed' ? `${protection.technology}-signed` : 'clear';
 }
 
 /** Recognises the text that `noticeBody` writes. */
@@ -98,20 +98,20 @@ const isNoticeBody = ({ contentType }: MimeEntity): boolean =>
 function isPdfCarrier(octets: Octets, { children }: MimeEntity): boolean {
   const [text, file, ...others] = children;
   if (!text || !isNoticeBody(text) || file?.contentType.value !== 'application/pdf') return false;
-  return others.length === 0 && Buffer.from(gather(decodedBody(octets, file))).includes('/Encrypt');
+  return others.length === 0 && Buffer.from(concatChunks(decodedBody(octets, file))).includes('/Encrypt');
 }
 
 function readNotice(octets: Octets, body: MimeEntity): Pick<MessageSummary, 'kind' | 'code' | 'passwords'> {
   const [plain] = body.children;
-  const text = plain ? textOf(octets, plain).text.replaceAll('\r\n', '\n') : '';
+  const text = plain ? readPartText(octets, plain).text.replaceAll('\r\n', '\n') : '';
   const code = /^ +(\d{4} \d{4})$/m.exec(text)?.[1] ?? null;
-  const passwords = passwordsIn(text, firstValue(body.header, 'content-language')?.trim());
+  const passwords = extractPasswords(text, firstValue(body.header, 'content-language')?.trim());
   const kind = passwords.length > 0 ? 'password' : 'notification';
   return { kind: code === null ? kind : 'code', code, passwords };
 }
 
 /** The sender's notification has a paragraph for each recipient: the address, then the method and the password. */
-function passwordsIn(text: string, language: string | undefined): SharedPassword[] {
+function extractPasswords(text: string, language: string | undefined): SharedPassword[] {
   if (!isLanguage(language)) return [];
   const t = noticeTexts(language);
   const label = t('sender.password', { password: '' }).trimEnd();

@@ -12,7 +12,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { DkimFault } from '#domain/pki/partners/first-use.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { dnsBudget } from './check-mail.ts';
+import { createLimitedResolver } from './check-mail.ts';
 
 const PREAMBLE_BYTES_MAX = 200; // One sentence for old clients, and the first delimiter.
 const EPILOGUE_BYTES_MAX = 100; // The last delimiter.
@@ -28,14 +28,14 @@ interface SignatureResult {
 }
 
 /** `from` is the message's only From address. The library rejects a signature that does not cover that field. */
-export async function alignedSignature(
+export async function findAlignedSignature(
   { octets, entity }: { readonly octets: Octets; readonly entity: MimeEntity },
   from: string,
   fetch: Pick<FetchPort, 'dnsRecords'>,
 ): Promise<AlignedSignature> {
   if (fieldsNamed(entity.header, 'dkim-signature').length === 0) return { fault: 'dkim-missing' };
   const { dkimVerify } = await import('mailauth');
-  const options = { resolver: dnsBudget(fetch).resolve as never, strict: true };
+  const options = { resolver: createLimitedResolver(fetch).resolve as never, strict: true };
   const verified = await dkimVerify(Readable.from(octets.chunks(), { objectMode: false }), options).catch(
     () => null,
   );
@@ -47,10 +47,12 @@ export async function alignedSignature(
       : [];
   });
   if (aligned.length === 0) return { fault: 'dkim-not-aligned' };
-  // RFC 6376 §3.6.1: a signature by a key in testing mode counts as none.
+  // RFC 6376 §3.6.1: a signature by a key in testing mode is ignored.
   const valid = aligned.filter(({ status }) => status.result === 'pass' && !status.testing);
-  const whole = valid.find((result) => !result.canonBodyLengthLimited && fixesStructure(result, entity));
-  if (whole) return { signingDomain: whole.signingDomain };
+  const complete = valid.find(
+    (result) => !result.canonBodyLengthLimited && protectsStructure(result, entity),
+  );
+  if (complete) return { signingDomain: complete.signingDomain };
   if (valid.length > 0) return { fault: 'dkim-partial' };
   return {
     fault: aligned.some(({ status }) => status.result === 'temperror') ? 'dkim-unavailable' : 'dkim-failed',
@@ -61,7 +63,7 @@ export async function alignedSignature(
  * Many signers omit Content-Type. With another boundary in it, an attacker's message that the sender has forwarded or quoted would
  * pass for the sender's own, so the parts must then fill the body.
  */
-function fixesStructure({ signingHeaders }: SignatureResult, entity: MimeEntity): boolean {
+function protectsStructure({ signingHeaders }: SignatureResult, entity: MimeEntity): boolean {
   if (fieldsNamed(entity.header, 'content-type').length > 1) return false;
   if (/(?:^|:)\s*content-type\s*(?::|$)/i.test(signingHeaders?.keys ?? '')) return true;
   const [first, last] = [entity.children[0], entity.children.at(-1)];

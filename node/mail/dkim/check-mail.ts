@@ -29,7 +29,7 @@ const AMBIGUOUS_AUTHOR = {
 
 type Ports = Pick<FetchPort, 'dnsRecords'>;
 
-export async function checkMail(
+export async function checkMessageAuthentication(
   { header, octets }: ReceivedMail,
   hostname: string,
   fetch: Ports,
@@ -38,7 +38,7 @@ export async function checkMail(
   const { sender } = header.envelope;
   try {
     const { authenticate } = await import('mailauth'); // Large, so loaded only if checks are enabled.
-    const dns = dnsBudget(fetch);
+    const dns = createLimitedResolver(fetch);
     const authResults = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
       ip: peerAddress,
       helo,
@@ -73,14 +73,14 @@ export async function checkMail(
     const chain = outcomes.arc === 'pass' || outcomes.arc === 'none' ? outcomes.arc : 'fail';
     return {
       words: outcomes,
-      results: resultsText(hostname, parts),
+      results: formatResults(hostname, parts),
       chain: dns.hasFailures() ? null : chain,
     };
   } catch {
     // A message that the library cannot parse proves nothing.
     const outcomes: CheckResults = { spf: 'temperror', dkim: 'temperror', dmarc: 'temperror', arc: 'none' };
     const parts = ['spf=temperror', 'dkim=temperror', 'dmarc=temperror'];
-    return { words: outcomes, results: resultsText(hostname, parts), chain: null };
+    return { words: outcomes, results: formatResults(hostname, parts), chain: null };
   }
 }
 
@@ -136,14 +136,22 @@ function withoutDisplayName(value: string): string {
   return address && value.endsWith(address) && !isQuoted && commentDepth === 0 ? address : value;
 }
 
-const RANKS: readonly AuthResult[] = ['pass', 'temperror', 'fail', 'policy', 'permerror', 'neutral', 'none'];
+const RESULT_PRIORITY: readonly AuthResult[] = [
+  'pass',
+  'temperror',
+  'fail',
+  'policy',
+  'permerror',
+  'neutral',
+  'none',
+];
 
 /** One valid signature is enough (RFC 6376 §6.1). */
 const bestResult = (outcomes: readonly AuthResult[]): AuthResult =>
-  RANKS.find((outcome) => outcomes.includes(outcome)) ?? 'none';
+  RESULT_PRIORITY.find((outcome) => outcomes.includes(outcome)) ?? 'none';
 
 /** Puts each method on its own line. Values are sanitised so that a sender cannot inject line breaks. */
-function resultsText(hostname: string, parts: readonly string[]): string {
+function formatResults(hostname: string, parts: readonly string[]): string {
   const lines = parts.map((part) => part.replace(/\s+/g, ' ').replace(/[^\x20-\x7e]/g, '?'));
   const truncated = lines.map((line) =>
     line.length > LINE_MAX ? withoutComments(line).slice(0, LINE_MAX) : line,
@@ -154,15 +162,15 @@ function resultsText(hostname: string, parts: readonly string[]): string {
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
 
 /** A resolver for one message, limited in time and in the number of queries. */
-export function dnsBudget(fetch: Ports) {
-  const endsAt = performance.now() + TOTAL_TIMEOUT_MS;
+export function createLimitedResolver(fetch: Ports) {
+  const deadlineMs = performance.now() + TOTAL_TIMEOUT_MS;
   let queries = 0;
   let hasFailed = false;
   return {
     /** Whether at least one query went unanswered. */
     hasFailures: () => hasFailed,
     async resolve(name: string, type = 'A'): Promise<unknown> {
-      const remainingMs = Math.round(Math.min(QUERY_TIMEOUT_MS, endsAt - performance.now()));
+      const remainingMs = Math.round(Math.min(QUERY_TIMEOUT_MS, deadlineMs - performance.now()));
       queries += 1;
       if (remainingMs <= 0 || queries > QUERIES_MAX) {
         hasFailed = true;

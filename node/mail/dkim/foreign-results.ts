@@ -3,21 +3,21 @@
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import { type CheckResults, parseAuthResult } from '#domain/policy/mail-authentication.ts';
 
-export const forgedResults = (header: Header, hostname: string): HeaderField[] =>
+export const findForgedResults = (header: Header, hostname: string): HeaderField[] =>
   fieldsNamed(header, 'authentication-results').filter(({ value }) => hasAuthservId(value, hostname));
 
 /**
  * Reads the results that a message attributes to this gateway, or returns null. Only the dry run uses this, to evaluate
  * a saved or hypothetical message. It is never trusted for live mail.
  */
-export function claimedResults(header: Header, hostname: string): CheckResults | null {
-  const [field] = forgedResults(header, hostname);
+export function readClaimedResults(header: Header, hostname: string): CheckResults | null {
+  const [field] = findForgedResults(header, hostname);
   if (!field) return null;
-  const resultsOf = (method: string): string[] =>
+  const methodResults = (method: string): string[] =>
     [...field.value.matchAll(new RegExp(`;\\s*${method}=([a-z]+)`, 'g'))].map(([, result = '']) => result);
-  const first = (method: string) => parseAuthResult(resultsOf(method)[0] ?? 'none');
-  const dkim = resultsOf('dkim').includes('pass') ? 'pass' : first('dkim');
-  return { spf: first('spf'), dkim, dmarc: first('dmarc'), arc: first('arc') };
+  const firstResult = (method: string) => parseAuthResult(methodResults(method)[0] ?? 'none');
+  const dkim = methodResults('dkim').includes('pass') ? 'pass' : firstResult('dkim');
+  return { spf: firstResult('spf'), dkim, dmarc: firstResult('dmarc'), arc: firstResult('arc') };
 }
 
 /**
@@ -37,11 +37,11 @@ function withoutComments(value: string): string | null {
   let out = '';
   let depth = 0;
   let isQuoted = false;
-  for (let at = 0; at < value.length; at += 1) {
-    const character = value[at] ?? '';
+  for (let i = 0; i < value.length; i += 1) {
+    const character = value[i] ?? '';
     if (character === '\\') {
-      if (depth === 0) out += value.slice(at, at + 2);
-      at += 1;
+      if (depth === 0) out += value.slice(i, i + 2);
+      i += 1;
     } else if (isQuoted || (character === '"' && depth === 0)) {
       if (character === '"') isQuoted = !isQuoted;
       out += character;

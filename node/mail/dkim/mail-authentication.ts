@@ -1,20 +1,20 @@
 /** The pipeline's interface to DKIM, SPF, DMARC and ARC: checks incoming messages, and signs or seals outgoing copies. */
 
-import { checksAt, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
+import { isListenerChecked, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
 import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
-import { writtenIn } from '#domain/mail/verdict.ts';
+import { findBrowserOrigin } from '#domain/mail/verdict.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
-import { type AlignedSignature, alignedSignature } from './aligned-signature.ts';
-import { checkMail } from './check-mail.ts';
+import { type AlignedSignature, findAlignedSignature } from './aligned-signature.ts';
+import { checkMessageAuthentication } from './check-mail.ts';
 import { finishCopy, type OutgoingCopy, type SigningPorts } from './outgoing-copy.ts';
 import type { MailSigning } from './signing-key.ts';
 
 export interface MailAuthentication {
   /** Returns null if checks are disabled for the message's listener. */
-  check(mail: ReceivedMail): Promise<CheckedMail | null>;
-  alignedSignature(mail: ParsedMail, from: string): Promise<AlignedSignature>;
+  check(message: ReceivedMail): Promise<CheckedMail | null>;
+  findAlignedSignature(message: ParsedMail, from: string): Promise<AlignedSignature>;
   finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
 }
 
@@ -23,19 +23,19 @@ export interface AuthenticationPorts extends SigningPorts {
   readonly signing: () => Promise<MailSigning> | MailSigning;
 }
 
-export function mailAuthentication(ports: AuthenticationPorts): MailAuthentication {
+export function createMailAuthentication(ports: AuthenticationPorts): MailAuthentication {
   const { signing, fetch, hostname } = ports;
   return {
-    async check(mail) {
-      const { zone, listener } = mail.header.session;
+    async check(message) {
+      const { zone, listener } = message.header.session;
       // A message written in a browser comes from no mail server, so SPF and DMARC would report it as forged.
-      if (zone !== 'outside' || writtenIn(mail.header.session) !== null) return null;
+      if (zone !== 'outside' || findBrowserOrigin(message.header.session) !== null) return null;
       const { checks, signers } = await signing();
-      if (!checksAt(checks, listener)) return null;
-      const checked = await checkMail(mail, hostname, fetch);
+      if (!isListenerChecked(checks, listener)) return null;
+      const checked = await checkMessageAuthentication(message, hostname, fetch);
       return checks.seals && checks.sealer === null ? { ...checked, sealers: Object.keys(signers) } : checked;
     },
-    alignedSignature: (mail, from) => alignedSignature(mail, from, fetch),
+    findAlignedSignature: (message, from) => findAlignedSignature(message, from, fetch),
     async finish(copies) {
       const signingConfig = await signing();
       return Promise.all(copies.map((copy) => finishCopy(copy, signingConfig, ports)));
@@ -44,7 +44,7 @@ export function mailAuthentication(ports: AuthenticationPorts): MailAuthenticati
 }
 
 /** Wraps a queue writer so that each copy is signed or sealed first. */
-export const signingQueue = (
+export const createSigningQueue = (
   queue: Pick<QueueWriter, 'write'>,
   { finish }: Pick<MailAuthentication, 'finish'>,
 ): { write(copies: readonly OutgoingCopy[]): Promise<void> } => ({
@@ -61,11 +61,11 @@ async function withFollowUps(
   finish: MailAuthentication['finish'],
 ): Promise<QueueCopy> {
   if (!outgoing?.followedBy) return copy;
-  const then = (await finish(outgoing.followedBy)).map(({ header, pieces }) => ({
+  const followUps = (await finish(outgoing.followedBy)).map(({ header, pieces }) => ({
     header,
     mail: Buffer.concat([...pieces]).toString('base64'),
   }));
-  return { ...copy, header: { ...copy.header, then } };
+  return { ...copy, header: { ...copy.header, then: followUps } };
 }
 
 const CACHE_TTL_MS = 1000;
@@ -80,7 +80,7 @@ export function cachedSigning(
   let cached: MailSigning | null = null;
   let pending: Promise<MailSigning> | null = null;
   let freshUntilMs = 0;
-  const renew = async (): Promise<MailSigning> => {
+  const refresh = async (): Promise<MailSigning> => {
     try {
       cached = (await load(cached?.version ?? '')) ?? cached ?? NO_SIGNERS;
       freshUntilMs = performance.now() + CACHE_TTL_MS;
@@ -91,7 +91,7 @@ export function cachedSigning(
   };
   return () => {
     if (cached && performance.now() < freshUntilMs) return cached;
-    pending ??= renew();
+    pending ??= refresh();
     return pending;
   };
 }

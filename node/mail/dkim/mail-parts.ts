@@ -1,8 +1,8 @@
 /** Buffers an outgoing message so that it can be read twice: its signature precedes the body, which must be hashed first. */
 import { createHash } from 'node:crypto';
 import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface MailParts {
   readonly header: Header;
@@ -16,44 +16,44 @@ const EMPTY_LINE = Buffer.from('\r\n\r\n');
 const LINE_END_BYTES = 2;
 
 /** `parts` is null if the header exceeds the limits, in which case no verifier could check a signature either. */
-export function partsOf(
-  pieces: Iterable<Uint8Array>,
+export function splitMessage(
+  chunks: Iterable<Uint8Array>,
   scratchFolder: string,
 ): { readonly whole: Octets; readonly parts: MailParts | null } {
-  const scratch = sealedScratch(scratchFolder);
-  for (const piece of pieces) scratch.write(piece);
+  const scratch = createSealedScratch(scratchFolder);
+  for (const chunk of chunks) scratch.write(chunk);
   const whole = scratch.octets();
-  const start = Buffer.from(whole.slice(0, Math.min(whole.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
-  const end = headerEnd(start, whole.sizeBytes);
-  const header = end < 0 ? null : parseHeader(start.subarray(0, end), 0);
+  const head = Buffer.from(whole.slice(0, Math.min(whole.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
+  const end = findHeaderEnd(head, whole.sizeBytes);
+  const header = end < 0 ? null : parseHeader(head.subarray(0, end), 0);
   if (!header) return { whole, parts: null };
-  const rest = windowOf(whole, end, whole.sizeBytes);
+  const rest = sliceOctets(whole, end, whole.sizeBytes);
   let hash: Promise<string> | null = null;
   function bodyHash(): Promise<string> {
-    hash ??= hashOf(
-      rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : octetsOf(start).chunks(0, 0),
+    hash ??= hashBody(
+      rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : toOctets(head).chunks(0, 0),
     );
     return hash;
   }
   return { whole, parts: { header, rest, bodyHash } };
 }
 
-function headerEnd(start: Buffer, sizeBytes: number): number {
-  if (start[0] === 0x0d && start[1] === 0x0a) return 0;
-  const found = start.indexOf(EMPTY_LINE);
-  if (found >= 0) return found + LINE_END_BYTES;
-  return start.length === sizeBytes ? sizeBytes : -1;
+function findHeaderEnd(head: Buffer, sizeBytes: number): number {
+  if (head[0] === 0x0d && head[1] === 0x0a) return 0;
+  const index = head.indexOf(EMPTY_LINE);
+  if (index >= 0) return index + LINE_END_BYTES;
+  return head.length === sizeBytes ? sizeBytes : -1;
 }
 
 const EMPTY_HASH = createHash('sha256').digest('base64');
 
-async function hashOf(body: Iterable<Uint8Array>): Promise<string> {
+async function hashBody(body: Iterable<Uint8Array>): Promise<string> {
   const { dkimBody } = await import('mailauth/lib/dkim/body/index.js'); // Loaded only when something is signed.
   const hash = dkimBody('relaxed', 'sha256');
   let isEmpty = true;
-  for (const piece of body) {
+  for (const chunk of body) {
     isEmpty = false;
-    hash.update(piece);
+    hash.update(chunk);
   }
   return isEmpty ? EMPTY_HASH : hash.digest('base64');
 }

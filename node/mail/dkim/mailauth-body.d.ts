@@ -1,7 +1,7 @@
 /** Types for mailauth's streaming body hash, which the package does not declare. */
 declare module 'mailauth/lib/dkim/body/index.js' {
   interface BodyHash {
-    update(piece: Uint8Array): void;
+    update(chunk: Uint8Array): void;
     digest(encoding: 'base64'): string;
   }
 

@@ -9,30 +9,30 @@
  */
 
 import { isAscii } from 'node:buffer';
-import { addressListIn } from '#domain/formats/address/address-list.ts';
+import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
+import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
 import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { forgedResults } from './foreign-results.ts';
-import { type MailParts, partsOf, withFields } from './mail-parts.ts';
-import { arcFields } from './seal-mail.ts';
-import { signedFields, unsignedField, withSignature } from './signed-fields.ts';
+import { findForgedResults } from './foreign-results.ts';
+import { type MailParts, splitMessage, withFields } from './mail-parts.ts';
+import { buildArcFields } from './seal-mail.ts';
+import { selectSignedFields, unsignedField, withSignature } from './signed-fields.ts';
 import {
   type MailSigning,
   nearestSigningDomain,
   type Signer,
   type SigningKey,
-  signatureOf,
+  signWithDkimKey,
 } from './signing-key.ts';
 
-const DATE =
+const DATE_PATTERN =
   /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
 
 export interface OutgoingCopy extends QueueCopy {
@@ -70,15 +70,15 @@ export async function finishCopy(
   if (!shouldSign && !stripsForgedResults && !checked && !hidesHosts) return copy;
   const pieces = hidesHosts ? withHostsHidden(copy.pieces, ports) : copy.pieces;
   if (!shouldSign && !stripsForgedResults && !checked) return { header, pieces };
-  const { whole, parts } = partsOf(pieces, ports.scratch);
+  const { whole, parts } = splitMessage(pieces, ports.scratch);
   if (!parts) return { header, pieces: whole.chunks() };
   if (!shouldSign) return addArcSeal(copy, parts, signing, ports);
-  const domain = signerOf(copy, parts.header, signing);
+  const domain = chooseSigningDomain(copy, parts.header, signing);
   if (domain === null) return { header, pieces: whole.chunks() };
-  const mail = { header, parts };
+  const message = { header, parts };
   // An existing signature that is kept must remain valid.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
-  const outgoing = isSigned ? mail : inTransportForm(mail, whole, ports.scratch);
+  const outgoing = isSigned ? message : toTransportForm(message, whole, ports.scratch);
   return addDkimSignatures(copy, outgoing, domain, signing, ports);
 }
 
@@ -86,7 +86,7 @@ function withHostsHidden(
   pieces: Iterable<Uint8Array>,
   { hostname, scratch }: SigningPorts,
 ): Iterable<Uint8Array> {
-  const { whole, parts } = partsOf(pieces, scratch);
+  const { whole, parts } = splitMessage(pieces, scratch);
   return parts ? serialise(NO_BYTES, withoutInternalHosts(parts, hostname)) : whole.chunks();
 }
 
@@ -96,8 +96,12 @@ function* serialise(fields: Uint8Array, { header, rest }: MailParts): Generator<
 }
 
 /** The mail domain to sign for; null if none is entitled to sign or it has no keys. */
-function signerOf({ writtenBy }: OutgoingCopy, header: Header, signing: MailSigning): string | null {
-  const from = domainOfFrom(header);
+function chooseSigningDomain(
+  { writtenBy }: OutgoingCopy,
+  header: Header,
+  signing: MailSigning,
+): string | null {
+  const from = getFromDomain(header);
   if (from === null || !writtenBy) return null;
   if (writtenBy === 'gateway') return nearestSigningDomain(from, signing);
   return from === writtenBy.domain && Object.hasOwn(signing.signers, from) ? from : null;
@@ -112,11 +116,11 @@ async function addDkimSignatures(
 ): Promise<QueueCopy> {
   const isStaleSignature = (field: HeaderField): boolean =>
     field.key === 'dkim-signature' && hasSigningDomain(field, domain);
-  const mail = untouched
+  const message = untouched
     ? parts
     : withFields(parts, (field) => (isStaleSignature(field) ? NO_BYTES : field.raw));
-  const fields = await dkimFields(mail, domain, signers[domain] ?? [], keys, Date.now());
-  return { header, pieces: serialise(fields, mail) };
+  const fields = await buildDkimFields(message, domain, signers[domain] ?? [], keys, Date.now());
+  return { header, pieces: serialise(fields, message) };
 }
 
 async function addArcSeal(
@@ -126,19 +130,20 @@ async function addArcSeal(
   { keys, hostname }: SigningPorts,
 ): Promise<QueueCopy> {
   const { envelope, zone } = header;
-  const forged = new Set(zone === 'inside' ? forgedResults(parts.header, hostname) : []);
-  const mail = withFields(parts, (field) => (forged.has(field) ? NO_BYTES : field.raw));
-  if (!checked) return { header, pieces: serialise(NO_BYTES, mail) };
+  const forged = new Set(zone === 'inside' ? findForgedResults(parts.header, hostname) : []);
+  const message = withFields(parts, (field) => (forged.has(field) ? NO_BYTES : field.raw));
+  if (!checked) return { header, pieces: serialise(NO_BYTES, message) };
   const { results, chain } = checked;
   const resultsField =
     zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NO_BYTES;
-  const signer = sealerOf(signing, envelope.recipients[0]?.address ?? '');
-  const seal = signer && chain && (await arcFields(mail, signer, { results, chain }, keys, Date.now()));
-  return { header, pieces: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), mail) };
+  const signer = chooseSealer(signing, envelope.recipients[0]?.address ?? '');
+  const seal =
+    signer && chain && (await buildArcFields(message, signer, { results, chain }, keys, Date.now()));
+  return { header, pieces: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), message) };
 }
 
 /** Seals with RSA, which every ARC verifier supports. */
-function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer | null {
+function chooseSealer({ checks, signers }: MailSigning, recipient: string): Signer | null {
   if (!checks.seals) return null;
   const domain = checks.sealer ?? recipient.slice(recipient.lastIndexOf('@') + 1).toLowerCase();
   const key = signers[domain]?.find(({ algorithm }) => algorithm === 'rsa-sha256');
@@ -148,10 +153,10 @@ function sealerOf({ checks, signers }: MailSigning, recipient: string): Signer |
 const NO_BYTES = new Uint8Array();
 
 /** Returns null unless From has exactly one domain. */
-function domainOfFrom(header: Header): string | null {
+function getFromDomain(header: Header): string | null {
   const [field, ...others] = fieldsNamed(header, 'from');
   if (!field || others.length > 0) return null;
-  const list = addressListIn(field);
+  const list = parseAddressField(field);
   if (!list.ok) return null;
   const domains = new Set(list.mailboxes.map(({ address }) => address.domain));
   const [domain = null] = domains;
@@ -168,21 +173,21 @@ function headerBytes({ fields, malformed }: Header): Buffer {
 }
 
 /** One DKIM-Signature field (RFC 6376) per key of the domain: RSA, which every verifier supports, and Ed25519 (RFC 8463). */
-async function dkimFields(
-  mail: MailParts,
+async function buildDkimFields(
+  message: MailParts,
   domain: string,
   signers: readonly SigningKey[],
   keys: Pick<KeysPort, 'sign'>,
   nowMs: number,
 ): Promise<Buffer> {
-  const hash = await mail.bodyHash();
-  const { names, text } = signedFields(mail.header);
+  const hash = await message.bodyHash();
+  const { names, text } = selectSignedFields(message.header);
   const result = await Promise.all(
     signers.map(async (key) => {
       const field =
         `DKIM-Signature: v=1; a=${key.algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
         `\ts=${key.selector}; t=${Math.floor(nowMs / 1000)};\r\n\th=${names};\r\n\tbh=${hash};\r\n\tb=`;
-      return withSignature(field, await signatureOf(keys, key, text + unsignedField(field)));
+      return withSignature(field, await signWithDkimKey(keys, key, text + unsignedField(field)));
     }),
   );
   return Buffer.from(result.join(''), 'latin1');
@@ -204,10 +209,11 @@ function withoutInternalHosts(parts: MailParts, hostname: string): MailParts {
 }
 
 function anonymisedReceived({ value }: HeaderField, hostname: string): Buffer {
-  const date = DATE.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
+  const date =
+    DATE_PATTERN.exec(value.slice(value.lastIndexOf(';') + 1).trim())?.[0] ?? new Date(0).toUTCString();
   // The gateway recognises its own fields by this clause, and users find a message by the id.
-  const at = value.indexOf(`by ${hostname} with `);
-  const ownClause = at === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(at));
+  const index = value.indexOf(`by ${hostname} with `);
+  const ownClause = index === -1 ? null : /^by \S+ with \w+ id [\w.-]+/.exec(value.slice(index));
   return Buffer.from(
     `Received: ${ownClause?.[0] ?? 'by internal.invalid'};\r\n\t${date.replace(/\s+/g, ' ')}\r\n`,
   );
@@ -226,16 +232,16 @@ interface OutgoingMessage {
  * Content covered by a third party's signature is left alone, and is not sent to such a next hop
  * (node/mail/smtp-client/transmission.ts).
  */
-function inTransportForm(
+function toTransportForm(
   { header, parts }: OutgoingMessage,
   whole: Octets,
   scratchFolder: string,
 ): OutgoingMessage {
   const encoded = withEncodedParts({ header, parts }, whole, scratchFolder);
-  return encoded ?? { header, parts: withFields(parts, normalised) };
+  return encoded ?? { header, parts: withFields(parts, normaliseIfNeeded) };
 }
 
-const normalised = (field: HeaderField): Uint8Array =>
+const normaliseIfNeeded = (field: HeaderField): Uint8Array =>
   isAscii(field.raw) && !hasLongLine([field.raw]) ? field.raw : normaliseField(field);
 
 function withEncodedParts(
@@ -245,16 +251,16 @@ function withEncodedParts(
 ): OutgoingMessage | null {
   const isBinary = header.envelope.body === 'BINARYMIME';
   if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
-  const form = sevenBitForm(whole);
+  const form = toSevenBitForm(whole);
   if (!form) return null;
   const { highOctets, hasNul, hasBareLineEnd, hasLongLine: isLong } = form.findings;
   if (isBinary ? hasNul || hasBareLineEnd || isLong : highOctets > 0) return null;
-  const { parts: encoded } = partsOf(form.pieces(), scratchFolder);
+  const { parts: encoded } = splitMessage(form.pieces(), scratchFolder);
   const body = highOctets > 0 ? '8BITMIME' : '7BIT';
   return encoded && { header: { ...header, envelope: { ...header.envelope, body } }, parts: encoded };
 }
 
 function isSevenBit(octets: Octets): boolean {
-  for (const piece of octets.chunks()) if (!isAscii(piece)) return false;
+  for (const chunk of octets.chunks()) if (!isAscii(chunk)) return false;
   return true;
 }

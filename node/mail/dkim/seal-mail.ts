@@ -5,8 +5,8 @@
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { MailParts } from './mail-parts.ts';
-import { relaxedField, signedFields, unsignedField, withSignature } from './signed-fields.ts';
-import { type Signer, signatureOf } from './signing-key.ts';
+import { relaxedField, selectSignedFields, unsignedField, withSignature } from './signed-fields.ts';
+import { type Signer, signWithDkimKey } from './signing-key.ts';
 
 const SETS_MAX = 50; // RFC 8617 §4.2.1
 /** In sealing order (§5.1.1). */
@@ -16,41 +16,44 @@ const ARC_FIELD_NAMES = ['arc-authentication-results', 'arc-message-signature', 
  * `results` is the value of Authentication-Results, `chain` the validation status of the existing sets. Returns null if
  * no set can be added.
  */
-export async function arcFields(
+export async function buildArcFields(
   mail: MailParts,
   { domain, key }: Signer,
   { results, chain }: { readonly results: string; readonly chain: 'none' | 'pass' | 'fail' },
   keys: Pick<KeysPort, 'sign'>,
   nowMs: number,
 ): Promise<Buffer | null> {
-  const { sets, isComplete } = setsOf(mail.header);
+  const { sets, isComplete } = parseArcSets(mail.header);
   const count = sets.length;
   if (count >= SETS_MAX || hasFailed(sets)) return null;
   // A chain fails if one of our rules removed part of it. If all of it was removed, the status is `none`.
   const state = count === 0 ? 'none' : chain === 'pass' && isComplete ? 'pass' : 'fail';
   const instance = count + 1;
-  const at = Math.floor(nowMs / 1000);
+  const timestamp = Math.floor(nowMs / 1000);
   const { algorithm, selector } = key;
-  const { names, text } = signedFields(mail.header, ['DKIM-Signature']);
-  const message =
+  const { names, text } = selectSignedFields(mail.header, ['DKIM-Signature']);
+  const messageSignature =
     `ARC-Message-Signature: i=${instance}; a=${algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
-    `\ts=${selector}; t=${at};\r\n\th=${names};\r\n\tbh=${await mail.bodyHash()};\r\n\tb=`;
-  const signed = withSignature(message, await signatureOf(keys, key, text + unsignedField(message)));
+    `\ts=${selector}; t=${timestamp};\r\n\th=${names};\r\n\tbh=${await mail.bodyHash()};\r\n\tb=`;
+  const signed = withSignature(
+    messageSignature,
+    await signWithDkimKey(keys, key, text + unsignedField(messageSignature)),
+  );
   const resultsField = `ARC-Authentication-Results: i=${instance}; ${results}\r\n`;
-  const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${at}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
+  const seal = `ARC-Seal: i=${instance}; a=${algorithm}; t=${timestamp}; cv=${state};\r\n\td=${domain}; s=${selector};\r\n\tb=`;
   const newSet = [resultsField, signed].map((field) => relaxedField(Buffer.from(field, 'latin1')));
   // With a failed chain, the seal covers only its own set (§5.1.2).
   const earlierSets =
     state === 'pass' ? sets.flat().map((field) => relaxedField(field?.raw ?? new Uint8Array())) : [];
   const sealed = [...earlierSets, ...newSet, unsignedField(seal)].join('\r\n');
-  const signedSeal = withSignature(seal, await signatureOf(keys, key, sealed));
+  const signedSeal = withSignature(seal, await signWithDkimKey(keys, key, sealed));
   return Buffer.from(signedSeal + signed + resultsField, 'latin1');
 }
 
 type ArcSet = readonly (HeaderField | null)[];
 
 /** The sets in instance order. `isComplete`: each has exactly one of each of the three fields. */
-function setsOf(header: Header): { sets: readonly ArcSet[]; isComplete: boolean } {
+function parseArcSets(header: Header): { sets: readonly ArcSet[]; isComplete: boolean } {
   const sets: (HeaderField | null)[][] = [];
   let isComplete = true;
   for (const [index, key] of ARC_FIELD_NAMES.entries()) {

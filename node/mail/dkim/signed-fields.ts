@@ -34,19 +34,19 @@ export interface SignedFields {
   readonly text: string;
 }
 
-export function signedFields({ fields }: Header, extraNames: readonly string[] = []): SignedFields {
+export function selectSignedFields({ fields }: Header, extraNames: readonly string[] = []): SignedFields {
   const byName = Map.groupBy(fields, ({ key }) => key);
   const names: string[] = [];
   let text = '';
   const sign = (name: string, oversignCount: number): void => {
-    const all = byName.get(name.toLowerCase()) ?? [];
-    for (let count = all.length + oversignCount; count > 0; count -= 1) names.push(name);
-    for (const field of all.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // Bottom up (§5.4.2).
+    const instances = byName.get(name.toLowerCase()) ?? [];
+    for (let count = instances.length + oversignCount; count > 0; count -= 1) names.push(name);
+    for (const field of instances.toReversed()) text += `${relaxedField(field.raw)}\r\n`; // Bottom up (§5.4.2).
   };
   for (const name of OVERSIGNED) sign(name, 1);
   for (const name of OVERSIGNED_IF_PRESENT) if (byName.has(name.toLowerCase())) sign(name, 1);
   for (const name of [...SIGNED_IF_PRESENT, ...extraNames]) sign(name, 0);
-  return { names: folded(names), text };
+  return { names: foldNames(names), text };
 }
 
 /** The result has no line ending. */
@@ -61,17 +61,17 @@ export function relaxedField(raw: Uint8Array): string {
   return `${name}:${value.replace(/^ | $/g, '')}`;
 }
 
-function folded(names: readonly string[]): string {
+function foldNames(names: readonly string[]): string {
   let out = '';
-  let line = 0;
+  let lineLength = 0;
   for (const [index, name] of names.entries()) {
     const part = index === 0 ? name : `:${name}`;
-    if (line + part.length > LINE_MAX) {
+    if (lineLength + part.length > LINE_MAX) {
       out += '\r\n\t';
-      line = 0;
+      lineLength = 0;
     }
     out += part;
-    line += part.length;
+    lineLength += part.length;
   }
   return out;
 }

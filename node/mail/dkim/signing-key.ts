@@ -21,7 +21,7 @@ export interface Signer {
 }
 
 /** Returns the signature in base64 (RFC 6376 §3.3). Ed25519 signs the hash of the data (RFC 8463 §3). */
-export async function signatureOf(
+export async function signWithDkimKey(
   keys: Pick<KeysPort, 'sign'>,
   { algorithm, keyId }: SigningKey,
   data: string,

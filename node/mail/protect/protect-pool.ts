@@ -10,7 +10,7 @@ import type { ArchiveJob, ArchiveResult } from './pipeline/later/archived-messag
 import type { PipelineResult } from './pipeline/pipeline.ts';
 import type { OutlineJob } from './quarantine/quarantine-server.ts';
 import type { PreviewJob } from './quarantine/read-preview.ts';
-import { type PoolOptions, type WorkerPool, workerPool } from './workers/worker-pool.ts';
+import { createWorkerPool, type PoolOptions, type WorkerPool } from './workers/worker-pool.ts';
 
 /** The names are not sent: the worker recognises a job by a field that no other kind has. */
 export interface ProtectJobs {
@@ -36,5 +36,5 @@ export type ProtectPool = PoolFor<'message'> &
 
 export function protectPool(options: Omit<PoolOptions<ProtectJob, MainPort>, 'entry'>): ProtectPool {
   const entry = new URL('./worker.ts', import.meta.url);
-  return workerPool<ProtectJob, unknown, MainPort>({ ...options, entry }) as ProtectPool;
+  return createWorkerPool<ProtectJob, unknown, MainPort>({ ...options, entry }) as ProtectPool;
 }

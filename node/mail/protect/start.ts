@@ -11,52 +11,55 @@ import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.t
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
 import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
-import { recordingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
+import { withArrivalRecording } from '#node/mail/protect/cloud/record-arrival.ts';
 import { issueUploadLinks } from '#node/mail/protect/contact/upload-links.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { certificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
-import { capabilityLearner, storedCapabilities } from '#node/mail/protect/key-learning/learn-capabilities.ts';
+import { createCertificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
+import {
+  createCapabilityLearner,
+  toStoredCapabilities,
+} from '#node/mail/protect/key-learning/learn-capabilities.ts';
 import {
   awaitSignerImports,
+  createStoredKeyCheck,
   type PendingKeys,
-  storedKeyCheck,
 } from '#node/mail/protect/key-learning/pending-keys.ts';
-import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
-import { foundKeyImporter } from '#node/mail/protect/key-learning/store-found-keys.ts';
-import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
-import { firstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
+import { createCertificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
+import { createFoundKeyImporter } from '#node/mail/protect/key-learning/store-found-keys.ts';
+import { createOpenPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import { createFirstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
 import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
-import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
-import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { listenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { accountChangesJob } from '#node/mail/protect/webmail/account-changes.ts';
 import { handOverPassword } from '#node/mail/protect/webmail/hand-over-password.ts';
 import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
-import { tlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { startCertificateJobs } from '#node/pki/ca/certificate-jobs.ts';
 import { startExternalEnrolment } from '#node/pki/ca/external-enrolment-job.ts';
 import { startResponderCertificates, startServerCertificates } from '#node/pki/ca/process-certificates.ts';
 import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
-import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { keyProvisioner } from '#node/pki/keyring/provision-keys.ts';
-import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
-import { validateClient } from '#node/pki/revocation/client.ts';
-import { timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createPartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { createKeyProvisioner } from '#node/pki/keyring/provision-keys.ts';
+import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { createValidateClient } from '#node/pki/revocation/client.ts';
+import { createTimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { publicRootsHost } from '#node/pki/validation/root-download.ts';
-import { watchAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
+import { trackUntrustedCas } from '#node/pki/validation/untrusted-authorities.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
-import { fetchClient } from '#node/platform/fetch/client.ts';
+import { createFetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
@@ -66,52 +69,52 @@ import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
-import { keepRecords } from '#node/storage/decisions/record-writer.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { type ClusterMember, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { openDecisionRecords } from '#node/storage/decisions/record-writer.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
+import { type ClusterMember, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { isUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { textFile } from '#node/storage/ledger/text-file.ts';
-import { fileRecycler } from '#node/storage/spool/spare-files.ts';
-import { spoolReader } from '#node/storage/spool/spool-reader.ts';
-import { deliveriesClient } from '#node/storage/trace/deliveries.ts';
+import { openTextFile } from '#node/storage/ledger/text-file.ts';
+import { createFileRecycler } from '#node/storage/spool/spare-files.ts';
+import { createSpoolReader } from '#node/storage/spool/spool-reader.ts';
+import { createDeliveriesClient } from '#node/storage/trace/deliveries.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { noticeTraceId, traceNotice } from '#node/storage/trace/notice-trace.ts';
-import { sentMessagesClient } from '#node/storage/trace/sent-messages.ts';
+import { createSentMessagesClient } from '#node/storage/trace/sent-messages.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { archiveCalls } from './archive/archive-calls.ts';
+import { createArchiveCalls } from './archive/archive-calls.ts';
 import { catchUp } from './context/context.ts';
 import { refreshPartnerKeysJob } from './key-learning/refresh-partner-keys.ts';
 import { letterheadsJob } from './notices/publish-letterheads.ts';
 import { signReportsJob } from './notices/sign-reports.ts';
-import { systemMailSigner, systemMailWriter } from './notices/system-mail.ts';
+import { createSystemMailSigner, createSystemMailWriter } from './notices/system-mail.ts';
 import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
 import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
 import { protectPool } from './protect-pool.ts';
-import { previewGate } from './quarantine/preview-gate.ts';
+import { createPreviewGate } from './quarantine/preview-gate.ts';
 import { serveQuarantine } from './quarantine/quarantine-server.ts';
 import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/release-watcher.ts';
 import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { challengeHandler } from './requests/acme-challenges.ts';
-import { certificateWaits } from './requests/await-certificate.ts';
-import { awaitingOffline } from './requests/await-offline.ts';
+import { createCertificateWaits } from './requests/await-certificate.ts';
+import { retryUntilOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
-import { pastStates } from './requests/past-state.ts';
+import { createPastStates } from './requests/past-state.ts';
 import { ReplyOrder } from './requests/reply-order.ts';
 import { useSmallPools } from './small-pools.ts';
-import { smsSender } from './sms/sms.ts';
+import { createSmsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
-import { dispatcher, isSmallMail, openInFlight } from './spool/dispatcher.ts';
-import { messageFinisher } from './spool/finish-message.ts';
+import { createDispatcher, isSmallMessage, openInFlight } from './spool/dispatcher.ts';
+import { createMessageFinisher } from './spool/finish-message.ts';
 import { pipelineStateWriter } from './spool/pipeline-state.ts';
 import { quarantineMessage } from './spool/quarantine-message.ts';
 import { spoolCommands } from './spool/spool-commands.ts';
 import { openSystemQueue } from './spool/system-queue.ts';
 import { tlsFallbackJob } from './spool/tls-fallback.ts';
-import { recalledWhileWaiting, recallHandler } from './webmail/sender-requests.ts';
+import { findRecalledRecipients, recallHandler } from './webmail/sender-requests.ts';
 
 type Deps = Awaited<ReturnType<typeof connect>>;
 
@@ -119,11 +122,11 @@ export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
   useSmallPools();
   await loadExtensions(settings.extensions);
-  mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
+  mkdirSync(layout.spoolQuarantine, { recursive: true, mode: FOLDER_MODE });
   const shutdown = new ShutdownStack();
   const deps = await connect(context, shutdown);
   const { models, ledger, cluster, keys, search, directory } = deps;
-  const handleRequest = requestHandler(deps, shutdown);
+  const handleRequest = buildRequestHandler(deps, shutdown);
 
   const receiveConfig = receiveConfigJob(layout, models, log);
   shutdown.add(startJobs(log, [receiveConfig, cloudServersJob(deps), letterheadsJob(deps)]));
@@ -139,7 +142,7 @@ export const start: StartProcess = async (context) => {
   const quarantineServer = await serveQuarantine(
     layout,
     pool,
-    previewGate(ledger, deps.nowMs),
+    createPreviewGate(ledger, deps.nowMs),
     { ...commands, ...pipeline.archive.calls },
     log,
   );
@@ -152,17 +155,17 @@ export const start: StartProcess = async (context) => {
   const jobs = startJobs(log, [
     refreshPartnerKeysJob({
       ...deps,
-      read: async (job) => (await pool.run(job, 'together')).kind === 'done',
-      leads: () => cluster.leads('partner-news'),
+      importUpdate: async (job) => (await pool.run(job, 'together')).kind === 'done',
+      isLeader: () => cluster.isLeader('partner-news'),
     }),
     releaseJob({
       ...deps,
       position: () => models.revision + pipeline.splits(),
       possible: availableMethods(models, handleRequest),
       hasNewKeys: (address, methods) => search.hasNewKeys(address, methods),
-      async areKnown(addresses) {
-        await directory.ask(addresses);
-        return addresses.every((address) => !directory.about(address).unknown);
+      async areResolved(addresses) {
+        await directory.prefetch(addresses);
+        return addresses.every((address) => !directory.getUserFacts(address).unknown);
       },
       applyRequest: (holdId, request) => applyReleaseRequest(layout, keys, holdId, request),
     }),
@@ -172,7 +175,7 @@ export const start: StartProcess = async (context) => {
     }),
     accountChangesJob({
       ...deps,
-      leads: () => cluster.leads('webmail-accounts'),
+      isLeader: () => cluster.isLeader('webmail-accounts'),
       gateways: shutdown.add(watchGateways(cluster, ledger)),
     }),
     deps.certificateWaits.releaseJob(deps.state.reasons, dispatch.retry),
@@ -180,11 +183,11 @@ export const start: StartProcess = async (context) => {
     pruneConversationsJob(deps),
     shutdown.add(signReportsJob(deps)),
     tlsFallbackJob(deps),
-    ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: systemMailWriter(deps) })] : []),
+    ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: createSystemMailWriter(deps) })] : []),
   ]);
-  const take = (job: SpooledJob): void =>
-    dispatch.take({ ...job, isReplicated: pipeline.ending.isReplicated() });
-  const reader = spoolReader(layout, take, isPaused, dispatch.has);
+  const submit = (job: SpooledJob): void =>
+    dispatch.submit({ ...job, isReplicated: pipeline.finisher.isReplicated() });
+  const reader = createSpoolReader(layout, submit, isPaused, dispatch.has);
   // Stop every source of work at once, so that nothing new begins while the last messages finish.
   shutdown.add(() => {
     reader.stop();
@@ -199,15 +202,15 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const { settings, layout, log } = context;
   const { node, hostname } = settings;
   const nowMs = (): number => Date.now();
-  const eventLog = shutdown.add(ledgerClient(layout.ledgerSocket));
+  const eventLog = shutdown.add(createLedgerClient(layout.ledgerSocket));
   const cluster = shutdown.add(clusterClient(layout.ledgerSocket));
-  const keys = shutdown.add(keysClient(layout));
-  const pdfKeys = shutdown.add(pdfKeysClient(layout));
-  const fetch = shutdown.add(fetchClient(layout));
-  const validate = shutdown.add(validateClient(layout));
-  const authorityOn = (ledger: LedgerPort) => certificateAuthority({ ledger, keys }, caSettingsOf(settings));
-  const initialise = (): Promise<void> =>
-    ensureInitialState(eventLog, authorityOn(eventLog), settings, nowMs());
+  const keys = shutdown.add(createKeysClient(layout));
+  const pdfKeys = shutdown.add(createPdfKeysClient(layout));
+  const fetch = shutdown.add(createFetchClient(layout));
+  const validate = shutdown.add(createValidateClient(layout));
+  const createCa = (ledger: LedgerPort) =>
+    createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
+  const initialise = (): Promise<void> => ensureInitialState(eventLog, createCa(eventLog), settings, nowMs());
   await waitFor(log, 'the event log and the keys', initialise, isUnavailable);
   if (settings.tryOut && !(await importDemoPartner(eventLog, layout, nowMs()))) {
     log.warn({}, 'the demo partner has not been created yet');
@@ -216,12 +219,12 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   let otherGateways: readonly ClusterMember[] = [];
   shutdown.add(
     cluster.follow((view) => {
-      otherGateways = otherGatewaysIn(view);
-      replyOrder.noteCluster(view);
+      otherGateways = listOtherGateways(view);
+      replyOrder.updateCluster(view);
     }),
   );
   const systemQueue = shutdown.add(await openSystemQueue(context, () => otherGateways));
-  const models = new ReadModels(textFile(layout.modelTexts, { keeps: true }));
+  const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: true }));
   const { ledger, feed, mergeJob } = await followLog({
     ledger: eventLog,
     keys,
@@ -234,46 +237,46 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   });
   shutdown.add(feed);
   shutdown.add(startJobs(log, [mergeJob]));
-  const authority = authorityOn(ledger);
+  const authority = createCa(ledger);
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
   const state = pipelineStateWriter(layout);
   const publicHost = (): string | null => publicRootsHost(settings, models);
-  const search = partnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
-  const authorities = shutdown.add(watchAuthorities(layout, nowMs));
+  const search = createPartnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
+  const authorities = shutdown.add(trackUntrustedCas(layout, nowMs));
   const forgetSigners = async (): Promise<void> =>
-    authorities.forget((address, atMs) => models.erasures.covers(address, atMs));
+    authorities.prune((address, atMs) => models.erasures.covers(address, atMs));
   shutdown.add(startJobs(log, [{ name: 'forget erased signers', intervalMs: 5000, run: forgetSigners }]));
   const directory = createDirectoryCache({ models, fetch, keys, nowMs });
   const isWritable = async (): Promise<boolean> => (await ledger.status()).writable;
   const isErased = (fact: Fact): boolean => models.erasures.covers(fact, fact.meta.atMs);
   const waitMs = settings.protect.lookupWaitMs;
   const clock = watchClock(layout, log);
-  const finish = systemMailSigner(models, { keys, hostname, scratch: layout.scratch });
+  const finish = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
-  const write = systemMailWriter({ layout, systemQueue, journal, hostname, nowMs, finish });
+  const write = createSystemMailWriter({ layout, systemQueue, journal, hostname, nowMs, finish });
   return {
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
-    ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
+    ...{ ledger, cluster, keys, pdfKeys, fetch, certificateAuthority: authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     replyOrder,
     hasOtherGateways: () => otherGateways.length > 0,
     systemQueue,
-    sentMessages: shutdown.add(sentMessagesClient(layout)),
-    findDeliveries: shutdown.add(deliveriesClient(layout)).find,
+    sentMessages: shutdown.add(createSentMessagesClient(layout)),
+    findDeliveries: shutdown.add(createDeliveriesClient(layout)).find,
     clock,
     finish,
     journal,
-    sms: smsSender({ models, directory, keys, fetch, write, journal, layout, node, nowMs, log }),
-    validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
+    sms: createSmsSender({ models, directory, keys, fetch, write, journal, layout, node, nowMs, log }),
+    validator: createCertificateValidator(models, validate, nowMs, authorities.recordUntrusted),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory,
-    pastStates: pastStates({
+    pastStates: createPastStates({
       models,
       layout,
       nowMs,
@@ -281,71 +284,73 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
       ledger: eventLog,
       validate,
       directory,
-      directoryFor: (past) => createDirectoryCache({ models: past, fetch, keys, nowMs }),
+      createDirectory: (pastModels) => createDirectoryCache({ models: pastModels, fetch, keys, nowMs }),
     }),
     isWritable,
-    certificateWaits: certificateWaits({ models, directory, nowMs, waitMs, isWritable }),
+    certificateWaits: createCertificateWaits({ models, directory, nowMs, waitMs, isWritable }),
   };
 }
 
-/** Answers the requests of the worker threads. */
-function requestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
+/** Handles the requests of the worker threads. */
+function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
   const learnPorts = { ...deps, pendingImports: new Map() as PendingKeys };
-  const learnCapabilities = capabilityLearner(deps);
+  const learnCapabilities = createCapabilityLearner(deps);
   const { keepInactive, activateFor, job } = shutdown.add(
-    certificateActivation({ ...deps, learnCapabilities }),
+    createCertificateActivation({ ...deps, learnCapabilities }),
   );
   shutdown.add(startJobs(deps.log, [job]));
-  const importCertificate = certificateImporter({ ...learnPorts, keepInactive });
-  const linkPorts = { ...deps, write: systemMailWriter(deps) };
+  const importCertificate = createCertificateImporter({ ...learnPorts, keepInactive });
+  const linkPorts = { ...deps, write: createSystemMailWriter(deps) };
   const handleRequest = createRequestHandler({
     ...deps,
-    provision: keyProvisioner(deps),
-    learn: (announced) => {
+    provision: createKeyProvisioner(deps),
+    handleAnnouncement: (announced) => {
       const { capabilities, untrustedSigner } = announced;
       if (capabilities && !untrustedSigner)
-        void learnCapabilities({ ...announced, capabilities: storedCapabilities(capabilities) });
+        void learnCapabilities({ ...announced, capabilities: toStoredCapabilities(capabilities) });
       importCertificate(announced);
     },
     async activateFor(recipients) {
       await awaitSignerImports(learnPorts, recipients);
       await activateFor(recipients);
     },
-    firstUse: firstUseHandler(deps),
-    keepOpenPgpKey: openPgpKeyImporter(learnPorts),
-    areKept: storedKeyCheck(learnPorts),
-    pdfPassword: awaitingOffline(deps, pdfPasswordHandler(deps)),
-    mailbox: awaitingOffline(deps, mailboxHandler(deps)),
-    takeBack: recallHandler({ ...deps, write: systemMailWriter(deps) }),
-    recalledWhileWaiting: (message) => recalledWhileWaiting(deps, message),
+    firstUse: createFirstUseHandler(deps),
+    importOpenPgpKey: createOpenPgpKeyImporter(learnPorts),
+    areKept: createStoredKeyCheck(learnPorts),
+    pdfPassword: retryUntilOffline(deps, createPdfPasswordHandler(deps)),
+    mailbox: retryUntilOffline(deps, mailboxHandler(deps)),
+    takeBack: recallHandler({ ...deps, write: createSystemMailWriter(deps) }),
+    recalledWhileWaiting: (message) => findRecalledRecipients(deps, message),
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
-    keepFound: foundKeyImporter(deps),
-    timeStamp: timeStamps(deps),
+    importFoundKeys: createFoundKeyImporter(deps),
+    timeStamp: createTimeStampProvider(deps),
     readDocuments: shutdown.add(lazyDocumentProcesses(deps.log)).read,
-    lookUpTls: tlsLookup(deps),
-    challenges: challengeHandler({ ...deps, seen: () => catchUp(deps) }),
-    organisationOfListener: listenersOf(deps.settings),
+    lookUpTls: createTlsLookup(deps),
+    challenges: challengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),
+    organisationOfListener: listenerOrganisationLookup(deps.settings),
   });
-  return recordingArrivals(deps, handleRequest);
+  return withArrivalRecording(deps, handleRequest);
 }
 
 function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
   const { settings, layout, log, node, hostname, nowMs } = deps;
-  const { models, feed, ledger, cluster, keys, fetch, authority, directory, isWritable } = deps;
+  const { models, feed, ledger, cluster, keys, fetch, certificateAuthority, directory, isWritable } = deps;
   const common = { ports: { ledger, keys }, models, node, log, nowMs, isWritable };
-  // In this order, because asking for the lead fails without a majority, and the jobs would log that at every poll.
-  const leads = async (job: string): Promise<boolean> => (await isWritable()) && cluster.leads(job);
-  const ports = { ledger, keys, fetch, models, directory, nowMs, seen: () => catchUp(deps) };
-  const external = { ports, settings: caSettingsOf(settings) };
-  shutdown.add(startCertificateJobs({ ...common, authority, feed, leads, external }));
+  // In this order, because the leader check fails without a majority, and the jobs would log that at every poll.
+  const isLeader = async (job: string): Promise<boolean> => (await isWritable()) && cluster.isLeader(job);
+  const ports = { ledger, keys, fetch, models, directory, nowMs, waitForModels: () => catchUp(deps) };
+  const externalCa = { ports, settings: toCaSettings(settings) };
+  shutdown.add(
+    startCertificateJobs({ ...common, certificateAuthority, feed, isLeader, external: externalCa }),
+  );
   shutdown.add(
     startExternalEnrolment({
-      ...external,
-      isAwaited: deps.certificateWaits.isAwaited,
+      ...externalCa,
+      hasWaitingMessage: deps.certificateWaits.isAwaited,
       node,
       log,
-      isActive: () => leads('crl'),
+      isActive: () => isLeader('crl'),
     }),
   );
   const folders = [layout.receiveTls, layout.webTls, layout.publishTls];
@@ -358,9 +363,11 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
 function startPipeline(deps: Deps, handleRequest: CallMain) {
   const { settings, layout, log, node, hostname, nowMs, keys, journal } = deps;
   const shutdown = new ShutdownStack();
-  const inFlight = shutdown.add(openInFlight(join(layout.spoolHold, 'running')));
-  const records = shutdown.add(keepRecords(settings, layout, log));
-  const finisher = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
+  const inFlight = shutdown.add(openInFlight(join(layout.spoolQuarantine, 'running')));
+  const records = shutdown.add(openDecisionRecords(settings, layout, log));
+  const finisher = shutdown.add(
+    createMessageFinisher(layout, shutdown.add(createFileRecycler(layout.spoolSpare)), log),
+  );
   const workerOptions = {
     memoryMb: settings.protect.workerMemoryMb,
     timeoutMs: settings.protect.mailTimeoutMs,
@@ -381,13 +388,13 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
       recordsDecisions: records !== null,
       lookups: { waitMs: settings.protect.lookupWaitMs, onFailure: settings.protect.onLookupFailure },
     } satisfies PipelineSettings,
-    answer: handleRequest,
+    onRequest: handleRequest,
   };
   const pool = protectPool({
     ...workerOptions,
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
-    isSmall: (job) => 'spoolId' in job && isSmallMail(job),
+    isSmall: (job) => 'spoolId' in job && isSmallMessage(job),
     onEnter(job) {
       if (!('spoolId' in job)) return () => {};
       const leave = inFlight.begin(job.spoolId);
@@ -399,19 +406,19 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     },
   });
   const archive = shutdown.add(
-    archiveCalls(() => protectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
+    createArchiveCalls(() => protectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
   );
   shutdown.add(pool);
-  /** How often recipients have been quarantined for something that may already be there. */
+  /** Counts the quarantines whose release condition may already be met. */
   let splits = 0n;
-  const hold = (job: SpooledJob, reason: string): Promise<void> =>
-    quarantineMessage(job, reason, { layout, keys, journal, ending: finisher, nowMs });
-  const dispatch = dispatcher<PipelineResult>(
+  const quarantine = (job: SpooledJob, reason: string): Promise<void> =>
+    quarantineMessage(job, reason, { layout, keys, journal, finisher, nowMs });
+  const dispatch = createDispatcher<PipelineResult>(
     {
       pool,
       log,
-      async settle(job, { report, records: decided, markers, hasRestoredHolds, isSystemMail }) {
-        for (const record of decided) records?.write(record);
+      async settle(job, { report, records: decisionRecords, markers, hasRestoredHolds, isSystemMail }) {
+        for (const record of decisionRecords) records?.write(record);
         const demo = settings.tryOut && { isDemo: true };
         const { bouncedNotice, ...decision } = report;
         if (!isSystemMail) journal.write({ atMs: nowMs(), event: 'decided', ...decision, ...demo });
@@ -421,20 +428,20 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
             channel: 'email',
             ...bouncedNotice,
           });
-        deps.authorities.mail(report.verdict);
-        await finisher.end(job, report, markers);
+        deps.authorities.recordMessage(report.verdict);
+        await finisher.finish(job, report, markers);
         if (report.recipients.some(({ why }) => why === LOOKUP_PENDING) || hasRestoredHolds) splits += 1n;
       },
-      isHere: ({ path }) => existsSync(path),
+      isInLocalSpool: ({ path }) => existsSync(path),
       onWait(spoolId, reason) {
-        deps.state.mail(spoolId, reason);
+        deps.state.setWaitReason(spoolId, reason);
         if (reason === null) deps.replyOrder.remove(spoolId);
       },
-      hold,
+      quarantine,
     },
-    layout.spoolHold,
+    layout.spoolQuarantine,
     inFlight.suspects,
   );
   shutdown.add(dispatch.idle);
-  return { pool, archive, dispatch, ending: finisher, hold, splits: () => splits, shutdown };
+  return { pool, archive, dispatch, finisher, hold: quarantine, splits: () => splits, shutdown };
 }

@@ -9,15 +9,15 @@
 import { workerData } from 'node:worker_threads';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
-import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
-import { renderClient } from '#node/formats/render/client.ts';
+import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
+import { createRenderClient } from '#node/formats/render/client.ts';
 import { importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
-import { ruleSetCache } from './pipeline/classify/rule-set-cache.ts';
+import { createRuleSetCache } from './pipeline/classify/rule-set-cache.ts';
 import type { MakePdf, PipelineSettings } from './pipeline/contracts/ports.ts';
 import { decryptArchived } from './pipeline/later/archived-message.ts';
 import { readOutline } from './pipeline/parse/parse.ts';
@@ -29,14 +29,14 @@ useSmallPools();
 const settings = workerData as PipelineSettings;
 await loadExtensions(settings.extensions ?? []);
 const pdf: MakePdf = settings.render
-  ? mailPrinter(renderClient(settings.layout))
+  ? createMailPrinter(createRenderClient(settings.layout))
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
 serveJobs<ProtectJob, unknown, MainPort>((callMain) => {
   const runPipeline = createPipeline(settings, callMain, pdf);
-  const keys = keysClient(settings.layout);
-  const archiveFacts = ruleSetCache(callMain);
+  const keys = createKeysClient(settings.layout);
+  const archiveFacts = createRuleSetCache(callMain);
   const jobs: Handlers<ProtectJobs> = {
     message: runPipeline,
     keyUpdate: (job) => importKeyUpdates(job, Date.now(), callMain),
@@ -50,7 +50,7 @@ serveJobs<ProtectJob, unknown, MainPort>((callMain) => {
   return async (job) => {
     if ('archived' in job) return jobs.archive(job);
     if ('preview' in job) return jobs.preview(job);
-    if ('newsOf' in job) return jobs.keyUpdate(job);
+    if ('fingerprint' in job) return jobs.keyUpdate(job);
     return 'lookAt' in job ? jobs.outline(job) : jobs.message(job);
   };
 });

@@ -5,7 +5,7 @@
  * `\r\n.\n` do not: what follows is still part of the message, which is repaired or rejected as a whole. The
  * input may be split at any byte.
  */
-import { endOfPlainLines, viewOf } from '#domain/formats/mime/plain-lines.ts';
+import { endOfPlainLines, toDataView } from '#domain/formats/mime/plain-lines.ts';
 
 type State = 'start' | 'text' | 'cr' | 'dot' | 'dot-cr' | 'bare-lf' | 'bare-lf-dot';
 
@@ -31,7 +31,7 @@ function endOfText(octets: Uint8Array, start: number): number {
 export class BodyReader {
   bareLineEnd = false;
   #state: State = 'start';
-  readonly #dots: boolean;
+  readonly #usesDotStuffing: boolean;
   readonly #afterLf: State;
 
   /**
@@ -39,7 +39,7 @@ export class BodyReader {
    * client ends its commands with a bare LF, so it will end the message that way too.
    */
   constructor(dots: boolean, lfEndsLines = false) {
-    this.#dots = dots;
+    this.#usesDotStuffing = dots;
     this.#afterLf = lfEndsLines ? 'start' : dots ? 'bare-lf' : 'text';
   }
 
@@ -50,7 +50,7 @@ export class BodyReader {
     const emit = (to: number): void => {
       if (to > from) pieces.push(octets.subarray(from, to));
     };
-    const view = viewOf(octets);
+    const view = toDataView(octets);
     for (let i = 0; i < octets.length; i += 1) {
       if (state === 'start') i = endOfPlainLines(view, i, octets.length);
       if (i === octets.length) break;
@@ -58,28 +58,28 @@ export class BodyReader {
       if (state === 'text') {
         if (octet > CR) i = endOfText(octets, i) - 1;
         else if (octet === CR) state = 'cr';
-        else if (octet === LF) state = this.#textFrom(octet);
+        else if (octet === LF) state = this.#nextTextState(octet);
       } else if (state === 'cr') {
         if (octet === LF) state = 'start';
         else state = this.#afterBareCr(octet);
       } else if (state === 'start') {
-        if (octet === DOT && this.#dots) {
+        if (octet === DOT && this.#usesDotStuffing) {
           emit(i);
           from = i + 1; // A leading dot is either stuffing or the terminator, never content.
           state = 'dot';
-        } else state = this.#textFrom(octet);
+        } else state = this.#nextTextState(octet);
       } else if (state === 'bare-lf') {
-        state = octet === DOT ? 'bare-lf-dot' : this.#textFrom(octet);
+        state = octet === DOT ? 'bare-lf-dot' : this.#nextTextState(octet);
       } else if (state === 'bare-lf-dot') {
         // Clients stuff dots after a bare LF, too. A single dot there is text, never the end.
         if (octet === DOT) {
           emit(i);
           from = i + 1;
         }
-        state = this.#textFrom(octet);
+        state = this.#nextTextState(octet);
       } else if (state === 'dot' && (octet !== LF || this.#afterLf !== 'start')) {
         if (octet === CR) state = 'dot-cr';
-        else state = this.#textFrom(octet);
+        else state = this.#nextTextState(octet);
       } else if (octet === LF) {
         this.#state = 'start';
         return { pieces, end: i + 1 };
@@ -104,7 +104,7 @@ export class BodyReader {
     return octet === CR ? 'cr' : 'text';
   }
 
-  #textFrom(octet: number): State {
+  #nextTextState(octet: number): State {
     if (octet === CR) return 'cr';
     if (octet !== LF) return 'text';
     this.bareLineEnd = true;

@@ -16,65 +16,71 @@ const REPLIES_MAX = 1000; // A few KB each, including the recipients.
 /** The part of a message received so far. */
 export interface PartialMessage {
   readonly sizeBytes: number;
-  readonly isRefused: boolean;
+  readonly isRejected: boolean;
   /** False if it can no longer be stored under its spool id. */
   readonly isCurrent: boolean;
   abort(): void;
 }
 
-export interface Interrupted {
+export interface InterruptedTransaction {
   /** Returned as it was passed in. */
   readonly transaction: object;
   /** The number of bytes received. */
   readonly offset: number;
   /** The message to continue, or the final reply if it was complete. */
-  readonly rest: PartialMessage | Promise<Reply>;
+  readonly continuation: PartialMessage | Promise<Reply>;
 }
 
-interface Entry extends Interrupted {
+interface Entry extends InterruptedTransaction {
   readonly peer: string;
   readonly timer: NodeJS.Timeout;
 }
 
 export class Checkpoints {
   /** Oldest first. */
-  readonly #interrupted = new Map<string, Entry & { readonly rest: PartialMessage }>();
+  readonly #interrupted = new Map<string, Entry & { readonly continuation: PartialMessage }>();
   readonly #replies = new Map<string, Entry>();
   /** The messages being received, each with a function that interrupts it. */
   readonly #open = new Map<string, () => void>();
 
-  /** `cut` closes the connection. It is called if the client reconnects while the old one still seems alive. */
-  opened(key: string, cut: () => void): void {
-    this.#open.set(key, cut);
+  /** `disconnect` closes the connection. It is called if the client reconnects while the old one still seems alive. */
+  markOpen(key: string, disconnect: () => void): void {
+    this.#open.set(key, disconnect);
   }
 
-  closed(key: string): void {
+  markClosed(key: string): void {
     this.#open.delete(key);
   }
 
   /** Keeps a message whose connection was lost. */
-  keep(key: string, peer: string, transaction: object, rest: PartialMessage): void {
-    this.closed(key);
-    if (rest.sizeBytes === 0 || rest.isRefused || this.#replies.has(key)) {
-      rest.abort();
+  saveInterrupted(key: string, peer: string, transaction: object, continuation: PartialMessage): void {
+    this.markClosed(key);
+    if (continuation.sizeBytes === 0 || continuation.isRejected || this.#replies.has(key)) {
+      continuation.abort();
       return;
     }
     this.#drop(key);
     const timer = setTimeout(() => this.#drop(key), RETAIN_MS).unref();
-    this.#interrupted.set(key, { transaction, offset: rest.sizeBytes, rest, peer, timer });
+    this.#interrupted.set(key, { transaction, offset: continuation.sizeBytes, continuation, peer, timer });
     this.#evict(peer);
   }
 
   /** Keeps the final reply to a complete message. Only a positive reply is repeated. */
-  answered(key: string, peer: string, transaction: object, offset: number, rest: Promise<Reply>): void {
-    this.closed(key);
-    const forget = (): void => {
+  saveReply(
+    key: string,
+    peer: string,
+    transaction: object,
+    offset: number,
+    continuation: Promise<Reply>,
+  ): void {
+    this.markClosed(key);
+    const evict = (): void => {
       clearTimeout(timer);
       this.#replies.delete(key);
     };
-    const timer = setTimeout(forget, RETAIN_MS).unref();
-    this.#replies.set(key, { transaction, offset, rest, peer, timer });
-    void rest.then(({ code }) => code >= 300 && forget());
+    const timer = setTimeout(evict, RETAIN_MS).unref();
+    this.#replies.set(key, { transaction, offset, continuation, peer, timer });
+    void continuation.then(({ code }) => code >= 300 && evict());
     const [oldest] = this.#replies;
     if (this.#replies.size > REPLIES_MAX && oldest) {
       clearTimeout(oldest[1].timer);
@@ -83,14 +89,14 @@ export class Checkpoints {
   }
 
   /** Returns the transaction for `key`, or null if none can be resumed. The caller takes ownership of an interrupted message. */
-  resume(key: string): Interrupted | null {
+  resume(key: string): InterruptedTransaction | null {
     this.#open.get(key)?.();
-    const cut = this.#interrupted.get(key);
-    if (cut === undefined) return this.#replies.get(key) ?? null;
-    clearTimeout(cut.timer);
+    const entry = this.#interrupted.get(key);
+    if (entry === undefined) return this.#replies.get(key) ?? null;
+    clearTimeout(entry.timer);
     this.#interrupted.delete(key);
-    if (cut.rest.isCurrent) return cut;
-    cut.rest.abort();
+    if (entry.continuation.isCurrent) return entry;
+    entry.continuation.abort();
     return null;
   }
 
@@ -102,8 +108,8 @@ export class Checkpoints {
 
   /** Evicts the oldest entries, first of this peer and then of all. */
   #evict(peer: string): void {
-    const ofPeer = [...this.#interrupted].filter(([, entry]) => entry.peer === peer);
-    for (const [key] of ofPeer.slice(0, -INTERRUPTED_PER_PEER_MAX)) this.#drop(key);
+    const peerEntries = [...this.#interrupted].filter(([, entry]) => entry.peer === peer);
+    for (const [key] of peerEntries.slice(0, -INTERRUPTED_PER_PEER_MAX)) this.#drop(key);
     let bytes = 0;
     for (const { offset } of this.#interrupted.values()) bytes += offset;
     for (const [key, { offset }] of this.#interrupted) {
@@ -118,6 +124,6 @@ export class Checkpoints {
     if (entry === undefined) return;
     clearTimeout(entry.timer);
     this.#interrupted.delete(key);
-    entry.rest.abort();
+    entry.continuation.abort();
   }
 }

@@ -13,12 +13,12 @@ const SYNC_COMMANDS_MAX = 100; // Then yield to other connections.
 const SYNC_BYTES_MAX = 256 * 1024; // The same for message data, of which libuv reads up to 2 MB at a stretch.
 const LF = 0x0a;
 const CR = 0x0d;
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /** Consumes message data. */
 export interface ByteConsumer {
   /** Consumes a non-empty chunk. Returns NEEDS_MORE or, when done, the number of bytes used. */
-  take(chunk: Uint8Array): Promise<number> | number;
+  consume(chunk: Uint8Array): Promise<number> | number;
 }
 export const NEEDS_MORE = -1;
 
@@ -33,8 +33,8 @@ export interface CommandConsumer {
 export class CommandStream extends SMTPStream {
   readonly #commands: CommandConsumer;
   #consumer: ByteConsumer | null = null;
-  #partial: Buffer = NOTHING;
-  #skipsLine = false;
+  #partial: Buffer = EMPTY_BUFFER;
+  #isSkippingLine = false;
   #restBytes = 0;
   #commandsSinceYield = 0;
   #bytesSinceYield = 0;
@@ -75,7 +75,7 @@ export class CommandStream extends SMTPStream {
       if (this.#consumer === null) {
         rest = await this.#feedLine(rest);
       } else {
-        const result = this.#consumer.take(rest);
+        const result = this.#consumer.consume(rest);
         const consumedBytes = typeof result === 'number' ? result : await result;
         if (consumedBytes === NEEDS_MORE) {
           this.#bytesSinceYield += rest.length;
@@ -95,21 +95,21 @@ export class CommandStream extends SMTPStream {
   async #feedLine(rest: Buffer): Promise<Buffer> {
     const lf = rest.indexOf(LF);
     const part = lf === -1 ? rest : rest.subarray(0, lf);
-    if (!this.#skipsLine && this.#partial.length + part.length > COMMAND_BYTES_MAX) {
-      this.#skipsLine = true;
+    if (!this.#isSkippingLine && this.#partial.length + part.length > COMMAND_BYTES_MAX) {
+      this.#isSkippingLine = true;
       const start = Buffer.concat([this.#partial, part]).subarray(0, COMMAND_BYTES_MAX);
-      this.#partial = NOTHING;
+      this.#partial = EMPTY_BUFFER;
       this.#commands.lineTooLong(start);
     }
     if (lf === -1) {
       // Keep the last byte even of a skipped line: it may be the CR of its line ending.
-      this.#partial = this.#skipsLine ? part.subarray(-1) : Buffer.concat([this.#partial, part]);
+      this.#partial = this.#isSkippingLine ? part.subarray(-1) : Buffer.concat([this.#partial, part]);
       return rest.subarray(rest.length);
     }
     const line = this.#partial.length === 0 ? part : Buffer.concat([this.#partial, part]);
-    const skipped = this.#skipsLine;
-    this.#partial = NOTHING;
-    this.#skipsLine = false;
+    const skipped = this.#isSkippingLine;
+    this.#partial = EMPTY_BUFFER;
+    this.#isSkippingLine = false;
     this.#restBytes = rest.length - lf - 1;
     this.#endedWithBareLf = line.at(-1) !== CR;
     const isAccepted = !this.#endedWithBareLf || this.#commands.bareLineFeed();

@@ -11,7 +11,7 @@ const BARE = new RegExp(`^((?:${QUOTED}|[^ <>"])+)( .*)?$`);
 export const isPathCommand = (line: Buffer): boolean =>
   /^(?:MAIL|RCPT)[ \t]/i.test(line.toString('latin1', 0, 5));
 
-/** `domain` completes an address that has none. A line that fits no known form is left for the parser to reject. */
+/** `domain` completes an address that has none. A line that matches no known form is left for the parser to reject. */
 export function withStandardPath(line: Buffer, domain: string): Buffer {
   const text = line.toString('latin1').replaceAll('\t', ' ');
   const [prefix, keyword] = KEYWORD.exec(text) ?? [];
@@ -34,6 +34,6 @@ export function withoutTrailingSpace(line: Buffer): Buffer {
   return line.subarray(0, end);
 }
 
-export function heloOf(command: Buffer): string {
+export function parseHeloName(command: Buffer): string {
   return command.toString('utf8').slice(4).trim();
 }

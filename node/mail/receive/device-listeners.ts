@@ -5,9 +5,9 @@ import type { ListenerSettings } from './server.ts';
 export function listenersForDevices({ receive: { submission } }: Settings): ListenerSettings[] {
   if (!submission) return [];
   const { address, peers, proxyProtocol, port, tlsPort } = submission;
-  const of = (name: string, at: number | 'none', isTls: boolean): ListenerSettings[] =>
-    at === 'none'
+  const toListeners = (name: string, listenPort: number | 'none', isTls: boolean): ListenerSettings[] =>
+    listenPort === 'none'
       ? []
-      : [{ name, address, port: at, peers, proxyProtocol, zone: 'outside', forDevices: true, isTls }];
-  return [...of('submission', port, false), ...of('submission-tls', tlsPort, true)];
+      : [{ name, address, port: listenPort, peers, proxyProtocol, zone: 'outside', forDevices: true, isTls }];
+  return [...toListeners('submission', port, false), ...toListeners('submission-tls', tlsPort, true)];
 }

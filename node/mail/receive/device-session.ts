@@ -6,7 +6,7 @@
  */
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { DeviceAccess } from './devices/device-access.ts';
 import type { RejectionReason } from './devices/device-activity.ts';
 import { type RegisteredDevice, validVerifiers } from './devices/device-registry.ts';
@@ -18,7 +18,7 @@ const VERB_CHARS = 4;
 
 export interface DeviceAuthentication {
   readonly device: RegisteredDevice;
-  readonly by: NonNullable<SessionFacts['provenBy']>;
+  readonly by: NonNullable<SessionInfo['provenBy']>;
 }
 
 /** Both change during a session, by XCLIENT and by STARTTLS. */
@@ -33,7 +33,7 @@ export class DeviceSession {
   readonly #access: DeviceAccess;
   readonly #client: Client;
   /** The device that has used AUTH. It stays set while the device is disabled, because it may be enabled again. */
-  #signedIn: RegisteredDevice | null = null;
+  #authenticatedDevice: RegisteredDevice | null = null;
 
   constructor(access: DeviceAccess, client: Client, isRequired: boolean) {
     this.#access = access;
@@ -41,8 +41,8 @@ export class DeviceSession {
     this.isRequired = isRequired;
   }
 
-  get isSignedIn(): boolean {
-    return this.#signedIn !== null;
+  get isAuthenticated(): boolean {
+    return this.#authenticatedDevice !== null;
   }
 
   /** Returns null unless the client is an enabled device. */
@@ -50,59 +50,59 @@ export class DeviceSession {
     zone,
     peerAddress,
     clientCertificate,
-  }: Pick<SessionFacts, 'zone' | 'peerAddress' | 'clientCertificate'>): DeviceAuthentication | null {
+  }: Pick<SessionInfo, 'zone' | 'peerAddress' | 'clientCertificate'>): DeviceAuthentication | null {
     const { devices } = this.#access;
-    if (this.#signedIn !== null) {
-      const { name, passwords } = this.#signedIn;
-      const device = devices.named(name, peerAddress);
+    if (this.#authenticatedDevice !== null) {
+      const { name, passwords } = this.#authenticatedDevice;
+      const device = devices.findByName(name, peerAddress);
       // The password must still be valid, so that a stolen one stops working on open connections once it is changed.
-      const isSame = (key: Buffer): boolean =>
+      const isSessionKey = (key: Buffer): boolean =>
         passwords.some(({ verifier }) => verifier.storedKey.equals(key));
-      return device && validVerifiers(device).some(({ storedKey }) => isSame(storedKey))
+      return device && validVerifiers(device).some(({ storedKey }) => isSessionKey(storedKey))
         ? { device, by: 'password' }
         : null;
     }
-    const byCertificate = clientCertificate && devices.withCertificate(clientCertificate, peerAddress);
+    const byCertificate = clientCertificate && devices.findByCertificate(clientCertificate, peerAddress);
     if (byCertificate) return { device: byCertificate, by: 'certificate' };
-    const known = zone === 'inside' ? devices.withAddress(peerAddress) : null;
-    return known && { device: known, by: 'address' };
+    const byAddress = zone === 'inside' ? devices.findByAddress(peerAddress) : null;
+    return byAddress && { device: byAddress, by: 'address' };
   }
 
   /** Takes the result of a SASL exchange, and returns the reply to it. */
-  finishAuth(name: string, checked: RegisteredDevice | 'wrong' | 'wait'): Reply {
-    if (typeof checked !== 'string') {
-      this.#signedIn = checked;
-      return REPLIES.signedIn;
+  finishAuth(name: string, outcome: RegisteredDevice | 'wrong' | 'wait'): Reply {
+    if (typeof outcome !== 'string') {
+      this.#authenticatedDevice = outcome;
+      return REPLIES.authenticated;
     }
-    const isLocked = checked === 'wait';
-    const { device = null, why } = this.#access.devices.whyNot(name, this.#client.remoteAddress);
-    this.recordRejection(device, isLocked ? 'locked' : why);
-    return isLocked ? REPLIES.signInLater : REPLIES.wrongPassword;
+    const isLocked = outcome === 'wait';
+    const { device = null, reason } = this.#access.devices.explainRejection(name, this.#client.remoteAddress);
+    this.recordRejection(device, isLocked ? 'locked' : reason);
+    return isLocked ? REPLIES.authTemporaryFailure : REPLIES.wrongPassword;
   }
 
-  recordRejection(device: Pick<RegisteredDevice, 'name'> | null, why: RejectionReason, detail = ''): void {
+  recordRejection(device: Pick<RegisteredDevice, 'name'> | null, reason: RejectionReason, detail = ''): void {
     const { activity } = this.#access;
-    activity.refused({ peer: this.#client.remoteAddress, device: device?.name ?? null, why, detail });
+    activity.refused({ peer: this.#client.remoteAddress, device: device?.name ?? null, why: reason, detail });
   }
 
   /** Returns the rejection of a MAIL command, or null. */
   checkMail(command: Buffer, device: RegisteredDevice | null): Reply | null {
     if (device === null) {
-      if (!this.isRequired && this.#signedIn === null) return null;
-      if (this.#client.secure && this.#signedIn === null) this.recordRejection(null, 'no-sign-in');
-      return REPLIES.signInFirst;
+      if (!this.isRequired && this.#authenticatedDevice === null) return null;
+      if (this.#client.secure && this.#authenticatedDevice === null) this.recordRejection(null, 'no-sign-in');
+      return REPLIES.authRequired;
     }
     const parsed = parseMail(command.toString('utf8').slice(VERB_CHARS), { requireTls: true });
     if (!parsed.ok) return null; // The transaction reports the syntax error.
     const { sender } = parsed.value;
-    if (sender !== null && !device.mayWriteAs(sender)) {
+    if (sender !== null && !device.maySendAs(sender)) {
       this.recordRejection(device, 'sender', `MAIL FROM ${sender}`);
-      return REPLIES.notYourSender;
+      return REPLIES.senderNotAllowed;
     }
-    const submitted = this.#access.mails.of(device.name, Date.now());
+    const submitted = this.#access.messageCounts.get(device.name, Date.now());
     if (device.mailsPerHour === null || submitted < device.mailsPerHour) return null;
     this.recordRejection(device, 'limit', String(device.mailsPerHour));
-    return REPLIES.tooManyMails;
+    return REPLIES.tooManyMessages;
   }
 
   /** Checks From too, because recipients see it and signatures are made for it. */
@@ -112,14 +112,14 @@ export class DeviceSession {
       const from = parseFrom(header?.fields ?? []);
       // Without From, the envelope sender applies.
       const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
-      const isAllowed = from.ok ? device.mayWriteAs(from.address.text) : isMissing;
+      const isAllowed = from.ok ? device.maySendAs(from.address.text) : isMissing;
       // A device that may send as anyone may also send a malformed From.
-      if (!isAllowed && !device.mayWriteAs('anybody@anywhere.invalid')) {
+      if (!isAllowed && !device.maySendAs('anybody@anywhere.invalid')) {
         this.recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
-        return REPLIES.notYourSender;
+        return REPLIES.senderNotAllowed;
       }
-      this.#access.mails.add(device.name, Date.now());
-      this.#access.activity.submitted(device.name, this.#client.remoteAddress, by);
+      this.#access.messageCounts.add(device.name, Date.now());
+      this.#access.activity.recordSubmission(device.name, this.#client.remoteAddress, by);
       return null;
     };
   }

@@ -9,7 +9,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { LRUCache } from 'lru-cache';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { requestFlush } from '#node/storage/queue/flush-request.ts';
@@ -20,7 +20,7 @@ const DOMAIN = /^(?=.{1,255}$)[a-z0-9_](?:[a-z0-9_-]*[a-z0-9])?(?:\.[a-z0-9_](?:
 const CACHE_TTL_MS = 5000; // A repeated request gets the cached reply, because scanning a long queue is expensive.
 const CACHE_ENTRIES_MAX = 1000;
 
-export type EtrnHandler = (command: Buffer, session: Omit<SessionFacts, 'receivedAtMs'>) => Promise<Reply>;
+export type EtrnHandler = (command: Buffer, session: Omit<SessionInfo, 'receivedAtMs'>) => Promise<Reply>;
 
 /** `folder` is where `send` picks up requests. */
 export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, log: Log): EtrnHandler {
@@ -33,8 +33,8 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
     if (row === null || row.domain === '*' || row.host.startsWith('mx:')) return false;
     const { host } = row;
     if (isIP(host)) return host === peerAddress;
-    const found = await lookup(host, { all: true }).catch(() => []);
-    return found.some(({ address }) => address === peerAddress);
+    const addresses = await lookup(host, { all: true }).catch(() => []);
+    return addresses.some(({ address }) => address === peerAddress);
   }
 
   async function flush(domain: string): Promise<Reply> {
@@ -59,8 +59,8 @@ export function etrnHandler(folder: string, { send }: Pick<Settings, 'send'>, lo
     if (zone !== 'inside' && (includesSubdomains || !(await isAllowed(domain, peerAddress))))
       return REPLIES.queueNotAllowed;
     const flushTarget = includesSubdomains ? `.${domain}` : domain;
-    const last = replies.get(flushTarget);
-    if (last) return last;
+    const cached = replies.get(flushTarget);
+    if (cached) return cached;
     const reply = flush(flushTarget);
     replies.set(flushTarget, reply);
     return reply;

@@ -6,14 +6,14 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import type { NotReady } from './readiness.ts';
+import type { NotReadyReason } from './readiness.ts';
 
 const TIMEOUT_MS = 5000;
-const LIMITS = { most: 500, perNetwork: 50 };
+const LIMITS = { total: 500, perNetwork: 50 };
 
 export async function startHealthServer(
   { address, port }: { readonly address: string; readonly port: number },
-  whyNotReady: () => NotReady | null,
+  getNotReadyReason: () => NotReadyReason | null,
 ): Promise<RunningProcess> {
   const timeouts = { requestTimeout: TIMEOUT_MS, connectionsCheckingInterval: TIMEOUT_MS };
   const server = createServer(timeouts, ({ url = '' }, response) => {
@@ -25,7 +25,7 @@ export async function startHealthServer(
     const [path] = url.split('?');
     if (path === '/healthz') return reply(200, 'text/plain', 'ok');
     if (path !== '/readyz') return reply(404, 'text/plain', 'not found');
-    const reason = whyNotReady();
+    const reason = getNotReadyReason();
     reply(reason ? 503 : 200, 'application/json', JSON.stringify({ ready: reason === null, reason }));
   });
   const connections = new OpenConnections(LIMITS);
@@ -34,7 +34,7 @@ export async function startHealthServer(
   return {
     async stop() {
       server.close();
-      connections.end();
+      connections.closeAll();
     },
   };
 }

@@ -5,10 +5,10 @@
  * and replies 250 only once the message is on stable storage.
  */
 
-import { inspect } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport } from '#domain/formats/mime/findings.ts';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import type { Envelope, SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import type { Envelope, SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { IncomingMail } from '#node/storage/spool/incoming-mail.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
@@ -16,7 +16,7 @@ import { type CloudConnection, identifyCloudTenant } from './cloud/identify-tena
 import type { ReceiveContext } from './context.ts';
 import type { MessageSink } from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
-import { HeaderEnd, makeFields, readHeader } from './trace-fields.ts';
+import { buildTraceFields, HeaderEndFinder, readHeader } from './trace-fields.ts';
 
 const OWN_FIELDS_MAX = 4; // Received, Message-ID, Date, From.
 const CLOUD_SLACK_BYTES = 600; // The cloud server's name and two loop-detection tokens.
@@ -28,7 +28,7 @@ export type HeaderCheck = (header: Buffer) => Reply | null;
 /** The transaction once its envelope is final. */
 export interface ClosedTransaction {
   readonly envelope: Envelope;
-  readonly session: SessionFacts;
+  readonly session: SessionInfo;
   readonly headerCheck: HeaderCheck | null;
   /** Set for a connection from a cloud provider. `isProvisional`: some recipients are external. */
   readonly cloud?: { readonly connection: CloudConnection; readonly isProvisional: boolean };
@@ -38,13 +38,13 @@ export class IncomingMessage implements MessageSink {
   readonly spoolId: string;
   readonly #context: ReceiveContext;
   #transaction: ClosedTransaction;
-  readonly #mail: IncomingMail;
+  readonly #spoolFile: IncomingMail;
   /** The data buffered until the end of the header; null afterwards. */
   #head: Uint8Array[] | null = [];
   #headBytes = 0;
-  readonly #headerEnd = new HeaderEnd();
+  readonly #headerEnd = new HeaderEndFinder();
   #sizeBytes = 0;
-  #messageIdMade: string | null = null;
+  #generatedMessageId: string | null = null;
   #rejection: Reply | null = null;
 
   constructor(context: ReceiveContext, transaction: ClosedTransaction) {
@@ -52,16 +52,16 @@ export class IncomingMessage implements MessageSink {
     this.#transaction = transaction;
     const { node, epoch } = context.secondCopy.idPrefix();
     this.spoolId = newSpoolId(node, epoch, transaction.session.receivedAtMs);
-    const provisionalHeader = this.#header(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
+    const provisionalHeader = this.#buildHeader(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
     const headerBytes =
       Buffer.byteLength(JSON.stringify(provisionalHeader)) + HEADER_SLACK_BYTES + this.spoolId.length;
     const { hostname } = context.settings;
     const cloudBytes = transaction.cloud ? CLOUD_SLACK_BYTES : 0;
-    this.#mail = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);
+    this.#spoolFile = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);
   }
 
   /** For a message from a cloud provider, this changes once the header has identified the tenant. */
-  get session(): SessionFacts {
+  get session(): SessionInfo {
     return this.#transaction.session;
   }
 
@@ -70,7 +70,7 @@ export class IncomingMessage implements MessageSink {
     return this.#sizeBytes;
   }
 
-  get isRefused(): boolean {
+  get isRejected(): boolean {
     return this.#rejection !== null;
   }
 
@@ -84,35 +84,38 @@ export class IncomingMessage implements MessageSink {
   push(piece: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += piece.length;
     if (this.#rejection !== null) return undefined;
-    if (this.#sizeBytes > this.#context.settings.receive.sizeBytesMax) return this.refuse(REPLIES.tooBig);
-    if (this.#head === null) return this.#mail.push(piece);
+    if (this.#sizeBytes > this.#context.settings.receive.sizeBytesMax) return this.reject(REPLIES.tooBig);
+    if (this.#head === null) return this.#spoolFile.push(piece);
     this.#head.push(piece);
     this.#headBytes += piece.length;
     const end = this.#headerEnd.find(piece);
     if (end === -1 && this.#headBytes <= HEADER_BYTES_MAX) return undefined;
-    if (end === -1 || end > HEADER_BYTES_MAX) return this.refuse(REPLIES.headerTooLong);
-    return this.#begin(this.#head.length === 1 ? bufferOver(piece) : Buffer.concat(this.#head), end);
+    if (end === -1 || end > HEADER_BYTES_MAX) return this.reject(REPLIES.headerTooLong);
+    return this.#processHeader(this.#head.length === 1 ? asBuffer(piece) : Buffer.concat(this.#head), end);
   }
 
   /** Rejects the message and releases its resources. Only the first rejection counts. */
-  refuse(reply: Reply): undefined {
+  reject(reply: Reply): undefined {
     if (this.#rejection !== null) return;
     this.#rejection = reply;
     this.#head = null;
-    this.#mail.abort();
+    this.#spoolFile.abort();
   }
 
   /** Call at the end of the message. */
   async finish(): Promise<Reply> {
     if (this.#rejection === null && this.#head !== null) {
       const head = Buffer.concat(this.#head);
-      await this.#begin(head, head.length); // The message has no body.
+      await this.#processHeader(head, head.length); // The message has no body.
     }
     if (this.#rejection !== null) return this.#rejection;
-    const header = { ...this.#header(this.#mail.sizeBytes, Date.now()), logHead: this.#context.logHead() };
+    const header = {
+      ...this.#buildHeader(this.#spoolFile.sizeBytes, Date.now()),
+      logHead: this.#context.logHead(),
+    };
     try {
-      const replicate = this.#context.secondCopy.whileSpooling(this.spoolId);
-      await this.#context.spool.commit(this.#mail, header, replicate);
+      const replicate = this.#context.secondCopy.spoolingHook(this.spoolId);
+      await this.#context.spool.commit(this.#spoolFile, header, replicate);
     } catch (error) {
       if (!(error instanceof SpoolError)) throw error;
       this.#context.log.error(
@@ -127,29 +130,29 @@ export class IncomingMessage implements MessageSink {
 
   /** Call if the session ends in the middle of the message. */
   abort(): void {
-    this.refuse(REPLIES.localError);
+    this.reject(REPLIES.localError);
   }
 
-  #begin(head: Buffer, end: number): Promise<void> | undefined {
+  #processHeader(head: Buffer, end: number): Promise<void> | undefined {
     const facts = readHeader(head.subarray(0, end));
     const { settings } = this.#context;
-    if (facts.receivedLines > settings.receive.receivedLinesMax) return this.refuse(REPLIES.loop);
-    if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.refuse(REPLIES.tooManyFields);
+    if (facts.receivedLines > settings.receive.receivedLinesMax) return this.reject(REPLIES.loop);
+    if (facts.fields > HEADER_FIELDS_MAX - OWN_FIELDS_MAX) return this.reject(REPLIES.tooManyFields);
     const rejection = this.#transaction.headerCheck?.(head.subarray(0, end)) ?? null;
-    if (rejection !== null) return this.refuse(rejection);
+    if (rejection !== null) return this.reject(rejection);
     // Only part bodies may be binary (RFC 3030 §3). In the header, a bare line ending could hide or inject a field.
     if (this.#transaction.envelope.body === 'BINARYMIME') {
-      const { hasBareLineEnd, hasNul } = inspect([head.subarray(0, end)]);
-      if (hasBareLineEnd || hasNul) return this.refuse(REPLIES.bareLineEnds);
+      const { hasBareLineEnd, hasNul } = inspectForTransport([head.subarray(0, end)]);
+      if (hasBareLineEnd || hasNul) return this.reject(REPLIES.bareLineEnds);
     }
     const storedHead = this.#identifyTenant(head, end);
     if (storedHead === null) return undefined;
     const { envelope, session } = this.#transaction;
-    const result = makeFields(facts, settings.hostname, this.spoolId, envelope, session);
-    this.#messageIdMade = result.messageIdMade;
+    const result = buildTraceFields(facts, settings.hostname, this.spoolId, envelope, session);
+    this.#generatedMessageId = result.messageIdMade;
     this.#head = null;
-    this.#mail.push(result.bytes);
-    return this.#mail.push(storedHead);
+    this.#spoolFile.push(result.bytes);
+    return this.#spoolFile.push(storedHead);
   }
 
   /** Returns the start of the message as it is to be stored, or null if it was rejected. */
@@ -158,22 +161,22 @@ export class IncomingMessage implements MessageSink {
     if (!cloud) return head;
     const { hostname } = this.#context.settings;
     const { origin, header, isLoop } = identifyCloudTenant(head.subarray(0, end), cloud.connection, hostname);
-    if (isLoop) this.refuse(REPLIES.loop);
-    else if (cloud.isProvisional && origin === null) this.refuse(REPLIES.relayDenied);
+    if (isLoop) this.reject(REPLIES.loop);
+    else if (cloud.isProvisional && origin === null) this.reject(REPLIES.relayDenied);
     if (this.#rejection !== null) return null;
     if (origin !== null) {
       const { recipients } = this.#context;
-      const isOurs = ({ address }: { readonly address: string }): boolean =>
-        recipients.isOurs(address.slice(address.lastIndexOf('@') + 1)) === true;
+      const isLocalRecipient = ({ address }: { readonly address: string }): boolean =>
+        recipients.isLocalDomain(address.slice(address.lastIndexOf('@') + 1)) === true;
       // External mail is decrypted and sanitised for our users, even if it also has other recipients.
-      const isInside = origin.by === 'tenant' || !envelope.recipients.some(isOurs);
+      const isInside = origin.by === 'tenant' || !envelope.recipients.some(isLocalRecipient);
       const zone = isInside ? ('inside' as const) : ('outside' as const);
       this.#transaction = { ...this.#transaction, session: { ...session, zone, cloud: origin } };
     }
     return header.length === end ? head : Buffer.concat([header, head.subarray(end)]);
   }
 
-  #header(sizeBytes: number, receivedAtMs: number): SpoolHeader {
+  #buildHeader(sizeBytes: number, receivedAtMs: number): SpoolHeader {
     const { envelope, session } = this.#transaction;
     return {
       v: 1,
@@ -181,7 +184,7 @@ export class IncomingMessage implements MessageSink {
       envelope,
       session: { ...session, receivedAtMs },
       sizeBytes,
-      messageIdMade: this.#messageIdMade,
+      messageIdMade: this.#generatedMessageId,
     };
   }
 }

@@ -4,8 +4,8 @@
  *
  * As in Postfix, any number of CRs before an LF is one line end.
  */
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import { HeaderEnd } from './trace-fields.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import { HeaderEndFinder } from './trace-fields.ts';
 
 const CR = 0x0d;
 const LF = 0x0a;
@@ -24,14 +24,14 @@ export type RepairScope = 'all' | 'unambiguous' | 'body';
 /** Use one instance per message and pass it the pieces in order. */
 export class LineEndRepair {
   readonly #scope: RepairScope;
-  readonly #headerEnd = new HeaderEnd();
+  readonly #headerEnd = new HeaderEndFinder();
   /** Offsets count the repaired bytes. */
   #bytes = 0;
   #headerBytes = Number.POSITIVE_INFINITY;
   #firstBare = Number.POSITIVE_INFINITY;
   #firstBareCr = Number.POSITIVE_INFINITY;
   /** Length of the run of CRs at the end of the input. Only its first CR has been passed on. */
-  #crs = 0;
+  #crCount = 0;
   #tail = '';
   #hasBinaryPart = false;
 
@@ -41,7 +41,7 @@ export class LineEndRepair {
 
   /** `hasBareLineEnd`: in this piece or an earlier one. Returns null if the message must be rejected. */
   repair(piece: Uint8Array, hasBareLineEnd: boolean): Uint8Array | null {
-    if (!hasBareLineEnd) this.#crs = piece.at(-1) === CR ? 1 : 0;
+    if (!hasBareLineEnd) this.#crCount = piece.at(-1) === CR ? 1 : 0;
     const repaired = hasBareLineEnd ? this.#rewrite(piece) : piece;
     if (repaired === null || this.#scope === 'all') return repaired;
     if (this.#headerBytes === Number.POSITIVE_INFINITY) {
@@ -49,37 +49,38 @@ export class LineEndRepair {
       if (end !== -1) this.#headerBytes = end + 2;
     }
     this.#bytes += repaired.length;
-    this.#findBinaryLabel(bufferOver(repaired));
+    this.#findBinaryLabel(asBuffer(repaired));
     const forbidden = this.#scope === 'body' ? this.#firstBare : this.#firstBareCr;
     return forbidden < this.#headerBytes || (hasBareLineEnd && this.#hasBinaryPart) ? null : repaired;
   }
 
   /** The bytes that complete a message whose last byte is a CR. */
   finish(): Uint8Array | null {
-    return this.#crs === 0 ? new Uint8Array() : this.repair(Uint8Array.of(LF), true);
+    return this.#crCount === 0 ? new Uint8Array() : this.repair(Uint8Array.of(LF), true);
   }
 
   #rewrite(piece: Uint8Array): Uint8Array | null {
-    const out = Buffer.allocUnsafe(2 * (piece.length + this.#crs));
+    const out = Buffer.allocUnsafe(2 * (piece.length + this.#crCount));
     let length = 0;
-    let crs = this.#crs;
+    let crCount = this.#crCount;
     for (const byte of piece) {
       if (byte === CR) {
-        if (crs === 0) out[length++] = CR;
-        crs += 1;
-        if (crs > CR_RUN_MAX) return null;
+        if (crCount === 0) out[length++] = CR;
+        crCount += 1;
+        if (crCount > CR_RUN_MAX) return null;
         continue;
       }
-      if (crs !== (byte === LF ? 1 : 0)) this.#firstBare = Math.min(this.#firstBare, this.#bytes + length);
-      if (byte === LF && crs === 0) out[length++] = CR;
-      else if (byte !== LF && crs > 0) {
+      if (crCount !== (byte === LF ? 1 : 0))
+        this.#firstBare = Math.min(this.#firstBare, this.#bytes + length);
+      if (byte === LF && crCount === 0) out[length++] = CR;
+      else if (byte !== LF && crCount > 0) {
         this.#firstBareCr = Math.min(this.#firstBareCr, this.#bytes + length);
-        length += out.write(`\n${'\r\n'.repeat(crs - 1)}`, length, 'latin1');
+        length += out.write(`\n${'\r\n'.repeat(crCount - 1)}`, length, 'latin1');
       }
       out[length++] = byte;
-      crs = 0;
+      crCount = 0;
     }
-    this.#crs = crs;
+    this.#crCount = crCount;
     return out.subarray(0, length);
   }
 

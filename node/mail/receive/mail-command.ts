@@ -8,7 +8,7 @@
 
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { Envelope, EnvelopeRecipient, Zone } from '#domain/formats/smtp/envelope.ts';
-import { parseSenderPath, withoutRoute } from '#domain/mail/sender-path.ts';
+import { parseSenderPath, stripSourceRoute } from '#domain/mail/sender-path.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 export type Sender = Omit<Envelope, 'recipients'> & {
@@ -35,8 +35,8 @@ const reject = (reply: Reply): { readonly ok: false; readonly reply: Reply } => 
 export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parsed<Sender> {
   const split = splitPath(text, /^ FROM:/i);
   if (split === null) return reject(REPLIES.senderSyntax);
-  const known = offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS;
-  const parameters = readParameters(split.rest, known);
+  const supported = offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS;
+  const parameters = readParameters(split.rest, supported);
   if ('code' in parameters) return reject(parameters);
   const smtpUtf8 = parameters.has('SMTPUTF8');
   const sender = split.path === '' ? null : readSender(split.path, smtpUtf8);
@@ -80,9 +80,9 @@ export function parseRecipient(text: string, smtpUtf8: boolean, hostname: string
 
 /** Splits ` FROM:<path> rest`. Space after the colon violates RFC 5321, but is common and unambiguous. */
 function splitPath(text: string, keyword: RegExp): { path: string; rest: string } | null {
-  const at = keyword.exec(text);
-  if (at === null) return null;
-  const path = text.slice(at[0].length).replace(/^ +/, '');
+  const match = keyword.exec(text);
+  if (match === null) return null;
+  const path = text.slice(match[0].length).replace(/^ +/, '');
   if (!path.startsWith('<')) return null;
   let isQuoted = false;
   for (let i = 1; i < path.length; i += 1) {
@@ -103,7 +103,7 @@ function readSender(path: string, smtpUtf8: boolean): string | Reply {
 }
 
 function readRecipient(path: string, smtpUtf8: boolean): string | Reply {
-  const parsed = parseMailbox(withoutRoute(path));
+  const parsed = parseMailbox(stripSourceRoute(path));
   if (!parsed.ok) return REPLIES.recipientSyntax;
   return needsUtf8(path, smtpUtf8) ? REPLIES.utf8NotDeclared : parsed.address.text;
 }
@@ -114,26 +114,26 @@ function needsUtf8(path: string, smtpUtf8: boolean): boolean {
 }
 
 /** RFC 5321 §4.1.2 `esmtp-param`; each at most once. */
-function readParameters(text: string, known: readonly string[]): Parameters | Reply {
-  const found = new Map<string, string | null>();
+function readParameters(text: string, supported: readonly string[]): Parameters | Reply {
+  const parameters = new Map<string, string | null>();
   for (const word of text.split(' ')) {
     if (word === '') continue;
     const match = /^([a-z0-9][a-z0-9-]*)(?:=([\x21-\x3c\x3e-\x7e\u0080-\u{10ffff}]+))?$/iu.exec(word);
     if (match === null) return REPLIES.syntax;
     const name = match[1]!.toUpperCase();
-    if (!known.includes(name)) return REPLIES.unknownParameter;
-    if (found.has(name)) return REPLIES.syntax;
-    found.set(name, match[2] ?? null);
+    if (!supported.includes(name)) return REPLIES.unknownParameter;
+    if (parameters.has(name)) return REPLIES.syntax;
+    parameters.set(name, match[2] ?? null);
   }
-  return found;
+  return parameters;
 }
 
 /** RFC 3461 §4.1 */
 function readNotify(text: string | null): EnvelopeRecipient['notify'] | null {
   const keywords = (text ?? '').toUpperCase().split(',');
-  const known = NOTIFY_VALUES.filter((word) => keywords.includes(word));
-  if (known.length !== keywords.length) return null; // Unknown, empty or repeated.
-  return known.includes('NEVER') && known.length > 1 ? null : known;
+  const values = NOTIFY_VALUES.filter((word) => keywords.includes(word));
+  if (values.length !== keywords.length) return null; // Unknown, empty or repeated.
+  return values.includes('NEVER') && values.length > 1 ? null : values;
 }
 
 /** RFC 3461 §4.2: `addr-type ";" xtext`. */
@@ -183,6 +183,6 @@ interface ListenerOptions {
  * servers do not. If it is not offered, the sending server can deliver without it or notify its user. So it is offered
  * externally only if the listener enables it, and to this gateway itself, for mail between organisations.
  */
-export function mayRequireTls({ zone, requireTls }: ListenerOptions, isOwnMachine: boolean): boolean {
-  return requireTls ?? (zone === 'inside' || isOwnMachine);
+export function mayRequireTls({ zone, requireTls }: ListenerOptions, isLocalHost: boolean): boolean {
+  return requireTls ?? (zone === 'inside' || isLocalHost);
 }

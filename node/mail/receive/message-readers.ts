@@ -6,19 +6,23 @@ import type { LineEndRepair } from './line-end-repair.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
 /** The line handling of one message. Without `repair`, a bare CR or LF rejects the message. */
-export interface Lines {
+export interface LineHandling {
   readonly reader: BodyReader;
   readonly repair: LineEndRepair | null;
 }
 
-/** `ended` sends the reply. Commands after the message wait for it. */
-export function dataConsumer(sink: MessageSink, lines: Lines, ended: () => Promise<void>): ByteConsumer {
+/** `onEnd` sends the reply. Commands after the message wait for it. */
+export function dataConsumer(
+  sink: MessageSink,
+  lines: LineHandling,
+  onEnd: () => Promise<void>,
+): ByteConsumer {
   return {
-    take(chunk) {
+    consume(chunk) {
       const { pieces, end } = lines.reader.read(chunk);
-      const wait = pushAll(sink, pieces, lines);
-      if (end !== NEEDS_MORE) return ended().then(() => end);
-      return wait ? wait.then(() => NEEDS_MORE) : NEEDS_MORE;
+      const backpressure = pushAll(sink, pieces, lines);
+      if (end !== NEEDS_MORE) return onEnd().then(() => end);
+      return backpressure ? backpressure.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
   };
 }
@@ -29,24 +33,26 @@ export function dataConsumer(sink: MessageSink, lines: Lines, ended: () => Promi
  */
 export function chunkConsumer(
   sink: MessageSink | null,
-  lines: Lines | null,
+  lines: LineHandling | null,
   sizeBytes: number,
-  ended: () => Promise<void>,
+  onEnd: () => Promise<void>,
 ): ByteConsumer {
   let remaining = sizeBytes;
   return {
-    take(chunk) {
+    consume(chunk) {
       const part = chunk.subarray(0, remaining);
       remaining -= part.length;
-      const wait = lines ? sink && pushAll(sink, lines.reader.read(part).pieces, lines) : sink?.push(part);
-      if (remaining === 0) return ended().then(() => part.length);
-      return wait ? wait.then(() => NEEDS_MORE) : NEEDS_MORE;
+      const backpressure = lines
+        ? sink && pushAll(sink, lines.reader.read(part).pieces, lines)
+        : sink?.push(part);
+      if (remaining === 0) return onEnd().then(() => part.length);
+      return backpressure ? backpressure.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
   };
 }
 
 /** After the last chunk, which may end in a CR. */
-export function endChunks(sink: MessageSink, { reader, repair }: Lines): void {
+export function endChunks(sink: MessageSink, { reader, repair }: LineHandling): void {
   reader.finish();
   if (reader.bareLineEnd) void push(sink, repair?.finish() ?? null);
 }
@@ -54,18 +60,18 @@ export function endChunks(sink: MessageSink, { reader, repair }: Lines): void {
 function pushAll(
   sink: MessageSink,
   pieces: readonly Uint8Array[],
-  { reader, repair }: Lines,
+  { reader, repair }: LineHandling,
 ): Promise<void> | undefined {
-  if (reader.bareLineEnd && repair === null) return sink.refuse(REPLIES.bareLineEnds);
-  let wait: Promise<void> | undefined;
+  if (reader.bareLineEnd && repair === null) return sink.reject(REPLIES.bareLineEnds);
+  let backpressure: Promise<void> | undefined;
   for (const piece of pieces) {
-    wait = push(sink, repair ? repair.repair(piece, reader.bareLineEnd) : piece) ?? wait;
+    backpressure = push(sink, repair ? repair.repair(piece, reader.bareLineEnd) : piece) ?? backpressure;
   }
-  return wait;
+  return backpressure;
 }
 
 function push(sink: MessageSink, piece: Uint8Array | null): Promise<void> | undefined {
-  if (piece === null) return sink.refuse(REPLIES.bareLineEnds);
+  if (piece === null) return sink.reject(REPLIES.bareLineEnds);
   return piece.length === 0 ? undefined : sink.push(piece);
 }
 
@@ -74,7 +80,7 @@ export interface MessageSink {
   /** `piece` must not be modified afterwards. A returned promise signals backpressure; it never rejects. */
   push(piece: Uint8Array): Promise<void> | undefined;
   /** Only the first rejection counts. It is reported at the end of the message. */
-  refuse(reply: Reply): undefined;
+  reject(reply: Reply): undefined;
   /** Completes the message. Never rejects. */
   finish(): Promise<Reply>;
   /** Discards an incomplete message. */

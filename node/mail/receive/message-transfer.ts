@@ -3,13 +3,19 @@
  * checkpoints, this can span several connections (RFC 1845).
  */
 
-import { bufferOver } from '#domain/formats/mime/text.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
 import { BodyReader } from './body-reader.ts';
 import type { ByteConsumer } from './command-stream.ts';
 import type { ReceiveContext } from './context.ts';
 import { IncomingMessage } from './incoming-message.ts';
 import { LineEndRepair } from './line-end-repair.ts';
-import { chunkConsumer, dataConsumer, endChunks, type Lines, type MessageSink } from './message-readers.ts';
+import {
+  chunkConsumer,
+  dataConsumer,
+  endChunks,
+  type LineHandling,
+  type MessageSink,
+} from './message-readers.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { Transaction } from './transaction.ts';
 
@@ -24,32 +30,32 @@ const CRLF = '\r\n';
 class WholeLineSink implements MessageSink {
   readonly #incoming: IncomingMessage;
   #rest: Buffer = Buffer.alloc(0);
-  #isWhole = true;
+  #endsAtLineBoundary = true;
 
   constructor(incoming: IncomingMessage) {
     this.#incoming = incoming;
   }
 
   /** False if the data passed on ends in the middle of a line. */
-  get isWhole(): boolean {
-    return this.#isWhole;
+  get endsAtLineBoundary(): boolean {
+    return this.#endsAtLineBoundary;
   }
 
   push(piece: Uint8Array): Promise<void> | undefined {
-    const octets = this.#rest.length > 0 ? Buffer.concat([this.#rest, piece]) : bufferOver(piece);
+    const octets = this.#rest.length > 0 ? Buffer.concat([this.#rest, piece]) : asBuffer(piece);
     const end = octets.lastIndexOf(CRLF);
     if (end === -1 && octets.length <= LINE_BYTES_MAX) {
       this.#rest = octets;
       return undefined;
     }
-    this.#isWhole = end !== -1;
+    this.#endsAtLineBoundary = end !== -1;
     const to = end === -1 ? octets.length : end + CRLF.length;
     this.#rest = octets.subarray(to);
     return this.#incoming.push(octets.subarray(0, to));
   }
 
-  refuse(reply: Reply): undefined {
-    return this.#incoming.refuse(reply);
+  reject(reply: Reply): undefined {
+    return this.#incoming.reject(reply);
   }
 
   async finish(): Promise<Reply> {
@@ -78,7 +84,7 @@ class AlreadyAcceptedSink implements MessageSink {
     this.#hasExtraData ||= piece.length > 0;
   }
 
-  refuse(): undefined {
+  reject(): undefined {
     this.#hasExtraData = true;
   }
 
@@ -90,7 +96,7 @@ class AlreadyAcceptedSink implements MessageSink {
   abort(): void {}
 }
 
-const CHUNKS_OVERRUN = 2; // A chunk of more than twice the size limit is not even read and discarded.
+const CHUNK_OVERRUN_FACTOR = 2; // A chunk of more than twice the size limit is not even read and discarded.
 
 /** The session operations that a transfer needs. */
 export interface MessageSession {
@@ -99,9 +105,9 @@ export interface MessageSession {
   /** Sends the bytes after the current command to `consumer` until it is done. */
   divertTo(consumer: ByteConsumer): void;
   /** Set while the client is waiting for our reply. */
-  setWaiting(waits: boolean): void;
+  setWaiting(isWaiting: boolean): void;
   /** Ends the transaction and sends the reply. `incoming` is null if the message was accepted earlier. */
-  ended(incoming: IncomingMessage | null, reply: Reply): void;
+  onMessageEnd(incoming: IncomingMessage | null, reply: Reply): void;
 }
 
 interface OpenMessage {
@@ -116,7 +122,7 @@ export class MessageTransfer {
   readonly #session: MessageSession;
   #open: OpenMessage | null = null;
   /** Set during a BDAT transfer. */
-  #chunks: Lines | null = null;
+  #chunks: LineHandling | null = null;
 
   constructor(context: ReceiveContext, session: MessageSession) {
     this.#context = context;
@@ -133,23 +139,28 @@ export class MessageTransfer {
   }
 
   drop(): void {
-    const open = this.#take();
+    const open = this.#detach();
     open?.sink.abort();
-    if (open?.transaction.checkpoint) this.#context.checkpoints.closed(open.transaction.checkpoint);
+    if (open?.transaction.checkpoint) this.#context.checkpoints.markClosed(open.transaction.checkpoint);
   }
 
   /** Call when the connection is lost. Keeps the partial message if the client requested a checkpoint. */
-  cut(): void {
-    const open = this.#take();
+  interrupt(): void {
+    const open = this.#detach();
     if (open === null) return;
     const { transaction, incoming, sink } = open;
-    const isWhole = !(sink instanceof WholeLineSink) || sink.isWhole;
-    if (transaction.checkpoint !== null && incoming !== null && isWhole) {
-      this.#context.checkpoints.keep(transaction.checkpoint, transaction.peer, transaction, incoming);
+    const isResumable = !(sink instanceof WholeLineSink) || sink.endsAtLineBoundary;
+    if (transaction.checkpoint !== null && incoming !== null && isResumable) {
+      this.#context.checkpoints.saveInterrupted(
+        transaction.checkpoint,
+        transaction.peer,
+        transaction,
+        incoming,
+      );
     } else sink.abort();
   }
 
-  #take(): OpenMessage | null {
+  #detach(): OpenMessage | null {
     const open = this.#open;
     this.#open = null;
     this.#chunks = null;
@@ -161,10 +172,10 @@ export class MessageTransfer {
     const interrupted =
       repeated.checkpoint === null ? null : this.#context.checkpoints.resume(repeated.checkpoint);
     if (!(interrupted?.transaction instanceof Transaction)) return null;
-    const { transaction, offset, rest } = interrupted;
-    if (rest instanceof IncomingMessage) this.#begin(transaction, rest);
-    else if (rest instanceof Promise) {
-      this.#open = { transaction, incoming: null, sink: new AlreadyAcceptedSink(rest) };
+    const { transaction, offset, continuation } = interrupted;
+    if (continuation instanceof IncomingMessage) this.#begin(transaction, continuation);
+    else if (continuation instanceof Promise) {
+      this.#open = { transaction, incoming: null, sink: new AlreadyAcceptedSink(continuation) };
     }
     return { transaction, offset };
   }
@@ -175,8 +186,8 @@ export class MessageTransfer {
     const open = { transaction, incoming, sink: isResumable ? new WholeLineSink(incoming) : incoming };
     this.#open = open;
     if (checkpoint !== null) {
-      this.#context.checkpoints.opened(checkpoint, () => {
-        this.cut();
+      this.#context.checkpoints.markOpen(checkpoint, () => {
+        this.interrupt();
         this.#session.close();
       });
     }
@@ -184,19 +195,19 @@ export class MessageTransfer {
   }
 
   /** The open message, which is started if necessary. */
-  #openFor(transaction: Transaction): OpenMessage {
-    return this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.closed()));
+  #getOrBegin(transaction: Transaction): OpenMessage {
+    return this.#open ?? this.#begin(transaction, new IncomingMessage(this.#context, transaction.snapshot()));
   }
 
-  takeData(transaction: Transaction, lfEndsLines: boolean): void {
-    const open = this.#openFor(transaction);
-    const repair = transaction.isFromInside ? repairFor(transaction) : null;
+  receiveData(transaction: Transaction, lfEndsLines: boolean): void {
+    const open = this.#getOrBegin(transaction);
+    const repair = transaction.isFromInside ? createLineEndRepair(transaction) : null;
     const lines = { reader: new BodyReader(true, lfEndsLines), repair };
     this.#session.divertTo(dataConsumer(open.sink, lines, () => this.#finish(open)));
   }
 
   /** `rejection` is set if no message is allowed now. The chunk is still read. */
-  takeChunk(
+  receiveChunk(
     command: Buffer,
     transaction: Transaction | null,
     rejection: Reply | null,
@@ -205,7 +216,7 @@ export class MessageTransfer {
     const match = /^BDAT (\d{1,15})( LAST)?$/i.exec(command.toString('latin1'));
     const sizeBytes = Number(match?.[1]);
     const { sizeBytesMax } = this.#context.settings.receive;
-    if (match === null || sizeBytes > CHUNKS_OVERRUN * sizeBytesMax) {
+    if (match === null || sizeBytes > CHUNK_OVERRUN_FACTOR * sizeBytesMax) {
       this.#session.reply(match === null ? REPLIES.syntax : REPLIES.tooBig);
       this.#session.close(); // What follows cannot be distinguished from commands, or is not worth reading.
       callback();
@@ -214,11 +225,11 @@ export class MessageTransfer {
     const isLast = match[2] !== undefined;
     let open: OpenMessage | null = null;
     if (rejection === null && transaction !== null) {
-      open = this.#openFor(transaction);
-      this.#chunks ??= { reader: new BodyReader(false), repair: repairFor(transaction) };
+      open = this.#getOrBegin(transaction);
+      this.#chunks ??= { reader: new BodyReader(false), repair: createLineEndRepair(transaction) };
     }
     const lines = transaction?.isBinary ? null : this.#chunks;
-    const ended = async (): Promise<void> => {
+    const onChunkEnd = async (): Promise<void> => {
       if (open === null) this.#session.reply(rejection ?? REPLIES.mailFirst);
       else if (!isLast)
         this.#session.reply({ code: 250, status: '2.0.0', text: `${sizeBytes} octets received` });
@@ -227,9 +238,9 @@ export class MessageTransfer {
         await this.#finish(open);
       }
     };
-    if (sizeBytes === 0) void ended().then(callback);
+    if (sizeBytes === 0) void onChunkEnd().then(callback);
     else {
-      this.#session.divertTo(chunkConsumer(open?.sink ?? null, lines, sizeBytes, ended));
+      this.#session.divertTo(chunkConsumer(open?.sink ?? null, lines, sizeBytes, onChunkEnd));
       callback();
     }
   }
@@ -239,17 +250,17 @@ export class MessageTransfer {
     const finalReply = sink.finish();
     if (transaction.checkpoint !== null && incoming !== null) {
       const { checkpoint, peer } = transaction;
-      this.#context.checkpoints.answered(checkpoint, peer, transaction, incoming.sizeBytes, finalReply);
+      this.#context.checkpoints.saveReply(checkpoint, peer, transaction, incoming.sizeBytes, finalReply);
     }
     const reply = await finalReply;
     this.#session.setWaiting(false);
     this.#open = null;
-    this.#session.ended(incoming, reply);
+    this.#session.onMessageEnd(incoming, reply);
   }
 }
 
 /** Returns null for a transaction that can be resumed: its offsets count the bytes as the client sent them. */
-function repairFor({ checkpoint, isByDevice, isFromCloud }: Transaction): LineEndRepair | null {
+function createLineEndRepair({ checkpoint, isFromDevice, isFromCloud }: Transaction): LineEndRepair | null {
   if (checkpoint !== null) return null;
-  return new LineEndRepair(isByDevice ? 'all' : isFromCloud ? 'body' : 'unambiguous');
+  return new LineEndRepair(isFromDevice ? 'all' : isFromCloud ? 'body' : 'unambiguous');
 }

@@ -10,7 +10,7 @@ import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts'
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { tokenFilePath } from '#node/platform/ipc/server.ts';
 
 export function receivePermissions(settings: Settings, layout: Layout): string[] {
   return permissionArguments(settings, {
@@ -24,7 +24,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.spoolPolicy,
       layout.publishedHead,
       settings.send.tlsCaFile, // For recipient verification against the internal mail server.
-      tokenFileOf(layout.shadowSocket), // The only socket it may call, for replicating messages.
+      tokenFilePath(layout.shadowSocket), // The only socket it may call, for replicating messages.
       settings.receive.tlsCertificate,
       settings.receive.tlsKey,
       sharedCertificatePath(layout, 'receive'),
@@ -35,13 +35,13 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.spoolReady,
       layout.spoolSpare, // Files of finished messages, kept for reuse.
       layout.queueRequests, // Only for requesting a queue flush.
-      ...(makesOwnKey(settings) ? [layout.receiveTls] : []),
+      ...(generatesOwnKey(settings) ? [layout.receiveTls] : []),
     ],
     mustExist: [layout.trace, layout.processLocks, dirname(layout.spoolPublicKey)],
   });
 }
 
 /** Whether `receive` generates its own STARTTLS key because none is configured. */
-function makesOwnKey({ receive }: Settings): boolean {
+function generatesOwnKey({ receive }: Settings): boolean {
   return receive.tls === 'own-ca' && !(receive.tlsCertificate && receive.tlsKey);
 }

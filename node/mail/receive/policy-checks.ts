@@ -5,12 +5,12 @@
  */
 
 import { domainOf } from '#domain/formats/address/address.ts';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
-import { checksOf, type DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
+import { type DnsCheck, resolveDnsChecks } from '#domain/mail/connection-rules/receive-limits.ts';
 import { dnsRejection, POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
-import { createRouter, type RouteOf } from '#node/mail/routing/mailer-table.ts';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createRouter, type Router } from '#node/mail/routing/mailer-table.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import type { ReceiveContext } from './context.ts';
 import { parseMail, parseRecipient, withoutAuthParameter } from './mail-command.ts';
@@ -19,21 +19,22 @@ import { REPLIES } from './replies.ts';
 export interface PolicyInput {
   /** Null if no rule matches, so that only the global limits apply. */
   readonly rule: CompiledRule | null;
-  readonly facts: Omit<SessionFacts, 'receivedAtMs'>;
+  readonly facts: Omit<SessionInfo, 'receivedAtMs'>;
   /** TLS 1.2 or later. */
   readonly isSecure: boolean;
 }
 
 /** The text of a MAIL or RCPT command after its verb. */
-const argumentsOf = (command: Buffer): string => command.toString('utf8').slice(4);
+const commandArguments = (command: Buffer): string => command.toString('utf8').slice(4);
 
 export function checkConnection(context: ReceiveContext, connection: ClientConnection): Rejection | null {
   const { policy, rates } = context;
-  const { ruleFor } = policy.current();
-  if (ruleFor === null) return policy.isUnreadable() ? REPLIES.notAccepting : null;
-  const found = ruleFor(connection);
-  const rejection = found && (found.connection ?? checkRate(rates, found, 'connections', connection.peer));
-  if (rejection) traceConnection(context, connection, rejection, found.rule.name);
+  const { findRule } = policy.current();
+  if (findRule === null) return policy.isUnreadable() ? REPLIES.notAccepting : null;
+  const matchedRule = findRule(connection);
+  const rejection =
+    matchedRule && (matchedRule.connection ?? checkRate(rates, matchedRule, 'connections', connection.peer));
+  if (rejection) traceConnection(context, connection, rejection, matchedRule.rule.name);
   return rejection;
 }
 
@@ -53,18 +54,20 @@ export function traceConnection(
 
 const TOO_MANY = {
   connections: POLICY_REJECTIONS.tooManyConnections,
-  mails: POLICY_REJECTIONS.tooManyMails,
+  mails: POLICY_REJECTIONS.tooManyMessages,
   recipients: POLICY_REJECTIONS.tooManyRecipients,
 };
 
 function checkRate(
   rates: ReceiveContext['rates'],
   { rule }: CompiledRule,
-  what: keyof typeof TOO_MANY,
+  limitKind: keyof typeof TOO_MANY,
   peer: string,
 ): Rejection | null {
-  const limit = rule.perMinute?.[what];
-  return limit === undefined || rates.take(`${what} ${rule.name}`, peer, limit) ? null : TOO_MANY[what];
+  const limit = rule.perMinute?.[limitKind];
+  return limit === undefined || rates.take(`${limitKind} ${rule.name}`, peer, limit)
+    ? null
+    : TOO_MANY[limitKind];
 }
 
 export async function checkMailFrom(
@@ -72,15 +75,15 @@ export async function checkMailFrom(
   { rule, facts, isSecure }: PolicyInput,
   command: Buffer,
 ): Promise<Rejection | null> {
-  const text = argumentsOf(command);
-  const parsed = parseMail(argumentsOf(withoutAuthParameter(command)), { requireTls: true });
+  const text = commandArguments(command);
+  const parsed = parseMail(commandArguments(withoutAuthParameter(command)), { requireTls: true });
   if (!parsed.ok) return null; // The session reports the syntax error.
   const { sender } = parsed.value;
   if (rule) {
-    if (rule.rule.tls === 'required' && !isSecure) return POLICY_REJECTIONS.tlsFirst;
+    if (rule.rule.tls === 'required' && !isSecure) return POLICY_REJECTIONS.tlsRequired;
     const rejection =
       checkParameters(rule, text) ??
-      rule.ofSender(sender) ??
+      rule.checkSender(sender) ??
       checkRate(context.rates, rule, 'mails', facts.peerAddress);
     if (rejection) return rejection;
   }
@@ -88,7 +91,7 @@ export async function checkMailFrom(
   if (!isPrivate(facts.peerAddress))
     Object.assign(subjects, { peerName: facts.peerAddress, heloName: facts.helo });
   const domain = sender === null ? null : domainOf(sender);
-  if (domain !== null && context.recipients.isOurs(domain) !== true) subjects.senderDomain = domain;
+  if (domain !== null && context.recipients.isLocalDomain(domain) !== true) subjects.senderDomain = domain;
   return checkDns(context, rule, facts.zone, subjects);
 }
 
@@ -97,25 +100,26 @@ export async function checkRcptTo(
   { rule, facts }: PolicyInput,
   command: Buffer,
 ): Promise<Rejection | null> {
-  const text = argumentsOf(command);
+  const text = commandArguments(command);
   const parsed = parseRecipient(text, true, context.settings.hostname);
   if (!parsed.ok) return null;
   const { address } = parsed.value;
   const rejection =
     rule &&
     (checkParameters(rule, text) ??
-      rule.ofRecipient(address) ??
+      rule.checkRecipient(address) ??
       checkRate(context.rates, rule, 'recipients', facts.peerAddress));
   if (rejection) return rejection;
   const domain = domainOf(address);
-  const isExternal = context.recipients.isOurs(domain) === false && !isGatewayName(context.settings, domain);
+  const isExternal =
+    context.recipients.isLocalDomain(domain) === false && !isGatewayName(context.settings, domain);
   // Relaying from outside is rejected anyway.
   if (facts.zone === 'outside' || !isExternal || hasRoute(context, address)) return null;
   return checkDns(context, rule, facts.zone, { recipientDomain: domain });
 }
 
 /** Private addresses have no public DNS names. They are the gateway itself, relaying between organisations, or a NAT router. */
-const isPrivate = peersIn([
+const isPrivate = createPeerMatcher([
   ...['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', '100.64.0.0/10'],
   ...['::1/128', 'fc00::/7', 'fe80::/10'],
 ]);
@@ -123,26 +127,28 @@ const isPrivate = peersIn([
 async function checkDns(
   { policy, dns }: ReceiveContext,
   rule: CompiledRule | null,
-  zone: SessionFacts['zone'],
+  zone: SessionInfo['zone'],
   subjects: Partial<Record<DnsCheck, string>>,
 ): Promise<Rejection | null> {
-  const { dns: all = {} } = policy.current().limits;
+  const { dns: configured = {} } = policy.current().limits;
   // Internal servers rarely have public DNS names, so those are checked only if a rule requires it.
-  const globalChecks = zone === 'outside' ? all : { recipientDomain: all.recipientDomain };
-  const checks = checksOf(rule?.rule.dns, globalChecks).filter(([check]) => subjects[check] !== undefined);
-  const results = await Promise.all(checks.map(([check]) => dns.ask(check, subjects[check] ?? '')));
+  const globalChecks = zone === 'outside' ? configured : { recipientDomain: configured.recipientDomain };
+  const checks = resolveDnsChecks(rule?.rule.dns, globalChecks).filter(
+    ([check]) => subjects[check] !== undefined,
+  );
+  const results = await Promise.all(checks.map(([check]) => dns.check(check, subjects[check] ?? '')));
   const failed = checks.find((_, i) => results[i] === 'no');
   return failed ? dnsRejection(...failed) : null;
 }
 
-const tables = new WeakMap<object, RouteOf>();
+const routerCache = new WeakMap<object, Router>();
 
 /** A domain with its own route need not exist in DNS. */
 function hasRoute({ settings }: ReceiveContext, address: string): boolean {
   const { routes } = settings.send;
-  const routeOf = tables.get(routes) ?? createRouter(routes.filter(({ domain }) => domain !== '*'));
-  tables.set(routes, routeOf);
-  return routeOf(address, false).target.kind === 'host';
+  const router = routerCache.get(routes) ?? createRouter(routes.filter(({ domain }) => domain !== '*'));
+  routerCache.set(routes, router);
+  return router(address, false).target.kind === 'host';
 }
 
 /** The MAIL and RCPT parameters of each extension. */
@@ -157,11 +163,12 @@ const PARAMETERS: readonly (readonly [extension: string, parameter: RegExp])[] =
   ['AUTH', /^AUTH=/i],
 ];
 
-function checkParameters({ without }: CompiledRule, text: string): Rejection | null {
-  if (without.size === 0) return null;
+function checkParameters({ disabledFeatures }: CompiledRule, text: string): Rejection | null {
+  if (disabledFeatures.size === 0) return null;
   const parameters = text.slice(text.lastIndexOf('>') + 1).split(' ');
   const usesDisabledExtension = PARAMETERS.some(
-    ([extension, parameter]) => without.has(extension) && parameters.some((word) => parameter.test(word)),
+    ([extension, parameter]) =>
+      disabledFeatures.has(extension) && parameters.some((word) => parameter.test(word)),
   );
   return usesDisabledExtension ? POLICY_REJECTIONS.parameter : null;
 }

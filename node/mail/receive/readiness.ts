@@ -1,12 +1,13 @@
 /** Whether this gateway can accept mail now. The SMTP greeting and the health endpoint both report this. */
 import type { ReceiveContext } from './context.ts';
 
-export type NotReady = 'stopping' | 'disk-failed' | 'run-level' | 'drained' | 'no-second-copy' | 'disk-full';
+export type NotReadyReason =
+  'stopping' | 'disk-failed' | 'run-level' | 'drained' | 'no-second-copy' | 'disk-full';
 
 /** Returns null if it can. `drained` includes a gateway that was removed from its cluster. */
-export function whyNotReady(context: ReceiveContext): NotReady | null {
+export function notReadyReason(context: ReceiveContext): NotReadyReason | null {
   if (context.isStopping()) return 'stopping';
-  const spool = context.spool.stateFor(0);
+  const spool = context.spool.getState(0);
   if (spool === 'broken') return 'disk-failed';
   if (!context.acceptsMail()) return 'run-level';
   if (!context.secondCopy.accepting()) return 'drained';

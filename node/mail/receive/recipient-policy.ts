@@ -5,12 +5,12 @@ import { isRewrittenSender } from '#domain/mail/author.ts';
 import { ruleOnlyRecipientMatcher } from '#domain/policy/rule-only-recipients.ts';
 import { DEFAULT_RECIPIENT_CHECK, RECIPIENT_CHECKS, type RecipientCheck } from '#domain/users/mail-domain.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { readValue } from '#node/platform/ipc/value-socket.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const policyFile = z.object({
+const policyFileSchema = z.object({
   v: z.literal(1),
   domains: z.array(z.string()),
   /** After an upgrade, the following fields are missing until `protect` rewrites the file. */
@@ -23,36 +23,36 @@ const policyFile = z.object({
   ownRules: z.array(z.object({ domains: z.array(z.string()), ruled: z.array(z.string()) })).default([]),
 });
 
-export type RecipientPolicyFile = z.infer<typeof policyFile>;
+export type RecipientPolicyFile = z.infer<typeof policyFileSchema>;
 
 interface Snapshot {
   readonly domains: readonly string[];
   readonly checks: ReadonlyMap<string, RecipientCheck>;
   readonly people: ReadonlySet<string>;
-  readonly isRuled: Matcher;
+  readonly isServedByRule: Matcher;
   /** For domains whose organisation has its own rules. */
   readonly ownRules: ReadonlyMap<string, Matcher>;
 }
 
 export interface RecipientPolicy {
   /** Returns null if the policy has not been published yet. */
-  isOurs(domain: string): boolean | null;
+  isLocalDomain(domain: string): boolean | null;
   /** The mail domain that contains the gateway's host name, or else the first one; null if there is none. */
   homeDomain(hostname: string): string | null;
   /** Classifies a recipient in one of our domains. `ask` means that the mail server must verify it. */
   classify(address: string): 'known' | 'unknown' | 'ask';
   /** Reloads the policy. False if the cluster may know a recipient that this gateway does not know yet. */
-  isAllKnown(): Promise<boolean>;
+  isUpToDate(): Promise<boolean>;
 }
 
-export function recipientPolicyFrom(
+export function openRecipientPolicy(
   layout: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil' | 'policyUntilSocket'>,
   log: Log,
 ): RecipientPolicy {
-  const current = publishedFile(layout.receivePolicy, parseSnapshot, log);
+  const current = watchPublishedFile(layout.receivePolicy, parseSnapshot, log);
   let pending: Promise<string | null> | null = null; // Shared by concurrent callers.
   return {
-    async isAllKnown() {
+    async isUpToDate() {
       pending ??= readValue(layout.policyUntilSocket).finally(() => {
         pending = null;
       });
@@ -60,23 +60,24 @@ export function recipientPolicyFrom(
       current(0);
       return Date.now() < untilMs || readTextIfExists(layout.receivePolicyUntil) === null;
     },
-    isOurs: (domain) => current()?.checks.has(domain) ?? null,
+    isLocalDomain: (domain) => current()?.checks.has(domain) ?? null,
     homeDomain(hostname) {
       const domains = current()?.domains ?? [];
       return domains.find((domain) => hostname.endsWith(`.${domain}`)) ?? domains[0] ?? null;
     },
     classify(address) {
-      const { checks, people, isRuled, ownRules } = current() ?? NOTHING;
+      const { checks, people, isServedByRule, ownRules } = current() ?? EMPTY_SNAPSHOT;
       const lower = address.toLowerCase();
       const at = lower.lastIndexOf('@');
       const domain = lower.slice(at + 1);
-      const isServed = ownRules.get(domain) ?? isRuled;
+      const isServed = ownRules.get(domain) ?? isServedByRule;
       // Every domain has a postmaster (RFC 5321 §4.5.1).
       if (lower.slice(0, at) === 'postmaster' || isServed(lower)) return 'known';
       const check = checks.get(domain);
       if (check === 'mail-server') return 'ask';
       if (check !== 'people') return 'known';
-      const isUser = (item: string): boolean => people.has(item) || people.has(item.replace(/\+[^@]*@/, '@'));
+      const isUser = (candidate: string): boolean =>
+        people.has(candidate) || people.has(candidate.replace(/\+[^@]*@/, '@'));
       if (isUser(lower) || BATV_FORMS.some((form) => isUser(lower.replace(form, '$1')))) return 'known';
       // These are not users, so only the mail server can tell: the return address of a forwarded message, and abuse (RFC 2142).
       return isRewrittenSender(lower) || lower.slice(0, at) === 'abuse' ? 'ask' : 'unknown';
@@ -91,25 +92,25 @@ const BATV_FORMS = [
   /^prvs=([^@]+)[/=][^/=@]+(?=@)/,
 ];
 
-const NOTHING: Snapshot = {
+const EMPTY_SNAPSHOT: Snapshot = {
   domains: [],
   checks: new Map(),
   people: new Set(),
-  isRuled: () => false,
+  isServedByRule: () => false,
   ownRules: new Map(),
 };
 
 function parseSnapshot(text: string): Snapshot {
-  const { domains, checks, people, ruled, ownRules } = policyFile.parse(JSON.parse(text));
+  const { domains, checks, people, ruled, ownRules } = policyFileSchema.parse(JSON.parse(text));
   return {
     domains,
     checks: new Map(domains.map((domain) => [domain, checks[domain] ?? DEFAULT_RECIPIENT_CHECK])),
     people: new Set(people),
-    isRuled: ruleOnlyRecipientMatcher(ruled),
+    isServedByRule: ruleOnlyRecipientMatcher(ruled),
     ownRules: new Map(
-      ownRules.flatMap((own) => {
-        const isServed = ruleOnlyRecipientMatcher(own.ruled);
-        return own.domains.map((domain) => [domain, isServed] as const);
+      ownRules.flatMap((organisationRules) => {
+        const isServed = ruleOnlyRecipientMatcher(organisationRules.ruled);
+        return organisationRules.domains.map((domain) => [domain, isServed] as const);
       }),
     ),
   };

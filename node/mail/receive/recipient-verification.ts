@@ -8,7 +8,7 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
-import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts';
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
@@ -36,28 +36,28 @@ interface Server {
   session: ProbeSession | null;
   readonly lock: Lock;
   backoffUntilMs: number;
-  idle: NodeJS.Timeout | undefined;
+  idleTimer: NodeJS.Timeout | undefined;
 }
 
-export function recipientVerifier(
+export function createRecipientVerifier(
   { send, hostname }: Settings,
   cloudPeers: () => readonly CloudPeer[],
   log: Log,
 ): RecipientVerifier {
   const cache = boundedCache<VerificationResult>(CACHE_ENTRIES_MAX);
   const servers = new Map<string, Server>();
-  let route: RouteOf | null = null;
+  let route: Router | null = null;
 
   async function verify(address: string): Promise<VerificationResult> {
     const key = address.toLowerCase();
-    const known = cache.get(key);
-    if (known) return known;
+    const cached = cache.get(key);
+    if (cached) return cached;
     const { createRouter } = await import('#node/mail/routing/mailer-table.ts');
     route ??= createRouter(send.routes);
     const spec = cloudRoute(cloudPeers(), key) ?? route(address, false);
     // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.target.kind === 'mx' && !spec.target.isNamed) return 'unsure';
-    const server = serverOf(spec.key);
+    const server = getServer(spec.key);
     if (performance.now() < server.backoffUntilMs) return 'unsure';
     const queuedAtMs = performance.now();
     const outcome = await server.lock.run(() =>
@@ -68,10 +68,10 @@ export function recipientVerifier(
     return outcome;
   }
 
-  function serverOf(key: string): Server {
-    const known = servers.get(key);
-    if (known) return known;
-    const result: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idle: undefined };
+  function getServer(key: string): Server {
+    const existing = servers.get(key);
+    if (existing) return existing;
+    const result: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idleTimer: undefined };
     servers.set(key, result);
     return result;
   }
@@ -82,11 +82,11 @@ export function recipientVerifier(
     address: string,
   ): Promise<VerificationResult> {
     if (performance.now() < server.backoffUntilMs) return 'unsure'; // The server failed while this probe was queued.
-    clearTimeout(server.idle);
+    clearTimeout(server.idleTimer);
     const timer = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
       const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
-      if (!server.session?.isQuiet) {
+      if (!server.session?.isReusable) {
         server.session?.close();
         server.session = await openProbeSession(spec, hostname, send, TIMEOUT_MS);
       }
@@ -99,7 +99,7 @@ export function recipientVerifier(
       return 'unsure';
     } finally {
       clearTimeout(timer);
-      server.idle = setTimeout(() => {
+      server.idleTimer = setTimeout(() => {
         server.session?.quit();
         server.session = null;
       }, IDLE_MS).unref();
@@ -109,8 +109,8 @@ export function recipientVerifier(
   return {
     verify,
     close() {
-      for (const { session, idle } of servers.values()) {
-        clearTimeout(idle);
+      for (const { session, idleTimer } of servers.values()) {
+        clearTimeout(idleTimer);
         session?.close();
       }
     },
@@ -133,25 +133,30 @@ function cloudRoute(clouds: readonly CloudPeer[], address: string): DestinationS
  * accepted (RFC 5321 §4.5.1).
  */
 async function probe(session: ProbeSession, address: string, hostname: string): Promise<VerificationResult> {
-  const [first = ''] = await repliesTo(session, '', [address]);
-  if (resultOf(first) !== 'refused' || ENHANCED.test(first)) return resultOf(first);
+  const [firstReply = ''] = await probeRecipients(session, '', [address]);
+  if (classifyProbeReply(firstReply) !== 'refused' || ENHANCED.test(firstReply))
+    return classifyProbeReply(firstReply);
   const recipients = [address, `postmaster${address.slice(address.lastIndexOf('@'))}`];
-  const [again = '', control = ''] = await repliesTo(session, `postmaster@${hostname}`, recipients);
-  return control.startsWith('2') ? resultOf(again) : 'unsure';
+  const [retryReply = '', controlReply = ''] = await probeRecipients(
+    session,
+    `postmaster@${hostname}`,
+    recipients,
+  );
+  return controlReply.startsWith('2') ? classifyProbeReply(retryReply) : 'unsure';
 }
 
 /** The reply for each recipient; empty if the sender is rejected. */
-async function repliesTo(
+async function probeRecipients(
   session: ProbeSession,
   sender: string,
   recipients: readonly string[],
 ): Promise<string[]> {
   const utf8 = recipients.some((address) => /[^\x00-\x7f]/.test(address)) ? ' SMTPUTF8' : '';
   const replies: string[] = [];
-  if ((await session.ask(`MAIL FROM:<${sender}>${utf8}`)).startsWith('2')) {
-    for (const address of recipients) replies.push(await session.ask(`RCPT TO:<${address}>`));
+  if ((await session.sendCommand(`MAIL FROM:<${sender}>${utf8}`)).startsWith('2')) {
+    for (const address of recipients) replies.push(await session.sendCommand(`RCPT TO:<${address}>`));
   }
-  const reset = await session.ask('RSET');
+  const reset = await session.sendCommand('RSET');
   // After a surplus reply, this one belongs to a recipient, and that recipient's to another command.
   if (!/^(?:2|421)/.test(reset)) throw new Error(`unexpected reply to RSET: ${reset}`);
   return replies;
@@ -160,7 +165,7 @@ async function repliesTo(
 const ENHANCED = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
 
 /** Only a reply about the address counts as a rejection (RFC 5321 §4.2.3; enhanced codes: RFC 3463 §3.2, §3.3). */
-export function resultOf(reply: string): VerificationResult {
+export function classifyProbeReply(reply: string): VerificationResult {
   if (reply.startsWith('25')) return 'taken';
   // Exchange Online's reply for an address that is not in the directory (Directory-Based Edge Blocking).
   if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'refused';

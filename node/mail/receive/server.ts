@@ -11,17 +11,17 @@ import { createSecureContext, type SecureContext, type SecureContextOptions, typ
 import { SMTPServer } from 'smtp-server';
 import type { SMTPConnectionOptions } from 'smtp-server/lib/smtp-connection.js';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { type CertificateForName, sniCallback } from '#node/pki/tls/listener-certificate.ts';
+import { type CertificateForName, createSniCallback } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
-import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher, type PeerMatcher } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { balancersOf } from '#node/platform/proxy-protocol/balancers.ts';
+import { listLoadBalancers } from '#node/platform/proxy-protocol/balancers.ts';
 import { inheritAddresses, requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { ReceiveContext } from './context.ts';
-import { installAuthorities } from './devices/client-certificate.ts';
+import { installClientCas } from './devices/client-certificate.ts';
 import { recordTlsFailure } from './devices/device-activity.ts';
 import { checkConnection, traceConnection } from './policy-checks.ts';
-import { whyNotReady } from './readiness.ts';
+import { notReadyReason } from './readiness.ts';
 import { REPLIES, type Reply } from './replies.ts';
 import { type Admission, ReceiveSession } from './session.ts';
 
@@ -31,7 +31,7 @@ export type ListenerSettings = Settings['receive']['listeners'][number] & {
   readonly isTls?: boolean;
 };
 
-const REFUSED_LINGER_MS = 2000; // Lets a rejected peer read the reply.
+const REJECTED_LINGER_MS = 2000; // Lets a rejected peer read the reply.
 const PEERS_RULE = 'sealgate.yaml: peers of this listener'; // Traced in place of a connection rule's name.
 /** RFC 7435 §3: a client whose handshake fails sends unencrypted, so older TLS is accepted. The best suites come first. */
 const OPPORTUNISTIC_TLS = {
@@ -48,13 +48,13 @@ export class PeerCounts {
     return this.#total;
   }
 
-  of(peer: string): number {
+  get(peer: string): number {
     return this.#byPeer.get(peer) ?? 0;
   }
 
-  add(peer: string, by: 1 | -1): void {
-    this.#total += by;
-    const count = this.of(peer) + by;
+  add(peer: string, delta: 1 | -1): void {
+    this.#total += delta;
+    const count = this.get(peer) + delta;
     if (count === 0) this.#byPeer.delete(peer);
     else this.#byPeer.set(peer, count);
   }
@@ -65,7 +65,7 @@ export class ReceiveServer extends SMTPServer {
   readonly #context: ReceiveContext;
   readonly #listener: ListenerSettings;
   readonly #peers: PeerCounts;
-  #trusted: object | null = null;
+  #installedCas: object | null = null;
   readonly #isAllowed: PeerMatcher;
   readonly #isBalancer: PeerMatcher;
 
@@ -101,9 +101,9 @@ export class ReceiveServer extends SMTPServer {
     this.#context = context;
     this.#listener = listener;
     this.#peers = peers;
-    this.#isAllowed = listener.peers.length === 0 ? () => true : peersIn(listener.peers);
-    const balancers = balancersOf(context.settings);
-    this.#isBalancer = balancers.length === 0 ? () => false : peersIn(balancers);
+    this.#isAllowed = listener.peers.length === 0 ? () => true : createPeerMatcher(listener.peers);
+    const balancers = listLoadBalancers(context.settings);
+    this.#isBalancer = balancers.length === 0 ? () => false : createPeerMatcher(balancers);
     requireProxyProtocol(this.server, listener.proxyProtocol, context.log);
     this.on('error', (error) => {
       context.log.debug({ error: error.message }, 'session error');
@@ -116,7 +116,7 @@ export class ReceiveServer extends SMTPServer {
     this.secureContext = new Map();
     const { key, cert, requestCert } = this.options;
     if (!key || !cert) return;
-    const contextOf = (certificate: Pick<SecureContextOptions, 'key' | 'cert'>): SecureContext =>
+    const createTlsContext = (certificate: Pick<SecureContextOptions, 'key' | 'cert'>): SecureContext =>
       createSecureContext({
         // A resumed TLS session has only the client's leaf certificate, so its chain could not be checked.
         ...(requestCert && { secureOptions: constants.SSL_OP_NO_TICKET }),
@@ -125,8 +125,8 @@ export class ReceiveServer extends SMTPServer {
         dhparam: 'auto',
         honorCipherOrder: true,
       });
-    this.secureContext.set('*', contextOf({ key, cert }));
-    this.options.SNICallback = sniCallback((name) => this.certificateForName(name), contextOf);
+    this.secureContext.set('*', createTlsContext({ key, cert }));
+    this.options.SNICallback = createSniCallback((name) => this.certificateForName(name), createTlsContext);
   }
 
   /** Applies to new sessions. The first certificate enables STARTTLS. */
@@ -140,19 +140,19 @@ export class ReceiveServer extends SMTPServer {
   override connect(socket: Socket | TLSSocket, options?: SMTPConnectionOptions | null): void {
     this.#updateCertificateRequest();
     inheritAddresses(socket);
-    const peer = peerOf(socket);
+    const peer = peerAddress(socket);
     const isBalancer = this.#isBalancer(peer);
-    const connection = { peer, listener: this.#listener.name, ...localEnd(socket) };
+    const connection = { peer, listener: this.#listener.name, ...localEndpoint(socket) };
     const rejection =
-      this.#rejectionFor(peer) ?? (isBalancer ? null : checkConnection(this.#context, connection));
+      this.#checkPeer(peer) ?? (isBalancer ? null : checkConnection(this.#context, connection));
     // `sealgate status` connects from this machine, to see whether the listener is open.
-    if (rejection === REPLIES.peerRefused && peer !== connection.localAddress)
-      traceConnection(this.#context, connection, REPLIES.peerRefused, PEERS_RULE);
+    if (rejection === REPLIES.peerRejected && peer !== connection.localAddress)
+      traceConnection(this.#context, connection, REPLIES.peerRejected, PEERS_RULE);
     if (rejection !== null) {
       reject(socket, rejection);
       return;
     }
-    let counted = peer;
+    let countedPeer = peer;
     this.#peers.add(peer, 1);
     const admission: Admission = {
       connection,
@@ -163,14 +163,14 @@ export class ReceiveServer extends SMTPServer {
         const isPublic = zone === 'outside' && peers.length === 0 && !forDevices;
         return isPublic ? checkConnection(this.#context, connection) : REPLIES.noClientAddress;
       },
-      countAs: (other) => {
-        this.#peers.add(counted, -1);
-        this.#peers.add(other, 1);
-        counted = other;
-        return this.#peers.of(other) <= this.#context.settings.receive.connectionsPerPeerMax;
+      countAs: (newPeer) => {
+        this.#peers.add(countedPeer, -1);
+        this.#peers.add(newPeer, 1);
+        countedPeer = newPeer;
+        return this.#peers.get(newPeer) <= this.#context.settings.receive.connectionsPerPeerMax;
       },
       // Called by the session, because STARTTLS removes all listeners from the socket.
-      left: () => this.#peers.add(counted, -1),
+      release: () => this.#peers.add(countedPeer, -1),
     };
     this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
     const listener = { ...this.#listener, offersTls: this.secureContext.has('*') };
@@ -184,7 +184,7 @@ export class ReceiveServer extends SMTPServer {
   override _acceptSocket(socket: Socket, handshake: boolean): (() => void) | false {
     if (handshake) {
       this.#updateCertificateRequest();
-      if (this.#rejectionFor(peerOf(socket)) !== null) {
+      if (this.#checkPeer(peerAddress(socket)) !== null) {
         socket.on('error', () => {}).destroy();
         return false;
       }
@@ -195,20 +195,21 @@ export class ReceiveServer extends SMTPServer {
   /** Updates whether future handshakes request a client certificate. */
   #updateCertificateRequest(): void {
     const requestsCertificate = this.#listener.asksCertificate ?? this.#context.wantsCertificates();
-    const trusted = requestsCertificate ? installAuthorities() : null;
-    if (requestsCertificate === (this.options.requestCert ?? false) && trusted === this.#trusted) return;
+    const installedCas = requestsCertificate ? installClientCas() : null;
+    if (requestsCertificate === (this.options.requestCert ?? false) && installedCas === this.#installedCas)
+      return;
     this.options.requestCert = requestsCertificate;
-    this.#trusted = trusted;
+    this.#installedCas = installedCas;
     this.updateSecureContext();
   }
 
-  #rejectionFor(peer: string): Reply | null {
+  #checkPeer(peer: string): Reply | null {
     const { connectionsMax, connectionsPerPeerMax } = this.#context.settings.receive;
-    if (!this.#isAllowed(peer) && !this.#isBalancer(peer)) return REPLIES.peerRefused;
-    const notReady = whyNotReady(this.#context);
+    if (!this.#isAllowed(peer) && !this.#isBalancer(peer)) return REPLIES.peerRejected;
+    const notReady = notReadyReason(this.#context);
     if (notReady === 'stopping') return REPLIES.stopping;
     if (notReady !== null) return notReady === 'disk-full' ? REPLIES.diskFull : REPLIES.notAccepting;
-    const isFull = this.#peers.total >= connectionsMax || this.#peers.of(peer) >= connectionsPerPeerMax;
+    const isFull = this.#peers.total >= connectionsMax || this.#peers.get(peer) >= connectionsPerPeerMax;
     return isFull ? REPLIES.tooManyConnections : null;
   }
 
@@ -218,10 +219,10 @@ export class ReceiveServer extends SMTPServer {
 }
 
 /** Converts an IPv4-mapped IPv6 address to IPv4. */
-const unmapped = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
-const peerOf = ({ remoteAddress }: Socket): string => unmapped(remoteAddress);
-const localEnd = ({ localAddress, localPort = 0 }: Socket) => ({
-  localAddress: unmapped(localAddress),
+const unmapIpv4 = (address = ''): string => address.replace(/^::ffff:(?=\d+\.)/i, '');
+const peerAddress = ({ remoteAddress }: Socket): string => unmapIpv4(remoteAddress);
+const localEndpoint = ({ localAddress, localPort = 0 }: Socket) => ({
+  localAddress: unmapIpv4(localAddress),
   localPort,
 });
 
@@ -229,6 +230,6 @@ function reject(socket: Socket, { code, status, text }: Reply): void {
   socket.on('error', () => {});
   socket.resume();
   socket.end(`${code} ${status} ${text}\r\n`);
-  const linger = setTimeout(() => socket.destroy(), REFUSED_LINGER_MS);
+  const linger = setTimeout(() => socket.destroy(), REJECTED_LINGER_MS);
   socket.once('close', () => clearTimeout(linger));
 }

@@ -13,18 +13,18 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { SMTPServer } from 'smtp-server';
 import { SMTPConnection, type SMTPConnectionOptions } from 'smtp-server/lib/smtp-connection.js';
-import type { ClientCertificate, SessionFacts, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { ClientCertificate, SessionInfo, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules/rejections.ts';
 import { CommandStream } from './command-stream.ts';
-import { heloOf, isPathCommand, withoutTrailingSpace, withStandardPath } from './command-syntax.ts';
+import { isPathCommand, parseHeloName, withoutTrailingSpace, withStandardPath } from './command-syntax.ts';
 import type { PublishedPolicy } from './connection-policy/policy-file.ts';
 import { SessionLog } from './connection-policy/session-log.ts';
-import { readXclient, XCLIENT_ATTRIBUTES, type XclientAttributes } from './connection-policy/xclient.ts';
+import { parseXclient, XCLIENT_ATTRIBUTES, type XclientAttributes } from './connection-policy/xclient.ts';
 import type { ReceiveContext } from './context.ts';
 import { type DeviceAuthentication, DeviceSession } from './device-session.ts';
-import { clientCertificateOf } from './devices/client-certificate.ts';
-import { type Exchange, exchangeOf, MECHANISMS, type Mechanism } from './devices/sasl.ts';
+import { readClientCertificate } from './devices/client-certificate.ts';
+import { createSaslExchange, type Exchange, MECHANISMS, type Mechanism } from './devices/sasl.ts';
 import type { HeaderCheck, IncomingMessage } from './incoming-message.ts';
 import { mayRequireTls, offeredExtensions, withoutAuthParameter } from './mail-command.ts';
 import { MessageTransfer } from './message-transfer.ts';
@@ -43,7 +43,7 @@ const HELO_CHARS_MAX = 255; // RFC 5321 §4.5.3.1.2
 const PROXY_RULE = 'proxyProtocol of this listener'; // Traced in place of a connection rule's name.
 
 type Done = () => void;
-type Facts = Omit<SessionFacts, 'receivedAtMs'>;
+type Facts = Omit<SessionInfo, 'receivedAtMs'>;
 
 /** The listener's view of a connection. */
 export interface Admission {
@@ -57,7 +57,7 @@ export interface Admission {
   /** Counts the connection against this client from now on. Returns false if it has too many. */
   countAs(address: string): boolean;
   /** Stops counting the connection. */
-  left(): void;
+  release(): void;
 }
 
 export interface Listener {
@@ -81,7 +81,7 @@ export class ReceiveSession extends SMTPConnection {
   /** A message could end at an LF.LF that its author wrote, so the rest must not start another transaction. */
   #isLastTransaction = false;
   /** The facts of a proxied client, which inherits none of this connection's authentication. */
-  #proxiedFacts: Partial<SessionFacts> | null = null;
+  #proxiedFacts: Partial<SessionInfo> | null = null;
   /** The client that a proxy has named with XCLIENT. */
   #client: XclientAttributes | null = null;
   readonly #device: DeviceSession;
@@ -115,10 +115,10 @@ export class ReceiveSession extends SMTPConnection {
       divertTo: (consumer) => {
         if (this._parser instanceof CommandStream) this._parser.divertTo(consumer);
       },
-      setWaiting: (waits) => {
-        this._handlerPending = waits; // Suspends the idle timeout.
+      setWaiting: (isWaiting) => {
+        this._handlerPending = isWaiting; // Suspends the idle timeout.
       },
-      ended: (incoming, reply) => this.#messageEnded(incoming, reply),
+      onMessageEnd: (incoming, reply) => this.#messageEnded(incoming, reply),
     });
   }
 
@@ -168,16 +168,16 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** TLS 1.0 and 1.1 are better than no encryption, but they satisfy no requirement and prove no client (RFC 8996). */
-  get #hasCurrentTls(): boolean {
+  get #hasModernTls(): boolean {
     return this.#tlsProtocol === 'TLSv1.2' || this.#tlsProtocol === 'TLSv1.3';
   }
 
   /** True while a message is being received or synced. Shutdown waits for these sessions. */
-  get receivesMessage(): boolean {
+  get isReceivingMessage(): boolean {
     return this.#message.isOpen;
   }
 
-  refuseFurther(): void {
+  closeForShutdown(): void {
     this.#reply(REPLIES.stopping);
   }
 
@@ -222,7 +222,7 @@ export class ReceiveSession extends SMTPConnection {
   override _onCommand(raw: Buffer, callback?: Done): void {
     this.#log?.command(raw);
     if (this.#rejectProxyHeader(raw) || this.#interceptByRule(raw)) return void callback?.();
-    const line = this.#inStandardSyntax(withoutTrailingSpace(raw));
+    const line = this.#normaliseSyntax(withoutTrailingSpace(raw));
     if (!this._upgrading && line.some((octet) => octet < 0x20 || octet === 0x7f)) {
       this.#rejectLine(line, REPLIES.controlCharacter);
       callback?.();
@@ -237,20 +237,20 @@ export class ReceiveSession extends SMTPConnection {
     return true;
   }
 
-  /** Answers XCLIENT, and commands that the connection rule disables. Returns false for any other command. */
+  /** Handles XCLIENT, and commands that the connection rule disables. Returns false for any other command. */
   #interceptByRule(command: Buffer): boolean {
     const rule = this._upgrading || this._nextHandler ? null : this.#currentRule();
     if (rule === null) return false;
     const verb = /^[a-z]+/i.exec(command.toString('latin1', 0, 20))?.[0].toUpperCase() ?? '';
     if (verb === 'XCLIENT' && this.#isProxy(rule)) this.#applyXclient(command, rule);
-    else if (rule.without.has(verb)) {
+    else if (rule.disabledFeatures.has(verb)) {
       this.#reject(POLICY_REJECTIONS.command, command, rule);
       if (verb === 'BDAT') this.close(); // What follows is message content, not commands.
     } else return false;
     return true;
   }
 
-  #inStandardSyntax(line: Buffer): Buffer {
+  #normaliseSyntax(line: Buffer): Buffer {
     if (!isPathCommand(line) || !this.#isLenient) return line;
     // Postfix does not insist on HELO either. A client that has used STARTTLS or XCLIENT knows ESMTP and must greet again.
     if (!this.secure && this.#proxiedFacts === null) this.hostNameAppearsAs ||= 'unknown';
@@ -272,7 +272,7 @@ export class ReceiveSession extends SMTPConnection {
 
   override _onClose(): void {
     if (!this._closed) {
-      this.#admission.left();
+      this.#admission.release();
       this.#log?.ended(this.#sessionFacts());
       // A device is not offered AUTH without TLS, and usually disconnects by itself.
       const greetedWithoutTls = !this.secure && !this._upgrading && this.openingCommand !== false;
@@ -280,7 +280,7 @@ export class ReceiveSession extends SMTPConnection {
         this.#device.recordRejection(null, 'no-tls');
     }
     // A completely received message is spooled even if the client no longer waits for the reply.
-    if (!this._handlerPending) this.#message.cut();
+    if (!this._handlerPending) this.#message.interrupt();
     super._onClose();
   }
 
@@ -298,13 +298,13 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   override handler_EHLO(command: Buffer, callback: Done): void {
-    if (this.#acceptGreeting(command)) this.send(250, [this.name, ...this.#offers()], false);
+    if (this.#acceptGreeting(command)) this.send(250, [this.name, ...this.#ehloExtensions()], false);
     callback();
   }
 
   /** Returns false if the command has been rejected. */
   #acceptGreeting(command: Buffer): boolean {
-    const helo = heloOf(command);
+    const helo = parseHeloName(command);
     if (helo === '' || helo.length > HELO_CHARS_MAX || (helo.includes(' ') && !this.#isLenient)) {
       this.#reply(REPLIES.syntax);
       return false;
@@ -317,20 +317,20 @@ export class ReceiveSession extends SMTPConnection {
   }
 
   /** The extensions in the reply to EHLO. */
-  #offers(): string[] {
+  #ehloExtensions(): string[] {
     const { sizeBytesMax, recipientsMax } = this.#context.settings.receive;
-    const isOwnMachine = this.remoteAddress === this.localAddress;
-    const all = offeredExtensions({
+    const isLocalHost = this.remoteAddress === this.localAddress;
+    const extensions = offeredExtensions({
       sizeBytesMax,
       recipientsMax,
       startTls: this.#listener.offersTls && !this.secure,
-      requireTls: this.#hasCurrentTls && mayRequireTls(this.#listener, isOwnMachine),
+      requireTls: this.#hasModernTls && mayRequireTls(this.#listener, isLocalHost),
     });
-    if (this.#device.isRequired && this.secure && !this.#device.isSignedIn)
-      all.push(`AUTH ${MECHANISMS.join(' ')}`);
+    if (this.#device.isRequired && this.secure && !this.#device.isAuthenticated)
+      extensions.push(`AUTH ${MECHANISMS.join(' ')}`);
     const rule = this.#currentRule();
-    if (rule === null) return all;
-    const offered = all.filter((line) => !rule.without.has(line.split(' ')[0] ?? ''));
+    if (rule === null) return extensions;
+    const offered = extensions.filter((line) => !rule.disabledFeatures.has(line.split(' ')[0] ?? ''));
     return this.#isProxy(rule) ? [...offered, `XCLIENT ${XCLIENT_ATTRIBUTES.join(' ')}`] : offered;
   }
 
@@ -367,7 +367,7 @@ export class ReceiveSession extends SMTPConnection {
     } else if (this.#isLastTransaction) this.#reply(REPLIES.oneMessageOnly);
     else if (!this.#context.acceptsMail()) this.#reply(REPLIES.notAccepting);
     else {
-      const requireTls = this.secure && this.#offers().includes('REQUIRETLS');
+      const requireTls = this.secure && this.#ehloExtensions().includes('REQUIRETLS');
       const started = Transaction.begin(command, { requireTls }, this.#sessionFacts(), this.#context);
       const resumed = started.ok ? this.#message.resume(started.transaction) : null;
       if (started.ok) this.#transaction = resumed?.transaction ?? started.transaction;
@@ -382,7 +382,9 @@ export class ReceiveSession extends SMTPConnection {
     this.#checkPolicy(this.#transaction && this.#policyInput(), checkRcptTo, command, callback, () => {
       if (!this.#transaction) this.#reply(REPLIES.mailFirst);
       else if (this.#message.isOpen) {
-        this.#reply(this.#transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.messageBegun);
+        this.#reply(
+          this.#transaction.hasRecipient(command) ? REPLIES.recipientOk : REPLIES.transferInProgress,
+        );
       } else return void this.#addRecipient(this.#transaction, command).then(callback);
       callback();
     });
@@ -400,11 +402,11 @@ export class ReceiveSession extends SMTPConnection {
       this.#checkSequence(command.length === 4) ??
       (this.#transaction?.isBinary ? REPLIES.binaryByData : null);
     if (rejection !== null) this.#reply(rejection);
-    else if (this.#message.isChunked) this.#reply(REPLIES.messageBegun);
+    else if (this.#message.isChunked) this.#reply(REPLIES.transferInProgress);
     else if (!this.#isPipelined()) {
       const lfEndsLines = this._parser instanceof CommandStream && this._parser.endedWithBareLf;
       this.#isLastTransaction = lfEndsLines;
-      this.#message.takeData(this.#transaction!, lfEndsLines);
+      this.#message.receiveData(this.#transaction!, lfEndsLines);
       this.send(354, 'End data with <CR><LF>.<CR><LF>');
     }
     callback();
@@ -414,15 +416,17 @@ export class ReceiveSession extends SMTPConnection {
   handler_BDAT(command: Buffer, callback: Done): void {
     const rejection =
       this.hostNameAppearsAs && this.#helo !== '' ? this.#checkSequence(true) : REPLIES.heloFirst;
-    this.#message.takeChunk(command, this.#transaction, rejection, callback);
+    this.#message.receiveChunk(command, this.#transaction, rejection, callback);
   }
 
   /** RFC 1985 §5. */
   handler_ETRN(command: Buffer, callback: Done): void {
     const rejection = this.hostNameAppearsAs ? REPLIES.nestedMail : REPLIES.heloFirst;
     const isIdle = this.hostNameAppearsAs && !this.#transaction;
-    const answer = isIdle ? this.#context.etrn(command, this.#sessionFacts()) : Promise.resolve(rejection);
-    void answer.then((reply) => this.#reply(reply)).then(callback);
+    const pendingReply = isIdle
+      ? this.#context.etrn(command, this.#sessionFacts())
+      : Promise.resolve(rejection);
+    void pendingReply.then((reply) => this.#reply(reply)).then(callback);
   }
 
   #checkSequence(syntaxOk: boolean): Reply | null {
@@ -440,7 +444,7 @@ export class ReceiveSession extends SMTPConnection {
     if (incoming) this.#transaction?.traceEnd(incoming, reply);
     this._resetSession();
     this.#reply(reply);
-    if (this.#context.isStopping()) this.refuseFurther();
+    if (this.#context.isStopping()) this.closeForShutdown();
   }
 
   /** The session's attributes, including device authentication. A message gets a snapshot at its MAIL command. */
@@ -455,8 +459,8 @@ export class ReceiveSession extends SMTPConnection {
   /** The session facts without device authentication. */
   #connectionFacts(): Facts {
     const cipher = this.tlsOptions || null;
-    if (this.#certificate === undefined && this.#hasCurrentTls)
-      this.#certificate = clientCertificateOf(this._socket);
+    if (this.#certificate === undefined && this.#hasModernTls)
+      this.#certificate = readClientCertificate(this._socket);
     return {
       sessionId: this.id,
       listener: this.#listener.name,
@@ -481,22 +485,22 @@ export class ReceiveSession extends SMTPConnection {
 
   /** RFC 4954 §4. */
   override handler_AUTH(command: Buffer, callback: Done): void {
-    const [, requested = '', initial, ...more] = command.toString('latin1').split(/ +/);
+    const [, requested = '', initial, ...extra] = command.toString('latin1').split(/ +/);
     const mechanism = MECHANISMS.find((item) => item === requested.toUpperCase());
-    const rejection = this.#checkAuth(mechanism, more.length > 0);
+    const rejection = this.#checkAuth(mechanism, extra.length > 0);
     if (rejection !== null || mechanism === undefined) {
       this.#reply(rejection ?? REPLIES.unknownMechanism);
       callback();
       return;
     }
-    const exchange = exchangeOf(mechanism, this.#context.deviceAccess.passwords, this.remoteAddress);
+    const exchange = createSaslExchange(mechanism, this.#context.deviceAccess.passwords, this.remoteAddress);
     void this.#authStep(exchange, initial === undefined ? null : Buffer.from(initial), callback);
   }
 
   #checkAuth(mechanism: Mechanism | undefined, isTooLong: boolean): Reply | null {
     if (!this.secure) return REPLIES.tlsFirst;
-    if (this.#isBalancer) return REPLIES.signInLater;
-    if (this.#device.isSignedIn || this.#transaction) return REPLIES.signedInAlready;
+    if (this.#isBalancer) return REPLIES.authTemporaryFailure;
+    if (this.#device.isAuthenticated || this.#transaction) return REPLIES.alreadyAuthenticated;
     if (mechanism === undefined) return REPLIES.unknownMechanism;
     return isTooLong ? REPLIES.syntax : null;
   }
@@ -504,7 +508,7 @@ export class ReceiveSession extends SMTPConnection {
   /** `response` is still in base64, where `=` means an empty response. */
   async #authStep(exchange: Exchange, response: Buffer | null, callback: Done): Promise<void> {
     const text = response?.toString('latin1') ?? null;
-    if (text === '*') this.#reply(REPLIES.signInGivenUp);
+    if (text === '*') this.#reply(REPLIES.authCancelled);
     else if (text !== null && !/^(?:[A-Za-z0-9+/]*={0,2})$/.test(text)) this.#reply(REPLIES.syntax);
     else {
       const step = await exchange(text === null ? null : Buffer.from(text, 'base64'));
@@ -512,7 +516,7 @@ export class ReceiveSession extends SMTPConnection {
       else if ('challenge' in step) {
         this._nextHandler = (line, next) => void this.#authStep(exchange, line, next);
         this.send(334, Buffer.from(step.challenge).toString('base64'), false);
-      } else this.#reply(this.#device.finishAuth(step.name, step.checked));
+      } else this.#reply(this.#device.finishAuth(step.name, step.outcome));
     }
     callback();
   }
@@ -544,7 +548,7 @@ export class ReceiveSession extends SMTPConnection {
     const policy = this.#context.policy.current();
     if (policy !== this.#policy) {
       this.#policy = policy;
-      this.#rule = policy.ruleFor?.(this.#connection) ?? null;
+      this.#rule = policy.findRule?.(this.#connection) ?? null;
     }
     return this.#rule;
   }
@@ -562,13 +566,13 @@ export class ReceiveSession extends SMTPConnection {
     const rule = this.#currentRule();
     const { dns } = this.#context.policy.current().limits;
     if (rule === null && dns === undefined) return null;
-    return { rule, facts: this.#sessionFacts(), isSecure: this.#hasCurrentTls };
+    return { rule, facts: this.#sessionFacts(), isSecure: this.#hasModernTls };
   }
 
   #reject(rejection: Rejection, command: Buffer, rule: CompiledRule | null): void {
-    const more = rule ? { rule: rule.rule.name } : {};
+    const extra = rule ? { rule: rule.rule.name } : {};
     const sender = this.#transaction?.sender ?? null;
-    traceRejection(this.#context, this.#sessionFacts(), rejection, command, sender, more);
+    traceRejection(this.#context, this.#sessionFacts(), rejection, command, sender, extra);
     this.#reply(rejection);
   }
 
@@ -578,8 +582,8 @@ export class ReceiveSession extends SMTPConnection {
    */
   #applyXclient(command: Buffer, { rule }: CompiledRule): void {
     // Not after AUTH: the authenticated identity must not carry over to another client.
-    const isOutOfSequence = this.#transaction !== null || this.#device.isSignedIn;
-    const attributes = isOutOfSequence ? null : readXclient(command.toString('utf8').trimEnd());
+    const isOutOfSequence = this.#transaction !== null || this.#device.isAuthenticated;
+    const attributes = isOutOfSequence ? null : parseXclient(command.toString('utf8').trimEnd());
     if (attributes === null) {
       this.#reply(isOutOfSequence ? REPLIES.nestedMail : REPLIES.syntax);
       return;
@@ -598,22 +602,22 @@ export class ReceiveSession extends SMTPConnection {
     this.remoteAddress = this.#connection.peer;
     this.remotePort = client.port ?? this.remotePort;
     this.localPort = this.#connection.localPort;
-    this.#proxiedFacts = this.#factsOf(client, rule.xclient === 'login');
+    this.#proxiedFacts = this.#toProxiedFacts(client, rule.xclient === 'login');
     this.hostNameAppearsAs = false; // The client must send EHLO again.
     this.openingCommand = false;
     this._resetSession();
     this.#greetAgain(attributes.address !== undefined);
   }
 
-  #factsOf(
+  #toProxiedFacts(
     { address, name, login, helo, isExtended }: XclientAttributes,
     trustsLogin: boolean,
-  ): Partial<SessionFacts> {
-    const isOurs = trustsLogin && typeof login === 'string';
+  ): Partial<SessionInfo> {
+    const isAuthenticated = trustsLogin && typeof login === 'string';
     const isNamed = address === undefined || (address !== null && this.#admission.isNamedPeer(address));
     return {
-      zone: isOurs || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
-      authenticatedAs: isOurs ? login : null,
+      zone: isAuthenticated || (this.#listener.zone === 'inside' && isNamed) ? 'inside' : 'outside',
+      authenticatedAs: isAuthenticated ? login : null,
       ...(typeof name === 'string' && { peerName: name }),
       ...(typeof helo === 'string' && { helo }),
       ...(isExtended !== undefined && { esmtp: isExtended }),
@@ -622,8 +626,8 @@ export class ReceiveSession extends SMTPConnection {
 
   #greetAgain(addressChanged: boolean): void {
     const rejection = addressChanged ? checkConnection(this.#context, this.#connection) : null;
-    const full = addressChanged && !rejection && !this.#admission.countAs(this.#connection.peer);
-    const reply = rejection ?? (full ? REPLIES.tooManyConnections : null);
+    const isOverLimit = addressChanged && !rejection && !this.#admission.countAs(this.#connection.peer);
+    const reply = rejection ?? (isOverLimit ? REPLIES.tooManyConnections : null);
     if (reply === null) this._sendGreeting();
     else {
       this.#reply(reply);
@@ -639,5 +643,5 @@ const receivedCheck =
       .toString('latin1')
       .replace(/\r\n[ \t]+/g, ' ')
       .split('\r\n');
-    return rule.ofReceived(lines.filter((line) => /^received[ \t]*:/i.test(line)));
+    return rule.checkReceived(lines.filter((line) => /^received[ \t]*:/i.test(line)));
   };

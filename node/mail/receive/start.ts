@@ -10,9 +10,9 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
-import { healthEndpointOf } from '#node/platform/config/listening-ports.ts';
+import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -20,11 +20,11 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { readPublishedHead } from '#node/storage/spool/published-head.ts';
-import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
+import { waitForSpoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { Checkpoints } from './checkpoints.ts';
-import { cloudPeersFrom } from './cloud/cloud-servers.ts';
+import { openCloudPeers } from './cloud/cloud-servers.ts';
 import { unverifiedReporter } from './cloud/unverified-connections.ts';
 import { createDnsChecker } from './connection-policy/dns-checks.ts';
 import { openPolicyFile } from './connection-policy/policy-file.ts';
@@ -34,9 +34,9 @@ import { listenersForDevices } from './device-listeners.ts';
 import { openDeviceAccess } from './devices/device-access.ts';
 import { etrnHandler } from './etrn.ts';
 import { startHealthServer } from './health-server.ts';
-import { whyNotReady } from './readiness.ts';
-import { recipientPolicyFrom } from './recipient-policy.ts';
-import { recipientVerifier } from './recipient-verification.ts';
+import { notReadyReason } from './readiness.ts';
+import { openRecipientPolicy } from './recipient-policy.ts';
+import { createRecipientVerifier } from './recipient-verification.ts';
 import { PeerCounts, ReceiveServer } from './server.ts';
 
 const REPLICA_WAIT_MS = 10_000; // After this, the listeners open anyway and greet with 421.
@@ -46,7 +46,7 @@ const POLL_MS = 20;
 const HOLDER_POLL_MS = 250;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const publicKey = await spoolPublicKey(layout.spoolPublicKey, log);
+  const publicKey = await waitForSpoolPublicKey(layout.spoolPublicKey, log);
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }
@@ -69,13 +69,13 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   let stopping = false;
   let lacksHolder = false;
   const runLevel = followRunLevel(layout, log);
-  const copies = shutdown.add(secondCopy(layout, settings.node, log));
+  const copies = shutdown.add(createSecondCopy(layout, settings.node, log));
   shutdown.add(spool); // Closed before `copies`, which its last commits need.
   const deviceAccess = openDeviceAccess(layout, log);
   shutdown.add(deviceAccess.activity);
   const policy = openPolicyFile(layout, settings, log);
-  const cloudPeers = cloudPeersFrom(layout.receiveCloud, log);
-  const verifier = shutdown.add(recipientVerifier(settings, cloudPeers, log));
+  const cloudPeers = openCloudPeers(layout.receiveCloud, log);
+  const verifier = shutdown.add(createRecipientVerifier(settings, cloudPeers, log));
   const context: ReceiveContext = {
     get settings() {
       return policy.current().settings;
@@ -87,11 +87,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     secondCopy: copies,
     journal,
     log,
-    recipients: recipientPolicyFrom(layout, log),
+    recipients: openRecipientPolicy(layout, log),
     verifier,
     deviceAccess,
     wantsCertificates: () =>
-      deviceAccess.devices.wantCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
+      deviceAccess.devices.usesCertificates() || cloudPeers().some(({ kind }) => kind === 'exchange-online'),
     cloudPeers,
     reportUnverified: unverifiedReporter(layout, log),
     checkpoints: shutdown.add(new Checkpoints()),
@@ -102,15 +102,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     lacksHolder: () => lacksHolder,
   };
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
-  const certificate = await listenerCertificate({ settings, layout, log }, 'receive');
+  const certificate = await loadListenerCertificate({ settings, layout, log }, 'receive');
   const peers = new PeerCounts();
-  const servers = listeners.map((listener) => new ReceiveServer(listener, certificate.first, context, peers));
+  const servers = listeners.map(
+    (listener) => new ReceiveServer(listener, certificate.initial, context, peers),
+  );
   for (const server of servers) server.certificateForName = certificate.forName;
-  certificate.onNew((renewed) => {
+  certificate.onChange((renewed) => {
     for (const server of servers) server.useCertificate(renewed);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
-  await until(REPLICA_WAIT_MS, () => copies.isReady());
+  await waitUntil(REPLICA_WAIT_MS, () => copies.isReady());
   const checkHolders = async (): Promise<void> => {
     lacksHolder = await copies.lacksHolder();
   };
@@ -126,19 +128,19 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     await once(server.server, 'listening');
     log.info({ listener: name, address: server.server.address() }, 'listening');
   }
-  const health = healthEndpointOf(settings);
-  if (health) shutdown.add(await startHealthServer(health, () => whyNotReady(context)));
+  const health = resolveHealthEndpoint(settings);
+  if (health) shutdown.add(await startHealthServer(health, () => notReadyReason(context)));
   writeState('ready');
 
   shutdown.add(async () => {
     stopping = true;
     certificate.stop();
-    if (spool.stateFor(0) !== 'broken') writeState('stopped');
+    if (spool.getState(0) !== 'broken') writeState('stopped');
     for (const server of servers) server.server.close();
     const sessions = servers.flatMap((server) => [...server.sessions()]);
-    for (const session of sessions) if (!session.receivesMessage) session.refuseFurther();
-    await until(STOP_WAIT_MS, () => !sessions.some((session) => session.receivesMessage));
-    await until(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
+    for (const session of sessions) if (!session.isReceivingMessage) session.closeForShutdown();
+    await waitUntil(STOP_WAIT_MS, () => !sessions.some((session) => session.isReceivingMessage));
+    await waitUntil(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
     for (const session of sessions) session._socket.destroy();
   });
   return shutdown;
@@ -157,7 +159,7 @@ function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'st
   };
 }
 
-async function until(waitMs: number, condition: () => boolean | Promise<boolean>): Promise<void> {
+async function waitUntil(waitMs: number, condition: () => boolean | Promise<boolean>): Promise<void> {
   const untilMs = performance.now() + waitMs;
   while (performance.now() < untilMs && !(await condition())) await sleep(POLL_MS);
 }

@@ -10,9 +10,9 @@
 
 import { isIPv6 } from 'node:net';
 import { isKnownName } from '#domain/formats/mime/field-classes.ts';
-import { dateText, isMboxSeparator } from '#domain/formats/mime/header.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import type { Envelope, SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import { formatHeaderDate, isMboxSeparator } from '#domain/formats/mime/header.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import type { Envelope, SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 
 export interface HeaderFacts {
@@ -27,20 +27,20 @@ export interface HeaderFacts {
 }
 
 const CRLF = Buffer.from('\r\n');
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 const FIELD = /^([!-9;-~]+)[ \t]*:/; // RFC 5322 §2.2, with white space before the colon (§4.5)
 
 /** Finds the empty line after the header incrementally, scanning each piece once. */
-export class HeaderEnd {
-  #seen = 0;
-  #tail: Buffer = NOTHING;
+export class HeaderEndFinder {
+  #bytesSeen = 0;
+  #tail: Buffer = EMPTY_BUFFER;
 
   /** Returns the offset after the header's last line (before the empty line), or -1 if it has not arrived yet. */
   find(piece: Uint8Array): number {
-    const window = this.#seen === 0 ? bufferOver(piece) : Buffer.concat([this.#tail, piece]);
-    const base = this.#seen - this.#tail.length;
+    const window = this.#bytesSeen === 0 ? asBuffer(piece) : Buffer.concat([this.#tail, piece]);
+    const base = this.#bytesSeen - this.#tail.length;
     if (base === 0 && window.subarray(0, 2).equals(CRLF)) return 0;
-    this.#seen += piece.length;
+    this.#bytesSeen += piece.length;
     this.#tail = window.subarray(Math.max(0, window.length - 3));
     const at = window.indexOf('\r\n\r\n');
     return at === -1 ? -1 : base + at + 2;
@@ -89,14 +89,14 @@ export interface GeneratedFields {
   readonly messageIdMade: string | null;
 }
 
-export function makeFields(
+export function buildTraceFields(
   facts: HeaderFacts,
   hostname: string,
   spoolId: string,
   envelope: Pick<Envelope, 'smtpUtf8' | 'sender'>,
-  session: SessionFacts,
+  session: SessionInfo,
 ): GeneratedFields {
-  const date = dateText(session.receivedAtMs);
+  const date = formatHeaderDate(session.receivedAtMs);
   const isExternal = session.zone === 'outside' || session.cloud?.by === 'stranger';
   const messageIdMade = facts.hasMessageId || isExternal ? null : `<${spoolId}@${hostname}>`;
   const tls = session.tls ? `\r\n\t(version=${session.tls.protocol} cipher=${session.tls.cipher})` : '';
@@ -106,7 +106,7 @@ export function makeFields(
   const lines = [
     // RFC 5321 §4.4. No `for` clause, which would reveal a Bcc recipient.
     `Received: from ${heloName(session.helo)} (${peerName}${addressLiteral(session.peerAddress)})`,
-    `\tby ${hostname} with ${protocolOf(session, envelope.smtpUtf8)} id ${spoolId}${tls}${outsideMark};`,
+    `\tby ${hostname} with ${protocolName(session, envelope.smtpUtf8)} id ${spoolId}${tls}${outsideMark};`,
     `\t${date}`,
     ...(messageIdMade ? [`Message-ID: ${messageIdMade}`] : []),
     ...(facts.hasDate || isExternal ? [] : [`Date: ${date}`]),
@@ -118,11 +118,11 @@ export function makeFields(
 }
 
 /** RFC 3848; with SMTPUTF8 RFC 6531 §4.3. */
-function protocolOf(session: SessionFacts, smtpUtf8: boolean): string {
-  const signedIn = session.provenBy === 'password' ? 'A' : '';
-  if (smtpUtf8) return session.tls ? `UTF8SMTPS${signedIn}` : 'UTF8SMTP';
+function protocolName(session: SessionInfo, smtpUtf8: boolean): string {
+  const authSuffix = session.provenBy === 'password' ? 'A' : '';
+  if (smtpUtf8) return session.tls ? `UTF8SMTPS${authSuffix}` : 'UTF8SMTP';
   if (!session.esmtp) return 'SMTP';
-  return session.tls ? `ESMTPS${signedIn}` : 'ESMTP';
+  return session.tls ? `ESMTPS${authSuffix}` : 'ESMTP';
 }
 
 /** Only a plausible host name or address literal is copied into the field. */

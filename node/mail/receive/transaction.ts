@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { EnvelopeRecipient, SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
 import type { ReceiveContext } from './context.ts';
@@ -10,7 +10,7 @@ import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming
 import { type Offer, parseMail, parseRecipient, type Sender } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
-type Facts = Omit<SessionFacts, 'receivedAtMs'>;
+type Facts = Omit<SessionInfo, 'receivedAtMs'>;
 
 type BeginResult =
   | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
@@ -36,9 +36,9 @@ export class Transaction {
     this.#sender = sender;
     this.#session = session;
     this.#context = context;
-    this.#cloud = session.zone === 'outside' ? cloudOf(session, context) : null;
+    this.#cloud = session.zone === 'outside' ? detectCloudConnection(session, context) : null;
     const needsName = session.zone === 'outside' && session.peerName === undefined;
-    this.#nameLookup = needsName ? context.dns.nameOf(session.peerAddress) : null;
+    this.#nameLookup = needsName ? context.dns.resolvePeerName(session.peerAddress) : null;
   }
 
   static begin(
@@ -47,7 +47,7 @@ export class Transaction {
     session: Facts,
     context: ReceiveContext,
   ): BeginResult {
-    const text = utf8(command);
+    const text = decodeArguments(command);
     const reject = (reply: Reply): BeginResult => {
       traceRejection(context, session, reply, command, null);
       return { ok: false, reply };
@@ -82,7 +82,7 @@ export class Transaction {
   }
 
   /** Sent by a printer or application whose software cannot be fixed, rather than by a mail server. */
-  get isByDevice(): boolean {
+  get isFromDevice(): boolean {
     return this.#session.provenBy === 'password' || this.#session.provenBy === 'address';
   }
 
@@ -112,7 +112,7 @@ export class Transaction {
   /** Whether a RCPT command names a recipient that was already accepted. */
   hasRecipient(command: Buffer): boolean {
     const { hostname } = this.#context.settings;
-    const parsed = parseRecipient(utf8(command) ?? '', this.#sender.smtpUtf8, hostname);
+    const parsed = parseRecipient(decodeArguments(command) ?? '', this.#sender.smtpUtf8, hostname);
     return parsed.ok && this.#recipients.has(this.#resolveLocal(parsed.value.address) ?? '');
   }
 
@@ -125,7 +125,7 @@ export class Transaction {
   }
 
   async #checkRecipient(command: Buffer): Promise<Reply> {
-    const text = utf8(command);
+    const text = decodeArguments(command);
     if (text === null) return REPLIES.recipientSyntax;
     const { settings } = this.#context;
     const parsed = parseRecipient(text, this.#sender.smtpUtf8, settings.hostname);
@@ -135,7 +135,7 @@ export class Transaction {
     if (this.#recipients.size >= settings.receive.recipientsMax && !this.#recipients.has(address)) {
       return REPLIES.tooManyRecipients;
     }
-    const rejection = this.#session.zone === 'outside' ? await this.#rejectionOf(address) : null;
+    const rejection = this.#session.zone === 'outside' ? await this.#checkIncomingRecipient(address) : null;
     if (rejection !== null) return rejection;
     if (this.#nameLookup) this.#peerName = await this.#nameLookup;
     this.#recipients.set(address, { ...parsed.value, address }); // A repeated recipient replaces its DSN parameters.
@@ -150,12 +150,12 @@ export class Transaction {
     const { settings, recipients } = this.#context;
     const at = address.lastIndexOf('@');
     const hostname = address.slice(at + 1);
-    if (!isGatewayName(settings, hostname) || recipients.isOurs(hostname) !== false) return address;
+    if (!isGatewayName(settings, hostname) || recipients.isLocalDomain(hostname) !== false) return address;
     if (address.slice(0, at).toLowerCase() !== 'postmaster') {
       return this.#session.zone === 'inside' || this.#isDecryptAddress(address) ? address : null;
     }
-    const home = recipients.homeDomain(hostname);
-    return settings.receive.postmaster ?? (home === null ? address : `postmaster@${home}`);
+    const homeDomain = recipients.homeDomain(hostname);
+    return settings.receive.postmaster ?? (homeDomain === null ? address : `postmaster@${homeDomain}`);
   }
 
   #isDecryptAddress(address: string): boolean {
@@ -163,24 +163,26 @@ export class Transaction {
   }
 
   /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
-  async #rejectionOf(address: string, isAllKnown = false): Promise<Reply | null> {
+  async #checkIncomingRecipient(address: string, isReloaded = false): Promise<Reply | null> {
     const { recipients, verifier } = this.#context;
     if (this.#isDecryptAddress(address)) {
       if (this.#cloud === null) return REPLIES.noSuchRecipient;
       this.#isProvisional = true; // A cloud mail server's users send through the outside listener.
       return null;
     }
-    const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
-    if (isOurs === null) return REPLIES.localError;
-    const classification = isOurs ? recipients.classify(address) : 'unknown';
-    if (!isOurs && this.#cloud !== null) {
+    const isLocalDomain = recipients.isLocalDomain(address.slice(address.lastIndexOf('@') + 1));
+    if (isLocalDomain === null) return REPLIES.localError;
+    const classification = isLocalDomain ? recipients.classify(address) : 'unknown';
+    if (!isLocalDomain && this.#cloud !== null) {
       this.#isProvisional = true; // The header will identify the tenant.
       return null;
     }
     // Check again after the reload, which may have added the recipient.
-    if (classification === 'unknown' && !isAllKnown)
-      return (await recipients.isAllKnown()) ? this.#rejectionOf(address, true) : REPLIES.notKnownYet;
-    if (!isOurs) return REPLIES.relayDenied;
+    if (classification === 'unknown' && !isReloaded)
+      return (await recipients.isUpToDate())
+        ? this.#checkIncomingRecipient(address, true)
+        : REPLIES.notUpToDate;
+    if (!isLocalDomain) return REPLIES.relayDenied;
     if (classification === 'unknown') return REPLIES.noSuchRecipient;
     if (classification === 'ask' && (await verifier.verify(address)) === 'refused')
       return REPLIES.noSuchRecipient;
@@ -188,7 +190,7 @@ export class Transaction {
   }
 
   /** A snapshot taken when the message begins. */
-  closed(): ClosedTransaction {
+  snapshot(): ClosedTransaction {
     const { declaredBytes: _, transactionId: _id, ...sender } = this.#sender;
     return {
       envelope: { ...sender, recipients: [...this.#recipients.values()] },
@@ -204,7 +206,7 @@ export class Transaction {
 
   traceEnd(incoming: IncomingMessage, reply: Reply): void {
     this.#context.journal.write({
-      ...traced(incoming.session, reply, reply.code < 300 ? 'received' : 'refused'),
+      ...traceFields(incoming.session, reply, reply.code < 300 ? 'received' : 'refused'),
       spoolId: incoming.spoolId,
       sender: this.#sender.sender,
       recipients: [...this.#recipients.keys()],
@@ -213,10 +215,14 @@ export class Transaction {
   }
 }
 
-function cloudOf(session: Facts, { cloudPeers, reportUnverified }: ReceiveContext): CloudConnection | null {
-  const found = recogniseCloud(cloudPeers(), session);
-  if (found.kind === 'doubtful') reportUnverified(found.server, found.problem, session.peerAddress);
-  return found.kind === 'cloud' ? found.connection : null;
+function detectCloudConnection(
+  session: Facts,
+  { cloudPeers, reportUnverified }: ReceiveContext,
+): CloudConnection | null {
+  const recognition = recogniseCloud(cloudPeers(), session);
+  if (recognition.kind === 'doubtful')
+    reportUnverified(recognition.server, recognition.problem, session.peerAddress);
+  return recognition.kind === 'cloud' ? recognition.connection : null;
 }
 
 /** The first rejection wins. */
@@ -233,7 +239,7 @@ const combineChecks =
 /** Checks SIZE (RFC 1870 §6) against the limit and the free space. */
 function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | null {
   if (declaredBytes > context.settings.receive.sizeBytesMax) return REPLIES.tooBig;
-  const state = context.spool.stateFor(declaredBytes);
+  const state = context.spool.getState(declaredBytes);
   if (state === 'full') return REPLIES.storageFull;
   return state === 'broken' ? REPLIES.localError : null;
 }
@@ -249,7 +255,7 @@ export function traceRejection(
 ): void {
   const text = command.toString('utf8').slice(0, TRACED_CHARS_MAX);
   context.journal.write({
-    ...traced(session, reply, 'refused'),
+    ...traceFields(session, reply, 'refused'),
     spoolId: null,
     sender: sender ?? text,
     recipients: sender === null ? [] : [text],
@@ -258,7 +264,7 @@ export function traceRejection(
   });
 }
 
-function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
+function traceFields(session: Facts, reply: Reply, event: 'received' | 'refused') {
   return {
     atMs: Date.now(),
     event,
@@ -275,7 +281,7 @@ function traced(session: Facts, reply: Reply, event: 'received' | 'refused') {
 }
 
 /** Returns null for invalid UTF-8, the only encoding allowed beyond ASCII (RFC 6531 §3.1). */
-function utf8(command: Buffer): string | null {
+function decodeArguments(command: Buffer): string | null {
   const text = command.subarray(COMMAND_CHARS);
   return isUtf8(text) ? text.toString('utf8') : null;
 }

@@ -2,11 +2,11 @@
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
+  createRetryPolicyLookup,
   createRouter,
   domainOf,
   type HopTarget,
   type RouteRow,
-  retryPolicyFor,
   rowFinder,
 } from './mailer-table.ts';
 
@@ -44,9 +44,9 @@ export function explainRoute(
   address: string,
   via?: string,
 ): RouteExplanation {
-  const fits = (row: RouteRow): boolean =>
+  const isMatch = (row: RouteRow): boolean =>
     via === undefined ? rowFinder([row])(address) !== null : row.name === via;
-  const matches = send.routes.flatMap((row, n) => (fits(row) ? [n + 1] : []));
+  const matches = send.routes.flatMap((row, index) => (isMatch(row) ? [index + 1] : []));
   const named = send.routes.flatMap(({ name }) => (name === undefined || name === via ? [] : [name]));
   const [first = null, ...passedOver] = matches;
   const spec = createRouter(send.routes)(
@@ -55,9 +55,9 @@ export function explainRoute(
     false,
     via === undefined ? undefined : ({ route: via } as QueueHeader),
   );
-  const hop = (target: HopTarget, port: number): RouteExplanation['hops'][number] =>
+  const toHop = (target: HopTarget, port: number): RouteExplanation['hops'][number] =>
     target.kind === 'host' ? { host: target.host, mx: null, port } : { host: null, mx: target.domain, port };
-  const { retryAfterMs, lifetimeMs } = retryPolicyFor(send)(address, via);
+  const { retryAfterMs, lifetimeMs } = createRetryPolicyLookup(send)(address, via);
   return {
     address,
     row: first,
@@ -65,7 +65,10 @@ export function explainRoute(
     ...(via !== undefined && { name: via }),
     ...(named.length > 0 && { named }),
     passedOver,
-    hops: [hop(spec.target, spec.port), ...(spec.others ?? []).map((item) => hop(item.target, item.port))],
+    hops: [
+      toHop(spec.target, spec.port),
+      ...(spec.others ?? []).map((item) => toHop(item.target, item.port)),
+    ],
     takeTurns: spec.spread ?? false,
     tls: spec.tls,
     user: spec.user,

@@ -41,7 +41,7 @@ export interface DestinationSpec {
   readonly user: string | null;
   readonly passwordFile: string | null;
   /** Ignore the domain's MTA-STS and DANE policies. */
-  readonly ignoresDemands?: true;
+  readonly ignoresTlsPolicy?: true;
   /** The server must be authenticated and offer REQUIRETLS, or the message bounces (RFC 8689 §4.2.1). */
   readonly requiresTls?: true;
   /** The route is approved for the rules' `tls` method. */
@@ -56,20 +56,20 @@ export interface DestinationSpec {
     readonly password: string;
     readonly tlsOptions: SmtpTlsOptions;
     /** The header field to prepend to the message. */
-    readonly front: (header: QueueHeader) => Buffer;
+    readonly prefixHeader: (header: QueueHeader) => Buffer;
   };
   /** One of this gateway's own listeners. */
   readonly isOwn?: true;
   /** A webmail server, which uses HTTPS instead of SMTP (node/mail/send/webmail/). */
   readonly webmail?: WebmailTls;
   /** If set, no connection is attempted and messages are deferred with this reason. */
-  readonly notKnown?: string;
+  readonly deferralReason?: string;
 }
 
 export const ignoringTlsPolicy = (spec: DestinationSpec): DestinationSpec => ({
   ...spec,
   key: `${spec.key}/any`,
-  ignoresDemands: true,
+  ignoresTlsPolicy: true,
 });
 
 const requiringTls = (spec: DestinationSpec): DestinationSpec => ({
@@ -82,12 +82,17 @@ const requiringTls = (spec: DestinationSpec): DestinationSpec => ({
 export const isDirect = ({ target, others }: DestinationSpec, domain: string): boolean =>
   target.kind === 'mx' && target.domain === domain && others === undefined;
 
-/** Has connections of its own. The routes may have changed since the message was bound to the level. */
-export function boundSpec(spec: DestinationSpec, level: VerifiedTlsLevel, address: string): DestinationSpec {
+/** The result gets its own connections. The routes may have changed since the message was bound to the level. */
+export function bindToTlsLevel(
+  spec: DestinationSpec,
+  level: VerifiedTlsLevel,
+  address: string,
+): DestinationSpec {
   // An unknown route makes the message wait, as it does any other.
-  const fits =
-    spec.notKnown !== undefined || (level === 'listed' ? spec.isApproved : isDirect(spec, domainOf(address)));
-  return fits
+  const canMeetLevel =
+    spec.deferralReason !== undefined ||
+    (level === 'listed' ? spec.isApproved : isDirect(spec, domainOf(address)));
+  return canMeetLevel
     ? { ...spec, key: `${spec.key}/${level}`, boundTo: level, ...(level === 'listed' && { tls: 'verified' }) }
     : { ...spec, key: `${spec.key}/unverifiable`, boundTo: level, isUnverifiable: true };
 }
@@ -116,18 +121,18 @@ export function compilePattern(pattern: string): (address: string, domain: strin
   }
   if (lowerPattern.startsWith('.')) return (_address, domain) => domain.endsWith(lowerPattern);
   if (!lowerPattern.includes('*')) return (_address, domain) => domain === lowerPattern;
-  const text = textPattern(lowerPattern);
-  return (_address, domain) => text(domain);
+  const matchesText = textPattern(lowerPattern);
+  return (_address, domain) => matchesText(domain);
 }
 
 /** The returned function finds the row for an address, or null if none matches. */
 export function rowFinder(rows: readonly RouteRow[]): (address: string) => RouteRow | null {
   const table = rows
     .filter(({ name }) => name === undefined)
-    .map((row) => ({ row, fits: compilePattern(row.domain) }));
+    .map((row) => ({ row, matches: compilePattern(row.domain) }));
   return (address) => {
     const domain = domainOf(address);
-    return table.find(({ fits }) => fits(address, domain))?.row ?? null;
+    return table.find(({ matches }) => matches(address, domain))?.row ?? null;
   };
 }
 
@@ -135,10 +140,10 @@ export const namedRoute = (rows: readonly RouteRow[], name: string): RouteRow | 
   rows.find((row) => row.name === name) ?? null;
 
 /** Returns the destination for an address. `requireTls` forces verified TLS, whatever the table says (RFC 8689 §4.2.1). */
-export type RouteOf = (
+export type Router = (
   address: string,
   requireTls: boolean,
-  comesBack?: boolean,
+  reentersGateway?: boolean,
   header?: QueueHeader,
 ) => DestinationSpec;
 
@@ -157,17 +162,17 @@ export function ownListener({ listeners }: Settings['receive']): DestinationSpec
 }
 
 /** `listener` is where mail for another organisation in this cluster re-enters the gateway. */
-export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): RouteOf {
-  const rowOf = rowFinder(rows);
-  return (address, requireTls, comesBack = false, header = undefined) => {
-    if (comesBack && listener) return listener;
+export function createRouter(rows: readonly RouteRow[], listener: DestinationSpec | null = null): Router {
+  const findRow = rowFinder(rows);
+  return (address, requireTls, reentersGateway = false, header = undefined) => {
+    if (reentersGateway && listener) return listener;
     const domain = domainOf(address);
     const name = header?.route;
-    const row = name === undefined ? rowOf(address) : namedRoute(rows, name);
+    const row = name === undefined ? findRow(address) : namedRoute(rows, name);
     if (row === null && name !== undefined) return unknownRoute(name);
     const mustVerify = requireTls || (header?.verifiesApprovedRoute && row?.tlsMethod);
     const tls = mustVerify ? 'verified' : (row?.tls ?? 'opportunistic');
-    const spec = row === null ? mxOf(domain, tls) : specOf(row, domain, tls);
+    const spec = row === null ? mxDestination(domain, tls) : toDestinationSpec(row, domain, tls);
     return requireTls ? requiringTls(spec) : spec;
   };
 }
@@ -176,26 +181,26 @@ const unknownRoute = (name: string): DestinationSpec => ({
   key: `route/${name}`,
   target: { kind: 'host', host: name },
   port: 0,
-  notKnown: `this gateway has no route named ${name}`,
+  deferralReason: `this gateway has no route named ${name}`,
   tls: 'verified',
   user: null,
   passwordFile: null,
 });
 
-function mxOf(domain: string, tls: TlsLevel): DestinationSpec {
+function mxDestination(domain: string, tls: TlsLevel): DestinationSpec {
   const target = { kind: 'mx', domain } as const;
   return { key: `mx/${domain}/${tls}`, target, port: SMTP_PORT, tls, user: null, passwordFile: null };
 }
 
-function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
+function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
-  const target = targetOf(host, domain);
+  const target = toHopTarget(host, domain);
   const others = otherHosts.flatMap((text) => {
     const parsed = parseNextHop(text);
-    return parsed === null ? [] : [{ target: targetOf(parsed.host, domain), port: parsed.port ?? port }];
+    return parsed === null ? [] : [{ target: toHopTarget(parsed.host, domain), port: parsed.port ?? port }];
   });
   const hasLimits = connectionsMax !== undefined || mailsPerMinute !== undefined;
-  const first =
+  const firstHop =
     target.kind === 'mx'
       ? `mx/${target.domain}${port === SMTP_PORT ? '' : `:${port}`}`
       : `${target.host}:${port}`;
@@ -206,7 +211,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
     ...(hasLimits ? [`${connectionsMax ?? ''}x${mailsPerMinute ?? ''}`] : []),
   ];
   return {
-    key: [`${first}/${tls}`, ...options].join('/'),
+    key: [`${firstHop}/${tls}`, ...options].join('/'),
     target,
     port,
     ...(others.length > 0 ? { others, spread } : {}),
@@ -219,7 +224,7 @@ function specOf(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
 }
 
 /** `mx:*` uses the recipient's own domain, as if there were no row. */
-function targetOf(host: string, domain: string): HopTarget {
+function toHopTarget(host: string, domain: string): HopTarget {
   if (!host.startsWith('mx:')) return { kind: 'host', host };
   const named = host.slice('mx:'.length);
   return named === '*' ? { kind: 'mx', domain } : { kind: 'mx', domain: named, isNamed: true };
@@ -249,17 +254,17 @@ export interface RetryPolicy {
 }
 
 /** `route` is the named route that a rule chose. */
-export type RetryPolicyOf = (address: string, route?: string) => RetryPolicy;
+export type RetryPolicyLookup = (address: string, route?: string) => RetryPolicy;
 
 /** The retry schedule and lifetime for a recipient, from its route or else the global settings. */
-export function retryPolicyFor(send: Settings['send']): RetryPolicyOf {
+export function createRetryPolicyLookup(send: Settings['send']): RetryPolicyLookup {
   const hasOverrides = send.routes.some(
     (row) => row.retryAfterMs !== undefined || row.lifetimeMs !== undefined,
   );
   if (!hasOverrides) return () => send;
-  const rowOf = rowFinder(send.routes);
+  const findRow = rowFinder(send.routes);
   return (address, route) => {
-    const row = route === undefined ? rowOf(address) : namedRoute(send.routes, route);
+    const row = route === undefined ? findRow(address) : namedRoute(send.routes, route);
     return {
       retryAfterMs: row?.retryAfterMs ?? send.retryAfterMs,
       lifetimeMs: row?.lifetimeMs ?? send.lifetimeMs,

@@ -10,7 +10,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
-import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
+import { type DestinationSpec, domainOf, type Router } from '#node/mail/routing/mailer-table.ts';
 import {
   MODERN_TLS,
   type SmtpTlsOptions,
@@ -24,11 +24,11 @@ import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { type OpenBox, sealedFileReader } from './queue/queue-key.ts';
 
 const POLL_MS = 250; // The same interval as in `receive`, so that accepted mail is not sent by an outdated route.
-const START_TRIES = 40; // `protect` may still be encrypting the file to a new queue key.
+const START_ATTEMPTS_MAX = 40; // `protect` may still be encrypting the file to a new queue key.
 
 export interface CloudRoutes {
   /** Returns a router that tries these routes first. */
-  before(fallback: RouteOf): RouteOf;
+  wrapRouter(fallback: Router): Router;
   stop(): void;
 }
 
@@ -71,13 +71,13 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       await run();
       break;
     } catch (error) {
-      if (tries === START_TRIES) throw error;
+      if (tries === START_ATTEMPTS_MAX) throw error;
       await sleep(POLL_MS);
     }
   }
   const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);
 
-  function routeOf(
+  function findRoute(
     address: string,
     { cloud }: QueueHeader,
   ): { route: CloudRoute; direction: Direction } | null {
@@ -94,9 +94,9 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     return relay ? { route: relay, direction: 'out' } : null;
   }
 
-  function tlsOf(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
-    const known = contexts.get(key);
-    if (known) return known;
+  function getTlsOptions(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
+    const cached = contexts.get(key);
+    if (cached) return cached;
     const extraCas = caFile === null ? [] : [readPemFile(caFile)];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
     const result = smtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
@@ -104,7 +104,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     return result;
   }
 
-  function specOf(route: CloudRoute, direction: Direction): DestinationSpec {
+  function toDestinationSpec(route: CloudRoute, direction: Direction): DestinationSpec {
     const host = direction === 'in' ? route.host : route.relayHost;
     const user = direction === 'out' ? route.user : null;
     // A new certificate or password also gets new connections.
@@ -119,18 +119,20 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       passwordFile: null,
       tenant: {
         password: user?.password ?? '',
-        tlsOptions: tlsOf(route.identity, key),
-        front: (header) =>
+        tlsOptions: getTlsOptions(route.identity, key),
+        prefixHeader: (header) =>
           markerField(routes.find(({ name }) => name === route.name) ?? route, direction, header),
       },
     };
   }
 
   return {
-    before: (fallback) => (address, requireTls, comesBack, header) => {
-      const isChosen = comesBack || header?.route !== undefined;
-      const found = routes.length === 0 || isChosen || !header ? null : routeOf(address, header);
-      return found ? specOf(found.route, found.direction) : fallback(address, requireTls, comesBack, header);
+    wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
+      const isChosen = reentersGateway || header?.route !== undefined;
+      const found = routes.length === 0 || isChosen || !header ? null : findRoute(address, header);
+      return found
+        ? toDestinationSpec(found.route, found.direction)
+        : fallback(address, requireTls, reentersGateway, header);
     },
     stop,
   };

@@ -12,9 +12,9 @@ import { HANDSHAKE_FAILED } from '#node/mail/smtp-client/session-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
-import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
+import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type Attempt, isCancelledOrHeld, recipientAt } from './attempts/attempt.ts';
-import { type Settle, transmitMail } from './attempts/transmit.ts';
+import { type Settle, transmitMessage } from './attempts/transmit.ts';
 import type { Job, Slot } from './destinations/destination.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
@@ -29,7 +29,7 @@ export interface DeliveryJobPorts {
   readonly settlement: Settlement;
   readonly fence: DeliveryFence;
   readonly openBox: OpenBox;
-  readonly pathOf: (queueId: string) => string;
+  readonly queueFilePath: (queueId: string) => string;
   readonly now: () => number;
   readonly log: Log;
   /** Finishes one of the attempt's jobs once `settled` resolves. */
@@ -39,9 +39,9 @@ export interface DeliveryJobPorts {
 
 export interface DeliveryJobs {
   /** Whether content of this size may stay in memory while it waits. */
-  mayKeep(bytes: number): boolean;
+  canCache(bytes: number): boolean;
   /** `cachedMessage` is the content, which counts against the budget from now on; if null, it is read when the job runs. */
-  jobOf(
+  createJob(
     attempt: Attempt,
     indices: readonly number[],
     sizeBytes: number,
@@ -66,16 +66,22 @@ function deferIfUnrouted({ header }: Attempt, result: DeliveryResult): DeliveryR
   return localResult('later', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);
 }
 
-export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
+export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   const { settlement, fence, finish, log } = ports;
-  let heldBytes = 0;
+  let cachedBytes = 0;
 
-  const jobOf: DeliveryJobs['jobOf'] = (attempt, indices, sizeBytes, cachedMessage, { key, tenant }) => {
-    heldBytes += cachedMessage?.heldBytes ?? 0;
+  const createJob: DeliveryJobs['createJob'] = (
+    attempt,
+    indices,
+    sizeBytes,
+    cachedMessage,
+    { key, tenant },
+  ) => {
+    cachedBytes += cachedMessage?.memoryBytes ?? 0;
     const release = (): void => {
-      heldBytes -= cachedMessage?.heldBytes ?? 0;
+      cachedBytes -= cachedMessage?.memoryBytes ?? 0;
     };
-    const spoolId = spoolIdOf(attempt.queueId);
+    const spoolId = toSpoolId(attempt.queueId);
     const progress: Progress = { open: new Set(indices), deferred: new Map() };
     return {
       sizeBytes,
@@ -93,11 +99,11 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
         release();
         return 'done';
       },
-      withdrawn() {
+      onWithdrawn() {
         release();
         finish(attempt, Promise.resolve());
       },
-      unreachable(failure, untilMs) {
+      onUnreachable(failure, untilMs) {
         release();
         const result = deferIfUnrouted(attempt, failure);
         if (result.outcome === 'later') {
@@ -112,7 +118,7 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   /** Ends the job without a connection, with one result for all its open recipients. */
   function finishWith(attempt: Attempt, { open }: Progress, result: DeliveryResult): void {
     const results = Array.from(open, () => result);
-    finish(attempt, settlement.answered(attempt, [...open], results, null));
+    finish(attempt, settlement.applyResults(attempt, [...open], results, null));
   }
 
   async function deliver(
@@ -122,16 +128,18 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     slot: Slot,
     tenant: DestinationSpec['tenant'],
   ): Promise<JobResult> {
-    const mail = cachedMessage ?? (await reopen(attempt));
-    if (mail === 'later') {
+    const message = cachedMessage ?? (await reopen(attempt));
+    if (message === 'later') {
       const result = localResult('later', '4.3.0', 'queued message cannot be read at the moment');
       finishWith(attempt, progress, result);
       return 'done';
     }
     const { webmail } = attempt.header;
-    const marked = mail && tenant ? withPrefix(mail, tenant.front(attempt.header)) : mail;
-    const sent = marked && webmail ? webmailPayload(marked, webmail) : marked;
-    const end = sent === null ? 'unreadable' : await transmit(attempt, progress, slot, sent);
+    const withTenantHeader =
+      message && tenant ? withPrefix(message, tenant.prefixHeader(attempt.header)) : message;
+    const payload =
+      withTenantHeader && webmail ? webmailPayload(withTenantHeader, webmail) : withTenantHeader;
+    const end = payload === null ? 'unreadable' : await transmit(attempt, progress, slot, payload);
     if (end === 'unreadable') {
       attempt.unreadable = true;
       attempt.lastAnswer = DAMAGED;
@@ -145,42 +153,51 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   async function transmit(
     attempt: Attempt,
     { open, deferred }: Progress,
-    { connection, isFresh, onResults, triesNext }: Slot,
-    mail: QueuedMessage,
+    { connection, isFresh, onResults, shouldTryNextServer }: Slot,
+    message: QueuedMessage,
   ): Promise<JobResult | 'unreadable'> {
     const indices = [...open];
     const recipients = indices.map((index) => recipientAt(attempt, index));
-    let last = Promise.resolve(); // The connection moves on to the next message while this result is journaled.
+    let lastWrite = Promise.resolve(); // The connection moves on to the next message while this result is journaled.
     let triesNextServer = false;
-    const settle: Settle = async (positions, results, more) => {
+    const settle: Settle = async (positions, results, hasMore) => {
       const settled = positions.map((position) => indices[position] as number);
       onResults(results);
-      for (const [n, index] of settled.entries()) {
+      for (const [position, index] of settled.entries()) {
         open.delete(index);
-        if (results[n]?.outcome === 'later') deferred.set(index, results[n]);
+        if (results[position]?.outcome === 'later') deferred.set(index, results[position]);
       }
       triesNextServer =
-        !more && deferred.size > 0 && !isCancelledOrHeld(attempt) && triesNext([...deferred.values()]);
-      const marked = settlement.answered(attempt, settled, results, connection, more || triesNextServer);
-      if (more || triesNextServer) await marked;
-      else last = marked;
+        !hasMore &&
+        deferred.size > 0 &&
+        !isCancelledOrHeld(attempt) &&
+        shouldTryNextServer([...deferred.values()]);
+      const journaled = settlement.applyResults(
+        attempt,
+        settled,
+        results,
+        connection,
+        hasMore || triesNextServer,
+      );
+      if (hasMore || triesNextServer) await journaled;
+      else lastWrite = journaled;
     };
-    const result = await transmitMail(connection, isFresh, mail, recipients, settle);
+    const result = await transmitMessage(connection, isFresh, message, recipients, settle);
     // An SMTP transaction ends with everything written or its socket destroyed. An HTTP request can outlive its response.
-    mail.close({ frees: !attempt.header.webmail });
+    message.close({ freeChunks: !attempt.header.webmail });
     if (triesNextServer) {
       for (const index of deferred.keys()) open.add(index);
       deferred.clear();
       return 'next';
     }
-    if (result === 'done') finish(attempt, last);
+    if (result === 'done') finish(attempt, lastWrite);
     return result;
   }
 
   /** Returns null if the file is damaged, and `later` on a system error such as running out of descriptors. */
   async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'later' | null> {
     try {
-      return await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
+      return await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
     } catch (error) {
       if (error instanceof SealedFileError) return null;
       log.error({ queueId, error: (error as Error).message }, 'cannot open queued message');
@@ -188,19 +205,19 @@ export function deliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     }
   }
 
-  return { mayKeep: (bytes) => heldBytes + bytes <= CACHED_BYTES_MAX, jobOf };
+  return { canCache: (bytes) => cachedBytes + bytes <= CACHED_BYTES_MAX, createJob };
 }
 
 /** The form that a webmail server takes: length and JSON of the delivery, then the sealed message. The queued header fields stay here. */
-function webmailPayload(mail: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
+function webmailPayload(message: QueuedMessage, { delivery, headerBytes }: QueuedForWebmail): QueuedMessage {
   const json = Buffer.from(JSON.stringify(delivery));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(json.length);
-  return withPrefix(mail, Buffer.concat([length, json]), headerBytes);
+  return withPrefix(message, Buffer.concat([length, json]), headerBytes);
 }
 
 /** The message with `prefix` in place of its first `skipBytes`. */
-function withPrefix(mail: QueuedMessage, prefix: Buffer, skipBytes = 0): QueuedMessage {
+function withPrefix(message: QueuedMessage, prefix: Buffer, skipBytes = 0): QueuedMessage {
   const growth = prefix.length - skipBytes;
   async function* pieces(content: Readable): AsyncGenerator<Uint8Array> {
     yield prefix;
@@ -212,11 +229,11 @@ function withPrefix(mail: QueuedMessage, prefix: Buffer, skipBytes = 0): QueuedM
     }
   }
   return {
-    ...mail,
-    facts: { ...mail.facts, sizeBytes: mail.facts.sizeBytes + growth },
-    sizeIn: (form) => mail.sizeIn(form) + growth,
+    ...message,
+    facts: { ...message.facts, sizeBytes: message.facts.sizeBytes + growth },
+    contentSize: (form) => message.contentSize(form) + growth,
     content(form) {
-      const content = mail.content(form);
+      const content = message.content(form);
       if (Buffer.isBuffer(content)) return Buffer.concat([prefix, content.subarray(skipBytes)]);
       return Readable.from(pieces(content));
     },

@@ -2,7 +2,7 @@
  * Finds the deferred messages that are due and whose destination may have capacity.
  *
  * Ids are bucketed by time, so a poll costs only as much as is due. The journal is authoritative, and stale entries are
- * corrected when they come up. Callers that make a message due earlier must call `note`.
+ * corrected when they come up. Callers that make a message due earlier must call `reschedule`.
  */
 import type { DestinationSet } from './destinations/destination-set.ts';
 import type { DeferredMessage, StateJournal } from './queue/state-journal.ts';
@@ -12,14 +12,14 @@ const BUCKETS_SKIPPED_MAX = 60; // A larger gap means a clock change or a long p
 
 export interface DuePorts {
   readonly journal: Pick<StateJournal, 'waiting'>;
-  readonly destinations: Pick<DestinationSet, 'known'>;
+  readonly destinations: Pick<DestinationSet, 'find'>;
   /** The longest interval in any retry schedule. */
   readonly longestWaitMs: number;
 }
 
 export interface DueMessages {
   /** Reschedules a message whose time may have changed. */
-  note(queueId: string): void;
+  reschedule(queueId: string): void;
   /** Yields expired held messages, on every poll until they are removed. */
   expired(nowMs: number): Generator<[string, DeferredMessage]>;
   /** Yields messages in the order in which they became due, until they leave or are rescheduled. Held ones are excluded. */
@@ -33,9 +33,9 @@ interface Parked {
   deadlineMs: number;
 }
 
-const bucketOf = (atMs: number): number => Math.floor(atMs / BUCKET_MS);
+const bucketIndex = (atMs: number): number => Math.floor(atMs / BUCKET_MS);
 
-export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
+export function createDueIndex({ journal, destinations, longestWaitMs }: DuePorts): DueMessages {
   const buckets = new Map<number, string[]>();
   /** Messages from the current and earlier buckets. */
   const ready = new Set<string>();
@@ -45,80 +45,83 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
   let checkedMs: number | null = null;
 
   /** A clock that was set back must not delay messages for years. */
-  function timeOf({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
+  function dueTimeMs({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
     if (held) return heldUntilMs;
     return nextAtMs - nowMs > 2 * longestWaitMs ? nowMs : nextAtMs;
   }
 
-  function note(queueId: string): void {
-    const mail = journal.waiting.get(queueId);
-    if (!mail || checkedMs === null) return;
-    const bucket = bucketOf(timeOf(mail, checkedMs));
-    if (bucket <= bucketOf(checkedMs)) (mail.held ? readyHeld : ready).add(queueId);
+  function reschedule(queueId: string): void {
+    const message = journal.waiting.get(queueId);
+    if (!message || checkedMs === null) return;
+    const bucket = bucketIndex(dueTimeMs(message, checkedMs));
+    if (bucket <= bucketIndex(checkedMs)) (message.held ? readyHeld : ready).add(queueId);
     else if (buckets.has(bucket)) buckets.get(bucket)?.push(queueId);
     else if (Number.isFinite(bucket)) buckets.set(bucket, [queueId]);
   }
 
   function advanceTo(nowMs: number): void {
-    const [from, to] = [checkedMs === null ? Number.POSITIVE_INFINITY : bucketOf(checkedMs), bucketOf(nowMs)];
+    const [from, to] = [
+      checkedMs === null ? Number.POSITIVE_INFINITY : bucketIndex(checkedMs),
+      bucketIndex(nowMs),
+    ];
     checkedMs = nowMs;
     if (to < from || to - from > BUCKETS_SKIPPED_MAX) {
-      for (const all of [buckets, ready, readyHeld, parked]) all.clear();
-      for (const queueId of journal.waiting.keys()) note(queueId);
+      for (const collection of [buckets, ready, readyHeld, parked]) collection.clear();
+      for (const queueId of journal.waiting.keys()) reschedule(queueId);
       return;
     }
     for (let bucket = from + 1; bucket <= to; bucket++) {
-      for (const queueId of buckets.get(bucket) ?? []) note(queueId);
+      for (const queueId of buckets.get(bucket) ?? []) reschedule(queueId);
       buckets.delete(bucket);
     }
   }
 
   /** Returns the message if it is due. One that belongs to a later bucket is moved there. */
-  function ifDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
-    const mail = journal.waiting.get(queueId);
-    if (mail?.held === (from === readyHeld)) {
-      const atMs = timeOf(mail, nowMs);
-      if (bucketOf(atMs) <= bucketOf(nowMs)) return atMs <= nowMs ? mail : null;
+  function getIfDue(queueId: string, from: Set<string>, nowMs: number): DeferredMessage | null {
+    const message = journal.waiting.get(queueId);
+    if (message?.held === (from === readyHeld)) {
+      const atMs = dueTimeMs(message, nowMs);
+      if (bucketIndex(atMs) <= bucketIndex(nowMs)) return atMs <= nowMs ? message : null;
     }
     from.delete(queueId);
-    note(queueId);
+    reschedule(queueId);
     return null;
   }
 
   /** Whether the destination is suspended or at capacity, in which case the message need not be opened. */
-  function isPostponed(queueId: string, mail: DeferredMessage, from: Set<string>, nowMs: number): boolean {
-    const destination = mail.unreachable === null ? null : destinations.known(mail.unreachable);
-    if (destination === null || nowMs >= mail.deadlineMs) return false;
+  function isPostponed(queueId: string, message: DeferredMessage, from: Set<string>, nowMs: number): boolean {
+    const destination = message.unreachable === null ? null : destinations.find(message.unreachable);
+    if (destination === null || nowMs >= message.deadlineMs) return false;
     if (destination.suspendedUntilMs > 0) {
-      mail.nextAtMs = Math.min(destination.suspendedUntilMs, mail.deadlineMs);
-      ifDue(queueId, from, nowMs);
+      message.nextAtMs = Math.min(destination.suspendedUntilMs, message.deadlineMs);
+      getIfDue(queueId, from, nowMs);
       return true;
     }
     if (!destination.isFull) return false;
-    const group = parked.get(destination.spec.key) ?? { ids: new Set(), deadlineMs: mail.deadlineMs };
+    const group = parked.get(destination.spec.key) ?? { ids: new Set(), deadlineMs: message.deadlineMs };
     parked.set(destination.spec.key, group);
-    group.deadlineMs = Math.min(group.deadlineMs, mail.deadlineMs);
+    group.deadlineMs = Math.min(group.deadlineMs, message.deadlineMs);
     if (from !== group.ids) from.delete(queueId);
     group.ids.add(queueId);
     return true;
   }
 
-  function* dueIn(ids: Set<string>, nowMs: number): Generator<string> {
+  function* iterateDue(ids: Set<string>, nowMs: number): Generator<string> {
     for (const queueId of ids) {
-      const mail = ifDue(queueId, ids, nowMs);
-      if (mail === null || isPostponed(queueId, mail, ids, nowMs)) continue;
-      mail.nextAtMs = Math.min(mail.nextAtMs, nowMs);
+      const message = getIfDue(queueId, ids, nowMs);
+      if (message === null || isPostponed(queueId, message, ids, nowMs)) continue;
+      message.nextAtMs = Math.min(message.nextAtMs, nowMs);
       yield queueId;
     }
   }
 
   return {
-    note,
+    reschedule,
     *expired(nowMs) {
       advanceTo(nowMs);
       for (const queueId of readyHeld) {
-        const mail = ifDue(queueId, readyHeld, nowMs);
-        if (mail !== null) yield [queueId, mail];
+        const message = getIfDue(queueId, readyHeld, nowMs);
+        if (message !== null) yield [queueId, message];
       }
     },
     *due(nowMs) {
@@ -128,8 +131,8 @@ export function dueMessages({ journal, destinations, longestWaitMs }: DuePorts):
         for (const queueId of ids) ready.add(queueId);
         parked.delete(key);
       }
-      yield* dueIn(ready, nowMs);
-      for (const [key, { ids }] of parked) if (!destinations.known(key)?.isFull) yield* dueIn(ids, nowMs);
+      yield* iterateDue(ready, nowMs);
+      for (const [key, { ids }] of parked) if (!destinations.find(key)?.isFull) yield* iterateDue(ids, nowMs);
     },
   };
 }

@@ -8,11 +8,11 @@
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
-import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
+import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type Attempt, stateDuring } from './attempts/attempt.ts';
-import { domainPattern } from './domain-pattern.ts';
+import { parseDomainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
-import { type StateJournal, stateOf } from './queue/state-journal.ts';
+import { parseQueuedState, type StateJournal } from './queue/state-journal.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Settlement } from './settlement.ts';
 
@@ -20,7 +20,7 @@ const TRANSACTION_WAIT_MS = 2000; // Most transactions end sooner, and then the 
 
 export interface MessageCommandPorts {
   readonly journal: StateJournal;
-  readonly scheduler: Pick<Scheduler, 'take' | 'tryNow' | 'register' | 'attemptOf' | 'idle'>;
+  readonly scheduler: Pick<Scheduler, 'submit' | 'tryNow' | 'register' | 'getAttempt' | 'idle'>;
   readonly settlement: Pick<Settlement, 'removed'>;
   readonly trace: SendTrace;
   readonly now: () => number;
@@ -30,7 +30,7 @@ export interface MessageCommand extends Omit<Cancellation, 'act'> {
   readonly act: Cancellation['act'] | 'hold' | 'release' | 'retry';
 }
 
-export interface Applied {
+export interface AppliedCommand {
   readonly outcome: CommandOutcome | Promise<CommandOutcome>;
 }
 
@@ -39,21 +39,21 @@ export async function applyCommand(
   ports: MessageCommandPorts,
   queueId: string,
   command: MessageCommand,
-): Promise<Applied> {
+): Promise<AppliedCommand> {
   const { journal, scheduler, now } = ports;
   const { act, domain, by, reason = '' } = command;
   await scheduler.register(queueId);
-  while (scheduler.attemptOf(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its final state is being written.
+  while (scheduler.getAttempt(queueId)?.openJobs === 0) await scheduler.idle(queueId); // Its final state is being written.
   const entry = journal.waiting.get(queueId);
   if (!entry) return { outcome: 'too-late' };
 
-  const attempt = scheduler.attemptOf(queueId);
+  const attempt = scheduler.getAttempt(queueId);
   // A held report expires, unless an operator has acted on it.
-  const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : stateOf(entry);
-  const waiting = waitingIn(state);
-  const affected = domain === undefined ? waiting : waiting.filter(domainPattern(domain).fits);
+  const { heldUntilMs: _, ...state } = attempt ? stateDuring(attempt, now()) : parseQueuedState(entry);
+  const waiting = waitingAddresses(state);
+  const affected = domain === undefined ? waiting : waiting.filter(parseDomainPattern(domain).matches);
   const trace = (event: SendTraceRecord['event']): void => {
-    const spoolId = state.spoolId || spoolIdOf(queueId);
+    const spoolId = state.spoolId || toSpoolId(queueId);
     const fields = { spoolId, queueId, traceId: state.traceId || spoolId, attempts: state.attempts };
     const recipients = event === 'removed' ? affected : waiting;
     ports.trace({ atMs: now(), event, ...fields, recipients, nextHop: '', reply: '', tls: null, by, reason });
@@ -89,17 +89,17 @@ export async function applyCommand(
   if (attempt) {
     Object.assign(attempt, change);
     for (const withdraw of attempt.withdrawals) withdraw();
-  } else if (act !== 'hold') scheduler.take(queueId, false);
-  const ended = scheduler.idle(queueId);
+  } else if (act !== 'hold') scheduler.submit(queueId, false);
+  const becameIdle = scheduler.idle(queueId);
   await written;
   if (act === 'hold' && !attempt) return { outcome: 'done' };
-  return { outcome: outcomeOf(journal, { queueId, act, affected, attempt }, ended) };
+  return { outcome: awaitOutcome(journal, { queueId, act, affected, attempt }, becameIdle) };
 }
 
-const waitingIn = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
+const waitingAddresses = ({ recipients }: Pick<QueuedState, 'recipients'>): string[] =>
   recipients.flatMap(({ state, address }) => (state === 'waiting' ? [address] : []));
 
-interface Pending {
+interface PendingCommand {
   readonly queueId: string;
   readonly act: MessageCommand['act'];
   readonly affected: readonly string[];
@@ -107,13 +107,13 @@ interface Pending {
   readonly attempt: Attempt | null;
 }
 
-async function outcomeOf(
+async function awaitOutcome(
   journal: StateJournal,
-  { queueId, act, affected, attempt }: Pending,
-  ended: Promise<void>,
+  { queueId, act, affected, attempt }: PendingCommand,
+  becameIdle: Promise<void>,
 ): Promise<CommandOutcome> {
   const hasEnded = await withTimeout(
-    ended.then(() => true),
+    becameIdle.then(() => true),
     TRANSACTION_WAIT_MS,
   );
   const addresses = new Set(affected);
@@ -122,5 +122,7 @@ async function outcomeOf(
   const entry = journal.waiting.get(queueId);
   if (!hasEnded || entry?.isCancelled) return 'in-progress';
   if (act === 'hold') return entry ? 'done' : 'too-late';
-  return entry && waitingIn(stateOf(entry)).some((address) => addresses.has(address)) ? 'unreadable' : 'done';
+  return entry && waitingAddresses(parseQueuedState(entry)).some((address) => addresses.has(address))
+    ? 'unreadable'
+    : 'done';
 }

@@ -7,7 +7,7 @@ import { BOOT_ID_FILE } from '#node/cluster/shadow/fence-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { tokenFilePath } from '#node/platform/ipc/server.ts';
 
 export function sendPermissions(settings: Settings, layout: Layout): string[] {
   return permissionArguments(settings, {
@@ -25,7 +25,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       layout.queueWebmail,
       layout.queueLetterheads,
       BOOT_ID_FILE,
-      tokenFileOf(layout.progressSocket), // For reporting delivery progress and checking the fence.
+      tokenFilePath(layout.progressSocket), // For reporting delivery progress and checking the fence.
     ],
     write: [
       layout.queuePublicKey,

@@ -15,16 +15,16 @@ import {
 import {
   COMMAND_SUFFIX,
   type CommandResult,
+  parseCommandTime,
   type QueueCommand,
   queueCommandSchema,
-  resultFileOf,
-  timeOfCommand,
+  resultFilePath,
 } from '#node/storage/queue/queue-command.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
-import { domainPattern } from './domain-pattern.ts';
-import { type Applied, applyCommand, type MessageCommandPorts } from './message-command.ts';
-import { stateOf } from './queue/state-journal.ts';
+import { toSpoolId } from '#node/storage/spool/spool-id.ts';
+import { parseDomainPattern } from './domain-pattern.ts';
+import { type AppliedCommand, applyCommand, type MessageCommandPorts } from './message-command.ts';
+import { parseQueuedState } from './queue/state-journal.ts';
 import type { Scheduler } from './scheduler.ts';
 
 export interface CommandPorts extends MessageCommandPorts {
@@ -35,7 +35,7 @@ export interface CommandPorts extends MessageCommandPorts {
 
 export interface CommandRunner {
   /** Call with the name of a file in the command folder. */
-  notice(name: string): void;
+  onFile(name: string): void;
   /** True until the commands that were given while the process was down have run. No delivery may begin before that. */
   hasBacklog(): boolean;
   stop(): void;
@@ -43,7 +43,7 @@ export interface CommandRunner {
 
 const BATCH_SIZE = 500; // Messages whose changes share one sync of the journal.
 
-export function commandRunner(ports: CommandPorts): CommandRunner {
+export function createCommandRunner(ports: CommandPorts): CommandRunner {
   const { folder, journal, scheduler, log } = ports;
   const isCommand = (name: string): boolean => name.endsWith(COMMAND_SUFFIX);
   const backlog = new Set(readdirSync(folder).filter(isCommand));
@@ -77,7 +77,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
     }
     const command = queueCommandSchema.safeParse(parseJsonOrNull(text)).data;
     if (!command) log.warn('unreadable queue command dropped');
-    const queuedByMs = backlog.has(name) ? timeOfCommand(name) : Number.POSITIVE_INFINITY;
+    const queuedByMs = backlog.has(name) ? parseCommandTime(name) : Number.POSITIVE_INFINITY;
     const applied = command ? await run(command, queuedByMs) : [];
     if (isStopped) return; // It may be incomplete, and runs again at the next start.
     rmSync(path, { force: true });
@@ -85,9 +85,9 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
   }
 
   /** `queuedByMs`: a command for a domain spares the messages that were queued after it had been given. */
-  async function run(command: QueueCommand, queuedByMs: number): Promise<Applied[]> {
+  async function run(command: QueueCommand, queuedByMs: number): Promise<AppliedCommand[]> {
     if (command.command === 'forget') {
-      for (const queueId of command.queueIds) ports.fence.forget(spoolIdOf(queueId));
+      for (const queueId of command.queueIds) ports.fence.forget(toSpoolId(queueId));
       await journal.forget(command.queueIds);
       return [];
     }
@@ -96,36 +96,38 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
       return [await applyCommand(ports, queueId, { act, ...args })];
     }
     const { command: _, ...args } = { act: 'retry' as const, ...command };
-    const domain = domainPattern(args.domain);
+    const domain = parseDomainPattern(args.domain);
     await scheduler.register();
-    const queueIds = [...journal.waiting].flatMap(([queueId, mail]) => {
+    const queueIds = [...journal.waiting].flatMap(([queueId, message]) => {
       // Releasing would deliver quarantined spam, and bouncing it would be backscatter.
-      if (args.act !== 'delete' && mail.held && isQuarantined(stateOf(mail))) return [];
-      const isSkipped = (args.act === 'retry' && mail.held) || (args.act === 'release' && !mail.held);
-      return !isSkipped && domain.isWaitedFor(mail) && stateOf(mail).queuedAtMs <= queuedByMs
+      if (args.act !== 'delete' && message.held && isQuarantined(parseQueuedState(message))) return [];
+      const isSkipped = (args.act === 'retry' && message.held) || (args.act === 'release' && !message.held);
+      return !isSkipped &&
+        domain.hasWaitingRecipient(message) &&
+        parseQueuedState(message).queuedAtMs <= queuedByMs
         ? [queueId]
         : [];
     });
     if (args.act === 'retry') {
-      scheduler.tryNow((mail) => domain.isWaitedFor(mail));
+      scheduler.tryNow((message) => domain.hasWaitingRecipient(message));
       return queueIds.map(() => ({ outcome: 'done' }));
     }
-    const applied: Applied[] = [];
-    for (let at = 0; at < queueIds.length; at += BATCH_SIZE) {
-      const batch = queueIds.slice(at, at + BATCH_SIZE);
+    const applied: AppliedCommand[] = [];
+    for (let offset = 0; offset < queueIds.length; offset += BATCH_SIZE) {
+      const batch = queueIds.slice(offset, offset + BATCH_SIZE);
       applied.push(...(await Promise.all(batch.map((queueId) => applyCommand(ports, queueId, args)))));
     }
     return applied;
   }
 
-  async function report(commandFile: string, applied: readonly Applied[]): Promise<void> {
+  async function report(commandFile: string, applied: readonly AppliedCommand[]): Promise<void> {
     const result: CommandResult = {};
     for (const item of applied) {
       const outcome = await item.outcome;
       result[outcome] = (result[outcome] ?? 0) + 1;
     }
     try {
-      writeFileSync(resultFileOf(commandFile), JSON.stringify(result), { flag: 'r+' });
+      writeFileSync(resultFilePath(commandFile), JSON.stringify(result), { flag: 'r+' });
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code !== 'ENOENT') log.warn({ error: message }, 'cannot write the result of a queue command');
@@ -133,7 +135,7 @@ export function commandRunner(ports: CommandPorts): CommandRunner {
   }
 
   return {
-    notice(name) {
+    onFile(name) {
       if (isCommand(name)) pending.add(name);
       if (!isRunning) void runAll();
     },
@@ -162,10 +164,10 @@ export function etrnRequestHandler(
     try {
       const { domain } = flushRequestSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
       rmSync(path, { force: true });
-      const pattern = domainPattern(domain);
+      const pattern = parseDomainPattern(domain);
       let waiting = 0;
-      scheduler.tryNow((mail) => {
-        const matches = pattern.isWaitedFor(mail);
+      scheduler.tryNow((message) => {
+        const matches = pattern.hasWaitingRecipient(message);
         if (matches) waiting += 1;
         return matches;
       });

@@ -14,7 +14,7 @@ import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
 import { reportLanguages, translations } from '#domain/mail/report-texts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
-import type { LetterheadFor } from '#node/storage/queue/letterhead-file.ts';
+import type { LetterheadLookup } from '#node/storage/queue/letterhead-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueWriter } from '#node/storage/queue/queue-writer.ts';
 
@@ -47,7 +47,7 @@ export interface Original {
 }
 
 /** Null when the queued message cannot be read. */
-export type OriginalOf = (queueId: string, withContent: boolean) => Promise<Original | null>;
+export type OriginalReader = (queueId: string, withContent: boolean) => Promise<Original | null>;
 
 /**
  * Durably queues a report for the recipients that require one, and returns its queue id, or null if none does.
@@ -73,8 +73,8 @@ export function isReportRequested(
 export function reportEnqueuer(
   writer: QueueWriter,
   hostname: string,
-  originalOf: OriginalOf,
-  letterheadFor: LetterheadFor,
+  readOriginal: OriginalReader,
+  getLetterhead: LetterheadLookup,
 ): EnqueueReport {
   return async (report, serial) => {
     const { kind, header } = report;
@@ -86,7 +86,7 @@ export function reportEnqueuer(
     // RFC 3461 §4.3: RET applies to failures only.
     const original =
       header.reportsOn === undefined
-        ? await originalOf(header.queueId, kind === 'failed' && header.returnsContent === true)
+        ? await readOriginal(header.queueId, kind === 'failed' && header.returnsContent === true)
         : { headerBytes: Buffer.from(header.reportsOn, 'base64'), content: null };
     const queueId = `${header.queueId}.${serial}`;
     const pieces = composeReport(
@@ -95,7 +95,7 @@ export function reportEnqueuer(
       sender,
       original,
       hostname,
-      letterheadFor,
+      getLetterhead,
     );
     const reportHeader: QueueHeader = {
       v: 1,
@@ -132,14 +132,14 @@ function composeReport(
   sender: string,
   original: Original | null,
   hostname: string,
-  letterheadFor: LetterheadFor,
+  getLetterhead: LetterheadLookup,
 ): readonly Uint8Array[] {
   const { header } = report;
   const id = hash('sha256', queueId).slice(0, 32);
   const toOutside = header.zone === 'inside';
   const ourAddress = toOutside ? (report.recipients[0]?.recipient.address ?? '') : sender;
   return buildDsn({
-    letterhead: letterheadFor(ourAddress, header.language ?? 'en'),
+    letterhead: getLetterhead(ourAddress, header.language ?? 'en'),
     toOutside,
     kind: report.kind,
     languages: reportLanguages(header.language),
@@ -155,17 +155,20 @@ function composeReport(
     content: original?.content ?? undefined,
     // The report may be sent without REQUIRETLS if it reveals nothing of the message (RFC 8689 §5).
     opened: toOutside || header.envelope.requireTls,
-    own: customTextsFor(report),
-    recipients: report.recipients.map((entry) => dsnRecipient(report, entry, toOutside)),
+    customText: customReportTexts(report),
+    recipients: report.recipients.map((entry) => toDsnRecipient(report, entry, toOutside)),
   });
 }
 
-const customTextsFor = ({ kind, header: { reports = {} } }: Report): Partial<Record<Language, NoticeText>> =>
+const customReportTexts = ({
+  kind,
+  header: { reports = {} },
+}: Report): Partial<Record<Language, NoticeText>> =>
   Object.fromEntries(
     Object.entries(reports).flatMap(([language, texts]) => (texts[kind] ? [[language, texts[kind]]] : [])),
   );
 
-function dsnRecipient(
+function toDsnRecipient(
   report: Report,
   { recipient, result }: ReportedRecipient,
   toOutside: boolean,

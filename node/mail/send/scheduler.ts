@@ -8,26 +8,26 @@
  */
 
 import type { DeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import type { RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { Router } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
+import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import {
   type Attempt,
   asRedundantCopy,
   type Group,
-  groupsOf,
+  groupByDestination,
   isCancelledOrHeld,
   newAttempt,
   stateDuring,
   unknownState,
 } from './attempts/attempt.ts';
 import type { RetrySettings } from './attempts/retry-schedule.ts';
-import { DAMAGED, deliveryJobs } from './delivery-jobs.ts';
-import { destinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destinations/destination-set.ts';
-import { dueMessages } from './due-messages.ts';
+import { createDeliveryJobs, DAMAGED } from './delivery-jobs.ts';
+import { createDestinationSet, type SharedPorts, SUSPEND_MS_MAX } from './destinations/destination-set.ts';
+import { createDueIndex } from './due-messages.ts';
 import type { OpenBox } from './queue/queue-key.ts';
 import { openQueuedMessage, type QueuedMessage } from './queue/queued-message.ts';
-import { type DeferredMessage, type StateJournal, stateOf } from './queue/state-journal.ts';
+import { type DeferredMessage, parseQueuedState, type StateJournal } from './queue/state-journal.ts';
 import type { Settlement } from './settlement.ts';
 
 const OPEN_BATCH_SIZE = 8; // Messages opened per event loop turn; a few milliseconds of work.
@@ -40,9 +40,9 @@ export interface SchedulerPorts {
   readonly fence: DeliveryFence;
   /** The run level is `stopped`: no delivery begins. Queue commands are still carried out. */
   isHalted(): boolean;
-  readonly routeOf: RouteOf;
+  readonly router: Router;
   readonly openBox: OpenBox;
-  readonly pathOf: (queueId: string) => string;
+  readonly queueFilePath: (queueId: string) => string;
   /** The ports that all destinations share. The scheduler adds its own hooks. */
   readonly destination: SharedPorts;
   readonly retry: RetrySettings;
@@ -57,21 +57,21 @@ export interface Scheduler {
    * Reports a file that is, or was, in the queue. Active and deferred messages are ignored. `listed` means that the
    * file certainly exists, so it is removed if its message has already left.
    */
-  take(queueId: string, listed: boolean): void;
+  submit(queueId: string, listed: boolean): void;
   /** Starts the messages that are due. Call periodically. */
   tick(): void;
   /** Retries the selected messages now, regardless of their schedule. Held ones are skipped. */
-  tryNow(select: string | ((mail: DeferredMessage) => boolean)): void;
+  tryNow(select: string | ((message: DeferredMessage) => boolean)): void;
   /** Journals a message that has no entry yet, so that it is listed. Without an id: all such messages. */
   register(queueId?: string): Promise<void>;
   /** Null when the message is not open for delivery. */
-  attemptOf(queueId: string): Attempt | null;
+  getAttempt(queueId: string): Attempt | null;
   /** Resolves when the message is no longer in progress and its outcome is durable. */
   idle(queueId: string): Promise<void>;
   stop(timeoutMs: number): Promise<void>;
 }
 
-export function scheduler(ports: SchedulerPorts): Scheduler {
+export function createScheduler(ports: SchedulerPorts): Scheduler {
   const { journal, settlement, log } = ports;
   const { now } = ports.destination;
   /** The value is null while the message is being opened. */
@@ -93,18 +93,18 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   const longestWaitMs = Math.max(ports.longestWaitMs, SUSPEND_MS_MAX);
   let opening = false;
   let stopped = false;
-  const destinations = destinationSet(ports.destination, ports.retry, {
-    mayCarry: () => journal.writable && !ports.isHalted(), // Nothing is sent unless its result can be journaled.
+  const destinations = createDestinationSet(ports.destination, ports.retry, {
+    canSend: () => journal.writable && !ports.isHalted(), // Nothing is sent unless its result can be journaled.
     onReachable,
   });
-  const retryIndex = dueMessages({ journal, destinations, longestWaitMs });
-  const jobs = deliveryJobs({ ...ports, now, finish, onUnreachable });
+  const retryIndex = createDueIndex({ journal, destinations, longestWaitMs });
+  const jobs = createDeliveryJobs({ ...ports, now, finish, onUnreachable });
   collectUnreachable();
 
   function collectUnreachable(): void {
     unreachable.clear();
-    for (const mail of journal.waiting.values())
-      if (mail.unreachable !== null) unreachable.add(mail.unreachable);
+    for (const message of journal.waiting.values())
+      if (message.unreachable !== null) unreachable.add(message.unreachable);
   }
 
   /** Some destinations never recover, so their keys are dropped once no message waits for them. */
@@ -113,22 +113,22 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     unreachable.add(key);
   }
 
-  function take(queueId: string, listed: boolean): void {
+  function submit(queueId: string, listed: boolean): void {
     if (stopped || inFlight.has(queueId)) return;
-    if (journal.hasLeft(queueId)) {
+    if (journal.isFinished(queueId)) {
       if (listed) settlement.dropFile(queueId); // Queued again after a pipeline crash, or left over from our own.
       return;
     }
-    const known = journal.waiting.get(queueId);
-    if (known && !known.isCancelled) return; // `tick` starts it when it is due.
-    if (!known && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
+    const entry = journal.waiting.get(queueId);
+    if (entry && !entry.isCancelled) return; // `tick` starts it when it is due.
+    if (!entry && !unregistered.has(queueId)) unregistered.set(queueId, ticks);
     if (!tryStart(queueId, newMessages)) fenced.add(queueId);
   }
 
   /** Returns false if the message may not be sent now. A cancelled one is always opened, because it will not be sent. */
   function tryStart(queueId: string, queue: IdQueue): boolean {
     const isCancelled = journal.waiting.get(queueId)?.isCancelled;
-    if (!isCancelled && (ports.isHalted() || ports.fence.verdict(spoolIdOf(queueId)) === 'wait'))
+    if (!isCancelled && (ports.isHalted() || ports.fence.verdict(toSpoolId(queueId)) === 'wait'))
       return false;
     inFlight.set(queueId, null);
     queue.push(queueId);
@@ -150,31 +150,37 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   async function begin(queueId: string): Promise<void> {
-    let mail: QueuedMessage;
+    let message: QueuedMessage;
     try {
-      mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
+      message = await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
     } catch (error) {
       await onOpenFailed(queueId, error as NodeJS.ErrnoException);
       return markIdle(queueId);
     }
     const waiting = journal.waiting.get(queueId);
-    if (journal.hasLeft(queueId) || (waiting?.held && !waiting.isCancelled)) {
-      mail.close(); // Deleted or put on hold while it was being opened.
+    if (journal.isFinished(queueId) || (waiting?.held && !waiting.isCancelled)) {
+      message.close(); // Deleted or put on hold while it was being opened.
       return markIdle(queueId);
     }
-    const known = waiting ? stateOf(waiting) : null;
-    const attempt = newAttempt(asRedundantCopy(mail.header, known, journal.hasLeft), known, ports.lifetimeMs);
+    const previousState = waiting ? parseQueuedState(waiting) : null;
+    const attempt = newAttempt(
+      asRedundantCopy(message.header, previousState, journal.isFinished),
+      previousState,
+      ports.lifetimeMs,
+    );
     inFlight.set(queueId, attempt);
-    const groups = isCancelledOrHeld(attempt) ? [] : withCapacity(attempt, groupsOf(attempt, ports.routeOf));
+    const groups = isCancelledOrHeld(attempt)
+      ? []
+      : withCapacity(attempt, groupByDestination(attempt, ports.router));
     attempt.openJobs = Math.max(1, groups.length);
     if (groups.length === 0) finish(attempt, Promise.resolve());
     // A single destination reuses the open content. With several, each reads it when its turn comes.
-    const cachedMessage = groups.length === 1 && jobs.mayKeep(mail.heldBytes) ? mail : null;
-    const inMemory = cachedMessage && cachedMessage.heldBytes > 0 ? cachedMessage : null;
-    if (inMemory === null) mail.close();
+    const cachedMessage = groups.length === 1 && jobs.canCache(message.memoryBytes) ? message : null;
+    const inMemory = cachedMessage && cachedMessage.memoryBytes > 0 ? cachedMessage : null;
+    if (inMemory === null) message.close();
     for (const { spec, indices } of groups) {
-      const destination = destinations.at(spec);
-      const job = jobs.jobOf(attempt, indices, mail.facts.sizeBytes, inMemory, spec);
+      const destination = destinations.getOrCreate(spec);
+      const job = jobs.createJob(attempt, indices, message.facts.sizeBytes, inMemory, spec);
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);
     }
@@ -190,7 +196,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   async function register(queueIds: readonly string[]): Promise<void> {
     const written: Promise<void>[] = [];
     const isUnknown = (queueId: string): boolean =>
-      !journal.waiting.has(queueId) && !journal.hasLeft(queueId);
+      !journal.waiting.has(queueId) && !journal.isFinished(queueId);
     for (const queueId of queueIds) {
       const unopened = isUnknown(queueId) && !inFlight.get(queueId) ? await peek(queueId) : null;
       const attempt = inFlight.get(queueId);
@@ -199,7 +205,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       // An attempt that is ending writes its own entry.
       if (stopped || current === null || attempt?.openJobs === 0 || !isUnknown(queueId)) continue;
       written.push(journal.put(stateDuring(current, now())));
-      retryIndex.note(queueId);
+      retryIndex.reschedule(queueId);
     }
     await Promise.all(written);
   }
@@ -207,9 +213,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   /** Reads the envelope into an attempt that is never started. Returns null if the file is unreadable. */
   async function peek(queueId: string): Promise<Attempt | null> {
     try {
-      const mail = await openQueuedMessage(ports.pathOf(queueId), ports.openBox);
-      mail.close();
-      return newAttempt(mail.header, null, ports.lifetimeMs);
+      const message = await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
+      message.close();
+      return newAttempt(message.header, null, ports.lifetimeMs);
     } catch (error) {
       await onOpenFailed(queueId, error as NodeJS.ErrnoException);
       return null;
@@ -228,16 +234,16 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   async function onOpenFailed(queueId: string, error: NodeJS.ErrnoException): Promise<void> {
-    if (journal.hasLeft(queueId)) return;
+    if (journal.isFinished(queueId)) return;
     if (error.code === 'ENOENT') {
       if (journal.waiting.has(queueId)) await settlement.removed(queueId); // Someone removed the file by hand.
       return;
     }
     log.error({ queueId, error: error.message }, 'cannot open queued message');
     if (error.syscall !== undefined) return; // Out of descriptors or a disk error. The next listing finds it again.
-    const known = journal.waiting.get(queueId);
-    const { cancellations: _, ...state } = known
-      ? stateOf(known)
+    const entry = journal.waiting.get(queueId);
+    const { cancellations: _, ...state } = entry
+      ? parseQueuedState(entry)
       : unknownState(queueId, now(), ports.lifetimeMs);
     await journal.put({ ...state, held: true, lastAnswer: DAMAGED });
   }
@@ -247,8 +253,8 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     const resumedDestinations = forcedRetries.get(attempt.queueId);
     forcedRetries.delete(attempt.queueId);
     return groups.filter(({ spec }) => {
-      const destination = destinations.at(spec);
-      if (resumedDestinations && !resumedDestinations.has(spec.key)) destination.tryAgain();
+      const destination = destinations.getOrCreate(spec);
+      if (resumedDestinations && !resumedDestinations.has(spec.key)) destination.resume();
       resumedDestinations?.add(spec.key);
       if (!destination.isFull) return true;
       attempt.unreachable = { key: spec.key, untilMs: 0 };
@@ -259,12 +265,13 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 
   function onReachable(key: string): void {
     if (!unreachable.delete(key)) return;
-    for (const [queueId, mail] of journal.waiting) if (mail.unreachable === key) makeDue(queueId, mail);
+    for (const [queueId, message] of journal.waiting)
+      if (message.unreachable === key) makeDue(queueId, message);
   }
 
-  function makeDue(queueId: string, mail: DeferredMessage): void {
-    mail.nextAtMs = now();
-    retryIndex.note(queueId);
+  function makeDue(queueId: string, message: DeferredMessage): void {
+    message.nextAtMs = now();
+    retryIndex.reschedule(queueId);
   }
 
   /** The connection moves on to the next message while this one is journaled. */
@@ -276,9 +283,9 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     await settled;
     attempt.openJobs -= 1;
     if (attempt.openJobs > 0) return;
-    await settlement.ended(attempt);
+    await settlement.finishAttempt(attempt);
     markIdle(attempt.queueId);
-    retryIndex.note(attempt.queueId);
+    retryIndex.reschedule(attempt.queueId);
   }
 
   function track(run: Promise<void>): void {
@@ -286,15 +293,15 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
     void run.finally(() => settling.delete(run));
   }
 
-  function removeExpired(queueId: string, mail: DeferredMessage): void {
+  function removeExpired(queueId: string, message: DeferredMessage): void {
     inFlight.set(queueId, null);
-    track(settlement.expired(stateOf(mail)).finally(() => markIdle(queueId)));
+    track(settlement.removeExpired(parseQueuedState(message)).finally(() => markIdle(queueId)));
   }
 
   function takeDue(): void {
     const nowMs = now();
-    for (const [queueId, mail] of retryIndex.expired(nowMs))
-      if (!inFlight.has(queueId)) removeExpired(queueId, mail);
+    for (const [queueId, message] of retryIndex.expired(nowMs))
+      if (!inFlight.has(queueId)) removeExpired(queueId, message);
     let capacity = DUE_BATCH_SIZE - due.length;
     for (const queueId of retryIndex.due(nowMs)) {
       if (capacity <= 0) break;
@@ -303,7 +310,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
   }
 
   return {
-    take,
+    submit,
     tick() {
       if (stopped || !journal.writable) return;
       registerSlowMessages();
@@ -311,7 +318,7 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       if (ports.fence.tick() && fenced.size > 0 && !ports.isHalted()) {
         const unfenced = [...fenced];
         fenced.clear();
-        for (const queueId of unfenced) take(queueId, false);
+        for (const queueId of unfenced) submit(queueId, false);
       }
       destinations.pump();
     },
@@ -319,18 +326,18 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
       /** Resume each destination once, not once per message. */
       const resumedDestinations = new Set<string>();
       let capacity = DUE_BATCH_SIZE;
-      const isOne = typeof select === 'string';
-      for (const queueId of isOne ? [select] : journal.waiting.keys()) {
-        const mail = journal.waiting.get(queueId);
-        if (!mail || mail.held || !(isOne || select(mail))) continue;
-        makeDue(queueId, mail);
+      const isSingleId = typeof select === 'string';
+      for (const queueId of isSingleId ? [select] : journal.waiting.keys()) {
+        const message = journal.waiting.get(queueId);
+        if (!message || message.held || !(isSingleId || select(message))) continue;
+        makeDue(queueId, message);
         if (capacity <= 0 || inFlight.has(queueId)) continue;
         forcedRetries.set(queueId, resumedDestinations);
         if (tryStart(queueId, newMessages)) capacity -= 1;
       }
     },
     register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),
-    attemptOf: (queueId) => inFlight.get(queueId) ?? null,
+    getAttempt: (queueId) => inFlight.get(queueId) ?? null,
     async idle(queueId) {
       if (!inFlight.has(queueId)) return;
       if (!idleWaiters.has(queueId)) idleWaiters.set(queueId, Promise.withResolvers());
@@ -347,10 +354,10 @@ export function scheduler(ports: SchedulerPorts): Scheduler {
 /** A FIFO queue of ids with constant-time removal. */
 class IdQueue {
   #ids: string[] = [];
-  #at = 0;
+  #head = 0;
 
   get length(): number {
-    return this.#ids.length - this.#at;
+    return this.#ids.length - this.#head;
   }
 
   push(id: string): void {
@@ -358,10 +365,10 @@ class IdQueue {
   }
 
   next(): string | undefined {
-    const id = this.#ids[this.#at++];
-    if (this.#at >= this.#ids.length) {
+    const id = this.#ids[this.#head++];
+    if (this.#head >= this.#ids.length) {
       this.#ids = [];
-      this.#at = 0;
+      this.#head = 0;
     }
     return id;
   }

@@ -5,27 +5,31 @@
  * the file is removed. A crash can therefore repeat a step or a delivery, but never loses anything.
  */
 
-import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
-import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import type { RetryPolicyLookup } from '#node/mail/routing/mailer-table.ts';
+import {
+  type DeliveryResult,
+  localResult,
+  parseReplyResult,
+} from '#node/mail/smtp-client/delivery-result.ts';
 import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
-import { spoolIdIn, spoolIdOf } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import {
   type Attempt,
   recipientAt,
   recordResult,
   stateAfter,
   stateDuring,
-  waitingOf,
+  waitingIndices,
 } from './attempts/attempt.ts';
 import { attemptCheckpoints } from './attempts/attempt-checkpoints.ts';
-import { type FollowPorts, queueFollowUps } from './attempts/follow-up.ts';
+import { type FollowUpPorts, queueFollowUps } from './attempts/follow-up.ts';
 import { nextStep } from './attempts/retry-schedule.ts';
 import { type FallbackPorts, fallBack } from './attempts/tls-fallback.ts';
 import type { Connection } from './connections/connection.ts';
-import { domainPattern } from './domain-pattern.ts';
+import { parseDomainPattern } from './domain-pattern.ts';
 import type { SendTrace, SendTraceRecord } from './queue/send-trace.ts';
 import type { StateJournal } from './queue/state-journal.ts';
 import { CANCELLED_TEXTS, type EnqueueReport, isReportRequested, type ReportKind } from './reports.ts';
@@ -40,40 +44,40 @@ const CONTENT_VERDICT =
   /\b(?:GTUBE|unsolicited|junk|spoof\w*|forged|DKIM|policy reasons|(?:content|command) rejected|administrative prohibition)\b/i;
 const ADDRESS_OR_HOST = /\S*@\S*|[\w-]+(?:\.[\w-]+)+/g;
 
-export interface SettlementPorts extends FollowPorts, FallbackPorts {
+export interface SettlementPorts extends FollowUpPorts, FallbackPorts {
   readonly journal: StateJournal;
   readonly enqueueReport: EnqueueReport;
   readonly trace: SendTrace;
   readonly delayNoticeAfterMs: number;
-  readonly retryPolicyOf: RetryPolicyOf;
+  readonly getRetryPolicy: RetryPolicyLookup;
   /** How long undeliverable reports to external senders stay on hold. */
   readonly lifetimeMs: number;
-  readonly pathOf: (queueId: string) => string;
+  readonly queueFilePath: (queueId: string) => string;
   readonly spares: FileRecycler;
   readonly clock: ClockWatch;
 }
 
 export interface Settlement {
   /** Records one destination's results for the recipients at `indices`. `connection` is null if none was established. */
-  answered(
+  applyResults(
     attempt: Attempt,
     indices: readonly number[],
     results: readonly DeliveryResult[],
     connection: Connection | null,
     /** More results from this destination will follow, so journal these now. */
-    more?: boolean,
+    hasMore?: boolean,
   ): Promise<void>;
   /** Called when all destinations have finished. The message is then removed or deferred. */
-  ended(attempt: Attempt): Promise<void>;
+  finishAttempt(attempt: Attempt): Promise<void>;
   /** Removes an undelivered message from the queue. */
   removed(queueId: string): Promise<void>;
   /** Removes an expired held report and traces that. */
-  expired(state: QueuedState): Promise<void>;
+  removeExpired(state: QueuedState): Promise<void>;
   /** Removes the file of a message that has already left, and reports that to the cluster. */
   dropFile(queueId: string): void;
 }
 
-export function settlement(ports: SettlementPorts): Settlement {
+export function createSettlement(ports: SettlementPorts): Settlement {
   const { journal, progress, now } = ports;
   const checkpoint = attemptCheckpoints(journal, now);
 
@@ -111,10 +115,10 @@ export function settlement(ports: SettlementPorts): Settlement {
     results: readonly DeliveryResult[],
     { connection = null, prefix = '', operator = {} }: TraceDetails = {},
   ): void {
-    const groups = Map.groupBy(indices, (_, n) => `${results[n]?.nextHop ?? ''}\n${results[n]?.text}`);
+    const groups = Map.groupBy(indices, (_, i) => `${results[i]?.nextHop ?? ''}\n${results[i]?.text}`);
     for (const [key, group] of groups) {
       const [nextHop = '', text] = key.split('\n');
-      trace(attempt, event, addresses(attempt, group), prefix + text, connection ?? { nextHop }, operator);
+      trace(attempt, event, addressesAt(attempt, group), prefix + text, connection ?? { nextHop }, operator);
     }
   }
 
@@ -127,16 +131,16 @@ export function settlement(ports: SettlementPorts): Settlement {
     serial: string,
     operatorBounce: { readonly bounced?: readonly string[] } = {},
   ): Promise<boolean> {
-    const recipients = indices.map((index, n) => ({
+    const recipients = indices.map((index, i) => ({
       recipient: recipientAt(attempt, index),
-      result: results[n] as DeliveryResult,
+      result: results[i] as DeliveryResult,
     }));
     const retryUntilMs = kind === 'delayed' ? attempt.expiresAtMs : null;
     try {
       const report = { kind, header: attempt.header, recipients, nowMs: now(), retryUntilMs };
       const queueId = await ports.enqueueReport(report, serial);
       if (queueId !== null)
-        progress.notify({ type: 'reported', spoolId: spoolIdOf(queueId), queueId, ...operatorBounce });
+        progress.notify({ type: 'reported', spoolId: toSpoolId(queueId), queueId, ...operatorBounce });
       return true;
     } catch (error) {
       if (!(error instanceof QueueWriteError)) throw error;
@@ -151,22 +155,22 @@ export function settlement(ports: SettlementPorts): Settlement {
     results: readonly DeliveryResult[],
     outcome: DeliveryResult['outcome'],
   ): [number[], DeliveryResult[]] {
-    const picked = results.flatMap((result, n) => (result.outcome === outcome ? [n] : []));
-    return [picked.map((n) => indices[n] as number), picked.map((n) => results[n] as DeliveryResult)];
+    const picked = results.flatMap((result, i) => (result.outcome === outcome ? [i] : []));
+    return [picked.map((i) => indices[i] as number), picked.map((i) => results[i] as DeliveryResult)];
   }
 
-  function addresses(attempt: Attempt, indices: readonly number[]): string[] {
+  function addressesAt(attempt: Attempt, indices: readonly number[]): string[] {
     return indices.map((index) => recipientAt(attempt, index).address);
   }
 
-  async function answered(
+  async function applyResults(
     attempt: Attempt,
     indices: readonly number[],
     rawResults: readonly DeliveryResult[],
     connection: Connection | null,
-    more = false,
+    hasMore = false,
   ): Promise<void> {
-    attempt.isTried = true;
+    attempt.hasResult = true;
     const [failure] = connection ? [] : rawResults;
     if (failure && attempt.header.tls && (await fallBack(ports, attempt, indices, failure))) {
       traceResults(attempt, 'fallback', indices, rawResults);
@@ -180,91 +184,92 @@ export function settlement(ports: SettlementPorts): Settlement {
       : rawResults;
     if (!(await queueFollowUps(ports, attempt, results))) {
       const deferrals = indices.map(() => FOLLOW_UP_FAILED);
-      return answered(attempt, indices, deferrals, connection, more);
+      return applyResults(attempt, indices, deferrals, connection, hasMore);
     }
     const [accepted, acceptedResults] = withOutcome(indices, results, 'accepted');
     const [failed, failedResults] = withOutcome(indices, results, 'refused');
     const [deferred, deferredResults] = withOutcome(indices, results, 'later');
-    const serialOf = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
-    trace(attempt, 'delivered', addresses(attempt, accepted), acceptedResults[0]?.text ?? '', connection);
+    const reportSerial = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
+    trace(attempt, 'delivered', addressesAt(attempt, accepted), acceptedResults[0]?.text ?? '', connection);
     if (connection && !connection.offer.dsn)
-      await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${serialOf(accepted)}`);
+      await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${reportSerial(accepted)}`);
     recordResults(attempt, accepted, acceptedResults);
     const { queueId, then } = attempt.header;
-    const spoolId = spoolIdOf(queueId);
+    const spoolId = toSpoolId(queueId);
     // It does not count as delivered until its follow-up has left, so a gateway that takes over sends that.
     if (accepted.length > 0 && !then)
-      progress.notify({ type: 'delivered', spoolId, queueId, to: addresses(attempt, accepted) });
+      progress.notify({ type: 'delivered', spoolId, queueId, to: addressesAt(attempt, accepted) });
     recordResults(attempt, deferred, deferredResults);
     if (attempt.header.unverifiedSender && failedResults.some(isFilterRejection)) attempt.isFiltered = true;
     if (!mayBounce(attempt)) {
-      for (const [n, index] of failed.entries())
-        retainRejected(attempt, index, failedResults[n] as DeliveryResult);
+      for (const [i, index] of failed.entries())
+        retainRejected(attempt, index, failedResults[i] as DeliveryResult);
     } else if (
       failed.length > 0 &&
-      (await queueReport(attempt, 'failed', failed, failedResults, `f${serialOf(failed)}`))
+      (await queueReport(attempt, 'failed', failed, failedResults, `f${reportSerial(failed)}`))
     ) {
       traceResults(attempt, 'bounced', failed, failedResults, { connection });
       recordResults(attempt, failed, failedResults);
     }
     // While other recipients are still in progress, these results must be journaled now.
-    if ((attempt.openJobs > 1 || more) && accepted.length + failed.length > 0) await checkpoint(attempt);
+    if ((attempt.openJobs > 1 || hasMore) && accepted.length + failed.length > 0) await checkpoint(attempt);
   }
 
-  async function ended(attempt: Attempt): Promise<void> {
+  async function finishAttempt(attempt: Attempt): Promise<void> {
     const postponed: Cancellation[] = [];
-    for (const item of attempt.cancellations) if (!(await cancel(attempt, item))) postponed.push(item);
+    for (const cancellation of attempt.cancellations)
+      if (!(await cancel(attempt, cancellation))) postponed.push(cancellation);
     attempt.cancellations = postponed;
-    const waiting = waitingOf(attempt);
+    const waiting = waitingIndices(attempt);
     if (waiting.length === 0) return removeFromQueue(attempt.queueId);
     // The last deferral may have been for a recipient whom the next server has accepted since.
     const reasons = waiting.flatMap((index) => attempt.recipients[index]?.answer || []);
-    if (attempt.isTried && !attempt.unreadable && !reasons.includes(attempt.lastAnswer))
+    if (attempt.hasResult && !attempt.unreadable && !reasons.includes(attempt.lastAnswer))
       attempt.lastAnswer = reasons.at(-1) ?? NOT_TRIED;
     if (attempt.held || attempt.unreadable)
       return journal.put({ ...stateDuring(attempt, now()), held: true });
     const step = nextStep(attempt, waiting, now(), ports, ports.clock.slackMs(attempt.header.createdAtMs));
-    const undeliverable = new Set([...attempt.kept, ...step.over]);
+    const undeliverable = new Set([...attempt.unbounceable, ...step.expired]);
     if (undeliverable.size > 0 && isReport(attempt) && backscatterRisk(attempt) === null)
       return holdReport(attempt, waiting);
     // Recipients that are only deferred are retried first.
     if (!mayBounce(attempt) && waiting.every((index) => undeliverable.has(index)))
       return quarantine(attempt, waiting);
-    if (step.over.length > 0 && mayBounce(attempt)) {
-      const isAll = step.over.length === waiting.length;
-      if ((await giveUp(attempt, step.over, isAll ? 'x' : `x${step.over[0]}`)) && isAll)
+    if (step.expired.length > 0 && mayBounce(attempt)) {
+      const isAll = step.expired.length === waiting.length;
+      if ((await giveUp(attempt, step.expired, isAll ? 'x' : `x${step.expired[0]}`)) && isAll)
         return removeFromQueue(attempt.queueId);
     }
-    const remaining = waitingOf(attempt);
-    const results = lastResultsOf(attempt, remaining);
+    const remaining = waitingIndices(attempt);
+    const results = getLastResults(attempt, remaining);
     const delayNotified =
       attempt.delayNotified ||
       (step.notifyDelay &&
         !attempt.isFiltered &&
         (await queueReport(attempt, 'delayed', remaining, results, 'd')));
-    if (attempt.isTried) traceResults(attempt, 'deferred', remaining, results);
+    if (attempt.hasResult) traceResults(attempt, 'deferred', remaining, results);
     else attempt.attempts -= 1; // It was only waiting for capacity.
     if (delayNotified && !attempt.delayNotified) {
       const reported = remaining.filter((index) =>
         isReportRequested('delayed', attempt.header, recipientAt(attempt, index)),
       );
-      trace(attempt, 'delayed', addresses(attempt, reported), '', null);
+      trace(attempt, 'delayed', addressesAt(attempt, reported), '', null);
     }
     await journal.put(stateAfter(attempt, { nextAtMs: step.nextAtMs, held: false, delayNotified }));
   }
 
   /** Returns false when the bounce cannot be queued at the moment. */
   async function cancel(attempt: Attempt, { act, domain, text, by, reason }: Cancellation): Promise<boolean> {
-    const matches = domain === undefined ? () => true : domainPattern(domain).fits;
-    const indices = waitingOf(attempt).filter((index) => matches(recipientAt(attempt, index).address));
+    const matches = domain === undefined ? () => true : parseDomainPattern(domain).matches;
+    const indices = waitingIndices(attempt).filter((index) => matches(recipientAt(attempt, index).address));
     if (indices.length === 0 || (act === 'return' && isReport(attempt))) return true;
     const results = indices.map((index): DeliveryResult => {
-      const last = text ? localResult('refused', '5.7.1', text) : lastResultOf(attempt, index);
+      const last = text ? localResult('refused', '5.7.1', text) : getLastResult(attempt, index);
       const responseText = act === 'return' && last.text === NOT_TRIED ? CANCELLED_TEXTS.en : last.text;
       return { ...last, text: responseText, outcome: 'refused', status: text ? '5.7.1' : '4.4.7' };
     });
     const operator = { ...(by ? { by } : {}), ...(reason ? { reason } : {}) };
-    const affected = addresses(attempt, indices);
+    const affected = addressesAt(attempt, indices);
     if (act === 'delete') trace(attempt, 'removed', affected, '', null, operator);
     else if (await queueReport(attempt, 'failed', indices, results, `b${indices[0]}`, { bounced: affected }))
       traceResults(attempt, 'bounced', indices, results, { operator });
@@ -283,25 +288,25 @@ export function settlement(ports: SettlementPorts): Settlement {
     const { zone, kind, expiresAtMs = Number.POSITIVE_INFINITY } = attempt.header;
     const isExternal = kind === 'mail' || (zone === 'outside' && kind !== 'copy');
     // A one-time code is of no use after its own expiry.
-    const until = isExternal ? { heldUntilMs: Math.min(now() + ports.lifetimeMs, expiresAtMs) } : {};
+    const expiry = isExternal ? { heldUntilMs: Math.min(now() + ports.lifetimeMs, expiresAtMs) } : {};
     ports.log.error({ queueId, answer: attempt.lastAnswer }, 'undeliverable report put on hold');
-    traceResults(attempt, 'held', waiting, lastResultsOf(attempt, waiting));
-    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified, ...until }));
+    traceResults(attempt, 'held', waiting, getLastResults(attempt, waiting));
+    await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified, ...expiry }));
   }
 
   /** A bounce would reach somebody who never sent the message (RFC 5321 §6.2). An administrator decides. */
   async function quarantine(attempt: Attempt, waiting: readonly number[]): Promise<void> {
     const { queueId, delayNotified } = attempt;
-    const why = backscatterRisk(attempt);
-    const prefix = `${QUARANTINED}, not bounced, because ${why}: `;
-    const results = lastResultsOf(attempt, waiting);
-    ports.log.warn({ queueId, why }, 'undeliverable message quarantined');
+    const reason = backscatterRisk(attempt);
+    const prefix = `${QUARANTINED}, not bounced, because ${reason}: `;
+    const results = getLastResults(attempt, waiting);
+    ports.log.warn({ queueId, why: reason }, 'undeliverable message quarantined');
     traceResults(attempt, 'held', waiting, results, { prefix });
     attempt.lastAnswer = `${prefix}${results[0]?.text}`;
     await journal.put(stateAfter(attempt, { nextAtMs: now(), held: true, delayNotified }));
   }
 
-  async function expired(state: QueuedState): Promise<void> {
+  async function removeExpired(state: QueuedState): Promise<void> {
     const { queueId, spoolId, traceId, attempts } = state;
     const recipients = state.recipients.map(({ address }) => address);
     const reply = `expired: ${state.lastAnswer}`;
@@ -316,12 +321,12 @@ export function settlement(ports: SettlementPorts): Settlement {
     serial: string,
   ): Promise<boolean> {
     // X.4.7, delivery time expired (RFC 3463 §3.5).
-    const expired = expiredIndices.map(
-      (index): DeliveryResult => ({ ...lastResultOf(attempt, index), outcome: 'refused', status: '4.4.7' }),
+    const expiredResults = expiredIndices.map(
+      (index): DeliveryResult => ({ ...getLastResult(attempt, index), outcome: 'refused', status: '4.4.7' }),
     );
-    if (!(await queueReport(attempt, 'failed', expiredIndices, expired, serial))) return false;
-    traceResults(attempt, 'bounced', expiredIndices, expired, { prefix: 'lifetime over: ' });
-    recordResults(attempt, expiredIndices, expired);
+    if (!(await queueReport(attempt, 'failed', expiredIndices, expiredResults, serial))) return false;
+    traceResults(attempt, 'bounced', expiredIndices, expiredResults, { prefix: 'lifetime over: ' });
+    recordResults(attempt, expiredIndices, expiredResults);
     return true;
   }
 
@@ -331,14 +336,14 @@ export function settlement(ports: SettlementPorts): Settlement {
   }
 
   function dropFile(queueId: string): void {
-    ports.spares.end(ports.pathOf(queueId)).catch((error: Error) => {
+    ports.spares.recycle(ports.queueFilePath(queueId)).catch((error: Error) => {
       ports.log.warn({ queueId, error: error.message }, 'cannot remove the queue file of a finished message');
     });
-    const spoolId = spoolIdIn(queueId);
+    const spoolId = extractSpoolId(queueId);
     if (spoolId !== null) progress.notify({ type: 'gone', spoolId, queueId });
   }
 
-  return { answered, ended, removed: removeFromQueue, expired, dropFile };
+  return { applyResults, finishAttempt, removed: removeFromQueue, removeExpired, dropFile };
 }
 
 interface TraceDetails {
@@ -371,27 +376,29 @@ function recordResults(
   indices: readonly number[],
   results: readonly DeliveryResult[],
 ): void {
-  for (const [n, index] of indices.entries()) recordResult(attempt, index, results[n] as DeliveryResult);
+  for (const [i, index] of indices.entries()) recordResult(attempt, index, results[i] as DeliveryResult);
 }
 
 /** Keeps a rejected recipient queued, in case an operator releases the message. */
 function retainRejected(attempt: Attempt, index: number, result: DeliveryResult): void {
   recordResult(attempt, index, { ...result, outcome: 'later' });
-  attempt.kept.add(index);
+  attempt.unbounceable.add(index);
 }
 
 /** Reconstructs a recipient's last result from the text and server stored in the journal. */
-function lastResultOf(attempt: Attempt, index: number): DeliveryResult {
+function getLastResult(attempt: Attempt, index: number): DeliveryResult {
   const { answer: result, nextHop } = attempt.recipients[index] ?? {};
   const isShared = !result && attempt.recipients.every((other) => other.answer === '');
   const text = (isShared ? attempt.lastAnswer : result) || NOT_TRIED;
-  const last = /^[45]\d\d[ -]/.test(text) ? resultOfReply(text, false) : localResult('later', '4.4.1', text);
+  const last = /^[45]\d\d[ -]/.test(text)
+    ? parseReplyResult(text, false)
+    : localResult('later', '4.4.1', text);
   // A 5xx that was treated as temporary, such as a 554 greeting, must not read as a failure in a delay notice.
   return { ...last, status: last.status.replace(/^5/, '4'), ...(nextHop && { nextHop }) };
 }
 
-const lastResultsOf = (attempt: Attempt, indices: readonly number[]): DeliveryResult[] =>
-  indices.map((index) => lastResultOf(attempt, index));
+const getLastResults = (attempt: Attempt, indices: readonly number[]): DeliveryResult[] =>
+  indices.map((index) => getLastResult(attempt, index));
 
 /** Recognises a spam or virus filter's reply. Such messages usually have a forged sender. Pure. */
 function isFilterRejection({ remote, status, stage, text }: DeliveryResult): boolean {

@@ -4,7 +4,7 @@
  */
 
 import { hash } from 'node:crypto';
-import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
@@ -15,9 +15,9 @@ const KEY_PREFIX = 'webmail/';
 
 export interface WebmailRoutes {
   /** Returns a router that tries these routes first. */
-  before(fallback: RouteOf): RouteOf;
+  wrapRouter(fallback: Router): Router;
   /** Calls the listener with the current file, if any, and with each later version. */
-  follow(listener: (file: WebmailFile) => void): void;
+  subscribe(listener: (file: WebmailFile) => void): void;
   stop(): void;
 }
 
@@ -44,24 +44,24 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
   ]);
 
   /** Messages for a removed server go to another, which deduplicates any that it already has. */
-  function routeFor(server: string): WebmailRoute | undefined {
+  function findRoute(server: string): WebmailRoute | undefined {
     const route = file?.servers.find(({ name }) => name === server);
-    const other = file?.servers[0];
-    if (route || !other) return route;
+    const replacement = file?.servers[0];
+    if (route || !replacement) return route;
     if (!warned.has(server))
-      log.warn({ server, other: other.name }, 'rerouting messages for a removed webmail server');
+      log.warn({ server, other: replacement.name }, 'rerouting messages for a removed webmail server');
     warned.add(server);
-    return other;
+    return replacement;
   }
 
   return {
-    before: (fallback) => (address, requireTls, comesBack, header) => {
-      if (!header?.webmail) return fallback(address, requireTls, comesBack, header);
+    wrapRouter: (fallback) => (address, requireTls, reentersGateway, header) => {
+      if (!header?.webmail) return fallback(address, requireTls, reentersGateway, header);
       const { server } = header.webmail;
-      const route = routeFor(server);
-      return route ? specOf(route) : unknownServer(server);
+      const route = findRoute(server);
+      return route ? toDestinationSpec(route) : unknownServer(server);
     },
-    follow(listener) {
+    subscribe(listener) {
       listeners.push(listener);
       if (file) listener(file);
     },
@@ -73,7 +73,7 @@ export async function openWebmailRoutes(path: string, openBox: OpenBox, log: Log
 export const waitsForWebmail = (unreachable: string | null, server = ''): boolean =>
   unreachable?.startsWith(`${KEY_PREFIX}${server}`) ?? false;
 
-function specOf({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
+function toDestinationSpec({ name, host, port, fingerprint, identity }: WebmailRoute): DestinationSpec {
   // A destination keeps its first spec, so a server with another address or other credentials needs another key.
   const digest = hash('sha256', JSON.stringify([host, port, fingerprint, identity.certificate]));
   return {
@@ -91,7 +91,7 @@ const unknownServer = (server: string): DestinationSpec => ({
   key: `${KEY_PREFIX}${server}`,
   target: { kind: 'host', host: server },
   port: 0,
-  notKnown: `the webmail server ${server} is not known here`,
+  deferralReason: `the webmail server ${server} is not known here`,
   tls: 'verified',
   user: null,
   passwordFile: null,

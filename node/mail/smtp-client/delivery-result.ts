@@ -22,7 +22,7 @@ export interface DeliveryResult {
 
 const TEXT_CHARS_MAX = 512; // The maximum reply line length (RFC 5321 §4.5.3.1.5).
 
-function oneLine(text: string): string {
+function toSingleLine(text: string): string {
   return text
     .replace(/[\x00-\x1f\x7f-\x9f]+/g, ' ')
     .trim()
@@ -30,20 +30,20 @@ function oneLine(text: string): string {
 }
 
 export function localResult(outcome: 'refused' | 'later', status: string, text: string): DeliveryResult {
-  return { outcome, status, text: oneLine(text), remote: false };
+  return { outcome, status, text: toSingleLine(text), remote: false };
 }
 
 const OUTCOMES = { '2': 'accepted', '4': 'later', '5': 'refused' } as const;
 const ENHANCED = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
 
-/** `reply` has its continuation lines joined by LF. `toRcpt`: it is the reply to RCPT TO. */
-export function resultOfReply(reply: string, toRcpt: boolean): DeliveryResult {
+/** `reply` has its continuation lines joined by LF. `isRcptReply`: it is the reply to RCPT TO. */
+export function parseReplyResult(reply: string, isRcptReply: boolean): DeliveryResult {
   const digit = reply.charAt(0);
-  const text = oneLine(reply);
+  const text = toSingleLine(reply);
   if (!/^[245]\d\d/.test(reply)) return { outcome: 'later', status: '4.5.0', text, remote: true };
   const enhanced = ENHANCED.exec(reply);
   // Old servers reply 552 to RCPT TO for "too many recipients", which is temporary (RFC 5321 §4.5.3.1.10).
-  if (toRcpt && reply.startsWith('552') && (enhanced === null || enhanced[2] === '5.3')) {
+  if (isRcptReply && reply.startsWith('552') && (enhanced === null || enhanced[2] === '5.3')) {
     return { outcome: 'later', status: '4.5.3', text, remote: true };
   }
   const outcome = OUTCOMES[digit as '2' | '4' | '5'];

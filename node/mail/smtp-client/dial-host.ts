@@ -32,7 +32,7 @@ export interface Dialled {
 }
 
 /** Identifies a server. One address can have several, on different ports. */
-export const serverOf = ({ address, port }: Pick<Dialled, 'address' | 'port'>): string =>
+export const formatServer = ({ address, port }: Pick<Dialled, 'address' | 'port'>): string =>
   `[${address}]:${port}`;
 
 export class DialError extends Error {
@@ -46,7 +46,7 @@ export class DialError extends Error {
 export interface DialOptions {
   /** Per address. */
   readonly connectTimeoutMs: number;
-  /** The servers already tried in this attempt, in the format of `serverOf`. */
+  /** The servers already tried in this attempt, in the format of `formatServer`. */
   readonly avoid: readonly string[];
   /** By default, the system chooses. */
   readonly source?: Source | undefined;
@@ -57,14 +57,14 @@ export type LookUp = (host: string) => Promise<string[]>;
 const systemLookup: LookUp = async (host) =>
   (await lookup(host, { all: true })).map(({ address }) => address);
 
-const addressesOf = hostAddresses();
+const lookupAddresses = createHostResolver();
 
 export async function dialHost(
   host: string,
   port: number,
   options: DialOptions,
 ): Promise<Dialled & { readonly server: string }> {
-  const failed = (status: string, error: unknown): DialError => {
+  const dialError = (status: string, error: unknown): DialError => {
     const { code, message } = error as NodeJS.ErrnoException;
     return new DialError(localResult('later', status, `${host}:${port}: ${code ?? message}`));
   };
@@ -72,30 +72,34 @@ export async function dialHost(
   let addresses = [host];
   if (!isIP(host)) {
     try {
-      addresses = (await addressesOf(host)).filter((address) => isUsable(address, source));
+      addresses = (await lookupAddresses(host)).filter((address) => isUsable(address, source));
     } catch (error) {
-      throw failed('4.4.3', error);
+      throw dialError('4.4.3', error);
     }
   }
-  if (addresses.length === 0) throw failed('4.4.4', new Error('send.ipVersions excludes all its addresses'));
-  let last = failed('4.4.1', new Error('no address is left to try'));
+  if (addresses.length === 0)
+    throw dialError('4.4.4', new Error('send.ipVersions excludes all its addresses'));
+  let lastError = dialError('4.4.1', new Error('no address is left to try'));
   for (const address of addresses) {
-    const server = serverOf({ address, port });
+    const server = formatServer({ address, port });
     if (options.avoid.includes(server)) continue;
-    const localAddress = bindAddressFor(address, source);
+    const localAddress = chooseBindAddress(address, source);
     try {
-      const socket = await connected(address, port, localAddress, options.connectTimeoutMs);
+      const socket = await connectSocket(address, port, localAddress, options.connectTimeoutMs);
       const hasOthers = addresses.length > 1;
       return { socket, server, hostname: host, address, port, requirement: NO_REQUIREMENT, hasOthers };
     } catch (error) {
       const isBind = (error as NodeJS.ErrnoException).syscall === 'bind';
-      last = failed('4.4.1', isBind ? new Error(`cannot bind to the source address ${localAddress}`) : error);
+      lastError = dialError(
+        '4.4.1',
+        isBind ? new Error(`cannot bind to the source address ${localAddress}`) : error,
+      );
     }
   }
-  throw last;
+  throw lastError;
 }
 
-function connected(
+function connectSocket(
   address: string,
   port: number,
   localAddress: string | undefined,
@@ -125,7 +129,7 @@ export const isUsable = (address: string, { ipVersions = 'all' }: Source): boole
   ipVersions === 'all' || isIPv6(address) === (ipVersions === 'ipv6');
 
 /** Like Postfix's smtp_bind_address; undefined lets the system choose. A loopback server expects a loopback client. */
-function bindAddressFor(address: string, source: Source): string | undefined {
+function chooseBindAddress(address: string, source: Source): string | undefined {
   const configured = isIPv6(address) ? source.bindAddress6 : source.bindAddress;
   return configured !== undefined && isLoopback(address) && !isLoopback(configured) ? undefined : configured;
 }
@@ -143,16 +147,19 @@ export const ownAddresses = (): string[] =>
  * therefore share one lookup, and fall back to the previous result after a few seconds. Without one, it rejects with
  * `EAI_AGAIN`.
  */
-export function hostAddresses(resolveHost: LookUp = systemLookup, timeoutMs = LOOKUP_TIMEOUT_MS): LookUp {
+export function createHostResolver(
+  resolveHost: LookUp = systemLookup,
+  timeoutMs = LOOKUP_TIMEOUT_MS,
+): LookUp {
   const pending = new Map<string, Promise<string[]>>();
-  const last = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
+  const lastResults = new LRUCache<string, string[]>({ max: CACHE_ENTRIES_MAX });
 
   function sharedLookup(host: string): Promise<string[]> {
     const running = pending.get(host);
     if (running) return running;
     const result = resolveHost(host)
       .then((addresses) => {
-        last.set(host, addresses);
+        lastResults.set(host, addresses);
         return addresses;
       })
       .finally(() => pending.delete(host));
@@ -162,8 +169,8 @@ export function hostAddresses(resolveHost: LookUp = systemLookup, timeoutMs = LO
 
   return async (host) =>
     withTimeout(sharedLookup(host), timeoutMs, () => {
-      const known = last.get(host);
-      if (known) return known;
+      const cached = lastResults.get(host);
+      if (cached) return cached;
       throw Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' });
     });
 }

@@ -3,25 +3,25 @@
  * servers treat a bare CR or LF before a dot as the end of the message, which would allow SMTP smuggling (RFC 5321
  * §2.3.8).
  */
-import { endOfPlainLines, viewOf } from '#domain/formats/mime/plain-lines.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
+import { endOfPlainLines, toDataView } from '#domain/formats/mime/plain-lines.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
 
 const CR = 0x0d;
 const LF = 0x0a;
 const DOT = 0x2e;
 
 export interface ContentEncoder {
-  take(piece: Uint8Array): Buffer;
+  encode(piece: Uint8Array): Buffer;
   /** The terminator: a final CRLF if it is missing, and the dot. */
   end(): Buffer;
 }
 
-export function dotStuffing(): ContentEncoder {
+export function createDotStuffer(): ContentEncoder {
   let last = LF; // The message begins at the start of a line.
 
-  function take(piece: Uint8Array): Buffer {
-    const octets = bufferOver(piece);
-    const view = viewOf(octets);
+  function encode(piece: Uint8Array): Buffer {
+    const octets = asBuffer(piece);
+    const view = toDataView(octets);
     const parts: Buffer[] = [];
     let from = 0;
     for (let at = 0; at < octets.length; at++) {
@@ -42,7 +42,7 @@ export function dotStuffing(): ContentEncoder {
   }
 
   return {
-    take,
+    encode,
     end() {
       if (last === CR) return Buffer.from('\n.\r\n');
       return Buffer.from(last === LF ? '.\r\n' : '\r\n.\r\n');

@@ -7,13 +7,13 @@ import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { type Dialled, dialHost, type Source } from './dial-host.ts';
 import { commandLimits, openSession, TLS_MODE_BY_LEVEL } from './session.ts';
-import { tlsLevels } from './tls/tls-requirement.ts';
+import { createTlsOptionsProvider } from './tls/tls-requirement.ts';
 
 export interface ProbeSession {
   /** Open and without an unsolicited reply, which would be mistaken for the reply to the next command. */
-  readonly isQuiet: boolean;
+  readonly isReusable: boolean;
   /** Sends a command and returns the whole reply. Rejects if the session ends first. */
-  ask(command: string): Promise<string>;
+  sendCommand(command: string): Promise<string>;
   quit(): void;
   close(): void;
 }
@@ -32,14 +32,14 @@ export async function openProbeSession(
     port: dialled.port,
     ownName: hostname,
     tls: TLS_MODE_BY_LEVEL[spec.tls],
-    tlsOptions: tlsLevels(send.tlsCaFile ?? null)(spec.tls),
+    tlsOptions: createTlsOptionsProvider(send.tlsCaFile ?? null)(spec.tls),
     limits: commandLimits(timeoutMs),
   });
   return {
-    get isQuiet() {
-      return !socket.destroyed && !replies.isEarly;
+    get isReusable() {
+      return !socket.destroyed && !replies.hasUnsolicitedReply;
     },
-    ask(command) {
+    sendCommand(command) {
       write([command]);
       return replies.next(timeoutMs);
     },

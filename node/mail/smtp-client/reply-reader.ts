@@ -14,7 +14,7 @@ export interface ReplyReader {
   /** The next reply, with its lines joined by LF. Rejects with a `closed` or `timeout` SessionError. */
   next(timeoutMs: number): Promise<string>;
   /** A reply has arrived that nobody was waiting for. */
-  readonly isEarly: boolean;
+  readonly hasUnsolicitedReply: boolean;
   /** Called when such a reply arrives or the connection ends. */
   wake: (() => void) | null;
   /** Stops reading and discards the buffer. Plaintext must not be used after STARTTLS (RFC 3207 §4.2). */
@@ -27,8 +27,8 @@ interface Waiter {
   readonly timer: NodeJS.Timeout;
 }
 
-export function replyReader(socket: Socket): ReplyReader {
-  let ended: SessionError | null = null;
+export function createReplyReader(socket: Socket): ReplyReader {
+  let closeError: SessionError | null = null;
   let cause = '';
   let rest = '';
   let lines: string[] = [];
@@ -37,12 +37,12 @@ export function replyReader(socket: Socket): ReplyReader {
   const replies: string[] = [];
   let waiter: Waiter | null = null;
 
-  function settle(how: (waiting: Waiter) => void): void {
+  function settle(action: (waiting: Waiter) => void): void {
     const waiting = waiter;
     waiter = null;
     if (waiting === null) return;
     clearTimeout(waiting.timer);
-    how(waiting);
+    action(waiting);
   }
 
   function deliver(reply: string): void {
@@ -71,7 +71,7 @@ export function replyReader(socket: Socket): ReplyReader {
       if (code === undefined) {
         // As in Postfix, a line without a code is no reply: counting it would shift all later replies by one command.
         if (speaksSmtp) continue;
-        cause = `not an SMTP reply: ${readable(line)}`;
+        cause = `not an SMTP reply: ${decodeReplyText(line)}`;
         socket.destroy();
         return;
       }
@@ -82,7 +82,7 @@ export function replyReader(socket: Socket): ReplyReader {
       const reply = lines.filter((item) => item.startsWith(code)).join('\n');
       lines = [];
       chars = rest.length;
-      deliver(readable(reply));
+      deliver(decodeReplyText(reply));
     }
   }
 
@@ -93,8 +93,8 @@ export function replyReader(socket: Socket): ReplyReader {
   function onClose(): void {
     // TLS 1.3 rejects a client only after the client has finished its handshake.
     const kind = cause.startsWith('ERR_SSL') ? 'tls' : 'closed';
-    ended ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
-    const error = ended;
+    closeError ??= new SessionError(kind, `connection closed${cause === '' ? '' : `: ${cause}`}`);
+    const error = closeError;
     settle(({ reject }) => reject(error));
     reader.wake?.();
   }
@@ -106,8 +106,8 @@ export function replyReader(socket: Socket): ReplyReader {
     next(timeoutMs) {
       const early = replies.shift();
       if (early !== undefined) return Promise.resolve(early);
-      if (ended !== null || socket.destroyed) {
-        return Promise.reject(ended ?? new SessionError('closed', 'connection closed'));
+      if (closeError !== null || socket.destroyed) {
+        return Promise.reject(closeError ?? new SessionError('closed', 'connection closed'));
       }
       return new Promise((resolve, reject) => {
         const timer = setTimeout(
@@ -117,7 +117,7 @@ export function replyReader(socket: Socket): ReplyReader {
         waiter = { resolve, reject, timer };
       });
     },
-    get isEarly() {
+    get hasUnsolicitedReply() {
       return replies.length > 0;
     },
     wake: null,
@@ -132,7 +132,7 @@ export function replyReader(socket: Socket): ReplyReader {
 }
 
 /** RFC 5321 specifies no charset for replies. UTF-8 is usual, and Latin-1 preserves any other bytes. */
-function readable(octets: string): string {
+function decodeReplyText(octets: string): string {
   const bytes = Buffer.from(octets, 'latin1');
   return isUtf8(bytes) ? bytes.toString('utf8') : octets;
 }

@@ -12,7 +12,7 @@ import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, TLSSocket } from 'node:tls';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
-import { type ReplyReader, replyReader } from './reply-reader.ts';
+import { createReplyReader, type ReplyReader } from './reply-reader.ts';
 import {
   HANDSHAKE_FAILED,
   LARGE_HELLO_FAILED,
@@ -51,7 +51,7 @@ export interface SessionOptions {
   readonly tls: 'never' | 'offered' | 'demanded';
   readonly tlsOptions: ConnectionOptions;
   /** Checks the certificate after the handshake. Returns null to proceed. */
-  readonly refusalOf?: ((socket: TLSSocket) => SessionError | null) | undefined;
+  readonly verifyPeer?: ((socket: TLSSocket) => SessionError | null) | undefined;
   readonly limits: CommandLimits;
 }
 
@@ -72,17 +72,17 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
   const { limits, tls } = options;
   try {
     if (options.port === IMPLICIT_TLS_PORT) {
-      const secured = wireOver(await handshake(options));
+      const secured = createWire(await handshake(options));
       expectSuccess(await secured.replies.next(limits.replyMs));
-      return sessionOver(secured, await hello(secured, options), limits);
+      return createSession(secured, await hello(secured, options), limits);
     }
-    const plain = wireOver(options.socket);
+    const plain = createWire(options.socket);
     expectSuccess(await plain.replies.next(limits.replyMs));
     const extensions = await hello(plain, options);
-    if (tls === 'never') return sessionOver(plain, extensions, limits);
+    if (tls === 'never') return createSession(plain, extensions, limits);
     if (!extensions.has('STARTTLS')) {
       if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
-      return sessionOver(plain, extensions, limits);
+      return createSession(plain, extensions, limits);
     }
     const reply = await command(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
@@ -90,11 +90,11 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
-      return sessionOver(plain, extensions, limits);
+      return createSession(plain, extensions, limits);
     }
     plain.replies.detach();
-    const secured = wireOver(await handshake(options));
-    return sessionOver(secured, await hello(secured, options), limits);
+    const secured = createWire(await handshake(options));
+    return createSession(secured, await hello(secured, options), limits);
   } catch (error) {
     options.socket.destroy();
     throw error;
@@ -104,17 +104,17 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
 /** A session before its extensions are known. */
 type Wire = Pick<SmtpSession, 'socket' | 'replies' | 'write'>;
 
-function wireOver(socket: Socket): Wire {
+function createWire(socket: Socket): Wire {
   return {
     socket,
-    replies: replyReader(socket),
+    replies: createReplyReader(socket),
     write(lines) {
       if (socket.writable) socket.write(lines.map((line) => `${line}\r\n`).join(''));
     },
   };
 }
 
-function sessionOver(wire: Wire, extensions: Extensions, limits: CommandLimits): SmtpSession {
+function createSession(wire: Wire, extensions: Extensions, limits: CommandLimits): SmtpSession {
   return {
     ...wire,
     offered: (extension) => extensions.get(extension) ?? null,
@@ -139,7 +139,7 @@ async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
   if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
     throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
-  if (reply.startsWith('250')) return extensionsIn(reply);
+  if (reply.startsWith('250')) return parseExtensions(reply);
   // A second greeting, for example, would look like a server without STARTTLS.
   if (!/^[45]/.test(reply)) throw unexpectedReply('EHLO', reply);
   if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
@@ -147,7 +147,7 @@ async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   return new Map();
 }
 
-function extensionsIn(reply: string): Extensions {
+function parseExtensions(reply: string): Extensions {
   const lines = reply.split('\n').slice(1);
   return new Map(
     lines.map((line) => {
@@ -163,7 +163,7 @@ const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENE
 const INTERRUPTION = /^(?:|ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*)$/;
 const HYBRID_KEY_SHARE_BYTES = 1216;
 
-function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionOptions): Promise<TLSSocket> {
+function handshake({ socket, hostname, tlsOptions, verifyPeer, limits }: SessionOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const bytesBefore = socket.bytesWritten;
     const fail = (fault: SessionError): void => {
@@ -203,7 +203,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
     tlsSocket.once('secureConnect', () => {
       clearTimeout(timer);
       tlsSocket.off('close', onClose);
-      const rejection = refusalOf?.(tlsSocket) ?? null;
+      const rejection = verifyPeer?.(tlsSocket) ?? null;
       if (rejection === null) resolve(tlsSocket);
       else fail(rejection);
     });
@@ -211,13 +211,13 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
 }
 
 /** OpenSSL's verification error for a certificate that was accepted anyway; null if there was none. */
-export function certificateErrorOf({ socket }: SmtpSession): string | null {
+export function getCertificateError({ socket }: SmtpSession): string | null {
   if (!(socket instanceof TLSSocket) || socket.authorized) return null;
   return String(socket.authorizationError);
 }
 
 /** For example `TLSv1.3 TLS_AES_256_GCM_SHA384`; null if unencrypted. */
-export function tlsOf({ socket }: SmtpSession): string | null {
+export function describeTls({ socket }: SmtpSession): string | null {
   if (!(socket instanceof TLSSocket)) return null;
   return `${socket.getProtocol() ?? 'TLS'} ${socket.getCipher().name}`;
 }

@@ -10,9 +10,9 @@
  */
 import type { Readable } from 'node:stream';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { bufferOver } from '#domain/formats/mime/text.ts';
-import { type DeliveryResult, localResult, resultOfReply } from './delivery-result.ts';
-import { type ContentEncoder, dotStuffing } from './dot-stuffing.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
+import { type DeliveryResult, localResult, parseReplyResult } from './delivery-result.ts';
+import { type ContentEncoder, createDotStuffer } from './dot-stuffing.ts';
 import type { CommandLimits, SmtpSession } from './session.ts';
 import { SessionError, unexpectedReply } from './session-error.ts';
 import type { Transmission } from './transmission.ts';
@@ -36,7 +36,7 @@ export interface Delivered {
   readonly end: 'replied' | 'lost' | 'lost-unused' | 'unreadable';
 }
 
-class Unreadable extends Error {}
+class UnreadableContentError extends Error {}
 
 export async function transact(
   session: SmtpSession,
@@ -49,7 +49,7 @@ export async function transact(
   const { socket } = session;
   /** Each recipient's own result; null while it is accepted. */
   const perRecipient: (DeliveryResult | null)[] = transmission.addresses.map(() => null);
-  const all = (result: DeliveryResult): DeliveryResult[] =>
+  const forAllRecipients = (result: DeliveryResult): DeliveryResult[] =>
     perRecipient.map((ownResult) => ownResult ?? result);
   let isDataAccepted = false;
   try {
@@ -58,34 +58,38 @@ export async function transact(
     if (isReused && rejection?.outcome === 'refused' && rejection.stage !== 'rcpt')
       throw new SessionError('protocol', `rejected on a reused connection: ${rejection.text}`);
     isDataAccepted = rejection === null;
-    const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : dotStuffing();
-    const result = rejection ?? resultOfData(await sendContent(session, content, encoder, limits));
-    if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, all(result));
+    const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : createDotStuffer();
+    const result = rejection ?? toDataResult(await sendContent(session, content, encoder, limits));
+    if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, forAllRecipients(result));
     else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
-    return { results: all(result), end: socket.destroyed ? 'lost' : 'replied' };
+    return { results: forAllRecipients(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
     socket.destroy();
-    if (error instanceof Unreadable) return { results: all(lost(error.message)), end: 'unreadable' };
+    if (error instanceof UnreadableContentError)
+      return { results: forAllRecipients(lostConnectionResult(error.message)), end: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
     if (error.kind === 'protocol') perRecipient.fill(null);
-    const result = resultOfError(error);
-    if (!isDataAccepted) return { results: all(result), end: 'lost-unused' };
-    return { results: all({ ...result, stage: 'data' }), end: 'lost' };
+    const result = toErrorResult(error);
+    if (!isDataAccepted) return { results: forAllRecipients(result), end: 'lost-unused' };
+    return { results: forAllRecipients({ ...result, stage: 'data' }), end: 'lost' };
   } finally {
     if ('destroy' in content) content.destroy(); // Releases the underlying file in all cases.
   }
 }
 
-const resultOfData = (reply: string): DeliveryResult => ({ ...resultOfReply(reply, false), stage: 'data' });
+const toDataResult = (reply: string): DeliveryResult => ({
+  ...parseReplyResult(reply, false),
+  stage: 'data',
+});
 
-function resultOfError({ kind, message, reply }: SessionError): DeliveryResult {
+function toErrorResult({ kind, message, reply }: SessionError): DeliveryResult {
   if (kind === 'protocol') return localResult('later', '4.5.0', message);
-  return reply === null ? lost(message) : resultOfReply(reply, false);
+  return reply === null ? lostConnectionResult(message) : parseReplyResult(reply, false);
 }
 
-function lost(why: string): DeliveryResult {
-  return localResult('later', '4.4.2', `lost connection: ${why}`);
+function lostConnectionResult(reason: string): DeliveryResult {
+  return localResult('later', '4.4.2', `lost connection: ${reason}`);
 }
 
 /**
@@ -99,7 +103,7 @@ async function sendEnvelope(
   limits: CommandLimits,
   perRecipient: (DeliveryResult | null)[],
 ): Promise<DeliveryResult | null> {
-  const [mail, ...recipients] = commandsFor(session, transmission, sizeBytes);
+  const [mail, ...recipients] = buildEnvelopeCommands(session, transmission, sizeBytes);
   const isPipelined = session.offered('PIPELINING') !== null;
   const data = transmission.isBinary ? [] : ['DATA'];
   if (isPipelined) session.write([mail, ...recipients, ...data]);
@@ -113,18 +117,18 @@ async function sendEnvelope(
   const mailReply = await send(mail, limits.replyMs);
   if (!mailReply.startsWith('2')) {
     if (isPipelined) await skipReplies(session, recipients.length, transmission.isBinary, limits);
-    return resultOfReply(mailReply, false);
+    return parseReplyResult(mailReply, false);
   }
   for (const [index, line] of recipients.entries()) {
     const reply = await send(line, limits.replyMs);
-    if (!reply.startsWith('2')) perRecipient[index] = { ...resultOfReply(reply, true), stage: 'rcpt' };
+    if (!reply.startsWith('2')) perRecipient[index] = { ...parseReplyResult(reply, true), stage: 'rcpt' };
   }
-  const isAccepted = perRecipient.includes(null);
-  if (transmission.isBinary) return isAccepted ? null : (perRecipient[0] ?? null);
-  if (!isAccepted && !isPipelined) return perRecipient[0] ?? null;
+  const hasAcceptedRecipient = perRecipient.includes(null);
+  if (transmission.isBinary) return hasAcceptedRecipient ? null : (perRecipient[0] ?? null);
+  if (!hasAcceptedRecipient && !isPipelined) return perRecipient[0] ?? null;
   const dataReply = await send('DATA', limits.dataMs);
   const isDataAccepted = dataReply.startsWith('354');
-  if (isAccepted) return isDataAccepted ? null : resultOfData(dataReply);
+  if (hasAcceptedRecipient) return isDataAccepted ? null : toDataResult(dataReply);
   if (isDataAccepted) {
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
     await nextReply(session, limits.endMs);
@@ -157,7 +161,7 @@ async function skipReplies(
   }
 }
 
-function commandsFor(
+function buildEnvelopeCommands(
   session: SmtpSession,
   { sender, addresses, parameters }: Transmission,
   sizeBytes: number,
@@ -182,15 +186,15 @@ function bdatEncoder(sizeBytes: number): ContentEncoder {
   const command = Buffer.from(`BDAT ${sizeBytes} LAST\r\n`);
   let remaining = sizeBytes;
   return {
-    take(piece) {
-      const octets = bufferOver(piece);
+    encode(piece) {
+      const octets = asBuffer(piece);
       const isFirst = remaining === sizeBytes && octets.length > 0;
       remaining -= octets.length;
-      if (remaining < 0) throw new Unreadable(WRONG_SIZE); // The rest would be read as commands.
+      if (remaining < 0) throw new UnreadableContentError(WRONG_SIZE); // The rest would be read as commands.
       return isFirst ? Buffer.concat([command, octets]) : octets;
     },
     end() {
-      if (remaining !== 0) throw new Unreadable(WRONG_SIZE);
+      if (remaining !== 0) throw new UnreadableContentError(WRONG_SIZE);
       return sizeBytes === 0 ? command : Buffer.alloc(0);
     },
   };
@@ -206,18 +210,19 @@ async function sendContent(
   const { socket, replies } = session;
   let pendingBlock: Buffer | null = null; // Lets a small message go out in one write with its final dot.
   let blocks = 0;
-  for await (const piece of piecesOf(content)) {
-    const octets = encoder.take(piece);
+  for await (const piece of iterateContent(content)) {
+    const octets = encoder.encode(piece);
     for (let at = 0; at < octets.length; at += BLOCK_BYTES) {
       if (pendingBlock !== null) {
         blocks += 1;
         if (blocks % BLOCKS_PER_TURN === 0) await yieldToEventLoop();
-        if (!(await isAccepted(session, pendingBlock, limits.blockMs))) return earlyReply(session, limits);
+        if (!(await writeBlock(session, pendingBlock, limits.blockMs)))
+          return readEarlyReply(session, limits);
       }
       pendingBlock = octets.subarray(at, at + BLOCK_BYTES);
     }
   }
-  if (replies.isEarly) return earlyReply(session, limits);
+  if (replies.hasUnsolicitedReply) return readEarlyReply(session, limits);
   socket.write(Buffer.concat([pendingBlock ?? Buffer.alloc(0), encoder.end()]));
   const reply = await replies.next(limits.endMs);
   if (!COMPLETION_REPLY.test(reply)) throw unexpectedReply('the end of the message', reply);
@@ -227,7 +232,7 @@ async function sendContent(
   return reply;
 }
 
-async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array> {
+async function* iterateContent(content: Buffer | Readable): AsyncGenerator<Uint8Array> {
   if (!('destroy' in content)) {
     yield content;
     return;
@@ -238,7 +243,7 @@ async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array>
     try {
       next = await pieces.next();
     } catch (error) {
-      throw new Unreadable((error as Error).message);
+      throw new UnreadableContentError((error as Error).message);
     }
     if (next.done) return;
     yield next.value;
@@ -246,24 +251,24 @@ async function* piecesOf(content: Buffer | Readable): AsyncGenerator<Uint8Array>
 }
 
 /** Writes a block. Returns false if the next hop has replied or disconnected, and rejects if it stops reading for `timeoutMs`. */
-function isAccepted({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: number): Promise<boolean> {
-  if (replies.isEarly || !socket.writable) return Promise.resolve(false);
+function writeBlock({ socket, replies }: SmtpSession, block: Buffer, timeoutMs: number): Promise<boolean> {
+  if (replies.hasUnsolicitedReply || !socket.writable) return Promise.resolve(false);
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       replies.wake = null;
       reject(new SessionError('timeout', 'the next hop stopped reading the message'));
     }, timeoutMs);
-    const end = (isWritten: boolean): void => {
+    const finish = (isWritten: boolean): void => {
       clearTimeout(timer);
       replies.wake = null;
       resolve(isWritten);
     };
-    replies.wake = () => end(false);
-    socket.write(block, (error) => end(!error));
+    replies.wake = () => finish(false);
+    socket.write(block, (error) => finish(!error));
   });
 }
 
-async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
+async function readEarlyReply({ socket, replies }: SmtpSession, limits: CommandLimits): Promise<string> {
   const reply = await replies.next(limits.replyMs);
   socket.destroy();
   if (reply.startsWith('2'))
@@ -277,20 +282,20 @@ async function reset(session: SmtpSession, limits: CommandLimits): Promise<void>
   const reply = await nextReply(session, limits.replyMs).catch(() => '');
   // This answers DATA, so the rejection belonged to an earlier command.
   if (reply.startsWith('354')) throw unexpectedReply('RSET', reply);
-  if (!reply.startsWith('2') || session.replies.isEarly) session.socket.destroy();
+  if (!reply.startsWith('2') || session.replies.hasUnsolicitedReply) session.socket.destroy();
 }
 
-/** BDAT has no 354 reply, so the 221 reply to QUIT shows whether the replies were in step. */
+/** BDAT has no 354 reply, so the 221 reply to QUIT shows whether the replies were in sync. */
 async function quitAfterBdat(session: SmtpSession, results: readonly DeliveryResult[]): Promise<void> {
   if (session.socket.destroyed) return;
   session.write(['QUIT']);
   const next = (): Promise<string | null> => nextReply(session, QUIT_WAIT_MS).catch(() => null);
   const reply = await next();
   // A server may answer QUIT with another code. Distrusting that would repeat the message at every attempt.
-  const isInStep =
+  const isInSync =
     reply === null || reply.startsWith('221') || (/^(?:2|50[02])/.test(reply) && (await next()) === null);
   session.socket.destroy();
-  if (isInStep) return;
+  if (isInSync) return;
   // If every reply is positive, their order does not matter.
   if (!reply.startsWith('2') || results.some(({ outcome }) => outcome !== 'accepted'))
     throw unexpectedReply('QUIT', reply);

@@ -50,8 +50,8 @@ export interface Transmission {
 
 type ContentEncoding = Pick<Transmission, 'sevenBit' | 'isBinary'> & { readonly isEightBit: boolean };
 
-/** Whether `transmissionFor` may ask for `eightBit`, which reads the whole message. */
-export const readsContent = ({ body }: Envelope, offer: NextHopOffer): boolean =>
+/** Whether `planTransmission` may ask for `eightBit`, which reads the whole message. */
+export const needsContentScan = ({ body }: Envelope, offer: NextHopOffer): boolean =>
   body !== 'BINARYMIME' && !(body === '8BITMIME' && offer.eightBitMime);
 
 const NOT_ASCII = /[^\x00-\x7f]/;
@@ -60,18 +60,18 @@ const NO_UTF8 = ['refused', '5.6.7', 'the next hop does not accept international
 const UNSENDABLE = /[\x00-\x1f\x7f<>]/; // Would break or change the command line.
 
 /** Returns the transmission, or a local result for all recipients. */
-export function transmissionFor(
+export function planTransmission(
   envelope: Envelope,
   recipients: readonly EnvelopeRecipient[],
   content: ContentFacts,
   offer: NextHopOffer,
 ): Transmission | DeliveryResult {
-  const rejection = rejectionOf(envelope, content, offer);
+  const rejection = checkNextHopSupport(envelope, content, offer);
   if (rejection) return rejection;
   const encoding = chooseEncoding(envelope, content, offer);
   if ('outcome' in encoding) return encoding;
-  const sender = onTheWire(envelope.sender ?? '', offer);
-  const addresses = recipients.map((recipient) => onTheWire(recipient.address, offer));
+  const sender = toWireAddress(envelope.sender ?? '', offer);
+  const addresses = recipients.map((recipient) => toWireAddress(recipient.address, offer));
   if (sender === null || addresses.includes(null)) return localResult(...NO_UTF8);
   if (UNSENDABLE.test(sender)) return localResult('refused', '5.1.7', 'sender address cannot be sent');
   const international = NOT_ASCII.test(sender) || addresses.some((address) => NOT_ASCII.test(address ?? ''));
@@ -91,13 +91,17 @@ export function transmissionFor(
 }
 
 /** The result for an address that cannot be sent to this next hop. Other recipients are unaffected (RFC 6531 §3.2). */
-export function rejectionOfAddress(address: string, offer: NextHopOffer): DeliveryResult | null {
+export function checkSendableAddress(address: string, offer: NextHopOffer): DeliveryResult | null {
   if (address === '' || UNSENDABLE.test(address))
     return localResult('refused', '5.1.3', 'recipient address cannot be sent');
-  return onTheWire(address, offer) === null ? localResult(...NO_UTF8) : null;
+  return toWireAddress(address, offer) === null ? localResult(...NO_UTF8) : null;
 }
 
-function rejectionOf(envelope: Envelope, content: ContentFacts, offer: NextHopOffer): DeliveryResult | null {
+function checkNextHopSupport(
+  envelope: Envelope,
+  content: ContentFacts,
+  offer: NextHopOffer,
+): DeliveryResult | null {
   if (offer.sizeBytesMax > 0 && content.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
   if (envelope.smtpUtf8 && !offer.smtpUtf8 && content.needsUtf8Header()) {
     return localResult('refused', '5.6.7', 'the next hop does not accept internationalised header fields');
@@ -121,14 +125,14 @@ function chooseEncoding(
     if (isEightBit || !content.eightBit()) return { isBinary, isEightBit, sevenBit: false };
   }
   const findings = content.sevenBitForm()?.findings;
-  const fits =
+  const isConvertible =
     findings &&
     (findings.highOctets === 0 || offer.eightBitMime) &&
     // DATA would change it (dot-stuffing.ts).
     !(isBinary && (findings.hasNul || findings.hasBareLineEnd || findings.hasLongLine));
-  if (!fits) {
-    const what = isBinary ? 'binary' : '8-bit';
-    const text = `the next hop does not accept ${what} content, and signed or encrypted parts cannot be converted`;
+  if (!isConvertible) {
+    const contentKind = isBinary ? 'binary' : '8-bit';
+    const text = `the next hop does not accept ${contentKind} content, and signed or encrypted parts cannot be converted`;
     return localResult('refused', '5.6.3', text);
   }
   if (offer.sizeBytesMax > 0 && findings.sizeBytes > offer.sizeBytesMax) return localResult(...TOO_LARGE);
@@ -136,7 +140,7 @@ function chooseEncoding(
 }
 
 /** Returns null if the address cannot be sent to this next hop. Only the domain has an ASCII form (RFC 5890). */
-function onTheWire(address: string, offer: NextHopOffer): string | null {
+function toWireAddress(address: string, offer: NextHopOffer): string | null {
   if (!NOT_ASCII.test(address) || offer.smtpUtf8) return address;
   const at = address.lastIndexOf('@');
   const local = address.slice(0, at);

@@ -1,12 +1,12 @@
 /** Looks up a domain's mail servers and their TLS requirements as `send` would, but through `fetch`. */
 
 import { join } from 'node:path';
-import { requirementAt } from '#node/mail/send/tls/find-tlsa.ts';
+import { resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
 import { openPolicyStore } from '#node/mail/send/tls/sts-policies.ts';
-import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { parseStsId, parseStsPolicy, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { FetchPort, SecureAnswer } from '#node/platform/fetch/port.ts';
-import { DnsFault, type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
+import { DnsError, type SecureDns, secureDnsFromSettings } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const HOSTS_MAX = 30;
@@ -33,55 +33,55 @@ export async function lookUpDomainTls(
   ports: DomainTlsPorts,
 ): Promise<DomainTls> {
   const { settings, fetch } = ports;
-  const dns = resolverVia(fetch);
+  const dns = createFetchResolver(fetch);
   const [sts, mx] = await Promise.all([
-    settings.send.mtaSts ? policyOf(domain, dns, ports) : { policy: null },
+    settings.send.mtaSts ? resolveStsPolicy(domain, dns, ports) : { policy: null },
     dns(domain, 'MX').catch((error: Error) => error),
   ]);
   if (mx instanceof Error) return { ...sts, mx, hosts: [] };
   const nextHop = mx.isSecure ? [...new Set([domain, mx.owner])] : null;
-  const rules = { port, policy: sts.policy, dns: secureDnsOf(settings) && dns };
-  const hosts = hostsIn(mx.records, domain).map(async (host) => ({
+  const rules = { port, policy: sts.policy, dns: secureDnsFromSettings(settings) && dns };
+  const hosts = mxHostNames(mx.records, domain).map(async (host) => ({
     host,
-    requirement: await requirementAt(host, nextHop, rules).catch((error: Error) => error),
+    requirement: await resolveTlsRequirement(host, nextHop, rules).catch((error: Error) => error),
   }));
   return { ...sts, mx, hosts: await Promise.all(hosts) };
 }
 
-export function resolverVia(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
+export function createFetchResolver(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
   return async (name, type) => {
     const result = await fetch.secureRecords({ name, type });
-    if (result.kind !== 'ok') throw new DnsFault(result.detail);
+    if (result.kind !== 'ok') throw new DnsError(result.detail);
     return result;
   };
 }
 
 /** MX hosts in order of preference, or the domain itself if it has no MX (RFC 5321 §5.1). */
-function hostsIn(records: readonly unknown[], domain: string): string[] {
-  const found = [...(records as { exchange: string; priority: number }[])]
+function mxHostNames(records: readonly unknown[], domain: string): string[] {
+  const hosts = [...(records as { exchange: string; priority: number }[])]
     .sort((a, b) => a.priority - b.priority)
     .map(({ exchange }) => exchange);
-  return found.length === 0 ? [domain] : found.filter((host) => host !== '').slice(0, HOSTS_MAX);
+  return hosts.length === 0 ? [domain] : hosts.filter((host) => host !== '').slice(0, HOSTS_MAX);
 }
 
 /** The currently published policy, or else the one that `send` has cached. */
-async function policyOf(
+async function resolveStsPolicy(
   domain: string,
   dns: SecureDns,
   { fetch, layout, log }: DomainTlsPorts,
 ): Promise<Pick<DomainTls, 'policy' | 'policyError'>> {
-  const cached = openPolicyStore(join(layout.queueState, 'mta-sts.json'), Date.now, log).valid(domain);
+  const cached = openPolicyStore(join(layout.queueState, 'mta-sts.json'), Date.now, log).getValid(domain);
   let policy: StsPolicy | null = cached;
   try {
-    const id = stsIdIn((await dns(`_mta-sts.${domain}`, 'TXT')).records as string[][]);
-    if (id !== null && id !== cached?.id) policy = await publishedPolicy(domain, fetch);
+    const id = parseStsId((await dns(`_mta-sts.${domain}`, 'TXT')).records as string[][]);
+    if (id !== null && id !== cached?.id) policy = await fetchStsPolicy(domain, fetch);
   } catch (error) {
     if (cached === null) return { policy: null, policyError: (error as Error).message };
   }
   return { policy: policy?.mode === 'none' ? null : policy };
 }
 
-async function publishedPolicy(domain: string, fetch: Pick<FetchPort, 'exchange'>): Promise<StsPolicy> {
+async function fetchStsPolicy(domain: string, fetch: Pick<FetchPort, 'exchange'>): Promise<StsPolicy> {
   const url = `https://mta-sts.${domain}/.well-known/mta-sts.txt`;
   const result = await fetch.exchange({
     method: 'GET',

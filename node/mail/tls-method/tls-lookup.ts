@@ -3,7 +3,7 @@
 import type { TlsFacts } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { compilePattern, createRouter, domainOf, isDirect } from '#node/mail/routing/mailer-table.ts';
-import { peerAuthenticationOf } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { getPeerAuthentication } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DomainTls, type DomainTlsPorts, lookUpDomainTls } from './domain-tls.ts';
@@ -14,71 +14,73 @@ const FAILURE_CACHE_MS = 10_000;
 const WAIT_MS = 10_000; // A slower lookup continues, and its result serves the next attempt.
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-export interface TlsAnswer extends TlsFacts {
+export interface TlsLookupResult extends TlsFacts {
   /** Why the lookup failed. The method may be possible after all. */
   readonly error?: string;
 }
 
-interface Circumstances {
+interface LookupOptions {
   /** A cloud mail server takes the message, unless a rule chooses a route. */
   readonly isThroughCloud?: boolean;
   /** The domain's policies, if the caller has just looked them up. */
-  readonly known?: DomainTls;
+  readonly domainTls?: DomainTls;
 }
 
 /** Never rejects. */
-export type TlsLookup = (address: string, circumstances?: Circumstances) => Promise<TlsAnswer>;
+export type TlsLookup = (address: string, options?: LookupOptions) => Promise<TlsLookupResult>;
 
-const NO_POLICY: TlsAnswer = { level: null, cause: reason('cause.tls.noPolicy') };
+const NO_POLICY: TlsLookupResult = { level: null, cause: reason('cause.tls.noPolicy') };
 
-const failedLookup = (error: string): TlsAnswer => ({
+const failedLookup = (error: string): TlsLookupResult => ({
   level: null,
   cause: reason('cause.tls.lookupFailed'),
   error,
 });
 
-export function tlsLookup(ports: DomainTlsPorts): TlsLookup {
+export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
   const { routes: rows, tlsExcludedDomains } = ports.settings.send;
-  const routeOf = createRouter(rows);
+  const router = createRouter(rows);
   const exclusions = tlsExcludedDomains.map(compilePattern);
   const routes = rows.flatMap(({ name, tlsMethod }) => (name !== undefined && tlsMethod ? [name] : []));
-  const cache = boundedCache<Promise<TlsAnswer>>(DOMAINS_MAX);
+  const cache = boundedCache<Promise<TlsLookupResult>>(DOMAINS_MAX);
 
-  async function published(domain: string, port: number): Promise<TlsAnswer> {
+  async function lookUpPublished(domain: string, port: number): Promise<TlsLookupResult> {
     const key = `${domain}:${port}`;
     const cached = cache.get(key);
-    const answer = cached ?? lookUpDomainTls(domain, port, ports).then(answerOf);
+    const result = cached ?? lookUpDomainTls(domain, port, ports).then(toLookupResult);
     if (!cached) {
-      cache.set(key, answer, { ttl: CACHE_MS });
-      void answer.then(({ error }) => error && cache.set(key, answer, { ttl: FAILURE_CACHE_MS }));
+      cache.set(key, result, { ttl: CACHE_MS });
+      void result.then(({ error }) => error && cache.set(key, result, { ttl: FAILURE_CACHE_MS }));
     }
-    return withTimeout(answer, WAIT_MS, () => failedLookup(`no answer for ${domain}`));
+    return withTimeout(result, WAIT_MS, () => failedLookup(`no answer for ${domain}`));
   }
 
-  return async (address, { isThroughCloud, known } = {}) => {
+  return async (address, { isThroughCloud, domainTls } = {}) => {
     const domain = domainOf(address);
     if (exclusions.some((matches) => matches(address, domain)))
       return { level: null, cause: reason('cause.tls.excluded') };
     if (isThroughCloud) return { level: null, cause: reason('cause.tls.cloud'), routes };
-    const spec = routeOf(address, false);
+    const spec = router(address, false);
     if (spec.isApproved) return { level: 'listed', cause: '', routes };
     if (!isDirect(spec, domain)) {
       const host = spec.target.kind === 'host' ? spec.target.host : spec.target.domain;
       return { level: null, cause: reason('cause.tls.relay', { host }), routes };
     }
     if (!HOST_NAME.test(domain)) return { ...NO_POLICY, routes };
-    return { ...(known ? answerOf(known) : await published(domain, spec.port)), routes };
+    return { ...(domainTls ? toLookupResult(domainTls) : await lookUpPublished(domain, spec.port)), routes };
   };
 }
 
 /** One authenticated host is enough, because a bound message is sent to no other. */
-function answerOf({ hosts, mx, policyError }: DomainTls): TlsAnswer {
+function toLookupResult({ hosts, mx, policyError }: DomainTls): TlsLookupResult {
   const proofs = hosts.map(({ requirement }) =>
-    requirement === null || requirement instanceof Error ? null : peerAuthenticationOf(requirement, 'none'),
+    requirement === null || requirement instanceof Error ? null : getPeerAuthentication(requirement, 'none'),
   );
   if (proofs.includes('mta-sts')) return { level: 'mta-sts', cause: '' };
   if (proofs.includes('dane')) return { level: 'dane', cause: '' };
-  const error = [mx, ...hosts.map(({ requirement }) => requirement)].find((one) => one instanceof Error);
-  const why = error?.message ?? policyError;
-  return why === undefined ? NO_POLICY : failedLookup(why);
+  const error = [mx, ...hosts.map(({ requirement }) => requirement)].find(
+    (candidate) => candidate instanceof Error,
+  );
+  const reasonText = error?.message ?? policyError;
+  return reasonText === undefined ? NO_POLICY : failedLookup(reasonText);
 }

@@ -8,21 +8,21 @@ import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts'
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { tokenFilePath } from '#node/platform/ipc/server.ts';
 
-const makesOwnKey = ({ publish }: Settings): boolean => publish?.tls === 'own-ca' && !publish.tlsKey;
+const generatesOwnKey = ({ publish }: Settings): boolean => publish?.tls === 'own-ca' && !publish.tlsKey;
 
 export function publishPermissions(settings: Settings, layout: Layout): string[] {
   return permissionArguments(settings, {
     read: [
-      tokenFileOf(layout.publishSocket),
-      tokenFileOf(layout.ocspSocket),
+      tokenFilePath(layout.publishSocket),
+      tokenFilePath(layout.ocspSocket),
       settings.publish?.tlsCertificate,
       settings.publish?.tlsKey,
       sharedCertificatePath(layout, 'publish'),
     ],
     write: [join(layout.processLocks, 'publish.*')],
-    folders: makesOwnKey(settings) ? [layout.publishTls] : [],
+    folders: generatesOwnKey(settings) ? [layout.publishTls] : [],
     mustExist: [layout.processLocks, dirname(layout.publishSocket)],
   });
 }

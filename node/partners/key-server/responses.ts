@@ -16,13 +16,13 @@ export function sendText(reply: FastifyReply, status: number, text: string): Fas
 
 export function sendLookupFailure(
   reply: FastifyReply,
-  found: Exclude<LookupResult<unknown>, { kind: 'found' }>,
+  result: Exclude<LookupResult<unknown>, { kind: 'found' }>,
 ): FastifyReply {
-  switch (found.kind) {
+  switch (result.kind) {
     case 'nothing':
       return sendNotFound(reply);
     case 'too-many':
-      reply.header('retry-after', Math.ceil(found.waitMs / 1000));
+      reply.header('retry-after', Math.ceil(result.waitMs / 1000));
       return sendText(reply, 429, 'Too many requests from your address. Please try again later.\n');
     case 'unavailable':
       reply.header('retry-after', 60);

@@ -5,8 +5,8 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
-import type { PublishedKey, PublishedPerson } from './lookup/port.ts';
+import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import type { PublishedKey, PublishedUser } from './lookup/port.ts';
 import type { KeySource, LookupResult } from './lookup/rate-limit.ts';
 import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
@@ -18,13 +18,13 @@ interface HkpRoute {
 }
 
 export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): void {
-  async function keyOf(client: string, search: string): Promise<LookupResult<PublishedKey>> {
+  async function findKey(client: string, search: string): Promise<LookupResult<PublishedKey>> {
     const [, id] = ID.exec(search) ?? [];
     if (id !== undefined) return lookUp(client, () => keys.ofKey({ id: id.toLowerCase() }));
-    const address = addressOfUserId(search);
-    const person = async (): Promise<PublishedPerson | null> =>
+    const address = parseUserIdAddress(search);
+    const findUser = async (): Promise<PublishedUser | null> =>
       address === null ? null : keys.ofAddress({ address });
-    return lookUp(client, person, ({ openPgp }) => openPgp);
+    return lookUp(client, findUser, ({ openPgp }) => openPgp);
   }
 
   app.get('/pks/lookup', async (request: FastifyRequest<HkpRoute>, reply: FastifyReply) => {
@@ -34,10 +34,10 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
     if (op !== 'get' && op !== 'index' && op !== 'vindex')
       return sendText(reply, 501, 'Only get, index and vindex are supported.\n');
     if (typeof search !== 'string' || search.length > SEARCH_CHARS_MAX) return sendNotFound(reply);
-    const found = await keyOf(request.ip, search.trim());
+    const found = await findKey(request.ip, search.trim());
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
     reply.header('cache-control', `public, max-age=${KEY_AGE_MAX_S}`);
-    if (op !== 'get') return sendText(reply, 200, indexOf(found.value));
+    if (op !== 'get') return sendText(reply, 200, formatIndex(found.value));
     const armour = writeArmour('PUBLIC KEY BLOCK', found.value.publicKey, true);
     return reply.type('application/pgp-keys').send(armour);
   });
@@ -52,7 +52,7 @@ export function serveHkp(app: FastifyInstance, { keys, lookUp }: KeySource): voi
 }
 
 /** The machine-readable index (§5.2). Colons and non-ASCII characters are percent-encoded. */
-function indexOf(key: PublishedKey): string {
+function formatIndex(key: PublishedKey): string {
   const { fingerprints, algorithm, bits, createdAtMs, expiresAtMs, revoked, userIds } = key;
   const seconds = (ms: number | null): string => (ms === null ? '' : String(Math.floor(ms / 1000)));
   const times = `${seconds(createdAtMs)}:${seconds(expiresAtMs)}`;

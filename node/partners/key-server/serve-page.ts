@@ -9,7 +9,7 @@ import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/fram
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import { serveAssets } from '../page-kit/app.ts';
 import { sendPage } from '../page-kit/http.ts';
-import type { PublishedAuthority, PublishedPerson } from './lookup/port.ts';
+import type { PublishedCa, PublishedUser } from './lookup/port.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
 import { sendLookupFailure, sendNotFound } from './responses.ts';
 import { searchPage } from './search-page.ts';
@@ -22,43 +22,43 @@ interface Search {
 
 interface Download {
   readonly type: string;
-  readonly ending: string;
+  readonly extension: string;
   /** Returns null if the user has no such key. */
-  of(person: PublishedPerson): Uint8Array | null;
+  extract(user: PublishedUser): Uint8Array | null;
 }
 
 const DOWNLOADS: Readonly<Record<string, Download>> = {
   'certificate.cer': {
     type: 'application/pkix-cert',
-    ending: 'cer',
-    of: ({ certificates }) => certificates[0]?.der ?? null,
+    extension: 'cer',
+    extract: ({ certificates }) => certificates[0]?.der ?? null,
   },
   'certificates.p7b': {
     type: 'application/pkcs7-mime',
-    ending: 'p7b',
-    of: ({ certificates }) => {
-      const all = certificates.flatMap(({ der, chain }) => [der, ...chain]);
-      const unique = new Map(all.map((der) => [Buffer.from(der).toString('base64'), der]));
+    extension: 'p7b',
+    extract: ({ certificates }) => {
+      const certificateList = certificates.flatMap(({ der, chain }) => [der, ...chain]);
+      const unique = new Map(certificateList.map((der) => [Buffer.from(der).toString('base64'), der]));
       return unique.size === 0 ? null : certificatesOnly([...unique.values()]);
     },
   },
   'key.asc': {
     type: 'application/pgp-keys',
-    ending: 'asc',
-    of: ({ openPgp }) => openPgp && writeArmour('PUBLIC KEY BLOCK', openPgp.publicKey, true),
+    extension: 'asc',
+    extract: ({ openPgp }) => openPgp && writeArmour('PUBLIC KEY BLOCK', openPgp.publicKey, true),
   },
 };
 
 export function servePage(
   app: FastifyInstance,
   { keys, lookUp }: KeySource,
-  authorities: () => Promise<readonly PublishedAuthority[]>,
+  authorities: () => Promise<readonly PublishedCa[]>,
 ): void {
   serveAssets(app);
 
-  async function pageContextOf(request: FastifyRequest<Search>): Promise<PageContext> {
-    const { language: chosen } = request.query;
-    const language = isLanguage(chosen) ? chosen : browserLanguage(request);
+  async function buildPageContext(request: FastifyRequest<Search>): Promise<PageContext> {
+    const { language: requestedLanguage } = request.query;
+    const language = isLanguage(requestedLanguage) ? requestedLanguage : browserLanguage(request);
     const host = request.hostname.replace(/:\d+$/, '').slice(0, 253);
     const findBranding = async () => (await keys.branding({ host, language })) ?? DEFAULT_BRANDING;
     const found = await lookUp(request.ip, findBranding);
@@ -67,23 +67,23 @@ export function servePage(
   }
 
   app.get('/', async (request: FastifyRequest<Search>, reply: FastifyReply) => {
-    const typed = searchedAddress(request);
-    const parsed = parseMailbox(typed);
+    const query = searchedAddress(request);
+    const parsed = parseMailbox(query);
     const address = parsed.ok ? parsed.address.text : null;
-    const [pageContext, known] = await Promise.all([pageContextOf(request), authorities().catch(() => [])]);
+    const [pageContext, cas] = await Promise.all([buildPageContext(request), authorities().catch(() => [])]);
     const found = address === null ? null : await lookUp(request.ip, () => keys.ofAddress({ address }));
     const status = found?.kind === 'too-many' ? 429 : found?.kind === 'unavailable' ? 503 : 200;
-    const text = searchPage(pageContext, { typed, found, authorities: known });
+    const text = searchPage(pageContext, { query, found, authorities: cas });
     return sendPage(reply, status, text);
   });
 
-  for (const [name, { type, ending, of }] of Object.entries(DOWNLOADS))
+  for (const [name, { type, extension, extract }] of Object.entries(DOWNLOADS))
     app.get(`/${name}`, async (request: FastifyRequest<Search>, reply: FastifyReply) => {
       const address = searchedAddress(request);
       if (!parseMailbox(address).ok) return sendNotFound(reply);
-      const found = await lookUp(request.ip, () => keys.ofAddress({ address }), of);
+      const found = await lookUp(request.ip, () => keys.ofAddress({ address }), extract);
       if (found.kind !== 'found') return sendLookupFailure(reply, found);
-      const file = `${address.replace(/[^A-Za-z0-9@._-]/g, '_')}.${ending}`;
+      const file = `${address.replace(/[^A-Za-z0-9@._-]/g, '_')}.${extension}`;
       return reply
         .header('content-disposition', `attachment; filename="${file}"`)
         .type(type)

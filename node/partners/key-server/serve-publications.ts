@@ -5,12 +5,8 @@
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type {
-  Publication,
-  PublicKeysPort,
-  PublishedAuthority,
-} from '#node/partners/key-server/lookup/port.ts';
-import { pathOf } from '#node/partners/page-kit/http.ts';
+import type { Publication, PublicKeysPort, PublishedCa } from '#node/partners/key-server/lookup/port.ts';
+import { requestPath } from '#node/partners/page-kit/http.ts';
 import { sendNotFound } from './responses.ts';
 
 /**
@@ -19,19 +15,19 @@ import { sendNotFound } from './responses.ts';
  */
 const CACHE_MS = 5_000;
 
-export function cachedAuthorities(
+export function createCaCache(
   keys: Pick<PublicKeysPort, 'authorities'>,
   nowMs: () => number = () => performance.now(),
-): () => Promise<readonly PublishedAuthority[]> {
+): () => Promise<readonly PublishedCa[]> {
   let revision: number | null = null;
-  let known: readonly PublishedAuthority[] = [];
+  let cached: readonly PublishedCa[] = [];
   let fetchedAtMs = -Infinity;
   let refreshing: Promise<void> = Promise.resolve();
 
   async function refresh(): Promise<void> {
     const result = await keys.authorities({ known: revision });
     if (result === null) return;
-    ({ revision, authorities: known } = result);
+    ({ revision, authorities: cached } = result);
   }
 
   return async () => {
@@ -43,7 +39,7 @@ export function cachedAuthorities(
       fetchedAtMs = -Infinity;
       if (revision === null) throw Object.assign(error, { statusCode: 503 }); // There is nothing to serve yet.
     });
-    return known;
+    return cached;
   };
 }
 
@@ -52,17 +48,17 @@ const AGE_MAX_S = 3600; // A revocation reaches all clients within an hour.
 /** Finds a file by its URL path. */
 export type Publications = (path: string) => Promise<Publication | null> | Publication | null;
 
-export function publicationAt(authorities: readonly PublishedAuthority[], path: string): Publication | null {
-  const all = authorities.flatMap(({ certificate, list }) =>
+export function findPublication(authorities: readonly PublishedCa[], path: string): Publication | null {
+  const publications = authorities.flatMap(({ certificate, list }) =>
     list === null ? [certificate] : [list, certificate],
   );
-  return all.find(({ paths }) => paths.includes(path)) ?? null;
+  return publications.find(({ paths }) => paths.includes(path)) ?? null;
 }
 
 /** Serves GET and HEAD requests for `route`, including conditional ones (RFC 9110 §13). */
 export function servePublications(app: FastifyInstance, route: '/crl/*' | '/*', find: Publications): void {
   app.get(route, async (request: FastifyRequest, reply) => {
-    const found = await find(pathOf(request));
+    const found = await find(requestPath(request));
     if (!found) return sendNotFound(reply);
     const tag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
     const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.untilMs - Date.now()) / 1000)));

@@ -5,7 +5,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
-import type { PublishedPerson } from './lookup/port.ts';
+import type { PublishedUser } from './lookup/port.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
 import { allowCrossOrigin, KEY_AGE_MAX_S, sendLookupFailure, sendNotFound, sendText } from './responses.ts';
 
@@ -19,11 +19,11 @@ interface WkdRoute {
 }
 
 export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): void {
-  const domainOf = ({ params, hostname }: FastifyRequest): string =>
+  const requestedDomain = ({ params, hostname }: FastifyRequest): string =>
     (params as WkdRoute['Params']).domain ?? hostname.replace(/:\d+$/, '');
 
-  async function person(request: FastifyRequest<WkdRoute>): Promise<PublishedPerson | null> {
-    const domain = domainOf(request);
+  async function findUser(request: FastifyRequest<WkdRoute>): Promise<PublishedUser | null> {
+    const domain = requestedDomain(request);
     const { name } = request.params;
     const { l: local } = request.query;
     if (local === undefined) return keys.ofWebKeyName({ domain, name });
@@ -34,8 +34,8 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
 
   const serveKey = async (request: FastifyRequest<WkdRoute>, reply: FastifyReply): Promise<FastifyReply> => {
     if (!NAME.test(request.params.name)) return sendNotFound(reply);
-    const findPerson = () => person(request);
-    const found = await lookUp(request.ip, findPerson, ({ openPgp }) => openPgp);
+    const query = () => findUser(request);
+    const found = await lookUp(request.ip, query, ({ openPgp }) => openPgp);
     allowCrossOrigin(reply);
     if (found.kind !== 'found') return sendLookupFailure(reply, found);
     return reply
@@ -46,7 +46,7 @@ export function serveWkd(app: FastifyInstance, { keys, lookUp }: KeySource): voi
 
   /** The presence of this file tells clients that there is a directory (§4.5). It may be empty. */
   const servePolicy = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
-    const domain = domainOf(request);
+    const domain = requestedDomain(request);
     const found = await lookUp(request.ip, async () => (await keys.isPublished({ domain })) || null);
     allowCrossOrigin(reply);
     return found.kind === 'found' ? sendText(reply, 200, '') : sendLookupFailure(reply, found);

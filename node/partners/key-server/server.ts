@@ -20,9 +20,9 @@ import { serveHkp } from './serve-hkp.ts';
 import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
 import { servePage } from './serve-page.ts';
 import {
-  cachedAuthorities,
+  createCaCache,
+  findPublication,
   type Publications,
-  publicationAt,
   servePublications,
 } from './serve-publications.ts';
 import { serveWkd } from './serve-wkd.ts';
@@ -43,7 +43,7 @@ function httpApp(
     isTls,
     proxy: settings,
     log,
-    connections: { most: 500, perNetwork: 50 },
+    connections: { total: 500, perNetwork: 50 },
     limits: {
       bodyLimit: BODY_BYTES_MAX,
       requestTimeout: REQUEST_TIMEOUT_MS,
@@ -82,8 +82,8 @@ export async function startServer(
   certificate: ServerCertificate | null = null,
 ): Promise<RunningServer> {
   const { address: host, port, httpPort, behindTls } = deps.settings;
-  const authorities = cachedAuthorities(deps.keys);
-  const publications: Publications = async (path) => publicationAt(await authorities(), path);
+  const authorities = createCaCache(deps.keys);
+  const publications: Publications = async (path) => findPublication(await authorities(), path);
 
   const app = httpApp(deps, certificate !== null || behindTls, certificate);
   serveWkd(app, deps);

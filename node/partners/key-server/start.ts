@@ -5,9 +5,9 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { OcspPort } from '#node/pki/revocation/ocsp-responder.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
-import { drillResponder } from '#node/platform/http/drill-responder.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { directorySearch } from './ldap/search.ts';
 import { startLdap } from './ldap/start-ldap.ts';
@@ -15,39 +15,45 @@ import { publicKeysClient } from './lookup/client.ts';
 import { rateLimitedLookup } from './lookup/rate-limit.ts';
 import { startServer } from './server.ts';
 
-const contextOf = (certificate: ServerCertificate): SecureContext =>
+const createTlsContext = (certificate: ServerCertificate): SecureContext =>
   createSecureContext({ ...certificate, minVersion: 'TLSv1.2' });
 
 export const start: StartProcess = async (context) => {
   const { settings, layout, log } = context;
   if (!settings.publish) throw new Error('the settings have no `publish` section');
   const { address, ldapPort, ldapsPort, proxyProtocol } = settings.publish;
-  const certificate = await listenerCertificate(context, 'publish');
+  const certificate = await loadListenerCertificate(context, 'publish');
   const keys = publicKeysClient(layout);
   const lookUp = rateLimitedLookup((error) => log.warn({ error: error.message }, 'key lookup failed'));
   const lookUpChallenge = rateLimitedLookup((error) =>
     log.warn({ error: error.message }, 'ACME challenge lookup failed'),
   );
-  const ocsp = ipcClient<OcspPort>(layout.ocspSocket);
+  const ocsp = createIpcClient<OcspPort>(layout.ocspSocket);
   const server = await startServer(
     {
-      ...{ settings: settings.publish, drill: drillResponder(settings.node, layout, log), keys, lookUp, log },
+      ...{
+        settings: settings.publish,
+        drill: createDrillResponder(settings.node, layout, log),
+        keys,
+        lookUp,
+        log,
+      },
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
-      answerOcsp: (request) => ocsp.call('answer', { request }),
+      handleOcsp: (request) => ocsp.call('answer', { request }),
       lookUpStatus: rateLimitedLookup((error) => log.warn({ error: error.message }, 'OCSP request failed')),
     },
-    certificate.first,
+    certificate.initial,
   );
-  let secureContext = certificate.first && contextOf(certificate.first);
+  let secureContext = certificate.initial && createTlsContext(certificate.initial);
   const search = directorySearch({ keys, lookUp }, secureContext !== null);
   const ports = { address, port: ldapPort, tlsPort: ldapsPort, proxyProtocol };
   const directory = await startLdap(
     ports,
-    { search, secureContext: () => secureContext, SNICallback: certificate.first?.SNICallback },
+    { search, secureContext: () => secureContext, SNICallback: certificate.initial?.SNICallback },
     log,
   );
-  certificate.onNew((renewed) => {
-    secureContext = contextOf(renewed);
+  certificate.onChange((renewed) => {
+    secureContext = createTlsContext(renewed);
     server.renew(renewed);
   });
   log.info(

@@ -2,12 +2,12 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
+  findReachedLimit,
   type LimitReached,
-  limitReached,
   type SendingLimits,
   type Usage,
 } from '#domain/partners/contact/sending-limits.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 
 const KEYS_MAX = 20_000; // The least recently used are forgotten first.
@@ -16,17 +16,17 @@ const PER_KEY_MAX = 5_000;
 type NamedUsage = Usage & { readonly id?: string };
 
 export interface UsageLog {
-  of(key: string): readonly NamedUsage[];
+  get(key: string): readonly NamedUsage[];
   add(key: string, usage: NamedUsage): void;
 }
 
-export function usageLog(): UsageLog {
+export function createUsageLog(): UsageLog {
   const entries = boundedCache<readonly NamedUsage[]>(KEYS_MAX);
-  const of = (key: string): readonly NamedUsage[] => entries.get(key) ?? [];
+  const get = (key: string): readonly NamedUsage[] => entries.get(key) ?? [];
   return {
-    of,
+    get,
     add(key, usage) {
-      const recent = of(key).filter(({ atMs }) => Math.abs(usage.atMs - atMs) < DAY_MS);
+      const recent = get(key).filter(({ atMs }) => Math.abs(usage.atMs - atMs) < DAY_MS);
       entries.set(key, [...recent, usage].slice(-PER_KEY_MAX));
     },
   };
@@ -36,7 +36,7 @@ export function usageLog(): UsageLog {
 export const senderKey = (address: string): string =>
   addressKey(address).replace(/^.*(?=@)/, (local) => local.replace(/\+.*|[."\\]/g, ''));
 
-interface Sending extends Usage {
+interface OutgoingMessage extends Usage {
   /** A retry has the same id, and is counted once. */
   readonly id: string;
   readonly sender: string;
@@ -47,17 +47,17 @@ interface Sending extends Usage {
 }
 
 /** Counts the message and returns null, or returns the limit that it would exceed. */
-export type AdmitMessage = (limits: SendingLimits, message: Sending) => LimitReached | null;
+export type AdmitMessage = (limits: SendingLimits, message: OutgoingMessage) => LimitReached | null;
 
-export function messageQuota(): AdmitMessage {
-  const log = usageLog();
+export function createMessageQuota(): AdmitMessage {
+  const log = createUsageLog();
   return (limits, { id, sender, peer, recipient, atMs, sizeBytes }) => {
-    const keys = [`from ${senderKey(sender)}`, `network ${networkOf(peer)}`];
+    const keys = [`from ${senderKey(sender)}`, `network ${toNetworkKey(peer)}`];
     if (recipient !== undefined) keys.push(`to ${addressKey(recipient)}`);
-    const [ofSender = [], ofNetwork = [], toRecipient = []] = keys.map(log.of);
-    if (ofSender.some((usage) => usage.id === id && usage.sizeBytes >= sizeBytes)) return null;
-    const reached = limitReached(limits, { ofSender, ofNetwork, toRecipient }, { atMs, sizeBytes });
-    if (reached === null) for (const key of keys) log.add(key, { id, atMs, sizeBytes });
-    return reached;
+    const [fromSender = [], fromNetwork = [], toRecipient = []] = keys.map(log.get);
+    if (fromSender.some((usage) => usage.id === id && usage.sizeBytes >= sizeBytes)) return null;
+    const exceeded = findReachedLimit(limits, { fromSender, fromNetwork, toRecipient }, { atMs, sizeBytes });
+    if (exceeded === null) for (const key of keys) log.add(key, { id, atMs, sizeBytes });
+    return exceeded;
   };
 }

@@ -12,7 +12,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const DAY_SECONDS = 86_400;
 
 /** A browser opens six connections, and a hospital may have many users behind one address. */
-export const BROWSER_CONNECTIONS = { most: 2000, perNetwork: 500 };
+export const BROWSER_CONNECTIONS = { total: 2000, perNetwork: 500 };
 /** Enough for 25 MB at 350 kbit/s: a phone with poor reception. */
 export const UPLOAD_TIMEOUT_MS = 600_000;
 
@@ -30,7 +30,7 @@ export interface PublicAppOptions {
   };
   readonly log: Log;
   /** The limit per network does not apply behind an HTTP proxy. */
-  readonly connections: { readonly most: number; readonly perNetwork: number };
+  readonly connections: { readonly total: number; readonly perNetwork: number };
   readonly limits: Pick<FastifyServerOptions, 'bodyLimit' | 'requestTimeout' | 'routerOptions'>;
 }
 
@@ -46,7 +46,7 @@ export function createPublicApp(site: PublicAppOptions): FastifyInstance {
   const open = new OpenConnections({ ...connections, perNetwork });
   open.attachTo(app.server);
   requireProxyProtocol(app.server, proxy.proxyProtocol, site.log);
-  app.addHook('preClose', async () => open.end());
+  app.addHook('preClose', async () => open.closeAll());
   const headers = { ...securityHeaders(isTls, null), 'cache-control': 'no-store' };
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(headers);

@@ -13,7 +13,7 @@ const WEB_ADDRESS = /((?:https?:\/\/|\bwww\.)[^\s<>"]*[^\s<>".,;:!?)])/;
 const externalLink = (url: string, label: string): Html =>
   html`<a href="${url}" target="_blank" rel="noopener">${label}</a>`;
 
-const joined = (parts: readonly Html[], separator: string): Html =>
+const joinHtml = (parts: readonly Html[], separator: string): Html =>
   new Html(parts.map(({ text }) => text).join(separator));
 
 function withLinks(line: string): Html {
@@ -30,16 +30,16 @@ export function brandFooter({ organisation, footer, contact }: Branding, languag
   const t = pageTexts(language);
   const { phone = '', email = '', address = '', legalUrl = '', privacyUrl = '' } = contact ?? {};
   const line = (...parts: (Html | '')[]): Html | null => {
-    const shown = parts.filter((part) => part !== '');
-    return shown.length === 0 ? null : html`<p>${joined(shown, ' · ')}</p>`;
+    const nonEmpty = parts.filter((part) => part !== '');
+    return nonEmpty.length === 0 ? null : html`<p>${joinHtml(nonEmpty, ' · ')}</p>`;
   };
-  const lines = [organisation, ...address.split('\n')].filter(Boolean).map((one) => html`${one}`);
-  const place = address && joined(lines, '<br>');
+  const lines = [organisation, ...address.split('\n')].filter(Boolean).map((text) => html`${text}`);
+  const postalAddress = address && joinHtml(lines, '<br>');
   const text = footer
     .split(/\n{2,}/)
     .filter((paragraph) => paragraph.trim() !== '')
-    .map((paragraph) => html`<p>${joined(paragraph.split('\n').map(withLinks), '<br>')}</p>`);
-  return html`${line(place)}${line(
+    .map((paragraph) => html`<p>${joinHtml(paragraph.split('\n').map(withLinks), '<br>')}</p>`);
+  return html`${line(postalAddress)}${line(
     phone && html`<a href="${telUrl(phone)}">${phone.replaceAll(' ', '\u00a0')}</a>`,
     email && html`<a href="mailto:${email}">${email}</a>`,
   )}${text}${line(

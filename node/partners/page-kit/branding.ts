@@ -4,8 +4,8 @@ import { domainOf } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 import type { ContactDetails } from '#domain/partners/notices/contact-details.ts';
-import { footerOf, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import { screenLogo } from '#node/formats/pdf/image/screen-logo.ts';
+import { findFooter, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
+import { scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface Branding {
@@ -17,45 +17,41 @@ export interface Branding {
   readonly contact?: ContactDetails | undefined;
 }
 
-type Models = Pick<ReadModels, 'people' | 'pdf'>;
+type Models = Pick<ReadModels, 'users' | 'pdf'>;
 
 const DEFAULT_COLOUR = '#1c5d99'; // The built-in template's colour.
 /** Only a PDF's footer is about one message. */
 const MESSAGE_PLACEHOLDERS = { sender: '', recipient: '', subject: '', date: '', until: '' };
 
 /** Here and below, `domain` may also be an address. */
-export function templateOfDomain({ people, pdf }: Models, domain: string): TemplateRecord {
+export function getDomainTemplate({ users, pdf }: Models, domain: string): TemplateRecord {
   const name = domainOf(domain).toLowerCase();
-  return pdf.templateOf(name, people.organisationOf(`@${name}`));
+  return pdf.getTemplate(name, users.findOrganisation(`@${name}`));
 }
 
 export const withScreenLogo = (template: TemplateRecord): TemplateRecord => ({
   ...template,
-  logo: screenLogo(template.logo),
+  logo: scaleLogoForScreen(template.logo),
 });
 
 /** `fallbackName` is used if the template names no organisation. */
-export function brandingOfTemplate(
-  template: TemplateRecord,
-  fallbackName: string,
-  language: Language,
-): Branding {
+export function toBranding(template: TemplateRecord, fallbackName: string, language: Language): Branding {
   const { company, logo, accent, contact } = withScreenLogo(template);
   const organisation = company || fallbackName;
-  const footer = fillPlaceholders(footerOf(template, language), {
+  const footer = fillPlaceholders(findFooter(template, language), {
     ...MESSAGE_PLACEHOLDERS,
     company: organisation,
   });
   return { organisation, colour: accent ?? DEFAULT_COLOUR, logo, footer, ...(contact && { contact }) };
 }
 
-export const brandingOfDomain = (models: Models, domain: string, language: Language): Branding =>
-  brandingOfTemplate(templateOfDomain(models, domain), domainOf(domain).toLowerCase(), language);
+export const getDomainBranding = (models: Models, domain: string, language: Language): Branding =>
+  toBranding(getDomainTemplate(models, domain), domainOf(domain).toLowerCase(), language);
 
 /** Null while the policy has no URL, which turns webmail off for all domains. */
-export const webmailUrlOf = (models: Models & Pick<ReadModels, 'webmail'>, domain: string): string | null =>
-  models.webmail.policy.url && (templateOfDomain(models, domain).webmailUrl ?? models.webmail.policy.url);
+export const getWebmailUrl = (models: Models & Pick<ReadModels, 'webmail'>, domain: string): string | null =>
+  models.webmail.policy.url && (getDomainTemplate(models, domain).webmailUrl ?? models.webmail.policy.url);
 
 /** Null while the policy has no URL, which turns the portal off for all domains. */
-export const portalUrlOf = (models: Models, domain: string): string | null =>
-  models.pdf.policy.portalUrl && (templateOfDomain(models, domain).portalUrl ?? models.pdf.policy.portalUrl);
+export const getPortalUrl = (models: Models, domain: string): string | null =>
+  models.pdf.policy.portalUrl && (getDomainTemplate(models, domain).portalUrl ?? models.pdf.policy.portalUrl);

@@ -44,14 +44,14 @@ export interface ComposeFormProps {
   readonly above?: Html;
   /** Inserted after the send button. */
   readonly below?: Html;
-  /** `place` is the URL at which the script saves a draft. It then shows `kept`, or `apart` after an edit conflict. */
-  readonly draft?: { readonly place: string; readonly kept: string; readonly apart: string };
+  /** The script saves a draft at `url`. It then shows `savedText`, or `conflictText` after an edit conflict. */
+  readonly draft?: { readonly url: string; readonly savedText: string; readonly conflictText: string };
 }
 
 /** The number of file inputs without JavaScript, where each input keeps only one selection and phones select one file at a time. */
 const PLAIN_INPUTS = 5;
 
-const valuesOf = (language: Language, limits: ComposeLimits) => ({
+const limitPlaceholders = (language: Language, limits: ComposeLimits) => ({
   size: formatFileSize(language, limits.bytesMax),
   count: limits.filesMax,
   characters: new Intl.NumberFormat(language).format(limits.messageBytesMax),
@@ -66,19 +66,19 @@ export function problemText(
     return pageTexts(language)(`common.limits.${problem.limit}`, {
       time: formatWait(language, problem.waitMs),
     });
-  return pageTexts(language)(`common.formProblems.${problem}`, valuesOf(language, limits));
+  return pageTexts(language)(`common.formProblems.${problem}`, limitPlaceholders(language, limits));
 }
 
 export function composeForm({ language }: PageContext, limits: ComposeLimits, props: ComposeFormProps): Html {
   const t = pageTexts(language);
-  const limit = valuesOf(language, limits);
+  const limit = limitPlaceholders(language, limits);
   const { draft } = props;
   const extraInputs = Array.from({ length: Math.min(PLAIN_INPUTS, limits.filesMax) - 1 }, (_, i) => {
     return html`<input name="file" type="file" multiple aria-label="${`${t('common.files')} ${i + 2}`}">`;
   });
   const draftAttributes =
     draft &&
-    html` data-draft-place="${draft.place}" data-draft-kept="${draft.kept}" data-draft-apart="${draft.apart}"`;
+    html` data-draft-place="${draft.url}" data-draft-kept="${draft.savedText}" data-draft-apart="${draft.conflictText}"`;
   // The script fills in `{percent}` and `{name}`.
   return html`<form method="post" action="${props.action}" enctype="multipart/form-data" class="stack" id="reply" data-letter="${props.storageKey}" data-session="${props.session}" data-sending="${t('common.sending', { percent: '{percent}' })}" data-failed="${t('common.sendFailed')}" data-again="${t('common.retry')}" data-ended="${props.ended}" data-resumed="${t('common.signedInAgain')}" data-reducing="${t('common.photos.reducing')}" data-reducible="${t('common.photos.suggestion')}" data-large="${t('common.formProblems.tooLarge', limit)}" data-many="${t('common.formProblems.tooMany', limit)}" data-long="${t('common.formProblems.textTooLong', limit)}" data-remove="${t('common.removeFile', { name: '{name}' })}" data-bytes-max="${limits.bytesMax}" data-files-max="${limits.filesMax}" data-message-max="${limits.messageBytesMax}"${draftAttributes ?? null}>
 ${tokenField(props.formToken)}

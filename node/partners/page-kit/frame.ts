@@ -19,7 +19,7 @@ export interface PageContext {
   /** Where the language form returns to, relative to the root. Null hides the language selector. */
   readonly returnPath: string | null;
   /** Optional navigation above the content, and extra style sheets and modules relative to the root. */
-  readonly more?: {
+  readonly extras?: {
     readonly nav: Html;
     /** False hides the links to the account pages. */
     readonly hasAccount?: boolean;
@@ -32,7 +32,7 @@ export interface PageContext {
 export const DEFAULT_BRANDING: Branding = { organisation: '', colour: '#1c5d99', logo: null, footer: '' };
 
 export function page(pageContext: PageContext, title: string, content: Html): string {
-  const { language, branding, root, more } = pageContext;
+  const { language, branding, root, extras } = pageContext;
   return html`${new Html('<!doctype html>')}
 <html lang="${language}">
 <head>
@@ -44,11 +44,11 @@ export function page(pageContext: PageContext, title: string, content: Html): st
 ${faviconLink(branding)}
 <link rel="stylesheet" href="${root}portal.css">
 <link rel="stylesheet" href="${root}look/${branding.colour.slice(1)}.css">
-${(more?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
+${(extras?.sheets ?? []).map((name) => html`<link rel="stylesheet" href="${root}${name}">`)}
 </head>
 <body>
 <header class="band"><div class="inner">${brand(branding)}</div></header>
-${more?.nav ?? null}
+${extras?.nav ?? null}
 <main class="inner">
 <h1>${title}</h1>
 ${content}
@@ -58,7 +58,7 @@ ${brandFooter(branding, language)}
 ${languageForm(pageContext)}
 </footer>
 <script type="module" src="${root}portal.js"></script>
-${(more?.scripts ?? []).map((name) => html`<script type="module" src="${root}${name}"></script>`)}
+${(extras?.scripts ?? []).map((name) => html`<script type="module" src="${root}${name}"></script>`)}
 </body>
 </html>
 `.text;
@@ -72,8 +72,8 @@ function brand({ logo, organisation }: Branding): Html {
 function languageForm({ language, returnPath, root }: PageContext): Html {
   if (returnPath === null) return html``;
   const choices = LANGUAGES.map(
-    (one) =>
-      html`<option value="${one}" lang="${one}"${one === language ? new Html(' selected') : ''}>${pageTexts(one)('common.languageName')}</option>`,
+    (option) =>
+      html`<option value="${option}" lang="${option}"${option === language ? new Html(' selected') : ''}>${pageTexts(option)('common.languageName')}</option>`,
   );
   return html`<form class="language" method="post" action="${root}language">
 <input type="hidden" name="here" value="${returnPath}">
@@ -84,7 +84,7 @@ function languageForm({ language, returnPath, root }: PageContext): Html {
 }
 
 /** A time in UTC, which the script converts to the reader's time zone. */
-export function timeOf(language: Language, atMs: number): Html {
+export function timeElement(language: Language, atMs: number): Html {
   return html`<time datetime="${new Date(atMs).toISOString()}">${formatTimestamp(language, atMs)}</time>`;
 }
 
@@ -96,7 +96,7 @@ export function alertBox(text: string): Html {
 /** A text whose `{{date}}` placeholder becomes a `<time>` element. */
 export function withDate(language: Language, text: string, atMs: number): Html {
   const [before = '', after = ''] = text.split('{{date}}');
-  return html`${before}${timeOf(language, atMs)}${after}`;
+  return html`${before}${timeElement(language, atMs)}${after}`;
 }
 
 /** The CSRF token of a form. */

@@ -16,13 +16,13 @@ type Value = string | number | Html | readonly Html[] | null | false;
 
 export function html(strings: TemplateStringsArray, ...values: readonly Value[]): Html {
   let text = strings[0] ?? '';
-  for (const [i, value] of values.entries()) text += textOf(value) + (strings[i + 1] ?? '');
+  for (const [i, value] of values.entries()) text += renderValue(value) + (strings[i + 1] ?? '');
   return new Html(text);
 }
 
-function textOf(value: Value): string {
+function renderValue(value: Value): string {
   if (value === null || value === false) return '';
   if (value instanceof Html) return value.text;
-  if (typeof value === 'object') return value.map((one) => one.text).join('');
+  if (typeof value === 'object') return value.map((fragment) => fragment.text).join('');
   return escapeHtml(String(value));
 }

@@ -15,16 +15,16 @@ export function sendError(reply: FastifyReply, status: number): FastifyReply {
   const { request } = reply;
   const language = browserLanguage(request);
   const t = pageTexts(language);
-  const pageContext = { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };
+  const pageContext = { language, branding: DEFAULT_BRANDING, root: relativeRoot(request), returnPath: null };
   return sendPage(reply, status, page(pageContext, t('error.title'), html`<p>${t('error.text')}</p>`));
 }
 
 /** The request's path, without the query. */
-export const pathOf = ({ url }: FastifyRequest): string => url.split('?')[0] ?? '';
+export const requestPath = ({ url }: FastifyRequest): string => url.split('?')[0] ?? '';
 
 /** The relative path from the requested page to the site's root. */
-export function rootOf(request: FastifyRequest): PageContext['root'] {
-  const depth = pathOf(request).split('/').length - 2;
+export function relativeRoot(request: FastifyRequest): PageContext['root'] {
+  const depth = requestPath(request).split('/').length - 2;
   return (['./', '../'] as const)[depth] ?? '../../';
 }
 
@@ -63,15 +63,15 @@ export function browserLanguage(request: FastifyRequest): Language {
 }
 
 /** In the order in which they were set (RFC 6265 §5.4). */
-export function cookiesOf(request: FastifyRequest): [name: string, value: string][] {
+export function parseCookies(request: FastifyRequest): [name: string, value: string][] {
   return (request.headers.cookie ?? '').split(';').flatMap((pair) => {
     const [name, value] = pair.trim().split('=');
     return name && value ? [[name, value]] : [];
   });
 }
 
-export const cookieOf = (request: FastifyRequest, name: string): string | null =>
-  cookiesOf(request).find(([key]) => key === name)?.[1] ?? null;
+export const getCookie = (request: FastifyRequest, name: string): string | null =>
+  parseCookies(request).find(([key]) => key === name)?.[1] ?? null;
 
 /** Sets cookies that scripts cannot read and that other sites' requests do not carry. */
 export function cookieWriter(isTls: boolean) {

@@ -7,7 +7,7 @@
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import {
-  dateText,
+  formatHeaderDate,
   namedAddressField,
   structuredField,
   textField,
@@ -16,7 +16,7 @@ import {
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { asciiBytes, utf8Bytes } from '#domain/formats/mime/text.ts';
-import { nameDistinguisher } from '#domain/partners/pdf/attachment-name.ts';
+import { createNameDeduplicator } from '#domain/partners/pdf/attachment-name.ts';
 
 const LINE_BYTES = 57; // One line of base64, so that chunks can be encoded separately and concatenated.
 const NAME_CHARS_MAX = 200; // Longer than any real name; keeps the field short.
@@ -24,7 +24,7 @@ const REFERENCES_MAX = 30; // More than any mail client uses.
 const TYPE = /^[a-z0-9][a-z0-9!#$&^_.+-]{0,63}\/[a-z0-9][a-z0-9!#$&^_.+-]{0,63}$/;
 
 export interface HeaderFields {
-  /** The partner. */
+  /** The external user. */
   readonly from: string;
   /** The display name of `from`, if known. */
   readonly fromName?: string;
@@ -42,7 +42,7 @@ export interface HeaderFields {
 
 export class MessageBuilder {
   readonly #boundary: string;
-  readonly #distinct = nameDistinguisher();
+  readonly #uniqueName = createNameDeduplicator();
   #rest: Uint8Array = new Uint8Array(0);
 
   constructor(boundary: string) {
@@ -52,19 +52,21 @@ export class MessageBuilder {
   /** The header and the text part. The gateway adds the Message-ID, with which it detects duplicate submissions. */
   begin(head: HeaderFields, message: string): Uint8Array {
     const { from, to, cc, subject, quoted, atMs } = head;
-    const fromName = [...oneLine(head.fromName ?? '').toWellFormed()].slice(0, NAME_CHARS_MAX).join('');
-    const [inReplyTo = ''] = idsIn(head.inReplyTo);
+    const fromName = [...toSingleLine(head.fromName ?? '').toWellFormed()].slice(0, NAME_CHARS_MAX).join('');
+    const [inReplyTo = ''] = extractMessageIds(head.inReplyTo);
     // RFC 5322 §3.6.4: the original's references, then its own id.
-    const references = [...idsIn(head.references).slice(-REFERENCES_MAX), inReplyTo].join(' ').trim();
+    const references = [...extractMessageIds(head.references).slice(-REFERENCES_MAX), inReplyTo]
+      .join(' ')
+      .trim();
     const text = `${message}${quoted}`.toWellFormed().replace(/\r\n|\r|\n/g, '\r\n');
     const addressList = (addresses: readonly string[]): string =>
-      addresses.map((one) => `<${one}>`).join(', ');
+      addresses.map((address) => `<${address}>`).join(', ');
     return Buffer.concat([
       fromName === '' ? utf8Field('From', `<${from}>`) : namedAddressField('From', fromName, from),
       utf8Field('To', addressList(to)),
       ...(cc.length === 0 ? [] : [utf8Field('Cc', addressList(cc))]),
-      textField('Subject', oneLine(subject)),
-      structuredField('Date', dateText(atMs)),
+      textField('Subject', toSingleLine(subject)),
+      structuredField('Date', formatHeaderDate(atMs)),
       ...(inReplyTo === ''
         ? []
         : [structuredField('In-Reply-To', inReplyTo), structuredField('References', references)]),
@@ -79,7 +81,7 @@ export class MessageBuilder {
   }
 
   beginFile(rawName: string, rawType: string): Uint8Array {
-    const name = this.#distinct(fileName(rawName));
+    const name = this.#uniqueName(sanitizeFileName(rawName));
     const lower = rawType.toLowerCase();
     const type =
       TYPE.test(lower) && !/^(multipart|message)\//.test(lower) ? lower : 'application/octet-stream';
@@ -92,11 +94,11 @@ export class MessageBuilder {
     ]);
   }
 
-  piece(bytes: Uint8Array): Uint8Array {
-    const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
-    const whole = all.length - (all.length % LINE_BYTES);
-    this.#rest = Buffer.from(all.subarray(whole));
-    return Buffer.concat([...encodeBase64([all.subarray(0, whole)])]);
+  encodeChunk(bytes: Uint8Array): Uint8Array {
+    const buffered = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    const wholeLineBytes = buffered.length - (buffered.length % LINE_BYTES);
+    this.#rest = Buffer.from(buffered.subarray(wholeLineBytes));
+    return Buffer.concat([...encodeBase64([buffered.subarray(0, wholeLineBytes)])]);
   }
 
   endFile(): Uint8Array {
@@ -110,14 +112,14 @@ export class MessageBuilder {
   }
 }
 
-const idsIn = (text: string): string[] => text.match(/<[\x21-\x3b\x3d\x3f-\x7e]{1,300}>/g) ?? [];
+const extractMessageIds = (text: string): string[] => text.match(/<[\x21-\x3b\x3d\x3f-\x7e]{1,300}>/g) ?? [];
 
-function oneLine(text: string): string {
+function toSingleLine(text: string): string {
   return text.replace(/[\p{Cc}\u2028\u2029]+/gu, ' ').trim();
 }
 
 /** The base name of the browser's file name, without control characters or bidirectional marks. */
-function fileName(rawName: string): string {
+function sanitizeFileName(rawName: string): string {
   const last = rawName.toWellFormed().split(/[/\\]/).at(-1) ?? '';
   const plain = last.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, '').trim();
   const truncated = [...plain].slice(0, NAME_CHARS_MAX).join('');

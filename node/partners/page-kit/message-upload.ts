@@ -63,7 +63,7 @@ export interface UploadOptions {
   readonly limits: ComposeLimits;
   readonly formToken: string;
   /** Builds the message header from the other form fields, or returns why it cannot be sent. */
-  readonly head: (fields: URLSearchParams) => HeaderFields | UploadProblem;
+  readonly buildHeader: (fields: URLSearchParams) => HeaderFields | UploadProblem;
   /** Requires all fields to precede the files, as browsers send them. */
   readonly fieldsFirst?: boolean;
   readonly forwarded?: readonly ForwardedFile[];
@@ -94,21 +94,21 @@ const SUBMISSION = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 
 export class MessageUpload {
   readonly #options: UploadOptions;
-  readonly #onRefused: (problem: UploadProblem) => void;
-  readonly #mail = new MessageBuilder(newBoundary());
+  readonly #onRejected: (problem: UploadProblem) => void;
+  readonly #builder = new MessageBuilder(newBoundary());
   /** In form order. For a single-valued field, the first value counts. */
   readonly fields = new URLSearchParams();
   readonly #content = createHash('sha256');
-  #begun = false;
+  #isHeaderWritten = false;
   #files = 0;
   #bytes = 0;
   readonly #reading = new Lock();
   #problem: UploadProblem | null = null;
 
-  /** `onRefused` is called immediately, even in the middle of a file. */
-  constructor(options: UploadOptions, onRefused: (problem: UploadProblem) => void) {
+  /** `onRejected` is called immediately, even in the middle of a file. */
+  constructor(options: UploadOptions, onRejected: (problem: UploadProblem) => void) {
     this.#options = options;
-    this.#onRefused = onRefused;
+    this.#onRejected = onRejected;
   }
 
   /** Null until the field has been received. */
@@ -128,15 +128,15 @@ export class MessageUpload {
   /** Queues a file after the previous ones. */
   file(stream: Readable, name: string, type: string): void {
     // Reading fails if the stream ends too early.
-    void this.#reading.run(() => this.#read(stream, name, type).catch(() => this.refuse('cutOff')));
+    void this.#reading.run(() => this.#read(stream, name, type).catch(() => this.reject('cutOff')));
   }
 
   /** Discards what has been written. */
-  refuse(problem: UploadProblem): void {
+  reject(problem: UploadProblem): void {
     if (this.#problem !== null) return;
     this.#problem = problem;
     this.#options.file.abort();
-    this.#onRefused(problem);
+    this.#onRejected(problem);
   }
 
   /** Call when the form has ended. A full disk is reported as `unavailableText`. */
@@ -146,9 +146,9 @@ export class MessageUpload {
     const { fields } = this;
     const message = this.message ?? '';
     const submission = fields.get('submission') ?? '';
-    if (fields.get('token') !== formToken) this.refuse('otherLetter');
-    else if (!SUBMISSION.test(submission)) this.refuse('formTooOld');
-    else if (message.trim() === '' && this.#files === 0 && !this.#options.mayBeEmpty) this.refuse('empty');
+    if (fields.get('token') !== formToken) this.reject('otherLetter');
+    else if (!SUBMISSION.test(submission)) this.reject('formTooOld');
+    else if (message.trim() === '' && this.#files === 0 && !this.#options.mayBeEmpty) this.reject('empty');
     const beginsAt = this.#problem === null ? await this.#end(message) : 0;
     if (this.#problem !== null) return { kind: 'refused', problem: this.#problem, message, fields };
     const content = this.#content.update(message).digest('base64url');
@@ -169,45 +169,45 @@ export class MessageUpload {
       if (name === '' && sizeBytes === 0) this.#beginFile(name, type);
       sizeBytes += piece.length;
       this.#bytes += piece.length;
-      if (this.#bytes > this.#options.limits.bytesMax) this.refuse('tooLarge');
+      if (this.#bytes > this.#options.limits.bytesMax) this.reject('tooLarge');
       this.#content.update(piece);
-      await this.#options.file.push(this.#mail.piece(piece));
+      await this.#options.file.push(this.#builder.encodeChunk(piece));
     }
     if (name === '' && sizeBytes === 0) return; // An input without a file.
     this.#content.update(`${sizeBytes}`);
-    this.#options.file.push(this.#mail.endFile());
+    this.#options.file.push(this.#builder.endFile());
   }
 
   #beginFile(name: string, type: string): void {
     this.#files += 1;
-    if (this.#files > this.#options.limits.filesMax) this.refuse('tooMany');
+    if (this.#files > this.#options.limits.filesMax) this.reject('tooMany');
     if (this.#files === 1 && this.message !== null) this.#begin(this.message);
-    if (!this.#begun && this.#options.fieldsFirst) this.refuse('cutOff');
+    if (!this.#isHeaderWritten && this.#options.fieldsFirst) this.reject('cutOff');
     this.#content.update(JSON.stringify([name, type]));
-    this.#options.file.push(this.#mail.beginFile(name, type));
+    this.#options.file.push(this.#builder.beginFile(name, type));
   }
 
   #begin(message: string): void {
-    const head = this.#options.head(this.fields);
+    const head = this.#options.buildHeader(this.fields);
     if (typeof head === 'string') {
-      this.refuse(head);
+      this.reject(head);
       return;
     }
-    this.#begun = true;
-    this.#options.file.push(this.#mail.begin(head, message));
+    this.#isHeaderWritten = true;
+    this.#options.file.push(this.#builder.begin(head, message));
   }
 
   /** If the text came after the files, it is written after them. Returns the offset at which the message starts. */
   async #end(message: string): Promise<number> {
     const { file, forwarded = [] } = this.#options;
-    if (!this.#begun && this.#files === 0) this.#begin(message);
+    if (!this.#isHeaderWritten && this.#files === 0) this.#begin(message);
     for (const { name, type, pieces } of forwarded) {
-      file.push(this.#mail.beginFile(name, type));
-      for (const piece of pieces) await file.push(this.#mail.piece(piece));
-      file.push(this.#mail.endFile());
+      file.push(this.#builder.beginFile(name, type));
+      for (const piece of pieces) await file.push(this.#builder.encodeChunk(piece));
+      file.push(this.#builder.endFile());
     }
-    file.push(this.#mail.end());
-    if (this.#begun) return 0;
+    file.push(this.#builder.end());
+    if (this.#isHeaderWritten) return 0;
     const beginsAt = file.sizeBytes;
     this.#begin(message);
     return beginsAt;

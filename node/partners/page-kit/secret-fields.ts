@@ -26,7 +26,7 @@ interface PasswordOptions extends FieldOptions {
 export function passwordField(language: Language, options: PasswordOptions = {}): Html {
   const t = pageTexts(language);
   const { name = 'password', label = t('common.password'), username = '', charactersMin } = options;
-  const { attributes, hint } = extrasOf(name, options);
+  const { attributes, hint } = fieldExtras(name, options);
   return html`${username !== '' && html`<input name="username" type="text" autocomplete="username" value="${username}" readonly hidden>`}
 <label for="${name}">${label}</label>
 <div class="secret"><input id="${name}" name="${name}" type="password" autocomplete="${options.isNew ? 'new-password' : 'current-password'}"${options.isNumeric === true && new Html(' inputmode="numeric"')} autocapitalize="none" autocorrect="off" spellcheck="false"${charactersMin !== undefined && html` minlength="${charactersMin}"`} maxlength="512"${attributes}><button type="button" class="quiet" aria-controls="${name}" data-show="${t('common.showPassword')}" data-hide="${t('common.hidePassword')}" hidden>${t('common.showPassword')}</button></div>
@@ -35,13 +35,13 @@ ${hint}`;
 
 /** The field `code`, which phones offer to fill in from an SMS or an email. */
 export function codeField(language: Language, options: FieldOptions = {}): Html {
-  const { attributes, hint } = extrasOf('code', { hasFocus: true, ...options });
+  const { attributes, hint } = fieldExtras('code', { hasFocus: true, ...options });
   return html`<label for="code">${options.label ?? pageTexts(language)('common.code')}</label>
 <input id="code" name="code" class="code" type="text" inputmode="numeric" autocomplete="one-time-code" maxlength="20"${attributes}>
 ${hint}`;
 }
 
-function extrasOf(name: string, { hint, hasFocus = false }: FieldOptions) {
+function fieldExtras(name: string, { hint, hasFocus = false }: FieldOptions) {
   const hasHint = hint !== undefined;
   return {
     attributes: html`${hasHint && html` aria-describedby="${name}-hint"`} required${hasFocus && new Html(' autofocus')}`,

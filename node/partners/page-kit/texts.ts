@@ -1,5 +1,5 @@
 /** The texts that all pages share, and sizes, durations and times in the reader's language. */
-import { type Language, localeOf } from '#domain/kernel/language.ts';
+import { type Language, toLocale } from '#domain/kernel/language.ts';
 import { type Catalogue, createTranslator, type Format } from '#domain/kernel/text/message.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import de from '#locales/de/pages.json' with { type: 'json' };
@@ -11,13 +11,13 @@ export const pageTexts = createTranslator({ en, de, nl, fr });
 
 /** A site's own texts, together with the shared ones under `common`. */
 export function withPageTexts<C extends Catalogue>(
-  own: { readonly en: C } & Readonly<Record<Language, NoInfer<C>>>,
+  siteTexts: { readonly en: C } & Readonly<Record<Language, NoInfer<C>>>,
 ): (language: Language) => Format<C & typeof en> {
   return createTranslator<C & typeof en>({
-    en: { ...en, ...own.en },
-    de: { ...de, ...own.de },
-    nl: { ...nl, ...own.nl },
-    fr: { ...fr, ...own.fr },
+    en: { ...en, ...siteTexts.en },
+    de: { ...de, ...siteTexts.de },
+    nl: { ...nl, ...siteTexts.nl },
+    fr: { ...fr, ...siteTexts.fr },
   });
 }
 
@@ -43,5 +43,5 @@ export function formatFileSize(language: Language, bytes: number): string {
 export function formatTimestamp(language: Language, atMs: number): string {
   const date = { day: 'numeric', month: 'long', year: 'numeric' } as const;
   const time = { hour: '2-digit', minute: '2-digit', timeZone: 'UTC', timeZoneName: 'short' } as const;
-  return new Intl.DateTimeFormat(localeOf(language), { ...date, ...time }).format(atMs);
+  return new Intl.DateTimeFormat(toLocale(language), { ...date, ...time }).format(atMs);
 }

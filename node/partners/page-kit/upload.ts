@@ -17,10 +17,13 @@ const EMPTY_INPUTS_MAX = 20; // Each empty file input counts as a file.
 
 type Headers = Record<string, string | string[] | undefined>;
 
-function formOf(headers: Headers, limits: BusboyConfig['limits']): ReturnType<typeof Busboy> | null {
+function createFormParser(
+  headers: Headers,
+  limits: BusboyConfig['limits'],
+): ReturnType<typeof Busboy> | null {
   try {
-    const all = { fieldSize: FIELD_BYTES_MAX, fields: FIELDS_MAX, ...limits };
-    return Busboy({ headers: headers as BusboyHeaders, limits: all });
+    const allLimits = { fieldSize: FIELD_BYTES_MAX, fields: FIELDS_MAX, ...limits };
+    return Busboy({ headers: headers as BusboyHeaders, limits: allLimits });
   } catch {
     return null; // Not a form, or no boundary.
   }
@@ -32,7 +35,7 @@ export function receiveUpload(
   options: UploadOptions,
 ): Promise<UploadResult> {
   const { filesMax, bytesMax, messageBytesMax } = options.limits;
-  const form = formOf(headers, { files: filesMax + EMPTY_INPUTS_MAX, fileSize: bytesMax });
+  const form = createFormParser(headers, { files: filesMax + EMPTY_INPUTS_MAX, fileSize: bytesMax });
   if (form === null) {
     return Promise.resolve({
       kind: 'refused',
@@ -56,27 +59,27 @@ export function receiveUpload(
       // Otherwise keep reading, since the text may come after the files.
       if (upload.message !== null || problem === 'cutOff') settle();
     });
-    const refuse = (problem: UploadProblem): void => {
-      if (!settled) upload.refuse(problem); // A complete upload is kept even if the browser disconnects.
+    const rejectUpload = (problem: UploadProblem): void => {
+      if (!settled) upload.reject(problem); // A complete upload is kept even if the browser disconnects.
     };
     form.on('field', (name, value, _cutName, isTruncated) => {
       upload.field(name, value);
       if (name !== 'message') return;
-      if (isTruncated || Buffer.byteLength(value) > messageBytesMax) refuse('textTooLong');
+      if (isTruncated || Buffer.byteLength(value) > messageBytesMax) rejectUpload('textTooLong');
       else if (upload.problem !== null) settle();
     });
     form.on('file', (_name, stream, filename, _encoding, type) => {
-      stream.on('limit', () => refuse('tooLarge'));
-      stream.on('error', () => refuse('cutOff'));
+      stream.on('limit', () => rejectUpload('tooLarge'));
+      stream.on('error', () => rejectUpload('cutOff'));
       upload.file(stream, originalName(filename), type);
     });
-    form.on('filesLimit', () => refuse('tooMany'));
-    form.on('fieldsLimit', () => refuse('cutOff'));
+    form.on('filesLimit', () => rejectUpload('tooMany'));
+    form.on('fieldsLimit', () => rejectUpload('cutOff'));
     form.on('finish', settle);
-    form.on('error', () => refuse('cutOff'));
-    body.on('aborted', () => refuse('cutOff'));
-    body.on('error', () => refuse('cutOff'));
-    if (body.destroyed) refuse('cutOff'); // The browser disconnected before reading started.
+    form.on('error', () => rejectUpload('cutOff'));
+    body.on('aborted', () => rejectUpload('cutOff'));
+    body.on('error', () => rejectUpload('cutOff'));
+    if (body.destroyed) rejectUpload('cutOff'); // The browser disconnected before reading started.
     body.pipe(form);
   });
 }
@@ -89,7 +92,7 @@ function originalName(filename: string | undefined): string {
 /** Reads only a form's fields, skipping its files, in order to return or save a text that is not being sent. */
 export function readFields(body: Readable, headers: Headers): Promise<URLSearchParams> {
   const fields = new URLSearchParams();
-  const form = formOf(headers, { files: 0 });
+  const form = createFormParser(headers, { files: 0 });
   if (form === null) return Promise.resolve(fields);
   return new Promise((resolve) => {
     const settle = (): void => {
@@ -98,8 +101,8 @@ export function readFields(body: Readable, headers: Headers): Promise<URLSearchP
       resolve(fields);
     };
     form.on('field', (name, value) => appendField(fields, name, value));
-    for (const end of ['finish', 'error'] as const) form.on(end, settle);
-    for (const end of ['aborted', 'error']) body.on(end, settle);
+    for (const event of ['finish', 'error'] as const) form.on(event, settle);
+    for (const event of ['aborted', 'error']) body.on(event, settle);
     if (body.destroyed) settle();
     body.pipe(form);
   });

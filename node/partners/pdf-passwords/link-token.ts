@@ -16,7 +16,7 @@ export const replyUrl = (portalUrl: string, token: string): string => join(porta
 /** The page for a forgotten password, given the target of the reply button. */
 export const forgotUrl = (url: string): string => url.replace(/answer(?=\/[^/]+$)/, 'forgot');
 
-/** Where an invited partner chooses a password. */
+/** Where an invited recipient chooses a password. */
 export const registrationUrl = (portalUrl: string, token: string): string =>
   join(portalUrl, `register/${token}`);
 

@@ -9,7 +9,7 @@
  */
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { errorInBody } from '#node/platform/fetch/error-body.ts';
+import { findErrorInBody } from '#node/platform/fetch/error-body.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 const TIMEOUT_MS = 10_000; // A message is waiting; a slow messenger is retried later.
@@ -51,6 +51,6 @@ export async function postToMessenger(
       'sealgate-signature': Buffer.from(signature).toString('base64url'),
     },
   });
-  const detail = result.kind === 'ok' ? errorInBody(result.bytes) : `${result.kind}: ${result.detail}`;
+  const detail = result.kind === 'ok' ? findErrorInBody(result.bytes) : `${result.kind}: ${result.detail}`;
   return detail === null ? { kind: 'done' } : { kind: 'failed', detail };
 }

@@ -1,5 +1,5 @@
 /**
- * Signs a partner in to the portal with a pair's password: records the attempt, has `keys` compare the password, and
+ * Signs a recipient in to the portal with a pair's password: records the attempt, has `keys` compare the password, and
  * records the success. A pair is one sender and one recipient, who share a PDF password.
  *
  * Lockouts of the pair and of the network address are in the event log, so they apply on every gateway. An unknown pair
@@ -14,12 +14,12 @@ import { pdfAddressDecider, pdfAddressStream } from '#domain/partners/pdf/pdf-ad
 import {
   OFFLINE_NUMBER_MIN,
   type PdfPair,
-  pairSeenFrom,
+  pairVisibleTo,
   pdfPairStream,
   replyPasswords,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type PairName, type PairPorts, readPair } from './pair-passwords.ts';
@@ -28,9 +28,9 @@ type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
 
 const DIGEST_CHARS = 32; // 128 bits, so addresses do not collide.
 
-function streamOf(address: string): string {
+function addressStream(address: string): string {
   const digest = createHash('sha256')
-    .update(`pdf-address|${networkOf(address)}`)
+    .update(`pdf-address|${toNetworkKey(address)}`)
     .digest('hex');
   return pdfAddressStream(digest.slice(0, DIGEST_CHARS));
 }
@@ -45,7 +45,10 @@ export async function ipLockedUntil(
   pair: PairName,
   atMs: number,
 ): Promise<number> {
-  const { lockedUntil, last } = foldStream(pdfAddressDecider, await ledger.readStream(streamOf(address)));
+  const { lockedUntil, last } = foldStream(
+    pdfAddressDecider,
+    await ledger.readStream(addressStream(address)),
+  );
   if (atMs >= lockedUntil) return 0;
   const stream = pdfAccessStream(pair.sender, pair.recipient);
   const { unlockedAt = 0 } = foldStream(pdfAccessDecider, await ledger.readStream(stream));
@@ -60,7 +63,7 @@ export async function recordIpAttempt(
 ): Promise<void> {
   const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
   const step = metaForStep(meta, 'address');
-  await execute(ledger, pdfAddressDecider, streamOf(address), { type, at: meta.atMs }, step);
+  await execute(ledger, pdfAddressDecider, addressStream(address), { type, at: meta.atMs }, step);
 }
 
 export interface LoginPorts {
@@ -84,15 +87,15 @@ interface Credentials {
   readonly sentWith?: number | undefined;
 }
 
-async function isFromOtherSide(
+async function isFromOtherPartition(
   ledger: LoginPorts['ledger'],
   { passwords, version }: PdfPair,
   sentWith: number | undefined,
 ): Promise<boolean> {
   if (version > 0 && passwords.length === 0) return false; // Erased.
   if (sentWith !== undefined && sentWith >= OFFLINE_NUMBER_MIN)
-    return !passwords.some((known) => known.version === sentWith);
-  if (passwords.some((known) => known.version < OFFLINE_NUMBER_MIN)) return false;
+    return !passwords.some((entry) => entry.version === sentWith);
+  if (passwords.some((entry) => entry.version < OFFLINE_NUMBER_MIN)) return false;
   return (await ledger.offline?.status())?.active === true;
 }
 
@@ -105,8 +108,8 @@ export async function logIn(
   completes = true,
 ): Promise<LoginResult> {
   const state = await readPair(ports.ledger, pair);
-  if (await isFromOtherSide(ports.ledger, state, sentWith)) return { kind: 'unavailable' };
-  const passwords = replyPasswords(pairSeenFrom(state, sentWith), writtenAt);
+  if (await isFromOtherPartition(ports.ledger, state, sentWith)) return { kind: 'unavailable' };
+  const passwords = replyPasswords(pairVisibleTo(state, sentWith), writtenAt);
   if (passwords.length === 0) return { kind: 'wrong' };
   const access = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;

@@ -27,7 +27,7 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type SealedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import {
@@ -123,7 +123,8 @@ export async function setPassword(
     seal: (subject, eventRef) => ports.keys.sealPdfPassword({ password, subject, eventRef }),
     isDone: (state, appended) =>
       appended ||
-      (spoolId !== '' && state.passwords.some((p) => p.spoolId === spoolId && p.origin === origin)),
+      (spoolId !== '' &&
+        state.passwords.some((stored) => stored.spoolId === spoolId && stored.origin === origin)),
   };
   const { refusal } = await recordPassword(ports, policy, pair, change, meta);
   return refusal ? { kind: 'refused', refusal } : { kind: 'done' };
@@ -150,11 +151,11 @@ export async function importPassword(
     },
   };
   // Without the offline journal: an operator's change needs a majority.
-  const online: PairPorts['ledger'] = {
+  const onlineLedger: PairPorts['ledger'] = {
     readStream: (...request) => ledger.readStream(...request),
     append: (...request) => ledger.append(...request),
   };
-  await recordPassword({ ...ports, ledger: online }, policy, pair, change, meta);
+  await recordPassword({ ...ports, ledger: onlineLedger }, policy, pair, change, meta);
   return isSet;
 }
 
@@ -182,7 +183,7 @@ async function recordPassword(
   const isOffline = async (): Promise<boolean> => (await ports.ledger.offline?.status())?.active === true;
   // The stream starts again after an erasure, but the webmail servers remember the mailboxes of its old versions.
   const wasErased = [sender, recipient].some(
-    (address) => ports.models?.erasures.pseudonymsOf(address).length,
+    (address) => ports.models?.erasures.listPseudonyms(address).length,
   );
   let appended = false;
   for (let attempt = 0; ; attempt++) {
@@ -192,7 +193,7 @@ async function recordPassword(
     const number = wasErased || (await isOffline()) ? randomInt(OFFLINE_NUMBER_MIN, 2 ** 48) : null;
     try {
       const eventRef = { stream, version: number ?? stored.length + 1, kind: PDF_PASSWORD_EVENT };
-      const secret = recordSecret(await seal(`partner/${recipient}`, eventRef));
+      const secret = toRecordedSecret(await seal(`partner/${recipient}`, eventRef));
       const facts = { sender, recipient, origin, secret, expiresAt, spoolId, ...(number && { number }) };
       const command: PdfPairCommand = { type, ...facts, at: meta.atMs };
       const decision = pdfPairDecider.decide(command, state);
@@ -219,7 +220,7 @@ export async function readPair(ledger: Pick<LedgerPort, 'readStream'>, pair: Pai
 
 /**
  * Whether the link of the invitation from `invitedAt` is spent. A link from an earlier invitation, or from the other
- * side of a partition, serves for the open one unless somebody has registered since: whoever intercepted it could do so
+ * side of a partition, is valid for the open one unless the recipient has registered since: an interceptor could do so
  * again.
  */
 export async function isInvitationUsed(
@@ -236,7 +237,7 @@ export async function isInvitationUsed(
 export type RegisterResult = SetResult | { readonly kind: 'refused'; readonly refusal: 'not-invited' };
 
 /**
- * Sets the password that an invited partner chose. The caller has verified the token, but the invitation may have
+ * Sets the password that an invited recipient chose. The caller has verified the token, but the invitation may have
  * expired since. Each gateway releases its waiting messages when it sees the event.
  */
 export async function registerPartner(
@@ -251,8 +252,8 @@ export async function registerPartner(
   if (invitation.status !== 'open' || meta.atMs >= invitation.expiresAt) {
     return { kind: 'refused', refusal: 'not-invited' };
   }
-  const set = await setPassword(ports, policy, pair, { password, origin: 'chosen', spoolId: '' }, meta);
-  if (set.kind === 'refused') return set;
+  const result = await setPassword(ports, policy, pair, { password, origin: 'chosen', spoolId: '' }, meta);
+  if (result.kind === 'refused') return result;
   const command = { type: 'AcceptPdfInvitation', at: meta.atMs } as const;
   await execute(ports.ledger, pdfInvitationDecider, stream, command, metaForStep(meta, 'accepted'));
   return { kind: 'done' };

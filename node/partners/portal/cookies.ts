@@ -8,7 +8,7 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
-import { cookieOf, cookiesOf, cookieWriter } from '../page-kit/http.ts';
+import { cookieWriter, getCookie, parseCookies } from '../page-kit/http.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
 /** Proxies accept a Cookie field of 8 KB (nginx: large_client_header_buffers). The oldest sessions are evicted first. */
@@ -17,32 +17,33 @@ export const MESSAGE_KEY = /^[A-Za-z0-9_-]{16}$/;
 
 export interface Cookies {
   /** A null `messageKey` selects the most recently opened message. */
-  sessionOf(request: FastifyRequest, messageKey: string | null): string | null;
+  getSession(request: FastifyRequest, messageKey: string | null): string | null;
   /** Newest first. */
-  sessionsOf(request: FastifyRequest): string[];
+  listSessions(request: FastifyRequest): string[];
   /** A null session removes the cookie. */
   setSession(reply: FastifyReply, messageKey: string, session: string | null): void;
   /** Evicts old sessions before a new one is set. */
-  makeRoom(request: FastifyRequest, reply: FastifyReply, session: string): void;
-  languageOf(request: FastifyRequest): Language | null;
+  evictOldSessions(request: FastifyRequest, reply: FastifyReply, session: string): void;
+  getLanguage(request: FastifyRequest): Language | null;
   setLanguage(reply: FastifyReply, language: Language): void;
 }
 
-export function cookies(isTls: boolean): Cookies {
+export function createCookies(isTls: boolean): Cookies {
   const { hostPrefix, setForSession, setForYear, remove } = cookieWriter(isTls);
   const prefix = `${hostPrefix}sealgate-portal-`;
-  const sessionsOf = (request: FastifyRequest): [string, string][] =>
-    cookiesOf(request).filter(
+  const sessionCookies = (request: FastifyRequest): [string, string][] =>
+    parseCookies(request).filter(
       ([key]) => key.startsWith(prefix) && MESSAGE_KEY.test(key.slice(prefix.length)),
     );
   return {
-    sessionOf(request, messageKey) {
-      const all = sessionsOf(request);
-      const found = messageKey === null ? all.at(-1) : all.find(([key]) => key === `${prefix}${messageKey}`);
-      return found?.[1] ?? null;
+    getSession(request, messageKey) {
+      const sessions = sessionCookies(request);
+      const cookie =
+        messageKey === null ? sessions.at(-1) : sessions.find(([key]) => key === `${prefix}${messageKey}`);
+      return cookie?.[1] ?? null;
     },
-    sessionsOf: (request) =>
-      sessionsOf(request)
+    listSessions: (request) =>
+      sessionCookies(request)
         .map(([, session]) => session)
         .reverse(),
     setSession(reply, messageKey, session) {
@@ -50,15 +51,15 @@ export function cookies(isTls: boolean): Cookies {
       if (session === null) remove(reply, name);
       else setForSession(reply, name, session);
     },
-    makeRoom(request, reply, session) {
+    evictOldSessions(request, reply, session) {
       let chars = session.length;
-      for (const [name, value] of sessionsOf(request).reverse()) {
+      for (const [name, value] of sessionCookies(request).reverse()) {
         chars += name.length + value.length;
         if (chars > COOKIES_CHARS_MAX) remove(reply, name);
       }
     },
-    languageOf(request) {
-      const value = cookieOf(request, LANGUAGE_COOKIE);
+    getLanguage(request) {
+      const value = getCookie(request, LANGUAGE_COOKIE);
       return isLanguage(value) ? value : null;
     },
     setLanguage: (reply, language) => setForYear(reply, LANGUAGE_COOKIE, language),

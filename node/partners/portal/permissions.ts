@@ -9,13 +9,13 @@ import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts'
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { tokenFilePath } from '#node/platform/ipc/server.ts';
 
 export function portalPermissions(settings: Settings, layout: Layout): string[] {
   return permissionArguments(settings, {
     read: [
       layout.spoolPublicKey,
-      tokenFileOf(layout.portalSocket),
+      tokenFilePath(layout.portalSocket),
       settings.portal?.tlsCertificate,
       settings.portal?.tlsKey,
       sharedCertificatePath(layout, 'portal'),

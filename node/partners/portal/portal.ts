@@ -1,7 +1,4 @@
-/**
- * The dependencies and helpers that the portal's routes share. A `frame` holds the language, branding and paths of a
- * page.
- */
+/** The dependencies and helpers that the portal's routes share. */
 
 import type { FastifyRequest } from 'fastify';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
@@ -11,7 +8,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { rootOf } from '../page-kit/http.ts';
+import { relativeRoot } from '../page-kit/http.ts';
 import type { Cookies } from './cookies.ts';
 
 export interface PortalDeps {
@@ -28,10 +25,10 @@ export interface Portal extends PortalDeps {
 
 /** The context of a page without an organisation's branding. */
 export function unbrandedPageContext(portal: Portal, request: FastifyRequest): PageContext {
-  const language = portal.cookies.languageOf(request) ?? browserLanguage(request);
-  return { language, branding: DEFAULT_BRANDING, root: rootOf(request), returnPath: null };
+  const language = portal.cookies.getLanguage(request) ?? browserLanguage(request);
+  return { language, branding: DEFAULT_BRANDING, root: relativeRoot(request), returnPath: null };
 }
 
-export function fieldsOf(request: FastifyRequest): URLSearchParams {
+export function formFields(request: FastifyRequest): URLSearchParams {
   return request.body instanceof URLSearchParams ? request.body : new URLSearchParams();
 }

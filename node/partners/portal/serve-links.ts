@@ -21,13 +21,13 @@ import {
   signInPage,
 } from './pages/sign-in-pages.ts';
 import { portalTexts } from './pages/texts.ts';
-import { fieldsOf, type Portal, unbrandedPageContext } from './portal.ts';
+import { formFields, type Portal, unbrandedPageContext } from './portal.ts';
 
 type LinkRoute = { Params: { link: string } };
 
 interface OpenedLink {
   readonly link: ValidLink;
-  readonly frame: PageContext;
+  readonly pageContext: PageContext;
 }
 
 export function serveLinks(app: FastifyInstance, portal: Portal): void {
@@ -39,7 +39,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
     { session, messageKey }: SignedIn,
     root: './' | '../',
   ): FastifyReply {
-    cookies.makeRoom(request, reply, session);
+    cookies.evictOldSessions(request, reply, session);
     cookies.setSession(reply, messageKey, session);
     return reply.redirect(`${root}letter/${messageKey}/reply`, 303);
   }
@@ -52,16 +52,24 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
   ): Promise<OpenedLink | null> {
     const linkState = await backend.open({ link: request.params.link });
     if (linkState.kind === kind) {
-      const language = cookies.languageOf(request) ?? linkState.language;
+      const language = cookies.getLanguage(request) ?? linkState.language;
       const returnPath = `${request.routeOptions.url?.split('/')[1]}/${request.params.link}`;
-      return { link: linkState, frame: { language, branding: linkState.branding, root: '../', returnPath } };
+      return {
+        link: linkState,
+        pageContext: { language, branding: linkState.branding, root: '../', returnPath },
+      };
     }
-    const frame = unbrandedPageContext(portal, request);
+    const pageContext = unbrandedPageContext(portal, request);
     if (linkState.kind === 'expired') {
-      const language = cookies.languageOf(request) ?? linkState.language;
-      sendPage(reply, 410, outcomePage({ ...frame, branding: linkState.branding, language }, 'expired'));
-    } else if (linkState.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable'));
-    else sendPage(reply, 404, outcomePage(frame, 'unknown'));
+      const language = cookies.getLanguage(request) ?? linkState.language;
+      sendPage(
+        reply,
+        410,
+        outcomePage({ ...pageContext, branding: linkState.branding, language }, 'expired'),
+      );
+    } else if (linkState.kind === 'unavailable')
+      sendPage(reply, 503, outcomePage(pageContext, 'unavailable'));
+    else sendPage(reply, 404, outcomePage(pageContext, 'unknown'));
     return null;
   }
 
@@ -73,89 +81,93 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       return sendPage(
         reply.header('refresh', `0; url=./${link}?again`),
         200,
-        redirectPage(opened.frame, `./${link}?again`),
+        redirectPage(opened.pageContext, `./${link}?again`),
       );
     const sessions = cookies
-      .sessionsOf(request)
-      .filter((one) => TOKEN.test(one))
+      .listSessions(request)
+      .filter((session) => TOKEN.test(session))
       .slice(0, SESSIONS_MAX);
     const resumed = sessions.length === 0 ? null : await backend.resume({ link, sessions });
     if (resumed) return signIn(request, reply, resumed, '../');
-    return sendPage(reply, 200, signInPage(opened.frame, opened.link, null));
+    return sendPage(reply, 200, signInPage(opened.pageContext, opened.link, null));
   });
 
   app.get<LinkRoute>('/forgot/:link', async (request, reply) => {
     const opened = await open(request, reply, 'reply');
     return opened
-      ? sendPage(reply, 200, forgotPage(opened.frame, opened.link, request.params.link, null))
+      ? sendPage(reply, 200, forgotPage(opened.pageContext, opened.link, request.params.link, null))
       : reply;
   });
 
   app.post<LinkRoute>('/forgot/:link', async (request, reply) => {
     const opened = await open(request, reply, 'reply');
     if (!opened) return reply;
-    const { frame } = opened;
+    const { pageContext } = opened;
     const { link } = request.params;
-    const t = portalTexts(frame.language);
-    const fields = fieldsOf(request);
+    const t = portalTexts(pageContext.language);
+    const fields = formFields(request);
     const showError = (status: number, error: string): FastifyReply =>
-      sendPage(reply, status, forgotPage(frame, opened.link, link, error));
+      sendPage(reply, status, forgotPage(pageContext, opened.link, link, error));
     if (fields.has('ask')) {
       const { kind } = await backend.askSender({ link });
       if (kind === 'asked')
-        return sendPage(reply, 200, senderAskedPage(frame, opened.link.sender, `answer/${link}`));
+        return sendPage(reply, 200, senderAskedPage(pageContext, opened.link.sender, `answer/${link}`));
       return kind === 'expired'
-        ? sendPage(reply, 410, outcomePage(frame, kind))
+        ? sendPage(reply, 410, outcomePage(pageContext, kind))
         : showError(503, t('pdfPassword.notAsked'));
     }
-    const method = opened.link.codes.find((one) => one === fields.get('method'));
+    const method = opened.link.codes.find((candidate) => candidate === fields.get('method'));
     if (!method) return showError(403, t('forgot.notSent'));
     const code = fields.get('code')?.slice(0, CODE_CHARS_MAX);
-    const showField = (status: number, error: string | null): FastifyReply =>
-      sendPage(reply, status, replyCodePage({ ...frame, returnPath: null }, method, error));
+    const showCodeForm = (status: number, error: string | null): FastifyReply =>
+      sendPage(reply, status, replyCodePage({ ...pageContext, returnPath: null }, method, error));
     if (code === undefined) {
-      const sent = await backend.sendCode({ link, method, language: frame.language });
-      if (sent.kind === 'locked') return showError(429, lockedText(frame.language, sent.waitMs));
-      return sent.kind === 'sent' ? showField(200, null) : showError(503, t('forgot.notSent'));
+      const sent = await backend.sendCode({ link, method, language: pageContext.language });
+      if (sent.kind === 'locked') return showError(429, lockedText(pageContext.language, sent.waitMs));
+      return sent.kind === 'sent' ? showCodeForm(200, null) : showError(503, t('forgot.notSent'));
     }
     const result = await backend.signInWithCode({ link, method, code });
     if (result.kind === 'signed-in') return signIn(request, reply, result, '../');
-    if (result.kind === 'unavailable') return showField(503, t('outcomes.unavailable.text'));
-    return result.kind === 'wrong' ? showField(403, t('wrongCode')) : showError(410, t('forgot.expired'));
+    if (result.kind === 'unavailable') return showCodeForm(503, t('outcomes.unavailable.text'));
+    return result.kind === 'wrong' ? showCodeForm(403, t('wrongCode')) : showError(410, t('forgot.expired'));
   });
 
   app.post<LinkRoute>('/answer/:link', async (request, reply) => {
     const opened = await open(request, reply, 'reply');
     if (!opened) return reply;
-    const fields = fieldsOf(request);
+    const fields = formFields(request);
     const showForm = (status: number, problem: SignInError): FastifyReply =>
-      sendPage(reply, status, signInPage(opened.frame, opened.link, problem));
+      sendPage(reply, status, signInPage(opened.pageContext, opened.link, problem));
     const password = fields.get('password') ?? '';
     const result = await backend.signIn({ link: request.params.link, password, address: request.ip });
     switch (result.kind) {
       case 'signed-in':
         return signIn(request, reply, result, '../');
       case 'code':
-        return sendPage(reply, 200, codePage({ ...opened.frame, returnPath: null }, result.pending, null));
+        return sendPage(
+          reply,
+          200,
+          codePage({ ...opened.pageContext, returnPath: null }, result.pending, null),
+        );
       case 'locked':
         return showForm(429, { kind: 'locked', waitMs: result.waitMs });
       case 'wrong':
         return showForm(403, { kind: 'wrong' });
       case 'unavailable':
-        return sendPage(reply, 503, outcomePage(opened.frame, 'unavailable'));
+        return sendPage(reply, 503, outcomePage(opened.pageContext, 'unavailable'));
       case 'expired':
       case 'unknown':
-        return sendPage(reply, 404, outcomePage(opened.frame, result.kind));
+        return sendPage(reply, 404, outcomePage(opened.pageContext, result.kind));
     }
   });
 
   app.post('/code', async (request, reply) => {
-    const fields = fieldsOf(request);
+    const fields = formFields(request);
     const pending = fields.get('pending') ?? '';
-    const frame = unbrandedPageContext(portal, request);
+    const pageContext = unbrandedPageContext(portal, request);
     const showForm = (status: number, problem: SignInError): FastifyReply =>
-      sendPage(reply, status, codePage(frame, pending, problem));
-    if (!TOKEN.test(pending)) return sendPage(reply, 404, outcomePage(frame, 'unknown'));
+      sendPage(reply, status, codePage(pageContext, pending, problem));
+    if (!TOKEN.test(pending)) return sendPage(reply, 404, outcomePage(pageContext, 'unknown'));
     const code = (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX);
     const result = await backend.confirm({ pending, code, address: request.ip });
     switch (result.kind) {
@@ -166,28 +178,28 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       case 'wrong':
         return showForm(403, { kind: 'wrong' });
       case 'unavailable':
-        return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
+        return sendPage(reply, 503, outcomePage(pageContext, 'unavailable'));
       case 'expired':
       case 'unknown':
       case 'code':
-        return sendPage(reply, 410, outcomePage(frame, 'codeExpired'));
+        return sendPage(reply, 410, outcomePage(pageContext, 'codeExpired'));
     }
   });
 
   app.get<LinkRoute>('/register/:link', async (request, reply) => {
     const opened = await open(request, reply, 'invitation');
-    if (opened) sendPage(reply, 200, invitation(opened, null));
+    if (opened) sendPage(reply, 200, renderInvitation(opened, null));
     return reply;
   });
 
   app.post<LinkRoute>('/register/:link', async (request, reply) => {
     const opened = await open(request, reply, 'invitation');
     if (!opened) return reply;
-    const fields = fieldsOf(request);
+    const fields = formFields(request);
     const password = fields.get('password') ?? '';
-    if (password !== fields.get('again')) return sendPage(reply, 422, invitation(opened, 'differ'));
+    if (password !== fields.get('again')) return sendPage(reply, 422, renderInvitation(opened, 'differ'));
     const result = await backend.register({ link: request.params.link, password });
-    if (result.kind === 'refused') return sendPage(reply, 422, invitation(opened, result.problem));
+    if (result.kind === 'refused') return sendPage(reply, 422, renderInvitation(opened, result.problem));
     const status = {
       registered: 200,
       used: 410,
@@ -196,16 +208,16 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
       unknown: 404,
       unavailable: 503,
     }[result.kind];
-    return sendPage(reply, status, outcomePage({ ...opened.frame, returnPath: null }, result.kind));
+    return sendPage(reply, status, outcomePage({ ...opened.pageContext, returnPath: null }, result.kind));
   });
 
   app.post('/language', async (request, reply) => {
-    const fields = fieldsOf(request);
+    const fields = formFields(request);
     const language = fields.get('language');
     const returnPath = fields.get('here') ?? '';
     if (!isLanguage(language) || !RETURN_PATH.test(returnPath)) return sendError(reply, 400);
     cookies.setLanguage(reply, language);
-    const session = cookies.sessionOf(request, /^letter\/([^/]+)/.exec(returnPath)?.[1] ?? null);
+    const session = cookies.getSession(request, /^letter\/([^/]+)/.exec(returnPath)?.[1] ?? null);
     if (session !== null) await backend.setLanguage({ session, language });
     return reply.redirect(`./${returnPath}`, 303);
   });
@@ -218,7 +230,7 @@ const CODE_CHARS_MAX = 40;
 const RETURN_PATH =
   /^(?:(?:answer|forgot|register)\/[A-Za-z0-9_-]{1,3000}|letter\/[A-Za-z0-9_-]{16}\/(?:reply|sent|earlier|password))$/;
 
-function invitation({ link, frame }: OpenedLink, problem: PasswordForm['problem']): string {
+function renderInvitation({ link, pageContext }: OpenedLink, problem: PasswordForm['problem']): string {
   const { charactersMin, sender, username } = link;
-  return invitationPage(frame, sender, { charactersMin, username, problem, formToken: null });
+  return invitationPage(pageContext, sender, { charactersMin, username, problem, formToken: null });
 }

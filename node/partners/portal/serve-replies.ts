@@ -1,7 +1,4 @@
-/**
- * The routes for a signed-in partner: reply, earlier replies, password change and sign-out. A `frame` holds the
- * language, branding and paths of a page.
- */
+/** The routes for a signed-in recipient: reply, earlier replies, password change and sign-out. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { replySubject } from '#domain/mail/reply-subject.ts';
@@ -15,9 +12,15 @@ import { PORTAL_LISTENER } from '#node/partners/portal/backend/port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { sendPage } from '../page-kit/http.ts';
 import { MESSAGE_KEY } from './cookies.ts';
-import { changePage, earlierPage, replyPage, sentPage, type ValidView } from './pages/reply-pages.ts';
+import {
+  changePasswordPage,
+  earlierRepliesPage,
+  replyPage,
+  sentPage,
+  type ValidView,
+} from './pages/reply-pages.ts';
 import { outcomePage } from './pages/sign-in-pages.ts';
-import { fieldsOf, type Portal, unbrandedPageContext } from './portal.ts';
+import { formFields, type Portal, unbrandedPageContext } from './portal.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 const UPLOADS_MAX = 40; // Concurrent uploads, each using 1 MB of memory. Further ones are asked to try again.
@@ -27,64 +30,65 @@ type MessageRequest = FastifyRequest<{ Params: { letter?: string } }>;
 
 interface Authenticated {
   readonly view: ValidView;
-  readonly frame: PageContext;
+  readonly pageContext: PageContext;
 }
 
 export function serveReplies(app: FastifyInstance, portal: Portal): void {
   const { backend, cookies, settings } = portal;
   let uploads = 0;
 
-  /**
-   * Returns the session, or sends an error page and returns null. `kept` reads any submitted text, so that it can be
-   * shown again.
-   */
+  /** Returns the session, or sends an error page, which shows any submitted text, and returns null. */
   async function authenticate(
     request: MessageRequest,
     reply: FastifyReply,
     returnPath: string,
-    { renews = true, kept = async () => '' }: { renews?: boolean; kept?: () => Promise<string> } = {},
+    {
+      renewsCookie = true,
+      readSubmittedText = async () => '',
+    }: { renewsCookie?: boolean; readSubmittedText?: () => Promise<string> } = {},
   ): Promise<Authenticated | null> {
     const { letter: messageKey = null } = request.params;
-    const session = cookies.sessionOf(request, messageKey);
+    const session = cookies.getSession(request, messageKey);
     const view = session === null ? ({ kind: 'ended' } as const) : await backend.view({ session });
     if (view.kind === 'valid') {
-      if (renews) cookies.setSession(reply, view.messageKey, view.session);
-      const language = cookies.languageOf(request) ?? view.language;
+      if (renewsCookie) cookies.setSession(reply, view.messageKey, view.session);
+      const language = cookies.getLanguage(request) ?? view.language;
       const root = messageKey === null ? './' : '../../';
-      const here = `letter/${view.messageKey}/${returnPath}`;
-      return { view, frame: { language, branding: view.branding, root, returnPath: here } };
+      const currentPath = `letter/${view.messageKey}/${returnPath}`;
+      return { view, pageContext: { language, branding: view.branding, root, returnPath: currentPath } };
     }
-    const frame = unbrandedPageContext(portal, request);
-    const message = await kept();
-    if (view.kind === 'unavailable') sendPage(reply, 503, outcomePage(frame, 'unavailable', message));
+    const pageContext = unbrandedPageContext(portal, request);
+    const message = await readSubmittedText();
+    if (view.kind === 'unavailable') sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
     else {
       if (messageKey !== null) cookies.setSession(reply, messageKey, null);
-      sendPage(reply, 401, outcomePage(frame, 'ended', message));
+      sendPage(reply, 401, outcomePage(pageContext, 'ended', message));
     }
     return null;
   }
 
-  const form = (
-    { view, frame }: Authenticated,
+  const renderReplyForm = (
+    { view, pageContext }: Authenticated,
     message: string,
     problem: FormProblem | LimitReached | null,
     isToAll = false,
     // The last part of a spool id: sortable by time, and the same for one reply on every gateway.
     submission = newSpoolId('portal', 1, Date.now()).split('.')[2]!,
-  ): string => replyPage(frame, view, limitsOf(settings), { submission, message, problem, isToAll });
+  ): string =>
+    replyPage(pageContext, view, toComposeLimits(settings), { submission, message, problem, isToAll });
 
   async function receiveReply(request: MessageRequest, reply: FastifyReply): Promise<void> {
-    const kept = (): Promise<string> => readMessage(request);
-    const auth = await authenticate(request, reply, 'reply', { kept });
+    const readSubmittedText = (): Promise<string> => readMessage(request);
+    const auth = await authenticate(request, reply, 'reply', { readSubmittedText });
     if (!auth) return;
-    const { view, frame } = auth;
+    const { view, pageContext } = auth;
     const upload = newSpoolId('portal', 1, Date.now());
     let isToAll = false;
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: spoolFile(portal.spool, upload, (sizeBytes) => uploadHeader(upload, view, request, sizeBytes)),
-      limits: limitsOf(settings),
+      limits: toComposeLimits(settings),
       formToken: view.formToken,
-      head: (fields) => {
+      buildHeader: (fields) => {
         // Decided once, so that the header and the envelope agree.
         isToAll = fields.has('all');
         return {
@@ -105,7 +109,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       // The text was written for another recipient, so never show it in this one's form.
       if (problem === 'otherLetter')
         sendPage(reply, 422, outcomePage(unbrandedPageContext(portal, request), problem, message));
-      else sendPage(reply, 422, form(auth, message, problem, uploaded.fields.has('all')));
+      else sendPage(reply, 422, renderReplyForm(auth, message, problem, uploaded.fields.has('all')));
       return;
     }
     const { submission, content, beginsAt, files, message } = uploaded;
@@ -117,11 +121,12 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       if (renewed.kind === 'valid') cookies.setSession(reply, view.messageKey, renewed.session);
     }
     if (kind === 'sent') reply.redirect('./sent', 303);
-    else if (kind === 'limited') sendPage(reply, 429, form(auth, message, outcome, isToAll, submission));
+    else if (kind === 'limited')
+      sendPage(reply, 429, renderReplyForm(auth, message, outcome, isToAll, submission));
     else if (kind === 'ended')
-      sendPage(reply, 401, outcomePage({ ...frame, returnPath: null }, 'ended', message));
+      sendPage(reply, 401, outcomePage({ ...pageContext, returnPath: null }, 'ended', message));
     // Keep the submission id, so that a retry is deduplicated even if this attempt succeeded.
-    else sendPage(reply, 503, form(auth, message, 'unavailableText', isToAll, submission));
+    else sendPage(reply, 503, renderReplyForm(auth, message, 'unavailableText', isToAll, submission));
   }
 
   function serve(prefix: string): void {
@@ -132,18 +137,18 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
       });
     };
 
-    servePage('reply', (auth) => form(auth, '', null));
-    servePage('sent', ({ frame, view }) => sentPage(frame, view));
-    servePage('earlier', async ({ frame, view }) =>
-      earlierPage(frame, view, await backend.earlier({ session: view.session })),
+    servePage('reply', (auth) => renderReplyForm(auth, '', null));
+    servePage('sent', ({ pageContext, view }) => sentPage(pageContext, view));
+    servePage('earlier', async ({ pageContext, view }) =>
+      earlierRepliesPage(pageContext, view, await backend.earlier({ session: view.session })),
     );
     servePage('password', (auth) => passwordChangePage(auth, null));
 
     app.post(`${prefix}/reply`, async (request: MessageRequest, reply) => {
       if (uploads >= UPLOADS_MAX) {
         const message = await readMessage(request);
-        const frame = unbrandedPageContext(portal, request);
-        return sendPage(reply, 503, outcomePage(frame, 'unavailable', message));
+        const pageContext = unbrandedPageContext(portal, request);
+        return sendPage(reply, 503, outcomePage(pageContext, 'unavailable', message));
       }
       uploads += 1;
       try {
@@ -155,34 +160,34 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     });
 
     app.post(`${prefix}/password`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'password', { renews: false });
+      const auth = await authenticate(request, reply, 'password', { renewsCookie: false });
       if (!auth) return reply;
-      const fields = fieldsOf(request);
+      const fields = formFields(request);
       if (fields.get('token') !== auth.view.formToken)
         return sendPage(reply, 403, passwordChangePage(auth, null));
       const password = fields.get('password') ?? '';
       if (password !== fields.get('again')) return sendPage(reply, 422, passwordChangePage(auth, 'differ'));
       const result = await backend.changePassword({ session: auth.view.session, password });
       if (result.kind === 'refused') return sendPage(reply, 422, passwordChangePage(auth, result.problem));
-      const frame = { ...auth.frame, returnPath: null };
-      if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(frame, 'elsewhere'));
-      if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(frame, 'unavailable'));
+      const pageContext = { ...auth.pageContext, returnPath: null };
+      if (result.kind === 'elsewhere') return sendPage(reply, 403, outcomePage(pageContext, 'elsewhere'));
+      if (result.kind !== 'registered') return sendPage(reply, 503, outcomePage(pageContext, 'unavailable'));
       cookies.setSession(reply, auth.view.messageKey, null); // The session belonged to the old password.
-      return sendPage(reply, 200, outcomePage(frame, 'changed'));
+      return sendPage(reply, 200, outcomePage(pageContext, 'changed'));
     });
 
     app.post(`${prefix}/sign-out`, async (request: MessageRequest, reply) => {
-      const auth = await authenticate(request, reply, 'reply', { renews: false });
+      const auth = await authenticate(request, reply, 'reply', { renewsCookie: false });
       if (!auth) return reply;
-      const { view, frame } = auth;
-      if (fieldsOf(request).get('token') !== view.formToken) {
+      const { view, pageContext } = auth;
+      if (formFields(request).get('token') !== view.formToken) {
         return reply.redirect('./reply', 303);
       }
       const { kind } = await backend.signOut({ session: view.session });
       // This browser is signed out regardless; a copied cookie then expires after two hours.
       if (kind === 'unavailable') portal.log.warn('back end unavailable; session ended only in the browser');
       cookies.setSession(reply, view.messageKey, null);
-      return sendPage(reply, 200, outcomePage({ ...frame, returnPath: null }, 'signedOut'));
+      return sendPage(reply, 200, outcomePage({ ...pageContext, returnPath: null }, 'signedOut'));
     });
   }
 
@@ -193,12 +198,12 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
 const readMessage = async (request: FastifyRequest): Promise<string> =>
   (await readFields(request.raw, request.headers)).get('message') ?? '';
 
-function passwordChangePage({ view, frame }: Authenticated, problem: PasswordForm['problem']): string {
+function passwordChangePage({ view, pageContext }: Authenticated, problem: PasswordForm['problem']): string {
   const { charactersMin, formToken, username } = view;
-  return changePage(frame, { charactersMin, problem, formToken, username });
+  return changePasswordPage(pageContext, { charactersMin, problem, formToken, username });
 }
 
-const limitsOf = (settings: Portal['settings']) => ({
+const toComposeLimits = (settings: Portal['settings']) => ({
   filesMax: settings.filesMax,
   bytesMax: settings.attachmentsBytesMax,
   messageBytesMax: MESSAGE_BYTES_MAX,

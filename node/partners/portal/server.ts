@@ -11,13 +11,13 @@ import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { BROWSER_CONNECTIONS, createPublicApp, serveAssets, UPLOAD_TIMEOUT_MS } from '../page-kit/app.ts';
 import { acceptForms, rejectCrossSitePosts, sendError, sendPage } from '../page-kit/http.ts';
-import { cookies } from './cookies.ts';
+import { createCookies } from './cookies.ts';
 import { outcomePage } from './pages/sign-in-pages.ts';
 import { type Portal, type PortalDeps, unbrandedPageContext } from './portal.ts';
 import { serveLinks } from './serve-links.ts';
 import { serveReplies } from './serve-replies.ts';
 
-const STRAY_BYTES_MAX = 1024; // Unknown routes accept no forms.
+const UNKNOWN_ROUTE_BYTES_MAX = 1024; // Unknown routes accept no forms.
 const FORM_BYTES_MAX = 1024 * 1024; // A saved text, percent-encoded, and a password.
 const LINK_CHARS_MAX = 3000;
 
@@ -37,14 +37,14 @@ export async function startPortalServer(
     log,
     connections: BROWSER_CONNECTIONS,
     limits: {
-      bodyLimit: STRAY_BYTES_MAX,
+      bodyLimit: UNKNOWN_ROUTE_BYTES_MAX,
       requestTimeout: UPLOAD_TIMEOUT_MS,
       routerOptions: { maxParamLength: LINK_CHARS_MAX },
     },
   });
-  guard(app, log);
+  installRequestHooks(app, log);
   serveAssets(app);
-  const portal: Portal = { ...deps, cookies: cookies(isTls) };
+  const portal: Portal = { ...deps, cookies: createCookies(isTls) };
   serveLinks(app, portal);
   serveReplies(app, portal);
 
@@ -59,7 +59,7 @@ export async function startPortalServer(
   };
 }
 
-function guard(app: FastifyInstance, log: Log): void {
+function installRequestHooks(app: FastifyInstance, log: Log): void {
   app.addHook('onRoute', (route) => {
     route.bodyLimit ??= FORM_BYTES_MAX;
   });

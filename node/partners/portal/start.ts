@@ -4,11 +4,11 @@
  */
 
 import { mkdirSync } from 'node:fs';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { drillResponder } from '#node/platform/http/drill-responder.ts';
+import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
+import { waitForSpoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { backendClient } from './backend/client.ts';
 import { startPortalServer } from './server.ts';
@@ -25,21 +25,21 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     incoming: layout.portalIncoming,
     ready: layout.portalReady,
     spare: layout.portalSpare, // Finished files, kept for reuse.
-    publicKey: await spoolPublicKey(layout.spoolPublicKey, log),
+    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey, log),
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) =>
       log.fatal({ error: error.message }, 'spool sync failed; no longer accepting portal replies'),
   });
   const deps = {
     settings: settings.portal,
-    drill: drillResponder(settings.node, layout, log),
+    drill: createDrillResponder(settings.node, layout, log),
     backend,
     spool,
     log,
   };
-  const certificate = await listenerCertificate({ settings, layout, log }, 'portal');
-  const server = await startPortalServer(deps, certificate.first);
-  certificate.onNew(server.useCertificate);
+  const certificate = await loadListenerCertificate({ settings, layout, log }, 'portal');
+  const server = await startPortalServer(deps, certificate.initial);
+  certificate.onChange(server.useCertificate);
   log.info({ url: server.url }, 'portal');
   return {
     async stop() {

@@ -11,18 +11,18 @@ import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import type { AccessChangeDelivery } from '#node/partners/webmail/protocol/access-change.ts';
 import type { Delivery, MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type FollowingMail, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { buildQueueId, type FollowUpMessage, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { type SystemQueuePorts, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The partner's chosen language, else that of the message, else that of the sender's mail domain. */
-export const partnerLanguageOf = (
-  { people }: Pick<ReadModels, 'people'>,
+export const resolvePartnerLanguage = (
+  { users }: Pick<ReadModels, 'users'>,
   { language }: Pick<WebmailAccount, 'language'>,
   sender: string,
   messageLanguage?: Language,
-): Language => language ?? messageLanguage ?? people.domainOf(sender)?.settings.language ?? 'en';
+): Language => language ?? messageLanguage ?? users.findDomain(sender)?.settings.language ?? 'en';
 
 export function mailboxRecord(account: WebmailAccount, language: MailboxRecord['language']): MailboxRecord {
   const { status, name, publicKey, version } = account;
@@ -47,7 +47,7 @@ interface QueueOptions {
   readonly node: string;
   readonly nowMs: number;
   /** Sent once the first server has the record. */
-  readonly followedBy?: FollowingMail;
+  readonly followedBy?: FollowUpMessage;
 }
 
 /** Sends the record through the queue, so an unreachable server gets it later. It is durable once this resolves. */
@@ -62,17 +62,17 @@ export const queueMailboxRecord = (
 export async function queueForMailbox(
   ports: SystemQueuePorts,
   { address }: Pick<WebmailAccount, 'address'>,
-  deliveryFor: (server: string) => Delivery | AccessChangeDelivery,
+  buildDelivery: (server: string) => Delivery | AccessChangeDelivery,
   { servers, node, nowMs, followedBy }: QueueOptions,
 ): Promise<void> {
   const headerBytes = Buffer.from(`To: <${address}>\r\n\r\n`);
-  const headerFor = (server: string): QueueHeader => {
+  const buildHeader = (server: string): QueueHeader => {
     const spoolId = `${node}.0.webmail-record`;
-    const delivery = deliveryFor(server);
+    const delivery = buildDelivery(server);
     const header: QueueHeader = {
       ...{ v: 1, spoolId, traceId: spoolId, createdAtMs: nowMs, zone: 'outside', kind: 'notice' },
       expiresAtMs: nowMs + RECORD_LIFETIME_MS,
-      queueId: queueIdOf(spoolId, 0, [JSON.stringify(delivery), server, String(nowMs)]),
+      queueId: buildQueueId(spoolId, 0, [JSON.stringify(delivery), server, String(nowMs)]),
       envelope: {
         sender: null,
         recipients: [{ address, notify: ['NEVER'] }],
@@ -87,7 +87,7 @@ export async function queueForMailbox(
     const then = [followedBy];
     return { ...header, then };
   };
-  const entries = servers.map((server) => ({ header: headerFor(server), pieces: [headerBytes] }));
+  const entries = servers.map((server) => ({ header: buildHeader(server), pieces: [headerBytes] }));
   await writeSystemEntries(ports, entries);
 }
 

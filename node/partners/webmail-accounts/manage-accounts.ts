@@ -10,10 +10,10 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { phoneNumberStream } from '#domain/partners/sms/phone-record.ts';
-import { currentAccount, presentAccounts } from '#domain/partners/webmail/address-accounts.ts';
+import { currentAccount, visibleAccounts } from '#domain/partners/webmail/address-accounts.ts';
 import {
+  accountStream,
   hasPassword,
-  streamOfAccount,
   type WebmailAccount,
   type WebmailAccountCommand,
   webmailAccountDecider,
@@ -67,7 +67,7 @@ export interface WebmailAccountEventRow {
   readonly reason: string;
 }
 
-interface ManagingPorts extends AccountPorts {
+interface ManageAccountPorts extends AccountPorts {
   readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'showWebmailPassword'>;
 }
 
@@ -79,10 +79,10 @@ export type ShownPassword =
 /** Newest first, excluding erased accounts, and closed ones that another has replaced. */
 export function listAccounts(models: OwnerModels, accounts: Iterable<WebmailAccount>): WebmailAccountRow[] {
   return [...Map.groupBy(accounts, ({ address }) => addressKey(address)).values()]
-    .map((all) => all.toSorted((a, b) => Number(a.suffix !== '') - Number(b.suffix !== '')))
-    .flatMap((all) =>
-      presentAccounts(all).map((account) =>
-        rowOf(account, currentAccount(all.filter((other) => isAccountFor(models, other, account.sender)))),
+    .map((group) => group.toSorted((a, b) => Number(a.suffix !== '') - Number(b.suffix !== '')))
+    .flatMap((group) =>
+      visibleAccounts(group).map((account) =>
+        toRow(account, currentAccount(group.filter((other) => isAccountFor(models, other, account.sender)))),
       ),
     )
     .sort((a, b) => b.openedAtMs - a.openedAtMs);
@@ -93,7 +93,7 @@ export function listAccounts(models: OwnerModels, accounts: Iterable<WebmailAcco
  * who will be given the password, if any.
  */
 export function resetAccount(
-  ports: ManagingPorts,
+  ports: ManageAccountPorts,
   address: string,
   form: PasswordForm,
   meta: CommandMeta,
@@ -104,7 +104,7 @@ export function resetAccount(
 
 /** Reopens a closed account with the same key, so its remaining messages are readable again. */
 export function reopenAccount(
-  ports: ManagingPorts,
+  ports: ManageAccountPorts,
   address: string,
   form: PasswordForm,
   meta: CommandMeta,
@@ -112,34 +112,39 @@ export function reopenAccount(
   return issuePassword(ports, address, form, { reopen: true, sender: '' }, meta);
 }
 
-type Changed = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
+type ChangeResult = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
 
 /** Blocks signing in. The next outgoing message to the address opens a new account. */
 export function closeAccount(
-  ports: Pick<ManagingPorts, 'ledger' | 'models'>,
+  ports: Pick<ManageAccountPorts, 'ledger' | 'models'>,
   address: string,
   meta: CommandMeta,
-): Promise<Changed> {
-  return change(ports, address, { type: 'CloseWebmailAccount', by: 'operator', at: meta.atMs }, meta);
+): Promise<ChangeResult> {
+  return applyToAccounts(
+    ports,
+    address,
+    { type: 'CloseWebmailAccount', by: 'operator', at: meta.atMs },
+    meta,
+  );
 }
 
 /** For a partner who has lost both phone and recovery codes. The password is unchanged. */
 export function removeTwoFactor(
-  ports: Pick<ManagingPorts, 'ledger' | 'models'>,
+  ports: Pick<ManageAccountPorts, 'ledger' | 'models'>,
   address: string,
   meta: CommandMeta,
-): Promise<Changed> {
-  return change(ports, address, { type: 'RemoveWebmailSecondStep', at: meta.atMs }, meta);
+): Promise<ChangeResult> {
+  return applyToAccounts(ports, address, { type: 'RemoveWebmailSecondStep', at: meta.atMs }, meta);
 }
 
 /** Oldest first; empty if the account never existed. */
 export async function accountHistory(
-  ports: Pick<ManagingPorts, 'ledger' | 'models'>,
+  ports: Pick<ManageAccountPorts, 'ledger' | 'models'>,
   address: string,
 ): Promise<WebmailAccountEventRow[]> {
   const rows: (WebmailAccountEventRow & { readonly position: bigint })[] = [];
   const accounts = await loadAccounts(ports, address);
-  const streams = accounts.map(({ suffix }) => ({ suffix, stream: streamOfAccount({ address, suffix }) }));
+  const streams = accounts.map(({ suffix }) => ({ suffix, stream: accountStream({ address, suffix }) }));
   // Whoever has the mobile number can sign in, so its changes belong to the account's history.
   if (accounts.length > 0) streams.push({ suffix: '', stream: phoneNumberStream(address) });
   for (const { suffix, stream } of streams) {
@@ -149,15 +154,15 @@ export async function accountHistory(
   return rows.sort((a, b) => Number(a.position - b.position)).map(({ position: _, ...row }) => row);
 }
 
-async function change(
-  ports: Pick<ManagingPorts, 'ledger' | 'models'>,
+async function applyToAccounts(
+  ports: Pick<ManageAccountPorts, 'ledger' | 'models'>,
   address: string,
   command: WebmailAccountCommand,
   meta: CommandMeta,
-): Promise<Changed> {
+): Promise<ChangeResult> {
   let isDone = false;
-  for (const account of presentAccounts(await loadAccounts(ports, address))) {
-    const [stream, accountMeta] = [streamOfAccount(account), metaForAccount(meta, account)];
+  for (const account of visibleAccounts(await loadAccounts(ports, address))) {
+    const [stream, accountMeta] = [accountStream(account), metaForAccount(meta, account)];
     const { kind } = await execute(ports.ledger, webmailAccountDecider, stream, command, accountMeta);
     isDone ||= kind === 'done';
   }
@@ -165,27 +170,27 @@ async function change(
 }
 
 async function issuePassword(
-  ports: ManagingPorts,
+  ports: ManageAccountPorts,
   address: string,
   form: PasswordForm,
   { reopen, sender }: { readonly reopen: boolean; readonly sender: string },
   meta: CommandMeta,
 ): Promise<ShownPassword> {
   const options = { by: 'operator', spoolId: '', sender, reopen } as const;
-  const done = await resetPassword(ports, address, form, options, meta);
-  if (done.kind === 'refused') return done;
-  const stream = streamOfAccount(done.account);
-  const password = await ports.keys.showWebmailPassword({ stream, version: done.account.password });
+  const result = await resetPassword(ports, address, form, options, meta);
+  if (result.kind === 'refused') return result;
+  const stream = accountStream(result.account);
+  const password = await ports.keys.showWebmailPassword({ stream, version: result.account.password });
   return { kind: 'done', password };
 }
 
-function rowOf(account: WebmailAccount, current: WebmailAccount): WebmailAccountRow {
+function toRow(account: WebmailAccount, current: WebmailAccount): WebmailAccountRow {
   const { address, openedAt, passwordAt, chosenAt, sender, invitedUntil, closed, language } = account;
   return {
     address,
     suffix: account.suffix,
     isSuperseded: account.status === 'open' && account !== current,
-    state: stateOf(account),
+    state: accountState(account),
     ...(!hasPassword(account) && { isCodeOnly: true }),
     openedAtMs: openedAt,
     passwordAtMs: chosenAt ?? passwordAt,
@@ -196,7 +201,7 @@ function rowOf(account: WebmailAccount, current: WebmailAccount): WebmailAccount
   };
 }
 
-function stateOf(account: WebmailAccount): WebmailAccountState {
+function accountState(account: WebmailAccount): WebmailAccountState {
   const { status, invitedUntil, chosenAt } = account;
   if (status !== 'open') return 'closed';
   if (invitedUntil !== null) return 'invited';

@@ -6,18 +6,18 @@
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
-import { presentAccounts } from '#domain/partners/webmail/address-accounts.ts';
+import { visibleAccounts } from '#domain/partners/webmail/address-accounts.ts';
 import { mailboxName } from '#domain/partners/webmail/mailbox-name.ts';
 import {
   ACCOUNT_OPENED,
+  accountStream,
   PASSWORD_RESET,
-  streamOfAccount,
   type WebmailAccount,
   type WebmailAccountCommand,
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import {
   appendWithRetry,
@@ -45,7 +45,7 @@ export function openAccount(
   { ledger, keys }: AccountPorts,
   { address, suffix }: Pick<WebmailAccount, 'address' | 'suffix'>,
   { form, bits, isShort = false }: PasswordForm,
-  mail: {
+  firstMessage: {
     readonly spoolId: string;
     readonly sender: string;
     readonly invitedUntil: number | null;
@@ -66,16 +66,16 @@ export function openAccount(
       const name = mailboxName(created.name, suffix);
       return {
         type: 'OpenWebmailAccount',
-        ...{ address, name, suffix, lock: created.lock, ...mail, at: meta.atMs },
+        ...{ address, name, suffix, lock: created.lock, ...firstMessage, at: meta.atMs },
         publicKey: toBase64Url(created.publicKey),
-        key: recordSecret(created.key),
-        password: recordSecret(created.password),
+        key: toRecordedSecret(created.key),
+        password: toRecordedSecret(created.password),
       };
     },
   );
 }
 
-export type ResetPassword =
+export type ResetPasswordResult =
   | { readonly kind: 'done'; readonly account: WebmailAccount }
   | { readonly kind: 'refused'; readonly refusal: 'unknown' | 'already-open' };
 
@@ -98,21 +98,21 @@ export async function resetPassword(
   form: PasswordForm,
   options: ResetOptions,
   meta: CommandMeta,
-): Promise<ResetPassword> {
+): Promise<ResetPasswordResult> {
   const { sender } = options;
   const accounts = await loadAccounts(ports, address);
-  const present = presentAccounts(
+  const currentAccounts = visibleAccounts(
     accounts.filter((account) => sender === '' || isAccountFor(ports.models, account, sender)),
   );
   // The reset makes them all equally trustworthy, so this one is then preferred.
-  const main = present.find(({ isSuperseded }) => !isSuperseded) ?? present[0];
+  const main = currentAccounts.find(({ isSuperseded }) => !isSuperseded) ?? currentAccounts[0];
   if (!main) return { kind: 'refused', refusal: 'unknown' };
-  const stream = streamOfAccount(main);
+  const stream = accountStream(main);
   const result = await resetOne(ports, stream, form, options, metaForAccount(meta, main));
   if (result.kind === 'refused') return result;
   const sameAs = { stream, version: result.account.password };
-  for (const other of present.filter((account) => account !== main))
-    await resetOne(ports, streamOfAccount(other), form, options, metaForAccount(meta, other), sameAs);
+  for (const other of currentAccounts.filter((account) => account !== main))
+    await resetOne(ports, accountStream(other), form, options, metaForAccount(meta, other), sameAs);
   return result;
 }
 
@@ -123,7 +123,7 @@ async function resetOne(
   { reopen, ...rest }: ResetOptions,
   meta: CommandMeta,
   sameAs?: { readonly stream: string; readonly version: number },
-): Promise<ResetPassword> {
+): Promise<ResetPasswordResult> {
   let refusal: 'unknown' | 'already-open' | null = null;
   const account = await appendCommands(ledger, stream, meta, 'once', async ({ status, opened }, next) => {
     if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
@@ -144,7 +144,7 @@ async function resetOne(
       type: reopen ? 'ReopenWebmailAccount' : 'ResetWebmailPassword',
       ...rest,
       lock: created.lock,
-      password: recordSecret(created.password),
+      password: toRecordedSecret(created.password),
       at: meta.atMs,
     };
   });
@@ -156,7 +156,7 @@ export function loadAccounts(
   { ledger, models }: Pick<AccountPorts, 'ledger' | 'models'>,
   address: string,
 ): Promise<WebmailAccount[]> {
-  const suffixes = new Set(['', ...models.webmail.accountsOf(address).map(({ suffix }) => suffix)]);
+  const suffixes = new Set(['', ...models.webmail.listAccounts(address).map(({ suffix }) => suffix)]);
   return Promise.all(
     [...suffixes].map((suffix) =>
       loadState(ledger, webmailAccountDecider, webmailAccountStream(address, suffix)),
@@ -169,7 +169,7 @@ export const metaForAccount = (meta: CommandMeta, { suffix }: Pick<WebmailAccoun
   suffix === '' ? meta : metaForStep(meta, suffix);
 
 /**
- * Appends commands until `commandFor` returns null for the latest state, or a `once` request has been recorded, and
+ * Appends commands until `buildCommand` returns null for the latest state, or a `once` request has been recorded, and
  * returns that state. An `again` request can open another account if the first was closed in the meantime.
  */
 async function appendCommands(
@@ -177,7 +177,7 @@ async function appendCommands(
   stream: string,
   meta: CommandMeta,
   repeat: 'once' | 'again',
-  commandFor: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
+  buildCommand: (account: WebmailAccount, version: number) => Promise<WebmailAccountCommand | null>,
 ): Promise<WebmailAccount> {
   for (let attempt = 0; ; attempt++) {
     if (attempt > RETRIES_MAX) throw new Error(`too many retries appending to ${stream}`);
@@ -185,7 +185,7 @@ async function appendCommands(
     const state = foldStream(webmailAccountDecider, stored);
     const eventMeta = repeat === 'once' ? meta : { ...meta, requestId: `${meta.requestId}|${stored.length}` };
     if (wasRecorded(stored, eventMeta)) return state;
-    const command = await commandFor(state, stored.length + 1);
+    const command = await buildCommand(state, stored.length + 1);
     if (command === null) return state;
     const decision = webmailAccountDecider.decide(command, state);
     if (decision.kind === 'refused') throw new Error(`${stream}: ${decision.refusal}`);

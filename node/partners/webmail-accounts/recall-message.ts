@@ -9,29 +9,31 @@ import {
   type AccessChange,
   type AccessResult,
   combinedResult,
-  finalResultOf,
+  getFinalResult,
   type MessageStatus,
   type MessageStatusCommand,
   messageStatusDecider,
   messageStatusStream,
   type OnlinePart,
-  type RequestFacts,
+  type RequestDetails,
 } from '#domain/partners/webmail/message-status.ts';
 import { type CommandMeta, execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import type { OnlineCopy } from '#node/storage/trace/sent-messages.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { mailboxRecord, partnerLanguageOf, queueForMailbox } from './mailbox-record.ts';
+import { mailboxRecord, queueForMailbox, resolvePartnerLanguage } from './mailbox-record.ts';
 
 export interface RecallPorts extends SystemQueuePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly models: Pick<ReadModels, 'webmail' | 'people'>;
+  readonly models: Pick<ReadModels, 'webmail' | 'users'>;
   readonly node: string;
 }
 
-export const statusOf = ({ ledger }: Pick<RecallPorts, 'ledger'>, item: string): Promise<MessageStatus> =>
-  loadState(ledger, messageStatusDecider, messageStatusStream(item));
+export const loadMessageStatus = (
+  { ledger }: Pick<RecallPorts, 'ledger'>,
+  item: string,
+): Promise<MessageStatus> => loadState(ledger, messageStatusDecider, messageStatusStream(item));
 
 /** A message cannot be kept in a mailbox for longer than the policy says, or than it was meant to be. */
 export const latestExpiry = (
@@ -44,8 +46,8 @@ export const latestExpiry = (
     ...copies.map((copy) => copy.expiresAtMs ?? 0),
   );
 
-/** A PDF stays with the recipient, which matters more than that its attachments were linked. */
-export const partOf = (copies: readonly OnlineCopy[]): OnlinePart | undefined =>
+/** `pdf` takes precedence over `files`, because the recipient keeps the PDF. */
+export const dominantOnlinePart = (copies: readonly OnlineCopy[]): OnlinePart | undefined =>
   (['pdf', 'files'] as const).find((part) => copies.some((copy) => copy.part === part));
 
 /**
@@ -57,10 +59,10 @@ export async function changeAccess(
   ports: RecallPorts,
   copies: readonly OnlineCopy[],
   change: AccessChange,
-  requester: Pick<RequestFacts, 'sender' | 'by'>,
+  requester: Pick<RequestDetails, 'sender' | 'by'>,
   meta: CommandMeta,
 ): Promise<'asked' | 'none' | AccessResult> {
-  const part = partOf(copies);
+  const part = dominantOnlinePart(copies);
   const statuses: MessageStatus[] = [];
   for (const copy of copies) {
     const others = copies.filter((other) => other !== copy).map(({ item }) => item);
@@ -75,34 +77,34 @@ async function changeCopy(
   ports: RecallPorts,
   { item, address, mailbox }: OnlineCopy,
   change: AccessChange,
-  requester: Omit<RequestFacts, 'recipient' | 'servers'>,
+  requester: Omit<RequestDetails, 'recipient' | 'servers'>,
   meta: CommandMeta,
 ): Promise<MessageStatus | null> {
   const { ledger, models, node } = ports;
-  const accounts = models.webmail.accountsOf(address).filter(({ status }) => status === 'open');
+  const accounts = models.webmail.listAccounts(address).filter(({ status }) => status === 'open');
   const servers = models.webmail.servers().map(({ name }) => name);
   const target = mailbox ?? accounts[0]?.name;
   if (target === undefined || servers.length === 0) return null;
-  const before = await statusOf({ ledger }, item);
-  if (finalResultOf(before)) return before;
+  const previous = await loadMessageStatus({ ledger }, item);
+  if (getFinalResult(previous)) return previous;
   const facts = { recipient: addressKey(address), ...requester, servers };
   // Later than the previous expiry, even if that came from a gateway whose clock is ahead.
-  const at = change.action === 'expire' ? Math.max(meta.atMs, (before.expire?.at ?? 0) + 1) : meta.atMs;
-  const done = await execute(
+  const at = change.action === 'expire' ? Math.max(meta.atMs, (previous.expire?.at ?? 0) + 1) : meta.atMs;
+  const result = await execute(
     ledger,
     messageStatusDecider,
     messageStatusStream(item),
-    commandOf(change, facts, at),
+    toStatusCommand(change, facts, at),
     meta,
   );
-  const status = done.kind === 'done' ? done.state : before;
+  const status = result.kind === 'done' ? result.state : previous;
   const request = status[change.action];
   if (request?.end !== null) return status;
   const options = { servers: request.servers, node, nowMs: meta.atMs };
   if (change.action === 'recall' && accounts.some(({ name }) => name === target)) {
     // Webmail servers of every version understand this form. Any account may hold the message, or be about to receive it.
     for (const account of accounts) {
-      const record = mailboxRecord(account, partnerLanguageOf(models, account, requester.sender));
+      const record = mailboxRecord(account, resolvePartnerLanguage(models, account, requester.sender));
       const recall = (server: string) =>
         ({ v: 1, record, item: null, recall: { name: item, server } }) as const;
       await queueForMailbox(ports, account, recall, options);
@@ -122,7 +124,7 @@ async function changeCopy(
   return status;
 }
 
-function commandOf(change: AccessChange, facts: RequestFacts, at: number): MessageStatusCommand {
+function toStatusCommand(change: AccessChange, facts: RequestDetails, at: number): MessageStatusCommand {
   if (change.action === 'expire') return { type: 'SetExpiry', ...facts, untilMs: change.untilMs, at };
   return { type: change.action === 'recall' ? 'TakeLetterBack' : 'WithdrawAccess', ...facts, at };
 }

@@ -7,7 +7,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { topicOf } from '#domain/partners/webmail/outlook-recall.ts';
+import { subjectTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import type { RecallLinks } from '#domain/partners/webmail/recall-notices.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
@@ -51,11 +51,11 @@ export async function recallOffer(
     ({ item, mailbox }) => `${item.split('.').at(-1)}-${mailbox.slice(0, MAILBOX_CHARS)}`,
   );
   const list = entries && entries.length <= LISTED_MAX ? entries.join('_') : 'all';
-  const reference = `take-back.${spoolId}.${list}.${await macOf(keys, spoolId, list, to)}`;
+  const reference = `take-back.${spoolId}.${list}.${await computeMac(keys, spoolId, list, to)}`;
   if (webmailUrl === null) return { reference, links: null };
-  const short =
+  const shortSubject =
     subject.length > SUBJECT_CHARS_MAX ? `${subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed()}…` : subject;
-  const data = Buffer.from(JSON.stringify([spoolId, to, short]));
+  const data = Buffer.from(JSON.stringify([spoolId, to, shortSubject]));
   const token = await keys.sealToken({ purpose: 'recall-page', data });
   const mailto = (word: string): string => `mailto:${gateway}?subject=${word}%20${reference}`;
   const page = `${webmailUrl.replace(/\/+$/, '')}/recall/${token}`;
@@ -87,21 +87,22 @@ export async function verifyReference(
 ): Promise<RecallScope | null> {
   const [, spoolId, list = '', mac = ''] = REFERENCE.exec(text) ?? [];
   if (spoolId === undefined) return null;
-  if (!timingSafeEqual(Buffer.from(await macOf(keys, spoolId, list, sender)), Buffer.from(mac))) return null;
-  const copyOf = (entry: string): ListedCopy => {
+  if (!timingSafeEqual(Buffer.from(await computeMac(keys, spoolId, list, sender)), Buffer.from(mac)))
+    return null;
+  const parseCopy = (entry: string): ListedCopy => {
     const [number = '', mailbox = ''] = entry.split('-');
     return { item: `m.${spoolId}.${number}`, mailbox };
   };
-  return { spoolId, copies: list === 'all' ? null : list.split('_').map(copyOf) };
+  return { spoolId, copies: list === 'all' ? null : list.split('_').map(parseCopy) };
 }
 
 /** Lets the trace find a message by its subject without storing the subject. */
 export async function topicDigest(keys: MacKeys, author: string, subject: string): Promise<string> {
-  const data = Buffer.from(`topic of a message|${addressKey(author)}|${topicOf(subject)}`);
+  const data = Buffer.from(`topic of a message|${addressKey(author)}|${subjectTopic(subject)}`);
   return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('hex', 0, 16);
 }
 
-async function macOf(keys: MacKeys, spoolId: string, list: string, sender: string): Promise<string> {
+async function computeMac(keys: MacKeys, spoolId: string, list: string, sender: string): Promise<string> {
   const data = Buffer.from(`take back a letter|${spoolId}|${list}|${addressKey(sender)}`);
   const mac = await keys.mac({ purpose: 'status-header', data });
   return Buffer.from(mac).toString('base64url').slice(0, MAC_CHARS);

@@ -1,4 +1,4 @@
-/** Uses short links and short passwords only once every webmail server has said that it understands them. */
+/** Uses short links and short passwords only once every webmail server reports that it supports them. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -9,7 +9,7 @@ interface Ports {
   readonly models: Pick<ReadModels, 'pdf' | 'webmail'>;
 }
 
-export function serversKnowSignInMethods({ layout, models }: Ports): boolean {
+export function serversSupportSignInMethods({ layout, models }: Ports): boolean {
   const { servers } = readWebmailState(layout);
   const isCurrent = (name: string): boolean =>
     servers.some((server) => server.name === name && server.features?.includes('sign-in-methods'));
@@ -17,8 +17,8 @@ export function serversKnowSignInMethods({ layout, models }: Ports): boolean {
 }
 
 /** The form of a password that someone passes on to the recipient. */
-export function passwordFormOf(ports: Ports): PasswordForm {
+export function currentPasswordForm(ports: Ports): PasswordForm {
   const { pdf, webmail } = ports.models;
   const { form, bits } = pdf.policy;
-  return { form, bits, isShort: webmail.policy.shortPasswords && serversKnowSignInMethods(ports) };
+  return { form, bits, isShort: webmail.policy.shortPasswords && serversSupportSignInMethods(ports) };
 }

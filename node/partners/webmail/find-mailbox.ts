@@ -4,32 +4,32 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
 import {
   type ItemRow,
+  isAccessibleWith,
   isOpen,
-  isOpenedBy,
   isReadableBy,
   isUnread,
   type MailboxRow,
-  removalOf,
+  removalReason,
 } from './store/mailbox-rows.ts';
 import type { MailboxStore } from './store/mailbox-store.ts';
-import { secondFactorOf } from './store/owner-row.ts';
+import { getSecondFactor } from './store/owner-row.ts';
 
-type Store = Pick<MailboxStore, 'mailboxesOf' | 'items' | 'item' | 'openPerAddressMax'>;
+type Store = Pick<MailboxStore, 'findMailboxes' | 'items' | 'item' | 'openPerAddressMax'>;
 
 /** Longer than reading a large mailbox takes, so that the time does not reveal whether there is one. */
 const UNIFORM_LOOKUP_MS = 200;
 
-const nameOf = ({ record }: MailboxRow): string => record.mailbox;
+const mailboxName = ({ record }: MailboxRow): string => record.mailbox;
 
 /**
  * The open mailboxes of the address with this digest. The list is padded with nulls to the same length for every
  * address, so that the time that a wrong password takes does not reveal which addresses have several.
  *
- * One password may fit several mailboxes. The one with the linked message comes first, then the one with the newest
+ * One password may open several mailboxes. The one with the linked message comes first, then the one with the newest
  * unread message, then the one with the newest message.
  */
 export async function signInOrder(store: Store, digest: string, linked: string): Promise<(string | null)[]> {
-  const names = (await store.mailboxesOf(digest)).filter(isOpen).map(nameOf);
+  const names = (await store.findMailboxes(digest)).filter(isOpen).map(mailboxName);
   const padding = Array<null>(Math.max(0, store.openPerAddressMax - names.length)).fill(null);
   if (names.length < 2) return [...names, ...padding];
   const ranked = await Promise.all(
@@ -54,36 +54,38 @@ export async function signInOrder(store: Store, digest: string, linked: string):
  * A message that an emailed code opens, for the address with this digest: the newest unread one, or else the newest.
  * With two-factor authentication, a sign-in starts with the password, so there is none.
  */
-export async function codeMessageOf(
-  store: Pick<Store, 'mailboxesOf' | 'items'>,
+export async function findCodeMessage(
+  store: Pick<Store, 'findMailboxes' | 'items'>,
   digest: string,
 ): Promise<CodeMessage | null> {
   const uniformTime = sleep(UNIFORM_LOOKUP_MS);
-  const found: { readonly row: ItemRow; readonly message: CodeMessage }[] = [];
-  for (const mailbox of await store.mailboxesOf(digest)) {
-    if (!isOpen(mailbox) || secondFactorOf(mailbox.owner, mailbox.record.publicKey) !== null) continue;
-    for (const row of await store.items(nameOf(mailbox))) {
+  const candidates: { readonly row: ItemRow; readonly message: CodeMessage }[] = [];
+  for (const mailbox of await store.findMailboxes(digest)) {
+    if (!isOpen(mailbox) || getSecondFactor(mailbox.owner, mailbox.record.publicKey) !== null) continue;
+    for (const row of await store.items(mailboxName(mailbox))) {
       const card = row.link?.card;
-      const isAvailable = row.goneAtMs === undefined && removalOf(row) === null && isReadableBy(mailbox, row);
-      if (card && isAvailable && isOpenedBy(row, ['email']))
-        found.push({ row, message: { mailbox: nameOf(mailbox), item: row.name, card } });
+      const isAvailable =
+        row.goneAtMs === undefined && removalReason(row) === null && isReadableBy(mailbox, row);
+      if (card && isAvailable && isAccessibleWith(row, ['email']))
+        candidates.push({ row, message: { mailbox: mailboxName(mailbox), item: row.name, card } });
     }
   }
-  found.sort((a, b) => Number(isUnread(b.row)) - Number(isUnread(a.row)) || b.row.atMs - a.row.atMs);
+  candidates.sort((a, b) => Number(isUnread(b.row)) - Number(isUnread(a.row)) || b.row.atMs - a.row.atMs);
   await uniformTime;
-  return found[0]?.message ?? null;
+  return candidates[0]?.message ?? null;
 }
 
 /** The other open mailbox of the same address that has this message, or null if there is none or `mailbox` has it. */
-export async function otherMailboxWith(
-  store: Pick<Store, 'mailboxesOf' | 'item'>,
+export async function findOtherMailboxWithItem(
+  store: Pick<Store, 'findMailboxes' | 'item'>,
   mailbox: string,
   item: string,
 ): Promise<string | null> {
   // The tombstone of an early recall has no size.
-  const isIn = async (name: string): Promise<boolean> => Boolean((await store.item(name, item))?.sizeBytes);
-  if (await isIn(mailbox)) return null;
-  for (const name of (await store.mailboxesOf(mailbox)).filter(isOpen).map(nameOf))
-    if (await isIn(name)) return name;
+  const hasItem = async (name: string): Promise<boolean> =>
+    Boolean((await store.item(name, item))?.sizeBytes);
+  if (await hasItem(mailbox)) return null;
+  for (const name of (await store.findMailboxes(mailbox)).filter(isOpen).map(mailboxName))
+    if (await hasItem(name)) return name;
   return null;
 }

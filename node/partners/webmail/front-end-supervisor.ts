@@ -7,11 +7,11 @@
 import cluster, { type Worker } from 'node:cluster';
 import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
-import { syncHandler } from '#node/platform/files/delegated-sync.ts';
+import { createSyncHandler } from '#node/platform/files/delegated-sync.ts';
 import { serveChild } from '#node/platform/ipc/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import { virtualListenersIn } from '#node/platform/service-address/service-listeners.ts';
+import { getVirtualListeners } from '#node/platform/service-address/service-listeners.ts';
 import type { FrontEndCalls, FrontEndPort } from './front-end/front-end-calls.ts';
 import { type VisitorCalls, visitorFolders } from './visitors/visitor-inbox.ts';
 
@@ -19,22 +19,22 @@ const PROGRAM = fileURLToPath(new URL('./front-end/front-end-process.ts', import
 const RESTART_DELAY_MS = 1_000;
 const POLL_MS = 5_000;
 /** Restart after this long without a session or a request. */
-const QUIET_MS = 15_000;
+const IDLE_MS = 15_000;
 /** Restart after this long even if the server is never idle. */
 const AGE_MAX_MS = 3_600_000;
 const DRAIN_TIMEOUT_MS = 600_000; // Allows for an upload over a slow connection.
 
 export interface FrontEnd {
   /** Restarts the front end, for example to load a new certificate. Logs a failure, and rejects. */
-  renew(): Promise<void>;
+  restart(): Promise<void>;
   stop(): void;
 }
 
-/** Resolves once the front end is listening. `isQuiet`: nobody is signed in. */
+/** Resolves once the front end is listening. `isIdle`: nobody is signed in. */
 export async function superviseFrontEnd(
   { settings, layout, log }: ProcessContext,
   calls: FrontEndCalls & VisitorCalls,
-  isQuiet: () => boolean,
+  isIdle: () => boolean,
 ): Promise<FrontEnd> {
   // Each worker accepts connections itself, so this process never sees browser traffic.
   cluster.schedulingPolicy = cluster.SCHED_NONE;
@@ -48,7 +48,7 @@ export async function superviseFrontEnd(
       mustExist: [layout.webmailSessions],
     }),
   });
-  const sync = syncHandler([visitorFolders(layout)]);
+  const sync = createSyncHandler([visitorFolders(layout)]);
   const emptyEnv = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
   const env = {
     ...emptyEnv,
@@ -59,15 +59,15 @@ export async function superviseFrontEnd(
   };
   let current: Worker | null = null;
   let startedAtMs = 0;
-  let quietSinceMs = 0;
+  let idleSinceMs = 0;
   let isUsed = false;
   let stopping = false;
 
   /** Rejects if the port cannot be opened. */
-  function open(): Promise<void> {
-    const isOpen = Promise.withResolvers<void>();
+  function spawn(): Promise<void> {
+    const opened = Promise.withResolvers<void>();
     const cannotOpen = (fault: object): void =>
-      isOpen.reject(Object.assign(new Error('cannot open the port'), fault));
+      opened.reject(Object.assign(new Error('cannot open the port'), fault));
     const worker = cluster.fork(env);
     current = worker;
     startedAtMs = performance.now();
@@ -80,7 +80,7 @@ export async function superviseFrontEnd(
       <Params, Result>(call: (params: Params) => Result) =>
       (params: Params): Result => {
         isUsed = true;
-        quietSinceMs = performance.now();
+        idleSinceMs = performance.now();
         return call(params);
       };
     const { begin, session, shared, branding } = calls;
@@ -90,14 +90,14 @@ export async function superviseFrontEnd(
       shared: trackUse(shared),
       branding: trackUse(branding),
     };
-    const start = () => ({ ...calls.start({}), virtual: virtualListenersIn(settings) });
+    const start = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings) });
     serveChild<FrontEndPort>(
       worker.process,
       { ...calls, ...tracked, start, cannotOpen, sync },
       (error, method) => log.error({ method, error: error.message }, 'call from the front end failed'),
     );
     worker.once('exit', (code) => {
-      isOpen.reject(new Error('the front end exited during start-up'));
+      opened.reject(new Error('the front end exited during start-up'));
       if (stopping || worker !== current) return;
       log.warn({ code }, 'front end exited; restarting');
       setTimeout(restart, RESTART_DELAY_MS);
@@ -107,13 +107,13 @@ export async function superviseFrontEnd(
       // Drain all older workers, including any whose replacement failed to start.
       for (const other of Object.values(cluster.workers ?? {}))
         if (other && other !== worker && !other.exitedAfterDisconnect) drain(other);
-      isOpen.resolve();
+      opened.resolve();
     });
-    return isOpen.promise;
+    return opened.promise;
   }
 
   function restart(): Promise<void> {
-    const opened = open();
+    const opened = spawn();
     opened.catch((error: Error) => log.error({ error: error.message }, 'cannot restart the front end'));
     return opened;
   }
@@ -127,13 +127,13 @@ export async function superviseFrontEnd(
 
   const timer = setInterval(() => {
     const now = performance.now();
-    if (!isQuiet()) quietSinceMs = now;
-    if (isUsed && (now - quietSinceMs > QUIET_MS || now - startedAtMs > AGE_MAX_MS)) void restart();
+    if (!isIdle()) idleSinceMs = now;
+    if (isUsed && (now - idleSinceMs > IDLE_MS || now - startedAtMs > AGE_MAX_MS)) void restart();
   }, POLL_MS);
 
-  await open();
+  await spawn();
   return {
-    renew: restart,
+    restart,
     stop() {
       stopping = true;
       clearInterval(timer);

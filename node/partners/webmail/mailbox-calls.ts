@@ -8,17 +8,17 @@ import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import { expiredUnreadNote } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
 import type { Session, SessionDeps } from './session-state.ts';
-import { isOpenedBy, isUnread, removalOf } from './store/mailbox-rows.ts';
+import { isAccessibleWith, isUnread, removalReason } from './store/mailbox-rows.ts';
 import { mergeOwnerRows, NO_OWNER_ROW, type OwnerRow } from './store/owner-row.ts';
 
 /** A timestamp after `formerMs`, so the latest change wins even if another server's clock was ahead. */
 const timestampAfter = (formerMs = 0): number => Math.max(Date.now(), formerMs + 1);
 
 export function mailboxCalls(
-  { store, failed, writeNote, receiver, isGatewayConnected, relay }: SessionDeps,
+  { store, failedSignIns, writeNote, receiver, isGatewayConnected, relay }: SessionDeps,
   session: Session,
   sessions: ReadonlyMap<string, Session>,
-  writer: Parameters<SessionDeps['receiver']>[0],
+  submittingSession: Parameters<SessionDeps['receiver']>[0],
 ): SessionCalls {
   const { id: sessionId, mailbox, account, ownCounter, network } = session;
 
@@ -30,8 +30,8 @@ export function mailboxCalls(
   }
 
   async function endSession({ id }: { readonly id: string }): Promise<void> {
-    const found = (await store.mailbox(mailbox))?.owner?.signIns.find((one) => one.id === id);
-    if (found) await updateOwner({ signIns: [{ ...found, endedAtMs: Date.now() }] });
+    const signInRow = (await store.mailbox(mailbox))?.owner?.signIns.find((signIn) => signIn.id === id);
+    if (signInRow) await updateOwner({ signIns: [{ ...signInRow, endedAtMs: Date.now() }] });
     const local = sessions.get(id);
     if (local?.mailbox === mailbox && id !== sessionId) local.process.kill();
   }
@@ -39,9 +39,9 @@ export function mailboxCalls(
   const notifyPasswordChosen = (passwordVersion: number, atMs: number): void =>
     writeNote({ note: 'password-chosen', mailbox, atMs, series: passwordVersion });
 
-  const endOthers = (): void => {
-    for (const one of sessions.values())
-      if (one.mailbox === mailbox && one.id !== sessionId) one.process.kill();
+  const endOtherSessions = (): void => {
+    for (const other of sessions.values())
+      if (other.mailbox === mailbox && other.id !== sessionId) other.process.kill();
   };
 
   /** The session process offers these actions only after a password, and this is the second line of defence. */
@@ -49,7 +49,7 @@ export function mailboxCalls(
     if (!session.methods.includes('password')) throw new Error('this call needs a sign-in by password');
   }
 
-  const composeCalls = receiver(writer);
+  const composeCalls = receiver(submittingSession);
 
   return {
     endSession,
@@ -57,13 +57,13 @@ export function mailboxCalls(
     // The session cannot use the metadata sealed to the gateways, which is half of each row.
     items: async () =>
       (await store.items(mailbox))
-        .filter((row) => isOpenedBy(row, session.methods))
+        .filter((row) => isAccessibleWith(row, session.methods))
         .map(({ about: _, link: __, ...row }) => row),
     async locked({ name }) {
-      const named = name === undefined ? undefined : await store.item(mailbox, name);
-      if (named === null || (named && isOpenedBy(named, session.methods))) return [];
+      const namedItem = name === undefined ? undefined : await store.item(mailbox, name);
+      if (namedItem === null || (namedItem && isAccessibleWith(namedItem, session.methods))) return [];
       return (await store.items(mailbox))
-        .filter((row) => row.name.startsWith('m.') && !isOpenedBy(row, session.methods))
+        .filter((row) => row.name.startsWith('m.') && !isAccessibleWith(row, session.methods))
         .filter((row) => name === undefined || row.name === name)
         .sort((a, b) => b.atMs - a.atMs)
         .map((row) => ({ name: row.name, signIn: row.signIn ?? DEFAULT_SIGN_IN, token: row.link?.token }));
@@ -79,13 +79,13 @@ export function mailboxCalls(
     async mark({ name, what }) {
       const atMs = Date.now();
       const ofPdf = (await store.mailbox(mailbox))?.record.ofPdf === true;
-      const known = await store.item(mailbox, name);
-      if (!known || !isOpenedBy(known, session.methods)) return false;
+      const existing = await store.item(mailbox, name);
+      if (!existing || !isAccessibleWith(existing, session.methods)) return false;
       let fault: unknown = null;
-      const item = await store.changeItem(mailbox, name, (current) => {
-        if (current[`${what}AtMs`] !== undefined || removalOf(current) !== null) return current;
+      const item = await store.updateItem(mailbox, name, (current) => {
+        if (current[`${what}AtMs`] !== undefined || removalReason(current) !== null) return current;
         const { about } = current;
-        // Only the metadata tells a gateway whose PDF mailbox this is, and older copies have none.
+        // Only the metadata identifies the owner of a PDF mailbox, and older copies have none.
         const notifies = what !== 'gone' && (!ofPdf || about !== undefined);
         try {
           // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
@@ -97,15 +97,15 @@ export function mailboxCalls(
         return { ...current, [`${what}AtMs`]: atMs };
       });
       if (fault !== null) throw fault;
-      return item !== null && removalOf(item) === null;
+      return item !== null && removalReason(item) === null;
     },
     async removal({ name }) {
       const item = await store.item(mailbox, name);
-      return item && removalOf(item);
+      return item && removalReason(item);
     },
     async setNew({ name, is }) {
       const item = await store.item(mailbox, name);
-      if (!item || !isOpenedBy(item, session.methods)) return;
+      if (!item || !isAccessibleWith(item, session.methods)) return;
       const newAgain = { is, atMs: timestampAfter(item.newAgain?.atMs) };
       await store.mergeItem(mailbox, { ...item, newAgain });
     },
@@ -113,25 +113,25 @@ export function mailboxCalls(
       requirePassword();
       const atMs = timestampAfter((await store.mailbox(mailbox))?.chosen?.atMs);
       session.chosenAtMs = atMs;
-      await store.choose(mailbox, lock, atMs);
+      await store.setChosenPassword(mailbox, lock, atMs);
       const passwordVersion = (await store.mailbox(mailbox))?.record.series;
       if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
-      endOthers();
+      endOtherSessions();
     },
     async opened({ about, methods }) {
       const atMs = Date.now();
       session.methods = methods;
       session.state = 'open';
-      failed.succeeded(account, atMs);
-      if (ownCounter) failed.succeeded(ownCounter, atMs);
+      failedSignIns.succeeded(account, atMs);
+      if (ownCounter) failedSignIns.succeeded(ownCounter, atMs);
       await updateOwner({ signIns: [{ id: sessionId, server: store.id, atMs, about, endedAtMs: null }] });
       const row = await store.mailbox(mailbox);
       // Repeat the note: if a crash had lost it, the gateways would expire the invitation and close the account.
       if (row?.chosen) notifyPasswordChosen(row.record.series, row.chosen.atMs);
     },
     wrongCode() {
-      failed.count(account, network, Date.now());
-      if (ownCounter) failed.count(ownCounter, ownCounter, Date.now());
+      failedSignIns.count(account, network, Date.now());
+      if (ownCounter) failedSignIns.count(ownCounter, ownCounter, Date.now());
     },
     mailCode({ code, language }) {
       writeNote({ note: 'code', mailbox, code, language, atMs: Date.now() });
@@ -163,7 +163,7 @@ export function mailboxCalls(
         if (isUnread(item)) writeNote(expiredUnreadNote(mailbox, item, atMs));
         await store.mergeItem(mailbox, { ...item, goneAtMs: atMs });
       }
-      endOthers();
+      endOtherSessions();
     },
   };
 }

@@ -54,23 +54,24 @@ export interface MessageTimers {
   tick(nowMs: number): Promise<void>;
 }
 
-export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers {
+export function createMessageTimers(store: Store, writeNote: WriteNote): MessageTimers {
   const messages = new Map<string, TrackedMessage>();
   /** The mailboxes that their owners have closed, and when this server learnt of it. */
   const closed = new Map<string, number>();
   let lastChange = 0;
   /** Everything that is due before this time is in `messages`. */
-  let knownUntilMs = Number.NEGATIVE_INFINITY;
+  let horizonMs = Number.NEGATIVE_INFINITY;
   let nextMs = NEVER;
 
-  const closedAt = (mailbox: string, cameAtMs: number): number =>
+  const deletionTime = (mailbox: string, cameAtMs: number): number =>
     Math.max(closed.get(mailbox) ?? NEVER, cameAtMs) + CLOSED_MS;
 
   function track(mailbox: string, row: ItemRow, nowMs: number): void {
     const key = `item/${mailbox}/${row.name}`;
     const cameAtMs = messages.get(key)?.cameAtMs ?? nowMs;
-    const dueAtMs = row.goneAtMs === undefined ? Math.min(dueAt(row), closedAt(mailbox, cameAtMs)) : NEVER;
-    if (dueAtMs > knownUntilMs) messages.delete(key);
+    const dueAtMs =
+      row.goneAtMs === undefined ? Math.min(nextDueTime(row), deletionTime(mailbox, cameAtMs)) : NEVER;
+    if (dueAtMs > horizonMs) messages.delete(key);
     else {
       messages.set(key, { mailbox, dueAtMs, cameAtMs });
       nextMs = Math.min(nextMs, dueAtMs);
@@ -86,9 +87,9 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
   }
 
   async function readChanges(nowMs: number): Promise<void> {
-    if (nowMs > knownUntilMs - DAY_MS) {
+    if (nowMs > horizonMs - DAY_MS) {
       lastChange = 0;
-      knownUntilMs = nowMs + LOOKAHEAD_MS;
+      horizonMs = nowMs + LOOKAHEAD_MS;
     }
     for (;;) {
       const changes = await store.changes(lastChange, CHANGES_MAX);
@@ -104,7 +105,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
 
   async function runDueActions(mailbox: string, nowMs: number): Promise<void> {
     const row = await store.mailbox(mailbox);
-    // The reader of a PDF gets no reminders. Only the metadata tells a gateway whose mailbox this is.
+    // The reader of a PDF gets no reminders. Only the metadata identifies the mailbox's owner.
     const notify: WriteNote = (note) => {
       if (!row?.record.ofPdf || (note.note === 'ended' && note.about !== undefined)) writeNote(note);
     };
@@ -112,32 +113,34 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
     const updateRows = async (targets: readonly ItemRow[], timestamps: Partial<ItemRow>): Promise<void> => {
       for (const row of targets) await store.mergeItem(mailbox, { ...row, ...timestamps });
     };
-    const noteOn = ({ name, about }: ItemRow) => ({
+    const noteFields = ({ name, about }: ItemRow) => ({
       mailbox,
       item: name,
       atMs: nowMs,
       ...(about && { about }),
     });
-    const arrivedAt = ({ name }: ItemRow): number =>
+    const arrivalTime = ({ name }: ItemRow): number =>
       messages.get(`item/${mailbox}/${name}`)?.cameAtMs ?? nowMs;
     const expired = rows.filter(
-      (row) => expiryOf(row) <= nowMs || closedAt(mailbox, arrivedAt(row)) <= nowMs,
+      (row) => expiryTime(row) <= nowMs || deletionTime(mailbox, arrivalTime(row)) <= nowMs,
     );
     for (const row of expired) if (isUnread(row)) notify(expiredUnreadNote(mailbox, row, nowMs));
     await updateRows(expired, { goneAtMs: nowMs });
     const unread = rows.filter((row) => isUnread(row) && !expired.includes(row));
 
-    const waiting = unread.filter((row) => announcedAt(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
+    const waiting = unread.filter((row) => announceTime(row) <= nowMs).sort((a, b) => b.atMs - a.atMs);
     if (waiting[0]) {
-      notify({ note: 'waiting', ...noteOn(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivedAt)) });
+      notify({ note: 'waiting', ...noteFields(waiting[0]), cameAtMs: Math.max(...waiting.map(arrivalTime)) });
       await updateRows(waiting, { waitingToldAtMs: nowMs }); // legacy name
     }
 
-    const [first] = unread.filter((row) => warningAt(row) <= nowMs).sort((a, b) => expiryOf(a) - expiryOf(b));
+    const [first] = unread
+      .filter((row) => warningTime(row) <= nowMs)
+      .sort((a, b) => expiryTime(a) - expiryTime(b));
     if (first) {
-      notify({ note: 'ending', ...noteOn(first), endsAtMs: expiryOf(first) });
+      notify({ note: 'ending', ...noteFields(first), endsAtMs: expiryTime(first) });
       const warned = unread.filter(
-        (row) => row.endingToldAtMs === undefined && warningAt(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
+        (row) => row.endingToldAtMs === undefined && warningTime(row) <= nowMs + WARNING_WINDOW_MS, // legacy name
       );
       await updateRows(warned, { endingToldAtMs: nowMs }); // legacy name
     }
@@ -146,7 +149,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
   /** Recalled messages are not listed by `items`, so they are expired separately. */
   async function expireRecalled(mailbox: string, key: string, nowMs: number): Promise<void> {
     const row = await store.item(mailbox, key.split('/').slice(2).join('/'));
-    if (row && isRecalled(row) && row.goneAtMs === undefined && dueAt(row) <= nowMs)
+    if (row && isRecalled(row) && row.goneAtMs === undefined && nextDueTime(row) <= nowMs)
       await store.mergeItem(mailbox, { ...row, goneAtMs: nowMs });
   }
 
@@ -155,7 +158,7 @@ export function messageTimers(store: Store, writeNote: WriteNote): MessageTimers
       await readChanges(nowMs);
       if (nowMs < nextMs) return;
       const due = [...messages].filter(([, { dueAtMs }]) => dueAtMs <= nowMs);
-      const mailboxes = [...new Set(due.map(([, known]) => known.mailbox))];
+      const mailboxes = [...new Set(due.map(([, tracked]) => tracked.mailbox))];
       await runAll([
         ...mailboxes.map((mailbox) => () => runDueActions(mailbox, nowMs)),
         ...due.map(
@@ -178,7 +181,7 @@ export function startMessageTimers(
   now: () => number | null,
   log: Log,
 ): () => Promise<void> {
-  const timers = messageTimers(store, writeNote);
+  const timers = createMessageTimers(store, writeNote);
   return poll(
     POLL_MS,
     async () => {
@@ -189,19 +192,19 @@ export function startMessageTimers(
   );
 }
 
-const expiryOf = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
+const expiryTime = ({ expiresAtMs }: ItemRow): number => expiresAtMs ?? NEVER;
 
-const announcedAt = (row: ItemRow): number =>
+const announceTime = (row: ItemRow): number =>
   row.waitingToldAtMs === undefined ? (row.announceAtMs ?? NEVER) : NEVER; // legacy name
 
-const warningAt = (row: ItemRow): number =>
+const warningTime = (row: ItemRow): number =>
   row.endingToldAtMs === undefined // legacy name
-    ? expiryOf(row) - Math.min(EXPIRY_WARNING_MS, (expiryOf(row) - row.atMs) / 3)
+    ? expiryTime(row) - Math.min(EXPIRY_WARNING_MS, (expiryTime(row) - row.atMs) / 3)
     : NEVER;
 
 /** When the message's next action is due. */
-function dueAt(row: ItemRow): number {
+function nextDueTime(row: ItemRow): number {
   if (row.goneAtMs !== undefined) return NEVER;
-  if (isRecalled(row)) return Math.min(expiryOf(row), (row.recalledAtMs ?? 0) + RECALL_MS);
-  return isUnread(row) ? Math.min(expiryOf(row), announcedAt(row), warningAt(row)) : expiryOf(row);
+  if (isRecalled(row)) return Math.min(expiryTime(row), (row.recalledAtMs ?? 0) + RECALL_MS);
+  return isUnread(row) ? Math.min(expiryTime(row), announceTime(row), warningTime(row)) : expiryTime(row);
 }

@@ -19,12 +19,16 @@ export const expiredUnreadNote = (mailbox: string, { name, about }: ItemRow, atM
 });
 
 /** `folder` holds temporary files and must be on the outbox's file system. */
-export function noteWriter(folder: string, outbox: Outbox, shared: () => SharedSettings | null): WriteNote {
+export function createNoteWriter(
+  folder: string,
+  outbox: Outbox,
+  shared: () => SharedSettings | null,
+): WriteNote {
   return (note) => {
     const key = shared()?.spoolKey;
     if (key === undefined) return; // Without a gateway there are no mailboxes.
     const header: NoteHeader = { v: 1, told: note }; // legacy name
-    const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
+    const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).sealAll(header, []));
     const tempFile = join(folder, randomBytes(16).toString('hex'));
     writeFileSync(tempFile, sealed, { mode: FILE_MODE, flush: true });
     outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, tempFile);

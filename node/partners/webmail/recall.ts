@@ -1,29 +1,29 @@
 /** Recalls a message, withdraws access to it or changes its expiry, and reports the result to the gateways. */
 import type { RecallFinding } from '#domain/partners/webmail/message-status.ts';
-import { otherMailboxWith } from './find-mailbox.ts';
+import { findOtherMailboxWithItem } from './find-mailbox.ts';
 import type { ChangeAccess } from './link/link-server.ts';
 import type { WriteNote } from './note-writer.ts';
 import type { AccessChangeDelivery } from './protocol/access-change.ts';
 import { type ItemRow, isRecalled, mergeItemRows } from './store/mailbox-rows.ts';
 import type { MailboxStore } from './store/mailbox-store.ts';
 
-export function accessChanger(
-  store: Pick<MailboxStore, 'changeItem' | 'mergeItem' | 'mailboxesOf' | 'item'>,
+export function createAccessChanger(
+  store: Pick<MailboxStore, 'updateItem' | 'mergeItem' | 'findMailboxes' | 'item'>,
   writeNote: WriteNote,
 ): ChangeAccess {
   return async (request) => {
     const { name, server, requestedAtMs } = request;
     const { action } = request.change;
-    const mailbox = (await otherMailboxWith(store, request.mailbox, name)) ?? request.mailbox;
+    const mailbox = (await findOtherMailboxWithItem(store, request.mailbox, name)) ?? request.mailbox;
     const atMs = Date.now();
-    let row = await store.changeItem(mailbox, name, (current) => changed(current, request, atMs));
+    let row = await store.updateItem(mailbox, name, (current) => applyChange(current, request, atMs));
     if (row === null) {
       // The gateway tries again.
       if (action === 'expire')
         throw Object.assign(new Error('the message has not arrived yet'), { statusCode: 409 });
       // The message has not arrived yet; this tombstone discards it when it does.
       const tombstone = { name, version: 1, atMs, expiresAtMs: null, sizeBytes: 0 };
-      row = { ...changed(tombstone, request, atMs), goneAtMs: atMs };
+      row = { ...applyChange(tombstone, request, atMs), goneAtMs: atMs };
       await store.mergeItem(mailbox, row);
     }
     const { about } = row; // The message's encrypted metadata.
@@ -32,7 +32,7 @@ export function accessChanger(
       item: name,
       atMs,
       server,
-      found: findingOf(row, action),
+      found: toRecallFinding(row, action),
       ...(about && { about }),
     };
     writeNote(
@@ -43,7 +43,7 @@ export function accessChanger(
   };
 }
 
-function changed(row: ItemRow, { change, requestedAtMs }: AccessChangeDelivery, atMs: number): ItemRow {
+function applyChange(row: ItemRow, { change, requestedAtMs }: AccessChangeDelivery, atMs: number): ItemRow {
   if (row.goneAtMs !== undefined) return row;
   switch (change.action) {
     case 'recall':
@@ -55,7 +55,7 @@ function changed(row: ItemRow, { change, requestedAtMs }: AccessChangeDelivery, 
   }
 }
 
-function findingOf(row: ItemRow, action: AccessChangeDelivery['change']['action']): RecallFinding {
+function toRecallFinding(row: ItemRow, action: AccessChangeDelivery['change']['action']): RecallFinding {
   const isRead = row.readAtMs !== undefined;
   if (action === 'expire' && (row.goneAtMs !== undefined || isRecalled(row))) return 'gone';
   if (isRead) return 'read';

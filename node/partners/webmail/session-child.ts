@@ -9,7 +9,7 @@ import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
-import { syncHandler } from '#node/platform/files/delegated-sync.ts';
+import { createSyncHandler } from '#node/platform/files/delegated-sync.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveChild } from '#node/platform/ipc/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -18,9 +18,9 @@ import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import type { SessionCalls, SessionStart, SessionStartCalls } from './session/session-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
-const READY_MS = 15_000;
+const READY_TIMEOUT_MS = 15_000;
 /** Enough for a mailbox of 10,000 messages, and makes V8 retain less garbage. */
-const HEAP = ['--max-semi-space-size=2', '--max-old-space-size=512'];
+const HEAP_FLAGS = ['--max-semi-space-size=2', '--max-old-space-size=512'];
 
 export interface SessionChild {
   readonly id: string;
@@ -43,15 +43,15 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
   const id = randomBytes(8).toString('hex');
   const sessionFolder = join(layout.webmailSessions, id);
   const socket = join(sessionFolder, 's');
-  const messages = join(sessionFolder, 'letters');
-  const written = join(layout.webmailWritten, id);
+  const messagesLink = join(sessionFolder, 'letters');
+  const uploadFolder = join(layout.webmailDrafts, id);
   const permissions = permissionArguments(settings, {
     read: [],
     write: [],
-    folders: [sessionFolder, written],
+    folders: [sessionFolder, uploadFolder],
     mustExist: [],
   });
-  const child = spawn(process.execPath, [...HEAP, ...permissions, PROGRAM], {
+  const child = spawn(process.execPath, [...HEAP_FLAGS, ...permissions, PROGRAM], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     env: {
       NODE_NO_WARNINGS: '1',
@@ -60,25 +60,28 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
       [UNIT_VARIABLE]: process.env[UNIT_VARIABLE],
     },
   });
-  const begun = Promise.withResolvers<SessionStart>();
-  const handlers: SessionStartCalls = { start: () => begun.promise, sync: syncHandler([written]) };
+  const startConfig = Promise.withResolvers<SessionStart>();
+  const handlers: SessionStartCalls = {
+    start: () => startConfig.promise,
+    sync: createSyncHandler([uploadFolder]),
+  };
   serveChild<SessionStartCalls>(child, handlers, (error, method) =>
     log.error({ method, error: error.message }, 'call from a session process failed'),
   );
   child.once('error', (error) => log.error({ error: error.message }, 'cannot start a session process'));
   child.once('exit', () => {
-    for (const folder of [sessionFolder, written]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [sessionFolder, uploadFolder]) rmSync(folder, { recursive: true, force: true });
   });
   return {
     id,
     child,
     socket,
-    written,
+    written: uploadFolder,
     begin(start, folder, calls) {
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-      symlinkSync(folder, messages);
+      symlinkSync(folder, messagesLink);
       Object.assign(handlers, calls);
-      begun.resolve({ ...start, id, socket, written, folder: messages });
+      startConfig.resolve({ ...start, id, socket, written: uploadFolder, folder: messagesLink });
       return waitUntilReady(child);
     },
   };
@@ -92,7 +95,7 @@ function waitUntilReady(child: ChildProcess): Promise<void> {
   const onExit = (): void => reject(new Error('session process exited during start-up'));
   child.on('message', onMessage).once('exit', onExit);
   if (child.exitCode !== null || child.signalCode !== null) onExit();
-  return withTimeout(promise, READY_MS, () => {
+  return withTimeout(promise, READY_TIMEOUT_MS, () => {
     child.kill();
     throw new Error('session process did not start in time');
   }).finally(() => child.off('message', onMessage));

@@ -1,7 +1,7 @@
 /** The webmail server's view of a session, and its dependencies for serving one. */
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { submissionReceiver } from './compose/submissions.ts';
+import type { createSubmissionReceiver } from './compose/submissions.ts';
 import type { SessionHandle } from './front-end/front-end-calls.ts';
 import type { WriteNote } from './note-writer.ts';
 import type { RelayCall } from './protocol/gateway-request.ts';
@@ -21,7 +21,7 @@ export interface Session {
   /** How the front end reaches the session process. */
   readonly begun: SessionHandle;
   readonly process: SessionChild['child'];
-  /** What it has proved. Empty until it is open. */
+  /** The sign-in methods that it has proved. Empty until it is open. */
   methods: readonly SignInMethod[];
   /** The version of the password that opened it. */
   series: number;
@@ -41,12 +41,12 @@ export interface Session {
 export interface SessionDeps extends RelayCall {
   readonly context: ProcessContext;
   readonly store: MailboxStore;
-  readonly failed: FailedSignIns;
+  readonly failedSignIns: FailedSignIns;
   readonly shared: () => SharedSettings | null;
   readonly writeNote: WriteNote;
-  readonly receiver: ReturnType<typeof submissionReceiver>;
+  readonly receiver: ReturnType<typeof createSubmissionReceiver>;
   /** Whether a gateway has polled recently. */
   readonly isGatewayConnected: () => boolean;
   /** How far this machine's clock is behind the gateways', or 0 if unknown. */
-  readonly clockLateMs: () => number;
+  readonly clockLagMs: () => number;
 }

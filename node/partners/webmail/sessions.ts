@@ -10,16 +10,22 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { codeMessageOf, otherMailboxWith, signInOrder } from './find-mailbox.ts';
+import { findCodeMessage, findOtherMailboxWithItem, signInOrder } from './find-mailbox.ts';
 import type { FrontEndCalls, LinkTarget, SessionHandle } from './front-end/front-end-calls.ts';
 import { mailboxCalls } from './mailbox-calls.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
 import type { Session, SessionDeps } from './session-state.ts';
-import { isOpen, isOpenedBy, isReadableBy, type MailboxRow, removalOf } from './store/mailbox-rows.ts';
+import {
+  isAccessibleWith,
+  isOpen,
+  isReadableBy,
+  type MailboxRow,
+  removalReason,
+} from './store/mailbox-rows.ts';
 import type { MailboxStore } from './store/mailbox-store.ts';
-import { secondFactorOf } from './store/owner-row.ts';
+import { getSecondFactor } from './store/owner-row.ts';
 
 /**
  * Limits concurrent password checks, each of which takes a third of a second of CPU time and 64 MB
@@ -39,7 +45,7 @@ export interface Sessions
     'begin' | 'next' | 'session' | 'isElsewhere' | 'entered' | 'language' | 'link' | 'countRequest'
   > {
   /** Nobody is signed in, or about to be. */
-  isQuiet(): boolean;
+  isIdle(): boolean;
   /** Ends all sessions. */
   stop(): void;
 }
@@ -51,7 +57,7 @@ interface Attempt {
   readonly network: string;
   /** Those not yet tried. Null stands for a mailbox that no password opens. */
   readonly mailboxes: readonly (string | null)[];
-  readonly hasSeveral: boolean;
+  readonly hasMultiple: boolean;
   /** For a code that was requested without a link. */
   readonly codeMessage: CodeMessage | null;
   /** The digest of the browser's current cookie, or empty. */
@@ -63,25 +69,25 @@ interface Attempt {
  * Counts the failures of one of an address's several mailboxes, so that signing in to another earns no guesses at it.
  * These counts also serve as their own network, since the real one is charged once per attempt.
  */
-const counterOf = (mailbox: string): string => `mailbox-${mailbox}`;
+const mailboxCounter = (mailbox: string): string => `mailbox-${mailbox}`;
 
-/** Codes have their own count, or a right code would earn further guesses at the password. */
-const codeCounterOf = (mailbox: string): string => `code-${mailbox}`;
+/** Codes have their own count, or a correct code would earn further guesses at the password. */
+const codeCounter = (mailbox: string): string => `code-${mailbox}`;
 
 /** Requests for a code or a new password have their own counts, for the address and for the network. */
-const requestCounterOf = (digest: string): string => `request-${digest}`;
+const requestCounter = (digest: string): string => `request-${digest}`;
 
-const chosenAtOf = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
+const passwordChosenAtMs = (row: MailboxRow | null): number => row?.chosen?.atMs ?? 0;
 
 export function startSessions(deps: SessionDeps): Sessions {
-  const { context, store, failed, shared, writeNote } = deps;
+  const { context, store, failedSignIns, shared, writeNote } = deps;
   const { settings, layout, log } = context;
   const sessions = new Map<string, Session>();
   /** The attempts that have mailboxes left to try, by the id of their latest session. */
   const unfinished = new Map<string, Attempt>();
   const sessionsMax = settings.webmail?.sessionsMax ?? 0;
   let stopping = false;
-  rmSync(layout.webmailWritten, { recursive: true, force: true });
+  rmSync(layout.webmailDrafts, { recursive: true, force: true });
   mkdirSync(layout.webmailSessions, { recursive: true, mode: FOLDER_MODE });
   // Keep the folder itself, which root may have created for this process.
   for (const name of readdirSync(layout.webmailSessions))
@@ -91,25 +97,26 @@ export function startSessions(deps: SessionDeps): Sessions {
 
   /** A prestarted process that died while waiting is replaced. */
   function takePrestarted(): SessionChild {
-    const taken =
+    const child =
       prestarted.child.exitCode === null && prestarted.child.signalCode === null ? prestarted : prestart();
     prestarted = prestart();
-    return taken;
+    return child;
   }
 
-  const sessionOf = (browser: string): Session | undefined =>
-    browser === '' ? undefined : [...sessions.values()].find((one) => one.browser === browser);
+  const findSession = (browser: string): Session | undefined =>
+    browser === '' ? undefined : [...sessions.values()].find((candidate) => candidate.browser === browser);
 
   /** The codes that a browser has entered for this mailbox. They still count once it adds the password. */
   function codesProved(browser: string, mailbox: string): SignInMethod[] {
-    const current = sessionOf(browser);
+    const current = findSession(browser);
     return current?.mailbox === mailbox ? current.methods.filter((method) => method !== 'password') : [];
   }
 
   async function waitForSlot(): Promise<boolean> {
-    const checks = (): number => [...sessions.values()].filter(({ state }) => state === 'checking').length;
+    const runningChecks = (): number =>
+      [...sessions.values()].filter(({ state }) => state === 'checking').length;
     for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_POLL_MS) {
-      if (checks() < CHECKS_MAX) return true;
+      if (runningChecks() < CHECKS_MAX) return true;
       await sleep(CHECK_POLL_MS);
     }
     return false;
@@ -127,11 +134,11 @@ export function startSessions(deps: SessionDeps): Sessions {
       const hasChangedCredentials =
         row.record.series !== session.series ||
         (row.record.secondRemoved ?? 0) > session.afterRemoval ||
-        chosenAtOf(row) > session.chosenAtMs;
+        passwordChosenAtMs(row) > session.chosenAtMs;
       const lacksSecondFactor =
         session.state === 'open' &&
         !session.methods.includes('password') &&
-        secondFactorOf(row.owner, row.record.publicKey) !== null;
+        getSecondFactor(row.owner, row.record.publicKey) !== null;
       if (isEnded || hasChangedCredentials || lacksSecondFactor) session.process.kill();
     }
   }
@@ -141,18 +148,28 @@ export function startSessions(deps: SessionDeps): Sessions {
 
   /** Starts the process that checks the password against the attempt's first mailbox. */
   async function tryMailbox(attempt: Attempt): Promise<SessionHandle | { readonly kind: 'busy' }> {
-    const { account, network, hasSeveral, sharedSettings } = attempt;
+    const { account, network, hasMultiple, sharedSettings } = attempt;
     const [name = null, ...untried] = attempt.mailboxes;
     const mailbox = name ?? account;
-    const ownCounter = hasSeveral && name !== null ? counterOf(name) : null;
-    if (ownCounter) failed.count(ownCounter, ownCounter, Date.now());
+    const ownCounter = hasMultiple && name !== null ? mailboxCounter(name) : null;
+    if (ownCounter) failedSignIns.count(ownCounter, ownCounter, Date.now());
     const row = name === null ? null : await store.mailbox(name);
     const { id, child, socket, written, begin } = takePrestarted();
     const key = randomBytes(32).toString('base64url');
-    const begun: SessionHandle = { kind: 'begun', id, socket, key };
+    const handle: SessionHandle = { kind: 'begun', id, socket, key };
     const session: Session = {
-      ...{ id, mailbox, account, ownCounter, network, begun, process: child, state: 'checking', browser: '' },
-      ...{ series: row?.record.series ?? 0, chosenAtMs: chosenAtOf(row) },
+      ...{
+        id,
+        mailbox,
+        account,
+        ownCounter,
+        network,
+        begun: handle,
+        process: child,
+        state: 'checking',
+        browser: '',
+      },
+      ...{ series: row?.record.series ?? 0, chosenAtMs: passwordChosenAtMs(row) },
       methods: [],
       afterRemoval: row?.record.secondRemoved ?? 0,
     };
@@ -179,12 +196,12 @@ export function startSessions(deps: SessionDeps): Sessions {
         mustChange: row?.chosen === null && !row.record.ofPdf,
         ofPdf: row?.record.ofPdf === true,
         publicKey: row?.record.publicKey ?? '',
-        second: row ? secondFactorOf(row.owner, row.record.publicKey) : null,
+        second: row ? getSecondFactor(row.owner, row.record.publicKey) : null,
         codeMessage: attempt.codeMessage,
         shared: sharedSettings,
-        clockLateMs: deps.clockLateMs(),
+        clockLateMs: deps.clockLagMs(),
       },
-      store.folderOf(mailbox),
+      store.folderPath(mailbox),
       calls,
     );
     try {
@@ -198,24 +215,29 @@ export function startSessions(deps: SessionDeps): Sessions {
       unfinished.set(id, { ...attempt, mailboxes: untried });
       setTimeout(() => unfinished.delete(id), ATTEMPT_MS_MAX).unref();
     }
-    return begun;
+    return handle;
   }
 
   return {
     async begin({ mailbox, network, item, secret, before }) {
       const sharedSettings = shared();
       if (!sharedSettings) return { kind: 'notReady' };
-      const codeMessage = secret === 'address-code' ? await codeMessageOf(store, mailbox) : null;
+      const codeMessage = secret === 'address-code' ? await findCodeMessage(store, mailbox) : null;
       // Checked before the attempt is counted, so that a busy server locks nobody out.
       if (sessions.size >= sessionsMax || !(await waitForSlot())) return { kind: 'busy' };
       const isCode = secret !== 'password';
-      const account = isCode ? codeCounterOf(mailbox) : mailbox;
+      const account = isCode ? codeCounter(mailbox) : mailbox;
       const mailboxes = isCode ? [codeMessage?.mailbox ?? mailbox] : await signInOrder(store, account, item);
-      const open = mailboxes.filter((name) => name !== null);
-      const hasSeveral = open.length > 1;
-      const waitMs = failed.attempt(account, network, Date.now(), hasSeveral ? open.map(counterOf) : []);
+      const openMailboxes = mailboxes.filter((name) => name !== null);
+      const hasMultiple = openMailboxes.length > 1;
+      const waitMs = failedSignIns.attempt(
+        account,
+        network,
+        Date.now(),
+        hasMultiple ? openMailboxes.map(mailboxCounter) : [],
+      );
       if (waitMs > 0) return { kind: 'wait', waitMs };
-      return tryMailbox({ account, network, mailboxes, hasSeveral, codeMessage, before, sharedSettings });
+      return tryMailbox({ account, network, mailboxes, hasMultiple, codeMessage, before, sharedSettings });
     },
     async next({ id }) {
       const attempt = unfinished.get(id);
@@ -227,29 +249,30 @@ export function startSessions(deps: SessionDeps): Sessions {
       const session = sessions.get(id);
       unfinished.delete(id);
       if (!session) return;
-      sessionOf(before)?.process.kill();
+      findSession(before)?.process.kill();
       session.browser = browser;
       if (session.state === 'checking') session.state = 'entered';
       // Many patients may share one network, so codes that were used must not count against it.
-      if (session.methods.includes('email')) failed.succeeded(requestCounterOf(session.mailbox), Date.now());
+      if (session.methods.includes('email'))
+        failedSignIns.succeeded(requestCounter(session.mailbox), Date.now());
       const mailboxSessions = [...sessions.values()].filter(({ mailbox }) => mailbox === session.mailbox);
       for (const { process } of mailboxSessions.slice(0, -PER_MAILBOX_MAX)) process.kill();
     },
     async isElsewhere({ id, item }) {
       const { mailbox } = sessions.get(id) ?? {};
-      return mailbox !== undefined && (await otherMailboxWith(store, mailbox, item)) !== null;
+      return mailbox !== undefined && (await findOtherMailboxWithItem(store, mailbox, item)) !== null;
     },
     language({ id, language }) {
       const { mailbox } = sessions.get(id) ?? {};
       if (mailbox) writeNote({ note: 'language', mailbox, language, atMs: Date.now() });
     },
-    session: ({ browser }) => sessionOf(browser)?.begun ?? null,
-    link: ({ digest, browser }) => linkTarget(store, digest, sessionOf(browser)),
+    session: ({ browser }) => findSession(browser)?.begun ?? null,
+    link: ({ digest, browser }) => findLinkTarget(store, digest, findSession(browser)),
     async countRequest({ mailbox, network }) {
-      const waitMs = failed.attempt(requestCounterOf(mailbox), requestCounterOf(network), Date.now());
-      return { waitMs, codeMessage: waitMs > 0 ? null : await codeMessageOf(store, mailbox) };
+      const waitMs = failedSignIns.attempt(requestCounter(mailbox), requestCounter(network), Date.now());
+      return { waitMs, codeMessage: waitMs > 0 ? null : await findCodeMessage(store, mailbox) };
     },
-    isQuiet: () => sessions.size === 0,
+    isIdle: () => sessions.size === 0,
     stop() {
       stopping = true;
       clearInterval(timer);
@@ -263,29 +286,29 @@ export function startSessions(deps: SessionDeps): Sessions {
  * Finds the message behind a short link, and what the front end needs to know to offer the right sign-in. `session`
  * is the visitor's current one.
  */
-async function linkTarget(
+async function findLinkTarget(
   store: MailboxStore,
   digest: string,
   session: Session | undefined,
 ): Promise<LinkTarget | null> {
-  const linked = await store.linked(digest);
+  const linked = await store.findByLink(digest);
   const owner = linked && (await store.mailbox(linked.mailbox));
   if (!linked || !owner) return null;
   const { mailbox, row } = linked;
   const { record, chosen } = owner;
   const hasAccount = isOpen(owner) && isReadableBy(owner, row);
-  const relation = (): LinkTarget['session'] => {
+  const sessionRelation = (): LinkTarget['session'] => {
     if (session?.state !== 'open') return 'none';
     if (session.mailbox !== mailbox) return 'other';
-    return isOpenedBy(row, session.methods) ? 'opens' : 'same';
+    return isAccessibleWith(row, session.methods) ? 'opens' : 'same';
   };
   return {
     item: row.name,
     card: hasAccount ? (row.link?.card ?? null) : null,
-    isGone: row.goneAtMs !== undefined || removalOf(row) !== null,
-    removal: removalOf(row),
-    hasTwoFactor: secondFactorOf(owner.owner, record.publicKey) !== null,
+    isGone: row.goneAtMs !== undefined || removalReason(row) !== null,
+    removal: removalReason(row),
+    hasTwoFactor: getSecondFactor(owner.owner, record.publicKey) !== null,
     issuedPassword: chosen === null ? { version: record.series, isShort: record.lock === null } : null,
-    session: relation(),
+    session: sessionRelation(),
   };
 }

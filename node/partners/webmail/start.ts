@@ -8,37 +8,37 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
-import { retentionClock } from '#node/platform/clock/retention-clock.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
-import { submissionReceiver } from './compose/submissions.ts';
+import { createSubmissionReceiver } from './compose/submissions.ts';
 import { superviseFrontEnd } from './front-end-supervisor.ts';
 import { openHostStore } from './link/host-store.ts';
 import { startLinkServer } from './link/link-server.ts';
 import { offerPairing, withdrawOffer } from './link/offer-pairing.ts';
-import { hasBuiltInSecret, newToken, openPairing, ownIdentity } from './link/pairing.ts';
-import { requestRelay } from './link/request-relay.ts';
+import { hasBuiltInSecret, loadOrCreateIdentity, newToken, openPairing } from './link/pairing.ts';
+import { createRequestRelay } from './link/request-relay.ts';
 import { startMessageTimers } from './message-timers.ts';
-import { expiredUnreadNote, noteWriter } from './note-writer.ts';
-import { gatewayTime } from './protocol/gateway-time.ts';
+import { createNoteWriter, expiredUnreadNote } from './note-writer.ts';
+import { createGatewayTime } from './protocol/gateway-time.ts';
 import { POLL_TIMEOUT_MS } from './protocol/poll.ts';
 import { basicSettings, type SharedSettings, sharedSettingsSchema } from './protocol/shared-settings.ts';
-import { brandingFor } from './protocol/site-branding.ts';
-import { accessChanger } from './recall.ts';
+import { selectBranding } from './protocol/site-branding.ts';
+import { createAccessChanger } from './recall.ts';
 import { serverSettings } from './server-settings.ts';
 import { startSessions } from './sessions.ts';
 import { discardDemoMailboxes } from './store/demo-mailboxes.ts';
-import { failedSignIns } from './store/failed-sign-ins.ts';
+import { openFailedSignIns } from './store/failed-sign-ins.ts';
 import { MailboxStore } from './store/mailbox-store.ts';
 import { openOutbox } from './store/outbox.ts';
 import { RowsDamaged } from './store/row-store.ts';
 import { startSweep } from './store/sweep.ts';
-import { visitorInbox } from './visitors/visitor-inbox.ts';
+import { createVisitorInbox } from './visitors/visitor-inbox.ts';
 
-const GATEWAY_TIMEOUT_MS = POLL_TIMEOUT_MS + 5_000; // An idle gateway is heard from once per poll.
+const GATEWAY_TIMEOUT_MS = POLL_TIMEOUT_MS + 5_000; // An idle gateway makes one request per poll.
 const COLLECT_TIMEOUT_MS = 5_000;
 const COLLECT_POLL_MS = 100;
 const KEEP_DAYS = 90; // The default until the gateways send their settings.
@@ -57,7 +57,7 @@ export const start: StartProcess = async (processContext) => {
   if (!webmail.builtIn) withdrawOffer(layout);
   const store = await openStore(folder, webmail.freeBytesMin);
   const outbox = openOutbox(join(folder, 'posts'));
-  const identity = await ownIdentity(folder, settings.hostname, Date.now());
+  const identity = await loadOrCreateIdentity(folder, settings.hostname, Date.now());
   const offer = { fingerprint: identity.fingerprint, port: webmail.port, linkPort: webmail.linkPort };
   const storedPairing = openPairing(folder, Date.now);
   const pairing = webmail.builtIn ? offerPairing(layout, storedPairing, offer) : storedPairing;
@@ -68,27 +68,27 @@ export const start: StartProcess = async (processContext) => {
     ? sharedSettingsSchema.parse(JSON.parse(savedSettings))
     : null;
   const scratch = join(folder, 'incoming');
-  const writeNote = noteWriter(scratch, outbox, () => shared);
+  const writeNote = createNoteWriter(scratch, outbox, () => shared);
   store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
-  const time = gatewayTime();
+  const time = createGatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
-  const clock = retentionClock(join(folder, 'retention-clock.json'));
+  const clock = createRetentionClock(join(folder, 'retention-clock.json'));
   const expiryTime = (): number | null => {
     const nowMs = time.now();
     return nowMs !== null && clock.accepts(nowMs) ? nowMs : null;
   };
   const sweep = startSweep({ store, nowMs: expiryTime, keepMs, log });
-  const certificate = await listenerCertificate(context, 'webmail');
-  let currentCertificate: ServerCertificate | null = certificate.first;
-  const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
-  let gatewayAtMs = Number.NEGATIVE_INFINITY;
+  const certificate = await loadListenerCertificate(context, 'webmail');
+  let currentCertificate: ServerCertificate | null = certificate.initial;
+  const failed = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
+  let lastPollAtMs = Number.NEGATIVE_INFINITY;
   const list: typeof outbox.list = () => {
-    gatewayAtMs = performance.now(); // Called on every poll by a gateway.
+    lastPollAtMs = performance.now(); // Called on every poll by a gateway.
     return outbox.list();
   };
-  const isGatewayConnected = (): boolean => performance.now() - gatewayAtMs < GATEWAY_TIMEOUT_MS;
+  const isGatewayConnected = (): boolean => performance.now() - lastPollAtMs < GATEWAY_TIMEOUT_MS;
   // Gateways that do not send this setting do not respond to requests either.
-  const requests = requestRelay(() => isGatewayConnected() && shared?.hasShortPasswords === true);
+  const requests = createRequestRelay(() => isGatewayConnected() && shared?.hasShortPasswords === true);
   const { relay } = requests;
   const hosts = openHostStore(folder);
   const link = await startLinkServer({
@@ -96,7 +96,7 @@ export const start: StartProcess = async (processContext) => {
     pageEndsAtMs: () =>
       currentCertificate && new X509Certificate(currentCertificate.cert).validToDate.getTime(),
     ...{ identity, pairing, store, failed, outbox: { ...outbox, list }, requests, sweep, log, time },
-    ...{ freeBytesMin: webmail.freeBytesMin, changeAccess: accessChanger(store, writeNote) },
+    ...{ freeBytesMin: webmail.freeBytesMin, changeAccess: createAccessChanger(store, writeNote) },
     address: webmail.linkAddress,
     port: webmail.linkPort,
     onSettings(received) {
@@ -106,7 +106,7 @@ export const start: StartProcess = async (processContext) => {
     },
   });
   const stopTimers = startMessageTimers(store, writeNote, expiryTime, log);
-  const receiver = submissionReceiver({
+  const receiver = createSubmissionReceiver({
     store,
     outbox,
     scratch,
@@ -115,9 +115,9 @@ export const start: StartProcess = async (processContext) => {
     limits: () => shared?.limits,
   });
   const sessions = startSessions({
-    ...{ context, store, failed, writeNote, receiver, isGatewayConnected, relay },
+    ...{ context, store, failedSignIns: failed, writeNote, receiver, isGatewayConnected, relay },
     shared: () => shared,
-    clockLateMs: () => (time.now() ?? Date.now()) - Date.now(),
+    clockLagMs: () => (time.now() ?? Date.now()) - Date.now(),
   });
   const frontEnd = await superviseFrontEnd(
     context,
@@ -136,12 +136,12 @@ export const start: StartProcess = async (processContext) => {
       }),
       shared() {
         if (shared === null) return null;
-        const { looks: _, sites: __, ...others } = shared;
-        return others;
+        const { looks: _, sites: __, ...rest } = shared;
+        return rest;
       },
-      branding: (request) => shared && brandingFor(shared, request),
+      branding: (request) => shared && selectBranding(shared, request),
       relay,
-      ...visitorInbox(layout, outbox, webmail.freeBytesMin),
+      ...createVisitorInbox(layout, outbox, webmail.freeBytesMin),
       begin: sessions.begin,
       link: sessions.link,
       countRequest: sessions.countRequest,
@@ -151,13 +151,13 @@ export const start: StartProcess = async (processContext) => {
       entered: sessions.entered,
       language: sessions.language,
     },
-    sessions.isQuiet,
+    sessions.isIdle,
   );
-  certificate.onNew((renewed) => {
+  certificate.onChange((renewed) => {
     currentCertificate = renewed;
-    frontEnd.renew().catch(() => {}); // It is logged.
+    frontEnd.restart().catch(() => {}); // It is logged.
   });
-  hosts.onChange(frontEnd.renew);
+  hosts.onChange(frontEnd.restart);
 
   // Beside a demo gateway, a server that was built in stays registered. With a section of its own, it does not.
   const needsToken = !pairing.hasOwner || (wasBuiltIn && processContext.settings.webmail !== undefined);

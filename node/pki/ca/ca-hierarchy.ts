@@ -11,30 +11,26 @@
 import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
-  type AuthorityFacts,
-  type AuthorityPurpose,
-  authorityDecider,
-  authorityStream,
-  ROOT_AUTHORITY_ID,
+  type CaDetails,
+  type CaPurpose,
+  caDecider,
+  caStream,
+  ROOT_CA_ID,
 } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   ISSUING_STREAM,
-  type IssuingAuthorities,
+  type IssuingCas,
   issuingDecider,
-  nextAuthorityNumber,
+  nextCaNumber,
 } from '#domain/pki/certificates/issuing.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import {
-  type AuthorityName,
-  issueRoot,
-  issueSubordinate,
-} from '#node/formats/crypto/x509/issue-authority.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { type CaName, issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   appendWithRetry,
@@ -47,43 +43,39 @@ import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { generateKey, joinDrafts } from './generate-key.ts';
 import {
-  authoritySigner,
+  buildCrlUrl,
   caCertificateUrl,
-  crlUrlOf,
-  type OwnAuthority,
-  readAuthority,
+  createCaSigner,
+  type OwnCa,
+  readCa,
   readIssuingCas,
 } from './own-authority.ts';
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 const HIERARCHY_FORMAT = 3; // The log format (domain/kernel/log-format.ts) that introduced intermediate CAs.
 
-const NAME_SUFFIXES: Readonly<Record<AuthorityPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
+const NAME_SUFFIXES: Readonly<Record<CaPurpose, string>> = { people: 'Issuing', servers: 'Servers' };
 
 /** Creates the root and its intermediate CAs unless a root exists. If two gateways race, the first wins. */
-export async function ensureAuthority(
-  ports: CaPorts,
-  settings: CaSettings,
-  meta: CommandMeta,
-): Promise<OwnAuthority> {
-  const found = await readAuthority(ports);
-  if (found) return found;
+export async function ensureRootCa(ports: CaPorts, settings: CaSettings, meta: CommandMeta): Promise<OwnCa> {
+  const existing = await readCa(ports);
+  if (existing) return existing;
   const { state } = await readIssuingCas(ports);
   const purposes = maxReadableFormat() < HIERARCHY_FORMAT ? [] : (['people', 'servers'] as const);
-  const root = makeRoot(ports, settings, meta);
+  const root = createRootCa(ports, settings, meta);
   const subordinates = purposes.map((purpose) =>
-    makeSubordinateCa(ports, settings, root, purpose, state, meta),
+    createSubordinateCa(ports, settings, root, purpose, state, meta),
   );
-  const all = await Promise.all([root, ...subordinates]);
+  const newCas = await Promise.all([root, ...subordinates]);
   try {
-    await appendWithRetry(ports.ledger, joinDrafts(all), {
-      stream: authorityStream(ROOT_AUTHORITY_ID),
+    await appendWithRetry(ports.ledger, joinDrafts(newCas), {
+      stream: caStream(ROOT_CA_ID),
       version: 0,
     });
   } catch (error) {
     if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
   }
-  const created = await readAuthority(ports);
+  const created = await readCa(ports);
   if (!created) throw new Error('the CA that was just recorded is missing from its stream');
   return created;
 }
@@ -95,25 +87,25 @@ export async function ensureAuthority(
 export async function createIssuingCa(
   ports: CaPorts,
   settings: CaSettings,
-  purpose: AuthorityPurpose,
+  purpose: CaPurpose,
   meta: CommandMeta,
 ): Promise<readonly string[]> {
-  const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
+  const root = await ensureRootCa(ports, settings, metaForStep(meta, 'root'));
   const { state, version } = await readIssuingCas(ports);
-  const parent = { ...root, sign: authoritySigner(ports, root) };
+  const parent = { ...root, sign: createCaSigner(ports, root) };
   // Also create the other intermediate CA if it is missing, so that the root no longer has to issue.
   const missing = (['people', 'servers'] as const).filter(
-    (item) => item === purpose || state[item] === ROOT_AUTHORITY_ID,
+    (item) => item === purpose || state[item] === ROOT_CA_ID,
   );
   const created = await Promise.all(
-    missing.map((p) => makeSubordinateCa(ports, settings, parent, p, state, meta)),
+    missing.map((p) => createSubordinateCa(ports, settings, parent, p, state, meta)),
   );
   await appendWithRetry(ports.ledger, joinDrafts(created), { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
 }
 
 /** The root's name plus a suffix, since CA names must be unique (S/MIME BR §7.1.4.3.1 a). */
-export function subordinateName({ subject }: X509Certificate, suffix: string): AuthorityName {
+export function subordinateName({ subject }: X509Certificate, suffix: string): CaName {
   const value = (type: string): string => attributeValues(subject, type)[0] ?? '';
   const maxLength = COMMON_NAME_CHARACTERS_MAX - suffix.length - 1;
   return {
@@ -128,21 +120,17 @@ export function subordinateName({ subject }: X509Certificate, suffix: string): A
 const ROOT_VALIDITY_DAYS = 7305; // Twenty years, because partners install it by hand.
 const SUBORDINATE_VALIDITY_DAYS = 3652; // Ten years: five generations of user certificates.
 
-export interface NewAuthority {
-  readonly facts: AuthorityFacts;
+export interface NewCa {
+  readonly facts: CaDetails;
   readonly certificate: X509Certificate;
   readonly sign: Signer;
-  /** The events, numbered from `from` within the request's batch. */
+  /** The events, numbered from `firstIndex` within the request's batch. */
   drafts(firstIndex: number): NewEvent[];
 }
 
-export async function makeRoot(
-  ports: CaPorts,
-  settings: CaSettings,
-  meta: CommandMeta,
-): Promise<NewAuthority> {
-  const authorityId = ROOT_AUTHORITY_ID;
-  const key = await makeKey(ports, authorityId, settings.rootKey, meta);
+export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: CommandMeta): Promise<NewCa> {
+  const authorityId = ROOT_CA_ID;
+  const key = await generateCaKey(ports, authorityId, settings.rootKey, meta);
   const { publicKey, sign } = key;
   const request = { ...settings, publicKey, validityDays: ROOT_VALIDITY_DAYS, atMs: meta.atMs };
   const certificate = await issueRoot(request, sign);
@@ -154,7 +142,7 @@ export async function makeRoot(
     certificate,
     sign,
     drafts: (firstIndex) => [
-      created(facts, meta, firstIndex),
+      caCreatedEvent(facts, meta, firstIndex),
       key.draft(firstIndex + 1),
       toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, firstIndex + 2),
     ],
@@ -165,18 +153,18 @@ export async function makeRoot(
  * The new CA starts issuing as soon as its events are recorded. An RSA key takes seconds, so it can be generated while
  * the issuer is still being created.
  */
-export async function makeSubordinateCa(
+export async function createSubordinateCa(
   ports: CaPorts,
   settings: CaSettings,
-  issuer: Omit<NewAuthority, 'drafts'> | Promise<NewAuthority>,
-  purpose: AuthorityPurpose,
-  issuing: IssuingAuthorities,
+  issuer: Omit<NewCa, 'drafts'> | Promise<NewCa>,
+  purpose: CaPurpose,
+  issuing: IssuingCas,
   meta: CommandMeta,
-): Promise<NewAuthority> {
-  const number = nextAuthorityNumber(issuing, purpose);
+): Promise<NewCa> {
+  const number = nextCaNumber(issuing, purpose);
   const authorityId = `${purpose}-${number}`;
   const algorithm = purpose === 'people' ? settings.issuingKey : settings.serversKey;
-  const { keyId, publicKey, sign, draft } = await makeKey(ports, authorityId, algorithm, meta);
+  const { keyId, publicKey, sign, draft } = await generateCaKey(ports, authorityId, algorithm, meta);
   const parent = await issuer;
   const name = subordinateName(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
   const { crlUrl } = parent.facts;
@@ -193,12 +181,12 @@ export async function makeSubordinateCa(
     },
     parent.sign,
   );
-  const identity = { authorityId, purpose, keyId, crlUrl: crlUrlOf(crlUrl, authorityId) };
+  const identity = { authorityId, purpose, keyId, crlUrl: buildCrlUrl(crlUrl, authorityId) };
   const facts = { ...identity, ...anchorFacts(certificate) };
   const issued = {
     type: 'CertificateIssued',
     authorityId: parent.facts.authorityId,
-    ...factsOfCertificate(certificate, keyId),
+    ...toCertificateFacts(certificate, keyId),
     at: meta.atMs,
   } as const;
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at: meta.atMs } as const;
@@ -207,7 +195,7 @@ export async function makeSubordinateCa(
     certificate,
     sign,
     drafts: (firstIndex) => [
-      created(facts, meta, firstIndex),
+      caCreatedEvent(facts, meta, firstIndex),
       draft(firstIndex + 1),
       toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, firstIndex + 2),
       toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, firstIndex + 3),
@@ -215,7 +203,7 @@ export async function makeSubordinateCa(
   };
 }
 
-async function makeKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm, meta: CommandMeta) {
+async function generateCaKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm, meta: CommandMeta) {
   const key = await generateKey(ports, algorithm, { kind: 'authority', id }, 'authority', meta);
   const sign: Signer = (scheme, tbs) => ports.keys.sign({ keyId: key.keyId, scheme, tbs });
   return { ...key, sign };
@@ -224,11 +212,11 @@ async function makeKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm, meta
 const anchorFacts = (certificate: X509Certificate) => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
-  subject: nameText(certificate.subject),
+  subject: formatDn(certificate.subject),
   notAfter: certificate.notAfterMs,
 });
 
-function created(facts: AuthorityFacts, meta: CommandMeta, index: number): NewEvent {
+function caCreatedEvent(facts: CaDetails, meta: CommandMeta, index: number): NewEvent {
   const event = { type: 'AuthorityCreated', ...facts, at: meta.atMs } as const;
-  return toNewEvent(authorityDecider, authorityStream(facts.authorityId), event, meta, index);
+  return toNewEvent(caDecider, caStream(facts.authorityId), event, meta, index);
 }

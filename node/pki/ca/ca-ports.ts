@@ -27,18 +27,18 @@ export interface CaSettings {
   readonly issuingKey: KeyAlgorithm;
   /** For the CA that issues the gateway's server certificates. */
   readonly serversKey: KeyAlgorithm;
-  readonly personKey: KeyAlgorithm;
+  readonly userKey: KeyAlgorithm;
 }
 
 /** RSA, because every mail client of the last twenty years supports it (gpgsm and NSS). All TLS clients support P-256. */
-const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' | 'personKey'> = {
+const CA_KEYS_DEFAULT: Pick<CaSettings, 'rootKey' | 'issuingKey' | 'serversKey' | 'userKey'> = {
   rootKey: { type: 'rsa', bits: 4096 },
   issuingKey: { type: 'rsa', bits: 4096 }, // S/MIME Baseline Requirements §6.1.5, since ballot SMC017v2.
   serversKey: { type: 'ec', curve: 'P-256' },
-  personKey: { type: 'rsa', bits: 3072 },
+  userKey: { type: 'rsa', bits: 3072 },
 };
 
-export function caSettingsOf(settings: Settings): CaSettings {
+export function toCaSettings(settings: Settings): CaSettings {
   const { commonName, organization, country, crlUrl, ocspUrl } = settings.ca;
   return {
     ...CA_KEYS_DEFAULT,
@@ -46,14 +46,14 @@ export function caSettingsOf(settings: Settings): CaSettings {
     organization,
     country,
     ocspUrl,
-    crlUrl: crlUrl ?? `http://${publicName(settings)}${portOf(settings)}/crl/internal.crl`,
+    crlUrl: crlUrl ?? `http://${publicName(settings)}${crlPortSuffix(settings)}/crl/internal.crl`,
   };
 }
 
 const HTTP_PORT = 80;
 
 /** The port on which this gateway serves the CRL. It is 80 behind a port forward, and by default. */
-function portOf({ web: { crl }, publish }: Settings): string {
+function crlPortSuffix({ web: { crl }, publish }: Settings): string {
   const port = crl?.port ?? publish?.httpPort ?? HTTP_PORT;
   return port === HTTP_PORT ? '' : `:${port}`;
 }

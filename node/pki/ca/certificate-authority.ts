@@ -6,27 +6,27 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
-import type { AuthorityRequest } from '#domain/pki/certificates/issuing.ts';
+import type { CaRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type CommandMeta, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
-import { createIssuingCa, ensureAuthority } from './ca-hierarchy.ts';
+import { createIssuingCa, ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type EnrolRequest, type EnrolResult, enrolPerson } from './enrol-person.ts';
-import { issuerFor, type OwnAuthority } from './own-authority.ts';
-import { type PersonRequestResult, requestForPerson } from './person-csr.ts';
+import { type EnrolRequest, type EnrolResult, enrolUser } from './enrol-person.ts';
+import { findIssuingCa, type OwnCa } from './own-authority.ts';
+import { requestForUser, type UserCsrResult } from './person-csr.ts';
 import { ensureCrls } from './publish-crl.ts';
 import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
 import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
-import { type InstallResult, installAuthority, requestAuthority } from './subordinate-ca.ts';
+import { type InstallResult, installCa, requestCa } from './subordinate-ca.ts';
 
 export interface CertificateAuthority {
   /**
    * Creates the CAs' keys, certificates and first CRLs at first start. Later calls return the existing root, and may
    * leave a due CRL for later.
    */
-  ensure(meta: CommandMeta): Promise<OwnAuthority>;
+  ensure(meta: CommandMeta): Promise<OwnCa>;
   /** Provisions a user of our mail domains. Returns immediately if they have keys that last another month. */
   enrol(request: EnrolRequest, meta: CommandMeta): Promise<EnrolResult>;
   /** Revokes our own or an external certificate. Our own is on a new CRL when this resolves. */
@@ -34,15 +34,15 @@ export interface CertificateAuthority {
   /** Call about hourly, on any gateway. Returns true if a new CRL was issued. */
   ensureCrl(meta: CommandMeta): Promise<boolean>;
   /** Creates a new intermediate CA for user or server certificates. Returns the ids of the CAs created. */
-  createIssuing(purpose: AuthorityPurpose, meta: CommandMeta): Promise<readonly string[]>;
+  createIssuing(purpose: CaPurpose, meta: CommandMeta): Promise<readonly string[]>;
   /** Creates a CSR for a user's certificate from an external CA. The certificate is imported later. */
-  requestForPerson(
-    person: { readonly address: string; readonly name: string },
+  requestForUser(
+    user: { readonly address: string; readonly name: string },
     meta: CommandMeta,
-  ): Promise<PersonRequestResult>;
-  /** Creates a CSR for an intermediate CA under an external root; `installAuthority` installs the result. */
-  requestAuthority(meta: CommandMeta): Promise<AuthorityRequest>;
-  installAuthority(certificates: readonly X509Certificate[], meta: CommandMeta): Promise<InstallResult>;
+  ): Promise<UserCsrResult>;
+  /** Creates a CSR for an intermediate CA under an external root; `installCa` installs the result. */
+  requestCa(meta: CommandMeta): Promise<CaRequest>;
+  installCa(certificates: readonly X509Certificate[], meta: CommandMeta): Promise<InstallResult>;
   /** Exports the root's private key for offline storage, removes it from the gateways, or lends it back for an hour. */
   readonly rootKey: {
     save(password: string, meta: CommandMeta): Promise<RootKeyResult<Uint8Array>>;
@@ -51,16 +51,16 @@ export interface CertificateAuthority {
   };
 }
 
-export function certificateAuthority(ports: CaPorts, settings: CaSettings): CertificateAuthority {
+export function createCertificateAuthority(ports: CaPorts, settings: CaSettings): CertificateAuthority {
   const inFlight = new Map<string, Promise<EnrolResult>>();
 
-  async function ensure(meta: CommandMeta): Promise<OwnAuthority> {
-    const authority = await ensureAuthority(ports, settings, meta);
+  async function ensure(meta: CommandMeta): Promise<OwnCa> {
+    const ca = await ensureRootCa(ports, settings, meta);
     // Start even if a due CRL cannot be recorded now; `ensureCrl` is called periodically.
     await ensureCrls(ports, meta).catch((error: unknown) => {
       if (!isLogUnavailable(error)) throw error;
     });
-    return authority;
+    return ca;
   }
 
   return {
@@ -69,9 +69,9 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
       const key = addressKey(request.address);
       const pending = inFlight.get(key);
       if (pending) return pending;
-      const running = ensureAuthority(ports, settings, metaForStep(meta, 'authority'))
-        .then(async (root) => (await issuerFor(ports, 'people')) ?? root)
-        .then((authority) => enrolPerson(ports, settings, authority, request, meta))
+      const running = ensureRootCa(ports, settings, metaForStep(meta, 'authority'))
+        .then(async (root) => (await findIssuingCa(ports, 'people')) ?? root)
+        .then((ca) => enrolUser(ports, settings, ca, request, meta))
         .finally(() => inFlight.delete(key));
       inFlight.set(key, running);
       return running;
@@ -87,10 +87,10 @@ export function certificateAuthority(ports: CaPorts, settings: CaSettings): Cert
       await ensureCrls(ports, meta);
       return created;
     },
-    requestForPerson: (person, meta) => requestForPerson(ports, settings, person, meta),
-    requestAuthority: (meta) => requestAuthority(ports, settings, meta),
-    async installAuthority(certificates, meta) {
-      const installed = await installAuthority(ports, settings, certificates, meta);
+    requestForUser: (user, meta) => requestForUser(ports, settings, user, meta),
+    requestCa: (meta) => requestCa(ports, settings, meta),
+    async installCa(certificates, meta) {
+      const installed = await installCa(ports, settings, certificates, meta);
       if (installed.kind === 'done') await ensureCrls(ports, meta);
       return installed;
     },

@@ -8,39 +8,39 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import type { ExternalOrders } from './reissue-externally.ts';
-import { reissueStep } from './reissue-job.ts';
-import { renewAuthorities, renewOpenPgpKeys, renewPeople } from './renewal.ts';
+import { createReissueStep } from './reissue-job.ts';
+import { renewIntermediateCas, renewOpenPgpKeys, renewUserCertificates } from './renewal.ts';
 
 const RENEW_MS = 3_600_000; // CRLs are renewed days before they expire, so hourly is often enough.
 const POLL_MS = 2_000; // Short, so that an operator who starts a reissue sees progress at once.
 
 export interface CertificateJobOptions {
   readonly ports: { readonly ledger: LedgerPort; readonly keys: KeysPort };
-  readonly authority: CertificateAuthority;
+  readonly certificateAuthority: CertificateAuthority;
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
   readonly external: ExternalOrders;
   readonly node: string;
   readonly nowMs: () => number;
   /** Whether this gateway is the one that runs the job. */
-  readonly leads: (job: string) => Promise<boolean>;
+  readonly isLeader: (job: string) => Promise<boolean>;
   readonly log: Log;
 }
 
 /** Returns a function that stops the jobs and resolves once they have finished. */
 export function startCertificateJobs(options: CertificateJobOptions): () => Promise<void> {
-  const { ports, authority, models, node, nowMs, leads: isLeader, log } = options;
-  const stopped = new AbortController();
-  const { signal } = stopped;
+  const { ports, certificateAuthority, models, node, nowMs, isLeader, log } = options;
+  const controller = new AbortController();
+  const { signal } = controller;
   const wait = (ms: number): Promise<void> => pause(ms, signal);
-  const step = reissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
+  const step = createReissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
 
   async function renew(): Promise<void> {
     if (!(await isLeader('crl'))) return; // Another gateway does it.
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
-    await renewAuthorities(ports, authority, meta);
-    await authority.ensureCrl(meta);
-    await renewPeople(ports, authority, models, meta, (address, why) =>
+    await renewIntermediateCas(ports, certificateAuthority, meta);
+    await certificateAuthority.ensureCrl(meta);
+    await renewUserCertificates(ports, certificateAuthority, models, meta, (address, why) =>
       log.warn({ address, why }, 'certificate not renewed'),
     );
     await renewOpenPgpKeys(models, ports, { ...meta, requestId: randomUUID() }, (address, why) =>
@@ -52,9 +52,13 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     while (!signal.aborted && (await isLeader('crl')) && (await step()));
   }
 
-  const repeat = async (job: () => Promise<void>, everyMs: number, failureMessage: string): Promise<void> => {
+  const repeat = async (
+    job: () => Promise<void>,
+    intervalMs: number,
+    failureMessage: string,
+  ): Promise<void> => {
     while (!signal.aborted) {
-      await wait(everyMs);
+      await wait(intervalMs);
       if (!signal.aborted)
         await job().catch((error: Error) => log.error({ error: error.message }, failureMessage));
     }
@@ -64,7 +68,7 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     repeat(reissue, POLL_MS, 'could not reissue certificates'),
   ];
   return async () => {
-    stopped.abort();
+    controller.abort();
     await Promise.all(running);
   };
 }

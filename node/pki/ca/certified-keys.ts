@@ -5,7 +5,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { type CertifiedKey, keysOf, type SmimeKeys } from '#domain/users/person.ts';
+import { type CertifiedKey, listSmimeKeys, type SmimeKeys } from '#domain/users/person.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
@@ -18,11 +18,13 @@ interface CertifiedOwnKey {
 }
 
 /** Includes old keys, which still decrypt old mail. */
-export function certifiedKeys(models: ReadModels, address: string): CertifiedOwnKey[] {
+export function listCertifiedKeys(models: ReadModels, address: string): CertifiedOwnKey[] {
   // Match by public key, since a certificate may have been known before its private key was imported. Consider only
   // this user's keys, so that a certificate for someone else's key cannot be used to decrypt with it.
-  const keys = new Map(models.ownKeys.ofAddress(address).map((key) => [publicKeyOf(key).sha256, key]));
-  return models.certificates.withAddress(address).flatMap((certificate) => {
+  const keys = new Map(
+    models.ownKeys.listByAddress(address).map((key) => [getPublicKeyFacts(key).sha256, key]),
+  );
+  return models.certificates.listAllByAddress(address).flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
     return key === undefined ? [] : [{ certificate, key }];
   });
@@ -32,25 +34,27 @@ export function certifiedKeys(models: ReadModels, address: string): CertifiedOwn
  * The keys for a certificate that is assigned to an address in `domain`. Another gateway's domain certificate may contain
  * any address or none, so its key is recorded under a domain's reserved address instead.
  */
-export function keysOfAssigned(models: ReadModels, sha256: string, domain: string): CertifiedOwnKey[] {
+export function findAssignedKeys(models: ReadModels, sha256: string, domain: string): CertifiedOwnKey[] {
   const certificate = models.certificates.get(sha256);
   if (!certificate) return [];
   const { addresses, keyId, publicKeySha256 } = certificate.facts;
   const importedWith = keyId === null ? null : models.ownKeys.get(keyId);
   return [...addresses, domainKeysAddress(domain)]
-    .flatMap((owner) => models.ownKeys.ofAddress(owner))
+    .flatMap((owner) => models.ownKeys.listByAddress(owner))
     .concat(importedWith?.facts.owner.kind === 'person' ? importedWith : [])
-    .filter((key) => publicKeyOf(key).sha256 === publicKeySha256)
+    .filter((key) => getPublicKeyFacts(key).sha256 === publicKeySha256)
     .map((key) => ({ certificate, key }));
 }
 
 /** The user's key that a certificate belongs to, for example after a request to an external CA. */
-export function ownKeyFor(
+export function findOwnKey(
   models: Pick<ReadModels, 'ownKeys'>,
   { addresses, publicKeySha256: requested }: Pick<KnownCertificate['facts'], 'addresses' | 'publicKeySha256'>,
 ): { readonly keyId: string; readonly address: string } | null {
   for (const address of addresses) {
-    const key = models.ownKeys.ofAddress(address).find((item) => publicKeyOf(item).sha256 === requested);
+    const key = models.ownKeys
+      .listByAddress(address)
+      .find((item) => getPublicKeyFacts(item).sha256 === requested);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
@@ -65,9 +69,9 @@ interface PublicKeyFacts {
 /** Cached, because every message needs them. */
 const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
 
-function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
-  const known = publicKeys.get(facts);
-  if (known) return known;
+function getPublicKeyFacts({ facts }: OwnKey): PublicKeyFacts {
+  const cached = publicKeys.get(facts);
+  if (cached) return cached;
   const spki = fromBase64Url(facts.publicKey);
   const parsed = {
     sha256: hash('sha256', spki),
@@ -91,9 +95,9 @@ export function currentSmimeKeys(
   at: Instant,
   renewBeforeMs: number,
 ): SmimeKeys | null {
-  const recorded = models.people.person(address)?.smime;
-  const assigned = new Set(recorded ? keysOf(recorded).map(({ certificate }) => certificate) : []);
-  const all = certifiedKeys(models, address).filter(({ certificate, key }) => {
+  const recorded = models.users.findEnrolled(address)?.smime;
+  const assigned = new Set(recorded ? listSmimeKeys(recorded).map(({ certificate }) => certificate) : []);
+  const candidates = listCertifiedKeys(models, address).filter(({ certificate, key }) => {
     const { facts, status, trust, origin } = certificate;
     if (key.status !== 'active' || status !== 'known' || trust === 'distrusted') return false;
     if (at < facts.notBefore || at > facts.notAfter) return false;
@@ -101,24 +105,24 @@ export function currentSmimeKeys(
     return origin !== 'own-ca' || (assigned.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
   // Post-quantum keys are kept apart, because most recipients do not support them.
-  const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
-  const classical = all.filter((item) => !hasPostQuantumKey(item));
-  const ordered = models.externalIssuing.latestOf(address.toLowerCase());
+  const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => getPublicKeyFacts(key).isPostQuantum;
+  const classical = candidates.filter((item) => !hasPostQuantumKey(item));
+  const ordered = models.externalIssuing.findLatestCertificate(address.toLowerCase());
   const since = ordered && models.certificates.get(ordered.sha256)?.firstPosition;
-  const signature = best(classical, 'sign', since ?? 0n);
-  const encrypting = best(classical, 'encrypt', since ?? 0n);
+  const signature = selectBest(classical, 'sign', since ?? 0n);
+  const encrypting = selectBest(classical, 'encrypt', since ?? 0n);
   if (!signature || !encrypting) return null;
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
   const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
   const encryption = alsoEncrypts && isOwnCa(signature) === isOwnCa(encrypting) ? signature : encrypting;
-  const postQuantumKeys = all.filter(hasPostQuantumKey);
-  const postQuantum = [best(postQuantumKeys, 'encrypt'), best(postQuantumKeys, 'sign')].filter(
+  const postQuantumKeys = candidates.filter(hasPostQuantumKey);
+  const postQuantum = [selectBest(postQuantumKeys, 'encrypt'), selectBest(postQuantumKeys, 'sign')].filter(
     (item) => item !== undefined,
   );
   return {
-    signature: certifiedKey(signature),
-    encryption: certifiedKey(encryption),
-    ...(postQuantum.length > 0 && { postQuantum: postQuantum.map(certifiedKey) }),
+    signature: toCertifiedKey(signature),
+    encryption: toCertifiedKey(encryption),
+    ...(postQuantum.length > 0 && { postQuantum: postQuantum.map(toCertifiedKey) }),
     notAfter: Math.min(signature.certificate.facts.notAfter, encryption.certificate.facts.notAfter),
   };
 }
@@ -131,8 +135,8 @@ export function isIssuerRevoked(
   if (authorityId === null) return false;
   for (const { facts: issuer } of authorities.authorities()) {
     if (issuer.authorityId !== authorityId) continue;
-    const known = certificates.get(issuer.sha256);
-    return known !== null && isIssuerRevokedSince(facts, known);
+    const issuerCertificate = certificates.get(issuer.sha256);
+    return issuerCertificate !== null && isIssuerRevokedSince(facts, issuerCertificate);
   }
   return false;
 }
@@ -140,18 +144,19 @@ export function isIssuerRevoked(
 /** The keys to record for a user whose certificates have changed, or null if the record is up to date. */
 export function updatedSmimeKeys(models: ReadModels, address: string, at: Instant): SmimeKeys | null {
   const smime = currentSmimeKeys(models, address, at, 0);
-  const recordedKeys = models.people.person(address)?.smime;
-  const names = (item?: SmimeKeys | null) => item && keysOf(item).map(({ certificate }) => certificate);
-  return isDeepStrictEqual(names(smime), names(recordedKeys)) ? null : smime;
+  const recordedKeys = models.users.findEnrolled(address)?.smime;
+  const certificateIds = (item?: SmimeKeys | null) =>
+    item && listSmimeKeys(item).map(({ certificate }) => certificate);
+  return isDeepStrictEqual(certificateIds(smime), certificateIds(recordedKeys)) ? null : smime;
 }
 
-const certifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => ({
+const toCertifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => ({
   keyId: key.facts.keyId,
   certificate: certificate.facts.sha256,
 });
 
-function best(
-  all: readonly CertifiedOwnKey[],
+function selectBest(
+  candidates: readonly CertifiedOwnKey[],
   usage: 'sign' | 'encrypt',
   since = 0n,
 ): CertifiedOwnKey | undefined {
@@ -161,7 +166,7 @@ function best(
     certificate.facts.notAfter,
     Number(certificate.firstPosition),
   ];
-  return all
+  return candidates
     .filter(({ certificate }) => certificate.facts.usages.includes(usage))
     .sort((a, b) => {
       const [rankA, rankB] = [rank(a), rank(b)];

@@ -27,7 +27,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { generateOpenPgpKey } from './generate-key.ts';
-import { readAuthority } from './own-authority.ts';
+import { readCa } from './own-authority.ts';
 
 const OWNER = { kind: 'authority', id: 'openpgp' } as const;
 const SUBJECT = `authority/${OWNER.id}`;
@@ -41,7 +41,7 @@ export interface CompanyKeyPorts {
 }
 
 /** Returns null while the key cannot be recorded, as with older gateways in the cluster. User keys are then not certified. */
-export async function companyCertifier(
+export async function getCompanyCertifier(
   ports: CompanyKeyPorts,
   meta: CommandMeta,
 ): Promise<OpenPgpSigner | null> {
@@ -66,7 +66,7 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
   const keyId = randomUUID();
   const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
   const created = await generateOpenPgpKey(ports, {
-    userId: { name: `${await companyName(ports)} (certifies keys)` },
+    userId: { name: `${await readCompanyName(ports)} (certifies keys)` },
     certifiesOnly: true,
     subject: SUBJECT,
     eventRef,
@@ -93,8 +93,8 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
 }
 
 /** The organisation name of the built-in CA. */
-async function companyName({ ledger }: CompanyKeyPorts): Promise<string> {
-  const subject = (await readAuthority({ ledger }))?.certificate.subject;
+async function readCompanyName({ ledger }: CompanyKeyPorts): Promise<string> {
+  const subject = (await readCa({ ledger }))?.certificate.subject;
   const [organization] = subject ? attributeValues(subject, OID.organizationName) : [];
   return organization ?? 'Sealgate';
 }

@@ -8,7 +8,7 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { type CommandMeta, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -17,7 +17,10 @@ export const matchesCsr = (request: Base64Url, { spki }: X509Certificate): boole
   Buffer.from(request, 'base64url').includes(Buffer.from(spki));
 
 /** The issuers up to a root, as far as `others` contains them. */
-export function issuerChain(leaf: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
+export function buildIssuerChain(
+  leaf: X509Certificate,
+  others: readonly X509Certificate[],
+): X509Certificate[] {
   const chain: X509Certificate[] = [];
   for (let last = leaf; !last.isSelfIssued && chain.length < others.length; ) {
     const issuer = others.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
@@ -38,7 +41,7 @@ export async function addImportDrafts(
   for (const certificate of [leaf, ...issuers]) {
     const stream = certificateStream(certificate.sha256);
     if ((await ledger.readStream(stream)).length > 0) continue;
-    const facts = factsOfCertificate(certificate, certificate === leaf ? keyId : null);
+    const facts = toCertificateFacts(certificate, certificate === leaf ? keyId : null);
     // The operator who chose the CA vouches for what it issues.
     const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
     drafts.push(toNewEvent(certificateDecider, stream, imported, meta, drafts.length));

@@ -4,9 +4,9 @@ import {
   ALL_DOMAINS,
   type CertificateProfile,
   certificateProfileDecider,
-  type PersonKey,
   type PostQuantumKeys,
   profileStream,
+  type UserKeyType,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { separatesKeys } from '#domain/pki/keys/key-storage-policy.ts';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
@@ -15,7 +15,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { readKeyStoragePolicy } from './generate-key.ts';
 
-const ALGORITHMS: Readonly<Record<PersonKey, KeyAlgorithm>> = {
+const ALGORITHMS: Readonly<Record<UserKeyType, KeyAlgorithm>> = {
   'rsa-2048': { type: 'rsa', bits: 2048 },
   'rsa-3072': { type: 'rsa', bits: 3072 },
   'rsa-4096': { type: 'rsa', bits: 4096 },
@@ -40,23 +40,23 @@ export interface EffectiveProfile extends Omit<CertificateProfile, 'key' | 'post
   readonly postQuantum: readonly KeyAlgorithm[];
 }
 
-export async function profileFor(
+export async function resolveProfile(
   ports: Pick<CaPorts, 'ledger'>,
-  settings: Pick<CaSettings, 'personKey'>,
+  settings: Pick<CaSettings, 'userKey'>,
   domain: string,
   { certificatesPerPerson }: Pick<MailDomainSettings, 'certificatesPerPerson'>,
 ): Promise<EffectiveProfile> {
-  const profile = await profileOf(ports, domain);
+  const profile = await loadProfile(ports, domain);
   // If only signing keys or only decryption keys are kept in the HSM, they must be separate keys.
   const needsSeparateKeys = separatesKeys(await readKeyStoragePolicy(ports));
   if (profile) {
     const certificates = needsSeparateKeys ? 'two' : profile.certificates;
-    const postQuantum = postQuantumOf(profile);
+    const postQuantum = postQuantumAlgorithms(profile);
     return { ...profile, certificates, algorithm: ALGORITHMS[profile.key], postQuantum };
   }
   return {
     validityDays: VALIDITY_DAYS,
-    algorithm: settings.personKey,
+    algorithm: settings.userKey,
     certificates: needsSeparateKeys ? 'two' : certificatesPerPerson,
     organization: null,
     postQuantum: [],
@@ -65,13 +65,13 @@ export async function profileFor(
 
 /** The number of post-quantum keys that each user of the domain should have. */
 export const countPostQuantum = async (ports: Pick<CaPorts, 'ledger'>, domain: string): Promise<number> =>
-  postQuantumOf(await profileOf(ports, domain)).length;
+  postQuantumAlgorithms(await loadProfile(ports, domain)).length;
 
-const postQuantumOf = (profile: CertificateProfile | null): readonly KeyAlgorithm[] =>
+const postQuantumAlgorithms = (profile: CertificateProfile | null): readonly KeyAlgorithm[] =>
   profile?.postQuantum ? POST_QUANTUM[profile.postQuantum] : [];
 
 /** The domain's own profile, else the default one, else null. */
-async function profileOf(
+async function loadProfile(
   { ledger }: Pick<CaPorts, 'ledger'>,
   domain: string,
 ): Promise<CertificateProfile | null> {

@@ -13,25 +13,25 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
-  certificateOf,
   externalRequestDecider,
   externalRequestStream,
+  lastIssuedCertificate,
 } from '#domain/pki/certificates/external-request.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
+import { domainSignerAddress, parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import {
   type CertifiedKey,
-  keysOf,
-  type Person,
-  type PersonCommand,
-  type PersonEvent,
-  type PersonRefusal,
-  personDecider,
-  personStream,
+  listSmimeKeys,
   type SmimeKeys,
+  type User,
+  type UserCommand,
+  type UserEvent,
+  type UserRefusal,
+  userDecider,
+  userStream,
 } from '#domain/users/person.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
@@ -42,10 +42,10 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type EffectiveProfile, profileFor } from './effective-profile.ts';
+import { type EffectiveProfile, resolveProfile } from './effective-profile.ts';
 import { generateKey, joinDrafts } from './generate-key.ts';
-import { areKeysUsable, hasPostQuantum, isCompromised } from './key-status.ts';
-import { authoritySigner, issuerUrls, type OwnAuthority } from './own-authority.ts';
+import { areKeysUsable, hasPostQuantumKeys, isCompromised } from './key-status.ts';
+import { createCaSigner, issuerUrls, type OwnCa } from './own-authority.ts';
 
 export interface EnrolRequest {
   /** Canonical. It is converted to lower case. */
@@ -68,12 +68,12 @@ export interface ReissueOptions {
 
 export type EnrolResult =
   | { readonly kind: 'done'; readonly smime: SmimeKeys }
-  | { readonly kind: 'refused'; readonly refusal: PersonRefusal | 'not-our-domain' };
+  | { readonly kind: 'refused'; readonly refusal: UserRefusal | 'not-our-domain' };
 
-export async function enrolPerson(
+export async function enrolUser(
   ports: CaPorts,
   settings: CaSettings,
-  authority: OwnAuthority,
+  ca: OwnCa,
   { address: rawAddress, name, atFirstNeed = false, reissue: reissueOptions }: EnrolRequest,
   meta: CommandMeta,
 ): Promise<EnrolResult> {
@@ -81,26 +81,26 @@ export async function enrolPerson(
   const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainOf(address)));
   if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
-  const profile = await profileFor(ports, settings, domain.domain, domain.settings);
-  const enrol: PersonCommand = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs };
-  let created: CertifiedPerson | null = null;
+  const profile = await resolveProfile(ports, settings, domain.domain, domain.settings);
+  const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs };
+  let created: CertifiedUser | null = null;
   for (let attempt = 0; ; attempt++) {
-    const { person, version } = await readPerson(ports, address);
+    const { person, version } = await readUser(ports, address);
     const smime = person.status === 'enrolled' ? person.smime : null;
     const isUsable = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
     const validKeys = isUsable ? smime : null;
-    if (validKeys && (await hasPostQuantum(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
+    if (validKeys && (await hasPostQuantumKeys(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: validKeys };
     }
-    const enrolled = personDecider.decide(enrol, person);
+    const enrolled = userDecider.decide(enrol, person);
     if (enrolled.kind === 'refused') return enrolled;
     // The same request may recur at the next renewal, and its events then need different ids.
     const batchMeta = metaForStep(meta, version);
     const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
-    const toCertify = { authority, profile, ocspUrl, address, keys, validKeys };
-    created ??= await certifyPerson(ports, toCertify, batchMeta);
-    const drafts = await draftsFor(
+    const toCertify = { ca, profile, ocspUrl, address, keys, validKeys };
+    created ??= await certifyUser(ports, toCertify, batchMeta);
+    const drafts = await buildDrafts(
       ports,
       created,
       person,
@@ -109,41 +109,41 @@ export async function enrolPerson(
       batchMeta,
       reissueOptions,
     );
-    if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
+    if (!(await tryAppend(ports.ledger, drafts, { stream: userStream(address), version }, attempt))) {
       if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
       continue;
     }
     // Read again: the same request on another gateway may have recorded its own keys under the same ids.
-    const after = (await readPerson(ports, address)).person;
-    if (after.status === 'enrolled' && after.smime) return { kind: 'done', smime: after.smime };
+    const updated = (await readUser(ports, address)).person;
+    if (updated.status === 'enrolled' && updated.smime) return { kind: 'done', smime: updated.smime };
   }
 }
 
-async function readPerson(ports: CaPorts, address: string): Promise<{ person: Person; version: number }> {
-  const stored = await ports.ledger.readStream(personStream(address));
-  return { person: foldStream(personDecider, stored), version: stored.length };
+async function readUser(ports: CaPorts, address: string): Promise<{ person: User; version: number }> {
+  const stored = await ports.ledger.readStream(userStream(address));
+  return { person: foldStream(userDecider, stored), version: stored.length };
 }
 
-async function draftsFor(
+async function buildDrafts(
   ports: CaPorts,
-  created: CertifiedPerson,
-  person: Person,
-  enrolled: readonly PersonEvent[],
+  created: CertifiedUser,
+  user: User,
+  enrolled: readonly UserEvent[],
   address: string,
   meta: CommandMeta,
   reissue: ReissueOptions | undefined,
 ): Promise<NewEvent[]> {
-  const assigned: PersonEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
+  const assigned: UserEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
   const events = [...enrolled, assigned];
-  const drafts = events.map((event, i) => toNewEvent(personDecider, personStream(address), event, meta, i));
+  const drafts = events.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i));
   drafts.push(...created.drafts(drafts.length));
-  const old = person.status === 'enrolled' && person.smime;
+  const old = user.status === 'enrolled' && user.smime;
   const request = await loadState(ports.ledger, externalRequestDecider, externalRequestStream(address));
   // The new keys only supplement a certificate from an external CA, unless they are meant to replace it.
-  const kept = reissue && !reissue.keepsOrdered ? null : certificateOf(request);
-  const replaced = old ? keysOf(old).filter(({ certificate }) => certificate !== kept) : [];
+  const keptCertificate = reissue && !reissue.keepsOrdered ? null : lastIssuedCertificate(request);
+  const replaced = old ? listSmimeKeys(old).filter(({ certificate }) => certificate !== keptCertificate) : [];
   const oldKeys = new Set(replaced.map(({ keyId }) => keyId));
-  for (const { keyId } of keysOf(created.smime)) oldKeys.delete(keyId);
+  for (const { keyId } of listSmimeKeys(created.smime)) oldKeys.delete(keyId);
   for (const keyId of oldKeys) drafts.push(...(await retireKey(ports, keyId, meta, drafts.length)));
   return drafts;
 }
@@ -169,14 +169,14 @@ async function retireKey(
 
 // A user's new keys and certificates, per the mail domain's profile, with the events that record them.
 
-export interface CertifiedPerson {
+export interface CertifiedUser {
   readonly smime: SmimeKeys;
   /** The events, numbered from the given index. */
   drafts(firstIndex: number): NewEvent[];
 }
 
-export interface PersonToCertify {
-  readonly authority: OwnAuthority;
+export interface UserCertificationRequest {
+  readonly ca: OwnCa;
   readonly profile: EffectiveProfile;
   readonly ocspUrl: string | undefined;
   /** Canonical. */
@@ -187,29 +187,29 @@ export interface PersonToCertify {
   readonly validKeys: SmimeKeys | null;
 }
 
-interface ToCertify {
+interface KeyRequest {
   readonly usage: 'sign' | 'encrypt' | 'both';
   /** An existing key. If absent, a new one is generated. */
   readonly keyId?: string | undefined;
   readonly algorithm: KeyAlgorithm;
 }
 
-async function certifyPerson(
+async function certifyUser(
   ports: CaPorts,
-  person: PersonToCertify,
+  user: UserCertificationRequest,
   meta: CommandMeta,
-): Promise<CertifiedPerson> {
-  const { validKeys, profile } = person;
-  const make = (requested: readonly ToCertify[]) =>
-    Promise.all(requested.map((item) => certify(ports, person, item, meta)));
-  const classical = await make(validKeys ? [] : classicalOf(person));
-  const postQuantumKeys = await make(
+): Promise<CertifiedUser> {
+  const { validKeys, profile } = user;
+  const certifyAll = (requested: readonly KeyRequest[]) =>
+    Promise.all(requested.map((item) => certify(ports, user, item, meta)));
+  const classical = await certifyAll(validKeys ? [] : classicalKeyRequests(user));
+  const postQuantumKeys = await certifyAll(
     profile.postQuantum.map((algorithm) => ({
       usage: algorithm.type.startsWith('ml-kem') ? 'encrypt' : 'sign',
       algorithm,
     })),
   );
-  const { postQuantum: _, ...smime } = validKeys ?? smimeKeysOf(classical);
+  const { postQuantum: _, ...smime } = validKeys ?? toSmimeKeys(classical);
   return {
     smime: {
       ...smime,
@@ -219,20 +219,20 @@ async function certifyPerson(
   };
 }
 
-function classicalOf({ keys, profile, address }: PersonToCertify): ToCertify[] {
+function classicalKeyRequests({ keys, profile, address }: UserCertificationRequest): KeyRequest[] {
   const { algorithm, certificates } = profile;
   // Partners must install domain certificates by hand, so a domain gets only one.
-  const wantsTwo = certificates === 'two' && domainOfKeys(address) === null;
-  const hasTwo = keys ? keys.signature.keyId !== keys.encryption.keyId : wantsTwo;
+  const prefersSeparateKeys = certificates === 'two' && parseDomainKeysAddress(address) === null;
+  const hasSeparateKeys = keys ? keys.signature.keyId !== keys.encryption.keyId : prefersSeparateKeys;
   const signature = { algorithm, keyId: keys?.signature.keyId };
-  if (!hasTwo) return [{ usage: 'both', ...signature }];
+  if (!hasSeparateKeys) return [{ usage: 'both', ...signature }];
   return [
     { usage: 'sign', ...signature },
     { usage: 'encrypt', algorithm, keyId: keys?.encryption.keyId },
   ];
 }
 
-function smimeKeysOf(created: readonly Certified[]): SmimeKeys {
+function toSmimeKeys(created: readonly IssuedKey[]): SmimeKeys {
   const signature = created[0]!;
   const encryption = created.at(-1)!;
   return {
@@ -242,7 +242,7 @@ function smimeKeysOf(created: readonly Certified[]): SmimeKeys {
   };
 }
 
-interface Certified {
+interface IssuedKey {
   readonly certified: CertifiedKey;
   readonly notAfterMs: number;
   drafts(firstIndex: number): NewEvent[];
@@ -250,31 +250,31 @@ interface Certified {
 
 async function certify(
   ports: CaPorts,
-  { authority, profile, ocspUrl, address }: PersonToCertify,
-  { usage, keyId, algorithm }: ToCertify,
+  { ca, profile, ocspUrl, address }: UserCertificationRequest,
+  { usage, keyId, algorithm }: KeyRequest,
   meta: CommandMeta,
-): Promise<Certified> {
+): Promise<IssuedKey> {
   const key = keyId
-    ? await recordedKey(ports, keyId)
+    ? await loadRecordedKey(ports, keyId)
     : await generateKey(ports, algorithm, { kind: 'person', address }, usage, meta);
-  const domain = domainOfKeys(address);
+  const domain = parseDomainKeysAddress(address);
   const certificate = await issueMailCertificate(
     {
-      issuer: authority.certificate,
+      issuer: ca.certificate,
       address,
-      alsoNamed: domain === null ? [] : [domainSignerAddress(domain)],
+      aliases: domain === null ? [] : [domainSignerAddress(domain)],
       publicKey: key.publicKey,
       usage,
       organization: profile.organization ?? undefined,
       validityDays: profile.validityDays,
       atMs: meta.atMs,
-      ...issuerUrls(authority),
+      ...issuerUrls(ca),
       ocspUrl,
     },
-    authoritySigner(ports, authority),
+    createCaSigner(ports, ca),
   );
-  const { authorityId } = authority.facts;
-  const facts = factsOfCertificate(certificate, key.keyId);
+  const { authorityId } = ca.facts;
+  const facts = toCertificateFacts(certificate, key.keyId);
   const issued = { type: 'CertificateIssued', authorityId, ...facts, at: meta.atMs } as const;
   const stream = certificateStream(certificate.sha256);
   return {
@@ -287,7 +287,7 @@ async function certify(
   };
 }
 
-async function recordedKey(
+async function loadRecordedKey(
   { ledger }: CaPorts,
   keyId: string,
 ): Promise<{ keyId: string; publicKey: Uint8Array }> {

@@ -9,11 +9,11 @@ import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
-import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
+import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import { perAddress } from '#projections/per-address.ts';
+import { memoiseByAddress } from '#projections/per-address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** An item in use that expires. */
@@ -64,15 +64,15 @@ export function listExpiries(deps: ExpiryDeps, nowMs: number, partnersUntilMs: n
     .sort((a, b) => a.endsAtMs - b.endsAtMs);
 }
 
-function* userExpiries({ people, certificates, externalIssuing, ownKeys }: ReadModels): Iterable<ExpiryRow> {
-  for (const { address, smime, openPgp } of people.people()) {
+function* userExpiries({ users, certificates, externalIssuing, ownKeys }: ReadModels): Iterable<ExpiryRow> {
+  for (const { address, smime, openPgp } of users.people()) {
     for (const id of new Set([smime?.signature.certificate, smime?.encryption.certificate])) {
-      const known = id === undefined ? null : certificates.get(id);
-      if (!known) continue;
-      const what = known.origin === 'own-ca' ? 'own-certificate' : 'own-imported-certificate';
-      const ordered = externalIssuing.latestOf(address);
+      const certificate = id === undefined ? null : certificates.get(id);
+      if (!certificate) continue;
+      const what = certificate.origin === 'own-ca' ? 'own-certificate' : 'own-imported-certificate';
+      const ordered = externalIssuing.findLatestCertificate(address);
       yield {
-        ...rowOf(known, what, address),
+        ...toExpiryRow(certificate, what, address),
         ...(ordered && ordered.sha256 === id && { beginsAtMs: ordered.at }),
       };
     }
@@ -95,18 +95,19 @@ function* partnerExpiries(
   nowMs: number,
   untilMs: number,
 ): Iterable<ExpiryRow> {
-  const latestExpiryOf = perAddress((address) =>
+  const latestExpiry = memoiseByAddress((address) =>
     certificates
-      .ofAddress(address)
-      .reduce((last, item) => (encrypts(item) ? Math.max(last, item.facts.notAfter) : last), 0),
+      .listByAddress(address)
+      .reduce((last, item) => (canEncrypt(item) ? Math.max(last, item.facts.notAfter) : last), 0),
   );
-  for (const known of certificates.all()) {
-    const { facts, origin } = known;
+  for (const certificate of certificates.all()) {
+    const { facts, origin } = certificate;
     if (facts.notAfter > untilMs) continue;
-    if (facts.keyId !== null || origin === 'own-ca' || origin === 'directory' || !encrypts(known)) continue;
+    if (facts.keyId !== null || origin === 'own-ca' || origin === 'directory' || !canEncrypt(certificate))
+      continue;
     if (facts.notAfter < nowMs - SHOW_EXPIRED_MS) continue;
-    const last = facts.addresses.find((address) => latestExpiryOf(address) <= facts.notAfter);
-    if (last !== undefined) yield rowOf(known, 'partner-certificate', last);
+    const address = facts.addresses.find((candidate) => latestExpiry(candidate) <= facts.notAfter);
+    if (address !== undefined) yield toExpiryRow(certificate, 'partner-certificate', address);
   }
   for (const key of partnerKeys.all()) {
     const { facts, status, fingerprint } = key;
@@ -117,12 +118,12 @@ function* partnerExpiries(
   }
 }
 
-const encrypts = ({ status, trust, origin, facts }: KnownCertificate): boolean =>
+const canEncrypt = ({ status, trust, origin, facts }: KnownCertificate): boolean =>
   status === 'known' &&
   (origin === 'changed-key' ? trust === 'trusted' : trust !== 'distrusted') &&
   facts.usages.includes('encrypt');
 
-const rowOf = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: string): ExpiryRow => ({
+const toExpiryRow = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: string): ExpiryRow => ({
   what,
   id: `smime/${facts.sha256}`,
   name,
@@ -130,17 +131,18 @@ const rowOf = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: strin
 });
 
 function* caExpiries({ authorities, certificates }: ReadModels): Iterable<ExpiryRow> {
-  const own = new Set<string>();
+  const ownFingerprints = new Set<string>();
   for (const { facts, crl } of authorities.authorities()) {
     const { sha256, subject: name, notAfter } = facts;
-    own.add(sha256);
+    ownFingerprints.add(sha256);
     if (certificates.get(sha256)?.status === 'revoked') continue;
     yield { what: 'own-authority', id: `smime/${sha256}`, name, endsAtMs: notAfter };
     if (crl) yield { what: 'own-list', id: null, name, endsAtMs: crl.nextUpdate };
   }
   for (const { facts } of authorities.anchors()) {
     const { sha256, subject: name, notAfter } = facts;
-    if (!own.has(sha256)) yield { what: 'trust-anchor', id: `smime/${sha256}`, name, endsAtMs: notAfter };
+    if (!ownFingerprints.has(sha256))
+      yield { what: 'trust-anchor', id: `smime/${sha256}`, name, endsAtMs: notAfter };
   }
 }
 
@@ -161,8 +163,8 @@ function* serverExpiries({ settings, layout }: Pick<ExpiryDeps, 'settings' | 'la
 }
 
 function* sharedExpiries({ sharedCertificates }: ReadModels): Iterable<ExpiryRow> {
-  for (const server of SHARING_SERVERS) {
-    const { certificate } = sharedCertificates.of(server);
+  for (const server of SHARED_CERTIFICATE_SERVERS) {
+    const { certificate } = sharedCertificates.get(server);
     if (certificate) yield* serverRow('server-file', `${server}/shared`, () => certificate.chain);
   }
   for (const { key, certificate } of sharedCertificates.hosts())
@@ -202,11 +204,11 @@ const WARN_DAYS: Partial<Record<ExpiryRow['what'], number>> = {
   'own-list': 2, // CRLs are renewed four days before expiry, so something is wrong.
 };
 
-/** Of a short-lived certificate's lifetime. It is renewed when a third is left, so by then renewal has failed. */
+/** The share of a short lifetime left at the warning. Renewal starts at a third, so by then it has failed. */
 const WARN_SHARE_MAX = 1 / 6;
 
 /** The items that an operator must act on now. */
-export function needingAction(rows: readonly ExpiryRow[], nowMs: number): ExpiryRow[] {
+export function filterNeedingAction(rows: readonly ExpiryRow[], nowMs: number): ExpiryRow[] {
   return rows.filter(({ what, endsAtMs, beginsAtMs = -Infinity }) => {
     const days = WARN_DAYS[what];
     if (days === undefined) return false;
@@ -220,22 +222,22 @@ export function isRoutine({ what, endsAtMs }: Pick<ExpiryRow, 'what' | 'endsAtMs
 }
 
 const OVERDUE_MS = 14 * DAY_MS; // Users' keys are renewed at least 30 days before they expire.
-const SELF_RENEWING: readonly ExpiryRow['what'][] = ['own-authority', 'own-list', 'own-server'];
+const AUTO_RENEWED: readonly ExpiryRow['what'][] = ['own-authority', 'own-list', 'own-server'];
 
 /** Whether the gateway renews the item, and that renewal is not overdue. */
-export function renewsItself(row: ExpiryRow, nowMs: number, isOrderedByAcme: boolean): boolean {
+export function isAutoRenewed(row: ExpiryRow, nowMs: number, isOrderedByAcme: boolean): boolean {
   const { what, endsAtMs, beginsAtMs } = row;
   if (what === 'own-certificate' || what === 'own-openpgp')
     return !row.isImported && endsAtMs > nowMs + OVERDUE_MS;
   const isOrdered = what === 'own-imported-certificate' ? beginsAtMs !== undefined : isOrderedByAcme;
-  return (isOrdered || SELF_RENEWING.includes(what)) && needingAction([row], nowMs).length === 0;
+  return (isOrdered || AUTO_RENEWED.includes(what)) && filterNeedingAction([row], nowMs).length === 0;
 }
 
 /** For the alert: the item that expires first, and how many there are. */
-export function expiringSoon(
+export function summarizeExpiring(
   rows: readonly ExpiryRow[],
   nowMs: number,
 ): { readonly count: number; readonly name: string; readonly endsAtMs: number } | null {
-  const soon = needingAction(rows, nowMs);
+  const soon = filterNeedingAction(rows, nowMs);
   return soon[0] ? { count: soon.length, name: soon[0].name, endsAtMs: soon[0].endsAtMs } : null;
 }

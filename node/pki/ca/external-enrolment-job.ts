@@ -12,14 +12,14 @@ import {
   requestFromIssuer,
 } from './external-enrolment.ts';
 import {
-  isPursued,
-  issuerOfUser,
-  lookUp,
+  acceptsOrders,
+  findIssuerForUser,
+  findPendingIssuer,
+  isEligibleForOrder,
   needsOrder,
-  pendingAt,
-  takesOrders,
+  prefetchDirectoryData,
+  shouldContinueOrder,
   unavailableIssuers,
-  wantsCertificate,
 } from './external-orders.ts';
 import { revokeDue } from './external-revocation.ts';
 
@@ -34,24 +34,24 @@ export interface ExternalCertificatesOptions {
   /** Whether this gateway is the one that runs the job, and the log is writable. */
   readonly isActive: () => Promise<boolean>;
   /** Whether a message is waiting for this user's certificate. */
-  readonly isAwaited?: (address: string) => boolean;
+  readonly hasWaitingMessage?: (address: string) => boolean;
 }
 
 /** Returns a function that stops the jobs without waiting for a slow issuer. */
 export function startExternalEnrolment(options: ExternalCertificatesOptions): () => void {
   const job = { intervalMs: POLL_MS, detached: true };
   return startJobs(options.log, [
-    { name: 'external-enrolment', ...job, run: (signal) => enrolDuePeople(options, signal) },
+    { name: 'external-enrolment', ...job, run: (signal) => enrolDueUsers(options, signal) },
     { name: 'external-revocation', ...job, run: (signal) => revokeDue(options, signal) },
   ]).stop;
 }
 
 /** One round. Pending requests come first, because their outcome shows whether the issuer is reachable. */
-export async function enrolDuePeople(
+export async function enrolDueUsers(
   options: ExternalCertificatesOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ports, isActive, isAwaited = () => false } = options;
+  const { ports, isActive, hasWaitingMessage = () => false } = options;
   const { models, nowMs } = ports;
   const mayContinue = async (): Promise<boolean> => !signal.aborted && (await isActive());
   if (models.externalIssuing.issuers.length === 0 || !(await mayContinue())) return;
@@ -59,27 +59,27 @@ export async function enrolDuePeople(
   const failing = unavailableIssuers(models, nowMs(), nowMs());
   for (const [address, request] of models.externalIssuing.requests) {
     if (request.status !== 'waiting' || nowMs() < request.askAt || isBeingSent(request, nowMs())) continue;
-    const issuer = pendingAt(models, address);
-    if (!issuer || failing.has(issuerId(issuer)) || !isPursued(models, address)) continue;
+    const issuer = findPendingIssuer(models, address);
+    if (!issuer || failing.has(issuerId(issuer)) || !shouldContinueOrder(models, address)) continue;
     if (!(await mayContinue())) return;
-    await lookUp(ports, [address]);
+    await prefetchDirectoryData(ports, [address]);
     if (!(await submit(options, issuer, address))) failing.add(issuerId(issuer));
   }
 
-  const due = [...models.people.people()]
-    .filter((person) => needsOrder(models, person, nowMs()))
+  const due = [...models.users.people()]
+    .filter((user) => needsOrder(models, user, nowMs()))
     .map(({ address }) => address)
-    .sort((a, b) => Number(isAwaited(b)) - Number(isAwaited(a)));
-  await lookUp(ports, due);
+    .sort((a, b) => Number(hasWaitingMessage(b)) - Number(hasWaitingMessage(a)));
+  await prefetchDirectoryData(ports, due);
   const unavailable = unavailableIssuers(models, nowMs());
   let orders = 0;
   for (const address of due) {
     // A round takes a while, in which users and connections may change.
-    const person = models.people.person(address);
-    const issuer = person && issuerOfUser(ports, person);
+    const user = models.users.findEnrolled(address);
+    const issuer = user && findIssuerForUser(ports, user);
     if (!issuer || issuer === 'unknown' || unavailable.has(issuerId(issuer))) continue;
-    if (!wantsCertificate(issuer, person) || !takesOrders(models, issuer, nowMs())) continue;
-    if (!needsOrder(models, person, nowMs())) continue;
+    if (!isEligibleForOrder(issuer, user) || !acceptsOrders(models, issuer, nowMs())) continue;
+    if (!needsOrder(models, user, nowMs())) continue;
     if (++orders > ORDERS_MAX || !(await mayContinue())) return;
     if (!(await submit(options, issuer, address))) unavailable.add(issuerId(issuer));
   }
@@ -94,18 +94,18 @@ async function submit(
   const { url } = issuer;
   const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'external CA', atMs: ports.nowMs() };
   const { models } = ports;
-  const person: EnrolmentSubject = {
+  const user: EnrolmentSubject = {
     address,
-    name: models.people.person(address)?.name ?? '',
+    name: models.users.findEnrolled(address)?.name ?? '',
     keepsRefusedKey: true,
     needsOrder() {
-      const current = models.people.person(address);
+      const current = models.users.findEnrolled(address);
       return current !== null && needsOrder(models, current, ports.nowMs());
     },
   };
   try {
-    const result = await requestFromIssuer(ports, settings, issuer, person, meta);
-    await ports.seen();
+    const result = await requestFromIssuer(ports, settings, issuer, user, meta);
+    await ports.waitForModels();
     if (result.kind === 'refused')
       log.warn({ address, url, why: result.why }, 'certificate request rejected');
     if (result.kind !== 'waits' || result.why === '') return true;

@@ -16,19 +16,19 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import {
-  certificateOf,
   type ExternalRequest,
   type ExternalRequestCommand,
   externalRequestDecider,
   externalRequestStream,
+  formatUnusableReason,
   groupField,
+  lastIssuedCertificate,
   requestForIssuer,
-  unusableBecause,
 } from '#domain/pki/certificates/external-request.ts';
-import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import { type UserRefusal, userDecider, userStream } from '#domain/users/person.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import {
   appendWithRetry,
@@ -45,14 +45,14 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { updatedSmimeKeys } from './certified-keys.ts';
 import type { EnrolmentPorts, IssuerResponse } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
-import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
-import { isAtLimit, namesOf, type OrderDeps } from './external-orders.ts';
-import { makePersonRequest } from './person-csr.ts';
+import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
+import { isAtLimit, type OrderDeps, resolveCertificateNames } from './external-orders.ts';
+import { createUserCsr } from './person-csr.ts';
 
 export interface IssuerPorts extends EnrolmentPorts, CaPorts, OrderDeps {
   readonly keys: CaPorts['keys'] & EnrolmentPorts['keys'];
   /** Resolves once the read models have caught up with the log. */
-  readonly seen: () => Promise<void>;
+  readonly waitForModels: () => Promise<void>;
 }
 
 export interface EnrolmentSubject {
@@ -69,12 +69,12 @@ export interface EnrolmentSubject {
 
 export type EnrolmentResult =
   | { readonly kind: 'issued'; readonly certificate: string; readonly notAfterMs: number }
-  /** `why` describes the obstacle. It is empty if the issuer just needs more time. */
+  /** `reason` describes the problem. It is empty if the issuer just needs more time. */
   | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
   | { readonly kind: 'refused'; readonly why: string }
   | { readonly kind: 'not-possible'; readonly refusal: OrderRefusal };
 
-type OrderRefusal = PersonRefusal | 'not-our-domain' | 'order-limit';
+type OrderRefusal = UserRefusal | 'not-our-domain' | 'order-limit';
 
 type PendingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 
@@ -83,24 +83,24 @@ const BACKOFF_MAX_MS = 3_600_000; // Recovers within an hour of the issuer.
 const POLL_BACKOFF_MAX_MS = DAY_MS;
 const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
 
-const SENDING_MS = 3 * 60_000;
-const RETRYING = 'retrying a failed request to an external CA';
+const SEND_LEASE_MS = 3 * 60_000;
+const RETRY_REASON = 'retrying a failed request to an external CA';
 
-/** So that the jobs of a process do not both take the last order that the monthly limit allows. */
+/** Prevents two jobs in this process from both taking the last order that the monthly limit allows. */
 const orderLock = new Lock();
 
-/** Whoever records a request also sends it, and a second copy might be charged for too. */
+/** The gateway that records a request also sends it. The CA might charge for a duplicate. */
 export const isBeingSent = ({ since, askAt, resume }: PendingRequest, atMs: number): boolean =>
-  askAt === since && resume === '' && Math.abs(atMs - since) < SENDING_MS;
+  askAt === since && resume === '' && Math.abs(atMs - since) < SEND_LEASE_MS;
 
 export async function requestFromIssuer(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
-  person: EnrolmentSubject,
+  subject: EnrolmentSubject,
   meta: CommandMeta,
 ): Promise<EnrolmentResult> {
-  const address = addressKey(person.address);
+  const address = addressKey(subject.address);
   const stream = externalRequestStream(address);
   const stored = await ports.ledger.readStream(stream);
   const state = requestForIssuer(foldStream(externalRequestDecider, stored), issuer.url);
@@ -108,7 +108,7 @@ export async function requestFromIssuer(
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
   }
-  const sentElsewhere = { kind: 'waits', askAtMs: meta.atMs + SENDING_MS, why: '' } as const;
+  const sentElsewhere = { kind: 'waits', askAtMs: meta.atMs + SEND_LEASE_MS, why: '' } as const;
   if (state.status === 'waiting' && isBeingSent(state, meta.atMs)) return sentElsewhere;
   const isRetry = state.status === 'waiting' && (state.why !== '' || state.askAt === state.since);
   if (isRetry && !(await claimRetry(ports, stream, stored, state, meta))) return sentElsewhere;
@@ -116,18 +116,18 @@ export async function requestFromIssuer(
     state.status === 'waiting'
       ? state
       : await orderLock.run(() =>
-          createRequest(ports, settings, issuer, { ...person, address }, stored, meta),
+          createRequest(ports, settings, issuer, { ...subject, address }, stored, meta),
         );
   if (pending === null) return sentElsewhere;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
 
   const { request, renews, resume } = pending;
-  const enrolment = CONNECTORS[issuer.protocol].ask(ports, issuer, {
+  const enrolment = CONNECTORS[issuer.protocol].enrol(ports, issuer, {
     address,
-    ...namesOf(ports.directory.about(address), person.name),
+    ...resolveCertificateNames(ports.directory.getUserFacts(address), subject.name),
     request: fromBase64Url(request),
     keyId: pending.keyId,
-    previous: await renewable(ports, renews, address),
+    previous: await findRenewableCertificate(ports, renews, address),
     resume,
   });
   // The CA may have issued, so an unexpected error must also delay the next attempt.
@@ -138,33 +138,33 @@ export async function requestFromIssuer(
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
     execute(ports.ledger, externalRequestDecider, stream, command, metaForStep(meta, 'answer'));
-  const refused = async (why: string): Promise<EnrolmentResult> => {
+  const refuse = async (why: string): Promise<EnrolmentResult> => {
     await submit({ type: 'RefuseExternalRequest', why, at });
     return { kind: 'refused', why };
   };
   switch (response.kind) {
     case 'refused':
-      return refused(response.why);
+      return refuse(response.why);
     case 'failed':
     case 'later': {
       const why = response.kind === 'failed' ? response.why : '';
       const since = response.kind === 'later' ? (response.sinceMs ?? pending.since) : pending.since;
       const askAt = nextAttemptAt(since, response.askAtMs ?? null, at);
       const next = response.kind === 'later' ? response.resume : resume;
-      await submit({ type: 'PutOffExternalRequest', askAt, why, resume: next, instead: resume, at });
+      await submit({ type: 'PutOffExternalRequest', askAt, why, resume: next, expectedResume: resume, at });
       return { kind: 'waits', askAtMs: askAt, why };
     }
     case 'issued': {
       const issued = readIssued(response.certificates, request, address, at);
-      if (issued.kind === 'useless') return refused(unusableBecause(issued.why));
+      if (issued.kind === 'useless') return refuse(formatUnusableReason(issued.reason));
       try {
         await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
       } catch (error) {
         if (isUnavailable(error) || errorCode(error) === 'version-conflict') throw error;
-        return refused(unusableBecause((error as Error).message)); // Asking again would only get another like it.
+        return refuse(formatUnusableReason((error as Error).message)); // A retry would fail the same way.
       }
       await activateCertificate(ports, address, { ...meta, atMs: at });
-      const { sha256, notAfterMs } = issued.own;
+      const { sha256, notAfterMs } = issued.leaf;
       return { kind: 'issued', certificate: sha256, notAfterMs };
     }
   }
@@ -178,22 +178,23 @@ async function claimRetry(
   { ledger }: IssuerPorts,
   stream: string,
   stored: readonly StoredEvent[],
-  { why, resume, askAt: claimedUntil }: PendingRequest,
+  { why: reason, resume, askAt: claimedUntil }: PendingRequest,
   meta: CommandMeta,
 ): Promise<boolean> {
   const at = meta.atMs;
-  if (stored.at(-1)?.reason === RETRYING && at < claimedUntil) return false;
-  const claim = { type: 'ExternalRequestPutOff', askAt: at + SENDING_MS, why, resume, at } as const;
-  const claimMeta = { ...metaForStep(meta, 'retry'), reason: RETRYING };
+  if (stored.at(-1)?.reason === RETRY_REASON && at < claimedUntil) return false;
+  const claim = { type: 'ExternalRequestPutOff', askAt: at + SEND_LEASE_MS, reason, resume, at } as const;
+  const claimMeta = { ...metaForStep(meta, 'retry'), reason: RETRY_REASON };
   const draft = toNewEvent(externalRequestDecider, stream, claim, claimMeta, 0);
   return tryAppend(ledger, [draft], { stream, version: stored.length }, 0);
 }
 
 /** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
-function nextAttemptAt(since: number, askAtMs: number | null, at: number): number {
+function nextAttemptAt(since: number, retryAtMs: number | null, at: number): number {
   const backoffMs = (at - since) / 4;
-  if (askAtMs === null) return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, backoffMs)));
-  const askAt = Math.max(askAtMs, at + Math.min(POLL_BACKOFF_MAX_MS, backoffMs));
+  if (retryAtMs === null)
+    return Math.round(at + Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, backoffMs)));
+  const askAt = Math.max(retryAtMs, at + Math.min(POLL_BACKOFF_MAX_MS, backoffMs));
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
@@ -205,14 +206,14 @@ async function createRequest(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
-  person: EnrolmentSubject,
+  subject: EnrolmentSubject,
   stored: readonly StoredEvent[],
   meta: CommandMeta,
 ): Promise<PendingRequest | { readonly refusal: OrderRefusal } | null> {
-  if (person.needsOrder || issuer.ordersPerMonth !== undefined) await ports.seen();
-  if (person.needsOrder?.() === false) return null;
+  if (subject.needsOrder || issuer.ordersPerMonth !== undefined) await ports.waitForModels();
+  if (subject.needsOrder?.() === false) return null;
   if (isAtLimit(ports.models, issuer, meta.atMs)) return { refusal: 'order-limit' };
-  const { address, name, keepsRefusedKey } = person;
+  const { address, name, keepsRefusedKey } = subject;
   const { url } = issuer;
   const stream = externalRequestStream(address);
   const before = foldStream(externalRequestDecider, stored);
@@ -221,11 +222,11 @@ async function createRequest(
   let csr: { readonly keyId: string; readonly request: string };
   if (state.status === 'refused' && keepsRefusedKey) csr = { keyId: state.keyId, request: state.request };
   else {
-    const old = await renewable(ports, certificateOf(state), address);
-    const algorithm = (await CONNECTORS[issuer.protocol].wantedKey?.(ports, issuer)) ?? undefined;
+    const old = await findRenewableCertificate(ports, lastIssuedCertificate(state), address);
+    const algorithm = (await CONNECTORS[issuer.protocol].requiredKey?.(ports, issuer)) ?? undefined;
     const { requiresRsa } = CONNECTORS[issuer.protocol];
     const expected = { address, name, subject: old?.certificate.subject.der, algorithm, requiresRsa };
-    const created = await makePersonRequest(ports, settings, expected, meta);
+    const created = await createUserCsr(ports, settings, expected, meta);
     if (created.kind === 'refused') return created;
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
     drafts.push(created.key.draft(1));
@@ -246,19 +247,19 @@ async function createRequest(
  * The certificate to renew, provided that the request can have the same names (RFC 7030 §4.2.2): the subject is copied,
  * and the address is the only alternative name.
  */
-async function renewable(
+async function findRenewableCertificate(
   { ledger }: IssuerPorts,
   sha256: string | null,
   address: string,
 ): Promise<DecryptionKey | null> {
   if (sha256 === null) return null;
-  const known = await loadState(ledger, certificateDecider, certificateStream(sha256));
-  if (known.status !== 'known') return null; // Revoked: nothing to renew.
-  const certificate = readCertificate(fromBase64Url(known.facts.der));
+  const recorded = await loadState(ledger, certificateDecider, certificateStream(sha256));
+  if (recorded.status !== 'known') return null; // Revoked: nothing to renew.
+  const certificate = readCertificate(fromBase64Url(recorded.facts.der));
   const [name, ...others] = certificate.extensions.subjectAltName;
-  const isSame = others.length === 0 && name?.kind === 'rfc822' && name.value === address;
-  const { keyId } = known.facts;
-  return isSame && keyId !== null ? { keyId, certificate } : null;
+  const hasSameNames = others.length === 0 && name?.kind === 'rfc822' && name.value === address;
+  const { keyId } = recorded.facts;
+  return hasSameNames && keyId !== null ? { keyId, certificate } : null;
 }
 
 export async function activateCertificate(
@@ -266,43 +267,43 @@ export async function activateCertificate(
   address: string,
   meta: CommandMeta,
 ): Promise<void> {
-  await ports.seen();
+  await ports.waitForModels();
   const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
   const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
-  await execute(ports.ledger, personDecider, personStream(address), command, metaForStep(meta, 'use'));
+  await execute(ports.ledger, userDecider, userStream(address), command, metaForStep(meta, 'use'));
 }
 
 /** A certificate from an external issuer that was verified to match the request. */
-interface Issued {
+interface IssuedCertificate {
   readonly kind: 'good';
-  readonly own: X509Certificate;
+  readonly leaf: X509Certificate;
   /** The issuers up to a root, as far as the response included them. */
   readonly issuers: readonly X509Certificate[];
 }
 
-/** `certificates` is DER, in any order. `why` is for operators. */
+/** `certificates` is DER, in any order. `reason` is for operators. */
 function readIssued(
   certificates: readonly Uint8Array[],
   request: Base64Url,
   address: string,
   atMs: number,
-): Issued | { readonly kind: 'useless'; readonly why: string } {
-  const all = readableCertificates(certificates);
-  const own = all.find((certificate) => matchesCsr(request, certificate));
-  const unusable = (why: string) => ({ kind: 'useless', why }) as const;
-  if (!own) return unusable('it is for a different key');
-  if (!bindsAddress(own, address)) return unusable(`it does not contain ${address}`);
-  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('it is not valid for signing email');
-  if (own.notAfterMs <= atMs) return unusable('it has already expired');
-  if (own.notBeforeMs > atMs + DAY_MS) return unusable('it is not valid yet');
-  return { kind: 'good', own, issuers: issuerChain(own, all).filter(isCa) };
+): IssuedCertificate | { readonly kind: 'useless'; readonly reason: string } {
+  const parsed = parseReadableCertificates(certificates);
+  const leaf = parsed.find((certificate) => matchesCsr(request, certificate));
+  const unusable = (reason: string) => ({ kind: 'useless', reason }) as const;
+  if (!leaf) return unusable('it is for a different key');
+  if (!bindsAddress(leaf, address)) return unusable(`it does not contain ${address}`);
+  if (isCa(leaf) || !allowsMailUsage(leaf, 'sign')) return unusable('it is not valid for signing email');
+  if (leaf.notAfterMs <= atMs) return unusable('it has already expired');
+  if (leaf.notBeforeMs > atMs + DAY_MS) return unusable('it is not valid yet');
+  return { kind: 'good', leaf, issuers: buildIssuerChain(leaf, parsed).filter(isCa) };
 }
 
 /** Records the completed request and the certificate atomically. */
 async function recordIssued(
   { ledger }: Pick<CaPorts, 'ledger'>,
-  { own, issuers }: Issued,
+  { leaf, issuers }: IssuedCertificate,
   { address, keyId }: { readonly address: string; readonly keyId: string },
   requestMeta: CommandMeta,
 ): Promise<void> {
@@ -310,9 +311,9 @@ async function recordIssued(
   const at = meta.atMs;
   const stream = externalRequestStream(address);
   const { length: version } = await ledger.readStream(stream);
-  const { sha256: certificate, notAfterMs: notAfter } = own;
+  const { sha256: certificate, notAfterMs: notAfter } = leaf;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
   const drafts = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportDrafts(ledger, drafts, { leaf: own, issuers, keyId }, meta);
+  await addImportDrafts(ledger, drafts, { leaf, issuers, keyId }, meta);
   await appendWithRetry(ledger, drafts, { stream, version });
 }

@@ -9,17 +9,17 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   type ExternalIssuer,
   type ExternalIssuers,
+  findIssuerForAddress,
+  findIssuerForRequest,
   issuerId,
-  issuerOfAddress,
-  issuerOfRequest,
-  issuersOfAddress,
   isUnmetered,
+  listIssuersForAddress,
 } from '#domain/pki/certificates/external-issuers.ts';
 import { isUnusable } from '#domain/pki/certificates/external-request.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import type { UserFacts } from '#domain/policy/facts.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
-import type { EnrolledPerson } from '#projections/people.ts';
+import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { currentSmimeKeys } from './certified-keys.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
@@ -27,90 +27,91 @@ import { RENEW_BEFORE_MS } from './key-status.ts';
 const RETRY_REJECTED_MS = DAY_MS; // The user may have been added to the CA's directory meanwhile.
 const RENEW_AFTER_MS_MIN = 12 * HOUR_MS; // Private CAs may issue for a day at a time.
 const LIMITED_RENEW_AFTER_MS_MIN = 7 * DAY_MS; // A monthly limit means that orders are paid for.
-const HOLDS_UP_MS_MAX = DAY_MS; // A request that fails for longer may be failing for its user alone.
+const BLOCKING_MS_MAX = DAY_MS; // A request that fails for longer may be failing for its user alone.
 const UNUSABLE_MAX = 3; // In a row. By then the product is at fault, not the user.
 
-/** Users' groups and attributes, from lists and directories. `ask` fetches those that `about` reports as unknown. */
-export interface UserFacts {
-  about(address: string): PersonFacts;
-  ask(addresses: readonly string[]): Promise<void>;
+/** Users' groups and attributes, from lists and directories. `prefetch` loads those that `getUserFacts` reports as unknown. */
+export interface UserDirectory {
+  getUserFacts(address: string): UserFacts;
+  prefetch(addresses: readonly string[]): Promise<void>;
 }
 
 export interface OrderDeps {
   readonly models: ReadModels;
-  readonly directory: UserFacts;
+  readonly directory: UserDirectory;
 }
 
 /** Whether the directory can affect the choice of CA or the names in the certificate. */
 const usesDirectory = (issuers: ExternalIssuers, address: string): boolean =>
-  issuersOfAddress(issuers, address).some(
+  listIssuersForAddress(issuers, address).some(
     ({ group, orderFor, product }) => (group ?? orderFor ?? product) !== undefined,
   );
 
-export const lookUp = (
+export const prefetchDirectoryData = (
   { models, directory }: OrderDeps,
   addresses: readonly string[],
   issuers = models.externalIssuing.issuers,
-): Promise<void> => directory.ask(addresses.filter((address) => usesDirectory(issuers, address)));
+): Promise<void> => directory.prefetch(addresses.filter((address) => usesDirectory(issuers, address)));
 
 /** The CA that is responsible for a user; null for the built-in one, `unknown` until the directory has responded. */
-export function issuerOfUser(
+export function findIssuerForUser(
   { models, directory }: OrderDeps,
-  { address, link, byOperator }: Pick<EnrolledPerson, 'address' | 'link' | 'byOperator'>,
+  { address, link, byOperator }: Pick<EnrolledUser, 'address' | 'link' | 'byOperator'>,
   issuers = models.externalIssuing.issuers,
 ): ExternalIssuer | 'unknown' | null {
   // Partners have assigned this exact certificate to the domain, so our own CA renews it, and only when it expires.
-  if (domainOfKeys(address) !== null || !models.people.domainOf(address)) return null;
-  if (!usesDirectory(issuers, address)) return issuerOfAddress(issuers, address);
-  const { groups, attributes, unknown } = directory.about(address);
+  if (parseDomainKeysAddress(address) !== null || !models.users.findDomain(address)) return null;
+  if (!usesDirectory(issuers, address)) return findIssuerForAddress(issuers, address);
+  const { groups, attributes, unknown } = directory.getUserFacts(address);
   if (unknown) return 'unknown';
-  const issuer = issuerOfAddress(issuers, address, groups);
+  const issuer = findIssuerForAddress(issuers, address, groups);
   if (issuer?.orderFor === undefined || byOperator || link !== undefined) return issuer;
-  // Only a message has named this address, and anyone inside can make one up.
-  const isListed = groups.length + Object.keys(attributes).length > 0 || models.directory.nameOf(address);
+  // The address is known only from a message, and any internal sender can invent one.
+  const isListed =
+    groups.length + Object.keys(attributes).length > 0 || models.directory.findEntryName(address);
   return isListed ? issuer : null;
 }
 
 /** Whether the user lacks a certificate from an external CA, or should get its successor now. */
 export function needsOrder(
   models: ReadModels,
-  person: EnrolledPerson,
+  user: EnrolledUser,
   at: Instant,
   issuers = models.externalIssuing.issuers,
 ): boolean {
   const { externalIssuing, certificates, ownKeys } = models;
-  const address = addressKey(person.address);
-  const covering = issuersOfAddress(issuers, address);
-  if (!covering.some((issuer) => wantsCertificate(issuer, person))) return false;
-  const mayCost = !covering.every(isUnmetered);
-  // What a connected CA has answered stands even if the user's groups change, as they may do again and again.
-  const request = externalIssuing.requestOf(address);
-  if (request.status !== 'none' && issuerOfRequest(issuers, address, request)) {
+  const address = addressKey(user.address);
+  const applicableIssuers = listIssuersForAddress(issuers, address);
+  if (!applicableIssuers.some((issuer) => isEligibleForOrder(issuer, user))) return false;
+  const mayBeCharged = !applicableIssuers.every(isUnmetered);
+  // A connected CA's response still applies after the user's groups change, which may happen repeatedly.
+  const request = externalIssuing.getRequest(address);
+  if (request.status !== 'none' && findIssuerForRequest(issuers, address, request)) {
     if (request.status === 'waiting') return false;
     if (
       request.status === 'refused' &&
-      ((mayCost && isUnusable(request)) || at < request.at + RETRY_REJECTED_MS)
+      ((mayBeCharged && isUnusable(request)) || at < request.at + RETRY_REJECTED_MS)
     )
       return false;
   }
-  const latest = externalIssuing.latestOf(address);
+  const latest = externalIssuing.findLatestCertificate(address);
   const last = latest && certificates.get(latest.sha256);
   if (latest && last?.status === 'known' && ownKeys.get(last.facts.keyId ?? '')?.status === 'active') {
-    const issuer = issuerOfRequest(issuers, address, latest);
+    const issuer = findIssuerForRequest(issuers, address, latest);
     if (issuer && at <= renewalTime(latest, issuer)) return false;
   }
-  if (!mayCost) return true;
+  if (!mayBeCharged) return true;
   const signing = currentSmimeKeys(models, address, at, 0)?.signature.certificate;
-  const known = signing === undefined ? null : certificates.get(signing);
+  const signingCertificate = signing === undefined ? null : certificates.get(signing);
   const isImported =
-    known &&
-    known.origin !== 'own-ca' &&
-    !externalIssuing.heldBy(address).some(({ sha256 }) => sha256 === signing);
-  return !isImported || at > known.facts.notAfter - RENEW_BEFORE_MS;
+    signingCertificate &&
+    signingCertificate.origin !== 'own-ca' &&
+    !externalIssuing.listByHolder(address).some(({ sha256 }) => sha256 === signing);
+  return !isImported || at > signingCertificate.facts.notAfter - RENEW_BEFORE_MS;
 }
 
 /** A user has S/MIME keys from the first signed message on. */
-export const wantsCertificate = ({ orderFor }: ExternalIssuer, { smime }: EnrolledPerson): boolean =>
+export const isEligibleForOrder = ({ orderFor }: ExternalIssuer, { smime }: EnrolledUser): boolean =>
   smime !== null || orderFor === 'known-users';
 
 /** Counts from the certificate's arrival, so that a backdated one is not due at once. */
@@ -124,24 +125,26 @@ function renewalTime({ at, notAfter }: OrderedCertificate, issuer: ExternalIssue
 }
 
 export function isAtLimit({ externalIssuing }: ReadModels, issuer: ExternalIssuer, at: Instant): boolean {
-  return externalIssuing.countsOf(issuer, at).orders >= (issuer.ordersPerMonth ?? Infinity);
+  return externalIssuing.getOrderCounts(issuer, at).orders >= (issuer.ordersPerMonth ?? Infinity);
 }
 
 /** Automatic orders stop until an operator's request succeeds or the connection is changed. */
 export function isSuspended({ externalIssuing }: ReadModels, issuer: ExternalIssuer, at: Instant): boolean {
-  return !isUnmetered(issuer) && externalIssuing.countsOf(issuer, at).unusable >= UNUSABLE_MAX;
+  return !isUnmetered(issuer) && externalIssuing.getOrderCounts(issuer, at).unusable >= UNUSABLE_MAX;
 }
 
-export const takesOrders = (models: ReadModels, issuer: ExternalIssuer, at: Instant): boolean =>
+export const acceptsOrders = (models: ReadModels, issuer: ExternalIssuer, at: Instant): boolean =>
   !isAtLimit(models, issuer, at) && !isSuspended(models, issuer, at);
 
 /** The CA at which the user has a pending request. */
-export function pendingAt(
+export function findPendingIssuer(
   { externalIssuing }: Pick<ReadModels, 'externalIssuing'>,
   address: string,
 ): ExternalIssuer | null {
-  const request = externalIssuing.requestOf(addressKey(address));
-  return request.status === 'waiting' ? issuerOfRequest(externalIssuing.issuers, address, request) : null;
+  const request = externalIssuing.getRequest(addressKey(address));
+  return request.status === 'waiting'
+    ? findIssuerForRequest(externalIssuing.issuers, address, request)
+    : null;
 }
 
 /**
@@ -152,19 +155,19 @@ export function unavailableIssuers(models: ReadModels, at: Instant, retryAfter =
   const ids = new Set<string>();
   for (const [address, request] of models.externalIssuing.requests) {
     if (request.status !== 'waiting' || request.why === '' || request.askAt <= retryAfter) continue;
-    const issuer = pendingAt(models, address);
-    if (issuer && at < request.since + HOLDS_UP_MS_MAX && isPursued(models, address))
+    const issuer = findPendingIssuer(models, address);
+    if (issuer && at < request.since + BLOCKING_MS_MAX && shouldContinueOrder(models, address))
       ids.add(issuerId(issuer));
   }
   return ids;
 }
 
 /** An order that the CA has accepted is collected even if the user has left, so that it can be revoked. */
-export function isPursued(models: ReadModels, address: string): boolean {
-  const request = models.externalIssuing.requestOf(address);
-  const issuer = pendingAt(models, address);
+export function shouldContinueOrder(models: ReadModels, address: string): boolean {
+  const request = models.externalIssuing.getRequest(address);
+  const issuer = findPendingIssuer(models, address);
   if (!issuer || request.status !== 'waiting') return false;
-  return models.people.person(address) !== null || (request.resume !== '' && issuer.autoRevoke === true);
+  return models.users.findEnrolled(address) !== null || (request.resume !== '' && issuer.autoRevoke === true);
 }
 
 const NAME_COLUMNS = {
@@ -173,16 +176,16 @@ const NAME_COLUMNS = {
 };
 
 /** The names for a certificate that identifies a person. An attribute with several values is ignored. */
-export function namesOf(
-  { attributes }: PersonFacts,
+export function resolveCertificateNames(
+  { attributes }: UserFacts,
   displayName: string,
 ): { commonName: string; givenName: string | undefined; surname: string | undefined } {
   const [givenName, surname] = Object.values(NAME_COLUMNS).map((pattern) => {
     const columns = Object.entries(attributes).filter(([name]) =>
       pattern.test(name.toLowerCase().replace(/[\s._-]+/g, '')),
     );
-    const [only, another] = new Set(columns.flatMap(([, values]) => values));
-    return another === undefined ? only : undefined;
+    const [first, second] = new Set(columns.flatMap(([, values]) => values));
+    return second === undefined ? first : undefined;
   });
   const commonName = displayName || (givenName && surname ? `${givenName} ${surname}` : '');
   return { commonName, givenName, surname };

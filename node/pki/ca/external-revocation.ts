@@ -1,5 +1,5 @@
 /**
- * Has external CAs revoke the certificates of users who have left, and those that were revoked on the gateway. What is
+ * Asks external CAs to revoke the certificates of users who have left, and those that were revoked on the gateway. What is
  * due follows from the log, so any gateway can continue. A revocation is outstanding until the CA or an operator has
  * confirmed it, or the certificate has expired.
  */
@@ -13,7 +13,7 @@ import {
   certificateStream,
   type RevocationReason,
 } from '#domain/pki/certificates/certificate.ts';
-import { type ExternalIssuer, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
+import { type ExternalIssuer, findIssuerForRequest } from '#domain/pki/certificates/external-issuers.ts';
 import {
   externalRevocationDecider,
   externalRevocationStream,
@@ -36,34 +36,34 @@ export interface DueRevocation {
   /** Null if the CA is no longer connected. */
   readonly issuer: ExternalIssuer | null;
   /** Why the CA has not revoked it; empty before the first attempt. */
-  readonly why: string;
+  readonly problem: string;
 }
 
-export function dueRevocations(
+export function listDueRevocations(
   { externalIssuing, certificates }: Pick<ReadModels, 'externalIssuing' | 'certificates'>,
   at: Instant,
 ): DueRevocation[] {
   return externalIssuing.ordered().flatMap((certificate) => {
     const { sha256, address, autoRevoke, notAfter, left } = certificate;
-    const state = externalIssuing.revocationOf(sha256);
+    const state = externalIssuing.getRevocation(sha256);
     if (!autoRevoke || notAfter <= at || state.status === 'confirmed') return [];
     const hasLeft = left !== null && (left.account === null || at >= left.at + RETIRED_GRACE_MS);
     const reason = certificates.get(sha256)?.revocation?.reason ?? (hasLeft ? 'cessationOfOperation' : null);
     if (reason === null) return [];
-    const issuer = issuerOfRequest(externalIssuing.issuers, address, certificate);
+    const issuer = findIssuerForRequest(externalIssuing.issuers, address, certificate);
     return [
       {
         certificate,
         reason,
         issuer,
-        why: obstacleOf(issuer) ?? (state.status === 'failed' ? state.why : ''),
+        problem: checkRevocationSupport(issuer) ?? (state.status === 'failed' ? state.why : ''),
       },
     ];
   });
 }
 
-/** Why the gateway cannot even ask for a revocation. */
-function obstacleOf(issuer: ExternalIssuer | null): string | null {
+/** Returns the reason that the gateway cannot request a revocation, or null if it can. */
+function checkRevocationSupport(issuer: ExternalIssuer | null): string | null {
   if (!issuer) return 'the CA is no longer connected';
   return CONNECTORS[issuer.protocol].revoke
     ? null
@@ -87,28 +87,31 @@ export async function revokeDue(
 ): Promise<void> {
   const { models, ledger, nowMs } = ports;
   const failures = new Map<ExternalIssuer, Extract<RevocationResponse, { kind: 'failed' }>>();
-  for (const { certificate, reason, issuer } of dueRevocations(models, nowMs())) {
+  for (const { certificate, reason, issuer } of listDueRevocations(models, nowMs())) {
     const { sha256 } = certificate;
-    const state = models.externalIssuing.revocationOf(sha256);
+    const state = models.externalIssuing.getRevocation(sha256);
     const isInUse = models.certificates.get(sha256)?.status === 'known';
     const failure = issuer && failures.get(issuer);
     const isSkipped = failure && failure.askAtMs === undefined;
-    const isTimeToAsk =
-      issuer && !obstacleOf(issuer) && !isSkipped && (state.status !== 'failed' || state.askAt <= nowMs());
-    if (!isInUse && !isTimeToAsk) continue;
+    const shouldContactIssuer =
+      issuer &&
+      !checkRevocationSupport(issuer) &&
+      !isSkipped &&
+      (state.status !== 'failed' || state.askAt <= nowMs());
+    if (!isInUse && !shouldContactIssuer) continue;
     if (signal.aborted || !(await isActive())) return;
-    const why = certificate.left ? 'the user has left' : 'revoked on the gateway';
-    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: why, atMs: nowMs() };
+    const auditReason = certificate.left ? 'the user has left' : 'revoked on the gateway';
+    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: auditReason, atMs: nowMs() };
     if (isInUse) await revokeCertificate(ports, sha256, reason, metaForStep(meta, 'local'));
-    if (!isTimeToAsk) continue;
-    const response = failure ?? (await askIssuer(ports, issuer, sha256, reason));
+    if (!shouldContactIssuer) continue;
+    const response = failure ?? (await requestRevocation(ports, issuer, sha256, reason));
     if (response.kind === 'failed') failures.set(issuer, response);
     const stream = externalRevocationStream(sha256);
-    await execute(ledger, externalRevocationDecider, stream, commandFor(response, nowMs()), meta);
+    await execute(ledger, externalRevocationDecider, stream, toRevocationCommand(response, nowMs()), meta);
   }
 }
 
-function commandFor(
+function toRevocationCommand(
   response: RevocationResponse,
   at: Instant,
 ): Parameters<typeof externalRevocationDecider.decide>[0] {
@@ -116,17 +119,17 @@ function commandFor(
   // A rejection is retried too, since the account may be given the missing right.
   const askAt =
     response.kind === 'refused' ? at + DAY_MS : (response.kind === 'failed' && response.askAtMs) || at;
-  return { type: 'FailExternalRevocation', why: response.why, askAt, at };
+  return { type: 'FailExternalRevocation', problem: response.why, askAt, at };
 }
 
-async function askIssuer(
+async function requestRevocation(
   ports: IssuerPorts,
   issuer: ExternalIssuer,
   sha256: string,
   reason: RevocationReason,
 ): Promise<RevocationResponse> {
   try {
-    const certificate = await recordedCertificate(ports, sha256);
+    const certificate = await loadRecordedCertificate(ports, sha256);
     return await CONNECTORS[issuer.protocol].revoke!(ports, issuer, { certificate, reason });
   } catch (error) {
     return { kind: 'failed', why: (error as Error).message };
@@ -134,7 +137,7 @@ async function askIssuer(
 }
 
 /** Reads it from its first event, because the read models no longer have an erased user's certificate. */
-export async function recordedCertificate(
+export async function loadRecordedCertificate(
   { ledger }: Pick<IssuerPorts, 'ledger'>,
   sha256: string,
 ): Promise<X509Certificate> {

@@ -9,15 +9,19 @@ import { randomUUID } from 'node:crypto';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
-  type KeyFacts,
+  type KeyDetails,
   type KeyOwner,
   type KeyUsage,
   keyRecordDecider,
   keyStream,
-  subjectOf,
+  ownerSubject,
 } from '#domain/pki/keys/key-record.ts';
-import { isMadeInHsm, type KeyResidence, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
+import {
+  isGeneratedInHsm,
+  type KeyStoragePolicy,
+  keyStorageSetting,
+} from '#domain/pki/keys/key-storage-policy.ts';
+import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, loadSetting, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
@@ -29,12 +33,12 @@ export interface KeyToRecord {
   draft(index: number): NewEvent;
 }
 
-export type KeyStorage = Pick<KeyFacts, 'secret' | 'resident' | 'hsmParts' | 'imported'>;
+export type KeyStorage = Pick<KeyDetails, 'secret' | 'resident' | 'hsmParts' | 'imported'>;
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
-export const readKeyStoragePolicy = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
+export const readKeyStoragePolicy = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyStoragePolicy> =>
   await loadSetting(ledger, keyStorageSetting);
 
 export async function generateKey(
@@ -47,21 +51,21 @@ export async function generateKey(
   const stream = keyStream(randomUUID());
   const eventRef = { stream, version: 1, kind: 'KeyGenerated' };
   const storagePolicy = await readKeyStoragePolicy(ports);
-  const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isMadeInHsm(storagePolicy, { owner, usage });
+  const inHsm = HSM_KEY_TYPES.has(algorithm.type) && isGeneratedInHsm(storagePolicy, { owner, usage });
   const created = inHsm
     ? await ports.keys.generateInHsm({ algorithm, eventRef })
-    : await ports.keys.generate({ algorithm, subject: subjectOf(owner), eventRef });
+    : await ports.keys.generate({ algorithm, subject: ownerSubject(owner), eventRef });
   const { keyId, publicKey } = created;
   if (keyStream(keyId) !== stream)
     throw new Error('the key id from the keys process does not match its stream');
-  const facts: KeyFacts = {
+  const facts: KeyDetails = {
     technology: 'smime',
     usage,
     owner,
     publicKey: toBase64Url(publicKey),
     keyId,
     ...('secret' in created
-      ? { secret: recordSecret(created.secret) }
+      ? { secret: toRecordedSecret(created.secret) }
       : { resident: { [created.gateway]: created.uri } }),
   };
   return {
@@ -72,7 +76,7 @@ export async function generateKey(
   };
 }
 
-/** Generates an OpenPGP key where the key storage policy requires. `storage` is what its record says about that. */
+/** Generates an OpenPGP key where the key storage policy requires. `storage` holds the fields that record where it is. */
 export async function generateOpenPgpKey(
   ports: Pick<CaPorts, 'ledger'> & {
     readonly keys: Pick<KeysPort, 'generateOpenPgp' | 'generateOpenPgpInHsm'>;
@@ -92,10 +96,10 @@ export async function generateOpenPgpKey(
     subject,
     algorithm: 'curve25519',
   });
-  return { publicKey, fingerprint, storage: { secret: recordSecret(secret) } };
+  return { publicKey, fingerprint, storage: { secret: toRecordedSecret(secret) } };
 }
 
-/** The events of several new keys and certificates, numbered consecutively from `from` within the request's batch. */
+/** The events of several new keys and certificates, numbered from `firstIndex` within the request's batch. */
 export function joinDrafts(
   items: readonly { drafts(firstIndex: number): NewEvent[] }[],
   firstIndex = 0,

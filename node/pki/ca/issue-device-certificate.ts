@@ -1,11 +1,11 @@
 /** Issues a TLS client certificate and key from our CA, with which a relay or device authenticates to the gateway. */
 import { generateKeyPairSync, X509Certificate as NodeCertificate } from 'node:crypto';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { authoritySigner, issuerFor, issuerUrls } from './own-authority.ts';
+import { createCaSigner, findIssuingCa, issuerUrls } from './own-authority.ts';
 
 const VALIDITY_DAYS = 397; // Installed by hand, so renewed only once a year.
 
@@ -24,21 +24,21 @@ export async function issueDeviceCertificate(
   hostname: string,
   meta: CommandMeta,
 ): Promise<DeviceIdentity | null> {
-  const authority = await issuerFor(ports, 'servers');
-  if (!authority) return null;
-  const { certificate: issuer, facts } = authority;
+  const ca = await findIssuingCa(ports, 'servers');
+  if (!ca) return null;
+  const { certificate: issuer, facts } = ca;
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const spki = publicKey.export({ type: 'spki', format: 'der' });
   const request = { issuer, hostname, publicKey: spki, validityDays: VALIDITY_DAYS, atMs: meta.atMs };
   const certificate = await issueServerCertificate(
-    { ...request, ...issuerUrls(authority), isForClient: true },
-    authoritySigner(ports, authority),
+    { ...request, ...issuerUrls(ca), isForClient: true },
+    createCaSigner(ports, ca),
   );
   const { sha256, notAfterMs } = certificate;
   const command = {
     type: 'RecordIssuedCertificate',
     authorityId: facts.authorityId,
-    ...factsOfCertificate(certificate, null),
+    ...toCertificateFacts(certificate, null),
     at: meta.atMs,
   } as const;
   await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);

@@ -4,7 +4,7 @@ import type { Instant } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   type Certificate,
-  type CertificateFacts,
+  type CertificateDetails,
   certificateDecider,
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
@@ -13,7 +13,7 @@ import type { CertifiedKey, SmimeKeys } from '#domain/users/person.ts';
 import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { readAuthority } from './own-authority.ts';
+import { readCa } from './own-authority.ts';
 
 /** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;
@@ -21,7 +21,7 @@ export const RENEW_BEFORE_MS = 30 * DAY_MS;
 type RecordedCertificate = Exclude<Certificate, { status: 'absent' }>;
 
 /** The issue time, derived from `notBefore`, which is backdated and truncated to whole seconds. */
-export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): Instant =>
+export const issuedAt = ({ notBefore }: Pick<CertificateDetails, 'notBefore'>): Instant =>
   notBefore + BACKDATE_MS + 999;
 
 /**
@@ -29,7 +29,7 @@ export const issuedAt = ({ notBefore }: Pick<CertificateFacts, 'notBefore'>): In
  * after the revocation does not count, because its replacement would be no better.
  */
 export const isIssuerRevokedSince = (
-  facts: CertificateFacts,
+  facts: CertificateDetails,
   { revocation }: Pick<RecordedCertificate, 'revocation'>,
 ): boolean => revocation !== null && revocation.at > issuedAt(facts);
 
@@ -41,13 +41,13 @@ export async function areKeysUsable(
   issuedBefore = 0,
 ): Promise<boolean> {
   if (notAfter < at + RENEW_BEFORE_MS) return false;
-  const usableFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
+  const isUsableFor = (item: CertifiedKey, usage: 'sign' | 'encrypt') =>
     isUsable(ledger, item, usage, issuedBefore, at);
-  return (await usableFor(signature, 'sign')) && (await usableFor(encryption, 'encrypt'));
+  return (await isUsableFor(signature, 'sign')) && (await isUsableFor(encryption, 'encrypt'));
 }
 
 /** Whether the user has as many usable post-quantum keys as the profile requires. */
-export async function hasPostQuantum(
+export async function hasPostQuantumKeys(
   { ledger }: Pick<CaPorts, 'ledger'>,
   { postQuantum = [] }: SmimeKeys,
   requested: number,
@@ -80,7 +80,7 @@ async function isIssuerRevoked(
   ledger: CaPorts['ledger'],
   { authorityId, facts }: RecordedCertificate,
 ): Promise<boolean> {
-  const issuer = authorityId === null ? null : await readAuthority({ ledger }, authorityId);
+  const issuer = authorityId === null ? null : await readCa({ ledger }, authorityId);
   if (!issuer) return false;
   const stream = certificateStream(issuer.facts.sha256);
   const state = await loadState(ledger, certificateDecider, stream);

@@ -17,18 +17,18 @@ import {
   importSubject,
   isImported,
   type KeyCommand,
+  type KeyDetails,
   type KeyEvent,
-  type KeyFacts,
   keyRecordDecider,
   keyStream,
-  subjectOf,
+  ownerSubject,
 } from '#domain/pki/keys/key-record.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type PersonEvent, type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
+import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type UserEvent, type UserRefusal, userDecider, userStream } from '#domain/users/person.ts';
 import {
-  certifiedKey,
+  certifyKey,
   describeKey,
-  keyWithSubkey,
+  replaceEncryptionSubkey,
   withExtendedExpiry,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
@@ -39,14 +39,14 @@ import {
   toNewEvent,
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
-import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
+import { type CompanyKeyPorts, getCompanyCertifier } from './company-key.ts';
 import { generateOpenPgpKey, type KeyStorage } from './generate-key.ts';
 
 const RENEW_BEFORE_MS = 30 * DAY_MS; // Recipients get the next key while the old one still works.
 
 export type ProvisionResult =
   | { readonly kind: 'done'; readonly fingerprint: string }
-  | { readonly kind: 'refused'; readonly refusal: PersonRefusal };
+  | { readonly kind: 'refused'; readonly refusal: UserRefusal };
 
 /** The caller must have checked that the address is in one of our mail domains. */
 export async function provisionOpenPgpKey(
@@ -62,9 +62,9 @@ export async function provisionOpenPgpKey(
   const address = addressKey(request.address);
   const { name, language, atFirstNeed = false } = request;
   for (let attempt = 0; ; attempt++) {
-    const stored = await ports.ledger.readStream(personStream(address));
-    const person = foldStream(personDecider, stored);
-    const current = person.status === 'enrolled' ? person.openPgp : null;
+    const stored = await ports.ledger.readStream(userStream(address));
+    const user = foldStream(userDecider, stored);
+    const current = user.status === 'enrolled' ? user.openPgp : null;
     const isLongLived = (current?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
     const key = current && (await loadState(ports.ledger, keyRecordDecider, keyStream(current.keyId)));
     // A revoked key stays assigned to its user until it is replaced.
@@ -72,17 +72,17 @@ export async function provisionOpenPgpKey(
       if (isLongLived) return { kind: 'done', fingerprint: current.fingerprint };
       // An imported key's expiry was its owner's choice, so it is not extended.
       if (!isImported(key.facts)) {
-        const isDone = await renewOpenPgpKey(ports, [current.keyId], meta).catch((error) => {
+        const isRenewed = await renewOpenPgpKey(ports, [current.keyId], meta).catch((error) => {
           // Without a quorum, keep using the key until it expires.
           if (errorCode(error) === 'no-quorum' && (current.notAfter ?? Infinity) > meta.atMs) return true;
           throw error;
         });
-        if (isDone) return { kind: 'done', fingerprint: current.fingerprint };
+        if (isRenewed) return { kind: 'done', fingerprint: current.fingerprint };
         continue; // Revoked meanwhile, or another gateway has renewed it.
       }
     }
     const enrol = { type: 'EnrolPerson', address, name, language, atFirstNeed, at: meta.atMs } as const;
-    const enrolled = personDecider.decide(enrol, person);
+    const enrolled = userDecider.decide(enrol, user);
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
     const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
@@ -92,9 +92,9 @@ export async function provisionOpenPgpKey(
       eventRef,
       expiresInSeconds: VALIDITY_MS / 1000,
     });
-    const company = await companyCertifier(ports, meta);
+    const company = await getCompanyCertifier(ports, meta);
     const publicKey = company
-      ? await certifiedKey(created.publicKey, company, 'public', meta.atMs)
+      ? await certifyKey(created.publicKey, company, 'public', meta.atMs)
       : created.publicKey;
     const generated: KeyEvent = {
       type: 'KeyGenerated',
@@ -108,17 +108,17 @@ export async function provisionOpenPgpKey(
       at: meta.atMs,
     };
     const notAfter = meta.atMs + VALIDITY_MS;
-    const assigned: PersonEvent = {
+    const assigned: UserEvent = {
       type: 'PersonEquippedWithOpenPgp',
       openPgp: { keyId, fingerprint: created.fingerprint, notAfter },
       at: meta.atMs,
     };
     const personEvents = [...enrolled.events, assigned];
     const drafts = [
-      ...personEvents.map((event, i) => toNewEvent(personDecider, personStream(address), event, meta, i)),
+      ...personEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
       toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, personEvents.length),
     ];
-    await tryAppend(ports.ledger, drafts, { stream: personStream(address), version: stored.length }, attempt);
+    await tryAppend(ports.ledger, drafts, { stream: userStream(address), version: stored.length }, attempt);
     // The next iteration finds this key, or the one that another gateway recorded.
   }
 }
@@ -150,28 +150,28 @@ export async function renewOpenPgpKey(
     const first = current.find(({ facts }) => facts.resident) ?? current[0];
     if (!first) return false;
     const records = current.map(({ facts }) => facts);
-    const drafts = await renewal(ports, first.facts, records, meta);
+    const drafts = await buildRenewalDrafts(ports, first.facts, records, meta);
     // The expected version detects a concurrent revocation or renewal.
-    const expect = { stream: keyStream(first.facts.keyId), version: first.version };
-    if (await tryAppend(ports.ledger, drafts, expect, attempt)) return true;
+    const expected = { stream: keyStream(first.facts.keyId), version: first.version };
+    if (await tryAppend(ports.ledger, drafts, expected, attempt)) return true;
   }
 }
 
-async function renewal(
+async function buildRenewalDrafts(
   ports: CompanyKeyPorts,
-  key: KeyFacts,
-  records: readonly KeyFacts[],
+  key: KeyDetails,
+  records: readonly KeyDetails[],
   meta: CommandMeta,
 ): Promise<NewEvent[]> {
   const kind = isImported(key) && !key.resident ? 'KeyImported' : 'KeyGenerated';
   const renewed = records.map((facts) => {
     const keyId = randomUUID();
-    const subject = isImported(facts) ? importSubject(keyId) : subjectOf(facts.owner);
+    const subject = isImported(facts) ? importSubject(keyId) : ownerSubject(facts.owner);
     return { facts, keyId, subject, eventRef: { stream: keyStream(keyId), version: 1, kind } };
   });
   const destinations = renewed.map(({ subject, eventRef }) => ({ subject, eventRef }));
   const { subkey, storages } = await addSubkey(ports, key, destinations);
-  const { publicKey, notAfter } = await renewedPublicKey(ports, key, subkey, meta);
+  const { publicKey, notAfter } = await renewPublicKey(ports, key, subkey, meta);
   const drafts: NewEvent[] = [];
   for (const [i, { facts, keyId, eventRef }] of renewed.entries()) {
     const { secret: _, resident: __, hsmParts: ___, ...unchanged } = facts;
@@ -193,8 +193,8 @@ async function renewal(
       drafts.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, drafts.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
     if (assigned) {
-      const owner = personStream(assigned.address);
-      drafts.push(toNewEvent(personDecider, owner, assigned.event, meta, drafts.length));
+      const owner = userStream(assigned.address);
+      drafts.push(toNewEvent(userDecider, owner, assigned.event, meta, drafts.length));
     }
     const retired = { type: 'KeyRetired', at: meta.atMs } as const;
     drafts.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
@@ -202,16 +202,16 @@ async function renewal(
   return drafts;
 }
 
-/** The subkey is generated where the key is. Returns what each renewed record says about its storage. */
+/** The subkey is generated where the key is. Returns the storage fields of each renewed record. */
 async function addSubkey(
   { keys }: CompanyKeyPorts,
-  key: KeyFacts,
+  key: KeyDetails,
   destinations: readonly { subject: string; eventRef: SecretEventRef }[],
 ): Promise<{ subkey: Uint8Array; storages: KeyStorage[] }> {
   const { keyId } = key;
   if (!key.resident) {
     const { subkey, secrets } = await keys.extendOpenPgp({ keyId, destinations });
-    return { subkey, storages: secrets.map((secret) => ({ secret: recordSecret(secret) })) };
+    return { subkey, storages: secrets.map((secret) => ({ secret: toRecordedSecret(secret) })) };
   }
   const { subkey, ...location } = await keys.extendOpenPgpInHsm({
     keyId,
@@ -224,20 +224,20 @@ async function addSubkey(
 /** The event that switches the owner to the new record, or null if they use another key or have left. */
 async function reassignKey(
   { ledger }: CompanyKeyPorts,
-  { owner, keyId: before }: KeyFacts,
+  { owner, keyId: previousKeyId }: KeyDetails,
   { keyId, notAfter, at }: { readonly keyId: string; readonly notAfter: number | null; readonly at: number },
-): Promise<{ readonly address: string; readonly event: PersonEvent } | null> {
+): Promise<{ readonly address: string; readonly event: UserEvent } | null> {
   if (owner.kind !== 'person') return null;
   const { address } = owner;
-  const person = await loadState(ledger, personDecider, personStream(address));
-  if (person.status !== 'enrolled' || person.openPgp?.keyId !== before) return null;
-  const openPgp = { ...person.openPgp, keyId, notAfter };
+  const user = await loadState(ledger, userDecider, userStream(address));
+  if (user.status !== 'enrolled' || user.openPgp?.keyId !== previousKeyId) return null;
+  const openPgp = { ...user.openPgp, keyId, notAfter };
   return { address, event: { type: 'PersonEquippedWithOpenPgp', openPgp, at } };
 }
 
-async function renewedPublicKey(
+async function renewPublicKey(
   ports: CompanyKeyPorts,
-  key: KeyFacts,
+  key: KeyDetails,
   subkey: Uint8Array,
   meta: CommandMeta,
 ): Promise<{ publicKey: Uint8Array; notAfter: number | null }> {
@@ -246,8 +246,8 @@ async function renewedPublicKey(
   const notAfter = isImported(key) ? null : meta.atMs + VALIDITY_MS;
   const withNewExpiry =
     notAfter === null ? signer.publicKey : await withExtendedExpiry(signer, notAfter, meta.atMs);
-  const extended = await keyWithSubkey({ ...signer, publicKey: withNewExpiry }, subkey, meta.atMs);
-  const company = await companyCertifier(ports, meta);
-  const publicKey = company ? await certifiedKey(extended, company, 'public', meta.atMs) : extended;
+  const extended = await replaceEncryptionSubkey({ ...signer, publicKey: withNewExpiry }, subkey, meta.atMs);
+  const company = await getCompanyCertifier(ports, meta);
+  const publicKey = company ? await certifyKey(extended, company, 'public', meta.atMs) : extended;
   return { publicKey, notAfter: notAfter ?? (await describeKey(publicKey, meta.atMs)).expiresAtMs };
 }

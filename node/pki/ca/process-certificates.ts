@@ -10,10 +10,10 @@ import { rmSync } from 'node:fs';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
+import { certificatePath, parsePemCertificates, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
@@ -23,7 +23,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { authoritySigner, issuerFor, issuerUrls, readAuthority } from './own-authority.ts';
+import { createCaSigner, findIssuingCa, issuerUrls, readCa } from './own-authority.ts';
 
 const ISSUED_PER_DAY_MAX = 5;
 const POLL_MS = 1_000; // A new gateway offers STARTTLS within a second of its CA being created.
@@ -32,7 +32,7 @@ interface RequestedCertificate {
   readonly folder: string;
   readonly renewBeforeMs: number;
   /** Whether the existing certificates for the requested key still have the right contents. */
-  fits(certificates: readonly X509Certificate[]): boolean;
+  matches(certificates: readonly X509Certificate[]): boolean;
   /** Issues for this key (SubjectPublicKeyInfo, DER). Returns null if there is no CA yet. */
   issue(publicKey: Uint8Array): Promise<IssuedCertificates | null>;
 }
@@ -64,17 +64,17 @@ function startCertificateIssuer(ports: RequestPorts, requested: readonly Request
       const { folder } = spec;
       const request = readIfExists(publicKeyPath(folder));
       if (!request) continue;
-      const state = stateOf(ports, spec, request);
-      if (state === 'good') continue;
+      const state = checkCertificateState(ports, spec, request);
+      if (state === 'valid') continue;
       // A key that is replaced now would get no certificate, and its server could not restart.
       if ((await ports.isWritable?.()) === false) return;
-      if (state === 'ending') {
+      if (state === 'expiring') {
         rmSync(publicKeyPath(folder), { force: true }); // The process then generates a new key and requests a certificate for it.
         continue;
       }
-      const today = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
-      if (today.length >= ISSUED_PER_DAY_MAX) continue;
-      if (await issueCertificate(ports, spec, request)) issuedAt.set(folder, [...today, nowMs()]);
+      const recentIssues = (issuedAt.get(folder) ?? []).filter((at) => at > nowMs() - DAY_MS);
+      if (recentIssues.length >= ISSUED_PER_DAY_MAX) continue;
+      if (await issueCertificate(ports, spec, request)) issuedAt.set(folder, [...recentIssues, nowMs()]);
     }
   }
 
@@ -83,47 +83,47 @@ function startCertificateIssuer(ports: RequestPorts, requested: readonly Request
 }
 
 /** `none` means that this key has no certificate with the right contents. */
-function stateOf(
+function checkCertificateState(
   { models, nowMs }: RequestPorts,
-  { folder, fits, renewBeforeMs }: RequestedCertificate,
+  { folder, matches, renewBeforeMs }: RequestedCertificate,
   request: Buffer,
-): 'good' | 'ending' | 'none' {
+): 'valid' | 'expiring' | 'none' {
   const pem = readIfExists(certificatePath(folder));
-  const spki = spkiOf(request);
-  const own = (pem ? certificatesIn(pem) : [])
+  const spki = pemToSpki(request);
+  const matching = (pem ? parsePemCertificates(pem) : [])
     .map((der) => readCertificate(der))
     .filter((certificate) => spki.equals(certificate.spki));
-  if (own.length === 0 || !fits(own)) return 'none';
+  if (matching.length === 0 || !matches(matching)) return 'none';
   const isExpiring = ({ sha256, notAfterMs }: X509Certificate): boolean =>
     notAfterMs < nowMs() + renewBeforeMs || models.certificates.get(sha256)?.status === 'revoked';
-  return own.some(isExpiring) ? 'ending' : 'good';
+  return matching.some(isExpiring) ? 'expiring' : 'valid';
 }
 
-const spkiOf = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
+const pemToSpki = (pem: Buffer): Buffer => createPublicKey(pem).export({ type: 'spki', format: 'der' });
 
 async function issueCertificate(
   { ports, node, nowMs }: RequestPorts,
   { folder, issue }: RequestedCertificate,
   request: Buffer,
 ): Promise<boolean> {
-  const issued = await issue(spkiOf(request));
+  const issued = await issue(pemToSpki(request));
   if (!issued) return false; // The first start has not finished.
   // Record first, so that no certificate is in use without being in the log.
   for (const { certificate, authorityId } of issued.certificates) {
     const { sha256 } = certificate;
-    const facts = factsOfCertificate(certificate, null);
+    const facts = toCertificateFacts(certificate, null);
     const atMs = nowMs();
     const command = { type: 'RecordIssuedCertificate', authorityId, ...facts, at: atMs } as const;
     const reason = 'gateway server certificate';
     const meta = { requestId: sha256, actor: `node/${node}`, reason, atMs };
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }
-  const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
-  const pem = all.map(({ der }) => new NodeCertificate(der).toString()).join('');
+  const bundle = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
+  const pem = bundle.map(({ der }) => new NodeCertificate(der).toString()).join('');
   const replaced = readIfExists(certificatePath(folder));
   replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
   const [sample] =
-    replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? certificatesIn(replaced) : [];
+    replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? parsePemCertificates(replaced) : [];
   if (sample) {
     // It may have been issued moments before the setup changed the host name, too late to be removed with the sample data.
     const { sha256 } = readCertificate(sample);
@@ -140,7 +140,7 @@ async function issueCertificate(
 }
 
 const isForExampleHost = (pem: Buffer | string): boolean =>
-  certificatesIn(Buffer.from(pem))
+  parsePemCertificates(Buffer.from(pem))
     .slice(0, 1)
     .some((der) => new NodeCertificate(der).checkHost(EXAMPLE_HOSTNAME) !== undefined);
 
@@ -166,19 +166,19 @@ export function startServerCertificates(options: ServerCertificatesOptions): () 
   const requested = folders.map((folder) => ({
     folder,
     renewBeforeMs: SERVER_RENEW_BEFORE_MS,
-    fits: ([certificate]: readonly { readonly der: Uint8Array }[]) =>
+    matches: ([certificate]: readonly { readonly der: Uint8Array }[]) =>
       certificate !== undefined &&
       [hostname, ...aliases].every(
         (name) => new NodeCertificate(certificate.der).checkHost(name) !== undefined,
       ),
     async issue(publicKey: Uint8Array) {
-      const authority = await issuerFor(ports, 'servers');
-      if (!authority) return null;
-      const { certificate: issuer, facts } = authority;
+      const ca = await findIssuingCa(ports, 'servers');
+      if (!ca) return null;
+      const { certificate: issuer, facts } = ca;
       const request = { issuer, hostname, publicKey, validityDays: SERVER_VALIDITY_DAYS, atMs: nowMs() };
       const certificate = await issueServerCertificate(
-        { ...request, aliases, ...issuerUrls(authority) },
-        authoritySigner(ports, authority),
+        { ...request, aliases, ...issuerUrls(ca) },
+        createCaSigner(ports, ca),
       );
       return {
         certificates: [{ certificate, authorityId: facts.authorityId }],
@@ -199,23 +199,23 @@ const RESPONDER_RENEW_BEFORE_MS = 15 * DAY_MS; // Covers the longest time that t
 export function startResponderCertificates(options: RequestPorts & { readonly folder: string }): () => void {
   const { ports, models, node, folder, nowMs } = options;
   /** Excludes an offline root. */
-  const activeAuthorities = () =>
+  const activeCas = () =>
     [...models.authorities.authorities()].filter(
       ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
     );
   const responder: RequestedCertificate = {
     folder,
     renewBeforeMs: RESPONDER_RENEW_BEFORE_MS,
-    fits: (certificates) => certificates.length >= activeAuthorities().length,
+    matches: (certificates) => certificates.length >= activeCas().length,
     async issue(publicKey) {
       const certificates = [];
-      for (const { facts } of activeAuthorities()) {
-        const authority = await readAuthority(ports, facts.authorityId);
-        if (!authority) continue;
+      for (const { facts } of activeCas()) {
+        const ca = await readCa(ports, facts.authorityId);
+        if (!ca) continue;
         const commonName = `OCSP responder of ${node}`;
         const validity = { validityDays: RESPONDER_VALIDITY_DAYS, atMs: nowMs() };
-        const request = { issuer: authority.certificate, commonName, publicKey, ...validity };
-        const certificate = await issueResponderCertificate(request, authoritySigner(ports, authority));
+        const request = { issuer: ca.certificate, commonName, publicKey, ...validity };
+        const certificate = await issueResponderCertificate(request, createCaSigner(ports, ca));
         certificates.push({ certificate, authorityId: facts.authorityId });
       }
       return certificates.length === 0 ? null : { certificates, chain: [] };

@@ -3,8 +3,8 @@
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
-  authorityDecider,
-  authorityStream,
+  caDecider,
+  caStream,
   countRevoked,
   crlEntries,
   nextCrlNumber,
@@ -18,14 +18,14 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { authoritySigner, readAuthority, readIssuingCas } from './own-authority.ts';
+import { createCaSigner, readCa, readIssuingCas } from './own-authority.ts';
 
 /** A week: S/MIME BR §4.9.7 allows ten days. */
 const CRL_VALIDITY_MS = 7 * DAY_MS;
 /** For an offline root. S/MIME BR §4.9.7 allows twelve months for a CA that issues only to other CAs. */
 const OFFLINE_VALIDITY_MS = 360 * DAY_MS;
 const OFFLINE_RENEW_BEFORE_MS = OFFLINE_VALIDITY_MS - 30 * DAY_MS; // So that it is renewed almost whenever the key is available.
-/** The most entries (about 50 KB) for a CRL stored whole in the log. Longer ones are rebuilt (own-authority.ts). */
+/** The most entries (about 50 KB) for a CRL stored whole in the log. Longer ones are rebuilt (own-ca.ts). */
 const INLINE_ENTRIES_MAX = 1_000;
 /** A gateway can be down for a long weekend before partners see a stale CRL. */
 const RENEW_BEFORE_MS = 4 * DAY_MS;
@@ -33,16 +33,16 @@ const RENEW_BEFORE_MS = 4 * DAY_MS;
 /** Returns true if this call issued a CRL, false if none was due or there is no CA yet. */
 export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boolean> {
   let issued = false;
-  let problem: unknown = null;
+  let firstError: unknown = null;
   for (const authorityId of (await readIssuingCas(ports)).state.known) {
     try {
       issued = (await ensureCrl(ports, authorityId, meta)) || issued;
     } catch (error) {
       // `no-such-key` means an offline root. Its CRL is long-lived, and an alert asks for the key in time.
-      if (errorCode(error) !== 'no-such-key') problem ??= error; // One failure must not block the other CAs' CRLs.
+      if (errorCode(error) !== 'no-such-key') firstError ??= error; // One failure must not block the other CAs' CRLs.
     }
   }
-  if (problem !== null) throw problem;
+  if (firstError !== null) throw firstError;
   return issued;
 }
 
@@ -54,31 +54,31 @@ export async function ensureCrl(
   goesOffline?: true,
 ): Promise<boolean> {
   for (let attempt = 0; ; attempt++) {
-    const authority = await readAuthority(ports, authorityId);
-    if (!authority) return false;
-    const { crl, crlIsDue, keyIsAway: isKeyOffline = goesOffline } = authority.state;
+    const ca = await readCa(ports, authorityId);
+    if (!ca) return false;
+    const { crl, crlIsDue, keyIsAway: isKeyOffline = goesOffline } = ca.state;
     const renewBeforeMs = isKeyOffline ? OFFLINE_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.
     const nextUpdate = thisUpdate + (isKeyOffline ? OFFLINE_VALIDITY_MS : CRL_VALIDITY_MS);
-    const number = nextCrlNumber(authority.state);
-    const lines = crlEntries(authority.state, thisUpdate);
+    const number = nextCrlNumber(ca.state);
+    const entries = crlEntries(ca.state, thisUpdate);
     let signature = new Uint8Array();
     const der = await issueCrl(
-      { issuer: authority.certificate, lines, number, thisUpdateMs: thisUpdate, nextUpdateMs: nextUpdate },
+      { issuer: ca.certificate, entries, number, thisUpdateMs: thisUpdate, nextUpdateMs: nextUpdate },
       async (scheme, tbs) => {
-        signature = Uint8Array.from(await authoritySigner(ports, authority)(scheme, tbs));
+        signature = Uint8Array.from(await createCaSigner(ports, ca)(scheme, tbs));
         return signature;
       },
     );
-    const stream = authorityStream(authorityId);
+    const stream = caStream(authorityId);
     const content =
-      lines.length <= INLINE_ENTRIES_MAX
+      entries.length <= INLINE_ENTRIES_MAX
         ? { der: toBase64Url(der) }
-        : { signature: toBase64Url(signature), revokedCount: countRevoked(authority.state) };
+        : { signature: toBase64Url(signature), revokedCount: countRevoked(ca.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
     const stepMeta = metaForStep(meta, `crl|${authorityId}|${number}`);
-    const draft = toNewEvent(authorityDecider, stream, { type: 'CrlIssued', ...issued }, stepMeta, 0);
-    if (await tryAppend(ports.ledger, [draft], { stream, version: authority.version }, attempt)) return true;
+    const draft = toNewEvent(caDecider, stream, { type: 'CrlIssued', ...issued }, stepMeta, 0);
+    if (await tryAppend(ports.ledger, [draft], { stream, version: ca.version }, attempt)) return true;
   }
 }

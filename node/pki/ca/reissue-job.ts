@@ -14,17 +14,26 @@ import {
   type ReissueFailure,
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
-import { keysOf, type SmimeKeys } from '#domain/users/person.ts';
+import { listSmimeKeys, type SmimeKeys } from '#domain/users/person.ts';
 import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { EnrolledPerson } from '#projections/people.ts';
+import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { certificatesToRevoke, orderedToRevoke, peopleToReissue } from '#projections/reissue-work.ts';
+import {
+  certificatesToRevoke,
+  orderedCertificatesToRevoke,
+  usersToReissue,
+} from '#projections/reissue-work.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './key-status.ts';
-import { type ExternalOrders, orderFor, type Route, routesFor } from './reissue-externally.ts';
+import {
+  type ExternalOrders,
+  placeReissueOrder,
+  planRoutes,
+  type ReissueRoute,
+} from './reissue-externally.ts';
 import { revokeMany } from './revoke-certificate.ts';
 
 const BATCH_SIZE = 8; // A pause takes effect between batches. Large enough to keep the key generation pool busy.
@@ -35,7 +44,7 @@ const REVOKE_BATCH_SIZE = 990; // Ten appends.
 export interface ReissuePorts {
   readonly ca: CaPorts;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
-  readonly authority: Pick<CertificateAuthority, 'enrol' | 'ensureCrl'>;
+  readonly certificateAuthority: Pick<CertificateAuthority, 'enrol' | 'ensureCrl'>;
   readonly models: ReadModels;
   readonly external: ExternalOrders;
   readonly feed: Pick<ModelsFeed, 'reached'>;
@@ -45,14 +54,14 @@ export interface ReissuePorts {
   readonly wait: (ms: number) => Promise<void>;
 }
 
-type Running = Extract<Reissue, { status: 'running' }>;
+type RunningReissue = Extract<Reissue, { status: 'running' }>;
 
-const certificatesOf = (smime: SmimeKeys | null): string[] =>
-  smime ? keysOf(smime).map(({ certificate }) => certificate) : [];
+const certificateIds = (smime: SmimeKeys | null): string[] =>
+  smime ? listSmimeKeys(smime).map(({ certificate }) => certificate) : [];
 
 /** The returned function performs one unit of work, and returns false if there is nothing to do now. */
-export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
-  const { ledger, authority, models, feed, nowMs } = ports;
+export function createReissueStep(ports: ReissuePorts): () => Promise<boolean> {
+  const { ledger, certificateAuthority, models, feed, nowMs } = ports;
   const attempts = new Map<string, { count: number; why: string }>();
   let begunAt = 0;
 
@@ -72,27 +81,29 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
     begunAt = reissue.begunAt;
     await feed.reached((await ledger.head()).position);
     const { plan, people } = reissue;
-    const pending = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
-    const routes = await routesFor(ports.external, pending, begunAt);
+    const pending = [...usersToReissue(models, plan.scope, begunAt, issuedAt)];
+    const routes = await planRoutes(ports.external, pending, begunAt);
     for (const route of routes)
       if (route.kind === 'failed')
-        attempts.set(route.person.address, { count: ATTEMPTS_MAX, why: route.why });
-    const next = routes.filter(({ person }) => (attempts.get(person.address)?.count ?? 0) < ATTEMPTS_MAX);
+        attempts.set(route.user.address, { count: ATTEMPTS_MAX, why: route.reason });
+    const next = routes.filter(({ user }) => (attempts.get(user.address)?.count ?? 0) < ATTEMPTS_MAX);
     const done = people - pending.length;
     if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
       await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
       return false;
     }
     if (next.length > 0) {
-      const begun = done + next.filter(({ kind }) => kind === 'ordered').length;
-      const stage = reissue.firstIsDone ? BATCH_SIZE : Math.min(BATCH_SIZE, (plan.first ?? 0) - begun);
+      const startedCount = done + next.filter(({ kind }) => kind === 'ordered').length;
+      const batchLimit = reissue.firstIsDone
+        ? BATCH_SIZE
+        : Math.min(BATCH_SIZE, (plan.first ?? 0) - startedCount);
       const ready = next.filter(({ kind }) => kind === 'built-in' || kind === 'order');
-      const batch = ready.slice(0, Math.max(0, stage));
-      await issueFor(reissue, batch);
+      const batch = ready.slice(0, Math.max(0, batchLimit));
+      await issueBatch(reissue, batch);
       return batch.length > 0;
     }
     if (plan.revoke !== 'never' && (await revokeOld(reissue, pending))) return true;
-    await authority.ensureCrl(meta());
+    await certificateAuthority.ensureCrl(meta());
     const failed = pending.map(
       ({ address }): ReissueFailure => ({ address, why: attempts.get(address)?.why ?? '' }),
     );
@@ -101,10 +112,10 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
     return false;
   };
 
-  async function issueFor({ plan }: Running, batch: readonly Route[]): Promise<void> {
-    const fromMs = nowMs();
-    const before = new Map(batch.map(({ person: { address, smime } }) => [address, smime]));
-    const note = async (address: string, outcome: Promise<string | null>): Promise<void> => {
+  async function issueBatch({ plan }: RunningReissue, batch: readonly ReissueRoute[]): Promise<void> {
+    const startMs = nowMs();
+    const before = new Map(batch.map(({ user: { address, smime } }) => [address, smime]));
+    const recordAttempt = async (address: string, outcome: Promise<string | null>): Promise<void> => {
       const why = await outcome.catch((error: Error) => error.message);
       if (why === null) attempts.delete(address);
       else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, why });
@@ -112,11 +123,11 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
     await Promise.all(
       batch.map(async (route) => {
         if (route.kind !== 'built-in') return;
-        const { person, keepsOrdered } = route;
-        const { address, name } = person;
+        const { user, keepsOrdered } = route;
+        const { address, name } = user;
         const reissue = { before: begunAt, keepKeys: plan.keepKeys && !keepsOrdered, keepsOrdered };
-        const enrolled = authority.enrol({ address, name, atFirstNeed: true, reissue }, meta());
-        await note(
+        const enrolled = certificateAuthority.enrol({ address, name, atFirstNeed: true, reissue }, meta());
+        await recordAttempt(
           address,
           enrolled.then((result) => (result.kind === 'done' ? null : result.refusal)),
         );
@@ -124,30 +135,30 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
     );
     for (const route of batch)
       if (route.kind === 'order')
-        await note(route.person.address, orderFor(ports.external, route, begunAt, meta()));
+        await recordAttempt(route.user.address, placeReissueOrder(ports.external, route, begunAt, meta()));
     if (plan.revoke === 'at-once') {
       await feed.reached((await ledger.head()).position);
       // A certificate that an external CA replaces later is revoked at the end.
       const old = [...before].flatMap(([address, smime]) => {
-        const inUse = certificatesOf(models.people.person(address)?.smime ?? smime);
-        const ordered = models.externalIssuing.latestOf(address);
+        const inUse = certificateIds(models.users.findEnrolled(address)?.smime ?? smime);
+        const ordered = models.externalIssuing.findLatestCertificate(address);
         if (ordered && ordered.at >= begunAt) inUse.push(ordered.sha256);
-        return certificatesOf(smime).filter((sha256) => !inUse.includes(sha256));
+        return certificateIds(smime).filter((sha256) => !inUse.includes(sha256));
       });
-      const known = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
-      const unrevoked = known.filter(({ status }) => status === 'known');
+      const certificates = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
+      const unrevoked = certificates.filter(({ status }) => status === 'known');
       await revokeMany(ports.ca, unrevoked, plan.reason, meta());
     }
     if (plan.perMinute === null) return;
-    await ports.wait(Math.max(0, (batch.length * 60_000) / plan.perMinute - (nowMs() - fromMs)));
+    await ports.wait(Math.max(0, (batch.length * 60_000) / plan.perMinute - (nowMs() - startMs)));
   }
 
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
-  async function revokeOld({ plan }: Running, failed: readonly EnrolledPerson[]): Promise<boolean> {
+  async function revokeOld({ plan }: RunningReissue, failed: readonly EnrolledUser[]): Promise<boolean> {
     const skipped = new Set(failed.map(({ address }) => address));
     const old = [
       ...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt),
-      ...orderedToRevoke(models, plan.scope, begunAt, nowMs()),
+      ...orderedCertificatesToRevoke(models, plan.scope, begunAt, nowMs()),
     ].filter(({ facts }) => !facts.addresses.some((address) => skipped.has(address)));
     await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, meta());
     return old.length > 0;

@@ -5,7 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type CommandMeta, errorCode, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -16,7 +16,7 @@ import type { CompanyKeyPorts } from './company-key.ts';
 import { countPostQuantum } from './effective-profile.ts';
 import { RENEW_BEFORE_MS } from './key-status.ts';
 import { renewOpenPgpKey, VALIDITY_MS } from './openpgp-keys.ts';
-import { issuerFor, readAuthority } from './own-authority.ts';
+import { findIssuingCa, readCa } from './own-authority.ts';
 
 /** OpenPGP keys are renewed once a year, which leaves partners another year to replace their copy. */
 const OPENPGP_RENEW_BEFORE_MS = VALIDITY_MS / 2;
@@ -25,17 +25,17 @@ const OPENPGP_KEYS_MAX = 300;
 
 /** Call about hourly, on one gateway. Returns the number of keys renewed. One failure does not block the others. */
 export async function renewOpenPgpKeys(
-  models: Pick<ReadModels, 'people' | 'ownKeys'>,
+  models: Pick<ReadModels, 'users' | 'ownKeys'>,
   ports: CompanyKeyPorts,
   meta: CommandMeta,
-  onFailure: (address: string, why: string) => void,
+  onFailure: (address: string, reason: string) => void,
 ): Promise<number> {
   let renewed = 0;
-  for (const { address, openPgp } of [...models.people.people()]) {
+  for (const { address, openPgp } of [...models.users.people()]) {
     if (renewed >= OPENPGP_KEYS_MAX) break;
     if (openPgp === null || (openPgp.notAfter ?? Infinity) > meta.atMs + OPENPGP_RENEW_BEFORE_MS) continue;
     const key = models.ownKeys.get(openPgp.keyId);
-    if (key?.status !== 'active' || isImported(key.facts) || !models.people.domainOf(address)) continue;
+    if (key?.status !== 'active' || isImported(key.facts) || !models.users.findDomain(address)) continue;
     try {
       if (await renewOpenPgpKey(ports, [openPgp.keyId], metaForStep(meta, address))) renewed += 1;
     } catch (error) {
@@ -55,20 +55,20 @@ const CA_RENEW_BEFORE_MS = 855 * DAY_MS;
  * Returns the number of users who got new certificates. One failure does not block the others. Also adds post-quantum
  * keys for users whose profile requires them.
  */
-export async function renewPeople(
+export async function renewUserCertificates(
   ports: Pick<CaPorts, 'ledger'>,
-  authority: Pick<CertificateAuthority, 'enrol'>,
+  ca: Pick<CertificateAuthority, 'enrol'>,
   models: ReadModels,
   meta: CommandMeta,
-  onFailure: (address: string, why: string) => void,
+  onFailure: (address: string, reason: string) => void,
 ): Promise<number> {
   const at = meta.atMs;
   let renewed = 0;
   const postQuantum = new Map<string, number>();
-  for (const { domain } of models.people.domains()) {
+  for (const { domain } of models.users.domains()) {
     postQuantum.set(domain, await countPostQuantum(ports, domain));
   }
-  for (const { address, name, smime } of [...models.people.people()]) {
+  for (const { address, name, smime } of [...models.users.people()]) {
     if (renewed >= USERS_MAX) break;
     const requested = postQuantum.get(address.slice(address.lastIndexOf('@') + 1)) ?? 0;
     if (!smime) continue;
@@ -80,33 +80,33 @@ export async function renewPeople(
     const current = currentSmimeKeys(models, address, at, RENEW_BEFORE_MS);
     if (current && (current.postQuantum?.length ?? 0) >= requested) continue; // An imported certificate also counts.
     const request = { address, name, atFirstNeed: true };
-    const why = await authority.enrol(request, { ...meta, requestId: randomUUID() }).then(
-      (done) => (done.kind === 'done' ? null : done.refusal),
+    const reason = await ca.enrol(request, { ...meta, requestId: randomUUID() }).then(
+      (result) => (result.kind === 'done' ? null : result.refusal),
       (error: Error) => error.message,
     );
-    if (why === null) renewed += 1;
-    else onFailure(address, why);
+    if (reason === null) renewed += 1;
+    else onFailure(address, reason);
   }
   return renewed;
 }
 
 /** Creates the next intermediate CA in good time. If the root is offline or external, an alert is raised instead. */
-export async function renewAuthorities(
+export async function renewIntermediateCas(
   ports: CaPorts,
-  authority: Pick<CertificateAuthority, 'createIssuing'>,
+  ca: Pick<CertificateAuthority, 'createIssuing'>,
   meta: CommandMeta,
-): Promise<readonly AuthorityPurpose[]> {
-  const root = await readAuthority(ports);
+): Promise<readonly CaPurpose[]> {
+  const root = await readCa(ports);
   if (!root || root.state.keyIsAway) return [];
-  const renewed: AuthorityPurpose[] = [];
+  const renewed: CaPurpose[] = [];
   for (const purpose of ['people', 'servers'] as const) {
-    const issuer = await issuerFor(ports, purpose);
+    const issuer = await findIssuingCa(ports, purpose);
     if (!issuer?.facts.purpose || issuer.certificate.issuer.key !== root.certificate.subject.key) continue;
     const { notAfter } = issuer.facts;
     // A root that expires no later cannot issue a longer-lived CA.
     if (notAfter >= meta.atMs + CA_RENEW_BEFORE_MS || notAfter >= root.facts.notAfter) continue;
     try {
-      await authority.createIssuing(purpose, { ...meta, requestId: randomUUID() });
+      await ca.createIssuing(purpose, { ...meta, requestId: randomUUID() });
       renewed.push(purpose);
     } catch (error) {
       if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.

@@ -9,7 +9,7 @@
  */
 
 import type { Decider } from '#domain/kernel/decider.ts';
-import { authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
@@ -21,18 +21,18 @@ import {
   metaForStep,
   toNewEvent,
 } from '#node/storage/ledger/execute.ts';
-import { makeRoot, makeSubordinateCa } from './ca-hierarchy.ts';
+import { createRootCa, createSubordinateCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { joinDrafts } from './generate-key.ts';
-import { readAuthority, readIssuingCas } from './own-authority.ts';
+import { readCa, readIssuingCas } from './own-authority.ts';
 import { ensureCrls } from './publish-crl.ts';
 
 /** False once the root's key has been taken offline, or there is a CA under another root. */
-export async function mayRootBeReplaced(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
+export async function canReplaceRoot(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
   const { state } = await readIssuingCas(ports);
-  const [root, people] = await Promise.all([readAuthority(ports), readAuthority(ports, state.people)]);
-  if (!root || !people || root.state.keyIsAway || state.requests.length > 0) return false;
-  return people.certificate.issuer.key === root.certificate.subject.key;
+  const [root, usersCa] = await Promise.all([readCa(ports), readCa(ports, state.people)]);
+  if (!root || !usersCa || root.state.keyIsAway || state.requests.length > 0) return false;
+  return usersCa.certificate.issuer.key === root.certificate.subject.key;
 }
 
 /** `issued` lists the fingerprints of the certificates issued by the old root and its intermediate CAs. */
@@ -44,13 +44,13 @@ export async function replaceRoot(
 ): Promise<void> {
   const { ledger } = ports;
   const { state } = await readIssuingCas(ports);
-  const root = makeRoot(ports, settings, meta);
-  const intermediates = (['people', 'servers'] as const).map((p) =>
-    makeSubordinateCa(ports, settings, root, p, state, meta),
+  const root = createRootCa(ports, settings, meta);
+  const intermediates = (['people', 'servers'] as const).map((purpose) =>
+    createSubordinateCa(ports, settings, root, purpose, state, meta),
   );
   const drafts = joinDrafts(await Promise.all([root, ...intermediates]));
 
-  async function add<C, E extends { readonly type: string }, S>(
+  async function addEvents<C, E extends { readonly type: string }, S>(
     decider: Decider<C, E, S, string>,
     stream: string,
     command: C,
@@ -60,15 +60,16 @@ export async function replaceRoot(
       drafts.push(toNewEvent(decider, stream, event, meta, drafts.length));
   }
 
-  const old = await readAuthority(ports);
+  const old = await readCa(ports);
   if (!old) throw new Error('there is no root to replace');
   const at = meta.atMs;
-  await add(trustAnchorDecider, anchorStream(old.facts.sha256), { type: 'RemoveTrustAnchor', at });
+  await addEvents(trustAnchorDecider, anchorStream(old.facts.sha256), { type: 'RemoveTrustAnchor', at });
   const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
-  for (const sha256 of issued) await add(certificateDecider, certificateStream(sha256), revoke);
+  for (const sha256 of issued) await addEvents(certificateDecider, certificateStream(sha256), revoke);
   // The company key bears the root's name. A new one is created on demand.
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
-  if (companyKey !== null) await add(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
-  await appendWithRetry(ledger, drafts, { stream: authorityStream(ROOT_AUTHORITY_ID), version: old.version });
+  if (companyKey !== null)
+    await addEvents(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
+  await appendWithRetry(ledger, drafts, { stream: caStream(ROOT_CA_ID), version: old.version });
   await ensureCrls(ports, metaForStep(meta, 'lists'));
 }

@@ -6,7 +6,7 @@
 
 import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream } from '#domain/pki/certificates/authority.ts';
 import {
   type CertificateRefusal,
   certificateDecider,
@@ -16,7 +16,7 @@ import {
 import { type CommandMeta, toNewEvent, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { readAuthority } from './own-authority.ts';
+import { readCa } from './own-authority.ts';
 
 export type RevokeResult =
   { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: CertificateRefusal };
@@ -37,22 +37,22 @@ export async function revokeCertificate(
     if (decision.kind === 'refused') return decision;
     if (decision.events.length === 0 || certificate.status === 'absent') return { kind: 'done' };
     const drafts = decision.events.map((event, i) => toNewEvent(certificateDecider, stream, event, meta, i));
-    let expect = { stream, version: stored.length };
+    let expected = { stream, version: stored.length };
     const { authorityId } = certificate;
-    const issuingCa = authorityId === null ? null : await readAuthority(ports, authorityId);
+    const issuingCa = authorityId === null ? null : await readCa(ports, authorityId);
     if (issuingCa) {
       // The CA's stream orders all its revocations and CRLs.
       const { serial, notAfter } = certificate.facts;
       const command = { type: 'RevokeSerial', serial, reason, notAfter, at: meta.atMs } as const;
-      const listed = authorityDecider.decide(command, issuingCa.state);
+      const listed = caDecider.decide(command, issuingCa.state);
       const events = listed.kind === 'accepted' ? listed.events : [];
-      const authority = authorityStream(issuingCa.facts.authorityId);
+      const authority = caStream(issuingCa.facts.authorityId);
       drafts.push(
-        ...events.map((event, i) => toNewEvent(authorityDecider, authority, event, meta, drafts.length + i)),
+        ...events.map((event, i) => toNewEvent(caDecider, authority, event, meta, drafts.length + i)),
       );
-      expect = { stream: authority, version: issuingCa.version };
+      expected = { stream: authority, version: issuingCa.version };
     }
-    if (await tryAppend(ports.ledger, drafts, expect, attempt)) return { kind: 'done' };
+    if (await tryAppend(ports.ledger, drafts, expected, attempt)) return { kind: 'done' };
   }
 }
 
@@ -63,10 +63,10 @@ export async function revokeMany(
   reason: RevocationReason,
   meta: CommandMeta,
 ): Promise<void> {
-  const byAuthority = Map.groupBy(certificates, ({ authorityId }) => authorityId ?? '');
-  for (const [authorityId, all] of byAuthority) {
-    for (let from = 0; from < all.length; from += BATCH_EVENTS_MAX - 1) {
-      const batch = all.slice(from, from + BATCH_EVENTS_MAX - 1);
+  const byCa = Map.groupBy(certificates, ({ authorityId }) => authorityId ?? '');
+  for (const [authorityId, group] of byCa) {
+    for (let from = 0; from < group.length; from += BATCH_EVENTS_MAX - 1) {
+      const batch = group.slice(from, from + BATCH_EVENTS_MAX - 1);
       const requestId = `${meta.requestId}|${authorityId}|${batch[0]?.facts.serial}`;
       await revokeBatch(ports, authorityId, batch, reason, { ...meta, requestId });
     }
@@ -81,16 +81,16 @@ async function revokeBatch(
   meta: CommandMeta,
 ): Promise<void> {
   const at = meta.atMs;
-  const stream = authorityStream(authorityId);
+  const stream = caStream(authorityId);
   const revoked = { type: 'CertificateRevoked', reason, at } as const;
   for (let attempt = 0; ; attempt++) {
-    const issuingCa = await readAuthority(ports, authorityId);
+    const issuingCa = await readCa(ports, authorityId);
     const serials = certificates.map(({ facts: { serial, notAfter } }) => ({ serial, notAfter }));
     const listed =
-      issuingCa && authorityDecider.decide({ type: 'RevokeSerials', serials, reason, at }, issuingCa.state);
+      issuingCa && caDecider.decide({ type: 'RevokeSerials', serials, reason, at }, issuingCa.state);
     const events = listed?.kind === 'accepted' ? listed.events : [];
     const drafts = [
-      ...events.map((event, i) => toNewEvent(authorityDecider, stream, event, meta, i)),
+      ...events.map((event, i) => toNewEvent(caDecider, stream, event, meta, i)),
       ...certificates.map(({ facts }, i) =>
         toNewEvent(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
       ),

@@ -6,14 +6,14 @@
  */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream, ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { type CommandMeta, execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuingCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { type OwnAuthority, readAuthority, readIssuingCas } from './own-authority.ts';
+import { type OwnCa, readCa, readIssuingCas } from './own-authority.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
 const LOAN_MS = 3_600_000;
@@ -38,7 +38,7 @@ export async function saveRootKey(
   password: string,
   meta: CommandMeta,
 ): Promise<RootKeyResult<Uint8Array>> {
-  const root = await readAuthority(ports);
+  const root = await readCa(ports);
   if (!root) return refused('unknown');
   if (root.state.keyIsAway) return refused('key-is-away');
   const { keyId, sha256: certificate, der, subject } = root.facts;
@@ -56,9 +56,9 @@ export async function removeRootKey(
   file: KeyFile,
   meta: CommandMeta,
 ): Promise<RootKeyResult<null>> {
-  const root = await readAuthority(ports);
+  const root = await readCa(ports);
   if (!root) return refused('unknown');
-  if (!(await holdsKeyOf(ports, root, file))) return refused('another-key');
+  if (!(await fileContainsKey(ports, root, file))) return refused('another-key');
   const key = await loadState(ports.ledger, keyRecordDecider, keyStream(root.facts.keyId));
   // The file may predate an import into the HSM, from which the key cannot be removed here.
   if (key.status !== 'absent' && key.facts.resident)
@@ -66,16 +66,16 @@ export async function removeRootKey(
   if (!root.state.keyIsAway) {
     const { state } = await readIssuingCas(ports);
     for (const purpose of ['people', 'servers'] as const) {
-      if (state[purpose] === ROOT_AUTHORITY_ID)
+      if (state[purpose] === ROOT_CA_ID)
         await createIssuingCa(ports, settings, purpose, metaForStep(meta, purpose));
     }
     await ensureCrls(ports, meta);
-    await ensureCrl(ports, ROOT_AUTHORITY_ID, metaForStep(meta, 'long'), true);
+    await ensureCrl(ports, ROOT_CA_ID, metaForStep(meta, 'long'), true);
     const command = { type: 'RemoveAuthorityKey', at: meta.atMs } as const;
-    await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
+    await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
   }
   // Also if the removal was already recorded, since the erasure may have been interrupted.
-  await ports.keys.eraseAuthorityKeys({ authorityId: ROOT_AUTHORITY_ID, keyId: root.facts.keyId });
+  await ports.keys.eraseAuthorityKeys({ authorityId: ROOT_CA_ID, keyId: root.facts.keyId });
   return { kind: 'done', value: null };
 }
 
@@ -85,22 +85,22 @@ export async function lendRootKey(
   { p12, password }: KeyFile,
   meta: CommandMeta,
 ): Promise<RootKeyResult<number>> {
-  const root = await readAuthority(ports);
+  const root = await readCa(ports);
   if (!root) return refused('unknown');
   const until = meta.atMs + LOAN_MS;
   const command = { type: 'LendAuthorityKey', until, at: meta.atMs } as const;
   if (!root.state.keyIsAway) return refused('key-is-here');
-  if (!(await holdsKeyOf(ports, root, { p12, password }))) return refused('another-key');
+  if (!(await fileContainsKey(ports, root, { p12, password }))) return refused('another-key');
   // Record first, so that the key is never available without a record.
-  await execute(ports.ledger, authorityDecider, authorityStream(ROOT_AUTHORITY_ID), command, meta);
+  await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
   await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, forMs: LOAN_MS });
   await ensureCrls(ports, metaForStep(meta, 'lists'));
   return { kind: 'done', value: until };
 }
 
-async function holdsKeyOf(
+async function fileContainsKey(
   { keys }: Pick<CaPorts, 'keys'>,
-  { certificate }: OwnAuthority,
+  { certificate }: OwnCa,
   file: KeyFile,
 ): Promise<boolean> {
   const listing = await keys.listPkcs12(file);

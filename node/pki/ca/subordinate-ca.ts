@@ -6,41 +6,37 @@
  */
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { authorityDecider, authorityStream } from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream } from '#domain/pki/certificates/authority.ts';
 import {
-  type AuthorityRequest,
+  type CaRequest,
   ISSUING_STREAM,
   issuingDecider,
-  nextAuthorityNumber,
+  nextCaNumber,
 } from '#domain/pki/certificates/issuing.ts';
 import { externalCaViolations } from '#node/formats/crypto/x509/authority-profile.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { schemeForSpki } from '#node/formats/crypto/x509/certificate-content.ts';
 import { writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { nameOfAuthority, subordinateExtensions } from '#node/formats/crypto/x509/issue-authority.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/issue-authority.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
-import { ensureAuthority, subordinateName } from './ca-hierarchy.ts';
+import { ensureRootCa, subordinateName } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
-import { crlUrlOf, readIssuingCas } from './own-authority.ts';
+import { buildCrlUrl, readIssuingCas } from './own-authority.ts';
 
 /** The CA's key is generated here and never leaves. */
-export async function requestAuthority(
-  ports: CaPorts,
-  settings: CaSettings,
-  meta: CommandMeta,
-): Promise<AuthorityRequest> {
-  const root = await ensureAuthority(ports, settings, metaForStep(meta, 'root'));
+export async function requestCa(ports: CaPorts, settings: CaSettings, meta: CommandMeta): Promise<CaRequest> {
+  const root = await ensureRootCa(ports, settings, metaForStep(meta, 'root'));
   const { state, version } = await readIssuingCas(ports);
-  const number = nextAuthorityNumber(state, 'people');
+  const number = nextCaNumber(state, 'people');
   const authorityId = `people-${number}`;
   const owner = { kind: 'authority', id: authorityId } as const;
   const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
   const request = await writeCertificateRequest(
     {
-      subject: nameOfAuthority(subordinateName(root.certificate, `Issuing ${number}`)),
+      subject: writeCaName(subordinateName(root.certificate, `Issuing ${number}`)),
       publicKey,
       extensions: subordinateExtensions('people'),
     },
@@ -56,11 +52,11 @@ export async function requestAuthority(
 
 export type InstallResult =
   | { readonly kind: 'done'; readonly authorityId: string }
-  /** `why` is for the operator. */
-  | { readonly kind: 'refused'; readonly why: string };
+  /** `reason` is for the operator. */
+  | { readonly kind: 'refused'; readonly reason: string };
 
 /** `certificates` is what the external CA returned, in any order. The new CA then issues all user certificates. */
-export async function installAuthority(
+export async function installCa(
   ports: CaPorts,
   settings: CaSettings,
   certificates: readonly X509Certificate[],
@@ -69,19 +65,19 @@ export async function installAuthority(
   const { state, version } = await readIssuingCas(ports);
   const found = matchRequest(state.requests, certificates);
   if (!found) {
-    const why = 'None of these certificates matches the key of a CSR from this gateway.';
-    return { kind: 'refused', why };
+    const reason = 'None of these certificates matches the key of a CSR from this gateway.';
+    return { kind: 'refused', reason };
   }
-  const { caCertificate, waiting } = found;
-  const issuers = issuerChain(caCertificate, certificates);
+  const { caCertificate, pendingRequest } = found;
+  const issuers = buildIssuerChain(caCertificate, certificates);
   const violations = externalCaViolations(caCertificate, issuers[0] ?? null, meta.atMs);
   if (violations.length > 0)
-    return { kind: 'refused', why: `The certificate cannot be used: ${violations.join('; ')}.` };
+    return { kind: 'refused', reason: `The certificate cannot be used: ${violations.join('; ')}.` };
   if (!issuers.at(-1)?.isSelfIssued) {
-    const name = nameText((issuers.at(-1) ?? caCertificate).issuer);
-    return { kind: 'refused', why: `The issuer certificate is missing: ${name}. Add it to the file.` };
+    const name = formatDn((issuers.at(-1) ?? caCertificate).issuer);
+    return { kind: 'refused', reason: `The issuer certificate is missing: ${name}. Add it to the file.` };
   }
-  const { authorityId, keyId } = waiting;
+  const { authorityId, keyId } = pendingRequest;
   const purpose = 'people' as const;
   const facts = {
     authorityId,
@@ -89,16 +85,16 @@ export async function installAuthority(
     keyId,
     der: toBase64Url(caCertificate.der),
     sha256: caCertificate.sha256,
-    subject: nameText(caCertificate.subject),
+    subject: formatDn(caCertificate.subject),
     notAfter: caCertificate.notAfterMs,
-    crlUrl: crlUrlOf(settings.crlUrl, authorityId),
+    crlUrl: buildCrlUrl(settings.crlUrl, authorityId),
   };
   const at = meta.atMs;
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
   const created = { type: 'AuthorityCreated', ...facts, at } as const;
   const drafts = [
     toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
-    toNewEvent(authorityDecider, authorityStream(authorityId), created, meta, 1),
+    toNewEvent(caDecider, caStream(authorityId), created, meta, 1),
   ];
   await addImportDrafts(ports.ledger, drafts, { leaf: caCertificate, issuers, keyId }, meta);
   await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
@@ -106,12 +102,12 @@ export async function installAuthority(
 }
 
 function matchRequest(
-  requests: readonly AuthorityRequest[],
+  requests: readonly CaRequest[],
   certificates: readonly X509Certificate[],
-): { caCertificate: X509Certificate; waiting: AuthorityRequest } | null {
-  for (const waiting of requests) {
-    const caCertificate = certificates.find((certificate) => matchesCsr(waiting.request, certificate));
-    if (caCertificate) return { caCertificate, waiting };
+): { caCertificate: X509Certificate; pendingRequest: CaRequest } | null {
+  for (const pendingRequest of requests) {
+    const caCertificate = certificates.find((certificate) => matchesCsr(pendingRequest.request, certificate));
+    if (caCertificate) return { caCertificate, pendingRequest };
   }
   return null;
 }

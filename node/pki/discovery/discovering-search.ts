@@ -10,7 +10,7 @@ import { DISCOVERY_SOURCE, matchesAny } from '#domain/pki/partners/key-search.ts
 import { joinReasons, reason } from '#domain/policy/reasons.ts';
 import { type LookupResult, NOT_FOUND } from '#node/pki/key-search/lookup-result.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { discoveredDomainOf, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
+import { findDiscoveredDomain, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -20,7 +20,7 @@ import { lookUpDomain } from './look-up-domain.ts';
 import { type RecordPorts, recordLookup } from './record-lookup.ts';
 
 const DOMAINS_MAX = 50_000;
-/** A message whose domain key is known waits only briefly for news of it. */
+/** A message whose domain key is known waits only briefly for an update. */
 const REFRESH_WAIT_MS = 3000;
 
 interface Ports extends RecordPorts {
@@ -31,7 +31,7 @@ interface Ports extends RecordPorts {
 
 interface Lookup {
   untilMs: number;
-  /** The statement in force when the lookup ended. A change by an operator or another gateway outdates the result. */
+  /** The accepted statement when the lookup ended. A change by an operator or another gateway invalidates the result. */
   issued?: number | undefined;
   /** Resolves to the reason for a failure, or to null. */
   readonly failure: Promise<string | null>;
@@ -49,19 +49,19 @@ export const discoverySources = (models: ReadModels, address: string): string[] 
 export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): PartnerKeySearch {
   const { models, node, nowMs } = ports;
   const lookups = boundedCache<Lookup>(DOMAINS_MAX);
-  const inForce = (domain: string) => models.discoveredDomains.stateOf(domain)?.accepted;
+  const acceptedStatement = (domain: string) => models.discoveredDomains.getState(domain)?.accepted;
 
-  function recent(domain: string): Lookup | null {
+  function getCachedLookup(domain: string): Lookup | null {
     const lookup = lookups.get(domain);
     if (!lookup || lookup.state === 'running') return lookup ?? null;
-    return lookup.untilMs > nowMs() && lookup.issued === inForce(domain)?.issued ? lookup : null;
+    return lookup.untilMs > nowMs() && lookup.issued === acceptedStatement(domain)?.issued ? lookup : null;
   }
 
   async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
     const found = await lookUpDomain(ports, domain);
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: DISCOVERY_SOURCE, atMs: nowMs() };
     const results = [found.dnssec, found.https];
-    let failure = results.find((result) => result.kind === 'failed')?.why ?? null;
+    let failure = results.find((result) => result.kind === 'failed')?.reason ?? null;
     try {
       await recordLookup(ports, domain, found, meta);
       if (results.some(({ kind }) => kind === 'found')) return null;
@@ -77,47 +77,53 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
   }
 
   function start(domain: string): Lookup {
-    const failure = discover(domain, () => lookup).then((why) => {
-      const { keys, issued } = inForce(domain) ?? {};
+    const failure = discover(domain, () => lookup).then((failureReason) => {
+      const { keys, issued } = acceptedStatement(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
-      lookup.untilMs = nowMs() + (why !== null || hasExpired ? MINUTE_MS : HOUR_MS);
+      lookup.untilMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);
       lookup.issued = issued;
-      lookup.state = why === null ? 'done' : 'failed';
-      return why;
+      lookup.state = failureReason === null ? 'done' : 'failed';
+      return failureReason;
     });
     const lookup: Lookup = { untilMs: Infinity, failure, state: 'running', summary: null };
     lookups.set(domain, lookup);
     return lookup;
   }
 
-  async function ask(domain: string, withinMs: number): Promise<LookupResult> {
-    const lookup = recent(domain) ?? start(domain);
-    const hasKeys = (): boolean => (inForce(domain)?.keys.length ?? 0) > 0;
-    await withTimeout(lookup.failure, hasKeys() ? Math.min(withinMs, REFRESH_WAIT_MS) : withinMs);
+  async function queryDomain(domain: string, timeoutMs: number): Promise<LookupResult> {
+    const lookup = getCachedLookup(domain) ?? start(domain);
+    const hasKeys = (): boolean => (acceptedStatement(domain)?.keys.length ?? 0) > 0;
+    await withTimeout(lookup.failure, hasKeys() ? Math.min(timeoutMs, REFRESH_WAIT_MS) : timeoutMs);
     if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
     return {
       kind: 'silent',
-      why: (lookup.state === 'failed' && (await lookup.failure)) || 'no answer in time',
+      reason: (lookup.state === 'failed' && (await lookup.failure)) || 'no answer in time',
     };
   }
 
   const dueSources = (address: string): string[] =>
-    discoverySources(models, address).filter(() => recent(domainOf(address))?.state !== 'done');
+    discoverySources(models, address).filter(() => getCachedLookup(domainOf(address))?.state !== 'done');
 
   return {
     ...search,
-    sourcesFor: (address, methods) => [...search.sourcesFor(address, methods), ...dueSources(address)],
-    ask: (source, address, withinMs) =>
-      source === DISCOVERY_SOURCE ? ask(domainOf(address), withinMs) : search.ask(source, address, withinMs),
-    summaryFor(address) {
+    listDueSources: (address, methods) => [
+      ...search.listDueSources(address, methods),
+      ...dueSources(address),
+    ],
+    query: (source, address, timeoutMs) =>
+      source === DISCOVERY_SOURCE
+        ? queryDomain(domainOf(address), timeoutMs)
+        : search.query(source, address, timeoutMs),
+    getSummary(address) {
       const summary = isDiscoverable(models, address) ? lookups.get(domainOf(address))?.summary : null;
-      const others = search.summaryFor(address);
-      return summary ? joinReasons([others, summary].filter((one) => one !== '')) : others;
+      const others = search.getSummary(address);
+      return summary ? joinReasons([others, summary].filter((part) => part !== '')) : others;
     },
     async hasNewKeys(address, methods) {
-      const before = discoveredDomainOf(models, address)?.accepted;
-      if (dueSources(address).length > 0) await ask(domainOf(address), models.keySearch.search.waitMs);
-      const after = discoveredDomainOf(models, address)?.accepted;
+      const before = findDiscoveredDomain(models, address)?.accepted;
+      if (dueSources(address).length > 0)
+        await queryDomain(domainOf(address), models.keySearch.search.waitMs);
+      const after = findDiscoveredDomain(models, address)?.accepted;
       return (after !== before && after?.keys.length !== 0) || search.hasNewKeys(address, methods);
     },
   };

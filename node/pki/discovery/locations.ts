@@ -1,7 +1,7 @@
 /** Where a domain publishes its keys, and in which form: DNS records, and a document served over HTTPS. */
 import { hash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { zoneText } from '#domain/mail/dkim/dkim-record.ts';
+import { formatZoneRecord } from '#domain/mail/dkim/dkim-record.ts';
 import type { DomainKey } from '#domain/pki/discovery/discovered-domain.ts';
 import type { DomainPublication } from '#domain/pki/discovery/domain-publication.ts';
 import { HTTPS_POINTER } from '#domain/pki/discovery/statement.ts';
@@ -16,9 +16,9 @@ export const recordName = (domain: string): string => `_mail-domain-key.${domain
 export const documentUrl = (domain: string): string =>
   `https://openpgpkey.${domain}${DOCUMENT_PATH}/${domain}`;
 
-export const digestOf = (bytes: Uint8Array): string => hash('sha256', bytes);
+export const sha256Hex = (bytes: Uint8Array): string => hash('sha256', bytes);
 
-export function documentOf({ text, keys }: DomainPublication): string {
+export function formatKeyDocument({ text, keys }: DomainPublication): string {
   const blocks = keys.map(({ technology, bytes }) => {
     const binary = Buffer.from(fromBase64Url(bytes));
     if (technology === 'openpgp')
@@ -30,7 +30,7 @@ export function documentOf({ text, keys }: DomainPublication): string {
 }
 
 const txtLine = (domain: string, text: string): string =>
-  `${recordName(domain)}. 3600 IN TXT ${zoneText(text)}`;
+  `${recordName(domain)}. 3600 IN TXT ${formatZoneRecord(text)}`;
 
 /** The zone file line that announces the HTTPS document. It never changes. */
 export const pointerLine = (domain: string): string => txtLine(domain, HTTPS_POINTER);

@@ -6,7 +6,7 @@ import { queryDane } from '#node/pki/key-search/sources.ts';
 import { TXT } from '#node/platform/fetch/dns-query.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';
-import { readStatement, withKeys } from './verify-statement.ts';
+import { readStatement, resolveStatementKeys } from './verify-statement.ts';
 
 const TIMEOUT_MS = 20_000; // Longer than a message waits: a slow response serves the next attempt.
 const DOCUMENT_BYTES_MAX = 64 * 1024;
@@ -18,7 +18,7 @@ export type ChannelResult =
   | { readonly kind: 'none' }
   /** DNS has a statement, but the zone is unsigned or the resolver does not validate. */
   | { readonly kind: 'unvalidated'; readonly text: string }
-  | { readonly kind: 'failed'; readonly why: string }
+  | { readonly kind: 'failed'; readonly reason: string }
   | { readonly kind: 'found'; readonly text: string; readonly statement: VerifiedStatement };
 
 export type DomainLookup = Readonly<Record<VerifiedStatement['via'], ChannelResult>>;
@@ -29,7 +29,7 @@ interface Ports {
 }
 
 const NONE: ChannelResult = { kind: 'none' };
-const failure = ({ message }: Error): ChannelResult => ({ kind: 'failed', why: message });
+const toFailure = ({ message }: Error): ChannelResult => ({ kind: 'failed', reason: message });
 
 /** `domain` must be canonical. */
 export async function lookUpDomain(ports: Ports, domain: string): Promise<DomainLookup> {
@@ -39,19 +39,21 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
     .askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS })
     .catch(({ message }: Error) => ({ kind: 'failed', detail: message }) as const);
   if (response.kind !== 'ok') {
-    const result: ChannelResult = { kind: 'failed', why: `${name}: ${response.detail}` };
+    const result: ChannelResult = { kind: 'failed', reason: `${name}: ${response.detail}` };
     return { dnssec: result, https: result };
   }
   const texts = response.records.map((record) => Buffer.from(record).toString('latin1'));
   const statements = texts.filter((text) => isDiscoveryRecord(text) && !text.startsWith(HTTPS_POINTER));
   const [dnssec, https] = await Promise.all([
-    fromDns(ports, domain, statements, response.validated).catch(failure),
-    texts.some((text) => text.startsWith(HTTPS_POINTER)) ? fromHttps(ports, domain).catch(failure) : NONE,
+    queryDns(ports, domain, statements, response.validated).catch(toFailure),
+    texts.some((text) => text.startsWith(HTTPS_POINTER))
+      ? fetchHttpsDocument(ports, domain).catch(toFailure)
+      : NONE,
   ]);
   return { dnssec, https };
 }
 
-async function fromDns(
+async function queryDns(
   { fetch, nowMs }: Ports,
   domain: string,
   [text, ...others]: readonly string[],
@@ -64,13 +66,17 @@ async function fromDns(
   const candidates: Uint8Array[] = [];
   if (!isWithdrawal(signed)) {
     const keys = await queryDane({ fetch, address: domainKeysAddress(domain), timeoutMs: TIMEOUT_MS });
-    if (keys.kind !== 'answered') throw new Error(keys.why);
+    if (keys.kind !== 'answered') throw new Error(keys.reason);
     candidates.push(...keys.found.certificates, ...keys.found.openPgp);
   }
-  return { kind: 'found', text, statement: await withKeys(signed, candidates, 'dnssec', nowMs()) };
+  return {
+    kind: 'found',
+    text,
+    statement: await resolveStatementKeys(signed, candidates, 'dnssec', nowMs()),
+  };
 }
 
-async function fromHttps({ fetch, nowMs }: Ports, domain: string): Promise<ChannelResult> {
+async function fetchHttpsDocument({ fetch, nowMs }: Ports, domain: string): Promise<ChannelResult> {
   const url = documentUrl(domain);
   const limits = { timeoutMs: TIMEOUT_MS, bytesMax: DOCUMENT_BYTES_MAX };
   const response = await fetch.exchange({ method: 'GET', url, headers: {}, redirects: 'none', ...limits });
@@ -81,5 +87,5 @@ async function fromHttps({ fetch, nowMs }: Ports, domain: string): Promise<Chann
   const text = document.trimStart().split('\n', 1)[0] ?? '';
   const signed = readStatement(text, domain, nowMs());
   const candidates = [...document.matchAll(BLOCK)].map(([, base64 = '']) => Buffer.from(base64, 'base64'));
-  return { kind: 'found', text, statement: await withKeys(signed, candidates, 'https', nowMs()) };
+  return { kind: 'found', text, statement: await resolveStatementKeys(signed, candidates, 'https', nowMs()) };
 }

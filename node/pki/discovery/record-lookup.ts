@@ -2,7 +2,7 @@
 import {
   discoveredDomainDecider,
   discoveredDomainStream,
-  effectOf,
+  statementEventType,
 } from '#domain/pki/discovery/discovered-domain.ts';
 import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
@@ -27,7 +27,7 @@ export async function recordLookup(
   for (const result of [dnssec, https]) {
     if (result.kind !== 'found') continue;
     const { statement } = result;
-    if (!effectOf(statement, models.discoveredDomains.stateOf(domain))) continue;
+    if (!statementEventType(statement, models.discoveredDomains.getState(domain))) continue;
     const command = { type: 'ObserveStatement', statement, at: meta.atMs } as const;
     const stream = discoveredDomainStream(domain);
     await execute(ledger, discoveredDomainDecider, stream, command, metaForStep(meta, statement.via));

@@ -12,7 +12,7 @@ import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { allowsMailUsage, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { digestOf } from './locations.ts';
+import { sha256Hex } from './locations.ts';
 
 /** Small enough to parse outside a worker thread, and to keep in memory for every domain. */
 const KEY_BYTES_MAX = 16 * 1024;
@@ -26,38 +26,38 @@ export function readStatement(text: string, domain: string, nowMs: number): Sign
   if (statement.domain !== domain) throw new Error('the statement is for another domain');
   // It would outrank every genuine statement until then.
   if (statement.issued * 1000 > nowMs + DAY_MS) throw new Error('the statement is dated in the future');
-  if (!statement.signatures.every((signature) => isValid(signature, statement.body)))
+  if (!statement.signatures.every((signature) => isValidSignature(signature, statement.body)))
     throw new Error('a signature of the statement is invalid');
   return statement;
 }
 
-function isValid({ signer, value }: StatementSignature, body: string): boolean {
+function isValidSignature({ signer, value }: StatementSignature, body: string): boolean {
   const x = Buffer.from(signer, 'hex').toString('base64url');
   const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } });
   return verify(null, Buffer.from(body), key, Buffer.from(value, 'base64'));
 }
 
 /** Finds the statement's keys among `candidates`. Rejects if one is missing or unsuitable. An expired key is accepted. */
-export async function withKeys(
+export async function resolveStatementKeys(
   { issued, smime, openPgp, signatures }: SignedStatement,
   candidates: readonly Uint8Array[],
   via: VerifiedStatement['via'],
   nowMs: number,
 ): Promise<VerifiedStatement> {
   const find = (digest: string, name: string): Uint8Array => {
-    const found = candidates.find((bytes) => bytes.length <= KEY_BYTES_MAX && digestOf(bytes) === digest);
+    const found = candidates.find((bytes) => bytes.length <= KEY_BYTES_MAX && sha256Hex(bytes) === digest);
     if (!found) throw new Error(`the ${name} that the statement names is missing`);
     return found;
   };
   const keys = [
-    ...(smime === null ? [] : [certificateKey(find(smime, 'certificate'))]),
-    ...(openPgp === null ? [] : [await openPgpKey(find(openPgp, 'OpenPGP key'), nowMs)]),
+    ...(smime === null ? [] : [toSmimeDomainKey(find(smime, 'certificate'))]),
+    ...(openPgp === null ? [] : [await toOpenPgpDomainKey(find(openPgp, 'OpenPGP key'), nowMs)]),
   ];
   const [{ signer }, ...others] = signatures;
   return { issued, signer, endorsers: others.map((other) => other.signer), via, keys };
 }
 
-export function certificateKey(der: Uint8Array): DomainKey {
+export function toSmimeDomainKey(der: Uint8Array): DomainKey {
   const certificate = readCertificate(der);
   const { publicKey, sha256: fingerprint, notAfterMs: expiresAt } = certificate;
   const isStrong = publicKey !== null && keyStrength(publicKey).strength === 'fine';
@@ -68,7 +68,7 @@ export function certificateKey(der: Uint8Array): DomainKey {
   return { technology: 'smime', fingerprint, bytes: toBase64Url(der), expiresAt };
 }
 
-export async function openPgpKey(bytes: Uint8Array, nowMs: number): Promise<DomainKey> {
+export async function toOpenPgpDomainKey(bytes: Uint8Array, nowMs: number): Promise<DomainKey> {
   const { fingerprint, expiresAtMs: expiresAt, status, usages } = await describeKey(bytes, nowMs);
   if (status !== 'expired' && !usages.includes('encrypt'))
     throw new Error('the OpenPGP key is not suitable for encryption');

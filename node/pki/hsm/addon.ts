@@ -27,16 +27,16 @@ function packageFolder(): string {
   }
 }
 
-const builtFile = (folder: string): string => join(folder, 'build/Release/pkcs11.node');
+const addonPath = (folder: string): string => join(folder, 'build/Release/pkcs11.node');
 
 /** Compiles the addon if it is missing, as after an update. Throws AddonError on failure. */
 export function ensureAddon(): void {
-  if (!existsSync(builtFile(packageFolder()))) buildAddon();
+  if (!existsSync(addonPath(packageFolder()))) buildAddon();
 }
 
 /** Throws AddonError with this message if the addon has not been compiled. */
 export function requireAddon(problem: string): void {
-  if (!existsSync(builtFile(packageFolder()))) throw new AddonError(problem);
+  if (!existsSync(addonPath(packageFolder()))) throw new AddonError(problem);
 }
 
 /** Compiles the addon unconditionally. Throws AddonError with the first line of the compiler's output. */
@@ -45,7 +45,7 @@ export function buildAddon(): string {
   const headers = join(dirname(dirname(process.execPath)), 'include/node');
   if (!existsSync(join(headers, 'node_api.h')))
     throw new AddonError(`the Node.js headers are missing: ${headers}/node_api.h not found`);
-  const file = builtFile(folder);
+  const file = addonPath(folder);
   const tempFile = `${file}.${process.pid}`;
   try {
     mkdirSync(dirname(file), { recursive: true });
@@ -62,15 +62,15 @@ export function buildAddon(): string {
   ];
   const includes = ['-I', join(folder, 'includes'), '-I', headers];
   const sources = SOURCES.map((name) => join(folder, 'src', name));
-  const run = spawnSync('c++', [...options, ...defines, ...includes, ...sources, '-o', tempFile, '-ldl'], {
+  const result = spawnSync('c++', [...options, ...defines, ...includes, ...sources, '-o', tempFile, '-ldl'], {
     encoding: 'utf8',
     timeout: BUILD_MS_MAX,
   });
-  if (run.error)
+  if (result.error)
     throw new AddonError(
-      `pkcs11js has to be compiled, but no C++ compiler was found (${run.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
+      `pkcs11js has to be compiled, but no C++ compiler was found (${result.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
     );
-  if (run.status !== 0) throw new AddonError(`the compiler failed: ${run.stderr.split('\n')[0]}`);
+  if (result.status !== 0) throw new AddonError(`the compiler failed: ${result.stderr.split('\n')[0]}`);
   renameSync(tempFile, file);
   return file;
 }

@@ -7,7 +7,7 @@
 
 import type { Layout } from '#node/platform/config/layout.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
-import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
+import { createRetryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { type HsmConsolePort, HsmError, type HsmPort } from './port.ts';
 import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 
@@ -15,18 +15,21 @@ import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 const RESTART_WAIT_MS = 5_000;
 
 const unavailable = (): HsmError => new HsmError('unavailable', 'the hsm process is not responding');
-const noGateway = (): HsmError =>
+const gatewayNotRunning = (): HsmError =>
   new HsmError(
     'unavailable',
     'the hsm process is not responding: check `sealgate status` and start the gateway',
   );
 
-export function hsmClient(layout: Layout, restartWaitMs = RESTART_WAIT_MS): HsmPort & { close(): void } {
-  const { call, close } = retryingClient<HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
+export function createHsmClient(
+  layout: Layout,
+  restartWaitMs = RESTART_WAIT_MS,
+): HsmPort & { close(): void } {
+  const { call, close } = createRetryingClient<HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
   return { ...portClient<HsmPort>(REQUESTS, call), close };
 }
 
-export function hsmConsole(layout: Layout): HsmConsolePort & { close(): void } {
-  const { call, close } = retryingClient<HsmConsolePort>(layout.hsmConsoleSocket, 0, noGateway);
+export function createHsmConsoleClient(layout: Layout): HsmConsolePort & { close(): void } {
+  const { call, close } = createRetryingClient<HsmConsolePort>(layout.hsmConsoleSocket, 0, gatewayNotRunning);
   return { ...portClient<HsmConsolePort>(CONSOLE_REQUESTS, call), close };
 }

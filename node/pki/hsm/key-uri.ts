@@ -12,7 +12,7 @@ export interface KeyName {
 /** §2.3: the characters left unescaped in a path attribute. Stricter than the RFC, so that a URI is safe anywhere. */
 const PLAIN = /^[A-Za-z0-9._~-]$/;
 
-const escaped = (octets: Buffer): string =>
+const percentEncode = (octets: Buffer): string =>
   [...octets]
     .map((octet) => {
       const char = String.fromCharCode(octet);
@@ -21,7 +21,7 @@ const escaped = (octets: Buffer): string =>
     .join('');
 
 export const keyUri = ({ token, serial, id }: { token: string; serial: string; id: Buffer }): string =>
-  `pkcs11:token=${escaped(Buffer.from(token))};serial=${escaped(Buffer.from(serial))};id=${escaped(id)};type=private`;
+  `pkcs11:token=${percentEncode(Buffer.from(token))};serial=${percentEncode(Buffer.from(serial))};id=${percentEncode(id)};type=private`;
 
 /** Throws `malformed` if this is not a PKCS#11 URI that names a private key. */
 export function parseKeyUri(uri: string): KeyName {
@@ -32,7 +32,7 @@ export function parseKeyUri(uri: string): KeyName {
   for (const part of path.split(';')) {
     const [, name, value] = /^([a-z-]+)=((?:[^%]|%[0-9A-Fa-f]{2})*)$/.exec(part) ?? [];
     if (name === undefined || value === undefined || attributes.has(name)) throw malformed();
-    attributes.set(name, unescaped(value));
+    attributes.set(name, percentDecode(value));
   }
   const id = attributes.get('id');
   const object = attributes.get('object')?.toString();
@@ -41,7 +41,7 @@ export function parseKeyUri(uri: string): KeyName {
   return { ...(id && { id }), ...(object !== undefined && { object }) };
 }
 
-const unescaped = (text: string): Buffer =>
+const percentDecode = (text: string): Buffer =>
   Buffer.from(
     text.replace(/%([0-9A-Fa-f]{2})|[^%]/gu, (char, hex) => hex ?? Buffer.from(char).toString('hex')),
     'hex',

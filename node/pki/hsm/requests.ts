@@ -9,19 +9,19 @@ const octets = z.instanceof(Uint8Array);
 const id = z.string().regex(/^[0-9A-Za-z._/-]{1,128}$/);
 const uri = z.string().max(2000);
 const name = z.string().max(4000);
-const nothing = z.strictObject({});
+const empty = z.strictObject({});
 const CONTENT_KEY_BYTES_MAX = 64;
 /** No token has longer PINs, so do not pass them to the module. */
 const PIN_CHARS_MAX = 255;
 
 export const REQUESTS: RequestSchemas<HsmPort> = {
-  status: nothing,
-  wrappingKey: nothing,
+  status: empty,
+  wrappingKey: empty,
   isTrusted: z.strictObject({ publicKey: octets }),
-  ignoredGuard: nothing,
-  sealingLimit: nothing,
+  ignoredGuard: empty,
+  sealingLimit: empty,
   makeSealingKey: z.strictObject({ id }),
-  sealingKeys: nothing,
+  sealingKeys: empty,
   seal: z.strictObject({ id, name, secret: octets }),
   open: z.strictObject({ id, name, sealed: octets }),
   wrapSealingKey: z.strictObject({ id, forKey: octets }),
@@ -42,10 +42,10 @@ export const REQUESTS: RequestSchemas<HsmPort> = {
 };
 
 export const CONSOLE_REQUESTS: RequestSchemas<HsmConsolePort> = {
-  status: nothing,
-  state: nothing,
+  status: empty,
+  state: empty,
   unlock: z.strictObject({ pin: z.string().min(1).max(PIN_CHARS_MAX) }),
-  wrappingKey: nothing,
-  trustedKeys: nothing,
-  check: nothing,
+  wrappingKey: empty,
+  trustedKeys: empty,
+  check: empty,
 };

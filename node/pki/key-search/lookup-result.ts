@@ -20,7 +20,7 @@ export type LookupResult =
   /** `silent`: a temporary failure. `refused`: the configuration must be changed. */
   | {
       readonly kind: 'silent' | 'refused';
-      readonly why: string;
+      readonly reason: string;
       readonly retryAtMs?: number;
       /** The server may well answer other requests. */
       readonly isIsolated?: true;
@@ -40,19 +40,25 @@ export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
 export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };
 
-export const openPgpFile = (bytes: Uint8Array): LookupResult => ({
+export const openPgpResult = (bytes: Uint8Array): LookupResult => ({
   kind: 'answered',
   found: { certificates: [], openPgp: [bytes] },
 });
 
-export function failed({ kind, detail }: FetchFailure): LookupResult {
-  return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', why: detail };
+export function toFailedLookup({ kind, detail }: FetchFailure): LookupResult {
+  return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', reason: detail };
 }
 
-export function badStatus({ status, retryAtMs }: { status: number; retryAtMs?: number }): LookupResult {
+export function httpStatusFailure({
+  status,
+  retryAtMs,
+}: {
+  status: number;
+  retryAtMs?: number;
+}): LookupResult {
   return {
     kind: 'silent',
-    why: `HTTP status ${status}`,
+    reason: `HTTP status ${status}`,
     ...(retryAtMs !== undefined && { retryAtMs }),
     ...(status === 500 && retryAtMs === undefined && { isIsolated: true }),
   };

@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
+import { type KeySource, selectKeySources } from '#domain/pki/partners/key-search.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -24,7 +24,7 @@ const CACHE_MS = 3_600_000; // A key that a partner publishes on request is foun
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
 const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not occupy the workers.
 const REFRESH_MS = 20 * CACHE_MS; // Including the wait for a key's turn, a revocation reaches us within a day.
-const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's answer serves the next attempt.
+const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's response serves the next attempt.
 const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to CACHE_MS.
 const ENTRIES_MAX = 50_000; // A busy hour's addresses, at a few hundred bytes each.
 
@@ -34,74 +34,75 @@ interface CacheEntry {
   /** Until then there is no new request, and an unused result is served. */
   untilMs: number;
   /** In progress, failed, or not used yet. */
-  answer: Promise<LookupResult> | null;
+  response: Promise<LookupResult> | null;
   /** For the message trace. */
   summary: Message;
   /** A digest of the keys already delivered to a message, to detect unchanged results. */
-  seen: string;
+  keysDigest: string;
 }
 
 /** A source's copy of a key that is in use. */
-export interface Refreshed {
+export interface RefreshedKey {
   readonly source: string;
   readonly files: readonly Uint8Array[];
   /** Call it once the files are recorded; otherwise the next refresh fetches them again. */
-  done(): void;
+  markRecorded(): void;
 }
 
 interface SearchPorts extends OutagePorts {
-  readonly models: Pick<ReadModels, 'keySearch' | 'reach'>;
+  readonly models: Pick<ReadModels, 'keySearch' | 'keyAssignments'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
 }
 
 export interface PartnerKeySearch {
-  /** Names of the sources, in order, except those whose recent answer has been used. */
-  sourcesFor(address: string, methods: readonly SignMethod[]): string[];
+  /** Names of the sources, in order, except those whose recent result has been used. */
+  listDueSources(address: string, methods: readonly SignMethod[]): string[];
   /** Fetches a known OpenPGP key from the sources that are due; returns only what has changed since the last time. */
-  refresh(fingerprint: string, addresses: readonly string[]): Promise<Refreshed[]>;
+  refresh(fingerprint: string, addresses: readonly string[]): Promise<RefreshedKey[]>;
   /**
-   * Returns `silent` (a temporary failure) after `withinMs`; a late result is kept for the next message.
-   * The same result is returned until `used` is called, because a message that is retried needs it again.
+   * Returns `silent` (a temporary failure) after `timeoutMs`; a late result is kept for the next message.
+   * The same result is returned until `markUsed` is called, because a message that is retried needs it again.
    */
-  ask(source: string, address: string, withinMs: number): Promise<LookupResult>;
+  query(source: string, address: string, timeoutMs: number): Promise<LookupResult>;
   /** Call once the result has been recorded or discarded. With a `problem`, it counts as a failed lookup from now on. */
-  used(source: string, address: string, problem?: string): void;
+  markUsed(source: string, address: string, problem?: string): void;
   /** A summary of the recent lookups for this address. Empty if there were none. */
-  summaryFor(address: string): Reason;
+  getSummary(address: string): Reason;
   /** For a waiting message: repeats the lookups that are due, and returns true if they found something new. */
   hasNewKeys(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
 
-export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
+export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
   const { models, fetch, keys, nowMs } = ports;
   const cache = new Map<string, CacheEntry>();
   const paused = new Map<string, { readonly untilMs: number; readonly failure: Failure }>();
   const refreshed = new Map<
     string,
-    { readonly untilMs: number; readonly seen: string; readonly failures?: number }
+    { readonly untilMs: number; readonly keysDigest: string; readonly failures?: number }
   >();
   const queryWkd = wkdWithOutageDetection(ports);
-  const keyOf = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
+  const cacheKey = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
   /** Servers know an address without its subaddress tag. */
-  const baseAddress = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
-  const search = () => models.keySearch.search;
+  const baseAddress = (address: string): string =>
+    models.keyAssignments.listAddressVariants(address).at(-1) ?? address;
+  const searchSettings = () => models.keySearch.search;
 
   /** WKD and DANE use a different server for each domain. */
-  const serverOf = ({ name, kind }: KeySource, address: string): string =>
+  const serverKey = ({ name, kind }: KeySource, address: string): string =>
     kind === 'wkd' || kind === 'dane' ? `${name}\n${address.slice(address.lastIndexOf('@') + 1)}` : name;
 
   /** One request, unless the server is paused. Key servers limit lookups by address and by fingerprint separately. */
   async function request(source: KeySource, address: string, fingerprint?: string): Promise<LookupResult> {
-    const server = serverOf(source, address);
+    const server = serverKey(source, address);
     const rateLimitKey = fingerprint ? `${server}\nby fingerprint` : server;
     const pause = paused.get(rateLimitKey);
     if (pause && pause.untilMs > nowMs()) return { ...pause.failure, retryAtMs: pause.untilMs };
-    const { waitMs } = search();
+    const { waitMs } = searchSettings();
     const lookup = { fetch, address, fingerprint, timeoutMs: REQUEST_MS };
     const query = source.kind === 'wkd' ? queryWkd(lookup) : querySource(source, keys, lookup);
-    const running = query.catch((error: Error): LookupResult => ({ kind: 'silent', why: error.message }));
+    const running = query.catch((error: Error): LookupResult => ({ kind: 'silent', reason: error.message }));
     if ((await withTimeout(running, waitMs)) === null)
-      updatePause(rateLimitKey, { kind: 'silent', why: `no answer within ${waitMs} ms` });
+      updatePause(rateLimitKey, { kind: 'silent', reason: `no answer within ${waitMs} ms` });
     const response = await running;
     updatePause(rateLimitKey, response);
     return response;
@@ -112,43 +113,47 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     const pause = paused.get(server);
     if (pause?.failure.retryAtMs !== undefined && pause.untilMs > nowMs()) return;
     if (response.kind === 'silent' && !response.isIsolated)
-      remember(paused, server, { untilMs: retryTime(nowMs(), response.retryAtMs), failure: response });
+      setBounded(paused, server, { untilMs: retryTime(nowMs(), response.retryAtMs), failure: response });
     else paused.delete(server);
   }
 
   function isDue(source: KeySource, address: string): boolean {
-    const previous = cache.get(keyOf(source.name, address));
-    return !previous || previous.untilMs <= nowMs() || previous.answer !== null;
+    const previous = cache.get(cacheKey(source.name, address));
+    return !previous || previous.untilMs <= nowMs() || previous.response !== null;
   }
 
-  const dueFor = (address: string, methods: readonly SignMethod[]): KeySource[] =>
-    sourcesFor(search(), address, methods).filter((source) => isDue(source, address));
+  const dueSources = (address: string, methods: readonly SignMethod[]): KeySource[] =>
+    selectKeySources(searchSettings(), address, methods).filter((source) => isDue(source, address));
 
   function startLookup(source: KeySource, address: string): CacheEntry {
-    const key = keyOf(source.name, address);
+    const key = cacheKey(source.name, address);
     const previous = cache.get(key);
     if (previous && previous.untilMs > nowMs()) return previous;
     const response = request(source, address).then((result) => {
-      entry.summary = describeAnswer(source.name, result);
+      entry.summary = describeResult(source.name, result);
       if (result.kind !== 'answered') entry.untilMs = retryTime(nowMs(), result.retryAtMs);
       else if (result.incomplete) entry.untilMs = retryTime(nowMs());
       else entry.untilMs = nowMs() + (result.note ? NO_DIRECTORY_MS : CACHE_MS);
-      if (isComplete(result) && !hasKeys(result)) entry.answer = null;
+      if (isComplete(result) && !hasKeys(result)) entry.response = null;
       return result;
     });
     const entry: CacheEntry = {
       untilMs: nowMs() + CACHE_MS,
-      answer: response,
+      response,
       summary: reason('lookup.pending', { source: source.name }),
-      seen: previous?.seen ?? '',
+      keysDigest: previous?.keysDigest ?? '',
     };
-    remember(cache, key, entry);
+    setBounded(cache, key, entry);
     return entry;
   }
 
-  async function refreshAt(source: KeySource, address: string, fingerprint: string): Promise<Refreshed[]> {
+  async function refreshFrom(
+    source: KeySource,
+    address: string,
+    fingerprint: string,
+  ): Promise<RefreshedKey[]> {
     const byFingerprint = isKeyServer(source);
-    const key = `${keyOf(source.name, byFingerprint ? '' : address)}\n${fingerprint}`;
+    const key = `${cacheKey(source.name, byFingerprint ? '' : address)}\n${fingerprint}`;
     const previous = refreshed.get(key);
     if (previous && previous.untilMs > nowMs()) return [];
     const response = await request(source, address, byFingerprint ? fingerprint : undefined);
@@ -158,70 +163,73 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
       (response.incomplete && response.found.openPgp.length === 0)
     ) {
       // Back off: with few keys, each gets its turn every few seconds.
-      const { seen: keysDigest = '', failures = 0 } = previous ?? {};
+      const { keysDigest = '', failures = 0 } = previous ?? {};
       const untilMs = nowMs() + Math.min(REFRESH_RETRY_MS * 2 ** failures, CACHE_MS);
-      remember(refreshed, key, { untilMs, seen: keysDigest, failures: failures + 1 });
+      setBounded(refreshed, key, { untilMs, keysDigest, failures: failures + 1 });
       return [];
     }
-    const keysDigest = digestOf(response);
-    const done = (): void => remember(refreshed, key, { untilMs: nowMs() + REFRESH_MS, seen: keysDigest });
+    const keysDigest = digestKeys(response);
+    const markRecorded = (): void =>
+      setBounded(refreshed, key, { untilMs: nowMs() + REFRESH_MS, keysDigest });
     const files = response.found.openPgp;
-    if (files.length > 0 && keysDigest !== previous?.seen) return [{ source: source.name, files, done }];
-    done();
+    if (files.length > 0 && keysDigest !== previous?.keysDigest)
+      return [{ source: source.name, files, markRecorded }];
+    markRecorded();
     return [];
   }
 
   return {
-    sourcesFor: (recipient, methods) => dueFor(baseAddress(recipient), methods).map(({ name }) => name),
+    listDueSources: (recipient, methods) =>
+      dueSources(baseAddress(recipient), methods).map(({ name }) => name),
     async refresh(fingerprint, addresses) {
       const requests = new Map<string, readonly [KeySource, string]>();
       for (const address of addresses.map(baseAddress))
-        for (const source of sourcesFor(search(), address, ['openpgp']))
-          requests.set(isKeyServer(source) ? source.name : keyOf(source.name, address), [source, address]);
+        for (const source of selectKeySources(searchSettings(), address, ['openpgp']))
+          requests.set(isKeyServer(source) ? source.name : cacheKey(source.name, address), [source, address]);
       const found = [...requests.values()].map(([source, address]) =>
-        refreshAt(source, address, fingerprint),
+        refreshFrom(source, address, fingerprint),
       );
       return (await Promise.all(found)).flat();
     },
-    async ask(name, recipient, withinMs) {
+    async query(name, recipient, timeoutMs) {
       const address = baseAddress(recipient);
-      const source = search().sources.find((item) => item.name === name);
-      if (!source) return { kind: 'refused', why: 'the source has been removed' };
+      const source = searchSettings().sources.find((item) => item.name === name);
+      if (!source) return { kind: 'refused', reason: 'the source has been removed' };
       const entry = startLookup(source, address);
-      if (!entry.answer) return NOT_FOUND; // Another message has used the answer meanwhile.
-      const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;
-      const response = await withTimeout(entry.answer, waitMs, () => ({
+      if (!entry.response) return NOT_FOUND; // Another message has used the result meanwhile.
+      const waitMs = paused.has(serverKey(source, address)) ? Math.min(timeoutMs, RETRY_WAIT_MS) : timeoutMs;
+      const response = await withTimeout(entry.response, waitMs, () => ({
         kind: 'silent',
-        why: 'no answer in time',
+        reason: 'no answer in time',
       }));
-      if (response.kind === 'answered') entry.seen = digestOf(response);
+      if (response.kind === 'answered') entry.keysDigest = digestKeys(response);
       return response;
     },
-    used(name, recipient, problem) {
-      const entry = cache.get(keyOf(name, baseAddress(recipient)));
+    markUsed(name, recipient, problem) {
+      const entry = cache.get(cacheKey(name, baseAddress(recipient)));
       // Keep a failure or a new request that has replaced the result meanwhile.
       if (entry?.summary.code !== 'lookup.found') return;
-      entry.answer = null;
+      entry.response = null;
       if (problem === undefined) return;
-      const failure = { kind: 'silent', why: problem } as const;
-      entry.answer = Promise.resolve(failure);
-      entry.summary = describeAnswer(name, failure);
+      const failure = { kind: 'silent', reason: problem } as const;
+      entry.response = Promise.resolve(failure);
+      entry.summary = describeResult(name, failure);
       entry.untilMs = retryTime(nowMs());
-      entry.seen = ''; // The same response must be read again, or it would pass as "no key".
+      entry.keysDigest = ''; // The same response must be read again, or it would pass as "no key".
     },
-    summaryFor(recipient) {
+    getSummary(recipient) {
       const address = baseAddress(recipient);
       return joinReasons(
-        search().sources.flatMap(({ name }) => cache.get(keyOf(name, address))?.summary ?? []),
+        searchSettings().sources.flatMap(({ name }) => cache.get(cacheKey(name, address))?.summary ?? []),
       );
     },
     async hasNewKeys(recipient, methods) {
       const address = baseAddress(recipient);
-      const lookup = dueFor(address, methods).map(async (source) => {
+      const lookup = dueSources(address, methods).map(async (source) => {
         const entry = startLookup(source, address);
-        const response = entry.answer && (await withTimeout(entry.answer, search().waitMs));
-        const isNew = response !== null && hasKeys(response) && digestOf(response) !== entry.seen;
-        if (!isNew && response && isComplete(response)) entry.answer = null;
+        const response = entry.response && (await withTimeout(entry.response, searchSettings().waitMs));
+        const isNew = response !== null && hasKeys(response) && digestKeys(response) !== entry.keysDigest;
+        if (!isNew && response && isComplete(response)) entry.response = null;
         return isNew;
       });
       return (await Promise.all(lookup)).some(Boolean);
@@ -230,16 +238,16 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
 }
 
 /** Stores a value, evicting the oldest entry when the map is full. */
-function remember<T>(all: Map<string, T>, key: string, value: T): void {
-  all.delete(key);
-  all.set(key, value);
-  if (all.size > ENTRIES_MAX) all.delete(all.keys().next().value as string);
+function setBounded<T>(map: Map<string, T>, key: string, value: T): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > ENTRIES_MAX) map.delete(map.keys().next().value as string);
 }
 
 const hasKeys = (response: LookupResult): boolean =>
   response.kind === 'answered' && response.found.certificates.length + response.found.openPgp.length > 0;
 
-function digestOf(response: LookupResult): string {
+function digestKeys(response: LookupResult): string {
   if (response.kind !== 'answered') return '';
   const hash = createHash('sha256');
   for (const file of [...response.found.certificates, ...response.found.openPgp]) hash.update(file);
@@ -248,8 +256,8 @@ function digestOf(response: LookupResult): string {
 
 const isComplete = (response: LookupResult): boolean => response.kind === 'answered' && !response.incomplete;
 
-function describeAnswer(source: string, response: LookupResult): Message {
-  if (response.kind !== 'answered') return reason('lookup.failed', { source, detail: response.why });
+function describeResult(source: string, response: LookupResult): Message {
+  if (response.kind !== 'answered') return reason('lookup.failed', { source, detail: response.reason });
   if (response.incomplete) return reason('lookup.incomplete', { source, detail: response.incomplete });
   if (hasKeys(response)) return reason('lookup.found', { source });
   return response.note

@@ -4,7 +4,7 @@ import { hash, randomBytes } from 'node:crypto';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { baseOf } from '#node/platform/fetch/directory-base.ts';
+import { resolveSearchBase } from '#node/platform/fetch/directory-base.ts';
 import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
 import type {
   DirectoryEntry,
@@ -18,13 +18,13 @@ import type {
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import type { LookupRequest, LookupResult } from './lookup-result.ts';
 import {
-  badStatus,
-  failed,
+  httpStatusFailure,
   looksLikeOpenPgp,
   NOT_FOUND,
-  openPgpFile,
+  openPgpResult,
   RESPONSE_BYTES_MAX,
   splitAddress,
+  toFailedLookup,
 } from './lookup-result.ts';
 
 /** No HTTPS service for this name: no TLS, or the certificate of a parked site. */
@@ -35,9 +35,9 @@ const NOT_A_KEY = 'the response is not a key';
 const COMPARISON_MS = 2000; // Most catch-all sites have no directory, and must not delay a message.
 const CA_HINT = 'if a proxy or firewall inspects TLS, put its CA in fetch.tlsCaFile';
 /** How web firewalls block a client: AWS WAF also with 202 (challenge) and 405 (CAPTCHA), ModSecurity often with 406. */
-const BLOCKED = [202, 403, 405, 406, 418, 451];
+const BLOCKED_STATUSES = [202, 403, 405, 406, 418, 451];
 
-type Request = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeResult>;
+type HttpRequest = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeResult>;
 
 /** `refusedBy` is the host that refused the connection. */
 type WkdResult = LookupResult & { readonly refusedBy?: string | undefined };
@@ -48,7 +48,7 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
   const { local, domain } = splitAddress(address);
   if (domain.startsWith('[')) return NOT_FOUND; // An address literal.
   const file = `hu/${wkdName(local)}?l=${encodeURIComponent(local)}`;
-  const request: Request = (url, options) =>
+  const request: HttpRequest = (url, options) =>
     fetch.exchange({ method: 'GET', url, headers: {}, timeoutMs, bytesMax: RESPONSE_BYTES_MAX, ...options });
   const advanced = `https://openpgpkey.${domain}/.well-known/openpgpkey/${domain}/${file}`;
   const response = await request(advanced);
@@ -56,7 +56,7 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
     response.kind === 'ok' ||
     !(response.isNoName || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
   ) {
-    const result = await wkdResult(response, advanced, request);
+    const result = await toWkdResult(response, advanced, request);
     if (result.kind !== 'answered' || !result.note) return result;
     // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
     const other = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
@@ -66,48 +66,48 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
     if (other.kind === 'ok' || !(other.isNoName || other.code === 'EAI_AGAIN')) return result;
     return {
       kind: 'silent',
-      why: `${result.note}, although openpgpkey.${domain} exists`,
+      reason: `${result.note}, although openpgpkey.${domain} exists`,
       isIsolated: true,
       refusedBy: result.refusedBy,
     };
   }
   const direct = `https://${domain}/.well-known/openpgpkey/${file}`;
-  const result = await wkdResult(await request(direct), direct, request);
-  // After a DNS failure the first host may exist, so only a key settles the matter.
+  const result = await toWkdResult(await request(direct), direct, request);
+  // After a DNS failure the first host may exist, so only a key is conclusive.
   const isConclusive =
     response.code !== 'EAI_AGAIN' || (result.kind === 'answered' && result.found.openPgp.length > 0);
-  return isConclusive ? result : failed(response);
+  return isConclusive ? result : toFailedLookup(response);
 }
 
-const noDirectory = (why: string): LookupResult & { kind: 'answered' } => ({
+const noDirectory = (detail: string): LookupResult & { kind: 'answered' } => ({
   kind: 'answered',
   found: { certificates: [], openPgp: [] },
-  note: `no Web Key Directory: ${why}`,
+  note: `no Web Key Directory: ${detail}`,
 });
 
-async function wkdResult(response: ExchangeResult, url: string, request: Request): Promise<WkdResult> {
-  if (response.kind !== 'ok') return wkdFailureResult(response, url, request);
+async function toWkdResult(response: ExchangeResult, url: string, request: HttpRequest): Promise<WkdResult> {
+  if (response.kind !== 'ok') return toWkdFailure(response, url, request);
   const { status, bytes } = response;
   if (status === 200) {
-    if (looksLikeOpenPgp(bytes)) return openPgpFile(bytes);
+    if (looksLikeOpenPgp(bytes)) return openPgpResult(bytes);
     return (await isMissingFile(bytes, url, request)) ? NOT_FOUND : noDirectory(NOT_A_KEY);
   }
   if (status === 404 || status === 410) return NOT_FOUND;
-  if (BLOCKED.includes(status)) {
+  if (BLOCKED_STATUSES.includes(status)) {
     // Many sites deny paths that start with a dot. A firewall that blocks the gateway blocks the home page too.
     const home = await request(new URL('/', url).href, { method: 'HEAD' });
-    if (home.kind !== 'ok' || home.status !== 200) return badStatus(response);
+    if (home.kind !== 'ok' || home.status !== 200) return httpStatusFailure(response);
     // A directory in object storage responds with 403 for a missing key, but serves its policy file.
     const policy = status === 403 ? await request(new URL('../policy', url).href, { method: 'HEAD' }) : null;
     return policy?.kind === 'ok' && policy.status === 200 ? NOT_FOUND : noDirectory(`status ${status}`);
   }
   return status === 407 || status === 408 || status === 429 || status >= 500 || isRedirect(status)
-    ? badStatus(response)
+    ? httpStatusFailure(response)
     : noDirectory(`status ${status}`);
 }
 
 /** Some static sites serve their home page for every missing file. A real policy file shows that the directory is up. */
-async function isMissingFile(page: Uint8Array, url: string, request: Request): Promise<boolean> {
+async function isMissingFile(page: Uint8Array, url: string, request: HttpRequest): Promise<boolean> {
   if (!isMarkup(page)) return false;
   const options = { timeoutMs: COMPARISON_MS };
   const policy = await request(new URL('../policy', url).href, options);
@@ -119,16 +119,16 @@ async function isMissingFile(page: Uint8Array, url: string, request: Request): P
 const isMarkup = (bytes: Uint8Array): boolean =>
   /^\s*</.test(Buffer.from(bytes.subarray(0, 1024)).toString());
 
-async function wkdFailureResult(response: FetchFailure, url: string, request: Request): Promise<WkdResult> {
+async function toWkdFailure(response: FetchFailure, url: string, request: HttpRequest): Promise<WkdResult> {
   if (response.isNoName) return NOT_FOUND;
-  if (response.kind === 'timeout') return failed(response);
+  if (response.kind === 'timeout') return toFailedLookup(response);
   if (response.kind === 'too-large') return noDirectory(response.detail);
   // Find out whether the host itself failed, or a redirect target.
   const first = await request(url, { redirects: 'none' });
   if (first.kind === 'ok') {
     const target = URL.parse(first.headers.location?.[0] ?? '', url);
     const isCatchAll = isRedirect(first.status) && target?.pathname === '/';
-    return isCatchAll ? noDirectory('a redirect to a home page') : failed(response);
+    return isCatchAll ? noDirectory('a redirect to a home page') : toFailedLookup(response);
   }
   const { kind, code = '', detail, isProxied } = first;
   if (code === 'ECONNREFUSED') return { ...noDirectory(detail), refusedBy: new URL(url).host };
@@ -137,7 +137,7 @@ async function wkdFailureResult(response: FetchFailure, url: string, request: Re
   if (kind === 'refused' || isAbandonedSite || NO_SERVICE.test(code) || (code === NO_CHAIN && !isProxied))
     return noDirectory(detail);
   // Behind TLS inspection every directory has a certificate from an unknown CA.
-  return failed(isUnknownCa(code) ? { ...first, detail: `${detail}; ${CA_HINT}` } : response);
+  return toFailedLookup(isUnknownCa(code) ? { ...first, detail: `${detail}; ${CA_HINT}` } : response);
 }
 
 const isRedirect = (status: number): boolean => status >= 300 && status < 400;
@@ -156,7 +156,7 @@ export function queryHkp(server: Server, lookup: LookupRequest): Promise<LookupR
   const { address, fingerprint } = lookup;
   const search = fingerprint ? `0x${fingerprint.toUpperCase()}` : encodeURIComponent(address);
   const query = `op=get&options=mr&exact=on&search=${search}`;
-  return send(`${webAddress(server.server)}/pks/lookup?${query}`, server, lookup);
+  return send(`${toHttpOrigin(server.server)}/pks/lookup?${query}`, server, lookup);
 }
 
 function queryVks(server: Server, lookup: LookupRequest): Promise<LookupResult> {
@@ -164,7 +164,7 @@ function queryVks(server: Server, lookup: LookupRequest): Promise<LookupResult> 
   const path = fingerprint
     ? `by-fingerprint/${fingerprint.toUpperCase()}`
     : `by-email/${encodeURIComponent(address)}`;
-  return send(`${webAddress(server.server)}/vks/v1/${path}`, server, lookup);
+  return send(`${toHttpOrigin(server.server)}/vks/v1/${path}`, server, lookup);
 }
 
 async function send(url: string, { authority }: Server, lookup: LookupRequest): Promise<LookupResult> {
@@ -176,18 +176,18 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
     timeoutMs: lookup.timeoutMs,
     bytesMax: RESPONSE_BYTES_MAX,
   });
-  if (response.kind !== 'ok') return failed(response);
+  if (response.kind !== 'ok') return toFailedLookup(response);
   if (response.status === 404 || response.status === 410) return NOT_FOUND;
   // The server rejects this request, not all of them.
-  if (response.status === 400) return { kind: 'refused', why: 'HTTP status 400' };
-  if (response.status !== 200) return badStatus(response);
+  if (response.status === 400) return { kind: 'refused', reason: 'HTTP status 400' };
+  if (response.status !== 200) return httpStatusFailure(response);
   return looksLikeOpenPgp(response.bytes)
-    ? openPgpFile(response.bytes)
-    : { kind: 'silent', why: NOT_A_KEY, isIsolated: true };
+    ? openPgpResult(response.bytes)
+    : { kind: 'silent', reason: NOT_A_KEY, isIsolated: true };
 }
 
 /** `hkps` is HTTPS on the default port; `hkp` is HTTP on its own port. */
-function webAddress(server: string): string {
+function toHttpOrigin(server: string): string {
   const url = new URL(server.replace(/^hkps:/, 'https:').replace(/^hkp:/, 'http:'));
   if (server.startsWith('hkp:') && !/:\d+\/?$/.test(server)) url.port = String(HKP_PORT);
   return url.origin;
@@ -214,21 +214,21 @@ export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): P
   const send = (type: number, technology: 'smime' | 'openpgp'): Promise<DnsResult> =>
     fetch.askDns({ type, name: daneName(address, technology), timeoutMs });
   const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, 'openpgp'), send(SMIMEA, 'smime')]);
-  const records = [openPgp, smime].map(validated);
+  const records = [openPgp, smime].map(validatedRecords);
   const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
-  if (failure && records.every((list) => list.length === 0)) return failed(failure);
+  if (failure && records.every((list) => list.length === 0)) return toFailedLookup(failure);
   const [keys = [], certificates = []] = records;
   return {
     kind: 'answered',
-    found: { openPgp: keys, certificates: certificates.flatMap((record) => certificateOf(record) ?? []) },
+    found: { openPgp: keys, certificates: certificates.flatMap((record) => parseSmimeaRecord(record) ?? []) },
     ...(failure && { incomplete: failure.detail }),
   };
 }
 
-const validated = (response: DnsResult): readonly Uint8Array[] =>
+const validatedRecords = (response: DnsResult): readonly Uint8Array[] =>
   response.kind === 'ok' && response.validated ? response.records : [];
 
-function certificateOf(record: Uint8Array): Uint8Array | null {
+function parseSmimeaRecord(record: Uint8Array): Uint8Array | null {
   const [usage, selector, matching] = record;
   return (usage === 1 || usage === 3) && selector === 0 && matching === 0 ? record.subarray(3) : null;
 }
@@ -260,12 +260,12 @@ async function queryLdap(
     bytesMax: RESPONSE_BYTES_MAX,
     entriesMax: ENTRIES_MAX + 1,
   } satisfies Partial<DirectorySearch>;
-  const base = await baseOf(directory.base, common, fetch);
-  if (typeof base !== 'string') return failed(base);
+  const base = await resolveSearchBase(directory.base, common, fetch);
+  if (typeof base !== 'string') return toFailedLookup(base);
   const filter = (directory.filter || DEFAULT_FILTER).replaceAll('%a', () => escapeFilterValue(address));
   const search = { ...common, base, scope: 'sub', filter, attributes: ATTRIBUTES } as const;
   const response = await fetch.searchDirectory(search);
-  if (response.kind !== 'ok') return failed(response);
+  if (response.kind !== 'ok') return toFailedLookup(response);
   const values = (names: readonly string[]): Uint8Array[] =>
     response.entries.flatMap(({ attributes }: DirectoryEntry) =>
       names.flatMap((name) => attributes[name] ?? []),

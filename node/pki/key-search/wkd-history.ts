@@ -1,4 +1,4 @@
-/** What earlier Web Key Directory lookups have shown, in a file that survives a restart and from which `web` raises an alert. */
+/** The results of earlier Web Key Directory lookups. The file survives a restart, and `web` raises alerts from it. */
 
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';

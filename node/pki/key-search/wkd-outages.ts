@@ -1,5 +1,5 @@
 /**
- * Tells a domain without a Web Key Directory from an outage, which looks the same in a single lookup. It is an outage if
+ * Distinguishes a domain without a Web Key Directory from an outage, which one lookup cannot do. It is an outage if
  * the domain has served keys before, or if other web servers refuse the connection too, as they do behind a firewall.
  */
 
@@ -10,10 +10,10 @@ import { type LookupRequest, type LookupResult, splitAddress } from './lookup-re
 import { queryWkd } from './sources.ts';
 import { type HistoryLayout, readWkdHistory, type WkdHistory, writeWkdHistory } from './wkd-history.ts';
 
-const MEMORY_MS = 30 * DAY_MS; // After that the directory may have been discontinued.
+const RETENTION_MS = 30 * DAY_MS; // After that the directory may have been discontinued.
 const ENTRIES_MAX = { served: 5000, responded: 3, refused: 10 };
 const CONTROLS_MIN = 2; // A single host may just be down.
-const REFUSALS_MIN = 2; // So many hosts that refuse the connection, while none responds, indicate a firewall.
+const REFUSALS_MIN = 2; // This many refused connections with no response in between indicate a firewall.
 const CONTROL_REQUEST = {
   method: 'HEAD',
   headers: {},
@@ -37,7 +37,7 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
   const history = readWkdHistory(layout);
   let firewallCheck: Promise<boolean> | null = null;
 
-  const recent = (list: keyof WkdHistory, ageMs = MEMORY_MS): string[] =>
+  const recent = (list: keyof WkdHistory, ageMs = RETENTION_MS): string[] =>
     history[list].filter(([, atMs]) => nowMs() - atMs < ageMs).map(([name]) => name);
 
   function save(): void {
@@ -52,7 +52,7 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
     // Most lookups show nothing new, and are not worth a write.
     const fresh = recent(list, HOUR_MS);
     if (fresh.includes(name) || fresh.length === ENTRIES_MAX[list]) return;
-    const entries = history[list].filter(([other, atMs]) => other !== name && nowMs() - atMs < MEMORY_MS);
+    const entries = history[list].filter(([other, atMs]) => other !== name && nowMs() - atMs < RETENTION_MS);
     entries.push([name, nowMs()]);
     history[list] = entries.slice(-ENTRIES_MAX[list]);
     save();
@@ -93,11 +93,11 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
       if (await firewallCheck)
         return {
           kind: 'silent',
-          why: 'every web server refuses the connection; a firewall may block port 443',
+          reason: 'every web server refuses the connection; a firewall may block port 443',
         };
     }
     if (result.kind === 'answered' && result.note && recent('served').includes(domain))
-      return { kind: 'silent', why: `${result.note}, although it served keys recently`, isIsolated: true };
+      return { kind: 'silent', reason: `${result.note}, although it served keys recently`, isIsolated: true };
     return result;
   };
 }

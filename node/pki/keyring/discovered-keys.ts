@@ -7,12 +7,12 @@ import type { FailedLookup } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export const isDiscoverable = ({ discoverySettings, people }: ReadModels, address: string): boolean =>
-  coversAddress(discoverySettings.settings, address) && people.domainOf(address) === null;
+export const isDiscoverable = ({ discoverySettings, users }: ReadModels, address: string): boolean =>
+  coversAddress(discoverySettings.settings, address) && users.findDomain(address) === null;
 
 /** Null unless discovery applies to the address and has found its domain. */
-export const discoveredDomainOf = (models: ReadModels, address: string): DiscoveredDomain =>
-  isDiscoverable(models, address) ? models.discoveredDomains.stateOf(domainOf(address)) : null;
+export const findDiscoveredDomain = (models: ReadModels, address: string): DiscoveredDomain =>
+  isDiscoverable(models, address) ? models.discoveredDomains.getState(domainOf(address)) : null;
 
 export interface DiscoveredKeys {
   readonly smime: Uint8Array | null;
@@ -23,27 +23,31 @@ export interface DiscoveredKeys {
   readonly unusable?: FailedLookup;
 }
 
-export function discoveredKeysFor(models: ReadModels, address: string, nowMs: number): DiscoveredKeys | null {
-  const known = discoveredDomainOf(models, address);
-  if (!known) return null;
-  const { keys, via } = known.accepted;
+export function findDiscoveredKeys(
+  models: ReadModels,
+  address: string,
+  nowMs: number,
+): DiscoveredKeys | null {
+  const discovered = findDiscoveredDomain(models, address);
+  if (!discovered) return null;
+  const { keys, via } = discovered.accepted;
   const domain = domainOf(address);
-  const usable = keys.filter((key) => keyProblem(models, key, nowMs) === null);
+  const usable = keys.filter((key) => checkDomainKey(models, key, nowMs) === null);
   const unusable = keys.filter((key) => !usable.includes(key));
-  const bytesOf = (technology: DomainKey['technology']): Uint8Array | null => {
-    const key = usable.find((one) => one.technology === technology);
+  const keyBytes = (technology: DomainKey['technology']): Uint8Array | null => {
+    const key = usable.find((candidate) => candidate.technology === technology);
     return key ? fromBase64Url(key.bytes) : null;
   };
-  const date = new Date(known.since).toISOString().slice(0, 10);
+  const date = new Date(discovered.since).toISOString().slice(0, 10);
   return {
-    smime: bytesOf('smime'),
-    openpgp: bytesOf('openpgp'),
+    smime: keyBytes('smime'),
+    openpgp: keyBytes('openpgp'),
     origin: reason(`domainKeyLookup.${keys.length === 0 ? 'withdrawn' : via}`, { domain, date }),
     ...(unusable[0] && {
       unusable: {
         failure: 'key-lookup-failed',
         methods: unusable.map(({ technology }) => technology),
-        why: `the domain key of ${domain} is ${keyProblem(models, unusable[0], nowMs)}, and has not been replaced or withdrawn`,
+        why: `the domain key of ${domain} is ${checkDomainKey(models, unusable[0], nowMs)}, and has not been replaced or withdrawn`,
         isKeyKnown: true,
       },
     }),
@@ -51,7 +55,7 @@ export function discoveredKeysFor(models: ReadModels, address: string, nowMs: nu
 }
 
 /** An operator's decision about the same certificate or key also applies to the discovered copy. */
-export function keyProblem(
+export function checkDomainKey(
   { certificates, partnerKeys }: ReadModels,
   { technology, fingerprint, expiresAt }: DomainKey,
   nowMs: number,

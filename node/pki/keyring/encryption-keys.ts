@@ -1,7 +1,7 @@
 /**
  * Selects the certificate or key for encrypting to an external user, or explains why there is none.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains. Its `namesOf` returns an address with
+ * `models.reach` holds the keys that operators assigned to addresses and domains. Its `listAddressVariants` returns an address with
  * and without its subaddress tag.
  */
 
@@ -25,7 +25,7 @@ import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust
 
 export interface KeySelection {
   readonly found: Uint8Array | null;
-  readonly why: Reason;
+  readonly reason: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly unchecked?: FailedLookup | undefined;
 }
@@ -34,33 +34,31 @@ export interface KeySelection {
  * Tries the exact address, then the address without its tag, then keys assigned to the domain. If the exact address has
  * a key of either technology, there is no fallback to another address's key.
  */
-async function firstFound(
+async function findFirstKey(
   models: ReadModels,
   address: string,
   nowMs: number,
   organisation: string | null,
   find: (name: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
 ): Promise<KeySelection> {
-  const all = models.reach.namesOf(address);
-  const names = hasKeyOfItsOwn(models, address, nowMs, organisation) ? all.slice(0, 1) : all;
+  const variants = models.keyAssignments.listAddressVariants(address);
+  const names = hasOwnKey(models, address, nowMs, organisation) ? variants.slice(0, 1) : variants;
   const reasons: Reason[] = [];
   let unchecked: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
-    const found = await find(name, models.reach.keysFor(name, index === all.length - 1));
+    const found = await find(
+      name,
+      models.keyAssignments.listAssignedKeys(name, index === variants.length - 1),
+    );
     if (found.found) return found;
-    reasons.push(found.why);
+    reasons.push(found.reason);
     unchecked ??= found.unchecked;
   }
-  return { found: null, why: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
+  return { found: null, reason: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
 }
 
-function hasKeyOfItsOwn(
-  models: ReadModels,
-  address: string,
-  nowMs: number,
-  organisation: string | null,
-): boolean {
-  const isUnexpired = (end: number | null): boolean => end === null || end > nowMs;
+function hasOwnKey(models: ReadModels, address: string, nowMs: number, organisation: string | null): boolean {
+  const isUnexpired = (expiry: number | null): boolean => expiry === null || expiry > nowMs;
   return (
     certificatesSeenBy(models, address, organisation).some(
       ({ trust, status, facts }) =>
@@ -72,102 +70,109 @@ function hasKeyOfItsOwn(
   );
 }
 
-export type EncryptionValidator = Pick<CertificateValidator, 'mayEncrypt' | 'isRevoked'>;
+export type EncryptionValidator = Pick<CertificateValidator, 'canEncrypt' | 'isRevoked'>;
 
 /** The certificate to encrypt to. Without `organisation`, only one that every organisation may use. */
-export function certificateFor(
+export function findEncryptionCertificate(
   models: ReadModels,
   address: string,
   validator: EncryptionValidator,
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return firstFound(models, address, nowMs, organisation, async (name, assigned) => {
+  return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
     const byAddress = certificatesSeenBy(models, name, organisation);
     const trusted = byAddress.filter(({ trust }) => trust === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
-      const known = models.certificates.get(key.replace(/^smime\//, ''));
+      const certificate = models.certificates.get(key.replace(/^smime\//, ''));
       // A CA is assigned for the certificates that it issues, never to encrypt to.
-      if (!known || known.trust === 'distrusted' || known.facts.usages.includes('ca')) return [];
-      if (isIn(trusted, known)) return [];
-      return [{ ...known, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
+      if (!certificate || certificate.trust === 'distrusted' || certificate.facts.usages.includes('ca'))
+        return [];
+      if (containsKey(trusted, certificate)) return [];
+      return [{ ...certificate, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
-    const others = byAddress.filter((item) => !isIn(fromAssignments, item));
+    const others = byAddress.filter((item) => !containsKey(fromAssignments, item));
     const pinned = models.partners.pinnedKey(name);
-    const known = [...others, ...fromAssignments].map((item) =>
+    const certificates = [...others, ...fromAssignments].map((item) =>
       pinned === `smime/${item.facts.sha256}` ? { ...item, isPinned: true } : item,
     );
-    if (!prefersPostQuantum(models.partners.inForce(name)))
-      return encryptionCertificate(known, validator, nowMs);
-    const first = known.filter(({ facts }) => isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki));
-    const found = await encryptionCertificate(first, validator, nowMs);
-    return found.found ? found : encryptionCertificate(known, validator, nowMs);
+    if (!prefersPostQuantum(models.partners.getEffective(name)))
+      return selectEncryptionCertificate(certificates, validator, nowMs);
+    const postQuantum = certificates.filter(({ facts }) =>
+      isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki),
+    );
+    const found = await selectEncryptionCertificate(postQuantum, validator, nowMs);
+    return found.found ? found : selectEncryptionCertificate(certificates, validator, nowMs);
   });
 }
 
 /** The OpenPGP key to encrypt to. */
-export function openPgpKeyFor(
+export function findEncryptionOpenPgpKey(
   models: ReadModels,
   address: string,
   nowMs: number,
   organisation: string | null = null,
 ): Promise<KeySelection> {
-  return firstFound(models, address, nowMs, organisation, async (name, assigned) => {
+  return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
     const byAddress = partnerKeysSeenBy(models, name, organisation);
     const trusted = byAddress.filter(({ status }) => status === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
-      const known = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
-      if (!known || known.status === 'distrusted' || known.status === 'revoked') return [];
-      if (isIn(trusted, known)) return [];
-      return [{ ...known, status: 'trusted', importedAtMs: since }];
+      const partnerKey = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
+      if (!partnerKey || partnerKey.status === 'distrusted' || partnerKey.status === 'revoked') return [];
+      if (containsKey(trusted, partnerKey)) return [];
+      return [{ ...partnerKey, status: 'trusted', importedAtMs: since }];
     });
-    const others = byAddress.filter((item) => !isIn(fromAssignments, item));
-    return encryptionKey([...others, ...fromAssignments], nowMs, models.partners.pinnedKey(name));
+    const others = byAddress.filter((item) => !containsKey(fromAssignments, item));
+    return selectEncryptionKey([...others, ...fromAssignments], nowMs, models.partners.pinnedKey(name));
   });
 }
 
-const isIn = <K extends { readonly firstPosition: bigint }>(byAddress: readonly K[], item: K): boolean =>
-  byAddress.some((other) => other.firstPosition === item.firstPosition);
+const containsKey = <K extends { readonly firstPosition: bigint }>(
+  byAddress: readonly K[],
+  item: K,
+): boolean => byAddress.some((other) => other.firstPosition === item.firstPosition);
 
-export async function encryptionCertificate(
-  known: readonly EncryptionCandidate[],
+export async function selectEncryptionCertificate(
+  certificates: readonly EncryptionCandidate[],
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<KeySelection> {
-  if (known.length === 0) return { found: null, why: reason('cause.noCertificate') };
+  if (certificates.length === 0) return { found: null, reason: reason('cause.noCertificate') };
   const validPaths = new Set<string>();
-  const unknown = new Map<string, FailedLookup>();
+  const failedLookups = new Map<string, FailedLookup>();
   const candidates: (Candidate & { certificate: KnownCertificate })[] = [];
-  for (const certificate of known) {
-    const candidate = candidateOf(certificate);
+  for (const certificate of certificates) {
+    const candidate = toCandidate(certificate);
     const isCurrent = !candidate.revoked && certificate.facts.notAfter >= nowMs;
-    const noteUnknown = (error: unknown): false => {
+    const recordLookupFailure = (error: unknown): false => {
       if (!(error instanceof LookupFailed)) throw error;
-      unknown.set(candidate.id, error.lookup);
+      failedLookups.set(candidate.id, error.lookup);
       return false;
     };
     const hasValidPath =
       candidate.trust === 'by-path' &&
       isCurrent &&
-      (await validator.mayEncrypt(certificate).catch(noteUnknown));
+      (await validator.canEncrypt(certificate).catch(recordLookupFailure));
     if (hasValidPath) validPaths.add(candidate.id);
     const needsCheck = candidate.trust !== 'distrusted' && isCurrent && !hasValidPath;
     const revoked = needsCheck && (await validator.isRevoked(certificate));
     candidates.push({ ...candidate, revoked: candidate.revoked || revoked, certificate });
   }
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, (c) => validPaths.has(c.id));
-  if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), why: '' };
-  const isUnchecked = ({ candidate, why }: (typeof choice.unfit)[number]): boolean =>
-    why === 'not-trusted' && unknown.has(candidate.id);
-  const reasons = choice.unfit.map((u) =>
-    reason(`unusable.${isUnchecked(u) ? 'unchecked' : u.why}`, { id: u.candidate.id.slice(0, 16) }),
+  if (choice.inUse) return { found: fromBase64Url(choice.inUse.certificate.facts.der), reason: '' };
+  const isUnchecked = ({ candidate, why }: (typeof choice.unusable)[number]): boolean =>
+    why === 'not-trusted' && failedLookups.has(candidate.id);
+  const reasons = choice.unusable.map((rejected) =>
+    reason(`unusable.${isUnchecked(rejected) ? 'unchecked' : rejected.why}`, {
+      id: rejected.candidate.id.slice(0, 16),
+    }),
   );
-  const first = choice.unfit.find(isUnchecked);
-  const unchecked = first && { unchecked: unknown.get(first.candidate.id) };
-  return { found: null, why: reasonList(reasons), ...unchecked };
+  const first = choice.unusable.find(isUnchecked);
+  const unchecked = first && { unchecked: failedLookups.get(first.candidate.id) };
+  return { found: null, reason: reasonList(reasons), ...unchecked };
 }
 
-function candidateOf(certificate: KnownCertificate): Candidate {
+function toCandidate(certificate: KnownCertificate): Candidate {
   const { facts } = certificate;
   return {
     id: facts.sha256,
@@ -183,20 +188,20 @@ function candidateOf(certificate: KnownCertificate): Candidate {
 }
 
 /** `pinned` is the id of the key that was trusted on first use, which ranks below any that an operator trusts. */
-export function encryptionKey(
+export function selectEncryptionKey(
   keys: readonly KnownPartnerKey[],
   nowMs: number,
   pinned: string | null = null,
 ): KeySelection {
-  if (keys.length === 0) return { found: null, why: reason('cause.noKey') };
-  const trustOf = ({ status, fingerprint }: KnownPartnerKey): Candidate['trust'] => {
+  if (keys.length === 0) return { found: null, reason: reason('cause.noKey') };
+  const effectiveTrust = ({ status, fingerprint }: KnownPartnerKey): Candidate['trust'] => {
     if (status === 'untrusted' && pinned === `openpgp/${fingerprint}`) return 'by-path';
     return status === 'revoked' ? 'distrusted' : status;
   };
   const candidates = keys.map((key) => ({
     id: key.fingerprint,
     publicKeyId: key.fingerprint,
-    trust: trustOf(key),
+    trust: effectiveTrust(key),
     trustSince: key.importedAtMs,
     firstSeen: Number(key.firstPosition),
     notBefore: key.facts.createdAt,
@@ -206,7 +211,9 @@ export function encryptionKey(
     key,
   }));
   const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => true);
-  if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), why: '' };
-  const reasons = choice.unfit.map((u) => reason(`unusable.${u.why}`, { id: u.candidate.id.slice(0, 16) }));
-  return { found: null, why: reasonList(reasons) };
+  if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), reason: '' };
+  const reasons = choice.unusable.map((rejected) =>
+    reason(`unusable.${rejected.why}`, { id: rejected.candidate.id.slice(0, 16) }),
+  );
+  return { found: null, reason: reasonList(reasons) };
 }

@@ -5,8 +5,8 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const ISSUERS_MAX = 8; // Real chains have two or three.
@@ -30,11 +30,11 @@ export function knownIssuerChain(models: Models, certificate: X509Certificate): 
     chains = { revision, byCertificate: new Map() };
     cache.set(certificates, chains);
   }
-  const known = chains.byCertificate.get(certificate.sha256);
-  if (known) return known;
+  const cached = chains.byCertificate.get(certificate.sha256);
+  if (cached) return cached;
   const chain: X509Certificate[] = [];
   for (let last = certificate; !last.isSelfIssued && chain.length < ISSUERS_MAX; ) {
-    const issuer = issuerOf(models, last);
+    const issuer = findIssuer(models, last);
     if (!issuer) break;
     chain.push(issuer);
     last = issuer;
@@ -43,13 +43,13 @@ export function knownIssuerChain(models: Models, certificate: X509Certificate): 
   return chain;
 }
 
-function issuerOf(
+function findIssuer(
   { authorities, certificates }: Models,
   certificate: X509Certificate,
 ): X509Certificate | undefined {
-  const name = nameText(certificate.issuer);
+  const name = formatDn(certificate.issuer);
   return [...certificates.authorities(), ...authorities.authorities(), ...authorities.anchors()]
     .filter(({ facts }) => facts.subject === name)
-    .map(({ facts }) => cachedCertificate(fromBase64Url(facts.der)))
+    .map(({ facts }) => readCertificateCached(fromBase64Url(facts.der)))
     .find((candidate) => certificate.isSignedBy(candidate));
 }

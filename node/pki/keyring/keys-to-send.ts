@@ -8,10 +8,10 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { knownIssuerChain } from './issuer-chain.ts';
-import { type SigningPorts, signingKeys } from './signing-keys.ts';
+import { ensureSigningKeys, type SigningPorts } from './signing-keys.ts';
 
 /** What is attached to a message that sends keys. Empty if the user has none. */
 export interface KeysToSend {
@@ -25,25 +25,27 @@ export interface KeysToSend {
   }[];
 }
 
-export async function keysToSend(
+export async function collectKeysToSend(
   ports: SigningPorts,
   address: string,
   kinds: readonly SignMethod[],
 ): Promise<KeysToSend> {
-  const smime = kinds.includes('smime') ? (await signingKeys(ports, address, 'smime')).smime : null;
-  const openpgp = kinds.includes('openpgp') ? (await signingKeys(ports, address, 'openpgp')).openpgp : null;
+  const smime = kinds.includes('smime') ? (await ensureSigningKeys(ports, address, 'smime')).smime : null;
+  const openpgp = kinds.includes('openpgp')
+    ? (await ensureSigningKeys(ports, address, 'openpgp')).openpgp
+    : null;
   const companyKey = ports.models.ownKeys.companyKey();
   const company =
     companyKey?.status === 'active'
       ? [{ owner: 'company', publicKey: fromBase64Url(companyKey.facts.publicKey) }]
       : [];
-  const domain = keysOfDomain(ports, address.slice(address.lastIndexOf('@') + 1));
+  const domain = collectDomainKeys(ports, address.slice(address.lastIndexOf('@') + 1));
   const own = [
     ...[smime?.certificate, smime?.encryptionCertificate].filter((der) => der != null),
     ...(smime ? domain.certificates : []),
   ];
   return {
-    certificates: withIssuers(own.map(cachedCertificate), ports.models).map(({ der }) => der),
+    certificates: withIssuers(own.map(readCertificateCached), ports.models).map(({ der }) => der),
     openPgp:
       openpgp === null
         ? []
@@ -52,29 +54,30 @@ export async function keysToSend(
 }
 
 /** The domain's signing and decryption keys that are still valid. */
-function keysOfDomain({ models, nowMs }: SigningPorts, domain: string): KeysToSend {
+function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): KeysToSend {
   const name = domainKeysAddress(domain);
-  const own = models.people.person(name);
+  const domainUser = models.users.findEnrolled(name);
   const inUse = [
-    own?.smime?.signature.certificate,
-    own?.smime?.encryption.certificate,
-    own?.openPgp?.fingerprint,
+    domainUser?.smime?.signature.certificate,
+    domainUser?.smime?.encryption.certificate,
+    domainUser?.openPgp?.fingerprint,
   ];
   // A key that names the domain's reserved address is sent only while in use, even if it is also assigned to the
   // domain.
   const hasDomainAddress = (id: string): boolean =>
-    models.certificates.ofAddress(name).some(({ facts }) => facts.sha256 === id) ||
-    models.ownKeys.ofAddress(name).some(({ facts }) => facts.fingerprint === id);
-  const assigned = models.reach.of(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
+    models.certificates.listByAddress(name).some(({ facts }) => facts.sha256 === id) ||
+    models.ownKeys.listByAddress(name).some(({ facts }) => facts.fingerprint === id);
+  const assigned = models.keyAssignments.get(domain).keys.map(({ key }) => key.slice(key.indexOf('/') + 1));
   const others = assigned.filter((id) => !hasDomainAddress(id));
   const ids = [...new Set([...inUse, ...others])].filter((id) => id !== undefined);
   const certificates = ids.flatMap((id) => {
-    const known = models.certificates.get(id);
-    const isValid = known?.facts.keyId && known.status === 'known' && known.facts.notAfter > nowMs();
-    return isValid ? [fromBase64Url(known.facts.der)] : [];
+    const certificate = models.certificates.get(id);
+    const isValid =
+      certificate?.facts.keyId && certificate.status === 'known' && certificate.facts.notAfter > nowMs();
+    return isValid ? [fromBase64Url(certificate.facts.der)] : [];
   });
   const openPgp = ids.flatMap((id) => {
-    const key = models.ownKeys.ofFingerprint(id);
+    const key = models.ownKeys.findByFingerprint(id);
     return key?.status === 'active' ? [{ owner: domain, publicKey: fromBase64Url(key.facts.publicKey) }] : [];
   });
   return { certificates, openPgp };

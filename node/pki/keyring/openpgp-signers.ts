@@ -16,30 +16,30 @@ export interface OpenPgpSigners {
     readonly publicKey: Uint8Array;
     readonly fingerprint: string;
     readonly trusted: boolean;
-    /** The problem of its signatures, if it is recorded as revoked or distrusted. */
+    /** Set if the key is recorded as revoked or distrusted. Its signatures fail with this problem. */
     readonly blocked?: 'revoked' | 'not-trusted' | undefined;
     /** For a gateway's key, the mail domain that it signs for. Absent for a personal key. */
     readonly gatewayOf?: string;
   }[];
 }
 
-export function openPgpSigners(
+export function findOpenPgpSigners(
   models: ReadModels,
   request: { readonly addresses: readonly string[] },
 ): OpenPgpSigners {
   const keys = request.addresses.flatMap((address) => [
     ...gatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
     // One verdict serves the recipients of all organisations.
-    ...partnerKeysSeenBy(models, address, null).map((k) => ({
-      publicKey: fromBase64Url(k.facts.publicKey),
-      fingerprint: k.fingerprint,
-      trusted: k.status === 'trusted',
-      ...(k.status === 'revoked' && { blocked: 'revoked' as const }),
-      ...(k.status === 'distrusted' && { blocked: 'not-trusted' as const }),
+    ...partnerKeysSeenBy(models, address, null).map((key) => ({
+      publicKey: fromBase64Url(key.facts.publicKey),
+      fingerprint: key.fingerprint,
+      trusted: key.status === 'trusted',
+      ...(key.status === 'revoked' && { blocked: 'revoked' as const }),
+      ...(key.status === 'distrusted' && { blocked: 'not-trusted' as const }),
     })),
-    ...ownOpenPgpKeys(models, address).map((k) => ({
-      publicKey: k.publicKey,
-      fingerprint: k.fingerprint,
+    ...ownOpenPgpKeys(models, address).map((key) => ({
+      publicKey: key.publicKey,
+      fingerprint: key.fingerprint,
       trusted: true,
     })),
   ]);
@@ -48,11 +48,11 @@ export function openPgpSigners(
 
 /** Keys that name the domain's gateway. `gatewayOf` is set only if they are assigned to the domain or are our own. */
 function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
-  const { reach } = models;
-  const assigned = new Set(reach.of(domain).keys.map(({ key }) => key));
+  const { keyAssignments } = models;
+  const assigned = new Set(keyAssignments.get(domain).keys.map(({ key }) => key));
   const names = [domainKeysAddress(domain), domainSignerAddress(domain)];
-  const known = new Set(names.flatMap((name) => partnerKeysSeenBy(models, name, null)));
-  const partnerEntries = [...known]
+  const partnerKeys = new Set(names.flatMap((name) => partnerKeysSeenBy(models, name, null)));
+  const partnerEntries = [...partnerKeys]
     .filter(({ status }) => status !== 'revoked')
     .map(({ facts, fingerprint, status }) => {
       const isAssigned = status !== 'distrusted' && assigned.has(`openpgp/${fingerprint}`);

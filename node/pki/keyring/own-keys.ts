@@ -7,8 +7,8 @@
 import { domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { certifiedKeys, keysOfAssigned } from '#node/pki/ca/certified-keys.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { findAssignedKeys, listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -34,68 +34,72 @@ export interface OwnOpenPgpKey {
  * Every certificate with which this address can decrypt: its own, including old ones; those that an operator assigned
  * to it, since partners keep using a renamed user's old certificate; and those of its mail domain.
  */
-export function decryptCertificates(
+export function listDecryptionCertificates(
   models: ReadModels,
   address: string,
   withDomain = true,
 ): OwnCertificate[] {
   const assigned = assignedKeys(models, address, 'smime', withDomain).flatMap((sha256) =>
-    keysOfAssigned(models, sha256, domainOf(address)),
+    findAssignedKeys(models, sha256, domainOf(address)),
   );
-  const names = withDomain ? [...new Set([address, domainKeysOf(address)])] : [address];
-  const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
+  const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
+  const all = [...names.flatMap((name) => listCertifiedKeys(models, name)), ...assigned];
   const unique = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
   return [...unique.values()].map(({ certificate, key }) =>
-    ownCertificate(models, certificate, key.facts.keyId),
+    toOwnCertificate(models, certificate, key.facts.keyId),
   );
 }
 
-const domainKeysOf = (address: string): string => domainKeysAddress(domainOf(address));
+const domainKeysOwner = (address: string): string => domainKeysAddress(domainOf(address));
 
-/** Fingerprints of what operators assigned to the address or its domain. */
+/** Fingerprints of the keys that operators assigned to the address or its domain. */
 function assignedKeys(
-  { reach }: ReadModels,
+  { keyAssignments }: ReadModels,
   address: string,
   technology: 'smime' | 'openpgp',
   withDomain: boolean,
 ): string[] {
   const prefix = `${technology}/`;
-  return reach
-    .keysFor(address, withDomain)
+  return keyAssignments
+    .listAssignedKeys(address, withDomain)
     .flatMap(({ key }) => (key.startsWith(prefix) ? [key.slice(prefix.length)] : []));
 }
 
-export function ownCertificate(
+export function toOwnCertificate(
   models: ReadModels,
   { facts }: KnownCertificate,
   keyId: string,
 ): OwnCertificate {
   const certificate = fromBase64Url(facts.der);
   // The intermediate CAs, which the recipient needs.
-  const intermediates = knownIssuerChain(models, cachedCertificate(certificate)).filter(
+  const intermediates = knownIssuerChain(models, readCertificateCached(certificate)).filter(
     (item) => !item.isSelfIssued,
   );
   return { keyId, certificate, chain: intermediates.map(({ der }) => der), encryptionCertificate: null };
 }
 
 /** The keys of the address and its domain, and those that an operator assigned to it. */
-export function decryptOpenPgpKeys(models: ReadModels, address: string, withDomain = true): OwnOpenPgpKey[] {
+export function listDecryptionOpenPgpKeys(
+  models: ReadModels,
+  address: string,
+  withDomain = true,
+): OwnOpenPgpKey[] {
   const assigned = assignedKeys(models, address, 'openpgp', withDomain).flatMap(
-    (fingerprint) => models.ownKeys.ofFingerprint(fingerprint) ?? [],
+    (fingerprint) => models.ownKeys.findByFingerprint(fingerprint) ?? [],
   );
-  const names = withDomain ? [...new Set([address, domainKeysOf(address)])] : [address];
-  const all = [...names.flatMap((name) => ownOpenPgpKeys(models, name)), ...assigned.map(asOpenPgp)];
+  const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
+  const all = [...names.flatMap((name) => ownOpenPgpKeys(models, name)), ...assigned.map(toOwnOpenPgpKey)];
   return [...new Map(all.map((key) => [key.keyId, key])).values()];
 }
 
 export function ownOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
   return models.ownKeys
-    .ofAddress(address)
+    .listByAddress(address)
     .filter((key) => key.facts.technology === 'openpgp')
-    .map(asOpenPgp);
+    .map(toOwnOpenPgpKey);
 }
 
-export const asOpenPgp = ({ facts }: OwnKey): OwnOpenPgpKey => ({
+export const toOwnOpenPgpKey = ({ facts }: OwnKey): OwnOpenPgpKey => ({
   keyId: facts.keyId,
   publicKey: fromBase64Url(facts.publicKey),
   fingerprint: facts.fingerprint ?? '',

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { LogError } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -20,25 +20,25 @@ export interface ProvisioningPorts {
   readonly feed: ModelsFeed;
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
-  readonly authority: CertificateAuthority;
+  readonly certificateAuthority: CertificateAuthority;
   readonly node: string;
   readonly nowMs: () => number;
 }
 
-export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
+export function createKeyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
   const inFlight = new Map<string, Promise<void>>();
 
   async function provision(address: string, method: 'smime' | 'openpgp'): Promise<void> {
-    const domain = ports.models.people.domainOf(address);
-    const person = ports.models.people.person(address);
-    if (!domain || (!person && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
+    const domain = ports.models.users.findDomain(address);
+    const user = ports.models.users.findEnrolled(address);
+    if (!domain || (!user && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
     const { writable, reason } = await ports.ledger.status();
     // Fail before generating a key that could not be recorded. An OpenPGP key cannot be renewed offline.
     const isRenewal =
-      method === 'openpgp' && ports.models.ownKeys.get(person?.openPgp?.keyId ?? '')?.status === 'active';
+      method === 'openpgp' && ports.models.ownKeys.get(user?.openPgp?.keyId ?? '')?.status === 'active';
     if (!writable && (isRenewal || !(await ports.ledger.offline.status()).active))
       throw new LogError('no-quorum', reason);
-    const name = person?.name ?? domainOfKeys(address) ?? '';
+    const name = user?.name ?? parseDomainKeysAddress(address) ?? '';
     const meta = {
       requestId: randomUUID(),
       actor: `node/${ports.node}`,
@@ -46,7 +46,7 @@ export function keyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
       atMs: ports.nowMs(),
     };
     const request = { address, name, atFirstNeed: true };
-    if (method === 'smime') await ports.authority.enrol(request, meta);
+    if (method === 'smime') await ports.certificateAuthority.enrol(request, meta);
     else await provisionOpenPgpKey(ports, { ...request, language: domain.settings.language }, meta);
     const { position } = await ports.ledger.head();
     await ports.feed.reached(position);

@@ -6,9 +6,9 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/person.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { RENEW_BEFORE_MS } from '#node/pki/ca/key-status.ts';
-import { boundsOf, type ClockWatch, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
+import { type ClockWatch, clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { asOpenPgp, type OwnCertificate, type OwnOpenPgpKey, ownCertificate } from './own-keys.ts';
+import { type OwnCertificate, type OwnOpenPgpKey, toOwnCertificate, toOwnOpenPgpKey } from './own-keys.ts';
 
 /** Signing keys, provisioned on demand. */
 export interface SigningKeys {
@@ -28,7 +28,7 @@ export interface SigningKeysRequest {
   readonly method: 'smime' | 'openpgp';
   readonly signAs?: DomainSigningMode | undefined;
   /** An external sender supplied the address: keys are created only in domains that check their recipients. */
-  readonly byStranger?: boolean;
+  readonly isExternalSender?: boolean;
 }
 
 export interface SigningPorts {
@@ -39,69 +39,75 @@ export interface SigningPorts {
 }
 
 /** The keys of the author or of the author's domain, as the rule specifies. */
-export async function signingKeysOf(
+export async function resolveSigningKeys(
   ports: SigningPorts,
-  { address, method, signAs, byStranger: isExternalSender = false }: SigningKeysRequest,
+  { address, method, signAs, isExternalSender = false }: SigningKeysRequest,
 ): Promise<SigningKeys> {
-  const person = ports.models.people.person(address);
-  const domain = ports.models.people.domainOf(address);
+  const user = ports.models.users.findEnrolled(address);
+  const domain = ports.models.users.findDomain(address);
   // Every made-up address would count as a licensed user.
-  if (isExternalSender && person === null && domain?.recipientCheck === 'none') return NONE;
-  const hasOwn = Boolean(person?.[method === 'smime' ? 'smime' : 'openPgp']);
+  if (isExternalSender && user === null && domain?.recipientCheck === 'none') return NONE;
+  const hasOwn = Boolean(user?.[method === 'smime' ? 'smime' : 'openPgp']);
   // Do not provision keys for a user who can use the domain's.
-  const own = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
-  const keys = own ? await signingKeys(ports, address, method) : NONE;
+  const usesOwnKey = signAs === undefined || (signAs === 'domain-if-needed' && hasOwn);
+  const keys = usesOwnKey ? await ensureSigningKeys(ports, address, method) : NONE;
   if (signAs === undefined || keys[method]) return keys;
-  return signingKeys(ports, domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)), method);
+  return ensureSigningKeys(ports, domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)), method);
 }
 
-/** Like `signingKeysOf`, but never provisions keys. */
-export function existingSigningKeys(
+/** Like `resolveSigningKeys`, but never provisions keys. */
+export function findExistingSigningKeys(
   models: ReadModels,
   { address, method, signAs }: SigningKeysRequest,
   atMs: number,
 ): SigningKeys {
-  const keysOf = (owner: string): SigningKeys | null =>
-    method === 'smime' ? smimeFor(models, owner, atMs, 0) : openPgpUntil(models, owner, atMs);
-  const own = signAs === 'domain' ? null : keysOf(address);
-  return own ?? (signAs && keysOf(domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)))) ?? NONE;
+  const findKeys = (owner: string): SigningKeys | null =>
+    method === 'smime' ? findSmimeKeys(models, owner, atMs, 0) : findOpenPgpKeys(models, owner, atMs);
+  const own = signAs === 'domain' ? null : findKeys(address);
+  return own ?? (signAs && findKeys(domainKeysAddress(address.slice(address.lastIndexOf('@') + 1)))) ?? NONE;
 }
 
 /** Returns no keys for an address outside our domains. */
-export async function signingKeys(
+export async function ensureSigningKeys(
   ports: SigningPorts,
   address: string,
   method: 'smime' | 'openpgp',
 ): Promise<SigningKeys> {
   const { models, provision, nowMs } = ports;
-  const validFor = (ms: number, atMs = nowMs()): SigningKeys | null =>
-    method === 'smime' ? smimeFor(models, address, atMs, ms) : openPgpUntil(models, address, atMs + ms);
-  const ready = validFor(RENEW_BEFORE_MS);
+  const findValidKeys = (ms: number, atMs = nowMs()): SigningKeys | null =>
+    method === 'smime'
+      ? findSmimeKeys(models, address, atMs, ms)
+      : findOpenPgpKeys(models, address, atMs + ms);
+  const ready = findValidKeys(RENEW_BEFORE_MS);
   if (ready) return ready;
-  if (models.people.domainOf(address) === null) return NONE;
-  const doubt = ports.clock?.doubt();
-  // Keys that are valid by another gateway's clock are not replaced while ours is in doubt.
-  if (doubt && !validFor(0) && boundsOf(nowMs(), doubt).some((atMs) => validFor(0, atMs)))
-    throw clockInDoubt("the validity of the sender's key");
+  if (models.users.findDomain(address) === null) return NONE;
+  const uncertainty = ports.clock?.uncertainty();
+  // Keys that are valid by another gateway's clock are not replaced while ours is unreliable.
+  if (
+    uncertainty &&
+    !findValidKeys(0) &&
+    timeBounds(nowMs(), uncertainty).some((atMs) => findValidKeys(0, atMs))
+  )
+    throw clockUncertainError("the validity of the sender's key");
   try {
     await provision(address, method);
   } catch (error) {
     // The keys are due for renewal but still valid, so do not delay the message. The hourly renewal reports the
     // problem.
-    const stillValid = validFor(0);
+    const stillValid = findValidKeys(0);
     if (stillValid) return stillValid;
     throw error;
   }
-  return validFor(RENEW_BEFORE_MS) ?? NONE;
+  return findValidKeys(RENEW_BEFORE_MS) ?? NONE;
 }
 
-function smimeFor(
+function findSmimeKeys(
   models: ReadModels,
   address: string,
   atMs: number,
   renewBeforeMs: number,
 ): SigningKeys | null {
-  if (!models.people.person(address)) return null;
+  if (!models.users.findEnrolled(address)) return null;
   const current = currentSmimeKeys(models, address, atMs, renewBeforeMs);
   if (!current) return null;
   const { encryption, signature, postQuantum = [] } = current;
@@ -109,9 +115,11 @@ function smimeFor(
   const [decryption, signing] = (['encrypt', 'sign'] as const).map((usage) =>
     postQuantum.find((item) => models.certificates.get(item.certificate)?.facts.usages.includes(usage)),
   );
-  const other =
+  const postQuantumCertificate =
     postQuantum.length > 0 && signingCertificate(models, signing ?? signature, decryption ?? encryption);
-  return smime && { smime, ...(other && { postQuantum: other }), openpgp: null };
+  return (
+    smime && { smime, ...(postQuantumCertificate && { postQuantum: postQuantumCertificate }), openpgp: null }
+  );
 }
 
 /** The signing certificate, with the certificate for encrypting replies. */
@@ -122,20 +130,20 @@ function signingCertificate(
 ): OwnCertificate | null {
   const certificate = models.certificates.get(signing.certificate);
   if (!certificate) return null;
-  const other =
+  const separate =
     decryption.certificate === signing.certificate ? null : models.certificates.get(decryption.certificate);
-  const encryptionCertificate = other ? fromBase64Url(other.facts.der) : null;
-  return { ...ownCertificate(models, certificate, signing.keyId), encryptionCertificate };
+  const encryptionCertificate = separate ? fromBase64Url(separate.facts.der) : null;
+  return { ...toOwnCertificate(models, certificate, signing.keyId), encryptionCertificate };
 }
 
 /** A user's OpenPGP key if it is valid at that time. Never provisions one. */
-export function existingOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
-  return openPgpUntil(models, address, atMs)?.openpgp?.publicKey ?? null;
+export function findExistingOpenPgpKey(models: ReadModels, address: string, atMs: number): Uint8Array | null {
+  return findOpenPgpKeys(models, address, atMs)?.openpgp?.publicKey ?? null;
 }
 
-function openPgpUntil(models: ReadModels, address: string, untilMs: number): SigningKeys | null {
-  const current = models.people.person(address)?.openPgp;
+function findOpenPgpKeys(models: ReadModels, address: string, untilMs: number): SigningKeys | null {
+  const current = models.users.findEnrolled(address)?.openPgp;
   const key = current ? models.ownKeys.get(current.keyId) : null;
   if (key?.status !== 'active' || (current?.notAfter ?? Infinity) < untilMs) return null;
-  return { smime: null, openpgp: asOpenPgp(key) };
+  return { smime: null, openpgp: toOwnOpenPgpKey(key) };
 }

@@ -7,7 +7,7 @@
 
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Client, type Methods, portClient } from '#node/platform/ipc/port.ts';
-import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
+import { createRetryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { KeysError } from './keys-error.ts';
 import { KEYS_METHODS, type KeysPort } from './port.ts';
 import {
@@ -28,7 +28,7 @@ function connect<Port>(
   methods: Methods<Port>,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): Client<Port> & { close(): void } {
-  const { call, close } = retryingClient<Port>(
+  const { call, close } = createRetryingClient<Port>(
     socketPath,
     restartWaitMs,
     (problem) => new KeysError('unavailable', `the keys process is not responding: ${problem}`),
@@ -36,16 +36,18 @@ function connect<Port>(
   return { ...portClient<Port>(methods, call), close };
 }
 
-export function keysClient(layout: Layout, restartWaitMs?: number): KeysClient {
+export function createKeysClient(layout: Layout, restartWaitMs?: number): KeysClient {
   return connect<KeysPort>(layout.keysSocket, KEYS_METHODS, restartWaitMs);
 }
 
 /** Only processes that can read the socket's token can connect. */
-export function webKeysClient(layout: Pick<Layout, 'keysDecisionsSocket'>): WebKeysPort & { close(): void } {
+export function createWebKeysClient(
+  layout: Pick<Layout, 'keysDecisionsSocket'>,
+): WebKeysPort & { close(): void } {
   return connect<WebKeysPort>(layout.keysDecisionsSocket, WEB_KEYS_METHODS);
 }
 
 /** Only processes that can read the socket's token can connect. */
-export function pdfKeysClient(layout: Layout): PdfKeysPort & { close(): void } {
+export function createPdfKeysClient(layout: Layout): PdfKeysPort & { close(): void } {
   return connect<PdfKeysPort>(layout.keysPdfSocket, PDF_KEYS_METHODS);
 }

@@ -5,13 +5,13 @@ import type { KeyStoreState } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ClusterKeyHolder } from './port.ts';
 
-export const tokenKeyOf = ({ tokens }: KeyStoreState, node: string): Uint8Array | undefined => {
+export const findTokenKey = ({ tokens }: KeyStoreState, node: string): Uint8Array | undefined => {
   const published = tokens.find((item) => item.node === node);
   return published && fromBase64Url(published.wrappingKey);
 };
 
 /** All members except the witness, which handles no mail. */
-export const clusterKeyHolders = (
+export const listClusterKeyHolders = (
   members: readonly Pick<ClusterMemberState, 'node' | 'nodeKey' | 'role'>[],
   keyStore: KeyStoreState,
 ): ClusterKeyHolder[] =>
@@ -20,5 +20,5 @@ export const clusterKeyHolders = (
     .map(({ node, nodeKey }) => ({
       node,
       nodeKey: fromBase64Url(nodeKey),
-      tokenKey: tokenKeyOf(keyStore, node),
+      tokenKey: findTokenKey(keyStore, node),
     }));

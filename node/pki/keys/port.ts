@@ -60,17 +60,17 @@ export type HsmKeyTestResult =
   /** The module has a key of that name but does not sign with it. It may still decrypt. */
   | { readonly kind: 'unproved' };
 
-interface CountedOperations {
+interface OperationCounts {
   readonly operations: number;
   readonly failed: number;
 }
 
 /** Counts of HSM key operations since this process started. */
-export interface ResidentUse {
+export interface HsmKeyUsage {
   /** Operations that this gateway forwarded to others. */
-  readonly forwarded: CountedOperations;
+  readonly forwarded: OperationCounts;
   /** Operations that other gateways forwarded to this one. */
-  readonly asked: readonly (CountedOperations & { readonly gateway: string })[];
+  readonly asked: readonly (OperationCounts & { readonly gateway: string })[];
 }
 
 /** A generated or imported OpenPGP key: the binary public key, and one sealed secret for all its packets. */
@@ -135,7 +135,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
     keyId: string;
     eventRef: SecretEventRef;
   }): Promise<{ readonly subkey: Uint8Array } & OpenPgpInHsm>;
-  hsmKeyUsage(request: Record<never, never>): Promise<ResidentUse>;
+  hsmKeyUsage(request: Record<never, never>): Promise<HsmKeyUsage>;
   generateOpenPgp(request: {
     userId: { name: string; address?: string };
     algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';

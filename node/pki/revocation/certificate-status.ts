@@ -11,26 +11,26 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { Crl } from '#node/formats/crypto/x509/crl.ts';
 import {
   type CrlVerdict,
-  crlVerdict,
+  checkCrlStatus,
+  toVerifiedCrl,
   type VerifiedCrl,
-  verifiedCrl,
 } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlCache } from './crl-cache.ts';
 import type { FetchIssuers } from './issuer-cache.ts';
-import type { KnownAuthorities } from './known-authorities.ts';
+import type { KnownCas } from './known-authorities.ts';
 import type { LocalCrls } from './local-crls.ts';
 import type { OcspClient } from './ocsp-client.ts';
 import type { CertificateStatus, ValidatePort } from './port.ts';
 
 /** The sources of revocation status. */
 export interface StatusPorts {
-  readonly authorities: Pick<KnownAuthorities, 'statusOf' | 'pool'>;
+  readonly authorities: Pick<KnownCas, 'getStatus' | 'pool'>;
   readonly local: LocalCrls;
   /** CRLs fetched from distribution points. */
-  readonly lists: CrlCache;
+  readonly crls: CrlCache;
   readonly responders: OcspClient;
   readonly nowMs: () => number;
 }
@@ -48,27 +48,27 @@ const SIGNERS_MAX = 4;
 
 /** Returns null unless the CRL was signed by an authorised signer. */
 function verifyCrl(ports: StatusPorts, request: StatusQuery, url: string, crl: Crl): VerifiedCrl | null {
-  const byIssuer = verifiedCrl(crl, request.issuer);
+  const byIssuer = toVerifiedCrl(crl, request.issuer);
   if (byIssuer) return byIssuer;
-  const path = pathOfSigner(ports, request, crl);
+  const path = findSignerPath(ports, request, crl);
   if (path === null || !isSignerUnrevoked(ports, path, url)) return null;
-  return verifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
+  return toVerifiedCrl(crl, request.issuer, { signer: path[0] as X509Certificate, url });
 }
 
 /** The CRL URLs for a delegated signer's path. Empty if the CA itself signed. */
 function signerCrlUrls(ports: StatusPorts, request: StatusQuery, crl: Crl): readonly string[] {
-  if (verifiedCrl(crl, request.issuer)) return [];
-  const path = pathOfSigner(ports, request, crl) ?? [];
+  if (toVerifiedCrl(crl, request.issuer)) return [];
+  const path = findSignerPath(ports, request, crl) ?? [];
   return path.slice(0, -1).flatMap(({ extensions }) => extensions.crlUrls);
 }
 
-function pathOfSigner(
+function findSignerPath(
   { authorities, nowMs }: StatusPorts,
   { anchor, others }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
   const candidates = [
-    ...authorities.pool.named(crl.issuer.key),
+    ...authorities.pool.findBySubject(crl.issuer.key),
     ...others.filter((item) => item.subject.key === crl.issuer.key),
   ];
   const signer = candidates.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
@@ -84,18 +84,18 @@ function pathOfSigner(
  * for its own signer.
  */
 function isSignerUnrevoked(
-  { authorities, lists, local, nowMs }: StatusPorts,
+  { authorities, crls, local, nowMs }: StatusPorts,
   path: CertificatePath,
   url: string,
 ): boolean {
   return path.slice(0, -1).every((certificate, index) => {
     const issuer = path[index + 1] as X509Certificate;
-    const internalStatus = authorities.statusOf(certificate, issuer, nowMs());
+    const internalStatus = authorities.getStatus(certificate, issuer, nowMs());
     if (internalStatus) return internalStatus.kind === 'good';
     const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
-    const found = [...lists.at(urls).map(({ crl }) => crl), ...local.of(issuer.subject.key)];
-    const verified = found.flatMap((crl) => verifiedCrl(crl, issuer) ?? []);
-    const { kind } = crlVerdict(verified, certificate, nowMs());
+    const found = [...crls.getCached(urls).map(({ crl }) => crl), ...local.findByIssuer(issuer.subject.key)];
+    const verified = found.flatMap((crl) => toVerifiedCrl(crl, issuer) ?? []);
+    const { kind } = checkCrlStatus(verified, certificate, nowMs());
     // A signer that names no other CRL is accepted.
     return kind === 'good' || (kind === 'unknown' && urls.length === 0);
   });
@@ -108,22 +108,22 @@ const LDAP_GRACE_MS = 1_000;
 type DefiniteStatus = Exclude<CertificateStatus, { kind: 'unknown' }>;
 
 /** Never rejects for server errors. Fetches still running after `timeoutMs` benefit the next call. */
-export async function certificateStatus(
+export async function checkCertificateStatus(
   ports: StatusPorts,
   request: StatusQuery,
   timeoutMs: number,
 ): Promise<CertificateStatus> {
   const { certificate, issuer } = request;
-  const internalStatus = ports.authorities.statusOf(certificate, issuer, ports.nowMs());
+  const internalStatus = ports.authorities.getStatus(certificate, issuer, ports.nowMs());
   if (internalStatus) return internalStatus;
   const local = checkLocalCrls(ports, request);
   if (local.kind !== 'unknown') return local;
-  const urls = crlUrlsOf(certificate);
+  const urls = allCrlUrls(certificate);
   const { ocspUrls } = certificate.extensions;
   if (urls.length + ocspUrls.length === 0) {
     const why = 'the certificate has no CRL or OCSP URL';
-    const hasList = ports.local.of(issuer.subject.key).length > 0;
-    return { kind: 'unknown', why, noSource: true, ...(!hasList && { forAllOfIssuer: true }) };
+    const hasCrl = ports.local.findByIssuer(issuer.subject.key).length > 0;
+    return { kind: 'unknown', why, noSource: true, ...(!hasCrl && { forAllOfIssuer: true }) };
   }
   let cached = checkCachedCrls(ports, request, urls);
   if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {
@@ -142,12 +142,12 @@ export async function certificateStatus(
   if (afterwards.kind !== 'unknown') return afterwards;
   const untilMs = ports.responders.goodUntil(certificate, issuer);
   if (untilMs > ports.nowMs()) return { kind: 'good', untilMs };
-  const problems = [...reasons, ...ports.lists.problems(urls)];
+  const problems = [...reasons, ...ports.crls.problems(urls)];
   const why = problems.join('; ') || 'no current CRL covers the certificate';
   return { kind: 'unknown', why, noSource: false };
 }
 
-const crlUrlsOf = ({ extensions }: X509Certificate): string[] => [
+const allCrlUrls = ({ extensions }: X509Certificate): string[] => [
   ...new Set([...extensions.crlUrls, ...extensions.deltaUrls]),
 ];
 
@@ -160,9 +160,9 @@ async function queryServers(
   const { certificate } = request;
   const hasResponder = certificate.extensions.ocspUrls.length > 0;
   const ocspResult = hasResponder ? checkOcsp(ports, request, reasons) : Promise.resolve(null);
-  const inTime = await withTimeout(ocspResult, headStartMs);
-  if (inTime) return inTime;
-  return firstDefinite([ocspResult, checkFetchedCrls(ports, request, crlUrlsOf(certificate))]);
+  const earlyResult = await withTimeout(ocspResult, headStartMs);
+  if (earlyResult) return earlyResult;
+  return firstDefinite([ocspResult, checkFetchedCrls(ports, request, allCrlUrls(certificate))]);
 }
 
 /** Resolves with the first non-null result, or null if there is none. */
@@ -176,7 +176,7 @@ async function checkOcsp(
   { certificate, issuer, anchor, others }: StatusQuery,
   reasons: string[],
 ): Promise<DefiniteStatus | null> {
-  const result = await ports.responders.ask(certificate, issuer);
+  const result = await ports.responders.query(certificate, issuer);
   if (result.kind === 'none') {
     reasons.push(result.why);
     return null;
@@ -198,29 +198,29 @@ async function checkOcsp(
 
 const isHttp = (url: string): boolean => /^https?:/i.test(url);
 
-/** Many CAs publish each CRL by HTTP and by LDAP, which firewalls often drop. Once HTTP has answered, LDAP gets only a moment. */
+/** Many CAs publish each CRL by HTTP and by LDAP, which firewalls often drop. After an HTTP response, LDAP gets only a short grace period. */
 async function checkFetchedCrls(
   ports: StatusPorts,
   request: StatusQuery,
   urls: readonly string[],
 ): Promise<DefiniteStatus | null> {
-  const byAll = refreshAndCheck(ports, request, urls, () => true);
-  if (urls.every(isHttp) || !urls.some(isHttp)) return byAll;
-  const byHttp = await refreshAndCheck(ports, request, urls, isHttp);
-  return byHttp ? ((await withTimeout(byAll, LDAP_GRACE_MS)) ?? byHttp) : byAll;
+  const fromAnyUrl = refreshAndCheck(ports, request, urls, () => true);
+  if (urls.every(isHttp) || !urls.some(isHttp)) return fromAnyUrl;
+  const fromHttp = await refreshAndCheck(ports, request, urls, isHttp);
+  return fromHttp ? ((await withTimeout(fromAnyUrl, LDAP_GRACE_MS)) ?? fromHttp) : fromAnyUrl;
 }
 
 async function refreshAndCheck(
   ports: StatusPorts,
   request: StatusQuery,
   urls: readonly string[],
-  isAwaited: (url: string) => boolean,
+  shouldFetch: (url: string) => boolean,
 ): Promise<DefiniteStatus | null> {
-  await ports.lists.refresh(urls.filter(isAwaited));
+  await ports.crls.refresh(urls.filter(shouldFetch));
   // CRLs point to their delta CRLs, and a delegated signer may itself be revoked.
-  const found = ports.lists.at(urls);
-  const more = found.flatMap(({ crl }) => [...crl.deltaUrls, ...signerCrlUrls(ports, request, crl)]);
-  await ports.lists.refresh(more.filter(isAwaited));
+  const found = ports.crls.getCached(urls);
+  const relatedUrls = found.flatMap(({ crl }) => [...crl.deltaUrls, ...signerCrlUrls(ports, request, crl)]);
+  await ports.crls.refresh(relatedUrls.filter(shouldFetch));
   const result = checkCachedCrls(ports, request, urls);
   return result.kind === 'unknown' ? null : result;
 }
@@ -229,20 +229,22 @@ async function refreshAndCheck(
 function checkLocalCrls(ports: StatusPorts, request: StatusQuery): CrlVerdict {
   const { issuer, extensions } = request.certificate;
   const [url = ''] = extensions.crlUrls;
-  const signed = ports.local.of(issuer.key).flatMap((crl) => verifyCrl(ports, request, url, crl) ?? []);
-  return crlVerdict(signed, request.certificate, ports.nowMs());
+  const signed = ports.local
+    .findByIssuer(issuer.key)
+    .flatMap((crl) => verifyCrl(ports, request, url, crl) ?? []);
+  return checkCrlStatus(signed, request.certificate, ports.nowMs());
 }
 
 /** Uses only CRLs that have already been fetched. */
 function checkCachedCrls(ports: StatusPorts, request: StatusQuery, urls: readonly string[]): CrlVerdict {
-  const found = ports.lists.at(urls);
-  const deltas = ports.lists.at(found.flatMap(({ crl }) => crl.deltaUrls));
+  const found = ports.crls.getCached(urls);
+  const deltas = ports.crls.getCached(found.flatMap(({ crl }) => crl.deltaUrls));
   const signed = [...found, ...deltas].flatMap(({ url, crl }) => verifyCrl(ports, request, url, crl) ?? []);
-  return crlVerdict(signed, request.certificate, ports.nowMs());
+  return checkCrlStatus(signed, request.certificate, ports.nowMs());
 }
 
 /** Implements ValidatePort from local state and remote servers. */
-export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): ValidatePort {
+export function createValidateService(ports: StatusPorts, fetchIssuers: FetchIssuers): ValidatePort {
   return {
     issuersOf: ({ certificate }) => fetchIssuers(certificate),
     async statusOf({ path, others, timeoutMs }) {
@@ -252,7 +254,7 @@ export function validation(ports: StatusPorts, fetchIssuers: FetchIssuers): Vali
       const common = { anchor, others: others.flatMap(parseOrSkip) };
       const statuses = certificates.slice(0, -1).map((certificate, index) => {
         const issuer = certificates[index + 1] ?? anchor;
-        return certificateStatus(ports, { certificate, issuer, ...common }, timeoutMs);
+        return checkCertificateStatus(ports, { certificate, issuer, ...common }, timeoutMs);
       });
       return Promise.all(statuses);
     },

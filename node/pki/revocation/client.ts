@@ -6,7 +6,7 @@
  */
 
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { type Call, portClient } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
 import { VALIDATE_METHODS, type ValidatePort, type ValidateStreams } from './port.ts';
@@ -21,11 +21,11 @@ export interface ValidateClient extends ValidatePort {
   close(): void;
 }
 
-export function validateClient(
+export function createValidateClient(
   layout: Pick<Layout, 'validateSocket'>,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): ValidateClient {
-  const ipc = ipcClient<ValidatePort, ValidateStreams>(layout.validateSocket);
+  const ipc = createIpcClient<ValidatePort, ValidateStreams>(layout.validateSocket);
   const closed = new AbortController();
   let revision = 0;
   let downSinceMs: number | null = performance.now();

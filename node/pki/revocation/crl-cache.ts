@@ -12,7 +12,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlStore, StoredCrl } from './crl-store.ts';
-import { dersIn } from './der-or-pem.ts';
+import { decodeDerOrPem } from './der-or-pem.ts';
 
 const WAIT_MS = 12_000; // Messages wait for a download during its first seconds only.
 const IDLE_TIMEOUT_MS = 30_000;
@@ -24,9 +24,9 @@ const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 const ENTRIES_MAX = 5000;
 
 interface CacheEntry {
-  list: Crl | null;
-  /** What the server has now, if that is older than `list`. Both count: their signatures are not checked here. */
-  older?: Crl | undefined;
+  crl: Crl | null;
+  /** The server's current CRL, if it is older than `crl`. Both are kept, since signatures are not checked here. */
+  olderCrl?: Crl | undefined;
   validators?: StoredCrl['validators'];
   /** Why there is no CRL or no newer one. Empty on success, and null before the first attempt. */
   problem: string | null;
@@ -39,12 +39,12 @@ export interface CrlCache {
   /** Resolves when each CRL is up to date, has failed, or continues to download in the background. */
   refresh(urls: readonly string[]): Promise<void>;
   /** The cached CRLs for these URLs. */
-  at(urls: readonly string[]): readonly { readonly url: string; readonly crl: Crl }[];
+  getCached(urls: readonly string[]): readonly { readonly url: string; readonly crl: Crl }[];
   /** The problem with each URL, for operators. */
   problems(urls: readonly string[]): readonly string[];
 }
 
-export function crlCache(
+export function createCrlCache(
   fetch: Pick<FetchPort, 'get'>,
   store: CrlStore,
   nowMs: () => number,
@@ -67,34 +67,34 @@ export function crlCache(
 
   async function fill(entry: CacheEntry, url: string): Promise<void> {
     const stored = entry.problem === null ? await store.read(url) : null;
-    const earlier = stored && parseCrl(stored.octets);
+    const storedCrl = stored && parseCrl(stored.octets);
     entry.problem = '';
-    if (stored && earlier && typeof earlier !== 'string') {
-      entry.list = earlier;
+    if (stored && storedCrl && typeof storedCrl !== 'string') {
+      entry.crl = storedCrl;
       entry.validators = stored.validators;
-      entry.untilMs = dueTime(earlier, stored.fetchedAtMs);
+      entry.untilMs = dueTime(storedCrl, stored.fetchedAtMs);
     }
-    if (entry.untilMs <= nowMs()) await fetchTo(entry, url);
+    if (entry.untilMs <= nowMs()) await download(entry, url);
   }
 
-  async function fetchTo(entry: CacheEntry, url: string): Promise<void> {
+  async function download(entry: CacheEntry, url: string): Promise<void> {
     const limits = { timeoutMs: DOWNLOAD_MS, silenceMs: IDLE_TIMEOUT_MS, bytesMax: BYTES_MAX };
     const response = await fetch.get({ url, ...limits, validators: entry.validators });
     if (response.kind !== 'ok') return postpone(entry, response.detail, response.retryAtMs);
-    const found = response.notModified && entry.list ? entry.list : parseCrl(response.bytes);
+    const found = response.notModified && entry.crl ? entry.crl : parseCrl(response.bytes);
     if (typeof found === 'string') return postpone(entry, found);
     // A mirror that lags behind must not undo a revocation, nor replace a current CRL with an expired one.
-    const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.list ?? {};
+    const { thisUpdateMs = 0, nextUpdateMs = 0 } = entry.crl ?? {};
     const isRollback =
       found.thisUpdateMs < thisUpdateMs && thisUpdateMs <= nowMs() && nowMs() < (nextUpdateMs ?? 0);
-    entry.older = isRollback ? found : undefined;
-    if (isRollback && entry.list) {
+    entry.olderCrl = isRollback ? found : undefined;
+    if (isRollback && entry.crl) {
       entry.validators = undefined;
-      entry.untilMs = dueTime(entry.list, nowMs());
+      entry.untilMs = dueTime(entry.crl, nowMs());
       return;
     }
     if (!response.notModified) entry.validators = response.validators;
-    entry.list = found;
+    entry.crl = found;
     entry.untilMs = dueTime(found, nowMs());
     store.write(url, found.der, entry.validators);
     if (entry.untilMs <= nowMs())
@@ -117,7 +117,7 @@ export function crlCache(
   }
 
   function refreshOne(url: string): Promise<void> {
-    const entry = entries.get(url) ?? { list: null, problem: null, untilMs: 0, running: null };
+    const entry = entries.get(url) ?? { crl: null, problem: null, untilMs: 0, running: null };
     entries.delete(url);
     entries.set(url, entry);
     if (entry.running === null && entry.untilMs <= nowMs()) entry.running = start(entry, url);
@@ -126,10 +126,10 @@ export function crlCache(
 
   return {
     refresh: async (urls) => void (await Promise.all(urls.map(refreshOne))),
-    at: (urls) =>
+    getCached: (urls) =>
       urls.flatMap((url) => {
-        const { list, older } = entries.get(url) ?? {};
-        return [list, older].flatMap((crl) => (crl ? [{ url, crl }] : []));
+        const entry = entries.get(url);
+        return [entry?.crl, entry?.olderCrl].flatMap((crl) => (crl ? [{ url, crl }] : []));
       }),
     problems: (urls) =>
       urls.flatMap((url) => {
@@ -140,13 +140,14 @@ export function crlCache(
   };
 }
 
-const sizeOf = ({ list, older }: CacheEntry): number => (list?.der.length ?? 0) + (older?.der.length ?? 0);
+const sizeOf = ({ crl, olderCrl }: CacheEntry): number =>
+  (crl?.der.length ?? 0) + (olderCrl?.der.length ?? 0);
 
 const dueTime = ({ nextUpdateMs }: Crl, fetchedAtMs: number): number =>
   Math.min(fetchedAtMs + REFRESH_MS, nextUpdateMs ?? Number.POSITIVE_INFINITY);
 
 /** Returns the CRL, or an error message. */
 function parseCrl(bytes: Uint8Array): Crl | string {
-  const crl = tryParse(() => readCrl(dersIn(bytes)[0] ?? bytes));
+  const crl = tryParse(() => readCrl(decodeDerOrPem(bytes)[0] ?? bytes));
   return crl instanceof X509Error ? `not a CRL: ${crl.message}` : crl;
 }

@@ -26,12 +26,12 @@ export interface CrlStore {
 }
 
 /** `onError` is called if a write fails, for example because the disk is full. */
-export function crlStore(
+export function createCrlStore(
   folder: string,
   onError: (error: Error) => void,
   bytesMax = BYTES_MAX,
-): CrlStore & { readonly written: () => Promise<void> } {
-  const pathOf = (url: string): string =>
+): CrlStore & { readonly flush: () => Promise<void> } {
+  const filePath = (url: string): string =>
     join(folder, `${createHash('sha256').update(url).digest('hex')}.crl`);
 
   async function evict(): Promise<void> {
@@ -63,9 +63,9 @@ export function crlStore(
   const writing = new Lock(); // Eviction depends on the folder's contents.
   return {
     /** Resolves when nothing is being written. */
-    written: () => writing.idle(),
+    flush: () => writing.idle(),
     async read(url) {
-      const path = pathOf(url);
+      const path = filePath(url);
       try {
         const octets = await readFile(path);
         const validators = await readFile(`${path}.json`, 'utf8')
@@ -77,6 +77,6 @@ export function crlStore(
       }
     },
     write: (url, octets, validators) =>
-      writing.run(() => store(pathOf(url), octets, validators).catch(onError)),
+      writing.run(() => store(filePath(url), octets, validators).catch(onError)),
   };
 }

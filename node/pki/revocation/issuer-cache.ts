@@ -7,13 +7,13 @@
 import { LRUCache } from 'lru-cache';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { dersIn } from './der-or-pem.ts';
+import { decodeDerOrPem } from './der-or-pem.ts';
 import { ISSUER_UNAVAILABLE } from './port.ts';
 
 const WAIT_MS = 5_000; // A later response is cached for the next call.
@@ -27,7 +27,7 @@ const CACHE_ENTRIES_MAX = 500; // The CAs of all partners, at a few KB each.
 /** A string describes why the fetch failed. */
 type Issuers = readonly X509Certificate[] | string;
 
-interface Fetched {
+interface CacheEntry {
   readonly untilMs: number;
   readonly issuers: Promise<Issuers>;
 }
@@ -35,16 +35,16 @@ interface Fetched {
 /** Returns the certificates from the first URL that has any. Rejects with ISSUER_UNAVAILABLE if a later attempt may succeed. */
 export type FetchIssuers = (certificate: Uint8Array) => Promise<readonly Uint8Array[]>;
 
-export function issuerCache(
+export function createIssuerCache(
   fetch: Pick<FetchPort, 'get'>,
   nowMs: () => number,
   waitMs = WAIT_MS,
 ): FetchIssuers {
-  const byUrl = new LRUCache<string, Fetched>({ max: CACHE_ENTRIES_MAX });
+  const byUrl = new LRUCache<string, CacheEntry>({ max: CACHE_ENTRIES_MAX });
 
   async function fetchFrom(url: string): Promise<Issuers> {
     const response = await fetch.get({ url, timeoutMs: FETCH_MS, bytesMax: BYTES_MAX });
-    const found = response.kind === 'ok' ? authoritiesIn(response.bytes) : [];
+    const found = response.kind === 'ok' ? parseCaCertificates(response.bytes) : [];
     if (found.length > 0) {
       byUrl.set(url, { untilMs: nowMs() + CACHE_MS, issuers: Promise.resolve(found) });
       return found;
@@ -55,9 +55,9 @@ export function issuerCache(
     return result;
   }
 
-  function issuersAt(url: string): Promise<Issuers> {
-    const known = byUrl.get(url);
-    if (known && known.untilMs > nowMs()) return known.issuers;
+  function getIssuers(url: string): Promise<Issuers> {
+    const cached = byUrl.get(url);
+    if (cached && cached.untilMs > nowMs()) return cached.issuers;
     const issuers = withTimeout(fetchFrom(url), waitMs).then(
       (found) => found ?? `${url}: no answer within ${waitMs} ms`,
     );
@@ -69,7 +69,7 @@ export function issuerCache(
     const { issuerUrls } = readCertificate(der).extensions;
     const problems: string[] = [];
     for (const url of issuerUrls.slice(0, URLS_MAX)) {
-      const issuers = await issuersAt(url);
+      const issuers = await getIssuers(url);
       if (typeof issuers === 'string') problems.push(issuers);
       else if (issuers.length > 0) return issuers.map((item) => item.der);
     }
@@ -85,7 +85,7 @@ function isTemporary(url: string, { kind, isNoName, status }: FetchFailure): boo
   return kind === 'timeout' || (kind === 'failed' && !isNoName && /^https?:/i.test(url));
 }
 
-function authoritiesIn(bytes: Uint8Array): X509Certificate[] {
-  const found = tryParse(() => readableCertificates(dersIn(bytes)));
+function parseCaCertificates(bytes: Uint8Array): X509Certificate[] {
+  const found = tryParse(() => parseReadableCertificates(decodeDerOrPem(bytes)));
   return found instanceof X509Error ? [] : found.filter(isCa).slice(0, ISSUERS_MAX);
 }

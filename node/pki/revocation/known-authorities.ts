@@ -15,24 +15,24 @@ import {
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, type VerifiedCrl, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
-import { type CertificateId, certificateIdOf } from '#node/formats/crypto/x509/ocsp-request.ts';
+import { checkCrlStatus, toVerifiedCrl, type VerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { type CertificateId, createCertificateId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { latestCrl } from '#node/pki/ca/own-authority.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { type RecordedEvent, streamId } from '#projections/recorded-event.ts';
 import type { CertificateStatus } from './port.ts';
 
-interface OwnAuthority {
-  readonly list: VerifiedCrl | null;
+interface OwnCaState {
+  readonly crl: VerifiedCrl | null;
   /** Keyed by serial. May be newer than the CRL, which is issued afterwards. */
   readonly revoked: ReadonlyMap<string, { readonly atMs: number; readonly reason: RevocationReason }>;
 }
 
-export class KnownAuthorities {
+export class KnownCas {
   readonly #authorities = new AuthoritiesProjection();
   /** Third-party CA certificates by fingerprint. */
   readonly #thirdParty = new Map<string, Certificate>();
-  #own: ReadonlyMap<string, OwnAuthority> | null = null;
+  #ownCas: ReadonlyMap<string, OwnCaState> | null = null;
   #pool: CertificatePool | null = null;
   /** CAs by their OCSP name and key hashes, built on first use of each hash algorithm. */
   readonly #byOcspId = new Map<string, Map<string, X509Certificate>>();
@@ -43,7 +43,7 @@ export class KnownAuthorities {
     this.#authorities.apply(event);
     const isChanged = this.#authorities.revision !== before || this.#applyToThirdParty(event);
     if (isChanged) {
-      this.#own = this.#pool = null;
+      this.#ownCas = this.#pool = null;
       this.#byOcspId.clear();
     }
     return isChanged;
@@ -61,13 +61,13 @@ export class KnownAuthorities {
   }
 
   /** Returns null unless one of our CAs issued the certificate. */
-  statusOf(certificate: X509Certificate, issuer: X509Certificate, nowMs: number): CertificateStatus | null {
-    this.#own ??= this.#readOwn();
-    const own = this.#own.get(issuer.publicKeySha256);
+  getStatus(certificate: X509Certificate, issuer: X509Certificate, nowMs: number): CertificateStatus | null {
+    this.#ownCas ??= this.#readOwnCas();
+    const own = this.#ownCas.get(issuer.publicKeySha256);
     if (!own) return null;
     const revoked = own.revoked.get(certificate.serial);
     if (revoked) return { kind: 'revoked', ...revoked };
-    const result = crlVerdict(own.list ? [own.list] : [], certificate, nowMs);
+    const result = checkCrlStatus(own.crl ? [own.crl] : [], certificate, nowMs);
     if (result.kind !== 'unknown') return result;
     return { kind: 'unknown', why: 'the internal CA has no current CRL', noSource: false };
   }
@@ -87,32 +87,34 @@ export class KnownAuthorities {
   }
 
   /** The CA that an OCSP request names, or null if it is unknown. */
-  issuerOf(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null {
-    const nameOf = ({ issuerName, issuerKey }: CertificateId): string =>
+  findIssuer(id: CertificateId): { readonly certificate: X509Certificate; readonly isOwn: boolean } | null {
+    const ocspKey = ({ issuerName, issuerKey }: CertificateId): string =>
       Buffer.concat([issuerName, issuerKey]).toString('latin1');
     let byOcspId = this.#byOcspId.get(id.hash);
     if (!byOcspId) {
       // As the issuer of its certificates, a CA is named by its subject.
-      const nameFor = (item: X509Certificate): string =>
-        nameOf(certificateIdOf({ issuer: item.subject, serialOctets: item.serialOctets }, item, id.hash));
-      byOcspId = new Map([...this.pool.all()].map((item) => [nameFor(item), item]));
+      const caOcspKey = (item: X509Certificate): string =>
+        ocspKey(
+          createCertificateId({ issuer: item.subject, serialOctets: item.serialOctets }, item, id.hash),
+        );
+      byOcspId = new Map([...this.pool.all()].map((item) => [caOcspKey(item), item]));
       this.#byOcspId.set(id.hash, byOcspId);
     }
-    const certificate = byOcspId.get(nameOf(id));
-    this.#own ??= this.#readOwn();
-    return certificate ? { certificate, isOwn: this.#own.has(certificate.publicKeySha256) } : null;
+    const certificate = byOcspId.get(ocspKey(id));
+    this.#ownCas ??= this.#readOwnCas();
+    return certificate ? { certificate, isOwn: this.#ownCas.has(certificate.publicKeySha256) } : null;
   }
 
-  #readOwn(): ReadonlyMap<string, OwnAuthority> {
-    const own = new Map<string, OwnAuthority>();
-    for (const authority of this.#authorities.authorities()) {
-      const certificate = readCertificate(fromBase64Url(authority.facts.der));
-      const octets = latestCrl(authority);
-      const list = octets && verifiedCrl(readCrl(octets), certificate);
-      const entries = crlEntries(authority, 0).map(
+  #readOwnCas(): ReadonlyMap<string, OwnCaState> {
+    const own = new Map<string, OwnCaState>();
+    for (const ca of this.#authorities.authorities()) {
+      const certificate = readCertificate(fromBase64Url(ca.facts.der));
+      const octets = latestCrl(ca);
+      const crl = octets && toVerifiedCrl(readCrl(octets), certificate);
+      const entries = crlEntries(ca, 0).map(
         ({ serial, revokedAt, reason }) => [serial, { atMs: revokedAt, reason }] as const,
       );
-      own.set(certificate.publicKeySha256, { list, revoked: new Map(entries) });
+      own.set(certificate.publicKeySha256, { crl, revoked: new Map(entries) });
     }
     return own;
   }

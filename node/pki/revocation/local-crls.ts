@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { dersIn } from './der-or-pem.ts';
+import { decodeDerOrPem } from './der-or-pem.ts';
 
 const POLL_MS = 10_000; // A replaced CRL takes effect within this time.
 
@@ -19,27 +19,27 @@ interface CrlFile {
 
 export interface LocalCrls {
   /** The CRLs with this issuer name, plus all indirect CRLs. */
-  of(issuerKey: string): readonly Crl[];
+  findByIssuer(issuerKey: string): readonly Crl[];
 }
 
 /** `folder` is null if none is configured. */
-export function localCrls(folder: string | null, log: Log, nowMs: () => number): LocalCrls {
+export function createLocalCrls(folder: string | null, log: Log, nowMs: () => number): LocalCrls {
   let files = new Map<string, CrlFile>();
   let scannedAtMs = Number.NEGATIVE_INFINITY;
 
-  function rescan(from: string): void {
+  function rescan(directory: string): void {
     if (nowMs() - scannedAtMs < POLL_MS) return;
     scannedAtMs = nowMs();
     try {
-      const found = readdirSync(from, { withFileTypes: true }).filter((entry) => !entry.isDirectory());
-      files = new Map(found.map(({ name }) => [name, readFile(join(from, name), files.get(name), log)]));
+      const found = readdirSync(directory, { withFileTypes: true }).filter((entry) => !entry.isDirectory());
+      files = new Map(found.map(({ name }) => [name, readFile(join(directory, name), files.get(name), log)]));
     } catch (error) {
-      log.warn({ folder: from, error: (error as Error).message }, 'could not read the CRL folder');
+      log.warn({ folder: directory, error: (error as Error).message }, 'could not read the CRL folder');
     }
   }
 
   return {
-    of(issuerKey) {
+    findByIssuer(issuerKey) {
       if (folder === null) return [];
       rescan(folder);
       return [...files.values()].flatMap(({ crl }) =>
@@ -49,16 +49,16 @@ export function localCrls(folder: string | null, log: Log, nowMs: () => number):
   };
 }
 
-function readFile(path: string, before: CrlFile | undefined, log: Log): CrlFile {
+function readFile(path: string, previous: CrlFile | undefined, log: Log): CrlFile {
   const { mtimeMs, size } = statSync(path);
   const state = `${mtimeMs} ${size}`;
-  if (before?.state === state) return before;
+  if (previous?.state === state) return previous;
   try {
     const octets = readFileSync(path);
-    return { state, crl: readCrl(dersIn(octets)[0] ?? octets) };
+    return { state, crl: readCrl(decodeDerOrPem(octets)[0] ?? octets) };
   } catch (error) {
     if (!(error instanceof X509Error)) throw error;
     log.warn({ path, problem: error.message }, 'not a CRL');
-    return { state, crl: before?.crl ?? null }; // It may be half written, so keep the previous one.
+    return { state, crl: previous?.crl ?? null }; // It may be half written, so keep the previous one.
   }
 }

@@ -10,10 +10,10 @@ import { deserialize, serialize } from 'node:v8';
 import type { Head } from '#consensus/event-log.ts';
 import { isRedaction } from '#consensus/redaction.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import type { CertificateFacts } from '#domain/pki/certificates/certificate.ts';
+import type { CertificateDetails } from '#domain/pki/certificates/certificate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { KnownAuthorities } from './known-authorities.ts';
+import { KnownCas } from './known-authorities.ts';
 
 // The index follows the log, starting from the snapshot of an earlier run.
 
@@ -45,7 +45,7 @@ export async function followLog(
     const data = serialize(index.save());
     ledger.snapshots.save(SNAPSHOT, { position, hash, generation }, data).catch(() => {}); // The next start just replays more.
   };
-  const first = Promise.withResolvers<void>();
+  const initialSync = Promise.withResolvers<void>();
   const subscription = ledger.subscribe(index.position + 1n, ({ events, caughtUp }) => {
     let isChanged = false;
     for (const event of events) if (index.apply(event)) isChanged = true;
@@ -53,9 +53,9 @@ export async function followLog(
     isStale ||= events.some((event) => isRedaction(event) && event.position > start.position);
     const head = events.at(-1);
     if (caughtUp && !isStale && head && head.position - savedAt >= SAVE_EVERY_EVENTS) save(head);
-    if (caughtUp) first.resolve();
+    if (caughtUp) initialSync.resolve();
   });
-  await Promise.race([first.promise, subscription.done]);
+  await Promise.race([initialSync.promise, subscription.done]);
   return { index, done: subscription.done, stop: () => subscription.stop() };
 }
 
@@ -66,7 +66,7 @@ export interface SavedLogIndex {
 }
 
 export class LogIndex {
-  readonly authorities = new KnownAuthorities();
+  readonly authorities = new KnownCas();
   readonly certificates = new SerialIndex();
   position = 0n;
   /** Kept as raw events, so that every later version can read the snapshot. */
@@ -76,14 +76,14 @@ export class LogIndex {
   apply(event: RecordedEvent): boolean {
     this.position = event.position;
     if (event.kind === 'CertificateImported' || event.kind === 'CertificateIssued') {
-      const { serial } = parseCanonicalJson(event.payload) as CertificateFacts;
+      const { serial } = parseCanonicalJson(event.payload) as CertificateDetails;
       this.certificates.add(serial, event.position);
     }
     if (!this.authorities.apply(event)) return false;
     const { position, stream, version, kind, schema, atMs, actor, reason } = event;
     // Each CRL supersedes the previous one.
-    const isRetained = (before: RecordedEvent): boolean =>
-      before.kind !== 'CrlIssued' || before.stream !== stream;
+    const isRetained = (earlier: RecordedEvent): boolean =>
+      earlier.kind !== 'CrlIssued' || earlier.stream !== stream;
     if (kind === 'CrlIssued') this.#events = this.#events.filter(isRetained);
     // Copy the payload, which is a view that would keep the whole batch in memory.
     const payload = Uint8Array.from(event.payload);

@@ -8,8 +8,12 @@
 
 import { randomBytes } from 'node:crypto';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateIdOf, writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
-import { type OcspVerdict, ocspVerdict, readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
+import { createCertificateId, writeOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
+import {
+  type OcspVerdict,
+  readOcspResponse,
+  validateOcspResponse,
+} from '#node/formats/crypto/x509/ocsp-response.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
@@ -33,7 +37,7 @@ type DefiniteVerdict = Exclude<OcspVerdict, { kind: 'none' }>;
 
 interface Backoff {
   readonly untilMs: number;
-  readonly why: string;
+  readonly reason: string;
 }
 
 export type OcspResult =
@@ -41,15 +45,15 @@ export type OcspResult =
 
 export interface OcspClient {
   /** The first definite response from the responders that the certificate names. Never rejects. */
-  ask(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult>;
+  query(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult>;
   /** The nextUpdate of the last response if that was "good", else 0. For use when no newer status is available. */
   goodUntil(certificate: X509Certificate, issuer: X509Certificate): number;
 }
 
-const keyOf = (certificate: X509Certificate, issuer: X509Certificate): string =>
+const cacheKey = (certificate: X509Certificate, issuer: X509Certificate): string =>
   `ocsp ${issuer.publicKeySha256} ${certificate.serial}`;
 
-export function ocspClient(
+export function createOcspClient(
   fetch: Pick<FetchPort, 'exchange'>,
   nowMs: () => number,
   store?: CrlStore,
@@ -59,15 +63,15 @@ export function ocspClient(
   const backoffs = new Map<string, Backoff>();
   const inFlight = new Map<string, Promise<OcspResult>>();
 
-  async function queryAt(
+  async function queryResponder(
     url: string,
     certificate: X509Certificate,
     issuer: X509Certificate,
     nonce: Uint8Array | null,
   ): Promise<OcspResult> {
     const backoff = backoffs.get(url);
-    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', why: backoff.why };
-    const id = certificateIdOf(certificate, issuer);
+    if (backoff && backoff.untilMs > nowMs()) return { kind: 'none', why: backoff.reason };
+    const id = createCertificateId(certificate, issuer);
     const result = await fetch.exchange({
       method: 'POST',
       url,
@@ -78,9 +82,9 @@ export function ocspClient(
       bytesMax: BYTES_MAX,
     });
     const postpone = (problem: string): OcspResult => {
-      const why = `${url}: ${problem}`;
-      backoffs.set(url, { why, untilMs: retryTime(nowMs(), result.retryAtMs) });
-      return { kind: 'none', why };
+      const reason = `${url}: ${problem}`;
+      backoffs.set(url, { reason, untilMs: retryTime(nowMs(), result.retryAtMs) });
+      return { kind: 'none', why: reason };
     };
     if (result.kind !== 'ok') return postpone(result.detail);
     if (result.status !== 200) return postpone(`status ${result.status}`);
@@ -89,24 +93,24 @@ export function ocspClient(
     if (response instanceof X509Error)
       return { kind: 'none', why: `${url}: not an OCSP response: ${response.message}` };
     if (typeof response === 'string') {
-      if (nonce && NONCE_REJECTIONS.includes(response)) return queryAt(url, certificate, issuer, null);
+      if (nonce && NONCE_REJECTIONS.includes(response)) return queryResponder(url, certificate, issuer, null);
       const problem = `the responder rejected the request: ${response}`;
       return response === 'try later' ? postpone(problem) : { kind: 'none', why: `${url}: ${problem}` };
     }
-    const verdict = ocspVerdict(response, { id, issuer, nonce, atMs: nowMs() });
-    const key = keyOf(certificate, issuer);
-    const before = cache.get(key);
+    const verdict = validateOcspResponse(response, { id, issuer, nonce, atMs: nowMs() });
+    const key = cacheKey(certificate, issuer);
+    const previous = cache.get(key);
     if (verdict.kind === 'none') {
-      if (before?.kind === 'good') cache.delete(key);
-      return { kind: 'none', why: `${url}: the response ${verdict.why}` };
+      if (previous?.kind === 'good') cache.delete(key);
+      return { kind: 'none', why: `${url}: the response ${verdict.problem}` };
     }
     // A cache in front of the responder may still have a response from before the revocation.
-    if (before?.kind === 'revoked' && verdict.thisUpdateMs < before.thisUpdateMs) return before;
-    if (verdict.kind === 'revoked' || before?.kind === 'revoked') void store?.write(key, result.bytes);
-    return remember(key, verdict, nowMs());
+    if (previous?.kind === 'revoked' && verdict.thisUpdateMs < previous.thisUpdateMs) return previous;
+    if (verdict.kind === 'revoked' || previous?.kind === 'revoked') void store?.write(key, result.bytes);
+    return cacheVerdict(key, verdict, nowMs());
   }
 
-  function remember(key: string, result: DefiniteVerdict, atMs: number): OcspResult {
+  function cacheVerdict(key: string, result: DefiniteVerdict, atMs: number): OcspResult {
     const ageMs = result.nextUpdateMs === null ? NO_NEXT_UPDATE_MS : REFRESH_MS;
     const response = { ...result, untilMs: Math.min(atMs + ageMs, result.nextUpdateMs ?? Infinity) };
     cache.set(key, response);
@@ -114,46 +118,49 @@ export function ocspClient(
   }
 
   async function loadRevocation(certificate: X509Certificate, issuer: X509Certificate): Promise<void> {
-    const key = keyOf(certificate, issuer);
+    const key = cacheKey(certificate, issuer);
     const stored = await store?.read(key);
     if (!stored || cache.has(key)) return;
     const response = tryParse(() => readOcspResponse(stored.octets));
     if (response instanceof X509Error || typeof response === 'string') return;
-    const id = certificateIdOf(certificate, issuer);
-    const verdict = ocspVerdict(response, { id, issuer, nonce: null, atMs: stored.fetchedAtMs });
-    if (verdict.kind === 'revoked') remember(key, verdict, 0);
+    const id = createCertificateId(certificate, issuer);
+    const verdict = validateOcspResponse(response, { id, issuer, nonce: null, atMs: stored.fetchedAtMs });
+    if (verdict.kind === 'revoked') cacheVerdict(key, verdict, 0);
   }
 
   async function queryAll(certificate: X509Certificate, issuer: X509Certificate): Promise<OcspResult> {
     const urls = certificate.extensions.ocspUrls.filter((url) => /^https?:/i.test(url)).slice(0, URLS_MAX);
     const reasons: string[] = [];
     for (const url of urls) {
-      const result = await withTimeout(queryAt(url, certificate, issuer, randomBytes(NONCE_BYTES)), waitMs);
+      const result = await withTimeout(
+        queryResponder(url, certificate, issuer, randomBytes(NONCE_BYTES)),
+        waitMs,
+      );
       if (result && result.kind !== 'none') return result;
-      const why = result?.why ?? `${url}: no answer within ${waitMs} ms`;
-      if (result === null) backoffs.set(url, { why, untilMs: retryTime(nowMs()) });
-      reasons.push(why);
+      const reason = result?.why ?? `${url}: no answer within ${waitMs} ms`;
+      if (result === null) backoffs.set(url, { reason, untilMs: retryTime(nowMs()) });
+      reasons.push(reason);
     }
     return { kind: 'none', why: reasons.join('; ') };
   }
 
   return {
-    async ask(certificate, issuer) {
-      const key = keyOf(certificate, issuer);
+    async query(certificate, issuer) {
+      const key = cacheKey(certificate, issuer);
       if (!cache.has(key)) await loadRevocation(certificate, issuer);
-      const known = cache.get(key);
-      if (known && known.untilMs > nowMs()) return known;
+      const cached = cache.get(key);
+      if (cached && cached.untilMs > nowMs()) return cached;
       const pending = inFlight.get(key) ?? queryAll(certificate, issuer).finally(() => inFlight.delete(key));
       inFlight.set(key, pending);
-      if (known?.kind !== 'revoked') return pending;
+      if (cached?.kind !== 'revoked') return pending;
       const newer = await withTimeout(pending, RECHECK_WAIT_MS);
-      return newer && newer.kind !== 'none' ? newer : known;
+      return newer && newer.kind !== 'none' ? newer : cached;
     },
     goodUntil(certificate, issuer) {
-      const known = cache.get(keyOf(certificate, issuer));
+      const cached = cache.get(cacheKey(certificate, issuer));
       // A delegate that can be revoked needs a check of its own.
-      const isUnconditional = known?.kind === 'good' && !known.delegate?.extensions.crlUrls.length;
-      return isUnconditional ? (known.nextUpdateMs ?? 0) : 0;
+      const isUnconditional = cached?.kind === 'good' && !cached.delegate?.extensions.crlUrls.length;
+      return isUnconditional ? (cached.nextUpdateMs ?? 0) : 0;
     },
   };
 }

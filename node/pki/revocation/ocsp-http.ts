@@ -7,7 +7,7 @@ export const REQUEST_BYTES_MAX = 16 * 1024; // A request for twenty certificates
  * Extracts a GET request: the base64 after the first slash, which may be percent-encoded and may contain slashes.
  * Returns null if there is none.
  */
-export function requestInPath(path: string): Uint8Array | null {
+export function parseGetRequest(path: string): Uint8Array | null {
   try {
     const text = decodeURIComponent(path.slice(1));
     return text.length > 0 && text.length <= REQUEST_BYTES_MAX ? Buffer.from(text, 'base64') : null;

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { Settings } from '#node/platform/config/settings.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { ocspHeaders, REQUEST_BYTES_MAX, requestInPath } from './ocsp-http.ts';
+import { ocspHeaders, parseGetRequest, REQUEST_BYTES_MAX } from './ocsp-http.ts';
 import type { OcspReply } from './ocsp-responder.ts';
 
 const REQUEST_MS = 10_000;
@@ -14,13 +14,13 @@ const CONNECTIONS_MAX = 200;
 
 type OcspHandler = (request: Uint8Array) => Promise<OcspReply>;
 
-export async function ocspListener(
+export async function startOcspListener(
   { address, port, proxyProtocol }: NonNullable<Settings['validate']['ocsp']>,
-  reply: OcspHandler,
+  handler: OcspHandler,
   log: Log,
 ): Promise<{ close(): Promise<void> }> {
   const server = createServer({ requestTimeout: REQUEST_MS }, (request, response) => {
-    respond(request, response, reply).catch((error: Error) => {
+    respond(request, response, handler).catch((error: Error) => {
       log.error({ error: error.message }, 'could not answer an OCSP request');
       if (!response.headersSent) response.writeHead(500);
       response.end();
@@ -44,14 +44,14 @@ export async function ocspListener(
 async function respond(
   request: IncomingMessage,
   response: ServerResponse,
-  reply: OcspHandler,
+  handler: OcspHandler,
 ): Promise<void> {
   const query = await readRequest(request);
   if (typeof query === 'number') {
     response.writeHead(query, { ...(query === 405 && { allow: 'GET, POST' }), connection: 'close' }).end();
     return;
   }
-  const result = await reply(query);
+  const result = await handler(query);
   const headers = ocspHeaders(result, request.method ?? '', Date.now());
   response.writeHead(200, { ...headers, 'content-length': result.response.length });
   response.end(result.response);
@@ -59,7 +59,7 @@ async function respond(
 
 /** Returns the OCSP request, or the HTTP status for an invalid one. */
 async function readRequest(request: IncomingMessage): Promise<Uint8Array | number> {
-  if (request.method === 'GET') return requestInPath(request.url ?? '') ?? 400;
+  if (request.method === 'GET') return parseGetRequest(request.url ?? '') ?? 400;
   if (request.method !== 'POST') return 405;
   const chunks: Buffer[] = [];
   let size = 0;

@@ -7,15 +7,19 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Certificate, certificateDecider } from '#domain/pki/certificates/certificate.ts';
-import { readCertificate, serialText, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import {
+  formatSerial,
+  readCertificate,
+  type X509Certificate,
+} from '#node/formats/crypto/x509/certificate.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { certificateStatus, type StatusPorts } from './certificate-status.ts';
+import { checkCertificateStatus, type StatusPorts } from './certificate-status.ts';
 import type { LogIndex } from './log-index.ts';
 import type { ResponderIdentity } from './responder-identity.ts';
 
@@ -26,7 +30,7 @@ const RESPONSE_VALIDITY_MS = 3_600_000;
 export interface ResponderPorts {
   readonly ledger: Pick<LedgerPort, 'read' | 'readStream'>;
   readonly index: Pick<LogIndex, 'authorities' | 'certificates'>;
-  readonly identity: Pick<ResponderIdentity, 'signerFor'>;
+  readonly identity: Pick<ResponderIdentity, 'getSigner'>;
   readonly status: StatusPorts;
 }
 
@@ -42,49 +46,49 @@ const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspReply => 
 });
 
 /** `client` is `inside` for the internal network and `stranger` for the public endpoint. */
-export async function answerOcsp(
+export async function handleOcspRequest(
   ports: ResponderPorts,
   request: Uint8Array,
   client: 'inside' | 'stranger',
 ): Promise<OcspReply> {
   const query = tryParse(() => readOcspRequest(request));
   if (query instanceof X509Error) return refused('malformed-request');
-  const issuers = query.ids.map((id) => ports.index.authorities.issuerOf(id));
+  const issuers = query.ids.map((id) => ports.index.authorities.findIssuer(id));
   const [first] = issuers;
   if (!first || issuers.some((item) => !item || (client === 'stranger' && !item.isOwn))) {
     return refused('unauthorized'); // RFC 5019 §2.2.3: we are not authoritative.
   }
-  const signer = await ports.identity.signerFor(first.certificate);
+  const signer = await ports.identity.getSigner(first.certificate);
   if (!signer) return refused('try-later');
-  // An offline root has certified no responder, so only its CRL speaks for it.
+  // An offline root has certified no responder, so its status is available only from its CRL.
   if (client === 'stranger' && !signer.certificate.isSignedBy(first.certificate))
     return refused('unauthorized');
-  const statements = await Promise.all(
+  const entries = await Promise.all(
     query.ids.map(async (id, index) => {
       const issuer = issuers[index]?.certificate ?? first.certificate;
-      return { id, status: await certStatus(ports, issuer, serialText(id.serial)) };
+      return { id, status: await getCertStatus(ports, issuer, formatSerial(id.serial)) };
     }),
   );
   const thisUpdateMs = Math.floor(ports.status.nowMs() / 1000) * 1000;
   const nextUpdateMs = thisUpdateMs + RESPONSE_VALIDITY_MS;
   const { nonce } = query;
-  const response = writeOcspResponse(statements, signer, { thisUpdateMs, nextUpdateMs, nonce });
-  const isDefinite = statements.every(({ status }) => status.kind !== 'unknown');
+  const response = writeOcspResponse(entries, signer, { thisUpdateMs, nextUpdateMs, nonce });
+  const isDefinite = entries.every(({ status }) => status.kind !== 'unknown');
   return { response, untilMs: nonce === null && isDefinite ? nextUpdateMs : null };
 }
 
-async function certStatus(
+async function getCertStatus(
   ports: ResponderPorts,
   issuer: X509Certificate,
   serial: string,
 ): Promise<OcspCertStatus> {
-  const recorded = await recordedCertificate(ports, issuer, serial);
+  const recorded = await findRecordedCertificate(ports, issuer, serial);
   if (!recorded) return { kind: 'unknown' };
   const { revocation } = recorded.state;
   if (revocation) return { kind: 'revoked', atMs: revocation.at, reason: revocation.reason };
   if (!recorded.certificate) return { kind: 'unknown' };
   const query = { certificate: recorded.certificate, issuer, anchor: issuer, others: [] };
-  const status = await certificateStatus(ports.status, query, TIMEOUT_MS);
+  const status = await checkCertificateStatus(ports.status, query, TIMEOUT_MS);
   return status.kind === 'revoked' ? status : { kind: status.kind };
 }
 
@@ -99,7 +103,7 @@ interface RecordedCertificate {
 }
 
 /** Returns null if the log has no such certificate, which for our own CAs means that they did not issue it. */
-async function recordedCertificate(
+async function findRecordedCertificate(
   { ledger, index }: ResponderPorts,
   issuer: X509Certificate,
   serial: string,
@@ -111,7 +115,7 @@ async function recordedCertificate(
     if (state.status === 'absent' || state.facts.serial !== serial) continue;
     if (state.facts.der === '') {
       const isOurs =
-        state.origin === 'own-ca' && state.facts.issuer === factsOfCertificate(issuer, null).subject;
+        state.origin === 'own-ca' && state.facts.issuer === toCertificateFacts(issuer, null).subject;
       if (isOurs) return { certificate: null, state };
       continue;
     }

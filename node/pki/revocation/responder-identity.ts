@@ -6,7 +6,7 @@ import { createPrivateKey } from 'node:crypto';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { OcspSigner } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
-import { certificatesIn, followCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { parsePemCertificates, watchCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
@@ -14,39 +14,39 @@ const FIRST_WAIT_MS = 5_000; // `protect` polls for requests every second.
 
 export interface ResponderIdentity {
   /** The signer certified by this CA or, failing that, by any of ours, which the client must then trust. */
-  signerFor(issuer: X509Certificate): Promise<OcspSigner | null>;
+  getSigner(issuer: X509Certificate): Promise<OcspSigner | null>;
   stop(): void;
 }
 
 /** `authorities` supplies the issuers of the responder certificates. */
-export function responderIdentity(
+export function createResponderIdentity(
   folder: string,
   authorities: { readonly pool: CertificatePool },
   log: Log,
 ): ResponderIdentity {
   let signers: readonly OcspSigner[] = [];
   let stop: (() => void) | null = null;
-  const first = Promise.withResolvers<void>();
+  const firstCertificate = Promise.withResolvers<void>();
 
   function start(): () => void {
-    return followCertificate(folder, log, ({ cert, key }) => {
+    return watchCertificate(folder, log, ({ cert, key }) => {
       const privateKey = createPrivateKey(key);
-      signers = certificatesIn(cert).map((der) => {
+      signers = parsePemCertificates(cert).map((der) => {
         const certificate = readCertificate(der);
         const issuers = authorities.pool
-          .issuersOf(certificate)
+          .findIssuers(certificate)
           .filter((item) => certificate.isSignedBy(item));
         return { key: privateKey, certificate, chain: issuers.filter(({ isSelfIssued }) => !isSelfIssued) };
       });
-      first.resolve();
+      firstCertificate.resolve();
     });
   }
 
   return {
-    async signerFor(issuer) {
+    async getSigner(issuer) {
       stop ??= start();
       if (signers.length === 0) {
-        await withTimeout(first.promise, FIRST_WAIT_MS);
+        await withTimeout(firstCertificate.promise, FIRST_WAIT_MS);
       }
       return signers.find(({ certificate }) => certificate.isSignedBy(issuer)) ?? signers[0] ?? null;
     },

@@ -7,30 +7,30 @@
 import { EventEmitter, once } from 'node:events';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
-import { fetchClient } from '#node/platform/fetch/client.ts';
-import { type FaultListener, ipcServer } from '#node/platform/ipc/server.ts';
+import { createFetchClient } from '#node/platform/fetch/client.ts';
+import { type FaultListener, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
-import { validation } from './certificate-status.ts';
-import { crlCache } from './crl-cache.ts';
-import { crlStore } from './crl-store.ts';
-import { issuerCache } from './issuer-cache.ts';
-import { localCrls } from './local-crls.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
+import { createValidateService } from './certificate-status.ts';
+import { createCrlCache } from './crl-cache.ts';
+import { createCrlStore } from './crl-store.ts';
+import { createIssuerCache } from './issuer-cache.ts';
+import { createLocalCrls } from './local-crls.ts';
 import { followLog } from './log-index.ts';
-import { ocspClient } from './ocsp-client.ts';
-import { answerOcsp, type OcspPort } from './ocsp-responder.ts';
+import { createOcspClient } from './ocsp-client.ts';
+import { handleOcspRequest, type OcspPort } from './ocsp-responder.ts';
 import type { ValidatePort, ValidateStreams } from './port.ts';
-import { responderIdentity } from './responder-identity.ts';
+import { createResponderIdentity } from './responder-identity.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
-  const folder = crlStore(layout.fetchedCrls, (error) =>
+  const store = createCrlStore(layout.fetchedCrls, (error) =>
     log.warn({ error: error.message }, 'could not store CRL on disk'),
   );
-  shutdown.add(() => folder.written());
-  const fetch = shutdown.add(fetchClient(layout));
-  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
+  shutdown.add(() => store.flush());
+  const fetch = shutdown.add(createFetchClient(layout));
+  const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
   const nowMs = (): number => Date.now();
   const changes = new EventEmitter();
   const followed = shutdown.add(await followLog(ledger, () => changes.emit('change')));
@@ -41,27 +41,27 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const { index } = followed;
   const { authorities } = index;
   const clock = watchClock(layout, log);
-  // While the clock is in doubt, a CRL or OCSP response must be current at the latest time that the present can be.
-  const latestMs = (): number => nowMs() + (clock.doubt()?.laterMs ?? 0);
-  const current = renewedWhenSet(latestMs, () => {
+  // While the clock is unreliable, a CRL or OCSP response must be valid at the latest plausible current time.
+  const latestMs = (): number => nowMs() + (clock.uncertainty()?.laterMs ?? 0);
+  const current = rebuildOnClockJump(latestMs, () => {
     const sources = {
-      lists: crlCache(fetch, folder, latestMs),
-      responders: ocspClient(fetch, latestMs, folder),
+      crls: createCrlCache(fetch, store, latestMs),
+      responders: createOcspClient(fetch, latestMs, store),
     };
-    const local = localCrls(settings.validate.listsFolder ?? null, log, latestMs);
+    const local = createLocalCrls(settings.validate.listsFolder ?? null, log, latestMs);
     const status = { authorities, local, ...sources, nowMs: latestMs };
-    return { status, port: validation(status, issuerCache(fetch, latestMs)) };
+    return { status, port: createValidateService(status, createIssuerCache(fetch, latestMs)) };
   });
   const port: ValidatePort = {
     statusOf: (request) => current().port.statusOf(request),
     issuersOf: (request) => current().port.issuersOf(request),
   };
-  const identity = shutdown.add(responderIdentity(layout.responder, authorities, log));
+  const identity = shutdown.add(createResponderIdentity(layout.responder, authorities, log));
   const responder = () => ({ ledger, index, identity, status: { ...current().status, nowMs } });
 
   const onFault: FaultListener = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
-  const server = await ipcServer<ValidatePort, ValidateStreams>(layout.validateSocket, {
+  const server = await startIpcServer<ValidatePort, ValidateStreams>(layout.validateSocket, {
     calls: port,
     streams: {
       changes: async (_, push, signal) => {
@@ -75,21 +75,23 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     },
     onFault,
   });
-  const publicServer = await ipcServer<OcspPort>(layout.ocspSocket, {
-    calls: { answer: ({ request }) => answerOcsp(responder(), request, 'stranger') },
+  const publicServer = await startIpcServer<OcspPort>(layout.ocspSocket, {
+    calls: { answer: ({ request }) => handleOcspRequest(responder(), request, 'stranger') },
     onFault,
   });
   shutdown.add(() => Promise.all([server.close(), publicServer.close()]));
   const { ocsp } = settings.validate;
   if (ocsp) {
-    const { ocspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
-    shutdown.add(await ocspListener(ocsp, (request) => answerOcsp(responder(), request, 'inside'), log));
+    const { startOcspListener } = await import('./ocsp-listener.ts'); // Loaded on demand: HTTP alone takes 5 MB.
+    shutdown.add(
+      await startOcspListener(ocsp, (request) => handleOcspRequest(responder(), request, 'inside'), log),
+    );
   }
   return shutdown;
 };
 
 /** Builds the caches again whenever the time jumps, because their expiry and retry times are then wrong. */
-function renewedWhenSet<T>(nowMs: () => number, build: () => T): () => T {
+function rebuildOnClockJump<T>(nowMs: () => number, build: () => T): () => T {
   let built: { readonly value: T; readonly originMs: number } | null = null;
   return () => {
     const originMs = nowMs() - performance.now();

@@ -28,7 +28,7 @@ export interface TimeStampRequest {
 export type TimeStampResponse =
   | { readonly token: Uint8Array }
   /** `isLate`: the message has waited too long to keep retrying. */
-  | { readonly token: null; readonly why: string; readonly isLate: boolean };
+  | { readonly token: null; readonly reason: string; readonly isLate: boolean };
 
 /** Outlasts a restart or a short outage. After that the sender is notified that the message was not sent. */
 const WAIT_MS_MAX = 3_600_000;
@@ -37,16 +37,16 @@ const BACKOFF_MAX_MS = 60_000;
 
 interface Backoff {
   readonly untilMs: number;
-  readonly forMs: number;
-  readonly why: string;
+  readonly delayMs: number;
+  readonly reason: string;
 }
 
-interface TimeStampsPorts extends TimeStampPorts {
+interface ProviderPorts extends TimeStampPorts {
   readonly models: Pick<ReadModels, 'timeStamps'>;
   readonly log: Log;
 }
 
-export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
+export function createTimeStampProvider(ports: ProviderPorts): TimeStampProvider {
   const { models, log, nowMs } = ports;
   /** The key includes the settings version, so that a corrected server is tried at once. */
   const backoffs = new Map<string, Backoff>();
@@ -58,7 +58,7 @@ export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
       const name = `${version} ${server.url}`;
       const backoff = backoffs.get(name);
       if (backoff && nowMs() < backoff.untilMs) {
-        reasons.push(`${server.url}: ${backoff.why}`);
+        reasons.push(`${server.url}: ${backoff.reason}`);
         continue;
       }
       const result = await requestTimeStamp(ports, server, signature);
@@ -66,13 +66,13 @@ export function timeStamps(ports: TimeStampsPorts): TimeStampProvider {
         backoffs.delete(name);
         return { token: result.token };
       }
-      log.warn({ url: server.url, why: result.why }, 'no time stamp');
-      const forMs = Math.min((backoff?.forMs ?? BACKOFF_MIN_MS / 2) * 2, BACKOFF_MAX_MS);
-      backoffs.set(name, { untilMs: nowMs() + forMs, forMs, why: result.why });
-      reasons.push(`${server.url}: ${result.why}`);
+      log.warn({ url: server.url, reason: result.reason }, 'no time stamp');
+      const delayMs = Math.min((backoff?.delayMs ?? BACKOFF_MIN_MS / 2) * 2, BACKOFF_MAX_MS);
+      backoffs.set(name, { untilMs: nowMs() + delayMs, delayMs, reason: result.reason });
+      reasons.push(`${server.url}: ${result.reason}`);
     }
-    const why = reasons.join('; ') || 'no time stamp server is set';
-    return { token: null, why, isLate: nowMs() - receivedAtMs > WAIT_MS_MAX };
+    const reason = reasons.join('; ') || 'no time stamp server is set';
+    return { token: null, reason, isLate: nowMs() - receivedAtMs > WAIT_MS_MAX };
   };
 }
 
@@ -101,10 +101,10 @@ export type TimeStampResult =
       readonly atMs: number;
       readonly authority: string;
     }
-  /** `why` is for operators. */
-  | { readonly kind: 'failed'; readonly why: string };
+  /** `reason` is for operators. */
+  | { readonly kind: 'failed'; readonly reason: string };
 
-const failed = (why: string): TimeStampResult => ({ kind: 'failed', why });
+const failed = (reason: string): TimeStampResult => ({ kind: 'failed', reason });
 
 /** Never rejects for server errors; rejects if `keys` does. */
 export async function requestTimeStamp(
@@ -131,7 +131,7 @@ export async function requestTimeStamp(
   if (response.status === 401) return failed('the server rejected the user name or password');
   if (response.status !== 200) return failed(`the server returned HTTP status ${response.status}`);
   const parsed = readTimeStampResponse(response.bytes);
-  if (parsed.kind === 'refused') return failed(parsed.why);
+  if (parsed.kind === 'refused') return failed(parsed.reason);
   const stamp = readTimeStamp(parsed.token, data);
   if (stamp === null || stamp.nonce !== nonce) return failed('the time stamp does not match this signature');
   if (policy !== null && stamp.policy !== policy) return failed(`the server used policy ${stamp.policy}`);

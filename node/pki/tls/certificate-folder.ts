@@ -23,7 +23,7 @@ export const publicKeyPath = (folder: string): string => join(folder, 'public.pe
 export const certificatePath = (folder: string): string => join(folder, 'certificate.pem');
 
 /** DER of all certificates in a PEM file. */
-export const certificatesIn = (pem: Buffer): Uint8Array[] =>
+export const parsePemCertificates = (pem: Buffer): Uint8Array[] =>
   (pem.toString('latin1').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
     (item) => new X509Certificate(item).raw,
   );
@@ -35,7 +35,7 @@ export interface ServerCertificate {
 }
 
 /** P-256, which every TLS 1.2 implementation supports and which is fast to generate. */
-function makeKey(folder: string): void {
+function generateServerKey(folder: string): void {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   replaceFile(keyPath(folder), privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), FILE_MODE);
   // Written last, so that its private key always exists.
@@ -44,7 +44,7 @@ function makeKey(folder: string): void {
 }
 
 /** Also returns null if the file equals `previous`, since parsing it twice a second would be most of an idle process's work. */
-function certificateOf(folder: string, previous: Buffer | null): ServerCertificate | null {
+function readChangedCertificate(folder: string, previous: Buffer | null): ServerCertificate | null {
   const cert = readIfExists(certificatePath(folder));
   if (!cert || previous?.equals(cert)) return null;
   const key = readIfExists(keyPath(folder));
@@ -56,7 +56,7 @@ function certificateOf(folder: string, previous: Buffer | null): ServerCertifica
  * Keeps a key in the folder and reports every certificate for it, including an existing one. Disk errors are logged and
  * retried. Returns a function that stops polling.
  */
-export function followCertificate(
+export function watchCertificate(
   folder: string,
   log: Log,
   onCertificate: (certificate: ServerCertificate) => void,
@@ -64,8 +64,8 @@ export function followCertificate(
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let previous: Buffer | null = null;
   const check = async (): Promise<void> => {
-    if (readIfExists(publicKeyPath(folder)) === null) makeKey(folder);
-    const found = certificateOf(folder, previous);
+    if (readIfExists(publicKeyPath(folder)) === null) generateServerKey(folder);
+    const found = readChangedCertificate(folder, previous);
     if (!found) return;
     previous = found.cert;
     onCertificate(found);

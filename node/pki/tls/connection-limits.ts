@@ -3,11 +3,11 @@
  * server does not track connections that are still in the handshake, and would wait for them when it stops.
  */
 import type { Server, Socket } from 'node:net';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 
 export interface ConnectionLimits {
   /** The maximum number of connections in total. */
-  readonly most: number;
+  readonly total: number;
   /** Allows for a company behind one address, while stopping any one network from taking every slot. Infinity behind a proxy. */
   readonly perNetwork: number;
 }
@@ -23,9 +23,9 @@ export class OpenConnections {
 
   /** Returns false, and closes the socket, if there are too many connections. */
   admit(socket: Socket): boolean {
-    const network = networkOf(socket.remoteAddress ?? '');
+    const network = toNetworkKey(socket.remoteAddress ?? '');
     const count = this.#countByNetwork.get(network) ?? 0;
-    if (this.#sockets.size >= this.#limits.most || count >= this.#limits.perNetwork) {
+    if (this.#sockets.size >= this.#limits.total || count >= this.#limits.perNetwork) {
       socket.destroy();
       return false;
     }
@@ -45,7 +45,7 @@ export class OpenConnections {
     server.prependListener('connection', (socket: Socket) => this.admit(socket));
   }
 
-  end(): void {
+  closeAll(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 }

@@ -34,7 +34,7 @@ export const parseHostCertificates = (text: string | null): HostCertificates =>
   hostCertificatesSchema.parse(JSON.parse(text ?? '[]'));
 
 /** A webmail server reports this, so that the gateways know what it has installed. */
-export const digestOfHosts = (hosts: HostCertificates): string =>
+export const hostCertificatesDigest = (hosts: HostCertificates): string =>
   hash('sha256', JSON.stringify(hosts)).slice(0, 16);
 
 export function certificatesByHost(hosts: HostCertificates): ReadonlyMap<string, ServerCertificate> {

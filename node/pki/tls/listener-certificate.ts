@@ -2,7 +2,7 @@
  * A listener's certificates, all reloaded when they are renewed. In order of precedence: this gateway's PEM files, the
  * certificate that all gateways share, and one from our own CA.
  *
- * A client gets the first that covers the name it asks for (SNI), otherwise the first. On the portal, a certificate for a
+ * A client gets the first that covers the requested name (SNI), otherwise the first. On the portal, a certificate for a
  * domain's own host name takes precedence.
  */
 
@@ -17,72 +17,76 @@ import { settingLocation } from '#node/platform/config/start-problem.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { followCertificate, type ServerCertificate } from './certificate-folder.ts';
+import { type ServerCertificate, watchCertificate } from './certificate-folder.ts';
 import { certificatesByHost, hostCertificatesPath, parseHostCertificates } from './host-certificates.ts';
-import { isSharingServer, sharedCertificatePath } from './shared-certificate-file.ts';
+import { isSharedCertificateServer, sharedCertificatePath } from './shared-certificate-file.ts';
 import { STRICT_TLS } from './strict-tls.ts';
 
 /** Returns null for a name that gets the default certificate. */
 export type CertificateForName = (name: string) => ServerCertificate | null;
-export type SniCallback = (name: string, use: (error: Error | null, context?: SecureContext) => void) => void;
+export type SniCallback = (
+  name: string,
+  callback: (error: Error | null, context?: SecureContext) => void,
+) => void;
 
 export interface ListenerCertificate {
   /** The options of a TLS server. Null for a listener without TLS. */
-  readonly first: (ServerCertificate & { readonly SNICallback: SniCallback }) | null;
+  readonly initial: (ServerCertificate & { readonly SNICallback: SniCallback }) | null;
   readonly forName: CertificateForName;
   /** Reports each new default certificate. */
-  onNew(use: (certificate: ServerCertificate) => void): void;
+  onChange(listener: (certificate: ServerCertificate) => void): void;
   stop(): void;
 }
 
-type TlsSection = Parameters<typeof configuredCertificate>[1];
+type TlsSection = Parameters<typeof loadConfiguredCertificate>[1];
 
 const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
 const FIRST_POLL_MS = 100;
 const NOTICE_AFTER_MS = 30_000; // The first start has created the CA by then.
 
-/** `contextOf` must apply the server's other TLS options too. */
-export function sniCallback(
+/** `createTlsContext` must apply the server's other TLS options too. */
+export function createSniCallback(
   forName: CertificateForName,
-  contextOf: (certificate: ServerCertificate) => SecureContext,
+  createTlsContext: (certificate: ServerCertificate) => SecureContext,
 ): SniCallback {
   const contexts = new WeakMap<ServerCertificate, SecureContext>();
-  return (name, use) => {
+  return (name, callback) => {
     const certificate = forName(name);
-    if (!certificate) return use(null);
+    if (!certificate) return callback(null);
     try {
-      if (!contexts.has(certificate)) contexts.set(certificate, contextOf(certificate));
+      if (!contexts.has(certificate)) contexts.set(certificate, createTlsContext(certificate));
     } catch (error) {
-      return use(error as Error);
+      return callback(error as Error);
     }
-    use(null, contexts.get(certificate));
+    callback(null, contexts.get(certificate));
   };
 }
 
 /** Rejects with the name of the setting whose file is invalid. Waits if the only certificate is to come from our CA. */
-export async function listenerCertificate(
+export async function loadListenerCertificate(
   { settings, layout, log }: { settings: Settings; layout: Layout; log: Log },
   section: TlsSection,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
   const sources: Record<'files' | 'shared' | 'ownCa', ServerCertificate | null> = {
-    files: configuredCertificate(settings, section),
+    files: loadConfiguredCertificate(settings, section),
     shared: null,
     ownCa: null,
   };
-  const all = (): ServerCertificate[] => Object.values(sources).filter((item) => item !== null);
-  let use: (certificate: ServerCertificate) => void = () => {};
+  const availableCertificates = (): ServerCertificate[] =>
+    Object.values(sources).filter((item) => item !== null);
+  let listener: (certificate: ServerCertificate) => void = () => {};
 
   function update(source: keyof typeof sources, found: ServerCertificate | null): void {
     if (found === sources[source]) return;
     const next = Object.values({ ...sources, [source]: found }).find((item) => item !== null);
-    if (next && next !== all()[0]) use(next);
+    if (next && next !== availableCertificates()[0]) listener(next);
     sources[source] = found;
     if (found) log.info({ source }, 'a new certificate is in use');
   }
 
   const stops: (() => void)[] = [];
-  function follow(load: () => void): void {
+  function watch(load: () => void): void {
     let lastError = '';
     // The files may be half written. Keep the old certificate and retry.
     const onError = ({ message }: Error): void => {
@@ -93,12 +97,12 @@ export async function listenerCertificate(
   }
 
   if (sources.files)
-    follow(() => update('files', configuredCertificate(settings, section, sources.files ?? undefined)));
-  if (isSharingServer(section))
-    follow(() => update('shared', readShared(sharedCertificatePath(layout, section), sources.shared)));
+    watch(() => update('files', loadConfiguredCertificate(settings, section, sources.files ?? undefined)));
+  if (isSharedCertificateServer(section))
+    watch(() => update('shared', readShared(sharedCertificatePath(layout, section), sources.shared)));
   let hosts = { text: null as string | null, byName: certificatesByHost([]) };
   if (section === 'portal')
-    follow(() => {
+    watch(() => {
       const text = readTextIfExists(hostCertificatesPath(layout, section));
       if (text !== hosts.text) hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
     });
@@ -108,33 +112,33 @@ export async function listenerCertificate(
     section !== 'webmail' &&
     settings[section]?.tls === 'own-ca'
   ) {
-    stops.push(followCertificate(layout[`${section}Tls`], log, (own) => update('ownCa', own)));
+    stops.push(watchCertificate(layout[`${section}Tls`], log, (own) => update('ownCa', own)));
     const notice = setTimeout(
       () => log.warn({}, 'waiting for a certificate from the built-in CA'),
       NOTICE_AFTER_MS,
     );
     // `receive` does not wait. It accepts mail without STARTTLS meanwhile.
-    while (section !== 'receive' && all().length === 0) await sleep(FIRST_POLL_MS);
+    while (section !== 'receive' && availableCertificates().length === 0) await sleep(FIRST_POLL_MS);
     clearTimeout(notice);
   }
 
   const forName: CertificateForName = (name) => {
-    const ofHost = hosts.byName.get(name.toLowerCase());
-    if (ofHost) return ofHost;
-    const certificates = all();
+    const hostCertificate = hosts.byName.get(name.toLowerCase());
+    if (hostCertificate) return hostCertificate;
+    const certificates = availableCertificates();
     const found = certificates.length > 1 ? certificates.find((item) => covers(item, name)) : undefined;
     return found && found !== certificates[0] ? found : null;
   };
-  const [first] = all();
+  const [first] = availableCertificates();
   const options = section === 'web' ? STRICT_TLS : ({ minVersion: 'TLSv1.2' } as const);
-  const SNICallback = sniCallback(forName, (item) => createSecureContext({ ...item, ...options }));
+  const SNICallback = createSniCallback(forName, (item) => createSecureContext({ ...item, ...options }));
   return {
-    first: first ? { ...first, SNICallback } : null,
+    initial: first ? { ...first, SNICallback } : null,
     forName,
-    onNew(renew) {
-      use = renew;
-      const [current] = all();
-      if (current && current !== first) use(current); // It arrived while the server was starting.
+    onChange(newListener) {
+      listener = newListener;
+      const [current] = availableCertificates();
+      if (current && current !== first) listener(current); // It arrived while the server was starting.
     },
     stop() {
       for (const stop of stops) stop();
@@ -142,12 +146,13 @@ export async function listenerCertificate(
   };
 }
 
-const parsed = new WeakMap<ServerCertificate, X509Certificate>();
+const parsedCertificates = new WeakMap<ServerCertificate, X509Certificate>();
 
 function covers(certificate: ServerCertificate, name: string): boolean {
   try {
-    if (!parsed.has(certificate)) parsed.set(certificate, new X509Certificate(certificate.cert));
-    return parsed.get(certificate)?.checkHost(name) !== undefined;
+    if (!parsedCertificates.has(certificate))
+      parsedCertificates.set(certificate, new X509Certificate(certificate.cert));
+    return parsedCertificates.get(certificate)?.checkHost(name) !== undefined;
   } catch {
     return false; // The client chooses the name, which may be malformed.
   }
@@ -179,10 +184,10 @@ class CertificateFileError extends SettingsError {
  * The settings whose files are invalid. After a bad renewal, a running server keeps its previous certificate until that
  * expires.
  */
-export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
+export function findInvalidCertificateFiles(settings: Settings): IgnoredSetting[] {
   return TLS_SECTIONS.flatMap((section) => {
     try {
-      configuredCertificate(settings, section);
+      loadConfiguredCertificate(settings, section);
       return [];
     } catch (error) {
       if (error instanceof CertificateFileError) return [error.entry];
@@ -195,14 +200,14 @@ export function invalidCertificateFiles(settings: Settings): IgnoredSetting[] {
  * Returns null if no files are configured, and `current` without validating it again if the files are unchanged. Throws
  * SettingsError.
  */
-export function configuredCertificate(
+export function loadConfiguredCertificate(
   settings: Settings,
   section: (typeof TLS_SECTIONS)[number],
   current?: ServerCertificate,
 ): ServerCertificate | null {
   const { tlsCertificate, tlsKey } = settings[section] ?? {};
   if (!tlsCertificate || !tlsKey) return null;
-  const refuse = (name: string, path: string, problem: string): never => {
+  const fail = (name: string, path: string, problem: string): never => {
     throw new CertificateFileError({
       place: settingLocation(settings, [section, name]),
       problem: `${path} ${problem}`,
@@ -214,24 +219,24 @@ export function configuredCertificate(
       text = readPemFile(path);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      return refuse(name, path, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
+      return fail(name, path, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
     }
-    return text.includes('-----BEGIN ') ? text : refuse(name, path, 'is not PEM: convert it with openssl');
+    return text.includes('-----BEGIN ') ? text : fail(name, path, 'is not PEM: convert it with openssl');
   };
   const cert = read('tlsCertificate', tlsCertificate);
   const key = read('tlsKey', tlsKey);
   if (current?.cert.toString() === cert && current.key.toString() === key) return current;
   if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(cert)) {
     const found = /PRIVATE KEY-----/.test(cert) ? 'a key and ' : '';
-    refuse('tlsCertificate', tlsCertificate, `holds ${found}no certificate`);
+    fail('tlsCertificate', tlsCertificate, `holds ${found}no certificate`);
   }
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key)) {
     const found = /CERTIFICATE-----/.test(key) ? 'a certificate and ' : '';
-    refuse('tlsKey', tlsKey, `holds ${found}no private key`);
+    fail('tlsKey', tlsKey, `holds ${found}no private key`);
   }
   if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(key))
-    refuse('tlsKey', tlsKey, 'is password-protected: remove the password with openssl pkey');
-  if (!keyMatches(cert, key)) refuse('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
+    fail('tlsKey', tlsKey, 'is password-protected: remove the password with openssl pkey');
+  if (!keyMatches(cert, key)) fail('tlsKey', tlsKey, `is not the key of ${tlsCertificate}`);
   return { cert: Buffer.from(cert), key: Buffer.from(key) };
 }
 

@@ -4,10 +4,7 @@
  */
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
-import {
-  issueNodeAuthority,
-  issueNodeCertificate,
-} from '#node/formats/crypto/x509/issue-node-certificate.ts';
+import { issueNodeCa, issueNodeCertificate } from '#node/formats/crypto/x509/issue-node-certificate.ts';
 
 const VALIDITY_DAYS = 36_500;
 
@@ -19,18 +16,18 @@ export interface TlsIdentity {
   readonly fingerprint: string;
 }
 
-const signerOf =
+const createSigner =
   (key: KeyObject): Signer =>
   async (_scheme, tbs) =>
     sign('sha256', tbs, { key, dsaEncoding: 'der' });
 
-export async function makeTlsIdentity(name: string, atMs: number): Promise<TlsIdentity> {
-  const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
+export async function createTlsIdentity(name: string, atMs: number): Promise<TlsIdentity> {
+  const exportSpki = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
   const root = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const leaf = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const common = { commonName: name, validityDays: VALIDITY_DAYS, atMs };
-  const signer = signerOf(root.privateKey);
-  const issuer = await issueNodeAuthority({ ...common, publicKey: spkiOf(root.publicKey) }, signer);
+  const signer = createSigner(root.privateKey);
+  const issuer = await issueNodeCa({ ...common, publicKey: exportSpki(root.publicKey) }, signer);
   const certificate = await issueNodeCertificate(
     {
       ...common,
@@ -38,13 +35,13 @@ export async function makeTlsIdentity(name: string, atMs: number): Promise<TlsId
       hosts: [],
       uris: [],
       usages: ['server', 'client'],
-      publicKey: spkiOf(own.publicKey),
+      publicKey: exportSpki(leaf.publicKey),
     },
     signer,
   );
   return {
     certificate: new X509Certificate(certificate.der).toString(),
-    key: own.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: leaf.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     fingerprint: certificate.sha256,
   };
 }

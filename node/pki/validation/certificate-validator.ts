@@ -2,7 +2,7 @@
  * Validates certificates for the mail pipeline: path to a trust anchor, validity period, usage and revocation, as of
  * now or of the time that a time stamp proves.
  *
- * Revocation status comes only from the `validate` process. Verdicts are cached for VERDICT_MS, or until the CAs change
+ * Revocation status comes only from the `validate` process. Verdicts are cached for VERDICT_TTL_MS, or until the CAs change
  * or that process goes down. An operator's trust replaces the path check, but not a revocation by the certificate's CA.
  */
 
@@ -11,11 +11,11 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { addressesOf, domainsNamed } from '#node/formats/crypto/x509/mail-usage.ts';
-import { type CertificatePath, findPath, pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { certificateAddresses, certificateDomains } from '#node/formats/crypto/x509/mail-usage.ts';
+import { type CertificatePath, findPath, findPaths } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
@@ -23,15 +23,15 @@ import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { certificateAsSeenBy } from '#projections/upload-trust.ts';
-import { issuersWithoutStatus } from './issuers-without-status.ts';
-import { chainOf, missingIssuers } from './missing-issuers.ts';
-import { otherEncodings } from './other-encodings.ts';
-import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
+import { createNoStatusCache } from './issuers-without-status.ts';
+import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
+import { findOtherEncodings } from './other-encodings.ts';
+import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
-import { type PublicTrust, publicTrust } from './public-trust.ts';
+import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 
-const VERDICT_MS = 5 * 60_000; // A revocation takes effect within five minutes of `validate` learning of it.
-const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
+const VERDICT_TTL_MS = 5 * 60_000; // A revocation takes effect within five minutes of `validate` learning of it.
+const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
 const VERDICTS_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
 const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.
 const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, only a prompt revocation response affects this message.
@@ -44,7 +44,7 @@ interface ValidationRequest {
   /** Equal to `atMs` if a time stamp proves that time. */
   readonly provenAtMs: number | null;
   /** Restricts the anchors to these CAs. By default, all trusted CAs. */
-  readonly below?: readonly X509Certificate[];
+  readonly allowedAnchors?: readonly X509Certificate[];
 }
 
 interface ValidationResult extends PathVerdict {
@@ -56,7 +56,7 @@ interface ValidationResult extends PathVerdict {
   readonly unknownChain?: readonly X509Certificate[];
 }
 
-export function certificateValidator(
+export function createCertificateValidator(
   models: ReadModels,
   validate: Omit<ValidateClient, 'close'>,
   nowMs: () => number,
@@ -69,12 +69,12 @@ export function certificateValidator(
   let timeStampAnchors = anchors; // The private anchors, and the CAs trusted only for time stamps.
   let publicRoots: PublicTrust | undefined;
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
-  let partnersAuthorities = new Map<string, X509Certificate>();
+  let partnerAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
-  let refusedAuthorities = authorities;
-  const noStatusCache = issuersWithoutStatus(nowMs);
+  let rejectedAuthorities = authorities;
+  const noStatusCache = createNoStatusCache(nowMs);
   const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
-  const revisionNow = (): string =>
+  const currentRevision = (): string =>
     [
       models.authorities.revision,
       models.certificates.authoritiesRevision,
@@ -85,34 +85,37 @@ export function certificateValidator(
 
   /** Discards cached state if anything it depends on has changed. */
   function refresh(): void {
-    if (revisionNow() === revision) return;
-    revision = revisionNow();
+    if (currentRevision() === revision) return;
+    revision = currentRevision();
     verdicts.clear();
     noStatusCache.clear();
     const readDer = (der: string): X509Certificate => readCertificate(fromBase64Url(der));
     const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
-    const own = [...models.authorities.authorities()].map(read);
-    const roots = own.filter(({ isSelfIssued }) => isSelfIssued);
+    const ownAuthorities = [...models.authorities.authorities()].map(read);
+    const roots = ownAuthorities.filter(({ isSelfIssued }) => isSelfIssued);
     privateAnchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
-    publicRoots = publicTrust(models);
+    publicRoots = createPublicTrust(models);
     anchors = new CertificatePool([...privateAnchors.all(), ...publicRoots.anchors]);
     const timeStampCas = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
     timeStampAnchors = new CertificatePool([...privateAnchors.all(), ...timeStampCas]);
-    const accepted = models.certificates.authorities().filter((item) => !isRefused(item));
-    refusedAuthorities = new CertificatePool(models.certificates.authorities().filter(isRefused).map(read));
-    const before = partnersAuthorities;
-    const readOnce = (item: KnownCertificate) => before.get(item.facts.sha256) ?? read(item);
-    partnersAuthorities = new Map(accepted.map((item) => [item.facts.sha256, readOnce(item)]));
-    authorities = new CertificatePool([...own, ...partnersAuthorities.values()]);
+    const accepted = models.certificates.authorities().filter((item) => !isDistrustedOrRevoked(item));
+    rejectedAuthorities = new CertificatePool(
+      models.certificates.authorities().filter(isDistrustedOrRevoked).map(read),
+    );
+    const previous = partnerAuthorities;
+    const readCached = (item: KnownCertificate) => previous.get(item.facts.sha256) ?? read(item);
+    partnerAuthorities = new Map(accepted.map((item) => [item.facts.sha256, readCached(item)]));
+    authorities = new CertificatePool([...ownAuthorities, ...partnerAuthorities.values()]);
   }
 
-  const recordOf = (certificate: X509Certificate): KnownCertificate | null =>
-    otherEncodings(models, certificate).find(isRefused) ?? models.certificates.get(certificate.sha256);
+  const findRecord = (certificate: X509Certificate): KnownCertificate | null =>
+    findOtherEncodings(models, certificate).find(isDistrustedOrRevoked) ??
+    models.certificates.get(certificate.sha256);
 
   /** The candidate intermediate CAs. */
-  function knownAuthorities(others: readonly X509Certificate[]): CertificatePool {
+  function intermediatePool(others: readonly X509Certificate[]): CertificatePool {
     // A message cannot reintroduce a CA that an operator has distrusted or revoked.
-    const accepted = others.filter((item) => !isRefused(recordOf(item)));
+    const accepted = others.filter((item) => !isDistrustedOrRevoked(findRecord(item)));
     return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
   }
 
@@ -123,14 +126,14 @@ export function certificateValidator(
   ): Promise<ValidationResult> {
     refresh();
     const revisionBefore = revision;
-    const record = recordOf(request.leaf);
+    const record = findRecord(request.leaf);
     const result = recordedVerdict(record && certificateAsSeenBy(models, record, null), request.provenAtMs);
-    const isByPath = request.below !== undefined && result === 'trusted';
+    const isByPath = request.allowedAnchors !== undefined && result === 'trusted';
     const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
-    if (recorded !== 'by-path' && recorded !== 'trusted') return noPath(recorded);
-    const key = `${recorded}|${keyOf(request)}`;
-    const known = verdicts.get(key);
-    if (known && known.untilMs > nowMs()) return known;
+    if (recorded !== 'by-path' && recorded !== 'trusted') return noPathVerdict(recorded);
+    const key = `${recorded}|${cacheKey(request)}`;
+    const cached = verdicts.get(key);
+    if (cached && cached.untilMs > nowMs()) return cached;
     const checked: ValidationResult = await (recorded === 'trusted'
       ? validateTrusted(request)
       : validateByPath(request));
@@ -138,24 +141,24 @@ export function certificateValidator(
     // nothing.
     const isExpired = checked.problem === null && request.leaf.notAfterMs < nowMs();
     const verdict = isExpired ? { ...checked, unchecked: true } : checked;
-    if (revisionNow() !== revisionBefore) return verdict; // Do not cache a verdict that predates a change.
+    if (currentRevision() !== revisionBefore) return verdict; // Do not cache a verdict that predates a change.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
-    const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
+    const ttlMs = isPending || verdict.issuerProblem ? UNKNOWN_VERDICT_TTL_MS : VERDICT_TTL_MS;
     const expiries = (verdict.statuses ?? []).flatMap((status) =>
       status.kind === 'good' ? [status.untilMs] : [],
     );
-    verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + forMs, ...expiries) });
+    verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + ttlMs, ...expiries) });
     return verdict;
   }
 
   /** Adds to `problems` if the server is unreachable. */
-  async function issuersOf(
+  async function fetchIssuers(
     { der: certificate }: X509Certificate,
     problems: string[] = [],
   ): Promise<readonly X509Certificate[]> {
     try {
-      return (await validate.issuersOf({ certificate })).flatMap(readableCertificate);
+      return (await validate.issuersOf({ certificate })).flatMap(parseIfReadable);
     } catch (error) {
       const { code, message } = error as Error & { code?: unknown };
       if (code !== ISSUER_UNAVAILABLE) throw error;
@@ -165,14 +168,14 @@ export function certificateValidator(
   }
 
   async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
-    const { leaf, others: suppliedCertificates, usage, atMs, provenAtMs, below: allowedAnchors } = query;
+    const { leaf, others: suppliedCertificates, usage, atMs, provenAtMs, allowedAnchors } = query;
     const trusted = usage === 'time-stamp' ? timeStampAnchors : anchors;
-    const operatorsAnchors = privateAnchors;
+    const operatorAnchors = privateAnchors;
     const publicRules = trusted === anchors && !allowedAnchors ? publicRoots : undefined;
     let isDistrusted = false;
     const constraints = {
-      faultOf(path: CertificatePath) {
-        const fault = operatorsAnchors.has(path.at(-1)!) ? null : (publicRules?.faultOf(path) ?? null);
+      checkPath(path: CertificatePath) {
+        const fault = operatorAnchors.has(path.at(-1)!) ? null : (publicRules?.checkPath(path) ?? null);
         isDistrusted ||= fault?.problem === 'distrusted';
         return fault;
       },
@@ -180,28 +183,30 @@ export function certificateValidator(
       atMs,
       anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
     };
-    const request = { ...constraints, intermediates: knownAuthorities(suppliedCertificates) };
+    const request = { ...constraints, intermediates: intermediatePool(suppliedCertificates) };
     const problems: string[] = [];
-    const fetched = await missingIssuers(leaf, request, (item, isRequired) =>
-      issuersOf(item, isRequired ? problems : []),
+    const fetched = await fetchMissingIssuers(leaf, request, (item, isRequired) =>
+      fetchIssuers(item, isRequired ? problems : []),
     );
     const others = [...suppliedCertificates, ...fetched];
-    const intermediates = knownAuthorities(others);
+    const intermediates = intermediatePool(others);
     const statuses: CertificateStatus[] = [];
-    const paths = pathsOf(leaf, { ...constraints, intermediates });
-    const verdict = await pathVerdict(paths, provenAtMs, async (path) => {
-      const pathStatuses = await noStatusCache.statusOf(path, () =>
-        validate.statusOf({ path: dersOf(path), others: dersOf(others), timeoutMs: TIMEOUT_MS }),
+    const paths = findPaths(leaf, { ...constraints, intermediates });
+    const verdict = await evaluatePaths(paths, provenAtMs, async (path) => {
+      const pathStatuses = await noStatusCache.getStatuses(path, () =>
+        validate.statusOf({ path: toDerList(path), others: toDerList(others), timeoutMs: TIMEOUT_MS }),
       );
       statuses.push(...pathStatuses);
       return pathStatuses;
     });
     if (verdict.problem !== 'not-trusted' || isDistrusted) return { ...verdict, statuses };
-    const chain = chainOf(leaf, intermediates);
+    const chain = buildIssuerChain(leaf, intermediates);
     if (usage === 'sign' && !allowedAnchors) onUntrusted(leaf, chain.at(-1)!);
     const [issuerProblem] = problems;
     const isUnknown =
-      verdict.isUnanchored && validNow(leaf, usage, atMs) === null && !chain.some(hasRefusedIssuer);
+      verdict.isUnanchored &&
+      checkValidityAndUsage(leaf, usage, atMs) === null &&
+      !chain.some(hasRejectedIssuer);
     return {
       ...verdict,
       statuses,
@@ -210,64 +215,69 @@ export function certificateValidator(
     };
   }
 
-  const hasRefusedIssuer = (certificate: X509Certificate): boolean =>
-    refusedAuthorities.issuersOf(certificate).some((issuer) => certificate.isSignedBy(issuer));
+  const hasRejectedIssuer = (certificate: X509Certificate): boolean =>
+    rejectedAuthorities.findIssuers(certificate).some((issuer) => certificate.isSignedBy(issuer));
 
   async function validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
     const { leaf, others, usage, atMs, provenAtMs } = query;
     const valid: PathVerdict = { problem: null, unchecked: false, revokedLaterAtMs: null, path: [leaf] };
-    const problem = validNow(leaf, usage, atMs);
+    const problem = checkValidityAndUsage(leaf, usage, atMs);
     if (problem !== null) return { ...valid, problem };
-    const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
-    const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
+    const issuers = [...anchors.findIssuers(leaf), ...intermediatePool(others).findIssuers(leaf)];
+    const isIssuer = (candidate: X509Certificate): boolean =>
+      candidate.sha256 !== leaf.sha256 && leaf.isSignedBy(candidate);
     // These are stored without a chain, and no operator has reviewed them.
     const origin = models.certificates.get(leaf.sha256)?.origin;
     const shouldFetchIssuer = (origin === 'directory' || origin === 'first-use') && !leaf.isSelfIssued;
     const issuer =
-      issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await issuersOf(leaf)).find(isIssuer) : undefined);
+      issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await fetchIssuers(leaf)).find(isIssuer) : undefined);
     if (!issuer) return valid;
-    const request = { path: dersOf([leaf, issuer]), others: dersOf(others) };
-    const [status] = await noStatusCache.statusOf([leaf, issuer], () =>
+    const request = { path: toDerList([leaf, issuer]), others: toDerList(others) };
+    const [status] = await noStatusCache.getStatuses([leaf, issuer], () =>
       validate.statusOf({ ...request, timeoutMs: TRUSTED_TIMEOUT_MS }),
     );
     if (status?.kind !== 'revoked') return { ...valid, statuses: status ? [status] : [] };
-    return isRevokedFor(status, provenAtMs)
+    return isRevokedAsOf(status, provenAtMs)
       ? { ...valid, problem: 'revoked' }
       : { ...valid, revokedLaterAtMs: status.atMs };
   }
 
-  const toEncrypt = () => ({ usage: 'encrypt', atMs: nowMs(), provenAtMs: null }) as const;
+  const encryptionDefaults = () => ({ usage: 'encrypt', atMs: nowMs(), provenAtMs: null }) as const;
 
   return {
     get revision() {
-      return revisionNow();
+      return currentRevision();
     },
-    async mayEncrypt(certificate, atMs = nowMs()) {
-      const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
-      const request = { leaf, others: [], ...toEncrypt(), atMs };
+    async canEncrypt(certificate, atMs = nowMs()) {
+      const leaf = readCertificateCached(fromBase64Url(certificate.facts.der));
+      const request = { leaf, others: [], ...encryptionDefaults(), atMs };
       const { problem, statuses = [], issuerProblem, unknownChain } = await evaluate(request);
       if (certificate.isPinned && unknownChain) return (await evaluate(request, true)).problem === null;
       // Nobody has vouched for a changed key, so mail does not wait for its CA.
       if (unknownChain && certificate.origin === 'changed-key') return false;
       if (issuerProblem) throw new LookupFailed('key-lookup-failed', issuerProblem);
       if (problem === 'revocation-unknown') {
-        const reasons = statuses.flatMap((item) =>
-          item.kind === 'unknown' && !item.noSource ? [item.why] : [],
+        const reasons = statuses.flatMap((status) =>
+          status.kind === 'unknown' && !status.noSource ? [status.why] : [],
         );
         throw new LookupFailed(problem, [...new Set(reasons)].join('; '));
       }
       return problem === null;
     },
     async isRevoked(certificate) {
-      const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
-      const request = { leaf, others: [], ...toEncrypt() };
+      const leaf = readCertificateCached(fromBase64Url(certificate.facts.der));
+      const request = { leaf, others: [], ...encryptionDefaults() };
       const isExplicitlyTrusted = certificate.trust === 'trusted' || certificate.origin === 'first-use';
       return (await evaluate(request, isExplicitlyTrusted).catch(unknownIfUnavailable)).problem === 'revoked';
     },
-    async pathToEncrypt(der, suppliedCertificates) {
-      const leaf = cachedCertificate(der);
-      const others = suppliedCertificates.flatMap(readableCertificate);
-      const { problem, path, issuerProblem, unknownChain } = await evaluate({ leaf, others, ...toEncrypt() });
+    async buildEncryptionPath(der, suppliedCertificates) {
+      const leaf = readCertificateCached(der);
+      const others = suppliedCertificates.flatMap(parseIfReadable);
+      const { problem, path, issuerProblem, unknownChain } = await evaluate({
+        leaf,
+        others,
+        ...encryptionDefaults(),
+      });
       return {
         path,
         problem,
@@ -275,21 +285,21 @@ export function certificateValidator(
         ...(unknownChain && { unknownChain }),
       };
     },
-    knownPath(der, suppliedCertificates, usage) {
+    findKnownPath(der, suppliedCertificates, usage) {
       refresh();
-      const [leaf] = readableCertificate(der);
-      if (!leaf || isRefused(recordOf(leaf))) return null;
-      const intermediates = knownAuthorities(suppliedCertificates.flatMap(readableCertificate));
-      const faultOf = (path: CertificatePath) =>
-        privateAnchors.has(path.at(-1)!) ? null : (publicRoots?.faultOf(path) ?? null);
-      const result = findPath(leaf, { usage, atMs: nowMs(), anchors, intermediates, faultOf });
+      const [leaf] = parseIfReadable(der);
+      if (!leaf || isDistrustedOrRevoked(findRecord(leaf))) return null;
+      const intermediates = intermediatePool(suppliedCertificates.flatMap(parseIfReadable));
+      const checkPath = (path: CertificatePath) =>
+        privateAnchors.has(path.at(-1)!) ? null : (publicRoots?.checkPath(path) ?? null);
+      const result = findPath(leaf, { usage, atMs: nowMs(), anchors, intermediates, checkPath });
       return result.ok ? result.path : null;
     },
     async validateSigner({ certificate, others, atMs, isProven, purpose }) {
-      const leaf = cachedCertificate(certificate);
+      const leaf = readCertificateCached(certificate);
       const request: ValidationRequest = {
         leaf,
-        others: others.flatMap(readableCertificate),
+        others: others.flatMap(parseIfReadable),
         usage: purpose ?? 'sign',
         atMs,
         provenAtMs: isProven ? atMs : null,
@@ -298,25 +308,25 @@ export function certificateValidator(
       const { problem, unchecked, issuerProblem } = result;
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
-      const recordedAtMs = problem === null ? recordOf(leaf)?.revocation?.at : null;
+      const recordedAtMs = problem === null ? findRecord(leaf)?.revocation?.at : null;
       const revokedLaterAtMs = result.revokedLaterAtMs ?? recordedAtMs ?? null;
       const identity = {
-        name: nameText(leaf.subject),
-        addresses: addressesOf(leaf),
+        name: formatDn(leaf.subject),
+        addresses: certificateAddresses(leaf),
         fingerprint: leaf.sha256,
-        issuer: nameText(leaf.issuer),
+        issuer: formatDn(leaf.issuer),
         claimedAtMs: null,
         ...(unchecked && { revocationUnchecked: true as const }),
         ...(revokedLaterAtMs !== null && { revokedLaterAtMs }),
       };
-      const domainsWith = (requested: SignatureProblem | null): Promise<string[]> =>
+      const domainsWithProblem = (expected: SignatureProblem | null): Promise<string[]> =>
         gatewayDomains(models, leaf, async (trustBasis) => {
-          const query = Array.isArray(trustBasis) ? { ...request, below: trustBasis } : request;
+          const query = Array.isArray(trustBasis) ? { ...request, allowedAnchors: trustBasis } : request;
           const verdict = await evaluate(query, trustBasis === 'operator').catch(unknownIfUnavailable);
-          return verdict.problem === requested;
+          return verdict.problem === expected;
         });
-      const gatewayOf = await domainsWith(null);
-      const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWith('revocation-unknown');
+      const gatewayOf = await domainsWithProblem(null);
+      const uncheckedGatewayOf = gatewayOf.length > 0 ? [] : await domainsWithProblem('revocation-unknown');
       return {
         problem: issuerProblem ? 'issuer-unavailable' : problem,
         identity,
@@ -328,23 +338,27 @@ export function certificateValidator(
   };
 }
 
-const isRefused = (known: KnownCertificate | null): boolean =>
-  known?.trust === 'distrusted' || known?.status === 'revoked';
+const isDistrustedOrRevoked = (record: KnownCertificate | null): boolean =>
+  record?.trust === 'distrusted' || record?.status === 'revoked';
 
 /** The verdict recorded by an operator or our own CA. */
 function recordedVerdict(
-  known: KnownCertificate | null,
+  record: KnownCertificate | null,
   provenAtMs: number | null,
 ): SignatureProblem | 'trusted' | 'by-path' {
-  if (!known) return 'by-path';
-  const { revocation } = known;
+  if (!record) return 'by-path';
+  const { revocation } = record;
   const result = revocation && ({ kind: 'revoked', atMs: revocation.at, reason: revocation.reason } as const);
-  if (known.status === 'revoked' && (!result || isRevokedFor(result, provenAtMs))) return 'revoked';
-  if (known.trust === 'distrusted') return 'not-trusted';
-  return known.trust === 'trusted' ? 'trusted' : 'by-path';
+  if (record.status === 'revoked' && (!result || isRevokedAsOf(result, provenAtMs))) return 'revoked';
+  if (record.trust === 'distrusted') return 'not-trusted';
+  return record.trust === 'trusted' ? 'trusted' : 'by-path';
 }
 
-function validNow(leaf: X509Certificate, usage: PathUsage, atMs: number): SignatureProblem | null {
+function checkValidityAndUsage(
+  leaf: X509Certificate,
+  usage: PathUsage,
+  atMs: number,
+): SignatureProblem | null {
   if (atMs < leaf.notBeforeMs || atMs > leaf.notAfterMs) return 'expired';
   return allowsUsage(leaf, usage) ? null : 'wrong-usage';
 }
@@ -352,23 +366,24 @@ function validNow(leaf: X509Certificate, usage: PathUsage, atMs: number): Signat
 /** Incoming mail is delivered with whatever is known. Only outgoing mail waits. */
 function unknownIfUnavailable(error: Error & { readonly code?: unknown }): ValidationResult {
   if (error.code !== 'unavailable') throw error;
-  return noPath('revocation-unknown');
+  return noPathVerdict('revocation-unknown');
 }
 
-const dersOf = (certificates: readonly X509Certificate[]): Uint8Array[] => certificates.map(({ der }) => der);
+const toDerList = (certificates: readonly X509Certificate[]): Uint8Array[] =>
+  certificates.map(({ der }) => der);
 
-function readableCertificate(der: Uint8Array): X509Certificate[] {
-  const certificate = tryParse(() => cachedCertificate(der));
+function parseIfReadable(der: Uint8Array): X509Certificate[] {
+  const certificate = tryParse(() => readCertificateCached(der));
   return certificate instanceof X509Error ? [] : [certificate]; // Unreadable input cannot help to build a path.
 }
 
-function keyOf({ leaf, others, usage, atMs, provenAtMs, below: allowedAnchors }: ValidationRequest): string {
+function cacheKey({ leaf, others, usage, atMs, provenAtMs, allowedAnchors }: ValidationRequest): string {
   const ids = (certificates: readonly X509Certificate[]): string =>
     certificates.map(({ sha256 }) => sha256).join();
   // Certificates from a sender must not share a cache key with CAs that an operator chose.
   const context = allowedAnchors ? `${ids(others)} below ${ids(allowedAnchors)}` : ids(others);
   const hash = context === '' ? '' : createHash('sha256').update(context).digest('base64');
-  const time = provenAtMs === null ? Math.floor(atMs / VERDICT_MS) : `at ${provenAtMs}`;
+  const time = provenAtMs === null ? Math.floor(atMs / VERDICT_TTL_MS) : `at ${provenAtMs}`;
   return `${leaf.sha256}|${usage}|${hash}|${time}`;
 }
 
@@ -388,26 +403,26 @@ async function gatewayDomains(
   isAccepted: (trustBasis: TrustBasis) => Promise<boolean>,
 ): Promise<string[]> {
   const domains: string[] = [];
-  for (const domain of domainsNamed(leaf)) {
-    const trustBasis = trustBasisFor(models, leaf, domain);
+  for (const domain of certificateDomains(leaf)) {
+    const trustBasis = findTrustBasis(models, leaf, domain);
     if (trustBasis !== undefined && (await isAccepted(trustBasis))) domains.push(domain);
   }
   return domains;
 }
 
 /** Returns undefined if nobody vouches for it. */
-function trustBasisFor(models: ReadModels, leaf: X509Certificate, domain: string): TrustBasis | undefined {
-  const { certificates, people, reach } = models;
-  const assigned = reach.of(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));
+function findTrustBasis(models: ReadModels, leaf: X509Certificate, domain: string): TrustBasis | undefined {
+  const { certificates, users, keyAssignments } = models;
+  const assigned = keyAssignments.get(domain).keys.map(({ key }) => key.replace(/^smime\//, ''));
   if (assigned.includes(leaf.sha256)) return 'operator';
-  const isOurs = certificates.get(leaf.sha256)?.facts.keyId != null;
-  if (isOurs && people.domainOf(`@${domain}`) !== null) return null;
+  const hasPrivateKey = certificates.get(leaf.sha256)?.facts.keyId != null;
+  if (hasPrivateKey && users.findDomain(`@${domain}`) !== null) return null;
   const authorities = assigned.flatMap((sha256) => {
-    const known = certificates.get(sha256);
-    if (!known?.facts.usages.includes('ca') || known.status !== 'known' || known.trust === 'distrusted')
+    const record = certificates.get(sha256);
+    if (!record?.facts.usages.includes('ca') || record.status !== 'known' || record.trust === 'distrusted')
       return [];
-    if (isDistrustedRoot(models.publicRoots.store, known.facts.publicKeySha256)) return [];
-    return [cachedCertificate(fromBase64Url(known.facts.der))];
+    if (isDistrustedRoot(models.publicRoots.store, record.facts.publicKeySha256)) return [];
+    return [readCertificateCached(fromBase64Url(record.facts.der))];
   });
   return authorities.length > 0 ? authorities : undefined;
 }

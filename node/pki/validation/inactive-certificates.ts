@@ -19,8 +19,8 @@ export const INACTIVE_MAX = 5_000;
 export const PER_CHAIN_MAX = 2_000; // So that one CA cannot fill the file.
 const ENTRY_CHARS_MAX = 20_000; // A chain of four public certificates takes half of that.
 const TOTAL_CHARS_MAX = 30_000_000;
-const PROTECTED_MS = 14 * DAY_MS; // Time enough to review a pending CA.
-const UNUSED_MS = 90 * DAY_MS; // As long as a pending CA is listed.
+const EVICTION_GRACE_MS = 14 * DAY_MS; // Time enough to review a pending CA.
+const UNUSED_TTL_MS = 90 * DAY_MS; // As long as a pending CA is listed.
 
 const entrySchema = z.object({
   address: z.string(),
@@ -70,21 +70,21 @@ export class InactiveCertificates {
 
   constructor(layout: FileLayout) {
     this.#layout = layout;
-    for (const entry of readInactiveCertificates(layout)) this.#add(slotOf(entry));
+    for (const entry of readInactiveCertificates(layout)) this.#add(createSlot(entry));
     this.#isChanged = false;
   }
 
   /** Returns false if there is no room. */
-  keep(entry: InactiveCertificate): boolean {
-    const slot = slotOf(entry);
+  add(entry: InactiveCertificate): boolean {
+    const slot = createSlot(entry);
     if (slot.chars > ENTRY_CHARS_MAX) return false;
-    const before = this.#slots.get(addressKey(entry.address))?.get(slot.chain);
-    if (before) {
+    const existing = this.#slots.get(addressKey(entry.address))?.get(slot.chain);
+    if (existing) {
       // A replayed message must not bring back an older certificate.
-      if (before.entry.notBeforeMs > entry.notBeforeMs) return true;
-      const isOlder = (entry.announced?.signedAtMs ?? 0) < (before.entry.announced?.signedAtMs ?? 0);
-      const updated = isOlder ? slotOf({ ...entry, announced: before.entry.announced }) : slot;
-      this.#remove(before);
+      if (existing.entry.notBeforeMs > entry.notBeforeMs) return true;
+      const isOlder = (entry.announced?.signedAtMs ?? 0) < (existing.entry.announced?.signedAtMs ?? 0);
+      const updated = isOlder ? createSlot({ ...entry, announced: existing.entry.announced }) : slot;
+      this.#remove(existing);
       this.#add(updated);
       return true;
     }
@@ -92,7 +92,7 @@ export class InactiveCertificates {
     const isFull = (): boolean =>
       this.#order.size >= INACTIVE_MAX || this.#chars + slot.chars > TOTAL_CHARS_MAX;
     for (const oldest of this.#order) {
-      if (oldest.entry.lastAtMs > entry.lastAtMs - PROTECTED_MS || !(isFull() || isChainFull())) break;
+      if (oldest.entry.lastAtMs > entry.lastAtMs - EVICTION_GRACE_MS || !(isFull() || isChainFull())) break;
       if (!isChainFull() || oldest.chain === slot.chain) this.#remove(oldest);
     }
     if (isFull() || isChainFull()) return false;
@@ -100,7 +100,7 @@ export class InactiveCertificates {
     return true;
   }
 
-  ofAddress(address: string): InactiveCertificate[] {
+  findByAddress(address: string): InactiveCertificate[] {
     return [...(this.#slots.get(addressKey(address))?.values() ?? [])].map(({ entry }) => entry);
   }
 
@@ -108,8 +108,8 @@ export class InactiveCertificates {
     return [...this.#order].map(({ entry }) => entry);
   }
 
-  drop(entry: InactiveCertificate): void {
-    const slot = this.#slots.get(addressKey(entry.address))?.get(chainIdOf(entry));
+  remove(entry: InactiveCertificate): void {
+    const slot = this.#slots.get(addressKey(entry.address))?.get(computeChainId(entry));
     if (slot?.entry === entry) this.#remove(slot);
   }
 
@@ -126,19 +126,19 @@ export class InactiveCertificates {
     const address = addressKey(slot.entry.address);
     this.#slots.set(address, (this.#slots.get(address) ?? new Map<string, Slot>()).set(slot.chain, slot));
     this.#order.add(slot);
-    this.#count(slot, 1);
+    this.#updateCounts(slot, 1);
   }
 
   #remove(slot: Slot): void {
     const address = addressKey(slot.entry.address);
-    const ofAddress = this.#slots.get(address);
-    ofAddress?.delete(slot.chain);
-    if (ofAddress?.size === 0) this.#slots.delete(address);
+    const slotsByChain = this.#slots.get(address);
+    slotsByChain?.delete(slot.chain);
+    if (slotsByChain?.size === 0) this.#slots.delete(address);
     this.#order.delete(slot);
-    this.#count(slot, -1);
+    this.#updateCounts(slot, -1);
   }
 
-  #count({ chain, chars }: Slot, sign: 1 | -1): void {
+  #updateCounts({ chain, chars }: Slot, sign: 1 | -1): void {
     const count = (this.#perChain.get(chain) ?? 0) + sign;
     if (count === 0) this.#perChain.delete(chain);
     else this.#perChain.set(chain, count);
@@ -148,20 +148,20 @@ export class InactiveCertificates {
 }
 
 /** Without a verified issuer, a certificate stands alone: anyone can claim an issuer's name. */
-const chainIdOf = ({ issuers, sha256 }: InactiveCertificate): string =>
+const computeChainId = ({ issuers, sha256 }: InactiveCertificate): string =>
   issuers.length === 0 ? sha256 : hash('sha256', issuers.join());
 
-const slotOf = (entry: InactiveCertificate): Slot => ({
+const createSlot = (entry: InactiveCertificate): Slot => ({
   entry,
-  chain: chainIdOf(entry),
+  chain: computeChainId(entry),
   chars: JSON.stringify(entry).length,
 });
 
 export const isOutdated = ({ notAfterMs, lastAtMs }: InactiveCertificate, nowMs: number): boolean =>
-  notAfterMs < nowMs || lastAtMs < nowMs - UNUSED_MS;
+  notAfterMs < nowMs || lastAtMs < nowMs - UNUSED_TTL_MS;
 
 /** For other processes. `address` must be an `addressKey`. */
-export const inactiveSummaries = (
+export const readInactiveSummaries = (
   layout: FileLayout,
   address: string,
 ): z.infer<typeof inactiveSummarySchema>[] =>

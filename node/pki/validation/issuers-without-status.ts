@@ -8,27 +8,27 @@ import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts'
 import type { CertificateStatus, ValidatePort } from '#node/pki/revocation/port.ts';
 
 /** An administrator may add the issuer's CRL to the local folder at any time. */
-const CACHE_MS = 60_000;
+const CACHE_TTL_MS = 60_000;
 
-type StatusOfPath = (path: CertificatePath) => Promise<readonly CertificateStatus[]>;
+type PathStatusQuery = (path: CertificatePath) => Promise<readonly CertificateStatus[]>;
 
-export interface IssuersWithoutStatus {
+export interface NoStatusCache {
   /** Calls `query` unless every status on the path is cached. */
-  statusOf(path: CertificatePath, query: StatusOfPath): ReturnType<ValidatePort['statusOf']>;
+  getStatuses(path: CertificatePath, query: PathStatusQuery): ReturnType<ValidatePort['statusOf']>;
   clear(): void;
 }
 
-export function issuersWithoutStatus(nowMs: () => number): IssuersWithoutStatus {
+export function createNoStatusCache(nowMs: () => number): NoStatusCache {
   /** Keyed by the issuer's fingerprint. */
-  const known = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
+  const cache = new Map<string, { readonly status: CertificateStatus; readonly untilMs: number }>();
 
   function cachedStatus(certificate: X509Certificate, issuer: X509Certificate): CertificateStatus | null {
-    const result = known.get(issuer.sha256);
+    const result = cache.get(issuer.sha256);
     return result && result.untilMs > nowMs() && hasNoRevocationUrls(certificate) ? result.status : null;
   }
 
   return {
-    async statusOf(path, query) {
+    async getStatuses(path, query) {
       const issued = path.slice(0, -1).map((certificate, i) => ({ certificate, issuer: path[i + 1]! }));
       const cached = issued.flatMap(({ certificate, issuer }) => cachedStatus(certificate, issuer) ?? []);
       if (cached.length === issued.length) return cached;
@@ -36,11 +36,11 @@ export function issuersWithoutStatus(nowMs: () => number): IssuersWithoutStatus 
       for (const [i, { issuer }] of issued.entries()) {
         const status = statuses[i];
         if (status?.kind === 'unknown' && status.forAllOfIssuer)
-          known.set(issuer.sha256, { status, untilMs: nowMs() + CACHE_MS });
+          cache.set(issuer.sha256, { status, untilMs: nowMs() + CACHE_TTL_MS });
       }
       return statuses;
     },
-    clear: () => known.clear(),
+    clear: () => cache.clear(),
   };
 }
 

@@ -16,7 +16,7 @@ type FetchIssuers = (
 ) => Promise<readonly X509Certificate[]>;
 
 /** Returns the issuers fetched, if any. */
-export async function missingIssuers(
+export async function fetchMissingIssuers(
   leaf: X509Certificate,
   request: PathRequest,
   fetchIssuers: FetchIssuers,
@@ -26,13 +26,16 @@ export async function missingIssuers(
     const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
     const result = findPath(leaf, { ...request, intermediates });
     if (result.ok) return found;
-    const chain = chainOf(leaf, intermediates);
+    const chain = buildIssuerChain(leaf, intermediates);
     const top = chain.at(-1)!;
     if (result.problem !== 'no-path' || top.isSelfIssued)
-      return [...found, ...(await replacements(chain, result, { ...request, intermediates }, fetchIssuers))];
+      return [
+        ...found,
+        ...(await fetchReplacements(chain, result, { ...request, intermediates }, fetchIssuers)),
+      ];
     if (top.extensions.issuerUrls.length === 0) return found;
     const issuers = await fetchIssuers(top, true);
-    if (!issuers.some((item) => top.isSignedBy(item))) return found;
+    if (!issuers.some((issuer) => top.isSignedBy(issuer))) return found;
     found.push(...issuers);
   }
   return found;
@@ -42,7 +45,7 @@ export async function missingIssuers(
  * Fetches a replacement for a CA certificate at which the path fails: the renewal of an outdated one, or the cross-certificate
  * of a new root. Senders include whatever their key file had. Returns nothing unless that makes the path valid.
  */
-async function replacements(
+async function fetchReplacements(
   chain: readonly X509Certificate[],
   fault: PathFault,
   request: PathRequest,
@@ -63,14 +66,14 @@ async function replacements(
 const SIGNATURES_MAX = 64; // As in path building: a message may carry a hundred CAs with the same name.
 
 /** The leaf and the issuers above it, as far as SIGNATURES_MAX signature checks reach. */
-export function chainOf(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate[] {
+export function buildIssuerChain(leaf: X509Certificate, intermediates: CertificatePool): X509Certificate[] {
   const chain = [leaf];
   let signaturesLeft = SIGNATURES_MAX;
   for (;;) {
     const last = chain.at(-1) as X509Certificate;
     const next = intermediates
-      .issuersOf(last)
-      .find((item) => !chain.includes(item) && signaturesLeft-- > 0 && last.isSignedBy(item));
+      .findIssuers(last)
+      .find((issuer) => !chain.includes(issuer) && signaturesLeft-- > 0 && last.isSignedBy(issuer));
     if (!next) return chain;
     chain.push(next);
   }

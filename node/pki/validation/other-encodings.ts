@@ -4,12 +4,12 @@
  */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The stored certificates with the same signed content and another fingerprint. An erased one is known by its key and serial number. */
-export function otherEncodings(
+export function findOtherEncodings(
   { certificates }: Pick<ReadModels, 'certificates'>,
   certificate: X509Certificate,
 ): KnownCertificate[] {
@@ -17,8 +17,8 @@ export function otherEncodings(
   const isCandidate = ({ facts }: KnownCertificate): boolean =>
     facts.sha256 !== sha256 && facts.serial === serial;
   const stored = certificates
-    .ofKey(publicKeySha256)
+    .listByKey(publicKeySha256)
     .filter(isCandidate)
-    .filter(({ facts }) => certificate.hasSameContent(cachedCertificate(fromBase64Url(facts.der))));
-  return [...stored, ...certificates.blankOfKey(publicKeySha256).filter(isCandidate)];
+    .filter(({ facts }) => certificate.hasSameContent(readCertificateCached(fromBase64Url(facts.der))));
+  return [...stored, ...certificates.listErasedByKey(publicKeySha256).filter(isCandidate)];
 }

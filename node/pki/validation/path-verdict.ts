@@ -31,35 +31,35 @@ export interface PathVerdict {
 }
 
 /** `provenAtMs` is the time by which a time stamp proves that the signature existed, or null. */
-export function isRevokedFor(
+export function isRevokedAsOf(
   status: CertificateStatus,
   provenAtMs: number | null,
 ): status is CertificateStatus & { kind: 'revoked' } {
   return status.kind === 'revoked' && (provenAtMs === null || !isSignatureUnaffected(status, provenAtMs));
 }
 
-/** `statusOf` returns the status of each certificate except the anchor. */
-export async function pathVerdict(
+/** `getStatuses` returns the status of each certificate except the anchor. */
+export async function evaluatePaths(
   paths: Generator<CertificatePath, PathFault>,
   provenAtMs: number | null,
-  statusOf: (path: CertificatePath) => Promise<readonly CertificateStatus[]>,
+  getStatuses: (path: CertificatePath) => Promise<readonly CertificateStatus[]>,
 ): Promise<PathVerdict> {
   const compromisedKeys = new Set<string>();
   let best: PathVerdict | null = null;
   for (let checked = 0; checked < PATHS_MAX; ) {
     const next = paths.next();
     if (next.done && !best && next.value.problem === 'no-path')
-      return { ...noPath('not-trusted'), isUnanchored: true };
-    if (next.done) return best ?? noPath(PROBLEMS[next.value.problem] ?? 'not-trusted');
+      return { ...noPathVerdict('not-trusted'), isUnanchored: true };
+    if (next.done) return best ?? noPathVerdict(PROBLEMS[next.value.problem] ?? 'not-trusted');
     const path = next.value;
     // Another certificate for a compromised key does not help.
     if (path.some(({ publicKeySha256 }) => compromisedKeys.has(publicKeySha256))) continue;
     checked += 1;
-    const statuses = await statusOf(path);
+    const statuses = await getStatuses(path);
     const verdict = { ...summarise(statuses, provenAtMs), path };
     if (verdict.problem === null && !verdict.unchecked) return verdict;
-    if (statuses[0] && isRevokedFor(statuses[0], provenAtMs)) return verdict; // The leaf's issuer is the same on every path.
-    if (best === null || rankOf(verdict) < rankOf(best)) best = verdict;
+    if (statuses[0] && isRevokedAsOf(statuses[0], provenAtMs)) return verdict; // The leaf's issuer is the same on every path.
+    if (best === null || severity(verdict) < severity(best)) best = verdict;
     for (const [index, status] of statuses.entries()) {
       const isCompromised = status.kind === 'revoked' && /Compromise$/.test(status.reason);
       if (isCompromised) compromisedKeys.add(path[index]!.publicKeySha256);
@@ -68,7 +68,7 @@ export async function pathVerdict(
   return best!;
 }
 
-export const noPath = (problem: SignatureProblem): PathVerdict => ({
+export const noPathVerdict = (problem: SignatureProblem): PathVerdict => ({
   problem,
   unchecked: false,
   revokedLaterAtMs: null,
@@ -79,12 +79,12 @@ function summarise(
   statuses: readonly CertificateStatus[],
   provenAtMs: number | null,
 ): Omit<PathVerdict, 'path'> {
-  if (statuses.some((status) => isRevokedFor(status, provenAtMs))) return noPath('revoked');
+  if (statuses.some((status) => isRevokedAsOf(status, provenAtMs))) return noPathVerdict('revoked');
   const unknown = statuses.filter((status) => status.kind === 'unknown');
-  if (unknown.some(({ noSource }) => !noSource)) return noPath('revocation-unknown');
-  const later = statuses.flatMap((status) => (status.kind === 'revoked' ? [status.atMs] : []));
-  const revokedLaterAtMs = later.length > 0 ? Math.min(...later) : null;
+  if (unknown.some(({ noSource }) => !noSource)) return noPathVerdict('revocation-unknown');
+  const revokedTimes = statuses.flatMap((status) => (status.kind === 'revoked' ? [status.atMs] : []));
+  const revokedLaterAtMs = revokedTimes.length > 0 ? Math.min(...revokedTimes) : null;
   return { problem: null, unchecked: unknown.length > 0, revokedLaterAtMs };
 }
 
-const rankOf = ({ problem }: PathVerdict): number => (problem === null ? 0 : problem === 'revoked' ? 2 : 1);
+const severity = ({ problem }: PathVerdict): number => (problem === null ? 0 : problem === 'revoked' ? 2 : 1);

@@ -36,13 +36,13 @@ export interface CertificateValidator {
   /** Changes whenever earlier verdicts may be stale. */
   readonly revision: string;
   /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
-  mayEncrypt(certificate: EncryptionCandidate, atMs?: number): Promise<boolean>;
+  canEncrypt(certificate: EncryptionCandidate, atMs?: number): Promise<boolean>;
   /** Ignores the path if the certificate is explicitly trusted. An unknown status counts as not revoked. */
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
   /** Builds the path of a certificate that is not yet known. `others` are the accompanying certificates, in DER. */
-  pathToEncrypt(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<PathToEncrypt>;
+  buildEncryptionPath(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<EncryptionPath>;
   /** A valid path from these and the stored CAs to a trusted one, or null. Downloads nothing and ignores revocation. */
-  knownPath(
+  findKnownPath(
     certificate: Uint8Array,
     others: readonly Uint8Array[],
     usage: 'sign' | 'encrypt',
@@ -50,7 +50,7 @@ export interface CertificateValidator {
   validateSigner(request: SignerQuery): Promise<SignerResult>;
 }
 
-export interface PathToEncrypt {
+export interface EncryptionPath {
   /** The path to a trusted CA, leaf first, or null. */
   readonly path: readonly X509Certificate[] | null;
   /** Why it cannot be used for encryption now, or null if it can. */

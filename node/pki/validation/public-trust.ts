@@ -13,16 +13,19 @@ interface Models extends Pick<ReadModels, 'certificates'> {
 
 /** The CA keys that an operator has distrusted, in the root store or as a certificate. */
 export function distrustedKeys({ publicRoots, certificates }: Models): ReadonlySet<string> {
-  const refused = certificates
+  const rejected = certificates
     .authorities()
     .filter(({ trust, status }) => trust === 'distrusted' || status === 'revoked');
-  return new Set([...publicRoots.store.distrustedKeys, ...refused.map(({ facts }) => facts.publicKeySha256)]);
+  return new Set([
+    ...publicRoots.store.distrustedKeys,
+    ...rejected.map(({ facts }) => facts.publicKeySha256),
+  ]);
 }
 
 /** Roots are parsed when the first certificate is validated, and only once. */
 const parsed = new WeakMap<ListedRoot, X509Certificate>();
 
-function certificateOf(root: ListedRoot): X509Certificate {
+function parseRoot(root: ListedRoot): X509Certificate {
   const certificate = parsed.get(root) ?? readCertificate(fromBase64Url(root.der));
   parsed.set(root, certificate);
   return certificate;
@@ -36,10 +39,10 @@ export interface PublicTrust {
   /** Includes distrusted roots, so that a path to one fails for that reason and its CAs do not count as unknown. */
   readonly anchors: readonly X509Certificate[];
   /** Checks an otherwise valid path that ends at one of `anchors`. */
-  faultOf(path: CertificatePath): PathFault | null;
+  checkPath(path: CertificatePath): PathFault | null;
 }
 
-export function publicTrust(models: Models): PublicTrust {
+export function createPublicTrust(models: Models): PublicTrust {
   const approved = approvedRoots(models);
   const distrustAfter = new Map(
     approved.flatMap((root) =>
@@ -48,14 +51,14 @@ export function publicTrust(models: Models): PublicTrust {
   );
   const distrusted = approved.length > 0 ? distrustedKeys(models) : new Set();
   return {
-    anchors: approved.map(certificateOf),
-    faultOf(path) {
+    anchors: approved.map(parseRoot),
+    checkPath(path) {
       // By key, because a cross-certificate leads from a distrusted CA to another root.
-      const refused = path.find(
+      const distrustedCertificate = path.find(
         ({ publicKeySha256: key }) =>
           distrusted.has(key) || path[0]!.notBeforeMs > (distrustAfter.get(key) ?? Infinity),
       );
-      if (refused) return { problem: 'distrusted', certificate: refused };
+      if (distrustedCertificate) return { problem: 'distrusted', certificate: distrustedCertificate };
       // As in NSS, anyExtendedKeyUsage is no substitute for emailProtection.
       const notForEmail = path
         .slice(0, -1)
@@ -70,15 +73,18 @@ export function publicTrust(models: Models): PublicTrust {
  * by one, and whether an operator has distrusted that. Null if the store does not cover the CA. It does
  * not validate the chain, so it must not be used to trust another party's certificate.
  */
-export function publicStanding(
+export function publicTrustStatus(
   models: Models,
   chain: readonly X509Certificate[],
 ): 'trusted' | 'distrusted' | null {
-  const anchors = approvedRoots(models).map(certificateOf);
-  const covers = (root: X509Certificate, item: X509Certificate): boolean =>
-    item.sha256 === root.sha256 || (item.issuer.key === root.subject.key && item.isSignedBy(root));
-  const root = anchors.find((candidate) => chain.some((item) => covers(candidate, item)));
+  const anchors = approvedRoots(models).map(parseRoot);
+  const covers = (root: X509Certificate, certificate: X509Certificate): boolean =>
+    certificate.sha256 === root.sha256 ||
+    (certificate.issuer.key === root.subject.key && certificate.isSignedBy(root));
+  const root = anchors.find((candidate) => chain.some((certificate) => covers(candidate, certificate)));
   if (!root) return null;
   const distrusted = distrustedKeys(models);
-  return [...chain, root].some((item) => distrusted.has(item.publicKeySha256)) ? 'distrusted' : 'trusted';
+  return [...chain, root].some((certificate) => distrusted.has(certificate.publicKeySha256))
+    ? 'distrusted'
+    : 'trusted';
 }

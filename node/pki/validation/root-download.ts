@@ -4,7 +4,7 @@ import { CCADB_URL } from '#domain/pki/certificates/public-roots.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export const mayDownloadRoots = ({ tryOut }: Pick<Settings, 'tryOut'>): boolean =>
+export const canDownloadRoots = ({ tryOut }: Pick<Settings, 'tryOut'>): boolean =>
   !tryOut && process.env.SEALGATE_TEST_NO_ROOT_DOWNLOAD === undefined;
 
 /** Null if downloads are off, or come from a mirror, which may be inside the firewall. */
@@ -13,5 +13,5 @@ export function publicRootsHost(
   models: Pick<ReadModels, 'publicRoots'>,
 ): string | null {
   const { enabled, url } = models.publicRoots.store.settings;
-  return mayDownloadRoots(settings) && enabled && url === CCADB_URL ? new URL(url).host : null;
+  return canDownloadRoots(settings) && enabled && url === CCADB_URL ? new URL(url).host : null;
 }

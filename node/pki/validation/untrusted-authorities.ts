@@ -22,11 +22,11 @@ export const AUTHORITIES_MAX = 50; // More than anyone reviews. Each takes a few
 const CERTIFICATE_BYTES_MAX = 4096; // Public CAs' certificates are under 2 KB.
 const ADDRESSES_MAX = 5; // Only examples; the messages are counted separately.
 const ADDRESS_CHARS_MAX = 320;
-const UNUSED_MS = 90 * DAY_MS; // Keeps a sender who writes once a quarter.
+const UNUSED_TTL_MS = 90 * DAY_MS; // Keeps a sender who writes once a quarter.
 const SIGNERS_MAX = 2_000; // The signers whose CA is remembered between messages.
-const WRITE_MS = 500; // Batches the writes for many messages.
+const WRITE_DELAY_MS = 500; // Batches the writes for many messages.
 
-export const seenSchema = z.object({
+export const seenAuthoritySchema = z.object({
   /** The fingerprint of the CA's certificate. */
   sha256: z.string(),
   der: z.string(),
@@ -36,31 +36,28 @@ export const seenSchema = z.object({
   firstAtMs: z.number(),
   lastAtMs: z.number(),
 });
-export type SeenAuthority = z.infer<typeof seenSchema>;
+export type SeenAuthority = z.infer<typeof seenAuthoritySchema>;
 
-const fileSchema = z.object({ v: z.literal(1), authorities: z.array(seenSchema) });
+const fileSchema = z.object({ v: z.literal(1), authorities: z.array(seenAuthoritySchema) });
 
-export interface AuthorityWatch {
+export interface UntrustedCaTracker {
   /** Called by the validator with a signer's certificate and the untrusted top of its chain. */
-  untrusted(signer: X509Certificate, authority: X509Certificate): void;
+  recordUntrusted(signer: X509Certificate, authority: X509Certificate): void;
   /** Called when a message has passed through the pipeline. */
-  mail(verdict: Verdict): void;
+  recordMessage(verdict: Verdict): void;
   /** Removes erased addresses from the examples, and the CAs that are no longer used. */
-  forget(isErased: (address: string, sinceMs: number) => boolean): void;
+  prune(isErased: (address: string, sinceMs: number) => boolean): void;
   stop(): void;
 }
 
-export function watchAuthorities(
-  layout: Pick<Layout, 'seenAuthorities'>,
-  nowMs: () => number,
-): AuthorityWatch {
+export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => number): UntrustedCaTracker {
   const seen = new Map(readSeenAuthorities(layout).map((item) => [item.sha256, item]));
-  const authorityOf = new Map<string, X509Certificate>();
+  const caBySigner = new Map<string, X509Certificate>();
   let writeTimer: NodeJS.Timeout | null = null;
 
   function write(): void {
     writeTimer = null;
-    const path = layout.seenAuthorities;
+    const path = layout.seenCas;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
       replaceFile(path, JSON.stringify({ v: 1, authorities: [...seen.values()] }), FILE_MODE);
@@ -70,30 +67,31 @@ export function watchAuthorities(
   }
 
   return {
-    untrusted(signer, authority) {
+    recordUntrusted(signer, authority) {
       if (authority === signer || !isCa(authority) || authority.der.length > CERTIFICATE_BYTES_MAX) return;
-      if (authorityOf.size >= SIGNERS_MAX) authorityOf.clear();
-      authorityOf.set(signer.sha256, authority);
+      if (caBySigner.size >= SIGNERS_MAX) caBySigner.clear();
+      caBySigner.set(signer.sha256, authority);
     },
-    mail({ problem, signer }) {
+    recordMessage({ problem, signer }) {
       const hasNoPath = problem === 'not-trusted' || problem === 'issuer-unavailable';
-      const authority = hasNoPath && signer ? authorityOf.get(signer.fingerprint) : undefined;
+      const authority = hasNoPath && signer ? caBySigner.get(signer.fingerprint) : undefined;
       if (!authority || !signer) return;
       const atMs = nowMs();
       seen.set(authority.sha256, recordUse(seen.get(authority.sha256), authority, signer.addresses[0], atMs));
-      for (const { sha256, lastAtMs } of seen.values()) if (lastAtMs < atMs - UNUSED_MS) seen.delete(sha256);
-      if (seen.size > AUTHORITIES_MAX) seen.delete(leastUsed([...seen.values()], authority.sha256));
-      writeTimer ??= setTimeout(write, WRITE_MS);
+      for (const { sha256, lastAtMs } of seen.values())
+        if (lastAtMs < atMs - UNUSED_TTL_MS) seen.delete(sha256);
+      if (seen.size > AUTHORITIES_MAX) seen.delete(findLeastUsed([...seen.values()], authority.sha256));
+      writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
     },
-    forget(isErased) {
+    prune(isErased) {
       for (const item of seen.values()) {
         const addresses = item.addresses.filter((address) => !isErased(address, item.firstAtMs));
-        const isUnused = item.lastAtMs < nowMs() - UNUSED_MS;
+        const isUnused = item.lastAtMs < nowMs() - UNUSED_TTL_MS;
         if (!isUnused && addresses.length === item.addresses.length) continue;
-        // A CA that has no other signer may be the person's own.
+        // A CA that has no other signer may be the user's own.
         if (isUnused || addresses.length === 0) seen.delete(item.sha256);
         else seen.set(item.sha256, { ...item, addresses });
-        writeTimer ??= setTimeout(write, WRITE_MS);
+        writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
       }
     },
     stop() {
@@ -105,34 +103,34 @@ export function watchAuthorities(
 }
 
 function recordUse(
-  before: SeenAuthority | undefined,
+  previous: SeenAuthority | undefined,
   { sha256, der }: X509Certificate,
   address: string | undefined,
   atMs: number,
 ): SeenAuthority {
-  const others = (before?.addresses ?? []).filter((item) => item !== address);
+  const others = (previous?.addresses ?? []).filter((item) => item !== address);
   const latest = address === undefined ? [] : [address.slice(0, ADDRESS_CHARS_MAX)];
   return {
     sha256,
     der: toBase64Url(der),
     addresses: [...latest, ...others].slice(0, ADDRESSES_MAX),
-    mails: (before?.mails ?? 0) + 1,
-    firstAtMs: before?.firstAtMs ?? atMs,
+    mails: (previous?.mails ?? 0) + 1,
+    firstAtMs: previous?.firstAtMs ?? atMs,
     lastAtMs: atMs,
   };
 }
 
 /** A sender who creates a CA per message evicts their own entries, not those that partners use regularly. */
-function leastUsed(all: readonly SeenAuthority[], newest: string): string {
+function findLeastUsed(all: readonly SeenAuthority[], newest: string): string {
   const others = all.filter(({ sha256 }) => sha256 !== newest);
   const [least] = others.sort((a, b) => a.mails - b.mails || a.lastAtMs - b.lastAtMs);
   return least?.sha256 ?? newest;
 }
 
 /** Returns an empty list if the file is missing or unreadable. */
-export function readSeenAuthorities({ seenAuthorities }: Pick<Layout, 'seenAuthorities'>): SeenAuthority[] {
+export function readSeenAuthorities({ seenCas }: Pick<Layout, 'seenCas'>): SeenAuthority[] {
   try {
-    return fileSchema.parse(JSON.parse(readFileSync(seenAuthorities, 'utf8'))).authorities;
+    return fileSchema.parse(JSON.parse(readFileSync(seenCas, 'utf8'))).authorities;
   } catch {
     return [];
   }

@@ -23,14 +23,14 @@ interface Entry {
 export interface Lockout {
   /** Returns the milliseconds to wait. If that is 0, the attempt may proceed and is counted as failed. */
   attempt(account: string, address: string, nowMs: number): number;
-  /** Takes back the attempt made at `atMs`, which was neither right nor wrong. Earlier failures still count. */
+  /** Undoes the attempt made at `atMs`, which was neither right nor wrong. Earlier failures still count. */
   withdraw(account: string, address: string, atMs: number): void;
   /** Clears the failures of the account and the address. */
   succeeded(account: string, address: string): void;
 }
 
 /** Groups IPv6 addresses by /64, since a site has at least that (RFC 6177 §2). IPv4 addresses are returned unchanged. */
-export function networkOf(address: string): string {
+export function toNetworkKey(address: string): string {
   const plain = address.replace(/^::ffff:(?=\d+\.)/, '');
   if (!isIPv6(plain)) return plain;
   const [head = '', tail] = plain.split('%')[0]!.split('::');
@@ -43,27 +43,27 @@ export function networkOf(address: string): string {
 
 export function createLockout(): Lockout {
   const entries = new Map<string, Entry>();
-  const keysOf = (account: string, address: string): [string, number][] => [
+  const lockoutKeys = (account: string, address: string): [string, number][] => [
     [`account ${account.toLowerCase()}`, DELAY_ACCOUNT_MS_MAX],
-    [`address ${networkOf(address)}`, DELAY_ADDRESS_MS_MAX],
+    [`address ${toNetworkKey(address)}`, DELAY_ADDRESS_MS_MAX],
   ];
-  const current = (key: string, nowMs: number): Entry => {
-    const known = entries.get(key);
-    if (known && nowMs < known.lastMs) {
+  const getEntry = (key: string, nowMs: number): Entry => {
+    const existing = entries.get(key);
+    if (existing && nowMs < existing.lastMs) {
       // The clock was set back. Shift the delay so that it does not grow.
-      known.blockedUntilMs -= known.lastMs - nowMs;
-      known.lastMs = nowMs;
+      existing.blockedUntilMs -= existing.lastMs - nowMs;
+      existing.lastMs = nowMs;
     }
-    if (known && nowMs - known.lastMs < FORGET_AFTER_MS) return known;
+    if (existing && nowMs - existing.lastMs < FORGET_AFTER_MS) return existing;
     return { failures: 0, blockedUntilMs: 0, lastMs: nowMs };
   };
   return {
     attempt(account, address, nowMs) {
-      const keys = keysOf(account, address);
-      const wait = Math.max(...keys.map(([key]) => current(key, nowMs).blockedUntilMs - nowMs));
-      if (wait > 0) return wait;
+      const keys = lockoutKeys(account, address);
+      const waitMs = Math.max(...keys.map(([key]) => getEntry(key, nowMs).blockedUntilMs - nowMs));
+      if (waitMs > 0) return waitMs;
       for (const [key, maxMs] of keys) {
-        const entry = current(key, nowMs);
+        const entry = getEntry(key, nowMs);
         entry.failures += 1;
         entry.lastMs = nowMs;
         const excessFailures = entry.failures - FREE_FAILURES;
@@ -79,7 +79,7 @@ export function createLockout(): Lockout {
       return 0;
     },
     withdraw(account, address, atMs) {
-      for (const [key] of keysOf(account, address)) {
+      for (const [key] of lockoutKeys(account, address)) {
         const entry = entries.get(key);
         if (entry === undefined) continue;
         entry.failures -= 1;
@@ -87,7 +87,7 @@ export function createLockout(): Lockout {
       }
     },
     succeeded(account, address) {
-      for (const [key] of keysOf(account, address)) entries.delete(key);
+      for (const [key] of lockoutKeys(account, address)) entries.delete(key);
     },
   };
 }

@@ -10,7 +10,7 @@ import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 const USER_PRESENT = 0x01; // §6.1
 const USER_VERIFIED = 0x04;
-const FLAGS_AT = 32;
+const FLAGS_OFFSET = 32;
 const AUTHENTICATOR_DATA_BYTES_MIN = 37;
 
 const base64url = z
@@ -43,13 +43,13 @@ const registrationSchema = z.object({
 const assertionSchema = z.object({ id: base64url, client: base64url, data: base64url, signature: base64url });
 const clientSchema = z.object({ type: z.string(), challenge: z.string(), origin: z.string() });
 
-export const relyingPartyOf = (url: string): RelyingParty => {
+export const toRelyingParty = (url: string): RelyingParty => {
   const { origin, hostname } = new URL(url);
   return { origin, rpId: hostname };
 };
 
 /** `json` comes from the page's script. Returns null if it is malformed, or for another challenge or origin. */
-export function newPasskey(
+export function verifyRegistration(
   json: string,
   challenge: string,
   relyingParty: RelyingParty,
@@ -59,13 +59,16 @@ export function newPasskey(
   if (!created.success) return null;
   const { id, client, publicKey, data } = created.data;
   if (!matchesClientData(client, 'webauthn.create', challenge, relyingParty)) return null;
-  if (!matchesAuthenticatorData(Buffer.from(data, 'base64url'), relyingParty) || keyOf(publicKey) === null)
+  if (
+    !matchesAuthenticatorData(Buffer.from(data, 'base64url'), relyingParty) ||
+    parsePublicKey(publicKey) === null
+  )
     return null;
   return { id, publicKey, atMs };
 }
 
 /** Returns the passkey that signed the assertion (§7.2), or null. */
-export function signingPasskey(
+export function verifyAssertion(
   json: string,
   passkeys: readonly Passkey[],
   challenge: string,
@@ -75,8 +78,8 @@ export function signingPasskey(
   if (!assertion.success) return null;
   const { id, client, signature } = assertion.data;
   const data = Buffer.from(assertion.data.data, 'base64url');
-  const passkey = passkeys.find((one) => one.id === id);
-  const key = keyOf(passkey?.publicKey ?? '');
+  const passkey = passkeys.find((candidate) => candidate.id === id);
+  const key = parsePublicKey(passkey?.publicKey ?? '');
   if (
     !passkey ||
     !key ||
@@ -85,20 +88,22 @@ export function signingPasskey(
   ) {
     return null;
   }
-  const signed = Buffer.concat([data, digestOf(Buffer.from(client, 'base64url'))]);
+  const signed = Buffer.concat([data, sha256(Buffer.from(client, 'base64url'))]);
   const algorithm = key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
   return verify(algorithm, signed, key, Buffer.from(signature, 'base64url')) ? passkey : null;
 }
 
-/** The passkey id and user-verification flag that an assertion claims. Trust them only after `signingPasskey` has succeeded. */
-export function claimOfPasskey(json: string): { readonly id: string; readonly isVerified: boolean } | null {
+/** The passkey id and user-verification flag that an assertion claims. Trust them only after `verifyAssertion` has succeeded. */
+export function readAssertionClaims(
+  json: string,
+): { readonly id: string; readonly isVerified: boolean } | null {
   const assertion = assertionSchema.safeParse(parseJsonOrNull(json));
   if (!assertion.success) return null;
-  const flags = Buffer.from(assertion.data.data, 'base64url')[FLAGS_AT] ?? 0;
+  const flags = Buffer.from(assertion.data.data, 'base64url')[FLAGS_OFFSET] ?? 0;
   return { id: assertion.data.id, isVerified: (flags & USER_VERIFIED) !== 0 };
 }
 
-const digestOf = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest();
+const sha256 = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest();
 
 function matchesClientData(
   client: string,
@@ -117,11 +122,11 @@ function matchesClientData(
 
 function matchesAuthenticatorData(data: Buffer, { rpId }: RelyingParty): boolean {
   if (data.length < AUTHENTICATOR_DATA_BYTES_MIN) return false;
-  const isPresent = ((data[FLAGS_AT] ?? 0) & USER_PRESENT) !== 0;
-  return isPresent && timingSafeEqual(data.subarray(0, FLAGS_AT), digestOf(rpId));
+  const isPresent = ((data[FLAGS_OFFSET] ?? 0) & USER_PRESENT) !== 0;
+  return isPresent && timingSafeEqual(data.subarray(0, FLAGS_OFFSET), sha256(rpId));
 }
 
-function keyOf(spki: string): KeyObject | null {
+function parsePublicKey(spki: string): KeyObject | null {
   try {
     const key = createPublicKey({ key: Buffer.from(spki, 'base64url'), format: 'der', type: 'spki' });
     return ['ec', 'ed25519', 'rsa'].includes(key.asymmetricKeyType ?? '') ? key : null;

@@ -3,7 +3,7 @@ import { BlockList, isIP, isIPv6 } from 'node:net';
 
 export type PeerMatcher = (peer: string) => boolean;
 
-export function blockListOf(ranges: readonly string[]): BlockList {
+export function toBlockList(ranges: readonly string[]): BlockList {
   const list = new BlockList();
   for (const range of ranges) {
     const [address = '', prefix] = range.split('/');
@@ -14,9 +14,9 @@ export function blockListOf(ranges: readonly string[]): BlockList {
 }
 
 /** Takes CIDR ranges. An IPv4-mapped IPv6 address counts as IPv4, and an invalid address never matches. */
-export function peersIn(ranges: readonly string[]): PeerMatcher {
-  const list = blockListOf(ranges);
+export function createPeerMatcher(ranges: readonly string[]): PeerMatcher {
+  const list = toBlockList(ranges);
   return (peer) => isIP(peer) !== 0 && list.check(peer, isIPv6(peer) ? 'ipv6' : 'ipv4');
 }
 
-export const isLoopbackPeer: PeerMatcher = peersIn(['127.0.0.0/8', '::1']);
+export const isLoopbackPeer: PeerMatcher = createPeerMatcher(['127.0.0.0/8', '::1']);

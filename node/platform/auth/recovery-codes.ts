@@ -3,13 +3,13 @@ import { createHash, randomBytes } from 'node:crypto';
 
 const RECOVERY_CODES = 8;
 const RECOVERY_GROUPS = 7; // Seven groups of four 5-bit characters: 140 bits, so a fast hash is enough.
-const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford's Base32 has no look-alike characters.
+const ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz'; // Crockford's Base32 has no look-alike characters.
 
 /** Returns the codes, to be shown once, and the digests to store. */
 export function newRecoveryCodes(): { readonly codes: readonly string[]; readonly digests: string[] } {
   const codes = Array.from({ length: RECOVERY_CODES }, () =>
     Array.from({ length: RECOVERY_GROUPS }, () =>
-      [...randomBytes(4)].map((byte) => LETTERS[byte & 31]).join(''),
+      [...randomBytes(4)].map((byte) => ALPHABET[byte & 31]).join(''),
     ).join('-'),
   );
   return { codes, digests: codes.map(recoveryDigest) };

@@ -23,15 +23,15 @@ export const hmac = (key: Uint8Array, text: string): Buffer =>
 export const sha256 = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
 /** RFC 5802 §3. Runs in the thread pool, so it does not block mail. */
-async function keysOf(password: string, salt: Uint8Array, rounds: number) {
+async function deriveKeys(password: string, salt: Uint8Array, rounds: number) {
   const salted = await promisify(pbkdf2)(password.normalize('NFKC'), salt, rounds, KEY_BYTES, 'sha256');
   return { storedKey: sha256(hmac(salted, 'Client Key')), serverKey: hmac(salted, 'Server Key') };
 }
 
 /** `sibling` is the verifier of the device's other password. Both must share a salt, because a client is sent only one. */
-export async function verifierText(password: string, sibling: string | null): Promise<string> {
+export async function createVerifier(password: string, sibling: string | null): Promise<string> {
   const salt = sibling === null ? randomBytes(SALT_BYTES) : readVerifier(sibling).salt;
-  const { storedKey, serverKey } = await keysOf(password, salt, ROUNDS);
+  const { storedKey, serverKey } = await deriveKeys(password, salt, ROUNDS);
   const [salted, stored, server] = [salt, storedKey, serverKey].map((bytes) => bytes.toString('base64'));
   return `SCRAM-SHA-256$${ROUNDS}:${salted}$${stored}:${server}`;
 }
@@ -53,5 +53,5 @@ export async function passwordMatches(
   password: string,
   { salt, rounds, storedKey }: ScramVerifier,
 ): Promise<boolean> {
-  return timingSafeEqual((await keysOf(password, salt, rounds)).storedKey, storedKey);
+  return timingSafeEqual((await deriveKeys(password, salt, rounds)).storedKey, storedKey);
 }

@@ -11,7 +11,7 @@ const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'; // RFC 4648 §6
 /** Returns Base32, which apps accept as typed input. */
 export function newTotpSecret(): string {
   const bits = [...randomBytes(SECRET_BYTES)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
-  return (bits.match(/.{5}/g) ?? []).map((five) => BASE32[Number.parseInt(five, 2)]).join('');
+  return (bits.match(/.{5}/g) ?? []).map((group) => BASE32[Number.parseInt(group, 2)]).join('');
 }
 
 /** The content of the QR code (github.com/google/google-authenticator/wiki/Key-Uri-Format). */
@@ -25,7 +25,7 @@ export function totpCode(secret: string, step: number): string {
   const bits = [...secret]
     .map((character) => BASE32.indexOf(character).toString(2).padStart(5, '0'))
     .join('');
-  const key = Buffer.from((bits.match(/.{8}/g) ?? []).map((eight) => Number.parseInt(eight, 2)));
+  const key = Buffer.from((bits.match(/.{8}/g) ?? []).map((byteBits) => Number.parseInt(byteBits, 2)));
   const counter = Buffer.alloc(8);
   counter.writeBigUInt64BE(BigInt(step));
   const digest = createHmac('sha1', key).update(counter).digest();
@@ -33,13 +33,13 @@ export function totpCode(secret: string, step: number): string {
   return String(number % 10 ** DIGITS).padStart(DIGITS, '0');
 }
 
-export const isTotpShaped = (input: string): boolean => input.replace(/\s/g, '').length === DIGITS;
+export const looksLikeTotp = (input: string): boolean => input.replace(/\s/g, '').length === DIGITS;
 
 /**
  * Returns the step that the code belongs to, or null. Only steps after `usedStep` count, so each code works once (RFC
  * 6238 §5.2).
  */
-export function totpStepOf(secret: string, input: string, usedStep: number, nowMs: number): number | null {
+export function findTotpStep(secret: string, input: string, usedStep: number, nowMs: number): number | null {
   const code = Buffer.from(input.replace(/\s/g, ''));
   if (code.length !== DIGITS) return null;
   const now = Math.floor(nowMs / TOTP_STEP_MS);

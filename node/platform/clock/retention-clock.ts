@@ -6,12 +6,12 @@ import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 
 const STEP_MS_MAX = DAY_MS; // Allows for a corrected time zone, or a machine that was suspended overnight.
 const DOWNTIME_MS_MAX = 180 * DAY_MS; // Downtime looks like a jump. A wrong year is more likely than a longer one.
 const PAUSE_MS = 3 * DAY_MS; // Outlasts a weekend.
-const SAVE_EVERY_MS = 7 * DAY_MS; // Rarely, so that the disk of an idle gateway can rest.
+const SAVE_INTERVAL_MS = 7 * DAY_MS; // Rarely, so that the disk of an idle gateway can rest.
 
 const stateSchema = z.object({ trustedMs: z.number(), jumpedToMs: z.number().nullable() });
 
@@ -22,8 +22,11 @@ export interface RetentionClock {
   pausedUntilMs(): number | null;
 }
 
-export function retentionClock(path: string, elapsedMs = (): number => performance.now()): RetentionClock {
-  let saved = readSaved(path, stateSchema);
+export function createRetentionClock(
+  path: string,
+  elapsedMs = (): number => performance.now(),
+): RetentionClock {
+  let saved = readJsonFile(path, stateSchema);
   let trustedMs = saved?.trustedMs ?? null;
   let jumpedToMs = saved?.jumpedToMs ?? null;
   /** The monotonic time of `trustedMs`; null if that is from before the start. */
@@ -36,7 +39,10 @@ export function retentionClock(path: string, elapsedMs = (): number => performan
   }
 
   function save(state: z.infer<typeof stateSchema>): void {
-    if (saved?.jumpedToMs === state.jumpedToMs && Math.abs(state.trustedMs - saved.trustedMs) < SAVE_EVERY_MS)
+    if (
+      saved?.jumpedToMs === state.jumpedToMs &&
+      Math.abs(state.trustedMs - saved.trustedMs) < SAVE_INTERVAL_MS
+    )
       return;
     try {
       replaceFile(path, JSON.stringify(state), FILE_MODE);

@@ -1,4 +1,4 @@
 /** Puts an IPv6 address in brackets, for use before `:port`. */
 import { isIP } from 'node:net';
 
-export const bracketed = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);
+export const bracketHost = (host: string): string => (isIP(host) === 6 ? `[${host}]` : host);

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isCollection, isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { isPlainObject, withEntry } from './entry-paths.ts';
-import { yamlSource } from './read-yaml.ts';
+import { normaliseYaml } from './read-yaml.ts';
 
 export interface EntryChange {
   /** `['web', 'port']` */
@@ -14,7 +14,7 @@ export interface EntryChange {
 /** Returns a node for `value` that reuses as much of `node` as possible, because comments are attached to nodes. */
 function updateNode(document: Document, node: unknown, value: unknown): unknown {
   const hasValue = (item: unknown, expected: unknown): boolean =>
-    isDeepStrictEqual((item as { toJS?(d: Document): unknown } | null)?.toJS?.(document), expected);
+    isDeepStrictEqual((item as { toJS?(doc: Document): unknown } | null)?.toJS?.(document), expected);
   if (hasValue(node, value)) return node;
   if (isMap(node) && isPlainObject(value)) {
     node.items = node.items.filter(({ key }) => Object.hasOwn(value, String(key)));
@@ -44,10 +44,12 @@ function updateNode(document: Document, node: unknown, value: unknown): unknown 
 }
 
 /** `text` must be valid YAML. Returns null if an anchor would spread the change to other entries or lose its aliases. */
-export function changedYaml(text: string, changes: readonly EntryChange[]): string | null {
-  const document: Document = parseDocument(yamlSource(text));
+export function applyYamlChanges(text: string, changes: readonly EntryChange[]): string | null {
+  const document: Document = parseDocument(normaliseYaml(text));
   const expected: unknown = JSON.parse(
-    JSON.stringify(changes.reduce((whole, c) => withEntry(whole, c.path, c.value), document.toJS() ?? {})),
+    JSON.stringify(
+      changes.reduce((result, change) => withEntry(result, change.path, change.value), document.toJS() ?? {}),
+    ),
   );
   try {
     document.contents = updateNode(document, document.contents, expected) as Document['contents'];

@@ -10,8 +10,8 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import { changedYaml, type EntryChange } from './changed-yaml.ts';
-import { readSettingsText, settingsOfText } from './load-settings.ts';
+import { applyYamlChanges, type EntryChange } from './changed-yaml.ts';
+import { parseSettingsText, readSettingsText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
@@ -31,21 +31,21 @@ export interface SettingsDraft {
 type RunningSettings = Pick<Settings, 'file' | 'data'>;
 
 /** The file's path, or the path where the next start will look for it. */
-export const settingsFileOf = ({ file }: RunningSettings): string => file ?? resolve(SETTINGS_FILE);
+export const settingsFilePath = ({ file }: RunningSettings): string => file ?? resolve(SETTINGS_FILE);
 
 /** The file's text or, if there is no file, an equivalent of the defaults. */
 export function settingsText(running: RunningSettings): string {
-  const file = settingsFileOf(running);
+  const file = settingsFilePath(running);
   if (!existsSync(file)) {
     const relativeData = relative(dirname(file), running.data);
     const data = JSON.stringify(relativeData.startsWith('..') ? running.data : relativeData || '.');
     return `# Settings of this machine. All keys: docs/reference/configuration.md\n\ndata: ${data}\ntryOut: true\n`;
   }
-  const written = readSettingsText(file, file);
+  const configText = readSettingsText(file, file);
   // A file with undecodable characters must be fixed by hand, because its meaning is unknown.
-  const loss = written.lossIn(settingsOfText(written, file, file, running.data));
-  if (loss) throw new SettingsError(`${loss.place}: ${loss.problem}`);
-  return written.text;
+  const encodingLoss = configText.findEncodingLoss(parseSettingsText(configText, file, file, running.data));
+  if (encodingLoss) throw new SettingsError(`${encodingLoss.place}: ${encodingLoss.problem}`);
+  return configText.text;
 }
 
 /**
@@ -57,11 +57,11 @@ export function draftSettings(
   changes: readonly EntryChange[],
   shared: SettingsDraft['shared'] = unchangedShared(running),
 ): SettingsDraft {
-  const file = settingsFileOf(running);
+  const file = settingsFilePath(running);
   const read = (text: string, values: readonly SharedValue[]): Settings =>
-    settingsOfText({ text, lossIn: () => null }, file, basename(file), running.data, values);
+    parseSettingsText({ text, findEncodingLoss: () => null }, file, basename(file), running.data, values);
   const before = settingsText(running);
-  const after = changes.length === 0 ? before : changedYaml(before, changes);
+  const after = changes.length === 0 ? before : applyYamlChanges(before, changes);
   if (after === null)
     throw new SettingsError(`${file}: this entry is shared with others by an anchor (&): change it by hand`);
   const settings = read(after, shared.after);
@@ -75,7 +75,7 @@ export function rejectNewFindings(before: Settings, after: Settings): void {
   const known = new Set(findings(before).map(({ problem }) => problem));
   const newFindings = findings(after).filter(({ problem }) => !known.has(problem));
   if (newFindings.length > 0)
-    throw new SettingsError(newFindings.map((i) => `${i.place}: ${i.problem}`).join('\n'));
+    throw new SettingsError(newFindings.map((finding) => `${finding.place}: ${finding.problem}`).join('\n'));
 }
 
 function unchangedShared({ data }: RunningSettings): SettingsDraft['shared'] {
@@ -84,13 +84,13 @@ function unchangedShared({ data }: RunningSettings): SettingsDraft['shared'] {
 }
 
 /** Resolves a symbolic link, so that it is preserved. */
-const realFile = (file: string): string => (existsSync(file) ? realpathSync(file) : file);
+const resolveSymlink = (file: string): string => (existsSync(file) ? realpathSync(file) : file);
 
-const previousOf = (file: string): string => `${realFile(file)}.before`;
+const backupPath = (file: string): string => `${resolveSymlink(file)}.before`;
 
 /** False if the administrator has made the file or its folder read-only. */
 export function canWriteSettings(running: RunningSettings): boolean {
-  const file = realFile(settingsFileOf(running));
+  const file = resolveSymlink(settingsFilePath(running));
   try {
     for (const path of [dirname(file), file].filter(existsSync)) accessSync(path, constants.W_OK);
     return true;
@@ -99,7 +99,7 @@ export function canWriteSettings(running: RunningSettings): boolean {
   }
 }
 
-function replace(path: string, content: string | Uint8Array, mode: number): void {
+function replaceAtomically(path: string, content: string | Uint8Array, mode: number): void {
   try {
     // Everyone who could read the file still can, whatever the umask.
     replaceFile(path, content, mode, { sync: 'fsync', exclusive: true, ignoreUmask: true, suffix: '.new' });
@@ -113,21 +113,21 @@ function replace(path: string, content: string | Uint8Array, mode: number): void
   }
 }
 
-const modeOf = (file: string): number => (existsSync(file) ? statSync(file).mode & 0o777 : 0o644);
+const fileMode = (file: string): number => (existsSync(file) ? statSync(file).mode & 0o777 : 0o644);
 
 export function writeSettings({ file, before, after, settings }: SettingsDraft): void {
   if (!canWriteSettings(settings))
     throw new SettingsError(`The gateway's user may not write ${file} or its folder: change it by hand`);
   if (settingsText(settings) !== before)
     throw new SettingsError(`${file} was changed in the meantime: reload it`);
-  replace(previousOf(file), existsSync(file) ? readFileSync(file) : before, modeOf(file));
-  replace(realFile(file), after, modeOf(file));
+  replaceAtomically(backupPath(file), existsSync(file) ? readFileSync(file) : before, fileMode(file));
+  replaceAtomically(resolveSymlink(file), after, fileMode(file));
 }
 
 /** Restores the version from before the last `writeSettings`. Returns false if there is none. */
 export function restorePreviousSettings(running: RunningSettings): boolean {
-  const file = settingsFileOf(running);
-  if (!existsSync(previousOf(file))) return false;
-  replace(realFile(file), readFileSync(previousOf(file)), modeOf(file));
+  const file = settingsFilePath(running);
+  if (!existsSync(backupPath(file))) return false;
+  replaceAtomically(resolveSymlink(file), readFileSync(backupPath(file)), fileMode(file));
   return true;
 }

@@ -6,10 +6,12 @@ export const isPlainObject = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Returns a copy. An undefined value removes the entry. */
-export function withEntry(whole: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
+export function withEntry(root: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
   if (key === undefined) return value;
-  if (value === undefined && !(isPlainObject(whole) && Object.hasOwn(whole, key))) return whole;
-  const parts = isPlainObject(whole) ? whole : {};
+  if (value === undefined && !(isPlainObject(root) && Object.hasOwn(root, key))) return root;
+  const parts = isPlainObject(root) ? root : {};
   const inner = withEntry(Object.hasOwn(parts, key) ? parts[key] : undefined, rest, value);
-  return Object.fromEntries(Object.entries({ ...parts, [key]: inner }).filter(([, v]) => v !== undefined));
+  return Object.fromEntries(
+    Object.entries({ ...parts, [key]: inner }).filter(([, item]) => item !== undefined),
+  );
 }

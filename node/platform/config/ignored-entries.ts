@@ -3,11 +3,11 @@
  * anyway, so that a file that once worked cannot block an upgrade.
  */
 import { stringify } from 'yaml';
-import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
 import { passwordTarget } from './merge-shared.ts';
 import { hasStoredPassword } from './route-passwords.ts';
 import type { IgnoredSetting, Settings } from './settings.ts';
-import { isProxyRange, isRange, parseNextHop, routeDomain } from './written-settings.ts';
+import { isProxyRange, isRange, parseNextHop, parseRouteDomain } from './written-settings.ts';
 
 type Route = Settings['send']['routes'][number];
 type Path = readonly (string | number)[];
@@ -25,12 +25,12 @@ export function withoutIgnored(
   report: Report,
 ): Settings {
   const { send, web, portal, publish, fetch } = settings;
-  const usable = (path: Path, list: readonly string[], isValid: (text: string) => boolean): string[] =>
+  const keepValid = (path: Path, list: readonly string[], isValid: (text: string) => boolean): string[] =>
     list.filter((text) => {
       if (isValid(text)) return true;
       const items = rawValueAt(path);
-      const at = Array.isArray(items) ? items.findIndex((item) => String(item).includes(text)) : -1;
-      report(at < 0 ? path : [...path, at], `'${text}' ${RANGE}`);
+      const index = Array.isArray(items) ? items.findIndex((item) => String(item).includes(text)) : -1;
+      report(index < 0 ? path : [...path, index], `'${text}' ${RANGE}`);
       return false;
     });
   return {
@@ -42,7 +42,7 @@ export function withoutIgnored(
         const hasPort = rawValueAt([...path, 'port']) !== undefined;
         const needsPassword = route.user !== undefined && !route.passwordFile;
         if (settings.shared?.includes('send.routes') && needsPassword && !hasPassword(route))
-          report([...path, 'user'], missingPassword(route));
+          report([...path, 'user'], missingPasswordMessage(route));
         if (route.name !== undefined && send.routes.findIndex(({ name }) => name === route.name) < i)
           report([...path, 'name'], `an earlier route is also named '${route.name}'`);
         return expandRoute(
@@ -52,16 +52,16 @@ export function withoutIgnored(
         );
       }),
     },
-    web: { ...web, trustedProxies: usable(['web', 'trustedProxies'], web.trustedProxies, isProxyRange) },
+    web: { ...web, trustedProxies: keepValid(['web', 'trustedProxies'], web.trustedProxies, isProxyRange) },
     portal: portal && {
       ...withCompleteTlsFiles(portal, report),
-      trustedProxies: usable(['portal', 'trustedProxies'], portal.trustedProxies, isProxyRange),
+      trustedProxies: keepValid(['portal', 'trustedProxies'], portal.trustedProxies, isProxyRange),
     },
     publish: publish && {
       ...publish,
-      trustedProxies: usable(['publish', 'trustedProxies'], publish.trustedProxies, isProxyRange),
+      trustedProxies: keepValid(['publish', 'trustedProxies'], publish.trustedProxies, isProxyRange),
     },
-    fetch: { ...fetch, allowPrivate: usable(['fetch', 'allowPrivate'], fetch.allowPrivate, isRange) },
+    fetch: { ...fetch, allowPrivate: keepValid(['fetch', 'allowPrivate'], fetch.allowPrivate, isRange) },
   };
 }
 
@@ -75,7 +75,7 @@ export function currentlyIgnored({ data, send, ignored = [] }: Settings): readon
   return isMissing ? ignored : ignored.filter(({ problem }) => !problem.startsWith(NO_PASSWORD));
 }
 
-function missingPassword(route: Route): string {
+function missingPasswordMessage(route: Route): string {
   const row = stringify(
     { ...passwordTarget(route), passwordFile: 'FILE' },
     { collectionStyle: 'flow', lineWidth: 0 },
@@ -86,10 +86,10 @@ function missingPassword(route: Route): string {
 /** `domain: a.example, b.example` expands to two routes. */
 function expandRoute(route: Route, path: Path, report: Report): Route[] {
   if (route.name !== undefined) return [route];
-  const domains = writtenAddresses(route.domain);
+  const domains = splitAddressInput(route.domain);
   if (domains.length === 0) report([...path, 'domain'], `names no domain: ${DOMAIN_SYNTAX_HINT}`);
   return domains.flatMap((text) => {
-    const domain = routeDomain(text);
+    const domain = parseRouteDomain(text);
     if (domain === null) report([...path, 'domain'], `'${text}' can never match: ${DOMAIN_SYNTAX_HINT}`);
     return [{ ...route, domain: domain ?? text }];
   });

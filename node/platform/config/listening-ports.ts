@@ -4,7 +4,7 @@ import { HEALTH_PORT, type Settings } from './settings.ts';
 type SettingPath = readonly (string | number)[];
 
 /** Each port with the path of its setting. */
-export function portsOf(settings: Settings): [SettingPath, number | 'none' | undefined][] {
+export function listListeningPorts(settings: Settings): [SettingPath, number | 'none' | undefined][] {
   const { receive, web, portal, webmail, publish, validate, health, cluster, mailboxPort } = settings;
   return [
     ...receive.listeners.map(({ port }, i): [SettingPath, number] => [
@@ -30,9 +30,9 @@ export function portsOf(settings: Settings): [SettingPath, number | 'none' | und
 }
 
 /** keepalived needs the health endpoint. Unless it is configured, it takes a loopback port that no other setting names. */
-export function healthEndpointOf(settings: Settings): Settings['health'] {
+export function resolveHealthEndpoint(settings: Settings): Settings['health'] {
   if (settings.health || settings.service.addresses.length === 0) return settings.health;
-  const taken = portsOf(settings).map(([, port]) => port);
+  const taken = listListeningPorts(settings).map(([, port]) => port);
   let port = HEALTH_PORT;
   while (taken.includes(port)) port += 1;
   return { address: '127.0.0.1', port };

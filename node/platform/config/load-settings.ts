@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
@@ -20,7 +20,7 @@ import { readYaml } from './read-yaml.ts';
 import { hasStoredPassword } from './route-passwords.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
-import { pathsIn, withAbsolutePaths } from './settings-files.ts';
+import { listPaths, withAbsolutePaths } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
 import { readSharedFile } from './shared-file.ts';
 import { readConfigText } from './written-text.ts';
@@ -46,10 +46,10 @@ function rejectUnshareable(
   settings: Settings,
   names: readonly string[],
   merged: unknown,
-  written: unknown,
+  fileValues: unknown,
 ): void {
-  const file = pathsIn(settingsSchema, settings).find(
-    ({ entry }) => valueAt(merged, entry) !== valueAt(written, entry),
+  const file = listPaths(settingsSchema, settings).find(
+    ({ entry }) => valueAt(merged, entry) !== valueAt(fileValues, entry),
   );
   const entry = names.find((name) => !isShareable(name)) ?? file?.entry.join('.');
   if (entry !== undefined)
@@ -68,34 +68,34 @@ function parseSettings(
     throw new SettingsError(
       yaml.problems.map(({ line, message }) => `${name}:${line}: ${message}`).join('\n'),
     );
-  const written = yaml.value ?? {};
-  const data = dataFolder(settingsSchema.shape.data.safeParse(valueAt(written, ['data'])).data ?? '');
-  const { merged, names: shared } = mergeShared(written, values ?? readSharedFile(data).values);
-  const placeOf = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
+  const fileValues = yaml.value ?? {};
+  const data = dataFolder(settingsSchema.shape.data.safeParse(valueAt(fileValues, ['data'])).data ?? '');
+  const { merged, names: shared } = mergeShared(fileValues, values ?? readSharedFile(data).values);
+  const formatLocation = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
     const [entry, fullPath] = [path.join('.') || '(top)', [...path, ...unknownKey]];
-    const isShared = shared.some((known) => `${fullPath.join('.')}.`.startsWith(`${known}.`));
-    return isShared && valueAt(written, fullPath) === undefined
+    const isShared = shared.some((sharedName) => `${fullPath.join('.')}.`.startsWith(`${sharedName}.`));
+    return isShared && valueAt(fileValues, fullPath) === undefined
       ? `shared setting ${entry}`
       : `${name}:${yaml.lineOf(fullPath)}: ${entry}`;
   };
   // Compiling the schema would take longer than this one use of it.
   const parsed = settingsSchema.safeParse(merged, { jitless: true });
   if (parsed.success) {
-    rejectUnshareable(parsed.data, shared, merged, written);
+    rejectUnshareable(parsed.data, shared, merged, fileValues);
     const openRelay = findOpenRelay(parsed.data);
     if (openRelay)
       throw new SettingsError(
-        `${placeOf(['receive', 'listeners', openRelay.index, 'peers'])}: ${openRelay.problem}`,
+        `${formatLocation(['receive', 'listeners', openRelay.index, 'peers'])}: ${openRelay.problem}`,
       );
     const conflict = findServiceConflict(parsed.data);
-    if (conflict) throw new SettingsError(`${placeOf(conflict.path)}: ${conflict.problem}`);
+    if (conflict) throw new SettingsError(`${formatLocation(conflict.path)}: ${conflict.problem}`);
     const ignored: IgnoredSetting[] = [];
     const settings = withoutIgnored(
       withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
       (path) => valueAt(merged, path),
       (route) => hasStoredPassword(data, route),
       (path, problem) => {
-        ignored.push({ place: placeOf(path), problem });
+        ignored.push({ place: formatLocation(path), problem });
       },
     );
     const warnings = yaml.warnings.map(({ line, key, message }) => ({
@@ -106,7 +106,7 @@ function parseSettings(
   }
   const messages = parsed.error.issues.map((issue) => {
     const unknown = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
-    return `${placeOf(issue.path, unknown)}: ${valueProblem(issue, valueAt(merged, issue.path))}`;
+    return `${formatLocation(issue.path, unknown)}: ${valueProblem(issue, valueAt(merged, issue.path))}`;
   });
   throw new SettingsError(messages.join('\n'));
 }
@@ -121,29 +121,29 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
     return { ...withDemoRoute(settings), data: dataFolder(settings.data) };
   }
   const name = file ?? SETTINGS_FILE;
-  return settingsOfText(readSettingsText(path, name), path, name, dataDir);
+  return parseSettingsText(readSettingsText(path, name), path, name, dataDir);
 }
 
 /** Parses the text as if it were the file at `path`. `shared` replaces the shared settings in the data folder. */
-export function settingsOfText(
-  { text, lossIn }: ReturnType<typeof readConfigText>,
+export function parseSettingsText(
+  { text, findEncodingLoss }: ReturnType<typeof readConfigText>,
   path: string,
   name: string,
   dataDir: string | undefined,
   shared?: readonly SharedValue[],
 ): Settings {
   const dataFolder = (data: string): string => (dataDir ? resolve(dataDir) : resolve(path, '..', data));
-  const read = parseSettings(text, name, dataFolder, shared);
-  const { ignored = [] } = read;
-  const settings = withAbsolutePaths(join(path, '..'), settingsSchema, read);
-  const encodingProblem = lossIn(read);
-  const whole = {
+  const parsed = parseSettings(text, name, dataFolder, shared);
+  const { ignored = [] } = parsed;
+  const settings = withAbsolutePaths(join(path, '..'), settingsSchema, parsed);
+  const encodingProblem = findEncodingLoss(parsed);
+  const result = {
     ...settings,
     ignored: encodingProblem === null ? ignored : [...ignored, encodingProblem],
     file: path,
-    data: dataFolder(read.data),
+    data: dataFolder(parsed.data),
   };
-  return settings.tryOut ? withDemoRoute(whole) : whole;
+  return settings.tryOut ? withDemoRoute(result) : result;
 }
 
 export function readSettingsText(path: string, name: string): ReturnType<typeof readConfigText> {
@@ -161,7 +161,8 @@ const paths = (names: string): Path[] => names.split(/\s+/).map((name) => name.s
 
 const LISTENERS = paths(`receive.submission.address web.address web.crl.address portal.address publish.address
   validate.ocsp.address webmail.address`);
-const OWN = paths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
+const HOST_ADDRESSES =
+  paths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
   cluster.peer.advertise cluster.etcd.address cluster.etcd.advertiseHost`);
 
 /**
@@ -171,12 +172,12 @@ const OWN = paths(`health.address webmail.linkAddress send.bindAddress send.bind
 function findServiceConflict(settings: Settings): { path: Path; problem: string } | null {
   const { addresses, name } = settings.service;
   if (addresses.length === 0) return null;
-  const isVirtual = peersIn(addresses.map((cidr) => cidr.replace(/\/.*/, '')));
+  const isVirtual = createPeerMatcher(addresses.map((cidr) => cidr.replace(/\/.*/, '')));
   const listeners = [
     ...settings.receive.listeners.map((_, index) => ['receive', 'listeners', index, 'address']),
     ...LISTENERS,
   ];
-  for (const path of [...listeners, ...OWN]) {
+  for (const path of [...listeners, ...HOST_ADDRESSES]) {
     const value = String(valueAt(settings, path) ?? '');
     const host = path.at(-1) === 'advertise' ? value.replace(/^\[|\]?:\d+$/g, '') : value;
     if (host.toLowerCase() === name)
@@ -185,7 +186,7 @@ function findServiceConflict(settings: Settings): { path: Path; problem: string 
         problem: `${host} is also service.name, which leads to either gateway. Use two different names`,
       };
     if (!isVirtual(host)) continue;
-    const advice = OWN.includes(path)
+    const advice = HOST_ADDRESSES.includes(path)
       ? "Use one of this machine's own addresses"
       : `Use ${isIP(host) === 6 ? '::' : '0.0.0.0'} or this machine's own address in that subnet; both also answer on ${host}`;
     return {

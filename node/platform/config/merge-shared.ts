@@ -4,7 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { type GatewayPlace, type SharedValue, valuesFor } from '#domain/admin/setup/shared-settings.ts';
+import {
+  type GatewayLocation,
+  resolveSharedValues,
+  type SharedValue,
+} from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import { isPlainObject, withEntry } from './entry-paths.ts';
 import { readYaml } from './read-yaml.ts';
@@ -18,57 +22,59 @@ type Credentials = NonNullable<Settings['send']['credentials']>[number];
 export const isOffInDemoMode = (name: string): boolean =>
   ['receive.listeners', 'receive.submission', 'service.addresses', 'webmail'].includes(name);
 
-function placeOf(written: unknown): GatewayPlace {
-  const node = settingsSchema.shape.node.safeParse(valueAt(written, ['node'])).data ?? '';
-  return { node, site: String(valueAt(written, ['cluster', 'site']) ?? '') };
+function gatewayPlace(fileValues: unknown): GatewayLocation {
+  const node = settingsSchema.shape.node.safeParse(valueAt(fileValues, ['node'])).data ?? '';
+  return { node, site: String(valueAt(fileValues, ['cluster', 'site']) ?? '') };
 }
 
 /** The shared values that apply to the gateway with this file, whether or not the file overrides them. */
-export function applicableValues(written: unknown, values: readonly SharedValue[]): SharedValue[] {
-  const isDemo = valueAt(written, ['tryOut']) === true;
-  return valuesFor(values, placeOf(written)).filter(({ name }) => !(isDemo && isOffInDemoMode(name)));
+export function applicableValues(fileValues: unknown, values: readonly SharedValue[]): SharedValue[] {
+  const isDemo = valueAt(fileValues, ['tryOut']) === true;
+  return resolveSharedValues(values, gatewayPlace(fileValues)).filter(
+    ({ name }) => !(isDemo && isOffInDemoMode(name)),
+  );
 }
 
-function parseValue({ name, value }: SharedValue, keepsUnits: boolean): unknown {
-  const plain = readYaml(value, { isLenient: true, keepsUnits: true });
+function parseValue({ name, value }: SharedValue, keepUnits: boolean): unknown {
+  const plain = readYaml(value, { isLenient: true, keepUnits: true });
   if ('problems' in plain) throw new SettingsError(`shared setting ${name}: ${plain.problems[0]?.message}`);
-  if (keepsUnits) return plain.value;
+  if (keepUnits) return plain.value;
   // The unit of a quantity depends on its key.
   const key = name.split('.').at(-1) ?? '';
   const keyed = readYaml(stringify({ [key]: plain.value }), { isLenient: true });
   return valueAt('value' in keyed ? keyed.value : null, [key]);
 }
 
-function withOwnAddresses(listeners: unknown, written: unknown): unknown {
+function withOwnAddresses(listeners: unknown, fileValues: unknown): unknown {
   if (!Array.isArray(listeners)) return listeners;
   return listeners.map((row) => {
-    const addresses = valueAt(written, ['receive', 'addresses']);
+    const addresses = valueAt(fileValues, ['receive', 'addresses']);
     const isListed =
       isPlainObject(addresses) && isPlainObject(row) && Object.hasOwn(addresses, `${row.name}`);
     return isListed ? { address: addresses[`${row.name}`], ...row } : row;
   });
 }
 
-/** `written` is the parsed file. `names` lists the entries that come from the shared settings, wholly or in part. */
+/** `fileValues` is the parsed file. `names` lists the entries that come from the shared settings, wholly or in part. */
 export function mergeShared(
-  written: unknown,
+  fileValues: unknown,
   values: readonly SharedValue[],
-  { keepsUnits = false } = {},
+  { keepsUnits: keepUnits = false } = {},
 ): { merged: unknown; names: string[] } {
-  let merged = written;
+  let merged = fileValues;
   const names: string[] = [];
-  for (const shared of applicableValues(written, values)) {
+  for (const shared of applicableValues(fileValues, values)) {
     const path = shared.name.split('.');
     // The schema rejects a file with a section of the wrong type, which merging would hide.
-    const sections = path.map((_, depth) => valueAt(written, path.slice(0, depth)));
+    const sections = path.map((_, depth) => valueAt(fileValues, path.slice(0, depth)));
     if (sections.some((section) => section !== undefined && !isPlainObject(section))) continue;
-    const own = valueAt(written, path);
-    const value = parseValue(shared, keepsUnits);
+    const fileValue = valueAt(fileValues, path);
+    const value = parseValue(shared, keepUnits);
     // A proxy is never combined, so that a shared address cannot receive this gateway's password.
-    const isCombined = isPlainObject(own) && isPlainObject(value) && shared.name !== 'fetch.proxy';
-    if (own !== undefined && !isCombined) continue;
-    const completed = shared.name === 'receive.listeners' ? withOwnAddresses(value, written) : value;
-    merged = withEntry(merged, path, isCombined ? { ...value, ...own } : completed);
+    const isCombined = isPlainObject(fileValue) && isPlainObject(value) && shared.name !== 'fetch.proxy';
+    if (fileValue !== undefined && !isCombined) continue;
+    const completed = shared.name === 'receive.listeners' ? withOwnAddresses(value, fileValues) : value;
+    merged = withEntry(merged, path, isCombined ? { ...value, ...fileValue } : completed);
     names.push(shared.name);
   }
   return { merged, names };

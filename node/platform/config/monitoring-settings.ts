@@ -3,14 +3,14 @@ import { z } from 'zod';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { editable } from './editable.ts';
 import { filePath, nonNegative } from './setting-schemas.ts';
-import { syslogAddress } from './syslog-address.ts';
+import { parseSyslogAddress } from './syslog-address.ts';
 
 export const logSettings = z.strictObject({
   /** If absent, logs go only to standard error. */
   syslog: z
     .string()
     .refine(
-      (text) => syslogAddress(text) !== null,
+      (text) => parseSyslogAddress(text) !== null,
       'udp://HOST, tcp://HOST or tls://HOST, also with a port, or unix:/dev/log',
     )
     .optional(),

@@ -3,7 +3,7 @@
  * connection can seem to come from the network's router. A listener that treated that address as inside would be an
  * open relay that signs mail (docs/install/container.md).
  */
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import type { Settings } from './settings.ts';
 import { isLoopback } from './written-settings.ts';
 
@@ -12,10 +12,10 @@ export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';
 
 /** Returns the first listener that treats one of them as inside, with an error message, or null. */
 export function findOpenRelay({ receive }: Settings): { index: number; problem: string } | null {
-  const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((one) => one !== '');
+  const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((entry) => entry !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {
     if (zone !== 'inside' || isLoopback(address)) continue;
-    const trusted = peers.length === 0 ? addresses[0] : addresses.find(peersIn(peers));
+    const trusted = peers.length === 0 ? addresses[0] : addresses.find(createPeerMatcher(peers));
     if (trusted === undefined) continue;
     const problem =
       `${trusted} would count as inside. Behind the port mapping of a container, strangers can seem to come from there, and could ` +

@@ -12,7 +12,7 @@
 import { mkdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { layoutOf } from './layout.ts';
+import { dataLayout } from './layout.ts';
 import type { Settings } from './settings.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
 
@@ -48,17 +48,17 @@ export function permissionArguments(settings: Settings, access: FileAccess): str
   for (const folder of [...access.folders, ...access.mustExist]) {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   }
-  const written = [...access.write, ...access.folders.flatMap((folder) => [folder, `${folder}/*`])];
-  const read = [
+  const writable = [...access.write, ...access.folders.flatMap((folder) => [folder, `${folder}/*`])];
+  const readable = [
     settings.file ?? resolve(SETTINGS_FILE),
-    `${layoutOf(settings.data).levels}/*`,
+    `${dataLayout(settings.data).levels}/*`,
     ...access.read.filter((path) => path !== undefined),
-    ...written,
+    ...writable,
   ];
   return [
     ...programOnlyArguments(),
     ...NETWORK,
-    ...read.map((path) => `--allow-fs-read=${path}`),
-    ...written.map((path) => `--allow-fs-write=${path}`),
+    ...readable.map((path) => `--allow-fs-read=${path}`),
+    ...writable.map((path) => `--allow-fs-write=${path}`),
   ];
 }

@@ -2,10 +2,10 @@
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { filePath } from './setting-schemas.ts';
-import { isRange, rangeList } from './written-settings.ts';
+import { isRange, splitRangeList } from './written-settings.ts';
 
 /** Normalises `*.example.org` and `.example.org` to `example.org`. Returns null if it is not a domain name. */
-export const exceptedDomain = (text: string): string | null =>
+export const parseExceptionDomain = (text: string): string | null =>
   /^[\d.]+$/.test(text) ? null : canonicalDomain(text.replace(/^\*?\./, ''));
 
 function isProxyUrl(text: string): boolean {
@@ -32,12 +32,12 @@ export const proxySettings = z
     /** Reached directly: domains with their subdomains, addresses and ranges. */
     except: z
       .preprocess(
-        rangeList,
+        splitRangeList,
         z.array(
           z
             .string()
             .refine(
-              (text) => isRange(text) || exceptedDomain(text) !== null,
+              (text) => isRange(text) || parseExceptionDomain(text) !== null,
               'a domain, an IP address or a range',
             ),
         ),

@@ -12,8 +12,8 @@ export class TextFileError extends Error {}
 /** PEM is ASCII, but the labels above each certificate may be in any encoding. */
 export function readPemFile(path: string): string {
   const bytes = readFileSync(path);
-  const read = decodeText(bytes);
-  return read.kind === 'text' ? read.text : bytes.toString('latin1');
+  const decoded = decodeText(bytes);
+  return decoded.kind === 'text' ? decoded.text : bytes.toString('latin1');
 }
 
 /** Returns PEM. Also accepts a single DER certificate, as Windows exports it. */
@@ -29,7 +29,7 @@ export function readCaFile(path: string): string {
 
 /** Strips the final line break that editors add. Everything else, including spaces, is part of the password. */
 export function readPasswordFile(path: string): string {
-  const read = decodeText(readFileSync(path));
-  if (read.kind === 'refused') throw new TextFileError(`${path}:${read.line}: ${read.reason}`);
-  return read.text.replace(/(?:\r\n|[\r\n])$/, '');
+  const decoded = decodeText(readFileSync(path));
+  if (decoded.kind === 'refused') throw new TextFileError(`${path}:${decoded.line}: ${decoded.reason}`);
+  return decoded.text.replace(/(?:\r\n|[\r\n])$/, '');
 }

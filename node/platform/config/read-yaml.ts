@@ -11,7 +11,7 @@ import {
   visit,
   type YAMLParseError,
 } from 'yaml';
-import { ambiguousNumber, implausibleNumber, parseQuantity } from '#domain/kernel/text/quantity.ts';
+import { checkAmbiguousNumber, checkImplausibleNumber, parseQuantity } from '#domain/kernel/text/quantity.ts';
 
 export interface YamlProblem {
   /** 1-based. */
@@ -29,10 +29,10 @@ interface ReadOptions {
   /** Reports ambiguous numbers as warnings, for a file that a gateway may already be running with. */
   readonly isLenient?: boolean;
   /** Leaves values such as `50MB` as text. */
-  readonly keepsUnits?: boolean;
+  readonly keepUnits?: boolean;
 }
 
-type ReadYaml =
+type YamlResult =
   | {
       readonly value: unknown;
       readonly warnings: readonly YamlWarning[];
@@ -52,7 +52,7 @@ const NBSP_INDENT = /^[ \u00a0]*\u00a0[ \u00a0]*/gm;
 const NBSP_AFTER_COLON = /(?<=^[ -]*[\w.]+:)\u00a0+/gm;
 
 /** Normalises line breaks and no-break spaces. */
-export function yamlSource(text: string): string {
+export function normaliseYaml(text: string): string {
   // YAML 1.2 §5.4: a lone carriage return also ends a line.
   const normalised = text.replace(/\r\n?/g, '\n');
   return normalised
@@ -60,8 +60,8 @@ export function yamlSource(text: string): string {
     .replace(NBSP_AFTER_COLON, ' ');
 }
 
-export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
-  const source = yamlSource(text);
+export function readYaml(text: string, options: ReadOptions = {}): YamlResult {
+  const source = normaliseYaml(text);
   const lines = new LineCounter();
   const document = parseDocument(source, { lineCounter: lines, uniqueKeys: true });
   const lineAt = (offset: number): number => lines.linePos(offset).line;
@@ -69,12 +69,14 @@ export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
     const found = document.errors.map((error) => {
       const line = lineAt(error.pos[0]);
       const [currentLine = '', nextLine = ''] = source.split('\n').slice(line - 1, line + 1);
-      return { line, message: /^ *\t/.test(nextLine) ? TAB_ON_NEXT_LINE : causeOf(error, currentLine) };
+      return { line, message: /^ *\t/.test(nextLine) ? TAB_ON_NEXT_LINE : describeError(error, currentLine) };
     });
     // One mistake often causes several errors on its line. The first is the most accurate.
-    return { problems: found.filter((p, i) => found.findIndex((first) => first.line === p.line) === i) };
+    return {
+      problems: found.filter((problem, i) => found.findIndex((first) => first.line === problem.line) === i),
+    };
   }
-  const unresolvedAliases = withoutAnchor(document).map((alias) => ({
+  const unresolvedAliases = findUnresolvedAliases(document).map((alias) => ({
     line: lineAt(alias.range?.[0] ?? 0),
     message: quotingAdvice(`*${alias.source}`),
   }));
@@ -84,7 +86,7 @@ export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
   try {
     const value: unknown = document.toJS({ maxAliasCount: ALIASES_MAX });
     const warnings = [...ambiguous, ...implausible].sort((a, b) => a.line - b.line);
-    return { value, warnings, lineOf: (path) => lineAt(offsetOf(document, path)) };
+    return { value, warnings, lineOf: (path) => lineAt(findOffset(document, path)) };
   } catch (error) {
     return { problems: [{ line: 1, message: (error as Error).message }] };
   }
@@ -94,7 +96,7 @@ export function readYaml(text: string, options: ReadOptions = {}): ReadYaml {
 function readNumbers(
   document: Document,
   lineAt: (offset: number) => number,
-  { keepsUnits }: ReadOptions,
+  { keepUnits }: ReadOptions,
 ): Record<'ambiguous' | 'implausible', YamlWarning[]> {
   const found = { ambiguous: [] as YamlWarning[], implausible: [] as YamlWarning[] };
   visit(document, {
@@ -105,11 +107,11 @@ function readNumbers(
       // In `accent: #0b4f8a`, the value is a comment.
       if (node.source === '' && /^[\da-f]{6}\s*$/i.test(node.comment ?? ''))
         found.ambiguous.push({ line, key, message: quotingAdvice(`#${node.comment?.trim()}`) });
-      if (typeof node.value === 'string' && !keepsUnits)
+      if (typeof node.value === 'string' && !keepUnits)
         node.value = parseQuantity(key, node.value.replace(/\s+/g, ' ')) ?? node.value;
       else if (typeof node.value === 'number') {
-        const ambiguity = ambiguousNumber(node.source ?? '');
-        const message = ambiguity ?? implausibleNumber(key, node.value);
+        const ambiguity = checkAmbiguousNumber(node.source ?? '');
+        const message = ambiguity ?? checkImplausibleNumber(key, node.value);
         if (message !== null) found[ambiguity ? 'ambiguous' : 'implausible'].push({ line, key, message });
       }
       if (TIMER_KEY.test(key) && typeof node.value === 'number' && node.value > TIMER_MS_MAX)
@@ -128,7 +130,7 @@ const quotingAdvice = (value: string): string =>
   `a value that begins with ${value[0]} must be quoted: "${value}"`;
 
 /** The library's errors name the grammar rule that was broken. These name the mistake. */
-function causeOf({ code, message }: YAMLParseError, line: string): string {
+function describeError({ code, message }: YAMLParseError, line: string): string {
   const value = /:\s+([^\s,\]}]+)/.exec(line)?.[1] ?? line.trim().replace(/^-\s+/, '');
   switch (code) {
     case 'BAD_ALIAS':
@@ -161,7 +163,7 @@ function causeOf({ code, message }: YAMLParseError, line: string): string {
 }
 
 /** YAML reads `domain: *.example.org` as an alias. */
-function withoutAnchor(document: Document): Alias[] {
+function findUnresolvedAliases(document: Document): Alias[] {
   const found: Alias[] = [];
   visit(document, {
     Alias(_key, alias) {
@@ -171,7 +173,7 @@ function withoutAnchor(document: Document): Alias[] {
   return found;
 }
 
-function offsetOf(document: Document, path: readonly PropertyKey[]): number {
+function findOffset(document: Document, path: readonly PropertyKey[]): number {
   let node: unknown = document.contents;
   let offset = 0;
   for (const step of path) {

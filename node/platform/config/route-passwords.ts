@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { layoutOf } from './layout.ts';
+import { dataLayout } from './layout.ts';
 import { passwordTarget } from './merge-shared.ts';
 import type { Settings } from './settings.ts';
 import { parseNextHop } from './written-settings.ts';
@@ -18,12 +18,12 @@ export function storedPasswordFile(data: string, route: Route): string {
   const host = (parsed?.host ?? route.host).toLowerCase();
   const target = passwordTarget({ ...route, host, port: parsed?.port ?? route.port });
   return join(
-    layoutOf(data).routePasswords,
+    dataLayout(data).routePasswords,
     createHash('sha256').update(JSON.stringify(target)).digest('hex'),
   );
 }
 
-/** Also true in a process that may not look, so that it reports no problem that it cannot see. */
+/** Also true in a process that may not read the file, so that it does not report a missing password. */
 export function hasStoredPassword(data: string, route: Route): boolean {
   const file = storedPasswordFile(data, route);
   return process.permission?.has('fs.read', file) === false || existsSync(file);

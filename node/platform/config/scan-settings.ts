@@ -58,12 +58,12 @@ export function scannerAddress({ type, server, socket }: Scanner): ScannerAddres
 export const scannerName = ({ type, server, socket }: Scanner): string =>
   type === 'icap' ? (server ?? type) : `${type} ${server ?? socket ?? DEBIAN_CLAMD_SOCKET}`;
 
-export const sizeLimitOf = ({ type, sizeBytesMax }: Scanner): number =>
+export const scannerSizeLimit = ({ type, sizeBytesMax }: Scanner): number =>
   sizeBytesMax ?? TYPES[type].sizeBytesMax;
 
 /** How much it reads of a file in an archive. An ICAP server's limit is on the request, not on the engine behind it. */
 export const memberSizeLimit = (scanner: Scanner): number =>
-  Math.max(sizeLimitOf(scanner), scanner.type === 'icap' ? TYPES.clamd.sizeBytesMax : 0);
+  Math.max(scannerSizeLimit(scanner), scanner.type === 'icap' ? TYPES.clamd.sizeBytesMax : 0);
 
 const scanner = scannerFields.superRefine((row, context) => {
   const report = (key: keyof Scanner, message: string): void =>

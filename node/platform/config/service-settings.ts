@@ -6,7 +6,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { editable } from './editable.ts';
-import { rangeList } from './written-settings.ts';
+import { splitRangeList } from './written-settings.ts';
 
 const ADDRESSES_MAX = 16;
 const DNS_NAME = /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z][a-z0-9-]{0,61}[a-z0-9]$/;
@@ -35,7 +35,7 @@ export const serviceSettings = z.strictObject({
   addresses: editable(
     z
       .preprocess(
-        rangeList,
+        splitRangeList,
         z
           .array(z.string().refine(isVirtualAddress, 'a host address with its prefix, such as 192.0.2.10/24'))
           .max(ADDRESSES_MAX),

@@ -22,7 +22,7 @@ export interface NamedPath {
 }
 
 /** Lists the files and folders that the settings refer to, excluding programs. */
-export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
+export function listPaths<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
   const paths: NamedPath[] = [];
   mapPaths(schema as unknown as Schema, value, [], (named, kind) => {
     if (kind !== programPath) paths.push(named);
@@ -31,26 +31,26 @@ export function pathsIn<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
   return paths;
 }
 
-/** Returns `value` with each path replaced by the result of `change`. `kind` is the path's schema. */
+/** Returns `value` with each path replaced by the result of `transform`. `kind` is the path's schema. */
 function mapPaths(
   schema: Schema | undefined,
   value: unknown,
   entry: NamedPath['entry'],
-  change: (named: NamedPath, kind: z.ZodString) => string,
+  transform: (named: NamedPath, kind: z.ZodString) => string,
 ): unknown {
   if (!schema || value === undefined || value === '') return value; // An empty path means none.
-  const kind = [filePath, portalFilePath, programPath].find((one: unknown) => one === schema);
-  if (kind) return change({ entry, path: value as string }, kind);
+  const kind = [filePath, portalFilePath, programPath].find((candidate: unknown) => candidate === schema);
+  if (kind) return transform({ entry, path: value as string }, kind);
   const { def } = schema._zod;
-  if ('innerType' in def) return mapPaths(def.innerType as Schema, value, entry, change);
+  if ('innerType' in def) return mapPaths(def.innerType as Schema, value, entry, transform);
   if (def.type === 'array')
-    return (value as unknown[]).map((item, at) =>
-      mapPaths(def.element as Schema, item, [...entry, at], change),
+    return (value as unknown[]).map((item, index) =>
+      mapPaths(def.element as Schema, item, [...entry, index], transform),
     );
   if (def.type !== 'object') return value;
   const parts = Object.entries(value as object).map(([key, part]) => [
     key,
-    mapPaths(def.shape[key] as Schema | undefined, part, [...entry, key], change),
+    mapPaths(def.shape[key] as Schema | undefined, part, [...entry, key], transform),
   ]);
   return Object.fromEntries(parts);
 }

@@ -25,20 +25,20 @@ import {
   positive,
   programPath,
 } from './setting-schemas.ts';
-import { isRange, parseHost, rangeList } from './written-settings.ts';
+import { isRange, parseHost, splitRangeList } from './written-settings.ts';
 
 export const EXAMPLE_HOSTNAME = 'gateway.example.org';
 
 const RANGE = 'an IP address or a range such as 192.0.2.0/24';
 /** CIDR ranges. A string with several is split into a list. */
-const ranges = z.preprocess(rangeList, z.array(z.string().refine(isRange, RANGE)));
+const ranges = z.preprocess(splitRangeList, z.array(z.string().refine(isRange, RANGE)));
 /** Also accepts invalid entries, which `ignored-entries.ts` removes and reports. */
-const lenientRanges = z.preprocess(rangeList, z.array(z.string()));
+const lenientRanges = z.preprocess(splitRangeList, z.array(z.string()));
 
 /** The load balancers (CIDR), which must send a PROXY protocol header. They can claim any client address. */
 const proxyProtocol = z
   .preprocess(
-    rangeList,
+    splitRangeList,
     z.array(
       z
         .string()

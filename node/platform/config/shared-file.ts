@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
-import { layoutOf } from './layout.ts';
+import { dataLayout } from './layout.ts';
 import { SettingsError } from './settings-error.ts';
 
 export const sharedFileSchema = z.object({
@@ -22,7 +22,7 @@ export type SharedFile = Omit<z.infer<typeof sharedFileSchema>, 'values'> & {
 
 /** Empty if nothing is shared, and for a user of the CLI who may not enter the data folder. */
 export function readSharedFile(data: string): SharedFile {
-  const path = layoutOf(data).sharedSettings;
+  const path = dataLayout(data).sharedSettings;
   if (process.permission?.has('fs.read', path) === false || !existsSync(path))
     return { revision: 0, values: [] };
   try {
@@ -34,4 +34,4 @@ export function readSharedFile(data: string): SharedFile {
   }
 }
 
-export const sharedFileText = (file: SharedFile): string => `${JSON.stringify(file, null, 2)}\n`;
+export const formatSharedFile = (file: SharedFile): string => `${JSON.stringify(file, null, 2)}\n`;

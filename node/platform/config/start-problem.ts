@@ -1,8 +1,8 @@
 /** Explains a start-up failure caused by a setting: its name, its line, and what to do. */
 
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
-import { bracketed } from './bracketed.ts';
-import { healthEndpointOf, portsOf } from './listening-ports.ts';
+import { bracketHost } from './bracketed.ts';
+import { listListeningPorts, resolveHealthEndpoint } from './listening-ports.ts';
 import { readYaml } from './read-yaml.ts';
 import type { Settings } from './settings.ts';
 import { readConfigText } from './written-text.ts';
@@ -36,7 +36,7 @@ export function portProblem(error: unknown, settings: Settings): string | null {
   const advice = ADVICE[code];
   const isPort = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
   if (!isPort || advice === undefined || port === undefined) return null;
-  const ports = portsOf({ ...settings, health: healthEndpointOf(settings) });
-  const path = ports.find(([, known]) => known === port)?.[0];
-  return path ? `${settingLocation(settings, path)}: ${bracketed(address)}:${port} ${advice}` : null;
+  const ports = listListeningPorts({ ...settings, health: resolveHealthEndpoint(settings) });
+  const path = ports.find(([, candidate]) => candidate === port)?.[0];
+  return path ? `${settingLocation(settings, path)}: ${bracketHost(address)}:${port} ${advice}` : null;
 }

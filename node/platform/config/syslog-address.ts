@@ -5,14 +5,14 @@ const PORTS = { udp: 514, tcp: 514, tls: 6514 } as const;
 const SYSLOG_URL = /^(udp|tcp|tls):\/\/(?:\[([0-9a-f:.]+)\]|([a-z0-9_.-]+))(?::(\d{1,5}))?$/i;
 
 export type SyslogAddress =
-  | { readonly way: keyof typeof PORTS; readonly host: string; readonly port: number }
-  | { readonly way: 'unix'; readonly path: string };
+  | { readonly transport: keyof typeof PORTS; readonly host: string; readonly port: number }
+  | { readonly transport: 'unix'; readonly path: string };
 
-export function syslogAddress(text: string): SyslogAddress | null {
-  if (text.startsWith('unix:/')) return { way: 'unix', path: text.slice('unix:'.length) };
+export function parseSyslogAddress(text: string): SyslogAddress | null {
+  if (text.startsWith('unix:/')) return { transport: 'unix', path: text.slice('unix:'.length) };
   const [, scheme, bracketed, name, portText] = SYSLOG_URL.exec(text) ?? [];
   if (scheme === undefined) return null;
-  const way = scheme.toLowerCase() as keyof typeof PORTS;
-  const port = portText === undefined ? PORTS[way] : Number(portText);
-  return port < 1 || port > 65_535 ? null : { way, host: bracketed ?? name ?? '', port };
+  const transport = scheme.toLowerCase() as keyof typeof PORTS;
+  const port = portText === undefined ? PORTS[transport] : Number(portText);
+  return port < 1 || port > 65_535 ? null : { transport, host: bracketed ?? name ?? '', port };
 }

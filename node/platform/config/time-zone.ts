@@ -4,7 +4,7 @@ import { isTimeZone } from '#domain/policy/local-time.ts';
 let machineZone: string | undefined;
 
 /** The `timeZone` setting, or else the machine's time zone. */
-export function timeZoneOf({ timeZone }: { readonly timeZone?: string | undefined }): string {
+export function resolveTimeZone({ timeZone }: { readonly timeZone?: string | undefined }): string {
   if (timeZone !== undefined) return timeZone;
   if (machineZone === undefined) {
     const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;

@@ -14,10 +14,12 @@ export const isWebmailOnly = (layout: Layout): boolean => existsSync(webmailOnly
 
 /** Throws if these settings do not describe a webmail server that works without a local gateway. */
 export function standaloneWebmail({ file, webmail, tryOut }: Settings): NonNullable<Settings['webmail']> {
-  const place = file ?? 'sealgate.yaml';
+  const location = file ?? 'sealgate.yaml';
   if (!webmail)
-    throw new SettingsError(`${place}: the 'webmail' section is missing. See docs/install/webmail-server.md`);
-  if (webmail.builtIn) throw new SettingsError(`${place}: remove webmail.builtIn, which needs a gateway.`);
-  if (tryOut) throw new SettingsError(`${place}: remove tryOut. Demo mode needs a gateway.`);
+    throw new SettingsError(
+      `${location}: the 'webmail' section is missing. See docs/install/webmail-server.md`,
+    );
+  if (webmail.builtIn) throw new SettingsError(`${location}: remove webmail.builtIn, which needs a gateway.`);
+  if (tryOut) throw new SettingsError(`${location}: remove tryOut. Demo mode needs a gateway.`);
   return webmail;
 }

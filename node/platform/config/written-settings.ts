@@ -6,7 +6,7 @@ import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/addre
  * Normalises a route's domain: `@Example.org` → `example.org`, `*.example.net` → `.example.net`. Also accepts an
  * address, or a pattern containing `*`. Returns null if it can never match.
  */
-export function routeDomain(input: string): string | null {
+export function parseRouteDomain(input: string): string | null {
   if (input === '*' || input === '*@*') return '*';
   const [, subdomainPrefix, rest = ''] = /^(?:\*?@)?(\*?\.)?(.*)$/.exec(input) ?? [];
   const dot = subdomainPrefix === undefined ? '' : '.';
@@ -24,7 +24,7 @@ export function routeDomain(input: string): string | null {
 }
 
 /** Splits a string such as `10.0.0.0/8, 192.0.2.1` into a list. Other values are left for the schema to reject. */
-export function rangeList(value: unknown): unknown {
+export function splitRangeList(value: unknown): unknown {
   const items = typeof value === 'string' ? [value] : value;
   if (!Array.isArray(items)) return value;
   return items.flatMap((item) =>
@@ -33,11 +33,11 @@ export function rangeList(value: unknown): unknown {
 }
 
 export function isRange(text: string): boolean {
-  const [address = '', prefix, ...more] = text.split('/');
+  const [address = '', prefix, ...extra] = text.split('/');
   const bits = isIP(address) === 6 ? 128 : 32;
   return (
     isIP(address) !== 0 &&
-    more.length === 0 &&
+    extra.length === 0 &&
     (prefix === undefined || (/^\d{1,3}$/.test(prefix) && +prefix <= bits))
   );
 }

@@ -10,19 +10,19 @@ interface ConfigText {
   /** Undecodable characters are replaced by U+FFFD. */
   readonly text: string;
   /** If a value parsed from the text contains replaced characters, says where they are and what to do. */
-  lossIn(value: unknown): { readonly place: string; readonly problem: string } | null;
+  findEncodingLoss(value: unknown): { readonly place: string; readonly problem: string } | null;
 }
 
 /** `name` is the file name for error messages. */
 export function readConfigText(path: string, name: string = path): ConfigText {
   const bytes = readFileSync(path);
-  const read = decodeText(bytes);
-  if (read.kind === 'text') return { text: read.text, lossIn: () => null };
+  const decoded = decodeText(bytes);
+  if (decoded.kind === 'text') return { text: decoded.text, findEncodingLoss: () => null };
   const text = bytes.toString('utf8');
-  const encodingProblem = { place: `${name}:${read.line}`, problem: read.reason };
+  const encodingProblem = { place: `${name}:${decoded.line}`, problem: decoded.reason };
   if (text.includes('\0')) throw new TextFileError(`${encodingProblem.place}: ${encodingProblem.problem}`);
   return {
     text,
-    lossIn: (value) => (JSON.stringify(value ?? null).includes('\ufffd') ? encodingProblem : null),
+    findEncodingLoss: (value) => (JSON.stringify(value ?? null).includes('\ufffd') ? encodingProblem : null),
   };
 }

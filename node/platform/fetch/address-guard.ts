@@ -8,7 +8,7 @@
 
 import { lookup } from 'node:dns';
 import { type BlockList, isIP, type LookupFunction } from 'node:net';
-import { blockListOf } from '#node/platform/auth/peer-list.ts';
+import { toBlockList } from '#node/platform/auth/peer-list.ts';
 
 const REFUSED_V4 = [
   '0.0.0.0/8',
@@ -31,9 +31,9 @@ const REFUSED_V4 = [
 const GLOBAL_V6 = '2000::/3';
 const REFUSED_V6 = ['2001::/32', '2001:db8::/32', '2002::/16', '3fff::/20'];
 
-const refusedV4 = blockListOf(REFUSED_V4);
-const globalV6 = blockListOf([GLOBAL_V6]);
-const refusedV6 = blockListOf(REFUSED_V6);
+const refusedV4 = toBlockList(REFUSED_V4);
+const globalV6 = toBlockList([GLOBAL_V6]);
+const refusedV6 = toBlockList(REFUSED_V6);
 
 /** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
 export function mayConnect(address: string, allowed: BlockList | null): boolean {
@@ -46,13 +46,13 @@ export function mayConnect(address: string, allowed: BlockList | null): boolean 
 
 /** Throws if one of the CIDR ranges is invalid. */
 export function allowedRanges(ranges: readonly string[]): BlockList | null {
-  return ranges.length === 0 ? null : blockListOf(ranges);
+  return ranges.length === 0 ? null : toBlockList(ranges);
 }
 
 /** The guard blocked the connection. Retrying will not help. */
-export class Refused extends Error {}
+export class BlockedAddressError extends Error {}
 
-export type MayConnect = (address: string) => boolean;
+export type AddressFilter = (address: string) => boolean;
 
 export const assertPublicLiteral = (host: string, allowed: BlockList | null): void =>
   assertAllowedLiteral(host, (address) => mayConnect(address, allowed));
@@ -61,19 +61,22 @@ export const guardedLookup = (allowed: BlockList | null): LookupFunction =>
   filteredLookup((address) => mayConnect(address, allowed));
 
 /** For IP literals, which bypass the lookup function. */
-export function assertAllowedLiteral(host: string, isAllowed: MayConnect): void {
+export function assertAllowedLiteral(host: string, isAllowed: AddressFilter): void {
   const address = host.replace(/^\[|\]$/g, '');
-  if (isIP(address) && !isAllowed(address)) throw new Refused(`address ${address}`);
+  if (isIP(address) && !isAllowed(address)) throw new BlockedAddressError(`address ${address}`);
 }
 
-export function filteredLookup(isAllowed: MayConnect): LookupFunction {
+export function filteredLookup(isAllowed: AddressFilter): LookupFunction {
   return (name, options, done) => {
     lookup(name, { ...options, all: true }, (error, addresses) => {
       if (error) return done(error, '');
-      const permitted = addresses.filter((a) => isAllowed(a.address));
+      const permitted = addresses.filter((entry) => isAllowed(entry.address));
       const first = permitted[0];
       if (!first)
-        return done(new Refused(`${name} resolves to no public address`) as NodeJS.ErrnoException, '');
+        return done(
+          new BlockedAddressError(`${name} resolves to no public address`) as NodeJS.ErrnoException,
+          '',
+        );
       if (options.all) return done(null, permitted);
       return done(null, first.address, first.family);
     });

@@ -1,10 +1,10 @@
 /** Runs an outgoing request with a timeout, and turns its errors into results. */
-import { Refused } from './address-guard.ts';
+import { BlockedAddressError } from './address-guard.ts';
 import type { FetchFailure } from './port.ts';
 import { withoutNodeAdvice } from './trust-options.ts';
 
 /** The server sent nothing for too long. */
-export class NoResponse extends Error {
+export class IdleTimeoutError extends Error {
   readonly code = 'ETIMEDOUT';
   constructor(silenceMs: number) {
     super(`no data for ${silenceMs} ms`);
@@ -20,8 +20,8 @@ export async function runWithTimeout<Result>(
     return await run(signal);
   } catch (error) {
     if (signal.aborted) return { kind: 'timeout', detail: `no answer within ${timeoutMs} ms` };
-    if (error instanceof NoResponse) return { kind: 'timeout', detail: error.message };
-    if (error instanceof Refused) return { kind: 'refused', detail: error.message };
+    if (error instanceof IdleTimeoutError) return { kind: 'timeout', detail: error.message };
+    if (error instanceof BlockedAddressError) return { kind: 'refused', detail: error.message };
     const { message, code, isProxied } = error as Error & Pick<FetchFailure, 'code' | 'isProxied'>;
     return {
       kind: 'failed',

@@ -4,7 +4,7 @@ import type { DirectorySearch, FetchFailure, FetchPort } from './port.ts';
 type Server = Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'>;
 
 /** If `configured` is empty, the directory is asked. */
-export async function baseOf(
+export async function resolveSearchBase(
   configured: string,
   server: Server,
   fetch: Pick<FetchPort, 'searchDirectory'>,
@@ -25,7 +25,7 @@ export async function baseOf(
 }
 
 /** The domain part of a base DN, or the DN itself if it has none. Groups are often outside the users' subtree. */
-export const domainDnOf = (base: string): string => /(?:^|,)\s*(DC=.*)$/i.exec(base)?.[1] ?? base;
+export const extractDomainDn = (base: string): string => /(?:^|,)\s*(DC=.*)$/i.exec(base)?.[1] ?? base;
 
 /** Active Directory's global catalogue covers all domains of a forest, so its base is the root. */
 const isGlobalCatalogue = (server: string): boolean => /:326[89]$/.test(server);

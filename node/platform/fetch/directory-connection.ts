@@ -8,13 +8,13 @@ import { type BlockList, connect, type Socket } from 'node:net';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
 import { assertPublicLiteral, guardedLookup } from './address-guard.ts';
-import { NoResponse } from './bounded.ts';
+import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
-import { describeLdapError, withoutAnswer } from './ldap-result.ts';
+import { describeEarlyClose, describeLdapError } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
 import { tlsOptions, withoutNodeAdvice } from './trust-options.ts';
 
-export class TooLarge extends Error {}
+export class TooLargeError extends Error {}
 
 export async function withDirectory<T>(
   { server, startTls, trust, user, bytesMax, silenceMs }: DirectoryServer,
@@ -25,14 +25,14 @@ export async function withDirectory<T>(
   const name = new URL(server).hostname.replace(/^\[|\]$/g, '');
   assertPublicLiteral(name, allowed);
   const lookup = guardedLookup(allowed);
-  const tls = () => tlsOptions(name, { only: trust, also: [] });
+  const tls = () => tlsOptions(name, { exclusiveCas: trust, extraCas: [] });
   let socket: Socket | undefined;
   let failure: Error | undefined;
   const watch = <S extends Socket>(opened: S): S => {
     socket = opened;
     if (silenceMs !== undefined) {
       opened.setTimeout(silenceMs, () => {
-        failure = new NoResponse(silenceMs);
+        failure = new IdleTimeoutError(silenceMs);
         opened.destroy(failure);
       });
     }
@@ -40,7 +40,7 @@ export async function withDirectory<T>(
     opened.on('data', (chunk: Buffer) => {
       size += chunk.length;
       if (size <= bytesMax) return;
-      failure = new TooLarge();
+      failure = new TooLargeError();
       opened.destroy(failure);
     });
     return opened;
@@ -60,9 +60,9 @@ export async function withDirectory<T>(
         : watch(connectTls({ ...port, ...tls() }))) as (port: number | ConnectionOptions) => TLSSocket,
   });
   continueAfterEmptyPages(client);
-  let hasAnswered = false;
-  parserOf(client).once('message', () => {
-    hasAnswered = true;
+  let hasResponded = false;
+  getMessageParser(client).once('message', () => {
+    hasResponded = true;
   });
   const abort = (): void => void socket?.destroy(new Error('no answer in time'));
   signal.addEventListener('abort', abort);
@@ -70,13 +70,14 @@ export async function withDirectory<T>(
     // Some of the servers that share these settings may use LDAPS.
     if (startTls && server.startsWith('ldap:')) await client.startTLS(tls());
     if (user) await client.bind(user.dn, user.password);
-    const done = await use(client);
+    const result = await use(client);
     if (failure) throw failure;
-    return done;
+    return result;
   } catch (error) {
     if (error instanceof Error) error.message = withoutNodeAdvice(error.message);
     throw (
-      failure ?? (hasAnswered ? describeLdapError(error as Error) : withoutAnswer(error as Error, server))
+      failure ??
+      (hasResponded ? describeLdapError(error as Error) : describeEarlyClose(error as Error, server))
     );
   } finally {
     signal.removeEventListener('abort', abort);
@@ -84,14 +85,14 @@ export async function withDirectory<T>(
   }
 }
 
-const parserOf = (client: Client): MessageParser => Reflect.get(client, 'messageParser');
+const getMessageParser = (client: Client): MessageParser => Reflect.get(client, 'messageParser');
 
 /**
  * Active Directory can return an empty page when its time limit expires, although more follow (RFC 2696 §2: only an
  * empty cookie ends the search). ldapts treats an empty page as the last one; a dummy reference makes it continue.
  */
 function continueAfterEmptyPages(client: Client): void {
-  parserOf(client).prependListener('message', (message) => {
+  getMessageParser(client).prependListener('message', (message) => {
     if (!(message instanceof SearchResponse)) return;
     const pages = message.controls?.find((control) => control instanceof PagedResultsControl);
     if (pages?.value?.cookie?.length)

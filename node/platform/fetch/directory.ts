@@ -10,7 +10,7 @@ import type { BlockList } from 'node:net';
 import type { Client, Entry } from 'ldapts';
 import { Attribute, Change } from 'ldapts';
 import { runWithTimeout } from './bounded.ts';
-import { TooLarge, withDirectory } from './directory-connection.ts';
+import { TooLargeError, withDirectory } from './directory-connection.ts';
 import { describeLdapError } from './ldap-result.ts';
 import type {
   DirectoryChange,
@@ -42,7 +42,7 @@ export async function searchDirectory(
     try {
       return { kind: 'ok', ...(await searchAll(query, allowed, signal)) } as const;
     } catch (error) {
-      if (error instanceof TooLarge)
+      if (error instanceof TooLargeError)
         return {
           kind: 'too-large',
           detail: `more than ${entriesMax} entries or ${bytesMax} bytes`,
@@ -63,8 +63,8 @@ async function searchAll(
   const entries = new Map<string, DirectoryEntry>();
   const notAsked = new Set<string>();
   const visited = new Set<string>();
-  const waiting = [{ server: query.server, base: query.base }];
-  for (let target = waiting.shift(); target; target = waiting.shift()) {
+  const queue = [{ server: query.server, base: query.base }];
+  for (let target = queue.shift(); target; target = queue.shift()) {
     const key = `${target.server}/${target.base}`.toLowerCase();
     if (visited.has(key)) continue;
     visited.add(key);
@@ -74,10 +74,10 @@ async function searchAll(
       throw error;
     });
     for (const entry of found.entries) entries.set(entry.dn, entry);
-    if (query.inPages && entries.size > query.entriesMax) throw new TooLarge();
-    const { follow, leave } = referredServers(query, found.references);
-    for (const host of leave) notAsked.add(host);
-    waiting.push(...follow);
+    if (query.inPages && entries.size > query.entriesMax) throw new TooLargeError();
+    const { follow, skipped } = selectReferrals(query, found.references);
+    for (const host of skipped) notAsked.add(host);
+    queue.push(...follow);
     if (follow.length > 0 && query.user && !query.startTls && query.server.startsWith('ldap:'))
       throw new Error(
         'it refers to another server, and the password would be sent there unencrypted: use TLS',
@@ -112,7 +112,7 @@ async function search(
         entries.push(entry);
       }
       references.push(...searchReferences);
-      if (query.inPages && entries.length > entriesMax) throw new TooLarge();
+      if (query.inPages && entries.length > entriesMax) throw new TooLargeError();
     }
     for (const [entry, part] of unfinished) await readRemainingValues(client, entry, part);
     return { entries, references };
@@ -153,12 +153,12 @@ function addValues({ attributes }: PartialEntry, found: Entry): ValueRange[] {
     const rawValues = found[description];
     if (description === 'dn' || isAbsent(rawValues)) continue;
     const key = description.replace(/;.*/, '').toLowerCase();
-    const values = (Array.isArray(rawValues) ? rawValues : [rawValues]).map((one) =>
-      Buffer.from(one as string),
+    const values = (Array.isArray(rawValues) ? rawValues : [rawValues]).map((value) =>
+      Buffer.from(value as string),
     );
     if (key === '__proto__') continue; // Not a valid attribute name (RFC 4512 §1.4).
     attributes[key] = Object.hasOwn(attributes, key) ? attributes[key]!.concat(values) : values;
-    const part = valueRangeOf(description);
+    const part = parseValueRange(description);
     if (part) parts.push(part);
   }
   return parts;
@@ -182,7 +182,7 @@ async function readRemainingValues(client: Client, entry: PartialEntry, first: V
 }
 
 /** Returns null if no more values follow, as after `range=1500-*`. */
-function valueRangeOf(description: string): ValueRange | null {
+function parseValueRange(description: string): ValueRange | null {
   const [, attribute = '', from, to] = /^([^;]+)(?:;.*)?;range=(\d+)-(\d+)$/i.exec(description) ?? [];
   return to === undefined ? null : { attribute, to: Number(to), count: Number(to) - Number(from) + 1 };
 }
@@ -237,7 +237,7 @@ export async function changeDirectory(
     withDirectory(request, allowed, signal, async (client) => {
       const refused: { dn: string; detail: string }[] = [];
       for (const { dn, values } of request.changes) {
-        await client.modify(dn, values.flatMap(changesOf)).catch((error: Error & { code?: unknown }) => {
+        await client.modify(dn, values.flatMap(toLdapChanges)).catch((error: Error & { code?: unknown }) => {
           // An LDAP result code concerns only this entry. Any other error aborts the whole request.
           if (typeof error.code !== 'number') throw error;
           refused.push({ dn, detail: describeLdapError(error).message });
@@ -248,7 +248,7 @@ export async function changeDirectory(
   );
 }
 
-function changesOf({ attribute, add, remove }: DirectoryChange['values'][number]): Change[] {
+function toLdapChanges({ attribute, add, remove }: DirectoryChange['values'][number]): Change[] {
   const change = (operation: 'add' | 'delete', values: readonly Uint8Array[]): Change[] => {
     if (values.length === 0) return [];
     const bytes = values.map((value) => Buffer.from(value));
@@ -265,36 +265,36 @@ const SYSTEM_PARTITIONS = /^(?:CN=Configuration|CN=Schema|DC=ForestDnsZones|DC=D
 export interface ReferredServers {
   readonly follow: readonly { readonly server: string; readonly base: string }[];
   /** The `host` or `host:port` of servers that may not be contacted. */
-  readonly leave: readonly string[];
+  readonly skipped: readonly string[];
 }
 
 /**
  * Selects the LDAP referrals to follow (RFC 4511 §4.5.3). A referral is untrusted, so only hosts listed in the request
  * are contacted, and always with the first connection's protocol.
  */
-export function referredServers(
+export function selectReferrals(
   { server, follow: allowed = [], base }: Pick<DirectorySearch, 'server' | 'follow' | 'base'>,
   references: readonly string[],
 ): ReferredServers {
   const { protocol } = new URL(server) as URL & { protocol: keyof typeof PORTS };
   const hosts = new Set(allowed.map((host) => host.toLowerCase()));
   const follow: { server: string; base: string }[] = [];
-  const leave: string[] = [];
+  const skipped: string[] = [];
   for (const text of references) {
     const url = URL.parse(text);
     if (!url || !(url.protocol in PORTS) || url.hostname === '') continue;
-    if (SYSTEM_PARTITIONS.test(baseDnOf(url.pathname))) continue;
+    if (SYSTEM_PARTITIONS.test(decodeBaseDn(url.pathname))) continue;
     // A port given for another protocol does not apply to ours.
     const port = url.protocol === protocol && url.port !== PORTS[protocol] ? url.port : '';
     const host = `${url.hostname}${port && `:${port}`}`.toLowerCase();
     if (hosts.has(host))
-      follow.push({ server: `${protocol}//${host}`, base: baseDnOf(url.pathname) || base });
-    else leave.push(host);
+      follow.push({ server: `${protocol}//${host}`, base: decodeBaseDn(url.pathname) || base });
+    else skipped.push(host);
   }
-  return { follow, leave };
+  return { follow, skipped };
 }
 
-function baseDnOf(path: string): string {
+function decodeBaseDn(path: string): string {
   try {
     return decodeURIComponent(path.slice(1));
   } catch {

@@ -8,7 +8,7 @@ const MESSAGE_BYTES_MAX = 65_535; // §6
 type Post = (query: Buffer) => Promise<IncomingMessage>;
 
 /** Returns an empty list if the name has no address. Rejects if the lookup fails. */
-export async function addressesByHttps(name: string, post: Post): Promise<string[]> {
+export async function resolveOverHttps(name: string, post: Post): Promise<string[]> {
   try {
     return (await Promise.all([queryAddresses(name, 'A', post), queryAddresses(name, 'AAAA', post)])).flat();
   } catch (error) {

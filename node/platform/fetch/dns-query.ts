@@ -51,8 +51,8 @@ export function queryDns(
     const rcode = responseCode(response);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
       return { kind: 'failed', detail: `the resolver says ${rcode}`, code: `E${rcode}` }; // As in node:dns.
-    const records = (response.answers ?? []).flatMap((one) => {
-      const { type: found, data } = one as { type: string; data: unknown };
+    const records = (response.answers ?? []).flatMap((answer) => {
+      const { type: found, data } = answer as { type: string; data: unknown };
       if (type === TXT && found === 'TXT') return [Buffer.concat([data].flat() as Buffer[])];
       return found === `UNKNOWN_${type}` && data instanceof Uint8Array ? [data] : [];
     });

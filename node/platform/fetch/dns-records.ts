@@ -7,7 +7,7 @@
 
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { runWithTimeout } from './bounded.ts';
 import type { Resolver as Server } from './dns-query.ts';
@@ -19,21 +19,23 @@ const CACHE_ENTRIES_MAX = 10_000;
 const TRY_MS = 2_000;
 const TRIES = 3;
 /** This many timeouts in a row indicate that the resolver itself is down. */
-const UNANSWERED_MAX = 8;
+const CONSECUTIVE_TIMEOUTS_MAX = 8;
 const FAIL_FAST_MS = 20_000;
 const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 
-export function dnsRecords(server: Server | null): (query: RecordsQuery) => Promise<RecordsResult> {
-  const cache = boundedCache<{ readonly end: Promise<RecordsResult>; untilMs: number }>(CACHE_ENTRIES_MAX);
+export function createDnsRecordLookup(
+  server: Server | null,
+): (query: RecordsQuery) => Promise<RecordsResult> {
+  const cache = boundedCache<{ readonly result: Promise<RecordsResult>; untilMs: number }>(CACHE_ENTRIES_MAX);
   let resolver: Promise<Resolver> | null = null;
-  let unanswered = 0;
+  let consecutiveTimeouts = 0;
   let failFastUntilMs = 0;
 
   async function resolve({ name, type, timeoutMs }: RecordsQuery): Promise<RecordsResult> {
     if (performance.now() < failFastUntilMs)
       return { kind: 'timeout', detail: 'the DNS resolver does not answer' };
-    const end = await runWithTimeout(timeoutMs, async (signal): Promise<RecordsResult> => {
-      resolver ??= resolverAt(server);
+    const result = await runWithTimeout(timeoutMs, async (signal): Promise<RecordsResult> => {
+      resolver ??= createResolver(server);
       const records = (await resolver).resolve(name, type);
       const aborted = new Promise<never>((_, reject) =>
         signal.addEventListener('abort', () => reject(signal.reason)),
@@ -47,29 +49,29 @@ export function dnsRecords(server: Server | null): (query: RecordsQuery) => Prom
         throw error;
       }
     });
-    unanswered = end.kind === 'timeout' ? unanswered + 1 : 0;
-    if (unanswered >= UNANSWERED_MAX) failFastUntilMs = performance.now() + FAIL_FAST_MS;
-    return end;
+    consecutiveTimeouts = result.kind === 'timeout' ? consecutiveTimeouts + 1 : 0;
+    if (consecutiveTimeouts >= CONSECUTIVE_TIMEOUTS_MAX) failFastUntilMs = performance.now() + FAIL_FAST_MS;
+    return result;
   }
 
   return (query) => {
     const key = `${query.type} ${query.name.toLowerCase()}`;
     const cached = cache.get(key);
-    if (cached && !query.fresh && performance.now() < cached.untilMs) return cached.end;
-    const end = resolve(query);
-    const entry = { end, untilMs: performance.now() + CACHE_MS };
+    if (cached && !query.fresh && performance.now() < cached.untilMs) return cached.result;
+    const result = resolve(query);
+    const entry = { result, untilMs: performance.now() + CACHE_MS };
     cache.set(key, entry);
-    void end.then(({ kind }) => {
+    void result.then(({ kind }) => {
       if (kind !== 'ok' && kind !== 'none') entry.untilMs = performance.now() + FAILURE_CACHE_MS;
     });
-    return end;
+    return result;
   };
 }
 
-async function resolverAt(server: Server | null): Promise<Resolver> {
+async function createResolver(server: Server | null): Promise<Resolver> {
   const resolver = new Resolver({ timeout: TRY_MS, tries: TRIES });
   if (!server) return resolver;
   const address = isIP(server.host) ? server.host : (await lookup(server.host)).address;
-  resolver.setServers([`${bracketed(address)}:${server.port}`]);
+  resolver.setServers([`${bracketHost(address)}:${server.port}`]);
   return resolver;
 }

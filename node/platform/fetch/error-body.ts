@@ -35,7 +35,7 @@ function isErrorField([name, value]: [string, unknown]): boolean {
 }
 
 /** Describes the failure without quoting the body, which may echo a secret. Returns null if it shows none. */
-export function errorInBody(bytes: Uint8Array, depth = 1): string | null {
+export function findErrorInBody(bytes: Uint8Array, depth = 1): string | null {
   const text = bodyText(bytes);
   if (WEB_PAGE.test(text)) return 'the response is a web page';
   const isError = ERROR_TEXT.test(text) || jsonFields(text, depth).some(isErrorField);

@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { NoResponse } from './bounded.ts';
+import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
 import { type TlsTrust, tlsOptions } from './trust-options.ts';
@@ -54,7 +54,7 @@ export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyO
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || (isSecure ? 443 : 80));
   const socket = isSecure ? connectTls({ port, ...tlsOptions(host, trust) }) : connect({ host, port });
-  const onTimeout = (): void => void socket.destroy(new NoResponse(silenceMs));
+  const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(silenceMs));
   socket.setTimeout(silenceMs, onTimeout);
   try {
     await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
@@ -78,18 +78,18 @@ export async function openTunnel(url: URL, options: ProxyOptions): Promise<Duple
       createConnection: () => httpClientStream(socket),
       signal: options.signal,
     });
-    const onTimeout = (): void => void socket.destroy(new NoResponse(options.silenceMs));
+    const onTimeout = (): void => void socket.destroy(new IdleTimeoutError(options.silenceMs));
     socket.once('timeout', onTimeout);
     const [response, tunnel] = (await once(request.end(), 'connect')) as [IncomingMessage, Duplex];
     const status = response.statusCode ?? 0;
-    if (status < 200 || status >= 300) throw refusalOf(url, status, options);
+    if (status < 200 || status >= 300) throw toProxyError(url, status, options);
     socket.off('timeout', onTimeout).setTimeout(0);
     // A stream that closed at the end of its data would destroy the TLS socket on it, along with what is still unread.
     if (tunnel !== socket) tunnel.allowHalfOpen = true;
     return tunnel;
   } catch (error) {
     socket.destroy();
-    if (error instanceof ProxyError || error instanceof NoResponse) throw error;
+    if (error instanceof ProxyError || error instanceof IdleTimeoutError) throw error;
     throw new ProxyError(`the proxy opened no connection to ${target}: ${(error as Error).message}`);
   }
 }
@@ -98,7 +98,7 @@ export async function openTunnel(url: URL, options: ProxyOptions): Promise<Duple
 export const isFromProxy = ({ statusCode = 0, headers }: IncomingMessage): boolean =>
   statusCode === AUTHENTICATION_REQUIRED || (statusCode >= 400 && 'x-squid-error' in headers);
 
-export function refusalOf(url: URL, status: number, { unresolved }: ProxyOptions): ProxyError {
+export function toProxyError(url: URL, status: number, { unresolved }: ProxyOptions): ProxyError {
   if (status === AUTHENTICATION_REQUIRED)
     return new ProxyError('the proxy requires a valid user and password (status 407); check fetch.proxy');
   if (status < 500) return new ProxyError(`the proxy denies access to ${url.host} (status ${status})`);

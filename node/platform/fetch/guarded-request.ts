@@ -32,12 +32,12 @@ export function guardedGet(
   };
   return send({ ...options, method: 'GET', headers }, 'any', allowed, settings, async (response) => {
     if (response.statusCode === NOT_MODIFIED && (etag || lastModified)) {
-      const validators = { ...options.validators, ...validatorsOf(response) };
+      const validators = { ...options.validators, ...readValidators(response) };
       return { kind: 'ok', notModified: true, bytes: new Uint8Array(), mediaType: '', validators };
     }
     if (response.statusCode !== 200) return statusFailure(response);
-    const result = await bodyOf(response, options.bytesMax);
-    return result.kind === 'ok' ? { ...result, validators: validatorsOf(response) } : result;
+    const result = await readBody(response, options.bytesMax);
+    return result.kind === 'ok' ? { ...result, validators: readValidators(response) } : result;
   });
 }
 
@@ -48,7 +48,7 @@ export function guardedPost(
 ): Promise<FetchResult> {
   return send({ ...options, method: 'POST' }, 'moved', allowed, settings, async (response) => {
     const status = response.statusCode ?? 0;
-    return status >= 200 && status < 300 ? bodyOf(response, options.bytesMax) : statusFailure(response);
+    return status >= 200 && status < 300 ? readBody(response, options.bytesMax) : statusFailure(response);
   });
 }
 
@@ -59,13 +59,13 @@ export function guardedExchange(
   settings: HttpSettings = {},
 ): Promise<ExchangeResult> {
   return send(options, 'no-downgrade', allowed, settings, async (response) => {
-    const result = await bodyOf(response, options.bytesMax);
+    const result = await readBody(response, options.bytesMax);
     if (result.kind !== 'ok') return result;
     const headers = Object.fromEntries(
       Object.entries(response.headersDistinct).map(([name, values]) => [name, values ?? []]),
     );
     const status = response.statusCode ?? 0;
-    return { kind: 'ok', status, headers, bytes: result.bytes, ...retryOf(response) };
+    return { kind: 'ok', status, headers, bytes: result.bytes, ...readRetryAfter(response) };
   });
 }
 
@@ -79,27 +79,30 @@ function send<Result>(
   const { redirects = defaultRedirects, silenceMs = IDLE_TIMEOUT_MS } = options;
   return runWithTimeout(options.timeoutMs, async (signal) => {
     const request = { ...options, url: new URL(options.url), redirects, silenceMs, signal };
-    const response = await sendHttp(request, { ...settings, may: (address) => mayConnect(address, allowed) });
+    const response = await sendHttp(request, {
+      ...settings,
+      isAllowed: (address) => mayConnect(address, allowed),
+    });
     return read(response).finally(() => response.destroy());
   });
 }
 
 function statusFailure(response: IncomingMessage): FetchFailure {
   const status = response.statusCode ?? 0;
-  return { kind: 'failed', detail: `status ${status}`, status, ...retryOf(response) };
+  return { kind: 'failed', detail: `status ${status}`, status, ...readRetryAfter(response) };
 }
 
-function retryOf({ headers }: IncomingMessage): { retryAtMs?: number } {
+function readRetryAfter({ headers }: IncomingMessage): { retryAtMs?: number } {
   const retryAtMs = parseRetryAfter(headers['retry-after'], Date.now());
   return retryAtMs === null ? {} : { retryAtMs };
 }
 
-function validatorsOf({ headers }: IncomingMessage): GetRequest['validators'] & object {
+function readValidators({ headers }: IncomingMessage): GetRequest['validators'] & object {
   const { etag = '', 'last-modified': lastModified = '' } = headers;
   return { ...(VALIDATOR.test(etag) && { etag }), ...(VALIDATOR.test(lastModified) && { lastModified }) };
 }
 
-async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<FetchResult> {
+async function readBody(response: IncomingMessage, bytesMax: number): Promise<FetchResult> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -2,7 +2,7 @@
  * The only HTTP client for external servers (docs/development/adr/0021-one-http-client.md). Each request has its own
  * connection, and every redirect passes the address guard.
  *
- * Rejects with `Refused` for a blocked address, with `NoResponse` or `ProxyError`, or with a network or TLS error.
+ * Rejects with `BlockedAddressError` for a blocked address, with `IdleTimeoutError` or `ProxyError`, or with a network or TLS error.
  */
 
 import { request as httpRequest, type IncomingMessage } from 'node:http';
@@ -11,11 +11,16 @@ import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
-import { assertAllowedLiteral, filteredLookup, type MayConnect, Refused } from './address-guard.ts';
-import { NoResponse } from './bounded.ts';
+import {
+  type AddressFilter,
+  assertAllowedLiteral,
+  BlockedAddressError,
+  filteredLookup,
+} from './address-guard.ts';
+import { IdleTimeoutError } from './bounded.ts';
 import { connectTls } from './connect-tls.ts';
-import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
-import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
+import { DNS_MESSAGE, resolveOverHttps } from './dns-over-https.ts';
+import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, toProxyError } from './forward-proxy.ts';
 import type { ExchangeRequest, Redirects } from './port.ts';
 import { chooseProxy, type NameResolver, systemNameResolver } from './proxy-guard.ts';
 import { tlsOptions } from './trust-options.ts';
@@ -93,7 +98,7 @@ export interface HttpSettings {
 }
 
 interface HttpRoute extends HttpSettings {
-  readonly may: MayConnect;
+  readonly isAllowed: AddressFilter;
 }
 
 /** Resolves with the final response once its headers have arrived. The caller must read or destroy it. */
@@ -121,31 +126,35 @@ export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<
 
 async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
   const { url, identity, silenceMs, signal } = request;
-  const { may, proxy, tlsCaFile } = route;
+  const { isAllowed, proxy, tlsCaFile } = route;
   const isSecure = url.protocol === 'https:';
-  if (!isSecure && url.protocol !== 'http:') throw new Refused(`scheme ${url.protocol}`);
-  if (url.username || url.password) throw new Refused('credentials in the address');
+  if (!isSecure && url.protocol !== 'http:') throw new BlockedAddressError(`scheme ${url.protocol}`);
+  if (url.username || url.password) throw new BlockedAddressError('credentials in the address');
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  assertAllowedLiteral(host, may);
+  assertAllowedLiteral(host, isAllowed);
   const extraCas = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
   const trust = {
-    only: request.trust,
-    also: request.alsoTrust ? [...extraCas, request.alsoTrust] : extraCas,
+    exclusiveCas: request.trust,
+    extraCas: request.alsoTrust ? [...extraCas, request.alsoTrust] : extraCas,
     identity,
   };
   const { isDirect = true, ...choice } = proxy
-    ? await chooseProxy(host, proxy.except, may, resolverFor(route, request))
+    ? await chooseProxy(host, proxy.except, isAllowed, selectResolver(route, request))
     : {};
   signal.throwIfAborted();
   if (!proxy || isDirect) {
-    const target = { host, port: Number(url.port || (isSecure ? 443 : 80)), lookup: filteredLookup(may) };
+    const target = {
+      host,
+      port: Number(url.port || (isSecure ? 443 : 80)),
+      lookup: filteredLookup(isAllowed),
+    };
     return sendOn(
       isSecure ? connectTls({ ...target, ...tlsOptions(host, trust) }) : connect(target),
       request,
     );
   }
   const headers = { ...USER_AGENT, ...proxyCredentials(proxy) };
-  const proxyOptions = { ...choice, proxy, trust: { also: extraCas }, headers, silenceMs, signal };
+  const proxyOptions = { ...choice, proxy, trust: { extraCas }, headers, silenceMs, signal };
   if (isSecure) {
     const tls = tlsOptions(host, trust);
     const socket = connectTls({ ...tls, socket: await openTunnel(url, proxyOptions) });
@@ -158,10 +167,10 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   const response = await sendOn(await connectToProxy(proxyOptions), proxied, url.origin);
   if (!isFromProxy(response)) return response;
   response.destroy();
-  throw refusalOf(url, response.statusCode ?? 0, proxyOptions);
+  throw toProxyError(url, response.statusCode ?? 0, proxyOptions);
 }
 
-function resolverFor(route: HttpRoute, { silenceMs, signal }: HttpRequest): NameResolver {
+function selectResolver(route: HttpRoute, { silenceMs, signal }: HttpRequest): NameResolver {
   const { proxy, names = systemNameResolver } = route;
   if (proxy?.dnsOverHttps === undefined) return names;
   const headers = { 'content-type': DNS_MESSAGE, accept: DNS_MESSAGE };
@@ -174,9 +183,9 @@ function resolverFor(route: HttpRoute, { silenceMs, signal }: HttpRequest): Name
     signal,
   } as const;
   // Like the proxy, the resolver is the administrator's choice.
-  const toResolver = { ...route, may: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
+  const toResolver = { ...route, isAllowed: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
   const post = (body: Buffer): Promise<IncomingMessage> => sendOnce({ ...query, body }, toResolver);
-  return { ...names, outsideAddressesOf: (host) => addressesByHttps(host, post) };
+  return { ...names, resolveExternally: (host) => resolveOverHttps(host, post) };
 }
 
 /** `origin` is for a proxy, which needs the absolute URL. */
@@ -192,12 +201,12 @@ function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<Inco
       createConnection: () => httpClientStream(socket),
       signal,
     });
-    request.on('response', (arrived) => {
-      response = arrived;
-      arrived.once('close', () => socket.destroy()); // After an early response, the upload may never finish.
-      resolve(arrived);
+    request.on('response', (incoming) => {
+      response = incoming;
+      incoming.once('close', () => socket.destroy()); // After an early response, the upload may never finish.
+      resolve(incoming);
     });
-    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new NoResponse(silenceMs)));
+    socket.setTimeout(silenceMs, () => (response ?? request).destroy(new IdleTimeoutError(silenceMs)));
     request.on('error', (error) => {
       // Node.js would end a body of unknown length as if it were complete.
       if (response && !response.complete) response.destroy(error);

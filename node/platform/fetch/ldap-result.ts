@@ -46,17 +46,17 @@ export function describeLdapError(error: Error & { readonly code?: unknown }): E
 }
 
 /** Explains a connection that closed before any LDAP response, which usually means TLS on a plaintext port or the reverse. */
-export function withoutAnswer(error: Error & { readonly code?: unknown }, server: string): Error {
+export function describeEarlyClose(error: Error & { readonly code?: unknown }, server: string): Error {
   const { code, message } = error;
-  const errorOf = (explanation: string): Error => Object.assign(new Error(explanation), { code });
+  const toError = (explanation: string): Error => Object.assign(new Error(explanation), { code });
   if (server.startsWith('ldaps:'))
     return code === 'ERR_SSL_WRONG_VERSION_NUMBER' || /before secure TLS connection/.test(message)
-      ? errorOf(
+      ? toError(
           'the server hung up before TLS began: if this is its port without TLS (usually 389), use ldap:// with StartTLS',
         )
       : error;
   return /^(?:Connection closed before|Socket error)/.test(message)
-    ? errorOf(
+    ? toError(
         'the server hung up without an answer: if this is its port for TLS (usually 636 or 3269), use ldaps://',
       )
     : error;

@@ -4,7 +4,7 @@
  */
 import { escapeFilterValue } from './filter-text.ts';
 import type { DirectoryEntry, DirectoryResult } from './port.ts';
-import { securityId } from './security-id.ts';
+import { parseSid } from './security-id.ts';
 
 export const PRIMARY_GROUP_ATTRIBUTES = ['primaryGroupID', 'objectSid', 'gidNumber', 'uid'];
 
@@ -28,66 +28,66 @@ async function withWindowsGroups(
   entries: readonly DirectoryEntry[],
   search: Search,
 ): Promise<DirectoryResult> {
-  const ids = [...new Set(entries.flatMap((entry) => primaryGroup(entry) ?? []))];
+  const ids = [...new Set(entries.flatMap((entry) => primaryGroupSid(entry) ?? []))];
   const names = new Map<string, Uint8Array>();
-  for (let at = 0; at < ids.length; at += GROUPS_PER_SEARCH) {
-    const batch = ids.slice(at, at + GROUPS_PER_SEARCH);
+  for (let offset = 0; offset < ids.length; offset += GROUPS_PER_SEARCH) {
+    const batch = ids.slice(offset, offset + GROUPS_PER_SEARCH);
     const filters = batch.map((id) => `(objectSid=${escapeFilterValue(id)})`);
     const result = await search(`(|${filters.join('')})`, ['objectSid']);
     if (result.kind !== 'ok') return result;
     for (const { dn, attributes } of result.entries) {
-      const id = securityId(attributes.objectsid?.[0] ?? new Uint8Array());
+      const id = parseSid(attributes.objectsid?.[0] ?? new Uint8Array());
       if (id !== null) names.set(id, Buffer.from(dn));
     }
   }
   return {
     kind: 'ok',
     entries: entries.map((entry) => {
-      const name = names.get(primaryGroup(entry) ?? '');
-      return name ? inGroups(entry, [name]) : entry;
+      const name = names.get(primaryGroupSid(entry) ?? '');
+      return name ? addGroups(entry, [name]) : entry;
     }),
   };
 }
 
 async function withUnixGroups(entries: readonly DirectoryEntry[], search: Search): Promise<DirectoryResult> {
-  const numberOf = (entry: DirectoryEntry): string =>
-    entry.attributes.primarygroupid ? '' : textOf(entry, 'gidnumber');
-  const numbers = [...new Set(entries.map(numberOf))].filter((number) => /^\d+$/.test(number));
+  const unixGroupId = (entry: DirectoryEntry): string =>
+    entry.attributes.primarygroupid ? '' : firstValue(entry, 'gidnumber');
+  const numbers = [...new Set(entries.map(unixGroupId))].filter((number) => /^\d+$/.test(number));
   if (numbers.length === 0) return { kind: 'ok', entries };
   const batch = numbers.length > NUMBERS_MAX ? ['*'] : numbers;
   let found: readonly DirectoryEntry[] = [];
-  for (let at = 0; at < batch.length; at += GROUPS_PER_SEARCH) {
-    const filters = batch.slice(at, at + GROUPS_PER_SEARCH).map((number) => `(gidNumber=${number})`);
+  for (let offset = 0; offset < batch.length; offset += GROUPS_PER_SEARCH) {
+    const filters = batch.slice(offset, offset + GROUPS_PER_SEARCH).map((number) => `(gidNumber=${number})`);
     const result = await search(`(&(objectClass=posixGroup)(|${filters.join('')}))`, ['gidNumber']);
     if (result.kind === 'failed' && result.code === NO_SUCH_OBJECT) break; // The bind user cannot see groups.
     if (result.kind !== 'ok') return result;
     found = found.concat(result.entries);
   }
-  const groups = Map.groupBy(found, (group) => textOf(group, 'gidnumber') || null);
+  const groups = Map.groupBy(found, (group) => firstValue(group, 'gidnumber') || null);
   return {
     kind: 'ok',
     entries: entries.map((entry) => {
       // Skip the user's private group.
-      const own = (groups.get(numberOf(entry)) ?? []).filter(
-        ({ dn }) => !dn.startsWith(`cn=${textOf(entry, 'uid')},`),
+      const primaryGroups = (groups.get(unixGroupId(entry)) ?? []).filter(
+        ({ dn }) => !dn.startsWith(`cn=${firstValue(entry, 'uid')},`),
       );
-      const names = own.map(({ dn }) => Buffer.from(dn));
-      return names.length === 0 ? entry : inGroups(entry, names);
+      const names = primaryGroups.map(({ dn }) => Buffer.from(dn));
+      return names.length === 0 ? entry : addGroups(entry, names);
     }),
   };
 }
 
-const textOf = ({ attributes }: DirectoryEntry, name: string): string =>
+const firstValue = ({ attributes }: DirectoryEntry, name: string): string =>
   Buffer.from(attributes[name]?.[0] ?? []).toString('utf8');
 
-const inGroups = ({ dn, attributes }: DirectoryEntry, names: readonly Uint8Array[]): DirectoryEntry => ({
+const addGroups = ({ dn, attributes }: DirectoryEntry, names: readonly Uint8Array[]): DirectoryEntry => ({
   dn,
   attributes: { ...attributes, memberof: [...(attributes.memberof ?? []), ...names] },
 });
 
 /** The group's SID is the account's with the last number replaced. */
-function primaryGroup({ attributes }: DirectoryEntry): string | null {
+function primaryGroupSid({ attributes }: DirectoryEntry): string | null {
   const [number] = attributes.primarygroupid ?? [];
-  const own = securityId(attributes.objectsid?.[0] ?? new Uint8Array());
-  return number && own ? own.replace(/\d+$/, () => Buffer.from(number).toString()) : null;
+  const accountSid = parseSid(attributes.objectsid?.[0] ?? new Uint8Array());
+  return number && accountSid ? accountSid.replace(/\d+$/, () => Buffer.from(number).toString()) : null;
 }

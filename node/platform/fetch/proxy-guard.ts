@@ -6,10 +6,10 @@
  */
 import { lookup, resolveNs } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { exceptedDomain } from '#node/platform/config/proxy-settings.ts';
+import { parseExceptionDomain } from '#node/platform/config/proxy-settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { allowedRanges, type MayConnect, Refused } from './address-guard.ts';
+import { type AddressFilter, allowedRanges, BlockedAddressError } from './address-guard.ts';
 
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
 const INTERNAL_NAME =
@@ -17,15 +17,15 @@ const INTERNAL_NAME =
 const LOOKUP_MS = 2000; // Behind a firewall that drops DNS, the system resolver takes longer than a whole request may.
 
 export interface NameResolver {
-  addressesOf(host: string): Promise<readonly string[]>;
-  nameServersOf(domain: string): Promise<readonly string[]>;
+  resolveAddresses(host: string): Promise<readonly string[]>;
+  resolveNameServers(domain: string): Promise<readonly string[]>;
   /** Returns an empty list if the name has no address. */
-  outsideAddressesOf?(host: string): Promise<readonly string[]>;
+  resolveExternally?(host: string): Promise<readonly string[]>;
 }
 
 export const systemNameResolver: NameResolver = {
-  addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
-  nameServersOf: resolveNs,
+  resolveAddresses: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+  resolveNameServers: resolveNs,
 };
 
 export interface ProxyChoice {
@@ -34,33 +34,35 @@ export interface ProxyChoice {
   readonly unresolved?: 'absent' | 'unknown';
 }
 
-/** `host` has no brackets, and an IP literal must already have passed the guard. Throws `Refused`. */
+/** `host` has no brackets, and an IP literal must already have passed the guard. Throws `BlockedAddressError`. */
 export async function chooseProxy(
   host: string,
   except: readonly string[],
-  isAllowed: MayConnect,
+  isAllowed: AddressFilter,
   resolver: NameResolver,
 ): Promise<ProxyChoice> {
   const name = host.replace(/\.+$/, '');
-  const domains = except.flatMap((entry) => (isRange(entry) ? [] : (exceptedDomain(entry) ?? [])));
+  const domains = except.flatMap((entry) => (isRange(entry) ? [] : (parseExceptionDomain(entry) ?? [])));
   if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
-  let found = isIP(host) ? [host] : await recordsOrErrorCode(resolver.addressesOf(host));
-  if (typeof found === 'string' && INTERNAL_NAME.test(name)) throw new Refused(`${host} is an internal name`);
-  if (typeof found === 'string' && resolver.outsideAddressesOf)
-    found = await resolver.outsideAddressesOf(name);
-  if (found.length === 0) throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
-  if (typeof found === 'string') {
+  let resolved = isIP(host) ? [host] : await recordsOrErrorCode(resolver.resolveAddresses(host));
+  if (typeof resolved === 'string' && INTERNAL_NAME.test(name))
+    throw new BlockedAddressError(`${host} is an internal name`);
+  if (typeof resolved === 'string' && resolver.resolveExternally)
+    resolved = await resolver.resolveExternally(name);
+  if (resolved.length === 0)
+    throw Object.assign(new Error(`there is no host ${host}`), { code: 'ENOTFOUND' });
+  if (typeof resolved === 'string') {
     // A resolver without Internet access denies every name, even that of the top-level domain.
     const topLevelDomain = name.slice(name.lastIndexOf('.') + 1);
     const isAbsent =
-      found === 'ENOTFOUND' &&
-      typeof (await recordsOrErrorCode(resolver.nameServersOf(topLevelDomain))) !== 'string';
+      resolved === 'ENOTFOUND' &&
+      typeof (await recordsOrErrorCode(resolver.resolveNameServers(topLevelDomain))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
   const ranges = allowedRanges(except.filter(isRange));
-  if (found.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
+  if (resolved.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
     return { isDirect: true };
-  if (!found.every(isAllowed)) throw new Refused(`${host} resolves to a private address`);
+  if (!resolved.every(isAllowed)) throw new BlockedAddressError(`${host} resolves to a private address`);
   return { isDirect: false };
 }
 

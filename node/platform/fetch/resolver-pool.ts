@@ -22,8 +22,8 @@ interface Query {
 }
 
 interface PendingQuery {
-  answer(packet: Packet): void;
-  fail(error: Error): void;
+  resolve(packet: Packet): void;
+  reject(error: Error): void;
 }
 
 interface Connection {
@@ -34,7 +34,7 @@ interface Connection {
 /** Rejects on timeout. */
 export type QueryResolver = (query: Query, timeoutMs: number) => Promise<Packet>;
 
-export function resolverPool(resolver: Resolver): QueryResolver {
+export function createResolverPool(resolver: Resolver): QueryResolver {
   const connections = new Set<Connection>();
 
   function open(): Connection {
@@ -44,7 +44,7 @@ export function resolverPool(resolver: Resolver): QueryResolver {
     const end = (error: Error): void => {
       connections.delete(connection);
       socket.destroy();
-      for (const one of connection.waiting.values()) one.fail(error);
+      for (const query of connection.waiting.values()) query.reject(error);
       connection.waiting.clear();
     };
     socket.on('data', (chunk) => {
@@ -52,11 +52,11 @@ export function resolverPool(resolver: Resolver): QueryResolver {
       while (pending.length >= LENGTH_BYTES) {
         const size = LENGTH_BYTES + pending.readUInt16BE(0);
         if (pending.length < size) return;
-        const packet = decoded(pending.subarray(0, size));
+        const packet = tryDecode(pending.subarray(0, size));
         pending = pending.subarray(size);
         if (packet === null) return end(new Error('its answer cannot be read'));
         const id = packet.id ?? 0;
-        connection.waiting.get(id)?.answer(packet);
+        connection.waiting.get(id)?.resolve(packet);
         connection.waiting.delete(id);
       }
     });
@@ -87,13 +87,13 @@ export function resolverPool(resolver: Resolver): QueryResolver {
         reject(new QueryTimeout(`no answer within ${timeoutMs} ms`));
       }, timeoutMs);
       waiting.set(id, {
-        answer(packet) {
+        resolve(packet) {
           clearTimeout(timer);
           const [request] = packet.questions ?? [];
           if (request?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
           else reject(new Error('its answer is not to this question'));
         },
-        fail(error) {
+        reject(error) {
           clearTimeout(timer);
           reject(error);
         },
@@ -112,7 +112,7 @@ export function resolverPool(resolver: Resolver): QueryResolver {
 
 class QueryTimeout extends Error {}
 
-function decoded(bytes: Buffer): Packet | null {
+function tryDecode(bytes: Buffer): Packet | null {
   try {
     return streamDecode(bytes);
   } catch {

@@ -11,7 +11,7 @@ export type RetryAfterGate = <Result extends Outcome>(
   send: () => Promise<Result>,
 ) => Promise<Result | FetchFailure>;
 
-export function retryAfterGate(nowMs: () => number): RetryAfterGate {
+export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
   const backoffs = new Map<string, { readonly status: number; readonly retryAtMs: number }>();
   return async (url, send) => {
     const backoff = backoffs.get(url);

@@ -3,7 +3,7 @@
  * The result is only as trustworthy as the path to the resolver, which should be on this machine or the internal
  * network.
  *
- * Failures reject with `DnsFault`. A missing name or record is an answer, not a failure.
+ * Failures reject with `DnsError`. A missing name or record is an answer, not a failure.
  */
 import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
@@ -11,14 +11,14 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { parseHost } from '#node/platform/config/written-settings.ts';
 import { type Resolver, responseCode } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
-import { resolverPool } from './resolver-pool.ts';
+import { createResolverPool } from './resolver-pool.ts';
 
 const TIMEOUT_MS = 20_000; // A resolver with a cold cache queries a dozen servers.
 const ALIASES_MAX = 10;
 
 export type SecureDns = (name: string, type: SecureType) => Promise<SecureAnswer>;
 
-export class DnsFault extends Error {
+export class DnsError extends Error {
   readonly code = 'EDNSSEC';
   /** The original message, since callers may wrap the error. */
   readonly detail: string;
@@ -37,56 +37,56 @@ export function parseResolver(text: string): Resolver | null {
 }
 
 /** Returns null if DANE is disabled or no validating resolver is configured. */
-export function secureDnsOf({ send, fetch }: Settings): SecureDns | null {
+export function secureDnsFromSettings({ send, fetch }: Settings): SecureDns | null {
   const configured = send.resolver ?? fetch.resolver ?? 'none';
   const resolver = configured === 'none' ? null : parseResolver(configured);
-  return resolver && secureDns(resolver);
+  return resolver && createSecureDns(resolver);
 }
 
 /** Uses the system resolver, so no answer is secure. */
 export const insecureDns: SecureDns = async (name, type) => {
   const records = await resolve(name, type).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOTFOUND' || error.code === 'ENODATA') return [];
-    throw new DnsFault(`DNS fails for ${name}: ${error.code ?? error.message}`);
+    throw new DnsError(`DNS fails for ${name}: ${error.code ?? error.message}`);
   });
   return { records: records as unknown[], isSecure: false, owner: normaliseName(name) };
 };
 
-export function secureDns(resolver: Resolver): SecureDns {
-  const pool = resolverPool(resolver);
+export function createSecureDns(resolver: Resolver): SecureDns {
+  const pool = createResolverPool(resolver);
   const query = (name: string, type: SecureType, flags: number): Promise<Packet> =>
     pool({ name, type, flags }, TIMEOUT_MS);
 
   return async (name, type) => {
     const packet = await query(name, type, AUTHENTIC_DATA).catch((error: Error) => {
-      throw new DnsFault(`the resolver does not answer about ${name}: ${error.message}`);
+      throw new DnsError(`the resolver does not answer about ${name}: ${error.message}`);
     });
     const rcode = responseCode(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
       // If the query succeeds with checking disabled, the records exist but their signatures are bogus.
       const unchecked = await query(name, type, CHECKING_DISABLED).catch(() => null);
       const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(responseCode(unchecked));
-      throw new DnsFault(
+      throw new DnsError(
         isBogus ? `the DNSSEC signatures of ${name} are not valid` : `DNS fails for ${name}: ${rcode}`,
       );
     }
-    return answerIn(packet, name, type);
+    return extractAnswer(packet, name, type);
   };
 }
 
 const normaliseName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 
-function answerIn(packet: Packet, name: string, type: SecureType): SecureAnswer {
+function extractAnswer(packet: Packet, name: string, type: SecureType): SecureAnswer {
   const answers = (packet.answers ?? []) as { name: string; type: string; data: unknown }[];
   let owner = normaliseName(name);
   for (let n = 0; type !== 'CNAME' && n < ALIASES_MAX; n++) {
-    const alias = answers.find((one) => one.type === 'CNAME' && normaliseName(one.name) === owner);
+    const alias = answers.find((record) => record.type === 'CNAME' && normaliseName(record.name) === owner);
     if (alias === undefined) break;
     owner = normaliseName(String(alias.data));
   }
   const records = answers
-    .filter((one) => one.type === type && normaliseName(one.name) === owner)
-    .map(({ data }) => (type === 'MX' ? mailExchanger(data) : type === 'TXT' ? texts(data) : data));
+    .filter((record) => record.type === type && normaliseName(record.name) === owner)
+    .map(({ data }) => (type === 'MX' ? mailExchanger(data) : type === 'TXT' ? toTxtStrings(data) : data));
   return { records, isSecure: ((packet.flags ?? 0) & AUTHENTIC_DATA) !== 0, owner };
 }
 
@@ -95,5 +95,5 @@ function mailExchanger(data: unknown): { exchange: string; priority: number } {
   return { exchange: exchange.replace(/\.$/, ''), priority: preference ?? 0 };
 }
 
-const texts = (data: unknown): string[] =>
+const toTxtStrings = (data: unknown): string[] =>
   [data].flat().map((text) => Buffer.from(text as Buffer).toString());

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { positive } from '#node/platform/config/setting-schemas.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -12,12 +12,12 @@ import { allowedRanges } from './address-guard.ts';
 import { connectTls } from './connect-tls.ts';
 import { changeDirectory, getFromDirectory, searchDirectory } from './directory.ts';
 import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
-import { dnsRecords } from './dns-records.ts';
+import { createDnsRecordLookup } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
 import { type DnsResult, type ExchangeResult, type FetchPort, REDIRECTS, type SecureResult } from './port.ts';
-import { retryAfterGate } from './retry-after.ts';
+import { createRetryAfterGate } from './retry-after.ts';
 import type { ScanCalls } from './scanners/port.ts';
-import { insecureDns, parseResolver, secureDnsOf } from './secure-dns.ts';
+import { insecureDns, parseResolver, secureDnsFromSettings } from './secure-dns.ts';
 import { tlsOptions } from './trust-options.ts';
 
 const TRANSFER_MS_MAX = 3_600_000; // A 50 MB CRL at 14 kB/s.
@@ -120,14 +120,14 @@ const secureRequest = z.strictObject({
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const allowed = allowedRanges(settings.fetch.allowPrivate);
   const resolver = parseResolver(settings.fetch.resolver ?? '');
-  const records = dnsRecords(resolver);
-  const dns = secureDnsOf(settings) ?? insecureDns;
-  const withRetryAfter = retryAfterGate(Date.now);
+  const records = createDnsRecordLookup(resolver);
+  const dns = secureDnsFromSettings(settings) ?? insecureDns;
+  const withRetryAfter = createRetryAfterGate(Date.now);
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
   const scanning = await startScanners(settings, log);
-  const server = await ipcServer<FetchPort & Partial<ScanCalls>>(layout.fetchSocket, {
+  const server = await startIpcServer<FetchPort & Partial<ScanCalls>>(layout.fetchSocket, {
     calls: {
       ...scanning?.calls,
       get: (params: unknown) => {
@@ -175,9 +175,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 async function startScanners({ scan, fetch }: Settings, log: Log) {
   if (scan.scanners.length === 0) return null;
   const { serveScanners } = await import('./scanners/scanners.ts');
-  const also = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
+  const extraCas = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
   const { calls, check } = serveScanners(scan.scanners, (host, port) =>
-    connectTls({ port, ...tlsOptions(host, { also }) }),
+    connectTls({ port, ...tlsOptions(host, { extraCas }) }),
   );
   const jobs = startJobs(log, [
     { name: 'check scanners', intervalMs: SCANNER_CHECK_MS, run: check, runAtStart: true },

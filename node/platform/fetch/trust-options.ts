@@ -10,23 +10,23 @@ const CONTEXTS_MAX = 20;
 /** All values are PEM. */
 export interface TlsTrust {
   /** The only CAs to trust. */
-  readonly only?: string | undefined;
-  /** CAs to trust in addition to the public roots. Ignored if `only` is set. */
-  readonly also: readonly string[];
+  readonly exclusiveCas?: string | undefined;
+  /** CAs to trust in addition to the public roots. Ignored if `exclusiveCas` is set. */
+  readonly extraCas: readonly string[];
   readonly identity?: { readonly certificate: string; readonly key: string } | undefined;
 }
 
 const contexts = new LRUCache<string, () => ConnectionOptions>({ max: CONTEXTS_MAX });
 
 /** A configured intermediate CA is accepted without its root, because companies often distribute only that. */
-export function tlsOptions(host: string, { only, also, identity }: TlsTrust): ConnectionOptions {
+export function tlsOptions(host: string, { exclusiveCas, extraCas, identity }: TlsTrust): ConnectionOptions {
   const server = { host, ...(!isIP(host) && { servername: host.replace(/\.$/, '') }) };
   const client = identity && { cert: identity.certificate, key: identity.key };
-  if (only) return { ...server, ca: only, allowPartialTrustChain: true, ...client };
-  const context = { allowPartialTrustChain: also.length > 0, ...client };
-  if (client) return { ...server, ...publicTlsOptions(also, context)() };
-  const key = also.join('\n');
-  const options = contexts.get(key) ?? publicTlsOptions(also, context);
+  if (exclusiveCas) return { ...server, ca: exclusiveCas, allowPartialTrustChain: true, ...client };
+  const context = { allowPartialTrustChain: extraCas.length > 0, ...client };
+  if (client) return { ...server, ...publicTlsOptions(extraCas, context)() };
+  const key = extraCas.join('\n');
+  const options = contexts.get(key) ?? publicTlsOptions(extraCas, context);
   contexts.set(key, options);
   return { ...server, ...options() };
 }

@@ -47,7 +47,7 @@ export async function syncOpenFile(fd: number, path: string, syscall: SyncReques
 }
 
 /** The unconfined side. It syncs only `folders`, which must be absolute paths, and their contents. */
-export function syncHandler(folders: readonly string[]): SyncHandler {
+export function createSyncHandler(folders: readonly string[]): SyncHandler {
   const prefixes = folders.map((folder) => `${folder}/`);
   const limitFileSyncs = concurrencyLimit(FILE_SYNCS_MAX);
   const openFolders = new Map<string, { fd: number; inode: bigint }>();

@@ -4,7 +4,10 @@ import { type FileHandle, open } from 'node:fs/promises';
 const READ_BYTES = 128 * 1024; // Searched in a few milliseconds.
 
 /** Does nothing if the file does not exist. */
-export async function editingFile(path: string, edit: (file: FileHandle) => Promise<void>): Promise<void> {
+export async function withFileForEdit(
+  path: string,
+  edit: (file: FileHandle) => Promise<void>,
+): Promise<void> {
   const file = await open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error;
   });
@@ -25,11 +28,11 @@ export async function overwriteLines(
   let offset = start;
   let rest = Buffer.alloc(0);
   while (offset + rest.length < end) {
-    const wanted = Math.min(READ_BYTES, end - offset - rest.length);
+    const length = Math.min(READ_BYTES, end - offset - rest.length);
     const { buffer, bytesRead } = await file.read(
-      Buffer.allocUnsafe(wanted),
+      Buffer.allocUnsafe(length),
       0,
-      wanted,
+      length,
       offset + rest.length,
     );
     if (bytesRead === 0) break;

@@ -9,7 +9,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 
 const CHECK_MS = 250; // A change takes effect within a second of its command.
 
-export function publishedFile<T>(
+export function watchPublishedFile<T>(
   path: string,
   parse: (text: string) => T,
   log: Pick<Log, 'error'>,
@@ -23,10 +23,10 @@ export function publishedFile<T>(
     checkedMs = nowMs;
     try {
       const { ino, mtimeMs, size } = statSync(path);
-      const found = `${ino} ${mtimeMs} ${size}`;
-      if (found === version) return current;
+      const currentVersion = `${ino} ${mtimeMs} ${size}`;
+      if (currentVersion === version) return current;
       current = parse(readFileSync(path, 'utf8'));
-      version = found;
+      version = currentVersion;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
         log.error({ path, error: (error as Error).message }, 'cannot read file');

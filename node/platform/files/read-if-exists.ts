@@ -17,7 +17,7 @@ export function readTextIfExists(path: string): string | null {
 }
 
 /** Returns null if the file is missing, corrupt, or does not match the schema. Throws other file system errors. */
-export function readSaved<T>(path: string, schema: z.ZodType<T>): T | null {
+export function readJsonFile<T>(path: string, schema: z.ZodType<T>): T | null {
   const text = readTextIfExists(path);
   try {
     return text === null ? null : (schema.safeParse(JSON.parse(text)).data ?? null);

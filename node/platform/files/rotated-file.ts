@@ -26,22 +26,23 @@ export interface RotatedFileOptions {
   readonly oldFilesMax?: number;
 }
 
-export function rotatedFile(folder: string, name: string, options: RotatedFileOptions = {}): RotatedFile {
+export function openRotatedFile(folder: string, name: string, options: RotatedFileOptions = {}): RotatedFile {
   const { fileBytesMax = FILE_BYTES_MAX, oldFilesMax = OLD_FILES_MAX } = options;
-  const pathOf = (age: number): string => join(folder, age === 0 ? `${name}.jsonl` : `${name}.${age}.jsonl`);
+  const filePath = (age: number): string =>
+    join(folder, age === 0 ? `${name}.jsonl` : `${name}.${age}.jsonl`);
   let fd = -1;
   let sizeBytes = 0;
 
   function open(): void {
     try {
-      fd = openSync(pathOf(0), 'a+', FILE_MODE);
+      fd = openSync(filePath(0), 'a+', FILE_MODE);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-      fd = openSync(pathOf(0), 'a+', FILE_MODE);
+      fd = openSync(filePath(0), 'a+', FILE_MODE);
     }
     sizeBytes = fstatSync(fd).size;
-    if (sizeBytes > 0 && lastByteOf(fd, sizeBytes) !== 0x0a) sizeBytes += writeSync(fd, '\n'); // Truncated by a crash.
+    if (sizeBytes > 0 && readLastByte(fd, sizeBytes) !== 0x0a) sizeBytes += writeSync(fd, '\n'); // Truncated by a crash.
   }
 
   function rotate(): void {
@@ -49,7 +50,7 @@ export function rotatedFile(folder: string, name: string, options: RotatedFileOp
     fd = -1;
     for (let age = oldFilesMax; age > 0; age -= 1) {
       try {
-        renameSync(pathOf(age - 1), pathOf(age));
+        renameSync(filePath(age - 1), filePath(age));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       }
@@ -61,7 +62,7 @@ export function rotatedFile(folder: string, name: string, options: RotatedFileOp
     append(bytes) {
       if (fd === -1) open();
       if (sizeBytes > 0 && sizeBytes + bytes.length > fileBytesMax) rotate();
-      for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
+      for (let offset = 0; offset < bytes.length; ) offset += writeSync(fd, bytes, offset);
       sizeBytes += bytes.length;
     },
     close() {
@@ -71,7 +72,7 @@ export function rotatedFile(folder: string, name: string, options: RotatedFileOp
   };
 }
 
-function lastByteOf(fd: number, sizeBytes: number): number {
+function readLastByte(fd: number, sizeBytes: number): number {
   const byte = Buffer.alloc(1);
   readSync(fd, byte, 0, 1, sizeBytes - 1);
   return byte[0]!;

@@ -29,13 +29,13 @@ export class SyncedLines {
     return text
       .slice(0, text.lastIndexOf('\n') + 1)
       .split('\n')
-      .flatMap((line) => (line === '' ? [] : parsed(line)));
+      .flatMap((line) => (line === '' ? [] : parseLine(line)));
   }
 
   append(...values: readonly unknown[]): Promise<void> {
     for (const value of values) this.#waiting.push(JSON.stringify(value));
-    const before = this.#running ?? Promise.resolve();
-    this.#next ??= before
+    const previous = this.#running ?? Promise.resolve();
+    this.#next ??= previous
       .catch(() => {})
       .then(() => {
         this.#next = null;
@@ -104,7 +104,7 @@ export class SyncedLines {
   }
 }
 
-function parsed(line: string): unknown[] {
+function parseLine(line: string): unknown[] {
   try {
     return [JSON.parse(line)];
   } catch {

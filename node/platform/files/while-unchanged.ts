@@ -12,13 +12,13 @@ const RESOLUTION_MS_MAX = 2_500; // The coarsest file systems have a resolution 
 interface CacheEntry<T> {
   readonly stamp: string;
   readonly sinceMs: number;
-  cached?: { readonly found: T };
+  cached?: { readonly value: T };
 }
 
 /** `isComplete` returns false for a result that must not be cached. A missing folder is read every time. */
 export function cacheWhileUnchanged<T>(
   read: (folder: string) => T,
-  isComplete: (found: T) => boolean = () => true,
+  isComplete: (value: T) => boolean = () => true,
 ): (folder: string) => T {
   let last: CacheEntry<T> | null = null;
   return (folder) => {
@@ -27,9 +27,9 @@ export function cacheWhileUnchanged<T>(
     const nowMs = performance.now();
     const stamp = `${stat.ino} ${stat.ctimeNs} ${stat.mtimeNs} ${folder}`;
     if (last?.stamp !== stamp) last = { stamp, sinceMs: nowMs };
-    if (last.cached) return last.cached.found;
-    const found = read(folder);
-    if (nowMs - last.sinceMs > RESOLUTION_MS_MAX && isComplete(found)) last.cached = { found };
-    return found;
+    if (last.cached) return last.cached.value;
+    const value = read(folder);
+    if (nowMs - last.sinceMs > RESOLUTION_MS_MAX && isComplete(value)) last.cached = { value };
+    return value;
   };
 }

@@ -19,7 +19,7 @@ export type DrillResponder = (request: IncomingHttpHeaders) => {
   headers: IncomingHttpHeaders;
 };
 
-export function drillResponder(gateway: string, layout: Layout, log: Log): DrillResponder {
+export function createDrillResponder(gateway: string, layout: Layout, log: Log): DrillResponder {
   const isOutOfService = followDrill(layout, log);
   return ({ [DRILL_HEADER]: challenge }) => ({
     status: isOutOfService() ? 503 : 200,

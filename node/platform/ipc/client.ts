@@ -7,9 +7,9 @@
 
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { encodeFrame, frameReader } from './frame.ts';
+import { createFrameReader, encodeFrame } from './frame.ts';
 import type { Call, Method, Request, Result } from './port.ts';
-import { tokenFileOf } from './server.ts';
+import { tokenFilePath } from './server.ts';
 
 /** An error returned by the other process. `code` is one of its documented codes. */
 export class IpcError extends Error {
@@ -50,9 +50,9 @@ interface Pending {
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** `tokenFile` holds the server's access token (see server.ts), or is null if the server requires none. */
-export function ipcClient<Port, Streams = unknown>(
+export function createIpcClient<Port, Streams = unknown>(
   socketPath: string,
-  tokenFile: string | null = tokenFileOf(socketPath),
+  tokenFile: string | null = tokenFilePath(socketPath),
 ): IpcClient<Port, Streams> {
   let socket: Socket | null = null;
   let nextId = 1;
@@ -64,37 +64,37 @@ export function ipcClient<Port, Streams = unknown>(
     socket = null;
     const waiting = [...pending.values()];
     pending.clear();
-    for (const p of waiting) p.reject(error);
+    for (const call of waiting) call.reject(error);
   }
 
   function receive(message: unknown): void {
-    const m = message as {
+    const frame = message as {
       id: number;
       ok?: unknown;
       item?: unknown;
       error?: { code: string; message: string };
     };
-    const p = pending.get(m.id);
-    if (!p) return;
-    if ('item' in m) {
-      Promise.resolve(p.item?.(m.item)).then(
-        () => socket?.write(encodeFrame({ id: m.id, more: true })),
+    const call = pending.get(frame.id);
+    if (!call) return;
+    if ('item' in frame) {
+      Promise.resolve(call.item?.(frame.item)).then(
+        () => socket?.write(encodeFrame({ id: frame.id, more: true })),
         (error: Error) => {
-          pending.delete(m.id);
-          socket?.write(encodeFrame({ id: m.id, stop: true }));
-          p.reject(error);
+          pending.delete(frame.id);
+          socket?.write(encodeFrame({ id: frame.id, stop: true }));
+          call.reject(error);
         },
       );
       return;
     }
-    pending.delete(m.id);
-    if (m.error) p.reject(new IpcError(m.error.code, m.error.message));
-    else p.resolve(m.ok);
+    pending.delete(frame.id);
+    if (frame.error) call.reject(new IpcError(frame.error.code, frame.error.message));
+    else call.resolve(frame.ok);
   }
 
   function open(): Socket {
     if (socket) return socket;
-    const read = frameReader(receive);
+    const read = createFrameReader(receive);
     const onRead = (count: number): boolean => {
       const chunk = Buffer.allocUnsafeSlow(count); // Not pooled: responses keep slices of it, and some are secrets.
       readBuffer.copy(chunk, 0, 0, count);
@@ -106,28 +106,28 @@ export function ipcClient<Port, Streams = unknown>(
       }
       return true;
     };
-    const s = connect({ path: socketPath, onread: { buffer: readBuffer, callback: onRead } });
-    socket = s;
-    s.on('error', (error) => {
-      if (socket === s) disconnect(new IpcError('disconnected', error.message));
+    const connection = connect({ path: socketPath, onread: { buffer: readBuffer, callback: onRead } });
+    socket = connection;
+    connection.on('error', (error) => {
+      if (socket === connection) disconnect(new IpcError('disconnected', error.message));
     });
-    s.on('close', () => {
-      if (socket === s) disconnect(new IpcError('disconnected', `${socketPath} closed`));
+    connection.on('close', () => {
+      if (socket === connection) disconnect(new IpcError('disconnected', `${socketPath} closed`));
     });
-    if (tokenFile !== null) s.write(encodeFrame({ token: readFileSync(tokenFile, 'utf8') }));
-    return s;
+    if (tokenFile !== null) connection.write(encodeFrame({ token: readFileSync(tokenFile, 'utf8') }));
+    return connection;
   }
 
   function send(method: string, params: unknown, entry: Pending): number {
     const id = nextId++;
     try {
-      const s = open();
+      const connection = open();
       pending.set(id, entry);
-      if (s.writableCorked === 0) {
-        s.cork(); // Batch the calls of one tick into one write.
-        process.nextTick(() => s.uncork());
+      if (connection.writableCorked === 0) {
+        connection.cork(); // Batch the calls of one tick into one write.
+        process.nextTick(() => connection.uncork());
       }
-      s.write(encodeFrame({ id, method, params }));
+      connection.write(encodeFrame({ id, method, params }));
     } catch (error) {
       pending.delete(id);
       entry.reject(new IpcError('disconnected', (error as Error).message));
@@ -155,7 +155,7 @@ export function ipcClient<Port, Streams = unknown>(
 /** Opens a connection for each call, for a server that is rarely called and may not be running. */
 export function connectPerCall<Port>(socketPath: string): Call<Port> {
   return async (method, request) => {
-    const client = ipcClient<Port>(socketPath);
+    const client = createIpcClient<Port>(socketPath);
     try {
       return await client.call(method, request);
     } finally {

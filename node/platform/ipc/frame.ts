@@ -21,18 +21,18 @@ export function encodeFrame(message: unknown): Buffer {
  * Moves the message's byte arrays into `blobs`. A JSON.stringify replacer would see a Buffer only after toJSON has
  * turned it into an array of numbers.
  */
-function extractBlobs(value: unknown, blobs: Uint8Array[], at: { offset: number }): unknown {
+function extractBlobs(value: unknown, blobs: Uint8Array[], cursor: { offset: number }): unknown {
   if (typeof value === 'bigint') return { $n: value.toString() };
   if (value === null || typeof value !== 'object') return value;
   if (value instanceof Uint8Array) {
     blobs.push(value);
-    at.offset += value.length;
-    return { $b: [at.offset - value.length, value.length] };
+    cursor.offset += value.length;
+    return { $b: [cursor.offset - value.length, value.length] };
   }
-  if (Array.isArray(value)) return value.map((item) => extractBlobs(item, blobs, at));
+  if (Array.isArray(value)) return value.map((item) => extractBlobs(item, blobs, cursor));
   if ('toJSON' in value) return value;
   const out: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(value)) out[name] = extractBlobs(field, blobs, at);
+  for (const [name, field] of Object.entries(value)) out[name] = extractBlobs(field, blobs, cursor);
   return out;
 }
 
@@ -43,17 +43,17 @@ function decodeFrame(frame: Buffer): unknown {
   return JSON.parse(frame.toString('utf8', 4, 4 + jsonLength), (_key, value) => {
     if (value === null || typeof value !== 'object') return value;
     if (Array.isArray(value.$b)) {
-      const [at, length] = value.$b as [number, number];
-      if (!(at >= 0 && length >= 0 && at + length <= blobs.length))
+      const [offset, length] = value.$b as [number, number];
+      if (!(offset >= 0 && length >= 0 && offset + length <= blobs.length))
         throw new Error('frame: blob out of range');
-      return blobs.subarray(at, at + length);
+      return blobs.subarray(offset, offset + length);
     }
     return typeof value.$n === 'string' ? BigInt(value.$n) : value;
   });
 }
 
 /** Reassembles messages from socket chunks. Throws if a frame is too large or malformed. */
-export function frameReader(
+export function createFrameReader(
   onMessage: (message: unknown) => void,
   bytesMax: () => number = () => FRAME_BYTES_MAX,
 ): (chunk: Buffer) => void {
@@ -64,19 +64,19 @@ export function frameReader(
     pending.push(chunk);
     bufferedBytes += chunk.length;
     while (bufferedBytes >= neededBytes) {
-      const all = pending.length === 1 ? (pending[0] as Buffer) : Buffer.concat(pending);
-      const length = all.readUInt32BE(0);
+      const buffered = pending.length === 1 ? (pending[0] as Buffer) : Buffer.concat(pending);
+      const length = buffered.readUInt32BE(0);
       if (length > bytesMax() || length < 4) throw new Error(`frame: ${length} bytes`);
-      if (all.length < 4 + length) {
-        pending = [all];
+      if (buffered.length < 4 + length) {
+        pending = [buffered];
         neededBytes = 4 + length;
         return;
       }
-      const rest = all.subarray(4 + length);
+      const rest = buffered.subarray(4 + length);
       pending = rest.length > 0 ? [rest] : [];
       bufferedBytes = rest.length;
       neededBytes = 4;
-      onMessage(decodeFrame(all.subarray(4, 4 + length)));
+      onMessage(decodeFrame(buffered.subarray(4, 4 + length)));
     }
   };
 }

@@ -6,14 +6,14 @@
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type OwnSocket, ownSocket } from './own-socket.ts';
+import { listenOnUnixSocket, type UnixListener } from './own-socket.ts';
 
 const BEAT_MS = 1000;
 const DEAD_AFTER_MS = 10_000; // Ten missed beats, more than a long garbage collection or a busy disk can cause.
 const CATCH_UP_MS = 20;
 
-export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Promise<OwnSocket> {
-  return ownSocket(path, { onConnection: sendBeats, onLoss });
+export function serveHeartbeat(path: string, onLoss: (error: Error) => void): Promise<UnixListener> {
+  return listenOnUnixSocket(path, { onConnection: sendBeats, onLoss });
 }
 
 function sendBeats(socket: Socket): void {
@@ -25,7 +25,7 @@ function sendBeats(socket: Socket): void {
 
 interface Heartbeat {
   readonly connected: Promise<boolean>;
-  heardMs: number;
+  lastBeatMs: number;
 }
 
 /** By path. A connection stays open after the first check, and does not keep the process alive. */
@@ -34,7 +34,7 @@ const monitored = new Map<string, Heartbeat>();
 /** False if nobody is listening, or there has been no beat for `deadAfterMs` since the first check. */
 export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS): Promise<boolean> {
   const heartbeat = monitored.get(path) ?? monitor(path);
-  const hasRecentBeat = (): boolean => performance.now() - heartbeat.heardMs < deadAfterMs;
+  const hasRecentBeat = (): boolean => performance.now() - heartbeat.lastBeatMs < deadAfterMs;
   if (!(await heartbeat.connected)) return false;
   // This process may have stalled itself, leaving beats unread.
   if (!hasRecentBeat()) await sleep(CATCH_UP_MS);
@@ -43,7 +43,7 @@ export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS)
 
 function monitor(path: string): Heartbeat {
   const { promise, resolve } = Promise.withResolvers<boolean>();
-  const heartbeat: Heartbeat = { connected: promise, heardMs: performance.now() };
+  const heartbeat: Heartbeat = { connected: promise, lastBeatMs: performance.now() };
   const end = (): void => {
     if (monitored.get(path) === heartbeat) monitored.delete(path);
     resolve(false);
@@ -53,7 +53,7 @@ function monitor(path: string): Heartbeat {
     resolve(true);
   });
   socket.on('data', () => {
-    heartbeat.heardMs = performance.now();
+    heartbeat.lastBeatMs = performance.now();
   });
   socket.on('error', end).on('end', end);
   monitored.set(path, heartbeat);

@@ -1,7 +1,7 @@
 /**
  * Listens on a Unix socket and keeps its path.
  *
- * A stale socket is replaced; a live one causes `SocketInUse`. If the file is removed or overwritten, it is recreated
+ * A stale socket is replaced; a live one causes `SocketInUseError`. If the file is removed or overwritten, it is recreated
  * within POLL_MS without affecting open connections. The socket is bound under a temporary name and then renamed,
  * because on closing Node.js unlinks the path that it bound, even if another process owns it by then.
  */
@@ -27,24 +27,27 @@ const POLL_MS = 1000;
 const OPEN_MODE = 0o666;
 const PATH_BYTES_MAX = 108; // sun_path, unix(7).
 
-export class SocketInUse extends Error {}
+export class SocketInUseError extends Error {}
 
-export interface OwnSocket {
+export interface UnixListener {
   /** Also closes open connections. */
   close(): Promise<void>;
 }
 
-export interface SocketOwner {
+export interface UnixListenerOptions {
   onConnection(socket: Socket): void;
   /** The socket was lost and recreated, or cannot be recreated. Each error is reported once. */
   onLoss(error: Error): void;
   /** The mode of the socket and its companion file. By default, only this user has access. */
   readonly mode?: number | undefined;
   /** A companion file, such as the token. */
-  readonly beside?: { readonly path: string; readonly text: string } | undefined;
+  readonly companionFile?: { readonly path: string; readonly text: string } | undefined;
 }
 
-export async function ownSocket(requestedPath: string, owner: SocketOwner): Promise<OwnSocket> {
+export async function listenOnUnixSocket(
+  requestedPath: string,
+  options: UnixListenerOptions,
+): Promise<UnixListener> {
   const path = resolveLink(requestedPath);
   if (Buffer.byteLength(path) > PATH_BYTES_MAX)
     throw new SettingsError(
@@ -55,11 +58,11 @@ export async function ownSocket(requestedPath: string, owner: SocketOwner): Prom
   let inode: bigint;
 
   async function open(): Promise<void> {
-    if (await isLive(path)) throw new SocketInUse(`${path} is served by another process`);
+    if (await isLive(path)) throw new SocketInUseError(`${path} is served by another process`);
     const next = createServer((socket) => {
       sockets.add(socket);
       socket.on('close', () => sockets.delete(socket));
-      owner.onConnection(socket);
+      options.onConnection(socket);
     });
     // Shorter than any socket name, so it is within the limit, too.
     const temporary = join(dirname(path), `.${randomBytes(2).toString('hex')}`);
@@ -67,12 +70,12 @@ export async function ownSocket(requestedPath: string, owner: SocketOwner): Prom
       next.once('error', reject);
       next.listen(temporary, resolve);
     });
-    const { mode = FILE_MODE } = owner;
+    const { mode = FILE_MODE } = options;
     // In a folder of its own, anyone who can enter may probe the socket. The token controls access.
-    chmodSync(temporary, path !== requestedPath && owner.beside ? OPEN_MODE : mode);
-    if (owner.beside) {
-      writeFileSync(owner.beside.path, owner.beside.text, { mode });
-      chmodSync(owner.beside.path, mode); // Overrides the service's umask.
+    chmodSync(temporary, path !== requestedPath && options.companionFile ? OPEN_MODE : mode);
+    if (options.companionFile) {
+      writeFileSync(options.companionFile.path, options.companionFile.text, { mode });
+      chmodSync(options.companionFile.path, mode); // Overrides the service's umask.
     }
     inode = statSync(temporary, { bigint: true }).ino;
     renameSync(temporary, path);
@@ -81,10 +84,10 @@ export async function ownSocket(requestedPath: string, owner: SocketOwner): Prom
 
   function isOurs(): boolean {
     try {
-      const { beside } = owner;
+      const { companionFile } = options;
       return (
         statSync(path, { bigint: true }).ino === inode &&
-        (beside === undefined || readFileSync(beside.path, 'utf8') === beside.text)
+        (companionFile === undefined || readFileSync(companionFile.path, 'utf8') === companionFile.text)
       );
     } catch {
       return false;
@@ -103,10 +106,10 @@ export async function ownSocket(requestedPath: string, owner: SocketOwner): Prom
         () => {
           oldServer.close();
           lastError = '';
-          owner.onLoss(new Error(`${path} was lost and has been recreated`));
+          options.onLoss(new Error(`${path} was lost and has been recreated`));
         },
         (error: Error) => {
-          if (lastError !== error.message) owner.onLoss(error);
+          if (lastError !== error.message) options.onLoss(error);
           lastError = error.message;
         },
       )

@@ -51,7 +51,7 @@ export function serveChild<Port = never>(
 /** Call this in the child. A method rejects with ParentError if it failed in the parent. */
 export function parentClient<Port = never>(methods: Methods<NoInfer<Port>>): Client<Port> {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  let last = 0;
+  let lastId = 0;
   process.on('message', (message) => {
     const { id, ok, error } = message as CallResponse;
     const request = waiting.get(id);
@@ -63,10 +63,10 @@ export function parentClient<Port = never>(methods: Methods<NoInfer<Port>>): Cli
     methods,
     (method, params) =>
       new Promise((resolve, reject) => {
-        last += 1;
-        waiting.set(last, { resolve, reject });
+        lastId += 1;
+        waiting.set(lastId, { resolve, reject });
         // Ignore errors: the child exits on `disconnect` if the parent is gone.
-        process.send?.({ id: last, method, params } satisfies CallRequest, () => {});
+        process.send?.({ id: lastId, method, params } satisfies CallRequest, () => {});
       }),
   );
 }

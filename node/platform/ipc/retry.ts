@@ -3,13 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRY_MS = 1000;
 
-/** Rejects with the first error that is not transient, or with the last error after `forMs`. */
+/** Rejects with the first error that is not transient, or with the last error after `timeoutMs`. */
 export async function retryFor<T>(
   attempt: () => Promise<T>,
-  forMs: number,
+  timeoutMs: number,
   isTransient: (error: Error & { code?: unknown }) => boolean,
 ): Promise<T> {
-  const endMs = performance.now() + forMs;
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
     try {
       return await attempt();

@@ -1,16 +1,16 @@
 /** An IPC client that survives a restart of the server by retrying for up to `waitMs`. Only for idempotent calls. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type IpcClient, IpcError, ipcClient } from './client.ts';
+import { createIpcClient, type IpcClient, IpcError } from './client.ts';
 
 const RETRY_MS = 50;
 
 /** After the time limit or `close`, calls reject with the error that `unavailable` creates. */
-export function retryingClient<Port>(
+export function createRetryingClient<Port>(
   socketPath: string,
   waitMs: number,
   unavailable: (problem: string) => Error,
 ): Pick<IpcClient<Port>, 'call' | 'close'> {
-  const ipc = ipcClient<Port>(socketPath);
+  const ipc = createIpcClient<Port>(socketPath);
   let closed = false;
   return {
     async call(method, request) {

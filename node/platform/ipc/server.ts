@@ -10,8 +10,8 @@
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { encodeFrame, FRAME_BYTES_MAX, frameReader } from './frame.ts';
-import { ownSocket } from './own-socket.ts';
+import { createFrameReader, encodeFrame, FRAME_BYTES_MAX } from './frame.ts';
+import { listenOnUnixSocket } from './own-socket.ts';
 import { findHandler, type Handlers, type Request, type Result } from './port.ts';
 
 const TOKEN_FRAME_BYTES_MAX = 1024; // Limits the memory that an unauthenticated client can use.
@@ -32,7 +32,7 @@ export interface IpcServer {
   close(): Promise<void>;
 }
 
-export function tokenFileOf(socketPath: string): string {
+export function tokenFilePath(socketPath: string): string {
   return `${socketPath}.token`;
 }
 
@@ -49,17 +49,17 @@ export interface IpcService<Port, Streams = unknown> {
   readonly onFault: FaultListener;
 }
 
-/** Rejects with `SocketInUse` if another process is listening there (own-socket.ts). */
-export async function ipcServer<Port = never, Streams = unknown>(
+/** Rejects with `SocketInUseError` if another process is listening there (unix-listener.ts). */
+export async function startIpcServer<Port = never, Streams = unknown>(
   socketPath: string,
   service: IpcService<NoInfer<Port>, NoInfer<Streams>>,
 ): Promise<IpcServer> {
   const token = randomBytes(32).toString('base64url');
-  const { close } = await ownSocket(socketPath, {
+  const { close } = await listenOnUnixSocket(socketPath, {
     onConnection: (socket) => serveConnection(socket, Buffer.from(token), service),
     onLoss: (error) => service.onFault(error, 'socket'),
     mode: service.mode,
-    beside: service.withoutToken ? undefined : { path: tokenFileOf(socketPath), text: token },
+    companionFile: service.withoutToken ? undefined : { path: tokenFilePath(socketPath), text: token },
   });
   return { socketPath, close };
 }
@@ -69,17 +69,17 @@ function serveConnection<Port, Streams>(
   token: Buffer,
   service: IpcService<Port, Streams>,
 ): void {
-  let allowed = false;
+  let isAuthenticated = false;
   const streams = new Map<number, { more: () => void; abort: AbortController }>();
   socket.on('error', () => {}); // `close` follows and aborts any streams.
   socket.on('close', () => {
-    for (const s of streams.values()) s.abort.abort();
+    for (const stream of streams.values()) stream.abort.abort();
   });
   const send = (message: unknown): void => {
     if (!socket.destroyed) socket.write(encodeFrame(message));
   };
   const receive = (raw: unknown): void => {
-    const m = raw as {
+    const frame = raw as {
       token?: string;
       id: number;
       method?: string;
@@ -87,18 +87,18 @@ function serveConnection<Port, Streams>(
       more?: true;
       stop?: true;
     };
-    if (!allowed && !service.withoutToken) {
-      const given = Buffer.from(typeof m.token === 'string' ? m.token : '');
-      if (given.length !== token.length || !timingSafeEqual(given, token)) {
+    if (!isAuthenticated && !service.withoutToken) {
+      const received = Buffer.from(typeof frame.token === 'string' ? frame.token : '');
+      if (received.length !== token.length || !timingSafeEqual(received, token)) {
         socket.destroy();
         return;
       }
-      allowed = true;
-    } else if (m.more) streams.get(m.id)?.more();
-    else if (m.stop) streams.get(m.id)?.abort.abort();
-    else void respond(m.id, String(m.method), m.params);
+      isAuthenticated = true;
+    } else if (frame.more) streams.get(frame.id)?.more();
+    else if (frame.stop) streams.get(frame.id)?.abort.abort();
+    else void respond(frame.id, String(frame.method), frame.params);
   };
-  const read = frameReader(receive, () => (allowed ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
+  const read = createFrameReader(receive, () => (isAuthenticated ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
 
   async function respond(id: number, method: string, params: unknown): Promise<void> {
     try {
@@ -107,9 +107,9 @@ function serveConnection<Port, Streams>(
         send({ id, ok: (await call(params)) ?? null });
         return;
       }
-      const feed = findHandler<StreamHandler<unknown, unknown>>(service.streams ?? {}, method);
-      if (!feed) throw Object.assign(new Error(`no method ${method}`), { code: 'no-such-method' });
-      await serveStream(id, (push, signal) => feed(params, push, signal));
+      const streamMethod = findHandler<StreamHandler<unknown, unknown>>(service.streams ?? {}, method);
+      if (!streamMethod) throw Object.assign(new Error(`no method ${method}`), { code: 'no-such-method' });
+      await serveStream(id, (push, signal) => streamMethod(params, push, signal));
       send({ id, ok: null });
     } catch (error) {
       const code = (error as { code?: unknown }).code;
@@ -131,11 +131,11 @@ function serveConnection<Port, Streams>(
     streams.set(id, entry);
     const push = (item: unknown): Promise<void> =>
       new Promise((resolve, reject) => {
-        const gone = (): void => reject(Object.assign(new Error('stream stopped'), { code: 'stopped' }));
-        if (abort.signal.aborted) return gone();
-        abort.signal.addEventListener('abort', gone, { once: true });
+        const onAbort = (): void => reject(Object.assign(new Error('stream stopped'), { code: 'stopped' }));
+        if (abort.signal.aborted) return onAbort();
+        abort.signal.addEventListener('abort', onAbort, { once: true });
         entry.more = () => {
-          abort.signal.removeEventListener('abort', gone);
+          abort.signal.removeEventListener('abort', onAbort);
           resolve();
         };
         send({ id, item });

@@ -5,7 +5,7 @@
  * The process ignores input, so no token is needed and a compromised client cannot influence it.
  */
 import { connect } from 'node:net';
-import { type OwnSocket, ownSocket } from './own-socket.ts';
+import { listenOnUnixSocket, type UnixListener } from './own-socket.ts';
 
 const TIMEOUT_MS = 3000;
 
@@ -13,8 +13,8 @@ export function serveValue(
   path: string,
   value: () => string | Promise<string>,
   onLoss: (error: Error) => void,
-): Promise<OwnSocket> {
-  return ownSocket(path, {
+): Promise<UnixListener> {
+  return listenOnUnixSocket(path, {
     onConnection(socket) {
       socket.on('error', () => {}); // `close` follows.
       Promise.resolve(value()).then(

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
@@ -12,31 +12,31 @@ const POLL_MS = 1000;
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
 const schema = z.object({ level: z.enum(LOG_LEVELS), untilMs: z.number() });
-export type SetLogLevel = z.infer<typeof schema>;
+export type LogLevelOverride = z.infer<typeof schema>;
 
-const fileOf = ({ levels }: Layout): string => join(levels, 'log.json');
-const parse = (text: string): SetLogLevel => schema.parse(JSON.parse(text));
-const ifCurrent = (set: SetLogLevel | null, nowMs: number): SetLogLevel | null =>
-  set !== null && nowMs < set.untilMs ? set : null;
+const logLevelPath = ({ levels }: Layout): string => join(levels, 'log.json');
+const parse = (text: string): LogLevelOverride => schema.parse(JSON.parse(text));
+const unlessExpired = (override: LogLevelOverride | null, nowMs: number): LogLevelOverride | null =>
+  override !== null && nowMs < override.untilMs ? override : null;
 
 /** Null restores the default level. */
-export function writeLogLevel(layout: Layout, set: SetLogLevel | null): void {
-  writeDurable(fileOf(layout), JSON.stringify(set ?? { level: 'info', untilMs: 0 }));
+export function writeLogLevel(layout: Layout, override: LogLevelOverride | null): void {
+  writeDurable(logLevelPath(layout), JSON.stringify(override ?? { level: 'info', untilMs: 0 }));
 }
 
 /** Returns null if the default level applies. */
-export function readLogLevel(layout: Layout, nowMs: number): SetLogLevel | null {
-  const text = readTextIfExists(fileOf(layout));
-  return ifCurrent(text === null ? null : parse(text), nowMs);
+export function readLogLevel(layout: Layout, nowMs: number): LogLevelOverride | null {
+  const text = readTextIfExists(logLevelPath(layout));
+  return unlessExpired(text === null ? null : parse(text), nowMs);
 }
 
 /** Applies changes for the life of the process. */
 export function followLogLevel({ layout, log }: Pick<ProcessContext, 'layout' | 'log'>): void {
-  if (process.permission?.has('fs.read', fileOf(layout)) === false) return;
+  if (process.permission?.has('fs.read', logLevelPath(layout)) === false) return;
   const defaultLevel = log.level;
-  const published = publishedFile(fileOf(layout), parse, log);
+  const published = watchPublishedFile(logLevelPath(layout), parse, log);
   const check = (): void => {
-    const level = ifCurrent(published(), Date.now())?.level ?? defaultLevel;
+    const level = unlessExpired(published(), Date.now())?.level ?? defaultLevel;
     if (level === log.level) return;
     log.level = level;
     log.info({ to: level }, 'log level changed');

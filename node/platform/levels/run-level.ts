@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { POWER_ACTIONS, RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -22,33 +22,33 @@ const schema = z.object({
   actor: z.string(),
   reason: z.string(),
 });
-export type SetRunLevel = z.infer<typeof schema>;
+export type RunLevelState = z.infer<typeof schema>;
 
-const fileOf = ({ levels }: Layout): string => join(levels, 'run.json');
-const parse = (text: string): SetRunLevel => schema.parse(JSON.parse(text));
+const runLevelPath = ({ levels }: Layout): string => join(levels, 'run.json');
+const parse = (text: string): RunLevelState => schema.parse(JSON.parse(text));
 
 const POWER_MS_MAX = 600_000; // If the host is still up by then, the request was lost.
 
 /** A clock that is set back also ends a temporary level, rather than extending it. */
-function unlessExpired(set: SetRunLevel | null | undefined): SetRunLevel | null {
-  if (!set) return null;
-  const untilMs = set.power ? set.sinceMs + POWER_MS_MAX : set.untilMs;
-  return untilMs !== undefined && (Date.now() >= untilMs || Date.now() < set.sinceMs) ? null : set;
+function unlessExpired(state: RunLevelState | null | undefined): RunLevelState | null {
+  if (!state) return null;
+  const untilMs = state.power ? state.sinceMs + POWER_MS_MAX : state.untilMs;
+  return untilMs !== undefined && (Date.now() >= untilMs || Date.now() < state.sinceMs) ? null : state;
 }
 
-export const writeRunLevel = (layout: Layout, set: SetRunLevel): void =>
-  writeDurable(fileOf(layout), JSON.stringify(set));
+export const writeRunLevel = (layout: Layout, state: RunLevelState): void =>
+  writeDurable(runLevelPath(layout), JSON.stringify(state));
 
 /** Returns null if it was never set, or has expired. */
-export function readRunLevel(layout: Layout): SetRunLevel | null {
-  const text = readTextIfExists(fileOf(layout));
+export function readRunLevel(layout: Layout): RunLevelState | null {
+  const text = readTextIfExists(runLevelPath(layout));
   return text === null ? null : unlessExpired(parse(text));
 }
 
 /** Ends the drain that preceded a reboot or shutdown. A damaged file is left to its readers, which report it. */
 export function endPowerDrain(layout: Layout): void {
   try {
-    if (readRunLevel(layout)?.power) rmSync(fileOf(layout));
+    if (readRunLevel(layout)?.power) rmSync(runLevelPath(layout));
   } catch {}
 }
 
@@ -64,12 +64,12 @@ export function followDrill(layout: Layout, log: Log): () => boolean {
   return () => current()?.untilMs !== undefined;
 }
 
-function follow(layout: Layout, log: Log): () => SetRunLevel | null {
-  const path = fileOf(layout);
+function follow(layout: Layout, log: Log): () => RunLevelState | null {
+  const path = runLevelPath(layout);
   if (process.permission?.has('fs.read', path) === false) {
     log.warn({ path }, 'this unit cannot read the run level and will ignore it: add --allow-fs-read');
     return () => null;
   }
-  const published = publishedFile(path, parse, log);
+  const published = watchPublishedFile(path, parse, log);
   return () => unlessExpired(published());
 }

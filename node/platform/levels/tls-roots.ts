@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const rootSchema = z.object({
@@ -26,7 +26,7 @@ export const publishedTlsRoots = (): readonly TlsRoot[] | null => read();
 
 /** If the file is unreadable, the last list stays in use. Without one, no public root is trusted. */
 export function followTlsRoots({ tlsRoots: path }: Layout, log: Pick<Log, 'error'>): void {
-  const published = publishedFile(path, (text) => rootSchema.array().parse(JSON.parse(text)), log);
+  const published = watchPublishedFile(path, (text) => rootSchema.array().parse(JSON.parse(text)), log);
   read = () => published() ?? (isAbsent(path) ? null : (published(0) ?? NO_ROOTS));
 }
 

@@ -2,7 +2,7 @@
 import { isIP, SocketAddress } from 'node:net';
 
 /** The client's connection to the load balancer. The names are those of `net.Socket`. */
-export interface ConveyedAddresses {
+export interface ProxiedAddresses {
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly localAddress: string;
@@ -13,7 +13,7 @@ export type ParsedHeader =
   | { readonly kind: 'incomplete' }
   | { readonly kind: 'invalid'; readonly problem: string }
   /** `conveyed` is null for LOCAL, UNKNOWN and anything but TCP over IP. */
-  | { readonly kind: 'header'; readonly length: number; readonly conveyed: ConveyedAddresses | null };
+  | { readonly kind: 'header'; readonly length: number; readonly conveyed: ProxiedAddresses | null };
 
 const V1_SIGNATURE = Buffer.from('PROXY ');
 const V1_BYTES_MAX = 107;
@@ -50,7 +50,7 @@ function parseVersion1(bytes: Buffer): ParsedHeader {
     [source, destination].every((address) => isIP(address) === Number(version)) &&
     Math.max(remotePort, localPort) <= 0xffff;
   if (!isValid) return invalid('malformed version 1 header');
-  const addresses = { remoteAddress: canonical(source), localAddress: canonical(destination) };
+  const addresses = { remoteAddress: canonicalAddress(source), localAddress: canonicalAddress(destination) };
   return { kind: 'header', length, conveyed: { ...addresses, remotePort, localPort } };
 }
 
@@ -66,15 +66,15 @@ function parseVersion2(bytes: Buffer): ParsedHeader {
   const size = command === V2_PROXY ? V2_ADDRESS_BYTES[protocol] : undefined;
   if (size === undefined) return { kind: 'header', length, conveyed: null };
 
-  const portsAt = V2_FIXED_BYTES + 2 * size;
+  const portsOffset = V2_FIXED_BYTES + 2 * size;
   const problem =
-    portsAt + 4 > length ? 'addresses cut short' : checkTlvs(bytes.subarray(0, length), portsAt + 4);
+    portsOffset + 4 > length ? 'addresses cut short' : checkTlvs(bytes.subarray(0, length), portsOffset + 4);
   if (problem !== null) return invalid(problem);
   const conveyed = {
-    remoteAddress: addressOf(bytes.subarray(V2_FIXED_BYTES, V2_FIXED_BYTES + size)),
-    localAddress: addressOf(bytes.subarray(V2_FIXED_BYTES + size, portsAt)),
-    remotePort: bytes.readUInt16BE(portsAt),
-    localPort: bytes.readUInt16BE(portsAt + 2),
+    remoteAddress: decodeAddress(bytes.subarray(V2_FIXED_BYTES, V2_FIXED_BYTES + size)),
+    localAddress: decodeAddress(bytes.subarray(V2_FIXED_BYTES + size, portsOffset)),
+    remotePort: bytes.readUInt16BE(portsOffset),
+    localPort: bytes.readUInt16BE(portsOffset + 2),
   };
   return { kind: 'header', length, conveyed };
 }
@@ -82,17 +82,17 @@ function parseVersion2(bytes: Buffer): ParsedHeader {
 /** Only the checksum is used. What a balancer says about its own TLS connection proves nothing here. */
 function checkTlvs(header: Buffer, start: number): string | null {
   let hasChecksum = false;
-  for (let at = start; at < header.length; ) {
-    const valueAt = at + 3;
-    const end = valueAt > header.length ? Infinity : valueAt + header.readUInt16BE(at + 1);
+  for (let offset = start; offset < header.length; ) {
+    const valueOffset = offset + 3;
+    const end = valueOffset > header.length ? Infinity : valueOffset + header.readUInt16BE(offset + 1);
     if (end > header.length) return 'TLV cut short';
-    if (header[at] === TLV_CRC32C) {
-      if (hasChecksum || end - valueAt !== 4) return 'malformed checksum';
-      if (crc32c(Buffer.from(header).fill(0, valueAt, end)) !== header.readUInt32BE(valueAt))
+    if (header[offset] === TLV_CRC32C) {
+      if (hasChecksum || end - valueOffset !== 4) return 'malformed checksum';
+      if (crc32c(Buffer.from(header).fill(0, valueOffset, end)) !== header.readUInt32BE(valueOffset))
         return 'wrong checksum';
       hasChecksum = true;
     }
-    at = end;
+    offset = end;
   }
   return null;
 }
@@ -107,11 +107,11 @@ function crc32c(bytes: Buffer): number {
   return ~crc >>> 0;
 }
 
-const addressOf = (bytes: Buffer): string =>
-  bytes.length === 4 ? bytes.join('.') : canonical(bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:'));
+const decodeAddress = (bytes: Buffer): string =>
+  bytes.length === 4 ? bytes.join('.') : canonicalAddress(bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:'));
 
 /** One spelling per address, because limits are counted by it. An IPv4-mapped address becomes IPv4. */
-function canonical(address: string): string {
+function canonicalAddress(address: string): string {
   if (isIP(address) === 4) return address;
   return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '');
 }

@@ -6,16 +6,16 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Server, Socket } from 'node:net';
-import { isLoopbackPeer, peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher, isLoopbackPeer } from '#node/platform/auth/peer-list.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type ConveyedAddresses, parseProxyHeader } from './header.ts';
+import { type ProxiedAddresses, parseProxyHeader } from './header.ts';
 
 const HEADER_TIMEOUT_MS = 5000; // As in Postfix. Covers a TCP retransmission.
 const PENDING_MAX = 1000;
-const WARN_EVERY_MS = 60_000;
+const WARN_INTERVAL_MS = 60_000;
 
 /** The connections that came through a balancer. Null if it named no client. */
-const proxied = new WeakMap<Socket, ConveyedAddresses | null>();
+const proxied = new WeakMap<Socket, ProxiedAddresses | null>();
 
 export const isProxied = (socket: Socket): boolean => proxied.has(socket);
 
@@ -26,13 +26,13 @@ export function requireProxyProtocol(
   log: Log,
 ): void {
   if (!balancers?.length) return;
-  const isBalancer = peersIn(balancers);
+  const isBalancer = createPeerMatcher(balancers);
   const emit = server.emit.bind(server) as (event: string, ...values: unknown[]) => boolean;
   const pending = new Set<Socket>();
   let warnedMs = Number.NEGATIVE_INFINITY;
 
   function reject(socket: Socket, problem: string): void {
-    if (performance.now() - warnedMs >= WARN_EVERY_MS) {
+    if (performance.now() - warnedMs >= WARN_INTERVAL_MS) {
       warnedMs = performance.now();
       const { remoteAddress: balancer, localPort: port } = socket;
       log.warn(
@@ -54,7 +54,7 @@ export function requireProxyProtocol(
     if (outcome === 'closed' || socket.destroyed || !server.listening) return void socket.destroy();
     // A loopback client of another machine is the balancer itself, and must not pass for this machine.
     const { conveyed } = outcome;
-    convey(socket, conveyed && isRemote && isLoopbackPeer(conveyed.remoteAddress) ? null : conveyed);
+    applyAddresses(socket, conveyed && isRemote && isLoopbackPeer(conveyed.remoteAddress) ? null : conveyed);
     emit('connection', socket);
   }
 
@@ -76,15 +76,15 @@ export function requireProxyProtocol(
 export function inheritAddresses(socket: Socket): void {
   const { _parent: plain } = socket as Socket & { _parent?: Socket | null };
   const conveyed = plain ? proxied.get(plain) : undefined;
-  if (conveyed !== undefined) convey(socket, conveyed);
+  if (conveyed !== undefined) applyAddresses(socket, conveyed);
 }
 
-function convey(socket: Socket, conveyed: ConveyedAddresses | null): void {
+function applyAddresses(socket: Socket, conveyed: ProxiedAddresses | null): void {
   proxied.set(socket, conveyed);
   for (const [name, value] of Object.entries(conveyed ?? {})) Object.defineProperty(socket, name, { value });
 }
 
-type Outcome = 'closed' | { readonly problem: string } | { readonly conveyed: ConveyedAddresses | null };
+type Outcome = 'closed' | { readonly problem: string } | { readonly conveyed: ProxiedAddresses | null };
 
 /** Leaves what follows the header in the socket. A TCP health check closes without sending anything. */
 function readHeader(socket: Socket): Promise<Outcome> {
@@ -98,8 +98,8 @@ function readHeader(socket: Socket): Promise<Outcome> {
       process.nextTick(resolve, outcome); // By then the stream has noticed that its reader is gone.
     }
     function onReadable(): void {
-      for (let piece: Buffer | null = socket.read(); piece !== null; piece = socket.read()) {
-        bytes = Buffer.concat([bytes, piece]);
+      for (let chunk: Buffer | null = socket.read(); chunk !== null; chunk = socket.read()) {
+        bytes = Buffer.concat([bytes, chunk]);
         const parsed = parseProxyHeader(bytes);
         if (parsed.kind === 'incomplete') continue;
         finish(parsed);

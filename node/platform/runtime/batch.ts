@@ -9,9 +9,9 @@
 export function batchPerTick<T>(flush: (items: T[]) => void): (item: T) => void {
   let items: T[] = [];
   const end = (): void => {
-    const all = items;
+    const batch = items;
     items = [];
-    flush(all);
+    flush(batch);
   };
   return (item) => {
     if (items.push(item) === 1) setImmediate(end);

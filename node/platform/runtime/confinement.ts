@@ -13,17 +13,18 @@ export interface Confinement {
   readonly network: 'none' | 'refused';
 }
 
-interface Needs {
+interface ConfinementOptions {
   /** A script that Node.js must be able to read. The user is not changed if that would prevent it. */
-  readonly reads?: string;
+  readonly readableScript?: string;
   /** The kernel kills the program when the thread that started it ends. */
   readonly endsWithParent?: boolean;
 }
 
 /** Whatever the system does not allow is skipped. Under systemd, `User=` and `PrivateNetwork=` do the same for a whole service. */
-export function detectConfinement({ reads, endsWithParent }: Needs = {}): Confinement {
+export function detectConfinement({ readableScript, endsWithParent }: ConfinementOptions = {}): Confinement {
   const isRoot = process.getuid?.() === 0;
-  const probe = reads === undefined ? ['true'] : ['test', '-r', reads, '-a', '-x', process.execPath];
+  const probe =
+    readableScript === undefined ? ['true'] : ['test', '-r', readableScript, '-a', '-x', process.execPath];
   const ifAllowed = (command: string[], ...rest: string[]): string[] =>
     succeeds([...command, ...rest, ...probe]) ? command : [];
   const setpriv = isRoot

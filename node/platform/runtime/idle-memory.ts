@@ -14,13 +14,13 @@ const POLL_MS = 30_000; // A shorter lull does not count as idle.
 const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
 const IDLE_CPU_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.
 /** Less is not worth the pause, which grows with the heap. */
-const GROWN_BYTES_MIN = 2_000_000;
-const GROWN_SHARE_MIN = 0.1;
+const GROWTH_BYTES_MIN = 2_000_000;
+const GROWTH_SHARE_MIN = 0.1;
 
 export interface IdleThread {
   /** CPU time used so far. */
   usedMs(): number;
-  heldBytes(): number;
+  memoryBytes(): number;
   release(): void;
 }
 
@@ -29,7 +29,7 @@ const THIS_THREAD: IdleThread = {
     const { user, system } = process.threadCpuUsage();
     return (user + system) / 1000;
   },
-  heldBytes() {
+  memoryBytes() {
     const heap = getHeapStatistics();
     return heap.total_physical_size + heap.external_memory;
   },
@@ -43,19 +43,19 @@ const THIS_THREAD: IdleThread = {
 export function releaseMemoryWhenIdle(earlyMs: readonly number[], thread: IdleThread = THIS_THREAD): void {
   let baselineBytes = 0;
   const hasGrown = (): boolean =>
-    thread.heldBytes() - baselineBytes > Math.max(GROWN_BYTES_MIN, baselineBytes * GROWN_SHARE_MIN);
+    thread.memoryBytes() - baselineBytes > Math.max(GROWTH_BYTES_MIN, baselineBytes * GROWTH_SHARE_MIN);
 
-  function check([earlyForMs, ...nextMs]: readonly number[]): void {
-    const forMs = earlyForMs ?? POLL_MS;
+  function check([earlyIntervalMs, ...nextMs]: readonly number[]): void {
+    const intervalMs = earlyIntervalMs ?? POLL_MS;
     const beforeMs = thread.usedMs();
     setTimeout(() => {
-      const isIdle = thread.usedMs() - beforeMs < forMs * IDLE_CPU_SHARE_MAX;
+      const isIdle = thread.usedMs() - beforeMs < intervalMs * IDLE_CPU_SHARE_MAX;
       if (!isIdle || !hasGrown()) return check(nextMs);
       thread.release();
-      baselineBytes = thread.heldBytes();
-      if (earlyForMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
+      baselineBytes = thread.memoryBytes();
+      if (earlyIntervalMs === undefined) setTimeout(check, PAUSE_MS, []).unref();
       else check([]);
-    }, forMs).unref();
+    }, intervalMs).unref();
   }
   check(earlyMs);
 }

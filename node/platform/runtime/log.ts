@@ -6,7 +6,7 @@
 import { fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import pino, { type Logger } from 'pino';
-import { readableLine } from './readable-line.ts';
+import { formatReadableLine } from './readable-line.ts';
 
 export type Log = Logger;
 
@@ -20,7 +20,7 @@ let stderr:
 let forwarder: ((line: string) => void) | undefined;
 
 /** A line that is not JSON comes from a crashing process, so it counts as an error. */
-export function severityOf(line: string): number {
+export function parseSeverity(line: string): number {
   return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR;
 }
 
@@ -32,8 +32,8 @@ function isJournal(): boolean {
 }
 
 function lineFormat(): (line: string) => string {
-  if (isJournal()) return (line) => `<${severityOf(line)}>${line}`;
-  return isatty(2) ? readableLine : (line) => line;
+  if (isJournal()) return (line) => `<${parseSeverity(line)}>${line}`;
+  return isatty(2) ? formatReadableLine : (line) => line;
 }
 
 /** `line` includes its line break. */
@@ -44,14 +44,14 @@ export function writeLogLine(line: string): void {
 }
 
 /** Forwards a line that its own process has already written to the journal. */
-export const copyLogLine = (line: string): void => forwarder?.(line);
+export const forwardLogLine = (line: string): void => forwarder?.(line);
 
 /** Also sends every line of this process to `listener`. */
-export function copyLogLines(listener: (line: string) => void): void {
+export function setLogForwarder(listener: (line: string) => void): void {
   forwarder = listener;
 }
 
-export function processLog(name: string): Log {
+export function createProcessLog(name: string): Log {
   return pino(
     {
       name,

@@ -20,7 +20,7 @@ function parseEntry(line: string): Record<string, unknown> | null {
 }
 
 /** Any other line, such as a stack trace, is returned unchanged. Both include the line break. */
-export function readableLine(line: string): string {
+export function formatReadableLine(line: string): string {
   const entry = parseEntry(line);
   if (entry === null) return line;
   const { level, time, name, process: subject, msg = '', ...fields } = entry;

@@ -17,11 +17,11 @@ export const FIRST_PASSED_FD = 3; // sd_listen_fds(3).
 export const isPackaged = (): boolean => UNIT_VARIABLE in process.env;
 
 /** The command that an administrator uses to start the gateway of this data folder. */
-export const startCommandOf = (data: string, otherwise = 'sealgate start'): string =>
-  data === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : otherwise;
+export const startCommand = (data: string, fallback = 'sealgate start'): string =>
+  data === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : fallback;
 
 /** The name of the service and of its user. */
-export const unitNameOf = (name: string): string => `sealgate-${name}`;
+export const serviceUnitName = (name: string): string => `sealgate-${name}`;
 
 /** Half-open, so that the end of the service's output marks the end of its process. */
 export const connectToUnit = (name: string): Socket =>
@@ -40,7 +40,7 @@ export const isStartedBySocket = (): boolean =>
   isPackaged() && process.env.LISTEN_PID === String(process.pid);
 
 /** Accepts the first `count` connections. Later ones wait until the service exits, and systemd closes them. */
-export function unitCallers(count: number): Promise<Socket[]> {
+export function acceptUnitConnections(count: number): Promise<Socket[]> {
   return new Promise((resolve, reject) => {
     const callers: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {

@@ -7,7 +7,7 @@ const RETRY_MS = 1000;
 /** Retries for as long as the error is transient, and logs one line when the wait begins. */
 export async function waitFor<T>(
   log: Pick<Log, 'warn'>,
-  what: string,
+  description: string,
   attempt: () => Promise<T>,
   isTransient: (error: unknown) => boolean,
   retryMs: number = RETRY_MS,
@@ -17,7 +17,7 @@ export async function waitFor<T>(
       return await attempt();
     } catch (error) {
       if (!isTransient(error)) throw error;
-      if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${what}`);
+      if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
     }
     await sleep(retryMs);
   }

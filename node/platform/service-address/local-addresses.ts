@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 
 /** An address on an interface, with its prefix. */
 export interface LocalAddress {
@@ -19,15 +19,17 @@ export const localAddresses = (): LocalAddress[] =>
   );
 
 /** Strips the prefix, if there is one. */
-export const hostOf = (cidr: string): string => cidr.replace(/\/.*/, '');
+export const stripCidrPrefix = (cidr: string): string => cidr.replace(/\/.*/, '');
 
 export function isInSubnet(address: string, subnet: string): boolean {
-  const host = hostOf(address);
-  return isIP(host) !== 0 && isIP(host) === isIP(hostOf(subnet)) && peersIn([subnet])(host);
+  const host = stripCidrPrefix(address);
+  return (
+    isIP(host) !== 0 && isIP(host) === isIP(stripCidrPrefix(subnet)) && createPeerMatcher([subnet])(host)
+  );
 }
 
 /** Ignores prefixes and the spelling of IPv6 addresses. */
-export const isSameHost = (one: string, other: string): boolean => isInSubnet(one, hostOf(other));
+export const isSameHost = (a: string, b: string): boolean => isInSubnet(a, stripCidrPrefix(b));
 
 /** Those of `addresses` that are on an interface. */
 export const presentAddresses = (addresses: readonly string[], local: readonly LocalAddress[]): string[] =>

@@ -1,7 +1,7 @@
 /** The listeners that clients reach through the service address, and the virtual IP addresses on which each answers. */
 import { isIPv4 } from 'node:net';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { hostOf, isInSubnet, isSameHost, type LocalAddress } from './local-addresses.ts';
+import { isInSubnet, isSameHost, type LocalAddress, stripCidrPrefix } from './local-addresses.ts';
 
 export interface ServiceListener {
   /** Such as `portal` or `receive.listeners (inside)`. */
@@ -42,7 +42,7 @@ export interface VirtualListeners {
   readonly listeners: readonly ServiceListener[];
 }
 
-export const virtualListenersIn = (settings: Settings): VirtualListeners => ({
+export const getVirtualListeners = (settings: Settings): VirtualListeners => ({
   addresses: settings.service.addresses,
   listeners: serviceListeners(settings),
 });
@@ -59,8 +59,10 @@ export function addressesServedBy(
 ): string[] {
   const covers = (address: string, cidr: string): boolean =>
     address === '::' ||
-    (address === '0.0.0.0' && isIPv4(hostOf(cidr))) ||
-    local.some((own) => isSameHost(own.cidr, address) && isInSubnet(cidr, own.cidr));
+    (address === '0.0.0.0' && isIPv4(stripCidrPrefix(cidr))) ||
+    local.some(
+      (localAddress) => isSameHost(localAddress.cidr, address) && isInSubnet(cidr, localAddress.cidr),
+    );
   const samePort = all.filter(({ address, port }) => port === listener.port && address !== listener.address);
   return virtual.filter(
     (cidr) => covers(listener.address, cidr) && !samePort.some(({ address }) => covers(address, cidr)),

@@ -9,7 +9,7 @@ import { subscribe } from 'node:diagnostics_channel';
 import { createServer, type Server } from 'node:net';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { hostOf, isSameHost, localAddresses } from './local-addresses.ts';
+import { isSameHost, localAddresses, stripCidrPrefix } from './local-addresses.ts';
 import { addressesServedBy, type VirtualListeners } from './service-listeners.ts';
 
 const RETRY_MS = 250;
@@ -26,26 +26,32 @@ export function extendListeners({ addresses, listeners: all }: VirtualListeners,
     if (!listener) return;
     for (const cidr of addresses) {
       const isServed = (): boolean => addressesServedBy(listener, all, [cidr], localAddresses()).length > 0;
-      forward({ host: hostOf(cidr), port: listener.port }, server, isServed, log);
+      forward({ host: stripCidrPrefix(cidr), port: listener.port }, server, isServed, log);
     }
   });
 }
 
-function forward(at: { host: string; port: number }, to: Server, isServed: () => boolean, log: Log): void {
-  const extra = createServer({ allowHalfOpen: Reflect.get(to, 'allowHalfOpen'), noDelay: true }, (socket) =>
-    to.listening ? to.emit('connection', socket) : socket.destroy(),
+function forward(
+  endpoint: { host: string; port: number },
+  target: Server,
+  isServed: () => boolean,
+  log: Log,
+): void {
+  const extra = createServer(
+    { allowHalfOpen: Reflect.get(target, 'allowHalfOpen'), noDelay: true },
+    (socket) => (target.listening ? target.emit('connection', socket) : socket.destroy()),
   ).unref();
-  extra.maxConnections = to.maxConnections;
+  extra.maxConnections = target.maxConnections;
   let lastCode: string | undefined;
   extra.on('error', ({ code }: NodeJS.ErrnoException) => {
     if (code !== 'EADDRNOTAVAIL' && code !== lastCode)
-      log.error({ ...at, code }, 'cannot listen on the service address');
+      log.error({ ...endpoint, code }, 'cannot listen on the service address');
     lastCode = code;
   });
   const timer = setInterval(() => {
-    if (!to.listening) {
+    if (!target.listening) {
       clearInterval(timer);
       extra.close();
-    } else if (!extra.listening && isServed()) extra.listen(at);
+    } else if (!extra.listening && isServed()) extra.listen(endpoint);
   }, RETRY_MS).unref();
 }

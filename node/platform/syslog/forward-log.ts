@@ -7,30 +7,30 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { copyLogLine, copyLogLines, severityOf, writeLogLine } from '#node/platform/runtime/log.ts';
+import { forwardLogLine, parseSeverity, setLogForwarder, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { openSyslog } from './syslog-link.ts';
-import { type SyslogSender, syslogSender } from './syslog-sender.ts';
+import { createSyslogSender, type SyslogSender } from './syslog-sender.ts';
 
 const LINE_CHARS_MAX = 65_536; // Keeps an unterminated line from exhausting the supervisor's memory.
 
 /** One per process, like standard error. */
-let forwarding: { readonly of: string; readonly sender: SyslogSender | null } | null = null;
+let forwarding: { readonly settingsKey: string; readonly sender: SyslogSender | null } | null = null;
 
 const problemFile = (layout: Layout): string => join(layout.levels, 'syslog-problem');
 
 /** The current forwarding problem, for the alert, or null. */
 export const syslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
 
-/** Applies these settings. Returns true if newly started processes must send their lines through `passLines`. */
+/** Applies these settings. Returns true if newly started processes must send their lines through `relayChildLog`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   const settingsKey = JSON.stringify([settings.logs, settings.hostname]);
-  if (forwarding?.of === settingsKey) return forwarding.sender !== null;
+  if (forwarding?.settingsKey === settingsKey) return forwarding.sender !== null;
   void forwarding?.sender?.close();
-  const address = syslogAddress(settings.logs.syslog ?? '');
+  const address = parseSyslogAddress(settings.logs.syslog ?? '');
   const recordProblem = (problem: string | null): void => {
     try {
       mkdirSync(layout.levels, { recursive: true, mode: FOLDER_MODE });
@@ -41,21 +41,21 @@ export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
     }
   };
   const onState = (problem: string | null): void => {
-    if (forwarding?.of !== settingsKey) return;
+    if (forwarding?.settingsKey !== settingsKey) return;
     recordProblem(problem);
     if (problem !== null) log.warn({ problem }, 'cannot send to the syslog server');
   };
   recordProblem(null);
-  const sender = address && syslogSender(() => openSyslog(address, settings), onState);
-  forwarding = { of: settingsKey, sender };
-  copyLogLines((line) =>
-    sender?.push({ severity: severityOf(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
+  const sender = address && createSyslogSender(() => openSyslog(address, settings), onState);
+  forwarding = { settingsKey, sender };
+  setLogForwarder((line) =>
+    sender?.push({ severity: parseSeverity(line), atMs: Date.now(), kind: 'log', text: line.trimEnd() }),
   );
   return sender !== null;
 }
 
 /** Logs a child's output as if the supervisor had written it. */
-export function passLines(stderr: Readable): void {
+export function relayChildLog(stderr: Readable): void {
   let rest = '';
   stderr.setEncoding('utf8').on('data', (chunk: string) => {
     const lines = (rest + chunk).split('\n');
@@ -66,8 +66,8 @@ export function passLines(stderr: Readable): void {
 }
 
 /** Forwards a line from a service, which writes to the journal itself. */
-export function passLine(line: string): void {
-  copyLogLine(line.replaceAll(/\n(?!$)/g, ' '));
+export function relayServiceLine(line: string): void {
+  forwardLogLine(line.replaceAll(/\n(?!$)/g, ' '));
 }
 
 export async function endForwarding(): Promise<void> {

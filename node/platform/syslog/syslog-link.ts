@@ -19,7 +19,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
 
 const WAIT_MS = 10_000; // A server that accepts nothing for this long is considered down.
-const VERDICT_MS = 1_000; // How long to wait for a server to object.
+const REJECTION_WAIT_MS = 1_000; // How long to wait for a server to object.
 const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
 const APP = 'sealgate';
 
@@ -42,11 +42,11 @@ export interface SyslogLink {
 
 type Sender = Pick<Settings, 'hostname' | 'logs'>;
 
-const facilityOf = ({ logs: { facility } }: Sender): number =>
+const facilityCode = ({ logs: { facility } }: Sender): number =>
   facility === 'mail' ? 2 : facility === 'daemon' ? 3 : 16 + Number(facility.at(-1));
 
-const priorityOf = (sender: Sender, { severity }: SyslogMessage): string =>
-  `<${facilityOf(sender) * 8 + severity}>`;
+const formatPriority = (sender: Sender, { severity }: SyslogMessage): string =>
+  `<${facilityCode(sender) * 8 + severity}>`;
 
 /** Truncates at a character boundary. */
 function truncate(text: string): string {
@@ -60,49 +60,50 @@ function truncate(text: string): string {
 /** Omits the optional byte order mark (RFC 5424 §6.4), which breaks JSON parsers. */
 function encodeMessage(sender: Sender, message: SyslogMessage): Buffer {
   const host = sender.hostname.replace(/[^\x21-\x7e]/g, '').slice(0, 255) || '-';
-  const head = `${priorityOf(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
+  const head = `${formatPriority(sender, message)}1 ${new Date(message.atMs).toISOString()} ${host} ${APP}`;
   return Buffer.from(`${head} - ${message.kind} - ${truncate(message.text)}`);
 }
 
 export async function openSyslog(address: SyslogAddress, sender: Sender): Promise<SyslogLink> {
-  if (address.way === 'unix') return openLogger(address.path, sender);
-  const { way, host, port } = address;
-  if (way === 'udp') return openUdp(host, port, sender);
-  const socket = way === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
-  const link = overStream(socket, (message) => {
+  if (address.transport === 'unix') return openLogger(address.path, sender);
+  const { transport, host, port } = address;
+  if (transport === 'udp') return openUdp(host, port, sender);
+  const socket = transport === 'tls' ? await secureSocket(host, port, sender) : connect({ host, port });
+  const link = createStreamLink(socket, (message) => {
     const bytes = encodeMessage(sender, message);
     return [Buffer.from(`${bytes.length} `), bytes];
   });
   socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
   try {
-    await destroyIfStalled(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+    await destroyIfStalled(socket, once(socket, transport === 'tls' ? 'secureConnect' : 'connect'));
     // In TLS 1.3, a server rejects the client only after the handshake. A session ticket shows that it did not.
-    if (way === 'tls' && (socket as TLSSocket).getProtocol() === 'TLSv1.3') await briefly(socket, 'session');
+    if (transport === 'tls' && (socket as TLSSocket).getProtocol() === 'TLSv1.3')
+      await waitBriefly(socket, 'session');
   } catch (error) {
-    throw explained(error as Error);
+    throw explainTlsError(error as Error);
   }
   socket.setKeepAlive(true, 60_000);
   return {
     ...link,
-    send: (messages) => link.send(messages).catch((error) => Promise.reject(explained(error))),
+    send: (messages) => link.send(messages).catch((error) => Promise.reject(explainTlsError(error))),
     // A server closes its side once it has read everything, and resets the connection otherwise.
     end: () =>
-      Promise.all([link.end(), briefly(socket, 'close')]).then(
+      Promise.all([link.end(), waitBriefly(socket, 'close')]).then(
         () => {},
-        (error) => Promise.reject(explained(error)),
+        (error) => Promise.reject(explainTlsError(error)),
       ),
   };
 }
 
 /** Waits for an event that not every server causes. Rejects if the socket fails meanwhile. */
-async function briefly(socket: Socket, event: string): Promise<void> {
-  await once(socket, event, { signal: AbortSignal.timeout(VERDICT_MS) }).catch((error: Error) => {
+async function waitBriefly(socket: Socket, event: string): Promise<void> {
+  await once(socket, event, { signal: AbortSignal.timeout(REJECTION_WAIT_MS) }).catch((error: Error) => {
     if (error.name !== 'AbortError') throw error;
   });
 }
 
 /** Replaces OpenSSL's description of a TLS alert. */
-function explained(error: NodeJS.ErrnoException): Error {
+function explainTlsError(error: NodeJS.ErrnoException): Error {
   const alert = /^ERR_SSL_.*_ALERT_(\w+)$/
     .exec(error.code ?? '')?.[1]
     ?.toLowerCase()
@@ -133,18 +134,18 @@ function destroyIfStalled<T>(stream: Writable, work: Promise<T>): Promise<T> {
   return work.finally(() => clearTimeout(timer));
 }
 
-function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer[]): SyslogLink {
+function createStreamLink(stream: Writable, frame: (message: SyslogMessage) => Buffer[]): SyslogLink {
   let failure: Error | null = null;
   stream.on('error', (error) => {
     failure ??= error;
   });
-  async function finished(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
+  async function complete(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
     const error = await destroyIfStalled(stream, new Promise<Error | null | undefined>(begin));
     if (error || stream.errored) throw failure ?? stream.errored ?? error;
   }
   return {
-    send: (messages) => finished((done) => stream.write(Buffer.concat(messages.flatMap(framed)), done)),
-    end: () => finished((done) => stream.end(done)),
+    send: (messages) => complete((done) => stream.write(Buffer.concat(messages.flatMap(frame)), done)),
+    end: () => complete((done) => stream.end(done)),
     destroy: () => void stream.destroy(),
   };
 }
@@ -182,8 +183,8 @@ async function openLogger(path: string, sender: Sender): Promise<SyslogLink> {
   const child = spawn('logger', [...options, '--tag', APP, '--socket', path], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  const link = overStream(child.stdin, (message) => [
-    Buffer.from(`${priorityOf(sender, message)}${truncate(message.text)}\n`),
+  const link = createStreamLink(child.stdin, (message) => [
+    Buffer.from(`${formatPriority(sender, message)}${truncate(message.text)}\n`),
   ]);
   // `logger` keeps running after an error, so stop it at its first message.
   let stderr = '';

@@ -21,7 +21,7 @@ export interface SyslogSender {
 }
 
 /** `onState` is called with the problem when sending starts to fail, and with null when it recovers. */
-export function syslogSender(
+export function createSyslogSender(
   open: () => Promise<SyslogLink>,
   onState: (problem: string | null) => void,
 ): SyslogSender {

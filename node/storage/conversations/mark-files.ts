@@ -25,7 +25,7 @@ export const toEntry = (digest: number, marks: Marks): number => digest * MARKS_
 export const entryDigest = (entry: number): number => Math.floor(entry / MARKS_RANGE);
 export const entryMarks = (entry: number): Marks => entry % MARKS_RANGE;
 
-export const monthAt = (atMs: number): string => new Date(atMs).toISOString().slice(0, 7);
+export const formatMonth = (atMs: number): string => new Date(atMs).toISOString().slice(0, 7);
 export const newFileName = (month: string): string => `${month}.${randomBytes(8).toString('hex')}`;
 export const isMarkFile = (name: string): boolean => FILE_NAME.test(name);
 
@@ -37,7 +37,7 @@ export const takeoverFlagPath = (folder: string): string => join(folder, 'awaiti
 
 export function isExpired(name: string, nowMs: number): boolean {
   const now = new Date(nowMs);
-  return name < monthAt(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - RETENTION_MONTHS));
+  return name < formatMonth(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - RETENTION_MONTHS));
 }
 
 export const fileSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;

@@ -12,9 +12,9 @@ import {
   entryMarks,
   type FindMarks,
   fileSizes,
+  formatMonth,
   isExpired,
   keyDigest,
-  monthAt,
   newFileName,
   readEntries,
   takeoverFlagPath,
@@ -29,7 +29,7 @@ const LOAD_MAX = 0.75; // The share of used slots above which the table grows.
 /** `find` and `add` reject with the code `unavailable` if the disk fails, so that the message waits. */
 export interface MarkStore {
   readonly find: FindMarks;
-  /** `pending`: a takeover may add marks shortly. `incomplete`: marks may be missing, and there is no telling for how long. */
+  /** `pending`: a takeover may add marks shortly. `incomplete`: marks may be missing, for an unknown time. */
   state(): 'complete' | 'pending' | 'incomplete';
   /** Resolves when the marks are on stable storage. */
   add(keys: readonly string[], marks: Marks): Promise<void>;
@@ -86,7 +86,7 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
       return Math.abs(nowMs() - flag.mtimeMs) < TAKEOVER_WAIT_MS ? 'pending' : 'incomplete';
     },
     async add(keys, marks) {
-      const month = monthAt(nowMs());
+      const month = formatMonth(nowMs());
       if (ownFile?.month !== month) void close();
       ownFile ??= { month, lines: new SyncedLines(join(folder, newFileName(month))) };
       const entries = keys.map((key) => toEntry(keyDigest(key), marks));
@@ -128,9 +128,9 @@ class MarkTable {
   add(entry: number): void {
     const digest = entryDigest(entry);
     const slot = this.#findSlot(digest);
-    const known = this.#slots[slot]!;
-    this.#slots[slot] = toEntry(digest, entryMarks(known) | entryMarks(entry));
-    if (known === 0) this.#count += 1;
+    const existing = this.#slots[slot]!;
+    this.#slots[slot] = toEntry(digest, entryMarks(existing) | entryMarks(entry));
+    if (existing === 0) this.#count += 1;
     if (this.#count > this.#slots.length * LOAD_MAX) this.#grow();
   }
 

@@ -9,10 +9,10 @@ const BLOCK_LINES = 1000;
 export async function eraseRecords(
   file: RecordFile,
   publicKeyPath: string,
-  linesOf: (file: RecordFile) => Promise<string[]>,
+  readLines: (file: RecordFile) => Promise<string[]>,
   isErased: (line: string) => boolean,
 ): Promise<void> {
-  const lines = await linesOf(file).catch((error: Error & { code?: string }) => {
+  const lines = await readLines(file).catch((error: Error & { code?: string }) => {
     if (error.code !== undefined && error.code !== 'malformed') throw error;
     return null;
   });
@@ -20,15 +20,15 @@ export async function eraseRecords(
   if (lines === null) return rmSync(file.path, { force: true });
   if (!lines.some(isErased)) return;
   // `protect` may still be appending to it, and begins a new file when it finds that this one is gone.
-  const path = join(dirname(file.path), newRecordFileName(file.beginsMs));
+  const path = join(dirname(file.path), newRecordFileName(file.startMs));
   renameSync(file.path, path);
   for (;;) {
     const { size } = statSync(path);
-    const kept = (await linesOf({ ...file, path })).filter((line) => !isErased(line));
+    const kept = (await readLines({ ...file, path })).filter((line) => !isErased(line));
     const sealer = new RecordSealer();
-    const blocks = [sealer.front(readFileSync(publicKeyPath))];
-    for (let at = 0; at < kept.length; at += BLOCK_LINES)
-      blocks.push(await sealer.piece(kept.slice(at, at + BLOCK_LINES)));
+    const blocks = [sealer.header(readFileSync(publicKeyPath))];
+    for (let offset = 0; offset < kept.length; offset += BLOCK_LINES)
+      blocks.push(await sealer.sealBlock(kept.slice(offset, offset + BLOCK_LINES)));
     if (statSync(path).size !== size) continue;
     return kept.length === 0 ? rmSync(path) : writeDurable(path, Buffer.concat(blocks));
   }

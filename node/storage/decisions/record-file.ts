@@ -25,9 +25,9 @@ const TAG_BYTES = 16;
 const NAME = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
 const LEVEL = 1; // Half the cost of level 6, and 10% larger.
 
-const deflated = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
+const deflate = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
 
-function nonceOf(index: number): Buffer {
+function blockNonce(index: number): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES);
   nonce.writeUInt32BE(index, NONCE_BYTES - 4);
   return nonce;
@@ -42,7 +42,7 @@ export class RecordSealer {
   #blocks = 0;
 
   /** The file's header. */
-  front(recipientPublicKey: Uint8Array): Buffer {
+  header(recipientPublicKey: Uint8Array): Buffer {
     const sealedKey = sealToPublicKey(recipientPublicKey, this.#key.export());
     const head = Buffer.alloc(HEAD_BYTES);
     MAGIC.copy(head);
@@ -51,9 +51,9 @@ export class RecordSealer {
   }
 
   /** Calls must not overlap. */
-  async piece(lines: readonly string[]): Promise<Buffer> {
-    const plain = await deflated(Buffer.from(lines.join('\n')), { level: LEVEL });
-    const cipher = createCipheriv('aes-256-gcm', this.#key, nonceOf(this.#blocks++));
+  async sealBlock(lines: readonly string[]): Promise<Buffer> {
+    const plain = await deflate(Buffer.from(lines.join('\n')), { level: LEVEL });
+    const cipher = createCipheriv('aes-256-gcm', this.#key, blockNonce(this.#blocks++));
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32BE(plain.length + TAG_BYTES);
     return Buffer.concat([length, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
@@ -63,20 +63,20 @@ export class RecordSealer {
 export interface RecordFile {
   readonly path: string;
   /** No record in it is older. */
-  readonly beginsMs: number;
+  readonly startMs: number;
 }
 
 /** Oldest first. Empty if the folder does not exist. */
-export function recordFilesIn(folder: string): RecordFile[] {
-  return namesIn(folder)
+export function listRecordFiles(folder: string): RecordFile[] {
+  return listNames(folder)
     .sort()
     .flatMap((name) => {
-      const begins = NAME.exec(name)?.[1];
-      return begins === undefined ? [] : [{ path: join(folder, name), beginsMs: Number(begins) }];
+      const startTime = NAME.exec(name)?.[1];
+      return startTime === undefined ? [] : [{ path: join(folder, name), startMs: Number(startTime) }];
     });
 }
 
-function namesIn(folder: string): string[] {
+function listNames(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch (error) {
@@ -86,7 +86,7 @@ function namesIn(folder: string): string[] {
 }
 
 /** The lines of a file, oldest first, or none if it has been deleted. `unsealKey` recovers the file's key. */
-export async function linesOfRecords(
+export async function readRecordLines(
   path: string,
   unsealKey: (sealedKey: Uint8Array) => Promise<Uint8Array>,
 ): Promise<string[]> {
@@ -97,19 +97,19 @@ export async function linesOfRecords(
   if (bytes.length <= start) return [];
   const key = createSecretKey(await unsealKey(bytes.subarray(HEAD_BYTES, start)));
   const lines: string[] = [];
-  let at = start;
-  for (let index = 0; at + LENGTH_BYTES <= bytes.length; index += 1) {
-    const sizeBytes = bytes.readUInt32BE(at);
-    const end = at + LENGTH_BYTES + sizeBytes;
+  let offset = start;
+  for (let index = 0; offset + LENGTH_BYTES <= bytes.length; index += 1) {
+    const sizeBytes = bytes.readUInt32BE(offset);
+    const end = offset + LENGTH_BYTES + sizeBytes;
     // Still being written, or truncated by a crash, which may leave zeros.
     if (end > bytes.length || sizeBytes < TAG_BYTES) break;
-    const block = bytes.subarray(at + LENGTH_BYTES, end);
-    const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(index), { authTagLength: TAG_BYTES });
+    const block = bytes.subarray(offset + LENGTH_BYTES, end);
+    const decipher = createDecipheriv('aes-256-gcm', key, blockNonce(index), { authTagLength: TAG_BYTES });
     decipher.setAuthTag(block.subarray(block.length - TAG_BYTES));
     const compressed = decipher.update(block.subarray(0, block.length - TAG_BYTES));
     decipher.final(); // Throws if the block was modified.
     for (const line of inflateRawSync(compressed).toString('utf8').split('\n')) lines.push(line);
-    at = end;
+    offset = end;
   }
   return lines;
 }

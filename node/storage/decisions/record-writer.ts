@@ -6,7 +6,7 @@
  * Errors: a write failure never stops or delays a message. `onError` is called once per run of failures, and records
  * are dropped until writing works again.
  * Limits: a file is closed after FILE_BYTES_MAX or FILE_SPAN_MS. It is deleted whole when that span has passed the
- * retention period, or when the total exceeds ALL_BYTES_MAX.
+ * retention period, or when the total exceeds TOTAL_BYTES_MAX.
  */
 
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -17,15 +17,15 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { newRecordFileName, RecordSealer, recordFilesIn } from './record-file.ts';
+import { listRecordFiles, newRecordFileName, RecordSealer } from './record-file.ts';
 
 const BATCH_MS = 100; // Batches concurrent records without a delay that an operator would notice.
 const BATCH_CHARS_MAX = 1024 * 1024;
 const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs. Further records are dropped.
 const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
 const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long after its retention period ends.
-const ALL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
-const PRUNE_EVERY_MS = 600_000;
+const TOTAL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
+const PRUNE_INTERVAL_MS = 600_000;
 
 export interface RecordWriter {
   /** Writes one record. */
@@ -41,18 +41,18 @@ export interface RecordWriterOptions {
   readonly nowMs: () => number;
   readonly onError: (error: Error) => void;
   readonly fileBytesMax?: number;
-  readonly allBytesMax?: number;
+  readonly totalBytesMax?: number;
 }
 
 interface OpenFile {
   readonly path: string;
   readonly handle: FileHandle;
   readonly sealer: RecordSealer;
-  readonly beginsMs: number;
+  readonly startMs: number;
   sizeBytes: number;
 }
 
-export function recordWriter(options: RecordWriterOptions): RecordWriter {
+export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
   const { folder, nowMs, onError, fileBytesMax = FILE_BYTES_MAX } = options;
   let lines: string[] = [];
   let batchChars = 0;
@@ -63,47 +63,47 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   let file: OpenFile | null = null;
   const writing = new Lock();
 
-  function failed(error: Error): void {
+  function reportFailure(error: Error): void {
     if (!failing) onError(error);
     failing = true;
   }
   const removeOld = (): void => {
     try {
-      prune(folder, options.allBytesMax ?? ALL_BYTES_MAX);
+      prune(folder, options.totalBytesMax ?? TOTAL_BYTES_MAX);
     } catch (error) {
-      failed(error as Error);
+      reportFailure(error as Error);
     }
     // An open file would stay on the disk after it has expired.
     void writing.run(async () => {
-      if (file && nowMs() - file.beginsMs > FILE_SPAN_MS) await endFile().catch(failed);
+      if (file && nowMs() - file.startMs > FILE_SPAN_MS) await closeFile().catch(reportFailure);
     });
   };
   removeOld();
-  const pruning = setInterval(removeOld, PRUNE_EVERY_MS);
+  const pruning = setInterval(removeOld, PRUNE_INTERVAL_MS);
   pruning.unref();
 
-  async function fileFor(bytes: number, beginsMs: number): Promise<OpenFile> {
+  async function ensureFile(bytes: number, startMs: number): Promise<OpenFile> {
     const isFull =
-      file !== null && (file.sizeBytes + bytes > fileBytesMax || nowMs() - file.beginsMs > FILE_SPAN_MS);
+      file !== null && (file.sizeBytes + bytes > fileBytesMax || nowMs() - file.startMs > FILE_SPAN_MS);
     // An erasure renames the file before it rewrites it (erase-records.ts).
     if (file !== null && !isFull && existsSync(file.path)) return file;
-    await endFile();
+    await closeFile();
     const key = readFileSync(options.publicKey); // Read for each file, because the key changes when a gateway is removed.
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-    const path = join(folder, newRecordFileName(beginsMs));
+    const path = join(folder, newRecordFileName(startMs));
     const handle = await open(path, 'ax', FILE_MODE);
     const sealer = new RecordSealer();
-    const header = sealer.front(key);
-    file = { path, handle, sealer, beginsMs, sizeBytes: header.length }; // Set first, so that the file is closed even if the header write fails.
+    const header = sealer.header(key);
+    file = { path, handle, sealer, startMs, sizeBytes: header.length }; // Set first, so that the file is closed even if the header write fails.
     await handle.appendFile(header);
     return file;
   }
 
-  /** Also called after a failure, since a partly written piece ends its file. */
-  async function endFile(): Promise<void> {
-    const ended = file;
+  /** Also called after a failure, since nothing can follow a partly written block. */
+  async function closeFile(): Promise<void> {
+    const closing = file;
     file = null;
-    await ended?.handle.close();
+    await closing?.handle.close();
   }
 
   function flush(): void {
@@ -115,14 +115,14 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     batchChars = 0;
     void writing.run(async () => {
       try {
-        const target = await fileFor(chars / 4, sinceMs);
-        const bytes = await target.sealer.piece(batch);
+        const target = await ensureFile(chars / 4, sinceMs);
+        const bytes = await target.sealer.sealBlock(batch);
         await target.handle.appendFile(bytes);
         target.sizeBytes += bytes.length;
         failing = false;
       } catch (error) {
-        failed(error as Error);
-        await endFile().catch(() => {});
+        reportFailure(error as Error);
+        await closeFile().catch(() => {});
       } finally {
         waitingChars -= chars;
       }
@@ -131,7 +131,8 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
 
   return {
     write(line) {
-      if (waitingChars + line.length > WAITING_CHARS_MAX) return failed(new Error('the disk is too slow'));
+      if (waitingChars + line.length > WAITING_CHARS_MAX)
+        return reportFailure(new Error('the disk is too slow'));
       if (lines.length === 0) batchStartMs = nowMs();
       lines.push(line);
       batchChars += line.length;
@@ -143,31 +144,31 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
       clearInterval(pruning);
       flush();
       await writing.idle();
-      await endFile();
+      await closeFile();
     },
   };
 }
 
 /** Deletes the oldest files if the total is too large. */
-function prune(folder: string, allBytesMax: number): void {
+function prune(folder: string, totalBytesMax: number): void {
   let bytes = 0;
-  for (const { path } of recordFilesIn(folder).reverse()) {
+  for (const { path } of listRecordFiles(folder).reverse()) {
     bytes += statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-    if (bytes > allBytesMax) rmSync(path, { force: true });
+    if (bytes > totalBytesMax) rmSync(path, { force: true });
   }
 }
 
 /** Deletes the files in which every record is older than `beforeMs`. */
 export function expireRecords(folder: string, beforeMs: number): void {
-  for (const { path, beginsMs } of recordFilesIn(folder))
-    if (beginsMs + FILE_SPAN_MS < beforeMs) rmSync(path, { force: true });
+  for (const { path, startMs } of listRecordFiles(folder))
+    if (startMs + FILE_SPAN_MS < beforeMs) rmSync(path, { force: true });
 }
 
 /**
  * The writer for this gateway's decision records, retained for `protect.decisionsKeptDays`. If that is 0, deletes
  * existing records and returns null.
  */
-export function keepRecords(
+export function openDecisionRecords(
   { protect }: Pick<Settings, 'protect'>,
   layout: Pick<Layout, 'decisions' | 'decisionsPublicKey'>,
   log: Log,
@@ -176,7 +177,7 @@ export function keepRecords(
     rmSync(layout.decisions, { recursive: true, force: true });
     return null;
   }
-  return recordWriter({
+  return createRecordWriter({
     folder: layout.decisions,
     publicKey: layout.decisionsPublicKey,
     nowMs: Date.now,

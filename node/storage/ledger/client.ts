@@ -8,7 +8,7 @@
 
 import { LogError, type Position, type StoredEvent, type Subscription } from '#consensus/event-log.ts';
 import { decodeRecordList } from '#consensus/record-list.ts';
-import { IpcError, type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient, IpcError, type IpcStream } from '#node/platform/ipc/client.ts';
 import type { Call, Request } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
 import type { ClusterPort } from './cluster-port.ts';
@@ -19,8 +19,8 @@ export interface LedgerClient extends LedgerPort {
   close(): void;
 }
 
-export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): LedgerClient {
-  const ipc = ipcClient<LedgerCalls, LedgerStreams>(socketPath);
+export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): LedgerClient {
+  const ipc = createIpcClient<LedgerCalls, LedgerStreams>(socketPath);
   const closed = new AbortController();
 
   const withRetry = <T>(call: () => Promise<T>): Promise<T> =>
@@ -34,7 +34,7 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
     onChunk: (chunk: ReceivedChunk) => Promise<void> | void,
   ): IpcStream {
     return ipc.stream(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
-      onChunk({ events: eventsIn(events), caughtUp }),
+      onChunk({ events: decodeWireEvents(events), caughtUp }),
     );
   }
 
@@ -52,8 +52,8 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
     async read(from, limit) {
       const all: StoredEvent[] = [];
       while (all.length < limit) {
-        const at = { from: from + BigInt(all.length), limit: limit - all.length };
-        const events = eventsIn(await call('read', { ...at, asRecords: true }));
+        const range = { from: from + BigInt(all.length), limit: limit - all.length };
+        const events = decodeWireEvents(await call('read', { ...range, asRecords: true }));
         if (events.length === 0) break;
         all.push(...events);
       }
@@ -104,8 +104,8 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
   };
 }
 
-const eventsIn = (sent: WireEvents): readonly StoredEvent[] =>
-  Buffer.isBuffer(sent) ? decodeRecordList(sent) : sent;
+const decodeWireEvents = (events: WireEvents): readonly StoredEvent[] =>
+  Buffer.isBuffer(events) ? decodeRecordList(events) : events;
 
 function followLedger(
   stream: (
@@ -114,7 +114,7 @@ function followLedger(
     onChunk: (chunk: ReceivedChunk) => Promise<void>,
   ) => IpcStream,
   from: Position,
-  on: (chunk: ReceivedChunk) => Promise<void> | void,
+  onChunk: (chunk: ReceivedChunk) => Promise<void> | void,
   closed: AbortSignal,
 ): Subscription {
   const stopping = new AbortController();
@@ -125,7 +125,7 @@ function followLedger(
   async function follow(): Promise<void> {
     let next = from < 1n ? 1n : from;
     let pauseMs = RETRY_MIN_MS;
-    let handler: { error: unknown } | null = null;
+    let handlerFailure: { error: unknown } | null = null;
     while (!stop.aborted) {
       running = stream('subscribe', { from: next }, async (chunk) => {
         if (stop.aborted) return;
@@ -133,9 +133,9 @@ function followLedger(
         if (first && first.position !== next)
           throw new Error(`subscription: ${first.position} after ${next - 1n}`);
         try {
-          await on(chunk);
+          await onChunk(chunk);
         } catch (error) {
-          handler = { error }; // Remembered because the handler's own error may also be a `disconnected`.
+          handlerFailure = { error }; // Remembered because the handler's own error may also be a `disconnected`.
           throw error;
         }
         next += BigInt(chunk.events.length);
@@ -145,7 +145,7 @@ function followLedger(
         await running.done;
       } catch (error) {
         if (stop.aborted) return;
-        if (handler || !isDisconnected(error)) throw error;
+        if (handlerFailure || !isDisconnected(error)) throw error;
       }
       // Also reconnect after a clean end, which means that the ledger is stopping.
       await pause(pauseMs, stop);
@@ -182,11 +182,11 @@ function isDisconnected(error: unknown): boolean {
 }
 
 /** Asks the `ledger` process whether this gateway is the one that runs a cluster-wide job. */
-export function leaderClient(socketPath: string): Pick<ClusterPort, 'leads'> & { close(): void } {
-  const ipc = ipcClient<LedgerCalls>(socketPath);
+export function createLeaderClient(socketPath: string): Pick<ClusterPort, 'isLeader'> & { close(): void } {
+  const ipc = createIpcClient<LedgerCalls>(socketPath);
   const closed = new AbortController();
   return {
-    leads: (job) =>
+    isLeader: (job) =>
       retryWhileDisconnected(() => ipc.call('cluster.leads', { job }), LEDGER_WAIT_MS, closed.signal),
     close() {
       closed.abort();

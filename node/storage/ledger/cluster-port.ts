@@ -56,7 +56,7 @@ export interface ClusterView {
 }
 
 /** The members other than this gateway and any witness. */
-export const otherGatewaysIn = <Member extends Pick<ClusterMember, 'node' | 'role'>>(view: {
+export const listOtherGateways = <Member extends Pick<ClusterMember, 'node' | 'role'>>(view: {
   readonly self: string;
   readonly members: readonly Member[];
 }): Member[] => view.members.filter(({ node, role }) => node !== view.self && role !== 'witness');
@@ -76,5 +76,5 @@ export interface ClusterPort {
    */
   renewSpool(epoch: number): Promise<{ renewed: boolean; epoch: number; owner: string }>;
   /** A job runs on one gateway at a time. True if this one holds its lock; each call renews the lease. */
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
 }

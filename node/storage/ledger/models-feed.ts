@@ -89,7 +89,7 @@ async function saveModels(
   }
 }
 
-const SAVE_EVERY_EVENTS = 5000n; // Replaying this many takes less than a second.
+const SAVE_INTERVAL_EVENTS = 5000n; // Replaying this many takes less than a second.
 const SAVE_AT_STOP_MS = 3000; // The ledger may already be gone, and shutdown must not wait for it.
 
 export interface ModelsFeed {
@@ -99,7 +99,7 @@ export interface ModelsFeed {
   readonly done: Promise<void>;
   /** Stops the feed and tries to save a final snapshot. Never rejects. */
   stop(): Promise<void>;
-  /** Holds the models at their position, so that they can take events that are not in the log. */
+  /** Pauses the models at their position, so that they can apply events that are not in the log. */
   fork(): ModelsFork;
 }
 
@@ -115,7 +115,7 @@ const LONG_REPLAY_EVENTS = 5_000n;
 
 interface FeedOptions {
   /** This process saves the snapshots. */
-  readonly saves?: boolean;
+  readonly savesSnapshots?: boolean;
   readonly saveEveryEvents?: bigint;
   /** Stop at this position, until a fork has been opened and ended. */
   readonly until?: bigint | undefined;
@@ -125,24 +125,24 @@ interface FeedOptions {
 export async function feedModels(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots' | 'read' | 'head'>,
   models: ReadModels,
-  { saves = false, saveEveryEvents = SAVE_EVERY_EVENTS, until }: FeedOptions = {},
+  { savesSnapshots = false, saveEveryEvents = SAVE_INTERVAL_EVENTS, until }: FeedOptions = {},
 ): Promise<ModelsFeed> {
   /** The redactions up to here were applied to the log before the models read it. */
   let redactedTo = (await ledger.head()).position;
   /** A redaction that the models have passed without being rebuilt. */
   let staleFrom: bigint | null = null;
   await restoreModels(ledger, models);
-  const waiting: { position: bigint; resolve: () => void }[] = [];
+  const waiters: { position: bigint; resolve: () => void }[] = [];
   const caughtUp = Promise.withResolvers<void>();
   let head: Head | null = null;
   const from = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
   let savedAt = from;
   const saving = new Lock();
-  let held = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
+  let pause = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
   let isStopped = false;
   const save = async (minNewEvents: bigint): Promise<void> => {
-    if (held || staleFrom !== null) return;
+    if (pause || staleFrom !== null) return;
     if (!head || head.position !== models.position || head.position - savedAt < minNewEvents) return;
     savedAt = head.position;
     await saveModels(ledger, models, head);
@@ -155,38 +155,41 @@ export async function feedModels(
   };
   const rebuild = async (): Promise<void> => {
     while (staleFrom !== null && !isStopped) {
-      while (held && !isStopped) await held.promise;
+      while (pause && !isStopped) await pause.promise;
       if (isStopped) return;
       const { successor, last } = await replayLog(ledger, models);
-      if (held || successor.position < models.position) continue; // A fork has intervened.
+      if (pause || successor.position < models.position) continue; // A fork has intervened.
       models.adopt(successor);
-      [head, redactedTo, staleFrom, savedAt] = [last, last.position, null, 0n];
+      head = last;
+      redactedTo = last.position;
+      staleFrom = null;
+      savedAt = 0n;
       collectGarbage();
     }
   };
   const hasReached = (position: bigint): boolean =>
-    position <= models.position && (staleFrom === null || position < staleFrom || held !== null);
-  const wakeWaiting = (): void => {
-    for (let i = waiting.length - 1; i >= 0; i--) {
-      const waiter = waiting[i];
+    position <= models.position && (staleFrom === null || position < staleFrom || pause !== null);
+  const wakeWaiters = (): void => {
+    for (let i = waiters.length - 1; i >= 0; i--) {
+      const waiter = waiters[i];
       if (waiter && hasReached(waiter.position)) {
-        waiting.splice(i, 1);
+        waiters.splice(i, 1);
         waiter.resolve();
       }
     }
   };
   const subscription = ledger.subscribe(models.position + 1n, async (batch) => {
     for (const event of batch.events) {
-      while (held && event.position > held.at) {
+      while (pause && event.position > pause.at) {
         caughtUp.resolve();
-        await held.promise;
+        await pause.promise;
         if (isStopped) return;
       }
       apply(event);
       if (staleFrom !== null) await rebuild();
     }
-    wakeWaiting();
-    if (saves && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
+    wakeWaiters();
+    if (savesSnapshots && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
       void saving.run(() => save(saveEveryEvents));
     }
     if (batch.caughtUp) caughtUp.resolve();
@@ -197,18 +200,18 @@ export async function feedModels(
     done: subscription.done,
     async stop() {
       isStopped = true;
-      held?.resolve();
+      pause?.resolve();
       subscription.stop();
-      if (!saves) return;
+      if (!savesSnapshots) return;
       const last = saving.run(() => save(1n));
       await withTimeout(last, SAVE_AT_STOP_MS);
     },
     fork() {
       const base = models.position;
       const rows = serialize(models.saveRows());
-      const hold = { ...(held ?? Promise.withResolvers<void>()), at: base };
-      held = hold;
-      wakeWaiting();
+      const forkPause = { ...(pause ?? Promise.withResolvers<void>()), at: base };
+      pause = forkPause;
+      wakeWaiters();
       return {
         base,
         apply(events) {
@@ -218,17 +221,17 @@ export async function feedModels(
           const events = await ledger.read(base + 1n, Number((await ledger.head()).position - base));
           models.restoreRows(deserialize(rows));
           for (const event of events) apply(event);
-          held = null;
+          pause = null;
           onSwitch();
-          hold.resolve();
-          wakeWaiting();
+          forkPause.resolve();
+          wakeWaiters();
         },
       };
     },
     reached(position) {
       if (hasReached(position)) return Promise.resolve();
       return new Promise((resolve) => {
-        waiting.push({ position, resolve });
+        waiters.push({ position, resolve });
       });
     },
   };

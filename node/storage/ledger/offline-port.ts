@@ -9,7 +9,7 @@ export const JOURNAL_BYTES_MAX = 32 * 1024 * 1024;
 const FIELD_NAMES_BYTES = 150;
 
 /** Roughly the space that an event takes in the journal. */
-export const journalBytesOf = ({ id, stream, kind, actor, reason, payload }: NewEvent): number =>
+export const estimateJournalBytes = ({ id, stream, kind, actor, reason, payload }: NewEvent): number =>
   FIELD_NAMES_BYTES + [id, stream, kind, actor, reason].join('').length + payload.length;
 
 export interface OfflineStatus {

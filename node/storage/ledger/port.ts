@@ -43,7 +43,7 @@ export interface LedgerPort {
    */
   subscribe(
     from: Position,
-    on: (batch: { events: readonly StoredEvent[]; caughtUp: boolean }) => Promise<void> | void,
+    handler: (batch: { events: readonly StoredEvent[]; caughtUp: boolean }) => Promise<void> | void,
   ): Subscription;
   /** The head of the local copy. `quorum` asks the cluster instead, which may be ahead, and fails without a majority. */
   head(level?: 'quorum'): Promise<Head>;

@@ -21,7 +21,7 @@ const READ_BYTES = 1024 * 1024;
 
 interface Block {
   readonly start: number;
-  readonly octets: Buffer;
+  readonly bytes: Buffer;
 }
 
 interface SavedTexts {
@@ -31,20 +31,25 @@ interface SavedTexts {
 
 const EMPTY: SavedTexts = { bytes: 0, sha256: createHash('sha256').digest('hex') };
 
-/** `keeps` is true for the one process that writes the persistent file. */
-export function textFile(path: string, { keeps }: { keeps: boolean }): TextStore {
+/** `isPersistent` is true for the one process that writes the persistent file. */
+export function openTextFile(path: string, { isPersistent }: { isPersistent: boolean }): TextStore {
   const create = (): number => {
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-    const own = keeps ? path : `${path}-${process.pid}`;
-    rmSync(own, { force: true }); // Existing readers keep using the previous file.
-    const file = openSync(own, 'wx+', FILE_MODE);
-    if (!keeps) unlinkSync(own);
+    const filePath = isPersistent ? path : `${path}-${process.pid}`;
+    rmSync(filePath, { force: true }); // Existing readers keep using the previous file.
+    const file = openSync(filePath, 'wx+', FILE_MODE);
+    if (!isPersistent) unlinkSync(filePath);
     return file;
   };
   const remove = (): void => {
-    if (keeps) rmSync(path, { force: true });
+    if (isPersistent) rmSync(path, { force: true });
   };
-  return textsIn({ create, remove, openExisting: () => openSync(path, keeps ? 'r+' : 'r'), keeps });
+  return createTextStore({
+    create,
+    remove,
+    openExisting: () => openSync(path, isPersistent ? 'r+' : 'r'),
+    isPersistent,
+  });
 }
 
 interface Files {
@@ -54,51 +59,55 @@ interface Files {
   remove?(): void;
   /** Opens the persistent file. Throws if it is missing. */
   openExisting(): number;
-  readonly keeps: boolean;
+  readonly isPersistent: boolean;
 }
 
 /** A replaced store keeps its files open for as long as a certificate or key refers to it. */
-const replaced = new FinalizationRegistry<() => void>((close) => close());
+const closeOnCollect = new FinalizationRegistry<() => void>((close) => close());
 
-export function textsIn(files: Files): TextStore {
-  const { create, remove, openExisting, keeps } = files;
+export function createTextStore(files: Files): TextStore {
+  const { create, remove, openExisting, isPersistent } = files;
   /** Bytes before `snapshotEnd` are in `snapshotFile`, and all others in `file`, at the same offset. */
-  let [snapshotFile, file, snapshotEnd]: [number | null, number | null, number] = [null, null, 0];
+  let snapshotFile: number | null = null;
+  let file: number | null = null;
+  let snapshotEnd = 0;
   let hash = createHash('sha256');
   let unwritten: Block[] = [];
-  let buffer: Block = { start: 0, octets: Buffer.alloc(BLOCK_BYTES) };
+  let buffer: Block = { start: 0, bytes: Buffer.alloc(BLOCK_BYTES) };
   let used = 0;
 
   function appendBlock(block: Block): void {
-    if (keeps) hash.update(block.octets);
+    if (isPersistent) hash.update(block.bytes);
     write(block);
   }
 
-  function write({ start, octets: bytes }: Block): void {
+  function write({ start, bytes }: Block): void {
     try {
       file ??= create();
-      for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, start + at);
+      for (let offset = 0; offset < bytes.length; )
+        offset += writeSync(file, bytes, offset, bytes.length - offset, start + offset);
     } catch {
-      unwritten.push({ start, octets: Buffer.from(bytes) });
+      unwritten.push({ start, bytes: Buffer.from(bytes) });
     }
   }
 
   function flushBuffer(): void {
-    appendBlock({ start: buffer.start, octets: buffer.octets.subarray(0, used) });
-    buffer = { start: buffer.start + used, octets: buffer.octets };
+    appendBlock({ start: buffer.start, bytes: buffer.bytes.subarray(0, used) });
+    buffer = { start: buffer.start + used, bytes: buffer.bytes };
     used = 0;
   }
 
   function close(): void {
     for (const item of new Set([snapshotFile, file])) if (item !== null) closeSync(item);
-    [snapshotFile, file] = [null, null];
+    snapshotFile = null;
+    file = null;
   }
 
   return {
     successor() {
       remove?.();
-      replaced.register(this, close);
-      return textsIn(files);
+      closeOnCollect.register(this, close);
+      return createTextStore(files);
     },
     put(text) {
       const bytes = Buffer.from(text, 'base64url');
@@ -107,10 +116,10 @@ export function textsIn(files: Files): TextStore {
       if (used + bytes.length > BLOCK_BYTES) flushBuffer();
       const start = buffer.start + used;
       if (bytes.length > BLOCK_BYTES) {
-        appendBlock({ start, octets: bytes });
-        buffer = { start: start + bytes.length, octets: buffer.octets };
+        appendBlock({ start, bytes });
+        buffer = { start: start + bytes.length, bytes: buffer.bytes };
       } else {
-        buffer.octets.set(bytes, used);
+        buffer.bytes.set(bytes, used);
         used += bytes.length;
       }
       return start * TEXT_BYTES_MAX + bytes.length;
@@ -121,16 +130,16 @@ export function textsIn(files: Files): TextStore {
       const buffered =
         start >= buffer.start
           ? buffer
-          : unwritten.find((block) => start >= block.start && start < block.start + block.octets.length);
+          : unwritten.find((block) => start >= block.start && start < block.start + block.bytes.length);
       if (buffered)
-        return buffered.octets.toString('base64url', start - buffered.start, start - buffered.start + length);
+        return buffered.bytes.toString('base64url', start - buffered.start, start - buffered.start + length);
       const bytes = Buffer.allocUnsafe(length);
       if (readSync((start < snapshotEnd ? snapshotFile : file) ?? -1, bytes, 0, length, start) !== length)
         throw new Error('a read model text is truncated');
       return bytes.toString('base64url');
     },
     save(): SavedTexts {
-      if (!keeps) throw new Error('a temporary text store cannot be saved');
+      if (!isPersistent) throw new Error('a temporary text store cannot be saved');
       if (used > 0) flushBuffer();
       const pending = unwritten; // There may be disk space again.
       unwritten = [];
@@ -143,26 +152,28 @@ export function textsIn(files: Files): TextStore {
       close();
       if (bytes === 0) remove?.();
       snapshotEnd = bytes;
-      [unwritten, used, buffer] = [[], 0, { start: bytes, octets: buffer.octets }];
+      unwritten = [];
+      used = 0;
+      buffer = { start: bytes, bytes: buffer.bytes };
       hash = createHash('sha256');
       if (bytes > 0) {
         snapshotFile = openExisting();
-        hash = hashOf(snapshotFile, bytes);
-        if (keeps) file = snapshotFile;
+        hash = hashFile(snapshotFile, bytes);
+        if (isPersistent) file = snapshotFile;
       }
       if (hash.copy().digest('hex') !== sha256) throw new Error('the texts of the snapshot are missing');
     },
   };
 }
 
-function hashOf(file: number, bytes: number): Hash {
+function hashFile(file: number, bytes: number): Hash {
   const hash = createHash('sha256');
   const data = Buffer.allocUnsafe(Math.min(bytes, READ_BYTES));
-  for (let at = 0; at < bytes; ) {
-    const read = readSync(file, data, 0, Math.min(data.length, bytes - at), at);
+  for (let offset = 0; offset < bytes; ) {
+    const read = readSync(file, data, 0, Math.min(data.length, bytes - offset), offset);
     if (read === 0) break;
     hash.update(data.subarray(0, read));
-    at += read;
+    offset += read;
   }
   return hash;
 }

@@ -23,7 +23,7 @@ export const flushRequestSchema = z.strictObject({ domain: z.string().min(1).max
 
 const flushResponseSchema = z.strictObject({ waiting: z.number().int().nonnegative() });
 
-const put = (path: string, value: object): void => replaceFile(path, JSON.stringify(value), FILE_MODE);
+const writeJson = (path: string, value: object): void => replaceFile(path, JSON.stringify(value), FILE_MODE);
 
 /**
  * Returns the number of messages being retried, or null if the sender did not respond in time; it flushes once it runs.
@@ -33,7 +33,7 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const name = `${randomBytes(8).toString('hex')}${FLUSH_REQUEST_SUFFIX}`;
   const response = join(folder, `${name}${FLUSH_RESPONSE_SUFFIX}`);
-  put(join(folder, name), flushRequestSchema.parse({ domain }));
+  writeJson(join(folder, name), flushRequestSchema.parse({ domain }));
   const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
   while (performance.now() < untilMs) {
     try {
@@ -49,5 +49,5 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
 }
 
 export function writeFlushResponse(folder: string, request: string, waiting: number): void {
-  put(join(folder, `${request}${FLUSH_RESPONSE_SUFFIX}`), { waiting });
+  writeJson(join(folder, `${request}${FLUSH_RESPONSE_SUFFIX}`), { waiting });
 }

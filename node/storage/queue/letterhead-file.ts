@@ -6,7 +6,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { domainOf } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Letterhead } from '#domain/partners/notices/notice-content.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 
 export interface LetterheadFile {
@@ -16,9 +16,9 @@ export interface LetterheadFile {
 }
 
 /** Undefined if the address is not ours or the file is unreadable: a report never waits for its branding. */
-export type LetterheadFor = (address: string, language: Language) => Letterhead | undefined;
+export type LetterheadLookup = (address: string, language: Language) => Letterhead | undefined;
 
-export function letterheadReader(path: string): LetterheadFor {
+export function createLetterheadReader(path: string): LetterheadLookup {
   let cached: { readonly version: string; readonly file: LetterheadFile } | null = null;
   return (address, language) => {
     try {
@@ -27,7 +27,7 @@ export function letterheadReader(path: string): LetterheadFor {
       if (cached?.version !== version) cached = { version, file: JSON.parse(readFileSync(path, 'utf8')) };
       const domain = domainOf(address).toLowerCase();
       const found = cached.file.templates.find(({ domains }) => domains.includes(domain));
-      return found && letterheadFrom(found.template, undefined, domain, language);
+      return found && buildLetterhead(found.template, undefined, domain, language);
     } catch {
       return undefined;
     }

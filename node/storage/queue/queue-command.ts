@@ -86,7 +86,7 @@ export type CommandOutcome =
 /** The number of messages with each outcome. */
 export type CommandResult = Partial<Record<CommandOutcome, number>>;
 
-export function sumOf(results: readonly CommandResult[]): CommandResult {
+export function sumCommandResults(results: readonly CommandResult[]): CommandResult {
   const sum: CommandResult = {};
   for (const [outcome, count] of results.flatMap(Object.entries) as [CommandOutcome, number][])
     sum[outcome] = (sum[outcome] ?? 0) + count;
@@ -94,10 +94,10 @@ export function sumOf(results: readonly CommandResult[]): CommandResult {
 }
 
 export const COMMAND_SUFFIX = '.json';
-export const resultFileOf = (commandFile: string): string => `${commandFile}.result`;
+export const resultFilePath = (commandFile: string): string => `${commandFile}.result`;
 
 /** File names begin with the time at which the command was given. */
-export const timeOfCommand = (name: string): number => Number.parseInt(name, 10);
+export const parseCommandTime = (name: string): number => Number.parseInt(name, 10);
 
 function newCommandFile(layout: Layout, nowMs: number): string {
   mkdirSync(layout.queueCommands, { recursive: true, mode: FOLDER_MODE });
@@ -106,7 +106,7 @@ function newCommandFile(layout: Layout, nowMs: number): string {
 }
 
 /** Leaves a command for the sender without syncing it, for callers that repeat it after a crash. */
-export function dropQueueCommand(layout: Layout, command: QueueCommand, nowMs: number): void {
+export function submitQueueCommand(layout: Layout, command: QueueCommand, nowMs: number): void {
   const text = JSON.stringify(queueCommandSchema.parse(command));
   replaceFile(newCommandFile(layout, nowMs), text, FILE_MODE);
 }
@@ -119,7 +119,7 @@ export async function runQueueCommand(
 ): Promise<CommandResult | null> {
   const text = JSON.stringify(queueCommandSchema.parse(command));
   const path = newCommandFile(layout, nowMs);
-  const resultFile = resultFileOf(path);
+  const resultFile = resultFilePath(path);
   writeFileSync(resultFile, '', { mode: FILE_MODE });
   try {
     writeDurable(path, text);

@@ -45,7 +45,7 @@ export interface QueueHeader {
   readonly encryptedTo?: readonly string[];
   /** Starts on hold, as it was on the gateway that had it before. */
   readonly onHold?: true;
-  /** The same for its bounce. */
+  /** Its bounce starts on hold. */
   readonly holdsBounce?: true;
   readonly traceId: string;
   /** The language for reports to the sender, if known. */
@@ -61,7 +61,7 @@ export interface QueueHeader {
   /** Set if the message is for a mailbox on a webmail server. */
   readonly webmail?: QueuedForWebmail;
   /** Messages to queue once this one is accepted. They are queued only once, whichever copy is accepted. */
-  readonly then?: readonly FollowingMail[];
+  readonly then?: readonly FollowUpMessage[];
 }
 
 export interface QueuedForWebmail {
@@ -74,7 +74,7 @@ export interface QueuedForWebmail {
   readonly beside?: readonly string[];
 }
 
-export interface FollowingMail {
+export interface FollowUpMessage {
   readonly header: QueueHeader;
   /** Base64. */
   readonly mail: string;
@@ -111,16 +111,16 @@ const QUEUE_ID = /^[A-Za-z0-9][A-Za-z0-9._-]{0,200}$/;
  * `variant` distinguishes copies for the same recipients. The last part depends on the recipients alone, which is how a
  * gateway that takes the message over recognises their copy (node/cluster/shadow/operator-actions.ts).
  */
-export function queueIdOf(
+export function buildQueueId(
   spoolId: string,
   group: number,
   recipients: readonly string[],
   variant: readonly string[] = [],
 ): string {
-  return `${spoolId}.${group}${variant.length > 0 ? `-${digestOf(variant)}` : ''}.${digestOf(recipients)}`;
+  return `${spoolId}.${group}${variant.length > 0 ? `-${recipientsDigest(variant)}` : ''}.${recipientsDigest(recipients)}`;
 }
 
-const digestOf = (names: readonly string[]): string =>
+const recipientsDigest = (names: readonly string[]): string =>
   hash('sha256', names.join('\n')).slice(0, RECIPIENTS_DIGEST_CHARS);
 
 /**
@@ -129,7 +129,7 @@ const digestOf = (names: readonly string[]): string =>
  *
  * A later server's bounce takes a path that nobody has verified, so it must not quote the content (RFC 8689 §5).
  */
-export function boundToTls(header: QueueHeader, level: VerifiedTlsLevel): QueueHeader {
+export function bindToTls(header: QueueHeader, level: VerifiedTlsLevel): QueueHeader {
   const { ignoresTlsDemands: _, envelope, ...rest } = header;
   return {
     ...rest,
@@ -146,12 +146,12 @@ export function isQueueId(text: string): boolean {
   return QUEUE_ID.test(text);
 }
 
-export function queueFileOf(queueId: string): string {
+export function queueFileName(queueId: string): string {
   return `${queueId}${QUEUE_FILE_SUFFIX}`;
 }
 
 /** The queue id in a file name, or null if it is not a queue file. */
-export function queueIdOfFile(name: string): string | null {
+export function parseQueueFileName(name: string): string | null {
   if (!name.endsWith(QUEUE_FILE_SUFFIX)) return null;
   const id = name.slice(0, -QUEUE_FILE_SUFFIX.length);
   return isQueueId(id) ? id : null;

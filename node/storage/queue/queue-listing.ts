@@ -8,7 +8,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { queueIdOfFile } from './queue-header.ts';
+import { parseQueueFileName } from './queue-header.ts';
 import { journalLines, journalPath, parseJournalLine, type QueuedState } from './queue-state.ts';
 
 const JOURNALED_WITHIN_MS = 1500; // The sender journals a message half a second after it has seen it.
@@ -31,14 +31,14 @@ interface JournalCache {
   readonly inode: number;
   readonly states: Map<string, QueuedState>;
   readonly gone: Set<string>;
-  readAt: number;
+  readOffset: number;
 }
 
 const caches = new WeakMap<Layout, JournalCache>();
 
 export function listQueue(layout: Layout): QueueListing {
   const { states, gone } = readJournal(layout);
-  const undescribed = idsIn(layout.queueReady).filter((id) => !states.has(id) && !gone.has(id));
+  const undescribed = listQueueIds(layout.queueReady).filter((id) => !states.has(id) && !gone.has(id));
   const described = [...states.values()].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
   const fresh = [...described.filter(isFresh).map(({ queueId }) => queueId), ...undescribed];
   return { deferred: described.filter((state) => !isFresh(state)), fresh, described, undescribed };
@@ -65,10 +65,10 @@ export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
 }
 
 /** The ids that have left the queue. The sender drops a file that comes again under one of them. */
-export const goneFromQueue = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
+export const departedQueueIds = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
 
 /** The named routes that queued messages wait for. */
-export function routesInQueue(layout: Layout): Set<string> {
+export function listQueuedRoutes(layout: Layout): Set<string> {
   const names = new Set<string>();
   for (const { route } of readJournal(layout).states.values()) if (route !== undefined) names.add(route);
   return names;
@@ -78,10 +78,10 @@ function readJournal(layout: Layout): JournalCache {
   const path = journalPath(layout);
   const { ino: inode = 0, size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
   const last = caches.get(layout);
-  const isSame = last !== undefined && last.inode === inode && size >= last.readAt;
-  const cache: JournalCache = isSame ? last : { inode, states: new Map(), gone: new Set(), readAt: 0 };
+  const isSame = last !== undefined && last.inode === inode && size >= last.readOffset;
+  const cache: JournalCache = isSame ? last : { inode, states: new Map(), gone: new Set(), readOffset: 0 };
   caches.set(layout, cache);
-  if (size === cache.readAt) return cache;
+  if (size === cache.readOffset) return cache;
   const texts = new Map<string, string>();
   /** Messages with the same reply share one string. */
   const intern = (text: string): string => {
@@ -89,8 +89,8 @@ function readJournal(layout: Layout): JournalCache {
     if (first === text) texts.set(text, text);
     return first;
   };
-  for (const { text, endsAt } of journalLines(path, cache.readAt)) {
-    cache.readAt = endsAt;
+  for (const { text, endOffset } of journalLines(path, cache.readOffset)) {
+    cache.readOffset = endOffset;
     const line = parseJournalLine(text);
     if (line === null) continue;
     if ('gone' in line) {
@@ -102,9 +102,9 @@ function readJournal(layout: Layout): JournalCache {
   return cache;
 }
 
-function idsIn(folder: string): string[] {
+function listQueueIds(folder: string): string[] {
   try {
-    return readdirSync(folder).flatMap((name) => queueIdOfFile(name) ?? []);
+    return readdirSync(folder).flatMap((name) => parseQueueFileName(name) ?? []);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []; // The sender has not started yet.
     throw error;

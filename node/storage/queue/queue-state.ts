@@ -49,7 +49,7 @@ export interface QueuedState {
   readonly held: boolean;
   /** An operator's hold outlasts that of a drain, even if the drain came first. */
   readonly isHeldByOperator?: true;
-  /** When a held report to an outside address is deleted. If absent, an operator decides. */
+  /** When a quarantined report to an outside address is deleted. If absent, an operator decides. */
   readonly heldUntilMs?: number;
   /** The delay notice was queued. */
   readonly delayTold: boolean; // legacy name
@@ -63,7 +63,7 @@ export interface QueuedState {
   readonly cancellations?: readonly Cancellation[];
 }
 
-/** Begins the `lastAnswer` of an undeliverable message that is held because a bounce would be backscatter. */
+/** Begins the `lastAnswer` of an undeliverable message that is quarantined because a bounce would be backscatter. */
 export const QUARANTINED = 'quarantined';
 
 export const isQuarantined = ({ held, lastAnswer }: QueuedState): boolean =>
@@ -78,7 +78,7 @@ export function journalPath(layout: Layout): string {
 const READ_BYTES = 1024 * 1024;
 
 /** Yields the complete lines after offset `from`, each with its end offset. A torn last line is omitted. */
-export function* journalLines(path: string, from = 0): Generator<{ text: string; endsAt: number }> {
+export function* journalLines(path: string, from = 0): Generator<{ text: string; endOffset: number }> {
   let fd: number;
   try {
     fd = openSync(path, 'r');
@@ -88,22 +88,22 @@ export function* journalLines(path: string, from = 0): Generator<{ text: string;
   }
   try {
     let rest: Buffer = Buffer.alloc(0);
-    let restAt = from;
-    let readAt = from;
+    let restOffset = from;
+    let readOffset = from;
     for (;;) {
-      const piece = Buffer.allocUnsafe(READ_BYTES);
-      const length = readSync(fd, piece, 0, READ_BYTES, readAt);
+      const chunk = Buffer.allocUnsafe(READ_BYTES);
+      const length = readSync(fd, chunk, 0, READ_BYTES, readOffset);
       if (length === 0) return;
-      readAt += length;
-      const all = Buffer.concat([rest, piece.subarray(0, length)]);
-      let at = 0;
-      for (let end = all.indexOf(10, at); end >= 0; end = all.indexOf(10, at)) {
+      readOffset += length;
+      const buffer = Buffer.concat([rest, chunk.subarray(0, length)]);
+      let lineStart = 0;
+      for (let end = buffer.indexOf(10, lineStart); end >= 0; end = buffer.indexOf(10, lineStart)) {
         // Decode each line separately, since a slice would keep a large string alive.
-        yield { text: all.toString('utf8', at, end), endsAt: restAt + end + 1 };
-        at = end + 1;
+        yield { text: buffer.toString('utf8', lineStart, end), endOffset: restOffset + end + 1 };
+        lineStart = end + 1;
       }
-      rest = all.subarray(at);
-      restAt += at;
+      rest = buffer.subarray(lineStart);
+      restOffset += lineStart;
     }
   } finally {
     closeSync(fd);

@@ -19,7 +19,7 @@ import { SpareFiles } from '#node/storage/spool/spare-files.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 import { writeChunksSync } from '#node/storage/spool/write-chunks.ts';
 import { writeDurably } from './durable-file.ts';
-import { type QueueHeader, queueFileOf } from './queue-header.ts';
+import { type QueueHeader, queueFileName } from './queue-header.ts';
 
 const WRITE_BYTES = 256 * 1024; // Messages up to this size are sealed and written in one go; larger ones in writes of this size.
 const CONCURRENT_WRITES_MAX = 32; // Per message, since each holds a descriptor and its sealed bytes. Eight per thread of the pool.
@@ -53,7 +53,7 @@ export interface QueueWriter {
 }
 
 /** The queue's folders and public key must exist. The sending process creates them at its first start. */
-export function queueWriter(layout: Layout): QueueWriter {
+export function createQueueWriter(layout: Layout): QueueWriter {
   const publicKey = readFileSync(layout.queuePublicKey);
   if (publicKey.length !== PUBLIC_KEY_BYTES) throw new Error(`${layout.queuePublicKey} is not a public key`);
   mkdirSync(layout.queueIncoming, { recursive: true, mode: FOLDER_MODE });
@@ -64,14 +64,15 @@ export function queueWriter(layout: Layout): QueueWriter {
 
   /** Returns null if the copy is already queued. */
   async function stageCopy(copy: QueueCopy): Promise<StagedFile | null> {
-    const target = `${layout.queueReady}/${queueFileOf(copy.header.queueId)}`;
+    const target = `${layout.queueReady}/${queueFileName(copy.header.queueId)}`;
     if (existsSync(target)) return null;
     const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${serial++}.tmp`;
     const sealer = new Sealer(publicKey);
     const pieces = copy.pieces[Symbol.iterator]();
     const start = readStart(pieces);
-    if (start.whole) await writeSynced(path, Buffer.concat(sealer.whole(copy.header, start.held)), spares);
-    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.held, pieces));
+    if (start.isComplete)
+      await writeSynced(path, Buffer.concat(sealer.sealAll(copy.header, start.buffered)), spares);
+    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, pieces));
     return { path, target };
   }
 
@@ -103,7 +104,7 @@ export function queueWriter(layout: Layout): QueueWriter {
         for (const staged of await stageCopies(copies)) renameSync(staged.path, staged.target);
         await folder.sync();
       } catch (error) {
-        throw writeError(error as NodeJS.ErrnoException);
+        throw toWriteError(error as NodeJS.ErrnoException);
       }
     },
     async close() {
@@ -125,7 +126,7 @@ export async function writeSystemEntries(
   copies: readonly QueueCopy[],
 ): Promise<void> {
   if (systemQueue) return systemQueue.write(copies);
-  const queue = queueWriter(layout);
+  const queue = createQueueWriter(layout);
   try {
     await queue.write(copies);
   } finally {
@@ -134,15 +135,15 @@ export async function writeSystemEntries(
 }
 
 /** Reads a whole small message, or the start of a large one. */
-function readStart(pieces: Iterator<Uint8Array>): { held: Uint8Array[]; whole: boolean } {
-  const held: Uint8Array[] = [];
-  for (let heldBytes = 0; heldBytes <= WRITE_BYTES; ) {
+function readStart(pieces: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
+  const buffered: Uint8Array[] = [];
+  for (let bufferedBytes = 0; bufferedBytes <= WRITE_BYTES; ) {
     const next = pieces.next();
-    if (next.done) return { held, whole: true };
-    held.push(next.value);
-    heldBytes += next.value.length;
+    if (next.done) return { buffered, isComplete: true };
+    buffered.push(next.value);
+    bufferedBytes += next.value.length;
   }
-  return { held, whole: false };
+  return { buffered, isComplete: false };
 }
 
 function writeLarge(
@@ -169,7 +170,7 @@ function writeLarge(
   writeChunksSync(fd, [...sealed, ...sealer.end()]);
 }
 
-function writeError(error: NodeJS.ErrnoException): Error {
+function toWriteError(error: NodeJS.ErrnoException): Error {
   if (error.code === 'ENOSPC' || error.code === 'EDQUOT') {
     return new QueueWriteError('queue-full', 'no space left for the queue');
   }

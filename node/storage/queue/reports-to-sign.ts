@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from './queue-header.ts';
-import { type QueueWriter, queueWriter } from './queue-writer.ts';
+import { createQueueWriter, type QueueWriter } from './queue-writer.ts';
 
 /** Wraps the queue of `send` to divert the reports that need signing. */
 export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWriter {
@@ -19,7 +19,7 @@ export function withReportsSigned(queue: QueueWriter, layout: Layout): QueueWrit
       const diverted = canDivert ? copies.filter(({ header }) => isForOutside(header)) : [];
       if (diverted.length > 0) {
         // Opened each time, since the key may have changed since the last report.
-        const protect = queueWriter({
+        const protect = createQueueWriter({
           ...layout,
           queuePublicKey: layout.spoolPublicKey,
           queueReady: layout.queueReports,

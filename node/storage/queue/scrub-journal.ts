@@ -1,12 +1,12 @@
 /** Removes erased and expired addresses from the queue journal, which keeps the states of departed messages until it is compacted. */
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { editingFile, overwriteLines } from '#node/platform/files/overwrite-lines.ts';
+import { overwriteLines, withFileForEdit } from '#node/platform/files/overwrite-lines.ts';
 import { journalPath, parseJournalLine, type QueuedState } from './queue-state.ts';
 
 /** The state of a message that still waits is never changed. */
 export function scrubQueueJournal(layout: Layout, scrub: RecordScrubber): Promise<void> {
-  return editingFile(journalPath(layout), async (file) => {
+  return withFileForEdit(journalPath(layout), async (file) => {
     const { size } = await file.stat();
     await file.datasync(); // A departure must be durable before the state that it replaces is edited.
     const waiting = new Set<string>();

@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
+import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
 import { replaceDurably } from './durable-file.ts';
-import { isQueueId, queueFileOf } from './queue-header.ts';
+import { isQueueId, queueFileName } from './queue-header.ts';
 
 const SUFFIX = '.fallback';
 
@@ -26,23 +26,23 @@ const requestSchema = z.object({
 export type FallbackRequest = z.infer<typeof requestSchema>;
 
 /** It has the form of a bounce's id, so that a cluster does not count the entry as delivered (node/cluster/shadow/message-registry.ts). */
-export const fallbackIdOf = ({ queueId, recipients }: FallbackRequest): string =>
+export const fallbackId = ({ queueId, recipients }: FallbackRequest): string =>
   `${queueId}.f0.${recipients[0]}`;
 
 /** Durable once it resolves. Rejects with a file system error, and leaves no request then. */
 export async function requestFallback({ queueReports }: Layout, request: FallbackRequest): Promise<void> {
   mkdirSync(queueReports, { recursive: true, mode: FOLDER_MODE });
-  const path = join(queueReports, `${fallbackIdOf(request)}${SUFFIX}`);
+  const path = join(queueReports, `${fallbackId(request)}${SUFFIX}`);
   try {
     await replaceDurably(path, JSON.stringify(request));
-    await syncNamesIn(queueReports);
+    await syncFolderEntries(queueReports);
   } catch (error) {
     for (const file of [`${path}.tmp`, path]) rmSync(file, { force: true });
     throw error;
   }
 }
 
-export const fallbackRequestFiles = ({ queueReports }: Layout): string[] =>
+export const listFallbackRequestFiles = ({ queueReports }: Layout): string[] =>
   readdirSync(queueReports).flatMap((name) => (name.endsWith(SUFFIX) ? [join(queueReports, name)] : []));
 
 /** Throws if the file is damaged. */
@@ -50,5 +50,5 @@ export const readFallbackRequest = (path: string): FallbackRequest =>
   requestSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
 
 /** The sealed original that `protect` keeps while an entry that is bound to TLS is queued. */
-export const originalFileOf = ({ spoolTls }: Layout, queueId: string): string =>
-  join(spoolTls, queueFileOf(queueId));
+export const originalFilePath = ({ spoolTls }: Layout, queueId: string): string =>
+  join(spoolTls, queueFileName(queueId));

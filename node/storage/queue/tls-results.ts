@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 
 const faultSchema = z.object({
   /** The result type of RFC 8460 §4.3. */
@@ -44,10 +44,10 @@ export type DayResults = z.infer<typeof daySchema>;
 export const tlsResultsFolder = (layout: Layout): string => join(layout.queueState, 'tls');
 
 /** The UTC date, such as `2026-12-20`. */
-export const dayOf = (atMs: number): string => new Date(atMs).toISOString().slice(0, 10);
+export const formatUtcDay = (atMs: number): string => new Date(atMs).toISOString().slice(0, 10);
 
 /** The start of the day and of the next. */
-export function boundsOf(day: string): { readonly fromMs: number; readonly toMs: number } {
+export function dayBounds(day: string): { readonly fromMs: number; readonly toMs: number } {
   const fromMs = Date.parse(`${day}T00:00:00Z`);
   return { fromMs, toMs: fromMs + DAY_MS };
 }
@@ -56,7 +56,7 @@ export const tlsResultsFile = (layout: Layout, day: string): string =>
   join(tlsResultsFolder(layout), `${day}.json`);
 
 /** Oldest first. */
-export function daysWithResults(layout: Layout): string[] {
+export function listResultDays(layout: Layout): string[] {
   try {
     return readdirSync(tlsResultsFolder(layout))
       .flatMap((name) => /^(\d{4}-\d\d-\d\d)\.json$/.exec(name)?.[1] ?? [])
@@ -68,5 +68,5 @@ export function daysWithResults(layout: Layout): string[] {
 
 /** Empty if the file is missing or damaged. */
 export function readTlsResults(layout: Layout, day: string): DayResults {
-  return readSaved(tlsResultsFile(layout, day), daySchema) ?? {};
+  return readJsonFile(tlsResultsFile(layout, day), daySchema) ?? {};
 }

@@ -11,7 +11,7 @@ import { syncOpenFile } from '#node/platform/files/delegated-sync.ts';
 import type { SpareFiles } from './spare-files.ts';
 
 /** Makes the folder's current entries durable. */
-export async function syncNamesIn(folder: string): Promise<void> {
+export async function syncFolderEntries(folder: string): Promise<void> {
   const sync = await FolderSync.open(folder);
   await sync.sync().finally(() => sync.close());
 }

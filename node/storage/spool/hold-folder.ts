@@ -20,10 +20,10 @@ import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { cacheWhileUnchanged } from '#node/platform/files/while-unchanged.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from './spool-id.ts';
+import { parseSpoolFileName, SPOOL_FILE_SUFFIX } from './spool-id.ts';
 
 /** What the CLI and the admin UI show of a quarantined message. A storage format. */
-export interface HeldMail {
+export interface QuarantineMetadata {
   readonly v: 1;
   readonly holdId: string;
   readonly spoolId: string;
@@ -38,7 +38,7 @@ export interface HeldMail {
   readonly pdfWait?: PdfWait;
   /** The organisation whose rules applied. Absent if none did, or if an earlier version quarantined it. */
   readonly organisation?: string;
-  /** The rule whose `hold` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */
+  /** The rule whose `entry` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */
   readonly rule?: string;
   /** What content rules found. Absent if nothing that they found bears on the decision. */
   readonly findings?: readonly RuleFinding[];
@@ -58,8 +58,8 @@ export const BEING_RETURNED = 'being returned';
 /** The reason of a message that an operator has stopped before it was processed. */
 export const STOPPED = 'stopped by an administrator';
 
-type Holds = Pick<Layout, 'spoolHold'>;
-type HoldFolder = Holds & Pick<Layout, 'spoolReady'>;
+type QuarantineDir = Pick<Layout, 'spoolQuarantine'>;
+type QuarantineLayout = QuarantineDir & Pick<Layout, 'spoolReady'>;
 
 const DIGEST_CHARS = 12; // 48 bits distinguish the parts of a message.
 /** Followed by a number, this replaces the digest for an unreadable file, whose recipients are unknown. */
@@ -68,103 +68,109 @@ const DAMAGED_PARTS_MAX = 9; // Per message. More than one takes a disk that fai
 const HOLD_ID = /^(?<spoolId>[A-Za-z0-9.-]+)\.[0-9a-f]{12}$/;
 const RELEASE_SUFFIX = '.release';
 
-export const heldFileOf = (layout: HoldFolder, holdId: string): string =>
-  join(layout.spoolHold, `${holdId}${SPOOL_FILE_SUFFIX}`);
-const sidecarOf = (layout: Holds, holdId: string): string => join(layout.spoolHold, `${holdId}.json`);
-const releaseFileOf = (layout: Holds, holdId: string): string =>
-  join(layout.spoolHold, `${holdId}${RELEASE_SUFFIX}`);
+export const quarantineFilePath = (layout: QuarantineLayout, holdId: string): string =>
+  join(layout.spoolQuarantine, `${holdId}${SPOOL_FILE_SUFFIX}`);
+const sidecarPath = (layout: QuarantineDir, holdId: string): string =>
+  join(layout.spoolQuarantine, `${holdId}.json`);
+const releaseFilePath = (layout: QuarantineDir, holdId: string): string =>
+  join(layout.spoolQuarantine, `${holdId}${RELEASE_SUFFIX}`);
 
 /** The id is determined by the message and its recipients. */
-export function holdIdOf(spoolId: string, recipients: readonly string[]): string {
+export function buildHoldId(spoolId: string, recipients: readonly string[]): string {
   const digest = createHash('sha256').update(recipients.join('\n')).digest('hex');
   return `${spoolId}.${digest.slice(0, DIGEST_CHARS)}`;
 }
 
 /** An unused id for an unreadable file. */
-export function damagedHoldId(layout: HoldFolder, spoolId: string): string {
+export function damagedHoldId(layout: QuarantineLayout, spoolId: string): string {
   for (let part = 0; part <= DAMAGED_PARTS_MAX; part++) {
     const holdId = `${spoolId}.${DAMAGED}${part}`;
-    if (!existsSync(heldFileOf(layout, holdId))) return holdId;
+    if (!existsSync(quarantineFilePath(layout, holdId))) return holdId;
   }
   throw new Error(`${spoolId}: too many damaged parts are held`);
 }
 
 export const isDamaged = (holdId: string): boolean => holdId.slice(-DIGEST_CHARS, -1) === DAMAGED;
 
-interface Hold {
+interface QuarantineEntry {
   readonly holdId: string;
   readonly spoolId: string;
   /** Null if the sidecar was lost, which loses the metadata but not the message. */
-  readonly held: HeldMail | null;
+  readonly metadata: QuarantineMetadata | null;
 }
 
-const allHolds = cacheWhileUnchanged(
-  (spoolHold): readonly Hold[] =>
-    holdsIn({ spoolHold }).map((hold) => ({ ...hold, held: sidecar({ spoolHold }, hold.holdId) })),
-  (holds) => holds.every(({ held }) => held !== null),
+const cachedEntries = cacheWhileUnchanged(
+  (spoolQuarantine): readonly QuarantineEntry[] =>
+    scanFolder({ spoolQuarantine }).map((entry) => ({
+      ...entry,
+      metadata: readSidecar({ spoolQuarantine }, entry.holdId),
+    })),
+  (entries) => entries.every(({ metadata }) => metadata !== null),
 );
 
 /** All quarantined messages. */
-export const heldMails = (layout: HoldFolder): readonly Hold[] => allHolds(layout.spoolHold);
+export const listQuarantineEntries = (layout: QuarantineLayout): readonly QuarantineEntry[] =>
+  cachedEntries(layout.spoolQuarantine);
 
-function holdsIn(layout: Holds): { holdId: string; spoolId: string }[] {
-  return namesIn(layout).flatMap((name) => {
+function scanFolder(layout: QuarantineDir): { holdId: string; spoolId: string }[] {
+  return listNames(layout).flatMap((name) => {
     if (!name.endsWith(SPOOL_FILE_SUFFIX)) return [];
     const holdId = name.slice(0, -SPOOL_FILE_SUFFIX.length);
-    const spoolId = spoolIdOfHold(holdId);
+    const spoolId = parseHoldId(holdId);
     return spoolId === null ? [] : [{ holdId, spoolId }];
   });
 }
 
 /** Returns null if no such message is quarantined. */
-export function heldMail(layout: HoldFolder, holdId: string): Hold | null {
-  const spoolId = spoolIdOfHold(holdId);
-  return spoolId !== null && isHeld(layout, holdId)
-    ? { holdId, spoolId, held: sidecar(layout, holdId) }
+export function findQuarantineEntry(layout: QuarantineLayout, holdId: string): QuarantineEntry | null {
+  const spoolId = parseHoldId(holdId);
+  return spoolId !== null && isInQuarantine(layout, holdId)
+    ? { holdId, spoolId, metadata: readSidecar(layout, holdId) }
     : null;
 }
 
-const allRequested = cacheWhileUnchanged((spoolHold): readonly string[] =>
-  namesIn({ spoolHold })
+const cachedReleaseRequests = cacheWhileUnchanged((spoolQuarantine): readonly string[] =>
+  listNames({ spoolQuarantine })
     .filter((name) => name.endsWith(RELEASE_SUFFIX))
     .map((name) => name.slice(0, -RELEASE_SUFFIX.length)),
 );
 
 /** The ids with a pending release request. */
-export const requestedReleases = (layout: HoldFolder): readonly string[] => allRequested(layout.spoolHold);
+export const listReleaseRequests = (layout: QuarantineLayout): readonly string[] =>
+  cachedReleaseRequests(layout.spoolQuarantine);
 
 /** Durable on return. Returns false if no such message is quarantined. The id is validated before it is used in a path. */
-export function requestRelease(layout: HoldFolder, holdId: string, request: ReleaseRequest): boolean {
-  if (!isHeld(layout, holdId)) return false;
-  writeDurable(releaseFileOf(layout, holdId), JSON.stringify(request));
+export function requestRelease(layout: QuarantineLayout, holdId: string, request: ReleaseRequest): boolean {
+  if (!isInQuarantine(layout, holdId)) return false;
+  writeDurable(releaseFilePath(layout, holdId), JSON.stringify(request));
   return true;
 }
 
 /** True from `requestRelease` until the pipeline has processed the message again, or `protect` has given the request up. */
-export function isBeingReleased(layout: HoldFolder, holdId: string): boolean {
-  const spooled = join(layout.spoolReady, `${spoolIdOfHold(holdId)}${SPOOL_FILE_SUFFIX}`);
-  if (existsSync(releaseFileOf(layout, holdId))) return true;
-  // In the order of `releaseHeld`, so that a message is not missed between two of its steps.
-  return (isHeld(layout, holdId) && !existsSync(sidecarOf(layout, holdId))) || existsSync(spooled);
+export function isBeingReleased(layout: QuarantineLayout, holdId: string): boolean {
+  const spooled = join(layout.spoolReady, `${parseHoldId(holdId)}${SPOOL_FILE_SUFFIX}`);
+  if (existsSync(releaseFilePath(layout, holdId))) return true;
+  // In the order of `releaseQuarantineEntry`, so that a message is not missed between two of its steps.
+  return (isInQuarantine(layout, holdId) && !existsSync(sidecarPath(layout, holdId))) || existsSync(spooled);
 }
 
-export function readReleaseRequest(layout: HoldFolder, holdId: string): ReleaseRequest {
-  const text = readFileSync(releaseFileOf(layout, holdId), 'utf8');
+export function readReleaseRequest(layout: QuarantineLayout, holdId: string): ReleaseRequest {
+  const text = readFileSync(releaseFilePath(layout, holdId), 'utf8');
   return text === '' ? { pastRule: null } : (JSON.parse(text) as ReleaseRequest); // Earlier versions wrote an empty file.
 }
 
-export function cancelRelease(layout: HoldFolder, holdId: string): void {
-  rmSync(releaseFileOf(layout, holdId), { force: true });
+export function cancelRelease(layout: QuarantineLayout, holdId: string): void {
+  rmSync(releaseFilePath(layout, holdId), { force: true });
 }
 
 /**
  * Deletes a message permanently. Returns false if it is not quarantined, or is being released (`protect` may be
  * rewriting its file).
  */
-export function dropHeld(layout: HoldFolder, holdId: string): boolean {
-  if (!isHeld(layout, holdId) || existsSync(releaseFileOf(layout, holdId))) return false;
+export function deleteQuarantineEntry(layout: QuarantineLayout, holdId: string): boolean {
+  if (!isInQuarantine(layout, holdId) || existsSync(releaseFilePath(layout, holdId))) return false;
   try {
-    unlinkSync(heldFileOf(layout, holdId));
+    unlinkSync(quarantineFilePath(layout, holdId));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false; // Released at this very moment.
     throw error;
@@ -174,10 +180,13 @@ export function dropHeld(layout: HoldFolder, holdId: string): boolean {
 }
 
 /** For `protect` only. Durable on return. `busy` means that another part of the message is in progress; retry later. */
-export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'busy' | 'gone' {
-  const requestFile = releaseFileOf(layout, holdId);
-  const spoolId = spoolIdOfHold(holdId);
-  if (spoolId === null || !isHeld(layout, holdId)) {
+export function releaseQuarantineEntry(
+  layout: QuarantineLayout,
+  holdId: string,
+): 'released' | 'busy' | 'gone' {
+  const requestFile = releaseFilePath(layout, holdId);
+  const spoolId = parseHoldId(holdId);
+  if (spoolId === null || !isInQuarantine(layout, holdId)) {
     rmSync(requestFile, { force: true });
     return 'gone';
   }
@@ -185,11 +194,11 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
   if (existsSync(target)) return 'busy';
   // Remove the sidecar first, since the message may be quarantined again at once with a new one. A crash here leaves a
   // message without a sidecar, which is released at the next start.
-  rmSync(sidecarOf(layout, holdId), { force: true });
+  rmSync(sidecarPath(layout, holdId), { force: true });
   rmSync(requestFile, { force: true });
-  renameSync(heldFileOf(layout, holdId), target);
+  renameSync(quarantineFilePath(layout, holdId), target);
   syncFolder(layout.spoolReady);
-  syncFolder(layout.spoolHold);
+  syncFolder(layout.spoolQuarantine);
   return 'released';
 }
 
@@ -197,50 +206,51 @@ export function releaseHeld(layout: HoldFolder, holdId: string): 'released' | 'b
  * Removes what an earlier attempt at this spooled message quarantined and this one does not, which would otherwise be
  * sent twice. `recipients` are all those of this attempt; parts quarantined separately before it have different ones.
  */
-export function dropStaleHolds(
-  layout: HoldFolder,
+export function removeStaleQuarantineEntries(
+  layout: QuarantineLayout,
   spoolId: string,
   recipients: readonly string[],
   currentHoldIds: ReadonlySet<string>,
 ): void {
-  const tried = new Set(recipients);
-  for (const { holdId, spoolId: holdSpoolId } of holdsIn(layout)) {
-    if (holdSpoolId !== spoolId || currentHoldIds.has(holdId)) continue;
-    if (sidecar(layout, holdId)?.recipients.every((address) => tried.has(address))) remove(layout, holdId);
+  const attempted = new Set(recipients);
+  for (const { holdId, spoolId: entrySpoolId } of scanFolder(layout)) {
+    if (entrySpoolId !== spoolId || currentHoldIds.has(holdId)) continue;
+    if (readSidecar(layout, holdId)?.recipients.every((address) => attempted.has(address)))
+      remove(layout, holdId);
   }
 }
 
-function remove(layout: HoldFolder, holdId: string): void {
-  rmSync(heldFileOf(layout, holdId), { force: true });
-  rmSync(sidecarOf(layout, holdId), { force: true });
-  syncFolder(layout.spoolHold);
+function remove(layout: QuarantineLayout, holdId: string): void {
+  rmSync(quarantineFilePath(layout, holdId), { force: true });
+  rmSync(sidecarPath(layout, holdId), { force: true });
+  syncFolder(layout.spoolQuarantine);
 }
 
 /** Whether the text is a valid hold id, and so not a path. */
-export const isHoldId = (text: string): boolean => spoolIdOfHold(text) !== null;
+export const isHoldId = (text: string): boolean => parseHoldId(text) !== null;
 
-function spoolIdOfHold(holdId: string): string | null {
+function parseHoldId(holdId: string): string | null {
   const spoolId = HOLD_ID.exec(holdId)?.groups?.spoolId ?? '';
-  return spoolIdOfFile(`${spoolId}${SPOOL_FILE_SUFFIX}`);
+  return parseSpoolFileName(`${spoolId}${SPOOL_FILE_SUFFIX}`);
 }
 
-function isHeld(layout: HoldFolder, holdId: string): boolean {
-  return spoolIdOfHold(holdId) !== null && existsSync(heldFileOf(layout, holdId));
+function isInQuarantine(layout: QuarantineLayout, holdId: string): boolean {
+  return parseHoldId(holdId) !== null && existsSync(quarantineFilePath(layout, holdId));
 }
 
-function namesIn({ spoolHold }: Holds): string[] {
-  return existsSync(spoolHold) ? readdirSync(spoolHold) : [];
+function listNames({ spoolQuarantine }: QuarantineDir): string[] {
+  return existsSync(spoolQuarantine) ? readdirSync(spoolQuarantine) : [];
 }
 
-function sidecar(layout: Holds, holdId: string): HeldMail | null {
+function readSidecar(layout: QuarantineDir, holdId: string): QuarantineMetadata | null {
   try {
-    return JSON.parse(readFileSync(sidecarOf(layout, holdId), 'utf8')) as HeldMail;
+    return JSON.parse(readFileSync(sidecarPath(layout, holdId), 'utf8')) as QuarantineMetadata;
   } catch {
     return null;
   }
 }
 
 /** Written by rename, so that a listing never reads a partial file. */
-export function writeSidecar(layout: HoldFolder, held: HeldMail): void {
-  replaceFile(sidecarOf(layout, held.holdId), JSON.stringify(held), FILE_MODE);
+export function writeSidecar(layout: QuarantineLayout, metadata: QuarantineMetadata): void {
+  replaceFile(sidecarPath(layout, metadata.holdId), JSON.stringify(metadata), FILE_MODE);
 }

@@ -81,7 +81,7 @@ export class IncomingMail {
     this.#buffered.push(bytes);
     this.#bufferedBytes += bytes.length;
     if (this.#bufferedBytes <= MEMORY_BYTES_MAX) return undefined;
-    this.#position = this.#sealer.beginLate(this.#headerBytesMax);
+    this.#position = this.#sealer.beginWithoutHeader(this.#headerBytesMax);
     this.#file = open(this.#path, 'wx', FILE_MODE);
     this.#file.catch((error) => this.#fail(error));
     const sealed = this.#buffered.flatMap((piece) => this.#sealer.push(piece));
@@ -116,7 +116,7 @@ export class IncomingMail {
     const buffered = this.#buffered;
     this.#buffered = [];
     await endOfTick();
-    const whole = Buffer.concat(this.#sealer.whole(header, buffered));
+    const whole = Buffer.concat(this.#sealer.sealAll(header, buffered));
     const writing = writeSynced(this.#path, whole, this.#folders.spares);
     await (sideTask === null ? writing : awaitBoth(writing, sideTask(whole.length, whole)));
   }
@@ -129,7 +129,7 @@ export class IncomingMail {
     this.#buffer(this.#sealer.end());
     this.#flush();
     this.#position = 0;
-    this.#buffer(this.#sealer.front(header));
+    this.#buffer(this.#sealer.sealHeader(header));
     this.#flush();
     await this.#writes;
     const file = await opening;
@@ -170,21 +170,21 @@ export class IncomingMail {
 
   /** One write at a time. The next is prepared while it runs, and after that the sender has to wait. */
   #flush(): Promise<void> {
-    const before = this.#writes;
+    const previous = this.#writes;
     const sealed = this.#buffered;
-    const at = this.#position;
+    const position = this.#position;
     this.#position += this.#bufferedBytes;
     this.#buffered = [];
     this.#bufferedBytes = 0;
-    this.#writes = before.then(async () => {
+    this.#writes = previous.then(async () => {
       if (this.#failure !== null) return;
       try {
-        await writeChunks(await this.#file!, sealed, at);
+        await writeChunks(await this.#file!, sealed, position);
       } catch (error) {
         this.#fail(error);
       }
     });
-    return before;
+    return previous;
   }
 
   #fail(error: unknown): void {

@@ -6,15 +6,15 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-const COLLECT_EVERY_BYTES = 4 * 1024 * 1024; // About 5 ms of a thread's work. Small messages do not count.
+const COLLECT_INTERVAL_BYTES = 4 * 1024 * 1024; // About 5 ms of a thread's work. Small messages do not count.
 
 let collect: ((options: { type: 'minor' }) => void) | null = null;
 let garbageBytes = 0;
 
 /** Call after each full chunk produced in this thread. */
-export function noteGarbage(bytes: number): void {
+export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
-  if (garbageBytes < COLLECT_EVERY_BYTES) return;
+  if (garbageBytes < COLLECT_INTERVAL_BYTES) return;
   garbageBytes = 0;
   if (!collect) {
     setFlagsFromString('--expose-gc');

@@ -67,37 +67,41 @@ interface Agreement {
 
 let agreement: Agreement | null = null;
 
-function forget(agreed: Agreement): void {
-  if (agreement === agreed) agreement = null;
-  agreed.shared.fill(0);
+function discard(current: Agreement): void {
+  if (agreement === current) agreement = null;
+  current.shared.fill(0);
 }
 
-function agreeWith(recipient: Uint8Array): Agreement {
+function getAgreement(recipient: Uint8Array): Agreement {
   if (agreement?.recipient.equals(recipient) && agreement.boxes < SHARED_BOXES_MAX) return agreement;
   const pair = generateKeyPairSync('x25519');
-  const agreed: Agreement = {
+  const current: Agreement = {
     recipient: Buffer.from(recipient),
     ephemeral: rawPublicKey(pair.publicKey),
     shared: diffieHellman({ privateKey: pair.privateKey, publicKey: x25519PublicKey(recipient) }),
     boxes: 0,
   };
-  if (agreement !== null) forget(agreement);
-  agreement = agreed;
-  setTimeout(forget, SHARED_MS, agreed).unref();
-  return agreed;
+  if (agreement !== null) discard(agreement);
+  agreement = current;
+  setTimeout(discard, SHARED_MS, current).unref();
+  return current;
 }
 
 // Returns a KeyObject, because with raw key bytes Node 24 internally throws and catches an exception, at 15 µs each.
-function keyAndNonce(shared: Uint8Array, prefix: Uint8Array, recipient: Uint8Array): [KeyObject, Buffer] {
+function deriveKeyAndNonce(
+  shared: Uint8Array,
+  prefix: Uint8Array,
+  recipient: Uint8Array,
+): [KeyObject, Buffer] {
   const okm = shortHkdf(shared, Buffer.concat([prefix, recipient]), INFO, KEY_BYTES + NONCE_BYTES);
   return [createSecretKey(okm.subarray(0, KEY_BYTES)), okm.subarray(KEY_BYTES)];
 }
 
 export function sealToPublicKey(recipientPublicKey: Uint8Array, secret: Uint8Array): Buffer {
-  const agreed = agreeWith(recipientPublicKey);
-  agreed.boxes += 1;
-  const prefix = Buffer.concat([agreed.ephemeral, pooledRandomBytes(SALT_BYTES)]);
-  const [key, nonce] = keyAndNonce(agreed.shared, prefix, recipientPublicKey);
+  const current = getAgreement(recipientPublicKey);
+  current.boxes += 1;
+  const prefix = Buffer.concat([current.ephemeral, pooledRandomBytes(SALT_BYTES)]);
+  const [key, nonce] = deriveKeyAndNonce(current.shared, prefix, recipientPublicKey);
   const cipher = createCipheriv('aes-256-gcm', key, nonce);
   return Buffer.concat([prefix, cipher.update(secret), cipher.final(), cipher.getAuthTag()]);
 }
@@ -110,15 +114,15 @@ interface Opener {
 
 const openers = new WeakMap<KeyObject, Opener>();
 
-function openerOf(privateKey: KeyObject): Opener {
+function getOpener(privateKey: KeyObject): Opener {
   const opener = openers.get(privateKey) ?? { publicKey: rawPublicKey(privateKey), secrets: new Map() };
   openers.set(privateKey, opener);
   return opener;
 }
 
-function sharedWith(ephemeral: string, privateKey: KeyObject, { secrets }: Opener): Buffer {
-  const known = secrets.get(ephemeral);
-  if (known) return known;
+function getSharedSecret(ephemeral: string, privateKey: KeyObject, { secrets }: Opener): Buffer {
+  const cached = secrets.get(ephemeral);
+  if (cached) return cached;
   const publicKey = x25519PublicKey(Buffer.from(ephemeral, 'latin1'));
   const shared = diffieHellman({ privateKey, publicKey });
   secrets.set(ephemeral, shared);
@@ -138,26 +142,26 @@ export interface BoxSecret {
 }
 
 /** A box's ephemeral key, as a map key. Throws if the box is truncated. */
-export function ephemeralOf(box: Uint8Array): string {
+export function readEphemeralKey(box: Uint8Array): string {
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   return Buffer.from(box.buffer, box.byteOffset, PUBLIC_KEY_BYTES).toString('latin1');
 }
 
 /** If the box is not for this key, the result is a secret that opens nothing. */
-export function boxSecretOf(privateKey: KeyObject, box: Uint8Array): BoxSecret {
-  const opener = openerOf(privateKey);
-  return { shared: sharedWith(ephemeralOf(box), privateKey, opener), recipient: opener.publicKey };
+export function deriveBoxSecret(privateKey: KeyObject, box: Uint8Array): BoxSecret {
+  const opener = getOpener(privateKey);
+  return { shared: getSharedSecret(readEphemeralKey(box), privateKey, opener), recipient: opener.publicKey };
 }
 
 /** Throws if the box is not for this key or was modified. */
 export const openWithPrivateKey = (privateKey: KeyObject, box: Uint8Array): Buffer =>
-  openWithSecret(boxSecretOf(privateKey, box), box);
+  openWithSecret(deriveBoxSecret(privateKey, box), box);
 
 /** Throws if the secret does not belong to this box, or the box was modified. */
 export function openWithSecret({ shared, recipient }: BoxSecret, box: Uint8Array): Buffer {
   if (box.length < BOX_OVERHEAD_BYTES) throw new RangeError('sealed box is truncated');
   const prefix = box.subarray(0, PUBLIC_KEY_BYTES + SALT_BYTES);
-  const [key, nonce] = keyAndNonce(shared, prefix, recipient);
+  const [key, nonce] = deriveKeyAndNonce(shared, prefix, recipient);
   const split = box.length - TAG_BYTES;
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(box.subarray(split));

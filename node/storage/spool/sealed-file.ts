@@ -11,7 +11,7 @@
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { noteGarbage } from './minor-gc.ts';
+import { trackGarbage } from './minor-gc.ts';
 import { pooledRandomBytes } from './random-pool.ts';
 import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
 
@@ -37,7 +37,7 @@ export function freeChunk({ buffer, length }: Uint8Array): void {
   if (length === CHUNK_BYTES && buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0);
 }
 
-function nonceOf(index: number, last: boolean): Buffer {
+function chunkNonce(index: number, last: boolean): Buffer {
   const nonce = Buffer.allocUnsafe(12).fill(0);
   nonce.writeUInt32BE(index, 7);
   nonce[11] = last ? 1 : 0;
@@ -48,9 +48,9 @@ function nonceOf(index: number, last: boolean): Buffer {
  * Turns plaintext pieces into the bytes of a sealed file, in one of three ways:
  *
  * - `begin(header)`, `push`, `end`.
- * - `whole`, for a small message.
- * - If the header is known only afterwards (it contains the size): `beginLate`, `push`, `end`, and finally
- *   `front(header)`, whose bytes go at the start of the file.
+ * - `sealAll`, for a small message.
+ * - If the header is known only afterwards (it contains the size): `beginWithoutHeader`, `push`, `end`, and finally
+ *   `sealHeader(header)`, whose bytes go at the start of the file.
  */
 export class Sealer {
   readonly #key = pooledRandomBytes(KEY_BYTES);
@@ -74,10 +74,10 @@ export class Sealer {
   }
 
   /** The whole file, padded to a multiple of FILE_STEP_BYTES with white space after the header's JSON. */
-  whole(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
+  sealAll(header: unknown, pieces: readonly Uint8Array[]): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
-    const mailBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const prefix = Buffer.allocUnsafe(paddedBytes(4 + json.length + mailBytes) - mailBytes).fill(SPACE);
+    const messageBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    const prefix = Buffer.allocUnsafe(paddedBytes(4 + json.length + messageBytes) - messageBytes).fill(SPACE);
     prefix.writeUInt32BE(prefix.length - 4);
     json.copy(prefix, 4);
     const out = [...this.#preamble(), ...this.push(prefix)];
@@ -90,14 +90,14 @@ export class Sealer {
    * Reserves whole chunks for the header (padded with white space), so that the message starts on a chunk boundary.
    * Returns the file offset for the output of the first `push`.
    */
-  beginLate(headerBytesMax: number): number {
+  beginWithoutHeader(headerBytesMax: number): number {
     this.#reservedHeaderChunks = Math.ceil((4 + headerBytesMax) / CHUNK_BYTES);
     this.#index = this.#reservedHeaderChunks;
     return PREAMBLE_BYTES + this.#reservedHeaderChunks * (CHUNK_BYTES + TAG_BYTES);
   }
 
-  /** Call once, after `end`. Throws if the header is longer than the size passed to `beginLate`. */
-  front(header: unknown): Buffer[] {
+  /** Call once, after `end`. Throws if the header is longer than the size passed to `beginWithoutHeader`. */
+  sealHeader(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#reservedHeaderChunks * CHUNK_BYTES, SPACE);
     if (json.length > plain.length - 4) throw new RangeError(`header of ${json.length} bytes`);
@@ -105,8 +105,8 @@ export class Sealer {
     json.copy(plain, 4);
     const out = this.#preamble();
     this.#index = 0;
-    for (let at = 0; at < plain.length; at += CHUNK_BYTES) {
-      out.push(...this.#chunk(plain.subarray(at, at + CHUNK_BYTES), false));
+    for (let offset = 0; offset < plain.length; offset += CHUNK_BYTES) {
+      out.push(...this.#chunk(plain.subarray(offset, offset + CHUNK_BYTES), false));
     }
     this.#reservedHeaderChunks = 0; // Makes a second call fail, since it would reuse the nonces for different plaintext.
     return out;
@@ -125,36 +125,36 @@ export class Sealer {
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes <= CHUNK_BYTES) return []; // Hold back a full chunk: only `end` knows which one is the last.
-    let at = CHUNK_BYTES - (this.#pendingBytes - bytes.length);
-    this.#pending[this.#pending.length - 1] = bytes.subarray(0, at);
-    const out = this.#chunkOfPending(false);
-    for (; bytes.length - at > CHUNK_BYTES; at += CHUNK_BYTES) {
-      out.push(...this.#chunk(bytes.subarray(at, at + CHUNK_BYTES), false));
+    let offset = CHUNK_BYTES - (this.#pendingBytes - bytes.length);
+    this.#pending[this.#pending.length - 1] = bytes.subarray(0, offset);
+    const out = this.#sealPending(false);
+    for (; bytes.length - offset > CHUNK_BYTES; offset += CHUNK_BYTES) {
+      out.push(...this.#chunk(bytes.subarray(offset, offset + CHUNK_BYTES), false));
     }
-    noteGarbage(this.#pendingBytes - (bytes.length - at));
-    this.#pending = [bytes.subarray(at)];
-    this.#pendingBytes = bytes.length - at;
+    trackGarbage(this.#pendingBytes - (bytes.length - offset));
+    this.#pending = [bytes.subarray(offset)];
+    this.#pendingBytes = bytes.length - offset;
     return out;
   }
 
   end(): Buffer[] {
-    return this.#chunkOfPending(true);
+    return this.#sealPending(true);
   }
 
-  #chunkOfPending(last: boolean): Buffer[] {
-    let at = 0;
+  #sealPending(last: boolean): Buffer[] {
+    let offset = 0;
     for (const piece of this.#pending) {
-      chunkBuffer.set(piece, at);
-      at += piece.length;
+      chunkBuffer.set(piece, offset);
+      offset += piece.length;
     }
-    const sealed = this.#chunk(chunkBuffer.subarray(0, at), last);
-    if (last) chunkBuffer.fill(0, 0, this.#index > 1 ? CHUNK_BYTES : at);
+    const sealed = this.#chunk(chunkBuffer.subarray(0, offset), last);
+    if (last) chunkBuffer.fill(0, 0, this.#index > 1 ? CHUNK_BYTES : offset);
     this.#pending = [];
     return sealed;
   }
 
   #chunk(plain: Uint8Array, last: boolean): Buffer[] {
-    const cipher = createCipheriv('aes-256-gcm', this.#keyObject, nonceOf(this.#index++, last));
+    const cipher = createCipheriv('aes-256-gcm', this.#keyObject, chunkNonce(this.#index++, last));
     const sealed = cipher.update(plain);
     cipher.final(); // GCM produces no final output.
     return [sealed, cipher.getAuthTag()];
@@ -176,8 +176,8 @@ function paddedBytes(plainBytes: number): number {
 export interface OpenedFile<H> {
   readonly header: H;
   readonly octets: Octets;
-  /** With `frees`, chunks and slices that were read from the file become unusable too, which spares the garbage collector. */
-  close(options?: { readonly frees: boolean }): void;
+  /** With `freeChunks`, chunks and slices that were read from the file become unusable too, which spares the garbage collector. */
+  close(options?: { readonly freeChunks: boolean }): void;
 }
 
 /** Opens a sealed file and reads the sealed key at its start. */
@@ -205,8 +205,8 @@ export async function openSealedFile<H>(
 ): Promise<OpenedFile<H>> {
   const { fd, box: sealedKey } = readSealedKey(path);
   let reader: ChunkReader | null = null;
-  const close = ({ frees } = { frees: false }): void => {
-    reader?.forget(frees);
+  const close = ({ freeChunks } = { freeChunks: false }): void => {
+    reader?.release(freeChunks);
     closeSync(fd);
   };
   try {
@@ -214,14 +214,14 @@ export async function openSealedFile<H>(
     const headerLength = reader.range(0, 4).readUInt32BE(0);
     if (headerLength > reader.plainBytes - 4) throw new SealedFileError('header longer than file');
     const header = JSON.parse(reader.range(4, 4 + headerLength).toString('utf8')) as H;
-    return { header, octets: mailOctets(reader, 4 + headerLength), close };
+    return { header, octets: messageOctets(reader, 4 + headerLength), close };
   } catch (error) {
     close();
     throw error;
   }
 }
 
-function mailOctets(reader: ChunkReader, base: number): Octets {
+function messageOctets(reader: ChunkReader, base: number): Octets {
   const sizeBytes = reader.plainBytes - base;
   const checkRange = (start: number, end: number): void => {
     if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`bytes [${start}, ${end})`);
@@ -239,10 +239,10 @@ function mailOctets(reader: ChunkReader, base: number): Octets {
   };
 }
 
-/** Every message is read several times, so the chunks of a file up to this size are decrypted once and kept. */
-const KEPT_FILE_BYTES_MAX = 4 * 1024 * 1024;
-/** What this thread may still keep, of all open files. */
-let keptBytesLeft = 4 * KEPT_FILE_BYTES_MAX;
+/** Every message is read several times, so the chunks of a file up to this size are decrypted once and cached. */
+const CACHED_FILE_BYTES_MAX = 4 * 1024 * 1024;
+/** This thread's remaining cache budget, across all open files. */
+let cacheBytesLeft = 4 * CACHED_FILE_BYTES_MAX;
 
 class ChunkReader {
   readonly plainBytes: number;
@@ -253,7 +253,7 @@ class ChunkReader {
   readonly #sealedBytes: number;
   #cachedIndex = -1;
   #cached: Buffer | null = null;
-  readonly #kept = new Map<number, Buffer>();
+  readonly #chunkCache = new Map<number, Buffer>();
 
   constructor(fd: number, start: number, key: Uint8Array) {
     this.#fd = fd;
@@ -268,29 +268,29 @@ class ChunkReader {
     this.#chunk(this.#chunkCount - 1); // Detects truncation before anything is read.
   }
 
-  forget(frees: boolean): void {
-    for (const plain of this.#kept.values()) {
-      keptBytesLeft += plain.length;
-      if (frees) freeChunk(plain);
+  release(freeChunks: boolean): void {
+    for (const plain of this.#chunkCache.values()) {
+      cacheBytesLeft += plain.length;
+      if (freeChunks) freeChunk(plain);
     }
-    this.#kept.clear();
+    this.#chunkCache.clear();
   }
 
   #chunk(index: number): Buffer {
     if (this.#cached && index === this.#cachedIndex) return this.#cached;
-    const kept = this.#kept.get(index);
-    if (kept) return kept;
-    const at = index * (CHUNK_BYTES + TAG_BYTES);
-    const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - at);
+    const cached = this.#chunkCache.get(index);
+    if (cached) return cached;
+    const offset = index * (CHUNK_BYTES + TAG_BYTES);
+    const length = Math.min(CHUNK_BYTES + TAG_BYTES, this.#sealedBytes - offset);
     const sealed = chunkBuffer.subarray(0, length);
-    if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + at) !== sealed.length) {
+    if (readSync(this.#fd, sealed, 0, sealed.length, this.#start + offset) !== sealed.length) {
       throw new SealedFileError('sealed file is truncated');
     }
     const split = sealed.length - TAG_BYTES;
     const decipher = createDecipheriv(
       'aes-256-gcm',
       this.#key,
-      nonceOf(index, index === this.#chunkCount - 1),
+      chunkNonce(index, index === this.#chunkCount - 1),
       { authTagLength: TAG_BYTES }, // Otherwise Node accepts a tag truncated to four bytes.
     );
     decipher.setAuthTag(sealed.subarray(split));
@@ -300,10 +300,10 @@ class ChunkReader {
     } catch {
       throw new SealedFileError(`chunk ${index} does not authenticate`);
     }
-    if (plain.length === CHUNK_BYTES) noteGarbage(CHUNK_BYTES);
-    if (this.plainBytes <= KEPT_FILE_BYTES_MAX && plain.length <= keptBytesLeft) {
-      keptBytesLeft -= plain.length;
-      this.#kept.set(index, plain);
+    if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
+    if (this.plainBytes <= CACHED_FILE_BYTES_MAX && plain.length <= cacheBytesLeft) {
+      cacheBytesLeft -= plain.length;
+      this.#chunkCache.set(index, plain);
     }
     this.#cachedIndex = index;
     this.#cached = plain;
@@ -316,14 +316,14 @@ class ChunkReader {
   }
 
   *pieces(start: number, end: number): Iterable<Buffer> {
-    let at = start;
-    while (at < end) {
-      const index = Math.floor(at / CHUNK_BYTES);
+    let offset = start;
+    while (offset < end) {
+      const index = Math.floor(offset / CHUNK_BYTES);
       const base = index * CHUNK_BYTES;
-      const piece = this.#chunk(index).subarray(at - base, Math.min(end - base, CHUNK_BYTES));
+      const piece = this.#chunk(index).subarray(offset - base, Math.min(end - base, CHUNK_BYTES));
       if (piece.length === 0) throw new SealedFileError('sealed file is truncated');
       yield piece;
-      at += piece.length;
+      offset += piece.length;
     }
   }
 }

@@ -9,9 +9,9 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { noteGarbage } from './minor-gc.ts';
+import { trackGarbage } from './minor-gc.ts';
 import { CHUNK_BYTES, freeChunk } from './sealed-file.ts';
 import { writeChunksSync } from './write-chunks.ts';
 
@@ -33,14 +33,14 @@ export interface SealedScratch {
 const finalizer = new FinalizationRegistry<number>((fd) => closeSync(fd));
 
 /** `folder` is created when the first large scratch needs it. */
-export function sealedScratch(folder: string, memoryBytesMax = MEMORY_BYTES_MAX): SealedScratch {
+export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTES_MAX): SealedScratch {
   let chunks: Uint8Array[] = [];
   let last: Buffer | null = null;
   let lastBytes = 0;
   let sizeBytes = 0;
   let file: ScratchFile | null = null;
   /** Moves the last chunk to the others. In a file, its buffer is free again. */
-  function keepLast(): void {
+  function flushLastChunk(): void {
     if (last === null) return;
     chunks.push(lastBytes === CHUNK_BYTES ? last : Buffer.from(last.subarray(0, lastBytes)));
     lastBytes = 0;
@@ -50,20 +50,20 @@ export function sealedScratch(folder: string, memoryBytesMax = MEMORY_BYTES_MAX)
   }
   return {
     write(piece) {
-      for (let at = 0; at < piece.length; ) {
-        const part = piece.subarray(at, at + CHUNK_BYTES - lastBytes);
+      for (let offset = 0; offset < piece.length; ) {
+        const part = piece.subarray(offset, offset + CHUNK_BYTES - lastBytes);
         last ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
         last.set(part, lastBytes);
-        at += part.length;
+        offset += part.length;
         lastBytes += part.length;
         sizeBytes += part.length;
-        if (lastBytes === CHUNK_BYTES) keepLast();
+        if (lastBytes === CHUNK_BYTES) flushLastChunk();
       }
     },
     octets() {
-      keepLast();
+      flushLastChunk();
       if (file) return file.octets(sizeBytes);
-      return chunks.length === 1 ? octetsOf(chunks[0]!) : joinOctets(chunks.map(octetsOf));
+      return chunks.length === 1 ? toOctets(chunks[0]!) : joinOctets(chunks.map(toOctets));
     },
     close() {
       for (const chunk of chunks) freeChunk(chunk);
@@ -90,7 +90,7 @@ class ScratchFile {
 
   append(piece: Uint8Array): void {
     writeChunksSync(this.#fd, [this.#writer.update(piece)]);
-    noteGarbage(piece.length);
+    trackGarbage(piece.length);
   }
 
   close(): void {
@@ -114,14 +114,14 @@ class ScratchFile {
     const firstBlock = Math.floor(start / BLOCK_BYTES);
     counter.writeBigUInt64BE(BigInt(firstBlock), 8);
     const reader = createDecipheriv('aes-256-ctr', this.#key, counter);
-    let at = firstBlock * BLOCK_BYTES;
-    let skip = start - at;
-    while (at < end) {
-      const bytesRead = readSync(this.#fd, readBuffer, 0, Math.min(CHUNK_BYTES, end - at), at);
+    let offset = firstBlock * BLOCK_BYTES;
+    let skip = start - offset;
+    while (offset < end) {
+      const bytesRead = readSync(this.#fd, readBuffer, 0, Math.min(CHUNK_BYTES, end - offset), offset);
       if (bytesRead === 0) throw new Error('scratch file is truncated');
       const plain = reader.update(readBuffer.subarray(0, bytesRead));
-      noteGarbage(bytesRead);
-      at += bytesRead;
+      trackGarbage(bytesRead);
+      offset += bytesRead;
       yield skip > 0 ? plain.subarray(skip) : plain;
       skip = 0;
     }

@@ -19,24 +19,26 @@ const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
 function hashWithPad(key: string, pad: number, text: string): string {
   if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} bytes for a short HKDF`);
-  for (let at = 0; at < BLOCK_BYTES; at++) scratch[at] = (at < key.length ? key.charCodeAt(at) : 0) ^ pad;
-  for (let at = 0; at < text.length; at++) scratch[BLOCK_BYTES + at] = text.charCodeAt(at);
+  for (let offset = 0; offset < BLOCK_BYTES; offset++)
+    scratch[offset] = (offset < key.length ? key.charCodeAt(offset) : 0) ^ pad;
+  for (let offset = 0; offset < text.length; offset++)
+    scratch[BLOCK_BYTES + offset] = text.charCodeAt(offset);
   return sha256(scratch.subarray(0, BLOCK_BYTES + text.length));
 }
 
 /** `key` must be at most one block. */
 const hmac = (key: string, text: string): string => hashWithPad(key, OUTER, hashWithPad(key, INNER, text));
 
-const textOf = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
+const toBinaryString = (bytes: Uint8Array): string => Reflect.apply(String.fromCharCode, null, bytes);
 
 /** `secret` must be at most 128 bytes, and `info` at most 95 ASCII characters. */
 export function shortHkdf(secret: Uint8Array, salt: Uint8Array, info: string, sizeBytes: number): Buffer {
-  const key = hmac(salt.length > BLOCK_BYTES ? sha256(salt) : textOf(salt), textOf(secret));
+  const key = hmac(salt.length > BLOCK_BYTES ? sha256(salt) : toBinaryString(salt), toBinaryString(secret));
   const output = Buffer.alloc(sizeBytes);
   let block = '';
-  for (let at = 0; at < sizeBytes; at += HASH_BYTES) {
-    block = hmac(key, `${block}${info}${String.fromCharCode(at / HASH_BYTES + 1)}`);
-    output.write(block, at, 'latin1');
+  for (let offset = 0; offset < sizeBytes; offset += HASH_BYTES) {
+    block = hmac(key, `${block}${info}${String.fromCharCode(offset / HASH_BYTES + 1)}`);
+    output.write(block, offset, 'latin1');
   }
   scratch.fill(0);
   return output;

@@ -4,7 +4,7 @@
  * Creating and deleting a file costs more than writing a small message: the file system must allocate an inode and
  * blocks, and sync both. Overwriting a spare file of the same size syncs only the data.
  *
- * The process that finishes messages keeps spares (`fileRecycler`), and the one that creates messages takes them
+ * The process that finishes messages keeps spares (`createFileRecycler`), and the one that creates messages takes them
  * (`SpareFiles`). A spare is claimed by renaming it, so only one taker gets it.
  *
  * Safety: a spare used to be a message in `ready`. If it were overwritten before the removal of that name is durable, a
@@ -44,15 +44,15 @@ function spareName(sizeBytes: number, serial: string): string {
 
 export interface FileRecycler {
   /** Turns a closed file into a spare, or deletes it. Rejects if the file still exists afterwards. */
-  end(path: string): Promise<void>;
+  recycle(path: string): Promise<void>;
   stop(): void;
 }
 
 /** Deletes the spares of any earlier run. */
-export function fileRecycler(folder: string): FileRecycler {
+export function createFileRecycler(folder: string): FileRecycler {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const name of readdirSync(folder)) rmSync(join(folder, name), { force: true });
-  const run = Date.now().toString(36);
+  const runId = Date.now().toString(36);
   let serial = 0;
   let freeSlots = SPARES_MAX;
   let listedAtMs = Number.NEGATIVE_INFINITY;
@@ -76,12 +76,12 @@ export function fileRecycler(folder: string): FileRecycler {
     return freeSlots > 0;
   }
 
-  function recycle(path: string): boolean {
+  function tryRecycle(path: string): boolean {
     if (!hasFreeSlot()) return false;
     const sizeBytes = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (sizeBytes === 0 || sizeBytes > SPARE_BYTES_MAX) return false;
     try {
-      renameSync(path, `${folder}/${spareName(sizeBytes, `${run}-${serial++}`)}`);
+      renameSync(path, `${folder}/${spareName(sizeBytes, `${runId}-${serial++}`)}`);
       freeSlots -= 1;
       return true;
     } catch {
@@ -90,8 +90,8 @@ export function fileRecycler(folder: string): FileRecycler {
   }
 
   return {
-    async end(path) {
-      if (recycle(path)) return;
+    async recycle(path) {
+      if (tryRecycle(path)) return;
       // Asynchronous, because deleting a large file can block for milliseconds.
       await unlink(path).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT') throw error;

@@ -43,25 +43,25 @@ export const isInternalNoticeId = (id: string): boolean => /^[^.]+\.0\.endings\b
 export const isSystemMailId = (id: string): boolean => spooledAtMs(id) === 0;
 
 /** Its ID in queue listings. The bare spool id would also match the copies that are queued for other recipients. */
-export const unprocessedIdOf = (spoolId: string): string => `${spoolId}.spool`;
+export const unprocessedQueueId = (spoolId: string): string => `${spoolId}.spool`;
 
-export const spooledFileOf = ({ spoolReady }: { readonly spoolReady: string }, spoolId: string): string =>
+export const spoolFilePath = ({ spoolReady }: { readonly spoolReady: string }, spoolId: string): string =>
   `${spoolReady}/${spoolId}${SPOOL_FILE_SUFFIX}`;
 
 /** The spool id in a file name, or null if it is not a spool file. */
-export function spoolIdOfFile(name: string): string | null {
+export function parseSpoolFileName(name: string): string | null {
   if (!name.endsWith(SPOOL_FILE_SUFFIX)) return null;
   const id = name.slice(0, -SPOOL_FILE_SUFFIX.length);
   return SPOOL_ID.test(id) ? id : null;
 }
 
 /** The spool id that `name` derives from. `name` may be a queue id, a hold id or a file name. */
-export function spoolIdIn(name: string): string | null {
+export function extractSpoolId(name: string): string | null {
   return BEGINS_WITH_SPOOL_ID.exec(name)?.[0] ?? null;
 }
 
 /** A queue id that does not derive from a spool file is its own spool id. */
-export const spoolIdOf = (queueId: string): string => spoolIdIn(queueId) ?? queueId;
+export const toSpoolId = (queueId: string): string => extractSpoolId(queueId) ?? queueId;
 
 /** When the message began to arrive, or null for an invalid id. */
 export function spooledAtMs(spoolId: string): number | null {
@@ -72,9 +72,9 @@ export function spooledAtMs(spoolId: string): number | null {
 
 // Deterministic ids, so that something sent twice has one id and different things never share one.
 
-/** Keeps the time part of `ulid`, and derives the random part from `facts`. */
-export function derivedId(ulid: string, facts: string): string {
-  const digest = createHash('sha256').update(facts).digest();
+/** Keeps the time part of `ulid`, and derives the random part from `seed`. */
+export function deriveId(ulid: string, seed: string): string {
+  const digest = createHash('sha256').update(seed).digest();
   const random = [...digest.subarray(0, ulid.length - TIME_CHARS)];
   return ulid.slice(0, TIME_CHARS) + random.map((byte) => CROCKFORD[byte & 31]).join('');
 }

@@ -15,18 +15,18 @@ const KEY_BYTES = 32;
 /** Returns the current key. */
 export type SpoolPublicKey = () => Uint8Array;
 
-export async function spoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
+export async function waitForSpoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
   const notice = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), NOTICE_AFTER_MS);
   let key = readKey(path);
   for (; key === null; key = readKey(path)) await sleep(RETRY_MS);
   clearTimeout(notice);
-  let known = key;
+  let current = key;
   let readAtMs = performance.now();
   return () => {
-    if (performance.now() - readAtMs < POLL_MS) return known;
+    if (performance.now() - readAtMs < POLL_MS) return current;
     readAtMs = performance.now();
-    known = readKey(path) ?? known;
-    return known;
+    current = readKey(path) ?? current;
+    return current;
   };
 }
 

@@ -9,7 +9,7 @@ import { mkdirSync, statSync, watch } from 'node:fs';
 import { opendir } from 'node:fs/promises';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { spoolIdOfFile } from './spool-id.ts';
+import { parseSpoolFileName } from './spool-id.ts';
 
 const SCAN_MS = 2000; // The longest that a file missed by the watcher waits.
 
@@ -19,7 +19,7 @@ export interface SpooledFile {
   /** The size of the sealed file. */
   readonly sizeBytes: number;
   /** The file predates this process, so an earlier one may have started on it. */
-  readonly again: boolean;
+  readonly isRetry: boolean;
 }
 
 export interface SpoolReader {
@@ -27,9 +27,9 @@ export interface SpoolReader {
 }
 
 /** Reports nothing while `isHalted`, and skips messages for which `isInProgress` is true. */
-export function spoolReader(
+export function createSpoolReader(
   layout: Layout,
-  onMail: (mail: SpooledFile) => void,
+  onMessage: (file: SpooledFile) => void,
   isHalted: () => boolean = () => false,
   isInProgress: (spoolId: string) => boolean = () => false,
 ): SpoolReader {
@@ -39,12 +39,12 @@ export function spoolReader(
   let timer: NodeJS.Timeout | null = null;
 
   /** A listing or an event may be stale, so files that no longer exist are skipped. */
-  function emit(name: string, again: boolean): void {
-    const spoolId = spoolIdOfFile(name);
+  function emit(name: string, isRetry: boolean): void {
+    const spoolId = parseSpoolFileName(name);
     if (spoolId === null || stopped || isInProgress(spoolId)) return;
     const path = `${folder}/${name}`;
     const sizeBytes = sizeOf(path);
-    if (sizeBytes !== null) onMail({ spoolId, path, sizeBytes, again });
+    if (sizeBytes !== null) onMessage({ spoolId, path, sizeBytes, isRetry });
   }
 
   async function scan(first = false): Promise<void> {

@@ -66,7 +66,7 @@ export class SpoolWriter {
   }
 
   /** Whether a message of `declaredBytes` can be accepted. */
-  stateFor(declaredBytes: number): SpoolState {
+  getState(declaredBytes: number): SpoolState {
     if (this.#broken) return 'broken';
     const nowMs = performance.now();
     if (nowMs - this.#freeCheckedMs >= FREE_CHECK_MS) {

@@ -1,7 +1,7 @@
 /** The call with which `protect` asks `web` who received some encrypted data, according to the traces of all gateways. */
 
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 
 export interface Deliveries {
   readonly deliveries: readonly { readonly recipient: string; readonly atMs: number }[];
@@ -17,8 +17,8 @@ export interface DeliveriesPort {
 }
 
 /** `find` never rejects. */
-export function deliveriesClient(layout: Layout): { readonly find: FindDeliveries; close(): void } {
-  const ipc = ipcClient<DeliveriesPort>(layout.deliveriesSocket);
+export function createDeliveriesClient(layout: Layout): { readonly find: FindDeliveries; close(): void } {
+  const ipc = createIpcClient<DeliveriesPort>(layout.deliveriesSocket);
   return {
     find: (ciphertext) =>
       ipc.call('find', { ciphertext }).catch(() => ({ deliveries: [], isComplete: false })),

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, type Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { editingFile, overwriteLines } from '#node/platform/files/overwrite-lines.ts';
+import { overwriteLines, withFileForEdit } from '#node/platform/files/overwrite-lines.ts';
 import type { TraceExpiry } from './expiry.ts';
 import { isBlank } from './journal-tail.ts';
 
@@ -15,23 +15,23 @@ const MESSAGE_IDS = /"(?:spoolId|traceId)":"([^"]+)"/g;
 /** Resolves to whether any line remains. Must not overlap with an erasure, which could write a line back. */
 export type ExpireJournals = (expiry: TraceExpiry, signal: AbortSignal) => Promise<boolean>;
 
-export function journalExpirer(folder: string): ExpireJournals {
+export function createJournalExpirer(folder: string): ExpireJournals {
   /** The time of each file's oldest line, so that an unchanged file is not read until that expires. */
   let oldestByFile = new Map<string, number>();
   return async (expiry, signal) => {
-    const found = new Map<string, number>();
+    const updated = new Map<string, number>();
     const names = existsSync(folder) ? readdirSync(folder) : [];
     for (const name of names.filter((item) => item.endsWith('.jsonl'))) {
       signal.throwIfAborted();
-      await editingFile(join(folder, name), async (file) => {
+      await withFileForEdit(join(folder, name), async (file) => {
         const stats = await file.stat();
         const key = `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
         const oldestMs = oldestByFile.get(key) ?? Number.NEGATIVE_INFINITY;
-        found.set(key, oldestMs < expiry.beforeMs ? await expireLines(file, stats, expiry) : oldestMs);
+        updated.set(key, oldestMs < expiry.beforeMs ? await expireLines(file, stats, expiry) : oldestMs);
       });
     }
-    oldestByFile = found;
-    return [...found.values()].some(Number.isFinite);
+    oldestByFile = updated;
+    return [...updated.values()].some(Number.isFinite);
   };
 }
 

@@ -20,7 +20,7 @@ import { ClassicLevel, type DatabaseOptions } from 'classic-level';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { editingFile } from '#node/platform/files/overwrite-lines.ts';
+import { withFileForEdit } from '#node/platform/files/overwrite-lines.ts';
 import type { TraceExpiry } from './expiry.ts';
 
 /** The time of the oldest deleted record that the files may still contain. Earlier releases did not record it. */
@@ -52,7 +52,7 @@ const readOldestDeleted = async <Value>(store: ClassicLevel<string, Value>): Pro
   Number((await store.get(OLDEST_DELETED, AS_TEXT)) ?? 0);
 
 /** Call this before deleting a record from the time `atMs`. */
-export async function noteDeletion<Value>(store: ClassicLevel<string, Value>, atMs: number): Promise<void> {
+export async function recordDeletion<Value>(store: ClassicLevel<string, Value>, atMs: number): Promise<void> {
   if (atMs < (await readOldestDeleted(store))) await store.put(OLDEST_DELETED, String(atMs), AS_TEXT);
 }
 
@@ -67,7 +67,7 @@ export async function openHistoryDatabase<Value>(
   const copyFolder = `${folder}.new`;
   const oldFolder = `${folder}.tmp`;
   const closing = new AbortController();
-  const users = new Set<Promise<unknown>>();
+  const activeCalls = new Set<Promise<unknown>>();
   let switching: Promise<void> | null = null;
 
   async function open(path: string): Promise<Store> {
@@ -94,8 +94,8 @@ export async function openHistoryDatabase<Value>(
   async function use<T>(work: (store: Store) => Promise<T>): Promise<T> {
     while (switching) await switching;
     const result = work(store);
-    users.add(result);
-    return result.finally(() => users.delete(result));
+    activeCalls.add(result);
+    return result.finally(() => activeCalls.delete(result));
   }
 
   async function writeCopy(edit: EditRows<Value>): Promise<void> {
@@ -103,7 +103,7 @@ export async function openHistoryDatabase<Value>(
     try {
       await copyRows(store, copy, edit, closing.signal).finally(() => copy.close());
       for (const name of readdirSync(copyFolder))
-        await editingFile(join(copyFolder, name), (file) => file.datasync());
+        await withFileForEdit(join(copyFolder, name), (file) => file.datasync());
       syncFolder(copyFolder);
     } catch (error) {
       settleFolders();
@@ -112,7 +112,7 @@ export async function openHistoryDatabase<Value>(
   }
 
   async function switchToCopy(): Promise<void> {
-    await Promise.allSettled(users);
+    await Promise.allSettled(activeCalls);
     await store.close();
     try {
       renameSync(folder, oldFolder);
@@ -151,7 +151,7 @@ export async function openHistoryDatabase<Value>(
     async close() {
       closing.abort();
       await switching;
-      await Promise.allSettled(users);
+      await Promise.allSettled(activeCalls);
       await store.close();
     },
   };

@@ -8,8 +8,8 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 
 const READ_BYTES = 1024 * 1024;
-/** Each journal has about one line per message, so pieces with equal line counts cover the same messages. */
-const PIECE_LINES = 256;
+/** Each journal has about one line per message, so chunks with equal line counts cover the same messages. */
+const CHUNK_LINES = 256;
 const OLD_FILES_MAX = 64; // More than any journal keeps. Bounds the search for the oldest file.
 
 export interface TailCheckpoint {
@@ -18,7 +18,7 @@ export interface TailCheckpoint {
   readonly offset: number;
 }
 
-export interface TailPiece {
+export interface TailChunk {
   readonly lines: readonly string[];
   readonly checkpoint: TailCheckpoint;
 }
@@ -31,7 +31,7 @@ interface OpenFile {
 /** An expired line (expire-journals.ts). */
 export const isBlank = (line: string): boolean => line.trimStart() === '';
 
-function openOne(path: string): OpenFile | null {
+function openIfExists(path: string): OpenFile | null {
   try {
     const fd = openSync(path, 'r');
     return { fd, inode: fstatSync(fd).ino };
@@ -45,7 +45,7 @@ function openOne(path: string): OpenFile | null {
 function openAll(folder: string, name: string): OpenFile[] {
   const files: OpenFile[] = [];
   for (let age = 0; age <= OLD_FILES_MAX; age++) {
-    const file = openOne(join(folder, age === 0 ? `${name}.jsonl` : `${name}.${age}.jsonl`));
+    const file = openIfExists(join(folder, age === 0 ? `${name}.jsonl` : `${name}.${age}.jsonl`));
     if (file) files.push(file);
     else if (age > 0) break;
   }
@@ -65,18 +65,18 @@ export function isRotatedAway(folder: string, name: string, checkpoint?: TailChe
   return files.every(({ inode }) => inode !== checkpoint.inode);
 }
 
-/** Yields the new lines in pieces, oldest first. File system errors are thrown. */
-export function* newLines(
+/** Yields the new lines in chunks, oldest first. File system errors are thrown. */
+export function* readNewLines(
   folder: string,
   name: string,
   checkpoint: TailCheckpoint | null,
-): Generator<TailPiece> {
+): Generator<TailChunk> {
   const files = openAll(folder, name);
   try {
-    const known = files.findIndex((file) => file.inode === checkpoint?.inode);
-    const toRead = files.slice(0, known === -1 ? files.length : known + 1).reverse();
+    const checkpointIndex = files.findIndex((file) => file.inode === checkpoint?.inode);
+    const toRead = files.slice(0, checkpointIndex === -1 ? files.length : checkpointIndex + 1).reverse();
     for (const file of toRead) {
-      yield* linesOf(file, file.inode === checkpoint?.inode ? checkpoint.offset : 0);
+      yield* readLines(file, file.inode === checkpoint?.inode ? checkpoint.offset : 0);
     }
   } finally {
     for (const file of files) closeSync(file.fd);
@@ -88,10 +88,10 @@ export function* newLinesInStep<Name extends string>(
   folder: string,
   journals: readonly Name[],
   from: Readonly<Partial<Record<Name, TailCheckpoint>>>,
-): Generator<(TailPiece & { readonly journal: Name })[]> {
+): Generator<(TailChunk & { readonly journal: Name })[]> {
   const tails = journals.map((journal) => ({
     journal,
-    pieces: newLines(folder, journal, from[journal] ?? null),
+    pieces: readNewLines(folder, journal, from[journal] ?? null),
   }));
   try {
     for (;;) {
@@ -107,29 +107,32 @@ export function* newLinesInStep<Name extends string>(
   }
 }
 
-function* linesOf({ fd, inode }: OpenFile, start: number): Generator<TailPiece> {
+function* readLines({ fd, inode }: OpenFile, start: number): Generator<TailChunk> {
   const buffer = Buffer.allocUnsafe(READ_BYTES);
   let rest: Buffer = Buffer.alloc(0);
-  let restAt = start;
+  let restOffset = start;
   for (;;) {
-    const read = readSync(fd, buffer, 0, READ_BYTES, restAt + rest.length);
+    const read = readSync(fd, buffer, 0, READ_BYTES, restOffset + rest.length);
     if (read === 0) return;
     const bytes = Buffer.concat([rest, buffer.subarray(0, read)]);
     let end = 0;
     for (let next = endOfLines(bytes, end); next > end; next = endOfLines(bytes, end)) {
       const lines = bytes.toString('utf8', end, next - 1).split('\n');
       end = next;
-      yield { lines: lines.filter((line) => !isBlank(line)), checkpoint: { inode, offset: restAt + end } };
+      yield {
+        lines: lines.filter((line) => !isBlank(line)),
+        checkpoint: { inode, offset: restOffset + end },
+      };
     }
     rest = bytes.subarray(end);
-    restAt += end;
+    restOffset += end;
   }
 }
 
-/** The offset after the last complete line of one piece. */
+/** The offset after the last complete line of one chunk. */
 function endOfLines(bytes: Buffer, start: number): number {
   let end = start;
-  for (let lines = 0; lines < PIECE_LINES; lines++) {
+  for (let lines = 0; lines < CHUNK_LINES; lines++) {
     const lf = bytes.indexOf(0x0a, end);
     if (lf === -1) break;
     end = lf + 1;

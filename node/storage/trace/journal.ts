@@ -7,7 +7,7 @@
  * Errors: a write failure never stops a message. `onError` is called once per run of failures, and lines are dropped
  * until writing works again.
  */
-import { type RotatedFileOptions, rotatedFile } from '#node/platform/files/rotated-file.ts';
+import { openRotatedFile, type RotatedFileOptions } from '#node/platform/files/rotated-file.ts';
 
 /** The processes that keep a journal. */
 export const JOURNALS = ['receive', 'protect', 'send', 'web'] as const;
@@ -28,7 +28,7 @@ export interface JournalOptions extends RotatedFileOptions {
 
 export function openJournal(folder: string, name: string, options: JournalOptions): Journal {
   const { onError } = options;
-  const file = rotatedFile(folder, name, options);
+  const file = openRotatedFile(folder, name, options);
   let lines: string[] = [];
   let batchBytes = 0;
   let timer: NodeJS.Timeout | null = null;

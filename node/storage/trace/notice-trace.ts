@@ -53,7 +53,7 @@ export const traceableMessageId = (messageId: string, purpose: NoticePurpose, me
   messageId.replace('@', `.${purpose}.${message}@`);
 
 /** Null for any other Message-ID. Only those who have seen a message's spool id can forge one for it. */
-export function noticeOfMessageId(messageId: string): Pick<TracedNotice, 'purpose' | 'message'> | null {
+export function parseNoticeMessageId(messageId: string): Pick<TracedNotice, 'purpose' | 'message'> | null {
   const [, purpose, message = ''] = TRACEABLE_ID.exec(messageId) ?? [];
   return isSpoolId(message) ? { purpose: purpose as NoticePurpose, message } : null;
 }

@@ -6,12 +6,12 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { editingFile, overwriteLines } from '#node/platform/files/overwrite-lines.ts';
+import { overwriteLines, withFileForEdit } from '#node/platform/files/overwrite-lines.ts';
 
 /** By inode, which a journal keeps when it is rotated. */
 type Offsets = Readonly<Record<string, number>>;
 
-const namesIn = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder) : []);
+const listNames = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder) : []);
 
 /** Continues at `from`, and returns where to continue next time. */
 export async function scrubJournals(
@@ -21,16 +21,16 @@ export async function scrubJournals(
 ): Promise<{ offsets: Offsets; isChanged: boolean }> {
   const offsets: Record<string, number> = {};
   let isChanged = false;
-  for (const folder of [trace, ...namesIn(traceCopies).map((owner) => join(traceCopies, owner))]) {
+  for (const folder of [trace, ...listNames(traceCopies).map((owner) => join(traceCopies, owner))]) {
     // A rotation during one pass can hide a file, which the second finds.
     for (let pass = 0; pass < 2; pass++)
-      for (const name of namesIn(folder).filter((item) => item.endsWith('.jsonl')))
-        await editingFile(join(folder, name), async (file) => {
+      for (const name of listNames(folder).filter((item) => item.endsWith('.jsonl')))
+        await withFileForEdit(join(folder, name), async (file) => {
           const { ino, size } = await file.stat();
           const start = offsets[ino] ?? from[ino] ?? 0;
-          const done = await overwriteLines(file, start <= size ? start : 0, size, (line) => scrub(line));
-          offsets[ino] = done.offset;
-          isChanged ||= done.isChanged;
+          const result = await overwriteLines(file, start <= size ? start : 0, size, (line) => scrub(line));
+          offsets[ino] = result.offset;
+          isChanged ||= result.isChanged;
         });
   }
   return { offsets, isChanged };

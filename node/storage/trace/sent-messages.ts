@@ -2,7 +2,7 @@
 
 import type { OnlinePart } from '#domain/partners/webmail/message-status.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 
 /** What the trace records about a copy in webmail, so that it can be recalled. */
@@ -61,8 +61,8 @@ export interface SentMessagesPort {
   sentByTopic(query: TopicQuery): SentMessage | null;
 }
 
-export function sentMessagesClient(layout: Layout): SentMessages & { close(): void } {
-  const ipc = ipcClient<SentMessagesPort>(layout.deliveriesSocket);
+export function createSentMessagesClient(layout: Layout): SentMessages & { close(): void } {
+  const ipc = createIpcClient<SentMessagesPort>(layout.deliveriesSocket);
   const call: Call<SentMessagesPort> = (method, request) =>
     ipc.call(method, request).catch((cause: Error) => {
       throw Object.assign(new Error('the message traces are unavailable', { cause }), {

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { stopAndLose } from '../../support/fault/cluster-lost.ts';
-import { wrongOf } from '../../support/fault/cluster-stage.ts';
+import { listViolations } from '../../support/fault/cluster-stage.ts';
 
 const SEED = Number(process.env.SEALGATE_FAULT_SEED ?? 1);
 const PAST = 2000; // The number of events before the new gateway joins: more than one chunk of the log.
@@ -15,7 +15,7 @@ describe('a cluster whose gateways stall or are lost', () => {
   it(`loses nothing, seed ${SEED}`, async (t) => {
     const result = await stopAndLose({ pauses: 1, losses: 1, past: PAST }, SEED);
     t.diagnostic(JSON.stringify(result));
-    assert.deepEqual(wrongOf(result), [], JSON.stringify(result));
+    assert.deepEqual(listViolations(result), [], JSON.stringify(result));
     assert.ok(result.caughtUp && result.caughtUp.events > PAST && result.caughtUp.shown.length > 0);
     assert.ok(result.accepted > 30 && result.changes > 30, JSON.stringify(result));
   });

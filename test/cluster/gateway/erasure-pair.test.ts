@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as wait } from 'node:timers/promises';
-import { dies } from '../../support/cluster/kill-gateway.ts';
+import { killWithEtcd } from '../../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../../support/cluster/run-cluster.ts';
 import { acceptMessage } from '../../support/cluster/waiting-messages.ts';
 import { filesContaining } from '../../support/consensus/redactions.ts';
@@ -30,7 +30,7 @@ const addressOf = (word: string): string => `${word}@${OURS}`;
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WITHIN_MS, () => cluster.output());
 const erase = (on: Gateway, word: string, despiteWaiting = false) =>
-  on.admin.change('erasure.erase', {
+  on.admin.mutate('erasure.erase', {
     address: addressOf(word),
     confirm: addressOf(word),
     despiteWaiting,
@@ -62,8 +62,8 @@ before(async () => {
   for (const gateway of [first, second]) await cluster.whole(gateway);
   for (const word of WORDS) {
     const address = addressOf(word);
-    await first.admin.change('people.enroll', { address, name: `Ann de ${word}` });
-    await first.admin.change('certificates.createKeys', { address, technology: 'openpgp' });
+    await first.admin.mutate('people.enroll', { address, name: `Ann de ${word}` });
+    await first.admin.mutate('certificates.createKeys', { address, technology: 'openpgp' });
   }
   for (const [n, gateway] of [first, second].entries())
     await acceptMessage(gateway, `before-${n}`, WORDS.map(addressOf));
@@ -87,7 +87,7 @@ describe('an erasure on a pair', () => {
   });
 
   it('clears both data folders, also if the standby was down meanwhile', async () => {
-    await dies(first);
+    await killWithEtcd(first);
     await assert.rejects(erase(second, STANDBY_DOWN), /gw-1, which is not responding/);
     await erase(second, STANDBY_DOWN, true);
     assert.notDeepEqual(await filesContaining(first.layout.root, STANDBY_DOWN), []);
@@ -96,7 +96,7 @@ describe('an erasure on a pair', () => {
   });
 
   it('lets the standby replace a lost voter, with a log that verifies', async () => {
-    await dies(second);
+    await killWithEtcd(second);
     await cluster.settled(first, ({ condition }) => condition === 'pair-apart');
     const words = ['cluster', 'recover', '--confirm-dead', 'gw-2', '--reason', 'burnt'];
     await succeeds(cli(first.settingsFile, ...words));

@@ -11,20 +11,20 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { CheckpointStampsState } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { cli } from '../../support/cluster/run-cluster.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { passwordIn } from '../../support/gateway/pdf-partner.ts';
+import { extractPdfPassword } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
 import { secondVerifier } from '../../support/node/admin/audit/second-verifier.ts';
 import {
-  type Clock,
-  type ClockServer,
-  opensslClock,
-  serveClock,
+  opensslTsa,
+  serveTsa,
+  type TestTsa,
+  type TsaServer,
 } from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
 const bob = 'bob@partner.example'; // Has a certificate.
@@ -33,20 +33,20 @@ const walter = 'walter@webmail.example';
 const SEEN_MS = 60_000;
 let stage: WebmailStage;
 let partner: OpensslPartner;
-let clock: Clock;
-let clockServer: ClockServer;
+let clock: TestTsa;
+let clockServer: TsaServer;
 const earlier = { pdf: '', webmail: '', spoolId: '', wrapped: [] as Buffer[] };
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
 const run = (...words: string[]) => cli(stage.gateway.settingsFile, ...words);
 const fileOf = (name: string): string => join(stage.gateway.folder, name);
 const erase = (address: string) =>
-  stage.gateway.admin.change('erasure.erase', { address, confirm: address, reason: 'case 7' });
+  stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'case 7' });
 const filesBelow = (folder: string): string[] =>
   globSync('**/*', { cwd: folder })
     .map((name) => join(folder, name))
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
-const letters = (): string[] =>
+const messages = (): string[] =>
   filesBelow(stage.gateway.layout.webmail).filter((path) => /\/m\.[^/]*\.sgf$/.test(path));
 const keysOnDisk = (): number => {
   const contents = filesBelow(stage.gateway.layout.ledger).map((path) => readFileSync(path));
@@ -63,26 +63,26 @@ const ownCertificates = async () =>
 
 async function writeToAll(subject: string): Promise<{ pdf: string; webmail: string }> {
   await stage.carrierFor(bob, await stage.send({ to: [bob], subject }));
-  const pdf = passwordIn(await stage.noticeAbout(await stage.send({ to: [paula], subject })), paula);
+  const pdf = extractPdfPassword(await stage.noticeAbout(await stage.send({ to: [paula], subject })), paula);
   const webmail = await stage.passwordFor(await stage.send({ to: [walter], subject }));
   await until(
-    () => letters().length === 2,
+    () => messages().length === 2,
     SEEN_MS,
-    () => `letters: ${letters()}`,
+    () => `letters: ${messages()}`,
   );
   return { pdf, webmail };
 }
 
 const importBob = () =>
-  stage.gateway.admin.change('certificates.import', {
+  stage.gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
   });
 
 before(async () => {
   partner = opensslPartner(bob);
-  clock = opensslClock();
-  clockServer = await serveClock(clock);
+  clock = opensslTsa();
+  clockServer = await serveTsa(clock);
   stage = await webmailStage({ portal: { port: await freePort() }, fetch: { allowPrivate: ['127.0.0.1'] } });
   const rule = (name: string, address: string, method: string) => ({
     name,
@@ -116,7 +116,7 @@ before(async () => {
       'base64',
     ),
   );
-  const ledger = ledgerClient(stage.gateway.layout.ledgerSocket);
+  const ledger = createLedgerClient(stage.gateway.layout.ledgerSocket);
   for (const subject of [`person/${alice}`, `partner/${paula}`, `partner/${walter}`])
     earlier.wrapped.push(Buffer.from((await ledger.vault.get(`data-key/${subject}`))!));
   ledger.close();
@@ -160,7 +160,7 @@ describe('an erasure', () => {
       out,
       /private keys: 2[\s\S]*never be decrypted[\s\S]*under a pseudonym[\s\S]*Nothing was erased/,
     );
-    const slip = stage.gateway.admin.change('erasure.erase', {
+    const slip = stage.gateway.admin.mutate('erasure.erase', {
       address: alice,
       confirm: bob,
       reason: 'case 7',
@@ -178,15 +178,15 @@ describe('an erasure', () => {
     await Promise.all([bob, paula, walter].map(erase));
     assert.equal(keysOnDisk(), 0);
     await until(
-      () => letters().length === 0,
+      () => messages().length === 0,
       SEEN_MS,
-      () => `letters: ${letters()}`,
+      () => `letters: ${messages()}`,
     );
     for (const list of ['people.list', 'certificates.list', 'pdf.pairs', 'webmail.accounts'])
       assert.doesNotMatch(JSON.stringify(await query(list, {})), /alice@|bob@|paula@|walter@/, list);
     assert.equal((await stage.visitor().signIn(walter, earlier.webmail)).status, 403);
     await assert.rejects(
-      stage.gateway.admin.change('webmail.reopen', { address: walter, reason: 'test' }),
+      stage.gateway.admin.mutate('webmail.reopen', { address: walter, reason: 'test' }),
       /No such entry/,
     );
     const revoked = await query<{ rows: AuditRow[] }>('audit.events', { search: 'CertificateRevoked' });
@@ -197,7 +197,7 @@ describe('an erasure', () => {
     assert.doesNotMatch(await answerToOldKey('not-opened'), /the answer is 42/);
     await stage.gateway.stop();
     await stage.gateway.start();
-    await stage.gateway.admin.change('people.enroll', { address: alice, name: 'Another Alice' });
+    await stage.gateway.admin.mutate('people.enroll', { address: alice, name: 'Another Alice' });
     await importBob();
     const now = await writeToAll('second');
     assert.notEqual(now.pdf, earlier.pdf);
@@ -205,7 +205,7 @@ describe('an erasure', () => {
     assert.equal((await stage.visitor().signIn(walter, now.webmail)).status, 303);
     assert.doesNotMatch(await answerToOldKey('never-opened'), /the answer is 42/);
     await assert.rejects(
-      stage.gateway.admin.change('decisions.replay', { spoolId: earlier.spoolId }),
+      stage.gateway.admin.mutate('decisions.replay', { spoolId: earlier.spoolId }),
       /was erased/,
     );
   });
@@ -214,7 +214,7 @@ describe('an erasure', () => {
 describe('the log afterwards', () => {
   it('is timestamped and can be downloaded; both verifiers and OpenSSL accept it', async () => {
     const { admin, webUrl } = stage.gateway;
-    await admin.change('timeStamps.set', {
+    await admin.mutate('timeStamps.set', {
       url: clockServer.url,
       trusted: { base64: clock.root.toString('base64') },
       reason: 'test',
@@ -226,7 +226,7 @@ describe('the log afterwards', () => {
       SEEN_MS,
       () => stage.gateway.output(),
     );
-    const { path } = await admin.change<{ path: string }>('logExport.begin', { reason: 'yearly' });
+    const { path } = await admin.mutate<{ path: string }>('logExport.begin', { reason: 'yearly' });
     writeFileSync(fileOf('log.jsonl'), Buffer.from(await (await fetch(webUrl + path)).arrayBuffer()));
     assert.equal((await fetch(webUrl + path)).status, 404, 'a link serves once');
     const roots = join(clock.folder, 'root.pem');

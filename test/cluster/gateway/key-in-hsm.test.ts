@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import type { NamedRun } from '#projections/backups.ts';
 import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -20,7 +20,7 @@ let gateway: Gateway;
 before(async () => {
   soft = softHsm();
   gateway = await runGateway({ hsm: soft.makeToken('gateway-1').settings });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'ours' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'ours' });
 });
 after(async () => {
   await gateway?.remove();
@@ -82,7 +82,7 @@ async function loseAndRestore(): Promise<void> {
 describe('a gateway with an HSM', () => {
   it('moves its cluster key into the HSM with one command; after a restore, starting without the HSM loses no mail', async () => {
     await until(async () => (await home()).missing.length === 0, MOVED_MS, gateway.output);
-    const ledger = ledgerClient(gateway.layout.ledgerSocket);
+    const ledger = createLedgerClient(gateway.layout.ledgerSocket);
     const [name = ''] = await ledger.vault.names('cluster-key/');
     const box = Buffer.from((await ledger.vault.get(name)) ?? []).subarray(48);
     ledger.close();

@@ -3,7 +3,7 @@
  * prints each step.
  *
  *   argv[3]  one: one append at a time; many: WRITERS concurrent appends, forever
- *   argv[4]  with `one`: the number of appends; a failed append is reported and not retried
+ *   argv[4]  with `event`: the number of appends; a failed append is reported and not retried
  *
  * Output lines: `open <head>`, `call <n>`, `ack <n> <position> <id>`, `fail <n> <code>`, `status <writable> <head>
  * <reason>`.
@@ -24,14 +24,14 @@ say('open', log.status().localHead);
 let n = 0;
 
 async function appendOne(): Promise<void> {
-  const mine = ++n;
-  const one = draft(`thing/${mine % 5}`, { payload: Buffer.alloc(mine % 700, 0x61) });
-  say('call', mine);
+  const sequence = ++n;
+  const event = draft(`thing/${sequence % 5}`, { payload: Buffer.alloc(sequence % 700, 0x61) });
+  say('call', sequence);
   try {
-    const { first } = await log.append([one], { expect: 'any' });
-    say('ack', mine, first, one.id);
+    const { first } = await log.append([event], { expect: 'any' });
+    say('ack', sequence, first, event.id);
   } catch (error) {
-    say('fail', mine, (error as LogError).code);
+    say('fail', sequence, (error as LogError).code);
   }
 }
 

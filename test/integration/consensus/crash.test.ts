@@ -138,8 +138,11 @@ describe('a failing disk', () => {
           new RegExp(`^status false ${done.length} the disk of the event log failed`),
         );
         assert.equal((trace.match(/= -1 EIO/g) ?? []).length, 1, 'never tried again');
-        const held = await assertHolds(where, done);
-        assert.ok(held === done.length || held === done.length + 1, 'the unresolved one, or not');
+        const storedCount = await assertHolds(where, done);
+        assert.ok(
+          storedCount === done.length || storedCount === done.length + 1,
+          'the unresolved one, or not',
+        );
       }
     }));
 

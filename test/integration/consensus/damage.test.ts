@@ -10,7 +10,7 @@ import { readVarint } from '#consensus/leveldb/snappy.ts';
 import {
   all,
   draft,
-  handClock,
+  manualClock,
   openLog,
   removeFolder,
   scratchFolder,
@@ -26,7 +26,7 @@ interface Original {
 }
 
 async function fill(folder: string): Promise<Original> {
-  const clock = handClock();
+  const clock = manualClock();
   const log = await openLog(folder, { clock });
   // Done first, because a removal rewrites LevelDB's files and the rest must stay in the write-ahead log.
   await log.vault.put('data-key/7', Buffer.alloc(60, 8));

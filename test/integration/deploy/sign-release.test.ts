@@ -5,8 +5,8 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type Build, putProvenance, sha256Of } from '../../../deploy/debian/provenance.ts';
-import { sourceOf } from '../../../deploy/debian/source.ts';
+import { type Build, sha256File, writeProvenance } from '../../../deploy/debian/provenance.ts';
+import { resolveSource } from '../../../deploy/debian/source.ts';
 import { checkRelease } from '../../../deploy/release/check-release.ts';
 
 const [PACKAGE, ARCHIVE, DISK] = [
@@ -15,7 +15,7 @@ const [PACKAGE, ARCHIVE, DISK] = [
   'sealgate_1.0_amd64.raw',
 ];
 const MAINTAINER = 'maintainer@example.org';
-const source = sourceOf({ commit: 'HEAD', version: '1.0' });
+const source = resolveSource({ commit: 'HEAD', version: '1.0' });
 const home = mkdtempSync(join(tmpdir(), 'sealgate-sign-'));
 const env = { ...process.env, GNUPGHOME: home, LC_ALL: 'C' };
 const gpg = (...args: string[]): Buffer => execFileSync('gpg', ['--batch', ...args], { env, stdio: 'pipe' });
@@ -29,7 +29,7 @@ function build(folder: string, name: string, changes: Partial<Build> = {}): void
   const files = [name, `${name}.cdx.json`].map((file) => join(folder, file));
   for (const file of files) appendFileSync(file, file);
   const inputs = name === PACKAGE ? [] : [join(folder, PACKAGE)];
-  putProvenance(files, { kind: 'test', source, inputs, tools: {}, ...changes });
+  writeProvenance(files, { kind: 'test', source, inputs, tools: {}, ...changes });
 }
 
 function release(): string {
@@ -39,15 +39,15 @@ function release(): string {
 }
 
 function list(folder: string, name: string): void {
-  appendFileSync(join(folder, 'SHA256SUMS'), `${sha256Of(join(folder, name))}  ${name}\n`);
+  appendFileSync(join(folder, 'SHA256SUMS'), `${sha256File(join(folder, name))}  ${name}\n`);
 }
 
 /** Changes the package, and its line in SHA256SUMS to match. */
 function replacePackage(folder: string): void {
   const [file, sums] = [join(folder, PACKAGE), join(folder, 'SHA256SUMS')];
-  const former = sha256Of(file);
+  const former = sha256File(file);
   appendFileSync(file, 'changed');
-  writeFileSync(sums, readFileSync(sums, 'utf8').replace(former, sha256Of(file)));
+  writeFileSync(sums, readFileSync(sums, 'utf8').replace(former, sha256File(file)));
 }
 
 describe('signing a release', () => {

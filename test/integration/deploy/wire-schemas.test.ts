@@ -84,6 +84,6 @@ describe('the schema of a type', () => {
   });
 
   it('is rejected if it would be inaccurate', () => {
-    for (const [type, why] of Object.entries(REFUSED)) assert.throws(() => schemaOf(type), why, type);
+    for (const [type, problem] of Object.entries(REFUSED)) assert.throws(() => schemaOf(type), problem, type);
   });
 });

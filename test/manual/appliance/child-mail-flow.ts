@@ -28,7 +28,7 @@ const arrived = new Map<string, number>();
 const waiting = new Set<string>();
 const accepted = ports.map(() => 0);
 let refusedForGood = 0;
-let triedAgain = 0;
+let retries = 0;
 let isEnded = false;
 
 const sink = new SMTPServer({
@@ -65,7 +65,7 @@ async function deliver(to: string, first: number): Promise<void> {
       return;
     } catch (error) {
       if (((error as { responseCode?: number }).responseCode ?? 0) >= 500) refusedForGood += 1;
-      else triedAgain += 1;
+      else retries += 1;
     }
   }
 }
@@ -79,5 +79,7 @@ await Promise.all(
 const lost = (): number => [...waiting].filter((to) => !arrived.has(to)).length;
 for (const endMs = Date.now() + SETTLE_MS; lost() > 0 && Date.now() < endMs; ) await sleep(PAUSE_MS);
 const twice = [...arrived].flatMap(([to, times]) => (times > 1 ? [to] : []));
-console.log(JSON.stringify({ accepted, lost: lost(), twice, refusedForGood, triedAgain } satisfies MailFlow));
+console.log(
+  JSON.stringify({ accepted, lost: lost(), twice, refusedForGood, triedAgain: retries } satisfies MailFlow),
+);
 process.exit(0);

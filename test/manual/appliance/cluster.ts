@@ -6,7 +6,7 @@ import { debianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const NETWORK = `sealgate-cluster-${process.pid}`;
-const WHY = '--reason test';
+const REASON = '--reason test';
 
 /** The machines share one network, each with its own address. */
 const settingsOf = (node: string, address: string): string => `node: ${node}
@@ -50,13 +50,13 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
   });
 
   it('can be set up as the manual describes', async () => {
-    const [one, two, witness] = machines;
-    await one.restart();
-    one.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
-    one.run(`sealgate cluster init ${WHY} && sealgate cluster token`);
-    await one.ready();
-    two.run(`sealgate cluster join 127.0.0.1:2528 ${tokenFor('')}`);
-    await two.restart();
+    const [first, second, witness] = machines;
+    await first.restart();
+    first.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
+    first.run(`sealgate cluster init ${REASON} && sealgate cluster token`);
+    await first.ready();
+    second.run(`sealgate cluster join 127.0.0.1:2528 ${tokenFor('')}`);
+    await second.restart();
     witness.run('find /var/lib/sealgate -mindepth 1 -delete');
     witness.run(
       `sealgate witness join 127.0.0.1:2528 ${tokenFor('--role witness')}; systemctl start sealgate`,
@@ -67,57 +67,57 @@ describe('a cluster of Debian machines', { timeout: 3_600_000 }, () => {
   });
 
   it('keeps its voters while a gateway restarts', async () => {
-    const [, two] = machines;
-    const etcd = two.pidOf('sealgate-etcd');
-    await two.restart();
+    const [, second] = machines;
+    const etcd = second.pidOf('sealgate-etcd');
+    await second.restart();
     assert.notEqual(etcd, '0');
-    assert.equal(two.pidOf('sealgate-etcd'), etcd);
+    assert.equal(second.pidOf('sealgate-etcd'), etcd);
   });
 
   it('recovers after the witness reboots and after etcd is killed', async () => {
-    const [, two, witness] = machines;
+    const [, second, witness] = machines;
     await witness.reboot();
     await witness.says('systemctl is-active sealgate-etcd', /^active/);
-    const etcd = two.pidOf('sealgate-etcd');
-    two.run('systemctl kill --signal=KILL sealgate-etcd');
-    await two.says('systemctl show -P MainPID sealgate-etcd', new RegExp(`^(?!0$|${etcd}$)\\d+$`, 'm'));
+    const etcd = second.pidOf('sealgate-etcd');
+    second.run('systemctl kill --signal=KILL sealgate-etcd');
+    await second.says('systemctl show -P MainPID sealgate-etcd', new RegExp(`^(?!0$|${etcd}$)\\d+$`, 'm'));
     await allVote();
   });
 
   it('delivers the mail that a lost gateway had accepted', async () => {
-    const [one, two] = machines;
-    two.write('root/mail', 'Subject: left behind\r\n\r\nstill there?\r\n');
+    const [first, second] = machines;
+    second.write('root/mail', 'Subject: left behind\r\n\r\nstill there?\r\n');
     // The next hop is not accepting mail yet.
-    two.run(
+    second.run(
       'curl -s --mail-from bob@partner.example --mail-rcpt alice@firm.example -T /root/mail smtp://127.0.0.2:25',
     );
-    await one.says('sealgate trace', /bob@partner\.example/);
-    two.run(
+    await first.says('sealgate trace', /bob@partner\.example/);
+    second.run(
       `systemctl stop --no-block sealgate 'sealgate-*.socket'; systemctl kill --signal=KILL 'sealgate*' || true`,
     );
-    await one.says('sealgate queue', /alice@firm\.example/);
-    const { accepted, arrived } = await (await one.mailFlows(25)).end();
+    await first.says('sealgate queue', /alice@firm\.example/);
+    const { accepted, arrived } = await (await first.mailFlows(25)).end();
     assert.equal(arrived, accepted);
-    await one.says('sealgate status', /queue +0 waiting, 0 deferred/);
-    one.run('sealgate domains add other.example');
+    await first.says('sealgate status', /queue +0 waiting, 0 deferred/);
+    first.run('sealgate domains add other.example');
   });
 
   it("creates a user's first keys without a majority, and merges them when it returns", async () => {
-    const [one, , witness] = machines;
+    const [first, , witness] = machines;
     const journal = 'cat /var/lib/sealgate/ledger/offline.jsonl';
-    one.write('root/rules.yaml', SIGN_EVERYTHING);
-    one.run(`sealgate policy draft /root/rules.yaml && sealgate policy publish ${WHY}`);
+    first.write('root/rules.yaml', SIGN_EVERYTHING);
+    first.run(`sealgate policy draft /root/rules.yaml && sealgate policy publish ${REASON}`);
     witness.run('systemctl stop sealgate sealgate-etcd.socket sealgate-etcd');
-    await one.says('sealgate status', /works offline/);
-    one.write('root/mail', 'From: nina@firm.example\r\nSubject: offline\r\n\r\nHello\r\n');
-    one.run(
+    await first.says('sealgate status', /works offline/);
+    first.write('root/mail', 'From: nina@firm.example\r\nSubject: offline\r\n\r\nHello\r\n');
+    first.run(
       'curl -sS --mail-from nina@firm.example --mail-rcpt alice@firm.example -T /root/mail smtp://127.0.0.1:587',
     );
-    await one.says(journal, /nina@firm\.example/);
-    await one.says('sealgate queue', /nina@firm\.example/);
+    await first.says(journal, /nina@firm\.example/);
+    await first.says('sealgate queue', /nina@firm\.example/);
     witness.run('systemctl start sealgate');
-    await one.says('sealgate keys list', /nina@firm\.example/);
-    await one.says(`${journal} 2>/dev/null | wc -c`, /^0$/m);
+    await first.says('sealgate keys list', /nina@firm\.example/);
+    await first.says(`${journal} 2>/dev/null | wc -c`, /^0$/m);
   });
 
   it('was never denied a permission that it needs', () => {

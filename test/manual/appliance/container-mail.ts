@@ -14,14 +14,14 @@ export function curl(from: NetworkHost, ...words: string[]): Ended {
 }
 
 /**
- * Port 25 of `mailServer` is the internal mail server, and port 26 is the outbound relay. `why` is reported if a
+ * Port 25 of `mailServer` is the internal mail server, and port 26 is the outbound relay. `describeFailure` is reported if a
  * message does not arrive.
  */
 export function containerMail(
   network: ContainerNetwork,
   mailServer: NetworkHost,
   folder: string,
-  why: () => string,
+  describeFailure: () => string,
 ) {
   function startSinks(): ChildProcess[] {
     chmodSync(folder, 0o777);
@@ -35,13 +35,13 @@ export function containerMail(
   function send(
     from: NetworkHost,
     gateway: string,
-    way: 'out' | 'in',
+    direction: 'out' | 'in',
     subject: string,
-    port = way === 'out' ? 2525 : 25,
+    port = direction === 'out' ? 2525 : 25,
     text?: string,
   ): Ended {
-    const people = ['alice@firm.example', 'carol@partner.example'];
-    const [sender, recipient] = (way === 'out' ? people : people.reverse()) as [string, string];
+    const users = ['alice@firm.example', 'carol@partner.example'];
+    const [sender, recipient] = (direction === 'out' ? users : users.reverse()) as [string, string];
     const file = join(folder, 'mail.eml');
     writeFileSync(
       file,
@@ -57,7 +57,7 @@ export function containerMail(
         .filter((name) => name.startsWith(`at-${port}-`))
         .map((name) => readFileSync(join(folder, name), 'utf8'))
         .find((mail) => mail.includes(`Subject: ${subject}\n`) && mail.includes('Hello'));
-    await until(() => find() !== undefined, WAIT_MS, why);
+    await until(() => find() !== undefined, WAIT_MS, describeFailure);
     return find()!;
   }
 

@@ -12,7 +12,7 @@ import type { ContainerNetwork } from './container-network.ts';
 
 export const COMPOSE_FILE = 'deploy/container/compose.yaml';
 /** The test reaches the containers by their addresses, and starts them itself. */
-const NOT_TRIED = ['ports', 'profiles', 'restart'];
+const UNTESTED_KEYS = ['ports', 'profiles', 'restart'];
 /** Podman's defaults are above what many machines allow. */
 const LIMITS = ['--ulimit=nofile=16384:16384', '--ulimit=nproc=16384:16384'];
 
@@ -46,7 +46,7 @@ function optionsOf(service: Service): string[] {
     service;
   const { stop_grace_period, healthcheck, ...others } = rest;
   assert.deepEqual(
-    Object.keys(others).filter((key) => !NOT_TRIED.includes(key)),
+    Object.keys(others).filter((key) => !UNTESTED_KEYS.includes(key)),
     [],
   );
   const pairs = (option: string, all: Record<string, string>): string[] =>
@@ -55,11 +55,11 @@ function optionsOf(service: Service): string[] {
     `--pull=${pull_policy}`,
     `--read-only=${read_only}`,
     '--read-only-tmpfs=false', // Like Docker, provide no /tmp or /run.
-    ...cap_drop.map((one) => `--cap-drop=${one}`),
-    ...security_opt.map((one) => `--security-opt=${one.replace(':', '=')}`),
+    ...cap_drop.map((capability) => `--cap-drop=${capability}`),
+    ...security_opt.map((option) => `--security-opt=${option.replace(':', '=')}`),
     ...pairs('sysctl', sysctls),
     ...pairs('env', environment),
-    ...volumes.map((one) => `--volume=${one}`),
+    ...volumes.map((volume) => `--volume=${volume}`),
     `--stop-timeout=${60 * Number(/^(\d+)m$/.exec(stop_grace_period)?.[1])}`,
     `--health-cmd=${healthcheck.test.slice(1).join(' ')}`,
     '--health-interval=disable', // The health check timer needs systemd, so the test runs the check itself.
@@ -70,11 +70,16 @@ function optionsOf(service: Service): string[] {
 export function containerServices(network: ContainerNetwork) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pod-'));
   const store = ['root', 'runroot', 'tmpdir'].map((name) => `--${name}=${join(folder, name)}`);
-  const engine = [...store, '--runtime=runc', '--cgroup-manager=cgroupfs', '--events-backend=none'];
+  const runtimeOptions = [...store, '--runtime=runc', '--cgroup-manager=cgroupfs', '--events-backend=none'];
   const services = composeServices();
   const names = Object.keys(services).map((name) => `--add-host=${name}:${network.host(name).address}`);
   const attempt = (words: readonly string[], input = ''): Ended =>
-    spawnSync('podman', [...engine, ...words], { input, cwd: folder, encoding: 'utf8', maxBuffer: 2 ** 26 });
+    spawnSync('podman', [...runtimeOptions, ...words], {
+      input,
+      cwd: folder,
+      encoding: 'utf8',
+      maxBuffer: 2 ** 26,
+    });
   function podman(...words: string[]): string {
     const { status, stdout, stderr } = attempt(words);
     assert.equal(status, 0, `podman ${words.join(' ')}: ${stdout}${stderr}`);

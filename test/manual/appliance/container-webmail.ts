@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { buildImage } from '../../../deploy/container/build-image.ts';
-import { makeDebianLayer } from '../../../deploy/container/debian-layer.ts';
+import { buildDebianLayer } from '../../../deploy/container/debian-layer.ts';
 import { until } from '../../support/gateway/until.ts';
 import { WAIT_MS } from './container-mail.ts';
 import { containerNetwork } from './container-network.ts';
@@ -23,7 +23,7 @@ import {
 const DEBIAN = '.build/container-debian.tar';
 const GATEWAY = 'gateway-1';
 const WEBMAIL = 'webmail';
-const WHY = '--reason test';
+const REASON = '--reason test';
 
 describe('webmail in containers', { timeout: 3_600_000 }, () => {
   const network = containerNetwork();
@@ -58,13 +58,13 @@ rules: {book: where-possible}
     until(() => services.isHealthy(container), WAIT_MS, logs);
 
   before(async () => {
-    if (!existsSync(DEBIAN)) makeDebianLayer(DEBIAN);
+    if (!existsSync(DEBIAN)) buildDebianLayer(DEBIAN);
     const image = await buildImage({ out: join(folder, 'image'), debian: DEBIAN, quick: true });
     services.take(image.layout, image.tag);
     services.up(GATEWAY);
     await becomesHealthy(GATEWAY);
     copyIn(GATEWAY, { 'answers.yaml': answers, 'rules.yaml': WEBMAIL_RULES, ...certificateFiles });
-    exec(GATEWAY, `sealgate setup answer answers.yaml && sealgate setup apply --leave-try-out ${WHY}`);
+    exec(GATEWAY, `sealgate setup answer answers.yaml && sealgate setup apply --leave-try-out ${REASON}`);
     services.stop(GATEWAY);
     services.up(GATEWAY);
     await becomesHealthy(GATEWAY);
@@ -78,12 +78,12 @@ rules: {book: where-possible}
 
   it('runs on the gateway, on port 443', async () => {
     const { address } = network.host(GATEWAY);
-    exec(GATEWAY, `sealgate webmail enable --url https://${WEBMAIL_NAME}/ ${WHY}`);
+    exec(GATEWAY, `sealgate webmail enable --url https://${WEBMAIL_NAME}/ ${REASON}`);
     await says(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now /);
-    exec(GATEWAY, `sealgate system upload-certificate webmail mail.pem mail-key.pem ${WHY}`);
+    exec(GATEWAY, `sealgate system upload-certificate webmail mail.pem mail-key.pem ${REASON}`);
     await recipients.signInPage(address);
     await says(GATEWAY, 'sealgate policy draft rules.yaml && echo saved', /^saved$/m);
-    exec(GATEWAY, `sealgate policy publish ${WHY}`);
+    exec(GATEWAY, `sealgate policy publish ${REASON}`);
     await recipients.send(`${address}:2525`, 'mia@patient.example', 'Your values are normal.');
     await says(GATEWAY, 'sealgate webmail servers', / ok(, in sync)? +now +1 /);
     assert.match(recipients.read(address, 'mia@patient.example'), /Your values are normal\./);

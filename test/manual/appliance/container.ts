@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { type BuiltImage, buildImage } from '../../../deploy/container/build-image.ts';
-import { makeDebianLayer } from '../../../deploy/container/debian-layer.ts';
-import type { Bill } from '../../../deploy/debian/bill-of-materials.ts';
+import { buildDebianLayer } from '../../../deploy/container/debian-layer.ts';
+import type { Sbom } from '../../../deploy/debian/bill-of-materials.ts';
 import { CONTENT_RULE, DOCUMENT_MAIL } from '../../support/gateway/document-mail.ts';
 import { until } from '../../support/gateway/until.ts';
 import { containerMail, curl, WAIT_MS } from './container-mail.ts';
@@ -81,7 +81,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
 
   before(async () => {
     mkdirSync('.build', { recursive: true });
-    if (!existsSync(DEBIAN)) makeDebianLayer(DEBIAN);
+    if (!existsSync(DEBIAN)) buildDebianLayer(DEBIAN);
     image = await buildImage({ out: join(folder, 'image'), debian: DEBIAN, quick: true });
     services.take(image.layout, image.tag);
     sinks = mail.startSinks();
@@ -118,7 +118,7 @@ describe('the container image', { timeout: 3_600_000 }, () => {
   it('has an SBOM of all packages inside and alongside it, and their licences', () => {
     const text = exec(FIRST, 'cat /usr/share/doc/sealgate/image.cdx.json');
     assert.equal(text, readFileSync(`${image.archive}.cdx.json`, 'utf8').trim());
-    const listed = (JSON.parse(text) as Bill).components.map(({ name, version }) => `${name}\t${version}`);
+    const listed = (JSON.parse(text) as Sbom).components.map(({ name, version }) => `${name}\t${version}`);
     const installed = exec(FIRST, 'dpkg-query --show')
       .replaceAll(/:\w+\t/g, '\t')
       .split('\n');

@@ -93,12 +93,12 @@ export async function debianMachine({ network, more = [] }: MachineOptions = {})
       execFileSync('nsenter', inside(command), { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'pipe'] }),
     start(command) {
       const child = spawn('nsenter', inside(command), { env, stdio: ['ignore', 'pipe', 'inherit'] });
-      let said = '';
+      let output = '';
       child.stdout.setEncoding('utf8').on('data', (text: string) => {
-        said += text;
+        output += text;
       });
       const ended = once(child, 'close');
-      return { output: () => ended.then(() => said) };
+      return { output: () => ended.then(() => output) };
     },
     async reboot() {
       await bootAfter();

@@ -12,14 +12,14 @@ import { until } from '../../support/gateway/until.ts';
 
 export const DISK_BYTES = 8 * 2 ** 30;
 /** Allows for emulation on a busy machine. */
-export const PATIENCE_MS = 1_800_000;
+export const TIMEOUT_MS = 1_800_000;
 const OVMF = '/usr/share/OVMF';
 
 interface Hardware {
   /** UEFI has Secure Boot enabled and trusts only Microsoft's keys. */
   readonly firmware: 'bios' | 'uefi';
   /** The network card has a link, but passes no packets until `plugIn`, so DHCP gets no answer. */
-  readonly isCutOff?: boolean;
+  readonly isPartitioned?: boolean;
 }
 
 export interface VirtualMachine {
@@ -44,7 +44,7 @@ function processor(): string[] {
   return ['-accel', 'tcg', '-icount', 'shift=2', '-cpu', 'qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt'];
 }
 
-function wordsFor(folder: string, { firmware, isCutOff }: Hardware): string[] {
+function wordsFor(folder: string, { firmware, isPartitioned }: Hardware): string[] {
   const uefi = [
     ...['-machine', 'q35,smm=on', '-global', 'driver=cfi.pflash01,property=secure,value=on'],
     ...['-drive', `if=pflash,format=raw,readonly=on,file=${OVMF}/OVMF_CODE_4M.ms.fd`],
@@ -68,16 +68,16 @@ function wordsFor(folder: string, { firmware, isCutOff }: Hardware): string[] {
     ...['-netdev', 'user,id=net,restrict=on,ipv6=off'],
     ...['-device', `${firmware === 'uefi' ? 'virtio-net-pci' : 'e1000'},netdev=net,romfile=`],
     ...(firmware === 'uefi' ? uefi : []),
-    ...(isCutOff ? cut : []),
+    ...(isPartitioned ? cut : []),
   ];
 }
 
 /** Sends one QEMU Machine Protocol command. */
-async function tell(folder: string, execute: string, given: object): Promise<unknown> {
+async function sendQmp(folder: string, execute: string, args: object): Promise<unknown> {
   const socket = connect(join(folder, 'qmp'));
   await once(socket, 'connect');
   socket.write(
-    JSON.stringify({ execute: 'qmp_capabilities' }) + JSON.stringify({ execute, arguments: given, id: 1 }),
+    JSON.stringify({ execute: 'qmp_capabilities' }) + JSON.stringify({ execute, arguments: args, id: 1 }),
   );
   try {
     for await (const line of createInterface({ input: socket })) {
@@ -107,13 +107,13 @@ export function virtualMachine(image: string, hardware: Hardware): VirtualMachin
   });
   const unread = (): string => stripVTControlCharacters(raw).replaceAll('\r', '').slice(readUpTo);
   async function monitor(line: string): Promise<void> {
-    const problem = await tell(folder, 'human-monitor-command', { 'command-line': line });
+    const problem = await sendQmp(folder, 'human-monitor-command', { 'command-line': line });
     if (problem !== '') throw new Error(`${line}: ${problem}`);
   }
   return {
     async sees(pattern) {
       const failure = (): string => `${pattern} is not on the console:\n${unread().slice(-4000)}`;
-      await until(() => pattern.test(unread()) || qemu.exitCode !== null, PATIENCE_MS, failure);
+      await until(() => pattern.test(unread()) || qemu.exitCode !== null, TIMEOUT_MS, failure);
       const found = pattern.exec(unread());
       if (!found) throw new Error(failure());
       readUpTo += found.index + found[0].length;

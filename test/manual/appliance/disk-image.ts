@@ -17,7 +17,7 @@ import { connect } from 'node:tls';
 import type { Page } from 'playwright-core';
 import { buildDiskImage } from '../../../deploy/disk-image/build-disk-image.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
-import { DISK_BYTES, PATIENCE_MS, type VirtualMachine, virtualMachine } from './disk-image-machine.ts';
+import { DISK_BYTES, TIMEOUT_MS, type VirtualMachine, virtualMachine } from './disk-image-machine.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const PAGE =
@@ -45,7 +45,7 @@ async function fingerprintAt(port: number): Promise<string> {
 
 async function signIn(browser: TestBrowser, port: number, password: string): Promise<Page> {
   const page = await (await browser.another({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   await page.goto(`https://127.0.0.1:${port}/`);
   await page.locator('input[autocomplete=username]').fill('admin');
   await page.locator('input[autocomplete=current-password]').fill(password);
@@ -76,9 +76,9 @@ async function logIn(machine: VirtualMachine, password: string): Promise<void> {
 /** Runs a command in the shell opened by `logIn` and returns its output. Throws if it fails. */
 async function run(machine: VirtualMachine, command: string): Promise<string> {
   machine.type(`echo BEGIN$((1+1)); ${command}; echo END$?`);
-  const [, said = '', code] = await machine.sees(/BEGIN2\n([\s\S]*?)END(\d+)\n/);
-  assert.equal(code, '0', `${command}: ${said}`);
-  return said.trim();
+  const [, output = '', code] = await machine.sees(/BEGIN2\n([\s\S]*?)END(\d+)\n/);
+  assert.equal(code, '0', `${command}: ${output}`);
+  return output.trim();
 }
 
 describe('the disk image', () => {
@@ -201,12 +201,12 @@ describe('a machine with UEFI, Secure Boot and DHCP', () => {
       '-p',
       String(await machine.forward(first.address, 22)),
     ];
-    const said = execFileSync(
+    const output = execFileSync(
       'ssh',
-      [...words, ...options.map((one) => `-o${one}`), 'root@127.0.0.1', 'sshd -T'],
+      [...words, ...options.map((option) => `-o${option}`), 'root@127.0.0.1', 'sshd -T'],
       { encoding: 'utf8', stdio: 'pipe' },
     );
-    assert.match(said, /^passwordauthentication no$/m);
+    assert.match(output, /^passwordauthentication no$/m);
   });
 
   it('is the same gateway after setup, a boot loader update and a reboot', async () => {
@@ -235,7 +235,7 @@ describe('a machine with BIOS and without DHCP', () => {
   let machine: VirtualMachine;
   let first: Screen;
   before(() => {
-    machine = virtualMachine(image, { firmware: 'bios', isCutOff: true });
+    machine = virtualMachine(image, { firmware: 'bios', isPartitioned: true });
   });
   after(() => machine.remove());
 

@@ -4,7 +4,7 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
-import { sourceOf } from '../../../deploy/debian/source.ts';
+import { resolveSource } from '../../../deploy/debian/source.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
 import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
@@ -14,7 +14,7 @@ const REFUSED = /The older version may be unable to read its data/;
 
 describe('an older package', { timeout: 3_600_000 }, () => {
   let machine: DebianMachine;
-  const { version } = sourceOf();
+  const { version } = resolveSource();
   const run = (command: string): string => machine.run(command);
   const install = (name: string): string => run(`dpkg -i --force-confold /root/${name}.deb`);
   const ready = (): Promise<void> =>

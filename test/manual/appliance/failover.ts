@@ -8,7 +8,7 @@ import { type SubnetMachine, subnet } from '../../support/subnet.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
 
 const [HOST, ADDRESS] = ['192.0.2.10', '192.0.2.10/24'];
-const WHY = '--reason test';
+const REASON = '--reason test';
 const FAILOVER_MS = 10_000;
 
 /** The listeners are bound to the machine's own address. */
@@ -49,7 +49,7 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
     await until(
       () => isServedBy(to.name),
       FAILOVER_MS,
-      () => pair.map((one) => one.run('journalctl -n30 -u sealgate-address')).join(''),
+      () => pair.map((machine) => machine.run('journalctl -n30 -u sealgate-address')).join(''),
     );
     t.diagnostic(`served again after ${Math.round(performance.now() - startedMs)} ms`);
     await done.output();
@@ -68,14 +68,14 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
       machine.run('systemctl stop sealgate');
       machine.write('etc/sealgate/sealgate.yaml', settingsOf(name, `192.0.2.${number}`));
     }
-    const [one, two] = pair;
-    await one.restart();
-    one.run(`sealgate cluster init ${WHY}`);
-    await one.ready();
-    two.run(
-      `sealgate cluster join 192.0.2.1:2528 ${JSON.parse(one.run('sealgate cluster token --json')).token}`,
+    const [first, second] = pair;
+    await first.restart();
+    first.run(`sealgate cluster init ${REASON}`);
+    await first.ready();
+    second.run(
+      `sealgate cluster join 192.0.2.1:2528 ${JSON.parse(first.run('sealgate cluster token --json')).token}`,
     );
-    await two.restart();
+    await second.restart();
   });
   after(async () => {
     for (const machine of pair) await machine.remove();
@@ -83,14 +83,14 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   });
 
   it("rejects a gateway's own address, and runs no helper until an address is set", () => {
-    const command = `sealgate cluster address set --addresses 192.0.2.2/24 ${WHY}`;
+    const command = `sealgate cluster address set --addresses 192.0.2.2/24 ${REASON}`;
     assert.throws(() => pair[0].run(command), /already assigned to gateway-2/);
     for (const machine of pair) assert.equal(machine.pidOf('sealgate-address'), '0');
   });
 
   it('serves SMTP and the admin UI on the address after one command', async (t) => {
     t.diagnostic(
-      pair[0].run(`sealgate cluster address set --name mail.example.org --addresses ${ADDRESS} ${WHY}`),
+      pair[0].run(`sealgate cluster address set --name mail.example.org --addresses ${ADDRESS} ${REASON}`),
     );
     await bothReady();
     assert.match(standby().run('sealgate cluster address'), new RegExp(`held by +${holder().name}\n`));
@@ -125,8 +125,8 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   });
 
   it('moves it when the holder is drained', async (t) => {
-    const drained = await failOver(t, `sealgate cluster drain NAME ${WHY}`);
-    drained.run(`sealgate cluster drain ${drained.name} --cancel ${WHY}`);
+    const drained = await failOver(t, `sealgate cluster drain NAME ${REASON}`);
+    drained.run(`sealgate cluster drain ${drained.name} --cancel ${REASON}`);
   });
 
   it('moves it when the machine is cut off, whichever gateway that is', async () => {
@@ -152,7 +152,7 @@ describe('a pair of Debian machines with a service address', { timeout: 3_600_00
   });
 
   it('releases it and stops the helper when it is removed', async () => {
-    pair[0].run(`sealgate cluster address remove ${WHY}`);
+    pair[0].run(`sealgate cluster address remove ${REASON}`);
     for (const machine of pair) await machine.says('systemctl is-active sealgate-address', /^inactive/);
     assert.equal(holder(), undefined);
   });

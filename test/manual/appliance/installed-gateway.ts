@@ -30,7 +30,7 @@ export interface InstalledGateway extends DebianMachine {
   /** The journal of all its services. */
   journal(): string;
   /** Waits until the command prints this. */
-  says(command: string, wanted: RegExp): Promise<void>;
+  says(command: string, pattern: RegExp): Promise<void>;
   /** Waits until all processes respond. */
   ready(): Promise<void>;
   restart(settings?: string): Promise<void>;
@@ -46,20 +46,21 @@ export async function installedGateway(
   const { run, folder } = machine;
   const journal = (): string => run(`journalctl -u 'sealgate*' -o cat || true`);
   const write = (path: string, text: string): void => writeFileSync(join(folder, path), text);
-  async function untilSaid(command: string, holds: (said: string) => boolean): Promise<void> {
-    let said = '';
+  async function waitForOutput(command: string, condition: (output: string) => boolean): Promise<void> {
+    let output = '';
     const asked = (): boolean => {
-      said = run(`{ ${command}; } 2>&1 || true`);
-      return holds(said);
+      output = run(`{ ${command}; } 2>&1 || true`);
+      return condition(output);
     };
-    await until(asked, WAIT_MS, () => `${command}\n${said}\n${journal().slice(-4000)}`);
+    await until(asked, WAIT_MS, () => `${command}\n${output}\n${journal().slice(-4000)}`);
   }
-  const says: InstalledGateway['says'] = (command, wanted) => untilSaid(command, (said) => wanted.test(said));
+  const says: InstalledGateway['says'] = (command, pattern) =>
+    waitForOutput(command, (output) => pattern.test(output));
   const isReady = (status: string): boolean => {
     const [, rows = ''] = /^process +state\n(.*?)^log /ms.exec(status) ?? [];
     return /accepts changes/.test(status) && rows !== '' && /^(\w+ +ready\n)+$/.test(rows);
   };
-  const ready = (): Promise<void> => untilSaid('sealgate status', isReady);
+  const ready = (): Promise<void> => waitForOutput('sealgate status', isReady);
   return {
     ...machine,
     ...{ journal, write, says, ready },

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { installedBill } from '../../../deploy/debian/bill-of-materials.ts';
+import { readInstalledSbom } from '../../../deploy/debian/bill-of-materials.ts';
 import { debianPackage } from '../../../deploy/debian/build-package.ts';
 
 describe('the contents of the package', { timeout: 3_600_000 }, () => {
@@ -38,7 +38,7 @@ describe('the contents of the package', { timeout: 3_600_000 }, () => {
   });
 
   it('match the SBOM', () => {
-    const { components, dependencies, metadata } = installedBill(root);
+    const { components, dependencies, metadata } = readInstalledSbom(root);
     const paths = components.flatMap(({ properties = [] }) => properties.map(({ value }) => value));
     assert.deepEqual(
       paths.filter((path) => !existsSync(join(root, path))),

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { leashEtcd, stopEngines } from '../../support/cluster/etcd-leash.ts';
+import { startWatchdog, stopEtcdMembers } from '../../support/cluster/etcd-leash.ts';
 import { addDomain, cli, succeeds } from '../../support/cluster/run-cluster.ts';
-import { copiesOf, ownersOf } from '../../support/cluster/two-copies.ts';
+import { findCopies, findOwners } from '../../support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../../support/cluster/waiting-messages.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -24,7 +24,7 @@ import { LAST_RELEASE, releasedProgram } from './releases.ts';
 const WITHIN_MS = 300_000;
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-released-'));
-const unleash = leashEtcd(folder);
+const unleash = startWatchdog(folder);
 const gateways: Gateway[] = [];
 /** The spool ids of the waiting messages. */
 const waiting: string[] = [];
@@ -84,10 +84,10 @@ async function leaveWaiting(label: string): Promise<void> {
 async function onTwoDisks(): Promise<void> {
   for (const id of waiting)
     await eventually(async () => {
-      const owners = ownersOf(gateways, id);
+      const owners = findOwners(gateways, id);
       return (
         owners.length === 1 &&
-        gateways.some((holder) => holder !== owners[0] && copiesOf(holder, id).length > 0)
+        gateways.some((holder) => holder !== owners[0] && findCopies(holder, id).length > 0)
       );
     });
 }
@@ -120,7 +120,7 @@ before(async () => {
 });
 after(async () => {
   for (const gateway of gateways) await gateway.stop();
-  for (const { layout } of gateways) await stopEngines(layout);
+  for (const { layout } of gateways) await stopEtcdMembers(layout);
   for (const gateway of gateways) await gateway.remove();
   unleash();
   rmSync(folder, { recursive: true, force: true });
@@ -160,7 +160,7 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
       await succeeds(
         cli(gateway.settingsFile, 'queue', 'retry', '--domain', 'later.example', '--reason', 'test'),
       );
-      for (const { holdId } of await gateway.admin.query<HeldRow[]>('queue.held'))
+      for (const { holdId } of await gateway.admin.query<QuarantineRow[]>('queue.held'))
         await succeeds(
           cli(gateway.settingsFile, 'quarantine', 'release', holdId, '--skip-rule', '--reason', 'test'),
         );
@@ -173,7 +173,7 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
     ];
     await eventually(async () => subjects().length >= waiting.length);
     await eventually(async () =>
-      waiting.every((id) => gateways.every((holder) => copiesOf(holder, id).length === 0)),
+      waiting.every((id) => gateways.every((holder) => findCopies(holder, id).length === 0)),
     );
     assert.equal(new Set(subjects()).size, waiting.length);
     assert.equal(subjects().length, waiting.length);

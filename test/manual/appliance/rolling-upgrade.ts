@@ -101,9 +101,9 @@ async function withMail(t: TestContext, doing: () => Promise<void>): Promise<voi
     ...ports,
   ];
   const child = spawn('ip', words, { stdio: ['pipe', 'pipe', 'inherit'] });
-  const said = text(child.stdout);
+  const output = text(child.stdout);
   await doing().finally(() => child.stdin.end());
-  const flow: MailFlow = JSON.parse(await said);
+  const flow: MailFlow = JSON.parse(await output);
   t.diagnostic(JSON.stringify(flow));
   assert.ok(flow.triedAgain > 0 && flow.accepted.every((count) => count > 0));
   assert.deepEqual([flow.lost, flow.refusedForGood, flow.twice], [0, 0, []]);
@@ -180,9 +180,9 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
     writeFileSync(join(source, 'Packages'), execFileSync('dpkg-scanpackages', ['.'], { cwd: source }));
     on(2, 'echo "deb [trusted=yes] file:/srv/apt ./" >/etc/apt/sources.list && apt-get update');
     await withMail(t, async () => {
-      const said = await upgrade(0, '0.1.3 --minutes 10 --reason "the new release"');
-      t.diagnostic(said);
-      assert.match(said, /this gateway is not responding.*is complete\nexit 0/s);
+      const output = await upgrade(0, '0.1.3 --minutes 10 --reason "the new release"');
+      t.diagnostic(output);
+      assert.match(output, /this gateway is not responding.*is complete\nexit 0/s);
     });
     assert.deepEqual([...installed(), ...running()], Array(6).fill('0.1.3'));
     await headsAreEqual();
@@ -193,9 +193,9 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
     offer(broken('0.1.4', 'DEBIAN/preinst', '#!/bin/sh\necho "no room for it" >&2; exit 1\n'));
     await says(0, 'sealgate cluster upgrade --dry-run && echo possible', /possible/);
     await withMail(t, async () => {
-      const said = await upgrade(1, '0.1.4 --reason broken');
+      const output = await upgrade(1, '0.1.4 --reason broken');
       assert.match(
-        said,
+        output,
         /has stopped at gateway-1, step install: apt has failed: .*no room for it.*\nexit 1/,
       );
       assert.match(on(2, 'sealgate status || true'), /upgrade to 0\.1\.4 has stopped at gateway-1/);
@@ -212,11 +212,11 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
     await withMail(t, async () => {
       await says(2, 'sealgate trace', /gateway-3/);
       on(0, 'sealgate cluster drain gateway-3 --reason "new disks"');
-      const said = upgrade(0, '0.1.5 --reason "by hand"');
+      const output = upgrade(0, '0.1.5 --reason "by hand"');
       await says(2, 'sealgate cluster upgrade', /install version 0\.1\.5 on gateway-2 now/);
       assert.match(on(1, `curl -s 127.0.0.1:${portOf(1, 1)}/readyz`), /"ready":false/);
       on(1, `dpkg -i --force-confold /${FOLDER}/${basename(file)}`);
-      assert.match(await said, /is complete\nexit 0/);
+      assert.match(await output, /is complete\nexit 0/);
     });
     assert.deepEqual(running(), ['0.1.5', '0.1.5', '0.1.5']);
     const ready = machines.map(
@@ -230,9 +230,9 @@ describe('sealgate cluster upgrade', { timeout: 3_600_000 }, () => {
   it('stops at a gateway that does not come back, while the others keep handling mail', async (t) => {
     offer(broken('0.1.6', 'usr/lib/sealgate/dist/main.js', 'process.exit(1);\n'));
     await withMail(t, async () => {
-      const said = await upgrade(1, '0.1.6 --minutes 1 --reason "does not start"');
+      const output = await upgrade(1, '0.1.6 --minutes 1 --reason "does not start"');
       assert.match(
-        said,
+        output,
         /has stopped at gateway-1, step install: it is not responding to gateway-[23], after 1 min/,
       );
     });

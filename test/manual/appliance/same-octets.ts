@@ -13,13 +13,13 @@ function build(place: string, umask: string, env: Record<string, string>): strin
   mkdirSync(clone, { recursive: true });
   // The build script itself needs packages. Those that it ships are installed afresh.
   const steps = `umask ${umask} && git clone -q "$0" . && cp -al "$0/node_modules" . && exec "$1" deploy/debian/make-package.ts`;
-  const said = execFileSync('sh', ['-c', steps, process.cwd(), process.execPath], {
+  const output = execFileSync('sh', ['-c', steps, process.cwd(), process.execPath], {
     cwd: clone,
     env: { ...process.env, ...env },
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  return said.trim().split('\n').at(-1)!;
+  return output.trim().split('\n').at(-1)!;
 }
 
 /** The files that differ, for the failure message. */

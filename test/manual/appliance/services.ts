@@ -9,7 +9,7 @@ const EXPOSURE_MAX = 2;
 /** Runs as root, because it installs packages. */
 const WITHOUT_SANDBOX = 'sealgate-upgrade@.service';
 const USERS = ['ledger', 'keys', 'send', 'protect', 'fetch', 'validate', 'web', 'receive'];
-const WHY = '--reason test';
+const REASON = '--reason test';
 const NEW_CERTIFICATE = (name: string): string =>
   `(umask 077; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=${name} -addext subjectAltName=DNS:gateway.example.org -keyout ${name}.key -out ${name}.pem 2>/dev/null)`;
 
@@ -94,7 +94,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.says(`journalctl -u sealgate-web --grep 'First sign-in'`, /name admin, password/);
     assert.match(run('cat /proc/net/tcp'), /0100007F:1F90 /);
     assert.doesNotMatch(run('cat /proc/net/tcp /proc/net/tcp6'), /: 0{8,32}:/); // On all addresses.
-    for (const way of ['smime', 'openpgp']) run(`sealgate try-out send ${way}`);
+    for (const method of ['smime', 'openpgp']) run(`sealgate try-out send ${method}`);
     await gateway.says('sealgate try-out | grep -c partner.example', /^2$/m);
   });
 
@@ -134,7 +134,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run('systemctl kill --signal=KILL sealgate-keys');
     await gateway.ready();
     const hung = gateway.pidOf('sealgate-fetch');
-    run(`kill -STOP ${hung}; sealgate system restart fetch ${WHY}`);
+    run(`kill -STOP ${hung}; sealgate system restart fetch ${REASON}`);
     await gateway.ready();
     assert.notEqual(gateway.pidOf('sealgate-fetch'), hung);
     const before = gateway.pidOf('sealgate-ledger');
@@ -147,10 +147,10 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('change their own settings, and roll back settings that do not work', async () => {
-    run(`sealgate config set send.mtaSts false ${WHY}`);
+    run(`sealgate config set send.mtaSts false ${REASON}`);
     assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
     await gateway.ready();
-    run(`sealgate config set web.port 2525 ${WHY} || true`);
+    run(`sealgate config set web.port 2525 ${REASON} || true`);
     await gateway.says('journalctl -u sealgate', /restoring the previous ones/);
     await gateway.ready();
     assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /2525/);
@@ -182,7 +182,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
 
   it('change the host name once that is enabled, and revert an unconfirmed change', async () => {
     const before = run('cat /etc/hostname').trim();
-    const trial = `sealgate network try --hostname tried ${WHY}`;
+    const trial = `sealgate network try --hostname tried ${REASON}`;
     assert.throws(() => run(trial));
     run('systemctl enable --now sealgate-network');
     await gateway.says('ls /run/sealgate-network', /network\.sock/);
@@ -207,7 +207,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     assert.match(gateway.journal(), /Admin page +https:\/\/127\.0\.0\.1:443\//);
     assert.match(as('receive', 'cat /etc/sealgate/page.key'), /denied/);
     await gateway.says('sealgate hsm status', /ready/);
-    run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
+    run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
     const { accepted, arrived } = await (await gateway.mailFlows(25)).end();
     assert.equal(arrived, accepted);
   });
@@ -229,7 +229,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   it('present an uploaded certificate, which no other server can read', async () => {
     const web = gateway.pidOf('sealgate-web');
     const output = run(
-      `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${WHY}`,
+      `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${REASON}`,
     );
     // `web` restarts only after it has answered.
     if (output.includes('the admin UI restarts'))
@@ -241,7 +241,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
 
   it('read documents for content rules, in messages and in dry runs', async () => {
     gateway.write('root/rules.json', RULES);
-    run(`sealgate policy draft /root/rules.json && sealgate policy publish ${WHY}`);
+    run(`sealgate policy draft /root/rules.json && sealgate policy publish ${REASON}`);
     send('bob@partner.example', DOCUMENT_MAIL);
     assert.match(run('sealgate policy explain --message /root/mail'), /found in the PDF/);
     await gateway.says('sealgate quarantine list', /found in the PDF/);
@@ -260,7 +260,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   it('sign in to a smart host with a password that only `web` and `send` can read', async () => {
     gateway.write('/root/relay.cjs', RELAY);
     run(`systemd-run -u relay ${NODE} /root/relay.cjs; printf 'open sesame' >/root/password`);
-    run(`sealgate routes set-password relay.example --password-file /root/password ${WHY}`);
+    run(`sealgate routes set-password relay.example --password-file /root/password ${REASON}`);
     send('erin@relay.example');
     await gateway.says('journalctl -u relay', /sent with open sesame/);
     const [file] = run('ls -d /var/lib/sealgate/route-passwords/*').split('\n');
@@ -280,26 +280,26 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('trust the public roots, import files and send a report', async () => {
-    run(`sealgate roots set --url none ${WHY} && sealgate roots enable ${WHY}`);
+    run(`sealgate roots set --url none ${REASON} && sealgate roots enable ${REASON}`);
     assert.match(run('sealgate roots status'), /on: \d\d+ trusted/);
     gateway.write('root/passwords.csv', 'recipient,password\nerin@relay.example,correct horse battery\n');
-    run(`sealgate pdf import-passwords /root/passwords.csv --yes ${WHY}`);
+    run(`sealgate pdf import-passwords /root/passwords.csv --yes ${REASON}`);
     assert.match(run('sealgate pdf list'), /erin@relay\.example/);
-    run(`sealgate report email --to boss@firm.example ${WHY} && sealgate report send ${WHY}`);
+    run(`sealgate report email --to boss@firm.example ${REASON} && sealgate report send ${REASON}`);
     await gateway.says('sealgate queue', /boss@firm\.example/);
   });
 
   it("erase an address from every process's files", async () => {
     const files = 'grep -rlF erin@relay.example /var/lib/sealgate || true';
     assert.match(run(files), /trace\/receive/);
-    run(`sealgate users erase erin@relay.example --confirm erin@relay.example ${WHY}`);
+    run(`sealgate users erase erin@relay.example --confirm erin@relay.example ${REASON}`);
     await gateway.says(files, /^$/);
   });
 
   it('reboot and shut down the machine, and accept mail again afterwards', async () => {
     const earlier = gateway.journal().length;
     for (const action of ['reboot', 'shutdown']) {
-      assert.equal(await gateway.bootAfter(`sealgate system ${action} ${WHY}`), action);
+      assert.equal(await gateway.bootAfter(`sealgate system ${action} ${REASON}`), action);
       await gateway.ready();
       await gateway.says('sealgate system status', /\brunning\b/);
     }
@@ -314,9 +314,9 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     await gateway.restart();
     run('sealgate webmail token');
     const [key] = /age1\w+/.exec(run('sealgate backup new-key --out /root/backup.key'))!;
-    run(`sealgate backup set --keys ${key} --to /mnt/backup ${WHY}`);
+    run(`sealgate backup set --keys ${key} --to /mnt/backup ${REASON}`);
     await gateway.says('sealgate backup --json', /"outcome": ?"/);
-    run(`sealgate backup now ${WHY}`);
+    run(`sealgate backup now ${REASON}`);
     await gateway.says(`sealgate backup --json | grep -o '"outcome"' | wc -l`, /^[2-9]$/m);
     assert.doesNotMatch(run('sealgate backup'), /fail/);
     await gateway.says('ls -A /var/lib/sealgate/unpacked | wc -l', /^0$/m);
@@ -331,8 +331,8 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('were never denied a permission that they need', () => {
-    const said = gateway.journal() + run('sealgate status || true');
-    assert.doesNotMatch(said, /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
+    const output = gateway.journal() + run('sealgate status || true');
+    assert.doesNotMatch(output, /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED).*/);
   });
 
   it('warn about a new certificate that only root can read, and present it after a restart', async () => {

@@ -19,7 +19,7 @@ const SERVICE_ADDRESS = '192.0.2.10';
 const CLIENT = '192.0.2.99';
 const DMZ = '192.0.2.80';
 const DATA = '/var/lib/sealgate';
-const WHY = '--reason test';
+const REASON = '--reason test';
 const WAIT_MS = 180_000;
 const DENIED = /.*(EACCES|EPERM|EROFS|ERR_ACCESS_DENIED|not permitted).*/;
 
@@ -88,8 +88,8 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     await first.restart(gatewaySettings('gateway-1', first.address));
     await first.says('sealgate webmail servers', /no webmail server/);
     first.write('root/rules.yaml', WEBMAIL_RULES);
-    first.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${WHY}`);
-    first.run(`sealgate cluster init ${WHY}`);
+    first.run(`sealgate domains add firm.example; sealgate domains recipients firm.example none ${REASON}`);
+    first.run(`sealgate cluster init ${REASON}`);
     await first.ready();
     second = await addMachine('192.0.2.2');
     second.run('systemctl stop sealgate');
@@ -97,7 +97,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     const { token } = JSON.parse(first.run('sealgate cluster token --json'));
     second.run(`sealgate cluster join ${first.address}:2528 ${token}`);
     await second.restart();
-    first.run(`sealgate cluster address set --addresses ${SERVICE_ADDRESS}/24 ${WHY}`);
+    first.run(`sealgate cluster address set --addresses ${SERVICE_ADDRESS}/24 ${REASON}`);
     await first.says('sealgate cluster address && echo healthy', /^healthy$/m);
   });
   after(async () => {
@@ -108,11 +108,11 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
 
   it('starts on both gateways when it is switched on, under its own user and on port 443', async (t) => {
     for (const gateway of [first, second]) assert.equal(gateway.pidOf('sealgate-webmail'), '0');
-    t.diagnostic(first.run(`sealgate webmail enable --url https://${WEBMAIL_NAME}/ ${WHY}`));
+    t.diagnostic(first.run(`sealgate webmail enable --url https://${WEBMAIL_NAME}/ ${REASON}`));
     await serversHold(first, 2, 0);
     t.diagnostic(
       first.run(
-        `sealgate system upload-certificate webmail /root/mail.pem /root/mail-key.pem --shared ${WHY}`,
+        `sealgate system upload-certificate webmail /root/mail.pem /root/mail-key.pem --shared ${REASON}`,
       ),
     );
     for (const gateway of [first, second]) {
@@ -126,7 +126,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
 
   it('delivers messages to both, and serves them on the service address', async () => {
     await first.ready();
-    first.run(`sealgate policy draft /root/rules.yaml && sealgate policy publish ${WHY}`);
+    first.run(`sealgate policy draft /root/rules.yaml && sealgate policy publish ${REASON}`);
     await recipients.send(`${first.address}:587`, 'mia@patient.example', 'Your values are normal.');
     await recipients.send(`${second.address}:587`, 'noah@patient.example', 'Please call the ward.');
     await serversHold(first, 2, 2);
@@ -137,7 +137,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     await first.says('sealgate cluster address && echo healthy', /^healthy$/m);
     const [holder, other] = holderFirst();
     other.run(
-      `sealgate config set webmail '{builtIn: true, address: ${other.address}, port: 443}' --local ${WHY}`,
+      `sealgate config set webmail '{builtIn: true, address: ${other.address}, port: 443}' --local ${REASON}`,
     );
     await other.says('ss -ltn', new RegExp(`${other.address}:443 `));
     await other.ready();
@@ -148,7 +148,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     assert.match(recipients.read(SERVICE_ADDRESS, 'mia@patient.example'), /Your values are normal\./);
     holder.run('systemctl unmask --runtime sealgate-webmail');
     await holder.restart();
-    other.run(`sealgate config unset webmail --local ${WHY}`);
+    other.run(`sealgate config unset webmail --local ${REASON}`);
     await other.says('ss -ltn', /0\.0\.0\.0:443 /);
     await other.ready();
   });
@@ -191,7 +191,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
     first.run('systemctl daemon-reload');
     await first.restart();
     const [key] = /age1\w+/.exec(first.run('sealgate backup new-key --out /root/backup.key'))!;
-    first.run(`sealgate backup set --keys ${key} --to /mnt/backup ${WHY}`);
+    first.run(`sealgate backup set --keys ${key} --to /mnt/backup ${REASON}`);
     await first.says(
       `rm -rf /root/restored; sealgate restore /mnt/backup --key /root/backup.key --data /root/restored --settings /root/restored.yaml && ls /root/restored/webmail`,
       /link-key\.pem/,
@@ -245,7 +245,7 @@ describe('webmail on Debian machines', { timeout: 3_600_000 }, () => {
 
   it('stops on both gateways when it is switched off', async () => {
     // It is refused while the new server is still catching up.
-    await first.says(`sealgate webmail disable ${WHY} && echo disabled`, /^disabled$/m);
+    await first.says(`sealgate webmail disable ${REASON} && echo disabled`, /^disabled$/m);
     for (const gateway of [first, second])
       await gateway.says('systemctl is-active sealgate-webmail', /^inactive/);
     await recipients.send(`${first.address}:587`, 'olga@patient.example', 'Your appointment is on Monday.');

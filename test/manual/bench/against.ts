@@ -15,7 +15,7 @@ import { gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { type CountingSink, countingSink, type Load, throughput } from './mail-load.ts';
 import { ROUNDS, scaled } from './scale.ts';
-import { importSmimePeople, incomingFile, makeSmimePeople } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-people.ts';
 
 const LONG_ROUNDS = 3 * ROUNDS;
 const MAILS = scaled(1000);
@@ -66,7 +66,7 @@ function settingsOf(ca: MailAuthority, openPgpKey: string): Setting[] {
     },
     {
       rules: protectedBy('smime'),
-      furnish: (gateway) => importSmimePeople(gateway, ca),
+      furnish: (gateway) => importSmimeUsers(gateway, ca),
       measures: [
         { id: 'P3', ...smime(2048) },
         { id: 'P4', ...smime(3072) },
@@ -108,7 +108,7 @@ export async function benchAgainst(name: string): Promise<BenchRow[]> {
   await using sink = await countingSink();
   using home = gpgHome();
   using ca = mailAuthority();
-  makeSmimePeople(ca);
+  createSmimeUsers(ca);
   const rows: BenchRow[] = [];
   for (const { rules, furnish, measures } of settingsOf(ca, home.publicKey)) {
     await using product = await benchGateway(sink.port, rules, {}, PROGRAM);

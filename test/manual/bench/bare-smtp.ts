@@ -105,7 +105,9 @@ export async function bareConnection(port: number): Promise<BareConnection> {
   await replies(1);
   return {
     async send({ from, to }, content) {
-      socket.write(`MAIL FROM:<${from}>\r\n${to.map((one) => `RCPT TO:<${one}>\r\n`).join('')}DATA\r\n`);
+      socket.write(
+        `MAIL FROM:<${from}>\r\n${to.map((address) => `RCPT TO:<${address}>\r\n`).join('')}DATA\r\n`,
+      );
       await replies(to.length + 2);
       socket.cork();
       for (const piece of content) socket.write(piece);

@@ -60,20 +60,20 @@ export async function benchGateway(
 
 /** Sets up the benchmark's domain and rules. */
 export async function furnish(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'bench' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'bench' });
   await publish(gateway, rules);
 }
 
 export async function publish({ admin }: Gateway, rules: RuleSet['rules']): Promise<void> {
   const state = await admin.query<{ version: number }>('policy.state');
-  const book: RuleSet = { version: 1, commands: {}, rules };
-  await admin.change('policy.saveDraft', { book, version: state.version, reason: 'bench' });
+  const ruleSet: RuleSet = { version: 1, commands: {}, rules };
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version: state.version, reason: 'bench' });
   const draft = await admin.query<{ version: number }>('policy.state');
-  await admin.change('policy.publish', { version: draft.version, reason: 'bench' });
+  await admin.mutate('policy.publish', { version: draft.version, reason: 'bench' });
 }
 
 export async function importFile(gateway: Gateway, path: string, password = ''): Promise<void> {
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: path,
     base64: readFileSync(path).toString('base64'),
     password,

@@ -1,7 +1,7 @@
 /** Fills a running gateway's event log directly, which is far quicker than its API. */
 import { randomUUID } from 'node:crypto';
 import type { NewEvent } from '#consensus/event-log.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 
 const BATCH = 100;
@@ -14,7 +14,7 @@ export async function record(
   to: number,
   draftOf: (n: number) => NewEvent,
 ): Promise<void> {
-  const ledger = ledgerClient(layout.ledgerSocket);
+  const ledger = createLedgerClient(layout.ledgerSocket);
   for (let n = from; n < to; ) {
     const appended: Promise<unknown>[] = [];
     while (n < to && appended.length < BATCHES_AT_ONCE) {

@@ -1,6 +1,6 @@
 /** Texts for the content benchmark: what people write, and what makes a matcher work hardest. */
 
-const LETTER = `Dear Ms Okafor,\r
+const MESSAGE_TEXT = `Dear Ms Okafor,\r
 \r
 thank you for your message of 12 March 2026. We have moved the meeting to room 4.17, and the agenda now\r
 includes the budget for the new wing. Herr Müller wird die Übersicht für das nächste Quartal vorstellen,\r
@@ -13,7 +13,7 @@ If anything is unclear, please call +44 20 7946 0958 and quote order 48213907. K
 const repeated = (unit: string, size: number): string =>
   unit.repeat(Math.ceil(size / unit.length)).slice(0, size);
 
-export const prose = (size: number): string => repeated(LETTER, size);
+export const prose = (size: number): string => repeated(MESSAGE_TEXT, size);
 
 export const table = (size: number): string =>
   repeated(

@@ -74,7 +74,7 @@ const MAIL: MailFacts = {
 };
 
 export async function bench(): Promise<BenchRow[]> {
-  const book = ruleSet();
+  const benchRules = ruleSet();
   const recipients: RecipientFacts[] = Array.from({ length: RECIPIENTS }, (_, n) => ({
     address: `someone-${n}@partner.example`,
     isOurs: false,
@@ -86,7 +86,7 @@ export async function bench(): Promise<BenchRow[]> {
   const decide = (): number => {
     const started = performance.now();
     const mail = { ...MAIL }; // A new one each time, so that nothing is cached.
-    for (const recipient of recipients) planRecipient(book, mail, recipient);
+    for (const recipient of recipients) planRecipient(benchRules, mail, recipient);
     return performance.now() - started;
   };
   for (let i = 0; i < 50; i++) decide(); // Warms up the JIT compiler.

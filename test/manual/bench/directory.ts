@@ -6,10 +6,10 @@ import { peakMb, resetPeak, residentMb } from './process-memory.ts';
 import { scaled } from './scale.ts';
 import { elapsedMs } from './stopwatch.ts';
 
-const PEOPLE = scaled(20_000);
+const USER_COUNT = scaled(20_000);
 const TEAM = 50;
 
-const person = (n: number): string =>
+const userLdif = (n: number): string =>
   [
     `dn: uid=p${n},${LDAP_BASE}\nobjectClass: inetOrgPerson\nuid: p${n}\ncn: Person ${n}\nsn: ${n}`,
     `mail: person.${n}@example.org\ndepartmentNumber: ${n % 40}\ntitle: Title ${n % 500}\n\n`,
@@ -25,8 +25,8 @@ const team = (n: number): string =>
 export async function bench(): Promise<BenchRow[]> {
   await using cleanup = new AsyncDisposableStack();
   const slapd = cleanup.adopt(await startSlapd(), (server) => server.stop());
-  slapd.add(Array.from({ length: PEOPLE }, (_, n) => person(n)).join(''));
-  slapd.add(Array.from({ length: PEOPLE / TEAM }, (_, n) => team(n)).join(''));
+  slapd.add(Array.from({ length: USER_COUNT }, (_, n) => userLdif(n)).join(''));
+  slapd.add(Array.from({ length: USER_COUNT / TEAM }, (_, n) => team(n)).join(''));
   await using directory = await ldapDirectory({
     servers: [slapd.url],
     user: LDAP_ADMIN,
@@ -35,7 +35,7 @@ export async function bench(): Promise<BenchRow[]> {
   const idleMb = residentMb(process.pid);
   resetPeak(process.pid);
   const firstMs = await elapsedMs(directory.sync);
-  const what = `directory of ${PEOPLE.toLocaleString('en')} users`;
+  const what = `directory of ${USER_COUNT.toLocaleString('en')} users`;
   return [
     figureOf('P32', `${what}, first sync`, 's', [firstMs / 1000]),
     figureOf('P32', `${what}, first sync: memory above idle`, 'MB', [peakMb(process.pid) - idleMb]),

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { disclosureDecider, disclosureStream } from '#domain/admin/audit/disclosure.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import type { ErasurePreview } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, processesOf, SENDER } from './bench-gateway.ts';
@@ -34,7 +34,7 @@ function eventAt(n: number) {
       isOwn && n > 0
         ? ({ type: 'PersonChanged', ...fields } as const)
         : ({ type: 'PersonEnrolled', address, ...fields } as const);
-    return toNewEvent(personDecider, personStream(address), event, meta, 0);
+    return toNewEvent(userDecider, userStream(address), event, meta, 0);
   }
   const reason = `asked for by ${n % 100 === 0 ? ADDRESS : `person.${n % USERS}@example.org`}`;
   const event = { type: 'DataExported', what: 'certificates.export', about: '', at } as const;
@@ -73,12 +73,12 @@ export async function bench(): Promise<BenchRow[]> {
   }
   const preview = () => admin.query<ErasurePreview>('erasure.preview', { address: ADDRESS });
   await record(gateway, 0, EVENTS, eventAt);
-  await admin.change('people.enroll', { address: SENDER, name: '' });
+  await admin.mutate('people.enroll', { address: SENDER, name: '' });
   await sendLoad(sink, load);
   const rows = [
     ...(await measured('preview', async () => assert.ok((await preview()).events >= OWN_EVENTS))),
     ...(await measured('erasure', () =>
-      admin.change('erasure.erase', { address: ADDRESS, confirm: ADDRESS, reason: 'bench' }),
+      admin.mutate('erasure.erase', { address: ADDRESS, confirm: ADDRESS, reason: 'bench' }),
     )),
   ];
   assert.equal((await preview()).events, 0);

@@ -44,7 +44,7 @@ export async function bench(): Promise<BenchRow[]> {
     ];
   }
   const expectAdded = (procedure: string, count: number) => async () =>
-    assert.equal((await admin.change<FileImport>(procedure, { base64 })).added.count, count);
+    assert.equal((await admin.mutate<FileImport>(procedure, { base64 })).added.count, count);
   return [
     ...(await measured('preview', expectAdded('directory.preview', USERS))),
     ...(await measured('import', expectAdded('directory.import', USERS))),

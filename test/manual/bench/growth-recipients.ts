@@ -2,7 +2,12 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';
-import { DAY, type Made, pem, person } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  pem,
+  type TestCertificate,
+  userCertificate,
+} from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, median } from './bench-row.ts';
 import { type Costs, carry, mailCost, type Stand, slopeRow, type Traffic } from './growth-cost.ts';
@@ -24,7 +29,7 @@ const DECRYPTED = /status=decrypted/;
 
 const partners = (count: number): string[] => Array.from({ length: count }, (_, n) => addressOfPartner(n));
 
-const people = (count: number): string[] =>
+const addresses = (count: number): string[] =>
   Array.from({ length: count }, (_, n) => `person-${n}@example.org`);
 
 type Kind = (recipients: number, mails: number) => Traffic;
@@ -46,14 +51,18 @@ function incoming(ca: MailAuthority): Kind {
   const sign = `cms -sign -crlfeol -in plain -signer bob.pem -inkey bob.key -from ${PARTNER} -to all@example.org`;
   ca.run(...`${sign} -subject Minutes -out signed`.split(' '));
   const mail = Buffer.from(withCrLf(readFileSync(ca.at('signed'), 'latin1')), 'latin1');
-  return (count, mails) => ({ from: PARTNER, to: people(count), mail, mails, isIncoming: true });
+  return (count, mails) => ({ from: PARTNER, to: addresses(count), mail, mails, isIncoming: true });
 }
 
 /** Encrypted by an external sender for each internal user's own key. */
-async function encryptedForEach({ gateway }: Stand, ca: MailAuthority, issuer: Made): Promise<Kind> {
+async function encryptedForEach(
+  { gateway }: Stand,
+  ca: MailAuthority,
+  issuer: TestCertificate,
+): Promise<Kind> {
   const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 365 * DAY];
-  const files = people(MOST).map((address) => {
-    const { certificate, key } = person(issuer, {
+  const files = addresses(MOST).map((address) => {
+    const { certificate, key } = userCertificate(issuer, {
       name: address,
       mail: [address],
       usage: ['keyAgreement'],
@@ -66,7 +75,7 @@ async function encryptedForEach({ gateway }: Stand, ca: MailAuthority, issuer: M
   writeFileSync(ca.at('people.pem'), files.join(''));
   await importFile(gateway, ca.at('people.pem'));
   return (count, mails) => {
-    const to = people(count);
+    const to = addresses(count);
     const encrypt = `cms -encrypt -aes256 -binary -in signed -from ${PARTNER} -to all@example.org -subject Minutes`;
     const text = ca.run(...encrypt.split(' '), ...to.map((address) => `${address}.pem`)).toString('latin1');
     const mail = Buffer.from(withCrLf(text), 'latin1');
@@ -77,7 +86,7 @@ async function encryptedForEach({ gateway }: Stand, ca: MailAuthority, issuer: M
 /** The same in OpenPGP, without a signature. */
 async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
   const keys: PrivateKey[] = [];
-  for (const email of people(MOST))
+  for (const email of addresses(MOST))
     keys.push((await generateKey({ userIDs: [{ email }], format: 'object' })).privateKey);
   writeFileSync(path, keys.map((key) => key.armor()).join('\n'));
   await importFile(gateway, path);
@@ -96,7 +105,7 @@ async function openPgpForEach({ gateway }: Stand, path: string): Promise<Kind> {
     mailTo.set(count, Buffer.from(withCrLf(lines.join('\n'))));
   }
   return (count, mails) => ({
-    ...{ from: PARTNER, to: people(count), mail: mailTo.get(count) as Buffer },
+    ...{ from: PARTNER, to: addresses(count), mail: mailTo.get(count) as Buffer },
     ...{ mails: Math.ceil(mails / 2), isIncoming: true, arrivesAs: DECRYPTED },
   });
 }

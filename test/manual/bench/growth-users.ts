@@ -2,7 +2,7 @@
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import { PARTNER } from './bench-gateway.ts';
 import type { BenchRow } from './bench-row.ts';
 import { byOperator, record } from './bulk-events.ts';
@@ -15,13 +15,13 @@ import { scaled } from './scale.ts';
 const SIZES = [3000, 30_000].map(scaled);
 const MAILS = 400;
 
-const addressOfPerson = (n: number): string => `person-${n}@example.org`;
+const userAddress = (n: number): string => `person-${n}@example.org`;
 
 function enrolment(n: number): NewEvent {
-  const address = addressOfPerson(n);
-  const person = { address, name: `Person ${n}`, language: 'en', at: Date.now() } as const;
-  const event = encodeEvent(personDecider, { type: 'PersonEnrolled', ...person });
-  return { ...byOperator(), stream: personStream(address), ...event };
+  const address = userAddress(n);
+  const user = { address, name: `Person ${n}`, language: 'en', at: Date.now() } as const;
+  const event = encodeEvent(userDecider, { type: 'PersonEnrolled', ...user });
+  return { ...byOperator(), stream: userStream(address), ...event };
 }
 
 const between = (from: string, to: string): Traffic => ({
@@ -45,10 +45,10 @@ export async function bench(): Promise<BenchRow[]> {
     await stand.gateway.stop();
     await stand.gateway.start();
     const toPartner = between(BY_SMIME, addressOfPartner(size - 1));
-    const toPerson = { ...between(PARTNER, addressOfPerson(size - 1)), isIncoming: true };
-    for (const traffic of [toPartner, toPerson]) await carry(stand, traffic);
+    const toUser = { ...between(PARTNER, userAddress(size - 1)), isIncoming: true };
+    for (const traffic of [toPartner, toUser]) await carry(stand, traffic);
     out.set(size, await mailCost(`${size} internal and external users, S/MIME`, stand, toPartner));
-    incoming.set(size, await mailCost(`${size} internal and external users, incoming`, stand, toPerson));
+    incoming.set(size, await mailCost(`${size} internal and external users, incoming`, stand, toUser));
   }
   return [
     slopeRow('internal and external users, S/MIME', out),

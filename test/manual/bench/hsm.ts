@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { hsmClient } from '#node/pki/hsm/client.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createHsmClient } from '#node/pki/hsm/client.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { alternate, type BenchRow, figureOf, rowOf } from './bench-row.ts';
@@ -50,7 +50,7 @@ async function signatures(): Promise<BenchRow[]> {
     stdio: 'ignore',
     env: { ...process.env, DELAY_FILE: delay },
   });
-  const client = hsmClient(layoutOf(data), START_MS);
+  const client = createHsmClient(dataLayout(data), START_MS);
   const ended = once(gateway, 'exit');
   const stop = async (): Promise<void> => {
     gateway.kill('SIGTERM');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { directorySchema } from '#domain/users/directories.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
@@ -17,7 +17,7 @@ export async function ldapDirectory(settings: object, rewrite = (search: Directo
     searchDirectory: (search: DirectorySearch) =>
       searchDirectory(rewrite(search), allowedRanges(['127.0.0.0/8'])),
   };
-  const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
+  const directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
   await directories.set({ settings: directorySchema.parse({ name: 'x', ...settings }) }, stage.by('cli'));
   return {
     models: stage.parts.models,

@@ -11,7 +11,7 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { decodeRecord, encodeCanonical, recordOf } from '#consensus/event-codec.ts';
+import { buildRecord, decodeRecord, encodeCanonical } from '#consensus/event-codec.ts';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import { testKeys, testSigner } from '../../support/consensus/scratch-log.ts';
@@ -79,7 +79,7 @@ async function fill(folder: string, flat: string, events: number): Promise<void>
   const file = createWriteStream(flat);
   for await (const piece of log.readPieces(1n)) {
     for (const event of piece) {
-      const record = recordOf(encodeCanonical(event), event.hash, event.signature);
+      const record = buildRecord(encodeCanonical(event), event.hash, event.signature);
       const length = Buffer.alloc(4);
       length.writeUInt32BE(record.length);
       file.write(length);

@@ -47,9 +47,9 @@ export async function countingSink(): Promise<CountingSink> {
   let lastAtMs = 0;
   child.stdout.on('data', (piece: Buffer) => {
     const all = [...piece.toString('latin1').matchAll(/mesg=(\d+)/g)];
-    const told = Number(all.at(-1)?.[1] ?? count);
-    if (told > count) lastAtMs = performance.now();
-    count = told;
+    const reported = Number(all.at(-1)?.[1] ?? count);
+    if (reported > count) lastAtMs = performance.now();
+    count = reported;
   });
   const ended = new Promise((resolve) => child.once('exit', resolve));
   await answering(port, 'smtp-sink');

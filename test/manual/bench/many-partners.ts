@@ -24,7 +24,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -32,9 +32,9 @@ import { until } from '../../support/gateway/until.ts';
 import {
   DAY,
   extension,
-  type Made,
-  make,
+  makeCertificate,
   rfc822,
+  type TestCertificate,
 } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { byOperator, record } from './bulk-events.ts';
 
@@ -44,7 +44,7 @@ const SCHEME = { scheme: 'ecdsa', hash: 'sha256' } as const;
 
 export const addressOfPartner = (n: number): string => `first.last-${n}@partner-${n % 5000}.example`;
 
-function partnerCertificate(n: number, issuer: Made, nowMs: number): X509Certificate {
+function partnerCertificate(n: number, issuer: TestCertificate, nowMs: number): X509Certificate {
   const modulus = randomBytes(MODULUS_BYTES);
   modulus[0]! |= 0x80;
   modulus[MODULUS_BYTES - 1]! |= 1;
@@ -86,7 +86,7 @@ function partnerCertificate(n: number, issuer: Made, nowMs: number): X509Certifi
 
 /** As in an administrator's bulk import. */
 function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
-  const facts = factsOfCertificate(certificate, null);
+  const facts = toCertificateFacts(certificate, null);
   const event = { type: 'CertificateImported', origin: 'operator', ...facts, at: atMs } as const;
   const stream = certificateStream(certificate.sha256);
   const by = { atMs, actor: 'operator/bench', reason: 'bench' };
@@ -94,9 +94,15 @@ function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
 }
 
 /** An external CA that the gateway trusts. */
-export async function trustedAuthority(gateway: Gateway): Promise<Made> {
+export async function trustedAuthority(gateway: Gateway): Promise<TestCertificate> {
   const at = Date.now();
-  const made = make({ name: 'Partners', ca: true, usage: ['keyCertSign'], notBefore: 0, notAfter: at * 2 });
+  const made = makeCertificate({
+    name: 'Partners',
+    ca: true,
+    usage: ['keyCertSign'],
+    notBefore: 0,
+    notAfter: at * 2,
+  });
   const { sha256, der, notAfterMs: notAfter } = made.certificate;
   const facts = { sha256, der: toBase64Url(der), subject: 'CN=Partners', notAfter, at };
   const event = encodeEvent(trustAnchorDecider, { type: 'TrustAnchorAdded', ...facts });
@@ -105,7 +111,12 @@ export async function trustedAuthority(gateway: Gateway): Promise<Made> {
 }
 
 /** Adds certificates for the external users numbered [from, to). Earlier ones are already known. */
-export async function addPartners(gateway: Gateway, issuer: Made, from: number, to: number): Promise<void> {
+export async function addPartners(
+  gateway: Gateway,
+  issuer: TestCertificate,
+  from: number,
+  to: number,
+): Promise<void> {
   const nowMs = Date.now();
   await record(gateway, from, to, (n) => arrivalOf(partnerCertificate(n, issuer, nowMs), nowMs));
   const known = (): Promise<{ total: number }> => gateway.admin.query('certificates.list', { search: '' });

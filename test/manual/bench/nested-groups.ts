@@ -17,7 +17,7 @@ const LEVELS = ['Nurses', 'Ward', 'Clinic', 'House'];
 const SEATS = MEMBERS + LEVELS.length - 1;
 const STAFF = `OU=Staff,${AD_BASE}`;
 
-const person = (n: number): string =>
+const userLdif = (n: number): string =>
   `dn: CN=p${n},${STAFF}\nobjectClass: user\nsAMAccountName: p${n}\nuserAccountControl: 544\nmail: p${n}@example.org\n\n`;
 
 function group(name: string, level: number): string {
@@ -38,8 +38,8 @@ const inParts = (asked: DirectorySearch): DirectorySearch => ({
 });
 
 export async function bench(): Promise<BenchRow[]> {
-  const people = Array.from({ length: SEATS + 1 }, (_, n) => person(n)); // The last one is in no group.
-  const ldif = [`dn: ${STAFF}\nobjectClass: organizationalUnit\n\n`, ...people, ...LEVELS.map(group)];
+  const users = Array.from({ length: SEATS + 1 }, (_, n) => userLdif(n)); // The last one is in no group.
+  const ldif = [`dn: ${STAFF}\nobjectClass: organizationalUnit\n\n`, ...users, ...LEVELS.map(group)];
   const samba = await startSamba(ldif.join(''));
   const settings = {
     ...{ servers: [samba.secureUrl], authority: samba.certificate, user: AD_ADMIN },
@@ -51,10 +51,10 @@ export async function bench(): Promise<BenchRow[]> {
     const started = performance.now();
     const { seats } = await ldap.sync();
     const seconds = (performance.now() - started) / 1000;
-    const { directory, people } = ldap.models;
-    assert.deepEqual([seats?.given.count, people.person(`p${SEATS}@example.org`)], [SEATS, null]);
+    const { directory, users } = ldap.models;
+    assert.deepEqual([seats?.given.count, users.findEnrolled(`p${SEATS}@example.org`)], [SEATS, null]);
     for (let n = 0; n < MEMBERS; n++) {
-      const { groups } = directory.about([`p${n}@example.org`]);
+      const { groups } = directory.getUserFacts([`p${n}@example.org`]);
       assert.deepEqual(
         LEVELS.filter((level) => !groups.includes(level)),
         [],

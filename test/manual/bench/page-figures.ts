@@ -19,8 +19,8 @@ export async function pageFigures(browser: TestBrowser, url: string, what: strin
     const response = await page.goto(url, { waitUntil: 'networkidle' });
     if (!response?.ok() || response.url() !== new URL(url).href)
       throw new Error(`${url} is not shown: ${response?.status()} ${response?.url()}`);
-    const own = responses.filter((one) => one.url().startsWith(new URL(url).origin));
-    const loaded = await Promise.all(own.map((one) => one.body()));
+    const own = responses.filter((response) => response.url().startsWith(new URL(url).origin));
+    const loaded = await Promise.all(own.map((response) => response.body()));
     if (i === 0) sizes.push(loaded.reduce((sum, body) => sum + gzipSync(body).length, 0) / 1024);
     paints.push(Number(await page.evaluate(LARGEST_PAINT)));
     await page.close();

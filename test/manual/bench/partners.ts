@@ -3,10 +3,10 @@
  * and search as you type.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
-import { validateClient } from '#node/pki/revocation/client.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
+import { createValidateClient } from '#node/pki/revocation/client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -35,15 +35,15 @@ async function restarted(gateway: Gateway): Promise<{ seconds: number; mb: numbe
 
 /** Milliseconds per lookup. Each address is looked up for the first time, so nothing is cached. */
 async function lookups(gateway: Gateway): Promise<number[]> {
-  const ledger = ledgerClient(gateway.layout.ledgerSocket);
-  const validate = validateClient(gateway.layout);
+  const ledger = createLedgerClient(gateway.layout.ledgerSocket);
+  const validate = createValidateClient(gateway.layout);
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);
-  const validator = certificateValidator(models, validate, Date.now);
+  const validator = createCertificateValidator(models, validate, Date.now);
   const took = await eachMs(LOOKUPS, async (n) => {
     const address = addressOfPartner((n * 7919) % PARTNERS);
-    const { found, why } = await certificateFor(models, address, validator, Date.now());
-    if (!found) throw new Error(`${address}: ${why}`);
+    const { found, reason } = await findEncryptionCertificate(models, address, validator, Date.now());
+    if (!found) throw new Error(`${address}: ${reason}`);
   });
   await feed.stop();
   ledger.close();

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
@@ -37,7 +37,7 @@ const MAIL = Buffer.from(
 );
 
 function kernel(): Buffer {
-  const octets = octetsOf(MAIL);
+  const octets = toOctets(MAIL);
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
   const made = makePdf({
@@ -53,7 +53,7 @@ function kernel(): Buffer {
     nowMs: Date.now(),
   });
   if ('refused' in made) throw new Error(made.refused);
-  return Buffer.concat([...made.pieces].map((piece) => Uint8Array.from(piece)));
+  return Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece)));
 }
 
 export async function bench(): Promise<BenchRow[]> {

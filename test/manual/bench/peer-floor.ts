@@ -4,14 +4,14 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { heapOptionsOf, mallocOptionsOf } from '#node/host/supervisor/process-memory.ts';
+import { heapOptions, mallocOptions } from '#node/host/supervisor/process-memory.ts';
 import type { Peer } from './peer-haraka.ts';
 
 export async function floorPeer(sinkPort: number): Promise<Peer> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-floor-'));
   const child = fork(new URL('./floor-relay.ts', import.meta.url), [folder, String(sinkPort)], {
-    execArgv: heapOptionsOf('protect'),
-    env: { ...process.env, ...mallocOptionsOf('protect') },
+    execArgv: heapOptions('protect'),
+    env: { ...process.env, ...mallocOptions('protect') },
   });
   const ended = once(child, 'exit');
   const [port] = await once(child, 'message', { signal: AbortSignal.timeout(60_000) });

@@ -4,7 +4,7 @@
  */
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { testBrowser } from '../../support/e2e/browser.ts';
-import { demoPortal, LETTER, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
+import { demoPortal, look, MESSAGE_KEY, valid } from '../../support/node/partners/portal/demo-portal.ts';
 import type { BenchRow } from './bench-row.ts';
 import { pageFigures } from './page-figures.ts';
 
@@ -35,7 +35,9 @@ export async function bench(): Promise<BenchRow[]> {
   const portal = await demoPortal(backEnd);
   const browser = await testBrowser();
   try {
-    await browser.context.addCookies([{ name: `sealgate-portal-${LETTER}`, value: 'good', url: portal.url }]);
+    await browser.context.addCookies([
+      { name: `sealgate-portal-${MESSAGE_KEY}`, value: 'good', url: portal.url },
+    ]);
     return await pageFigures(browser, `${portal.url}/reply`, 'portal: reply page');
   } finally {
     await browser.dispose();

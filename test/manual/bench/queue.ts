@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { queueFileOf } from '#node/storage/queue/queue-header.ts';
+import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { journalPath, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { benchGateway, PARTNER, PASS_THROUGH, SENDER } from './bench-gateway.ts';
@@ -44,7 +44,7 @@ export function fillQueue({ layout }: Gateway, mails: number): void {
   for (let n = 0; n < mails; n++) {
     const spoolId = `test-gateway.1.q${n}`;
     const queueId = `${spoolId}.0.0123456789ab`;
-    writeFileSync(join(layout.queueReady, queueFileOf(queueId)), '');
+    writeFileSync(join(layout.queueReady, queueFileName(queueId)), '');
     const address = `somebody-${n}@down-${n % 100}.example`;
     const answer = 'mail.down.example:25: ECONNREFUSED';
     const state: QueuedState = {

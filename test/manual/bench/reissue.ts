@@ -1,6 +1,6 @@
 /** P31: reissuing many users' certificates with the real log and `keys` process, with new keys and with existing ones. */
 
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { AT, meta, SETTINGS, scratchGateway } from '../../support/node/pki/ca/scratch-gateway.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
@@ -17,14 +17,14 @@ export async function bench(): Promise<BenchRow[]> {
   const gateway = await scratchGateway();
   const rows: BenchRow[] = [];
   try {
-    for (const [name, personKey, people] of KINDS) {
+    for (const [name, userKey, userCount] of KINDS) {
       const issuingKey = { type: 'rsa', bits: 3072 } as const;
-      const ca = certificateAuthority(gateway.ports, { ...SETTINGS, issuingKey, personKey });
+      const ca = createCertificateAuthority(gateway.ports, { ...SETTINGS, issuingKey, userKey });
       await ca.ensure(meta());
       /** Users per second. */
       const issue = async (atMs: number, keepKeys: boolean): Promise<number> => {
         const started = performance.now();
-        for (let from = 0; from < people; from += AT_ONCE) {
+        for (let from = 0; from < userCount; from += AT_ONCE) {
           const part = Array.from({ length: AT_ONCE }, (_, i) => `${name.replace(' ', '')}-${from + i}`);
           const anew = { before: atMs, keepKeys };
           await Promise.all(
@@ -33,7 +33,7 @@ export async function bench(): Promise<BenchRow[]> {
             ),
           );
         }
-        return (people * 1000) / (performance.now() - started);
+        return (userCount * 1000) / (performance.now() - started);
       };
       const [made, kept]: [number[], number[]] = [[], []];
       for (let round = 0; round < ROUNDS; round++) {

@@ -3,7 +3,7 @@
  * same gateway whose key is in the log.
  */
 
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { benchGateway, importPartner, PARTNER, protectedBy } from './bench-gateway.ts';
 import { alternate, type BenchRow, rowOf } from './bench-row.ts';
@@ -26,15 +26,15 @@ export async function residentKeysRow(): Promise<BenchRow> {
   const { admin, insidePort: port } = gateway;
   await importPartner(gateway);
   const profile = { validityDays: 365, key: 'rsa-2048', certificates: 'two', organization: null };
-  await admin.change('issuance.setProfile', { domain: 'example.org', profile, reason });
+  await admin.mutate('issuance.setProfile', { domain: 'example.org', profile, reason });
   const send = (from: string, mails: number): Promise<number> =>
     throughput({ port, sink, mails, from, to: PARTNER });
 
   await send(IN_LOG, WARM_UP_MAILS); // Each sender's first message generates the keys.
   const choice = { authorities: false, signing: true, decryption: false, dkim: false };
-  await admin.change('residentKeys.choose', { ...choice, reason });
+  await admin.mutate('residentKeys.choose', { ...choice, reason });
   await send(IN_TOKEN, WARM_UP_MAILS);
-  const { keys } = await admin.query<ResidentKeys>('residentKeys.read');
+  const { keys } = await admin.query<HsmKeysOverview>('residentKeys.read');
   const owners = keys.map(({ owner }) => owner).join();
   if (owners !== IN_TOKEN) throw new Error(`in the token are the keys of: ${owners}`);
 

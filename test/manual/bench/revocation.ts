@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import type { RevokedSerial } from '#domain/pki/certificates/authority.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { DAY, pem, person, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, pem, root, userCertificate } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { alternate, type BenchRow, figureOf, quantile, rowOf } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
@@ -20,15 +20,19 @@ const QUESTIONS = scaled(20_000);
 export async function bench(): Promise<BenchRow[]> {
   const nowMs = Math.floor(Date.now() / 1000) * 1000;
   const ca = root({ name: 'Large CA', notBefore: nowMs - DAY, notAfter: nowMs + 300 * DAY });
-  const leaf = person(ca, { name: 'leaf', mail: ['leaf@partner.example'], notAfter: nowMs + 200 * DAY });
+  const leaf = userCertificate(ca, {
+    name: 'leaf',
+    mail: ['leaf@partner.example'],
+    notAfter: nowMs + 200 * DAY,
+  });
   const serials = Array.from({ length: ENTRIES }, () => randomBytes(16));
-  const lines = serials.map((octets): RevokedSerial => {
+  const entries = serials.map((octets): RevokedSerial => {
     octets[0] = (octets[0]! & 0x7f) | 0x40;
     const notAfter = nowMs + 100 * DAY;
     return { serial: octets.toString('hex'), reason: 'superseded', revokedAt: nowMs - DAY, notAfter };
   });
   const validity = { number: 1, thisUpdateMs: nowMs, nextUpdateMs: nowMs + 7 * DAY };
-  const der = await issueCrl({ issuer: ca.certificate, lines, ...validity }, async (_, tbs) =>
+  const der = await issueCrl({ issuer: ca.certificate, entries, ...validity }, async (_, tbs) =>
     sign('sha256', tbs, ca.key),
   );
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-'));
@@ -43,7 +47,7 @@ export async function bench(): Promise<BenchRow[]> {
     };
     const read = async (): Promise<number> =>
       timed(() => {
-        if (!verifiedCrl(readCrl(der), ca.certificate)) throw new Error('the list is not signed');
+        if (!toVerifiedCrl(readCrl(der), ca.certificate)) throw new Error('the list is not signed');
       });
     const openssl = async (): Promise<number> =>
       timed(() =>
@@ -53,13 +57,13 @@ export async function bench(): Promise<BenchRow[]> {
       );
     const rounds = await alternate(ROUNDS, { product: read, anchor: openssl });
     const megabytes = Math.round(der.length / 1_000_000);
-    const known = [verifiedCrl(readCrl(der), ca.certificate)!];
+    const known = [toVerifiedCrl(readCrl(der), ca.certificate)!];
     const asked = Array.from({ length: QUESTIONS }, (_, n): X509Certificate => {
       const serialOctets = n % 2 === 0 ? serials[n * 7]! : randomBytes(16);
       return Object.create(leaf.certificate, { serialOctets: { value: serialOctets } });
     });
     const p99 = Array.from({ length: ROUNDS }, () => {
-      const times = asked.map((one) => timed(() => crlVerdict(known, one, nowMs)));
+      const times = asked.map((certificate) => timed(() => checkCrlStatus(known, certificate, nowMs)));
       return 1000 * quantile(times, 0.99);
     });
     return [

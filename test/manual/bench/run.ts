@@ -30,7 +30,7 @@ const { values, positionals } = parseArgs({
 });
 const ALL = Object.keys(BENCHMARKS);
 const asked = positionals.flatMap((name) =>
-  name === 'growth' ? ALL.filter((one) => one.startsWith('growth-')) : [name],
+  name === 'growth' ? ALL.filter((benchmark) => benchmark.startsWith('growth-')) : [name],
 );
 const unknown = asked.find((name) => !ALL.includes(name));
 if (unknown !== undefined) {

@@ -43,7 +43,7 @@ export function smimePair(ca: MailAuthority, bits: number): SmimePair {
   };
 }
 
-export function makeSmimePeople(ca: MailAuthority, sizes = SIZES): void {
+export function createSmimeUsers(ca: MailAuthority, sizes = SIZES): void {
   for (const bits of sizes) {
     const { user, partner } = smimePair(ca, bits);
     ca.person(`alice${bits}`, user, bits);
@@ -51,7 +51,7 @@ export function makeSmimePeople(ca: MailAuthority, sizes = SIZES): void {
   }
 }
 
-export async function importSmimePeople(gateway: Gateway, ca: MailAuthority, sizes = SIZES): Promise<void> {
+export async function importSmimeUsers(gateway: Gateway, ca: MailAuthority, sizes = SIZES): Promise<void> {
   await importFile(gateway, ca.at('ca.pem'));
   for (const bits of sizes) {
     await importFile(gateway, ca.at(`alice${bits}.p12`), PKCS12_PASSWORD);

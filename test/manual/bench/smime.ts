@@ -14,7 +14,7 @@ import { countingSink, throughput } from './mail-load.ts';
 import { postfixPeer } from './peer-postfix.ts';
 import { turnOf } from './processor-time.ts';
 import { ROUNDS, scaled } from './scale.ts';
-import { importSmimePeople, incomingFile, makeSmimePeople, smimePair } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, incomingFile, smimePair } from './smime-people.ts';
 
 const MAILS = scaled(400);
 const MAILS_OF_FILTER = scaled(80); // The filter is slow, and its rate does not depend on the count.
@@ -28,13 +28,13 @@ export async function bench(): Promise<BenchRow[]> {
   });
   await once(crlServer.listen(0, '127.0.0.1'), 'listening');
   using ca = mailAuthority(`http://127.0.0.1:${(crlServer.address() as AddressInfo).port}/ca.crl`);
-  makeSmimePeople(ca);
+  createSmimeUsers(ca);
   const [short, long] = [smimePair(ca, 2048), smimePair(ca, 3072)];
   await using sink = await countingSink();
   await using gateway = await benchGateway(sink.port, protectedBy('smime'), {
     fetch: { allowPrivate: ['127.0.0.1/32'] },
   });
-  await importSmimePeople(gateway, ca);
+  await importSmimeUsers(gateway, ca);
   await using postfix = await postfixPeer(sink.port, {
     short: short.encryptFilter,
     long: long.encryptFilter,

@@ -13,10 +13,10 @@ import { type BenchRow, figureOf } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const MAILS = scaled(1_000_000);
-const PEOPLE = 5_000;
+const USER_COUNT = 5_000;
 const PARTNERS = 50_000;
 const DOMAINS = 2_000;
-const HELD_EVERY = 20_011;
+const QUARANTINE_EVERY = 20_011;
 const EVERY_MS = 5_000; // A million in two months.
 const QUESTIONS = 140; // Ten of each kind.
 
@@ -29,7 +29,7 @@ interface Timing {
 const TIMING: Timing = { startMs: Date.now() - MAILS * EVERY_MS, everyMs: EVERY_MS };
 
 const idOfMail = (n: number): string => `bench.1.01${String(n).padStart(24, '0')}`;
-const person = (n: number): string => `person-${(n * 7919) % PEOPLE}@example.org`;
+const userAddress = (n: number): string => `person-${(n * 7919) % USER_COUNT}@example.org`;
 const partner = (n: number): string => {
   const who = (n * 104_729) % PARTNERS;
   return `p${who}@partner-${who % DOMAINS}.example`;
@@ -40,18 +40,28 @@ function recordsOf(
   n: number,
   { startMs, everyMs }: Timing,
 ): Record<'receive' | 'protect' | 'send', object | null> {
-  const [spoolId, atMs, sender, recipient] = [idOfMail(n), startMs + n * everyMs, person(n), partner(n)];
-  const isHeld = n % HELD_EVERY === 0;
+  const [spoolId, atMs, sender, recipient] = [idOfMail(n), startMs + n * everyMs, userAddress(n), partner(n)];
+  const isQuarantined = n % QUARANTINE_EVERY === 0;
   const rule = `Rule ${n % 40}`;
   const queueId = `${spoolId}.0`;
-  const way = { zone: 'inside', listener: 'inside', peer: '192.0.2.1', helo: 'mail', tls: null };
-  const copies = isHeld ? [] : [{ queueId, deliverTo: recipient, protection: 'smime signed and encrypted' }];
-  const end = isHeld ? 'hold' : 'delivered';
+  const connection = { zone: 'inside', listener: 'inside', peer: '192.0.2.1', helo: 'mail', tls: null };
+  const copies = isQuarantined
+    ? []
+    : [{ queueId, deliverTo: recipient, protection: 'smime signed and encrypted' }];
+  const end = isQuarantined ? 'hold' : 'delivered';
   const reasons = ['direction: outgoing', `rule: ${rule}`, 'encrypted with smime'];
   const decided = { position: '1', ruleBookPosition: '1', verdict: NO_PROTECTION, stages: [] };
   const nextHop = `mx.${recipient.slice(recipient.indexOf('@') + 1)}[192.0.2.9]:25`;
   return {
-    receive: { event: 'received', spoolId, atMs, sender, recipients: [recipient], sizeBytes: 9000, ...way },
+    receive: {
+      event: 'received',
+      spoolId,
+      atMs,
+      sender,
+      recipients: [recipient],
+      sizeBytes: 9000,
+      ...connection,
+    },
     protect: {
       ...{
         event: 'decided',
@@ -62,9 +72,9 @@ function recordsOf(
         sizeBytes: 9000,
       },
       ...decided,
-      recipients: [{ recipient, rule, reasons, end, why: isHeld ? 'held by rule' : '', copies }],
+      recipients: [{ recipient, rule, reasons, end, why: isQuarantined ? 'held by rule' : '', copies }],
     },
-    send: isHeld
+    send: isQuarantined
       ? null
       : {
           ...{ event: 'delivered', traceId: spoolId, queueId, atMs: atMs + 300, recipients: [recipient] },
@@ -90,7 +100,9 @@ export async function appendTraces(
       recordsOf(from + i, timing),
     );
     for (const [name, file] of files) {
-      const text = records.map((one) => (one[name] ? `${JSON.stringify(one[name])}\n` : '')).join('');
+      const text = records
+        .map((record) => (record[name] ? `${JSON.stringify(record[name])}\n` : ''))
+        .join('');
       if (!file.write(text)) await new Promise<void>((resolve) => file.once('drain', () => resolve()));
     }
   }
@@ -104,17 +116,17 @@ export function question(n: number, mails: number, { startMs, everyMs }: Timing)
   const kinds: Partial<TraceSearch>[] = [
     {},
     { search: partner(mail) },
-    { search: `${person(mail)} ${partner(mail)}` },
+    { search: `${userAddress(mail)} ${partner(mail)}` },
     { search: `<${messageId(mail)}>` },
     { search: partner(mail).split('@')[0] ?? '' },
     { search: partner(mail).slice(partner(mail).indexOf('@')) },
     { state: 'held' },
-    { state: 'held', from: person(mail) },
+    { state: 'held', from: userAddress(mail) },
     { rule: `Rule ${mail % 40}`, sinceMs: atMs - 3_600_000, untilMs: atMs },
     { search: 'p', to: partner(mail), left: 'smime' },
     { search: '@example.org', server: `mx.partner-${mail % DOMAINS}.example` },
-    { search: `${person(mail)} nobody@partner-1.example` },
-    { rule: `Rule ${mail % 40}`, from: person(mail + 1) },
+    { search: `${userAddress(mail)} nobody@partner-1.example` },
+    { rule: `Rule ${mail % 40}`, from: userAddress(mail + 1) },
     { search: 'person' },
   ];
   return kinds[n % kinds.length] ?? {};

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { passwordIn, pdfOf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
+import { extractPdf, extractPdfPassword, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -22,7 +22,7 @@ import {
   textEntity,
 } from './sample-messages.ts';
 import { listedIn } from './scale.ts';
-import { importSmimePeople, makeSmimePeople, smimePair } from './smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, smimePair } from './smime-people.ts';
 import { type Load, sendLoad, type TimedSink, timedSink } from './timed-load.ts';
 
 const PLAIN_RECIPIENT = 'carol@partner.example';
@@ -49,7 +49,7 @@ const isIncoming = ({ name }: Kind): boolean => name.endsWith('-in');
 const captured = (raw: Buffer): CapturedMail => ({ raw, text: raw.toString('latin1') }) as CapturedMail;
 
 function attachmentInPdf(message: Buffer, password: string): string {
-  const [reader, pdf] = [pdfPartner(), pdfOf(captured(message))];
+  const [reader, pdf] = [pdfPartner(), extractPdf(captured(message))];
   try {
     assert.ok(!reader.opens(pdf, ''), 'the PDF has no password');
     return base64Lines(reader.attachment(pdf, password, 1));
@@ -111,7 +111,7 @@ async function firstPdf(gateway: Gateway, sink: TimedSink): Promise<string> {
   const mail = messageOf(SENDER, [PDF_RECIPIENT], textEntity(100));
   await submit(gateway.insidePort, { from: SENDER, to: [PDF_RECIPIENT], mail });
   await until(() => sink.arrivals.length === 2, NOTICE_MS, gateway.output);
-  return passwordIn(captured(sink.latest(SENDER)!), PDF_RECIPIENT);
+  return extractPdfPassword(captured(sink.latest(SENDER)!), PDF_RECIPIENT);
 }
 
 export interface KindsStand extends AsyncDisposable {
@@ -132,9 +132,9 @@ export async function kindsStand(names?: readonly string[]): Promise<KindsStand>
     cleanup.use(gpgHome()),
     cleanup.use(await timedSink()),
   ];
-  makeSmimePeople(ca, [2048]);
+  createSmimeUsers(ca, [2048]);
   const gateway = cleanup.use(await benchGateway(sink.port, rulesFor(smimePair(ca, 2048).partner)));
-  await importSmimePeople(gateway, ca, [2048]);
+  await importSmimeUsers(gateway, ca, [2048]);
   for (const file of [home.publicKey, home.sendersKey()]) await importFile(gateway, file);
   const kinds = kindsOf(ca, home, await firstPdf(gateway, sink));
   const selected = listedIn('BENCH_KINDS', names ?? kinds.map(({ name }) => name));

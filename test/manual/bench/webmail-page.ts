@@ -7,7 +7,7 @@ import { pageFigures } from './page-figures.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { elapsedMs } from './stopwatch.ts';
 
-const LETTER =
+const MESSAGE =
   'From: anna@example.org\nTo: mia@client.example\nSubject: Your case\nContent-Type: text/html\n\n' +
   `<p>Dear Mia,</p>${'<p>The court has set the date for the hearing, and asks for your papers.</p>'.repeat(20)}\n`;
 
@@ -17,7 +17,7 @@ const AT_ONCE = 50;
 /** Each round is the first request for the inbox in a new session. */
 async function largeMailbox(stage: MailboxStage): Promise<BenchRow> {
   for (let n = 0; n < MESSAGES; n += AT_ONCE)
-    await Promise.all(Array.from({ length: AT_ONCE }, () => stage.put(LETTER)));
+    await Promise.all(Array.from({ length: AT_ONCE }, () => stage.put(MESSAGE)));
   const times = await inRounds(ROUNDS, async () => {
     const visitor = await stage.signIn();
     return elapsedMs(async () => assert.match(await (await visitor.get('/inbox')).text(), /Your case/));
@@ -34,7 +34,7 @@ export async function bench(): Promise<BenchRow[]> {
   const stage = await mailboxStage();
   const browser = await testBrowser();
   try {
-    const name = await stage.put(LETTER);
+    const name = await stage.put(MESSAGE);
     const page = await browser.context.newPage();
     await page.goto(stage.url);
     await page.fill('#address', 'mia@client.example');

@@ -11,16 +11,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
-import { serverClient } from '#node/mail/send/webmail/server-client.ts';
+import { createServerClient } from '#node/mail/send/webmail/server-client.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
-import { recordOf } from '../../support/node/partners/webmail/store-folder.ts';
+import { mailboxRecord } from '../../support/node/partners/webmail/store-folder.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { residentMb } from './process-memory.ts';
@@ -43,11 +43,11 @@ export async function bench(): Promise<BenchRow[]> {
     env: { ...process.env, UV_THREADPOOL_SIZE: '16' }, // As in its systemd unit.
   });
   try {
-    const way = await paired(server);
-    await deliver(way, MAILBOXES, 'first'); // Creates the mailboxes.
+    const route = await paired(server);
+    await deliver(route, MAILBOXES, 'first'); // Creates the mailboxes.
     const before = residentMb(server.pid!);
     const rates: number[] = [];
-    for (let round = 0; round < ROUNDS; round++) rates.push(await deliver(way, MAILS, `round-${round}`));
+    for (let round = 0; round < ROUNDS; round++) rates.push(await deliver(route, MAILS, `round-${round}`));
     return [
       figureOf('P28', 'webmail: delivery to 10,000 mailboxes', 'messages/s', rates),
       figureOf('P28', 'webmail: memory retained after 6,000 messages', 'MB', [
@@ -72,30 +72,30 @@ async function paired(server: ChildProcess): Promise<WebmailRoute> {
   );
   const token = parsePairingToken(/SGW1\.\S+/.exec(output)?.[0] ?? '');
   if (!token) throw new Error('no token');
-  const { certificate, key } = await makeTlsIdentity('bench', Date.now());
-  const way = { name: 'bench', ...token, identity: { certificate, key } };
-  const line = serverClient(way, dialHost);
-  await line.pair({ body: { secret: way.secret, owner: 'bench' } });
+  const { certificate, key } = await createTlsIdentity('bench', Date.now());
+  const route = { name: 'bench', ...token, identity: { certificate, key } };
+  const line = createServerClient(route, dialHost);
+  await line.pair({ body: { secret: route.secret, owner: 'bench' } });
   line.close();
-  return way;
+  return route;
 }
 
 /** Returns messages per second. */
-async function deliver(way: WebmailRoute, mails: number, name: string): Promise<number> {
+async function deliver(route: WebmailRoute, mails: number, name: string): Promise<number> {
   const sealed = randomBytes(MAIL_BYTES);
   let next = 0;
   const began = performance.now();
   await Promise.all(
     Array.from({ length: CONNECTIONS }, async () => {
-      const socket = connect({ host: way.host, port: way.port, noDelay: true });
+      const socket = connect({ host: route.host, port: route.port, noDelay: true });
       const dialled = {
         socket,
-        hostname: way.host,
-        address: way.host,
-        port: way.port,
+        hostname: route.host,
+        address: route.host,
+        port: route.port,
         requirement: NO_REQUIREMENT,
       };
-      const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: READY_MS });
+      const link = await openWebmailConnection(dialled, route, { idleTimeoutMs: READY_MS });
       while (next < mails) {
         const mail = mailFor(next % MAILBOXES, `m.${name}.${next}`, sealed);
         next += 1;
@@ -113,14 +113,14 @@ async function deliver(way: WebmailRoute, mails: number, name: string): Promise<
 }
 
 function mailFor(mailbox: number, name: string, sealed: Buffer): Buffer {
-  const record = recordOf(mailbox.toString(16).padStart(32, '0'));
+  const record = mailboxRecord(mailbox.toString(16).padStart(32, '0'));
   const delivery: Delivery = {
     v: 1,
     record,
     item: { name, atMs: Date.now(), expiresAtMs: Date.now() + 1e10 },
   };
-  const told = Buffer.from(JSON.stringify(delivery));
+  const header = Buffer.from(JSON.stringify(delivery));
   const front = Buffer.alloc(4);
-  front.writeUInt32BE(told.length);
-  return Buffer.concat([front, told, sealed]);
+  front.writeUInt32BE(header.length);
+  return Buffer.concat([front, header, sealed]);
 }

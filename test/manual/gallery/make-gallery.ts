@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import type { PdfResult } from '#node/formats/pdf/port.ts';
-import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
-import { htmlMail, PASSWORD, requestFor, textMail } from '../../support/node/formats/pdf/pdf-tools.ts';
-import { browserHere } from '../../support/node/formats/render/browser-here.ts';
+import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
+import { htmlMail, PASSWORD, pdfRequest, textMail } from '../../support/node/formats/pdf/pdf-tools.ts';
+import { localBrowser } from '../../support/node/formats/render/browser-here.ts';
 
 const MAILS = new URL('../../support/fixtures/gallery/', import.meta.url);
 const PICTURES = `${import.meta.dirname}/../../../docs/images/pdf/`;
@@ -23,7 +23,7 @@ const PAGE = '2';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-gallery-'));
 const [wanted = ''] = process.argv.slice(2);
-const print = mailPrinter(browserHere());
+const print = createMailPrinter(localBrowser());
 try {
   for (const file of readdirSync(MAILS).sort()) {
     if (!file.startsWith(wanted)) continue;
@@ -31,7 +31,7 @@ try {
     const subject = name.replace(/^\d+-/, '').replaceAll('-', ' ');
     const html = readFileSync(new URL(file, MAILS), 'utf8');
     const hasPictures = html.includes('cid:');
-    const request = requestFor(
+    const request = pdfRequest(
       hasPictures ? htmlMail(subject, html) : textMail(subject, html, 'text/html; charset=utf-8'),
     );
     draw(makePdf(request), `${name}-built-in`);
@@ -43,9 +43,9 @@ try {
 
 function draw(made: PdfResult, name: string): void {
   if ('refused' in made) throw new Error(`${name}: ${made.refused}`);
-  if (made.notRendered !== null) throw new Error(`${name}: ${made.notRendered}`);
+  if (made.fallbackReason !== null) throw new Error(`${name}: ${made.fallbackReason}`);
   const pdf = join(folder, 'mail.pdf');
-  writeFileSync(pdf, Buffer.concat([...made.pieces].map((piece) => Uint8Array.from(piece))));
+  writeFileSync(pdf, Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece))));
   const page = ['-f', PAGE, '-l', PAGE, '-singlefile', '-r', DOTS_PER_INCH, '-png'];
   const done = spawnSync('pdftoppm', [...page, '-upw', PASSWORD, pdf, join(folder, 'page')], {
     encoding: 'utf8',

@@ -59,7 +59,7 @@ const lowerQuartile = (values: readonly number[]): number =>
 
 function valuesOf(samples: readonly Sample[], { of, unit }: Gauge): number[] {
   return samples
-    .flatMap(({ gauges }) => gauges.filter((one) => one.of === of && one.unit === unit))
+    .flatMap(({ gauges }) => gauges.filter((gauge) => gauge.of === of && gauge.unit === unit))
     .map(({ value }) => value);
 }
 
@@ -67,8 +67,10 @@ export function growthIn(samples: readonly Sample[]): Growth[] {
   const third = Math.floor(samples.length / 3);
   const [middle, last] = [samples.slice(-2 * third, -third), samples.slice(-third)];
   const more = (count: 'mails' | 'changes'): number =>
-    lowerQuartile(last.map((one) => one[count])) - lowerQuartile(middle.map((one) => one[count]));
-  const all = new Map(last.flatMap(({ gauges }) => gauges).map((one) => [`${one.unit} ${one.of}`, one]));
+    lowerQuartile(last.map((sample) => sample[count])) - lowerQuartile(middle.map((sample) => sample[count]));
+  const all = new Map(
+    last.flatMap(({ gauges }) => gauges).map((gauge) => [`${gauge.unit} ${gauge.of}`, gauge]),
+  );
   return [...all.values()].flatMap((gauge) => {
     const { of, unit } = gauge;
     const earlier = valuesOf(middle, gauge);

@@ -5,7 +5,7 @@ import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { DEFERRED, type MailKind, PDF_SENDER, REFUSED } from './mail-kinds.ts';
 
-const UNDER_WAY_MAX = 200; // The sender waits for a gateway that cannot keep up.
+const IN_FLIGHT_MAX = 200; // The sender waits for a gateway that cannot keep up.
 const AT_ONCE = 8;
 const LOST_AFTER_MS = 600_000;
 const STRIDE = 7919; // A prime, so that the kinds are interleaved instead of sent in blocks.
@@ -17,7 +17,7 @@ export class MailAccount {
   /** Per kind: the messages that arrived exactly once and as expected. */
   readonly arrived = new Map<string, number>();
   sent = 0;
-  readonly #underWay = new Map<number, { kind: MailKind; sinceMs: number }>();
+  readonly #inFlight = new Map<number, { kind: MailKind; sinceMs: number }>();
   readonly #deferred = new Set<string>();
   readonly #fault: (text: string) => void;
   readonly #server = new SMTPServer({
@@ -61,16 +61,20 @@ export class MailAccount {
     const round = kinds.flatMap((kind) => Array<MailKind>(kind.share).fill(kind));
     const sending = new Set<Promise<void>>();
     let dueMs = performance.now();
-    while (!end.aborted || this.#underWay.size > 0) {
+    while (!end.aborted || this.#inFlight.size > 0) {
       // Timers fire late. Up to a second of that is made up for.
       dueMs = Math.max(dueMs, performance.now() - 1000) + 1000 / perSecond;
       await wait(Math.max(0, dueMs - performance.now()));
       this.#giveUpLost();
-      if (end.aborted || sending.size >= AT_ONCE || this.#underWay.size >= UNDER_WAY_MAX) continue;
+      if (end.aborted || sending.size >= AT_ONCE || this.#inFlight.size >= IN_FLIGHT_MAX) continue;
       this.sent += 1;
-      const one = this.#sendOne(gateway, round[(this.sent * STRIDE) % round.length] as MailKind, this.sent);
-      sending.add(one);
-      void one.then(() => sending.delete(one));
+      const submission = this.#sendOne(
+        gateway,
+        round[(this.sent * STRIDE) % round.length] as MailKind,
+        this.sent,
+      );
+      sending.add(submission);
+      void submission.then(() => sending.delete(submission));
     }
   }
 
@@ -78,19 +82,19 @@ export class MailAccount {
     const { from, zone, entity } = kind;
     const to = kind.to(serial);
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: soak\r\nMessage-ID: <soak-${serial}@client.example>\r\nMIME-Version: 1.0\r\n${entity}`;
-    this.#underWay.set(serial, { kind, sinceMs: performance.now() });
+    this.#inFlight.set(serial, { kind, sinceMs: performance.now() });
     try {
       await submit(zone === 'inside' ? gateway.insidePort : gateway.outsidePort, { from, to: [to], mail });
     } catch (error) {
-      this.#underWay.delete(serial);
+      this.#inFlight.delete(serial);
       this.#fault(`mail ${serial} (${kind.name}) was not accepted: ${(error as Error).message}`);
     }
   }
 
   #giveUpLost(): void {
-    for (const [serial, { kind, sinceMs }] of this.#underWay) {
+    for (const [serial, { kind, sinceMs }] of this.#inFlight) {
       if (performance.now() - sinceMs < LOST_AFTER_MS) return;
-      this.#underWay.delete(serial);
+      this.#inFlight.delete(serial);
       this.#fault(`mail ${serial} (${kind.name}) is lost`);
     }
   }
@@ -105,8 +109,8 @@ export class MailAccount {
   #take(recipient: string, text: string): void {
     if (recipient === PDF_SENDER) return;
     const serial = Number(/<soak-(\d+)@/.exec(text)?.[1]);
-    const { kind } = this.#underWay.get(serial) ?? {};
-    this.#underWay.delete(serial);
+    const { kind } = this.#inFlight.get(serial) ?? {};
+    this.#inFlight.delete(serial);
     if (kind === undefined)
       this.#fault(`a mail to ${recipient} came twice, or unasked:\n${text.slice(0, 1500)}`);
     else if (recipient !== (kind.comesBack ? kind.from : kind.to(serial)) || !kind.arrivesAs(text))

@@ -4,7 +4,7 @@ import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';
-import { importSmimePeople, makeSmimePeople, smimePair } from '../bench/smime-people.ts';
+import { createSmimeUsers, importSmimeUsers, smimePair } from '../bench/smime-people.ts';
 
 /** Included in every message, to check whether it is readable on arrival. */
 const LINE = 'A line of an ordinary mail, with an end and some text in it.\r\n';
@@ -95,8 +95,8 @@ export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
 
 async function smimeEntity(gateway: Gateway): Promise<string> {
   using ca = mailAuthority();
-  makeSmimePeople(ca);
-  await importSmimePeople(gateway, ca);
+  createSmimeUsers(ca);
+  await importSmimeUsers(gateway, ca);
   return smimePair(ca, 2048).toUser(plain(10));
 }
 

@@ -3,7 +3,7 @@
  * changes settings.
  */
 
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { IDLE_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -44,7 +44,7 @@ export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Op
   let turns = 0;
   let changes = 0;
 
-  async function look(procedure: string, input?: unknown): Promise<unknown> {
+  async function query(procedure: string, input?: unknown): Promise<unknown> {
     let answer = await page.query(procedure, input);
     if (answer.status === UNAUTHORIZED) {
       await page.signIn('admin', PASSWORD); // A session expires within a day.
@@ -56,7 +56,7 @@ export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Op
 
   async function change(procedure: string, input: object): Promise<void> {
     changes += 1;
-    await admin.change(procedure, { ...input, reason });
+    await admin.mutate(procedure, { ...input, reason });
   }
 
   let released = new Set<string>();
@@ -64,12 +64,12 @@ export async function operatorOf({ admin, webUrl, output }: Gateway): Promise<Op
     async turn() {
       turns += 1;
       const [procedure, input] = PAGES[turns % PAGES.length] ?? [''];
-      await look(procedure, input);
+      await query(procedure, input);
       await (await fetch(`${webUrl}${turns % 2 === 0 ? '/' : '/metrics'}`)).arrayBuffer();
-      const held = ((await look('queue.held')) as HeldRow[]).map(({ holdId }) => holdId);
-      for (const holdId of held)
+      const holdIds = ((await query('queue.held')) as QuarantineRow[]).map(({ holdId }) => holdId);
+      for (const holdId of holdIds)
         if (!released.has(holdId)) await change('queue.release', { holdId, pastRule: true });
-      released = new Set(held);
+      released = new Set(holdIds);
       if (turns % TURNS_A_CHANGE !== 0) return;
       const isNew = turns % (2 * TURNS_A_CHANGE) !== 0;
       await change(isNew ? 'people.addDomain' : 'people.removeDomain', { domain: 'second.example' });

@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { buildProgram } from '../../support/build-program.ts';
 import { isTooMuch } from './growth.ts';
 
-const FAULTS_TOLD_MAX = 100;
+const FAULTS_REPORTED_MAX = 100;
 
 const { values } = parseArgs({
   options: { minutes: { type: 'string', default: '1440' }, rate: { type: 'string', default: '5' } },
@@ -23,7 +23,7 @@ const { soak } = await import('./soak.ts');
 let faults = 0;
 function fault(text: string): void {
   faults += 1;
-  if (faults <= FAULTS_TOLD_MAX) console.error(`FAULT ${text}`);
+  if (faults <= FAULTS_REPORTED_MAX) console.error(`FAULT ${text}`);
 }
 
 const { arrived, changes, growth, restMs } = await soak({ forMs: minutes * 60_000, perSecond, fault });
@@ -33,13 +33,13 @@ console.table(
   growth
     .filter(({ before, after }) => rounded(before) + rounded(after) > 0)
     .toSorted((a, b) => a.unit.localeCompare(b.unit))
-    .map((one) => ({
-      of: one.of,
-      unit: one.unit,
-      'second third': rounded(one.before),
-      'last third': rounded(one.after),
-      'may grow by': rounded(one.allowed),
-      flat: !isTooMuch(one),
+    .map((row) => ({
+      of: row.of,
+      unit: row.unit,
+      'second third': rounded(row.before),
+      'last third': rounded(row.after),
+      'may grow by': rounded(row.allowed),
+      flat: !isTooMuch(row),
     })),
 );
 const mails = [...arrived.values()].reduce((a, b) => a + b, 0);

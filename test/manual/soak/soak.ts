@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { comesToRest } from '../../support/gateway/disk-changes.ts';
+import { waitForDiskIdle } from '../../support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { furnish, processesOf } from '../bench/bench-gateway.ts';
@@ -94,7 +94,7 @@ async function atRest({ layout }: Gateway, operator: Operator, restMs: number): 
   const folders = [
     layout.spoolIncoming,
     layout.spoolReady,
-    layout.spoolHold,
+    layout.spoolQuarantine,
     layout.queueIncoming,
     layout.queueReady,
   ];
@@ -107,5 +107,5 @@ async function atRest({ layout }: Gateway, operator: Operator, restMs: number): 
   );
   const failed = Promise.withResolvers<never>();
   const stop = poll(TURN_MS, operator.glance, failed.reject);
-  await Promise.race([comesToRest(layout, restMs, SETTLE_MS + 2 * restMs), failed.promise]).finally(stop);
+  await Promise.race([waitForDiskIdle(layout, restMs, SETTLE_MS + 2 * restMs), failed.promise]).finally(stop);
 }

@@ -12,7 +12,7 @@ import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -89,7 +89,7 @@ async function fill(
   clock: ReturnType<typeof fakeClock>,
   folder: string,
 ): Promise<void> {
-  const authority = opensslAuthority('Health Network', 365);
+  const authority = opensslCa('Health Network', 365);
   try {
     await setUp(gateway, authority, folder);
     const messages = traffic(count, Date.now());
@@ -150,7 +150,7 @@ async function nextHop(folder: string): Promise<{ port: number; close(): void }>
   return { port: (server.server.address() as AddressInfo).port, close: () => server.close() };
 }
 
-async function setUp(gateway: Gateway, authority: OpensslAuthority, folder: string): Promise<void> {
+async function setUp(gateway: Gateway, authority: OpensslCa, folder: string): Promise<void> {
   const file = (name: string, content: string | Buffer): string => {
     writeFileSync(join(folder, name), content);
     return join(folder, name);
@@ -172,11 +172,10 @@ async function setUp(gateway: Gateway, authority: OpensslAuthority, folder: stri
   sealgate('Staff list', 'users', 'import', list, '--yes');
   sealgate('Staff list', 'users', 'bulk-add', list);
 
-  const expiring = opensslAuthority('City Lab', 16);
+  const expiring = opensslCa('City Lab', 16);
   for (const [index, address] of WITH_SMIME.entries()) authority.issue(`${index}`, address);
   expiring.issue('lab', 'results@citylab.example');
-  const pem = (from: OpensslAuthority, name: string): Buffer =>
-    readFileSync(join(from.folder, `${name}.pem`));
+  const pem = (from: OpensslCa, name: string): Buffer => readFileSync(join(from.folder, `${name}.pem`));
   const certificates = [
     ...[...WITH_SMIME.keys(), 'issuing', 'root'].map((name) => pem(authority, `${name}`)),
     pem(expiring, 'lab'),
@@ -204,9 +203,9 @@ async function setUp(gateway: Gateway, authority: OpensslAuthority, folder: stri
   };
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  const book = { ...template, rules: [executables, ...template.rules] };
-  await gateway.admin.change('policy.saveDraft', { book, version: await version() });
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'Go-live' });
+  const ruleSet = { ...template, rules: [executables, ...template.rules] };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'Go-live' });
   const rules = [{ name: 'Known spammers', listeners: 'outside', senders: { refused: '*@deals.example' } }];
   sealgate('Ticket 4711', 'connection-rules', 'set', file('connections.yaml', JSON.stringify(rules)));
 }
@@ -219,7 +218,7 @@ const EXECUTABLE = [
 
 async function send(
   gateway: Gateway,
-  authority: OpensslAuthority,
+  authority: OpensslCa,
   message: SampleMessage,
   n: number,
 ): Promise<void> {
@@ -238,7 +237,7 @@ async function send(
 /** Signed, and also encrypted once the recipient has a certificate. */
 async function withSmime(
   { admin }: Gateway,
-  authority: OpensslAuthority,
+  authority: OpensslCa,
   { from, to: [to = ''], subject }: SampleMessage,
 ): Promise<string> {
   const certificate = join(authority.folder, `${to}.pem`);
@@ -278,7 +277,7 @@ async function addOperator({ admin, webUrl }: Gateway): Promise<void> {
   const { id, password: next } = OPERATOR;
   const operator = { id, name: 'Nora Evans', roles: ['administrator'], reason: 'Mail administrator' };
   await allowPasswordOnly(admin);
-  const { password } = await admin.change<{ password: string }>('operators.create', operator);
+  const { password } = await admin.mutate<{ password: string }>('operators.create', operator);
   const call = async (procedure: string, input: object, cookie = ''): Promise<string> => {
     const headers = { 'content-type': 'application/json', [REQUEST_HEADER]: '1', cookie };
     const response = await fetch(`${webUrl}/trpc/${procedure}`, {

@@ -14,7 +14,7 @@ const DEPARTMENTS = words(
   'Cardiology Oncology Radiology Surgery Laboratory Nursing Billing HR IT Purchasing',
 );
 
-const people = (domain: string, count: number, offset = 0): string[] =>
+const addresses = (domain: string, count: number, offset = 0): string[] =>
   Array.from({ length: count }, (_, index) => {
     const n = index + offset;
     return `${GIVEN[n % 20]}.${FAMILY[(n * 7 + Math.floor(n / 20)) % 20]}@${domain}`.toLowerCase();
@@ -26,7 +26,7 @@ const nameOf = (address: string): string =>
     .replace('.', ' ')
     .replace(/\b\w/g, (letter) => letter.toUpperCase());
 
-export const USERS = people(DOMAIN, 400).map((address, index) => ({
+export const USERS = addresses(DOMAIN, 400).map((address, index) => ({
   address,
   name: nameOf(address),
   department: DEPARTMENTS[(index * 3 + Math.floor(index / 20)) % DEPARTMENTS.length] ?? '',
@@ -34,17 +34,17 @@ export const USERS = people(DOMAIN, 400).map((address, index) => ({
 }));
 
 export const WITH_SMIME = [
-  ...people('unihospital.example', 10, 23),
-  ...people('citylab.example', 6, 57),
-  ...people('careplus.example', 6, 91),
+  ...addresses('unihospital.example', 10, 23),
+  ...addresses('citylab.example', 6, 57),
+  ...addresses('careplus.example', 6, 91),
 ];
-export const WITH_OPENPGP = people('research.example', 4, 130);
+export const WITH_OPENPGP = addresses('research.example', 4, 130);
 const SUPPLIERS = [
-  ...people('medsupply.example', 8, 150),
-  ...people('council.example', 5, 177),
-  ...people('linen.example', 3, 205),
+  ...addresses('medsupply.example', 8, 150),
+  ...addresses('council.example', 5, 177),
+  ...addresses('linen.example', 3, 205),
 ];
-const PATIENTS = [...people('mailbox.example', 60, 220), ...people('post.example', 40, 300)];
+const PATIENTS = [...addresses('mailbox.example', 60, 220), ...addresses('post.example', 40, 300)];
 /** Its mail server defers everything. */
 export const BUSY_DOMAIN = 'gp-practice.example';
 /** Its mail server rejects this address. */

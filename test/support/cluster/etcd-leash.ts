@@ -28,7 +28,7 @@ end "" "$2" "$2"
 `;
 
 /** Returns the function that stops the watcher. */
-export function leashEtcd(folder: string): () => void {
+export function startWatchdog(folder: string): () => void {
   const watcher = spawn('/bin/sh', ['-c', WATCH, 'leash', String(process.pid), folder], {
     detached: true,
     stdio: 'ignore',
@@ -38,7 +38,7 @@ export function leashEtcd(folder: string): () => void {
 }
 
 /** Stops every member that a gateway has started. */
-export async function stopEngines({ etcd }: Pick<Layout, 'etcd'>): Promise<void> {
+export async function stopEtcdMembers({ etcd }: Pick<Layout, 'etcd'>): Promise<void> {
   if (!existsSync(etcd)) return;
   for (const name of readdirSync(etcd)) await stopEtcd(join(etcd, name), STOP_MS);
 }

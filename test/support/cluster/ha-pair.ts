@@ -32,15 +32,15 @@ export const LATE_PORT = 2600;
 
 const SMART_HOST_PORT = 2587;
 const SETTLE_MS = 240_000;
-const WHY = ['--reason', 'high availability'];
-const cidrOf = (host: keyof typeof HOSTS): string => `${HOSTS[host]}/24`;
+const REASON = ['--reason', 'high availability'];
+const toCidr = (host: keyof typeof HOSTS): string => `${HOSTS[host]}/24`;
 
 export type HaPair = Awaited<ReturnType<typeof haPair>>;
 
 export async function haPair(rules: RuleSet['rules']) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pair-'));
   const network = subnet();
-  network.attach(cidrOf('mail.example.com'));
+  network.attach(toCidr('mail.example.com'));
   const mailboxes = await mailCatcher('0.0.0.0', SMART_HOST_PORT);
   const [first, second] = (['gateway-1', 'gateway-2'] as const).map((node) => {
     const hostname = `${node}.example.com` as const;
@@ -49,17 +49,17 @@ export async function haPair(rules: RuleSet['rules']) {
       etcd: { address: HOSTS[hostname], advertiseHost: hostname },
     };
     const settings = { node, hostname, cluster, ...(node === 'gateway-1' && { tryOut: true }) };
-    return Object.assign(subnetGateway(network.add(cidrOf(hostname)), join(folder, node), settings), {
+    return Object.assign(subnetGateway(network.add(toCidr(hostname)), join(folder, node), settings), {
       node,
       hostname,
     });
   }) as [Member, Member];
-  const webmail = subnetGateway(network.add(cidrOf('webmail.example.com')), join(folder, 'webmail'), {
+  const webmail = subnetGateway(network.add(toCidr('webmail.example.com')), join(folder, 'webmail'), {
     hostname: 'webmail.example.com',
     webmail: { address: '0.0.0.0', linkAddress: '0.0.0.0', freeBytesMin: 0 },
   });
   const output = (): string =>
-    [first, second].map((one) => `── ${one.node}\n${one.output().slice(-6000)}`).join('\n');
+    [first, second].map((gateway) => `── ${gateway.node}\n${gateway.output().slice(-6000)}`).join('\n');
 
   /** Waits until the command succeeds on both gateways. */
   async function succeedsOnBoth(...words: string[]): Promise<void> {
@@ -88,19 +88,19 @@ export async function haPair(rules: RuleSet['rules']) {
     '--name',
     SERVICE,
     '--addresses',
-    cidrOf(SERVICE),
-    ...WHY,
+    toCidr(SERVICE),
+    ...REASON,
   );
   const tls = tlsServerFiles(folder, `DNS:${SERVICE}`);
   setDefaultCACertificates([readFileSync(tls.root, 'utf8')]);
   for (const server of ['portal', 'web']) {
     await succeedsOnBoth('cluster', 'address');
-    await first.sealgate('system', 'upload-certificate', server, tls.chain, tls.key, '--shared', ...WHY);
+    await first.sealgate('system', 'upload-certificate', server, tls.chain, tls.key, '--shared', ...REASON);
   }
   await webmail.startWebmail();
   await succeedsOnBoth('config', 'compare');
   await first.sealgate('webmail', 'add', 'dmz', /SGW1\.\S+/.exec(webmail.output())?.[0] ?? '');
-  await first.sealgate('webmail', 'set-policy', 'url=https://webmail.example.com/', ...WHY);
+  await first.sealgate('webmail', 'set-policy', 'url=https://webmail.example.com/', ...REASON);
 
   const commands = await first.sealgate('cluster', 'mail-settings', '--for', 'postfix');
   const [parameters, services] = postconfLines(commands);
@@ -121,7 +121,7 @@ export async function haPair(rules: RuleSet['rules']) {
   );
   const haproxy = await runHaproxy(
     await first.sealgate('cluster', 'haproxy'),
-    network.add(cidrOf('balancer.example.com')),
+    network.add(toCidr('balancer.example.com')),
   );
 
   return {
@@ -133,7 +133,7 @@ export async function haPair(rules: RuleSet['rules']) {
     folder,
     output,
     succeedsOnBoth,
-    holders: () => [first, second].filter(({ machine }) => machine.has(cidrOf(SERVICE))),
+    holders: () => [first, second].filter(({ machine }) => machine.has(toCidr(SERVICE))),
     /** Waits until both gateways have merged what they did offline, and have the same log. */
     async converged(): Promise<void> {
       let heads: string[] = [];
@@ -155,7 +155,7 @@ export async function haPair(rules: RuleSet['rules']) {
       );
     },
     async remove(): Promise<void> {
-      await Promise.all([first, second, webmail].map((one) => one.powerOff()));
+      await Promise.all([first, second, webmail].map((gateway) => gateway.powerOff()));
       await Promise.all([haproxy.stop(), mailServer.stop()]);
       rmSync(folder, { recursive: true, force: true });
     },
@@ -180,9 +180,9 @@ async function setUpFirst({ sealgate, file }: Member, rules: RuleSet['rules']): 
     },
   };
   await sealgate('setup', 'load', file('answers.yaml', answers));
-  await sealgate('setup', 'apply', '--leave-demo', ...WHY);
+  await sealgate('setup', 'apply', '--leave-demo', ...REASON);
   const set = (name: string, value: unknown) =>
-    sealgate('config', 'set', name, JSON.stringify(value), ...WHY);
+    sealgate('config', 'set', name, JSON.stringify(value), ...REASON);
   const proxyProtocol = [HOSTS['balancer.example.com']];
   const address = '0.0.0.0';
   await set('web.tls', 'own-ca');
@@ -201,12 +201,12 @@ async function setUpFirst({ sealgate, file }: Member, rules: RuleSet['rules']): 
     { domain: '*', host: mailServer, port: SMART_HOST_PORT, tls: 'none' },
   ]);
   await sealgate('policy', 'draft', file('rules.yaml', { version: 1, commands: {}, rules }));
-  await sealgate('policy', 'publish', ...WHY);
+  await sealgate('policy', 'publish', ...REASON);
   await sealgate(
     'pdf',
     'set-policy',
     file('pdf.yaml', { portalUrl: `https://${SERVICE}`, singleSignIn: false }),
-    ...WHY,
+    ...REASON,
   );
-  await sealgate('cluster', 'init', ...WHY);
+  await sealgate('cluster', 'init', ...REASON);
 }

@@ -1,22 +1,22 @@
 /** Kills all processes of a gateway at once, with or without its etcd, as a power failure would. */
 import { childrenOf } from '../fault/process-tree.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
-import { stopEngines } from './etcd-leash.ts';
+import { stopEtcdMembers } from './etcd-leash.ts';
 
-export function pidsOf(gateway: Gateway): number[] {
+export function listPids(gateway: Gateway): number[] {
   const supervisor = gateway.process().pid as number;
   return [supervisor, ...childrenOf(supervisor).map(({ pid }) => pid)];
 }
 
 /** All at once: a suspended supervisor restarts nothing. */
 export async function killAll(gateway: Gateway): Promise<void> {
-  const [supervisor = 0, ...children] = pidsOf(gateway);
+  const [supervisor = 0, ...children] = listPids(gateway);
   process.kill(supervisor, 'SIGSTOP');
   for (const pid of children) process.kill(pid, 'SIGKILL');
   await gateway.stop('SIGKILL');
 }
 
-export async function dies(gateway: Gateway): Promise<void> {
+export async function killWithEtcd(gateway: Gateway): Promise<void> {
   await killAll(gateway);
-  await stopEngines(gateway.layout);
+  await stopEtcdMembers(gateway.layout);
 }

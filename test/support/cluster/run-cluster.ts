@@ -14,12 +14,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { freePort } from '../free-port.ts';
 import { type Gateway, runGateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 import { PROGRAM } from '../program.ts';
-import { leashEtcd, stopEngines } from './etcd-leash.ts';
+import { startWatchdog, stopEtcdMembers } from './etcd-leash.ts';
 import type { Wires } from './wires.ts';
 
 const LEASE_MS = 3000;
@@ -27,39 +27,39 @@ const OWN_HOST = '127.0.0.1';
 const BEHIND_WIRES = '127.0.0.2'; // Where gateways listen if their links can be cut; the others connect to the same port of OWN_HOST.
 const SETTLE_MS = 180_000; // Learners, elections and promotions on two busy cores.
 
-export interface CliAnswer {
+export interface CliResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
 }
 
 /** Runs the CLI with a gateway's settings. */
-export function cli(settingsFile: string, ...words: readonly string[]): Promise<CliAnswer> {
+export function cli(settingsFile: string, ...words: readonly string[]): Promise<CliResult> {
   return cliUnder([], settingsFile, ...words);
 }
 
 /** The same, under another program such as strace. */
 export function cliUnder(
-  by: readonly string[],
+  wrapper: readonly string[],
   settingsFile: string,
   ...words: readonly string[]
-): Promise<CliAnswer> {
-  const [program, ...line] = [...by, process.execPath, PROGRAM, ...words, '--config', settingsFile];
+): Promise<CliResult> {
+  const [program, ...line] = [...wrapper, process.execPath, PROGRAM, ...words, '--config', settingsFile];
   const child = spawn(program!, line, {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let out = '';
   let error = '';
-  child.stdout.on('data', (piece: Buffer) => {
-    out += piece.toString('utf8');
+  child.stdout.on('data', (chunk: Buffer) => {
+    out += chunk.toString('utf8');
   });
-  child.stderr.on('data', (piece: Buffer) => {
-    error += piece.toString('utf8');
+  child.stderr.on('data', (chunk: Buffer) => {
+    error += chunk.toString('utf8');
   });
   return new Promise((resolve) => child.once('close', (code) => resolve({ code: code ?? 1, out, error })));
 }
 
-export interface Stranger {
+export interface UnjoinedGateway {
   readonly settingsFile: string;
   readonly layout: Layout;
 }
@@ -73,19 +73,19 @@ export interface ScratchClusterOptions {
 
 /** Makes a change on this gateway. */
 export async function addDomain(on: Gateway, domain: string): Promise<void> {
-  await on.admin.change('people.addDomain', { domain, reason: 'test' });
+  await on.admin.mutate('people.addDomain', { domain, reason: 'test' });
 }
 
 export class ScratchCluster {
   readonly folder: string;
   readonly gateways: Gateway[] = [];
   readonly #options: ScratchClusterOptions;
-  readonly #unleash: () => void;
+  readonly #stopWatchdog: () => void;
 
   private constructor(options: ScratchClusterOptions) {
     this.#options = options;
     this.folder = mkdtempSync(join(tmpdir(), 'sealgate-cluster-'));
-    this.#unleash = leashEtcd(this.folder);
+    this.#stopWatchdog = startWatchdog(this.folder);
   }
 
   /** Starts the first gateway, standalone. */
@@ -137,61 +137,61 @@ export class ScratchCluster {
   async join(
     role = 'auto',
     from: Gateway = this.first,
-    given: object = {},
+    overrides: object = {},
     prepare: (data: string) => void = () => {},
   ): Promise<Gateway> {
-    return this.joinWith(await this.token(role, from), given, prepare);
+    return this.joinWith(await this.token(role, from), overrides, prepare);
   }
 
   /** The same with the address and token that a command has printed. */
   joinWith(
     words: readonly string[],
-    given: object = {},
+    overrides: object = {},
     prepare: (data: string) => void = () => {},
   ): Promise<Gateway> {
     return this.#run(async (data, settingsFile) => {
       prepare(data);
       await onceWritable(() => cli(settingsFile, 'cluster', 'join', ...words));
-    }, given);
+    }, overrides);
   }
 
   /** Joins and starts a gateway at another site. Returns the output of `cluster join`. */
-  async joinAt(site: string, words: readonly string[]): Promise<CliAnswer> {
-    let answer: CliAnswer | null = null;
+  async joinAt(site: string, words: readonly string[]): Promise<CliResult> {
+    let result: CliResult | null = null;
     const join = async (_: string, settingsFile: string): Promise<void> => {
-      answer = await onceWritable(() => cli(settingsFile, 'cluster', 'join', ...words));
+      result = await onceWritable(() => cli(settingsFile, 'cluster', 'join', ...words));
     };
     await this.#run(join, {}, { site });
-    return answer!;
+    return result!;
   }
 
   /**
    * Creates the settings and an empty data folder for a gateway, without starting it. `given`: its `cluster` settings.
    * `node`: its name.
    */
-  async stranger(given: object = {}, node?: string): Promise<Stranger> {
+  async stranger(overrides: object = {}, node?: string): Promise<UnjoinedGateway> {
     const folder = mkdtempSync(join(this.folder, 'stranger-'));
-    const { settings: own } = await this.#settingsOf(given);
+    const { settings: own } = await this.#buildSettings(overrides);
     const settings = node === undefined ? own : { ...own, node };
     const settingsFile = join(folder, 'sealgate.yaml');
     writeFileSync(settingsFile, stringify({ hostname: 'gateway.example.org', data: 'data', ...settings }));
-    return { settingsFile, layout: layoutOf(join(folder, 'data')) };
+    return { settingsFile, layout: dataLayout(join(folder, 'data')) };
   }
 
   /** Joins a gateway without starting it. Rejects if the join is refused. */
-  async attempt(words: readonly string[], given: object = {}): Promise<CliAnswer> {
-    const { settingsFile } = await this.stranger(given);
+  async attempt(words: readonly string[], overrides: object = {}): Promise<CliResult> {
+    const { settingsFile } = await this.stranger(overrides);
     return succeeds(cli(settingsFile, 'cluster', 'join', ...words));
   }
 
   /** Adds a witness: a folder with settings and no gateway. `given`: the address and token. Returns its settings file. */
-  async witness(given?: readonly string[]): Promise<string> {
+  async witness(joinArgs?: readonly string[]): Promise<string> {
     const [client, members] = await Promise.all([freePort(), freePort()]);
     const folder = mkdtempSync(join(this.folder, 'sealgate-witness-'));
     const file = join(folder, 'sealgate.yaml');
     const etcd = { address: OWN_HOST, advertiseHost: 'localhost', clientPort: client, peerPort: members };
     writeFileSync(file, stringify({ node: 'witness', data: 'data', cluster: { etcd } }));
-    const words = given ?? (await this.token('witness'));
+    const words = joinArgs ?? (await this.token('witness'));
     await succeeds(cli(file, 'witness', 'join', ...words)).catch((error: Error) => {
       throw new Error(`${error.message}\n${this.output()}`);
     });
@@ -203,13 +203,13 @@ export class ScratchCluster {
   }
 
   /** Waits until the cluster status on a gateway satisfies the condition. */
-  async settled(gateway: Gateway, holds: (status: ClusterStatus) => boolean): Promise<ClusterStatus> {
+  async settled(gateway: Gateway, condition: (status: ClusterStatus) => boolean): Promise<ClusterStatus> {
     let last: ClusterStatus | Error | null = null;
     await until(
       async () => {
         try {
           last = await this.status(gateway);
-          return holds(last);
+          return condition(last);
         } catch (error) {
           last = error as Error;
           return false;
@@ -248,7 +248,7 @@ export class ScratchCluster {
 
   /** Waits until a gateway shows a mail domain that was added elsewhere. */
   async appears(on: Gateway, domain: string): Promise<void> {
-    const shown = async (): Promise<boolean> => {
+    const isListed = async (): Promise<boolean> => {
       try {
         const rows = await on.admin.query<{ domain: string }[]>('people.domains');
         return rows.some((row) => row.domain === domain);
@@ -256,7 +256,7 @@ export class ScratchCluster {
         return false; // It is still starting.
       }
     };
-    await until(shown, SETTLE_MS, () => `${domain} is not there\n${this.output()}`);
+    await until(isListed, SETTLE_MS, () => `${domain} is not there\n${this.output()}`);
   }
 
   /** The output of all gateway processes. */
@@ -267,30 +267,35 @@ export class ScratchCluster {
   async remove(): Promise<void> {
     for (const gateway of this.gateways) await gateway.stop();
     // Including those of a gateway that did not start.
-    for (const name of readdirSync(this.folder)) await stopEngines(layoutOf(join(this.folder, name, 'data')));
+    for (const name of readdirSync(this.folder))
+      await stopEtcdMembers(dataLayout(join(this.folder, name, 'data')));
     for (const gateway of this.gateways) await gateway.remove();
     this.#options.wires?.close();
-    this.#unleash();
+    this.#stopWatchdog();
     rmSync(this.folder, { recursive: true, force: true });
   }
 
   async #run(
     prepare: (data: string, settingsFile: string) => void | Promise<void>,
-    given: object = {},
-    givenCluster: object = {},
+    overrides: object = {},
+    clusterOverrides: object = {},
   ): Promise<Gateway> {
     const { wires } = this.#options;
-    const { settings, address, ports } = await this.#settingsOf(givenCluster);
-    const gateway = await runGateway({ ...settings, ...given }, this.folder, async (data, settingsFile) => {
-      const folder = dirname(settingsFile);
-      for (const port of ports) await wires?.lay({ folder, host: address, port });
-      await prepare(data, settingsFile);
-    });
+    const { settings, address, ports } = await this.#buildSettings(clusterOverrides);
+    const gateway = await runGateway(
+      { ...settings, ...overrides },
+      this.folder,
+      async (data, settingsFile) => {
+        const folder = dirname(settingsFile);
+        for (const port of ports) await wires?.lay({ folder, host: address, port });
+        await prepare(data, settingsFile);
+      },
+    );
     this.gateways.push(gateway);
     return gateway;
   }
 
-  async #settingsOf(given: object = {}) {
+  async #buildSettings(overrides: object = {}) {
     const ports = await Promise.all([freePort(), freePort(), freePort()]);
     const [peer, clientPort, peerPort] = ports;
     const { wires, settings } = this.#options;
@@ -300,29 +305,29 @@ export class ScratchCluster {
       etcd: { address, advertiseHost: 'localhost', clientPort, peerPort },
       leaseTtlMs: LEASE_MS,
       ...(settings?.cluster as object | undefined),
-      ...given,
+      ...overrides,
     };
     return { settings: { ...settings, node: `gw-${this.gateways.length + 1}`, cluster }, address, ports };
   }
 }
 
 /** When the voters change, the ledgers reopen the log and briefly reject changes, so retry until they accept them. */
-async function onceWritable(command: () => Promise<CliAnswer>): Promise<CliAnswer> {
-  let made: CliAnswer | null = null;
+async function onceWritable(command: () => Promise<CliResult>): Promise<CliResult> {
+  let result: CliResult | null = null;
   await until(
     async () => {
-      made = await command();
-      return !/does not answer now|is not responding|can make no changes now/.test(made.error);
+      result = await command();
+      return !/does not answer now|is not responding|can make no changes now/.test(result.error);
     },
     SETTLE_MS,
-    () => `no changes: ${made?.error}`,
+    () => `no changes: ${result?.error}`,
   );
-  return succeeds(Promise.resolve(made!));
+  return succeeds(Promise.resolve(result!));
 }
 
 /** Rejects if the command fails. */
-export async function succeeds(running: Promise<CliAnswer>): Promise<CliAnswer> {
-  const answer = await running;
-  if (answer.code !== 0) throw new Error(`exit code ${answer.code}: ${answer.out}${answer.error}`);
-  return answer;
+export async function succeeds(running: Promise<CliResult>): Promise<CliResult> {
+  const result = await running;
+  if (result.code !== 0) throw new Error(`exit code ${result.code}: ${result.out}${result.error}`);
+  return result;
 }

@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
-import { adminClient } from '#node/admin/client/admin-client.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { shareCache } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 import { PROGRAM } from '../program.ts';
@@ -22,7 +22,7 @@ export type SubnetGateway = ReturnType<typeof subnetGateway>;
 export function subnetGateway(machine: SubnetMachine, folder: string, settings: object) {
   const [settingsFile, helper] = [join(folder, 'sealgate.yaml'), join(folder, 'address')];
   const socket = join(helper, 'address.sock');
-  const layout = layoutOf(join(folder, 'data'));
+  const layout = dataLayout(join(folder, 'data'));
   mkdirSync(folder);
   writeFileSync(settingsFile, stringify({ data: 'data', ...settings }));
   shareCache(layout.root);
@@ -66,10 +66,10 @@ export function subnetGateway(machine: SubnetMachine, folder: string, settings: 
 
   return {
     machine,
-    admin: adminClient(layout),
+    admin: createAdminClient(layout),
     /** The number of changes that it has made offline and not yet merged. */
     async offlineChanges(): Promise<number> {
-      const ledger = ledgerClient(layout.ledgerSocket);
+      const ledger = createLedgerClient(layout.ledgerSocket);
       return (await ledger.offline.status().finally(() => ledger.close())).changes;
     },
     output: () => output,

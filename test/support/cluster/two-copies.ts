@@ -1,11 +1,11 @@
 /** The invariant of the replicated spool, checked on the disks: a waiting message has one owner and a copy on another gateway. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn } from '#node/cluster/shadow/local-messages.ts';
+import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
 import { readOwnState } from '#node/cluster/shadow/own-state.ts';
-import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../gateway/until.ts';
 
 interface Disk {
@@ -13,31 +13,33 @@ interface Disk {
 }
 
 /** The gateways on which the message is quarantined or queued. */
-export function ownersOf<T extends Disk>(gateways: readonly T[], spoolId: string): T[] {
+export function findOwners<T extends Disk>(gateways: readonly T[], spoolId: string): T[] {
   return gateways.filter(({ layout }) =>
-    [layout.spoolHold, layout.queueReady]
-      .flatMap(namesIn)
-      .some((name) => name.endsWith('.sgf') && spoolIdIn(name) === spoolId),
+    [layout.spoolQuarantine, layout.queueReady]
+      .flatMap(listFileNames)
+      .some((name) => name.endsWith('.sgf') && extractSpoolId(name) === spoolId),
   );
 }
 
 /** `<owner>/<epoch>` of each copy of the message on this gateway. */
-export function copiesOf({ layout }: Disk, spoolId: string): string[] {
-  const foldersIn = (path: string): string[] =>
+export function findCopies({ layout }: Disk, spoolId: string): string[] {
+  const listFolders = (path: string): string[] =>
     readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
-  return foldersIn(layout.shadow)
-    .flatMap((owner) => foldersIn(join(layout.shadow, owner)).map((epoch) => `${owner}/${epoch}`))
+  return listFolders(layout.shadow)
+    .flatMap((owner) => listFolders(join(layout.shadow, owner)).map((epoch) => `${owner}/${epoch}`))
     .filter((folder) => existsSync(join(layout.shadow, folder, `${spoolId}.sgf`)));
 }
 
-function violationOf(healthy: readonly Disk[], spoolId: string): string | null {
-  const owners = ownersOf(healthy, spoolId);
+function findViolation(healthy: readonly Disk[], spoolId: string): string | null {
+  const owners = findOwners(healthy, spoolId);
   if (owners.length !== 1) return `${spoolId} has ${owners.length} owners`;
   const { layout } = owners[0]!;
-  const node = spoolPolicyFrom(layout.spoolPolicy, () => {}).current()?.node;
+  const node = watchSpoolPolicy(layout.spoolPolicy, () => {}).current()?.node;
   const epoch = readOwnState(join(layout.shadow, 'own.json'))?.epoch;
   // A copy counts only under the owner's current epoch: no takeover would adopt another one.
-  const copies = healthy.filter((one) => one !== owners[0]).flatMap((one) => copiesOf(one, spoolId));
+  const copies = healthy
+    .filter((gateway) => gateway !== owners[0])
+    .flatMap((gateway) => findCopies(gateway, spoolId));
   if (healthy.length < 2 || copies.includes(`${node}/${epoch}`)) return null;
   return `${spoolId} of ${node}/${epoch} has no second copy (found: ${copies.join(', ')})`;
 }
@@ -50,9 +52,9 @@ export async function untilTwoCopies(
   context: () => string,
 ): Promise<void> {
   let violations: string[] = [];
-  const holds = (): boolean => {
-    violations = spoolIds.flatMap((spoolId) => violationOf(healthy, spoolId) ?? []);
+  const isSatisfied = (): boolean => {
+    violations = spoolIds.flatMap((spoolId) => findViolation(healthy, spoolId) ?? []);
     return violations.length === 0;
   };
-  await until(holds, withinMs, () => `${violations.join('\n')}\n${context()}`);
+  await until(isSatisfied, withinMs, () => `${violations.join('\n')}\n${context()}`);
 }

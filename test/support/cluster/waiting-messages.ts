@@ -9,10 +9,10 @@ export async function quarantineByRule(cluster: ScratchCluster, gateways: readon
   const { admin } = gateways[0]!;
   const { version, published } = await admin.query<RuleSetState>('policy.state');
   const rule = { name: 'review', when: { recipient: 'held@*' }, passes: [{ actions: [{ do: 'hold' }] }] };
-  const book = { ...published!.book, rules: [rule, ...published!.book.rules] };
-  await admin.change('policy.saveDraft', { book, version });
-  await admin.change('policy.publish', { version: version + 1, reason: 'test' });
-  await admin.change('people.addDomain', { domain: 'after-the-rule.example', reason: 'test' });
+  const ruleSet = { ...published!.book, rules: [rule, ...published!.book.rules] };
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
+  await admin.mutate('people.addDomain', { domain: 'after-the-rule.example', reason: 'test' });
   for (const gateway of gateways) await cluster.appears(gateway, 'after-the-rule.example');
 }
 

@@ -88,25 +88,25 @@ export class Wires {
   }
 
   #dialed(near: Socket, end: WireEnd): void {
-    const dialer = this.#dialerOf(near);
+    const dialer = this.#findDialer(near);
     const connection: Connection = { dialer, end, near, far: null };
     this.#connections.add(connection);
     near.on('error', () => this.#end(connection));
     near.on('close', () => this.#end(connection));
-    this.#goOn(connection);
+    this.#updateFlow(connection);
   }
 
   #settle(): void {
-    for (const connection of this.#connections) this.#goOn(connection);
+    for (const connection of this.#connections) this.#updateFlow(connection);
   }
 
   /** A connection is established only when both directions are up; after that, each direction is independent. */
-  #goOn(connection: Connection): void {
+  #updateFlow(connection: Connection): void {
     const { dialer, end, near } = connection;
-    const there = !this.#cut.has(wire(dialer, end.folder));
-    const back = !this.#cut.has(wire(end.folder, dialer));
+    const isForwardUp = !this.#cut.has(wire(dialer, end.folder));
+    const isReverseUp = !this.#cut.has(wire(end.folder, dialer));
     if (!connection.far) {
-      if (!there || !back) return;
+      if (!isForwardUp || !isReverseUp) return;
       const far = connect({ host: end.host, port: end.port, noDelay: true, allowHalfOpen: true });
       connection.far = far;
       far.on('error', () => this.#end(connection));
@@ -115,8 +115,8 @@ export class Wires {
       carry(near, far, lengthMs);
       carry(far, near, lengthMs);
     }
-    flow(near, connection.far, there);
-    flow(connection.far, near, back);
+    flow(near, connection.far, isForwardUp);
+    flow(connection.far, near, isReverseUp);
   }
 
   #end(connection: Connection): void {
@@ -125,12 +125,12 @@ export class Wires {
     connection.far?.destroy();
   }
 
-  #dialerOf({ remotePort, localPort }: Socket): string {
-    const socket = socketOf(remotePort ?? 0, localPort ?? 0);
+  #findDialer({ remotePort, localPort }: Socket): string {
+    const socket = findSocket(remotePort ?? 0, localPort ?? 0);
     if (!socket) return '';
-    for (const [pid, folder] of this.#processes) if (holds(pid, socket)) return folder;
-    this.#processes = processesOf(this.#folders);
-    for (const [pid, folder] of this.#processes) if (holds(pid, socket)) return folder;
+    for (const [pid, folder] of this.#processes) if (ownsSocket(pid, socket)) return folder;
+    this.#processes = findProcesses(this.#folders);
+    for (const [pid, folder] of this.#processes) if (ownsSocket(pid, socket)) return folder;
     return '';
   }
 }
@@ -139,13 +139,13 @@ const wire = (from: string, to: string): string => `${from} > ${to}`;
 
 /** Forwards data and the end of the stream, delayed by the link's length. */
 function carry(from: Socket, to: Socket, lengthMs: number): void {
-  const later = (leave: () => void): void => {
-    if (lengthMs === 0) leave();
-    else setTimeout(leave, lengthMs);
+  const later = (forward: () => void): void => {
+    if (lengthMs === 0) forward();
+    else setTimeout(forward, lengthMs);
   };
-  from.on('data', (piece: Buffer) =>
+  from.on('data', (chunk: Buffer) =>
     later(() => {
-      if (!to.destroyed && !to.write(piece)) from.pause();
+      if (!to.destroyed && !to.write(chunk)) from.pause();
     }),
   );
   to.on('drain', () => {
@@ -157,8 +157,8 @@ function carry(from: Socket, to: Socket, lengthMs: number): void {
 /** Sockets whose data waits for the link to heal. */
 const stopped = new WeakSet<Socket>();
 
-function flow(from: Socket, to: Socket, whole: boolean): void {
-  if (!whole) {
+function flow(from: Socket, to: Socket, isUp: boolean): void {
+  if (!isUp) {
     stopped.add(from);
     from.pause();
   } else {
@@ -168,36 +168,37 @@ function flow(from: Socket, to: Socket, whole: boolean): void {
 }
 
 /** The `socket:[inode]` of the other end of a loopback connection, see proc(5); null if it has already closed. */
-function socketOf(remotePort: number, localPort: number): string | null {
+function findSocket(remotePort: number, localPort: number): string | null {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
-  const [theirs, ours] = [`:${hex(remotePort)}`, `:${hex(localPort)}`];
+  const [remoteSuffix, localSuffix] = [`:${hex(remotePort)}`, `:${hex(localPort)}`];
   for (const line of readFileSync('/proc/net/tcp', 'latin1').split('\n')) {
     const [, local, remote, , , , , , , inode] = line.trim().split(/\s+/);
-    if (local?.endsWith(theirs) && remote?.endsWith(ours) && inode !== '0') return `socket:[${inode}]`;
+    if (local?.endsWith(remoteSuffix) && remote?.endsWith(localSuffix) && inode !== '0')
+      return `socket:[${inode}]`;
   }
   return null;
 }
 
-function processesOf(folders: ReadonlySet<string>): Map<string, string> {
+function findProcesses(folders: ReadonlySet<string>): Map<string, string> {
   const found = new Map<string, string>();
   for (const pid of readdirSync('/proc')) {
     if (!/^\d+$/.test(pid)) continue;
-    const line = ifThere(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1'));
+    const line = tryRead(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1'));
     for (const folder of folders) if (line?.includes(folder)) found.set(pid, folder);
   }
   return found;
 }
 
-function holds(pid: string, socket: string): boolean {
+function ownsSocket(pid: string, socket: string): boolean {
   const folder = `/proc/${pid}/fd`;
-  const entries = ifThere(() => readdirSync(folder)) ?? [];
-  return entries.some((entry) => ifThere(() => readlinkSync(`${folder}/${entry}`)) === socket);
+  const entries = tryRead(() => readdirSync(folder)) ?? [];
+  return entries.some((entry) => tryRead(() => readlinkSync(`${folder}/${entry}`)) === socket);
 }
 
 /** Null if the process has exited meanwhile, or belongs to another user. */
-function ifThere<T>(look: () => T): T | null {
+function tryRead<T>(read: () => T): T | null {
   try {
-    return look();
+    return read();
   } catch {
     return null;
   }

@@ -32,7 +32,7 @@ const writers = fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), {
   maxLength: WRITERS_MAX,
 });
 
-interface Told {
+interface Acknowledgement {
   readonly batch: readonly NewEvent[];
   readonly first: bigint;
 }
@@ -41,7 +41,7 @@ export async function concurrentWriters(log: EventLog, freshStream: () => string
   await fc.assert(
     fc.property(writers, async (plans) => {
       const streams = [freshStream(), freshStream(), freshStream()];
-      const told: Told[] = [];
+      const told: Acknowledgement[] = [];
       const refused = new Set<string>();
       await Promise.all(plans.map((plan) => write(log, plan, { streams, told, refused })));
       const stored = new Map<string, StoredEvent>();
@@ -70,13 +70,13 @@ export async function concurrentWriters(log: EventLog, freshStream: () => string
 async function write(
   log: EventLog,
   plan: readonly Step[],
-  record: { streams: readonly string[]; told: Told[]; refused: Set<string> },
+  record: { streams: readonly string[]; told: Acknowledgement[]; refused: Set<string> },
 ): Promise<void> {
   for (const { stream: index, count, twice, believes } of plan) {
     const stream = record.streams[index]!;
     const batch = Array.from({ length: count }, () => draft(stream));
     const version = believes ?? (await all(log.readStream(stream))).length;
-    const ask = async (): Promise<void> => {
+    const attempt = async (): Promise<void> => {
       try {
         const { first } = await log.append(batch, { expect: { stream, version } });
         record.told.push({ batch, first });
@@ -85,6 +85,6 @@ async function write(
         for (const { id } of batch) record.refused.add(id);
       }
     };
-    await Promise.all(twice ? [ask(), ask()] : [ask()]);
+    await Promise.all(twice ? [attempt(), attempt()] : [attempt()]);
   }
 }

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { encodeCanonical, hashOf, NO_HASH } from '#consensus/event-codec.ts';
+import { encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import {
   BATCH_EVENTS_MAX,
   type EventLog,
@@ -27,15 +27,15 @@ export interface LogUnderTest {
 
 export function eventLogContract(name: string, factory: () => Promise<LogUnderTest>): void {
   describe(`${name}: the contract of the event log`, () => {
-    let under: LogUnderTest;
+    let subject: LogUnderTest;
     let log: EventLog;
     let streams = 0;
     const fresh = (): string => `thing/${++streams}`;
     before(async () => {
-      under = await factory();
-      log = under.log;
+      subject = await factory();
+      log = subject.log;
     });
-    after(() => under.dispose());
+    after(() => subject.dispose());
 
     it('begins empty', async () => {
       assert.deepEqual(await log.head('local'), { position: 0n, hash: NO_HASH, generation: 1 });
@@ -46,20 +46,20 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
 
     it('returns what was appended, field by field', async () => {
       const stream = fresh();
-      const given = draft(stream, {
+      const event = draft(stream, {
         reason: 'Grüße, 鍵 — 🔑',
         actor: 'node/gateway-1',
         schema: 7,
         payload: Buffer.from([0, 255, 10, 13, 34]),
       });
-      const { first, last, repeated } = await log.append([given], { expect: { stream, version: 0 } });
+      const { first, last, repeated } = await log.append([event], { expect: { stream, version: 0 } });
       assert.deepEqual([first, repeated], [last, false]);
       const [stored] = await all(log.read(first, last));
       assert.ok(stored);
       for (const field of ['id', 'stream', 'kind', 'schema', 'atMs', 'actor', 'reason'] as const) {
-        assert.equal(stored[field], given[field]);
+        assert.equal(stored[field], event[field]);
       }
-      assert.deepEqual(Buffer.from(stored.payload), given.payload);
+      assert.deepEqual(Buffer.from(stored.payload), event.payload);
       assert.deepEqual([stored.position, stored.version, stored.generation], [first, 1, 1]);
     });
 
@@ -71,8 +71,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         position += 1n;
         assert.equal(event.position, position);
         assert.deepEqual(Buffer.from(event.prev), Buffer.from(prev));
-        assert.deepEqual(Buffer.from(event.hash), hashOf(encodeCanonical(event)));
-        assert.equal(await verifySignature(event, under.keys), true);
+        assert.deepEqual(Buffer.from(event.hash), sha256Digest(encodeCanonical(event)));
+        assert.equal(await verifySignature(event, subject.keys), true);
         prev = event.hash;
       }
       const head = await log.head('quorum');
@@ -133,9 +133,9 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const stream = fresh();
       const batch = [draft(stream), draft(stream)];
       const ten = Array.from({ length: 10 }, () => log.append(batch, { expect: { stream, version: 0 } }));
-      const answers = await Promise.all(ten);
-      assert.equal(answers.filter((a) => !a.repeated).length, 1);
-      assert.equal(new Set(answers.map((a) => a.first)).size, 1);
+      const results = await Promise.all(ten);
+      assert.equal(results.filter((a) => !a.repeated).length, 1);
+      assert.equal(new Set(results.map((a) => a.first)).size, 1);
       assert.equal((await all(log.readStream(stream))).length, 2);
     });
 
@@ -203,11 +203,11 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     it('gives a subscriber past events and then new ones, in order and without a gap', async () => {
       const { position } = await log.head('local');
       const seen: bigint[] = [];
-      const wanted = position + 300n;
+      const lastPosition = position + 300n;
       const { promise, resolve } = Promise.withResolvers<void>();
       const subscription = log.subscribe(1n, (event) => {
         seen.push(event.position);
-        if (event.position === wanted) resolve();
+        if (event.position === lastPosition) resolve();
       });
       const writers = Array.from({ length: 300 }, () => log.append([draft(fresh())], { expect: 'any' }));
       await Promise.all([...writers, promise]);
@@ -215,7 +215,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await subscription.done;
       assert.deepEqual(
         seen,
-        Array.from({ length: Number(wanted) }, (_, i) => BigInt(i + 1)),
+        Array.from({ length: Number(lastPosition) }, (_, i) => BigInt(i + 1)),
       );
     });
 
@@ -280,14 +280,14 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
     });
 
     it('orders an append after one that was already acknowledged', async () => {
-      const streamsOf = Array.from({ length: 8 }, () => fresh());
+      const streamNames = Array.from({ length: 8 }, () => fresh());
       await Promise.all(
-        streamsOf.map(async (stream) => {
+        streamNames.map(async (stream) => {
           let last = 0n;
           for (let i = 0; i < 20; i++) {
-            const answer = await log.append([draft(stream)], { expect: { stream, version: i } });
-            assert.ok(answer.first > last);
-            last = answer.first;
+            const result = await log.append([draft(stream)], { expect: { stream, version: i } });
+            assert.ok(result.first > last);
+            last = result.first;
           }
         }),
       );
@@ -301,7 +301,7 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       const once = await log.append(batch, { expect: { stream, version: 0 } });
       const before = await all(log.read(1n));
       const head = await log.head('local');
-      log = await under.reopen();
+      log = await subject.reopen();
       assert.deepEqual(await log.head('local'), head);
       assert.deepEqual(await all(log.read(1n)), before);
       assert.deepEqual(await log.append(batch, { expect: 'any' }), { ...once, repeated: true });

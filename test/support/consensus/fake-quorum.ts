@@ -74,12 +74,12 @@ export class FakeClient implements KeyValueQuorum {
   async grant(ttlMs: number): Promise<{ id: bigint; ttlMs: number }> {
     const { clock, store } = this.#quorum;
     const id = await this.#call('write', () => store.grant(ttlMs, clock.elapsedMs()));
-    const look = (): void => {
+    const checkExpiry = (): void => {
       store.expire(clock.elapsedMs());
       const lease = store.leases.get(id);
-      if (lease) clock.after(Math.max(1, lease.expiresMs - clock.elapsedMs()), look);
+      if (lease) clock.after(Math.max(1, lease.expiresMs - clock.elapsedMs()), checkExpiry);
     };
-    look();
+    checkExpiry();
     return { id, ttlMs };
   }
 
@@ -107,19 +107,19 @@ export class FakeClient implements KeyValueQuorum {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     promise.catch(() => {}); // A caller that awaits it still sees the error.
     const queue: { changes: readonly WatchChange[]; revision: bigint }[] = [];
-    let told: (() => void) | null = null;
+    let cancelDelivery: (() => void) | null = null;
     const end = (error: QuorumError | null): void => {
       unlisten();
-      told?.();
+      cancelDelivery?.();
       queue.length = 0;
       this.#watches.delete(end);
       if (error) reject(error);
       else resolve();
     };
-    const tell = (): void => {
-      told = null;
+    const deliverNext = (): void => {
+      cancelDelivery = null;
       const piece = queue.shift();
-      if (queue.length > 0) told = clock.after(this.#faults.latencyMs(), tell);
+      if (queue.length > 0) cancelDelivery = clock.after(this.#faults.latencyMs(), deliverNext);
       if (piece) on(piece.changes, piece.revision);
     };
     const offer = (entry: Revision): void => {
@@ -128,10 +128,11 @@ export class FakeClient implements KeyValueQuorum {
         return;
       }
       for (const piece of this.#faults.deliver(entry, store.history)) {
-        const changes = piece.filter(({ value }) => isIn(value.key, request));
+        const changes = piece.filter(({ value }) => isInRange(value.key, request));
         if (changes.length > 0) queue.push({ changes, revision: entry.revision });
       }
-      if (!told && queue.length > 0) told = clock.after(this.#faults.latencyMs(), tell);
+      if (!cancelDelivery && queue.length > 0)
+        cancelDelivery = clock.after(this.#faults.latencyMs(), deliverNext);
     };
     const unlisten = store.listen(offer);
     this.#watches.add(end);
@@ -181,11 +182,11 @@ export class FakeClient implements KeyValueQuorum {
       this.#quorum.clock.after(this.#faults.lateMs(), () => attempt(run));
       throw new QuorumError('unclear', 'no answer in time');
     }
-    const answer = run();
+    const response = run();
     await this.#pass(this.#faults.latencyMs());
     if (this.#dead) await NEVER;
     if (fate === 'unclear-done') throw new QuorumError('unclear', 'no answer in time');
-    return answer;
+    return response;
   }
 
   #pass(delayMs: number): Promise<void> {
@@ -202,6 +203,6 @@ function attempt(run: () => unknown): void {
   }
 }
 
-function isIn(key: string, { key: from, end }: KeyRange): boolean {
+function isInRange(key: string, { key: from, end }: KeyRange): boolean {
   return end === undefined ? key === from : key >= from && key < end;
 }

@@ -43,7 +43,7 @@ export class FakeStore {
     this.#checkLimits(txn);
     const puts = [...txn.success, ...(txn.failure ?? [])].some((operation) => operation.type === 'put');
     if (puts && this.full) throw new QuorumError('no-space', 'database space exceeded');
-    const succeeded = txn.compare.every((compare) => this.#holds(compare));
+    const succeeded = txn.compare.every((compare) => this.#matches(compare));
     const changes: WatchChange[] = [];
     const next = this.revision + 1n;
     const results = (succeeded ? txn.success : (txn.failure ?? [])).map((o) => this.#run(o, next, changes));
@@ -58,7 +58,7 @@ export class FakeStore {
   }
 
   range(request: RangeRequest): { values: KeyValue[]; more: boolean; revision: bigint } {
-    const keys = this.#keysOf(request);
+    const keys = this.#keysInRange(request);
     const limit = request.limit && request.limit > 0 ? request.limit : keys.length;
     const values = keys.slice(0, limit).map((key) => {
       const found = this.#values.get(key)!;
@@ -127,7 +127,7 @@ export class FakeStore {
     if (bytes > REQUEST_BYTES_MAX) throw new TypeError(`${bytes} octets in one transaction`);
   }
 
-  #holds(compare: Compare): boolean {
+  #matches(compare: Compare): boolean {
     const found = this.#values.get(compare.key);
     return 'modRevision' in compare
       ? (found?.modRevision ?? 0n) === compare.modRevision
@@ -144,7 +144,7 @@ export class FakeStore {
         return { type: 'range', values, more };
       }
       case 'delete': {
-        const keys = this.#keysOf(operation);
+        const keys = this.#keysInRange(operation);
         for (const key of keys) this.#drop(key, next, changes);
         return { type: 'delete', deleted: keys.length };
       }
@@ -184,7 +184,7 @@ export class FakeStore {
     for (const listener of [...this.#listeners]) listener({ revision, changes });
   }
 
-  #keysOf({ key, end }: KeyRange): string[] {
+  #keysInRange({ key, end }: KeyRange): string[] {
     if (end === undefined) return this.#values.has(key) ? [key] : [];
     return this.#keys.slice(this.#indexOf(key), this.#indexOf(end));
   }

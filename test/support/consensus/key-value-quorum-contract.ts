@@ -21,25 +21,25 @@ export interface QuorumUnderTest {
 }
 
 const octets = (text: string): Uint8Array => Buffer.from(text);
-const textOf = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
-const code = (wanted: QuorumErrorCode) => (error: unknown) =>
-  error instanceof QuorumError && error.code === wanted;
+const toText = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
+const code = (expected: QuorumErrorCode) => (error: unknown) =>
+  error instanceof QuorumError && error.code === expected;
 
 export function keyValueQuorumContract(name: string, factory: () => Promise<QuorumUnderTest>): void {
   describe(`${name}: the contract of the quorum`, () => {
-    let under: QuorumUnderTest;
+    let subject: QuorumUnderTest;
     let one: KeyValueQuorum;
     let two: KeyValueQuorum;
     let count = 0;
     let at: string;
     before(async () => {
-      under = await factory();
-      ({ one, two } = under);
+      subject = await factory();
+      ({ one, two } = subject);
     });
     beforeEach(() => {
       at = `t${String(++count).padStart(3, '0')}/`;
     });
-    after(() => under.dispose());
+    after(() => subject.dispose());
 
     const put = async (key: string, value: string, lease?: bigint): Promise<bigint> => {
       const operation = {
@@ -50,7 +50,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       };
       return (await one.txn({ compare: [], success: [operation] })).revision;
     };
-    const keysOf = async (quorum: KeyValueQuorum): Promise<string[]> => {
+    const listKeys = async (quorum: KeyValueQuorum): Promise<string[]> => {
       const { values } = await quorum.range({ key: at, end: prefixEnd(at) });
       return values.map(({ key }) => key.slice(at.length));
     };
@@ -62,19 +62,19 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       const { values, revision, more } = await two.range({ key: `${at}a` });
       assert.equal(values.length, 1);
       const { value, ...rest } = values[0]!;
-      assert.equal(textOf(value), 'second');
-      const wanted = { key: `${at}a`, createRevision: created, modRevision: changed, lease: 0n };
-      assert.deepEqual(rest, wanted);
+      assert.equal(toText(value), 'second');
+      const expected = { key: `${at}a`, createRevision: created, modRevision: changed, lease: 0n };
+      assert.deepEqual(rest, expected);
       assert.equal(revision, changed);
       assert.equal(more, false);
     });
 
     it('returns ranges in order, excluding their end, up to the limit, and optionally without values', async () => {
       for (const key of ['c', 'a', 'b', 'd']) await put(key, key);
-      assert.deepEqual(await keysOf(two), ['a', 'b', 'c', 'd']);
+      assert.deepEqual(await listKeys(two), ['a', 'b', 'c', 'd']);
       const part = await two.range({ key: `${at}a`, end: `${at}c` });
       assert.deepEqual(
-        part.values.map((v) => textOf(v.value)),
+        part.values.map((v) => toText(v.value)),
         ['a', 'b'],
       );
       const cut = await two.range({ key: at, end: prefixEnd(at), limit: 3, keysOnly: true });
@@ -119,7 +119,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(again.succeeded, false);
       const [head, all] = again.results;
       assert.ok(head?.type === 'range' && all?.type === 'range');
-      assert.equal(textOf(head.values[0]!.value), 'y');
+      assert.equal(toText(head.values[0]!.value), 'y');
       assert.equal(head.values[0]!.modRevision, done.revision);
       assert.deepEqual([all.values.length, all.more], [1, true]);
     });
@@ -128,7 +128,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       for (const key of ['a', 'b', 'c']) await put(key, key);
       const success = [{ type: 'delete' as const, key: `${at}a`, end: `${at}c` }];
       assert.deepEqual((await one.txn({ compare: [], success })).results, [{ type: 'delete', deleted: 2 }]);
-      assert.deepEqual(await keysOf(two), ['c']);
+      assert.deepEqual(await listKeys(two), ['c']);
       const [found] = (await one.range({ key: `${at}a` })).values;
       assert.equal(found, undefined);
     });
@@ -158,10 +158,10 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       await promise;
       watch.stop();
       await watch.done;
-      const told = seen.map(
-        ({ type, value }) => `${type} ${value.key.slice(at.length)} ${textOf(value.value)}`,
+      const events = seen.map(
+        ({ type, value }) => `${type} ${value.key.slice(at.length)} ${toText(value.value)}`,
       );
-      assert.deepEqual(told, ['put a 1', 'put a 2', 'put b 3', 'delete a ']);
+      assert.deepEqual(events, ['put a 1', 'put a 2', 'put b 3', 'delete a ']);
       assert.equal(seen[0]!.value.modRevision, first);
     });
 
@@ -181,7 +181,7 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.equal(found?.lease, id);
       assert.ok((await one.keepAlive(id)) > 0);
       await one.revoke(id);
-      assert.deepEqual(await keysOf(two), []);
+      assert.deepEqual(await listKeys(two), []);
       await assert.rejects(one.keepAlive(id), code('not-found'));
     });
 
@@ -192,9 +192,9 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       const watch = two.watch({ key: `${at}leased` }, (changes) => {
         if (changes.some(({ type }) => type === 'delete')) resolve();
       });
-      if ((await keysOf(two)).length > 0) await promise;
+      if ((await listKeys(two)).length > 0) await promise;
       watch.stop();
-      assert.deepEqual(await keysOf(two), []);
+      assert.deepEqual(await listKeys(two), []);
     });
   });
 }

@@ -42,9 +42,9 @@ export interface FaultRates {
 }
 
 /** Random faults; `random` in [0, 1) makes them repeatable. */
-export function chanceOfFaults(rates: FaultRates, random: () => number): QuorumFaults {
+export function randomFaults(rates: FaultRates, random: () => number): QuorumFaults {
   const happens = (rate: number): boolean => random() < rate;
-  const someOf = (history: readonly Revision[]): readonly WatchChange[] =>
+  const pickChanges = (history: readonly Revision[]): readonly WatchChange[] =>
     history[Math.floor(random() * history.length)]?.changes ?? [];
   return {
     latencyMs: () => random() * rates.latencyMsMax,
@@ -58,10 +58,10 @@ export function chanceOfFaults(rates: FaultRates, random: () => number): QuorumF
     deliver({ changes }, history) {
       if (happens(rates.watchLost)) return [];
       const pieces: (readonly WatchChange[])[] = [];
-      if (happens(rates.watchOld)) pieces.push(someOf(history));
+      if (happens(rates.watchOld)) pieces.push(pickChanges(history));
       pieces.push(happens(rates.watchShuffled) ? [...changes].reverse() : changes);
       if (happens(rates.watchRepeated)) pieces.push(changes);
-      if (happens(rates.watchOld)) pieces.push(someOf(history));
+      if (happens(rates.watchOld)) pieces.push(pickChanges(history));
       return pieces;
     },
     breakWatch: () => happens(rates.watchBroken),

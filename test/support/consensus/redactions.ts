@@ -1,4 +1,4 @@
-/** Events about people, their redaction, and a search of the files that remain. */
+/** Events about users, their redaction, and a search of the files that remain. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { EventLog, NewEvent, Position, RedactedContent, StoredEvent } from '#consensus/event-log.ts';
@@ -9,18 +9,18 @@ export const ANNA = 'annelore.quixberg@clinic.example';
 export const BRAM = 'bramwell.zuydveld@clinic.example';
 export const META = { actor: 'operator/ada', atMs: 1_770_000_000_000 };
 
-export const about = (address: string): NewEvent =>
+export const eventAbout = (address: string): NewEvent =>
   draft(`person/${address}`, {
     actor: `partner/${address}`,
     reason: `asked by ${address}`,
     payload: Buffer.from(JSON.stringify({ address })),
   });
 
-export const listOf = (...members: string[]): NewEvent =>
+export const listEvent = (...members: string[]): NewEvent =>
   draft('list', { payload: Buffer.from(JSON.stringify({ members })) });
 
 /** The new content of the events that mention an address. */
-export function replacing(
+export function pseudonymise(
   events: readonly StoredEvent[],
   address: string,
   pseudonym: string,
@@ -38,14 +38,14 @@ export function replacing(
     }));
 }
 
-export function redactIn(log: EventLog, changes: readonly RedactedContent[]): Promise<Position | null> {
+export function redactLog(log: EventLog, changes: readonly RedactedContent[]): Promise<Position | null> {
   const append = (batch: readonly NewEvent[], expect: Parameters<EventLog['append']>[1]['expect']) =>
     log.append(batch, { expect });
-  return redactEvents({ log, append, permit() {} }, changes, META);
+  return redactEvents({ log, append, assertAllowed() {} }, changes, META);
 }
 
 export async function erase(log: EventLog, address: string, pseudonym: string): Promise<Position | null> {
-  return redactIn(log, replacing(await all(log.read(1n)), address, pseudonym));
+  return redactLog(log, pseudonymise(await all(log.read(1n)), address, pseudonym));
 }
 
 /** Compression leaves the first occurrence of a word in each block readable, so search for a single rare word. */

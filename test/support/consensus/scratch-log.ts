@@ -7,7 +7,7 @@ import type { LogClock } from '#consensus/checkpoints.ts';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { LevelLogOptions } from '#consensus/level-log.ts';
-import { type KeyRing, signerOf } from '#consensus/signing.ts';
+import { createSigner, type KeyRing } from '#consensus/signing.ts';
 
 const NODE = 'gateway-1-0a1b2c3d';
 export const CLUSTER = '6f7a2c52-3a0e-4f7e-9a1c-0d6f1b3c5e77';
@@ -22,7 +22,7 @@ const privateKey = createPrivateKey({
   type: 'pkcs8',
 });
 const publicKey = createPublicKey(privateKey);
-export const testSigner = signerOf(NODE, privateKey);
+export const testSigner = createSigner(NODE, privateKey);
 export const testKeys: KeyRing = (node) => (node === NODE ? publicKey : null);
 
 export async function scratchFolder(): Promise<string> {
@@ -73,7 +73,7 @@ export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 /** Time that stands still until `advance`. */
-export function handClock(): LogClock & { advance(ms: number): void } {
+export function manualClock(): LogClock & { advance(ms: number): void } {
   let now = 1_770_000_000_000;
   let timers: { at: number; run: () => void }[] = [];
   return {

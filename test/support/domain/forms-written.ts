@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 
-export async function formsWritten(): Promise<{ kind: string; schema: number }[]> {
+export async function listEventSchemas(): Promise<{ kind: string; schema: number }[]> {
   const forms: { kind: string; schema: number }[] = [];
   for (const file of globSync('domain/**/*.ts')) {
     const exported: object = await import(pathToFileURL(file).href);

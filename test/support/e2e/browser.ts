@@ -24,7 +24,7 @@ const ARGUMENTS = [
 ];
 
 /** Only ends a hung step, and is no speed check: a first page load, next to starting gateways, has taken more than 20 seconds. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export interface TestBrowser {
   readonly context: BrowserContext;
@@ -74,12 +74,12 @@ export async function testBrowser(hosts: readonly string[] = []): Promise<TestBr
 }
 
 function around(context: BrowserContext, dispose: () => Promise<void>): TestBrowser {
-  context.setDefaultTimeout(PATIENCE_MS);
+  context.setDefaultTimeout(TIMEOUT_MS);
   return {
     context,
     async another(options) {
       const other = await context.browser()!.newContext(options);
-      other.setDefaultTimeout(PATIENCE_MS);
+      other.setDefaultTimeout(TIMEOUT_MS);
       return other;
     },
     dispose,

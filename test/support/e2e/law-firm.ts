@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import type { CapturedMail } from '../gateway/mail-catcher.ts';
-import { partsOf, subjectOf } from '../gateway/pdf-partner.ts';
+import { decodeParts, extractSubject } from '../gateway/pdf-partner.ts';
 import { type WebmailStage, webmailStage } from '../gateway/webmail-stage.ts';
 import type { SmsProviderMock } from '../sms/provider.ts';
 
@@ -43,14 +43,14 @@ export async function lawFirm(page: Page, sms: SmsProviderMock, settings = {}): 
   try {
     const reason = 'test';
     const provider = { kind: 'http', url: `${sms.url}?to={number}&text={text}` };
-    await gateway.admin.change('sms.set', { settings: { provider }, reason });
+    await gateway.admin.mutate('sms.set', { settings: { provider }, reason });
     const template = {
       company: 'Harper Lane LLP',
       accent: '#6b1f33',
       logo: { type: 'image/png', base64: await page.evaluate<string>(LOGO) },
       contact: { phone: '+44 20 7946 0000', address: '12 Fleet Street\nLondon EC4Y 1AA' },
     };
-    await gateway.admin.change('pdf.setTemplate', { domain: 'example.org', template, reason });
+    await gateway.admin.mutate('pdf.setTemplate', { domain: 'example.org', template, reason });
     await stage.setWebmailPolicy({ shortPasswords: true, senderControl: true });
     await stage.publish([
       { name: 'Incoming', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'decrypt' }] }] },
@@ -68,10 +68,10 @@ export async function lawFirm(page: Page, sms: SmsProviderMock, settings = {}): 
     ...stage,
     nextEmail(to, subject) {
       const earlier = new Set(gateway.delivered);
-      return gateway.arrival(to, (email) => !earlier.has(email) && subject.test(subjectOf(email)));
+      return gateway.arrival(to, (email) => !earlier.has(email) && subject.test(extractSubject(email)));
     },
     display(email) {
-      const parts = partsOf(email);
+      const parts = decodeParts(email);
       const html = parts.find(({ type }) => type === 'text/html') ?? assert.fail(email.text);
       const logo = parts.find(({ type }) => type === 'image/png')?.body.toString('base64');
       const file = join(gateway.folder, `email-${gateway.delivered.indexOf(email)}.html`);

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { until } from '../gateway/until.ts';
 
 const SETTLE_MS = 5_000;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** The paths in the menu and in the tabs of the page. */
@@ -74,7 +74,7 @@ export async function readableInDark(
     await page.emulateMedia({ colorScheme });
     await until(
       () => page.evaluate<boolean>(hasScheme(colorScheme)),
-      PATIENCE_MS,
+      TIMEOUT_MS,
       () => `${name} is not ${colorScheme}`,
     );
   }

@@ -5,7 +5,7 @@ import type { Gateway } from '../gateway/run-gateway.ts';
 import type { SentMail } from './cluster-load.ts';
 
 /** The time between the next hop's 250 and the owner notifying the copies, including batching and syncing on a busy machine. */
-const UNTOLD_MS = 3000;
+const UNREPORTED_MS = 3000;
 
 export interface MailCount {
   readonly accepted: number;
@@ -47,16 +47,16 @@ export class MailCounter {
 
   /** Messages that neither reached a next hop nor are quarantined. */
   missing(accepted: readonly SentMail[]): SentMail[] {
-    this.#look();
+    this.#collect();
     const open = accepted.filter(({ id }) => !this.#arrived.has(id));
     if (open.length === 0) return [];
-    const held = this.#held();
-    return open.filter(({ spoolId }) => !held.has(spoolId));
+    const quarantined = this.#quarantinedIds();
+    return open.filter(({ spoolId }) => !quarantined.has(spoolId));
   }
 
   /** Whether a message that this gateway accepted after `sinceMs` has arrived. */
   flowsOn(gateway: Gateway, accepted: readonly SentMail[], sinceMs: number): boolean {
-    this.#look();
+    this.#collect();
     return accepted.some(
       (mail) => mail.gateway === gateway && mail.atMs > sinceMs && this.#arrived.has(mail.id),
     );
@@ -72,15 +72,15 @@ export class MailCounter {
       returned: delivered.filter(({ id }) => this.#returned.has(id)).length,
       held: accepted.length - delivered.length - lost.length,
       duplicated: twice.length,
-      stale: twice.filter(([, copies]) => faults.some((fault) => isStale(copies, fault))).map(shown),
+      stale: twice.filter(([, copies]) => faults.some((fault) => isStale(copies, fault))).map(formatCopies),
       unexplained: twice
         .filter(([, copies]) => !faults.some((fault) => isExplained(copies, fault)))
-        .map(shown),
+        .map(formatCopies),
       lost,
     };
   }
 
-  #look(): void {
+  #collect(): void {
     for (const gateway of this.#gateways) {
       const from = this.#seen.get(gateway) ?? 0;
       this.#seen.set(gateway, gateway.delivered.length);
@@ -93,10 +93,14 @@ export class MailCounter {
     }
   }
 
-  #held(): Set<string> {
-    const ids = this.#gateways.flatMap(({ layout: { spoolHold } }) => {
-      const names = existsSync(spoolHold) ? readdirSync(spoolHold).filter((n) => n.endsWith('.json')) : [];
-      return names.map((name) => JSON.parse(readFileSync(join(spoolHold, name), 'utf8')).spoolId as string);
+  #quarantinedIds(): Set<string> {
+    const ids = this.#gateways.flatMap(({ layout: { spoolQuarantine } }) => {
+      const names = existsSync(spoolQuarantine)
+        ? readdirSync(spoolQuarantine).filter((n) => n.endsWith('.json'))
+        : [];
+      return names.map(
+        (name) => JSON.parse(readFileSync(join(spoolQuarantine, name), 'utf8')).spoolId as string,
+      );
     });
     return new Set(ids);
   }
@@ -105,7 +109,7 @@ export class MailCounter {
 /** The first copy arrived so close to a fault that its owner may not have reported the delivery. */
 function isExplained(copies: readonly Arrival[], { beganMs, endedMs }: Fault): boolean {
   const firstMs = Math.min(...copies.map(({ atMs }) => atMs));
-  return firstMs > beganMs - UNTOLD_MS && firstMs < endedMs + UNTOLD_MS;
+  return firstMs > beganMs - UNREPORTED_MS && firstMs < endedMs + UNREPORTED_MS;
 }
 
 function isStale(copies: readonly Arrival[], { endedMs, stale }: Fault): boolean {
@@ -113,7 +117,7 @@ function isStale(copies: readonly Arrival[], { endedMs, stale }: Fault): boolean
   return late !== undefined && copies.some(({ gateway, atMs }) => gateway !== stale && atMs < late.beganMs);
 }
 
-function shown([id, copies]: [string, readonly Arrival[]]): string {
+function formatCopies([id, copies]: [string, readonly Arrival[]]): string {
   const times = copies.map(
     ({ gateway, beganMs, atMs }) => `${basename(gateway.folder)} ${Math.round(beganMs)}-${Math.round(atMs)}`,
   );

@@ -1,6 +1,6 @@
 /** The gateway that has a waiting message is drained under load and restarted, as in a rolling upgrade; then the next one. */
 import { cli, succeeds } from '../cluster/run-cluster.ts';
-import { ownersOf } from '../cluster/two-copies.ts';
+import { findOwners } from '../cluster/two-copies.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
 import { seededRandom } from './seeded-random.ts';
 
@@ -10,7 +10,7 @@ export async function drainInTurn(rounds: number, seed: number): Promise<FaultRe
     const random = seededRandom(seed);
     for (let n = 0; n < rounds; n += 1) {
       const spoolId = stage.waiting[Math.floor(random() * stage.waiting.length)]!;
-      const gateway = ownersOf(stage.gateways, spoolId)[0]!;
+      const gateway = findOwners(stage.gateways, spoolId)[0]!;
       const words = ['cluster', 'drain', `gw-${stage.gateways.indexOf(gateway) + 1}`, '--reason', 'test'];
       await succeeds(cli(gateway.settingsFile, ...words));
       await stage.hasTwoCopies(stage.gateways);
@@ -19,7 +19,7 @@ export async function drainInTurn(rounds: number, seed: number): Promise<FaultRe
       await gateway.stop();
       await gateway.start();
       stage.fault('drained and restarted', { beganMs, endedMs: performance.now() });
-      for (const each of stage.gateways) await stage.cluster.whole(each);
+      for (const member of stage.gateways) await stage.cluster.whole(member);
       await succeeds(cli(gateway.settingsFile, ...words, '--cancel'));
       stage.loadOn(gateway);
       await stage.goesOn(stage.gateways, performance.now());

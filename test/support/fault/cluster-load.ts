@@ -8,10 +8,10 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
-import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient, type LedgerClient } from '#node/storage/ledger/client.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ScratchCluster } from '../cluster/run-cluster.ts';
-import { History, type Told } from '../consensus/simulation/history.ts';
+import { type AppendCall, History } from '../consensus/simulation/history.ts';
 import type { OpensslPartner } from '../gateway/openssl.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { submit } from '../gateway/submit.ts';
@@ -27,7 +27,7 @@ export const FOREIGN_STREAM = 'foreign/fault';
 const SHARED_STREAM = `${OWN_STREAM}shared`;
 const BETWEEN_CHANGES_MS = 200; // Leaves CPU time for the faults.
 const BETWEEN_MAILS_MS = 250;
-const ASK_AGAIN_MS = 200;
+const RETRY_MS = 200;
 const APPEARS_MS = 60_000;
 /** Definitely not applied, according to the log's contract. */
 const NOT_APPLIED = new Set(['no-quorum', 'version-conflict', 'fenced', 'too-large', 'quota-full']);
@@ -57,23 +57,23 @@ export class ClusterLoad {
 
   /** Sets up what the messages need on all gateways: a mail domain and an external certificate. */
   static async prepare({ first, gateways }: ScratchCluster, partner: OpensslPartner): Promise<void> {
-    await first.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await first.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
     const base64 = partner.certificate.toString('base64');
     const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
-    await first.admin.change('certificates.import', file);
+    await first.admin.mutate('certificates.import', file);
     for (const { admin, outsidePort } of gateways) {
       const known = async (): Promise<boolean> => {
         const page = await admin.query<{ total: number }>('certificates.list', { search: BOB });
-        return page.total === 1 && (await isTaken(outsidePort));
+        return page.total === 1 && (await acceptsMail(outsidePort));
       };
       await until(known, APPEARS_MS, () => 'domain and certificate are not on another gateway');
     }
   }
 
-  /** Runs changes and messages on this gateway until `stop`, or until `ends` is aborted. */
-  on(gateway: Gateway, ends: AbortSignal = new AbortController().signal): void {
-    const goesOn = (): boolean => this.#running && !ends.aborted;
-    this.#work.push(this.#change(gateway, goesOn), this.#send(gateway, goesOn));
+  /** Runs changes and messages on this gateway until `stop`, or until `signal` is aborted. */
+  on(gateway: Gateway, signal: AbortSignal = new AbortController().signal): void {
+    const isRunning = (): boolean => this.#running && !signal.aborted;
+    this.#work.push(this.#change(gateway, isRunning), this.#send(gateway, isRunning));
   }
 
   async stop(): Promise<void> {
@@ -85,45 +85,45 @@ export class ClusterLoad {
   /** Checks each gateway's whole log against the responses, and throws on a violation. */
   async check(gateways: readonly Gateway[]): Promise<void> {
     const logs: StoredEvent[][] = [];
-    for (const gateway of gateways) logs.push(await wholeLog(gateway));
+    for (const gateway of gateways) logs.push(await readWholeLog(gateway));
     this.history.check(logs, ({ stream }) => stream.startsWith(OWN_STREAM));
   }
 
-  async #change(gateway: Gateway, goesOn: () => boolean): Promise<void> {
-    const ledger = ledgerClient(gateway.layout.ledgerSocket);
+  async #change(gateway: Gateway, isRunning: () => boolean): Promise<void> {
+    const ledger = createLedgerClient(gateway.layout.ledgerSocket);
     this.#ledgers.push(ledger);
-    for (let n = 0; goesOn(); n += 1) {
+    for (let n = 0; isRunning(); n += 1) {
       const isShared = n % 4 === 3;
       const stream = isShared ? SHARED_STREAM : `${OWN_STREAM}${randomUUID()}`;
       const expect: ExpectedVersion = isShared ? { stream, version: this.#versionKnown } : 'any';
-      const batch = Array.from({ length: 1 + (n % 3) }, () => draftOf(stream));
-      const told = this.history.call(batch, expect);
-      await this.#append(ledger, told, goesOn);
-      if (told.outcome.kind === 'recorded') count(this.changesOn, gateway);
+      const batch = Array.from({ length: 1 + (n % 3) }, () => probeEvent(stream));
+      const call = this.history.call(batch, expect);
+      await this.#append(ledger, call, isRunning);
+      if (call.outcome.kind === 'recorded') count(this.changesOn, gateway);
       await pause(BETWEEN_CHANGES_MS);
     }
   }
 
   /** Retries with the same IDs while their outcome is unknown. */
-  async #append(ledger: LedgerClient, told: Told, goesOn: () => boolean): Promise<void> {
+  async #append(ledger: LedgerClient, call: AppendCall, isRunning: () => boolean): Promise<void> {
     for (let unclear = false; ; unclear = true) {
       try {
-        const appended = await ledger.append(told.batch, told.expect);
-        this.history.answer(told, { kind: 'recorded', appended });
-        if (told.expect !== 'any') this.#versionKnown += told.batch.length;
+        const appended = await ledger.append(call.batch, call.expect);
+        this.history.answer(call, { kind: 'recorded', appended });
+        if (call.expect !== 'any') this.#versionKnown += call.batch.length;
         return;
       } catch (error) {
         const code = errorCode(error) ?? '';
         if (!unclear && NOT_APPLIED.has(code)) {
-          this.history.answer(told, { kind: 'failed' });
+          this.history.answer(call, { kind: 'failed' });
           if (code === 'version-conflict') await this.#learnVersion(ledger);
           return;
         }
         if (!NOT_APPLIED.has(code) && code !== 'unresolved' && code !== 'disconnected') throw error;
-        if (!goesOn() || code === 'disconnected') return;
+        if (!isRunning() || code === 'disconnected') return;
         if (NOT_APPLIED.has(code) && code !== 'no-quorum') return; // This attempt was not applied, but the previous one may have been.
       }
-      await pause(ASK_AGAIN_MS);
+      await pause(RETRY_MS);
     }
   }
 
@@ -132,8 +132,8 @@ export class ClusterLoad {
     this.#versionKnown = Math.max(this.#versionKnown, events.length);
   }
 
-  async #send(gateway: Gateway, goesOn: () => boolean): Promise<void> {
-    for (let n = 0; goesOn(); n += 1) {
+  async #send(gateway: Gateway, isRunning: () => boolean): Promise<void> {
+    for (let n = 0; isRunning(); n += 1) {
       const inside = n % 10 === 3 || n % 10 === 7;
       const to = !inside ? ALICE : n % 10 === 3 ? BOB : NOBODY;
       const from = inside ? ALICE : OUTSIDE;
@@ -151,12 +151,12 @@ export class ClusterLoad {
         this.accepted.push({ id, gateway, spoolId, atMs: performance.now() });
         count(this.mailsOn, gateway);
       }
-      await pause(reply === '' ? ASK_AGAIN_MS : BETWEEN_MAILS_MS);
+      await pause(reply === '' ? RETRY_MS : BETWEEN_MAILS_MS);
     }
   }
 }
 
-export function draftOf(stream: string): NewEvent {
+export function probeEvent(stream: string): NewEvent {
   return {
     id: randomUUID(),
     stream,
@@ -170,7 +170,7 @@ export function draftOf(stream: string): NewEvent {
 }
 
 /** Each process learns of a change independently, so the listener must also know the domain before messages count. */
-async function isTaken(port: number): Promise<boolean> {
+async function acceptsMail(port: number): Promise<boolean> {
   const mail = `From: ${OUTSIDE}\r\nTo: ${ALICE}\r\nSubject: before the load\r\n\r\nhello\r\n`;
   const reply = await submit(port, { from: OUTSIDE, to: [ALICE], mail }).catch(() => '');
   return reply.startsWith('250');
@@ -180,8 +180,8 @@ function count(on: Map<Gateway, number>, gateway: Gateway): void {
   on.set(gateway, (on.get(gateway) ?? 0) + 1);
 }
 
-async function wholeLog({ layout }: Gateway): Promise<StoredEvent[]> {
-  const ledger = ledgerClient(layout.ledgerSocket);
+async function readWholeLog({ layout }: Gateway): Promise<StoredEvent[]> {
+  const ledger = createLedgerClient(layout.ledgerSocket);
   try {
     const log: StoredEvent[] = [];
     for (;;) {

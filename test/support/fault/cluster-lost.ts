@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ScratchClusterOptions } from '../cluster/run-cluster.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
-import { leaderOf, lose, signalAll } from './cluster-nemesis.ts';
+import { lose, signalAll, waitForLeader } from './cluster-nemesis.ts';
 import { type CaughtUp, fillLog, replaceLost } from './cluster-replacement.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
 import { childrenOf } from './process-tree.ts';
@@ -51,7 +51,7 @@ export async function stopAndLose(
 }
 
 async function stopLeader(stage: ClusterStage): Promise<void> {
-  const leader = await leaderOf(stage.gateways);
+  const leader = await waitForLeader(stage.gateways);
   const beganMs = performance.now();
   signalAll(leader, 'SIGSTOP');
   await stage.goesOn(stage.others(leader), beganMs);
@@ -99,7 +99,7 @@ export async function pileUpAndLose(stage: ClusterStage, random: () => number): 
 
 async function comeBack(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await gateway.start();
-  for (const each of stage.gateways) await stage.cluster.whole(each);
+  for (const member of stage.gateways) await stage.cluster.whole(member);
   const sinceMs = performance.now();
   stage.loadOn(gateway);
   await stage.goesOn(stage.gateways, sinceMs);

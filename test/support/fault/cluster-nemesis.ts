@@ -1,8 +1,8 @@
 /** Faults for whole test gateways (killed, suspended, cut off), and finding the etcd leader. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { administrationAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { createEtcdAdministration } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 
@@ -10,7 +10,7 @@ const ELECTION_MS = 60_000;
 
 /** Signals all its processes, including its etcd member. The supervisor comes first, so that it restarts nothing. */
 export function signalAll({ folder }: Pick<Gateway, 'folder'>, signal: NodeJS.Signals): number {
-  const found = processesOf(folder).sort((a, b) => Number(b.isSupervisor) - Number(a.isSupervisor));
+  const found = findProcesses(folder).sort((a, b) => Number(b.isSupervisor) - Number(a.isSupervisor));
   for (const { pid } of found) {
     try {
       process.kill(pid, signal);
@@ -28,7 +28,7 @@ export async function lose(gateway: Gateway): Promise<void> {
   await gone;
 }
 
-function processesOf(folder: string): { pid: number; isSupervisor: boolean }[] {
+function findProcesses(folder: string): { pid: number; isSupervisor: boolean }[] {
   const found: { pid: number; isSupervisor: boolean }[] = [];
   for (const entry of readdirSync('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
@@ -48,24 +48,24 @@ function cmdline(pid: string): string {
 }
 
 /** The gateway whose member is the etcd leader, after any election in progress. */
-export async function leaderOf(gateways: readonly Gateway[]): Promise<Gateway> {
+export async function waitForLeader(gateways: readonly Gateway[]): Promise<Gateway> {
   let leader: Gateway | null = null;
-  const isThere = async (): Promise<boolean> => {
-    leader = await leading(gateways);
+  const hasLeader = async (): Promise<boolean> => {
+    leader = await findLeader(gateways);
     return leader !== null;
   };
-  await until(isThere, ELECTION_MS, () => 'nobody leads');
+  await until(hasLeader, ELECTION_MS, () => 'nobody leads');
   return leader as unknown as Gateway;
 }
 
-async function leading(gateways: readonly Gateway[]): Promise<Gateway | null> {
+async function findLeader(gateways: readonly Gateway[]): Promise<Gateway | null> {
   for (const { layout } of gateways) {
     const file = readClusterFile(layout);
     const own = file?.members.find(({ node }) => node === file.node);
     if (!file || !own) continue;
-    const administration = administrationAccess(layout, [endpointOf(own.etcdClient)]);
+    const administration = createEtcdAdministration(layout, [urlToEndpoint(own.etcdClient)]);
     try {
-      const { leader } = await administration.status(endpointOf(own.etcdClient));
+      const { leader } = await administration.status(urlToEndpoint(own.etcdClient));
       const member = (await administration.members()).find(({ id }) => id === leader);
       const found = gateways.find((gateway) => readClusterFile(gateway.layout)?.node === member?.name);
       if (found) return found;

@@ -4,7 +4,7 @@
  */
 import { Wires } from '../cluster/wires.ts';
 import type { Gateway } from '../gateway/run-gateway.ts';
-import { leaderOf } from './cluster-nemesis.ts';
+import { waitForLeader } from './cluster-nemesis.ts';
 import { ClusterStage, type FaultResult } from './cluster-stage.ts';
 import { seededRandom } from './seeded-random.ts';
 
@@ -29,7 +29,7 @@ export async function cutWires(rounds: number, seed: number): Promise<FaultResul
 }
 
 async function cutOne(stage: ClusterStage, wires: Wires, n: number, random: () => number): Promise<void> {
-  const leader = await leaderOf(stage.gateways);
+  const leader = await waitForLeader(stage.gateways);
   const role = VICTIMS[n % VICTIMS.length]!;
   const followers = stage.others(leader);
   const victim = role === 'leader' ? leader : followers[Math.floor(random() * followers.length)]!;

@@ -34,10 +34,10 @@ export async function comeBackAll(rounds: number, seed: number): Promise<FaultRe
         await restart(stage, gateway);
         report('restart');
       }
-      for (const harm of [tornTail, oldLog, otherKey]) {
+      for (const fault of [tornTail, oldLog, otherKey]) {
         const victim = stage.gateways[Math.floor(random() * stage.gateways.length)]!;
-        await harm(stage, victim, random);
-        report(harm.name);
+        await fault(stage, victim, random);
+        report(fault.name);
       }
     }
     return await stage.end(rounds);
@@ -54,11 +54,11 @@ async function restart(stage: ClusterStage, gateway: Gateway): Promise<void> {
   await stage.goesOn(stage.others(gateway), beganMs);
   await gateway.start();
   stage.fault('restarted', { beganMs, endedMs: performance.now() });
-  await back(stage, gateway, beganMs);
+  await assertRejoined(stage, gateway, beganMs);
 }
 
 async function tornTail(stage: ClusterStage, gateway: Gateway, random: () => number): Promise<void> {
-  const beganMs = await gone(stage, gateway);
+  const beganMs = await killGateway(stage, gateway);
   const folder = join(gateway.layout.ledger, 'log');
   const newest = readdirSync(folder)
     .filter((name) => name.endsWith('.log'))
@@ -68,32 +68,32 @@ async function tornTail(stage: ClusterStage, gateway: Gateway, random: () => num
   truncateSync(path, Math.max(0, statSync(path).size - Math.ceil(random() * TORN_BYTES_MAX)));
   await gateway.start();
   stage.fault('torn tail', { beganMs, endedMs: performance.now() });
-  await back(stage, gateway, beganMs);
+  await assertRejoined(stage, gateway, beganMs);
 }
 
 /** Restores a copy of its log that predates changes by the others. */
 async function oldLog(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const { ledger } = gateway.layout;
   const copy = `${ledger}.old`;
-  await gone(stage, gateway);
+  await killGateway(stage, gateway);
   cpSync(ledger, copy, { recursive: true });
   await gateway.start();
   await stage.step('waiting for all members to be alive', stage.cluster.whole(gateway));
   stage.loadOn(gateway);
   await stage.changesGoOn(gateway);
-  const beganMs = await gone(stage, gateway);
+  const beganMs = await killGateway(stage, gateway);
   rmSync(ledger, { recursive: true });
   cpSync(copy, ledger, { recursive: true });
   rmSync(copy, { recursive: true });
   await gateway.start();
   stage.fault('old log', { beganMs, endedMs: performance.now() });
-  await back(stage, gateway, beganMs);
+  await assertRejoined(stage, gateway, beganMs);
 }
 
 /** A gateway that signs with a key that was not admitted changes nothing, and does not harm the others. */
 async function otherKey(stage: ClusterStage, gateway: Gateway): Promise<void> {
   const { ledger } = gateway.layout;
-  const beganMs = await gone(stage, gateway);
+  const beganMs = await killGateway(stage, gateway);
   const copies = ['identity.json', 'signing.key'].map((name) => join(ledger, name));
   for (const path of copies) cpSync(path, `${path}.kept`);
   const { clusterId, node } = loadIdentity(ledger, '');
@@ -111,10 +111,10 @@ async function otherKey(stage: ClusterStage, gateway: Gateway): Promise<void> {
   for (const path of copies) cpSync(`${path}.kept`, path);
   await gateway.start();
   stage.fault('other key', { beganMs, endedMs: performance.now() });
-  await back(stage, gateway, beganMs);
+  await assertRejoined(stage, gateway, beganMs);
 }
 
-async function gone(stage: ClusterStage, gateway: Gateway): Promise<number> {
+async function killGateway(stage: ClusterStage, gateway: Gateway): Promise<number> {
   stage.endLoadOn(gateway);
   await stage.step('killing a gateway', lose(gateway));
   const goneMs = performance.now();
@@ -124,9 +124,9 @@ async function gone(stage: ClusterStage, gateway: Gateway): Promise<number> {
 }
 
 /** Checks that it serves what the others decided while it was down, and participates again. */
-async function back(stage: ClusterStage, gateway: Gateway, sinceMs: number): Promise<void> {
-  for (const each of stage.gateways)
-    await stage.step('waiting for all members to be alive', stage.cluster.whole(each));
+async function assertRejoined(stage: ClusterStage, gateway: Gateway, sinceMs: number): Promise<void> {
+  for (const member of stage.gateways)
+    await stage.step('waiting for all members to be alive', stage.cluster.whole(member));
   stage.recoveredMs.push(performance.now() - sinceMs);
   const domain = `round-${stage.faults.length}.example`;
   await stage.step(`adding ${domain}`, addDomain(stage.others(gateway)[0]!, domain));

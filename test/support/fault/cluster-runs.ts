@@ -4,7 +4,7 @@ import { drainInTurn } from './cluster-drain.ts';
 import { stopAndLose } from './cluster-lost.ts';
 import { cutWires } from './cluster-partition.ts';
 import { comeBackAll } from './cluster-return.ts';
-import { type FaultResult, wrongOf } from './cluster-stage.ts';
+import { type FaultResult, listViolations } from './cluster-stage.ts';
 
 interface ClusterRun {
   readonly target: string;
@@ -50,23 +50,23 @@ export const CLUSTER_RUNS: Readonly<Record<string, ClusterRun>> = {
 
 /** Returns true on success. A failure is reported with its seed. */
 export async function runCluster(
-  { target, rounds: usual, perCluster = ROUNDS_PER_CLUSTER, run, mustLose }: ClusterRun,
-  rounds: number = usual,
+  { target, rounds: defaultRounds, perCluster = ROUNDS_PER_CLUSTER, run, mustLose }: ClusterRun,
+  rounds: number = defaultRounds,
   firstSeed: number = Date.now() % 1_000_000,
 ): Promise<boolean> {
-  let well = true;
+  let passed = true;
   for (let done = 0, seed = firstSeed; done < rounds; seed += 1) {
-    const some = Math.min(perCluster, rounds - done);
-    console.log(`${target}: ${some} rounds, seed ${seed}`);
+    const batchRounds = Math.min(perCluster, rounds - done);
+    console.log(`${target}: ${batchRounds} rounds, seed ${seed}`);
     try {
-      const result = await run(some, seed);
+      const result = await run(batchRounds, seed);
       console.log(JSON.stringify(result));
-      well &&= mustLose ? result.lost.length > 0 : wrongOf(result).length === 0;
+      passed &&= mustLose ? result.lost.length > 0 : listViolations(result).length === 0;
     } catch (error) {
       console.log(`seed ${seed}: ${(error as Error).stack}`);
-      well = false;
+      passed = false;
     }
-    done += some;
+    done += batchRounds;
   }
-  return well;
+  return passed;
 }

@@ -3,7 +3,7 @@
  *
  * Each round's faults come from its seed. Every wait is on a condition, so a busy machine is only slower.
  */
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { addDomain, ScratchCluster, type ScratchClusterOptions } from '../cluster/run-cluster.ts';
 import { untilTwoCopies } from '../cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '../cluster/waiting-messages.ts';
@@ -18,7 +18,7 @@ import { within } from './within.ts';
 
 const GATEWAYS = 3;
 const DEFERRING = 'deferring.example';
-const GOES_ON_MS = 120_000; // Allows for elections, leases, and ten seconds per message that has no place for its copy, on two busy cores.
+const RECOVERY_MS = 120_000; // Allows for elections, leases, and ten seconds per message that has no place for its copy, on two busy cores.
 const SETTLES_MS = 180_000;
 const STEP_MS = 240_000; // Longer than the timeouts within a step, whose messages are more specific.
 const CHECKED_EVENTS_MAX = 50_000n;
@@ -35,7 +35,7 @@ export interface FaultResult extends MailCount {
 }
 
 /** The violations: each list is empty, or names what went wrong. */
-export function wrongOf({ lost, stale, unexplained, refused }: FaultResult): string[] {
+export function listViolations({ lost, stale, unexplained, refused }: FaultResult): string[] {
   return [
     ...lost.map((mail) => `lost: ${mail}`),
     ...stale.map((mail) => `sent twice by a stale owner: ${mail}`),
@@ -135,7 +135,7 @@ export class ClusterStage {
 
   /** Each waiting message is with exactly one of these gateways, and has a copy on another one. */
   hasTwoCopies(healthy: readonly Gateway[]): Promise<void> {
-    return untilTwoCopies(healthy, this.waiting, GOES_ON_MS, () => `seed ${this.seed}\n${this.#output()}`);
+    return untilTwoCopies(healthy, this.waiting, RECOVERY_MS, () => `seed ${this.seed}\n${this.#output()}`);
   }
 
   async #addWaiting(): Promise<void> {
@@ -163,7 +163,7 @@ export class ClusterStage {
   }
 
   async wait(condition: () => boolean | Promise<boolean>, failure: string): Promise<void> {
-    await until(condition, GOES_ON_MS, () => `seed ${this.seed}: ${failure}\n${this.#output()}`);
+    await until(condition, RECOVERY_MS, () => `seed ${this.seed}: ${failure}\n${this.#output()}`);
   }
 
   /**
@@ -201,7 +201,7 @@ export class ClusterStage {
   }
 
   async #equalHeads(gateways: readonly Gateway[]): Promise<void> {
-    const ledgers = gateways.map(({ layout }) => ledgerClient(layout.ledgerSocket));
+    const ledgers = gateways.map(({ layout }) => createLedgerClient(layout.ledgerSocket));
     let heads: string[] = [];
     const equal = async (): Promise<boolean> => {
       const found = await Promise.all(ledgers.map((ledger) => ledger.head()));

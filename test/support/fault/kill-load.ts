@@ -54,10 +54,10 @@ export async function killUnderLoad(kills: number, seed: number, budgetMs: numbe
   const acknowledged = new Map<string, string>();
   const done: Kill[] = [];
   try {
-    await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
     const base64 = partner.certificate.toString('base64');
     const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
-    await gateway.admin.change('certificates.import', file);
+    await gateway.admin.mutate('certificates.import', file);
     const senders = Array.from({ length: SENDERS }, (_, i) => sendWhile(gateway, load, i, acknowledged));
     await killAtRandom(gateway, kills, seed, budgetMs, done);
     load.running = false;
@@ -90,12 +90,12 @@ async function sendWhile(
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: load\r\nMessage-ID: ${id}\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nmail ${n}\r\n`;
     const port = inside ? gateway.insidePort : gateway.outsidePort;
     const reply = await submit(port, { from, to: [to], mail }).catch(() => null);
-    if (reply?.startsWith('250')) acknowledged.set(id, spoolIdIn(reply));
+    if (reply?.startsWith('250')) acknowledged.set(id, parseSpoolId(reply));
     await new Promise((resolve) => setTimeout(resolve, reply === null ? 100 : 40));
   }
 }
 
-const spoolIdIn = (reply: string): string => /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
+const parseSpoolId = (reply: string): string => /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
 
 async function killAtRandom(
   gateway: Gateway,
@@ -160,17 +160,17 @@ function arrivals(gateway: Gateway): Arrivals {
   return known;
 }
 
-function heldSpoolIds(gateway: Gateway): Set<string> {
-  const folder = gateway.layout.spoolHold;
+function quarantinedSpoolIds(gateway: Gateway): Set<string> {
+  const folder = gateway.layout.spoolQuarantine;
   const files = readdirSync(folder).filter((name) => name.endsWith('.json'));
   return new Set(files.map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')).spoolId));
 }
 
 function missing(gateway: Gateway, acknowledged: ReadonlyMap<string, string>): string[] {
   const { delivered, returned } = arrivals(gateway);
-  const held = heldSpoolIds(gateway);
+  const quarantined = quarantinedSpoolIds(gateway);
   return [...acknowledged]
-    .filter(([id, spoolId]) => !delivered.has(id) && !returned.has(id) && !held.has(spoolId))
+    .filter(([id, spoolId]) => !delivered.has(id) && !returned.has(id) && !quarantined.has(spoolId))
     .map(([id]) => id);
 }
 
@@ -181,7 +181,7 @@ function count(
   seed: number,
 ): KillCount {
   const { delivered, returned } = arrivals(gateway);
-  const held = heldSpoolIds(gateway);
+  const quarantined = quarantinedSpoolIds(gateway);
   const twice = [...delivered, ...returned].filter(([, times]) => times.length > 1);
   /** The kills that came within the unrecorded window of the first copy, and before the second copy. */
   const around = (times: readonly number[]): string[] => {
@@ -204,17 +204,17 @@ function count(
     acknowledged: ids.length,
     delivered: ids.filter((id) => delivered.has(id)).length,
     returned: ids.filter((id) => returned.has(id)).length,
-    held: [...acknowledged.values()].filter((spoolId) => held.has(spoolId)).length,
+    held: [...acknowledged.values()].filter((spoolId) => quarantined.has(spoolId)).length,
     duplicated: twice.length,
     duplicatedBy,
     unexplained: twice.filter(([, times]) => around(times).length === 0).map(([id]) => id),
     lost: missing(gateway, acknowledged),
-    traces: missing(gateway, acknowledged).flatMap((id) => tracesOf(gateway, acknowledged.get(id) ?? '')),
+    traces: missing(gateway, acknowledged).flatMap((id) => findTraces(gateway, acknowledged.get(id) ?? '')),
     output: missing(gateway, acknowledged).length > 0 ? gateway.output().slice(-8000) : '',
   };
 }
 
-function tracesOf(gateway: Gateway, spoolId: string): string[] {
+function findTraces(gateway: Gateway, spoolId: string): string[] {
   const { root, trace } = gateway.layout;
   const all = readdirSync(root, { recursive: true, encoding: 'utf8' });
   const records = all

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpuMs } from '../cpu-clock.ts';
 
 /** Mulberry32: integers below the given bound. */
-function randomOf(seed: number): (below: number) => number {
+function createRandom(seed: number): (below: number) => number {
   let state = seed | 0;
   return (below) => {
     state = (state + 0x6d2b79f5) | 0;
@@ -13,10 +13,10 @@ function randomOf(seed: number): (below: number) => number {
   };
 }
 
-type Random = ReturnType<typeof randomOf>;
+type Random = ReturnType<typeof createRandom>;
 
 /** One to six changes: a bit, a byte, a token, a truncation, a repetition, or a piece of another input. */
-function mutated(corpus: readonly Buffer[], tokens: readonly Buffer[], random: Random): Buffer {
+function mutate(corpus: readonly Buffer[], tokens: readonly Buffer[], random: Random): Buffer {
   const pick = (): Buffer => corpus[random(corpus.length)] as Buffer;
   let bytes: Buffer = Buffer.from(pick());
   for (let count = 1 + random(6); count > 0 && bytes.length > 0; count--) {
@@ -52,9 +52,9 @@ export interface FuzzOptions {
 
 /** Rejects with the seed and the first input that fails or takes too long. */
 export async function fuzz({ cases, seed, corpus, tokens, feed }: FuzzOptions): Promise<void> {
-  const random = randomOf(seed);
+  const random = createRandom(seed);
   for (const n of fuzzCases(cases)) {
-    const input = mutated(corpus, tokens, random);
+    const input = mutate(corpus, tokens, random);
     const named = `seed ${seed}, case ${n}: ${input.toString('base64')}`;
     const begun = cpuMs();
     try {
@@ -72,4 +72,5 @@ export function* fuzzCases(count: number): Generator<number> {
   for (let n = 0; n < count || performance.now() < endMs; n++) yield n;
 }
 
-export const fuzzSeed = (usual: number): number => Number(process.env.SEALGATE_FUZZ_SEED ?? usual);
+export const fuzzSeed = (defaultSeed: number): number =>
+  Number(process.env.SEALGATE_FUZZ_SEED ?? defaultSeed);

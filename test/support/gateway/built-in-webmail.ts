@@ -4,7 +4,7 @@ import type { WebmailServerRow } from '#node/admin/features/partners/webmail/web
 import { pdfStage } from './pdf-stage.ts';
 import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';
-import { passwordIn, type Visitor, visitorAt } from './webmail-stage.ts';
+import { extractWebmailPassword, type Visitor, visitorAt } from './webmail-stage.ts';
 
 export const mia = 'mia@client.example';
 
@@ -45,7 +45,7 @@ export async function openMailbox(gateway: Gateway, url: string, subject: string
   const stage = pdfStage(gateway);
   const id = await stage.send({ to: [mia], subject });
   await gateway.arrival(mia);
-  const password = passwordIn(await stage.noticeAbout(id));
+  const password = extractWebmailPassword(await stage.noticeAbout(id));
   const visitor = visitorAt(url);
   assert.equal((await visitor.signIn(mia, password)).status, 303);
   const token = await visitor.token('/password');

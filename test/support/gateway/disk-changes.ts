@@ -39,7 +39,7 @@ function diskChanges({ root, etcd }: Layout): DiskChanges {
 }
 
 /** Resolves once nothing has been written for `forMs`. Otherwise rejects with what is still being written. */
-export async function comesToRest(layout: Layout, forMs: number, withinMs = SETTLE_MS): Promise<void> {
+export async function waitForDiskIdle(layout: Layout, forMs: number, withinMs = SETTLE_MS): Promise<void> {
   const beganMs = performance.now();
   const { seen, stop } = diskChanges(layout);
   try {

@@ -34,9 +34,9 @@ export interface LeavingMail {
 export async function publishRules(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  const book = { version: 1, commands: {}, rules };
-  await gateway.admin.change('policy.saveDraft', { book, version: await version() });
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  const ruleSet = { version: 1, commands: {}, rules };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 export const RULES: RuleSet['rules'] = [
@@ -76,9 +76,9 @@ export async function dkimStage(settings: Record<string, object | string> = {}):
       for (const { zoneLine } of records) resolver.add(zoneLine);
     },
     async signWithNewKeys() {
-      const keys = await gateway.admin.change<DkimKeysRow>('dkim.make', { domain: DOMAIN, reason: 'test' });
+      const keys = await gateway.admin.mutate<DkimKeysRow>('dkim.make', { domain: DOMAIN, reason: 'test' });
       stage.publish(keys);
-      await gateway.admin.change('dkim.use', { domain: DOMAIN, name: keys.name, reason: 'test' });
+      await gateway.admin.mutate('dkim.use', { domain: DOMAIN, name: keys.name, reason: 'test' });
       let count = 0;
       await until(
         async () => {

@@ -21,7 +21,7 @@ export interface MailCatcher {
 }
 
 /** Decodes quoted-printable. Removing the soft breaks is not enough, because the character after one may be encoded. */
-export const unquoted = (text: string): string =>
+export const decodeQuotedPrintable = (text: string): string =>
   text
     .replace(/=\r\n/g, '')
     .replace(/=([0-9A-F]{2})/g, (_all, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 type Use = 'both' | 'sign' | 'encrypt';
 
-export interface OpensslAuthority {
+export interface OpensslCa {
   readonly folder: string;
   /** The root certificate, as PEM. */
   readonly root: Buffer;
@@ -35,12 +35,12 @@ const KEY_USAGE: Readonly<Record<Use, string>> = {
   encrypt: 'keyEncipherment',
 };
 
-export function opensslAuthority(name: string, days = 30): OpensslAuthority {
+export function opensslCa(name: string, days = 30): OpensslCa {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-authority-'));
   const run = (args: readonly string[], input?: Buffer | string): Buffer =>
     execFileSync('openssl', [...args], { cwd: folder, input, stdio: ['pipe', 'pipe', 'pipe'] });
   const certify = (
-    who: string,
+    fileName: string,
     subject: string,
     extensions: readonly string[],
     issuer: string | null,
@@ -52,16 +52,16 @@ export function opensslAuthority(name: string, days = 30): OpensslAuthority {
       'rsa:2048',
       '-nodes',
       '-keyout',
-      `${who}.key`,
+      `${fileName}.key`,
       '-out',
       'csr',
       '-subj',
       subject,
     ]);
     writeFileSync(join(folder, 'extensions'), `${extensions.join('\n')}\n`);
-    const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${who}.key`];
+    const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${fileName}.key`];
     const rest = ['-extfile', 'extensions', '-days', `${days}`, '-set_serial', `0x${serial()}`];
-    run(['x509', '-req', '-in', 'csr', '-out', `${who}.pem`, ...by, ...rest]);
+    run(['x509', '-req', '-in', 'csr', '-out', `${fileName}.pem`, ...by, ...rest]);
   };
   const serial = (): string => run(['rand', '-hex', '8']).toString().trim().replace(/^./, '1');
   const isCa = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'];
@@ -71,7 +71,7 @@ export function opensslAuthority(name: string, days = 30): OpensslAuthority {
     folder,
     root: readFileSync(join(folder, 'root.pem')),
     run,
-    issue(who, address, use = 'both', moreExtensions = []) {
+    issue(fileName, address, use = 'both', moreExtensions = []) {
       const extensions = [
         'basicConstraints=critical,CA:FALSE',
         `keyUsage=critical,${KEY_USAGE[use]}`,
@@ -79,10 +79,10 @@ export function opensslAuthority(name: string, days = 30): OpensslAuthority {
         ...(address === null ? [] : [`subjectAltName=email:${address}`]),
         ...moreExtensions,
       ];
-      certify(who, `/O=${name}/CN=${address?.split('@')[0] ?? who}`, extensions, 'issuing');
+      certify(fileName, `/O=${name}/CN=${address?.split('@')[0] ?? fileName}`, extensions, 'issuing');
     },
     signedMail({ by, along = [], from, to, subject, text = 'signed' }) {
-      const sent = ['issuing', ...along].map((one) => readFileSync(join(folder, `${one}.pem`)));
+      const sent = ['issuing', ...along].map((file) => readFileSync(join(folder, `${file}.pem`)));
       writeFileSync(join(folder, 'along.pem'), Buffer.concat(sent));
       const names = ['-from', from, '-to', to, '-subject', subject];
       const args = [
@@ -98,8 +98,8 @@ export function opensslAuthority(name: string, days = 30): OpensslAuthority {
       const mail = run(['cms', ...args], `Content-Type: text/plain\r\n\r\n${text}\r\n`).toString('latin1');
       return `Message-ID: <${subject}@authority.example>\r\n${mail.replace(/\r?\n/g, '\r\n')}`;
     },
-    decrypted(who, mail) {
-      const signed = run(['cms', '-decrypt', '-recip', `${who}.pem`, '-inkey', `${who}.key`], mail);
+    decrypted(fileName, mail) {
+      const signed = run(['cms', '-decrypt', '-recip', `${fileName}.pem`, '-inkey', `${fileName}.key`], mail);
       return run(['cms', '-verify', '-noverify'], signed).toString('latin1');
     },
     remove: () => rmSync(folder, { recursive: true, force: true }),

@@ -1,21 +1,21 @@
 /** Adds a mail domain to the test gateway, and waits until its outside listener accepts mail for it. */
-import { SmtpTalk } from '../node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../node/mail/receive/smtp-talk.ts';
 import type { Gateway } from './run-gateway.ts';
 import { until } from './until.ts';
 
-const TAKES_MS = 30_000;
+const ACCEPT_TIMEOUT_MS = 30_000;
 
 export async function addOurDomain(gateway: Gateway, domain: string): Promise<void> {
-  await gateway.admin.change('people.addDomain', { domain, reason: 'test' });
-  const takes = async (): Promise<boolean> => {
-    const talk = await SmtpTalk.greeted(gateway.outsidePort);
+  await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
+  const accepts = async (): Promise<boolean> => {
+    const smtp = await RawSmtpClient.greeted(gateway.outsidePort);
     try {
-      await talk.says('MAIL FROM:<someone@elsewhere.example>', 250);
-      talk.raw(`RCPT TO:<someone@${domain}>\r\n`);
-      return (await talk.answer())?.code === 250;
+      await smtp.says('MAIL FROM:<someone@elsewhere.example>', 250);
+      smtp.raw(`RCPT TO:<someone@${domain}>\r\n`);
+      return (await smtp.answer())?.code === 250;
     } finally {
-      talk.close();
+      smtp.close();
     }
   };
-  await until(takes, TAKES_MS, () => gateway.output());
+  await until(accepts, ACCEPT_TIMEOUT_MS, () => gateway.output());
 }

@@ -4,12 +4,12 @@ import type { CertificateRow } from '#node/admin/features/pki/certificates/certi
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Gateway } from './run-gateway.ts';
 
-export async function ownAuthorities({ admin }: Gateway): Promise<{ root: Buffer; below: Buffer }> {
+export async function exportOwnCas({ admin }: Gateway): Promise<{ root: Buffer; below: Buffer }> {
   const { rows } = await admin.query<Page<CertificateRow>>('certificates.list', { kind: 'authority' });
   const exported = async (isRoot: boolean): Promise<Buffer> => {
-    const wanted = rows.filter(({ name, issuer }) => (name === issuer) === isRoot);
+    const selected = rows.filter(({ name, issuer }) => (name === issuer) === isRoot);
     const files = await Promise.all(
-      wanted.map(({ id }) => admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' })),
+      selected.map(({ id }) => admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' })),
     );
     return Buffer.concat(files.map(({ base64 }) => Buffer.from(base64, 'base64')));
   };

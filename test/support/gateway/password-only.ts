@@ -12,13 +12,13 @@ export async function allowPasswordOnly(admin: AdminClient): Promise<void> {
   const hasStarted = async (): Promise<boolean> =>
     (await admin.query<{ id: string }[]>('operators.list')).some(({ id }) => id === 'admin');
   await until(hasStarted, 'the first operator');
-  await admin.change('signIn.setPolicy', { secondFactor: false, reason: 'passwords only' });
+  await admin.mutate('signIn.setPolicy', { secondFactor: false, reason: 'passwords only' });
 }
 
 /** A new administrator who has replaced the initial password, and so counts for four-eyes approval. */
 export async function signedInAdministrator(gateway: Gateway, id: string, name = ''): Promise<WebClient> {
   const account = { id, name, roles: ['administrator'] };
-  const { password } = await gateway.admin.change<{ password: string }>('operators.create', account);
+  const { password } = await gateway.admin.mutate<{ password: string }>('operators.create', account);
   const client = webClient(gateway.webUrl);
   await client.signIn(id, password);
   const { error } = await client.mutate('session.changePassword', { current: password, next: PASSWORD });

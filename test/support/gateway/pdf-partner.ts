@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
+import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import type { CapturedMail } from './mail-catcher.ts';
 
 export interface PdfPartner {
@@ -68,35 +68,37 @@ export function pdfPartner(): PdfPartner {
 }
 
 /** The decoded parts of a message. */
-export function partsOf(mail: CapturedMail): { type: string; body: Buffer }[] {
-  const octets = octetsOf(mail.raw);
+export function decodeParts(mail: CapturedMail): { type: string; body: Buffer }[] {
+  const octets = toOctets(mail.raw);
   const parsed = parseMime(octets);
   if (parsed.kind !== 'continue') return assert.fail('a mail that cannot be read');
-  return [...entitiesOf(parsed.mail)].map((entity) => ({
+  return [...walkEntities(parsed.mail)].map((entity) => ({
     type: entity.contentType.value,
-    body: Buffer.from(gather(decodedBody(octets, entity))),
+    body: Buffer.from(concatChunks(decodedBody(octets, entity))),
   }));
 }
 
-export function pdfOf(mail: CapturedMail): Buffer {
-  const part = partsOf(mail).find(({ type }) => type === 'application/pdf');
+export function extractPdf(mail: CapturedMail): Buffer {
+  const part = decodeParts(mail).find(({ type }) => type === 'application/pdf');
   return part?.body ?? assert.fail(`no PDF in\n${mail.text.slice(0, 2000)}`);
 }
 
-export function textOf(mail: CapturedMail): string {
-  const part = partsOf(mail).find(({ type }) => type === 'text/plain');
+export function extractText(mail: CapturedMail): string {
+  const part = decodeParts(mail).find(({ type }) => type === 'text/plain');
   return part?.body.toString('utf8') ?? assert.fail('no text');
 }
 
-export function subjectOf(mail: CapturedMail): string {
-  const parsed = parseMime(octetsOf(mail.raw));
+export function extractSubject(mail: CapturedMail): string {
+  const parsed = parseMime(toOctets(mail.raw));
   return parsed.kind === 'continue'
     ? decodeEncodedWords(firstValue(parsed.mail.header, 'subject') ?? '')
     : assert.fail();
 }
 
 /** That recipient's password in a notice to a sender, in any of the four languages. */
-export function passwordIn(notice: CapturedMail, recipient: string): string {
-  const about = textOf(notice).split(recipient)[1] ?? '';
-  return /(?:Password|Passwort|Wachtwoord|passe)\s?: (\S+)/.exec(about)?.[1] ?? assert.fail(textOf(notice));
+export function extractPdfPassword(notice: CapturedMail, recipient: string): string {
+  const about = extractText(notice).split(recipient)[1] ?? '';
+  return (
+    /(?:Password|Passwort|Wachtwoord|passe)\s?: (\S+)/.exec(about)?.[1] ?? assert.fail(extractText(notice))
+  );
 }

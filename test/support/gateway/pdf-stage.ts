@@ -7,7 +7,7 @@ import { submit } from './submit.ts';
 
 export const alice = 'alice@example.org';
 
-export interface Letter {
+export interface TestMessage {
   readonly to: readonly string[];
   readonly subject: string;
   readonly body?: string;
@@ -20,13 +20,13 @@ export interface PdfStage {
   publish(rules: RuleSet['rules']): Promise<void>;
   setPolicy(change: Partial<PdfPolicy>): Promise<void>;
   /** Returns its Message-ID, which its carriers keep and its notice quotes. */
-  send(letter: Letter): Promise<string>;
+  send(message: TestMessage): Promise<string>;
   carrierFor(recipient: string, id: string): Promise<CapturedMail>;
   noticeAbout(id: string): Promise<CapturedMail>;
   noticesAbout(id: string): CapturedMail[];
 }
 
-let letters = 0;
+let messageCount = 0;
 
 export function pdfStage(gateway: Gateway): PdfStage {
   const isNoticeAbout = (id: string) => (mail: CapturedMail) => mail.text.includes(`In-Reply-To: ${id}`);
@@ -34,17 +34,17 @@ export function pdfStage(gateway: Gateway): PdfStage {
     async publish(rules) {
       const version = async (): Promise<number> =>
         (await gateway.admin.query<{ version: number }>('policy.state')).version;
-      const book: RuleSet = { version: 1, commands: {}, rules };
-      await gateway.admin.change('policy.saveDraft', { book, version: await version() });
-      await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+      const ruleSet: RuleSet = { version: 1, commands: {}, rules };
+      await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+      await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
     },
     async setPolicy(change) {
       const policy = pdfPolicySchema.parse({ singleSignIn: false, ...change });
-      await gateway.admin.change('pdf.setPolicy', { policy, reason: 'test' });
+      await gateway.admin.mutate('pdf.setPolicy', { policy, reason: 'test' });
     },
     async send({ to, subject, body = 'The secret text.', headers = '', bcc = [] }) {
-      letters += 1;
-      const id = `<letter-${letters}.${process.pid}@example.org>`;
+      messageCount += 1;
+      const id = `<letter-${messageCount}.${process.pid}@example.org>`;
       const mail =
         `From: Alice Example <${alice}>\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n` +
         `Date: Mon, 23 Nov 2026 10:00:00 +0000\r\n${headers}\r\n${body}\r\n`;

@@ -8,8 +8,8 @@ export interface PortalVisitor {
   reply(cookie: string, form: FormData): Promise<Response>;
 }
 
-export const cookieOf = (answer: Response): string =>
-  (answer.headers.get('set-cookie') ?? '').split(';')[0] ?? '';
+export const extractCookie = (response: Response): string =>
+  (response.headers.get('set-cookie') ?? '').split(';')[0] ?? '';
 
 export function portalVisitor(portalUrl: string): PortalVisitor {
   return {

@@ -11,7 +11,7 @@ import { until } from './until.ts';
 
 const WAIT_MS = 120_000;
 
-export interface Heard {
+export interface SyslogMessage {
   /** Such as `mail.warning`. */
   readonly priority: string;
   /** 1 means RFC 5424. */
@@ -45,7 +45,7 @@ export async function rsyslog() {
   ];
   writeFileSync(at('conf'), lines.join('\n'));
   let stop = async (): Promise<void> => {};
-  const heard = (): Heard[] =>
+  const received = (): SyslogMessage[] =>
     [...(readTextIfExists(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) +(.*)\n/gm)].map(
       ([, priority = '', version = '', app = '', id = '', text = '']) => ({
         priority,
@@ -63,7 +63,7 @@ export async function rsyslog() {
   return {
     addresses: { ...addresses, unix: `unix:${at('log')}` },
     caFile: at('cert.pem'),
-    heard,
+    heard: received,
     async start(): Promise<void> {
       const child = spawn('/usr/sbin/rsyslogd', ['-n', '-f', at('conf'), '-i', at('pid')], {
         stdio: 'ignore',
@@ -77,15 +77,15 @@ export async function rsyslog() {
       await until(listens, WAIT_MS, () => 'rsyslog does not listen');
     },
     /** Waits for a message from the gateway whose text contains all of these. */
-    async message(...words: string[]): Promise<Heard> {
+    async message(...words: string[]): Promise<SyslogMessage> {
       const find = () =>
-        heard().find(({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)));
+        received().find(({ app, text }) => app === 'sealgate' && words.every((word) => text.includes(word)));
       await until(
         () => find() !== undefined,
         WAIT_MS,
-        () => `no ${words} in ${JSON.stringify(heard())}`,
+        () => `no ${words} in ${JSON.stringify(received())}`,
       );
-      return find() as Heard;
+      return find() as SyslogMessage;
     },
     async remove(): Promise<void> {
       await stop();

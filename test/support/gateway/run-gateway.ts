@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { freePort } from '../free-port.ts';
 import { PROGRAM } from '../program.ts';
 import { type CapturedMail, mailCatcher } from './mail-catcher.ts';
@@ -73,10 +73,10 @@ export async function runGateway(
   const catchAll = (own.send as { routes: object[] }).routes;
   const merged = Object.fromEntries(
     [...new Set([...Object.keys(own), ...Object.keys(settings)])].map((key) => {
-      const given = settings[key];
-      if (typeof given === 'string') return [key, given];
+      const override = settings[key];
+      if (typeof override === 'string') return [key, override];
       const sent = key === 'send' ? { routes: [...routes, ...catchAll] } : {};
-      return [key, { ...own[key], ...given, ...sent }];
+      return [key, { ...own[key], ...override, ...sent }];
     }),
   );
   const file = join(folder, 'sealgate.yaml');
@@ -84,7 +84,7 @@ export async function runGateway(
     file,
     stringify({ node: 'test-gateway', hostname: 'gateway.example.org', data: 'data', ...merged }),
   );
-  const layout = layoutOf(join(folder, 'data'));
+  const layout = dataLayout(join(folder, 'data'));
   await prepare(layout.root, file);
   shareCache(layout.root);
   let child: ChildProcess | null = null;
@@ -145,7 +145,7 @@ export async function runGateway(
     insidePort,
     outsidePort,
     webUrl: `http://127.0.0.1:${webPort}`,
-    admin: adminClient(layout),
+    admin: createAdminClient(layout),
     delivered: catcher.mails,
     output: () => output,
     async arrival(recipient, matches = () => true) {

@@ -54,10 +54,10 @@ export async function startSamba(ldif: string): Promise<Samba> {
   cpSync(newDomain(), folder, { recursive: true });
   const address = `127.${randomInt(64, 128)}.${randomInt(256)}.${randomInt(1, 255)}`;
   const names = ['-subj', `/CN=${address}`, '-addext', `subjectAltName=IP:${address}`];
-  const made = ['-newkey', 'rsa:2048', '-nodes', '-days', '2', '-keyout', 'tls.key', '-out', 'tls.pem'];
-  execFileSync('openssl', ['req', '-x509', ...made, ...names], { cwd: folder, stdio: 'ignore' });
+  const keyOptions = ['-newkey', 'rsa:2048', '-nodes', '-days', '2', '-keyout', 'tls.key', '-out', 'tls.pem'];
+  execFileSync('openssl', ['req', '-x509', ...keyOptions, ...names], { cwd: folder, stdio: 'ignore' });
   const settings = join(folder, 'smb.conf');
-  writeFileSync(settings, settingsOf(folder, address));
+  writeFileSync(settings, smbConf(folder, address));
   for (const name of ['cache', 'pid', 'ncalrpc']) mkdirSync(join(folder, name), { recursive: true });
   execFileSync('/usr/bin/python3', ['-c', ADD_LDIF, settings, join(folder, 'private/sam.ldb')], {
     input: ldif,
@@ -67,15 +67,15 @@ export async function startSamba(ldif: string): Promise<Samba> {
   const child = spawn('/usr/sbin/samba', ['-i', '-M', 'single', '-s', settings], {
     stdio: ['pipe', 'pipe', 'pipe'],
   });
-  let said = '';
+  let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (piece: Buffer) => {
-      said += piece.toString();
+      output += piece.toString();
     });
   await until(
     () => isListening({ host: address, port: 636 }),
     STARTS_MS,
-    () => `Samba does not answer: ${said}`,
+    () => `Samba does not answer: ${output}`,
   );
   return {
     url: `ldap://${address}`,
@@ -94,24 +94,26 @@ export async function startSamba(ldif: string): Promise<Samba> {
 /** The folder of a pristine domain. */
 function newDomain(): string {
   const version = execFileSync('/usr/sbin/samba', ['--version'], { encoding: 'utf8' }).trim();
-  const whole = resolve('.build', version.replace(/[^\w.]+/g, '-').toLowerCase());
-  if (existsSync(whole)) return whole;
+  const cached = resolve('.build', version.replace(/[^\w.]+/g, '-').toLowerCase());
+  if (existsSync(cached)) return cached;
   mkdirSync('.build', { recursive: true });
   const folder = mkdtempSync(resolve('.build', 'new-domain-'));
   const named = ['--realm=AD.EXAMPLE', '--domain=ADEX', '--host-name=dc1', '--host-ip=127.0.0.1'];
   const kind = ['--server-role=dc', '--dns-backend=NONE', `--adminpass=${AD_ADMIN.password}`];
-  const here = [`--targetdir=${folder}`, '--option=interfaces=lo', '--option=bind interfaces only=yes'];
-  execFileSync('/usr/bin/samba-tool', ['domain', 'provision', ...named, ...kind, ...here], { stdio: 'pipe' });
+  const location = [`--targetdir=${folder}`, '--option=interfaces=lo', '--option=bind interfaces only=yes'];
+  execFileSync('/usr/bin/samba-tool', ['domain', 'provision', ...named, ...kind, ...location], {
+    stdio: 'pipe',
+  });
   try {
-    renameSync(folder, whole);
+    renameSync(folder, cached);
   } catch (error) {
-    if (!existsSync(whole)) throw error;
+    if (!existsSync(cached)) throw error;
     rmSync(folder, { recursive: true }); // Another test got there first.
   }
-  return whole;
+  return cached;
 }
 
-const settingsOf = (folder: string, address: string): string => `[global]
+const smbConf = (folder: string, address: string): string => `[global]
 realm = AD.EXAMPLE
 workgroup = ADEX
 netbios name = DC1

@@ -43,8 +43,8 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
     (name) => `include /etc/ldap/schema/${name}.schema`,
   );
   const names = ['-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1'];
-  const made = ['-newkey', 'rsa:2048', '-nodes', '-days', '2', '-keyout', 'tls.key', '-out', 'tls.pem'];
-  execFileSync('openssl', ['req', '-x509', ...made, ...names], { cwd: folder, stdio: 'ignore' });
+  const keyOptions = ['-newkey', 'rsa:2048', '-nodes', '-days', '2', '-keyout', 'tls.key', '-out', 'tls.pem'];
+  execFileSync('openssl', ['req', '-x509', ...keyOptions, ...names], { cwd: folder, stdio: 'ignore' });
   const config = [
     ...schemas,
     `TLSCertificateFile ${folder}/tls.pem`,
@@ -70,30 +70,30 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
   const secureUrl = `ldaps://127.0.0.1:${securePort}`;
   const args = ['-h', `${url} ${secureUrl}`, '-f', join(folder, 'slapd.conf'), '-d', '0'];
   const child = spawn('/usr/sbin/slapd', args, { stdio: ['ignore', 'ignore', 'pipe'] });
-  let said = '';
+  let output = '';
   child.stderr.on('data', (piece: Buffer) => {
-    said += piece.toString();
+    output += piece.toString();
   });
   await until(
     () => isListening({ host: '127.0.0.1', port }),
     STARTS_MS,
-    () => `slapd does not answer: ${said}`,
+    () => `slapd does not answer: ${output}`,
   );
-  const tell = (program: 'ldapadd' | 'ldapmodify') => (ldif: string) => {
+  const ldapCommand = (program: 'ldapadd' | 'ldapmodify') => (ldif: string) => {
     const { dn, password } = LDAP_ADMIN;
     execFileSync(program, ['-x', '-H', url, '-D', dn, '-w', password], {
       input: ldif,
       stdio: ['pipe', 'ignore', 'pipe'],
     });
   };
-  const add = tell('ldapadd');
+  const add = ldapCommand('ldapadd');
   add(`dn: ${LDAP_BASE}\nobjectClass: dcObject\nobjectClass: organization\ndc: partner\no: Partner\n`);
   return {
     url,
     secureUrl,
     certificate: readFileSync(join(folder, 'tls.pem'), 'utf8'),
     add,
-    modify: tell('ldapmodify'),
+    modify: ldapCommand('ldapmodify'),
     async stop() {
       const gone = new Promise((resolve) => child.once('exit', resolve));
       child.kill();
@@ -104,7 +104,7 @@ export async function startSlapd(more: readonly string[] = []): Promise<Slapd> {
 }
 
 /** A user with DER certificates. */
-export function ldifOfPerson(name: string, mail: string, certificates: readonly Uint8Array[]): string {
+export function userLdif(name: string, mail: string, certificates: readonly Uint8Array[]): string {
   const values = certificates.map((der) => `userCertificate;binary:: ${Buffer.from(der).toString('base64')}`);
   const lines = [`dn: cn=${name},${LDAP_BASE}`, 'objectClass: inetOrgPerson', `cn: ${name}`, `sn: ${name}`];
   return `${[...lines, `mail: ${mail}`, ...values].join('\n')}\n\n`;

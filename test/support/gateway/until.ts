@@ -2,8 +2,8 @@
  * Polls for a condition at growing intervals, because what it waits for needs the CPU too. Fails with a descriptive
  * message on timeout.
  */
-const ASK_MS = 20;
-const ASK_MS_MAX = 300;
+const POLL_MS = 20;
+const POLL_MS_MAX = 300;
 
 export async function until(
   condition: () => boolean | Promise<boolean>,
@@ -14,7 +14,7 @@ export async function until(
   while (!(await condition())) {
     const waitedMs = performance.now() - started;
     if (waitedMs > withinMs) throw new Error(`not within ${withinMs} ms: ${failure()}`);
-    const pauseMs = Math.min(ASK_MS_MAX, Math.max(ASK_MS, waitedMs / 10));
+    const pauseMs = Math.min(POLL_MS_MAX, Math.max(POLL_MS, waitedMs / 10));
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

@@ -86,14 +86,14 @@ export async function startResolver(
   const child = spawn('/usr/sbin/unbound', ['-d', '-c', join(folder, 'unbound.conf')], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  let said = '';
+  let output = '';
   child.stderr.on('data', (piece: Buffer) => {
-    said += piece.toString();
+    output += piece.toString();
   });
   await until(
     () => isListening({ host, port }),
     STARTS_MS,
-    () => `unbound does not answer: ${said}`,
+    () => `unbound does not answer: ${output}`,
   );
   return {
     server: `${host}:${port}`,

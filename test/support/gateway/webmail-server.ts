@@ -81,10 +81,10 @@ export async function webmailServer(tls?: {
         READY_MS,
         () => output,
       );
-      await gateway.admin.change('webmail.addServer', { name: 'dmz', token: token() });
+      await gateway.admin.mutate('webmail.addServer', { name: 'dmz', token: token() });
       const policy = await gateway.admin.query<object>('webmail.policy');
-      const there = { ...policy, url: 'https://mail.example.org/' };
-      await gateway.admin.change('webmail.setPolicy', { policy: there, reason: 'test' });
+      const withUrl = { ...policy, url: 'https://mail.example.org/' };
+      await gateway.admin.mutate('webmail.setPolicy', { policy: withUrl, reason: 'test' });
       await until(
         async () => (await (await fetch(url)).text()).includes('example.org'),
         READY_MS,

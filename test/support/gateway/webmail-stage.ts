@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type WebmailPolicy, webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { freePort } from '../free-port.ts';
-import { type CapturedMail, unquoted } from './mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from './mail-catcher.ts';
 import { addOurDomain } from './our-domain.ts';
 import { alice, type PdfStage, pdfStage } from './pdf-stage.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
@@ -47,11 +47,11 @@ export async function webmailStage(
 async function stageOn(gateway: Gateway, url: string): Promise<WebmailStage> {
   await addOurDomain(gateway, 'example.org');
   const token = /SGW1\.\S+/.exec(gateway.output())?.[0] ?? assert.fail(gateway.output());
-  await gateway.admin.change('webmail.addServer', { name: 'dmz', token });
+  await gateway.admin.mutate('webmail.addServer', { name: 'dmz', token });
   const stage = pdfStage(gateway);
   const setWebmailPolicy = async (change: Partial<WebmailPolicy>): Promise<void> => {
     const policy = webmailPolicySchema.parse({ url: 'https://mail.example.org/', ...change });
-    await gateway.admin.change('webmail.setPolicy', { policy, reason: 'test' });
+    await gateway.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });
   };
   await setWebmailPolicy({});
   await until(
@@ -65,19 +65,19 @@ async function stageOn(gateway: Gateway, url: string): Promise<WebmailStage> {
     url,
     setWebmailPolicy,
     async passwordFor(id) {
-      return passwordIn(await stage.noticeAbout(id));
+      return extractWebmailPassword(await stage.noticeAbout(id));
     },
     visitor: () => visitorAt(url),
   };
 }
 
 /** Extracts the password from a notice to a sender. */
-export const passwordIn = ({ text }: Pick<CapturedMail, 'text'>): string =>
-  /Password: (\d+)/.exec(unquoted(text))?.[1] ?? assert.fail(text);
+export const extractWebmailPassword = ({ text }: Pick<CapturedMail, 'text'>): string =>
+  /Password: (\d+)/.exec(decodeQuotedPrintable(text))?.[1] ?? assert.fail(text);
 
 /** The path of the message link in a notification. */
-export const linkIn = ({ text }: Pick<CapturedMail, 'text'>): string =>
-  /https:\/\/mail\.example\.org(\/m\/\w+)/.exec(unquoted(text))?.[1] ?? assert.fail(text);
+export const extractMessageLink = ({ text }: Pick<CapturedMail, 'text'>): string =>
+  /https:\/\/mail\.example\.org(\/m\/\w+)/.exec(decodeQuotedPrintable(text))?.[1] ?? assert.fail(text);
 
 /** The path of the message that a link leads this signed-in visitor to. */
 export async function messagePath(visitor: Visitor, link: string): Promise<string> {
@@ -87,27 +87,30 @@ export async function messagePath(visitor: Visitor, link: string): Promise<strin
 
 export function visitorAt(url: string): Visitor {
   const cookies = new Map<string, string>();
-  const ask = async (path: string, init: RequestInit = {}): Promise<Response> => {
+  const request = async (path: string, init: RequestInit = {}): Promise<Response> => {
     const cookie = [...cookies].map((pair) => pair.join('=')).join('; ');
-    const answer = await fetch(new URL(path, url), {
+    const response = await fetch(new URL(path, url), {
       redirect: 'manual',
       ...init,
       headers: { ...init.headers, cookie },
     });
-    for (const one of answer.headers.getSetCookie()) {
-      const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(one) ?? [];
+    for (const setCookie of response.headers.getSetCookie()) {
+      const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(setCookie) ?? [];
       cookies.set(name, value);
     }
-    return answer;
+    return response;
   };
   const post = (path: string, fields: Record<string, string> | FormData): Promise<Response> =>
-    ask(path, { method: 'POST', body: fields instanceof FormData ? fields : new URLSearchParams(fields) });
+    request(path, {
+      method: 'POST',
+      body: fields instanceof FormData ? fields : new URLSearchParams(fields),
+    });
   return {
-    get: ask,
+    get: request,
     post,
     signIn: (address, password) => post('/sign-in', { address, password, next: 'inbox' }),
     async token(path) {
-      const page = await (await ask(path)).text();
+      const page = await (await request(path)).text();
       return /name="token" value="([^"]+)"/.exec(page)?.[1] ?? assert.fail(page);
     },
   };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Visitor } from './webmail-stage.ts';
 
-interface WrittenForm {
+interface ComposeForm {
   readonly form: FormData;
   readonly action: string;
   readonly page: string;
@@ -10,11 +10,11 @@ interface WrittenForm {
 
 export async function filledForm(
   visitor: Visitor,
-  place: string,
+  path: string,
   typed: Record<string, string>,
   files: Record<string, Uint8Array> = {},
-): Promise<WrittenForm> {
-  const page = await (await visitor.get(place)).text();
+): Promise<ComposeForm> {
+  const page = await (await visitor.get(path)).text();
   const html = /<form[^>]*id="reply"[\s\S]*?<\/form>/.exec(page)?.[0] ?? assert.fail(page);
   const form = new FormData();
   for (const [input] of html.matchAll(/<input[^>]*>/g)) {

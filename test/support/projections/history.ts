@@ -39,10 +39,10 @@ import {
   webmailServerDecider,
   webmailServerStream,
 } from '#domain/partners/webmail/webmail-server.ts';
-import { type AuthorityEvent, authorityDecider } from '#domain/pki/certificates/authority.ts';
+import { type CaEvent, caDecider } from '#domain/pki/certificates/authority.ts';
 import {
+  type CertificateDetails,
   type CertificateEvent,
-  type CertificateFacts,
   certificateDecider,
 } from '#domain/pki/certificates/certificate.ts';
 import {
@@ -66,7 +66,7 @@ import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partne
 import { type KeyAssignmentEvent, keyAssignmentDecider } from '#domain/pki/partners/key-assignments.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
 import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
-import { type DeputyEvent, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import { type DelegationEvent, delegationDecider, delegationStream } from '#domain/users/deputy.ts';
 import { DIRECTORIES_STREAM, type DirectoriesEvent, directoriesDecider } from '#domain/users/directories.ts';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
 import {
@@ -74,21 +74,21 @@ import {
   organisationDecider,
   organisationStream,
 } from '#domain/users/organisation.ts';
-import { type PeopleListEvent, peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import { type PersonEvent, personDecider } from '#domain/users/person.ts';
+import { type UserListEvent, userListDecider, userListStream } from '#domain/users/people-list.ts';
+import { type UserEvent, userDecider } from '#domain/users/person.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
 
 /** An event of any stream, with an actor and a reason where a test needs them. */
-export type Happening = { readonly actor?: string; readonly reason?: string; readonly atMs?: number } & (
+export type TestEvent = { readonly actor?: string; readonly reason?: string; readonly atMs?: number } & (
   | { readonly certificate: string; readonly event: CertificateEvent }
   | { readonly anchor: string; readonly event: AnchorEvent }
-  | { readonly authority: string; readonly event: AuthorityEvent }
+  | { readonly authority: string; readonly event: CaEvent }
   | { readonly key: string; readonly event: KeyEvent }
   | { readonly openpgp: string; readonly event: PartnerKeyEvent }
   | { readonly partner: string; readonly event: PartnerEvent }
   | { readonly reach: string; readonly event: KeyAssignmentEvent }
-  | { readonly person: string; readonly event: PersonEvent }
-  | { readonly peopleList: string; readonly event: PeopleListEvent }
+  | { readonly person: string; readonly event: UserEvent }
+  | { readonly peopleList: string; readonly event: UserListEvent }
   | { readonly domain: string; readonly event: MailDomainEvent }
   | { readonly operator: string; readonly event: OperatorEvent }
   | { readonly approval: string; readonly event: ApprovalEvent }
@@ -101,11 +101,11 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: Timed<{ type: 'PdfPolicySet'; policy: PdfPolicy }>; readonly pdfPolicy: true }
   | { readonly event: RuleSetEvent; readonly rules: true; readonly of?: string }
   | { readonly organisation: string; readonly event: OrganisationEvent }
-  | { readonly absent: string; readonly event: DeputyEvent }
+  | { readonly absent: string; readonly event: DelegationEvent }
   | { readonly event: TimeStampEvent; readonly timeStamps: true }
   | { readonly event: DirectoriesEvent; readonly directories: true }
   | { readonly event: ExternalIssuerEvent; readonly issuers: true }
-  | { readonly event: ExternalRequestEvent; readonly requestOf: string }
+  | { readonly event: ExternalRequestEvent; readonly getRequest: string }
   | { readonly event: CloudServerEvent; readonly cloud: string }
   | { readonly event: DeviceEvent; readonly device: string }
   | { readonly event: ConnectionPolicyEvent; readonly door: true }
@@ -120,113 +120,113 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: Timed<{ type: 'MailChecksChosen' } & MailChecks>; readonly mailChecks: true }
 );
 
-function encoded(happening: Happening): { stream: string } & ReturnType<typeof encodeEvent> {
-  if ('certificate' in happening)
+function encodeTestEvent(testEvent: TestEvent): { stream: string } & ReturnType<typeof encodeEvent> {
+  if ('certificate' in testEvent)
     return {
-      stream: `certificate/${happening.certificate}`,
-      ...encodeEvent(certificateDecider, happening.event),
+      stream: `certificate/${testEvent.certificate}`,
+      ...encodeEvent(certificateDecider, testEvent.event),
     };
-  if ('anchor' in happening)
-    return { stream: `anchor/${happening.anchor}`, ...encodeEvent(trustAnchorDecider, happening.event) };
-  if ('authority' in happening)
-    return { stream: `authority/${happening.authority}`, ...encodeEvent(authorityDecider, happening.event) };
-  if ('key' in happening)
-    return { stream: `key/${happening.key}`, ...encodeEvent(keyRecordDecider, happening.event) };
-  if ('openpgp' in happening)
-    return { stream: `openpgp/${happening.openpgp}`, ...encodeEvent(partnerKeyDecider, happening.event) };
-  if ('reach' in happening)
-    return { stream: `reach/${happening.reach}`, ...encodeEvent(keyAssignmentDecider, happening.event) };
-  if ('upgrade' in happening)
-    return { stream: UPGRADE_STREAM, ...encodeEvent(upgradeDecider, happening.event) };
-  if ('door' in happening)
-    return { stream: CONNECTION_POLICY_STREAM, ...encodeEvent(connectionPolicyDecider, happening.event) };
-  if ('directories' in happening)
-    return { stream: DIRECTORIES_STREAM, ...encodeEvent(directoriesDecider, happening.event) };
-  if ('timeStamps' in happening)
-    return { stream: TIME_STAMP_STREAM, ...encodeEvent(timeStampDecider, happening.event) };
-  if ('dkimOf' in happening)
-    return { stream: dkimStream(happening.dkimOf), ...encodeEvent(dkimDecider, happening.event) };
-  if ('mailChecks' in happening)
-    return { stream: mailChecksSetting.stream, ...encodeEvent(mailChecksSetting, happening.event) };
-  if ('issuers' in happening)
-    return { stream: EXTERNAL_ISSUERS_STREAM, ...encodeEvent(externalIssuersDecider, happening.event) };
-  if ('requestOf' in happening) {
-    const stream = externalRequestStream(happening.requestOf);
-    return { stream, ...encodeEvent(externalRequestDecider, happening.event) };
+  if ('anchor' in testEvent)
+    return { stream: `anchor/${testEvent.anchor}`, ...encodeEvent(trustAnchorDecider, testEvent.event) };
+  if ('authority' in testEvent)
+    return { stream: `authority/${testEvent.authority}`, ...encodeEvent(caDecider, testEvent.event) };
+  if ('key' in testEvent)
+    return { stream: `key/${testEvent.key}`, ...encodeEvent(keyRecordDecider, testEvent.event) };
+  if ('openpgp' in testEvent)
+    return { stream: `openpgp/${testEvent.openpgp}`, ...encodeEvent(partnerKeyDecider, testEvent.event) };
+  if ('reach' in testEvent)
+    return { stream: `reach/${testEvent.reach}`, ...encodeEvent(keyAssignmentDecider, testEvent.event) };
+  if ('upgrade' in testEvent)
+    return { stream: UPGRADE_STREAM, ...encodeEvent(upgradeDecider, testEvent.event) };
+  if ('door' in testEvent)
+    return { stream: CONNECTION_POLICY_STREAM, ...encodeEvent(connectionPolicyDecider, testEvent.event) };
+  if ('directories' in testEvent)
+    return { stream: DIRECTORIES_STREAM, ...encodeEvent(directoriesDecider, testEvent.event) };
+  if ('timeStamps' in testEvent)
+    return { stream: TIME_STAMP_STREAM, ...encodeEvent(timeStampDecider, testEvent.event) };
+  if ('dkimOf' in testEvent)
+    return { stream: dkimStream(testEvent.dkimOf), ...encodeEvent(dkimDecider, testEvent.event) };
+  if ('mailChecks' in testEvent)
+    return { stream: mailChecksSetting.stream, ...encodeEvent(mailChecksSetting, testEvent.event) };
+  if ('issuers' in testEvent)
+    return { stream: EXTERNAL_ISSUERS_STREAM, ...encodeEvent(externalIssuersDecider, testEvent.event) };
+  if ('getRequest' in testEvent) {
+    const stream = externalRequestStream(testEvent.getRequest);
+    return { stream, ...encodeEvent(externalRequestDecider, testEvent.event) };
   }
-  if ('device' in happening)
-    return { stream: deviceStream(happening.device), ...encodeEvent(deviceDecider, happening.event) };
-  if ('cloud' in happening)
+  if ('device' in testEvent)
+    return { stream: deviceStream(testEvent.device), ...encodeEvent(deviceDecider, testEvent.event) };
+  if ('cloud' in testEvent)
     return {
-      stream: cloudServerStream(happening.cloud),
-      ...encodeEvent(cloudServerDecider, happening.event),
+      stream: cloudServerStream(testEvent.cloud),
+      ...encodeEvent(cloudServerDecider, testEvent.event),
     };
-  if ('partner' in happening)
-    return { stream: `partner/${happening.partner}`, ...encodeEvent(partnerDecider, happening.event) };
-  if ('person' in happening)
-    return { stream: `person/${happening.person}`, ...encodeEvent(personDecider, happening.event) };
-  if ('peopleList' in happening)
+  if ('partner' in testEvent)
+    return { stream: `partner/${testEvent.partner}`, ...encodeEvent(partnerDecider, testEvent.event) };
+  if ('person' in testEvent)
+    return { stream: `person/${testEvent.person}`, ...encodeEvent(userDecider, testEvent.event) };
+  if ('peopleList' in testEvent)
     return {
-      stream: peopleListStream(happening.peopleList),
-      ...encodeEvent(peopleListDecider, happening.event),
+      stream: userListStream(testEvent.peopleList),
+      ...encodeEvent(userListDecider, testEvent.event),
     };
-  if ('domain' in happening)
-    return { stream: `mail-domain/${happening.domain}`, ...encodeEvent(mailDomainDecider, happening.event) };
-  if ('operator' in happening)
-    return { stream: `operator/${happening.operator}`, ...encodeEvent(operatorDecider, happening.event) };
-  if ('approval' in happening)
-    return { stream: `approval/${happening.approval}`, ...encodeEvent(approvalDecider, happening.event) };
-  if ('consent' in happening)
-    return { stream: APPROVAL_POLICY_STREAM, ...encodeEvent(approvalPolicyDecider, happening.event) };
-  if ('cluster' in happening)
-    return { stream: CLUSTER_STREAM, ...encodeEvent(clusterDecider, happening.event) };
-  if ('pdfPair' in happening)
-    return { stream: `pdf-pair/${happening.pdfPair}`, ...encodeEvent(pdfPairDecider, happening.event) };
-  if ('pdfInvitation' in happening)
+  if ('domain' in testEvent)
+    return { stream: `mail-domain/${testEvent.domain}`, ...encodeEvent(mailDomainDecider, testEvent.event) };
+  if ('operator' in testEvent)
+    return { stream: `operator/${testEvent.operator}`, ...encodeEvent(operatorDecider, testEvent.event) };
+  if ('approval' in testEvent)
+    return { stream: `approval/${testEvent.approval}`, ...encodeEvent(approvalDecider, testEvent.event) };
+  if ('consent' in testEvent)
+    return { stream: APPROVAL_POLICY_STREAM, ...encodeEvent(approvalPolicyDecider, testEvent.event) };
+  if ('cluster' in testEvent)
+    return { stream: CLUSTER_STREAM, ...encodeEvent(clusterDecider, testEvent.event) };
+  if ('pdfPair' in testEvent)
+    return { stream: `pdf-pair/${testEvent.pdfPair}`, ...encodeEvent(pdfPairDecider, testEvent.event) };
+  if ('pdfInvitation' in testEvent)
     return {
-      stream: `pdf-invitation/${happening.pdfInvitation}`,
-      ...encodeEvent(pdfInvitationDecider, happening.event),
+      stream: `pdf-invitation/${testEvent.pdfInvitation}`,
+      ...encodeEvent(pdfInvitationDecider, testEvent.event),
     };
-  if ('pdfAccess' in happening)
-    return { stream: `pdf-access/${happening.pdfAccess}`, ...encodeEvent(pdfAccessDecider, happening.event) };
-  if ('pdfTemplate' in happening)
+  if ('pdfAccess' in testEvent)
+    return { stream: `pdf-access/${testEvent.pdfAccess}`, ...encodeEvent(pdfAccessDecider, testEvent.event) };
+  if ('pdfTemplate' in testEvent)
     return {
-      stream: `pdf-template/${happening.pdfTemplate}`,
-      ...encodeEvent(templateDecider, happening.event),
+      stream: `pdf-template/${testEvent.pdfTemplate}`,
+      ...encodeEvent(templateDecider, testEvent.event),
     };
-  if ('pdfPolicy' in happening)
-    return { stream: pdfPolicySetting.stream, ...encodeEvent(pdfPolicySetting, happening.event) };
-  if ('webmailOf' in happening) {
-    const stream = webmailAccountStream(happening.webmailOf);
-    return { stream, ...encodeEvent(webmailAccountDecider, happening.event) };
+  if ('pdfPolicy' in testEvent)
+    return { stream: pdfPolicySetting.stream, ...encodeEvent(pdfPolicySetting, testEvent.event) };
+  if ('webmailOf' in testEvent) {
+    const stream = webmailAccountStream(testEvent.webmailOf);
+    return { stream, ...encodeEvent(webmailAccountDecider, testEvent.event) };
   }
-  if ('webmailServer' in happening) {
-    const stream = webmailServerStream(happening.webmailServer);
-    return { stream, ...encodeEvent(webmailServerDecider, happening.event) };
+  if ('webmailServer' in testEvent) {
+    const stream = webmailServerStream(testEvent.webmailServer);
+    return { stream, ...encodeEvent(webmailServerDecider, testEvent.event) };
   }
-  if ('webmailPolicy' in happening)
-    return { stream: webmailPolicySetting.stream, ...encodeEvent(webmailPolicySetting, happening.event) };
-  if ('absent' in happening)
-    return { stream: deputyStream(happening.absent), ...encodeEvent(deputyDecider, happening.event) };
-  if ('organisation' in happening) {
-    const stream = organisationStream(happening.organisation);
-    return { stream, ...encodeEvent(organisationDecider, happening.event) };
+  if ('webmailPolicy' in testEvent)
+    return { stream: webmailPolicySetting.stream, ...encodeEvent(webmailPolicySetting, testEvent.event) };
+  if ('absent' in testEvent)
+    return { stream: delegationStream(testEvent.absent), ...encodeEvent(delegationDecider, testEvent.event) };
+  if ('organisation' in testEvent) {
+    const stream = organisationStream(testEvent.organisation);
+    return { stream, ...encodeEvent(organisationDecider, testEvent.event) };
   }
-  return { stream: ruleSetStream(happening.of ?? null), ...encodeEvent(ruleSetDecider, happening.event) };
+  return { stream: ruleSetStream(testEvent.of ?? null), ...encodeEvent(ruleSetDecider, testEvent.event) };
 }
 
-export function recorded(...happenings: readonly Happening[]): RecordedEvent[] {
+export function recorded(...testEvents: readonly TestEvent[]): RecordedEvent[] {
   const versions = new Map<string, number>();
-  return happenings.map((happening, index) => {
-    const event = encoded(happening);
+  return testEvents.map((testEvent, index) => {
+    const event = encodeTestEvent(testEvent);
     const version = (versions.get(event.stream) ?? 0) + 1;
     versions.set(event.stream, version);
-    const { actor = 'operator/anna', reason = '', atMs = happening.event.at } = happening;
+    const { actor = 'operator/anna', reason = '', atMs = testEvent.event.at } = testEvent;
     return { ...event, position: BigInt(index + 1), version, atMs, actor, reason };
   });
 }
 
-const certificateFacts = (sha256: string, change: Partial<CertificateFacts> = {}): CertificateFacts => ({
+const certificateFacts = (sha256: string, change: Partial<CertificateDetails> = {}): CertificateDetails => ({
   sha256,
   der: 'MAA',
   addresses: ['bob@partner.example'],
@@ -241,11 +241,11 @@ const certificateFacts = (sha256: string, change: Partial<CertificateFacts> = {}
   ...change,
 });
 
-export const certificateArrives = (
+export const certificateImported = (
   sha256: string,
-  change: Partial<CertificateFacts> = {},
+  change: Partial<CertificateDetails> = {},
   origin: 'operator' | 'signed-mail' = 'signed-mail',
-): Happening => ({
+): TestEvent => ({
   certificate: sha256,
   event: { type: 'CertificateImported', origin, ...certificateFacts(sha256, change), at: 10 },
 });

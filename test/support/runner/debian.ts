@@ -80,7 +80,7 @@ function unpacks(name: string, target: string, source?: string): boolean {
     for (const path of [`${folder}/lists/partial`, target]) mkdirSync(path, { recursive: true });
     if (source) writeFileSync(`${folder}/sources.list`, `${source}\n`);
     apt('update');
-    const file = apt('download', name) && readdirSync(folder).find((one) => one.endsWith('.deb'));
+    const file = apt('download', name) && readdirSync(folder).find((entry) => entry.endsWith('.deb'));
     return Boolean(file) && succeeds('dpkg-deb', ['-x', `${folder}/${file}`, resolve(target)]);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -103,12 +103,13 @@ function isFound(program: string): boolean {
 
 const missingInstalled = (packages: readonly PackageName[]): string[] =>
   Object.entries(INSTALLED)
-    .filter(([name, [program]]) => packages.some((one) => one === name) && !isFound(program))
+    .filter(([name, [program]]) => packages.some((required) => required === name) && !isFound(program))
     .map(([name]) => name);
 
 const missingUnpacked = (packages: readonly PackageName[]) =>
   Object.entries(UNPACKED).filter(
-    ([name, { program }]) => packages.some((one) => one === name) && !existsSync(`.build/${name}/${program}`),
+    ([name, { program }]) =>
+      packages.some((required) => required === name) && !existsSync(`.build/${name}/${program}`),
   );
 
 export function missingPackages(packages: readonly PackageName[]): string[] {

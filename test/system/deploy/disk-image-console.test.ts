@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { askNetwork } from '../../../deploy/disk-image/console/network-questions.ts';
+import { promptForNetwork } from '../../../deploy/disk-image/console/network-questions.ts';
 import { screenText } from '../../../deploy/disk-image/console/screen-text.ts';
 
 const ens3 = { name: 'ens3', mac: '52:54:00:00:00:03', isUp: false };
@@ -12,9 +12,9 @@ const ens4 = { name: 'ens4', mac: '52:54:00:00:00:04', isUp: true };
 
 async function answering(answers: string[], cards = [ens3]) {
   const problems: string[] = [];
-  const ask = async (question: string) => answers.shift() ?? assert.fail(`no answer to ${question}`);
-  const say = (line: string) => void (line.startsWith('  ') && problems.push(line));
-  const change = await askNetwork({ ask, say }, cards);
+  const prompt = async (question: string) => answers.shift() ?? assert.fail(`no answer to ${question}`);
+  const print = (line: string) => void (line.startsWith('  ') && problems.push(line));
+  const change = await promptForNetwork({ prompt, print }, cards);
   assert.deepEqual(answers, []);
   return { change, problems: problems.length };
 }
@@ -49,7 +49,7 @@ describe('the network prompts', () => {
   ];
 
   it('explain each invalid answer and ask again', async () => {
-    const answers = right.flatMap((one, at) => [...wrong[at]!, one]);
+    const answers = right.flatMap((valid, at) => [...wrong[at]!, valid]);
     assert.deepEqual(await answering(answers), { change, problems: wrong.flat().length });
   });
 

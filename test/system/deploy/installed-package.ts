@@ -10,9 +10,9 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { adminClient } from '#node/admin/client/admin-client.ts';
-import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
+import type { MailboxMessage, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { runTryOut } from '../../support/e2e/demo-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -48,14 +48,14 @@ export async function protectsMail(): Promise<void> {
     const page = await fetch(gateway.webUrl);
     assert.match(await page.text(), /<script type="module"/);
     await submit(gateway.insidePort, { from: 'alice@example.org', to: ['bob@partner.example'], mail: MAIL });
-    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     let rows: readonly MailboxRow[] = [];
     const arrived = async (): Promise<boolean> => {
       rows = await admin.query<MailboxRow[]>('mailbox.list');
       return rows.length > 0;
     };
     await until(arrived, ARRIVAL_MS, gateway.output);
-    const mail = await admin.query<MailboxMail>('mailbox.get', { id: rows[0]!.id });
+    const mail = await admin.query<MailboxMessage>('mailbox.get', { id: rows[0]!.id });
     assert.match(mail.source, /smime-type=enveloped-data/);
     assert.match(mail.reading.text, /all is well/);
   } finally {

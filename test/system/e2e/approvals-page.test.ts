@@ -10,7 +10,10 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-service.ts';
+import type {
+  ApprovalPolicyState,
+  ApprovalRow,
+} from '#node/admin/features/access/approvals/approvals-service.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import {
   ANNA,
@@ -25,7 +28,7 @@ import {
 } from '#test/support/node/admin/server/seed.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the approvals page', () => {
   let stage: PageStage;
@@ -38,14 +41,14 @@ describe('the approvals page', () => {
     await addUsers(web);
     annasKey = (await addSmimeKeys(web))[1]!;
     await web.addOperator('carl', ['administrator']);
-    await web.admin.change('roles.set', { name: 'help-desk', permissions: ['see-mails'], reason: 'test' });
+    await web.admin.mutate('roles.set', { name: 'help-desk', permissions: ['see-mails'], reason: 'test' });
     await stage.signIn();
   });
   after(() => stage?.dispose());
 
-  const policy = () => web.admin.query<ConsentPolicy>('approvals.policy');
+  const policy = () => web.admin.query<ApprovalPolicyState>('approvals.policy');
   const requireApproval = (...acts: string[]) =>
-    web.admin.change('approvals.setPolicy', { acts, reason: 'test' });
+    web.admin.mutate('approvals.setPolicy', { acts, reason: 'test' });
   const requests = async (reason: string) =>
     (await web.admin.query<ApprovalRow[]>('approvals.list')).filter((row) => row.reason === reason);
   const states = async (reason: string) => (await requests(reason)).map(({ state }) => state);
@@ -115,7 +118,7 @@ describe('the approvals page', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('roles');
     await stage.shot('roles on a phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.getByRole('button', { name: 'Remove role' }).first().click();
     await stage.confirm('Remove role');
     await page.goto(`${web.url}/operators`);
@@ -202,7 +205,7 @@ describe('the approvals page', () => {
     const period = { fromMs: Date.now(), untilMs: Date.now() + 30 * 86_400_000 };
     const delegation = { address: ANNA, deputy: 'ben@example.org', ...period, withPrivate: true };
     await request('carl', 'deputies.appoint', { ...delegation, reason: 'on leave' });
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');
     await page.getByRole('button', { name: 'Genehmigen', exact: true }).click();
@@ -240,7 +243,7 @@ describe('the approvals page', () => {
       version: (await policyState(web)).version,
       reason: 'a copy for Eve',
     });
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.reload();
     const expected = /New recipient of mail.*eve@example\.org.*Before.*After.*forward/s;
     await page.getByRole('cell', { name: 'a copy for Eve' }).click();
@@ -256,7 +259,7 @@ describe('the approvals page', () => {
 
   it('shows that change in German, and breaks no word of an action', async () => {
     await request('carl', 'upgrade.begin', { version: '9.1.0', reason: 'new release' });
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');
     const action = page.getByRole('table').getByRole('button', { name: /^Serverschlüssel/ });

@@ -163,7 +163,7 @@ describe('the internal CA page', () => {
     await stage.shot('connect a CA');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.partialDeepStrictEqual(await web.admin.change('issuers.request', { address: ANNA }), {
+    assert.partialDeepStrictEqual(await web.admin.mutate('issuers.request', { address: ANNA }), {
       kind: 'issued',
     });
     est.answerWith(() => ({ status: 202, headers: { 'retry-after': '3600' } }));
@@ -210,10 +210,10 @@ describe('the internal CA page', () => {
       .getByText(/^Every sender, at first use · .*: Sign with the built-in CA · Revoke at the CA$/)
       .waitFor();
     await page.keyboard.press('Escape');
-    const external = [...web.deps.models.certificates.withAddress(ANNA)].find(
+    const external = [...web.deps.models.certificates.listAllByAddress(ANNA)].find(
       ({ facts }) => facts.issuer.includes('Est Ltd') && facts.subject.includes('Somebody'),
     );
-    await web.admin.change('certificates.revoke', {
+    await web.admin.mutate('certificates.revoke', {
       id: `smime/${external?.facts.sha256}`,
       why: 'keyCompromise',
       reason: 'lost',
@@ -229,9 +229,9 @@ describe('the internal CA page', () => {
   });
 
   it('reissues all certificates, with progress and a pause', async () => {
-    await web.admin.change('issuers.remove', { domain: '*', reason: 'test' });
+    await web.admin.mutate('issuers.remove', { domain: '*', reason: 'test' });
     const profile = { validityDays: 90, key: 'p-256', certificates: 'two', organization: null };
-    await web.admin.change('issuance.setProfile', { domain: '*', profile });
+    await web.admin.mutate('issuance.setProfile', { domain: '*', profile });
     await page.reload();
     await page.getByRole('button', { name: 'Reissue' }).click();
     await page.getByText('2 users').waitFor();

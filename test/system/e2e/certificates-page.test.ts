@@ -14,7 +14,7 @@ import type {
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
-import { opensslAuthority } from '#test/support/gateway/openssl-authority.ts';
+import { opensslCa } from '#test/support/gateway/openssl-authority.ts';
 import {
   ANNA,
   addLeasKey,
@@ -30,7 +30,7 @@ import {
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 /** The first eight digits of a fingerprint, as the page groups them. */
 const grouped = (id: string): string => id.replace(/^(?:\w+\/)?(.{4})(.{4}).*/, '$1 $2');
@@ -88,8 +88,8 @@ describe('the keys and certificates page', () => {
   });
 
   it('omits fields that a certificate does not have', async () => {
-    await web.admin.change('devices.add', { name: 'scanner', settings: { senders: [ANNA] } });
-    await web.admin.change('devices.issueCertificate', { name: 'scanner' });
+    await web.admin.mutate('devices.add', { name: 'scanner', settings: { senders: [ANNA] } });
+    await web.admin.mutate('devices.issueCertificate', { name: 'scanner' });
     await page.goto(`${web.url}/certificates`);
     const cells = page.getByRole('row', { name: 'gateway.example.org' }).first().getByRole('cell');
     await cells.first().waitFor();
@@ -130,12 +130,12 @@ describe('the keys and certificates page', () => {
     await stage.confirm('Distrust');
     await page.getByText(/^1 of 2 done\. soon@partner\.example/).waitFor();
     assert.equal((await detail(petra)).trust, 'distrusted');
-    await web.admin.change('certificates.setTrust', { id: petra, trust: 'trusted', reason: 'test' });
+    await web.admin.mutate('certificates.setTrust', { id: petra, trust: 'trusted', reason: 'test' });
   });
 
   it('lists what needs an operator first, and folds away what renews itself', async () => {
     const profile = { validityDays: 90, key: 'p-256', certificates: 'two', organization: null };
-    await web.admin.change('issuance.setProfile', { domain: 'example.org', profile });
+    await web.admin.mutate('issuance.setProfile', { domain: 'example.org', profile });
     await addSmimeKeys(web, 'ben@example.org');
     await page.goto(`${web.url}/certificates/ending`);
     await page
@@ -151,7 +151,7 @@ describe('the keys and certificates page', () => {
   });
 
   it('changes trust with a reason, and downloads an export', async () => {
-    await web.admin.change('certificates.setTrust', { id: lea, trust: 'distrusted', reason: 'test' });
+    await web.admin.mutate('certificates.setTrust', { id: lea, trust: 'distrusted', reason: 'test' });
     await page.goto(`${web.url}/certificates/${lea}`);
     await page.getByRole('button', { name: 'Trust', exact: true }).click();
     await page.getByLabel('Reason').fill('fingerprint compared');
@@ -193,12 +193,12 @@ describe('the keys and certificates page', () => {
   });
 
   it('shows a new certificate next to the one in use, and takes the decision there', async (t) => {
-    const trusted = opensslAuthority('Partner GmbH');
-    const unknown = opensslAuthority('Stranger Ltd');
+    const trusted = opensslCa('Partner GmbH');
+    const unknown = opensslCa('Stranger Ltd');
     t.after(trusted.remove);
     t.after(unknown.remove);
     const id = await importKeyFile(web, trusted.root.toString());
-    await web.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+    await web.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
     await sendSignedToAnna(web, unknown, 'sam@stranger.example');
     await sendSignedToAnna(web, trusted, PETRA);
     const { came } = await eventually(
@@ -216,7 +216,7 @@ describe('the keys and certificates page', () => {
     await shot('conflicts');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('conflicts');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.getByRole('row', { name: PETRA }).getByRole('button', { name: 'Use new key' }).click();
     await page.getByLabel('Reason').fill('she read it out to me');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
@@ -226,7 +226,7 @@ describe('the keys and certificates page', () => {
 
   it('finds the keys of a former user, and exports those that are hers alone', async () => {
     await addSmimeKeys(web, 'example.org');
-    await web.admin.change('certificates.createKeys', { address: ANNA, technology: 'openpgp' });
+    await web.admin.mutate('certificates.createKeys', { address: ANNA, technology: 'openpgp' });
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Recover keys' }).click();
     await page.getByLabel('User’s address').fill('anna@example.org');

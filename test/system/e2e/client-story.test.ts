@@ -15,7 +15,7 @@ import { type Firefox, startFirefox } from '../../support/e2e/firefox.ts';
 import { type LawFirm, lawFirm } from '../../support/e2e/law-firm.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { passwordIn, textOf } from '../../support/gateway/pdf-partner.ts';
+import { extractPdfPassword, extractText } from '../../support/gateway/pdf-partner.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice } from '../../support/gateway/webmail-stage.ts';
 import { type SmsProviderMock, startSmsProvider } from '../../support/sms/provider.ts';
@@ -153,7 +153,7 @@ describe("a law firm's client", () => {
 
   const METHODS = {
     async 'a password that she got by phone'(client: string) {
-      await replacePassword(digitsIn(textOf(await receive(client, 'Lease', 'password'))));
+      await replacePassword(digitsIn(extractText(await receive(client, 'Lease', 'password'))));
       await reads('Lease');
     },
     async 'a code by SMS'(client: string) {
@@ -166,7 +166,7 @@ describe("a law firm's client", () => {
       await receive(client, 'Appointment', 'email');
       const email = firm.nextEmail(client, /code/);
       await tap('Send me a code by email');
-      await enterCode(async () => digitsIn(textOf(await email)), 'code-email');
+      await enterCode(async () => digitsIn(extractText(await email)), 'code-email');
       await reads('Appointment');
     },
   };
@@ -178,7 +178,7 @@ describe("a law firm's client", () => {
     await browser.tap('#reply button[type=submit]', 'Send');
     await sees('Your message', 'sent');
     const received = await firm.gateway.arrival(alice, ({ sender }) => sender === client);
-    assert.match(textOf(received), /^I agree\./);
+    assert.match(extractText(received), /^I agree\./);
   }
 
   for (const [i, [method, signIn]] of Object.entries(METHODS).entries()) {
@@ -202,7 +202,7 @@ describe("a law firm's client", () => {
     await sees('New password', 'reset');
     const issued = firm.nextEmail(alice, /^New password/);
     await tap('Issue a new password');
-    const password = digitsIn(textOf(await issued));
+    const password = digitsIn(extractText(await issued));
     await until(
       async () => (await (await fetch(link)).text()).includes('inputmode="numeric"'),
       WAIT_MS,
@@ -222,7 +222,7 @@ describe("a law firm's client", () => {
       headers: 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=m\r\n',
       body: `--m\r\n\r\n${TEXT}\r\n--m\r\nContent-Disposition: attachment; filename=survey.csv\r\n\r\n${file}\r\n--m--`,
     });
-    const password = passwordIn(await firm.noticeAbout(id), client);
+    const password = extractPdfPassword(await firm.noticeAbout(id), client);
     await open(await firm.carrierFor(client, id), 'carrier', 'Open in browser');
     await sees(LINK_PAGE, 'sign-in-pdf');
     await type('#password', password);

@@ -16,7 +16,7 @@ import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { append, traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
 import { savedOctets } from '../../support/e2e/browser.ts';
-import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the cloud mail servers page', () => {
   let stage: PageStage;
@@ -26,9 +26,9 @@ describe('the cloud mail servers page', () => {
     ({ page } = stage);
     const { admin } = stage.web;
     for (const domain of ['school.example', 'branch.example'])
-      await admin.change('people.addDomain', { domain });
+      await admin.mutate('people.addDomain', { domain });
     const add = (name: string, kind: 'exchange-online' | 'google-workspace', domain: string, more = {}) =>
-      admin.change('cloud.add', {
+      admin.mutate('cloud.add', {
         name,
         settings: { kind, domains: [domain], ...defaultHosts(kind, domain), ...more },
       });
@@ -131,7 +131,7 @@ describe('the cloud mail servers page', () => {
     await page.getByRole('button', { name: 'Disable return route' }).waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a cloud server in use');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
   });
 
   it('rotates a secret token and drops the old one later', async () => {

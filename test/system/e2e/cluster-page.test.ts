@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { timeKeyOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
@@ -22,7 +22,7 @@ import {
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
-import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const COPIES: ShadowCounts = {
   mirrored: 12,
@@ -122,16 +122,20 @@ describe('the cluster page', () => {
     const parts = { ...NO_PARTS, received };
     t.mock.method(web.deps.gateways, 'self', () => ({ node: 'gw-1-a', name: 'gw-1' }));
     t.mock.method(web.deps.others, 'trace', async (_node: string, query: string) => {
-      const moments = JSON.parse(query).ask === 'find' ? [timeKeyOf(parts, spoolId)] : [];
+      const moments = JSON.parse(query).ask === 'find' ? [toTimeKey(parts, spoolId)] : [];
       return JSON.stringify({
         sources: [{ of: 'gw-2-b', moments, next: null, mails: [{ spoolId, parts }] }],
       });
     });
-    t.mock.method(web.deps.gateways, 'ask', async (query: (node: string, isOutdated: boolean) => unknown) => [
-      { node: 'gw-2-b', name: 'gw-2', answer: null },
-      { node: 'gw-3-c', name: 'gw-3', answer: null },
-      { node: 'gw-4-d', name: 'gw-4', answer: await query('gw-4-d', false) },
-    ]);
+    t.mock.method(
+      web.deps.gateways,
+      'queryAll',
+      async (query: (node: string, isOutdated: boolean) => unknown) => [
+        { node: 'gw-2-b', name: 'gw-2', answer: null },
+        { node: 'gw-3-c', name: 'gw-3', answer: null },
+        { node: 'gw-4-d', name: 'gw-4', answer: await query('gw-4-d', false) },
+      ],
+    );
     for (const [name, path] of [
       ['mails-cluster', '/mails'],
       ['mail-cluster', `/mails/${spoolId}`],
@@ -178,7 +182,7 @@ describe('the cluster page', () => {
     );
     await fitsWidth('token');
     await shot('cluster-token-phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).last().click();
     await page.getByText('SG1.').waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Add member' }).click();
@@ -214,7 +218,7 @@ describe('the cluster page', () => {
     await page.getByText('gw-3 is no longer a member').waitFor();
     const { name, by } = fake.commands.at(-1)!;
     assert.equal(`${name}: ${by.reason}`, 'take out gw-3-0000000a: an old machine');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     fake.cluster = pairWithWitness;
   });
 
@@ -268,7 +272,7 @@ describe('the cluster page', () => {
     fake.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
 
     await web.addOperator('sven', ['system-operator']);
-    await web.admin.change('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
+    await web.admin.mutate('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByText('select none').waitFor();
@@ -298,7 +302,7 @@ describe('the cluster page', () => {
     ];
     const surplus = [{ gateway: 'gw-2', sha256: '5d3c '.repeat(16).trim() }];
     fake.keyHome = { home: 'software', move: null, gateways, missing, surplus };
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.goto(`${web.url}/cluster`);
     await page.getByText('sealgate hsm trust MIIBoj').waitFor();
     await page.getByText('sealgate hsm distrust 5d3c').waitFor();
@@ -308,7 +312,7 @@ describe('the cluster page', () => {
     await shot('cluster-key-missing');
     await page.setViewportSize(NARROW);
     await fitsWidth('cluster key');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     fake.keyHome = { ...fake.keyHome, missing: [] };
     await move.click();
     await page.getByLabel('Reason').fill('not on disk');

@@ -14,7 +14,7 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { webClient } from '../../support/node/admin/server/web-client.ts';
-import { DESK, PHONE } from './page-stage.ts';
+import { DESKTOP, PHONE } from './page-stage.ts';
 
 const PASSWORD = 'quince ladder tempest violin';
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
@@ -30,7 +30,7 @@ before(async () => {
   await addOurDomain(gateway, 'clinic.example');
   await allowPasswordOnly(gateway.admin);
   const account = { id: 'anna', name: 'Anna', roles: ['administrator'] };
-  const { password } = await gateway.admin.change<{ password: string }>('operators.create', account);
+  const { password } = await gateway.admin.mutate<{ password: string }>('operators.create', account);
   const client = webClient(gateway.webUrl);
   await client.signIn('anna', password);
   await client.mutate('session.changePassword', { current: password, next: PASSWORD });
@@ -54,15 +54,15 @@ async function look(name: string): Promise<void> {
   await page.setViewportSize(PHONE);
   await fitsWidth(page, name);
   await shot('phone');
-  await page.setViewportSize(DESK);
+  await page.setViewportSize(DESKTOP);
 }
 
 it('warns in the Publish dialog', async () => {
-  const book = JSON.parse(
+  const ruleSet = JSON.parse(
     JSON.stringify(DEFAULT_RULE_SET).replace(/"openpgp"(?=\],"otherwise":"back)/, '"webmail"'),
   );
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.saveDraft', { book, version });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
   await page.getByRole('link', { name: 'Policy', exact: true }).click();
   await page.getByRole('button', { name: 'Publish', exact: true }).click();
   const dialog = page.getByRole('dialog');

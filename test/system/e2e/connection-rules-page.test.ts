@@ -30,7 +30,7 @@ describe('the connection rules page', () => {
       },
       { name: 'Blocked network', peers: ['203.0.113.0/24'], connect: 'refuse' },
     ]);
-    await web.admin.change('door.setRules', { source });
+    await web.admin.mutate('door.setRules', { source });
     for (const spoolId of ['one', 'two', 'three'])
       append(web.layout.trace, 'receive', {
         ...journals.receive[0],

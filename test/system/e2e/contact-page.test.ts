@@ -9,11 +9,11 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
 import { filledForm } from '../../support/gateway/written-form.ts';
-import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { tracesInFolder } from '../node/partners/webmail/search-traces.ts';
 
 const mia = 'mia@client.example';
@@ -23,7 +23,7 @@ const CONTACT = '/contact/example.org';
 const WAIT_MS = 60_000;
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 
-const textOf = ({ text }: CapturedMail): string => unquoted(text).replace(/\r\n[ \t]+/g, ' ');
+const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text).replace(/\r\n[ \t]+/g, ' ');
 const uploadPathIn = (mail: CapturedMail): string =>
   /\/upload\/[\w-]{22}(?![\w/-])/.exec(textOf(mail))?.[0] ?? assert.fail(mail.text);
 
@@ -79,10 +79,10 @@ describe('writing first', () => {
     assert.match((await sealgate('contact', 'create-link', alice, mia)).err, /turned off/);
     assert.match((await sealgate('contact', 'add', mia, 'Elsewhere')).err, /not in one of your mail domains/);
 
-    await good(sealgate('contact', 'set', 'uploadLinks=true'));
-    await good(sealgate('contact', 'add', alice, 'Family law'));
+    await expectSuccess(sealgate('contact', 'set', 'uploadLinks=true'));
+    await expectSuccess(sealgate('contact', 'add', alice, 'Family law'));
     assert.match(
-      await good(sealgate('contact', 'add', office, 'Reception')),
+      await expectSuccess(sealgate('contact', 'add', office, 'Reception')),
       /https:\/\/mail.example.org\/contact\/example.org/,
     );
     const isPublished = async () => (await (await stage.visitor().get(CONTACT)).text()).includes('Reception');
@@ -133,13 +133,13 @@ describe('writing first', () => {
   });
 
   it('keeps the text and the files of a message that exceeds a limit', async () => {
-    await good(sealgate('contact', 'set', 'messagesPerHour=1'));
+    await expectSuccess(sealgate('contact', 'set', 'messagesPerHour=1'));
     await page.getByRole('link', { name: 'Write another message' }).click();
     await page.getByRole('textbox', { name: 'Message' }).fill('One more thing.');
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByText(/number of messages allowed per hour. Please try again in \d+ minutes/).waitFor();
     await look('contact-limit');
-    await good(sealgate('contact', 'set', 'messagesPerHour=30'));
+    await expectSuccess(sealgate('contact', 'set', 'messagesPerHour=30'));
     await page.getByRole('button', { name: 'Try again' }).click();
     await arrival(office, /One more thing/);
   });
@@ -250,16 +250,16 @@ describe('writing first', () => {
         () => `${at} is not ${status}`,
       );
     await becomes(path, 200);
-    await good(sealgate('contact', 'revoke-link', link.id));
+    await expectSuccess(sealgate('contact', 'revoke-link', link.id));
     await becomes(path, 410);
-    await stage.gateway.admin.change('erasure.erase', {
+    await stage.gateway.admin.mutate('erasure.erase', {
       address: leo,
       confirm: leo,
       despiteWaiting: true,
       reason: 'on request',
     });
     await becomes(links.leo, 410);
-    assert.doesNotMatch(await good(sealgate('contact', 'links')), /leo@/);
+    assert.doesNotMatch(await expectSuccess(sealgate('contact', 'links')), /leo@/);
   });
 
   it('leaves nothing readable on the webmail server', () => {

@@ -17,7 +17,7 @@ import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { accessible, fitsWidth } from '../../support/e2e/look.ts';
 import { submit } from '../../support/gateway/submit.ts';
-import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { readByPdfJs } from '../../support/node/formats/pdf/pdf-reader.ts';
 import { navigate, watchCalls } from './routes.ts';
 
@@ -336,12 +336,12 @@ describe('the first minutes', () => {
   });
 
   it('sends and saves on the command line, with a new PDF password once the old one is gone', async () => {
-    await good(run('demo', 'clear'));
-    assert.match(await good(run('demo', 'send', 'pdf')), /paula@patient\.example: delivered; pdf/);
+    await expectSuccess(run('demo', 'clear'));
+    assert.match(await expectSuccess(run('demo', 'send', 'pdf')), /paula@patient\.example: delivered; pdf/);
     await row('password for the sender').waitFor();
     const rows = await json<{ id: string; protection: string }[]>(run('demo', 'list', '--json'));
     const prefix = rows.find(({ protection }) => protection === 'pdf-encrypted')?.id.slice(0, 6) ?? '';
-    const password = /PDF password: (\S+)/.exec(await good(run('demo', 'show', prefix)))?.[1] ?? '';
+    const password = /PDF password: (\S+)/.exec(await expectSuccess(run('demo', 'show', prefix)))?.[1] ?? '';
     const { saved } = await json<{ saved: string[] }>(
       run('demo', 'show', prefix, '--save', gateway.folder, '--json'),
     );
@@ -354,9 +354,11 @@ describe('the first minutes', () => {
   it('prints the whole source of a large message', async () => {
     const file = join(gateway.folder, 'scan.bin');
     writeFileSync(file, Buffer.alloc(300_000, 'scan'));
-    await good(run('demo', 'compose', '--to', 'carol@example.org', '--text', 'Scan', '--attach', file));
+    await expectSuccess(
+      run('demo', 'compose', '--to', 'carol@example.org', '--text', 'Scan', '--attach', file),
+    );
     const [newest] = await json<{ id: string }[]>(run('demo', 'list', '--json'));
-    const text = await good(run('demo', 'show', newest?.id ?? '', '--source'));
+    const text = await expectSuccess(run('demo', 'show', newest?.id ?? '', '--source'));
     assert.ok(text.length > 400_000);
     assert.match(text.slice(-100), /--\s*$/);
   });
@@ -365,8 +367,8 @@ describe('the first minutes', () => {
     const file = join(gateway.folder, 'rules.yaml');
     const rule = '{name: Review, when: {always: true}, passes: [{actions: [{do: hold, reason: review}]}]}';
     writeFileSync(file, `version: 1\nrules: [${rule}]\n`);
-    await good(run('policy', 'draft', file));
-    await good(run('policy', 'publish', '--reason', 'review everything'));
+    await expectSuccess(run('policy', 'draft', file));
+    await expectSuccess(run('policy', 'publish', '--reason', 'review everything'));
     await sendSample('Send as PDF');
     assert.match(await result().innerText(), /Quarantined\s+paula@patient\.example · rule “Review”/);
   });

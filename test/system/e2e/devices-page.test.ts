@@ -21,13 +21,13 @@ describe('the devices and relays page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
-    await web.admin.change('devices.add', {
+    await web.admin.mutate('devices.add', {
       name: 'scanner-3',
       settings: { senders: ['scanner@example.org'] },
     });
-    await web.admin.change('devices.newPassword', { name: 'scanner-3' });
+    await web.admin.mutate('devices.newPassword', { name: 'scanner-3' });
     const activity = openDeviceActivity(deviceActivityPath(web.layout), web.deps.log);
-    activity.submitted('scanner-3', '10.0.0.9', 'password');
+    activity.recordSubmission('scanner-3', '10.0.0.9', 'password');
     activity.refused({ peer: '10.0.0.17', device: null, why: 'old-tls', detail: '' });
     await eventually('no activity file', () => existsSync(deviceActivityPath(web.layout)));
     activity.close();

@@ -21,7 +21,7 @@ const documents = new Map<string, string>();
 
 async function publish(web: RunningWeb, domain: string): Promise<DomainPublicationRow> {
   await addSmimeKeys(web, domain);
-  const publication = await web.admin.change<DomainPublicationRow>('discovery.publish', { domain });
+  const publication = await web.admin.mutate<DomainPublicationRow>('discovery.publish', { domain });
   documents.set(publication.url, publication.document);
   return publication;
 }
@@ -30,7 +30,7 @@ async function publish(web: RunningWeb, domain: string): Promise<DomainPublicati
 async function publishAsPartner(aheadMs: number): Promise<string> {
   const partner = await runningWeb();
   partner.advance(aheadMs);
-  await partner.admin.change('people.addDomain', { domain: 'partner.example' });
+  await partner.admin.mutate('people.addDomain', { domain: 'partner.example' });
   const { signingKey } = await publish(partner, 'partner.example');
   await partner.dispose();
   return signingKey;
@@ -52,17 +52,17 @@ describe('the domain key discovery page', () => {
       headers: {},
       bytes: Buffer.from(documents.get(url) ?? ''),
     });
-    await admin.change('discovery.configure', {
+    await admin.mutate('discovery.configure', {
       settings: { enabled: true, only: [], except: [] },
       reason: 'test',
     });
     await publish(stage.web, 'example.org');
-    await admin.change('people.addDomain', { domain: 'example.net' });
+    await admin.mutate('people.addDomain', { domain: 'example.net' });
     await addSmimeKeys(stage.web, 'example.net');
     firstKey = await publishAsPartner(-60_000);
-    await admin.change('discovery.lookUp', { domain: 'partner.example' });
+    await admin.mutate('discovery.lookUp', { domain: 'partner.example' });
     await publishAsPartner(0);
-    await admin.change('discovery.lookUp', { domain: 'partner.example' });
+    await admin.mutate('discovery.lookUp', { domain: 'partner.example' });
     await stage.signIn();
     await page.goto(`${stage.web.url}/certificates/discovery`);
   });

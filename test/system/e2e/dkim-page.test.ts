@@ -19,8 +19,8 @@ describe('the DKIM and ARC page', () => {
     stage = await pageStage();
     ({ page, web } = stage);
     for (const name of ['sealgate1', 'sealgate2']) {
-      await web.admin.change('dkim.make', { domain: 'example.org' });
-      await web.admin.change('dkim.use', { domain: 'example.org', name, unchecked: true });
+      await web.admin.mutate('dkim.make', { domain: 'example.org' });
+      await web.admin.mutate('dkim.use', { domain: 'example.org', name, unchecked: true });
     }
     await stage.signIn();
   });

@@ -22,7 +22,7 @@ describe('the admin UI', () => {
 
   it('erases an address only after it is typed, and provides the erasure statement', async () => {
     const bob = 'bob@example.org';
-    await stage.web.admin.change('people.enroll', { address: bob, name: 'Bob' });
+    await stage.web.admin.mutate('people.enroll', { address: bob, name: 'Bob' });
     await addSmimeKeys(stage.web, bob);
     const { events } = await stage.web.admin.query<{ events: number }>('erasure.preview', { address: bob });
     assert.ok(events > 0);
@@ -57,7 +57,7 @@ describe('the admin UI', () => {
   });
 
   it('enables time stamps for the audit log', async () => {
-    await stage.web.admin.change('timeStamps.set', { url: 'https://time.example/tsa', reason: 'test' });
+    await stage.web.admin.mutate('timeStamps.set', { url: 'https://time.example/tsa', reason: 'test' });
     await page.goto(`${stage.web.url}/certificates/time-stamps`);
     await page.getByRole('button', { name: 'Set frequency' }).click();
     await page.getByLabel('Reason').fill('audit plan');

@@ -10,10 +10,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { DEMO_USER } from '#node/mail/demo/demo-material.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
@@ -156,8 +156,8 @@ describe('the first run', () => {
   });
 
   it('previews the changes, and leaves demo mode only after confirmation', async () => {
-    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
-    for (const technology of ['smime', 'openpgp']) await admin.change('mailbox.sendSample', { technology });
+    const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
+    for (const technology of ['smime', 'openpgp']) await admin.mutate('mailbox.sendSample', { technology });
     await until(
       async () => (await admin.query<unknown[]>('mailbox.list')).length >= 2,
       WAIT_MS,
@@ -196,7 +196,7 @@ describe('the first run', () => {
   });
 
   it('has no sample data in any list afterwards', async () => {
-    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     const lists = [
       'people.search',
       'externalUsers.list',
@@ -233,7 +233,11 @@ describe('the first run', () => {
   it('delivers incoming mail to Postfix', async () => {
     const mail = 'From: eve@partner.example\r\nTo: ann@postfix.example\r\nSubject: inward\r\n\r\nHello\r\n';
     await submit(ports.outside, { from: 'eve@partner.example', to: ['ann@postfix.example'], mail });
-    await until(() => server.delivered().some((one) => one.includes('inward')), WAIT_MS, gateway.output);
+    await until(
+      () => server.delivered().some((message) => message.includes('inward')),
+      WAIT_MS,
+      gateway.output,
+    );
     assert.match(
       server.delivered().find((mail) => mail.includes('inward')) ?? '',
       /^Authentication-Results: gw\./m,
@@ -242,10 +246,10 @@ describe('the first run', () => {
 
   it('has a page for the sender, the recipient and the domain of that message', async () => {
     const setup = page.url();
-    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    const admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     // The rules do not sign the email that carries a PDF under the built-in CA, so the sender has no certificate yet.
-    await admin.change('people.enroll', { address: 'ceo@postfix.example', name: '' });
-    await admin.change('certificates.createKeys', { address: 'ceo@postfix.example', technology: 'smime' });
+    await admin.mutate('people.enroll', { address: 'ceo@postfix.example', name: '' });
+    await admin.mutate('certificates.createKeys', { address: 'ceo@postfix.example', technology: 'smime' });
     await page.goto(new URL('/people/ceo@postfix.example', setup).href);
     await page
       .getByRole('region', { name: 'Keys and certificates' })

@@ -12,19 +12,19 @@ import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import type { Locator, Page } from 'playwright-core';
-import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
+import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { SetupPlan } from '#node/admin/features/system/setup/setup-types.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { describeInOwnNetwork } from '../../support/cluster/own-network.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { accessible } from '../../support/e2e/look.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { cli } from '../../support/node/admin/cli/cli-run.ts';
@@ -67,7 +67,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
       {},
       { receive: undefined, webmail: undefined, fetch },
     );
-    admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
     browser = await testBrowser();
     page = await browser.context.newPage();
   });
@@ -111,7 +111,7 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await send(DOCTOR, to, subject, body);
     const find = () => smartHost.mails.find((mail) => mail.to.includes(to));
     await when(() => find() !== undefined);
-    return unquoted(find()?.raw.toString() ?? '');
+    return decodeQuotedPrintable(find()?.raw.toString() ?? '');
   }
   const visit = (url: string) =>
     new Promise<{ issuer: string; html: string }>((resolve) => {

@@ -9,8 +9,8 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { filterHeldRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
-import type { HeldQuery, HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { filterQuarantineRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import type { QuarantineQuery, QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { ANNA, LEA, PETRA, publishRules } from '#test/support/node/admin/server/seed.ts';
 import {
   addHeldMessage,
@@ -24,7 +24,7 @@ import {
 } from '#test/support/node/admin/server/seed-mail.ts';
 import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const WITH_ATTACHMENTS = `Content-Type: multipart/mixed; boundary=b
 
@@ -48,7 +48,7 @@ async function sortBy(name: string, direction: string): Promise<void> {
 }
 
 describe('the quarantine view', () => {
-  let forOtto: HeldRow;
+  let forOtto: QuarantineRow;
   async function holdTwoMessages(): Promise<void> {
     forOtto = await addHeldMessage(stage.web, [OTTO], WITH_ATTACHMENTS);
     await addHeldMessage(stage.web, [PETRA, LEA]);
@@ -62,9 +62,9 @@ describe('the quarantine view', () => {
   after(() => stage?.dispose());
 
   /** Lists these instead of the messages in quarantine. */
-  function listAsHeld(t: TestContext, rows: readonly HeldRow[]): void {
-    t.mock.method(stage.web.services.queue, 'heldEverywhere', async (query: HeldQuery) => {
-      const list = filterHeldRows(rows, query);
+  function listAsHeld(t: TestContext, rows: readonly QuarantineRow[]): void {
+    t.mock.method(stage.web.services.queue, 'listQuarantinedEverywhere', async (query: QuarantineQuery) => {
+      const list = filterQuarantineRows(rows, query);
       return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [], partial: [] };
     });
   }
@@ -108,7 +108,7 @@ describe('the quarantine view', () => {
     await stage.check('held preview');
     await page.setViewportSize(PHONE);
     await stage.readableInDark('held preview');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.keyboard.press('Escape');
     await dialog.waitFor({ state: 'detached' });
   });
@@ -194,7 +194,7 @@ describe('the quarantine view', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('held-pages');
     await stage.shot('held-pages');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     // When the current page becomes empty, the previous one is shown.
     rows.splice(0, 2050);
     await page.evaluate(`dispatchEvent(new Event('visibilitychange'))`);

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { PETRA, partnerCertificate, pemOf } from '#test/support/node/admin/server/seed.ts';
-import { zipOf } from '#test/support/node/admin/workbook.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { buildZip } from '#test/support/node/admin/workbook.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 let stage: PageStage;
 before(async () => {
@@ -22,7 +22,7 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await page.getByRole('heading', { name: 'Bulk import' }).waitFor();
   const petra = partnerCertificate(PETRA);
   const noise = randomBytes(5 * 1024 * 1024).toString('base64'); // Takes more than one request to upload.
-  const buffer = await zipOf({ 'petra.pem': pemOf(petra), 'old/otto.p12': noise });
+  const buffer = await buildZip({ 'petra.pem': pemOf(petra), 'old/otto.p12': noise });
   const file = { name: 'all.zip', mimeType: 'application/zip', buffer };
   await page.locator('input[type=file]').first().setInputFiles(file);
   await page.getByRole('button', { name: 'Preview contents' }).click();
@@ -36,7 +36,7 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await stage.shot('import many');
   await page.setViewportSize(PHONE);
   await stage.fitsWidth('import many');
-  await page.setViewportSize(DESK);
+  await page.setViewportSize(DESKTOP);
   await page.route('**/trpc/imports.report*', (route) => route.abort(), { times: 1 });
   await page.getByRole('button', { name: 'Download report' }).click();
   await page.getByRole('alert').getByText('Cannot reach the gateway').waitFor();
@@ -55,7 +55,7 @@ it('asks for the domain list and a reason when importing domain keys', async () 
   const choose = (index: number, name: string, buffer: Buffer) =>
     page.locator('input[type=file]').nth(index).setInputFiles({ name, mimeType: 'text/plain', buffer });
   const key = pemOf(partnerCertificate('gateway@lab.example'));
-  await choose(0, 'domain-keys.zip', await zipOf({ 'lab.pem': key }));
+  await choose(0, 'domain-keys.zip', await buildZip({ 'lab.pem': key }));
   await choose(1, 'domains.csv', Buffer.from('file,domain\nlab.pem,clinic.example\n'));
   await page.getByRole('button', { name: 'Preview contents' }).click();
   await page.getByText('used for every address in its domain').waitFor();
@@ -63,11 +63,11 @@ it('asks for the domain list and a reason when importing domain keys', async () 
   await page.setViewportSize(PHONE);
   await stage.fitsWidth('import domain keys');
   await stage.readableInDark('import domain keys');
-  await page.setViewportSize(DESK);
+  await page.setViewportSize(DESKTOP);
   await page.getByLabel('Reason').fill('migration');
 
   await page.getByRole('button', { name: 'Confirm import' }).click();
   await page.getByText('2 imported, 0 already present, 0 rejected').waitFor();
-  assert.equal(web.deps.models.reach.of('clinic.example').keys.length, 1);
+  assert.equal(web.deps.models.keyAssignments.get('clinic.example').keys.length, 1);
   assert.deepEqual(await web.lastChange(), { kind: 'KeyAssigned', reason: 'migration' });
 });

@@ -10,7 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
-import { opensslAuthority } from '#test/support/gateway/openssl-authority.ts';
+import { opensslCa } from '#test/support/gateway/openssl-authority.ts';
 import { ANNA, addSmimeKeys, addUsers, policyState } from '#test/support/node/admin/server/seed.ts';
 import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
@@ -28,7 +28,7 @@ describe('the key store', () => {
   after(() => stage?.dispose());
 
   it('offers a CA that arrived with signed mail, with its fingerprint', async (t) => {
-    const authority = opensslAuthority('Landesverwaltung Beispielhausen am Neckar');
+    const authority = opensslCa('Landesverwaltung Beispielhausen am Neckar');
     t.after(authority.remove);
     await sendSignedToAnna(web, authority, 'referat-vier.grundsatzfragen@verwaltung.example');
     const { id } = await eventually(

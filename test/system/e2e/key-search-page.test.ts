@@ -12,8 +12,8 @@ import { savedOctets, type TestBrowser, testBrowser } from '../../support/e2e/br
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
 import {
   ALICE,
-  type PublishedPeople,
-  publishedPeople,
+  type PublishedUsers,
+  publishedUsers,
 } from '../../support/node/partners/key-server/published-people.ts';
 import {
   type RunningKeyServer,
@@ -28,20 +28,20 @@ const SEARCHES = {
   wrong: ['?address=%3Cb%3Ealice%3C/b%3E', 'Please enter a complete email address'],
 } as const;
 
-let people: PublishedPeople;
+let users: PublishedUsers;
 let server: RunningKeyServer;
 let browser: TestBrowser;
 let page: Page;
 before(async () => {
-  people = await publishedPeople();
-  server = await runningKeyServer(people.keys);
+  users = await publishedUsers();
+  server = await runningKeyServer(users.keys);
   browser = await testBrowser();
   page = await browser.context.newPage();
 });
 after(async () => {
   await browser?.dispose();
   await server?.stop();
-  await people?.gateway.stop();
+  await users?.gateway.stop();
 });
 
 describe('the search page', () => {
@@ -66,7 +66,7 @@ describe('the search page', () => {
       assert.match(download.suggestedFilename(), /^alice@example\.org\.(cer|p7b|asc)$/);
       return savedOctets(download);
     };
-    const { certificates } = (await people.keys.ofAddress({ address: ALICE })) ?? assert.fail();
+    const { certificates } = (await users.keys.ofAddress({ address: ALICE })) ?? assert.fail();
     assert.deepEqual(await saved('Download certificate'), Buffer.from(certificates[0]?.der ?? []));
     assert.ok(readCertificate(certificates[0]?.der ?? Buffer.alloc(0)));
     assert.match((await saved('Download key')).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK-----/);

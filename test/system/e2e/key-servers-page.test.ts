@@ -28,7 +28,7 @@ describe('the key servers page', () => {
       },
       { kind: 'wkd', name: 'Web servers of partners', vouches: true },
     ];
-    await web.admin.change('keySearch.set', { search: { sources }, reason: 'test' });
+    await web.admin.mutate('keySearch.set', { search: { sources }, reason: 'test' });
     const attributes = { usercertificate: [certificate.der] };
     web.network.searchDirectory = async () => ({ kind: 'ok', entries: [{ dn: 'cn=Petra', attributes }] });
     const timeout = async () => ({ kind: 'timeout', detail: 'no answer within 10000 ms' }) as const;

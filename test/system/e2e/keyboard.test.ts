@@ -15,7 +15,7 @@ import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { Keys } from './keys.ts';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 describe('the admin UI by keyboard alone', () => {
   let gateway: TryOut;
@@ -41,7 +41,7 @@ describe('the admin UI by keyboard alone', () => {
   const drawn = () =>
     until(
       () => page.evaluate<boolean>(IS_DRAWN),
-      PATIENCE_MS,
+      TIMEOUT_MS,
       () => page.url(),
     );
   async function enter(text: string): Promise<void> {
@@ -88,7 +88,7 @@ describe('the admin UI by keyboard alone', () => {
       const shown = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
       if (titles.has(shown)) continue;
       titles.set(shown, await page.title());
-      faults.push(...(await keys.round()).map((one) => `${path}: ${one}`));
+      faults.push(...(await keys.round()).map((fault) => `${path}: ${fault}`));
       for (const more of await page.evaluate<string[]>(OFFERED)) paths.add(more);
     }
     assert.deepEqual(faults, []);

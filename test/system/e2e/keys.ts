@@ -3,7 +3,7 @@ import type { Locator, Page } from 'playwright-core';
 import { until } from '../../support/gateway/until.ts';
 import { CONTROLS, FOCUS_FAULT, NOTE_STOPS, ROUND_FAULTS } from './focus-faults.ts';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const BEGIN_ROUND = `window.first = document.activeElement; window.hasLeft = false; window.controls = ${CONTROLS};
   window.stops = new Map([[first, ${FOCUS_FAULT}]]); 0`;
 /** A date field has several stops, so the first stop counts only after the focus has left it. */
@@ -43,7 +43,7 @@ export class Keys {
         fault = `the focus is not on ${wanted}`;
       return fault === '';
     };
-    await until(isThere, PATIENCE_MS, () => fault);
+    await until(isThere, TIMEOUT_MS, () => fault);
   }
 
   async reach(wanted: Locator): Promise<void> {

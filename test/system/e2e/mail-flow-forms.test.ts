@@ -55,7 +55,7 @@ describe('the mail flow forms', () => {
       on: (line) => (line.startsWith('AUTH') ? '235 2.7.0 Ok\r\n' : undefined),
     });
     gateway = await runGateway({ send: { routes: [ARCHIVE] } });
-    await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
     browser = await clusterPageOf(gateway, 'administrator');
     ({ page } = browser);
     page.setDefaultTimeout(WAIT_MS);
@@ -232,7 +232,7 @@ describe('the mail flow forms', () => {
     writeFileSync(secret, 'second secret\n');
     const words = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];
     await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
-    await gateway.admin.change('system.restart', { process: 'send', reason: 'closes its open connections' });
+    await gateway.admin.mutate('system.restart', { process: 'send', reason: 'closes its open connections' });
     await mailTo('eve@partner.example');
     await until(() => logins().at(-1) === '\0gateway\0second secret', WAIT_MS, gateway.output);
   });

@@ -24,7 +24,7 @@ import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000009';
 const ATTEMPT_MS = 60_000;
 
-const tell = ({ web }: PageStage, journal: string, record: object): void =>
+const appendTrace = ({ web }: PageStage, journal: string, record: object): void =>
   appendFileSync(join(web.layout.trace, `${journal}.jsonl`), `${JSON.stringify(record)}\n`);
 
 describe('the page of a queued message', () => {
@@ -35,13 +35,22 @@ describe('the page of a queued message', () => {
     const [decided] = journals.protect;
     let atMs = decided?.atMs ?? 0;
     const copies = (n: number) => [{ ...decided?.recipients[n]?.copies[0], queueId: `${MAIL_ID}.${n}` }];
-    const recipients = decided?.recipients.map((one, n) => ({ ...one, copies: copies(n) }));
-    tell(stage, 'protect', { ...decided, spoolId: MAIL_ID, sizeBytes: 900, recipients });
+    const recipients = decided?.recipients.map((recipient, n) => ({ ...recipient, copies: copies(n) }));
+    appendTrace(stage, 'protect', { ...decided, spoolId: MAIL_ID, sizeBytes: 900, recipients });
     const sent = (n: number, event: string, more: object): void => {
       atMs += ATTEMPT_MS;
       const to = [decided?.recipients[n]?.recipient];
       const ids = { spoolId: MAIL_ID, traceId: MAIL_ID, queueId: `${MAIL_ID}.${n}`, recipients: to };
-      tell(stage, 'send', { atMs, event, ...ids, nextHop: '', reply: '', tls: null, attempts: 1, ...more });
+      appendTrace(stage, 'send', {
+        atMs,
+        event,
+        ...ids,
+        nextHop: '',
+        reply: '',
+        tls: null,
+        attempts: 1,
+        ...more,
+      });
     };
     const later = { nextHop: 'mx.liberty.example[192.0.2.9]:25', reply: '451 4.7.1 Greylisted' };
     // One copy was deleted, and the other is queued again.
@@ -73,10 +82,10 @@ describe('the page of a queued message', () => {
     const recipients = [first?.recipient];
     const ids = { traceId: spoolId, queueId: first?.copies[0]?.queueId, recipients, nextHop: '', tls: null };
     const atMs = decided?.atMs ?? 0;
-    tell(stage, 'receive', { ...journals.receive[0], spoolId, recipients, tls: null });
-    tell(stage, 'protect', { ...decided, spoolId, verdict: NO_PROTECTION, recipients: [first] });
-    tell(stage, 'send', { ...ids, atMs: atMs + 1, event: 'deferred', reply: '451 4.7.1 Greylisted' });
-    tell(stage, 'send', { ...ids, atMs: atMs + 2, event: 'held', reply: '', by: 'operator/olga' });
+    appendTrace(stage, 'receive', { ...journals.receive[0], spoolId, recipients, tls: null });
+    appendTrace(stage, 'protect', { ...decided, spoolId, verdict: NO_PROTECTION, recipients: [first] });
+    appendTrace(stage, 'send', { ...ids, atMs: atMs + 1, event: 'deferred', reply: '451 4.7.1 Greylisted' });
+    appendTrace(stage, 'send', { ...ids, atMs: atMs + 2, event: 'held', reply: '', by: 'operator/olga' });
     await page.goto(`${web.url}/mails/${spoolId}`);
     const resume = page.getByRole('button', { name: 'Resume' });
     await resume.waitFor();
@@ -90,7 +99,7 @@ describe('the page of a queued message', () => {
       tls: 'TLSv1.3 TLS_AES_256_GCM_SHA384',
       proof: 'dane',
     };
-    tell(stage, 'send', { ...ids, ...delivery, atMs: atMs + 3, event: 'delivered', reply: '250 Ok' });
+    appendTrace(stage, 'send', { ...ids, ...delivery, atMs: atMs + 3, event: 'delivered', reply: '250 Ok' });
     await page
       .getByRole('row', { name: /To mx\.liberty.*TLSv1\.3.*TLS_AES_256_GCM_SHA384.*Verified by DANE/ })
       .waitFor();
@@ -149,7 +158,7 @@ describe('the page of a queued message', () => {
     await page.goto(`${web.url}/mails/${spoolId}`);
     const release = page.getByRole('button', { name: 'Reprocess' });
     await release.waitFor();
-    await web.admin.change('queue.release', { holdId, pastRule: true, reason: 'agreed' });
+    await web.admin.mutate('queue.release', { holdId, pastRule: true, reason: 'agreed' });
     await release.waitFor({ state: 'detached' });
   });
 });

@@ -43,7 +43,10 @@ describe('the admin UI', () => {
     const wanted = readdirSync(folder).filter((name) => {
       if (!name.endsWith('.css') || name.endsWith('.layer.css')) return false;
       const classes = readFileSync(join(folder, name), 'utf8').match(/\bm_[\da-f]{7,8}\b/g) ?? [];
-      return classes.some((one) => used.has(one)) !== classes.some((one) => styled.has(one));
+      return (
+        classes.some((className) => used.has(className)) !==
+        classes.some((className) => styled.has(className))
+      );
     });
     assert.deepEqual(wanted, [], 'to be added to admin-ui/src/app/components.css, or removed there');
   });

@@ -37,7 +37,7 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   const record = { alarm, sinceMs: Date.now() - 7_200_000, endedAtMs: Date.now() - 3_600_000 };
   t.mock.method(stage.web.deps.alertMonitor, 'history', () => [record]);
   const { admin, network } = stage.web;
-  await admin.change('alarms.setChannel', { name: 'chat', kind: 'webhook', target: 'https://chat.example' });
+  await admin.mutate('alarms.setChannel', { name: 'chat', kind: 'webhook', target: 'https://chat.example' });
   network.post = async () => ({ kind: 'failed', status: 503, detail: 'status 503' });
   await page.goto(`${stage.web.url}/system/alarms`);
   await page.getByRole('button', { name: 'Send a test: chat' }).click();
@@ -63,8 +63,8 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
 });
 
 it('shows a certificate administrator expiring items but no mail, and is not healthy without a mail domain', async () => {
-  await stage.web.admin.change('alarms.removeChannel', { name: 'chat' });
-  await stage.web.admin.change('people.removeDomain', { domain: 'example.org', reason: 'test' });
+  await stage.web.admin.mutate('alarms.removeChannel', { name: 'chat' });
+  await stage.web.admin.mutate('people.removeDomain', { domain: 'example.org', reason: 'test' });
   await stage.web.addOperator('carl', ['ca-operator']);
   await page.context().clearCookies();
   await page.goto(stage.web.url);

@@ -28,7 +28,7 @@ before(async () => {
   writeJournals(web.layout);
   await addUsers(web);
   await web.addOperator('carl', ['administrator']);
-  await web.admin.change('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
+  await web.admin.mutate('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
   const carl = webClient(web.url);
   await carl.signIn('carl', PASSWORD);
   await carl.mutate('authorities.saveKey', { password: PASSWORD, reason: 'for the safe' });
@@ -186,7 +186,7 @@ it('opens the section of the manual, which is readable in dark mode and on a pho
 });
 
 it('searches only what the role may see', async () => {
-  await stage.web.admin.change('operators.setRoles', {
+  await stage.web.admin.mutate('operators.setRoles', {
     id: 'admin',
     roles: ['policy-operator'],
     reason: 'test',

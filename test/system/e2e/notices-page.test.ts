@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { until } from '#test/support/gateway/until.ts';
-import { DESK, NARROW, type PageStage, pageStage } from './page-stage.ts';
+import { DESKTOP, NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 const WAIT_MS = 60_000;
 
@@ -44,7 +44,7 @@ describe('the notices page', () => {
 
   it("previews a domain's unsaved branding as HTML, sends a test and saves it", async () => {
     const { page, web } = stage;
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.goto(`${web.url}/rules`);
     await page.getByRole('tab', { name: 'Notifications' }).click();
     await page.getByLabel('Mail domain').selectOption('example.org');
@@ -77,11 +77,11 @@ describe('the notices page', () => {
 
   it("orders a certificate for a domain's host name", async () => {
     const { page, web } = stage;
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     const host = 'secure.kern.example';
-    await web.admin.change('people.addDomain', { domain: 'kern.example' });
+    await web.admin.mutate('people.addDomain', { domain: 'kern.example' });
     const template = { ...EMPTY_TEMPLATE, webmailUrl: `https://${host}/` };
-    await web.admin.change('pdf.setTemplate', { domain: 'kern.example', template });
+    await web.admin.mutate('pdf.setTemplate', { domain: 'kern.example', template });
     await page.goto(`${web.url}/system/certificates`);
     const card = page.getByRole('region', { name: host });
     await card.getByText('Links in messages from kern.example use this host name.').waitFor();

@@ -13,7 +13,7 @@ import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { publishRules } from '#test/support/node/admin/server/seed.ts';
 import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the admin UI with two organisations', () => {
   let stage: PageStage;
@@ -37,7 +37,7 @@ describe('the admin UI with two organisations', () => {
       version: 0,
     });
     await awaitReadModels(web.deps);
-    await web.admin.change('people.addDomain', { domain: 'town.example', organisation: 'town' });
+    await web.admin.mutate('people.addDomain', { domain: 'town.example', organisation: 'town' });
     await page.reload();
     await choice.selectOption('town');
     await page.getByText('Outgoing').first().waitFor();
@@ -88,7 +88,7 @@ describe('the admin UI with two organisations', () => {
     await stage.confirm('Isolate');
     await page.getByText('added before the upgrade').waitFor({ state: 'detached' });
     await page.emulateMedia({ colorScheme: 'light' });
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
   });
 
   it('adds an organisation with a domain and an administrator, and removes another', async () => {
@@ -109,7 +109,7 @@ describe('the admin UI with two organisations', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('organisations');
     await stage.shot('organisations-phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await stage.accessible('organisations');
     await stage.shot('organisations');
     await page

@@ -103,7 +103,7 @@ it('shows the checklist until every item is done or dismissed, and restores an i
   const items = await stage.web.admin.query<{ item: string; state: string }[]>('checklist.list');
   const open = items.filter(({ state }) => state === 'open').map(({ item }) => item);
   for (const item of open.filter((item) => item !== 'dkim' && item !== 'https'))
-    await stage.web.admin.change('checklist.dismiss', { item });
+    await stage.web.admin.mutate('checklist.dismiss', { item });
   const done = `${items.length - open.length} of ${items.length} done`;
   await page.goto(`${stage.web.url}/system/setup?step=connect`);
   await page.getByRole('link', { name: 'Continue to the go-live checklist' }).click();

@@ -18,7 +18,7 @@ import {
 
 export const PHONE = { width: 360, height: 740 };
 export const NARROW = { width: 320, height: 700 };
-export const DESK = { width: 1280, height: 900 };
+export const DESKTOP = { width: 1280, height: 900 };
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 
@@ -45,7 +45,7 @@ export interface PageStage {
 /** With an administrator `admin`, not signed in. */
 export async function pageStage(options: RunningWebOptions = {}): Promise<PageStage> {
   const built = builtPage();
-  const [web, browser] = await Promise.all([runningWeb({ ...options, pageRoot: built }), testBrowser()]);
+  const [web, browser] = await Promise.all([runningWeb({ ...options, uiRoot: built }), testBrowser()]);
   const page = await browser.context.newPage();
   await page.emulateMedia({ reducedMotion: 'reduce' });
   const shot = async (name: string): Promise<void> => {
@@ -55,7 +55,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
     page,
     web,
     built,
-    complaints: heard(page, web.url),
+    complaints: collectComplaints(page, web.url),
     async signIn(operator = 'admin') {
       await page.goto(web.url);
       await page.locator('input[autocomplete=username]').fill(operator);
@@ -79,7 +79,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
       await page.setViewportSize(phone);
       await look.fitsWidth(page, name);
       await shot(`${name} phone`);
-      await page.setViewportSize(DESK);
+      await page.setViewportSize(DESKTOP);
     },
     readableInDark: (name) => look.readableInDark(page, name, () => shot(`${name} dark`)),
     shot,
@@ -90,7 +90,7 @@ export async function pageStage(options: RunningWebOptions = {}): Promise<PageSt
   };
 }
 
-function heard(page: Page, url: string): string[] {
+function collectComplaints(page: Page, url: string): string[] {
   const complaints: string[] = [];
   page.on('console', (message) => {
     const provoked = /Failed to load resource.* (401|412|422|net::ERR_FAILED)/.test(message.text());

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { pairWithWitness } from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const [first, second] = [pairWithWitness.members[0]!, pairWithWitness.members[1]!];
 const standby = { role: 'standby', engine: null } as const;
@@ -34,7 +34,7 @@ describe('the cluster page of a pair', () => {
     await stage.confirm('Make voter');
     await page.getByText('Switchover to gw-2 in progress').waitFor();
     await stage.readableInDark('switchover');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     assert.equal(fake.commands.at(-1)?.name, `switch over to ${second.node}`);
     assert.deepEqual(
       [await isOffered(page, 'gw-2', 'Make voter'), await page.getByText('gw-2 is now the voter').count()],
@@ -59,7 +59,7 @@ describe('the cluster page of a pair', () => {
     await stage.readableInDark('cut-off site');
     await page.getByRole('button', { name: 'Create join token' }).click();
     await page.getByText('sealgate cluster join').waitFor();
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     assert.deepEqual(change.mock.calls[0]?.arguments[0]?.entries, [
       { name: 'spool.shadow', value: 'prefer', scope: 'cluster' },
     ]);

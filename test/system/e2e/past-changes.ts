@@ -9,7 +9,7 @@ import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-toke
 import type { TryOut } from '../../support/e2e/demo-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type Cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { webClient } from '../../support/node/admin/server/web-client.ts';
 import { pem, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { ccadbReport } from '../../support/node/pki/root-lists.ts';
@@ -44,13 +44,13 @@ function fileWith({ gateway }: Hands, name: string, text: string): string {
 
 /** Each command is a space-separated list of arguments. */
 async function runAll({ run }: Hands, commands: readonly string[]): Promise<void> {
-  for (const words of commands) await good(run(...words.split(' '), '--reason', 'spring'));
+  for (const words of commands) await expectSuccess(run(...words.split(' '), '--reason', 'spring'));
 }
 
 async function publish(hands: Hands, action: string, reason: string): Promise<void> {
-  const book = `version: 1\nrules:\n  - name: Board\n    when: { direction: outgoing }\n    passes:\n      - actions: [{ do: ${action} }]\n`;
-  await good(hands.run('policy', 'draft', fileWith(hands, 'rules.yaml', book)));
-  await good(hands.run('policy', 'publish', '--reason', reason));
+  const ruleSet = `version: 1\nrules:\n  - name: Board\n    when: { direction: outgoing }\n    passes:\n      - actions: [{ do: ${action} }]\n`;
+  await expectSuccess(hands.run('policy', 'draft', fileWith(hands, 'rules.yaml', ruleSet)));
+  await expectSuccess(hands.run('policy', 'publish', '--reason', reason));
 }
 
 const mailOf = (from: string, to: string, more = '') => ({
@@ -83,9 +83,9 @@ const hasRows = ({ rows }: Rows): boolean => rows.length > 0;
 export async function prepare(hands: Hands): Promise<{ certificate: string; spoolId: string }> {
   const { now, port, gateway } = hands;
   const hosts = { host: 'localhost', relayHost: 'localhost', port, addresses: ['127.0.0.9/32'] };
-  await now.change('people.enroll', { address: 'carl@example.org', name: 'Carl' });
-  await now.change('people.addDomain', { domain: 'cloud.example' });
-  await now.change('cloud.add', {
+  await now.mutate('people.enroll', { address: 'carl@example.org', name: 'Carl' });
+  await now.mutate('people.addDomain', { domain: 'cloud.example' });
+  await now.mutate('cloud.add', {
     name: 'google',
     settings: { kind: 'google-workspace', domains: ['cloud.example'], ...hosts },
   });
@@ -172,11 +172,11 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     'people enroll emil@example.org --name Emil',
     'people erase emil@example.org --confirm emil@example.org',
   ]);
-  await now.change('notices.setTemplate', {
+  await now.mutate('notices.setTemplate', {
     domain: 'example.org',
     template: { en: { alert: { subject: 'Look' } } },
   });
-  await now.change('roles.set', { name: 'helpdesk', permissions: ['see-people'], reason: 'spring' });
+  await now.mutate('roles.set', { name: 'helpdesk', permissions: ['see-people'], reason: 'spring' });
 }
 
 async function changeKeys(hands: Hands): Promise<void> {

@@ -4,7 +4,7 @@ import { NOTICE_KINDS } from '#domain/partners/notices/notice-template.ts';
 import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import { AS_IT_WAS } from '../../support/node/admin/server/declared-procedures.ts';
+import { PAST_PROCEDURES } from '../../support/node/admin/server/declared-procedures.ts';
 import { ALICE, PAUL, type Things } from './past-changes.ts';
 
 export type Answers = Readonly<Record<string, unknown>>;
@@ -38,7 +38,7 @@ const NOT_LOG_STATE: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The rule is flagged until some list has that attribute. */
-const BOOK = {
+const RULE_SET = {
   version: 1,
   rules: [
     {
@@ -78,9 +78,9 @@ const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
   'externalUsers.list': {},
   'certificates.of': { owner: ALICE },
   'policy.before': {},
-  'policy.checkSource': { source: JSON.stringify(BOOK) },
-  'policy.sourceOf': { book: BOOK },
-  'policy.withTemplate': { book: BOOK, template: 'health' },
+  'policy.checkSource': { source: JSON.stringify(RULE_SET) },
+  'policy.sourceOf': { book: RULE_SET },
+  'policy.withTemplate': { book: RULE_SET, template: 'health' },
   'contact.links': {},
   'webmail.accounts': {},
   'webmail.history': { address: PAUL },
@@ -97,11 +97,11 @@ export const headOf = async (client: AdminClient): Promise<string> =>
 export async function answersOf(
   client: AdminClient,
   things: Things,
-  names = [...AS_IT_WAS],
+  names = [...PAST_PROCEDURES],
 ): Promise<Answers> {
   const answers: Record<string, unknown> = {};
   for (const name of names) {
-    const ask = procedures[name]!._def.type === 'mutation' ? client.change : client.query;
+    const ask = procedures[name]!._def.type === 'mutation' ? client.mutate : client.query;
     const answer = await ask(name, questionsAbout(things)[name]).catch((error) => {
       assert.equal(error.refusal, 'unknown', `${name}: ${error.message}`);
       return 'unknown';

@@ -3,14 +3,14 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { generateKey } from 'openpgp';
-import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, cli } from '../../support/node/admin/cli/cli-run.ts';
-import { AS_IT_WAS, procedureNames } from '../../support/node/admin/server/declared-procedures.ts';
+import { PAST_PROCEDURES, procedureNames } from '../../support/node/admin/server/declared-procedures.ts';
 import { softHsm } from '../../support/node/pki/hsm/softhsm.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } from './past-changes.ts';
@@ -18,7 +18,7 @@ import { type Answers, answersOf, headOf } from './past-questions.ts';
 
 /** Each of these calls records an event itself. */
 const EXPORTS = procedureNames(({ past, discloses }) => past === true && discloses !== 'nothing');
-const OTHERS = [...AS_IT_WAS].filter((name) => !EXPORTS.includes(name));
+const OTHERS = [...PAST_PROCEDURES].filter((name) => !EXPORTS.includes(name));
 
 interface Seen {
   readonly position: string;
@@ -81,9 +81,9 @@ export async function pastStage(atEnd: (removal: () => unknown) => void): Promis
   );
   atEnd(gateway.remove);
   const config = join(gateway.folder, 'sealgate.yaml');
-  const layout = layoutOf(loadSettings(config, undefined).data);
+  const layout = dataLayout(loadSettings(config, undefined).data);
   const hands: Hands = {
-    ...{ gateway, now: adminClient(layout), run: cli('--config', config) },
+    ...{ gateway, now: createAdminClient(layout), run: cli('--config', config) },
     password: /password (\S+) \(shown/.exec(gateway.output())?.[1] ?? '',
     port: (silent.address() as AddressInfo).port,
   };

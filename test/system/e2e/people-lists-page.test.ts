@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { DirectoryChanges, DirectorySearch, DirectoryServer } from '#node/platform/fetch/port.ts';
-import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import {
   ANNA,
   addSmimeKeys,
@@ -15,7 +15,7 @@ import {
   importUsers,
   partnerCertificate,
 } from '#test/support/node/admin/server/seed.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const BERT = 'bert@example.org';
 
@@ -34,7 +34,7 @@ before(async () => {
   [stage, slapd] = await Promise.all([pageStage(), startSlapd()]);
   const { web } = stage;
   const expired = partnerCertificate(BERT, { notBefore: Date.UTC(2020, 0), notAfter: Date.UTC(2021, 0) });
-  slapd.add(ldifOfPerson('Anna', ANNA, []) + ldifOfPerson('Bert', BERT, [expired.certificate.der]));
+  slapd.add(userLdif('Anna', ANNA, []) + userLdif('Bert', BERT, [expired.certificate.der]));
   slapd.add(
     `dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: cn=Anna,${LDAP_BASE}\n`,
   );
@@ -42,7 +42,7 @@ before(async () => {
   web.network.searchDirectory = (request) => searchDirectory(viaSlapd(request));
   web.network.changeDirectory = (request) => changeDirectory(viaSlapd(request));
   await addUsers(web);
-  await web.admin.change('people.enroll', { address: BERT, name: 'Bert' });
+  await web.admin.mutate('people.enroll', { address: BERT, name: 'Bert' });
   await addSmimeKeys(web, ANNA);
   await addSmimeKeys(web, BERT);
   await importUsers(
@@ -62,7 +62,7 @@ const csv = (text: string) => ({
 describe('the lists on the Users page', () => {
   it('are imported from a file after a preview of the changes', async () => {
     const { page } = stage;
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.goto(`${stage.web.url}/people/directories`);
     await page.getByRole('button', { name: 'Import users' }).click();
     const dialog = page.getByRole('dialog');
@@ -87,7 +87,7 @@ describe('the lists on the Users page', () => {
     await page.setViewportSize(PHONE);
     await stage.shot('people-import-phone');
     await stage.fitsWidth('import on a phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await dialog.getByLabel('I have reviewed these changes').check();
     await take.click();
     await dialog.getByText('The file was imported').waitFor();
@@ -195,21 +195,21 @@ describe('directories on the Users page', () => {
     const { admin } = stage.web;
     const board = Array.from({ length: 12 }, (_, n) => `member-${n}@example.org;Board\n`);
     await importUsers(stage.web, `Mail;Groups\n${board.join('')}`, { isPartial: true });
-    await admin.change('directories.set', {
+    await admin.mutate('directories.set', {
       settings: { name: 'Head office', servers: ['ldaps://dc1.example.org'] },
     });
     const server = 'ldaps://dc1.branch.example.org';
     const lists = { peopleList: 'branch people', groupsList: 'branch groups' };
-    await admin.change('directories.set', { settings: { name: 'Branch', servers: [server], ...lists } });
+    await admin.mutate('directories.set', { settings: { name: 'Branch', servers: [server], ...lists } });
     reachable.add(server);
-    await admin.change('directories.sync', { name: 'Branch', confirmed: true });
+    await admin.mutate('directories.sync', { name: 'Branch', confirmed: true });
     reachable.delete(server);
-    await assert.rejects(admin.change('directories.sync', { name: 'Branch' }), /did not respond/);
+    await assert.rejects(admin.mutate('directories.sync', { name: 'Branch' }), /did not respond/);
   });
 
   it('show their status and the error that stopped them', async () => {
     const { page } = stage;
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.goto(`${stage.web.url}/people/directories`);
     const branch = page.getByRole('row', { name: /Branch/ });
     await branch.getByText('No response since').waitFor();
@@ -264,7 +264,7 @@ describe('directories on the Users page', () => {
     await factory.getByText('live lookups enabled').waitFor();
     await stage.fitsWidth('directories on a phone');
     await stage.shot('directories-phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await stage.shot('directories');
   });
 
@@ -278,7 +278,7 @@ describe('directories on the Users page', () => {
       await page.setViewportSize(PHONE);
       await stage.fitsWidth(name);
       await stage.shot(`${name}-phone`);
-      await page.setViewportSize(DESK);
+      await page.setViewportSize(DESKTOP);
     }
     async function saved(): Promise<void> {
       await dialog.locator('textarea').fill('Outlook has keys');

@@ -8,9 +8,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
+import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
@@ -18,7 +18,7 @@ import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { headOf } from './past-questions.ts';
 
@@ -39,7 +39,7 @@ describe('HR always encrypted and still signed', () => {
   }
   async function draft(action: string): Promise<void> {
     const rule = `{ name: Outgoing, when: { direction: outgoing }, passes: [{ actions: [{ do: ${action} }] }] }`;
-    await good(run('policy', 'draft', fileWith('rules.yaml', `version: 1\nrules: [${rule}]`)));
+    await expectSuccess(run('policy', 'draft', fileWith('rules.yaml', `version: 1\nrules: [${rule}]`)));
   }
   /** Sends a message from HR, and waits until the rule has decided it and the decision is recorded. */
   async function send(rule: string, mails: number): Promise<void> {
@@ -47,16 +47,16 @@ describe('HR always encrypted and still signed', () => {
     await submit(gateway.insidePort, { from: ALICE, to: [BOB], mail });
     const hits = async () => (await admin.query<RuleHits>('decisions.hits', {})).rules;
     await until(
-      async () => (await hits()).find((one) => one.rule === rule)?.messages === mails,
+      async () => (await hits()).find((hit) => hit.rule === rule)?.messages === mails,
       WAIT_MS,
       gateway.output,
     );
     const { rows } = await admin.query<{ rows: { spoolId: string }[] }>('mails.list', { rule });
     const replay = () =>
-      admin.change<{ missing: string[] }>('decisions.replay', { spoolId: rows[0]?.spoolId });
+      admin.mutate<{ missing: string[] }>('decisions.replay', { spoolId: rows[0]?.spoolId });
     await until(async () => (await replay()).missing.length === 0, WAIT_MS, gateway.output);
   }
-  const explain = () => good(run('policy', 'explain', '--sender', ALICE, '--recipient', BOB));
+  const explain = () => expectSuccess(run('policy', 'explain', '--sender', ALICE, '--recipient', BOB));
   const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
 
   before(async () => {
@@ -64,11 +64,11 @@ describe('HR always encrypted and still signed', () => {
     [gateway, browser] = await Promise.all([runTryOut([process.execPath, PROGRAM]), testBrowser()]);
     const config = join(gateway.folder, 'sealgate.yaml');
     run = cli('--config', config);
-    admin = adminClient(layoutOf(loadSettings(config, undefined).data));
+    admin = createAdminClient(dataLayout(loadSettings(config, undefined).data));
     const staff = fileWith('staff.csv', `mail,department\n${ALICE},HR\n`);
-    await good(run('people', 'import', staff, '--yes', '--reason', 'staff'));
+    await expectSuccess(run('people', 'import', staff, '--yes', '--reason', 'staff'));
     await draft('sign');
-    await good(run('policy', 'publish', '--reason', 'sign everything'));
+    await expectSuccess(run('policy', 'publish', '--reason', 'sign everything'));
     await send('Outgoing', 1);
     page = await browser.context.newPage();
     await page.emulateMedia({ reducedMotion: 'reduce' });
@@ -108,7 +108,7 @@ describe('HR always encrypted and still signed', () => {
 
   it('counts the messages of the new rule', async () => {
     await send(HR_RULE, 1);
-    assert.match(await good(run('policy', 'hits')), /HR always encrypted +1\nOutgoing +1/);
+    assert.match(await expectSuccess(run('policy', 'hits')), /HR always encrypted +1\nOutgoing +1/);
     await page.reload();
     await page.getByRole('link', { name: new RegExp(`^1: .*${HR_RULE}`) }).click();
     await page.waitForURL(/\/mails\?.*rule=HR/);
@@ -137,13 +137,13 @@ describe('HR always encrypted and still signed', () => {
   });
 
   it('warns on the command line that a draft loses the signature', async () => {
-    const output = await good(run('policy', 'publish', '--reason', 'no signatures'));
+    const output = await expectSuccess(run('policy', 'publish', '--reason', 'no signatures'));
     assert.match(output, /2 messages to 2 recipients[\s\S]*LOST PROTECTION: mail to 2 recipients was signed/);
     assert.doesNotMatch(output, /was encrypted/);
   });
 
   it('adds ready-made content rules on the command line and in the browser', async () => {
-    const added = await good(run('policy', 'add-template', 'finance'));
+    const added = await expectSuccess(run('policy', 'add-template', 'finance'));
     assert.match(added, /added 'Financial data' to the draft as rule 1, in monitor mode/);
     await page.goto(`${gateway.webUrl}/rules`);
     await page.getByRole('button', { name: 'Ready-made rules' }).click();
@@ -161,9 +161,9 @@ describe('HR always encrypted and still signed', () => {
       'Health data',
       'Outgoing',
     ]);
-    const letter = `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Payslip\r\n\r\nBSN 111222333\r\n`;
-    const result = await good(
-      run('policy', 'explain', '--draft', '--message', fileWith('letter.eml', letter)),
+    const message = `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Payslip\r\n\r\nBSN 111222333\r\n`;
+    const result = await expectSuccess(
+      run('policy', 'explain', '--draft', '--message', fileWith('letter.eml', message)),
     );
     assert.match(result, /Financial data.*would have encrypted.*finance-documents.* × 1/s);
   });
@@ -193,9 +193,9 @@ describe('HR always encrypted and still signed', () => {
   });
 
   it('does not offer {secure} or its misspellings as the override', async () => {
-    const template = await good(run('policy', 'template', 'where-possible'));
+    const template = await expectSuccess(run('policy', 'template', 'where-possible'));
     const rules = template.replace('commands:', 'commands:\n  plain: plain');
-    await good(run('policy', 'draft', fileWith('rules.yaml', rules)));
+    await expectSuccess(run('policy', 'draft', fileWith('rules.yaml', rules)));
     await page.reload();
     const options = page.getByLabel('Subject command that lifts the protection').locator('option');
     await options.getByText('plain').waitFor({ state: 'attached' });

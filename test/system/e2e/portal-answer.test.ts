@@ -11,26 +11,26 @@ import type { PortalBackend, SessionView, Submission } from '#node/partners/port
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { type DemoPortal, demoPortal, look, valid } from '../../support/node/partners/portal/demo-portal.ts';
 
-const LETTERS = ['letter-to-alice-', 'letter-to-bertha'] as const;
+const MESSAGE_KEYS = ['letter-to-alice-', 'letter-to-bertha'] as const;
 type Valid = Extract<SessionView, { kind: 'valid' }>;
 
 /** Keyed by cookie value. */
 const sessions = new Map<string, Valid>();
 let submissions: Submission[] = [];
 
-function signIn(letter: string, name: string): void {
+function signIn(messageKey: string, name: string): void {
   const view: Valid = {
     ...valid,
-    messageKey: letter,
+    messageKey,
     name,
     session: name,
     language: 'en',
-    to: [`${letter}@clinic.example`],
+    to: [`${messageKey}@clinic.example`],
   };
   sessions.set(name, view);
 }
 
-const desk: PortalBackend = {
+const backend: PortalBackend = {
   open: async () => ({
     kind: 'reply',
     branding: look,
@@ -68,7 +68,7 @@ let browser: TestBrowser;
 let page: Page;
 
 before(async () => {
-  portal = await demoPortal(desk, { filesMax: 4, attachmentsBytesMax: 100_000 });
+  portal = await demoPortal(backend, { filesMax: 4, attachmentsBytesMax: 100_000 });
   browser = await testBrowser();
   page = await browser.context.newPage();
 });
@@ -80,17 +80,21 @@ beforeEach(() => {
   submissions = [];
 });
 
-async function enter(letter: string, name: string, context: BrowserContext = browser.context): Promise<void> {
-  signIn(letter, name);
-  await context.addCookies([{ name: `sealgate-portal-${letter}`, value: name, url: portal.url }]);
+async function enter(
+  messageKey: string,
+  name: string,
+  context: BrowserContext = browser.context,
+): Promise<void> {
+  signIn(messageKey, name);
+  await context.addCookies([{ name: `sealgate-portal-${messageKey}`, value: name, url: portal.url }]);
 }
-const replyTo = (letter: string): string => `${portal.url}/letter/${letter}/reply`;
+const replyTo = (messageKey: string): string => `${portal.url}/letter/${messageKey}/reply`;
 const file = (name: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(name) });
 
 describe('a reply in a browser', () => {
   it('adds files one at a time, as on a phone, and removes one again', async () => {
-    await enter(LETTERS[0], 'files');
-    await page.goto(replyTo(LETTERS[0]));
+    await enter(MESSAGE_KEYS[0], 'files');
+    await page.goto(replyTo(MESSAGE_KEYS[0]));
     for (const name of ['one.txt', 'two.txt', 'three.txt']) {
       await page.getByLabel('Attachments').setInputFiles(file(name));
     }
@@ -102,11 +106,11 @@ describe('a reply in a browser', () => {
   });
 
   it('keeps a draft only for its own message and only for the session', async () => {
-    const [alice, bertha] = LETTERS;
+    const [alice, bertha] = MESSAGE_KEYS;
     await enter(alice, 'first');
     await enter(bertha, 'second');
-    const textOf = async (letter: string): Promise<string> => {
-      await page.goto(replyTo(letter));
+    const textOf = async (messageKey: string): Promise<string> => {
+      await page.goto(replyTo(messageKey));
       return page.getByLabel('Message').inputValue();
     };
     await page.goto(replyTo(alice));
@@ -125,16 +129,19 @@ describe('a reply in a browser', () => {
 
   it("offers the PDF's link when the session has ended, and sends the text afterwards", async () => {
     await page.goto(`${portal.url}/answer/the-link`);
-    await enter(LETTERS[0], 'idle');
-    await page.goto(replyTo(LETTERS[0]));
+    await enter(MESSAGE_KEYS[0], 'idle');
+    await page.goto(replyTo(MESSAGE_KEYS[0]));
     await page.getByLabel('Message').fill('After a long break.');
     sessions.delete('idle');
     await page.getByRole('button', { name: 'Send' }).click();
     const link = page.getByRole('link', { name: 'Sign in again' });
     const [tab] = await Promise.all([browser.context.waitForEvent('page'), link.click()]);
     await tab.waitForURL(/\/answer\/the-link$/);
-    await enter(LETTERS[0], 'back');
-    await Promise.all([tab.waitForEvent('close'), tab.evaluate(`location.assign('${replyTo(LETTERS[0])}')`)]);
+    await enter(MESSAGE_KEYS[0], 'back');
+    await Promise.all([
+      tab.waitForEvent('close'),
+      tab.evaluate(`location.assign('${replyTo(MESSAGE_KEYS[0])}')`),
+    ]);
     await page.getByText('You are signed in again').waitFor();
     await page.getByRole('button', { name: 'Try again' }).click();
     await page.getByText('is on its way').first().waitFor();
@@ -142,8 +149,8 @@ describe('a reply in a browser', () => {
   });
 
   it('explains why it cannot be sent, and keeps the input', async () => {
-    await enter(LETTERS[0], 'long');
-    await page.goto(replyTo(LETTERS[0]));
+    await enter(MESSAGE_KEYS[0], 'long');
+    await page.goto(replyTo(MESSAGE_KEYS[0]));
     const long = 'word '.repeat(60_000);
     await page.getByLabel('Message').fill(long);
     await page.getByRole('button', { name: 'Send' }).click();
@@ -153,18 +160,18 @@ describe('a reply in a browser', () => {
 
   it("shows times in the reader's time zone, and names the zone", async () => {
     const context = await browser.another({ timezoneId: 'Asia/Tokyo' });
-    await enter(LETTERS[0], 'far away', context);
+    await enter(MESSAGE_KEYS[0], 'far away', context);
     const far = await context.newPage();
-    await far.goto(replyTo(LETTERS[0]));
+    await far.goto(replyTo(MESSAGE_KEYS[0]));
     assert.match((await far.locator('time').textContent()) ?? '', /2 February 2026.* 11:40.*GMT\+9/);
     await context.close();
   });
 
   it('works without JavaScript: several files, text preserved after an error, times in UTC', async () => {
     const context = await browser.another({ javaScriptEnabled: false });
-    await enter(LETTERS[0], 'plain', context);
+    await enter(MESSAGE_KEYS[0], 'plain', context);
     const plain = await context.newPage();
-    await plain.goto(replyTo(LETTERS[0]));
+    await plain.goto(replyTo(MESSAGE_KEYS[0]));
     assert.match((await plain.locator('time').textContent()) ?? '', /UTC$/);
     const long = 'word '.repeat(60_000);
     await plain.getByLabel('Message').fill(long);

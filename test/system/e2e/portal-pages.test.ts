@@ -23,8 +23,8 @@ import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts
 import {
   type DemoPortal,
   demoPortal,
-  LETTER,
   look,
+  MESSAGE_KEY,
   valid,
 } from '../../support/node/partners/portal/demo-portal.ts';
 
@@ -49,7 +49,7 @@ let signedIn: SignInResult = { kind: 'wrong' };
 let registered: PasswordResult = { kind: 'registered' };
 let view: SessionView = { ...valid, language: 'en' };
 
-const desk: PortalBackend = {
+const backend: PortalBackend = {
   open: async () => opened,
   signIn: async () => signedIn,
   resume: async () => null,
@@ -71,7 +71,7 @@ let browser: TestBrowser;
 let page: Page;
 
 before(async () => {
-  portal = await demoPortal(desk);
+  portal = await demoPortal(backend);
   browser = await testBrowser();
   page = await browser.context.newPage();
 });
@@ -83,7 +83,7 @@ after(async () => {
 const go = async (path: string): Promise<void> => void (await page.goto(`${portal.url}/${path}`));
 
 async function session(value: string): Promise<void> {
-  await browser.context.addCookies([{ name: `sealgate-portal-${LETTER}`, value, url: portal.url }]);
+  await browser.context.addCookies([{ name: `sealgate-portal-${MESSAGE_KEY}`, value, url: portal.url }]);
 }
 
 async function choosePassword(path: string, result: PasswordResult): Promise<void> {
@@ -160,7 +160,7 @@ const PAGES: readonly { name: string; open(): Promise<void>; shows: string }[] =
   },
   {
     name: 'reply',
-    open: () => signIn({ kind: 'signed-in', session: 'good', messageKey: LETTER }),
+    open: () => signIn({ kind: 'signed-in', session: 'good', messageKey: MESSAGE_KEY }),
     shows: 'Your reply',
   },
   {
@@ -259,7 +259,7 @@ describe('the portal pages', () => {
       );
     });
     await page.goto(`${portal.url}/reply`, { waitUntil: 'networkidle' });
-    const sum = bytes.reduce((total, one) => total + one, 0);
+    const sum = bytes.reduce((total, byte) => total + byte, 0);
     assert.ok(bytes.length >= 4 && sum < GZIP_BYTES_MAX, `${bytes.length} answers, ${sum} octets`);
   });
 });

@@ -40,15 +40,16 @@ describe('a replacement on the cluster page', () => {
 
   const dialog = () => page.getByRole('dialog');
   /** Looks for the toast, because the page beneath may briefly show the same text. */
-  const told = (text: string): Promise<void> => page.getByRole('alert').getByText(text).first().waitFor();
+  const waitForAlert = (text: string): Promise<void> =>
+    page.getByRole('alert').getByText(text).first().waitFor();
   const joins = (member: ClusterMemberRow): void => {
     const { cluster } = fake;
     fake.cluster = { ...cluster, members: [...cluster.members, member] };
   };
   const commands = (from: number): string[] =>
     fake.commands.slice(from).map(({ name, by }) => `${name}: ${by.reason}`);
-  const begin = async (name: string, why: string): Promise<void> => {
-    await dialog().getByLabel('Reason').fill(why);
+  const begin = async (name: string, reason: string): Promise<void> => {
+    await dialog().getByLabel('Reason').fill(reason);
     await dialog().getByLabel(`Type ${name} to confirm`).fill(name);
     await dialog().getByRole('button', { name: 'Start' }).click();
     await dialog().getByText(`${name} is being replaced`).waitFor();
@@ -83,7 +84,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByText('gw-4 is catching up: 1200 events remaining').waitFor();
     await stage.check('replace-behind', NARROW);
     fake.cluster = { ...three, members: [...three.members, newcomer] };
-    await told('gw-3 has been replaced');
+    await waitForAlert('gw-3 has been replaced');
     await dialog().waitFor({ state: 'detached' });
     assert.deepEqual(commands(from), [`replace ${LOST}: disk broken`, 'token gateway: disk broken']);
     assert.deepEqual(
@@ -113,7 +114,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByText('5 messages remaining,').first().waitFor();
     await dialog().getByRole('button', { name: 'Close' }).last().click();
     fake.drain = { ...drain, left: 0, handedOver: 5 };
-    await told('gw-3 has been replaced');
+    await waitForAlert('gw-3 has been replaced');
     assert.deepEqual(commands(from), [`replace ${LOST}: an old machine`, `replace ${LOST}: an old machine`]);
   });
 
@@ -131,7 +132,7 @@ describe('a replacement on the cluster page', () => {
     await stage.check('replace-witness', NARROW);
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
     fake.cluster = { ...pairWithWitness, members: [self, second, again] };
-    await told('witness-1 has been replaced');
+    await waitForAlert('witness-1 has been replaced');
     assert.deepEqual(
       commands(from).map((command) => command.split(':')[0]),
       [`replace ${witness.node}`, 'token witness'],

@@ -37,7 +37,7 @@ describe('the pages in each role', () => {
 
   /** The session stays valid, because roles are looked up on each request. */
   async function become(rights: object): Promise<void> {
-    await stage.web.admin.change('operators.setRoles', {
+    await stage.web.admin.mutate('operators.setRoles', {
       id: 'walker',
       ownRoles: [],
       ...rights,
@@ -68,7 +68,7 @@ describe('the pages in each role', () => {
       const others = everyPage.filter((path) => !offered.includes(path));
       if (role === 'auditor') assert.deepEqual(others, ['/system/setup']);
       else assert.ok(others.length > 10);
-      for (const path of others.filter((one) => one !== BY_LINK[role])) {
+      for (const path of others.filter((other) => other !== BY_LINK[role])) {
         await navigate(page, path);
         if (new URL(page.url()).pathname !== path) continue; // A menu entry that redirects.
         await page
@@ -83,7 +83,7 @@ describe('the pages in each role', () => {
   it('each permission alone leads to pages that work', async () => {
     const areas = new Map(PERMISSIONS.map(({ area, name }) => [area, name])); // Uses the permission to change, where there is one.
     for (const permission of areas.values()) {
-      await stage.web.admin.change('roles.set', {
+      await stage.web.admin.mutate('roles.set', {
         name: 'single',
         permissions: [permission],
         reason: 'test',

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core';
 import { IS_DRAWN } from '../../support/e2e/look.ts';
 import { until } from '../../support/gateway/until.ts';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** Neither the menu nor a tab leads to these, nor to a route with a parameter. */
 const LINKED_ONLY = [
@@ -54,7 +54,7 @@ export const settled = (page: Page): Promise<void> =>
       page.evaluate<boolean>(
         `calls.underWay === 0 && ${IS_DRAWN}.then((isDrawn) => isDrawn && calls.underWay === 0)`,
       ),
-    PATIENCE_MS,
+    TIMEOUT_MS,
     () => page.url(),
   );
 

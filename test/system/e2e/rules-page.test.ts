@@ -32,7 +32,7 @@ describe('the policy page', () => {
     await addUsers(web);
     await addSmimeKeys(web);
     await addPetrasCertificate(web);
-    await web.admin.change('certificates.chooseProfile', {
+    await web.admin.mutate('certificates.chooseProfile', {
       address: PETRA,
       profile: 'automatic',
       headers: 'hidden',
@@ -93,7 +93,7 @@ describe('the policy page', () => {
     await page.reload();
     await tab('Changes');
     await page.getByText('The header field x-project was not recorded').waitFor();
-    await web.admin.change('policy.discardDraft', { version: (await policyState(web)).version });
+    await web.admin.mutate('policy.discardDraft', { version: (await policyState(web)).version });
   });
 
   it('takes a rule from the side panel to publication, and tests a message', async () => {
@@ -301,11 +301,11 @@ describe('the policy page', () => {
 
   it("does not overwrite a colleague's newer draft without asking", async () => {
     await flip('Salaries');
-    const theirs = { ...(await savedDraft()), detachKeys: true };
-    await saveDraftByCli(web, theirs);
+    const otherDraft = { ...(await savedDraft()), detachKeys: true };
+    await saveDraftByCli(web, otherDraft);
     await press('Save draft');
     await page.getByText('The rules were changed while you were editing').waitFor();
-    assert.deepEqual(await savedDraft(), theirs);
+    assert.deepEqual(await savedDraft(), otherDraft);
     assert.equal(await page.getByRole('button', { name: /^(Save draft|Publish)$/ }).count(), 0);
     await press('Keep my version');
     await page.getByRole('dialog').getByText('Attached key files').waitFor();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { freePort } from '#test/support/free-port.ts';
-import { opensslAuthority } from '#test/support/gateway/openssl-authority.ts';
+import { opensslCa } from '#test/support/gateway/openssl-authority.ts';
 import { fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { fakeHost } from '#test/support/node/admin/server/fake-host.ts';
 import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';
@@ -64,7 +64,7 @@ async function addMessages(web: RunningWeb): Promise<void> {
   await publishRules(web, HOLD_FOR_OTTO);
   await addHeldMessage(web);
   await sendFromAnna(web, ['ben@example.org']);
-  const authority = opensslAuthority('Landesverwaltung Beispielhausen am Neckar');
+  const authority = opensslCa('Landesverwaltung Beispielhausen am Neckar');
   await sendSignedToAnna(web, authority, 'referat-vier.grundsatzfragen@verwaltung.example');
   authority.remove();
   await eventually('no CA was seen', async () => (await web.services.authorities.undecided()).length);
@@ -96,12 +96,12 @@ async function addSettings({ admin }: RunningWeb): Promise<void> {
     'tokens.make': { name: 'prometheus', scope: ['metrics'] },
     'webmail.addServer': { name: 'dmz', token: webmailToken(await freePort()) },
   };
-  for (const [procedure, input] of Object.entries(calls)) await admin.change(procedure, { ...input, reason });
+  for (const [procedure, input] of Object.entries(calls)) await admin.mutate(procedure, { ...input, reason });
 }
 
 async function addApprovalRequest(web: RunningWeb): Promise<void> {
   await web.addOperator('carl', ['administrator']);
-  await web.admin.change('approvals.setPolicy', { acts: ['take-root-key'], reason });
+  await web.admin.mutate('approvals.setPolicy', { acts: ['take-root-key'], reason });
   const by = web.by('operator/carl', 'The key belongs in the safe');
   await web.services.authorities.saveKey({ password: PASSWORD }, by).catch(() => {}); // It needs approval.
 }

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page, Route } from 'playwright-core';
-import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { RECENT_AUTH_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import {
   CLIENT,
@@ -73,7 +73,7 @@ describe('signing in to the admin UI', () => {
   });
 
   it('reauthenticates before a dangerous action, and then continues automatically', async () => {
-    stage.web.advance(RECENT_MS + 1);
+    stage.web.advance(RECENT_AUTH_MS + 1);
     await press('Create account');
     await withReason('Create account');
     const dialog = page.getByRole('dialog', { name: 'Confirm your identity' });
@@ -127,7 +127,7 @@ describe('signing in to the admin UI', () => {
     await stage.check('sign-in-settings');
     await press('Sign out');
     await page.getByText('Continue with Staff').waitFor();
-    stage.web.advance(-RECENT_MS * 2); // The provider uses the real clock.
+    stage.web.advance(-RECENT_AUTH_MS * 2); // The provider uses the real clock.
     await press('Continue with Staff');
     await page.getByLabel('Who').fill('u-7');
     await page.keyboard.press('Enter');
@@ -150,16 +150,16 @@ describe('signing in to the admin UI', () => {
 
   it('confirms with an authenticator app if the provider cannot reauthenticate', async () => {
     provider.reauthenticates = false;
-    stage.web.advance(RECENT_MS * 2); // Also expires the cached metadata.
+    stage.web.advance(RECENT_AUTH_MS * 2); // Also expires the cached metadata.
     await press('Edit provider');
     await withReason('Test and save');
     const opened = page.context().waitForEvent('page');
     await page.getByRole('link', { name: 'Confirm in a new tab' }).click();
     const tab = await opened;
     // A request of the first tab is under way while the second tab replaces the session.
-    const held = Promise.withResolvers<Route>();
-    await page.route(/session\.factors/, held.resolve, { times: 1 });
-    const poll = await held.promise;
+    const intercepted = Promise.withResolvers<Route>();
+    await page.route(/session\.factors/, intercepted.resolve, { times: 1 });
+    const poll = await intercepted.promise;
     const headers = await poll.request().allHeaders();
     await tab.getByLabel('Who').fill('u-7');
     await tab.keyboard.press('Enter');

@@ -19,7 +19,7 @@ describe('SMS in the admin UI', () => {
     stage = await pageStage();
     ({ page } = stage);
     const provider = { kind: 'http', url: 'https://sms.example/send?to={number}&text={text}&key={secret}' };
-    await stage.web.admin.change('sms.set', { settings: { provider }, secret: 'former', reason: 'test' });
+    await stage.web.admin.mutate('sms.set', { settings: { provider }, secret: 'former', reason: 'test' });
     stage.web.network.exchange = async (request) => {
       sent.push(request);
       return { kind: 'ok', status: 200, headers: {}, bytes: new Uint8Array() };

@@ -9,7 +9,7 @@ import { after, before, it } from 'node:test';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { accessible, OFFERED, readableInDark } from '../../support/e2e/look.ts';
 import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 import { allRoutes, forbiddenCalls, menuRoutes, navigate, settled, watchCalls } from './routes.ts';
 import { seedEveryPage } from './seed-every-page.ts';
 
@@ -97,7 +97,7 @@ async function check(name: string, within?: string): Promise<void> {
     await accessible(page, `${name}, phone`, { only: PHONE_RULES, within });
     await stage.shot(`${name} phone`);
   } finally {
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
   }
 }
 
@@ -115,7 +115,7 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
     const path = examples()[route] ?? route;
     assert.ok(!path.includes('$'), `${route} needs an example`);
     await navigate(page, path);
-    for (const one of await page.evaluate<string[]>(OFFERED)) offered.add(one);
+    for (const link of await page.evaluate<string[]>(OFFERED)) offered.add(link);
     const shown = new URL(page.url()).pathname;
     if (shown !== route && routes.includes(shown)) continue; // It redirects to another route.
     const text = SHOWS[route];

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { policyState } from '#test/support/node/admin/server/seed.ts';
-import { opensslClock, serveClock } from '#test/support/node/formats/crypto/time-stamp/openssl-clock.ts';
+import { opensslTsa, serveTsa } from '#test/support/node/formats/crypto/time-stamp/openssl-clock.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -24,13 +24,13 @@ describe('the time stamps page', () => {
   after(() => stage?.dispose());
 
   it('tests the servers and reports what is wrong', async (t) => {
-    const clock = opensslClock();
+    const clock = opensslTsa();
     t.after(clock.remove);
-    const server = await serveClock(clock);
+    const server = await serveTsa(clock);
     t.after(() => server.close());
     const trusted = { base64: clock.root.toString('base64') };
     for (const url of [server.url, 'https://clock.example/'])
-      await web.admin.change('timeStamps.set', { url, trusted, reason: 'test' });
+      await web.admin.mutate('timeStamps.set', { url, trusted, reason: 'test' });
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Timestamps' }).click();
     const tries = page.getByRole('button', { name: 'Test', exact: true });

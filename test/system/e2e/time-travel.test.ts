@@ -12,11 +12,11 @@ import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { optionName } from '#node/admin/cli/core/command.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Difference } from '#node/admin/features/audit/log/past-service.ts';
-import { good, json } from '../../support/node/admin/cli/cli-run.ts';
-import { AS_IT_WAS } from '../../support/node/admin/server/declared-procedures.ts';
+import { expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
+import { PAST_PROCEDURES } from '../../support/node/admin/server/declared-procedures.ts';
 import { pastPages } from './past-pages.ts';
 import { answersOf, NEVER_DIFFER } from './past-questions.ts';
 import { type PastStage, pastStage } from './past-stage.ts';
@@ -35,35 +35,38 @@ after(async () => {
 describe('a past moment, by API and command line', () => {
   it('is tested with a change for every procedure: a new one needs its change in past-changes.ts', () => {
     const { then, later } = stage;
-    const same = [...AS_IT_WAS].filter((name) => isDeepStrictEqual(then.answers[name], later.answers[name]));
+    const same = [...PAST_PROCEDURES].filter((name) =>
+      isDeepStrictEqual(then.answers[name], later.answers[name]),
+    );
     assert.deepEqual(same.sort(), Object.keys(NEVER_DIFFER).sort());
   });
 
   it('returns every response as it was at that time, before and after the changes', async () => {
     const { layout, things, then, later } = stage;
     for (const { at, answers } of [then, later]) {
-      const again = await answersOf(adminClient(layout, null, at), things);
-      for (const name of AS_IT_WAS) assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
+      const again = await answersOf(createAdminClient(layout, null, at), things);
+      for (const name of PAST_PROCEDURES)
+        assert.deepEqual({ [name]: again[name] }, { [name]: answers[name] });
     }
     assert.ok(!existsSync(join(layout.root, 'past')));
   });
 
   it('rejects changes, queries for state outside the log, and moments that the log does not cover', async () => {
     const { layout, then } = stage;
-    const past = adminClient(layout, null, then.position);
-    await assert.rejects(past.change('people.addDomain', { domain: 'late.example' }), {
+    const past = createAdminClient(layout, null, then.position);
+    await assert.rejects(past.mutate('people.addDomain', { domain: 'late.example' }), {
       refusal: 'only-now',
     });
     await assert.rejects(past.query('status.overview'), { refusal: 'only-now' });
     for (const at of ['999999', '0', '1999-01-01', '2999-01-01', 'March'])
       await assert.rejects(
-        adminClient(layout, null, at).query('people.domains'),
+        createAdminClient(layout, null, at).query('people.domains'),
         { refusal: 'no-such-moment' },
         at,
       );
     assert.equal((await run('domains', 'add', 'late.example', '--at', '5')).code, 2);
     assert.equal((await run('people', 'seats', '--limit', '9', '--reason', 'late', '--at', '5')).code, 1);
-    assert.doesNotMatch(await good(run('domains')), /late\.example/);
+    assert.doesNotMatch(await expectSuccess(run('domains')), /late\.example/);
   });
 
   it('is shown by every command that takes --at', async () => {
@@ -83,8 +86,8 @@ describe('a past moment, by API and command line', () => {
       assert.match(err, /^As of /, name);
       if (samples.length === 0) assert.equal(code, 0, `${name}: ${err}`);
     }
-    assert.match(await good(run('operators')), /otto/);
-    assert.doesNotMatch(await good(run('operators', '--at', then.position)), /otto/);
+    assert.match(await expectSuccess(run('operators')), /otto/);
+    assert.doesNotMatch(await expectSuccess(run('operators', '--at', then.position)), /otto/);
   });
 
   it('shows the same differences from now in the admin UI and on the command line, with who and why', async () => {
@@ -94,12 +97,12 @@ describe('a past moment, by API and command line', () => {
     });
     while (found.state !== 'ready')
       found = await now.query('audit.difference', { from: then.position, to: found.until });
-    const told = await json<{ differences: Difference['rows'] }>(
+    const cliDiff = await json<{ differences: Difference['rows'] }>(
       run('audit', 'diff', '--from', then.position, '--to', found.to.position, '--json'),
     );
     const named = (rows: Difference['rows']) =>
       rows.map(({ section, id, kind, events }) => [section, id, kind, events.at(-1)]);
-    assert.deepEqual(named(found.rows), named(told.differences));
+    assert.deepEqual(named(found.rows), named(cliDiff.differences));
     assert.deepEqual(
       found.rows.filter(({ events }) => events.length === 0),
       [],
@@ -111,7 +114,7 @@ describe('a past moment, by API and command line', () => {
         /\s+/,
       );
     assert.deepEqual(
-      sections.filter((one) => !found.rows.some(({ section }) => section === one)),
+      sections.filter((name) => !found.rows.some(({ section }) => section === name)),
       [],
     );
     const rule = found.rows.find(({ section }) => section === 'rules');
@@ -123,29 +126,29 @@ describe('a past moment, by API and command line', () => {
         ['RuleBookPublished', 'cli', 'no more mail'],
       ],
     );
-    assert.doesNotMatch(JSON.stringify([found, told]), /argon2|ciphertext/);
+    assert.doesNotMatch(JSON.stringify([found, cliDiff]), /argon2|ciphertext/);
   });
 
   it('has the history of a single rule, user, certificate and administrator', async () => {
     assert.match(
-      await good(run('audit', 'history', 'rule', 'Board')),
+      await expectSuccess(run('audit', 'history', 'rule', 'Board')),
       /added, place 1 +cli +winter\n(.*\n)+.*changed, place 1 +cli +no more mail\n +- .*encrypt\n(.*\n)+ +\+ .*delete/,
     );
     assert.match(
-      await good(run('audit', 'history', 'person', 'Dora@example.org')),
+      await expectSuccess(run('audit', 'history', 'person', 'Dora@example.org')),
       /PersonEnrolled +cli +spring/,
     );
     assert.match(
-      await good(run('audit', 'history', 'certificate', stage.things.certificate)),
+      await expectSuccess(run('audit', 'history', 'certificate', stage.things.certificate)),
       /CertificateDistrusted +cli +spring/,
     );
-    assert.match(await good(run('audit', 'history', 'operator', 'otto')), /OperatorAdded/);
+    assert.match(await expectSuccess(run('audit', 'history', 'operator', 'otto')), /OperatorAdded/);
     assert.equal((await run('audit', 'history', 'rule', 'Never')).code, 1);
   });
 
   it('names the user who ran the command line through sudo', async () => {
     process.env.SUDO_USER = 'anna';
-    await good(run('domains', 'add', 'anna.example', '--reason', 'new')).finally(
+    await expectSuccess(run('domains', 'add', 'anna.example', '--reason', 'new')).finally(
       () => delete process.env.SUDO_USER,
     );
     const [added] = await json<AuditRow[]>(run('audit', '--kind', 'MailDomainAdded', '--json'));

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { storeTlsReport } from '#node/mail/protect/tls-received/store-report.ts';
@@ -26,7 +26,7 @@ const RECORDS: Readonly<Record<string, readonly unknown[]>> = {
 async function traceFailedSession({ layout, deps }: RunningWeb): Promise<void> {
   const statistics = openTlsStatistics(layout, Date.now, deps.log);
   const server = { domain: 'partner.example', host: 'mx1.partner.example', address: '192.0.2.1' };
-  statistics.note({ ...server, requirement: { kind: 'none' }, fault: 'CERT_HAS_EXPIRED' });
+  statistics.record({ ...server, requirement: { kind: 'none' }, fault: 'CERT_HAS_EXPIRED' });
   await statistics.stop();
 }
 
@@ -41,7 +41,7 @@ function receiveReport({ layout }: RunningWeb, organisation: string): void {
     policies: [{ policy: { 'policy-type': 'sts', 'policy-domain': 'example.org' }, summary }],
   };
   const parts = `--b\r\nContent-Type: application/tlsrpt+json\r\n\r\n${JSON.stringify(report)}\r\n--b--\r\n`;
-  const octets = octetsOf(Buffer.from(`Content-Type: multipart/report; boundary=b\r\n\r\n${parts}`));
+  const octets = toOctets(Buffer.from(`Content-Type: multipart/report; boundary=b\r\n\r\n${parts}`));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const message = { entity: parsed.mail, octets, header: { session: { zone: 'outside' } } };

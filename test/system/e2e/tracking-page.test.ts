@@ -11,7 +11,7 @@ import { addHeldMessage, HOLD_WITHOUT_KEY } from '#test/support/node/admin/serve
 import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { append, traceMessage, traceRejection } from '../../support/node/admin/server/tracked-messages.ts';
-import { DESK, type PageStage, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, pageStage } from './page-stage.ts';
 
 const NOW = Date.now();
 const MINUTE_MS = 60_000;
@@ -59,11 +59,11 @@ describe('message tracking', () => {
     await page.goto(`${web.url}/mails`);
     await shows(44);
     await stage.shot('tracking 1440');
-    const boxes = await Promise.all((await page.locator('tbody tr').all()).map((one) => one.boundingBox()));
+    const boxes = await Promise.all((await page.locator('tbody tr').all()).map((row) => row.boundingBox()));
     const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
     assert.ok(visible >= 20, `${visible} rows`);
     await stage.fitsWidth('tracking');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await stage.check('tracking');
     await stage.readableInDark('tracking');
   });

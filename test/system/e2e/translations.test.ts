@@ -18,7 +18,7 @@ import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { FORMS } from '../../../admin-ui/src/app/search-fields.ts';
 import { translateRulePhrase } from '../../../admin-ui/src/pages/approvals/change-phrases.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
-import { formsWritten } from '../../support/domain/forms-written.ts';
+import { listEventSchemas } from '../../support/domain/forms-written.ts';
 
 type Texts = { readonly [key: string]: string | Texts };
 
@@ -147,7 +147,7 @@ describe('the admin UI texts', () => {
   });
 
   it('exist for every event that the audit log can show', async () => {
-    const missing = (await formsWritten())
+    const missing = (await listEventSchemas())
       .map(({ kind }) => kind)
       .filter((kind) => !english.has(`event.${kind}`));
     assert.deepEqual(missing, []);

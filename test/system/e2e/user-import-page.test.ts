@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
-import { sheetOf, workbookOf } from '../../support/node/admin/workbook.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { buildSheet, buildWorkbook } from '../../support/node/admin/workbook.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 let stage: PageStage;
 before(async () => {
@@ -14,15 +14,15 @@ after(() => stage?.dispose());
 
 it('imports a workbook after its columns have been corrected', async () => {
   const { page } = stage;
-  const buffer = await workbookOf({
-    Staff: sheetOf([
+  const buffer = await buildWorkbook({
+    Staff: buildSheet([
       ['E-Mail', 'Dienstlich', 'Vorname', 'Nachname', 'Station', 'Aktiv'],
       ['zoe@home.example', 'zoe@example.org', 'Zoë', 'Wit', 'Radiologie', 'ja'],
       ['', 'piet@example.org', 'Piet', 'B?hm', 'Labor', 'nein'],
       ['', '', '=1+1', '', '', ''],
     ]),
   });
-  await page.setViewportSize(DESK);
+  await page.setViewportSize(DESKTOP);
   await page.goto(`${stage.web.url}/people`);
   await page.getByRole('button', { name: 'Import users' }).click();
   const dialog = page.getByRole('dialog');
@@ -36,7 +36,7 @@ it('imports a workbook after its columns have been corrected', async () => {
   await dialog.getByText('Attributes: department').waitFor();
   await dialog.getByText('Seats: 1 new, 0 already present, 1 without a seat').waitFor();
   await dialog.getByText('-Encoding UTF8').waitFor();
-  assert.equal(stage.web.deps.models.people.person('zoe@example.org'), null);
+  assert.equal(stage.web.deps.models.users.findEnrolled('zoe@example.org'), null);
   await page.setViewportSize({ ...PHONE, height: 2400 });
   await stage.readableInDark('user import');
   await stage.check('user import');

@@ -122,8 +122,8 @@ it('names the users that a bulk removal could not remove', async (t) => {
   const { page } = stage;
   const { admin } = stage.web;
   const gone = { address: 'gone@example.org', reason: 'left' };
-  await admin.change('people.withdraw', { ...gone, address: 'ben@example.org' });
-  await admin.change('people.enroll', { ...gone, name: 'Gone' });
+  await admin.mutate('people.withdraw', { ...gone, address: 'ben@example.org' });
+  await admin.mutate('people.enroll', { ...gone, name: 'Gone' });
   await open('/people');
   await page.getByLabel('Select all rows on this page').check();
   const { withdraw } = stage.web.services.people;
@@ -144,7 +144,7 @@ it('shows each role only the sections that it may read', async () => {
   const paths = ['/domains/example.org', '/domains/partner.example', '/external-users/petra@partner.example'];
   await web.addOperator('spare', ['administrator']);
   for (const role of ROLES.slice(1)) {
-    await web.admin.change('operators.setRoles', { id: 'admin', roles: [role], reason: 'test' });
+    await web.admin.mutate('operators.setRoles', { id: 'admin', roles: [role], reason: 'test' });
     await open('/password');
     await page.locator('main h1').waitFor();
     for (const path of [...paths, '/people/anna@example.org']) await navigate(page, path);

@@ -15,7 +15,7 @@ import { addWebmailAccount, webmailToken } from '#test/support/node/admin/server
 import { append } from '#test/support/node/admin/server/tracked-messages.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
-import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const PETRA = 'petra@partner.example';
 const READ_ID = 'gateway-1.1.01JDC0A0000000000000000011';
@@ -37,16 +37,16 @@ describe('the webmail page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
-    await web.admin.change('webmail.addServer', { name: 'dmz', token: webmailToken(8446) });
+    await web.admin.mutate('webmail.addServer', { name: 'dmz', token: webmailToken(8446) });
     const policy = { ...web.deps.models.webmail.policy, url: 'https://mail.example.org/' };
-    await web.admin.change('webmail.setPolicy', { policy });
+    await web.admin.mutate('webmail.setPolicy', { policy });
     const settings = {
       mailboxes: [{ address: 'office@example.org', label: 'Reception' }],
       uploadLinks: true,
     };
-    await web.admin.change('contact.setSettings', { settings });
+    await web.admin.mutate('contact.setSettings', { settings });
     for (const address of [PETRA, 'maria@client.example']) await addWebmailAccount(web, address);
-    await web.admin.change('webmail.resetPassword', { address: PETRA, reason: 'she has lost it' });
+    await web.admin.mutate('webmail.resetPassword', { address: PETRA, reason: 'she has lost it' });
     reportHealthy(web, 'dmz');
     await stage.signIn();
   });
@@ -138,11 +138,11 @@ describe('the webmail page', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('add a webmail server');
     const hidden = await dialog.evaluate(
-      (one: { scrollWidth: number; clientWidth: number }) => one.scrollWidth - one.clientWidth,
+      (element: { scrollWidth: number; clientWidth: number }) => element.scrollWidth - element.clientWidth,
     );
     assert.ok(hidden <= 0, `${hidden} px of the dialog are not seen`);
     await stage.shot('webmail-add-phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await stage.shot('webmail-add');
     await dialog.getByLabel('Server token').fill(webmailToken(8447));
     await dialog.getByRole('button', { name: 'Add server' }).click();
@@ -189,7 +189,7 @@ describe('the webmail page', () => {
     await stage.shot('webmail-contact');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('the contact page settings');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
@@ -218,14 +218,14 @@ describe('the webmail page', () => {
     const [decided] = journals.protect;
     const [recipient] = decided?.recipients ?? [];
     const atMs = decided?.atMs ?? 0;
-    const tell = (journal: string, record: object): void => append(web.layout.trace, journal, record);
-    const letter = (spoolId: string): object => {
+    const appendTrace = (journal: string, record: object): void => append(web.layout.trace, journal, record);
+    const decidedRecord = (spoolId: string): object => {
       const copies = [{ queueId: `${spoolId}.0`, deliverTo: PETRA, protection: 'webmail' }];
       return { ...decided, spoolId, recipients: [{ ...recipient, recipient: PETRA, copies }] };
     };
     for (const id of [READ_ID, UNREAD_ID]) {
-      tell('protect', letter(id));
-      const told = {
+      appendTrace('protect', decidedRecord(id));
+      const notification = {
         spoolId: id,
         traceId: id,
         queueId: `${id}.1`,
@@ -233,15 +233,15 @@ describe('the webmail page', () => {
         tls: null,
         attempts: 1,
       };
-      tell('send', {
-        ...told,
+      appendTrace('send', {
+        ...notification,
         atMs: atMs + 1_000,
         event: 'delivered',
         nextHop: 'mx.partner.example',
         reply: '250 Ok',
       });
     }
-    tell('protect', {
+    appendTrace('protect', {
       event: 'mailbox',
       act: 'read',
       atMs: atMs + 60_000,
@@ -259,7 +259,7 @@ describe('the webmail page', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a letter in webmail');
     await stage.shot('webmail-letter-phone');
-    await page.setViewportSize(DESK);
+    await page.setViewportSize(DESKTOP);
     await page.getByRole('button', { name: 'Recall' }).click();
     const dialog = page.getByRole('dialog', { name: 'Recall message' });
     await dialog.getByLabel('Reason').fill('wrong client');

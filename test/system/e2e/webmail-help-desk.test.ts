@@ -9,16 +9,16 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
-import { type MailCatcher, mailCatcher, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable, type MailCatcher, mailCatcher } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  passwordIn,
+  extractWebmailPassword,
   type Visitor,
   type WebmailStage,
   webmailStage,
@@ -67,12 +67,13 @@ describe('the help desk and a patient without her link', () => {
   const mailsTo = (address: string, pattern: RegExp): string[] =>
     nextHop.mails
       .filter(({ recipients }) => recipients.includes(address))
-      .map(({ text }) => unquoted(text))
+      .map(({ text }) => decodeQuotedPrintable(text))
       .filter((text) => pattern.test(text));
   const rowsOf = async (filter: object) =>
     (await stage.gateway.admin.query<MailPage>('mails.list', filter)).rows;
   const traceOf = async (spoolId: string) =>
-    (await stage.gateway.admin.query<MailStory>('mails.get', { spoolId })).mail ?? assert.fail(spoolId);
+    (await stage.gateway.admin.query<MessageTraceResult>('mails.get', { spoolId })).mail ??
+    assert.fail(spoolId);
 
   /** Waits until the newest message to this address has this status, such as `bounced code`. */
   async function messageTo(to: string, expected: string) {
@@ -117,7 +118,9 @@ describe('the help desk and a patient without her link', () => {
       await visitor.post('/code', { address, code }),
     ];
     return Promise.all(
-      responses.map(async (one) => `${one.status} ${(await one.text()).replaceAll(address, '')}`),
+      responses.map(
+        async (response) => `${response.status} ${(await response.text()).replaceAll(address, '')}`,
+      ),
     );
   }
 
@@ -149,7 +152,7 @@ describe('the help desk and a patient without her link', () => {
     const [notification] = decision?.recipients[0]?.notices ?? [];
     assert.match(notification?.attempts[0]?.answer ?? '', /^451/);
     replies.clear();
-    await stage.gateway.admin.change('queue.actOnQueued', {
+    await stage.gateway.admin.mutate('queue.actOnQueued', {
       act: 'retry',
       queueIds: [notification?.queueId],
       reason: 'test',
@@ -250,7 +253,7 @@ describe('the help desk and a patient without her link', () => {
     await waitFor(() => mailsTo(leo, /secure message/).length === 2);
     await messageTo(leo, 'deferred password');
     replies.clear();
-    await stage.gateway.admin.change('queue.actOnQueued', {
+    await stage.gateway.admin.mutate('queue.actOnQueued', {
       act: 'retry',
       queueIds: [queueId],
       reason: 'test',
@@ -280,7 +283,7 @@ describe('the help desk and a patient without her link', () => {
     assert.doesNotMatch(inbox, /Results secret/);
 
     const code = await codeAfter(leo, requestCode);
-    await visitor.signIn(leo, passwordIn({ text: mailsTo(alice, /leo@.*Password: /s)[0] ?? '' }));
+    await visitor.signIn(leo, extractWebmailPassword({ text: mailsTo(alice, /leo@.*Password: /s)[0] ?? '' }));
     await choosePassword(visitor);
     const token = await visitor.token('/account');
     await visitor.post('/account/confirm', { token, password: CHOSEN });
@@ -291,7 +294,7 @@ describe('the help desk and a patient without her link', () => {
   });
 
   it('does not make her wait for a message after an operator has issued a password', async () => {
-    const { password } = await stage.gateway.admin.change<{ password: string }>('webmail.resetPassword', {
+    const { password } = await stage.gateway.admin.mutate<{ password: string }>('webmail.resetPassword', {
       address: eva,
       reason: 'test',
     });
@@ -306,8 +309,8 @@ describe('the help desk and a patient without her link', () => {
   it('shows a password that has not reached the phone, without the number', async () => {
     const { admin } = stage.gateway;
     const provider = { kind: 'mail', to: '{digits}@sms.example', from: 'sms@example.org' };
-    await admin.change('sms.set', { settings: { provider }, reason: 'test' });
-    await admin.change('sms.setNumber', { address: tom, number: NUMBER, reason: 'test' });
+    await admin.mutate('sms.set', { settings: { provider }, reason: 'test' });
+    await admin.mutate('sms.setNumber', { address: tom, number: NUMBER, reason: 'test' });
     await stage.setPolicy({ delivery: 'sms' });
     replies.set(SMS_ADDRESS, 550);
     await stage.send({ to: [tom], subject: 'Results secret' });

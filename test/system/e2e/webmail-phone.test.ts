@@ -63,7 +63,7 @@ const LAYOUT = `((inner) => ({
   hints: inner.body.innerText.match(/Scroll sideways/g)?.length,
 }))(${INNER})`;
 const FITTED = {
-  ...{ startsInUpperHalf: true, overflows: false, isCutOff: false },
+  ...{ startsInUpperHalf: true, overflows: false, isPartitioned: false },
   ...{ showsTotal: true, scrollsMonths: true, hints: 1 },
 };
 

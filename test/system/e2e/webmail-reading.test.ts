@@ -56,9 +56,9 @@ describe('a mailbox in a browser', () => {
   });
 
   it('is accessible at every width, in light and dark mode', async () => {
-    const letters = names.map((name) => `letters/${name}`);
-    const parts = [`${letters[0]}/delete`, `${letters[0]}/pdf`];
-    for (const place of ['inbox', 'sent', ...letters, ...parts, ...ACCOUNT]) {
+    const messagePaths = names.map((name) => `letters/${name}`);
+    const parts = [`${messagePaths[0]}/delete`, `${messagePaths[0]}/pdf`];
+    for (const place of ['inbox', 'sent', ...messagePaths, ...parts, ...ACCOUNT]) {
       await page.setViewportSize({ width: 320, height: 700 });
       await page.goto(`${stage.url}/${place}`);
       await fitsWidth(page, place);

@@ -18,12 +18,12 @@ import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
-import { linkIn, passwordIn } from '../../support/gateway/webmail-stage.ts';
+import { extractMessageLink, extractWebmailPassword } from '../../support/gateway/webmail-stage.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
-const PEOPLE = [
+const RECIPIENTS = [
   { name: 'phone', address: 'mia@client.example', width: 360, height: 740 },
   { name: 'desk', address: 'tom@client.example', width: 1280, height: 900 },
 ] as const;
@@ -56,13 +56,14 @@ describe('webmail in a browser', () => {
 
   /** The link in a new-message notification, rewritten for the local browser. */
   async function linkOf(address: string, number: number): Promise<string> {
-    const told = (): CapturedMail[] => gateway.delivered.filter((mail) => mail.recipients.includes(address));
+    const notifications = (): CapturedMail[] =>
+      gateway.delivered.filter((mail) => mail.recipients.includes(address));
     await until(
-      () => told().length >= number,
+      () => notifications().length >= number,
       WAIT_MS,
       () => gateway.output(),
     );
-    return `${server.url}${linkIn(told()[number - 1] as CapturedMail)}`;
+    return `${server.url}${extractMessageLink(notifications()[number - 1] as CapturedMail)}`;
   }
 
   const answersOf = (address: string, text: string): CapturedMail[] =>
@@ -76,7 +77,7 @@ describe('webmail in a browser', () => {
       () => gateway.output() + server.output(),
     );
 
-  for (const { name, address, width, height } of PEOPLE) {
+  for (const { name, address, width, height } of RECIPIENTS) {
     it(`handles a message, a reply with photos and the next message, on a ${name}`, async () => {
       const context = await browser.another({ viewport: { width, height }, locale: 'en-GB' });
       const page = await context.newPage();
@@ -97,7 +98,9 @@ describe('webmail in a browser', () => {
       const id = await stage.send({ to: [address], subject: 'The contract', body: 'Clause seven is new.' });
       await page.goto(await linkOf(address, 1));
       await look('sign-in');
-      await page.getByLabel('Password', { exact: true }).fill(passwordIn(await stage.noticeAbout(id)));
+      await page
+        .getByLabel('Password', { exact: true })
+        .fill(extractWebmailPassword(await stage.noticeAbout(id)));
       await page.getByRole('button', { name: 'Open message' }).click();
       await page.locator('#again').waitFor();
       await look('own-password');

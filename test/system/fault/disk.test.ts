@@ -76,7 +76,7 @@ describe('the system calls before the 250', () => {
   it('sync the data, rename the file and sync the folder', async () => {
     const running = await runGateway();
     gateway = running;
-    await running.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
     await accepted(running, 'before');
     const supervisor = running.process().pid!;
     const receive = childrenOf(supervisor).find(({ name }) => name === 'receive')!;
@@ -122,7 +122,7 @@ describe('a sync of the spool fails', () => {
     it(`in ${where}: replies 4xx and reports unhealthy until a restart, and delivers what it accepted`, async () => {
       const running = await runGateway();
       gateway = running;
-      await running.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+      await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
       await accepted(running, 'before');
       await arrived(running, 'before');
       await until(
@@ -175,7 +175,7 @@ describe('the file system of the data folder is full', () => {
     disk = smallDisk(folder, DISK_MB);
     const running = await runGateway({ receive: { freeBytesMin: 1024 * 1024 } }, disk.mount);
     gateway = running;
-    await running.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await running.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
     await accepted(running, 'before');
     await arrived(running, 'before');
     disk.fill();

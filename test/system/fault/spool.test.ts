@@ -19,7 +19,7 @@ import {
   endAllChildren,
 } from '../../support/node/mail/receive/child-receive.ts';
 import { type SpoolFolder, spoolFolder } from '../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const RUNS = Number(process.env.SEALGATE_FAULT_RUNS ?? 6);
 const CONNECTIONS = 8;
@@ -38,29 +38,29 @@ const strace = (...rules: string[]): string[] => [
 
 after(endAllChildren);
 
-async function send(talk: SmtpTalk, id: string, bodyBytes = 200): Promise<string | null> {
-  talk.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\n');
+async function send(smtp: RawSmtpClient, id: string, bodyBytes = 200): Promise<string | null> {
+  smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\n');
   for (let i = 0; i < 3; i += 1) {
-    const answer = await talk.answer();
+    const answer = await smtp.answer();
     if (answer === null || answer.code >= 400) return answer?.lines[0] ?? null;
   }
-  talk.raw(`X-Id: ${id}\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(bodyBytes / 100)}.\r\n`);
-  return (await talk.answer())?.lines[0] ?? null;
+  smtp.raw(`X-Id: ${id}\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(bodyBytes / 100)}.\r\n`);
+  return (await smtp.answer())?.lines[0] ?? null;
 }
 
 /** Sends over several connections until the process is gone. Returns the IDs of all messages that got a 250. */
 async function load(receive: ChildReceive, run: number, onAck: (count: number) => void): Promise<string[]> {
   const acknowledged: string[] = [];
   const connections = Array.from({ length: CONNECTIONS }, async (_, connection) => {
-    const talk = await SmtpTalk.greeted(receive.port);
+    const smtp = await RawSmtpClient.greeted(receive.port);
     for (let n = 0; ; n += 1) {
       const id = `<${run}-${connection}-${n}>`;
-      const answer = await send(talk, id, n % 10 === 9 ? 400_000 : 200);
+      const answer = await send(smtp, id, n % 10 === 9 ? 400_000 : 200);
       if (!answer?.startsWith('250')) break;
       acknowledged.push(id);
       onAck(acknowledged.length);
     }
-    talk.close();
+    smtp.close();
   });
   await Promise.allSettled(connections);
   await receive.gone;
@@ -130,10 +130,10 @@ describe('the power fails right after the 250', () => {
       try {
         const folder = spoolFolder(disk.mount);
         const receive = await childReceive(folder);
-        const talk = await SmtpTalk.greeted(receive.port);
-        assert.match((await send(talk, 'last', bodyBytes))!, /^250 /);
+        const smtp = await RawSmtpClient.greeted(receive.port);
+        assert.match((await send(smtp, 'last', bodyBytes))!, /^250 /);
         await receive.end('SIGKILL');
-        talk.close();
+        smtp.close();
         disk.cutPower();
         const mails = await folder.mails();
         assert.equal(mails.length, 1);
@@ -149,14 +149,14 @@ describe('the sync service is down', () => {
   it('defers every message, and accepts again once the service is back', async (t) => {
     const folder = spoolFolder();
     const receive = await childReceive(folder);
-    const talk = await SmtpTalk.greeted(receive.port);
+    const smtp = await RawSmtpClient.greeted(receive.port);
     await receive.syncService.stop();
-    assert.match((await send(talk, 'first'))!, /^451 /);
+    assert.match((await send(smtp, 'first'))!, /^451 /);
 
     const watcher = watch(folder.layout.spoolReady);
     t.after(() => watcher.close());
     const firstChange = once(watcher, 'change');
-    for (const bodyBytes of [200, 400_000]) assert.match((await send(talk, 'retry', bodyBytes))!, /^451 /);
+    for (const bodyBytes of [200, 400_000]) assert.match((await send(smtp, 'retry', bodyBytes))!, /^451 /);
     assert.deepEqual(readdirSync(folder.layout.spoolReady), []);
     writeFileSync(join(folder.layout.spoolReady, 'marker'), '');
     assert.equal((await firstChange)[1], 'marker', 'a retry must never become visible to protect');
@@ -164,9 +164,9 @@ describe('the sync service is down', () => {
 
     const restarted = await startSyncService(folder.root);
     t.after(() => restarted.stop());
-    assert.match((await send(talk, 'later'))!, /^250 /);
+    assert.match((await send(smtp, 'later'))!, /^250 /);
     assert.equal((await folder.mails()).length, 1);
-    talk.close();
+    smtp.close();
     await receive.end('SIGTERM');
     folder.remove();
   });
@@ -178,16 +178,16 @@ describe('a sync fails', () => {
       const folder = spoolFolder();
       const rule = `${which}:error=EIO:when=2`; // The third sync would succeed, but must not be trusted.
       const receive = await childReceive(folder, { before: strace(rule), threads: 1 });
-      const talk = await SmtpTalk.greeted(receive.port);
-      const other = await SmtpTalk.greeted(receive.port);
+      const smtp = await RawSmtpClient.greeted(receive.port);
+      const other = await RawSmtpClient.greeted(receive.port);
       await other.envelope();
       const bodyBytes = which === 'fdatasync' ? 400_000 : 200; // Only a streamed message is synced by this call.
-      assert.match((await send(talk, 'first', bodyBytes))!, /^250 /);
-      assert.match((await send(talk, 'second', bodyBytes))!, /^451 4\.3\.0 /);
-      await talk.says('MAIL FROM:<a@sender.example>', '451 4.3.0');
+      assert.match((await send(smtp, 'first', bodyBytes))!, /^250 /);
+      assert.match((await send(smtp, 'second', bodyBytes))!, /^451 4\.3\.0 /);
+      await smtp.says('MAIL FROM:<a@sender.example>', '451 4.3.0');
       other.raw('X-Id: other\r\n\r\n.\r\n');
       await other.expect('451 4.3.0');
-      const late = await SmtpTalk.to(receive.port);
+      const late = await RawSmtpClient.to(receive.port);
       await late.expect('421 4.3.2');
       assert.equal((await folder.mails()).length, 1);
       assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
@@ -196,7 +196,7 @@ describe('a sync fails', () => {
       );
       const state = JSON.parse(readFileSync(join(folder.layout.trace, 'receive.state.json'), 'utf8'));
       assert.equal(state.state, 'broken');
-      for (const session of [talk, other, late]) session.close();
+      for (const session of [smtp, other, late]) session.close();
       await receive.end('SIGTERM');
       folder.remove();
     });
@@ -210,15 +210,15 @@ describe('no space', () => {
       before: strace('pwrite64:error=ENOSPC:when=3', 'pwritev:error=ENOSPC:when=1'),
       threads: 1,
     });
-    const talk = await SmtpTalk.greeted(receive.port);
+    const smtp = await RawSmtpClient.greeted(receive.port);
     const answers: string[] = [];
-    for (let i = 0; i < 6; i += 1) answers.push((await send(talk, `m${i}`))!.slice(0, 9));
+    for (let i = 0; i < 6; i += 1) answers.push((await send(smtp, `m${i}`))!.slice(0, 9));
     assert.equal(answers.filter((answer) => answer === '452 4.3.1').length, 1);
     assert.equal(answers.filter((answer) => answer.startsWith('250')).length, 5);
-    assert.match((await send(talk, 'streamed', 400_000))!, /^452 4\.3\.1 /);
+    assert.match((await send(smtp, 'streamed', 400_000))!, /^452 4\.3\.1 /);
     assert.equal((await folder.mails()).length, 5);
     assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
-    talk.close();
+    smtp.close();
     await receive.end('SIGTERM');
     folder.remove();
   });
@@ -229,16 +229,16 @@ describe('no space', () => {
     try {
       const folder = spoolFolder(disk.mount);
       const receive = await childReceive(folder);
-      const talk = await SmtpTalk.greeted(receive.port);
-      assert.match((await send(talk, 'small'))!, /^250 /);
+      const smtp = await RawSmtpClient.greeted(receive.port);
+      assert.match((await send(smtp, 'small'))!, /^250 /);
       disk.fill();
-      assert.match((await send(talk, 'large', 5_000_000))!, /^452 4\.3\.1 /);
-      assert.match((await send(talk, 'small again', 100_000))!, /^452 4\.3\.1 /);
+      assert.match((await send(smtp, 'large', 5_000_000))!, /^452 4\.3\.1 /);
+      assert.match((await send(smtp, 'small again', 100_000))!, /^452 4\.3\.1 /);
       assert.deepEqual(readdirSync(folder.layout.spoolIncoming), []);
       disk.empty();
-      assert.match((await send(talk, 'large', 5_000_000))!, /^250 /);
+      assert.match((await send(smtp, 'large', 5_000_000))!, /^250 /);
       assert.equal((await folder.mails()).length, 2);
-      talk.close();
+      smtp.close();
       await receive.end('SIGTERM');
     } finally {
       disk.remove();
@@ -248,9 +248,9 @@ describe('no space', () => {
   it('less space than the reserve: rejected in the greeting', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder, { freeBytesMin: Number.MAX_SAFE_INTEGER });
-    const talk = await SmtpTalk.to(receive.port);
-    await talk.expect('421 4.3.1');
-    talk.close();
+    const smtp = await RawSmtpClient.to(receive.port);
+    await smtp.expect('421 4.3.1');
+    smtp.close();
     await receive.end('SIGTERM');
     folder.remove();
   });
@@ -260,21 +260,21 @@ describe('the spool on disk', () => {
   it('reveals nothing of a message or its envelope', async () => {
     const folder = spoolFolder();
     const receive = await childReceive(folder);
-    const talk = await SmtpTalk.greeted(receive.port);
+    const smtp = await RawSmtpClient.greeted(receive.port);
     for (const repeats of [1, 50_000]) {
-      await talk.envelope('canary-sender@sender.example', 'canary-recipient@ours.example');
-      talk.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(repeats)}.\r\n`);
-      await talk.expect(250);
+      await smtp.envelope('canary-sender@sender.example', 'canary-recipient@ours.example');
+      smtp.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(repeats)}.\r\n`);
+      await smtp.expect(250);
     }
-    await talk.envelope();
-    talk.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(50_000)}`); // A streamed message that never ends.
+    await smtp.envelope();
+    smtp.raw(`Subject: canary-subject\r\n\r\n${'canary-body\r\n'.repeat(50_000)}`); // A streamed message that never ends.
     while (readdirSync(folder.layout.spoolIncoming).length === 0) await new Promise(setImmediate);
     const files = readdirSync(join(folder.root, 'spool'), { recursive: true, withFileTypes: true });
     const contents = files.filter((f) => f.isFile()).map((f) => readFileSync(join(f.parentPath, f.name)));
     assert.ok(contents.length >= 5);
     for (const content of contents) assert.ok(!content.includes('canary'));
     assert.ok(!receive.log.join('').includes('canary'));
-    talk.close();
+    smtp.close();
     await receive.end('SIGTERM');
     folder.remove();
   });

@@ -11,12 +11,12 @@ import { after, before, describe, it } from 'node:test';
 import type { IssuerOutcome, IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { BINDING } from '../../support/node/pki/ca/acme-accounts.ts';
 import type { ChallengeMail } from '../../support/node/pki/ca/acme-server.ts';
 import { type AcmeStage, acmeStage } from './acme-stage.ts';
@@ -34,7 +34,7 @@ before(async () => {
   gateway = await runGateway({ fetch });
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     reason: 'test',
@@ -61,15 +61,15 @@ const mailsTo = (address: string) =>
   gateway.delivered.filter(({ recipients }) => recipients.includes(address));
 async function trust(root: Buffer): Promise<void> {
   const file = { fileName: 'root.pem', base64: root.toString('base64'), reason: 'test' };
-  const { entries } = await gateway.admin.change<ImportReport>('certificates.import', file);
-  await gateway.admin.change('certificates.setTrust', {
+  const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
+  await gateway.admin.mutate('certificates.setTrust', {
     id: entries[0]?.id,
     trust: 'trusted',
     reason: 'test',
   });
 }
 const request = (address: string) =>
-  gateway.admin.change<IssuerOutcome>('issuers.request', { address, reason: 'test' });
+  gateway.admin.mutate<IssuerOutcome>('issuers.request', { address, reason: 'test' });
 
 describe('an ACME CA', () => {
   it('is connected from the command line, with an external account binding', async () => {
@@ -82,8 +82,8 @@ describe('an ACME CA', () => {
     const contract = ['--user', BINDING.id, '--password-file', file('mac-key', `${BINDING.macKey}\n`)];
     const server = ['--contact', 'postmaster@example.org', '--authority', file('tls.pem', trust)];
     const words = ['authorities', 'connect', 'example.org', url, '--protocol', 'acme'];
-    await good(run(...words, ...contract, ...server, '--reason', 'contract 12'));
-    assert.match(await good(run('authorities', 'connections')), /example\.org +acme +https:/);
+    await expectSuccess(run(...words, ...contract, ...server, '--reason', 'contract 12'));
+    assert.match(await expectSuccess(run('authorities', 'connections')), /example\.org +acme +https:/);
   });
 
   it('automatically certifies a user who signs, and the user never sees its messages', async () => {
@@ -160,7 +160,7 @@ describe('a challenge email', () => {
   });
 
   it('may be signed with S/MIME, including its header, and may lack Auto-Submitted', async () => {
-    const authority = opensslAuthority('Acme Mail');
+    const authority = opensslCa('Acme Mail');
     try {
       authority.issue('acme', stage.server.from);
       await trust(authority.root);

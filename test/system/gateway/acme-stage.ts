@@ -18,7 +18,7 @@ export interface AcmeStage {
   /** Challenges that were sent, in order. */
   readonly challenges: readonly ChallengeMail[];
   /** Overrides how later challenges are sent. Null sends each one once, signed. */
-  sendBy(way: ((mail: ChallengeMail) => Promise<void>) | null): void;
+  sendBy(transport: ((mail: ChallengeMail) => Promise<void>) | null): void;
   /** Builds a challenge as the CA does. `signedBy` signs with a different domain. */
   write(mail: ChallengeMail, signedBy?: string): Promise<Buffer>;
   deliver(mail: ChallengeMail, octets: Buffer): Promise<void>;
@@ -33,7 +33,7 @@ export async function acmeStage(gateway: () => Gateway): Promise<AcmeStage> {
   const zones = ['ca.example', 'other.example'].map((zone) => ({ zone, signed: false, records }));
   const resolver = await startResolver(zones);
   const challenges: ChallengeMail[] = [];
-  let way: ((mail: ChallengeMail) => Promise<void>) | null = null;
+  let transport: ((mail: ChallengeMail) => Promise<void>) | null = null;
 
   const write = async (mail: ChallengeMail, signedBy = 'ca.example'): Promise<Buffer> => {
     const transport = createTransport({ streamTransport: true, buffer: true, newline: 'windows' });
@@ -60,14 +60,14 @@ export async function acmeStage(gateway: () => Gateway): Promise<AcmeStage> {
       .arrival(mail.from, ({ text }) => text.includes(token))
       .then(({ text }) => server.receive(text));
     answered.catch(() => {}); // A failure here shows up as a certificate that never arrives.
-    void (way ?? (async (one) => deliver(one, await write(one))))(mail);
+    void (transport ?? (async (challenge) => deliver(challenge, await write(challenge))))(mail);
   });
   return {
     server,
     resolver,
     challenges,
     sendBy(next) {
-      way = next;
+      transport = next;
     },
     write,
     deliver,

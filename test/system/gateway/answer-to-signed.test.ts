@@ -15,11 +15,7 @@ import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import {
-  type OpensslAuthority,
-  opensslAuthority,
-  type SignedMail,
-} from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa, type SignedMail } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -28,22 +24,22 @@ import { until } from '../../support/gateway/until.ts';
 const alice = 'alice@example.org';
 const KEPT_MS = 30_000;
 let gateway: Gateway;
-let trusted: OpensslAuthority;
-let unknown: OpensslAuthority;
+let trusted: OpensslCa;
+let unknown: OpensslCa;
 
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  trusted = opensslAuthority('Trusted');
-  unknown = opensslAuthority('Unknown');
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  trusted = opensslCa('Trusted');
+  unknown = opensslCa('Unknown');
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
     base64: trusted.root.toString('base64'),
     password: '',
     reason: 'test',
   });
   const id = report.entries[0]?.id;
-  await gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+  await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -52,7 +48,7 @@ after(async () => {
 });
 
 async function comesIn(
-  authority: OpensslAuthority,
+  authority: OpensslCa,
   mail: Omit<SignedMail, 'to'>,
   change = (text: string): string => text,
 ): Promise<CapturedMail> {
@@ -74,7 +70,7 @@ async function kept(address: string, count = 1): Promise<readonly CertificateRow
 }
 
 const trust = (id: string | undefined): Promise<unknown> =>
-  gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+  gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 
 /** The overview's alert about keys that await a trust decision. */
 async function undecided(): Promise<Alert['facts'] | null> {
@@ -150,7 +146,7 @@ describe('the reply to a signed message', () => {
 });
 
 async function imported(fileName: string, pem: Buffer): Promise<string> {
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName,
     base64: pem.toString('base64'),
     password: '',
@@ -269,7 +265,7 @@ describe('an address that no certificate names', () => {
   it('uses the certificate of the untagged address, as long as the domain has tags', async () => {
     assert.match(trusted.decrypted('bob', (await answerTo('bob+orders@partner.example')).raw), /the answer/);
     const tags = (mark: string) =>
-      gateway.admin.change('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
+      gateway.admin.mutate('certificates.chooseTagMark', { domain: 'partner.example', mark, reason: 'test' });
     await tags('none');
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <tag@example.org>\r\n\r\ntagged\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['bob+orders@partner.example'], mail });
@@ -298,7 +294,7 @@ describe('an address that no certificate names', () => {
       ['company.example', 'anna@company.example'],
       ['sales@shop.example', 'sales@shop.example'],
     ] as const) {
-      await gateway.admin.change('certificates.assign', { id, to, reason: 'their gateway has one for all' });
+      await gateway.admin.mutate('certificates.assign', { id, to, reason: 'their gateway has one for all' });
       assert.match(trusted.decrypted('company', (await answerTo(address)).raw), /the answer/);
     }
     const { reach } = await gateway.admin.query<CertificateDetail>('certificates.get', { id });
@@ -307,7 +303,7 @@ describe('an address that no certificate names', () => {
     trusted.issue('joan', 'joan@company.example');
     await imported('joan.pem', trusted.run(['x509', '-in', 'joan.pem']));
     assert.match(trusted.decrypted('joan', (await answerTo('joan@company.example')).raw), /the answer/);
-    await gateway.admin.change('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
+    await gateway.admin.mutate('certificates.unassign', { id, to: 'sales@shop.example', reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nMessage-ID: <gone@example.org>\r\n\r\ngone\r\n`;
     await submit(gateway.insidePort, { from: alice, to: ['sales@shop.example'], mail });
     await gateway.arrival(alice, (m) => m.text.includes('In-Reply-To: <gone@example.org>'));

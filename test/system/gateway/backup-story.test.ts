@@ -25,9 +25,9 @@ import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { backupName, readBackupName } from '#node/admin/backup/format/backup-name.ts';
-import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { formatBackupName, parseBackupName } from '#node/admin/backup/format/backup-name.ts';
+import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
 import type { BackupState } from '#node/admin/features/system/backup/backup-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
@@ -64,7 +64,7 @@ function cli(...words: string[]): Promise<{ code: number; text: string }> {
 }
 
 const state = (): Promise<BackupState> => gateway.admin.query('backups.state');
-const alarms = async (): Promise<string[]> =>
+const listAlerts = async (): Promise<string[]> =>
   (await gateway.admin.query<{ alarms: { code: string }[] }>('status.overview')).alarms.map(
     ({ code }) => code,
   );
@@ -79,18 +79,18 @@ const send = (to: string): Promise<string> =>
 
 async function publishRules(): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book = DEFAULT_RULE_SET;
+  const ruleSet = DEFAULT_RULE_SET;
   const plain = {
     name: 'plain',
     when: { recipient: '*@down.example' },
     passes: [{ actions: [{ do: 'nothing' }] }],
   };
   const rule = { name: 'board', when: { recipient: 'board@*' }, passes: [{ actions: [{ do: 'hold' }] }] };
-  await gateway.admin.change('policy.saveDraft', {
-    book: { ...book, rules: [rule, plain, ...book.rules] },
+  await gateway.admin.mutate('policy.saveDraft', {
+    book: { ...ruleSet, rules: [rule, plain, ...ruleSet.rules] },
     version,
   });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'canary-reason' });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'canary-reason' });
 }
 
 before(async () => {
@@ -153,10 +153,10 @@ describe('a running gateway', () => {
   });
 
   it('removes its old backups after a successful new one, but keeps the last three', async () => {
-    const { node } = readBackupName((await state()).runs[0]?.name ?? '')!;
-    const old = [40, 50].map((days) => backupName(node, Date.now() - days * DAY_MS));
-    const other = backupName('gateway-2-00000000', 0);
-    const store = s3 ? s3Store(s3.access, new AbortController().signal) : folderStore(files);
+    const { node } = parseBackupName((await state()).runs[0]?.name ?? '')!;
+    const old = [40, 50].map((days) => formatBackupName(node, Date.now() - days * DAY_MS));
+    const other = formatBackupName('gateway-2-00000000', 0);
+    const store = s3 ? createS3Store(s3.access, new AbortController().signal) : createFolderStore(files);
     for (const name of [...old, other]) await store.put(name, Readable.from([Buffer.from('old')]));
     const made = await cli('backup', 'now', '--reason', 'before the move');
     assert.equal(made.code, 0, made.text);
@@ -188,11 +188,11 @@ describe('a running gateway', () => {
     mkdirSync(away);
     const { plan } = await state();
     const target = { kind: 'folder', path: away };
-    await gateway.admin.change('backups.set', { ...plan, target, everyHours: 0, reason: 'another disk' });
+    await gateway.admin.mutate('backups.set', { ...plan, target, everyHours: 0, reason: 'another disk' });
     rmSync(away, { recursive: true });
-    assert.ok(!(await alarms()).includes('backup-failed'));
-    await gateway.admin.change('backups.start', { reason: 'test' });
-    await soon(async () => (await alarms()).includes('backup-failed'));
+    assert.ok(!(await listAlerts()).includes('backup-failed'));
+    await gateway.admin.mutate('backups.start', { reason: 'test' });
+    await soon(async () => (await listAlerts()).includes('backup-failed'));
     assert.match(JSON.stringify((await state()).failed?.end), /Create the folder, or mount it/);
   });
 
@@ -284,7 +284,7 @@ describe('a restore', () => {
   it('is recorded in the log, and the backup plan continues', async () => {
     await soon(async () => (await state()).runs.some(({ end }) => end?.outcome === 'restored'));
     assert.deepEqual(
-      (await alarms()).filter((code) => code.startsWith('backup')),
+      (await listAlerts()).filter((code) => code.startsWith('backup')),
       [],
     );
     assert.notEqual((await state()).nextAtMs, null);

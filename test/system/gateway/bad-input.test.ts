@@ -35,7 +35,7 @@ after(() => stage?.remove());
 
 function importFile(fileName: string, file: Buffer, password = ''): Promise<ImportReport> {
   const base64 = file.toString('base64');
-  return stage.gateway.admin.change('certificates.import', { fileName, base64, password, reason: 'test' });
+  return stage.gateway.admin.mutate('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
 const run = (...args: string[]): Buffer => stage.partner.run(args);
@@ -239,11 +239,11 @@ describe('a message that no rule matches', () => {
         passes: [{ actions: [{ do: 'decrypt' }, { do: 'verify', tagSubject: false }] }],
       },
     ];
-    await admin.change('policy.saveDraft', {
+    await admin.mutate('policy.saveDraft', {
       book: { version: 1, commands: {}, rules },
       version: await version(),
     });
-    await admin.change('policy.publish', { version: await version(), reason: 'test' });
+    await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
     const mail = `From: ${alice}\r\nTo: ${bob}\r\nSubject: no rule\r\nMessage-ID: <norule@example.org>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nwithout a rule\r\n`;
     await submit(stage.gateway.insidePort, { from: alice, to: [bob], mail });
     const returned = await stage.gateway.arrival(alice, (m) => m.text.includes('norule@example.org'));

@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -70,11 +70,11 @@ before(async () => {
   ports = { portal, acme, challenge, webmail: Number(new URL(dmz.url).port) };
   for (const domain of ['example.org', 'kern.example']) await addOurDomain(gateway, domain);
   await when(async () => dmz.output().includes('SGW1.'));
-  await gateway.admin.change('webmail.addServer', {
+  await gateway.admin.mutate('webmail.addServer', {
     name: 'dmz',
     token: /SGW1\.\S+/.exec(dmz.output())?.[0],
   });
-  await gateway.admin.change('webmail.setPolicy', { policy: { url: `https://${COMMON}/` }, reason: 'test' });
+  await gateway.admin.mutate('webmail.setPolicy', { policy: { url: `https://${COMMON}/` }, reason: 'test' });
   const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'back-to-sender' };
   await pdfStage(gateway).publish([
     { name: 'all', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
@@ -125,7 +125,7 @@ it("links to the sender's host name, which shows that domain's branding", async 
     });
     const notification = (await gateway.arrival(to)).text;
     assert.ok(
-      unquoted(notification).includes(`https://${host}/`) && notification.length < 50_000,
+      decodeQuotedPrintable(notification).includes(`https://${host}/`) && notification.length < 50_000,
       notification,
     );
   }
@@ -146,7 +146,7 @@ it('sends a test of an unsaved text', async () => {
     'de',
   ];
   await sealgate('notices', 'test', ...sample, '--to', 'tester@client.example');
-  const mail = unquoted((await gateway.arrival('tester@client.example')).text);
+  const mail = decodeQuotedPrintable((await gateway.arrival('tester@client.example')).text);
   for (const part of [
     'Subject: [Test] Post von Kanzlei Kern',
     '<postmaster@kern.example>',
@@ -192,7 +192,7 @@ it('obtains a certificate by ACME, with the webmail server answering the challen
 
 it('returns to the default certificate when that of the name is removed', async () => {
   for (const server of ['portal', 'webmail'] as const) {
-    await gateway.admin.change('serverCertificates.remove', { server, host: OWN, shared: true });
+    await gateway.admin.mutate('serverCertificates.remove', { server, host: OWN, shared: true });
     await when(async () => (await visit(server, OWN)).subject === 'CN=server');
   }
   assert.deepEqual(
@@ -215,7 +215,7 @@ for (const method of ['webmail', 'pdf']) {
       await submit(gateway.insidePort, { from, to: [to], mail });
       const arrived = await gateway.arrival(to, (candidate) => !seen.has(candidate));
       seen.add(arrived);
-      return /<html lang="(\w+)">/.exec(unquoted(arrived.text))?.[1];
+      return /<html lang="(\w+)">/.exec(decodeQuotedPrintable(arrived.text))?.[1];
     }
     await assert.rejects(sealgate('users', 'language', to, 'fr'), /no webmail account or PDF password/);
     assert.equal(await languageAfter('nl-BE'), 'nl');

@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -24,7 +24,7 @@ const clear = (deliverTo?: string) => ({
   actions: [{ do: 'nothing' as const }],
   ...(deliverTo !== undefined && { deliverTo }),
 });
-const BOOK: RuleSet = {
+const RULE_SET: RuleSet = {
   version: 1,
   commands: {},
   rules: [
@@ -49,10 +49,10 @@ before(async () => {
   gateway = await runGateway({
     send: { routes: [{ domain: 'down.example', host: '127.0.0.1', port, tls: 'none' }] },
   });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.saveDraft', { book: BOOK, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 });
 after(() => gateway?.remove());
 
@@ -68,8 +68,8 @@ const send = (to: string): Promise<string> =>
     to: [to],
     mail: `From: ${ann}\r\nTo: ${to}\r\nSubject: x\r\n\r\nhello\r\n`,
   });
-const story = async (id: string): Promise<NonNullable<MailStory['mail']>> => {
-  const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId: id });
+const story = async (id: string): Promise<NonNullable<MessageTraceResult['mail']>> => {
+  const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id });
   assert.ok(mail, id);
   return mail;
 };
@@ -88,15 +88,16 @@ const queued = (to: string): Promise<QueueRow> =>
       (row) => !row.isUnprocessed && row.recipients.includes(to),
     ),
   );
-const held = (to: string, reason = ''): Promise<HeldRow> =>
+const waitForQuarantined = (to: string, reason = ''): Promise<QuarantineRow> =>
   found(async () =>
-    (await gateway.admin.query<HeldRow[]>('queue.held')).find(
+    (await gateway.admin.query<QuarantineRow[]>('queue.held')).find(
       (row) => row.recipients.includes(to) && row.reason.includes(reason),
     ),
   );
 const becomes = (id: string, state: string): Promise<void> =>
   until(
-    async () => (await gateway.admin.query<MailStory>('mails.get', { spoolId: id })).mail?.state === state,
+    async () =>
+      (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id })).mail?.state === state,
     WAIT_MS,
     () => `not ${state}`,
   );
@@ -133,29 +134,29 @@ describe('a queued message', () => {
 
   it('is left alone if the ID is ambiguous, and the candidates are listed', async () => {
     await send('two@down.example');
-    const [one, two] = [await queued('two@down.example'), await queued('copy@down.example')];
-    assert.equal(one.spoolId, two.spoolId);
-    const end = await sealgate('queue', 'delete', one.spoolId, '--reason', 'test');
+    const [first, second] = [await queued('two@down.example'), await queued('copy@down.example')];
+    assert.equal(first.spoolId, second.spoolId);
+    const end = await sealgate('queue', 'delete', first.spoolId, '--reason', 'test');
     assert.equal(end.code, 1);
-    for (const text of [one.queueId, two.queueId, 'copy@down.example'])
+    for (const text of [first.queueId, second.queueId, 'copy@down.example'])
       assert.ok(end.err.includes(text), end.err);
     // The prefix that all of this gateway's IDs share never selects a message, even if there is only one.
-    await done('queue', 'delete', two.queueId, '--reason', 'test');
+    await done('queue', 'delete', second.queueId, '--reason', 'test');
     await until(
       async () => (await gateway.admin.query<QueueRow[]>('queue.list')).length === 1,
       WAIT_MS,
       () => 'still there',
     );
-    for (const id of ['test-gateway', one.spoolId.slice(0, one.spoolId.lastIndexOf('.') + 1)])
+    for (const id of ['test-gateway', first.spoolId.slice(0, first.spoolId.lastIndexOf('.') + 1)])
       assert.match((await sealgate('queue', 'delete', id, '--reason', 'test')).err, /not in the queue/);
-    await done('queue', 'delete', one.spoolId, '--reason', 'test');
+    await done('queue', 'delete', first.spoolId, '--reason', 'test');
   });
 });
 
 describe('a message quarantined by a rule', () => {
   it('is deleted by its trace ID, and the trace records that', async () => {
     await send('held@partner.example');
-    const { spoolId } = await held('held@partner.example');
+    const { spoolId } = await waitForQuarantined('held@partner.example');
     await done('queue', 'drop', spoolId, '--reason', 'not for him');
     await becomes(spoolId, 'deleted');
     assert.match(await done('trace', spoolId), /deleted by the command line: not for him/);
@@ -165,7 +166,7 @@ describe('a message quarantined by a rule', () => {
   it('is released past that rule only, so later rules still quarantine or encrypt it', async () => {
     const to = 'heldtwice@partner.example';
     await send(to);
-    const { spoolId, rule } = await held(to, 'held by rule');
+    const { spoolId, rule } = await waitForQuarantined(to, 'held by rule');
     assert.equal(rule, 'boss reads it');
     await becomes(spoolId, 'held');
     const { decision } = await story(spoolId);
@@ -178,13 +179,13 @@ describe('a message quarantined by a rule', () => {
       WAIT_MS,
       () => 'not decided anew',
     );
-    await held(to, 'held by rule');
+    await waitForQuarantined(to, 'held by rule');
     assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule')).code, 2);
     assert.match(
       (await release('--past-rule', '--reason', 'boss says yes')).err,
       /Still quarantined by the rule/,
     );
-    await held(to, 'for the lawyer');
+    await waitForQuarantined(to, 'for the lawyer');
     await done('queue', 'release', spoolId, '--past-rule', '--reason', 'lawyer says yes');
     await gateway.arrival(to);
     assert.match(
@@ -199,13 +200,13 @@ describe('a message quarantined by a rule', () => {
     const keyless = await sealgate(
       'queue',
       'release',
-      (await held(secret)).spoolId,
+      (await waitForQuarantined(secret)).spoolId,
       '--past-rule',
       '--reason',
       'yes',
     );
     assert.match(keyless.err, /^Still quarantined: /);
-    const waits = await held(secret, 'recipient-key-missing');
+    const waits = await waitForQuarantined(secret, 'recipient-key-missing');
     assert.equal(waits.rule, null);
     const end = await sealgate('queue', 'release', waits.holdId, '--past-rule', '--reason', 'out with it');
     assert.match(end.err, /no rule or finding that can be skipped/);
@@ -213,9 +214,9 @@ describe('a message quarantined by a rule', () => {
 
   it('stays quarantined if no other rule says how to deliver it', async () => {
     await send('heldlast@partner.example');
-    const { spoolId } = await held('heldlast@partner.example');
+    const { spoolId } = await waitForQuarantined('heldlast@partner.example');
     assert.equal((await sealgate('queue', 'release', spoolId, '--past-rule', '--reason', 'yes')).code, 1);
-    await held('heldlast@partner.example', 'no other rule matches');
+    await waitForQuarantined('heldlast@partner.example', 'no other rule matches');
     assert.ok(!gateway.delivered.some(({ recipients }) => /heldlast|heldsecret/.test(recipients.join())));
   });
 
@@ -223,17 +224,17 @@ describe('a message quarantined by a rule', () => {
     const to = 'heldsecret@relaxed.example';
     const publish = async (rules: RuleSet['rules']): Promise<void> => {
       const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-      await gateway.admin.change('policy.saveDraft', { book: { ...BOOK, rules }, version });
+      await gateway.admin.mutate('policy.saveDraft', { book: { ...RULE_SET, rules }, version });
       await done('policy', 'publish', '--reason', 'test');
     };
-    await publish(BOOK.rules.slice(-2));
+    await publish(RULE_SET.rules.slice(-2));
     await send(to);
-    const { spoolId } = await held(to, 'recipient-key-missing');
-    await publish(BOOK.rules.slice(-1));
+    const { spoolId } = await waitForQuarantined(to, 'recipient-key-missing');
+    await publish(RULE_SET.rules.slice(-1));
     const release = ['quarantine', 'release', spoolId, '--reason', 'relaxed'];
     assert.match((await sealgate(...release)).err, /originally required.*may be sent unencrypted/);
     await done(...release, '--skip-rule');
     await gateway.arrival(to);
-    await publish(BOOK.rules);
+    await publish(RULE_SET.rules);
   });
 });

@@ -11,7 +11,7 @@ import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/au
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -20,25 +20,25 @@ import { until } from '../../support/gateway/until.ts';
 const alice = 'alice@example.org';
 const paul = 'paul@partner.example';
 let gateway: Gateway;
-let trusted: OpensslAuthority;
-let unknown: OpensslAuthority;
+let trusted: OpensslCa;
+let unknown: OpensslCa;
 let partner: GnupgPartner;
 
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
-  trusted = opensslAuthority('Trusted');
-  unknown = opensslAuthority('Unknown');
+  trusted = opensslCa('Trusted');
+  unknown = opensslCa('Unknown');
   partner = gnupgPartner(paul);
   for (const authority of [trusted, unknown]) authority.issue('paul', paul);
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
     base64: trusted.root.toString('base64'),
     password: '',
     reason: 'test',
   });
   const id = report.entries[0]?.id;
-  await gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+  await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -49,12 +49,12 @@ after(async () => {
 
 async function detach(detachKeys: boolean): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book = { ...DEFAULT_RULE_SET, detachKeys };
-  await gateway.admin.change('policy.saveDraft', { book, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  const ruleSet = { ...DEFAULT_RULE_SET, detachKeys };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
-const certificateOf = ({ run }: OpensslAuthority, name: string): Buffer =>
+const certificateOf = ({ run }: OpensslCa, name: string): Buffer =>
   run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
 
 const attached = (name: string, type: string, octets: Buffer): string =>
@@ -136,7 +136,7 @@ describe('a CA that arrived with signed mail', () => {
   const undecided = (): Promise<readonly UndecidedAuthority[]> =>
     gateway.admin.query('authorities.undecided');
 
-  async function signed(by: OpensslAuthority, subject: string): Promise<string> {
+  async function signed(by: OpensslCa, subject: string): Promise<string> {
     const mail = by.signedMail({ by: 'paul', from: paul, to: alice, subject });
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
     return reportOf(await gateway.arrival(alice, ({ text }) => text.includes(` ${subject}\r\n`)));
@@ -162,36 +162,36 @@ describe('a CA that arrived with signed mail', () => {
     await signed(unknown, 'of-unknown-2');
     const { id, addresses } = await seen('CN=Issuing, O=Unknown', 2);
     assert.deepEqual(addresses, [paul]);
-    await gateway.admin.change('authorities.decide', { id, trust: 'trusted', reason: 'known' });
+    await gateway.admin.mutate('authorities.decide', { id, trust: 'trusted', reason: 'known' });
     assert.deepEqual(await undecided(), []);
     assert.match(await signed(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
   });
 
   it('is no longer offered once its root is trusted', async (t) => {
-    const rooted = opensslAuthority('Rooted');
+    const rooted = opensslCa('Rooted');
     t.after(() => rooted.remove());
     rooted.issue('paul', paul);
     await signed(rooted, 'of-rooted');
     await seen('CN=Issuing, O=Rooted', 1);
     const root = { fileName: 'r.pem', base64: rooted.root.toString('base64'), reason: 'test' };
-    const { entries } = await gateway.admin.change<ImportReport>('certificates.import', root);
+    const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', root);
     await seen('CN=Issuing, O=Rooted', 1);
     const trust = { id: entries[0]?.id, trust: 'trusted', reason: 'test' };
-    await gateway.admin.change('certificates.setTrust', trust);
+    await gateway.admin.mutate('certificates.setTrust', trust);
     assert.deepEqual(await undecided(), []);
   });
 
   it('is not offered again once rejected, and vouches for nobody even under a trusted root', async () => {
-    const other = opensslAuthority('Other');
+    const other = opensslCa('Other');
     try {
       other.issue('paul', paul);
       await signed(other, 'of-other-1');
       const { id } = await seen('CN=Issuing, O=Other', 1);
-      await gateway.admin.change('authorities.decide', { id, trust: 'distrusted', reason: 'unknown' });
+      await gateway.admin.mutate('authorities.decide', { id, trust: 'distrusted', reason: 'unknown' });
       const root = { fileName: 'r.pem', base64: other.root.toString('base64'), password: '', reason: 'test' };
-      const { entries } = await gateway.admin.change<ImportReport>('certificates.import', root);
+      const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', root);
       const trust = { id: entries[0]?.id, trust: 'trusted', reason: 'test' };
-      await gateway.admin.change('certificates.setTrust', trust);
+      await gateway.admin.mutate('certificates.setTrust', trust);
       assert.match(await signed(other, 'of-other-2'), /NOT valid: the signer is not trusted here/);
       assert.deepEqual(await undecided(), []);
     } finally {

@@ -16,7 +16,12 @@ import type { ImportReport } from '#node/admin/features/pki/certificates/certifi
 import { freePort } from '../../support/free-port.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { passwordIn, pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  extractText,
+  pdfPartner,
+} from '../../support/gateway/pdf-partner.ts';
 import { pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -48,7 +53,7 @@ before(async () => {
   const port = await freePort();
   portalUrl = `http://127.0.0.1:${port}`;
   stage = await threatStage({ portal: { port }, send: { routes, retryAfterMs: [300] } });
-  await stage.gateway.admin.change('people.addDomain', { domain: 'down.example', reason: 'test' });
+  await stage.gateway.admin.mutate('people.addDomain', { domain: 'down.example', reason: 'test' });
   gnupg = gnupgPartner('other@pgp.example');
   openssl = opensslPartner(dora);
 });
@@ -60,7 +65,7 @@ after(async () => {
 
 async function importFile(fileName: string, file: Buffer, password: string): Promise<ImportReport> {
   const base64 = file.toString('base64');
-  return stage.gateway.admin.change('certificates.import', { fileName, base64, password, reason: 'test' });
+  return stage.gateway.admin.mutate('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
 /** Registers the secret numbers of an RSA key, which appear in any encoding of it. */
@@ -212,7 +217,7 @@ describe('secrets that pass through the gateway', () => {
     );
     const exportPassword = planted('export-password');
     for (const { id, usage } of own.rows) {
-      const file = await stage.gateway.admin.change<{ base64: string }>('certificates.exportPrivate', {
+      const file = await stage.gateway.admin.mutate<{ base64: string }>('certificates.exportPrivate', {
         id,
         password: exportPassword,
         reason: 'test',
@@ -249,10 +254,10 @@ describe('secrets that pass through the gateway', () => {
     ]);
     const gina = 'gina@pdf.example';
     const id = await pdf.send({ to: [gina], subject: planted('pdf-subject'), body: planted('pdf-body') });
-    const made = passwordIn(await pdf.noticeAbout(id), gina);
+    const made = extractPdfPassword(await pdf.noticeAbout(id), gina);
     canaries.set('pdf-password', Buffer.from(made));
     const reader = pdfPartner();
-    const link = reader.link(pdfOf(await pdf.carrierFor(gina, id)), made).replace(PUBLIC, portalUrl);
+    const link = reader.link(extractPdf(await pdf.carrierFor(gina, id)), made).replace(PUBLIC, portalUrl);
     reader.remove();
     const post = (path: string, body: URLSearchParams | FormData, cookie = ''): Promise<Response> =>
       fetch(`${portalUrl}/${path}`, { method: 'POST', redirect: 'manual', headers: { cookie }, body });
@@ -260,7 +265,7 @@ describe('secrets that pass through the gateway', () => {
     const asked = await fetch(link, { method: 'POST', body: new URLSearchParams({ password: made }) });
     const pending = /name="pending" value="([^"]+)"/.exec(await asked.text())?.[1] ?? '';
     const code = /(\d{4} \d{4})/.exec(
-      textOf(await gateway.arrival(gina, (m) => !m.text.includes('application/pdf'))),
+      extractText(await gateway.arrival(gina, (m) => !m.text.includes('application/pdf'))),
     )?.[1];
     const signedIn = await post('code', new URLSearchParams({ pending, code: code ?? '' }));
     const cookie = (signedIn.headers.get('set-cookie') ?? '').split(';')[0] ?? '';

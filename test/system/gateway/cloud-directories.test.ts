@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { stringify } from 'yaml';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import {
   ADMIN,
   CLIENT_ID,
@@ -26,7 +26,7 @@ before(async () => {
   cloud = await cloudDirectoryServer();
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
   run = cli('--config', gateway.settingsFile);
-  await good(run('domains', 'add', 'clinic.example', '--reason', 'a test'));
+  await expectSuccess(run('domains', 'add', 'clinic.example', '--reason', 'a test'));
   cloud.users = ['anna', 'bert', 'carl'].map((id) => ({ id, mail: `${id}@clinic.example` }));
   cloud.groups = ['anna', 'bert'].map((id) => ({ id: `g-${id}`, name: 'Board', members: [id] }));
 });
@@ -44,7 +44,7 @@ function saved(name: string, content: string | Buffer): string {
 it('Entra ID is connected, synchronised, and given a new secret before the old one expires', async () => {
   const soon = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
   const secret = () => saved('secret.txt', Buffer.from(`\ufeff${cloud.clientSecret}\r\n`, 'utf16le'));
-  await good(
+  await expectSuccess(
     run(
       ...['directories', 'add', 'office', 'entra', '--tenant', TENANT, '--client-id', CLIENT_ID],
       ...['--secret-file', secret(), '--secret-expires', soon, '--seats', 'Board'],
@@ -52,17 +52,17 @@ it('Entra ID is connected, synchronised, and given a new secret before the old o
     ),
   );
   assert.match(
-    await good(run('directories', 'test', 'office')),
+    await expectSuccess(run('directories', 'test', 'office')),
     /^Entra ID \(clinic\.onmicrosoft\.com\) +ok/,
   );
-  const synced = await good(run('directories', 'sync', 'office', '--yes'));
+  const synced = await expectSuccess(run('directories', 'sync', 'office', '--yes'));
   assert.match(synced, /Seats: 2 users; 2 new[\s\S]*Several groups.*\nwarning +Board/);
   assert.match((await run('status')).out, new RegExp(`secret of the directory office expires on ${soon}`));
 
   cloud.clientSecret = 'a~new.secret';
-  const updated = await good(run('directories', 'update', 'office', '--secret-file', secret()));
+  const updated = await expectSuccess(run('directories', 'update', 'office', '--secret-file', secret()));
   assert.match(updated, /for an alert before the secret expires/);
-  await good(run('directories', 'sync', 'office'));
+  await expectSuccess(run('directories', 'sync', 'office'));
   assert.match(
     (await run('directories', 'update', 'office', '--publish', 'yes')).err,
     /--publish.*only for LDAP/,
@@ -79,10 +79,13 @@ it('Google Workspace is connected from a file, whose export has no secret and ch
   };
   const refused = await apply({});
   assert.match(refused.out + refused.err, /secretFile: is missing/);
-  assert.match(await good(apply({ secretFile: 'key.json' })), /not read until you confirm/);
-  assert.match(await good(apply({ secretFile: 'key.json' })), /No change/);
-  assert.match(await good(run('directories', 'preview', 'lab')), /List lab people: 3 users/);
-  const exported = await good(run('apply', 'export'));
+  assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /not read until you confirm/);
+  assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /No change/);
+  assert.match(await expectSuccess(run('directories', 'preview', 'lab')), /List lab people: 3 users/);
+  const exported = await expectSuccess(run('apply', 'export'));
   assert.doesNotMatch(exported, /PRIVATE KEY|new\.secret/);
-  assert.match(await good(run('apply', '-f', saved('export.yaml', exported), '--prune')), /No change/);
+  assert.match(
+    await expectSuccess(run('apply', '-f', saved('export.yaml', exported), '--prune')),
+    /No change/,
+  );
 });

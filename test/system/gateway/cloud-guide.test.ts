@@ -11,14 +11,14 @@ import { after, before, describe, it } from 'node:test';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type CliEnd, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type CliRunResult, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { type CloudStage, CONTOSO, cloudStage, STRANGER } from './cloud/cloud-stage.ts';
 import type { Tenant } from './cloud/exchange-online.ts';
 
 const SOON_MS = 60_000;
 const ALICE = 'alice@contoso.example';
 const BOB = 'bob@partner.example';
-const WHY = ['--reason', 'a test'] as const;
+const REASON = ['--reason', 'a test'] as const;
 let stage: CloudStage;
 before(async () => {
   stage = await cloudStage();
@@ -38,8 +38,8 @@ const everyMail = (act: 'nothing' | 'backToSender'): Promise<void> =>
   ]);
 
 /** Repeats the command until its output matches. */
-async function says(expected: RegExp, ...words: string[]): Promise<CliEnd> {
-  let end: CliEnd | null = null;
+async function says(expected: RegExp, ...words: string[]): Promise<CliRunResult> {
+  let end: CliRunResult | null = null;
   await until(
     async () => {
       end = await sealgate(...words);
@@ -88,14 +88,14 @@ describe('a test bounce with a null sender', () => {
     const { key, cert } = stage.world.issue([CONTOSO.gatewayName]);
     const file = join(stage.gateway.folder, 'contoso.pem');
     writeFileSync(file, key + cert);
-    await good(sealgate('cloud', 'certificate', 'contoso', file));
+    await expectSuccess(sealgate('cloud', 'certificate', 'contoso', file));
     // The `send` process picks up the certificate a moment later.
     await says(/The cloud service accepted it/, 'cloud', 'bounce', 'contoso', 'out', BOB);
     assert.match(
-      await good(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)),
+      await expectSuccess(sealgate('cloud', 'bounce', 'contoso', 'in', ALICE)),
       /The cloud service accepted it/,
     );
-    await good(sealgate('cloud', 'return', 'contoso', 'on', ...WHY));
+    await expectSuccess(sealgate('cloud', 'return', 'contoso', 'on', ...REASON));
     let count = 0;
     const isOn = async (): Promise<boolean> => {
       if (givenBack('way-')) return true;

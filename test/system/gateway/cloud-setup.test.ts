@@ -13,11 +13,11 @@ import type { CloudServerRow } from '#node/admin/features/mail/cloud/cloud-servi
 import { exchangeTenant, type Tenant } from '../../support/domain/mail/cloud-setup/exchange-tenant.ts';
 import { runPowerShell } from '../../support/domain/mail/cloud-setup/powershell.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
 const NAME = 'office.gateway.example.org';
-const WHY = ['--reason', 'a test'] as const;
+const REASON = ['--reason', 'a test'] as const;
 let gateway: Gateway;
 before(async () => {
   gateway = await runGateway();
@@ -45,7 +45,7 @@ function identityFile(): string {
 
 async function script(what: 'connect' | 'undo'): Promise<string> {
   const out = inFolder(`${what}.ps1`);
-  await good(sealgate('cloud', 'script', 'office', what, '--out', out));
+  await expectSuccess(sealgate('cloud', 'script', 'office', what, '--out', out));
   assert.equal(statSync(out).mode & 0o777, 0o600);
   return readFileSync(out, 'utf8');
 }
@@ -54,7 +54,7 @@ describe('Exchange Online', () => {
   let tenant: Tenant;
 
   it("is added with Microsoft's default hosts for the domain", async () => {
-    const added = await good(
+    const added = await expectSuccess(
       sealgate(
         'cloud',
         'add',
@@ -86,9 +86,12 @@ describe('Exchange Online', () => {
   });
 
   it('gets a certificate, and a script that connects the tenant', async () => {
-    assert.match(await good(sealgate('cloud', 'certificate', 'office', identityFile())), new RegExp(NAME));
     assert.match(
-      await good(sealgate('cloud', 'steps', 'office')),
+      await expectSuccess(sealgate('cloud', 'certificate', 'office', identityFile())),
+      new RegExp(NAME),
+    );
+    assert.match(
+      await expectSuccess(sealgate('cloud', 'steps', 'office')),
       /x 2\. sealgate cloud set-certificate office/,
     );
     tenant = exchangeTenant(TENANT);
@@ -100,7 +103,7 @@ describe('Exchange Online', () => {
   });
 
   it('gets no mail returned to it before the tests have passed', async () => {
-    const refused = await sealgate('cloud', 'return', 'office', 'on', ...WHY);
+    const refused = await sealgate('cloud', 'return', 'office', 'on', ...REASON);
     assert.equal(refused.code, 1);
     assert.match(refused.err, /A test bounce must be delivered first/);
   });
@@ -109,27 +112,29 @@ describe('Exchange Online', () => {
     const wordThere = (): unknown =>
       tenant.rules.find(({ Name }) => Name === 'Sealgate office: out')?.ExceptIfHeaderContainsWords;
     const before = wordThere();
-    await good(sealgate('cloud', 'word', 'office', 'outgoing', ...WHY));
+    await expectSuccess(sealgate('cloud', 'word', 'office', 'outgoing', ...REASON));
     runPowerShell(await script('connect'), { switches: [], call: tenant.call });
     assert.notDeepEqual(wordThere(), before);
-    const again = await sealgate('cloud', 'word', 'office', 'outgoing', ...WHY);
+    const again = await sealgate('cloud', 'word', 'office', 'outgoing', ...REASON);
     assert.equal(again.code, 1, 'a third word would leave the rules with one that counts no more');
-    await good(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...WHY));
+    await expectSuccess(sealgate('cloud', 'drop-word', 'office', 'outgoing', ...REASON));
   });
 
   it('is disconnected without leaving anything behind', async () => {
     const ran = runPowerShell(await script('undo'), { switches: ['Finish'], call: tenant.call });
     assert.equal(ran.error, null);
     assert.deepEqual([tenant.outbound, tenant.inbound, tenant.rules, tenant.sealers], [[], [], [], []]);
-    await good(sealgate('cloud', 'remove', 'office', ...WHY));
-    assert.match(await good(sealgate('cloud')), /No cloud mail servers are configured/);
+    await expectSuccess(sealgate('cloud', 'remove', 'office', ...REASON));
+    assert.match(await expectSuccess(sealgate('cloud')), /No cloud mail servers are configured/);
   });
 });
 
 describe('Google Workspace', () => {
   it('gets the settings to enter, with its own secret token', async () => {
-    await good(sealgate('cloud', 'add', 'school', 'google', '--domains', 'school.example', '--mx', 'cloud'));
-    const steps = await good(sealgate('cloud', 'steps', 'school'));
+    await expectSuccess(
+      sealgate('cloud', 'add', 'school', 'google', '--domains', 'school.example', '--mx', 'cloud'),
+    );
+    const steps = await expectSuccess(sealgate('cloud', 'steps', 'school'));
     assert.equal(steps.match(/Account types to affect: Users, Groups and Unrecognized/g)?.length, 2);
     assert.match(steps, /Host name: gateway\.example\.org/);
     const [, inside] = /header: X-Sealgate-From-Inside\n.*value: ([a-z0-9]{32})/.exec(steps) ?? [];
@@ -143,9 +148,9 @@ describe('Google Workspace', () => {
     const password = inFolder('password');
     execFileSync('sh', ['-c', 'printf secret > password'], { cwd: gateway.folder });
     const user = ['--user', 'relay@school.example', '--password-file', password];
-    await good(sealgate('cloud', 'change', 'school', ...user, ...WHY));
-    await good(sealgate('cloud', 'change', 'school', '--way-out', 'tenant', ...WHY));
-    const elsewhere = await sealgate('cloud', 'change', 'school', '--relay-host', 'evil.example', ...WHY);
+    await expectSuccess(sealgate('cloud', 'change', 'school', ...user, ...REASON));
+    await expectSuccess(sealgate('cloud', 'change', 'school', '--way-out', 'tenant', ...REASON));
+    const elsewhere = await sealgate('cloud', 'change', 'school', '--relay-host', 'evil.example', ...REASON);
     assert.match(elsewhere.err, /Enter this user's password/);
   });
 });

@@ -6,18 +6,18 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-tests.ts';
+import type { BounceTestResult } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type CloudStage, CONTOSO, cloudStage, DECRYPT, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 import { CLOUD_NAME, deliver, type ReturnedMail, type Tenant } from './cloud/exchange-online.ts';
 
 const SOON_MS = 30_000;
-const WHY = { reason: 'a test' };
+const REASON = { reason: 'a test' };
 let stage: CloudStage;
 before(async () => {
   stage = await cloudStage();
@@ -78,7 +78,7 @@ async function opened(tenant: Tenant): Promise<void> {
 }
 
 const words = (name: string): Promise<Record<'proof' | 'outgoing' | 'incoming', string>> =>
-  stage.gateway.admin.change('cloud.words', { name });
+  stage.gateway.admin.mutate('cloud.words', { name });
 
 describe('Exchange Online', () => {
   it('is internal for a known tenant', async () => {
@@ -115,10 +115,10 @@ describe('Exchange Online', () => {
       deliver(outsidePort, from, stage.world.issue([CLOUD_NAME], { selfSigned: true })),
       /5\.7\.1/,
     );
-    const talk = await SmtpTalk.greeted(outsidePort); // Without TLS.
-    await talk.says(`MAIL FROM:<${ALICE}>`, 250);
-    await talk.says(`RCPT TO:<${BOB}>`, '550 5.7.1');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(outsidePort); // Without TLS.
+    await smtp.says(`MAIL FROM:<${ALICE}>`, 250);
+    await smtp.says(`RCPT TO:<${BOB}>`, '550 5.7.1');
+    smtp.close();
   });
 
   it('can relay external mail, which is never treated as internal', async () => {
@@ -129,12 +129,12 @@ describe('Exchange Online', () => {
 });
 
 describe('the return route', () => {
-  const bounce = (name: string, test: string, address: string): Promise<BounceAnswer> =>
-    stage.gateway.admin.change('cloud.sendBounce', { name, test, address });
+  const bounce = (name: string, test: string, address: string): Promise<BounceTestResult> =>
+    stage.gateway.admin.mutate('cloud.sendBounce', { name, test, address });
 
   it('cannot be enabled until a message with a null sender has been accepted', async () => {
     const { admin } = stage.gateway;
-    const on = (name: string) => admin.change('cloud.switchReturn', { name, on: true, ...WHY });
+    const on = (name: string) => admin.mutate('cloud.switchReturn', { name, on: true, ...REASON });
     await assert.rejects(on('contoso'), /First set the certificate that the gateway presents/);
     const refused = await bounce('contoso', 'bounce-out', BOB);
     assert.equal(refused.taken, false, JSON.stringify(refused));
@@ -143,7 +143,7 @@ describe('the return route', () => {
       ['fabrikam', FABRIKAM],
     ] as const) {
       const { key, cert } = stage.world.issue([tenant.gatewayName]);
-      await admin.change('cloud.setCertificate', { name, pem: key + cert });
+      await admin.mutate('cloud.setCertificate', { name, pem: key + cert });
       await assert.rejects(on(name), /A test bounce must be delivered first/);
       assert.deepEqual((await bounce(name, 'bounce-in', `alice@${tenant.domains[0]}`)).taken, true);
       assert.deepEqual((await bounce(name, 'bounce-out', BOB)).taken, true);
@@ -177,7 +177,11 @@ describe('the return route', () => {
     const alice = opensslPartner(ALICE);
     t.after(alice.remove);
     const p12 = alice.run(['pkcs12', '-export', '-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:']);
-    await admin.change('certificates.import', { fileName: 'a.p12', base64: p12.toString('base64'), ...WHY });
+    await admin.mutate('certificates.import', {
+      fileName: 'a.p12',
+      base64: p12.toString('base64'),
+      ...REASON,
+    });
     const entity = alice.run(['cms', '-encrypt', '-aes256', 'cert.pem'], '\r\nthe diagnosis\r\n');
     const mail = `From: ${ALICE}\r\nSubject: old one\r\n${entity.toString().replace(/\r?\n/g, '\r\n')}`;
     const request = { from: ALICE, to: [DECRYPT], mail };
@@ -198,7 +202,7 @@ describe('the return route', () => {
   it('adds both tokens during a rotation', async () => {
     const { admin, outsidePort } = stage.gateway;
     const { incoming: old } = await words('contoso');
-    await admin.change('cloud.changeWord', { name: 'contoso', use: 'incoming', ...WHY });
+    await admin.mutate('cloud.changeWord', { name: 'contoso', use: 'incoming', ...REASON });
     const { incoming } = await words('contoso');
     const isWritten = async (): Promise<boolean> => {
       const subject = `word ${++count}`;

@@ -103,7 +103,7 @@ it('SCEP: enrols a user on request, and another after her first message', async 
   const partner = opensslPartner(to);
   t.after(() => partner.remove());
   const base64 = partner.certificate.toString('base64');
-  await gateway.admin.change('certificates.import', { fileName: 'bob.pem', base64, reason: 'test' });
+  await gateway.admin.mutate('certificates.import', { fileName: 'bob.pem', base64, reason: 'test' });
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [to], mail });
   await until(
@@ -135,7 +135,7 @@ it('a first message waits for the public certificate, which is revoked when its 
   const partner = opensslPartner(to);
   t.after(() => partner.remove());
   const base64 = partner.certificate.toString('base64');
-  await gateway.admin.change('certificates.import', { fileName: 'ida.pem', base64, reason: 'test' });
+  await gateway.admin.mutate('certificates.import', { fileName: 'ida.pem', base64, reason: 'test' });
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [to], mail });
   const { text } = await gateway.arrival(to);

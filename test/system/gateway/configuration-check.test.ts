@@ -11,7 +11,7 @@ import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const NO_SERVER =
   /There is no webmail server, so messages to recipients without a key are bounced\. Rules: Patients\./;
@@ -56,7 +56,7 @@ function fileWith(content: object): string {
 }
 
 const setUrl = (url: string) =>
-  gateway.admin.change('webmail.setPolicy', { policy: { url }, reason: 'test' });
+  gateway.admin.mutate('webmail.setPolicy', { policy: { url }, reason: 'test' });
 
 async function alerts(): Promise<string[]> {
   const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
@@ -65,9 +65,9 @@ async function alerts(): Promise<string[]> {
 
 it('names a missing webmail server when rules are saved and published', async () => {
   assert.deepEqual(await alerts(), []);
-  assert.match(await good(run('policy', 'draft', fileWith(ruleSetWith('email')))), NO_SERVER);
+  assert.match(await expectSuccess(run('policy', 'draft', fileWith(ruleSetWith('email')))), NO_SERVER);
   assert.deepEqual(await alerts(), [], 'a draft sends nothing');
-  const published = await good(run('policy', 'publish', '--reason', 'test'));
+  const published = await expectSuccess(run('policy', 'publish', '--reason', 'test'));
   assert.match(published, NO_SERVER);
   assert.match(published, UNTRUSTED);
 });
@@ -87,15 +87,17 @@ it('shows it in the status and on the checklist, while the gateway stays ready',
 
 it('follows the set-up until the links work, and accepts an intranet but never loopback', async () => {
   const token = /SGW1\.\S+/.exec(gateway.output())?.[0] ?? assert.fail(gateway.output());
-  await gateway.admin.change('webmail.addServer', { name: 'local', token });
+  await gateway.admin.mutate('webmail.addServer', { name: 'local', token });
   assert.deepEqual(await alerts(), ['webmail-no-url']);
   await setUrl('https://webmail.clinic.internal/');
   assert.deepEqual(await alerts(), ['link-not-public']);
-  for (const item of ['configuration', 'public-links']) await good(run('checklist', 'dismiss', item));
+  for (const item of ['configuration', 'public-links'])
+    await expectSuccess(run('checklist', 'dismiss', item));
   assert.deepEqual(await alerts(), []);
   await setUrl('http://127.0.0.1:8445/');
   assert.deepEqual(await alerts(), ['link-loopback']);
-  for (const item of ['configuration', 'public-links']) await good(run('checklist', 'restore', item));
+  for (const item of ['configuration', 'public-links'])
+    await expectSuccess(run('checklist', 'restore', item));
   await setUrl('https://secure.clinic.de/');
   assert.deepEqual(await alerts(), []);
   assert.match((await run('checklist')).out, /^configuration +done\s+public-links +done/m);
@@ -103,7 +105,7 @@ it('follows the set-up until the links work, and accepts an intranet but never l
 
 it("checks the rules in an applied file against that file's settings", async () => {
   const file = fileWith({ webmailPolicy: { url: 'https://10.0.0.5/' }, ruleBook: ruleSetWith('sms') });
-  const plan = await good(run('apply', file, '--dry-run'));
+  const plan = await expectSuccess(run('apply', file, '--dry-run'));
   assert.match(plan, /There is no SMS provider, so messages to recipients without a key are bounced/);
   assert.match(plan, /cannot open links to https:\/\/10\.0\.0\.5\//);
   assert.match(plan, /Replies to protected messages can leave unencrypted/);

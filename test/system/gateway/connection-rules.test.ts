@@ -15,7 +15,7 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 import { PROGRAM } from '../../support/program.ts';
 
@@ -157,9 +157,9 @@ describe('the connection rules of a gateway', () => {
 
   it('defer a real Postfix, and accept its mail once the rule is removed', async () => {
     const greeting = async (): Promise<number | undefined> => {
-      const talk = await SmtpTalk.to(gateway.insidePort);
-      const answer = await talk.answer();
-      talk.close();
+      const smtp = await RawSmtpClient.to(gateway.insidePort);
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.code;
     };
     const rule = { name: 'Not now', peers: '127.0.0.1', listeners: 'inside', connect: 'later' };
@@ -201,11 +201,11 @@ describe('the connection rules of a gateway', () => {
     );
     assert.equal(set.code, 0, set.text);
     const offers = async (): Promise<string> => {
-      const talk = await SmtpTalk.to(gateway.insidePort);
-      await talk.expect(220);
-      talk.raw('EHLO client.example\r\n');
-      const answer = await talk.answer();
-      talk.close();
+      const smtp = await RawSmtpClient.to(gateway.insidePort);
+      await smtp.expect(220);
+      smtp.raw('EHLO client.example\r\n');
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.lines.join('\n') ?? '';
     };
     await until(

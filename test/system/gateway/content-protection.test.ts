@@ -52,11 +52,11 @@ function sealgate(...words: string[]): string {
   return `${stdout}${stderr}`;
 }
 
-const delegation = (deputy: string) => {
+const delegation = (delegate: string) => {
   const fromMs = Math.floor(Date.now() / DAY_MS) * DAY_MS;
   return {
     address: 'dora@example.org',
-    deputy,
+    deputy: delegate,
     fromMs,
     untilMs: fromMs + 9 * DAY_MS,
     withPrivate: true,
@@ -68,14 +68,14 @@ before(async () => {
   gateway = await runGateway({ timeZone: 'Pacific/Auckland' });
   await allowPasswordOnly(gateway.admin);
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('people.enroll', { address: 'ab@example.org', name: 'Anna Berg' });
+  await gateway.admin.mutate('people.enroll', { address: 'ab@example.org', name: 'Anna Berg' });
   anna = await signedInAdministrator(gateway, 'anna', 'Anna Berg');
 });
 after(() => gateway?.remove());
 
 it('never lets an operator appoint herself as a delegate', async () => {
-  for (const deputy of ['Anna@example.org', 'ab@example.org']) {
-    const { error } = await anna.mutate('deputies.appoint', delegation(deputy));
+  for (const delegate of ['Anna@example.org', 'ab@example.org']) {
+    const { error } = await anna.mutate('deputies.appoint', delegation(delegate));
     assert.match(error?.message ?? '', /appears to be your own address/);
   }
 });
@@ -264,7 +264,7 @@ it('lets nobody redirect the alerts or revive expired passwords alone', async ()
 
 it('reopens the checklist item while only one administrator is left', async () => {
   const setEnabled = (enabled: boolean) =>
-    gateway.admin.change('operators.setEnabled', { id: 'otto', enabled, reason });
+    gateway.admin.mutate('operators.setEnabled', { id: 'otto', enabled, reason });
   await setEnabled(false);
   assert.match(sealgate('checklist'), /Only one administrator is left/);
   await setEnabled(true);
@@ -274,9 +274,9 @@ it('reopens the checklist item while only one administrator is left', async () =
 it('lets no administrator get a second account or turn it off alone, except on the host', async () => {
   assert.equal(await refusalOf(anna, 'operators.resetPassword', { id: 'otto', reason }), 'needs-consent');
   assert.equal(await refusalOf(anna, 'approvals.setPolicy', { acts: [], reason }), 'not-allowed');
-  const usual = gateway.admin.change('approvals.setPolicy', { acts: ['publish-rules'], reason });
+  const usual = gateway.admin.mutate('approvals.setPolicy', { acts: ['publish-rules'], reason });
   await assert.rejects(usual, /must turn it off first/);
-  await gateway.admin.change('operators.create', { id: 'rita', name: '', roles: ['auditor'] });
+  await gateway.admin.mutate('operators.create', { id: 'rita', name: '', roles: ['auditor'] });
   await approved('approvals.setProtection', { enabled: false, reason });
   await done(anna, 'approvals.setProtection', { enabled: false, reason });
   await done(anna, 'people.addDomain', { domain: 'five.example' });

@@ -8,17 +8,17 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
-import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
+import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {
   DraftComparison,
   Replay,
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -58,11 +58,11 @@ let gateway: Gateway;
 const version = async (): Promise<number> =>
   (await gateway.admin.query<{ version: number }>('policy.state')).version;
 const saveDraft = async (list: object[]): Promise<unknown> =>
-  gateway.admin.change('policy.saveDraft', { book: { version: 1, rules: list }, version: await version() });
+  gateway.admin.mutate('policy.saveDraft', { book: { version: 1, rules: list }, version: await version() });
 
 async function publish(list: object[]): Promise<void> {
   await saveDraft(list);
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 /** Resolves with the result once it passes the test. */
@@ -87,7 +87,7 @@ async function send(subject: string, file: Buffer, from = alice, to = bob) {
 async function decisionOf(reply: string) {
   const spoolId = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
   const { mail } = await eventually(
-    () => gateway.admin.query<MailStory>('mails.get', { spoolId }),
+    () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
     (story) => story.mail?.decision,
   );
   return { spoolId, ...mail!.decision!.recipients[0]! };
@@ -95,8 +95,8 @@ async function decisionOf(reply: string) {
 
 async function textTo(address: string, about: string): Promise<string> {
   const { raw } = await gateway.arrival(address, ({ text }) => text.includes(about));
-  const { octets, entity } = entityOf(octetsOf(raw))!;
-  const plain = [...entitiesOf(entity)].find(({ contentType }) => contentType.value === 'text/plain')!;
+  const { octets, entity } = parseContent(toOctets(raw))!;
+  const plain = [...walkEntities(entity)].find(({ contentType }) => contentType.value === 'text/plain')!;
   return Buffer.concat([...decodedBody(octets, plain)])
     .toString()
     .replace(/\s+/g, ' ');
@@ -115,7 +115,7 @@ describe('a content rule', () => {
     await saveDraft(rules({ do: 'hold' }));
     assert.equal((await send('draft-hit', SENSITIVE)).rule, 'Rest');
     await send('draft-miss', HARMLESS);
-    const compare = () => gateway.admin.change<DraftComparison>('decisions.compare', {});
+    const compare = () => gateway.admin.mutate<DraftComparison>('decisions.compare', {});
     const { groups, unknown } = await eventually(compare, ({ mails }) => mails === 3);
     assert.deepEqual(
       groups.map(({ effect, recipients }) => [effect, recipients]),
@@ -130,7 +130,7 @@ describe('a content rule', () => {
       listener: 'inside',
       base64: Buffer.from(message('x', SENSITIVE)).toString('base64'),
     };
-    const [decision] = await gateway.admin.change<DryRunDecision[]>('policy.explainFile', {
+    const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
       book: 'draft',
       file,
     });
@@ -167,7 +167,7 @@ describe('a content rule', () => {
     const notice = await textTo(alice, 'acted');
     assert.match(notice, /found: confidential terms \(1\), bank account numbers \(1\)\./);
     assert.ok(!notice.includes(WORD) && !notice.includes(IBAN));
-    const replay = () => gateway.admin.change<Replay>('decisions.replay', { spoolId });
+    const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const { recipients } = await eventually(replay, ({ missing }) => missing.length === 0);
     assert.deepEqual(
       recipients.map(({ rule, differences }) => [rule, differences]),
@@ -177,7 +177,7 @@ describe('a content rule', () => {
 
   it('keeps a matching subject off the email that carries a PDF', async () => {
     const { policy, version } = await gateway.admin.query<{ policy: object; version: number }>('pdf.policy');
-    await gateway.admin.change('pdf.setPolicy', {
+    await gateway.admin.mutate('pdf.setPolicy', {
       policy: { ...policy, subject: 'copied' },
       version,
       reason: 'test',
@@ -185,7 +185,7 @@ describe('a content rule', () => {
     await publish(rules({ ...ENCRYPT, headers: 'hidden' }));
     const to = 'dave@partner.example';
     await send(IBAN, HARMLESS, alice, to);
-    const { text } = await gateway.arrival(to, (one) => one.text.includes('application/pdf'));
+    const { text } = await gateway.arrival(to, (message) => message.text.includes('application/pdf'));
     assert.ok(!text.includes(IBAN));
     await publish(rules(ENCRYPT));
   });
@@ -194,11 +194,16 @@ describe('a content rule', () => {
     const { spoolId, why } = await send('unreadable', DAMAGED);
     assert.equal(why, 'content-unreadable');
     assert.match(await textTo(alice, 'unreadable'), /in quarantine.*could not be checked: a damaged file/);
-    const [held] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
-    await gateway.admin.change('queue.release', { holdId: held?.holdId, pastRule: true, reason: 'checked' });
-    const protectionOf = ({ mail }: MailStory) => mail?.decision?.recipients[0]?.copies[0]?.protection;
+    const [quarantined] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
+    await gateway.admin.mutate('queue.release', {
+      holdId: quarantined?.holdId,
+      pastRule: true,
+      reason: 'checked',
+    });
+    const protectionOf = ({ mail }: MessageTraceResult) =>
+      mail?.decision?.recipients[0]?.copies[0]?.protection;
     const story = await eventually(
-      () => gateway.admin.query<MailStory>('mails.get', { spoolId }),
+      () => gateway.admin.query<MessageTraceResult>('mails.get', { spoolId }),
       protectionOf,
     );
     assert.equal(protectionOf(story), 'pdf');
@@ -222,7 +227,7 @@ describe('a content rule', () => {
     assert.equal((await send('other-type', HARMLESS)).rule, 'Rest');
     const file = { zone: 'inside', listener: 'inside', base64: btoa(message('x', emptyZip)) };
     await saveDraft([{ name: 'Draft', when, passes: [{ actions: [{ do: 'hold' }] }] }, REST]);
-    const [decision] = await gateway.admin.change<DryRunDecision[]>('policy.explainFile', {
+    const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
       book: 'draft',
       file,
     });
@@ -242,7 +247,7 @@ describe('a content rule', () => {
       '-passout',
       'pass:secret',
     ]);
-    await gateway.admin.change('certificates.import', {
+    await gateway.admin.mutate('certificates.import', {
       fileName: 'alice.p12',
       base64: keyFile.toString('base64'),
       password: 'secret',
@@ -274,7 +279,7 @@ describe('a content rule', () => {
     await publish(byType('text/plain')); // The file in the archive.
     const { rule, spoolId } = await again();
     assert.equal(rule, 'Type');
-    const replay = () => gateway.admin.change<Replay>('decisions.replay', { spoolId });
+    const replay = () => gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
     const replayed = await eventually(replay, ({ missing }) => missing.length === 0);
     assert.deepEqual(replayed.recipients[0]?.differences, []);
 

@@ -14,7 +14,7 @@ import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
   messagePath,
   type WebmailStage,
   webmailStage,
@@ -43,11 +43,11 @@ before(async () => {
 });
 after(() => stage?.gateway.remove());
 
-async function publish(book: RuleSet): Promise<void> {
+async function publish(ruleSet: RuleSet): Promise<void> {
   const { admin } = stage.gateway;
   const { version } = await admin.query<{ version: number }>('policy.state');
-  await admin.change('policy.saveDraft', { book, version });
-  await admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
 async function sealgate(...words: string[]): Promise<string> {
@@ -236,7 +236,7 @@ it('protects a reply to a webmail message under any rules, even without a record
   const id = await stage.send({ to: [mia], subject: 'Results', body: SECRET });
   const notification = await gateway.arrival(mia);
   assert.ok(notification.text.includes(`References: ${id}`));
-  const link = linkIn(notification);
+  const link = extractMessageLink(notification);
   await stage.publish([RELAY]);
   const visitor = stage.visitor();
   await visitor.signIn(mia, await stage.passwordFor(id));

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { freePort } from '../../support/free-port.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 
@@ -34,8 +34,8 @@ before(async () => {
     publish: { port: keyPort, httpPort },
     ca: { crlUrl: `${keyServer}/elsewhere/internal.crl`, ocspUrl: `${keyServer}/ocsp` },
   });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  const { root, below } = await ownAuthorities(gateway);
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  const { root, below } = await exportOwnCas(gateway);
   writeFileSync(join(folder, 'root.pem'), root);
   writeFileSync(join(folder, 'below.pem'), below);
 });
@@ -63,22 +63,22 @@ async function verdict(name: string): Promise<string> {
 
 describe('the CRL', () => {
   it('is found by OpenSSL at the URL in the certificates, and lists the revoked ones', async () => {
-    const [id] = await gateway.admin.change<string[]>('certificates.createKeys', {
+    const [id] = await gateway.admin.mutate<string[]>('certificates.createKeys', {
       address: 'alice@example.org',
       technology: 'smime',
       reason: 'test',
     });
     await exported(id, 'alice.pem');
     const says = async (wanted: RegExp): Promise<void> => {
-      let said = '';
-      const isSaid = async (): Promise<boolean> => {
-        said = await verdict('alice.pem');
-        return wanted.test(said);
+      let output = '';
+      const isReported = async (): Promise<boolean> => {
+        output = await verdict('alice.pem');
+        return wanted.test(output);
       };
-      await until(isSaid, SOON_MS, () => said);
+      await until(isReported, SOON_MS, () => output);
     };
     await says(/^alice\.pem: OK/); // The key server may still be starting.
-    await gateway.admin.change('certificates.revoke', { id, why: 'superseded', reason: 'test' });
+    await gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
     await says(/certificate revoked/); // The key server polls for new CRLs every few seconds.
   });
 

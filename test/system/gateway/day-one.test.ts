@@ -26,7 +26,7 @@ import { tlsServerFiles } from '../../support/tls-server-files.ts';
 const WORLD = '192.0.2.25';
 const HOSTS = { 'openpgpkey.clinic.example': '192.0.2.11', 'openpgpkey.lab.example': '192.0.2.12' };
 const DOMAINS = ['clinic.example', 'lab.example'] as const;
-const WHY = ['--reason', 'day one'];
+const REASON = ['--reason', 'day one'];
 const WITHIN_MS = 120_000;
 const PROTECTED = { isEncrypted: true, isValid: true, subject: 'Results' };
 
@@ -95,9 +95,9 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
         },
       };
       await gateway.sealgate('setup', 'load', gateway.file('answers.yaml', answers));
-      await gateway.sealgate('setup', 'apply', '--leave-demo', ...WHY);
+      await gateway.sealgate('setup', 'apply', '--leave-demo', ...REASON);
       // The stand-in CA takes the place of those on Mozilla's list.
-      await gateway.sealgate('roots', 'update', roots, '--force', ...WHY);
+      await gateway.sealgate('roots', 'update', roots, '--force', ...REASON);
     });
   });
   after(async () => {
@@ -139,7 +139,7 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
 
   it('with a public CA, verifies the first message and encrypts the reply', async () => {
     const account = ['--user', SWISSSIGN.user, '--password-file', file('key', SWISSSIGN.apiKey)];
-    const options = ['--product', SWISSSIGN.silver, '--ca-file', file('tls.pem', ca.trust), ...WHY];
+    const options = ['--product', SWISSSIGN.silver, '--ca-file', file('tls.pem', ca.trust), ...REASON];
     await onBoth((gateway, domain) =>
       gateway.sealgate(
         ...['ca', 'connect', domain, ca.url, '--protocol', 'swisssign', '--while-pending', 'wait'],
@@ -157,8 +157,8 @@ describeInOwnNetwork('two new installations', import.meta.filename, HOSTS, () =>
 
   it('with discovery, encrypts the first message to users who have never written', async () => {
     await onBoth(async (gateway, domain) => {
-      await gateway.sealgate('discovery', 'publish', domain, ...WHY);
-      await gateway.sealgate('discovery', 'on', ...WHY);
+      await gateway.sealgate('discovery', 'publish', domain, ...REASON);
+      await gateway.sealgate('discovery', 'on', ...REASON);
     });
     for (const [from, to] of [
       ['anna@clinic.example', 'new@lab.example'],

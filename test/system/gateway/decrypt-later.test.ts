@@ -12,19 +12,19 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { messageDigest } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
-import { tnefOf } from '../../support/domain/formats/tnef/tnef-file.ts';
+import { simpleTnef } from '../../support/domain/formats/tnef/tnef-file.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
-import { textOf } from '../../support/gateway/pdf-partner.ts';
+import { extractText } from '../../support/gateway/pdf-partner.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { pkcs7, shownText, statusOf } from './threat-stage.ts';
 
 const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
@@ -36,7 +36,7 @@ let smime: Record<'alice' | 'domain' | 'bob', OpensslPartner>;
 let gpg: Record<'alice' | 'bob', GnupgPartner>;
 
 const importFile = (fileName: string, content: Buffer) =>
-  gateway.admin.change('certificates.import', {
+  gateway.admin.mutate('certificates.import', {
     fileName,
     base64: content.toString('base64'),
     password: 'secret',
@@ -130,11 +130,11 @@ function resultWith(mails: readonly CapturedMail[], secret: string): CapturedMai
 async function publish(first: RuleSet['rules']): Promise<void> {
   const state = () => gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const { published, version } = await state();
-  await gateway.admin.change('policy.saveDraft', {
+  await gateway.admin.mutate('policy.saveDraft', {
     book: { ...published.book, rules: [...first, ...published.book.rules] },
     version,
   });
-  await gateway.admin.change('policy.publish', { version: (await state()).version, reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version: (await state()).version, reason: 'test' });
 }
 
 const old = { smime: '', pgp: '', domain: '' };
@@ -146,10 +146,10 @@ describe('the decrypt address', () => {
     old.smime = await arrives('smime', pkcs7(cms(plain('SECRET-smime'), smime.alice), 'enveloped-data'));
     old.pgp = await arrives('pgp', pgpMime(pgp(plain('SECRET-pgp'), '--armor')));
     old.domain = await arrives('domain', pkcs7(domainCms, 'enveloped-data'));
-    await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
+    await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
     const [reply] = await forward(alice, 1, attached(old.smime));
-    assert.match(unquoted(reply?.text ?? ''), /1\. .*smime\r\nNicht entschl.*Keiner Ihrer/);
-    await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'en' });
+    assert.match(decodeQuotedPrintable(reply?.text ?? ''), /1\. .*smime\r\nNicht entschl.*Keiner Ihrer/);
+    await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'en' });
   });
 
   it('returns each attached message with a fresh verdict and a new Message-ID', async () => {
@@ -196,7 +196,7 @@ describe('the decrypt address', () => {
       assert.match(mail.text, /^From: <?bob@/m);
     }
     assert.match(resultWith(mails, 'SECRET-file').text, /filename="?report\.csv\b/);
-    const winmail = tnefOf('see attachment', [
+    const winmail = simpleTnef('see attachment', [
       { title: 'smime.p7m', content: cms(plain('SECRET-tnef'), smime.alice) },
     ]);
     resultWith(await forward(alice, 1, file('winmail.dat', winmail, 'application/ms-tnef')), 'SECRET-tnef');
@@ -212,12 +212,12 @@ describe('the decrypt address', () => {
 
   it("is not needed for mail to a subaddress, unless that is another user's address", async () => {
     const [tagged, colleague] = ['alice-lab@example.org', 'alice-marie@example.org'];
-    await gateway.admin.change('certificates.chooseTagMark', {
+    await gateway.admin.mutate('certificates.chooseTagMark', {
       domain: 'example.org',
       mark: '-',
       reason: 'test',
     });
-    await good(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
+    await expectSuccess(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
     const mail = message(bob, 'hyphen', pkcs7(cms(plain('for Alice only'), smime.alice), 'enveloped-data'));
     await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
     assert.match(shownText(await gateway.arrival(tagged)), /for Alice only/);
@@ -249,13 +249,13 @@ describe('the decrypt address', () => {
       attached(message(bob, 'clear', plain('hello'))),
     );
     assert.deepEqual(reply?.recipients, [carol]);
-    assert.equal(textOf(reply).match(/none of your keys matches/g)?.length, 3);
-    assert.match(unquoted(reply.text), /4\. clear\r\nIt is not encrypted/);
+    assert.equal(extractText(reply).match(/none of your keys matches/g)?.length, 3);
+    assert.match(decodeQuotedPrintable(reply.text), /4\. clear\r\nIt is not encrypted/);
     const unseen = file('smime.p7m', cms(plain('SECRET-unseen'), smime.domain));
     const mails = await forward(alice, 2, file('smime.p7m', domainCms), unseen);
     resultWith(mails, 'SECRET-domain');
     assert.match(
-      unquoted(resultWith(mails, 'Your decryption request').text),
+      decodeQuotedPrintable(resultWith(mails, 'Your decryption request').text),
       /2\. smime\.p7m\r\nNot decrypted: none of your keys/,
     );
   });
@@ -278,7 +278,7 @@ describe('the decrypt address', () => {
         passes: [{ deliverTo: 'archive@example.org', actions }, { actions }],
       },
     ]);
-    await good(
+    await expectSuccess(
       run(
         'delegates',
         'add',
@@ -309,21 +309,21 @@ describe('the decrypt address', () => {
     await request(alice, `Resent-From: ${alice}\r\n${result}`, 0);
     await request(alice, `Auto-Submitted: auto-replied\r\n${message(alice, 'away', plain('I am away'))}`, 0);
     const [reply] = await forward(alice, 1, plain('nothing here'));
-    assert.match(unquoted(reply?.text ?? ''), /No encrypted message was found/);
+    assert.match(decodeQuotedPrintable(reply?.text ?? ''), /No encrypted message was found/);
     await assert.rejects(submit(gateway.outsidePort, { from: alice, to: [DECRYPT], mail: old.smime }), /550/);
   });
 
   it('sends nothing to a subaddress that the mail server would relay to another domain', async () => {
-    await gateway.admin.change('certificates.chooseTagMark', {
+    await gateway.admin.mutate('certificates.chooseTagMark', {
       domain: 'example.org',
       mark: '+',
       reason: 'test',
     });
     const seen = gateway.delivered.length;
     await forward('alice+x%elsewhere.example@example.org', 0, attached(old.smime));
-    const held = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
+    const listQuarantined = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
     await until(
-      async () => gateway.delivered.length > seen || (await held()).length > 0,
+      async () => gateway.delivered.length > seen || (await listQuarantined()).length > 0,
       WAIT_MS,
       () => gateway.output(),
     );
@@ -331,8 +331,8 @@ describe('the decrypt address', () => {
       gateway.delivered.slice(seen).map(({ recipients }) => recipients),
       [],
     );
-    for (const { holdId } of await held())
-      await good(run('quarantine', 'delete', holdId, '--reason', 'test'));
+    for (const { holdId } of await listQuarantined())
+      await expectSuccess(run('quarantine', 'delete', holdId, '--reason', 'test'));
   });
 
   it('quarantines the request if the rules would quarantine the message', async () => {
@@ -340,11 +340,13 @@ describe('the decrypt address', () => {
       { name: 'Review', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'hold' }] }] },
     ]);
     const [reply] = await forward(alice, 1, attached(old.pgp));
-    assert.match(unquoted(reply?.text ?? ''), /is in quarantine/);
-    const [held, another] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
-    assert.ok(held && !another);
+    assert.match(decodeQuotedPrintable(reply?.text ?? ''), /is in quarantine/);
+    const [quarantined, another] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
+    assert.ok(quarantined && !another);
     const seen = gateway.delivered.length;
-    await good(run('quarantine', 'release', held.holdId, '--skip-rule', '--reason', 'reviewed'));
+    await expectSuccess(
+      run('quarantine', 'release', quarantined.holdId, '--skip-rule', '--reason', 'reviewed'),
+    );
     resultWith(await deliveredAfter(seen, 1), 'SECRET-pgp');
   });
 
@@ -363,7 +365,7 @@ describe('sealgate decrypt', () => {
   const path = (...names: string[]): string => join(gateway.folder, ...names);
   const as = (name: string): string[] => ['--operator', name, '--operator-password-file', path(name)];
   const clientOf = (name: string) =>
-    adminClient(gateway.layout, { name, password: readFileSync(path(name), 'utf8') });
+    createAdminClient(gateway.layout, { name, password: readFileSync(path(name), 'utf8') });
   const decrypt = (input: string, out: string, ...more: string[]) =>
     run('decrypt', path(input), '--custodians', alice, '--out', path(out), '--reason', 'case 17', ...more);
   const approve = (text: string, name: string) =>
@@ -378,8 +380,10 @@ describe('sealgate decrypt', () => {
   const large = base64(randomBytes(10_000_000));
 
   before(async () => {
-    await good(run('roles', 'set', 'legal', '--permissions', 'change-ediscovery', '--reason', 'test'));
-    await good(run('organisations', 'add', 'town', '--reason', 'test'));
+    await expectSuccess(
+      run('roles', 'set', 'legal', '--permissions', 'change-ediscovery', '--reason', 'test'),
+    );
+    await expectSuccess(run('organisations', 'add', 'town', '--reason', 'test'));
     await allowPasswordOnly(gateway.admin);
     const operators = [
       ['lena', 'legal'],
@@ -392,7 +396,7 @@ describe('sealgate decrypt', () => {
         run('operators', 'add', name, '--name', name, '--json', '--roles', ...roles),
       );
       const next = `${name} has a sentence of her own`;
-      await adminClient(gateway.layout, { name, password }).change('session.changePassword', {
+      await createAdminClient(gateway.layout, { name, password }).mutate('session.changePassword', {
         current: password,
         next,
       });
@@ -436,12 +440,12 @@ describe('sealgate decrypt', () => {
     assert.equal(existsSync(path('out')), false);
     const { input } = JSON.parse((await run('decrypt', path('case'), '--dry-run', '--json')).out);
     assert.match(
-      await good(run('approvals', ...as('otto'))),
+      await expectSuccess(run('approvals', ...as('otto'))),
       new RegExp(`decrypt-archive +keys: ${alice}; domain keys: none; messages: 8; input digest: ${input}`),
     );
     assert.match((await approve(err, 'lena')).err, /own request/);
     assert.equal((await approve(err, 'carl')).code, 1);
-    await good(approve(err, 'otto'));
+    await expectSuccess(approve(err, 'otto'));
     assert.match((await decrypt('case', 'out', '--domain-keys', ...as('lena'))).err, /has to approve/);
     const done = await decrypt('case', 'out', ...as('lena'));
     assert.equal(done.code, 1, done.err);
@@ -468,7 +472,7 @@ describe('sealgate decrypt', () => {
     assert.ok(copy('sub/large.eml').includes(large));
     assert.equal(statSync(path('out', 'messages', 'case', 'sub', 'pgp.eml')).mode & 0o77, 0);
     assert.match((await decrypt('case', 'again', ...as('lena'))).err, /has to approve/);
-    const audit = await good(run('audit', '--search', 'DataExported', '--json'));
+    const audit = await expectSuccess(run('audit', '--search', 'DataExported', '--json'));
     assert.ok(audit.includes(`input ${input}; messages: 8; keys of ${alice}`), audit);
     assert.ok(audit.includes('decrypted: 4'), audit);
   });
@@ -479,12 +483,12 @@ describe('sealgate decrypt', () => {
     writeFileSync(path('thunderbird', 'Inbox.msf'), '// <!-- <mdb:mork:z v="1.4"/> -->\n');
     writeFileSync(path('thunderbird', 'Trash'), '');
     assert.match(
-      await good(run('decrypt', path('thunderbird'), '--dry-run')),
+      await expectSuccess(run('decrypt', path('thunderbird'), '--dry-run')),
       /Trash: skipped: empty.*4 messages/s,
     );
     const again = () => decrypt('thunderbird', 'domain', '--domain-keys', ...as('lena'));
-    await good(approve((await again()).err, 'otto'));
-    assert.match(await good(again()), /^decrypted +3$.*^skipped +2$/ms);
+    await expectSuccess(approve((await again()).err, 'otto'));
+    assert.match(await expectSuccess(again()), /^decrypted +3$.*^skipped +2$/ms);
     assert.match(readFileSync(path('domain', 'report.csv'), 'utf8'), /Inbox.msf","","skipped"/);
   });
 
@@ -495,16 +499,16 @@ describe('sealgate decrypt', () => {
     ];
     const digests = Buffer.from(messageDigest(approved), 'hex').toString('base64');
     const begin = () =>
-      clientOf('lena').change<{ jobId: string }>('ediscovery.begin', {
+      clientOf('lena').mutate<{ jobId: string }>('ediscovery.begin', {
         custodians: [alice],
         source: 'one',
         digests,
         reason: 'case 18',
       });
-    await good(approve(await begin().then(String, String), 'otto'));
+    await expectSuccess(approve(await begin().then(String, String), 'otto'));
     const batch = { ...(await begin()), messages: [other, approved].map((mail) => mail.toString('base64')) };
-    await assert.rejects(clientOf('otto').change('ediscovery.decrypt', batch), /has ended/);
-    const results = await clientOf('lena').change<{ outcome: string }[]>('ediscovery.decrypt', batch);
+    await assert.rejects(clientOf('otto').mutate('ediscovery.decrypt', batch), /has ended/);
+    const results = await clientOf('lena').mutate<{ outcome: string }[]>('ediscovery.decrypt', batch);
     assert.deepEqual(
       results.map(({ outcome }) => outcome),
       ['not-approved', 'decrypted'],

@@ -18,7 +18,7 @@ import {
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 
@@ -47,10 +47,10 @@ const verdicts = (mail: string): boolean[] => dkimVerdicts(mail, stage.resolver.
 describe('a mail domain with DKIM keys', () => {
   it('does not sign until their records are in DNS', async () => {
     const { admin } = stage.gateway;
-    const { name } = await admin.change<DkimKeysRow>('dkim.make', { domain, reason });
-    await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /no record found/);
+    const { name } = await admin.mutate<DkimKeysRow>('dkim.make', { domain, reason });
+    await assert.rejects(admin.mutate('dkim.use', { domain, name, reason }), /no record found/);
     assert.deepEqual(selectorsIn(await stage.leaves({ id: 'early' })), []);
-    await admin.change('dkim.revoke', { domain, name, reason });
+    await admin.mutate('dkim.revoke', { domain, name, reason });
   });
 
   it('signs outgoing mail with RSA and Ed25519, however it was processed', async () => {
@@ -70,15 +70,15 @@ describe('a mail domain with DKIM keys', () => {
   });
 
   it('signs the form that is actually sent, even if the next hop supports neither 8-bit text nor UTF-8', async () => {
-    const talk = await SmtpTalk.greeted(stage.gateway.insidePort);
-    await talk.says('MAIL FROM:<alice@example.org> SMTPUTF8 BODY=8BITMIME', 250);
-    await talk.says('RCPT TO:<utf8@partner.example>', 250);
-    await talk.says('DATA', 354);
+    const smtp = await RawSmtpClient.greeted(stage.gateway.insidePort);
+    await smtp.says('MAIL FROM:<alice@example.org> SMTPUTF8 BODY=8BITMIME', 250);
+    await smtp.says('RCPT TO:<utf8@partner.example>', 250);
+    await smtp.says('DATA', 354);
     const part =
       'MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n';
-    talk.raw(`From: <alice@example.org>\r\nSubject: Grüße, as it is\r\n${part}\r\nSchöne Grüße.\r\n`);
-    await talk.says('.', 250);
-    talk.close();
+    smtp.raw(`From: <alice@example.org>\r\nSubject: Grüße, as it is\r\n${part}\r\nSchöne Grüße.\r\n`);
+    await smtp.says('.', 250);
+    smtp.close();
     const mail = (await stage.gateway.arrival('utf8@partner.example')).text;
     assert.match(mail, /^Subject: =\?utf-8\?/im);
     assert.match(mail, /^Content-Transfer-Encoding: (?:base64|quoted-printable)/im);
@@ -139,7 +139,7 @@ describe('a mail domain with DKIM keys', () => {
     const next = await stage.leaves({ id: 'next', subject: 'as it is' });
     assert.deepEqual(selectorsIn(next), [name, `${name}-ed`]);
     assert.deepEqual([...verdicts(before), ...verdicts(next)], [true, true, true, true]);
-    const revoked = await admin.change<DkimKeysRow>('dkim.revoke', { domain, name, reason });
+    const revoked = await admin.mutate<DkimKeysRow>('dkim.revoke', { domain, name, reason });
     assert.ok(revoked.records.every(({ text }) => text.endsWith('p=')));
     await until(
       async () =>
@@ -147,7 +147,7 @@ describe('a mail domain with DKIM keys', () => {
       20_000,
       () => 'a revoked key still signs',
     );
-    await assert.rejects(admin.change('dkim.use', { domain, name, reason }), /revoked/);
+    await assert.rejects(admin.mutate('dkim.use', { domain, name, reason }), /revoked/);
   });
 
   it('can also be managed from the command line', () => {

@@ -20,7 +20,7 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 import { tlsServerFiles } from '../../support/tls-server-files.ts';
 
 const HOSTS = {
@@ -38,7 +38,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   let messages = 0;
 
   const run = (gateway: Gateway, words: string) => cli('--config', gateway.settingsFile)(...words.split(' '));
-  const change = (gateway: Gateway, words: string) => good(run(gateway, `${words} --reason test`));
+  const change = (gateway: Gateway, words: string) => expectSuccess(run(gateway, `${words} --reason test`));
   const announced = (zone: string) => ({ zone, signed: false, records: [pointerLine(zone)] });
 
   before(async () => {
@@ -109,7 +109,10 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     await exchange(clinic, ALICE, lab, 'bob@lab.example');
     await exchange(lab, 'bob@lab.example', clinic, 'carol@clinic.example');
     assert.match(await traceOf('bob@lab.example'), /domain key of lab\.example, discovered over HTTPS/);
-    assert.match(await good(run(lab, 'discovery check lab.example')), /HTTPS +the current statement/);
+    assert.match(
+      await expectSuccess(run(lab, 'discovery check lab.example')),
+      /HTTPS +the current statement/,
+    );
   });
 
   it('finds the keys in a signed zone, without a web server', async () => {
@@ -118,7 +121,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
   });
 
   it("publishes a document that the specification's commands verify", async () => {
-    await good(run(lab, `discovery records lab.example --out ${join(folder, 'document')}`));
+    await expectSuccess(run(lab, `discovery records lab.example --out ${join(folder, 'document')}`));
     const specification = readFileSync('docs/reference/domain-key-discovery.md', 'utf8');
     const [, script = ''] = /```sh\n(.*?)```/s.exec(specification) ?? [];
     const env = { ...process.env, GNUPGHOME: folder };
@@ -148,7 +151,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
       await change(lab, `domains renew-keys lab.example --technology ${technology}`);
     await until(async () => (await labState()).published[0]?.issuedAtMs !== before, 30_000, lab.output);
     await exchange(clinic, ALICE, lab, 'old-key@lab.example');
-    await good(run(clinic, 'discovery lookup lab.example'));
+    await expectSuccess(run(clinic, 'discovery lookup lab.example'));
     await exchange(clinic, ALICE, lab, 'new-key@lab.example');
     const encrypt = (methods: string[]) => [{ actions: [{ do: 'encrypt', methods, otherwise: 'clear' }] }];
     const rules = [
@@ -191,7 +194,7 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     assert.match((await clinic.arrival('hans@lab.example')).text, /enveloped-data/);
     await lab.start();
     await change(lab, 'discovery withdraw lab.example');
-    assert.match(await good(run(clinic, 'discovery lookup lab.example')), /in force: withdrawn/);
+    assert.match(await expectSuccess(run(clinic, 'discovery lookup lab.example')), /in force: withdrawn/);
     const secret = await send(clinic, ALICE, 'ines@lab.example');
     assert.ok((await clinic.arrival('ines@lab.example')).text.includes(secret));
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -10,11 +10,11 @@ import { submit } from '../../support/gateway/submit.ts';
 const bob = 'bob@partner.example';
 const TEXT = 'Content-Type: text/plain\r\n\r\nfor your whole domain\r\n';
 let gateway: Gateway;
-let openssl: OpensslAuthority;
+let openssl: OpensslCa;
 let gnupg: GnupgPartner;
 before(async () => {
   gateway = await runGateway();
-  openssl = opensslAuthority('Partner CA');
+  openssl = opensslCa('Partner CA');
   gnupg = gnupgPartner(bob);
   await addOurDomain(gateway, 'example.org');
 });
@@ -26,7 +26,7 @@ after(async () => {
 
 async function domainKey(technology: 'smime' | 'openpgp', format: string): Promise<Buffer> {
   const request = { address: 'example.org', technology, reason: 'test' };
-  const [id] = await gateway.admin.change<string[]>('certificates.createKeys', request);
+  const [id] = await gateway.admin.mutate<string[]>('certificates.createKeys', request);
   const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', { id, format });
   return Buffer.from(base64, 'base64');
 }

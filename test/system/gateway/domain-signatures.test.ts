@@ -14,10 +14,10 @@ interface Side {
 }
 type Technology = 'smime' | 'openpgp';
 
-let ours: Side;
-let theirs: Side;
+let ownSide: Side;
+let partnerSide: Side;
 
-async function side(domain: string, person: string): Promise<Side> {
+async function side(domain: string, user: string): Promise<Side> {
   const gateway = await runGateway();
   await addOurDomain(gateway, domain);
   const state = await gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
@@ -25,35 +25,35 @@ async function side(domain: string, person: string): Promise<Side> {
   const outgoing = book.rules.find(({ name }) => name === 'Outgoing');
   for (const action of outgoing?.passes[0]?.actions ?? [])
     if (action.do === 'sign') Object.assign(action, { as: 'domain' });
-  await gateway.admin.change('policy.saveDraft', { book, version: state.version });
+  await gateway.admin.mutate('policy.saveDraft', { book, version: state.version });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.publish', { version, reason: 'test' });
-  return { gateway, domain, person };
+  await gateway.admin.mutate('policy.publish', { version, reason: 'test' });
+  return { gateway, domain, person: user };
 }
 
 /** The administrators exchange the public keys and assign them. */
 async function handOver(from: Side, to: Side, technology: Technology): Promise<void> {
   const request = { address: from.domain, technology, reason: 'test' };
-  const [id] = await from.gateway.admin.change<string[]>('certificates.createKeys', request);
+  const [id] = await from.gateway.admin.mutate<string[]>('certificates.createKeys', request);
   const format = technology === 'smime' ? 'pem' : 'openpgp-binary';
   const { base64 } = await from.gateway.admin.query<{ base64: string }>('certificates.export', {
     id,
     format,
   });
   const file = { fileName: 'domain.key', base64, password: '', reason: 'test' };
-  const report = await to.gateway.admin.change<ImportReport>('certificates.import', file);
+  const report = await to.gateway.admin.mutate<ImportReport>('certificates.import', file);
   assert.equal(report.entries[0]?.id, id, JSON.stringify(report));
-  await to.gateway.admin.change('certificates.assign', { id, to: from.domain, reason: 'compared' });
+  await to.gateway.admin.mutate('certificates.assign', { id, to: from.domain, reason: 'compared' });
 }
 
 // New gateways for each test: with keys of both kinds, the rules would always choose S/MIME.
 beforeEach(async () => {
-  ours = await side('example.org', 'alice@example.org');
-  theirs = await side('partner.example', 'bob@partner.example');
+  ownSide = await side('example.org', 'alice@example.org');
+  partnerSide = await side('partner.example', 'bob@partner.example');
 });
 afterEach(async () => {
-  await ours?.gateway.remove();
-  await theirs?.gateway.remove();
+  await ownSide?.gateway.remove();
+  await partnerSide?.gateway.remove();
 });
 
 describe('two partner gateways', () => {
@@ -77,6 +77,6 @@ describe('two partner gateways', () => {
     assert.match(shown.replace(/\r\n /g, ' '), new RegExp(`Signed by the gateway of ${from.domain}`));
   };
 
-  it('sign and encrypt for each other with S/MIME', () => exchange(ours, theirs, 'smime'));
-  it('sign and encrypt for each other with OpenPGP', () => exchange(theirs, ours, 'openpgp'));
+  it('sign and encrypt for each other with S/MIME', () => exchange(ownSide, partnerSide, 'smime'));
+  it('sign and encrypt for each other with OpenPGP', () => exchange(partnerSide, ownSide, 'openpgp'));
 });

@@ -31,7 +31,7 @@ const rule = (name: string, when: Condition, actions = pass): RuleSet['rules'][n
   when,
   passes: [{ actions }],
 });
-const BOOK: RuleSet = {
+const RULE_SET: RuleSet = {
   version: 1,
   commands: { secure: 'secure' },
   rules: [
@@ -230,7 +230,7 @@ before(async () => {
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
   const base64 = partner.certificate.toString('base64');
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64,
     password: '',
@@ -238,8 +238,8 @@ before(async () => {
   });
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  await gateway.admin.change('policy.saveDraft', { book: BOOK, version: await version() });
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version: await version() });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
   await until(
     async () => (await sent({ rule: 'over TLS', tls: true }).catch(() => [])).length > 0,
     SOON_MS,
@@ -263,17 +263,17 @@ describe('the dry run shows', () => {
         octetsOf({ rule: 'commanded', mail: 'Subject: {Secure} offer\r\nBcc: x@example.org\r\n\r\nhello' }),
       ).toString('base64'),
     };
-    const [told] = await gateway.admin.change<DryRunDecision[]>('policy.explainFile', {
+    const [decision] = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
       book: 'published',
       file,
     });
-    const [copy] = told?.copies ?? [];
+    const [copy] = decision?.copies ?? [];
     assert.equal(copy?.encryptsWith?.name, 'CN=Partner');
     assert.equal(copy?.encryptsWith?.fingerprint.length, 64);
     const header = new Map(copy?.header?.map(({ name, value }) => [name, value]));
     assert.equal(header.get('Subject'), 'offer');
     assert.equal(header.has('Bcc'), false);
-    const decisive = told?.reasons.at(-1);
+    const decisive = decision?.reasons.at(-1);
     assert.deepEqual([decisive?.matched, decisive?.when.holds], [true, true]);
     assert.match(JSON.stringify(decisive?.when), /"saw":"secure"/);
   });
@@ -283,17 +283,17 @@ describe('the dry run decides as the pipeline does', () => {
   for (const [name, row] of Object.entries(ROWS)) {
     it(name, async () => {
       const { zone = 'inside', from = alice, to = [bob, nobody], tls = false } = row;
-      const way = { zone, listener: zone, tls };
+      const connection = { zone, listener: zone, tls };
       const before = await headOfLog();
       const base64 = Buffer.from(from === '' ? `Return-Path: <>\r\n${octetsOf(row)}` : octetsOf(row));
-      const file = { ...way, sender: from, recipients: to, base64: base64.toString('base64') };
-      const tried = await gateway.admin.change<DryRunDecision[]>('policy.explainFile', {
+      const file = { ...connection, sender: from, recipients: to, base64: base64.toString('base64') };
+      const explained = await gateway.admin.mutate<DryRunDecision[]>('policy.explainFile', {
         book: 'published',
         file,
       });
       const plain = { subject: 'tried', sizeBytes: 1000, encrypted: false, signed: false };
       const mail = {
-        ...way,
+        ...connection,
         ...plain,
         sender: from,
         recipients: to,
@@ -303,12 +303,12 @@ describe('the dry run decides as the pipeline does', () => {
       };
       const stated =
         row.stated &&
-        (await gateway.admin.change<DryRunDecision[]>('policy.explain', { book: 'published', mail }));
+        (await gateway.admin.mutate<DryRunDecision[]>('policy.explain', { book: 'published', mail }));
       assert.equal(await headOfLog(), before, 'nothing is recorded');
 
       const line = await sent(row);
-      assert.deepEqual([...new Set(line.map((one) => one.rule))], [row.rule]);
-      for (const decisions of [tried, ...(stated ? [stated] : [])]) {
+      assert.deepEqual([...new Set(line.map((entry) => entry.rule))], [row.rule]);
+      for (const decisions of [explained, ...(stated ? [stated] : [])]) {
         assert.deepEqual(
           decisions.map(asTraced),
           line.map(({ recipient, rule: by, reasons, end }) => ({ recipient, rule: by, reasons, end })),

@@ -30,7 +30,10 @@ function certificateOf(address: string): { readonly p12: Buffer; readonly pem: B
   const run = (args: readonly string[]): Buffer =>
     execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
   const usage = ['basicConstraints=critical,CA:FALSE', 'keyUsage=digitalSignature,keyEncipherment'];
-  const extensions = [...usage, `subjectAltName=email:${address}`].flatMap((one) => ['-addext', one]);
+  const extensions = [...usage, `subjectAltName=email:${address}`].flatMap((extension) => [
+    '-addext',
+    extension,
+  ]);
   const files = ['-keyout', 'own.key', '-out', 'own.pem'];
   const made = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '5', '-subj', `/CN=${address}`];
   run([...made, ...extensions, ...files]);
@@ -59,20 +62,20 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   assert.ok(gateway);
   const [anna, carl, bob] = ['anna@example.org', 'carl@example.org', 'bob@partner.example'];
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
+  await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
   const file = { fileName: 'x', password: 'secret', reason: 'test' };
   const ofDomain = certificateOf(domainKeysAddress('example.org')).p12;
   for (const octets of [certificateOf(anna).p12, certificateOf(carl).pem, certificateOf(bob).pem, ofDomain])
-    await gateway.admin.change('certificates.import', { ...file, base64: octets.toString('base64') });
+    await gateway.admin.mutate('certificates.import', { ...file, base64: octets.toString('base64') });
   await gateway.stop();
   await gateway.start();
   const mail = await gateway.arrival(anna);
   assert.match(mail.text, /Das E-Mail-Gateway kann Folgendes nicht automatisch erneuern/);
   assert.match(mail.text, /\d{4}-\d\d-\d\d {2}S\/MIME-Zertifikat/);
   await gateway.arrival(carl); // His private key is on a smart card.
-  const told = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'OwnersTold' });
-  assert.equal(told.rows.length, 1);
-  assert.doesNotMatch(JSON.stringify(told.rows), /domain-/, 'nobody has the mailbox of a whole domain');
+  const events = await gateway.admin.query<{ rows: unknown[] }>('audit.events', { search: 'OwnersTold' });
+  assert.equal(events.rows.length, 1);
+  assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'nobody has the mailbox of a whole domain');
   const count = (address: string): number =>
     gateway?.delivered.filter(({ recipients }) => recipients.includes(address)).length ?? 0;
   assert.deepEqual([count(anna), count(carl), count(bob)], [1, 1, 0]);

@@ -11,13 +11,13 @@ import { join, relative } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { webKeysClient } from '#node/pki/keys/client.ts';
-import { linesOfRecords, recordFilesIn } from '#node/storage/decisions/record-file.ts';
+import { createWebKeysClient } from '#node/pki/keys/client.ts';
+import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
 import { cli } from '../../support/cluster/run-cluster.ts';
 import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { passwordIn } from '../../support/gateway/pdf-partner.ts';
+import { extractPdfPassword } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
@@ -32,10 +32,10 @@ const WORDS = ['quixberg', 'vondrazyk', 'zuydveld', 'ysolde', 'bramwell', 'xylop
 let stage: WebmailStage;
 let partner: OpensslPartner;
 const earlier = { pdf: '', webmail: '', spoolId: '' };
-let letters = 0;
+let messageCount = 0;
 
 const query = <T>(name: string, input?: unknown): Promise<T> => stage.gateway.admin.query<T>(name, input);
-const change = <T>(name: string, input: object): Promise<T> => stage.gateway.admin.change<T>(name, input);
+const change = <T>(name: string, input: object): Promise<T> => stage.gateway.admin.mutate<T>(name, input);
 const soon = (
   condition: () => boolean | Promise<boolean>,
   failure = () => stage.gateway.output(),
@@ -72,15 +72,15 @@ function findingsOnDisk(): string[] {
 }
 
 async function decisionRecords(): Promise<string[]> {
-  const keys = webKeysClient(stage.gateway.layout);
-  const files = recordFilesIn(stage.gateway.layout.decisions);
-  const lines = files.map(({ path }) => linesOfRecords(path, (box) => keys.openDecisionFileKey({ box })));
+  const keys = createWebKeysClient(stage.gateway.layout);
+  const files = listRecordFiles(stage.gateway.layout.decisions);
+  const lines = files.map(({ path }) => readRecordLines(path, (box) => keys.openDecisionFileKey({ box })));
   return (await Promise.all(lines).finally(() => keys.close())).flat();
 }
 
 /** Returns the notice with the password, unless the subject selects S/MIME. */
 async function send(from: string, to: string, subject: string): Promise<CapturedMail> {
-  const id = `<erasure-${++letters}@example.org>`;
+  const id = `<erasure-${++messageCount}@example.org>`;
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n\r\nThe text.\r\n`;
   await submit(stage.gateway.insidePort, { from, to: [to], mail });
   return stage.gateway.arrival(subject === 'smime' ? to : from, ({ text }) => text.includes(id));
@@ -118,8 +118,8 @@ before(async () => {
 
   await send(employee, patient, 'smime');
   await send(employee, patient, 'pdf');
-  earlier.pdf = passwordIn(await send(employee, otherPatient, 'pdf'), otherPatient);
-  earlier.webmail = passwordIn(await send(employee, patient, 'webmail'), patient);
+  earlier.pdf = extractPdfPassword(await send(employee, otherPatient, 'pdf'), otherPatient);
+  earlier.webmail = extractPdfPassword(await send(employee, patient, 'webmail'), patient);
   await soon(async () => (await stage.visitor().signIn(patient, earlier.webmail)).status === 303);
   const signed = partner.run(
     [
@@ -238,7 +238,7 @@ describe('an erasure', () => {
     assert.ok(JSON.stringify(shown).includes(earlier.pdf));
 
     assert.equal((await stage.visitor().signIn(patient, earlier.webmail)).status, 403);
-    const password = passwordIn(await send(alice, patient, 'webmail'), patient);
+    const password = extractPdfPassword(await send(alice, patient, 'webmail'), patient);
     await soon(async () => (await stage.visitor().signIn(patient, password)).status === 303);
     assert.equal((await query<{ rows: unknown[] }>('mails.list', { search: patient })).rows.length, 1);
   });

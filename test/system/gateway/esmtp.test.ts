@@ -10,7 +10,7 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 
 const WAIT_MS = 30_000;
@@ -35,7 +35,7 @@ before(async () => {
     password: '',
     reason: 'test',
   };
-  const report = await gateway.admin.change<ImportReport>('certificates.import', given);
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', given);
   assert.equal(report.entries[0]?.outcome, 'imported');
 });
 after(async () => {
@@ -70,13 +70,13 @@ function binaryMail(to: string, id: string): Buffer {
 }
 
 async function submitBinary(port: number, from: string, to: string, mail: Buffer): Promise<void> {
-  const talk = await SmtpTalk.greeted(port);
-  await talk.says(`MAIL FROM:<${from}> BODY=BINARYMIME`, 250);
-  await talk.says(`RCPT TO:<${to}>`, 250);
-  talk.raw(`BDAT ${mail.length} LAST\r\n`);
-  talk.raw(mail);
-  await talk.expect('250 2.0.0 Ok');
-  talk.close();
+  const smtp = await RawSmtpClient.greeted(port);
+  await smtp.says(`MAIL FROM:<${from}> BODY=BINARYMIME`, 250);
+  await smtp.says(`RCPT TO:<${to}>`, 250);
+  smtp.raw(`BDAT ${mail.length} LAST\r\n`);
+  smtp.raw(mail);
+  await smtp.expect('250 2.0.0 Ok');
+  smtp.close();
 }
 
 const digest = (octets: Uint8Array): string => createHash('sha256').update(octets).digest('hex');
@@ -114,25 +114,25 @@ describe('a binary message', () => {
 
 describe('ETRN', () => {
   it("delivers the mail queued for a domain to that domain's server", async () => {
-    const talk = await SmtpTalk.greeted(gateway.insidePort);
-    await talk.says('ETRN quiet.example', '251 2.0.0 OK, no messages');
+    const smtp = await RawSmtpClient.greeted(gateway.insidePort);
+    await smtp.says('ETRN quiet.example', '251 2.0.0 OK, no messages');
     await submit(gateway.outsidePort, {
       from: bob,
       to: [eve],
       mail: `From: ${bob}\r\nTo: ${eve}\r\nSubject: waits\r\n\r\nHello\r\n`,
     });
     // An attempt that is still in progress would deliver the message as soon as the server listens.
-    const hasTried = (times: number) => async (): Promise<boolean> => {
+    const hasAttempts = (times: number) => async (): Promise<boolean> => {
       const rows = await gateway.admin.query<QueueRow[]>('queue.list');
       return rows.some(({ recipients, attempts }) => recipients.includes(eve) && attempts >= times);
     };
-    await until(hasTried(1), WAIT_MS, () => gateway.output());
-    await talk.says('ETRN @branch.example', '253 2.0.0 OK, 1 pending');
-    await until(hasTried(2), WAIT_MS, () => gateway.output());
+    await until(hasAttempts(1), WAIT_MS, () => gateway.output());
+    await smtp.says('ETRN @branch.example', '253 2.0.0 OK, 1 pending');
+    await until(hasAttempts(2), WAIT_MS, () => gateway.output());
     branch = await nextHop({}, branchPort);
     const { mails } = branch;
     // The branch office's mail server sends ETRN on the external listener.
-    const asks = await SmtpTalk.greeted(gateway.outsidePort);
+    const asks = await RawSmtpClient.greeted(gateway.outsidePort);
     await asks.says('ETRN partner.example', '459 4.7.1');
     await asks.says('ETRN #queue', '459 4.7.1');
     await asks.says('ETRN a b', '501 5.5.4');
@@ -147,6 +147,6 @@ describe('ETRN', () => {
     );
     assert.deepEqual(mails[0]?.to, [eve]);
     asks.close();
-    talk.close();
+    smtp.close();
   });
 });

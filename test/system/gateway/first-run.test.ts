@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type RuleSetTemplate, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { awaitRestart } from '#node/admin/cli/commands/config-outcome.ts';
-import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
+import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
-import type { MailboxMail, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
+import type { MailboxMessage, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { SettingsOutcome, SettingsState } from '#node/admin/features/system/settings/settings-types.ts';
 import type { SetupState } from '#node/admin/features/system/setup/setup-types.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -41,7 +41,7 @@ before(async () => {
   gateway = await runTryOut([process.execPath, PROGRAM], {}, { ca });
   file = join(gateway.folder, 'sealgate.yaml');
   appendFileSync(file, '# The password of the relay was hunter2.\n');
-  admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+  admin = createAdminClient(dataLayout(join(gateway.folder, 'data')));
 });
 after(async () => {
   await gateway?.remove();
@@ -65,17 +65,17 @@ describe('the built-in rule sets, checked with dry runs', () => {
   async function result(mail: { sender?: string; to: string | string[]; subject?: string; zone?: string }) {
     const { sender = 'alice@example.org', to, subject = 'Offer', zone = 'inside' } = mail;
     const rest = { sizeBytes: 1000, encrypted: false, signed: false, headers: [], attachments: [] };
-    const decisions = await admin.change<DryRunDecision[]>('policy.explain', {
+    const decisions = await admin.mutate<DryRunDecision[]>('policy.explain', {
       book: 'draft',
       mail: { zone, listener: zone, sender, recipients: [to].flat(), subject, ...rest },
     });
-    return decisions.map((one) => one.result).join('; ');
+    return decisions.map((decision) => decision.result).join('; ');
   }
 
   for (const [name, { plain, board, foreign }] of Object.entries(CASES)) {
     it(name, async () => {
       const { version } = await admin.query<{ version: number }>('policy.state');
-      await admin.change('policy.saveDraft', {
+      await admin.mutate('policy.saveDraft', {
         book: ruleSetTemplate(name as RuleSetTemplate, ['hr-*@example.org']),
         version,
       });
@@ -101,18 +101,18 @@ describe('the built-in rule sets, checked with dry runs', () => {
       );
       const incoming = { zone: 'outside', sender: DEMO_PARTNER, to: 'alice@example.org' };
       assert.equal(await result(incoming), 'opened and delivered');
-      await admin.change('policy.discardDraft', { version: version + 1 });
+      await admin.mutate('policy.discardDraft', { version: version + 1 });
     });
   }
 
   it('are printed as a file that is accepted as a draft', async () => {
-    const book = join(gateway.folder, 'book.yaml');
+    const rulesFile = join(gateway.folder, 'book.yaml');
     writeFileSync(
-      book,
+      rulesFile,
       (await sealgate('policy', 'book', 'board-and-hr', '--always', 'ceo@example.org')).said,
     );
-    assert.equal((await sealgate('policy', 'draft', book, '--dry-run')).status, 0);
-    assert.match(readFileSync(book, 'utf8'), /board-and-hr:\n +- ceo@example.org/);
+    assert.equal((await sealgate('policy', 'draft', rulesFile, '--dry-run')).status, 0);
+    assert.match(readFileSync(rulesFile, 'utf8'), /board-and-hr:\n +- ceo@example.org/);
   });
 });
 
@@ -120,15 +120,15 @@ describe('a first run that stays in demo mode', () => {
   const state = (): Promise<SetupState> => admin.query('setup.state');
 
   /** The next outgoing message, as its recipient reads it. */
-  async function read(): Promise<MailboxMail['reading']> {
+  async function read(): Promise<MailboxMessage['reading']> {
     const list = (): Promise<MailboxRow[]> => admin.query('mailbox.list');
     await until(async () => (await list()).length > 0, WAIT_MS, gateway.output);
-    return (await admin.query<MailboxMail>('mailbox.get', { id: (await list())[0]?.id })).reading;
+    return (await admin.query<MailboxMessage>('mailbox.get', { id: (await list())[0]?.id })).reading;
   }
 
   it('renames the CA, also for users who already have a certificate, and opens no port', async () => {
     assert.equal((await state()).isOffered, true);
-    await admin.change('mailbox.sendSample', { technology: 'smime' });
+    await admin.mutate('mailbox.sendSample', { technology: 'smime' });
     assert.match((await read()).signerIssuer, /Example Organisation/);
     const crlUrl = `http://127.0.0.1:${other.port}/acme.crl`;
     const given = {
@@ -148,8 +148,8 @@ describe('a first run that stays in demo mode', () => {
       [tryOut, hostname, domains.toSorted(), lines, authority.name],
       [true, given.hostname, ['acme.example', 'example.org'], null, 'Acme Mail CA'],
     );
-    await admin.change('mailbox.clear', {});
-    await admin.change('setup.sendTestMail', { sender: 'alice@example.org', recipient: DEMO_PARTNER });
+    await admin.mutate('mailbox.clear', {});
+    await admin.mutate('setup.sendTestMail', { sender: 'alice@example.org', recipient: DEMO_PARTNER });
     const { signature, signerIssuer } = await read();
     assert.equal(signature, 'valid');
     assert.match(signerIssuer, /Acme Mail CA Issuing 2/);
@@ -157,7 +157,7 @@ describe('a first run that stays in demo mode', () => {
 
   it('does nothing the second time, and is not offered again once declined', async () => {
     assert.equal((await sealgate('setup', 'apply', '--dry-run')).said.trim(), 'nothing would change');
-    await admin.change('setup.decline', {});
+    await admin.mutate('setup.decline', {});
     assert.equal((await state()).isOffered, false);
   });
 
@@ -165,8 +165,8 @@ describe('a first run that stays in demo mode', () => {
     const server = { host: '127.0.0.1', port: other.port, tls: 'none' };
     const mailServer = { kind: 'postfix', ...server, peers: ['127.0.0.1'] };
     const loop = { mailServer, nextHop: { kind: 'relay', ...server }, listen: null };
-    await admin.change('setup.answer', { answers: loop });
-    await assert.rejects(admin.change('setup.carryOut', { leaveTryOut: true, reason: 'now' }), /mail loop/);
+    await admin.mutate('setup.answer', { answers: loop });
+    await assert.rejects(admin.mutate('setup.carryOut', { leaveTryOut: true, reason: 'now' }), /mail loop/);
   });
 
   it("plans webmail from the wizard's answers, and names what would not work", async () => {
@@ -205,7 +205,7 @@ describe('changing the settings of a running gateway', () => {
     const entries = [{ name, value: JSON.stringify(value) }];
     return awaitRestart(
       createApi(admin),
-      await admin.change(`settings.change${keeper}`, { entries, reason: 'test', ...more }),
+      await admin.mutate(`settings.change${keeper}`, { entries, reason: 'test', ...more }),
     );
   };
   const inside = (port: number, more = {}) => [{ name: 'inside', port, zone: 'inside', ...more }];
@@ -218,9 +218,12 @@ describe('changing the settings of a running gateway', () => {
     assert.match(said, new RegExp(`- +port: ${gateway.insidePort}\n[^]*\\+ +port: ${port}\n`));
     assert.ok(await isListening({ host: '127.0.0.1', port }));
     assert.match(readFileSync(file, 'utf8'), /hunter2/);
-    const told = JSON.stringify([await admin.query('settings.state'), await admin.query('audit.events', {})]);
-    assert.match(told, /"kind":"SettingsChanged","atMs":\d+,"actor":"cli","reason":"ticket 7"/);
-    assert.doesNotMatch(told, /hunter2/);
+    const exposed = JSON.stringify([
+      await admin.query('settings.state'),
+      await admin.query('audit.events', {}),
+    ]);
+    assert.match(exposed, /"kind":"SettingsChanged","atMs":\d+,"actor":"cli","reason":"ticket 7"/);
+    assert.doesNotMatch(exposed, /hunter2/);
   });
 
   it('restores the file if the admin server cannot start with it, and reports why', async () => {
@@ -237,8 +240,8 @@ describe('changing the settings of a running gateway', () => {
     const passwordFile = join(gateway.folder, 'relay-password');
     writeFileSync(passwordFile, 'secret');
     const routes = [{ ...route, user: 'u', passwordFile }];
-    const refused = (keeper: string, name: string, value: unknown, why: RegExp, more = {}) =>
-      assert.rejects(set(keeper, name, value, more), why, name);
+    const refused = (keeper: string, name: string, value: unknown, problem: RegExp, more = {}) =>
+      assert.rejects(set(keeper, name, value, more), problem, name);
     for (const name of [
       'extensions',
       'hsm',

@@ -13,23 +13,23 @@ import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.t
 import type { Conflict, ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { FirstUseKey } from '#node/admin/features/pki/certificates/first-use.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { DKIM_RECORD, withDkim } from '../../support/gateway/dkim-sender.ts';
 import { type DkimStage, dkimStage, publishRules } from '../../support/gateway/dkim-stage.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const DOMAIN = 'partner.example';
 let stage: DkimStage;
 let gateway: Gateway;
-let later: OpensslAuthority;
-let theirs: OpensslAuthority;
+let later: OpensslCa;
+let partnerCa: OpensslCa;
 const gnupgs: GnupgPartner[] = [];
 
 before(async () => {
@@ -57,16 +57,16 @@ before(async () => {
   ]);
   for (const domain of [DOMAIN, 'other.example'])
     stage.resolver.add(`s._domainkey.${domain}. 60 IN TXT "${DKIM_RECORD}"`);
-  later = opensslAuthority('Later');
-  theirs = opensslAuthority('Theirs');
+  later = opensslCa('Later');
+  partnerCa = opensslCa('Theirs');
 });
 after(async () => {
   await stage?.remove();
-  for (const one of [later, theirs, ...gnupgs]) one?.remove();
+  for (const fixture of [later, partnerCa, ...gnupgs]) fixture?.remove();
 });
 
 const change = <T>(name: string, input: object): Promise<T> =>
-  gateway.admin.change<T>(name, { ...input, reason: 'test' });
+  gateway.admin.mutate<T>(name, { ...input, reason: 'test' });
 const eventually = (condition: () => boolean | Promise<boolean>) =>
   until(condition, 40_000, () => gateway.output());
 const conflicts = async (): Promise<string[]> =>
@@ -88,7 +88,7 @@ async function receive(from: string, compose: Compose, signingDomain: string | n
   const subject = nextSubject();
   const mail = signingDomain ? await withDkim(compose(subject), signingDomain) : compose(subject);
   await submit(gateway.outsidePort, { from, to: [alice], mail });
-  const { text } = await gateway.arrival(alice, (one) => one.text.includes(` ${subject}\r\n`));
+  const { text } = await gateway.arrival(alice, (message) => message.text.includes(` ${subject}\r\n`));
   const spoolId = /with E?SMTP\w*\s+id\s+([^\s;]+)/.exec(text)?.[1];
   let decision: MailTrace['decision'] | undefined;
   await eventually(async () => {
@@ -110,10 +110,10 @@ async function reply(to: string, words = ''): Promise<CapturedMail> {
   return gateway.arrival(to, isReply);
 }
 const isReadable = async (to: string): Promise<boolean> => (await reply(to)).text.includes('the secret');
-const replyRead = async (authority: OpensslAuthority, name: string, to: string): Promise<string> =>
+const replyRead = async (authority: OpensslCa, name: string, to: string): Promise<string> =>
   authority.decrypted(name, Buffer.from((await reply(to)).text, 'latin1'));
 
-function smime(authority: OpensslAuthority, by: string, from: string, use?: 'sign'): Compose {
+function smime(authority: OpensslCa, by: string, from: string, use?: 'sign'): Compose {
   authority.issue(by, from, use);
   return (subject) => authority.signedMail({ by, from, to: alice, subject });
 }
@@ -146,13 +146,13 @@ const NOT_VERIFIED = 'signed, key not verified';
 describe('a certificate from an untrusted CA', () => {
   const [paul, gone] = [`paul@${DOMAIN}`, `gone@${DOMAIN}`];
   const isKept = (address: string): boolean => {
-    const path = layoutOf(join(gateway.folder, 'data')).inactiveCertificates;
+    const path = dataLayout(join(gateway.folder, 'data')).inactiveCertificates;
     return existsSync(path) && readFileSync(path, 'utf8').includes(address);
   };
 
   it('has no effect, although the message has a DKIM signature', async () => {
     assert.deepEqual(await receive(paul, smime(later, 'paul', paul)), [UNKNOWN, undefined]);
-    await receive(paul, smime(theirs, 'forged', paul), null);
+    await receive(paul, smime(partnerCa, 'forged', paul), null);
     await eventually(() => isKept(paul));
     assert.ok(await isReadable(paul));
   });
@@ -179,12 +179,12 @@ describe('trust on first use', () => {
 
   it('accepts a certificate only with aligned DKIM, and only for encryption', async () => {
     await change('certificates.chooseFirstUse', { domain: '*', enabled: true });
-    const signed = smime(theirs, 'sam', sam);
+    const signed = smime(partnerCa, 'sam', sam);
     assert.deepEqual(await receive(sam, signed, null), [UNKNOWN, 'dkim-missing']);
     assert.deepEqual(await receive(sam, signed, 'other.example'), [UNKNOWN, 'dkim-not-aligned']);
     assert.ok(await isReadable(sam));
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
-    assert.match(await replyRead(theirs, 'sam', sam), /the secret/);
+    assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, undefined]);
     const { key } = await accepted(sam);
     assert.deepEqual([key.isTrustedOnFirstUse, key.usable, key.trust], [true, true, 'undecided']);
@@ -194,17 +194,17 @@ describe('trust on first use', () => {
     const before = (await accepted(sam)).key.id;
     const renew =
       'x509 -req -in csr -extfile extensions -CA issuing.pem -CAkey issuing.key -set_serial 7'.split(' ');
-    theirs.run([...renew, '-days', '60', '-out', 'sam.pem']);
-    const signed: Compose = (subject) => theirs.signedMail({ by: 'sam', from: sam, to: alice, subject });
+    partnerCa.run([...renew, '-days', '60', '-out', 'sam.pem']);
+    const signed: Compose = (subject) => partnerCa.signedMail({ by: 'sam', from: sam, to: alice, subject });
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
     assert.notEqual((await accepted(sam)).key.id, before);
     assert.deepEqual(await conflicts(), []);
   });
 
   it('leaves a changed certificate to an operator, also after the first is distrusted', async () => {
-    const changed = smime(theirs, 'sam2', sam);
+    const changed = smime(partnerCa, 'sam2', sam);
     assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
-    assert.match(await replyRead(theirs, 'sam', sam), /the secret/);
+    assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
     await change('certificates.setTrust', { id: (await accepted(sam)).key.id, trust: 'distrusted' });
     assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
     assert.ok(await isReadable(sam));
@@ -222,18 +222,21 @@ describe('trust on first use', () => {
   });
 
   it('never displaces a key of the other kind, a PDF password or a domain key', async () => {
-    assert.deepEqual(await receive(pia, smime(theirs, 'pia', pia)), [UNKNOWN, 'has-key']);
+    assert.deepEqual(await receive(pia, smime(partnerCa, 'pia', pia)), [UNKNOWN, 'has-key']);
     const reader = `reader@${DOMAIN}`;
     await reply(reader, 'as pdf');
-    assert.deepEqual(await receive(reader, smime(theirs, 'reader', reader)), [UNKNOWN, 'has-password']);
+    assert.deepEqual(await receive(reader, smime(partnerCa, 'reader', reader)), [UNKNOWN, 'has-password']);
     await change('certificates.assign', { id: (await accepted(pia)).key.id, to: 'other.example' });
     const olga = 'olga@other.example';
-    assert.deepEqual(await receive(olga, smime(theirs, 'olga', olga), 'other.example'), [UNKNOWN, 'has-key']);
+    assert.deepEqual(await receive(olga, smime(partnerCa, 'olga', olga), 'other.example'), [
+      UNKNOWN,
+      'has-key',
+    ]);
   });
 
   it('does not accept a certificate that only signs', async () => {
     const sid = `sid@${DOMAIN}`;
-    assert.deepEqual(await receive(sid, smime(theirs, 'sid', sid, 'sign')), [UNKNOWN, 'unusable']);
+    assert.deepEqual(await receive(sid, smime(partnerCa, 'sid', sid, 'sign')), [UNKNOWN, 'unusable']);
   });
 
   it('stops using a key that its owner revokes', async () => {
@@ -256,15 +259,18 @@ describe('trust on first use', () => {
 
   it('accepts nothing for a domain that is turned off, and keeps what it has accepted', async () => {
     const run = cli('--config', gateway.settingsFile);
-    const settings = await good(run('certs', 'first-use', DOMAIN, 'off', '--reason', 'test'));
+    const settings = await expectSuccess(run('certs', 'first-use', DOMAIN, 'off', '--reason', 'test'));
     assert.match(settings, /^\* +on\npartner\.example +off$/m);
-    assert.match(await good(run('certs', 'first-use-keys')), /pia@partner\.example .* trusted on first use/);
     assert.match(
-      await good(run('trace', lastAccepted)),
+      await expectSuccess(run('certs', 'first-use-keys')),
+      /pia@partner\.example .* trusted on first use/,
+    );
+    assert.match(
+      await expectSuccess(run('trace', lastAccepted)),
       /signed, key not verified\ntrust on first use, openpgp\/\w+: The key was accepted/,
     );
     const tom = `tom@${DOMAIN}`;
-    assert.deepEqual(await receive(tom, smime(theirs, 'tom', tom)), [UNKNOWN, undefined]);
+    assert.deepEqual(await receive(tom, smime(partnerCa, 'tom', tom)), [UNKNOWN, undefined]);
     assert.deepEqual([await isReadable(tom), await isReadable(pia)], [true, false]);
   });
 });

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import {
-  type Clock,
-  type ClockServer,
-  opensslClock,
-  serveClock,
+  opensslTsa,
+  serveTsa,
+  type TestTsa,
+  type TsaServer,
 } from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 import { type PrivateCa, privateCa } from '../../support/node/platform/fetch/private-ca.ts';
 import { type Squid, squid } from '../../support/node/platform/fetch/squid.ts';
@@ -20,17 +20,17 @@ import { PROGRAM } from '../../support/program.ts';
 
 let gateway: Gateway;
 let proxy: Squid;
-let clock: Clock;
-let stamps: ClockServer;
+let clock: TestTsa;
+let stamps: TsaServer;
 let tls: PrivateCa;
 let hook: Server;
 let hookHost: string;
 const hooked: string[] = [];
 
 before(async () => {
-  clock = opensslClock();
+  clock = opensslTsa();
   tls = privateCa(clock.folder);
-  stamps = await serveClock(clock, tls.server);
+  stamps = await serveTsa(clock, tls.server);
   hook = createServer(tls.server, ({ method, url }, response) => {
     hooked.push(`${method} ${url}`);
     if (url === '/old') response.writeHead(308, { location: '/new' });
@@ -90,7 +90,7 @@ it('delivers to a webhook once its CA is named, also after a move', async () => 
   assert.match(await sealgate(...set, '--trust', bundle), /^0 /);
   // A change that names neither the address nor the CA keeps both.
   const secret = 'a secret of more than 24 characters';
-  await gateway.admin.change('alarms.setChannel', { name: 'chat', kind: 'webhook', secret, reason: 'sign' });
+  await gateway.admin.mutate('alarms.setChannel', { name: 'chat', kind: 'webhook', secret, reason: 'sign' });
   assert.match(await sealgate('alarms', 'test', 'chat'), /^0 /);
   assert.deepEqual(hooked.slice(-2), ['POST /old', 'POST /new']);
   await proxy.logged(`CONNECT ${hookHost} 200 sealgate`);
@@ -110,13 +110,13 @@ it('does not retry a busy webhook before its Retry-After', async () => {
   );
   assert.match(await sealgate('alarms', 'test', 'busy'), /^1 .*status 429/);
   assert.match(await sealgate('alarms', 'test', 'busy'), /^1 .*asked to wait \d+ s more/);
-  assert.equal(hooked.filter((one) => one === 'POST /busy').length, 1);
+  assert.equal(hooked.filter((request) => request === 'POST /busy').length, 1);
 });
 
 it('keeps the proxy password out of the log and away from a proxy that an administrator names', async () => {
   const value = JSON.stringify({ ...proxy.proxy, url: `http://${hookHost}` });
   await assert.rejects(
-    gateway.admin.change('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),
+    gateway.admin.mutate('settings.preview', { entries: [{ name: 'fetch.proxy', value }] }),
     /can be changed only on the host/,
   );
   assert.doesNotMatch(gateway.output(), /canary/);

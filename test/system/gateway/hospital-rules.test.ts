@@ -12,14 +12,14 @@ import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/rule-set-choices.ts';
 import { freePort } from '../../support/free-port.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { linkIn, visitorAt } from '../../support/gateway/webmail-stage.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { extractMessageLink, visitorAt } from '../../support/gateway/webmail-stage.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import {
   AWAY,
   BODY,
@@ -77,10 +77,10 @@ before(async () => {
   internet.set(`relayhost = [127.0.0.1]:${gateway.outsidePort}`);
   await addOurDomain(gateway, 'example.org');
   const policy = webmailPolicySchema.parse({ url: 'https://mail.example.org/' });
-  await gateway.admin.change('webmail.setPolicy', { policy, reason: 'test' });
+  await gateway.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });
   colleague = opensslPartner(COLLEAGUE);
   const base64 = colleague.certificate.toString('base64');
-  await gateway.admin.change('certificates.import', { fileName: 'doctor.pem', base64, reason: 'test' });
+  await gateway.admin.mutate('certificates.import', { fileName: 'doctor.pem', base64, reason: 'test' });
   await publish(ruleSetFromChoices(CHOICES));
   const isServed = async (): Promise<boolean> =>
     (await (await fetch(webmailUrl)).text()).includes('example.org');
@@ -92,10 +92,10 @@ after(async () => {
   colleague?.remove();
 });
 
-async function publish(book: RuleSet): Promise<void> {
+async function publish(ruleSet: RuleSet): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.saveDraft', { book, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
 /** The first message in the server's mailboxes that matches, with quoted-printable decoded. */
@@ -110,11 +110,13 @@ async function arrival(server: Postfix, matches: (text: string) => boolean): Pro
 }
 
 const readable = (text: string): string =>
-  /quoted-printable/i.test(text) ? unquoted(text.replaceAll('\n', '\r\n')).replaceAll('\r\n', '\n') : text;
+  /quoted-printable/i.test(text)
+    ? decodeQuotedPrintable(text.replaceAll('\n', '\r\n')).replaceAll('\r\n', '\n')
+    : text;
 
 const mentions = (id: string) => (text: string) => text.includes(id);
 
-interface Letter {
+interface TestMessage {
   readonly from?: string;
   readonly to?: string;
   readonly subject: string;
@@ -129,7 +131,7 @@ async function send({
   subject,
   body = BODY,
   fields = '',
-}: Letter): Promise<string> {
+}: TestMessage): Promise<string> {
   const id = `<${randomUUID()}@${from.split('@')[1]}>`;
   const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n${fields}\r\n${body}\r\n`;
   await submit((from === ALICE ? hospital : internet).port, { from, to: [to], mail });
@@ -149,7 +151,7 @@ async function answer({ sender, text }: Sample, originalId: string): Promise<str
 async function notificationOf(id: string): Promise<string> {
   const text = await arrival(internet, mentions(id));
   assert.doesNotMatch(text, /positive|pkcs7-signature/);
-  return linkIn({ text });
+  return extractMessageLink({ text });
 }
 
 const bounceOf = (id: string): Promise<string> =>
@@ -260,6 +262,6 @@ it('releases a bounce that older rules have quarantined', async () => {
   const release = ['quarantine', 'release', (await quarantined())[0]!.holdId, '--reason', 'test'];
   const sealgate = cli('--config', gateway.settingsFile);
   assert.match((await sealgate(...release)).err, /With --skip-rule, the bounce is sent without its subject/);
-  await good(sealgate(...release, '--skip-rule'));
+  await expectSuccess(sealgate(...release, '--skip-rule'));
   assert.doesNotMatch(await bounceOf(id), PROTECTED_TEXT);
 });

@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { CertificateDetail } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
-import { keepAway } from '../../support/gateway/keep-away.ts';
+import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import { keepProcessDown } from '../../support/gateway/keep-away.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -35,11 +35,11 @@ before(async () => {
   gateway = await runGateway({ hsm: { ...soft.makeToken('gateway-1').settings, module, timeoutMs: 2000 } });
   partner = opensslPartner(bob);
   const file = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '', reason };
-  await gateway.admin.change('certificates.import', file);
+  await gateway.admin.mutate('certificates.import', file);
   const choice = { authorities: true, signing: true, decryption: false, dkim: false };
-  await gateway.admin.change('residentKeys.choose', { ...choice, reason });
-  await gateway.admin.change('authorities.createIssuing', { purpose: 'people', reason });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason });
+  await gateway.admin.mutate('residentKeys.choose', { ...choice, reason });
+  await gateway.admin.mutate('authorities.createIssuing', { purpose: 'people', reason });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason });
 });
 after(async () => {
   await gateway?.remove();
@@ -61,10 +61,10 @@ describe('a user whose signing key is in an HSM', () => {
     partner.file('first.eml', raw);
     const own = ['-recip', 'cert.pem', '-inkey', 'key.pem'];
     partner.file('signed.eml', partner.run(['cms', '-decrypt', '-in', 'first.eml', ...own]));
-    partner.file('root.pem', (await ownAuthorities(gateway)).root);
+    partner.file('root.pem', (await exportOwnCas(gateway)).root);
     const trust = ['-CAfile', 'root.pem', '-purpose', 'smimesign'];
     assert.match(partner.run(['cms', '-verify', '-in', 'signed.eml', ...trust]).toString(), /hello/);
-    const { keys } = await gateway.admin.query<ResidentKeys>('residentKeys.read');
+    const { keys } = await gateway.admin.query<HsmKeysOverview>('residentKeys.read');
     const usages = keys.map(({ owner, usage }) => `${owner} ${usage}`).sort();
     assert.deepEqual(usages, [`${alice} sign`, 'people-2 authority']);
   });
@@ -78,25 +78,28 @@ describe('a user whose signing key is in an HSM', () => {
     const staying = (await detailsOf()).filter(({ exports }) => !exports.includes('p12'));
     assert.deepEqual([rows.length, staying.length], [2, 1]);
     const asked = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
-    await assert.rejects(gateway.admin.change('certificates.exportPrivate', asked), /is stored in the HSM/);
+    await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', asked), /is stored in the HSM/);
     assert.doesNotMatch(JSON.stringify(await detailsOf()), /PrivateKeyExported/);
   });
 
   it('gets no decryption key there, because this HSM cannot decrypt with RSA', async () => {
     const choice = { authorities: true, signing: true, decryption: true, dkim: false, reason };
-    await assert.rejects(gateway.admin.change('residentKeys.choose', choice), /The HSM lacks CKM_RSA_X_509/);
-    assert.equal((await gateway.admin.query<ResidentKeys>('residentKeys.read')).residence.decryption, false);
+    await assert.rejects(gateway.admin.mutate('residentKeys.choose', choice), /The HSM lacks CKM_RSA_X_509/);
+    assert.equal(
+      (await gateway.admin.query<HsmKeysOverview>('residentKeys.read')).residence.decryption,
+      false,
+    );
   });
 
   it('has messages wait while the HSM is unavailable, and sent when it returns', async () => {
-    const giveBack = keepAway(gateway, 'hsm');
+    const giveBack = keepProcessDown(gateway, 'hsm');
     assert.match(await write('second', bob), /^250/);
     const reasons = async (): Promise<string[]> => {
       const { status } = await gateway.admin.query<{ status: GatewayStatus }>('status.overview');
       return status.line.waits.map((wait) => wait.reason);
     };
     await until(
-      async () => (await reasons()).some((why) => /the HSM cannot be used/.test(why)),
+      async () => (await reasons()).some((reason) => /the HSM cannot be used/.test(reason)),
       WAITS_MS,
       () => gateway.output(),
     );

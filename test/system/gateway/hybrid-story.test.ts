@@ -53,13 +53,13 @@ async function publish(meetingRequests: RuleSet['meetingRequests']): Promise<voi
     },
   ];
   const version = async () => (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  const book = { version: 1, commands: {}, meetingRequests, rules };
-  await gateway.admin.change('policy.saveDraft', { book, version: await version() });
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  const ruleSet = { version: 1, commands: {}, meetingRequests, rules };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 const importFile = (fileName: string, content: Buffer): Promise<unknown> =>
-  gateway.admin.change('certificates.import', {
+  gateway.admin.mutate('certificates.import', {
     fileName,
     base64: content.toString('base64'),
     password: '',

@@ -24,7 +24,7 @@ before(async () => {
   gateway = await runGateway();
   partner = opensslPartner(bob);
   gnupg = gnupgPartner(pia);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await importFile('bob.pem', partner.certificate);
   await importFile('pia.asc', gnupg.run(['--armor', '--export', pia]));
 });
@@ -36,7 +36,7 @@ after(async () => {
 
 function importFile(fileName: string, content: Buffer, password = ''): Promise<ImportReport> {
   const base64 = content.toString('base64');
-  return gateway.admin.change('certificates.import', { fileName, base64, password, reason: 'test' });
+  return gateway.admin.mutate('certificates.import', { fileName, base64, password, reason: 'test' });
 }
 
 const outcomes = ({ entries }: ImportReport, what: string): string[] =>
@@ -124,8 +124,8 @@ describe('a PKCS#12 file', () => {
     for (const name of ['iris', 'jonas']) certificate(name, { addresses: [`${name}@example.org`] });
     const file = joinedPkcs12([p12('iris', '-nomac'), p12('jonas', '-nomac')]);
     const report = await importFile('keystore.p12', file, PASSWORD);
-    const people = ['iris@example.org imported', 'jonas@example.org imported'];
-    assert.deepEqual(outcomes(report, 'private-key'), people);
+    const expected = ['iris@example.org imported', 'jonas@example.org imported'];
+    assert.deepEqual(outcomes(report, 'private-key'), expected);
     for (const name of ['iris', 'jonas']) {
       assert.equal((await signerOf(`${name}@example.org`)).signer, fingerprint(`${name}.pem`));
       await opens(`${name}@example.org`, name);
@@ -218,10 +218,10 @@ describe('a PEM file', () => {
 });
 
 /** The signer of a message to Pia, according to GnuPG. */
-async function openPgpSignerOf(person: string): Promise<string> {
+async function openPgpSignerOf(address: string): Promise<string> {
   const id = `pgp-${++mails}`;
-  const mail = mailOf(id, person, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
-  await submit(gateway.insidePort, { from: person, to: [pia], mail });
+  const mail = mailOf(id, address, pia, 'Content-Type: text/plain\r\n\r\nhello\r\n');
+  await submit(gateway.insidePort, { from: address, to: [pia], mail });
   const left = await gateway.arrival(pia, (m) => m.text.includes(`<${id}@`));
   const armour = /-----BEGIN PGP MESSAGE-----[\s\S]*-----END PGP MESSAGE-----/.exec(left.text)?.[0] ?? '';
   return gnupg.decrypt(armour).status;
@@ -239,43 +239,43 @@ async function opensOpenPgp(address: string, owner: string): Promise<void> {
 
 describe('an OpenPGP file', () => {
   it("with several users' private keys and a public key provisions all of them", async () => {
-    const people = ['dora@example.org', 'emil@example.org'];
-    for (const person of people)
-      gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'default', '1y']);
-    const secrets = gnupg.run(['--armor', '--export-secret-keys', ...people]);
+    const addresses = ['dora@example.org', 'emil@example.org'];
+    for (const address of addresses)
+      gnupg.run(['--quick-generate-key', `<${address}>`, 'default', 'default', '1y']);
+    const secrets = gnupg.run(['--armor', '--export-secret-keys', ...addresses]);
     const file = Buffer.concat([gnupg.run(['--armor', '--export', 'dora@example.org']), secrets]);
     const report = await importFile('staff.asc', file);
     assert.deepEqual(
       outcomes(report, 'private-key').sort(),
-      people.map((person) => `<${person}> imported`),
+      addresses.map((address) => `<${address}> imported`),
     );
     assert.deepEqual(outcomes(report, 'openpgp-key'), ['<dora@example.org> already-known']);
-    for (const person of people) {
-      assert.match(await openPgpSignerOf(person), new RegExp(`GOODSIG \\S+ <?${person}`));
-      await opensOpenPgp(person, person);
+    for (const address of addresses) {
+      assert.match(await openPgpSignerOf(address), new RegExp(`GOODSIG \\S+ <?${address}`));
+      await opensOpenPgp(address, address);
     }
   });
 
   it('whose signing key is kept offline decrypts mail, and the gateway generates a signing key', async () => {
-    const person = 'gerd@example.org';
-    gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'default', '1y']);
-    const { entries } = await importFile('gerd.gpg', gnupg.run(['--export-secret-subkeys', person]));
+    const address = 'gerd@example.org';
+    gnupg.run(['--quick-generate-key', `<${address}>`, 'default', 'default', '1y']);
+    const { entries } = await importFile('gerd.gpg', gnupg.run(['--export-secret-subkeys', address]));
     assert.equal(entries[0]?.outcome, 'imported');
     assert.match(entries[0]?.note ?? '', /can decrypt but not sign.*smartcard or kept offline/);
-    assert.match(await openPgpSignerOf(person), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
-    await opensOpenPgp(person, person);
+    assert.match(await openPgpSignerOf(address), /ERRSIG|NO_PUBKEY/, 'by a key that Pia does not know yet');
+    await opensOpenPgp(address, address);
   });
 
   it('with a signing subkey signs with it, even without the primary key', async () => {
-    const person = 'hugo@example.org';
-    gnupg.run(['--quick-generate-key', `<${person}>`, 'default', 'cert', '1y']);
-    const fingerprints = gnupg.run(['--with-colons', '--list-keys', person]).toString();
+    const address = 'hugo@example.org';
+    gnupg.run(['--quick-generate-key', `<${address}>`, 'default', 'cert', '1y']);
+    const fingerprints = gnupg.run(['--with-colons', '--list-keys', address]).toString();
     const primary = /^fpr:+([0-9A-F]+)/m.exec(fingerprints)?.[1] ?? '';
     for (const usage of ['sign', 'encr']) gnupg.run(['--quick-add-key', primary, 'default', usage, '1y']);
-    const { entries } = await importFile('hugo.gpg', gnupg.run(['--export-secret-subkeys', person]));
+    const { entries } = await importFile('hugo.gpg', gnupg.run(['--export-secret-subkeys', address]));
     assert.deepEqual([entries[0]?.outcome, entries[0]?.note], ['imported', '']);
-    assert.match(await openPgpSignerOf(person), new RegExp(`GOODSIG \\S+ <?${person}`));
-    await opensOpenPgp(person, person);
+    assert.match(await openPgpSignerOf(address), new RegExp(`GOODSIG \\S+ <?${address}`));
+    await opensOpenPgp(address, address);
   });
 
   it('for two addresses of one user serves both, is listed once, and is revoked for both', async () => {
@@ -292,7 +292,7 @@ describe('an OpenPGP file', () => {
       (await list()).rows.map((row) => row.id),
       [id],
     );
-    await gateway.admin.change('certificates.revoke', { id, why: 'unspecified', reason: 'test' });
+    await gateway.admin.mutate('certificates.revoke', { id, why: 'unspecified', reason: 'test' });
     assert.deepEqual(
       (await list()).rows.map((row) => row.revoked),
       [true],
@@ -315,7 +315,7 @@ describe('a user with a new name', () => {
     const smime = entries.find((entry) => entry.what === 'certificate')?.id;
     await addOurDomain(gateway, 'new.example');
     const assign = (id: string | null | undefined, to: string) =>
-      gateway.admin.change('certificates.assign', { id, to, reason: 'she married' });
+      gateway.admin.mutate('certificates.assign', { id, to, reason: 'she married' });
     for (const address of ['anna.weber@example.org', 'anna.smit@new.example']) {
       for (const id of [smime, openPgp]) await assign(id, address);
       await opens(address, 'anna');
@@ -327,25 +327,25 @@ describe('a user with a new name', () => {
 
 describe('a user whose key was revoked', () => {
   it('signs the next message with a new one', async () => {
-    const person = 'kai@example.org';
+    const address = 'kai@example.org';
     const revokeAll = async (): Promise<string[]> => {
       const { rows } = await gateway.admin.query<{ rows: { id: string; revoked: boolean }[] }>(
         'certificates.list',
-        { search: person },
+        { search: address },
       );
       const ids = rows.filter((row) => !row.revoked).map(({ id }) => id);
       for (const id of ids)
-        await gateway.admin.change('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
+        await gateway.admin.mutate('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
       return ids;
     };
     const signers = [
-      (await signerOf(person)).signer,
-      (await openPgpSignerOf(person)).match(/ERRSIG (\w+)/)?.[1],
+      (await signerOf(address)).signer,
+      (await openPgpSignerOf(address)).match(/ERRSIG (\w+)/)?.[1],
     ];
     assert.equal((await revokeAll()).length, 3, 'two certificates and an OpenPGP key');
     const next = [
-      (await signerOf(person)).signer,
-      (await openPgpSignerOf(person)).match(/ERRSIG (\w+)/)?.[1],
+      (await signerOf(address)).signer,
+      (await openPgpSignerOf(address)).match(/ERRSIG (\w+)/)?.[1],
     ];
     assert.ok(
       next.every((signer, i) => signer && signer !== signers[i]),

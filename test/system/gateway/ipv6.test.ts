@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const WITHIN_MS = 20_000;
@@ -28,12 +28,12 @@ before(async () => {
 after(() => gateway?.remove());
 
 async function takes(host: string, port: number, sender: string): Promise<boolean> {
-  const talk = await SmtpTalk.to(port, host);
-  await talk.expect(220);
-  await talk.says(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
-  talk.raw(`MAIL FROM:<${sender}>\r\n`);
-  const answer = await talk.answer();
-  talk.close();
+  const smtp = await RawSmtpClient.to(port, host);
+  await smtp.expect(220);
+  await smtp.says(`EHLO ${host === SIX ? '[IPv6:::1]' : '[127.0.0.1]'}`, 250);
+  smtp.raw(`MAIL FROM:<${sender}>\r\n`);
+  const answer = await smtp.answer();
+  smtp.close();
   return answer?.code === 250;
 }
 
@@ -48,10 +48,10 @@ describe('listeners on ::', () => {
       const sender = `${name}@example.org`;
       const words = ['devices', 'add', name, '--senders', sender, '--by-address', 'yes', '--peers', host];
       await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
-      const isHeld = async (): Promise<boolean> =>
+      const isQuarantined = async (): Promise<boolean> =>
         !(await takes(host, gateway.insidePort, 'alice@example.org')) &&
         (await takes(host, gateway.insidePort, sender));
-      await until(isHeld, WITHIN_MS, () => `${name} is not known by its address`);
+      await until(isQuarantined, WITHIN_MS, () => `${name} is not known by its address`);
     }
   });
 });

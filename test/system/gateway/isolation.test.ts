@@ -9,10 +9,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { permissionsOf } from '#node/host/supervisor/process-table.ts';
+import { buildPermissionArgs } from '#node/host/supervisor/process-table.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { encodeFrame } from '#node/platform/ipc/frame.ts';
-import { comesToRest } from '../../support/gateway/disk-changes.ts';
+import { waitForDiskIdle } from '../../support/gateway/disk-changes.ts';
 import { until } from '../../support/gateway/until.ts';
 import { bob, type ThreatStage, threatStage } from './threat-stage.ts';
 
@@ -64,7 +64,7 @@ for (const name of ['receive', 'send', 'publish'] as const) {
         console.log(JSON.stringify(done));`,
       );
       const settings = loadSettings(join(gateway.folder, 'sealgate.yaml'), undefined);
-      const options = [...permissionsOf(name, settings, gateway.layout), `--allow-fs-read=${script}`];
+      const options = [...buildPermissionArgs(name, settings, gateway.layout), `--allow-fs-read=${script}`];
       const run = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
       // The public roots are for every process to read, but not to write. So is the head of the log for `receive`.
       const { tlsRoots, publishedHead } = gateway.layout;
@@ -103,14 +103,14 @@ for (const name of ['receive', 'send', 'publish'] as const) {
         console.log(JSON.stringify(answers));`,
       );
       const settings = loadSettings(join(gateway.folder, 'sealgate.yaml'), undefined);
-      const options = [...permissionsOf(name, settings, gateway.layout), `--allow-fs-read=${script}`];
+      const options = [...buildPermissionArgs(name, settings, gateway.layout), `--allow-fs-read=${script}`];
       const run = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
       assert.deepEqual(JSON.parse(run.stdout), ['', '', '', '', '', ''], run.stderr);
     });
   });
 }
 
-it('an idle gateway writes nothing to its disk', () => comesToRest(stage.gateway.layout, 2200));
+it('an idle gateway writes nothing to its disk', () => waitForDiskIdle(stage.gateway.layout, 2200));
 
 it('the gateway still works afterwards', async () => {
   await stage.incoming({

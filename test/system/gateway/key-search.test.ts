@@ -22,14 +22,14 @@ import type { ImportReport } from '#node/admin/features/pki/certificates/certifi
 import type { SourceFindings } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { ldifOfPerson, type Slapd, startSlapd } from '../../support/gateway/slapd.ts';
+import { type Slapd, startSlapd, userLdif } from '../../support/gateway/slapd.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -38,7 +38,7 @@ const rita = 'rita@hkp.example';
 const lena = 'lena@limited.example';
 const dora = 'dora@signed.example';
 const SMIMEA = 53;
-let authority: OpensslAuthority;
+let authority: OpensslCa;
 let openPgp: GnupgPartner;
 let revoker: GnupgPartner;
 let limited: GnupgPartner;
@@ -63,7 +63,7 @@ function revocationOf({ folder }: GnupgPartner): { fingerprint: string; armour: 
 }
 
 before(async () => {
-  authority = opensslAuthority('Partner');
+  authority = opensslCa('Partner');
   authority.issue('bob', bob);
   openPgp = gnupgPartner(gina);
   revoker = gnupgPartner(rita);
@@ -71,7 +71,7 @@ before(async () => {
   dane = opensslPartner(dora);
   slapd = await startSlapd();
   const certificates = ['bob', 'issuing'].map((name) => der(readFileSync(`${authority.folder}/${name}.pem`)));
-  slapd.add(ldifOfPerson('Bob', bob, certificates));
+  slapd.add(userLdif('Bob', bob, certificates));
   const name = createHash('sha256').update('dora').digest('hex').slice(0, 56);
   const data = Buffer.concat([Buffer.from([3, 0, 0]), der(dane.certificate)]);
   const records = [{ name: `${name}._smimecert`, type: SMIMEA, data }];
@@ -93,12 +93,12 @@ before(async () => {
   silent = createTcpServer((socket) => void silentSockets.push(socket)).listen(0, '127.0.0.1');
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'], resolver: resolver.server } });
   await addOurDomain(gateway, 'example.org');
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
     base64: authority.root.toString('base64'),
     reason: 'test',
   });
-  await gateway.admin.change('certificates.setTrust', {
+  await gateway.admin.mutate('certificates.setTrust', {
     id: report.entries[0]?.id,
     trust: 'trusted',
     reason: 'test',
@@ -124,7 +124,7 @@ before(async () => {
       },
     ],
   };
-  await gateway.admin.change('keySearch.set', { search, reason: 'test' });
+  await gateway.admin.mutate('keySearch.set', { search, reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -245,7 +245,7 @@ describe('an external user whose OpenPGP key is in use', () => {
   it('revokes it: the gateway notices without any mail being sent, and stops encrypting to it', async () => {
     const good = revoker.run(['--armor', '--export', rita]);
     const file = { fileName: 'rita.asc', base64: good.toString('base64'), reason: 'compared' };
-    const { entries } = await gateway.admin.change<ImportReport>('certificates.import', file);
+    const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
     assert.deepEqual([entries[0]?.outcome, entries[0]?.note], ['imported', '']);
     const detail = (): Promise<{ revoked: boolean; history: { reason: string }[] }> =>
       gateway.admin.query('certificates.get', { id: entries[0]?.id });
@@ -265,7 +265,7 @@ describe('an external user whose OpenPGP key is in use', () => {
   it('revokes it, and an administrator imports the revocation certificate', async () => {
     const imported = async (partner: GnupgPartner) => {
       const file = { fileName: 'x.rev', base64: btoa(revocationOf(partner).armour), reason: 'by telephone' };
-      return (await gateway.admin.change<ImportReport>('certificates.import', file)).entries[0];
+      return (await gateway.admin.mutate<ImportReport>('certificates.import', file)).entries[0];
     };
     const entry = await imported(limited);
     assert.deepEqual([entry?.outcome, entry?.revoked, entry?.about?.addresses], ['imported', true, [lena]]);
@@ -287,32 +287,35 @@ describe('the commands', () => {
   it('add and remove a server, and import a key from one', async () => {
     const run = cli('--config', gateway.settingsFile);
     const server = `hkp://127.0.0.1:${portOf(hkp)}`;
-    const why = ['--reason', 'test'];
+    const reasonArgs = ['--reason', 'test'];
     assert.match(
-      await good(run('key-servers', 'add', 'hkp', server, '--name', 'Second', ...why)),
+      await expectSuccess(run('key-servers', 'add', 'hkp', server, '--name', 'Second', ...reasonArgs)),
       /added: Second/,
     );
-    assert.match(await good(run('key-servers')), /Second +hkp +hkp:.* everyone +checked first/);
+    assert.match(await expectSuccess(run('key-servers')), /Second +hkp +hkp:.* everyone +checked first/);
     assert.match(
-      await good(run('certs', 'find', gina)),
+      await expectSuccess(run('certs', 'find', gina)),
       /Second +openpgp\/[0-9a-f]+ +Bob <gina@hkp\.example>/,
     );
     assert.equal((await run('certs', 'find', 'nobody@hkp.example')).code, 1);
-    await good(run('key-servers', 'limits', '--wait', '5', ...why));
-    await good(run('key-servers', 'remove', 'second', ...why));
-    const listed = await good(run('key-servers'));
+    await expectSuccess(run('key-servers', 'limits', '--wait', '5', ...reasonArgs));
+    await expectSuccess(run('key-servers', 'remove', 'second', ...reasonArgs));
+    const listed = await expectSuccess(run('key-servers'));
     assert.ok(
       !listed.includes('Second') && listed.includes('waits 5 seconds') && listed.includes('private.example'),
     );
-    assert.equal((await run('key-servers', 'add', 'ldap', ...why)).code, 2);
+    assert.equal((await run('key-servers', 'add', 'ldap', ...reasonArgs)).code, 2);
   });
 
   it('import users for rules from the same directory, after a preview', async () => {
     const run = cli('--config', gateway.settingsFile);
     const read = ['people', 'import-from', slapd.url, '--list', 'Partners'];
-    assert.match(await good(run(...read)), /List Partners: 1 user .*1 new[\s\S]*Nothing has been changed/);
-    assert.match(await good(run(...read, '--yes', '--reason', 'test')), /imported/);
-    assert.match(await good(run('people', 'lists')), /Partners +people +1 /);
+    assert.match(
+      await expectSuccess(run(...read)),
+      /List Partners: 1 user .*1 new[\s\S]*Nothing has been changed/,
+    );
+    assert.match(await expectSuccess(run(...read, '--yes', '--reason', 'test')), /imported/);
+    assert.match(await expectSuccess(run('people', 'lists')), /Partners +people +1 /);
     const wrong = await run(...read, '--base', 'dc=nowhere');
     assert.match(wrong.err, /the search base does not exist/);
   });
@@ -320,11 +323,11 @@ describe('the commands', () => {
 
 describe('a manual search', () => {
   it("shows each server's keys and imports the selected one", async () => {
-    const findings = await gateway.admin.change<SourceFindings[]>('keySearch.find', { address: gina });
+    const findings = await gateway.admin.mutate<SourceFindings[]>('keySearch.find', { address: gina });
     const [found] = findings;
     assert.equal(found?.source, 'Key server');
     assert.deepEqual(found?.keys[0]?.entry.about?.addresses, [gina]);
-    const report = await gateway.admin.change<ImportReport>('certificates.import', {
+    const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
       fileName: 'Key server',
       base64: found?.keys[0]?.base64,
       reason: 'found at Key server',

@@ -23,9 +23,9 @@ before(async () => {
   ldapPort = await freePort();
   server = `http://127.0.0.1:${port}`;
   gateway = await runGateway({ publish: { port, ldapPort } });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const alice = { address: 'alice@example.org', technology: 'openpgp', reason: 'test' };
-  await gateway.admin.change('certificates.createKeys', alice);
+  await gateway.admin.mutate('certificates.createKeys', alice);
 });
 after(() => gateway?.remove());
 

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -44,7 +44,7 @@ before(async () => {
   resolver.add('partner.example. 60 IN TXT "v=spf1 ip4:127.0.0.1 -all"');
   resolver.add('victim.example. 60 IN TXT "v=spf1 -all"');
   await stage.signWithNewKeys();
-  await gateway.admin.change('dkim.chooseChecks', {
+  await gateway.admin.mutate('dkim.chooseChecks', {
     listeners: ['outside'],
     seals: true,
     sealer: null,
@@ -115,14 +115,16 @@ describe('incoming mail', () => {
   it('is sealed by the domain of each recipient', async () => {
     const { gateway } = stage;
     for (const domain of ['second.example', 'no-keys.example']) await addOurDomain(gateway, domain);
-    const keys = await gateway.admin.change<DkimKeysRow>('dkim.make', { domain: 'second.example', reason });
+    const keys = await gateway.admin.mutate<DkimKeysRow>('dkim.make', { domain: 'second.example', reason });
     stage.publish(keys);
-    await gateway.admin.change('dkim.use', { domain: 'second.example', name: keys.name, reason });
+    await gateway.admin.mutate('dkim.use', { domain: 'second.example', name: keys.name, reason });
     let round = 0;
     const copiesFor = async (to: string[]): Promise<string[]> => {
       const id = `sealers${++round}`;
       await submit(gateway.outsidePort, { from: 'bob@partner.example', to, mail: mailOf(id) });
-      const arrivals = to.map((one) => gateway.arrival(one, ({ text }) => text.includes(`<${id}@`)));
+      const arrivals = to.map((recipient) =>
+        gateway.arrival(recipient, ({ text }) => text.includes(`<${id}@`)),
+      );
       return (await Promise.all(arrivals)).map(({ text }) => text);
     };
     const sealerOf = (mail = ''): string | undefined => /^ARC-Seal: .*\r\n\td=([^;]+);/m.exec(mail)?.[1];
@@ -188,7 +190,7 @@ describe('a message that cannot be delivered', () => {
     const senders = ['ceo@victim.example', 'ceo@list.example'];
     // SPF is not checked for clients in private networks, so a proxy names one that is not. Nothing connects to it.
     const source = '- { name: Proxy, peers: 127.0.0.1, listeners: outside, xclient: address }';
-    await admin.change('door.setRules', { source, reason });
+    await admin.mutate('door.setRules', { source, reason });
     const isAccepted = (from: string, subject: string): Promise<boolean> =>
       promisify(execFile)('swaks', [
         ...['--server', `127.0.0.1:${outsidePort}`, '--xclient-addr', '11.22.33.44'],
@@ -199,14 +201,12 @@ describe('a message that cannot be delivered', () => {
       );
     for (const from of senders)
       for (const subject of ['spam', 'go back']) await until(() => isAccepted(from, subject), 20_000, output);
-    const held = () => admin.query<HeldRow[]>('queue.held');
-    await until(async () => (await held()).length === 4, 20_000, output);
-    assert.deepEqual((await held()).map(({ reason }) => /forged \((.*?)\)/.exec(reason)?.[1]).sort(), [
-      'DMARC fail',
-      'DMARC fail',
-      'SPF fail',
-      'SPF fail',
-    ]);
+    const listQuarantined = () => admin.query<QuarantineRow[]>('queue.held');
+    await until(async () => (await listQuarantined()).length === 4, 20_000, output);
+    assert.deepEqual(
+      (await listQuarantined()).map(({ reason }) => /forged \((.*?)\)/.exec(reason)?.[1]).sort(),
+      ['DMARC fail', 'DMARC fail', 'SPF fail', 'SPF fail'],
+    );
     // A genuine sender gets a bounce, without the content, and after any that the others would have got.
     await submit(outsidePort, { from: 'bob@partner.example', to, mail: mailOf('genuine'), full: true });
     assert.doesNotMatch(await bounceOf('genuine', 'bob@partner.example'), /Hello\./);

@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type MailCatcher, mailCatcher } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { pdfOf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
+import { extractPdf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -124,10 +124,10 @@ async function send(via: Postfix, from: string, to: string, subject: string, ent
   const id = `<${++count}@migration.example>`;
   const header = `From: ${from}\r\nTo: ${to}\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\nDate: ${new Date().toUTCString()}\r\n`;
   const mail = `${header}${entity.toString().replace(/\r?\n/g, '\r\n')}`;
-  const [ours, theirs] = [gateway.delivered.length, oldGateway.mails.length];
+  const [newCount, oldCount] = [gateway.delivered.length, oldGateway.mails.length];
   await submit(via.port, { from, to: [to], mail });
   const arrived = () =>
-    [...gateway.delivered.slice(ours), ...oldGateway.mails.slice(theirs)].find((m) =>
+    [...gateway.delivered.slice(newCount), ...oldGateway.mails.slice(oldCount)].find((m) =>
       m.recipients.includes(to),
     );
   await until(
@@ -213,7 +213,7 @@ it('encrypts the PDFs of all senders with the old password, which it never discl
   const reader = pdfPartner();
   t.after(() => reader.remove());
   for (const from of [alice, carol]) {
-    const pdf = pdfOf(await send(mailServer, from, 'pat@patient.example', 'Results #secure'));
+    const pdf = extractPdf(await send(mailServer, from, 'pat@patient.example', 'Results #secure'));
     assert.match(reader.text(pdf, PDF_PASSWORD), /the diagnosis/);
     assert.ok(!reader.opens(pdf, ''));
   }

@@ -45,7 +45,8 @@ const hook = createServer(async (request, response) => {
 const sealgate = async (...words: string[]): Promise<string> =>
   (await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile])).stdout;
 const metrics = async (): Promise<string> => (await fetch(`${gateway.webUrl}/metrics`)).text();
-const hooked = (event: string) => signed.filter((one) => one.event === event && one.code === 'syslog-away');
+const hooked = (event: string) =>
+  signed.filter((call) => call.event === event && call.code === 'syslog-away');
 
 function promtool(words: readonly string[], input = ''): void {
   const { status, stdout, stderr } = spawnSync('promtool', words, { input, encoding: 'utf8' });
@@ -83,13 +84,13 @@ it('sends that alert by email and by a signed webhook', async () => {
   writeFileSync(file, `${SECRET}\n`);
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/canary-path`;
   await sealgate('alarms', 'set', 'pager', '--webhook', url, '--secret-file', file, '--reason', 'on call');
-  await gateway.admin.change('alarms.setChannel', {
+  await gateway.admin.mutate('alarms.setChannel', {
     name: 'team',
     kind: 'mail',
     target: TEAM,
     reason: 'on call',
   });
-  const mail = await gateway.arrival(TEAM, (one) => one.text.includes('syslog-away'));
+  const mail = await gateway.arrival(TEAM, (message) => message.text.includes('syslog-away'));
   assert.match(mail.text, /Subject: \[Sealgate test-gateway\] Warning: [A-Z]\w+ \w+ /);
   await until(() => hooked('raised').length > 0, WAIT_MS, gateway.output);
   assert.equal(hooked('raised')[0]?.link, 'https://admin.example.org/system/alarms');
@@ -116,7 +117,7 @@ it('sends the buffered log lines with correlating IDs, and reports that the aler
 });
 
 it('sends a test to syslog', async () => {
-  await gateway.admin.change('alarms.setChannel', {
+  await gateway.admin.mutate('alarms.setChannel', {
     name: 'siem',
     kind: 'syslog',
     target: logs.addresses.tls,
@@ -169,11 +170,11 @@ it('has every metric that the dashboard and the alert rules use, and their queri
 it('logs no secrets, and does not store the webhook secret in plain text', () => {
   const secrets = new RegExp(`canary|${SECRET.slice(6, 26)}`);
   const password = /password (\S+) \(shown/.exec(gateway.output())?.[1];
-  const heard = JSON.stringify(logs.heard());
-  assert.ok(password && !heard.includes(password));
-  assert.doesNotMatch(heard + gateway.output(), secrets);
+  const logged = JSON.stringify(logs.heard());
+  assert.ok(password && !logged.includes(password));
+  assert.doesNotMatch(logged + gateway.output(), secrets);
   const files = globSync('{web,trace,ledger}/**', { cwd: gateway.layout.root, withFileTypes: true }).filter(
-    (one) => one.isFile(),
+    (entry) => entry.isFile(),
   );
   assert.ok(files.some(({ name }) => name === 'alarms.json'));
   for (const { parentPath, name } of files)

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { Action } from '#domain/policy/actions.ts';
-import type { QueuedEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { ClusterQueueList } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { alice } from '../../support/gateway/pdf-stage.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -78,7 +78,7 @@ it('keeps mail in the queue and raises an alert once the route is removed', asyn
   writeFileSync(gateway.settingsFile, stringify(settings));
   await gateway.start();
   await stage.send({ to: [bob], subject: 'Waits' });
-  const queued = async () => (await gateway.admin.query<QueuedEverywhere>('queue.queuedEverywhere', {})).rows;
+  const queued = async () => (await gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', {})).rows;
   await until(async () => /no route named clinic/.test((await queued())[0]?.lastAnswer ?? ''), SOON_MS);
   assert.deepEqual(
     (await queued()).map(({ sender, route }) => [sender, route]),

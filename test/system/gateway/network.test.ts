@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
-import { networkClient } from '#node/host/network/network-port.ts';
+import { createNetworkClient } from '#node/host/network/network-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
@@ -31,18 +31,18 @@ describe('the network of an appliance', {
   const lan = (): string => machine.run('sh', '-c', 'ip -4 -brief address; ip route');
   const sealgate = (...words: string[]) =>
     promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
-  const tried = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
-    gateway.admin.change('network.try', { change, seconds, reason: 'new rack' });
+  const tryChange = (change: NetworkChange, seconds = NO_TIME_LIMIT): Promise<{ id: string }> =>
+    gateway.admin.mutate('network.try', { change, seconds, reason: 'new rack' });
   async function when(holds: (now: NetworkView) => boolean): Promise<void> {
     let now = await view();
-    const told = (): string => `${JSON.stringify(now)}\n${lan()}\n${fileOf('networkd.log')}`;
+    const diagnostics = (): string => `${JSON.stringify(now)}\n${lan()}\n${fileOf('networkd.log')}`;
     await until(
       async () => {
         now = await view();
         return holds(now);
       },
       WAIT_MS,
-      told,
+      diagnostics,
     );
   }
   const moved = {
@@ -92,16 +92,16 @@ describe('the network of an appliance', {
       [{ interfaces: [{ ...moved, name: 'other0' }] }, /could not be undone/],
       [{}, /nothing is changed/],
     ];
-    for (const [change, why] of wrong)
+    for (const [change, problem] of wrong)
       await assert.rejects(
-        networkClient(machine.socket).begin({ id: randomUUID(), change, seconds: 60 }),
-        why,
+        createNetworkClient(machine.socket).begin({ id: randomUUID(), change, seconds: 60 }),
+        problem,
       );
     assert.equal((await view()).trial, null);
   });
 
   it('reverts an unconfirmed change', async () => {
-    const { id } = await tried(
+    const { id } = await tryChange(
       { interfaces: [moved, { ...moved, name: 'spare0', addresses: ['2001:db8::7/64'], routes: [] }] },
       1,
     );
@@ -109,11 +109,11 @@ describe('the network of an appliance', {
     assert.equal((await view()).last?.end, 'not-confirmed');
     assert.doesNotMatch(machine.run('ip', 'address'), /2001:db8::7/);
     assert.deepEqual(readdirSync(join(machine.root, 'etc/systemd/network')), ['50-lan.network']);
-    await assert.rejects(gateway.admin.change('network.keep', { id }), /no longer awaiting confirmation/);
+    await assert.rejects(gateway.admin.mutate('network.keep', { id }), /no longer awaiting confirmation/);
   });
 
   it('reverts a change at startup after a power cut', async () => {
-    await tried({
+    await tryChange({
       hostname: 'new-name',
       interfaces: [moved],
       dns: { servers: ['198.51.100.53'], search: [] },
@@ -121,7 +121,7 @@ describe('the network of an appliance', {
     await when(({ trial }) => trial?.stage === 'waits');
     assert.match(lan(), /198\.51\.100\.7\/24.*default via 198\.51\.100\.1/s);
     assert.doesNotMatch(lan(), /192\.0\.2\./);
-    await assert.rejects(tried({ hostname: 'third' }), /Another change is awaiting confirmation/);
+    await assert.rejects(tryChange({ hostname: 'third' }), /Another change is awaiting confirmation/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /network-trial/);
     await machine.kill();
     await machine.serve();

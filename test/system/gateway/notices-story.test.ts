@@ -28,11 +28,11 @@ let gateway: Gateway;
 let partner: OpensslPartner;
 
 async function publish({ admin }: Gateway, rules: unknown): Promise<void> {
-  const book: RuleSet = { version: 1, commands: {}, rules: rules as RuleSet['rules'] };
+  const ruleSet: RuleSet = { version: 1, commands: {}, rules: rules as RuleSet['rules'] };
   const version = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
-  await admin.change('policy.saveDraft', { book, version: await version() });
-  await admin.change('policy.publish', { version: await version(), reason: 'test' });
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 const nothing: Action = { do: 'nothing' };
@@ -53,7 +53,7 @@ before(async () => {
   });
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -109,9 +109,9 @@ describe('a rule with several passes and notices', () => {
     assert.match((await gateway.arrival(bob, about('offer one'))).text, /enveloped-data/);
     assert.match((await gateway.arrival(carol, about('offer one'))).text, /the secret text/);
 
-    const told = await gateway.arrival(alice, about('auto-replied'));
-    assert.equal(told.sender, '');
-    assert.match(textOf(told), /bob@partner\.example\s+Encrypted \(S\/MIME\)\..* It is signed\./);
+    const notice = await gateway.arrival(alice, about('auto-replied'));
+    assert.equal(notice.sender, '');
+    assert.match(textOf(notice), /bob@partner\.example\s+Encrypted \(S\/MIME\)\..* It is signed\./);
     const alerted = await gateway.arrival(soc);
     assert.equal(alerted.sender, '');
     assert.match(textOf(alerted), /rule: offers/);
@@ -136,11 +136,13 @@ describe('a rule with several passes and notices', () => {
     await submit(gateway.insidePort, { from: alice, to: ['eve@else.example'], mail: mailOf('large plan') });
     const waits = await gateway.arrival(alice, about('large plan'));
     assert.match(textOf(waits), /Not sent yet/);
-    type Held = { holdId: string; rule?: string };
-    const held = await gateway.admin.query<{ rows: Held[] } | Held[]>('queue.held').catch(() => null);
-    const rows = held === null ? [] : Array.isArray(held) ? held : held.rows;
-    assert.equal(rows.length, 1, JSON.stringify(held));
-    await gateway.admin.change('queue.release', { holdId: rows[0]?.holdId, pastRule: true, reason: 'test' });
+    type QuarantineEntry = { holdId: string; rule?: string };
+    const quarantined = await gateway.admin
+      .query<{ rows: QuarantineEntry[] } | QuarantineEntry[]>('queue.held')
+      .catch(() => null);
+    const rows = quarantined === null ? [] : Array.isArray(quarantined) ? quarantined : quarantined.rows;
+    assert.equal(rows.length, 1, JSON.stringify(quarantined));
+    await gateway.admin.mutate('queue.release', { holdId: rows[0]?.holdId, pastRule: true, reason: 'test' });
     await gateway.arrival('eve@else.example', about('large plan'));
     await gateway.arrival(alice, (mail) => about('large plan')(mail) && mail.text !== waits.text);
     const alerts = gateway.delivered.filter(
@@ -210,15 +212,15 @@ describe('delivery reports', () => {
       en: { delayed: { subject: 'Please wait: {subject}', text: 'Ours is late for\n{recipients}\n{b}old' } },
     });
     const set = (given: NoticeTemplate): Promise<unknown> =>
-      gateway.admin.change('notices.setTemplate', { domain: 'example.org', template: given });
+      gateway.admin.mutate('notices.setTemplate', { domain: 'example.org', template: given });
     await assert.rejects(set(template), /\{b\} is not a placeholder of the/);
     template.en.delayed.text = 'Ours is late for\n{recipients}\n<b>old</b>';
     await set(template);
     const late = 'late@slow.example';
     await submit(gateway.insidePort, { from: alice, to: [late], mail: mailOf('slow one', alice, late) });
-    const told = await gateway.arrival(alice, about('Please wait: slow one'));
-    assert.match(textOf(told), /Ours is late for\s+late@slow\.example\s[\s\S]*\s<b>old<\/b>/);
-    assert.match(told.text, /^Action: delayed\r$/m);
+    const notice = await gateway.arrival(alice, about('Please wait: slow one'));
+    assert.match(textOf(notice), /Ours is late for\s+late@slow\.example\s[\s\S]*\s<b>old<\/b>/);
+    assert.match(notice.text, /^Action: delayed\r$/m);
   });
 });
 
@@ -226,13 +228,13 @@ describe('two gateways that alert and acknowledge each other', () => {
   it('stop after the first notice', async () => {
     const other = await runGateway();
     try {
-      await other.admin.change('people.addDomain', { domain: 'partner.example', reason: 'test' });
+      await other.admin.mutate('people.addDomain', { domain: 'partner.example', reason: 'test' });
       const far = 'soc@partner.example';
-      const told = (to: string) => [
+      const alertRules = (to: string) => [
         rule('all', { always: true }, { actions: [nothing, acknowledge, { do: 'alert', to: [to] }] }),
       ];
-      await publish(gateway, told(far));
-      await publish(other, told(soc));
+      await publish(gateway, alertRules(far));
+      await publish(other, alertRules(soc));
       // Carries each gateway's outgoing mail to the other.
       const carried = new Set<CapturedMail>();
       const carry = async (from: Gateway, to: Gateway, domain: string): Promise<void> => {

@@ -9,14 +9,14 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { freePort } from '../../support/free-port.ts';
 import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { subjectOf, textOf } from '../../support/gateway/pdf-partner.ts';
+import { extractSubject, extractText } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
 import { alice, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
@@ -67,16 +67,16 @@ describe('the emails of a branded mail domain', () => {
     });
     const { admin } = stage.gateway;
     const domain = 'example.org';
-    const keys = await admin.change<DkimKeysRow>('dkim.make', { domain, reason });
+    const keys = await admin.mutate<DkimKeysRow>('dkim.make', { domain, reason });
     for (const { zoneLine } of keys.records) resolver.add(zoneLine);
-    await admin.change('dkim.use', { domain, name: keys.name, reason });
+    await admin.mutate('dkim.use', { domain, name: keys.name, reason });
     const template = {
       company: 'Harper Lane LLP',
       logo: { type: 'image/png', base64: LOGO },
       contact: { phone: '+44 20 7946 0000', address: '12 Fleet Street\nLondon' },
       webmailUrl: 'https://secure.example.org/',
     };
-    await admin.change('pdf.setTemplate', { domain, template, reason });
+    await admin.mutate('pdf.setTemplate', { domain, template, reason });
     await stage.publish([
       rule('with smime', 'webmail', { do: 'sign' }),
       rule('with openpgp', 'webmail', { do: 'sign', method: 'openpgp' }),
@@ -102,7 +102,7 @@ describe('the emails of a branded mail domain', () => {
     const mail = `From: ${from}\r\nTo: Mia Lopez <${to}>\r\nSubject: The merger, ${subject}\r\nDate: ${date}\r\nMessage-ID: <${to}>\r\n\r\nThe price.\r\n`;
     await submit(stage.gateway.insidePort, { from: /<(.*)>/.exec(from)?.[1] ?? from, to: [to], mail });
     const email = await stage.gateway.arrival(to);
-    assert.doesNotMatch(unquoted(email.text), /merger|The price/);
+    assert.doesNotMatch(decodeQuotedPrintable(email.text), /merger|The price/);
     assert.deepEqual(dkimVerdicts(email.text, resolver.server), [true, true]);
     received.push(email);
     return email;
@@ -116,9 +116,9 @@ describe('the emails of a branded mail domain', () => {
   it('announce a webmail message by name, on the letterhead, and signed as the rule says', async () => {
     const email = await emailFor('mia@client.example', 'with smime');
     assert.match(email.text, /^From: "Alice Martin" <alice@example\.org>\r$/m);
-    assert.match(subjectOf(email), /^Alice Martin has sent you/);
+    assert.match(extractSubject(email), /^Alice Martin has sent you/);
     assert.match(
-      textOf(email),
+      extractText(email),
       /^Dear Mia Lopez,.*\nhttps:\/\/secure\.example\.org\/.*Harper Lane LLP.*7946 0000/s,
     );
     assert.ok(email.text.replaceAll('\r\n', '').includes(LOGO));
@@ -128,9 +128,9 @@ describe('the emails of a branded mail domain', () => {
 
   it('include a signed code, with an envelope sender that DMARC accepts', async () => {
     const to = 'zoe@client.example';
-    const path = /\/m\/\w+/.exec(textOf(await emailFor(to, 'by code')))?.[0] ?? '';
+    const path = /\/m\/\w+/.exec(extractText(await emailFor(to, 'by code')))?.[0] ?? '';
     assert.equal((await stage.visitor().post(path, { send: 'email' })).status, 303);
-    const code = await stage.gateway.arrival(to, (mail) => /^ +\d{4} \d{4}\r?$/m.test(textOf(mail)));
+    const code = await stage.gateway.arrival(to, (mail) => /^ +\d{4} \d{4}\r?$/m.test(extractText(mail)));
     assert.equal(smimeSigner(code), `email:${alice}`);
     assert.deepEqual(dkimVerdicts(code.text, resolver.server), [true, true]);
     assert.equal(code.sender, 'postmaster@example.org');
@@ -139,7 +139,7 @@ describe('the emails of a branded mail domain', () => {
 
   it('are signed with OpenPGP if the rule says so', async () => {
     const { admin } = stage.gateway;
-    const [id] = await admin.change<string[]>('certificates.createKeys', {
+    const [id] = await admin.mutate<string[]>('certificates.createKeys', {
       address: alice,
       technology: 'openpgp',
     });
@@ -148,7 +148,7 @@ describe('the emails of a branded mail domain', () => {
       format: 'openpgp-armored',
     });
     const email = await emailFor('pia@client.example', 'with openpgp');
-    const parsed = parseMime(octetsOf(email.raw));
+    const parsed = parseMime(toOctets(email.raw));
     assert.ok(parsed.kind === 'continue');
     const [content, signature] = parsed.mail.children;
     assert.ok(content && signature);
@@ -170,7 +170,7 @@ describe('the emails of a branded mail domain', () => {
 
   it('carry a PDF on the same letterhead', async () => {
     const email = await emailFor('ben@client.example', 'as pdf');
-    assert.match(textOf(email), /^Dear Mia Lopez,.*Alice Martin.*7946 0000/s);
+    assert.match(extractText(email), /^Dear Mia Lopez,.*Alice Martin.*7946 0000/s);
     assert.match(email.text, /text\/html.*image\/png.*application\/pdf/s);
     assert.equal(smimeSigner(email), `email:${alice}`);
   });
@@ -180,14 +180,14 @@ describe('the emails of a branded mail domain', () => {
       subject: '{company}: a letter from {sender}',
       text: 'Good morning,\n\n{details}',
     };
-    await stage.gateway.admin.change('notices.setTemplate', {
+    await stage.gateway.admin.mutate('notices.setTemplate', {
       domain: 'example.org',
       template: { en: { webmailInvitation } },
     });
     await stage.setPolicy({ selfRegistration: true });
     const email = await emailFor('ida@client.example', 'with smime', 'Tom Lane <tom@example.org>');
-    assert.equal(subjectOf(email), 'Harper Lane LLP: a letter from Tom Lane');
-    assert.match(textOf(email), /^Good morning,\s+Choose password:\s+https:\/\/secure\.example\.org\//);
+    assert.equal(extractSubject(email), 'Harper Lane LLP: a letter from Tom Lane');
+    assert.match(extractText(email), /^Good morning,\s+Choose password:\s+https:\/\/secure\.example\.org\//);
     assert.equal(smimeSigner(email), 'email:tom@example.org');
   });
 
@@ -200,7 +200,7 @@ describe('the emails of a branded mail domain', () => {
       bounce.text,
       /multipart\/report.*text\/plain.*text\/html.*image\/png.*message\/delivery-status/s,
     );
-    assert.match(textOf(bounce), /no such user.*Harper Lane LLP/s);
+    assert.match(extractText(bounce), /no such user.*Harper Lane LLP/s);
   });
 
   it('are ham for SpamAssassin', () => {

@@ -20,7 +20,7 @@ let gnupg: GnupgPartner;
 
 async function importFile(fileName: string, file: Buffer): Promise<void> {
   const given = { fileName, base64: file.toString('base64'), password: '', reason: 'test' };
-  const report = await gateway.admin.change<ImportReport>('certificates.import', given);
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', given);
   assert.equal(report.entries[0]?.outcome, 'imported', JSON.stringify(report));
 }
 
@@ -28,7 +28,7 @@ before(async () => {
   gateway = await runGateway();
   openssl = opensslPartner(bob);
   gnupg = gnupgPartner(pat);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await importFile('bob.pem', openssl.certificate);
   await importFile('pat.asc', gnupg.run(['--armor', '--export', pat]));
 });
@@ -91,10 +91,10 @@ describe('a malformed message', () => {
       }
     }
     readByPython(opened).forEach(({ texts, fields }, i) => {
-      const told = `${opened[i]}`;
-      assert.ok(texts.join('\n').includes(wanted[i]!.text), told);
-      assert.deepEqual(fields.Subject, [wanted[i]!.subject], told);
-      assert.doesNotMatch(told, /User-Agent/);
+      const diagnostic = `${opened[i]}`;
+      assert.ok(texts.join('\n').includes(wanted[i]!.text), diagnostic);
+      assert.deepEqual(fields.Subject, [wanted[i]!.subject], diagnostic);
+      assert.doesNotMatch(diagnostic, /User-Agent/);
     });
   });
 });

@@ -10,7 +10,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -40,7 +40,7 @@ describe('a data folder with a running gateway', () => {
     await gateway.arrival(to);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(to)).length, 1);
   };
-  const alarms = async (): Promise<string[]> => {
+  const listAlerts = async (): Promise<string[]> => {
     const overview = await gateway.admin.query<{ alarms: { code: string; facts: { name?: string } }[] }>(
       'status.overview',
     );
@@ -56,7 +56,7 @@ describe('a data folder with a running gateway', () => {
     gateway = await runGateway(settings, undefined, (root) => {
       // Free the admin port only after a start has failed on it.
       const looking = setInterval(() => {
-        const pid = lastHolder(root, 'web')?.pid;
+        const pid = readLockHolder(root, 'web')?.pid;
         first ??= pid;
         if (pid === first) return;
         clearInterval(looking);
@@ -124,7 +124,7 @@ describe('a data folder with a running gateway', () => {
     const sockets = [keysSocket, `${keysSocket}.token`, ledgerSocket, fetchSocket, webSocket];
     for (const path of sockets) rmSync(path);
     await until(
-      async () => (await alarms().catch(() => ['none'])).length === 0,
+      async () => (await listAlerts().catch(() => ['none'])).length === 0,
       MEND_MS,
       () => gateway.output(),
     );
@@ -133,20 +133,20 @@ describe('a data folder with a running gateway', () => {
   });
 
   it('raises an alert for each dead process, even if another program has taken its port', async () => {
-    const held = pidOf('portal');
+    const portalPid = pidOf('portal');
     const settings = readFileSync(gateway.settingsFile, 'utf8');
     // The restarted portal cannot read its settings, so it stays down until they are fixed.
     writeFileSync(gateway.settingsFile, `${settings}\nnonsense: true\n`);
-    process.kill(held, 'SIGKILL');
+    process.kill(portalPid, 'SIGKILL');
     process.kill(pidOf('fetch'), 'SIGKILL');
     const other = createServer();
     await until(
-      async () => (await alarms()).includes('process-down portal'),
+      async () => (await listAlerts()).includes('process-down portal'),
       MEND_MS,
       () => gateway.output(),
     );
     await new Promise<void>((resolve) => other.listen(portalPort, '127.0.0.1', resolve));
-    const down = await alarms();
+    const down = await listAlerts();
     assert.ok(down.includes('process-down portal') && down.includes('process-down fetch'), down.join());
     const ready = (await (await fetch(`http://127.0.0.1:${webPort}/readyz`)).json()) as { alarms: string[] };
     assert.ok(ready.alarms.includes('process-down'));
@@ -154,7 +154,7 @@ describe('a data folder with a running gateway', () => {
     await new Promise((resolve) => other.close(resolve));
     writeFileSync(gateway.settingsFile, settings);
     await until(
-      async () => (await alarms()).length === 0,
+      async () => (await listAlerts()).length === 0,
       MEND_MS,
       () => gateway.output(),
     );

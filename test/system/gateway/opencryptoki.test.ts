@@ -6,14 +6,14 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import type { HsmKeysOverview } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { describeInOwnNetwork } from '../../support/cluster/own-network.ts';
 import { cli, succeeds } from '../../support/cluster/run-cluster.ts';
 import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -32,9 +32,9 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
   let messages = 0;
 
   const hsm = (...words: string[]) => cli(gateway.settingsFile, 'hsm', ...words);
-  const hsmKeys = async () => (await gateway.admin.query<ResidentKeys>('residentKeys.read')).keys;
+  const hsmKeys = async () => (await gateway.admin.query<HsmKeysOverview>('residentKeys.read')).keys;
   const importFile = (file: Buffer, password = '') =>
-    gateway.admin.change('certificates.import', {
+    gateway.admin.mutate('certificates.import', {
       fileName: 'file',
       base64: file.toString('base64'),
       password,
@@ -122,7 +122,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       'pass:secret',
     ]);
     await importFile(p12, 'secret');
-    await gateway.admin.change('authorities.createIssuing', { purpose: 'people', reason });
+    await gateway.admin.mutate('authorities.createIssuing', { purpose: 'people', reason });
     assert.match(
       (await succeeds(hsm('import', 'imported', 'people-2', '--dry-run'))).out,
       /can be imported: 2 of 2 keys/,
@@ -155,7 +155,7 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
 
   it('generates S/MIME keys, which the imported CA key certifies', async () => {
     await succeeds(hsm('new-keys', 'signing,decryption,openpgp', '--reason', reason));
-    await gateway.admin.change('certificates.createKeys', { address: ALICE, technology: 'smime' });
+    await gateway.admin.mutate('certificates.createKeys', { address: ALICE, technology: 'smime' });
     const search = { search: ALICE, kind: 'own' };
     const { rows } = await gateway.admin.query<{ rows: { id: string; usage: string[] }[] }>(
       'certificates.list',
@@ -163,11 +163,11 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
     );
     assert.equal((await hsmKeys()).filter(({ owner }) => owner === ALICE).length, rows.length);
     const certificate = await exportKey(rows.find(({ usage }) => usage.includes('encrypt'))?.id, 'pem');
-    await exchangeSmime(ALICE, (await ownAuthorities(gateway)).root, certificate);
+    await exchangeSmime(ALICE, (await exportOwnCas(gateway)).root, certificate);
   });
 
   it('generates an OpenPGP key and the company key, and exchanges mail with GnuPG', async () => {
-    const [id] = await gateway.admin.change<string[]>('certificates.createKeys', {
+    const [id] = await gateway.admin.mutate<string[]>('certificates.createKeys', {
       address: ALICE,
       technology: 'openpgp',
     });
@@ -189,6 +189,6 @@ describeInOwnNetwork('a gateway with openCryptoki', import.meta.filename, {}, ()
       `--b\nContent-Type: application/octet-stream\n\n${encrypted}\n--b--\n`;
     assert.match(await pass(CAROL, ALICE, entity), /thank you/);
     const request = { id, password: 'seven green pianos on a hill', reason };
-    await assert.rejects(gateway.admin.change('certificates.exportPrivate', request), /is stored in the HSM/);
+    await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', request), /is stored in the HSM/);
   });
 });

@@ -16,15 +16,15 @@ let partner: GnupgPartner;
 before(async () => {
   gateway = await runGateway();
   partner = gnupgPartner(bob);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'bob.asc',
     base64: partner.run(['--armor', '--export', bob]).toString('base64'),
     password: '',
     reason: 'test',
   });
   assert.equal(report.entries[0]?.outcome, 'imported', JSON.stringify(report));
-  const ids = await gateway.admin.change<string[]>('certificates.createKeys', {
+  const ids = await gateway.admin.mutate<string[]>('certificates.createKeys', {
     address: alice,
     technology: 'openpgp',
   });

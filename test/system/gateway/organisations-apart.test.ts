@@ -7,16 +7,21 @@
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { alice, passwordIn, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
+import {
+  alice,
+  extractWebmailPassword,
+  type WebmailStage,
+  webmailStage,
+} from '../../support/gateway/webmail-stage.ts';
 import { procedureNames } from '../../support/node/admin/server/declared-procedures.ts';
 import { type WebClient, webClient } from '../../support/node/admin/server/web-client.ts';
-import { DAY, make, pem } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, makeCertificate, pem } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const [mia, clerk] = ['mia@client.example', 'clerk@town.example'];
 const reason = 'a test';
@@ -44,7 +49,7 @@ type Things = typeof UNKNOWN;
 let hospital: Things;
 
 const admin = <T>(name: string, input: object): Promise<T> =>
-  stage.gateway.admin.change<T>(name, { ...input, reason });
+  stage.gateway.admin.mutate<T>(name, { ...input, reason });
 
 function call(client: WebClient, name: string, input?: object) {
   const procedures = adminRouter._def.procedures as unknown as Record<string, { _def: { type: string } }>;
@@ -116,7 +121,7 @@ async function rulesFor(from: string, to: string[], ...clients: WebClient[]): Pr
   const ruleFor = (client: WebClient) =>
     eventually(async () => {
       const [row] = (await good<MailPage>(client, 'mails.list', { sinceMs, from })).rows;
-      const story = row && (await good<MailStory>(client, 'mails.get', { spoolId: row.spoolId }));
+      const story = row && (await good<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
       return story?.mail?.decision?.recipients[0]?.rule;
     });
   return Promise.all(clients.map(ruleFor));
@@ -134,7 +139,12 @@ before(async () => {
   const list = `mail,department,groups\n${mia},Oncology,Patients\n${alice},Zephyr ward,Surgeons\n`;
   await admin('directory.import', { base64: btoa(list), list: 'hospital' });
   const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
-  const { certificate } = make({ name: 'Zephyr', mail: [mia], usage: ['keyAgreement'], ...validity });
+  const { certificate } = makeCertificate({
+    name: 'Zephyr',
+    mail: [mia],
+    usage: ['keyAgreement'],
+    ...validity,
+  });
   await admin('certificates.import', { fileName: 'mia.pem', base64: btoa(pem(certificate.der)) });
   await good(harry, 'people.enroll', { address: alice, name: 'Alice Zephyr' });
   await good(harry, 'certificates.createKeys', { address: alice, technology: 'smime' });
@@ -151,11 +161,13 @@ before(async () => {
   await good(tina, 'policy.publish', await draft(tina, TOWN_RULES));
   for (const subject of ['pdf', 'results']) await stage.noticeAbout(await stage.send({ to: [mia], subject }));
   await stage.send({ to: [mia], subject: 'hold' });
-  const held = await eventually(
+  const quarantined = await eventually(
     async () => (await good<{ holdId: string; spoolId: string }[]>(harry, 'queue.held'))[0],
   );
   await eventually(
-    async () => (await good<MailStory>(harry, 'mails.get', { spoolId: held.spoolId })).mail ?? undefined,
+    async () =>
+      (await good<MessageTraceResult>(harry, 'mails.get', { spoolId: quarantined.spoolId })).mail ??
+      undefined,
   );
   const token = await good<{ id: string }>(harry, 'tokens.make', { name: 'zephyr', scope: ['read'] });
   for (const id of ['anna', 'otto'])
@@ -173,8 +185,8 @@ before(async () => {
     ...{
       rule: 'Zephyr hold',
       group: 'Patients',
-      spoolId: held.spoolId,
-      holdId: held.holdId,
+      spoolId: quarantined.spoolId,
+      holdId: quarantined.holdId,
       token: token.id,
     },
     certificate: (await good<{ id: string }[]>(harry, 'certificates.of', { owner: alice }))[0]!.id,
@@ -371,7 +383,7 @@ it("keeps each organisation's webmail messages in an account of its own", async 
     seen.add(id);
     const mail = `Message-ID: ${id}\r\n${message(from, mia, subject)}`;
     await submit(stage.gateway.insidePort, { from, to: [mia], mail });
-    return passwordIn(await stage.gateway.arrival(from, ({ text }) => text.includes(id)));
+    return extractWebmailPassword(await stage.gateway.arrival(from, ({ text }) => text.includes(id)));
   }
   /** Waits until the password opens a mailbox with this subject. */
   async function inboxWith(password: string, subject: string): Promise<string> {
@@ -392,7 +404,7 @@ it("keeps each organisation's webmail messages in an account of its own", async 
 
 it("encrypts to an uploaded key only for the account's organisation", async () => {
   const partner = gnupgPartner(mia);
-  const { certificate } = make({
+  const { certificate } = makeCertificate({
     name: 'Upload',
     mail: [mia],
     usage: ['keyAgreement'],
@@ -427,7 +439,7 @@ it("encrypts to an uploaded key only for the account's organisation", async () =
       headers: [],
       attachments: [],
     };
-    const [decision] = await stage.gateway.admin.change<{ copies: { encryptsWith: unknown }[] }[]>(
+    const [decision] = await stage.gateway.admin.mutate<{ copies: { encryptsWith: unknown }[] }[]>(
       'policy.explain',
       { organisation, book: 'draft', mail },
     );

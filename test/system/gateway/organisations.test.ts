@@ -7,9 +7,9 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type AdminClient, adminClient, type CommandFailed } from '#node/admin/client/admin-client.ts';
+import { type AdminClient, type CommandFailed, createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
-import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { DraftComparison, RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -52,22 +52,22 @@ const outgoing = (name: string) => ({
 async function publish(admin: AdminClient, rules: readonly object[]): Promise<void> {
   const version = async (): Promise<number> =>
     (await admin.query<{ version: number }>('policy.state')).version;
-  const book = { version: 1, commands: {}, rules };
-  await admin.change('policy.saveDraft', { book, version: await version() });
-  await admin.change('policy.publish', { version: await version(), reason: 'test' });
+  const ruleSet = { version: 1, commands: {}, rules };
+  await admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 async function operatorOf(organisation: string): Promise<AdminClient> {
   await allowPasswordOnly(gateway.admin);
   const id = `${organisation}-admin`;
   const roles = ['administrator'];
-  const made = await gateway.admin.change<{ password: string }>('operators.create', {
+  const made = await gateway.admin.mutate<{ password: string }>('operators.create', {
     ...{ id, name: organisation, roles, organisation },
   });
-  const first = adminClient(gateway.layout, { name: id, password: made.password });
+  const first = createAdminClient(gateway.layout, { name: id, password: made.password });
   const password = 'correct horse battery';
-  await first.change('session.changePassword', { current: made.password, next: password });
-  return adminClient(gateway.layout, { name: id, password });
+  await first.mutate('session.changePassword', { current: made.password, next: password });
+  return createAdminClient(gateway.layout, { name: id, password });
 }
 
 /** As if it did not exist. */
@@ -80,9 +80,9 @@ const mail = (from: string, to: string, subject: string): string =>
 before(async () => {
   gateway = await runGateway();
   const { admin } = gateway;
-  await admin.change('organisations.add', { name: 'town' });
-  await admin.change('people.addDomain', { domain: 'hospital.example' });
-  await admin.change('people.addDomain', { domain: 'town.example', organisation: 'town' });
+  await admin.mutate('organisations.add', { name: 'town' });
+  await admin.mutate('people.addDomain', { domain: 'hospital.example' });
+  await admin.mutate('people.addDomain', { domain: 'town.example', organisation: 'town' });
   hospital = await operatorOf('first');
   town = await operatorOf('town');
 });
@@ -90,10 +90,13 @@ after(() => gateway?.remove());
 
 const storyOf = async (admin: AdminClient, subject: string) => {
   const { rows } = await admin.query<MailPage>('mails.list', {});
-  const stories: MailStory[] = [];
+  const stories: MessageTraceResult[] = [];
   // Sequentially, because many concurrent sign-ins are throttled as password guessing.
-  for (const { spoolId } of rows) stories.push(await admin.query<MailStory>('mails.get', { spoolId }));
-  return stories.flatMap(({ mail: one }) => (one?.messageId === `<${subject}@test>` ? [one] : []));
+  for (const { spoolId } of rows)
+    stories.push(await admin.query<MessageTraceResult>('mails.get', { spoolId }));
+  return stories.flatMap(({ mail: message }) =>
+    message?.messageId === `<${subject}@test>` ? [message] : [],
+  );
 };
 
 /** Waits until the message's trace includes its decision. */
@@ -160,8 +163,8 @@ describe('two organisations on one gateway', () => {
       ['held 0', 'town out 0', 'town in 1'],
     );
     const { version } = await town.query<{ version: number }>('policy.state');
-    await town.change('policy.saveDraft', { book: { version: 1, rules: [outgoing('only out')] }, version });
-    const compare = (request = {}) => town.change<DraftComparison>('decisions.compare', request);
+    await town.mutate('policy.saveDraft', { book: { version: 1, rules: [outgoing('only out')] }, version });
+    const compare = (request = {}) => town.mutate<DraftComparison>('decisions.compare', request);
     await until(
       async () => (await compare()).mails === 1,
       60_000,
@@ -169,12 +172,12 @@ describe('two organisations on one gateway', () => {
     );
     const { recipients, groups } = await compare();
     assert.deepEqual(
-      [recipients, groups.flatMap(({ examples }) => examples.map((one) => one.recipient))],
+      [recipients, groups.flatMap(({ examples }) => examples.map((example) => example.recipient))],
       [1, [clerk]],
     );
     await assert.rejects(compare({ organisation: 'first' }), isNotThere);
     await assert.rejects(town.query('decisions.hits', { organisation: 'first' }), isNotThere);
-    await town.change('policy.discardDraft', { version: version + 1 });
+    await town.mutate('policy.discardDraft', { version: version + 1 });
   });
 
   it('treat each other as external: one signs, and the other decrypts and verifies under its own rules', async () => {
@@ -184,19 +187,19 @@ describe('two organisations on one gateway', () => {
     assert.match(arrived.text, /signature=valid; encryption=none;/);
     assert.match(arrived.text, /hello/);
     // Once the mayor has a key, the message is also encrypted in transit.
-    await town.change('certificates.createKeys', { address: mayor, technology: 'smime', reason: 'test' });
+    await town.mutate('certificates.createKeys', { address: mayor, technology: 'smime', reason: 'test' });
     await submit(gateway.insidePort, { from: nurse, to: [mayor], mail: mail(nurse, mayor, 'encrypted') });
     const second = await gateway.arrival(mayor, ({ text }) => text.includes('<encrypted@test>'));
     assert.match(second.text, /signature=valid; encryption=opened;/);
     assert.match(second.text, /hello/);
-    const [theirs] = await decided(hospital, 'encrypted');
-    assert.equal(theirs?.decision?.recipients[0]?.rule, 'hospital out');
+    const [hospitalMessage] = await decided(hospital, 'encrypted');
+    assert.equal(hospitalMessage?.decision?.recipients[0]?.rule, 'hospital out');
   });
 
   it("never sign for each other, even if an assistant writes on behalf of the other's user", async () => {
     const text = mail(mayor, secretary, 'on behalf').replace('\r\n', `\r\nSender: ${nurse}\r\n`);
     await submit(gateway.insidePort, { from: nurse, to: [clerk], mail: text });
-    const arrived = await gateway.arrival(clerk, (one) => one.text.includes('<on-behalf@test>'));
+    const arrived = await gateway.arrival(clerk, (message) => message.text.includes('<on-behalf@test>'));
     assert.doesNotMatch(arrived.text, /signature=valid|multipart\/signed/);
   });
 
@@ -216,21 +219,21 @@ describe('two organisations on one gateway', () => {
       to: [secretary],
       mail: mail(stranger, secretary, 'held'),
     });
-    const [held] = await decided(town, 'held');
-    assert.equal(held?.state, 'held');
-    const { spoolId = '' } = held ?? {};
-    assert.equal((await hospital.query<MailStory>('mails.get', { spoolId })).mail, null);
+    const [quarantined] = await decided(town, 'held');
+    assert.equal(quarantined?.state, 'held');
+    const { spoolId = '' } = quarantined ?? {};
+    assert.equal((await hospital.query<MessageTraceResult>('mails.get', { spoolId })).mail, null);
     const [waiting] = await town.query<{ holdId: string }[]>('queue.held');
     assert.ok(waiting);
     assert.deepEqual(await hospital.query('queue.held'), []);
     const { holdId } = waiting;
-    await assert.rejects(hospital.change('queue.drop', { holdId, reason: 'test' }), isNotThere);
-    await assert.rejects(hospital.change('queue.release', { holdId, reason: 'test' }), isNotThere);
+    await assert.rejects(hospital.mutate('queue.drop', { holdId, reason: 'test' }), isNotThere);
+    await assert.rejects(hospital.mutate('queue.release', { holdId, reason: 'test' }), isNotThere);
 
-    await assert.rejects(hospital.change('people.withdraw', { address: mayor, reason: 'test' }), isNotThere);
-    const people = await hospital.query<{ rows: { address: string }[] }>('people.list', {});
+    await assert.rejects(hospital.mutate('people.withdraw', { address: mayor, reason: 'test' }), isNotThere);
+    const users = await hospital.query<{ rows: { address: string }[] }>('people.list', {});
     assert.deepEqual(
-      people.rows.map(({ address }) => address),
+      users.rows.map(({ address }) => address),
       [nurse],
     );
     const domains = await hospital.query<{ domain: string }[]>('people.domains');
@@ -243,7 +246,7 @@ describe('two organisations on one gateway', () => {
     assert.ok(own.rows.length > 0);
     const [{ id } = { id: '' }] = own.rows;
     await assert.rejects(
-      hospital.change('certificates.revoke', { id, why: 'unspecified', reason: 'test' }),
+      hospital.mutate('certificates.revoke', { id, why: 'unspecified', reason: 'test' }),
       isNotThere,
     );
     const { rows } = await hospital.query<{ rows: { stream: string; payload: string }[] }>(
@@ -253,7 +256,7 @@ describe('two organisations on one gateway', () => {
     assert.ok(rows.some(({ stream }) => stream === 'policy/rule-book/first'));
     assert.doesNotMatch(JSON.stringify(rows), /\btown/);
 
-    await town.change('queue.drop', { holdId, reason: 'test' });
+    await town.mutate('queue.drop', { holdId, reason: 'test' });
     await until(
       async () => (await town.query<unknown[]>('queue.held')).length === 0,
       TRACED_MS,
@@ -269,8 +272,8 @@ describe('two organisations on one gateway', () => {
       passes: [{ deliverTo: archive, actions: [{ do: 'nothing' }] }],
     };
     await publish(gateway.admin, [copied]);
-    await gateway.admin.change('organisations.add', { name: 'school' });
-    await gateway.admin.change('people.addDomain', { domain: 'school.example', organisation: 'school' });
+    await gateway.admin.mutate('organisations.add', { name: 'school' });
+    await gateway.admin.mutate('people.addDomain', { domain: 'school.example', organisation: 'school' });
     const rows = await gateway.admin.query<OrganisationRow[]>('organisations.list');
     const school = rows.find(({ name }) => name === 'school');
     assert.deepEqual([school?.ownRules, school?.readElsewhere], [true, []]);

@@ -35,7 +35,7 @@ after(async () => {
 });
 
 const imported = (file: Buffer) =>
-  gateway.admin.change<{ entries: { outcome: string }[] }>('certificates.import', {
+  gateway.admin.mutate<{ entries: { outcome: string }[] }>('certificates.import', {
     fileName: 'c.pem',
     base64: file.toString('base64'),
     reason: 'test',
@@ -45,7 +45,7 @@ const imported = (file: Buffer) =>
 async function signerOf(from: string, subject: string, root: Buffer): Promise<string> {
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\nhello\r\n`;
   await submit(gateway.insidePort, { from, to: [bob], mail });
-  const { text } = await gateway.arrival(bob, (one) => one.text.includes(`Subject: ${subject}\r\n`));
+  const { text } = await gateway.arrival(bob, (message) => message.text.includes(`Subject: ${subject}\r\n`));
   partner.file('out.eml', text);
   partner.file('root.pem', root);
   const open = ['cms', '-decrypt', '-in', 'out.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'];
@@ -58,7 +58,7 @@ async function signerOf(from: string, subject: string, root: Buffer): Promise<st
 describe('a certificate from an external CA', () => {
   it('is requested with a CSR that names the address', async () => {
     const request = { address: alice, reason: 'a public certificate' };
-    const { pem } = await gateway.admin.change<{ pem: string }>('authorities.requestForPerson', request);
+    const { pem } = await gateway.admin.mutate<{ pem: string }>('authorities.requestForPerson', request);
     partner.file('alice.csr', pem);
     const shown = partner.run(['req', '-in', 'alice.csr', '-verify', '-noout', '-text']).toString();
     assert.match(shown, /email:alice@example.org/);
@@ -82,7 +82,7 @@ describe('a certificate from an external CA', () => {
 describe('a CA that issues automatically', () => {
   const cora = 'cora@example.org';
   const request = () =>
-    gateway.admin.change<IssuerOutcome>('issuers.request', { address: cora, reason: 'contracts' });
+    gateway.admin.mutate<IssuerOutcome>('issuers.request', { address: cora, reason: 'contracts' });
 
   it('is connected by an administrator, with a password that no export reveals', async () => {
     await assert.rejects(request(), /No external CA is configured/);
@@ -97,11 +97,11 @@ describe('a CA that issues automatically', () => {
       trust,
       reason: 'contracts',
     };
-    await gateway.admin.change('issuers.set', issuer);
+    await gateway.admin.mutate('issuers.set', issuer);
     const { password: _, ...same } = issuer;
-    await gateway.admin.change('issuers.set', same);
+    await gateway.admin.mutate('issuers.set', same);
     await assert.rejects(
-      gateway.admin.change('issuers.set', { ...same, url: 'https://other.example' }),
+      gateway.admin.mutate('issuers.set', { ...same, url: 'https://other.example' }),
       /password/,
     );
     const stored = JSON.stringify([
@@ -130,7 +130,7 @@ describe('a CA that issues automatically', () => {
   });
 
   it('stops issuing when it is disconnected', async () => {
-    await gateway.admin.change('issuers.remove', { domain: 'example.org', reason: 'too slow' });
+    await gateway.admin.mutate('issuers.remove', { domain: 'example.org', reason: 'too slow' });
     await assert.rejects(request(), /No external CA is configured/);
   });
 });

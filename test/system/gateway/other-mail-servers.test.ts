@@ -6,7 +6,7 @@ import { freePort } from '../../support/free-port.ts';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -97,27 +97,27 @@ async function throughRelay(name: string, send: (relay: Relay) => Promise<unknow
 for (const name of Object.keys(SERVERS)) {
   for (const mode of MODES) {
     describe(`${name}, ${mode === 'tls' ? 'with' : 'without'} TLS`, () => {
-      const [ours, theirs] = [`${name}@${mode}.example.org`, `jo@${mode}.${name}.example`];
+      const [internal, external] = [`${name}@${mode}.example.org`, `jo@${mode}.${name}.example`];
 
       it('delivers a message to the gateway exactly once', async () => {
-        const mail = `${header(theirs, ours)}\r\n${BODY}`;
-        await throughRelay(name, ({ port }) => submit(port, { from: theirs, to: [ours], mail }));
-        const { raw, text } = await gateway.arrival(ours);
+        const mail = `${header(external, internal)}\r\n${BODY}`;
+        await throughRelay(name, ({ port }) => submit(port, { from: external, to: [internal], mail }));
+        const { raw, text } = await gateway.arrival(internal);
         assert.ok(text.endsWith(`\r\n\r\n${BODY}`), text);
         assert.equal(
           /by gateway\.example\.org with (\w+)/.exec(text)?.[1],
           mode === 'tls' ? 'ESMTPS' : 'ESMTP',
         );
         assert.match(unfolded(raw), new RegExp(`^Received: from ${name}\\.example `, 'm'));
-        assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(ours)).length, 1);
+        assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(internal)).length, 1);
       });
 
       it('gets a message from the gateway exactly once', async (t) => {
         if (mode === 'tls' && relays.get(name)?.log().includes('OpenSMTPD 6.'))
           return t.skip('OpenSMTPD 6 cannot serve TLS with OpenSSL 3, and the backport was not available');
-        const mail = `${header(ours, theirs, 'unchanged')}\r\n${BODY}`;
-        await throughRelay(name, () => submit(gateway.insidePort, { from: ours, to: [theirs], mail }));
-        const [raw = Buffer.alloc(0), ...more] = inMailbox(theirs);
+        const mail = `${header(internal, external, 'unchanged')}\r\n${BODY}`;
+        await throughRelay(name, () => submit(gateway.insidePort, { from: internal, to: [external], mail }));
+        const [raw = Buffer.alloc(0), ...more] = inMailbox(external);
         assert.ok(raw.includes(`\r\n\r\n${BODY}`), raw.toString());
         const protocol = new RegExp(`by ${name}\\.example (?:\\S+ )?with (\\w+)`).exec(unfolded(raw))?.[1];
         assert.equal(protocol?.toUpperCase(), mode === 'tls' ? 'ESMTPS' : 'ESMTP');
@@ -130,7 +130,7 @@ for (const name of Object.keys(SERVERS)) {
 describe('S/MIME between Postfix inside and Exim outside', () => {
   it('leaves encrypted and without internal hosts, and the reply is decrypted', async () => {
     const certificate = { fileName: 'bob.pem', base64: partner.certificate.toString('base64'), password: '' };
-    await gateway.admin.change('certificates.import', { ...certificate, reason: 'test' });
+    await gateway.admin.mutate('certificates.import', { ...certificate, reason: 'test' });
     await throughRelay('exim', async () =>
       ownServer.sendmail(alice, bob, `${header(alice, bob)}\r\nsecret plans\r\n`),
     );
@@ -150,7 +150,7 @@ describe('S/MIME between Postfix inside and Exim outside', () => {
       'key.pem',
     ]);
     partner.file('signed.eml', signed);
-    partner.file('root.pem', (await ownAuthorities(gateway)).root);
+    partner.file('root.pem', (await exportOwnCas(gateway)).root);
     assert.match(
       String(partner.run(['cms', '-verify', '-in', 'signed.eml', '-CAfile', 'root.pem'])),
       /secret plans/,
@@ -170,14 +170,15 @@ describe('S/MIME between Postfix inside and Exim outside', () => {
     const reply = partner.run(['cms', '-encrypt', '-aes256', '-in', 'reply.txt', 'alice.pem']);
     const mail = header(bob, alice) + String(reply).replace(/\r?\n/g, '\r\n');
     await throughRelay('exim', ({ port }) => submit(port, { from: bob, to: [alice], mail }));
-    const replies = (): string[] => ownServer.delivered().filter((one) => one.includes(`From: ${bob}`));
+    const replies = (): string[] =>
+      ownServer.delivered().filter((message) => message.includes(`From: ${bob}`));
     await until(
       () => replies().length > 0,
       WAIT_MS,
       () => gateway.output(),
     );
     assert.deepEqual(
-      replies().map((one) => one.includes('the answer is 42')),
+      replies().map((message) => message.includes('the answer is 42')),
       [true],
     );
   });

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 
 const START_MS = 60_000;
 const USERS = ['Debian-exim', 'opensmtpd', 'opensmtpq'];
@@ -144,9 +144,9 @@ async function relay(
     rmSync(folder, { recursive: true, force: true });
   };
   const greets = async (): Promise<boolean> => {
-    const talk = await SmtpTalk.greeted(port).catch(() => null);
-    talk?.close();
-    return talk !== null || child.exitCode !== null;
+    const smtp = await RawSmtpClient.greeted(port).catch(() => null);
+    smtp?.close();
+    return smtp !== null || child.exitCode !== null;
   };
   try {
     await until(greets, START_MS, log);

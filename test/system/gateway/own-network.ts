@@ -84,8 +84,8 @@ export async function ownNetwork(): Promise<OwnNetwork> {
       stdio: ['pipe', 'pipe', 'inherit'],
     },
   );
-  const [said] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
-  assert.equal(String(said), 'ready\n');
+  const [output] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
+  assert.equal(String(output), 'ready\n');
   for (const kind of ['net', 'uts', 'mnt'])
     assert.notEqual(readlinkSync(`/proc/${holder.pid}/ns/${kind}`), readlinkSync(`/proc/self/ns/${kind}`));
   const there = ['--target', String(holder.pid), ...NAMESPACES];

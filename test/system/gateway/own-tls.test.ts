@@ -18,7 +18,7 @@ import { certificatePath, keyPath } from '#node/pki/tls/certificate-folder.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 
@@ -39,7 +39,7 @@ before(async () => {
   });
   await addOurDomain(gateway, 'example.org');
   root = join(gateway.folder, 'root.pem');
-  writeFileSync(root, (await ownAuthorities(gateway)).root);
+  writeFileSync(root, (await exportOwnCas(gateway)).root);
 });
 after(() => gateway?.remove());
 
@@ -68,16 +68,16 @@ async function handshake(port: number, starttls: 'smtp' | 'ldap' | null = 'smtp'
 }
 
 async function offered(port: number): Promise<string> {
-  let said: string | null = null;
+  let handshakeResult: string | null = null;
   await until(
     async () => {
-      said = await handshake(port);
-      return said !== null;
+      handshakeResult = await handshake(port);
+      return handshakeResult !== null;
     },
     SOON_MS,
     () => gateway.output(),
   );
-  return said ?? '';
+  return handshakeResult ?? '';
 }
 
 const serverCertificate = (folder: string): X509Certificate =>
@@ -150,7 +150,7 @@ describe('STARTTLS with a certificate from the internal CA', () => {
   it('gets a new certificate and key after a revocation', async () => {
     const before = serverCertificate(gateway.layout.receiveTls);
     const id = `smime/${before.fingerprint256.replaceAll(':', '').toLowerCase()}`;
-    await gateway.admin.change('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
+    await gateway.admin.mutate('certificates.revoke', { id, why: 'keyCompromise', reason: 'test' });
     const isNew = async (): Promise<boolean> => {
       const now = serverCertificate(gateway.layout.receiveTls);
       return (

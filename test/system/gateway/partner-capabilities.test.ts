@@ -15,7 +15,7 @@ import type {
   ImportReport,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
-import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
@@ -35,7 +35,7 @@ let carol: OpensslPartner;
 async function known(address: string): Promise<OpensslPartner> {
   const partner = opensslPartner(address);
   partners.push(partner);
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'partner.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -74,7 +74,7 @@ async function signedByUs(partner: OpensslPartner, from: string, body = BODY): P
   const base64 = (signature.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n');
   return [
     `From: ${from}\r\nTo: ${alice}\r\nSubject: announcement\r\nMIME-Version: 1.0\r\n`,
-    `Content-Type: multipart/signed; protocol="application/pkcs7-signature"; micalg=${micalgOf(scheme)}; boundary=b\r\n\r\n`,
+    `Content-Type: multipart/signed; protocol="application/pkcs7-signature"; micalg=${micalgParameter(scheme)}; boundary=b\r\n\r\n`,
     `--b\r\n${body}\r\n--b\r\nContent-Type: application/pkcs7-signature; name=smime.p7s\r\n`,
     `Content-Transfer-Encoding: base64\r\n\r\n${base64}\r\n--b--\r\n`,
   ].join('');
@@ -185,7 +185,7 @@ describe("an external user's capabilities", () => {
 
   it("are overridden by an administrator's choice", async () => {
     const choose = (partner: OpensslPartner, profile: string): Promise<unknown> =>
-      gateway.admin.change('certificates.chooseProfile', {
+      gateway.admin.mutate('certificates.chooseProfile', {
         address: partner.address,
         profile,
         reason: 'contract',
@@ -207,7 +207,7 @@ describe("an external user's capabilities", () => {
 
   it("leave the message format to the rules, or to the administrator's choice for that recipient", async () => {
     const choose = (form: object): Promise<unknown> =>
-      gateway.admin.change('certificates.chooseProfile', {
+      gateway.admin.mutate('certificates.chooseProfile', {
         address: carol.address,
         profile: 'automatic',
         reason: 'contract',

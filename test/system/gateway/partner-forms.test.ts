@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import {
   appointment,
-  tnefOf,
+  simpleTnef,
   votingButtons,
   writeTnef,
 } from '../../support/domain/formats/tnef/tnef-file.ts';
@@ -26,7 +26,7 @@ const alice = 'alice@example.org';
 const paul = 'paul@partner.example';
 const EXTENSION = fileURLToPath(new URL('../../../docs/examples/more-ciphers.mjs', import.meta.url));
 const LIST = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
-const WINMAIL = tnefOf('See the list.', [LIST]);
+const WINMAIL = simpleTnef('See the list.', [LIST]);
 
 let gateway: Gateway;
 let partner: OpensslPartner;
@@ -37,7 +37,7 @@ before(async () => {
   );
   await addOurDomain(gateway, 'example.org');
   partner = opensslPartner(paul);
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'paul.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -67,7 +67,7 @@ const from = (mail: Buffer, sender: string, to: string): Buffer =>
 describe('a message from Outlook', () => {
   it("is sent with ordinary parts, in the cipher that the recipient domain's profile specifies", async () => {
     const choice = { address: 'partner.example', profile: 'own-camellia', reason: 'test' };
-    await gateway.admin.change('certificates.chooseProfile', choice);
+    await gateway.admin.mutate('certificates.chooseProfile', choice);
     const mail = from(outlookMail(WINMAIL, 'See the list.'), alice, paul);
     await submit(gateway.insidePort, { from: alice, to: [paul], mail });
     const { text } = await gateway.arrival(paul);
@@ -105,7 +105,7 @@ describe('a message from Outlook', () => {
     const poll = writeTnef({ text: Buffer.from('Lunch?'), properties: [votingButtons(['Pizza', 'Sushi'])] });
     const mail = from(outlookMail(poll, 'Lunch?'), paul, alice);
     await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
-    const { text } = await gateway.arrival(alice, (one) => one.text.includes('Lunch?'));
+    const { text } = await gateway.arrival(alice, (message) => message.text.includes('Lunch?'));
     const { texts, files } = readByPython([Buffer.from(text, 'latin1')])[0]!;
     assert.match(texts.join(), /only Outlook can display.* Voting options: "Pizza", "Sushi"\.\s+Lunch\?/);
     assert.deepEqual(

@@ -6,7 +6,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
-import { type PdfPartner, passwordIn, pdfOf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  type PdfPartner,
+  pdfPartner,
+} from '../../support/gateway/pdf-partner.ts';
 import { type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 
@@ -21,7 +26,7 @@ let reader: PdfPartner;
 before(async () => {
   gateway = await runGateway();
   reader = pdfPartner();
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   stage = pdfStage(gateway);
   await stage.publish([
     {
@@ -63,8 +68,8 @@ describe('an extreme message', () => {
     const parts = [...odd, ...same].map((name) => file(name, 'eA=='));
     const body = `--bound\r\nContent-Type: text/plain\r\n\r\nMany.\r\n${parts.join('')}--bound--`;
     const id = await stage.send({ to: [bob], subject: 'Many', body, ...MIXED });
-    password = passwordIn(await stage.noticeAbout(id), bob);
-    const names = reader.attachments(pdfOf(await stage.carrierFor(bob, id)), password);
+    password = extractPdfPassword(await stage.noticeAbout(id), bob);
+    const names = reader.attachments(extractPdf(await stage.carrierFor(bob, id)), password);
     assert.equal(names.length, 500);
     assert.equal(new Set(names).size, 500);
     for (const name of names) assert.doesNotMatch(name, /[/\\\p{Cc}\u202e]/u);

@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { type PdfPartner, passwordIn, pdfOf, pdfPartner } from '../../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  type PdfPartner,
+  pdfPartner,
+} from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -22,7 +27,7 @@ after(() => reader.remove());
 
 async function staged(render: object): Promise<{ gateway: Gateway; stage: PdfStage }> {
   const gateway = await runGateway({ render });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const stage = pdfStage(gateway);
   const encrypt: Action = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'copied' };
   await stage.publish([
@@ -45,7 +50,7 @@ async function reasonsFor(gateway: Gateway, recipient: string): Promise<string[]
     const spoolId = rows.find((row) => row.sender === alice)?.spoolId;
     if (spoolId === undefined) return false; // The admin index lags behind the journals.
     const { mail } = await gateway.admin.query<Traced>('mails.get', { spoolId });
-    reasons = mail?.decision?.recipients.find((one) => one.recipient === recipient)?.reasons;
+    reasons = mail?.decision?.recipients.find((entry) => entry.recipient === recipient)?.reasons;
     return reasons !== undefined;
   };
   await until(traced, 20_000, () => 'the mail is not traced');
@@ -61,8 +66,8 @@ describe('Chromium in the pipeline', () => {
       const id = await stage.send({ to: [bob, carol], subject: 'Side by side', body, ...HTML });
       const notice = await stage.noticeAbout(id);
       for (const recipient of [bob, carol]) {
-        const pdf = pdfOf(await stage.carrierFor(recipient, id));
-        const text = reader.text(pdf, passwordIn(notice, recipient));
+        const pdf = extractPdf(await stage.carrierFor(recipient, id));
+        const text = reader.text(pdf, extractPdfPassword(notice, recipient));
         assert.match(text, /left half +right half/, 'on one line, which the built-in renderer does not do');
         assert.doesNotMatch((await reasonsFor(gateway, recipient)).join('\n'), /built-in/);
       }
@@ -75,8 +80,8 @@ describe('Chromium in the pipeline', () => {
     const { gateway, stage } = await staged({ program: '/nowhere/chromium' });
     try {
       const id = await stage.send({ to: [bob], subject: 'Letter', body: '<p>still arrives</p>', ...HTML });
-      const pdf = pdfOf(await stage.carrierFor(bob, id));
-      assert.match(reader.text(pdf, passwordIn(await stage.noticeAbout(id), bob)), /still arrives/);
+      const pdf = extractPdf(await stage.carrierFor(bob, id));
+      assert.match(reader.text(pdf, extractPdfPassword(await stage.noticeAbout(id), bob)), /still arrives/);
       assert.match((await reasonsFor(gateway, bob)).join('\n'), /PDF by the built-in renderer: the browser/);
     } finally {
       await gateway.remove();

@@ -7,15 +7,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { freePort } from '../../support/free-port.ts';
 import {
+  extractPdf,
+  extractPdfPassword,
+  extractSubject,
+  extractText,
   type PdfPartner,
-  passwordIn,
-  pdfOf,
   pdfPartner,
-  subjectOf,
-  textOf,
 } from '../../support/gateway/pdf-partner.ts';
 import { until } from '../../support/gateway/until.ts';
 import { alice, type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
@@ -71,14 +71,14 @@ describe('a message sent as a PDF', () => {
   async function send(subject: string, to = bob, file = 'day;work') {
     const id = await stage.send({ to: [to], subject, headers: HEADERS, body: bodyWith(file) });
     const carrier = await stage.carrierFor(to, id);
-    const text = textOf(carrier);
+    const text = extractText(carrier);
     const path = /https:\/\/mail\.example\.org(\/p\/\w{20})\s/.exec(text)?.[1] ?? assert.fail(text);
     await until(
       async () => (await stage.visitor().get(path)).ok,
       WAIT_MS,
       () => path,
     );
-    return { id, path, text, pdf: pdfOf(carrier) };
+    return { id, path, text, pdf: extractPdf(carrier) };
   }
 
   async function follow(visitor: Visitor, first: Response): Promise<{ url: string; page: string }> {
@@ -95,7 +95,7 @@ describe('a message sent as a PDF', () => {
 
   it('is read and replied to with one sign-in on a new installation', async () => {
     const { id, path, pdf } = await send('The plan');
-    password = passwordIn(await stage.noticeAbout(id), bob);
+    password = extractPdfPassword(await stage.noticeAbout(id), bob);
     assert.equal(reader.link(pdf, password), `https://mail.example.org${path}`);
     const visitor = stage.visitor();
     assert.match(
@@ -115,7 +115,7 @@ describe('a message sent as a PDF', () => {
     assert.equal((await visitor.post(compose.url, form)).status, 303);
     const reply = await stage.gateway.arrival(alice, ({ sender }) => sender === bob);
     assert.deepEqual(reply.recipients, [alice, 'tom@example.org']);
-    assert.ok(reply.text.includes(`In-Reply-To: ${id}`) && textOf(reply).startsWith('Agreed.'));
+    assert.ok(reply.text.includes(`In-Reply-To: ${id}`) && extractText(reply).startsWith('Agreed.'));
 
     assert.match((await open(visitor, (await send('Second')).path)).page, /<h1>Second/);
   });
@@ -126,8 +126,8 @@ describe('a message sent as a PDF', () => {
     const file = `${'x'.repeat(70)}\r\n`.repeat(20_000);
     const { id, path, pdf, text } = await send('Large', eva, file);
     const notice = await stage.noticeAbout(id);
-    const own = passwordIn(notice, eva);
-    assert.equal(textOf(notice).match(/Password:/g)?.length, 1);
+    const own = extractPdfPassword(notice, eva);
+    assert.equal(extractText(notice).match(/Password:/g)?.length, 1);
     assert.match(text, /attachments are too large/);
     assert.match(reader.text(pdf, own), /Open attachments/);
     assert.deepEqual(reader.attachments(pdf, own), []);
@@ -136,8 +136,8 @@ describe('a message sent as a PDF', () => {
     const { url } = await signIn(visitor, path, own);
     assert.equal(await (await visitor.get(`${url}/files/0`)).text(), file);
     assert.equal((await visitor.get('/write')).status, 403, 'the policy allows no replies here');
-    const receipt = await stage.gateway.arrival(alice, (mail) => subjectOf(mail) === 'Read: Large');
-    assert.match(textOf(receipt), /eva@partner\.example opened your message/);
+    const receipt = await stage.gateway.arrival(alice, (mail) => extractSubject(mail) === 'Read: Large');
+    assert.match(extractText(receipt), /eva@partner\.example opened your message/);
   });
 
   it('leads to the portal for replies with readOnline alone, also by its long link', async () => {
@@ -178,7 +178,7 @@ describe('a message sent as a PDF', () => {
   it('opens by a code only if its rule allows one, and otherwise asks the sender', async () => {
     const zoe = 'zoe@partner.example';
     const strict = await send('Strict', zoe);
-    const own = passwordIn(await stage.noticeAbout(strict.id), zoe);
+    const own = extractPdfPassword(await stage.noticeAbout(strict.id), zoe);
     const { path } = await send('Code', zoe);
     const visitor = stage.visitor();
     const actionOf = async (link: string) =>
@@ -192,8 +192,8 @@ describe('a message sent as a PDF', () => {
       visitor,
       await visitor.post((await actionOf(path)) ?? '', { send: 'email' }),
     );
-    const mail = await stage.gateway.arrival(zoe, (one) => /\d{4} \d{4}/.test(textOf(one)));
-    const code = /\d{4} \d{4}/.exec(textOf(mail))?.[0] ?? '';
+    const mail = await stage.gateway.arrival(zoe, (message) => /\d{4} \d{4}/.test(extractText(message)));
+    const code = /\d{4} \d{4}/.exec(extractText(mail))?.[0] ?? '';
     assert.match((await follow(visitor, await visitor.post(codePage.url, { code }))).page, /<h1>Code/);
     assert.match((await open(visitor, strict.path)).page, /name="password"/);
     assert.doesNotMatch((await open(visitor, '/inbox')).page, /Strict/);
@@ -204,7 +204,7 @@ describe('a message sent as a PDF', () => {
       /We have asked Alice Example/,
     );
     const request = await stage.gateway.arrival(alice, ({ text }) => text.includes('has forgotten the PDF'));
-    assert.ok(textOf(request).includes(own));
+    assert.ok(extractText(request).includes(own));
   });
 
   it('keeps its password after a change, which then no longer allows replies', async () => {
@@ -229,7 +229,7 @@ describe('a message sent as a PDF', () => {
 
   it("leaves nothing readable on the webmail server's disk", () => {
     const secrets = [bob, alice, 'Alice Example', 'The plan', 'Agreed.', password];
-    const { webmail } = layoutOf(join(stage.gateway.folder, 'data'));
+    const { webmail } = dataLayout(join(stage.gateway.folder, 'data'));
     assert.deepEqual(tracesInFolder(webmail, secrets), []);
   });
 });

@@ -10,14 +10,14 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import { type PdfPolicy, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { registerPartner } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
-import { type PdfPartner, pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
+import { extractPdf, extractText, type PdfPartner, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -26,16 +26,16 @@ const POLICY: Partial<PdfPolicy> = { selfRegistration: true, portalUrl: 'https:/
 let gateway: Gateway;
 let stage: PdfStage;
 let reader: PdfPartner;
-let ledger: ReturnType<typeof ledgerClient>;
-let keys: ReturnType<typeof keysClient>;
+let ledger: ReturnType<typeof createLedgerClient>;
+let keys: ReturnType<typeof createKeysClient>;
 
 before(async () => {
   gateway = await runGateway();
   stage = pdfStage(gateway);
   reader = pdfPartner();
-  ledger = ledgerClient(gateway.layout.ledgerSocket);
-  keys = keysClient(gateway.layout);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  ledger = createLedgerClient(gateway.layout.ledgerSocket);
+  keys = createKeysClient(gateway.layout);
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await stage.publish([
     {
       name: 'pdf',
@@ -58,13 +58,14 @@ after(async () => {
   reader?.remove();
 });
 
-const held = (): Promise<HeldRow[]> => gateway.admin.query<HeldRow[]>('queue.held');
+const listQuarantined = (): Promise<QuarantineRow[]> => gateway.admin.query<QuarantineRow[]>('queue.held');
 const isInvitation = (text: string): boolean => text.includes('/register/');
 
 /** Opens the invitation link and sets the password, as the portal does. */
 async function register(recipient: string, password: string): Promise<void> {
-  const invitation = await gateway.arrival(recipient, (m) => isInvitation(textOf(m)));
-  const token = /https:\/\/portal\.example\.org\/pdf\/register\/(\S+)/.exec(textOf(invitation))?.[1] ?? '';
+  const invitation = await gateway.arrival(recipient, (m) => isInvitation(extractText(m)));
+  const token =
+    /https:\/\/portal\.example\.org\/pdf\/register\/(\S+)/.exec(extractText(invitation))?.[1] ?? '';
   const opened = await openLink(keys, 'pdf-invitation', token, Date.now());
   const link = opened?.link;
   assert.equal(link?.recipient, recipient);
@@ -84,11 +85,11 @@ describe('the first message to a recipient who has to choose a password', () => 
     assert.match(invitation.text, /^Auto-Submitted: auto-generated\r$/m);
     assert.ok(!/Waiting secret|waiting text/.test(invitation.text));
     const notice = await stage.noticeAbout(id);
-    assert.match(textOf(notice), /has been asked to choose a password/);
-    const [row] = await held();
+    assert.match(extractText(notice), /has been asked to choose a password/);
+    const [row] = await listQuarantined();
     assert.match(row?.reason ?? '', /waits: the recipient was asked/);
-    for (const name of readdirSync(gateway.layout.spoolHold)) {
-      const file = readFileSync(join(gateway.layout.spoolHold, name), 'latin1');
+    for (const name of readdirSync(gateway.layout.spoolQuarantine)) {
+      const file = readFileSync(join(gateway.layout.spoolQuarantine, name), 'latin1');
       assert.ok(!/Waiting secret|waiting text/.test(file), name);
     }
   });
@@ -97,7 +98,7 @@ describe('the first message to a recipient who has to choose a password', () => 
     const bob = 'bob@partner.example';
     await stage.send({ to: [bob], subject: 'second' });
     await until(
-      async () => (await held()).length === 2,
+      async () => (await listQuarantined()).length === 2,
       20_000,
       () => 'the second mail does not wait',
     );
@@ -106,21 +107,21 @@ describe('the first message to a recipient who has to choose a password', () => 
     const pdfs = (): Buffer[] =>
       gateway.delivered
         .filter((m) => m.recipients.includes(bob) && m.text.includes('application/pdf'))
-        .map(pdfOf);
+        .map(extractPdf);
     await until(
       () => pdfs().length === 2,
       30_000,
       () => `${pdfs().length} PDFs; ${gateway.output()}`,
     );
     for (const pdf of pdfs()) assert.ok(reader.opens(pdf, password));
-    assert.deepEqual(await held(), []);
+    assert.deepEqual(await listQuarantined(), []);
     const toBob = gateway.delivered.filter((m) => m.recipients.includes(bob));
     assert.equal(toBob.filter((m) => !m.text.includes('application/pdf')).length, 1);
     // The recipient chose the password, so nobody is sent it, but the sender learns that the messages were sent.
     const went = (): string[] =>
       gateway.delivered
         .filter((m) => m.recipients.includes(alice) && /auto-replied/i.test(m.text))
-        .map(textOf)
+        .map(extractText)
         .filter((text) => text.includes('The recipient has chosen their own password.'));
     await until(
       () => went().length === 2,
@@ -135,14 +136,14 @@ describe('the first message to a recipient who has to choose a password', () => 
     const id = await stage.send({ to: ['bob@partner.example', carol, dora], subject: 'three' });
     await stage.carrierFor('bob@partner.example', id);
     await until(
-      async () => (await held()).length === 2,
+      async () => (await listQuarantined()).length === 2,
       20_000,
       () => 'not two that wait',
     );
     const before = gateway.delivered.filter((m) => m.recipients.includes('bob@partner.example')).length;
     await register(carol, 'Eight green bottles 3');
     await gateway.arrival(carol, (m) => m.text.includes('application/pdf'));
-    const rows = await held();
+    const rows = await listQuarantined();
     assert.deepEqual(
       rows.map((r) => r.recipients),
       [[dora]],
@@ -180,19 +181,22 @@ describe('the first message to a recipient who has to choose a password', () => 
     const partner = opensslPartner(greta);
     try {
       const id = await stage.send({ to: [greta], subject: 'certificate' });
-      await gateway.arrival(greta, (m) => isInvitation(textOf(m)));
+      await gateway.arrival(greta, (m) => isInvitation(extractText(m)));
       await stage.noticeAbout(id);
       const base64 = partner.certificate.toString('base64');
       const file = { fileName: 'greta.pem', base64, password: '', reason: 'test' };
-      await gateway.admin.change('certificates.import', file);
+      await gateway.admin.mutate('certificates.import', file);
       await gateway.arrival(greta, (m) => m.text.includes('smime-type=enveloped-data'));
       await until(
         () => stage.noticesAbout(id).length === 2,
         30_000,
         () => 'no second notice',
       );
-      assert.match(textOf(stage.noticesAbout(id)[1]!), /greta@partner\.example\s+Encrypted \(S\/MIME\)\./);
-      assert.ok(!(await held()).some(({ recipients }) => recipients.includes(greta)));
+      assert.match(
+        extractText(stage.noticesAbout(id)[1]!),
+        /greta@partner\.example\s+Encrypted \(S\/MIME\)\./,
+      );
+      assert.ok(!(await listQuarantined()).some(({ recipients }) => recipients.includes(greta)));
     } finally {
       partner.remove();
     }
@@ -201,12 +205,12 @@ describe('the first message to a recipient who has to choose a password', () => 
   it('survives a kill while it waits', async () => {
     const fritz = 'fritz@partner.example';
     const id = await stage.send({ to: [fritz], subject: 'kill' });
-    await gateway.arrival(fritz, (m) => isInvitation(textOf(m)));
+    await gateway.arrival(fritz, (m) => isInvitation(extractText(m)));
     await stage.noticeAbout(id);
     await gateway.stop('SIGKILL');
     await gateway.start();
     await register(fritz, 'Zwölf rote Ballons 99');
     const carrier = await gateway.arrival(fritz, (m) => m.text.includes('application/pdf'));
-    assert.ok(reader.opens(pdfOf(carrier), 'Zwölf rote Ballons 99'));
+    assert.ok(reader.opens(extractPdf(carrier), 'Zwölf rote Ballons 99'));
   });
 });

@@ -10,12 +10,12 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import {
+  extractPdf,
+  extractPdfPassword,
+  extractSubject,
+  extractText,
   type PdfPartner,
-  passwordIn,
-  pdfOf,
   pdfPartner,
-  subjectOf,
-  textOf,
 } from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -68,8 +68,8 @@ before(async () => {
   gateway = await runGateway();
   reader = pdfPartner();
   keyed = opensslPartner('keyed@partner.example');
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'keyed.pem',
     base64: keyed.certificate.toString('base64'),
     password: '',
@@ -94,11 +94,11 @@ describe('a message to a recipient without keys', () => {
     });
     const carrier = await stage.carrierFor(bob, id);
     const notice = await stage.noticeAbout(id);
-    const password = passwordIn(notice, bob);
+    const password = extractPdfPassword(notice, bob);
     assert.match(password, /^\d{25}$/);
-    assert.ok(textOf(notice).includes(`Read it out like this: ${password.match(/\d{5}/g)!.join(' ')}`));
-    assert.match(textOf(notice), /enter\s+the\s+digits\s+without\s+spaces/);
-    const pdf = pdfOf(carrier);
+    assert.ok(extractText(notice).includes(`Read it out like this: ${password.match(/\d{5}/g)!.join(' ')}`));
+    assert.match(extractText(notice), /enter\s+the\s+digits\s+without\s+spaces/);
+    const pdf = extractPdf(carrier);
     assert.ok(reader.opens(pdf, password));
     assert.ok(!reader.opens(pdf, ''));
     assert.ok(!reader.opens(pdf, password.slice(0, -1)));
@@ -106,7 +106,7 @@ describe('a message to a recipient without keys', () => {
     assert.match(reader.text(pdf, password), /The secret text/);
     // None of the content appears outside the PDF.
     assert.ok(!/results|secret text/i.test(carrier.text), carrier.text.slice(0, 1500));
-    assert.equal(subjectOf(carrier), 'Encrypted message from Alice Example');
+    assert.equal(extractSubject(carrier), 'Encrypted message from Alice Example');
     assert.ok(!carrier.text.includes(password));
     assert.match(carrier.text, /^From: Alice Example <alice@example\.org>\r$/m);
   });
@@ -119,9 +119,9 @@ describe('a message to a recipient without keys', () => {
     assert.deepEqual(notice.recipients, [alice]);
     assert.equal(notice.sender, '');
     assert.match(notice.text, /^Auto-Submitted: auto-replied\r$/m);
-    assert.match(textOf(notice), /Secret subject/, 'the sender knows which mail is meant');
+    assert.match(extractText(notice), /Secret subject/, 'the sender knows which mail is meant');
     assert.doesNotMatch(notice.text, /secret text/);
-    const password = passwordIn(notice, carol);
+    const password = extractPdfPassword(notice, carol);
     const others = gateway.delivered.filter((m) => m !== notice && m.text.includes(password));
     assert.deepEqual(others, []);
     assert.ok(!gateway.output().includes(password));
@@ -130,9 +130,9 @@ describe('a message to a recipient without keys', () => {
   it('uses the same password next time, without a notice', async () => {
     const dora = 'dora@partner.example';
     const first = await stage.send({ to: [dora], subject: 'one' });
-    const password = passwordIn(await stage.noticeAbout(first), dora);
+    const password = extractPdfPassword(await stage.noticeAbout(first), dora);
     const second = await stage.send({ to: [dora], subject: 'two' });
-    assert.ok(reader.opens(pdfOf(await stage.carrierFor(dora, second)), password));
+    assert.ok(reader.opens(extractPdf(await stage.carrierFor(dora, second)), password));
     assert.deepEqual(stage.noticesAbout(second), []);
   });
 
@@ -141,12 +141,12 @@ describe('a message to a recipient without keys', () => {
     const encrypted = await gateway.arrival('keyed@partner.example', (m) => m.text.includes(id));
     assert.match(encrypted.text, /smime-type=enveloped-data/);
     const notice = await stage.noticeAbout(id);
-    const text = textOf(notice);
+    const text = extractText(notice);
     assert.match(text, /keyed@partner\.example\s+Encrypted \(S\/MIME\)/);
     assert.ok(
       reader.opens(
-        pdfOf(await stage.carrierFor('erik@partner.example', id)),
-        passwordIn(notice, 'erik@partner.example'),
+        extractPdf(await stage.carrierFor('erik@partner.example', id)),
+        extractPdfPassword(notice, 'erik@partner.example'),
       ),
     );
   });
@@ -156,12 +156,12 @@ describe('a message to a recipient without keys', () => {
     const id = await stage.send({ to, bcc: ['hidden@partner.example'], subject: 'many' });
     const notice = await stage.noticeAbout(id);
     const everyone = [...to, 'hidden@partner.example'];
-    const passwords = everyone.map((recipient) => passwordIn(notice, recipient));
+    const passwords = everyone.map((recipient) => extractPdfPassword(notice, recipient));
     assert.equal(new Set(passwords).size, 3);
     for (const [i, recipient] of everyone.entries()) {
       const carrier = await stage.carrierFor(recipient, id);
       assert.deepEqual(carrier.recipients, [recipient]);
-      const pdf = pdfOf(carrier);
+      const pdf = extractPdf(carrier);
       assert.deepEqual(
         passwords.map((password) => reader.opens(pdf, password)),
         passwords.map((_, n) => n === i),
@@ -182,7 +182,10 @@ describe('a message to a recipient without keys', () => {
     const verified = keyed.run(['cms', '-verify', '-noverify', '-in', 'carrier.eml', '-out', 'inner.eml']);
     assert.ok(verified !== null);
     assert.ok(
-      reader.opens(pdfOf(carrier), passwordIn(await stage.noticeAbout(id), 'signed@partner.example')),
+      reader.opens(
+        extractPdf(carrier),
+        extractPdfPassword(await stage.noticeAbout(id), 'signed@partner.example'),
+      ),
     );
   });
 
@@ -202,7 +205,10 @@ describe('a message to a recipient without keys', () => {
     const carrier = await stage.carrierFor('hostile@partner.example', id);
     assert.ok(!/^Bcc:/im.test(carrier.text));
     assert.ok(
-      reader.opens(pdfOf(carrier), passwordIn(await stage.noticeAbout(id), 'hostile@partner.example')),
+      reader.opens(
+        extractPdf(carrier),
+        extractPdfPassword(await stage.noticeAbout(id), 'hostile@partner.example'),
+      ),
     );
   });
 });
@@ -210,11 +216,14 @@ describe('a message to a recipient without keys', () => {
 describe('a subject command', () => {
   it('sets a new password, and is removed from the subject', async () => {
     const ida = 'ida@partner.example';
-    const first = passwordIn(await stage.noticeAbout(await stage.send({ to: [ida], subject: 'one' })), ida);
+    const first = extractPdfPassword(
+      await stage.noticeAbout(await stage.send({ to: [ida], subject: 'one' })),
+      ida,
+    );
     const id = await stage.send({ to: [ida], subject: '{pdf-reset} two' });
-    const second = passwordIn(await stage.noticeAbout(id), ida);
+    const second = extractPdfPassword(await stage.noticeAbout(id), ida);
     assert.notEqual(second, first);
-    const pdf = pdfOf(await stage.carrierFor(ida, id));
+    const pdf = extractPdf(await stage.carrierFor(ida, id));
     assert.ok(reader.opens(pdf, second) && !reader.opens(pdf, first));
     assert.ok(!reader.text(pdf, second).includes('pdf-reset'));
   });
@@ -226,23 +235,23 @@ describe('a subject command', () => {
     const [shown] = readByPython([carrier.raw]);
     const keys = ['SMIME_alice@example.org.p7b', 'OpenPGP_alice@example.org.asc', 'OpenPGP_company.asc'];
     assert.deepEqual(shown?.files.map(({ name }) => name).slice(1), keys);
-    assert.doesNotMatch(textOf(await stage.noticeAbout(id)), /send_keys/);
+    assert.doesNotMatch(extractText(await stage.noticeAbout(id)), /send_keys/);
   });
 
   it("sets the sender's own password, if the policy allows it", async () => {
     const jan = 'jan@partner.example';
     const subject = '{pdf-password=Correct Horse Battery 9} hello';
-    const before = passwordIn(await stage.noticeAbout(await stage.send({ to: [jan], subject })), jan);
+    const before = extractPdfPassword(await stage.noticeAbout(await stage.send({ to: [jan], subject })), jan);
     assert.match(before, /^\d{25}$/, 'not allowed: made by the gateway');
     await stage.setPolicy({ senderMayState: true });
     const id = await stage.send({ to: [jan], subject });
-    const pdf = pdfOf(await stage.carrierFor(jan, id));
+    const pdf = extractPdf(await stage.carrierFor(jan, id));
     assert.ok(reader.opens(pdf, 'Correct Horse Battery 9'));
     assert.ok(!reader.text(pdf, 'Correct Horse Battery 9').includes('Correct Horse'));
-    assert.match(textOf(await stage.noticeAbout(id)), /the one you entered in the subject line/);
+    assert.match(extractText(await stage.noticeAbout(id)), /the one you entered in the subject line/);
     const weak = await stage.send({ to: [jan], subject: '{pdf-password=short}' });
-    assert.match(textOf(await stage.noticeAbout(weak)), /too short/);
-    assert.ok(reader.opens(pdfOf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));
+    assert.match(extractText(await stage.noticeAbout(weak)), /too short/);
+    assert.ok(reader.opens(extractPdf(await stage.carrierFor(jan, weak)), 'Correct Horse Battery 9'));
     await stage.setPolicy({});
   });
 });
@@ -252,12 +261,12 @@ describe('an administrator', () => {
   const pair = { sender: alice, recipient: kim };
   it('sees the state of a password, and the password itself only with a recorded reason', async () => {
     const id = await stage.send({ to: [kim], subject: 'one' });
-    const password = passwordIn(await stage.noticeAbout(id), kim);
+    const password = extractPdfPassword(await stage.noticeAbout(id), kim);
     const detail = await gateway.admin.query<PdfPairDetail>('pdf.pair', pair);
     assert.equal(detail.state, 'in-force');
     assert.ok(!JSON.stringify(detail).includes(password));
-    await assert.rejects(gateway.admin.change('pdf.show', { ...pair, number: 1, reason: '' }));
-    const shown = await gateway.admin.change<{ password: string }>('pdf.show', {
+    await assert.rejects(gateway.admin.mutate('pdf.show', { ...pair, number: 1, reason: '' }));
+    const shown = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
       reason: 'kim lost it',
@@ -272,31 +281,31 @@ describe('an administrator', () => {
   });
 
   it('resends the password to the sender', async () => {
-    await gateway.admin.change('pdf.resendNotice', pair);
+    await gateway.admin.mutate('pdf.resendNotice', pair);
     const again = await gateway.arrival(
       alice,
       (m) => m.text.includes('auto-generated') && m.text.includes(kim),
     );
     const { history } = await gateway.admin.query<PdfPairDetail>('pdf.pair', pair);
-    const shown = await gateway.admin.change<{ password: string }>('pdf.show', {
+    const shown = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: history[0]?.number,
       reason: 'compared',
     });
-    assert.equal(passwordIn(again, kim), shown.password);
+    assert.equal(extractPdfPassword(again, kim), shown.password);
   });
 
   it('resets the password, after which the next PDF has a new one and the old one can still be shown', async () => {
-    const old = await gateway.admin.change<{ password: string }>('pdf.show', {
+    const old = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
       reason: 'compared',
     });
-    await gateway.admin.change('pdf.reset', { ...pair, reason: 'told to the wrong person' });
+    await gateway.admin.mutate('pdf.reset', { ...pair, reason: 'told to the wrong person' });
     const id = await stage.send({ to: [kim], subject: 'two' });
-    const fresh = passwordIn(await stage.noticeAbout(id), kim);
+    const fresh = extractPdfPassword(await stage.noticeAbout(id), kim);
     assert.notEqual(fresh, old.password);
-    const after = await gateway.admin.change<{ password: string }>('pdf.show', {
+    const after = await gateway.admin.mutate<{ password: string }>('pdf.show', {
       ...pair,
       number: 1,
       reason: 'an old PDF',
@@ -308,8 +317,8 @@ describe('an administrator', () => {
 describe('the notice to a sender', () => {
   it('is in the language of the mail domain, even if that changed after the first signed message', async () => {
     const say = async (language: string, to: string): Promise<string> => {
-      await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language });
-      return subjectOf(await stage.noticeAbout(await stage.send({ to: [to], subject: 'x' })));
+      await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
+      return extractSubject(await stage.noticeAbout(await stage.send({ to: [to], subject: 'x' })));
     };
     assert.match(await say('nl', 'late@partner.example'), /versleutelde bericht/);
     assert.match(await say('en', 'later@partner.example'), /encrypted message/);
@@ -324,7 +333,7 @@ describe('a message that was being processed when its gateway died', () => {
     await gateway.start();
     const notice = await stage.noticeAbout(id);
     const carrier = await stage.carrierFor(lia, id);
-    assert.ok(reader.opens(pdfOf(carrier), passwordIn(notice, lia)));
+    assert.ok(reader.opens(extractPdf(carrier), extractPdfPassword(notice, lia)));
     await until(
       async () =>
         (await gateway.admin.query<PdfPairDetail>('pdf.pair', { sender: alice, recipient: lia }))
@@ -333,7 +342,7 @@ describe('a message that was being processed when its gateway died', () => {
       () => 'not one password',
     );
     for (const m of gateway.delivered.filter((d) => d.recipients.includes(lia))) {
-      assert.ok(reader.opens(pdfOf(m), passwordIn(notice, lia)));
+      assert.ok(reader.opens(extractPdf(m), extractPdfPassword(notice, lia)));
     }
   });
 });

@@ -16,7 +16,7 @@ import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-ty
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
-import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, type Slapd, startSlapd } from '../../support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd, userLdif } from '../../support/gateway/slapd.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { cli } from '../../support/node/admin/cli/cli-run.ts';
@@ -83,7 +83,7 @@ before(async () => {
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -140,8 +140,16 @@ describe('rules about users', () => {
     const refused = await sealgate('people', 'import', list, '--yes', '--reason', 'Eva moves');
     assert.match(refused.err, /These rules would no longer match/);
     await done('people', 'import', list, '--yes', '--take-away', '--reason', 'Eva moves');
-    const told = await done('policy', 'explain', '--sender', 'eva@example.org', '--recipient', bob, '--json');
-    assert.equal((JSON.parse(told) as DryRunDecision[])[0]?.rule, 'Sales signs nothing');
+    const output = await done(
+      'policy',
+      'explain',
+      '--sender',
+      'eva@example.org',
+      '--recipient',
+      bob,
+      '--json',
+    );
+    assert.equal((JSON.parse(output) as DryRunDecision[])[0]?.rule, 'Sales signs nothing');
     assert.match(await arrives('eva@example.org', 'moved'), /X-Department: sales[\s\S]*hello/);
   });
 
@@ -202,7 +210,7 @@ describe('a directory that is queried on demand', () => {
   const silent = createServer((socket) => void sockets.push(socket));
   const url = (): string => `ldap://127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const set = (server: string, lookup: object | null): Promise<unknown> =>
-    gateway.admin.change('directories.set', {
+    gateway.admin.mutate('directories.set', {
       settings: { name: 'Office', servers: [server], user: LDAP_ADMIN, lookup },
       reason: 'test',
     });
@@ -214,7 +222,7 @@ describe('a directory that is queried on demand', () => {
 
   before(async () => {
     slapd = await startSlapd();
-    slapd.add(ldifOfPerson('Zoe', 'zoe@example.org', []));
+    slapd.add(userLdif('Zoe', 'zoe@example.org', []));
     slapd.add(
       `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Board\nmember: cn=Zoe,${LDAP_BASE}\n`,
     );
@@ -232,8 +240,8 @@ describe('a directory that is queried on demand', () => {
     const wrong = await sealgate(...ask, 'yes', '--wait-minutes', 'ten', '--reason', 'new colleagues');
     assert.match(wrong.err, /--wait-minutes must be a number/);
     const options = ['--partners', 'client.example, jo@other.example', '--if-silent', 'strictest'];
-    const told = await done(...ask, 'yes', ...options, '--reason', 'new colleagues', '--json');
-    const { lookup } = JSON.parse(told) as { lookup: DirectoryLookup };
+    const output = await done(...ask, 'yes', ...options, '--reason', 'new colleagues', '--json');
+    const { lookup } = JSON.parse(output) as { lookup: DirectoryLookup };
     assert.deepEqual(lookup.partners, ['client.example', 'jo@other.example']);
     assert.equal(lookup.otherwise, 'strictest');
     const again = await done(
@@ -257,7 +265,7 @@ describe('a directory that is queried on demand', () => {
     let replay: Replay | null = null;
     await until(
       async () => {
-        replay = await gateway.admin.change<Replay>('decisions.replay', { spoolId });
+        replay = await gateway.admin.mutate<Replay>('decisions.replay', { spoolId });
         return replay.missing.length === 0;
       },
       WAIT_MS,
@@ -275,9 +283,9 @@ describe('a directory that is queried on demand', () => {
       () => gateway.output(),
     );
     assert.ok(!gateway.delivered.some(({ text }) => text.includes('Subject: in doubt')));
-    const told = await sealgate('people', 'show', 'zoe@example.org');
+    const output = await sealgate('people', 'show', 'zoe@example.org');
     assert.deepEqual(
-      [told.code, /incomplete: no response from the directory Office/.test(told.out)],
+      [output.code, /incomplete: no response from the directory Office/.test(output.out)],
       [1, true],
     );
     await set(slapd.url, {});
@@ -289,8 +297,8 @@ describe('a directory that is queried on demand', () => {
     const yara = 'yara@example.org';
     const program = opensslPartner(yara);
     t.after(() => program.remove());
-    slapd.add(ldifOfPerson('Yara', yara, [new X509Certificate(program.certificate).raw]));
-    await gateway.admin.change('certificates.createKeys', {
+    slapd.add(userLdif('Yara', yara, [new X509Certificate(program.certificate).raw]));
+    await gateway.admin.mutate('certificates.createKeys', {
       address: yara,
       technology: 'smime',
       reason: 'test',
@@ -323,7 +331,7 @@ describe('a directory that is queried on demand', () => {
     assert.match(await sync(), /1 user; 0 new or changed, 0 removed\n.*\n0 get a certificate/);
     const mail = `From: ${bob}\r\nTo: ${yara}\r\nSubject: inwards\r\n\r\nthe secret plan\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [yara], mail });
-    const { text } = await gateway.arrival(yara, (one) => one.text.includes('Subject: inwards'));
+    const { text } = await gateway.arrival(yara, (message) => message.text.includes('Subject: inwards'));
     const opened = program.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], text);
     assert.match(opened.toString(), /the secret plan/);
   });

@@ -9,15 +9,15 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { freePort } from '../../support/free-port.ts';
 import {
+  decodeParts,
+  extractPdf,
+  extractPdfPassword,
+  extractText,
   type PdfPartner,
-  partsOf,
-  passwordIn,
-  pdfOf,
   pdfPartner,
-  textOf,
 } from '../../support/gateway/pdf-partner.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { cookieOf, type PortalVisitor, portalVisitor } from '../../support/gateway/portal-visitor.ts';
+import { extractCookie, type PortalVisitor, portalVisitor } from '../../support/gateway/portal-visitor.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 
 const bob = 'bob@partner.example';
@@ -35,7 +35,7 @@ before(async () => {
   visitor = portalVisitor(portalUrl);
   gateway = await runGateway({ portal: { port, attachmentsBytesMax: 5_000_000 } });
   reader = pdfPartner();
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   stage = pdfStage(gateway);
   await stage.setPolicy({ portalUrl: PUBLIC });
   await publish();
@@ -83,8 +83,8 @@ interface Conversation {
 
 async function conversationWith(recipient: string, subject: string): Promise<Conversation> {
   const id = await stage.send({ to: [recipient], subject, body: 'How are you?' });
-  const pdf = pdfOf(await stage.carrierFor(recipient, id));
-  const password = passwordIn(await stage.noticeAbout(id), recipient);
+  const pdf = extractPdf(await stage.carrierFor(recipient, id));
+  const password = extractPdfPassword(await stage.noticeAbout(id), recipient);
   return { password, link: local(reader.link(pdf, password)) };
 }
 
@@ -112,7 +112,7 @@ async function sendForm(
 const placeOf = (answer: Response): string => (answer.headers.get('location') ?? '').replace('../', '');
 
 const answersFrom = (partner: string): string[] =>
-  gateway.delivered.filter((mail) => mail.sender === partner).map(textOf);
+  gateway.delivered.filter((mail) => mail.sender === partner).map(extractText);
 
 describe("an external user's reply", () => {
   it('is delivered once with its files, and comes back as a PDF with the same password', async () => {
@@ -121,7 +121,7 @@ describe("an external user's reply", () => {
     assert.equal(wrong.status, 403);
     const signedIn = await signIn(link, password.toUpperCase().replaceAll('-', ' '));
     assert.equal(signedIn.status, 303, 'as it is told on the telephone');
-    const cookie = cookieOf(signedIn);
+    const cookie = extractCookie(signedIn);
     const files = {
       'photo.jpg': Buffer.alloc(300_000, 5),
       'a.txt': Buffer.from('one'),
@@ -141,11 +141,11 @@ describe("an external user's reply", () => {
       /^From: <bob@partner\.example>\r$/m.test(mail.text),
     );
     assert.equal(answer.sender, bob);
-    assert.match(textOf(answer), /Fine, thank you\.\r\nSee the photo\./);
+    assert.match(extractText(answer), /Fine, thank you\.\r\nSee the photo\./);
     assert.match(answer.text, /^Subject: Re: Your results\r$/m);
     assert.match(answer.text, /^In-Reply-To: <letter-\d+\.\d+@example\.org>\r$/m);
     assert.match(answer.text, /filename=photo\.jpg/);
-    const bodies = partsOf(answer).slice(-4);
+    const bodies = decodeParts(answer).slice(-4);
     for (const [i, bytes] of Object.values(files).entries()) assert.ok(bodies[i]!.body.equals(bytes), `${i}`);
 
     const isCopy = (text: string): boolean =>
@@ -153,11 +153,11 @@ describe("an external user's reply", () => {
     const copy = await gateway.arrival(bob, (mail) => isCopy(mail.text));
     assert.equal(copy.sender, alice, 'never in the name of the partner');
     assert.ok(!/Fine, thank you|Your results/.test(copy.text), 'nothing outside the encryption');
-    assert.match(reader.text(pdfOf(copy), password), /Fine, thank you\./);
-    const copied = reader.attachments(pdfOf(copy), password);
+    assert.match(reader.text(extractPdf(copy), password), /Fine, thank you\./);
+    const copied = reader.attachments(extractPdf(copy), password);
     assert.deepEqual(copied.toSorted(), Object.keys(files).toSorted());
     for (const [i, name] of copied.entries()) {
-      const bytes = reader.attachment(pdfOf(copy), password, i + 1);
+      const bytes = reader.attachment(extractPdf(copy), password, i + 1);
       assert.ok(bytes.equals(files[name as keyof typeof files]), name);
     }
 
@@ -169,13 +169,13 @@ describe("an external user's reply", () => {
 
   it("cannot reach another sender's or recipient's conversation through a link or a session", async () => {
     const carol = 'carol@partner.example';
-    const mine = await conversationWith(carol, 'For Carol');
+    const own = await conversationWith(carol, 'For Carol');
     const other = await conversationWith('dave@partner.example', 'For Dave');
-    assert.equal((await signIn(mine.link, other.password)).status, 403);
-    const cookie = cookieOf(await signIn(mine.link, mine.password));
+    assert.equal((await signIn(own.link, other.password)).status, 403);
+    const cookie = extractCookie(await signIn(own.link, own.password));
     const page = await (await fetch(`${portalUrl}/reply`, { headers: { cookie } })).text();
     assert.match(page, /For Carol/);
-    const token = mine.link.split('/').at(-1) ?? '';
+    const token = own.link.split('/').at(-1) ?? '';
     const changed = `${token.slice(0, 30)}${token[30] === 'A' ? 'B' : 'A'}${token.slice(31)}`;
     for (const odd of [changed, cookie.split('=')[1] ?? '', 'x', encodeURIComponent('../../etc/passwd')]) {
       assert.equal((await fetch(`${portalUrl}/answer/${odd}`)).status, 404, odd);
@@ -188,12 +188,12 @@ describe("an external user's reply", () => {
     const mia = 'mia@partner.example';
     const first = await conversationWith(mia, 'First letter');
     const second = await conversationWith('nina@partner.example', 'Second letter');
-    const one = await signIn(first.link, first.password);
-    const page = await (await pageOf(placeOf(one), cookieOf(one))).text();
-    const two = await signIn(second.link, second.password);
-    const both = `${cookieOf(one)}; ${cookieOf(two)}`;
-    assert.match(await (await pageOf(placeOf(two), both)).text(), /Second letter/);
-    assert.match(await (await pageOf(placeOf(one), both)).text(), /First letter/, 'loaded again');
+    const firstSession = await signIn(first.link, first.password);
+    const page = await (await pageOf(placeOf(firstSession), extractCookie(firstSession))).text();
+    const secondSession = await signIn(second.link, second.password);
+    const both = `${extractCookie(firstSession)}; ${extractCookie(secondSession)}`;
+    assert.match(await (await pageOf(placeOf(secondSession), both)).text(), /Second letter/);
+    assert.match(await (await pageOf(placeOf(firstSession), both)).text(), /First letter/, 'loaded again');
     const submission = /name="submission" value="([^"]+)"/.exec(page)?.[1] ?? '';
     const sent = await sendForm(page, both, 'reply', { submission, message: 'To the first.' });
     assert.equal(sent.headers.get('location'), './sent');
@@ -204,12 +204,12 @@ describe("an external user's reply", () => {
     form.set('token', /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '');
     form.set('submission', submission);
     form.set('message', 'For the first only.');
-    const other = `${portalUrl}/${placeOf(two)}`;
+    const other = `${portalUrl}/${placeOf(secondSession)}`;
     const refused = await fetch(other, { method: 'POST', headers: { cookie: both }, body: form });
-    const told = await refused.text();
+    const refusalPage = await refused.text();
     assert.equal(refused.status, 422);
-    assert.match(told, /For the first only\./);
-    assert.doesNotMatch(told, /alice@example\.org|Second letter/);
+    assert.match(refusalPage, /For the first only\./);
+    assert.doesNotMatch(refusalPage, /alice@example\.org|Second letter/);
   });
 
   it('is never mistaken for one that was already sent', async () => {
@@ -218,9 +218,9 @@ describe("an external user's reply", () => {
     const write = async (partner: string, texts: readonly string[]): Promise<void> => {
       const { password, link } = await conversationWith(partner, 'Twice?');
       const signedIn = await signIn(link, password);
-      const page = await (await pageOf(placeOf(signedIn), cookieOf(signedIn))).text();
+      const page = await (await pageOf(placeOf(signedIn), extractCookie(signedIn))).text();
       for (const message of texts) {
-        const sent = await sendForm(page, cookieOf(signedIn), 'reply', { submission, message });
+        const sent = await sendForm(page, extractCookie(signedIn), 'reply', { submission, message });
         assert.equal(sent.headers.get('location'), './sent');
       }
     };
@@ -237,13 +237,13 @@ describe("an external user's reply", () => {
 
   it('is refused beyond the sending limit, with its text', async () => {
     const limitTo = (messagesPerHour: number) =>
-      gateway.admin.change('contact.setSettings', { settings: { messagesPerHour } });
+      gateway.admin.mutate('contact.setSettings', { settings: { messagesPerHour } });
     await limitTo(1);
     const { password, link } = await conversationWith('rita@partner.example', 'How many?');
     const signedIn = await signIn(link, password);
-    const page = await (await pageOf(placeOf(signedIn), cookieOf(signedIn))).text();
+    const page = await (await pageOf(placeOf(signedIn), extractCookie(signedIn))).text();
     const send = (message: string): Promise<Response> =>
-      sendForm(page, cookieOf(signedIn), 'reply', { submission: '01JD8Z3V4YQ6T5N2K7M9P0R1S2', message });
+      sendForm(page, extractCookie(signedIn), 'reply', { submission: '01JD8Z3V4YQ6T5N2K7M9P0R1S2', message });
     const [first, second] = [await send('The first.'), await send('The second.')];
     await limitTo(30);
     assert.deepEqual([first.status, second.status], [303, 429]);
@@ -252,25 +252,25 @@ describe("an external user's reply", () => {
 
   it('is impossible after signing out, even with a copy of the cookie', async () => {
     const { password, link } = await conversationWith('quinn@partner.example', 'Signed out');
-    const mine = await signIn(link, password);
+    const own = await signIn(link, password);
     const again = await signIn(link, password);
-    const page = await pageOf(placeOf(mine), cookieOf(mine));
-    const copy = cookieOf(page);
-    assert.notEqual(copy, cookieOf(mine), 'renewed with each page');
+    const page = await pageOf(placeOf(own), extractCookie(own));
+    const copy = extractCookie(page);
+    assert.notEqual(copy, extractCookie(own), 'renewed with each page');
     const out = await sendForm(await page.text(), copy, 'sign-out', {});
     assert.equal(out.status, 200);
     assert.match(out.headers.get('set-cookie') ?? '', /^[\w-]+=; [^,]*Max-Age=0$/, 'and no fresh one');
-    for (const cookie of [copy, cookieOf(mine)]) {
-      assert.equal((await pageOf(placeOf(mine), cookie)).status, 401);
+    for (const cookie of [copy, extractCookie(own)]) {
+      assert.equal((await pageOf(placeOf(own), cookie)).status, 401);
     }
     assert.equal(
-      (await pageOf(placeOf(mine), cookieOf(again))).status,
+      (await pageOf(placeOf(own), extractCookie(again))).status,
       200,
       'another sign-in is another session',
     );
     const form = new FormData();
     form.set('message', 'Written too late.');
-    const late = await fetch(`${portalUrl}/${placeOf(mine)}`, {
+    const late = await fetch(`${portalUrl}/${placeOf(own)}`, {
       method: 'POST',
       headers: { cookie: copy },
       body: form,
@@ -283,8 +283,12 @@ describe("an external user's reply", () => {
     const rosa = 'rosa@partner.example';
     const old = await conversationWith(rosa, 'Old letter');
     const before = await signIn(old.link, old.password);
-    await gateway.admin.change('pdf.reset', { sender: alice, recipient: rosa, reason: 'lost' });
-    assert.equal((await pageOf(placeOf(before), cookieOf(before))).status, 401, 'ended with its password');
+    await gateway.admin.mutate('pdf.reset', { sender: alice, recipient: rosa, reason: 'lost' });
+    assert.equal(
+      (await pageOf(placeOf(before), extractCookie(before))).status,
+      401,
+      'ended with its password',
+    );
     assert.equal((await signIn(old.link, old.password)).status, 303, 'there is no newer one yet');
     const next = await conversationWith(rosa, 'New letter');
     assert.notEqual(next.password, old.password);
@@ -294,12 +298,12 @@ describe("an external user's reply", () => {
     assert.equal((await signIn(next.link, old.password)).status, 403, 'a new letter has the new one only');
     const signedIn = await signIn(old.link, old.password);
     const change = placeOf(signedIn).replace('reply', 'password');
-    const page = await (await pageOf(change, cookieOf(signedIn))).text();
+    const page = await (await pageOf(change, extractCookie(signedIn))).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
     const chosen = 'Nine grey kettles 31';
     const refused = await fetch(`${portalUrl}/${change}`, {
       method: 'POST',
-      headers: { cookie: cookieOf(signedIn) },
+      headers: { cookie: extractCookie(signedIn) },
       body: new URLSearchParams({ token, password: chosen, again: chosen }),
     });
     assert.equal(refused.status, 403, 'who knows an old password does not set the next one');
@@ -308,7 +312,7 @@ describe("an external user's reply", () => {
   it('continues with a new password chosen by the external user, which ends the old session', async () => {
     const frank = 'frank@partner.example';
     const { password, link } = await conversationWith(frank, 'For Frank');
-    const cookie = cookieOf(await signIn(link, password));
+    const cookie = extractCookie(await signIn(link, password));
     const page = await (await fetch(`${portalUrl}/password`, { headers: { cookie } })).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
     const chosen = 'Seven green boats 42';
@@ -323,7 +327,7 @@ describe("an external user's reply", () => {
     assert.equal((await signIn(link, password)).status, 403);
     assert.equal((await signIn(link, chosen)).status, 303);
     const id = await stage.send({ to: [frank], subject: 'Second' });
-    const pdf = pdfOf(await stage.carrierFor(frank, id));
+    const pdf = extractPdf(await stage.carrierFor(frank, id));
     assert.ok(reader.opens(pdf, chosen));
     assert.ok(!reader.opens(pdf, password));
   });
@@ -334,16 +338,16 @@ describe('a reply to a message with Reply-To and Cc', () => {
     const ava = 'ava.w@partner.example';
     const headers = 'Reply-To: office@example.org\r\nCc: Tom <tom@example.org>, leo@partner.example\r\n';
     const id = await stage.send({ to: [ava], subject: 'Lease', headers });
-    const password = passwordIn(await stage.noticeAbout(id), ava);
+    const password = extractPdfPassword(await stage.noticeAbout(id), ava);
     const signedIn = await signIn(
-      local(reader.link(pdfOf(await stage.carrierFor(ava, id)), password)),
+      local(reader.link(extractPdf(await stage.carrierFor(ava, id)), password)),
       password,
     );
-    const cookie = cookieOf(signedIn);
+    const cookie = extractCookie(signedIn);
     const page = await (await pageOf(placeOf(signedIn), cookie)).text();
     assert.match(page, /also send to tom@example\.org<.*will not receive it/s);
     const arrival = (text: string) =>
-      gateway.arrival('office@example.org', (mail) => textOf(mail).includes(text));
+      gateway.arrival('office@example.org', (mail) => extractText(mail).includes(text));
 
     await sendForm(page, cookie, 'reply', { submission: '0'.repeat(26), message: 'Only you' });
     assert.deepEqual((await arrival('Only you')).recipients, ['office@example.org']);
@@ -365,16 +369,16 @@ describe('a session', () => {
     const eva = 'eva@partner.example';
     const first = await conversationWith(eva, 'First');
     const id = await stage.send({ to: [eva], subject: 'Second' });
-    const second = local(reader.link(pdfOf(await stage.carrierFor(eva, id)), first.password));
+    const second = local(reader.link(extractPdf(await stage.carrierFor(eva, id)), first.password));
     const other = await conversationWith('ida@partner.example', 'Other');
-    const cookie = cookieOf(await signIn(first.link, first.password));
+    const cookie = extractCookie(await signIn(first.link, first.password));
     const follow = (link: string) => fetch(link, { headers: { cookie }, redirect: 'manual' });
 
     assert.equal((await follow(other.link)).status, 200);
     const resumed = await follow(second);
-    const page = await (await pageOf(placeOf(resumed), cookieOf(resumed))).text();
+    const page = await (await pageOf(placeOf(resumed), extractCookie(resumed))).text();
     assert.match(page, /<dd>Second<\/dd>/);
-    await sendForm(page, cookieOf(resumed), 'sign-out', {});
+    await sendForm(page, extractCookie(resumed), 'sign-out', {});
     assert.equal((await pageOf('reply', cookie)).status, 401);
     assert.equal((await follow(second)).status, 200);
   });
@@ -385,14 +389,14 @@ describe('a forgotten password', () => {
     fetch(url, { method: 'POST', redirect: 'manual', body: new URLSearchParams(fields) });
   async function forgotLink(recipient: string): Promise<{ id: string; url: string }> {
     const id = await stage.send({ to: [recipient], subject: 'Contract' });
-    const text = textOf(await stage.carrierFor(recipient, id));
+    const text = extractText(await stage.carrierFor(recipient, id));
     return { id, url: local(/Forgot password\?:?\s+(\S+)/.exec(text)?.[1] ?? assert.fail(text)) };
   }
 
   it('is sent to the sender again, once, and never to the recipient', async () => {
     const una = 'una@partner.example';
     const { id, url } = await forgotLink(una);
-    const password = passwordIn(await stage.noticeAbout(id), una);
+    const password = extractPdfPassword(await stage.noticeAbout(id), una);
     assert.equal((await post(url, { method: 'email' })).status, 403, 'the rule allows no code');
     for (const _ of [1, 2]) {
       const page = await (await post(url, { ask: 'sender' })).text();
@@ -400,7 +404,7 @@ describe('a forgotten password', () => {
       assert.ok(page.includes(`href="../answer/${url.split('/').at(-1)}"`), page);
     }
     const isRequest = (mail: { text: string }): boolean => mail.text.includes('has forgotten the PDF');
-    assert.ok(textOf(await gateway.arrival(alice, isRequest)).includes(password));
+    assert.ok(extractText(await gateway.arrival(alice, isRequest)).includes(password));
     await stage.noticeAbout(await stage.send({ to: ['later@partner.example'], subject: 'Later' }));
     assert.equal(gateway.delivered.filter(isRequest).length, 1);
   });
@@ -413,13 +417,13 @@ describe('a forgotten password', () => {
     await publish();
     assert.equal((await post(url, { method: 'email' })).status, 200);
     const mail = await gateway.arrival(zoe, ({ text }) => text.includes('Subject: Your code'));
-    const code = /\d{4} \d{4}/.exec(textOf(mail))?.[0] ?? assert.fail(textOf(mail));
+    const code = /\d{4} \d{4}/.exec(extractText(mail))?.[0] ?? assert.fail(extractText(mail));
     assert.equal((await post(url, { method: 'email', code: '1' })).status, 403);
     assert.equal(
       (await post(strict.link.replace('answer', 'forgot'), { method: 'email', code })).status,
       403,
     );
-    const cookie = cookieOf(await post(url, { method: 'email', code }));
+    const cookie = extractCookie(await post(url, { method: 'email', code }));
     assert.equal((await post(url, { method: 'email', code })).status, 410, 'it works once');
 
     assert.equal((await fetch(strict.link, { headers: { cookie }, redirect: 'manual' })).status, 200);
@@ -431,7 +435,7 @@ describe('a forgotten password', () => {
       403,
     );
     await visitor.reply(cookie, form);
-    await gateway.arrival(alice, (one) => one.sender === zoe);
+    await gateway.arrival(alice, (message) => message.sender === zoe);
   });
 });
 
@@ -445,7 +449,7 @@ describe('two-factor authentication', () => {
     assert.equal(first.headers.get('set-cookie'), null, 'no session yet');
     const pending = /name="pending" value="([^"]+)"/.exec(await first.text())?.[1] ?? assert.fail();
     const mail = await gateway.arrival(heidi, (m) => !m.text.includes('application/pdf'));
-    const code = /\b(\d{4} \d{4})\b/.exec(textOf(mail))?.[1] ?? assert.fail(textOf(mail));
+    const code = /\b(\d{4} \d{4})\b/.exec(extractText(mail))?.[1] ?? assert.fail(extractText(mail));
     const confirm = (given: string, token = pending): Promise<Response> =>
       fetch(`${portalUrl}/code`, {
         method: 'POST',
@@ -457,7 +461,7 @@ describe('two-factor authentication', () => {
     assert.equal((await confirm(code, pending.replace(/^.{9}/, 'AAAAAAAAA'))).status, 410, 'forged');
     const right = await confirm(code);
     assert.match(right.headers.get('location') ?? '', /^\.\/letter\/[\w-]{16}\/reply$/);
-    const cookie = cookieOf(right);
+    const cookie = extractCookie(right);
     assert.match(await (await fetch(`${portalUrl}/reply`, { headers: { cookie } })).text(), /For Heidi/);
     assert.equal((await confirm(code)).status, 410, 'once');
     await stage.setPolicy({ portalUrl: PUBLIC });
@@ -483,7 +487,7 @@ describe('an invited external user', () => {
     await stage.setPolicy({ portalUrl: PUBLIC, selfRegistration: true });
     const grace = 'grace@partner.example';
     await stage.send({ to: [grace], subject: 'Waiting', body: 'The waiting text.' });
-    const invitation = textOf(await gateway.arrival(grace));
+    const invitation = extractText(await gateway.arrival(grace));
     const link = local(/https:\/\/\S+\/register\/\S+/.exec(invitation)?.[0] ?? '');
     assert.match(await (await fetch(link)).text(), /alice@example\.org/);
     const choose = (password: string): Promise<Response> =>
@@ -493,7 +497,7 @@ describe('an invited external user', () => {
     assert.equal((await choose(chosen)).status, 200);
     assert.equal((await choose('Another one, later 5')).status, 410, 'the link works once');
     const carrier = await gateway.arrival(grace, (mail) => mail.text.includes('application/pdf'));
-    assert.match(reader.text(pdfOf(carrier), chosen), /The waiting text/);
+    assert.match(reader.text(extractPdf(carrier), chosen), /The waiting text/);
   });
 });
 
@@ -524,7 +528,7 @@ describe('password guessing', () => {
     assert.equal((await signIn(last.link, 'wrong, the tenth')).status, 403);
     assert.equal((await signIn(last.link, last.password)).status, 429, 'the address has to wait');
     const unlock = (recipient: string): Promise<unknown> =>
-      gateway.admin.change('pdf.unlock', { sender: alice, recipient, reason: 'called' });
+      gateway.admin.mutate('pdf.unlock', { sender: alice, recipient, reason: 'called' });
     await unlock(names[4]!);
     const unlocked = targets[4]!;
     assert.equal((await signIn(last.link, last.password)).status, 429, 'nobody else');

@@ -18,8 +18,14 @@ import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operat
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
-import { contentOf } from '../../support/node/formats/crypto/cms/messages.ts';
-import { DAY, type Made, make, pem, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import { chunkedContent } from '../../support/node/formats/crypto/cms/messages.ts';
+import {
+  DAY,
+  makeCertificate,
+  pem,
+  root,
+  type TestCertificate,
+} from '../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -28,8 +34,8 @@ const years = { notBefore: now - DAY, notAfter: now + 900 * DAY };
 const scheme = { scheme: 'ml-dsa', set: 65 } as const;
 const pair = (type: string) => generateKeyPairSync(type as 'ml-kem-768').privateKey;
 const authority = root({ key: pair('ml-dsa-65'), scheme, ...years });
-const encrypting = (address: string): Made =>
-  make({
+const encrypting = (address: string): TestCertificate =>
+  makeCertificate({
     issuer: authority,
     scheme,
     key: pair('ml-kem-768'),
@@ -39,7 +45,7 @@ const encrypting = (address: string): Made =>
   });
 const ofAlice = encrypting(alice);
 const ofBob = encrypting(bob);
-const signsForBob = make({
+const signsForBob = makeCertificate({
   issuer: authority,
   scheme,
   key: pair('ml-dsa-65'),
@@ -51,7 +57,7 @@ let gateway: Gateway;
 
 async function importOf(text: string): Promise<string> {
   const file = { fileName: 'one.pem', base64: Buffer.from(text).toString('base64'), password: '' };
-  const report = await gateway.admin.change<ImportReport>('certificates.import', { ...file, reason: 'test' });
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', { ...file, reason: 'test' });
   for (const { outcome, note } of report.entries) assert.equal(outcome, 'imported', note);
   return report.entries[0]?.id ?? '';
 }
@@ -61,7 +67,7 @@ before(async () => {
   await addOurDomain(gateway, 'example.org');
   const key = ofAlice.key.export({ format: 'der', type: 'pkcs8' });
   const id = await importOf(pem(authority.certificate.der));
-  await gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+  await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
   await importOf(pem(ofAlice.certificate.der) + pem(key, 'PRIVATE KEY'));
   await importOf(pem(ofBob.certificate.der));
 });
@@ -105,16 +111,16 @@ describe('mail with post-quantum keys', () => {
 
   it('is signed with ML-DSA for a recipient who supports it, and replies use an ML-KEM key from the internal CA', async () => {
     const profile = { validityDays: 730, key: 'p-256', certificates: 'two', organization: null };
-    await gateway.admin.change('issuance.setProfile', {
+    await gateway.admin.mutate('issuance.setProfile', {
       domain: 'example.org',
       profile: { ...profile, postQuantum: 'ml-kem-768+ml-dsa-65' },
       reason: 'test',
     });
     // A newer certificate with a different key type, which would otherwise be preferred.
     const usage = ['digitalSignature', 'keyAgreement'] as const;
-    const classical = make({ issuer: authority, scheme, mail: [bob], usage, ...years });
+    const classical = makeCertificate({ issuer: authority, scheme, mail: [bob], usage, ...years });
     await importOf(pem(classical.certificate.der));
-    await gateway.admin.change('certificates.chooseProfile', {
+    await gateway.admin.mutate('certificates.chooseProfile', {
       address: bob,
       profile: 'post-quantum',
       reason: 'test',
@@ -138,7 +144,7 @@ describe('mail with post-quantum keys', () => {
 
 function encryptedMail(to: string, certificate: X509Certificate, content: Buffer): string {
   const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const];
-  const cms = toBuffer(envelop(contentOf(content), { recipients, algorithm: 'aes-256-gcm' }));
+  const cms = toBuffer(envelop(chunkedContent(content), { recipients, algorithm: 'aes-256-gcm' }));
   return (
     `From: ${bob}\r\nTo: ${to}\r\nSubject: quantum\r\nMIME-Version: 1.0\r\n` +
     `Content-Type: application/pkcs7-mime; smime-type=authEnveloped-data\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(cms)}\r\n`
@@ -150,7 +156,7 @@ async function readByBob(words: string, from = alice): Promise<{ signer: SignerR
   const mail = `From: ${from}\r\nTo: ${bob}\r\nSubject: ${words}\r\n\r\n${words}\r\n`;
   const before = gateway.delivered.length;
   await submit(gateway.insidePort, { from, to: [bob], mail });
-  const { text } = await gateway.arrival(bob, (one) => gateway.delivered.indexOf(one) >= before);
+  const { text } = await gateway.arrival(bob, (message) => gateway.delivered.indexOf(message) >= before);
   const never = () => Promise.reject(new Error('not asked for'));
   const report = await openEnvelope({
     cms: () => [Buffer.from(text.slice(text.indexOf('\r\n\r\n')), 'base64')],

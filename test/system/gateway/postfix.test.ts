@@ -10,13 +10,13 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { selfSigned } from '../../support/node/mail/receive/self-signed.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
 
 const WAIT_MS = 90_000;
 const TRUSTED_HOST = '127.0.0.17';
-const BOOK: RuleSet = {
+const RULE_SET: RuleSet = {
   version: 1,
   commands: {},
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],
@@ -35,20 +35,20 @@ const linesOf = (text = ''): string[] => text.split('\n').filter((line) => line 
 
 async function passOn(gateway: Gateway): Promise<void> {
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.saveDraft', { book: BOOK, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 }
 
 async function send(port: number, from: string, to: string, word: string): Promise<void> {
-  const talk = await SmtpTalk.greeted(port);
-  await talk.says(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${word}`, 250);
-  await talk.says(`RCPT TO:<${to}> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o.example`, 250);
-  await talk.says('DATA', 354);
-  await talk.says(
+  const smtp = await RawSmtpClient.greeted(port);
+  await smtp.says(`MAIL FROM:<${from}> RET=HDRS ENVID=e-${word}`, 250);
+  await smtp.says(`RCPT TO:<${to}> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o.example`, 250);
+  await smtp.says('DATA', 354);
+  await smtp.says(
     `From: ${from || 'daemon@example.org'}\r\nTo: ${to}\r\nSubject: ${word}\r\n\r\n${word}\r\n.`,
     250,
   );
-  talk.close();
+  smtp.close();
 }
 
 const backSoon = ['minimal_backoff_time = 1s', 'maximal_backoff_time = 1s', 'queue_run_delay = 1s'];
@@ -119,11 +119,11 @@ describe('Sealgate as a Postfix content filter', () => {
     await arrives(partner, 'bounce');
     for (const { raw } of partner.mails.filter(({ raw }) => /Subject: (?:outgoing|bounce)/.test(String(raw))))
       assert.equal(passes(raw.toString()), 1);
-    const said = partner.lines.join('\n');
-    assert.match(said, /MAIL FROM:<bob@postfix\.example>.* ENVID=e-outgoing RET=HDRS/);
-    assert.match(said, /MAIL FROM:<>.* ENVID=e-bounce/);
+    const commands = partner.lines.join('\n');
+    assert.match(commands, /MAIL FROM:<bob@postfix\.example>.* ENVID=e-outgoing RET=HDRS/);
+    assert.match(commands, /MAIL FROM:<>.* ENVID=e-bounce/);
     assert.match(
-      said,
+      commands,
       /RCPT TO:<eve@partner\.example> .*ORCPT=rfc822;first@o\.example NOTIFY=SUCCESS,FAILURE/,
     );
   });
@@ -131,15 +131,15 @@ describe('Sealgate as a Postfix content filter', () => {
   it('sees mail from the sendmail command, from port 465, and from a listed host on port 25 as outgoing', async () => {
     const [from, to] = ['bob@postfix.example', 'eve@partner.example'];
     server.sendmail(from, to, 'Subject: by-sendmail\n\nHello\n');
-    const implicitTls = await SmtpTalk.to(submissionTls);
+    const implicitTls = await RawSmtpClient.to(submissionTls);
     await implicitTls.startTls();
-    const listed = await SmtpTalk.to(front, '127.0.0.1', TRUSTED_HOST);
-    for (const [word, talk] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
-      await talk.expect(220);
-      await talk.says('EHLO client.example', 250);
-      await talk.envelope(from, to);
-      await talk.says(`From: ${from}\r\nSubject: ${word}\r\n\r\nHello\r\n.`, 250);
-      talk.close();
+    const listed = await RawSmtpClient.to(front, '127.0.0.1', TRUSTED_HOST);
+    for (const [word, smtp] of Object.entries({ 'by-465': implicitTls, 'by-25': listed })) {
+      await smtp.expect(220);
+      await smtp.says('EHLO client.example', 250);
+      await smtp.envelope(from, to);
+      await smtp.says(`From: ${from}\r\nSubject: ${word}\r\n\r\nHello\r\n.`, 250);
+      smtp.close();
     }
     for (const word of ['by-sendmail', 'by-465', 'by-25']) {
       await arrives(partner, word);
@@ -163,7 +163,7 @@ describe('Sealgate as a Postfix content filter', () => {
       (await gateway.admin.query<QueueRow[]>('queue.list')).some((row) => !row.isUnprocessed);
     await until(waiting, WAIT_MS, () => gateway.output());
     server.goOn();
-    await gateway.admin.change('queue.actOnDomain', {
+    await gateway.admin.mutate('queue.actOnDomain', {
       act: 'retry',
       domain: 'partner.example',
       reason: 'back',

@@ -5,7 +5,7 @@ import type { GatewayStatus } from '#node/admin/features/monitoring/status/statu
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { freePort } from '../../support/free-port.ts';
-import { keepAway } from '../../support/gateway/keep-away.ts';
+import { keepProcessDown } from '../../support/gateway/keep-away.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { CHROMIUM } from '../../support/node/formats/render/browser-here.ts';
@@ -13,7 +13,7 @@ import { SOFTHSM_MODULE } from '../../support/node/pki/hsm/softhsm.ts';
 
 const SOON_MS = 60_000;
 /** A load balancer's timeout, allowing for a busy machine. A request that waited for the ledger would take longer. */
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 let gateway: Gateway;
 
 before(async () => {
@@ -30,33 +30,33 @@ interface Overview {
 }
 
 /** The processes reported as down, which must be the same everywhere. */
-async function toldDown(): Promise<string[]> {
+async function reportedDown(): Promise<string[]> {
   const overview = await gateway.admin.query<Overview>('status.overview').catch((error: Error) => error);
   if (overview instanceof Error) return ['web']; // It restarts along with the ledger.
   const { status, alarms } = overview;
   const down = status.processes.filter(({ state }) => state === 'down').map(({ name }) => name);
-  const alarmed = alarms.filter(({ code }) => code === 'process-down').map(({ facts }) => String(facts.name));
-  assert.deepEqual(alarmed.sort(), [...down].sort());
+  const alerted = alarms.filter(({ code }) => code === 'process-down').map(({ facts }) => String(facts.name));
+  assert.deepEqual(alerted.sort(), [...down].sort());
   return down;
 }
 
 describe('a process that stays down', () => {
   // `web` does the reporting; without it, the command line says that nothing responds.
-  for (const name of PROCESS_NAMES.filter((one) => !['web', 'peer', 'mailbox'].includes(one))) {
+  for (const name of PROCESS_NAMES.filter((candidate) => !['web', 'peer', 'mailbox'].includes(candidate))) {
     it(`is reported: ${name}`, async () => {
       await until(
-        async () => (await toldDown()).length === 0,
+        async () => (await reportedDown()).length === 0,
         SOON_MS,
         () => gateway.output(),
       );
-      const giveBack = keepAway(gateway, name);
+      const giveBack = keepProcessDown(gateway, name);
       try {
         await until(
-          async () => (await toldDown()).includes(name),
+          async () => (await reportedDown()).includes(name),
           SOON_MS,
           () => gateway.output(),
         );
-        const answer = await fetch(`${gateway.webUrl}/readyz`, { signal: AbortSignal.timeout(PATIENCE_MS) });
+        const answer = await fetch(`${gateway.webUrl}/readyz`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
         const health = (await answer.json()) as { alarms: string[] };
         assert.ok(health.alarms.includes('process-down'));
         const metrics = await (await fetch(`${gateway.webUrl}/metrics`)).text();

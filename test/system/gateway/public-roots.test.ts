@@ -12,18 +12,18 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
-import { shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { loadShippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth } from '../../support/e2e/look.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../support/gateway/openssl-authority.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until as within } from '../../support/gateway/until.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { ccadbReport } from '../../support/node/pki/root-lists.ts';
 
 const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
@@ -31,11 +31,11 @@ const alice = 'alice@example.org';
 const paul = 'paul@partner.example';
 let gateway: Gateway;
 let run: Cli;
-let publicCa: OpensslAuthority;
+let publicCa: OpensslCa;
 let shipped: { certificate: Buffer }[];
 
 before(async () => {
-  publicCa = opensslAuthority('Stand-in');
+  publicCa = opensslCa('Stand-in');
   const mirror = '-newkey rsa:2048 -nodes -keyout mirror.key -out mirror.pem -subj /CN=mirror';
   publicCa.run(['req', '-x509', ...mirror.split(' '), '-addext', 'subjectAltName=IP:127.0.0.1']);
   const tlsCaFile = join(publicCa.folder, 'mirror.pem');
@@ -43,7 +43,9 @@ before(async () => {
   run = cli('--config', gateway.settingsFile);
   await addOurDomain(gateway, 'example.org');
   publicCa.issue('paul', paul);
-  shipped = (await shippedList()).roots.map(({ der }) => ({ certificate: Buffer.from(der, 'base64url') }));
+  shipped = (await loadShippedList()).roots.map(({ der }) => ({
+    certificate: Buffer.from(der, 'base64url'),
+  }));
   await until(() => gateway.output().includes('First sign-in'), 'the first start');
 });
 after(async () => {
@@ -75,10 +77,10 @@ const standIn = async (client = gateway.admin) =>
 it('starts with the shipped roots, which stay out of the certificate list', async () => {
   const { enabled, origin, roots } = await store();
   assert.deepEqual([enabled, origin.kind, roots.length], [true, 'snapshot', shipped.length]);
-  assert.doesNotMatch(await good(run('certs', 'list')), /GlobalSign/);
-  assert.doesNotMatch(await good(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
+  assert.doesNotMatch(await expectSuccess(run('certs', 'list')), /GlobalSign/);
+  assert.doesNotMatch(await expectSuccess(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
   assert.equal(await isSignatureValid(), false);
-  await until(async () => (await good(run('ca', 'pending'))).includes('Stand-in'), 'the pending CA');
+  await until(async () => (await expectSuccess(run('ca', 'pending'))).includes('Stand-in'), 'the pending CA');
 });
 
 it('rejects a truncated list, previews a complete one, and trusts its new root', async () => {
@@ -91,19 +93,28 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   );
   assert.deepEqual([short.code, /may be truncated/.test(short.out)], [1, true]);
   const file = saved('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
-  assert.match(await good(run('roots', 'update', file, '--dry-run')), /^\+ added .*Stand-in.*\nDry run/);
+  assert.match(
+    await expectSuccess(run('roots', 'update', file, '--dry-run')),
+    /^\+ added .*Stand-in.*\nDry run/,
+  );
   assert.equal(await standIn(), undefined);
-  await good(run('roots', 'update', file, '--reason', 'new list'));
-  assert.match(await good(run('roots', 'history')), /^.*roots\.csv.*new list.*\n {2}\+ added .*Stand-in/);
-  assert.doesNotMatch(await good(run('ca', 'pending')), /Stand-in/);
+  await expectSuccess(run('roots', 'update', file, '--reason', 'new list'));
+  assert.match(
+    await expectSuccess(run('roots', 'history')),
+    /^.*roots\.csv.*new list.*\n {2}\+ added .*Stand-in/,
+  );
+  assert.doesNotMatch(await expectSuccess(run('ca', 'pending')), /Stand-in/);
   await until(isSignatureValid, 'a valid signature');
-  await until(async () => (await good(run('certs', '--search', paul))).includes(paul), 'his certificate');
+  await until(
+    async () => (await expectSuccess(run('certs', '--search', paul))).includes(paul),
+    'his certificate',
+  );
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
   assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
   const without = saved('without.csv', ccadbReport(...shipped));
   assert.match(
-    await good(run('roots', 'update', without, '--dry-run')),
+    await expectSuccess(run('roots', 'update', without, '--dry-run')),
     /1 certificate of an external user is no longer trusted/,
   );
 });
@@ -140,12 +151,12 @@ it('encrypts an immediate reply while the CA is slow to answer', async (t) => {
 it('stops trusting a distrusted root, and shows the earlier state as it was', async () => {
   const { rows } = await gateway.admin.query<{ rows: { position: string }[] }>('audit.events', { limit: 1 });
   const { id } = (await standIn())!;
-  await good(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
+  await expectSuccess(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
   await until(async () => !(await isSignatureValid()), 'an untrusted signature');
-  await good(run('certs', 'import', saved('root.pem', publicCa.root), '--reason', 'test'));
+  await expectSuccess(run('certs', 'import', saved('root.pem', publicCa.root), '--reason', 'test'));
   assert.match((await run('certs', 'trust', id, '--reason', 'test')).err, /distrusted as a public root/);
   assert.equal((await standIn())?.state, 'distrusted');
-  assert.equal((await standIn(adminClient(gateway.layout, null, rows[0]!.position)))?.state, 'trusted');
+  assert.equal((await standIn(createAdminClient(gateway.layout, null, rows[0]!.position)))?.state, 'trusted');
 });
 
 it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
@@ -156,29 +167,29 @@ it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
   await once(server, 'listening');
   const place = `127.0.0.1:${(server.address() as AddressInfo).port}/roots.csv`;
   assert.notEqual((await run('roots', 'set', '--url', `http://${place}`, '--reason', 'test')).code, 0);
-  await good(run('roots', 'set', '--url', `https://${place}`, '--reason', 'test'));
+  await expectSuccess(run('roots', 'set', '--url', `https://${place}`, '--reason', 'test'));
   assert.match((await run('roots', 'update', '--reason', 'test')).err, /neither certdata/);
   body = ccadbReport(...shipped, { certificate: publicCa.root, distrustAfter: '2030.01.31' });
   assert.match(
-    await good(run('roots', 'update', '--reason', 'test')),
+    await expectSuccess(run('roots', 'update', '--reason', 'test')),
     /^~ changed .*distrust after 2030-01-31/,
   );
   assert.deepEqual([(await store()).origin.kind, (await standIn())?.state], ['download', 'distrusted']);
 });
 
 it('updates the list, approves a root and trusts an imported CA in the browser', async (t) => {
-  const [newRoot, privateCa] = [opensslAuthority('Newcomer'), opensslAuthority('Partner')];
+  const [newRoot, privateCa] = [opensslCa('Newcomer'), opensslCa('Partner')];
   const browser = await testBrowser();
   t.after(() => Promise.all([browser.dispose(), newRoot.remove(), privateCa.remove()]));
   const settings = saved('apply.yaml', 'publicRoots: { additions: approved, url: null }\n');
-  await good(run('apply', '-f', settings));
+  await expectSuccess(run('apply', '-f', settings));
   const page = await browser.context.newPage();
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   const password = /password (\S+) \(shown/.exec(gateway.output())![1]!;
   const own = 'a long password of my own';
   await allowPasswordOnly(gateway.admin);
-  const asAdmin = adminClient(gateway.layout, { name: 'admin', password });
-  await asAdmin.change('session.changePassword', { current: password, next: own });
+  const asAdmin = createAdminClient(gateway.layout, { name: 'admin', password });
+  await asAdmin.mutate('session.changePassword', { current: password, next: own });
   await page.goto(`${gateway.webUrl}/certificates/trusted`);
   await page.locator('input[autocomplete=username]').fill('admin');
   await page.locator('input[autocomplete=current-password]').fill(own);
@@ -212,7 +223,7 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await look('trusted-cas');
   await row.getByRole('button', { name: 'Trust', exact: true }).click();
   await confirm('Trust this CA', 'Trust');
-  assert.match(await good(run('roots', 'list', '--search', 'Newcomer')), / trusted /);
+  assert.match(await expectSuccess(run('roots', 'list', '--search', 'Newcomer')), / trusted /);
 
   await page.getByText('Roots for TLS').click();
   await page.getByText('The gateway verifies mail servers').waitFor();
@@ -221,7 +232,10 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await page.getByText('each list that has the root').waitFor();
   await look('tls-distrust');
   await confirm('Distrust this CA', 'Distrust');
-  assert.match(await good(run('roots', 'list', '--tls', '--search', 'Amazon Root CA 1')), / distrusted /);
+  assert.match(
+    await expectSuccess(run('roots', 'list', '--tls', '--search', 'Amazon Root CA 1')),
+    / distrusted /,
+  );
 
   await page.getByRole('button', { name: 'Import a CA' }).click();
   await page
@@ -232,5 +246,5 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await page.getByRole('dialog').getByRole('button', { name: 'Trust', exact: true }).click();
   await confirm('Trust this CA', 'Trust');
   await page.getByRole('dialog').getByText('CA trusted').waitFor();
-  assert.match(await good(run('ca', 'private')), / trusted .*Partner/);
+  assert.match(await expectSuccess(run('ca', 'private')), / trusted .*Partner/);
 });

@@ -9,13 +9,13 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { type WebClient, webClient } from '../../support/node/admin/server/web-client.ts';
 
 const [alice, bob] = ['alice@example.org', 'bob@partner.example'];
@@ -25,7 +25,7 @@ const partner = opensslPartner(bob);
 let gateway: Gateway;
 
 const change = <T>(name: string, input: object) =>
-  gateway.admin.change<T>(name, { ...input, reason: 'test' });
+  gateway.admin.mutate<T>(name, { ...input, reason: 'test' });
 const run = (...words: string[]) => cli('--data', gateway.layout.root)(...words);
 const preview = (holdId: string) => change<MessagePreview>('queue.preview', { holdId });
 const openssl = (args: string[]): string =>
@@ -34,10 +34,10 @@ const openssl = (args: string[]): string =>
     .toString('latin1')
     .replace(/\r?\n/g, '\r\n');
 
-async function quarantined(from: string, to: string, rest: string): Promise<HeldRow> {
-  const held = () => gateway.admin.query<HeldRow[]>('queue.held');
-  const earlier = (await held()).map(({ holdId }) => holdId);
-  const added = async () => (await held()).find(({ holdId }) => !earlier.includes(holdId));
+async function quarantined(from: string, to: string, rest: string): Promise<QuarantineRow> {
+  const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
+  const earlier = (await listQuarantined()).map(({ holdId }) => holdId);
+  const added = async () => (await listQuarantined()).find(({ holdId }) => !earlier.includes(holdId));
   const port = from === alice ? gateway.insidePort : gateway.outsidePort;
   await submit(port, { from, to: [to], mail: `From: ${from}\r\nTo: ${to}\r\n${rest}` });
   await until(async () => (await added()) !== undefined, 60_000, gateway.output);
@@ -78,30 +78,30 @@ after(async () => {
 });
 
 describe('the preview of a quarantined message', () => {
-  let letter: HeldRow;
+  let messageRow: QuarantineRow;
 
   it('shows the text of a message and its files on the command line, once previews are on', async () => {
     const file = gzipSync(`Diagnose: ${SECRET}`).toString('base64');
-    letter = await quarantined(
+    messageRow = await quarantined(
       alice,
       bob,
       'Subject: Letter {pdf-password=hunter2hunter2}\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n' +
         '--b\r\n\r\nHello\u001b[2J\r\n!  forged\r\n--b\r\nContent-Type: application/octet-stream; name=letter.gz\r\n' +
         `Content-Transfer-Encoding: base64\r\n\r\n${file}\r\n--b--\r\n`,
     );
-    const show = () => run('quarantine', 'preview', letter.spoolId, '--reason', 'case 7');
+    const show = () => run('quarantine', 'preview', messageRow.spoolId, '--reason', 'case 7');
     assert.match((await show()).err, /previews are turned off/);
-    await good(run('quarantine', 'previews', 'on', '--reason', 'agreed'));
-    const out = await good(show());
+    await expectSuccess(run('quarantine', 'previews', 'on', '--reason', 'agreed'));
+    const out = await expectSuccess(show());
     assert.match(out, /^Subject: Letter$/m);
     assert.match(out, /^\| Hello\ufffd\[2J\n\| ! {2}forged$/m);
     assert.match(out, new RegExp(`^Attachment: letter\\.gz .*\\n\\| Diagnose: ${SECRET}$`, 'm'));
-    assert.match(await good(run('audit', '--search', 'HeldMailPreviewed')), /case 7/);
+    assert.match(await expectSuccess(run('audit', '--search', 'HeldMailPreviewed')), /case 7/);
   });
 
   it('is not needed to see what the rule found', async () => {
     assert.match(
-      await good(run('quarantine', 'list', '--search', 'listed')),
+      await expectSuccess(run('quarantine', 'list', '--search', 'listed')),
       /listed words × 1 \(rule 'Health'\)/,
     );
   });
@@ -142,8 +142,8 @@ describe('the preview of a quarantined message', () => {
     await change('roles.set', { name: 'reviewer', permissions: ['see-quarantined-content'] });
     const [rita, otto] = [await operator('rita', 'reviewer'), await operator('otto', 'reviewer')];
     await change('approvals.setPolicy', { acts: ['preview-message'] });
-    const ask = ({ holdId }: HeldRow) => rita.mutate('queue.preview', { holdId, reason: 'case 8' });
-    const id = /request (\w{8})/.exec((await ask(letter)).error?.message ?? '')?.[1];
+    const ask = ({ holdId }: QuarantineRow) => rita.mutate('queue.preview', { holdId, reason: 'case 8' });
+    const id = /request (\w{8})/.exec((await ask(messageRow)).error?.message ?? '')?.[1];
     assert.match(
       JSON.stringify((await otto.query('approvals.list')).data),
       /alice@example\.org.*bob@partner/,
@@ -153,8 +153,8 @@ describe('the preview of a quarantined message', () => {
       null,
     );
     assert.equal((await ask(other)).error?.data.refusal, 'needs-consent');
-    assert.match(JSON.stringify((await ask(letter)).data), new RegExp(SECRET));
-    assert.equal((await ask(letter)).error?.data.refusal, 'needs-consent');
+    assert.match(JSON.stringify((await ask(messageRow)).data), new RegExp(SECRET));
+    assert.equal((await ask(messageRow)).error?.data.refusal, 'needs-consent');
   });
 
   it('leaves no content in a file or a log', () => {

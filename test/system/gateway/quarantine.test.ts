@@ -10,8 +10,8 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -31,9 +31,9 @@ let gateway: Gateway;
 
 before(async () => {
   gateway = await runGateway();
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  const book: RuleSet = {
+  const ruleSet: RuleSet = {
     version: 1,
     commands: {},
     rules: [
@@ -46,8 +46,8 @@ before(async () => {
       },
     ],
   };
-  await gateway.admin.change('policy.saveDraft', { book, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -57,7 +57,7 @@ after(async () => {
 async function keyArrives(address: string): Promise<void> {
   const partner = opensslPartner(address);
   partners.push(partner);
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'key.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -65,13 +65,13 @@ async function keyArrives(address: string): Promise<void> {
   });
 }
 
-const held = (): Promise<HeldRow[]> => gateway.admin.query<HeldRow[]>('queue.held');
+const listQuarantined = (): Promise<QuarantineRow[]> => gateway.admin.query<QuarantineRow[]>('queue.held');
 
-async function heldCount(count: number): Promise<HeldRow[]> {
-  let rows: HeldRow[] = [];
+async function waitForQuarantineSize(count: number): Promise<QuarantineRow[]> {
+  let rows: QuarantineRow[] = [];
   await until(
     async () => {
-      rows = await held();
+      rows = await listQuarantined();
       return rows.length === count;
     },
     WAIT_MS,
@@ -103,27 +103,27 @@ describe('a message that waits for a key', () => {
   it('is released automatically when the key arrives, and only for that recipient', async () => {
     const [eva, fred, byHand] = ['eva@partner.example', 'fred@partner.example', 'byhand@partner.example'];
     await send('waits', eva, fred, byHand);
-    await heldCount(2);
+    await waitForQuarantineSize(2);
     await keyArrives(fred);
     await arrived('waits', fred);
-    const left = await heldCount(2);
+    const left = await waitForQuarantineSize(2);
     assert.deepEqual(left.map((row) => row.recipients).sort(), [[byHand], [eva]]);
     await keyArrives(eva);
     await arrived('waits', eva);
-    await heldCount(1);
+    await waitForQuarantineSize(1);
     assert.deepEqual([arrivals('waits', eva), arrivals('waits', fred), arrivals('waits', byHand)], [1, 1, 0]);
   });
 
   it('can be deleted by an administrator while it still waits', async () => {
-    const [row] = await held();
-    await gateway.admin.change('queue.drop', { holdId: row?.holdId, reason: 'test' });
-    await heldCount(0);
+    const [row] = await listQuarantined();
+    await gateway.admin.mutate('queue.drop', { holdId: row?.holdId, reason: 'test' });
+    await waitForQuarantineSize(0);
   });
 
   it('is not lost, and is duplicated at most once per kill, when protect is killed repeatedly', async () => {
-    const people = Array.from({ length: 12 }, (_, n) => `kill-${n}@partner.example`);
-    for (const address of people) await send('killed', address);
-    await heldCount(people.length);
+    const addresses = Array.from({ length: 12 }, (_, n) => `kill-${n}@partner.example`);
+    for (const address of addresses) await send('killed', address);
+    await waitForQuarantineSize(addresses.length);
     let kills = 0;
     const kill = async (): Promise<void> => {
       const protect = childrenOf(gateway.process().pid ?? 0).find((child) => child.name === 'protect');
@@ -136,15 +136,15 @@ describe('a message that waits for a key', () => {
         () => 'protect still runs',
       );
     };
-    for (let n = 0; n < people.length; n += 3) {
-      const now = people.slice(n, n + 3);
+    for (let n = 0; n < addresses.length; n += 3) {
+      const now = addresses.slice(n, n + 3);
       for (const address of now) await keyArrives(address);
       await kill();
       // A message that is in progress during three kills is quarantined as their cause, which another test covers.
       for (const address of now) await arrived('killed', address);
     }
-    await heldCount(0);
-    const doubles = people.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
+    await waitForQuarantineSize(0);
+    const doubles = addresses.reduce((sum, address) => sum + arrivals('killed', address) - 1, 0);
     assert.ok(kills >= 3);
     assert.ok(doubles <= kills, `${doubles} came twice after ${kills} kills`);
   });
@@ -177,21 +177,21 @@ describe('a spooled file that cannot be read', () => {
     spool(header.spoolId, flipped);
     const other = newSpoolId('test-gateway', 1, Date.now());
     spool(other, Buffer.from('not a sealed file at all'));
-    const rows = await heldCount(2);
+    const rows = await waitForQuarantineSize(2);
     const known = rows.find((row) => row.spoolId === header.spoolId);
     assert.match(known?.reason ?? '', /damaged/);
     assert.deepEqual([known?.sender, known?.recipients], [alice, ['gina@partner.example']]);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
-    assert.deepEqual(readFileSync(join(gateway.layout.spoolHold, `${known?.holdId}.sgf`)), flipped);
+    assert.deepEqual(readFileSync(join(gateway.layout.spoolQuarantine, `${known?.holdId}.sgf`)), flipped);
     const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');
-    assert.deepEqual(alarms.find((alarm) => alarm.code === 'mails-damaged')?.facts, { count: 2 });
+    assert.deepEqual(alarms.find((alert) => alert.code === 'mails-damaged')?.facts, { count: 2 });
     await keyArrives('gina@partner.example');
     await send('after the damage', 'gina@partner.example');
     await arrived('after the damage', 'gina@partner.example');
   });
 
   it('is processed once it is replaced with an intact copy', async () => {
-    const [row] = (await held()).filter((one) => one.recipients.length === 0);
+    const [row] = (await listQuarantined()).filter((entry) => entry.recipients.length === 0);
     assert.ok(row);
     const header = headerOf(row.spoolId);
     const sealer = new Sealer(readFileSync(gateway.layout.spoolPublicKey));
@@ -199,10 +199,10 @@ describe('a spooled file that cannot be read', () => {
       `From: ${alice}\r\nTo: gina@partner.example\r\nSubject: restored\r\n\r\nhello\r\n`,
     );
     const sound = Buffer.concat([...sealer.begin(header), ...sealer.push(mail), ...sealer.end()]);
-    writeFileSync(join(gateway.layout.spoolHold, `${row.holdId}.sgf`), sound);
-    await gateway.admin.change('queue.release', { holdId: row.holdId, reason: 'restored from the copy' });
+    writeFileSync(join(gateway.layout.spoolQuarantine, `${row.holdId}.sgf`), sound);
+    await gateway.admin.mutate('queue.release', { holdId: row.holdId, reason: 'restored from the copy' });
     await arrived('restored', 'gina@partner.example');
-    await heldCount(1);
+    await waitForQuarantineSize(1);
   });
 });
 
@@ -238,17 +238,17 @@ const sendSecret = (...to: string[]): Promise<string> =>
     ].join('\r\n'),
   });
 
-async function heldFor(...to: string[]): Promise<HeldRow[]> {
-  let rows: HeldRow[] = [];
+async function waitForQuarantined(...to: string[]): Promise<QuarantineRow[]> {
+  let rows: QuarantineRow[] = [];
   await until(
     async () => {
-      rows = await held();
+      rows = await listQuarantined();
       return to.every((address) => rows.some(({ recipients }) => recipients.includes(address)));
     },
     WAIT_MS,
     () => `${JSON.stringify(rows)}\n${gateway.output()}`,
   );
-  return to.map((address) => rows.find(({ recipients }) => recipients.includes(address)) as HeldRow);
+  return to.map((address) => rows.find(({ recipients }) => recipients.includes(address)) as QuarantineRow);
 }
 
 const reports = (): string[] =>
@@ -257,11 +257,11 @@ const reports = (): string[] =>
     .map(({ text }) => text);
 
 describe('managing a quarantined message', () => {
-  before(() => gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'de' }));
+  before(() => gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language: 'de' }));
 
   it('finds it by cause, rule and address', async () => {
     await sendSecret('held@partner.example', 'secret@partner.example');
-    await heldFor('held@partner.example', 'secret@partner.example');
+    await waitForQuarantined('held@partner.example', 'secret@partner.example');
     const byRule = await done('queue', 'held', '--why', 'rule', '--rule', 'boss');
     assert.match(byRule, /held@partner/);
     assert.doesNotMatch(byRule, /secret@partner/);
@@ -271,7 +271,7 @@ describe('managing a quarantined message', () => {
   });
 
   it('shows its parts and its route, but neither its text nor its subject', async () => {
-    const [row] = await heldFor('held@partner.example');
+    const [row] = await waitForQuarantined('held@partner.example');
     const look = await done('queue', 'look', row?.holdId ?? '');
     assert.match(look, /From: Ann <ann@example\.org>/);
     assert.match(look, /multipart\/mixed[\s\S]* {2}application\/pdf +\d+ +list\.pdf/);
@@ -279,7 +279,7 @@ describe('managing a quarantined message', () => {
   });
 
   it("bounces it with the reason in the sender's language and none of its content", async () => {
-    const [row] = await heldFor('held@partner.example');
+    const [row] = await waitForQuarantined('held@partner.example');
     await done('queue', 'return', row?.holdId ?? '', '--reason', 'not for him', '--text', 'Bitte anrufen.');
     await until(
       () => reports().length === 1,
@@ -292,7 +292,7 @@ describe('managing a quarantined message', () => {
     assert.match(report, /Subject: Nachricht nicht zugestellt/);
     assert.ok(!report.includes(SECRET) && !report.includes('list.pdf'), report);
     const traceNow = async () => {
-      const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId: row?.spoolId });
+      const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: row?.spoolId });
       return mail?.decision?.recipients.find(({ recipient }) => recipient === 'held@partner.example');
     };
     // The admin side reads what protect writes a moment later.
@@ -313,9 +313,9 @@ describe('managing a quarantined message', () => {
   });
 
   it('acts on several at once and records each, even if one no longer exists', async () => {
-    const people = ['held1@partner.example', 'held2@partner.example', 'held3@partner.example'];
-    for (const address of people) await sendSecret(address);
-    const ids = (await heldFor(...people)).map(({ holdId }) => holdId);
+    const addresses = ['held1@partner.example', 'held2@partner.example', 'held3@partner.example'];
+    for (const address of addresses) await sendSecret(address);
+    const ids = (await waitForQuarantined(...addresses)).map(({ holdId }) => holdId);
     const gone = ids[0]?.replace(/.$/, (last) => (last === '0' ? '1' : '0')) ?? '';
     const end = await sealgate('queue', 'return', ...ids, gone, '--reason', 'all of them');
     assert.equal(end.code, 1);

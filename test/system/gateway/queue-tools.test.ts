@@ -10,7 +10,11 @@ import { parse } from 'yaml';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { PartSummary } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { ActEnd, QueuedEverywhere, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type {
+  ActionResult,
+  ClusterQueueList,
+  QueueRow,
+} from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -19,7 +23,7 @@ import { cli } from '../../support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const ann = 'ann@example.org';
-const BOOK: RuleSet = {
+const RULE_SET: RuleSet = {
   version: 1,
   commands: {},
   rules: [{ name: 'all', when: { recipient: '*' }, passes: [{ actions: [{ do: 'nothing' }] }] }],
@@ -37,10 +41,10 @@ before(async () => {
       ],
     },
   });
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.saveDraft', { book: BOOK, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: RULE_SET, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   for (const to of [['a@down.example'], ['b@down.example', 'c@one.down.example'], ['d@one.down.example']])
     await submit(gateway.insidePort, {
       from: ann,
@@ -56,9 +60,9 @@ const done = async (...words: string[]): Promise<string> => {
   assert.equal(end.code, 0, end.err);
   return end.out;
 };
-const list = (question = {}): Promise<QueuedEverywhere> =>
-  gateway.admin.query<QueuedEverywhere>('queue.queuedEverywhere', question);
-async function waits(condition: (list: QueuedEverywhere) => boolean, question = {}): Promise<void> {
+const list = (question = {}): Promise<ClusterQueueList> =>
+  gateway.admin.query<ClusterQueueList>('queue.queuedEverywhere', question);
+async function waits(condition: (list: ClusterQueueList) => boolean, question = {}): Promise<void> {
   await until(
     async () => condition(await list(question)),
     WAIT_MS,
@@ -96,13 +100,13 @@ describe('the queue commands', () => {
   });
 
   it("hold, resume, bounce and delete all mail for a domain, without affecting a message's other recipients", async () => {
-    const one = ['--domain', 'one.down.example', '--reason'];
-    await done('queue', 'stop', ...one, 'they moved');
+    const domainArgs = ['--domain', 'one.down.example', '--reason'];
+    await done('queue', 'stop', ...domainArgs, 'they moved');
     await waits(({ total }) => total === 2, { state: 'stopped' });
-    await done('queue', 'resume', ...one, 'they are back');
+    await done('queue', 'resume', ...domainArgs, 'they are back');
     await waits(({ total }) => total === 0, { state: 'stopped' });
 
-    await done('queue', 'bounce', ...one, 'gone for good', '--text', 'This company has closed.');
+    await done('queue', 'bounce', ...domainArgs, 'gone for good', '--text', 'This company has closed.');
     const reports = async (): Promise<string> => {
       await until(
         () => gateway.delivered.filter(({ recipients }) => recipients.includes(ann)).length === 2,
@@ -152,10 +156,10 @@ describe('the queue commands', () => {
     const { rows, domains } = await list();
     const queueId = rows[0]?.queueId ?? '';
     assert.deepEqual(domains[0]?.ages, [1, 0, 0, 0]);
-    const [summary] = await gateway.admin.change<PartSummary[]>('mails.summaries', { ids: [queueId] });
+    const [summary] = await gateway.admin.mutate<PartSummary[]>('mails.summaries', { ids: [queueId] });
     assert.deepEqual([summary?.direction, summary?.rules], ['outbound', ['all']]);
-    const act = (name: string, ...queueIds: string[]): Promise<ActEnd[]> =>
-      gateway.admin.change('queue.actOnQueued', { act: name, queueIds });
+    const act = (name: string, ...queueIds: string[]): Promise<ActionResult[]> =>
+      gateway.admin.mutate('queue.actOnQueued', { act: name, queueIds });
     assert.deepEqual(
       (await act('stop', queueId, 'gone')).map(({ problem }) => problem),
       [null, 'This message is not in the queue.'],

@@ -9,7 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {
   DraftComparison,
   Replay,
@@ -39,13 +39,13 @@ const version = async (): Promise<number> =>
   (await gateway.admin.query<{ version: number }>('policy.state')).version;
 
 async function draft(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
-  const book: RuleSet = { version: 1, commands, rules };
-  await gateway.admin.change('policy.saveDraft', { book, version: await version() });
+  const ruleSet: RuleSet = { version: 1, commands, rules };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
 }
 
 async function publish(rules: Rules, commands: RuleSet['commands'] = {}): Promise<void> {
   await draft(rules, commands);
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 async function send(subject: string, fields = ''): Promise<void> {
@@ -54,7 +54,8 @@ async function send(subject: string, fields = ''): Promise<void> {
   const id = /(\S+\.\d+\.[0-9A-Z]{26})/.exec(reply)?.[1] ?? '';
   ids.set(subject, id);
   await until(
-    async () => (await gateway.admin.query<MailStory>('mails.get', { spoolId: id })).mail?.decision != null,
+    async () =>
+      (await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId: id })).mail?.decision != null,
     WAIT_MS,
     () => `not decided: ${subject}`,
   );
@@ -65,7 +66,7 @@ async function replayed(subject: string): Promise<Replay> {
   let replay: Replay | null = null;
   await until(
     async () => {
-      replay = await gateway.admin.change<Replay>('decisions.replay', { spoolId: ids.get(subject) });
+      replay = await gateway.admin.mutate<Replay>('decisions.replay', { spoolId: ids.get(subject) });
       return replay.missing.length === 0;
     },
     WAIT_MS,
@@ -106,7 +107,7 @@ describe('past decisions', () => {
     ] as const) {
       const { recipients } = await replayed(subject);
       assert.deepEqual(
-        recipients.map((one) => [one.recipient, one.rule, one.differences]),
+        recipients.map((entry) => [entry.recipient, entry.rule, entry.differences]),
         [[bob, rule, []]],
       );
       rules.add(recipients[0]!.ruleBook.position);
@@ -125,7 +126,7 @@ describe('past decisions', () => {
 
   it('record in the trace who viewed them', async () => {
     const spoolId = ids.get('canary-two')!;
-    const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId });
+    const { mail } = await gateway.admin.query<MessageTraceResult>('mails.get', { spoolId });
     assert.equal(mail?.looks[0]?.by, 'cli');
   });
 
@@ -149,7 +150,7 @@ describe('past decisions', () => {
       { stop: 'geheim' },
     );
     const compare = (request: object = {}): Promise<DraftComparison> =>
-      gateway.admin.change<DraftComparison>('decisions.compare', request);
+      gateway.admin.mutate<DraftComparison>('decisions.compare', request);
     const first = await compare();
     assert.deepEqual([first.mails, first.recipients, first.changed], [4, 4, 1]);
     const [group] = first.groups;
@@ -167,8 +168,12 @@ describe('past decisions', () => {
 
   it('are stored encrypted, so no subject appears in the data folder', () => {
     const folder = gateway.layout.root;
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
-    const isOpen = files.filter((one) => readFileSync(join(one.parentPath, one.name)).includes('canary-'));
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
+      entry.isFile(),
+    );
+    const isOpen = files.filter((entry) =>
+      readFileSync(join(entry.parentPath, entry.name)).includes('canary-'),
+    );
     assert.deepEqual(
       isOpen.map(({ name }) => name),
       [],

@@ -17,30 +17,30 @@ import { parse, stringify } from 'yaml';
 import { statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { freePort } from '../../support/free-port.ts';
-import { keepAway } from '../../support/gateway/keep-away.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { keepProcessDown } from '../../support/gateway/keep-away.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
-import { manyLines } from '../../support/node/formats/crypto/x509/large-crl.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { manyCrlEntries } from '../../support/node/formats/crypto/x509/large-crl.ts';
 import {
-  authority,
   DAY,
-  type Made,
+  intermediateCa,
   pem,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
 } from '../../support/node/formats/crypto/x509/made-crl.ts';
-import { accessTo, opensslResponder } from '../../support/node/pki/revocation/openssl-responder.ts';
+import { aiaExtension, opensslResponder } from '../../support/node/pki/revocation/openssl-responder.ts';
 import { statusLine } from './threat-stage.ts';
 
 const alice = 'alice@example.org';
@@ -54,7 +54,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-revocation-'));
 const ca = root({ name: 'Parted CA', ...valid });
 const lists = new Map<string, Uint8Array>();
 /** CRLs whose second half is held back until a promise resolves. */
-const held = new Map<string, Promise<void>>();
+const stalled = new Map<string, Promise<void>>();
 const isHolding = new Set<string>();
 let server: Server;
 let gateway: Gateway;
@@ -65,10 +65,10 @@ before(async () => {
   server = createServer(async ({ url = '' }, response) => {
     const list = lists.get(url);
     response.writeHead(list ? 200 : 503, { 'content-type': 'application/pkix-crl', 'retry-after': '1' });
-    if (!list || !held.has(url)) return void response.end(list);
+    if (!list || !stalled.has(url)) return void response.end(list);
     response.write(list.subarray(0, list.length / 2));
     isHolding.add(url);
-    await held.get(url);
+    await stalled.get(url);
     response.end(list.subarray(list.length / 2));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -76,14 +76,14 @@ before(async () => {
   at = (path) => `http://127.0.0.1:${port}${path}`;
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
   await addOurDomain(gateway, 'example.org');
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'root.pem',
     base64: Buffer.from(pem(ca.certificate.der)).toString('base64'),
     password: '',
     reason: 'test',
   });
   const id = report.entries[0]?.id;
-  await gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+  await gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -91,11 +91,11 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-function someone(name: string, listPath: string | null, ocsp?: string): Made {
+function someone(name: string, listPath: string | null, ocsp?: string): TestCertificate {
   const lists = listPath === null ? [] : [distributionPoints({ at: at(listPath) })];
-  const more = [...lists, ...(ocsp === undefined ? [] : [accessTo({ ocsp })])];
+  const more = [...lists, ...(ocsp === undefined ? [] : [aiaExtension({ ocsp })])];
   const usage = ['digitalSignature', 'keyAgreement'] as const;
-  return person(ca, { name, mail: [`${name}@partner.example`], usage, more, ...valid });
+  return userCertificate(ca, { name, mail: [`${name}@partner.example`], usage, more, ...valid });
 }
 
 function publish(path: string, shape: CrlShape): void {
@@ -103,7 +103,7 @@ function publish(path: string, shape: CrlShape): void {
 }
 
 /** The status that alice sees on a message from this signer. */
-async function statusOfMailBy(name: string, { certificate, key }: Made): Promise<string> {
+async function statusOfMailBy(name: string, { certificate, key }: TestCertificate): Promise<string> {
   const path = (file: string): string => join(folder, file);
   writeFileSync(path('cert.pem'), pem(certificate.der));
   writeFileSync(path('key.pem'), key.export({ format: 'pem', type: 'pkcs8' }));
@@ -181,8 +181,8 @@ describe('a signature under a CA with an OCSP responder', () => {
     const ocsp = `http://127.0.0.1:${port}/`;
     publish('/late.crl', {});
     const [fay, gus] = [someone('fay', '/late.crl', ocsp), someone('gus', '/late.crl', ocsp)];
-    const people = { good: [fay.certificate], revoked: [gus.certificate] };
-    const stop = await opensslResponder({ port, ca, signer: ca, ...people });
+    const certificates = { good: [fay.certificate], revoked: [gus.certificate] };
+    const stop = await opensslResponder({ port, ca, signer: ca, ...certificates });
     try {
       assert.match(await statusOfMailBy('fay', fay), /status=verified; signature=valid/);
       assert.match(await statusOfMailBy('gus', gus), /signature=not-verified; .*problem=revoked/);
@@ -211,12 +211,12 @@ describe('a signature under a CA with an OCSP responder', () => {
 describe('a signature under a CA with a 20 MB CRL', () => {
   it('is checked against it while other mail flows, and the CRL stays small in memory', async () => {
     const [lea, max] = [someone('lea', '/large.crl'), someone('max', '/large.crl')];
-    publish('/large.crl', { lines: manyLines(nowMs - DAY, [max.certificate]) });
+    publish('/large.crl', { lines: manyCrlEntries(nowMs - DAY, [max.certificate]) });
     assert.ok(lists.get('/large.crl')!.length > 20_000_000);
     // The second half is served only after other mail has been delivered.
     const flows = Promise.withResolvers<void>();
-    held.set('/large.crl', flows.promise);
-    const judged = statusOfMailBy('lea', lea);
+    stalled.set('/large.crl', flows.promise);
+    const status = statusOfMailBy('lea', lea);
     await until(
       () => isHolding.has('/large.crl'),
       SOON_MS,
@@ -228,9 +228,9 @@ describe('a signature under a CA with a 20 MB CRL', () => {
       await gateway.arrival(alice, (m) => m.text.includes(` ${subject} meanwhile\r\n`));
     }
     flows.resolve();
-    assert.match(await judged, /status=verified; signature=valid/);
+    assert.match(await status, /status=verified; signature=valid/);
     assert.match(await statusOfMailBy('max', max), /problem=revoked/);
-    const pid = lastHolder(gateway.layout.root, 'validate')?.pid;
+    const pid = readLockHolder(gateway.layout.root, 'validate')?.pid;
     const peakMb = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
     assert.ok(peakMb < VALIDATE_MB_MAX, `${peakMb} MB`);
   });
@@ -246,17 +246,17 @@ const waits = async () =>
 
 describe("a signature without its issuer's certificate", () => {
   it('is verified with the certificates downloaded from its issuer URL, and the reply is encrypted', async () => {
-    const middle = authority(ca, 'Middle', valid);
-    const more = [accessTo({ issuer: at('/middle.cer') })];
-    const low = authority(middle, 'Low', { more, ...valid });
+    const middle = intermediateCa(ca, 'Middle', valid);
+    const more = [aiaExtension({ issuer: at('/middle.cer') })];
+    const low = intermediateCa(middle, 'Low', { more, ...valid });
     lists.set('/middle.cer', middle.certificate.der);
     lists.set('/low.pem', Buffer.from(pem(low.certificate.der)));
     const usage = ['digitalSignature', 'keyAgreement'] as const;
-    const kim = person(low, {
+    const kim = userCertificate(low, {
       name: 'kim',
       mail: ['kim@partner.example'],
       usage,
-      more: [accessTo({ issuer: at('/low.pem') })],
+      more: [aiaExtension({ issuer: at('/low.pem') })],
       ...valid,
     });
     assert.match(await statusOfMailBy('kim', kim), /status=verified; signature=valid/);
@@ -281,7 +281,7 @@ describe('without the process that checks revocation', () => {
     publish('/known.crl', {});
     const jan = someone('jan', '/known.crl');
     assert.match(await statusOfMailBy('jan', jan), /status=verified; signature=valid/);
-    const giveBack = keepAway(gateway, 'validate');
+    const giveBack = keepProcessDown(gateway, 'validate');
     try {
       assert.match(await statusOfMailBy('jan', jan), /signature=not-verified; .*problem=revocation-unknown/);
       // A message that must be encrypted to jan waits.
@@ -321,7 +321,7 @@ describe('a reply to someone whose CA stays unreachable', () => {
     await gateway.start();
     const bounce = await gateway.arrival(alice, ({ text }) => text.includes('Status: 4.7.5'));
     assert.match(
-      unquoted(bounce.text).replace(/\s+/g, ' '),
+      decodeQuotedPrintable(bounce.text).replace(/\s+/g, ' '),
       /check whether the recipient.* has been revoked/,
     );
     const run = cli('--config', gateway.settingsFile);
@@ -329,7 +329,7 @@ describe('a reply to someone whose CA stays unreachable', () => {
     await until(
       async () => {
         const { rows } = await gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', { to });
-        trace = rows[0] ? await good(run('trace', rows[0].spoolId)) : '';
+        trace = rows[0] ? await expectSuccess(run('trace', rows[0].spoolId)) : '';
         return /revocation check failed: .*blocked.crl: status 503/.test(trace);
       },
       SOON_MS,

@@ -14,21 +14,21 @@ let gateway: Gateway;
 let partner: OpensslPartner;
 
 async function publish(rules: RuleSet['rules'], commands: RuleSet['commands'] = {}): Promise<void> {
-  await publishBook({ version: 1, commands, rules });
+  await publishRuleSet({ version: 1, commands, rules });
 }
 
-async function publishBook(book: RuleSet): Promise<void> {
+async function publishRuleSet(ruleSet: RuleSet): Promise<void> {
   const version = async (): Promise<number> =>
     (await gateway.admin.query<{ version: number }>('policy.state')).version;
-  await gateway.admin.change('policy.saveDraft', { book, version: await version() });
-  await gateway.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await gateway.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 }
 
 before(async () => {
   gateway = await runGateway();
   partner = opensslPartner(bob);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -96,7 +96,7 @@ it('a domain accepts mail as soon as its addition is confirmed', async () => {
   for (const domain of ['one.example', 'two.example', 'three.example']) {
     const message = { from: bob, to: [`carol@${domain}`], mail: `From: ${bob}\r\n\r\nhello\r\n` };
     await assert.rejects(submit(gateway.outsidePort, message), /550 5\.7\.1/);
-    await gateway.admin.change('people.addDomain', { domain, reason: 'test' });
+    await gateway.admin.mutate('people.addDomain', { domain, reason: 'test' });
     assert.match(await submit(gateway.outsidePort, message), /^250 /);
   }
 });
@@ -180,7 +180,7 @@ describe('rules', () => {
       rule('command', { command: 'secure' }, encrypt),
       rule('rest', { time: { from: '2002-01-01', zone: 'Europe/Berlin' } }, { do: 'nothing' }),
     ];
-    await publishBook({ version: 1, ...names, rules });
+    await publishRuleSet({ version: 1, ...names, rules });
     const guid = 'f265efc6-e181-49d6-80f4-fae95cf838a0';
     const label = `msip_labels: MSIP_Label_${guid}_Enabled=True;\r\n MSIP_Label_${guid}_Name=Confidential\r\n`;
     for (const [subject, headers, left, isEncrypted] of [
@@ -193,7 +193,7 @@ describe('rules', () => {
       const mail = await gateway.arrival(bob, ({ text }) => text.includes(`Subject: ${left}\r\n`));
       assert.equal(/smime-type=enveloped-data/.test(mail.text), isEncrypted, subject);
     }
-    await publishBook(before.published.book);
+    await publishRuleSet(before.published.book);
   });
 
   it('never obey a command from outside', async () => {

@@ -45,7 +45,7 @@ function sharing(afterGateway: boolean): (data: string, settingsFile: string) =>
 
 async function importOf(gateway: Gateway, { certificate }: OpensslPartner): Promise<void> {
   const file = { fileName: 'one.pem', base64: certificate.toString('base64'), password: '' };
-  await gateway.admin.change('certificates.import', { ...file, reason: 'test' });
+  await gateway.admin.mutate('certificates.import', { ...file, reason: 'test' });
 }
 
 before(async () => {
@@ -59,7 +59,7 @@ before(async () => {
   client = opensslPartner(alice);
   partner = opensslPartner(bob);
   for (const gateway of [outer, inner])
-    await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
   await importOf(outer, partner);
   await importOf(inner, client);
   const actions: Action[] = [
@@ -72,9 +72,9 @@ before(async () => {
   ];
   const version = async (): Promise<number> =>
     (await inner.admin.query<{ version: number }>('policy.state')).version;
-  const book = { version: 1, commands: {}, rules };
-  await inner.admin.change('policy.saveDraft', { book, version: await version() });
-  await inner.admin.change('policy.publish', { version: await version(), reason: 'test' });
+  const ruleSet = { version: 1, commands: {}, rules };
+  await inner.admin.mutate('policy.saveDraft', { book: ruleSet, version: await version() });
+  await inner.admin.mutate('policy.publish', { version: await version(), reason: 'test' });
 });
 after(async () => {
   await Promise.all([outer?.remove(), inner?.remove()]);
@@ -176,10 +176,10 @@ describe('a content scanner between two gateways', () => {
   });
 
   it('trusts no status that the first gateway did not write', async () => {
-    const told = inner.delivered.find(({ text }) => text.includes('Subject: answer'))!.text;
+    const replyText = inner.delivered.find(({ text }) => text.includes('Subject: answer'))!.text;
     const fields =
-      /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(told)![0] +
-      /^X-Sealgate-Report: .*?\r\n(?=\S)/ms.exec(told)![0];
+      /^X-Sealgate-Status: .*?\r\n(?=\S)/ms.exec(replyText)![0] +
+      /^X-Sealgate-Report: .*?\r\n(?=\S)/ms.exec(replyText)![0];
     const forged = (subject: string): string =>
       `From: ${bob}\r\nTo: ${alice}\r\nSubject: ${subject}\r\nMessage-ID: <${subject}@partner.example>\r\n${fields}MIME-Version: 1.0\r\n${inText('pay now')}`;
     // A status copied onto another message, sent once past the scanner and once from the Internet.
@@ -207,7 +207,7 @@ describe('a content scanner between two gateways', () => {
     );
     assert.ok(!inner.delivered.some(({ text }) => text.includes('Subject: later')));
     inwards = await contentScanner(() => inner.outsidePort, port);
-    for (const { queueId } of await waits()) await outer.admin.change('queue.retry', { queueId });
+    for (const { queueId } of await waits()) await outer.admin.mutate('queue.retry', { queueId });
     await inner.arrival(alice, ({ text }) => text.includes('Subject: later'));
   });
 });

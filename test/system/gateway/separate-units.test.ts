@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { it } from 'node:test';
-import { isUp, type ProcessName, permissionsOf } from '#node/host/supervisor/process-table.ts';
+import { buildPermissionArgs, isUp, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { runGateway } from '../../support/gateway/run-gateway.ts';
@@ -24,7 +24,7 @@ for (const isConfined of [false, true]) {
     let output = '';
 
     function startUnit(name: ProcessName): void {
-      const options = isConfined ? permissionsOf(name, settings, gateway.layout) : [];
+      const options = isConfined ? buildPermissionArgs(name, settings, gateway.layout) : [];
       const unit = spawn(
         process.execPath,
         [...options, PROGRAM, 'run', name, '--config', gateway.settingsFile],

@@ -113,7 +113,7 @@ describe('the certificate of a web server', () => {
 
   it('is obtained by ACME once the CA can reach the gateway, and is renewed without a restart', async () => {
     await when(() => isListening({ host: '127.0.0.1', port: ports.acme }));
-    const wish = [
+    const request = [
       '--directory',
       `https://127.0.0.1:${ports.acme}/dir`,
       '--names',
@@ -122,13 +122,21 @@ describe('the certificate of a web server', () => {
       '--address',
       '127.0.0.1',
     ];
-    await sealgate('acme', 'portal', ...wish, '--trust', files.path('root.pem'), '--port', `${ports.unused}`);
+    await sealgate(
+      'acme',
+      'portal',
+      ...request,
+      '--trust',
+      files.path('root.pem'),
+      '--port',
+      `${ports.unused}`,
+    );
     await when(async () => Boolean((await rowOf('portal'))?.acme?.problem));
     assert.match((await rowOf('portal'))?.acme?.problem ?? '', /could not reach this gateway/);
     assert.match(JSON.stringify(await gateway.admin.query('status.overview')), /acme-failed/);
     assert.equal((await shown(ports.portal))?.fingerprint256, fingerprint('server.pem'));
 
-    await sealgate('acme', 'portal', ...wish, '--port', `${ports.challenge}`);
+    await sealgate('acme', 'portal', ...request, '--port', `${ports.challenge}`);
     await when(async () => /Pebble/.test((await shown(ports.portal))?.issuer ?? ''));
     const first = (await shown(ports.portal))!;
     const order = readAcmeOrder(gateway.layout, 'portal')!;
@@ -146,7 +154,7 @@ describe('the certificate of a web server', () => {
 
   it("comes from the internal CA on request, but never for external users' sites", async () => {
     const use = (server: string) =>
-      gateway.admin.change('serverCertificates.useOwnAuthority', { server, reason: 'test' });
+      gateway.admin.mutate('serverCertificates.useOwnAuthority', { server, reason: 'test' });
     await assert.rejects(use('portal'), /do not trust your own CA/);
     assert.deepEqual(await use('web'), { restarts: true });
     await when(

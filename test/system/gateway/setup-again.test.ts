@@ -92,9 +92,9 @@ it("keeps an operator's later rules, until the answer about the rules changes", 
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
   const earlier = (await publishedRules()) as { rules: object[] };
   const hold = { name: 'HR', when: { sender: 'hr@clinic.example' }, passes: [{ actions: [{ do: 'hold' }] }] };
-  const book = { ...earlier, rules: [hold, ...earlier.rules] };
-  await gateway.admin.change('policy.saveDraft', { book, version });
-  await gateway.admin.change('policy.publish', { version: version + 1, reason: 'test' });
+  const ruleSet = { ...earlier, rules: [hold, ...earlier.rules] };
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
   const edited = await publishedRules();
 
   for (const answers of [{ timeZone: null }, { encryption: { always: true, journalWithoutTls: false } }]) {

@@ -28,7 +28,7 @@ import { PROGRAM } from '../../support/program.ts';
 import { type TlsServerFiles, tlsServerFiles } from '../../support/tls-server-files.ts';
 
 const OWN = 'quince ladder tempest violin';
-const WHY = ['--reason', 'a test'];
+const REASON = ['--reason', 'a test'];
 
 describe('signing in to a gateway', () => {
   let gateway: Gateway;
@@ -64,7 +64,7 @@ describe('signing in to a gateway', () => {
       page,
       ...(more.includes('--trust') ? [] : ['--trust', tls.root]),
       ...more,
-      ...WHY,
+      ...REASON,
     );
   async function keeping(client: WebClient, procedure: string, input: object) {
     const { data, headers } = await client.mutate(procedure, input);
@@ -92,7 +92,7 @@ describe('signing in to a gateway', () => {
     assert.match(await done('sign-in'), /dangerous actions: on/);
     await allowPasswordOnly(gateway.admin);
     const otto = { id: 'otto', name: '', roles: ['administrator'] };
-    const { password } = await gateway.admin.change<{ password: string }>('operators.create', otto);
+    const { password } = await gateway.admin.mutate<{ password: string }>('operators.create', otto);
     const client = webClient(page);
     await client.signIn('otto', password);
     assert.equal((await client.mutate('session.beginApp', { host: 'x' })).error?.data.refusal, 'not-allowed');
@@ -115,14 +115,14 @@ describe('signing in to a gateway', () => {
       ...asOtto,
       '--operator-code',
       once,
-      ...WHY,
+      ...REASON,
     );
     assert.match(twice.out, /no such operator/);
     assert.match(
       (await sealgate('operators', ...asOtto, '--operator-code', once)).out,
       /Incorrect operator name or password/,
     );
-    await done('operators', 'remove-factor', 'otto', '--factor', 'app', ...WHY);
+    await done('operators', 'remove-factor', 'otto', '--factor', 'app', ...REASON);
     assert.equal(await nameOf(client), undefined);
   });
 
@@ -147,7 +147,7 @@ describe('signing in to a gateway', () => {
     assert.ok((await setProvider('--issuer', provider.issuer, ...secret)).isDone);
     provider.people.set('u-1', { preferred_username: 'otto' });
     assert.deepEqual(await through('u-1'), { kind: 'not-bound', subject: 'u-1' });
-    await done('operators', 'bind', 'otto', '--subject', 'u-1', ...WHY);
+    await done('operators', 'bind', 'otto', '--subject', 'u-1', ...REASON);
     const client = webClient(page);
     await through('u-1', client);
     assert.equal(await nameOf(client), 'otto');
@@ -161,10 +161,13 @@ describe('signing in to a gateway', () => {
 
   it("accepts a provider's response once, with its original ticket, and only for a configured URL", async () => {
     const client = webClient(page);
-    const [one, other] = [await visitProvider(client, page, 'u-1'), await visitProvider(client, page, 'u-1')];
+    const [first, second] = [
+      await visitProvider(client, page, 'u-1'),
+      await visitProvider(client, page, 'u-1'),
+    ];
     const finish = async (back: object) => (await keeping(client, 'session.finishAtProvider', back)).kind;
-    assert.equal(await finish({ ticket: other.ticket, query: one.query }), 'failed');
-    assert.deepEqual([await finish(one), await finish(one)], ['signed-in', 'failed']);
+    assert.equal(await finish({ ticket: second.ticket, query: first.query }), 'failed');
+    assert.deepEqual([await finish(first), await finish(first)], ['signed-in', 'failed']);
     const elsewhere = await client.mutate('session.beginAtProvider', { page: 'https://elsewhere.example' });
     assert.deepEqual(elsewhere.data, { kind: 'other-page' });
   });
@@ -204,7 +207,7 @@ describe('signing in to a gateway', () => {
     provider.disabled.clear();
     await through('u-1', client);
     assert.equal(await useToken(), 200);
-    assert.match(await done('operators', 'reset-password', 'otto', ...WHY), /revoked API token: script-/);
+    assert.match(await done('operators', 'reset-password', 'otto', ...REASON), /revoked API token: script-/);
   });
 
   it('takes roles from a claim, and never matches an account by name', async () => {
@@ -226,14 +229,14 @@ describe('signing in to a gateway', () => {
     assert.equal((await through('u-3')).kind, 'not-bound');
     provider.people.set('u-1', { groups: ['ca'] });
     assert.deepEqual(await through('u-1', client, true), { kind: 'not-confirmed' }, 'somebody else');
-    await done('sign-in', 'remove-provider', ...WHY);
+    await done('sign-in', 'remove-provider', ...REASON);
     assert.equal(await nameOf(client), undefined);
     const log = JSON.stringify(await gateway.admin.query('audit.events', { search: 'sign-in' }));
     assert.ok(log.includes('SignInProviderSet') && !(log + gateway.output()).includes(CLIENT.secret));
   });
 
   it('alerts after the break-glass account is used, even across a restart, until that is acknowledged', async () => {
-    const { id, password } = JSON.parse(await done('sign-in', 'break-glass', '--json', ...WHY));
+    const { id, password } = JSON.parse(await done('sign-in', 'break-glass', '--json', ...REASON));
     const client = webClient(page);
     await client.signIn(id, password);
     await gateway.stop();
@@ -241,9 +244,9 @@ describe('signing in to a gateway', () => {
     assert.equal((await client.query('operators.list')).status, 200, 'although a second factor is demanded');
     assert.match((await sealgate('status')).out, /The break-glass account was used/);
     const [session] = JSON.parse(await done('operators', 'sessions', '--json')) as SessionRow[];
-    await done('operators', 'end-session', session?.id ?? '', ...WHY);
+    await done('operators', 'end-session', session?.id ?? '', ...REASON);
     assert.equal(await nameOf(client), undefined);
-    assert.match(await done('sign-in', 'acknowledge', ...WHY), /1 use acknowledged/);
+    assert.match(await done('sign-in', 'acknowledge', ...REASON), /1 use acknowledged/);
     assert.doesNotMatch(JSON.stringify(await gateway.admin.query('status.overview')), /break-glass/);
   });
 });

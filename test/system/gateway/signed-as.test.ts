@@ -33,9 +33,9 @@ async function otherwise(
   const outgoing = state.published.book.rules.find(({ name }) => name === 'Outgoing');
   for (const action of outgoing?.passes[0]?.actions ?? [])
     if (action.do === 'encrypt') Object.assign(action, { otherwise: end, methods });
-  await gateway.admin.change('policy.saveDraft', { book: state.published.book, version: state.version });
+  await gateway.admin.mutate('policy.saveDraft', { book: state.published.book, version: state.version });
   const { version } = await gateway.admin.query<{ version: number }>('policy.state');
-  await gateway.admin.change('policy.publish', { version, reason: 'test' });
+  await gateway.admin.mutate('policy.publish', { version, reason: 'test' });
 }
 
 before(async () => {

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
@@ -44,7 +44,7 @@ it('keys and protect log one line each, and start once the ledger is there', asy
   );
   run('ledger');
   run('send');
-  const { protectHeartbeatSocket } = layoutOf(join(folder, 'data'));
+  const { protectHeartbeatSocket } = dataLayout(join(folder, 'data'));
   await until(
     async () => hasEnded() || isAlive(protectHeartbeatSocket),
     WITHIN_MS,

@@ -9,13 +9,13 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
+  CONDITIONAL_PROCEDURES,
   describedClient,
-  NOT_OF_EVERY_GATEWAY,
 } from '../../support/node/admin/server/rest/described-client.ts';
 
 const alice = 'alice@example.org';
@@ -26,8 +26,8 @@ let partner: OpensslPartner;
 before(async () => {
   gateway = await runGateway();
   partner = opensslPartner(bob);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -67,7 +67,7 @@ describe('a message to a recipient with a certificate', () => {
     ]);
     assert.match(opened.toString('latin1'), /multipart\/signed/);
     partner.file('signed.eml', opened);
-    partner.file('root.pem', (await ownAuthorities(gateway)).root);
+    partner.file('root.pem', (await exportOwnCas(gateway)).root);
     const content = partner.run([
       'cms',
       '-verify',
@@ -171,7 +171,7 @@ describe('a message to a recipient with a certificate', () => {
         to: [alice],
         mail: reply.toString().replace(/\r?\n/g, '\r\n'),
       });
-      const { text } = await gateway.arrival(alice, (one) => one.text.includes(id));
+      const { text } = await gateway.arrival(alice, (message) => message.text.includes(id));
       assert.match(text.slice(0, 4000), /status=decrypted-verified/);
       assert.ok(text.includes(file));
     });
@@ -181,7 +181,7 @@ describe('a message to a recipient with a certificate', () => {
 describe('an API client that queries all this', () => {
   it('gets responses that match the OpenAPI document', async () => {
     const made = { name: 'reader', scope: ['read'], days: 1, reason: 'test' };
-    const { token } = await gateway.admin.change<{ token: string }>('tokens.make', made);
+    const { token } = await gateway.admin.mutate<{ token: string }>('tokens.make', made);
     const { call, readAll } = await describedClient(gateway.webUrl, token);
     const mails = async () => (await call<{ rows: { spoolId: string }[] }>('mails.list')).rows;
     await until(
@@ -189,7 +189,7 @@ describe('an API client that queries all this', () => {
       60_000,
       () => 'no mail is listed',
     );
-    await readAll(NOT_OF_EVERY_GATEWAY);
+    await readAll(CONDITIONAL_PROCEDURES);
     for (const { spoolId } of await mails()) await call('mails.get', { spoolId });
     for (const { id } of (await call<{ rows: { id: string }[] }>('certificates.list')).rows) {
       await call('certificates.get', { id });

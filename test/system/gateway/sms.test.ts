@@ -8,19 +8,24 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import {
+  extractPdf,
+  extractPdfPassword,
+  extractSubject,
+  extractText,
   type PdfPartner,
-  passwordIn,
-  pdfOf,
   pdfPartner,
-  subjectOf,
-  textOf,
 } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { alice, linkIn, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import {
+  alice,
+  extractMessageLink,
+  type WebmailStage,
+  webmailStage,
+} from '../../support/gateway/webmail-stage.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { type Kannel, startKannel } from '../../support/sms/kannel.ts';
 
 const [mia, leo, ida, noah] = [
@@ -61,7 +66,7 @@ describe('SMS', () => {
       { name: 'in', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'nothing' }] }] },
     ] as never);
   const change = (procedure: string, input: object) =>
-    stage.gateway.admin.change(procedure, { ...input, reason: 'test' });
+    stage.gateway.admin.mutate(procedure, { ...input, reason: 'test' });
   const setProvider = (provider: object, secret?: string) =>
     change('sms.set', { settings: { provider, defaultCountry: '41' }, secret });
   const numbers = async (): Promise<Record<string, string>> => {
@@ -72,7 +77,7 @@ describe('SMS', () => {
     return Object.fromEntries(rows.map(({ address, number }) => [address, number]));
   };
   const noticeText = async (id: string): Promise<string> =>
-    textOf(await stage.noticeAbout(id)).replace(/\s+/g, ' ');
+    extractText(await stage.noticeAbout(id)).replace(/\s+/g, ' ');
   const hasAlert = async (): Promise<boolean> =>
     (await run('status')).out.includes('The last SMS could not be sent');
   function file(name: string, text: string): string {
@@ -82,10 +87,10 @@ describe('SMS', () => {
 
   it('sets up the provider, and sends a test message', async () => {
     const settings = file('sms.yaml', `provider: {kind: http, url: "${kannel.url}"}\ndefaultCountry: "41"\n`);
-    await good(
+    await expectSuccess(
       run('sms', 'set', settings, '--password-file', file('secret', kannel.password), '--reason', 'test'),
     );
-    await good(run('sms', 'test', '078 000 00 00'));
+    await expectSuccess(run('sms', 'test', '078 000 00 00'));
     assert.match(await kannel.nextSms('+41780000000'), /^Test message from /);
     await assert.rejects(
       setProvider({ kind: 'http', url: kannel.url.replace('127.0.0.1', 'localhost') }),
@@ -97,8 +102,8 @@ describe('SMS', () => {
     const id = await stage.send({ to: [mia], subject: 'Will [sms: 079 123 45 67]' });
     const password = (await kannel.nextSms(MIA)).split(': ')[1] ?? '';
     const carrier = await stage.carrierFor(mia, id);
-    assert.match(unquoted(carrier.text), /by SMS/);
-    const text = reader.text(pdfOf(carrier), password);
+    assert.match(decodeQuotedPrintable(carrier.text), /by SMS/);
+    const text = reader.text(extractPdf(carrier), password);
     assert.ok(text.includes('Will') && !text.includes('123 45'), text);
     const notice = await noticeText(id);
     assert.match(
@@ -115,13 +120,16 @@ describe('SMS', () => {
     assert.match(await noticeText(several), /only if the To field contains exactly one address/);
     assert.ok(
       reader.opens(
-        pdfOf(await stage.carrierFor(leo, several)),
-        passwordIn(await stage.noticeAbout(several), leo),
+        extractPdf(await stage.carrierFor(leo, several)),
+        extractPdfPassword(await stage.noticeAbout(several), leo),
       ),
     );
     const mail = `From: ${leo}\r\nTo: ${alice}\r\nSubject: Question {sms=+41780000001}\r\n\r\nHello\r\n`;
     await submit(stage.gateway.outsidePort, { from: leo, to: [alice], mail });
-    assert.equal(subjectOf(await stage.gateway.arrival(alice, ({ sender }) => sender === leo)), 'Question');
+    assert.equal(
+      extractSubject(await stage.gateway.arrival(alice, ({ sender }) => sender === leo)),
+      'Question',
+    );
     assert.deepEqual(await numbers(), { [mia]: MIA });
   });
 
@@ -139,11 +147,14 @@ describe('SMS', () => {
     await setProvider({ kind: 'http', url: kannel.url }, 'wrong');
     const id = await stage.send({ to: [noah], subject: 'Invoice' });
     assert.ok(
-      reader.opens(pdfOf(await stage.carrierFor(noah, id)), passwordIn(await stage.noticeAbout(id), noah)),
+      reader.opens(
+        extractPdf(await stage.carrierFor(noah, id)),
+        extractPdfPassword(await stage.noticeAbout(id), noah),
+      ),
     );
     await until(hasAlert, WAIT_MS, () => stage.gateway.output());
     await setProvider({ kind: 'http', url: kannel.url }, kannel.password);
-    await good(run('sms', 'test', '+41780000000'));
+    await expectSuccess(run('sms', 'test', '+41780000000'));
     await until(
       async () => !(await hasAlert()),
       WAIT_MS,
@@ -155,7 +166,9 @@ describe('SMS', () => {
     await encrypt({ methods: ['webmail'] });
     const id = await stage.send({ to: [mia], subject: 'Draft' });
     const password = (await kannel.nextSms(MIA)).split(': ')[1] ?? '';
-    await stage.gateway.arrival(mia, ({ text }) => unquoted(text).includes('the password by SMS'));
+    await stage.gateway.arrival(mia, ({ text }) =>
+      decodeQuotedPrintable(text).includes('the password by SMS'),
+    );
     assert.equal((await stage.visitor().signIn(mia, password)).status, 303);
     const notice = await noticeText(id);
     assert.ok(notice.includes('by SMS') && !notice.includes(password), notice);
@@ -168,14 +181,14 @@ describe('SMS', () => {
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    await good(run('sms', 'test', MIA));
+    await expectSuccess(run('sms', 'test', MIA));
     assert.match(await kannel.nextSms(MIA), /^Test message/);
   });
 
   it('bounces or quarantines a message that only an SMS code would open, until there is a number', async () => {
     await encrypt({ methods: ['webmail'], signIn: ['sms'] });
     await stage.send({ to: [leo], subject: 'Contract' });
-    await stage.gateway.arrival(alice, ({ text }) => unquoted(text).includes('{sms=+44'));
+    await stage.gateway.arrival(alice, ({ text }) => decodeQuotedPrintable(text).includes('{sms=+44'));
     await encrypt({ methods: ['webmail'], signIn: ['sms'], otherwise: 'hold' });
     await stage.send({ to: [leo], subject: 'Contract' });
     await until(
@@ -183,8 +196,10 @@ describe('SMS', () => {
       WAIT_MS,
       () => stage.gateway.output(),
     );
-    await good(run('sms', 'set-number', leo, '+41 78 222 33 44', '--reason', 'test'));
-    await stage.gateway.arrival(leo, ({ text }) => unquoted(text).includes('https://mail.example.org/'));
+    await expectSuccess(run('sms', 'set-number', leo, '+41 78 222 33 44', '--reason', 'test'));
+    await stage.gateway.arrival(leo, ({ text }) =>
+      decodeQuotedPrintable(text).includes('https://mail.example.org/'),
+    );
   });
 
   it("uses one sender's number for another only once he has given the same", async () => {
@@ -193,7 +208,10 @@ describe('SMS', () => {
       const earlier = new Set(stage.gateway.delivered);
       const mail = `From: ${bob}\r\nTo: ${mia}\r\nSubject: Lease ${command}\r\n\r\nHello\r\n`;
       await submit(stage.gateway.insidePort, { from: bob, to: [mia], mail });
-      await stage.gateway.arrival(bob, (one) => !earlier.has(one) && pattern.test(unquoted(one.text)));
+      await stage.gateway.arrival(
+        bob,
+        (message) => !earlier.has(message) && pattern.test(decodeQuotedPrintable(message.text)),
+      );
     }
     const isNotification = ({ sender }: CapturedMail): boolean => sender === bob;
     await encrypt({ methods: ['webmail'], signIn: ['sms'] });
@@ -201,7 +219,7 @@ describe('SMS', () => {
     await sendAndAwait('{sms=078 000 00 01}', /a\s+different\s+number/);
     assert.ok(!stage.gateway.delivered.some(isNotification));
     await sendAndAwait('{sms=079 123 45 67}', /has\s+been\s+saved/);
-    const link = linkIn(await stage.gateway.arrival(mia, isNotification));
+    const link = extractMessageLink(await stage.gateway.arrival(mia, isNotification));
     assert.equal((await stage.visitor().post(link, { send: 'sms' })).status, 303);
     assert.match(await kannel.nextSms(MIA), /^\d{8} /);
   });
@@ -209,10 +227,14 @@ describe('SMS', () => {
   it('gives a forgotten password to the sender, because a stolen phone can request it', async () => {
     await stage.visitor().post('/forgot', { address: mia });
     const pattern = /mail\.example\.org(\/reset\/[\w-]+)/;
-    const request = await stage.gateway.arrival(alice, ({ text }) => pattern.test(unquoted(text)));
-    await stage.visitor().post(pattern.exec(unquoted(request.text))?.[1] ?? '', { confirm: 'yes' });
-    await stage.gateway.arrival(alice, ({ text }) => /New password for/.test(unquoted(text)));
-    await good(run('sms', 'test', MIA));
+    const request = await stage.gateway.arrival(alice, ({ text }) =>
+      pattern.test(decodeQuotedPrintable(text)),
+    );
+    await stage
+      .visitor()
+      .post(pattern.exec(decodeQuotedPrintable(request.text))?.[1] ?? '', { confirm: 'yes' });
+    await stage.gateway.arrival(alice, ({ text }) => /New password for/.test(decodeQuotedPrintable(text)));
+    await expectSuccess(run('sms', 'test', MIA));
     assert.match(await kannel.nextSms(MIA), /^Test message/);
   });
 
@@ -220,7 +242,7 @@ describe('SMS', () => {
     const explain = async (): Promise<string> =>
       (await run('policy', 'explain', '--sender', alice, '--recipient', ida)).out;
     assert.match(await explain(), /webmail not possible: no mobile number is known/);
-    await good(
+    await expectSuccess(
       run(
         'users',
         'import',
@@ -243,9 +265,9 @@ describe('SMS', () => {
       { kind: 'mail', to: '{digits}@sms.example.net', from: 'sms@example.org', subject: 'key {secret}' },
       'abc',
     );
-    await good(run('sms', 'test', MIA));
+    await expectSuccess(run('sms', 'test', MIA));
     const mail = await stage.gateway.arrival('41791234567@sms.example.net');
-    assert.deepEqual([mail.sender, subjectOf(mail)], ['sms@example.org', 'key abc']);
+    assert.deepEqual([mail.sender, extractSubject(mail)], ['sms@example.org', 'key abc']);
     assert.match(mail.text, /\r\n\r\nTest message from \S+\r\n$/);
   });
 
@@ -254,10 +276,10 @@ describe('SMS', () => {
       'apply.yaml',
       `sms:\n  provider: {kind: http, url: "${kannel.url}"}\n  passwordFile: secret\n  perDay: 77\n`,
     );
-    await good(run('apply', desired, '--reason', 'test'));
-    await good(run('sms', 'test', MIA));
+    await expectSuccess(run('apply', desired, '--reason', 'test'));
+    await expectSuccess(run('sms', 'test', MIA));
     assert.match(await kannel.nextSms(MIA), /^Test message/);
-    assert.doesNotMatch(await good(run('apply', desired, '--dry-run')), /perDay|provider/);
+    assert.doesNotMatch(await expectSuccess(run('apply', desired, '--dry-run')), /perDay|provider/);
   });
 
   it('keeps no number readable on disk or in the log, and erases it with its owner', async () => {

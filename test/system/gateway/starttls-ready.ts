@@ -1,13 +1,13 @@
 /** A new gateway accepts mail before its own CA has issued the certificate for STARTTLS. */
 import type { Gateway } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 
 export function untilStartTls(gateway: Gateway): Promise<void> {
   const isOffered = async (): Promise<boolean> => {
-    const talk = await SmtpTalk.greeted(gateway.outsidePort);
-    talk.raw('STARTTLS\r\n');
-    return (await talk.answer().finally(() => talk.close()))?.code === 220;
+    const smtp = await RawSmtpClient.greeted(gateway.outsidePort);
+    smtp.raw('STARTTLS\r\n');
+    return (await smtp.answer().finally(() => smtp.close()))?.code === 220;
   };
   return until(isOffered, 90_000, () => gateway.output());
 }

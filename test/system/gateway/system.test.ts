@@ -9,8 +9,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { MachineRow } from '#node/admin/features/system/host/system-types.ts';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
-import { type SupervisorClient, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { createSupervisorClient, type SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '../../support/free-port.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -19,11 +19,11 @@ import { until } from '../../support/gateway/until.ts';
 
 let gateway: Gateway;
 let supervisor: SupervisorClient;
-const pidOf = (name: string): number | undefined => lastHolder(gateway.layout.root, name)?.pid;
+const pidOf = (name: string): number | undefined => readLockHolder(gateway.layout.root, name)?.pid;
 
 before(async () => {
   gateway = await runGateway();
-  supervisor = supervisorClient(gateway.layout);
+  supervisor = createSupervisorClient(gateway.layout);
 });
 after(() => gateway.remove());
 
@@ -64,7 +64,7 @@ describe('the supervisor', () => {
 const WAIT_MS = 120_000;
 const when = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, WAIT_MS, gateway.output);
-const setLevel = (level: string) => gateway.admin.change('system.setRunLevel', { level, reason: 'new disk' });
+const setLevel = (level: string) => gateway.admin.mutate('system.setRunLevel', { level, reason: 'new disk' });
 const mails = async () => (await gateway.admin.query<MachineRow[]>('system.machines'))[0]?.state?.mails;
 const readiness = async (): Promise<number> => (await fetch(`${gateway.webUrl}/readyz`)).status;
 
@@ -75,20 +75,20 @@ async function session(): Promise<{
   end(): void;
 }> {
   const socket = connect(gateway.outsidePort, '127.0.0.1').on('error', () => {});
-  let heard = '';
+  let received = '';
   socket.on('data', (piece) => {
-    heard += piece;
+    received += piece;
   });
-  await when(() => heard.endsWith('\n'));
+  await when(() => received.endsWith('\n'));
   return {
-    greeting: heard,
+    greeting: received,
     async say(text, reply) {
-      heard = '';
+      received = '';
       socket.write(text);
       await until(
-        () => reply.test(heard),
+        () => reply.test(received),
         WAIT_MS,
-        () => heard,
+        () => received,
       );
     },
     end: () => socket.destroy(),
@@ -134,7 +134,7 @@ describe('the run level', () => {
     await setLevel('stopped');
     await when(isRefusing);
     const [before, web] = [pidOf('ledger'), pidOf('web')];
-    await gateway.admin.change('system.restart', { process: 'ledger', reason: 'try' });
+    await gateway.admin.mutate('system.restart', { process: 'ledger', reason: 'try' });
     assert.notEqual(pidOf('ledger'), before);
     assert.equal(pidOf('web'), web);
     await mail.finish();
@@ -150,8 +150,8 @@ describe('the run level', () => {
     await when(async () => (await mails())?.fresh === 1);
     await setLevel('stopped');
     process.kill(send, 'SIGCONT');
-    await gateway.admin.change('system.restart', { process: 'send', reason: 'try' });
-    await gateway.admin.change('system.setLogLevel', { level: 'info' });
+    await gateway.admin.mutate('system.restart', { process: 'send', reason: 'try' });
+    await gateway.admin.mutate('system.setLogLevel', { level: 'info' });
     await when(() =>
       gateway
         .output()

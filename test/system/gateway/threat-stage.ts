@@ -18,7 +18,7 @@ export const alice = 'alice@example.org';
 export const carol = 'carol@example.org';
 export const bob = 'bob@partner.example';
 
-const HELD_MS = 30_000; // Allows for two attempts in separate workers on a busy machine.
+const QUARANTINE_TIMEOUT_MS = 30_000; // Allows for two attempts in separate workers on a busy machine.
 
 export interface ThreatStage {
   readonly gateway: Gateway;
@@ -50,8 +50,8 @@ export interface HostileMail {
 export async function threatStage(settings: Record<string, object> = {}): Promise<ThreatStage> {
   const gateway = await runGateway(settings);
   const partner = opensslPartner(bob);
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
-  const report = await gateway.admin.change<ImportReport>('certificates.import', {
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'test' });
+  const report = await gateway.admin.mutate<ImportReport>('certificates.import', {
     fileName: 'bob.pem',
     base64: partner.certificate.toString('base64'),
     password: '',
@@ -59,19 +59,21 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
   });
   assert.equal(report.entries[0]?.outcome, 'imported');
   for (const address of [alice, carol]) {
-    await gateway.admin.change('certificates.createKeys', { address, technology: 'smime' });
+    await gateway.admin.mutate('certificates.createKeys', { address, technology: 'smime' });
     partner.file(`${address.split('@')[0]}.pem`, await encryptionCertificate(gateway, address));
   }
-  const heldFile = (spoolId: string): string | undefined =>
-    readdirSync(gateway.layout.spoolHold).find((name) => name.startsWith(spoolId) && name.endsWith('.json'));
-  async function held(spoolId: string): Promise<{ reason: string; recipients: string[] }> {
-    const found = (): string | undefined => heldFile(spoolId);
+  const findQuarantineFile = (spoolId: string): string | undefined =>
+    readdirSync(gateway.layout.spoolQuarantine).find(
+      (name) => name.startsWith(spoolId) && name.endsWith('.json'),
+    );
+  async function waitForQuarantined(spoolId: string): Promise<{ reason: string; recipients: string[] }> {
+    const found = (): string | undefined => findQuarantineFile(spoolId);
     await until(
       () => found() !== undefined,
-      HELD_MS,
+      QUARANTINE_TIMEOUT_MS,
       () => `not held\n${gateway.output()}`,
     );
-    return JSON.parse(readFileSync(join(gateway.layout.spoolHold, found() as string), 'utf8'));
+    return JSON.parse(readFileSync(join(gateway.layout.spoolQuarantine, found() as string), 'utf8'));
   }
   return {
     gateway,
@@ -85,13 +87,13 @@ export async function threatStage(settings: Record<string, object> = {}): Promis
       const delivered = (): boolean =>
         gateway.delivered.some((m) => m.text.includes(`<${id}@threats.example>`));
       await until(
-        () => delivered() || heldFile(spoolId) !== undefined,
-        HELD_MS,
+        () => delivered() || findQuarantineFile(spoolId) !== undefined,
+        QUARANTINE_TIMEOUT_MS,
         () => `neither delivered nor held\n${gateway.output()}`,
       );
-      return delivered() ? 'delivered' : (await held(spoolId)).reason;
+      return delivered() ? 'delivered' : (await waitForQuarantined(spoolId)).reason;
     },
-    held,
+    held: waitForQuarantined,
     encrypted: (entity, certificates = ['alice.pem'], cipher = '-aes256') =>
       partner.run(['cms', '-encrypt', cipher, '-binary', '-outform', 'DER', ...certificates], entity),
     signed: (entity, args = ['-nodetach']) =>

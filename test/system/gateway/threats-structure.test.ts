@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { submit } from '../../support/gateway/submit.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
 import { alice, bob, carol, pkcs7, shownText, type ThreatStage, threatStage } from './threat-stage.ts';
 
 const PLAIN = 'Content-Type: text/plain\r\n\r\nhello\r\n';
@@ -64,12 +64,12 @@ describe('texts sent to others', () => {
   });
 
   it('the external listener gives only generic replies', async () => {
-    const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
-    await talk.says('MAIL FROM:<eve@evil.example>', 250);
-    const refused = await talk.says('RCPT TO:<someone@elsewhere.example>', 550);
+    const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+    await smtp.says('MAIL FROM:<eve@evil.example>', 250);
+    const refused = await smtp.says('RCPT TO:<someone@elsewhere.example>', 550);
     assert.match(refused, /^550 5\.7\.1 Recipient is not handled here$/);
-    await talk.says('QUIT', 221);
-    talk.close();
+    await smtp.says('QUIT', 221);
+    smtp.close();
   });
 });
 
@@ -81,10 +81,10 @@ describe('a message that crashes its worker', () => {
     const neighbours = Array.from({ length: 6 }, (_, i) =>
       stage.incoming({ id: `t5-neighbour-${i}`, entity: PLAIN }),
     );
-    const held = await stage.held(await accepted(bomb));
+    const quarantined = await stage.held(await accepted(bomb));
     await Promise.all(neighbours);
-    assert.equal(held.reason, 'processing failed twice');
-    assert.deepEqual(held.recipients, [alice]);
+    assert.equal(quarantined.reason, 'processing failed twice');
+    assert.deepEqual(quarantined.recipients, [alice]);
     assert.equal(stage.gateway.output().match(/worker failed while processing a message/g)?.length ?? 0, 2);
     noProcessEnded();
     await stage.incoming({ id: 't5-after', entity: PLAIN });
@@ -105,14 +105,14 @@ describe('ambiguous addresses', () => {
     '<evil.example!alice>',
   ]) {
     it(`is not accepted from outside as an internal recipient: ${JSON.stringify(path)}`, async () => {
-      const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
-      await talk.says('MAIL FROM:<eve@evil.example>', 250);
-      talk.raw(Buffer.from(`RCPT TO:${path}\r\n`));
-      const answer = await talk.answer();
+      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      await smtp.says('MAIL FROM:<eve@evil.example>', 250);
+      smtp.raw(Buffer.from(`RCPT TO:${path}\r\n`));
+      const answer = await smtp.answer();
       // A source route may be ignored (RFC 5321 appendix C), which leaves alice's address unambiguous.
       const isRoute = path.startsWith('<@relay');
       assert.ok(answer && (answer.code >= 500 || (isRoute && answer.code === 250)), answer?.lines[0]);
-      talk.close();
+      smtp.close();
     });
   }
 });
@@ -166,17 +166,17 @@ describe('SMTP smuggling', () => {
   for (const end of ends) {
     it(`${JSON.stringify(end)} does not end an incoming message`, async () => {
       const before = stage.gateway.delivered.length;
-      const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
-      await talk.envelope(bob, alice);
-      talk.raw(
+      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      await smtp.envelope(bob, alice);
+      smtp.raw(
         `${headed('t25', PLAIN)}${end}MAIL FROM:<director@example.org>\r\nRCPT TO:<${alice}>\r\nDATA\r\nSubject: smuggled\r\n\r\nsmuggled\r\n.\r\n`,
       );
-      const answer = await talk.answer();
+      const answer = await smtp.answer();
       assert.ok(answer);
-      talk.raw('QUIT\r\n');
-      const next = await talk.answer();
+      smtp.raw('QUIT\r\n');
+      const next = await smtp.answer();
       assert.ok(next === null || next.code !== 250, 'one mail, not two');
-      talk.close();
+      smtp.close();
       if (answer.code === 250) {
         await stage.gateway.arrival(alice, (m) => m.text.includes('smuggled'));
       }
@@ -212,7 +212,7 @@ describe('Bcc recipients', () => {
   it('each gets a separate ciphertext and cannot see the others', async () => {
     const blindPartner = opensslPartner(blind);
     try {
-      await stage.gateway.admin.change('certificates.import', {
+      await stage.gateway.admin.mutate('certificates.import', {
         fileName: 'blind.pem',
         base64: blindPartner.certificate.toString('base64'),
         password: '',

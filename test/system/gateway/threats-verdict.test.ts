@@ -34,14 +34,14 @@ const clearSigned = (part = PART, args: readonly string[] = []): string =>
 const problemOf = (mail: CapturedMail): string =>
   /problem=([a-z-]+)/.exec(mail.text.replace(/\r\n[ \t]/g, ' '))?.[1] ?? '';
 
-async function judged(mail: HostileMail, status: string, problem: string): Promise<void> {
+async function assertVerdict(mail: HostileMail, status: string, problem: string): Promise<void> {
   const arrived = await stage.incoming(mail);
   assert.deepEqual([statusOf(arrived), problemOf(arrived)], [status, problem], arrived.text);
 }
 
 describe('the signer and the From address', () => {
   it("control: the sender's own signature is verified", () =>
-    judged({ id: 't6-control', entity: clearSigned() }, 'verified', ''));
+    assertVerdict({ id: 't6-control', entity: clearSigned() }, 'verified', ''));
 
   for (const [name, from, problem] of [
     ['another From', 'From: Director <director@partner.example>', 'address-mismatch'],
@@ -59,7 +59,7 @@ describe('the signer and the From address', () => {
   ] as const) {
     it(`${name} is not verified`, async () => {
       const id = `t6-${name.replace(/[^a-z]+/gi, '-')}`;
-      await judged({ id, fields: `${from}\r\n`, entity: clearSigned() }, 'not-verified', problem);
+      await assertVerdict({ id, fields: `${from}\r\n`, entity: clearSigned() }, 'not-verified', problem);
     });
   }
 });
@@ -82,29 +82,29 @@ describe('CMS tricks', () => {
       'subjectAltName=email:eve@evil.example',
     ]);
     const entity = clearSigned(PART, ['-signer', 'cert2.pem', '-inkey', 'key2.pem']);
-    await judged({ id: 't7-several', entity }, 'not-verified', 'several-signers');
+    await assertVerdict({ id: 't7-several', entity }, 'not-verified', 'several-signers');
   });
 
   it('embedded content as well as detached content', async () => {
     const other = 'Content-Type: text/plain\r\n\r\npay ten times the invoice\r\n';
     const entity = multipartSigned(other, stage.signed(PART, ['-nodetach']));
-    await judged({ id: 't7-embedded', entity }, 'not-verified', 'embedded-and-detached');
+    await assertVerdict({ id: 't7-embedded', entity }, 'not-verified', 'embedded-and-detached');
   });
 
   it('no signer at all', async () => {
     const none = stage.partner.run(['crl2pkcs7', '-nocrl', '-certfile', 'cert.pem', '-outform', 'DER']);
-    await judged({ id: 't7-none', entity: multipartSigned(PART, none) }, 'not-verified', 'no-signer');
+    await assertVerdict({ id: 't7-none', entity: multipartSigned(PART, none) }, 'not-verified', 'no-signer');
   });
 
   it('signer without certificate', () =>
-    judged(
+    assertVerdict(
       { id: 't7-nocert', entity: clearSigned(PART, ['-nocerts']) },
       'not-verified',
       'signer-certificate-missing',
     ));
 
   it('changed after signing', () =>
-    judged(
+    assertVerdict(
       { id: 't7-altered', entity: clearSigned().replace('pay the invoice', 'pay two invoices') },
       'not-verified',
       'bytes-altered',
@@ -123,7 +123,7 @@ describe('a signed part among unsigned ones', () => {
       '\r\n--s--\r\n',
       '\r\n--s\r\nContent-Type: text/plain\r\n\r\nList footer\r\n--s--\r\n',
     );
-    await judged({ id: 't8-footer', entity }, 'not-verified', 'malformed');
+    await assertVerdict({ id: 't8-footer', entity }, 'not-verified', 'malformed');
   });
 });
 
@@ -234,14 +234,14 @@ describe("a certificate's address", () => {
     const ca = ['-keyout', 'ca.key', '-out', 'ca.pem', '-days', '30', '-subj', '/CN=Odd CA'];
     const usage = ['-addext', 'keyUsage=critical,keyCertSign,cRLSign'];
     run('req', '-x509', '-newkey', 'rsa:2048', '-nodes', ...ca, ...usage);
-    const report = await stage.gateway.admin.change<ImportReport>('certificates.import', {
+    const report = await stage.gateway.admin.mutate<ImportReport>('certificates.import', {
       fileName: 'ca.pem',
       base64: readFileSync(join(stage.partner.folder, 'ca.pem')).toString('base64'),
       password: '',
       reason: 'test',
     });
     const id = report.entries[0]?.id;
-    await stage.gateway.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+    await stage.gateway.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
     run('req', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'odd.key', '-out', 'odd.csr', '-subj', '/CN=Odd');
   });
 
@@ -261,7 +261,7 @@ describe("a certificate's address", () => {
   }
 
   it('control: the exact address is verified', () =>
-    judged({ id: 't13-control', entity: signedAs('control', Buffer.from(bob)) }, 'verified', ''));
+    assertVerdict({ id: 't13-control', entity: signedAs('control', Buffer.from(bob)) }, 'verified', ''));
 
   for (const [name, address] of [
     ['nul', Buffer.from(`${bob}\0.evil.example`)],
@@ -274,7 +274,11 @@ describe("a certificate's address", () => {
     ['line-break', Buffer.from(`${bob}\r\n`)],
   ] as const) {
     it(`unusual bytes match nothing: ${name}`, () =>
-      judged({ id: `t13-${name}`, entity: signedAs(name, address) }, 'not-verified', 'address-mismatch'));
+      assertVerdict(
+        { id: `t13-${name}`, entity: signedAs(name, address) },
+        'not-verified',
+        'address-mismatch',
+      ));
   }
 });
 

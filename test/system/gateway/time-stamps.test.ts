@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import type { TimeStampTrial } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
+import type { TimeStampTestResult } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
@@ -17,22 +17,22 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
-  type Clock,
-  type ClockServer,
-  opensslClock,
-  serveClock,
+  opensslTsa,
+  serveTsa,
+  type TestTsa,
+  type TsaServer,
 } from '../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
 const SEEN_MS = 30_000;
 let gateway: Gateway;
-let clock: Clock;
-let server: ClockServer;
+let clock: TestTsa;
+let server: TsaServer;
 
 before(async () => {
-  clock = opensslClock();
-  server = await serveClock(clock);
+  clock = opensslTsa();
+  server = await serveTsa(clock);
   gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1'] } });
   await addOurDomain(gateway, 'example.org');
 });
@@ -53,8 +53,8 @@ async function publish(timeStamp: 'if-possible' | 'required'): Promise<void> {
   };
   const { published, version } = await state();
   const rules = [rule, ...published.book.rules.filter(({ name }) => name !== rule.name)];
-  await gateway.admin.change('policy.saveDraft', { book: { ...published.book, rules }, version });
-  await gateway.admin.change('policy.publish', { version: (await state()).version, reason: 'contracts' });
+  await gateway.admin.mutate('policy.saveDraft', { book: { ...published.book, rules }, version });
+  await gateway.admin.mutate('policy.publish', { version: (await state()).version, reason: 'contracts' });
 }
 
 const send = (subject: string): Promise<string> =>
@@ -97,12 +97,12 @@ describe("a signature's time stamp", () => {
   it('is added once an administrator has configured a server, which can be tested first', async () => {
     const { url } = server;
     const set = { url, user: 'example-org', password: 'time and again', reason: 'contract 7' };
-    await gateway.admin.change('timeStamps.set', set);
-    const trial = () => gateway.admin.change<TimeStampTrial>('timeStamps.try', { url });
+    await gateway.admin.mutate('timeStamps.set', set);
+    const trial = () => gateway.admin.mutate<TimeStampTestResult>('timeStamps.try', { url });
     const untrusted = await trial();
     assert.match(untrusted.ok ? '' : untrusted.why, /CN=Clock.*not issued by a CA that is trusted/);
     const trusted = { base64: clock.root.toString('base64') };
-    await gateway.admin.change('timeStamps.set', { url, trusted, reason: 'their root' });
+    await gateway.admin.mutate('timeStamps.set', { url, trusted, reason: 'their root' });
     assert.equal((await trial()).ok, true);
 
     await send('stamped');

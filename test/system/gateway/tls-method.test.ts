@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { publishRules } from '../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { dnsRecord, tlsaFor } from '../../support/node/mail/send/dns-records.ts';
 import { type HopScript, type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type Postfix, postfix } from '../../support/node/mail/send/real-servers.ts';
@@ -132,10 +132,11 @@ async function traceWith(recipient: string, line: RegExp): Promise<string> {
 describe('the tls method', () => {
   it('is explained before any message is sent', async () => {
     assert.match(
-      await good(run('tls', 'check', 'right.signed.example')),
+      await expectSuccess(run('tls', 'check', 'right.signed.example')),
       /tls method of a rule is possible, by DANE/,
     );
-    const explain = (to: string) => good(run('policy', 'explain', '--sender', ALICE, '--recipient', to));
+    const explain = (to: string) =>
+      expectSuccess(run('policy', 'explain', '--sender', ALICE, '--recipient', to));
     assert.match(await explain('bob@right.signed.example'), /only over TLS that is verified by DANE/);
     assert.match(
       await explain('bob@relayed.example'),
@@ -167,7 +168,7 @@ describe('the tls method', () => {
     const { port } = listed;
     await listed.close();
     listed = await nextHop({ tls: ca.server('IP:127.0.0.1') }, port);
-    await good(run('queue', 'retry', '--domain', 'listed.example', '--reason', 'test'));
+    await expectSuccess(run('queue', 'retry', '--domain', 'listed.example', '--reason', 'test'));
     await soon(() => listed.mails.length === 1);
     assert.match(listed.mails[0]!.raw.toString(), /application\/pdf/);
     assert.ok(!listed.mails[0]!.raw.includes(SECRET));
@@ -189,14 +190,16 @@ describe('the tls method', () => {
     await listed.close();
     listed = await nextHop(script, listed.port);
   };
-  const held = () => gateway.admin.query<HeldRow[]>('queue.held');
+  const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
 
   it('quarantines if no method is left, tries TLS again at each release, and tells the sender each time', async () => {
     const notices = () => textsFor(ALICE).filter((text) => text.includes('eve@only.example'));
     async function releaseAfter(count: number, script: HopScript): Promise<void> {
-      await soon(async () => notices().length === count && (await held()).length === 1);
+      await soon(async () => notices().length === count && (await listQuarantined()).length === 1);
       await replaceListed(script);
-      await good(run('quarantine', 'release', (await held())[0]!.holdId, '--reason', 'test'));
+      await expectSuccess(
+        run('quarantine', 'release', (await listQuarantined())[0]!.holdId, '--reason', 'test'),
+      );
     }
     await replaceListed({});
     await write(['eve@only.example'], 'TLS-Required: No\r\n');
@@ -213,7 +216,7 @@ describe('the tls method', () => {
     await write(['kim@wrong.signed.example'], 'TLS-Required: No\r\n');
     await traceWith('kim@wrong.signed.example', /: pdf.*deferred: .*does not match the TLSA records/s);
     assert.equal(server.delivered().length, 1);
-    await good(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
+    await expectSuccess(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
     await write(['kim@wrong.signed.example']);
     await soon(() => server.delivered().length === 2);
   });
@@ -225,7 +228,7 @@ describe('the tls method', () => {
     const { spoolTls } = gateway.layout;
     for (const name of readdirSync(spoolTls)) rmSync(join(spoolTls, name), { force: true });
     await replaceListed({});
-    await good(run('queue', 'retry', '--domain', 'only.example', '--reason', 'test'));
-    await soon(async () => /damaged/.test(JSON.stringify(await held())));
+    await expectSuccess(run('queue', 'retry', '--domain', 'only.example', '--reason', 'test'));
+    await soon(async () => /damaged/.test(JSON.stringify(await listQuarantined())));
   });
 });

@@ -14,7 +14,7 @@ import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
-import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { dnsRecord, tlsaFor } from '../../support/node/mail/send/dns-records.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type TestCa, testCa } from '../../support/node/mail/send/test-ca.ts';
@@ -71,7 +71,7 @@ after(async () => {
 
 describe('sealgate tls check', () => {
   it('reports that only the verified server gets the mail, and how it is verified', async () => {
-    const out = await good(run('tls', 'check', 'bob@partner.signed.example'));
+    const out = await expectSuccess(run('tls', 'check', 'bob@partner.signed.example'));
     assert.match(
       out,
       /^Mail to partner\.signed\.example is sent encrypted, and only to the verified server\.$/m,
@@ -80,13 +80,13 @@ describe('sealgate tls check', () => {
   });
 
   it('reports that an unsigned domain is not protected, regardless of its TLSA records', async () => {
-    const out = await good(run('tls', 'check', 'partner.plain.example'));
+    const out = await expectSuccess(run('tls', 'check', 'partner.plain.example'));
     assert.match(out, /is sent encrypted if the server offers it, otherwise in clear text\./);
     assert.match(out, /^DANE +not possible: the resolver finds no DNSSEC signatures$/m);
   });
 
   it('does not report a server as verified if its name could have been spoofed in DNS', async () => {
-    const out = await good(run('tls', 'check', 'sure.plain.example'));
+    const out = await expectSuccess(run('tls', 'check', 'sure.plain.example'));
     assert.match(
       out,
       /is sent encrypted, with a valid certificate; the DNS records that name the server are not signed\./,
@@ -100,7 +100,7 @@ describe('sealgate tls check', () => {
   });
 
   it('reports what the mailer table decides', async () => {
-    const out = await good(run('tls', 'check', 'table.example'));
+    const out = await expectSuccess(run('tls', 'check', 'table.example'));
     assert.match(out, /is sent in clear text\.\nThe mailer table sends it to 127\.0\.0\.1:\d+, tls: none\./);
   });
 

@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { delayOf } from '#node/mail/protect/tls-reports/send-reports.ts';
+import { reportDelayMs } from '#node/mail/protect/tls-reports/send-reports.ts';
 import {
-  boundsOf,
   type DayResults,
-  dayOf,
+  dayBounds,
+  formatUtcDay,
   tlsResultsFile,
   tlsResultsFolder,
 } from '#node/storage/queue/tls-results.ts';
@@ -20,11 +20,11 @@ import { cli } from '../../support/node/admin/cli/cli-run.ts';
 import { dkimVerdicts } from './mail-verifier.ts';
 
 const DAY_MS = 86_400_000;
-const yesterday = dayOf(Date.now() - DAY_MS);
+const yesterday = formatUtcDay(Date.now() - DAY_MS);
 /** Each gateway reports at its own time, some hours into the day. Pick one whose time has passed. */
-const sinceMidnightMs = Date.now() - boundsOf(yesterday).toMs;
+const sinceMidnightMs = Date.now() - dayBounds(yesterday).toMs;
 const node = Array.from({ length: 100_000 }, (_, n) => `gateway-${n}`).find(
-  (name) => delayOf(name, yesterday) < sinceMidnightMs,
+  (name) => reportDelayMs(name, yesterday) < sinceMidnightMs,
 );
 
 let stage: DkimStage;

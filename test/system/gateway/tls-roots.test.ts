@@ -13,31 +13,32 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext, rootCertificates } from 'node:tls';
-import { dataFiles } from '#node/admin/backup/data-files.ts';
+import { listDataFiles } from '#node/admin/backup/data-files.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
-import { type TlsAuthority, tlsAuthority } from '../../support/node/mail/receive/tls-authority.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
+import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-authority.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { ccadbReport, ccadbTlsReport } from '../../support/node/pki/root-lists.ts';
 
-let ca: TlsAuthority;
+let ca: TlsCa;
 let gateway: Gateway;
 let mirror: Server;
 /** One for each step, so that no open connection is reused. */
 let hops: NextHop[];
 
 const run = (...words: string[]) => cli('--config', gateway.settingsFile)(...words);
-const change = (...words: string[]): Promise<string> => good(run('roots', ...words, '--reason', 'test'));
+const change = (...words: string[]): Promise<string> =>
+  expectSuccess(run('roots', ...words, '--reason', 'test'));
 const soon = (condition: () => boolean | Promise<boolean>) => until(condition, 60_000, gateway.output);
 const canDownload = async (): Promise<boolean> =>
   (await run('roots', 'update', '--tls', '--dry-run')).code === 0;
 const rootId = (purpose: string): string => `${purpose}/${hash('sha256', new X509Certificate(ca.root).raw)}`;
 
 before(async () => {
-  ca = tlsAuthority('Stand-in');
+  ca = tlsCa('Stand-in');
   const { cert, key } = ca.issue(['localhost'], { use: 'serverAuth' });
   hops = await Promise.all([0, 1, 2].map(() => nextHop({ tls: createSecureContext({ cert, key }) })));
   mirror = createServer({ cert, key }, (_, response) =>
@@ -69,7 +70,7 @@ async function sendTo(hop: number): Promise<void> {
 }
 
 const deferred = (error: RegExp): Promise<void> =>
-  soon(async () => error.test(await good(run('queue', 'list', '--json'))));
+  soon(async () => error.test(await expectSuccess(run('queue', 'list', '--json'))));
 
 async function replaceList(report: string, ...options: string[]): Promise<void> {
   const file = join(gateway.folder, 'roots.csv');
@@ -78,7 +79,7 @@ async function replaceList(report: string, ...options: string[]): Promise<void> 
 }
 
 it('starts with the shipped list, and does not trust an S/MIME root for TLS', async () => {
-  assert.match(await good(run('roots')), /TLS list +NSS 3/);
+  assert.match(await expectSuccess(run('roots')), /TLS list +NSS 3/);
   await replaceList(ccadbReport({ certificate: ca.root }));
   assert.equal(await canDownload(), false);
   await sendTo(0);
@@ -100,15 +101,15 @@ it('distrusts a root for both purposes, and trusts it again for one', async () =
   assert.equal(hops[2]!.mails.length, 0);
   await change('trust', rootId('tls'), '--only');
   await soon(canDownload);
-  assert.match(await good(run('roots', 'list')), / distrusted /);
+  assert.match(await expectSuccess(run('roots', 'list')), / distrusted /);
 });
 
 it('shows the distrust of a root that has left the list, and can lift it', async () => {
   await change('distrust', rootId('tls'));
   await replaceList(ccadbTlsReport({ certificate: `${rootCertificates[0]}\n` }), '--tls');
-  assert.match(await good(run('roots', 'list', '--tls')), / distrusted /);
+  assert.match(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
   assert.doesNotMatch(await change('trust', rootId('tls'), '--only'), /trusted/);
-  assert.doesNotMatch(await good(run('roots', 'list', '--tls')), / distrusted /);
+  assert.doesNotMatch(await expectSuccess(run('roots', 'list', '--tls')), / distrusted /);
   await soon(async () => !(await canDownload()));
 });
 
@@ -117,7 +118,7 @@ it('repairs a damaged list, and includes it in backups', async () => {
   const intact = readFileSync(tlsRoots, 'utf8');
   writeFileSync(tlsRoots, '');
   await soon(() => readFileSync(tlsRoots, 'utf8') === intact);
-  assert.ok([...dataFiles(gateway.layout)].includes(tlsRoots));
+  assert.ok([...listDataFiles(gateway.layout)].includes(tlsRoots));
 });
 
 it('explains how to stop trusting a root that Mozilla has removed', async () => {

@@ -8,20 +8,20 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Replay } from '#node/mail/protect/pipeline/content/content.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
+  extractWebmailPassword,
   messagePath,
-  passwordIn,
   type WebmailStage,
   webmailStage,
 } from '../../support/gateway/webmail-stage.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 import { dnsRecord } from '../../support/node/mail/send/dns-records.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type TestCa, testCa } from '../../support/node/mail/send/test-ca.ts';
@@ -65,7 +65,7 @@ before(async () => {
   stage = await webmailStage(
     { send: { resolver: resolver.server, tlsCaFile: ca.caFile, routes: [...routes, approved] } },
     (root) => {
-      const { queueState } = layoutOf(root);
+      const { queueState } = dataLayout(root);
       mkdirSync(queueState, { recursive: true, mode: 0o700 });
       writeFileSync(join(queueState, 'mta-sts.json'), JSON.stringify(Object.fromEntries(policies)));
     },
@@ -106,7 +106,7 @@ async function sendTo(
     if (!rows[0]) return false;
     trace = (await cli('--config', gateway.settingsFile)('trace', rows[0].spoolId)).out;
     if (!line.test(trace)) return false;
-    replay = await gateway.admin.change<Replay>('decisions.replay', { spoolId: rows[0].spoolId });
+    replay = await gateway.admin.mutate<Replay>('decisions.replay', { spoolId: rows[0].spoolId });
     return replay.missing.length === 0;
   };
   await until(isRecorded, WAIT_MS, () => trace);
@@ -132,17 +132,20 @@ it('puts the message in webmail if the certificate is wrong, and sends the link 
     await until(isDeferred, WAIT_MS, stage.gateway.output);
     assert.equal(hops.broken.mails.length, 0);
     hops.broken.script = { tls: ca.server('DNS:mx.broken.sts.example') };
-    await good(run('queue', 'retry', '--domain', domainOf('broken'), '--reason', 'test'));
+    await expectSuccess(run('queue', 'retry', '--domain', domainOf('broken'), '--reason', 'test'));
   });
   assert.ok(!text.includes(IBAN));
-  const password = passwordIn(
+  const password = extractWebmailPassword(
     await stage.gateway.arrival(alice, (notice) => /bob@broken.*Password: /s.test(notice.text)),
   );
   const visitor = stage.visitor();
   await visitor.signIn('bob@broken.sts.example', password);
   const own = 'green piano over seven hills';
   await visitor.post('/password', { token: await visitor.token('/password'), password: own, again: own });
-  assert.match(await (await visitor.get(await messagePath(visitor, linkIn({ text })))).text(), /Refund/);
+  assert.match(
+    await (await visitor.get(await messagePath(visitor, extractMessageLink({ text })))).text(),
+    /Refund/,
+  );
 });
 
 it('verifies the certificate on an approved route, also for the notification', async () => {
@@ -155,8 +158,8 @@ it('verifies the certificate on an approved route, also for the notification', a
     assert.equal(hops.approved.mails.length, 0);
     hops.approved.script = { tls: ca.server('IP:127.0.0.1') };
     const run = cli('--config', stage.gateway.settingsFile);
-    await good(run('queue', 'retry', '--domain', domainOf('approved'), '--reason', 'test'));
+    await expectSuccess(run('queue', 'retry', '--domain', domainOf('approved'), '--reason', 'test'));
   });
   assert.ok(!text.includes(IBAN));
-  assert.match(linkIn({ text }), /^\/m\//);
+  assert.match(extractMessageLink({ text }), /^\/m\//);
 });

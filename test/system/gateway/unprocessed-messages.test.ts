@@ -8,8 +8,8 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { partsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { listPartsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -27,7 +27,7 @@ before(async () => {
   await addOurDomain(gateway, 'example.org');
   const server = `hkp://127.0.0.1:${(keyServer.address() as AddressInfo).port}`;
   const search = { sources: [{ kind: 'hkp', name: 'Keys', server, vouches: true }] };
-  await gateway.admin.change('keySearch.set', { search, reason: 'test' });
+  await gateway.admin.mutate('keySearch.set', { search, reason: 'test' });
 });
 after(async () => {
   await gateway?.remove();
@@ -75,12 +75,12 @@ it('moves it to the quarantine when stopped, resumes it, and bounces it', async 
   const id = await write(to);
   await succeeds('queue', 'stop', id, '--reason', 'not sure');
   assert.equal((await rowFor(to))?.nextAttemptMs, null);
-  const held = await gateway.admin.query<HeldRow[]>('queue.held');
+  const quarantined = await gateway.admin.query<QuarantineRow[]>('queue.held');
   assert.deepEqual(
-    held.map(({ recipients }) => recipients),
+    quarantined.map(({ recipients }) => recipients),
     [[to]],
   );
-  assert.deepEqual([...partsOnHold(gateway.layout, () => false).values()], [[to]], 'for a takeover');
+  assert.deepEqual([...listPartsOnHold(gateway.layout, () => false).values()], [[to]], 'for a takeover');
   await succeeds('queue', 'retry', id);
   await waitsForKey(to);
   await succeeds('queue', 'bounce', id, '--reason', 'gives up', '--text', 'Please call instead.');

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '../../support/gateway/virus-scanners.ts';
 import { alice, type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
 import { filledForm } from '../../support/gateway/written-form.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const [mia, leo, tom] = ['mia@client.example', 'leo@client.example', 'tom@files.example'];
 const CONTACT = '/contact/example.org';
@@ -37,8 +37,8 @@ before(async () => {
     },
   ]);
   const sealgate = cli('--config', stage.gateway.settingsFile);
-  await good(sealgate('contact', 'set', 'uploadLinks=true'));
-  await good(sealgate('contact', 'add', alice, 'Reception'));
+  await expectSuccess(sealgate('contact', 'set', 'uploadLinks=true'));
+  await expectSuccess(sealgate('contact', 'add', alice, 'Reception'));
   const isPublished = async () => (await (await stage.visitor().get(CONTACT)).text()).includes('Reception');
   await until(isPublished, WAIT_MS, stage.gateway.output);
 });
@@ -49,12 +49,12 @@ after(async () => {
 
 /** Waits until a message for `recipient` is quarantined as infected, and deletes it. */
 async function isStopped(recipient: string): Promise<void> {
-  const held = (): Promise<HeldRow[]> => stage.gateway.admin.query('queue.held');
-  await until(async () => (await held()).length > 0, WAIT_MS, stage.gateway.output);
-  const [{ holdId, recipients, reason }] = (await held()) as [HeldRow];
+  const listQuarantined = (): Promise<QuarantineRow[]> => stage.gateway.admin.query('queue.held');
+  await until(async () => (await listQuarantined()).length > 0, WAIT_MS, stage.gateway.output);
+  const [{ holdId, recipients, reason }] = (await listQuarantined()) as [QuarantineRow];
   assert.deepEqual([recipients, reason], [[recipient], `virus-found: ${VIRUS_NAME}`]);
   assert.ok(!stage.gateway.delivered.some(({ text }) => text.includes('a.exe')));
-  await stage.gateway.admin.change('queue.drop', { holdId, reason: 'test' });
+  await stage.gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
 }
 
 async function upload(visitor: Visitor, path: string, fields: Record<string, string>): Promise<void> {
@@ -66,7 +66,9 @@ async function upload(visitor: Visitor, path: string, fields: Record<string, str
 
 const emailed = async (to: string, pattern: RegExp): Promise<string> =>
   pattern.exec(
-    unquoted((await stage.gateway.arrival(to, ({ text }) => pattern.test(unquoted(text)))).text),
+    decodeQuotedPrintable(
+      (await stage.gateway.arrival(to, ({ text }) => pattern.test(decodeQuotedPrintable(text)))).text,
+    ),
   )![0];
 
 describe('a virus is quarantined', () => {

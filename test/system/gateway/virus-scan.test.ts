@@ -7,18 +7,24 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { type PdfPartner, passwordIn, pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
+import {
+  extractPdf,
+  extractPdfPassword,
+  extractText,
+  type PdfPartner,
+  pdfPartner,
+} from '../../support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '../../support/gateway/pdf-stage.ts';
-import { cookieOf, portalVisitor } from '../../support/gateway/portal-visitor.ts';
+import { extractCookie, portalVisitor } from '../../support/gateway/portal-visitor.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { runClamd, type ScannerProgram, VIRUS, VIRUS_NAME } from '../../support/gateway/virus-scanners.ts';
-import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../support/node/admin/cli/cli-run.ts';
 
 const [bob, carol, DECRYPT] = ['bob@partner.example', 'carol@example.org', 'decrypt@gateway.example.org'];
 const WAIT_MS = 60_000;
@@ -29,7 +35,7 @@ let reader: PdfPartner;
 let portalUrl: string;
 
 const sealgate = async (...words: string[]): Promise<string> =>
-  good(cli('--config', gateway.settingsFile)(...words));
+  expectSuccess(cli('--config', gateway.settingsFile)(...words));
 
 before(async () => {
   clamd = await runClamd();
@@ -54,7 +60,7 @@ before(async () => {
     'pass:secret',
   ]);
   const upload = { fileName: 'key.p12', base64: p12.toString('base64'), password: 'secret', reason: 'test' };
-  await gateway.admin.change('certificates.import', upload);
+  await gateway.admin.mutate('certificates.import', upload);
   const stage = pdfStage(gateway);
   await stage.setPolicy({ portalUrl: 'https://portal.example.org/pdf' });
   const rule = (direction: 'incoming' | 'outgoing' | 'internal', ...actions: Action[]) => ({
@@ -92,14 +98,14 @@ const send = (from: string, to: string, subject: string, entity: string): Promis
   });
 const titled = (subject: string) => (mail: { text: string }) => mail.text.includes(`Subject: ${subject}\r\n`);
 
-const held = (): Promise<HeldRow[]> => gateway.admin.query('queue.held');
-async function onlyHeld(): Promise<HeldRow> {
-  await until(async () => (await held()).length > 0, WAIT_MS, gateway.output);
-  const [row, ...others] = await held();
+const listQuarantined = (): Promise<QuarantineRow[]> => gateway.admin.query('queue.held');
+async function onlyQuarantined(): Promise<QuarantineRow> {
+  await until(async () => (await listQuarantined()).length > 0, WAIT_MS, gateway.output);
+  const [row, ...others] = await listQuarantined();
   assert.deepEqual(others, []);
-  return row as HeldRow;
+  return row as QuarantineRow;
 }
-const drop = ({ holdId }: HeldRow) => gateway.admin.change('queue.drop', { holdId, reason: 'test' });
+const drop = ({ holdId }: QuarantineRow) => gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
 const shows = (words: string[], pattern: RegExp): Promise<void> =>
   until(
     async () => pattern.test(await sealgate(...words)),
@@ -139,14 +145,14 @@ describe('the scan action', () => {
 
   it('quarantines a virus inside the encryption until an operator overrides the finding', async () => {
     await send(bob, alice, 'infected', encrypted(VIRUS));
-    const { holdId, spoolId, reason } = await onlyHeld();
+    const { holdId, spoolId, reason } = await onlyQuarantined();
     assert.equal(reason, `virus-found: ${VIRUS_NAME}`);
     assert.match(await sealgate('trace', spoolId, '--replay'), /found the virus/);
-    await gateway.admin.change('queue.release', { holdId });
+    await gateway.admin.mutate('queue.release', { holdId });
     await shows(['scanners', '--json'], /"infected": ?2/);
-    assert.equal((await onlyHeld()).rule, '(virus found)');
+    assert.equal((await onlyQuarantined()).rule, '(virus found)');
     assert.ok(!gateway.delivered.some(titled('infected')));
-    await gateway.admin.change('queue.release', { holdId, pastRule: true, reason: 'false positive' });
+    await gateway.admin.mutate('queue.release', { holdId, pastRule: true, reason: 'false positive' });
     assert.ok(
       (await gateway.arrival(alice, titled('infected'))).text.includes(btoa(VIRUS)),
       'the rule still decrypts',
@@ -155,7 +161,7 @@ describe('the scan action', () => {
 
   it('quarantines what it cannot decrypt as not scanned', async () => {
     await send(bob, carol, 'no key', encrypted(VIRUS));
-    const row = await onlyHeld();
+    const row = await onlyQuarantined();
     assert.equal(row.reason, 'not-scanned-encrypted');
     await drop(row);
   });
@@ -167,7 +173,7 @@ describe('the scan action', () => {
       'old',
       `Content-Type: message/rfc822\r\n\r\n${message(bob, alice, 'old', encrypted(VIRUS))}`,
     );
-    const row = await onlyHeld();
+    const row = await onlyQuarantined();
     assert.deepEqual([row.rule, row.reason], ['(virus found)', `virus-found: ${VIRUS_NAME}`]);
     await drop(row);
   });
@@ -175,24 +181,24 @@ describe('the scan action', () => {
   it('bounces an outgoing virus without returning it', async () => {
     await send(alice, bob, 'outgoing', attachment(VIRUS));
     const bounce = await gateway.arrival(alice, ({ text }) => text.includes('Status: 5.7.1'));
-    assert.match(textOf(bounce), /A virus was found/);
+    assert.match(extractText(bounce), /A virus was found/);
     assert.ok(!bounce.text.includes(btoa(VIRUS)));
   });
 
   it("stops a portal upload, and its author's copy", async () => {
     const stage = pdfStage(gateway);
     const id = await stage.send({ to: [bob], subject: 'Your results' });
-    const pdf = pdfOf(await stage.carrierFor(bob, id));
-    const password = passwordIn(await stage.noticeAbout(id), bob);
+    const pdf = extractPdf(await stage.carrierFor(bob, id));
+    const password = extractPdfPassword(await stage.noticeAbout(id), bob);
     const visitor = portalVisitor(portalUrl);
     const link = reader.link(pdf, password).replace('https://portal.example.org/pdf', portalUrl);
-    const cookie = cookieOf(await visitor.signIn(link, password));
+    const cookie = extractCookie(await visitor.signIn(link, password));
     await visitor.reply(
       cookie,
       await visitor.formOf(cookie, 'See the file.', { 'a.exe': Buffer.from(VIRUS) }),
     );
     await shows(['scanners', '--json'], /"infected": ?7/);
-    assert.deepEqual((await onlyHeld()).recipients, [alice]);
+    assert.deepEqual((await onlyQuarantined()).recipients, [alice]);
     assert.equal(gateway.delivered.filter(({ recipients }) => recipients.includes(bob)).length, 1);
   });
 

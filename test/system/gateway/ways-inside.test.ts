@@ -14,8 +14,8 @@ import { promisify } from 'node:util';
 import type { DevicesState } from '#node/admin/features/mail/devices/devices-service.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
-import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsAuthority, tlsAuthority } from '../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, tlsCa } from '../../support/node/mail/receive/tls-authority.ts';
 import { PROGRAM } from '../../support/program.ts';
 import { untilStartTls } from './starttls-ready.ts';
 import { alice, bob, carol, type ThreatStage, threatStage } from './threat-stage.ts';
@@ -25,8 +25,8 @@ const WITHIN_MS = 20_000;
 
 describe('from outside', () => {
   let stage: ThreatStage;
-  let stranger: TlsAuthority;
-  let company: TlsAuthority;
+  let stranger: TlsCa;
+  let company: TlsCa;
   let port: number;
   let password = '';
   const sealgate = async (...words: string[]): Promise<string> => {
@@ -37,13 +37,13 @@ describe('from outside', () => {
     port = await freePort();
     stage = await threatStage({ receive: { submission: { address: '127.0.0.1', port, tlsPort: 'none' } } });
     await untilStartTls(stage.gateway);
-    stranger = tlsAuthority('Stranger');
+    stranger = tlsCa('Stranger');
     const added = await sealgate('devices', 'add', 'scanner', '--senders', SCANNER);
     password = /^password {2}(\S+)/m.exec(added)?.[1] ?? '';
     assert.match(password, /^[a-z0-9-]{24}$/);
     await sealgate('devices', 'add', 'ended', '--senders', SCANNER, '--until', '2020-01-01');
     await sealgate('devices', 'add', 'branch', '--senders', '*');
-    company = tlsAuthority('Company');
+    company = tlsCa('Company');
     const root = join(stranger.folder, 'company.pem');
     writeFileSync(root, company.root);
     await sealgate('devices', 'trust', 'branch', '--host', 'mail.branch.example.org', '--authority', root);
@@ -55,26 +55,29 @@ describe('from outside', () => {
     company?.remove();
   });
 
-  async function encrypted(at: number, identity: { cert?: string; key?: string } = {}): Promise<SmtpTalk> {
-    const talk = await SmtpTalk.greeted(at);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls(identity);
-    await talk.says('EHLO client.example', 250);
-    return talk;
+  async function encrypted(
+    at: number,
+    identity: { cert?: string; key?: string } = {},
+  ): Promise<RawSmtpClient> {
+    const smtp = await RawSmtpClient.greeted(at);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls(identity);
+    await smtp.says('EHLO client.example', 250);
+    return smtp;
   }
   const token = (name: string, secret = password): string =>
     Buffer.from(`\0${name}\0${secret}`).toString('base64');
   /** Asserts that mail from alice to an external recipient is rejected, so that it is not signed, decrypted or relayed. */
-  async function getsNothing(talk: SmtpTalk): Promise<void> {
-    talk.raw(`MAIL FROM:<${alice}>\r\n`);
-    const answer = await talk.answer();
-    if (answer?.code === 250) await talk.says(`RCPT TO:<${bob}>`, '550 5.7.1');
+  async function getsNothing(smtp: RawSmtpClient): Promise<void> {
+    smtp.raw(`MAIL FROM:<${alice}>\r\n`);
+    const answer = await smtp.answer();
+    if (answer?.code === 250) await smtp.says(`RCPT TO:<${bob}>`, '550 5.7.1');
     else assert.ok(answer === null || [530, 550].includes(answer.code), answer?.lines.join());
-    talk.close();
+    smtp.close();
   }
 
   it('a forged sender cannot relay', async () => {
-    await getsNothing(await SmtpTalk.greeted(stage.gateway.outsidePort));
+    await getsNothing(await RawSmtpClient.greeted(stage.gateway.outsidePort));
     await getsNothing(await encrypted(stage.gateway.outsidePort));
   });
 
@@ -98,13 +101,17 @@ describe('from outside', () => {
   });
 
   it('AUTH needs TLS, the right password, an unexpired account and the listener for devices', async () => {
-    const plain = await SmtpTalk.greeted(port);
+    const plain = await RawSmtpClient.greeted(port);
     await plain.says(`AUTH PLAIN ${token('scanner')}`, 538);
     await getsNothing(plain);
-    for (const one of [token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'), token('ended'), token('nobody')]) {
-      const talk = await encrypted(port);
-      await talk.says(`AUTH PLAIN ${one}`, 535);
-      await getsNothing(talk);
+    for (const credentials of [
+      token('scanner', 'aaaa-aaaa-aaaa-aaaa-aaaa'),
+      token('ended'),
+      token('nobody'),
+    ]) {
+      const smtp = await encrypted(port);
+      await smtp.says(`AUTH PLAIN ${credentials}`, 535);
+      await getsNothing(smtp);
     }
     const outside = await encrypted(stage.gateway.outsidePort);
     await outside.says(`AUTH PLAIN ${token('scanner')}`, 500);
@@ -112,12 +119,12 @@ describe('from outside', () => {
   });
 
   it('an account cannot send as anyone else, whatever the From field says', async () => {
-    const talk = await encrypted(port);
-    await talk.says(`AUTH PLAIN ${token('scanner')}`, 235);
-    await talk.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
-    await talk.envelope(SCANNER, bob);
-    await talk.says(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
-    talk.close();
+    const smtp = await encrypted(port);
+    await smtp.says(`AUTH PLAIN ${token('scanner')}`, 235);
+    await smtp.says(`MAIL FROM:<${alice}>`, '550 5.7.1');
+    await smtp.envelope(SCANNER, bob);
+    await smtp.says(`From: ${alice}\r\nSubject: x\r\n\r\nPay this.\r\n.`, '550 5.7.1');
+    smtp.close();
   });
 
   it("a certificate with a relay's name from another CA does not authenticate", async () => {
@@ -130,10 +137,10 @@ describe('from outside', () => {
 
   it('XCLIENT and XFORWARD from an untrusted client have no effect', async () => {
     for (const command of [`XCLIENT ADDR=127.0.0.1 LOGIN=scanner`, 'XFORWARD ADDR=127.0.0.1']) {
-      const talk = await SmtpTalk.greeted(stage.gateway.outsidePort);
-      talk.raw(`${command}\r\n`);
-      assert.ok(((await talk.answer())?.code ?? 500) >= 500);
-      await getsNothing(talk);
+      const smtp = await RawSmtpClient.greeted(stage.gateway.outsidePort);
+      smtp.raw(`${command}\r\n`);
+      assert.ok(((await smtp.answer())?.code ?? 500) >= 500);
+      await getsNothing(smtp);
     }
   });
 
@@ -143,34 +150,34 @@ describe('from outside', () => {
     const signedIn = await encrypted(port);
     await signedIn.says(`AUTH PLAIN ${token('scanner')}`, 235);
     const identity = { cert: branchFile(), key: branchFile() };
-    const ways: [string, SmtpTalk][] = [
+    const sessions: [string, RawSmtpClient][] = [
       ['scan', signedIn],
       ['relay', await encrypted(stage.gateway.outsidePort, identity)],
       ['named', await encrypted(stage.gateway.outsidePort, company.issue(['mail.branch.example.org']))],
     ];
-    for (const [subject, talk] of ways) {
-      await talk.envelope(SCANNER, bob);
-      await talk.says(`From: ${SCANNER}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\npage 1\r\n.`, 250);
-      talk.close();
+    for (const [subject, smtp] of sessions) {
+      await smtp.envelope(SCANNER, bob);
+      await smtp.says(`From: ${SCANNER}\r\nTo: ${bob}\r\nSubject: ${subject}\r\n\r\npage 1\r\n.`, 250);
+      smtp.close();
       const mail = await stage.gateway.arrival(bob, ({ raw }) => raw.includes(`Subject: ${subject}`));
       assert.match(mail.raw.toString('latin1'), /smime-type="?enveloped-data/);
     }
     let state: DevicesState | null = null;
-    const isTold = async (): Promise<boolean> => {
+    const isReported = async (): Promise<boolean> => {
       state = await stage.gateway.admin.query<DevicesState>('devices.list');
       return state.devices.some(({ last }) => last?.by === 'certificate');
     };
-    await until(isTold, WITHIN_MS, () => JSON.stringify(state));
+    await until(isReported, WITHIN_MS, () => JSON.stringify(state));
     assert.match(await sealgate('devices'), /rejected:[\s\S]* password /);
   });
 
   it('a stolen key, an old password and a revoked certificate no longer authenticate', async () => {
     const relays = async (identity: { cert: string; key: string }): Promise<boolean> => {
-      const talk = await encrypted(stage.gateway.outsidePort, identity);
-      await talk.says(`MAIL FROM:<${SCANNER}>`, 250);
-      talk.raw(`RCPT TO:<${bob}>\r\n`);
-      const answer = await talk.answer();
-      talk.close();
+      const smtp = await encrypted(stage.gateway.outsidePort, identity);
+      await smtp.says(`MAIL FROM:<${SCANNER}>`, 250);
+      smtp.raw(`RCPT TO:<${bob}>\r\n`);
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.code === 250;
     };
     const stolen = { cert: branchFile(), key: branchFile() };
@@ -200,7 +207,7 @@ describe('from outside', () => {
       () => 'the next certificate does not count',
     );
     const id = `smime/${new X509Certificate(renewed.cert).fingerprint256.replaceAll(':', '').toLowerCase()}`;
-    await stage.gateway.admin.change('certificates.revoke', { id, why: 'superseded', reason: 'test' });
+    await stage.gateway.admin.mutate('certificates.revoke', { id, why: 'superseded', reason: 'test' });
     await until(
       async () => !(await relays(renewed)),
       WITHIN_MS,
@@ -222,10 +229,10 @@ describe('from outside', () => {
     const changed = await sealgate('devices', 'password', 'scanner', '--old-for', '1');
     const now = /^password {2}(\S+)/m.exec(changed)?.[1] ?? '';
     const signsIn = async (secret: string): Promise<boolean> => {
-      const talk = await encrypted(port);
-      talk.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
-      const answer = await talk.answer();
-      talk.close();
+      const smtp = await encrypted(port);
+      smtp.raw(`AUTH PLAIN ${token('scanner', secret)}\r\n`);
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.code === 235;
     };
     await until(

@@ -13,7 +13,7 @@ import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
-import { ownAuthorities } from '../../support/gateway/own-authorities.ts';
+import { exportOwnCas } from '../../support/gateway/own-authorities.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 
@@ -27,7 +27,7 @@ before(async () => {
   gateway = await runGateway();
   partner = opensslPartner(bob);
   await addOurDomain(gateway, 'example.org');
-  await gateway.admin.change('certificates.createKeys', {
+  await gateway.admin.mutate('certificates.createKeys', {
     address: alice,
     technology: 'smime',
     reason: 'test',
@@ -39,7 +39,7 @@ before(async () => {
   const id = own.rows.find((row) => row.usage.includes('encrypt'))?.id;
   const pem = await gateway.admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' });
   partner.file('alice.pem', Buffer.from(pem.base64, 'base64'));
-  const { root, below } = await ownAuthorities(gateway);
+  const { root, below } = await exportOwnCas(gateway);
   partner.file('root.pem', root);
   partner.file('below.pem', below);
   partner.file('content', 'Content-Type: text/plain\r\n\r\nfrom long ago\r\n');
@@ -53,13 +53,13 @@ async function publish(weakCiphers?: RuleSet['weakCiphers'], first: RuleSet['rul
   const state = async () =>
     gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
   const { published, version } = await state();
-  const book = {
+  const ruleSet = {
     ...published.book,
     rules: [...first, ...published.book.rules],
     ...(weakCiphers && { weakCiphers }),
   };
-  await gateway.admin.change('policy.saveDraft', { book, version });
-  await gateway.admin.change('policy.publish', {
+  await gateway.admin.mutate('policy.saveDraft', { book: ruleSet, version });
+  await gateway.admin.mutate('policy.publish', {
     version: (await state()).version,
     reason: 'an old partner',
   });
@@ -199,7 +199,7 @@ describe('an S/MIME message with a weak cipher', () => {
 
   it('is reported in the language of the mail domain', async () => {
     const say = async (language: string): Promise<string> => {
-      await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language });
+      await gateway.admin.mutate('people.setDomainLanguage', { domain: 'example.org', language });
       return (await arrivalOf(openssl('-des3'))).text.replace(/\r\n\s/g, ' ');
     };
     assert.match(

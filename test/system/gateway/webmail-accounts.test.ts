@@ -12,10 +12,10 @@ import type { WebmailServerRow } from '#node/admin/features/partners/webmail/web
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Visitor, type WebmailStage, webmailStage } from '../../support/gateway/webmail-stage.ts';
-import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../support/node/admin/cli/cli-run.ts';
 
 const mia = 'mia@client.example';
 const ida = 'ida@client.example';
@@ -60,7 +60,7 @@ describe('webmail accounts', () => {
       [[ida, 'told']],
     );
     const password = (
-      await good(run('webmail', 'reset-password', ida, '--reason', 'she has lost it'))
+      await expectSuccess(run('webmail', 'reset-password', ida, '--reason', 'she has lost it'))
     ).trim();
     const visitor = stage.visitor();
     await until(
@@ -70,19 +70,19 @@ describe('webmail accounts', () => {
     );
     assert.equal((await stage.visitor().signIn(ida, lost)).status, 403);
     assert.match(
-      await good(run('webmail', 'history', ida)),
+      await expectSuccess(run('webmail', 'history', ida)),
       /WebmailPasswordReset +cli +she has lost it\n.*WebmailAccountOpened/s,
     );
   });
 
   it('can be reset so that only the sender learns the password', async () => {
-    const out = await good(run('webmail', 'reset-for-sender', ida, '--reason', 'lost again'));
+    const out = await expectSuccess(run('webmail', 'reset-for-sender', ida, '--reason', 'lost again'));
     const [, sender = ''] =
       /^reset; the new password is queued for (\S+@example\.org)\n$/.exec(out) ?? assert.fail(out);
     const { text } = await stage.gateway.arrival(sender, (mail) =>
       mail.text.includes(`New password for ${ida}`),
     );
-    const [, digits = ''] = /^\s*(\d[\d ]{8,})\r?$/m.exec(unquoted(text)) ?? assert.fail(text);
+    const [, digits = ''] = /^\s*(\d[\d ]{8,})\r?$/m.exec(decodeQuotedPrintable(text)) ?? assert.fail(text);
     await until(
       async () => (await stage.visitor().signIn(ida, digits.replaceAll(' ', ''))).status === 303,
       WAIT_MS,
@@ -100,7 +100,7 @@ describe('webmail accounts', () => {
       WAIT_MS,
       () => JSON.stringify(servers),
     );
-    const shown = await good(run('webmail', 'status'));
+    const shown = await expectSuccess(run('webmail', 'status'));
     assert.match(shown, /^dmz +127\.0\.0\.1:\d+ +ok/m);
     assert.match(shown, /There is only one/);
   });
@@ -159,18 +159,18 @@ describe('webmail accounts', () => {
     const token = await visitor.token('/account/app');
     assert.match(await (await visitor.post('/account/app', { token, code })).text(), /<li><code>/);
     const asked = { address: mia, reason: 'her telephone fell into the sea' };
-    const { password } = (await admin.change('webmail.resetPassword', asked)) as { password: string };
-    const left = async (one: Visitor) => !(await inboxHas(one, 'The contract'));
+    const { password } = (await admin.mutate('webmail.resetPassword', asked)) as { password: string };
+    const left = async (session: Visitor) => !(await inboxHas(session, 'The contract'));
     await until(() => left(visitor), WAIT_MS, output);
     const waiting = stage.visitor();
     assert.equal((await waiting.signIn(mia, password)).headers.get('location'), './second');
-    await admin.change('webmail.removeSecondStep', asked);
+    await admin.mutate('webmail.removeSecondStep', asked);
     await until(async () => (await waiting.get('/second')).status !== 200, WAIT_MS, output);
     const back = stage.visitor();
     assert.equal((await back.signIn(mia, password)).headers.get('location'), './inbox');
     await choose(back);
     assert.ok(!(await left(back)));
-    await arrival(mia, ({ text }) => unquoted(text).includes('authenticator app'));
+    await arrival(mia, ({ text }) => decodeQuotedPrintable(text).includes('authenticator app'));
   });
 
   it('are reset, closed and reopened by an administrator', async () => {
@@ -178,14 +178,14 @@ describe('webmail accounts', () => {
     const asked = { address: mia, reason: 'she called' };
     const signedIn = stage.visitor();
     assert.equal((await signedIn.signIn(mia, CHOSEN)).status, 303);
-    const reset = (await admin.change('webmail.resetPassword', asked)) as { password: string };
+    const reset = (await admin.mutate('webmail.resetPassword', asked)) as { password: string };
     const isOpen = async (password: string) => (await stage.visitor().signIn(mia, password)).status === 303;
     await until(() => isOpen(reset.password), WAIT_MS, output);
     // Sessions that used the old password have ended.
     await until(async () => !(await inboxHas(signedIn, 'The contract')), WAIT_MS, output);
-    await admin.change('webmail.close', asked);
+    await admin.mutate('webmail.close', asked);
     await until(async () => !(await isOpen(reset.password)), WAIT_MS, output);
-    const again = (await admin.change('webmail.reopen', asked)) as { password: string };
+    const again = (await admin.mutate('webmail.reopen', asked)) as { password: string };
     const visitor = stage.visitor();
     await until(async () => (await visitor.signIn(mia, again.password)).status === 303, WAIT_MS, output);
     await choose(visitor);
@@ -196,7 +196,7 @@ describe('webmail accounts', () => {
     const [eva, blind] = ['eva@client.example', 'blind@client.example'];
     const to = [eva, 'Eva@Client.example'];
     const id = await stage.send({ to, bcc: [blind], subject: 'To several', body: 'c' });
-    const notice = unquoted((await stage.noticeAbout(id)).text);
+    const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
     const passwordOf = (address: string) =>
       new RegExp(`${address}\\s+In a secure[^]*?Password: (\\d+)`, 'i').exec(notice)?.[1] ??
       assert.fail(notice);
@@ -218,11 +218,11 @@ describe('webmail accounts', () => {
 
   it('start with a password that the user chooses, if the policy says so', async () => {
     const policy = pdfPolicySchema.parse({ selfRegistration: true, singleSignIn: false }); // The PDF portal is not enabled.
-    await stage.gateway.admin.change('pdf.setPolicy', { policy, reason: 'test' });
+    await stage.gateway.admin.mutate('pdf.setPolicy', { policy, reason: 'test' });
     await stage.send({ to: [noah], subject: 'The secret plan', body: 'Nobody knows.' });
     const invitation = await stage.gateway.arrival(noah);
     const [, path = ''] =
-      /https:\/\/mail\.example\.org(\/welcome\/\S+)/.exec(unquoted(invitation.text)) ?? [];
+      /https:\/\/mail\.example\.org(\/welcome\/\S+)/.exec(decodeQuotedPrintable(invitation.text)) ?? [];
     assert.ok(path !== '' && !invitation.text.includes('secret plan'), invitation.text);
     const visitor = stage.visitor();
     const page = await (await visitor.get(path)).text();
@@ -254,7 +254,7 @@ describe('webmail accounts', () => {
     };
     await until(isAsked, WAIT_MS, stage.gateway.output);
     const token = await visitor.token('/second');
-    const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(unquoted(text))?.[1];
+    const codeIn = (text: string) => /\b(\d{4} \d{4})\b/.exec(decodeQuotedPrintable(text))?.[1];
     const { text } = await stage.gateway.arrival(noah, (mail) => codeIn(mail.text) !== undefined);
     assert.equal((await visitor.post('/second', { token, code: '0000 000' })).status, 403);
     const right = await visitor.post('/second', { token, code: codeIn(text) ?? '' });

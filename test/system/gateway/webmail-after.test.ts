@@ -5,12 +5,12 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
   messagePath,
   type Visitor,
   type WebmailStage,
@@ -21,7 +21,7 @@ const mia = 'mia@client.example';
 const CHOSEN = 'green piano over seven hills';
 const WAIT_MS = 60_000;
 
-const textOf = ({ text }: CapturedMail): string => unquoted(text);
+const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
 
 describe('a delivered webmail message', () => {
   let stage: WebmailStage;
@@ -51,16 +51,16 @@ describe('a delivered webmail message', () => {
   it('sends a read receipt if its sender requested one', async () => {
     const headers = `Disposition-Notification-To: ${alice}\r\n`;
     const id = await stage.send({ to: [mia], subject: 'The contract', body: 'Clause seven.', headers });
-    const link = linkIn(await stage.gateway.arrival(mia));
+    const link = extractMessageLink(await stage.gateway.arrival(mia));
     visitor = stage.visitor();
     assert.equal((await visitor.signIn(mia, await stage.passwordFor(id))).status, 303);
     const token = await visitor.token('/password');
     await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
     path = await messagePath(visitor, link);
     assert.match(await (await visitor.get(path)).text(), /Clause seven/);
-    const told = await stage.gateway.arrival(alice, isAbout(id, 'Read: The contract'));
-    assert.match(textOf(told), /mia@client\.example opened your message/);
-    assert.match(told.text, /Auto-Submitted: auto-generated/);
+    const receipt = await stage.gateway.arrival(alice, isAbout(id, 'Read: The contract'));
+    assert.match(textOf(receipt), /mia@client\.example opened your message/);
+    assert.match(receipt.text, /Auto-Submitted: auto-generated/);
   });
 
   it('is announced at most once per configured interval, and not at all if it is read first', async () => {

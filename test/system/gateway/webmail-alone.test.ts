@@ -12,7 +12,7 @@ import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
-import { passwordIn, visitorAt } from '../../support/gateway/webmail-stage.ts';
+import { extractWebmailPassword, visitorAt } from '../../support/gateway/webmail-stage.ts';
 import { PROGRAM } from '../../support/program.ts';
 
 const mia = 'mia@client.example';
@@ -49,7 +49,7 @@ describe('a standalone webmail server', () => {
     const id = await stage.send({ to: [mia], subject: 'The contract', body: 'Clause seven is new.' });
     await gateway.arrival(mia);
     const visitor = visitorAt(server.url);
-    const password = passwordIn(await stage.noticeAbout(id));
+    const password = extractWebmailPassword(await stage.noticeAbout(id));
     assert.equal((await visitor.signIn(mia, password)).status, 303);
     const token = await visitor.token('/password');
     const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });

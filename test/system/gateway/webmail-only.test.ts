@@ -11,10 +11,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { stringify } from 'yaml';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { offerPairing } from '#node/partners/webmail/link/offer-pairing.ts';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { freePort } from '../../support/free-port.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
@@ -88,7 +88,7 @@ describe('webmail-only mode', async () => {
   });
 
   it('deletes a built-in server with its gateway, since it is paired with that gateway', () => {
-    const layout = layoutOf(join(folder, 'demo'));
+    const layout = dataLayout(join(folder, 'demo'));
     for (const path of [layout.keys, layout.webmail, dirname(layout.webmailOffer)])
       mkdirSync(path, { recursive: true });
     offerPairing(layout, openPairing(layout.webmail, Date.now), {
@@ -126,7 +126,7 @@ describe('webmail-only mode', async () => {
   });
 
   it('reports a hung server, and restarts one that has died', async () => {
-    const { pid } = lastHolder(data, 'webmail')!;
+    const { pid } = readLockHolder(data, 'webmail')!;
     process.kill(pid, 'SIGSTOP');
     const { output } = sealgate('status');
     process.kill(pid, 'SIGKILL');

@@ -9,15 +9,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
-import { pdfOf, pdfPartner, textOf } from '../../support/gateway/pdf-partner.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
+import { extractPdf, extractText, pdfPartner } from '../../support/gateway/pdf-partner.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
+  extractWebmailPassword,
   messagePath,
-  passwordIn,
   type Visitor,
   type WebmailStage,
   webmailStage,
@@ -87,17 +87,17 @@ describe('a message with HTML, images and files', () => {
     ].join('');
     const headers = 'MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=x\r\n';
     const id = await stage.send({ to: [mia], subject: 'The contract', headers, body });
-    password = passwordIn(await stage.noticeAbout(id));
+    password = extractWebmailPassword(await stage.noticeAbout(id));
   });
 
   it('is announced, opens with the password that its sender was given, and requires a password change first', async () => {
-    const told = await stage.gateway.arrival(mia);
-    assert.ok(!/contract|clause/i.test(told.text), told.text);
+    const notification = await stage.gateway.arrival(mia);
+    assert.ok(!/contract|clause/i.test(notification.text), notification.text);
     visitor = stage.visitor();
     assert.equal((await visitor.signIn(mia, 'not the password')).status, 403);
     const signedIn = await visitor.signIn(mia, password);
     assert.equal(signedIn.status, 303, await signedIn.text());
-    path = (await messagePath(visitor, linkIn(told))).slice(1);
+    path = (await messagePath(visitor, extractMessageLink(notification))).slice(1);
     assert.equal((await visitor.get(`/${path}`)).headers.get('location'), '../password');
     await choose(visitor);
     assert.ok((await get('/inbox')).includes('The contract'));
@@ -151,15 +151,15 @@ describe('a message with large files', () => {
     const id = '<large@example.org>';
     const { text } = await send(id, 40_000);
     assert.ok(text.length < 10_000, `${text.length}`);
-    const plain = unquoted(text);
+    const plain = decodeQuotedPrintable(text);
     assert.match(plain, /plans\.pdf.* \(2[.,]3 MB\)/);
     assert.ok(plain.includes('Here are the plans.') && plain.includes('<b>plans</b>'), plain);
     const visitor = stage.visitor();
     assert.equal((await visitor.signIn(lea, await stage.passwordFor(id))).status, 303);
     await choose(visitor);
-    const path = await messagePath(visitor, linkIn({ text }));
-    const letter = await (await visitor.get(path)).text();
-    assert.ok(letter.includes('plans.pdf'), letter);
+    const path = await messagePath(visitor, extractMessageLink({ text }));
+    const messagePage = await (await visitor.get(path)).text();
+    assert.ok(messagePage.includes('plans.pdf'), messagePage);
     const file = await (await visitor.get(`${path}/files/0`)).text();
     assert.equal(file.length, 40_000 * 57);
   });
@@ -168,19 +168,19 @@ describe('a message with large files', () => {
     const id = '<both@example.org>';
     const mail = withFile(id, 40_000);
     const reply = await submit(stage.gateway.insidePort, { from: alice, to: [lea, tom], mail });
-    const isIt = (one: { text: string }): boolean => one.text.includes(`Message-ID: ${id}`);
+    const isIt = (message: { text: string }): boolean => message.text.includes(`Message-ID: ${id}`);
     const forLea = await stage.gateway.arrival(lea, isIt);
     const notice = await stage.noticeAbout(id);
-    const [, pdfPassword = ''] = /encrypted PDF file\. Password: (\d+)/.exec(textOf(notice)) ?? [];
+    const [, pdfPassword = ''] = /encrypted PDF file\. Password: (\d+)/.exec(extractText(notice)) ?? [];
     const reader = pdfPartner();
-    const shown = reader.text(pdfOf(await stage.gateway.arrival(tom, isIt)), pdfPassword);
+    const shown = reader.text(extractPdf(await stage.gateway.arrival(tom, isIt)), pdfPassword);
     reader.remove();
     const itemIn = (text: string): string =>
       /org\/[mp]\/(\w{20})/.exec(text.replace(/=?\r?\n/g, ''))?.[1] ?? '';
     assert.ok(itemIn(shown) !== '' && itemIn(forLea.text) !== '', shown);
     assert.notEqual(itemIn(shown), itemIn(forLea.text));
     const [spoolId = ''] = /[\w-]+\.\d+\.[0-9A-Z]{26}/.exec(reply) ?? assert.fail(reply);
-    const ways = async (): Promise<string[][]> => {
+    const deliveries = async (): Promise<string[][]> => {
       const { mail: traced } = await stage.gateway.admin.query<{ mail: MailTrace | null }>('mails.get', {
         spoolId,
       });
@@ -189,11 +189,11 @@ describe('a message with large files', () => {
       );
     };
     await until(
-      async () => (await ways()).length > 0,
+      async () => (await deliveries()).length > 0,
       60_000,
       () => stage.gateway.output(),
     );
-    assert.deepEqual(await ways(), [
+    assert.deepEqual(await deliveries(), [
       ['clear', 'webmail'],
       ['pdf', 'webmail'],
     ]);

@@ -10,7 +10,7 @@ import { SMTPServer } from 'smtp-server';
 import { testBrowser } from '../../support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '../../support/e2e/look.ts';
 import { freePort } from '../../support/free-port.ts';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type WebmailServer, webmailServer } from '../../support/gateway/webmail-server.ts';
@@ -22,7 +22,7 @@ const GATEWAY = 'MAILER-DAEMON@gateway.example.org';
 const WAIT_MS = 60_000;
 const DAY_MS = 86_400_000;
 
-const textOf = ({ text }: CapturedMail): string => unquoted(text);
+const textOf = ({ text }: CapturedMail): string => decodeQuotedPrintable(text);
 const pageIn = (mail: CapturedMail): string =>
   /https:\/\/mail\.example\.org(\/recall\/[\w-]+)/.exec(textOf(mail))?.[1] ?? assert.fail(mail.text);
 
@@ -46,7 +46,7 @@ describe('a sender', () => {
     await until(says, WAIT_MS, () => `${text} ${page} ${stage.gateway.output()}`);
     return page;
   }
-  const told = (to: string, ...texts: string[]): Promise<CapturedMail> =>
+  const waitForNotice = (to: string, ...texts: string[]): Promise<CapturedMail> =>
     stage.gateway.arrival(to, (mail) => texts.every((text) => textOf(mail).includes(text)));
   const write = (from: string, to: string, fields: string, body: string) =>
     submit(stage.gateway.insidePort, { from, to: [to], mail: `To: ${to}\r\n${fields}\r\n\r\n${body}\r\n` });
@@ -78,7 +78,7 @@ describe('a sender', () => {
     second = await webmailServer();
     await second.start();
     await until(() => second.output().includes('SGW1.'), WAIT_MS, second.output);
-    await admin.change('webmail.addServer', {
+    await admin.mutate('webmail.addServer', {
       name: 'second',
       token: /SGW1\.\S+/.exec(second.output())?.[0],
     });
@@ -119,16 +119,16 @@ describe('a sender', () => {
     } finally {
       await browser.dispose();
     }
-    await told(alice, 'Subject: Recalled: The wrong file', `${mia} had not read it`);
+    await waitForNotice(alice, 'Subject: Recalled: The wrong file', `${mia} had not read it`);
     assert.match(await shown(client, message), /The sender has recalled this message.*other messages/s);
     assert.equal((await shown(stage.visitor(), path)).match(/Not read yet/g)?.length, 6);
     const mailto = new URL(/mailto:MAILER-DAEMON\S+/.exec(textOf(notice))?.[0] ?? assert.fail(notice.text));
     const subject = `Subject: ${mailto.searchParams.get('subject')}`;
     await write('bob@example.org', mailto.pathname, `From: bob@example.org\r\n${subject}`, '');
-    await told('bob@example.org', 'NOT recalled');
+    await waitForNotice('bob@example.org', 'NOT recalled');
     await write(alice, mailto.pathname, `From: ${alice}\r\n${subject}`, 'Kind regards');
     for (const address of others)
-      await told(alice, 'Subject: Recalled: The wrong file', `${address} had not`);
+      await waitForNotice(alice, 'Subject: Recalled: The wrong file', `${address} had not`);
     const forged = path.replace(/(?<=\/recall\/.{30})./, (char) => (char === 'A' ? 'B' : 'A'));
     assert.match(await shown(stage.visitor(), forged), /incomplete or invalid/);
   });
@@ -137,11 +137,11 @@ describe('a sender', () => {
     const { path, message } = await sendToMia('The contract');
     assert.match(await shown(client, message), /The secret text/);
     await stage.visitor().post(path, { do: 'recall' });
-    const tooLate = await told(alice, 'Subject: Not recalled: The contract');
+    const tooLate = await waitForNotice(alice, 'Subject: Not recalled: The contract');
     assert.match(await pageSays(pageIn(tooLate), /Read on/), /could not be recalled/);
     const id = /^Message-ID:\s+(\S+)/m.exec(tooLate.text)?.[1];
     await write(alice, GATEWAY, `From: ${alice}\r\nIn-Reply-To: ${id}`, 'Please withdraw access.');
-    await told(alice, 'Subject: Access withdrawn: The contract');
+    await waitForNotice(alice, 'Subject: Access withdrawn: The contract');
     assert.match(await shown(client, message), /The sender has withdrawn access/);
   });
 
@@ -156,13 +156,13 @@ describe('a sender', () => {
     assert.equal(daysIn(await shown(stage.visitor(), path)), 3);
     assert.doesNotMatch(await shown(client, message), /expires=/);
     await stage.visitor().post(path, { do: 'expire', days: '3650' });
-    await told(alice, 'Subject: Expiry set: The offer');
+    await waitForNotice(alice, 'Subject: Expiry set: The offer');
     assert.equal(daysIn(await shown(stage.visitor(), path)), 90);
     const copy = { spoolId, recipient: mia, reason: 'asked by phone' };
-    await stage.gateway.admin.change('webmail.setExpiry', { ...copy, days: 1 });
+    await stage.gateway.admin.mutate('webmail.setExpiry', { ...copy, days: 1 });
     assert.equal(daysIn(await pageSays(path, /Expires on/)), 1);
-    await stage.gateway.admin.change('webmail.withdraw', copy);
-    await told(alice, 'Subject: Access withdrawn: The offer');
+    await stage.gateway.admin.mutate('webmail.withdraw', copy);
+    await waitForNotice(alice, 'Subject: Access withdrawn: The offer');
     const trace = JSON.stringify(await stage.gateway.admin.query('mails.get', { spoolId }));
     assert.match(trace, /mailbox-expiry-set.*mailbox-withdrawn/);
   });
@@ -177,10 +177,10 @@ describe('a sender', () => {
         `Alice would like to recall the message, "${subject}".`,
       );
     await recall('The invoice');
-    await told(alice, 'Subject: Recalled: The invoice');
+    await waitForNotice(alice, 'Subject: Recalled: The invoice');
     assert.match(await shown(client, message), /The sender has recalled/);
     await recall('Never sent');
-    await told(alice, 'Never sent', 'NOT recalled');
+    await waitForNotice(alice, 'Never sent', 'NOT recalled');
     assert.doesNotMatch(await shown(client, '/inbox'), /Recall:/);
   });
 
@@ -188,11 +188,11 @@ describe('a sender', () => {
     const sue = 'sue@example.org';
     const fields = `From: ${alice}\r\nSender: ${sue}\r\nSubject: The deed\r\nMessage-ID: <deed@example.org>`;
     await write(sue, 'ann@mistyped.example', fields, 'Text');
-    const notice = await told(sue, 'The deed', 'Password: ');
-    await told(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
+    const notice = await waitForNotice(sue, 'The deed', 'Password: ');
+    await waitForNotice(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
     await pageSays(pageIn(notice), /Not read yet/);
     await stage.visitor().post(pageIn(notice), { do: 'recall' });
-    for (const to of [sue, alice]) await told(to, 'Subject: Recalled: The deed');
+    for (const to of [sue, alice]) await waitForNotice(to, 'Subject: Recalled: The deed');
   });
 
   it('recalls the online copy of a PDF, and is told that the PDF stays', async () => {
@@ -202,7 +202,7 @@ describe('a sender', () => {
     await pageSays('/inbox', /The plan/, client);
     await pageSays(path, /Available in the browser/);
     await stage.visitor().post(path, { do: 'recall' });
-    await told(alice, 'Subject: Only the online copy was recalled: The plan', 'The PDF file stays');
+    await waitForNotice(alice, 'Subject: Only the online copy was recalled: The plan', 'The PDF file stays');
     assert.doesNotMatch(await shown(client, '/inbox'), /The plan/);
   });
 
@@ -211,10 +211,10 @@ describe('a sender', () => {
     await stage.setPolicy({ selfRegistration: true });
     const path = pageIn(await stage.noticeAbout(await stage.send({ to: [noah], subject: 'The will' })));
     const mistyped = await stage.send({ to: ['eve@mistyped.example'], subject: 'The codicil' });
-    await told(alice, 'Subject: Message not delivered: The codicil', `In-Reply-To: ${mistyped}`);
+    await waitForNotice(alice, 'Subject: Message not delivered: The codicil', `In-Reply-To: ${mistyped}`);
     await pageSays(path, /Not delivered yet/);
     await stage.visitor().post(path, { do: 'recall' });
-    await told(alice, 'Subject: Recalled: The will', 'will not be delivered');
+    await waitForNotice(alice, 'Subject: Recalled: The will', 'will not be delivered');
     await stage.setPolicy({}); // Releases the message.
     const status = async () =>
       JSON.stringify(await stage.gateway.admin.query('mails.list', { search: noah }));
@@ -229,6 +229,6 @@ describe('a sender', () => {
     assert.match(await shown(stage.visitor(), path), /Requested, but not confirmed yet/);
     assert.ok(!stage.gateway.delivered.some((mail) => textOf(mail).includes('Recalled: The draft')));
     await second.start();
-    await told(alice, 'Subject: Recalled: The draft');
+    await waitForNotice(alice, 'Subject: Recalled: The draft');
   });
 });

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { type CapturedMail, decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
   type Visitor,
   type WebmailStage,
   webmailStage,
@@ -34,7 +34,8 @@ const RULES: Readonly<Record<string, SignInMethod[]>> = {
   texted: ['sms'],
 };
 
-const codeIn = ({ text }: CapturedMail): string => CODE.exec(unquoted(text))?.[0] ?? assert.fail(text);
+const codeIn = ({ text }: CapturedMail): string =>
+  CODE.exec(decodeQuotedPrintable(text))?.[0] ?? assert.fail(text);
 
 describe('signing in to webmail', () => {
   let stage: WebmailStage;
@@ -49,7 +50,7 @@ describe('signing in to webmail', () => {
     provider = await startSmsProvider();
     stage = await webmailStage({ fetch: { allowPrivate: ['127.0.0.1/32'] } });
     const settings = { provider: { kind: 'http', url: `${provider.url}?to={number}&text={text}` } };
-    await stage.gateway.admin.change('sms.set', { settings, reason: 'test' });
+    await stage.gateway.admin.mutate('sms.set', { settings, reason: 'test' });
     await stage.setWebmailPolicy({ shortPasswords: true });
     await stage.publish(
       Object.entries(RULES).map(([name, signIn]) => ({
@@ -64,13 +65,16 @@ describe('signing in to webmail', () => {
   /** The next email to this address that matches. */
   function nextMail(to: string, pattern: RegExp): Promise<CapturedMail> {
     const earlier = new Set(stage.gateway.delivered);
-    return stage.gateway.arrival(to, (mail) => !earlier.has(mail) && pattern.test(unquoted(mail.text)));
+    return stage.gateway.arrival(
+      to,
+      (mail) => !earlier.has(mail) && pattern.test(decodeQuotedPrintable(mail.text)),
+    );
   }
 
   async function send(to: string, rule: string): Promise<{ id: string; link: string }> {
     const notification = nextMail(to, /has sent you a secure message/);
     const id = await stage.send({ to: [to], subject: `Contract ${rule}`, body: `Clause ${rule}.` });
-    return { id, link: linkIn(await notification) };
+    return { id, link: extractMessageLink(await notification) };
   }
 
   /** Follows redirects, and returns the page. */
@@ -122,7 +126,7 @@ describe('signing in to webmail', () => {
     shortPassword = await stage.passwordFor(id);
     secrets.push(shortPassword);
     assert.match(shortPassword, /^\d{10}$/);
-    assert.doesNotMatch(unquoted((await stage.noticeAbout(id)).text), /old one no longer works/);
+    assert.doesNotMatch(decodeQuotedPrintable((await stage.noticeAbout(id)).text), /old one no longer works/);
     links.either = (await send(mia, 'either')).link;
     const isSignedOut = async () => (await byEmail.get('/inbox')).status === 401;
     await until(isSignedOut, WAIT_MS, stage.gateway.output);
@@ -196,7 +200,7 @@ describe('signing in to webmail', () => {
   });
 
   it('opens a message that needs an SMS with nothing else, and says if the SMS was not sent', async () => {
-    await stage.gateway.admin.change('sms.setNumber', { address: leo, number: NUMBER, reason: 'test' });
+    await stage.gateway.admin.mutate('sms.setNumber', { address: leo, number: NUMBER, reason: 'test' });
     const [texted, mailed] = [(await send(leo, 'texted')).link, (await send(leo, 'mailed')).link];
     const history = await stage.gateway.admin.query<{ kind: string }[]>('webmail.history', { address: leo });
     assert.ok(history.some(({ kind }) => kind === 'PhoneNumberSet'));
@@ -258,13 +262,14 @@ describe('signing in to webmail', () => {
     const ask = async (address: string) =>
       (await (await visitor.post('/forgot', { address })).text()).replaceAll(address, '');
     assert.equal(await ask(mia), await ask('nobody@client.example'));
-    const [, path = ''] = /mail\.example\.org(\/reset\/[\w-]+)/.exec(unquoted((await request).text)) ?? [];
+    const [, path = ''] =
+      /mail\.example\.org(\/reset\/[\w-]+)/.exec(decodeQuotedPrintable((await request).text)) ?? [];
     assert.match(await open(visitor, path), /has been requested for mia@client\.example/);
     assert.match(await open(visitor, `${path.slice(0, -5)}AAAAA`), /has expired or is incomplete/);
     assert.equal((await stage.visitor().signIn(mia, CHOSEN)).status, 303, 'opening the page changes nothing');
     const issued = nextMail(alice, /New password for/);
     const done = await (await visitor.post(path, { confirm: 'yes' })).text();
-    const [password = ''] = /\b\d{5} \d{5}\b/.exec(unquoted((await issued).text)) ?? [];
+    const [password = ''] = /\b\d{5} \d{5}\b/.exec(decodeQuotedPrintable((await issued).text)) ?? [];
     assert.ok(password !== '' && !done.includes(password.slice(0, 5)), done);
     const signIn = async () =>
       (await stage.visitor().signIn(mia, password)).headers.get('location') === './second';
@@ -279,7 +284,7 @@ describe('signing in to webmail', () => {
 
   it('leaves no address, name, link or short secret on the disk of the webmail server', () => {
     const tokens = Object.values(links).map((link) => link.slice('/m/'.length));
-    const { webmail } = layoutOf(join(stage.gateway.folder, 'data'));
+    const { webmail } = dataLayout(join(stage.gateway.folder, 'data'));
     assert.deepEqual(
       tracesInFolder(webmail, [
         mia,

@@ -17,7 +17,7 @@ import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import { killAll } from '../../support/cluster/kill-gateway.ts';
 import { childrenOf } from '../../support/fault/process-tree.ts';
 import { freePort } from '../../support/free-port.ts';
-import { unquoted } from '../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { alice, type PdfStage, pdfStage } from '../../support/gateway/pdf-stage.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
@@ -93,8 +93,8 @@ describe('two webmail servers of a gateway', () => {
   const add = async (name: string): Promise<Machine> => {
     const made = await machine();
     machines.push(made);
-    await gateway.admin.change('webmail.addServer', { name, token: made.token });
-    await soon(() => state().servers.some((one) => one.name === name && one.problem === null));
+    await gateway.admin.mutate('webmail.addServer', { name, token: made.token });
+    await soon(() => state().servers.some((server) => server.name === name && server.problem === null));
     return made;
   };
   /** Her inbox on that server; empty while she cannot sign in. */
@@ -114,33 +114,33 @@ describe('two webmail servers of a gateway', () => {
       { name: 'partners', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
     ] as never);
     const policy = webmailPolicySchema.parse({ url: 'https://mail.example.org/' });
-    await gateway.admin.change('webmail.setPolicy', { policy, reason: 'test' });
+    await gateway.admin.mutate('webmail.setPolicy', { policy, reason: 'test' });
   });
   after(async () => {
     await gateway?.remove();
-    await Promise.all(machines.map((one) => one.remove()));
+    await Promise.all(machines.map((machine) => machine.remove()));
   });
 
   it('lose no message or password when one is down or destroyed', async () => {
-    const one = await add('one');
-    const two = await add('two');
+    const first = await add('one');
+    const second = await add('two');
     const id = await stage.send({ to: [mia], subject: 'The contract' });
-    const notice = unquoted((await stage.noticeAbout(id)).text);
+    const notice = decodeQuotedPrintable((await stage.noticeAbout(id)).text);
     const password = /Password: (\d+)/.exec(notice)?.[1] ?? assert.fail(notice);
-    const visitor = visitorAt(one.url);
+    const visitor = visitorAt(first.url);
     await soon(async () => (await visitor.signIn(mia, password)).status === 303);
     const token = await visitor.token('/password');
     await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
-    await soon(async () => (await inbox(two)).includes('The contract'));
+    await soon(async () => (await inbox(second)).includes('The contract'));
 
-    await one.stop();
+    await first.stop();
     await stage.send({ to: [mia], subject: 'The invoice' });
-    await soon(async () => (await inbox(two)).includes('The invoice'));
-    await one.start();
-    await soon(async () => (await inbox(one)).includes('The invoice'));
+    await soon(async () => (await inbox(second)).includes('The invoice'));
+    await first.start();
+    await soon(async () => (await inbox(first)).includes('The invoice'));
 
-    await one.remove();
-    await gateway.admin.change('webmail.removeServer', { name: 'one', reason: 'burnt' });
+    await first.remove();
+    await gateway.admin.mutate('webmail.removeServer', { name: 'one', reason: 'burnt' });
     const three = await add('three');
     await soon(async () => {
       const page = await inbox(three);
@@ -159,7 +159,7 @@ describe('two webmail servers of a gateway', () => {
     const posts = (end: string): string[] =>
       readdirSync(folder).filter((name) => name.startsWith('a.') && name.endsWith(end));
     const signal = (name: string, what: NodeJS.Signals): void => {
-      const found = childrenOf(gateway.process().pid as number).find((one) => one.name === name);
+      const found = childrenOf(gateway.process().pid as number).find((child) => child.name === name);
       process.kill(found?.pid ?? assert.fail(name), what);
     };
     const arrived = (subject: string): number =>
@@ -185,7 +185,8 @@ describe('two webmail servers of a gateway', () => {
     renameSync(aside, join(folder, fetched)); // Simulates a crash before the gateway could mark the first reply.
     await gateway.start();
     const isDone = (): boolean =>
-      posts('.sgf').length === 0 && [spoolReady, queueReady].every((one) => readdirSync(one).length === 0);
+      posts('.sgf').length === 0 &&
+      [spoolReady, queueReady].every((folder) => readdirSync(folder).length === 0);
     await soon(() => arrived('Marked') > 0 && isDone());
     assert.deepEqual([arrived('Fetched'), arrived('Marked')], [1, 1]);
   });

@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
@@ -16,7 +16,7 @@ import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { until } from '../../support/gateway/until.ts';
 import {
   alice,
-  linkIn,
+  extractMessageLink,
   messagePath,
   type Visitor,
   type WebmailStage,
@@ -31,7 +31,7 @@ const WAIT_MS = 60_000;
 describe('writing in webmail', () => {
   let stage: WebmailStage;
   let visitor: Visitor;
-  let letter = '';
+  let messageName = '';
 
   before(async () => {
     stage = await webmailStage();
@@ -56,12 +56,12 @@ describe('writing in webmail', () => {
       body: 'Clause seven is new.',
       headers,
     });
-    const told = await stage.gateway.arrival(mia);
+    const notification = await stage.gateway.arrival(mia);
     visitor = stage.visitor();
     await visitor.signIn(mia, await stage.passwordFor(id));
     const token = await visitor.token('/password');
     await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
-    letter = (await messagePath(visitor, linkIn(told))).slice('/letters/'.length);
+    messageName = (await messagePath(visitor, extractMessageLink(notification))).slice('/letters/'.length);
   });
   after(() => stage.gateway.remove());
 
@@ -84,7 +84,7 @@ describe('writing in webmail', () => {
 
   it('delivers a reply with photos as an ordinary message from her, marked as having arrived protected', async () => {
     const photos = { 'Foto 1.jpg': Buffer.alloc(700_000, 1), 'Foto 2.jpg': Buffer.alloc(300_000, 2) };
-    const place = (await visitor.get(`/letters/${letter}/answer`)).headers.get('location') ?? '';
+    const place = (await visitor.get(`/letters/${messageName}/answer`)).headers.get('location') ?? '';
     const { form, action } = await write(place.replace('../..', ''), { message: 'I agree.' }, photos);
     const sent = await visitor.post(action, form);
     assert.equal(sent.status, 303, await sent.text());
@@ -95,10 +95,10 @@ describe('writing in webmail', () => {
     assert.match(text, /^In-Reply-To: <letter-/m);
     assert.match(text, /^Message-ID: <\w{26}@example\.org>/m, 'whichever gateway takes it');
     assert.match(text, /^X-Sealgate-Status: [^;]*;[^;]*;\s+status=from-webmail;/m);
-    const octets = octetsOf(Buffer.from(text, 'latin1'));
+    const octets = toOctets(Buffer.from(text, 'latin1'));
     const parsed = parseMime(octets);
     assert.ok(parsed.kind === 'continue');
-    const files = attachmentsOf(parsed.mail).map(
+    const files = listAttachments(parsed.mail).map(
       ({ name, entity }) => [name, Buffer.concat([...decodedBody(octets, entity)])] as const,
     );
     assert.deepEqual(Object.fromEntries(files), photos);
@@ -112,7 +112,10 @@ describe('writing in webmail', () => {
   });
 
   it('replies to all recipients in the organisation on request, and to nobody else', async () => {
-    const all = await write(`/write?kind=all&about=${letter}`, { subject: 'To both', message: 'Hello.' });
+    const all = await write(`/write?kind=all&about=${messageName}`, {
+      subject: 'To both',
+      message: 'Hello.',
+    });
     assert.deepEqual([all.form.getAll('to'), all.form.getAll('cc')], [[alice], ['bob@example.org']]);
     assert.equal((await visitor.post(all.action, all.form)).status, 303);
     assert.match((await arrived('To both')).text, /^Cc: <bob@example\.org>/m);
@@ -133,12 +136,12 @@ describe('writing in webmail', () => {
     const kept = await keep(first.form);
     assert.equal(kept.isApart, false);
     assert.match(await (await visitor.get('/drafts')).text(), /Draft/);
-    const [one, two] = await Promise.all(
+    const [windowA, windowB] = await Promise.all(
       ['One window.', 'Another window.'].map((message) => write(`/write?draft=${kept.name}`, { message })),
     );
-    assert.match(one?.page ?? '', /Half a thought/);
-    assert.equal((await keep(one?.form ?? assert.fail())).isApart, false);
-    const apart = await keep(two?.form ?? assert.fail());
+    assert.match(windowA?.page ?? '', /Half a thought/);
+    assert.equal((await keep(windowA?.form ?? assert.fail())).isApart, false);
+    const apart = await keep(windowB?.form ?? assert.fail());
     assert.ok(apart.isApart && apart.name !== kept.name);
 
     const plain = await write('/write', { to: alice, subject: 'Plain', message: 'Without a script.' });
@@ -166,7 +169,7 @@ describe('writing in webmail', () => {
 
   it('refuses a message beyond her hourly limit, and returns its text', async () => {
     async function sendUntil(messagesPerHour: number, status: number): Promise<string> {
-      await stage.gateway.admin.change('contact.setSettings', { settings: { messagesPerHour } });
+      await stage.gateway.admin.mutate('contact.setSettings', { settings: { messagesPerHour } });
       let page = '';
       const hasStatus = async (): Promise<boolean> => {
         const { form, action } = await write('/write', { to: alice, subject: 'Many', message: 'One more.' });
@@ -198,10 +201,10 @@ describe('writing in webmail', () => {
       assert.match(await refused.text(), /private key/);
       const taken = await upload('mia.cer', partner.certificate);
       assert.equal(taken.status, 200, await taken.text());
-      const told = await stage.gateway.arrival(mia, ({ text }) =>
+      const notification = await stage.gateway.arrival(mia, ({ text }) =>
         text.includes('certificate or key was added'),
       );
-      assert.equal(told.sender, alice);
+      assert.equal(notification.sender, alice);
       const isTrusted = async (): Promise<boolean> => {
         await stage.send({ to: [mia], subject: 'Now yours' });
         return stage.gateway.delivered.some((mail) => /enveloped-data/.test(mail.text));

@@ -11,10 +11,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { SMTPServer } from 'smtp-server';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { shareCache } from '../../support/gateway/run-gateway.ts';
 import { until } from '../../support/gateway/until.ts';
 import { PROGRAM } from '../../support/program.ts';
@@ -33,7 +33,7 @@ await run('tar', ['-xzf', join(FIXTURES, `${name}.tar.gz`), '-C', folder]);
 const configs = readdirSync(folder)
   .map((gateway) => join(folder, gateway, 'sealgate.yaml'))
   .filter((config) => existsSync(config));
-const clients = configs.map((config) => adminClient(layoutOf(join(config, '../data'))));
+const clients = configs.map((config) => createAdminClient(dataLayout(join(config, '../data'))));
 const admin = clients[0]!;
 const sealgate = (...words: string[]) => run(process.execPath, [PROGRAM, ...words]);
 
@@ -71,7 +71,7 @@ async function texts(procedure: string, of: (row: Row) => string, input?: object
   return ('rows' in answer ? answer.rows : answer).map(of).sort();
 }
 
-async function held(): Promise<Row> {
+async function readStoredState(): Promise<Row> {
   const all = { search: '', pageRows: 200 };
   const { published, draft } = await admin.query<{
     published: { source: string; book: { rules: Row[] } };
@@ -199,7 +199,8 @@ async function opens(): Promise<void> {
       () => `not ready: ${output}`,
     );
   }
-  for (const [what, value] of Object.entries(await held())) assert.deepEqual(value, expected[what], what);
+  for (const [what, value] of Object.entries(await readStoredState()))
+    assert.deepEqual(value, expected[what], what);
   await arrivals((row) => row.endsWith(` ${expected.waiting}`), 1);
   const waiting = await ofAll('queue.held');
   const quarantined = waiting.map((h) => `${h.sender} ${h.recipients} ${h.reason}`).sort();
@@ -229,10 +230,10 @@ async function opens(): Promise<void> {
   }
   for (const { sender, partner, password } of expected.pdfPasswords) {
     const request = { sender, recipient: partner, number: 1, reason: 'test' };
-    assert.equal((await admin.change<Row>('pdf.show', request)).password, password);
+    assert.equal((await admin.mutate<Row>('pdf.show', request)).password, password);
   }
   for (const [spoolId, recipients] of Object.entries(expected.replay ?? {})) {
-    const replay = await admin.change<{ recipients: { recipient: string; differences: unknown[] }[] }>(
+    const replay = await admin.mutate<{ recipients: { recipient: string; differences: unknown[] }[] }>(
       'decisions.replay',
       { spoolId },
     );
@@ -247,8 +248,8 @@ async function opens(): Promise<void> {
     JSON.stringify(alarms),
   );
   const { version } = await admin.query<Row>('policy.state');
-  await admin.change('policy.publish', { version, reason: 'test' });
-  await admin.change('people.addDomain', { domain: 'later.example.org', reason: 'test' });
+  await admin.mutate('policy.publish', { version, reason: 'test' });
+  await admin.mutate('people.addDomain', { domain: 'later.example.org', reason: 'test' });
   await (hasFormat4 ? keepsLogFormat() : raisesLogFormat());
 }
 

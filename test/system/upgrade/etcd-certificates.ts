@@ -8,8 +8,8 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { vaultKey } from '#consensus/level-keys.ts';
-import { sideValue } from '#consensus/side-entry.ts';
-import { authorityOf } from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { decodeSideEntry } from '#consensus/side-entry.ts';
+import { issuingAuthorityName } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   authorityFile,
   certificateFile,
@@ -19,7 +19,7 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { clusterKeyName } from '#node/pki/keys/process/cluster-key.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 
 const DAYS = '36500';
 const SAME_EXTENSIONS = ['-copy_extensions', 'copy'];
@@ -31,7 +31,7 @@ const x509 = (words: readonly string[], input = ''): string =>
 
 /** `configs`: the settings files of the gateways, which are not running yet. */
 export async function extendEtcdCertificates(configs: readonly string[], scratch: string): Promise<void> {
-  const layouts = configs.map((config) => layoutOf(join(config, '../data')));
+  const layouts = configs.map((config) => dataLayout(join(config, '../data')));
   await writeAuthorityKeys(layouts[0]!, scratch);
   const keyOf = (name: string): string => join(scratch, `${name}.key`);
   const caOf = (name: string): string => join(scratch, `${name}.crt`);
@@ -41,7 +41,7 @@ export async function extendEtcdCertificates(configs: readonly string[], scratch
   }
   for (const { cluster } of layouts)
     for (const name of CERTIFICATES) {
-      const [file, issuer] = [certificateFile(cluster, name), authorityOf(name)];
+      const [file, issuer] = [certificateFile(cluster, name), issuingAuthorityName(name)];
       if (!existsSync(file)) continue; // Only voters have all of them.
       const request = x509(['-x509toreq', '-in', file, '-key', keyFile(cluster, name), ...SAME_EXTENSIONS]);
       const signer = ['-CA', authorityFile(cluster, issuer), '-CAkey', keyOf(issuer)];
@@ -67,7 +67,7 @@ async function writeAuthorityKeys(layout: Layout, scratch: string): Promise<void
   const get = async (name: string): Promise<Buffer> => {
     const stored = await db.get(vaultKey(name));
     assert.ok(stored, `${name} is not in the vault`);
-    return sideValue(vaultKey(name), stored);
+    return decodeSideEntry(vaultKey(name), stored);
   };
   try {
     const { node } = readClusterFile(layout)!;

@@ -21,9 +21,9 @@ if (existsSync(target)) throw new Error(`${target} was written by that release; 
 const gateway = await runGateway();
 const partner = opensslPartner('bob@partner.example', 3650);
 try {
-  await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'fixture' });
+  await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'fixture' });
   const base64 = partner.certificate.toString('base64');
-  await gateway.admin.change('certificates.import', {
+  await gateway.admin.mutate('certificates.import', {
     fileName: 'bob.pem',
     base64,
     password: '',

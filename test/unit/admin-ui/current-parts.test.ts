@@ -1,7 +1,7 @@
 /** Actions on messages whose state has changed since they were listed. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { appliesToQueued, withSameRule } from '../../../admin-ui/src/pages/messages/current-parts.ts';
+import { appliesToQueued, filterUnchangedRule } from '../../../admin-ui/src/pages/messages/current-parts.ts';
 
 it('does not retry a part that is on hold', () => {
   const actionsFor = (nextAttemptMs: number | null) =>
@@ -13,5 +13,5 @@ it('does not retry a part that is on hold', () => {
 it('does not release a message that another rule has quarantined since', async () => {
   const seen = ['same', 'changed', 'gone'].map((holdId) => ({ holdId, rule: 'Large attachments' }));
   const current = [seen[0]!, { holdId: 'changed', rule: 'Patient data' }];
-  assert.deepEqual(await withSameRule(seen, async () => current), [seen[0], seen[2]]);
+  assert.deepEqual(await filterUnchangedRule(seen, async () => current), [seen[0], seen[2]]);
 });

@@ -75,8 +75,8 @@ describe('a list that is too long for one file', () => {
       const n = Number(next);
       return { rows: [n], next: n < 4 ? String(n + 1) : null, gaps: n < 2 ? ['gw-2 is silent'] : [] };
     };
-    const { rest, ...first } = await fetchByCursor(ask, 3);
+    const { fetchRest, ...first } = await fetchByCursor(ask, 3);
     assert.deepEqual(first, { rows: [0, 1, 2], gaps: ['gw-2 is silent'] });
-    assert.deepEqual(await rest?.(), { rows: [3, 4], gaps: [] });
+    assert.deepEqual(await fetchRest?.(), { rows: [3, 4], gaps: [] });
   });
 });

@@ -1,10 +1,10 @@
 /** The scale of the charts. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { scaleOf } from '../../../admin-ui/src/components/plot-scale.ts';
+import { computeTicks } from '../../../admin-ui/src/components/plot-scale.ts';
 
 it('has round whole numbers that reach the tallest column', () => {
-  assert.deepEqual([1, 4, 5, 21, 100, 1234].map(scaleOf), [
+  assert.deepEqual([1, 4, 5, 21, 100, 1234].map(computeTicks), [
     [1, 0],
     [4, 3, 2, 1, 0],
     [6, 4, 2, 0],

@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rule.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
-import { positionOf, shadows } from '../../../admin-ui/src/pages/mail-flow/connection-rules/rule-order.ts';
+import {
+  findInsertPosition,
+  shadows,
+} from '../../../admin-ui/src/pages/mail-flow/connection-rules/rule-order.ts';
 
 // Imported by URL, because the module's types need the DOM library.
 const { positionFor, RULE_TEMPLATES } = await import(
@@ -39,12 +42,12 @@ it('keeps a connection rule for one client ahead of a new rule for its network',
     ['192.0.2.17', '192.0.2.0/24', '192.0.3.0/24'],
     ['2001:db8::17', '2001:DB8:0::/48', '2001:db8:1::/48'],
   ] as const) {
-    const [one, all] = [{ peers: [client] }, { peers: [network] }];
-    assert.equal(positionOf(all, [one, {}]), 1);
-    assert.equal(positionOf(one, [all, {}]), 0);
-    assert.equal(positionOf({ peers: [other] }, [one, {}]), 0);
-    assert.deepEqual([shadows(all, one), shadows(one, all)], [true, false]);
+    const [single, all] = [{ peers: [client] }, { peers: [network] }];
+    assert.equal(findInsertPosition(all, [single, {}]), 1);
+    assert.equal(findInsertPosition(single, [all, {}]), 0);
+    assert.equal(findInsertPosition({ peers: [other] }, [single, {}]), 0);
+    assert.deepEqual([shadows(all, single), shadows(single, all)], [true, false]);
   }
   assert.ok(!shadows({ peers: ['0.0.0.0/0'] }, { peers: ['::1'] }));
-  assert.equal(positionOf({ listeners: ['outside'] }, [{ peers: ['192.0.2.17'] }, {}]), 1);
+  assert.equal(findInsertPosition({ listeners: ['outside'] }, [{ peers: ['192.0.2.17'] }, {}]), 1);
 });

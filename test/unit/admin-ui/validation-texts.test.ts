@@ -6,9 +6,9 @@ import { createInstance } from 'i18next';
 import { z } from 'zod';
 import { readRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
-import { invalidField } from '#node/admin/server/api/invalid-field.ts';
+import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 import { line, reason } from '#node/admin/server/api/trpc.ts';
-import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
+import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { problemText } from '../../../admin-ui/src/api/reasons.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
 
@@ -52,14 +52,14 @@ it('translates errors and warnings about a rule set', () => {
 it('translates the errors of a field', async () => {
   const { invalidText } = await import(pathToFileURL('admin-ui/src/api/invalid-text.ts').href);
   const textFor = (schema: z.ZodType, value: unknown): string =>
-    invalidText(invalidField(schema.safeParse(value).error!.issues[0]!), t);
+    invalidText(toInvalidField(schema.safeParse(value).error!.issues[0]!), t);
   assert.equal(textFor(reason, 'a'), 'Geben Sie einen Grund mit mindestens 3 Zeichen ein.');
   assert.equal(textFor(line(9), 'a\nb'), 'Zeilenumbrüche und Steuerzeichen sind nicht erlaubt.');
   assert.equal(textFor(z.number().max(65_535), 70_000), 'Der Höchstwert ist 65535.');
   assert.equal(textFor(z.number().positive(), 0), 'Der Wert muss größer als 0 sein.');
   assert.equal(textFor(z.int(), 1.5), 'Geben Sie eine ganze Zahl ein.');
   assert.equal(textFor(z.array(z.string()).min(1), []), 'Mindestens 1 Eintrag ist erforderlich.');
-  assert.equal(textFor(trustedAuthorities, 'a'), 'CA-Zertifikate im PEM-Format');
+  assert.equal(textFor(trustedCasInput, 'a'), 'CA-Zertifikate im PEM-Format');
   assert.equal(textFor(textFileInput(2048), 'a'.repeat(2049)), 'die Datei ist größer als 2 KB');
   assert.equal(textFor(z.string().regex(/a/, 'a text with an a'), 'b'), 'a text with an a');
 });

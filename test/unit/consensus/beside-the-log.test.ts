@@ -5,16 +5,16 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
-import { encodeCanonical, hashOf, recordOf } from '#consensus/event-codec.ts';
+import { buildRecord, encodeCanonical, sha256Digest } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { eventKey, idKey } from '#consensus/level-keys.ts';
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
-import { signerOf } from '#consensus/signing.ts';
+import { createSigner } from '#consensus/signing.ts';
 import {
   all,
   draft,
-  handClock,
+  manualClock,
   openLog,
   removeFolder,
   scratchFolder,
@@ -38,7 +38,7 @@ async function checkpointsOf(log: LevelEventLog, wanted: number): Promise<Signed
 describe('signed checkpoints', () => {
   it('are created a minute after a change, and only after a change', async () => {
     const folder = await scratchFolder();
-    const clock = handClock();
+    const clock = manualClock();
     try {
       let log = await openLog(folder, { clock });
       clock.advance(600_000);
@@ -216,11 +216,11 @@ describe('a scrub', () => {
 
   it('reports an event that its node did not sign, although the chain and the head file are consistent', async () => {
     const { privateKey } = generateKeyPairSync('ed25519');
-    const mallory = signerOf(testSigner.node, privateKey);
+    const mallory = createSigner(testSigner.node, privateKey);
     const { reason, position } = await tamper(async (db, events) => {
       const canonical = encodeCanonical(events[16]!);
-      const hash = hashOf(canonical);
-      await db.put(eventKey(17n), recordOf(canonical, hash, mallory.sign(hash)));
+      const hash = sha256Digest(canonical);
+      await db.put(eventKey(17n), buildRecord(canonical, hash, mallory.sign(hash)));
     });
     assert.deepEqual([position, /not signed/.test(reason)], [17n, true]);
   });
@@ -230,8 +230,8 @@ describe('a scrub', () => {
     assert.equal(removed.position, 5n);
     const altered = await tamper(async (db, events) => {
       const canonical = encodeCanonical({ ...events[8]!, actor: 'operator/mallory' });
-      const hash = hashOf(canonical);
-      await db.put(eventKey(9n), recordOf(canonical, hash, testSigner.sign(hash)));
+      const hash = sha256Digest(canonical);
+      await db.put(eventKey(9n), buildRecord(canonical, hash, testSigner.sign(hash)));
     });
     assert.ok(altered.position === 9n || altered.position === 10n);
     const lost = await tamper((db, events) => db.del(idKey(events[20]!.id)));

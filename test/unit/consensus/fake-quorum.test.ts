@@ -4,17 +4,17 @@ import { describe, it } from 'node:test';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { FakeQuorum } from '../../support/consensus/fake-quorum.ts';
 import { keyValueQuorumContract } from '../../support/consensus/key-value-quorum-contract.ts';
-import { chanceOfFaults, type Fate, NO_FAULTS } from '../../support/consensus/quorum-faults.ts';
+import { type Fate, NO_FAULTS, randomFaults } from '../../support/consensus/quorum-faults.ts';
 
 keyValueQuorumContract('FakeQuorum', async () => {
   const quorum = new FakeQuorum();
-  const [one, two] = [quorum.client(), quorum.client()];
+  const [first, second] = [quorum.client(), quorum.client()];
   return {
-    one,
-    two,
+    one: first,
+    two: second,
     async dispose() {
-      one.close();
-      two.close();
+      first.close();
+      second.close();
     },
   };
 });
@@ -74,7 +74,7 @@ describe('the fake quorum', () => {
       [0, 1, 2],
     ] as const) {
       const quorum = new FakeQuorum();
-      const client = quorum.client(chanceOfFaults({ ...rates, watchLost, watchRepeated }, () => 0.5));
+      const client = quorum.client(randomFaults({ ...rates, watchLost, watchRepeated }, () => 0.5));
       let seen = 0;
       client.watch({ key: 'a' }, () => {
         seen += 1;

@@ -56,7 +56,7 @@ describe('a delayed head file', () => {
       await file.close();
       const octets = await readFile(path);
       assert.equal(await known(path), writes);
-      const slot = ([0, 1] as const).find((one) => slotOf(octets, one).equals(encodeState(at(writes))));
+      const slot = ([0, 1] as const).find((index) => slotOf(octets, index).equals(encodeState(at(writes))));
       assert.notEqual(slot, undefined);
       await spoil(path, slot!);
       assert.equal(await known(path), before, 'the state before is still there');
@@ -70,14 +70,17 @@ describe('a delayed head file', () => {
     const old = await readFile(join(log, 'head'));
     for (let n = 0; n < 5; n++) await writer.append([draft('thing/1')], { expect: 'any' });
     await writer.close();
-    for (const [headFileTrails, told] of [
+    for (const [deferHeadFileSync, expected] of [
       [true, 0],
       [false, 1],
     ] as const) {
       await writeFile(join(log, 'head'), old);
-      const store = await LevelStore.open({ folder: log, clusterId: CLUSTER, headFileTrails });
+      const store = await LevelStore.open({ folder: log, clusterId: CLUSTER, deferHeadFileSync });
       assert.equal(store.damage, null);
-      assert.equal(store.notices.filter((notice) => /writes older than the log/.test(notice)).length, told);
+      assert.equal(
+        store.notices.filter((notice) => /writes older than the log/.test(notice)).length,
+        expected,
+      );
       await store.close();
     }
   });

@@ -1,7 +1,7 @@
 /** Events survive a round trip through a record list, whatever they share with the previous one. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { encodeCanonical, hashOf, NO_HASH } from '#consensus/event-codec.ts';
+import { encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { decodeRecordList, encodeRecordList } from '#consensus/record-list.ts';
 import { draft } from '../../support/consensus/scratch-log.ts';
@@ -11,7 +11,7 @@ function eventOf(position: bigint, prev: Uint8Array, text: string): StoredEvent 
     ...draft('thing/1', { kind: text, actor: text, reason: text, payload: Uint8Array.of(0, 255) }),
     ...{ position, generation: 1, version: 1, node: text, prev: Uint8Array.from(prev) },
   };
-  return { ...placed, hash: hashOf(encodeCanonical(placed)), signature: new Uint8Array(64).fill(7) };
+  return { ...placed, hash: sha256Digest(encodeCanonical(placed)), signature: new Uint8Array(64).fill(7) };
 }
 
 describe('a list of records', () => {

@@ -4,24 +4,24 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { recordOfEvent } from '#consensus/event-codec.ts';
+import { encodeRecord } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { eventKey } from '#consensus/level-keys.ts';
-import { logFromCopy } from '#consensus/log-copy.ts';
+import { restoreLogFromCopy } from '#consensus/log-copy.ts';
 import { redactEvents } from '#consensus/redact-events.ts';
-import { piecesOf } from '#consensus/redaction-pieces.ts';
+import { diffToPieces } from '#consensus/redaction-pieces.ts';
 import { eventPuts } from '#consensus/store-change.ts';
 import {
   ANNA,
-  about,
   BRAM,
   erase,
+  eventAbout,
   filesContaining,
-  listOf,
+  listEvent,
   META,
-  redactIn,
-  replacing,
+  pseudonymise,
+  redactLog,
 } from '../../support/consensus/redactions.ts';
 import { all, draft, openLog, removeFolder, scratchFolder } from '../../support/consensus/scratch-log.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -40,7 +40,10 @@ describe('a redaction', () => {
   beforeEach(async () => {
     folder = await scratchFolder();
     log = await openLog(folder);
-    await log.append([about(ANNA), about(BRAM), listOf(ANNA, BRAM, ANNA), about(ANNA)], ANY);
+    await log.append(
+      [eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM, ANNA), eventAbout(ANNA)],
+      ANY,
+    );
     originals = await all(log.read(1n));
   });
   afterEach(async () => {
@@ -49,8 +52,8 @@ describe('a redaction', () => {
   });
 
   it('changes the content, keeps the chain, and does nothing when repeated', async () => {
-    const changes = replacing(originals, ANNA, GONE);
-    assert.equal(await redactIn(log, changes), 5n);
+    const changes = pseudonymise(originals, ANNA, GONE);
+    assert.equal(await redactLog(log, changes), 5n);
     const events = await all(log.read(1n, 4n));
     const proof = ({ hash, prev, signature, kind, atMs }: StoredEvent) => [hash, prev, signature, kind, atMs];
     assert.deepEqual(events.map(proof), originals.map(proof));
@@ -61,7 +64,7 @@ describe('a redaction', () => {
       [`person/${GONE}`, `partner/${GONE}`, `asked by ${GONE}`, 'redacted-1', 5n],
     );
     assert.equal(text(events[2]), JSON.stringify({ members: [GONE, BRAM, GONE] }));
-    assert.equal(await redactIn(log, changes), null);
+    assert.equal(await redactLog(log, changes), null);
     assert.equal(await problem(), undefined);
   });
 
@@ -71,35 +74,35 @@ describe('a redaction', () => {
       const again = log.append([originals[0]!], { expect: { stream: `person/${ANNA}`, version: 0 } });
       return Promise.all([redacting, again]).then(([result]) => result);
     };
-    await redactEvents({ log, append, permit() {} }, replacing(originals, ANNA, GONE), META);
+    await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, GONE), META);
     const positions = async (address: string) =>
       (await all(log.readStream(`person/${address}`))).map(({ position }) => position);
     assert.deepEqual([await positions(GONE), await positions(ANNA)], [[1n, 4n], [6n]]);
   });
 
   it('can be applied twice to one event, but never undoes another', async () => {
-    const outdated = replacing(originals, BRAM, 'erased-2@erased.invalid');
+    const outdated = pseudonymise(originals, BRAM, 'erased-2@erased.invalid');
     await erase(log, ANNA, GONE);
-    await assert.rejects(redactIn(log, outdated), { code: 'version-conflict' });
+    await assert.rejects(redactLog(log, outdated), { code: 'version-conflict' });
     await erase(log, BRAM, 'erased-2@erased.invalid');
-    assert.doesNotMatch((await all(log.read(1n))).map(recordOfEvent).join(), /quixberg|zuydveld/);
+    assert.doesNotMatch((await all(log.read(1n))).map(encodeRecord).join(), /quixberg|zuydveld/);
     assert.equal(await problem(), undefined);
   });
 
   it('renames a stream only whole, and to an unused name', async () => {
     await assert.rejects(erase(log, ANNA, BRAM), /not in use/);
-    const changes = replacing(originals, ANNA, GONE);
-    await assert.rejects(redactIn(log, changes.slice(0, 2)), { code: 'version-conflict' });
+    const changes = pseudonymise(originals, ANNA, GONE);
+    await assert.rejects(redactLog(log, changes.slice(0, 2)), { code: 'version-conflict' });
     for (const [intruder, isRecorded] of [
-      [about(ANNA), false],
-      [about(BRAM), true],
+      [eventAbout(ANNA), false],
+      [eventAbout(BRAM), true],
     ] as const) {
-      const current = replacing(await all(log.read(1n)), ANNA, GONE);
+      const current = pseudonymise(await all(log.read(1n)), ANNA, GONE);
       const append = async (...[batch, expect]: Parameters<Parameters<typeof redactEvents>[0]['append']>) => {
         await log.append([intruder], ANY);
         return log.append(batch, { expect });
       };
-      const redacting = redactEvents({ log, append, permit() {} }, current, META);
+      const redacting = redactEvents({ log, append, assertAllowed() {} }, current, META);
       await (isRecorded ? redacting : assert.rejects(redacting, { code: 'version-conflict' }));
       assert.equal(log.lastRedaction() > 0n, isRecorded);
     }
@@ -108,7 +111,7 @@ describe('a redaction', () => {
   it('moves a long stream in several events while it is read and scrubbed', async () => {
     for (let n = 0; n < 12; n++)
       await log.append(
-        Array.from({ length: 100 }, () => about(ANNA)),
+        Array.from({ length: 100 }, () => eventAbout(ANNA)),
         ANY,
       );
     let isDone = false;
@@ -167,7 +170,7 @@ describe('a redaction', () => {
     await interrupted.next();
     await erase(log, ANNA, GONE);
     await assert.rejects(all(interrupted), { code: 'version-conflict' });
-    const target = await logFromCopy(join(folder, 'restored'));
+    const target = await restoreLogFromCopy(join(folder, 'restored'));
     for await (const { octets } of log.copy()) {
       assert.ok(!Buffer.from(octets).includes('quixberg'));
       await target.add(Buffer.from(octets));
@@ -211,7 +214,7 @@ describe('a redaction', () => {
 });
 
 describe('the pieces of new content', () => {
-  const pieces = (before: string, after: string) => piecesOf(Buffer.from(before), Buffer.from(after));
+  const pieces = (before: string, after: string) => diffToPieces(Buffer.from(before), Buffer.from(after));
 
   it('repeat no word of the old content, even if it has moved', () => {
     const found = pieces(

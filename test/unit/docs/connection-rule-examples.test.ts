@@ -7,7 +7,7 @@ import { connectionPolicyDecider } from '#domain/mail/connection-rules/connectio
 import { OPTIONAL_FEATURES, RULE_KEYS } from '#domain/mail/connection-rules/connection-rule.ts';
 import {
   type ConnectionQuery,
-  connectionRulesService,
+  createConnectionRulesService,
 } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -17,10 +17,14 @@ const page = readFileSync('docs/guides/mail-flow.md', 'utf8');
 const section = page.slice(page.indexOf('## Connection rules'), page.indexOf('## Trusted senders'));
 const blocks = [...section.matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, block = '']) => block);
 const examples = blocks.flatMap((source) =>
-  [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, words = '', told = '']) => ({ source, words, told })),
+  [...source.matchAll(/^# (--.*) → (.*)$/gm)].map(([, words = '', expected = '']) => ({
+    source,
+    words,
+    told: expected,
+  })),
 );
 
-const port = connectionRulesService({
+const port = createConnectionRulesService({
   models: { connectionPolicy: connectionPolicyDecider.zero },
   settings: settingsSchema.parse({}),
   layout: {},
@@ -34,8 +38,8 @@ async function explain(source: string, words: string): Promise<string> {
 describe('docs/guides/mail-flow.md, connections', () => {
   for (const { source, words, told } of examples)
     it(`${words} → ${told}`, async () => {
-      const said = await explain(source, words);
-      assert.ok(said.includes(told), said);
+      const output = await explain(source, words);
+      assert.ok(output.includes(told), output);
     });
 
   it('has an example of each key, and mentions each value', () => {

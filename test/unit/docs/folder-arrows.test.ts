@@ -32,12 +32,12 @@ function arrowsOf(files: readonly { readonly path: string; readonly text: string
 /** The files that form one folder cycle; empty if there is none. */
 function circleIn(arrows: Arrows): readonly string[] {
   const done = new Set<string>();
-  const visit = (folder: string, way: readonly { folder: string; by: string }[]): readonly string[] => {
-    const start = way.findIndex((step) => step.folder === folder);
-    if (start !== -1) return way.slice(start).map(({ by }) => by);
+  const visit = (folder: string, trail: readonly { folder: string; by: string }[]): readonly string[] => {
+    const start = trail.findIndex((step) => step.folder === folder);
+    if (start !== -1) return trail.slice(start).map(({ by }) => by);
     if (done.has(folder)) return [];
     for (const [to, by] of arrows.get(folder) ?? []) {
-      const circle = visit(to, [...way, { folder, by }]);
+      const circle = visit(to, [...trail, { folder, by }]);
       if (circle.length > 0) return circle;
     }
     done.add(folder);

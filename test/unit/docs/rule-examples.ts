@@ -43,16 +43,16 @@ function examplesIn(block: readonly string[], firstLine: number): Example[] {
   });
   if (mails.length > 0) {
     const value = yamlValue(block.join('\n'));
-    const book = Array.isArray(value) ? { rules: value } : (value as Example['book']);
-    return mails.map((mail) => ({ ...mail, book }));
+    const ruleSet = Array.isArray(value) ? { rules: value } : (value as Example['book']);
+    return mails.map((mail) => ({ ...mail, book: ruleSet }));
   }
   return block.flatMap((text, i) => {
     const { value = '', words = '', result = null } = LINE.exec(text)?.groups ?? {};
     if (value === '') return [];
-    const one = yamlValue(value);
-    const rule = Array.isArray(one)
-      ? { name: 'x', when: { always: true }, passes: [{ actions: one }] }
-      : { name: 'x', when: one as Condition, passes: [{ actions: [{ do: 'nothing' }] }] };
+    const parsed = yamlValue(value);
+    const rule = Array.isArray(parsed)
+      ? { name: 'x', when: { always: true }, passes: [{ actions: parsed }] }
+      : { name: 'x', when: parsed as Condition, passes: [{ actions: [{ do: 'nothing' }] }] };
     return [{ line: firstLine + i, book: { rules: [rule] }, words, result }];
   });
 }
@@ -67,18 +67,18 @@ function yamlValue(yaml: string): unknown {
 export async function decide({ book, words }: Example): Promise<{ rule: string | null; told: string }> {
   const read = parseRuleSet({ version: 1, ...book });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
-  const tried = { owner: null, book: read.book };
+  const candidate = { owner: null, book: read.book };
   let decisions: readonly DryRunDecision[] = [];
   async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
-    const end = await dryRunMessage({ mail, tried, hostname: 'gateway', atMs: Date.now() }, ask);
+    const end = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, ask);
     if (end.kind !== 'decided') throw new Error(JSON.stringify(end));
-    decisions = end.recipients.map(({ decision: told }) => told);
+    decisions = end.recipients.map(({ decision }) => decision);
     return decisions;
   }
   const args = [...words.matchAll(/"([^"]*)"|\S+/g)].map(([all, quoted]) => quoted ?? all);
   const defaults = ['--sender', 'alice@example.org', '--recipient', 'bob@partner.example'];
-  const { text: told } = await runWith(respond, 'policy', 'explain', ...defaults, ...args);
-  return { rule: decisions[0]?.rule ?? null, told };
+  const { text: output } = await runWith(respond, 'policy', 'explain', ...defaults, ...args);
+  return { rule: decisions[0]?.rule ?? null, told: output };
 }
 
 /** Every domain has DANE. There are no other calls, because no key servers are configured. */

@@ -86,8 +86,10 @@ describe('docs/development/adr', () => {
 describe('ARCHITECTURE.md', () => {
   it('describes what each process reads, holds and connects to', () => {
     const [, table = ''] = readFileSync('ARCHITECTURE.md', 'utf8').split('| Process | Untrusted input |');
-    const told = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name);
-    assert.deepEqual(told.sort(), [...PROCESS_NAMES].sort());
+    const documented = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \|/gm)].map(
+      ([, name]) => name,
+    );
+    assert.deepEqual(documented.sort(), [...PROCESS_NAMES].sort());
   });
 });
 

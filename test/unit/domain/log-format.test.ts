@@ -1,27 +1,27 @@
 /** The log formats list every event schema that is written, and a log's format never decreases. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { formatOf, LOG_FORMAT, logFormatDecider } from '#domain/kernel/log-format.ts';
-import { formsWritten } from '../../support/domain/forms-written.ts';
+import { findLogFormat, LOG_FORMAT, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { listEventSchemas } from '../../support/domain/forms-written.ts';
 
 const KINDS_MIN = 60; // Finding fewer means that the test's search is broken.
 
 describe('the log formats', () => {
   it('list every event schema that is written; a new one belongs to the newest format', async () => {
-    const forms = await formsWritten();
+    const forms = await listEventSchemas();
     assert.ok(forms.length >= KINDS_MIN);
     const missing = forms
-      .filter((form) => formatOf(form) === null)
+      .filter((form) => findLogFormat(form) === null)
       .map(({ kind, schema }) => `${kind}:${schema}`);
     assert.deepEqual(missing, [], 'add them in domain/kernel/log-format.ts');
   });
 
   it('never change once events were written under them', () => {
-    assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 1 }), 1);
-    assert.equal(formatOf({ kind: 'PdfPolicySet', schema: 1 }), 2);
+    assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 1 }), 1);
+    assert.equal(findLogFormat({ kind: 'PdfPolicySet', schema: 1 }), 2);
     assert.equal(LOG_FORMAT, 5);
-    assert.equal(formatOf({ kind: 'RuleBookPublished', schema: 3 }), 3);
-    assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 99 }), null);
+    assert.equal(findLogFormat({ kind: 'RuleBookPublished', schema: 3 }), 3);
+    assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 99 }), null);
   });
 
   it('are reached once and never reverted', () => {

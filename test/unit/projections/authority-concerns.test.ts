@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ActiveAuthority } from '#projections/authorities.ts';
-import { authorityConcerns } from '#projections/authorities.ts';
+import { listCaWarnings } from '#projections/authorities.ts';
 
 const DAY = 86_400_000;
 const NOW = 1_000 * DAY;
@@ -24,7 +24,7 @@ function codes(
     const crl = { number: 1, thisUpdate: NOW, nextUpdate: NOW + list * DAY, der: '' };
     return { status: 'active', facts, revoked: null, crl, crlIsDue: false, ...state };
   });
-  return authorityConcerns({ authorities: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
+  return listCaWarnings({ authorities: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
 }
 
 describe("warnings about the gateway's own CAs", () => {

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CertificatesProjection } from '#projections/certificates.ts';
-import { textsInMemory } from '#projections/text-store.ts';
-import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
+import { createMemoryTextStore } from '#projections/text-store.ts';
+import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
 
-function given(...happenings: Happening[]): CertificatesProjection {
-  const rows = new CertificatesProjection(textsInMemory());
-  for (const event of recorded(...happenings)) rows.apply(event);
+function given(...testEvents: TestEvent[]): CertificatesProjection {
+  const rows = new CertificatesProjection(createMemoryTextStore());
+  for (const event of recorded(...testEvents)) rows.apply(event);
   return rows;
 }
 
@@ -16,24 +16,26 @@ const idsOf = (rows: Iterable<{ facts: { sha256: string } }>): string[] =>
 
 describe('the certificates', () => {
   it('are found by fingerprint and by address, ignoring case', () => {
-    const rows = given(certificateArrives('aa', { addresses: ['Bob@Partner.example', 'b@partner.example'] }));
+    const rows = given(
+      certificateImported('aa', { addresses: ['Bob@Partner.example', 'b@partner.example'] }),
+    );
     assert.equal(rows.get('aa')?.trust, 'by-path');
-    assert.deepEqual(idsOf(rows.ofAddress('bob@PARTNER.example')), ['aa']);
-    assert.deepEqual(idsOf(rows.ofAddress('b@partner.example')), ['aa']);
-    assert.deepEqual(rows.ofAddress('carol@partner.example'), []);
+    assert.deepEqual(idsOf(rows.listByAddress('bob@PARTNER.example')), ['aa']);
+    assert.deepEqual(idsOf(rows.listByAddress('b@partner.example')), ['aa']);
+    assert.deepEqual(rows.listByAddress('carol@partner.example'), []);
     assert.equal(rows.get('bb'), null);
   });
 
   it('of one address keep their order of arrival, even after changes, so that a conflict is visible', () => {
     const rows = given(
-      certificateArrives('bb'),
-      certificateArrives('aa'),
+      certificateImported('bb'),
+      certificateImported('aa'),
       { certificate: 'bb', event: { type: 'CertificateTrusted', at: 20 } },
       { certificate: 'aa', event: { type: 'CertificateDistrusted', at: 30 } },
     );
-    assert.deepEqual(idsOf(rows.ofAddress('bob@partner.example')), ['bb', 'aa']);
+    assert.deepEqual(idsOf(rows.listByAddress('bob@partner.example')), ['bb', 'aa']);
     assert.deepEqual(
-      rows.ofAddress('bob@partner.example').map((row) => [row.trust, row.trustSince, row.firstPosition]),
+      rows.listByAddress('bob@partner.example').map((row) => [row.trust, row.trustSince, row.firstPosition]),
       [
         ['trusted', 20, 1n],
         ['distrusted', 30, 2n],
@@ -42,18 +44,18 @@ describe('the certificates', () => {
   });
 
   it('stay when they are revoked, and are marked as such', () => {
-    const rows = given(certificateArrives('aa'), {
+    const rows = given(certificateImported('aa'), {
       certificate: 'aa',
       event: { type: 'CertificateRevoked', reason: 'keyCompromise', at: 40 },
     });
     assert.equal(rows.get('aa')?.status, 'revoked');
     assert.deepEqual(rows.get('aa')?.revocation, { reason: 'keyCompromise', at: 40 });
-    assert.deepEqual(idsOf(rows.ofAddress('bob@partner.example')), ['aa']);
+    assert.deepEqual(idsOf(rows.listByAddress('bob@partner.example')), ['aa']);
   });
 
   it('record who imported them, not who changed them', () => {
     const rows = given(
-      { ...certificateArrives('aa'), actor: 'node/one' },
+      { ...certificateImported('aa'), actor: 'node/one' },
       { certificate: 'aa', event: { type: 'CertificateTrusted', at: 20 }, actor: 'operator/otto' },
     );
     assert.equal(rows.get('aa')?.importedBy, 'node/one');
@@ -61,8 +63,8 @@ describe('the certificates', () => {
 
   it('of CAs are listed for path building', () => {
     const rows = given(
-      certificateArrives('ca', { usages: ['ca'], addresses: [] }),
-      certificateArrives('leaf'),
+      certificateImported('ca', { usages: ['ca'], addresses: [] }),
+      certificateImported('leaf'),
     );
     assert.deepEqual(idsOf(rows.authorities()), ['ca']);
     assert.deepEqual(idsOf(rows.all()), ['ca', 'leaf']);
@@ -70,11 +72,11 @@ describe('the certificates', () => {
 
   it('of CAs are materialised only after a change, because every message reads all of them', () => {
     const history = recorded(
-      certificateArrives('ca', { usages: ['ca'], addresses: [] }),
-      certificateArrives('leaf'),
+      certificateImported('ca', { usages: ['ca'], addresses: [] }),
+      certificateImported('leaf'),
       { certificate: 'ca', event: { type: 'CertificateDistrusted', at: 30 } },
     );
-    const rows = new CertificatesProjection(textsInMemory());
+    const rows = new CertificatesProjection(createMemoryTextStore());
     const seen = history.map((event) => {
       rows.apply(event);
       return rows.authorities();
@@ -88,18 +90,23 @@ describe('the certificates', () => {
 
   it('list all addresses for which a public key is recorded', () => {
     const rows = given(
-      certificateArrives('aa', { publicKeySha256: 'one key' }),
-      certificateArrives('bb', { publicKeySha256: 'one key', addresses: ['eve@partner.example'] }),
-      certificateArrives('cc', { addresses: ['carol@partner.example'] }),
+      certificateImported('aa', { publicKeySha256: 'one key' }),
+      certificateImported('bb', { publicKeySha256: 'one key', addresses: ['eve@partner.example'] }),
+      certificateImported('cc', { addresses: ['carol@partner.example'] }),
     );
-    assert.deepEqual(rows.addressesOfKey('one key'), ['bob@partner.example', 'eve@partner.example']);
+    assert.deepEqual(rows.listAddressesByKey('one key'), ['bob@partner.example', 'eve@partner.example']);
   });
 
   it('make an address contested when another key is known for it', () => {
-    const renewed = certificateArrives('a2', { publicKeySha256: 'key of aa' });
-    assert.deepEqual([...given(certificateArrives('aa'), renewed).contestedAddresses()], []);
-    const other = certificateArrives('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });
-    const rows = given(certificateArrives('aa'), renewed, other, certificateArrives('cc', { addresses: [] }));
+    const renewed = certificateImported('a2', { publicKeySha256: 'key of aa' });
+    assert.deepEqual([...given(certificateImported('aa'), renewed).contestedAddresses()], []);
+    const other = certificateImported('bb', { addresses: ['BOB@partner.example', 'b@partner.example'] });
+    const rows = given(
+      certificateImported('aa'),
+      renewed,
+      other,
+      certificateImported('cc', { addresses: [] }),
+    );
     assert.deepEqual([...rows.contestedAddresses()], ['bob@partner.example']);
   });
 });

@@ -11,24 +11,25 @@ import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { directorySchema } from '#domain/users/directories.ts';
 import {
+  buildGatewayState,
+  diffSection,
   type GatewayState,
-  gatewayState,
   STATE_SECTIONS,
-  sectionDifference,
 } from '#projections/gateway-state.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
-import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
 
-function modelsAfter(...happenings: Happening[]): ReadModels {
+function modelsAfter(...testEvents: TestEvent[]): ReadModels {
   const models = new ReadModels();
-  for (const event of recorded(...happenings)) models.apply(event);
+  for (const event of recorded(...testEvents)) models.apply(event);
   return models;
 }
-const stateAfter = (...happenings: Happening[]): GatewayState => gatewayState(modelsAfter(...happenings));
+const stateAfter = (...testEvents: TestEvent[]): GatewayState =>
+  buildGatewayState(modelsAfter(...testEvents));
 const stateDifference = (before: GatewayState, after: GatewayState) =>
-  STATE_SECTIONS.flatMap((section) => sectionDifference(section, before[section], after[section]));
+  STATE_SECTIONS.flatMap((section) => diffSection(section, before[section], after[section]));
 
-const operator: Happening = {
+const operator: TestEvent = {
   operator: 'otto',
   event: {
     type: 'OperatorAdded',
@@ -48,7 +49,7 @@ const NODE_ADDRESSES = { peerAddress: 'gw:2528', etcdClient: 'https://gw:2379', 
 const SEALED = { v: 1, subject: 's', nonce: 'bm9uY2U', ciphertext: 'Y2lwaGVy' } as const;
 
 /** One of everything, so that every kind of row appears. */
-const everything: Happening[] = [
+const everything: TestEvent[] = [
   {
     cluster: true,
     event: {
@@ -79,7 +80,7 @@ const everything: Happening[] = [
     cluster: true,
     event: { type: 'DivergenceFound', node: 'gw', generation: 1, from: '7', events: 2, at: 3 },
   },
-  certificateArrives('aa', { usages: ['ca'] }),
+  certificateImported('aa', { usages: ['ca'] }),
   { certificate: 'aa', event: { type: 'CertificateRevoked', reason: 'superseded', at: 11 } },
   {
     openpgp: 'f1',
@@ -280,7 +281,7 @@ const everything: Happening[] = [
     },
   },
   {
-    requestOf: 'a@x.example',
+    getRequest: 'a@x.example',
     event: {
       type: 'ExternallyRequested',
       keyId: 'k',
@@ -447,13 +448,13 @@ describe('the state of the gateway', () => {
 });
 
 describe('the diff between two states', () => {
-  const before = stateAfter(certificateArrives('aa'), operator);
+  const before = stateAfter(certificateImported('aa'), operator);
   it('is empty for equal states', () => assert.deepEqual(stateDifference(before, before), []));
   it('lists what was added and removed, and which fields changed', () => {
     const after = stateAfter(
-      certificateArrives('aa'),
+      certificateImported('aa'),
       operator,
-      certificateArrives('bb'),
+      certificateImported('bb'),
       { certificate: 'aa', event: { type: 'CertificateDistrusted', at: 30 } },
       { operator: 'otto', event: { type: 'OperatorDisabled', at: 40 } },
     );

@@ -5,11 +5,11 @@ import type { KeyEvent, KeyOwner } from '#domain/pki/keys/key-record.ts';
 import type { PartnerKeyEvent } from '#domain/pki/keys/partner-key.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import { PartnerKeysProjection } from '#projections/partner-keys.ts';
-import { textsInMemory } from '#projections/text-store.ts';
-import { type Happening, recorded } from '../../support/projections/history.ts';
+import { createMemoryTextStore } from '#projections/text-store.ts';
+import { recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const secret = { v: 1 } as unknown as Extract<KeyEvent, { type: 'KeyGenerated' }>['secret'];
-const generated = (keyId: string, owner: KeyOwner): Happening => ({
+const generated = (keyId: string, owner: KeyOwner): TestEvent => ({
   key: keyId,
   event: {
     type: 'KeyGenerated',
@@ -24,9 +24,9 @@ const generated = (keyId: string, owner: KeyOwner): Happening => ({
 });
 const alice: KeyOwner = { kind: 'person', address: 'Alice@example.org' };
 
-function ours(...happenings: Happening[]): OwnKeysProjection {
+function ours(...testEvents: TestEvent[]): OwnKeysProjection {
   const rows = new OwnKeysProjection();
-  for (const event of recorded(...happenings)) rows.apply(event);
+  for (const event of recorded(...testEvents)) rows.apply(event);
   return rows;
 }
 
@@ -34,7 +34,7 @@ describe("the gateway's keys", () => {
   it('are found by ID and by owner, in order', () => {
     const rows = ours(generated('k2', alice), generated('k1', alice));
     assert.deepEqual(
-      rows.ofAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
+      rows.listByAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
       ['k2', 'k1'],
     );
     assert.equal(rows.get('k1')?.status, 'active');
@@ -42,7 +42,7 @@ describe("the gateway's keys", () => {
   });
   it('of a CA have no address', () => {
     const rows = ours(generated('k1', { kind: 'authority', id: 'internal' }));
-    assert.deepEqual(rows.ofAddress('internal'), []);
+    assert.deepEqual(rows.listByAddress('internal'), []);
     assert.equal([...rows.all()].length, 1);
   });
   it('stay when they are retired or revoked, because they still decrypt old mail', () => {
@@ -53,7 +53,7 @@ describe("the gateway's keys", () => {
       { key: 'k2', event: { type: 'KeyRevoked', reason: 'compromised', at: 30 } },
     );
     assert.deepEqual(
-      rows.ofAddress('alice@example.org').map((k) => k.status),
+      rows.listByAddress('alice@example.org').map((k) => k.status),
       ['retired', 'revoked'],
     );
   });
@@ -63,7 +63,7 @@ const partnerKey = (
   type: 'PartnerKeyImported' | 'PartnerKeyUpdated',
   fingerprint: string,
   addresses: string[],
-): Happening => {
+): TestEvent => {
   const facts = {
     publicKey: 'mQ',
     addresses,
@@ -79,9 +79,9 @@ const partnerKey = (
   return { openpgp: fingerprint, event };
 };
 
-function partners(...happenings: Happening[]): PartnerKeysProjection {
-  const rows = new PartnerKeysProjection(textsInMemory());
-  for (const event of recorded(...happenings)) rows.apply(event);
+function partners(...testEvents: TestEvent[]): PartnerKeysProjection {
+  const rows = new PartnerKeysProjection(createMemoryTextStore());
+  for (const event of recorded(...testEvents)) rows.apply(event);
   return rows;
 }
 
@@ -89,7 +89,7 @@ describe("partners' OpenPGP keys", () => {
   it('are found by fingerprint and address, and the sender of a key does not decide its trust', () => {
     const rows = partners(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
     assert.equal(rows.get('f1')?.status, 'untrusted');
-    assert.equal(rows.ofAddress('bob@partner.example')[0]?.fingerprint, 'f1');
+    assert.equal(rows.listByAddress('bob@partner.example')[0]?.fingerprint, 'f1');
     assert.equal(rows.get('f1')?.importedAtMs, 10);
   });
   it('that conflict for one address are both listed, in order', () => {
@@ -98,7 +98,7 @@ describe("partners' OpenPGP keys", () => {
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example']),
     );
     assert.deepEqual(
-      rows.ofAddress('bob@partner.example').map((k) => k.fingerprint),
+      rows.listByAddress('bob@partner.example').map((k) => k.fingerprint),
       ['f2', 'f1'],
     );
   });
@@ -107,13 +107,13 @@ describe("partners' OpenPGP keys", () => {
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example', 'old@partner.example']),
       partnerKey('PartnerKeyUpdated', 'f1', ['bob@partner.example', 'new@partner.example']),
     );
-    assert.deepEqual(rows.ofAddress('old@partner.example'), []);
-    assert.equal(rows.ofAddress('new@partner.example').length, 1);
-    assert.equal(rows.ofAddress('bob@partner.example').length, 1);
+    assert.deepEqual(rows.listByAddress('old@partner.example'), []);
+    assert.equal(rows.listByAddress('new@partner.example').length, 1);
+    assert.equal(rows.listByAddress('bob@partner.example').length, 1);
     assert.equal(rows.get('f1')?.firstPosition, 1n);
   });
   it('are trusted, distrusted and revoked by their events', () => {
-    const history: Happening[] = [partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example'])];
+    const history: TestEvent[] = [partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example'])];
     const statusAfter = (event: PartnerKeyEvent): string | undefined => {
       history.push({ openpgp: 'f1', event });
       return partners(...history).get('f1')?.status;

@@ -3,26 +3,26 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import * as fc from 'fast-check';
 import { type ExpiryDeps, listExpiries } from '#node/pki/ca/expiries.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { CertificateTable } from '#projections/certificate-table.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const MANY = 600; // More than an index's initial capacity.
 const NOW_MS = 1000;
 const BOB = 'bob@partner.example';
 
-function modelsAfter(happenings: readonly Happening[]): ReadModels {
+function modelsAfter(testEvents: readonly TestEvent[]): ReadModels {
   const models = new ReadModels();
-  for (const event of recorded(...happenings)) models.apply(event);
+  for (const event of recorded(...testEvents)) models.apply(event);
   return models;
 }
 
-const cameAt = (at: number, happening: Happening): Happening =>
-  ({ ...happening, event: { ...happening.event, at } }) as Happening;
+const cameAt = (at: number, testEvent: TestEvent): TestEvent =>
+  ({ ...testEvent, event: { ...testEvent.event, at } }) as TestEvent;
 const certificates = Array.from({ length: MANY }, (_, i) =>
-  cameAt(i, certificateArrives(`c${i}`, { notAfter: 5000 + i })),
+  cameAt(i, certificateImported(`c${i}`, { notAfter: 5000 + i })),
 );
 
 /** Counts the rows that are materialised as objects. */
@@ -37,7 +37,7 @@ describe('many certificates for one address', () => {
   it('are folded with a few reads each, and found in order of arrival', (t) => {
     const models = inFewLooks(t, () => modelsAfter(certificates));
     assert.deepEqual(
-      models.certificates.ofAddress(BOB).map(({ facts }) => facts.sha256),
+      models.certificates.listByAddress(BOB).map(({ facts }) => facts.sha256),
       certificates.map((_, i) => `c${i}`),
     );
   });
@@ -45,7 +45,7 @@ describe('many certificates for one address', () => {
   it('all await a decision, except the first', (t) => {
     const models = modelsAfter(certificates);
     assert.deepEqual(
-      inFewLooks(t, () => undecidedKeys(models, NOW_MS)),
+      inFewLooks(t, () => listUndecidedKeys(models, NOW_MS)),
       certificates.map((_, i) => ({ id: `smime/c${i}`, address: BOB, inUse: 'smime/c0' })).slice(1),
     );
   });
@@ -54,7 +54,7 @@ describe('many certificates for one address', () => {
     const parts = {
       models: modelsAfter(certificates),
       settings: { receive: {} },
-      layout: layoutOf('/nowhere'),
+      layout: dataLayout('/nowhere'),
     };
     const rows = inFewLooks(t, () => listExpiries(parts as ExpiryDeps, NOW_MS, 9000));
     assert.deepEqual(
@@ -68,13 +68,13 @@ describe('many certificates for one address', () => {
     await fc.assert(
       fc.property(arrivals, (all) => {
         const models = modelsAfter(
-          all.map(({ key, at }, i) => cameAt(at, certificateArrives(`c${i}`, { publicKeySha256: key }))),
+          all.map(({ key, at }, i) => cameAt(at, certificateImported(`c${i}`, { publicKeySha256: key }))),
         );
-        const expected = all.flatMap((one, i) => {
-          const used = all.findIndex(({ key, at }) => key !== one.key && at < one.at);
+        const expected = all.flatMap((certificate, i) => {
+          const used = all.findIndex(({ key, at }) => key !== certificate.key && at < certificate.at);
           return used < 0 ? [] : [{ id: `smime/c${i}`, address: BOB, inUse: `smime/c${used}` }];
         });
-        assert.deepEqual(undecidedKeys(models, NOW_MS), expected);
+        assert.deepEqual(listUndecidedKeys(models, NOW_MS), expected);
       }),
       { seed: 1 },
     );
@@ -97,8 +97,8 @@ describe('many OpenPGP keys for one address', () => {
         event: { type: 'PartnerKeyImported', fingerprint: `f${i}`, origin: 'mail', ...facts, at: i },
       })),
     );
-    const ofAddress = mock.method(models.partnerKeys, 'ofAddress');
-    assert.equal(undecidedKeys(models, NOW_MS).length, MANY);
+    const ofAddress = mock.method(models.partnerKeys, 'listByAddress');
+    assert.equal(listUndecidedKeys(models, NOW_MS).length, MANY);
     assert.deepEqual(
       ofAddress.mock.calls.map(({ result }) => result?.length),
       [MANY],

@@ -5,7 +5,7 @@ import { currentPassword, type PdfPairEvent } from '#domain/partners/pdf/pdf-pai
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { PdfProjection } from '#projections/pdf.ts';
-import { type Happening, recorded } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -20,9 +20,9 @@ const passwordSet = (sender: string): PdfPairEvent => ({
   at: 10,
 });
 
-function rowsAfter(...happenings: Happening[]): PdfProjection {
+function rowsAfter(...testEvents: TestEvent[]): PdfProjection {
   const rows = new PdfProjection();
-  for (const event of recorded(...happenings)) rows.apply(event);
+  for (const event of recorded(...testEvents)) rows.apply(event);
   const copy = new PdfProjection();
   copy.restore(rows.save());
   return copy;
@@ -38,11 +38,11 @@ describe('the passwords of pairs', () => {
   });
   it('belong to a pair or to a recipient, depending on the policy', () => {
     const policy = { ...DEFAULT_PDF_POLICY, passwordPer: 'recipient' as const };
-    assert.equal(rowsAfter().senderOfPair(alice, 'bob@partner.example', 'first'), alice);
+    assert.equal(rowsAfter().resolvePairSender(alice, 'bob@partner.example', 'first'), alice);
     const rows = rowsAfter({ pdfPolicy: true, event: { type: 'PdfPolicySet', policy, at: 5 } });
-    assert.equal(rows.senderOfPair(alice, 'bob@partner.example', 'first'), '*');
+    assert.equal(rows.resolvePairSender(alice, 'bob@partner.example', 'first'), '*');
     assert.equal(
-      rows.senderOfPair('mayor@town.example', 'bob@partner.example', 'town'),
+      rows.resolvePairSender('mayor@town.example', 'bob@partner.example', 'town'),
       '*@town',
       'no password of another company',
     );
@@ -66,7 +66,7 @@ describe('invitations, lockouts and templates', () => {
       [bob],
     );
     assert.equal(rows.access(alice, bob).failures, 1);
-    assert.equal(rows.templateOf('example.org', 'first').company, 'Clinic');
-    assert.equal(rows.templateOf('example.net', 'first'), EMPTY_TEMPLATE);
+    assert.equal(rows.getTemplate('example.org', 'first').company, 'Clinic');
+    assert.equal(rows.getTemplate('example.net', 'first'), EMPTY_TEMPLATE);
   });
 });

@@ -3,34 +3,34 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import { OperatorsProjection } from '#projections/operators.ts';
-import { PeopleProjection } from '#projections/people.ts';
-import { type Happening, recorded } from '../../support/projections/history.ts';
+import { UsersProjection } from '#projections/people.ts';
+import { recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const settings: MailDomainSettings = {
   enrolAtFirstNeed: true,
   certificatesPerPerson: 'two',
   language: 'de',
 };
-const domainAdded = (at: number): Happening => ({
+const domainAdded = (at: number): TestEvent => ({
   domain: 'example.org',
   event: { type: 'MailDomainAdded', domain: 'example.org', settings, at },
 });
-const enrolled = (address: string, at: number): Happening => ({
+const enrolled = (address: string, at: number): TestEvent => ({
   person: address,
   event: { type: 'PersonEnrolled', address, name: 'Alice', language: 'de', at },
 });
 
-function people(...happenings: Happening[]): PeopleProjection {
-  const rows = new PeopleProjection({ pseudonymsOf: () => [] });
-  for (const event of recorded(...happenings)) rows.apply(event);
+function usersAfter(...testEvents: TestEvent[]): UsersProjection {
+  const rows = new UsersProjection({ listPseudonyms: () => [] });
+  for (const event of recorded(...testEvents)) rows.apply(event);
   return rows;
 }
 
 describe('the mail domains', () => {
   it('are found by address, ignoring case', () => {
-    const rows = people(domainAdded(10));
-    assert.deepEqual(rows.domainOf('Alice@EXAMPLE.org')?.settings, settings);
-    assert.equal(rows.domainOf('alice@sub.example.org'), null);
+    const rows = usersAfter(domainAdded(10));
+    assert.deepEqual(rows.findDomain('Alice@EXAMPLE.org')?.settings, settings);
+    assert.equal(rows.findDomain('alice@sub.example.org'), null);
     assert.deepEqual(
       [...rows.domains()].map((d) => [d.domain, d.sinceMs]),
       [['example.org', 10]],
@@ -38,18 +38,18 @@ describe('the mail domains', () => {
   });
   it('change their settings', () => {
     const changed = { ...settings, certificatesPerPerson: 'one' as const };
-    const rows = people(domainAdded(10), {
+    const rows = usersAfter(domainAdded(10), {
       domain: 'example.org',
       event: { type: 'MailDomainChanged', settings: changed, at: 20 },
     });
-    assert.deepEqual(rows.domainOf('a@example.org')?.settings, changed);
+    assert.deepEqual(rows.findDomain('a@example.org')?.settings, changed);
   });
   it('are gone when removed', () => {
-    const rows = people(domainAdded(10), {
+    const rows = usersAfter(domainAdded(10), {
       domain: 'example.org',
       event: { type: 'MailDomainRemoved', at: 20 },
     });
-    assert.equal(rows.domainOf('a@example.org'), null);
+    assert.equal(rows.findDomain('a@example.org'), null);
     assert.deepEqual([...rows.domains()], []);
   });
 });
@@ -57,12 +57,12 @@ describe('the mail domains', () => {
 describe('the users', () => {
   it('have a row from enrolment to removal', () => {
     const history = [enrolled('alice@example.org', 10), enrolled('bert@example.org', 20)];
-    assert.equal(people(...history).person('ALICE@example.org')?.sinceMs, 10);
-    const rows = people(...history, {
+    assert.equal(usersAfter(...history).findEnrolled('ALICE@example.org')?.sinceMs, 10);
+    const rows = usersAfter(...history, {
       person: 'alice@example.org',
       event: { type: 'PersonRemoved', at: 30 },
     });
-    assert.equal(rows.person('alice@example.org'), null);
+    assert.equal(rows.findEnrolled('alice@example.org'), null);
     assert.deepEqual(
       [...rows.people()].map((p) => p.address),
       ['bert@example.org'],
@@ -70,7 +70,7 @@ describe('the users', () => {
   });
   it('carry their most recently provisioned keys', () => {
     const openPgp = { keyId: 'k2', fingerprint: 'f2', notAfter: null };
-    const rows = people(
+    const rows = usersAfter(
       enrolled('alice@example.org', 10),
       {
         person: 'alice@example.org',
@@ -78,7 +78,7 @@ describe('the users', () => {
       },
       { person: 'alice@example.org', event: { type: 'PersonEquippedWithOpenPgp', openPgp, at: 30 } },
     );
-    assert.deepEqual(rows.person('alice@example.org')?.openPgp, openPgp);
+    assert.deepEqual(rows.findEnrolled('alice@example.org')?.openPgp, openPgp);
   });
 });
 

@@ -4,20 +4,20 @@ import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { AuthoritiesProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
-import { type Happening, recorded } from '../../support/projections/history.ts';
+import { recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const book = DEFAULT_RULE_SET;
-const draftSaved: Happening = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };
-const published: Happening = {
+const draftSaved: TestEvent = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };
+const published: TestEvent = {
   rules: true,
   event: { type: 'RuleBookPublished', book, at: 20 },
   actor: 'operator/otto',
   reason: 'a new partner',
 };
 
-function policy(...happenings: Happening[]): PolicyProjection {
+function policy(...testEvents: TestEvent[]): PolicyProjection {
   const state = new PolicyProjection();
-  for (const event of recorded(...happenings)) state.apply(event);
+  for (const event of recorded(...testEvents)) state.apply(event);
   return state;
 }
 
@@ -52,7 +52,7 @@ describe('the rule set', () => {
 });
 
 const anchor = { sha256: 'aa', der: 'MAA', subject: 'CN=Root', notAfter: 1_000 };
-const authority: Happening = {
+const authority: TestEvent = {
   authority: 'internal',
   event: {
     type: 'AuthorityCreated',
@@ -67,15 +67,15 @@ const authority: Happening = {
   },
 };
 
-function authorities(...happenings: Happening[]): AuthoritiesProjection {
+function authorities(...testEvents: TestEvent[]): AuthoritiesProjection {
   const state = new AuthoritiesProjection();
-  for (const event of recorded(...happenings)) state.apply(event);
+  for (const event of recorded(...testEvents)) state.apply(event);
   return state;
 }
 
 describe('trust anchors and CAs', () => {
   it('count an anchor from its addition to its removal', () => {
-    const added: Happening = { anchor: 'aa', event: { type: 'TrustAnchorAdded', ...anchor, at: 10 } };
+    const added: TestEvent = { anchor: 'aa', event: { type: 'TrustAnchorAdded', ...anchor, at: 10 } };
     assert.equal([...authorities(added).anchors()].length, 1);
     const removed = authorities(added, { anchor: 'aa', event: { type: 'TrustAnchorRemoved', at: 20 } });
     assert.equal([...removed.anchors()].length, 0);

@@ -6,7 +6,7 @@ import * as fc from 'fast-check';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { certificateArrives, type Happening, recorded } from '../../support/projections/history.ts';
+import { certificateImported, recorded, type TestEvent } from '../../support/projections/history.ts';
 
 const FEW = ['a', 'b', 'c'] as const;
 const id = fc.constantFrom(...FEW);
@@ -16,7 +16,7 @@ const addresses = fc.uniqueArray(fc.constantFrom('a@x.example', 'B@x.example', '
   maxLength: 3,
 });
 const keyOf = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
-  fc.tuple(id, addresses, at).map(([openpgp, found, when]): Happening => {
+  fc.tuple(id, addresses, at).map(([openpgp, found, when]): TestEvent => {
     const facts = {
       publicKey: 'mQ',
       addresses: found,
@@ -29,19 +29,19 @@ const keyOf = (type: 'PartnerKeyImported' | 'PartnerKeyUpdated') =>
     return { openpgp, event: { type, fingerprint: openpgp, origin: 'mail', ...facts, at: when } };
   });
 
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
   fc
     .tuple(id, addresses, fc.boolean())
     .map(([sha256, found, ca]) =>
-      certificateArrives(sha256, { addresses: found, usages: ca ? ['ca'] : ['sign'] }),
+      certificateImported(sha256, { addresses: found, usages: ca ? ['ca'] : ['sign'] }),
     ),
   fc
     .tuple(id, at)
     .map(
-      ([certificate, when]): Happening => ({ certificate, event: { type: 'CertificateTrusted', at: when } }),
+      ([certificate, when]): TestEvent => ({ certificate, event: { type: 'CertificateTrusted', at: when } }),
     ),
   fc.tuple(id, at).map(
-    ([certificate, when]): Happening => ({
+    ([certificate, when]): TestEvent => ({
       certificate,
       event: { type: 'CertificateRevoked', reason: 'superseded', at: when },
     }),
@@ -50,13 +50,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   keyOf('PartnerKeyUpdated'),
   fc
     .tuple(id, at)
-    .map(([openpgp, when]): Happening => ({ openpgp, event: { type: 'PartnerKeyTrusted', at: when } })),
+    .map(([openpgp, when]): TestEvent => ({ openpgp, event: { type: 'PartnerKeyTrusted', at: when } })),
   fc.tuple(id, at).map(
-    ([person, when]): Happening => ({
-      person: `${person}@x.example`,
+    ([user, when]): TestEvent => ({
+      person: `${user}@x.example`,
       event: {
         type: 'PersonEnrolled',
-        address: `${person}@x.example`,
+        address: `${user}@x.example`,
         name: '',
         language: 'en',
         at: when,
@@ -64,7 +64,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     }),
   ),
   fc.tuple(id, id, at).map(
-    ([partner, certificate, when]): Happening => ({
+    ([partner, certificate, when]): TestEvent => ({
       partner: `${partner}@y.example`,
       event: {
         type: 'PartnerCapabilitiesLearnt',
@@ -77,13 +77,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     }),
   ),
   fc.tuple(id, at).map(
-    ([person, when]): Happening => ({
-      person: `${person}@x.example`,
+    ([user, when]): TestEvent => ({
+      person: `${user}@x.example`,
       event: { type: 'PersonRemoved', at: when },
     }),
   ),
   fc.tuple(id, at).map(
-    ([domain, when]): Happening => ({
+    ([domain, when]): TestEvent => ({
       domain: `${domain}.example`,
       event: {
         type: 'MailDomainAdded',
@@ -94,19 +94,19 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     }),
   ),
   fc.tuple(id, at).map(
-    ([domain, when]): Happening => ({
+    ([domain, when]): TestEvent => ({
       domain: `${domain}.example`,
       event: { type: 'MailDomainRemoved', at: when },
     }),
   ),
   fc.tuple(id, at).map(
-    ([anchor, when]): Happening => ({
+    ([anchor, when]): TestEvent => ({
       anchor,
       event: { type: 'TrustAnchorAdded', sha256: anchor, der: 'MAA', subject: '', notAfter: 1, at: when },
     }),
   ),
   fc.tuple(id, at).map(
-    ([authority, when]): Happening => ({
+    ([authority, when]): TestEvent => ({
       authority,
       event: {
         type: 'AuthorityCreated',
@@ -122,13 +122,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     }),
   ),
   fc.tuple(id, id, at).map(
-    ([authority, serial, when]): Happening => ({
+    ([authority, serial, when]): TestEvent => ({
       authority,
       event: { type: 'SerialRevoked', serial, reason: 'unspecified', notAfter: 1, at: when },
     }),
   ),
   fc.tuple(id, at).map(
-    ([operator, when]): Happening => ({
+    ([operator, when]): TestEvent => ({
       operator,
       event: {
         type: 'OperatorAdded',
@@ -142,13 +142,13 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
     }),
   ),
   at.map(
-    (when): Happening => ({
+    (when): TestEvent => ({
       rules: true,
       event: { type: 'RuleBookDraftSaved', book: DEFAULT_RULE_SET, at: when },
     }),
   ),
   at.map(
-    (when): Happening => ({
+    (when): TestEvent => ({
       rules: true,
       event: { type: 'RuleBookPublished', book: DEFAULT_RULE_SET, at: when },
     }),
@@ -166,13 +166,13 @@ const answers = (models: ReadModels): unknown => ({
   certificates: [...models.certificates.all()],
   authorityCertificates: models.certificates.authorities(),
   byAddress: ['a@x.example', 'b@x.example', 'c@y.example'].map((address) => [
-    models.certificates.ofAddress(address),
-    models.partnerKeys.ofAddress(address),
-    models.people.person(address),
-    models.people.domainOf(address),
+    models.certificates.listByAddress(address),
+    models.partnerKeys.listByAddress(address),
+    models.users.findEnrolled(address),
+    models.users.findDomain(address),
   ]),
-  people: [...models.people.people()],
-  domains: [...models.people.domains()],
+  people: [...models.users.people()],
+  domains: [...models.users.domains()],
   authorities: [...models.authorities.authorities()],
   anchors: [...models.authorities.anchors()],
   operators: [...models.operators.all()],
@@ -182,9 +182,9 @@ const answers = (models: ReadModels): unknown => ({
 describe('the read models', () => {
   it('reject an out-of-sequence event, because a fold with a gap would serve the wrong policy', () => {
     const [first, second, third] = recorded(
-      certificateArrives('a'),
-      certificateArrives('b'),
-      certificateArrives('c'),
+      certificateImported('a'),
+      certificateImported('b'),
+      certificateImported('c'),
     ) as [RecordedEvent, RecordedEvent, RecordedEvent];
     const models = replayed([first]);
     assert.throws(() => models.apply(third), /event 3 after 1/);
@@ -194,13 +194,13 @@ describe('the read models', () => {
   });
 
   it('reject an event from a newer version', () => {
-    const [event] = recorded(certificateArrives('a')) as [RecordedEvent];
+    const [event] = recorded(certificateImported('a')) as [RecordedEvent];
     assert.throws(() => new ReadModels().apply({ ...event, schema: 99 }), { code: 'unknown-event' });
   });
 
   it('equal a full replay when restored from a snapshot at any point and fed the remaining events', async () => {
     await fc.assert(
-      fc.property(fc.array(happening, { maxLength: 60 }), fc.nat(60), (history, cut) => {
+      fc.property(fc.array(testEvent, { maxLength: 60 }), fc.nat(60), (history, cut) => {
         const events = recorded(...history);
         const written = serialize(replayed(events.slice(0, cut)).save());
         const restored = new ReadModels();
@@ -214,11 +214,11 @@ describe('the read models', () => {
   it('can be serialised with a very long CRL', () => {
     const models = new ReadModels();
     const lines = 30_000;
-    const revoked: Happening[] = Array.from({ length: lines }, (_, n) => ({
+    const revoked: TestEvent[] = Array.from({ length: lines }, (_, n) => ({
       authority: 'a',
       event: { type: 'SerialRevoked', serial: n.toString(16), reason: 'unspecified', notAfter: 1, at: 1 },
     }));
-    const created: Happening = {
+    const created: TestEvent = {
       authority: 'a',
       event: {
         type: 'AuthorityCreated',

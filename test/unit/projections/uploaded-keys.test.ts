@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { isForeignUpload, unattributedUpload } from '#projections/upload-trust.ts';
+import { checkUnattributedUpload, isForeignUpload } from '#projections/upload-trust.ts';
 import { UploadedKeysProjection } from '#projections/uploaded-keys.ts';
 
 const stream = partnerKeyStream('ab');
@@ -10,7 +10,7 @@ const stream = partnerKeyStream('ab');
 /** The models after a key was uploaded under release 0.3.0, when the address had accounts for these senders. */
 function afterOldUpload(...senders: string[]) {
   const uploadedKeys = new UploadedKeysProjection({
-    accountsOf: () => senders.map((sender) => ({ sender })),
+    listAccounts: () => senders.map((sender) => ({ sender })),
   } as never);
   uploadedKeys.apply({
     stream,
@@ -19,11 +19,11 @@ function afterOldUpload(...senders: string[]) {
     reason: 'uploaded in webmail',
   } as RecordedEvent);
   return {
-    certificates: { ofAddress: () => [] },
-    partnerKeys: { ofAddress: () => [{ fingerprint: 'ab' }] },
+    certificates: { listByAddress: () => [] },
+    partnerKeys: { listByAddress: () => [{ fingerprint: 'ab' }] },
     uploadedKeys,
     organisations: { mayHaveIsolated: () => true, areIsolated: (a: string, b: string) => a !== b },
-    people: { organisationOf: (address: string) => address.split(/[@.]/)[1] },
+    users: { findOrganisation: (address: string) => address.split(/[@.]/)[1] },
   };
 }
 
@@ -37,7 +37,7 @@ it('attributes an earlier upload to an organisation only if no other had an acco
 
 it('forbids unencrypted mail from the organisations whose upload it may have been', () => {
   const models = afterOldUpload('clerk@town.example', 'ward@clinic.example');
-  const { methods, isKeyKnown } = unattributedUpload(models, 'mia@client.example', 'clinic');
+  const { methods, isKeyKnown } = checkUnattributedUpload(models, 'mia@client.example', 'clinic');
   assert.deepEqual([methods, isKeyKnown], [['openpgp'], true]);
-  assert.equal(unattributedUpload(models, 'mia@client.example', 'school'), undefined);
+  assert.equal(checkUnattributedUpload(models, 'mia@client.example', 'school'), undefined);
 });

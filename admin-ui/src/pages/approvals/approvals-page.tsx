@@ -30,7 +30,7 @@ import { ChangeFields } from './change-fields.tsx';
 import { ContentProtectionCard } from './content-protection.tsx';
 
 const REFRESH_MS = 10_000; // The requester waits on this page for the approver.
-const PAST_ROWS = 50; // The server's limit.
+const CLOSED_ROWS_MAX = 50; // The server's limit.
 
 const isOpen = ({ state }: ApprovalRow): boolean => state === 'waiting' || state === 'approved';
 const mayApprove = (row: ApprovalRow): boolean => row.state === 'waiting' && row.mayApprove;
@@ -38,7 +38,7 @@ const mayApply = (row: ApprovalRow): boolean =>
   row.state === 'approved' && row.isOwn && row.isStored === true;
 const isWaived = (row: ApprovalRow): boolean => row.state === 'used' && !row.decision;
 const stateKey = (row: ApprovalRow) => `approvals.state.${isWaived(row) ? 'waived' : row.state}` as const;
-const toneOf = (row: ApprovalRow): Tone => (isWaived(row) ? 'warn' : TONES[row.state]);
+const stateTone = (row: ApprovalRow): Tone => (isWaived(row) ? 'warn' : TONES[row.state]);
 const shortId = ({ id }: ApprovalRow): string => id.slice(0, 8);
 /** A later change may build on an earlier one. */
 const oldestFirst = (rows: readonly ApprovalRow[]) => rows.toSorted((a, b) => a.askedAtMs - b.askedAtMs);
@@ -46,10 +46,10 @@ const oldestFirst = (rows: readonly ApprovalRow[]) => rows.toSorted((a, b) => a.
 export function ApprovalsPage() {
   const { t } = useTranslation();
   const { organisation } = useSession();
-  const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
+  const [pendingDecision, setPendingDecision] = useState<ApprovalDecision | null>(null);
   const query = useQuery(trpc.approvals.list.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const [openId, setOpenId] = useState<string>();
-  const open = query.data?.find(({ id }) => id === openId);
+  const openRow = query.data?.find(({ id }) => id === openId);
   const can = useCan();
   const apply = useAction(
     (rows: readonly ApprovalRow[]) =>
@@ -71,7 +71,7 @@ export function ApprovalsPage() {
   const bulkActions = (rows: readonly ApprovalRow[]) => (
     <>
       {rows.some(mayApprove) && (
-        <RowButton onClick={() => setDeciding({ rows: rows.filter(mayApprove), decision: 'approve' })}>
+        <RowButton onClick={() => setPendingDecision({ rows: rows.filter(mayApprove), decision: 'approve' })}>
           {t('approvals.approveSelected')}
         </RowButton>
       )}
@@ -80,7 +80,11 @@ export function ApprovalsPage() {
       )}
     </>
   );
-  const list = (title: string, rows: readonly ApprovalRow[], truncationNote: string | false = false) => (
+  const renderList = (
+    title: string,
+    rows: readonly ApprovalRow[],
+    truncationNote: string | false = false,
+  ) => (
     <DataTable<ApprovalRow>
       {...{ title, rows, truncationNote }}
       name={title}
@@ -93,7 +97,7 @@ export function ApprovalsPage() {
           fit: 'words',
         },
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true, fit: 'words' },
-        { label: t('approvals.column.requester'), value: (row) => nameOf(row.askedBy), filter: true },
+        { label: t('approvals.column.requester'), value: (row) => operatorName(row.askedBy), filter: true },
         {
           label: t('organisations.owner'),
           value: (row) => (row.organisation ? organisationName(row.organisation, t) : null),
@@ -103,13 +107,13 @@ export function ApprovalsPage() {
         { label: t('list.details'), value: (row) => Object.values(row.about).join(' '), hidden: true },
         {
           label: t('approvals.column.decider'),
-          value: ({ decision }) => (decision ? nameOf(decision.by) : null),
+          value: ({ decision }) => (decision ? operatorName(decision.by) : null),
           hidden: rows.every(({ decision }) => !decision),
         },
         {
-          ...badgeColumn(t('list.state'), (row: ApprovalRow) => t(stateKey(row)), toneOf),
+          ...badgeColumn(t('list.state'), (row: ApprovalRow) => t(stateKey(row)), stateTone),
           fit: 'words',
-          hidden: rows.every(mayApprove), // The buttons say it, and need the room.
+          hidden: rows.every(mayApprove), // The buttons already imply the state, and need the space.
         },
       ]}
       rowKey={(row) => row.id}
@@ -117,7 +121,7 @@ export function ApprovalsPage() {
       bulkActions={can('approvals.decide') && rows.filter(isSelectable).length > 1 && bulkActions}
       onOpen={(row) => setOpenId(row.id)}
       openKey={openId}
-      rowActions={(row) => <DecisionButtons row={row} onDecide={setDeciding} onApply={onApply} />}
+      rowActions={(row) => <DecisionButtons row={row} onDecide={setPendingDecision} onApply={onApply} />}
     />
   );
 
@@ -126,7 +130,7 @@ export function ApprovalsPage() {
       <PageHeader title={t('approvals.title')} lead={t('approvals.lead')} />
       <QueryResult query={query}>
         {(rows) => {
-          const past = rows.filter((row) => !isOpen(row));
+          const closed = rows.filter((row) => !isOpen(row));
           return (
             <Stack gap="lg">
               {rows.some((row) => row.state === 'approved' && row.isOwn) && (
@@ -135,41 +139,51 @@ export function ApprovalsPage() {
                 </Notice>
               )}
               <ErrorNotice error={apply.error} />
-              {list(t('approvals.open'), rows.filter(isOpen))}
+              {renderList(t('approvals.open'), rows.filter(isOpen))}
               {organisation === null && <ContentProtectionCard />}
               {organisation === null && <ApprovalPolicyCard />}
-              {past.length > 0 &&
-                list(t('approvals.past'), past, past.length >= PAST_ROWS && t('list.onlyLast'))}
+              {closed.length > 0 &&
+                renderList(
+                  t('approvals.past'),
+                  closed,
+                  closed.length >= CLOSED_ROWS_MAX && t('list.onlyLast'),
+                )}
             </Stack>
           );
         }}
       </QueryResult>
-      {open && (
-        <SidePanel title={t(`guardedAct.${open.act}`, open.act)} onClose={() => setOpenId(undefined)}>
-          <StatusBadge tone={toneOf(open)}>{t(stateKey(open))}</StatusBadge>
-          <RequestDetails row={open} />
+      {openRow && (
+        <SidePanel title={t(`guardedAct.${openRow.act}`, openRow.act)} onClose={() => setOpenId(undefined)}>
+          <StatusBadge tone={stateTone(openRow)}>{t(stateKey(openRow))}</StatusBadge>
+          <RequestDetails row={openRow} />
           <Group gap="xs">
-            <DecisionButtons row={open} onDecide={setDeciding} onApply={onApply} />
+            <DecisionButtons row={openRow} onDecide={setPendingDecision} onApply={onApply} />
           </Group>
         </SidePanel>
       )}
-      <DecideDialog deciding={deciding} onClose={() => setDeciding(null)} />
+      <DecideDialog pendingDecision={pendingDecision} onClose={() => setPendingDecision(null)} />
     </>
   );
 }
 
-function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null; onClose(): void }) {
+function DecideDialog({
+  pendingDecision,
+  onClose,
+}: {
+  pendingDecision: ApprovalDecision | null;
+  onClose(): void;
+}) {
   const { t } = useTranslation();
-  const { rows = [], decision = 'approve' } = deciding ?? {};
-  const by = [...new Set(rows.map((row) => nameOf(row.askedBy)))].join(', ');
-  const [appliesAtOnce, setAppliesAtOnce] = useState(true);
+  const { rows = [], decision = 'approve' } = pendingDecision ?? {};
+  const by = [...new Set(rows.map((row) => operatorName(row.askedBy)))].join(', ');
+  const [applyImmediately, setApplyImmediately] = useState(true);
   const canApply = decision === 'approve' && rows.some(({ isStored }) => isStored);
   async function decide(reason: string): Promise<void> {
     const decided = await runForEach(oldestFirst(rows), shortId, async (row) => {
       await api.approvals.decide.mutate({ id: row.id, decision, reason });
       return row;
     });
-    if (canApply && appliesAtOnce)
+    if (canApply && applyImmediately)
       await applyAsApprover(
         decided.filter(({ isStored }) => isStored),
         t,
@@ -178,7 +192,7 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
   }
   return (
     <ReasonDialog
-      opened={deciding !== null}
+      opened={pendingDecision !== null}
       size="lg"
       {...dialogTexts(t, rows.length > 1 ? 'approvals.approveMany' : `approvals.${decision}`, { by })}
       dangerous={decision === 'approve'}
@@ -199,8 +213,8 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
         <Checkbox
           label={t('approvals.applyAtOnce')}
           description={t('approvals.applyAtOnceHelp')}
-          checked={appliesAtOnce}
-          onChange={({ currentTarget }) => setAppliesAtOnce(currentTarget.checked)}
+          checked={applyImmediately}
+          onChange={({ currentTarget }) => setApplyImmediately(currentTarget.checked)}
         />
       )}
     </ReasonDialog>
@@ -244,9 +258,9 @@ const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
   pastRule: '/mails/held',
 };
 
-const nameOf = (actor: string): string => actor.replace('operator/', '');
+const operatorName = (actor: string): string => actor.replace('operator/', '');
 
-/** What exactly is requested, by whom and why, and the decision. */
+/** The requested change, its requester and reason, and the decision. */
 function RequestDetails({ row }: { row: ApprovalRow }) {
   const { t } = useTranslation();
   const { decision, state } = row;
@@ -256,19 +270,19 @@ function RequestDetails({ row }: { row: ApprovalRow }) {
       {Object.entries(about).map(([name, value]) => (
         <LongText key={name}>
           {t(`approvals.about.${name}`, name)}:{' '}
-          {value.split(', ').map((one, index) => (
-            <Fragment key={one}>
+          {value.split(', ').map((item, index) => (
+            <Fragment key={item}>
               {index > 0 && ', '}
               {/* Archived messages are in the requester's files, not on any page. */}
-              {row.act === 'decrypt-archive' ? one : <SubjectValue name={name} value={one} />}
+              {row.act === 'decrypt-archive' ? item : <SubjectValue name={name} value={item} />}
             </Fragment>
           ))}
         </LongText>
       ))}
-      {change && <ChangeFields change={change} describesRules={row.act === 'publish-rules'} />}
+      {change && <ChangeFields change={change} isRuleChange={row.act === 'publish-rules'} />}
       <LongText>
         {t(isWaived(row) ? 'approvals.doneBy' : 'approvals.askedBy', {
-          by: nameOf(row.askedBy),
+          by: operatorName(row.askedBy),
           at: formatDateTime(row.askedAtMs),
         })}
         {row.reason !== '' && `: “${row.reason}”`}
@@ -276,7 +290,7 @@ function RequestDetails({ row }: { row: ApprovalRow }) {
       {decision && (
         <LongText>
           {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
-            by: nameOf(decision.by),
+            by: operatorName(decision.by),
             at: formatDateTime(decision.atMs),
           })}
           : “{decision.reason}”
@@ -290,7 +304,7 @@ function RequestDetails({ row }: { row: ApprovalRow }) {
 
 interface DecisionButtonsProps {
   readonly row: ApprovalRow;
-  onDecide(one: ApprovalDecision): void;
+  onDecide(decision: ApprovalDecision): void;
   onApply(rows: readonly ApprovalRow[]): void;
 }
 
@@ -347,12 +361,12 @@ function ApprovalPolicyCard() {
   if (query.data?.protectsContent) return null;
   return (
     <Surface title={t('consentPolicy.title')}>
-      <QueryResult query={query}>{(policy) => <Policy policy={policy} />}</QueryResult>
+      <QueryResult query={query}>{(policy) => <ApprovalPolicyForm policy={policy} />}</QueryResult>
     </Surface>
   );
 }
 
-function Policy({ policy }: { policy: ApprovalPolicy }) {
+function ApprovalPolicyForm({ policy }: { policy: ApprovalPolicy }) {
   const { t } = useTranslation();
   const can = useCan();
   const [draft, setDraft] = useState<ApprovalPolicy['demandedFor'] | null>(null);
@@ -389,7 +403,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
             (!canRequire(action) && !requiredFor.includes(action))
           }
           onChange={({ currentTarget: { checked } }) =>
-            setDraft(checked ? [...selected, action] : selected.filter((one) => one !== action))
+            setDraft(checked ? [...selected, action] : selected.filter((other) => other !== action))
           }
         />
       ))}

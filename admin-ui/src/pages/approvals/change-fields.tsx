@@ -20,7 +20,7 @@ function parseLine(text: string): Line {
 }
 
 /** Consecutive values with the same label share it. `parts` are the fields within a value. */
-function fieldsOf(change: string) {
+function parseFields(change: string) {
   const fields: { label: string; values: (Line & { parts: Line[] })[] }[] = [];
   for (const line of change.split('\n').map(parseLine)) {
     const last = fields.at(-1);
@@ -34,37 +34,37 @@ function fieldsOf(change: string) {
 const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
 
 /** A text without a translation is data, such as a domain or a setting's name, and is shown as it is. */
-function translator(t: TFunction, describesRules: boolean) {
-  const phrase = describesRules ? translateRulePhrase(t) : (text: string) => text;
+function createTranslator(t: TFunction, isRuleChange: boolean) {
+  const translatePhrase = isRuleChange ? translateRulePhrase(t) : (text: string) => text;
   const labels = new Map(Object.entries(t('changeLabel', { returnObjects: true }) as Record<string, string>));
   const values = new Map(Object.entries(t('changeValue', { returnObjects: true }) as Record<string, string>));
   return {
     label: (text: string): string =>
-      phrase(text)
+      translatePhrase(text)
         .split(' › ')
         .map((part) => labels.get(part) ?? part)
         .join(' › '),
     value: (text: string): string =>
       ISO_TIME.test(text) && !Number.isNaN(Date.parse(text))
         ? formatDateTime(Date.parse(text))
-        : (values.get(text) ?? phrase(text)),
+        : (values.get(text) ?? translatePhrase(text)),
   };
 }
 
-export function ChangeFields({ change, describesRules }: { change: string; describesRules: boolean }) {
+export function ChangeFields({ change, isRuleChange }: { change: string; isRuleChange: boolean }) {
   const { t } = useTranslation();
-  const translate = translator(t, describesRules);
+  const translate = createTranslator(t, isRuleChange);
   return (
     <Stack component="dl" gap="xs" my="xs">
-      {fieldsOf(change).map(({ label, values }, field) => (
+      {parseFields(change).map(({ label, values }, fieldIndex) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a request never changes, and its lines can repeat.
-        <div key={field}>
+        <div key={fieldIndex}>
           <dt>
             <Caption long>{translate.label(label)}</Caption>
           </dt>
-          {values.map(({ mark, value, parts }, item) => (
+          {values.map(({ mark, value, parts }, valueIndex) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: as above.
-            <dd key={item} className="sg-change" data-mark={mark.trim() || undefined}>
+            <dd key={valueIndex} className="sg-change" data-mark={mark.trim() || undefined}>
               {mark === '-' && <StatusBadge tone="none">{t('approvals.oldValue')}</StatusBadge>}
               {mark === '+' && <StatusBadge tone="calm">{t('approvals.newValue')}</StatusBadge>}
               {value !== '' && <LongText>{translate.value(value)}</LongText>}

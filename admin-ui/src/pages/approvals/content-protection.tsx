@@ -1,4 +1,4 @@
-/** The switch that guards every way to messages and passwords, and the recommendation to turn it on. */
+/** The switch that restricts all access to messages and passwords, and the recommendation to turn it on. */
 
 import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -14,23 +14,23 @@ import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, StatusBadge } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 
-/** `isOffer` is for the setup wizard, which shows it only while it is off. */
-export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }) {
+/** With `recommendOnly`, as in the setup wizard, the card is shown only while protection is off. */
+export function ContentProtectionCard({ recommendOnly = false }: { recommendOnly?: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
   const { data: policy } = useQuery(
     trpc.approvals.policy.queryOptions(undefined, { enabled: can('approvals.policy') }),
   );
-  const [turning, setTurning] = useState<'turnOn' | 'turnOff' | null>(null);
-  if (!policy || (isOffer && policy.protectsContent)) return null;
+  const [pendingAction, setPendingAction] = useState<'turnOn' | 'turnOff' | null>(null);
+  if (!policy || (recommendOnly && policy.protectsContent)) return null;
   const isOn = policy.protectsContent;
-  const maySwitch = can('approvals.setProtection');
-  const isAlone = (policy.persons['change-operators'] ?? 0) < 2;
+  const canToggle = can('approvals.setProtection');
+  const lacksSecondApprover = (policy.persons['change-operators'] ?? 0) < 2;
   const action = isOn ? 'turnOff' : 'turnOn';
 
   const save = async (reason: string): Promise<void> => {
     try {
-      await api.approvals.setProtection.mutate({ enabled: turning === 'turnOn', reason });
+      await api.approvals.setProtection.mutate({ enabled: pendingAction === 'turnOn', reason });
       toast(t('consentPolicy.done'));
     } catch (error) {
       if (!isApiError(error) || error.data?.refusal !== 'needs-consent') throw error;
@@ -46,8 +46,8 @@ export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }
           </StatusBadge>
         </Group>
         <BodyText>{t(isOn ? 'contentProtection.isOn' : 'contentProtection.isOff')}</BodyText>
-        {isAlone && isOn && <Notice tone="warn">{t('contentProtection.leftAlone')}</Notice>}
-        {isAlone && !isOn && maySwitch && (
+        {lacksSecondApprover && isOn && <Notice tone="warn">{t('contentProtection.leftAlone')}</Notice>}
+        {lacksSecondApprover && !isOn && canToggle && (
           <Notice tone="calm">
             {t('contentProtection.alone')}{' '}
             <TextLink size="sm" underline="always" to="/operators">
@@ -55,19 +55,19 @@ export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }
             </TextLink>
           </Notice>
         )}
-        {maySwitch && !isAlone && (
+        {canToggle && !lacksSecondApprover && (
           <Group>
-            <Button variant={isOn ? 'default' : 'filled'} onClick={() => setTurning(action)}>
+            <Button variant={isOn ? 'default' : 'filled'} onClick={() => setPendingAction(action)}>
               {t(`contentProtection.${action}.action`)}
             </Button>
           </Group>
         )}
       </Stack>
       <ReasonDialog
-        opened={turning !== null}
-        {...dialogTexts(t, `contentProtection.${turning ?? action}`)}
-        dangerous={turning === 'turnOff'}
-        onClose={() => setTurning(null)}
+        opened={pendingAction !== null}
+        {...dialogTexts(t, `contentProtection.${pendingAction ?? action}`)}
+        dangerous={pendingAction === 'turnOff'}
+        onClose={() => setPendingAction(null)}
         onConfirm={save}
         invalidates={[trpc.approvals, trpc.checklist]}
       />

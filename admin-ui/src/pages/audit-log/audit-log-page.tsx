@@ -40,7 +40,7 @@ type EventNames = readonly (readonly [kind: string, name: string])[];
 type Criteria = ReturnType<typeof buildQuery>;
 
 /** Unless a view was chosen, a search covers all events, so that it does not silently miss one. */
-const viewOf = ({ show, search, actor, kind }: Filters): (typeof VIEWS)[number] =>
+const resolveView = ({ show, search, actor, kind }: Filters): (typeof VIEWS)[number] =>
   VIEWS.find((view) => view === show) ?? (`${search}${actor}${kind}`.trim() === '' ? 'changes' : 'all');
 
 const timeOrNull = (atMs: number): number | null => (atMs >= 0 ? atMs : null);
@@ -50,10 +50,10 @@ function buildQuery(filters: Filters, names: EventNames) {
   const { search, actor, kind, from, to } = filters;
   const needle = search.trim().toLowerCase();
   const matches = needle === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(needle));
-  const view = viewOf(filters);
+  const view = resolveView(filters);
   return {
     ...{ search, actor, kind },
-    orKinds: matches.slice(0, KINDS_MAX).map(([one]) => one),
+    orKinds: matches.slice(0, KINDS_MAX).map(([eventKind]) => eventKind),
     category: view === 'all' ? undefined : view,
     fromMs: timeOrNull(fromWallTime(from)),
     toMs: timeOrNull(fromWallTime(`${to}T23:59:59.999`)),
@@ -73,7 +73,7 @@ async function fetchPage(criteria: Criteria, before: string | null, signal: Abor
   return { rows, next };
 }
 
-const allRows = (criteria: Criteria) =>
+const fetchAllRows = (criteria: Criteria) =>
   fetchByCursor(
     (before) => api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX }),
     EXPORT_RESPONSES_MAX,
@@ -111,7 +111,7 @@ export function AuditLogPage() {
 
 function Events({ criteria }: { criteria: Criteria }) {
   const { t } = useTranslation();
-  const [open, setOpen] = useState<AuditRow | null>(null);
+  const [openRow, setOpenRow] = useState<AuditRow | null>(null);
   const query = useInfiniteQuery({
     queryKey: [...trpc.audit.events.pathKey(), criteria],
     queryFn: ({ pageParam, signal }) => fetchPage(criteria, pageParam, signal),
@@ -130,8 +130,8 @@ function Events({ criteria }: { criteria: Criteria }) {
         rows={rows}
         columns={columns}
         rowKey={(row) => row.position}
-        openKey={open?.position}
-        onOpen={setOpen}
+        openKey={openRow?.position}
+        onOpen={setOpenRow}
       />
       {rows.length === 0 && query.isSuccess && (
         <EmptyState icon={<IconBook2 />} title={t('log.none.title')}>
@@ -148,11 +148,11 @@ function Events({ criteria }: { criteria: Criteria }) {
             key={JSON.stringify(criteria)}
             name={t('log.title')}
             columns={columns}
-            rows={() => allRows(criteria)}
+            rows={() => fetchAllRows(criteria)}
           />
         </div>
       )}
-      {open && <EventPanel row={open} onClose={() => setOpen(null)} />}
+      {openRow && <EventPanel row={openRow} onClose={() => setOpenRow(null)} />}
     </>
   );
 }
@@ -170,7 +170,7 @@ function FilterFields({ form, names }: { form: Form<Filters>; names: EventNames 
             size="xs"
             aria-label={t('log.show.label')}
             data={VIEWS.map((value) => ({ value, label: t(`log.show.${value}`) }))}
-            value={viewOf(form.values)}
+            value={resolveView(form.values)}
             onChange={(show) => form.setValues({ show })}
           />
         </Box>

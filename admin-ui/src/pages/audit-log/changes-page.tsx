@@ -29,15 +29,20 @@ const route = getRouteApi('/log/difference');
 export function ChangesPage() {
   const { t } = useTranslation();
   const { from = '', to = '' } = route.useSearch();
-  const [run, setRun] = useState(0);
+  const [refreshCount, setRefreshCount] = useState(0);
   return (
     <>
       <PageHeader title={t('past.difference.title')} lead={t('past.difference.lead')} />
-      <RangeForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
+      <RangeForm
+        key={`${from} ${to}`}
+        from={from}
+        to={to}
+        onRefresh={() => setRefreshCount(refreshCount + 1)}
+      />
       {from === '' ? (
         <EmptyList icon={IconHistory} topic="past.difference.choose" />
       ) : (
-        <Comparison key={`${from} ${to} ${run}`} from={from} to={to || 'now'} />
+        <Comparison key={`${from} ${to} ${refreshCount}`} from={from} to={to || 'now'} />
       )}
     </>
   );
@@ -49,13 +54,13 @@ function midnight(daysAgo: number): string {
   return new Date(fromWallTime(day.toISOString().slice(0, 10))).toISOString();
 }
 
-function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefresh(): void }) {
+function RangeForm({ onRefresh, ...current }: { from: string; to: string; onRefresh(): void }) {
   const { t } = useTranslation();
   const navigate = route.useNavigate();
-  const form = useForm(given);
+  const form = useForm(current);
   const { from, to } = form.values;
-  const compare = (range: typeof given): void => {
-    if (range.from === given.from && range.to === given.to)
+  const compare = (range: typeof current): void => {
+    if (range.from === current.from && range.to === current.to)
       onRefresh(); // `now` has moved on.
     else void navigate({ search: { from: range.from, to: range.to || undefined } });
   };
@@ -64,12 +69,12 @@ function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefres
       <Group gap="xs" mb="sm" role="group" aria-label={t('past.difference.period')}>
         {Object.entries(PRESETS).map(([name, [start, end]]) => {
           const range = { from: midnight(start), to: end === undefined ? '' : midnight(end) };
-          const isChosen = range.from === given.from && range.to === given.to;
+          const isSelected = range.from === current.from && range.to === current.to;
           return (
             <RowButton
               key={name}
-              variant={isChosen ? 'filled' : 'default'}
-              aria-pressed={isChosen}
+              variant={isSelected ? 'filled' : 'default'}
+              aria-pressed={isSelected}
               onClick={() => compare(range)}
             >
               {t(`past.difference.preset.${name}`)}

@@ -1,4 +1,4 @@
-/** What differs between two moments, one sentence per item. The side panel has the events and the record. */
+/** The differences between two points in time, one row per item. The side panel has the events and the record. */
 import { Anchor, Checkbox } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
@@ -15,7 +15,7 @@ import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Table } from '#ui/components/table.tsx';
 import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
 import { DraftDiff } from '#ui/pages/policy/draft-diff.tsx';
-import { Sentence } from './event-table.tsx';
+import { EventSummary } from './event-table.tsx';
 import { actorName, shortenIds } from './event-text.ts';
 import '#ui/pages/policy/policy.css';
 
@@ -24,16 +24,16 @@ type Row = Difference['rows'][number];
 
 const TONES = { added: 'calm', removed: 'bad', changed: 'warn' } as const;
 
-const keyOf = ({ section, id }: Row): string => `${section} ${id}`;
-const nameOf = ({ name, id }: Row): string => shortenIds(name || (id === '*' ? '' : id));
-const distinct = (texts: readonly string[]): string => [...new Set(texts.filter(Boolean))].join('; ');
-const timeOf = ({ events }: Row): number | null => events.at(-1)?.atMs ?? null;
+const rowKey = ({ section, id }: Row): string => `${section} ${id}`;
+const displayName = ({ name, id }: Row): string => shortenIds(name || (id === '*' ? '' : id));
+const joinDistinct = (texts: readonly string[]): string => [...new Set(texts.filter(Boolean))].join('; ');
+const lastChangedAt = ({ events }: Row): number | null => events.at(-1)?.atMs ?? null;
 
-const columnsOf = (t: TFunction): Column<Row>[] => [
-  { label: t('log.column.time'), value: timeOf, isTime: true },
+const differenceColumns = (t: TFunction): Column<Row>[] => [
+  { label: t('log.column.time'), value: lastChangedAt, isTime: true },
   {
     label: t('log.actor'),
-    value: (row) => distinct(row.events.map(({ actor }) => actorName(t, actor))),
+    value: (row) => joinDistinct(row.events.map(({ actor }) => actorName(t, actor))),
     filter: true,
   },
   {
@@ -45,7 +45,7 @@ const columnsOf = (t: TFunction): Column<Row>[] => [
   {
     label: t('log.column.about'),
     value: (row) => `${row.name} ${row.id}`.trim(),
-    render: (row) => <Sentence title={t(`past.section.${row.section}`)} subject={nameOf(row)} />,
+    render: (row) => <EventSummary title={t(`past.section.${row.section}`)} subject={displayName(row)} />,
   },
   {
     label: t('past.difference.kind'),
@@ -55,19 +55,19 @@ const columnsOf = (t: TFunction): Column<Row>[] => [
   },
   {
     label: t('past.difference.events'),
-    value: (row) => distinct(row.events.map(({ kind }) => t(`event.${kind}`, kind))),
+    value: (row) => joinDistinct(row.events.map(({ kind }) => t(`event.${kind}`, kind))),
   },
-  { label: t('log.column.why'), value: (row) => distinct(row.events.map(({ reason }) => reason)) },
+  { label: t('log.column.why'), value: (row) => joinDistinct(row.events.map(({ reason }) => reason)) },
   { label: t('past.difference.before'), value: (row) => row.before, hidden: true },
   { label: t('past.difference.after'), value: (row) => row.after, hidden: true },
 ];
 
 export function DifferenceTable({ result: { from, to, events, total, rows } }: { result: Difference }) {
   const { t } = useTranslation();
-  const [showsAutomatic, setShowsAutomatic] = useState(false);
-  const [open, setOpen] = useState<Row | null>(null);
+  const [showAutomatic, setShowAutomatic] = useState(false);
+  const [openRow, setOpenRow] = useState<Row | null>(null);
   const manual = rows.filter(({ isAutomatic }) => !isAutomatic);
-  const automatic = rows.length - manual.length;
+  const automaticCount = rows.length - manual.length;
   return (
     <>
       {total > rows.length && (
@@ -75,29 +75,31 @@ export function DifferenceTable({ result: { from, to, events, total, rows } }: {
       )}
       <DataTable
         name={t('past.difference.title')}
-        rows={(showsAutomatic ? rows : manual).toSorted((a, b) => (timeOf(b) ?? 0) - (timeOf(a) ?? 0))}
-        columns={columnsOf(t)}
-        rowKey={keyOf}
-        openKey={open ? keyOf(open) : undefined}
-        onOpen={setOpen}
+        rows={(showAutomatic ? rows : manual).toSorted(
+          (a, b) => (lastChangedAt(b) ?? 0) - (lastChangedAt(a) ?? 0),
+        )}
+        columns={differenceColumns(t)}
+        rowKey={rowKey}
+        openKey={openRow ? rowKey(openRow) : undefined}
+        onOpen={setOpenRow}
         toolbar={
-          automatic > 0 && (
+          automaticCount > 0 && (
             <Checkbox
-              label={t('past.difference.automatic', { total: formatNumber(automatic) })}
-              checked={showsAutomatic}
-              onChange={({ currentTarget }) => setShowsAutomatic(currentTarget.checked)}
+              label={t('past.difference.automatic', { total: formatNumber(automaticCount) })}
+              checked={showAutomatic}
+              onChange={({ currentTarget }) => setShowAutomatic(currentTarget.checked)}
             />
           )
         }
         empty={
           <EmptyList
             icon={IconHistory}
-            topic={`past.difference.${automatic > 0 ? 'onlyAutomatic' : 'none'}`}
+            topic={`past.difference.${automaticCount > 0 ? 'onlyAutomatic' : 'none'}`}
           />
         }
       />
       <Hint>{t('past.difference.between', { from: from.position, to: to.position, events, total })}</Hint>
-      {open && <DifferencePanel row={open} onClose={() => setOpen(null)} />}
+      {openRow && <DifferencePanel row={openRow} onClose={() => setOpenRow(null)} />}
     </>
   );
 }
@@ -121,7 +123,7 @@ function DifferencePanel({ row, onClose }: { row: Row; onClose(): void }) {
   ];
   return (
     <SidePanel
-      title={[t(`past.section.${row.section}`), nameOf(row)].filter(Boolean).join(': ')}
+      title={[t(`past.section.${row.section}`), displayName(row)].filter(Boolean).join(': ')}
       onClose={onClose}
     >
       {row.events.length > 0 && (

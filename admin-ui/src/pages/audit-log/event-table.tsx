@@ -12,11 +12,11 @@ import { Surface } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { SidePanel } from '#ui/components/side-panel.tsx';
-import { Fact, StatusBadge } from '#ui/components/text.tsx';
+import { DataListEntry, StatusBadge } from '#ui/components/text.tsx';
 import { actorName, eventSubject, eventTitle } from './event-text.ts';
 
 /** Such as “User added: alice@example.org”. */
-export function Sentence({ title, subject }: { title: string; subject: string }) {
+export function EventSummary({ title, subject }: { title: string; subject: string }) {
   return (
     <span className="sg-long">
       {title}
@@ -32,16 +32,16 @@ export function Sentence({ title, subject }: { title: string; subject: string })
 /** The hidden columns carry the exact identifiers into searches and exports. */
 export const eventColumns = <Row extends AuditRow>(
   t: TFunction,
-  titleOf = (row: Row): string => eventTitle(t, row),
+  getTitle = (row: Row): string => eventTitle(t, row),
 ): Column<Row>[] => [
   { label: t('log.column.time'), value: (row) => row.atMs, isTime: true },
   { label: t('log.actor'), value: (row) => actorName(t, row.actor), filter: true, width: '16%' },
   {
     label: t('log.column.event'),
-    value: titleOf,
+    value: getTitle,
     render: (row) => (
       <>
-        <Sentence title={titleOf(row)} subject={eventSubject(row)} />{' '}
+        <EventSummary title={getTitle(row)} subject={eventSubject(row)} />{' '}
         {row.redactedBy !== null && <StatusBadge tone="none">{t('log.redacted.label')}</StatusBadge>}
       </>
     ),
@@ -68,14 +68,18 @@ export function EventPanel({ row, title, children, onClose }: EventPanelProps) {
   return (
     <SidePanel title={title ?? eventTitle(t, row)} onClose={onClose}>
       <DataList labelWidth={140}>
-        <Fact label={t('log.column.time')}>
+        <DataListEntry label={t('log.column.time')}>
           <Time atMs={row.atMs} />
-        </Fact>
-        <Fact label={t('log.actor')}>{actorName(t, row.actor)}</Fact>
-        {eventSubject(row) !== '' && <Fact label={t('log.column.about')}>{eventSubject(row)}</Fact>}
-        {row.reason !== '' && <Fact label={t('log.column.why')}>{row.reason}</Fact>}
+        </DataListEntry>
+        <DataListEntry label={t('log.actor')}>{actorName(t, row.actor)}</DataListEntry>
+        {eventSubject(row) !== '' && (
+          <DataListEntry label={t('log.column.about')}>{eventSubject(row)}</DataListEntry>
+        )}
+        {row.reason !== '' && <DataListEntry label={t('log.column.why')}>{row.reason}</DataListEntry>}
         {row.redactedBy !== null && (
-          <Fact label={t('log.redacted.label')}>{t('log.redacted.text', { position: row.redactedBy })}</Fact>
+          <DataListEntry label={t('log.redacted.label')}>
+            {t('log.redacted.text', { position: row.redactedBy })}
+          </DataListEntry>
         )}
       </DataList>
       <Group gap="md">
@@ -93,16 +97,16 @@ export function EventPanel({ row, title, children, onClose }: EventPanelProps) {
       {children}
       <Surface title={t('log.record')}>
         <DataList labelWidth={140}>
-          <Fact label={t('log.column.position')}>{row.position}</Fact>
-          <Fact label={t('log.kind')}>{row.kind}</Fact>
-          <Fact label={t('log.column.actorId')}>{row.actor}</Fact>
-          <Fact label={t('log.stream')}>
+          <DataListEntry label={t('log.column.position')}>{row.position}</DataListEntry>
+          <DataListEntry label={t('log.kind')}>{row.kind}</DataListEntry>
+          <DataListEntry label={t('log.column.actorId')}>{row.actor}</DataListEntry>
+          <DataListEntry label={t('log.stream')}>
             {t('log.version', { stream: row.stream, version: row.version })}
-          </Fact>
-          <Fact label={t('log.node')}>{row.node}</Fact>
-          <Fact label={t('log.hash')}>
+          </DataListEntry>
+          <DataListEntry label={t('log.node')}>{row.node}</DataListEntry>
+          <DataListEntry label={t('log.hash')}>
             <code>{row.hash}</code>
-          </Fact>
+          </DataListEntry>
         </DataList>
         {row.payload !== '' && <pre className="sg-source">{row.payload}</pre>}
       </Surface>

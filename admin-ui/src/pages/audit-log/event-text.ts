@@ -1,4 +1,4 @@
-/** Puts events into words: who acted, and what happened to which item. */
+/** Formats events for display: who acted, and what happened to which item. */
 import type { TFunction } from 'i18next';
 import type { AuditRow } from '#ui/api/types.ts';
 

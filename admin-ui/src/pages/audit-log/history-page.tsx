@@ -28,7 +28,7 @@ export function HistoryPage() {
   const { t } = useTranslation();
   const search = route.useSearch();
   const subject = {
-    of: SUBJECT_KINDS.find((one) => one === search.of) ?? 'rule',
+    of: SUBJECT_KINDS.find((kind) => kind === search.of) ?? 'rule',
     id: search.id ?? '',
     organisation: search.organisation,
   };
@@ -57,11 +57,11 @@ function SubjectForm({ subject }: { subject: HistorySubject }) {
   const navigate = route.useNavigate();
   const form = useForm(subject);
   const { of, id, organisation } = form.values;
-  const show = form.onSubmit(() => {
+  const submit = form.onSubmit(() => {
     void navigate({ search: { of, id: id.trim(), organisation: of === 'rule' ? organisation : undefined } });
   });
   return (
-    <InlineForm onSubmit={show}>
+    <InlineForm onSubmit={submit}>
       <SelectField
         flex="1 1 140px"
         label={t('past.history.what')}

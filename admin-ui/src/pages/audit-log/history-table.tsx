@@ -21,9 +21,9 @@ type Row = Awaited<ReturnType<typeof api.audit.history.query>>[number];
 export function HistoryTable({ subject, title }: { subject: HistorySubject; title?: string }) {
   const { t } = useTranslation();
   const organisation = useSession().organisation ?? subject.organisation;
-  const [open, setOpen] = useState<Row | null>(null);
+  const [openRow, setOpenRow] = useState<Row | null>(null);
   const query = useQuery(trpc.audit.history.queryOptions({ ...subject, organisation }));
-  const titleOf = (row: Row): string =>
+  const getTitle = (row: Row): string =>
     row.rule ? t(`past.history.rule.${row.rule.kind}`, { place: row.rule.place }) : eventTitle(t, row);
   return (
     <>
@@ -33,10 +33,10 @@ export function HistoryTable({ subject, title }: { subject: HistorySubject; titl
             name={t('past.history.title')}
             title={title}
             rows={rows.toReversed()}
-            columns={eventColumns<Row>(t, titleOf)}
+            columns={eventColumns<Row>(t, getTitle)}
             rowKey={(row) => row.position}
-            openKey={open?.position}
-            onOpen={setOpen}
+            openKey={openRow?.position}
+            onOpen={setOpenRow}
             empty={
               title === undefined ? (
                 <EmptyList icon={IconHistory} topic="past.history.none" />
@@ -49,10 +49,10 @@ export function HistoryTable({ subject, title }: { subject: HistorySubject; titl
           />
         )}
       </QueryResult>
-      {open && (
-        <EventPanel row={open} title={titleOf(open)} onClose={() => setOpen(null)}>
-          {open.rule && open.rule.kind !== 'moved' && (
-            <DraftDiff before={open.rule.before} after={open.rule.after} />
+      {openRow && (
+        <EventPanel row={openRow} title={getTitle(openRow)} onClose={() => setOpenRow(null)}>
+          {openRow.rule && openRow.rule.kind !== 'moved' && (
+            <DraftDiff before={openRow.rule.before} after={openRow.rule.after} />
           )}
         </EventPanel>
       )}

@@ -23,16 +23,16 @@ import { ReportList } from './report-list.tsx';
 
 export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   const { t } = useTranslation();
-  const importing = useImport();
-  const { files, isPending } = importing;
+  const importer = useImport();
+  const { files, isPending } = importer;
   const close = (): void => {
-    importing.reset();
+    importer.reset();
     onClose();
   };
   return (
     <Dialog opened={opened} onClose={close} title={t('import.title')} size="lg">
       <Stack>
-        <Dropzone busy={isPending} onFiles={importing.choose} />
+        <Dropzone busy={isPending} onFiles={importer.selectFiles} />
         <TextLink size="sm" onClick={close} to="/certificates/import">
           {t('importMany.open')}
         </TextLink>
@@ -42,11 +42,11 @@ export function ImportDialog({ opened, onClose }: { opened: boolean; onClose(): 
             entry={entry}
             busy={isPending}
             onLeave={close}
-            onPassword={(password) => importing.unlock(entry, password)}
+            onPassword={(password) => importer.unlock(entry, password)}
           />
         ))}
         {files.some(({ state }) => state === 'previewed') && (
-          <Confirm busy={isPending} onConfirm={importing.record} />
+          <ConfirmImportForm busy={isPending} onConfirm={importer.commit} />
         )}
         <Group justify="flex-end">
           <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
@@ -82,7 +82,7 @@ function FileResult({ entry, busy, onLeave, onPassword }: FileResultProps) {
 }
 
 /** Confirming grants trust: the imported partner certificates are used from then on. */
-function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string): void }) {
+function ConfirmImportForm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string): void }) {
   const { t } = useTranslation();
   const form = useForm({ reason: '' });
   return (
@@ -138,7 +138,7 @@ const ACCEPTED = '.pem,.crt,.cer,.der,.p12,.pfx,.p7b,.p7c,.asc,.gpg,.pgp,.key';
 function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly File[]): void }) {
   const { t } = useTranslation();
   const [isDragOver, setDragOver] = useState(false);
-  const drop = (event: DragEvent): void => {
+  const handleDrop = (event: DragEvent): void => {
     event.preventDefault();
     setDragOver(false);
     onFiles([...event.dataTransfer.files]);
@@ -153,7 +153,7 @@ function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly Fi
         setDragOver(true);
       }}
       onDragLeave={() => setDragOver(false)}
-      onDrop={drop}
+      onDrop={handleDrop}
     >
       <IconFileImport size={34} stroke={1.4} aria-hidden />
       <Text fw={600}>{t('import.drop')}</Text>
@@ -178,7 +178,7 @@ interface ImportedFile {
   readonly error: unknown;
 }
 
-type Step = (content: { fileName: string; base64: string; password: string }) => Promise<ImportReport>;
+type ImportStep = (content: { fileName: string; base64: string; password: string }) => Promise<ImportReport>;
 
 /**
  * Previews each file, and imports it once the operator has checked its content. A file that is unreadable or needs a
@@ -187,11 +187,11 @@ type Step = (content: { fileName: string; base64: string; password: string }) =>
 function useImport() {
   const [files, setFiles] = useState<readonly ImportedFile[]>([]);
   const updateFile = (changed: ImportedFile): void =>
-    setFiles((all) => all.map((entry) => (entry.file === changed.file ? changed : entry)));
+    setFiles((current) => current.map((entry) => (entry.file === changed.file ? changed : entry)));
 
   async function runStep(
     entry: ImportedFile,
-    step: Step,
+    step: ImportStep,
     nextState: 'previewed' | 'imported',
   ): Promise<void> {
     const { file, password } = entry;
@@ -208,7 +208,7 @@ function useImport() {
     for (const entry of entries)
       await runStep(entry, (content) => api.certificates.look.mutate(content), 'previewed');
   });
-  const record = useMutation({
+  const commit = useMutation({
     mutationFn: async (reason: string) => {
       for (const entry of files.filter(({ state }) => state === 'previewed')) {
         await runStep(entry, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
@@ -218,16 +218,16 @@ function useImport() {
   });
   return {
     files,
-    isPending: preview.isPending || record.isPending,
+    isPending: preview.isPending || commit.isPending,
     reset: () => setFiles([]),
-    choose(chosen: readonly File[]): void {
-      const newFiles = chosen.map((file): ImportedFile => {
+    selectFiles(selected: readonly File[]): void {
+      const newFiles = selected.map((file): ImportedFile => {
         return { file, password: '', state: 'waiting', report: null, error: null };
       });
       setFiles(newFiles);
       preview.mutate(newFiles);
     },
     unlock: (entry: ImportedFile, password: string): void => preview.mutate([{ ...entry, password }]),
-    record: (reason: string): void => record.mutate(reason),
+    commit: (reason: string): void => commit.mutate(reason),
   };
 }

@@ -1,6 +1,6 @@
 /** Translates the notes of an import and the reasons why a key is not moved to the HSM. */
 import type { TFunction } from 'i18next';
-import { reasonText, type Value } from '#ui/api/reasons.ts';
+import { type ReasonValue, reasonText } from '#ui/api/reasons.ts';
 import english from '../../../../locales/en/admin/key-notes.json' with { type: 'json' };
 
 const SENTENCES = Object.entries(english.keyNote)
@@ -16,8 +16,10 @@ const SENTENCES = Object.entries(english.keyNote)
     };
   });
 
-export const noteText = (entry: { note: string; noteCode?: Value | undefined }, t: TFunction): string =>
-  entry.noteCode ? reasonText(entry.noteCode, entry.note, t) : savedNoteText(entry.note, t);
+export const noteText = (
+  entry: { note: string; noteCode?: ReasonValue | undefined },
+  t: TFunction,
+): string => (entry.noteCode ? reasonText(entry.noteCode, entry.note, t) : savedNoteText(entry.note, t));
 
 /** The saved report of a resumed import has only English notes. Known sentences are recognised, and the others stay as they are. */
 function savedNoteText(note: string, t: TFunction): string {

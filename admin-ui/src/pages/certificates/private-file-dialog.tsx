@@ -18,21 +18,21 @@ interface PrivateFileDialogProps {
   readonly title: string;
   readonly explanation: string;
   /** The key ids, as they appear in the approval request. */
-  readonly about: string;
+  readonly keyIds: string;
   onClose(): void;
   /** With an empty password, this only requests approval. */
   onSave(password: string, reason: string): Promise<Parameters<typeof saveFile>[0]>;
 }
 
 /** The state of the approval that this export may need. */
-function useApproval(keyIds: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
+function useApproval(keyIds: string, opened: boolean): 'not-needed' | 'required' | 'waiting' | 'approved' {
   const policy = useQuery(trpc.approvals.policy.queryOptions(undefined, { enabled: opened }));
   const isRequired = policy.data?.demandedFor.includes('export-private-key') ?? false;
   const requests = useQuery(trpc.approvals.list.queryOptions(undefined, { enabled: opened && isRequired }));
   if (!isRequired) return 'not-needed';
   const ownRequests = requests.data?.filter((row) => row.isOwn && row.about.key === keyIds) ?? [];
   if (ownRequests.some(({ state }) => state === 'approved')) return 'approved';
-  return ownRequests.some(({ state }) => state === 'waiting') ? 'waiting' : 'to-ask';
+  return ownRequests.some(({ state }) => state === 'waiting') ? 'waiting' : 'required';
 }
 
 export function PrivateFileDialog(props: PrivateFileDialogProps) {
@@ -40,7 +40,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
   const redirectForApproval = useApprovalRedirect();
   const form = useForm({ password: '' });
   const { password } = form.values;
-  const approval = useApproval(props.about, props.opened);
+  const approval = useApproval(props.keyIds, props.opened);
   const canExport = approval === 'not-needed' || approval === 'approved';
 
   const perform = async (reason: string): Promise<void> => {
@@ -65,7 +65,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
       onClose={props.onClose}
       onConfirm={perform}
     >
-      {approval === 'to-ask' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
+      {approval === 'required' && <Notice tone="calm">{t('approvals.needed')}</Notice>}
       {approval === 'waiting' && (
         <Notice tone="warn" title={t('approvals.stillWaiting')}>
           <TextLink to="/approvals">{t('approvals.toRequests')}</TextLink>

@@ -9,12 +9,12 @@ export type KeyHolds = Awaited<ReturnType<typeof api.certificates.revoke.mutate>
 export function reportHolds(holds: KeyHolds, name: string): void {
   if (!holds) return;
   const { t } = i18next;
-  const { onHold, failed, unread, silent } = holds;
+  const { onHold, failed, unread, silent: unreachable } = holds;
   const sentences = [
     onHold.length > 0 && t('keyHolds.onHold', { count: onHold.length }),
     failed.length > 0 && t('keyHolds.failed', { count: failed.length }),
     unread > 0 && t('keyHolds.unread', { count: unread }),
-    silent.length > 0 && t('keyHolds.silent', { names: silent.join(', ') }),
+    unreachable.length > 0 && t('keyHolds.silent', { names: unreachable.join(', ') }),
   ].filter(Boolean);
   if (sentences.length > 0) toast(`${name}: ${sentences.join(' ')}`, 'warn');
 }

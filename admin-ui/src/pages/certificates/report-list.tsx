@@ -72,13 +72,13 @@ function AuthorityNote({ entry: { id, name, note, noteCode } }: { entry: ImportR
   const { data } = useQuery(
     trpc.authorities.private.queryOptions(undefined, { enabled: can('authorities.private') }),
   );
-  const known = data?.find((row) => row.id === id);
-  if (known?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
+  const ca = data?.find((row) => row.id === id);
+  if (ca?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
   return (
     <>
       {note !== '' && <Caption long>{noteText({ note, noteCode }, t)}</Caption>}
-      {known?.state === 'untrusted' && mayChange('authority') && (
-        <TrustButton id={known.id} name={name} trust="trusted" procedure={api.certificates.setTrust} />
+      {ca?.state === 'untrusted' && mayChange('authority') && (
+        <TrustButton id={ca.id} name={name} trust="trusted" procedure={api.certificates.setTrust} />
       )}
     </>
   );

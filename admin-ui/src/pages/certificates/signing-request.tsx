@@ -12,17 +12,17 @@ import { ImportDialog } from './import-dialog.tsx';
 /** If `address` is empty, the operator enters it. */
 export function SigningRequest({ address = '' }: { address?: string }) {
   const { t } = useTranslation();
-  const [step, setStep] = useState<'ask' | 'install' | null>(null);
-  const form = useForm({ typed: address });
-  const userAddress = form.values.typed.trim();
+  const [step, setStep] = useState<'request' | 'install' | null>(null);
+  const form = useForm({ address });
+  const userAddress = form.values.address.trim();
   const close = (): void => setStep(null);
   return (
     <>
-      <SecondaryButton onClick={() => setStep('ask')}>{t('requestFile.action')}</SecondaryButton>
+      <SecondaryButton onClick={() => setStep('request')}>{t('requestFile.action')}</SecondaryButton>
       <SecondaryButton onClick={() => setStep('install')}>{t('requestFile.install')}</SecondaryButton>
       <ReasonDialog
         needsReason={false}
-        opened={step === 'ask'}
+        opened={step === 'request'}
         title={t('requestFile.title')}
         explanation={t('requestFile.text')}
         action={t('requestFile.save')}
@@ -38,7 +38,7 @@ export function SigningRequest({ address = '' }: { address?: string }) {
         <TextInput
           type="email"
           label={t('issuers.try.address')}
-          {...form.field('typed')}
+          {...form.field('address')}
           readOnly={address !== ''}
           required
         />

@@ -54,32 +54,32 @@ interface BulkTrustProps extends Pick<TrustButtonProps, 'trust' | 'note' | 'proc
 export function BulkTrustButton({ items, trust, note, procedure, onDone }: BulkTrustProps) {
   const { t } = useTranslation();
   // The decision covers the fingerprints that were shown, even if the list is refreshed meanwhile.
-  const [shown, setShown] = useState<typeof items | null>(null);
+  const [snapshot, setSnapshot] = useState<typeof items | null>(null);
   const Button = trust === 'trusted' ? RowButton : DangerButton;
   return (
     <>
-      <Button disabled={items.length === 0} onClick={() => setShown(items)}>
+      <Button disabled={items.length === 0} onClick={() => setSnapshot(items)}>
         {t(`bulkTrust.${trust}.action`)}
       </Button>
-      {shown && (
+      {snapshot && (
         <ReasonDialog
           {...dialogTexts(t, `bulkTrust.${trust}`)}
           size="lg"
           dangerous={trust === 'distrusted'}
           onConfirm={(reason) =>
             runForEach(
-              shown,
+              snapshot,
               ({ name }) => name,
               async ({ id, name }) =>
                 reportHolds((await procedure.mutate({ id, trust, reason })) ?? null, name),
             )
           }
           invalidates={CERTIFICATE_QUERIES}
-          onClose={() => setShown(null)}
+          onClose={() => setSnapshot(null)}
           onDone={onDone}
         >
           {note && <BodyText>{note}</BodyText>}
-          {shown.map(({ id, name }) => (
+          {snapshot.map(({ id, name }) => (
             <div key={id}>
               <LongText>{name}</LongText>
               <Fingerprint id={id} />

@@ -78,13 +78,13 @@ export function OtherPendingNotices() {
   );
 }
 
-/** With `offerOnly`, it appears only on an upgraded gateway whose public roots have never been turned on. */
-export function PublicRootsNotice({ offerOnly = false }: { offerOnly?: boolean }) {
+/** With `onlyIfNotSetUp`, it appears only on an upgraded gateway whose public roots have never been turned on. */
+export function PublicRootsNotice({ onlyIfNotSetUp = false }: { onlyIfNotSetUp?: boolean }) {
   const { t } = useTranslation();
   const { data } = useQuery(
     trpc.publicRoots.list.queryOptions(undefined, { enabled: useCan()('publicRoots.list') }),
   );
-  if (!data || (offerOnly && data.isSetUp)) return null;
+  if (!data || (onlyIfNotSetUp && data.isSetUp)) return null;
   return (
     <LinkNotice
       text={t(data.enabled ? 'publicRoots.on' : 'publicRoots.off')}

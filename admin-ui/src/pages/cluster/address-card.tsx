@@ -41,7 +41,7 @@ export function AddressCard() {
   const { name, addresses, gateways } = data;
   const isSet = name !== null || addresses.length > 0;
   const mayChange = can('serviceAddress.set');
-  const holders = gateways.filter(({ state }) => state?.held.some((one) => addresses.includes(one)));
+  const holders = gateways.filter(({ state }) => state?.held.some((address) => addresses.includes(address)));
   const dialogProps = { onClose: () => setDialog(null), onChanged: () => setHasChanged(true) };
   return (
     <Card title={t('serviceAddress.title')} gap="md">
@@ -71,15 +71,15 @@ export function AddressCard() {
               { label: t('list.state'), value: (row) => describeState(row, t) },
               {
                 label: t('list.address'),
-                value: (row) => (holds(row) ? t('serviceAddress.holds') : null),
+                value: (row) => (holdsAddress(row) ? t('serviceAddress.holds') : null),
                 render: (row) =>
-                  holds(row) && (
-                    <StatusBadge tone={isWell(row) ? 'good' : 'warn'}>
+                  holdsAddress(row) && (
+                    <StatusBadge tone={isHealthy(row) ? 'good' : 'warn'}>
                       {t('serviceAddress.holds')}
                     </StatusBadge>
                   ),
               },
-              { label: t('list.details'), value: (row) => detailsOf(row, t) },
+              { label: t('list.details'), value: (row) => formatDetails(row, t) },
             ]}
             rowKey={(row) => row.name}
             rowActions={(row) =>
@@ -136,18 +136,18 @@ function describeState({ state }: Row, t: TFunction): string {
   return t(`serviceAddress.state.${state.isManaged ? (state.standing ?? 'off') : 'unmanaged'}`);
 }
 
-const holds = ({ state }: Row): boolean => state !== null && state.held.length > 0;
+const holdsAddress = ({ state }: Row): boolean => state !== null && state.held.length > 0;
 
-const isWell = ({ state }: Row): boolean =>
+const isHealthy = ({ state }: Row): boolean =>
   state !== null &&
   !state.problem &&
   state.withoutSmtp.length === 0 &&
   (state.standing ?? 'ready') === 'ready';
 
-function detailsOf({ state }: Row, t: TFunction): string {
-  const facts = state?.interface
+function formatDetails({ state }: Row, t: TFunction): string {
+  const details = state?.interface
     ? [t('serviceAddress.facts', { device: state.interface, priority: state.priority })]
     : [];
   const limits = state?.unreachable.map((listener) => t('serviceAddress.answersOnly', { ...listener })) ?? [];
-  return [...facts, ...limits].join(' · ');
+  return [...details, ...limits].join(' · ');
 }

@@ -26,16 +26,16 @@ interface ChangeProps {
   onChanged(): void;
 }
 
-interface CheckedProps extends ChangeProps {
+interface CheckAndSaveProps extends ChangeProps {
   readonly texts: ReturnType<typeof dialogTexts>;
   readonly request: Request;
   readonly children: ReactNode;
 }
 
-/** Saves the request once the gateways have been checked for it. */
-function CheckedDialog({ texts, request, children, onClose, onChanged }: CheckedProps) {
+/** Allows saving only after the change has been checked on all gateways. */
+function CheckAndSaveDialog({ texts, request, children, onClose, onChanged }: CheckAndSaveProps) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const key = JSON.stringify(request);
   const check = useAction(async () => ({ key, warnings: await api.serviceAddress.check.mutate(request) }));
   const warnings = check.data?.key === key ? check.data.warnings : null;
@@ -48,7 +48,7 @@ function CheckedDialog({ texts, request, children, onClose, onChanged }: Checked
       onConfirm={(reason) =>
         api.serviceAddress.set
           .mutate({ ...request, reason })
-          .then(follow)
+          .then(followChange)
           .then(onChanged)
       }
       invalidates={CLUSTER_QUERIES}
@@ -80,17 +80,17 @@ export function AddressDialog({ status, ...props }: ChangeProps & { status: Serv
     addresses: splitList(addresses),
     routerId: routerId.trim() === '' ? null : Number(routerId) || 0,
   };
-  const texts = (field: string) => ({
+  const fieldProps = (field: string) => ({
     label: t(`serviceAddress.field.${field}`),
     description: t(`serviceAddress.help.${field}`),
     autoComplete: 'off',
   });
   return (
-    <CheckedDialog texts={dialogTexts(t, 'serviceAddress.set')} request={request} {...props}>
-      <TextField {...texts('name')} {...form.field('name')} data-autofocus />
-      <TextField {...texts('addresses')} {...form.field('addresses')} />
-      <TextField {...texts('routerId')} {...form.field('routerId')} inputMode="numeric" />
-    </CheckedDialog>
+    <CheckAndSaveDialog texts={dialogTexts(t, 'serviceAddress.set')} request={request} {...props}>
+      <TextField {...fieldProps('name')} {...form.field('name')} data-autofocus />
+      <TextField {...fieldProps('addresses')} {...form.field('addresses')} />
+      <TextField {...fieldProps('routerId')} {...form.field('routerId')} inputMode="numeric" />
+    </CheckAndSaveDialog>
   );
 }
 
@@ -103,7 +103,7 @@ export function GatewayAddressDialog({
   const form = useForm({ device: state.namedInterface ?? '', priority: state.priority });
   const request = { gateway, interface: form.values.device.trim() || null, priority: form.values.priority };
   return (
-    <CheckedDialog
+    <CheckAndSaveDialog
       texts={dialogTexts(t, 'serviceAddress.gateway', { name: gateway })}
       request={request}
       {...props}
@@ -122,19 +122,19 @@ export function GatewayAddressDialog({
         max={200}
         {...form.field('priority')}
       />
-    </CheckedDialog>
+    </CheckAndSaveDialog>
   );
 }
 
 export function RemoveAddressDialog({ onClose, onChanged }: ChangeProps) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   return (
     <ReasonDialog
       needsReason={false}
       {...dialogTexts(t, 'serviceAddress.remove')}
       onClose={onClose}
-      onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(follow).then(onChanged)}
+      onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(followChange).then(onChanged)}
       invalidates={CLUSTER_QUERIES}
     />
   );

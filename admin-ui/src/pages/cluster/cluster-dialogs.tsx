@@ -41,7 +41,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
     case 'form':
       return <CreateClusterDialog onClose={close} />;
     case 'token':
-      return <TokenDialog isChoiceOpen={status.isCutOffChoiceOpen} onClose={close} />;
+      return <TokenDialog needsCutOffChoice={status.isCutOffChoiceOpen} onClose={close} />;
     case 'recover':
       return <RecoverDialog status={status} onClose={close} />;
     case 'call-off':
@@ -134,7 +134,7 @@ function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDi
       title={t('cluster.replace.title', { name })}
       explanation={t('cluster.replace.text')}
       action={t('cluster.replace.begin')}
-      word={name}
+      confirmationText={name}
       dangerous
       blocked={!plan.isSuccess}
       onClose={onClose}
@@ -197,7 +197,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.recover', { generation: status.generation + 1 })}
-      word={self}
+      confirmationText={self}
       dangerous
       blocked={dead.length === 0 && !isExternal}
       onClose={onClose}
@@ -269,10 +269,10 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   const { withoutDrain, toPair } = form.values;
   const { name, node, role, alive, isSelf } = member;
   const isOnline = role !== 'witness' && (alive === true || isSelf);
-  const drains = isOnline && !withoutDrain;
+  const shouldDrain = isOnline && !withoutDrain;
   const voters = members.filter(({ role }) => role === 'voter').length;
   const canShrinkToPair = role === 'voter' && voters === VOTERS_BEFORE_PAIR;
-  const steps = stepsOf(member, { isOnline, drains, isExternal });
+  const steps = removalSteps(member, { isOnline, shouldDrain, isExternal });
   const remove = async (reason: string): Promise<void> => {
     const result = await api.cluster.takeOut.mutate({ member: node, toPair, withoutDrain, reason });
     toast(t(result.leaves ? 'cluster.remove.begun' : 'cluster.remove.done', { name }));
@@ -280,7 +280,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.remove', { name })}
-      word={name}
+      confirmationText={name}
       dangerous
       onClose={onClose}
       onConfirm={remove}
@@ -296,12 +296,12 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
 }
 
 /** The translation keys of the removal's steps, in order. */
-function stepsOf(
+function removalSteps(
   { role, isSelf }: ClusterMember,
-  { isOnline, drains, isExternal }: { isOnline: boolean; drains: boolean; isExternal: boolean },
+  { isOnline, shouldDrain, isExternal }: { isOnline: boolean; shouldDrain: boolean; isExternal: boolean },
 ): string[] {
   const isGateway = role !== 'witness';
-  const messagesStep = drains ? 'drain' : isOnline ? 'later' : 'adopted';
+  const messagesStep = shouldDrain ? 'drain' : isOnline ? 'later' : 'adopted';
   return [
     ...(isGateway ? [messagesStep] : []),
     isExternal ? 'external' : 'out',

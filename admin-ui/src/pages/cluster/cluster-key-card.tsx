@@ -40,7 +40,7 @@ export function ClusterKeyCard() {
       )}
       {move?.problem && <Notice tone="warn">{t('clusterKey.waits', { problem: move.problem })}</Notice>}
       {!hasTokens && <Hint>{t('clusterKey.setUp')}</Hint>}
-      {hasTokens && <MissingSteps missing={missing} isFirst={store === 'software' && !move} />}
+      {hasTokens && <MissingSteps missing={missing} isInitialSetup={store === 'software' && !move} />}
       {staleTrust.map(({ gateway, sha256 }) => (
         <div key={`${gateway} ${sha256}`}>
           <BodyText>{t('clusterKey.surplus', { gateway })}</BodyText>
@@ -54,12 +54,18 @@ export function ClusterKeyCard() {
   );
 }
 
-function MissingSteps({ missing, isFirst }: { missing: MasterKeyStatus['missing']; isFirst: boolean }) {
+function MissingSteps({
+  missing,
+  isInitialSetup,
+}: {
+  missing: MasterKeyStatus['missing'];
+  isInitialSetup: boolean;
+}) {
   const { t } = useTranslation();
   if (missing.length === 0) return null;
   return (
     <>
-      <BodyText>{t(isFirst ? 'clusterKey.first' : 'clusterKey.missing')}</BodyText>
+      <BodyText>{t(isInitialSetup ? 'clusterKey.first' : 'clusterKey.missing')}</BodyText>
       <List type="ordered" size="sm" spacing="sm">
         {missing.map(({ gateway, trust, lacks, givesKeyAway: exposesKey }) => (
           <List.Item key={`${gateway} ${trust?.gateway}`}>
@@ -89,13 +95,13 @@ function Command({ text }: { text: string }) {
 function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<MasterKeyStatus, 'missing'>) {
   const { t } = useTranslation();
   const can = useCan();
-  const texts = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';
+  const topic = to === 'token' ? 'clusterKey.moveIn' : 'clusterKey.moveOut';
   if (!can('keyHome.move') || (to === 'token' && missing.length > 0)) return null;
   return (
     <Group>
       <ReasonButton
-        button={<SecondaryButton>{t(`${texts}.action`)}</SecondaryButton>}
-        {...dialogTexts(t, texts)}
+        button={<SecondaryButton>{t(`${topic}.action`)}</SecondaryButton>}
+        {...dialogTexts(t, topic)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
         onDone={() => invalidate(trpc.keyHome)}
       />

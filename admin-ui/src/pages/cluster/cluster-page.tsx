@@ -26,8 +26,8 @@ const REFRESH_MS = 5_000;
 const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
 
 const COMMANDS = [
-  { where: 'clone', command: 'npm run pair' },
-  { where: 'installed', command: 'sealgate demo pair' },
+  { installation: 'clone', command: 'npm run pair' },
+  { installation: 'installed', command: 'sealgate demo pair' },
 ] as const;
 
 export function ClusterPage() {
@@ -80,7 +80,7 @@ function CurrentCluster() {
             ) : (
               <Standalone
                 isDemo={isDemo}
-                onForm={can('cluster.init') ? () => setDialog({ kind: 'form' }) : null}
+                onCreate={can('cluster.init') ? () => setDialog({ kind: 'form' }) : null}
               />
             )}
             {(isMember || !isDemo) && can('endpoints.mailSettings') && (
@@ -98,11 +98,11 @@ function CurrentCluster() {
   );
 }
 
-/** In demo mode, a failover to watch comes before a cluster to create. */
-function Standalone({ isDemo, onForm }: { isDemo: boolean; onForm: (() => void) | null }) {
+/** In demo mode, the failover demo is shown above the button that creates a cluster. */
+function Standalone({ isDemo, onCreate }: { isDemo: boolean; onCreate: (() => void) | null }) {
   const { t } = useTranslation();
   const CreateButton = isDemo ? SecondaryButton : Button;
-  const action = onForm && <CreateButton onClick={onForm}>{t('cluster.form.action')}</CreateButton>;
+  const action = onCreate && <CreateButton onClick={onCreate}>{t('cluster.form.action')}</CreateButton>;
   return (
     <>
       {isDemo && <DemoPairCard />}
@@ -119,20 +119,22 @@ function useCompletionToasts(status: ClusterStatus | undefined): void {
   const { t } = useTranslation();
   const previousStatus = useRef<ClusterStatus | undefined>(undefined);
   useEffect(() => {
-    const last = previousStatus.current;
+    const previous = previousStatus.current;
     previousStatus.current = status;
-    if (!last || !status) return;
-    const isGone = (node: string): boolean => !status.members.some((member) => member.node === node);
-    const { replacement, departure, switchover } = last;
+    if (!previous || !status) return;
+    const isRemoved = (node: string): boolean => !status.members.some((member) => member.node === node);
+    const { replacement, departure, switchover } = previous;
     const voter = status.members.find(({ role }) => role === 'voter');
     if (switchover && status.switchover === null && voter?.node === switchover.node)
       toast(t('cluster.switchover.done', { name: switchover.name }));
-    const isReplacementOver = replacement !== null && status.replacement === null && isGone(replacement.node);
+    const isReplacementOver =
+      replacement !== null && status.replacement === null && isRemoved(replacement.node);
     // A witness is removed before its successor joins, so if none is left, the replacement was cancelled.
     const lacksWitness =
       replacement?.now.stage === 'token' && !status.members.some(({ role }) => role === 'witness');
     if (isReplacementOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
-    else if (departure && isGone(departure.node)) toast(t('cluster.remove.done', { name: departure.name }));
+    else if (departure && isRemoved(departure.node))
+      toast(t('cluster.remove.done', { name: departure.name }));
   }, [status, t]);
 }
 
@@ -142,9 +144,9 @@ function DemoPairCard() {
   return (
     <Card title={t('cluster.demoPair.title')} gap="md">
       <BodyText>{t('cluster.demoPair.text')}</BodyText>
-      {COMMANDS.map(({ where, command }) => (
-        <Group key={where} gap="sm">
-          <BodyText>{t(`cluster.demoPair.${where}`)}</BodyText>
+      {COMMANDS.map(({ installation, command }) => (
+        <Group key={installation} gap="sm">
+          <BodyText>{t(`cluster.demoPair.${installation}`)}</BodyText>
           <pre className="sg-source sg-surface">{command}</pre>
           <CopyTextButton text={command} />
         </Group>

@@ -21,13 +21,13 @@ export function offlineNames(members: readonly MemberSummary[]): string[] {
   return members.filter(({ alive }) => alive === false).map(({ name }) => name);
 }
 
-export function presenceOf({ alive, refusal }: MemberSummary): [Tone, string] {
+export function getPresence({ alive, refusal }: MemberSummary): [Tone, string] {
   const running: [Tone, string] = refusal === null ? ['good', 'there'] : ['warn', 'refusing'];
   return alive === null ? ['none', 'unknown'] : alive ? running : ['bad', 'away'];
 }
 
 export function PresenceBadge({ member }: { member: MemberSummary }) {
   const { t } = useTranslation();
-  const [tone, presence] = presenceOf(member);
+  const [tone, presence] = getPresence(member);
   return <StatusBadge tone={tone}>{t(`presence.${presence}`)}</StatusBadge>;
 }

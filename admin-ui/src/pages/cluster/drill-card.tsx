@@ -22,7 +22,7 @@ import { StepList } from './operation-progress.tsx';
 const REFRESH_MS = 15_000;
 const ACTIVE_POLL_MS = 2_000;
 
-const describe = (t: TFunction, notes: DrillReport['problems']): string[] =>
+const formatNotes = (t: TFunction, notes: DrillReport['problems']): string[] =>
   notes.map(({ code, params }) =>
     t(`drill.note.${code}`, { ...params, label: params.service && t(`drill.service.${params.service}`) }),
   );
@@ -40,7 +40,7 @@ export function DrillCard() {
   if (data === undefined) return <LoadFailure title={t('drill.title')} error={error} />;
   return (
     <Card title={t('drill.title')} gap="md">
-      {data ? <Report report={data} /> : <Hint>{t('drill.never')}</Hint>}
+      {data ? <DrillResults report={data} /> : <Hint>{t('drill.never')}</Hint>}
       {can('drill.start') && data?.state !== 'running' && (
         <Group>
           <SecondaryButton onClick={() => setOpen(true)}>{t('drill.start.title')}</SecondaryButton>
@@ -51,14 +51,15 @@ export function DrillCard() {
   );
 }
 
-function Report({
+function DrillResults({
   report: { state, startedAtMs, gateways, rounds, problems, untested },
 }: {
   report: DrillReport;
 }) {
   const { t } = useTranslation();
   const next = gateways[rounds.length];
-  const seconds = (ms: number): string => (ms / 1000).toLocaleString(locale(), { maximumFractionDigits: 1 });
+  const formatSeconds = (ms: number): string =>
+    (ms / 1000).toLocaleString(locale(), { maximumFractionDigits: 1 });
   return (
     <>
       {state === 'running' ? (
@@ -68,7 +69,7 @@ function Report({
       ) : (
         <Notice tone={state === 'passed' ? 'good' : 'bad'}>
           {t(`drill.${state}`, { time: formatDateTime(startedAtMs) })}
-          {problems.length > 0 && <StepList steps={describe(t, problems)} />}
+          {problems.length > 0 && <StepList steps={formatNotes(t, problems)} />}
         </Notice>
       )}
       {rounds.map(({ gateway, measurements }) => (
@@ -79,7 +80,7 @@ function Report({
               t(failoverMs === null ? 'drill.notMoved' : 'drill.moved', {
                 label: t(`drill.service.${service}`),
                 endpoint,
-                seconds: seconds(failoverMs ?? 0),
+                seconds: formatSeconds(failoverMs ?? 0),
                 gateways: answeredBy.join(', ') || t('drill.another'),
               }),
             )}
@@ -89,7 +90,7 @@ function Report({
       {state !== 'running' && (
         <Stack gap={4}>
           <RowTitle>{t('drill.untested')}</RowTitle>
-          <StepList steps={[...describe(t, untested), t('drill.powerLoss'), t('drill.mailServer')]} />
+          <StepList steps={[...formatNotes(t, untested), t('drill.powerLoss'), t('drill.mailServer')]} />
         </Stack>
       )}
     </>
@@ -114,7 +115,7 @@ function DrillDialog({ onClose }: { onClose(): void }) {
             <BodyText>{t('drill.ready', { gateways: gateways.join(', ') })}</BodyText>
           ) : (
             <Notice tone="warn" title={t('drill.obstacles')}>
-              <StepList steps={describe(t, obstacles)} />
+              <StepList steps={formatNotes(t, obstacles)} />
             </Notice>
           )
         }

@@ -15,7 +15,7 @@ import { BodyText, Hint } from '#ui/components/text.tsx';
 const PRODUCTS = ['postfix', 'exchange', 'exchange-online', 'google', 'dns', 'other', 'haproxy'] as const;
 type Product = (typeof PRODUCTS)[number];
 
-async function settingsFor(
+async function fetchProductSettings(
   product: Product,
 ): Promise<{ text: string | undefined; warnings: readonly string[] }> {
   if (product === 'haproxy') return api.endpoints.haproxy.query({});
@@ -29,7 +29,7 @@ export function EndpointsCard({ members }: { members: readonly string[] }) {
   const [product, setProduct] = useState<Product>('postfix');
   const query = useQuery({
     queryKey: [...trpc.endpoints.pathKey(), product, members],
-    queryFn: () => settingsFor(product),
+    queryFn: () => fetchProductSettings(product),
   });
   return (
     <Card title={t('endpoints.title')} gap="md">

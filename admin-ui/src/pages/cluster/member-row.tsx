@@ -1,5 +1,5 @@
 /**
- * The columns and the menu of a cluster member. `engine` is its etcd. Its spool's epoch increases with each
+ * The columns and the menu of a cluster member. Its spool's epoch increases with each
  * takeover or hand-back.
  */
 
@@ -11,7 +11,7 @@ import { formatNumber } from '#ui/components/format.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Caption } from '#ui/components/text.tsx';
-import { PresenceBadge, presenceOf } from './cluster-state.tsx';
+import { getPresence, PresenceBadge } from './cluster-state.tsx';
 
 export function memberColumns(members: readonly ClusterMember[], t: TFunction): Column<ClusterMember>[] {
   const twoLines = (first: string, second: string) => (
@@ -36,7 +36,7 @@ export function memberColumns(members: readonly ClusterMember[], t: TFunction): 
     },
     {
       label: t('list.state'),
-      value: (row) => t(`presence.${presenceOf(row)[1]}`),
+      value: (row) => t(`presence.${getPresence(row)[1]}`),
       filter: true,
       render: (row) => <PresenceBadge member={row} />,
     },
@@ -80,9 +80,9 @@ export function MemberMenu({ name, actions, onAction }: MemberMenuProps) {
         action,
         icon: ICONS[action],
         dangerous: action === 'remove',
-        shown: true,
+        visible: true,
       }))}
-      labelOf={(action) => t(`cluster.${action}.named`, { name })}
+      getLabel={(action) => t(`cluster.${action}.named`, { name })}
       onAction={onAction}
     />
   );
@@ -91,22 +91,22 @@ export function MemberMenu({ name, actions, onAction }: MemberMenuProps) {
 function describeLog({ role, position, behind }: ClusterMember, t: TFunction): string[] {
   if (role === 'witness') return [];
   if (position === null || behind === null) return [t('cluster.position.unknown')];
-  const at = formatNumber(position);
+  const formattedPosition = formatNumber(position);
   return [
     behind === 0
-      ? t('cluster.position.newest', { at })
-      : t('cluster.position.behind', { at, count: behind, events: formatNumber(behind) }),
+      ? t('cluster.position.newest', { at: formattedPosition })
+      : t('cluster.position.behind', { at: formattedPosition, count: behind, events: formatNumber(behind) }),
   ];
 }
 
-function describeEtcd({ engine }: ClusterMember, t: TFunction): string[] {
-  if (engine === null) return [];
-  const { state, version, leader, answers: isResponding } = engine;
+function describeEtcd({ engine: etcd }: ClusterMember, t: TFunction): string[] {
+  if (etcd === null) return [];
+  const { state, version, leader, answers: isResponding } = etcd;
   if (!isResponding) return [t('cluster.engine.silent')];
-  const facts = version === '' ? [] : [`etcd ${version}`];
-  if (state !== 'voter') facts.push(t(`cluster.engine.${state}`));
-  if (leader) facts.push(t('cluster.engine.leads'));
-  return facts;
+  const details = version === '' ? [] : [`etcd ${version}`];
+  if (state !== 'voter') details.push(t(`cluster.engine.${state}`));
+  if (leader) details.push(t('cluster.engine.leads'));
+  return details;
 }
 
 function describeSpool(

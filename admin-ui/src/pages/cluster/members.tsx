@@ -17,7 +17,7 @@ import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
-import { BodyText, Fact, type Tone } from '#ui/components/text.tsx';
+import { BodyText, DataListEntry, type Tone } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { AlertList } from '#ui/pages/system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
@@ -41,9 +41,9 @@ function ConditionNotice({ condition, members, reason }: ConditionNoticeProps) {
   return (
     <Notice tone={CONDITION_TONES[condition]} title={t(`clusterCondition.${condition}.title`, { names })}>
       <Stack gap={4}>
-        {(['mail', 'changes'] as const).map((what) => (
-          <BodyText key={what}>
-            <b>{t(`clusterCondition.${what}`)}</b> {t(`clusterCondition.${condition}.${what}`, { names })}
+        {(['mail', 'changes'] as const).map((aspect) => (
+          <BodyText key={aspect}>
+            <b>{t(`clusterCondition.${aspect}`)}</b> {t(`clusterCondition.${condition}.${aspect}`, { names })}
           </BodyText>
         ))}
         {reason !== '' && <BodyText>{t('clusterCondition.reason', { reason })}</BodyText>}
@@ -64,20 +64,20 @@ export function Members({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { condition, departure, members, reason, replacement, switchover, writable } = status;
-  const nameOf = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
-  const opener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
+  const memberName = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
+  const dialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
   const overview = useQuery(
     trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
   ).data;
   // The notices below already cover the condition and a drain.
-  const shown = [condition, 'log-not-writable', 'gateway-leaving', 'member-drained'];
+  const coveredCodes = [condition, 'log-not-writable', 'gateway-leaving', 'member-drained'];
   const alerts = overview?.clusterAlarms ?? [];
   const hasCondition = condition !== null && (condition !== 'well' || alerts.length === 0);
   return (
     <Stack gap="lg">
       {hasCondition && <ConditionNotice condition={condition} members={members} reason={reason} />}
-      <AlertList alarms={alerts.filter(({ code }) => !shown.includes(code))} onPage="/cluster" />
+      <AlertList alerts={alerts.filter(({ code }) => !coveredCodes.includes(code))} currentPage="/cluster" />
       <Recovery status={status} onOpen={onOpen} />
       {departure !== null && (
         <DepartureNotice
@@ -88,12 +88,12 @@ export function Members({ status, onOpen }: MembersProps) {
       {replacement !== null && (
         <ReplacementNotice
           replacement={replacement}
-          onResume={opener('cluster.replace', { kind: 'follow' })}
-          onEnd={opener('cluster.endReplacement', { kind: 'end-replacement' })}
+          onResume={dialogOpener('cluster.replace', { kind: 'follow' })}
+          onEnd={dialogOpener('cluster.endReplacement', { kind: 'end-replacement' })}
         />
       )}
       {switchover !== null && <SwitchoverNotice switchover={switchover} />}
-      <StatusNotices status={status} nameOf={nameOf} />
+      <StatusNotices status={status} memberName={memberName} />
       <DataTable
         name={t('cluster.members')}
         title={t('cluster.members')}
@@ -104,15 +104,20 @@ export function Members({ status, onOpen }: MembersProps) {
           const { node, isSelf } = member;
           const canRemove = members.length > 1;
           const canReplace = canRemove && !isSelf && writable && replacement === null;
-          const isGateway = (one: typeof member): boolean => one.role !== 'witness';
+          const isGateway = (candidate: typeof member): boolean => candidate.role !== 'witness';
           const canDrain =
             isGateway(member) && members.filter(isGateway).length > 1 && writable && departure === null;
           const isPair = members.length === 2 && members.some(({ role }) => role === 'voter');
           const isSwitching = switchover !== null && switchover.stage !== 'undone';
           const canSwitch = isPair && member.role !== 'voter' && writable && !isSwitching;
-          const possible = { switchover: canSwitch, replace: canReplace, drain: canDrain, remove: canRemove };
-          const actions = (Object.keys(possible) as MemberAction[]).filter(
-            (action) => possible[action] && can(`cluster.${action}`),
+          const available = {
+            switchover: canSwitch,
+            replace: canReplace,
+            drain: canDrain,
+            remove: canRemove,
+          };
+          const actions = (Object.keys(available) as MemberAction[]).filter(
+            (action) => available[action] && can(`cluster.${action}`),
           );
           return (
             <MemberMenu name={member.name} actions={actions} onAction={(kind) => onOpen({ kind, node })} />
@@ -120,7 +125,7 @@ export function Members({ status, onOpen }: MembersProps) {
         }}
       />
       <CopiesCard />
-      <ClusterFacts status={status} />
+      <ClusterDetails status={status} />
     </Stack>
   );
 }
@@ -142,10 +147,16 @@ function Recovery({ status, onOpen }: MembersProps) {
 }
 
 /** The server's own notices: progress, warnings, advice and diverged histories. */
-function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (node: string) => string }) {
+function StatusNotices({
+  status,
+  memberName,
+}: {
+  status: ClusterStatus;
+  memberName: (node: string) => string;
+}) {
   const { t } = useTranslation();
   const { progress, warnings, advice, divergences } = status;
-  const notices = (texts: readonly string[], tone: Tone, title: string) =>
+  const renderNotices = (texts: readonly string[], tone: Tone, title: string) =>
     texts.map((text) => (
       <Notice key={text} tone={tone} title={title}>
         {text}
@@ -153,14 +164,14 @@ function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (nod
     ));
   return (
     <>
-      {notices(progress, 'calm', t('cluster.progress'))}
-      {notices(warnings, 'warn', t('cluster.warning'))}
-      {notices(advice, 'calm', t('cluster.advice'))}
+      {renderNotices(progress, 'calm', t('cluster.progress'))}
+      {renderNotices(warnings, 'warn', t('cluster.warning'))}
+      {renderNotices(advice, 'calm', t('cluster.advice'))}
       {divergences.map(({ node, generation, from, events }) => (
         <Notice
           key={`${node} ${generation}`}
           tone="warn"
-          title={t('cluster.divergence.title', { node: nameOf(node) })}
+          title={t('cluster.divergence.title', { node: memberName(node) })}
         >
           {t('cluster.divergence.text', { count: events, generation, from })}
         </Notice>
@@ -170,20 +181,20 @@ function StatusNotices({ status, nameOf }: { status: ClusterStatus; nameOf: (nod
 }
 
 /** This gateway's role and the cluster's identity. */
-function ClusterFacts({ status }: { status: ClusterStatus }) {
+function ClusterDetails({ status }: { status: ClusterStatus }) {
   const { t } = useTranslation();
   const role = status.members.find(({ isSelf }) => isSelf)?.role;
-  const item = (label: string, value: React.ReactNode) => (
-    <Fact label={t(`cluster.fact.${label}`)}>{value}</Fact>
+  const renderItem = (label: string, value: React.ReactNode) => (
+    <DataListEntry label={t(`cluster.fact.${label}`)}>{value}</DataListEntry>
   );
   return (
     <Surface title={t('cluster.thisOne')}>
       <DataList labelWidth={140}>
         {role !== undefined &&
-          item('role', `${t(`clusterRole.${role}.name`)}: ${t(`clusterRole.${role}.does`)}`)}
-        {item('generation', status.generation)}
-        {status.external !== '' && item('external', status.external)}
-        {item('id', <code>{status.clusterId}</code>)}
+          renderItem('role', `${t(`clusterRole.${role}.name`)}: ${t(`clusterRole.${role}.does`)}`)}
+        {renderItem('generation', status.generation)}
+        {status.external !== '' && renderItem('external', status.external)}
+        {renderItem('id', <code>{status.clusterId}</code>)}
       </DataList>
     </Surface>
   );
@@ -192,7 +203,7 @@ function ClusterFacts({ status }: { status: ClusterStatus }) {
 const REFRESH_MS = 5_000;
 const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] as const;
 
-/** The replicas of accepted messages: ours on other gateways, and theirs here. Hidden if the gateway reports none. */
+/** Counts of messages replicated to and from other gateways. Hidden if the gateway reports none. */
 function CopiesCard() {
   const { t } = useTranslation();
   const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
@@ -202,9 +213,9 @@ function CopiesCard() {
     <Surface title={t('copies.title')}>
       <DataList labelWidth={240}>
         {COUNTS.map((name) => (
-          <Fact key={name} label={t(`copies.${name}`)}>
+          <DataListEntry key={name} label={t(`copies.${name}`)}>
             {formatNumber(copies[name])}
-          </Fact>
+          </DataListEntry>
         ))}
       </DataList>
     </Surface>

@@ -23,10 +23,10 @@ interface StepTimelineProps {
   readonly active: number;
   /** Accessible name of the tick. Omit it if the detail already says that a step is done. */
   readonly doneLabel?: string;
-  detailOf(index: number): string | null;
+  getDetail(index: number): string | null;
 }
 
-export function StepTimeline({ steps, active, doneLabel, detailOf }: StepTimelineProps) {
+export function StepTimeline({ steps, active, doneLabel, getDetail }: StepTimelineProps) {
   const tick = <IconCheck size={14} aria-label={doneLabel} aria-hidden={!doneLabel || undefined} />;
   return (
     <Timeline active={active} bulletSize={24} lineWidth={2} role="list">
@@ -38,9 +38,9 @@ export function StepTimeline({ steps, active, doneLabel, detailOf }: StepTimelin
           bullet={index < active ? tick : index + 1}
         >
           <LongText fw={index === active ? 600 : 400}>{step}</LongText>
-          {detailOf(index) !== null && (
+          {getDetail(index) !== null && (
             <Hint long aria-live="polite">
-              {detailOf(index)}
+              {getDetail(index)}
             </Hint>
           )}
         </Timeline.Item>
@@ -62,7 +62,7 @@ export function DrainProgress({ node }: { node: string }) {
     ),
   );
   if (!data) return null;
-  const { left, handedOver, waitsFor } = data;
-  const progress = t('cluster.drain.left', { count: left, handedOver });
+  const { left: remaining, handedOver, waitsFor } = data;
+  const progress = t('cluster.drain.left', { count: remaining, handedOver });
   return <BodyText aria-live="polite">{waitsFor === '' ? progress : `${progress} (${waitsFor})`}</BodyText>;
 }

@@ -36,16 +36,16 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
           steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare: successor }))}
           active={activeStep}
           doneLabel={t('cluster.replace.stepDone')}
-          detailOf={(index) => (index === activeStep ? stageText(progress, name, t) : null)}
+          getDetail={(index) => (index === activeStep ? stageText(progress, name, t) : null)}
         />
         {progress.stage === 'token' && (
-          <JoinStep key={progress.joins} joins={progress.joins} reason={reason} />
+          <JoinStep key={progress.joins} joiningRole={progress.joins} reason={reason} />
         )}
         {departure && !isStuck && <DrainProgress node={node} />}
         {otherDeparture?.givenUp === '' && (
           <BodyText>{t('cluster.drain.before', { name: otherDeparture.name })}</BodyText>
         )}
-        {isStuck && <ResumeReplacement replacement={replacement} why={departure.givenUp} />}
+        {isStuck && <ResumeReplacement replacement={replacement} failure={departure.givenUp} />}
         <Hint>{t('cluster.replace.later')}</Hint>
         <Group justify="flex-end">
           <SecondaryButton onClick={onClose}>{t('close')}</SecondaryButton>
@@ -56,7 +56,7 @@ export function ReplacementDialog({ replacement, status, onClose }: ReplacementD
 }
 
 /** Creates a join token for the new machine on request. A token is shown only once, so another can be created. */
-function JoinStep({ joins: joiningRole, reason }: { joins: 'gateway' | 'witness'; reason: string }) {
+function JoinStep({ joiningRole, reason }: { joiningRole: 'gateway' | 'witness'; reason: string }) {
   const { t } = useTranslation();
   const createToken = useAction(() => api.cluster.token.mutate({ role: joiningRole, reason }));
   if (createToken.data) return <JoinToken token={createToken.data} isWitness={joiningRole === 'witness'} />;
@@ -70,7 +70,7 @@ function JoinStep({ joins: joiningRole, reason }: { joins: 'gateway' | 'witness'
 }
 
 /** Draining has failed, and the member stays until the operator decides how to continue. */
-function ResumeReplacement({ replacement, why }: { replacement: ClusterReplacement; why: string }) {
+function ResumeReplacement({ replacement, failure }: { replacement: ClusterReplacement; failure: string }) {
   const { node, name, reason } = replacement;
   const { t } = useTranslation();
   const form = useForm({ withoutDrain: false });
@@ -80,7 +80,7 @@ function ResumeReplacement({ replacement, why }: { replacement: ClusterReplaceme
   return (
     <Stack gap="xs" align="flex-start">
       <Notice tone="warn" title={t('cluster.drain.stays', { name })}>
-        {why}
+        {failure}
       </Notice>
       <ErrorNotice error={resume.error} />
       <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />

@@ -7,7 +7,7 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { ClusterToken } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { CopyTextButton } from '#ui/components/buttons.tsx';
-import { FormDialog, singleLine } from '#ui/components/form-dialog.tsx';
+import { FormDialog, toSingleLine } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
@@ -21,8 +21,8 @@ const ROLES = INPUTS.cluster.token.role;
 const CUT_OFF_CHOICES = ['later', 'accept', 'defer'] as const;
 const SHADOW_MODES = { accept: 'prefer', defer: 'require' } as const;
 
-/** `isChoiceOpen`: nobody has chosen yet what a site does when it is cut off. */
-export function TokenDialog({ isChoiceOpen, onClose }: { isChoiceOpen: boolean; onClose(): void }) {
+/** `needsCutOffChoice` is true until an operator has chosen how an isolated site handles mail. */
+export function TokenDialog({ needsCutOffChoice, onClose }: { needsCutOffChoice: boolean; onClose(): void }) {
   const { t } = useTranslation();
   const form = useForm({
     role: 'auto' as TokenRole,
@@ -31,10 +31,10 @@ export function TokenDialog({ isChoiceOpen, onClose }: { isChoiceOpen: boolean; 
   });
   const { role, whenCutOff, reason } = form.values;
   const can = useCan();
-  const offersChoice = isChoiceOpen && role !== 'witness' && can('settings.changeSystem');
+  const showCutOffChoice = needsCutOffChoice && role !== 'witness' && can('settings.changeSystem');
   const submit = async (): Promise<ClusterToken> => {
     const token = await api.cluster.token.mutate({ role, reason: reason.trim() });
-    if (offersChoice && whenCutOff !== 'later') {
+    if (showCutOffChoice && whenCutOff !== 'later') {
       const entries = [{ scope: 'cluster', name: 'spool.shadow', value: SHADOW_MODES[whenCutOff] }];
       await api.settings.changeSystem.mutate({
         entries,
@@ -69,7 +69,7 @@ export function TokenDialog({ isChoiceOpen, onClose }: { isChoiceOpen: boolean; 
           ))}
         </Stack>
       </Radio.Group>
-      {offersChoice && (
+      {showCutOffChoice && (
         <Radio.Group
           label={t('cluster.cutOff.label')}
           description={t('cluster.cutOff.help')}
@@ -90,7 +90,7 @@ export function TokenDialog({ isChoiceOpen, onClose }: { isChoiceOpen: boolean; 
       <Textarea
         label={t('reason.label')}
         description={t('reason.help')}
-        {...form.parsed('reason', singleLine)}
+        {...form.parsed('reason', toSingleLine)}
         {...INPUTS.cluster.token.reason}
         autosize
         minRows={1}

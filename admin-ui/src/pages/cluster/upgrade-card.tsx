@@ -27,7 +27,7 @@ const ACTIVE_POLL_MS = 2_000;
 export function UpgradeCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const [dialog, setDialog] = useState<'begin' | 'goOn' | 'cancel' | null>(null);
+  const [dialog, setDialog] = useState<'begin' | 'resume' | 'cancel' | null>(null);
   const { data, error, isError } = useQuery(
     trpc.upgrade.status.queryOptions(undefined, {
       refetchInterval: ({ state }) =>
@@ -46,7 +46,7 @@ export function UpgradeCard() {
       {can('upgrade.begin') && (
         <Group gap="xs">
           {activeUpgrade?.state === 'stopped' && (
-            <Button onClick={() => setDialog('goOn')}>{t('upgrade.goOn.action')}</Button>
+            <Button onClick={() => setDialog('resume')}>{t('upgrade.goOn.action')}</Button>
           )}
           <SecondaryButton onClick={() => setDialog(activeUpgrade ? 'cancel' : 'begin')}>
             {t(activeUpgrade ? 'upgrade.cancel.action' : 'upgrade.open')}
@@ -54,7 +54,9 @@ export function UpgradeCard() {
         </Group>
       )}
       {dialog === 'begin' && <UpgradeDialog onClose={close} />}
-      {dialog === 'goOn' && activeUpgrade && <ResumeUpgradeDialog upgrade={activeUpgrade} onClose={close} />}
+      {dialog === 'resume' && activeUpgrade && (
+        <ResumeUpgradeDialog upgrade={activeUpgrade} onClose={close} />
+      )}
       {dialog === 'cancel' && <CancelUpgradeDialog onClose={close} />}
     </Card>
   );
@@ -63,13 +65,13 @@ export function UpgradeCard() {
 function Versions({ status: { gateways, witnesses, upgrade, leftOut: skipped } }: { status: UpgradeStatus }) {
   const { t } = useTranslation();
   const versions = [...new Set(gateways.map(({ version }) => version))];
-  const namesOf = (of: string): string =>
-    gateways.flatMap(({ name, version }) => (version === of ? [name] : [])).join(', ');
+  const gatewaysRunning = (target: string): string =>
+    gateways.flatMap(({ name, version }) => (version === target ? [name] : [])).join(', ');
   return (
     <Stack gap="xs">
       {versions.map((version) => (
         <LongText key={version}>
-          {t('upgrade.runs', { version: version || '?', names: namesOf(version) })}
+          {t('upgrade.runs', { version: version || '?', names: gatewaysRunning(version) })}
         </LongText>
       ))}
       {upgrade && (
@@ -91,26 +93,26 @@ function Versions({ status: { gateways, witnesses, upgrade, leftOut: skipped } }
 function Progress({ upgrade }: { upgrade: UpgradeRow }) {
   const { t } = useTranslation();
   const { version, state, gateways, done, step, byHand: isManual, detail, reason } = upgrade;
-  const facts = { version, name: gateways[done], step: t(`upgrade.step.${step}`) };
-  const detailOf = (index: number): string => {
+  const params = { version, name: gateways[done], step: t(`upgrade.step.${step}`) };
+  const getDetail = (index: number): string => {
     if (index !== done) return t(index < done ? 'upgrade.upgraded' : 'upgrade.later', { version });
-    return state === 'running' && detail !== '' ? `${facts.step} (${detail})` : facts.step;
+    return state === 'running' && detail !== '' ? `${params.step} (${detail})` : params.step;
   };
   return (
     <>
       {state === 'stopped' ? (
-        <Notice tone="bad" title={t('upgrade.stopped', facts)}>
+        <Notice tone="bad" title={t('upgrade.stopped', params)}>
           {detail}
         </Notice>
       ) : (
         <BodyText>{t('upgrade.running', { version })}</BodyText>
       )}
       {state === 'running' && step === 'install' && isManual && detail === '' && (
-        <Notice tone="warn" title={t('upgrade.installNow', facts)}>
+        <Notice tone="warn" title={t('upgrade.installNow', params)}>
           {t('upgrade.thenGoesOn')}
         </Notice>
       )}
-      <StepTimeline steps={gateways} active={done} detailOf={detailOf} />
+      <StepTimeline steps={gateways} active={done} getDetail={getDetail} />
       {reason !== '' && <LongText>{t('cluster.replace.why', { reason })}</LongText>}
     </>
   );
@@ -130,13 +132,13 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
   const version = versionInput?.trim() ?? newest.data?.version ?? '';
   const availableVersions = newest.data?.offers.join(', ');
   const { data } = plan;
-  const isPossible =
+  const canStart =
     version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
   return (
     <ReasonDialog
       needsReason={false}
       {...dialogTexts(t, 'upgrade.begin')}
-      blocked={!isPossible}
+      blocked={!canStart}
       onClose={onClose}
       onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
       invalidates={CLUSTER_QUERIES}

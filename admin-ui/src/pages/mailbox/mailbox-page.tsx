@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { useInsidePort } from '#ui/api/queries.ts';
+import { useInternalPort } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { MailboxRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -28,8 +28,8 @@ const CODE_VALID_MS = 10 * 60_000;
 /** The open message: one that the user chose, or the one that a submission produces. Null follows the newest. */
 type Selection = { readonly id: string } | { readonly sent: SentMessage } | null;
 
-/** For a submission, what its recipient got comes before what its sender got, such as a password or a bounce. */
-function openRow(rows: readonly MailboxRow[], selection: Selection): MailboxRow | undefined {
+/** For a submission, prefers the recipient's message to one for the sender, such as a password or a bounce. */
+function findSelectedRow(rows: readonly MailboxRow[], selection: Selection): MailboxRow | undefined {
   if (selection === null) return rows[0];
   if ('id' in selection) return rows.find(({ id }) => id === selection.id) ?? rows[0];
   const { messageId, outcomes } = selection.sent;
@@ -43,11 +43,11 @@ function openRow(rows: readonly MailboxRow[], selection: Selection): MailboxRow 
 export function MailboxPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const port = useInsidePort();
+  const port = useInternalPort();
   const [selection, setSelection] = useState<Selection>(null);
   const messagePane = useRef<HTMLDivElement>(null);
   const query = useQuery(trpc.mailbox.list.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const open = openRow(query.data ?? [], selection);
+  const selectedRow = findSelectedRow(query.data ?? [], selection);
   const select = (id: string): void => {
     setSelection({ id });
     // The message is below the list on a phone, and may be far above the row on a desktop.
@@ -70,13 +70,13 @@ export function MailboxPage() {
           ) : (
             <Flex direction={{ base: 'column', md: 'row' }} gap="lg">
               <Box flex={{ md: '2 1 0' }} miw={0}>
-                <MessageList rows={rows} openId={open?.id} onOpen={select} />
+                <MessageList rows={rows} openId={selectedRow?.id} onOpen={select} />
               </Box>
               <Box flex={{ md: '3 1 0' }} miw={0} ref={messagePane} className="sg-mailbox-message">
-                {open && (
+                {selectedRow && (
                   <MessageView
-                    key={open.id}
-                    id={open.id}
+                    key={selectedRow.id}
+                    id={selectedRow.id}
                     onOpen={select}
                     onReplied={() => setSelection(null)}
                   />
@@ -90,7 +90,7 @@ export function MailboxPage() {
   );
 }
 
-/** Someone who is signing in to webmail in another tab finds the code without searching the list. */
+/** Shows the latest sign-in code, for a user who is signing in to webmail in another tab. */
 function LatestCode({ rows }: { rows: readonly MailboxRow[] }) {
   const { t } = useTranslation();
   const row = rows.find(({ code }) => code !== null);
@@ -112,7 +112,7 @@ function MessageList({ rows, openId, onOpen }: MessageListProps) {
   const { t } = useTranslation();
   const can = useCan();
   const clear = useAction(() => api.mailbox.clear.mutate(), { invalidates: [trpc.mailbox.list] });
-  const subjectOf = (row: MailboxRow): string => row.subject || t('mailbox.noSubject');
+  const subjectLabel = (row: MailboxRow): string => row.subject || t('mailbox.noSubject');
   return (
     <Stack>
       <ErrorNotice error={clear.error} />
@@ -123,7 +123,7 @@ function MessageList({ rows, openId, onOpen }: MessageListProps) {
         rows={rows}
         ordered
         columns={[
-          { label: t('mailbox.subject'), value: subjectOf },
+          { label: t('mailbox.subject'), value: subjectLabel },
           { label: t('list.sender'), value: (row) => row.sender, hidden: true },
           { label: t('list.recipient'), value: (row) => row.recipients.join(', ') },
           {

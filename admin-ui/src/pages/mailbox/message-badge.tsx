@@ -1,4 +1,4 @@
-/** What a captured message is: its protection or, if the gateway wrote it, its purpose. */
+/** Labels a captured message with its protection or, if the gateway generated it, its purpose. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { MailboxRow } from '#ui/api/types.ts';

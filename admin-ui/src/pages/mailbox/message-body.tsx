@@ -4,7 +4,7 @@ import { IconPaperclip } from '@tabler/icons-react';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import type { MailboxMail } from '#ui/api/types.ts';
+import type { MailboxMessage } from '#ui/api/types.ts';
 import { actionProps, RowButton } from '#ui/components/buttons.tsx';
 import { saveFile } from '#ui/components/files.ts';
 import { formatBytes } from '#ui/components/format.tsx';
@@ -15,20 +15,20 @@ import { useAction } from '#ui/components/use-action.ts';
 /** Captured, so that `split` puts the URLs at the odd positions. Punctuation at the end belongs to the sentence. */
 const URL_IN_TEXT = /(https?:\/\/[^\s<>"]*[^\s<>".,;:!?)])/;
 
-export function MessageBody({ mail: { id, reading } }: { mail: MailboxMail }) {
+export function MessageBody({ message: { id, reading } }: { message: MailboxMessage }) {
   const { t } = useTranslation();
   if (reading.encryption === 'not-opened') return <Text>{t('mailbox.reading.closed')}</Text>;
   if (reading.hasHtml) return <HtmlBody id={id} />;
   const text = reading.text.trim() || t('mailbox.reading.none');
   return (
     <Text className="sg-long" style={{ whiteSpace: 'pre-wrap' }}>
-      {text.split(URL_IN_TEXT).map((piece, index) =>
+      {text.split(URL_IN_TEXT).map((segment, index) =>
         index % 2 === 0 ? (
-          piece
+          segment
         ) : (
           // biome-ignore lint/suspicious/noArrayIndexKey: the pieces of a text never move.
-          <Anchor key={index} href={piece} target="_blank" rel="noopener noreferrer" underline="always">
-            {piece}
+          <Anchor key={index} href={segment} target="_blank" rel="noopener noreferrer" underline="always">
+            {segment}
           </Anchor>
         ),
       )}
@@ -59,7 +59,7 @@ function HtmlBody({ id }: { id: string }) {
   );
 }
 
-export function Attachments({ mail: { id, reading } }: { mail: MailboxMail }) {
+export function Attachments({ message: { id, reading } }: { message: MailboxMessage }) {
   return reading.attachments.map((attachment, index) => (
     <Attachment key={attachment.name} id={id} index={index} attachment={attachment} />
   ));
@@ -68,7 +68,7 @@ export function Attachments({ mail: { id, reading } }: { mail: MailboxMail }) {
 interface AttachmentProps {
   readonly id: string;
   readonly index: number;
-  readonly attachment: MailboxMail['reading']['attachments'][number];
+  readonly attachment: MailboxMessage['reading']['attachments'][number];
 }
 
 function Attachment({ id, index, attachment: { name, sizeBytes, isViewable } }: AttachmentProps) {

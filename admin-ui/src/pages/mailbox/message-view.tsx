@@ -1,11 +1,11 @@
-/** One message in the demo mailbox: as its recipient reads it, as it was sent, and the way to its trace. */
+/** One message in the demo mailbox: as its recipient reads it, its raw source, and a link to its trace. */
 import { Button, Group, Paper, Stack } from '@mantine/core';
 import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { MailboxMail } from '#ui/api/types.ts';
+import type { MailboxMessage } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { saveFile } from '#ui/components/files.ts';
@@ -48,24 +48,26 @@ export function MessageView({ id, onOpen, onReplied }: MessageViewProps) {
   });
   return (
     <QueryResult query={query}>
-      {(mail) => (
-        <Card title={mail.subject === '' ? t('mailbox.noSubject') : mail.subject}>
+      {(message) => (
+        <Card title={message.subject === '' ? t('mailbox.noSubject') : message.subject}>
           <Group gap="md">
-            <MessageBadge row={mail} />
-            <Caption>{formatBytes(mail.sizeBytes)}</Caption>
-            {can('mails.get') && <TraceLink mail={mail} />}
+            <MessageBadge row={message} />
+            <Caption>{formatBytes(message.sizeBytes)}</Caption>
+            {can('mails.get') && <TraceLink message={message} />}
           </Group>
           <LongText>
-            {mail.sender} → {mail.recipients.join(', ')}
+            {message.sender} → {message.recipients.join(', ')}
           </LongText>
-          {mail.statusHeader !== '' && (
+          {message.statusHeader !== '' && (
             <Notice tone="calm" title={t('mailbox.status')}>
-              {mail.statusHeader}
+              {message.statusHeader}
             </Notice>
           )}
-          {mail.protection === 'pdf-encrypted' && <PdfPassword found={mail.pdfPassword} onOpen={onOpen} />}
-          <RecipientView mail={mail} />
-          {mail.answerable && can('mailbox.answerEncrypted') && (
+          {message.protection === 'pdf-encrypted' && (
+            <PdfPassword pdfPassword={message.pdfPassword} onOpen={onOpen} />
+          )}
+          <RecipientView message={message} />
+          {message.answerable && can('mailbox.answerEncrypted') && (
             <Group>
               <Button leftSection={<IconLockCheck size={18} aria-hidden />} {...actionProps(reply)}>
                 {t('mailbox.answer')}
@@ -73,7 +75,7 @@ export function MessageView({ id, onOpen, onReplied }: MessageViewProps) {
             </Group>
           )}
           <ErrorNotice error={reply.error} />
-          <Source mail={mail} />
+          <Source message={message} />
         </Card>
       )}
     </QueryResult>
@@ -81,7 +83,7 @@ export function MessageView({ id, onOpen, onReplied }: MessageViewProps) {
 }
 
 /** A message without a trace of its own, such as a code, leads to its recipient's messages. */
-function TraceLink({ mail: { spoolId, recipients } }: { mail: MailboxMail }) {
+function TraceLink({ message: { spoolId, recipients } }: { message: MailboxMessage }) {
   const { t } = useTranslation();
   return spoolId === null ? (
     <TextLink size="sm" to="/mails" search={{ address: recipients[0] }}>
@@ -94,9 +96,15 @@ function TraceLink({ mail: { spoolId, recipients } }: { mail: MailboxMail }) {
   );
 }
 
-function PdfPassword({ found, onOpen }: { found: MailboxMail['pdfPassword']; onOpen(id: string): void }) {
+function PdfPassword({
+  pdfPassword,
+  onOpen,
+}: {
+  pdfPassword: MailboxMessage['pdfPassword'];
+  onOpen(id: string): void;
+}) {
   const { t } = useTranslation();
-  if (found === null)
+  if (pdfPassword === null)
     return (
       <Notice tone="calm" title={t('mailbox.pdf.title')}>
         {t('mailbox.pdf.missing')}{' '}
@@ -109,29 +117,29 @@ function PdfPassword({ found, onOpen }: { found: MailboxMail['pdfPassword']; onO
     <Notice tone="calm" title={t('mailbox.pdf.title')}>
       <Stack gap="xs" align="flex-start">
         {t('mailbox.pdf.text')}
-        <RevealedSecret password={found.password} />
-        <SubtleButton onClick={() => onOpen(found.noticeId)}>{t('mailbox.pdf.notice')}</SubtleButton>
+        <RevealedSecret password={pdfPassword.password} />
+        <SubtleButton onClick={() => onOpen(pdfPassword.noticeId)}>{t('mailbox.pdf.notice')}</SubtleButton>
       </Stack>
     </Notice>
   );
 }
 
-const ENCRYPTION: Record<MailboxMail['reading']['encryption'], Tone> = {
+const ENCRYPTION: Record<MailboxMessage['reading']['encryption'], Tone> = {
   opened: 'good',
   'not-opened': 'calm',
   none: 'none',
 };
 
 /** The message as its recipient sees it: how it was protected, its attachments and its body. */
-function RecipientView({ mail }: { mail: MailboxMail }) {
+function RecipientView({ message }: { message: MailboxMessage }) {
   const { t } = useTranslation();
-  const { reading } = mail;
+  const { reading } = message;
   const isProtected = reading.encryption !== 'none' || reading.signature !== 'none';
   // A PDF's cover text and a notification have nothing to encrypt.
-  const isCoverText = mail.protection === 'pdf-encrypted' || mail.kind !== 'message';
+  const isCoverText = message.protection === 'pdf-encrypted' || message.kind !== 'message';
   return (
     <Stack gap="xs">
-      <RowTitle>{t(mail.answerable ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
+      <RowTitle>{t(message.answerable ? 'mailbox.reading.partner' : 'mailbox.reading.recipient')}</RowTitle>
       <Paper withBorder radius="md" p="md" className="sg-letter">
         <Stack gap="sm">
           {isProtected && (
@@ -154,15 +162,15 @@ function RecipientView({ mail }: { mail: MailboxMail }) {
               )}
             </Stack>
           )}
-          <Attachments mail={mail} />
-          <MessageBody mail={mail} />
+          <Attachments message={message} />
+          <MessageBody message={message} />
         </Stack>
       </Paper>
     </Stack>
   );
 }
 
-function Source({ mail: { id, source, truncated } }: { mail: MailboxMail }) {
+function Source({ message: { id, source, truncated } }: { message: MailboxMessage }) {
   const { t } = useTranslation();
   const save = useAction(async () => saveFile(await api.mailbox.download.query({ id })));
   return (

@@ -1,6 +1,6 @@
-/** Narrows an action to the parts of messages that are still in the state in which the operator saw them. Pure. */
+/** Restricts an action to the message parts whose state has not changed since the operator saw them. */
 
-interface Quarantined {
+interface QuarantinedPart {
   readonly holdId: string;
   readonly rule: string | null;
 }
@@ -16,13 +16,13 @@ export function appliesToQueued(
 
 /**
  * A part keeps its ID when another rule quarantines it, and releasing it would then skip a rule that the operator has not
- * seen. A part that has left is kept, so that the gateway reports it.
+ * seen. A part that has left quarantine is kept, so that the gateway reports it.
  */
-export async function withSameRule(
-  parts: readonly Quarantined[],
-  lookUp: (holdId: string) => Promise<readonly Quarantined[]>,
-): Promise<Quarantined[]> {
-  const unchanged: Quarantined[] = [];
+export async function filterUnchangedRule(
+  parts: readonly QuarantinedPart[],
+  lookUp: (holdId: string) => Promise<readonly QuarantinedPart[]>,
+): Promise<QuarantinedPart[]> {
+  const unchanged: QuarantinedPart[] = [];
   for (const part of parts) {
     const current = part.rule === null ? [] : await lookUp(part.holdId);
     if (!current.some(({ holdId, rule }) => holdId === part.holdId && rule !== part.rule))

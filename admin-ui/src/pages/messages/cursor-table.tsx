@@ -21,7 +21,7 @@ const PAGE_ROWS = 100; // Bulk actions apply to one page at a time.
 const EXPORT_BATCH_ROWS = INPUTS.mails.list.limit.max;
 const EXPORT_BATCHES_MAX = 20; // Limits the wait for one file. More rows are split into several files.
 
-/** Something that the rows leave out. */
+/** A warning that some rows are missing. */
 export interface Gap {
   readonly title: string;
   readonly text: string;
@@ -37,12 +37,12 @@ export interface CursorPage<Row> {
   readonly gaps: readonly Gap[];
 }
 
-/** `silent` lists unreachable gateways, and `partial` those that returned only some rows. */
+/** Warnings for unreachable gateways, and for those that returned only some rows. */
 export const gatewayGaps = (
-  { silent, partial }: Pick<QuarantineList, 'silent' | 'partial'>,
+  { silent: unreachable, partial }: Pick<QuarantineList, 'silent' | 'partial'>,
   t: TFunction,
 ): Gap[] => [
-  ...silent.map((name) => ({
+  ...unreachable.map((name) => ({
     title: t('mails.silent.title', { name }),
     text: t('mails.silent.untilTakeover'),
   })),
@@ -111,24 +111,24 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
   const { t } = useTranslation();
   const { open, change } = useTrackingUrl();
   const footer = useRef<HTMLDivElement>(null);
-  const batch = async (after: string | null) => {
+  const fetchBatch = async (after: string | null) => {
     const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS, isExport: true });
     return {
       ...page,
       gaps: page.gaps.flatMap(({ title, text, isHarmless }) => (isHarmless ? [] : `${title}. ${text}`)),
     };
   };
-  const sorted = ({ rows, rest, ...file }: PartialRows<Row>): PartialRows<Row> => ({
+  const sortFile = ({ rows, fetchRest, ...file }: PartialRows<Row>): PartialRows<Row> => ({
     ...file,
     rows: sort(rows),
-    ...(rest && { rest: () => rest().then(sorted) }),
+    ...(fetchRest && { fetchRest: () => fetchRest().then(sortFile) }),
   });
-  const button = (direction: 'previous' | 'next', to: readonly string[] | null) => (
+  const renderPagerButton = (direction: 'previous' | 'next', target: readonly string[] | null) => (
     <RowButton
-      disabled={to === null}
+      disabled={target === null}
       onClick={() => {
-        if (to === null || query.isPlaceholderData) return;
-        setCursors(to);
+        if (target === null || query.isPlaceholderData) return;
+        setCursors(target);
         footer.current?.parentElement?.scrollIntoView();
       }}
     >
@@ -138,8 +138,8 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
   return (
     <QueryResult query={query}>
       {({ rows, next, total, gaps }) => {
-        const isLong = next !== null || cursors.length > 0;
-        const count = total ?? (isLong ? undefined : rows.length);
+        const isPaginated = next !== null || cursors.length > 0;
+        const count = total ?? (isPaginated ? undefined : rows.length);
         const openRow = rows.find((row) => row.id === open);
         return (
           <>
@@ -152,10 +152,10 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
                 openKey={openRow && table.rowKey(openRow)}
                 onOpen={(row) => change({ open: row.id }, false)}
                 order={order ?? ''}
-                onOrder={(chosen) => change({ order: chosen || undefined })}
+                onOrderChange={(nextOrder) => change({ order: nextOrder || undefined })}
               />
             </div>
-            {rows.length === 0 && !isLong ? (
+            {rows.length === 0 && !isPaginated ? (
               empty
             ) : (
               <div ref={footer} className="sg-table-bar">
@@ -163,22 +163,22 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
                   {[
                     count !== undefined && t('pager.total', { count }),
                     rows.length === 0 && next === null && t('tracking.noMore'),
-                    isLong && t('pager.page', { page: cursors.length + 1 }),
+                    isPaginated && t('pager.page', { page: cursors.length + 1 }),
                   ]
                     .filter(Boolean)
                     .join(' · ')}
                 </Hint>
-                {isLong && (
+                {isPaginated && (
                   <Group gap="xs">
-                    {button('previous', cursors.length > 0 ? cursors.slice(0, -1) : null)}
-                    {button('next', next === null ? null : [...cursors, next])}
+                    {renderPagerButton('previous', cursors.length > 0 ? cursors.slice(0, -1) : null)}
+                    {renderPagerButton('next', next === null ? null : [...cursors, next])}
                   </Group>
                 )}
                 <ExportButton
                   key={filterKey}
                   name={table.name}
                   columns={table.columns}
-                  rows={() => fetchByCursor(batch, EXPORT_BATCHES_MAX).then(sorted)}
+                  rows={() => fetchByCursor(fetchBatch, EXPORT_BATCHES_MAX).then(sortFile)}
                 />
               </div>
             )}

@@ -8,10 +8,10 @@ import { Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 
 type Hop = MessageTrace['hops'][number];
 
-export function HopsCard({ mail: { hops, session, recipients } }: { mail: MessageTrace }) {
+export function HopsCard({ message: { hops, session, recipients } }: { message: MessageTrace }) {
   const { t } = useTranslation();
   if (hops.length === 0) return null;
-  const verificationOf = ({ direction, tls, verifiedBy }: Hop): string | null => {
+  const describeVerification = ({ direction, tls, verifiedBy }: Hop): string | null => {
     if (direction === 'out') return tls && t(`hops.verifiedBy.${verifiedBy ?? 'none'}`);
     const name = session?.device?.name ?? session?.cloud;
     return name === undefined ? t('hops.anonymous') : t('hops.authenticated', { name });
@@ -39,7 +39,7 @@ export function HopsCard({ mail: { hops, session, recipients } }: { mail: Messag
         </>
       ),
     },
-    { label: t('hops.verification'), value: verificationOf },
+    { label: t('hops.verification'), value: describeVerification },
   ];
   return (
     <Surface title={t('hops.title')} flush>

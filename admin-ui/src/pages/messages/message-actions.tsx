@@ -22,7 +22,7 @@ import { formatNumber } from '#ui/components/format.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast, toastError } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { actOnWaiting, FINDINGS, type MessageAction, type Waiting } from './waiting-messages.ts';
+import { actOnWaiting, FINDINGS, type MessageAction, type WaitingMessages } from './waiting-messages.ts';
 
 const NAMED_MESSAGES_MAX = 3;
 const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
@@ -41,13 +41,13 @@ const isDestructive = (action: MessageAction): boolean => action === 'bounce' ||
 
 /** The messages to act on. */
 interface Target {
-  /** Tells the buttons of one row or selection from all others. */
+  /** Identifies the row or selection that the buttons belong to. */
   readonly id: string;
-  find(action: MessageAction): Waiting | Promise<Waiting>;
+  find(action: MessageAction): WaitingMessages | Promise<WaitingMessages>;
   onDone?(): void;
 }
 
-interface Request {
+interface ActionRequest {
   readonly action: MessageAction;
   readonly target: Target;
 }
@@ -55,9 +55,15 @@ interface Request {
 /** Render `dialog` outside the rows, which an action may remove. */
 export function useMessageActions() {
   const { t } = useTranslation();
-  const [asked, setAsked] = useState<(Request & { waiting: Waiting }) | null>(null);
+  const [confirmation, setConfirmation] = useState<(ActionRequest & { waiting: WaitingMessages }) | null>(
+    null,
+  );
   const form = useForm({ text: '' });
-  async function run({ action, target }: Request, waiting: Waiting, reason: string): Promise<void> {
+  async function run(
+    { action, target }: ActionRequest,
+    waiting: WaitingMessages,
+    reason: string,
+  ): Promise<void> {
     try {
       await actOnWaiting(action, waiting, { reason, text: form.values.text.trim() }, t);
       target.onDone?.();
@@ -66,12 +72,13 @@ export function useMessageActions() {
     }
   }
   const start = useMutation({
-    async mutationFn(request: Request) {
+    async mutationFn(request: ActionRequest) {
       const { action, target } = request;
       const waiting = await target.find(action);
       // An auditor needs a reason only for overriding a rule, and for what cannot be undone.
-      const needsReason = isDestructive(action) || (action === 'release' && rulesOf(waiting).length > 0);
-      if (needsReason && countOf(waiting) > 0) setAsked({ ...request, waiting });
+      const needsReason =
+        isDestructive(action) || (action === 'release' && quarantineRules(waiting).length > 0);
+      if (needsReason && countMessages(waiting) > 0) setConfirmation({ ...request, waiting });
       else await run(request, waiting, '');
     },
     onError: (error) =>
@@ -79,23 +86,26 @@ export function useMessageActions() {
         ? toast(`${t('approvals.asked')} ${t('approvals.thenAgain')}`, 'warn')
         : toastError(error),
   });
-  const dialog = asked && (
+  const dialog = confirmation && (
     <ReasonDialog
       size="lg"
-      title={t(`messageAction.${asked.action}.title`, { count: countOf(asked.waiting) })}
+      title={t(`messageAction.${confirmation.action}.title`, { count: countMessages(confirmation.waiting) })}
       explanation={
-        asked.action === 'release'
-          ? releaseText(t, rulesOf(asked.waiting))
-          : t(`messageAction.${asked.action}.text`)
+        confirmation.action === 'release'
+          ? releaseText(t, quarantineRules(confirmation.waiting))
+          : t(`messageAction.${confirmation.action}.text`)
       }
-      action={t(`messageAction.${asked.action}.action`)}
-      dangerous={isDestructive(asked.action) || (asked.action === 'release' && hasVirus(asked.waiting))}
+      action={t(`messageAction.${confirmation.action}.action`)}
+      dangerous={
+        isDestructive(confirmation.action) ||
+        (confirmation.action === 'release' && hasVirus(confirmation.waiting))
+      }
       form={form}
-      onConfirm={(reason) => run(asked, asked.waiting, reason)}
-      onClose={() => setAsked(null)}
+      onConfirm={(reason) => run(confirmation, confirmation.waiting, reason)}
+      onClose={() => setConfirmation(null)}
     >
-      <AffectedMessages {...asked.waiting} />
-      {asked.action === 'bounce' && (
+      <AffectedMessages {...confirmation.waiting} />
+      {confirmation.action === 'bounce' && (
         <TextField
           label={t('messageAction.bounce.label')}
           description={t('messageAction.bounce.help')}
@@ -108,34 +118,35 @@ export function useMessageActions() {
   return {
     dialog,
     running: start.isPending ? start.variables : null,
-    start: (request: Request): void => void (start.isPending || start.mutate(request)),
+    start: (request: ActionRequest): void => void (start.isPending || start.mutate(request)),
   };
 }
 
 /** Names the messages, because the dialog covers their rows. */
-function AffectedMessages({ quarantined = [], queued = [] }: Waiting) {
+function AffectedMessages({ quarantined = [], queued = [] }: WaitingMessages) {
   const { t } = useTranslation();
   const lines = [
     ...quarantined,
     ...queued.map(({ sender, waiting }) => ({ sender, recipients: waiting })),
   ].flatMap(({ sender, recipients }) => (recipients ? `${sender || '<>'} → ${recipients.join(', ')}` : []));
   if (lines.length === 0) return null;
-  const more = lines.length - NAMED_MESSAGES_MAX;
+  const hiddenCount = lines.length - NAMED_MESSAGES_MAX;
   return (
     <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-line' }}>
       {lines.slice(0, NAMED_MESSAGES_MAX).join('\n')}
-      {more > 0 && `\n${t('messageAction.more', { number: formatNumber(more) })}`}
+      {hiddenCount > 0 && `\n${t('messageAction.more', { number: formatNumber(hiddenCount) })}`}
     </Text>
   );
 }
 
-const countOf = ({ quarantined = [], queued = [] }: Waiting): number => quarantined.length + queued.length;
-const rulesOf = ({ quarantined = [] }: Waiting): string[] => [
+const countMessages = ({ quarantined = [], queued = [] }: WaitingMessages): number =>
+  quarantined.length + queued.length;
+const quarantineRules = ({ quarantined = [] }: WaitingMessages): string[] => [
   ...new Set(quarantined.flatMap(({ rule }) => rule ?? [])),
 ];
 
-const hasVirus = (waiting: Waiting): boolean =>
-  rulesOf(waiting).some((name) => FINDINGS.get(name) === 'virus');
+const hasVirus = (waiting: WaitingMessages): boolean =>
+  quarantineRules(waiting).some((name) => FINDINGS.get(name) === 'virus');
 
 function releaseText(t: TFunction, overridden: readonly string[]): string {
   const findings = [...FINDINGS].filter(([name]) => overridden.includes(name));
@@ -147,7 +158,7 @@ function releaseText(t: TFunction, overridden: readonly string[]): string {
 }
 
 /** Reprocessing differs from releasing only where a rule would be skipped. */
-export const quarantineActions = (parts: NonNullable<Waiting['quarantined']>): MessageAction[] => [
+export const quarantineActions = (parts: NonNullable<WaitingMessages['quarantined']>): MessageAction[] => [
   'release',
   ...(parts.some(({ rule }) => rule !== null) ? (['reprocess'] as const) : []),
   'bounce',
@@ -160,7 +171,7 @@ export const queueActions = (isOnHold: boolean): MessageAction[] =>
 interface ActionsProps {
   readonly actions: ReturnType<typeof useMessageActions>;
   /** The first is the main one. */
-  readonly offered: readonly MessageAction[];
+  readonly available: readonly MessageAction[];
   readonly target: Target;
 }
 
@@ -171,7 +182,7 @@ const buttonProps = ({ actions, target }: ActionsProps, action: MessageAction) =
 
 export function ActionButtons(props: ActionsProps) {
   const { t } = useTranslation();
-  return props.offered.map((action) => (
+  return props.available.map((action) => (
     <Button
       key={action}
       size="compact-sm"
@@ -191,7 +202,7 @@ export function RowActions({
   ...props
 }: ActionsProps & { label: string; isMenuOnly?: boolean }) {
   const { t } = useTranslation();
-  const [main, ...others] = props.offered;
+  const [main, ...others] = props.available;
   if (main === undefined) return null;
   return (
     <>
@@ -202,13 +213,13 @@ export function RowActions({
       )}
       <RowMenu
         label={t('messageAction.menu', { row: label })}
-        items={(isMenuOnly ? props.offered : others).map((action) => ({
+        items={(isMenuOnly ? props.available : others).map((action) => ({
           action,
           icon: ICONS[action],
-          shown: true,
+          visible: true,
           dangerous: isDestructive(action),
         }))}
-        labelOf={(action) => t(`messageAction.${action}.action`)}
+        getLabel={(action) => t(`messageAction.${action}.action`)}
         onAction={(action) => props.actions.start({ action, target: props.target })}
       />
     </>

@@ -62,16 +62,19 @@ export function trackedMessages(
     gateway: describeGateway(row, t).join(', '),
   }));
   const sign = isOldestFirst ? 1 : -1;
-  return [...accepted, ...rejections.map((one) => trackedRejection(one, t))].sort(
+  return [...accepted, ...rejections.map((rejection) => trackedRejection(rejection, t))].sort(
     (a, b) => sign * (a.atMs - b.atMs),
   );
 }
 
-export const senderOf = ({ sender }: Pick<TrackedMessage, 'sender'>, t: TFunction): string | null =>
+export const senderLabel = ({ sender }: Pick<TrackedMessage, 'sender'>, t: TFunction): string | null =>
   sender === '' ? t('mails.nullSender') : sender;
 
 export const describeRow = (row: TrackedMessage, t: TFunction): string =>
-  t('tracking.row', { sender: senderOf(row, t) ?? row.rejection?.peer, recipient: row.recipients[0] ?? '' });
+  t('tracking.row', {
+    sender: senderLabel(row, t) ?? row.rejection?.peer,
+    recipient: row.recipients[0] ?? '',
+  });
 
 const DIRECTION_ICONS = {
   inbound: IconArrowDownLeft,
@@ -87,7 +90,7 @@ const EXACT_TIME = {
 } as const;
 
 /** The current year is left out, to leave room for the addresses. */
-export function exactTime(atMs: number) {
+export function renderExactTime(atMs: number) {
   const isThisYear = toWallTime(atMs).slice(0, 4) === toWallTime(Date.now()).slice(0, 4);
   return (
     <time dateTime={new Date(atMs).toISOString()} title={formatDateTime(atMs)}>
@@ -100,7 +103,7 @@ export function exactTime(atMs: number) {
 const shareText = (count: number, total: number): string =>
   count > 0 && count < total ? `${formatNumber(count)}/${formatNumber(total)}` : '';
 
-const share = (text: string, t: TFunction) =>
+const renderShare = (text: string, t: TFunction) =>
   text && (
     <span className="sg-share" title={t('tracking.share')}>
       {` ${text}`}
@@ -108,22 +111,23 @@ const share = (text: string, t: TFunction) =>
   );
 
 /** A single unencrypted recipient outweighs all encrypted ones. */
-function protectionOf({ encryption }: TrackedMessage, t: TFunction) {
+function summariseProtection({ encryption }: TrackedMessage, t: TFunction) {
   if (encryption.length === 0) return null;
-  const count = (all: typeof encryption): number => all.reduce((sum, { recipients }) => sum + recipients, 0);
+  const countRecipients = (groups: typeof encryption): number =>
+    groups.reduce((sum, { recipients }) => sum + recipients, 0);
   const unencrypted = encryption.filter(({ isEncrypted }) => !isEncrypted);
   const isEncrypted = unencrypted.length === 0;
   const label = isEncrypted
     ? encryption.map(({ method }) => t(`tracking.encryption.${method}`)).join(', ')
     : t(`tracking.encryption.${unencrypted[0]?.method === 'partly' ? 'partly' : 'unencrypted'}`);
-  return { isEncrypted, label, share: shareText(count(unencrypted), count(encryption)) };
+  return { isEncrypted, label, share: shareText(countRecipients(unencrypted), countRecipients(encryption)) };
 }
 
 /** A notice has no protection, so that column says what it is. */
 const noticeLabel = ({ purpose, channel }: NonNullable<MessageRow['notice']>, t: TFunction): string =>
   `${t(`neededNotice.purpose.${purpose}`)}${channel === 'sms' ? ' (SMS)' : ''}`;
 
-const detailsOf = ({ accepted }: TrackedMessage, t: TFunction): string =>
+const protectionDetails = ({ accepted }: TrackedMessage, t: TFunction): string =>
   accepted ? describeProtection(accepted, t).join(', ') : '';
 
 const statusShare = ({ status, outcomes = [] }: TrackedMessage): string =>
@@ -132,7 +136,7 @@ const statusShare = ({ status, outcomes = [] }: TrackedMessage): string =>
 const isRejected = (status: TrackedMessage['status']) =>
   status === 'rejected' || status === 'rejected-for-now';
 
-function StatusOf({ row: { status, missing }, t }: { row: TrackedMessage; t: TFunction }) {
+function RowStatus({ row: { status, missing }, t }: { row: TrackedMessage; t: TFunction }) {
   if (!isRejected(status)) return <MessageStatusBadge status={status} missing={missing} />;
   return <StatusBadge tone={status === 'rejected' ? 'bad' : 'warn'}>{t(`tracking.${status}`)}</StatusBadge>;
 }
@@ -161,7 +165,7 @@ export function messageColumns(
       label: t('list.time'),
       value: (row) => row.atMs,
       isTime: true,
-      render: (row) => exactTime(row.atMs),
+      render: (row) => renderExactTime(row.atMs),
     },
     direction: {
       label: t('tracking.direction'),
@@ -178,7 +182,7 @@ export function messageColumns(
         );
       },
     },
-    sender: { label: t('list.sender'), value: (row) => senderOf(row, t), fit: 'truncate', width: '20%' },
+    sender: { label: t('list.sender'), value: (row) => senderLabel(row, t), fit: 'truncate', width: '20%' },
     recipient: {
       label: t('list.recipient'),
       value: ({ recipients }) => recipients.join(' ') || null,
@@ -197,12 +201,12 @@ export function messageColumns(
       fit: 'nowrap',
       value(row) {
         if (row.notice) return noticeLabel(row.notice, t);
-        const protection = protectionOf(row, t);
+        const protection = summariseProtection(row, t);
         return protection && withShare(protection.label, protection.share);
       },
       render(row) {
         if (row.notice) return noticeLabel(row.notice, t);
-        const protection = protectionOf(row, t);
+        const protection = summariseProtection(row, t);
         if (protection === null) return null;
         const { isEncrypted, label } = protection;
         const isExposed = !isEncrypted && row.direction === 'outbound';
@@ -210,7 +214,7 @@ export function messageColumns(
           <>
             <span
               className="sg-icon-label"
-              title={detailsOf(row, t)}
+              title={protectionDetails(row, t)}
               data-encrypted={isEncrypted}
               data-exposed={isExposed || undefined}
             >
@@ -220,7 +224,7 @@ export function messageColumns(
               {isExposed && <IconLockOpen size={15} aria-hidden />}
               {label}
             </span>
-            {share(protection.share, t)}
+            {renderShare(protection.share, t)}
           </>
         );
       },
@@ -237,8 +241,8 @@ export function messageColumns(
         ),
       render: (row) => (
         <>
-          <StatusOf row={row} t={t} />
-          {share(statusShare(row), t)}
+          <RowStatus row={row} t={t} />
+          {renderShare(statusShare(row), t)}
         </>
       ),
     },
@@ -249,7 +253,7 @@ export function messageColumns(
       fit: 'truncate',
       width: '11%',
     },
-    details: { label: t('list.details'), value: (row) => detailsOf(row, t), hidden: true },
+    details: { label: t('list.details'), value: (row) => protectionDetails(row, t), hidden: true },
     id: { label: t('list.id'), value: (row) => row.id, hidden: true },
     gateway: {
       label: t('mail.gateway'),

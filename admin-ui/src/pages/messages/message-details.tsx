@@ -13,7 +13,7 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatBytes, Time } from '#ui/components/format.tsx';
 import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Fact, Hint, ItemTitle } from '#ui/components/text.tsx';
+import { DataListEntry, Hint, ItemTitle } from '#ui/components/text.tsx';
 import { HopsCard } from './hops-card.tsx';
 import { LastAttempt } from './last-attempt.tsx';
 import { describeGateway, UnreachableNotice } from './message-row.tsx';
@@ -30,26 +30,29 @@ const REFRESH_MS = 3_000;
 const RECIPIENTS_SHOWN = 5;
 const OPEN_STATUSES: readonly string[] = ['processing', 'quarantined', 'on-hold', 'deferred', 'queued'];
 
-/** Whether the message can still move on, by itself or through an operator. */
-const isOpen = (mail: MessageTrace): boolean =>
-  [mail, ...mail.outcomes, ...mail.reports].some(({ status }) => OPEN_STATUSES.includes(status));
+/** Whether the message's status can still change, automatically or through an operator's action. */
+const isInFlight = (message: MessageTrace): boolean =>
+  [message, ...message.outcomes, ...message.reports].some(({ status }) => OPEN_STATUSES.includes(status));
 
 export function MessageDetails({ spoolId }: { spoolId: string }) {
   const query = useQuery(
     trpc.mails.get.queryOptions(
       { spoolId },
-      { refetchInterval: ({ state }) => (state.data?.mail && isOpen(state.data.mail) ? REFRESH_MS : false) },
+      {
+        refetchInterval: ({ state }) =>
+          state.data?.mail && isInFlight(state.data.mail) ? REFRESH_MS : false,
+      },
     ),
   );
   return (
     <QueryResult query={query}>
-      {({ mail, silent: unreachable }) => (
+      {({ mail: message, silent: unreachable }) => (
         <Stack gap="md">
-          <UnreachableNotice silent={unreachable} />
-          {mail === null ? (
+          <UnreachableNotice unreachable={unreachable} />
+          {message === null ? (
             <EmptyList icon={IconMailOff} topic="mail.unknown" />
           ) : (
-            <TraceView key={mail.spoolId} mail={mail} />
+            <TraceView key={message.spoolId} message={message} />
           )}
         </Stack>
       )}
@@ -57,31 +60,31 @@ export function MessageDetails({ spoolId }: { spoolId: string }) {
   );
 }
 
-function TraceView({ mail }: { mail: MessageTrace }) {
+function TraceView({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
-  const { decision } = mail;
+  const { decision } = message;
   // For incoming mail, the verdict is how it arrived. For outgoing mail, it is how it left.
-  const isOutgoing = mail.session?.zone === 'inside';
-  const arrival = decision && <VerdictCard verdict={decision.verdict} />;
+  const isOutgoing = message.session?.zone === 'inside';
+  const verdictCard = decision && <VerdictCard verdict={decision.verdict} />;
   const noticeIds = new Set(
     decision?.recipients.flatMap(({ notices = [] }) => notices.map(({ queueId }) => queueId)),
   );
-  const otherReports = mail.reports.filter(({ queueId }) => !noticeIds.has(queueId));
+  const otherReports = message.reports.filter(({ queueId }) => !noticeIds.has(queueId));
   return (
     <>
-      <Envelope mail={mail} />
-      {mail.notice && <NoticeCard notice={mail.notice} />}
-      {mail.outcomes.some(({ status }) => status === 'quarantined') && (
-        <QuarantineCards spoolId={mail.spoolId} />
+      <Envelope message={message} />
+      {message.notice && <NoticeCard notice={message.notice} />}
+      {message.outcomes.some(({ status }) => status === 'quarantined') && (
+        <QuarantineCards spoolId={message.spoolId} />
       )}
-      {!isOutgoing && arrival}
-      {decision && <Recipients mail={mail} decision={decision} />}
-      {isOutgoing && arrival}
-      <HopsCard mail={mail} />
+      {!isOutgoing && verdictCard}
+      {decision && <Recipients message={message} decision={decision} />}
+      {isOutgoing && verdictCard}
+      <HopsCard message={message} />
       {otherReports.map((report) => (
         <Card
           key={report.queueId}
-          title={t(isNotification(report, mail) ? 'mail.announcement' : 'mail.report', {
+          title={t(isNotification(report, message) ? 'mail.announcement' : 'mail.report', {
             to: report.recipients.join(', '),
           })}
           aside={<MessageStatusBadge status={report.status} />}
@@ -89,55 +92,55 @@ function TraceView({ mail }: { mail: MessageTrace }) {
           <LastAttempt attempts={report.attempts} />
         </Card>
       ))}
-      <TimelineCard mail={mail} />
-      <Facts mail={mail} />
-      {decision && <ReplayCard mail={mail} />}
+      <TimelineCard message={message} />
+      <MessageProperties message={message} />
+      {decision && <ReplayCard message={message} />}
       {decision && <DecisionPosition decision={decision} />}
     </>
   );
 }
 
-function Envelope({ mail }: { mail: MessageTrace }) {
+function Envelope({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
-  const [first, ...others] = mail.recipients;
+  const [first, ...others] = message.recipients;
   return (
     <div>
       <Group justify="space-between" gap="xs">
         <ItemTitle>
-          {mail.sender ?? t('mails.nullSender')} → {first}
+          {message.sender ?? t('mails.nullSender')} → {first}
           {others.length > 0 && ` ${t('mails.others', { count: others.length })}`}
         </ItemTitle>
-        <MessageStatusBadge status={mail.status} missing={mail.missing} />
+        <MessageStatusBadge status={message.status} missing={message.missing} />
       </Group>
       <Hint>
-        <Time atMs={mail.atMs} />
+        <Time atMs={message.atMs} />
       </Hint>
     </div>
   );
 }
 
 /** Recipients who do not have the message come first. */
-function Recipients({ mail, decision }: { mail: MessageTrace; decision: Decision }) {
+function Recipients({ message, decision }: { message: MessageTrace; decision: Decision }) {
   const { t } = useTranslation();
-  const [showsAll, setShowsAll] = useState(false);
-  const all = decision.recipients
-    .map((trace, index) => ({ trace, answer: mail.answers[index] }))
+  const [showAll, setShowAll] = useState(false);
+  const recipients = decision.recipients
+    .map((trace, index) => ({ trace, summary: message.answers[index] }))
     .sort((a, b) => Number(a.trace.status === 'delivered') - Number(b.trace.status === 'delivered'));
   return (
     <>
-      {(showsAll ? all : all.slice(0, RECIPIENTS_SHOWN)).map((one) => (
-        <RecipientCard key={one.trace.recipient} spoolId={mail.spoolId} {...one} />
+      {(showAll ? recipients : recipients.slice(0, RECIPIENTS_SHOWN)).map((recipient) => (
+        <RecipientCard key={recipient.trace.recipient} spoolId={message.spoolId} {...recipient} />
       ))}
-      {all.length > RECIPIENTS_SHOWN && (
-        <SecondaryButton aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-          {showsAll ? t('mail.fewerRecipients') : t('mail.allRecipients', { total: all.length })}
+      {recipients.length > RECIPIENTS_SHOWN && (
+        <SecondaryButton aria-expanded={showAll} onClick={() => setShowAll(!showAll)}>
+          {showAll ? t('mail.fewerRecipients') : t('mail.allRecipients', { total: recipients.length })}
         </SecondaryButton>
       )}
     </>
   );
 }
 
-/** Whether a report is the reply to a decryption request, or tells a recipient about a new webmail message. */
+/** Whether a report is the reply to a decryption request, or notifies a recipient of a new webmail message. */
 const isNotification = (
   { recipients }: MessageTrace['reports'][number],
   { decision, answers }: MessageTrace,
@@ -147,38 +150,43 @@ const isNotification = (
     .filter(({ mailbox }) => mailbox)
     .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));
 
-function Facts({ mail }: { mail: MessageTrace }) {
+function MessageProperties({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
-  const { session, decision } = mail;
-  const item = (label: string, value: React.ReactNode) => <Fact label={label}>{value}</Fact>;
+  const { session, decision } = message;
+  const renderItem = (label: string, value: React.ReactNode) => (
+    <DataListEntry label={label}>{value}</DataListEntry>
+  );
   return (
     <Surface title={t('mail.details')}>
       <DataList labelWidth={140}>
-        {!decision && item(t('mail.recipients'), mail.recipients.join(', '))}
-        {mail.messageId !== '' && item(t('mail.messageId'), mail.messageId)}
-        {mail.sizeBytes > 0 && item(t('mail.size'), formatBytes(mail.sizeBytes))}
-        {session && item(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
+        {!decision && renderItem(t('mail.recipients'), message.recipients.join(', '))}
+        {message.messageId !== '' && renderItem(t('mail.messageId'), message.messageId)}
+        {message.sizeBytes > 0 && renderItem(t('mail.size'), formatBytes(message.sizeBytes))}
+        {session && renderItem(t('mail.listener'), `${session.listener} (${t(`zoneShort.${session.zone}`)})`)}
         {session?.device &&
-          item(t('mail.device'), `${session.device.name} (${t(`devices.by.${session.device.provenBy}`)})`)}
+          renderItem(
+            t('mail.device'),
+            `${session.device.name} (${t(`devices.by.${session.device.provenBy}`)})`,
+          )}
         {decision?.checks &&
-          item(
+          renderItem(
             t('mail.checks'),
             Object.entries(decision.checks)
               .map(([method, result]) => `${method.toUpperCase()} ${result}`)
               .join(', '),
           )}
         {decision?.firstUse &&
-          item(
+          renderItem(
             t('firstUse.title'),
             t(`firstUseOutcome.${decision.firstUse.outcome}`, decision.firstUse.outcome),
           )}
-        {item(t('mail.id'), <code>{mail.spoolId}</code>)}
-        {mail.gateways.length > 0 && item(t('mail.gateway'), describeGateway(mail, t).join(', '))}
+        {renderItem(t('mail.id'), <code>{message.spoolId}</code>)}
+        {message.gateways.length > 0 && renderItem(t('mail.gateway'), describeGateway(message, t).join(', '))}
       </DataList>
       {decision && decision.stages.length > 0 && (
         <details className="sg-fold">
           <summary>{t('mail.line')}</summary>
-          <StageProgress mail={mail} />
+          <StageProgress message={message} />
         </details>
       )}
     </Surface>

@@ -33,43 +33,47 @@ export const oneOf = <Choice extends string>(choices: readonly Choice[], value: 
   choices.find((choice) => choice === value);
 
 /** Accepts Unix milliseconds, an ISO time with an offset, or a time on the gateway's clock. */
-export function timeIn(text: string | undefined): number | undefined {
+export function parseTime(text: string | undefined): number | undefined {
   if (!text) return undefined;
   const hasOffset = /T.*(?:Z|[+-]\d\d:\d\d)$/.test(text);
   const atMs = /^\d{1,14}$/.test(text) ? Number(text) : hasOffset ? Date.parse(text) : fromWallTime(text);
   return atMs >= 0 ? atMs : undefined;
 }
 
-/** What is typed reaches the URL after a pause. Any other change of the URL replaces it. */
-function useTypedFilter(name: FilterName): FieldProps<string> {
+/** Writes the input to the URL after a pause. Any other change of the URL replaces the input. */
+function useDebouncedFilter(name: FilterName): FieldProps<string> {
   const { filters, change } = useTrackingUrl();
-  const inUrl = filters[name] ?? '';
-  const [input, setInput] = useState({ text: inUrl, seen: inUrl, sent: inUrl });
-  const send = useDebouncedCallback((text: string) => {
-    setInput((previous) => ({ ...previous, sent: text }));
+  const urlValue = filters[name] ?? '';
+  const [input, setInput] = useState({ text: urlValue, lastUrlValue: urlValue, lastPushed: urlValue });
+  const pushToUrl = useDebouncedCallback((text: string) => {
+    setInput((previous) => ({ ...previous, lastPushed: text }));
     change({ [name]: text || undefined });
   }, DEBOUNCE_MS);
-  if (input.seen !== inUrl)
-    setInput({ text: inUrl === input.sent ? input.text : inUrl, seen: inUrl, sent: inUrl });
+  if (input.lastUrlValue !== urlValue)
+    setInput({
+      text: urlValue === input.lastPushed ? input.text : urlValue,
+      lastUrlValue: urlValue,
+      lastPushed: urlValue,
+    });
   return {
     value: input.text,
     onChange(text) {
       setInput({ ...input, text });
-      send(text);
+      pushToUrl(text);
     },
   };
 }
 
-/** What is being typed stays as it is, even with an unfinished year. */
-function asInputTime(text: string): string {
+/** Leaves partial input unchanged, even if the year is incomplete. */
+function toTimeInput(text: string): string {
   if (/^\d+-\d\d-\d\dT\d\d:\d\d$/.test(text)) return text;
-  const atMs = timeIn(text);
+  const atMs = parseTime(text);
   return atMs === undefined ? '' : toWallTime(atMs).slice(0, 16);
 }
 
 function TextFilter({ name }: { name: FilterName }) {
   const { t } = useTranslation();
-  const { value, onChange } = useTypedFilter(name);
+  const { value, onChange } = useDebouncedFilter(name);
   const isTime = name === 'since' || name === 'until';
   return (
     <TextField
@@ -78,7 +82,7 @@ function TextFilter({ name }: { name: FilterName }) {
       maw={280}
       type={isTime ? 'datetime-local' : 'text'}
       label={t(`mailFilter.${name}`)}
-      value={isTime ? asInputTime(value) : value}
+      value={isTime ? toTimeInput(value) : value}
       onChange={onChange}
     />
   );
@@ -89,18 +93,18 @@ interface ChoiceFilterProps<Choice extends string> {
   readonly label: string;
   readonly choices: readonly Choice[];
   readonly value: Choice | undefined;
-  labelOf(choice: Choice): string;
+  getLabel(choice: Choice): string;
   /** Another parameter that the choice overrides. */
   readonly replaces?: FilterName;
 }
 
 export function ChoiceFilter<Choice extends string>(props: ChoiceFilterProps<Choice>) {
-  const { name, label, choices, value, labelOf, replaces = name } = props;
+  const { name, label, choices, value, getLabel, replaces = name } = props;
   const { change } = useTrackingUrl();
   return (
     <TableFilter
       label={label}
-      choices={choices.map((choice) => ({ value: choice, label: labelOf(choice) }))}
+      choices={choices.map((choice) => ({ value: choice, label: getLabel(choice) }))}
       value={value ?? ''}
       onChange={(choice) => change({ [replaces]: undefined, [name]: choice || undefined })}
     />
@@ -119,7 +123,7 @@ interface FilterBarProps {
 export function FilterBar({ placeholder, fields, children, more }: FilterBarProps) {
   const { t } = useTranslation();
   const { filters, isFiltered, clear } = useTrackingUrl();
-  const search = useTypedFilter('search');
+  const search = useDebouncedFilter('search');
   const isSet = more?.isSet || fields.some((name) => filters[name]);
   const [isExpanded, setExpanded] = useState(false);
   // A filter that is set is never hidden.

@@ -14,12 +14,12 @@ export function describeGateway({ gateways }: Pick<MessageRow, 'gateways'>, t: T
 export function describeProtection({ verdict, protections }: MessageRow, t: TFunction): string[] {
   const { encryption = 'none', signature = 'none', writtenIn } = verdict ?? {};
   if (writtenIn) return [t(`verdict.writtenIn.${writtenIn.place}`, { address: writtenIn.address })];
-  const arrived = [
+  const onArrival = [
     ...(encryption === 'none' ? [] : [t(`verdict.encryption.${encryption}`)]),
     ...(verdict && signature !== 'none' ? [t(`verdict.signature.${signatureState(verdict)}`)] : []),
   ];
-  return arrived.length > 0
-    ? arrived
+  return onArrival.length > 0
+    ? onArrival
     : protections.map((protection) => t(`protection.${protection}`, protection));
 }
 
@@ -35,11 +35,11 @@ export function describeManualAction(
 
 interface UnreachableNoticeProps {
   /** If a gateway is listed twice, the last entry wins. */
-  readonly silent: MessagePage['silent'];
+  readonly unreachable: MessagePage['silent'];
 }
 
 /** Lists the gateways that did not respond, and says whether their messages are shown from a copy. */
-export function UnreachableNotice({ silent: unreachable }: UnreachableNoticeProps) {
+export function UnreachableNotice({ unreachable }: UnreachableNoticeProps) {
   const { t } = useTranslation();
   return [...new Map(unreachable.map((gateway) => [gateway.name, unreachableTexts(gateway, t)]))].map(
     ([name, { title, text }]) => (

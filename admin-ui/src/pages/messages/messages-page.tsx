@@ -19,7 +19,7 @@ const REFRESH_MS = 10_000;
 const VIEWS = ['all', 'quarantine', 'queue', 'rejected'] as const;
 type View = (typeof VIEWS)[number];
 
-const NEEDS = {
+const VIEW_PROCEDURES = {
   all: 'mails.list',
   quarantine: 'queue.heldEverywhere',
   queue: 'queue.queuedEverywhere',
@@ -59,7 +59,7 @@ export function MessagesPage() {
   );
 }
 
-/** Empty until it is known. A `+` says that a gateway did not respond. */
+/** Returns an empty string while loading. A trailing `+` means that a gateway did not respond. */
 function countText({
   data,
   isError,
@@ -75,9 +75,11 @@ function ViewSwitch({ view }: { view: View }) {
   const { filters } = useTrackingUrl();
   const polling = (procedure: string) => ({ enabled: can(procedure), refetchInterval: REFRESH_MS });
   const quarantine = useQuery(
-    trpc.queue.heldEverywhere.queryOptions({ limit: 1 }, polling(NEEDS.quarantine)),
+    trpc.queue.heldEverywhere.queryOptions({ limit: 1 }, polling(VIEW_PROCEDURES.quarantine)),
   );
-  const queue = useQuery(trpc.queue.queuedEverywhere.queryOptions({ limit: 1 }, polling(NEEDS.queue)));
+  const queue = useQuery(
+    trpc.queue.queuedEverywhere.queryOptions({ limit: 1 }, polling(VIEW_PROCEDURES.queue)),
+  );
   const flow = useQuery({
     ...trpc.mails.flow.queryOptions({ range: '24h' }),
     ...polling('mails.flow'),
@@ -90,8 +92,8 @@ function ViewSwitch({ view }: { view: View }) {
     queue: countText(queue),
     rejected: rejected && t('tracking.perDay', { number: rejected }),
   };
-  const offered = VIEWS.filter((one) => can(NEEDS[one]));
-  if (offered.length < 2) return null;
+  const availableViews = VIEWS.filter((name) => can(VIEW_PROCEDURES[name]));
+  if (availableViews.length < 2) return null;
   return (
     <div className="sg-scroll-x">
       <SegmentedControl
@@ -100,15 +102,15 @@ function ViewSwitch({ view }: { view: View }) {
         withItemsBorders={false}
         aria-label={t('tracking.view')}
         value={view}
-        onChange={(chosen) =>
+        onChange={(selected) =>
           void navigate({
             to: '/mails',
-            search: { view: chosen === 'all' ? undefined : chosen, search: filters.search },
+            search: { view: selected === 'all' ? undefined : selected, search: filters.search },
           })
         }
-        data={offered.map((one) => ({
-          value: one,
-          label: `${t(one === 'all' ? 'list.all' : `nav.page.${one}`)}${counts[one] && ` (${counts[one]})`}`,
+        data={availableViews.map((name) => ({
+          value: name,
+          label: `${t(name === 'all' ? 'list.all' : `nav.page.${name}`)}${counts[name] && ` (${counts[name]})`}`,
         }))}
       />
     </div>

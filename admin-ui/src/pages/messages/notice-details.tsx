@@ -13,7 +13,7 @@ import { MessageStatusBadge } from './status-badge.tsx';
 
 type Notice = NonNullable<RecipientTrace['notices']>[number];
 
-const titleOf = ({ purpose, channel, to }: Notice, t: TFunction): string =>
+const noticeTitle = ({ purpose, channel, to }: Notice, t: TFunction): string =>
   t(`neededNotice.by.${channel}`, { notice: t(`neededNotice.purpose.${purpose}`), to });
 
 function NoticeDelivery({ notice: { queueId, status, attempts } }: { notice: Notice }) {
@@ -22,7 +22,7 @@ function NoticeDelivery({ notice: { queueId, status, attempts } }: { notice: Not
   return (
     <>
       <LastAttempt attempts={attempts} />
-      {isQueued && <QueuedActions queueId={queueId} last={attempts.at(-1)?.outcome} />}
+      {isQueued && <QueuedActions queueId={queueId} lastOutcome={attempts.at(-1)?.outcome} />}
     </>
   );
 }
@@ -33,7 +33,7 @@ export function NoticeDetails({ notice }: { notice: Notice }) {
   return (
     <div className="sg-copy">
       <Group gap="xs">
-        <RowTitle long>{titleOf(notice, t)}</RowTitle>
+        <RowTitle long>{noticeTitle(notice, t)}</RowTitle>
         <MessageStatusBadge status={notice.status} />
       </Group>
       <NoticeDelivery notice={notice} />
@@ -45,7 +45,7 @@ export function NoticeDetails({ notice }: { notice: Notice }) {
 export function NoticeCard({ notice }: { notice: NonNullable<MessageTrace['notice']> }) {
   const { t } = useTranslation();
   return (
-    <Card title={titleOf(notice, t)} gap="xs">
+    <Card title={noticeTitle(notice, t)} gap="xs">
       <NoticeDelivery notice={notice} />
       {notice.message !== null && (
         <TextLink size="sm" to="/mails" search={{ open: notice.message }}>

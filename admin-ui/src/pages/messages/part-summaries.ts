@@ -13,11 +13,13 @@ type Summary = Pick<TrackedMessage, 'direction' | 'encryption' | 'rules'> & {
 const UNKNOWN: Summary = { direction: null, encryption: [], rules: [], isQuarantined: false };
 
 /** `ids` are queue or quarantine IDs. If the traces cannot be read, the lists must still be usable, so those columns stay empty. */
-export async function summariesOf(ids: readonly string[]): Promise<(id: string) => Summary> {
+export async function fetchSummaries(ids: readonly string[]): Promise<(id: string) => Summary> {
   const summaries = new Map<string, Summary>();
-  for (let at = 0; at < ids.length; at += IDS_PER_CALL) {
-    const found = await api.mails.summaries.mutate({ ids: ids.slice(at, at + IDS_PER_CALL) }).catch(() => []);
-    for (const { id, ...summary } of found) summaries.set(id, summary);
+  for (let offset = 0; offset < ids.length; offset += IDS_PER_CALL) {
+    const batch = await api.mails.summaries
+      .mutate({ ids: ids.slice(offset, offset + IDS_PER_CALL) })
+      .catch(() => []);
+    for (const { id, ...summary } of batch) summaries.set(id, summary);
   }
   return (id) => summaries.get(id) ?? UNKNOWN;
 }

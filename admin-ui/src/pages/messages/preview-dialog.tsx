@@ -11,7 +11,7 @@ import { Dialog } from '#ui/components/dialog.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatBytes } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
-import { Caption, Fact, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
+import { Caption, DataListEntry, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
 import './preview.css';
 
 const MAIN_FIELD = /^(?:from|to|cc|bcc|date|subject)$/i;
@@ -24,7 +24,7 @@ export function usePreview() {
   const { data } = useQuery(trpc.queue.previewSettings.queryOptions(undefined, { enabled: isAllowed }));
   const [row, setRow] = useState<QuarantineRow | null>(null);
   return {
-    isOffered: ({ kind }: QuarantineRow): boolean =>
+    isAvailable: ({ kind }: QuarantineRow): boolean =>
       isAllowed && data?.enabled === true && kind !== 'damaged',
     open: setRow,
     dialog: row && <PreviewDialog key={row.holdId} row={row} onClose={() => setRow(null)} />,
@@ -79,9 +79,9 @@ function Fields({ fields }: Pick<MessagePreview, 'fields'>) {
     <DataList labelWidth={90} className="sg-preview-fields" translate="no">
       {fields.map(({ name, value }, index) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: fields can repeat and never change.
-        <Fact key={index} label={name}>
+        <DataListEntry key={index} label={name}>
           {value}
-        </Fact>
+        </DataListEntry>
       ))}
     </DataList>
   );

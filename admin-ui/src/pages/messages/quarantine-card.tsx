@@ -13,18 +13,18 @@ import { formatBytes } from '#ui/components/format.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { BodyText, Fact, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
+import { BodyText, DataListEntry, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
 import { ActionButtons, quarantineActions, useMessageActions } from './message-actions.tsx';
 import { usePreview } from './preview-dialog.tsx';
 
 export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const held = useQuery(
+  const query = useQuery(
     trpc.queue.heldEverywhere.queryOptions({ search: spoolId }, { enabled: can('queue.heldEverywhere') }),
   );
-  if (held.error) return <ErrorNotice error={held.error} />;
-  return held.data?.rows.map((part) => (
+  if (query.error) return <ErrorNotice error={query.error} />;
+  return query.data?.rows.map((part) => (
     <Card key={part.holdId} title={t('held.title')}>
       <LongText>
         {part.recipients.join(', ')}:{' '}
@@ -33,7 +33,7 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
           : reasonText(part.findingCode, part.finding, t)}
         {part.gateway !== '' && ` (${part.gateway})`}
       </LongText>
-      <QuarantineActions mails={[part]} />
+      <QuarantineActions quarantined={[part]} />
       <PreviewButton part={part} />
       <QuarantineOutline holdId={part.holdId} />
     </Card>
@@ -45,7 +45,7 @@ function PreviewButton({ part }: { part: QuarantineRow }) {
   const preview = usePreview();
   return (
     <>
-      {preview.isOffered(part) && (
+      {preview.isAvailable(part) && (
         <SubtleButton style={{ alignSelf: 'flex-start' }} onClick={() => preview.open(part)}>
           {t('preview.ask.title')}
         </SubtleButton>
@@ -89,9 +89,9 @@ function Outline({ outline }: { outline: MessageOutline }) {
       <DataList labelWidth={140}>
         {outline.fields.map(({ name, value }, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: fields can repeat and never change.
-          <Fact key={index} label={name}>
+          <DataListEntry key={index} label={name}>
             {value}
-          </Fact>
+          </DataListEntry>
         ))}
       </DataList>
       <RowTitle>{t('outline.parts')}</RowTitle>
@@ -117,13 +117,13 @@ function Outline({ outline }: { outline: MessageOutline }) {
 }
 
 /** The actions on the quarantined parts of a message. */
-function QuarantineActions({ mails: quarantined }: { mails: readonly QuarantineRow[] }) {
+function QuarantineActions({ quarantined }: { quarantined: readonly QuarantineRow[] }) {
   const actions = useMessageActions();
   if (!useCan()('queue.actOnHeld')) return null;
   const target = { id: '', find: () => ({ quarantined }) };
   return (
     <Group gap="xs">
-      <ActionButtons actions={actions} offered={quarantineActions(quarantined)} target={target} />
+      <ActionButtons actions={actions} available={quarantineActions(quarantined)} target={target} />
       {actions.dialog}
     </Group>
   );

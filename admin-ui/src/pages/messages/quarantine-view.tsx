@@ -4,7 +4,7 @@ import { IconMailCheck } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import { capitalised, failureText, reasonText } from '#ui/api/reasons.ts';
+import { capitalise, failureText, reasonText } from '#ui/api/reasons.ts';
 import type { QuarantineRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -17,7 +17,7 @@ import { DigestCard } from './digest-card.tsx';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, messageColumns, type TrackedMessage } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
-import { summariesOf } from './part-summaries.ts';
+import { fetchSummaries } from './part-summaries.ts';
 import { usePreview } from './preview-dialog.tsx';
 
 const KINDS = [
@@ -41,7 +41,7 @@ export function QuarantineView() {
   const { filters, order: urlOrder, isFiltered } = useTrackingUrl();
   const actions = useMessageActions();
   const preview = usePreview();
-  const mayAct = can('queue.actOnHeld');
+  const canAct = can('queue.actOnHeld');
   const age = oneOf(AGES_HOURS, filters.age);
   const kind = oneOf(KINDS, filters.kind);
   const order = oneOf(ORDERS, urlOrder);
@@ -50,10 +50,10 @@ export function QuarantineView() {
   const pages = useCursorPages([...trpc.queue.heldEverywhere.pathKey(), request, age], async (page) => {
     const beforeMs = age ? Date.now() - Number(age) * HOUR_MS : null;
     const list = await api.queue.heldEverywhere.query({ ...request, ...page, beforeMs });
-    const summaryOf = await summariesOf(list.rows.map(({ holdId }) => holdId));
+    const getSummary = await fetchSummaries(list.rows.map(({ holdId }) => holdId));
     const rows = list.rows.map(
       (row): Row => ({
-        ...summaryOf(row.holdId),
+        ...getSummary(row.holdId),
         ...row,
         id: row.spoolId,
         atMs: row.heldAtMs,
@@ -71,7 +71,7 @@ export function QuarantineView() {
     {
       label: t('held.why'),
       value({ finding, findingCode, rule: name, reason }) {
-        if (finding !== undefined) return capitalised(reasonText(findingCode, finding, t));
+        if (finding !== undefined) return capitalise(reasonText(findingCode, finding, t));
         return name === null ? failureText(reason, t) : t('held.byRule', { rule: name });
       },
       order: 'reason',
@@ -81,8 +81,8 @@ export function QuarantineView() {
     common.id,
     common.gateway,
   ];
-  const countOf = (wanted: string): number =>
-    pages.query.data?.kinds.find((one) => one.kind === wanted)?.mails ?? 0;
+  const countByKind = (target: string): number =>
+    pages.query.data?.kinds.find((entry) => entry.kind === target)?.mails ?? 0;
   return (
     <>
       <Surface flush>
@@ -90,16 +90,16 @@ export function QuarantineView() {
           <ChoiceFilter
             name="kind"
             label={t('held.why')}
-            choices={KINDS.filter((one) => one === kind || countOf(one) > 0)}
+            choices={KINDS.filter((choice) => choice === kind || countByKind(choice) > 0)}
             value={kind}
-            labelOf={(choice) => `${t(`heldKind.${choice}`)} (${countOf(choice)})`}
+            getLabel={(choice) => `${t(`heldKind.${choice}`)} (${countByKind(choice)})`}
           />
           <ChoiceFilter
             name="age"
             label={t('held.since')}
             choices={AGES_HOURS}
             value={age}
-            labelOf={(hours) => t(`held.age.${hours}`)}
+            getLabel={(hours) => t(`held.age.${hours}`)}
           />
         </FilterBar>
         <CursorTable
@@ -115,10 +115,10 @@ export function QuarantineView() {
               </EmptyState>
             )
           }
-          {...((mayAct || can('queue.preview')) && {
+          {...((canAct || can('queue.preview')) && {
             rowActions: (row: Row) => (
               <>
-                {preview.isOffered(row) && (
+                {preview.isAvailable(row) && (
                   <RowButton size="compact-xs" h={24} onClick={() => preview.open(row)}>
                     {t('preview.open')}
                   </RowButton>
@@ -126,17 +126,17 @@ export function QuarantineView() {
                 <RowActions
                   actions={actions}
                   label={describeRow(row, t)}
-                  offered={mayAct ? quarantineActions([row]) : []}
+                  available={canAct ? quarantineActions([row]) : []}
                   target={{ id: row.holdId, find: () => ({ quarantined: [row] }) }}
                 />
               </>
             ),
           })}
-          {...(mayAct && {
+          {...(canAct && {
             bulkActions: (quarantined: readonly Row[], clear: () => void) => (
               <ActionButtons
                 actions={actions}
-                offered={quarantineActions(quarantined)}
+                available={quarantineActions(quarantined)}
                 target={{ id: '', find: () => ({ quarantined }), onDone: clear }}
               />
             ),

@@ -16,7 +16,7 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { exactTime } from './message-columns.tsx';
+import { renderExactTime } from './message-columns.tsx';
 
 type Domain = QueuedList['domains'][number];
 type Command = Pick<Parameters<typeof api.queue.applyToDomain.mutate>[0], 'act' | 'domain'>;
@@ -48,7 +48,7 @@ export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
       label: t('queue.oldest'),
       value: (row) => row.oldestMs,
       isTime: true,
-      render: (row) => exactTime(row.oldestMs),
+      render: (row) => renderExactTime(row.oldestMs),
     },
     { label: t('queue.lastReply'), value: (row) => row.lastAnswer, fit: 'truncate' },
   ];
@@ -60,12 +60,12 @@ export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
       <RowMenu
         label={t('messageAction.menu', { row: domain })}
         items={[
-          { action: 'stop', icon: IconPlayerPause, shown: true },
-          { action: 'resume', icon: IconPlayerPlay, shown: stopped > 0 },
-          { action: 'giveBack', icon: IconArrowBackUp, shown: true, dangerous: true },
-          { action: 'remove', icon: IconTrash, shown: true, dangerous: true },
+          { action: 'stop', icon: IconPlayerPause, visible: true },
+          { action: 'resume', icon: IconPlayerPlay, visible: stopped > 0 },
+          { action: 'giveBack', icon: IconArrowBackUp, visible: true, dangerous: true },
+          { action: 'remove', icon: IconTrash, visible: true, dangerous: true },
         ]}
-        labelOf={(act) => t(`queue.act.${act}.action`)}
+        getLabel={(act) => t(`queue.act.${act}.action`)}
         onAction={(act) => setCommand({ act, domain })}
       />
     </>

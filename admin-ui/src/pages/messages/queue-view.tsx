@@ -14,9 +14,9 @@ import { NoResults } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
-import { describeRow, exactTime, messageColumns, type TrackedMessage } from './message-columns.tsx';
+import { describeRow, messageColumns, renderExactTime, type TrackedMessage } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
-import { summariesOf } from './part-summaries.ts';
+import { fetchSummaries } from './part-summaries.ts';
 import { QueueDomains } from './queue-domains.tsx';
 import { RouteCard } from './route-card.tsx';
 import type { MessageAction } from './waiting-messages.ts';
@@ -29,15 +29,15 @@ const ACTIONS = ['retry', 'resume', 'hold', 'bounce', 'delete'] as const;
 
 type Row = TrackedMessage & QueuedRow;
 
-function statusOf(row: QueuedRow, isQuarantined: boolean): Row['status'] {
+function queueStatus(row: QueuedRow, isQuarantined: boolean): Row['status'] {
   if (row.nextAttemptMs === null) return isQuarantined ? 'quarantined' : 'on-hold';
   return row.isUnprocessed ? 'processing' : row.attempts > 0 ? 'deferred' : 'queued';
 }
 
-const offeredFor = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
+const availableActions = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
 
-const find = (rows: readonly Row[]) => (action: MessageAction) => {
-  const queued = rows.filter((row) => offeredFor(row).includes(action));
+const targetFinder = (rows: readonly Row[]) => (action: MessageAction) => {
+  const queued = rows.filter((row) => availableActions(row).includes(action));
   return { queued, skipped: rows.length - queued.length };
 };
 
@@ -57,14 +57,14 @@ export function QueueView() {
   };
   const pages = useCursorPages([...trpc.queue.queuedEverywhere.pathKey(), request], async (page) => {
     const list = await api.queue.queuedEverywhere.query({ ...request, ...page });
-    const summaryOf = await summariesOf(list.rows.map(({ queueId }) => queueId));
+    const getSummary = await fetchSummaries(list.rows.map(({ queueId }) => queueId));
     const rows = list.rows.map((row): Row => {
-      const summary = summaryOf(row.queueId);
-      const status = statusOf(row, summary.isQuarantined);
+      const summary = getSummary(row.queueId);
+      const status = queueStatus(row, summary.isQuarantined);
       return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
     });
-    const unread = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
-    return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unread] : [])] };
+    const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
+    return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
   });
   const common = messageColumns(t);
   const columns: Column<Row>[] = [
@@ -79,7 +79,7 @@ export function QueueView() {
       label: t('queue.nextRetry'),
       value: (row) => row.nextAttemptMs,
       render: (row) =>
-        row.nextAttemptMs === null ? common.status.render?.(row) : exactTime(row.nextAttemptMs),
+        row.nextAttemptMs === null ? common.status.render?.(row) : renderExactTime(row.nextAttemptMs),
       order: 'nextAttemptMs',
       isTime: true,
     },
@@ -112,7 +112,7 @@ export function QueueView() {
             label={t('list.state')}
             choices={STATES}
             value={state}
-            labelOf={(choice) => t(`queue.${choice}`)}
+            getLabel={(choice) => t(`queue.${choice}`)}
           />
           <RowButton
             variant={isByDomain ? 'filled' : 'default'}
@@ -146,15 +146,17 @@ export function QueueView() {
                 <RowActions
                   actions={actions}
                   label={describeRow(row, t)}
-                  offered={offeredFor(row)}
-                  target={{ id: row.queueId, find: find([row]) }}
+                  available={availableActions(row)}
+                  target={{ id: row.queueId, find: targetFinder([row]) }}
                 />
               ),
               bulkActions: (rows: readonly Row[], clear: () => void) => (
                 <ActionButtons
                   actions={actions}
-                  offered={ACTIONS.filter((action) => rows.some((row) => offeredFor(row).includes(action)))}
-                  target={{ id: '', find: find(rows), onDone: clear }}
+                  available={ACTIONS.filter((action) =>
+                    rows.some((row) => availableActions(row).includes(action)),
+                  )}
+                  target={{ id: '', find: targetFinder(rows), onDone: clear }}
                 />
               ),
             })}

@@ -6,19 +6,20 @@ import { ActionButtons, queueActions, useMessageActions } from './message-action
 interface QueuedActionsProps {
   readonly queueId: string;
   /** The copy's last queue event, or undefined if there is none yet. */
-  readonly last: string | undefined;
+  readonly lastOutcome: string | undefined;
 }
 
-export function QueuedActions({ queueId, last }: QueuedActionsProps) {
+export function QueuedActions({ queueId, lastOutcome }: QueuedActionsProps) {
   const actions = useMessageActions();
-  const isWaiting = ['deferred', 'resumed', 'stopped'].includes(last ?? 'resumed');
+  const isWaiting = ['deferred', 'resumed', 'stopped'].includes(lastOutcome ?? 'resumed');
   if (!useCan()('queue.actOnQueued') || !isWaiting) return null;
-  const offered = last === undefined ? (['hold', 'delete'] as const) : queueActions(last === 'stopped');
+  const available =
+    lastOutcome === undefined ? (['hold', 'delete'] as const) : queueActions(lastOutcome === 'stopped');
   return (
     <Group gap="xs" mt="xs">
       <ActionButtons
         actions={actions}
-        offered={offered}
+        available={available}
         target={{ id: '', find: () => ({ queued: [{ queueId }] }) }}
       />
       {actions.dialog}

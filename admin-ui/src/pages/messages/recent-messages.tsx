@@ -35,7 +35,7 @@ export function RecentMessages({ search: address, rows: limit = 10 }: RecentMess
         const rows = trackedMessages(page, t);
         return (
           <>
-            <UnreachableNotice silent={page.silent} />
+            <UnreachableNotice unreachable={page.silent} />
             <Table
               name={t('tracking.recent')}
               rows={rows}

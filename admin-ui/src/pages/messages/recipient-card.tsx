@@ -22,10 +22,10 @@ import './messages.css';
 interface RecipientCardProps {
   readonly spoolId: string;
   readonly trace: RecipientTrace;
-  readonly answer: MessageTrace['answers'][number] | undefined;
+  readonly summary: MessageTrace['answers'][number] | undefined;
 }
 
-export function RecipientCard({ spoolId, trace, answer: summary }: RecipientCardProps) {
+export function RecipientCard({ spoolId, trace, summary }: RecipientCardProps) {
   const { t } = useTranslation();
   const lastAction = trace.acts.at(-1);
   return (
@@ -35,7 +35,7 @@ export function RecipientCard({ spoolId, trace, answer: summary }: RecipientCard
       gap="xs"
     >
       {trace.missing && <ItemTitle>{t(`neededNotice.missing.${trace.missing.purpose}`)}</ItemTitle>}
-      {summary && <Summary answer={summary} recipient={trace.recipient} />}
+      {summary && <Summary summary={summary} recipient={trace.recipient} />}
       {lastAction && (
         <LongText>{describeManualAction(t(`mailAct.${lastAction.act}`), lastAction, t)}</LongText>
       )}
@@ -75,7 +75,7 @@ function CopyDetails({ copy, trace }: { copy: CopyTrace; trace: RecipientTrace }
         </Group>
       )}
       <LastAttempt attempts={attempts} />
-      {isQueued && <QueuedActions queueId={queueId} last={attempts.at(-1)?.outcome} />}
+      {isQueued && <QueuedActions queueId={queueId} lastOutcome={attempts.at(-1)?.outcome} />}
     </div>
   );
 }
@@ -83,7 +83,7 @@ function CopyDetails({ copy, trace }: { copy: CopyTrace; trace: RecipientTrace }
 type ProtectionSummary = MessageTrace['answers'][number];
 
 /** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
-function Summary({ answer: summary, recipient }: { answer: ProtectionSummary; recipient: string }) {
+function Summary({ summary, recipient }: { summary: ProtectionSummary; recipient: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const methods =

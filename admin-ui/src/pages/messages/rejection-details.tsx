@@ -1,4 +1,4 @@
-/** What is known about an SMTP rejection. The message was never accepted, so it has no trace. */
+/** The details of an SMTP rejection. The message was never accepted, so it has no trace. */
 import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -9,8 +9,8 @@ import { Time } from '#ui/components/format.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Fact } from '#ui/components/text.tsx';
-import { senderOf, trackedRejection } from './message-columns.tsx';
+import { DataListEntry } from '#ui/components/text.tsx';
+import { senderLabel, trackedRejection } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
 
 export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.[0-9a-f]{12}$/.test(id);
@@ -20,12 +20,12 @@ export function RejectionDetails({ id }: { id: string }) {
   const query = useQuery(trpc.mails.list.queryOptions({ search: id, rejected: 'only' }));
   return (
     <QueryResult query={query}>
-      {({ rejections, silent }) =>
+      {({ rejections, silent: unreachable }) =>
         rejections?.[0] ? (
-          <Facts rejection={rejections[0]} />
+          <RejectionProperties rejection={rejections[0]} />
         ) : (
           <>
-            <UnreachableNotice silent={silent} />
+            <UnreachableNotice unreachable={unreachable} />
             <Notice tone="calm" title={t('mail.unknown.title')}>
               {t('mail.unknown.text')}
             </Notice>
@@ -36,13 +36,13 @@ export function RejectionDetails({ id }: { id: string }) {
   );
 }
 
-function Facts({ rejection }: { rejection: RejectionRow }) {
+function RejectionProperties({ rejection }: { rejection: RejectionRow }) {
   const { t } = useTranslation();
   const can = useCan();
   const { status, gateway } = trackedRejection(rejection, t);
   const { atMs, recipients, reply, peer, helo, listener, rule } = rejection;
-  const facts = [
-    [t('list.sender'), senderOf(rejection, t)],
+  const properties = [
+    [t('list.sender'), senderLabel(rejection, t)],
     [t('list.recipient'), recipients.join(', ')],
     [t('list.answer'), reply],
     [t('tracking.client'), helo ? `${helo} [${peer}]` : peer],
@@ -55,19 +55,19 @@ function Facts({ rejection }: { rejection: RejectionRow }) {
         {t(`tracking.explain.${status}.text`)}
       </Notice>
       <DataList>
-        <Fact label={t('list.time')}>
+        <DataListEntry label={t('list.time')}>
           <Time atMs={atMs} />
-        </Fact>
-        {facts.map(
+        </DataListEntry>
+        {properties.map(
           ([label, value]) =>
             value && (
-              <Fact key={label} label={label}>
+              <DataListEntry key={label} label={label}>
                 {value}
-              </Fact>
+              </DataListEntry>
             ),
         )}
         {rule !== null && (
-          <Fact label={t('tracking.connectionRule')}>
+          <DataListEntry label={t('tracking.connectionRule')}>
             {can('door.state') ? (
               <TextLink inherit to="/mail-flow/door">
                 {rule}
@@ -75,7 +75,7 @@ function Facts({ rejection }: { rejection: RejectionRow }) {
             ) : (
               rule
             )}
-          </Fact>
+          </DataListEntry>
         )}
       </DataList>
     </>

@@ -14,10 +14,10 @@ import { BodyText, Hint, ItemTitle, StatusBadge } from '#ui/components/text.tsx'
 import { useAction } from '#ui/components/use-action.ts';
 import { EvaluatedRules } from '#ui/pages/policy/evaluated-rules.tsx';
 
-export function ReplayCard({ mail }: { mail: MessageTrace }) {
+export function ReplayCard({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { spoolId, looks: pastReplays } = mail;
+  const { spoolId, looks: pastReplays } = message;
   const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
     invalidates: [trpc.mails.get, trpc.queue.heldEverywhere],
   });

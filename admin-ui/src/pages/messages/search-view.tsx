@@ -15,7 +15,7 @@ import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, messageColumns, type TrackedMessage, trackedMessages } from './message-columns.tsx';
-import { ChoiceFilter, FilterBar, oneOf, timeIn, useTrackingUrl } from './message-filters.tsx';
+import { ChoiceFilter, FilterBar, oneOf, parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
 import { findWaiting, type MessageAction } from './waiting-messages.ts';
 
@@ -49,7 +49,7 @@ const STATUSES = [
 const ACTIONS = ['release', 'retry', 'resume', 'hold', 'bounce', 'delete'] as const;
 
 /** The values of `state` and `left` in older links. */
-const RENAMED: Readonly<Record<string, string>> = {
+const LEGACY_VALUES: Readonly<Record<string, string>> = {
   'in-line': 'processing',
   held: 'quarantined',
   returned: 'bounced',
@@ -58,9 +58,9 @@ const RENAMED: Readonly<Record<string, string>> = {
   clear: 'unencrypted',
   untouched: 'unencrypted',
 };
-const renamed = (value = ''): string => RENAMED[value] ?? value;
+const migrateValue = (value = ''): string => LEGACY_VALUES[value] ?? value;
 
-function columnsOf(
+function buildColumns(
   isRejectedOnly: boolean,
   t: TFunction,
   rows?: readonly TrackedMessage[],
@@ -95,8 +95,8 @@ function columnsOf(
   ];
 }
 
-function gapsOf({ silent }: MessagePage, t: TFunction): Gap[] {
-  return silent.map((gateway) => ({ ...unreachableTexts(gateway, t), isHarmless: gateway.hasCopy }));
+function unreachableGaps({ silent: unreachable }: MessagePage, t: TFunction): Gap[] {
+  return unreachable.map((gateway) => ({ ...unreachableTexts(gateway, t), isHarmless: gateway.hasCopy }));
 }
 
 export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
@@ -104,7 +104,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   const can = useCan();
   const { filters, order: urlOrder, isFiltered, change } = useTrackingUrl();
   const actions = useMessageActions();
-  const sortIndex = columnsOf(isRejectedOnly, t).findIndex(
+  const sortIndex = buildColumns(isRejectedOnly, t).findIndex(
     (column) => column.order && column.order === urlOrder?.replace(/^-/, ''),
   );
   const order = sortIndex === -1 ? undefined : urlOrder;
@@ -112,12 +112,12 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   const isOldestFirst = order === 'atMs';
   const { search, from, to, address, rule } = filters;
   const direction = oneOf(DIRECTIONS, filters.direction);
-  const encryption = oneOf(PROTECTIONS, renamed(filters.left));
-  const status = oneOf(STATUSES, renamed(filters.status ?? filters.state));
+  const encryption = oneOf(PROTECTIONS, migrateValue(filters.left));
+  const status = oneOf(STATUSES, migrateValue(filters.status ?? filters.state));
   const request = {
     ...{ search, from, to, address, rule, direction },
-    sinceMs: timeIn(filters.since),
-    untilMs: timeIn(filters.until),
+    sinceMs: parseTime(filters.since),
+    untilMs: parseTime(filters.until),
     order: isOldestFirst ? ('atMs' as const) : undefined,
     ...(isRejectedOnly
       ? { rejected: 'only' as const }
@@ -128,7 +128,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
       const rows = trackedMessages(page, t, isOldestFirst);
-      const gaps = gapsOf(page, t);
+      const gaps = unreachableGaps(page, t);
       if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
         const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
         const values = { count: rows.length, time: formatDateTime(page.stoppedAtMs) };
@@ -138,24 +138,27 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
     },
     isSorted ? SORTED_ROWS : PAGE_ROWS,
   );
-  const columns = columnsOf(isRejectedOnly, t, pages.query.data?.rows);
-  const mayUseQueue = can('queue.actOnQueued');
-  const offeredFor = ({ status: overall, outcomes = [] }: TrackedMessage): MessageAction[] => {
-    const has = (...wanted: string[]): boolean =>
-      [overall, ...outcomes.map((outcome) => outcome.status)].some((one) => wanted.includes(one));
-    const offered = [
+  const columns = buildColumns(isRejectedOnly, t, pages.query.data?.rows);
+  const canUseQueue = can('queue.actOnQueued');
+  const availableActions = ({ status: overall, outcomes = [] }: TrackedMessage): MessageAction[] => {
+    const has = (...statuses: string[]): boolean =>
+      [overall, ...outcomes.map((outcome) => outcome.status)].some((candidate) =>
+        statuses.includes(candidate),
+      );
+    const available = [
       ...(has('quarantined') && can('queue.actOnHeld') ? (['release', 'bounce', 'delete'] as const) : []),
-      ...(has('on-hold') && mayUseQueue ? queueActions(true) : []),
-      ...(has('queued', 'deferred') && mayUseQueue ? queueActions(false) : []),
+      ...(has('on-hold') && canUseQueue ? queueActions(true) : []),
+      ...(has('queued', 'deferred') && canUseQueue ? queueActions(false) : []),
     ];
-    return ACTIONS.filter((action) => offered.includes(action));
+    return ACTIONS.filter((action) => available.includes(action));
   };
-  const find = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
-    const ids = rows.filter((row) => offeredFor(row).includes(action)).map(({ id }) => id);
-    const found = await findWaiting(action, ids, mayUseQueue);
+  const targetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
+    const ids = rows.filter((row) => availableActions(row).includes(action)).map(({ id }) => id);
+    const found = await findWaiting(action, ids, canUseQueue);
     return { ...found, skipped: found.skipped + rows.length - ids.length };
   };
-  const hasActions = !isRejectedOnly && pages.query.data?.rows.some((row) => offeredFor(row).length > 0);
+  const hasActions =
+    !isRejectedOnly && pages.query.data?.rows.some((row) => availableActions(row).length > 0);
   const isUnencrypted = encryption === 'unencrypted';
   return (
     <Surface flush>
@@ -179,7 +182,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
                 label={t('tracking.protection')}
                 choices={PROTECTIONS}
                 value={encryption}
-                labelOf={(choice) => t(`tracking.encryption.${choice}`)}
+                getLabel={(choice) => t(`tracking.encryption.${choice}`)}
               />
             ),
           },
@@ -190,7 +193,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
           label={t('tracking.direction')}
           choices={isRejectedOnly ? DIRECTIONS.slice(0, 2) : DIRECTIONS}
           value={direction}
-          labelOf={(choice) => t(`tracking.directions.${choice}`)}
+          getLabel={(choice) => t(`tracking.directions.${choice}`)}
         />
         {!isRejectedOnly && (
           <>
@@ -200,7 +203,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
               label={t('list.state')}
               choices={STATUSES}
               value={status}
-              labelOf={(choice) => t(`messageStatus.${choice}`)}
+              getLabel={(choice) => t(`messageStatus.${choice}`)}
             />
             <RowButton
               variant={isUnencrypted ? 'filled' : 'default'}
@@ -231,21 +234,23 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
           />
         }
         {...(hasActions && {
-          isSelectable: (row: TrackedMessage) => offeredFor(row).length > 0,
+          isSelectable: (row: TrackedMessage) => availableActions(row).length > 0,
           rowActions: (row: TrackedMessage) => (
             <RowActions
               isMenuOnly
               actions={actions}
               label={describeRow(row, t)}
-              offered={offeredFor(row)}
-              target={{ id: row.id, find: find([row]) }}
+              available={availableActions(row)}
+              target={{ id: row.id, find: targetFinder([row]) }}
             />
           ),
           bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
             <ActionButtons
               actions={actions}
-              offered={ACTIONS.filter((action) => rows.some((row) => offeredFor(row).includes(action)))}
-              target={{ id: '', find: find(rows), onDone: clear }}
+              available={ACTIONS.filter((action) =>
+                rows.some((row) => availableActions(row).includes(action)),
+              )}
+              target={{ id: '', find: targetFinder(rows), onDone: clear }}
             />
           ),
         })}

@@ -5,7 +5,12 @@ import { BodyText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 type SignatureResult = Pick<Verdict, 'signature' | 'unconfirmed'> & { readonly problem?: string | null };
 
-const DOUBTS = ['revocation-unknown', 'issuer-unavailable', 'part-only', 'around-encryption'] as const;
+const UNCONFIRMED_STATES = [
+  'revocation-unknown',
+  'issuer-unavailable',
+  'part-only',
+  'around-encryption',
+] as const;
 const TONES: Readonly<Record<string, Tone>> = {
   valid: 'good',
   gateway: 'calm',
@@ -16,7 +21,7 @@ const TONES: Readonly<Record<string, Tone>> = {
 export function signatureState({ signature, problem, unconfirmed }: SignatureResult) {
   if (signature !== 'not-verified') return signature;
   const kind = problem === 'signed-apart' ? 'part-only' : problem;
-  return unconfirmed ?? DOUBTS.find((doubt) => doubt === kind) ?? signature;
+  return unconfirmed ?? UNCONFIRMED_STATES.find((state) => state === kind) ?? signature;
 }
 
 export function SignatureBadge({ verdict }: { verdict: SignatureResult }) {

@@ -19,7 +19,7 @@ const TONES: Readonly<Record<MessageRow['status'], Tone>> = {
 
 interface StatusProps {
   readonly status: MessageRow['status'];
-  /** The notice that keeps the recipient from the message. */
+  /** An undelivered notice without which the recipient cannot open the message. */
   readonly missing?: MessageRow['missing'] | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The course of a message: its events in order with the time between them, and its progress through the pipeline. */
+/** The timeline of a message: its events in order with the time between them, and its progress through the pipeline. */
 
 import { useTranslation } from 'react-i18next';
 import { failureText } from '#ui/api/reasons.ts';
@@ -10,22 +10,22 @@ import { describeManualAction } from './message-row.tsx';
 
 type TimelineEntry = MessageTrace['timeline'][number];
 
-export function TimelineCard({ mail }: { mail: MessageTrace }) {
+export function TimelineCard({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
-  const addresses = new Set(mail.timeline.flatMap(({ recipients }) => recipients));
+  const addresses = new Set(message.timeline.flatMap(({ recipients }) => recipients));
   return (
     <Surface title={t('timeline.title')}>
       <ol className="sg-timeline">
-        {mail.timeline.map((entry, index) => (
+        {message.timeline.map((entry, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: entries are only ever appended.
-          <TimelineItem key={index} entry={entry} showsRecipients={addresses.size > 1} />
+          <TimelineItem key={index} entry={entry} showRecipients={addresses.size > 1} />
         ))}
       </ol>
     </Surface>
   );
 }
 
-function TimelineItem({ entry, showsRecipients }: { entry: TimelineEntry; showsRecipients: boolean }) {
+function TimelineItem({ entry, showRecipients }: { entry: TimelineEntry; showRecipients: boolean }) {
   const { t } = useTranslation();
   const { what, atMs, afterMs, recipients, host, answer: reply, by } = entry;
   const event = t(`moment.${what}`);
@@ -39,23 +39,23 @@ function TimelineItem({ entry, showsRecipients }: { entry: TimelineEntry; showsR
         {formatDateTime(atMs)}
         {afterMs > 0 && ` · ${t('timeline.after', { time: formatDuration(afterMs * 1000) })}`}
       </Caption>
-      {what !== 'received' && showsRecipients && <LongText>{recipients.join(', ')}</LongText>}
+      {what !== 'received' && showRecipients && <LongText>{recipients.join(', ')}</LongText>}
       {detail !== '' && <MonoText>{detail}</MonoText>}
     </li>
   );
 }
 
 /** The pipeline's stages with their durations. */
-export function StageProgress({ mail }: { mail: MessageTrace }) {
+export function StageProgress({ message }: { message: MessageTrace }) {
   const { t } = useTranslation();
-  const stages = [{ stage: 'receive', us: null }, ...(mail.decision?.stages ?? [])];
+  const stages = [{ stage: 'receive', us: null }, ...(message.decision?.stages ?? [])];
   return (
     <ol className="sg-stages">
-      {stages.map(({ stage, us }) => (
+      {stages.map(({ stage, us: durationUs }) => (
         <li key={stage}>
           <RowTitle>{t(`stage.${stage}.name`, stage)}</RowTitle>
           <Caption>{t(`stage.${stage}.does`, '')}</Caption>
-          {us !== null && <Caption>{formatDuration(us)}</Caption>}
+          {durationUs !== null && <Caption>{formatDuration(durationUs)}</Caption>}
         </li>
       ))}
     </ol>

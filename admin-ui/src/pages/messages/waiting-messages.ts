@@ -1,5 +1,5 @@
 /**
- * Finds and acts on the parts of messages that are quarantined or queued, and words the results. In the API, `pastRule`
+ * Finds and acts on the parts of messages that are quarantined or queued, and reports the results. In the API, `pastRule`
  * releases a message without the rule that quarantined it, `release` applies all rules again, and `stop` holds.
  */
 import type { TFunction } from 'i18next';
@@ -8,11 +8,11 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { failureText } from '#ui/api/reasons.ts';
 import type { QuarantineRow, QueuedRow } from '#ui/api/types.ts';
 import { toast } from '#ui/components/toast.tsx';
-import { appliesToQueued, withSameRule } from './current-parts.ts';
+import { appliesToQueued, filterUnchangedRule } from './current-parts.ts';
 
 export type MessageAction = 'release' | 'reprocess' | 'retry' | 'resume' | 'hold' | 'bounce' | 'delete';
 
-export interface Waiting {
+export interface WaitingMessages {
   readonly quarantined?: readonly Pick<QuarantineRow, 'holdId' | 'rule' | 'sender' | 'recipients'>[];
   /** A message trace knows only the ID. */
   readonly queued?: readonly (Pick<QueuedRow, 'queueId'> & Partial<Pick<QueuedRow, 'sender' | 'waiting'>>)[];
@@ -37,12 +37,12 @@ const appliesToQuarantine = (action: MessageAction): boolean =>
   ['release', 'reprocess', 'bounce', 'delete'].includes(action);
 const appliesToQueue = (action: MessageAction): boolean => action !== 'release' && action !== 'reprocess';
 
-/** Looks up where the messages are waiting now. `mayUseQueue`: the operator has access to the queue. */
+/** Finds the messages in the quarantine and, if the operator has access to it, in the queue. */
 export async function findWaiting(
   action: MessageAction,
   spoolIds: readonly string[],
-  mayUseQueue: boolean,
-): Promise<Required<Waiting>> {
+  canUseQueue: boolean,
+): Promise<Required<WaitingMessages>> {
   const quarantined: QuarantineRow[] = [];
   const queued: QueuedRow[] = [];
   let skipped = 0;
@@ -50,29 +50,29 @@ export async function findWaiting(
     const query = { search: spoolId, limit: PARTS_MAX };
     const [inQuarantine, inQueue] = await Promise.all([
       api.queue.heldEverywhere.query(query),
-      mayUseQueue && appliesToQueue(action) ? api.queue.queuedEverywhere.query(query) : null,
+      canUseQueue && appliesToQueue(action) ? api.queue.queuedEverywhere.query(query) : null,
     ]);
     // The search also finds a message whose last reply quotes this ID.
-    const held = inQuarantine.rows.filter((row) => row.spoolId === spoolId);
+    const quarantinedParts = inQuarantine.rows.filter((row) => row.spoolId === spoolId);
     // An undeliverable message is in both lists. It counts as quarantined.
-    const pending = (inQueue?.rows ?? []).filter(
+    const queuedParts = (inQueue?.rows ?? []).filter(
       (row) =>
         row.spoolId === spoolId &&
         appliesToQueued(action, row) &&
-        !held.some(({ holdId }) => holdId === row.queueId),
+        !quarantinedParts.some(({ holdId }) => holdId === row.queueId),
     );
-    const found = appliesToQuarantine(action) ? held : [];
+    const found = appliesToQuarantine(action) ? quarantinedParts : [];
     quarantined.push(...found);
-    queued.push(...pending);
-    if (found.length + pending.length === 0) skipped += 1;
+    queued.push(...queuedParts);
+    if (found.length + queuedParts.length === 0) skipped += 1;
   }
   return { quarantined, queued, skipped };
 }
 
 type Results = Awaited<ReturnType<typeof api.queue.actOnHeld.mutate>>;
 
-const QUARANTINE_ACTS = { reprocess: 'release', bounce: 'sendBack', delete: 'drop' } as const;
-const QUEUE_ACTS = {
+const QUARANTINE_COMMANDS = { reprocess: 'release', bounce: 'sendBack', delete: 'drop' } as const;
+const QUEUE_COMMANDS = {
   retry: 'retry',
   resume: 'retry',
   hold: 'stop',
@@ -80,60 +80,61 @@ const QUEUE_ACTS = {
   delete: 'remove',
 } as const;
 
-function inBatches(ids: readonly string[], call: (ids: string[]) => Promise<Results>) {
+function batchCalls(ids: readonly string[], call: (ids: string[]) => Promise<Results>) {
   return Array.from(
     { length: Math.ceil(ids.length / IDS_PER_CALL) },
-    (_, n) => () => call(ids.slice(n * IDS_PER_CALL, (n + 1) * IDS_PER_CALL)),
+    (_, index) => () => call(ids.slice(index * IDS_PER_CALL, (index + 1) * IDS_PER_CALL)),
   );
 }
 
 /** If a call fails, the results of the earlier ones are still reported. */
 export async function actOnWaiting(
   action: MessageAction,
-  { quarantined: seen = [], queued = [], skipped: unsuitable = 0 }: Waiting,
+  { quarantined: selected = [], queued = [], skipped: inapplicable = 0 }: WaitingMessages,
   input: { readonly reason: string; readonly text: string },
   t: TFunction,
 ): Promise<void> {
   const lookUp = async (search: string) => (await api.queue.heldEverywhere.query({ search })).rows;
-  const quarantined = action === 'release' ? await withSameRule(seen, lookUp) : seen;
-  const skipped = unsuitable + seen.length - quarantined.length;
-  const quarantineAct = (rule: string | null) =>
-    action === 'release' ? (rule === null ? 'release' : 'pastRule') : QUARANTINE_ACTS[action as 'delete'];
+  const quarantined = action === 'release' ? await filterUnchangedRule(selected, lookUp) : selected;
+  const skipped = inapplicable + selected.length - quarantined.length;
+  const quarantineCommand = (rule: string | null) =>
+    action === 'release' ? (rule === null ? 'release' : 'pastRule') : QUARANTINE_COMMANDS[action as 'delete'];
   const calls = [
-    ...[...Map.groupBy(quarantined, ({ rule }) => quarantineAct(rule))].flatMap(([act, parts]) =>
-      inBatches(
+    ...[...Map.groupBy(quarantined, ({ rule }) => quarantineCommand(rule))].flatMap(([act, parts]) =>
+      batchCalls(
         parts.map(({ holdId }) => holdId),
         (holdIds) => api.queue.actOnHeld.mutate({ act, holdIds, ...input }),
       ),
     ),
-    ...inBatches(
+    ...batchCalls(
       queued.map(({ queueId }) => queueId),
-      (queueIds) => api.queue.actOnQueued.mutate({ act: QUEUE_ACTS[action as 'delete'], queueIds, ...input }),
+      (queueIds) =>
+        api.queue.actOnQueued.mutate({ act: QUEUE_COMMANDS[action as 'delete'], queueIds, ...input }),
     ),
   ];
   const results: Results = [];
   try {
     for (const call of calls) results.push(...(await call()));
   } finally {
-    report(action, results, t);
+    reportResults(action, results, t);
   }
   if (skipped > 0) toast(t('messageAction.skipped', { count: skipped }), 'warn');
 }
 
-function report(action: MessageAction, results: Results, t: TFunction): void {
+function reportResults(action: MessageAction, results: Results, t: TFunction): void {
   const intended = action === 'bounce' ? 'bounced' : 'queued';
   const problems = results.flatMap(({ problem, outcome }) => {
     if (problem !== null || !outcome || outcome.end === intended) return problem ?? [];
-    const { end, rule, why } = outcome;
+    const { end: finalState, rule, why } = outcome;
     const cause =
-      why === '' || (end === 'quarantined' && rule !== null && !FINDINGS.has(rule))
+      why === '' || (finalState === 'quarantined' && rule !== null && !FINDINGS.has(rule))
         ? t('held.outcome.rule', { rule })
         : failureText(why, t);
-    return t(`held.outcome.${end}`, { cause });
+    return t(`held.outcome.${finalState}`, { cause });
   });
   const done = results.length - problems.length;
   if (done > 0)
     toast(t(`messageAction.${action === 'reprocess' ? 'release' : action}.done`, { count: done }));
-  for (const [problem, { length }] of Map.groupBy(problems, (one) => one))
+  for (const [problem, { length }] of Map.groupBy(problems, (text) => text))
     toast(results.length > 1 ? `${t('queue.count', { count: length })}: ${problem}` : problem, 'warn');
 }

@@ -33,11 +33,11 @@ export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps)
   const untilMs = marks.findLast(({ act }) => act === 'expiry-set')?.untilMs;
   const isRemoved = events.some(({ act }) => REMOVED.includes(act));
   const removal = events.every(({ act }) => act === 'announced') ? 'recall' : 'withdraw';
-  const dialogProps = (name: NonNullable<typeof dialog>, texts: string) => ({
-    ...dialogTexts(t, texts, { recipient }),
+  const dialogProps = (name: NonNullable<typeof dialog>, topic: string) => ({
+    ...dialogTexts(t, topic, { recipient }),
     opened: dialog === name,
     onClose: () => setDialog(null),
-    success: t(`${texts}.done`),
+    success: t(`${topic}.done`),
     invalidates: [trpc.mails.get, trpc.queue.heldEverywhere],
   });
   return (

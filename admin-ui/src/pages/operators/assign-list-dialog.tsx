@@ -1,4 +1,4 @@
-/** Chooses whose rules use a list of users or groups. */
+/** Assigns a list of users or groups to the organisation whose rules use it. */
 
 import { Autocomplete } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';

@@ -73,7 +73,7 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
         {/* An operator may still be restricted to the only organisation that is left. */}
         {change?.kind === 'scope' && (
           <OrganisationSelect
-            always
+            alwaysVisible
             label={t('organisation.sees')}
             none={t('organisation.seesAll')}
             {...form.field('scope')}
@@ -177,7 +177,7 @@ function RolePicker({ value, onChange }: FieldProps<readonly string[]>) {
             key={name}
             value={name}
             label={name}
-            description={permissions.map((one) => permissionText(one, t)).join('; ')}
+            description={permissions.map((permission) => permissionText(permission, t)).join('; ')}
           />
         ))}
       </Stack>

@@ -55,28 +55,28 @@ export function OperatorsPage() {
             name={t('operators.title')}
             rows={operators}
             columns={[
-              { label: t('operators.id'), value: (one) => one.id },
-              { label: t('operators.name'), value: (one) => one.name },
-              { label: t('operators.roles'), value: (one) => rolesText(one, t), filter: true },
+              { label: t('operators.id'), value: (row) => row.id },
+              { label: t('operators.name'), value: (row) => row.name },
+              { label: t('operators.roles'), value: (row) => rolesText(row, t), filter: true },
               {
                 label: t('organisations.owner'),
-                value: (one) => one.organisation && organisationName(one.organisation, t),
-                hidden: operators.every((one) => one.organisation === null),
+                value: (row) => row.organisation && organisationName(row.organisation, t),
+                hidden: operators.every((row) => row.organisation === null),
               },
               badgeColumn(
                 t('list.state'),
-                (one) =>
+                (row) =>
                   t(
-                    !one.enabled
+                    !row.enabled
                       ? 'operators.disabled'
-                      : isExpired(one)
+                      : isExpired(row)
                         ? 'operators.passwordExpired'
                         : 'operators.enabled',
                   ),
-                (one) => (!one.enabled ? 'none' : isExpired(one) ? 'warn' : 'good'),
+                (row) => (!row.enabled ? 'none' : isExpired(row) ? 'warn' : 'good'),
               ),
             ]}
-            rowKey={(one) => one.id}
+            rowKey={(row) => row.id}
             rowActions={(operator) => (
               <>
                 <HistoryLink of="operator" id={operator.id} />
@@ -105,21 +105,21 @@ function OperatorMenu({
     <RowMenu<OperatorChange['kind']>
       label={t('operators.menu', { id: operator.id })}
       items={[
-        { action: 'roles', icon: IconUserShield, shown: true },
+        { action: 'roles', icon: IconUserShield, visible: true },
         {
           action: 'scope',
           icon: IconBuilding,
-          shown: organisations.length > 1 || operator.organisation !== null,
+          visible: organisations.length > 1 || operator.organisation !== null,
         },
-        { action: 'password', icon: IconKey, shown: true },
+        { action: 'password', icon: IconKey, visible: true },
         {
           action: 'enabled',
           icon: operator.enabled ? IconUserOff : IconUserCheck,
-          shown: true,
+          visible: true,
           dangerous: operator.enabled,
         },
       ]}
-      labelOf={(kind) =>
+      getLabel={(kind) =>
         t(
           kind === 'enabled'
             ? operator.enabled
@@ -133,20 +133,20 @@ function OperatorMenu({
   );
 }
 
-/** After an upgrade: whose permissions the role split changes, and its confirmation. */
+/** Shown after an upgrade: lists the permissions that the role split changes, and asks for confirmation. */
 function RoleReview() {
   const { t } = useTranslation();
   const can = useCan();
   const [confirming, setConfirming] = useState(false);
   const { data } = useQuery(trpc.roles.review.queryOptions());
   if (!data || data.isConfirmed) return null;
-  const kept = data.rows.filter(({ change }) => change === 'kept').length;
+  const retainedCount = data.rows.filter(({ change }) => change === 'kept').length;
   return (
     <>
       <Notice tone="warn" title={t('roleReview.title')}>
         <Stack gap="xs" align="flex-start">
           <span>{t('roleReview.text')}</span>
-          <span>{t(kept > 0 ? 'roleReview.keep' : 'roleReview.nothingEnds')}</span>
+          <span>{t(retainedCount > 0 ? 'roleReview.keep' : 'roleReview.nothingEnds')}</span>
           {can('roles.confirmSplit') && (
             <Button variant="default" onClick={() => setConfirming(true)}>
               {t('roleReview.confirm')}
@@ -171,8 +171,8 @@ function RoleReview() {
       <ReasonDialog
         opened={confirming}
         title={t('roleReview.confirm')}
-        explanation={t(kept > 0 ? 'roleReview.confirmText' : 'roleReview.nothingEnds')}
-        dangerous={kept > 0}
+        explanation={t(retainedCount > 0 ? 'roleReview.confirmText' : 'roleReview.nothingEnds')}
+        dangerous={retainedCount > 0}
         onClose={() => setConfirming(false)}
         onConfirm={(reason) => api.roles.confirmSplit.mutate({ reason })}
         onDone={() => void invalidate(...OPERATOR_QUERIES)}

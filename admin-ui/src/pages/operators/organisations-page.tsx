@@ -23,7 +23,7 @@ import { AssignListDialog } from './assign-list-dialog.tsx';
 
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 
-interface Step {
+interface PendingAction {
   readonly action: 'add' | 'giveDomain' | 'isolate' | 'remove';
   readonly name: string;
 }
@@ -32,36 +32,40 @@ export function OrganisationsPage() {
   const { t } = useTranslation();
   const can = useCan();
   const query = useQuery(trpc.organisations.list.queryOptions());
-  const [step, setStep] = useState<Step | null>(null);
-  const domainsOfOthers = (name: string): string[] =>
-    query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
+  const [pending, setPending] = useState<PendingAction | null>(null);
+  const foreignDomains = (name: string): string[] =>
+    query.data?.flatMap((row) => (row.name === name ? [] : row.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
-  const button = (action: Step['action'], name: string, applies: boolean): RowButtonSpec => ({
+  const renderButton = (action: PendingAction['action'], name: string, applies: boolean): RowButtonSpec => ({
     label: t(`organisations.${action}.action`),
     shown: applies && can(`organisations.${action}`),
     dangerous: action === 'remove',
-    onClick: () => setStep({ action, name }),
+    onClick: () => setPending({ action, name }),
   });
   const names = query.data?.map(({ name }) => name) ?? [];
   const rowButtons = ({ name, needsIsolation }: Organisation): RowButtonSpec[] => [
-    button('giveDomain', name, domainsOfOthers(name).length > 0),
+    renderButton('giveDomain', name, foreignDomains(name).length > 0),
     {
       label: t('organisations.assignList.action'),
       shown: names.length > 1 && can('organisations.assignList'),
       dialog: (close) => <AssignListDialog owner={name} organisations={names} onClose={close} />,
     },
-    button('isolate', name, needsIsolation),
-    button('remove', name, name !== 'first'),
+    renderButton('isolate', name, needsIsolation),
+    renderButton('remove', name, name !== 'first'),
   ];
-  const add = (
-    <AddButton onClick={() => setStep({ action: 'add', name: '' })}>
+  const addButton = (
+    <AddButton onClick={() => setPending({ action: 'add', name: '' })}>
       {t('organisations.add.action')}
     </AddButton>
   );
   const title = t('operators.tab.organisations');
   return (
     <>
-      <PageHeader title={title} lead={t('organisations.lead')} actions={can('organisations.add') && add} />
+      <PageHeader
+        title={title}
+        lead={t('organisations.lead')}
+        actions={can('organisations.add') && addButton}
+      />
       <QueryResult query={query}>
         {(rows) => (
           <>
@@ -112,12 +116,19 @@ export function OrganisationsPage() {
           </>
         )}
       </QueryResult>
-      {step && <StepDialog {...step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}
+      {pending && (
+        <ActionDialog {...pending} domains={foreignDomains(pending.name)} onClose={() => setPending(null)} />
+      )}
     </>
   );
 }
 
-function StepDialog({ action, name, domains, onClose }: Step & { domains: string[]; onClose(): void }) {
+function ActionDialog({
+  action,
+  name,
+  domains,
+  onClose,
+}: PendingAction & { domains: string[]; onClose(): void }) {
   const { t } = useTranslation();
   /** The new organisation's name, or the domain to assign. */
   const form = useForm({ value: '' });

@@ -28,7 +28,7 @@ export function RolesPage() {
   const [editing, setEditing] = useState<CustomRole | null>(null);
   const describePermissions = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
-  const add = <AddButton onClick={() => setEditing(EMPTY_ROLE)}>{t('roles.add')}</AddButton>;
+  const addButton = <AddButton onClick={() => setEditing(EMPTY_ROLE)}>{t('roles.add')}</AddButton>;
   const rowButtons = (role: CustomRole): RowButtonSpec[] => [
     { label: t('roles.change'), shown: canEdit, onClick: () => setEditing(role) },
     {
@@ -49,14 +49,14 @@ export function RolesPage() {
   ];
   return (
     <>
-      <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && add} />
+      <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && addButton} />
       <QueryResult query={query}>
-        {(all) => (
+        {(catalog) => (
           <Surface title={t('roles.own')} flush>
             <DataTable
               bare
               name={t('roles.own')}
-              rows={all.roles}
+              rows={catalog.roles}
               columns={[
                 { label: t('roles.name'), value: (role) => role.name },
                 { label: t('roles.permissions'), value: describePermissions },
@@ -69,7 +69,7 @@ export function RolesPage() {
               rowButtons={rowButtons}
               empty={<EmptyList icon={IconUserShield} topic="roles.none" />}
             />
-            {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
+            {editing && <RoleDialog role={editing} catalog={catalog} onClose={() => setEditing(null)} />}
           </Surface>
         )}
       </QueryResult>
@@ -95,14 +95,14 @@ function BuiltInRoles() {
 }
 
 /** Edits a custom role: its name, and no, read or write access for each area. */
-function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; onClose(): void }) {
+function RoleDialog({ role, catalog, onClose }: { role: CustomRole; catalog: AllRoles; onClose(): void }) {
   const { t } = useTranslation();
   const isNew = role.name === '';
   const form = useForm({ name: role.name });
   const { name } = form.values;
   const [selected, setSelected] = useState(role.permissions);
-  const isDuplicateName = isNew && all.roles.some((one) => one.name === name);
-  const areas = [...new Set(all.permissions.map(({ area }) => area))];
+  const isDuplicateName = isNew && catalog.roles.some((existing) => existing.name === name);
+  const areas = [...new Set(catalog.permissions.map(({ area }) => area))];
   return (
     <ReasonDialog
       title={t(isNew ? 'roles.add' : 'roles.change')}
@@ -124,7 +124,9 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
       />
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
         {areas.map((area) => {
-          const names = all.permissions.filter((one) => one.area === area).map((one) => one.name);
+          const names = catalog.permissions
+            .filter((permission) => permission.area === area)
+            .map((permission) => permission.name);
           return (
             <SelectField
               key={area}
@@ -133,9 +135,11 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
                 value,
                 label: t(`roles.level.${value.split('-')[0] || 'none'}`),
               }))}
-              value={names.findLast((one) => selected.includes(one)) ?? ''}
+              value={names.findLast((permission) => selected.includes(permission)) ?? ''}
               onChange={(value) =>
-                setSelected([...selected.filter((one) => !names.includes(one)), value].filter(Boolean))
+                setSelected(
+                  [...selected.filter((permission) => !names.includes(permission)), value].filter(Boolean),
+                )
               }
             />
           );

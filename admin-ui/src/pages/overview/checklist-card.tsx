@@ -21,7 +21,7 @@ type Row = Awaited<ReturnType<typeof api.checklist.list.query>>[number];
 const REFRESH_MS = 60_000;
 const ICONS = { open: IconCircle, done: IconCircleCheckFilled, dismissed: IconCircleMinus };
 
-/** Where each item is done, and the procedure that the page requires. */
+/** The page for each item, and the procedure that it requires. */
 const PAGES = {
   configuration: ['/rules', 'policy.state'],
   'public-links': ['/webmail', 'webmail.policy'],
@@ -47,7 +47,7 @@ export function ChecklistCard() {
       staleTime: 0, // The operator may just have completed an item on another page.
     }),
   );
-  const [isKeptOpen, setKeptOpen] = useState(false);
+  const [isExpanded, setExpanded] = useState(false);
   if (error)
     return (
       <Surface title={t('checklist.title')}>
@@ -55,25 +55,27 @@ export function ChecklistCard() {
       </Surface>
     );
   if (!rows) return null;
-  const countOf = (state: Row['state']): number => rows.filter((row) => row.state === state).length;
+  const countByState = (state: Row['state']): number => rows.filter((row) => row.state === state).length;
   const progress = [
-    t('checklist.progress', { done: countOf('done'), total: rows.length }),
-    ...(countOf('dismissed') > 0 ? [t('checklist.dismissedCount', { number: countOf('dismissed') })] : []),
+    t('checklist.progress', { done: countByState('done'), total: rows.length }),
+    ...(countByState('dismissed') > 0
+      ? [t('checklist.dismissedCount', { number: countByState('dismissed') })]
+      : []),
   ].join(', ');
-  if (countOf('open') === 0 && !isKeptOpen)
+  if (countByState('open') === 0 && !isExpanded)
     return (
       <Group gap="xs">
         <Hint>
           {t('checklist.title')}: {progress}
         </Hint>
-        <SubtleButton onClick={() => setKeptOpen(true)}>{t('checklist.show')}</SubtleButton>
+        <SubtleButton onClick={() => setExpanded(true)}>{t('checklist.show')}</SubtleButton>
       </Group>
     );
   return (
     <Surface title={t('checklist.title')} aside={<Hint role="status">{progress}</Hint>}>
       <ul className="sg-checklist">
         {rows.map((row) => (
-          <ChecklistItem key={row.item} row={row} onChange={() => setKeptOpen(true)} />
+          <ChecklistItem key={row.item} row={row} onChange={() => setExpanded(true)} />
         ))}
       </ul>
     </Surface>
@@ -91,14 +93,14 @@ function ChecklistItem({ row: { item, state, problem }, onChange }: { row: Row; 
     },
     { invalidates: [trpc.checklist, trpc.status.overview] },
   );
-  const [to, needs] = PAGES[item];
+  const [to, procedure] = PAGES[item];
   const title = t(`checklist.item.${item}`);
   const Icon = ICONS[state];
   return (
     <li data-state={state}>
       <Icon size={20} role="img" aria-label={t(`checklist.state.${state}`)} />
       <div>
-        {can(needs) ? (
+        {can(procedure) ? (
           <TextLink size="sm" fw={600} to={to}>
             {title}
           </TextLink>
@@ -125,10 +127,10 @@ function Problem({ problem: { code, names, findings } }: { problem: NonNullable<
   const { t } = useTranslation();
   if (findings)
     return findings.map((finding) => {
-      const { what, todo } = alertText(finding, t);
+      const { summary, advice } = alertText(finding, t);
       return (
         <Caption long key={`${finding.code} ${finding.facts.name}`}>
-          {what}. {todo} <AlertLink page={finding.page} />
+          {summary}. {advice} <AlertLink page={finding.page} />
         </Caption>
       );
     });

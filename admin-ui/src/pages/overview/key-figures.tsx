@@ -8,12 +8,12 @@ import { formatDate, formatNumber } from '#ui/components/format.tsx';
 import { Figure } from '#ui/components/layout.tsx';
 import { StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { formatShare, type Summary } from '#ui/pages/reports/report-notes.tsx';
-import { unencryptedMessages } from './protection-cards.tsx';
+import { unencryptedMessagesLink } from './protection-cards.tsx';
 import { expiringQuery } from './summary-cards.tsx';
 
 const REFRESH_MS = 15_000;
 
-interface Reading {
+interface FigureValue {
   readonly value: number | string;
   readonly tone: Tone;
   readonly note: string;
@@ -35,7 +35,11 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
     ),
   );
   const expiring = useQuery({ ...expiringQuery, enabled: can('certificates.endings') });
-  const waiting = (total: number, unreachable: readonly string[], oldestMs: number | undefined): Reading => {
+  const backlogFigure = (
+    total: number,
+    unreachable: readonly string[],
+    oldestMs: number | undefined,
+  ): FigureValue => {
     if (unreachable.length > 0)
       return { value: total, tone: 'warn', note: t('figure.without', { names: unreachable.join(', ') }) };
     if (total === 0) return { value: 0, tone: 'good', note: t('figure.empty') };
@@ -43,7 +47,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
       oldestMs === undefined ? t('figure.justNow') : t('figure.oldest', { date: formatDate(oldestMs) });
     return { value: total, tone: 'warn', note };
   };
-  const ofTotal = (part: number, { outgoing }: Summary): string =>
+  const formatOfTotal = (part: number, { outgoing }: Summary): string =>
     t('counts.ofTotal', { part: formatNumber(part), total: formatNumber(outgoing.total) });
   return (
     <div className="sg-key-figures">
@@ -51,17 +55,17 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
         name={t('counts.share.outgoing')}
         query={summary}
         link={{ to: '/reports' }}
-        read={(data) => ({
+        toFigure={(data) => ({
           value: formatShare(data.outgoing),
           tone: 'none',
-          note: ofTotal(data.outgoing.encrypted, data),
+          note: formatOfTotal(data.outgoing.encrypted, data),
         })}
       />
       <KeyFigure
         name={t('figure.unencrypted')}
         query={summary}
-        link={can('mails.list') && summary.data ? unencryptedMessages(summary.data) : { to: '/reports' }}
-        read={({ outgoing: { total, encrypted, noTls } }) => ({
+        link={can('mails.list') && summary.data ? unencryptedMessagesLink(summary.data) : { to: '/reports' }}
+        toFigure={({ outgoing: { total, encrypted, noTls } }) => ({
           value: total - encrypted,
           tone: noTls > 0 ? 'warn' : 'none',
           note: t('figure.withoutTls', { number: formatNumber(noTls) }),
@@ -71,19 +75,27 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unkno
         name={t('figure.quarantined')}
         query={quarantine}
         link={{ to: '/mails', search: { view: 'quarantine' } }}
-        read={({ total, silent, rows }) => waiting(total, silent, rows[0]?.heldAtMs)}
+        toFigure={({ total, silent: unreachable, rows }) =>
+          backlogFigure(total, unreachable, rows[0]?.heldAtMs)
+        }
       />
       <KeyFigure
         name={t('figure.queued')}
         query={queue}
         link={{ to: '/mails', search: { view: 'queue' } }}
-        read={({ total, fresh, silent, rows }) => waiting(total + fresh, silent, rows[0]?.queuedAtMs)}
+        toFigure={({ total, fresh, silent: unreachable, rows }) =>
+          backlogFigure(total + fresh, unreachable, rows[0]?.queuedAtMs)
+        }
       />
       <KeyFigure
         name={t('figure.expiring')}
         query={expiring}
         link={{ to: '/certificates/ending' }}
-        read={({ total }) => ({ value: total, tone: total > 0 ? 'warn' : 'good', note: t('figure.within') })}
+        toFigure={({ total }) => ({
+          value: total,
+          tone: total > 0 ? 'warn' : 'good',
+          note: t('figure.within'),
+        })}
       />
     </div>
   );
@@ -93,18 +105,18 @@ interface KeyFigureProps<Data> {
   readonly name: string;
   readonly query: UseQueryResult<Data, unknown>;
   readonly link: LinkProps;
-  read(data: Data): Reading;
+  toFigure(data: Data): FigureValue;
 }
 
 /** Renders nothing if the query is disabled. After a failed refresh, it does not show the outdated value. */
-function KeyFigure<Data>({ name, query, link, read }: KeyFigureProps<Data>) {
+function KeyFigure<Data>({ name, query, link, toFigure }: KeyFigureProps<Data>) {
   const { t } = useTranslation();
   if (!query.isEnabled) return null;
-  const { value, tone, note }: Reading = query.error
+  const { value, tone, note }: FigureValue = query.error
     ? { value: '–', tone: 'bad', note: t('figure.failed') }
     : query.data === undefined
       ? { value: '–', tone: 'none', note: t('loading') }
-      : read(query.data);
+      : toFigure(query.data);
   return (
     <Link {...link}>
       <Figure name={name} value={value}>

@@ -6,7 +6,7 @@ import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { useInsidePort } from '#ui/api/queries.ts';
+import { useInternalPort } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { Overview } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
@@ -53,9 +53,9 @@ export function OverviewPage() {
         {(overview) => (
           <Stack gap="md">
             {!query.error && <Health overview={overview} />}
-            <AlertList alarms={overview.alarms} folded />
+            <AlertList alerts={overview.alarms} collapsed />
             <PendingNotice />
-            {can('publicRoots.configure') && <PublicRootsNotice offerOnly />}
+            {can('publicRoots.configure') && <PublicRootsNotice onlyIfNotSetUp />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}
             {session.mailbox && can('mailbox.list') && <FirstSteps />}
             <KeyFigures summary={summary} />
@@ -82,18 +82,18 @@ export function OverviewPage() {
 }
 
 /** Active alerts have their own banners, each of which names its problem. */
-function Health({ overview: { status, alarms } }: { overview: Overview }) {
+function Health({ overview: { status, alarms: alerts } }: { overview: Overview }) {
   const { t } = useTranslation();
-  const demo = status.tryOut ? t('overview.tryOut') : undefined;
-  if (status.hasMailDomain && alarms.length === 0)
+  const demoNote = status.tryOut ? t('overview.tryOut') : undefined;
+  if (status.hasMailDomain && alerts.length === 0)
     return (
       <Notice tone="good" title={t('overview.healthy')}>
-        {demo}
+        {demoNote}
       </Notice>
     );
   return (
     <>
-      {demo && <Notice tone="calm">{demo}</Notice>}
+      {demoNote && <Notice tone="calm">{demoNote}</Notice>}
       {!status.hasMailDomain && (
         <Notice tone="warn" title={t('overview.notReady')}>
           {t('overview.noDomain')} <AlertLink page="/domains" />
@@ -106,7 +106,7 @@ function Health({ overview: { status, alarms } }: { overview: Overview }) {
 /** In demo mode, three steps to a first protected message. */
 function FirstSteps() {
   const { t } = useTranslation();
-  const port = useInsidePort();
+  const port = useInternalPort();
   return (
     <Surface title={t('firstSteps.title')}>
       <List type="ordered" size="sm" spacing={6} withPadding>

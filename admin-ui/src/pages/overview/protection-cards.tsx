@@ -1,4 +1,4 @@
-/** How mail was encrypted over time, and who was sent unencrypted mail. */
+/** How mail was encrypted over time, and the domains that received unencrypted mail. */
 import { Stack } from '@mantine/core';
 import { linkOptions } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
@@ -20,7 +20,7 @@ const COLOURS = {
 } as const;
 
 /** The link to the outgoing messages of the period that were delivered unencrypted. */
-export function unencryptedMessages({ fromMs }: Summary, domain?: string) {
+export function unencryptedMessagesLink({ fromMs }: Summary, domain?: string) {
   const search = {
     direction: 'outbound',
     left: 'unencrypted',
@@ -34,15 +34,15 @@ export function unencryptedMessages({ fromMs }: Summary, domain?: string) {
 export function ProtectionCards({ summary }: { summary: Summary }) {
   const { t } = useTranslation();
   const { steps, stepMs } = summary;
-  const plot = (direction: 'outgoing' | 'incoming') => {
-    const seriesOf = (name: string, colour: Series['colour'], value: (counts: Counts) => number): Series => ({
+  const renderPlot = (direction: 'outgoing' | 'incoming') => {
+    const toSeries = (name: string, colour: Series['colour'], value: (counts: Counts) => number): Series => ({
       name: t(`counts.method.${name}`),
       colour,
       values: steps.map((step) => value(step[direction])),
     });
     const methods = (Object.keys(COLOURS) as (keyof typeof COLOURS)[])
       .filter((method) => summary[direction][method] > 0)
-      .map((method) => seriesOf(method, COLOURS[method], (counts) => counts[method]));
+      .map((method) => toSeries(method, COLOURS[method], (counts) => counts[method]));
     // Unencrypted incoming mail is normal, so it gets no warning colour.
     const colour = direction === 'outgoing' ? 'amber' : 'grey';
     return (
@@ -51,7 +51,7 @@ export function ProtectionCards({ summary }: { summary: Summary }) {
         aggregation="sum"
         times={steps.map(({ fromMs }) => fromMs)}
         stepMs={stepMs}
-        series={[...methods, seriesOf('none', colour, ({ total, encrypted }) => total - encrypted)]}
+        series={[...methods, toSeries('none', colour, ({ total, encrypted }) => total - encrypted)]}
       />
     );
   };
@@ -61,8 +61,8 @@ export function ProtectionCards({ summary }: { summary: Summary }) {
       <div className="sg-protection">
         <Surface title={t('overview.encryption')}>
           <div className="sg-plots">
-            {plot('outgoing')}
-            {plot('incoming')}
+            {renderPlot('outgoing')}
+            {renderPlot('incoming')}
           </div>
         </Surface>
         <UnencryptedDomains summary={summary} />
@@ -75,8 +75,8 @@ function UnencryptedDomains({ summary }: { summary: Summary }) {
   const { t } = useTranslation();
   const hasLinks = useCan()('mails.list');
   const { unencrypted, gaps } = summary;
-  const all = hasLinks && unencrypted.length > 0 && (
-    <TextLink size="sm" display="inline-block" mt="sm" {...unencryptedMessages(summary)}>
+  const allMessagesLink = hasLinks && unencrypted.length > 0 && (
+    <TextLink size="sm" display="inline-block" mt="sm" {...unencryptedMessagesLink(summary)}>
       {t('overview.allMessages')}
     </TextLink>
   );
@@ -89,7 +89,7 @@ function UnencryptedDomains({ summary }: { summary: Summary }) {
           {unencrypted.map(({ domain, count }) => (
             <li key={domain} style={{ backgroundSize: `${(100 * count) / unencrypted[0]!.count}% 3px` }}>
               {hasLinks ? (
-                <TextLink size="sm" {...unencryptedMessages(summary, domain)}>
+                <TextLink size="sm" {...unencryptedMessagesLink(summary, domain)}>
                   {domain}
                 </TextLink>
               ) : (
@@ -100,7 +100,7 @@ function UnencryptedDomains({ summary }: { summary: Summary }) {
           ))}
         </Stack>
       )}
-      {all}
+      {allMessagesLink}
     </Surface>
   );
 }

@@ -21,13 +21,13 @@ export function ClusterCard({
 }) {
   const { t } = useTranslation();
   const can = useCan();
-  const more = can('cluster.status') && (
+  const moreLink = can('cluster.status') && (
     <TextLink size="sm" to="/cluster">
       {t('cluster.more')}
     </TextLink>
   );
   return (
-    <Card title={t('cluster.title')} aside={more}>
+    <Card title={t('cluster.title')} aside={moreLink}>
       <Text size="sm" component="div" className="sg-letter">
         {condition === 'well' && hasAlerts ? (
           <StatusBadge tone="warn">{t('cluster.warning')}</StatusBadge>
@@ -64,7 +64,7 @@ export const expiringQuery = trpc.certificates.endings.queryOptions({
 export function ExpiringCard() {
   const { t } = useTranslation();
   const query = useQuery(expiringQuery);
-  const all = (
+  const allLink = (
     <TextLink size="sm" to="/certificates/ending">
       {t('overview.allEndings')}
     </TextLink>
@@ -90,7 +90,7 @@ export function ExpiringCard() {
           )
         }
       </QueryResult>
-      {all}
+      {allLink}
     </Card>
   );
 }

@@ -47,7 +47,7 @@ export function PairsTable({ address }: { address?: string }) {
         placeholder={t('pdf.placeholder')}
         compact={address !== undefined}
         pageQuery={(request) => trpc.pdf.pairs.queryOptions({ ...request, address })}
-        columns={columnsOf(t)}
+        columns={pairColumns(t)}
         rowKey={(row) => `${row.sender} ${row.recipient}`}
         rowActions={(row) => <PairMenu row={row} onAction={(action) => setSelection({ row, action })} />}
         empty={
@@ -108,10 +108,10 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
   none: 'none',
 };
 
-function columnsOf(t: TFunction): Column<PdfPairRow>[] {
-  const stateOf = (row: PdfPairRow): string =>
+function pairColumns(t: TFunction): Column<PdfPairRow>[] {
+  const stateLabel = (row: PdfPairRow): string =>
     t(`pdf.state.${row.lockedUntilMs === null ? row.state : 'locked'}`);
-  const senderOf = ({ sender }: PdfPairRow): string =>
+  const senderLabel = ({ sender }: PdfPairRow): string =>
     sender.startsWith('*') ? t('pdf.allSenders') : sender;
   return [
     {
@@ -122,17 +122,17 @@ function columnsOf(t: TFunction): Column<PdfPairRow>[] {
     },
     {
       label: t('list.sender'),
-      value: senderOf,
-      render: (row) => <AddressLink address={row.sender}>{senderOf(row)}</AddressLink>,
+      value: senderLabel,
+      render: (row) => <AddressLink address={row.sender}>{senderLabel(row)}</AddressLink>,
       order: 'sender',
     },
     {
       label: t('list.state'),
-      value: stateOf,
+      value: stateLabel,
       render: (row) => (
         <>
           <StatusBadge tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
-            {stateOf(row)}
+            {stateLabel(row)}
           </StatusBadge>
           {row.lockedUntilMs !== null && (
             <Caption>{t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs) })}</Caption>
@@ -155,17 +155,17 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
   const can = useCan();
   const resendable = row.state === 'in-force' && row.sender !== '*' && row.origin !== 'chosen';
   const items = [
-    { action: 'show', icon: IconEye, shown: can('pdf.show') && row.passwords > 0 },
-    { action: 'resend', icon: IconBell, shown: can('pdf.resendNotice') && resendable },
-    { action: 'reset', icon: IconRefresh, shown: can('pdf.reset') && row.passwords > 0, dangerous: true },
-    { action: 'unlock', icon: IconLockOpen, shown: can('pdf.unlock') && row.lockedUntilMs !== null },
+    { action: 'show', icon: IconEye, visible: can('pdf.show') && row.passwords > 0 },
+    { action: 'resend', icon: IconBell, visible: can('pdf.resendNotice') && resendable },
+    { action: 'reset', icon: IconRefresh, visible: can('pdf.reset') && row.passwords > 0, dangerous: true },
+    { action: 'unlock', icon: IconLockOpen, visible: can('pdf.unlock') && row.lockedUntilMs !== null },
   ] as const;
-  if (items.every(({ shown }) => !shown)) return null;
+  if (items.every(({ visible }) => !visible)) return null;
   return (
     <RowMenu
       label={t('pdf.actionsFor', { recipient: row.recipient })}
       items={items}
-      labelOf={(action) => t(`pdf.action.${action}`)}
+      getLabel={(action) => t(`pdf.action.${action}`)}
       onAction={onAction}
     />
   );
@@ -181,8 +181,8 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
   const history = query.data?.history ?? [];
   const selectedNumber = number === '' ? String(history[0]?.number ?? '') : number;
   const show = async (reason: string): Promise<void> => {
-    const shown = await api.pdf.show.mutate({ sender, recipient, number: Number(selectedNumber), reason });
-    setPassword(shown.password);
+    const revealed = await api.pdf.show.mutate({ sender, recipient, number: Number(selectedNumber), reason });
+    setPassword(revealed.password);
   };
   const close = (): void => {
     setNumber('');
@@ -198,9 +198,9 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
         blocked={selectedNumber === ''}
         onClose={() => {
           // The dialog also closes after a successful confirmation, in which case the password must stay visible.
-          setPassword((shown) => {
-            if (shown === null) close();
-            return shown;
+          setPassword((current) => {
+            if (current === null) close();
+            return current;
           });
         }}
         onConfirm={show}
@@ -209,9 +209,9 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
           label={t('pdf.which')}
           value={selectedNumber}
           onChange={setNumber}
-          data={history.map((p, i) => ({
-            value: String(p.number),
-            label: `${t(i === 0 && p.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(p.sinceMs)}`,
+          data={history.map((entry, index) => ({
+            value: String(entry.number),
+            label: `${t(index === 0 && entry.untilMs === null ? 'pdf.current' : 'pdf.earlier')}, ${formatDate(entry.sinceMs)}`,
           }))}
         />
       </ReasonDialog>
@@ -231,12 +231,12 @@ function PdfFigures() {
   const query = useQuery(trpc.pdf.statistics.queryOptions());
   return (
     <QueryResult query={query}>
-      {(s) => (
+      {(statistics) => (
         <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
-          <Figure name={t('pdf.figure.inForce')} value={s.byState['in-force']} />
-          <Figure name={t('pdf.figure.invited')} value={s.openInvitations} />
-          <Figure name={t('pdf.figure.locked')} value={s.lockedAccounts} />
-          <PasswordsPerDay days={s.perDay} />
+          <Figure name={t('pdf.figure.inForce')} value={statistics.byState['in-force']} />
+          <Figure name={t('pdf.figure.invited')} value={statistics.openInvitations} />
+          <Figure name={t('pdf.figure.locked')} value={statistics.lockedAccounts} />
+          <PasswordsPerDay days={statistics.perDay} />
         </SimpleGrid>
       )}
     </QueryResult>
@@ -248,8 +248,8 @@ const BAR_STEP = 6;
 
 function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
   const { t } = useTranslation();
-  const maxPerDay = Math.max(1, ...days.map((d) => d.passwords));
-  const total = days.reduce((sum, d) => sum + d.passwords, 0);
+  const maxPerDay = Math.max(1, ...days.map((day) => day.passwords));
+  const total = days.reduce((sum, day) => sum + day.passwords, 0);
   const name = t('pdf.figure.perDay', { count: total });
   return (
     <Stack className="sg-surface sg-figure" p="md" gap={4}>
@@ -260,19 +260,19 @@ function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
         role="img"
         aria-label={name}
       >
-        {days.map((d, i) => {
-          const height = d.passwords === 0 ? 1 : Math.max(3, (d.passwords / maxPerDay) * BAR_HEIGHT);
+        {days.map((day, index) => {
+          const height = day.passwords === 0 ? 1 : Math.max(3, (day.passwords / maxPerDay) * BAR_HEIGHT);
           return (
             <rect
-              key={d.dayMs}
-              x={i * BAR_STEP}
+              key={day.dayMs}
+              x={index * BAR_STEP}
               y={BAR_HEIGHT - height}
               width={BAR_STEP - 2}
               height={height}
               fill="currentColor"
-              opacity={d.passwords === 0 ? 0.25 : 0.8}
+              opacity={day.passwords === 0 ? 0.25 : 0.8}
             >
-              <title>{`${formatDate(d.dayMs)}: ${d.passwords}`}</title>
+              <title>{`${formatDate(day.dayMs)}: ${day.passwords}`}</title>
             </rect>
           );
         })}

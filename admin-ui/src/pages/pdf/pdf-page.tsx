@@ -8,15 +8,15 @@ import { PolicyTab } from './policy-tab.tsx';
 import { TemplatesTab } from './templates-tab.tsx';
 
 const TABS = [
-  { name: 'passwords', needs: 'pdf.pairs', content: PairsTab },
-  { name: 'policy', needs: 'pdf.policy', content: PolicyTab },
-  { name: 'templates', needs: 'pdf.templates', content: TemplatesTab },
+  { name: 'passwords', requires: 'pdf.pairs', content: PairsTab },
+  { name: 'policy', requires: 'pdf.policy', content: PolicyTab },
+  { name: 'templates', requires: 'pdf.templates', content: TemplatesTab },
 ] as const;
 
 export function PdfPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const tabs = TABS.filter(({ needs }) => can(needs));
+  const tabs = TABS.filter(({ requires }) => can(requires));
   const [tab, setTab] = usePanelTab(tabs);
   return (
     <>

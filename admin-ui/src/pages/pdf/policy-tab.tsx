@@ -32,7 +32,7 @@ export function PolicyTab() {
           readOnly={!can('pdf.setPolicy')}
           action={t('pdf.policy.save')}
           explanation={t('pdf.policy.saveText')}
-          saved={t('pdf.policySaved')}
+          successMessage={t('pdf.policySaved')}
           invalidates={[trpc.pdf.policy]}
           onSave={(policy, reason) => api.pdf.setPolicy.mutate({ policy, reason })}
         >
@@ -73,7 +73,7 @@ function PasswordFields({ form }: FieldsProps) {
         onChange={(days) => form.setValues({ expiresAfterDays: days === '' ? null : Number(days) })}
       />
       <SchemaFields {...SCHEMA} form={form} names={['delivery']} />
-      <Address form={form} name="messengerUrl" />
+      <UrlField form={form} name="messengerUrl" />
       <SchemaFields {...SCHEMA} form={form} names={['chosenCharactersMin']} />
       <Switch
         label={t('pdf.policy.senderMayState', { command: form.values.commands.password })}
@@ -98,7 +98,7 @@ function RegistrationFields({ form }: FieldsProps) {
         {...form.parsed('registration.remindAfterDays', (text) => text.match(/\d+/g)?.map(Number) ?? [])}
         value={form.values.registration.remindAfterDays.join(', ')}
       />
-      <Address form={form} name="portalUrl" />
+      <UrlField form={form} name="portalUrl" />
       <SchemaFields
         {...SCHEMA}
         form={form}
@@ -108,7 +108,7 @@ function RegistrationFields({ form }: FieldsProps) {
   );
 }
 
-function Address({ form, name }: FieldsProps & { readonly name: 'messengerUrl' | 'portalUrl' }) {
+function UrlField({ form, name }: FieldsProps & { readonly name: 'messengerUrl' | 'portalUrl' }) {
   const { t } = useTranslation();
   return (
     <TextInput

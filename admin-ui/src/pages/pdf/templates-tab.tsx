@@ -147,7 +147,7 @@ export function TemplatesTab() {
       title={t('pdf.template.title')}
       source={trpc.pdf.templates}
       load={() => api.pdf.templates.query()}
-      form={(domain, own) => <TemplateForm domain={domain} own={own} />}
+      renderForm={(domain, own) => <TemplateForm domain={domain} own={own} />}
     />
   );
 }

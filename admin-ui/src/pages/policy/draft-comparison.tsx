@@ -84,23 +84,32 @@ export function ComparisonResult({ query }: { query: UseQueryResult<Comparison> 
 
 const GROUPS_SHOWN = 3; // So that the warnings stay in view in the dialog.
 
-const WHY_UNKNOWN: Readonly<Record<string, string>> = {
+const UNKNOWN_REASON_KEYS: Readonly<Record<string, string>> = {
   '*': 'compare.older',
   '*content': 'compare.notSearched',
   '*tls': 'compare.tlsNotLookedUp',
   '*people': 'compare.notAsked',
 };
 
-const whyUnknown = (field: string): string =>
-  WHY_UNKNOWN[field] ?? (field.includes('@') ? 'compare.person' : 'compare.unknown');
+const unknownReasonKey = (field: string): string =>
+  UNKNOWN_REASON_KEYS[field] ?? (field.includes('@') ? 'compare.person' : 'compare.unknown');
 
 function Findings({ comparison }: { comparison: Comparison }) {
   const { t } = useTranslation();
-  const { mails, recipients, sinceMs, changed, lost, groups, unknown, silent: unreachable } = comparison;
-  const listed = groups.map((group) => (
+  const {
+    mails: messageCount,
+    recipients,
+    sinceMs,
+    changed,
+    lost,
+    groups,
+    unknown,
+    silent: unreachable,
+  } = comparison;
+  const groupElements = groups.map((group) => (
     <ChangedGroup key={JSON.stringify([group.effect, group.loses, group.from, group.to])} group={group} />
   ));
-  const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
+  const hiddenCount = groups.reduce((remaining, group) => remaining - group.recipients, changed);
   return (
     <>
       {(['encryption', 'signature', 'scan'] as const).map(
@@ -117,22 +126,26 @@ function Findings({ comparison }: { comparison: Comparison }) {
         </Notice>
       ) : (
         <BodyText>
-          {t('compare.checked', { count: mails, mails: formatNumber(mails), since: formatDateTime(sinceMs) })}{' '}
+          {t('compare.checked', {
+            count: messageCount,
+            mails: formatNumber(messageCount),
+            since: formatDateTime(sinceMs),
+          })}{' '}
           {t('compare.found', { changed: formatNumber(changed), recipients: formatNumber(recipients) })}
         </BodyText>
       )}
-      {listed.slice(0, GROUPS_SHOWN)}
-      {listed.length > GROUPS_SHOWN && (
+      {groupElements.slice(0, GROUPS_SHOWN)}
+      {groupElements.length > GROUPS_SHOWN && (
         <details className="sg-details">
-          <summary>{t('directory.more', { count: listed.length - GROUPS_SHOWN })}</summary>
+          <summary>{t('directory.more', { count: groupElements.length - GROUPS_SHOWN })}</summary>
           <Stack gap="sm" mt="sm">
-            {listed.slice(GROUPS_SHOWN)}
+            {groupElements.slice(GROUPS_SHOWN)}
           </Stack>
         </details>
       )}
-      {unlisted > 0 && <BodyText>{t('directory.more', { count: unlisted })}</BodyText>}
+      {hiddenCount > 0 && <BodyText>{t('directory.more', { count: hiddenCount })}</BodyText>}
       {unknown.map(({ asked: field, recipients: count }) => (
-        <Notice key={field} tone="warn" title={t(whyUnknown(field), { count, field })} />
+        <Notice key={field} tone="warn" title={t(unknownReasonKey(field), { count, field })} />
       ))}
       {unreachable.length > 0 && (
         <Notice tone="warn" title={t('replay.silent', { names: unreachable.join(', ') })} />

@@ -10,16 +10,16 @@ const SIGNS: Record<DiffLine['kind'], string> = { same: ' ', added: '+', removed
 const CONTEXT_LINES = 3;
 
 /** Keeps only the changed lines and their context. */
-function nearChanges(lines: readonly DiffLine[]): (DiffLine & { number: number })[] {
+function changesWithContext(lines: readonly DiffLine[]): (DiffLine & { number: number })[] {
   const changed = lines.flatMap((line, index) => (line.kind === 'same' ? [] : [index]));
   return lines
     .map((line, number) => ({ ...line, number }))
-    .filter(({ number }) => changed.some((at) => Math.abs(at - number) <= CONTEXT_LINES));
+    .filter(({ number }) => changed.some((changedIndex) => Math.abs(changedIndex - number) <= CONTEXT_LINES));
 }
 
 export function DraftDiff({ before, after }: { before: string; after: string }) {
   const { t } = useTranslation();
-  const lines = useMemo(() => nearChanges(diffLines(before, after)), [before, after]);
+  const lines = useMemo(() => changesWithContext(diffLines(before, after)), [before, after]);
   if (lines.length === 0) return <Notice tone="calm">{t('rules.noDifference')}</Notice>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: an area that scrolls must be reachable with the keyboard.
@@ -46,12 +46,12 @@ interface DiffLine {
 /** Bounds the running time. With more edits than this, everything between the common ends is reported as replaced. */
 const EDITS_MAX = 4000;
 
-const linesOf = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
+const splitLines = (text: string): string[] => (text === '' ? [] : text.trimEnd().split('\n'));
 
 /** Every line of both texts, in order. */
 function diffLines(before: string, after: string): DiffLine[] {
-  const a = linesOf(before);
-  const b = linesOf(after);
+  const a = splitLines(before);
+  const b = splitLines(after);
   // Trim the common prefix and suffix first, so that one large inserted block is reported exactly even beyond
   // EDITS_MAX.
   const shorter = Math.min(a.length, b.length);

@@ -1,6 +1,6 @@
 /**
- * A dry run: shows what the rules would do with a message and why, without sending it. `book` selects the published rule set or the
- * draft.
+ * A dry run: shows what the rules would do with a message and why, without sending it. It uses either the
+ * published rule set or the draft.
  */
 
 import {
@@ -43,10 +43,10 @@ const RULE_SETS = INPUTS.policy.explain.book;
 
 export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const { t } = useTranslation();
-  const [book, setBook] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
+  const [ruleSet, setRuleSet] = useState<(typeof RULE_SETS)[number]>(hasDraft ? 'draft' : 'published');
   const scope = usePolicyScope();
   const form = useForm(EMPTY_MESSAGE);
-  const dryRun = useAction(() => explain(form.values, { ...scope, book }));
+  const dryRun = useAction(() => explain(form.values, { ...scope, book: ruleSet }));
   return (
     <Stack gap="md">
       <Surface title={t('dryRun.title')}>
@@ -60,8 +60,8 @@ export function DryRun({ hasDraft }: { hasDraft: boolean }) {
             {hasDraft && (
               <SegmentedControl
                 aria-label={t('dryRun.book')}
-                value={book}
-                onChange={(value) => setBook(value as (typeof RULE_SETS)[number])}
+                value={ruleSet}
+                onChange={(value) => setRuleSet(value as (typeof RULE_SETS)[number])}
                 data={RULE_SETS.map((value) => ({ value, label: t(`rules.${value}`) }))}
               />
             )}
@@ -111,7 +111,7 @@ function DryRunFields({ form }: DryRunFieldsProps) {
           label={conditionText(t, 'time.name')}
           {...form.field('receivedAt')}
         />
-        <YesNo kind="peerTls" name="tls" form={form} />
+        <ConditionSwitch kind="peerTls" name="tls" form={form} />
       </SimpleGrid>
       {hasNoFile && (
         <Textarea
@@ -155,10 +155,10 @@ function MessageFile({ value: file, onChange }: { value: File | null; onChange(f
 function ContentFields({ form }: DryRunFieldsProps) {
   const { t } = useTranslation();
   const kinds = useConditionKinds();
-  const line = (name: 'subject' | 'attachment') => (
+  const renderTextField = (name: 'subject' | 'attachment') => (
     <TextInput label={t(`dryRun.${name}`)} {...form.field(name)} />
   );
-  const choice = (name: 'priority' | 'sensitivity', before: readonly string[]) => {
+  const renderSelect = (name: 'priority' | 'sensitivity', leadingOptions: readonly string[]) => {
     const { field } = kinds[name];
     const options = field.type === 'choice' ? field.options : [];
     return (
@@ -166,7 +166,7 @@ function ContentFields({ form }: DryRunFieldsProps) {
         label={conditionText(t, `${name}.name`)}
         {...form.field(name)}
         data={[
-          ...before,
+          ...leadingOptions,
           ...options.map((value) => ({ value, label: conditionText(t, `${name}.labels.${value}`) })),
         ]}
       />
@@ -174,25 +174,25 @@ function ContentFields({ form }: DryRunFieldsProps) {
   };
   return (
     <>
-      {line('subject')}
+      {renderTextField('subject')}
       <NumberField label={t('dryRun.size')} {...form.field('sizeKb')} min={0} />
-      {line('attachment')}
-      {choice('priority', [])}
-      {choice('sensitivity', [''])}
-      <YesNo kind="isEncrypted" name="encrypted" form={form} />
-      <YesNo kind="isSigned" name="signed" form={form} />
-      <YesNo kind="isCalendar" name="calendar" form={form} />
+      {renderTextField('attachment')}
+      {renderSelect('priority', [])}
+      {renderSelect('sensitivity', [''])}
+      <ConditionSwitch kind="isEncrypted" name="encrypted" form={form} />
+      <ConditionSwitch kind="isSigned" name="signed" form={form} />
+      <ConditionSwitch kind="isCalendar" name="calendar" form={form} />
     </>
   );
 }
 
-interface YesNoProps extends DryRunFieldsProps {
+interface ConditionSwitchProps extends DryRunFieldsProps {
   /** The condition that tests this property. */
   readonly kind: 'peerTls' | 'isEncrypted' | 'isSigned' | 'isCalendar';
   readonly name: 'tls' | 'encrypted' | 'signed' | 'calendar';
 }
 
-function YesNo({ kind, name, form }: YesNoProps) {
+function ConditionSwitch({ kind, name, form }: ConditionSwitchProps) {
   const { t } = useTranslation();
   return <Switch label={conditionText(t, `${kind}.name`)} {...form.checkbox(name)} />;
 }
@@ -247,15 +247,15 @@ async function explain(
   target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {
   const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
-  const at = receivedAt === '' ? {} : { receivedAtMs: fromWallTime(receivedAt) };
-  const connection = { zone, listener: zone, tls, ...at };
+  const receivedTime = receivedAt === '' ? {} : { receivedAtMs: fromWallTime(receivedAt) };
+  const connection = { zone, listener: zone, tls, ...receivedTime };
   const envelope = {
     sender: message.sender.trim(),
     recipients: splitList(message.recipients),
   };
   if (file !== null) {
     if (file.size > FILE_BYTES_MAX) throw new TextError('dryRun.tooBig');
-    if (!(await beginsWithField(file))) throw new TextError('dryRun.noMail');
+    if (!(await startsWithHeaderField(file))) throw new TextError('dryRun.noMail');
     const base64 = await fileAsBase64(file);
     return api.policy.explainFile.mutate({ ...target, file: { ...connection, ...envelope, base64 } });
   }
@@ -282,7 +282,7 @@ async function explain(
 }
 
 /** A quick check that the file starts with a header field. The server validates it fully. */
-async function beginsWithField(file: File): Promise<boolean> {
+async function startsWithHeaderField(file: File): Promise<boolean> {
   const start = await file.slice(0, FIELD_CHARS_MAX).text();
   return /^(?:>?From [^\r\n]*\r?\n)?[!-9;-~]+[ \t]*:/.test(start);
 }

@@ -14,17 +14,17 @@ type Result = 'holds' | 'holdsNot' | 'undecided';
 const TONES = { holds: 'good', holdsNot: 'none', undecided: 'warn' } as const;
 
 /** A group is undecided if its result depends on content that was not read. */
-function resultOf(evaluated: EvaluatedCondition): Result {
-  const plain = evaluated.holds ? 'holds' : 'holdsNot';
-  if ('condition' in evaluated) return evaluated.isUndecided ? 'undecided' : plain;
-  const results = evaluated.members.map(resultOf);
+function conditionResult(evaluated: EvaluatedCondition): Result {
+  const decided = evaluated.holds ? 'holds' : 'holdsNot';
+  if ('condition' in evaluated) return evaluated.isUndecided ? 'undecided' : decided;
+  const results = evaluated.members.map(conditionResult);
   const isSettled =
     evaluated.group !== 'not' && results.includes(evaluated.group === 'all' ? 'holdsNot' : 'holds');
-  return results.includes('undecided') && !isSettled ? 'undecided' : plain;
+  return results.includes('undecided') && !isSettled ? 'undecided' : decided;
 }
 
-function verdictOf(matched: boolean, when: EvaluatedCondition, isMonitor = false): string {
-  const result = resultOf(when);
+function ruleVerdict(matched: boolean, when: EvaluatedCondition, isMonitor = false): string {
+  const result = conditionResult(when);
   if (result === 'undecided') return result;
   if (isMonitor && result === 'holds') return 'monitored';
   return matched ? 'matched' : 'notMatched';
@@ -36,10 +36,13 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
   return (
     <Stack gap={4}>
       {rules.map(({ rule, matched, when, isMonitor }) => (
-        <details key={rule} open={matched || resultOf(when) !== 'holdsNot'} className="sg-details">
+        <details key={rule} open={matched || conditionResult(when) !== 'holdsNot'} className="sg-details">
           <summary>
-            <StatusBadge tone={matched ? 'good' : resultOf(when) === 'holdsNot' ? 'none' : 'warn'} wraps>
-              {rule}: {t(`dryRun.${verdictOf(matched, when, isMonitor)}`)}
+            <StatusBadge
+              tone={matched ? 'good' : conditionResult(when) === 'holdsNot' ? 'none' : 'warn'}
+              wraps
+            >
+              {rule}: {t(`dryRun.${ruleVerdict(matched, when, isMonitor)}`)}
             </StatusBadge>
           </summary>
           {kinds && (
@@ -55,8 +58,8 @@ export function EvaluatedRules({ rules }: { rules: readonly EvaluatedRule[] }) {
 
 function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; kinds: ConditionKinds }) {
   const { t } = useTranslation();
-  const tone = TONES[resultOf(evaluated)];
-  const result = t(`dryRun.${resultOf(evaluated)}`);
+  const tone = TONES[conditionResult(evaluated)];
+  const result = t(`dryRun.${conditionResult(evaluated)}`);
   if ('condition' in evaluated) {
     const { condition, saw: actual, sawCode } = evaluated;
     return (
@@ -82,9 +85,9 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
         {t(`dryRun.group.${evaluated.group}`)} – {result}
       </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
-        {evaluated.members.map((member, i) => (
+        {evaluated.members.map((member, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: the members of a group never change order.
-          <ConditionLine key={i} evaluated={member} kinds={kinds} />
+          <ConditionLine key={index} evaluated={member} kinds={kinds} />
         ))}
       </List>
     </List.Item>

@@ -64,11 +64,11 @@ export function NoticePreview(sample: Sample) {
         <ErrorNotice error={error} />
         {data && data.problems.length > 0 && (
           <Notice tone="warn">
-            {data.problems.map(({ language: code, kind: of, problem, word: placeholder }) => (
-              <div key={`${code} ${of} ${problem} ${placeholder}`}>
+            {data.problems.map(({ language: code, kind: noticeKind, problem, word: placeholder }) => (
+              <div key={`${code} ${noticeKind} ${problem} ${placeholder}`}>
                 {t(`notices.problem.${problem}`, {
                   word: `{${placeholder}}`,
-                  notice: t(`notices.kindWord.${of}`),
+                  notice: t(`notices.kindWord.${noticeKind}`),
                   language: t(`pdf.language.${code}`),
                 })}
               </div>
@@ -103,7 +103,7 @@ const ATTRIBUTES = 'class role align width height bgcolor border cellpadding cel
  * Rebuilds a node from known elements and attributes, so that no markup reaches the page and links lead nowhere. Styles
  * are set through the CSS object model, because the Content Security Policy blocks style attributes.
  */
-function rebuilt(node: Node): Node | string {
+function sanitiseNode(node: Node): Node | string {
   if (!(node instanceof Element)) return node instanceof Text ? node.data : '';
   const element = document.createElement(ELEMENTS.has(node.localName) ? node.localName : 'span');
   for (const { name, value } of node.attributes) {
@@ -111,7 +111,7 @@ function rebuilt(node: Node): Node | string {
       element.setAttribute(name, value);
     if (name === 'data-style') element.style.cssText = value;
   }
-  element.append(...[...node.childNodes].map(rebuilt));
+  element.append(...[...node.childNodes].map(sanitiseNode));
   return element;
 }
 
@@ -127,7 +127,7 @@ function HtmlPart({ html, isDark }: { html: string; isDark: boolean }) {
     // The parser would report each style attribute as a violation of the policy.
     const markup = html.slice(html.indexOf('<body')).replaceAll(' style="', ' data-style="');
     const { body } = new DOMParser().parseFromString(markup, 'text/html');
-    root.replaceChildren(...[...body.childNodes].map(rebuilt));
+    root.replaceChildren(...[...body.childNodes].map(sanitiseNode));
   }, [html, isDark]);
   return <div ref={host} />;
 }

@@ -36,7 +36,7 @@ interface NoticeFormProps {
   readonly domain: string;
   readonly own: Templates | null;
   readonly inherited: Templates | null;
-  readonly words: NoticePlaceholders;
+  readonly placeholders: NoticePlaceholders;
   readonly kind: NoticeKind;
   readonly language: MailLanguage;
   setKind(kind: NoticeKind): void;
@@ -45,7 +45,7 @@ interface NoticeFormProps {
 
 /** Edits the branding, and one notice in one language, next to a preview. An empty text uses the built-in one. */
 function NoticeForm(props: NoticeFormProps) {
-  const { domain, own, inherited, words: placeholders, kind, language, setKind, setLanguage } = props;
+  const { domain, own, inherited, placeholders, kind, language, setKind, setLanguage } = props;
   const { t } = useTranslation();
   const can = useCan();
   const kinds = Object.keys(placeholders) as NoticeKind[];
@@ -59,7 +59,7 @@ function NoticeForm(props: NoticeFormProps) {
   const isRebranded = branding !== saved.branding;
   const brandingProps = {
     value: branding,
-    onChange: (change: Partial<PdfTemplate>) => setBranding((before) => ({ ...before, ...change })),
+    onChange: (change: Partial<PdfTemplate>) => setBranding((previous) => ({ ...previous, ...change })),
   };
   const setFooter = (footer: string): void =>
     brandingProps.onChange({
@@ -195,13 +195,13 @@ export function NoticesTab() {
           title={t('notices.title')}
           source={trpc.notices.templates}
           load={loadTemplates}
-          form={(domain, own, domainLanguage, inherited) => (
+          renderForm={(domain, own, domainLanguage, inherited) => (
             <NoticeForm
-              {...{ domain, own, inherited, words: placeholdersByKind, kind, setKind }}
+              {...{ domain, own, inherited, placeholders: placeholdersByKind, kind, setKind }}
               language={
                 selection?.domain === domain
                   ? selection.language
-                  : (domainLanguage ?? languageOf(i18n.language))
+                  : (domainLanguage ?? toMailLanguage(i18n.language))
               }
               setLanguage={(language) => setSelection({ domain, language })}
             />
@@ -212,4 +212,4 @@ export function NoticesTab() {
   );
 }
 
-const languageOf = (code: string): MailLanguage => (code === 'de' || code === 'nl' ? code : 'en');
+const toMailLanguage = (code: string): MailLanguage => (code === 'de' || code === 'nl' ? code : 'en');

@@ -89,9 +89,9 @@ function useTab(draft: Draft, hasChanges: boolean) {
   const { tab: requested } = route.useSearch();
   const navigate = route.useNavigate();
   const tabs = (Object.keys(TABS) as Tab[]).filter(
-    (one) => (one !== 'changes' || hasChanges) && (one !== 'test' || can('policy.explain')),
+    (name) => (name !== 'changes' || hasChanges) && (name !== 'test' || can('policy.explain')),
   );
-  const show = (tab: string | null): void =>
+  const showTab = (tab: string | null): void =>
     void navigate({
       search: (search) => ({ ...search, tab: tab ?? undefined }),
       replace: true,
@@ -100,10 +100,10 @@ function useTab(draft: Draft, hasChanges: boolean) {
   return {
     tabs,
     // The other tabs cannot show YAML that has not been parsed.
-    tab: draft.source === undefined ? (tabs.find((one) => one === requested) ?? 'rules') : 'yaml',
+    tab: draft.source === undefined ? (tabs.find((name) => name === requested) ?? 'rules') : 'yaml',
     select(tab: string | null): void {
-      if (draft.source === undefined) show(tab);
-      else draft.parseSource.mutate(undefined, { onSuccess: (isValid) => isValid && show(tab) });
+      if (draft.source === undefined) showTab(tab);
+      else draft.parseSource.mutate(undefined, { onSuccess: (isValid) => isValid && showTab(tab) });
     },
   };
 }
@@ -115,17 +115,17 @@ function RuleSetView({ state }: { state: PolicyState }) {
   const editing = useRuleEditing(draft);
   const hasChanges = state.draft !== null || draft.isEdited;
   const { tabs, tab, select } = useTab(draft, hasChanges);
-  // Readers, the past and links from a message are about the rules in force.
+  // Read-only operators, past views and links from a message start on the published rules.
   const [prefersDraft, setPrefersDraft] = useState(
     () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && linkedRule()),
   );
   const [action, setAction] = useState<DraftAction | null>(null);
-  const showsDraft = hasChanges && (prefersDraft || draft.source !== undefined);
-  const working = showsDraft || !hasChanges ? draft : null;
+  const isDraftShown = hasChanges && (prefersDraft || draft.source !== undefined);
+  const working = isDraftShown || !hasChanges ? draft : null;
   const editable = working?.isEditable ? working : null;
-  const saved = (showsDraft && state.draft) || state.published;
+  const saved = (isDraftShown && state.draft) || state.published;
   const ruleSet = working?.ruleSet ?? saved?.book ?? NO_RULES;
-  const begin = (name: DraftAction['name']): void => {
+  const startAction = (name: DraftAction['name']): void => {
     if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
     else
       draft.save.mutate(undefined, {
@@ -146,9 +146,9 @@ function RuleSetView({ state }: { state: PolicyState }) {
     >
       <Stack gap="md">
         <Tabs.List>
-          {tabs.map((one) => (
-            <Tabs.Tab key={one} value={one}>
-              {t(TABS[one])}
+          {tabs.map((name) => (
+            <Tabs.Tab key={name} value={name}>
+              {t(TABS[name])}
             </Tabs.Tab>
           ))}
         </Tabs.List>
@@ -162,7 +162,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
                 ml="auto"
                 aria-label={t('rules.view')}
                 disabled={draft.source !== undefined}
-                value={showsDraft ? 'draft' : 'published'}
+                value={isDraftShown ? 'draft' : 'published'}
                 onChange={(view) => setPrefersDraft(view === 'draft')}
                 data={['published', 'draft'].map((value) => ({ value, label: t(`rules.${value}`) }))}
               />
@@ -171,13 +171,13 @@ function RuleSetView({ state }: { state: PolicyState }) {
         )}
         {hasChanges && (
           <div className="sg-draft-bar">
-            <DraftNotice state={state} draft={draft} onAction={begin} />
+            <DraftNotice state={state} draft={draft} onAction={startAction} />
           </div>
         )}
         <DraftErrors draft={draft} />
         <Tabs.Panel value="rules">
           <Stack gap="sm">
-            {state.isCommon && !showsDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
+            {state.isCommon && !isDraftShown && <Notice tone="calm" title={t('organisation.usesCommon')} />}
             <WeakCiphersNotice ruleSet={ruleSet} />
             {saved && !working?.isEdited && <RuleSetNotes ruleSet={saved} />}
             {saved?.lacksConversationRule && !working?.isEdited && (
@@ -217,7 +217,7 @@ function RuleSetView({ state }: { state: PolicyState }) {
           <NoticesTab />
         </Tabs.Panel>
       </Stack>
-      <RulePanel draft={draft} editing={editing} onPublish={() => begin('publish')} />
+      <RulePanel draft={draft} editing={editing} onPublish={() => startAction('publish')} />
       {action && <DraftDialog state={state} draft={draft} action={action} onClose={() => setAction(null)} />}
     </Tabs>
   );

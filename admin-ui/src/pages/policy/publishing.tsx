@@ -45,7 +45,7 @@ export function DraftNotice({
   const { t } = useTranslation();
   const mayPublish = useCan()('policy.publish');
   const saved = state.draft;
-  const button = (name: DraftAction['name']) => (
+  const renderButton = (name: DraftAction['name']) => (
     <Button
       size="xs"
       variant={name === 'publish' ? 'filled' : 'default'}
@@ -64,8 +64,8 @@ export function DraftNotice({
             {savedBy} {t('rules.outdatedText')}
           </span>
           <Group gap="sm">
-            {draft.isEditable && button('overwrite')}
-            {button('discardEdits')}
+            {draft.isEditable && renderButton('overwrite')}
+            {renderButton('discardEdits')}
           </Group>
         </Stack>
       </Notice>
@@ -83,21 +83,22 @@ export function DraftNotice({
       <Stack gap="xs">
         <span>{draft.isEdited ? t('rules.unsavedText') : savedBy}</span>
         <Group gap="sm">
-          {mayPublish && button('publish')}
+          {mayPublish && renderButton('publish')}
           {draft.isEdited && (
             <SecondaryButton size="xs" disabled={draft.save.isPending} onClick={save}>
               {t('rules.save')}
             </SecondaryButton>
           )}
-          {mayPublish && button(schedule ? 'unschedule' : 'schedule')}
-          {draft.isEdited ? button('discardEdits') : mayPublish && button('discard')}
+          {mayPublish && renderButton(schedule ? 'unschedule' : 'schedule')}
+          {draft.isEdited ? renderButton('discardEdits') : mayPublish && renderButton('discard')}
         </Group>
       </Stack>
     </Notice>
   );
 }
 
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'nearest' });
+const scrollIntoView = (element: HTMLElement | null): void =>
+  void element?.scrollIntoView({ block: 'nearest' });
 
 /** Why the edits could not be saved. */
 export function DraftErrors({ draft }: { draft: Draft }) {
@@ -105,7 +106,7 @@ export function DraftErrors({ draft }: { draft: Draft }) {
   const error = draft.isOutdated ? null : (draft.save.error ?? draft.parseSource.error);
   if (!error && draft.problems.length === 0) return null;
   return (
-    <Stack gap="sm" ref={reveal}>
+    <Stack gap="sm" ref={scrollIntoView}>
       <ErrorNotice error={error} />
       {draft.problems.length > 0 && (
         <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })}>
@@ -113,7 +114,7 @@ export function DraftErrors({ draft }: { draft: Draft }) {
             <List size="sm">
               {draft.problems.map((problem) => (
                 <List.Item key={`${problem.path} ${problem.message}`}>
-                  <strong>{draft.ruleOf(problem)?.name ?? t('rules.settings')}</strong>:{' '}
+                  <strong>{draft.findRule(problem)?.name ?? t('rules.settings')}</strong>:{' '}
                   {problemText(problem, t)}
                 </List.Item>
               ))}
@@ -170,9 +171,9 @@ function PublishDialog({ state, action: { name, version }, onClose }: DraftDialo
   const { t } = useTranslation();
   const scope = usePolicyScope();
   // What is shown must not change while the dialog is open, but the draft that was just saved may load after it opens.
-  const [shown, setShown] = useState(state);
-  if (shown.version < version && state.version > shown.version) setShown(state);
-  const { draft, published } = shown;
+  const [snapshot, setSnapshot] = useState(state);
+  if (snapshot.version < version && state.version > snapshot.version) setSnapshot(state);
+  const { draft, published } = snapshot;
   const form = useForm({ from: '' });
   const { from } = form.values;
   const comparison = useComparison(version);
@@ -225,12 +226,12 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
   const can = useCan();
   const scope = usePolicyScope();
   const [opened, setOpened] = useState(false);
-  const before = useQuery({
+  const previous = useQuery({
     queryKey: [...trpc.policy.before.pathKey(), scope, version],
     queryFn: () => api.policy.before.query(scope),
     enabled: opened,
   });
-  const check = useConfigurationCheck(opened ? before.data?.book : undefined);
+  const check = useConfigurationCheck(opened ? previous.data?.book : undefined);
   if (!canUndo || !can('policy.undo')) return null;
   return (
     <>
@@ -240,13 +241,13 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
         size="lg"
         title={t('rules.undo')}
         explanation={t('rules.undoText')}
-        blocked={!before.data || check.isLoading}
+        blocked={!previous.data || check.isLoading}
         onClose={() => setOpened(false)}
         onConfirm={(reason) => api.policy.undo.mutate({ ...scope, version, reason })}
         success={t('rules.undoDone')}
         invalidates={POLICY_QUERIES}
       >
-        <QueryResult query={before}>
+        <QueryResult query={previous}>
           {(ruleSet) =>
             ruleSet && (
               <>
@@ -281,7 +282,7 @@ function ConfigurationFindings({ check }: { check: ReturnType<typeof useConfigur
   return (
     <>
       <ErrorNotice error={check.error} />
-      <AlertList alarms={check.data ?? []} onPage="/rules" />
+      <AlertList alerts={check.data ?? []} currentPage="/rules" />
     </>
   );
 }

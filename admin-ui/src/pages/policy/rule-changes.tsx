@@ -4,7 +4,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Rule, RuleSet } from '#ui/api/types.ts';
 import { Caption, Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
-import { isSame } from './editor/use-draft.ts';
+import { isJsonEqual } from './editor/use-draft.ts';
 import { ActionChips, ConditionChips } from './rule-chips.tsx';
 
 const LISTED_MAX = 50;
@@ -30,23 +30,23 @@ interface RuleChange {
 }
 
 function ruleChanges(before: readonly Rule[], after: readonly Rule[]): RuleChange[] {
-  const olds = new Map(before.map((rule) => [rule.name, rule]));
+  const oldRules = new Map(before.map((rule) => [rule.name, rule]));
   const names = new Set(after.map(({ name }) => name));
   const order = diffArrays(
-    [...olds.keys()].filter((name) => names.has(name)),
-    [...names].filter((name) => olds.has(name)),
+    [...oldRules.keys()].filter((name) => names.has(name)),
+    [...names].filter((name) => oldRules.has(name)),
   );
   const moved = new Set(order.flatMap(({ added, value }) => (added ? value : [])));
   return [
     ...after.flatMap((rule, index): RuleChange[] => {
       const position = index + 1;
-      const old = olds.get(rule.name);
-      if (!old) return [{ kind: rule.disabled ? 'disabled' : 'added', rule, position }];
-      const isChanged = !isSame([old.when, old.passes], [rule.when, rule.passes]);
-      const change = { rule, position, old: isChanged ? old : undefined };
-      if (!old.disabled !== !rule.disabled)
+      const previous = oldRules.get(rule.name);
+      if (!previous) return [{ kind: rule.disabled ? 'disabled' : 'added', rule, position }];
+      const isChanged = !isJsonEqual([previous.when, previous.passes], [rule.when, rule.passes]);
+      const change = { rule, position, old: isChanged ? previous : undefined };
+      if (!previous.disabled !== !rule.disabled)
         return [{ kind: rule.disabled ? 'disabled' : 'enabled', ...change }];
-      if (!old.monitor !== !rule.monitor)
+      if (!previous.monitor !== !rule.monitor)
         return [{ kind: rule.monitor ? 'monitored' : 'enforced', ...change }];
       if (moved.has(rule.name)) return [{ kind: 'moved', ...change }];
       return isChanged ? [{ kind: 'changed', ...change }] : [];
@@ -58,7 +58,7 @@ function ruleChanges(before: readonly Rule[], after: readonly Rule[]): RuleChang
 }
 
 /** The values of each setting, by label. */
-function settingsOf(ruleSet: RuleSet, t: TFunction): Map<string, readonly string[]> {
+function describeSettings(ruleSet: RuleSet, t: TFunction): Map<string, readonly string[]> {
   const {
     commandsMayUnprotect = false,
     autocrypt = true,
@@ -66,14 +66,14 @@ function settingsOf(ruleSet: RuleSet, t: TFunction): Map<string, readonly string
     contentNotices = true,
     stripAutomaticMessages = false,
   } = ruleSet;
-  const named = (topic: string, values: Readonly<Record<string, string | string[]>> = {}) =>
+  const namedEntries = (topic: string, values: Readonly<Record<string, string | string[]>> = {}) =>
     Object.entries(values).map(
       ([name, value]) => [`${t(`${topic}.title`)}: ${name}`, [value].flat()] as const,
     );
   return new Map<string, readonly string[]>([
-    ...named('commands', ruleSet.commands),
-    ...named('lists', ruleSet.lists),
-    ...named('namedDays', ruleSet.days),
+    ...namedEntries('commands', ruleSet.commands),
+    ...namedEntries('lists', ruleSet.lists),
+    ...namedEntries('namedDays', ruleSet.days),
     ...Object.entries({
       commandsMayUnprotect,
       autocrypt,
@@ -92,18 +92,19 @@ function settingsOf(ruleSet: RuleSet, t: TFunction): Map<string, readonly string
 }
 
 function settingChanges(before: RuleSet, after: RuleSet, t: TFunction) {
-  const [olds, news] = [settingsOf(before, t), settingsOf(after, t)];
-  const without = (values: readonly string[] = [], others: readonly string[] = []): string[] => [
+  const [oldSettings, newSettings] = [describeSettings(before, t), describeSettings(after, t)];
+  const difference = (values: readonly string[] = [], others: readonly string[] = []): string[] => [
     ...new Set(values).difference(new Set(others)),
   ];
-  return [...new Set([...news.keys(), ...olds.keys()])]
+  return [...new Set([...newSettings.keys(), ...oldSettings.keys()])]
     .map((label) => ({
       label,
-      removed: without(olds.get(label), news.get(label)),
-      added: without(news.get(label), olds.get(label)),
+      removed: difference(oldSettings.get(label), newSettings.get(label)),
+      added: difference(newSettings.get(label), oldSettings.get(label)),
     }))
     .filter(
-      ({ label, removed, added }) => removed.length + added.length > 0 || olds.has(label) !== news.has(label),
+      ({ label, removed, added }) =>
+        removed.length + added.length > 0 || oldSettings.has(label) !== newSettings.has(label),
     );
 }
 
@@ -112,12 +113,13 @@ export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet
   const rules = ruleChanges(before.rules, after.rules);
   const settings = settingChanges(before, after, t);
   if (rules.length + settings.length === 0) return <Hint>{t('ruleChanges.none')}</Hint>;
-  const more = (all: readonly unknown[], max: number): string | false =>
-    all.length > max && t('directory.more', { count: all.length - max });
-  const entries = (side: string, values: readonly string[]) =>
+  const overflowNote = (items: readonly unknown[], max: number): string | false =>
+    items.length > max && t('directory.more', { count: items.length - max });
+  const renderEntries = (side: string, values: readonly string[]) =>
     values.length > 0 && (
       <LongText>
-        {t(`ruleChanges.${side}`)}: {values.slice(0, ENTRIES_MAX).join(', ')} {more(values, ENTRIES_MAX)}
+        {t(`ruleChanges.${side}`)}: {values.slice(0, ENTRIES_MAX).join(', ')}{' '}
+        {overflowNote(values, ENTRIES_MAX)}
       </LongText>
     );
   return (
@@ -139,14 +141,14 @@ export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet
           <ActionChips rule={rule} />
         </li>
       ))}
-      {rules.length > LISTED_MAX && <li>{more(rules, LISTED_MAX)}</li>}
+      {rules.length > LISTED_MAX && <li>{overflowNote(rules, LISTED_MAX)}</li>}
       {settings.map(({ label, removed, added }) => (
         <li key={label}>
           <StatusBadge tone="calm" wraps>
             {label}
           </StatusBadge>
-          {entries('dropped', removed)}
-          {entries('new', added)}
+          {renderEntries('dropped', removed)}
+          {renderEntries('new', added)}
         </li>
       ))}
     </ul>

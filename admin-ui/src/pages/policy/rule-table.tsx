@@ -44,7 +44,7 @@ interface Row {
   readonly key: string;
 }
 
-function rowsOf(rules: readonly Rule[]): Row[] {
+function toRows(rules: readonly Rule[]): Row[] {
   const names = new Set<string>();
   return rules.map((rule, index) => {
     const key = names.has(rule.name) ? `${index}\n${rule.name}` : rule.name;
@@ -79,7 +79,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
   const hits = useHits(state);
   const [linked] = useState(linkedRule);
   const [moved, setMoved] = useState<{ rule: string; position: number } | null>(null);
-  const rows = rowsOf(rules);
+  const rows = toRows(rules);
   const published = new Set(state.published?.book.rules.map(({ name }) => name));
   const openKey = rows[openIndex ?? -1]?.key ?? linked;
   const update = (change: (current: Rule[]) => Rule[]): void =>
@@ -88,7 +88,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
     update((current) => current.toSpliced(index, 1).toSpliced(to, 0, rule));
     setMoved({ rule: rule.name, position: to + 1 });
   };
-  const stateOf = ({ disabled, monitor }: Rule): string =>
+  const stateLabel = ({ disabled, monitor }: Rule): string =>
     t(disabled ? 'rules.off' : monitor ? 'monitorRule.label' : 'rules.on');
   const columns: Column<Row>[] = [
     {
@@ -103,7 +103,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
     },
     {
       label: t('rules.column.enabled'),
-      value: ({ rule }) => stateOf(rule),
+      value: ({ rule }) => stateLabel(rule),
       fit: 'nowrap',
       render: ({ rule, index }) =>
         draft ? (
@@ -115,7 +115,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
             }
           />
         ) : (
-          <StatusBadge tone={rule.disabled ? 'none' : 'good'}>{stateOf(rule)}</StatusBadge>
+          <StatusBadge tone={rule.disabled ? 'none' : 'good'}>{stateLabel(rule)}</StatusBadge>
         ),
     },
     {
@@ -125,7 +125,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
       render: ({ rule }) => (
         <>
           <ConditionChips rule={rule} brief={draft !== null} />
-          <Problems problems={draft?.problemsOf(rule) ?? []} />
+          <Problems problems={draft?.ruleProblems(rule) ?? []} />
         </>
       ),
     },
@@ -156,7 +156,7 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
               <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
             )}
             {draft && (
-              <RuleTools row={row} last={rules.length - 1} move={move} update={update} onOpen={onOpen} />
+              <RuleTools row={row} lastIndex={rules.length - 1} move={move} update={update} onOpen={onOpen} />
             )}
           </>
         )}
@@ -180,29 +180,29 @@ function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning:
     enabled: can('decisions.hits'),
     staleTime: 60_000,
   });
-  const byRule = new Map(data?.rules.map((one) => [one.rule, one]));
+  const byRule = new Map(data?.rules.map((entry) => [entry.rule, entry]));
   /** The messages that the rule decided, then those that it matched in monitor mode. */
-  const countsOf = ({ name, monitor }: Rule) => {
+  const hitCounts = ({ name, monitor }: Rule) => {
     const hits = byRule.get(name);
     const counts = hits && [{ ...hits, effect: null }, ...((monitor && hits.monitored) || [])];
     return counts?.filter(({ messages }) => messages > 0);
   };
   const column: Column<Row> = {
     label: t('rules.column.hits'),
-    value: ({ rule }) => countsOf(rule)?.reduce((sum, { messages }) => sum + messages, 0) ?? null,
+    value: ({ rule }) => hitCounts(rule)?.reduce((sum, { messages }) => sum + messages, 0) ?? null,
     fit: 'number',
     render({ rule }) {
-      const counts = countsOf(rule);
+      const counts = hitCounts(rule);
       if (!data || !counts) return '–';
       if (counts.length === 0) return formatNumber(0);
       const search = { rule: rule.name, since: new Date(data.sinceMs).toISOString() };
-      return counts.map((one) => {
-        const messages = `${formatNumber(one.messages)}${one.isCapped ? '+' : ''}`;
-        const hits = one.effect
-          ? reasonText({ code: `monitor.count.${one.effect}`, params: { messages } }, messages, t)
+      return counts.map((entry) => {
+        const messages = `${formatNumber(entry.messages)}${entry.isCapped ? '+' : ''}`;
+        const hits = entry.effect
+          ? reasonText({ code: `monitor.count.${entry.effect}`, params: { messages } }, messages, t)
           : messages;
         return (
-          <div key={one.effect ?? ''}>
+          <div key={entry.effect ?? ''}>
             {can('mails.list') ? (
               <TextLink to="/mails" search={search} aria-label={t('rules.hitsOf', { hits, rule: rule.name })}>
                 {hits}
@@ -215,20 +215,22 @@ function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning:
       });
     },
   };
-  const silent = data?.silent.length ? t('rules.hitsMissing', { names: data.silent.join(', ') }) : null;
-  return { columns: isEnabled ? [column] : [], warning: error ? t('rules.hitsFailed') : silent };
+  const unreachableWarning = data?.silent.length
+    ? t('rules.hitsMissing', { names: data.silent.join(', ') })
+    : null;
+  return { columns: isEnabled ? [column] : [], warning: error ? t('rules.hitsFailed') : unreachableWarning };
 }
 
 interface RuleToolsProps {
   readonly row: Row;
   /** The index of the last rule. */
-  readonly last: number;
+  readonly lastIndex: number;
   move(row: Row, to: number): void;
   update(change: (current: Rule[]) => Rule[]): void;
   onOpen(index: number): void;
 }
 
-function RuleTools({ row, last, move, update, onOpen }: RuleToolsProps) {
+function RuleTools({ row, lastIndex, move, update, onOpen }: RuleToolsProps) {
   const { t } = useTranslation();
   const { rule, index } = row;
   const label = (tool: string): string => t(`rules.tool.${tool}`, { rule: rule.name });
@@ -237,26 +239,28 @@ function RuleTools({ row, last, move, update, onOpen }: RuleToolsProps) {
     copy: () =>
       update((rules) => rules.toSpliced(index + 1, 0, { ...rule, name: uniqueName(rules, rule.name) })),
     top: () => move(row, 0),
-    bottom: () => move(row, last),
+    bottom: () => move(row, lastIndex),
     remove: () => update((rules) => rules.toSpliced(index, 1)),
   };
   // Not `disabled`, so that the button keeps the focus when the rule reaches the end of the list.
-  const step = (to: number) =>
-    to < 0 || to > last ? { 'aria-disabled': true, 'data-disabled': true } : { onClick: () => move(row, to) };
+  const moveButtonProps = (to: number) =>
+    to < 0 || to > lastIndex
+      ? { 'aria-disabled': true, 'data-disabled': true }
+      : { onClick: () => move(row, to) };
   return (
     <>
-      <IconButton icon={IconArrowUp} label={label('up')} {...step(index - 1)} />
-      <IconButton icon={IconArrowDown} label={label('down')} {...step(index + 1)} />
+      <IconButton icon={IconArrowUp} label={label('up')} {...moveButtonProps(index - 1)} />
+      <IconButton icon={IconArrowDown} label={label('down')} {...moveButtonProps(index + 1)} />
       <RowMenu
         label={label('more')}
         items={[
-          { action: 'edit', icon: IconPencil, shown: true },
-          { action: 'copy', icon: IconCopy, shown: true },
-          { action: 'top', icon: IconArrowBarToUp, shown: index > 0 },
-          { action: 'bottom', icon: IconArrowBarToDown, shown: index < last },
-          { action: 'remove', icon: IconTrash, shown: true, dangerous: true },
+          { action: 'edit', icon: IconPencil, visible: true },
+          { action: 'copy', icon: IconCopy, visible: true },
+          { action: 'top', icon: IconArrowBarToUp, visible: index > 0 },
+          { action: 'bottom', icon: IconArrowBarToDown, visible: index < lastIndex },
+          { action: 'remove', icon: IconTrash, visible: true, dangerous: true },
         ]}
-        labelOf={(action) => t(`rules.menu.${action}`)}
+        getLabel={(action) => t(`rules.menu.${action}`)}
         onAction={(action) => actions[action]()}
       />
     </>

@@ -1,4 +1,4 @@
-/** What the overview and the monthly report say about their counts. */
+/** Percentages and data gap notices, shared by the overview and the monthly report. */
 
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';

@@ -17,7 +17,7 @@ type Row = Flow['rows'][number];
 
 const REFRESH_MS = 30_000;
 
-const aheadOfUtcMinutes = (nowMs = Date.now()): number =>
+const utcOffsetMinutes = (nowMs = Date.now()): number =>
   Math.round((Date.parse(`${toWallTime(nowMs)}Z`) - nowMs) / 60_000);
 
 export function TrafficCard() {
@@ -25,7 +25,7 @@ export function TrafficCard() {
   const [range, setRange] = useState<Period>('7d');
   const query = useQuery(
     trpc.mails.flow.queryOptions(
-      { range, aheadOfUtcMinutes: aheadOfUtcMinutes() },
+      { range, aheadOfUtcMinutes: utcOffsetMinutes() },
       { refetchInterval: REFRESH_MS, placeholderData: keepPreviousData },
     ),
   );
@@ -47,12 +47,12 @@ function Plots({ flow: { rows, stepMs, silent: unreachable } }: { flow: Flow }) 
     Object.entries(colours).map(([name, colour]) =>
       toSeries(name, colour, (row) => Number(row[name as keyof Row])),
     );
-  const minutes = ({ queueAgeMs }: Row): number | null =>
+  const queueAgeMinutes = ({ queueAgeMs }: Row): number | null =>
     queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
   const plots = {
     accepted: countSeries({ fromInside: 'calm', fromOutside: 'grey' }),
     sent: countSeries({ delivered: 'good', deferred: 'amber', bounced: 'bad' }),
-    queue: [toSeries('minutes', 'amber', minutes)],
+    queue: [toSeries('minutes', 'amber', queueAgeMinutes)],
     rejected: countSeries({ refused: 'grey' }),
   };
   return (

@@ -39,13 +39,13 @@ export function DelegatesPage() {
         }
       />
       <DelegatesTable />
-      {appointing && <DelegateDialog absent="" onClose={() => setAppointing(false)} />}
+      {appointing && <DelegateDialog absentUser="" onClose={() => setAppointing(false)} />}
     </>
   );
 }
 
-function columnsOf(t: TFunction): Column<DelegateRow>[] {
-  const stateOf = (row: DelegateRow): string => t(row.isActive ? 'deputies.now' : 'deputies.later');
+function delegateColumns(t: TFunction): Column<DelegateRow>[] {
+  const stateLabel = (row: DelegateRow): string => t(row.isActive ? 'deputies.now' : 'deputies.later');
   return [
     ...(['address', 'deputy'] as const).map((name) => ({
       label: t(`deputies.field.${name}`),
@@ -73,8 +73,8 @@ function columnsOf(t: TFunction): Column<DelegateRow>[] {
     },
     {
       label: t('list.state'),
-      value: stateOf,
-      render: (row) => <StatusBadge tone={row.isActive ? 'good' : 'none'}>{stateOf(row)}</StatusBadge>,
+      value: stateLabel,
+      render: (row) => <StatusBadge tone={row.isActive ? 'good' : 'none'}>{stateLabel(row)}</StatusBadge>,
       filter: true,
     },
   ];
@@ -92,7 +92,7 @@ export function DelegatesTable({ address }: { address?: string }) {
       select: (rows) => rows.filter((row) => isUser(row.address) || isUser(row.deputy)),
     }),
   );
-  const appoint = can('deputies.appoint') && (
+  const appointButton = can('deputies.appoint') && (
     <RowButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</RowButton>
   );
   const rowButtons = (row: DelegateRow): RowButtonSpec[] => [
@@ -113,14 +113,14 @@ export function DelegatesTable({ address }: { address?: string }) {
     },
   ];
   return (
-    <Surface title={address && t('deputies.title')} aside={appoint} flush>
+    <Surface title={address && t('deputies.title')} aside={appointButton} flush>
       <QueryResult query={query}>
         {(rows) => (
           <DataTable
             bare
             name={t('deputies.title')}
             rows={rows}
-            columns={columnsOf(t)}
+            columns={delegateColumns(t)}
             rowKey={(row) => row.address}
             rowButtons={rowButtons}
             empty={
@@ -131,7 +131,7 @@ export function DelegatesTable({ address }: { address?: string }) {
           />
         )}
       </QueryResult>
-      {appointing && <DelegateDialog absent={address ?? ''} onClose={() => setAppointing(false)} />}
+      {appointing && <DelegateDialog absentUser={address ?? ''} onClose={() => setAppointing(false)} />}
     </Surface>
   );
 }
@@ -145,21 +145,21 @@ function dayStart(text: string, days: number): number {
 }
 
 /** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */
-function DelegateDialog({ absent, onClose }: { absent: string; onClose(): void }) {
+function DelegateDialog({ absentUser, onClose }: { absentUser: string; onClose(): void }) {
   const { t } = useTranslation();
-  const form = useForm({ ...EMPTY, address: absent });
-  const { address, deputy, from, until, alone: delegateOnly, withPrivate, reason } = form.values;
+  const form = useForm({ ...EMPTY, address: absentUser });
+  const { address, deputy: delegate, from, until, alone: delegateOnly, withPrivate, reason } = form.values;
   const appoint = () =>
     api.deputies.appoint.mutate({
       address: address.trim(),
-      deputy: deputy.trim(),
+      deputy: delegate.trim(),
       fromMs: dayStart(from, 0),
       untilMs: dayStart(until, 1),
       keepsMail: !delegateOnly,
       withPrivate,
       reason: reason.trim(),
     });
-  const field = (name: 'address' | 'deputy' | 'from' | 'until' | 'reason', type: string) => (
+  const renderField = (name: 'address' | 'deputy' | 'from' | 'until' | 'reason', type: string) => (
     <TextInput
       type={type}
       label={t(`deputies.field.${name}`)}
@@ -178,15 +178,15 @@ function DelegateDialog({ absent, onClose }: { absent: string; onClose(): void }
       onSubmit={appoint}
       invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
     >
-      {field('address', 'email')}
-      {field('deputy', 'email')}
+      {renderField('address', 'email')}
+      {renderField('deputy', 'email')}
       <Group align="flex-end">
-        {field('from', 'date')}
-        {field('until', 'date')}
+        {renderField('from', 'date')}
+        {renderField('until', 'date')}
       </Group>
       <Checkbox label={t('deputies.field.alone')} {...form.checkbox('alone')} />
       <Checkbox label={t('deputies.field.withPrivate')} {...form.checkbox('withPrivate')} />
-      {field('reason', 'text')}
+      {renderField('reason', 'text')}
     </FormDialog>
   );
 }

@@ -30,8 +30,8 @@ export function DomainsPage() {
   const [task, setTask] = useState<DomainTask | null>(null);
   const query = useQuery(trpc.people.domains.queryOptions());
   const items = [
-    { action: 'edit', icon: IconPencil, shown: can('people.setRecipientCheck') },
-    { action: 'remove', icon: IconTrash, shown: can('people.removeDomain'), dangerous: true },
+    { action: 'edit', icon: IconPencil, visible: can('people.setRecipientCheck') },
+    { action: 'remove', icon: IconTrash, visible: can('people.removeDomain'), dangerous: true },
   ] as const;
   return (
     <>
@@ -56,11 +56,11 @@ export function DomainsPage() {
             rowKey={(row) => row.domain}
             onOpen={(row) => void navigate(domainLink(row.domain))}
             rowActions={(row) =>
-              items.some(({ shown }) => shown) && (
+              items.some(({ visible }) => visible) && (
                 <RowMenu
                   label={t('people.actionsFor', { address: row.domain })}
                   items={items}
-                  labelOf={(action) => t(`domains.${action}`)}
+                  getLabel={(action) => t(`domains.${action}`)}
                   onAction={(action) => setTask({ action, row })}
                 />
               )

@@ -87,15 +87,15 @@ function Erasures() {
         position === null ? (
           <StatusBadge tone="warn">{t('erasure.underWay')}</StatusBadge>
         ) : (
-          <Statement address={address} position={position} />
+          <ProofButton address={address} position={position} />
         )
       }
     />
   );
 }
 
-/** Without a position, the latest. It names the address or pseudonym that it was requested for. */
-function Statement({ address, position }: { address: string; position: string | null }) {
+/** Downloads a proof of erasure (without a position, the latest) for the given address or pseudonym. */
+function ProofButton({ address, position }: { address: string; position: string | null }) {
   const { t } = useTranslation();
   const can = useCan();
   const save = useAction(() => api.erasure.proof.query({ address, position }).then(saveFile));
@@ -126,7 +126,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const can = useCan();
   const form = useForm({ despiteWaiting: false });
   const { despiteWaiting } = form.values;
-  const { address, isPossible, goes: toErase, remains, otherAddresses, waiting } = preview;
+  const { address, isPossible: canErase, goes: toErase, remains, otherAddresses, waiting } = preview;
   const mayHaveUndelivered = waiting.mails + waiting.silent.length > 0;
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
@@ -135,11 +135,11 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   };
   return (
     <Stack gap="sm">
-      {!isPossible && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
+      {!canErase && <Notice tone="calm">{t('erasure.nothing', { address })}</Notice>}
       {preview.hasStatement && (
         <Group>
           <Text size="sm">{t('erasure.before')}</Text>
-          <Statement address={address} position={null} />
+          <ProofButton address={address} position={null} />
         </Group>
       )}
       <BulletList
@@ -163,7 +163,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
         )}
       />
       <BulletList title={t('erasure.othersTitle')} lines={otherAddresses} />
-      {isPossible && can('erasure.erase') && (
+      {canErase && can('erasure.erase') && (
         <Group>
           <ReasonButton
             button={<Button color="red.9">{t('erasure.begin')}</Button>}
@@ -171,7 +171,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
             explanation={t('erasure.sure', { address })}
             action={t('erasure.action')}
             dangerous
-            word={address}
+            confirmationText={address}
             blocked={mayHaveUndelivered && !despiteWaiting}
             onConfirm={erase}
             onDone={onDone}

@@ -17,10 +17,10 @@ import { LookUpButton } from './look-up-button.tsx';
 const route = getRouteApi('/external-users');
 
 const SOURCES = [
-  { name: 'smime', needs: 'certificates.list' },
-  { name: 'openpgp', needs: 'certificates.list' },
-  { name: 'pdf', needs: 'pdf.pairs' },
-  { name: 'webmail', needs: 'webmail.accounts' },
+  { name: 'smime', requires: 'certificates.list' },
+  { name: 'openpgp', requires: 'certificates.list' },
+  { name: 'pdf', requires: 'pdf.pairs' },
+  { name: 'webmail', requires: 'webmail.accounts' },
 ] as const;
 
 const domainOf = ({ address }: ExternalUserRow): string => address.slice(address.lastIndexOf('@') + 1);
@@ -31,9 +31,9 @@ export function ExternalUsersPage() {
   const navigate = useNavigate();
   const { search } = route.useSearch();
   const [filter, setFilter] = useRestoredState('filter', '');
-  const sources = SOURCES.filter(({ needs }) => can(needs)).map(({ name }) => name);
+  const sources = SOURCES.filter(({ requires }) => can(requires)).map(({ name }) => name);
   const having = sources.find((name) => name === filter) ?? null;
-  const columnOf = (name: (typeof sources)[number]): Column<ExternalUserRow> => ({
+  const sourceColumn = (name: (typeof sources)[number]): Column<ExternalUserRow> => ({
     label: t(`externalUsers.source.${name}`),
     order: name,
     ...(name === 'webmail'
@@ -63,7 +63,7 @@ export function ExternalUsersPage() {
             value: domainOf,
             render: (row) => <DomainLink domain={domainOf(row)} />,
           },
-          ...sources.map(columnOf),
+          ...sources.map(sourceColumn),
         ]}
         rowKey={(row) => row.address}
         onOpen={({ address }) => void navigate({ to: '/external-users/$address', params: { address } })}

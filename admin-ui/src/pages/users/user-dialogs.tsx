@@ -18,7 +18,7 @@ export interface UserTask {
   readonly addresses: readonly string[];
 }
 
-const AFFECTED = [...USER_QUERIES, ...CERTIFICATE_QUERIES, ...AUDIT_QUERIES];
+const AFFECTED_QUERIES = [...USER_QUERIES, ...CERTIFICATE_QUERIES, ...AUDIT_QUERIES];
 
 /** What the operator may do with a user. `state` is undefined if the operator cannot read it. */
 export function useUserActions(state: UserRow['state'] | undefined): UserTask['action'][] {
@@ -51,7 +51,7 @@ function WithdrawDialog({ addresses, onClose }: { addresses: readonly string[]; 
         failures.push(`${address}: ${errorText(error, t)}`);
       });
     }
-    await invalidate(...AFFECTED);
+    await invalidate(...AFFECTED_QUERIES);
     const cause = `${failures.length}/${addresses.length}: ${failures.join(' ')}`;
     if (failures.length > 0) throw new TextError('people.notWithdrawn', { cause });
   }
@@ -82,7 +82,7 @@ function CreateKeysDialog({ address, onClose }: { address: string; onClose(): vo
       onClose={onClose}
       onConfirm={(reason) => api.certificates.createKeys.mutate({ address, technology, reason })}
       success={t('people.createKeys.done', { address })}
-      invalidates={AFFECTED}
+      invalidates={AFFECTED_QUERIES}
     >
       <RadioGroupField<typeof technology>
         label={t('person.key.type')}
@@ -106,7 +106,7 @@ function EnrollDialog({ address: initial, onClose }: { address: string; onClose(
       onClose={onClose}
       onSubmit={() => api.people.enroll.mutate({ address: address.trim(), name: name.trim() })}
       success={t('people.added', { address: address.trim() })}
-      invalidates={AFFECTED}
+      invalidates={AFFECTED_QUERIES}
     >
       <TextInput
         type="email"

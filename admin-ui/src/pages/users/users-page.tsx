@@ -1,4 +1,4 @@
-/** Everyone in the gateway's mail domains, one row for each person. */
+/** Everyone in the gateway's mail domains, one row per user. */
 
 import { Button } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
@@ -23,7 +23,7 @@ import { USER_STATES, UserState } from './user-state.tsx';
 
 const route = getRouteApi('/people');
 
-const columnsOf = (t: TFunction): Column<UserRow>[] => [
+const userColumns = (t: TFunction): Column<UserRow>[] => [
   { label: t('list.address'), value: (row) => row.address, order: 'address' },
   { label: t('list.name'), value: (row) => row.name, order: 'name' },
   { label: t('people.aliases'), value: (row) => row.aliases.join(', '), hidden: true },
@@ -58,7 +58,7 @@ export function UsersPage() {
   const [filter, setFilter] = useRestoredState('filter', '');
   const [task, setTask] = useState<UserTask | null>(null);
   const [isImporting, setImporting] = useState(false);
-  const state = USER_STATES.find((one) => one === filter) ?? null;
+  const state = USER_STATES.find((candidate) => candidate === filter) ?? null;
   const states = USER_STATES.map((value) => ({ value, label: t(`people.state.${value}`) }));
   return (
     <>
@@ -85,7 +85,7 @@ export function UsersPage() {
         placeholder={t('people.placeholder')}
         initialSearch={search}
         pageQuery={(request) => trpc.people.search.queryOptions({ ...request, state })}
-        columns={columnsOf(t)}
+        columns={userColumns(t)}
         rowKey={(row) => row.address}
         onOpen={(row) => void navigate(addressLink(row.address))}
         toolbar={<TableFilter label={t('list.state')} choices={states} value={filter} onChange={setFilter} />}
@@ -122,10 +122,10 @@ function UserMenu({ row: { address, state }, onTask }: { row: UserRow; onTask(ta
       items={actions.map((action) => ({
         action,
         icon: icons[action],
-        shown: true,
+        visible: true,
         dangerous: action === 'withdraw',
       }))}
-      labelOf={(action) => t(`people.action.${action}`)}
+      getLabel={(action) => t(`people.action.${action}`)}
       onAction={(action) => onTask({ action, addresses: [address] })}
     />
   );

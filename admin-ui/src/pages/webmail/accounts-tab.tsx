@@ -51,10 +51,10 @@ export function AccountsTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const [state, setState] = useState('');
   const [selection, setSelection] = useState<{ row: WebmailAccountRow; action: AccountAction } | null>(null);
-  const addressFor = (action: AccountAction): string | null =>
+  const dialogAddress = (action: AccountAction): string | null =>
     selection?.action === action ? selection.row.address : null;
   const close = (): void => setSelection(null);
-  const stateFilter = STATES.find((one) => one === state) ?? null;
+  const stateFilter = STATES.find((candidate) => candidate === state) ?? null;
   return (
     <>
       <PagedTable
@@ -65,7 +65,7 @@ export function AccountsTable({ address }: { address?: string }) {
         pageQuery={(request) =>
           trpc.webmail.accounts.queryOptions({ ...request, state: stateFilter, address })
         }
-        columns={columnsOf(t)}
+        columns={accountColumns(t)}
         rowKey={(row) => `${row.address}/${row.suffix}`}
         rowActions={(row) => <AccountMenu row={row} onAction={(action) => setSelection({ row, action })} />}
         toolbar={
@@ -88,11 +88,11 @@ export function AccountsTable({ address }: { address?: string }) {
           )
         }
       />
-      <PasswordDialog action="reset" address={addressFor('reset')} onClose={close} />
-      <PasswordDialog action="reopen" address={addressFor('reopen')} onClose={close} />
-      <ChangeDialog action="close" address={addressFor('close')} onClose={close} />
-      <ChangeDialog action="secondStep" address={addressFor('secondStep')} onClose={close} />
-      <HistoryDialog address={addressFor('history')} onClose={close} />
+      <PasswordDialog action="reset" address={dialogAddress('reset')} onClose={close} />
+      <PasswordDialog action="reopen" address={dialogAddress('reopen')} onClose={close} />
+      <ChangeDialog action="close" address={dialogAddress('close')} onClose={close} />
+      <ChangeDialog action="secondStep" address={dialogAddress('secondStep')} onClose={close} />
+      <HistoryDialog address={dialogAddress('history')} onClose={close} />
     </>
   );
 }
@@ -115,7 +115,7 @@ export function AccountState({ state }: Pick<WebmailAccountRow, 'state'>) {
   );
 }
 
-const columnsOf = (t: TFunction): Column<WebmailAccountRow>[] => [
+const accountColumns = (t: TFunction): Column<WebmailAccountRow>[] => [
   {
     label: t('list.address'),
     value: (row) => row.address,
@@ -152,21 +152,21 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
   const can = useCan();
   const isOpen = row.state !== 'closed';
   const items = [
-    { action: 'reset', icon: IconRefresh, shown: can('webmail.resetPassword') && isOpen },
+    { action: 'reset', icon: IconRefresh, visible: can('webmail.resetPassword') && isOpen },
     {
       action: 'secondStep',
       icon: IconDeviceMobileOff,
-      shown: can('webmail.removeSecondStep') && (row.state === 'chosen' || row.state === 'told'),
+      visible: can('webmail.removeSecondStep') && (row.state === 'chosen' || row.state === 'told'),
     },
-    { action: 'reopen', icon: IconLockOpen, shown: can('webmail.reopen') && !isOpen },
-    { action: 'history', icon: IconHistory, shown: can('webmail.history') },
-    { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen, dangerous: true },
+    { action: 'reopen', icon: IconLockOpen, visible: can('webmail.reopen') && !isOpen },
+    { action: 'history', icon: IconHistory, visible: can('webmail.history') },
+    { action: 'close', icon: IconLock, visible: can('webmail.close') && isOpen, dangerous: true },
   ] as const;
   return (
     <RowMenu
       label={t('webmail.actionsFor', { address: row.address })}
       items={items}
-      labelOf={(action) => t(`webmail.action.${action}`)}
+      getLabel={(action) => t(`webmail.action.${action}`)}
       onAction={onAction}
     >
       {can('mails.list') && (
@@ -186,8 +186,8 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
 /** Statistics on webmail accounts and mailbox contents. */
 function WebmailFigures() {
   const { t } = useTranslation();
-  const shareOf = (part: number, all: number): string =>
-    all === 0 ? '–' : (part / all).toLocaleString(locale(), { style: 'percent' });
+  const formatPercent = (part: number, total: number): string =>
+    total === 0 ? '–' : (part / total).toLocaleString(locale(), { style: 'percent' });
   const query = useQuery(trpc.webmail.statistics.queryOptions());
   return (
     <QueryResult query={query}>
@@ -203,8 +203,8 @@ function WebmailFigures() {
             name={t('webmail.figure.bytes')}
             value={itemsBytes === null ? '–' : formatBytes(itemsBytes)}
           />
-          <Figure name={t('webmail.figure.read')} value={shareOf(readWithinDay, messages)} />
-          <Figure name={t('webmail.figure.answered')} value={shareOf(repliedTo, messages)} />
+          <Figure name={t('webmail.figure.read')} value={formatPercent(readWithinDay, messages)} />
+          <Figure name={t('webmail.figure.answered')} value={formatPercent(repliedTo, messages)} />
         </SimpleGrid>
       )}
     </QueryResult>

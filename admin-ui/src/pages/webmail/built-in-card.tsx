@@ -76,17 +76,17 @@ function SettingsRestart() {
 function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const policy = useWebmailPolicy().data;
   const form = useForm({ url: '', address: status.address, port: status.port, behindTls: status.behindTls });
-  const asksUrl = policy?.url === null && can('webmail.setPolicy');
+  const needsUrl = policy?.url === null && can('webmail.setPolicy');
 
   async function enable(reason: string): Promise<void> {
     const { url, address, port, behindTls } = form.values;
     // The URL comes first, because the admin server restarts with the new settings.
-    if (asksUrl && url.trim() !== '')
+    if (needsUrl && url.trim() !== '')
       await api.webmail.setPolicy.mutate({ policy: { ...policy, url: url.trim() }, reason });
-    await follow(await api.webmail.enable.mutate({ address: address.trim(), port, behindTls, reason }));
+    await followChange(await api.webmail.enable.mutate({ address: address.trim(), port, behindTls, reason }));
   }
 
   return (
@@ -98,7 +98,7 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
       onConfirm={enable}
       invalidates={WEBMAIL_QUERIES}
     >
-      {asksUrl && (
+      {needsUrl && (
         <TextField
           label={t('webmail.policy.url')}
           description={t('webmail.policy.urlHelp')}
@@ -125,7 +125,7 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
 
 function DisableDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const [force, setForce] = useState(false);
   const servers = useWebmailServers().data ?? [];
   const isLast = servers.every(({ isBuiltIn }) => isBuiltIn);
@@ -135,7 +135,7 @@ function DisableDialog({ onClose }: { onClose(): void }) {
       {...dialogTexts(t, 'webmail.builtIn.disable')}
       dangerous
       onClose={onClose}
-      onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(follow)}
+      onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(followChange)}
       invalidates={WEBMAIL_QUERIES}
     >
       {isLast && hasMailboxes && <Notice tone="warn">{t('webmail.builtIn.onlyCopy')}</Notice>}

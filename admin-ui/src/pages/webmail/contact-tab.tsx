@@ -57,7 +57,7 @@ export function ContactTab() {
             readOnly={!can('contact.setSettings')}
             action={t('webmail.policy.save')}
             explanation={t('contact.saveText')}
-            saved={t('webmail.policy.saved')}
+            successMessage={t('webmail.policy.saved')}
             invalidates={WEBMAIL_QUERIES}
             onSave={(changed, reason) => api.contact.setSettings.mutate({ settings: changed, reason })}
           >
@@ -86,7 +86,8 @@ export function ContactTab() {
 function MailboxFields({ form }: { readonly form: Form<ContactSettings> }) {
   const { t } = useTranslation();
   const { mailboxes } = form.values;
-  const set = (changed: ContactSettings['mailboxes']): void => form.setValues({ mailboxes: changed });
+  const setMailboxes = (changed: ContactSettings['mailboxes']): void =>
+    form.setValues({ mailboxes: changed });
   return (
     <Surface title={t('contact.page')}>
       <Stack gap="sm" align="stretch">
@@ -98,22 +99,22 @@ function MailboxFields({ form }: { readonly form: Form<ContactSettings> }) {
               flex="1 1 12rem"
               {...INPUTS.contact.setSettings.settings.mailboxes.label}
               value={mailbox.label}
-              onChange={(label) => set(mailboxes.with(position, { ...mailbox, label }))}
+              onChange={(label) => setMailboxes(mailboxes.with(position, { ...mailbox, label }))}
             />
             <TextField
               label={t('contact.address')}
               flex="1 1 12rem"
               placeholder="office@example.com"
               value={mailbox.address}
-              onChange={(address) => set(mailboxes.with(position, { ...mailbox, address }))}
+              onChange={(address) => setMailboxes(mailboxes.with(position, { ...mailbox, address }))}
             />
-            <SecondaryButton onClick={() => set(mailboxes.toSpliced(position, 1))}>
+            <SecondaryButton onClick={() => setMailboxes(mailboxes.toSpliced(position, 1))}>
               {t('contact.removeMailbox')}
             </SecondaryButton>
           </Group>
         ))}
         <Group>
-          <SecondaryButton onClick={() => set([...mailboxes, { address: '', label: '' }])}>
+          <SecondaryButton onClick={() => setMailboxes([...mailboxes, { address: '', label: '' }])}>
             {t('contact.addMailbox')}
           </SecondaryButton>
         </Group>

@@ -22,7 +22,7 @@ import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
-const CHANGED = [trpc.sms.numbers, ...AUDIT_QUERIES];
+const AFFECTED_QUERIES = [trpc.sms.numbers, ...AUDIT_QUERIES];
 const REJECTIONS_SHOWN = 20;
 
 interface Entry {
@@ -31,7 +31,7 @@ interface Entry {
 }
 type Task = Entry & { readonly action: 'set' | 'remove' | 'import' };
 
-const columnsOf = (t: TFunction): Column<PhoneNumberRow>[] => [
+const phoneNumberColumns = (t: TFunction): Column<PhoneNumberRow>[] => [
   {
     label: t('list.address'),
     value: (row) => row.address,
@@ -52,19 +52,19 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
   const mayChange = useCan()('sms.setNumber');
   const [task, setTask] = useState<Task | null>(null);
   const close = (): void => setTask(null);
-  const button = (action: 'set' | 'import') => (
+  const renderButton = (action: 'set' | 'import') => (
     <SecondaryButton size="xs" onClick={() => setTask({ action, address: address ?? '', number: '' })}>
       {t(`sms.numbers.${action}.title`)}
     </SecondaryButton>
   );
-  const menu = (row: PhoneNumberRow) => (
+  const renderMenu = (row: PhoneNumberRow) => (
     <RowMenu
       label={t('webmail.actionsFor', { address: row.address })}
       items={[
-        { action: 'set', icon: IconPencil, shown: true },
-        { action: 'remove', icon: IconTrash, shown: row.source !== 'directory', dangerous: true },
+        { action: 'set', icon: IconPencil, visible: true },
+        { action: 'remove', icon: IconTrash, visible: row.source !== 'directory', dangerous: true },
       ]}
-      labelOf={(action) => t(`sms.numbers.${action}.title`)}
+      getLabel={(action) => t(`sms.numbers.${action}.title`)}
       onAction={(action) => setTask({ ...row, action })}
     />
   );
@@ -76,17 +76,17 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
         aside={
           mayChange && (
             <Group gap="xs">
-              {button('set')}
-              {!address && button('import')}
+              {renderButton('set')}
+              {!address && renderButton('import')}
             </Group>
           )
         }
         placeholder={t('webmail.placeholder')}
         compact
         pageQuery={(request) => trpc.sms.numbers.queryOptions({ ...request, address })}
-        columns={columnsOf(t)}
+        columns={phoneNumberColumns(t)}
         rowKey={(row) => row.address}
-        {...(mayChange && { rowActions: menu })}
+        {...(mayChange && { rowActions: renderMenu })}
         empty={
           <Hint px="md" pb="md">
             {t('sms.numbers.none')}
@@ -101,7 +101,7 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
           dangerous
           onConfirm={(reason) => api.sms.removeNumber.mutate({ address: task.address, reason })}
           onClose={close}
-          invalidates={CHANGED}
+          invalidates={AFFECTED_QUERIES}
         />
       )}
     </>
@@ -117,7 +117,7 @@ function NumberDialog({ entry: { address, number }, onClose }: { entry: Entry; o
       form={form}
       onConfirm={(reason) => api.sms.setNumber.mutate({ ...form.values, reason })}
       onClose={onClose}
-      invalidates={CHANGED}
+      invalidates={AFFECTED_QUERIES}
     >
       <TextInput label={t('list.address')} readOnly={address !== ''} required {...form.field('address')} />
       <TextInput
@@ -145,7 +145,7 @@ function ImportDialog({ onClose }: { onClose(): void }) {
       blocked={imported === 0}
       onConfirm={(reason) => api.sms.importNumbers.mutate({ base64, reason })}
       onClose={onClose}
-      invalidates={CHANGED}
+      invalidates={AFFECTED_QUERIES}
     >
       <FileInput
         label={t('sms.numbers.file')}

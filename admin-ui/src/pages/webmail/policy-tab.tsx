@@ -32,7 +32,7 @@ export function PolicyTab() {
           readOnly={!can('webmail.setPolicy')}
           action={t('webmail.policy.save')}
           explanation={t('webmail.policy.saveText')}
-          saved={t('webmail.policy.saved')}
+          successMessage={t('webmail.policy.saved')}
           invalidates={WEBMAIL_QUERIES}
           onSave={(policy, reason) => api.webmail.setPolicy.mutate({ policy, reason })}
         >

@@ -30,7 +30,7 @@ export function ServersTab() {
   const can = useCan();
   const query = useWebmailServers();
   const [adding, setAdding] = useState(false);
-  const add = can('webmail.addServer') && (
+  const addButton = can('webmail.addServer') && (
     <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
   const isLast = query.data?.length === 1;
@@ -45,7 +45,7 @@ export function ServersTab() {
           title={t('webmail.server.remove')}
           explanation={t(isLast ? 'webmail.server.removeLast' : 'webmail.server.removeText', { name })}
           dangerous
-          word={isLast ? name : undefined}
+          confirmationText={isLast ? name : undefined}
           onClose={close}
           onConfirm={(reason) => api.webmail.removeServer.mutate({ name, reason })}
           success={t('webmail.server.removed', { name })}
@@ -67,7 +67,7 @@ export function ServersTab() {
           <DataTable
             title={t('webmail.servers')}
             name={t('webmail.servers')}
-            aside={servers.length > 0 && add}
+            aside={servers.length > 0 && addButton}
             rows={servers}
             columns={[
               { label: t('list.name'), value: (row) => row.name },
@@ -76,7 +76,7 @@ export function ServersTab() {
             ]}
             rowKey={(row) => row.name}
             rowButtons={rowButtons}
-            empty={<EmptyList icon={IconServer2} topic="webmail.noServer" action={add} />}
+            empty={<EmptyList icon={IconServer2} topic="webmail.noServer" action={addButton} />}
           />
           {adding && <ServerDialog servers={servers} onClose={() => setAdding(false)} />}
         </>
@@ -109,7 +109,7 @@ function ServerHealth({
   const { t } = useTranslation();
   if (health === null) return <StatusBadge tone="calm">{t('webmail.health.new')}</StatusBadge>;
   const { problem, seenAtMs, counts, behindSinceMs } = health;
-  const facts = counts
+  const details = counts
     ? [
         t('webmail.health.items', { count: counts.items }),
         t('webmail.health.free', { size: formatBytes(counts.freeBytes) }),
@@ -147,19 +147,19 @@ function ServerHealth({
           )}
         </Caption>
       )}
-      {facts.length > 0 && <Caption>{facts.join(' · ')}</Caption>}
+      {details.length > 0 && <Caption>{details.join(' · ')}</Caption>}
     </>
   );
 }
 
 const LINK_PORT = 8446;
-const START = 'sealgate webmail --config /etc/sealgate/sealgate.yaml';
+const START_COMMAND = 'sealgate webmail --config /etc/sealgate/sealgate.yaml';
 
 /** Without this, a long line in the file makes the step wider than a phone screen. */
 const BLOCK = { display: 'block' };
 const WRAPPED = { whiteSpace: 'pre-wrap' } as const;
 
-const settingsFor = (host: string): string => `hostname: ${host}
+const sampleSettings = (host: string): string => `hostname: ${host}
 data: /var/lib/sealgate
 webmail:
   address: 0.0.0.0
@@ -180,7 +180,7 @@ function ServerDialog({ servers, onClose }: { servers: readonly WebmailServerRow
     token: '',
   });
   const { name, token } = form.values;
-  const settings = settingsFor(url ? new URL(url).hostname : 'mail.example.com');
+  const settings = sampleSettings(url ? new URL(url).hostname : 'mail.example.com');
   return (
     <FormDialog
       title={t('webmail.server.add')}
@@ -202,9 +202,9 @@ function ServerDialog({ servers, onClose }: { servers: readonly WebmailServerRow
         <List.Item>
           {t('webmail.step.start')}
           <Code block my="xs" className="sg-long" style={WRAPPED}>
-            {START}
+            {START_COMMAND}
           </Code>
-          <CopyTextButton text={START} />
+          <CopyTextButton text={START_COMMAND} />
         </List.Item>
         <List.Item>{t('webmail.step.network', { port: LINK_PORT })}</List.Item>
         <List.Item>{t('webmail.step.token')}</List.Item>

@@ -24,7 +24,7 @@ import { PhoneNumbersTable } from './phone-numbers.tsx';
 const KINDS = ['none', 'get', 'form', 'json', 'mail'] as const;
 
 /** The form keeps the fields of both kinds of provider, so that switching loses nothing. */
-function valuesOf({ provider, defaultCountry, countries, ...rest }: SmsState['settings']) {
+function toFormValues({ provider, defaultCountry, countries, ...rest }: SmsState['settings']) {
   const http = provider?.kind === 'http' ? provider : null;
   const mail = provider?.kind === 'mail' ? provider : null;
   const kind: (typeof KINDS)[number] = http?.request ?? (mail ? 'mail' : 'none');
@@ -44,9 +44,9 @@ function valuesOf({ provider, defaultCountry, countries, ...rest }: SmsState['se
     countries: countries.map((code) => `+${code}`).join(', '),
   };
 }
-type Values = ReturnType<typeof valuesOf>;
+type Values = ReturnType<typeof toFormValues>;
 
-function providerOf({ kind, url, body, headers, user, successText, to, from, subject }: Values) {
+function toProvider({ kind, url, body, headers, user, successText, to, from, subject }: Values) {
   if (kind === 'none') return null;
   if (kind === 'mail') return { kind, to: to.trim(), from: from.trim(), subject };
   return {
@@ -65,7 +65,7 @@ const countryCode = (text: string): string => text.trim().replace(/^(?:\+|00)/, 
 function save(values: Values, reason: string): Promise<unknown> {
   const { directoryAttribute, perDay, perNumberPerHour } = values;
   const settings = {
-    provider: providerOf(values),
+    provider: toProvider(values),
     defaultCountry: countryCode(values.defaultCountry) || null,
     countries: splitList(values.countries).map(countryCode),
     ...{ directoryAttribute, perDay, perNumberPerHour },
@@ -78,22 +78,22 @@ export function SmsTab() {
   const can = useCan();
   const query = useQuery(trpc.sms.settings.queryOptions());
   /** Clears the secret from the form, also if nothing else has changed. */
-  const [saves, setSaves] = useState(0);
+  const [saveCount, setSaveCount] = useState(0);
   return (
     <>
       <QueryResult query={query}>
         {({ settings, hasSecret }) => (
           <>
             <PolicyForm
-              key={JSON.stringify([settings, saves])}
-              policy={valuesOf(settings)}
+              key={JSON.stringify([settings, saveCount])}
+              policy={toFormValues(settings)}
               readOnly={!can('sms.set')}
               needsReason
               action={t('sms.save')}
               explanation={t('sms.saveText')}
-              saved={t('sms.saved')}
+              successMessage={t('sms.saved')}
               invalidates={[trpc.sms.settings]}
-              onSave={(values, reason) => save(values, reason).then(() => setSaves(saves + 1))}
+              onSave={(values, reason) => save(values, reason).then(() => setSaveCount(saveCount + 1))}
             >
               {(form) => (
                 <>
@@ -117,12 +117,12 @@ function SmsText({
   form,
   name,
   example,
-  lines,
+  multiline,
 }: {
   form: Form<Values>;
   name: TextName;
   example?: string;
-  lines?: boolean;
+  multiline?: boolean;
 }) {
   const { t } = useTranslation();
   const props = {
@@ -131,7 +131,7 @@ function SmsText({
     placeholder: example,
     ...form.field(name),
   };
-  return lines ? <Textarea {...props} autosize /> : <TextInput {...props} autoComplete="off" />;
+  return multiline ? <Textarea {...props} autosize /> : <TextInput {...props} autoComplete="off" />;
 }
 
 const BODY_EXAMPLES = { form: 'To={number}&Body={text}', json: '{"to": "{number}", "text": "{text}"}' };
@@ -157,8 +157,8 @@ function ProviderFields({ form, hasSecret }: { form: Form<Values>; hasSecret: bo
       {kind !== 'mail' && kind !== 'none' && (
         <>
           <SmsText form={form} name="url" example="https://sms.example.net/send?to={number}&text={text}" />
-          {kind !== 'get' && <SmsText form={form} name="body" example={BODY_EXAMPLES[kind]} lines />}
-          <SmsText form={form} name="headers" example="Authorization: Bearer {secret}" lines />
+          {kind !== 'get' && <SmsText form={form} name="body" example={BODY_EXAMPLES[kind]} multiline />}
+          <SmsText form={form} name="headers" example="Authorization: Bearer {secret}" multiline />
           <SmsText form={form} name="successText" />
           <SmsText form={form} name="user" />
         </>

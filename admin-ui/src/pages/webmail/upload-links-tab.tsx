@@ -59,7 +59,7 @@ export function UploadLinksTab() {
         name={t('contact.links')}
         placeholder={t('contact.search')}
         pageQuery={(request) => trpc.contact.links.queryOptions(request)}
-        columns={columnsOf(t)}
+        columns={linkColumns(t)}
         rowKey={(row) => row.id}
         rowButtons={rowButtons}
         empty={
@@ -75,7 +75,7 @@ export function UploadLinksTab() {
   );
 }
 
-const columnsOf = (t: TFunction): Column<UploadLinkRow>[] => [
+const linkColumns = (t: TFunction): Column<UploadLinkRow>[] => [
   { label: t('contact.issuedTo'), value: (row) => row.issuedTo, order: 'issuedTo' },
   { label: t('contact.owner'), value: (row) => row.owner, order: 'owner' },
   {

@@ -19,32 +19,38 @@ import { UploadLinksTab } from './upload-links-tab.tsx';
 import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 const TABS = [
-  { name: 'accounts', needs: 'webmail.accounts', content: AccountsTab },
-  { name: 'servers', needs: 'webmail.servers', content: ServersTab },
-  { name: 'sms', needs: 'sms.settings', content: SmsTab },
-  { name: 'policy', needs: 'webmail.policy', content: PolicyTab },
-  { name: 'contact', needs: 'contact.settings', content: ContactTab },
-  { name: 'uploadLinks', needs: 'contact.links', content: UploadLinksTab },
+  { name: 'accounts', requires: 'webmail.accounts', content: AccountsTab },
+  { name: 'servers', requires: 'webmail.servers', content: ServersTab },
+  { name: 'sms', requires: 'sms.settings', content: SmsTab },
+  { name: 'policy', requires: 'webmail.policy', content: PolicyTab },
+  { name: 'contact', requires: 'contact.settings', content: ContactTab },
+  { name: 'uploadLinks', requires: 'contact.links', content: UploadLinksTab },
 ] as const;
 
 export function WebmailPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const tabs = TABS.filter(({ needs }) => can(needs));
+  const tabs = TABS.filter(({ requires }) => can(requires));
   const [tab, setTab] = usePanelTab(tabs);
   return (
     <>
       <PageHeader title={t('webmail.title')} lead={t('webmail.lead')} />
-      {tab !== 'sms' && <SetupNotice tab={tab} onTab={setTab} />}
+      {tab !== 'sms' && <SetupNotice tab={tab} onTabChange={setTab} />}
       <PanelTabs topic="webmail" tabs={tabs} value={tab} onChange={setTab} />
     </>
   );
 }
 
 /** Shows the next setup step that is missing before mail can be delivered to webmail. */
-function SetupNotice({ tab, onTab }: { tab: string | null; onTab(tab: 'servers' | 'policy'): void }) {
+function SetupNotice({
+  tab,
+  onTabChange,
+}: {
+  tab: string | null;
+  onTabChange(tab: 'servers' | 'policy'): void;
+}) {
   const { t } = useTranslation();
-  const missing = useMissing();
+  const missing = useMissingSetupStep();
   if (missing === null) return null;
   const buttonProps = {
     mt: 'xs',
@@ -60,7 +66,7 @@ function SetupNotice({ tab, onTab }: { tab: string | null; onTab(tab: 'servers' 
           {missing === 'rule' ? (
             <ButtonLink {...buttonProps} to="/rules" />
           ) : (
-            <Button {...buttonProps} onClick={() => onTab(missing)} />
+            <Button {...buttonProps} onClick={() => onTabChange(missing)} />
           )}
         </div>
       )}
@@ -69,7 +75,7 @@ function SetupNotice({ tab, onTab }: { tab: string | null; onTab(tab: 'servers' 
 }
 
 /** Also returns null if the operator lacks permission to check. */
-function useMissing(): 'servers' | 'policy' | 'rule' | null {
+function useMissingSetupStep(): 'servers' | 'policy' | 'rule' | null {
   const servers = useWebmailServers().data;
   const policy = useWebmailPolicy().data;
   const can = useCan();
@@ -85,4 +91,7 @@ const usesWebmail = ({ rules }: RuleSet): boolean =>
   rules
     .filter(({ disabled }) => !disabled)
     .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
-    .some((one) => one.do === 'linkFiles' || (one.do === 'encrypt' && one.methods.includes('webmail')));
+    .some(
+      (action) =>
+        action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
+    );

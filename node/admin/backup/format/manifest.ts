@@ -8,7 +8,7 @@ import { createHash, verify } from 'node:crypto';
 import { z } from 'zod';
 import { ed25519PublicKey, type Signer } from '#consensus/signing.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import { BackupError, damagedBackup } from './backup-error.ts';
+import { BackupError, damagedBackupError } from './backup-error.ts';
 
 export const ENTRY = {
   /** Files of the data folder, by relative path. */
@@ -26,7 +26,10 @@ const FINGERPRINT_CHARS = 32; // 128 bits, enough to rule out a second preimage.
 /** Domain separation: no event or checkpoint starts with this prefix, so the signature is valid for nothing else. */
 const SIGNATURE_PREFIX = 'sealgate backup manifest\n';
 
-const namedFile = z.object({ entry: z.array(z.union([z.string(), z.number()])).min(1), path: z.string() });
+const referencedFileSchema = z.object({
+  entry: z.array(z.union([z.string(), z.number()])).min(1),
+  path: z.string(),
+});
 
 const manifestSchema = z.object({
   format: z.literal(BACKUP_FORMAT),
@@ -45,16 +48,16 @@ const manifestSchema = z.object({
   /** The inode that each trace journal had, by its path under `data/`. Absent up to release 0.3.0. */
   journalInodes: z.record(z.string(), z.number()).optional(),
   /** Files referenced by the settings. `inData` is the path relative to the data folder, if the file is inside it. */
-  named: z.array(namedFile.extend({ inData: z.string().optional() })),
+  named: z.array(referencedFileSchema.extend({ inData: z.string().optional() })),
   /** Files referenced by the settings but not included in the backup. */
-  leftOut: z.array(namedFile),
+  leftOut: z.array(referencedFileSchema),
 });
 
 export type Manifest = z.infer<typeof manifestSchema>;
 
 const signedSchema = z.object({ manifest: z.string(), signature: z.base64url() });
 
-export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
+export function signManifest(manifest: Manifest, signer: Signer): Buffer {
   const text = JSON.stringify(manifest);
   const signature = Buffer.from(signer.sign(Buffer.from(SIGNATURE_PREFIX + text))).toString('base64url');
   return Buffer.from(JSON.stringify({ manifest: text, signature }));
@@ -63,12 +66,12 @@ export function signedManifest(manifest: Manifest, signer: Signer): Buffer {
 /** Parses and verifies the manifest. `digest` is the hash of everything read before it. */
 export function verifyManifest(bytes: Buffer, digest: string): Manifest {
   const signed = signedSchema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
-  if (!signed.success) throw damagedBackup('its manifest cannot be read');
+  if (!signed.success) throw damagedBackupError('its manifest cannot be read');
   const json = parseJsonOrNull(signed.data.manifest) as { format?: number } | null;
   if ((json?.format ?? 0) > BACKUP_FORMAT)
     throw new BackupError('A newer version of Sealgate made this backup. Install that version first.');
   const { data: manifest } = manifestSchema.safeParse(json);
-  if (!manifest) throw damagedBackup('its manifest cannot be read');
+  if (!manifest) throw damagedBackupError('its manifest cannot be read');
   const key = ed25519PublicKey(Buffer.from(manifest.publicKey, 'base64url'));
   const signature = Buffer.from(signed.data.signature, 'base64url');
   if (

@@ -1,5 +1,5 @@
 /** Storage for backups. Every method rejects with a `BackupError` that says what to do, or with the error thrown by `content`. */
-import { readBackupName } from '#node/admin/backup/format/backup-name.ts';
+import { parseBackupName } from '#node/admin/backup/format/backup-name.ts';
 
 export interface StoredBackup {
   readonly name: string;
@@ -18,9 +18,9 @@ export interface BackupStore {
   remove(name: string): Promise<void>;
 }
 
-export function backupsAmong(files: readonly { name: string; sizeBytes: number }[]): StoredBackup[] {
+export function toStoredBackups(files: readonly { name: string; sizeBytes: number }[]): StoredBackup[] {
   const backups = files.flatMap((file) => {
-    const parsed = readBackupName(file.name);
+    const parsed = parseBackupName(file.name);
     return parsed ? [{ ...file, ...parsed }] : [];
   });
   return backups.sort((a, b) => b.madeAtMs - a.madeAtMs);

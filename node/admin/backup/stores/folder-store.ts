@@ -7,10 +7,10 @@ import { readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { readBackupName } from '#node/admin/backup/format/backup-name.ts';
+import { parseBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
-import { type BackupStore, backupsAmong } from './backup-store.ts';
+import { type BackupStore, toStoredBackups } from './backup-store.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOENT: 'It does not exist. Create the folder, or mount it.',
@@ -20,7 +20,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ENOSPC: 'Its disk is full. Free up space, or keep backups for fewer days.',
 };
 
-export function folderStore(folder: string): BackupStore {
+export function createFolderStore(folder: string): BackupStore {
   const fail = (error: NodeJS.ErrnoException): never => {
     if (error.syscall === undefined) throw error;
     const remedy = REMEDIES[error.code ?? ''] ?? 'Check its disk.';
@@ -29,7 +29,7 @@ export function folderStore(folder: string): BackupStore {
   return {
     async put(name, content) {
       // One temporary name per gateway, so the next backup overwrites whatever a crash left behind.
-      const partialFile = join(folder, `.${readBackupName(name)?.node}.part`);
+      const partialFile = join(folder, `.${parseBackupName(name)?.node}.part`);
       try {
         await rm(partialFile, { force: true });
         await pipeline(content, createWriteStream(partialFile, { flags: 'wx', mode: 0o600, flush: true }));
@@ -48,12 +48,12 @@ export function folderStore(folder: string): BackupStore {
       }
     },
     async list() {
-      const names = (await readdir(folder).catch(fail)).filter(readBackupName);
-      const sized = names.map(async (name) => {
-        const found = await stat(join(folder, name)).catch(() => null); // Another gateway may have removed it.
-        return found ? [{ name, sizeBytes: found.size }] : [];
+      const names = (await readdir(folder).catch(fail)).filter(parseBackupName);
+      const entries = names.map(async (name) => {
+        const stats = await stat(join(folder, name)).catch(() => null); // Another gateway may have removed it.
+        return stats ? [{ name, sizeBytes: stats.size }] : [];
       });
-      return backupsAmong((await Promise.all(sized)).flat());
+      return toStoredBackups((await Promise.all(entries)).flat());
     },
     remove: (name) => rm(join(folder, name), { force: true }).catch(fail),
   };

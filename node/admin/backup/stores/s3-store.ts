@@ -8,12 +8,12 @@ import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { allowedRanges, mayConnect, Refused } from '#node/platform/fetch/address-guard.ts';
+import { allowedRanges, BlockedAddressError, mayConnect } from '#node/platform/fetch/address-guard.ts';
 import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
 import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import { type BackupStore, backupsAmong } from './backup-store.ts';
+import { type BackupStore, toStoredBackups } from './backup-store.ts';
 
 const IDLE_TIMEOUT_MS = 5 * 60_000; // A store can take minutes to assemble the parts of an upload.
 
@@ -42,10 +42,10 @@ export interface SignedRequest {
 }
 
 export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
-  const [bare = ''] = address.split('%'); // Strip the zone identifier.
+  const [plainAddress = ''] = address.split('%'); // Strip the zone identifier.
   return (
-    mayConnect(bare, allowedRanges(allowPrivate)) &&
-    !FORBIDDEN_RANGES?.check(bare, bare.includes(':') ? 'ipv6' : 'ipv4')
+    mayConnect(plainAddress, allowedRanges(allowPrivate)) &&
+    !FORBIDDEN_RANGES?.check(plainAddress, plainAddress.includes(':') ? 'ipv6' : 'ipv4')
   );
 }
 
@@ -56,13 +56,13 @@ function sendToStore(
 ): Promise<IncomingMessage> {
   return sendHttp(
     { ...request, trust, redirects: 'none', silenceMs: IDLE_TIMEOUT_MS },
-    { proxy, tlsCaFile, may: (address) => isAllowedStoreAddress(address, allowPrivate) },
+    { proxy, tlsCaFile, isAllowed: (address) => isAllowedStoreAddress(address, allowPrivate) },
   );
 }
 
 const PART_BYTES = 16 * 1024 * 1024; // S3 allows 10,000 parts: 160 GB.
-const REQUEST_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
-const ABORT_MS = 10_000; // Short, because it can delay process exit.
+const REQUEST_TIMEOUT_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
+const ABORT_TIMEOUT_MS = 10_000; // Short, because it can delay process exit.
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
 const PAGES_MAX = 1000;
 const RETRIES = 3; // For 5xx and 429 responses, and for broken connections.
@@ -70,11 +70,18 @@ const UPLOAD_RETRIES = 8; // 25 s in all, since a failure wastes the parts that 
 const RETRY_MS = 100; // The first delay, which doubles on each retry.
 const RETRY_AFTER_MS_MAX = 2 * 60_000; // A longer Retry-After fails the backup.
 /** A bucket and prefix, limited to characters that need no escaping in a path, a query or XML. */
-const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
+const PATH_PATTERN = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
 /** Amazon's virtual-hosted style: `bucket.s3.eu-central-1.amazonaws.com`. VPC endpoints look alike, but name no bucket. */
 const BUCKET_HOST = /^([a-z0-9.-]+)\.s3[.-](?:dualstack\.)?(?:[a-z]+-[a-z0-9-]+\.)?amazonaws\.com(?:\.cn)?$/;
 /** Network errors after which the same request may succeed. */
-const TRANSIENT = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'ENETUNREACH', 'EHOSTUNREACH'];
+const TRANSIENT_ERROR_CODES = [
+  'ECONNRESET',
+  'EPIPE',
+  'ETIMEDOUT',
+  'EAI_AGAIN',
+  'ENETUNREACH',
+  'EHOSTUNREACH',
+];
 /** Error codes that Amazon asks clients to retry, whatever the status. */
 const RETRY_CODES = ['InternalError', 'SlowDown', 'ServiceUnavailable', 'RequestTimeout'];
 
@@ -96,10 +103,11 @@ export interface S3Access extends S3Connection {
   readonly secretKey: string;
 }
 
-export function s3Address(text: string): { bucketUrl: string; prefix: string } {
+export function parseS3Url(text: string): { bucketUrl: string; prefix: string } {
   const url = URL.parse(text);
-  const inHost = BUCKET_HOST.exec(url?.hostname ?? '')?.[1];
-  const [, bucket, prefix = ''] = PATH.exec(`${inHost ? `/${inHost}` : ''}${url?.pathname}`) ?? [];
+  const hostBucket = BUCKET_HOST.exec(url?.hostname ?? '')?.[1];
+  const [, bucket, prefix = ''] =
+    PATH_PATTERN.exec(`${hostBucket ? `/${hostBucket}` : ''}${url?.pathname}`) ?? [];
   if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || !bucket) {
     throw new BackupError(
       'Write the address as https://host/bucket or https://host/bucket/folder, with letters, digits, dots and hyphens.',
@@ -107,7 +115,9 @@ export function s3Address(text: string): { bucketUrl: string; prefix: string } {
   }
   // Amazon's certificate does not cover a host name with a dot in the bucket.
   const bucketUrl =
-    inHost && !inHost.includes('.') ? url.origin : `${url.origin.replace(`//${inHost}.`, '//')}/${bucket}`;
+    hostBucket && !hostBucket.includes('.')
+      ? url.origin
+      : `${url.origin.replace(`//${hostBucket}.`, '//')}/${bucket}`;
   return { bucketUrl, prefix: prefix === '' ? '' : `${prefix.slice(1)}/` };
 }
 
@@ -127,14 +137,14 @@ interface S3Response {
 
 type S3Client = (request: S3Request) => Promise<S3Response>;
 
-export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
-  const { prefix } = s3Address(access.url);
-  const send = s3Client(access, stop);
+export function createS3Store(access: S3Access, stopSignal: AbortSignal): BackupStore {
+  const { prefix } = parseS3Url(access.url);
+  const send = createS3Client(access, stopSignal);
   return {
-    put: (name, content) => upload(send, name, partsOf(content)),
+    put: (name, content) => upload(send, name, splitIntoParts(content)),
     async *get(name) {
       // There is no overall timeout; the connection is closed after five idle minutes.
-      const { message } = await send({ method: 'GET', name, signal: stop });
+      const { message } = await send({ method: 'GET', name, signal: stopSignal });
       try {
         yield* message;
       } catch (error) {
@@ -143,28 +153,28 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
     },
     async list() {
       const files: { name: string; sizeBytes: number }[] = [];
-      let next = {};
+      let continuation = {};
       for (let page = 0; page < PAGES_MAX; page++) {
-        const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...next };
+        const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...continuation };
         const { xml } = await send({ method: 'GET', query });
-        if (!xml.includes('<ListBucketResult')) throw notS3();
+        if (!xml.includes('<ListBucketResult')) throw notS3Error();
         for (const entry of xml.split('<Contents>').slice(1))
           files.push({
-            name: tagIn(entry, 'Key').slice(prefix.length),
-            sizeBytes: Number(tagIn(entry, 'Size')),
+            name: readXmlTag(entry, 'Key').slice(prefix.length),
+            sizeBytes: Number(readXmlTag(entry, 'Size')),
           });
-        if (tagIn(xml, 'IsTruncated') !== 'true') return backupsAmong(files);
-        next = { 'continuation-token': tagIn(xml, 'NextContinuationToken') };
+        if (readXmlTag(xml, 'IsTruncated') !== 'true') return toStoredBackups(files);
+        continuation = { 'continuation-token': readXmlTag(xml, 'NextContinuationToken') };
       }
-      throw notS3();
+      throw notS3Error();
     },
     remove: async (name) => void (await send({ method: 'DELETE', name })),
   };
 }
 
-function s3Client(access: S3Access, stop: AbortSignal): S3Client {
+function createS3Client(access: S3Access, stopSignal: AbortSignal): S3Client {
   const { region, accessKeyId, secretKey: secretAccessKey } = access;
-  const { bucketUrl, prefix } = s3Address(access.url);
+  const { bucketUrl, prefix } = parseS3Url(access.url);
   return async ({ method, name, query = {}, body, signal: requestSignal }) => {
     const { AwsV4Signer } = await import('aws4fetch');
     const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
@@ -174,9 +184,9 @@ function s3Client(access: S3Access, stop: AbortSignal): S3Client {
       'x-amz-content-sha256': hash('sha256', body ?? ''),
       ...(body && { 'content-md5': hash('md5', body, 'base64') }), // Required by buckets with Object Lock.
     };
-    const signal = requestSignal ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
+    const signal = requestSignal ?? AbortSignal.any([stopSignal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
     const isDownload = method === 'GET' && name !== undefined;
-    const isInUpload = query.uploadId !== undefined && method !== 'DELETE';
+    const isMultipartUpload = query.uploadId !== undefined && method !== 'DELETE';
 
     async function attempt(): Promise<S3Response | Failure> {
       const { url, headers } = await new AwsV4Signer({
@@ -187,22 +197,22 @@ function s3Client(access: S3Access, stop: AbortSignal): S3Client {
       const message = await sendToStore(access, request);
       const { statusCode: status = 0 } = message;
       const isOk = status >= 200 && status < 300;
-      const xml = isOk && isDownload ? '' : await textOf(message);
+      const xml = isOk && isDownload ? '' : await readResponseText(message);
       // The store sends status 200 before it knows whether it can complete an upload.
       if (isOk && !xml.includes('<Error>')) return { message, xml };
       const waitMs = (parseRetryAfter(message.headers['retry-after'], Date.now()) ?? 0) - Date.now();
-      const isBusy = status >= 500 || status === 429 || RETRY_CODES.includes(tagIn(xml, 'Code'));
+      const isRetryable = status >= 500 || status === 429 || RETRY_CODES.includes(readXmlTag(xml, 'Code'));
       return {
         error: rejectionError(status, xml),
-        isTransient: isBusy && waitMs <= RETRY_AFTER_MS_MAX,
+        isTransient: isRetryable && waitMs <= RETRY_AFTER_MS_MAX,
         waitMs,
       };
     }
 
     for (let retry = 0; ; retry++) {
-      const result = await attempt().catch((error) => networkFailure(error, isInUpload));
+      const result = await attempt().catch((error) => networkFailure(error, isMultipartUpload));
       if ('message' in result) return result;
-      if (!result.isTransient || retry === (isInUpload ? UPLOAD_RETRIES : RETRIES)) throw result.error;
+      if (!result.isTransient || retry === (isMultipartUpload ? UPLOAD_RETRIES : RETRIES)) throw result.error;
       await sleep(Math.max(result.waitMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
         Promise.reject(result.error),
       );
@@ -220,7 +230,8 @@ interface Failure {
 /** `wasReachable`: a store that refuses connections in the middle of an upload is probably restarting. */
 function networkFailure(error: NodeJS.ErrnoException, wasReachable: boolean): Failure {
   if (error instanceof BackupError) return { error, isTransient: false, waitMs: 0 };
-  const isTransient = TRANSIENT.includes(error.code ?? '') || (wasReachable && error.code === 'ECONNREFUSED');
+  const isTransient =
+    TRANSIENT_ERROR_CODES.includes(error.code ?? '') || (wasReachable && error.code === 'ECONNREFUSED');
   return { error: unreachableError(error), isTransient, waitMs: 0 };
 }
 
@@ -232,36 +243,42 @@ async function upload(
   let { value: body = Buffer.alloc(0) } = await parts.next();
   if (body.length < PART_BYTES) return void (await send({ method: 'PUT', name, body }));
   const { xml: created } = await send({ method: 'POST', name, query: { uploads: '' } });
-  const uploadId = tagIn(created, 'UploadId');
-  if (uploadId === '') throw notS3();
+  const uploadId = readXmlTag(created, 'UploadId');
+  if (uploadId === '') throw notS3Error();
   try {
-    const listed: string[] = [];
+    const partElements: string[] = [];
     while (body.length > 0) {
-      const partNumber = String(listed.length + 1);
+      const partNumber = String(partElements.length + 1);
       const { message } = await send({ method: 'PUT', name, query: { partNumber, uploadId }, body });
-      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${message.headers.etag}</ETag></Part>`);
+      partElements.push(
+        `<Part><PartNumber>${partNumber}</PartNumber><ETag>${message.headers.etag}</ETag></Part>`,
+      );
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
-    const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
-    const { xml } = await send({ method: 'POST', name, query: { uploadId }, body: all });
-    if (!xml.includes('<CompleteMultipartUploadResult')) throw notS3();
+    const completionBody = Buffer.from(
+      `<CompleteMultipartUpload>${partElements.join('')}</CompleteMultipartUpload>`,
+    );
+    const { xml } = await send({ method: 'POST', name, query: { uploadId }, body: completionBody });
+    if (!xml.includes('<CompleteMultipartUploadResult')) throw notS3Error();
   } catch (error) {
-    const signal = AbortSignal.timeout(ABORT_MS);
+    const signal = AbortSignal.timeout(ABORT_TIMEOUT_MS);
     await send({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // Report the original error.
     throw error;
   }
 }
 
 /** Yields full parts, then a final one only if `content` ends without error. Each buffer is valid until the next is requested. */
-async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
+async function* splitIntoParts(
+  content: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Buffer<ArrayBuffer>, undefined> {
   const part = Buffer.alloc(PART_BYTES);
   let filled = 0;
   for await (const chunk of content) {
-    for (let at = 0; at < chunk.length; ) {
-      const taken = chunk.subarray(at, at + PART_BYTES - filled);
-      part.set(taken, filled);
-      filled += taken.length;
-      at += taken.length;
+    for (let offset = 0; offset < chunk.length; ) {
+      const slice = chunk.subarray(offset, offset + PART_BYTES - filled);
+      part.set(slice, filled);
+      filled += slice.length;
+      offset += slice.length;
       if (filled < PART_BYTES) continue;
       yield part;
       filled = 0;
@@ -270,24 +287,25 @@ async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
   yield part.subarray(0, filled);
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function readResponseText(response: IncomingMessage): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > RESPONSE_BYTES_MAX) throw notS3();
+    if (bytes > RESPONSE_BYTES_MAX) throw notS3Error();
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
 }
 
-const tagIn = (xml: string, tag: string): string =>
+const readXmlTag = (xml: string, tag: string): string =>
   (new RegExp(`<${tag}>([^<]*)<`).exec(xml)?.[1] ?? '').replaceAll('&amp;', '&');
 
-const notS3 = (): BackupError => new BackupError('The response is not from an S3 store. Check the address.');
+const notS3Error = (): BackupError =>
+  new BackupError('The response is not from an S3 store. Check the address.');
 
 function rejectionError(status: number, xml: string): BackupError {
-  const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
+  const code = /^\w{1,60}$/.exec(readXmlTag(xml, 'Code'))?.[0] ?? '';
   const remedy = Object.hasOwn(REMEDIES, code)
     ? REMEDIES[code]
     : status >= 500 || RETRY_CODES.includes(code)
@@ -297,7 +315,7 @@ function rejectionError(status: number, xml: string): BackupError {
 }
 
 function unreachableError(error: unknown): BackupError {
-  if (error instanceof Refused) {
+  if (error instanceof BlockedAddressError) {
     return new BackupError(
       `The S3 store was not contacted (${error.message}). A store in your own network must be listed in fetch.allowPrivate. Link-local and metadata addresses are never allowed.`,
     );

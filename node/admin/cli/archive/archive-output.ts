@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { CSV_START, csvLine } from '#domain/kernel/text/csv.ts';
+import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { messageDigest } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
 import type { ArchivedMessageResult } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
@@ -31,16 +31,19 @@ export function checkOutputFolder(folder: string, inputs: readonly string[]): vo
   if (exists && readdirSync(folder).length > 0) throw new CommandFailed(`${folder} is not empty.`);
   const parent = dirname(resolve(folder));
   accessSync(exists ? folder : parent, constants.W_OK);
-  const real = exists ? realpathSync(folder) : join(realpathSync(parent), basename(resolve(folder)));
-  const around = inputs.find((input) => join(real, sep).startsWith(join(realpathSync(input), sep)));
-  if (around !== undefined) throw new CommandFailed(`${folder} is inside the input ${around}.`);
+  const realPath = exists ? realpathSync(folder) : join(realpathSync(parent), basename(resolve(folder)));
+  const enclosingInput = inputs.find((input) =>
+    join(realPath, sep).startsWith(join(realpathSync(input), sep)),
+  );
+  if (enclosingInput !== undefined)
+    throw new CommandFailed(`${folder} is inside the input ${enclosingInput}.`);
 }
 
-export function archiveOutput(folder: string) {
+export function createArchiveOutput(folder: string) {
   const report = join(folder, 'report.csv');
   const counts: Partial<Record<EntryResult['outcome'], number>> = {};
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(report, CSV_START + csvLine(COLUMNS.split(' ')), { mode: 0o600, flag: 'wx' });
+  writeFileSync(report, CSV_BOM + csvLine(COLUMNS.split(' ')), { mode: 0o600, flag: 'wx' });
 
   function writeCopy(name: string, content: Buffer): void {
     const path = join(folder, name);

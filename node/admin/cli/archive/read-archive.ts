@@ -1,8 +1,8 @@
-/** Reads the messages in eml files, mbox files and folders of them, one at a time. Whatever cannot be read is an entry too. */
+/** Reads the messages in eml files, mbox files and folders of them, one at a time. Unreadable files also yield an entry. */
 
 import { closeSync, openSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { isMbox, type MboxQuoting, mboxMessages } from '#domain/formats/mime/mbox.ts';
+import { isMbox, type MboxQuoting, readMboxMessages } from '#domain/formats/mime/mbox.ts';
 import { MESSAGE_BYTES_MAX } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
 import { failureMessage } from '../core/errors.ts';
 
@@ -18,7 +18,7 @@ export type ArchiveEntry = {
 } & (
   | {
       readonly message: Buffer;
-      /** The relative path for its copy. No two entries have the same. */
+      /** The relative path for its copy. It is unique among the entries. */
       readonly name: string;
     }
   | {
@@ -32,10 +32,10 @@ export function* readArchive(paths: readonly string[], quoting: MboxQuoting): Ge
   const names = paths.map((path) => basename(resolve(path)));
   const isAmbiguous = new Set(names).size < names.length;
   for (const [i, path] of paths.entries())
-    yield* entriesAt(path, join(isAmbiguous ? String(i + 1) : '', names[i] ?? ''), quoting, []);
+    yield* readEntries(path, join(isAmbiguous ? String(i + 1) : '', names[i] ?? ''), quoting, []);
 }
 
-function* entriesAt(
+function* readEntries(
   source: string,
   name: string,
   quoting: MboxQuoting,
@@ -44,18 +44,22 @@ function* entriesAt(
   try {
     const stats = statSync(source);
     if (stats.isDirectory()) {
-      const real = realpathSync(source);
-      if (parents.includes(real)) return yield { source, problem: 'a link to a folder that contains it' };
+      const realPath = realpathSync(source);
+      if (parents.includes(realPath)) return yield { source, problem: 'a link to a folder that contains it' };
       for (const child of readdirSync(source).sort())
-        yield* entriesAt(join(source, child), join(name, child), quoting, [...parents, real]);
+        yield* readEntries(join(source, child), join(name, child), quoting, [...parents, realPath]);
     } else if (!stats.isFile()) {
       yield { source, problem: 'not a regular file' };
-    } else if (beginsLikeMbox(source)) {
-      let number = 0;
-      for (const message of mboxMessages(chunksOf(source), quoting, MESSAGE_BYTES_MAX)) {
-        number += 1;
-        const file = `${String(number).padStart(6, '0')}.eml`;
-        yield { source, number, ...(message ? { message, name: join(name, file) } : { problem: TOO_LARGE }) };
+    } else if (isMboxFile(source)) {
+      let messageNumber = 0;
+      for (const message of readMboxMessages(readChunks(source), quoting, MESSAGE_BYTES_MAX)) {
+        messageNumber += 1;
+        const file = `${String(messageNumber).padStart(6, '0')}.eml`;
+        yield {
+          source,
+          number: messageNumber,
+          ...(message ? { message, name: join(name, file) } : { problem: TOO_LARGE }),
+        };
       }
     } else if (stats.size === 0 && !/\.eml$/i.test(source)) {
       yield { source, problem: 'empty', isSkipped: true };
@@ -72,19 +76,19 @@ function* entriesAt(
   }
 }
 
-function beginsLikeMbox(path: string): boolean {
-  const [start] = chunksOf(path);
+function isMboxFile(path: string): boolean {
+  const [start] = readChunks(path);
   return start !== undefined && isMbox(start);
 }
 
 function isThunderbirdMetadata(path: string): boolean {
   if (THUNDERBIRD_FILES.includes(basename(path))) return true;
   if (!path.endsWith('.msf')) return false;
-  const [start] = chunksOf(path);
+  const [start] = readChunks(path);
   return start?.toString('latin1', 0, MORK_START.length) === MORK_START;
 }
 
-function* chunksOf(path: string): Generator<Buffer> {
+function* readChunks(path: string): Generator<Buffer> {
   const file = openSync(path, 'r');
   try {
     for (;;) {

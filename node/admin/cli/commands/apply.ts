@@ -27,9 +27,9 @@ export const commands: Commands = {
       if (!file || (input.file !== undefined && input.path !== undefined))
         throw new UsageError('exactly one file is required');
       const { planFile } = await loadPlanner();
-      const { problems, warnings: doubts, steps } = await planFile(api, file, input.prune);
+      const { problems, warnings, steps } = await planFile(api, file, input.prune);
       if (problems.length > 0) {
-        print({ problems, doubts, changes: [], applied: 0 }, problems, 'Nothing was changed.');
+        print({ problems, doubts: warnings, changes: [], applied: 0 }, problems, 'Nothing was changed.');
         return false;
       }
       const { applied, notes, failures } = await runSteps(
@@ -40,9 +40,9 @@ export const commands: Commands = {
       const total = plural(steps.length, 'change');
       const success = input.dryRun ? `${total}; nothing was changed (--dry-run).` : `${total} made.`;
       print(
-        { problems: failures, doubts, changes, applied, told: notes }, // legacy name
+        { problems: failures, doubts: warnings, changes, applied, told: notes },
         steps.map(({ sign, path, lines }) => [`${sign} ${path.join(' ')}`, indent('    ', lines)]),
-        indent('! ', doubts),
+        indent('! ', warnings),
         notes,
         failures.length === 0
           ? steps.length === 0
@@ -73,7 +73,8 @@ export const commands: Commands = {
  * approval does not stop the others, so that one run requests all approvals; only removals wait for it.
  */
 async function runSteps(steps: Plan['steps'], reason: string) {
-  const [notes, failures]: [string[], string[]] = [[], []];
+  const notes: string[] = [];
+  const failures: string[] = [];
   let applied = 0;
   for (const step of steps) {
     if (step.sign === '-' && failures.length > 0) break;
@@ -83,7 +84,7 @@ async function runSteps(steps: Plan['steps'], reason: string) {
       applied += 1;
     } catch (error) {
       if (!(error instanceof CommandFailed)) throw error;
-      failures.push(`${step.place}: ${step.path.join('.')}: ${error.message}`);
+      failures.push(`${step.location}: ${step.path.join('.')}: ${error.message}`);
       if (error.refusal !== 'needs-consent') break;
     }
   }

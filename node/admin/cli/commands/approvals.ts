@@ -13,7 +13,7 @@ const OPERATOR_OPTIONS = {
   operatorPasswordFile: GLOBAL_OPTIONS.operatorPasswordFile,
 };
 
-const archiveSubject = ({
+const formatArchiveSubject = ({
   custodians,
   domainKeys,
   mails,
@@ -58,7 +58,7 @@ export const commands: Commands = {
           action: (r) => r.act,
           subject: ({ act, about: { change: _, ...about } }) =>
             act === 'decrypt-archive'
-              ? archiveSubject(about)
+              ? formatArchiveSubject(about)
               : (about.procedure ?? Object.values(about).join(' ')),
           'requested by': (r) => r.askedBy,
           reason: (r) => r.reason,
@@ -130,9 +130,9 @@ export const commands: Commands = {
     options: { reason },
     async run({ api, print }, { actions, reason }) {
       const acts = (actions === 'none' ? [] : actions.split(',')) as Input<'approvals.setPolicy'>['acts'];
-      const endsProtection = acts.length === 0 && (await api.approvals.policy.query()).protectsContent;
+      const disablesProtection = acts.length === 0 && (await api.approvals.policy.query()).protectsContent;
       await api.approvals.setPolicy.mutate({ acts, reason });
-      print({ acts }, 'done', endsProtection && 'Content protection is now off.');
+      print({ acts }, 'done', disablesProtection && 'Content protection is now off.');
     },
   }),
 };

@@ -3,7 +3,7 @@
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import type { Moment } from '#node/admin/audit/moment.ts';
 import { type Changes, changesBetween, type PastState, stateAt } from '#node/admin/audit/past-state.ts';
-import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
+import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { STATE_SECTIONS, type StateSection } from '#projections/gateway-state.ts';
 import { type CommandContext, UsageError } from '../core/command.ts';
 import { diffLines } from '../core/diff-lines.ts';
@@ -86,7 +86,7 @@ export async function showState(context: CommandContext, at: Moment): Promise<vo
     rules
       ? [
           `rules: from position ${rules.position}, ${formatTime(rules.atMs)} by ${rules.by}: ${rules.reason}`,
-          rulesOf(state).trimEnd(),
+          formatRules(state).trimEnd(),
         ]
       : 'rules: none',
   );
@@ -95,11 +95,12 @@ export async function showState(context: CommandContext, at: Moment): Promise<vo
 export async function showChanges(context: CommandContext, from: Moment, to: Moment): Promise<void> {
   if ((to?.atMs ?? Infinity) < (from?.atMs ?? 0)) throw new UsageError('--to is before --from');
   const changes = await withLedger(context, (ledger) => changesBetween(new LogFold(ledger), from, to));
-  const ruleBook = diffLines(rulesOf(changes.from), rulesOf(changes.to));
-  context.print({ ...changes, ruleBook }, formatChanges(changes, ruleBook));
+  const ruleChanges = diffLines(formatRules(changes.from), formatRules(changes.to));
+  context.print({ ...changes, ruleBook: ruleChanges }, formatChanges(changes, ruleChanges));
 }
 
-const rulesOf = ({ ruleBook }: Changes['from']): string => (ruleBook ? ruleSourceOf(ruleBook.book) : '');
+const formatRules = ({ ruleBook: ruleSet }: Changes['from']): string =>
+  ruleSet ? formatRuleSource(ruleSet.book) : '';
 
 const formatPoint = ({ position, atMs }: PastState): string =>
   `position ${position}${atMs === null ? '' : `, ${formatTime(atMs)}`}`;

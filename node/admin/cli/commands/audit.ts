@@ -15,11 +15,11 @@ import {
   type CommandContext,
   type Commands,
   command,
-  need,
   option,
   optionalReason,
   reasonRequired,
   required,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
@@ -29,7 +29,7 @@ import { ALL_HINT, all, followCursor, printRows } from '../core/paging.ts';
 import { digits, oneOf, orNull, timeOrAge } from '../core/values.ts';
 import { organisation } from './policy-explain.ts';
 
-const SCREEN_ROWS = 100;
+const PAGE_SIZE = 100;
 const ID_LENGTH = 18; // Enough for `certs show`.
 
 export const commands: Commands = {
@@ -50,13 +50,13 @@ export const commands: Commands = {
     },
     async run(context, { from: fromMs = null, to: toMs = null, all, ...filters }) {
       // Each request scans only a part of a long log.
-      const { rows, isTruncated } = await followCursor(all ? Infinity : SCREEN_ROWS, (before, remaining) =>
+      const { rows, isTruncated } = await followCursor(all ? Infinity : PAGE_SIZE, (before, remaining) =>
         context.api.audit.events.query({
           ...filters,
           fromMs,
           toMs,
           before,
-          limit: Math.min(remaining, SCREEN_ROWS),
+          limit: Math.min(remaining, PAGE_SIZE),
         }),
       );
       const { actor, reason, ...columns } = EVENT_COLUMNS;
@@ -140,7 +140,7 @@ export const commands: Commands = {
           writeFileSync(join(stampsTo, `${position}.tst`), token);
         },
       });
-      print(report, formatVerdict(report), formatSigners(report));
+      print(report, formatVerification(report), formatSigners(report));
       return report.ok;
     },
   }),
@@ -164,11 +164,11 @@ export const commands: Commands = {
         : findInExport(input.export, event));
       if (report && !report.ok)
         return fail(`the export is damaged or changed: sealgate audit verify ${input.export}`);
-      const isSame =
+      const isSameEvent =
         found &&
         Buffer.compare(found.hash, event.hash) === 0 &&
         Buffer.compare(found.signature, event.signature) === 0;
-      if (!isSame || clusterId !== erasure.clusterId) return fail('its event is not in this log');
+      if (!isSameEvent || clusterId !== erasure.clusterId) return fail('its event is not in this log');
       context.print(
         { ok: true, address, position: String(event.position), atMs: event.atMs },
         `proven: the statement about ${address} of ${formatTime(event.atMs)} is event ${event.position} of the log`,
@@ -204,7 +204,10 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }, { every, reason }) {
       if (every !== undefined)
-        await api.checkpointStamps.choose.mutate({ everyMinutes: every, reason: need(reason, 'reason') });
+        await api.checkpointStamps.choose.mutate({
+          everyMinutes: every,
+          reason: requireOption(reason, 'reason'),
+        });
       const state = await api.checkpointStamps.state.query();
       const { everyMinutes, last, failure } = state;
       print(
@@ -221,13 +224,13 @@ export const commands: Commands = {
 
 /** `certificate/3fa94c… bob@partner.example`. The JSON has the full stream name. */
 function formatSubject({ stream, name, redactedBy }: Output<'audit.events'>['rows'][number]): string {
-  const mark = redactedBy ? ' (redacted)' : '';
-  if (name === '') return stream + mark;
+  const suffix = redactedBy ? ' (redacted)' : '';
+  if (name === '') return stream + suffix;
   const [kind = '', id = ''] = stream.split('/');
-  return `${kind}/${id.slice(0, ID_LENGTH)} ${name}${mark}`;
+  return `${kind}/${id.slice(0, ID_LENGTH)} ${name}${suffix}`;
 }
 
-/** Prefers the admin API, which authenticates operators. A damaged log can keep it from starting, just when an export matters most. */
+/** Prefers the admin API, which authenticates operators. Falls back to the ledger, since a damaged log can keep the API from starting. */
 async function recordExport(context: CommandContext, reason: string): Promise<void> {
   const { api, layout, hasOperator } = context;
   if (hasOperator || (await isListening({ path: layout.webSocket }))) {
@@ -249,8 +252,8 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
 const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
 
 async function readRoots(file: string) {
-  const { certificatesInFile } = await import('#node/formats/crypto/key-file.ts');
-  const roots = certificatesInFile(readFileSync(file));
+  const { readCertificateFile } = await import('#node/formats/crypto/key-file.ts');
+  const roots = readCertificateFile(readFileSync(file));
   if (roots.length === 0) throw new UsageError(`--stamp-roots: ${file} contains no certificate`);
   return roots;
 }
@@ -274,7 +277,7 @@ async function findInExport(path: string, { position }: SignedEvent) {
   return { found, clusterId: report.clusterId, report };
 }
 
-function formatVerdict({
+function formatVerification({
   firstWrong: firstError,
   events,
   checkpoints,
@@ -283,10 +286,10 @@ function formatVerdict({
   stamps,
   redacted,
 }: AuditReport): Lines {
-  const valid = `${events} events and ${checkpoints} checkpoints are valid`;
+  const validSummary = `${events} events and ${checkpoints} checkpoints are valid`;
   if (!firstError)
     return [
-      `complete and unchanged${redacted.events > 0 ? ' except for recorded erasures' : ''}: ${valid}, and none is missing up to the export of ${formatTime(exportedAtMs)}`,
+      `complete and unchanged${redacted.events > 0 ? ' except for recorded erasures' : ''}: ${validSummary}, and none is missing up to the export of ${formatTime(exportedAtMs)}`,
       redacted.events > 0 &&
         `${plural(redacted.events, 'event')} redacted, most recently ${formatTime(redacted.lastAtMs)}; the content of a redacted event is proved only as of its erasure`,
       `log ${clusterId}`,
@@ -295,7 +298,7 @@ function formatVerdict({
   const { position, line, problem } = firstError;
   return [
     `DAMAGED OR CHANGED: ${position === '0' ? 'the header' : `position ${position}`} (line ${line}): ${problem}`,
-    `before it, ${valid}`,
+    `before it, ${validSummary}`,
   ];
 }
 

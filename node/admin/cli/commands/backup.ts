@@ -3,17 +3,17 @@
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import {
   type Commands,
   command,
-  need,
   option,
   optionalReason,
   reason,
+  requireOption,
   type Values,
 } from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
@@ -54,7 +54,7 @@ function mergeTarget(
 ): Plan['target'] {
   const s3 = current?.kind === 's3' ? current : undefined;
   const to = input.to ?? (current?.kind === 'folder' ? current.path : s3?.url);
-  const location = need(to, 'to');
+  const location = requireOption(to, 'to');
   if (!isStoreUrl(location)) return { kind: 'folder', path: resolve(location) };
   const isSameServer = s3 !== undefined && URL.parse(location)?.origin === new URL(s3.url).origin;
   const currentTrust = isSameServer ? s3.trust : undefined;
@@ -62,7 +62,7 @@ function mergeTarget(
     kind: 's3',
     url: location,
     region: input.region ?? s3?.region ?? DEFAULT_REGION,
-    accessKeyId: input.accessKeyId ?? need(s3?.accessKeyId, 'access-key-id'),
+    accessKeyId: input.accessKeyId ?? requireOption(s3?.accessKeyId, 'access-key-id'),
     trust: input.trust === undefined ? currentTrust : input.trust && readCaFile(input.trust),
     secretKey: input.secretFile,
   };
@@ -114,7 +114,7 @@ export const commands: Commands = {
     details: 'Needs no gateway, so run it on your own computer.',
     options: { out },
     async run({ print }, { out }) {
-      const { privateKey, publicKey } = await newAgeKey();
+      const { privateKey, publicKey } = await generateAgeKey();
       try {
         writeFileSync(out, `# public key: ${publicKey}\n${privateKey}\n`, {
           flag: 'wx',
@@ -150,7 +150,8 @@ export const commands: Commands = {
       const { plan, signer } = await api.backups.state.query();
       const current = plan ?? DEFAULT_PLAN;
       await api.backups.set.mutate({
-        keys: plan && input.keys === undefined ? [...plan.keys] : need(input.keys, 'keys').split(','),
+        keys:
+          plan && input.keys === undefined ? [...plan.keys] : requireOption(input.keys, 'keys').split(','),
         target: mergeTarget(plan?.target, input),
         everyHours: (input.everyHours ?? current.everyHours) as Plan['everyHours'],
         atHourUtc: input.atHourUtc ?? current.atHourUtc,
@@ -172,7 +173,7 @@ export const commands: Commands = {
       const { name } = await api.backups.start.mutate(input);
       for (; ; await sleep(POLL_MS)) {
         const { runs, running } = await api.backups.state.query();
-        const run = runs.find((one) => one.name === name);
+        const run = runs.find((candidate) => candidate.name === name);
         if (!run || running?.name === name) continue;
         if (!run.end)
           throw new CommandFailed(`The result of ${name} is not recorded yet. See: sealgate status`);

@@ -8,19 +8,14 @@ import { logoFile } from './pdf.ts';
 
 type Template = Input<'pdf.setTemplate'>['template'];
 
-function brandingOf({
-  page: _,
-  texts,
-  logo,
-  ...others
-}: Output<'pdf.templates'>[number]['template']): object {
+function toBranding({ page: _, texts, logo, ...rest }: Output<'pdf.templates'>[number]['template']): object {
   const footers = Object.entries(texts).flatMap(([language, { footer }]) =>
     footer ? [[language, footer]] : [],
   );
-  return { ...others, logo: logo?.type ?? null, footer: Object.fromEntries(footers) };
+  return { ...rest, logo: logo?.type ?? null, footer: Object.fromEntries(footers) };
 }
 
-const given = <T extends object>(values: T): T =>
+const omitUndefined = <T extends object>(values: T): T =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
 const emptyAsNull = (text: string | undefined): string | null | undefined => (text === '' ? null : text);
 
@@ -30,7 +25,7 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const rows = await api.pdf.templates.query();
-      const byDomain = Object.fromEntries(rows.map(({ domain, template }) => [domain, brandingOf(template)]));
+      const byDomain = Object.fromEntries(rows.map(({ domain, template }) => [domain, toBranding(template)]));
       print(
         byDomain,
         rows.length === 0 ? '# no branding: domain names are shown' : stringify(byDomain).trimEnd(),
@@ -69,15 +64,15 @@ export const commands: Commands = {
         (await api.pdf.templates.query()).find((row) => row.domain === domain)?.template ?? {};
       const template: Template = {
         ...saved,
-        ...given({
+        ...omitUndefined({
           company: input.name,
           accent: emptyAsNull(input.colour?.toLowerCase()),
           logo: input.removeLogo ? null : input.logo,
           webmailUrl: emptyAsNull(input.webmailUrl),
           portalUrl: emptyAsNull(input.portalUrl),
         }),
-        contact: { ...saved.contact, ...given({ phone, email, address, legalUrl, privacyUrl }) },
-        texts: { ...saved.texts, [language]: { ...saved.texts?.[language], ...given({ footer }) } },
+        contact: { ...saved.contact, ...omitUndefined({ phone, email, address, legalUrl, privacyUrl }) },
+        texts: { ...saved.texts, [language]: { ...saved.texts?.[language], ...omitUndefined({ footer }) } },
       };
       await api.pdf.setTemplate.mutate({ domain, template, reason });
       print({ domain }, 'saved');

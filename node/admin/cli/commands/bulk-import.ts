@@ -13,9 +13,9 @@ import {
   command,
   dryRun,
   flag,
-  need,
   option,
   reasonRequired,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { type Lines, singleLines } from '../core/output.ts';
@@ -24,16 +24,16 @@ import { base64File, outputFile, passwordFile } from '../core/values.ts';
 import { formatEntry, isRejected } from './certs-import.ts';
 
 type Job = Output<'imports.state'>;
-type Request = Omit<Input<'imports.start'>, 'id' | 'fileName' | 'look'>;
+type ImportOptions = Omit<Input<'imports.start'>, 'id' | 'fileName' | 'look'>;
 
 const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
 const POLL_MS = 500;
 const LISTED_REJECTIONS_MAX = 20;
 const FOLDER_BYTES_MAX = 256 * 1024 * 1024; // The gateway's limit for the contents of a ZIP file.
-/** Entries that the name of their file does not identify. */
-const NAMED: readonly string[] = ['authority', 'domain-key', 'pdf-password'];
+/** Entry types that the file name alone does not identify. */
+const NAMED_ENTRY_TYPES: readonly string[] = ['authority', 'domain-key', 'pdf-password'];
 
-const QUESTIONS = {
+const CONFIRMATION_PROMPTS = {
   keys: 'External certificates and keys are trusted as soon as they are imported. Import these?',
   'domain-keys': 'Each domain key is used for every address in its domain. Import these?',
   'trusted-cas': 'A trusted CA can issue certificates for any address. Import and trust these?',
@@ -91,31 +91,31 @@ export const importPdfPasswordsCommand = command({
 async function runImport(
   { api, print }: CommandContext,
   { file, dryRun, yes, out }: { file: string; dryRun: boolean; yes: boolean; out: string | undefined },
-  options: Request,
+  options: ImportOptions,
 ): Promise<boolean> {
   const { content = 'keys' } = options;
-  if (content !== 'keys' && !dryRun) need(options.reason, 'reason');
+  if (content !== 'keys' && !dryRun) requireOption(options.reason, 'reason');
   // Read once, so that what is imported is exactly what was shown.
-  const bytes = statSync(file).isDirectory() ? await zipOfFolder(file) : readFileSync(file);
+  const bytes = statSync(file).isDirectory() ? await zipFolder(file) : readFileSync(file);
   if (bytes.length === 0) throw new CommandFailed(`${file} is empty.`);
   const request = { ...options, fileName: basename(resolve(file)) };
   if (process.stdin.isTTY && !dryRun && !yes) {
     const { id, job } = await runJob(api, bytes, { ...request, look: true });
-    process.stderr.write(`\r${singleLines(formatPreview(await withAllEntries(api, id, job))).join('\n')}\n`);
-    if (!(await confirm(QUESTIONS[content]))) return false;
+    process.stderr.write(`\r${singleLines(formatPreview(await fetchAllEntries(api, id, job))).join('\n')}\n`);
+    if (!(await confirm(CONFIRMATION_PROMPTS[content]))) return false;
   }
   const { id, job } = await runJob(api, bytes, { ...request, look: dryRun });
   if (out !== undefined)
     writeFileSync(out, Buffer.from((await api.imports.report.query({ id })).base64, 'base64'));
   if (dryRun) {
-    const preview = await withAllEntries(api, id, job);
+    const preview = await fetchAllEntries(api, id, job);
     print(preview, formatPreview(preview), 'Nothing was imported.');
-  } else print(job, formatResult(job.counts.refused > 0 ? await withAllEntries(api, id, job) : job));
+  } else print(job, formatResult(job.counts.refused > 0 ? await fetchAllEntries(api, id, job) : job));
   return job.counts.refused === 0;
 }
 
 /** The same files give the same bytes, so that an interrupted import resumes. */
-async function zipOfFolder(folder: string): Promise<Buffer> {
+async function zipFolder(folder: string): Promise<Buffer> {
   const { ZipFile } = await import('yazl');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .sort()
@@ -152,7 +152,7 @@ async function fetchJob(api: Api, id: string, from: number): Promise<Job> {
   throw new CommandFailed('The gateway was restarted. Repeat the command to resume the import.');
 }
 
-async function withAllEntries(api: Api, id: string, job: Job): Promise<Job> {
+async function fetchAllEntries(api: Api, id: string, job: Job): Promise<Job> {
   const entries: Job['entries'][number][] = [];
   for (;;) {
     const page = await fetchJob(api, id, entries.length);
@@ -172,7 +172,8 @@ function formatResult({ files, filesBefore, counts, entries }: Job): Lines {
     filesBefore > 0 && `${filesBefore} files were processed earlier`,
     `${files} ${files === 1 ? 'file' : 'files'}: ${counts.imported} imported, ${counts['already-known']} already known, ${counts.refused} refused`,
     rejections.map(
-      ({ file, what, name, note }) => `refused  ${file}  ${NAMED.includes(what) ? `${name}  ` : ''}${note}`,
+      ({ file, what, name, note }) =>
+        `refused  ${file}  ${NAMED_ENTRY_TYPES.includes(what) ? `${name}  ` : ''}${note}`,
     ),
     counts.refused > rejections.length && `${counts.refused - rejections.length} more: use --out FILE`,
   ];

@@ -9,13 +9,13 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalReason,
   optionName,
   reason,
   reasonRequired,
   required,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
@@ -36,28 +36,28 @@ import {
   out,
   passwordFile,
   serverCaFile,
-  unchecked,
+  serverValidated,
   valueType,
   yesNo,
 } from '../core/values.ts';
 
-const CONFIRMED_MAX = 100; // Per call.
+const CONFIRMATION_BATCH_SIZE = 100; // Per call.
 
 const domain = arg("DOMAIN|'*'");
 const group = option('NAME', 'The connection for the members of this group');
-const keyFile = {
+const keyFileParameters = {
   args: { file: arg(base64File) },
   options: { passwordFile: required(passwordFile, 'File that contains the password of FILE'), reason },
 };
 
-const trustCommand = (trust: 'trusted' | 'distrusted', summary: string, done: string) =>
+const trustCommand = (trust: 'trusted' | 'distrusted', summary: string, successMessage: string) =>
   command({
     summary,
     args: { id: arg('ID') },
     options: { reason },
     async run({ api, print }, { id, reason }) {
       await api.authorities.decide.mutate({ id, trust, reason });
-      print({ id, trust }, done);
+      print({ id, trust }, successMessage);
     },
   });
 
@@ -65,11 +65,11 @@ export function describeForecast(
   { orders, overLimit }: Output<'issuers.forecast'>,
   verb: 'will' | 'would',
 ): string {
-  const limited = overLimit > 0 ? `; the monthly limit holds back ${overLimit} of them` : '';
-  return `this ${verb} place ${plural(orders, 'order')} with an external CA${limited}`;
+  const limitNote = overLimit > 0 ? `; the monthly limit holds back ${overLimit} of them` : '';
+  return `this ${verb} place ${plural(orders, 'order')} with an external CA${limitNote}`;
 }
 
-const LATER_ORDERS = 'further orders follow for new users and renewals';
+const LATER_ORDERS_NOTE = 'further orders follow for new users and renewals';
 
 function describeState({ revoked, issues, key }: Output<'authorities.list'>[number]): string {
   if (revoked) return 'revoked';
@@ -95,7 +95,7 @@ export const commands: Commands = {
     summary: 'Create an issuing CA under the root, and use it from now on',
     options: {
       purpose: option(
-        unchecked(['people', 'servers']),
+        serverValidated(['people', 'servers']),
         'Whether it issues for users or for servers',
         'people',
       ),
@@ -123,7 +123,7 @@ export const commands: Commands = {
 
   'ca remove-key': command({
     summary: "Destroy the root's private key on all gateways, if FILE contains it",
-    ...keyFile,
+    ...keyFileParameters,
     async run({ api, print }, { file, passwordFile: password, reason }) {
       await api.authorities.removeKey.mutate({ ...file, password, reason });
       print({}, "The root's private key is only in this file now. Keep it in a safe, with a copy elsewhere.");
@@ -132,7 +132,7 @@ export const commands: Commands = {
 
   'ca load-key': command({
     summary: "Load the root's private key into memory for an hour, and renew its CRL",
-    ...keyFile,
+    ...keyFileParameters,
     async run({ api, print }, { file, passwordFile: password, reason }) {
       const result = await api.authorities.lendKey.mutate({ ...file, password, reason });
       print(result, `can be used until ${formatTime(result.untilMs)}`);
@@ -296,7 +296,7 @@ export const commands: Commands = {
           forecast,
           'nothing was tested, saved or ordered',
           describeForecast(forecast, 'would'),
-          LATER_ORDERS,
+          LATER_ORDERS_NOTE,
         );
         return true;
       }
@@ -315,11 +315,17 @@ export const commands: Commands = {
               name: (r) => r.name,
             }),
           describeForecast(forecast, 'would'),
-          LATER_ORDERS,
+          LATER_ORDERS_NOTE,
         );
         return problem === null;
       }
-      await api.issuers.set.mutate({ ...input, ...policy, password, trust, reason: need(reason, 'reason') });
+      await api.issuers.set.mutate({
+        ...input,
+        ...policy,
+        password,
+        trust,
+        reason: requireOption(reason, 'reason'),
+      });
       print(
         { domain, ...forecast },
         'done; test it with: sealgate keys request ADDRESS --send',
@@ -358,8 +364,11 @@ export const commands: Commands = {
       if (rows.length === 0 || (id !== 'all' && rows.length > 1))
         throw new UsageError('give the ID of one of the certificates that `sealgate ca revocations` lists');
       const ids = rows.map((row) => row.id);
-      for (let from = 0; from < ids.length; from += CONFIRMED_MAX)
-        await api.issuers.confirmRevocations.mutate({ ids: ids.slice(from, from + CONFIRMED_MAX), reason });
+      for (let offset = 0; offset < ids.length; offset += CONFIRMATION_BATCH_SIZE)
+        await api.issuers.confirmRevocations.mutate({
+          ids: ids.slice(offset, offset + CONFIRMATION_BATCH_SIZE),
+          reason,
+        });
       print({ ids }, `recorded for ${plural(ids.length, 'certificate')}`);
     },
   }),

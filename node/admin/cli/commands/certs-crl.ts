@@ -3,13 +3,13 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import {
   caCertificateUrl,
   latestCrl,
-  type OwnAuthority,
-  readAuthority,
+  type OwnCa,
+  readCa,
   readIssuingCas,
 } from '#node/pki/ca/own-authority.ts';
 import type { CommandContext } from '../core/command.ts';
@@ -19,16 +19,16 @@ import { formatTime, table } from '../core/output.ts';
 export async function exportCrls(context: CommandContext, out: string): Promise<void> {
   const isDirectory = statSync(out, { throwIfNoEntry: false })?.isDirectory() === true;
   const authorities = await withLedger(context, async (ledger) => {
-    const ids = isDirectory ? (await readIssuingCas({ ledger })).state.known : [ROOT_AUTHORITY_ID];
-    return (await Promise.all(ids.map((id) => readAuthority({ ledger }, id)))).filter((ca) => ca !== null);
+    const ids = isDirectory ? (await readIssuingCas({ ledger })).state.known : [ROOT_CA_ID];
+    return (await Promise.all(ids.map((id) => readCa({ ledger }, id)))).filter((ca) => ca !== null);
   });
   const [first] = authorities;
   if (!first) throw new CommandFailed('The gateway has no CA.');
-  if (isDirectory) writeAll(context, authorities, out);
+  if (isDirectory) writeAllCrls(context, authorities, out);
   else writeCrl(context, first, out);
 }
 
-function writeCrl({ print }: CommandContext, { state, facts }: OwnAuthority, out: string): void {
+function writeCrl({ print }: CommandContext, { state, facts }: OwnCa, out: string): void {
   if (!state.crl) throw new CommandFailed('No CRL has been issued yet.');
   writeFileSync(out, latestCrl(state) ?? new Uint8Array());
   const { number, nextUpdate } = state.crl;
@@ -40,7 +40,7 @@ function writeCrl({ print }: CommandContext, { state, facts }: OwnAuthority, out
 }
 
 /** Each file gets the name that it has in its URL. */
-function writeAll({ print }: CommandContext, authorities: readonly OwnAuthority[], directory: string): void {
+function writeAllCrls({ print }: CommandContext, authorities: readonly OwnCa[], directory: string): void {
   const written: { file: string; url: string; untilMs: number }[] = [];
   const write = (url: string, der: Uint8Array, untilMs: number): void => {
     const file = join(directory, basename(new URL(url).pathname));
@@ -55,9 +55,9 @@ function writeAll({ print }: CommandContext, authorities: readonly OwnAuthority[
   print(
     written,
     table(written, {
-      file: (w) => w.file,
-      'URL in certificates': (w) => w.url,
-      'valid until': (w) => formatTime(w.untilMs),
+      file: (row) => row.file,
+      'URL in certificates': (row) => row.url,
+      'valid until': (row) => formatTime(row.untilMs),
     }),
   );
 }

@@ -10,10 +10,10 @@ import {
   type CommandContext,
   command,
   dryRun,
-  need,
   option,
   optionalReason,
   reasonRequired,
+  requireOption,
   variadicArg,
 } from '../core/command.ts';
 import { failureMessage } from '../core/errors.ts';
@@ -88,8 +88,8 @@ async function tryPasswords(
   try {
     return await attempt(password);
   } catch (error) {
-    const isWrong = error instanceof CommandFailed && error.refusal === 'wrong-password';
-    if (!isWrong || others.length === 0) throw error;
+    const isWrongPassword = error instanceof CommandFailed && error.refusal === 'wrong-password';
+    if (!isWrongPassword || others.length === 0) throw error;
     return tryPasswords(others, attempt);
   }
 }
@@ -118,9 +118,9 @@ export const lookupCommand = command({
     reason: reasonRequired('with --import'),
   },
   async run(context, { address, import: id, reason }) {
-    if (id) need(reason, 'reason');
+    if (id) requireOption(reason, 'reason');
     const results = await context.api.keySearch.find.mutate({ address });
-    if (id) return importFound(context, results, id, reason);
+    if (id) return importSearchResult(context, results, id, reason);
     const rows = results.flatMap(({ source, problem, keys }) => [
       ...keys.map(({ entry }) => [source, entry.id ?? '-', entry.name, describeValidity(entry), entry.note]),
       ...(problem !== '' || keys.length === 0
@@ -149,7 +149,7 @@ function describeValidity(entry: Entry): string {
   return `${isExpired(entry) ? 'expired' : 'until'} ${formatDate(entry.about.notAfterMs)}`;
 }
 
-async function importFound(
+async function importSearchResult(
   { api, print }: CommandContext,
   results: Output<'keySearch.find'>,
   prefix: string,

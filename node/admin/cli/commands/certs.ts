@@ -9,13 +9,13 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalArg,
   optionalReason,
   reason,
   reasonRequired,
   required,
+  requireOption,
   search,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
@@ -30,7 +30,16 @@ import {
   writePrivate,
 } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
-import { integer, oneOf, orEmpty, out, outputFile, passwordFile, unchecked, yesNo } from '../core/values.ts';
+import {
+  integer,
+  oneOf,
+  orEmpty,
+  out,
+  outputFile,
+  passwordFile,
+  serverValidated,
+  yesNo,
+} from '../core/values.ts';
 import { bulkImportCommand } from './bulk-import.ts';
 import { importCommand, lookupCommand } from './certs-import.ts';
 
@@ -50,11 +59,11 @@ export async function resolveId(api: Api, abbreviated: string): Promise<string> 
     search: prefix.slice(prefix.indexOf('/') + 1),
     pageRows: SEARCH_ROWS,
   });
-  const [match, another] = rows.filter(
+  const [match, secondMatch] = rows.filter(
     (row) => row.id.startsWith(prefix) || row.fingerprint.startsWith(prefix),
   );
   if (!match) throw new CommandFailed(`No certificate or key has an ID that begins with ${prefix}.`);
-  if (another) throw new CommandFailed(`More than one ID begins with ${prefix}; give more of it.`);
+  if (secondMatch) throw new CommandFailed(`More than one ID begins with ${prefix}; give more of it.`);
   return match.id;
 }
 
@@ -115,9 +124,9 @@ export async function changeCertificate(
   print({ id }, 'done');
 }
 
-function holdLines(holds: Output<'certificates.revoke'>): Lines[] {
+function formatHolds(holds: Output<'certificates.revoke'>): Lines[] {
   if (!holds) return [];
-  const { onHold, failed, unread, silent } = holds;
+  const { onHold, failed, unread, silent: unreachableGateways } = holds;
   return [
     onHold.length > 0 && [
       'These queued messages are encrypted to this key, and are now on hold:',
@@ -129,8 +138,8 @@ function holdLines(holds: Output<'certificates.revoke'>): Lines[] {
     ),
     unread > 0 &&
       `Queued messages not checked, because the send process has not read them yet: ${unread}. Repeat this command.`,
-    silent.length > 0 &&
-      `The queue of ${silent.join(', ')} could not be checked, and may still send messages encrypted to this key. Repeat this command when it responds.`,
+    unreachableGateways.length > 0 &&
+      `The queue of ${unreachableGateways.join(', ')} could not be checked, and may still send messages encrypted to this key. Repeat this command when it responds.`,
   ];
 }
 
@@ -174,14 +183,14 @@ export const commands: Commands = {
     options: {
       out,
       format: option(
-        { ...unchecked(FORMATS), placeholder: 'FORMAT' },
+        { ...serverValidated(FORMATS), placeholder: 'FORMAT' },
         'File format (default: pem or openpgp-armored)',
       ),
       passwordFile: option(passwordFile, 'File that contains the password for a private key'),
       reason: reasonRequired('for the recorded formats'),
     },
     async run({ api, print }, { out, passwordFile: password = '', reason, ...input }) {
-      if (RECORDED_FORMATS.some((format) => format === input.format)) need(reason, 'reason');
+      if (RECORDED_FORMATS.some((format) => format === input.format)) requireOption(reason, 'reason');
       const id = await resolveId(api, input.id);
       const isOpenPgp = id.startsWith('openpgp/');
       const format = input.format ?? (isOpenPgp ? 'openpgp-armored' : 'pem');
@@ -204,7 +213,7 @@ export const commands: Commands = {
     options: {
       out,
       search: option('TEXT', 'Only those of this address or domain', ''),
-      kind: option(unchecked(['partner', 'own']), 'External or internal ones', 'partner'),
+      kind: option(serverValidated(['partner', 'own']), 'External or internal ones', 'partner'),
     },
     async run({ api, print }, { out, ...filters }) {
       const { base64 } = await api.certificates.exportMany.query(filters);
@@ -245,7 +254,7 @@ export const commands: Commands = {
     async run({ api, print }, input) {
       const id = await resolveId(api, input.id);
       const queue = await api.certificates.setTrust.mutate({ ...input, id, trust: 'distrusted' });
-      print({ id, ...(queue && { queue }) }, 'done', ...holdLines(queue));
+      print({ id, ...(queue && { queue }) }, 'done', ...formatHolds(queue));
     },
   }),
 
@@ -256,15 +265,15 @@ export const commands: Commands = {
     args: { id },
     options: {
       revocationReason: option(
-        unchecked<NonNullable<Input<'certificates.revoke'>['why']>>('CODE'),
+        serverValidated<NonNullable<Input<'certificates.revoke'>['why']>>('CODE'),
         'Such as keyCompromise or superseded',
         'unspecified',
       ),
       reason,
     },
-    async run({ api, print }, { revocationReason: why, ...input }) {
+    async run({ api, print }, { revocationReason, ...input }) {
       const id = await resolveId(api, input.id);
-      const queue = await api.certificates.revoke.mutate({ ...input, id, why });
+      const queue = await api.certificates.revoke.mutate({ ...input, id, why: revocationReason });
       const { revocationAtCa } = await api.certificates.get.query({ id });
       print(
         { id, revocationAtCa, ...(queue && { queue }) },
@@ -273,7 +282,7 @@ export const commands: Commands = {
           'The external CA has not revoked it yet. See: sealgate ca revocations',
         revocationAtCa === 'not-requested' &&
           'It is revoked only on this gateway. Have the external CA revoke it too.',
-        ...holdLines(queue),
+        ...formatHolds(queue),
       );
     },
   }),
@@ -337,7 +346,7 @@ export const commands: Commands = {
   'certs tags': command({
     summary: 'Set the subaddress separator of an external domain',
     details: 'With +, the default, mail to name+tag@DOMAIN is encrypted for name@DOMAIN.',
-    args: { domain: arg('DOMAIN'), mark: arg(unchecked(['+', '-', 'none'])) },
+    args: { domain: arg('DOMAIN'), mark: arg(serverValidated(['+', '-', 'none'])) },
     options: { reason: optionalReason },
     run: mutate((api) => api.certificates.chooseTagMark, 'done'),
   }),
@@ -352,7 +361,7 @@ export const commands: Commands = {
     async run({ api, print }, { domain, state, reason }) {
       if (domain !== undefined) {
         if (state === undefined) throw new CommandFailed('Add on, off or default after the domain.');
-        need(reason, 'reason');
+        requireOption(reason, 'reason');
         const enabled = state === 'default' ? null : state === 'on';
         await api.certificates.chooseFirstUse.mutate({ domain, enabled, reason });
       }
@@ -384,11 +393,11 @@ export const commands: Commands = {
       "PROFILE is automatic (as announced by the recipient's mail client), strong, compatible, post-quantum, energy-market or energy-market-cbc.",
     args: {
       address: arg('ADDRESS|DOMAIN'),
-      profile: arg(unchecked<Input<'certificates.chooseProfile'>['profile']>('PROFILE')),
+      profile: arg(serverValidated<Input<'certificates.chooseProfile'>['profile']>('PROFILE')),
     },
     options: {
-      signForm: option(orEmpty(unchecked(['clear', 'opaque', 'rules'])), 'Signature format'),
-      subject: option(orEmpty(unchecked(['hidden', 'rules'])), 'Subject protection'),
+      signForm: option(orEmpty(serverValidated(['clear', 'opaque', 'rules'])), 'Signature format'),
+      subject: option(orEmpty(serverValidated(['hidden', 'rules'])), 'Subject protection'),
       reason: optionalReason,
     },
     async run({ api, print }, { address, profile, signForm, subject: headers, reason }) {
@@ -399,19 +408,19 @@ export const commands: Commands = {
   }),
 };
 
-const AUTOMATIC = 'renewed automatically';
-const NEEDS_ROOT = `${AUTOMATIC}; if the root key is offline, see: sealgate ca`;
+const RENEWED_AUTOMATICALLY = 'renewed automatically';
+const RENEWAL_NEEDS_ROOT_KEY = `${RENEWED_AUTOMATICALLY}; if the root key is offline, see: sealgate ca`;
 
 const EXPIRY_ACTIONS: Readonly<Record<Output<'certificates.endings'>['rows'][number]['what'], string>> = {
-  'own-certificate': AUTOMATIC,
+  'own-certificate': RENEWED_AUTOMATICALLY,
   'own-imported-certificate': 'import a new one, or the gateway issues its own',
-  'own-openpgp': AUTOMATIC,
+  'own-openpgp': RENEWED_AUTOMATICALLY,
   'partner-certificate': "wait for the owner's next signed message, or ask for it",
   'partner-openpgp': 'ask the owner for the extended key',
-  'own-authority': NEEDS_ROOT,
-  'own-list': NEEDS_ROOT,
+  'own-authority': RENEWAL_NEEDS_ROOT_KEY,
+  'own-list': RENEWAL_NEEDS_ROOT_KEY,
   'trust-anchor': 'import and trust the new certificate of this CA',
-  'own-server': AUTOMATIC,
+  'own-server': RENEWED_AUTOMATICALLY,
   'cloud-certificate': 'order a new one for the same name: sealgate cloud set-certificate',
   'server-file': 'replace the file, or use: sealgate system upload-certificate',
 };

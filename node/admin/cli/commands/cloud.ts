@@ -21,7 +21,16 @@ import {
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { align, formatDate, printable } from '../core/output.ts';
-import { defined, list, oneOf, onOff, out, passwordFile, unchecked, yesNo } from '../core/values.ts';
+import {
+  list,
+  omitUndefined,
+  oneOf,
+  onOff,
+  out,
+  passwordFile,
+  serverValidated,
+  yesNo,
+} from '../core/values.ts';
 
 type Server = Output<'cloud.list'>[number];
 type ServerSettings = Input<'cloud.add'>['settings'];
@@ -32,13 +41,13 @@ const TEST_WINDOW_MS = 30 * 60_000; // New rules in a cloud service can take thi
 const name = arg('NAME');
 const secretArgs = { name, use: arg(oneOf(TOKEN_USES)) };
 const testArgs = { name, direction: arg(oneOf(['in', 'out'])), address: arg('ADDRESS') };
-const DOMAINS = 'Mail domains hosted there';
+const DOMAINS_HELP = 'Mail domains hosted there';
 
 const settingOptions = {
   tenant: option('ID', 'Tenant ID, from the Overview page at entra.microsoft.com'),
-  mx: option(unchecked(['gateway', 'cloud']), 'Where your MX records point'),
+  mx: option(serverValidated(['gateway', 'cloud']), 'Where your MX records point'),
   outboundVia: option(
-    unchecked(['internet', 'tenant']),
+    serverValidated(['internet', 'tenant']),
     'Deliver outgoing mail directly, or through the tenant',
   ),
   gateway: option('HOST', 'Host name at which the cloud service reaches the gateway'),
@@ -61,7 +70,7 @@ function mergeSettings(
     throw new UsageError('--password-file is required');
   return {
     ...current,
-    ...defined({
+    ...omitUndefined({
       domains: input.domains,
       tenantId: input.tenant?.toLowerCase(),
       wayOut: input.outboundVia,
@@ -72,7 +81,7 @@ function mergeSettings(
     }),
     setup: {
       ...current.setup,
-      ...defined({
+      ...omitUndefined({
         mx: input.mx,
         gatewayHost: input.gateway,
         meetingsPass: input.bypassMeetings,
@@ -110,7 +119,7 @@ export const commands: Commands = {
   'cloud add': command({
     summary: 'Add a cloud mail server',
     args: { name, provider: arg(oneOf(['exchange', 'google'])) },
-    options: { domains: required(list('DOMAIN'), DOMAINS), ...settingOptions, reason: optionalReason },
+    options: { domains: required(list('DOMAIN'), DOMAINS_HELP), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, provider, reason } = input;
       const kind = KINDS[provider];
@@ -132,7 +141,7 @@ export const commands: Commands = {
     summary: 'Change the given settings',
     details: 'For Exchange Online, run the script again afterwards.',
     args: { name },
-    options: { domains: option(list('DOMAIN'), DOMAINS), ...settingOptions, reason: optionalReason },
+    options: { domains: option(list('DOMAIN'), DOMAINS_HELP), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, settings } = await findServer(api, input.name);
       await api.cloud.change.mutate({ name, settings: mergeSettings(settings, input), reason: input.reason });
@@ -150,7 +159,7 @@ export const commands: Commands = {
       const google = guide.kind === 'google-workspace' ? await api.cloudGuide.googleSteps.mutate(input) : [];
       print(
         { server, guide, google },
-        checklist(server, guide).map(([isDone, text], i) => `${isDone ? 'x' : ' '} ${i + 1}. ${text}`),
+        buildChecklist(server, guide).map(([isDone, text], i) => `${isDone ? 'x' : ' '} ${i + 1}. ${text}`),
         google.map(({ place: menuPath, fields }) => [
           '',
           menuPath,
@@ -280,14 +289,14 @@ export const commands: Commands = {
   }),
 };
 
-type Step = [isDone: boolean, text: string];
+type ChecklistStep = [isDone: boolean, text: string];
 
-function checklist(
+function buildChecklist(
   { name, settings, certificate, passed, returns: hasReturnRoute }: Server,
   guide: Output<'cloudGuide.get'>,
-): Step[] {
+): ChecklistStep[] {
   const isExchange = guide.kind === 'exchange-online';
-  const steps: Step[] = isExchange
+  const steps: ChecklistStep[] = isExchange
     ? [
         [
           passed['bounce-in'] !== undefined,
@@ -313,7 +322,7 @@ function checklist(
       `Send a message from a cloud mailbox to an external address, with ${guide.testWord} in the subject; then: sealgate cloud test ${name} out ADDRESS`,
     ],
     ...directions.map(
-      (direction): Step => [
+      (direction): ChecklistStep => [
         passed[`bounce-${direction}`] !== undefined,
         `sealgate cloud test-bounce ${name} ${direction} ADDRESS`,
       ],

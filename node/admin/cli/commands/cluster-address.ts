@@ -30,8 +30,8 @@ type State = Status['gateways'][number]['state'];
 const POLL_MS = 500;
 const ELECTION_TIMEOUT_MS = 20_000;
 
-const text = createFormatter(catalogue.serviceAddress);
-const word = (placeholder: string) => valueType(placeholder, (value) => value);
+const translate = createFormatter(catalogue.serviceAddress);
+const stringType = (placeholder: string) => valueType(placeholder, (value) => value);
 
 export const addressCommands: Commands = {
   'cluster address': command({
@@ -40,9 +40,9 @@ export const addressCommands: Commands = {
       '`set` changes only the given options. `keepalived` prints the configuration for your own keepalived on this machine. `show` exits with 1 unless exactly one gateway holds the virtual IP addresses and every gateway can take them over.',
     args: { action: optionalArg(oneOf(['show', 'set', 'remove', 'keepalived'])) },
     options: {
-      name: option(orNull(word('NAME')), 'DNS name that mail servers and browsers use'),
+      name: option(orNull(stringType('NAME')), 'DNS name that mail servers and browsers use'),
       addresses: option(orNull(list('ADDRESS')), 'Virtual IP addresses, with prefix lengths'),
-      interface: option(orNull(word('NAME'), 'auto'), 'Network interface for the addresses'),
+      interface: option(orNull(stringType('NAME'), 'auto'), 'Network interface for the addresses'),
       routerId: option(orNull(digits, 'auto'), 'VRRP router ID'),
       priority: option(orNull(digits, 'default'), 'Preference among ready gateways, from 1 to 200'),
       gateway: option('NAME', 'Set --interface or --priority for this gateway only'),
@@ -51,27 +51,29 @@ export const addressCommands: Commands = {
     },
     async run(context, { action = 'show', dryRun, reason, ...values }) {
       const { api, print } = context;
-      const given = Object.entries({ ...values, dryRun: dryRun || undefined }).filter(
+      const providedOptions = Object.entries({ ...values, dryRun: dryRun || undefined }).filter(
         ([, value]) => value !== undefined,
       );
-      if (action !== 'set' && given[0]) throw new UsageError(`--${optionName(given[0][0])} requires set`);
+      if (action !== 'set' && providedOptions[0])
+        throw new UsageError(`--${optionName(providedOptions[0][0])} requires set`);
       if (action === 'keepalived') {
         const result = await api.serviceAddress.keepalived.query();
         print(result, result.config.trimEnd());
         return true;
       }
-      if (action === 'remove') return report(context, await api.serviceAddress.remove.mutate({ reason }), []);
+      if (action === 'remove')
+        return reportOutcome(context, await api.serviceAddress.remove.mutate({ reason }), []);
       if (action === 'show') {
         const status = await api.serviceAddress.status.query();
         print(status, formatStatus(status));
         return isHealthy(status);
       }
-      if (given.every(([key]) => key === 'gateway' || key === 'dryRun'))
+      if (providedOptions.every(([key]) => key === 'gateway' || key === 'dryRun'))
         throw new UsageError('--name, --addresses, --interface, --router-id or --priority is required');
       const request = { ...values, addresses: values.addresses === null ? [] : values.addresses };
       const warnings = await api.serviceAddress.check.mutate(request);
       if (!dryRun)
-        return report(context, await api.serviceAddress.set.mutate({ ...request, reason }), warnings);
+        return reportOutcome(context, await api.serviceAddress.set.mutate({ ...request, reason }), warnings);
       print({ warnings }, warnings.length === 0 ? 'no problems found' : formatWarnings(warnings));
       return true;
     },
@@ -88,9 +90,11 @@ export const addressCommands: Commands = {
 };
 
 const formatWarnings = (warnings: Output<'serviceAddress.check'>): Lines =>
-  warnings.map(({ code, gateway, detail }) => `warning: ${text(`warning.${code}`, { gateway, detail })}`);
+  warnings.map(
+    ({ code, gateway, detail }) => `warning: ${translate(`warning.${code}`, { gateway, detail })}`,
+  );
 
-async function report(
+async function reportOutcome(
   { api, print }: CommandContext,
   started: Output<'serviceAddress.set'>,
   warnings: Output<'serviceAddress.check'>,
@@ -98,35 +102,40 @@ async function report(
   const outcome = await awaitRestart(api, started);
   const { kind, overridden } = outcome;
   const gateways = overridden && kind !== 'put-back' ? (await awaitGateways(api)).gateways : [];
-  const behind = gateways.filter(({ state }) => state !== 'applied');
+  const laggingGateways = gateways.filter(({ state }) => state !== 'applied');
   const status = kind === 'in-force' ? await awaitElection(api) : null;
   const isEffective =
-    kind !== 'put-back' && behind.every(({ state }) => state === 'down') && !overridden?.length;
+    kind !== 'put-back' && laggingGateways.every(({ state }) => state === 'down') && !overridden?.length;
   print(
     { ...outcome, gateways, warnings, status },
     (isEffective || kind !== 'in-force') && describeSettingsOutcome(outcome),
-    behind.map(describeGateway),
+    laggingGateways.map(describeGateway),
     overridden?.map(describeOverride),
     status && formatStatus(status),
     formatWarnings(warnings),
   );
-  // Where the administrator runs keepalived, that is still to be done.
+  // An administrator who runs their own keepalived has yet to configure it, so health is not checked.
   return isEffective && (!status?.gateways.some(({ state }) => state?.isManaged) || isHealthy(status));
 }
 
-/** Waits until a gateway holds the addresses, unless none is going to. */
+/** Waits until a gateway holds the addresses. Returns at once if no gateway is eligible. */
 async function awaitElection(api: Api): Promise<Status> {
   const deadline = performance.now() + ELECTION_TIMEOUT_MS;
   for (; ; await sleep(POLL_MS)) {
     const status = await api.serviceAddress.status.query();
-    const mayHold = status.gateways.some(({ state }) => state?.isManaged && !state.problem);
-    if (status.addresses.length === 0 || !mayHold || isHealthy(status) || performance.now() > deadline)
+    const canHoldAddresses = status.gateways.some(({ state }) => state?.isManaged && !state.problem);
+    if (
+      status.addresses.length === 0 ||
+      !canHoldAddresses ||
+      isHealthy(status) ||
+      performance.now() > deadline
+    )
       return status;
   }
 }
 
 function isHealthy({ addresses, gateways }: Status): boolean {
-  const isHeldOnce = (address: string): boolean =>
+  const hasSingleHolder = (address: string): boolean =>
     gateways.filter(({ state }) => state?.held.includes(address)).length === 1;
   const canTakeOver = (state: State): boolean =>
     state !== null &&
@@ -134,28 +143,28 @@ function isHealthy({ addresses, gateways }: Status): boolean {
       (!state.problem && state.withoutSmtp.length === 0 && (!state.isManaged || state.standing === 'ready')));
   return (
     addresses.length === 0 ||
-    (addresses.every(isHeldOnce) && gateways.every(({ state }) => canTakeOver(state)))
+    (addresses.every(hasSingleHolder) && gateways.every(({ state }) => canTakeOver(state)))
   );
 }
 
 function describeState(state: State): string {
-  if (state === null) return text('state.silent');
-  if (state.addresses.length === 0) return text('state.unset');
-  if (state.problem) return text(`problem.${state.problem.code}`, { detail: state.problem.detail });
-  return text(`state.${state.isManaged ? (state.standing ?? 'off') : 'unmanaged'}`);
+  if (state === null) return translate('state.silent');
+  if (state.addresses.length === 0) return translate('state.unset');
+  if (state.problem) return translate(`problem.${state.problem.code}`, { detail: state.problem.detail });
+  return translate(`state.${state.isManaged ? (state.standing ?? 'off') : 'unmanaged'}`);
 }
 
 function formatStatus({ name, addresses, gateways }: Status): Lines {
   if (name === null && addresses.length === 0)
     return 'no service address is set: sealgate cluster address set --name NAME --addresses ADDRESS/PREFIX';
-  const head = [
+  const header = [
     `name       ${name ?? '-'}`,
     `addresses  ${addresses.join(', ') || 'none (load balancer or DNS)'}`,
   ];
-  if (addresses.length === 0) return head;
-  const holders = gateways.filter(({ state }) => state?.held.some((one) => addresses.includes(one)));
+  if (addresses.length === 0) return header;
+  const holders = gateways.filter(({ state }) => state?.held.some((address) => addresses.includes(address)));
   return [
-    head,
+    header,
     `held by    ${holders.map((row) => row.name).join(', ') || 'no gateway that responds'}`,
     '',
     table(gateways, {

@@ -4,14 +4,14 @@ import { DRILL_SERVICES, type DrillReport } from '#domain/admin/system/drill-rep
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { describeNote, drillText } from '#node/admin/features/system/drill/drill-texts.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { command, dryRun, flag, option, UsageError } from '../core/command.ts';
-import { formatTime, indent, type Lines, progressReporter, table } from '../core/output.ts';
+import { createProgressReporter, formatTime, indent, type Lines, table } from '../core/output.ts';
 import { oneOf, splitList, valueType } from '../core/values.ts';
 
 const POLL_MS = 1000;
 
-const services = valueType('SERVICE,…', (text, label) =>
+const serviceList = valueType('SERVICE,…', (text, label) =>
   splitList(text).map((item) => oneOf(DRILL_SERVICES).parse(item, label)),
 );
 
@@ -21,7 +21,7 @@ export const drillCommand = command({
     'Each gateway stops accepting mail for about half a minute at most, and returns by itself. Senders retry, and no message is lost.',
   options: {
     skip: option(
-      services,
+      serviceList,
       `Leave out services that do not use the service address: ${DRILL_SERVICES.join(', ')}`,
     ),
     dryRun,
@@ -38,18 +38,18 @@ export const drillCommand = command({
     }
     const started = last ? await api.drill.status.query() : await api.drill.start.mutate({ skip, reason });
     if (started === null) throw new CommandFailed(drillText('never'));
-    const report = await follow(api, started);
+    const report = await followDrill(api, started);
     print(report, formatReport(report));
     return report.state === 'passed';
   },
 });
 
-async function follow(api: Api, started: DrillReport): Promise<DrillReport> {
-  const show = progressReporter();
+async function followDrill(api: Api, started: DrillReport): Promise<DrillReport> {
+  const reportProgress = createProgressReporter();
   let report: DrillReport | null = started;
   while (report.state === 'running') {
     const gateway = report.gateways[report.rounds.length];
-    show(gateway === undefined ? drillText('finishing') : drillText('testing', { gateway }));
+    reportProgress(gateway === undefined ? drillText('finishing') : drillText('testing', { gateway }));
     await sleep(POLL_MS);
     report = await api.drill.status.query();
     if (report?.id !== started.id)
@@ -67,7 +67,7 @@ const formatPlan = ({ gateways, endpoints, untested, obstacles }: Output<'drill.
         drillText('ready', { gateways }),
         table(endpoints, {
           service: ({ service }) => drillText(`service.${service}`),
-          address: ({ host, port }) => `${bracketed(host)}:${port}`,
+          address: ({ host, port }) => `${bracketHost(host)}:${port}`,
         }),
         indent('-  ', untested.map(describeNote)),
       ];

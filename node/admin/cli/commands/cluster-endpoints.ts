@@ -13,7 +13,7 @@ const HEADINGS = {
   other: 'Mail servers and devices that take only one host',
 } as const;
 
-function warn(warnings: readonly string[]): void {
+function printWarnings(warnings: readonly string[]): void {
   for (const warning of warnings) console.error(`warning: ${printable(warning)}`);
 }
 
@@ -27,7 +27,7 @@ export const endpointCommands: Commands = {
     async run({ api, print }, { bind = [] }) {
       const config = await api.endpoints.haproxy.query({ bind });
       print(config, config.text.trimEnd());
-      warn(config.warnings);
+      printWarnings(config.warnings);
     },
   }),
 
@@ -39,16 +39,18 @@ export const endpointCommands: Commands = {
         'Print only these settings, without a heading',
       ),
     },
-    async run({ api, print }, { for: wanted }) {
-      const { products: all, warnings } = await api.endpoints.mailSettings.query();
-      const products = all.filter(({ product }) => wanted === undefined || product === wanted);
-      const sections = products.map(({ product, text }) =>
-        wanted ? text : [HEADINGS[product], ...indent('  ', text.split('\n'))].join('\n'),
+    async run({ api, print }, { for: selectedProduct }) {
+      const { products: allProducts, warnings } = await api.endpoints.mailSettings.query();
+      const products = allProducts.filter(
+        ({ product }) => selectedProduct === undefined || product === selectedProduct,
       );
-      warn(warnings);
+      const sections = products.map(({ product, text }) =>
+        selectedProduct ? text : [HEADINGS[product], ...indent('  ', text.split('\n'))].join('\n'),
+      );
+      printWarnings(warnings);
       if (products.length === 0)
         throw new CommandFailed(
-          wanted === 'other'
+          selectedProduct === 'other'
             ? 'This needs service.name and an inside listener.'
             : 'No gateway has the listener or host name that this needs.',
         );

@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { uncopiedText } from '#node/admin/features/system/cluster/uncopied-messages.ts';
+import { formatUncopiedWarning } from '#node/admin/features/system/cluster/uncopied-messages.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import {
   arg,
@@ -17,11 +17,11 @@ import {
   command,
   dryRunOptions,
   flag,
-  need,
   optionalReason,
+  requireOption,
   type Values,
 } from '../core/command.ts';
-import { flatten, indent, type Lines, plural, progressReporter } from '../core/output.ts';
+import { createProgressReporter, flatten, indent, type Lines, plural } from '../core/output.ts';
 import { fetchHsmKeys } from './master-key.ts';
 
 type Status = Output<'cluster.status'>;
@@ -82,13 +82,13 @@ export const membershipCommands: Commands = {
     options: replaceOptions,
     async run({ api, print }, { member, withoutDrain, cancel, dryRun, reason }) {
       const status = await api.cluster.status.query();
-      const warnings = uncopiedWarnings(status, member, withoutDrain);
+      const warnings = unreplicatedMailWarnings(status, member, withoutDrain);
       if (dryRun) {
         const plan = await api.cluster.replacePlan.query({ member });
         const steps = replacementSteps(plan);
         return print({ member: plan.node, steps, warnings }, steps, warnings);
       }
-      need(reason, 'reason');
+      requireOption(reason, 'reason');
       if (cancel) {
         const { replacement } = status;
         if (replacement && replacement.node !== member && replacement.name !== member)
@@ -152,9 +152,9 @@ async function removeMember(
   const member = getMember(status, nameOrId ?? status.self);
   const { node } = member;
   const steps = flatten([removalSteps(member, status, withoutDrain), await hsmKeyWarning(api, member)]);
-  const warnings = uncopiedWarnings(status, node, withoutDrain);
+  const warnings = unreplicatedMailWarnings(status, node, withoutDrain);
   if (dryRun) return print({ member: node, steps, warnings }, steps, warnings);
-  need(reason, 'reason');
+  requireOption(reason, 'reason');
   if (cancel) return cancelDeparture(context, member, reason);
   for (const warning of warnings) console.error(warning);
   const { leaves: isLeaving } = await api.cluster.takeOut.mutate({
@@ -206,7 +206,7 @@ async function hsmKeyWarning(api: Api, { name }: Member): Promise<Lines> {
 }
 
 /** Warns about messages that exist only on the gateway that is about to be removed. */
-function uncopiedWarnings(status: Status, nameOrId: string, withoutDrain: boolean): string[] {
+function unreplicatedMailWarnings(status: Status, nameOrId: string, withoutDrain: boolean): string[] {
   const member = findMember(status, nameOrId);
   if (!member || member.role === 'witness') return [];
   const { node, name, alive } = member;
@@ -216,10 +216,10 @@ function uncopiedWarnings(status: Status, nameOrId: string, withoutDrain: boolea
     return [
       `!  ${name} cannot be asked for messages without a second copy. If it has any, they are not delivered; ${advice}`,
     ];
-  const row = status.uncopied.find((one) => one.node === node);
+  const row = status.uncopied.find((entry) => entry.node === node);
   if (!row) return [];
   return indent('!  ', [
-    uncopiedText(row),
+    formatUncopiedWarning(row),
     withoutDrain
       ? `they are not delivered after ${name} is removed; ${advice}`
       : `${name} is not removed until they have a copy or have left`,
@@ -241,7 +241,7 @@ export function describeDeparture({
 async function followDeparture(api: Api, target: Target): Promise<void> {
   const { node, name } = target;
   console.error(`${INTERRUPT_NOTE} To see the progress: sealgate cluster; ${cancelHint('drain', name)}`);
-  const report = progressReporter();
+  const report = createProgressReporter();
   for (; ; await sleep(DEPARTURE_POLL_MS)) {
     const status = await withRetries(() => api.cluster.status.query());
     const { members, departure } = status;
@@ -275,9 +275,16 @@ function throwIfAbandoned({ node, name }: Target, { departure }: Status): void {
 
 const describeDrain = (
   name: string,
-  { left, inLine: processing, queued, held, handedOver, waitsFor }: Output<'cluster.draining'>,
+  {
+    left: remaining,
+    inLine: processing,
+    queued,
+    held,
+    handedOver,
+    waitsFor: blockedBy,
+  }: Output<'cluster.draining'>,
 ): string =>
-  `${name}: ${left} messages left (${processing} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${waitsFor && `; ${waitsFor}`}`;
+  `${name}: ${remaining} messages left (${processing} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${blockedBy && `; ${blockedBy}`}`;
 
 function replacementSteps({ steps, node, name, spare: successor }: Output<'cluster.replacePlan'>): string[] {
   const texts = {
@@ -314,12 +321,12 @@ function describeStage(progress: Replacement['now']): string {
 
 /** Creates a join token when one is needed, and reports each new stage. */
 async function followReplacement(api: Api, reason: string): Promise<void> {
-  const report = progressReporter();
+  const report = createProgressReporter();
   let previous: Replacement | null = null;
   for (; ; await sleep(REPLACEMENT_POLL_MS)) {
     const status = await withRetries(() => api.cluster.status.query());
     const { replacement } = status;
-    if (!replacement) return reportEnd(status, previous);
+    if (!replacement) return reportReplacementEnd(status, previous);
     const { now: progress } = replacement;
     if (progress.stage === 'token' && previous?.now.stage !== 'token') {
       const token = await withRetries(() => api.cluster.token.mutate({ role: progress.joins, reason }));
@@ -344,7 +351,7 @@ async function describeRemoval(api: Api, status: Status, target: Target): Promis
 }
 
 /** The replacement is no longer recorded: either it is complete, or someone cancelled it. */
-function reportEnd({ members }: Status, last: Replacement | null): void {
+function reportReplacementEnd({ members }: Status, last: Replacement | null): void {
   const isStillMember = members.some(({ node }) => node === last?.node);
   const lacksWitness = last?.now.stage === 'token' && !members.some(({ role }) => role === 'witness');
   if (last === null || isStillMember || lacksWitness)

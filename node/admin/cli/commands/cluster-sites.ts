@@ -1,9 +1,9 @@
-/** The choice of what a cut-off site does, which `cluster token` and `cluster join` offer. */
-import { CUT_OFF_CHOICES, type CutOffChoice, settingFor } from '#domain/cluster/cut-off-site.ts';
+/** The `--when-cut-off` option of `cluster token` and `cluster join`: how a site behaves in a network partition. */
+import { CUT_OFF_CHOICES, type CutOffChoice, cutOffSetting } from '#domain/cluster/cut-off-site.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import type { Joined } from '#node/cluster/membership/join/join-cluster.ts';
+import type { JoinResult } from '#node/cluster/membership/join/join-cluster.ts';
 import { option } from '../core/command.ts';
 import type { Lines } from '../core/output.ts';
 import { promptChoice } from '../core/prompt.ts';
@@ -24,9 +24,9 @@ const CONSEQUENCES: Readonly<Record<CutOffChoice, string>> = {
 const EXPLANATION = CUT_OFF_CHOICES.map((choice) => `  ${choice.padEnd(6)}  ${CONSEQUENCES[choice]}`);
 
 const describeChoice = (choice: CutOffChoice): string =>
-  `when a site is cut off (spool.shadow: ${settingFor(choice).value}): ${CONSEQUENCES[choice]}`;
+  `when a site is cut off (spool.shadow: ${cutOffSetting(choice).value}): ${CONSEQUENCES[choice]}`;
 
-const HOW_TO_CHOOSE =
+const CHOICE_HINT =
   'to choose, run on a member: sealgate config set spool.shadow prefer --cluster --reason TEXT (prefer accepts, require defers)';
 
 export const TOKEN_HINT: Lines = [
@@ -35,9 +35,9 @@ export const TOKEN_HINT: Lines = [
 ];
 
 /** Records the choice on a running member, and waits until the gateways have restarted with it. */
-export async function recordChoice(api: Api, choice: CutOffChoice, reason: string): Promise<Lines> {
+export async function saveCutOffChoice(api: Api, choice: CutOffChoice, reason: string): Promise<Lines> {
   const changed = await api.settings.changeSystem.mutate({
-    entries: [settingFor(choice)],
+    entries: [cutOffSetting(choice)],
     reason: reason || 'a gateway joins at another site',
   });
   const outcome = await awaitRestart(api, changed);
@@ -46,28 +46,33 @@ export async function recordChoice(api: Api, choice: CutOffChoice, reason: strin
   return [describeChoice(choice), changed.overridden?.map(describeOverride)];
 }
 
-/** Asks at the terminal if the choice is open. The gateway is a member whatever the outcome. */
-export async function chooseAfterJoin(
-  { isChoiceOpen, choose }: Joined,
-  given: CutOffChoice | undefined,
+/** Prompts for the choice if none has been made. The join stands regardless of the outcome. */
+export async function chooseCutOffAfterJoin(
+  { needsPartitionPolicy, setPartitionPolicy }: JoinResult,
+  presetChoice: CutOffChoice | undefined,
 ): Promise<{ whenCutOff: CutOffChoice | null; hasFailed: boolean; lines: Lines }> {
   const question = [
     'The gateways are now at several sites. What should a site do when it is cut off from the others?',
     ...EXPLANATION,
     'accept or defer (Enter to decide later): ',
   ].join('\n');
-  const choice = given ?? (isChoiceOpen ? await promptChoice(question, CUT_OFF_CHOICES) : null);
+  const choice =
+    presetChoice ?? (needsPartitionPolicy ? await promptChoice(question, CUT_OFF_CHOICES) : null);
   if (choice === null) {
-    const open =
+    const undecidedNote =
       'the gateways are at several sites, and the choice of what a cut-off site does is still open:';
-    return { whenCutOff: null, hasFailed: false, lines: isChoiceOpen && [open, EXPLANATION, HOW_TO_CHOOSE] };
+    return {
+      whenCutOff: null,
+      hasFailed: false,
+      lines: needsPartitionPolicy && [undecidedNote, EXPLANATION, CHOICE_HINT],
+    };
   }
   try {
-    await choose(choice);
+    await setPartitionPolicy(choice);
     return { whenCutOff: choice, hasFailed: false, lines: describeChoice(choice) };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     const failure = `!  the gateway has joined, but the cluster did not confirm your choice. ${error.message}`;
-    return { whenCutOff: null, hasFailed: true, lines: [failure, HOW_TO_CHOOSE] };
+    return { whenCutOff: null, hasFailed: true, lines: [failure, CHOICE_HINT] };
   }
 }

@@ -5,13 +5,13 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { command, dryRun, option, optionalReason } from '../core/command.ts';
-import { progressReporter } from '../core/output.ts';
+import { createProgressReporter } from '../core/output.ts';
 
 type Switchover = NonNullable<Output<'cluster.status'>['switchover']>;
 
 const POLL_MS = 500;
-const RETRY_MS = 30_000; // The ledger reopens its log at each role change.
-const BLOCKED_MS = 60_000; // A switchover itself blocks changes for seconds at most.
+const RETRY_TIMEOUT_MS = 30_000; // The ledger reopens its log at each role change.
+const BLOCKED_TIMEOUT_MS = 60_000; // A switchover itself blocks changes for seconds at most.
 
 export const switchoverCommand = command({
   summary: 'Make the standby of a pair the voter, and the voter the standby',
@@ -35,22 +35,22 @@ export const switchoverCommand = command({
     console.error(
       'The cluster continues even if you interrupt this command. To see the progress: sealgate cluster',
     );
-    await follow(api, node);
+    await followSwitchover(api, node);
     print({ voter: node, steps, done: true }, `${name} is the voter, and ${from} is its standby`);
   },
 });
 
-export function describeSwitchover({ name, stage, givenUp }: Switchover): string {
-  if (stage === 'undone') return `the switchover to ${name} was undone: ${givenUp}`;
+export function describeSwitchover({ name, stage, givenUp: failure }: Switchover): string {
+  if (stage === 'undone') return `the switchover to ${name} was undone: ${failure}`;
   return `switchover: ${stage === 'joining' ? `${name} is copying the etcd data` : `${name} votes, and the previous voter is leaving etcd`}`;
 }
 
-async function follow(api: Api, node: string): Promise<void> {
-  const report = progressReporter();
-  for (let writableMs = performance.now(); ; await sleep(POLL_MS)) {
+async function followSwitchover(api: Api, node: string): Promise<void> {
+  const report = createProgressReporter();
+  for (let lastWritableAtMs = performance.now(); ; await sleep(POLL_MS)) {
     const { switchover, members, writable, reason } = await retryFor(
       () => api.cluster.status.query(),
-      RETRY_MS,
+      RETRY_TIMEOUT_MS,
       () => true,
     );
     if (switchover?.stage === 'undone')
@@ -61,8 +61,8 @@ async function follow(api: Api, node: string): Promise<void> {
     else if (!members.some((member) => member.node === node && member.role === 'voter'))
       throw new CommandFailed('The members have changed in the meantime: sealgate cluster');
     else if (writable) return;
-    if (writable) writableMs = performance.now();
-    else if (performance.now() - writableMs > BLOCKED_MS)
+    if (writable) lastWritableAtMs = performance.now();
+    else if (performance.now() - lastWritableAtMs > BLOCKED_TIMEOUT_MS)
       throw new CommandFailed(
         `No changes can be made: ${reason}. The switchover continues once both gateways are running and can reach each other.`,
       );

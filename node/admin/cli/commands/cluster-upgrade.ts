@@ -5,7 +5,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { command, dryRun, flag, option, optionalArg, optionName, UsageError } from '../core/command.ts';
-import { formatTime, indent, type Lines, progressReporter, table } from '../core/output.ts';
+import { createProgressReporter, formatTime, indent, type Lines, table } from '../core/output.ts';
 import { decimal } from '../core/values.ts';
 
 type Status = Output<'upgrade.status'>;
@@ -27,10 +27,10 @@ export const upgradeCommand = command({
     reason: option('TEXT', 'Reason, recorded in the audit log'),
   },
   async run({ api, print }, { version, withoutDrain, minutes, reason, ...modes }) {
-    const [mode, another] = Object.entries(modes).flatMap(([key, isSet]) =>
+    const [mode, secondMode] = Object.entries(modes).flatMap(([key, isSet]) =>
       isSet ? [`--${optionName(key)}`] : [],
     );
-    if (another) throw new UsageError(`${mode} and ${another} cannot be combined`);
+    if (secondMode) throw new UsageError(`${mode} and ${secondMode} cannot be combined`);
     if (version !== undefined && mode && !modes.dryRun) throw new UsageError(`${mode} takes no version`);
     if (modes.dryRun) {
       const plan = await api.upgrade.plan.query({ version, withoutDrain });
@@ -63,7 +63,7 @@ export const upgradeCommand = command({
 
 /** Keeps polling while the gateway that it queries is itself restarted. */
 async function followUpgrade(api: Api): Promise<Status> {
-  const report = progressReporter();
+  const report = createProgressReporter();
   let status = await api.upgrade.status.query();
   if (status.upgrade === null) throw new CommandFailed('No upgrade has been started.');
   if (status.upgrade.state === 'running')
@@ -85,13 +85,13 @@ async function followUpgrade(api: Api): Promise<Status> {
   return status;
 }
 
-const DRAINS = {
+const DRAIN_DESCRIPTIONS = {
   'hand-over': 'moves its messages to the others',
   pause: 'stops accepting mail and keeps its undelivered messages',
   none: 'is not drained',
 };
 
-const STEPS = {
+const STEP_DESCRIPTIONS = {
   wait: 'checks that all members are healthy',
   drain: 'is being drained',
   install: 'installs the new version and restarts',
@@ -117,7 +117,7 @@ function formatPlan({
       const install = isManual
         ? `you install ${version} on its machine when prompted`
         : `installs ${version}`;
-      return `${i + 1}. ${name} (${currentVersion || 'not responding'}) ${DRAINS[drain]}; ${install}${pausesChanges ? '; changes may have to wait while it restarts' : ''}`;
+      return `${i + 1}. ${name} (${currentVersion || 'not responding'}) ${DRAIN_DESCRIPTIONS[drain]}; ${install}${pausesChanges ? '; changes may have to wait while it restarts' : ''}`;
     },
   );
   const plan =
@@ -151,7 +151,7 @@ function describeUpgrade({
         detail === ''
           ? `install version ${version} on ${name} now, and start it again`
           : `${name} waits for version ${version}`;
-      return `${done + 1} of ${gateways.length}: ${step === 'install' && isManual ? manualStep : `${name} ${STEPS[step]}`}${detail && ` (${detail})`}`;
+      return `${done + 1} of ${gateways.length}: ${step === 'install' && isManual ? manualStep : `${name} ${STEP_DESCRIPTIONS[step]}`}${detail && ` (${detail})`}`;
     }
   }
 }

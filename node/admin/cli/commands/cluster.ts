@@ -5,23 +5,23 @@
 
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { startCommandOf } from '#node/platform/runtime/unit.ts';
-import { alertLines } from '../core/alert-lines.ts';
+import { startCommand } from '#node/platform/runtime/unit.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   type Commands,
   command,
   dryRun,
   dryRunOptions,
   flag,
-  need,
   option,
   optionalReason,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
@@ -38,11 +38,11 @@ import {
   joinCommandLine,
   membershipCommands,
 } from './cluster-members.ts';
-import { chooseAfterJoin, recordChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
+import { chooseCutOffAfterJoin, saveCutOffChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
 import { describeSwitchover, switchoverCommand } from './cluster-switchover.ts';
 import { upgradeCommand } from './cluster-upgrade.ts';
 import { awaitRestart, describeSettingsOutcome, formatSharePlan } from './config-outcome.ts';
-import { showWitness } from './witness-status.ts';
+import { showWitnessStatus } from './witness-status.ts';
 
 type Status = Output<'cluster.status'>;
 type Member = Status['members'][number];
@@ -51,7 +51,7 @@ const INIT_TIMEOUT_MS = 30_000;
 const INIT_POLL_MS = 100;
 const ETCD_STOP_TIMEOUT_MS = 10_000; // After that, etcd is killed.
 
-const NO_OLDER_GATEWAYS =
+const NO_DOWNGRADE_NOTE =
   'Gateways of an older release can then no longer join, and this one cannot be downgraded.';
 
 export const commands: Commands = {
@@ -60,23 +60,23 @@ export const commands: Commands = {
     details: 'Exits with 1 if the cluster cannot accept changes or has a problem.',
     async run(context) {
       const { api, print } = context;
-      const status = await api.cluster.status.query().catch((error) => showWitness(context, error));
+      const status = await api.cluster.status.query().catch((error) => showWitnessStatus(context, error));
       if (typeof status === 'boolean') return status;
       const isMember = status.mode !== 'single';
-      const alarms = isMember ? (await api.status.overview.query()).clusterAlarms : [];
+      const alerts = isMember ? (await api.status.overview.query()).clusterAlarms : [];
       print(
-        { ...status, alarms },
-        isMember ? formatStatus(status, alarms) : 'this gateway is not in a cluster',
+        { ...status, alarms: alerts },
+        isMember ? formatStatus(status, alerts) : 'this gateway is not in a cluster',
       );
       return (
-        status.writable && [alarms, status.warnings, status.divergences].every(({ length }) => length === 0)
+        status.writable && [alerts, status.warnings, status.divergences].every(({ length }) => length === 0)
       );
     },
   }),
 
   'cluster init': command({
     summary: 'Make this gateway the first member of a cluster, keeping its log',
-    details: `It edits sealgate.yaml: the settings move into the event log, so that gateways that join have them too. Pass --keep-settings if the file is under configuration management. Either way, it records the failover defaults of a new cluster. ${NO_OLDER_GATEWAYS}`,
+    details: `It edits sealgate.yaml: the settings move into the event log, so that gateways that join have them too. Pass --keep-settings if the file is under configuration management. Either way, it records the failover defaults of a new cluster. ${NO_DOWNGRADE_NOTE}`,
     options: {
       keepSettings: flag('Leave the settings in sealgate.yaml, and do not share changes by default'),
       external: flag('Use your own etcd, as set in cluster.external'),
@@ -105,7 +105,7 @@ export const commands: Commands = {
           isEdited
             ? `This edits ${shared.file}. If the file is under configuration management, pass --keep-settings.`
             : null,
-          `The failover defaults of a new cluster are recorded in the event log. ${NO_OLDER_GATEWAYS}`,
+          `The failover defaults of a new cluster are recorded in the event log. ${NO_DOWNGRADE_NOTE}`,
         );
         return true;
       }
@@ -146,13 +146,13 @@ export const commands: Commands = {
       }
       const result = await api.cluster.token.mutate(input);
       const { members, isCutOffChoiceOpen } = await api.cluster.status.query();
-      const chosen = whenCutOff && (await recordChoice(api, whenCutOff, input.reason));
+      const choiceLines = whenCutOff && (await saveCutOffChoice(api, whenCutOff, input.reason));
       print(
         result,
         joinCommandLine(input.role, result),
         `valid once, until ${formatTime(result.expiresAtMs)}; anyone who has it can join, so do not send it unencrypted`,
         quorumAdvice(input.role, members),
-        chosen ?? (isCutOffChoiceOpen && input.role !== 'witness' && TOKEN_HINT),
+        choiceLines ?? (isCutOffChoiceOpen && input.role !== 'witness' && TOKEN_HINT),
       );
     },
   }),
@@ -171,9 +171,9 @@ export const commands: Commands = {
       const result = await failOn([ClusterError], () =>
         joinCluster({ settings, layout, address: input.address, token, nowMs: Date.now }),
       );
-      const { whenCutOff, hasFailed, lines } = await chooseAfterJoin(result, input.whenCutOff);
+      const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, input.whenCutOff);
       const { node, role, clusterId, members, movedTo, messages } = result;
-      const isChoiceOpen = result.isChoiceOpen && whenCutOff === null;
+      const isChoiceOpen = result.needsPartitionPolicy && whenCutOff === null;
       print(
         { node, role, clusterId, members, movedTo, messages, whenCutOff, isChoiceOpen },
         `${node} is a member as ${role}: ${members.join(', ')}`,
@@ -183,7 +183,7 @@ export const commands: Commands = {
         settings.tryOut &&
           'warning: this gateway is in demo mode and delivers no mail: remove tryOut from sealgate.yaml',
         lines,
-        `start it now: ${startCommandOf(layout.root)}; it catches up with the others first`,
+        `start it now: ${startCommand(layout.root)}; it catches up with the others first`,
       );
       return !hasFailed;
     },
@@ -208,16 +208,20 @@ export const commands: Commands = {
     },
     async run({ api, print }, { confirmDead, cancel, dryRun, reason }) {
       if (cancel) {
-        await api.cluster.recover.mutate({ confirmDead: [], cancel, reason: need(reason, 'reason') });
+        await api.cluster.recover.mutate({
+          confirmDead: [],
+          cancel,
+          reason: requireOption(reason, 'reason'),
+        });
         return print({ cancelled: true }, 'cancelled: this gateway waits for the majority again');
       }
-      const names = confirmDead === 'none' ? [] : need(confirmDead, 'confirm-dead').split(',');
+      const names = confirmDead === 'none' ? [] : requireOption(confirmDead, 'confirm-dead').split(',');
       const status = await api.cluster.status.query();
       const members = names.map((name) => getMember(status, name));
       const dead = members.map(({ node }) => node);
       const steps = recoverySteps(status, members);
       if (dryRun) return print({ dead, steps }, steps);
-      await api.cluster.recover.mutate({ confirmDead: dead, reason: need(reason, 'reason') });
+      await api.cluster.recover.mutate({ confirmDead: dead, reason: requireOption(reason, 'reason') });
       print({ dead, steps, done: true }, steps, 'see: sealgate cluster');
     },
   }),
@@ -240,19 +244,23 @@ export const commands: Commands = {
   }),
 };
 
-const REFUSALS = { 'disk-full': 'disk full', drained: 'drained', 'run-level': 'not accepting mail' } as const;
+const REFUSAL_LABELS = {
+  'disk-full': 'disk full',
+  drained: 'drained',
+  'run-level': 'not accepting mail',
+} as const;
 
-function stateOf({ alive, refusal }: Member): string {
+function formatMemberState({ alive, refusal }: Member): string {
   if (!alive) return alive === null ? 'unknown' : 'down';
-  return refusal === null ? 'up' : `up, ${REFUSALS[refusal]}`;
+  return refusal === null ? 'up' : `up, ${REFUSAL_LABELS[refusal]}`;
 }
 
-function etcdOf({ engine: etcd }: Member): string | null {
+function formatEtcdState({ engine: etcd }: Member): string | null {
   if (!etcd?.answers) return etcd && 'not responding';
   return `${etcd.state}${etcd.leader ? ', leader' : ''}, etcd ${etcd.version}`;
 }
 
-const megabytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
+const formatMegabytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed(1);
 
 function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms']): Lines {
   const isDiskFull = alerts.some(({ code }) => code === 'spool-nearly-full');
@@ -265,20 +273,20 @@ function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms'
       node: (m) => m.node,
       role: (m) => m.role,
       site: (m) => m.site || '-',
-      state: stateOf,
+      state: formatMemberState,
       position: (m) => m.position,
       behind: (m) => m.behind,
-      etcd: etcdOf,
+      etcd: formatEtcdState,
       '': (m) => (m.spoolOwner === m.node ? '' : `mail taken over by ${m.spoolOwner}`),
     }),
     external !== '' && `database: ${external}`,
     status.writable ? changes : `no changes can be made: ${status.reason}`,
     storage &&
-      `etcd holds the events after ${storage.floor} up to ${storage.head}: ${megabytes(storage.bytes)} MB of ${megabytes(storage.quotaBytes)} MB`,
+      `etcd holds the events after ${storage.floor} up to ${storage.head}: ${formatMegabytes(storage.bytes)} MB of ${formatMegabytes(storage.quotaBytes)} MB`,
     departure && describeDeparture(departure),
     indent('   ', status.switchover && describeSwitchover(status.switchover)),
     indent('   ', [replacement && describeReplacement(replacement), status.progress]),
-    alertLines(alerts),
+    formatAlertLines(alerts),
     indent('!  ', status.warnings),
     indent('   ', status.advice),
     status.divergences.map(
@@ -290,7 +298,7 @@ function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms'
 
 /** Two members cannot form a majority after a failure, so explain what the second and third machines add. */
 function quorumAdvice(role: string, members: readonly Member[]): Lines {
-  if (members.filter(votes).length !== 1 || role === 'gateway') return null;
+  if (members.filter(isVoting).length !== 1 || role === 'gateway') return null;
   const standby = members.find((member) => member.role !== 'voter' && member.role !== 'witness');
   if (role === 'witness')
     return standby

@@ -13,7 +13,7 @@ const POLL_MS = 250;
 const RESTART_TIMEOUT_MS = 300_000; // Two starts of a minute each, and the time to stop.
 const GATEWAY_TIMEOUT_MS = 90_000;
 
-export const valueLines = (prefix: string, value: string): Lines =>
+export const formatValueLines = (prefix: string, value: string): Lines =>
   indent(prefix, (value || '(none)').split('\n'));
 
 /** `site north` for `site:north`. */
@@ -23,8 +23,8 @@ export const describeScope = (scope: string): string =>
 export const formatSettingChanges = (changes: Preview['difference']): Lines =>
   changes.map(({ name, before, after, scope }) => [
     scope === undefined ? name : `${name} (${describeScope(scope)})`,
-    valueLines('  - ', before),
-    valueLines('  + ', after),
+    formatValueLines('  - ', before),
+    formatValueLines('  + ', after),
   ]);
 
 /** A change may restart the process that serves the admin API. Returns the outcome once it is back. */
@@ -58,7 +58,7 @@ export function describeSettingsOutcome({ kind, problem }: Outcome): string {
   return kind === 'unchanged' ? 'the settings already have these values' : 'done; the change is in effect';
 }
 
-const STATES: Readonly<Record<Comparison['gateways'][number]['state'], string>> = {
+const STATE_DESCRIPTIONS: Readonly<Record<Comparison['gateways'][number]['state'], string>> = {
   applied: 'up to date',
   waiting: 'waiting for its turn to restart',
   restarting: 'restarting',
@@ -69,8 +69,8 @@ const STATES: Readonly<Record<Comparison['gateways'][number]['state'], string>> 
 };
 
 export const describeGateway = ({ name, state, problem }: Comparison['gateways'][number]): Lines => [
-  `${name}: ${STATES[state]}`,
-  problem !== '' && valueLines('  ', problem),
+  `${name}: ${STATE_DESCRIPTIONS[state]}`,
+  problem !== '' && formatValueLines('  ', problem),
 ];
 
 export const describeOverride = ({ gateway, name, by }: Preview['overridden'][number]): string =>
@@ -78,22 +78,27 @@ export const describeOverride = ({ gateway, name, by }: Preview['overridden'][nu
     ? `${gateway}: not affected, because its sealgate.yaml overrides ${name}. Run there: sealgate config unset ${name} --local --reason TEXT`
     : `${gateway}: not affected, because ${name} has an override for ${describeScope(by)}`;
 
-const KEPT_BECAUSE: Readonly<Record<NonNullable<SharePlan['rows'][number]['because']>, string>> = {
+const KEEP_REASONS: Readonly<Record<NonNullable<SharePlan['rows'][number]['because']>, string>> = {
   password: 'it has a password',
   'own-address': 'it is an address of this machine',
   'would-change': 'this gateway would behave differently without it',
 };
 
 export function formatSharePlan({ file, isWritable, rows }: SharePlan): Lines {
-  const lines = rows.map(({ name, action, scope, because, value, clusterValue = '' }): Lines => {
+  const lines = rows.map(({ name, action, scope, because: keepReason, value, clusterValue = '' }): Lines => {
     if (action === 'shared') return `${name}: moves to the event log (${describeScope(scope ?? '')})`;
     if (action === 'dropped')
       return `${name}: not needed in the file, because the cluster has the same value`;
     if (action === 'kept')
-      return `${name}: stays in the file, because ${KEPT_BECAUSE[because ?? 'would-change']}`;
+      return `${name}: stays in the file, because ${KEEP_REASONS[keepReason ?? 'would-change']}`;
     return [
       `${name}: stays in the file, because it differs`,
-      ['  cluster:', valueLines('    ', clusterValue), '  this gateway:', valueLines('    ', value)],
+      [
+        '  cluster:',
+        formatValueLines('    ', clusterValue),
+        '  this gateway:',
+        formatValueLines('    ', value),
+      ],
     ];
   });
   return [

@@ -4,12 +4,12 @@
  */
 
 import { existsSync, statSync } from 'node:fs';
-import { scopesOf } from '#domain/admin/setup/shared-settings.ts';
-import { CommandFailed, isAccessDenied, noGateway } from '#node/admin/client/admin-client.ts';
-import { configuredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { applicableScopes } from '#domain/admin/setup/shared-settings.ts';
+import { CommandFailed, isAccessDenied, noGatewayError } from '#node/admin/client/admin-client.ts';
+import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { listPaths } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
@@ -37,7 +37,7 @@ import {
   describeSettingsOutcome,
   formatSettingChanges,
   formatSharePlan,
-  valueLines,
+  formatValueLines,
 } from './config-outcome.ts';
 
 const name = arg('NAME');
@@ -66,7 +66,7 @@ export const commands: Commands = {
     async run({ api, print }, input) {
       const state = await api.settings.state.query();
       if (state.problem !== null) throw new CommandFailed(state.problem);
-      const scope = scopeOf({ ...input, local: false });
+      const scope = parseScope({ ...input, local: false });
       if (scope !== undefined && input.name === undefined) throw new UsageError('give the NAME of a setting');
       if (input.name !== undefined) {
         const entry = state.entries.find(({ name }) => name === input.name);
@@ -90,7 +90,7 @@ export const commands: Commands = {
             state.pending.includes(name) && 'not applied yet',
           ]).join(', ');
           return /\n|^- |: /.test(value)
-            ? [`${name}:  # ${note}`, valueLines('  ', value)]
+            ? [`${name}:  # ${note}`, formatValueLines('  ', value)]
             : `${name}: ${value}  # ${note}`;
         }),
       );
@@ -101,9 +101,9 @@ export const commands: Commands = {
     summary: 'Check sealgate.yaml, including settings that would have no effect',
     details: 'Needs no running gateway.',
     async run({ settings, layout, print }) {
-      if (settings.file === undefined && isAccessDenied(SETTINGS_FILE)) throw noGateway(layout);
+      if (settings.file === undefined && isAccessDenied(SETTINGS_FILE)) throw noGatewayError(layout);
       const { file = '', ignored = [], warnings = [] } = settings;
-      for (const part of TLS_SECTIONS) configuredCertificate(settings, part);
+      for (const section of TLS_SECTIONS) loadConfiguredCertificate(settings, section);
       const problems = flatten([
         ignored.map(({ place: location, problem }) => `${location}: ${problem}`),
         fileProblems(settings),
@@ -205,7 +205,7 @@ export const commands: Commands = {
 
 const isSettled = ({ state }: { state: string }): boolean => state === 'applied' || state === 'down';
 
-function scopeOf({
+function parseScope({
   cluster,
   site,
   gateway,
@@ -226,7 +226,7 @@ async function changeSetting(
   entry: { name: string; value: string | null },
   { dryRun, reason, ...options }: Values<typeof changeOptions>,
 ): Promise<boolean> {
-  const entries = [{ ...entry, scope: scopeOf(options) }];
+  const entries = [{ ...entry, scope: parseScope(options) }];
   const { difference, overridden, version } = await api.settings.preview.mutate({ entries });
   const changes = formatSettingChanges(difference);
   if (dryRun) {
@@ -256,7 +256,7 @@ async function changeSetting(
     return outcome.kind !== 'put-back' && isEffective;
   }
   const gateways = (await awaitGateways(api)).gateways.filter(({ name, site }) =>
-    scopesOf({ node: name, site }).includes(scope),
+    applicableScopes({ node: name, site }).includes(scope),
   );
   print(
     { difference, ...outcome, gateways },
@@ -321,7 +321,7 @@ function hsmProblems({ hsm }: Settings): Lines {
 /** The services of the Debian package cannot see home directories or the machine's /tmp. */
 const sandboxProblems = (settings: Settings): Lines =>
   settings.file === PACKAGE_SETTINGS &&
-  pathsIn(settingsSchema, settings)
+  listPaths(settingsSchema, settings)
     .filter(({ path }) => /^\/(root|home|tmp|var\/tmp)\//.test(path))
     .map(
       ({ entry, path }) => `${entry.join('.')}: the services cannot reach ${path}: put it into /etc/sealgate`,

@@ -1,4 +1,4 @@
-/** `sealgate connection-rules`: which clients may connect over SMTP, and within which limits. */
+/** `sealgate connection-rules`: which clients may connect over SMTP, and the limits (API router `door`). */
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
@@ -16,7 +16,7 @@ import {
 } from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
 import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
-import { decimal, defined, orNull, unchecked, valueType } from '../core/values.ts';
+import { decimal, omitUndefined, orNull, serverValidated, valueType } from '../core/values.ts';
 
 type Limit = Output<'door.state'>['limits'][number];
 
@@ -28,7 +28,7 @@ export const formatLimit = (value: Limit['value']): string =>
     : String(value ?? '-');
 
 /** Null resets the limit. NaN must not get through, because JSON would turn it into null. */
-function limit(description: string, factor = 1) {
+function limitOption(description: string, factor = 1) {
   const type = valueType('N|default', (text, label) => {
     if (text === 'default') return null;
     if (!/^\d+(\.\d+)?$/.test(text))
@@ -38,11 +38,11 @@ function limit(description: string, factor = 1) {
   return option({ ...type, factor }, description);
 }
 
-const dnsCheck = (subject: string) =>
+const dnsCheckOption = (subject: string) =>
   option(
     valueType('ACTION', (text, label) => {
       const action = (['off', 'later', 'refuse'] as const).find(
-        (one) => one === (text === 'default' ? 'off' : text),
+        (candidate) => candidate === (text === 'default' ? 'off' : text),
       );
       if (!action) throw new CommandFailed(`${label} must be one of off, later, refuse`);
       return action;
@@ -72,7 +72,7 @@ export const commands: Commands = {
     summary: 'Print the connection rules as YAML',
     supportsAt: true,
     async run({ api, print }) {
-      const state = await api.door.state.query(); // legacy name
+      const state = await api.door.state.query();
       print(state, state.source.trimEnd() || '# no rules: any client that can reach a listener may connect');
     },
   }),
@@ -87,8 +87,7 @@ export const commands: Commands = {
       reason: optionalReason,
     },
     async run({ api, print }, { file, force, dryRun, reason }) {
-      const setRules = api.door.setRules; // legacy name
-      const result = await setRules.mutate({
+      const result = await api.door.setRules.mutate({
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
@@ -128,8 +127,7 @@ export const commands: Commands = {
       file: option('FILE', 'Use the rules in this file instead of the saved ones'),
     },
     async run({ api, print }, { peer, listener, from, to, port, local, tls, file }) {
-      const explain = api.door.explain; // legacy name
-      const results = await explain.mutate({
+      const results = await api.door.explain.mutate({
         peer,
         listener,
         localAddress: local,
@@ -176,15 +174,15 @@ export const commands: Commands = {
     summary: 'Show the limits for all connections, and where each is set',
     supportsAt: true,
     async run({ api, print }) {
-      const { limits } = await api.door.state.query(); // legacy name
+      const { limits } = await api.door.state.query();
       print(
         limits,
         table(limits, {
-          limit: (l) => l.name,
-          value: (l) => formatLimit(l.value),
-          'set in': (l) => (l.from === 'log' ? 'event log' : 'sealgate.yaml'),
-          'in sealgate.yaml': (l) => formatLimit(l.inSettings),
-          'to change': (l) => LIMIT_OPTIONS[l.name] ?? '--dns-*',
+          limit: (row) => row.name,
+          value: (row) => formatLimit(row.value),
+          'set in': (row) => (row.from === 'log' ? 'event log' : 'sealgate.yaml'),
+          'in sealgate.yaml': (row) => formatLimit(row.inSettings),
+          'to change': (row) => LIMIT_OPTIONS[row.name] ?? '--dns-*',
         }),
       );
     },
@@ -194,30 +192,30 @@ export const commands: Commands = {
     summary: 'Change the limits for all connections, without a restart',
     details: '`default` restores the value in sealgate.yaml.',
     options: {
-      sizeMb: limit('Maximum message size in MB', 1024 * 1024),
-      recipients: limit('Maximum number of recipients per message'),
-      connections: limit('Maximum number of connections'),
-      connectionsPerClient: limit('Maximum number of connections per client'),
-      idleSeconds: limit('Idle timeout', 1000),
-      hops: limit('Maximum number of Received header fields'),
+      sizeMb: limitOption('Maximum message size in MB', 1024 * 1024),
+      recipients: limitOption('Maximum number of recipients per message'),
+      connections: limitOption('Maximum number of connections'),
+      connectionsPerClient: limitOption('Maximum number of connections per client'),
+      idleSeconds: limitOption('Idle timeout', 1000),
+      hops: limitOption('Maximum number of Received header fields'),
       sessionLog: option(
-        orNull(unchecked(['none', 'sessions', 'commands']), 'default'),
+        orNull(serverValidated(['none', 'sessions', 'commands']), 'default'),
         'How much of each SMTP session is logged',
       ),
-      dnsClient: dnsCheck('the client'),
-      dnsHelo: dnsCheck('the EHLO name'),
-      dnsSender: dnsCheck('the sender'),
-      dnsRecipient: dnsCheck('the recipient'),
+      dnsClient: dnsCheckOption('the client'),
+      dnsHelo: dnsCheckOption('the EHLO name'),
+      dnsSender: dnsCheckOption('the sender'),
+      dnsRecipient: dnsCheckOption('the recipient'),
       reason: optionalReason,
     },
     async run({ api, print }, input) {
-      const dns = defined({
+      const dns = omitUndefined({
         peerName: input.dnsClient,
         heloName: input.dnsHelo,
         senderDomain: input.dnsSender,
         recipientDomain: input.dnsRecipient,
       });
-      const limits = defined({
+      const limits = omitUndefined({
         sizeBytesMax: input.sizeMb,
         recipientsMax: input.recipients,
         connectionsMax: input.connections,
@@ -225,17 +223,17 @@ export const commands: Commands = {
         idleTimeoutMs: input.idleSeconds,
         receivedLinesMax: input.hops,
         sessionLog: input.sessionLog,
-        dns: Object.keys(dns).length > 0 ? { ...(await currentDnsChecks(api)), ...dns } : undefined,
+        dns: Object.keys(dns).length > 0 ? { ...(await fetchDnsChecks(api)), ...dns } : undefined,
       });
       if (Object.keys(limits).length === 0) throw new UsageError('at least one limit is required');
-      await api.door.setLimits.mutate({ limits, reason: input.reason }); // legacy name
+      await api.door.setLimits.mutate({ limits, reason: input.reason });
       print({ done: true }, 'done; the limits take effect within a second');
     },
   }),
 };
 
-async function currentDnsChecks(api: Api) {
-  const { limits } = await api.door.state.query(); // legacy name
+async function fetchDnsChecks(api: Api) {
+  const { limits } = await api.door.state.query();
   const value = limits.find(({ name }) => name === 'dns')?.value;
   return typeof value === 'object' ? value : null;
 }

@@ -38,14 +38,14 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const overview = await api.contact.settings.query();
-      const { mailboxes, ...others } = overview.settings;
+      const { mailboxes, ...otherSettings } = overview.settings;
       print(
         overview,
         mailboxes.length === 0
           ? 'There is no contact page. See: sealgate contact add'
           : table(mailboxes, { label: (m) => m.label, address: (m) => m.address }),
         overview.urls,
-        Object.entries(others).map(([key, value]) => `${key}=${value}`),
+        Object.entries(otherSettings).map(([key, value]) => `${key}=${value}`),
       );
     },
   }),

@@ -12,23 +12,23 @@ import {
   MESSAGES_MAX,
   messageDigest,
 } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
-import { archiveOutput, checkOutputFolder, type EntryResult } from '../archive/archive-output.ts';
+import { checkOutputFolder, createArchiveOutput, type EntryResult } from '../archive/archive-output.ts';
 import { type ArchiveEntry, readArchive } from '../archive/read-archive.ts';
 import {
   type Commands,
   command,
   flag,
   GLOBAL_OPTIONS,
-  need,
   option,
   reasonRequired,
+  requireOption,
   variadicArg,
 } from '../core/command.ts';
 import { align, plural, printable, singleLines } from '../core/output.ts';
 import { list, oneOf } from '../core/values.ts';
 
 const SOURCE_CHARS_MAX = 500;
-const COMPLETE: readonly string[] = ['decrypted', 'not-encrypted', 'skipped'];
+const SUCCESSFUL_OUTCOMES: readonly string[] = ['decrypted', 'not-encrypted', 'skipped'];
 
 export const commands: Commands = {
   decrypt: command({
@@ -54,7 +54,7 @@ export const commands: Commands = {
     async run({ api, print }, { paths, custodians, domainKeys, out, mboxFormat, dryRun, reason }) {
       for (const path of paths) statSync(path);
       if (dryRun) {
-        const { digests, messages, problems, skipped } = surveyOf(paths, mboxFormat);
+        const { digests, messages, problems, skipped } = scanArchive(paths, mboxFormat);
         const input = inputDigest(digests);
         print(
           { messages, distinct: digests.size, input, problems, skipped },
@@ -66,13 +66,13 @@ export const commands: Commands = {
         return problems.length === 0;
       }
       const request = {
-        custodians: need(custodians, 'custodians'),
+        custodians: requireOption(custodians, 'custodians'),
         domainKeys,
-        reason: need(reason, 'reason'),
+        reason: requireOption(reason, 'reason'),
       };
-      const folder = need(out, 'out');
+      const folder = requireOption(out, 'out');
       checkOutputFolder(folder, paths);
-      const { digests, problems } = surveyOf(paths, mboxFormat);
+      const { digests, problems } = scanArchive(paths, mboxFormat);
       if (digests.size === 0) throw new CommandFailed(singleLines(problems, 'No messages found.').join('\n'));
       if (digests.size > MESSAGES_MAX)
         throw new CommandFailed(`A job can have up to ${MESSAGES_MAX} messages. Split the input.`);
@@ -81,7 +81,7 @@ export const commands: Commands = {
         source: printable(paths.map((path) => basename(resolve(path))).join(', ')).slice(0, SOURCE_CHARS_MAX),
         digests: Buffer.from([...digests].join(''), 'hex').toString('base64'),
       });
-      const { report, counts, add } = archiveOutput(folder);
+      const { report, counts, add } = createArchiveOutput(folder);
       let failure = await decryptAll(api, jobId, readArchive(paths, mboxFormat), digests, add);
       await api.ediscovery.finish.mutate({ jobId }).catch((error: Error) => {
         failure ??= `The end of the job was not recorded: ${error.message}`;
@@ -92,12 +92,14 @@ export const commands: Commands = {
         `Report: ${report}`,
         failure,
       );
-      return failure === null && Object.keys(counts).every((outcome) => COMPLETE.includes(outcome));
+      return (
+        failure === null && Object.keys(counts).every((outcome) => SUCCESSFUL_OUTCOMES.includes(outcome))
+      );
     },
   }),
 };
 
-function surveyOf(paths: readonly string[], quoting: MboxQuoting) {
+function scanArchive(paths: readonly string[], quoting: MboxQuoting) {
   const digests = new Set<string>();
   const problems: string[] = [];
   const skipped: string[] = [];
@@ -125,7 +127,7 @@ async function decryptAll(
 ): Promise<string | null> {
   const missing = new Set(approved);
   let failure: string | null = null;
-  for (const batch of batchesOf(entries)) {
+  for (const batch of toBatches(entries)) {
     const messages = batch.flatMap((entry) => ('message' in entry ? [entry.message] : []));
     for (const message of messages) missing.delete(messageDigest(message));
     let results: EntryResult[] = [];
@@ -139,7 +141,7 @@ async function decryptAll(
         continue;
       }
       try {
-        if (results.length === 0 && failure === null) results = await decryptSome(api, jobId, messages);
+        if (results.length === 0 && failure === null) results = await decryptBatch(api, jobId, messages);
       } catch (error) {
         if (!(error instanceof CommandFailed)) throw error;
         failure = error.message;
@@ -157,14 +159,15 @@ async function decryptAll(
 }
 
 /** A message that is larger than a request has a batch of its own. */
-function* batchesOf(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> {
+function* toBatches(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> {
   let batch: ArchiveEntry[] = [];
   let batchBytes = 0;
   for (const entry of entries) {
     const sizeBytes = 'message' in entry ? entry.message.length : 0;
     if (batch.length >= BATCH_MESSAGES_MAX || batchBytes + sizeBytes > BATCH_BYTES_MAX) {
       yield batch;
-      [batch, batchBytes] = [[], 0];
+      batch = [];
+      batchBytes = 0;
     }
     batch.push(entry);
     batchBytes += sizeBytes;
@@ -173,7 +176,7 @@ function* batchesOf(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> 
 }
 
 /** Returns the results of at least the first message. */
-async function decryptSome(
+async function decryptBatch(
   api: Api,
   jobId: string,
   [first, ...others]: readonly Buffer[],

@@ -1,23 +1,23 @@
 /** `sealgate delegates`: who receives the mail of an absent user, and for how long. */
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { dayOf, dayStartMs, isDate } from '#domain/policy/local-time.ts';
+import { dayStartMs, isDate, localDate } from '#domain/policy/local-time.ts';
 import { arg, type Commands, command, flag, option, reason, required, UsageError } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime } from '../core/output.ts';
 
-const DAY = /^\d{4}-\d{2}-\d{2}$/;
+const DATE_PATTERN = /^\d{4}-\d{2}-\d{2}$/;
 
-function checkDay(text: string, label: string): void {
-  if (!DAY.test(text) && !/T.*(?:Z|[+-]\d{2}:\d{2})$/.test(text))
+function validateDate(text: string, label: string): void {
+  if (!DATE_PATTERN.test(text) && !/T.*(?:Z|[+-]\d{2}:\d{2})$/.test(text))
     throw new UsageError(`${label} must be a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`);
   if (Number.isNaN(Date.parse(text)) || !isDate(text.slice(0, 10)))
     throw new UsageError(`${label}: there is no such time`);
 }
 
-/** A day in the gateway's time zone, or a time with a zone. `days` is added to a day, so that the last one counts in full. */
-function parseDay(text: string, days: number, timeZone: string): number {
+/** A day in the gateway's time zone, or a time with a zone. `offsetDays` applies only to a day, to make an end date inclusive. */
+function parseDate(text: string, offsetDays: number, timeZone: string): number {
   const atMs = Date.parse(text);
-  return DAY.test(text) ? dayStartMs(dayOf(atMs + days * DAY_MS, 'UTC'), timeZone) : atMs;
+  return DATE_PATTERN.test(text) ? dayStartMs(localDate(atMs + offsetDays * DAY_MS, 'UTC'), timeZone) : atMs;
 }
 
 export const commands: Commands = {
@@ -45,21 +45,21 @@ export const commands: Commands = {
       reason,
     },
     async run({ api, print }, { address, delegate, from, until, delegateOnly, includePrivate, reason }) {
-      if (from !== undefined) checkDay(from, '--from');
-      checkDay(until, '--until');
+      if (from !== undefined) validateDate(from, '--from');
+      validateDate(until, '--until');
       const timeZone = (await api.session.current.query())?.timeZone ?? 'UTC';
       const request = {
         address,
         deputy: delegate,
-        fromMs: parseDay(from ?? dayOf(Date.now(), timeZone), 0, timeZone),
-        untilMs: parseDay(until, 1, timeZone),
+        fromMs: parseDate(from ?? localDate(Date.now(), timeZone), 0, timeZone),
+        untilMs: parseDate(until, 1, timeZone),
         keepsMail: !delegateOnly,
         withPrivate: includePrivate,
       };
       await api.deputies.appoint.mutate({ ...request, reason });
       print(
         request,
-        `appointed until ${DAY.test(until) ? `the end of ${until}` : formatTime(request.untilMs)}`,
+        `appointed until ${DATE_PATTERN.test(until) ? `the end of ${until}` : formatTime(request.untilMs)}`,
       );
     },
   }),

@@ -21,7 +21,7 @@ function printOutcome({ print }: CommandContext, sent: Output<'mailbox.send'>, i
   print({ ...input, ...sent }, singleLines(outcomes), `see: sealgate demo, sealgate trace ${sent.spoolId}`);
 }
 
-function messageLines({ reading, protection, pdfPassword, spoolId }: Message): Lines {
+function formatMessage({ reading, protection, pdfPassword, spoolId }: Message): Lines {
   const { subject, text, encryption, signature, attachments } = reading;
   const isPdf = protection === 'pdf-encrypted';
   return [
@@ -57,7 +57,7 @@ async function saveFiles(api: Api, message: Message, folder: string, isSource: b
 }
 
 /** The procedure `get` returns only the beginning of a large message. */
-async function withWholeSource(api: Api, message: Message): Promise<Message> {
+async function withFullSource(api: Api, message: Message): Promise<Message> {
   if (!message.truncated) return message;
   const { base64 } = await api.mailbox.download.query({ id: message.id });
   return { ...message, source: Buffer.from(base64, 'base64').toString('latin1'), truncated: false };
@@ -91,9 +91,9 @@ export const commands: Commands = {
         const saved = await saveFiles(api, message, save, source);
         print({ saved }, singleLines(saved.map((path) => `saved ${path}`)));
       } else if (source) {
-        const whole = await withWholeSource(api, message);
-        print(whole, whole.source);
-      } else print(message, messageLines(message));
+        const fullMessage = await withFullSource(api, message);
+        print(fullMessage, fullMessage.source);
+      } else print(message, formatMessage(message));
     },
   }),
 

@@ -17,25 +17,25 @@ import {
 import { mutate } from '../core/handlers.ts';
 import { flatten, formatTime, table } from '../core/output.ts';
 import {
-  defined,
   digits,
   integer,
+  omitUndefined,
   orEmpty,
   orNull,
   outputFile,
+  serverValidated,
   splitList,
   time,
-  unchecked,
 } from '../core/values.ts';
 
 type Device = Output<'devices.list'>['devices'][number];
 
 const name = arg('NAME');
-const SENDERS = 'Sender addresses that the device may use; * for a mail server';
+const SENDERS_HELP = 'Sender addresses that the device may use; * for a mail server';
 
 const settingOptions = {
   peers: option('RANGE,…', 'IP ranges that the device may connect from, or any'),
-  byAddress: option(unchecked(['yes', 'no']), 'Authenticate the device by its IP address alone'),
+  byAddress: option(serverValidated(['yes', 'no']), 'Authenticate the device by its IP address alone'),
   messagesPerHour: option(orEmpty(orNull(digits)), 'Rate limit'),
   until: option(orEmpty(orNull(time)), 'When the device expires'),
   note: option('TEXT', 'Free-form note'),
@@ -64,17 +64,17 @@ function mergeSettings(
     senders,
     peers,
     byAddress,
-    ...defined({ mailsPerHour: input.messagesPerHour, endsAtMs: input.until, note: input.note }),
+    ...omitUndefined({ mailsPerHour: input.messagesPerHour, endsAtMs: input.until, note: input.note }),
   };
 }
 
 const describeCredentials = ({ passwords, certificates, settings }: Device): string =>
   flatten([
     passwords.map(({ untilMs }) => (untilMs === null ? 'password' : `password until ${formatTime(untilMs)}`)),
-    certificates.map((one) =>
-      one.by === 'fingerprint'
-        ? `certificate ${one.sha256.slice(0, 16)}…`
-        : `certificate for ${one.name} from a ${one.authority === 'public' ? 'public' : 'private'} CA`,
+    certificates.map((trusted) =>
+      trusted.by === 'fingerprint'
+        ? `certificate ${trusted.sha256.slice(0, 16)}…`
+        : `certificate for ${trusted.name} from a ${trusted.authority === 'public' ? 'public' : 'private'} CA`,
     ),
     settings.byAddress && `address ${settings.peers.join(' ')}`,
   ]).join(', ') || 'nothing yet';
@@ -99,7 +99,7 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const state = await api.devices.list.query();
-      const hasSubmission = state.door; // legacy name
+      const hasSubmission = state.door;
       print(
         state,
         table(state.devices, {
@@ -132,7 +132,7 @@ export const commands: Commands = {
   'devices add': command({
     summary: 'Add a device and show its password once',
     args: { name },
-    options: { senders: required('PATTERN,…', SENDERS), ...settingOptions, reason: optionalReason },
+    options: { senders: required('PATTERN,…', SENDERS_HELP), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, reason } = input;
       const settings = mergeSettings(DEFAULT_SETTINGS, input);
@@ -147,7 +147,7 @@ export const commands: Commands = {
   'devices update': command({
     summary: 'Change the given settings of a device',
     args: { name },
-    options: { senders: option('PATTERN,…', SENDERS), ...settingOptions, reason: optionalReason },
+    options: { senders: option('PATTERN,…', SENDERS_HELP), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, reason } = input;
       const device = await findDevice(api, name);
@@ -225,8 +225,8 @@ export const commands: Commands = {
       else {
         const prefix = certificate?.replaceAll(':', '').toLowerCase();
         const device = await findDevice(api, input.name);
-        const matches = device?.certificates.filter((one) =>
-          one.by === 'name' ? one.name === host : prefix && one.sha256.startsWith(prefix),
+        const matches = device?.certificates.filter((trusted) =>
+          trusted.by === 'name' ? trusted.name === host : prefix && trusted.sha256.startsWith(prefix),
         );
         if (!matches?.length) throw new UsageError('--certificate or --host must name a trusted certificate');
         if (matches.length > 1 && prefix)

@@ -5,15 +5,15 @@
 
 import { CLOUD_PROVIDERS, cloudLabel } from '#domain/users/cloud-directory.ts';
 import {
+  breaksRule,
   type DirectorySettings,
   describeHalt,
   directoryKey,
   directoryLookupSchema,
   directorySchema,
-  endsRule,
 } from '#domain/users/directories.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { invalidField } from '#node/admin/server/api/invalid-field.ts';
+import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 import {
   arg,
   type CommandContext,
@@ -40,7 +40,7 @@ import {
   singleLines,
   table,
 } from '../core/output.ts';
-import { decimal, defined, unchecked, valueType, yesNo } from '../core/values.ts';
+import { decimal, omitUndefined, serverValidated, valueType, yesNo } from '../core/values.ts';
 import { directoryOptions, mergeDirectory, splitNames } from './directory-settings.ts';
 import { formatImport, formatPublication, formatReferrals } from './users-import.ts';
 
@@ -144,13 +144,15 @@ export const commands: Commands = {
     async run({ api, print }, { name }) {
       const settings = await getSettings(api, name);
       const result = await api.directories.test.mutate({ settings });
-      const findings = settings.cloud ? { ...FINDINGS, ...CLOUD_FINDINGS } : FINDINGS;
+      const resultTexts = settings.cloud
+        ? { ...TEST_RESULT_TEXTS, ...CLOUD_TEST_RESULT_TEXTS }
+        : TEST_RESULT_TEXTS;
       const { servers, people: users, groups, notAsked: skippedReferrals } = result;
       print(
         result,
         singleLines(
           servers.map(
-            ({ server, finding, detail }) => `${server}  ${findings[finding]}${detail && ` (${detail})`}`,
+            ({ server, finding, detail }) => `${server}  ${resultTexts[finding]}${detail && ` (${detail})`}`,
           ),
           users.length > 0 && [
             'Some of its users:',
@@ -174,7 +176,7 @@ export const commands: Commands = {
         preview,
         formatSync(preview),
         singleLines(indent('HALTED  ', halts.map(describeHalt))),
-        endsRule(halts) &&
+        breaksRule(halts) &&
           'Change the rule first: mail that it protects now may otherwise leave unencrypted.',
         `Nothing has been changed. To apply it: sealgate directories sync ${name}${isStarted && halts.length === 0 ? '' : ' --yes'} --reason TEXT`,
       );
@@ -205,7 +207,7 @@ export const commands: Commands = {
       lastKnownHours: option(decimal, 'How long the last result is used during an outage'),
       waitMinutes: option(decimal, 'How long a message waits during an outage'),
       ifUnavailable: option(
-        unchecked(['hold', 'strictest']),
+        serverValidated(['hold', 'strictest']),
         'Then quarantine the message, or apply the strictest rule',
       ),
       reason: optionalReason,
@@ -214,18 +216,18 @@ export const commands: Commands = {
       const current = await getSettings(api, name);
       if (state && current.cloud)
         throw new UsageError('live lookups are available only for LDAP directories');
-      const changes = defined({
+      const changes = omitUndefined({
         answerMinutes: input.cacheMinutes,
         lastKnownHours: input.lastKnownHours,
         waitMinutes: input.waitMinutes,
-        partners: partners === 'none' ? [] : partners?.split(',').map((one) => one.trim()),
+        partners: partners === 'none' ? [] : partners?.split(',').map((domain) => domain.trim()),
         otherwise: input.ifUnavailable,
       });
       const result = state ? directoryLookupSchema.safeParse({ ...current.lookup, ...changes }) : null;
       const issue = result?.error?.issues[0];
       if (issue)
         throw new UsageError(
-          describeInvalid({ ...invalidField(issue), field: lookupOption(String(issue.path[0])) }),
+          describeInvalid({ ...toInvalidField(issue), field: lookupOptionName(String(issue.path[0])) }),
         );
       const lookup = result?.data ?? null;
       await api.directories.set.mutate({ settings: { ...current, lookup }, reason });
@@ -241,7 +243,7 @@ export const commands: Commands = {
   }),
 };
 
-const lookupOption = (setting: string): string =>
+const lookupOptionName = (setting: string): string =>
   ({ answerMinutes: '--cache-minutes', otherwise: '--if-unavailable' })[setting] ??
   `--${optionName(setting)}`;
 
@@ -250,7 +252,7 @@ function describeState({ settings, isStarted, condition }: Directory): string {
   if (condition.kind === 'silent')
     return `unavailable since ${formatTime(condition.since)}: ${condition.why}`;
   if (condition.kind === 'halted')
-    return `halted: ${flatten([condition.reasons.map(describeHalt), endsRule(condition.reasons) && 'change the rule first']).join('; ')}`;
+    return `halted: ${flatten([condition.reasons.map(describeHalt), breaksRule(condition.reasons) && 'change the rule first']).join('; ')}`;
   const { unwritten: writeError, doubts: uncertainMembers } = condition;
   const state = writeError === undefined ? 'ok' : `read, but certificates cannot be written: ${writeError}`;
   return uncertainMembers === undefined
@@ -258,23 +260,24 @@ function describeState({ settings, isStarted, condition }: Directory): string {
     : `${state}; ${plural(uncertainMembers, 'member')} in doubt: sealgate directories preview ${settings.name}`;
 }
 
-const FINDINGS: Readonly<Record<Output<'directories.test'>['servers'][number]['finding'], string>> = {
-  well: 'ok',
-  'no-such-name': "host not found: check the spelling, and this machine's DNS server",
-  'not-allowed': 'its address is private: allow it with fetch.allowPrivate in sealgate.yaml',
-  'no-connection': 'cannot connect: check the port (ldaps 636, ldap 389) and the firewall',
-  certificate:
-    'its certificate is not trusted: give your CA with --ca-file, and use the host name in the certificate',
-  'sign-in': 'authentication failed: check --user and --password-file',
-  base: 'the search base does not exist: check --base',
-  nobody: 'no users were found: check --base, --filter and the permissions of the bind user',
-  'secret-expired': 'the secret is no longer valid: replace it with directories update --secret-file',
-  permission: 'a permission is missing',
-  throttled: 'too many requests: try again later',
-  other: 'the server refused the request',
-};
+const TEST_RESULT_TEXTS: Readonly<Record<Output<'directories.test'>['servers'][number]['finding'], string>> =
+  {
+    well: 'ok',
+    'no-such-name': "host not found: check the spelling, and this machine's DNS server",
+    'not-allowed': 'its address is private: allow it with fetch.allowPrivate in sealgate.yaml',
+    'no-connection': 'cannot connect: check the port (ldaps 636, ldap 389) and the firewall',
+    certificate:
+      'its certificate is not trusted: give your CA with --ca-file, and use the host name in the certificate',
+    'sign-in': 'authentication failed: check --user and --password-file',
+    base: 'the search base does not exist: check --base',
+    nobody: 'no users were found: check --base, --filter and the permissions of the bind user',
+    'secret-expired': 'the secret is no longer valid: replace it with directories update --secret-file',
+    permission: 'a permission is missing',
+    throttled: 'too many requests: try again later',
+    other: 'the server refused the request',
+  };
 
-const CLOUD_FINDINGS: Partial<typeof FINDINGS> = {
+const CLOUD_TEST_RESULT_TEXTS: Partial<typeof TEST_RESULT_TEXTS> = {
   'no-connection': 'cannot connect: check the firewall, and fetch.proxy in sealgate.yaml',
   'sign-in': 'authentication failed',
   nobody: 'no users were found: check --filter',

@@ -1,18 +1,26 @@
 /** The options of `sealgate directories add` and `update`, and how they change a directory's settings. */
 import { CLOUD_PROVIDERS } from '#domain/users/cloud-directory.ts';
 import { type DirectorySettings, directorySchema, WITHOUT_LDAP } from '#domain/users/directories.ts';
-import { invalidField } from '#node/admin/server/api/invalid-field.ts';
+import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
-import { flag, need, option, optionalReason, optionName, UsageError, type Values } from '../core/command.ts';
+import {
+  flag,
+  option,
+  optionalReason,
+  optionName,
+  requireOption,
+  UsageError,
+  type Values,
+} from '../core/command.ts';
 import { describeInvalid } from '../core/invalid-input.ts';
 import {
   caFile,
-  defined,
   digits,
+  omitUndefined,
   orNull,
   serverCaFile,
+  serverValidated,
   splitList,
-  unchecked,
   valueType,
   yesNo,
 } from '../core/values.ts';
@@ -20,7 +28,7 @@ import {
 /** Group names may contain commas; such lists are separated by semicolons. */
 export const splitNames = (text: string): string[] => splitList(text, text.includes(';') ? /;/ : /,/);
 
-const defaultOr = (url: string | undefined): string | undefined => (url === 'default' ? '' : url);
+const emptyIfDefault = (url: string | undefined): string | undefined => (url === 'default' ? '' : url);
 
 export const directoryOptions = {
   user: option('DN|none', 'Bind as this user'),
@@ -54,7 +62,7 @@ export const directoryOptions = {
   takeOver: flag('Also manage the seats of users who were added in other ways'),
   noTakeOver: flag('Manage only the seats that this directory has given'),
   certificates: option(yesNo, "Import the certificates of users' mail clients"),
-  publish: option(unchecked(['yes', 'outlook', 'no']), "Write users' certificates to the directory"),
+  publish: option(serverValidated(['yes', 'outlook', 'no']), "Write users' certificates to the directory"),
   maxRemoved: option(digits, 'Halt if more than this percentage of users would be removed'),
   maxOutage: option(digits, 'Hours that the directory may be unavailable before an alert'),
   reason: optionalReason,
@@ -86,7 +94,7 @@ const OPTION_BY_SETTING: Readonly<Record<string, string>> = {
   'cloud.apiUrl': '--api-url',
   follow: '--follow',
   vanishPercentMax: '--max-removed',
-  patienceHours: '--max-outage', // legacy name
+  patienceHours: '--max-outage',
 };
 
 /** `source` is the SERVER argument: LDAP servers, or the name of a cloud provider. */
@@ -95,18 +103,18 @@ export function mergeDirectory(
   source: readonly string[] | null | undefined,
   input: SettingsInput,
 ): DirectorySettings {
-  const provider = source ? CLOUD_PROVIDERS.find((one) => one === source.join()) : before.cloud?.provider;
-  const { cloud, ...kept } = before;
+  const provider = source ? CLOUD_PROVIDERS.find((name) => name === source.join()) : before.cloud?.provider;
+  const { cloud, ...otherSettings } = before;
   // Credentials and filters are of no use with another kind of directory.
   const isSameKind = provider === cloud?.provider;
   const reset = { ...WITHOUT_LDAP, authority: null, peopleFilter: '', groupsFilter: '' };
-  const current = { user: null, seats: null, ...kept, ...(!isSameKind && reset) };
+  const current = { user: null, seats: null, ...otherSettings, ...(!isSameKind && reset) };
   const result = directorySchema.safeParse({
     ...current,
-    ...defined({
+    ...omitUndefined({
       servers: provider ? undefined : (source ?? undefined),
       cloud: mergeCloud(provider, isSameKind ? cloud : undefined, input),
-      startTls: toggle('start-tls', input.startTls, input.noStartTls),
+      startTls: parseToggle('start-tls', input.startTls, input.noStartTls),
       authority: input.caFile,
       user: mergeUser(current.user, input),
       follow: input.follow,
@@ -121,19 +129,19 @@ export function mergeDirectory(
       readsCertificates: input.certificates,
       publishes: input.publish,
       vanishPercentMax: input.maxRemoved,
-      patienceHours: input.maxOutage, // legacy name
+      patienceHours: input.maxOutage,
     }),
   });
   if (result.success) return result.data;
   const problems = result.error.issues.map((issue) => {
     const setting = issue.path.slice(0, issue.path[0] === 'cloud' ? 2 : 1).join('.');
-    return describeInvalid({ ...invalidField(issue), field: OPTION_BY_SETTING[setting] ?? setting });
+    return describeInvalid({ ...toInvalidField(issue), field: OPTION_BY_SETTING[setting] ?? setting });
   });
   throw new UsageError(problems.join('; '));
 }
 
 /** Undefined if neither `--name` nor `--no-name` was given. */
-function toggle(name: string, isOn: boolean, isOff: boolean): boolean | undefined {
+function parseToggle(name: string, isOn: boolean, isOff: boolean): boolean | undefined {
   if (isOn && isOff) throw new UsageError(`give either --${name} or --no-${name}, not both`);
   return isOn || isOff ? isOn : undefined;
 }
@@ -155,17 +163,18 @@ function mergeCloud(
   const { tenant, clientId, admin, secretFile, secretExpires } = input;
   if (current === undefined)
     for (const name of provider === 'entra' ? (['tenant', 'clientId'] as const) : (['admin'] as const))
-      need(input[name], optionName(name));
-  const secret = current && secretFile === undefined ? '' : readPasswordFile(need(secretFile, 'secret-file'));
+      requireOption(input[name], optionName(name));
+  const secret =
+    current && secretFile === undefined ? '' : readPasswordFile(requireOption(secretFile, 'secret-file'));
   if (secretFile !== undefined && secret === '')
     throw new UsageError(`--secret-file: ${secretFile} is empty`);
   return {
     ...{ ...current, provider, secret },
     ...(secret !== '' && { expiresOn: null }), // The date was that of the old secret.
-    ...defined({
+    ...omitUndefined({
       ...{ tenant, clientId, admin, readsMailboxes: input.sharedMailboxes },
       expiresOn: secretExpires === 'never' ? null : secretExpires,
-      ...{ signInUrl: defaultOr(input.signInUrl), apiUrl: defaultOr(input.apiUrl) },
+      ...{ signInUrl: emptyIfDefault(input.signInUrl), apiUrl: emptyIfDefault(input.apiUrl) },
     }),
   };
 }
@@ -179,8 +188,8 @@ function mergeUser(
     if (file !== undefined) throw new UsageError('--user none binds anonymously: leave out --password-file');
     return null;
   }
-  const dn = need(user ?? current?.dn, 'user');
-  const password = readPasswordFile(need(file, 'password-file'));
+  const dn = requireOption(user ?? current?.dn, 'user');
+  const password = readPasswordFile(requireOption(file, 'password-file'));
   // The gateway would take an empty password to mean the stored one.
   if (password === '') throw new UsageError(`--password-file: ${file} is empty`);
   return { dn, password };
@@ -190,7 +199,7 @@ function mergeSeats(
   current: DirectorySettings['seats'],
   { seats, takeOver, noTakeOver }: SettingsInput,
 ): DirectorySettings['seats'] {
-  const takesOver = toggle('take-over', takeOver, noTakeOver) ?? current?.takesOver ?? false;
+  const takesOver = parseToggle('take-over', takeOver, noTakeOver) ?? current?.takesOver ?? false;
   if (seats === 'none') return null;
   if (seats === undefined) return current && { ...current, takesOver };
   return { groups: seats === 'everybody' ? [] : splitNames(seats), takesOver };

@@ -23,7 +23,7 @@ const FINDINGS = {
   failed: 'failed: ',
 };
 
-const keysText = ({ keys }: Statement): string =>
+const formatKeys = ({ keys }: Statement): string =>
   keys
     .map(({ technology, expiresAtMs, problem }) => {
       const until = expiresAtMs === null ? 'without expiry' : `until ${formatDate(expiresAtMs)}`;
@@ -31,16 +31,16 @@ const keysText = ({ keys }: Statement): string =>
     })
     .join(', ') || 'withdrawn';
 
-const findingLines = (findings: Output<'discovery.check'>): Lines =>
+const formatFindings = (findings: Output<'discovery.check'>): Lines =>
   table(findings, { channel: (f) => CHANNELS[f.via], result: (f) => FINDINGS[f.status] + f.detail });
 
-function settingsText({ enabled, only, except }: State['settings']): string {
+function formatSettings({ enabled, only, except }: State['settings']): string {
   if (!enabled) return 'off';
   return `on for ${only.join(', ') || 'all domains'}${except.length > 0 ? `, except ${except.join(', ')}` : ''}`;
 }
 
-const recordLines = (publication: Publication, hasKeyServer: boolean): Lines => [
-  `; ${publication.domain}: ${keysText(publication)}`,
+const formatRecords = (publication: Publication, hasKeyServer: boolean): Lines => [
+  `; ${publication.domain}: ${formatKeys(publication)}`,
   `; Signing key: ${publication.signingKey}`,
   '',
   `; For HTTPS. Partners fetch ${publication.url}`,
@@ -52,7 +52,7 @@ const recordLines = (publication: Publication, hasKeyServer: boolean): Lines => 
   publication.dnssecRecords,
 ];
 
-const review = (approve: boolean, summary: string) =>
+const reviewCommand = (approve: boolean, summary: string) =>
   command({
     summary,
     args: { domain, signingKey: arg('SIGNING-KEY') },
@@ -69,10 +69,10 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const state = await api.discovery.state.query();
-      const columns = { keys: keysText, 'signing key': (r: Statement) => r.signingKey };
+      const columns = { keys: formatKeys, 'signing key': (r: Statement) => r.signingKey };
       print(
         state,
-        `discovery: ${settingsText(state.settings)}`,
+        `discovery: ${formatSettings(state.settings)}`,
         '',
         'published:',
         indent('  ', table(state.published, { domain: (r) => r.domain, ...columns })),
@@ -90,7 +90,7 @@ export const commands: Commands = {
           ({ domain, pending }) =>
             pending && [
               '',
-              `${domain} has a new signing key (${keysText(pending)}). Verify it with the partner, then:`,
+              `${domain} has a new signing key (${formatKeys(pending)}). Verify it with the partner, then:`,
               `  sealgate discovery approve ${domain} ${pending.signingKey} --reason TEXT`,
             ],
         ),
@@ -110,7 +110,7 @@ export const commands: Commands = {
       const before = (await api.discovery.state.query()).settings;
       const settings = { enabled: true, only: only ?? before.only, except: except ?? before.except };
       await api.discovery.configure.mutate({ settings, reason });
-      print(settings, `discovery: ${settingsText(settings)}`);
+      print(settings, `discovery: ${formatSettings(settings)}`);
     },
   }),
 
@@ -131,7 +131,7 @@ export const commands: Commands = {
     options: { newSigningKey: flag('Replace the key that signs the statement'), reason: optionalReason },
     async run({ api, print }, input) {
       const publication = await api.discovery.publish.mutate(input);
-      print(publication, recordLines(publication, (await api.discovery.state.query()).hasKeyServer));
+      print(publication, formatRecords(publication, (await api.discovery.state.query()).hasKeyServer));
     },
   }),
 
@@ -141,10 +141,10 @@ export const commands: Commands = {
     options: { out: option(outputFile, 'Also write the HTTPS document, for another web server') },
     async run({ api, print }, { domain, out }) {
       const { published, hasKeyServer } = await api.discovery.state.query();
-      const publication = published.find((one) => one.domain === canonicalDomain(domain));
+      const publication = published.find((entry) => entry.domain === canonicalDomain(domain));
       if (!publication) throw new CommandFailed('This domain has not published its keys.');
       if (out) writeFileSync(out, publication.document);
-      print(publication, recordLines(publication, hasKeyServer));
+      print(publication, formatRecords(publication, hasKeyServer));
     },
   }),
 
@@ -154,10 +154,10 @@ export const commands: Commands = {
     args: { domain },
     async run({ api, print }, input) {
       const findings = await api.discovery.check.mutate(input);
-      print(findings, findingLines(findings));
-      const has = (...statuses: string[]): boolean =>
+      print(findings, formatFindings(findings));
+      const hasStatus = (...statuses: string[]): boolean =>
         findings.some(({ status }) => statuses.includes(status));
-      return has('current') && !has('different', 'failed');
+      return hasStatus('current') && !hasStatus('different', 'failed');
     },
   }),
 
@@ -168,7 +168,7 @@ export const commands: Commands = {
     options: { reason: optionalReason },
     async run({ api, print }, input) {
       const publication = await api.discovery.withdraw.mutate(input);
-      print(publication, recordLines(publication, (await api.discovery.state.query()).hasKeyServer));
+      print(publication, formatRecords(publication, (await api.discovery.state.query()).hasKeyServer));
     },
   }),
 
@@ -180,19 +180,25 @@ export const commands: Commands = {
     async run({ api, print }, input) {
       const findings = await api.discovery.lookUp.mutate(input);
       const { discovered } = await api.discovery.state.query();
-      const known = discovered.find((one) => one.domain === canonicalDomain(input.domain));
+      const discoveredDomain = discovered.find((entry) => entry.domain === canonicalDomain(input.domain));
       print(
         findings,
-        findingLines(findings),
-        known && ['', `in force: ${keysText(known)}`],
-        known?.pending && `pending review: signing key ${known.pending.signingKey}`,
+        formatFindings(findings),
+        discoveredDomain && ['', `in force: ${formatKeys(discoveredDomain)}`],
+        discoveredDomain?.pending && `pending review: signing key ${discoveredDomain.pending.signingKey}`,
       );
       return findings.some(({ status }) => status === 'current');
     },
   }),
 
-  'discovery approve': review(true, "Accept a partner's new signing key, and the domain keys that it signed"),
-  'discovery reject': review(false, "Reject a partner's new signing key, and keep the known domain keys"),
+  'discovery approve': reviewCommand(
+    true,
+    "Accept a partner's new signing key, and the domain keys that it signed",
+  ),
+  'discovery reject': reviewCommand(
+    false,
+    "Reject a partner's new signing key, and keep the known domain keys",
+  ),
 
   'discovery forget': command({
     summary: "Forget a partner's domain keys and signing key",

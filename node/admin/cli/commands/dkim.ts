@@ -13,7 +13,7 @@ import {
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
-import { defined, splitList, yesNo } from '../core/values.ts';
+import { omitUndefined, splitList, yesNo } from '../core/values.ts';
 
 type KeySet = Output<'dkim.make'>;
 
@@ -40,9 +40,9 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }, { domain }) {
       const state = await api.dkim.state.query();
-      const domains = state.domains.filter((one) => !domain || one.domain === domain.toLowerCase());
+      const domains = state.domains.filter((entry) => !domain || entry.domain === domain.toLowerCase());
       if (domain && domains.length === 0) throw new UsageError(`${domain} is not one of your mail domains`);
-      const keys = domains.flatMap((one) => one.keys.map((key) => ({ ...key, domain: one.domain })));
+      const keys = domains.flatMap((entry) => entry.keys.map((key) => ({ ...key, domain: entry.domain })));
       const records = domain ? keys.flatMap(zoneLines) : [];
       const { listeners, seals, sealer } = state.checks;
       print(
@@ -130,7 +130,7 @@ export const commands: Commands = {
     },
     async run({ api, print }, { listeners, seal, sealer, reason }) {
       const { checks } = await api.dkim.state.query();
-      const changes = defined({
+      const changes = omitUndefined({
         listeners: listeners === undefined ? undefined : parseListeners(listeners),
         seals: seal,
         sealer: sealer === 'recipient' ? null : sealer,

@@ -2,7 +2,7 @@
 import { arg, type Commands, command, option, optionalReason, reason } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
-import { renamed, technology, unchecked, yesNo } from '../core/values.ts';
+import { serverValidated, technology, withDisplayNames, yesNo } from '../core/values.ts';
 import { fetchSharedRuleWarnings } from './organisations.ts';
 
 const domain = arg('DOMAIN');
@@ -45,7 +45,7 @@ export const commands: Commands = {
 
   'domains language': command({
     summary: "Set the language of notices and reports to a domain's users",
-    args: { domain, language: arg(unchecked(['en', 'de', 'nl', 'fr'])) },
+    args: { domain, language: arg(serverValidated(['en', 'de', 'nl', 'fr'])) },
     options: { reason: optionalReason },
     run: mutate((api) => api.people.setDomainLanguage, 'changed'),
   }),
@@ -54,7 +54,10 @@ export const commands: Commands = {
     summary: 'Choose how recipients of incoming mail are verified',
     details:
       '`mail-server` accepts the addresses that your mail server knows, `users` accepts the users of this gateway, and `none` accepts any address.',
-    args: { domain, check: arg(renamed(unchecked(['mail-server', 'people', 'none']), { people: 'users' })) },
+    args: {
+      domain,
+      check: arg(withDisplayNames(serverValidated(['mail-server', 'people', 'none']), { people: 'users' })),
+    },
     options: { reason: optionalReason },
     run: mutate((api) => api.people.setRecipientCheck, 'changed'),
   }),

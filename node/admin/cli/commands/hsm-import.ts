@@ -1,61 +1,68 @@
 /** `sealgate hsm import` and `erase-copies`: move existing private keys into the token, then erase their sealed copies. */
 import { HSM_KEY_KINDS } from '#domain/pki/keys/key-storage-policy.ts';
 import type { Output } from '#node/admin/client/api.ts';
-import { type CommandContext, command, dryRunOptions, flag, need, variadicArg } from '../core/command.ts';
+import {
+  type CommandContext,
+  command,
+  dryRunOptions,
+  flag,
+  requireOption,
+  variadicArg,
+} from '../core/command.ts';
 import { plural, table } from '../core/output.ts';
 import { confirm } from '../core/prompt.ts';
 
 type Row = Output<'residentKeys.plan'>[number];
 
-const BATCH_KEYS = 10;
-const SELECTION = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped, except for a root key that you did not name.`;
+const KEY_BATCH_SIZE = 10;
+const SELECTION_HELP = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped, except for a root key that you did not name.`;
 
-interface Step {
+interface StepTexts {
   readonly planned: string;
   readonly done: string;
-  readonly nothing: string;
+  readonly emptyText: string;
   /** Shown before the confirmation, and by a dry run. */
   readonly warning: readonly string[];
-  readonly afterwards: readonly string[];
+  readonly followUp: readonly string[];
 }
 
-const IMPORT: Step = {
+const IMPORT_TEXTS: StepTexts = {
   planned: 'can be imported',
   done: 'imported and tested',
-  nothing: 'None of these keys is outside the HSM.',
+  emptyText: 'None of these keys is outside the HSM.',
   warning: [
     'Once a key is in the token, it cannot be exported or moved back, and mail that needs it waits while the HSM is unavailable.',
   ],
-  afterwards: [
+  followUp: [
     'The event log and backups still contain a sealed copy of each key. Every other gateway with a token imports the key from it.',
     'When `sealgate hsm keys` lists those gateways and you have backed up the token, run: sealgate hsm erase-copies',
   ],
 };
 
-const ERASE: Step = {
+const ERASE_TEXTS: StepTexts = {
   planned: 'copy can be erased',
   done: 'copy erased',
-  nothing: 'None of these keys is in an HSM and has a sealed copy.',
+  emptyText: 'None of these keys is in an HSM and has a sealed copy.',
   warning: ['Afterwards, a key is lost if every token that has it is lost. Back up the token first.'],
-  afterwards: [
+  followUp: [
     'Earlier backups, disk images and the etcd history still contain these keys, as do the files that they were imported from.',
   ],
 };
 
 async function runStep(
   { print }: CommandContext,
-  step: Step,
+  step: StepTexts,
   plan: readonly Row[],
   { dryRun, reason }: { dryRun: boolean; reason: string },
   apply: (keyIds: string[]) => Promise<readonly Row[]>,
 ): Promise<boolean> {
-  const ready = plan.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
+  const readyKeyIds = plan.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
   const report = (rows: readonly Row[], success: string, notes: readonly string[]): boolean => {
     const count = rows.filter(({ problem }) => problem === null).length;
     print(
       rows,
       rows.length === 0
-        ? step.nothing
+        ? step.emptyText
         : [
             table(rows, {
               key: (r) => r.keyId,
@@ -70,13 +77,13 @@ async function runStep(
     return rows.every(({ problem, isExempt }) => problem === null || isExempt);
   };
   if (dryRun) return report(plan, step.planned, step.warning);
-  need(reason, 'reason');
-  if (ready.length === 0) return report(plan, step.done, []);
+  requireOption(reason, 'reason');
+  if (readyKeyIds.length === 0) return report(plan, step.done, []);
   if (process.stdin.isTTY) process.stderr.write(`${step.warning.join('\n')}\n`);
-  if (!(await confirm(`Continue with ${plural(ready.length, 'key')}?`))) return false;
+  if (!(await confirm(`Continue with ${plural(readyKeyIds.length, 'key')}?`))) return false;
   const results: Row[] = [];
-  for (let start = 0; start < ready.length; start += BATCH_KEYS) {
-    const rows = await apply(ready.slice(start, start + BATCH_KEYS)).catch((error: Error) => {
+  for (let start = 0; start < readyKeyIds.length; start += KEY_BATCH_SIZE) {
+    const rows = await apply(readyKeyIds.slice(start, start + KEY_BATCH_SIZE)).catch((error: Error) => {
       process.stderr.write(
         'Some keys may have been processed. Repeat the command to continue with the others.\n',
       );
@@ -84,18 +91,18 @@ async function runStep(
     });
     results.push(...rows);
   }
-  return report([...results, ...plan.filter(({ problem }) => problem !== null)], step.done, step.afterwards);
+  return report([...results, ...plan.filter(({ problem }) => problem !== null)], step.done, step.followUp);
 }
 
 export const importCommand = command({
   summary: "Move existing private keys into this gateway's token",
-  details: SELECTION,
+  details: SELECTION_HELP,
   args: { select: variadicArg('KEYS') },
   options: dryRunOptions,
   async run(context, { select, ...options }) {
     const { api } = context;
     const plan = await api.residentKeys.plan.query({ step: 'import', select });
-    return runStep(context, IMPORT, plan, options, (keyIds) =>
+    return runStep(context, IMPORT_TEXTS, plan, options, (keyIds) =>
       api.residentKeys.importKeys.mutate({ keyIds, reason: options.reason }),
     );
   },
@@ -103,13 +110,13 @@ export const importCommand = command({
 
 export const eraseCopiesCommand = command({
   summary: 'Erase the sealed copies of keys that were moved into the HSM',
-  details: SELECTION,
+  details: SELECTION_HELP,
   args: { select: variadicArg('KEYS') },
   options: { force: flag("Erase a copy even if another gateway's token lacks the key"), ...dryRunOptions },
   async run(context, { select, force, ...options }) {
     const { api } = context;
     const plan = await api.residentKeys.plan.query({ step: 'erase', select, force });
-    return runStep(context, ERASE, plan, options, (keyIds) =>
+    return runStep(context, ERASE_TEXTS, plan, options, (keyIds) =>
       api.residentKeys.eraseCopies.mutate({ keyIds, force, reason: options.reason }),
     );
   },

@@ -8,12 +8,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import {
   HSM_OPENPGP_ALGORITHMS,
   HSM_KEY_KINDS as KEY_KINDS,
-  type KeyResidence,
+  type KeyStoragePolicy,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { AddonError, buildAddon, ensureAddon } from '#node/pki/hsm/addon.ts';
-import { hsmConsole } from '#node/pki/hsm/client.ts';
-import { keyFingerprint, typedFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
+import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
+import { keyFingerprint, parseFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import {
   type HsmCheck,
   type HsmConsolePort,
@@ -35,16 +35,16 @@ import {
   variadicArg,
 } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
-import { refuseForeignProgram } from '../core/guard-root.ts';
+import { assertRootOwnedProgram } from '../core/guard-root.ts';
 import { flatten, indent, type Lines, plural, table } from '../core/output.ts';
 import { promptSecret } from '../core/prompt.ts';
 import { list, oneOf, out } from '../core/values.ts';
 import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
-import { fetchHsmKeys, fetchMasterKey, moveMasterKey } from './master-key.ts';
+import { fetchHsmKeys, fetchMasterKey, moveMasterKeyCommand } from './master-key.ts';
 
 type HsmSettings = NonNullable<Settings['hsm']>;
 
-const NEEDS_OFFICER = "Prompts for the security officer's PIN.";
+const OFFICER_PIN_NOTE = "Prompts for the security officer's PIN.";
 
 export const commands: Commands = {
   'hsm status': command({
@@ -114,12 +114,14 @@ export const commands: Commands = {
 
   'hsm trust': command({
     summary: 'Let this token share the cluster key with the token that has this key',
-    details: NEEDS_OFFICER,
+    details: OFFICER_PIN_NOTE,
     args: { source: arg('FILE|KEY') },
     async run({ settings, print }, { source }) {
-      const token = tokenOf(settings);
+      const token = getTokenConfig(settings);
       const key = readPublicKey(source);
-      const isNew = await asOfficer(keyFingerprint(key), ({ trustKey }, pin) => trustKey(token, pin, key));
+      const isNew = await asSecurityOfficer(keyFingerprint(key), ({ trustKey }, pin) =>
+        trustKey(token, pin, key),
+      );
       print(
         { trusted: true, isNew },
         isNew ? 'The token trusts this key.' : 'The token already trusts this key.',
@@ -154,12 +156,14 @@ export const commands: Commands = {
 
   'hsm distrust': command({
     summary: 'Stop trusting a key, given by its SHA-256, a file or the key itself',
-    details: NEEDS_OFFICER,
+    details: OFFICER_PIN_NOTE,
     args: { words: variadicArg('FINGERPRINT') },
     async run({ settings, print }, { words: parts }) {
-      const token = tokenOf(settings);
-      const sha256 = typedFingerprint(parts.join('')) ?? keyFingerprint(readPublicKey(parts.join(' ')));
-      const wasTrusted = await asOfficer(sha256, ({ distrustKey }, pin) => distrustKey(token, pin, sha256));
+      const token = getTokenConfig(settings);
+      const sha256 = parseFingerprint(parts.join('')) ?? keyFingerprint(readPublicKey(parts.join(' ')));
+      const wasTrusted = await asSecurityOfficer(sha256, ({ distrustKey }, pin) =>
+        distrustKey(token, pin, sha256),
+      );
       if (!wasTrusted)
         throw new CommandFailed('The token does not trust this key: see `sealgate hsm trusted`.');
       print(
@@ -169,8 +173,8 @@ export const commands: Commands = {
     },
   }),
 
-  'hsm move-in': moveMasterKey('token', 'Move the cluster key into the HSMs'),
-  'hsm move-out': moveMasterKey('software', 'Move the cluster key back into files'),
+  'hsm move-in': moveMasterKeyCommand('token', 'Move the cluster key into the HSMs'),
+  'hsm move-out': moveMasterKeyCommand('software', 'Move the cluster key back into files'),
 
   'hsm import': importCommand,
   'hsm erase-copies': eraseCopiesCommand,
@@ -204,7 +208,7 @@ export const commands: Commands = {
   'hsm find-keys': command({
     summary: "Search this gateway's token for the keys of other gateways",
     async run({ api, print }) {
-      const result = await api.residentKeys.find.mutate(); // legacy name
+      const result = await api.residentKeys.find.mutate();
       const { added, lacking: missingCount, withdrawn } = result;
       print(
         result,
@@ -228,25 +232,25 @@ export const commands: Commands = {
       reason,
     },
     async run({ api, print }, { kinds, openpgpAlgorithm, reason }) {
-      const unknown = kinds.find((name) => name !== 'none' && !KEY_KINDS.some((kind) => kind === name));
-      if (kinds.length === 0 || unknown || (kinds.length > 1 && kinds.includes('none')))
+      const unknownKind = kinds.find((name) => name !== 'none' && !KEY_KINDS.some((kind) => kind === name));
+      if (kinds.length === 0 || unknownKind || (kinds.length > 1 && kinds.includes('none')))
         throw new UsageError(
-          `${unknown ? `${unknown}: ` : ''}name one or more of ${KEY_KINDS.join(', ')}, or none alone`,
+          `${unknownKind ? `${unknownKind}: ` : ''}name one or more of ${KEY_KINDS.join(', ')}, or none alone`,
         );
-      const has = (kind: (typeof KEY_KINDS)[number]): boolean => kinds.includes(kind);
-      if (openpgpAlgorithm && !has('openpgp'))
+      const hasKind = (kind: (typeof KEY_KINDS)[number]): boolean => kinds.includes(kind);
+      if (openpgpAlgorithm && !hasKind('openpgp'))
         throw new UsageError('--openpgp-algorithm needs the kind openpgp');
-      const openpgp = has('openpgp')
+      const openpgp = hasKind('openpgp')
         ? (openpgpAlgorithm ?? (await fetchHsmKeys(api)).residence.openpgp ?? 'rsa3072')
         : null;
       const choice = {
-        authorities: has('authorities'),
-        signing: has('signing'),
-        decryption: has('decryption'),
-        dkim: has('dkim'),
+        authorities: hasKind('authorities'),
+        signing: hasKind('signing'),
+        decryption: hasKind('decryption'),
+        dkim: hasKind('dkim'),
         ...(openpgp && { openpgp }),
       };
-      await api.residentKeys.choose.mutate({ ...choice, openpgp, reason }); // legacy name
+      await api.residentKeys.choose.mutate({ ...choice, openpgp, reason });
       print(
         choice,
         formatKeyKinds(choice),
@@ -258,7 +262,7 @@ export const commands: Commands = {
   }),
 };
 
-function formatKeyKinds(choice: KeyResidence): string {
+function formatKeyKinds(choice: KeyStoragePolicy): string {
   const kinds = KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
     kind === 'openpgp' ? `${kind} (${choice.openpgp})` : kind,
   );
@@ -275,13 +279,13 @@ function withHsm<Result>(
   action: (hsm: HsmConsolePort) => Promise<Result>,
 ): Promise<Result> {
   hsmSettings(settings);
-  const hsm = hsmConsole(layout);
+  const hsm = createHsmConsoleClient(layout);
   return failOn([HsmError, IpcError], () => action(hsm)).finally(() => hsm.close());
 }
 
-function tokenOf(settings: Settings): { module: string; token: string } {
+function getTokenConfig(settings: Settings): { module: string; token: string } {
   const { module, token } = hsmSettings(settings);
-  refuseForeignProgram(settings, module);
+  assertRootOwnedProgram(settings, module);
   return { module, token };
 }
 
@@ -298,16 +302,16 @@ function readPublicKey(source: string): Buffer {
   }
 }
 
-const loadOfficer = () => import('#node/pki/hsm/thread/trust-key.ts'); // Its optional dependency may be missing.
+const loadOfficerOperations = () => import('#node/pki/hsm/thread/trust-key.ts'); // Its optional dependency may be missing.
 
 /** Shows the key concerned, then prompts for the security officer's PIN. */
-const asOfficer = <Result>(
+const asSecurityOfficer = <Result>(
   sha256: string,
-  action: (officer: Awaited<ReturnType<typeof loadOfficer>>, pin: string) => Result,
+  action: (officer: Awaited<ReturnType<typeof loadOfficerOperations>>, pin: string) => Result,
 ): Promise<Result> =>
   failOn([HsmError, AddonError], async () => {
     ensureAddon();
-    const officer = await loadOfficer();
+    const officer = await loadOfficerOperations();
     process.stderr.write(`SHA-256 of the key: ${sha256}\n`);
     return action(officer, await promptSecret('PIN of the security officer'));
   });
@@ -337,7 +341,7 @@ const OPERATIONS: Readonly<Record<HsmCheck['use'], readonly [name: string, ifMis
 };
 
 export const formatHsmStatus = (
-  { state, missing, token, lacks, sessions }: HsmStatus,
+  { state, missing, token, lacks: missingMechanisms, sessions }: HsmStatus,
   settings: Pick<HsmSettings, 'token' | 'pin'>,
 ): string[] =>
   flatten([
@@ -345,7 +349,7 @@ export const formatHsmStatus = (
     indent('!  ', [pinAdvice(state, settings.pin), missing]),
     token && `${token.manufacturer} ${token.model}, firmware ${token.firmware}`,
     `sessions in use: ${sessions.inUse} of ${sessions.max}`,
-    lacks.map(({ use, mechanism }) => `!  it lacks ${mechanism}: ${OPERATIONS[use][1]}`),
+    missingMechanisms.map(({ use, mechanism }) => `!  it lacks ${mechanism}: ${OPERATIONS[use][1]}`),
   ]);
 
 /** A PIN entered at the prompt lasts only until the next start, so the configured one must be fixed too. */

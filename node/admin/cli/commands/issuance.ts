@@ -6,16 +6,16 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalReason,
   reason,
+  requireOption,
   UsageError,
   type Values,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, plural } from '../core/output.ts';
-import { digits, unchecked } from '../core/values.ts';
+import { digits, serverValidated } from '../core/values.ts';
 import { describeForecast } from './ca.ts';
 
 type Profile = Input<'issuance.setProfile'>['profile'];
@@ -51,7 +51,8 @@ export const commands: Commands = {
       key: (r) => r.profile.key,
       certificates: (r) => r.profile.certificates,
       'post-quantum': (r) => r.profile.postQuantum,
-      organisation: ({ profile: { organization: o } }) => o && `${o.name} (${o.identifier})`,
+      organisation: ({ profile: { organization } }) =>
+        organization && `${organization.name} (${organization.identifier})`,
     }),
   }),
 
@@ -62,7 +63,7 @@ export const commands: Commands = {
       days: option(digits, 'Validity period'),
       key: option('TYPE', 'Key type, such as rsa-3072 or p-256'),
       certificates: option(
-        unchecked(['one', 'two']),
+        serverValidated(['one', 'two']),
         'One certificate per user, or separate ones for signing and encryption',
       ),
       postQuantum: option('TYPE|none', 'Additional post-quantum key, such as ml-kem-768'),
@@ -82,8 +83,8 @@ export const commands: Commands = {
           ? current.organization
           : {
               name,
-              identifier: need(input.registration, 'registration'),
-              country: need(input.country, 'country'),
+              identifier: requireOption(input.registration, 'registration'),
+              country: requireOption(input.country, 'country'),
             };
       const profile = {
         validityDays: input.days ?? current.validityDays,
@@ -147,12 +148,12 @@ export const commands: Commands = {
       ...scopeOptions,
       keepKeys: flag('Certify the existing keys instead of new ones'),
       revoke: option(
-        unchecked(['at-end', 'at-once', 'never']),
+        serverValidated(['at-end', 'at-once', 'never']),
         'When to revoke the old certificates',
         'at-end',
       ),
       revocationReason: option(
-        unchecked<NonNullable<ReissuePlan['why']>>('CODE'),
+        serverValidated<NonNullable<ReissuePlan['why']>>('CODE'),
         'Such as cACompromise',
         'superseded',
       ),
@@ -161,8 +162,16 @@ export const commands: Commands = {
       reason,
     },
     async run({ api, print }, input) {
-      const { keepKeys, revoke, revocationReason: why, perMinute = null, first = null, reason } = input;
-      const plan = { scope: parseScope(input), keepKeys, revoke, why, perMinute, first, reason };
+      const { keepKeys, revoke, revocationReason, perMinute = null, first = null, reason } = input;
+      const plan = {
+        scope: parseScope(input),
+        keepKeys,
+        revoke,
+        why: revocationReason,
+        perMinute,
+        first,
+        reason,
+      };
       const forecast = await api.issuers.forecast.query({ reissue: plan.scope });
       await api.issuance.beginReissue.mutate(plan);
       print(

@@ -14,7 +14,7 @@ import {
 } from '../core/command.ts';
 import { ldapOptions, ldapUser } from '../core/ldap.ts';
 import { table } from '../core/output.ts';
-import { caFile, defined, list, oneOf, orEmpty, serverCaFile } from '../core/values.ts';
+import { caFile, list, omitUndefined, oneOf, orEmpty, serverCaFile } from '../core/values.ts';
 
 type Search = Input<'keySearch.set'>['search'];
 
@@ -113,7 +113,7 @@ export const commands: Commands = {
     },
     async run({ api, print }, { never, wait: waitMs, reason }) {
       if (!never && waitMs === undefined) throw new UsageError('--never or --wait is required');
-      const search = { ...(await fetchSearch(api)), ...defined({ never, waitMs }) };
+      const search = { ...(await fetchSearch(api)), ...omitUndefined({ never, waitMs }) };
       await api.keySearch.set.mutate({ search, reason });
       print(search, 'changed');
     },

@@ -8,10 +8,10 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalReason,
   reasonRequired,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { formatDate, formatTime, plural, printable, table, writePrivate } from '../core/output.ts';
@@ -76,7 +76,7 @@ export const commands: Commands = {
       reason: reasonRequired('with --out'),
     },
     async run({ api, print }, { address, out, keys: prefixes, passwordFile: password = '', reason }) {
-      if (out !== undefined) need(reason, 'reason');
+      if (out !== undefined) requireOption(reason, 'reason');
       const keys = await api.certificates.recoverable.query({ address });
       if (out === undefined)
         return print(
@@ -110,8 +110,8 @@ export const commands: Commands = {
 };
 
 function findKey(keys: readonly RecoverableKey[], prefix: string): RecoverableKey {
-  const [match, another] = keys.filter(({ id }) => id.startsWith(prefix));
-  if (match && !another) return match;
+  const [match, secondMatch] = keys.filter(({ id }) => id.startsWith(prefix));
+  if (match && !secondMatch) return match;
   throw new CommandFailed(
     `${prefix}: ${match ? 'more than one key begins with it' : 'no such key in the list'}.`,
   );

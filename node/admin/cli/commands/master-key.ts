@@ -1,15 +1,15 @@
 /** `sealgate hsm move-in` and `move-out`: stores the cluster key (the master key for stored secrets) in HSM tokens or in files. */
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { command, dryRunOptions, need } from '../core/command.ts';
+import { command, dryRunOptions, requireOption } from '../core/command.ts';
 import type { Lines } from '../core/output.ts';
 import { confirm } from '../core/prompt.ts';
 
 type MasterKey = Output<'keyHome.status'>;
 
-export const fetchMasterKey = (api: Api) => api.keyHome.status.query(); // legacy name
-export const fetchHsmKeys = (api: Api) => api.residentKeys.read.query(); // legacy name
+export const fetchMasterKey = (api: Api) => api.keyHome.status.query();
+export const fetchHsmKeys = (api: Api) => api.residentKeys.read.query();
 
-const PLANS = {
+const MOVE_DESCRIPTIONS = {
   token: [
     'Each gateway gets a new cluster key inside its token, and all stored keys are re-encrypted under it. Mail keeps flowing.',
     "Afterwards nothing can be decrypted without a token: if every token with this key is lost, all your users' private keys are lost.",
@@ -22,7 +22,7 @@ const PLANS = {
 };
 
 /** What must be done before the key can move into the tokens. */
-export const missingSteps = ({ missing }: MasterKey): string[] =>
+export const listPrerequisites = ({ missing }: MasterKey): string[] =>
   missing.map(({ gateway, trust, lacks: missingFeature, givesKeyAway: exposesKey }) => {
     if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust ${trust.key}`;
     if (exposesKey)
@@ -42,23 +42,23 @@ function describeLocation({ home: store, move }: MasterKey): Lines {
   ];
 }
 
-export const masterKeyStatus = (status: MasterKey): Lines => [
+export const formatMasterKeyStatus = (status: MasterKey): Lines => [
   describeLocation(status),
-  (status.home === 'token' || status.move?.to === 'token') && missingSteps(status),
+  (status.home === 'token' || status.move?.to === 'token') && listPrerequisites(status),
   status.surplus.map(
     ({ gateway, sha256 }) =>
       `on ${gateway}, whose token still trusts that of a removed gateway: sealgate hsm distrust ${sha256}`,
   ),
 ];
 
-export const moveMasterKey = (to: keyof typeof PLANS, summary: string) =>
+export const moveMasterKeyCommand = (to: keyof typeof MOVE_DESCRIPTIONS, summary: string) =>
   command({
     summary,
     details: 'Lists any steps that are required first. Repeat the command to see the progress.',
     options: dryRunOptions,
     async run({ api, print }, { dryRun, reason }) {
       const status = await fetchMasterKey(api);
-      const missing = to === 'token' ? missingSteps(status) : [];
+      const missing = to === 'token' ? listPrerequisites(status) : [];
       if (status.move?.to === to || (status.home === to && !status.move)) {
         print(status, describeLocation(status), missing);
         return missing.length === 0;
@@ -68,13 +68,13 @@ export const moveMasterKey = (to: keyof typeof PLANS, summary: string) =>
         return false;
       }
       if (dryRun) {
-        print(status, describeLocation(status), PLANS[to]);
+        print(status, describeLocation(status), MOVE_DESCRIPTIONS[to]);
         return true;
       }
-      need(reason, 'reason');
-      if (process.stdin.isTTY) process.stderr.write(`${PLANS[to].join('\n')}\n`);
+      requireOption(reason, 'reason');
+      if (process.stdin.isTTY) process.stderr.write(`${MOVE_DESCRIPTIONS[to].join('\n')}\n`);
       if (!(await confirm('Continue?'))) return false;
-      await api.keyHome.move.mutate({ to, reason }); // legacy name
+      await api.keyHome.move.mutate({ to, reason });
       const started = await fetchMasterKey(api);
       print(started, describeLocation(started), 'Repeat the command to see the progress.');
       return true;

@@ -4,14 +4,14 @@ import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
-import { alertLines } from '../core/alert-lines.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, indent, printable, table } from '../core/output.ts';
-import { base64File, defined, unchecked } from '../core/values.ts';
+import { base64File, omitUndefined, serverValidated } from '../core/values.ts';
 import { formatLimit } from './connection-rules.ts';
-import { fetchMasterKey, masterKeyStatus } from './master-key.ts';
-import { showWitness } from './witness-status.ts';
+import { fetchMasterKey, formatMasterKeyStatus } from './master-key.ts';
+import { showWitnessStatus } from './witness-status.ts';
 
 export const commands: Commands = {
   status: command({
@@ -20,20 +20,20 @@ export const commands: Commands = {
     async run(context) {
       const { api, layout, print } = context;
       if (isWebmailOnly(layout)) return (await import('./webmail-only.ts')).showWebmailOnly(context);
-      const overview = await api.status.overview.query().catch((error) => showWitness(context, error));
+      const overview = await api.status.overview.query().catch((error) => showWitnessStatus(context, error));
       if (typeof overview === 'boolean') return overview;
-      const { status, alarms } = overview;
+      const { status, alarms: activeAlerts } = overview;
       const { log, copies, spool, queue } = status;
       const changes =
         spool.freeBytes < spool.freeBytesMin ? 'changes may fail: the disk is full' : 'accepts changes';
       // This comes from the event log. The rest of the status matters most when the log is unavailable.
       const masterKey = log && (await fetchMasterKey(api).catch(nullIfFailed));
       print(
-        { ...overview, keyHome: masterKey }, // legacy name
+        { ...overview, keyHome: masterKey },
         `${status.node} (${status.hostname}), Sealgate ${status.version}`,
         table(status.processes, { process: (p) => p.name, state: (p) => p.state, '': (p) => p.detail }),
         `log    ${log ? `position ${log.head}, ${log.writable ? changes : `no changes can be made: ${log.reason}`}` : 'unreachable'}`,
-        masterKey && indent('key    ', masterKeyStatus(masterKey)),
+        masterKey && indent('key    ', formatMasterKeyStatus(masterKey)),
         `spool  ${spool.waiting} being processed, ${spool.held} quarantined`,
         `queue  ${queue.waiting} waiting, ${queue.deferred} deferred`,
         copies &&
@@ -44,9 +44,9 @@ export const commands: Commands = {
         ),
         !status.hasMailDomain &&
           'to do  there is no mail domain yet, so all incoming mail is rejected: sealgate domains add',
-        alertLines(alarms),
+        formatAlertLines(activeAlerts),
       );
-      return alarms.length === 0;
+      return activeAlerts.length === 0;
     },
   }),
 
@@ -104,7 +104,7 @@ export const commands: Commands = {
     },
     either: ['email', 'webhook', 'syslog'],
     async run({ api, print }, { name, email, webhook, syslog, secretFile, trust, criticalOnly, reason }) {
-      if (Object.keys(defined({ email, webhook, syslog })).length > 1)
+      if (Object.keys(omitUndefined({ email, webhook, syslog })).length > 1)
         throw new UsageError('give only one of --email, --webhook and --syslog');
       await api.alarms.setChannel.mutate({
         name,
@@ -141,7 +141,7 @@ export const commands: Commands = {
 
   stats: command({
     summary: 'Count messages on all gateways over time, and how outgoing ones were protected',
-    options: { range: option(unchecked(['24h', '7d', '30d']), 'Period to cover') },
+    options: { range: option(serverValidated(['24h', '7d', '30d']), 'Period to cover') },
     async run({ api, print }, input) {
       const flow = await api.mails.flow.query(input);
       type Row = (typeof flow.rows)[number];

@@ -15,13 +15,13 @@ import { number, splitList, valueType, yesNo } from '../core/values.ts';
 
 type View = Output<'network.view'>;
 
-const READ_ONLY = {
+const READ_ONLY_NOTES = {
   'no-appliance': 'read only: changes require an installation from the Debian package',
   'not-running': 'read only: systemctl enable --now sealgate-network',
 };
 
 const listOrNone = (item: string) =>
-  valueType(`${item},…`, (text) => splitList(text, /[\s,]+/).filter((one) => one !== 'none'));
+  valueType(`${item},…`, (text) => splitList(text, /[\s,]+/).filter((value) => value !== 'none'));
 
 const interfaceOptions = {
   interface: option('NAME', 'Interface to change'),
@@ -50,7 +50,7 @@ function mergeInterface(
   };
 }
 
-const finishCommand = (procedure: 'keep' | 'undo', summary: string, done: string) =>
+const finishCommand = (procedure: 'keep' | 'undo', summary: string, successMessage: string) =>
   command({
     summary,
     options: { reason: optionalReason },
@@ -61,7 +61,7 @@ const finishCommand = (procedure: 'keep' | 'undo', summary: string, done: string
           'No change is awaiting confirmation. `sealgate network` shows the result of the last one.',
         );
       await (procedure === 'keep' ? api.network.keep : api.network.undo).mutate({ id: trial.id, reason });
-      print({ done: true }, done);
+      print({ done: true }, successMessage);
     },
   });
 
@@ -80,7 +80,7 @@ export const commands: Commands = {
           `${name}  ${mac}  ${isUp ? 'up' : 'down'}${dhcp ? '  DHCP' : ''}`,
           indent('    ', [addresses, routes.map(({ to, via }) => `${to} via ${via}`), assignedAddresses]),
         ]),
-        readOnly && READ_ONLY[readOnly],
+        readOnly && READ_ONLY_NOTES[readOnly],
         trial
           ? `a change is being tried (${trial.stage}), and is rolled back in ${Math.round(trial.leftMs / 1000)} s: sealgate network confirm`
           : last &&

@@ -13,18 +13,18 @@ import {
   required,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
-import { orEmpty, outputFile, unchecked, yamlFile } from '../core/values.ts';
+import { orEmpty, outputFile, serverValidated, yamlFile } from '../core/values.ts';
 
 type Template = Input<'notices.setTemplate'>['template'];
 
 export const templateDomain = required('DOMAIN', 'Mail domain, or * for all others');
 export const previewOptions = {
   domain: option('DOMAIN', 'Mail domain', '*'),
-  language: option(unchecked(['en', 'de', 'nl', 'fr']), 'Language', 'en'),
+  language: option(serverValidated(['en', 'de', 'nl', 'fr']), 'Language', 'en'),
 };
 
 /** The template that applies to a domain: its own, or the default one. */
-export const savedTemplate = <Value>(
+export const findTemplate = <Value>(
   saved: readonly { domain: string; template: Value }[],
   domain: string,
 ): Value | undefined =>
@@ -33,7 +33,7 @@ export const savedTemplate = <Value>(
 const sampleFile = optionalArg(orEmpty(yamlFile<Template>()));
 const sampleOptions = {
   kind: required(
-    unchecked<Input<'notices.preview'>['kind']>('KIND'),
+    serverValidated<Input<'notices.preview'>['kind']>('KIND'),
     'Kind of notice, as `notices list` shows it',
   ),
   ...previewOptions,
@@ -66,7 +66,7 @@ export const commands: Commands = {
       const preview = await api.notices.preview.mutate({
         domain,
         language,
-        template: file ?? savedTemplate(templates, domain) ?? {},
+        template: file ?? findTemplate(templates, domain) ?? {},
         kind,
       });
       if (html !== undefined) writeFileSync(html, preview.html ?? preview.text);
@@ -75,7 +75,9 @@ export const commands: Commands = {
         preview.subject,
         '',
         preview.text,
-        preview.problems.map((one) => `! ${one.language}, ${one.kind}: {${one.word}} is ${one.problem}`),
+        preview.problems.map(
+          (issue) => `! ${issue.language}, ${issue.kind}: {${issue.word}} is ${issue.problem}`,
+        ),
       );
       return preview.problems.length === 0;
     },
@@ -87,7 +89,7 @@ export const commands: Commands = {
     options: { to: required('ADDRESS', 'Recipient'), ...sampleOptions, reason: optionalReason },
     async run({ api, print }, { file, ...input }) {
       const domain = input.domain.toLowerCase();
-      const template = file ?? savedTemplate((await api.notices.templates.query()).templates, domain) ?? {};
+      const template = file ?? findTemplate((await api.notices.templates.query()).templates, domain) ?? {};
       await api.notices.sendTest.mutate({ ...input, domain, template });
       print({ to: input.to }, `queued for ${input.to}`);
     },

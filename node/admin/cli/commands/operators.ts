@@ -15,7 +15,7 @@ import {
 import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { list, splitList, valueType } from '../core/values.ts';
-import { revokedTokenLines, sessionTable } from './sign-in.ts';
+import { formatRevokedTokens, sessionTable } from './sign-in.ts';
 
 const id = arg('ID');
 const NAME_SEPARATOR = /[\s,]+/;
@@ -28,7 +28,11 @@ const roles = required(
   'Built-in and custom roles',
 );
 
-function stateOf({ enabled, mustChange, passwordExpiresAtMs }: Output<'operators.list'>[number]): string {
+function formatOperatorState({
+  enabled,
+  mustChange,
+  passwordExpiresAtMs,
+}: Output<'operators.list'>[number]): string {
   if (!enabled) return 'disabled';
   if (!mustChange) return 'enabled';
   if (passwordExpiresAtMs === undefined) return 'must set a password';
@@ -61,7 +65,7 @@ export const commands: Commands = {
           id: (r) => r.id,
           name: (r) => r.name,
           roles: (r) => [...r.roles, ...(r.ownRoles ?? [])].join(' '),
-          state: stateOf,
+          state: formatOperatorState,
         }),
         rows.some((r) => r.keptPermissions) ? note : [],
       );
@@ -102,7 +106,7 @@ export const commands: Commands = {
       print(
         { id: input.id, password, revokedTokens },
         `password, shown only now: ${password}`,
-        revokedTokenLines(revokedTokens),
+        formatRevokedTokens(revokedTokens),
       );
     },
   }),
@@ -133,9 +137,10 @@ export const commands: Commands = {
     options: { factor: option('app|PASSKEY', 'Remove only this one'), reason },
     async run({ api, print }, { id, factor, reason }) {
       const { accounts } = await api.signIn.state.query();
-      const [passkey, another] =
+      const [passkey, secondMatch] =
         accounts.find((account) => account.id === id)?.passkeys.filter(({ name }) => name === factor) ?? [];
-      if (another) throw new UsageError('several passkeys have this name: give the ID (see sign-in --json)');
+      if (secondMatch)
+        throw new UsageError('several passkeys have this name: give the ID (see sign-in --json)');
       await api.signIn.removeFactor.mutate({ id, factor: passkey?.id ?? factor, reason });
       print({ done: true }, 'done');
     },

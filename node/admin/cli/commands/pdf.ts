@@ -7,21 +7,21 @@ import {
   arg,
   type Commands,
   command,
-  need,
   option,
   optionalArg,
   optionalReason,
   reason,
   required,
+  requireOption,
   search,
   UsageError,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
-import { number, orEmpty, outputFile, unchecked, valueType, yamlFile } from '../core/values.ts';
+import { number, orEmpty, outputFile, serverValidated, valueType, yamlFile } from '../core/values.ts';
 import { importPdfPasswordsCommand } from './bulk-import.ts';
-import { previewOptions, savedTemplate, templateDomain } from './notices.ts';
+import { findTemplate, previewOptions, templateDomain } from './notices.ts';
 
 type Template = Input<'pdf.setTemplate'>['template'];
 
@@ -158,7 +158,7 @@ export const commands: Commands = {
     summary: 'Preview the saved template, or the one in a YAML file',
     args: { file: optionalArg(orEmpty(yamlFile<Template>())) },
     options: {
-      sheet: required(unchecked(['cover', 'last', 'mail', 'notice', 'invitation']), 'Part to preview'),
+      sheet: required(serverValidated(['cover', 'last', 'mail', 'notice', 'invitation']), 'Part to preview'),
       ...previewOptions,
       out: option(outputFile, 'SVG file to write; required for cover and last'),
     },
@@ -168,11 +168,11 @@ export const commands: Commands = {
       const preview = await api.pdf.preview.mutate({
         domain,
         language,
-        template: file ?? savedTemplate(templates, domain) ?? {},
+        template: file ?? findTemplate(templates, domain) ?? {},
         sheet,
       });
       if (preview.kind === 'text') return print(preview, preview.subject, '', preview.text);
-      writeFileSync(need(out, 'out'), preview.svg);
+      writeFileSync(requireOption(out, 'out'), preview.svg);
       print({ out }, `written to ${out}`);
     },
   }),

@@ -2,16 +2,16 @@
 
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
 import type { EvaluatedRule } from '#domain/policy/explain.ts';
 import { isDate } from '#domain/policy/local-time.ts';
 import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
-import { command, flag, need, option, UsageError } from '../core/command.ts';
+import { command, flag, option, requireOption, UsageError } from '../core/command.ts';
 import { indent, type Lines, printable } from '../core/output.ts';
-import { decimal, defined, unchecked, valueType } from '../core/values.ts';
+import { decimal, omitUndefined, serverValidated, valueType } from '../core/values.ts';
 
 export const organisation = option('NAME', "Use this organisation's rules instead of the common ones");
 
@@ -34,7 +34,7 @@ const contentOptions = {
   subject: option('TEXT', 'Subject'),
   text: option('TEXT', 'Text of the body'),
   size: option(decimal, 'Size in bytes (default: 10000)'),
-  priority: option(unchecked(['high', 'low']), 'Value of the Importance header'),
+  priority: option(serverValidated(['high', 'low']), 'Value of the Importance header'),
   sensitivity: option('VALUE', 'Value of the Sensitivity header'),
   header: option(headerField, 'An additional header field'),
   attachment: option('NAME', 'File name of an attachment'),
@@ -51,7 +51,7 @@ export const explainCommand = command({
     recipient: option('ADDRESS', 'Envelope recipients', ''),
     message: option('FILE', 'Read the message from a file, or - for standard input'),
     ...contentOptions,
-    zone: option(unchecked(['inside', 'outside']), 'Zone the message arrives from', 'inside'),
+    zone: option(serverValidated(['inside', 'outside']), 'Zone the message arrives from', 'inside'),
     listener: option('NAME', 'Listener that receives it (default: the name of the zone)'),
     device: option('NAME', 'Device that submits it'),
     tls: flag('The message arrives over TLS'),
@@ -62,14 +62,16 @@ export const explainCommand = command({
   async run({ api, print }, input) {
     const { sender, recipient, message, zone, listener = zone, device, tls, organisation } = input;
     const session = { zone, listener, tls, device, receivedAtMs: input.at };
-    const book = input.draft ? 'draft' : 'published';
-    const recipients = writtenAddresses(recipient);
+    const ruleSet = input.draft ? 'draft' : 'published';
+    const recipients = splitAddressInput(recipient);
     if (message === undefined) {
-      need(sender, 'sender');
-      need(recipient, 'recipient');
+      requireOption(sender, 'sender');
+      requireOption(recipient, 'recipient');
       const { subject = '', size = 10_000, encrypted, signed, calendar, attachment, header } = input;
-      const fields = Object.entries(defined({ Importance: input.priority, Sensitivity: input.sensitivity }));
-      const mail = {
+      const fields = Object.entries(
+        omitUndefined({ Importance: input.priority, Sensitivity: input.sensitivity }),
+      );
+      const sampleMessage = {
         ...session,
         sender,
         recipients,
@@ -82,7 +84,7 @@ export const explainCommand = command({
         headers: [...fields.map(([name, value]) => ({ name, value })), ...(header ? [header] : [])],
         attachments: attachment === undefined ? [] : [{ name: attachment, type: '' }],
       };
-      const decisions = await api.policy.explain.mutate({ organisation, book, mail });
+      const decisions = await api.policy.explain.mutate({ organisation, book: ruleSet, mail: sampleMessage });
       return print(decisions, decisions.map(formatDecision));
     }
     const [conflict] =
@@ -93,7 +95,7 @@ export const explainCommand = command({
     const bytes = message === '-' ? await buffer(process.stdin) : readFileSync(message);
     if (bytes.length > FILE_BYTES_MAX) throw new CommandFailed(`${message}: larger than 10 MB`);
     const file = { ...session, sender, recipients, base64: bytes.toString('base64') };
-    const decisions = await api.policy.explainFile.mutate({ organisation, book, file });
+    const decisions = await api.policy.explainFile.mutate({ organisation, book: ruleSet, file });
     print(decisions, decisions.map(formatDecision));
   },
 });

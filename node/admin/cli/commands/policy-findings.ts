@@ -1,13 +1,13 @@
 /** The findings of the configuration check, for the commands that save or publish rules. */
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Api } from '#node/admin/client/api.ts';
-import { alertLines } from '../core/alert-lines.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 
 export async function checkRuleSet(
   api: Api,
   organisation: string | undefined,
-  book: RuleSet | null | undefined,
+  ruleSet: RuleSet | null | undefined,
 ) {
-  const findings = book ? await api.policy.check.mutate({ organisation, book }) : [];
-  return { findings, lines: alertLines(findings) };
+  const findings = ruleSet ? await api.policy.check.mutate({ organisation, book: ruleSet }) : [];
+  return { findings, lines: formatAlertLines(findings) };
 }

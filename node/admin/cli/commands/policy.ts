@@ -1,4 +1,4 @@
-/** `sealgate policy`: the published rules, the draft, and publishing. The API calls a rule set `book`. */
+/** `sealgate policy`: the published rules, the draft, and publishing. In the API, `book` is a rule set and `doubts` are warnings. */
 
 import { CONTENT_TEMPLATES } from '#domain/policy/content-templates.ts';
 import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
@@ -9,7 +9,7 @@ import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-tem
 import { isWeakeningWarning } from '#domain/policy/weakened-rules.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
+import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
 import {
@@ -18,10 +18,10 @@ import {
   command,
   dryRunOptions,
   flag,
-  need,
   option,
   optionalReason,
   reason,
+  requireOption,
 } from '../core/command.ts';
 import {
   formatProblem,
@@ -38,7 +38,8 @@ import { checkRuleSet } from './policy-findings.ts';
 
 const TEMPLATES = [...RULE_SET_TEMPLATES, ...CONTENT_TEMPLATES];
 
-const gapComments = (gaps: readonly CoverageGap[]): string[] => gaps.map((gap) => `# ${describeGap(gap)}`);
+const formatGapComments = (gaps: readonly CoverageGap[]): string[] =>
+  gaps.map((gap) => `# ${describeGap(gap)}`);
 
 /** Adds the current version, so that the gateway detects a concurrent change. */
 async function withVersion(
@@ -72,7 +73,7 @@ export const commands: Commands = {
           `# published ${formatTime(rules.atMs)} by ${rules.by}: ${printable(rules.reason)}`,
         schedule && `# the draft takes effect at ${formatTime(schedule.fromMs)} UTC`,
         rules.problems.map(({ path, message }) => `# error: ${path}: ${printable(message)}`),
-        gapComments(rules.gaps),
+        formatGapComments(rules.gaps),
         rules.source,
       );
     },
@@ -83,9 +84,9 @@ export const commands: Commands = {
     args: { file: arg('FILE') },
     options: { dryRun: flag('Only validate the file; warnings count as errors'), organisation },
     async run({ api, print }, { file, dryRun, organisation }) {
-      const { text: source, lossIn } = readConfigText(file);
+      const { text: source, findEncodingLoss } = readConfigText(file);
       const yaml = readYaml(source);
-      const loss = lossIn('value' in yaml ? yaml.value : null);
+      const loss = findEncodingLoss('value' in yaml ? yaml.value : null);
       if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
       const result = await api.policy.checkSource.mutate({ source });
       const { book, problems, doubts: warnings } = result;
@@ -180,9 +181,9 @@ export const commands: Commands = {
       if (input.dryRun) {
         const previous = await api.policy.before.query({ organisation: input.organisation });
         if (previous === null) throw new CommandFailed('There are no previous rules.');
-        return print(previous, gapComments(previous.gaps), previous.source);
+        return print(previous, formatGapComments(previous.gaps), previous.source);
       }
-      need(input.reason, 'reason');
+      requireOption(input.reason, 'reason');
       await api.policy.undo.mutate(await withVersion(api, input));
       const { published } = await api.policy.state.query({ organisation: input.organisation });
       const check = await checkRuleSet(api, input.organisation, published?.book);
@@ -224,7 +225,7 @@ export const commands: Commands = {
           messages: formatCount,
           ...(hits.rules.some(({ monitored }) => monitored) && { 'in monitor mode': formatMonitored }),
         }),
-        hits.silent.map(notResponding),
+        hits.silent.map(describeUnreachable),
       );
     },
   }),
@@ -242,9 +243,9 @@ export const commands: Commands = {
       const archives = ruleChoicesSchema.shape.journalArchives.safeParse(splitList(journal));
       if (!archives.success)
         throw new CommandFailed('--journal takes up to 20 email addresses, not patterns.');
-      const senders = name === 'board-and-hr' ? splitList(need(always, 'always')) : [];
+      const senders = name === 'board-and-hr' ? splitList(requireOption(always, 'always')) : [];
       const rules = ruleSetTemplate(name, senders, { journalArchives: archives.data, journalWithoutTls });
-      print(rules, ruleSourceOf(rules).trimEnd());
+      print(rules, formatRuleSource(rules).trimEnd());
     },
   }),
 
@@ -270,7 +271,7 @@ export const commands: Commands = {
         ...(passUnreadable && { encryptUnreadable: false }),
       });
       await api.policy.saveDraft.mutate({ organisation, book, version });
-      const index = book.rules.findIndex(({ name }, at) => name !== current.rules[at]?.name);
+      const index = book.rules.findIndex(({ name }, i) => name !== current.rules[i]?.name);
       const { name, monitor } = book.rules[index]!;
       print(
         { saved: true, rule: name, position: index + 1 },
@@ -331,15 +332,15 @@ const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> 
   rule: 'same result from another rule',
 };
 
-const notResponding = (name: string): string =>
+const describeUnreachable = (name: string): string =>
   `!  ${name} is not responding: its messages are missing here.`;
 
 const lossWarnings = ({ lost: { encryption, signature, scan } }: Comparison): string[] =>
   Object.entries({ encrypted: encryption, signed: signature, 'scanned for viruses': scan })
     .filter(([, count]) => count > 0)
     .map(
-      ([how, count]) =>
-        `!  LOST PROTECTION: mail to ${plural(count, 'recipient')} was ${how} and would no longer be`,
+      ([protection, count]) =>
+        `!  LOST PROTECTION: mail to ${plural(count, 'recipient')} was ${protection} and would no longer be`,
     );
 
 /** A comparison that fails is reported, but does not prevent publishing: the new rules may be urgent. */
@@ -351,34 +352,45 @@ async function previewDraft(
     const comparison = await api.decisions.compare.mutate({ organisation });
     return { comparison, lines: formatComparison(comparison) };
   } catch (error) {
-    const why = printable((error as Error).message);
-    return { comparison: null, lines: `!  the effect on recent messages is unknown: ${why}` };
+    const message = printable((error as Error).message);
+    return { comparison: null, lines: `!  the effect on recent messages is unknown: ${message}` };
   }
 }
 
 function formatComparison(comparison: Comparison): Lines {
-  const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = comparison;
-  const empty =
+  const {
+    mails: messageCount,
+    recipients,
+    sinceMs,
+    changed,
+    groups,
+    unknown,
+    silent: unreachableGateways,
+    keptDays,
+  } = comparison;
+  const emptyNote =
     keptDays === 0
       ? 'Decisions are not recorded (protect.decisionsKeptDays is 0).'
       : 'No messages have been processed yet.';
   return [
-    mails === 0
-      ? empty
-      : `${plural(mails, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
+    messageCount === 0
+      ? emptyNote
+      : `${plural(messageCount, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
     lossWarnings(comparison),
     groups.map((group) => [
       `${group.recipients} ${EFFECTS[group.effect]}`,
       `  now:   ${group.from.rule ?? 'no rule'}: ${formatResult(group.from)}`,
       `  draft: ${group.to.rule ?? 'no rule'}: ${formatResult(group.to)}`,
       group.looksForKey > 0 && `  for ${group.looksForKey} of them, a key would be looked up first`,
-      group.examples.map((one) => `  ${one.spoolId}  ${formatTime(one.atMs)}  ${printable(one.recipient)}`),
+      group.examples.map(
+        (example) => `  ${example.spoolId}  ${formatTime(example.atMs)}  ${printable(example.recipient)}`,
+      ),
     ]),
     unknown.map(
-      (one) =>
-        `!  ${plural(one.recipients, 'recipient')}: unknown, because ${describeMissingFact(one.asked)}`,
+      (group) =>
+        `!  ${plural(group.recipients, 'recipient')}: unknown, because ${describeMissingFact(group.asked)}`,
     ),
-    silent.map(notResponding),
+    unreachableGateways.map(describeUnreachable),
   ];
 }
 
@@ -389,8 +401,8 @@ const formatCount = ({ messages, isCapped }: Pick<RuleHitRow, 'messages' | 'isCa
 
 const formatMonitored = ({ monitored = [] }: RuleHitRow): string =>
   monitored
-    .map((one) =>
-      formatReason({ code: `monitor.count.${one.effect}`, params: { messages: formatCount(one) } }),
+    .map((entry) =>
+      formatReason({ code: `monitor.count.${entry.effect}`, params: { messages: formatCount(entry) } }),
     )
     .join(', ');
 

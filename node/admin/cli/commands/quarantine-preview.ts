@@ -7,17 +7,17 @@ import {
   type Commands,
   command,
   flag,
-  need,
   optionalArg,
   reason,
   reasonRequired,
+  requireOption,
   UsageError,
 } from '../core/command.ts';
 import { indent, type Lines, singleLines } from '../core/output.ts';
 import { oneOf } from '../core/values.ts';
 
 /** Every line of content is quoted, so that a message cannot imitate a heading or a warning. */
-function partLines({ kind, depth, name, type, sizeBytes, text, isCut, unreadable }: PreviewPart): Lines {
+function formatPart({ kind, depth, name, type, sizeBytes, text, isCut, unreadable }: PreviewPart): Lines {
   const label = texts.preview.kind[kind];
   return [
     '',
@@ -50,7 +50,7 @@ export const previewCommands: Commands = {
         preview,
         preview.isDecrypted && `!  ${texts.preview.decrypted}`,
         singleLines(fields.map(({ name, value }) => `${name}: ${value}`)),
-        preview.parts.map(partLines),
+        preview.parts.map(formatPart),
         preview.isCut && ['', `!  ${texts.preview.cut}`],
       );
     },
@@ -62,7 +62,10 @@ export const previewCommands: Commands = {
     options: { reason: reasonRequired('with on or off') },
     async run({ api, print }, { state, reason }) {
       if (state)
-        await api.queue.setPreview.mutate({ enabled: state === 'on', reason: need(reason, 'reason') });
+        await api.queue.setPreview.mutate({
+          enabled: state === 'on',
+          reason: requireOption(reason, 'reason'),
+        });
       const settings = await api.queue.previewSettings.query();
       print(settings, `Message previews are ${settings.enabled ? 'on' : 'off'}.`);
     },

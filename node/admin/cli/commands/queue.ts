@@ -3,8 +3,8 @@
  * hold, and `silent` lists unreachable gateways.
  */
 
-import { HELD_KINDS } from '#domain/mail/held-kind.ts';
-import { overrideKindOf } from '#domain/policy/overrides.ts';
+import { QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
+import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { formatFailure } from '#domain/policy/reasons.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
 import {
@@ -13,12 +13,12 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalArg,
   optionalReason,
   reason,
   reasonRequired,
+  requireOption,
   search,
   UsageError,
   variadicArg,
@@ -35,7 +35,7 @@ import {
 import { list, oneOf, orEmpty, timeOrAge } from '../core/values.ts';
 import { previewCommands } from './quarantine-preview.ts';
 
-const SCREEN_ROWS = 500;
+const DEFAULT_ROWS_MAX = 500;
 
 const allGateways = flag('Include the other gateways of the cluster');
 const bounceText = option('TEXT', 'Explanation to include in the bounce', '');
@@ -48,17 +48,19 @@ async function fetchMessages<Result extends Output<'queue.heldEverywhere' | 'que
   all: boolean,
   fetchPage: (paging: { after: string | null; limit: number; isExport?: true }) => Promise<Result>,
 ) {
-  const { pages, rows, isTruncated } = await followCursor(all ? Infinity : SCREEN_ROWS, (after, remaining) =>
-    fetchPage({ after, limit: Math.min(remaining, PAGE_ROWS_MAX), ...(all && { isExport: true }) }),
+  const { pages, rows, isTruncated } = await followCursor(
+    all ? Infinity : DEFAULT_ROWS_MAX,
+    (after, remaining) =>
+      fetchPage({ after, limit: Math.min(remaining, PAGE_ROWS_MAX), ...(all && { isExport: true }) }),
   );
-  const gaps = flatten([
+  const notes = flatten([
     isTruncated && pageFooter({ rows, total: pages[0]?.total ?? 0 }),
     pages.map(({ silent: unreachableGateways, partial }) => [
       unreachableGateways.map(describeUnreachable),
       partial.map((name) => `!  ${name} runs an earlier version: only its oldest 500 messages are listed.`),
     ]),
   ]);
-  return { rows, gaps: [...new Set(gaps)], isCluster: rows.some(({ gateway }) => gateway !== '') };
+  return { rows, gaps: [...new Set(notes)], isCluster: rows.some(({ gateway }) => gateway !== '') };
 }
 
 const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
@@ -74,19 +76,19 @@ const QUEUE_COLUMNS: Columns<Output<'queue.list'>[number]> = {
 async function listLocalQueue({ api, print }: CommandContext, all: boolean): Promise<void> {
   const rows = await api.queue.list.query();
   const { status } = await api.status.overview.query();
-  const visibleRows = all ? rows : rows.slice(0, SCREEN_ROWS);
+  const visibleRows = all ? rows : rows.slice(0, DEFAULT_ROWS_MAX);
   print(
     rows,
     table(visibleRows, QUEUE_COLUMNS),
     visibleRows.length < rows.length && pageFooter({ rows: visibleRows, total: rows.length }),
     status.line.waits.map(
-      ({ mails, reason }) =>
-        `!  ${plural(mails, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
+      ({ mails: messageCount, reason }) =>
+        `!  ${plural(messageCount, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
     ),
   );
 }
 
-const SKIPPED: Readonly<Record<string, string>> = {
+const SKIP_REASONS: Readonly<Record<string, string>> = {
   'too-late': 'left the queue before the command took effect',
   'in-progress': 'a delivery attempt is in progress; the command applies unless that attempt succeeds',
   'no-sender': 'not bounced, because there is no sender to notify',
@@ -103,11 +105,11 @@ interface QueueAction {
   readonly details?: string;
   readonly act: Input<'queue.applyToDomain'>['act'];
   readonly done: string;
-  applyToOne(api: Api, input: { queueId: string; reason: string; text?: string }): Promise<unknown>;
+  applyToMessage(api: Api, input: { queueId: string; reason: string; text?: string }): Promise<unknown>;
 }
 
 /** A command for one queued message, or for all messages to a domain. */
-const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
+const queueCommand = ({ act, done, applyToMessage, ...help }: QueueAction) =>
   command({
     ...help,
     args: { queueId: optionalArg('ID') },
@@ -121,7 +123,7 @@ const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
       const input: { reason: string; text?: string } = rest;
       if (queueId) {
         if (domain) throw new UsageError('give either an ID or --domain, not both');
-        await applyToOne(api, { queueId, ...input });
+        await applyToMessage(api, { queueId, ...input });
         print({ queueId }, done);
         return true;
       }
@@ -133,7 +135,9 @@ const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
       });
       const { done: count = 0, ...skipped } = result.messages;
       const problems = [
-        ...Object.entries(skipped).map(([outcome, n]) => `${plural(n, 'message')}: ${SKIPPED[outcome]}`),
+        ...Object.entries(skipped).map(
+          ([outcome, messageCount]) => `${plural(messageCount, 'message')}: ${SKIP_REASONS[outcome]}`,
+        ),
         ...result.unconfirmed.map(
           (name) => `${name} has saved the command, but has not reported a result yet.`,
         ),
@@ -155,7 +159,7 @@ async function actOnQuarantined(
 ): Promise<boolean> {
   const results = await api.queue.actOnHeld.mutate({ text: '', ...request });
   const problems = results.flatMap(({ id, problem, outcome }) => {
-    const message = problem ?? (outcome && unexpectedOutcome(request.act, outcome));
+    const message = problem ?? (outcome && describeUnexpectedOutcome(request.act, outcome));
     return message ? [`${results.length > 1 ? `${id}: ` : ''}${message}`] : [];
   });
   for (const problem of problems) console.error(problem);
@@ -169,17 +173,17 @@ async function actOnQuarantined(
   return problems.length === 0;
 }
 
-function unexpectedOutcome(
+function describeUnexpectedOutcome(
   act: QuarantineRequest['act'],
   { end, rule, why }: NonNullable<Output<'queue.actOnHeld'>[number]['outcome']>,
 ): string | null {
   if (end === (act === 'sendBack' ? 'bounced' : 'queued')) return null;
   if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
-  if (end === 'quarantined' && overrideKindOf(rule) === 'firstDecision')
+  if (end === 'quarantined' && getOverrideKind(rule) === 'firstDecision')
     return `Still quarantined: ${formatFailure(why)}. With --skip-rule, only the current rules apply, so it may be sent unencrypted.`;
-  if (end === 'quarantined' && overrideKindOf(rule) === 'bounce')
+  if (end === 'quarantined' && getOverrideKind(rule) === 'bounce')
     return `Still quarantined: ${formatFailure(why)}. With --skip-rule, the bounce is sent without its subject and text.`;
-  if (end === 'quarantined' && overrideKindOf(rule))
+  if (end === 'quarantined' && getOverrideKind(rule))
     return `Still quarantined: ${formatFailure(why)}. Use --skip-rule to override this finding.`;
   if (end === 'quarantined' && rule !== null)
     return `Still quarantined by the rule "${rule}". Use --skip-rule to skip that rule.`;
@@ -233,18 +237,22 @@ export const commands: Commands = {
           oldest: (d) => formatTime(d.oldestMs),
           'last reply': (d) => d.lastAnswer,
         });
-        const gaps = flatten([
+        const notes = flatten([
           hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
           unreachableGateways.map(describeUnreachable),
         ]);
-        return printRows(context, domains, lines, gaps);
+        return printRows(context, domains, lines, notes);
       }
       const order = sortOrder(input);
-      const { rows, gaps, isCluster } = await fetchMessages(all, (paging) =>
+      const {
+        rows,
+        gaps: notes,
+        isCluster,
+      } = await fetchMessages(all, (paging) =>
         api.queue.queuedEverywhere.query({ ...filters, order, ...paging }),
       );
       const lines = table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) });
-      printRows(context, rows, lines, gaps);
+      printRows(context, rows, lines, notes);
     },
   }),
 
@@ -253,38 +261,38 @@ export const commands: Commands = {
     details: 'A single message is retried even if it is on hold; --domain skips messages on hold.',
     act: 'retry',
     done: 'will be tried now',
-    applyToOne: (api, input) => api.queue.retry.mutate(input),
+    applyToMessage: (api, input) => api.queue.retry.mutate(input),
   }),
   'queue hold': queueCommand({
     summary: 'Put messages on hold until they are retried or resumed',
     act: 'stop',
     done: 'put on hold',
-    applyToOne: (api, input) => api.queue.stop.mutate(input),
+    applyToMessage: (api, input) => api.queue.stop.mutate(input),
   }),
   'queue resume': queueCommand({
     summary: 'Resume delivery of messages that are on hold',
     act: 'resume',
     done: 'will be tried now',
-    applyToOne: (api, input) => api.queue.retry.mutate(input),
+    applyToMessage: (api, input) => api.queue.retry.mutate(input),
   }),
   'queue delete': queueCommand({
     summary: 'Delete messages permanently, without notifying anyone',
     act: 'remove',
     done: 'deleted',
-    applyToOne: (api, input) => api.queue.remove.mutate(input),
+    applyToMessage: (api, input) => api.queue.remove.mutate(input),
   }),
   'queue bounce': queueCommand({
     summary: 'Give up on messages and bounce them',
     details: 'The bounce quotes the last server reply, or --text.',
     act: 'giveBack',
     done: 'bounced to the sender',
-    applyToOne: (api, input) => api.queue.giveBack.mutate(input),
+    applyToMessage: (api, input) => api.queue.giveBack.mutate(input),
   }),
 
   'quarantine list': command({
     summary: 'List messages that await a key or your decision',
     options: {
-      cause: option(oneOf(HELD_KINDS, 'CAUSE'), `Only this cause: ${HELD_KINDS.join(', ')}`),
+      cause: option(oneOf(QUARANTINE_KINDS, 'CAUSE'), `Only this cause: ${QUARANTINE_KINDS.join(', ')}`),
       rule: option('TEXT', 'Only messages quarantined by this rule', ''),
       from: option('ADDRESS', 'Only messages from this sender', ''),
       to: option('ADDRESS', 'Only messages to this recipient', ''),
@@ -304,7 +312,11 @@ export const commands: Commands = {
         isHereOnly: !input.allGateways,
         order: sortOrder(input),
       };
-      const { rows, gaps, isCluster } = await fetchMessages(input.all, (paging) =>
+      const {
+        rows,
+        gaps: notes,
+        isCluster,
+      } = await fetchMessages(input.all, (paging) =>
         context.api.queue.heldEverywhere.query({ ...filters, ...paging }),
       );
       const lines = table(rows, {
@@ -316,7 +328,7 @@ export const commands: Commands = {
           r.finding ?? (r.rule ? `${formatFailure(r.reason)} (${r.rule})` : formatFailure(r.reason)),
         gateway: isCluster && ((r) => r.gateway),
       });
-      printRows(context, rows, lines, gaps);
+      printRows(context, rows, lines, notes);
     },
   }),
 
@@ -332,9 +344,9 @@ export const commands: Commands = {
         table(outline.parts, {
           part: (p) => `${'  '.repeat(p.depth)}${p.type}`,
           bytes: (p) => p.sizeBytes,
-          protected: ({ protection: p }) =>
-            p
-              ? `${p.technology === 'smime' ? 'S/MIME' : 'OpenPGP'} ${p.kind === 'unclear' ? 'encrypted or signed' : p.kind}`
+          protected: ({ protection }) =>
+            protection
+              ? `${protection.technology === 'smime' ? 'S/MIME' : 'OpenPGP'} ${protection.kind === 'unclear' ? 'encrypted or signed' : protection.kind}`
               : '',
           file: (p) => p.name,
         }),
@@ -353,7 +365,7 @@ export const commands: Commands = {
       reason: reasonRequired('with --skip-rule'),
     },
     run(context, { holdIds, skipRule, reason }) {
-      if (skipRule) need(reason, 'reason');
+      if (skipRule) requireOption(reason, 'reason');
       return actOnQuarantined(
         context,
         { act: skipRule ? 'pastRule' : 'release', holdIds, reason },

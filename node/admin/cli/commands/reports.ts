@@ -4,12 +4,12 @@ import { CHECKLIST_ITEMS } from '#domain/admin/setup/checklist.ts';
 import { createFormatter } from '#domain/kernel/text/message.ts';
 import texts from '#locales/en/admin/overview.json' with { type: 'json' };
 import { percentEncrypted } from '#node/admin/features/monitoring/reports/report-methods.ts';
-import { gapLines, reportCsv } from '#node/admin/features/monitoring/reports/report-text.ts';
-import { alertLines } from '../core/alert-lines.ts';
+import { formatGapLines, formatReportCsv } from '#node/admin/features/monitoring/reports/report-text.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
-import { list, oneOf, outputFile, unchecked } from '../core/values.ts';
+import { list, oneOf, outputFile, serverValidated } from '../core/values.ts';
 
 const item = arg(oneOf(CHECKLIST_ITEMS));
 
@@ -19,13 +19,16 @@ export const commands: Commands = {
     details: 'Each recipient counts once. Exits with 1 if messages are missing from the counts.',
     options: {
       month: option('YYYY-MM', 'Month to cover (default: the current one)'),
-      by: option(unchecked(['external', 'internal']), 'List external domains, or your own mail domains'),
+      by: option(
+        serverValidated(['external', 'internal']),
+        'List external domains, or your own mail domains',
+      ),
       organisation: option('NAME', "Count only this organisation's mail"),
       csv: option(outputFile, 'Write the report to this CSV file'),
     },
     async run({ api, print }, { csv, ...input }) {
       const report = await api.reports.monthly.query(input);
-      if (csv !== undefined) writeFileSync(csv, reportCsv(report));
+      if (csv !== undefined) writeFileSync(csv, formatReportCsv(report));
       const rows = [
         { direction: 'outgoing', domain: '(all)', ...report.outgoing },
         { direction: 'incoming', domain: '(all)', ...report.incoming },
@@ -49,7 +52,7 @@ export const commands: Commands = {
           'no TLS': (r) => r.noTls,
           'TLS unknown': (r) => r.tlsUnknown,
         }),
-        gapLines(report, 'en'),
+        formatGapLines(report, 'en'),
         csv !== undefined && `written to ${csv}`,
       );
       return report.gaps.length === 0;
@@ -59,7 +62,7 @@ export const commands: Commands = {
   'report unencrypted': command({
     summary: 'List the domains that were recently sent the most unencrypted mail',
     details: 'Exits with 1 if messages are missing from the counts.',
-    options: { range: option(unchecked(['24h', '7d', '30d']), 'Period to cover', '7d') },
+    options: { range: option(serverValidated(['24h', '7d', '30d']), 'Period to cover', '7d') },
     async run({ api, print }, input) {
       const summary = await api.reports.summary.query(input);
       const { outgoing, unencrypted, gaps } = summary;
@@ -68,7 +71,7 @@ export const commands: Commands = {
         `outgoing since ${formatTime(summary.fromMs)} UTC: ${outgoing.total - outgoing.encrypted} of ${outgoing.total} unencrypted`,
         unencrypted.length > 0 &&
           table(unencrypted, { domain: (r) => r.domain, unencrypted: (r) => r.count }),
-        gapLines({ gaps, timeZone: 'UTC' }, 'en'),
+        formatGapLines({ gaps, timeZone: 'UTC' }, 'en'),
       );
       return gaps.length === 0;
     },
@@ -117,7 +120,9 @@ export const commands: Commands = {
           state: (r) => r.state,
           '': ({ problem }) => (problem ? describe(problem.code, { names: problem.names }) : ''),
         }),
-        alertLines(rows.flatMap(({ state, problem }) => (state === 'open' ? (problem?.findings ?? []) : []))),
+        formatAlertLines(
+          rows.flatMap(({ state, problem }) => (state === 'open' ? (problem?.findings ?? []) : [])),
+        ),
       );
       return rows.every(({ state }) => state !== 'open');
     },

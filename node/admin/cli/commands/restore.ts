@@ -4,25 +4,25 @@ import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from 'n
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
-import { agePrivateKeysIn } from '#node/admin/backup/format/age-file.ts';
+import { extractAgePrivateKeys } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import type { RestoreRequest, VerifiedBackup } from '#node/admin/backup/restore-backup.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import { type ProxySettings, proxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
-import { startCommandOf } from '#node/platform/runtime/unit.ts';
+import { startCommand } from '#node/platform/runtime/unit.ts';
 import {
   arg,
   type CommandContext,
   type Commands,
   command,
   flag,
-  need,
   option,
   required,
+  requireOption,
   UsageError,
   type Values,
 } from '../core/command.ts';
@@ -59,8 +59,8 @@ const KEY_CHECKS: Readonly<Record<RestoreTestResult['key'], string>> = {
   none: 'there is no private key to test',
 };
 
-export const describeRestoreTest = ({ position, mails, key }: RestoreTestResult): string =>
-  `log verified up to event ${position}, ${KEY_CHECKS[key]}, ${plural(mails, 'undelivered message')}`;
+export const describeRestoreTest = ({ position, mails: messageCount, key }: RestoreTestResult): string =>
+  `log verified up to event ${position}, ${KEY_CHECKS[key]}, ${plural(messageCount, 'undelivered message')}`;
 
 const loadRestorer = () => import('#node/admin/backup/restore-backup.ts');
 
@@ -77,20 +77,20 @@ export const commands: Commands = {
       test: flag('Only test the backup'),
     },
     async run(context, input) {
-      const privateKeys = agePrivateKeysIn(readFileSync(input.key, 'utf8'));
+      const privateKeys = extractAgePrivateKeys(readFileSync(input.key, 'utf8'));
       if (privateKeys.length === 0)
         throw new CommandFailed('--key: the file contains no age private key (a line AGE-SECRET-KEY-1…).');
-      const reading = new AbortController();
+      const readAbort = new AbortController();
       await failOn([BackupError], async () => {
         const request = {
-          source: await openSource(context, input, reading.signal),
+          source: await openSource(context, input, readAbort.signal),
           privateKeys,
           signer: input.signer?.toLowerCase() ?? null,
         };
         await (input.test
           ? testBackup(context, request)
           : restore(context, request, input.settings, !input.withoutMail));
-      }).finally(() => reading.abort());
+      }).finally(() => readAbort.abort());
     },
   }),
 };
@@ -102,21 +102,24 @@ async function openSource(
 ): Promise<AsyncIterable<Uint8Array>> {
   const { location, name, region = DEFAULT_REGION } = input;
   if (isStoreUrl(location)) {
-    const accessKeyId = need(input.accessKeyId, 'access-key-id');
+    const accessKeyId = requireOption(input.accessKeyId, 'access-key-id');
     if (input.secretFile === undefined) throw new UsageError('--secret-file is required');
     const trust = input.trust ? readCaFile(input.trust) : undefined;
-    const route = {
+    const connection = {
       ...settings.fetch,
       proxy: parseProxy(input) ?? settings.fetch.proxy,
       allowPrivate: ALL_RANGES,
     };
-    const { s3Store } = await import('#node/admin/backup/stores/s3-store.ts');
+    const { createS3Store } = await import('#node/admin/backup/stores/s3-store.ts');
     return selectBackup(
-      s3Store({ ...route, url: location, region, accessKeyId, secretKey: input.secretFile, trust }, signal),
+      createS3Store(
+        { ...connection, url: location, region, accessKeyId, secretKey: input.secretFile, trust },
+        signal,
+      ),
       name,
     );
   }
-  if (statSync(location).isDirectory()) return selectBackup(folderStore(location), name);
+  if (statSync(location).isDirectory()) return selectBackup(createFolderStore(location), name);
   return { [Symbol.asyncIterator]: () => createReadStream(location)[Symbol.asyncIterator]() };
 }
 
@@ -141,8 +144,8 @@ async function selectBackup(
   const stored = await store.list();
   if (stored.length === 0) throw new CommandFailed('No Sealgate backup was found. Check the location.');
   const newest = stored.filter((backup, i) => stored.findIndex(({ node }) => node === backup.node) === i);
-  const [match, another] = name === undefined ? newest : stored.filter((backup) => backup.name === name);
-  if (match && !another) return store.get(match.name);
+  const [match, secondMatch] = name === undefined ? newest : stored.filter((backup) => backup.name === name);
+  if (match && !secondMatch) return store.get(match.name);
   const problem = match ? 'There are backups of several gateways.' : 'There is no backup of this name.';
   throw new CommandFailed(
     [
@@ -165,7 +168,7 @@ const describeBackup = (
 ];
 
 async function testBackup({ print }: CommandContext, request: RestoreRequest): Promise<void> {
-  const { verifiedBackup } = await loadRestorer();
+  const { unpackAndVerify } = await loadRestorer();
   const directory = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
   const cleanUp = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   // The directory gives access to every private key, so it must not survive an interruption.
@@ -174,7 +177,7 @@ async function testBackup({ print }: CommandContext, request: RestoreRequest): P
       cleanUp();
       process.exit(1);
     });
-  const result = await verifiedBackup(request, directory, false).finally(cleanUp);
+  const result = await unpackAndVerify(request, directory, false).finally(cleanUp);
   print(result, describeBackup(result, request), 'This was only a test: nothing was restored.');
 }
 
@@ -185,17 +188,17 @@ async function restore(
   withMail: boolean,
 ): Promise<void> {
   const { restoreBackup } = await loadRestorer();
-  const settingsFile = settingsPath === undefined ? settingsFileOf(settings) : resolve(settingsPath);
+  const settingsFile = settingsPath === undefined ? settingsFilePath(settings) : resolve(settingsPath);
   const result = await restoreBackup(request, { layout, settingsFile, withMail });
-  const written = result.settings;
+  const restoredSettings = result.settings;
   print(
     result,
     describeBackup(result, request),
     `Restored into ${layout.root}.`,
-    written && [
-      `Settings: ${written.file}`,
-      !!written.before && `  the previous file is kept as ${written.before}`,
-      written.changed.map(({ entry, path }) => `  ${entry} is now ${path}`),
+    restoredSettings && [
+      `Settings: ${restoredSettings.file}`,
+      !!restoredSettings.before && `  the previous file is kept as ${restoredSettings.before}`,
+      restoredSettings.changed.map(({ entry, path }) => `  ${entry} is now ${path}`),
     ],
     result.proof.mails > 0 &&
       (withMail
@@ -205,6 +208,6 @@ async function restore(
     !result.isMember &&
       'Conversations that began after the backup are not known to be protected: ask users to add their keyword when they reply.',
     result.isMember && 'It is a member of a cluster: read "Restore from a backup" in clustering.md first.',
-    `Make sure that the old gateway stays off, then: ${startCommandOf(layout.root, `sealgate start ${written ? `--config ${written.file}` : `--data ${layout.root}`}`)}`,
+    `Make sure that the old gateway stays off, then: ${startCommand(layout.root, `sealgate start ${restoredSettings ? `--config ${restoredSettings.file}` : `--data ${layout.root}`}`)}`,
   );
 }

@@ -24,24 +24,24 @@ type Update = Output<'publicRoots.update'>;
 const shortId = (id: string): string => id.slice(0, id.indexOf('/') + 1 + 16);
 const describeOrigin = ({ name, asOfMs }: Update['origin']): string => `${name}, as of ${formatDate(asOfMs)}`;
 
-const CHANGES = {
+const CHANGE_LABELS = {
   added: '+ added',
   pending: '+ awaits approval',
   removed: '- removed',
   'distrust-date': '~ changed',
 };
 
-function diff(changes: Update['changes']): string[] {
+function formatChanges(changes: Update['changes']): string[] {
   if (changes.length === 0) return ['no changes'];
   const cells = changes.map(({ change, id, subject, distrustAfterMs }) => {
-    const none = change === 'distrust-date' ? ' (no distrust date)' : '';
-    const date = distrustAfterMs === null ? none : ` (distrust after ${formatDate(distrustAfterMs)})`;
-    return [CHANGES[change], shortId(id), subject + date];
+    const noDateNote = change === 'distrust-date' ? ' (no distrust date)' : '';
+    const date = distrustAfterMs === null ? noDateNote : ` (distrust after ${formatDate(distrustAfterMs)})`;
+    return [CHANGE_LABELS[change], shortId(id), subject + date];
   });
   return singleLines(align(cells));
 }
 
-const CONCERNS = {
+const WARNINGS = {
   'much-shorter': 'Warning: this list removes more than a fifth of the roots. It may be truncated.',
   older: 'Warning: this list appears to be older than the current one.',
 };
@@ -71,14 +71,14 @@ const describeCounts = (counts: Record<string, number>): string =>
     .map(([state, count]) => `${count} ${state}`)
     .join(', ');
 
-const switchCommand = (enabled: boolean, summary: string, details: string, done: string) =>
+const switchCommand = (enabled: boolean, summary: string, details: string, successMessage: string) =>
   command({
     summary,
     details,
     options: { reason },
     async run({ api, print }, { reason }) {
       await api.publicRoots.configure.mutate({ enabled, reason });
-      print({ enabled }, done);
+      print({ enabled }, successMessage);
     },
   });
 
@@ -89,13 +89,13 @@ const trustCommand = (trust: 'trusted' | 'distrusted', summary: string) =>
     args: { id: arg('ID') },
     options: { only: flag('Change only the list that the ID belongs to'), reason },
     async run({ api, print }, { id, only, reason }) {
-      const count = async (purpose: RootPurpose): Promise<number> => {
+      const countRoots = async (purpose: RootPurpose): Promise<number> => {
         const { roots } = await api.publicRoots.list.query({ purpose });
         return roots.filter(({ state }) => state === trust).length;
       };
-      const before = await Promise.all(ROOT_PURPOSES.map(count));
+      const before = await Promise.all(ROOT_PURPOSES.map(countRoots));
       await api.publicRoots.decide.mutate({ id, trust, ...(only && { only }), reason });
-      const after = await Promise.all(ROOT_PURPOSES.map(count));
+      const after = await Promise.all(ROOT_PURPOSES.map(countRoots));
       const purposes = ROOT_PURPOSES.filter((_, index) => after[index]! > before[index]!);
       const names = purposes.map((purpose) => PURPOSES[purpose]).join(' and ');
       print({ id, trust, purposes }, names === '' ? 'done' : `${trust} for ${names}`);
@@ -183,8 +183,8 @@ export const commands: Commands = {
       const isRefused = !result.applied && !input.dryRun;
       print(
         result,
-        diff(result.changes),
-        result.concerns.map((concern) => CONCERNS[concern]),
+        formatChanges(result.changes),
+        result.concerns.map((warning) => WARNINGS[warning]),
         result.losingTrust > 0 &&
           `Warning: with this list, ${plural(result.losingTrust, 'certificate of an external user is', 'certificates of external users are')} no longer trusted. Mail to them may be sent unencrypted.`,
         result.applied && result.concerns.length > 0 && 'The list was applied anyway.',
@@ -206,7 +206,7 @@ export const commands: Commands = {
         updates.length === 0 && 'no updates',
         updates.map(({ atMs, actor, reason, origin, changes }) => [
           singleLines(`${formatTime(atMs)}  ${describeOrigin(origin)}  (${actor}: ${reason})`),
-          indent('  ', diff(changes)),
+          indent('  ', formatChanges(changes)),
         ]),
       );
     },

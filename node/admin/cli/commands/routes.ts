@@ -6,7 +6,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units
 import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { namedRoute } from '#node/mail/routing/mailer-table.ts';
-import { routeDomain } from '#node/platform/config/written-settings.ts';
+import { parseRouteDomain } from '#node/platform/config/written-settings.ts';
 import {
   arg,
   type Commands,
@@ -77,7 +77,8 @@ export const commands: Commands = {
     },
     async run({ api, settings, print }, { domain, passwordFile: password, reason }) {
       const { routes } = settings.send;
-      const route = routes.find((row) => row.domain === routeDomain(domain)) ?? namedRoute(routes, domain);
+      const route =
+        routes.find((row) => row.domain === parseRouteDomain(domain)) ?? namedRoute(routes, domain);
       if (route?.user === undefined) throw new UsageError(`there is no route for ${domain} that has a user`);
       if (route.passwordFile)
         throw new UsageError(`this route reads its password from ${route.passwordFile}`);
@@ -185,7 +186,7 @@ const RESULT_COLUMNS: Columns<
   reason: (r) => r.faults.map(({ type, host }) => `${type}${host && ` (${host})`}`).join(', ') || '-',
 };
 
-const SECURITY = {
+const SECURITY_DESCRIPTIONS = {
   proven: 'encrypted, and only to the verified server',
   named: 'encrypted, with a valid certificate; the DNS records that name the server are not signed',
   encrypted: 'encrypted; the server is not verified',
@@ -207,8 +208,8 @@ function formatCheck({
   reports,
   method,
 }: Output<'tlsOut.check'>): Lines {
-  const summary = `Mail to ${domain} is sent ${SECURITY[securityLevel]}.`;
-  const byRule =
+  const summary = `Mail to ${domain} is sent ${SECURITY_DESCRIPTIONS[securityLevel]}.`;
+  const ruleNote =
     method &&
     (method.level
       ? `The tls method of a rule is possible, by ${TLS_METHOD_LEVELS[method.level]}.`
@@ -217,7 +218,7 @@ function formatCheck({
     return [
       summary,
       `The mailer table sends it to ${route.host}:${route.port}, tls: ${route.level}.`,
-      byRule,
+      ruleNote,
     ];
   const dane = hasDnssec
     ? 'the names of the mail servers are protected by DNSSEC'
@@ -225,11 +226,11 @@ function formatCheck({
   return [
     summary,
     problem !== '' && `!  ${problem}`,
-    byRule,
+    ruleNote,
     '',
     table(hosts, {
       'mail server': (h) => h.host,
-      'mail is sent': (h) => (h.problem === '' ? SECURITY[h.safety] : `not now: ${h.problem}`),
+      'mail is sent': (h) => (h.problem === '' ? SECURITY_DESCRIPTIONS[h.safety] : `not now: ${h.problem}`),
       by: (h) => MECHANISMS[h.by],
     }),
     '',

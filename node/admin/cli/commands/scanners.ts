@@ -3,7 +3,8 @@ import { type Commands, command } from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
 import { printable } from '../core/output.ts';
 
-const NONE = "no scanner is configured; add one with: sealgate config set scan.scanners '[{type: clamd}]'";
+const NO_SCANNER_HINT =
+  "no scanner is configured; add one with: sealgate config set scan.scanners '[{type: clamd}]'";
 
 const WEAKNESSES = {
   eicar: 'reports the EICAR test file as clean',
@@ -12,7 +13,8 @@ const WEAKNESSES = {
   outdated: 'its signatures are more than three days old; check freshclam',
 };
 
-const OFFICE = 'reports Office files with a password as clean; the gateway itself marks them as unscannable';
+const ENCRYPTED_OFFICE_NOTE =
+  'reports Office files with a password as clean; the gateway itself marks them as unscannable';
 
 export const commands: Commands = {
   'scanners list': command({
@@ -40,11 +42,11 @@ export const commands: Commands = {
         };
         return [
           texts[result],
-          ...weaknesses.map((one) => WEAKNESSES[one]),
-          ...(passesEncryptedOffice ? [OFFICE] : []),
+          ...weaknesses.map((weakness) => WEAKNESSES[weakness]),
+          ...(passesEncryptedOffice ? [ENCRYPTED_OFFICE_NOTE] : []),
         ].map((text) => printable(`${name}: ${text}`));
       });
-      print(tests, lines.join('\n') || NONE);
+      print(tests, lines.join('\n') || NO_SCANNER_HINT);
       return (
         tests.length > 0 &&
         tests.every(({ result, weaknesses }) => result === 'detects' && weaknesses.length === 0)

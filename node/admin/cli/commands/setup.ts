@@ -5,7 +5,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
-import { alertLines } from '../core/alert-lines.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   arg,
   type Commands,
@@ -53,7 +53,7 @@ const formatPlan = (plan: Output<'setup.plan'>): string[] =>
     plan.encryption !== null && 'Rules written from your answers replace the published rules.',
     formatSettingChanges(plan.settings),
     plan.findings.map(formatFinding),
-    alertLines(plan.problems),
+    formatAlertLines(plan.problems),
   ]);
 
 export const commands: Commands = {
@@ -108,14 +108,17 @@ export const commands: Commands = {
       dryRun,
       reason: optionalReason,
     },
-    async run({ api, print }, { leaveDemo: leaveTryOut, dryRun, reason }) {
-      const plan = await api.setup.plan.query({ leaveTryOut });
+    async run({ api, print }, { leaveDemo, dryRun, reason }) {
+      const plan = await api.setup.plan.query({ leaveTryOut: leaveDemo });
       const lines = formatPlan(plan);
       if (dryRun) {
         print(plan, lines.length > 0 ? lines : 'nothing would change');
         return !plan.findings.some(isError);
       }
-      const outcome = await awaitRestart(api, await api.setup.carryOut.mutate({ leaveTryOut, reason }));
+      const outcome = await awaitRestart(
+        api,
+        await api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, reason }),
+      );
       print(
         { ...plan, ...outcome },
         lines,

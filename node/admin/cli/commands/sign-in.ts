@@ -24,7 +24,7 @@ const formatPolicy = (policy: Output<'signIn.setPolicy'>): Lines => [
   `rate limit per operator or token: ${policy.callsPerMinute ? `${policy.callsPerMinute} calls per minute` : 'none'}`,
 ];
 
-export const revokedTokenLines = (ids: readonly string[]): Lines =>
+export const formatRevokedTokens = (ids: readonly string[]): Lines =>
   ids.map((id) => `revoked API token: ${id}`);
 
 type SignInState = Output<'signIn.state'>;
@@ -154,7 +154,7 @@ export const commands: Commands = {
       print(
         account,
         `name ${account.id}, password, shown only now: ${account.password}`,
-        revokedTokenLines(account.revokedTokens),
+        formatRevokedTokens(account.revokedTokens),
       );
     },
   }),

@@ -7,11 +7,11 @@ import {
   type Commands,
   command,
   dryRun,
-  need,
   option,
   optionalArg,
   reason,
   reasonRequired,
+  requireOption,
   search,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
@@ -22,7 +22,7 @@ import { base64File, passwordFile, yamlFile } from '../core/values.ts';
 const address = arg('ADDRESS');
 const number = arg('NUMBER');
 
-const TRIALS = {
+const TEST_RESULTS = {
   accepted: 'the provider has accepted the SMS',
   queued: 'the message to the provider is in the queue',
   limited: 'not sent: a limit has been reached',
@@ -59,7 +59,7 @@ export const commands: Commands = {
       const result = await api.sms.test.mutate(input);
       print(
         result,
-        result.outcome === 'failed' ? printable(`not sent: ${result.why}`) : TRIALS[result.outcome],
+        result.outcome === 'failed' ? printable(`not sent: ${result.why}`) : TEST_RESULTS[result.outcome],
       );
       return result.outcome === 'accepted' || result.outcome === 'queued';
     },
@@ -106,8 +106,12 @@ export const commands: Commands = {
     args: { file: arg(base64File) },
     options: { dryRun, reason: reasonRequired('unless --dry-run is given') },
     async run({ api, print }, input) {
-      const why = input.dryRun ? 'dry run' : need(input.reason, 'reason');
-      const result = await api.sms.importNumbers.mutate({ ...input.file, dryRun: input.dryRun, reason: why });
+      const auditReason = input.dryRun ? 'dry run' : requireOption(input.reason, 'reason');
+      const result = await api.sms.importNumbers.mutate({
+        ...input.file,
+        dryRun: input.dryRun,
+        reason: auditReason,
+      });
       const { imported, known, rejected } = result;
       print(
         result,

@@ -7,11 +7,11 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalReason,
   reason,
   required,
+  requireOption,
   serviceOptions,
   UsageError,
   variadicArg,
@@ -25,13 +25,13 @@ import {
   orNull,
   passwordFile,
   readBase64,
-  unchecked,
+  serverValidated,
 } from '../core/values.ts';
 
 const MEGABYTE = 1024 * 1024;
 
 const gateway = option('NAME', 'Gateway to act on (default: this one)');
-const server = arg(unchecked(['web', 'portal', 'webmail', 'publish', 'receive']));
+const server = arg(serverValidated(['web', 'portal', 'webmail', 'publish', 'receive']));
 
 const SCOPE_DETAILS =
   'In a cluster, a certificate for the service name is shared, unless this gateway already has its own.';
@@ -48,7 +48,7 @@ function withScope<T extends { shared: boolean; local: boolean }>({ shared, loca
 
 type ServerRow = Output<'serverCertificates.list'>['rows'][number];
 
-function formatSharedOn(
+function formatSharedCertificateState(
   server: string,
   { name, state, problem }: NonNullable<ServerRow['shared']>['gateways'][number],
 ): Lines {
@@ -72,20 +72,20 @@ function formatInstalled(
 ): Lines {
   return [
     `${gateways ? 'saved for all gateways, which install it' : 'in use on this gateway'} within seconds${restarts ? '; the admin UI restarts' : ''}`,
-    gateways?.map((item) => item.state !== 'pending' && formatSharedOn(server, item)),
+    gateways?.map((item) => item.state !== 'pending' && formatSharedCertificateState(server, item)),
     mayShare && 'the other gateways do not have it; --shared stores a certificate for all of them',
     yieldsToShared && 'the shared certificate still takes precedence for its names',
   ];
 }
 
-const powerCommand = (action: Input<'system.power'>['action'], summary: string, done: string) =>
+const powerCommand = (action: Input<'system.power'>['action'], summary: string, successMessage: string) =>
   command({
     summary,
     details: 'For the disk image and the Debian package. The gateway first drains for up to 45 seconds.',
     options: { gateway, force: flag('Proceed even if the cluster would lose its majority'), reason },
     async run({ api, print }, input) {
       await api.system.power.mutate({ action, ...input });
-      print({ action }, done);
+      print({ action }, successMessage);
     },
   });
 
@@ -116,7 +116,7 @@ export const commands: Commands = {
   'system run-level': command({
     summary: 'Set the run level; it persists across restarts',
     details: '`draining` accepts no new mail but delivers what is queued. `stopped` halts all mail.',
-    args: { level: arg(unchecked(['running', 'draining', 'stopped'])) },
+    args: { level: arg(serverValidated(['running', 'draining', 'stopped'])) },
     options: { gateway, reason },
     async run({ api, print }, input) {
       await api.system.setRunLevel.mutate(input);
@@ -126,7 +126,7 @@ export const commands: Commands = {
 
   'system restart': command({
     summary: 'Restart one process gracefully',
-    args: { process: arg(unchecked<Input<'system.restart'>['process']>('PROCESS')) },
+    args: { process: arg(serverValidated<Input<'system.restart'>['process']>('PROCESS')) },
     options: { gateway, reason: optionalReason },
     async run({ api, print }, input) {
       await api.system.restart.mutate(input);
@@ -139,7 +139,7 @@ export const commands: Commands = {
 
   'system log-level': command({
     summary: 'Change the log level of all processes temporarily',
-    args: { level: arg(orNull(unchecked(['debug', 'info', 'warn', 'error']), 'usual')) },
+    args: { level: arg(orNull(serverValidated(['debug', 'info', 'warn', 'error']), 'usual')) },
     options: { minutes: option(decimal, 'Duration (default: 30)'), gateway, reason: optionalReason },
     async run({ api, print }, input) {
       await api.system.setLogLevel.mutate(input);
@@ -154,16 +154,20 @@ export const commands: Commands = {
     summary: "List the shared TLS server certificates and this gateway's own",
     async run({ api, print }) {
       const list = await api.serverCertificates.list.query();
-      const own = { source: 'none', certificate: null, acme: null } as const;
-      const rows = [...list.rows, ...list.hosts.map((row) => ({ ...row, ...own }))];
-      const nameOf = (row: (typeof rows)[number]): string =>
+      const noLocalCertificate = { source: 'none', certificate: null, acme: null } as const;
+      const rows = [...list.rows, ...list.hosts.map((row) => ({ ...row, ...noLocalCertificate }))];
+      const rowLabel = (row: (typeof rows)[number]): string =>
         `${row.server}/${'host' in row ? row.host : 'shared'}`;
       const lines = [
         ...list.rows.flatMap(({ server, shared, ...local }) => [
           ...(shared ? [{ server, scope: 'shared', ...shared }] : []),
           ...(shared?.certificate && local.source === 'none' ? [] : [{ server, scope: 'local', ...local }]),
         ]),
-        ...list.hosts.map(({ server, host, shared }) => ({ server, scope: host, ...(shared ?? own) })),
+        ...list.hosts.map(({ server, host, shared }) => ({
+          server,
+          scope: host,
+          ...(shared ?? noLocalCertificate),
+        })),
       ];
       print(
         rows,
@@ -177,9 +181,9 @@ export const commands: Commands = {
         }),
         rows.map(({ server, acme, shared }, i) => [
           formatOrder(server, acme),
-          formatOrder(nameOf(rows[i]!), shared?.acme),
+          formatOrder(rowLabel(rows[i]!), shared?.acme),
           shared?.isKeyExposed && `${server}: a removed gateway knows the key of the shared certificate`,
-          shared?.gateways.map((item) => formatSharedOn(server, item)),
+          shared?.gateways.map((item) => formatSharedCertificateState(server, item)),
         ]),
       );
       return rows.every(
@@ -244,7 +248,7 @@ export const commands: Commands = {
     async run({ api, print }, { agreeToTerms, port, address, trust, account, accountKeyFile, ...input }) {
       await api.serverCertificates.order.mutate({
         ...withScope(input),
-        names: need(input.names ?? (input.host === undefined ? undefined : [input.host]), 'names'),
+        names: requireOption(input.names ?? (input.host === undefined ? undefined : [input.host]), 'names'),
         agreesToTerms: (agreeToTerms || undefined) as true,
         challengeAddress: address,
         challengePort: port,
@@ -252,7 +256,7 @@ export const commands: Commands = {
         account:
           account === undefined
             ? undefined
-            : { id: account, key: readPasswordFile(need(accountKeyFile, 'account-key-file')) },
+            : { id: account, key: readPasswordFile(requireOption(accountKeyFile, 'account-key-file')) },
       });
       print(
         { done: true },
@@ -294,13 +298,13 @@ export const commands: Commands = {
 
 function formatGateway({ name, state }: Output<'system.machines'>[number]): Lines {
   if (state === null) return `${name}: not responding`;
-  const { runLevel, logLevel, mails } = state;
+  const { runLevel, logLevel, mails: messages } = state;
   const [memory, disk] = [state.freeMemoryBytes, state.freeDiskBytes].map((bytes) =>
     Math.floor(bytes / MEGABYTE),
   );
   return [
     `${name} (${state.hostname}, version ${state.version}): ${runLevel ? `${runLevel.level}, since ${formatTime(runLevel.sinceMs)} by ${runLevel.actor}: ${runLevel.reason}` : 'running'}`,
-    `messages: ${mails.inLine} being processed, ${mails.fresh} being sent, ${mails.deferred} deferred, ${mails.held} quarantined`,
+    `messages: ${messages.inLine} being processed, ${messages.fresh} being sent, ${messages.deferred} deferred, ${messages.held} quarantined`,
     `load ${state.load.toFixed(1)} on ${state.processors} processors; free: ${memory} MB of memory, ${disk} MB of disk`,
     logLevel && `log level ${logLevel.level} until ${formatTime(logLevel.untilMs)}`,
     table(state.processes, {

@@ -15,7 +15,7 @@ import {
 } from '#node/admin/features/mail/messages/message-status.ts';
 import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
 import { keyOfRejectionId } from '#node/admin/features/mail/messages/rejections.ts';
-import { causeOf, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import { failureCause, toMailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import {
@@ -56,13 +56,13 @@ const stateFilter: ValueType<StateFilter> = {
   placeholder: 'STATE',
   choices: MESSAGE_STATUSES,
   parse(text, label) {
-    const state = MAIL_STATES.find((one) => one === text);
+    const state = MAIL_STATES.find((candidate) => candidate === text);
     if (state) return { state };
     return { status: oneOf(MESSAGE_STATUSES).parse(text, label) };
   },
 };
 
-const SCREEN_ROWS = 50;
+const DEFAULT_ROWS_MAX = 50;
 const REQUEST_ROWS_MAX = 1_000; // The most that the gateway returns per request.
 
 export const commands: Commands = {
@@ -122,20 +122,23 @@ export const commands: Commands = {
         untilMs: input.until,
         order: isOldestFirst ? order : undefined,
       };
-      const result = await followCursor(input.all ? Infinity : SCREEN_ROWS, async (before, remaining) => {
-        const page = await context.api.mails.list.query({
-          ...filters,
-          before,
-          limit: Math.min(remaining, REQUEST_ROWS_MAX),
-          isExport: input.all,
-        });
-        const rejected = (page.rejections ?? []).map((row) => ({ ...row, state: 'rejected' as const }));
-        const rows = [...page.rows, ...rejected];
-        if (rejected.length > 0) rows.sort((a, b) => (isOldestFirst ? a.atMs - b.atMs : b.atMs - a.atMs));
-        return { ...page, rows };
-      });
+      const result = await followCursor(
+        input.all ? Infinity : DEFAULT_ROWS_MAX,
+        async (before, remaining) => {
+          const page = await context.api.mails.list.query({
+            ...filters,
+            before,
+            limit: Math.min(remaining, REQUEST_ROWS_MAX),
+            isExport: input.all,
+          });
+          const rejected = (page.rejections ?? []).map((row) => ({ ...row, state: 'rejected' as const }));
+          const rows = [...page.rows, ...rejected];
+          if (rejected.length > 0) rows.sort((a, b) => (isOldestFirst ? a.atMs - b.atMs : b.atMs - a.atMs));
+          return { ...page, rows };
+        },
+      );
       const rows = order?.endsWith('atMs') ? result.rows : sortedRows(result.rows, order);
-      const gaps = flatten([
+      const notes = flatten([
         result.isTruncated && `the ${isOldestFirst ? 'oldest' : 'newest'} ${rows.length}; ${ALL_HINT}`,
         indent(
           '!  ',
@@ -156,7 +159,7 @@ export const commands: Commands = {
           ((r) => (r.state === 'rejected' ? `${r.reply} (to ${r.peer})` : '')),
         gateway: rows.some(({ gateways }) => gateways.length > 0) && formatGateways,
       });
-      printRows(context, rows, lines, [...new Set(gaps)]);
+      printRows(context, rows, lines, [...new Set(notes)]);
       return true;
     },
   }),
@@ -167,19 +170,19 @@ async function showMessage(
   spoolId: string,
   isReplay: boolean,
 ): Promise<boolean> {
-  const { mail, silent: unreachableGateways } = await api.mails.get.query({ spoolId });
+  const { mail: trace, silent: unreachableGateways } = await api.mails.get.query({ spoolId });
   const unreachable = unreachableGateways.map(describeUnreachable);
-  if (!mail) throw new CommandFailed([`No message has the ID ${spoolId}.`, ...unreachable].join(' '));
+  if (!trace) throw new CommandFailed([`No message has the ID ${spoolId}.`, ...unreachable].join(' '));
   if (!isReplay) {
-    print(mail, formatTrace(mail), indent('!  ', unreachable));
+    print(trace, formatTrace(trace), indent('!  ', unreachable));
     return true;
   }
-  const replay = await api.decisions.replay.mutate({ spoolId: mail.spoolId });
+  const replay = await api.decisions.replay.mutate({ spoolId: trace.spoolId });
   print(replay, formatReplay(replay));
   return replay.recipients.every(({ differences }) => differences.length === 0);
 }
 
-const ON_ARRIVAL = {
+const ARRIVAL_LABELS = {
   opened: 'decrypted',
   'not-opened': 'could not be decrypted',
   valid: 'signature valid',
@@ -188,7 +191,7 @@ const ON_ARRIVAL = {
 };
 
 /** Signatures that are not valid, although nothing shows that the message was modified. */
-const DOUBTS: Readonly<Record<string, string>> = {
+const SIGNATURE_WARNINGS: Readonly<Record<string, string>> = {
   'issuer-unknown': 'signed, issuer unknown',
   'key-not-verified': 'signed, key not verified',
   'key-unknown': 'signed, key unknown',
@@ -203,21 +206,21 @@ const DOUBTS: Readonly<Record<string, string>> = {
 export function describeProtection({ verdict, protections }: Pick<Row, 'verdict' | 'protections'>): string {
   if (verdict?.writtenIn) return `written in ${verdict.writtenIn.place}`;
   const { encryption = 'none', signature = 'none' } = verdict ?? {};
-  const arrived = [
-    ...(encryption === 'none' ? [] : [ON_ARRIVAL[encryption]]),
+  const arrivalLabels = [
+    ...(encryption === 'none' ? [] : [ARRIVAL_LABELS[encryption]]),
     ...(signature === 'none'
       ? []
-      : [DOUBTS[verdict?.unconfirmed ?? verdict?.problem ?? ''] ?? ON_ARRIVAL[signature]]),
+      : [SIGNATURE_WARNINGS[verdict?.unconfirmed ?? verdict?.problem ?? ''] ?? ARRIVAL_LABELS[signature]]),
   ];
-  return (arrived.length > 0 ? arrived : protections).join(', ');
+  return (arrivalLabels.length > 0 ? arrivalLabels : protections).join(', ');
 }
 
-/** How a message from inside arrived must not hide how it left. */
+/** For an outbound message, shows the protection on departure instead of that on arrival. */
 function describeRowProtection(row: Row): string {
   if (row.notice) return describeNotice(row.notice);
   if (row.direction === 'outbound') return row.protections.join(', ');
-  const isSentOn = row.direction === 'inbound' && row.encryption.length > 1;
-  return `${describeProtection(row)}${isSentOn ? ', sent on unencrypted' : ''}`;
+  const isForwarded = row.direction === 'inbound' && row.encryption.length > 1;
+  return `${describeProtection(row)}${isForwarded ? ', sent on unencrypted' : ''}`;
 }
 
 const formatActor = (actor: string): string =>
@@ -253,7 +256,7 @@ function formatTrace(trace: Trace): Lines {
     : session?.cloud
       ? `, authenticated as ${session.cloud}`
       : '';
-  const head = [
+  const header = [
     `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${notice ? describeNotice(notice) : `${trace.sizeBytes} bytes`}  ${formatOutcome(trace)}`,
     notice && `for ${trace.recipients.join(', ')}${notice.message ? `, to open ${notice.message}` : ''}`,
     session &&
@@ -266,20 +269,20 @@ function formatTrace(trace: Trace): Lines {
     '',
     trace.timeline.map(formatStep),
   ];
-  if (!decision) return [head, trace.status !== 'processing' && timeline];
-  const onArrival = describeProtection({ verdict: rowOf(trace).verdict, protections: [] });
+  if (!decision) return [header, trace.status !== 'processing' && timeline];
+  const onArrival = describeProtection({ verdict: toMailRow(trace).verdict, protections: [] });
   return [
-    head,
+    header,
     onArrival !== '' && `protection on arrival: ${onArrival}`,
     decision.firstUse &&
       `trust on first use, ${shortId(decision.firstUse.key)}: ${FIRST_USE[decision.firstUse.outcome] ?? decision.firstUse.outcome}`,
     `decided at log position ${decision.position}, with the rules from position ${decision.ruleBookPosition}`,
     decision.stages.length > 0 &&
-      `stages ${decision.stages.map(({ stage, us }) => `${stage} ${(us / 1000).toFixed(1)} ms`).join(', ')}`,
+      `stages ${decision.stages.map(({ stage, us: microseconds }) => `${stage} ${(microseconds / 1000).toFixed(1)} ms`).join(', ')}`,
     decision.recipients.map((recipient, i) => {
       const summary = trace.answers[i];
       return [
-        `${recipient.recipient}: ${formatOutcome(recipient)}${recipient.why ? ` (${formatFailure(causeOf(recipient))})` : ''}`,
+        `${recipient.recipient}: ${formatOutcome(recipient)}${recipient.why ? ` (${formatFailure(failureCause(recipient))})` : ''}`,
         indent('  ', [
           summary && formatSummary(summary),
           recipient.reasons,
@@ -288,7 +291,8 @@ function formatTrace(trace: Trace): Lines {
               `→ ${copy.deliverTo}: ${copy.protection}${copy.status === recipient.status ? '' : ` (${formatStatus(copy.status)})`}`,
           ),
           recipient.notices?.map(
-            (one) => `→ ${one.to}: ${describeNotice(one)} (${formatStatus(one.status)})`,
+            (recipientNotice) =>
+              `→ ${recipientNotice.to}: ${describeNotice(recipientNotice)} (${formatStatus(recipientNotice.status)})`,
           ),
         ]),
       ];

@@ -2,10 +2,14 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { CSV_START, csvLine } from '#domain/kernel/text/csv.ts';
+import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
-import { attentionOf, enrolledEntries, hasSeat } from '#node/admin/features/users/users/import-rows.ts';
+import {
+  describeRowProblem,
+  hasSeat,
+  toEnrolledEntries,
+} from '#node/admin/features/users/users/import-rows.ts';
 import { FILE_BYTES_MAX, fileTooLarge, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import {
   arg,
@@ -23,12 +27,12 @@ import {
 import { mutate } from '../core/handlers.ts';
 import { ldapOptions, ldapUser } from '../core/ldap.ts';
 import {
+  createProgressReporter,
   formatTime,
   indent,
   type Lines,
   plural,
   printable,
-  progressReporter,
   sampleLines,
   singleLines,
   table,
@@ -66,7 +70,7 @@ const fileOptions = {
   report: option(outputFile, 'Write the result for each row to this CSV file'),
 };
 
-const connection = (input: Values<typeof ldapOptions> & { server: string }) => ({
+const toLdapConnection = (input: Values<typeof ldapOptions> & { server: string }) => ({
   server: input.server,
   startTls: input.startTls,
   authority: input.caFile ?? null,
@@ -88,8 +92,8 @@ export const importCommands: Commands = {
     async run(context, input) {
       const seats = input.seats || input.seatsOnly;
       if (input.keys && !seats) throw new UsageError('--keys requires --seats or --seats-only');
-      const choices = { ...listChoices(input), seats, forRules: !input.seatsOnly };
-      return printImport(context, await importFile(context, input, choices, input.yes), input.yes);
+      const options = { ...toListOptions(input), seats, forRules: !input.seatsOnly };
+      return printImport(context, await importFile(context, input, options, input.yes), input.yes);
     },
   }),
 
@@ -99,9 +103,13 @@ export const importCommands: Commands = {
     args: { file: arg('FILE') },
     options: { ...fileOptions, dryRun, reason: optionalReason },
     async run(context, input) {
-      const choices = { seats: true, forRules: false, allRows: true, reason: input.reason };
-      const result = await importFile(context, input, choices, !input.dryRun);
-      context.print(enrolledEntries(result), formatFile(result), input.dryRun && 'Nothing has been changed.');
+      const options = { seats: true, forRules: false, allRows: true, reason: input.reason };
+      const result = await importFile(context, input, options, !input.dryRun);
+      context.print(
+        toEnrolledEntries(result),
+        formatFile(result),
+        input.dryRun && 'Nothing has been changed.',
+      );
       return isComplete(result) && !result.seats?.external;
     },
   }),
@@ -119,12 +127,12 @@ export const importCommands: Commands = {
     async run(context, input) {
       const { groups, columns, follow } = input;
       const { base64, notAsked: skippedReferrals } = await context.api.directory.read.mutate({
-        ...connection(input),
+        ...toLdapConnection(input),
         what: groups ? 'groups' : 'people',
         columns,
         follow,
       });
-      const result = await importList(context, { base64, ...listChoices(input) }, input.yes);
+      const result = await importList(context, { base64, ...toListOptions(input) }, input.yes);
       return printImport(context, result, input.yes, formatReferrals(skippedReferrals));
     },
   }),
@@ -165,7 +173,7 @@ export const importCommands: Commands = {
       reason: importOptions.reason,
     },
     async run({ api, print }, input) {
-      const request = { ...connection(input), alsoSmime: input.outlook };
+      const request = { ...toLdapConnection(input), alsoSmime: input.outlook };
       if (!input.yes) {
         const preview = await api.directory.certificates.mutate(request);
         print(preview, formatPublication(preview), 'Nothing has been changed. To write them, add: --yes');
@@ -181,57 +189,67 @@ export const importCommands: Commands = {
   }),
 };
 
-type Request = Input<'directory.import'>;
+type ImportRequest = Input<'directory.import'>;
 /** `keyErrors` is by line. */
-type Result = Output<'directory.import'> & { readonly keyErrors?: Readonly<Record<number, string>> };
+type ImportResult = Output<'directory.import'> & { readonly keyErrors?: Readonly<Record<number, string>> };
 
-const listChoices = ({ list, keepOthers, columns, allowRemovals, reason }: Values<typeof importOptions>) => ({
+const toListOptions = ({
+  list,
+  keepOthers,
+  columns,
+  allowRemovals,
+  reason,
+}: Values<typeof importOptions>) => ({
   ...{ list, columns, reason },
   isPartial: keepOthers,
   confirmed: allowRemovals,
 });
 
-function importList({ api }: CommandContext, request: Request, isForReal: boolean): Promise<Result> {
+function importList(
+  { api }: CommandContext,
+  request: ImportRequest,
+  shouldApply: boolean,
+): Promise<ImportResult> {
   const { confirmed: _, reason: __, ...file } = request;
-  return isForReal ? api.directory.import.mutate(request) : api.directory.preview.mutate(file);
+  return shouldApply ? api.directory.import.mutate(request) : api.directory.preview.mutate(file);
 }
 
 async function importFile(
   context: CommandContext,
   { file, encoding, sheet, map, keys, report }: Values<typeof fileOptions> & { file: string },
-  choices: Omit<Request, 'base64'>,
-  isForReal: boolean,
-): Promise<Result> {
-  const packed = gzipSync(readFileSync(file));
-  if (packed.length > LIST_BYTES_MAX)
+  options: Omit<ImportRequest, 'base64'>,
+  shouldApply: boolean,
+): Promise<ImportResult> {
+  const compressed = gzipSync(readFileSync(file));
+  if (compressed.length > LIST_BYTES_MAX)
     throw new CommandFailed(`${file}: ${fileTooLarge(FILE_BYTES_MAX)} when compressed`);
   const request = {
-    base64: packed.toString('base64'),
-    encoding: (encoding ?? null) as Request['encoding'],
+    base64: compressed.toString('base64'),
+    encoding: (encoding ?? null) as ImportRequest['encoding'],
     sheet: sheet ?? null,
     mapping: map,
     allRows: Boolean(keys || report),
-    ...choices,
+    ...options,
   };
-  const imported = await importList(context, request, isForReal);
+  const imported = await importList(context, request, shouldApply);
   const result =
-    keys && isForReal
-      ? { ...imported, keyErrors: await createKeys(context, imported, keys, choices.reason) }
+    keys && shouldApply
+      ? { ...imported, keyErrors: await createKeys(context, imported, keys, options.reason) }
       : imported;
-  if (report) writeFileSync(report, reportOf(result), { mode: 0o600 });
+  if (report) writeFileSync(report, formatCsvReport(result), { mode: 0o600 });
   return result;
 }
 
 /** One call for each key, because generating thousands takes longer than a request may. Valid keys are kept. */
 async function createKeys(
   { api }: CommandContext,
-  { rows }: Result,
+  { rows }: ImportResult,
   keys: 'smime' | 'openpgp' | 'both',
   reason = '',
 ) {
   const users = rows.filter(hasSeat);
   const errors: Record<number, string> = {};
-  const progress = progressReporter();
+  const progress = createProgressReporter();
   for (const [index, { address, line }] of users.entries()) {
     if (index % 100 === 0) progress(`Generating keys: ${index} of ${plural(users.length, 'user')}`);
     for (const technology of keys === 'both' ? (['smime', 'openpgp'] as const) : [keys])
@@ -242,11 +260,11 @@ async function createKeys(
   return errors;
 }
 
-const noteOf = ({ keyErrors }: Result, row: Result['rows'][number]): string =>
-  `${attentionOf(row)} ${keyErrors?.[row.line] ?? ''}`.trim();
+const formatRowNote = ({ keyErrors }: ImportResult, row: ImportResult['rows'][number]): string =>
+  `${describeRowProblem(row)} ${keyErrors?.[row.line] ?? ''}`.trim();
 
-const reportOf = (result: Result): string =>
-  CSV_START +
+const formatCsvReport = (result: ImportResult): string =>
+  CSV_BOM +
   [
     ['line', 'address', 'name', 'outcome', 'seat', 'note'],
     ...result.rows.map((row) => [
@@ -255,51 +273,57 @@ const reportOf = (result: Result): string =>
       row.name,
       row.outcome,
       row.seat ?? '',
-      noteOf(result, row),
+      formatRowNote(result, row),
     ]),
   ]
     .map(csvLine)
     .join('');
 
-const isComplete = ({ problems, seats, keyErrors = {} }: Result): boolean =>
+const isComplete = ({ problems, seats, keyErrors = {} }: ImportResult): boolean =>
   problems.count === 0 && !seats?.refused && Object.keys(keyErrors).length === 0;
 
-function printImport({ print }: CommandContext, result: Result, isDone: boolean, notes?: Lines): boolean {
+function printImport(
+  { print }: CommandContext,
+  result: ImportResult,
+  isApplied: boolean,
+  notes?: Lines,
+): boolean {
   const flags = `--yes${result.mustConfirm ? ' --allow-removals' : ''}`;
   print(
     result,
     formatFile(result),
     notes,
-    isDone ? 'imported' : `Nothing has been changed. To import it, add: ${flags}`,
+    isApplied ? 'imported' : `Nothing has been changed. To import it, add: ${flags}`,
   );
   return isComplete(result);
 }
 
-const NOTES_SHOWN = 20;
+const NOTES_SHOWN_MAX = 20;
 
-function formatFile(result: Result): Lines {
+function formatFile(result: ImportResult): Lines {
   const { columns, seats, rows, warnings, sample, list } = result;
-  const used = columns.filter(
+  const usedColumns = columns.filter(
     ({ role }) => role !== 'ignore' && (list !== '' || !/^(?:attribute|groups?)$/.test(role)),
   );
-  const noted = rows.filter((row) => noteOf(result, row) !== '');
-  const first = rows.find(({ seat }) => seat === 'added');
-  const known = seats && seats.renamed + seats.present + seats.repeated;
-  const refused = seats && seats.refused + seats.external + seats.disabled + seats['sign-in-name'];
+  const rowsWithNotes = rows.filter((row) => formatRowNote(result, row) !== '');
+  const firstNewUser = rows.find(({ seat }) => seat === 'added');
+  const knownCount = seats && seats.renamed + seats.present + seats.repeated;
+  const refusedCount = seats && seats.refused + seats.external + seats.disabled + seats['sign-in-name'];
   return singleLines(
     // The problems are listed below, with the other rows.
     list !== '' && formatImport({ ...result, problems: { count: 0, first: [] } }),
-    seats && `Seats: ${seats.added + seats.restored} added, ${known} already known, ${refused} refused`,
+    seats &&
+      `Seats: ${seats.added + seats.restored} added, ${knownCount} already known, ${refusedCount} refused`,
     seats && seats.restored > 0 && `Restored after removal: ${plural(seats.restored, 'user')}`,
     seats && seats.renamed > 0 && `Corrected: ${plural(seats.renamed, 'name')}`,
-    first && `First new user: ${first.name} <${first.address}>`,
-    `Columns (change with --map): ${used.map(({ header, role, attribute }) => `${header}=${role}${attribute ? `:${attribute}` : ''}`).join(', ')}`,
+    firstNewUser && `First new user: ${firstNewUser.name} <${firstNewUser.address}>`,
+    `Columns (change with --map): ${usedColumns.map(({ header, role, attribute }) => `${header}=${role}${attribute ? `:${attribute}` : ''}`).join(', ')}`,
     list === '' && sample !== null && formatSample(result),
-    noted
-      .slice(0, NOTES_SHOWN)
-      .map((row) => `line ${row.line}${row.address && ` (${row.address})`}: ${noteOf(result, row)}`),
-    noted.length > NOTES_SHOWN &&
-      `and ${plural(noted.length - NOTES_SHOWN, 'more line')}; --report FILE lists all`,
+    rowsWithNotes
+      .slice(0, NOTES_SHOWN_MAX)
+      .map((row) => `line ${row.line}${row.address && ` (${row.address})`}: ${formatRowNote(result, row)}`),
+    rowsWithNotes.length > NOTES_SHOWN_MAX &&
+      `and ${plural(rowsWithNotes.length - NOTES_SHOWN_MAX, 'more line')}; --report FILE lists all`,
     warnings.map(({ message }) => `warning: ${message}`),
   );
 }

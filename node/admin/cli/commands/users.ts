@@ -1,6 +1,6 @@
 /** `sealgate users`: internal users, their seats, and erasure. A seat is a user who signs or decrypts with the gateway. */
 
-import { CONSEQUENCES, erasedLine, remainsLine } from '#domain/users/erasure/statement.ts';
+import { CONSEQUENCES, formatErasedLine, formatRemainingLine } from '#domain/users/erasure/statement.ts';
 import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import {
@@ -8,12 +8,12 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
   optionalReason,
   reason,
   reasonRequired,
   required,
+  requireOption,
   search,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
@@ -27,7 +27,7 @@ import {
   writePrivate,
 } from '../core/output.ts';
 import { fetchPages, listOptions, PAGE_ROWS_MAX, printPage } from '../core/paging.ts';
-import { integer, orNull, out, unchecked } from '../core/values.ts';
+import { integer, orNull, out, serverValidated } from '../core/values.ts';
 import { importCommands } from './users-import.ts';
 
 type User = Output<'directory.person'>;
@@ -84,7 +84,7 @@ export const commands: Commands = {
 
   'users language': command({
     summary: "Set the language of an external user's notifications and PDFs",
-    args: { address, language: arg(unchecked(['en', 'de', 'nl', 'fr'])) },
+    args: { address, language: arg(serverValidated(['en', 'de', 'nl', 'fr'])) },
     options: { reason: optionalReason },
     run: mutate((api) => api.externalUsers.setLanguage, 'changed'),
   }),
@@ -157,7 +157,7 @@ export const commands: Commands = {
         address,
         confirm,
         despiteWaiting,
-        reason: need(reason, 'reason'),
+        reason: requireOption(reason, 'reason'),
       });
       print(
         result,
@@ -190,7 +190,7 @@ export const commands: Commands = {
   }),
 };
 
-const MATCHES = { always: 'yes', never: 'no', perhaps: 'unknown' };
+const MATCH_LABELS = { always: 'yes', never: 'no', perhaps: 'unknown' };
 
 const formatUser = ({ attributes, groups, ways: memberships, sources, rules, unknown }: User): Lines => [
   Object.entries(attributes).map(([name, values]) => `${name}: ${values.join(', ')}`),
@@ -202,16 +202,17 @@ const formatUser = ({ attributes, groups, ways: memberships, sources, rules, unk
       'no attributes or groups: the address is in no imported list',
   sources.map(formatSource),
   rules.map(
-    ({ rule, condition, answer }) => `rule ${rule}: ${describeCondition(condition)}: ${MATCHES[answer]}`,
+    ({ rule, condition, answer }) => `rule ${rule}: ${describeCondition(condition)}: ${MATCH_LABELS[answer]}`,
   ),
 ];
 
 function describeCondition(condition: User['rules'][number]['condition']): string {
-  const either = (values: string | readonly string[]): string => [values].flat().join(' or ');
-  if ('group' in condition) return `the ${condition.group.of} is in the group ${either(condition.group.is)}`;
+  const formatAlternatives = (values: string | readonly string[]): string => [values].flat().join(' or ');
+  if ('group' in condition)
+    return `the ${condition.group.of} is in the group ${formatAlternatives(condition.group.is)}`;
   if (!('attribute' in condition)) return Object.keys(condition).join();
   const { of, name, matches } = condition.attribute;
-  return `${name} of the ${of} is ${either(matches)}`;
+  return `${name} of the ${of} is ${formatAlternatives(matches)}`;
 }
 
 function formatSource({ kind, name, atMs, silence: outageReason }: User['sources'][number]): string {
@@ -237,11 +238,11 @@ function formatErasure({
   if (!isPossible)
     return [
       `Nothing that can be erased is held about ${address}.`,
-      section('May still exist:', remains.map(remainsLine)),
+      section('May still exist:', remains.map(formatRemainingLine)),
     ];
   return [
     section('Will be erased:', [
-      ...toErase.map(erasedLine),
+      ...toErase.map(formatErasedLine),
       ...(events > 0 ? [`the address and name in events of the audit log: ${events}`] : []),
       ...(hasTraces ? ['the address in message traces, and the decision records of those messages'] : []),
     ]),
@@ -251,7 +252,7 @@ function formatErasure({
       'Consequences:',
       consequences.map((code) => CONSEQUENCES[code]),
     ),
-    section('Will remain:', remains.map(remainsLine)),
+    section('Will remain:', remains.map(formatRemainingLine)),
     section('Other addresses of this user, to be erased separately:', otherAddresses),
     section('Not responding, so their undelivered messages are unknown:', waiting.silent),
     `Nothing was erased. Erasure cannot be undone; to proceed, add --confirm ${address} --reason TEXT`,

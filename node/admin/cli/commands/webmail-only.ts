@@ -5,10 +5,10 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
-import { WEBMAIL_STATE_TEXTS, webmailState } from '#node/host/supervisor/webmail-state.ts';
+import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webmail-state.ts';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
-import { configuredCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { loadConfiguredCertificate } from '#node/pki/tls/listener-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -16,7 +16,7 @@ import { isWebmailOnly, standaloneWebmail, webmailOnlyMarker } from '#node/platf
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { PACKAGE_DATA, PACKAGE_SETTINGS, startCommandOf } from '#node/platform/runtime/unit.ts';
+import { PACKAGE_DATA, PACKAGE_SETTINGS, startCommand } from '#node/platform/runtime/unit.ts';
 import { type CommandContext, type Commands, command, flag } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import type { Lines } from '../core/output.ts';
@@ -49,8 +49,8 @@ export const commands: Commands = {
         { deleted },
         hasGateway && "The gateway's data has been deleted.",
         'This machine is now in webmail-only mode.',
-        warningsAbout(standaloneWebmail(settings)),
-        `Start it (${startCommandOf(layout.root)}), then get its pairing token: sealgate webmail token`,
+        configurationWarnings(standaloneWebmail(settings)),
+        `Start it (${startCommand(layout.root)}), then get its pairing token: sealgate webmail token`,
       );
     },
   }),
@@ -68,7 +68,7 @@ export const commands: Commands = {
 
 /** Returns whether the server is running and paired. */
 export async function showWebmailOnly({ settings, layout, print }: CommandContext): Promise<boolean> {
-  const state = await failOn([SettingsError], () => webmailState(settings, layout));
+  const state = await failOn([SettingsError], () => getWebmailState(settings, layout));
   print(
     { role: 'webmail', state },
     'This machine runs only a webmail server: it has no gateway and none of your keys.',
@@ -80,13 +80,13 @@ export async function showWebmailOnly({ settings, layout, print }: CommandContex
 
 function checkSettings(settings: Settings, layout: Layout): void {
   standaloneWebmail(settings);
-  configuredCertificate(settings, 'webmail');
+  loadConfiguredCertificate(settings, 'webmail');
   // `web` can write the package's settings, and must not choose what root deletes.
   if (settings.file === PACKAGE_SETTINGS && layout.root !== PACKAGE_DATA)
     throw new SettingsError(`${PACKAGE_SETTINGS}: add this line: data: ${PACKAGE_DATA}`);
 }
 
-function warningsAbout(webmail: NonNullable<Settings['webmail']>): Lines {
+function configurationWarnings(webmail: NonNullable<Settings['webmail']>): Lines {
   const { address, linkAddress, tlsCertificate, behindTls } = webmail;
   return [
     !tlsCertificate &&
@@ -105,7 +105,7 @@ function checkGatewayIsIdle(layout: Layout): void {
     throw new CommandFailed(`Sealgate is running on the data folder ${layout.root}. Stop it first.`);
   if (readClusterFile(layout)?.removed === '')
     throw new CommandFailed('This machine is a member of a cluster. Remove it from the cluster first.');
-  const waiting = [layout.spoolReady, layout.spoolHold, layout.queueReady, layout.queueReports]
+  const waiting = [layout.spoolReady, layout.spoolQuarantine, layout.queueReady, layout.queueReports]
     .flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []))
     .filter((name) => name.endsWith('.sgf'));
   if (waiting.length > 0)
@@ -117,12 +117,12 @@ function checkGatewayIsIdle(layout: Layout): void {
 /** Only folders that Sealgate creates, because the data folder may contain the administrator's own files. */
 function gatewayFolders(layout: Layout): string[] {
   const { root, processLocks, webmail } = layout;
-  const kept = hasBuiltInServer(layout) ? [processLocks] : [processLocks, webmail];
-  const known = new Set(Object.values(layout).map((path) => relative(root, path).split(sep)[0]));
+  const preserved = hasBuiltInServer(layout) ? [processLocks] : [processLocks, webmail];
+  const knownFolders = new Set(Object.values(layout).map((path) => relative(root, path).split(sep)[0]));
   return readdirSync(root)
-    .filter((name) => known.has(name) || /^(cache|diverged|before-join-.*)$/.test(name))
+    .filter((name) => knownFolders.has(name) || /^(cache|diverged|before-join-.*)$/.test(name))
     .map((name) => join(root, name))
-    .filter((path) => !kept.includes(path));
+    .filter((path) => !preserved.includes(path));
 }
 
 /** A built-in server belongs to the gateway, as in demo mode. One that has been given a token since then does not. */

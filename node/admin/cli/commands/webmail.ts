@@ -7,7 +7,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { newToken } from '#node/partners/webmail/link/pairing.ts';
 import { separateServerSettings } from '#node/partners/webmail/server-settings.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import {
   arg,
@@ -22,7 +22,7 @@ import {
   UsageError,
   variadicArg,
 } from '../core/command.ts';
-import { asOwnerOf } from '../core/guard-root.ts';
+import { runAsFolderOwner } from '../core/guard-root.ts';
 import { mutate } from '../core/handlers.ts';
 import { formatTime, type Lines, table } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
@@ -40,9 +40,9 @@ type Server = Output<'webmail.servers'>[number];
 
 const GIGABYTE = 1024 ** 3;
 
-/** As operators type and read it → as the API names it. */
-const STATES = { invited: 'invited', waiting: 'told', 'in-use': 'chosen', closed: 'closed' } as const;
-const STATE_NAMES = Object.keys(STATES) as (keyof typeof STATES)[];
+/** Maps the state names of the CLI to those of the API. */
+const API_STATES = { invited: 'invited', waiting: 'told', 'in-use': 'chosen', closed: 'closed' } as const;
+const STATE_NAMES = Object.keys(API_STATES) as (keyof typeof API_STATES)[];
 
 const address = arg('ADDRESS');
 
@@ -90,7 +90,7 @@ export const commands: Commands = {
       print(
         { ...outcome, ...status },
         isOn
-          ? `built-in webmail listens on ${bracketed(status.address)}:${status.port}`
+          ? `built-in webmail listens on ${bracketHost(status.address)}:${status.port}`
           : describeSettingsOutcome(outcome),
         gateways.lines,
         isOn &&
@@ -129,7 +129,7 @@ export const commands: Commands = {
       print(
         { servers, ...stats },
         formatServers(servers, false),
-        `accounts: ${byState.chosen} in use, ${byState[STATES.waiting] + byState.invited} yet to choose a password, ${byState.closed} closed`,
+        `accounts: ${byState.chosen} in use, ${byState[API_STATES.waiting] + byState.invited} yet to choose a password, ${byState.closed} closed`,
         `messages in mailboxes: ${items ?? '-'}`,
         `of ${messages} messages in the last 30 days: ${readWithinDay} read within a day, ${answered} replied to`,
         refusedPosts > 0 && `!  replies that could not be accepted: ${refusedPosts}`,
@@ -148,12 +148,12 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }, input) {
       const page = await fetchPages(input, (request) =>
-        api.webmail.accounts.query({ state: input.state ? STATES[input.state] : null, ...request }),
+        api.webmail.accounts.query({ state: input.state ? API_STATES[input.state] : null, ...request }),
       );
       printPage(print, page, {
         address: (r) => r.address,
         state: (r) =>
-          `${STATE_NAMES.find((name) => STATES[name] === r.state)}${r.isSuperseded ? ' (no new messages)' : ''}`,
+          `${STATE_NAMES.find((name) => API_STATES[name] === r.state)}${r.isSuperseded ? ' (no new messages)' : ''}`,
         created: (r) => formatTime(r.openedAtMs),
         'password since': (r) => formatTime(r.passwordAtMs),
       });
@@ -278,12 +278,12 @@ export const commands: Commands = {
     options: { newOwner: flag('Pair with a different gateway or cluster than before') },
     async run({ settings, layout, print }, { newOwner }) {
       const { hostname } = settings;
-      const { lastHolder } = await import('#node/host/supervisor/process-lock.ts');
+      const { readLockHolder } = await import('#node/host/supervisor/process-lock.ts');
       const webmail = separateServerSettings(settings);
-      if (webmail?.builtIn || (settings.hasDemoWebmail && lastHolder(layout.root, 'webmail')?.supervised))
+      if (webmail?.builtIn || (settings.hasDemoWebmail && readLockHolder(layout.root, 'webmail')?.supervised))
         throw new UsageError('built-in webmail is paired automatically, and needs no token');
       const directory = layout.webmail;
-      const certificate = asOwnerOf(directory, () =>
+      const certificate = runAsFolderOwner(directory, () =>
         readTextIfExists(join(directory, 'link-certificate.pem')),
       );
       if (!webmail || certificate === null)
@@ -292,7 +292,7 @@ export const commands: Commands = {
         );
       const fingerprint = createHash('sha256').update(new X509Certificate(certificate).raw).digest('hex');
       const { linkHost: host = hostname, linkPort: port } = webmail;
-      const token = asOwnerOf(directory, () =>
+      const token = runAsFolderOwner(directory, () =>
         newToken(directory, { host, port, fingerprint }, { nowMs: Date.now(), forNewOwner: newOwner }),
       );
       print({ token }, `On a gateway, within a day: sealgate webmail add NAME ${token}`);

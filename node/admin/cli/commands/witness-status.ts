@@ -1,4 +1,4 @@
-/** What the status commands show on a witness, where no gateway answers. */
+/** What the status commands show on a witness, where no gateway is running. */
 import { CommandFailed, ON_WITNESS } from '#node/admin/client/admin-client.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { WitnessState } from '#node/cluster/membership/etcd/witness-state.ts';
@@ -12,14 +12,14 @@ const STATE_TEXTS: Readonly<Record<WitnessState, string>> = {
 };
 
 /** For `catch`, in the status commands: on a witness, prints its state and returns whether it votes. */
-export async function showWitness(
+export async function showWitnessStatus(
   { layout, settings, print }: CommandContext,
   error: unknown,
 ): Promise<boolean> {
   const file = error instanceof CommandFailed && error.refusal === ON_WITNESS && readClusterFile(layout);
   if (!file) throw error;
-  const { witnessState } = await import('#node/cluster/membership/etcd/witness-state.ts');
-  const state = await witnessState(layout, file);
+  const { getWitnessState } = await import('#node/cluster/membership/etcd/witness-state.ts');
+  const state = await getWitnessState(layout, file);
   const gateways = file.members.filter(({ role }) => role !== 'witness').map(({ name }) => name);
   print(
     { role: 'witness', node: settings.node, state },

@@ -5,12 +5,12 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificatesExpireAtMs } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { runningEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
 import { type Commands, command, flag } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
-import { refuseForeignProgram } from '../core/guard-root.ts';
+import { assertRootOwnedProgram } from '../core/guard-root.ts';
 import { joinParameters, readJoinToken } from '../core/join-token.ts';
 import { formatTime } from '../core/output.ts';
 
@@ -23,7 +23,7 @@ export const commands: Commands = {
     ...joinParameters,
     async run({ layout, settings, print }, input) {
       const token = await readJoinToken(input);
-      refuseForeignProgram(settings, settings.cluster.etcd.binary);
+      assertRootOwnedProgram(settings, settings.cluster.etcd.binary);
       const result = await failOn([ClusterError], () =>
         joinWitness({ settings, layout, address: input.address, token, nowMs: Date.now }),
       );
@@ -46,14 +46,14 @@ export const commands: Commands = {
         throw new CommandFailed(
           'This data directory does not belong to a witness: sealgate witness join, or sealgate start',
         );
-      refuseForeignProgram(settings, settings.cluster.etcd.binary);
+      assertRootOwnedProgram(settings, settings.cluster.etcd.binary);
       const expiresAtMs = certificatesExpireAtMs(layout.cluster, WITNESS_CERTIFICATES) ?? 0;
       if (expiresAtMs - Date.now() < EXPIRY_WARNING_MS)
         console.error(
           `the certificates of this witness expire ${formatTime(expiresAtMs)}; renew them: sealgate cluster token --role witness, then sealgate witness join here`,
         );
       for (; ; await sleep(POLL_MS)) {
-        if (runningEtcd(etcdFolder(layout, file.generation)) === null) {
+        if (findEtcdPid(etcdFolder(layout, file.generation)) === null) {
           const start = {
             state: 'existing',
             members: [{ name: self.node, peerUrl: self.etcdPeer }],

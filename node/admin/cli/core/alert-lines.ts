@@ -2,12 +2,14 @@
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { printable } from './output.ts';
 
-const LAST_RESORT = / (Only if [^:.]+: sealgate cluster .*)$/;
-const COMMAND = /^(.*) (Command(?: on \S+)?: (?:sealgate|systemctl) .*?)\.?$/m;
+const LAST_RESORT_PATTERN = / (Only if [^:.]+: sealgate cluster .*)$/;
+const COMMAND_PATTERN = /^(.*) (Command(?: on \S+)?: (?:sealgate|systemctl) .*?)\.?$/m;
 
 /** `!!` marks a critical alert. Each command gets a line of its own, for copying. */
-export const alertLines = (alerts: readonly Pick<Alert, 'severity' | 'sentence'>[]): string[] =>
+export const formatAlertLines = (alerts: readonly Pick<Alert, 'severity' | 'sentence'>[]): string[] =>
   alerts.map(({ severity, sentence }) => {
-    const text = printable(sentence).replace(LAST_RESORT, '\n   $1').replace(COMMAND, '$1\n   $2');
+    const text = printable(sentence)
+      .replace(LAST_RESORT_PATTERN, '\n   $1')
+      .replace(COMMAND_PATTERN, '$1\n   $2');
     return `${severity === 'red' ? '!!' : '! '} ${text}`;
   });

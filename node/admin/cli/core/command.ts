@@ -14,7 +14,7 @@ export interface CommandContext {
   readonly json: boolean;
   /** Whether `--operator` was given. */
   readonly hasOperator: boolean;
-  /** With `--at`: the point in time that `api` answers for. */
+  /** With `--at`: the point in time that `api` queries. */
   readonly pastMs?: number;
   /** Prints the result: `value` with `--json`, otherwise the lines. */
   print(value: unknown, ...lines: Lines[]): void;
@@ -117,7 +117,7 @@ export const variadicArg = (placeholder: string, isRequired = true) =>
   ({ ...option(placeholder, ''), isRequired, isVariadic: true }) as Parameter<unknown> as Parameter<string[]>;
 
 /** For an option that is required only in some uses of a command. */
-export function need<Value>(value: Value | undefined, name: string): Value {
+export function requireOption<Value>(value: Value | undefined, name: string): Value {
   if (value === undefined || value === '') throw new UsageError(`--${name} is required`);
   return value;
 }
@@ -125,7 +125,7 @@ export function need<Value>(value: Value | undefined, name: string): Value {
 const REASON = 'Reason, recorded in the audit log';
 export const reason = required('TEXT', REASON);
 export const optionalReason = option('TEXT', REASON, '');
-/** The command enforces the condition, with `need`. */
+/** The command enforces the condition, with `requireOption`. */
 export const reasonRequired = (condition: string) => option('TEXT', `${REASON}; required ${condition}`, '');
 export const dryRun = flag('Show what would happen, without changing anything');
 export const dryRunOptions = { dryRun, reason: reasonRequired('unless --dry-run is given') };

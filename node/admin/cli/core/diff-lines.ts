@@ -1,5 +1,5 @@
 /** The lines that differ between two texts, marked with + and -. */
-import { lineDifference } from '#node/admin/audit/line-difference.ts';
+import { diffTextLines } from '#node/admin/audit/line-difference.ts';
 
 export const diffLines = (before: string, after: string): string[] =>
-  lineDifference(before, after).map(({ kind, text }) => `${kind === 'added' ? '+' : '-'} ${text}`);
+  diffTextLines(before, after).map(({ kind, text }) => `${kind === 'added' ? '+' : '-'} ${text}`);

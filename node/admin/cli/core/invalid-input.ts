@@ -5,7 +5,7 @@ import type { ValueType } from './command.ts';
 import { plural } from './output.ts';
 
 /** An argument or option, with the value that the command received. */
-export interface GivenValue {
+export interface ProvidedValue {
   readonly key: string;
   readonly label: string;
   readonly value?: unknown;
@@ -14,7 +14,7 @@ export interface GivenValue {
 
 const NUMBER_TYPES: Readonly<Record<string, string>> = { int: 'a whole number', number: 'a number' };
 
-function requirement(constraint: Constraint, type: GivenValue['type']): string {
+function describeRequirement(constraint: Constraint, type: ProvidedValue['type']): string {
   const choices = type?.choices ?? (constraint.kind === 'choice' ? constraint.values : null);
   if (choices) return `must be one of ${choices.join(', ')}`;
   if (constraint.kind === 'min' || constraint.kind === 'max') {
@@ -30,16 +30,21 @@ function requirement(constraint: Constraint, type: GivenValue['type']): string {
 }
 
 /** Many options are named differently from their fields, so they are also recognised by their value. */
-function findGiven({ field, value }: RejectedValue, given: readonly GivenValue[]): GivenValue | undefined {
+function findProvidedValue(
+  { field, value }: RejectedValue,
+  provided: readonly ProvidedValue[],
+): ProvidedValue | undefined {
   const key = field.split('.').findLast((step) => !/^\d+$/.test(step));
-  const matches = given.filter((one) => value !== undefined && [one.value].flat().includes(value));
-  return matches.length === 1 ? matches[0] : given.find((one) => one.key === key);
+  const matches = provided.filter(
+    (candidate) => value !== undefined && [candidate.value].flat().includes(value),
+  );
+  return matches.length === 1 ? matches[0] : provided.find((candidate) => candidate.key === key);
 }
 
 /** `--days must be at most 730`. Never repeats the value, which may be a password. */
-export function describeInvalid(invalid: RejectedValue, given: readonly GivenValue[] = []): string {
+export function describeInvalid(invalid: RejectedValue, provided: readonly ProvidedValue[] = []): string {
   const { field, message, constraint } = invalid;
   if (!constraint) return /base64$/i.test(field) ? message : `${field}: ${message}`;
-  const { label = field || 'the input', type } = findGiven(invalid, given) ?? {};
-  return `${label} ${constraint.kind === 'name' ? message : requirement(constraint, type)}`;
+  const { label = field || 'the input', type } = findProvidedValue(invalid, provided) ?? {};
+  return `${label} ${constraint.kind === 'name' ? message : describeRequirement(constraint, type)}`;
 }

@@ -15,9 +15,9 @@ export async function readJoinToken({
   tokenFile,
 }: Values<typeof joinParameters.options> & { token: string | undefined }): Promise<string> {
   const readInput = () => (process.stdin.isTTY ? promptSecret('Token') : text(process.stdin));
-  const given =
+  const providedToken =
     tokenFile === undefined ? token : tokenFile === '-' ? undefined : readFileSync(tokenFile, 'utf8');
-  const result = (given ?? (await readInput())).trim();
+  const result = (providedToken ?? (await readInput())).trim();
   if (result === '') throw new UsageError('a token is required');
   return result;
 }

@@ -1,7 +1,7 @@
 /** Options for reaching an LDAP server. */
 
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
-import { flag, need, option, type Values } from './command.ts';
+import { flag, option, requireOption, type Values } from './command.ts';
 import { serverCaFile } from './values.ts';
 
 export const ldapOptions = {
@@ -17,4 +17,6 @@ export const ldapUser = ({
   user,
   passwordFile,
 }: Pick<Values<typeof ldapOptions>, 'user' | 'passwordFile'>) =>
-  user === undefined ? null : { dn: user, password: readPasswordFile(need(passwordFile, 'password-file')) };
+  user === undefined
+    ? null
+    : { dn: user, password: readPasswordFile(requireOption(passwordFile, 'password-file')) };

@@ -1,7 +1,7 @@
 /** Direct access to the event log, for commands that must not depend on the admin API. The ledger is the process that stores the log. */
 import { MomentError } from '#node/admin/audit/moment.ts';
-import { CommandFailed, noGateway } from '#node/admin/client/admin-client.ts';
-import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
+import { CommandFailed, noGatewayError } from '#node/admin/client/admin-client.ts';
+import { createLedgerClient, type LedgerClient } from '#node/storage/ledger/client.ts';
 import type { CommandContext } from './command.ts';
 
 const CONNECT_TIMEOUT_MS = 1000; // Long enough for a restarting ledger, short enough for interactive use.
@@ -10,12 +10,12 @@ export async function withLedger<Result>(
   { layout }: CommandContext,
   action: (ledger: LedgerClient) => Promise<Result>,
 ): Promise<Result> {
-  const ledger = ledgerClient(layout.ledgerSocket, CONNECT_TIMEOUT_MS);
+  const ledger = createLedgerClient(layout.ledgerSocket, CONNECT_TIMEOUT_MS);
   try {
     return await action(ledger);
   } catch (error) {
     if (error instanceof MomentError) throw new CommandFailed(`No such point in the log: ${error.message}.`);
-    if ((error as { code?: unknown }).code === 'disconnected') throw noGateway(layout);
+    if ((error as { code?: unknown }).code === 'disconnected') throw noGatewayError(layout);
     throw error;
   } finally {
     ledger.close();

@@ -1,5 +1,5 @@
 /** Points in the history of the event log, for `--at` and the audit commands. */
-import { MomentError, readMoment } from '#node/admin/audit/moment.ts';
+import { MomentError, parseMoment } from '#node/admin/audit/moment.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { UsageError } from './command.ts';
 import { formatTime } from './output.ts';
@@ -8,7 +8,7 @@ import { parseTime, valueType } from './values.ts';
 export const moment = valueType('TIME|POSITION', (text) => {
   const atMs = parseTime(text);
   try {
-    return atMs === null ? readMoment(text) : { atMs };
+    return atMs === null ? parseMoment(text) : { atMs };
   } catch (error) {
     if (!(error instanceof MomentError)) throw error;
     throw new UsageError(`${text} is neither a position nor a time such as 2026-11-23T20:00:00Z`);

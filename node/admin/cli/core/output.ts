@@ -9,10 +9,10 @@ export function flatten(lines: Lines): string[] {
   return lines ? lines.flatMap(flatten) : [];
 }
 
-const CONTROL = /[\x00-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
+const CONTROL_CHARS = /[\x00-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
 /** Untrusted text, such as addresses and server replies, must not control the terminal or forge a line. */
-export const printable = (text: string): string => text.replace(CONTROL, ' ');
+export const printable = (text: string): string => text.replace(CONTROL_CHARS, ' ');
 
 /** Keeps each entry on one line, whatever untrusted text it contains. */
 export const singleLines = (...lines: Lines[]): string[] => flatten(lines).map(printable);
@@ -56,8 +56,8 @@ export function table<Row>(rows: readonly Row[], columns: Columns<NoInfer<Row>>)
 export const joinNames = (names: readonly string[]): string =>
   names.join(names.some((name) => name.includes(',')) ? '; ' : ', ');
 
-export const plural = (count: number, one: string, many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`;
+export const plural = (count: number, singular: string, pluralForm = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : pluralForm}`;
 
 export const formatTime = (ms: number | null | undefined): string =>
   typeof ms === 'number' ? new Date(ms).toISOString().replace('T', ' ').slice(0, 19) : '-';
@@ -76,7 +76,7 @@ export function writePrivate(path: string, { base64 }: { readonly base64: string
 }
 
 /** Prints progress to standard error, skipping repeats. */
-export function progressReporter(): (text: string) => void {
+export function createProgressReporter(): (text: string) => void {
   let previous = '';
   return (text) => {
     if (text !== previous && text !== '') console.error(printable(text));

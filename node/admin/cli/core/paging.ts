@@ -3,7 +3,7 @@ import { type CommandContext, flag, option, UsageError, type Values } from './co
 import { type Columns, type Lines, table } from './output.ts';
 import { oneOf } from './values.ts';
 
-const SCREEN_ROWS = 200;
+const DEFAULT_ROWS_MAX = 200;
 /** The most that the gateway returns per request. */
 export const PAGE_ROWS_MAX = 2_000;
 
@@ -52,7 +52,7 @@ export async function fetchPages<Field extends string, Result extends Page>(
   const request = {
     search: input.search,
     order: sortOrder(input),
-    pageRows: input.all ? PAGE_ROWS_MAX : SCREEN_ROWS,
+    pageRows: input.all ? PAGE_ROWS_MAX : DEFAULT_ROWS_MAX,
   };
   const rows: unknown[] = [];
   for (let page = 0; ; page++) {
@@ -92,13 +92,13 @@ export const printPage = <Row>(
   columns: Columns<NoInfer<Row>>,
 ): void => print(page, table(page.rows, columns), pageFooter(page));
 
-/** `gaps` describe what the rows omit. The JSON has no field for them, so with `--json` they go to standard error. */
+/** `notes` describe what the rows omit. The JSON has no field for them, so with `--json` they go to standard error. */
 export function printRows(
   { print, json }: CommandContext,
   rows: readonly unknown[],
   lines: Lines,
-  gaps: readonly string[],
+  notes: readonly string[],
 ): void {
-  print(rows, lines, gaps);
-  if (json) for (const gap of gaps) console.error(gap);
+  print(rows, lines, notes);
+  if (json) for (const note of notes) console.error(note);
 }

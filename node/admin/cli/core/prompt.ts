@@ -30,7 +30,7 @@ export async function promptChoice<Choice extends string>(
   try {
     for (;;) {
       const answer = (await lines.question(question).catch(() => '')).trim().toLowerCase();
-      const choice = choices.find((one) => one === answer);
+      const choice = choices.find((candidate) => candidate === answer);
       if (choice || answer === '') return choice ?? null;
     }
   } finally {

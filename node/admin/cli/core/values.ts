@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
+import { checkAmbiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isDate } from '#domain/policy/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
@@ -18,7 +18,7 @@ export const valueType = <Value>(
 ): ValueType<Value> => ({ placeholder, parse });
 
 /** Text that the gateway validates, so an invalid value ends with exit code 1. `choices` only feed help and completion. */
-export const unchecked = <const Value extends string>(
+export const serverValidated = <const Value extends string>(
   choices: readonly Value[] | string,
 ): ValueType<Value> => ({
   ...(typeof choices === 'string' ? { placeholder: choices } : { placeholder: choices.join('|'), choices }),
@@ -32,21 +32,21 @@ export const oneOf = <const Value extends string>(
   placeholder,
   choices,
   parse(text, label) {
-    const choice = choices.find((one) => one === text);
+    const choice = choices.find((candidate) => candidate === text);
     if (choice === undefined) throw new UsageError(`${label} must be one of ${choices.join(', ')}`);
     return choice;
   },
 });
 
 /** Gives some of the API's values their usual names. The API's own values are still accepted. */
-export function renamed<Value>(
+export function withDisplayNames<Value>(
   type: ValueType<Value>,
   names: Readonly<Record<string, string>>,
 ): ValueType<Value> {
-  const nameOf = (value: string): string => names[value] ?? value;
-  const choices = type.choices?.map(nameOf);
+  const toDisplayName = (value: string): string => names[value] ?? value;
+  const choices = type.choices?.map(toDisplayName);
   return {
-    placeholder: type.placeholder.split('|').map(nameOf).join('|'),
+    placeholder: type.placeholder.split('|').map(toDisplayName).join('|'),
     choices,
     parse(text, label) {
       try {
@@ -58,12 +58,12 @@ export function renamed<Value>(
   };
 }
 
-function boolean(yes: string, no: string): ValueType<boolean> {
+function booleanType(yes: string, no: string): ValueType<boolean> {
   const type = oneOf([yes, no]);
   return { ...type, parse: (text, label) => type.parse(text, label) === yes };
 }
-export const yesNo = boolean('yes', 'no');
-export const onOff = boolean('on', 'off');
+export const yesNo = booleanType('yes', 'no');
+export const onOff = booleanType('on', 'off');
 
 /** `keyword` is parsed as null. */
 export const orNull = <Value>(type: ValueType<Value>, keyword = 'none') =>
@@ -82,7 +82,7 @@ export const number = valueType('N', (text) => Number(text));
 
 /** `1.000` is rejected, because it could mean one or a thousand. */
 export const decimal = valueType('N', (text) => {
-  const ambiguity = ambiguousNumber(text);
+  const ambiguity = checkAmbiguousNumber(text);
   if (ambiguity !== null) throw new UsageError(ambiguity);
   return Number(text);
 });
@@ -109,7 +109,7 @@ export const splitList = (text: string, separator = /[\s,;]+/): string[] =>
 export const list = (item: string, separator?: RegExp) =>
   valueType(`${item},…`, (text) => splitList(text, separator));
 
-export const technology = unchecked(['smime', 'openpgp']);
+export const technology = serverValidated(['smime', 'openpgp']);
 
 /** Checked before the gateway is called, because it records some exports in the audit log. */
 export const outputFile = valueType('FILE', (path, label) => {
@@ -134,14 +134,14 @@ export const base64File = valueType('FILE', (path) => ({ base64: readBase64(path
 /** The content is validated by the gateway. */
 export const yamlFile = <Value>() =>
   valueType('FILE', (path) => {
-    const { text, lossIn } = readConfigText(path);
+    const { text, findEncodingLoss } = readConfigText(path);
     const yaml = readYaml(text);
     if ('problems' in yaml)
       throw new UsageError(
         yaml.problems.map(({ line, message }) => `${path}:${line}: ${message}`).join('\n'),
       );
     const value = yaml.value ?? {};
-    const loss = lossIn(value);
+    const loss = findEncodingLoss(value);
     if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
     return value as Value;
   });
@@ -176,7 +176,7 @@ export const timeOrAge = valueType('TIME', (text, label) => {
 });
 
 /** Drops the options that were not given, so that the rest can be spread over the current settings. */
-export const defined = <Fields extends object>(fields: Fields) =>
+export const omitUndefined = <Fields extends object>(fields: Fields) =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
     [Key in keyof Fields]?: Exclude<Fields[Key], undefined>;
   };

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { connectPerCall, IpcError } from '#node/platform/ipc/client.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import { failOn } from '../core/errors.ts';
 
 export const ACTIONS = ['crash', 'stop', 'start', 'restart'] as const;
@@ -22,7 +22,7 @@ interface ControlPort {
 
 const FOLDER_PREFIX = 'sealgate-pair-';
 
-const controlSocketIn = (folder: string): string => join(folder, 'control.sock');
+const controlSocketPath = (folder: string): string => join(folder, 'control.sock');
 
 /** Every run gets a new folder, so that it never touches the data of a gateway or of another run. */
 export const createPairFolder = (): string => mkdtempSync(resolve(tmpdir(), FOLDER_PREFIX));
@@ -37,14 +37,14 @@ export function serveControl(
     perform(request).catch((error: unknown) => {
       throw error instanceof CommandFailed ? new IpcError('refused', error.message) : error;
     });
-  return ipcServer<ControlPort>(controlSocketIn(folder), { calls: { control }, onFault });
+  return startIpcServer<ControlPort>(controlSocketPath(folder), { calls: { control }, onFault });
 }
 
 /** Without `folder`, addresses this user's only running pair. */
 export async function sendControl(request: ControlRequest, folder: string | undefined): Promise<string> {
   const running: string[] = [];
-  for (const candidate of folder === undefined ? ownPairFolders() : [folder]) {
-    if (await isListening({ path: controlSocketIn(candidate) })) running.push(candidate);
+  for (const candidate of folder === undefined ? listPairFolders() : [folder]) {
+    if (await isListening({ path: controlSocketPath(candidate) })) running.push(candidate);
   }
   const [target, ...others] = running;
   if (target === undefined) throw new CommandFailed('No demo pair is running, or it is not ready yet.');
@@ -52,11 +52,11 @@ export async function sendControl(request: ControlRequest, folder: string | unde
     throw new CommandFailed(
       `Several demo pairs are running. Choose one with --folder: ${running.join(', ')}`,
     );
-  const call = connectPerCall<ControlPort>(controlSocketIn(target));
+  const call = connectPerCall<ControlPort>(controlSocketPath(target));
   return failOn([IpcError], () => call('control', request));
 }
 
-function ownPairFolders(): string[] {
+function listPairFolders(): string[] {
   return readdirSync(tmpdir())
     .filter((name) => name.startsWith(FOLDER_PREFIX))
     .map((name) => join(tmpdir(), name))

@@ -4,9 +4,9 @@
  * The gateways are not in demo mode, whose mailbox would go down with its gateway. Instead, their only route leads to the
  * demo's receiver.
  */
-import { adminClient, CommandFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, createAdminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
-import { readablePassword } from '#node/admin/features/access/operators/password.ts';
+import { generateReadablePassword } from '#node/admin/features/access/operators/password.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { Gateway } from './gateway.ts';
@@ -58,7 +58,7 @@ export async function formPair(plan: PairPlan): Promise<Pair> {
   await joinMachine(first, machines.witness, 'witness', signal);
   for (const gateway of [first, second]) {
     await gateway.waitFor('see three voters', ({ condition, members }) => {
-      const voters = members.filter(({ engine }) => engine?.state === 'voter');
+      const voters = members.filter(({ engine: etcd }) => etcd?.state === 'voter');
       return condition === 'well' && voters.length === 3;
     });
   }
@@ -97,8 +97,8 @@ async function prepareSignIn(gateway: Gateway): Promise<string> {
   );
   await api.signIn.setPolicy.mutate({ secondFactor: false, reason: REASON });
   const { password: current } = await api.operators.resetPassword.mutate({ id: OPERATOR, reason: REASON });
-  const operatorApi = createApi(adminClient(machine.layout, { name: OPERATOR, password: current }));
-  const next = readablePassword();
+  const operatorApi = createApi(createAdminClient(machine.layout, { name: OPERATOR, password: current }));
+  const next = generateReadablePassword();
   await operatorApi.session.changePassword.mutate({ current, next });
   return next;
 }
@@ -114,7 +114,7 @@ async function prepareMailFlow({ api }: Gateway, recipientCertificate: Uint8Arra
 /** The cluster briefly refuses changes while its voters change. A join can be repeated with the same token. */
 async function joinMachine(
   member: Gateway,
-  newcomer: Machine,
+  newMachine: Machine,
   role: 'auto' | 'witness',
   signal: AbortSignal,
 ): Promise<void> {
@@ -123,5 +123,7 @@ async function joinMachine(
   const { address, token } = await withRetries(() =>
     member.api.cluster.token.mutate({ role, reason: REASON }),
   );
-  await withRetries(() => newcomer.run([role === 'witness' ? 'witness' : 'cluster', 'join', address], token));
+  await withRetries(() =>
+    newMachine.run([role === 'witness' ? 'witness' : 'cluster', 'join', address], token),
+  );
 }

@@ -2,20 +2,20 @@
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { adminClient, CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, createAdminClient, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { type Api, createApi, type Output } from '#node/admin/client/api.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { Machine } from './machine.ts';
 import { LOOPBACK } from './ports.ts';
 
-const WAIT_MS = 300_000; // Allows for a small and busy machine.
+const WAIT_TIMEOUT_MS = 300_000; // Allows for a small and busy machine.
 const POLL_MS = 500;
 
 export type GatewayState = 'starting' | 'running' | 'stopping' | 'down';
 type ClusterStatus = Output<'cluster.status'>;
 
 /** Emits `down` once all its processes have gone. */
-export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }> {
+export class Gateway extends EventEmitter<{ down: [cause: 'crashed' | 'stopped'] }> {
   readonly name: string;
   readonly machine: Machine;
   readonly smtpPort: number;
@@ -31,7 +31,7 @@ export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }
     this.smtpPort = ports.smtp;
     // Browsers share cookies between the ports of a host, so each gateway needs its own name to keep its session.
     this.adminUrl = `http://${machine.name}.localhost:${ports.admin}/`;
-    this.api = createApi(adminClient(machine.layout));
+    this.api = createApi(createAdminClient(machine.layout));
   }
 
   get state(): GatewayState {
@@ -44,7 +44,7 @@ export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }
 
   /** Resolves when it accepts mail and changes, and its cluster, if any, counts it as alive. */
   async start(): Promise<void> {
-    this.#expect('start', ['down']);
+    this.#assertState('start', ['down']);
     const supervisor = this.machine.spawn(['start']);
     this.#supervisor = supervisor;
     this.#state = 'starting';
@@ -58,14 +58,14 @@ export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }
 
   /** Shuts down cleanly, as before a reboot. */
   async stop(): Promise<void> {
-    this.#expect('stop', ['running']);
+    this.#assertState('stop', ['running']);
     this.#state = 'stopping';
     this.#supervisor?.kill('SIGTERM');
     await once(this, 'down');
   }
 
   async crash(): Promise<void> {
-    this.#expect('crash', ['starting', 'running']);
+    this.#assertState('crash', ['starting', 'running']);
     this.#state = 'stopping';
     await Promise.all([once(this, 'down'), this.machine.powerOff()]);
   }
@@ -76,7 +76,7 @@ export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }
     isReached: (status: ClusterStatus) => boolean | Promise<boolean>,
   ): Promise<void> {
     const supervisor = this.#supervisor;
-    const deadlineMs = performance.now() + WAIT_MS;
+    const deadlineMs = performance.now() + WAIT_TIMEOUT_MS;
     while (supervisor !== null && this.#supervisor === supervisor && performance.now() < deadlineMs) {
       const status = await this.api.cluster.status.query().catch(nullIfFailed);
       if (status !== null && (await isReached(status))) return;
@@ -94,7 +94,7 @@ export class Gateway extends EventEmitter<{ down: [how: 'crashed' | 'stopped'] }
     this.emit('down', isClean ? 'stopped' : 'crashed');
   }
 
-  #expect(action: string, states: readonly GatewayState[]): void {
+  #assertState(action: string, states: readonly GatewayState[]): void {
     if (!states.includes(this.#state))
       throw new CommandFailed(`Cannot ${action} ${this.name}: it is ${this.#state}.`);
   }

@@ -1,12 +1,12 @@
 /** The user's requests to end the demo pair: the first waits for undelivered messages, and the second does not. */
 
 /** One Ctrl-C can arrive several times, because npm and the launcher forward it. */
-const REPEAT_MS = 1000;
+const DEBOUNCE_MS = 1000;
 
 export class Interrupts {
   readonly #quit = new AbortController();
   readonly #force = new AbortController();
-  #firstMs = 0;
+  #firstRequestAtMs = 0;
 
   readonly quit: AbortSignal = this.#quit.signal;
   readonly force: AbortSignal = this.#force.signal;
@@ -14,7 +14,7 @@ export class Interrupts {
   constructor() {
     process.on('SIGINT', () => this.request());
     process.on('SIGTERM', () => this.request());
-    // Nobody is watching any more.
+    // The terminal is gone, so quit immediately.
     process.on('SIGHUP', () => this.#requestForce());
     process.stdout.on('error', () => this.#requestForce());
     process.stderr.on('error', () => this.#requestForce());
@@ -22,9 +22,9 @@ export class Interrupts {
 
   request(): void {
     if (!this.quit.aborted) {
-      this.#firstMs = performance.now();
+      this.#firstRequestAtMs = performance.now();
       this.#quit.abort();
-    } else if (performance.now() - this.#firstMs > REPEAT_MS) {
+    } else if (performance.now() - this.#firstRequestAtMs > DEBOUNCE_MS) {
       this.#force.abort();
     }
   }

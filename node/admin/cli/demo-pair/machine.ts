@@ -10,11 +10,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 
 const MAIN = fileURLToPath(new URL('../../../main.ts', import.meta.url));
-const ETCD_STOP_MS = 5000;
+const ETCD_STOP_TIMEOUT_MS = 5000;
 const POLL_MS = 50;
 
 /**
@@ -41,7 +41,7 @@ export class Machine {
     this.name = name;
     this.#folder = join(parent, name);
     this.#settingsFile = join(this.#folder, 'sealgate.yaml');
-    this.layout = layoutOf(join(this.#folder, 'data'));
+    this.layout = dataLayout(join(this.#folder, 'data'));
     this.logFile = join(this.#folder, 'sealgate.log');
     mkdirSync(this.#folder);
     // Gateways and etcd would otherwise outlive a demo that is killed.
@@ -90,7 +90,7 @@ export class Machine {
   }
 
   async stopEtcd(): Promise<void> {
-    for (const folder of this.#etcdFolders()) await stopEtcd(folder, ETCD_STOP_MS);
+    for (const folder of this.#etcdFolders()) await stopEtcd(folder, ETCD_STOP_TIMEOUT_MS);
   }
 
   /** Kills every process, including etcd, and resolves when all have gone. */
@@ -99,14 +99,14 @@ export class Machine {
     for (const child of this.#children) kill(-child.pid!);
     await Promise.all(closed);
     for (const folder of this.#etcdFolders()) {
-      for (let pid = runningEtcd(folder); pid !== null; pid = runningEtcd(folder)) {
+      for (let pid = findEtcdPid(folder); pid !== null; pid = findEtcdPid(folder)) {
         kill(pid);
         await sleep(POLL_MS);
       }
     }
   }
 
-  /** Powers off for good. */
+  /** Powers off permanently. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.powerOff();

@@ -1,11 +1,11 @@
-/** Puts the demo pair's counts into words, and decides whether the run succeeded. */
+/** Formats the demo pair's counts, and decides whether the run succeeded. */
 import { plural } from '../core/output.ts';
 import type { Counts } from './tally.ts';
 
 export const formatCounts = ({ accepted, delivered, waiting, duplicates }: Counts): string =>
   `accepted ${accepted}   delivered ${delivered}   waiting ${waiting}   duplicates ${duplicates}`;
 
-/** What became of the messages that `owner` held when it went down. `deliveries` counts them by delivering gateway. */
+/** Describes the delivery of the messages queued on `owner` when it went down. `deliveries` is by gateway. */
 export function describeRecovery(
   owner: string,
   deliveries: ReadonlyMap<string, number>,

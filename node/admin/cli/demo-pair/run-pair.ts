@@ -4,10 +4,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { DEMO_PARTNER, DEMO_USER } from '#node/mail/demo/demo-material.ts';
-import { demoPartner } from '#node/mail/demo/demo-partner.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { CommandContext } from '../core/command.ts';
 import { createPairFolder, serveControl } from './control.ts';
@@ -43,7 +43,7 @@ export async function runPair({ json, print }: Pick<CommandContext, 'json' | 'pr
       const session = new Session(pair.gateways, tally, screen);
       const onFault = (error: unknown): void => screen.event(`A command failed: ${error}`);
       shutdown.add(await serveControl(folder, (request) => session.perform(request), onFault));
-      screen.print(...introduce(pair));
+      screen.print(...formatIntroduction(pair));
       await session.run(interrupts);
     }
   } finally {
@@ -65,7 +65,7 @@ export async function runPair({ json, print }: Pick<CommandContext, 'json' | 'pr
 
 async function requireEtcd(): Promise<void> {
   try {
-    await etcdProgram('etcd');
+    await checkEtcdBinary('etcd');
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     throw new CommandFailed(error.code === 'no-engine' ? ETCD_MISSING : error.message);
@@ -82,9 +82,9 @@ async function setUp(
 ): Promise<Pair | null> {
   const cancelled = once(signal, 'abort').then(() => null);
   const receiver = shutdown.add(await startReceiver(tally));
-  const recipient = await demoPartner(layoutOf(join(folder, 'recipient')), Date.now());
+  const recipient = await loadDemoPartner(dataLayout(join(folder, 'recipient')), Date.now());
   const addMachine = (name: string): Machine => shutdown.add(new Machine(folder, name));
-  const formed = formPair({
+  const pairPromise = formPair({
     machines: {
       first: addMachine('gateway-1'),
       second: addMachine('gateway-2'),
@@ -96,10 +96,10 @@ async function setUp(
     onStep: (text) => screen.event(text),
   });
   // After a cancellation, the current step fails as soon as the machines are closed.
-  return Promise.race([formed, cancelled]);
+  return Promise.race([pairPromise, cancelled]);
 }
 
-function introduce({ gateways, password }: Pair): string[] {
+function formatIntroduction({ gateways, password }: Pair): string[] {
   const command = process.env.npm_lifecycle_event === 'pair' ? 'npm run pair' : 'sealgate demo pair';
   return [
     '',

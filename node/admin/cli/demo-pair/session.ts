@@ -13,7 +13,7 @@ import { sendMessages } from './sender.ts';
 import type { Tally } from './tally.ts';
 
 const REFRESH_MS = 250;
-const DRAIN_MS = 120_000; // Longer than a takeover that first waits for a promise or the grace period to end.
+const DRAIN_TIMEOUT_MS = 120_000; // Longer than a takeover that first waits for a promise or the grace period to end.
 
 /** The undelivered messages of a gateway that went down. */
 interface Outage {
@@ -37,10 +37,13 @@ export class Session {
 
   /** Resolves when the user has quit, and the waiting messages have arrived or are not expected any more. */
   async run(interrupts: Interrupts): Promise<void> {
-    for (const gateway of this.#gateways) gateway.on('down', (how) => this.#onDown(gateway, how));
+    for (const gateway of this.#gateways) gateway.on('down', (cause) => this.#onDown(gateway, cause));
     const releaseKeys = readKeys({
       onToggle: (gateway) =>
-        this.#performForKey({ action: this.#find(gateway).state === 'down' ? 'start' : 'crash', gateway }),
+        this.#performForKey({
+          action: this.#getGateway(gateway).state === 'down' ? 'start' : 'crash',
+          gateway,
+        }),
       onRestart: (gateway) => this.#performForKey({ action: 'restart', gateway }),
       onQuit: () => interrupts.request(),
     });
@@ -60,7 +63,7 @@ export class Session {
 
   /** Resolves with the result once the action is complete. Rejects with `CommandFailed`. */
   async perform({ action, gateway: number }: ControlRequest): Promise<string> {
-    const gateway = this.#find(number);
+    const gateway = this.#getGateway(number);
     if (action === 'crash') await gateway.crash();
     if (action === 'stop' || action === 'restart') await gateway.stop();
     if (action === 'crash' || action === 'stop') return `${gateway.name} is down.`;
@@ -79,7 +82,7 @@ export class Session {
     });
   }
 
-  #find(number: ControlRequest['gateway']): Gateway {
+  #getGateway(number: ControlRequest['gateway']): Gateway {
     return this.#gateways[number === '1' ? 0 : 1];
   }
 
@@ -87,9 +90,9 @@ export class Session {
     return this.#gateways.every(({ state }) => state === 'down');
   }
 
-  #onDown({ name }: Gateway, how: string): void {
+  #onDown({ name }: Gateway, cause: string): void {
     const messageIds = this.#tally.waitingAt(name);
-    this.#screen.event(`${name} has ${how} with ${plural(messageIds.length, 'undelivered message')}.`);
+    this.#screen.event(`${name} has ${cause} with ${plural(messageIds.length, 'undelivered message')}.`);
     if (this.#isAllDown()) this.#screen.event('Both gateways are down. Mail waits until you start one.');
     if (messageIds.length > 0) this.#outages.add({ gateway: name, messageIds, sinceMs: performance.now() });
   }
@@ -109,7 +112,7 @@ export class Session {
   }
 
   async #drain(force: AbortSignal): Promise<void> {
-    const deadlineMs = performance.now() + DRAIN_MS;
+    const deadlineMs = performance.now() + DRAIN_TIMEOUT_MS;
     const isExpectingMail = (): boolean =>
       this.#tally.counts().waiting > 0 &&
       !this.#isAllDown() &&

@@ -9,7 +9,7 @@ import type { z } from 'zod';
 import {
   ALWAYS_APPROVED_ACTIONS,
   APPROVABLE_ACTIONS,
-  type ApprovableAct,
+  type ApprovableAction,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { AREA_ROLES, type Area, approvedAction, type ProcedureMeta } from './procedure-meta.ts';
@@ -65,14 +65,14 @@ export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Ar
 
 const OPERATOR_ROLES = ROLES.filter((role) => role.endsWith('-operator'));
 
-export const areaOf = ({ access }: ProcedureMeta): Area | null =>
+export const procedureArea = ({ access }: ProcedureMeta): Area | null =>
   Object.hasOwn(AREA_ROLES, access) ? (access as Area) : null;
 
 /** The built-in roles that may call it besides the administrator. */
-export function rolesOf(procedure: ProcedureMeta): readonly Role[] | 'all' {
+export function allowedRoles(procedure: ProcedureMeta): readonly Role[] | 'all' {
   const { access, roles, changes } = procedure;
   if (access === 'public' || access === 'signed-in' || roles === 'all') return 'all';
-  const area = areaOf(procedure);
+  const area = procedureArea(procedure);
   const areaRole = area && AREA_ROLES[area];
   const operators = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRole ? [areaRole] : []);
   return changes ? operators : [...operators, 'auditor'];
@@ -81,7 +81,7 @@ export function rolesOf(procedure: ProcedureMeta): readonly Role[] | 'all' {
 /** A permission to change an area includes the permission to view it. */
 function permits({ area, role }: Permission, procedure: ProcedureMeta): boolean {
   if (procedure.alsoIn?.includes(area)) return !procedure.changes || role !== null;
-  const roles = rolesOf(procedure);
+  const roles = allowedRoles(procedure);
   if (procedure.access !== area || roles === 'all') return false;
   return !procedure.changes || (role !== null && roles.includes(role));
 }
@@ -96,7 +96,7 @@ interface Rights {
   readonly organisation: string | null;
 }
 
-function grantedTo({ permissions = [], keptPermissions = [] }: Rights): Permission[] {
+function grantedPermissions({ permissions = [], keptPermissions = [] }: Rights): Permission[] {
   // Whoever previews messages must be able to find them.
   const implied = permissions.includes(SEE_CONTENT) ? ['see-queue'] : [];
   const names = [...permissions, ...keptPermissions, ...implied];
@@ -111,35 +111,35 @@ export class AccessRules {
   }
 
   /** The procedures that a signed-in operator may call. The server rejects all others, and the admin UI hides them. */
-  allowedFor(rights: Rights): ReadonlySet<string> {
+  allowedProcedures(rights: Rights): ReadonlySet<string> {
     const { roles, organisation } = rights;
-    const granted = grantedTo(rights);
+    const granted = grantedPermissions(rights);
     const byPermission = (procedure: Procedure): boolean => granted.some((item) => permits(item, procedure));
     const isApprover = this.procedures.some(
       (procedure) => procedure.changes && approvedAction(procedure) && byPermission(procedure),
     );
     const allowed = this.procedures.filter((procedure) => {
       if (organisation !== null && procedure.scope !== 'organisation') return false;
-      const needed = rolesOf(procedure);
-      if (needed === 'all' || roles.includes('administrator')) return true;
-      if (needed.some((role) => roles.includes(role))) return true;
+      const requiredRoles = allowedRoles(procedure);
+      if (requiredRoles === 'all' || roles.includes('administrator')) return true;
+      if (requiredRoles.some((role) => roles.includes(role))) return true;
       return procedure.access === 'approver' ? isApprover : byPermission(procedure);
     });
     return new Set(allowed.map(({ name }) => name));
   }
 
   /** The areas that an operator may change. */
-  areasOf(rights: Rights): ReadonlySet<Area> {
+  changeableAreas(rights: Rights): ReadonlySet<Area> {
     const { roles } = rights;
-    const granted = grantedTo(rights);
-    const isHeld = (permission: Permission): boolean =>
+    const granted = grantedPermissions(rights);
+    const isGranted = (permission: Permission): boolean =>
       permission.role !== null &&
       (roles.includes('administrator') || roles.includes(permission.role) || granted.includes(permission));
-    return new Set(PERMISSIONS.filter(isHeld).map(({ area }) => area));
+    return new Set(PERMISSIONS.filter(isGranted).map(({ area }) => area));
   }
 
   /** The actions that a caller of these procedures may approve: those they may perform themselves. */
-  approvableWith(allowed: ReadonlySet<string>): ApprovableAct[] {
+  approvableActions(allowed: ReadonlySet<string>): ApprovableAction[] {
     if (!allowed.has('approvals.decide')) return [];
     return [...APPROVABLE_ACTIONS, ...ALWAYS_APPROVED_ACTIONS].filter((action) =>
       this.procedures.some(

@@ -28,11 +28,11 @@ export interface Alert {
   readonly isEcho?: boolean;
 }
 
-interface Kind extends Pick<Alert, 'page' | 'of' | 'isUrgent' | 'isEcho'> {
+interface AlertKind extends Pick<Alert, 'page' | 'of' | 'isUrgent' | 'isEcho'> {
   /** The CLI's counterpart of `page`, with its label. May contain placeholders. */
   readonly command: string;
   /** Replaces `command` in these contexts. */
-  readonly commandIn?: Readonly<Record<string, string>>;
+  readonly commandByContext?: Readonly<Record<string, string>>;
 }
 
 /** A member does not respond. Most likely it was stopped or is rebooting, so the first command starts it. */
@@ -42,206 +42,222 @@ const REPLACE = 'Only if it is permanently lost: sealgate cluster replace {{firs
 const RECOVER = 'sealgate cluster recover --confirm-dead {{dead}} --reason "machine lost"';
 const RECOVER_IF_LOST = `Only if permanently lost and switched off: ${RECOVER}`;
 
-const run = (words: string): string => words && `Command: sealgate ${words}`;
-const local = (page: string, words = ''): Kind => ({ page, of: 'gateway', command: run(words) });
-const shared = (page: string, words = ''): Kind => ({ page, of: 'cluster', command: run(words) });
-const urgent = (kind: Kind): Kind => ({ ...kind, isUrgent: true });
-const echo = (kind: Kind): Kind => ({ ...kind, isEcho: true });
+const cliHint = (args: string): string => args && `Command: sealgate ${args}`;
+const gatewayAlert = (page: string, args = ''): AlertKind => ({
+  page,
+  of: 'gateway',
+  command: cliHint(args),
+});
+const clusterAlert = (page: string, args = ''): AlertKind => ({
+  page,
+  of: 'cluster',
+  command: cliHint(args),
+});
+const urgent = (kind: AlertKind): AlertKind => ({ ...kind, isUrgent: true });
+const echo = (kind: AlertKind): AlertKind => ({ ...kind, isEcho: true });
 
-const WITHOUT_MAJORITY: Kind = {
-  ...local('/cluster'),
+const NO_MAJORITY_ALERT: AlertKind = {
+  ...gatewayAlert('/cluster'),
   command: `${START}. ${RECOVER_IF_LOST}`,
-  commandIn: {
+  commandByContext: {
     witness: `${START_WITNESS}. ${RECOVER_IF_LOST}`,
-    etcd: run('cluster'),
+    etcd: cliHint('cluster'),
     alone: `Only if its etcd data is lost, as after a restore: ${RECOVER}`,
   },
 };
 
-const KINDS: Readonly<Record<AlertCode, Kind>> = {
-  'process-down': local('/'),
-  'process-starting': local('/'),
-  'hsm-not-ready': local('/'),
-  'setting-ignored': local('/'),
-  'settings-differ': shared('/system/settings', 'config compare'),
-  'settings-not-applied': local('/system/settings', 'config compare'),
-  'log-unreachable': local('/'),
-  'log-damaged': local('/log'),
-  'log-not-writable': local('/cluster'),
-  'log-notice': local('/cluster'),
-  'gateway-gone': { ...shared('/cluster'), command: `${START}. ${REPLACE}` },
-  'witness-gone': { ...shared('/cluster'), command: `${START_WITNESS}. ${REPLACE}` },
-  'one-copy': { ...local('/cluster'), command: `${START}. ${REPLACE}` },
-  'no-second-copy': { ...local('/cluster'), command: START },
-  'pair-apart': WITHOUT_MAJORITY,
-  'no-majority': WITHOUT_MAJORITY,
-  'cut-off': WITHOUT_MAJORITY,
-  superseded: local('/cluster'),
-  'mails-stranded': local('/cluster'),
-  'mails-taken-over': local('/cluster'),
-  'offline-limit': local('/cluster'),
-  'offline-changes': local('/cluster'),
-  'member-disk-full': echo(local('/cluster')),
-  'member-drained': echo(local('/cluster', 'cluster drain {{name}} --cancel --reason "back in service"')),
-  'member-paused': echo(
-    local('/cluster', 'system run-level running --gateway {{name}} --reason "back in service"'),
+const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
+  'process-down': gatewayAlert('/'),
+  'process-starting': gatewayAlert('/'),
+  'hsm-not-ready': gatewayAlert('/'),
+  'setting-ignored': gatewayAlert('/'),
+  'settings-differ': clusterAlert('/system/settings', 'config compare'),
+  'settings-not-applied': gatewayAlert('/system/settings', 'config compare'),
+  'log-unreachable': gatewayAlert('/'),
+  'log-damaged': gatewayAlert('/log'),
+  'log-not-writable': gatewayAlert('/cluster'),
+  'log-notice': gatewayAlert('/cluster'),
+  'gateway-gone': { ...clusterAlert('/cluster'), command: `${START}. ${REPLACE}` },
+  'witness-gone': { ...clusterAlert('/cluster'), command: `${START_WITNESS}. ${REPLACE}` },
+  'one-copy': { ...gatewayAlert('/cluster'), command: `${START}. ${REPLACE}` },
+  'no-second-copy': { ...gatewayAlert('/cluster'), command: START },
+  'pair-apart': NO_MAJORITY_ALERT,
+  'no-majority': NO_MAJORITY_ALERT,
+  'cut-off': NO_MAJORITY_ALERT,
+  superseded: gatewayAlert('/cluster'),
+  'mails-stranded': gatewayAlert('/cluster'),
+  'mails-taken-over': gatewayAlert('/cluster'),
+  'offline-limit': gatewayAlert('/cluster'),
+  'offline-changes': gatewayAlert('/cluster'),
+  'member-disk-full': echo(gatewayAlert('/cluster')),
+  'member-drained': echo(
+    gatewayAlert('/cluster', 'cluster drain {{name}} --cancel --reason "back in service"'),
   ),
-  'clock-drift': shared('/cluster'),
-  'engine-large': local('/cluster', 'cluster'),
-  'engine-down': local('/cluster'),
-  'gateway-twice': shared('/cluster'),
-  'spool-nearly-full': local('/'),
-  'mails-damaged': local('/mails/held', 'quarantine list'),
-  'mails-held': local('/mails/held', 'quarantine list'),
-  'keys-undecided': shared('/certificates', 'certs --search {{address}}, then certs trust or certs distrust'),
-  'tls-roots-stale': shared('/certificates/trusted', 'roots update [FILE] --tls --reason TEXT'),
-  'tls-roots-not-updated': local('/certificates/trusted', 'roots update --tls --dry-run'),
-  'tls-roots-pending': shared('/certificates/trusted', 'roots list --tls --search pending'),
-  'public-roots-stale': shared('/certificates/trusted', 'roots update [FILE] --reason TEXT'),
-  'public-roots-not-updated': local('/certificates/trusted', 'roots update --dry-run'),
-  'public-roots-removed': shared('/certificates/trusted', 'roots history'),
-  'public-roots-pending': shared(
+  'member-paused': echo(
+    gatewayAlert('/cluster', 'system run-level running --gateway {{name}} --reason "back in service"'),
+  ),
+  'clock-drift': clusterAlert('/cluster'),
+  'engine-large': gatewayAlert('/cluster', 'cluster'),
+  'engine-down': gatewayAlert('/cluster'),
+  'gateway-twice': clusterAlert('/cluster'),
+  'spool-nearly-full': gatewayAlert('/'),
+  'mails-damaged': gatewayAlert('/mails/held', 'quarantine list'),
+  'mails-held': gatewayAlert('/mails/held', 'quarantine list'),
+  'keys-undecided': clusterAlert(
+    '/certificates',
+    'certs --search {{address}}, then certs trust or certs distrust',
+  ),
+  'tls-roots-stale': clusterAlert('/certificates/trusted', 'roots update [FILE] --tls --reason TEXT'),
+  'tls-roots-not-updated': gatewayAlert('/certificates/trusted', 'roots update --tls --dry-run'),
+  'tls-roots-pending': clusterAlert('/certificates/trusted', 'roots list --tls --search pending'),
+  'public-roots-stale': clusterAlert('/certificates/trusted', 'roots update [FILE] --reason TEXT'),
+  'public-roots-not-updated': gatewayAlert('/certificates/trusted', 'roots update --dry-run'),
+  'public-roots-removed': clusterAlert('/certificates/trusted', 'roots history'),
+  'public-roots-pending': clusterAlert(
     '/certificates/trusted',
     'roots list --search pending, then roots trust or roots distrust',
   ),
-  'cloud-not-proven': local('/mail-flow/cloud'),
-  'authority-list-ending': shared('/certificates/authorities', 'ca list, then ca load-key'),
-  'authority-list-incomplete': shared('/certificates/authorities', 'ca load-key'),
-  'authority-ending': shared('/certificates/authorities', 'ca create'),
-  'ca-order-limit': shared('/certificates/authorities', 'ca connections'),
-  'ca-orders-suspended': shared('/certificates/authorities', 'ca connections'),
-  'ca-orders-failed': shared('/certificates/authorities', 'ca connections'),
-  'ca-revocation-failed': shared('/certificates/authorities', 'ca revocations'),
-  'directory-waiting': shared('/people/directories', 'directories preview {{name}}'),
-  'directory-halted': shared('/people/directories', 'directories sync {{name}} --yes --reason TEXT'),
-  'directory-namesake': shared('/people/directories'),
-  'directory-ends-rule': shared('/people/directories'),
-  'directory-silent': shared('/people/directories'),
-  'directory-unwritten': shared('/people/directories'),
-  'directory-stale': shared('/people/directories', 'directories test {{name}}'),
-  'content-access-changed': urgent(shared('/approvals', 'approvals')),
-  'directory-secret-expiring': shared(
+  'cloud-not-proven': gatewayAlert('/mail-flow/cloud'),
+  'authority-list-ending': clusterAlert('/certificates/authorities', 'ca list, then ca load-key'),
+  'authority-list-incomplete': clusterAlert('/certificates/authorities', 'ca load-key'),
+  'authority-ending': clusterAlert('/certificates/authorities', 'ca create'),
+  'ca-order-limit': clusterAlert('/certificates/authorities', 'ca connections'),
+  'ca-orders-suspended': clusterAlert('/certificates/authorities', 'ca connections'),
+  'ca-orders-failed': clusterAlert('/certificates/authorities', 'ca connections'),
+  'ca-revocation-failed': clusterAlert('/certificates/authorities', 'ca revocations'),
+  'directory-waiting': clusterAlert('/people/directories', 'directories preview {{name}}'),
+  'directory-halted': clusterAlert('/people/directories', 'directories sync {{name}} --yes --reason TEXT'),
+  'directory-namesake': clusterAlert('/people/directories'),
+  'directory-ends-rule': clusterAlert('/people/directories'),
+  'directory-silent': clusterAlert('/people/directories'),
+  'directory-unwritten': clusterAlert('/people/directories'),
+  'directory-stale': clusterAlert('/people/directories', 'directories test {{name}}'),
+  'content-access-changed': urgent(clusterAlert('/approvals', 'approvals')),
+  'directory-secret-expiring': clusterAlert(
     '/people/directories',
     'directories update {{name}} --secret-file FILE --secret-expires DATE',
   ),
-  'directory-secret-expired': shared(
+  'directory-secret-expired': clusterAlert(
     '/people/directories',
     'directories update {{name}} --secret-file FILE --secret-expires DATE',
   ),
-  'approvals-waiting': shared('/approvals', 'approvals'),
-  'certificate-ending': local('/certificates/ending', 'certs expiring'), // Includes the certificate files of this host.
-  'seats-nearly-taken': shared('/people'),
-  'seats-exceeded': shared('/people', 'users seats'),
-  'queue-stuck': local('/mail-flow/queue', 'queue'),
-  'conversations-behind': local('/cluster', 'cluster status'),
+  'approvals-waiting': clusterAlert('/approvals', 'approvals'),
+  'certificate-ending': gatewayAlert('/certificates/ending', 'certs expiring'), // Includes the certificate files of this host.
+  'seats-nearly-taken': clusterAlert('/people'),
+  'seats-exceeded': clusterAlert('/people', 'users seats'),
+  'queue-stuck': gatewayAlert('/mail-flow/queue', 'queue'),
+  'conversations-behind': gatewayAlert('/cluster', 'cluster status'),
   'conversations-unprotected': {
-    ...shared('/rules', 'policy add-template conversation, then policy publish'),
-    commandIn: {
-      organisation: run('policy add-template conversation --organisation {{name}}, then policy publish'),
+    ...clusterAlert('/rules', 'policy add-template conversation, then policy publish'),
+    commandByContext: {
+      organisation: cliHint('policy add-template conversation --organisation {{name}}, then policy publish'),
     },
   },
-  'route-unknown': local('/mail-flow/routes', 'routes list'),
-  'webmail-no-server': shared('/webmail?tab=servers', 'webmail enable'),
-  'webmail-no-url': shared('/webmail?tab=policy', 'webmail set-policy'),
-  'sms-no-provider': shared('/webmail?tab=sms', 'sms set'),
-  'method-not-incoming': shared('/rules', 'policy show'),
-  'password-delivery-unavailable': shared('/pdf?tab=policy', 'pdf set-policy'),
-  'registration-unavailable': shared('/pdf?tab=policy', 'pdf set-policy'),
+  'route-unknown': gatewayAlert('/mail-flow/routes', 'routes list'),
+  'webmail-no-server': clusterAlert('/webmail?tab=servers', 'webmail enable'),
+  'webmail-no-url': clusterAlert('/webmail?tab=policy', 'webmail set-policy'),
+  'sms-no-provider': clusterAlert('/webmail?tab=sms', 'sms set'),
+  'method-not-incoming': clusterAlert('/rules', 'policy show'),
+  'password-delivery-unavailable': clusterAlert('/pdf?tab=policy', 'pdf set-policy'),
+  'registration-unavailable': clusterAlert('/pdf?tab=policy', 'pdf set-policy'),
   // The page and the command depend on where the link's URL is set (configuration-findings.ts).
-  'link-loopback': shared('/webmail', '{{command}}'),
-  'link-not-public': shared('/webmail', '{{command}}'),
-  'link-not-served': local('/system/settings', '{{command}}'),
-  'demo-data': shared('/domains', 'domains remove, then certs distrust'),
-  'demo-webmail': shared('/webmail?tab=policy', 'webmail set-policy'),
-  'domain-no-route': local('/mail-flow/routes', 'routes list'),
-  'demo-rules': shared('/rules', 'policy show'),
-  'signature-untrusted': shared('/rules'),
-  'mails-waiting': local('/mails/held'),
-  'facts-waiting': local('/cluster'),
-  'mails-uncopied': local('/cluster', 'cluster'),
-  'spool-returning': local('/cluster'),
-  'gateway-leaving': local('/cluster', 'cluster drain {{gateway}} --cancel --reason "back in service"'),
-  'possible-doubles': local('/cluster'),
-  'webmail-away': local('/webmail'),
-  'webmail-strange': local('/webmail', 'webmail remove {{name}}, then webmail add'),
-  'webmail-damaged': local('/webmail'),
-  'webmail-outdated': local('/webmail'),
-  'webmail-full': local('/webmail'),
-  'webmail-behind': local('/webmail', 'webmail status'),
-  'webmail-certificate': local('/webmail'),
-  'webmail-answers': local('/webmail'),
-  'scanner-down': local('/mail-flow/scanners', 'scanners test'),
-  'scanner-misses-test-file': local('/mail-flow/scanners', 'scanners test'),
-  'scanner-passes-unread': local('/mail-flow/scanners', 'scanners test'),
-  'scanner-outdated': local('/mail-flow/scanners', 'scanners test'),
-  'scanner-missing': local('/mail-flow/scanners'),
-  'sms-failing': local('/webmail', 'sms test NUMBER'),
-  'sms-limit': local('/webmail', 'sms settings'),
-  'alarms-unknown': local('/'),
-  'alarm-channel-failing': local('/system/alarms', 'alerts test {{name}}'),
-  'syslog-away': local('/system/alarms'),
-  'wkd-blocked': local('/certificates', 'key-servers'),
-  'domain-key-changed': shared('/certificates/discovery', 'discovery'),
-  'domain-key-unusable': shared('/certificates/discovery', 'discovery publish {{name}} --reason TEXT'),
-  'domain-key-dns-outdated': shared('/certificates/discovery', 'discovery records {{name}}'),
-  'sso-check-failing': shared('/operators/sign-in', 'sign-in'),
-  'sso-tokens-unchecked': shared('/operators/sign-in', 'sign-in'),
-  'sso-tokens-suspended': shared('/operators/sign-in', 'sign-in'),
-  'log-not-stamped': shared('/certificates/time-stamps', 'audit stamps'),
-  'address-unheld': local('/cluster', 'cluster address'),
-  'address-twice': local('/cluster', 'cluster address'),
-  'address-no-interface': local('/cluster', 'cluster address'),
-  'address-in-use': local('/cluster', 'cluster address'),
-  'address-no-smtp': local('/system/settings', 'cluster address'),
-  'address-not-served': local('/system/settings', 'cluster address'),
-  'keepalived-missing': local('/cluster'),
-  'keepalived-down': local('/cluster'),
-  'network-trial': local('/system/network', 'network confirm'),
-  'acme-failed': local('/system/certificates', 'system certificates'),
-  'acme-waiting': local('/cluster', 'cluster'),
-  'certificate-not-installed': local('/system/certificates', 'system certificates'),
-  'certificate-key-exposed': shared(
+  'link-loopback': clusterAlert('/webmail', '{{command}}'),
+  'link-not-public': clusterAlert('/webmail', '{{command}}'),
+  'link-not-served': gatewayAlert('/system/settings', '{{command}}'),
+  'demo-data': clusterAlert('/domains', 'domains remove, then certs distrust'),
+  'demo-webmail': clusterAlert('/webmail?tab=policy', 'webmail set-policy'),
+  'domain-no-route': gatewayAlert('/mail-flow/routes', 'routes list'),
+  'demo-rules': clusterAlert('/rules', 'policy show'),
+  'signature-untrusted': clusterAlert('/rules'),
+  'mails-waiting': gatewayAlert('/mails/held'),
+  'facts-waiting': gatewayAlert('/cluster'),
+  'mails-uncopied': gatewayAlert('/cluster', 'cluster'),
+  'spool-returning': gatewayAlert('/cluster'),
+  'gateway-leaving': gatewayAlert(
+    '/cluster',
+    'cluster drain {{gateway}} --cancel --reason "back in service"',
+  ),
+  'possible-doubles': gatewayAlert('/cluster'),
+  'webmail-away': gatewayAlert('/webmail'),
+  'webmail-strange': gatewayAlert('/webmail', 'webmail remove {{name}}, then webmail add'),
+  'webmail-damaged': gatewayAlert('/webmail'),
+  'webmail-outdated': gatewayAlert('/webmail'),
+  'webmail-full': gatewayAlert('/webmail'),
+  'webmail-behind': gatewayAlert('/webmail', 'webmail status'),
+  'webmail-certificate': gatewayAlert('/webmail'),
+  'webmail-answers': gatewayAlert('/webmail'),
+  'scanner-down': gatewayAlert('/mail-flow/scanners', 'scanners test'),
+  'scanner-misses-test-file': gatewayAlert('/mail-flow/scanners', 'scanners test'),
+  'scanner-passes-unread': gatewayAlert('/mail-flow/scanners', 'scanners test'),
+  'scanner-outdated': gatewayAlert('/mail-flow/scanners', 'scanners test'),
+  'scanner-missing': gatewayAlert('/mail-flow/scanners'),
+  'sms-failing': gatewayAlert('/webmail', 'sms test NUMBER'),
+  'sms-limit': gatewayAlert('/webmail', 'sms settings'),
+  'alarms-unknown': gatewayAlert('/'),
+  'alarm-channel-failing': gatewayAlert('/system/alarms', 'alerts test {{name}}'),
+  'syslog-away': gatewayAlert('/system/alarms'),
+  'wkd-blocked': gatewayAlert('/certificates', 'key-servers'),
+  'domain-key-changed': clusterAlert('/certificates/discovery', 'discovery'),
+  'domain-key-unusable': clusterAlert('/certificates/discovery', 'discovery publish {{name}} --reason TEXT'),
+  'domain-key-dns-outdated': clusterAlert('/certificates/discovery', 'discovery records {{name}}'),
+  'sso-check-failing': clusterAlert('/operators/sign-in', 'sign-in'),
+  'sso-tokens-unchecked': clusterAlert('/operators/sign-in', 'sign-in'),
+  'sso-tokens-suspended': clusterAlert('/operators/sign-in', 'sign-in'),
+  'log-not-stamped': clusterAlert('/certificates/time-stamps', 'audit stamps'),
+  'address-unheld': gatewayAlert('/cluster', 'cluster address'),
+  'address-twice': gatewayAlert('/cluster', 'cluster address'),
+  'address-no-interface': gatewayAlert('/cluster', 'cluster address'),
+  'address-in-use': gatewayAlert('/cluster', 'cluster address'),
+  'address-no-smtp': gatewayAlert('/system/settings', 'cluster address'),
+  'address-not-served': gatewayAlert('/system/settings', 'cluster address'),
+  'keepalived-missing': gatewayAlert('/cluster'),
+  'keepalived-down': gatewayAlert('/cluster'),
+  'network-trial': gatewayAlert('/system/network', 'network confirm'),
+  'acme-failed': gatewayAlert('/system/certificates', 'system certificates'),
+  'acme-waiting': gatewayAlert('/cluster', 'cluster'),
+  'certificate-not-installed': gatewayAlert('/system/certificates', 'system certificates'),
+  'certificate-key-exposed': clusterAlert(
     '/system/certificates',
     'system upload-certificate {{name}} FILE --shared --reason TEXT',
   ),
-  'certificate-key-renewing': shared('/system/certificates', 'system certificates'),
-  'retention-paused': local('/system/machines'),
-  'retention-failed': local('/system/machines'),
-  'acts-unrecorded': local('/system/machines'),
-  'gateway-stopped': urgent(local('/system/machines', 'system run-level running --reason TEXT')),
-  'gateway-draining': urgent(local('/system/machines', 'system run-level running --reason TEXT')),
-  'backup-old': urgent(local('/system/backup', 'backup')),
-  'backup-failed': urgent(local('/system/backup', 'backup run')),
-  'backup-test-failed': urgent(local('/system/backup', 'backup run')),
-  'break-glass-used': urgent(shared('/operators/sign-in', 'sign-in acknowledge --reason TEXT')),
-  'upgrade-stopped': urgent(shared('/cluster', 'cluster upgrade --resume (or --cancel) --reason TEXT')),
+  'certificate-key-renewing': clusterAlert('/system/certificates', 'system certificates'),
+  'retention-paused': gatewayAlert('/system/machines'),
+  'retention-failed': gatewayAlert('/system/machines'),
+  'acts-unrecorded': gatewayAlert('/system/machines'),
+  'gateway-stopped': urgent(gatewayAlert('/system/machines', 'system run-level running --reason TEXT')),
+  'gateway-draining': urgent(gatewayAlert('/system/machines', 'system run-level running --reason TEXT')),
+  'backup-old': urgent(gatewayAlert('/system/backup', 'backup')),
+  'backup-failed': urgent(gatewayAlert('/system/backup', 'backup run')),
+  'backup-test-failed': urgent(gatewayAlert('/system/backup', 'backup run')),
+  'break-glass-used': urgent(clusterAlert('/operators/sign-in', 'sign-in acknowledge --reason TEXT')),
+  'upgrade-stopped': urgent(clusterAlert('/cluster', 'cluster upgrade --resume (or --cancel) --reason TEXT')),
 };
 
 const format = createFormatter({
   ...catalogue.alarm,
   command: Object.fromEntries(
-    Object.entries(KINDS).flatMap(([code, { command, commandIn = {} }]) => [
+    Object.entries(KINDS).flatMap(([code, { command, commandByContext = {} }]) => [
       [code, command],
-      ...Object.entries(commandIn).map(([context, variant]) => [`${code}_${context}`, variant]),
+      ...Object.entries(commandByContext).map(([context, variant]) => [`${code}_${context}`, variant]),
     ]),
   ) as Record<string, string>,
 });
 
-function formatIn(key: Parameters<typeof format>[0], params: Alert['facts']): string {
+function formatInContext(key: Parameters<typeof format>[0], params: Alert['facts']): string {
   const variant = `${key}_${params.context}` as typeof key;
   const text = format(variant, params);
   return text === variant ? format(key, params) : text;
 }
 
 /** The problem alone, in English. */
-export const summaryOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
-  formatIn(`${code as AlertCode}.what`, { ...facts, process: facts.name ?? '' });
+export const formatAlertSummary = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
+  formatInContext(`${code as AlertCode}.what`, { ...facts, process: facts.name ?? '' });
 
 export function createAlert(severity: Alert['severity'], code: AlertCode, facts: Alert['facts'] = {}): Alert {
-  const { command, commandIn: _, ...kind } = KINDS[code];
+  const { command, commandByContext: _, ...kind } = KINDS[code];
   const params = { ...facts, process: facts.name ?? '' };
-  const text = `${summaryOf({ code, facts })}. ${formatIn(`${code}.do`, params)}`.trimEnd();
-  const sentence = command === '' ? text : `${text} ${formatIn(`command.${code}`, params)}`;
+  const text = `${formatAlertSummary({ code, facts })}. ${formatInContext(`${code}.do`, params)}`.trimEnd();
+  const sentence = command === '' ? text : `${text} ${formatInContext(`command.${code}`, params)}`;
   return { code, severity, facts, sentence, ...kind };
 }
 

@@ -14,7 +14,11 @@ const COSTLY_SHARE = 20;
 export type CallLimits = (actor: string, procedure: { name: string; costly?: true | undefined }) => number;
 
 /** `callsPerMinute` returns 0 for no limit. */
-export function callLimits(callsPerMinute: () => number, nowMs: () => number, warn: SecurityLog): CallLimits {
+export function createCallLimits(
+  callsPerMinute: () => number,
+  nowMs: () => number,
+  warn: SecurityLog,
+): CallLimits {
   const buckets = new Map<string, TokenBucket>();
   return (actor, { name, costly }) => {
     const limit = callsPerMinute();

@@ -13,7 +13,7 @@
  * A label never contains a colon, and nothing contains a line break.
  */
 import { hash } from 'node:crypto';
-import { lineDifference } from '#node/admin/audit/line-difference.ts';
+import { diffTextLines } from '#node/admin/audit/line-difference.ts';
 
 export const CHANGE_CHARS_MAX = 300_000; // With the stored input, the request still fits in one event.
 
@@ -26,7 +26,7 @@ const URL_CREDENTIALS = /(?<=\/\/)([\w.-]+(?::\d+)?\\)?[^\s/?#@]*@(?:[^\s/\\?#]*
 /** Characters with which a value could pass for further lines, or hide a part of itself. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
-function masked(name: string, value: unknown): unknown {
+function maskValue(name: string, value: unknown): unknown {
   if (typeof value === 'number' && /\b(?:from|until)\w*Ms$/.test(name)) return new Date(value).toISOString();
   if (typeof value !== 'string' || value === '') return value;
   if (SECRET_FIELD.test(name) || PRIVATE_KEY.test(value)) return '(hidden)';
@@ -37,50 +37,51 @@ function masked(name: string, value: unknown): unknown {
 
 /** Whether the description leaves out a secret or a file. */
 export function hasHiddenValues(value: unknown, name = ''): boolean {
-  if (typeof value === 'string') return masked(name, value) !== value;
+  if (typeof value === 'string') return maskValue(name, value) !== value;
   if (typeof value !== 'object' || value === null) return false;
   return Object.entries(value).some(([key, item]) =>
     hasHiddenValues(item, Array.isArray(value) ? name : `${name}.${key}`),
   );
 }
 
-/** Events store fields in another order than inputs have them. */
+/** Events and inputs may order the same fields differently. */
 const withSortedFields = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
     ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
-const codeOf = (char: string): string =>
+const escapeChar = (char: string): string =>
   char === '\n' ? '\\n' : `\\u{${char.codePointAt(0)?.toString(16)}}`;
 
-/** Abbreviations, and the words for which the manual has another. */
-const WORDS = new Map([
+/** Abbreviations, and words that the manual calls by another name. */
+const LABEL_WORDS = new Map([
   ...'ca dn dns hsm id ip ldap pdf pem sha256 sms smtp tls url'
     .split(' ')
     .map((word) => [word, word.toUpperCase()] as const),
   ...Object.entries({ base64: 'file', deputy: 'delegate', ms: '(ms)', mb: '(MB)' }),
 ]);
 
-const escapeLabel = (name: string): string => name.replace(INVISIBLE, codeOf).replace(/^\s|:/g, codeOf);
+const escapeLabel = (name: string): string =>
+  name.replace(INVISIBLE, escapeChar).replace(/^\s|:/g, escapeChar);
 
 /** `messengerUrl` becomes `Messenger URL`. A name that is data, such as a domain, is kept. */
-function labelOf(name: string): string {
+function toLabel(name: string): string {
   if (!/^[a-z][a-zA-Z\d ]*$/.test(name)) return escapeLabel(name);
   const words = name
     .replace(/^((?:from|until)\w*)Ms$/, '$1') // Shown as a date.
     .split(/(?<=[a-z\d])(?=[A-Z][a-z])/)
     .map((word) => word.replace(/^[A-Z]/, (first) => first.toLowerCase()));
-  const label = words.map((word) => WORDS.get(word) ?? word).join(' ');
+  const label = words.map((word) => LABEL_WORDS.get(word) ?? word).join(' ');
   return label.charAt(0).toUpperCase() + label.slice(1);
 }
 
 const isRecord = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-function textOf(path: string, value: unknown): string {
+function formatScalar(path: string, value: unknown): string {
   if (typeof value === 'boolean') return value ? 'yes' : 'no';
   if (value === '' || typeof value === 'object') return '(none)';
-  return String(masked(path, value)).replace(INVISIBLE, codeOf);
+  return String(maskValue(path, value)).replace(INVISIBLE, escapeChar);
 }
 
 /** A list repeats its label for each item. The fields of an object are indented below its label. */
@@ -90,10 +91,10 @@ function fieldLines(label: string, path: string, value: unknown): string[] {
     return value.flatMap((item) => fieldLines(label, path, item ?? null));
   const fields = isRecord(value)
     ? Object.entries(withSortedFields(value) as object).flatMap(([name, item]) =>
-        fieldLines(labelOf(name), `${path}.${name}`, item),
+        fieldLines(toLabel(name), `${path}.${name}`, item),
       )
     : [];
-  if (fields.length === 0) return [`${label}: ${textOf(path, value)}`];
+  if (fields.length === 0) return [`${label}: ${formatScalar(path, value)}`];
   return [`${label}:`, ...fields.map((line) => `  ${line}`)];
 }
 
@@ -110,41 +111,43 @@ interface Entry {
 }
 
 /** In a comparison, an empty list is the same as none. */
-function entriesOf(value: unknown, isCompared: boolean, names: readonly string[] = []): Entry[] {
+function flattenEntries(value: unknown, isCompared: boolean, names: readonly string[] = []): Entry[] {
   if (value === undefined || value === '') return [];
   if (isRecord(value))
-    return Object.entries(value).flatMap(([name, item]) => entriesOf(item, isCompared, [...names, name]));
+    return Object.entries(value).flatMap(([name, item]) =>
+      flattenEntries(item, isCompared, [...names, name]),
+    );
   const path = names.join('.');
   const items = Array.isArray(value) && (isCompared || value.length > 0) ? value : [value];
   return items.map((item) => ({
     path,
     exact: JSON.stringify([path, item], (_, part) => withSortedFields(part)),
-    shown: fieldLines(names.map(labelOf).join(' › '), path, item),
+    shown: fieldLines(names.map(toLabel).join(' › '), path, item),
   }));
 }
 
-function split(before: object, after: object) {
+function diffFields(before: object, after: object) {
   const fields = Object.entries(after);
   const compared = Object.fromEntries(fields.filter(([name]) => name in before));
   const context = Object.fromEntries(fields.filter(([name]) => !(name in before)));
-  const [old, current] = [entriesOf(before, true), entriesOf(compared, true)];
+  const [old, current] = [flattenEntries(before, true), flattenEntries(compared, true)];
   const lines = new Map([...old, ...current].map((line) => [line.exact, line]));
-  // The order of fields means nothing, and that of list items does.
+  // The order of list items matters, but the order of fields does not.
   const sorted = (side: readonly Entry[]): string =>
     side
       .toSorted((a, b) => a.path.localeCompare(b.path, 'en'))
       .map(({ exact }) => exact)
       .join('\n');
-  const changes = lineDifference(sorted(old), sorted(current));
+  const changes = diffTextLines(sorted(old), sorted(current));
   return {
-    context: entriesOf(context, false),
+    context: flattenEntries(context, false),
     changes: changes.map(({ kind, text }) => ({ kind, ...lines.get(text)! })),
   };
 }
 
 /** Fields that `before` has are compared with it; the others are listed as they are. */
 export function describeChange(before: object, after: object): string {
-  const { context, changes } = split(before, after);
+  const { context, changes } = diffFields(before, after);
   return [
     ...context.flatMap(({ shown }) => shown.map((line) => `  ${line}`)),
     ...changes.flatMap(({ kind, shown }) => shown.map((line) => `${kind === 'added' ? '+' : '-'} ${line}`)),
@@ -153,4 +156,4 @@ export function describeChange(before: object, after: object): string {
 
 /** The dotted paths at which the fields of `before` differ. */
 export const changedPaths = (before: object, after: object): string[] =>
-  split(before, after).changes.map(({ path }) => path);
+  diffFields(before, after).changes.map(({ path }) => path);

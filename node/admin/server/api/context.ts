@@ -39,7 +39,7 @@ export interface Caller {
 /** node/admin/server/services.ts adds the service of each feature. */
 export interface AdminServices {
   /** Records that a secret or an export was disclosed. If it rejects, the response is not sent. */
-  readonly disclose: (disclosure: DescribedDisclosure, by: Actor) => Promise<void>;
+  readonly disclose: (disclosure: DescribedDisclosure, actor: Actor) => Promise<void>;
 }
 
 export interface AdminContext {

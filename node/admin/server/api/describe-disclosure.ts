@@ -8,7 +8,7 @@ const TIME_MS_MAX = 8.64e15; // The range of Date.
 const oneLine = (value: unknown): string =>
   typeof value === 'string' ? value.replace(/\p{Cc}/gu, ' ').trim() : '';
 
-function filterText(value: unknown, timeStepMs: number, field: string): string {
+function formatFilterValue(value: unknown, timeStepMs: number, field: string): string {
   if (typeof value !== 'number') return /\s/.test(oneLine(value)) ? `"${oneLine(value)}"` : oneLine(value);
   if (!field.endsWith('Ms')) return String(value);
   return new Date(Math.min(value - (value % timeStepMs), TIME_MS_MAX)).toISOString();
@@ -17,27 +17,27 @@ function filterText(value: unknown, timeStepMs: number, field: string): string {
 /** `input` is the call's raw input, which has passed validation. */
 export function describeDisclosure(
   { type, fields, onlyExports }: AuditedResponse,
-  what: string,
+  procedure: string,
   input: Readonly<Record<string, unknown>>,
 ): DescribedDisclosure {
   if (type !== 'TracesSearched' && !onlyExports) {
     const ids = fields.map((field) => oneLine(input[field])).filter((text) => text !== '');
-    return { type, what, about: ids.join(' ') };
+    return { type, what: procedure, about: ids.join(' ') };
   }
-  const filters = (timeStepMs: number): string =>
+  const formatFilters = (timeStepMs: number): string =>
     fields
       .flatMap((field) => {
-        const text = filterText(input[field], timeStepMs, field);
+        const text = formatFilterValue(input[field], timeStepMs, field);
         return text === '' ? [] : `${field.replace(/Ms$/, '')}=${text}`;
       })
       .join(' ') || 'all messages';
-  const [about, repeatKey] = [filters(1), filters(TIME_STEP_MS)];
-  if (input.isExport !== true) return { type, what, about, repeatKey };
+  const [about, repeatKey] = [formatFilters(1), formatFilters(TIME_STEP_MS)];
+  if (input.isExport !== true) return { type, what: procedure, about, repeatKey };
   // Every export is recorded, but its later pages are repetitions.
   const isFirstPage = !(onlyExports ? input.after : input.before);
   return {
     type: 'DataExported',
-    what,
+    what: procedure,
     about: `export: ${about}`,
     repeatKey: `export: ${repeatKey}`,
     ...(isFirstPage && { isNew: true }),

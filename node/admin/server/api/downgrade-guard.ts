@@ -5,7 +5,7 @@
  * the call only while nothing has been recorded, so that the client can simply repeat it without the guard.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { formatNeeded } from '#node/storage/ledger/log/format-gate.ts';
+import { requiredFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { AdminRefusal } from './admin-request.ts';
@@ -16,26 +16,26 @@ interface GuardedCall {
 
 const currentCall = new AsyncLocalStorage<GuardedCall>();
 
-const endsDowngrade = (): AdminRefusal => new AdminRefusal('ends-downgrade', 'audit.endsDowngrade');
+const downgradeRefusal = (): AdminRefusal => new AdminRefusal('ends-downgrade', 'audit.endsDowngrade');
 
-/** The ledger for services. Outside `keepingLogFormat`, it behaves like the given one. */
+/** The ledger for services. Outside `runKeepingLogFormat`, it behaves like the given one. */
 export function withDowngradeGuard(ledger: LedgerPort, models: ReadModels): LedgerPort {
   return {
     ...ledger,
     async append(batch, expect) {
-      checkFormat(models, formatNeeded(batch));
-      hasTakenEffect();
+      checkFormat(models, requiredFormat(batch));
+      markTakenEffect();
       return ledger.append(batch, expect);
     },
   };
 }
 
 /** Rejects with `ends-downgrade` if the first append of `run` needs a newer log format, even if `run` catches the error. */
-export async function keepingLogFormat<Result>(run: () => Promise<Result>): Promise<Result> {
+export async function runKeepingLogFormat<Result>(run: () => Promise<Result>): Promise<Result> {
   const call: GuardedCall = { state: 'watched' };
   try {
     const result = await currentCall.run(call, run);
-    if (call.state === 'refused') throw endsDowngrade();
+    if (call.state === 'refused') throw downgradeRefusal();
     return result;
   } finally {
     call.state = 'released'; // Timers and jobs that the call started inherit its context.
@@ -43,12 +43,16 @@ export async function keepingLogFormat<Result>(run: () => Promise<Result>): Prom
 }
 
 /** A service that acts first and records the event afterwards must call this before it acts. */
-export function willRecord({ models }: { readonly models: ReadModels }, kind: string, schema = 1): void {
-  checkFormat(models, formatNeeded([{ kind, schema }]));
+export function checkLogFormatFor(
+  { models }: { readonly models: ReadModels },
+  kind: string,
+  schema = 1,
+): void {
+  checkFormat(models, requiredFormat([{ kind, schema }]));
 }
 
 /** From here on, the current call is not refused, because it could not be repeated. */
-export function hasTakenEffect(): void {
+export function markTakenEffect(): void {
   const call = currentCall.getStore();
   if (call?.state === 'watched') call.state = 'released';
 }
@@ -57,5 +61,5 @@ export function hasTakenEffect(): void {
 function checkFormat(models: ReadModels, needed: number): void {
   const call = currentCall.getStore();
   if (call?.state === 'watched' && needed > models.signIn.logFormat) call.state = 'refused';
-  if (call?.state === 'refused') throw endsDowngrade();
+  if (call?.state === 'refused') throw downgradeRefusal();
 }

@@ -1,9 +1,9 @@
 /**
- * Procedures that can make messages or passwords reach somebody new, or leave unencrypted: how they declare it, and how
+ * Procedures that can expose messages or passwords to a new party, or disable encryption: how they declare it, and how
  * the middleware in trpc.ts runs one (docs/development/admin-server.md).
  */
 import { TRPCError } from '@trpc/server';
-import { type ApprovableAct, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
+import { type ApprovableAction, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessChange } from '#domain/partners/notices/access-notice.ts';
 import type { Procedure } from './access-rules.ts';
 import { type Actor, needsConfirmation } from './admin-request.ts';
@@ -11,7 +11,7 @@ import { changedPaths, describeChange, hasHiddenValues } from './change-text.ts'
 import type { AdminContext, AdminServices } from './context.ts';
 import type { Exposure } from './procedure-meta.ts';
 
-type Hook<Input, Result> = (input: Input, services: AdminServices, by: Actor) => Result | Promise<Result>;
+type Hook<Input, Result> = (input: Input, services: AdminServices, actor: Actor) => Result | Promise<Result>;
 
 /** The hooks get the validated input. They may refuse it, so that nobody is asked to approve a call that must fail. */
 interface Hooks<Input> {
@@ -31,13 +31,13 @@ interface Hooks<Input> {
   readonly notifies?: Hook<Input, readonly AccessChange[]>;
 }
 
-export const exposure = <Input>(act: ApprovableAct, hooks: Hooks<Input>): Exposure => ({ act, ...hooks });
+export const exposure = <Input>(act: ApprovableAction, hooks: Hooks<Input>): Exposure => ({ act, ...hooks });
 
 export const weakening = <Input>(hooks: Pick<Hooks<Input>, 'when' | 'shows'>): object => hooks;
 
 const STORED_INPUT_CHARS_MAX = 200_000;
 
-async function validInput(procedure: Procedure, rawInput: unknown): Promise<{ readonly reason?: string }> {
+async function validateInput(procedure: Procedure, rawInput: unknown): Promise<{ readonly reason?: string }> {
   const parsed = await procedure.input?.safeParseAsync(rawInput);
   if (parsed?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: parsed.error });
   return parsed?.data ?? {};
@@ -46,7 +46,7 @@ async function validInput(procedure: Procedure, rawInput: unknown): Promise<{ re
 interface GuardedCall<Result> {
   readonly name: string;
   readonly rawInput: unknown;
-  actorWith(reason: string): Actor;
+  createActor(reason: string): Actor;
   /** Runs the handler. */
   run(): Promise<Result>;
 }
@@ -54,52 +54,52 @@ interface GuardedCall<Result> {
 /** Runs a call that declares `weakens`, with a record that raises the alert. */
 export async function runReported<Result>(
   { access, services }: AdminContext,
-  { name, rawInput, actorWith, run }: GuardedCall<Result>,
+  { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
   const procedure = access.procedures.find((item) => item.name === name)!;
   const hooks: Hooks<object> = typeof procedure.weakens === 'object' ? procedure.weakens : {};
-  const { reason = '', ...input } = await validInput(procedure, rawInput);
-  const by = actorWith(reason);
-  if (hooks.when && !(await hooks.when(input, services, by))) return run();
-  const shown = (await hooks.shows?.(input, services, by)) ?? input;
+  const { reason = '', ...input } = await validateInput(procedure, rawInput);
+  const actor = createActor(reason);
+  if (hooks.when && !(await hooks.when(input, services, actor))) return run();
+  const shown = (await hooks.shows?.(input, services, actor)) ?? input;
   const about = { procedure: name, change: describeChange({}, shown) };
-  return services.guard.withoutApproval({ act: 'stop-encryption', about }, by, run);
+  return services.guard.withoutApproval({ act: 'stop-encryption', about }, actor, run);
 }
 
 /** Runs a call that declares `exposes` if it is harmless or approved, and notifies the affected users. Otherwise rejects. */
 export async function runGuarded<Result>(
   { access, caller, services }: AdminContext,
-  { name, rawInput, actorWith, run }: GuardedCall<Result>,
+  { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
   const procedure = access.procedures.find((item) => item.name === name)!;
   const { exposes } = procedure;
   const { act, ...hooks }: Exposure & Hooks<object> =
     typeof exposes === 'string' ? { act: exposes } : exposes!;
-  const input = await validInput(procedure, rawInput);
-  const by = actorWith(input.reason ?? '');
+  const input = await validateInput(procedure, rawInput);
+  const actor = createActor(input.reason ?? '');
 
   // The version of the current values changes with unrelated edits. Related ones change the approved difference.
   const omitted = hooks.before ? ['reason', 'version'] : ['reason'];
-  const essenceOf = (given: object): object =>
-    Object.fromEntries(Object.entries(given).filter(([field]) => !omitted.includes(field)));
+  const withoutOmitted = (fields: object): object =>
+    Object.fromEntries(Object.entries(fields).filter(([field]) => !omitted.includes(field)));
 
-  if (hooks.when && !(await hooks.when(input, services, by))) return run();
-  const bound = (await hooks.binds?.(input, services, by)) ?? essenceOf(input);
-  const shown = (await hooks.shows?.(input, services, by)) ?? bound;
-  const before = (await hooks.before?.(input, services, by)) ?? {};
+  if (hooks.when && !(await hooks.when(input, services, actor))) return run();
+  const bound = (await hooks.binds?.(input, services, actor)) ?? withoutOmitted(input);
+  const shown = (await hooks.shows?.(input, services, actor)) ?? bound;
+  const before = (await hooks.before?.(input, services, actor)) ?? {};
   const { harmless } = hooks;
   const isHarmless = (path: string) => harmless?.some((item) => `${path}.`.startsWith(`${item}.`));
   if (harmless && changedPaths(before, shown).every(isHarmless)) return run();
 
   if (services.guard.protectsContent() && caller?.session?.isRecent === false) throw needsConfirmation();
   async function runAndNotify(): Promise<Result> {
-    const affected = (await hooks.notifies?.(input, services, by)) ?? [];
+    const affected = (await hooks.notifies?.(input, services, actor)) ?? [];
     const result = await run();
-    if (affected.length > 0) await services.guard.notify(affected, actorWith(''));
+    if (affected.length > 0) await services.guard.notify(affected, createActor(''));
     return result;
   }
   if (!isAccessAction(act)) return runAndNotify();
-  const stored = essenceOf(rawInput ?? {});
+  const stored = withoutOmitted(rawInput ?? {});
   const json = JSON.stringify(stored);
   const mayStore =
     procedure.changes &&
@@ -109,5 +109,5 @@ export async function runGuarded<Result>(
     !hasHiddenValues(stored);
   const about = { procedure: name, change: describeChange(before, shown) };
   const call = mayStore ? { procedure: name, input: json } : undefined;
-  return services.guard.withApproval({ act, about, exactly: bound, call }, by, runAndNotify);
+  return services.guard.withApproval({ act, about, exactly: bound, call }, actor, runAndNotify);
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { type OthersClient, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import { PEER_QUERY_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 
 /** One kind of request. Its name and fields are a protocol between releases: fields may only be added. */
 export interface PeerRequest<Params, Result, Parsed = Params> {
@@ -31,13 +31,13 @@ export function definePeerRequest<Params extends object, Result, Parsed>(
 
 /** Returns null if the gateway does not respond in time, does not know the request, or sends an invalid response. */
 export async function sendRequest<Params, Result>(
-  others: Pick<OthersClient, 'waiting'>,
+  others: Pick<PeerProxyClient, 'waiting'>,
   node: string,
   { name, result }: PeerRequest<Params, Result, unknown>,
   params: NoInfer<Params> & { readonly ask?: never },
-  withinMs: number = PEER_QUERY_TIMEOUT_MS,
+  timeoutMs: number = PEER_QUERY_TIMEOUT_MS,
 ): Promise<Result | null> {
-  const response = await others.waiting(node, JSON.stringify({ ask: name, ...params }), withinMs);
+  const response = await others.waiting(node, JSON.stringify({ ask: name, ...params }), timeoutMs);
   return result.safeParse(parseJsonOrNull(response ?? 'null')).data ?? null;
 }
 

@@ -39,16 +39,16 @@ export function limitMessage(
   return message;
 }
 
-export function invalidField(issue: core.$ZodIssue): InvalidField {
+export function toInvalidField(issue: core.$ZodIssue): InvalidField {
   return {
     field: issue.path.join('.'),
     message: issue.message,
     ...codesByMessage.get(issue.message),
-    constraint: constraintOf(issue),
+    constraint: toConstraint(issue),
   };
 }
 
-function constraintOf(issue: core.$ZodIssue): Constraint | null {
+function toConstraint(issue: core.$ZodIssue): Constraint | null {
   const isLimit = issue.code === 'too_small' || issue.code === 'too_big';
   // A schema that explains its own limit, such as a file size, does it better than a character count.
   if (isLimit && issue.message !== config().localeError?.(issue as core.$ZodRawIssue)) return null;

@@ -1,20 +1,26 @@
 /** An operator's rights, as the read models have them. */
 import { FIRST_OPERATOR } from '#domain/admin/operators/operator.ts';
-import { permissionsKept } from '#domain/admin/operators/role-split.ts';
+import { legacyPermissions } from '#domain/admin/operators/role-split.ts';
 import type { KnownOperator } from '#projections/operators.ts';
 import type { ServiceDeps } from './service-deps.ts';
 
 /** Everything that decides which procedures an operator may call. */
-export function rightsOf(
+export function getOperatorRights(
   models: ServiceDeps['models'],
   { roles, ownRoles = [], organisation = null }: KnownOperator,
 ) {
-  const permissions = models.ownRoles.permissionsOf(ownRoles);
-  const kept = models.roleSplit.isConfirmed ? [] : permissionsKept(roles, permissions);
-  return { roles, ownRoles, permissions, ...(kept.length > 0 && { keptPermissions: kept }), organisation };
+  const permissions = models.customRoles.listPermissions(ownRoles);
+  const keptPermissions = models.roleSplit.isConfirmed ? [] : legacyPermissions(roles, permissions);
+  return {
+    roles,
+    ownRoles,
+    permissions,
+    ...(keptPermissions.length > 0 && { keptPermissions }),
+    organisation,
+  };
 }
 
-/** The operators who count as a second person: neither the break-glass account nor an organisation's operators. */
+/** The operators who may give four-eyes approval: neither the break-glass account nor an organisation's operators. */
 export const gatewayApprovers = ({ operators, signIn }: ServiceDeps['models']) =>
   [...operators.all()].filter(
     ({ status, operatorId, organisation = null }) =>
@@ -29,5 +35,5 @@ export const hasOwnCredentials = (
   { signIn }: ServiceDeps['models'],
   { operatorId, mustChange, passwordChangedAtMs }: KnownOperator,
 ): boolean =>
-  signIn.subjectOf(operatorId) !== null ||
+  signIn.getSubject(operatorId) !== null ||
   (!mustChange && (operatorId !== FIRST_OPERATOR || passwordChangedAtMs !== undefined));

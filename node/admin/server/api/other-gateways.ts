@@ -6,7 +6,7 @@
 
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { type ClusterPort, type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterPort, type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { ServiceDeps } from './service-deps.ts';
 
 export interface GatewayName {
@@ -17,30 +17,30 @@ export interface GatewayName {
 export interface OtherGateways {
   /** This gateway. The names are empty on a standalone gateway. */
   self(): GatewayName;
-  readonly isAlone: boolean;
-  /** False if its cluster has gone on without this gateway. Null until that is known. */
+  readonly isStandalone: boolean;
+  /** False if its cluster has continued without this gateway. Null until that is known. */
   readonly isMember: boolean | null;
   /**
-   * Queries all others in parallel. `answer` is null if there was no response. `isOutdated` is true for a gateway that is
+   * Queries all others in parallel. `response` is null if there was no response. `isOutdated` is true for a gateway that is
    * up and runs an earlier version, judging by the log format that it reads.
    */
-  ask<T>(
+  queryAll<T>(
     query: (node: string, isOutdated: boolean) => Promise<T>,
-  ): Promise<(GatewayName & { answer: T | null })[]>;
+  ): Promise<(GatewayName & { response: T | null })[]>;
   close(): void;
 }
 
-export function otherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGateways {
+export function createOtherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGateways {
   let view: ClusterView | null = null;
-  const following = cluster.follow((now) => {
-    view = now;
+  const subscription = cluster.follow((latest) => {
+    view = latest;
   });
   return {
     self() {
       const { members = [], self = '' } = view ?? {};
       return { node: self, name: members.find(({ node }) => node === self)?.name ?? '' };
     },
-    get isAlone() {
+    get isStandalone() {
       return (view?.mode ?? 'single') === 'single';
     },
     get isMember() {
@@ -48,22 +48,22 @@ export function otherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGatewa
       const { mode, superseded, members, self } = view;
       return mode === 'single' || (!superseded && members.some(({ node }) => node === self));
     },
-    async ask(query) {
+    async queryAll(query) {
       if (view === null || view.mode === 'single') return [];
       const { quorum } = view;
       return Promise.all(
-        otherGatewaysIn(view).map(async ({ node, name, alive, reads }) => {
-          const isGone = quorum && !alive;
-          return { node, name, answer: isGone ? null : await query(node, alive && reads < LOG_FORMAT) };
+        listOtherGateways(view).map(async ({ node, name, alive, reads }) => {
+          const isDown = quorum && !alive;
+          return { node, name, response: isDown ? null : await query(node, alive && reads < LOG_FORMAT) };
         }),
       );
     },
-    close: () => following.stop(),
+    close: () => subscription.stop(),
   };
 }
 
 /** The gateways that hold keys, now or in a past view. Witnesses hold none. */
-export async function gatewaysOf(
+export async function listKeyHoldingGateways(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
 ): Promise<readonly GatewayName[]> {
   const { past, models, ledger, settings, cluster } = deps;
@@ -71,7 +71,10 @@ export async function gatewaysOf(
   if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
   // A standalone gateway is in no member list, but it signed every event.
   return (await ledger.read(models.position, 1)).map(({ node }) => {
-    const today = past.today.gateways;
-    return { node, name: today.members.length === 0 ? settings.node : (today.member(node)?.name ?? node) };
+    const current = past.today.gateways;
+    return {
+      node,
+      name: current.members.length === 0 ? settings.node : (current.member(node)?.name ?? node),
+    };
   });
 }

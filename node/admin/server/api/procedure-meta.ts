@@ -2,7 +2,7 @@
  * What a procedure declares beside its input and handler. The role matrix, custom-role permissions, token scopes and the OpenAPI
  * document are all derived from these declarations (docs/development/admin-server.md).
  */
-import { type ApprovableAct, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
+import { type ApprovableAction, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
 import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
 import type { Role } from '#domain/admin/operators/role.ts';
 
@@ -59,7 +59,7 @@ export const listExport = (...fields: string[]): AuditedResponse => ({
 
 /** Created by `exposure` (exposure.ts). */
 export interface Exposure {
-  readonly act: ApprovableAct;
+  readonly act: ApprovableAction;
 }
 
 interface Declaration {
@@ -97,13 +97,13 @@ interface Declaration {
   /** Overrides whether API tokens may call it; `isOpenToTokens` has the default. */
   readonly tokens?: boolean;
   /** Callers of this procedure may approve this action for others. The handler enforces the approval itself. */
-  readonly approval?: ApprovableAct;
+  readonly approval?: ApprovableAction;
   /**
    * The call can make messages or passwords reach somebody new, and belongs to this action. The server then enforces
    * content protection for it, and the approval of an access action (`isAccessAction`). For any other action, the
    * handler enforces the approval.
    */
-  readonly exposes?: ApprovableAct | Exposure;
+  readonly exposes?: ApprovableAction | Exposure;
   /**
    * The call takes a key or an account out of use, so messages may leave unencrypted, but it is too urgent to wait for
    * approval. With content protection, the server records it and raises the alert. `weakening` (exposure.ts) adds hooks.
@@ -129,11 +129,11 @@ export interface ChangeDeclaration extends Declaration {
 
 export type ProcedureMeta = ReadDeclaration & ChangeDeclaration & { readonly changes: boolean };
 
-export const exposedAction = ({ exposes }: Declaration): ApprovableAct | undefined =>
+export const exposedAction = ({ exposes }: Declaration): ApprovableAction | undefined =>
   typeof exposes === 'object' ? exposes.act : exposes;
 
 /** The action that callers of the procedure may approve for others. */
-export function approvedAction(declaration: Declaration): ApprovableAct | undefined {
+export function approvedAction(declaration: Declaration): ApprovableAction | undefined {
   const exposed = exposedAction(declaration);
   return declaration.approval ?? (exposed && isAccessAction(exposed) ? exposed : undefined);
 }

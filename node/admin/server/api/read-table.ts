@@ -1,6 +1,6 @@
 /** Parses CSV as spreadsheets and scripts save it, detecting its separator and encoding. Errors name the line. */
 import { CsvError, parse } from 'csv-parse/sync';
-import { decodeText, encodingOf, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
+import { decodeText, detectTextEncoding, type TextEncoding } from '#domain/kernel/text/decode-text.ts';
 import { AdminRefusal } from './admin-request.ts';
 
 export interface TableRow {
@@ -9,10 +9,10 @@ export interface TableRow {
   readonly cells: readonly string[];
 }
 
-export function textOf(bytes: Uint8Array): string {
-  const read = decodeText(bytes);
-  if (read.kind === 'text') return read.text;
-  throw new AdminRefusal('malformed', 'input.atLine', { line: read.line, problem: read.reason });
+export function decodeFileText(bytes: Uint8Array): string {
+  const result = decodeText(bytes);
+  if (result.kind === 'text') return result.text;
+  throw new AdminRefusal('malformed', 'input.atLine', { line: result.line, problem: result.reason });
 }
 
 interface FileText {
@@ -22,35 +22,35 @@ interface FileText {
   readonly isAssumed: boolean;
 }
 
-/** Like `textOf`, but reads an "ANSI" file as Windows-1252, in which Excel saves "CSV" in Western Europe. */
-export const spreadsheetText = (bytes: Uint8Array): FileText => spreadsheetDecoder(null)(bytes);
+/** Like `decodeFileText`, but reads an "ANSI" file as Windows-1252, in which Excel saves "CSV" in Western Europe. */
+export const decodeSpreadsheet = (bytes: Uint8Array): FileText => createSpreadsheetDecoder(null)(bytes);
 
 /**
  * Returns a function that decodes the consecutive blocks of one file, each ending at a line end. `codePage` applies to a
  * file that is not Unicode. The last block's result describes the whole file.
  */
-export function spreadsheetDecoder(codePage: string | null): (block: Uint8Array) => FileText {
+export function createSpreadsheetDecoder(codePage: string | null): (block: Uint8Array) => FileText {
   let detected: TextEncoding | undefined;
   let linesBefore = 0;
   let hasUtf8 = false;
   let notUnicode: AdminRefusal | null = null;
   return (block) => {
-    detected ??= encodingOf(block);
-    const read = decodeText(block, detected);
-    if (read.kind === 'refused') {
+    detected ??= detectTextEncoding(block);
+    const result = decodeText(block, detected);
+    if (result.kind === 'refused') {
       const refusal = new AdminRefusal('malformed', 'input.atLine', {
-        line: linesBefore + read.line,
-        problem: read.reason,
+        line: linesBefore + result.line,
+        problem: result.reason,
       });
       if (detected !== 'utf-8' || block.includes(0)) throw refusal;
       notUnicode ??= refusal;
     }
-    const unicode = read.kind === 'text' ? read.text : new TextDecoder().decode(block);
+    const unicode = result.kind === 'text' ? result.text : new TextDecoder().decode(block);
     hasUtf8 ||= /[\u0080-\ufffc]/.test(unicode);
     // Concatenated files with different encodings: either choice would corrupt some names.
     if (notUnicode && hasUtf8 && codePage === null) throw notUnicode;
     const fallback = codePage ?? 'windows-1252';
-    const decoded = read.kind === 'text' ? unicode : new TextDecoder(fallback).decode(block);
+    const decoded = result.kind === 'text' ? unicode : new TextDecoder(fallback).decode(block);
     linesBefore += decoded.match(/\r\n?|\n/g)?.length ?? 0;
     return {
       text: decoded,
@@ -61,13 +61,15 @@ export function spreadsheetDecoder(codePage: string | null): (block: Uint8Array)
 }
 
 /** Skips empty lines. */
-export const rowsOf = (text: string): TableRow[] => csvReader()(text, true);
+export const parseCsvRows = (text: string): TableRow[] => createCsvReader()(text, true);
 
 /**
  * Returns a function that parses the consecutive blocks of one file, each ending at a line end. With `skipsSpaces`, a
  * quoted cell may follow spaces, as in `a, "Doe, Jo"`. That does not suit passwords, which may begin with a space.
  */
-export function csvReader({ skipsSpaces = false } = {}): (block: string, isLast: boolean) => TableRow[] {
+export function createCsvReader({
+  skipsSpaces = false,
+} = {}): (block: string, isLast: boolean) => TableRow[] {
   let separator: string | undefined;
   let line = 1;
   let pending = '';
@@ -79,25 +81,26 @@ export function csvReader({ skipsSpaces = false } = {}): (block: string, isLast:
     if (separator === undefined) {
       const [declaration = '', declared] = /^"?sep=(.)"?[,;\t]*(?=\n)/i.exec(pending) ?? [];
       pending = pending.slice(declaration.length);
-      separator = declared ?? separatorOf(pending);
+      separator = declared ?? detectSeparator(pending);
     }
     const lines = pending.split('\n');
-    const { records, isComplete } = recordsOf(pending, separator, skipsSpaces);
+    const { records, isComplete } = parseRecords(pending, separator, skipsSpaces);
     const rows: TableRow[] = [];
-    let at = 0;
+    let lineOffset = 0;
     for (const cells of records) {
       const span = cells.reduce(
         (sum, cell) => sum + (cell.includes('\n') ? cell.split('\n').length - 1 : 0),
         1,
       );
-      if (hasStrayQuote(cells, lines.slice(at, at + span), separator)) throw unclosedQuote(line + at);
-      if (cells.length > 1 || cells[0] !== '') rows.push({ line: line + at, cells });
-      at += span;
+      if (hasStrayQuote(cells, lines.slice(lineOffset, lineOffset + span), separator))
+        throw unclosedQuote(line + lineOffset);
+      if (cells.length > 1 || cells[0] !== '') rows.push({ line: line + lineOffset, cells });
+      lineOffset += span;
     }
-    line += at;
+    line += lineOffset;
     if (!isComplete && isLast) throw unclosedQuote(line);
     // A quoted cell continues in the next block. Waiting until the text has doubled keeps the cost linear.
-    pending = isComplete ? '' : lines.slice(at).join('\n');
+    pending = isComplete ? '' : lines.slice(lineOffset).join('\n');
     retryLength = 2 * pending.length;
     return rows;
   };
@@ -107,7 +110,7 @@ const unclosedQuote = (line: number): AdminRefusal =>
   new AdminRefusal('malformed', 'tables.unclosedQuote', { line });
 
 /** Incomplete text ends inside a quoted cell. */
-function recordsOf(
+function parseRecords(
   text: string,
   delimiter: string,
   ltrim: boolean,
@@ -158,15 +161,16 @@ const SAMPLE_CHARS = 256 * 1024;
  * often, because DNs contain more commas than a table has columns. Quoted text is ignored. A bar usually separates the
  * values within a cell, so it loses a tie.
  */
-function separatorOf(text: string): string {
+function detectSeparator(text: string): string {
   const lines = text
     .slice(0, SAMPLE_CHARS)
     .replace(/"[^"]*"/g, '')
     .split('\n');
   const scored = SEPARATORS.map((separator) => {
-    const having = lines.filter((line) => line.includes(separator));
-    const all = separator === '|' ? 0 : having.reduce((n, line) => n + line.split(separator).length, 0);
-    return { separator, lines: having.length, all };
+    const matchingLines = lines.filter((line) => line.includes(separator));
+    const cellCount =
+      separator === '|' ? 0 : matchingLines.reduce((sum, line) => sum + line.split(separator).length, 0);
+    return { separator, lines: matchingLines.length, cellCount };
   });
-  return scored.toSorted((a, b) => b.lines - a.lines || b.all - a.all)[0]!.separator;
+  return scored.toSorted((a, b) => b.lines - a.lines || b.cellCount - a.cellCount)[0]!.separator;
 }

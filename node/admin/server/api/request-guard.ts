@@ -26,7 +26,7 @@ export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A 10 MB file as base64, plus 
 export const REQUEST_TOO_LARGE = 'The file or other input is larger than 10 MB.';
 
 /** Returns the status and the reason with which to reject the request, or null if it may proceed. */
-export async function rejectionOf(
+export async function findRejection(
   request: FastifyRequest,
   isSignedIn: () => Promise<boolean>,
 ): Promise<readonly [number, string] | null> {

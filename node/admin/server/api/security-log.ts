@@ -8,14 +8,14 @@ const LINES_PER_MINUTE = 30;
 export type SecurityLog = (fields: object, message: string) => void;
 
 /** The next line that is logged has `omitted`, the number of lines with the same message that were left out before it. */
-export function securityLog(log: Log, nowMs: () => number): SecurityLog {
+export function createSecurityLog(log: Log, nowMs: () => number): SecurityLog {
   const counts = new Map<string, { readonly minute: number; readonly lines: number }>();
   return (fields, message) => {
     const minute = Math.floor(nowMs() / MINUTE_MS);
-    const before = counts.get(message) ?? { minute, lines: 0 };
-    const lines = before.minute === minute ? before.lines + 1 : 1;
+    const previous = counts.get(message) ?? { minute, lines: 0 };
+    const lines = previous.minute === minute ? previous.lines + 1 : 1;
     counts.set(message, { minute, lines });
-    const omitted = before.lines - LINES_PER_MINUTE;
+    const omitted = previous.lines - LINES_PER_MINUTE;
     if (lines <= LINES_PER_MINUTE) log.warn({ ...fields, ...(omitted > 0 && { omitted }) }, message);
   };
 }

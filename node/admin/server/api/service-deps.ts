@@ -27,7 +27,7 @@ export interface ServiceDeps extends ProcessContext, Pick<SystemQueuePorts, 'sys
 }
 
 /** The current time, or that of the past view. */
-export const clockOf = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
+export const effectiveNowMs = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
 
 /** Maps the deciders' refusals to the admin server's codes and a text for the operator. */
 const REFUSALS = {
@@ -125,13 +125,13 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   decider: Decider<C, E, S, R>,
   stream: string,
   command: Undated<C>,
-  by: Actor,
+  actor: Actor,
 ): Promise<S> {
-  const dated = { ...command, at: command.at ?? by.atMs } as C;
-  const done = await execute(deps.ledger, decider, stream, dated, by).catch(throwRefusal);
-  if (done.kind === 'refused') throw refusal(done.refusal);
+  const dated = { ...command, at: command.at ?? actor.atMs } as C;
+  const result = await execute(deps.ledger, decider, stream, dated, actor).catch(throwRefusal);
+  if (result.kind === 'refused') throw refusal(result.refusal);
   await awaitReadModels(deps);
-  return done.state;
+  return result.state;
 }
 
 /** Records a setting's new value, unless it has that value already. Rejects with AdminRefusal. */
@@ -139,9 +139,9 @@ export async function recordSetting<Value>(
   deps: ServiceDeps,
   setting: Setting<Value, DeciderRefusal>,
   value: NoInfer<Value>,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
-  await perform(deps, setting, setting.stream, { value }, by);
+  await perform(deps, setting, setting.stream, { value }, actor);
 }
 
 /** Waits until the read models have reached the head of the event log. */
@@ -192,13 +192,13 @@ export function paginate<T>(
   return { rows: sortedRows(rows, request.order).slice(from, from + request.pageRows), total: rows.length };
 }
 
-export function matches(search: string, ...texts: readonly string[]): boolean {
+export function matchesSearch(search: string, ...texts: readonly string[]): boolean {
   const searchText = search.toLowerCase();
   return searchText === '' || texts.some((text) => text.toLowerCase().includes(searchText));
 }
 
 /** Validates an organisation name entered by an operator. */
-export function knownOrganisation(
+export function requireKnownOrganisation(
   { organisations }: Pick<ReadModels, 'organisations'>,
   name: string,
 ): string {

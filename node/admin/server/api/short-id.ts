@@ -33,9 +33,9 @@ export function resolveShortId<C extends Candidate>(
   notFound: PlainTextCode | RefusalText,
 ): C {
   const matches = matchShortId(input, candidates);
-  const [only, ...others] = matches;
-  if (only === undefined) throw new AdminRefusal('unknown', notFound);
-  if (others.length === 0) return only;
+  const [first, ...others] = matches;
+  if (first === undefined) throw new AdminRefusal('unknown', notFound);
+  if (others.length === 0) return first;
   const descriptions = matches
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));

@@ -17,9 +17,9 @@ import {
 } from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
 import { describeDisclosure } from './describe-disclosure.ts';
-import { keepingLogFormat } from './downgrade-guard.ts';
+import { runKeepingLogFormat } from './downgrade-guard.ts';
 import { runGuarded, runReported } from './exposure.ts';
-import { invalidField } from './invalid-field.ts';
+import { toInvalidField } from './invalid-field.ts';
 import {
   type ChangeDeclaration,
   exposedAction,
@@ -59,7 +59,7 @@ const t = initTRPC
     isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
-      const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(invalidField) : null;
+      const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(toInvalidField) : null;
       const message = error.code === 'INTERNAL_SERVER_ERROR' ? 'internal error' : shape.message;
       const text = error instanceof UnprocessableError ? error : { message };
       const messageCode = findMessageCode(error.cause instanceof AdminRefusal ? error.cause : text);
@@ -110,7 +110,7 @@ const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
   if (!meta?.past) throw notAvailableInPast();
-  return ctx.services.past.visit(at, caller.organisation, ({ services, trace }) =>
+  return ctx.services.past.withView(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );
 });
@@ -132,14 +132,14 @@ export const optionalReason = line(REASON_CHARS_MAX).default('');
 export const organisationName = z.string().trim().min(1).max(40);
 
 /** The actor and reason to record in one command's events. */
-export function actorOf(ctx: AdminContext, why: string): Actor {
+export function actorFromContext(ctx: AdminContext, reasonText: string): Actor {
   if (!ctx.caller) throw new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   const { actor, systemUser } = ctx.caller;
   const systemUserSuffix = systemUser === undefined ? '' : ` (system user ${systemUser})`;
   const fullReason =
     systemUserSuffix === ''
-      ? why
-      : `${why.slice(0, REASON_CHARS_MAX - systemUserSuffix.length)}${systemUserSuffix}`.trim();
+      ? reasonText
+      : `${reasonText.slice(0, REASON_CHARS_MAX - systemUserSuffix.length)}${systemUserSuffix}`.trim();
   const requestId = randomUUID();
   ctx.requestIds?.push(requestId);
   return { actor, reason: fullReason, requestId, atMs: Date.now() };
@@ -161,18 +161,25 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
   const result = await next();
   if (!result.ok || typeof meta?.discloses !== 'object' || !('type' in meta.discloses)) return result;
   const input = ((await getRawInput()) ?? {}) as Record<string, unknown>;
-  const why = typeof input.reason === 'string' ? input.reason.trim() : '';
+  const reasonText = typeof input.reason === 'string' ? input.reason.trim() : '';
   if (meta.discloses.onlyExports && input.isExport !== true) return result;
-  await ctx.services.disclose(describeDisclosure(meta.discloses, path, input), actorOf(ctx, why));
+  await ctx.services.disclose(
+    describeDisclosure(meta.discloses, path, input),
+    actorFromContext(ctx, reasonText),
+  );
   return result;
 });
 
 const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
-  const act = meta && exposedAction(meta);
-  const isGuarded = act && ctx.services.guard.covers(act);
+  const action = meta && exposedAction(meta);
+  const isGuarded = action && ctx.services.guard.isGuarded(action);
   const isReported = meta?.weakens && ctx.services.guard.protectsContent();
   if (!isGuarded && !isReported) return next();
-  const call = { name: path, rawInput: await getRawInput(), actorWith: (why: string) => actorOf(ctx, why) };
+  const call = {
+    name: path,
+    rawInput: await getRawInput(),
+    createActor: (reasonText: string) => actorFromContext(ctx, reasonText),
+  };
   async function handle() {
     const result = await next();
     if (!result.ok) throw result.error;
@@ -183,33 +190,34 @@ const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) =>
 });
 
 const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>
-  meta?.changes && ctx.keepsLogFormat ? keepingLogFormat(() => next()) : next(),
+  meta?.changes && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
 );
 
 export const router = t.router;
 
-const checked = t.procedure
+const checkedProcedure = t.procedure
   .use(withRefusals)
   .use(withAccess)
   .use(withDisclosure)
   .use(withPastView)
   .use(withLogFormatKept)
   .use(withGuard);
-const logged = t.procedure.use(withLogLine).concat(checked);
+const loggedProcedure = t.procedure.use(withLogLine).concat(checkedProcedure);
 
 /** Starts a procedure that changes nothing. */
-export const read = (declaration: ReadDeclaration) => checked.meta({ ...declaration, changes: false });
+export const read = (declaration: ReadDeclaration) =>
+  checkedProcedure.meta({ ...declaration, changes: false });
 
 /** Starts a procedure that changes something. */
 export const change = (declaration: ChangeDeclaration) =>
-  logged.meta({ ...declaration, changes: true, past: false });
+  loggedProcedure.meta({ ...declaration, changes: true, past: false });
 
 /** A handler that calls a service's method with the input, minus its `reason`, and with the actor for the resulting events. */
 export function forwardTo<Request, Result>(
-  method: (services: AdminServices) => (request: Request, by: Actor) => Result,
+  method: (services: AdminServices) => (request: Request, actor: Actor) => Result,
 ) {
   return ({ ctx, input }: { ctx: AdminContext; input: NoInfer<Request> & { reason: string } }): Result => {
     const { reason, ...request } = input;
-    return method(ctx.services)(request as Request, actorOf(ctx, reason));
+    return method(ctx.services)(request as Request, actorFromContext(ctx, reason));
   };
 }

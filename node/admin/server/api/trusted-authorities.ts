@@ -5,7 +5,7 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/;
 
-export const trustedAuthorities = z
+export const trustedCasInput = z
   .string()
   .max(100_000)
   .refine((text) => text === '' || CERTIFICATE.test(text), FIELD_MESSAGES.pemCertificates)

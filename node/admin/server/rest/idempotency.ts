@@ -16,7 +16,7 @@ import {
 } from '#domain/admin/api-tokens/api-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
-import { Problem, problemOf } from './problem.ts';
+import { Problem, toProblemBody } from './problem.ts';
 
 const IN_PROGRESS_MS = 15 * 60_000; // No procedure takes this long, so the gateway that started it is gone.
 const SEALED_CHARS_MAX = 32 * 1024; // Events are permanent.
@@ -40,53 +40,53 @@ interface KeyedRequest {
 
 type Deps = Pick<ServiceDeps, 'ledger' | 'log' | 'nowMs'>;
 
-export function idempotent(
+export function createIdempotentRunner(
   deps: Deps,
 ): (request: KeyedRequest, run: () => Promise<string>) => Promise<{ json: string; isReplay: boolean }> {
   const { ledger, log, nowMs } = deps;
-  const cache = responseCache();
+  const cache = createResponseCache();
   return async (request, run) => {
     const { actor, procedure } = request;
     const stream = apiRequestStream(deriveSecret(request, 'stream').toString('hex').slice(0, 32));
     const digest = deriveSecret(request, `input ${procedure} ${sortedJson(request.input)}`).toString('hex');
-    const record = (command: ApiRequestCommand) =>
+    const executeCommand = (command: ApiRequestCommand) =>
       execute(ledger, apiRequestDecider, stream, command, {
         actor,
         reason: '',
         requestId: randomUUID(),
         atMs: command.at,
       });
-    const before = await loadState(ledger, apiRequestDecider, stream).catch(throwRefusal);
-    if (before.begun !== null && before.begun.digest !== digest)
+    const previous = await loadState(ledger, apiRequestDecider, stream).catch(throwRefusal);
+    if (previous.begun !== null && previous.begun.digest !== digest)
       throw new Problem('key-reused', 'This Idempotency-Key was used for another procedure or input.');
-    const stored = cache.get(stream) ?? before.ended?.answer ?? null;
+    const stored = cache.get(stream) ?? previous.ended?.answer ?? null;
     if (stored !== null) return { json: decryptResponse(request, stored), isReplay: true };
-    await refuseSecondRun(deps, before, actor).catch(throwRefusal);
+    await refuseSecondRun(deps, previous, actor).catch(throwRefusal);
 
-    const attempt = before.attempts + 1;
+    const attempt = previous.attempts + 1;
     const position = String((await ledger.head().catch(throwRefusal)).position);
     const begin = { type: 'BeginApiRequest', attempt, procedure, digest, position, at: nowMs() } as const;
-    const started = await record(begin).catch(throwRefusal);
-    if (started.kind === 'refused') throw inProgress();
+    const started = await executeCommand(begin).catch(throwRefusal);
+    if (started.kind === 'refused') throw inProgressProblem();
     // The caller gets the outcome even if recording it fails. A retry then finds an unfinished attempt.
-    const end = (outcome: RequestOutcome, response: string | null): Promise<unknown> =>
-      record({ type: 'EndApiRequest', attempt, outcome, answer: response, at: nowMs() }).catch(
+    const recordEnd = (outcome: RequestOutcome, response: string | null): Promise<unknown> =>
+      executeCommand({ type: 'EndApiRequest', attempt, outcome, answer: response, at: nowMs() }).catch(
         (error: Error) =>
           log.warn({ actor, procedure, error: error.message }, 'cannot record the end of a request'),
       );
     const json = await run().catch(async (error: unknown) => {
-      await end(problemOf(error).status >= 500 ? 'interrupted' : 'refused', null);
+      await recordEnd(toProblemBody(error).status >= 500 ? 'interrupted' : 'refused', null);
       throw error;
     });
     const response = encryptResponse(request, json);
-    cache.keep(stream, response);
+    cache.set(stream, response);
     const mayStore = (json === 'null' || request.storesResponse) && response.length <= SEALED_CHARS_MAX;
-    await end('done', mayStore ? response : null);
+    await recordEnd('done', mayStore ? response : null);
     return { json, isReplay: false };
   };
 }
 
-const inProgress = (): Problem =>
+const inProgressProblem = (): Problem =>
   new Problem('under-way', 'A request with this Idempotency-Key is in progress.');
 
 async function refuseSecondRun(
@@ -100,7 +100,7 @@ async function refuseSecondRun(
       'answer-not-kept',
       'This request has completed. Its response was not stored because it is large or may contain a secret.',
     );
-  if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw inProgress();
+  if (ended === null && deps.nowMs() - started.at < IN_PROGRESS_MS) throw inProgressProblem();
   if (await mayHaveRecorded(deps, actor, BigInt(started.position))) {
     const detail = `This request was interrupted and may have completed. See this token's events after position ${started.position}.`;
     throw new Problem('outcome-unknown', detail);
@@ -153,22 +153,22 @@ function decryptResponse(request: KeyedRequest, response: string): string {
 }
 
 /** Caches recent sealed responses, including those that must not be stored in the event log. */
-function responseCache() {
+function createResponseCache() {
   const responses = new Map<string, string>();
   let chars = 0;
-  const forget = (stream: string): void => {
+  const evict = (stream: string): void => {
     chars -= responses.get(stream)?.length ?? 0;
     responses.delete(stream);
   };
   return {
     get: (stream: string) => responses.get(stream),
-    keep(stream: string, response: string): void {
+    set(stream: string, response: string): void {
       responses.set(stream, response);
       chars += response.length;
-      setTimeout(forget, CACHE_TTL_MS, stream).unref();
+      setTimeout(evict, CACHE_TTL_MS, stream).unref();
       for (const oldest of responses.keys()) {
         if (chars <= CACHE_CHARS_MAX) break;
-        forget(oldest);
+        evict(oldest);
       }
     },
   };

@@ -1,10 +1,10 @@
 /** Builds the REST API's OpenAPI 3.1 document from the procedures' input and response schemas. */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
-import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
+import { allowedRoles, type Procedure } from '#node/admin/server/api/access-rules.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { problemSchema } from './problem.ts';
-import { isOpenToTokens, scopesFor } from './token-scope.ts';
+import { isOpenToTokens, scopesAllowing } from './token-scope.ts';
 
 export const API_ROOT = '/api/v1';
 export const IDEMPOTENCY_KEY = /^[!-~]{1,255}$/;
@@ -14,7 +14,7 @@ const CONTROLS = '\\x00-\\x1f\\x7f-\\x9f';
 
 export type Schema = Record<string, unknown>;
 
-export interface AnswerSchemas {
+export interface ResponseSchemas {
   /** By procedure name. */
   readonly answers: Readonly<Record<string, Schema>>;
   /** The named types that they refer to. */
@@ -26,17 +26,20 @@ const API_DESCRIPTION =
   'The gateway trims strings and applies checks that the schemas cannot express. Responses may gain new fields and enum values. ' +
   'Patterns are ECMAScript regular expressions with the u flag.';
 
-export function openApiDocument(procedures: readonly Procedure[], generated: AnswerSchemas): object {
+export function buildOpenApiDocument(procedures: readonly Procedure[], generated: ResponseSchemas): object {
   const schemas: Record<string, Schema> = { ...generated.components };
   const addComponent = (name: string, schema: z.ZodType | Schema): Schema => {
     assert(!Object.hasOwn(schemas, name), `two schemas are called ${name}`);
-    Object.assign(schemas, schema instanceof z.ZodType ? components(name, schema) : { [name]: schema });
+    Object.assign(
+      schemas,
+      schema instanceof z.ZodType ? extractComponents(name, schema) : { [name]: schema },
+    );
     return { $ref: `${COMPONENTS}${name}` };
   };
   const tokenProcedures = procedures.filter(isOpenToTokens);
   const paths = tokenProcedures.map((item) => [
     `/${item.name.replaceAll('.', '/')}`,
-    { post: operation(item, generated.answers[item.name], addComponent) },
+    { post: buildOperation(item, generated.answers[item.name], addComponent) },
   ]);
   const problem = { 'application/problem+json': { schema: addComponent('Problem', problemSchema) } };
   return {
@@ -79,7 +82,7 @@ export function openApiDocument(procedures: readonly Procedure[], generated: Ans
   };
 }
 
-function operation(
+function buildOperation(
   procedure: Procedure,
   response: Schema | undefined,
   addComponent: (name: string, schema: z.ZodType | Schema) => Schema,
@@ -87,16 +90,16 @@ function operation(
   const { name, changes, input } = procedure;
   assert(response, `the response of ${name} has no schema`);
   const [topic, ...steps] = name.split('.');
-  const operationId = name.replace(/\.(.)/g, (_dot, letter: string) => letter.toUpperCase());
-  const access = rolesOf(procedure);
+  const operationId = name.replace(/\.(.)/g, (_dot, character: string) => character.toUpperCase());
+  const access = allowedRoles(procedure);
   const roles = access === 'all' ? 'all' : ['administrator', ...access].join(', ');
   const json = (schema: Schema) => ({ 'application/json': { schema } });
   const problem = { $ref: '#/components/responses/Problem' };
   return {
     operationId,
     tags: [topic],
-    summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`,
-    description: `${changes ? 'Makes changes.' : 'Read-only.'}${procedure.costly ? ' Has the rate limit for costly calls.' : ''} Scopes: ${scopesFor(procedure).join(', ')}.${procedure.exposes && !procedure.dangerous ? ' With content protection, only the first applies.' : ''} Roles of the token's creator: ${roles}.`,
+    summary: `${topic}: ${steps.join(' ').replace(/[A-Z]/g, (character) => ` ${character.toLowerCase()}`)}`,
+    description: `${changes ? 'Makes changes.' : 'Read-only.'}${procedure.costly ? ' Has the rate limit for costly calls.' : ''} Scopes: ${scopesAllowing(procedure).join(', ')}.${procedure.exposes && !procedure.dangerous ? ' With content protection, only the first applies.' : ''} Roles of the token's creator: ${roles}.`,
     ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
     ...(input && {
       requestBody: {
@@ -116,7 +119,7 @@ function operation(
 }
 
 /** Extracts a schema and its recursive parts as components, because in the document `#` refers to the document, not the schema. */
-function components(name: string, schema: z.ZodType): Record<string, Schema> {
+function extractComponents(name: string, schema: z.ZodType): Record<string, Schema> {
   const text = JSON.stringify(
     z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: withoutFlaggedPattern }),
   );
@@ -124,7 +127,7 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
   const {
     $schema: _,
     $defs = {},
-    ...whole
+    ...root
   } = JSON.parse(text, (key, value: unknown) => {
     // Few languages other than JavaScript know this class by name. It occurs only inside brackets.
     if (key === 'pattern' && typeof value === 'string') return value.replaceAll('\\p{Cc}', CONTROLS);
@@ -132,7 +135,7 @@ function components(name: string, schema: z.ZodType): Record<string, Schema> {
     return `${COMPONENTS}${value === '#' ? name : partName(value.replace('#/$defs/', ''))}`;
   }) as Schema & { $defs?: Record<string, Schema> };
   const parts = Object.entries($defs).map(([part, inner]) => [partName(part), inner]);
-  return { [name]: whole, ...Object.fromEntries(parts) };
+  return { [name]: root, ...Object.fromEntries(parts) };
 }
 
 /** JSON Schema has no regex flags, so a case-insensitive pattern would reject input that the gateway accepts. */

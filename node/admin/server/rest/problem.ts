@@ -33,15 +33,15 @@ const API_PROBLEMS = {
   ],
 } as const;
 
-const RETRYABLE = 'Send the same request again later. Run sealgate status to see what is wrong.';
+const RETRY_LATER_REMEDY = 'Send the same request again later. Run sealgate status to see what is wrong.';
 const REMEDIES: Readonly<Partial<Record<RefusalCode, string>>> = {
   unknown: 'Check the name or ID against the corresponding list.',
   'already-known': 'The entry already exists. Update it if it differs.',
   conflict: 'Read the current state, then try again.',
   'needs-consent': 'Have another operator approve the request, then send it again.',
   'last-administrator': 'Add another administrator first.',
-  unavailable: RETRYABLE,
-  'not-writable': RETRYABLE,
+  unavailable: RETRY_LATER_REMEDY,
+  'not-writable': RETRY_LATER_REMEDY,
 };
 const DEFAULT_REMEDY = 'Repeating the request will not help. Correct the problem that the detail describes.';
 
@@ -72,15 +72,18 @@ function apiProblem(code: Problem['code'], detail: string): ProblemBody {
 }
 
 /** RFC 6901 §3. */
-const pointerOf = (path: readonly PropertyKey[]): string =>
-  path.map((step) => `/${String(step).replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
+const toJsonPointer = (path: readonly PropertyKey[]): string =>
+  path.map((segment) => `/${String(segment).replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 
 /** Internal errors reveal no details. */
-export function problemOf(error: unknown): ProblemBody {
+export function toProblemBody(error: unknown): ProblemBody {
   if (error instanceof Problem) return apiProblem(error.code, error.message);
   const cause = error instanceof TRPCError && error.code === 'BAD_REQUEST' ? error.cause : null;
   if (cause instanceof z.ZodError) {
-    const errors = cause.issues.map(({ path, message }) => ({ pointer: pointerOf(path), detail: message }));
+    const errors = cause.issues.map(({ path, message }) => ({
+      pointer: toJsonPointer(path),
+      detail: message,
+    }));
     const detail = errors.map(({ pointer, detail }) => `${pointer || 'input'}: ${detail}`).join('; ');
     return { ...apiProblem('invalid-input', detail), errors };
   }
@@ -91,7 +94,7 @@ export function problemOf(error: unknown): ProblemBody {
   }
   if (error instanceof AdminRefusal) {
     // The idempotency key could not be recorded, so the procedure has not run.
-    return { status: 503, code: error.code, detail: error.message, remedy: RETRYABLE };
+    return { status: 503, code: error.code, detail: error.message, remedy: RETRY_LATER_REMEDY };
   }
   // Errors from the HTTP server. Their messages may quote the body, so they are not passed on.
   const { statusCode } = error as { statusCode?: number };

@@ -17,8 +17,8 @@ import { BODY_BYTES_MAX } from '#node/admin/server/api/request-guard.ts';
 import type { SecurityLog } from '#node/admin/server/api/security-log.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { API_ROOT, IDEMPOTENCY_KEY } from './openapi-document.ts';
-import { Problem, problemOf } from './problem.ts';
-import { type TokenCaller, tokenCaller } from './token-caller.ts';
+import { Problem, toProblemBody } from './problem.ts';
+import { resolveTokenCaller, type TokenCaller } from './token-caller.ts';
 import { isOpenToTokens } from './token-scope.ts';
 
 export interface RestDeps {
@@ -29,25 +29,25 @@ export interface RestDeps {
   readonly log: Log;
   readonly warn: SecurityLog;
   readonly limits: CallLimits;
-  contextOf(caller: Caller, request: FastifyRequest): AdminContext;
+  createContext(caller: Caller, request: FastifyRequest): AdminContext;
   /** For the OpenAPI document, which the admin UI links to. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
 
 export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
   const byPath = new Map(deps.access.procedures.map((item) => [item.name.replaceAll('.', '/'), item]));
-  const admitted = new WeakMap<FastifyRequest, { holder: TokenCaller; procedure: Procedure }>();
-  const holderOf = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
-    const holder = await tokenCaller(deps.services, deps.access, headers.authorization);
-    if (holder instanceof Problem) throw holder;
-    return holder;
+  const authorized = new WeakMap<FastifyRequest, { auth: TokenCaller; procedure: Procedure }>();
+  const authenticate = async ({ headers }: FastifyRequest): Promise<TokenCaller> => {
+    const auth = await resolveTokenCaller(deps.services, deps.access, headers.authorization);
+    if (auth instanceof Problem) throw auth;
+    return auth;
   };
-  const admit = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
-    const holder = await holderOf(request);
+  const authorize = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
+    const auth = await authenticate(request);
     const procedure = byPath.get((request.params as { '*': string })['*']);
     if (!procedure) throw new Problem('no-such-procedure', 'There is no procedure at this URL.');
     if (request.method !== 'POST') throw new Problem('wrong-method', 'Procedures are called with POST.');
-    const { actor, procedures } = holder.caller;
+    const { actor, procedures } = auth.caller;
     // Before the body is read, and before an idempotency key is recorded.
     const waitSeconds = deps.limits(actor, procedure);
     if (waitSeconds > 0) {
@@ -60,7 +60,7 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
         ? new Problem('out-of-scope', `This token may not call ${procedure.name}.`)
         : new Problem('for-persons', `No token may call ${procedure.name}.`);
     }
-    admitted.set(request, { holder, procedure });
+    authorized.set(request, { auth, procedure });
   };
   let document: string | null = null;
 
@@ -79,13 +79,13 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     });
     api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
       if (request.headers.authorization !== undefined || !(await deps.isSignedIn(request)))
-        await holderOf(request);
+        await authenticate(request);
       document ??= JSON.stringify(await deps.describe());
       return reply.type('application/json').send(document);
     });
-    api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: admit }, async (request, reply) => {
-      const { holder, procedure } = admitted.get(request)!;
-      const { json, isReplay } = await callProcedure(deps, holder, procedure, request);
+    api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: authorize }, async (request, reply) => {
+      const { auth, procedure } = authorized.get(request)!;
+      const { json, isReplay } = await callProcedure(deps, auth, procedure, request);
       if (isReplay) reply.header('idempotent-replayed', 'true');
       return reply.type('application/json').send(json);
     });
@@ -101,7 +101,7 @@ async function callProcedure(
   const input = request.body ?? {};
   if (procedure.input === null && JSON.stringify(input) !== '{}')
     throw new Problem('invalid-input', `${procedure.name} takes no input.`);
-  const context = deps.contextOf(caller, request);
+  const context = deps.createContext(caller, request);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
   const header = request.headers['idempotency-key'];
   if (header === undefined || !procedure.changes) return { json: await run(), isReplay: false };
@@ -111,11 +111,11 @@ async function callProcedure(
   if (!IDEMPOTENCY_KEY.test(key))
     throw new Problem('invalid-input', 'An Idempotency-Key has 1 to 255 ASCII characters and no space.');
   // Validate first, so that invalid input does not consume the key.
-  const checked = await procedure.input?.safeParseAsync(input);
-  if (checked?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: checked.error });
+  const parsed = await procedure.input?.safeParseAsync(input);
+  if (parsed?.error) throw new TRPCError({ code: 'BAD_REQUEST', cause: parsed.error });
   const { name, storesResponse } = procedure;
-  const keyed = { token, key, actor: caller.actor, procedure: name, storesResponse, input };
-  return deps.services.tokens.once(keyed, run);
+  const idempotentCall = { token, key, actor: caller.actor, procedure: name, storesResponse, input };
+  return deps.services.tokens.runIdempotent(idempotentCall, run);
 }
 
 const DISCARD_MS = 5_000;
@@ -131,7 +131,7 @@ function sendProblem(
   reply: FastifyReply,
   { log, warn }: RestDeps,
 ): FastifyReply {
-  const problem = problemOf(error);
+  const problem = toProblemBody(error);
   const procedure = (request.params as { '*'?: string })['*'];
   if (problem.code === 'invalid-input') warn({ address: request.ip, procedure }, 'invalid input');
   if (problem.code === 'fault') {

@@ -6,7 +6,7 @@ import { tokenActor } from '#domain/admin/api-tokens/api-token.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import type { AdminServices, Caller } from '#node/admin/server/api/context.ts';
 import { Problem } from './problem.ts';
-import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
+import { METRICS_SCOPE, scopesAllowing } from './token-scope.ts';
 import type { TokenRow } from './tokens-service.ts';
 
 export interface TokenCaller {
@@ -25,7 +25,7 @@ const INVALID_TOKEN_MESSAGES: Readonly<Record<Exclude<TokenRow['state'], 'valid'
 const CLI_RIGHTS = { roles: ['administrator'], organisation: null, enabled: true } as const;
 
 /** Returns a Problem if the token is not accepted. */
-export async function tokenCaller(
+export async function resolveTokenCaller(
   services: Pick<AdminServices, 'tokens' | 'operators' | 'guard'>,
   access: AccessRules,
   authorization: string | undefined,
@@ -38,17 +38,17 @@ export async function tokenCaller(
   const creator =
     row.maker === 'cli'
       ? CLI_RIGHTS
-      : await services.operators.credential(row.maker.replace('operator/', ''));
+      : await services.operators.findAccount(row.maker.replace('operator/', ''));
   if (!creator?.enabled) return new Problem('no-token', INVALID_TOKEN_MESSAGES['maker-disabled']);
   const organisation = row.organisation ?? creator.organisation;
   if (creator.organisation !== null && creator.organisation !== organisation)
     return new Problem('no-token', "This token's creator no longer has access to its organisation.");
-  const creatorProcedures = access.allowedFor({ ...creator, organisation });
+  const creatorProcedures = access.allowedProcedures({ ...creator, organisation });
   const protectsContent = services.guard.protectsContent();
   const allowed = access.procedures.filter(
-    (item) =>
-      creatorProcedures.has(item.name) &&
-      scopesFor(item, protectsContent).some((scope) => row.scope.includes(scope)),
+    (procedure) =>
+      creatorProcedures.has(procedure.name) &&
+      scopesAllowing(procedure, protectsContent).some((scope) => row.scope.includes(scope)),
   );
   return {
     token,
@@ -59,7 +59,7 @@ export async function tokenCaller(
       name: `token/${row.id}`,
       roles: [], // Checks by role rather than by procedure apply only to operators.
       procedures: new Set(allowed.map(({ name }) => name)),
-      areas: access.areasOf(creator),
+      areas: access.changeableAreas(creator),
       organisation,
       mustChange: false,
     },
@@ -72,6 +72,6 @@ export async function mayReadMetrics(
   access: AccessRules,
   authorization: string | undefined,
 ): Promise<boolean> {
-  const holder = await tokenCaller(services, access, authorization);
-  return !(holder instanceof Problem) && holder.mayReadMetrics;
+  const result = await resolveTokenCaller(services, access, authorization);
+  return !(result instanceof Problem) && result.mayReadMetrics;
 }

@@ -6,27 +6,28 @@
  * A dangerous procedure must be named explicitly, because a token cannot be asked to authenticate again. With content
  * protection, so must every procedure that can expose messages or passwords.
  */
-import { type Procedure, rolesOf } from '#node/admin/server/api/access-rules.ts';
+import { allowedRoles, type Procedure } from '#node/admin/server/api/access-rules.ts';
 
 export const METRICS_SCOPE = 'metrics';
 
-const topicOf = (name: string): string => name.slice(0, name.indexOf('.'));
+const getTopic = (name: string): string => name.slice(0, name.indexOf('.'));
 
 /**
- * A change that belongs to no operator role is either the administrator's (operators, roles, tokens, sign-in) or concerns the caller's
+ * A mutation that no operator role grants is either reserved for administrators (operators, roles, tokens,
+ * sign-in) or concerns the caller's
  * own account. A token could use it to become an operator, so it is closed by default. Sessions exist in browsers only.
  */
 export function isOpenToTokens(procedure: Procedure): boolean {
-  if (topicOf(procedure.name) === 'session') return false;
-  const roles = rolesOf(procedure);
+  if (getTopic(procedure.name) === 'session') return false;
+  const roles = allowedRoles(procedure);
   return procedure.tokens ?? (!procedure.changes || (roles !== 'all' && roles.length > 0));
 }
 
 /** The scope entries that allow the procedure, narrowest first. */
-export function scopesFor(procedure: Procedure, protectsContent = false): string[] {
+export function scopesAllowing(procedure: Procedure, protectsContent = false): string[] {
   if (!isOpenToTokens(procedure)) return [];
   const { name, changes, dangerous, exposes } = procedure;
   if (dangerous || (protectsContent && exposes)) return [name];
-  const topic = topicOf(name);
+  const topic = getTopic(name);
   return changes ? [name, topic, 'all'] : [name, `${topic}:read`, topic, 'read', 'all'];
 }

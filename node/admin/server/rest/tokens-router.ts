@@ -5,7 +5,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   line,
   optionalReason,
@@ -14,13 +14,13 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { METRICS_SCOPE, scopesFor } from './token-scope.ts';
+import { METRICS_SCOPE, scopesAllowing } from './token-scope.ts';
 import type { TokenRow } from './tokens-service.ts';
 
 const DEFAULT_DAYS = 90;
 const SCOPES_MAX = 100; // Beyond this, use topic scopes.
 
-async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]> {
+async function listVisibleTokens({ services, caller }: AdminContext): Promise<TokenRow[]> {
   const callerOrganisation = caller?.organisation ?? null;
   return (await services.tokens.list()).filter(
     ({ organisation }) => callerOrganisation === null || organisation === callerOrganisation,
@@ -30,7 +30,7 @@ async function tokensOf({ services, caller }: AdminContext): Promise<TokenRow[]>
 function availableScopes({ access, caller }: AdminContext): string[] {
   const allowed = access.procedures.filter(({ name }) => caller?.procedures.has(name));
   const scopes = [
-    ...allowed.flatMap((item) => scopesFor(item)),
+    ...allowed.flatMap((item) => scopesAllowing(item)),
     ...(caller?.organisation === null ? [METRICS_SCOPE] : []),
   ];
   return [...new Set(scopes)].sort();
@@ -38,7 +38,7 @@ function availableScopes({ access, caller }: AdminContext): string[] {
 
 export const tokensRouter = router({
   list: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => tokensOf(ctx),
+    ({ ctx }) => listVisibleTokens(ctx),
   ),
 
   /** The scopes that this operator can grant. */
@@ -61,13 +61,13 @@ export const tokensRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(({ ctx, input: { name, scope, days, reason: why, ...input } }) => {
+    .mutation(({ ctx, input: { name, scope, days, ...input } }) => {
       const callerOrganisation = ctx.caller?.organisation ?? null;
       const organisation = input.organisation ?? callerOrganisation;
       if (callerOrganisation !== null && organisation !== callerOrganisation)
         throw new AdminRefusal('not-allowed', 'tokens.otherOrganisation');
-      const known = availableScopes(ctx);
-      const unknown = scope.filter((entry) => !known.includes(entry));
+      const available = availableScopes(ctx);
+      const unknown = scope.filter((entry) => !available.includes(entry));
       if (unknown.length > 0) {
         throw new AdminRefusal('malformed', 'tokens.scopeUnavailable', { scopes: unknown });
       }
@@ -75,15 +75,15 @@ export const tokensRouter = router({
         throw new AdminRefusal('not-allowed', 'tokens.metricsAreGlobal');
       return ctx.services.tokens.make(
         { name, scope: [...new Set(scope)], days, organisation },
-        actorOf(ctx, why),
+        actorFromContext(ctx, input.reason),
       );
     }),
 
   revoke: change({ access: 'operators', scope: 'organisation', discloses: 'nothing', tokens: true })
     .input(z.strictObject({ id: line(100).min(1), reason }))
     .mutation(async ({ ctx, input }) => {
-      if (!(await tokensOf(ctx)).some(({ id }) => id === input.id))
+      if (!(await listVisibleTokens(ctx)).some(({ id }) => id === input.id))
         throw new AdminRefusal('unknown', 'tokens.notFound');
-      await ctx.services.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
+      await ctx.services.tokens.revoke({ id: input.id }, actorFromContext(ctx, input.reason));
     }),
 });

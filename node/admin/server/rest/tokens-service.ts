@@ -3,9 +3,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import { apiTokenDecider, apiTokenStream } from '#domain/admin/api-tokens/api-token.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownApiToken } from '#projections/api-tokens.ts';
-import { idempotent } from './idempotency.ts';
+import { createIdempotentRunner } from './idempotency.ts';
 
 export interface TokenRow {
   /** The token's name with a random suffix. */
@@ -25,7 +25,7 @@ const TOKEN_BYTES = 32;
 const TOKEN_PREFIX = 'sgt_'; // Lets secret scanners find a token in a repository.
 const ID_BYTES = 3; // Distinguishes a token from a later one with the same name.
 
-const sha256Of = (token: string): string => createHash('sha256').update(token).digest('hex');
+const hashToken = (token: string): string => createHash('sha256').update(token).digest('hex');
 
 type TokenRequest = Pick<TokenRow, 'scope' | 'organisation'> & { name: string; days: number };
 
@@ -36,44 +36,52 @@ export function tokensService(deps: ServiceDeps) {
   return {
     /** Newest first. */
     list: async (): Promise<readonly TokenRow[]> =>
-      [...apiTokens.all()].reverse().map((token) => rowOf(token, deps)),
+      [...apiTokens.all()].reverse().map((token) => toTokenRow(token, deps)),
     /** The token is returned only here and is never stored. */
     async make(
       { name, scope, days, organisation }: TokenRequest,
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly id: string; readonly token: string; readonly untilMs: number }> {
       const id = `${name}-${randomBytes(ID_BYTES).toString('hex')}`;
       const token = TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
       const command = {
         type: 'MakeApiToken' as const,
-        ...{ tokenId: id, sha256: sha256Of(token), maker: by.actor, scope, days },
-        organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
+        ...{ tokenId: id, sha256: hashToken(token), maker: actor.actor, scope, days },
+        organisation: organisation === null ? null : requireKnownOrganisation(deps.models, organisation),
       };
-      const made = await perform(deps, apiTokenDecider, apiTokenStream(id), command, by);
-      if (made.status === 'absent') throw new Error('the new token is missing from the read model');
-      return { id, token, untilMs: made.facts.until };
+      const created = await perform(deps, apiTokenDecider, apiTokenStream(id), command, actor);
+      if (created.status === 'absent') throw new Error('the new token is missing from the read model');
+      return { id, token, untilMs: created.facts.until };
     },
-    async revoke({ id }: { id: string }, by: Actor) {
-      await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken' }, by);
+    async revoke({ id }: { id: string }, actor: Actor) {
+      await perform(deps, apiTokenDecider, apiTokenStream(id), { type: 'RevokeApiToken' }, actor);
     },
     /** Returns the token in any state, or null if it never existed. */
     async find(token: string): Promise<TokenRow | null> {
-      const sha256 = sha256Of(token);
-      const known = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
-      const found = known() ?? (await waitForCluster(deps).then(known));
-      return found ? rowOf(found, deps) : null;
+      const sha256 = hashToken(token);
+      const lookUp = () => [...apiTokens.all()].find(({ facts }) => facts.sha256 === sha256);
+      const found = lookUp() ?? (await waitForCluster(deps).then(lookUp));
+      return found ? toTokenRow(found, deps) : null;
     },
     /** `run` returns the response as JSON. */
-    once: idempotent(deps),
+    runIdempotent: createIdempotentRunner(deps),
   };
 }
 
-function rowOf(token: KnownApiToken, deps: ServiceDeps): TokenRow {
+function toTokenRow(token: KnownApiToken, deps: ServiceDeps): TokenRow {
   const { tokenId: id, maker, scope, organisation, until: untilMs } = token.facts;
-  return { id, maker, scope, organisation, madeAtMs: token.madeAt, untilMs, state: stateOf(token, deps) };
+  return {
+    id,
+    maker,
+    scope,
+    organisation,
+    madeAtMs: token.madeAt,
+    untilMs,
+    state: getTokenState(token, deps),
+  };
 }
 
-function stateOf(
+function getTokenState(
   { status, makerDisabled, facts, madeAt }: KnownApiToken,
   { models, nowMs }: ServiceDeps,
 ): TokenRow['state'] {
@@ -81,5 +89,5 @@ function stateOf(
   if (nowMs() >= facts.until) return 'expired';
   if (makerDisabled) return 'maker-disabled';
   const operator = /^operator\/(.+)$/.exec(facts.maker)?.[1];
-  return operator && models.signIn.suspendsToken(operator, madeAt, nowMs()) ? 'suspended' : 'valid';
+  return operator && models.signIn.isTokenSuspended(operator, madeAt, nowMs()) ? 'suspended' : 'valid';
 }

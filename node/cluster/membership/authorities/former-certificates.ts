@@ -7,7 +7,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { authoritiesIn, issuerAmong, nameOfAuthority } from '#node/cluster/peer/link/peer-identity.ts';
+import { caServerName, findIssuerInBundle, parseCaBundle } from '#node/cluster/peer/link/peer-identity.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -16,23 +16,23 @@ import { authorityFile, certificateFile } from './node-certificates.ts';
 
 const EXTENSION = '.crt';
 
-const folderOf = (cluster: string): string => join(cluster, 'former');
+const formerFolder = (cluster: string): string => join(cluster, 'former');
 
 /** Call before replacing this gateway's certificate. Saves it if its CA is not `issuer`. */
 export function saveFormerCertificate(cluster: string, issuer: X509Certificate): void {
   const pem = readTextIfExists(certificateFile(cluster, 'gateway'));
   const trusted = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
-  const former = pem === null ? null : issuerAmong(trusted, new X509Certificate(pem));
+  const former = pem === null ? null : findIssuerInBundle(trusted, new X509Certificate(pem));
   if (pem === null || former === null || former.raw.equals(issuer.raw)) return;
-  mkdirSync(folderOf(cluster), { recursive: true, mode: FOLDER_MODE });
-  writeDurable(join(folderOf(cluster), `${nameOfAuthority(former)}${EXTENSION}`), pem + former.toString());
+  mkdirSync(formerFolder(cluster), { recursive: true, mode: FOLDER_MODE });
+  writeDurable(join(formerFolder(cluster), `${caServerName(former)}${EXTENSION}`), pem + former.toString());
 }
 
 /** The certificate and its CA in PEM, keyed by the TLS server name that selects them. */
-export function formerCertificates({ cluster }: Pick<Layout, 'cluster'>): ReadonlyMap<string, string> {
-  const folder = folderOf(cluster);
+export function readFormerCertificates({ cluster }: Pick<Layout, 'cluster'>): ReadonlyMap<string, string> {
+  const folder = formerFolder(cluster);
   const trustedPem = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
-  const trusted = authoritiesIn(trustedPem).map(nameOfAuthority);
+  const trusted = parseCaBundle(trustedPem).map(caServerName);
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(EXTENSION)) : [];
   const former = names
     .map((name) => name.slice(0, -EXTENSION.length))

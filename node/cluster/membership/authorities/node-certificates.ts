@@ -6,14 +6,14 @@
 import { createPublicKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { MemberFiles } from '#consensus/etcd/command-line.ts';
-import { type NodeAuthorities, type SomeAuthorities, trustedOf } from '#domain/cluster/authority-renewal.ts';
+import { listTrustedCas, type NodeCas, type PartialNodeCas } from '#domain/cluster/authority-renewal.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
-  type ByCertificate,
+  type DerByCertificateName,
   NODE_CERTIFICATES,
   type NodeCertificate,
 } from '#node/cluster/membership/certificate-names.ts';
-import { issuerAmong } from '#node/cluster/peer/link/peer-identity.ts';
+import { findIssuerInBundle } from '#node/cluster/peer/link/peer-identity.ts';
 import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
 import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -37,11 +37,11 @@ export const etcdFiles = (folder: string): MemberFiles => ({
   peerKey: keyFile(folder, 'etcd-peer'),
 });
 
-export const pemOf = (der: Uint8Array): string => new X509Certificate(Buffer.from(der)).toString();
+export const certificateToPem = (der: Uint8Array): string => new X509Certificate(Buffer.from(der)).toString();
 
 /** Returns the public keys for these certificates, generating any missing private keys. */
-export function ensureNodeKeys(folder: string, names: readonly NodeCertificate[]): ByCertificate {
-  const keys: ByCertificate = {};
+export function ensureNodeKeys(folder: string, names: readonly NodeCertificate[]): DerByCertificateName {
+  const keys: DerByCertificateName = {};
   for (const name of names) {
     const path = keyFile(folder, name);
     let pem = readTextIfExists(path);
@@ -55,23 +55,23 @@ export function ensureNodeKeys(folder: string, names: readonly NodeCertificate[]
   return keys;
 }
 
-export function writeCertificates(folder: string, certificates: ByCertificate): void {
+export function writeCertificates(folder: string, certificates: DerByCertificateName): void {
   for (const name of NODE_CERTIFICATES) {
     const der = certificates[name];
-    if (der) writeDurable(certificateFile(folder, name), pemOf(der));
+    if (der) writeDurable(certificateFile(folder, name), certificateToPem(der));
   }
 }
 
 /** `alsoTrusted` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
 export function writeAuthorities(
   folder: string,
-  authorities: NodeAuthorities,
-  alsoTrusted: SomeAuthorities = {},
+  authorities: NodeCas,
+  alsoTrusted: PartialNodeCas = {},
 ): boolean {
   let changed = false;
   for (const name of AUTHORITIES) {
-    const trusted = trustedOf(name, authorities, alsoTrusted);
-    const text = trusted.map(({ certificate }) => pemOf(fromBase64Url(certificate))).join('');
+    const trusted = listTrustedCas(name, authorities, alsoTrusted);
+    const text = trusted.map(({ certificate }) => certificateToPem(fromBase64Url(certificate))).join('');
     const path = authorityFile(folder, name);
     if (readTextIfExists(path) === text) continue;
     writeDurable(path, text);
@@ -86,28 +86,32 @@ export function certificatesExpireAtMs(folder: string, names: readonly NodeCerti
     const pem = readTextIfExists(certificateFile(folder, name));
     return pem === null ? null : new X509Certificate(pem).validToDate.getTime();
   });
-  return expiries.some((end) => end === null) ? null : Math.min(...(expiries as number[]));
+  return expiries.some((expiry) => expiry === null) ? null : Math.min(...(expiries as number[]));
 }
 
 /**
  * TLS material for connections between gateways. The chain includes the CA, by which a joining gateway recognises us.
  * Throws if a file is missing.
  */
-export function gatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
+export function loadGatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
   const ca = readRequired(authorityFile(cluster, 'gateway'));
-  const own = readRequired(certificateFile(cluster, 'gateway'));
-  const issuer = issuerAmong(ca, new X509Certificate(own));
-  return { cert: own + (issuer?.toString() ?? ''), key: readRequired(keyFile(cluster, 'gateway')), ca };
+  const certificate = readRequired(certificateFile(cluster, 'gateway'));
+  const issuer = findIssuerInBundle(ca, new X509Certificate(certificate));
+  return {
+    cert: certificate + (issuer?.toString() ?? ''),
+    key: readRequired(keyFile(cluster, 'gateway')),
+    ca,
+  };
 }
 
 /** TLS material for connecting to etcd, as this gateway or as its administrator. */
-export function etcdTls(
+export function loadEtcdTls(
   { cluster }: Pick<Layout, 'cluster'>,
-  as: 'etcd-client' | 'etcd-root' | 'etcd-server',
+  identity: 'etcd-client' | 'etcd-root' | 'etcd-server',
 ): PeerTls {
   return {
-    cert: readRequired(certificateFile(cluster, as)),
-    key: readRequired(keyFile(cluster, as)),
+    cert: readRequired(certificateFile(cluster, identity)),
+    key: readRequired(keyFile(cluster, identity)),
     ca: readRequired(authorityFile(cluster, 'client')),
   };
 }

@@ -4,15 +4,15 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { alsoTrusted, type NodeAuthorities, type RenewalState } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas, type NodeCas, type RenewalState } from '#domain/cluster/authority-renewal.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { NODE_CERTIFICATES, type NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { saveFormerCertificate } from './former-certificates.ts';
-import { type AuthorityKeys, authorityOf, issueCertificates } from './issue-certificates.ts';
+import { type AuthorityKeys, issueCertificates, issuingAuthorityName } from './issue-certificates.ts';
 import {
   certificateFile,
   certificatesExpireAtMs,
@@ -34,23 +34,19 @@ export async function renewOwnCertificates(
   const expiresAtMs = certificatesExpireAtMs(cluster, names);
   const atMs = Date.now();
   const isFresh = expiresAtMs !== null && expiresAtMs - atMs > RENEW_BEFORE_MS;
-  const trustChanged = writeAuthorities(cluster, authorities, alsoTrusted({ renewal }));
-  if (isFresh && areIssuedBy(cluster, names, authorities)) return trustChanged;
+  const trustChanged = writeAuthorities(cluster, authorities, additionalTrustedCas({ renewal }));
+  if (isFresh && allIssuedBy(cluster, names, authorities)) return trustChanged;
   saveFormerCertificate(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
   const publicKeys = ensureNodeKeys(cluster, names);
-  const hosts = hostsOfMember(self.node, self);
+  const hosts = toMemberHosts(self.node, self);
   writeCertificates(cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
   return true;
 }
 
 /** Certificates from an older generation may not have expired, but the current etcd does not trust them. */
-function areIssuedBy(
-  folder: string,
-  names: readonly NodeCertificate[],
-  authorities: NodeAuthorities,
-): boolean {
+function allIssuedBy(folder: string, names: readonly NodeCertificate[], authorities: NodeCas): boolean {
   return names.every((name) => {
-    const issuer = new X509Certificate(fromBase64Url(authorities[authorityOf(name)].certificate));
+    const issuer = new X509Certificate(fromBase64Url(authorities[issuingAuthorityName(name)].certificate));
     const certificate = new X509Certificate(readTextIfExists(certificateFile(folder, name)) ?? '');
     return certificate.verify(issuer.publicKey);
   });

@@ -23,24 +23,26 @@ export function archiveEtcdData(layout: Layout, generation: number): string | nu
 }
 
 /** The archived directories of a generation, newest first. */
-export function archivedEtcdFolders({ etcd }: Pick<Layout, 'etcd'>, generation: number): string[] {
+export function listArchivedEtcdFolders({ etcd }: Pick<Layout, 'etcd'>, generation: number): string[] {
   const names = existsSync(etcd) ? readdirSync(etcd) : [];
   const matching = names.filter((name) => name.startsWith(`${PREFIX}gen${generation}-`));
-  return matching.sort((a, b) => timeOf(b) - timeOf(a)).map((name) => join(etcd, name));
+  return matching.sort((a, b) => parseTimestamp(b) - parseTimestamp(a)).map((name) => join(etcd, name));
 }
 
-export const archivedEtcdFolder = (layout: Pick<Layout, 'etcd'>, generation: number): string | null =>
-  archivedEtcdFolders(layout, generation)[0] ?? null;
+export const latestArchivedEtcdFolder = (layout: Pick<Layout, 'etcd'>, generation: number): string | null =>
+  listArchivedEtcdFolders(layout, generation)[0] ?? null;
 
 /** Repeated attempts in one generation must not evict another generation's data, which may be its only copy. */
 function expiredArchives(names: readonly string[]): string[] {
-  const archived = names.filter((name) => name.startsWith(PREFIX)).sort((a, b) => timeOf(b) - timeOf(a));
-  const generations = archived.map(generationOf);
-  const isNewest = (name: string, i: number): boolean => generations.indexOf(generationOf(name)) === i;
+  const archived = names
+    .filter((name) => name.startsWith(PREFIX))
+    .sort((a, b) => parseTimestamp(b) - parseTimestamp(a));
+  const generations = archived.map(generationPrefix);
+  const isNewest = (name: string, i: number): boolean => generations.indexOf(generationPrefix(name)) === i;
   const newest = archived.filter(isNewest);
   const others = archived.filter((name, i) => !isNewest(name, i));
   return [...newest.slice(ARCHIVES_MAX), ...others.slice(ARCHIVES_MAX)];
 }
 
-const generationOf = (name: string): string => name.slice(0, name.lastIndexOf('-'));
-const timeOf = (name: string): number => Number(name.slice(name.lastIndexOf('-') + 1));
+const generationPrefix = (name: string): string => name.slice(0, name.lastIndexOf('-'));
+const parseTimestamp = (name: string): number => Number(name.slice(name.lastIndexOf('-') + 1));

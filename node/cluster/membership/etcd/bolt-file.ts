@@ -54,12 +54,12 @@ function lookUp(bucket: Buffer, key: Buffer, readPage: (id: bigint) => Buffer): 
   const root = bucket.readBigUInt64LE(0);
   let page = root === 0n ? bucket.subarray(BUCKET_BYTES) : readPage(root);
   for (let depth = 0; depth < DEPTH_MAX && pageFlags(page) === BRANCH; depth++) {
-    const child = elements(page).findLast((element) => branchKey(element).compare(key) <= 0);
+    const child = pageElements(page).findLast((element) => branchKey(element).compare(key) <= 0);
     if (!child) return null;
     page = readPage(child.readBigUInt64LE(8));
   }
   if (pageFlags(page) !== LEAF) return null;
-  for (const element of elements(page)) {
+  for (const element of pageElements(page)) {
     const keyStart = element.readUInt32LE(4);
     const valueStart = keyStart + element.readUInt32LE(8);
     if (element.subarray(keyStart, valueStart).equals(key))
@@ -71,7 +71,7 @@ function lookUp(bucket: Buffer, key: Buffer, readPage: (id: bigint) => Buffer): 
 const pageFlags = (page: Buffer): number => page.readUInt16LE(8);
 
 /** Each extends to the end of the page, because its key offset is relative to the element. */
-const elements = (page: Buffer): Buffer[] =>
+const pageElements = (page: Buffer): Buffer[] =>
   Array.from({ length: page.readUInt16LE(10) }, (_, i) => page.subarray(HEADER_BYTES + i * ELEMENT_BYTES));
 
 function branchKey(element: Buffer): Buffer {

@@ -26,7 +26,7 @@ export function readDataVersion(folder: string): DataVersion | null {
   const lastRun = parseEtcdVersion(readTextIfExists(join(folder, VERSION_FILE)) ?? lastLoggedVersion(folder));
   const stored = readBoltValue(database, 'cluster', 'clusterVersion');
   const cluster = parseEtcdVersion(stored?.toString() ?? '');
-  // A new cluster reports 3.0 until it has heard from all members.
+  // A new cluster reports 3.0 until all members have reported their versions.
   if (cluster && cluster.minor > 0) return { cluster, lastRun };
   return lastRun && { cluster: lastRun, lastRun };
 }

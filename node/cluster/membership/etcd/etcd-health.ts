@@ -3,10 +3,10 @@
  * report it unusable, as happens with a copied, restored or torn data directory.
  */
 import type { Log } from '#node/platform/runtime/log.ts';
-import { corruptionMessage, lastLogLines } from './etcd-process.ts';
+import { findCorruptionMessage, lastEtcdLogLine } from './etcd-process.ts';
 
 const STABLE_AFTER_MS = 10_000; // An etcd that panics on its data does so right after starting.
-const BROKEN_EXITS = 2; // etcd may repair a torn write itself on the next start.
+const CORRUPTION_EXITS_MAX = 2; // etcd may repair a torn write itself on the next start.
 
 export class EtcdHealth {
   readonly #log: Log;
@@ -14,7 +14,7 @@ export class EtcdHealth {
   #startedMs = 0;
   #fault = '';
   #startError = '';
-  #brokenExits = 0;
+  #corruptionExits = 0;
 
   constructor(log: Log) {
     this.#log = log;
@@ -26,47 +26,47 @@ export class EtcdHealth {
   }
 
   /** Its log is then that of an earlier run, and says nothing about its data. */
-  failedToStart({ message }: Error): void {
+  recordStartFailure({ message }: Error): void {
     this.#startError = message;
     this.#wasStarted = false;
   }
 
-  started(): void {
+  recordStart(): void {
     this.#startError = '';
     this.#wasStarted = true;
     this.#startedMs = performance.now();
   }
 
   /** Call when etcd is seen running. */
-  runs(): void {
+  recordRunning(): void {
     this.#startError = '';
     if (this.#fault === '' || performance.now() - this.#startedMs < STABLE_AFTER_MS) return;
     this.#fault = '';
-    this.#brokenExits = 0;
+    this.#corruptionExits = 0;
     this.#log.info('etcd stays up again');
   }
 
   /** Call when etcd is seen not running. Takes the cause from its log, unless it was never started. */
-  ended(folder: string): void {
-    const broken = this.#wasStarted ? corruptionMessage(folder) : null;
-    this.#brokenExits = broken === null ? 0 : this.#brokenExits + 1;
-    const cause = this.#wasStarted ? (broken ?? lastLogLines(folder)) : '';
+  recordExit(folder: string): void {
+    const corruption = this.#wasStarted ? findCorruptionMessage(folder) : null;
+    this.#corruptionExits = corruption === null ? 0 : this.#corruptionExits + 1;
+    const cause = this.#wasStarted ? (corruption ?? lastEtcdLogLine(folder)) : '';
     if (cause !== '' && cause !== this.#fault) this.#log.warn({ etcd: cause }, 'etcd has ended');
     this.#fault = cause;
   }
 
   /** Call when this gateway does not vote. */
-  notNeeded(): void {
+  clearStartError(): void {
     this.#startError = '';
   }
 
   /** Whether etcd's data is unusable. */
-  get isBroken(): boolean {
-    return this.#brokenExits >= BROKEN_EXITS;
+  get isCorrupt(): boolean {
+    return this.#corruptionExits >= CORRUPTION_EXITS_MAX;
   }
 
   /** Call after the data has been abandoned. */
-  rebuilt(): void {
-    this.#brokenExits = 0;
+  recordRebuild(): void {
+    this.#corruptionExits = 0;
   }
 }

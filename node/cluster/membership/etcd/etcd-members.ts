@@ -12,16 +12,16 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { grantAdministratorAccess, revokeGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { endpointOf } from './local-etcd.ts';
+import { urlToEndpoint } from './local-etcd.ts';
 
 const STALLED_MS = 300_000; // The same as in k3s. A log tail of a quarter of the quota takes less time to copy.
 
 export interface EtcdMembersPorts {
   readonly log: Log;
   /** Revokes the lease of a removed gateway, which might otherwise keep renewing it. */
-  endLease(node: string): Promise<void>;
+  revokeLease(node: string): Promise<void>;
 }
 
 interface DesiredMembers {
@@ -48,25 +48,25 @@ export class EtcdMembers {
 
   async reconcile(administration: EtcdAdministration, desired: DesiredMembers): Promise<void> {
     await this.#admitAdministrators(administration, desired.members);
-    const peers = new Set(desired.members.filter(votes).map(({ etcdPeer }) => etcdPeer));
+    const peers = new Set(desired.members.filter(isVoting).map(({ etcdPeer }) => etcdPeer));
     const members = await administration.members();
     const learner = members.find((member) => member.learner);
     this.#step = learner ? 'a new voter is copying the etcd data' : '';
     if (learner) await this.#promote(administration, learner);
     else await addWitness(administration, desired.members, members);
     const voting = members.filter((member) => !member.learner);
-    const complete = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
+    const hasAllVoters = [...peers].every((peer) => voting.some(({ peerUrls }) => peerUrls.includes(peer)));
     const surplus = nextMemberToRemove(members, peers, desired.members);
     // Add before removing, so that there are never too few voters. A dead member is the exception: it does not vote,
     // and etcd adds nobody while it is listed.
-    if (surplus && (complete || (await isDead(administration, surplus, desired.members)))) {
+    if (surplus && (hasAllVoters || (await isDead(administration, surplus, desired.members)))) {
       await administration.remove(surplus.id);
       this.#ports.log.info({ member: surplus.name }, 'removed from the voters');
     }
     for (const node of desired.removed) {
       if (this.#revokedNodes.has(node)) continue;
       await revokeGatewayAccess(administration, node);
-      await this.#ports.endLease(node);
+      await this.#ports.revokeLease(node);
       this.#revokedNodes.add(node);
     }
   }
@@ -128,14 +128,14 @@ async function isDead(
   if (learner || knownMembers.some(({ etcdPeer }) => peerUrls.includes(etcdPeer))) return false;
   const [clientUrl] = clientUrls;
   if (clientUrl === undefined) return true; // It has never started.
-  return administration.status(endpointOf(clientUrl)).then(
+  return administration.status(urlToEndpoint(clientUrl)).then(
     () => false,
     () => true,
   );
 }
 
 /** The members as the etcd command line needs them, named by node id. etcd has no name for a member that has not started yet. */
-export function namedMembers(
+export function toNamedMembers(
   members: readonly Member[],
   knownMembers: readonly Pick<ClusterMemberState, 'node' | 'etcdPeer'>[],
 ): (MemberAddress & { readonly learner: boolean })[] {
@@ -153,8 +153,8 @@ async function addWitness(
 ): Promise<void> {
   const isKnown = ({ etcdPeer }: ClusterMemberState): boolean =>
     knownMembers.some(({ peerUrls }) => peerUrls.includes(etcdPeer));
-  const waiting = desired.find((member) => member.role === 'witness' && !isKnown(member));
+  const pendingWitness = desired.find((member) => member.role === 'witness' && !isKnown(member));
   // Add it after the gateways, because with one voter and a witness the loss of either would block changes.
-  const ready = desired.filter(({ role }) => role === 'voter').every(isKnown);
-  if (waiting && ready) await administration.addLearner(waiting.etcdPeer);
+  const areVotersListed = desired.filter(({ role }) => role === 'voter').every(isKnown);
+  if (pendingWitness && areVotersListed) await administration.addLearner(pendingWitness.etcdPeer);
 }

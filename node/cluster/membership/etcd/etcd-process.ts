@@ -15,7 +15,7 @@ import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { connectToUnit, isPackaged, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 
-const UNIT_START_MS = 20_000;
+const UNIT_START_TIMEOUT_MS = 20_000;
 const PID_FILE = 'etcd.pid';
 const LOG_FILE = 'etcd.log';
 const LOG_BYTES_MAX = 16 * 1024 * 1024; // A larger log is rotated at the next start. This is about a year of output from a healthy member.
@@ -33,7 +33,7 @@ export interface EtcdProcess {
 
 export interface EtcdCommand {
   readonly binary: string;
-  readonly line: readonly string[];
+  readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** Holds the pid file and the log. Created with mode 0700. */
   readonly folder: string;
@@ -41,19 +41,19 @@ export interface EtcdCommand {
    * It must outlive this process even if that is a service whose children are killed with it. Only one such etcd can
    * run at a time.
    */
-  readonly lasts?: boolean;
+  readonly persistent?: boolean;
 }
 
 /** Adopts the member running for this directory, or starts one. Throws if the program cannot be started. */
 export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
-  const running = runningEtcd(command.folder);
-  if (running !== null) return { pid: running, adopted: true };
-  const { folder, binary, line, environment } = command;
+  const runningPid = findEtcdPid(command.folder);
+  if (runningPid !== null) return { pid: runningPid, adopted: true };
+  const { folder, binary, args, environment } = command;
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   const log = openLog(join(folder, LOG_FILE));
   try {
-    if (command.lasts && isPackaged()) return { pid: await startUnit(command), adopted: false };
-    const child = spawn(binary, line, {
+    if (command.persistent && isPackaged()) return { pid: await startUnit(command), adopted: false };
+    const child = spawn(binary, args, {
       detached: true,
       stdio: ['ignore', log, log],
       env: environment,
@@ -66,7 +66,7 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
     child.unref();
     const pid = child.pid!;
     try {
-      replaceFile(join(folder, PID_FILE), `${pid} ${startTimeOf(pid) ?? ''}\n`, FILE_MODE);
+      replaceFile(join(folder, PID_FILE), `${pid} ${readStartTime(pid) ?? ''}\n`, FILE_MODE);
     } catch (error) {
       child.kill('SIGKILL'); // Without a pid file (the disk is full) it could not be found again and would keep the ports.
       throw error;
@@ -77,10 +77,10 @@ export async function ensureEtcd(command: EtcdCommand): Promise<EtcdProcess> {
   }
 }
 
-/** The shell execs etcd, so it knows the pid in advance. It adds the start time in the form that `startTimeOf` reads. */
+/** The shell execs etcd, so it knows the pid in advance. It adds the start time in the form that `readStartTime` reads. */
 const UNIT_START_SCRIPT = `cd "$0" && echo "$$ $(cut -d ' ' -f 22 /proc/$$/stat)" >${PID_FILE}.tmp && mv ${PID_FILE}.tmp ${PID_FILE} && exec "$@" >>${LOG_FILE} 2>&1 3<&-`;
 
-async function startUnit({ folder, binary, line, environment }: EtcdCommand): Promise<number> {
+async function startUnit({ folder, binary, args, environment }: EtcdCommand): Promise<number> {
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
   writeUnitVariables(join(dirname(folder), 'etcd.words'), [
     ...variables,
@@ -89,10 +89,10 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
     UNIT_START_SCRIPT,
     folder,
     binary,
-    ...line,
+    ...args,
   ]);
   rmSync(join(folder, PID_FILE), { force: true });
-  for (const endMs = performance.now() + UNIT_START_MS; performance.now() < endMs; ) {
+  for (const deadlineMs = performance.now() + UNIT_START_TIMEOUT_MS; performance.now() < deadlineMs; ) {
     // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
     // the previous one is still exiting, so keep retrying.
     const connection = connectToUnit('etcd').on('error', () => {});
@@ -105,14 +105,14 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
 }
 
 /** The pid of the member started for this directory, or null if it is not running. */
-export function runningEtcd(folder: string): number | null {
+export function findEtcdPid(folder: string): number | null {
   const [pid, startTime] = readOrEmpty(join(folder, PID_FILE)).trim().split(' ');
-  if (!pid || !startTime || startTimeOf(Number(pid)) !== startTime) return null;
+  if (!pid || !startTime || readStartTime(Number(pid)) !== startTime) return null;
   return Number(pid);
 }
 
 /** etcd's last log line without its timestamp; empty if there is none. */
-export function lastLogLines(folder: string): string {
+export function lastEtcdLogLine(folder: string): string {
   const last = readOrEmpty(join(folder, LOG_FILE)).trimEnd().split('\n').at(-1) ?? '';
   try {
     const { msg, error } = JSON.parse(last) as { msg?: string; error?: string };
@@ -132,7 +132,7 @@ export function lastLoggedVersion(folder: string): string {
  * Returns etcd's message if it last exited because its data is unusable: torn by a machine crash, or older than what it
  * acknowledged to the others, as in a copied or restored directory. Otherwise returns null.
  */
-export function corruptionMessage(folder: string): string | null {
+export function findCorruptionMessage(folder: string): string | null {
   const lines = readOrEmpty(join(folder, LOG_FILE)).slice(-LOG_TAIL_CHARS).trimEnd().split('\n').reverse();
   for (const line of lines) {
     if (/"msg":"starting etcd server"/.test(line)) return null; // Earlier lines belong to a previous run.
@@ -147,12 +147,12 @@ export function corruptionMessage(folder: string): string | null {
 
 /** Stops etcd gracefully, and kills it after `graceMs`. Returns false if it was not running. */
 export async function stopEtcd(folder: string, graceMs: number): Promise<boolean> {
-  const pid = runningEtcd(folder);
+  const pid = findEtcdPid(folder);
   if (pid === null) return false;
   process.kill(pid, 'SIGTERM');
-  const endMs = performance.now() + graceMs;
-  while (runningEtcd(folder) !== null) {
-    if (performance.now() > endMs) process.kill(pid, 'SIGKILL');
+  const deadlineMs = performance.now() + graceMs;
+  while (findEtcdPid(folder) !== null) {
+    if (performance.now() > deadlineMs) process.kill(pid, 'SIGKILL');
     await sleep(POLL_MS);
   }
   rmSync(join(folder, PID_FILE), { force: true });
@@ -163,7 +163,7 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
  * In proc(5) stat, the state is field 3 and the start time (clock ticks since boot) is field 22. Returns null if the
  * process is gone or has exited.
  */
-function startTimeOf(pid: number): string | null {
+function readStartTime(pid: number): string | null {
   const stat = readOrEmpty(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return stat === '' || fields[0] === 'Z' || fields[0] === 'X' ? null : (fields[19] ?? null);

@@ -12,10 +12,10 @@ import {
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readDataVersion } from './data-version.ts';
 
-const VERSION_MS = 10_000;
-const run = promisify(execFile);
+const VERSION_TIMEOUT_MS = 10_000;
+const execFileAsync = promisify(execFile);
 
-export interface EtcdProgram {
+export interface EtcdBinary {
   /** The file that was checked. etcd is started without PATH, where a bare name could mean another file. */
   readonly path: string;
   readonly version: EtcdVersion;
@@ -27,15 +27,17 @@ export interface EtcdProgram {
  * `memberFolder` is the directory of the member on whose data it is to run. Rejects with ClusterError `no-engine` or
  * `engine-version`.
  */
-export async function etcdProgram(binary: string, memberFolder?: string): Promise<EtcdProgram> {
+export async function checkEtcdBinary(binary: string, memberFolder?: string): Promise<EtcdBinary> {
   const path = findInPath(binary);
-  const { stdout } = await run(path, ['--version'], { timeout: VERSION_MS }).catch((error: Error) => {
-    throw new ClusterError(
-      'no-engine',
-      `A voter needs etcd: ${binary} cannot be run (${error.message.split('\n')[0]}). Install it ` +
-        '(Debian: systemctl mask etcd.service; apt-get install etcd-server) or set cluster.etcd.binary.',
-    );
-  });
+  const { stdout } = await execFileAsync(path, ['--version'], { timeout: VERSION_TIMEOUT_MS }).catch(
+    (error: Error) => {
+      throw new ClusterError(
+        'no-engine',
+        `A voter needs etcd: ${binary} cannot be run (${error.message.split('\n')[0]}). Install it ` +
+          '(Debian: systemctl mask etcd.service; apt-get install etcd-server) or set cluster.etcd.binary.',
+      );
+    },
+  );
   const version = parseEtcdVersion(stdout);
   if (!version) throw new ClusterError('engine-version', `${binary} does not report an etcd version.`);
   const verdict = checkVersion(version);

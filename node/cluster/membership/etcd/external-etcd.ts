@@ -16,7 +16,7 @@ import { describeExternalEtcd, type ExternalSettings } from './external-settings
 
 const TIMEOUT_MS = 10_000; // Allows for an election.
 const EXAMPLE_KEYS_MAX = 3; // Enough to show who owns them.
-const SCANNED_KEYS = 1000; // An interrupted init leaves only three keys.
+const SCANNED_KEYS_MAX = 1000; // An interrupted init leaves only three keys.
 const FIRST_GENERATION_PREFIX = 'gen1/';
 /** The whole prefix. No text key sorts after the last code point. */
 const ALL_KEYS = { key: '', end: '\u{10ffff}' };
@@ -25,7 +25,7 @@ const IMPOSSIBLE_REVISION = (1n << 62n) - 1n;
 const CALL_OPTIONS = { timeoutMs: TIMEOUT_MS };
 
 /** Throws ClusterError unless this gateway's settings name an external etcd. */
-export function externalSettings({ cluster }: Settings): ExternalSettings {
+export function requireExternalSettings({ cluster }: Settings): ExternalSettings {
   if (cluster.external) return cluster.external;
   throw new ClusterError(
     'refused',
@@ -35,23 +35,23 @@ export function externalSettings({ cluster }: Settings): ExternalSettings {
 }
 
 /** Access to the keys of one generation. Throws ClusterError if a file cannot be read. */
-export function externalQuorum(settings: ExternalSettings, generation: number): EtcdQuorum {
-  return access(settings, `${settings.prefix}gen${generation}/`);
+export function createExternalQuorum(settings: ExternalSettings, generation: number): EtcdQuorum {
+  return createClient(settings, `${settings.prefix}gen${generation}/`);
 }
 
-function access(settings: ExternalSettings, prefix: string): EtcdQuorum {
-  return new EtcdQuorum({ endpoints: settings.endpoints, credentials: credentialsOf(settings), prefix });
+function createClient(settings: ExternalSettings, prefix: string): EtcdQuorum {
+  return new EtcdQuorum({ endpoints: settings.endpoints, credentials: loadCredentials(settings), prefix });
 }
 
-function credentialsOf({ ca, clientCertificate, key }: ExternalSettings): ClientCredentials {
+function loadCredentials({ ca, clientCertificate, key }: ExternalSettings): ClientCredentials {
   return {
-    ca: fileOf('ca', ca),
-    certificate: fileOf('clientCertificate', clientCertificate),
-    key: fileOf('key', key),
+    ca: readCredentialFile('ca', ca),
+    certificate: readCredentialFile('clientCertificate', clientCertificate),
+    key: readCredentialFile('key', key),
   };
 }
 
-function fileOf(name: string, path: string): string {
+function readCredentialFile(name: string, path: string): string {
   try {
     return readPemFile(path);
   } catch (error) {
@@ -64,22 +64,26 @@ function fileOf(name: string, path: string): string {
  * that it holds nothing but leftovers of this gateway's earlier attempt. Changes nothing. Rejects with ClusterError.
  */
 export async function checkBeforeInit(settings: ExternalSettings, clusterId: string): Promise<void> {
-  await withChecks(settings, async (keys) => {
-    const { values } = await keys.range({ ...ALL_KEYS, limit: SCANNED_KEYS, keysOnly: true }, CALL_OPTIONS);
+  await withChecks(settings, async (client) => {
+    const { values } = await client.range(
+      { ...ALL_KEYS, limit: SCANNED_KEYS_MAX, keysOnly: true },
+      CALL_OPTIONS,
+    );
     const foreign = values.map(({ key }) => key).filter((key) => !key.startsWith(FIRST_GENERATION_PREFIX));
-    if (foreign.length > 0) throw foreignKeys(settings, foreign);
-    const owner = await ownerOf(keys, FIRST_GENERATION_PREFIX);
+    if (foreign.length > 0) throw foreignKeysError(settings, foreign);
+    const owner = await readClusterId(client, FIRST_GENERATION_PREFIX);
     if (owner !== clusterId && values.length > 0) {
-      throw owner ? otherCluster(settings, owner) : foreignKeys(settings, [values[0]!.key]);
+      throw owner ? otherClusterError(settings, owner) : foreignKeysError(settings, [values[0]!.key]);
     }
   });
 }
 
 /** Checks before joining that the prefix holds data and that this gateway can write there. Changes nothing. */
 export async function checkBeforeJoin(settings: ExternalSettings): Promise<void> {
-  await withChecks(settings, async (keys) => {
-    if ((await keys.range({ ...ALL_KEYS, limit: 1, keysOnly: true }, CALL_OPTIONS)).values.length > 0) return;
-    throw refused(
+  await withChecks(settings, async (client) => {
+    if ((await client.range({ ...ALL_KEYS, limit: 1, keysOnly: true }, CALL_OPTIONS)).values.length > 0)
+      return;
+    throw refusalError(
       settings,
       'no cluster data found. Do the endpoints and prefix match those of the other gateways?',
     );
@@ -87,66 +91,70 @@ export async function checkBeforeJoin(settings: ExternalSettings): Promise<void>
 }
 
 /** Whether these settings lead to the log of the given cluster and generation. */
-export async function isLogOf(
+export async function etcdHoldsCluster(
   settings: ExternalSettings,
   { clusterId, generation }: { readonly clusterId: string; readonly generation: number },
 ): Promise<boolean> {
-  return withChecks(settings, async (keys) => (await ownerOf(keys, `gen${generation}/`)) === clusterId);
+  return withChecks(
+    settings,
+    async (client) => (await readClusterId(client, `gen${generation}/`)) === clusterId,
+  );
 }
 
 async function withChecks<T>(
   settings: ExternalSettings,
-  check: (keys: KeyValueQuorum) => Promise<T>,
+  check: (client: KeyValueQuorum) => Promise<T>,
 ): Promise<T> {
-  const keys = access(settings, settings.prefix);
+  const client = createClient(settings, settings.prefix);
   try {
-    const result = await check(keys);
-    await checkWriteAccess(keys);
+    const result = await check(client);
+    await checkWriteAccess(client);
     return result;
   } catch (error) {
-    if (error instanceof QuorumError || error instanceof EtcdRefusal) throw unusable(settings, error);
+    if (error instanceof QuorumError || error instanceof EtcdRefusal)
+      throw unusableEtcdError(settings, error);
     throw error;
   } finally {
-    keys.close();
+    client.close();
   }
 }
 
 /** etcd checks permissions before the comparison, which always fails, so nothing is written. */
-async function checkWriteAccess(keys: KeyValueQuorum): Promise<void> {
+async function checkWriteAccess(client: KeyValueQuorum): Promise<void> {
   const key = FIRST_GENERATION_PREFIX + META;
   const success = [{ type: 'put' as const, key, value: new Uint8Array() }];
-  await keys.txn({ compare: [{ key, modRevision: IMPOSSIBLE_REVISION }], success }, CALL_OPTIONS);
+  await client.txn({ compare: [{ key, modRevision: IMPOSSIBLE_REVISION }], success }, CALL_OPTIONS);
 }
 
-async function ownerOf(keys: KeyValueQuorum, folder: string): Promise<string | null> {
-  const [meta] = (await keys.range({ key: folder + META }, CALL_OPTIONS)).values;
+async function readClusterId(client: KeyValueQuorum, folder: string): Promise<string | null> {
+  const [meta] = (await client.range({ key: folder + META }, CALL_OPTIONS)).values;
   return (meta && decodeMeta(meta.value)?.clusterId) ?? null;
 }
 
-function refused(settings: ExternalSettings, reason: string): ClusterError {
+function refusalError(settings: ExternalSettings, reason: string): ClusterError {
   return new ClusterError('refused', `${describeExternalEtcd(settings)}: ${reason}`);
 }
 
-function foreignKeys(settings: ExternalSettings, keys: readonly string[]): ClusterError {
+function foreignKeysError(settings: ExternalSettings, keys: readonly string[]): ClusterError {
   const examples = keys.slice(0, EXAMPLE_KEYS_MAX).map((key) => JSON.stringify(settings.prefix + key));
-  return refused(
+  return refusalError(
     settings,
     `this prefix contains foreign keys (${examples.join(', ')}). They were left as they are. Give the cluster ` +
       'a prefix of its own (cluster.external.prefix).',
   );
 }
 
-function otherCluster(settings: ExternalSettings, clusterId: string): ClusterError {
-  return refused(
+function otherClusterError(settings: ExternalSettings, clusterId: string): ClusterError {
+  return refusalError(
     settings,
     `the log of another cluster (${clusterId}) is stored under this prefix. It was left as it is. Join that cluster, or ` +
       'give this one a prefix of its own (cluster.external.prefix).',
   );
 }
 
-function unusable(settings: ExternalSettings, error: QuorumError | EtcdRefusal): ClusterError {
+function unusableEtcdError(settings: ExternalSettings, error: QuorumError | EtcdRefusal): ClusterError {
   if (error instanceof QuorumError && error.code === 'denied') {
-    return refused(
+    return refusalError(
       settings,
       `the user of cluster.external.clientCertificate may not read and write there (${error.message}). Grant it a role ` +
         `with read-write on this prefix, and nothing else: etcdctl role grant-permission ROLE --prefix=true readwrite ${settings.prefix}`,

@@ -8,22 +8,22 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { commandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { buildCommandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { authorityFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { recordEtcdVersion } from './data-version.ts';
-import { type EtcdProcess, ensureEtcd, runningEtcd } from './etcd-process.ts';
-import { etcdProgram } from './etcd-program.ts';
+import { type EtcdProcess, ensureEtcd, findEtcdPid } from './etcd-process.ts';
+import { checkEtcdBinary } from './etcd-program.ts';
 
-const READY_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
+const READY_TIMEOUT_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
 const POLL_MS = 100;
 
 export interface EtcdLocation {
@@ -55,11 +55,11 @@ function currentTrustHash({ cluster }: Layout): string {
 }
 
 /** Whether the running member was started with the currently trusted CAs. */
-export function etcdTrustIsCurrent(layout: Layout, generation: number): boolean {
+export function isEtcdTrustCurrent(layout: Layout, generation: number): boolean {
   return readTextIfExists(trustFile(layout, generation)) === currentTrustHash(layout);
 }
 
-export interface EtcdStart {
+export interface EtcdStartOptions {
   /** `new` for the first member of a generation, `existing` after being added as a learner. */
   readonly state: 'new' | 'existing';
   /** All members, including this one. */
@@ -70,21 +70,21 @@ export interface EtcdStart {
 export async function startLocalEtcd(
   { settings, layout }: EtcdLocation,
   { clusterId, generation, node }: Pick<ClusterFile, 'clusterId' | 'generation' | 'node'>,
-  { state, members }: EtcdStart,
+  { state, members }: EtcdStartOptions,
 ): Promise<EtcdProcess> {
   const { etcd } = settings.cluster;
   const folder = etcdFolder(layout, generation);
-  const { path, version } = await etcdProgram(etcd.binary, folder);
+  const { path, version } = await checkEtcdBinary(etcd.binary, folder);
   const { etcdClient, etcdPeer } = ownAddresses(settings);
-  const listen = (port: number): string => `https://${bracketed(etcd.address)}:${port}`;
-  const line = commandLine(version, {
+  const listenUrl = (port: number): string => `https://${bracketHost(etcd.address)}:${port}`;
+  const args = buildCommandLine(version, {
     self: { name: node, peerUrl: etcdPeer },
     members,
     state,
     token: `sealgate-${clusterId}-gen${generation}`,
     dataFolder: join(folder, 'data'),
-    listenPeer: listen(etcd.peerPort),
-    listenClient: listen(etcd.clientPort),
+    listenPeer: listenUrl(etcd.peerPort),
+    listenClient: listenUrl(etcd.clientPort),
     clientUrl: etcdClient,
     files: etcdFiles(layout.cluster),
     heartbeatMs: etcd.heartbeatMs,
@@ -93,27 +93,27 @@ export async function startLocalEtcd(
     corruptCheck: false,
   });
   const environment = startEnvironment(version, process.arch);
-  const trust = currentTrustHash(layout);
-  const started = await ensureEtcd({ binary: path, line, environment, folder, lasts: true }).catch(
+  const trustHash = currentTrustHash(layout);
+  const started = await ensureEtcd({ binary: path, args, environment, folder, persistent: true }).catch(
     (error: Error) => {
       throw new ClusterError('engine-failed', `etcd cannot be started: ${error.message}`);
     },
   );
   if (!started.adopted) {
-    writeDurable(trustFile(layout, generation), trust);
+    writeDurable(trustFile(layout, generation), trustHash);
     recordEtcdVersion(folder, version);
   }
   return started;
 }
 
 /** Resolves when the member at `host:port` responds and knows a leader. Rejects with `engine-failed`. */
-export async function etcdReady(
+export async function waitForEtcd(
   administration: Pick<EtcdAdministration, 'status'>,
   address: string,
   folder: string,
-  waitMs = READY_MS,
+  waitMs = READY_TIMEOUT_MS,
 ): Promise<void> {
-  const endMs = performance.now() + waitMs;
+  const deadlineMs = performance.now() + waitMs;
   const logFile = join(folder, 'etcd.log');
   for (;;) {
     try {
@@ -121,13 +121,13 @@ export async function etcdReady(
     } catch {
       // Not ready yet.
     }
-    if (runningEtcd(folder) === null)
+    if (findEtcdPid(folder) === null)
       throw new ClusterError('engine-failed', `etcd has ended; see ${logFile}`);
-    if (performance.now() > endMs)
+    if (performance.now() > deadlineMs)
       throw new ClusterError('engine-failed', `etcd does not answer on ${address}; see ${logFile}`);
     await sleep(POLL_MS);
   }
 }
 
 /** `https://host:port` → `host:port`. */
-export const endpointOf = (url: string): string => url.slice('https://'.length);
+export const urlToEndpoint = (url: string): string => url.slice('https://'.length);

@@ -6,15 +6,15 @@ import { z } from 'zod';
 import type { KeyValue } from '#consensus/key-value-quorum.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
-export const ALIVE = 'alive/';
-export const NODE = 'node/';
-export const SPOOL = 'spool/';
-export const LOCK = 'lock/';
-export const ACK = 'ack/';
+export const ALIVE_PREFIX = 'alive/';
+export const NODE_PREFIX = 'node/';
+export const SPOOL_PREFIX = 'spool/';
+export const LOCK_PREFIX = 'lock/';
+export const ACK_PREFIX = 'ack/';
 /** Set while two machines claim to be the same gateway. It is under `lock/`, which gateways can write in every existing cluster. */
-export const DUPLICATE_NODE = 'lock/twin/';
+export const DUPLICATE_NODE_PREFIX = 'lock/twin/';
 /** A gateway's version as recorded at admission, until it publishes its own. Under `lock/` for the same reason. */
-export const ADMITTED = 'lock/admitted/';
+export const ADMITTED_PREFIX = 'lock/admitted/';
 
 const spoolSchema = z.object({ epoch: z.number().int().positive(), owner: z.string() });
 /** `reads` is the newest log format that the gateway can read. Older versions omit it. */
@@ -30,23 +30,26 @@ export type SpoolClaim = z.infer<typeof spoolSchema>;
 
 export const jsonBytes = (value: object): Uint8Array => Buffer.from(JSON.stringify(value));
 
-function parsed<T>(schema: z.ZodType<T>, found: KeyValue | undefined): T | null {
-  if (!found) return null;
-  return schema.safeParse(parseJsonOrNull(Buffer.from(found.value).toString('utf8'))).data ?? null;
+function parseEntry<T>(schema: z.ZodType<T>, entry: KeyValue | undefined): T | null {
+  if (!entry) return null;
+  return schema.safeParse(parseJsonOrNull(Buffer.from(entry.value).toString('utf8'))).data ?? null;
 }
 
-export const spoolOf = (found: KeyValue | undefined): SpoolClaim | null => parsed(spoolSchema, found);
-export const versionOf = (found: KeyValue | undefined): string => parsed(nodeSchema, found)?.version ?? '';
-export const readableFormatOf = (found: KeyValue | undefined): number =>
-  parsed(nodeSchema, found)?.reads ?? 1;
-export const lockHolderOf = (found: KeyValue | undefined): string | null =>
-  parsed(lockSchema, found)?.node ?? null;
+export const parseSpoolClaim = (entry: KeyValue | undefined): SpoolClaim | null =>
+  parseEntry(spoolSchema, entry);
+export const parseNodeVersion = (entry: KeyValue | undefined): string =>
+  parseEntry(nodeSchema, entry)?.version ?? '';
+export const parseReadableFormat = (entry: KeyValue | undefined): number =>
+  parseEntry(nodeSchema, entry)?.reads ?? 1;
+export const parseLockHolder = (entry: KeyValue | undefined): string | null =>
+  parseEntry(lockSchema, entry)?.node ?? null;
 
-export const aliveOf = (found: KeyValue | undefined): ProcessIdentity | null => parsed(aliveSchema, found);
-export const duplicateHostsOf = (found: KeyValue | undefined): readonly string[] =>
-  parsed(duplicateSchema, found)?.hosts ?? [];
+export const parseProcessIdentity = (entry: KeyValue | undefined): ProcessIdentity | null =>
+  parseEntry(aliveSchema, entry);
+export const parseDuplicateHosts = (entry: KeyValue | undefined): readonly string[] =>
+  parseEntry(duplicateSchema, entry)?.hosts ?? [];
 
-export function ackedOf(found: KeyValue | undefined): bigint | null {
-  const ack = parsed(ackSchema, found);
+export function parseAckedPosition(entry: KeyValue | undefined): bigint | null {
+  const ack = parseEntry(ackSchema, entry);
   return ack ? BigInt(ack.seq) : null;
 }

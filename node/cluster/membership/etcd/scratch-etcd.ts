@@ -11,10 +11,10 @@ import { constants } from 'node:fs';
 import { appendFile, cp, mkdir, readdir, readFile, rm, stat, statfs, truncate } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { commandLine, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { buildCommandLine, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
-import { commitRecordFor } from '#consensus/etcd/write-ahead-log.ts';
-import type { NodeAuthorities } from '#domain/cluster/authority-renewal.ts';
+import { buildCommitRecord } from '#consensus/etcd/write-ahead-log.ts';
+import type { NodeCas } from '#domain/cluster/authority-renewal.ts';
 import {
   type AuthorityKeys,
   issueCertificates,
@@ -28,23 +28,23 @@ import {
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { administrationAccess, quorumAccess } from './etcd-access.ts';
-import { ensureEtcd, lastLogLines, stopEtcd } from './etcd-process.ts';
-import { type EtcdProgram, etcdProgram } from './etcd-program.ts';
-import { type EtcdLocation, etcdReady } from './local-etcd.ts';
+import { createEtcdAdministration, createQuorumClient } from './etcd-access.ts';
+import { ensureEtcd, lastEtcdLogLine, stopEtcd } from './etcd-process.ts';
+import { checkEtcdBinary, type EtcdBinary } from './etcd-program.ts';
+import { type EtcdLocation, waitForEtcd } from './local-etcd.ts';
 
 const HOST = '127.0.0.1';
 const FOLDER = 'scratch';
-const STOP_MS = 2000; // Short, because its data is discarded.
-const FREE_BYTES = 512 * 1024 * 1024; // Space to leave free besides the copy, because mail keeps flowing.
+const STOP_TIMEOUT_MS = 2000; // Short, because its data is discarded.
+const RESERVED_BYTES = 512 * 1024 * 1024; // Space to leave free besides the copy, because mail keeps flowing.
 
 export interface ScratchPorts extends EtcdLocation {
   readonly keys: AuthorityKeys;
   /** The new generation's CAs, which no old member trusts. */
-  readonly authorities: NodeAuthorities;
+  readonly authorities: NodeCas;
   readonly file: Pick<ClusterFile, 'clusterId' | 'node'>;
   /** Also read entries that the member did not know to be committed. Unset if another survivor may know better. */
-  readonly uncommitted: boolean;
+  readonly includeUncommitted: boolean;
 }
 
 /** `memberFolder` is the directory of a stopped member. Rejects if it cannot be copied or started, or if `use` rejects. */
@@ -55,18 +55,18 @@ export async function readScratchCopy<T>(
 ): Promise<T> {
   const folder = join(ports.layout.etcd, FOLDER);
   await discard(folder); // An interrupted attempt may have left one running.
-  const program = await etcdProgram(ports.settings.cluster.etcd.binary, memberFolder);
+  const binary = await checkEtcdBinary(ports.settings.cluster.etcd.binary, memberFolder);
   try {
     await copyData(memberFolder, folder);
-    if (ports.uncommitted) await commitAll(join(folder, 'data', 'member', 'wal'));
-    return await readAt(ports, program, folder, use);
+    if (ports.includeUncommitted) await commitAll(join(folder, 'data', 'member', 'wal'));
+    return await withScratchQuorum(ports, binary, folder, use);
   } finally {
     await discard(folder);
   }
 }
 
 async function discard(folder: string): Promise<void> {
-  await stopEtcd(folder, STOP_MS);
+  await stopEtcd(folder, STOP_TIMEOUT_MS);
   await rm(folder, { recursive: true, force: true });
 }
 
@@ -74,8 +74,8 @@ async function copyData(memberFolder: string, folder: string): Promise<void> {
   const from = join(memberFolder, 'data');
   await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   const { bavail, bsize } = await statfs(folder);
-  const bytes = await bytesOf(from);
-  if (bavail * bsize < bytes + FREE_BYTES)
+  const bytes = await folderSize(from);
+  if (bavail * bsize < bytes + RESERVED_BYTES)
     throw new Error(`there is no room for a copy of ${Math.ceil(bytes / 1024 / 1024)} MB`);
   await cp(from, join(folder, 'data'), { recursive: true, mode: constants.COPYFILE_FICLONE });
 }
@@ -89,32 +89,32 @@ async function commitAll(folder: string): Promise<void> {
   const newest = segments.at(-1);
   if (newest === undefined) return;
   const path = join(folder, newest);
-  const found = commitRecordFor(await readFile(path));
-  if (!found) return;
-  await truncate(path, found.offset);
-  await appendFile(path, found.octets);
+  const commitRecord = buildCommitRecord(await readFile(path));
+  if (!commitRecord) return;
+  await truncate(path, commitRecord.offset);
+  await appendFile(path, commitRecord.bytes);
 }
 
-async function bytesOf(folder: string): Promise<number> {
+async function folderSize(folder: string): Promise<number> {
   const names = await readdir(folder, { recursive: true });
   const sizes = await Promise.all(names.map(async (name) => (await stat(join(folder, name))).size));
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-async function readAt<T>(
+async function withScratchQuorum<T>(
   ports: ScratchPorts,
-  program: EtcdProgram,
+  binary: EtcdBinary,
   folder: string,
   use: (quorum: EtcdQuorum) => Promise<T>,
 ): Promise<T> {
   const { file } = ports;
-  const endpoint = await startStandalone(ports, program, folder);
-  const access = { ...ports.layout, cluster: folder };
-  const administration = administrationAccess(access, [endpoint]);
-  const quorum = quorumAccess(access, file, [endpoint], 'etcd-root');
+  const endpoint = await startStandalone(ports, binary, folder);
+  const scratchLayout = { ...ports.layout, cluster: folder };
+  const administration = createEtcdAdministration(scratchLayout, [endpoint]);
+  const quorum = createQuorumClient(scratchLayout, file, [endpoint], 'etcd-root');
   try {
-    await etcdReady(administration, endpoint, folder).catch((error: Error) => {
-      throw new Error(`${error.message}: ${lastLogLines(folder)}`);
+    await waitForEtcd(administration, endpoint, folder).catch((error: Error) => {
+      throw new Error(`${error.message}: ${lastEtcdLogLine(folder)}`);
     });
     return await use(quorum);
   } finally {
@@ -126,7 +126,7 @@ async function readAt<T>(
 /** Returns its client address as `host:port`. */
 async function startStandalone(
   ports: ScratchPorts,
-  { path, version }: EtcdProgram,
+  { path, version }: EtcdBinary,
   folder: string,
 ): Promise<string> {
   const { settings, keys, authorities, file } = ports;
@@ -135,20 +135,20 @@ async function startStandalone(
   const hosts = { node: file.node, peerHost: HOST, etcdHosts: [HOST] };
   writeCertificates(folder, await issueCertificates(keys, authorities, hosts, publicKeys, Date.now()));
   writeAuthorities(folder, authorities);
-  const [client, peer] = await Promise.all([freeAddress(), freeAddress()]);
+  const [client, peer] = await Promise.all([findFreeAddress(), findFreeAddress()]);
   const self = { name: file.node, peerUrl: `https://${peer}` };
-  const line = commandLine(version, {
+  const args = buildCommandLine(version, {
     ...{ self, members: [self], state: 'existing', token: 'scratch', dataFolder: join(folder, 'data') },
     ...{ listenPeer: self.peerUrl, listenClient: `https://${client}`, clientUrl: `https://${client}` },
     files: etcdFiles(folder),
     ...{ heartbeatMs, quotaBytes, corruptCheck: false },
   });
   const environment = startEnvironment(version, process.arch);
-  await ensureEtcd({ binary: path, line: [...line, '--force-new-cluster'], environment, folder });
+  await ensureEtcd({ binary: path, args: [...args, '--force-new-cluster'], environment, folder });
   return client;
 }
 
-async function freeAddress(): Promise<string> {
+async function findFreeAddress(): Promise<string> {
   const server = createServer().listen(0, HOST);
   await once(server, 'listening');
   const { port } = server.address() as { port: number };

@@ -11,16 +11,16 @@ import { type Compare, type KeyValueQuorum, QuorumError } from '#consensus/key-v
 import { type TrimRules, trimLog } from '#consensus/replicated/trim-log.ts';
 import type { KeyRing } from '#consensus/signing.ts';
 import type { ClusterMemberState } from '#domain/cluster/cluster.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { defragmentRedacted } from './defragment-redacted.ts';
 import { displaceWal } from './displace-wal.ts';
-import { endpointOf } from './local-etcd.ts';
+import { urlToEndpoint } from './local-etcd.ts';
 
 export const TRIM_JOB = 'trim';
-const LOCK = `lock/${TRIM_JOB}`;
-const TXN_MS = 10_000;
+const LOCK_KEY = `lock/${TRIM_JOB}`;
+const TXN_TIMEOUT_MS = 10_000;
 /** Above this fraction of the quota, operators are warned and space is reclaimed if worthwhile. */
 export const LARGE_FRACTION = 1 / 4;
 const DEFRAGMENT_FRACTION = 1 / 2; // Defragment only if at most this fraction of the file is in use, since the member is unresponsive while that is copied.
@@ -31,20 +31,20 @@ export interface TrimPorts {
   readonly keys: KeyRing;
   readonly log: Log;
   /** Connects to etcd as its administrator, who alone may raise the floor. The caller closes the connection. */
-  root(): KeyValueQuorum;
+  connectAsRoot(): KeyValueQuorum;
   leads(job: string): Promise<boolean>;
   lastRedaction(): Position;
 }
 
-export function trimRules(
+export function createTrimRules(
   { settings, clusterId, keys }: Pick<TrimPorts, 'settings' | 'clusterId' | 'keys'>,
   quorum: KeyValueQuorum,
   members: readonly Pick<ClusterMemberState, 'node' | 'role'>[],
 ): TrimRules {
   const { keptEvents, silentMs } = settings.cluster.log;
   const gateways = members.filter(({ role }) => role !== 'witness').map(({ node }) => node);
-  const rules = { quorum, clusterId, keys, gateways, silentMs, nowMs: Date.now(), timeoutMs: TXN_MS };
-  return { ...rules, keptEvents: BigInt(keptEvents) };
+  const rules = { quorum, clusterId, keys, gateways, silentMs, nowMs: Date.now(), timeoutMs: TXN_TIMEOUT_MS };
+  return { ...rules, retainedEvents: BigInt(keptEvents) };
 }
 
 /** `ownAddress` is the address of this voter's member. Rejects with QuorumError or EtcdRefusal if trimming is not possible now. */
@@ -56,19 +56,19 @@ export async function trimEtcd(
 ): Promise<void> {
   const { log, settings } = ports;
   const { quotaBytes } = settings.cluster.etcd;
-  const voting = members.filter(votes);
-  const addresses = voting.map(({ etcdClient }) => endpointOf(etcdClient));
-  const before = await administration.status(ownAddress);
+  const voting = members.filter(isVoting);
+  const addresses = voting.map(({ etcdClient }) => urlToEndpoint(etcdClient));
+  const status = await administration.status(ownAddress);
   const isFull = (await administration.alarms()).some(({ kind }) => kind === 'no-space');
-  if (!(isFull ? before.leader === before.memberId : await ports.leads(TRIM_JOB))) return;
+  if (!(isFull ? status.leader === status.memberId : await ports.leads(TRIM_JOB))) return;
   // Reclaim space first, so that the floor can be written again.
   if (isFull) log.warn(await reclaimSpace(administration, addresses, quotaBytes), 'etcd was full');
-  const root = ports.root();
+  const root = ports.connectAsRoot();
   try {
     const fence = isFull ? {} : { fence: await trimLockFence(root) };
     const lastRedaction = ports.lastRedaction();
     const report = await trimLog({
-      ...trimRules(ports, root, members),
+      ...createTrimRules(ports, root, members),
       ...fence,
       lastRedaction,
       compact: true,
@@ -92,7 +92,7 @@ export async function trimEtcd(
 
 /** A fencing comparison that makes every step fail once another gateway has taken the lock. */
 export async function trimLockFence(root: KeyValueQuorum): Promise<Compare> {
-  const [found] = (await root.range({ key: LOCK }, { timeoutMs: TXN_MS })).values;
-  if (!found) throw new QuorumError('unavailable', 'the trim lock has expired');
-  return { key: LOCK, createRevision: found.createRevision };
+  const [lock] = (await root.range({ key: LOCK_KEY }, { timeoutMs: TXN_TIMEOUT_MS })).values;
+  if (!lock) throw new QuorumError('unavailable', 'the trim lock has expired');
+  return { key: LOCK_KEY, createRevision: lock.createRevision };
 }

@@ -33,7 +33,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { NewerGeneration } from './newer-generation.ts';
 
 const TIMEOUT_MS = 60_000; // The peer signs certificates and waits for its quorum.
-const STOP_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 const REFUSED_STATUS = 401;
 
 const responseSchema = z.strictObject({ answer: joinResponseSchema, onChain: z.boolean() });
@@ -53,7 +53,7 @@ export interface AdoptPorts {
  */
 export async function adoptGeneration(
   { layout, client, head, file }: AdoptPorts,
-  { generation, known }: NewerGeneration,
+  { generation, reportedBy }: NewerGeneration,
 ): Promise<ClusterFile | 'removed' | null> {
   const publicKeys = encodeCertificates(ensureNodeKeys(layout.cluster, JOINER_CERTIFICATES));
   const request: ReadmitRequest = {
@@ -62,13 +62,13 @@ export async function adoptGeneration(
     head: { position: String(head.position), hash: Buffer.from(head.hash).toString('hex') },
   };
   const body = Buffer.from(JSON.stringify(request));
-  for (const node of known) {
+  for (const node of reportedBy) {
     const httpRequest = { method: 'POST', path: '/generation', body, timeoutMs: TIMEOUT_MS } as const;
     const response = await client.request(node, httpRequest).catch(() => null);
     if (response?.status === REFUSED_STATUS) return 'removed';
     if (response?.status !== 200) continue;
     const { answer: admission, onChain } = responseSchema.parse(JSON.parse(response.body.toString('utf8')));
-    await stopEtcd(etcdFolder(layout, file.generation), STOP_MS);
+    await stopEtcd(etcdFolder(layout, file.generation), STOP_TIMEOUT_MS);
     archiveEtcdData(layout, file.generation);
     writeCertificates(layout.cluster, decodeCertificates(admission.certificates));
     writeAuthorities(layout.cluster, admission.authorities, admission.alsoTrusted);

@@ -11,19 +11,19 @@
  */
 
 import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
-import { checkedEvent } from '#consensus/event-codec.ts';
+import { decodeVerifiedEvent } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
 import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { verifySignature } from '#consensus/signing.ts';
 import {
-  alsoTrusted,
-  type NodeAuthorities,
-  type SomeAuthorities,
+  additionalTrustedCas,
+  type NodeCas,
+  type PartialNodeCas,
 } from '#domain/cluster/authority-renewal.ts';
 import {
   type AuthorityKeys,
+  createNodeAuthority,
   issueCertificates,
-  makeAuthority,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   ensureNodeKeys,
@@ -34,37 +34,44 @@ import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts
 import {
   type ClusterFile,
   type KnownMember,
-  knownMemberOf,
+  toKnownMember,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
-import { administrationAccess, etcdPrefix, quorumAccess } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { archiveEtcdData, latestArchivedEtcdFolder } from '#node/cluster/membership/etcd/archive-data.ts';
+import {
+  createEtcdAdministration,
+  createQuorumClient,
+  etcdPrefix,
+} from '#node/cluster/membership/etcd/etcd-access.ts';
 import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
-import { externalQuorum, externalSettings } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import {
+  createExternalQuorum,
+  requireExternalSettings,
+} from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   type EtcdLocation,
-  endpointOf,
   etcdFolder,
-  etcdReady,
   startLocalEtcd,
+  urlToEndpoint,
+  waitForEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from './gather-survivors.ts';
 import { restoreSpoolClaims } from './known-spools.ts';
-import { segmentsFrom } from './log-segments.ts';
+import { fetchLogRecords } from './log-segments.ts';
 import { queryGeneration } from './newer-generation.ts';
 
-const STOP_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
+const STOP_TIMEOUT_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 
 export interface GenerationPorts extends EtcdLocation, RecoveryImportPorts {
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
   readonly file: ClusterFile;
   notify(step: string): void;
   /** Called before the first irreversible step. Throws if the operator has cancelled. */
-  pointOfNoReturn(): void;
+  markIrreversible(): void;
 }
 
 /**
@@ -79,24 +86,28 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
   const { generation, dead } = recovering;
   const isExternal = file.engine === 'external';
   // With an etcd that cannot read the old data, the recovery would proceed without the events in it.
-  if (!isExternal) await etcdProgram(ports.settings.cluster.etcd.binary, etcdFolder(layout, file.generation));
+  if (!isExternal)
+    await checkEtcdBinary(ports.settings.cluster.etcd.binary, etcdFolder(layout, file.generation));
   notify('a new generation: fetching newer events from the reachable gateways');
   // Peers come first, because they hold only committed events. The local etcd's uncommitted entries count only if they
   // continue from there.
-  const uncommitted = await importFromGateways(ports, await reachablePeers(ports, survivorsOf(ports, dead)));
-  ports.pointOfNoReturn();
-  const newCas = isExternal ? cluster.authorities : await newAuthorities(ports, cluster.authorities);
-  const old = { ...ports, authorities: newCas, uncommitted };
-  const unread = isExternal ? undefined : await retireOldEtcd(old, generation);
+  const includeUncommitted = await importFromGateways(
+    ports,
+    await findReachablePeers(ports, listSurvivors(ports, dead)),
+  );
+  ports.markIrreversible();
+  const newCas = isExternal ? cluster.authorities : await createEtcdAuthorities(ports, cluster.authorities);
+  const oldEtcdPorts = { ...ports, authorities: newCas, includeUncommitted };
+  const unread = isExternal ? undefined : await retireOldEtcd(oldEtcdPorts, generation);
   // Recompute, because the imported events may have changed the membership.
-  const survivors = survivorsOf(ports, dead);
+  const survivors = listSurvivors(ports, dead);
   const self = survivors.find(({ node }) => node === file.node);
-  if (!self) return stayRemoved(ports);
-  const head = await longestHead(ports, await reachablePeers(ports, survivors));
-  const { authorities, also } = withCurrentGatewayCa(ring, newCas);
-  const etcd = { self, survivors, authorities, also, generation, head };
-  if (isExternal) await beginExternally(ports, generation, head);
-  else await beginManaged(ports, etcd);
+  if (!self) return markRemoved(ports);
+  const head = await findLongestHead(ports, await findReachablePeers(ports, survivors));
+  const { authorities, extraCas } = withCurrentGatewayCa(ring, newCas);
+  const etcd = { self, survivors, authorities, extraCas, generation, head };
+  if (isExternal) await startOnExternalEtcd(ports, generation, head);
+  else await startOnManagedEtcd(ports, etcd);
   const members = survivors.map((member): KnownMember => {
     return { ...member, role: member.node === file.node && !isExternal ? 'voter' : 'gateway' };
   });
@@ -108,7 +119,7 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
 }
 
 /** The others removed this gateway without its knowledge, so the cluster must not continue from here. */
-function stayRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
+function markRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
   const removed = 'this gateway was removed from the cluster before the others were lost';
   log.warn('no new generation begins here: the others had removed this gateway');
   const next: ClusterFile = { ...file, recovering: null, removed };
@@ -119,37 +130,37 @@ function stayRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
 interface NewEtcd {
   readonly self: KnownMember;
   readonly survivors: readonly KnownMember[];
-  readonly authorities: NodeAuthorities;
-  readonly also: SomeAuthorities;
+  readonly authorities: NodeCas;
+  readonly extraCas: PartialNodeCas;
   readonly generation: number;
   readonly head: Head;
 }
 
-async function beginManaged(ports: GenerationPorts, etcd: NewEtcd): Promise<void> {
+async function startOnManagedEtcd(ports: GenerationPorts, etcd: NewEtcd): Promise<void> {
   const { layout, file } = ports;
-  const { self, authorities, also } = etcd;
+  const { self, authorities, extraCas } = etcd;
   const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
-  const hosts = hostsOfMember(file.node, self);
+  const hosts = toMemberHosts(file.node, self);
   const certificates = await issueCertificates(ports.keys, authorities, hosts, publicKeys, Date.now());
   writeCertificates(layout.cluster, certificates);
-  writeAuthorities(layout.cluster, authorities, also);
+  writeAuthorities(layout.cluster, authorities, extraCas);
   ports.notify('a new generation: starting a new etcd');
   await startFirstMember(ports, etcd);
 }
 
 /** Sets the old etcd aside and imports its events beyond the local head. Returns what could not be read, if anything. */
 async function retireOldEtcd(
-  ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'uncommitted'>,
+  ports: GenerationPorts & Pick<ScratchPorts, 'authorities' | 'includeUncommitted'>,
   generation: number,
 ): Promise<ClusterFile['unread']> {
   const { layout, file, notify } = ports;
   // Include the new generation: an interrupted attempt may have started an etcd with CAs that nobody knows.
-  for (const old of [file.generation, generation]) {
-    await stopEtcd(etcdFolder(layout, old), STOP_MS);
-    archiveEtcdData(layout, old);
+  for (const staleGeneration of [file.generation, generation]) {
+    await stopEtcd(etcdFolder(layout, staleGeneration), STOP_TIMEOUT_MS);
+    archiveEtcdData(layout, staleGeneration);
   }
-  const voted = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  const folder = voted ? archivedEtcdFolder(layout, file.generation) : null;
+  const wasVoter = file.members.some(({ node, role }) => node === file.node && role === 'voter');
+  const folder = wasVoter ? latestArchivedEtcdFolder(layout, file.generation) : null;
   if (folder === null) return undefined;
   notify('a new generation: reading the old etcd data of this gateway');
   const reason = await importFromOldEtcd(ports, folder);
@@ -157,12 +168,12 @@ async function retireOldEtcd(
 }
 
 /** Uses new keys and leaves those of the previous generation untouched. */
-async function beginExternally(
+async function startOnExternalEtcd(
   { settings, layout, file }: GenerationPorts,
   generation: number,
   head: Head,
 ): Promise<void> {
-  const quorum = externalQuorum(externalSettings(settings), generation);
+  const quorum = createExternalQuorum(requireExternalSettings(settings), generation);
   try {
     await initialiseLog(quorum, { clusterId: file.clusterId, generation }, head);
     await restoreSpoolClaims(layout, quorum);
@@ -172,29 +183,26 @@ async function beginExternally(
 }
 
 /** The gateway CA is kept. The etcd CAs are new, so that no old member can connect. */
-async function newAuthorities(
-  { keys, file }: GenerationPorts,
-  old: NodeAuthorities,
-): Promise<NodeAuthorities> {
+async function createEtcdAuthorities({ keys, file }: GenerationPorts, previous: NodeCas): Promise<NodeCas> {
   const { clusterId } = file;
-  const series = Math.max(old.peer.series, old.client.series) + 1;
+  const series = Math.max(previous.peer.series, previous.client.series) + 1;
   const context = { clusterId, series, atMs: Date.now() };
   return {
-    gateway: old.gateway,
-    peer: await makeAuthority(keys, 'peer', context),
-    client: await makeAuthority(keys, 'client', context),
+    gateway: previous.gateway,
+    peer: await createNodeAuthority(keys, 'peer', context),
+    client: await createNodeAuthority(keys, 'client', context),
   };
 }
 
 /** The imported events may have advanced a renewal of the gateway CA, which continues. */
 function withCurrentGatewayCa(
   { gateways: { cluster } }: GenerationPorts['ring'],
-  newCas: NodeAuthorities,
-): Pick<NewEtcd, 'authorities' | 'also'> {
-  if (cluster.status !== 'formed') return { authorities: newCas, also: {} };
-  const { gateway } = alsoTrusted(cluster);
+  newCas: NodeCas,
+): Pick<NewEtcd, 'authorities' | 'extraCas'> {
+  if (cluster.status !== 'formed') return { authorities: newCas, extraCas: {} };
+  const { gateway } = additionalTrustedCas(cluster);
   const authorities = { ...newCas, gateway: cluster.authorities.gateway };
-  return { authorities, also: gateway ? { gateway } : {} };
+  return { authorities, extraCas: gateway ? { gateway } : {} };
 }
 
 async function startFirstMember(
@@ -206,11 +214,11 @@ async function startFirstMember(
   const { clusterId } = file;
   const members = [{ name: node, peerUrl: etcdPeer }];
   await startLocalEtcd(ports, { clusterId, generation, node }, { state: 'new', members });
-  const endpoint = endpointOf(etcdClient);
-  const administration = administrationAccess(layout, [endpoint]);
-  const root = quorumAccess(layout, file, [endpoint], 'etcd-root');
+  const endpoint = urlToEndpoint(etcdClient);
+  const administration = createEtcdAdministration(layout, [endpoint]);
+  const root = createQuorumClient(layout, file, [endpoint], 'etcd-root');
   try {
-    await etcdReady(administration, endpoint, etcdFolder(layout, generation));
+    await waitForEtcd(administration, endpoint, etcdFolder(layout, generation));
     await enableAuthentication(administration, node);
     for (const survivor of survivors) {
       await grantGatewayAccess(administration, etcdPrefix(clusterId), survivor.node);
@@ -224,14 +232,14 @@ async function startFirstMember(
 }
 
 /** The surviving gateways, including this one. Taken from the log, because the file may be behind it. */
-function survivorsOf({ file, ring }: GenerationPorts, dead: readonly string[]): KnownMember[] {
+function listSurvivors({ file, ring }: GenerationPorts, dead: readonly string[]): KnownMember[] {
   const { members } = ring.gateways;
-  const known = members.length > 0 ? members.map(knownMemberOf) : file.members;
+  const known = members.length > 0 ? members.map(toKnownMember) : file.members;
   return known.filter(({ node, role }) => !dead.includes(node) && role !== 'witness');
 }
 
 /** The other survivors that currently respond. */
-async function reachablePeers(
+async function findReachablePeers(
   { client, file }: GenerationPorts,
   survivors: readonly KnownMember[],
 ): Promise<string[]> {
@@ -245,13 +253,13 @@ async function reachablePeers(
  * The furthest verified head of the local and the reachable logs. A peer's is further only if this log could not import
  * its events, for example because it is damaged. It is then repaired from that peer.
  */
-async function longestHead(ports: GenerationPorts, others: readonly string[]): Promise<Head> {
-  const own = await ports.local.head();
-  let longest = own;
+async function findLongestHead(ports: GenerationPorts, others: readonly string[]): Promise<Head> {
+  const localHead = await ports.local.head();
+  let longest = localHead;
   for (const node of others) {
     try {
-      const found = await verifiedHead(ports, own, node);
-      if (found.position > longest.position) longest = found;
+      const peerHead = await fetchVerifiedHead(ports, localHead, node);
+      if (peerHead.position > longest.position) longest = peerHead;
     } catch (error) {
       const fields = { node, error: (error as Error).message };
       ports.log.warn(fields, 'cannot fetch the log of a gateway for the new generation');
@@ -260,13 +268,13 @@ async function longestHead(ports: GenerationPorts, others: readonly string[]): P
   return longest;
 }
 
-async function verifiedHead({ client, ring }: GenerationPorts, head: Head, node: string): Promise<Head> {
+async function fetchVerifiedHead({ client, ring }: GenerationPorts, head: Head, node: string): Promise<Head> {
   const extendedRing = ring.copy();
   let last: Head = head;
-  for await (const record of segmentsFrom(client, node, head.position + 1n)) {
-    const event = checkedEvent(record, last.position + 1n, last.hash);
+  for await (const record of fetchLogRecords(client, node, head.position + 1n)) {
+    const event = decodeVerifiedEvent(record, last.position + 1n, last.hash);
     if (!(await verifySignature(event, extendedRing.ring))) break;
-    extendedRing.note([event]);
+    extendedRing.apply([event]);
     last = { position: event.position, hash: event.hash, generation: event.generation };
   }
   return last;

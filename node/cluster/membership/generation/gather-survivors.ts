@@ -11,7 +11,7 @@ import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { saveSpoolsFromQuorum } from './known-spools.ts';
-import { segmentsFrom } from './log-segments.ts';
+import { fetchLogRecords } from './log-segments.ts';
 
 export interface RecoveryImportPorts {
   readonly log: Log;
@@ -32,7 +32,7 @@ export async function importFromGateways(
   for (const node of nodes) {
     try {
       const { position } = await ports.local.head();
-      await importRecords(importPorts(ports), segmentsFrom(ports.client, node, position + 1n));
+      await importRecords(createImportPorts(ports), fetchLogRecords(ports.client, node, position + 1n));
     } catch (error) {
       const fields = { node, error: (error as Error).message };
       ports.log.warn(fields, 'cannot fetch the log of a gateway for the new generation');
@@ -43,36 +43,36 @@ export async function importFromGateways(
 }
 
 /**
- * `engine` is the directory of the local member that was set aside. Returns why it could not be read completely, or an
+ * `etcdDataFolder` is the local member's archived directory. Returns why it could not be read completely, or an
  * empty string.
  */
 export async function importFromOldEtcd(
   ports: RecoveryImportPorts & ScratchPorts,
-  engine: string,
+  etcdDataFolder: string,
 ): Promise<string> {
   const { local, layout, log } = ports;
   const before = await local.head();
   let problem = '';
   try {
-    await readScratchCopy(ports, engine, async (quorum) => {
+    await readScratchCopy(ports, etcdDataFolder, async (quorum) => {
       await saveSpoolsFromQuorum(layout, quorum);
-      await importFromQuorum(importPorts(ports), quorum);
+      await importFromQuorum(createImportPorts(ports), quorum);
     });
   } catch (error) {
     problem = (error as Error).message;
   }
   const { position } = await local.head();
-  const fields = { events: Number(position - before.position), engine };
+  const fields = { events: Number(position - before.position), engine: etcdDataFolder };
   if (problem === '') log.info(fields, 'imported the events of the old etcd');
   else log.warn({ ...fields, problem }, 'the old etcd data could not be read completely');
   return problem;
 }
 
-function importPorts({ local, signer, ring, file }: RecoveryImportPorts): ImportPorts {
+function createImportPorts({ local, signer, ring, file }: RecoveryImportPorts): ImportPorts {
   const { clusterId, generation } = file;
   return {
     ...{ local, clusterId, generation, signer, keys: ring.ring },
-    onStored: (events) => void ring.note(events),
+    onStored: (events) => void ring.apply(events),
     changesKeys: ClusterKeyRing.changesKeys,
   };
 }

@@ -6,19 +6,24 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { type KeyValueQuorum, prefixEnd } from '#consensus/key-value-quorum.ts';
-import { jsonBytes, SPOOL, type SpoolClaim, spoolOf } from '#node/cluster/membership/etcd/member-keys.ts';
+import {
+  jsonBytes,
+  parseSpoolClaim,
+  SPOOL_PREFIX,
+  type SpoolClaim,
+} from '#node/cluster/membership/etcd/member-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const schema = z.record(z.string(), z.object({ epoch: z.number().int().positive(), owner: z.string() }));
 
-const pathOf = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
+const claimsPath = ({ cluster }: Pick<Layout, 'cluster'>): string => join(cluster, 'spools.json');
 
 /** Returns no claims if the file is missing or unreadable, which means the initial epochs. */
 function readSavedClaims(layout: Pick<Layout, 'cluster'>): Record<string, SpoolClaim> {
-  return readSaved(pathOf(layout), schema) ?? {};
+  return readJsonFile(claimsPath(layout), schema) ?? {};
 }
 
 /** Saves the claims in a view that are newer than the known ones. */
@@ -39,7 +44,7 @@ function saveClaims(
   const saved = readSavedClaims(layout);
   const newer = claims.filter(([node, { epoch }]) => epoch > (saved[node]?.epoch ?? 1));
   if (newer.length === 0) return;
-  writeDurable(pathOf(layout), JSON.stringify({ ...saved, ...Object.fromEntries(newer) }));
+  writeDurable(claimsPath(layout), JSON.stringify({ ...saved, ...Object.fromEntries(newer) }));
 }
 
 /** Saves newer claims from the previous generation's quorum, which may have advanced after the last view. */
@@ -47,10 +52,10 @@ export async function saveSpoolsFromQuorum(
   layout: Pick<Layout, 'cluster'>,
   quorum: Pick<KeyValueQuorum, 'range'>,
 ): Promise<void> {
-  const { values } = await quorum.range({ key: SPOOL, end: prefixEnd(SPOOL) });
-  const claims = values.flatMap((found) => {
-    const claim = spoolOf(found);
-    return claim ? [[found.key.slice(SPOOL.length), claim] as const] : [];
+  const { values } = await quorum.range({ key: SPOOL_PREFIX, end: prefixEnd(SPOOL_PREFIX) });
+  const claims = values.flatMap((entry) => {
+    const claim = parseSpoolClaim(entry);
+    return claim ? [[entry.key.slice(SPOOL_PREFIX.length), claim] as const] : [];
   });
   saveClaims(layout, claims);
 }
@@ -61,7 +66,7 @@ export async function restoreSpoolClaims(
   quorum: KeyValueQuorum,
 ): Promise<void> {
   for (const [node, claim] of Object.entries(readSavedClaims(layout))) {
-    const key = SPOOL + node;
+    const key = SPOOL_PREFIX + node;
     await quorum.txn({
       compare: [{ key, createRevision: 0n }],
       success: [{ type: 'put', key, value: jsonBytes(claim) }],

@@ -7,7 +7,7 @@
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { Position } from '#consensus/event-log.ts';
-import { encodeRecordList, recordsIn } from '#consensus/record-list.ts';
+import { encodeRecordList, splitRecordList } from '#consensus/record-list.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -15,24 +15,27 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 const SEGMENT_EVENTS = 10_000;
 const SEGMENT_BYTES = 16 * 1024 * 1024; // Four ledger chunks. Several copies are in memory at once.
 const SEGMENT_BYTES_MAX = SEGMENT_BYTES + 8 * 1024 * 1024; // The last chunk may exceed the limit.
-const SEGMENT_WAIT_MS = 60_000; // Allows for 16 MB over a slow link between sites.
+const SEGMENT_TIMEOUT_MS = 60_000; // Allows for 16 MB over a slow link between sites.
 
 const compress = promisify(gzip) as (data: Buffer, options: { level: number }) => Promise<Buffer>;
-const expand = promisify(gunzip) as (data: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>;
+const decompress = promisify(gunzip) as (
+  data: Buffer,
+  options: { maxOutputLength: number },
+) => Promise<Buffer>;
 
 export function segmentsRoute(ledger: Pick<LedgerPort, 'read'>): PeerRoute {
   return {
     method: 'GET',
     prefix: 'log',
-    async handle({ path: [what, from = ''] }) {
-      if (what !== 'segments' || !/^\d{1,20}$/.test(from)) return jsonReply({ error: 'unknown' }, 404);
-      const body = await compress(await segmentFrom(ledger, BigInt(from)), { level: 1 });
+    async handle({ path: [resource, from = ''] }) {
+      if (resource !== 'segments' || !/^\d{1,20}$/.test(from)) return jsonReply({ error: 'unknown' }, 404);
+      const body = await compress(await readSegment(ledger, BigInt(from)), { level: 1 });
       return { status: 200, headers: { 'content-type': 'application/gzip' }, body };
     },
   };
 }
 
-async function segmentFrom(ledger: Pick<LedgerPort, 'read'>, from: Position): Promise<Buffer> {
+async function readSegment(ledger: Pick<LedgerPort, 'read'>, from: Position): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   let next = from < 1n ? 1n : from;
@@ -51,18 +54,18 @@ async function segmentFrom(ledger: Pick<LedgerPort, 'read'>, from: Position): Pr
 const READ_EVENTS = 300; // One ledger chunk.
 
 /** Yields one gateway's event records from `from` to its head. Rejects with PeerError or on an invalid response. */
-export async function* segmentsFrom(
+export async function* fetchLogRecords(
   client: Pick<PeerClient, 'request'>,
   node: string,
   from: Position,
 ): AsyncGenerator<Buffer> {
   for (let next = from; ; ) {
-    const request = { method: 'GET', path: `/log/segments/${next}`, timeoutMs: SEGMENT_WAIT_MS } as const;
+    const request = { method: 'GET', path: `/log/segments/${next}`, timeoutMs: SEGMENT_TIMEOUT_MS } as const;
     const response = await client.request(node, request);
     if (response.status !== 200) throw new Error(`${node} did not return its log: status ${response.status}`);
-    const segment = await expand(response.body, { maxOutputLength: SEGMENT_BYTES_MAX });
+    const segment = await decompress(response.body, { maxOutputLength: SEGMENT_BYTES_MAX });
     if (segment.length === 0) return;
-    for (const record of recordsIn(segment)) {
+    for (const record of splitRecordList(segment)) {
       yield record;
       next += 1n;
     }

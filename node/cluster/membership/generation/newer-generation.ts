@@ -10,22 +10,22 @@ import { queryJson } from '#node/cluster/peer/link/peer-query.ts';
 
 const TIMEOUT_MS = 3000; // Queries run in parallel. Startup must not wait long for machines that are off.
 
-const generationResponse = z.object({
+const generationResponseSchema = z.object({
   generation: z.number().int().positive(),
   node: z.string(),
   removed: z.boolean().default(false),
 });
 
-export type GenerationResponse = z.infer<typeof generationResponse>;
+export type GenerationResponse = z.infer<typeof generationResponseSchema>;
 
 export interface NewerGeneration {
   readonly generation: number;
   /** Node ids of the members that reported it. */
-  readonly known: readonly string[];
+  readonly reportedBy: readonly string[];
 }
 
 /** Returns null unless a responding member reports a newer generation, or this gateway's removal from the current one. */
-export async function newerGeneration(
+export async function findNewerGeneration(
   client: Pick<PeerClient, 'request'>,
   { node: self, generation, members }: Pick<ClusterFile, 'node' | 'generation' | 'members'>,
 ): Promise<NewerGeneration | 'removed' | null> {
@@ -36,19 +36,19 @@ export async function newerGeneration(
     return responses.some((response) => response?.removed && response.generation === generation)
       ? 'removed'
       : null;
-  const known = responses
+  const reportedBy = responses
     .filter((response) => response?.generation === newest)
     .map((response) => response!.node);
-  return { generation: newest, known };
+  return { generation: newest, reportedBy };
 }
 
-/** Returns null if the member does not respond. `removed` refers to the gateway `askedNode`. */
+/** Returns null if the member does not respond. `removed` refers to the gateway `subjectNode`. */
 export async function queryGeneration(
   client: Pick<PeerClient, 'request'>,
   node: string,
-  askedNode = '',
+  subjectNode = '',
 ): Promise<GenerationResponse | null> {
-  const request = { method: 'GET', path: `/generation?about=${askedNode}`, timeoutMs: TIMEOUT_MS } as const;
-  const response = await queryJson(client, node, request, generationResponse);
+  const request = { method: 'GET', path: `/generation?about=${subjectNode}`, timeoutMs: TIMEOUT_MS } as const;
+  const response = await queryJson(client, node, request, generationResponseSchema);
   return response && { ...response, node };
 }

@@ -8,12 +8,12 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
-import { alsoTrusted } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas } from '#domain/cluster/authority-renewal.ts';
 import {
   type AuthorityKeys,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import { type ClusterFile, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
+import { type ClusterFile, toKnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import {
   decodeCertificates,
@@ -21,7 +21,7 @@ import {
   type Readmission,
   type ReadmitRequest,
 } from '#node/cluster/membership/join-protocol.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
 export interface ReadmitPorts {
@@ -49,7 +49,7 @@ export async function readmitMember(
     return { kind: 'refused', refusal: 'not-a-voter', detail: '' };
   try {
     if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), node);
-    const hosts = hostsOfMember(node, member);
+    const hosts = toMemberHosts(node, member);
     const { generation, authorities, members } = cluster;
     const memberKeys = decodeCertificates(publicKeys);
     const issued = await issueCertificates(keys, authorities, hosts, memberKeys, ports.nowMs());
@@ -65,10 +65,10 @@ export async function readmitMember(
         role: member.role,
         engine: file.engine,
         authorities,
-        alsoTrusted: alsoTrusted(cluster),
+        alsoTrusted: additionalTrustedCas(cluster),
         certificates: encodeCertificates(issued),
         engineMembers: [],
-        members: members.map(knownMemberOf),
+        members: members.map(toKnownMember),
       },
     };
   } catch (error) {

@@ -24,31 +24,31 @@ export async function recordDivergence(
   ports: DivergencePorts,
   { folder, node, generation }: NonNullable<ClusterFile['aside']>,
 ): Promise<number> {
-  const old = await ports.openOld(folder);
+  const oldLog = await ports.openOld(folder);
   try {
-    const last = (await old.head()).position;
-    const common = await lastCommon(old, ports.log, last);
-    const events = Number(last - common);
-    if (events === 0) return 0;
+    const last = (await oldLog.head()).position;
+    const common = await findLastCommonPosition(oldLog, ports.log, last);
+    const eventCount = Number(last - common);
+    if (eventCount === 0) return 0;
     const at = ports.nowMs();
     const from = String(common + 1n);
-    const command = { type: 'RecordDivergence', node, generation, from, events, at } as const;
-    const requestId = `divergence|${node}|${generation}|${from}|${events}`;
+    const command = { type: 'RecordDivergence', node, generation, from, events: eventCount, at } as const;
+    const requestId = `divergence|${node}|${generation}|${from}|${eventCount}`;
     const meta = { requestId, actor: `node/${node}`, reason: `kept in ${folder}`, atMs: at };
     await execute(ports.ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    return events;
+    return eventCount;
   } finally {
-    await old.close();
+    await oldLog.close();
   }
 }
 
 /** Binary search. Both logs are hash chains, so they agree up to some position and nowhere after it. */
-async function lastCommon(old: Reader, current: Reader, last: Position): Promise<Position> {
+async function findLastCommonPosition(oldLog: Reader, current: Reader, last: Position): Promise<Position> {
   let lastEqual = 0n;
   let firstDifferent = last + 1n;
   while (firstDifferent - lastEqual > 1n) {
     const middle = (lastEqual + firstDifferent) / 2n;
-    const [a, b] = await Promise.all([hashAt(old, middle), hashAt(current, middle)]);
+    const [a, b] = await Promise.all([hashAt(oldLog, middle), hashAt(current, middle)]);
     if (a !== null && b !== null && Buffer.compare(a, b) === 0) lastEqual = middle;
     else firstDifferent = middle;
   }

@@ -4,7 +4,7 @@
  * generation is the life of one etcd cluster; recovering from a lost majority starts the next.
  */
 
-import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { RecoverRequest } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
@@ -22,7 +22,7 @@ export interface RequestPorts {
 
 /** Rejects with ClusterError. The ledger is then reopened and does the rest. */
 export async function requestGeneration(
-  { cluster, client, file: current, save, reopen }: RequestPorts,
+  { cluster, client, file: getFile, save, reopen }: RequestPorts,
   { dead: deadNames, cancel }: RecoverRequest,
   { actor, reason }: CommandMeta,
 ): Promise<void> {
@@ -36,15 +36,15 @@ export async function requestGeneration(
   }
   // A cluster of one restored from a backup has no etcd and no members to wait for.
   const hasOthers = members.some(({ node }) => node !== self);
-  if (deadNames.length === 0 && hasOthers && current().engine === 'own') {
+  if (deadNames.length === 0 && hasOthers && getFile().engine === 'own') {
     throw new ClusterError(
       'refused',
       'Name the members that are permanently lost. If there are none, wait for the majority to return.',
     );
   }
-  const dead = deadNames.map((request) => {
-    const member = members.find(({ node, name }) => node === request || name === request);
-    if (!member) throw refusedBecause('unknown-member');
+  const dead = deadNames.map((idOrName) => {
+    const member = members.find(({ node, name }) => node === idOrName || name === idOrName);
+    if (!member) throw clusterRefusalError('unknown-member');
     if (member.node === self) throw new ClusterError('refused', 'This gateway cannot declare itself dead.');
     return member;
   });
@@ -57,7 +57,7 @@ export async function requestGeneration(
       `${alive.name} is still responding, so recovery would split the cluster. Shut it down first.`,
     );
   }
-  const file = current();
+  const file = getFile();
   const generation = file.generation + 1;
   save({ ...file, recovering: { generation, dead: dead.map(({ node }) => node), actor, reason } });
   reopen();

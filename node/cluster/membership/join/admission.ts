@@ -10,11 +10,11 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
-import { alsoTrusted, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
+import { additionalTrustedCas, renewalForWitness } from '#domain/cluster/authority-renewal.ts';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
-import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
-import { type CutOffChoice, settingFor } from '#domain/cluster/cut-off-site.ts';
+import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
+import { type CutOffChoice, cutOffSetting } from '#domain/cluster/cut-off-site.ts';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
@@ -22,10 +22,10 @@ import {
   type AuthorityKeys,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import { type ClusterFile, type KnownMember, knownMemberOf } from '#node/cluster/membership/cluster-file.ts';
+import { type ClusterFile, type KnownMember, toKnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { namedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
-import { ADMITTED, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
+import { toNamedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
+import { ADMITTED_PREFIX, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
 import {
   type Admission,
   decodeCertificates,
@@ -34,7 +34,7 @@ import {
   type JoinRefusal,
   type JoinRequest,
 } from '#node/cluster/membership/join-protocol.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { RELEASE, VERSION } from '#node/platform/runtime/version.ts';
 import {
@@ -59,54 +59,55 @@ export interface AdmissionPorts {
   readonly nowMs: () => number;
 }
 
-const refused = (refusal: JoinRefusal, detail = ''): Admission => ({ kind: 'refused', refusal, detail });
+const refuse = (refusal: JoinRefusal, detail = ''): Admission => ({ kind: 'refused', refusal, detail });
 
 export async function admitMember(ports: AdmissionPorts, request: JoinRequest): Promise<Admission> {
   const { quorum, ledger, keys, administration, gateways, file } = ports;
   const atMs = ports.nowMs();
   try {
     const claimed = await claimToken(quorum, { id: request.tokenId, secret: request.secret }, request, atMs);
-    if ('refusal' in claimed) return refused(claimed.refusal);
+    if ('refusal' in claimed) return refuse(claimed.refusal);
     const mismatch = checkClockAndVersion(request, atMs);
     if (mismatch) return mismatch;
     const logFormat = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM);
-    if (request.reads < logFormat) return refused('older-version', VERSION);
+    if (request.reads < logFormat) return refuse('older-version', VERSION);
     // A gateway admitted now would get only the old key and never the new one.
-    if (gateways.removedKeyIsKnown || isSwitchingOver(gateways.members)) return refused('busy');
+    if (gateways.removedKeyIsKnown || isSwitchingOver(gateways.members)) return refuse('busy');
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-    if (keyStore.move) return refused('busy');
+    if (keyStore.move) return refuse('busy');
     if (keyStore.home === 'token' && !request.witness && !request.hasToken)
-      return refused('no-security-module');
+      return refuse('no-security-module');
     const { cluster } = gateways;
-    if (request.witness && cluster.status === 'formed' && !renewalForWitness(cluster)) return refused('busy');
-    if (request.engine !== file.engine) return refused('other-engine', file.engine);
+    if (request.witness && cluster.status === 'formed' && !renewalForWitness(cluster)) return refuse('busy');
+    if (request.engine !== file.engine) return refuse('other-engine', file.engine);
     const isExternal = file.engine === 'external';
-    if (!administration && !isExternal) return refused('not-a-voter', votersOf(gateways.members).join(', '));
+    if (!administration && !isExternal)
+      return refuse('not-a-voter', voterAddresses(gateways.members).join(', '));
     const { role } = claimed.token;
     // A witness token admits only a witness, and a witness needs such a token.
-    if ((role === 'witness') !== request.witness) return refused('wrong-token');
-    const member = factsOf(request);
+    if ((role === 'witness') !== request.witness) return refuse('wrong-token');
+    const member = toMemberFacts(request);
     const { by, reason } = claimed.token;
     const meta = { requestId: `join|${request.tokenId}`, actor: by, reason, atMs };
     const command = { type: 'AdmitMember', member, role, at: atMs } as const;
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (done.kind === 'refused') return refused(asJoinRefusal(done.refusal));
-    if (done.state.status !== 'formed') throw new Error('a cluster without members has admitted one');
-    const { generation, members } = done.state;
-    const renewed = (request.witness ? renewalForWitness(done.state) : null) ?? done.state;
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    if (result.kind === 'refused') return refuse(asJoinRefusal(result.refusal));
+    if (result.state.status !== 'formed') throw new Error('a cluster without members has admitted one');
+    const { generation, members } = result.state;
+    const renewed = (request.witness ? renewalForWitness(result.state) : null) ?? result.state;
     const { authorities } = renewed;
     const admitted = members.find(({ node }) => node === member.node);
-    if (!admitted) return refused('removed-member');
+    if (!admitted) return refuse('removed-member');
     if (admitted.role !== 'witness') {
       // Users of an external etcd are created by its operator.
       if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), member.node);
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
       if (keyStore.home === 'software')
         await keys.giveClusterKey({ node: member.node, nodeKey: Buffer.from(member.nodeKey, 'base64url') });
-      await rememberVersion(quorum, request);
+      await recordVersion(quorum, request);
     }
-    if (request.whenCutOff && !request.witness) await recordChoice(ports, request.whenCutOff, meta);
-    const hosts = hostsOfMember(member.node, member);
+    if (request.whenCutOff && !request.witness) await recordPartitionPolicy(ports, request.whenCutOff, meta);
+    const hosts = toMemberHosts(member.node, member);
     const publicKeys = decodeCertificates(request.publicKeys);
     const certificates = await issueCertificates(keys, authorities, hosts, publicKeys, atMs);
     const { revision, values } = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
@@ -117,49 +118,49 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
         clusterId: file.clusterId,
         generation,
         founder: file.founder,
-        admittedAt: String(await positionOfAdmission(ledger, member.node)),
+        admittedAt: String(await findAdmissionPosition(ledger, member.node)),
         role: admitted.role,
         engine: file.engine,
         authorities,
-        alsoTrusted: alsoTrusted(renewed),
+        alsoTrusted: additionalTrustedCas(renewed),
         certificates: encodeCertificates(certificates),
         engineMembers:
-          request.witness && administration ? namedMembers(await administration.members(), members) : [],
-        members: members.map(knownMemberOf),
+          request.witness && administration ? toNamedMembers(await administration.members(), members) : [],
+        members: members.map(toKnownMember),
         ...(revision > 0 && !request.witness && { settings: { revision, values: [...values] } }),
       },
     };
   } catch (error) {
     const isQuorumLost =
       error instanceof QuorumError || ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
-    if (isQuorumLost) return refused('no-quorum', (error as Error).message);
+    if (isQuorumLost) return refuse('no-quorum', (error as Error).message);
     throw error;
   }
 }
 
 /** The token permits this, since it also grants the keys. It is recorded once per token. */
-async function recordChoice(
+async function recordPartitionPolicy(
   { ledger, gateways, file }: AdmissionPorts,
   choice: CutOffChoice,
   meta: CommandMeta,
 ): Promise<void> {
   const gateway = gateways.member(file.node)?.name ?? '';
-  const change = { gateway, values: [settingFor(choice)], makesDefault: false, at: meta.atMs };
+  const change = { gateway, values: [cutOffSetting(choice)], makesDefault: false, at: meta.atMs };
   for (;;) {
     const { revision } = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
     const command = { type: 'ChangeSharedSettings', ...change, revision } as const;
     const step = metaForStep(meta, 'cut-off');
-    const done = await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, step);
-    if (done.kind === 'done') return; // Otherwise another setting was changed in between.
+    const result = await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, step);
+    if (result.kind === 'done') return; // Otherwise another setting was changed in between.
   }
 }
 
 /** Records the joiner's version and log format now, because it publishes them itself only when it starts. */
-async function rememberVersion(
+async function recordVersion(
   quorum: AdmissionPorts['quorum'],
   { node, version, reads }: JoinRequest,
 ): Promise<void> {
-  const key = ADMITTED + node;
+  const key = ADMITTED_PREFIX + node;
   const value = jsonBytes({ version, reads });
   await quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 }
@@ -167,11 +168,11 @@ async function rememberVersion(
 function checkClockAndVersion({ atMs: joinerTimeMs, version }: JoinRequest, atMs: number): Admission | null {
   const differenceMs = joinerTimeMs - atMs;
   if (Math.abs(differenceMs) > CLOCK_TOLERANCE_MS) {
-    return refused('clock', `${Math.round(differenceMs / 1000)}`);
+    return refuse('clock', `${Math.round(differenceMs / 1000)}`);
   }
   const order = compareVersions(version, RELEASE);
   if (order === 0) return null;
-  return refused(order < 0 ? 'older-version' : 'newer-version', VERSION);
+  return refuse(order < 0 ? 'older-version' : 'newer-version', VERSION);
 }
 
 /** Compares major and minor only, since gateways of the same minor version can read each other's events. */
@@ -181,7 +182,7 @@ function compareVersions(a: string, b: string): number {
   return majorA - majorB || minorA - minorB;
 }
 
-function factsOf(request: JoinRequest): MemberFacts {
+function toMemberFacts(request: JoinRequest): MemberDetails {
   const { node, name, publicKey, nodeKey, site, peerAddress, etcdClient, etcdPeer } = request;
   return { node, name, publicKey, nodeKey, site, peerAddress, etcdClient, etcdPeer };
 }
@@ -192,10 +193,10 @@ function asJoinRefusal(code: string): JoinRefusal {
   return known;
 }
 
-const votersOf = (members: readonly KnownMember[]): string[] =>
+const voterAddresses = (members: readonly KnownMember[]): string[] =>
   members.filter(({ role }) => role === 'voter').map(({ peerAddress }) => peerAddress);
 
-async function positionOfAdmission(ledger: Pick<LedgerPort, 'readStream'>, node: string): Promise<bigint> {
+async function findAdmissionPosition(ledger: Pick<LedgerPort, 'readStream'>, node: string): Promise<bigint> {
   const events = await ledger.readStream(CLUSTER_STREAM);
   const admitted = events.find(
     ({ kind, payload }) =>

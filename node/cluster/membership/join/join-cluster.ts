@@ -12,22 +12,22 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rawEd25519 } from '#consensus/signing.ts';
-import { type CutOffChoice, hasSeveralSites } from '#domain/cluster/cut-off-site.ts';
+import { type CutOffChoice, hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   ensureNodeKeys,
-  gatewayTls,
   keyFile,
+  loadGatewayTls,
   writeAuthorities,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
+  CLUSTER_FILE_DEFAULTS,
   type ClusterFile,
-  NOTHING_PENDING,
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { checkBeforeJoin, isLogOf } from '#node/cluster/membership/etcd/external-etcd.ts';
+import { checkBeforeJoin, etcdHoldsCluster } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   describeExternalEtcd,
   type ExternalSettings,
@@ -41,13 +41,13 @@ import {
   type JoinResponse,
 } from '#node/cluster/membership/join-protocol.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
-import { peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
-import { namesIn } from '#node/cluster/shadow/local-messages.ts';
+import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
 import { loadNodeKey, nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { sharedFileText } from '#node/platform/config/shared-file.ts';
+import { formatSharedFile } from '#node/platform/config/shared-file.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -57,12 +57,12 @@ import { RELEASE } from '#node/platform/runtime/version.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId, writeIdentity } from '#node/storage/ledger/log/identity.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { type JoinToken, readToken } from './join-token.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
+import { type JoinToken, parseJoinToken } from './join-token.ts';
 import { joiningFolder, type PendingJoin, pendingJoinFile, readPendingJoin } from './pending-join.ts';
 import { requestJoin } from './request-join.ts';
 
-export interface Joined {
+export interface JoinResult {
   readonly node: string;
   readonly role: JoinResponse['role'];
   readonly clusterId: string;
@@ -71,10 +71,10 @@ export interface Joined {
   readonly movedTo: string | null;
   /** Undelivered messages of a removed gateway. Those that the cluster has not taken over are processed after the start. */
   readonly messages: number;
-  /** The gateways are at several sites, and the cluster has not chosen what a cut-off site does. */
-  readonly isChoiceOpen: boolean;
-  /** Records that choice for the cluster. Rejects with ClusterError. */
-  choose(whenCutOff: CutOffChoice): Promise<void>;
+  /** The gateways are at several sites, and the cluster has no policy for a partitioned site. */
+  readonly needsPartitionPolicy: boolean;
+  /** Records that policy for the cluster. Rejects with ClusterError. */
+  setPartitionPolicy(whenCutOff: CutOffChoice): Promise<void>;
 }
 
 export interface JoinOptions {
@@ -87,18 +87,18 @@ export interface JoinOptions {
 }
 
 /** Rejects with ClusterError. */
-export async function joinCluster(options: JoinOptions): Promise<Joined> {
+export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   const { settings, layout, address, nowMs } = options;
-  const token = readToken(options.token);
+  const token = parseJoinToken(options.token);
   if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token prints one.');
-  await noteRemoval(layout);
+  await detectRemoval(layout);
   assertCanJoin(layout);
   const { external } = settings.cluster;
   if (external) await checkBeforeJoin(external); // Before the token is consumed.
   const pending = beginOrResume(layout, settings, token);
-  const request = requestOf(options, token, pending);
+  const request = buildJoinRequest(options, token, pending);
   const response = await requestJoin(address, token, request);
-  if (external && !(await isLogOf(external, response))) throw wrongEtcdError(external);
+  if (external && !(await etcdHoldsCluster(external, response))) throw wrongEtcdError(external);
   const { clusterId, generation, engine, founder, admittedAt, members, role } = response;
   const { node, signingKey, former } = pending;
   if (former && former.clusterId !== clusterId)
@@ -113,17 +113,17 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
   writeIdentity(layout.ledger, { clusterId, node, signingKey });
   // Before the gateway can start as a member, so that its first message already takes the cluster's routes.
-  if (response.settings) writeDurable(layout.sharedSettings, sharedFileText(response.settings));
+  if (response.settings) writeDurable(layout.sharedSettings, formatSharedFile(response.settings));
   else rmSync(layout.sharedSettings, { force: true });
-  const known = { format: 1, clusterId, generation, node, engine, founder, admittedAt } as const;
-  const aside = archivedLogOf(pending, movedTo, clusterId);
-  if (aside) keepOfflineJournal(layout, aside.folder);
-  writeClusterFile(layout, { ...NOTHING_PENDING, ...known, forming: false, members, aside });
+  const membership = { format: 1, clusterId, generation, node, engine, founder, admittedAt } as const;
+  const aside = describeArchivedLog(pending, movedTo, clusterId);
+  if (aside) restoreOfflineJournal(layout, aside.folder);
+  writeClusterFile(layout, { ...CLUSTER_FILE_DEFAULTS, ...membership, forming: false, members, aside });
   rmSync(joiningFolder(layout), { recursive: true });
   return {
     ...{ node, role, clusterId, members: members.map(({ name }) => name), movedTo, messages },
-    isChoiceOpen: hasSeveralSites(members) && (response.shadow ?? 'auto') === 'auto',
-    async choose(whenCutOff) {
+    needsPartitionPolicy: hasMultipleSites(members) && (response.shadow ?? 'auto') === 'auto',
+    async setPartitionPolicy(whenCutOff) {
       if (response.shadow === null)
         throw new ClusterError('refused', `${address} runs an earlier release. Upgrade all gateways first.`);
       await requestJoin(address, token, { ...request, atMs: nowMs(), whenCutOff });
@@ -132,13 +132,13 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
 }
 
 /** A gateway that has been off since its removal does not know about it yet. */
-async function noteRemoval(layout: Layout): Promise<void> {
+async function detectRemoval(layout: Layout): Promise<void> {
   const file = readClusterFile(layout);
   if (file?.removed !== '') return;
   const others = file.members.filter(({ node, peerAddress }) => node !== file.node && peerAddress !== '');
-  const client = peerClient({
-    tls: () => gatewayTls(layout),
-    addressOf: (node) => others.find((member) => member.node === node)?.peerAddress ?? null,
+  const client = createPeerClient({
+    tls: () => loadGatewayTls(layout),
+    resolveAddress: (node) => others.find((member) => member.node === node)?.peerAddress ?? null,
   });
   const responses = await Promise.all(others.map(({ node }) => queryGeneration(client, node, file.node)));
   client.close();
@@ -164,9 +164,9 @@ function assertCanJoin(layout: Layout): void {
 /** Spooled messages are sealed to a key that is left behind, so they could no longer be decrypted. */
 function assertSpoolEmpty(layout: Layout, advice: string): void {
   // A queued message that is bound to TLS needs its original if the connection fails.
-  const queued = new Set([layout.queueReady, layout.queueReports].flatMap(namesIn).map(spoolIdIn));
-  const originals = namesIn(layout.spoolTls).filter((name) => queued.has(spoolIdIn(name)));
-  const spooled = [layout.spoolReady, layout.spoolHold].flatMap(namesIn);
+  const queued = new Set([layout.queueReady, layout.queueReports].flatMap(listFileNames).map(extractSpoolId));
+  const originals = listFileNames(layout.spoolTls).filter((name) => queued.has(extractSpoolId(name)));
+  const spooled = [layout.spoolReady, layout.spoolQuarantine].flatMap(listFileNames);
   const waiting = [...spooled, ...originals].filter((name) => name.endsWith('.sgf'));
   if (waiting.length > 0) {
     throw new ClusterError(
@@ -179,8 +179,8 @@ function assertSpoolEmpty(layout: Layout, advice: string): void {
 /** Resumes the join started with this token, or starts a new one. */
 function beginOrResume(layout: Layout, settings: Settings, token: JoinToken): PendingJoin {
   const former = readClusterFile(layout);
-  const known = readPendingJoin(layout);
-  if (known?.tokenId === token.id) return known;
+  const existing = readPendingJoin(layout);
+  if (existing?.tokenId === token.id) return existing;
   rmSync(joiningFolder(layout), { recursive: true, force: true }); // Keys from another attempt, which no cluster knows.
   const { privateKey } = generateKeyPairSync('ed25519');
   const pending: PendingJoin = {
@@ -195,7 +195,7 @@ function beginOrResume(layout: Layout, settings: Settings, token: JoinToken): Pe
   return pending;
 }
 
-function requestOf(
+function buildJoinRequest(
   { settings, layout, nowMs }: JoinOptions,
   token: JoinToken,
   pending: PendingJoin,
@@ -235,17 +235,17 @@ function wrongEtcdError(external: ExternalSettings): ClusterError {
 function archiveOldData(layout: Layout, pending: PendingJoin, atMs: number): string | null {
   // The mailboxes of a built-in webmail server belong to the old log, and must not be copied to the cluster's servers.
   const mailboxes = existsSync(layout.webmailOffer) && !pending.former ? [layout.webmail] : [];
-  const old = [layout.ledger, layout.keys, layout.spoolPublicKey, ...mailboxes].filter((path) =>
+  const oldPaths = [layout.ledger, layout.keys, layout.spoolPublicKey, ...mailboxes].filter((path) =>
     existsSync(path),
   );
   let { movedTo } = pending;
   if (movedTo === null) {
-    if (old.length === 0) return null;
+    if (oldPaths.length === 0) return null;
     movedTo = join(layout.root, `before-join-${new Date(atMs).toISOString().replaceAll(/[:.]/g, '-')}`);
     writeDurable(pendingJoinFile(layout), JSON.stringify({ ...pending, movedTo }));
   }
   mkdirSync(movedTo, { recursive: true, mode: FOLDER_MODE });
-  for (const path of old) {
+  for (const path of oldPaths) {
     const target = join(movedTo, basename(path));
     if (!existsSync(target)) renameSync(path, target); // If the target exists, `path` is the new one from an interrupted attempt.
   }
@@ -255,7 +255,7 @@ function archiveOldData(layout: Layout, pending: PendingJoin, atMs: number): str
 }
 
 /** A removed member's log may have events that the cluster lacks. That is checked after the first start. */
-function archivedLogOf(
+function describeArchivedLog(
   { former }: PendingJoin,
   movedTo: string | null,
   clusterId: string,
@@ -264,8 +264,8 @@ function archivedLogOf(
   return { folder: join(movedTo, 'ledger'), node: former.node, generation: former.generation };
 }
 
-/** The keys and passwords that a removed member made offline exist nowhere else. They are merged after the first start. */
-function keepOfflineJournal({ offlineJournal }: Layout, archivedLedger: string): void {
+/** Keys and passwords that a removed member created offline exist nowhere else. They are merged after the first start. */
+function restoreOfflineJournal({ offlineJournal }: Layout, archivedLedger: string): void {
   const journal = readTextIfExists(join(archivedLedger, basename(offlineJournal)));
   if (journal !== null) writeDurable(offlineJournal, journal);
 }
@@ -278,7 +278,7 @@ function installKeys(layout: Layout): void {
     [nodeKeyFile(from), nodeKeyFile(layout.keys)],
     ...JOINER_CERTIFICATES.map((name) => [keyFile(from, name), keyFile(layout.cluster, name)]),
   ] as [string, string][];
-  for (const [created, used] of moves) if (existsSync(created)) renameSync(created, used);
+  for (const [source, destination] of moves) if (existsSync(source)) renameSync(source, destination);
   syncFolder(layout.keys);
   syncFolder(layout.cluster);
 }

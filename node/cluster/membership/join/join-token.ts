@@ -12,7 +12,7 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { NewToken } from '#node/cluster/membership/join-protocol.ts';
 
-const TOKEN_MS = 3_600_000;
+const TOKEN_TTL_MS = 3_600_000;
 const RETENTION_MS = 7 * 86_400_000; // An interrupted join must resume within a week, or needs a new token.
 const KEY_PREFIX = 'token/';
 const ID_BYTES = 8;
@@ -26,9 +26,9 @@ export interface JoinToken {
 }
 
 /** Returns null if the text is not a token. */
-export function readToken(text: string): JoinToken | null {
-  const found = /^SG1\.([0-9a-f]{64})\.([0-9a-f]{16})\.([A-Za-z0-9_-]{43})$/.exec(text.trim());
-  return found && { caSha256: found[1]!, id: found[2]!, secret: found[3]! };
+export function parseJoinToken(text: string): JoinToken | null {
+  const match = /^SG1\.([0-9a-f]{64})\.([0-9a-f]{16})\.([A-Za-z0-9_-]{43})$/.exec(text.trim());
+  return match && { caSha256: match[1]!, id: match[2]!, secret: match[3]! };
 }
 
 const recordSchema = z.strictObject({
@@ -59,13 +59,13 @@ export async function issueToken(
   await deleteExpired(quorum, atMs);
   const id = randomBytes(ID_BYTES).toString('hex');
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
-  const expiresAtMs = atMs + TOKEN_MS;
-  const secretSha256 = hashOf(secret);
+  const expiresAtMs = atMs + TOKEN_TTL_MS;
+  const secretSha256 = hashSecret(secret);
   const record: TokenRecord = { v: 1, secretSha256, role, expiresAtMs, by, reason, usedBy: null };
   const key = KEY_PREFIX + id;
   await quorum.txn({
     compare: [{ key, modRevision: 0n }],
-    success: [{ type: 'put', key, value: bytes(record) }],
+    success: [{ type: 'put', key, value: encodeRecord(record) }],
   });
   return { text: `SG1.${caSha256}.${id}.${secret}`, expiresAtMs };
 }
@@ -81,19 +81,19 @@ export async function claimToken(
 > {
   const key = KEY_PREFIX + token.id;
   for (;;) {
-    const [found] = (await quorum.range({ key })).values;
-    const record = found ? recordOf(found.value) : null;
-    if (!found || !record || !sameSecret(record, token.secret)) return { refusal: 'wrong-token' };
+    const [entry] = (await quorum.range({ key })).values;
+    const record = entry ? parseRecord(entry.value) : null;
+    if (!entry || !record || !matchesSecret(record, token.secret)) return { refusal: 'wrong-token' };
     if (record.usedBy) {
       const isSameGateway = record.usedBy.node === node && record.usedBy.publicKey === publicKey;
       return isSameGateway ? { token: record } : { refusal: 'used-token' };
     }
     if (atMs > record.expiresAtMs) return { refusal: 'expired-token' };
-    const used = await quorum.txn({
-      compare: [{ key, modRevision: found.modRevision }],
-      success: [{ type: 'put', key, value: bytes({ ...record, usedBy: { node, publicKey } }) }],
+    const result = await quorum.txn({
+      compare: [{ key, modRevision: entry.modRevision }],
+      success: [{ type: 'put', key, value: encodeRecord({ ...record, usedBy: { node, publicKey } }) }],
     });
-    if (used.succeeded) return { token: record };
+    if (result.succeeded) return { token: record };
     // Lost a race, so read the token again.
   }
 }
@@ -101,21 +101,21 @@ export async function claimToken(
 async function deleteExpired(quorum: Pick<KeyValueQuorum, 'txn' | 'range'>, atMs: number): Promise<void> {
   const { values } = await quorum.range({ key: KEY_PREFIX, end: prefixEnd(KEY_PREFIX) });
   for (const { key, value } of values) {
-    const record = recordOf(value);
+    const record = parseRecord(value);
     if (record && atMs < record.expiresAtMs + RETENTION_MS) continue;
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
   }
 }
 
-function recordOf(value: Uint8Array): TokenRecord | null {
+function parseRecord(value: Uint8Array): TokenRecord | null {
   return recordSchema.safeParse(parseJsonOrNull(Buffer.from(value).toString('utf8'))).data ?? null;
 }
 
-const bytes = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(record));
-const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
+const encodeRecord = (record: TokenRecord): Uint8Array => Buffer.from(JSON.stringify(record));
+const hashSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 
-function sameSecret({ secretSha256 }: TokenRecord, secret: string): boolean {
+function matchesSecret({ secretSha256 }: TokenRecord, secret: string): boolean {
   const stored = Buffer.from(secretSha256, 'hex');
-  const given = Buffer.from(hashOf(secret), 'hex');
-  return stored.length === given.length && timingSafeEqual(stored, given);
+  const presented = Buffer.from(hashSecret(secret), 'hex');
+  return stored.length === presented.length && timingSafeEqual(stored, presented);
 }

@@ -19,15 +19,15 @@ import {
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
+  CLUSTER_FILE_DEFAULTS,
   type ClusterFile,
-  NOTHING_PENDING,
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
-import { etcdFolder, etcdTrustIsCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { etcdFolder, isEtcdTrustCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import {
   decodeCertificates,
   encodeCertificates,
@@ -42,13 +42,13 @@ import { RELEASE } from '#node/platform/runtime/version.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import type { JoinOptions } from './join-cluster.ts';
-import { type JoinToken, readToken } from './join-token.ts';
+import { type JoinToken, parseJoinToken } from './join-token.ts';
 import { requestJoin } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
 const RETRY_MS = 2000;
 const MEMBERSHIP_WAIT_MS = 120_000; // The gateways first become voters, one at a time.
-const STOP_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 export interface JoinedWitness {
   readonly node: string;
@@ -59,18 +59,18 @@ export interface JoinedWitness {
 /** Resolves when the etcd member is running. It gets its vote once it has caught up. Rejects with ClusterError. */
 export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> {
   const { settings, layout } = options;
-  const token = readToken(options.token);
+  const token = parseJoinToken(options.token);
   if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token --role witness');
   if (existsSync(layout.ledger) && readdirSync(layout.ledger).length > 0) {
     throw new ClusterError('refused', 'This data folder belongs to a gateway. A witness has one of its own.');
   }
-  await etcdProgram(settings.cluster.etcd.binary);
+  await checkEtcdBinary(settings.cluster.etcd.binary);
   const node = loadOrCreateNodeId(layout, settings.node);
   const send = (): Promise<JoinResponse> => requestAsWitness(options, token, node);
   const response = await waitUntilListed(await send(), send, ownAddresses(settings).etcdPeer);
   writeCertificates(layout.cluster, decodeCertificates(response.certificates));
   writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
-  const file = clusterFileOf(response, node);
+  const file = toClusterFile(response, node);
   const { pid } = await startWitness(options, response, file);
   writeClusterFile(layout, file);
   return { node, clusterId: response.clusterId, pid };
@@ -79,8 +79,8 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
 /** The node id from the first attempt is reused, because the cluster may already know it. */
 function loadOrCreateNodeId(layout: Layout, name: string): string {
   const path = join(layout.cluster, 'node');
-  const known = readTextIfExists(path);
-  if (known !== null) return known;
+  const existing = readTextIfExists(path);
+  if (existing !== null) return existing;
   const node = newNodeId(name);
   writeDurable(path, node);
   return node;
@@ -89,11 +89,11 @@ function loadOrCreateNodeId(layout: Layout, name: string): string {
 async function requestAsWitness(options: JoinOptions, token: JoinToken, node: string): Promise<JoinResponse> {
   const { layout, address } = options;
   try {
-    return await requestJoin(address, token, requestOf(options, token, node));
+    return await requestJoin(address, token, buildJoinRequest(options, token, node));
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'removed') throw error;
     const generation = readClusterFile(layout)?.generation;
-    if (generation !== undefined) await stopEtcd(etcdFolder(layout, generation), STOP_MS);
+    if (generation !== undefined) await stopEtcd(etcdFolder(layout, generation), STOP_TIMEOUT_MS);
     renameSync(layout.cluster, `${layout.cluster}-removed-${Date.now()}`);
     if (existsSync(layout.etcd)) renameSync(layout.etcd, `${layout.etcd}-removed-${Date.now()}`);
     throw new ClusterError(
@@ -103,7 +103,11 @@ async function requestAsWitness(options: JoinOptions, token: JoinToken, node: st
   }
 }
 
-function requestOf({ settings, layout, nowMs }: JoinOptions, token: JoinToken, node: string): JoinRequest {
+function buildJoinRequest(
+  { settings, layout, nowMs }: JoinOptions,
+  token: JoinToken,
+  node: string,
+): JoinRequest {
   const keyPath = join(layout.cluster, 'witness.key');
   let pem = readTextIfExists(keyPath);
   if (pem === null) {
@@ -135,10 +139,10 @@ async function waitUntilListed(
   send: () => Promise<JoinResponse>,
   peerUrl: string,
 ): Promise<JoinResponse> {
-  const endMs = performance.now() + MEMBERSHIP_WAIT_MS;
+  const deadlineMs = performance.now() + MEMBERSHIP_WAIT_MS;
   let response = first;
   while (!response.engineMembers.some((member) => member.peerUrl === peerUrl)) {
-    if (performance.now() > endMs) {
+    if (performance.now() > deadlineMs) {
       throw new ClusterError(
         'engine-failed',
         'The voters have not taken the witness in yet. Run it again with the same token.',
@@ -159,20 +163,20 @@ async function startWitness(
   const { etcdPeer } = ownAddresses(settings);
   const isLearner = engineMembers.some(({ peerUrl, learner }) => peerUrl === etcdPeer && learner);
   // A stopped learner's data is either from a member that has since been removed, or expendable because it has no vote.
-  if (isLearner && runningEtcd(folder) === null) archiveEtcdData(layout, file.generation);
+  if (isLearner && findEtcdPid(folder) === null) archiveEtcdData(layout, file.generation);
   // etcd reads its trusted CAs only at startup.
-  else if (runningEtcd(folder) !== null && !etcdTrustIsCurrent(layout, file.generation)) {
-    await etcdProgram(settings.cluster.etcd.binary, folder); // Do not stop what could not start again.
-    await stopEtcd(folder, STOP_MS);
+  else if (findEtcdPid(folder) !== null && !isEtcdTrustCurrent(layout, file.generation)) {
+    await checkEtcdBinary(settings.cluster.etcd.binary, folder); // Do not stop what could not start again.
+    await stopEtcd(folder, STOP_TIMEOUT_MS);
   }
   const members = engineMembers.map(({ name, peerUrl }) => ({ name, peerUrl }));
   return startLocalEtcd({ settings, layout }, file, { state: 'existing', members });
 }
 
-function clusterFileOf(
+function toClusterFile(
   { clusterId, generation, founder, admittedAt, members }: JoinResponse,
   node: string,
 ): ClusterFile {
-  const known = { format: 1, clusterId, generation, node, founder, admittedAt } as const;
-  return { ...NOTHING_PENDING, ...known, engine: 'own', forming: false, members };
+  const membership = { format: 1, clusterId, generation, node, founder, admittedAt } as const;
+  return { ...CLUSTER_FILE_DEFAULTS, ...membership, engine: 'own', forming: false, members };
 }

@@ -5,7 +5,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
-import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import {
   type JoinRefusal,
   type JoinRequest,
@@ -15,35 +15,35 @@ import {
   SHADOW_HEADER,
 } from '#node/cluster/membership/join-protocol.ts';
 import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import { nodeOf } from '#node/cluster/peer/link/peer-identity.ts';
+import { nodeIdFromCertificate } from '#node/cluster/peer/link/peer-identity.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
 
-const CONNECT_MS = 10_000;
-const JOIN_MS = 60_000; // The member waits for the quorum and for signatures.
+const CONNECT_TIMEOUT_MS = 10_000;
+const JOIN_TIMEOUT_MS = 60_000; // The member waits for the quorum and for signatures.
 /**
  * Covers transient failures: the ledger reopens while voters change, an election takes seconds, and replacing the
  * cluster key takes longer.
  */
-const RETRY_FOR_MS = 30_000;
+const RETRY_WINDOW_MS = 30_000;
 const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
 
 /** `shadow` is the member's `spool.shadow`; null if it runs an earlier release. */
-type Admitted = JoinResponse & { readonly shadow: string | null };
+type AdmittedResponse = JoinResponse & { readonly shadow: string | null };
 
 /** Rejects with ClusterError. Transient errors are retried for half a minute first. */
 export async function requestJoin(
   address: string,
   token: JoinToken,
   request: JoinRequest,
-): Promise<Admitted> {
+): Promise<AdmittedResponse> {
   const [host, port] = splitAddress(address);
   if (host === '' || !/^\d{1,5}$/.test(port))
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
-  const authority = await authorityAt(host, Number(port), token);
-  const send = (): Promise<Admitted> => sendOnce({ address, host, port, authority }, request);
-  return retryFor(send, RETRY_FOR_MS, ({ code }) => TRANSIENT_CODES.has(code));
+  const authority = await fetchPinnedCa(host, Number(port), token);
+  const send = (): Promise<AdmittedResponse> => sendOnce({ address, host, port, authority }, request);
+  return retryFor(send, RETRY_WINDOW_MS, ({ code }) => TRANSIENT_CODES.has(code));
 }
 
 interface JoinTarget {
@@ -57,12 +57,12 @@ interface JoinTarget {
 async function sendOnce(
   { address, host, port, authority }: JoinTarget,
   request: JoinRequest,
-): Promise<Admitted> {
+): Promise<AdmittedResponse> {
   const session = connectHttp2(`https://${host.includes(':') ? `[${host}]` : host}:${port}`, {
     ca: authority,
     minVersion: 'TLSv1.3',
     checkServerIdentity: (_host, certificate) =>
-      nodeOf(new X509Certificate(certificate.raw)) ? undefined : new Error('not a gateway'),
+      nodeIdFromCertificate(new X509Certificate(certificate.raw)) ? undefined : new Error('not a gateway'),
   });
   session.on('error', () => {}); // `exchange` reports the error.
   try {
@@ -71,12 +71,12 @@ async function sendOnce(
     const stream = session.request(headers);
     const {
       status,
-      headers: received,
+      headers: responseHeaders,
       body: response,
-    } = await exchange(stream, { body, timeoutMs: JOIN_MS });
+    } = await exchange(stream, { body, timeoutMs: JOIN_TIMEOUT_MS });
     const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
     if (status === 200)
-      return { ...joinResponseSchema.parse(parsed), shadow: received[SHADOW_HEADER] ?? null };
+      return { ...joinResponseSchema.parse(parsed), shadow: responseHeaders[SHADOW_HEADER] ?? null };
     const refusal = joinRefusalSchema.safeParse(parsed);
     if (refusal.success) throw refusalError(refusal.data.refusal, refusal.data.detail, request);
     throw new ClusterError(
@@ -92,7 +92,7 @@ async function sendOnce(
 }
 
 /** Returns the server's CA as PEM if it is the one that the token names. */
-function authorityAt(host: string, port: number, token: JoinToken): Promise<string> {
+function fetchPinnedCa(host: string, port: number, token: JoinToken): Promise<string> {
   return new Promise((resolve, reject) => {
     // Nothing is sent over this connection. The presented chain is compared with the token.
     const socket = connectTls({
@@ -106,12 +106,12 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
       socket.destroy();
       reject(error);
     };
-    const unreachable = (reason: string): void =>
+    const failUnreachable = (reason: string): void =>
       fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${reason}`));
-    socket.setTimeout(CONNECT_MS, () => unreachable(`silent for ${CONNECT_MS / 1000} s`));
-    socket.once('error', (error) => unreachable(error.message));
+    socket.setTimeout(CONNECT_TIMEOUT_MS, () => failUnreachable(`silent for ${CONNECT_TIMEOUT_MS / 1000} s`));
+    socket.once('error', (error) => failUnreachable(error.message));
     socket.once('secureConnect', () => {
-      const presented = chainOf(socket.getPeerCertificate(true));
+      const presented = toDerChain(socket.getPeerCertificate(true));
       const pinnedCa = presented.find(
         (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
       );
@@ -126,11 +126,15 @@ function authorityAt(host: string, port: number, token: JoinToken): Promise<stri
   });
 }
 
-function chainOf(first: DetailedPeerCertificate): Buffer[] {
+function toDerChain(first: DetailedPeerCertificate): Buffer[] {
   const chain: Buffer[] = [];
-  for (let at: DetailedPeerCertificate | undefined = first; at?.raw; at = at.issuerCertificate) {
-    if (chain.some((raw) => raw.equals(at!.raw))) break;
-    chain.push(at.raw);
+  for (
+    let current: DetailedPeerCertificate | undefined = first;
+    current?.raw;
+    current = current.issuerCertificate
+  ) {
+    if (chain.some((raw) => raw.equals(current!.raw))) break;
+    chain.push(current.raw);
   }
   return chain;
 }
@@ -188,6 +192,6 @@ function refusalError(refusal: JoinRefusal, detail: string, { atMs }: JoinReques
     case 'too-many-voters':
     case 'no-standby-needed':
     case 'external-engine':
-      return refusedBecause(refusal);
+      return clusterRefusalError(refusal);
   }
 }

@@ -6,23 +6,23 @@
 import { type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
 import {
+  createTrimRules,
   TRIM_JOB,
   type TrimPorts,
   trimLockFence,
-  trimRules,
 } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-export interface JobPorts extends Omit<TrimPorts, 'root'> {
+export interface JobPorts extends Omit<TrimPorts, 'connectAsRoot'> {
   readonly quorum: KeyValueQuorum;
   readonly gateways: GatewaysProjection;
-  endLease(node: string): Promise<void>;
+  revokeLease(node: string): Promise<void>;
 }
 
 export class ExternalEtcdJobs {
   readonly #ports: JobPorts;
-  readonly #ended = new Set<string>();
+  readonly #revokedNodes = new Set<string>();
   readonly #timer: NodeJS.Timeout;
   #running: Promise<void> | null = null;
 
@@ -44,8 +44,11 @@ export class ExternalEtcdJobs {
     const { leads, log, quorum, gateways, lastRedaction } = this.#ports;
     try {
       if (!(await leads(TRIM_JOB))) return;
-      await this.#endLeases();
-      const rules = { ...trimRules(this.#ports, quorum, gateways.members), lastRedaction: lastRedaction() };
+      await this.#revokeLeases();
+      const rules = {
+        ...createTrimRules(this.#ports, quorum, gateways.members),
+        lastRedaction: lastRedaction(),
+      };
       const { removed } = await trimLog({ ...rules, fence: await trimLockFence(quorum), compact: false });
       if (removed > 0) log.info({ removed }, 'external etcd trimmed');
     } catch (error) {
@@ -56,12 +59,12 @@ export class ExternalEtcdJobs {
   }
 
   /** A removed gateway may keep renewing its lease, because we cannot delete its user in an external etcd. */
-  async #endLeases(): Promise<void> {
+  async #revokeLeases(): Promise<void> {
     const { cluster } = this.#ports.gateways;
     for (const node of cluster.status === 'formed' ? cluster.removed : []) {
-      if (this.#ended.has(node)) continue;
-      await this.#ports.endLease(node);
-      this.#ended.add(node);
+      if (this.#revokedNodes.has(node)) continue;
+      await this.#ports.revokeLease(node);
+      this.#revokedNodes.add(node);
     }
   }
 }

@@ -7,13 +7,13 @@
  */
 import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
-import type { MemberFacts } from '#domain/cluster/cluster-messages.ts';
+import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import {
   type AuthorityKeys,
+  createNodeAuthorities,
   issueCertificates,
-  makeAuthorities,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   ensureNodeKeys,
@@ -22,21 +22,21 @@ import {
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
 import {
-  knownMemberOf,
-  NOTHING_PENDING,
+  CLUSTER_FILE_DEFAULTS,
   readClusterFile,
+  toKnownMember,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { administrationAccess, etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { createEtcdAdministration, etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { checkBeforeInit } from '#node/cluster/membership/etcd/external-etcd.ts';
 import {
   type EtcdLocation,
-  endpointOf,
   etcdFolder,
-  etcdReady,
   startLocalEtcd,
+  urlToEndpoint,
+  waitForEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { hostsOfMember, ownAddresses } from '#node/cluster/membership/own-addresses.ts';
+import { ownAddresses, toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
@@ -45,14 +45,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 const FIRST_GENERATION = 1;
 const FIRST_KEY_VERSION = 1;
 
-export interface FormPorts extends EtcdLocation {
+export interface FormClusterPorts extends EtcdLocation {
   readonly identity: LedgerIdentity;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
 }
 
 /** Rejects with ClusterError. The ledger must be reopened afterwards. */
-export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<void> {
+export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): Promise<void> {
   const { layout, settings, identity, ledger, keys } = ports;
   const { clusterId, node, publicKey } = identity;
   if (readClusterFile(layout))
@@ -61,14 +61,14 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
   const { atMs } = meta;
   const { external } = settings.cluster;
   const isExternal = external !== undefined;
-  if (state.status === 'formed' && state.external !== isExternal) throw etcdKindMismatch(state.external);
+  if (state.status === 'formed' && state.external !== isExternal) throw etcdKindMismatchError(state.external);
   if (external) await checkBeforeInit(external, clusterId);
   const authorities =
     state.status === 'formed'
       ? state.authorities
-      : await makeAuthorities(keys, { clusterId, series: FIRST_KEY_VERSION, atMs });
+      : await createNodeAuthorities(keys, { clusterId, series: FIRST_KEY_VERSION, atMs });
   const addresses = ownAddresses(settings);
-  const founder: MemberFacts = {
+  const founder: MemberDetails = {
     node,
     name: settings.node,
     publicKey: toBase64Url(publicKey),
@@ -76,7 +76,7 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
     ...addresses,
   };
   const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
-  const hosts = hostsOfMember(node, addresses);
+  const hosts = toMemberHosts(node, addresses);
   writeCertificates(layout.cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
   writeAuthorities(layout.cluster, authorities);
   if (!external) await startFirstMember(ports, founder);
@@ -85,8 +85,8 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
     external: isExternal,
   } as const;
   if (state.status === 'single') {
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (done.kind === 'refused') throw refusedBecause(done.refusal);
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
   }
   writeClusterFile(layout, {
     format: 1,
@@ -97,33 +97,33 @@ export async function formCluster(ports: FormPorts, meta: CommandMeta): Promise<
     founder: { node, publicKey: founder.publicKey },
     admittedAt: '0',
     forming: true,
-    members: [knownMemberOf({ ...founder, role: isExternal ? 'gateway' : 'voter' })],
-    ...NOTHING_PENDING,
+    members: [toKnownMember({ ...founder, role: isExternal ? 'gateway' : 'voter' })],
+    ...CLUSTER_FILE_DEFAULTS,
   });
 }
 
 /** The log records that an interrupted attempt chose the other kind of etcd. */
-function etcdKindMismatch(isExternal: boolean): ClusterError {
-  const was = isExternal
+function etcdKindMismatchError(isExternal: boolean): ClusterError {
+  const previousKind = isExternal
     ? 'an external etcd: set cluster.external again'
     : 'etcd inside: take cluster.external out';
   return new ClusterError(
     'refused',
-    `An interrupted attempt began this cluster with ${was}, then init again.`,
+    `An interrupted attempt began this cluster with ${previousKind}, then init again.`,
   );
 }
 
 async function startFirstMember(
-  ports: FormPorts,
-  { node, etcdClient, etcdPeer }: MemberFacts,
+  ports: FormClusterPorts,
+  { node, etcdClient, etcdPeer }: MemberDetails,
 ): Promise<void> {
   const { layout, identity } = ports;
   const cluster = { clusterId: identity.clusterId, generation: FIRST_GENERATION, node };
   await startLocalEtcd(ports, cluster, { state: 'new', members: [{ name: node, peerUrl: etcdPeer }] });
-  const endpoint = endpointOf(etcdClient);
-  const administration = administrationAccess(layout, [endpoint]);
+  const endpoint = urlToEndpoint(etcdClient);
+  const administration = createEtcdAdministration(layout, [endpoint]);
   try {
-    await etcdReady(administration, endpoint, etcdFolder(layout, FIRST_GENERATION));
+    await waitForEtcd(administration, endpoint, etcdFolder(layout, FIRST_GENERATION));
     await enableAuthentication(administration, node);
     await grantGatewayAccess(administration, etcdPrefix(identity.clusterId), node);
   } finally {

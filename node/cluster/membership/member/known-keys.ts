@@ -2,7 +2,7 @@
 import { CLUSTER_STREAM, clusterDecider, type FormedCluster } from '#domain/cluster/cluster.ts';
 import { KEY_STORE_STREAM, keyStoreDecider, secretsVersion } from '#domain/cluster/master-key-store.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { clusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
+import { listClusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
@@ -37,17 +37,17 @@ export class ClusterKeyRotation {
   async #replace({ members, removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
-    const last = removed.at(-1);
+    const lastRemoved = removed.at(-1);
     const isNeeded = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
-    if (!isNeeded || last === undefined || !(await this.#ports.leads('key-replacement'))) return;
+    if (!isNeeded || lastRemoved === undefined || !(await this.#ports.leads('key-replacement'))) return;
     const replacement = `after-${removed.length}`;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-    const holders = clusterKeyHolders(members, keyStore);
+    const holders = listClusterKeyHolders(members, keyStore);
     await keys.replaceClusterKey({ replacement, series: secretsVersion(keyStore, removed.length), holders });
     const atMs = Date.now();
     const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
     const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
-    const reason = `${last} was removed`;
+    const reason = `${lastRemoved} was removed`;
     await execute(ledger, clusterDecider, CLUSTER_STREAM, command, { ...meta, reason });
     this.#ports.log.info({ replacement }, 'the cluster key was replaced');
   }

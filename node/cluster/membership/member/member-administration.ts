@@ -4,7 +4,7 @@ import type { LocalLog } from '#consensus/local-log.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { rolesAfterAdmission } from '#domain/cluster/voters.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { ClusterError, refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { ClusterAdministration, RemoveRequest } from '#node/cluster/administration/port.ts';
 import type { AuthorityKeys } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -18,7 +18,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type DetailsPorts, memberDetails } from './member-details.ts';
+import { type DetailsPorts, loadMemberDetails } from './member-details.ts';
 import type { Reconciler } from './reconciler.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
@@ -32,21 +32,21 @@ export interface MemberAdministrationPorts extends DetailsPorts {
   reopen(): void;
 }
 
-export function memberAdministration(ports: MemberAdministrationPorts): ClusterAdministration {
+export function createMemberAdministration(ports: MemberAdministrationPorts): ClusterAdministration {
   const { quorum, gateways, reconciler } = ports;
   const currentPorts = () => ({ ...ports, administration: reconciler.administration(), nowMs: Date.now });
   return {
-    async form() {
+    async formCluster() {
       throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
     },
-    async token(role, { actor, reason, atMs }) {
+    async createToken(role, { actor, reason, atMs }) {
       const { cluster } = gateways;
       if (cluster.status !== 'formed')
         throw new ClusterError('not-member', "This gateway has not received the cluster's event log yet.");
       // Refuse a second voter before a machine is set up for it. A witness may get its token before the second gateway
       // joins.
       if (role === 'voter' && rolesAfterAdmission(cluster.members, role) === 'two-voters')
-        throw refusedBecause('two-voters');
+        throw clusterRefusalError('two-voters');
       const ca = fromBase64Url(cluster.authorities.gateway.certificate);
       const caSha256 = createHash('sha256').update(ca).digest('hex');
       return issueToken(quorum, caSha256, { role, by: actor, reason, atMs }).catch((error: Error) => {
@@ -57,7 +57,7 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
     remove: (request, meta) => removeMember(ports, request, meta),
     readmit: (node, request) => readmitMember(currentPorts(), node, request),
     recover: (request, meta) => requestGeneration(ports, request, meta),
-    details: () => memberDetails(ports),
+    details: () => loadMemberDetails(ports),
   };
 }
 
@@ -72,20 +72,20 @@ export function memberAdministration(ports: MemberAdministrationPorts): ClusterA
  */
 async function removeMember(
   { ledger, cluster, client }: MemberAdministrationPorts,
-  { member: request, toPair, force }: RemoveRequest,
+  { member: idOrName, toPair, force }: RemoveRequest,
   meta: CommandMeta,
 ): Promise<void> {
   const { members, self } = await cluster.view();
-  const member = members.find(({ node, name }) => node === request || name === request);
-  if (!member) throw refusedBecause('unknown-member');
+  const member = members.find(({ node, name }) => node === idOrName || name === idOrName);
+  if (!member) throw clusterRefusalError('unknown-member');
   if ((member.alive || member.node === self) && member.role !== 'witness' && !force) {
     const state = await requestDrain(client, member.node);
     if (state === null || !isDrained(state))
       throw new ClusterError('mail-under-way', notDrainedMessage(member.name, state));
   }
   const command = { type: 'RemoveMember', node: member.node, toPair, at: meta.atMs } as const;
-  const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-  if (done.kind === 'refused') throw refusedBecause(done.refusal);
+  const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+  if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
 }
 
 function notDrainedMessage(name: string, state: DrainState | null): string {

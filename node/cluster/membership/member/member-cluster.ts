@@ -13,19 +13,19 @@ import {
   type Watch,
 } from '#consensus/key-value-quorum.ts';
 import {
-  ACK,
-  ADMITTED,
-  ALIVE,
-  ackedOf,
-  DUPLICATE_NODE,
-  duplicateHostsOf,
+  ACK_PREFIX,
+  ADMITTED_PREFIX,
+  ALIVE_PREFIX,
+  DUPLICATE_NODE_PREFIX,
   jsonBytes,
-  NODE,
-  readableFormatOf,
-  SPOOL,
+  NODE_PREFIX,
+  parseAckedPosition,
+  parseDuplicateHosts,
+  parseNodeVersion,
+  parseReadableFormat,
+  parseSpoolClaim,
+  SPOOL_PREFIX,
   type SpoolClaim,
-  spoolOf,
-  versionOf,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
@@ -37,8 +37,15 @@ import { OwnLease } from './own-lease.ts';
 const POLL_MS = 2000; // A change that the watch missed is seen within two seconds.
 const START_WAIT_MS = 1000; // The other processes are waiting for this one.
 const POLL_TIMEOUT_MS = 3000;
-const RANGES = [ALIVE, NODE, SPOOL, ACK, DUPLICATE_NODE, ADMITTED] as const;
-const CLAIM_TRIES_MAX = 5; // An attempt fails only if another gateway changes the same key concurrently.
+const RANGES = [
+  ALIVE_PREFIX,
+  NODE_PREFIX,
+  SPOOL_PREFIX,
+  ACK_PREFIX,
+  DUPLICATE_NODE_PREFIX,
+  ADMITTED_PREFIX,
+] as const;
+const CLAIM_ATTEMPTS_MAX = 5; // An attempt fails only if another gateway changes the same key concurrently.
 
 export interface MemberClusterOptions {
   readonly quorum: KeyValueQuorum;
@@ -74,7 +81,7 @@ export class MemberCluster implements ClusterPort {
       ttlMs: leaseTtlMs,
       isMember: (holder) => gateways.member(holder) !== null,
       onChange: () => {
-        this.changed();
+        this.notifyListeners();
         if (this.#lease.id !== this.#leaseAtLastPoll) void this.#poll();
       },
     });
@@ -83,11 +90,11 @@ export class MemberCluster implements ClusterPort {
   /** Resolves after the first attempts, or after a short wait if there is no quorum. They are then retried. */
   static async start(options: MemberClusterOptions): Promise<MemberCluster> {
     const cluster = new MemberCluster(options);
-    const first = cluster.#lease
+    const startup = cluster.#lease
       .start()
       .then(() => cluster.#register())
       .then(() => cluster.#poll());
-    await withTimeout(first, START_WAIT_MS);
+    await withTimeout(startup, START_WAIT_MS);
     cluster.#timer = setInterval(() => void cluster.#poll(), POLL_MS);
     return cluster;
   }
@@ -96,59 +103,59 @@ export class MemberCluster implements ClusterPort {
     return this.#view();
   }
 
-  follow(on: (view: ClusterView) => void): ReturnType<ClusterPort['follow']> {
-    this.#listeners.add(on);
-    on(this.#view());
-    return { done: new Promise(() => {}), stop: () => void this.#listeners.delete(on) };
+  follow(listener: (view: ClusterView) => void): ReturnType<ClusterPort['follow']> {
+    this.#listeners.add(listener);
+    listener(this.#view());
+    return { done: new Promise(() => {}), stop: () => void this.#listeners.delete(listener) };
   }
 
   async claimSpool(gateway: string, epoch: number): ReturnType<ClusterPort['claimSpool']> {
     const { quorum, node } = this.#options;
-    const key = SPOOL + gateway;
-    for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
-      const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const current = spoolOf(found) ?? { epoch: 1, owner: gateway };
+    const key = SPOOL_PREFIX + gateway;
+    for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
+      const [entry] = (await withQuorumErrors(quorum.range({ key }))).values;
+      const current = parseSpoolClaim(entry) ?? { epoch: 1, owner: gateway };
       if (current.epoch !== epoch) return { claimed: false, ...current };
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
       const compare = [
-        { key: ALIVE + gateway, createRevision: 0n },
-        { key, modRevision: found?.modRevision ?? 0n },
+        { key: ALIVE_PREFIX + gateway, createRevision: 0n },
+        { key, modRevision: entry?.modRevision ?? 0n },
       ];
       const success = [{ type: 'put' as const, key, value: jsonBytes(claim) }];
-      const failure = [{ type: 'range' as const, key: ALIVE + gateway }];
-      const done = await withQuorumErrors(quorum.txn({ compare, success, failure }));
-      if (done.succeeded) {
+      const failure = [{ type: 'range' as const, key: ALIVE_PREFIX + gateway }];
+      const result = await withQuorumErrors(quorum.txn({ compare, success, failure }));
+      if (result.succeeded) {
         void this.#poll();
         return { claimed: true, ...claim };
       }
-      const [alive] = done.results[0]?.type === 'range' ? done.results[0].values : [];
+      const [alive] = result.results[0]?.type === 'range' ? result.results[0].values : [];
       if (alive) return { claimed: false, ...current };
     }
-    throw unavailable('the claim on that spool keeps changing');
+    throw noQuorumError('the claim on that spool keeps changing');
   }
 
   async renewSpool(epoch: number): ReturnType<ClusterPort['renewSpool']> {
     const { quorum, node } = this.#options;
-    const key = SPOOL + node;
-    for (let attempt = 0; attempt < CLAIM_TRIES_MAX; attempt++) {
-      const [found] = (await withQuorumErrors(quorum.range({ key }))).values;
-      const current = spoolOf(found) ?? { epoch: 1, owner: node };
+    const key = SPOOL_PREFIX + node;
+    for (let attempt = 0; attempt < CLAIM_ATTEMPTS_MAX; attempt++) {
+      const [entry] = (await withQuorumErrors(quorum.range({ key }))).values;
+      const current = parseSpoolClaim(entry) ?? { epoch: 1, owner: node };
       if (current.epoch !== epoch) {
         await this.#poll(); // Refresh the view, which the caller has not seen yet.
         return { renewed: false, ...current };
       }
       const claim: SpoolClaim = { epoch: epoch + 1, owner: node };
-      const compare = [{ key, modRevision: found?.modRevision ?? 0n }];
+      const compare = [{ key, modRevision: entry?.modRevision ?? 0n }];
       const success = [{ type: 'put' as const, key, value: jsonBytes(claim) }];
       if ((await withQuorumErrors(quorum.txn({ compare, success }))).succeeded) {
         await this.#poll();
         return { renewed: true, ...claim };
       }
     }
-    throw unavailable('the claim on the local spool keeps changing');
+    throw noQuorumError('the claim on the local spool keeps changing');
   }
 
-  leads(job: string): Promise<boolean> {
+  isLeader(job: string): Promise<boolean> {
     // In a network partition, each job would otherwise wait for a timeout, and delay the shutdown of its process.
     if (!this.#options.status().writable && this.#lease.untilNs < process.hrtime.bigint())
       return withQuorumErrors(
@@ -158,15 +165,15 @@ export class MemberCluster implements ClusterPort {
   }
 
   /** Call when the membership or the log's status has changed. */
-  changed(): void {
+  notifyListeners(): void {
     const view = this.#view();
     for (const listener of this.#listeners) listener(view);
   }
 
   /** Revokes the lease of a removed gateway. */
-  async endLease(gateway: string): Promise<void> {
+  async revokeLease(gateway: string): Promise<void> {
     const { quorum } = this.#options;
-    const [alive] = (await quorum.range({ key: ALIVE + gateway })).values;
+    const [alive] = (await quorum.range({ key: ALIVE_PREFIX + gateway })).values;
     if (alive && alive.lease !== 0n) await quorum.revoke(alive.lease);
   }
 
@@ -180,15 +187,15 @@ export class MemberCluster implements ClusterPort {
   /** Publishes the initial claim on our spool and the running version. */
   async #register(): Promise<void> {
     const { quorum, node } = this.#options;
-    const spool = SPOOL + node;
-    const first = jsonBytes({ epoch: 1, owner: node } satisfies SpoolClaim);
+    const spool = SPOOL_PREFIX + node;
+    const initialClaim = jsonBytes({ epoch: 1, owner: node } satisfies SpoolClaim);
     try {
       await quorum.txn({
         compare: [{ key: spool, createRevision: 0n }],
-        success: [{ type: 'put', key: spool, value: first }],
+        success: [{ type: 'put', key: spool, value: initialClaim }],
       });
       const value = jsonBytes({ version: VERSION, reads: maxReadableFormat() });
-      await quorum.txn({ compare: [], success: [{ type: 'put', key: NODE + node, value }] });
+      await quorum.txn({ compare: [], success: [{ type: 'put', key: NODE_PREFIX + node, value }] });
       this.#isRegistered = true;
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
@@ -214,10 +221,11 @@ export class MemberCluster implements ClusterPort {
         const { results } = await quorum.txn({ compare: [], success }, { timeoutMs: POLL_TIMEOUT_MS });
         const values = results.flatMap((result) => (result.type === 'range' ? result.values : []));
         this.#quorumValues = new Map(values.map((value) => [value.key, value]));
-        const isNew = lease !== this.#leaseAtLastPoll;
+        const isNewLease = lease !== this.#leaseAtLastPoll;
         this.#leaseAtLastPoll = lease;
-        if (isNew) this.changed();
-        const isKnown = this.#quorumValues.has(NODE + node) && this.#quorumValues.has(SPOOL + node);
+        if (isNewLease) this.notifyListeners();
+        const isKnown =
+          this.#quorumValues.has(NODE_PREFIX + node) && this.#quorumValues.has(SPOOL_PREFIX + node);
         if (!this.#isRegistered || !isKnown) await this.#register();
         await updateDuplicateMarker(quorum, this.#lease, node, this.#quorumValues);
       } catch (error) {
@@ -228,12 +236,12 @@ export class MemberCluster implements ClusterPort {
   }
 
   #followChanges(): void {
-    for (const key of [ALIVE, SPOOL]) {
+    for (const key of [ALIVE_PREFIX, SPOOL_PREFIX]) {
       if (this.#watches.has(key)) continue;
       const watch = this.#options.quorum.watch({ key, end: prefixEnd(key) }, () => void this.#poll());
       this.#watches.set(key, watch);
-      const ended = (): boolean => this.#watches.delete(key);
-      watch.done.then(ended, ended);
+      const removeWatch = (): boolean => this.#watches.delete(key);
+      watch.done.then(removeWatch, removeWatch);
     }
   }
 
@@ -242,24 +250,25 @@ export class MemberCluster implements ClusterPort {
     const text = JSON.stringify(view, (_key, value) => (typeof value === 'bigint' ? String(value) : value));
     if (text === this.#lastView) return;
     this.#lastView = text;
-    this.changed();
+    this.notifyListeners();
   }
 
   #view(): ClusterView {
     const { gateways, clusterId, node } = this.#options;
     const status = this.#options.status();
-    const spoolAt = (gateway: string): SpoolClaim =>
-      spoolOf(this.#quorumValues.get(SPOOL + gateway)) ?? { epoch: 1, owner: gateway };
+    const getSpoolClaim = (gateway: string): SpoolClaim =>
+      parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? { epoch: 1, owner: gateway };
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
-    const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE + gateway);
+    const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE_PREFIX + gateway);
     const former = removed.map((gateway) => {
-      const { epoch, owner } = spoolAt(gateway);
+      const { epoch, owner } = getSpoolClaim(gateway);
       return { node: gateway, alive: isAlive(gateway), spoolEpoch: epoch, spoolOwner: owner };
     });
     const members = gateways.members.map((member): ClusterMember => {
-      const spool = spoolAt(member.node);
+      const spool = getSpoolClaim(member.node);
       const published =
-        this.#quorumValues.get(NODE + member.node) ?? this.#quorumValues.get(ADMITTED + member.node);
+        this.#quorumValues.get(NODE_PREFIX + member.node) ??
+        this.#quorumValues.get(ADMITTED_PREFIX + member.node);
       return {
         node: member.node,
         name: member.name,
@@ -269,10 +278,10 @@ export class MemberCluster implements ClusterPort {
         alive: isAlive(member.node),
         spoolEpoch: spool.epoch,
         spoolOwner: spool.owner,
-        ackedPosition: ackedOf(this.#quorumValues.get(ACK + member.node)),
-        twinHosts: duplicateHostsOf(this.#quorumValues.get(DUPLICATE_NODE + member.node)),
-        version: versionOf(published),
-        reads: member.node === node ? maxReadableFormat() : readableFormatOf(published),
+        ackedPosition: parseAckedPosition(this.#quorumValues.get(ACK_PREFIX + member.node)),
+        twinHosts: parseDuplicateHosts(this.#quorumValues.get(DUPLICATE_NODE_PREFIX + member.node)),
+        version: parseNodeVersion(published),
+        reads: member.node === node ? maxReadableFormat() : parseReadableFormat(published),
       };
     });
     return {
@@ -295,21 +304,21 @@ export class MemberCluster implements ClusterPort {
 
 /**
  * Sets the duplicate marker when another process uses this node id, and clears it when that is gone. `found` holds the
- * keys read under `alive/` and DUPLICATE_NODE.
+ * keys read under `alive/` and DUPLICATE_NODE_PREFIX.
  */
 async function updateDuplicateMarker(
   quorum: KeyValueQuorum,
-  own: OwnLease,
+  ownLease: OwnLease,
   node: string,
-  found: ReadonlyMap<string, KeyValue>,
+  entries: ReadonlyMap<string, KeyValue>,
 ): Promise<void> {
-  const duplicateHost = await own.twin(found.get(ALIVE + node));
-  const key = DUPLICATE_NODE + node;
-  const marker = found.get(key);
-  const lease = own.id;
+  const duplicateHost = await ownLease.detectDuplicate(entries.get(ALIVE_PREFIX + node));
+  const key = DUPLICATE_NODE_PREFIX + node;
+  const marker = entries.get(key);
+  const lease = ownLease.id;
   if (lease === null) return;
   if (duplicateHost !== null && !marker) {
-    const value = jsonBytes({ hosts: [own.host, duplicateHost] });
+    const value = jsonBytes({ hosts: [ownLease.host, duplicateHost] });
     await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease }] });
   } else if (duplicateHost === null && marker?.lease === lease) {
     await quorum.txn({ compare: [], success: [{ type: 'delete', key }] });
@@ -321,11 +330,11 @@ async function withQuorumErrors<T>(pending: Promise<T>): Promise<T> {
   try {
     return await pending;
   } catch (error) {
-    if (error instanceof QuorumError) throw unavailable(error.message);
+    if (error instanceof QuorumError) throw noQuorumError(error.message);
     throw error;
   }
 }
 
-function unavailable(message: string): Error & { code: string } {
+function noQuorumError(message: string): Error & { code: string } {
   return Object.assign(new Error(message), { code: 'no-quorum' });
 }

@@ -6,17 +6,17 @@ import { existsSync } from 'node:fs';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { checkVersion, parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
-import { trimState } from '#consensus/replicated/trim-log.ts';
+import { readTrimState } from '#consensus/replicated/trim-log.ts';
 import type { KeyRing } from '#consensus/signing.ts';
 import { pendingMembers, RENEWAL_STEPS } from '#domain/cluster/authority-renewal.ts';
 import type { Cluster } from '#domain/cluster/cluster.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import type { ClusterDetails, EtcdMember, EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { describeExternalEtcd } from '#node/cluster/membership/etcd/external-settings.ts';
-import { endpointOf, etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { LARGE_FRACTION, trimRules } from '#node/cluster/membership/etcd/trim-etcd.ts';
+import { etcdHasData, urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { createTrimRules, LARGE_FRACTION } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -39,34 +39,41 @@ export interface DetailsPorts {
   file(): ClusterFile;
 }
 
-export async function memberDetails(ports: DetailsPorts): Promise<ClusterDetails> {
+export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDetails> {
   const administration = ports.reconciler.administration();
   const view = await ports.cluster.view();
-  const statuses = administration ? await etcdMembers(ports, administration) : null;
-  const engine = statuses?.map(({ member }) => member) ?? [];
+  const statuses = administration ? await loadEtcdMembers(ports, administration) : null;
+  const etcdMemberList = statuses?.map(({ member }) => member) ?? [];
   const warnings = new Set<string>();
   const advice = new Set<string>();
-  for (const { version } of engine) {
-    const known = parseEtcdVersion(version);
-    const verdict = known ? checkVersion(known) : null;
+  for (const { version } of etcdMemberList) {
+    const parsedVersion = parseEtcdVersion(version);
+    const verdict = parsedVersion ? checkVersion(parsedVersion) : null;
     if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
   }
   // Storage cannot be read without a majority, so do not keep the operator waiting for it.
-  const room =
+  const storage =
     statuses && view.quorum
-      ? await storageOf(ports, Math.max(0, ...statuses.map(({ bytes }) => bytes)))
+      ? await loadStorage(ports, Math.max(0, ...statuses.map(({ bytes }) => bytes)))
       : null;
-  if (room?.isLarge) warnings.add(sizeWarning(room));
+  if (storage?.isLarge) warnings.add(sizeWarning(storage));
   for (const warning of unreadDataWarnings(ports.file())) warnings.add(warning);
   const { engineFault } = ports.reconciler;
   if (engineFault !== '') warnings.add(`etcd does not stay up on this gateway: ${engineFault}`);
   const { external: externalEtcd } = ports.settings.cluster;
   const external =
     externalEtcd && ports.file().engine === 'external' ? describeExternalEtcd(externalEtcd) : '';
-  const progress = [...(await progressOf(ports)), ...pendingUpgrades(view)];
+  const progress = [...(await describeProgress(ports)), ...pendingUpgrades(view)];
   const { settling } = ports.reconciler;
   return {
-    ...{ engine, external, room, warnings: [...warnings], advice: [...advice], engineFault },
+    ...{
+      engine: etcdMemberList,
+      external,
+      room: storage,
+      warnings: [...warnings],
+      advice: [...advice],
+      engineFault,
+    },
     ...{ progress, settling, mayCallOff: false },
     hasFormerVoter: await hasFormerVoter(ports, administration),
   };
@@ -81,19 +88,19 @@ async function hasFormerVoter(
   if (gateways.member(node)?.role !== 'voter') return etcdHasData(layout, generation);
   if (gateways.members.length !== 2) return false;
   const listed = (await administration?.knownMembers().catch(() => [])) ?? [];
-  return listed.length > gateways.members.filter(votes).length;
+  return listed.length > gateways.members.filter(isVoting).length;
 }
 
-async function etcdMembers(
+async function loadEtcdMembers(
   { gateways }: DetailsPorts,
   administration: EtcdAdministration,
 ): Promise<{ readonly member: EtcdMember; readonly bytes: number }[]> {
   const listed = administration.knownMembers().catch(() => []);
   return Promise.all(
-    gateways.members.filter(votes).map(async ({ node, etcdClient, etcdPeer }) => {
-      const status = await administration.status(endpointOf(etcdClient)).catch(() => null);
-      const known = (await listed).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
-      const state = !known ? 'starting' : known.learner ? 'learner' : 'voter';
+    gateways.members.filter(isVoting).map(async ({ node, etcdClient, etcdPeer }) => {
+      const status = await administration.status(urlToEndpoint(etcdClient)).catch(() => null);
+      const listedMember = (await listed).find(({ peerUrls }) => peerUrls.includes(etcdPeer));
+      const state = !listedMember ? 'starting' : listedMember.learner ? 'learner' : 'voter';
       const leader = status ? status.leader === status.memberId : false;
       const version = status?.version ?? '';
       const member: EtcdMember = { node, state, version, leader, answers: status !== null };
@@ -103,11 +110,11 @@ async function etcdMembers(
 }
 
 /** Returns null if the quorum does not respond. */
-async function storageOf(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
+async function loadStorage(ports: DetailsPorts, bytes: number): Promise<EtcdStorage | null> {
   const { settings, quorum, keyRing, gateways } = ports;
   const { clusterId } = ports.file();
-  const rules = trimRules({ settings, clusterId, keys: keyRing }, quorum, gateways.members);
-  const state = await trimState({ ...rules, timeoutMs: STORAGE_TIMEOUT_MS }).catch(() => null);
+  const rules = createTrimRules({ settings, clusterId, keys: keyRing }, quorum, gateways.members);
+  const state = await readTrimState({ ...rules, timeoutMs: STORAGE_TIMEOUT_MS }).catch(() => null);
   if (!state) return null;
   const { quotaBytes } = settings.cluster.etcd;
   const { floor, head, heldBy } = state;
@@ -145,7 +152,7 @@ function pendingUpgrades({ members }: Pick<ClusterView, 'members'>): string[] {
     );
 }
 
-async function progressOf({ reconciler, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
+async function describeProgress({ reconciler, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
   const progress = reconciler.step === '' ? [] : [reconciler.step];
   if (gateways.removedKeyIsKnown) {
     const replacement = await keys.replacementProgress({}).catch(() => null);

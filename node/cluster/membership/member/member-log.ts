@@ -6,18 +6,18 @@ import type { PeerLog } from '#consensus/peer-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { segmentsFrom } from '#node/cluster/membership/generation/log-segments.ts';
+import { fetchLogRecords } from '#node/cluster/membership/generation/log-segments.ts';
 import { type PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { refuseNewerLog } from '#node/storage/ledger/log/format-gate.ts';
+import { assertLogReadable } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 
 const CATCH_UP_POLL_MS = 100;
-const CATCH_UP_LOG_MS = 5000;
+const PROGRESS_LOG_INTERVAL_MS = 5000;
 
 /** Opens the log for reading, without etcd. */
-export function localLog(folder: string, { clusterId, signer }: LedgerIdentity): Promise<LevelEventLog> {
+export function openLocalLog(folder: string, { clusterId, signer }: LedgerIdentity): Promise<LevelEventLog> {
   return LevelEventLog.open({ folder, clusterId, signer, keys: () => null });
 }
 
@@ -28,10 +28,10 @@ export async function loadKeyRing(
   file: ClusterFile,
 ): Promise<{ ring: ClusterKeyRing; head: Awaited<ReturnType<LevelEventLog['head']>> }> {
   const ring = new ClusterKeyRing(file.founder);
-  const log = await localLog(folder, identity);
+  const log = await openLocalLog(folder, identity);
   try {
-    await refuseNewerLog(log);
-    for await (const event of log.readStream(CLUSTER_STREAM)) ring.note([event]);
+    await assertLogReadable(log);
+    for await (const event of log.readStream(CLUSTER_STREAM)) ring.apply([event]);
     return { ring, head: await log.head() };
   } finally {
     await log.close();
@@ -39,22 +39,22 @@ export async function loadKeyRing(
 }
 
 /** Tries the gateways in turn, voters first because their logs are most likely complete. */
-export function peerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
+export function createPeerLog(client: PeerClient, file: () => ClusterFile): PeerLog {
   return {
     async *segments(from) {
       const { node, members } = file();
-      const others = members.filter((m) => m.node !== node && m.peerAddress !== '');
+      const others = members.filter((member) => member.node !== node && member.peerAddress !== '');
       const ordered = [...others].sort((a, b) => Number(b.role === 'voter') - Number(a.role === 'voter'));
-      let last: unknown = new PeerError('unknown-node', 'there is no other gateway');
+      let lastError: unknown = new PeerError('unknown-node', 'there is no other gateway');
       for (const peer of ordered) {
         try {
-          yield* segmentsFrom(client, peer.node, from);
+          yield* fetchLogRecords(client, peer.node, from);
           return;
         } catch (error) {
-          last = error;
+          lastError = error;
         }
       }
-      throw last;
+      throw lastError;
     },
   };
 }
@@ -66,12 +66,12 @@ export async function waitForPosition(
   logger: Log,
   stop: AbortSignal,
 ): Promise<void> {
-  let logAtMs = performance.now() + CATCH_UP_LOG_MS;
+  let logAtMs = performance.now() + PROGRESS_LOG_INTERVAL_MS;
   while (log.status().localHead < position && !stop.aborted) {
     if (performance.now() > logAtMs) {
       const { localHead, reason } = log.status();
       logger.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
-      logAtMs = performance.now() + CATCH_UP_LOG_MS;
+      logAtMs = performance.now() + PROGRESS_LOG_INTERVAL_MS;
     }
     await sleep(CATCH_UP_POLL_MS);
   }

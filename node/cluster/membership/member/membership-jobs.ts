@@ -29,10 +29,10 @@ export class MembershipJobs {
   constructor(ports: MembershipPorts) {
     this.#gateways = ports.gateways;
     this.#log = ports.log;
-    const timed = { ...ports, nowMs: () => performance.now() };
-    this.#departure = new OwnDeparture(timed);
-    this.#replacement = new ReplacementJob(timed);
-    this.#switchover = new SwitchoverJob(timed);
+    const jobPorts = { ...ports, nowMs: () => performance.now() };
+    this.#departure = new OwnDeparture(jobPorts);
+    this.#replacement = new ReplacementJob(jobPorts);
+    this.#switchover = new SwitchoverJob(jobPorts);
   }
 
   start(): void {

@@ -11,7 +11,7 @@
 
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { OpenedLedger, RecoverRequest } from '#node/cluster/administration/port.ts';
-import { gatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { loadGatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
   type ClusterFile,
   readClusterFile,
@@ -20,9 +20,9 @@ import {
 import { etcdHasData } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { adoptGeneration, archiveDivergedLog } from '#node/cluster/membership/generation/adopt-generation.ts';
 import { beginGeneration } from '#node/cluster/membership/generation/begin-generation.ts';
-import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
-import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
+import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
@@ -41,7 +41,7 @@ export async function openMember(
 ): Promise<OpenedLedger> {
   const { layout, log: logger } = context;
   archiveDivergedLog(layout, file);
-  const client = peersOf(context);
+  const client = createMembersClient(context);
   const { ring, head } = await loadKeyRing(layout.ledger, identity, file);
   const openFenced = async (reason: string): Promise<OpenedLedger> =>
     withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', reason]));
@@ -53,7 +53,7 @@ export async function openMember(
   if (file.recovering && file.generation < file.recovering.generation) {
     return openRecovering(context, identity, file, { ring, client, reopen });
   }
-  const newer = file.pending ? null : await newerGeneration(client, file);
+  const newer = file.pending ? null : await findNewerGeneration(client, file);
   if (!newer) return runMember({ context, identity, file, ring, client, reopen });
   if (newer === 'removed') return openRemoved('this gateway was removed from the cluster');
   logger.warn({ newer: newer.generation, own: file.generation }, 'the cluster has begun a newer generation');
@@ -67,8 +67,8 @@ export async function openMember(
     client.close();
     return openMember(context, identity, adopted, reopen);
   }
-  const waiting = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
-  const readOnly = await openReadOnly(context, identity, file, ring, ['fenced', waiting]);
+  const waitReason = `generation ${newer.generation} of the cluster has begun; its gateways cannot take this one in yet`;
+  const readOnly = await openReadOnly(context, identity, file, ring, ['fenced', waitReason]);
   const retry = setTimeout(reopen, RETRY_MS);
   return withClient(client, {
     ...readOnly,
@@ -80,11 +80,11 @@ export async function openMember(
 }
 
 /** Rereads the file for each lookup, because members join while the log is open. */
-function peersOf({ layout }: ProcessContext): PeerClient {
+function createMembersClient({ layout }: ProcessContext): PeerClient {
   const members = () => readClusterFile(layout)?.members ?? [];
-  return peerClient({
-    tls: () => gatewayTls(layout),
-    addressOf: (node) => members().find((member) => member.node === node)?.peerAddress || null,
+  return createPeerClient({
+    tls: () => loadGatewayTls(layout),
+    resolveAddress: (node) => members().find((member) => member.node === node)?.peerAddress || null,
   });
 }
 
@@ -107,14 +107,14 @@ async function openRecovering(
 ): Promise<OpenedLedger> {
   const reason = 'a new generation is being created';
   const readOnly = await openReadOnly(context, identity, file, ring, ['no-quorum', reason]);
-  const keys = keysClient(context.layout);
+  const keys = createKeysClient(context.layout);
   const stop = new AbortController();
   // An attempt before a restart may already have passed the point of no return.
-  const votes = file.members.some(({ node, role }) => node === file.node && role === 'voter');
-  let isIrreversible = votes && !etcdHasData(context.layout, file.generation);
-  const running = begin(readOnly);
+  const isVoter = file.members.some(({ node, role }) => node === file.node && role === 'voter');
+  let isIrreversible = isVoter && !etcdHasData(context.layout, file.generation);
+  const running = beginWithRetries(readOnly);
 
-  function pointOfNoReturn(): void {
+  function markIrreversible(): void {
     if (stop.signal.aborted) throw new Error('it was cancelled');
     isIrreversible = true;
   }
@@ -132,12 +132,12 @@ async function openRecovering(
     reopen();
   }
 
-  async function begin({ local, setReason: notify }: ReadOnlyLedger): Promise<void> {
+  async function beginWithRetries({ local, setReason: notify }: ReadOnlyLedger): Promise<void> {
     const { settings, layout, log } = context;
     while (!stop.signal.aborted) {
       try {
         await beginGeneration({
-          ...{ settings, layout, log, keys, client, local, ring, file, notify, pointOfNoReturn },
+          ...{ settings, layout, log, keys, client, local, ring, file, notify, markIrreversible },
           signer: identity.signer,
         });
         reopen();

@@ -3,7 +3,7 @@ import { type AppendResult, LogError, type LogStatus, type WriteBlocker } from '
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { NO_DETAILS, type OpenedLedger } from '#node/cluster/administration/port.ts';
+import { EMPTY_CLUSTER_DETAILS, type OpenedLedger } from '#node/cluster/administration/port.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -51,34 +51,34 @@ export async function openReadOnly(
     spoolEpoch: 1,
     leaseUntilNs: 0n,
   });
-  const refused = async (): Promise<never> => {
+  const rejectNoQuorum = async (): Promise<never> => {
     throw new ClusterError('no-quorum', reason);
   };
   const cluster: ClusterPort = {
     view: async () => view(),
-    follow(on) {
-      listeners.add(on);
-      on(view());
-      return { done: new Promise(() => {}), stop: () => void listeners.delete(on) };
+    follow(listener) {
+      listeners.add(listener);
+      listener(view());
+      return { done: new Promise(() => {}), stop: () => void listeners.delete(listener) };
     },
-    claimSpool: refused,
-    renewSpool: refused,
-    leads: async () => false,
+    claimSpool: rejectNoQuorum,
+    renewSpool: rejectNoQuorum,
+    isLeader: async () => false,
   };
-  const readOnly = readOnlyLog(local, obstacle, () => reason);
+  const readOnly = createReadOnlyLog(local, obstacle, () => reason);
   return {
     local,
     log: readOnly,
     append: (batch) => readOnly.append(batch, { expect: 'any' }),
     cluster,
     administration: {
-      form: refused,
-      token: refused,
+      formCluster: rejectNoQuorum,
+      createToken: rejectNoQuorum,
       admit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
       readmit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
-      remove: refused,
-      recover: refused,
-      details: async () => ({ ...NO_DETAILS, progress: [reason], settling: reason }),
+      remove: rejectNoQuorum,
+      recover: rejectNoQuorum,
+      details: async () => ({ ...EMPTY_CLUSTER_DETAILS, progress: [reason], settling: reason }),
     },
     signers: () => ring.publicKeys(),
     setReason(next) {
@@ -93,13 +93,13 @@ export async function openReadOnly(
  * A read-only view of the log, for a gateway that must not record anything now. It uses the local vault, and rejects
  * appends with the given reason.
  */
-function readOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: () => string): LocalLog {
+function createReadOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: () => string): LocalLog {
   return {
     append: (): Promise<AppendResult> => Promise.reject(new LogError('no-quorum', reason())),
     read: (from, to) => log.read(from, to),
     readPieces: (from, to) => log.readPieces(from, to),
     readStream: (stream) => log.readStream(stream),
-    subscribe: (from, on) => log.subscribe(from, on),
+    subscribe: (from, listener) => log.subscribe(from, listener),
     head: () => log.head(),
     snapshots: log.snapshots,
     vault: log.vault,

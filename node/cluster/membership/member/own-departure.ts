@@ -1,7 +1,7 @@
 /**
  * Supervises this gateway's departure from the cluster (domain/cluster/departure.ts). The `peer` process notices the
  * departure itself and hands over the messages (node/cluster/shadow/drain.ts). Once drained, the gateway removes itself
- * like any other member. If the drain stalls, it gives up and accepts mail again.
+ * like any other member. If the drain stalls, it aborts and accepts mail again.
  *
  * All state is in the log and on disk, so a restart resumes the departure with a fresh one-minute timeout.
  */
@@ -9,13 +9,13 @@ import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import { type DrainState, isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-const STALL_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
+const STALL_TIMEOUT_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
 
 export interface OwnDeparturePorts {
   /** This gateway's node id. */
@@ -23,7 +23,7 @@ export interface OwnDeparturePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly log: Log;
   /** Drain progress; null if `peer` does not respond. */
-  drained(): Promise<DrainState | null>;
+  getDrainState(): Promise<DrainState | null>;
   nowMs(): number;
 }
 
@@ -41,37 +41,37 @@ export class OwnDeparture {
 
   /** Rejects with the log's errors. Unfinished work is retried at the next poll. */
   async poll(departure: Departure | null): Promise<void> {
-    const { node, drained } = this.#ports;
+    const { node, getDrainState } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
-    if (departure.at !== this.#departureStartedAt) this.#noteProgress(Number.POSITIVE_INFINITY);
+    if (departure.at !== this.#departureStartedAt) this.#recordProgress(Number.POSITIVE_INFINITY);
     this.#departureStartedAt = departure.at;
-    const state = await drained();
-    if (state === null || !state.draining) return this.#noteProgress(Number.POSITIVE_INFINITY);
+    const state = await getDrainState();
+    if (state === null || !state.draining) return this.#recordProgress(Number.POSITIVE_INFINITY);
     if (isDrained(state)) {
-      this.#noteProgress(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
+      this.#recordProgress(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
       if (departure.aim === 'out') await this.#leave(departure);
       return;
     }
-    if (state.left !== this.#messagesLeft) this.#noteProgress(state.left);
-    else if (this.#ports.nowMs() - this.#progressAtMs > STALL_MS)
-      await this.#giveUp(departure, stallReason(state));
+    if (state.left !== this.#messagesLeft) this.#recordProgress(state.left);
+    else if (this.#ports.nowMs() - this.#progressAtMs > STALL_TIMEOUT_MS)
+      await this.#abort(departure, stallReason(state));
   }
 
-  #noteProgress(left: number): void {
+  #recordProgress(left: number): void {
     this.#messagesLeft = left;
     this.#progressAtMs = this.#ports.nowMs();
   }
 
-  async #leave({ node, at: started }: Departure): Promise<void> {
-    const done = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun: started, at }));
+  async #leave({ node, at: startedAt }: Departure): Promise<void> {
+    const result = await this.#execute((at) => ({ type: 'CompleteDeparture', node, begun: startedAt, at }));
     // Other members have left since the departure began.
-    if (done.kind === 'refused')
-      await this.#giveUp({ node, at: started }, refusedBecause(done.refusal).message);
-    else if (done.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');
+    if (result.kind === 'refused')
+      await this.#abort({ node, at: startedAt }, clusterRefusalError(result.refusal).message);
+    else if (result.events.length > 0) this.#ports.log.warn({}, 'has left the cluster');
   }
 
-  async #giveUp({ node, at: started }: Pick<Departure, 'node' | 'at'>, reason: string): Promise<void> {
-    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun: started, why: reason, at }));
+  async #abort({ node, at: startedAt }: Pick<Departure, 'node' | 'at'>, reason: string): Promise<void> {
+    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, begun: startedAt, why: reason, at }));
     this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 

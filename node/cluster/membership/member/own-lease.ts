@@ -8,15 +8,15 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '#consensus/key-value-quorum.ts';
 import {
-  ALIVE,
-  aliveOf,
+  ALIVE_PREFIX,
   jsonBytes,
-  LOCK,
-  lockHolderOf,
+  LOCK_PREFIX,
   type ProcessIdentity,
+  parseLockHolder,
+  parseProcessIdentity,
 } from '#node/cluster/membership/etcd/member-keys.ts';
 
-const RENEWALS = 3; // Renewals per TTL, so two may be lost.
+const RENEWALS_PER_TTL = 3; // Two may be lost.
 
 export interface LeaseOptions {
   readonly quorum: KeyValueQuorum;
@@ -58,7 +58,8 @@ export class OwnLease {
   renew(): Promise<void> {
     this.#running ??= this.#renewOnce().finally(() => {
       this.#running = null;
-      if (!this.#closed) this.#timer = setTimeout(() => void this.renew(), this.#options.ttlMs / RENEWALS);
+      if (!this.#closed)
+        this.#timer = setTimeout(() => void this.renew(), this.#options.ttlMs / RENEWALS_PER_TTL);
     });
     if (this.#timer) clearTimeout(this.#timer);
     return this.#running;
@@ -67,20 +68,20 @@ export class OwnLease {
   /**
    * Takes the value of `alive/<own node>`. Returns the host of another process that claims to be this gateway, as
    * happens with a copied data directory, or null. If the key is gone while our lease is valid, it expired with the
-   * twin's lease and is restored, or this gateway would be considered dead.
+   * duplicate's lease and is restored, or this gateway would be considered dead.
    */
-  async twin(found: KeyValue | undefined): Promise<string | null> {
+  async detectDuplicate(entry: KeyValue | undefined): Promise<string | null> {
     const { quorum, node } = this.#options;
     const lease = this.#lease;
     if (lease === null) return null;
-    if (!found) {
-      const key = ALIVE + node;
+    if (!entry) {
+      const key = ALIVE_PREFIX + node;
       const compare = [{ key, createRevision: 0n }];
       const value = jsonBytes(this.#identity);
       await quorum.txn({ compare, success: [{ type: 'put', key, value, lease }] });
       return null;
     }
-    const identity = aliveOf(found);
+    const identity = parseProcessIdentity(entry);
     return identity === null || identity.bootId === this.#identity.bootId
       ? null
       : identity.host || 'another machine';
@@ -97,22 +98,22 @@ export class OwnLease {
     if (this.#lease === null) await this.renew();
     const lease = this.#lease;
     if (lease === null) throw new QuorumError('unavailable', 'this gateway has no lease now');
-    const key = LOCK + job;
+    const key = LOCK_PREFIX + job;
     const read = [{ type: 'range' as const, key }];
-    const foundIn = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>
+    const firstEntry = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>
       results[0]?.type === 'range' ? results[0].values[0] : undefined;
     // Read first, because a transaction that could write is synced to every member's disk even if it writes nothing.
-    const found = foundIn(await quorum.txn({ compare: [], success: read }));
-    const holder = found ? lockHolderOf(found) : null;
-    if (holder === node && found?.lease === lease) return true;
+    const entry = firstEntry(await quorum.txn({ compare: [], success: read }));
+    const holder = entry ? parseLockHolder(entry) : null;
+    if (holder === node && entry?.lease === lease) return true;
     if (holder !== null && holder !== node && isMember(holder)) return false;
     // The lock is free, or held by a removed gateway, or by this one from before a restart.
     const acquired = await quorum.txn({
-      compare: [{ key, modRevision: found?.modRevision ?? 0n }],
+      compare: [{ key, modRevision: entry?.modRevision ?? 0n }],
       success: [{ type: 'put', key, value: jsonBytes({ node }), lease }],
       failure: read,
     });
-    return acquired.succeeded || foundIn(acquired)?.lease === lease; // A concurrent call on this gateway may have taken it first.
+    return acquired.succeeded || firstEntry(acquired)?.lease === lease; // A concurrent call on this gateway may have taken it first.
   }
 
   /** Leaves the lease to expire. The gateway restarts before then, and a restart must not look like a failure. */
@@ -130,7 +131,7 @@ export class OwnLease {
       if (this.#lease !== null) await quorum.keepAlive(this.#lease);
       else {
         const { id } = await quorum.grant(ttlMs);
-        const key = ALIVE + node;
+        const key = ALIVE_PREFIX + node;
         const value = jsonBytes(this.#identity);
         await quorum.txn({ compare: [], success: [{ type: 'put', key, value, lease: id }] });
         this.#lease = id;

@@ -13,28 +13,28 @@ import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts'
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { KeyRing } from '#consensus/signing.ts';
 import type { ClusterMemberState, FormedCluster } from '#domain/cluster/cluster.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { renewOwnCertificates } from '#node/cluster/membership/authorities/own-certificates.ts';
-import { archivedEtcdFolders, archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
+import { archiveEtcdData, listArchivedEtcdFolders } from '#node/cluster/membership/etcd/archive-data.ts';
 import {
-  administrationAccess,
+  createEtcdAdministration,
+  createQuorumClient,
   etcdEndpoints,
-  quorumAccess,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { EtcdHealth } from '#node/cluster/membership/etcd/etcd-health.ts';
 import {
   EtcdMembers,
   type EtcdMembersPorts,
-  namedMembers,
+  toNamedMembers,
 } from '#node/cluster/membership/etcd/etcd-members.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import {
-  endpointOf,
   etcdFolder,
   etcdHasData,
   startLocalEtcd,
+  urlToEndpoint,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
@@ -43,7 +43,7 @@ import { ClusterKeyRotation, type KeyRotationPorts } from './known-keys.ts';
 import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
-const STOP_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 export interface ReconcilerPorts extends RenewalPorts, KeyRotationPorts, EtcdMembersPorts {
   readonly keys: RenewalPorts['keys'] & KeyRotationPorts['keys'];
@@ -51,7 +51,7 @@ export interface ReconcilerPorts extends RenewalPorts, KeyRotationPorts, EtcdMem
   readonly keyRing: KeyRing;
   lastRedaction(): bigint;
   /** Called when the certificates have changed and new connections must use them. */
-  renewAccess(): void;
+  reloadCredentials(): void;
 }
 
 export class Reconciler {
@@ -60,7 +60,7 @@ export class Reconciler {
   readonly #health: EtcdHealth;
   readonly #caRenewal: AuthorityRenewalJob;
   readonly #keyRotation: ClusterKeyRotation;
-  #administration: { readonly endpoints: string; readonly access: EtcdAdministration } | null = null;
+  #administration: { readonly endpoints: string; readonly client: EtcdAdministration } | null = null;
   #stopPolling: (() => Promise<void>) | null = null;
   #closed = false;
   #lastProblem = '';
@@ -96,7 +96,7 @@ export class Reconciler {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#administration?.access.close(); // Without a leader, a pending call would take ten seconds to fail.
+    this.#administration?.client.close(); // Without a leader, a pending call would take ten seconds to fail.
     await this.#stopPolling?.();
   }
 
@@ -109,10 +109,10 @@ export class Reconciler {
     const endpoints = etcdEndpoints(file);
     const key = endpoints.join(' ');
     if (this.#administration?.endpoints !== key) {
-      this.#administration?.access.close();
-      this.#administration = { endpoints: key, access: administrationAccess(layout, endpoints) };
+      this.#administration?.client.close();
+      this.#administration = { endpoints: key, client: createEtcdAdministration(layout, endpoints) };
     }
-    return this.#administration.access;
+    return this.#administration.client;
   }
 
   async #reconcile(): Promise<void> {
@@ -128,12 +128,12 @@ export class Reconciler {
       await this.#renewAuthorities(cluster);
       this.#reportProblem('');
     } catch (error) {
-      const expected =
+      const isExpected =
         error instanceof QuorumError ||
         error instanceof EtcdRefusal ||
         error instanceof ClusterError ||
         typeof (error as { code?: unknown }).code === 'string';
-      if (!expected) throw error;
+      if (!isExpected) throw error;
       if (this.#closed) return;
       this.#reportProblem((error as Error).message);
     }
@@ -153,56 +153,57 @@ export class Reconciler {
     this.#ownStep = '';
     if (!self) return; // This gateway was removed. The others do the rest.
     if (await renewOwnCertificates(this.#ports, cluster, self)) {
-      this.#administration?.access.close();
+      this.#administration?.client.close();
       this.#administration = null;
-      this.#ports.renewAccess();
+      this.#ports.reloadCredentials();
     }
     const folder = etcdFolder(layout, cluster.generation);
     if (self.role !== 'voter') {
-      this.#health.notNeeded();
-      if (runningEtcd(folder) !== null || etcdHasData(layout, cluster.generation)) await this.#leave(self);
+      this.#health.clearStartError();
+      if (findEtcdPid(folder) !== null || etcdHasData(layout, cluster.generation))
+        await this.#leaveEtcd(self);
       return;
     }
-    if (runningEtcd(folder) !== null) {
-      this.#health.runs();
+    if (findEtcdPid(folder) !== null) {
+      this.#health.recordRunning();
       return;
     }
-    this.#health.ended(folder);
+    this.#health.recordExit(folder);
     const { fault } = this.#health;
     if (fault !== '') this.#ownStep = `etcd has ended on this gateway and is started again: ${fault}`;
-    if (await this.#abandonBrokenData(cluster)) return;
+    if (await this.#abandonCorruptData(cluster)) return;
     // If the member was removed from etcd while it was not a voter, its data is obsolete.
     const wasRemoved =
-      cluster.members.filter(votes).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
+      cluster.members.filter(isVoting).length > 1 && !(await this.#isListed(self.etcdPeer).catch(() => true));
     if (wasRemoved) archiveEtcdData(layout, cluster.generation);
     if (etcdHasData(layout, cluster.generation)) {
       // etcd reads the member list from its own data.
       const members = [{ name: self.node, peerUrl: self.etcdPeer }];
       await startLocalEtcd(this.#ports, file, { state: 'existing', members }).catch((error: Error) => {
-        this.#health.failedToStart(error);
+        this.#health.recordStartFailure(error);
         throw error;
       });
-      this.#health.started();
+      this.#health.recordStart();
       return;
     }
     const administration = this.administration();
-    if (!administration || cluster.members.filter(votes).length < 2) return;
+    if (!administration || cluster.members.filter(isVoting).length < 2) return;
     this.#ownStep ||= 'this gateway is becoming a voter and is copying the etcd data';
     archiveEtcdData(layout, cluster.generation); // Left by a first start that reached no other member.
     if (await this.#removeIfDataLost(administration, self)) return;
     await administration.addLearner(self.etcdPeer);
-    const members = namedMembers(await administration.members(), cluster.members);
+    const members = toNamedMembers(await administration.members(), cluster.members);
     await startLocalEtcd(this.#ports, file, { state: 'existing', members });
-    this.#health.started();
+    this.#health.recordStart();
     this.#ports.log.info('joins the voters as a learner');
   }
 
   /** Abandons unusable etcd data so that it is copied again, provided the others have a majority to copy from. */
-  async #abandonBrokenData({ generation, members }: FormedCluster): Promise<boolean> {
-    if (!this.#health.isBroken || members.filter(votes).length < 3) return false;
+  async #abandonCorruptData({ generation, members }: FormedCluster): Promise<boolean> {
+    if (!this.#health.isCorrupt || members.filter(isVoting).length < 3) return false;
     await this.#ports.leads('engine-repair'); // Rejects without a majority, in which case this data may still be needed.
     const aside = archiveEtcdData(this.#ports.layout, generation);
-    this.#health.rebuilt();
+    this.#health.recordRebuild();
     this.#ports.log.warn({ aside }, 'etcd cannot use its data: it was moved aside and will be copied again');
     return true;
   }
@@ -220,30 +221,32 @@ export class Reconciler {
   }
 
   /** Stops a demoted member, but only after the others have removed it, so that no vote is lost early. */
-  async #leave({ node, etcdPeer }: ClusterMemberState): Promise<void> {
+  async #leaveEtcd({ node, etcdPeer }: ClusterMemberState): Promise<void> {
     const { layout, gateways, log } = this.#ports;
     const { generation } = gateways.cluster as FormedCluster;
     if (await this.#isListed(etcdPeer).catch(() => true)) {
       // After a reboot, the others may need this vote for the majority that removes it.
-      if (runningEtcd(etcdFolder(layout, generation)) !== null || !etcdHasData(layout, generation)) return;
+      if (findEtcdPid(etcdFolder(layout, generation)) !== null || !etcdHasData(layout, generation)) return;
       const members = [{ name: node, peerUrl: etcdPeer }];
       await startLocalEtcd(this.#ports, this.#ports.file(), { state: 'existing', members });
       return;
     }
-    await stopEtcd(etcdFolder(layout, generation), STOP_MS);
+    await stopEtcd(etcdFolder(layout, generation), STOP_TIMEOUT_MS);
     const aside = archiveEtcdData(layout, generation);
     log.info({ aside }, 'no longer a voter; the etcd data was moved aside');
   }
 
   /** Whether the others list this gateway's member. Rejects if none of them responds. */
   async #isListed(etcdPeer: string): Promise<boolean> {
-    const others = etcdEndpoints(this.#ports.file()).filter((one) => one !== endpointOf(etcdPeer));
+    const others = etcdEndpoints(this.#ports.file()).filter(
+      (endpoint) => endpoint !== urlToEndpoint(etcdPeer),
+    );
     if (others.length === 0) throw new QuorumError('unavailable', 'there is no other voter to ask');
-    const access = administrationAccess(this.#ports.layout, others);
+    const client = createEtcdAdministration(this.#ports.layout, others);
     try {
-      return (await access.members()).some(({ peerUrls }) => peerUrls.includes(etcdPeer));
+      return (await client.members()).some(({ peerUrls }) => peerUrls.includes(etcdPeer));
     } finally {
-      access.close();
+      client.close();
     }
   }
 
@@ -254,11 +257,11 @@ export class Reconciler {
 
   /**
    * Data that was moved aside, as in a switchover, has the originals of redacted events. While its generation has a
-   * majority, it holds nothing that would be lost. That of an earlier generation may, and is left to the operator.
+   * majority, deleting it loses nothing. Data of earlier generations may be unique, so it is left to the operator.
    */
   async #deleteRedactedArchives({ generation }: FormedCluster): Promise<void> {
     const { layout, lastRedaction, leads, log } = this.#ports;
-    const folders = lastRedaction() > 0n ? archivedEtcdFolders(layout, generation) : [];
+    const folders = lastRedaction() > 0n ? listArchivedEtcdFolders(layout, generation) : [];
     if (folders.length === 0) return;
     await leads('engine-repair'); // Rejects without a majority.
     for (const folder of folders) await rm(folder, { recursive: true, force: true });
@@ -273,8 +276,8 @@ export class Reconciler {
     if (!administration || !self || performance.now() < this.#trimAtMs) return;
     this.#trimAtMs = performance.now() + settings.cluster.log.trimEveryMs;
     const { clusterId } = file;
-    const root = () => quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
-    const ports = { settings, clusterId, keys: keyRing, log, root, leads, lastRedaction };
-    await trimEtcd(ports, administration, members, endpointOf(self.etcdClient));
+    const connectAsRoot = () => createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
+    const ports = { settings, clusterId, keys: keyRing, log, connectAsRoot, leads, lastRedaction };
+    await trimEtcd(ports, administration, members, urlToEndpoint(self.etcdClient));
   }
 }

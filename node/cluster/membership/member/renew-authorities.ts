@@ -10,7 +10,7 @@
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import {
-  type AuthorityRenewal,
+  type CaRenewal,
   nextCaKeyVersion,
   pendingMembers,
   type RenewalCommand,
@@ -21,32 +21,32 @@ import {
   clusterDecider,
   type FormedCluster,
 } from '#domain/cluster/cluster.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   type AuthorityKeys,
+  createNodeAuthority,
   issueCertificates,
-  makeAuthority,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import { ensureNodeKeys, pemOf } from '#node/cluster/membership/authorities/node-certificates.ts';
-import { credentialsOf } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { runningEtcd, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { certificateToPem, ensureNodeKeys } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { loadEtcdCredentials } from '#node/cluster/membership/etcd/etcd-access.ts';
+import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import {
   type EtcdLocation,
-  endpointOf,
   etcdFolder,
-  etcdReady,
-  etcdTrustIsCurrent,
+  isEtcdTrustCurrent,
   startLocalEtcd,
+  urlToEndpoint,
+  waitForEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
-import { hostsOfMember } from '#node/cluster/membership/own-addresses.ts';
+import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 
-const STOP_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 const JOB = 'authority-renewal';
 
 export interface RenewalPorts extends EtcdLocation {
@@ -57,7 +57,7 @@ export interface RenewalPorts extends EtcdLocation {
   leads(job: string): Promise<boolean>;
 }
 
-type Renewing = FormedCluster & { readonly renewal: AuthorityRenewal };
+type RenewingCluster = FormedCluster & { readonly renewal: CaRenewal };
 
 export class AuthorityRenewalJob {
   readonly #ports: RenewalPorts;
@@ -87,7 +87,7 @@ export class AuthorityRenewalJob {
     }
     const renewing = { ...cluster, renewal };
     if (!renewal.taken.includes(self.node)) {
-      if (await this.#etcdIsReady(renewing, self, administration))
+      if (await this.#ensureEtcdTrust(renewing, self, administration))
         await this.#record(renewal, self.node, self.node);
       return;
     }
@@ -107,113 +107,116 @@ export class AuthorityRenewalJob {
     const removals = removed.length;
     const atMs = Date.now();
     const context = { clusterId, series: nextCaKeyVersion(authorities, removals), atMs };
-    const make = (name: 'gateway' | 'peer' | 'client') => makeAuthority(this.#ports.keys, name, context);
-    const gateway = await make('gateway');
+    const createCa = (name: 'gateway' | 'peer' | 'client') =>
+      createNodeAuthority(this.#ports.keys, name, context);
+    const gateway = await createCa('gateway');
     // The CAs of an external etcd belong to its operator.
-    const next = external ? { gateway } : { gateway, peer: await make('peer'), client: await make('client') };
+    const next = external
+      ? { gateway }
+      : { gateway, peer: await createCa('peer'), client: await createCa('client') };
     await this.#execute({ type: 'AnnounceAuthorities', authorities: next, removals, at: atMs }, node, atMs);
     this.#ports.log.info({ series: context.series }, 'announced new cluster CAs');
   }
 
-  async #record({ step }: AuthorityRenewal, node: string, by: string): Promise<void> {
+  async #record({ step }: CaRenewal, node: string, actorNode: string): Promise<void> {
     const atMs = Date.now();
-    await this.#execute({ type: 'RecordAuthoritiesTaken', node, step, at: atMs }, by, atMs);
+    await this.#execute({ type: 'RecordAuthoritiesTaken', node, step, at: atMs }, actorNode, atMs);
     this.#ports.log.info({ member: node, step }, 'completed a CA renewal step');
   }
 
   /** Each call is decided again, and the decider ignores what is already recorded. */
-  async #execute(command: RenewalCommand, by: string, atMs: number): Promise<void> {
-    const requestId = `${JOB}|${by}|${atMs}|${JSON.stringify(command)}`;
-    const meta = { requestId, actor: `node/${by}`, reason: 'a gateway was removed', atMs };
+  async #execute(command: RenewalCommand, actorNode: string, atMs: number): Promise<void> {
+    const requestId = `${JOB}|${actorNode}|${atMs}|${JSON.stringify(command)}`;
+    const meta = { requestId, actor: `node/${actorNode}`, reason: 'a gateway was removed', atMs };
     await execute(this.#ports.ledger, clusterDecider, CLUSTER_STREAM, command, meta);
   }
 
   /** True once the local etcd, if there is one, trusts the CAs for this step. */
-  async #etcdIsReady(
-    { renewal, members, generation, clusterId }: Renewing,
+  async #ensureEtcdTrust(
+    { renewal, members, generation, clusterId }: RenewingCluster,
     self: ClusterMemberState,
     administration: EtcdAdministration | null,
   ): Promise<boolean> {
     const { layout } = this.#ports;
     if (self.role !== 'voter') return true;
     if (!administration) return false;
-    const own = endpointOf(self.etcdClient);
+    const ownEndpoint = urlToEndpoint(self.etcdClient);
     const folder = etcdFolder(layout, generation);
-    if (runningEtcd(folder) === null) return false;
-    if (!etcdTrustIsCurrent(layout, generation)) {
+    if (findEtcdPid(folder) === null) return false;
+    if (!isEtcdTrustCurrent(layout, generation)) {
       const nextInOrder = members.find(({ node, role }) => role === 'voter' && !renewal.taken.includes(node));
       const blocker =
-        nextInOrder?.node === self.node ? await firstUnresponsive(administration, members) : nextInOrder;
+        nextInOrder?.node === self.node ? await findUnresponsiveVoter(administration, members) : nextInOrder;
       if (blocker) {
         this.#step = `the etcd of this gateway is to be restarted; it waits for that of ${blocker.name}`;
         return false;
       }
-      await etcdProgram(this.#ports.settings.cluster.etcd.binary, folder); // Do not stop what could not start again.
-      await stopEtcd(folder, STOP_MS);
+      await checkEtcdBinary(this.#ports.settings.cluster.etcd.binary, folder); // Do not stop what could not start again.
+      await stopEtcd(folder, STOP_TIMEOUT_MS);
       const start = { state: 'existing', members: [{ name: self.node, peerUrl: self.etcdPeer }] } as const;
       await startLocalEtcd(this.#ports, { clusterId, generation, node: self.node }, start);
       this.#ports.log.info('etcd was restarted to load the changed CAs');
     }
-    await etcdReady(administration, own, folder);
+    await waitForEtcd(administration, ownEndpoint, folder);
     return true;
   }
 
   /** Probes the witness's etcd: whether it trusts the new CA, presents a certificate from it, and finally rejects the old one. */
   async #witnessCompletedStep(
-    { renewal: { step, other }, authorities }: Renewing,
+    { renewal: { step, other }, authorities }: RenewingCluster,
     self: ClusterMemberState,
     witness: ClusterMemberState,
   ): Promise<boolean> {
     const { layout } = this.#ports;
     if (!other.client) return true; // A new generation has started since, with its own etcd CAs.
-    const address = endpointOf(witness.etcdClient);
-    const own = credentialsOf(layout, 'etcd-root');
-    const acceptsOther = async (): Promise<boolean> =>
-      acceptsCredentials(address, await this.#administratorOf(self, { ...authorities, ...other }));
+    const address = urlToEndpoint(witness.etcdClient);
+    const credentials = loadEtcdCredentials(layout, 'etcd-root');
+    const acceptsOtherCa = async (): Promise<boolean> =>
+      acceptsCredentials(address, await this.#issueAdminCredentials(self, { ...authorities, ...other }));
     switch (step) {
       case 'trust':
-        return acceptsOther();
+        return acceptsOtherCa();
       case 'issue':
         return acceptsCredentials(address, {
-          ...own,
-          ca: pemOf(fromBase64Url(authorities.client.certificate)),
+          ...credentials,
+          ca: certificateToPem(fromBase64Url(authorities.client.certificate)),
         });
       case 'retire':
-        return (await acceptsCredentials(address, own)) && !(await acceptsOther());
+        return (await acceptsCredentials(address, credentials)) && !(await acceptsOtherCa());
     }
   }
 
   /** Administrator credentials issued by these CAs. */
-  async #administratorOf(self: ClusterMemberState, authorities: FormedCluster['authorities']) {
+  async #issueAdminCredentials(self: ClusterMemberState, authorities: FormedCluster['authorities']) {
     const { layout, keys } = this.#ports;
-    const own = credentialsOf(layout, 'etcd-root');
+    const credentials = loadEtcdCredentials(layout, 'etcd-root');
     const publicKeys = ensureNodeKeys(layout.cluster, ['etcd-root']);
-    const hosts = hostsOfMember(self.node, self);
+    const hosts = toMemberHosts(self.node, self);
     const issued = await issueCertificates(keys, authorities, hosts, publicKeys, Date.now());
-    return { ...own, certificate: pemOf(issued['etcd-root']!) };
+    return { ...credentials, certificate: certificateToPem(issued['etcd-root']!) };
   }
 }
 
 /** The first voting member whose etcd does not respond or knows no leader. */
-async function firstUnresponsive(
+async function findUnresponsiveVoter(
   administration: EtcdAdministration,
   members: readonly ClusterMemberState[],
 ): Promise<ClusterMemberState | null> {
-  for (const member of members.filter(votes)) {
-    const status = await administration.status(endpointOf(member.etcdClient)).catch(() => null);
+  for (const member of members.filter(isVoting)) {
+    const status = await administration.status(urlToEndpoint(member.etcdClient)).catch(() => null);
     if (!status || status.leader === 0n) return member;
   }
   return null;
 }
 
 async function acceptsCredentials(address: string, credentials: ClientCredentials): Promise<boolean> {
-  const access = new EtcdAdministration({ endpoints: [address], credentials });
+  const client = new EtcdAdministration({ endpoints: [address], credentials });
   try {
-    await access.status(address);
+    await client.status(address);
     return true;
   } catch {
     return false;
   } finally {
-    access.close();
+    client.close();
   }
 }

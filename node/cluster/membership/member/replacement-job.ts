@@ -27,7 +27,7 @@ export interface ReplacementPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly gateways: { readonly departure: Departure | null };
   readonly log: Log;
-  seen(): Promise<ObservedCluster>;
+  observeCluster(): Promise<ObservedCluster>;
   leads(job: string): Promise<boolean>;
   nowMs(): number;
 }
@@ -43,34 +43,34 @@ export class ReplacementJob {
 
   /** Rejects with errors from the log or etcd. Unfinished work is retried at the next poll. */
   async poll(): Promise<void> {
-    const { node, ledger, leads, seen } = this.#ports;
-    const request = (await this.#readReplacement()).begun;
-    const isOurs = request !== null && request.withoutDrain !== null && request.node !== node;
+    const { node, ledger, leads, observeCluster } = this.#ports;
+    const request = (await this.#readReplacement()).replacement;
+    const shouldRun = request !== null && request.withoutDrain !== null && request.node !== node;
     // One lock per member, because the holder of a lock may be the next to be replaced, and would then do nothing.
-    if (!isOurs || !(await leads(`${JOB}/${request.node}`))) {
+    if (!shouldRun || !(await leads(`${JOB}/${request.node}`))) {
       this.#unresponsiveSinceMs = null;
       return;
     }
-    const cluster = await seen();
-    const { begun: started, reason } = await this.#readReplacement(); // Reading the cluster can take seconds, during which it may have been cancelled.
-    if (started?.at !== request.at) return;
-    const isGone = this.#isGone(cluster, started);
-    const { now } = replacementProgress(cluster, started);
+    const cluster = await observeCluster();
+    const { replacement, reason } = await this.#readReplacement(); // Reading the cluster can take seconds, during which it may have been cancelled.
+    if (replacement?.at !== request.at) return;
+    const isGone = this.#isGone(cluster, replacement);
+    const progress = replacementProgress(cluster, replacement);
     const atMs = Date.now();
-    const command = this.#next(now, started, isGone, atMs);
+    const command = this.#nextCommand(progress.now, replacement, isGone, atMs);
     if (command === null) return;
     const meta: CommandMeta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs };
     if (command === 'end') {
-      const end = { type: 'EndReplacement', node: started.node, at: atMs } as const;
+      const end = { type: 'EndReplacement', node: replacement.node, at: atMs } as const;
       await execute(ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
     } else {
-      await this.#change(command, meta);
+      await this.#executeCommand(command, meta);
     }
   }
 
-  async #readReplacement(): Promise<{ begun: Replacement | null; reason: string }> {
+  async #readReplacement(): Promise<{ replacement: Replacement | null; reason: string }> {
     const stored = await this.#ports.ledger.readStream(REPLACEMENT_STREAM);
-    return { begun: foldStream(replacementDecider, stored), reason: stored.at(-1)?.reason ?? '' };
+    return { replacement: foldStream(replacementDecider, stored), reason: stored.at(-1)?.reason ?? '' };
   }
 
   #isGone({ members }: ObservedCluster, { node }: Replacement): boolean {
@@ -82,7 +82,7 @@ export class ReplacementJob {
     return this.#ports.nowMs() - this.#unresponsiveSinceMs > UNRESPONSIVE_MS;
   }
 
-  #next(
+  #nextCommand(
     { stage }: ReplacementStage,
     { node, role, withoutDrain }: Replacement,
     isGone: boolean,
@@ -100,10 +100,11 @@ export class ReplacementJob {
     return { type: 'BeginDeparture', node, aim: 'out', toPair: false, at };
   }
 
-  async #change(command: ClusterCommand, meta: CommandMeta): Promise<void> {
+  async #executeCommand(command: ClusterCommand, meta: CommandMeta): Promise<void> {
     const { ledger, log } = this.#ports;
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (done.kind === 'refused') log.debug({ refusal: done.refusal }, 'the replaced member stays for now');
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    if (result.kind === 'refused')
+      log.debug({ refusal: result.refusal }, 'the replaced member stays for now');
     else log.info({ step: command.type }, 'replacement step recorded');
   }
 }

@@ -6,7 +6,7 @@
  * gateway that has caught up can replace either without a new machine.
  */
 
-import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
+import { type GatewayRole, isVoting } from '#domain/cluster/gateway-role.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import type { ObservedCluster, ObservedMember } from './seen-members.ts';
 
@@ -59,68 +59,71 @@ const CAUGHT_UP_EVENTS = 100;
 const isCaughtUp = ({ behind }: Pick<ObservedMember, 'behind'>): boolean =>
   behind !== null && behind <= CAUGHT_UP_EVENTS;
 
-export const votersOf = ({ members }: Pick<ObservedCluster, 'members'>): number =>
-  members.filter(votes).length;
+export const countVoters = ({ members }: Pick<ObservedCluster, 'members'>): number =>
+  members.filter(isVoting).length;
 
-const NEW_GATEWAY: readonly ReplacementStep[] = ['token', 'out', 'votes'];
-const EXISTING_GATEWAY: readonly ReplacementStep[] = ['spare', 'out', 'votes'];
-const NEW_WITNESS: readonly ReplacementStep[] = ['free', 'witness-token', 'votes'];
+const NEW_GATEWAY_STEPS: readonly ReplacementStep[] = ['token', 'out', 'votes'];
+const EXISTING_GATEWAY_STEPS: readonly ReplacementStep[] = ['spare', 'out', 'votes'];
+const NEW_WITNESS_STEPS: readonly ReplacementStep[] = ['free', 'witness-token', 'votes'];
 
-export function replacementPlan(
+export function planReplacement(
   { members }: Pick<ObservedCluster, 'members'>,
   departing: Pick<ObservedMember, 'node' | 'role'>,
 ): ReplacementPlan {
-  const spare = votes(departing) ? members.find((member) => canTakeOver(member, departing.node)) : undefined;
-  if (spare) return { steps: EXISTING_GATEWAY, spare: spare.name };
-  return { steps: departing.role === 'witness' ? NEW_WITNESS : NEW_GATEWAY, spare: '' };
+  const spare = isVoting(departing)
+    ? members.find((member) => canTakeOver(member, departing.node))
+    : undefined;
+  if (spare) return { steps: EXISTING_GATEWAY_STEPS, spare: spare.name };
+  return { steps: departing.role === 'witness' ? NEW_WITNESS_STEPS : NEW_GATEWAY_STEPS, spare: '' };
 }
 
 /** A non-voting gateway that has caught up. */
 function canTakeOver(member: ObservedMember, departing: string): boolean {
-  return member.node !== departing && !votes(member) && member.alive === true && isCaughtUp(member);
+  return member.node !== departing && !isVoting(member) && member.alive === true && isCaughtUp(member);
 }
 
-export function replacementProgress(cluster: ObservedCluster, started: Replacement): ReplacementProgress {
-  const exists = cluster.members.some(({ node }) => node === started.node);
+export function replacementProgress(cluster: ObservedCluster, replacement: Replacement): ReplacementProgress {
+  const isStillMember = cluster.members.some(({ node }) => node === replacement.node);
   const newcomer = cluster.members.find(
-    (member) => !started.known.includes(member.node) && !isWitness(member),
+    (member) => !replacement.known.includes(member.node) && !isWitness(member),
   );
-  if (!exists) return afterRemoval(cluster, started, newcomer !== undefined);
-  const planned = replacementPlan(cluster, started);
-  if (isWitness(started)) return { ...planned, at: removalStepIndex(planned), now: { stage: 'remove' } };
-  const plan = newcomer ? { steps: NEW_GATEWAY, spare: '' } : planned;
-  const missing = plan.spare === '' ? newcomerStage(newcomer) : null;
-  if (missing) return { ...plan, at: 0, now: missing };
+  if (!isStillMember) return progressAfterRemoval(cluster, replacement, newcomer !== undefined);
+  const planned = planReplacement(cluster, replacement);
+  if (isWitness(replacement)) return { ...planned, at: removalStepIndex(planned), now: { stage: 'remove' } };
+  const plan = newcomer ? { steps: NEW_GATEWAY_STEPS, spare: '' } : planned;
+  const pendingStage = plan.spare === '' ? newcomerStage(newcomer) : null;
+  if (pendingStage) return { ...plan, at: 0, now: pendingStage };
   return { ...plan, at: removalStepIndex(plan), now: { stage: 'remove' } };
 }
 
 /** The progress as the admin API reports it. */
-export function replacementRow(
+export function toReplacementRow(
   cluster: ObservedCluster,
-  started: Replacement & { readonly reason: string },
+  replacement: Replacement & { readonly reason: string },
 ): ReplacementRow {
-  const { node, name, role, reason, at: sinceMs } = started;
-  return { node, name, role, reason, sinceMs, ...replacementProgress(cluster, started) };
+  const { node, name, role, reason, at: sinceMs } = replacement;
+  return { node, name, role, reason, sinceMs, ...replacementProgress(cluster, replacement) };
 }
 
 const isWitness = ({ role }: Pick<ObservedMember, 'role'>): boolean => role === 'witness';
 const removalStepIndex = ({ steps }: ReplacementPlan): number => Math.max(0, steps.indexOf('out'));
 
-function afterRemoval(
+function progressAfterRemoval(
   cluster: ObservedCluster,
-  started: Replacement,
+  replacement: Replacement,
   hasJoined: boolean,
 ): ReplacementProgress {
   const hasWitness = cluster.members.some(isWitness);
-  const isWitnessSeatFree = isWitness(started) && !hasWitness && votersOf(cluster) < started.voters;
+  const isWitnessSeatFree =
+    isWitness(replacement) && !hasWitness && countVoters(cluster) < replacement.voters;
   if (isWitnessSeatFree) {
-    const pendingStage = votingStage(cluster, votersOf(cluster));
+    const pendingStage = votingStage(cluster, countVoters(cluster));
     const now = pendingStage ?? { stage: 'token', joins: 'witness' };
-    return { steps: NEW_WITNESS, spare: '', at: pendingStage ? 0 : 1, now };
+    return { steps: NEW_WITNESS_STEPS, spare: '', at: pendingStage ? 0 : 1, now };
   }
-  const isNewWitness = isWitness(started) && hasWitness;
-  const steps = isNewWitness ? NEW_WITNESS : hasJoined ? NEW_GATEWAY : EXISTING_GATEWAY;
-  const pendingStage = votingStage(cluster, started.voters);
+  const isNewWitness = isWitness(replacement) && hasWitness;
+  const steps = isNewWitness ? NEW_WITNESS_STEPS : hasJoined ? NEW_GATEWAY_STEPS : EXISTING_GATEWAY_STEPS;
+  const pendingStage = votingStage(cluster, replacement.voters);
   if (pendingStage) return { steps, spare: '', at: steps.length - 1, now: pendingStage };
   return { steps, spare: '', at: steps.length, now: { stage: 'done' } };
 }
@@ -137,10 +140,10 @@ function newcomerStage(newcomer: ObservedMember | undefined): ReplacementStage |
 function votingStage(cluster: ObservedCluster, count: number): ReplacementStage | null {
   const { mode, members, writable, reason, settling } = cluster;
   // A non-voting gateway cannot see etcd's members, so it relies on the roles.
-  const exists = (member: ObservedMember): boolean =>
-    votes(member) && (mode === 'client' || (member.engine?.state === 'voter' && member.engine.answers));
-  const there = members.filter(exists).length;
+  const isActiveVoter = (member: ObservedMember): boolean =>
+    isVoting(member) && (mode === 'client' || (member.engine?.state === 'voter' && member.engine.answers));
+  const activeVoters = members.filter(isActiveVoter).length;
   const waitsFor = settling !== '' || writable ? settling : reason;
-  if (waitsFor === '' && there >= count && votersOf(cluster) >= count) return null;
-  return { stage: 'votes', there, count, waitsFor };
+  if (waitsFor === '' && activeVoters >= count && countVoters(cluster) >= count) return null;
+  return { stage: 'votes', there: activeVoters, count, waitsFor };
 }

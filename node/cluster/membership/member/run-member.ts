@@ -15,42 +15,46 @@ import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
 import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
 import type { OpenedLedger } from '#node/cluster/administration/port.ts';
-import { type ClusterFile, knownMemberOf, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { type ClusterFile, toKnownMember, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import {
-  credentialsOf,
+  createMemberQuorum,
+  createQuorumClient,
   etcdEndpoints,
-  memberQuorum,
-  quorumAccess,
+  loadEtcdCredentials,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
-import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
+import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { requestDrain } from '#node/cluster/shadow/drain-protocol.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { currentLogFormat, gatedAppend, maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
+import {
+  createGatedAppend,
+  currentLogFormat,
+  maxReadableFormat,
+} from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
-import { memberAdministration } from './member-administration.ts';
+import { createMemberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
-import { assertAdmittedKey, localLog, peerLog, waitForPosition } from './member-log.ts';
+import { assertAdmittedKey, createPeerLog, openLocalLog, waitForPosition } from './member-log.ts';
 import { MembershipJobs } from './membership-jobs.ts';
 import { Reconciler } from './reconciler.ts';
-import { observedCluster } from './seen-members.ts';
+import { toObservedCluster } from './seen-members.ts';
 
 const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
 
-export interface MemberStart {
+export interface RunMemberOptions {
   readonly context: ProcessContext;
   readonly identity: LedgerIdentity;
   readonly file: ClusterFile;
@@ -60,10 +64,10 @@ export interface MemberStart {
   reopen(): void;
 }
 
-export async function runMember(start: MemberStart): Promise<OpenedLedger> {
-  const { context, identity, ring, client, reopen } = start;
+export async function runMember(options: RunMemberOptions): Promise<OpenedLedger> {
+  const { context, identity, ring, client, reopen } = options;
   const { settings, layout, log: logger } = context;
-  let file = start.file;
+  let file = options.file;
   const save = (next: ClusterFile): void => {
     file = next;
     writeClusterFile(layout, file);
@@ -72,32 +76,32 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
   if (file.forming) save(await initialiseQuorum(context, identity, file));
   assertAdmittedKey(identity, ring);
   const params = replicationParams(file, ring);
-  const quorum = memberQuorum(context, file, params.endpoints);
+  const quorum = createMemberQuorum(context, file, params.endpoints);
   const stop = new AbortController();
-  let onMembers: () => void = () => {};
-  let onFormat: () => void = () => {};
+  let onMembersChanged: () => void = () => {};
+  let onFormatChanged: () => void = () => {};
   const log = await ReplicatedEventLog.open({
     folder: layout.ledger,
     clusterId: file.clusterId,
     signer: identity.signer,
     keys: ring.ring,
     quorum,
-    peers: peerLog(client, () => file),
+    peers: createPeerLog(client, () => file),
     mode: params.mode,
     generation: file.generation,
     onStored: (events) => {
-      if (ring.note(events)) onMembers();
+      if (ring.apply(events)) onMembersChanged();
       // A newer version may have raised the log format while this gateway was offline. Reopening then reports that and
       // fails.
-      if (events.some(({ stream }) => stream === LOG_FORMAT_STREAM)) onFormat();
+      if (events.some(({ stream }) => stream === LOG_FORMAT_STREAM)) onFormatChanged();
     },
     changesKeys: ClusterKeyRing.changesKeys,
     timing: { checkpointEvents: settings.cluster.log.checkpointEvents },
     ...(params.standby === null ? {} : { ackWait: { standby: params.standby } }),
-    ackAtOnce: params.ackAtOnce,
+    ackImmediately: params.ackAtOnce,
   });
-  onFormat = () => void reopenIfNewer();
-  onFormat(); // Events also arrive while the log is opening.
+  onFormatChanged = () => void reopenIfNewer();
+  onFormatChanged(); // Events also arrive while the log is opening.
   await waitForPosition(log, BigInt(file.admittedAt), logger, stop.signal);
   assertAdmittedKey(identity, ring);
   const cluster = await MemberCluster.start({
@@ -108,15 +112,15 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     leaseTtlMs: settings.cluster.leaseTtlMs,
     status: () => log.status(),
   });
-  const append = gatedAppend(log, () => cluster.view());
+  const append = createGatedAppend(log, () => cluster.view());
   const ledger = logAsLedger(log, append);
   cluster.follow((view) => saveSpoolClaims(layout, view));
-  onMembers = () => {
+  onMembersChanged = () => {
     save(withMembers(file, ring));
-    cluster.changed();
+    cluster.notifyListeners();
     if (file.removed !== '' || replicationParams(file, ring).key !== params.key) reopen();
   };
-  const keys = keysClient(layout);
+  const keys = createKeysClient(layout);
   const ports = {
     settings,
     layout,
@@ -127,35 +131,44 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     gateways: ring.gateways,
     keyRing: ring.ring,
     file: () => file,
-    leads: (job: string) => cluster.leads(job),
+    leads: (job: string) => cluster.isLeader(job),
     lastRedaction: () => log.lastRedaction(),
-    endLease: (gateway: string) => cluster.endLease(gateway),
+    revokeLease: (gateway: string) => cluster.revokeLease(gateway),
   };
   const reconciler = new Reconciler({
     ...ports,
-    renewAccess() {
-      if (file.engine === 'own') quorum.renew(credentialsOf(layout, 'etcd-client'));
-      client.redial();
+    reloadCredentials() {
+      if (file.engine === 'own') quorum.renew(loadEtcdCredentials(layout, 'etcd-client'));
+      client.reconnect();
     },
   });
   const jobs =
     file.engine === 'external'
       ? new ExternalEtcdJobs({ ...ports, clusterId: file.clusterId, keys: ring.ring })
       : null;
-  const administration = memberAdministration({ ...ports, log, reconciler, cluster, client, save, reopen });
+  const administration = createMemberAdministration({
+    ...ports,
+    log,
+    reconciler,
+    cluster,
+    client,
+    save,
+    reopen,
+  });
   const membership = new MembershipJobs({
     ...ports,
     node: file.node,
     administration: () => reconciler.administration(),
     etcdFault: () =>
-      etcdProgram(settings.cluster.etcd.binary).then(
+      checkEtcdBinary(settings.cluster.etcd.binary).then(
         () => reconciler.engineFault,
         (error: Error) => error.message,
       ),
-    drained: () => requestDrain(client, file.node),
-    seen: async () => observedCluster(await cluster.view(), log.status(), await administration.details()),
+    getDrainState: () => requestDrain(client, file.node),
+    observeCluster: async () =>
+      toObservedCluster(await cluster.view(), log.status(), await administration.details()),
   });
-  const settled = settlePending().catch((error: Error) => {
+  const startup = completeStartup().catch((error: Error) => {
     logger.error({ error: error.message }, 'could not record the pending events of the new generation');
     if (!stop.signal.aborted) reopen();
   });
@@ -167,7 +180,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     administration,
     signers: () => ring.publicKeys(),
     async close() {
-      onMembers = () => {};
+      onMembersChanged = () => {};
       stop.abort();
       clearInterval(pollTimer);
       // `keys` needs the ledger to answer, so waiting for a pending call would block both until it timed out.
@@ -178,20 +191,20 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       await Promise.all([reconciler.close(), membership.close()]);
       await cluster.close();
       await log.close();
-      await settled;
+      await startup;
       quorum.close();
       client.close();
     },
   };
 
   /** Records a pending generation first, and only then starts reconciling etcd with the log. */
-  async function settlePending(): Promise<void> {
+  async function completeStartup(): Promise<void> {
     if (file.pending) await recordGeneration();
-    onMembers();
+    onMembersChanged();
     reconciler.start();
     membership.start();
     if (!file.aside) return; // No log of an older generation is waiting to be checked for lost events.
-    const openOld = (folder: string) => localLog(folder, identity);
+    const openOld = (folder: string) => openLocalLog(folder, identity);
     const events = await recordDivergence({ ledger, log, openOld, nowMs: Date.now }, file.aside);
     if (events > 0)
       logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
@@ -206,8 +219,8 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
     await waitForPosition(log, BigInt(from), logger, stop.signal);
     const command = { type: 'StartGeneration', generation, from, survivor, dead, authorities, at } as const;
     const meta = { requestId: `generation|${generation}`, actor, reason, atMs: at };
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (done.kind === 'refused') throw new Error(done.refusal);
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+    if (result.kind === 'refused') throw new Error(result.refusal);
     save({ ...file, pending: null, recovering: null });
   }
 
@@ -222,7 +235,7 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       const { members } = await cluster.view();
       if (file.pending || members.every(({ alive, role }) => alive || role === 'witness')) return;
     }
-    if ((await newerGeneration(client, file)) && !stop.signal.aborted) reopen();
+    if ((await findNewerGeneration(client, file)) && !stop.signal.aborted) reopen();
   }
 
   async function publishAddress(): Promise<void> {
@@ -244,7 +257,7 @@ function replicationParams(file: ClusterFile, { gateways }: ClusterKeyRing) {
   const members = logHasCurrentMembers(gateways, file) ? gateways.members : file.members;
   const role = members.find(({ node }) => node === file.node)?.role ?? 'gateway';
   const mode: 'voter' | 'client' = role === 'voter' ? 'voter' : 'client';
-  const endpoints = etcdEndpoints({ node: file.node, members: members.map(knownMemberOf) });
+  const endpoints = etcdEndpoints({ node: file.node, members: members.map(toKnownMember) });
   // During a switchover, each waits for the other, since either may be the one that is left.
   const isSwitching = isSwitchingOver(members);
   const standby =
@@ -269,7 +282,7 @@ function withMembers(file: ClusterFile, { gateways }: ClusterKeyRing): ClusterFi
   if (!logHasCurrentMembers(gateways, file)) return file;
   const wasRemoved = gateways.cluster.status === 'formed' && gateways.cluster.removed.includes(file.node);
   const removed = wasRemoved ? 'this gateway was removed from the cluster' : '';
-  return { ...file, members: members.map(knownMemberOf), removed };
+  return { ...file, members: members.map(toKnownMember), removed };
 }
 
 /** Starts a voter's etcd before the log is opened, because it may be the whole quorum. */
@@ -292,13 +305,13 @@ async function initialiseQuorum(
 ): Promise<ClusterFile> {
   const { layout, log: logger } = context;
   const { clusterId, generation } = file;
-  const log = await localLog(layout.ledger, identity);
+  const log = await openLocalLog(layout.ledger, identity);
   const head = await log.head();
   await log.close();
   const root =
     file.engine === 'external'
-      ? memberQuorum(context, file, [])
-      : quorumAccess(layout, file, etcdEndpoints(file), 'etcd-root');
+      ? createMemberQuorum(context, file, [])
+      : createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
     await initialiseLog(root, { clusterId, generation }, head);
   } finally {
@@ -328,6 +341,6 @@ async function publishOwnAddress(
   const meta = { requestId: randomUUID(), actor: `node/${node}`, reason, atMs: nowMs };
   const addresses = { site, peerAddress, etcdClient, etcdPeer };
   const command = { type: 'ChangeAddresses', node, ...addresses, at: nowMs } as const;
-  const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-  return done.kind === 'done' && done.events.length > 0;
+  const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
+  return result.kind === 'done' && result.events.length > 0;
 }

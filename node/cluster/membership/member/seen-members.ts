@@ -31,35 +31,40 @@ export interface ObservedCluster {
   readonly settling: string;
 }
 
-export function observedCluster(
+export function toObservedCluster(
   view: ClusterView,
   log: LogStatus,
   { engine, settling }: Pick<ClusterDetails, 'engine' | 'settling'>,
 ): ObservedCluster {
   const { mode, quorum: writable, reason } = view;
-  return { mode, members: observedMembers({ view, log, engine }), writable, reason, settling };
+  return { mode, members: toObservedMembers({ view, log, engine }), writable, reason, settling };
 }
 
 /** `position` is the last event that the member reports as stored. */
-export function observedMembers(
+export function toObservedMembers(
   facts: ClusterFacts,
 ): (ObservedMember & { readonly position: bigint | null })[] {
   const { view, log, engine } = facts;
-  const isCutOff = log.obstacle === 'no-quorum' || log.obstacle === 'fenced';
-  const positionOf = ({ node, ackedPosition }: ClusterMember): bigint | null =>
+  const isPartitioned = log.obstacle === 'no-quorum' || log.obstacle === 'fenced';
+  const storedPosition = ({ node, ackedPosition }: ClusterMember): bigint | null =>
     node === view.self ? log.localHead : ackedPosition;
-  const head = view.members.map(positionOf).reduce<bigint>((a, b) => (b !== null && b > a ? b : a), 0n);
+  const head = view.members.map(storedPosition).reduce<bigint>((a, b) => (b !== null && b > a ? b : a), 0n);
   return view.members.map((member) => {
     const { node, name, role } = member;
-    const found = engine.find((one) => one.node === node);
-    const position = positionOf(member);
-    const isAlive = role === 'witness' ? (found?.answers ?? null) : isCutOff ? null : member.alive;
+    const etcdMember = engine.find((candidate) => candidate.node === node);
+    const position = storedPosition(member);
+    const isAlive = role === 'witness' ? (etcdMember?.answers ?? null) : isPartitioned ? null : member.alive;
     return {
       ...{ node, name, role, position },
       alive: node === view.self || isAlive,
       behind: position === null ? null : Number(head - position),
-      engine: found
-        ? { state: found.state, version: found.version, leader: found.leader, answers: found.answers }
+      engine: etcdMember
+        ? {
+            state: etcdMember.state,
+            version: etcdMember.version,
+            leader: etcdMember.leader,
+            answers: etcdMember.answers,
+          }
         : null,
     };
   });

@@ -11,13 +11,13 @@ import { CLUSTER_STREAM, type ClusterMemberState, clusterDecider } from '#domain
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const TIMEOUT_MS = 120_000; // Copying etcd's data takes seconds.
-const UNDONE = 'switchover undone: ';
+const UNDONE_PREFIX = 'switchover undone: ';
 
 export interface Switchover {
   /** The node id of the gateway that is, or was, to become the voter. */
@@ -28,13 +28,13 @@ export interface Switchover {
 }
 
 /** The switchover that the last role change belongs to, provided that it is in progress or was the last thing to happen. */
-export function switchoverIn(stored: readonly StoredEvent[], isRunning: boolean): Switchover | null {
+export function findSwitchover(stored: readonly StoredEvent[], isRunning: boolean): Switchover | null {
   const last = isRunning ? stored.findLast(({ kind }) => kind === 'GatewayRoleChanged') : stored.at(-1);
   const event = last && decodeEvent<ClusterEvent>(clusterDecider, last);
   if (!last || event?.type !== 'GatewayRoleChanged') return null;
   if (isRunning) return { to: event.node, reason: last.reason, givenUp: '' };
-  if (!last.reason.startsWith(UNDONE)) return null;
-  return { to: event.node, reason: '', givenUp: last.reason.slice(UNDONE.length) };
+  if (!last.reason.startsWith(UNDONE_PREFIX)) return null;
+  return { to: event.node, reason: '', givenUp: last.reason.slice(UNDONE_PREFIX.length) };
 }
 
 export interface SwitchoverPorts {
@@ -66,32 +66,35 @@ export class SwitchoverJob {
       return;
     }
     this.#sinceMs ??= nowMs();
-    const switchover = switchoverIn(await ledger.readStream(CLUSTER_STREAM), true);
+    const switchover = findSwitchover(await ledger.readStream(CLUSTER_STREAM), true);
     const next = members.find((member) => member.node === switchover?.to);
     const previous = members.find((member) => member !== next);
     if (!switchover || !next || !previous) return;
     if (next.node === node) {
       const fault = await etcdFault();
-      if (fault !== '') await this.#end(node, `${UNDONE}etcd does not run on ${next.name}: ${fault}`);
-    } else if (nowMs() - this.#sinceMs > TIMEOUT_MS && !(await this.#votingId(next))) {
+      if (fault !== '') await this.#end(node, `${UNDONE_PREFIX}etcd does not run on ${next.name}: ${fault}`);
+    } else if (nowMs() - this.#sinceMs > TIMEOUT_MS && !(await this.#findVoterId(next))) {
       const advice = `check that it is running and that the two gateways can reach each other's etcd ports`;
-      await this.#end(next.node, `${UNDONE}${next.name} did not join etcd within two minutes; ${advice}`);
-    } else if (await this.#passLeadership(previous, next)) await this.#end(node, switchover.reason);
+      await this.#end(
+        next.node,
+        `${UNDONE_PREFIX}${next.name} did not join etcd within two minutes; ${advice}`,
+      );
+    } else if (await this.#transferLeadership(previous, next)) await this.#end(node, switchover.reason);
   }
 
   /** The member's id in etcd, once it votes there. */
-  async #votingId({ etcdPeer }: ClusterMemberState): Promise<bigint | undefined> {
+  async #findVoterId({ etcdPeer }: ClusterMemberState): Promise<bigint | undefined> {
     const listed = await this.#ports.administration()?.members();
     return listed?.find(({ peerUrls, learner }) => !learner && peerUrls.includes(etcdPeer))?.id;
   }
 
   /** Removing the leader would cost an election. Returns false while the new voter does not vote. */
-  async #passLeadership(previous: ClusterMemberState, next: ClusterMemberState): Promise<boolean> {
+  async #transferLeadership(previous: ClusterMemberState, next: ClusterMemberState): Promise<boolean> {
     const administration = this.#ports.administration();
-    const id = await this.#votingId(next);
+    const id = await this.#findVoterId(next);
     if (!administration || id === undefined) return false;
-    const { leader } = await administration.status(endpointOf(next.etcdClient));
-    if (leader !== id) await administration.moveLeader(endpointOf(previous.etcdClient), id);
+    const { leader } = await administration.status(urlToEndpoint(next.etcdClient));
+    if (leader !== id) await administration.moveLeader(urlToEndpoint(previous.etcdClient), id);
     return true;
   }
 

@@ -12,15 +12,15 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { PeerCertificate } from 'node:tls';
-import { bracketed } from '#node/platform/config/bracketed.ts';
-import { authoritiesIn, nameOfAuthority, nodeOf } from './peer-identity.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
+import { caServerName, nodeIdFromCertificate, parseCaBundle } from './peer-identity.ts';
 import type { RouteTarget } from './peer-route.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
 /** After a timeout, how much longer a connection may take to come up, or to answer a ping queued behind a large copy. */
-const CONNECT_MS = 3000;
-const PING_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 3000;
+const PING_TIMEOUT_MS = 10_000;
 
 export type PeerRequestOptions = RouteTarget & {
   readonly headers?: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export interface PeerResponse {
 export interface PeerClient {
   request(node: string, options: PeerRequestOptions): Promise<PeerResponse>;
   /** Makes later requests use new connections, with the current certificates. */
-  redial(): void;
+  reconnect(): void;
   /** Fails the requests in progress, and all later ones. */
   close(): void;
 }
@@ -58,45 +58,48 @@ export interface PeerClientOptions {
   /** Called for each new connection, so that renewed certificates are used. */
   tls(): PeerTls;
   /** A gateway's `host:port`; null if unknown. */
-  addressOf(node: string): string | null;
+  resolveAddress(node: string): string | null;
 }
 
-export function peerClient(options: PeerClientOptions): PeerClient {
+export function createPeerClient(options: PeerClientOptions): PeerClient {
   const sessions = new Map<string, { session: ClientHttp2Session; address: string }>();
   /** Includes replaced connections whose requests have not finished. */
-  const unclosed = new Set<ClientHttp2Session>();
+  const openSessions = new Set<ClientHttp2Session>();
   let isClosed = false;
-  const beingChecked = new WeakSet<ClientHttp2Session>();
+  const probedSessions = new WeakSet<ClientHttp2Session>();
 
-  function sessionTo(node: string): ClientHttp2Session {
+  function getSession(node: string): ClientHttp2Session {
     if (isClosed) throw new PeerError('unreachable', 'the client is closed', true);
-    const address = options.addressOf(node);
+    const address = options.resolveAddress(node);
     if (!address) throw new PeerError('unknown-node', `no address of ${node}`);
-    const open = sessions.get(node);
-    if (open && open.address === address && !open.session.closed && !open.session.destroyed)
-      return open.session;
-    open?.session.close();
+    const existing = sessions.get(node);
+    if (existing && existing.address === address && !existing.session.closed && !existing.session.destroyed)
+      return existing.session;
+    existing?.session.close();
     const session = dial(node, address, options.tls());
     sessions.set(node, { session, address });
-    const forget = (): void => {
+    const evict = (): void => {
       if (sessions.get(node)?.session === session) sessions.delete(node);
     };
-    session.on('error', forget);
-    session.on('goaway', forget);
-    session.on('close', forget);
-    unclosed.add(session);
-    session.on('close', () => unclosed.delete(session));
+    session.on('error', evict);
+    session.on('goaway', evict);
+    session.on('close', evict);
+    openSessions.add(session);
+    session.on('close', () => openSessions.delete(session));
     return session;
   }
 
   /** TCP would take up to two minutes to notice that a partition has healed. A new connection notices at once. */
   function dropIfDead(session: ClientHttp2Session): void {
-    if (session.destroyed || session.closed || beingChecked.has(session)) return;
-    beingChecked.add(session);
-    const timer = setTimeout(() => session.destroy(), session.connecting ? CONNECT_MS : PING_MS).unref();
+    if (session.destroyed || session.closed || probedSessions.has(session)) return;
+    probedSessions.add(session);
+    const timer = setTimeout(
+      () => session.destroy(),
+      session.connecting ? CONNECT_TIMEOUT_MS : PING_TIMEOUT_MS,
+    ).unref();
     const onAlive = (): void => {
       clearTimeout(timer);
-      beingChecked.delete(session);
+      probedSessions.delete(session);
     };
     if (session.connecting) session.once('connect', onAlive);
     else session.ping(onAlive);
@@ -104,7 +107,7 @@ export function peerClient(options: PeerClientOptions): PeerClient {
 
   return {
     async request(node, request) {
-      const session = sessionTo(node);
+      const session = getSession(node);
       const { ':path': _, ...headers } = request.headers ?? {};
       const stream = session.request({ ...headers, ':method': request.method, ':path': request.path });
       return exchange(stream, request).catch((error: PeerError) => {
@@ -112,13 +115,13 @@ export function peerClient(options: PeerClientOptions): PeerClient {
         throw error;
       });
     },
-    redial() {
+    reconnect() {
       for (const { session } of sessions.values()) session.close(); // Closes once its requests have finished.
       sessions.clear();
     },
     close() {
       isClosed = true;
-      for (const session of unclosed) session.destroy();
+      for (const session of openSessions) session.destroy();
       sessions.clear();
     },
   };
@@ -126,16 +129,16 @@ export function peerClient(options: PeerClientOptions): PeerClient {
 
 function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
   const [host, port] = splitAddress(address);
-  const newest = authoritiesIn(tls.ca).at(-1);
-  return connect(`https://${bracketed(host)}:${port}`, {
+  const newest = parseCaBundle(tls.ca).at(-1);
+  return connect(`https://${bracketHost(host)}:${port}`, {
     ...tls,
-    ...(newest ? { servername: nameOfAuthority(newest) } : {}),
+    ...(newest ? { servername: caServerName(newest) } : {}),
     minVersion: 'TLSv1.3',
     ALPNProtocols: ['h2'],
     maxSessionMemory: SESSION_MEMORY_MB,
     settings: { initialWindowSize: 4 * 1024 * 1024 },
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => {
-      const certifiedNode = nodeOf(new X509Certificate(certificate.raw));
+      const certifiedNode = nodeIdFromCertificate(new X509Certificate(certificate.raw));
       return certifiedNode === node ? undefined : new Error(`${address} is ${certifiedNode}, not ${node}`);
     },
   });
@@ -143,8 +146,8 @@ function dial(node: string, address: string, tls: PeerTls): ClientHttp2Session {
 
 /** Splits `host:port`, removing the brackets of an IPv6 address. */
 export function splitAddress(address: string): [host: string, port: string] {
-  const at = address.lastIndexOf(':');
-  return [address.slice(0, at).replace(/^\[(.*)\]$/, '$1'), address.slice(at + 1)];
+  const colonIndex = address.lastIndexOf(':');
+  return [address.slice(0, colonIndex).replace(/^\[(.*)\]$/, '$1'), address.slice(colonIndex + 1)];
 }
 
 export async function exchange(

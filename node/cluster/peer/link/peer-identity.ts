@@ -7,31 +7,31 @@
  */
 import { createHash, X509Certificate } from 'node:crypto';
 
-const PREFIX = 'urn:sealgate:node:';
-const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
+const NODE_URI_PREFIX = 'urn:sealgate:node:';
+const PEM_BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
 const LABEL_DIGITS = 32; // A DNS label has at most 63 characters, and 128 bits are enough to tell a few CAs apart.
 
 /** Oldest first. */
-export function authoritiesIn(pem: string): X509Certificate[] {
-  return (pem.match(BLOCK) ?? []).map((block) => new X509Certificate(block));
+export function parseCaBundle(pem: string): X509Certificate[] {
+  return (pem.match(PEM_BLOCK) ?? []).map((block) => new X509Certificate(block));
 }
 
 /** The CA that issued the certificate; null if it is not among the trusted ones. */
-export function issuerAmong(pem: string, certificate: X509Certificate): X509Certificate | null {
-  const issued = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
-  return authoritiesIn(pem).find(issued) ?? null;
+export function findIssuerInBundle(pem: string, certificate: X509Certificate): X509Certificate | null {
+  const isIssuer = (ca: X509Certificate) => certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
+  return parseCaBundle(pem).find(isIssuer) ?? null;
 }
 
-export function nameOfAuthority({ raw }: X509Certificate): string {
+export function caServerName({ raw }: X509Certificate): string {
   return `${createHash('sha256').update(raw).digest('hex').slice(0, LABEL_DIGITS)}.ca.invalid`;
 }
 
-export const nodeUri = (node: string): string => `${PREFIX}${node}`;
+export const nodeUri = (node: string): string => `${NODE_URI_PREFIX}${node}`;
 
 /** Null when the certificate names no gateway, or more than one. */
-export function nodeOf(certificate: X509Certificate | undefined): string | null {
+export function nodeIdFromCertificate(certificate: X509Certificate | undefined): string | null {
   const names = (certificate?.subjectAltName ?? '').split(', ');
-  const uris = names.filter((name) => name.startsWith(`URI:${PREFIX}`));
-  const node = uris[0]?.slice(`URI:${PREFIX}`.length);
+  const uris = names.filter((name) => name.startsWith(`URI:${NODE_URI_PREFIX}`));
+  const node = uris[0]?.slice(`URI:${NODE_URI_PREFIX}`.length);
   return uris.length === 1 && node && /^[a-z0-9-]{3,80}$/.test(node) ? node : null;
 }

@@ -61,7 +61,7 @@ export function jsonReply(value: unknown, status = 200): PeerReply {
 }
 
 /** Reads the whole body. Returns null if it exceeds `bytesMax`. */
-export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffer | null> {
+export async function readWholeBody(body: Readable, bytesMax: number): Promise<Buffer | null> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of body) {
@@ -73,7 +73,7 @@ export async function wholeBody(body: Readable, bytesMax: number): Promise<Buffe
 }
 
 /** Parses the body as JSON. Returns null if it is too long or invalid. */
-export async function jsonBody(body: Readable, bytesMax: number): Promise<unknown> {
-  const bytes = await wholeBody(body, bytesMax);
+export async function readJsonRequestBody(body: Readable, bytesMax: number): Promise<unknown> {
+  const bytes = await readWholeBody(body, bytesMax);
   return bytes && parseJsonOrNull(bytes.toString('utf8'));
 }

@@ -17,12 +17,12 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { issuerAmong, nodeOf } from './peer-identity.ts';
+import { findIssuerInBundle, nodeIdFromCertificate } from './peer-identity.ts';
 import type { PeerReply, PeerRoute } from './peer-route.ts';
 
 /** Node's default of 10 MB kills large parallel PUTs with ENHANCE_YOUR_CALM. */
 export const SESSION_MEMORY_MB = 512;
-const HANDSHAKE_MS = 10_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 const WINDOW_BYTES = 4 * 1024 * 1024; // Fits a typical message without a round trip. The default of 64 KB needs many.
 
 export interface PeerTls {
@@ -38,7 +38,7 @@ export interface PeerServerOptions {
   /** Called for each connection, so that renewed certificates and CAs are used. */
   tls(): PeerTls;
   /** Our certificates from retired CAs, by server name, each as PEM with its CA. For clients that trust nothing newer. */
-  former(): ReadonlyMap<string, string>;
+  formerCertificates(): ReadonlyMap<string, string>;
   readonly routes: readonly PeerRoute[];
   isMember(node: string): boolean;
   readonly log: Log;
@@ -47,16 +47,16 @@ export interface PeerServerOptions {
 export interface PeerServer {
   readonly port: number;
   /** Closes connections whose client certificate is from a CA that is no longer trusted. */
-  endDistrusted(): void;
+  closeUntrustedSessions(): void;
   close(): Promise<void>;
 }
 
-export async function peerServer(options: PeerServerOptions): Promise<PeerServer> {
+export async function startPeerServer(options: PeerServerOptions): Promise<PeerServer> {
   let currentTls = options.tls();
   const server = createSecureServer({
     ...currentTls,
     SNICallback(servername, done) {
-      const cert = options.former().get(servername);
+      const cert = options.formerCertificates().get(servername);
       if (cert === undefined) done(null, undefined);
       else done(null, createSecureContext({ ...currentTls, cert, minVersion: 'TLSv1.3' }));
     },
@@ -64,16 +64,16 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
     rejectUnauthorized: false, // Joining gateways have no certificate yet. All but the open routes check `authorized`.
     minVersion: 'TLSv1.3',
     maxSessionMemory: SESSION_MEMORY_MB,
-    handshakeTimeout: HANDSHAKE_MS,
+    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     settings: { initialWindowSize: WINDOW_BYTES },
   });
-  const renew = (): void => {
+  const reloadTls = (): void => {
     const tls = options.tls();
     if (tls.cert === currentTls.cert && tls.ca === currentTls.ca) return;
     currentTls = tls;
     server.setSecureContext({ ...tls, minVersion: 'TLSv1.3' });
   };
-  server.prependListener('connection', renew); // Runs before the handshake starts.
+  server.prependListener('connection', reloadTls); // Runs before the handshake starts.
   /** Includes those that are still in the handshake, and so have no session. */
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
@@ -88,14 +88,14 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
   });
   server.on('tlsClientError', () => {});
   server.on('request', (request, response) => void serve(request, response, options));
-  const port = await listening(server, options);
+  const port = await listen(server, options);
   return {
     port,
-    endDistrusted() {
-      renew();
+    closeUntrustedSessions() {
+      reloadTls();
       for (const session of sessions) {
         const presented = (session.socket as TLSSocket | undefined)?.getPeerX509Certificate();
-        if (presented && !issuerAmong(currentTls.ca, presented)) session.destroy();
+        if (presented && !findIssuerInBundle(currentTls.ca, presented)) session.destroy();
       }
     },
     close: () =>
@@ -107,7 +107,7 @@ export async function peerServer(options: PeerServerOptions): Promise<PeerServer
   };
 }
 
-function listening(server: Http2SecureServer, { address, port }: PeerServerOptions): Promise<number> {
+function listen(server: Http2SecureServer, { address, port }: PeerServerOptions): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, address, () => resolve((server.address() as { port: number }).port));
@@ -124,8 +124,10 @@ async function serve(
   try {
     const url = new URL(request.url, 'https://peer');
     const [prefix = '', ...path] = url.pathname.slice(1).split('/').map(decodeURIComponent);
-    const route = routes.find((r) => r.prefix === prefix && r.method === request.method);
-    const from = route?.open ? '' : memberOf(request, options);
+    const route = routes.find(
+      (candidate) => candidate.prefix === prefix && candidate.method === request.method,
+    );
+    const from = route?.open ? '' : authenticateMember(request, options);
     if (from === null) return await reply(response, { status: 401 });
     if (!route) return await reply(response, { status: 404 });
     const { headers } = request;
@@ -140,19 +142,19 @@ async function serve(
 }
 
 /** Cached, because a connection's certificate cannot change after the handshake. */
-const nodeOfSession = new WeakMap<Http2Session, string | null>();
+const nodeBySession = new WeakMap<Http2Session, string | null>();
 
 /** Returns null unless TLS has verified a gateway CA certificate that names a current member. */
-function memberOf(
+function authenticateMember(
   { stream: { session } }: Http2ServerRequest,
   { isMember }: PeerServerOptions,
 ): string | null {
   if (!session) return null;
-  let node = nodeOfSession.get(session);
+  let node = nodeBySession.get(session);
   if (node === undefined) {
     const socket = session.socket as TLSSocket | undefined;
-    node = socket?.authorized ? nodeOf(socket.getPeerX509Certificate()) : null;
-    nodeOfSession.set(session, node);
+    node = socket?.authorized ? nodeIdFromCertificate(socket.getPeerX509Certificate()) : null;
+    nodeBySession.set(session, node);
   }
   return node !== null && isMember(node) ? node : null;
 }

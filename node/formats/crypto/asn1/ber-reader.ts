@@ -6,8 +6,8 @@
  * only ever throws Asn1Error.
  */
 import { Asn1Error } from './asn1-error.ts';
-import { bitsOf, integerOf, numberOf, textOf, timeOf } from './ber-values.ts';
-import { decodedOid } from './oid.ts';
+import { decodeBitString, decodeInteger, decodeNumber, decodeString, decodeTime } from './ber-values.ts';
+import { decodeOid } from './oid.ts';
 import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
 
 /** Certificates and CMS need about 12 levels; constructed strings some more. */
@@ -74,28 +74,28 @@ export class BerElement {
   octets(): Uint8Array {
     if (!this.constructed) return this.content;
     const segments: Uint8Array[] = [];
-    const inside = this.children();
-    while (!inside.atEnd) segments.push(inside.next(TAG.octetString).octets());
+    const cursor = this.children();
+    while (!cursor.atEnd) segments.push(cursor.next(TAG.octetString).octets());
     return Buffer.concat(segments);
   }
 
   bits(): BitString {
     if (this.constructed) throw new Asn1Error('unsupported', 'constructed BIT STRING');
-    return bitsOf(this.content);
+    return decodeBitString(this.content);
   }
 
   oid(): string {
-    return decodedOid(this.primitive());
+    return decodeOid(this.primitive());
   }
 
   /** INTEGER of any size. */
   integer(): bigint {
-    return integerOf(this.primitive());
+    return decodeInteger(this.primitive());
   }
 
   /** INTEGER or ENUMERATED that must fit a safe number. */
   number(): number {
-    return numberOf(this.primitive());
+    return decodeNumber(this.primitive());
   }
 
   boolean(): boolean {
@@ -106,12 +106,12 @@ export class BerElement {
 
   /** UTCTime or GeneralizedTime in milliseconds since 1970. */
   time(): number {
-    return timeOf(this.tag, this.primitive());
+    return decodeTime(this.tag, this.primitive());
   }
 
   /** A character string of any common type. Control characters are not removed. */
   text(tag: number = this.tag & ~CONSTRUCTED): string {
-    return textOf(tag, this.octets());
+    return decodeString(tag, this.octets());
   }
 
   private primitive(): Uint8Array {
@@ -151,7 +151,7 @@ export class BerCursor {
     if (tag !== undefined && found !== tag && !(isString(tag) && found === (tag | CONSTRUCTED))) {
       throw new Asn1Error('malformed', `expected tag 0x${tag.toString(16)}, found 0x${found.toString(16)}`);
     }
-    const range = rangeAt(this.bytes, this.position, this.end);
+    const range = readRange(this.bytes, this.position, this.end);
     const element = new BerElement(this.bytes, this.position, range, this.depth);
     this.position = range.end;
     return element;
@@ -217,8 +217,8 @@ function isString(tag: number): boolean {
   return tag === TAG.octetString || tag === TAG.bitString || (tag >= TAG.utf8String && tag <= TAG.bmpString);
 }
 
-function rangeAt(bytes: Uint8Array, start: number, end: number) {
-  const { contentStart, length } = headerAt(bytes, start, end);
+function readRange(bytes: Uint8Array, start: number, end: number) {
+  const { contentStart, length } = readHeader(bytes, start, end);
   if (length !== null) {
     const contentEnd = contentStart + length;
     return { contentStart, contentEnd, end: contentEnd };
@@ -228,7 +228,7 @@ function rangeAt(bytes: Uint8Array, start: number, end: number) {
 }
 
 /** X.690 §8.1.2, §8.1.3. `length` is null for the indefinite form; otherwise the content fits before `end`. */
-function headerAt(bytes: Uint8Array, start: number, end: number) {
+function readHeader(bytes: Uint8Array, start: number, end: number) {
   if (start + 2 > end) throw new Asn1Error('truncated', 'the header of an element is cut off');
   const tag = bytes[start] as number;
   if ((tag & 0x1f) === 0x1f) throw new Asn1Error('unsupported', 'tag number above 30');
@@ -244,14 +244,14 @@ function headerAt(bytes: Uint8Array, start: number, end: number) {
     const lengthBytes = first & 0x7f;
     contentStart += lengthBytes;
     if (contentStart > end) throw new Asn1Error('truncated', 'the length of an element is cut off');
-    length = lengthOf(bytes, start + 2, contentStart);
+    length = readLength(bytes, start + 2, contentStart);
   }
   if (length > end - contentStart)
     throw new Asn1Error('truncated', 'an element reaches beyond its container');
   return { contentStart, length };
 }
 
-function lengthOf(bytes: Uint8Array, start: number, end: number): number {
+function readLength(bytes: Uint8Array, start: number, end: number): number {
   let length = 0;
   for (let i = start; i < end; i++) {
     if (end - i > LENGTH_BYTES_MAX && bytes[i] !== 0)
@@ -273,13 +273,13 @@ function endOfIndefinite(bytes: Uint8Array, contentStart: number, end: number): 
       position += 2;
       continue;
     }
-    const { contentStart: inside, length } = headerAt(bytes, position, end);
+    const { contentStart: innerStart, length } = readHeader(bytes, position, end);
     if (length !== null) {
-      position = inside + length;
+      position = innerStart + length;
       continue;
     }
     openElements += 1;
     if (openElements > DEPTH_MAX) throw new Asn1Error('too-deep', `more than ${DEPTH_MAX} levels`);
-    position = inside;
+    position = innerStart;
   }
 }

@@ -8,22 +8,22 @@ const INTEGER_BYTES_MAX = 4096;
 /** Two-digit years below 50 are in this century (RFC 5280 §4.1.2.5.1). */
 const UTC_TIME_PIVOT = 50;
 
-export function integerOf(content: Uint8Array): bigint {
+export function decodeInteger(content: Uint8Array): bigint {
   if (content.length === 0) throw new Asn1Error('malformed', 'INTEGER without octets');
   if (content.length > INTEGER_BYTES_MAX) throw new Asn1Error('too-large', 'INTEGER');
   const hex = Buffer.from(content.buffer, content.byteOffset, content.length).toString('hex');
   return BigInt.asIntN(content.length * 8, BigInt(`0x${hex}`));
 }
 
-export function numberOf(content: Uint8Array): number {
-  const value = integerOf(content);
+export function decodeNumber(content: Uint8Array): number {
+  const value = decodeInteger(content);
   if (value > Number.MAX_SAFE_INTEGER || value < Number.MIN_SAFE_INTEGER) {
     throw new Asn1Error('too-large', 'INTEGER that must be small');
   }
   return Number(value);
 }
 
-export function bitsOf(content: Uint8Array): { unusedBits: number; bytes: Uint8Array } {
+export function decodeBitString(content: Uint8Array): { unusedBits: number; bytes: Uint8Array } {
   const unusedBits = content[0];
   if (unusedBits === undefined || unusedBits > 7 || (unusedBits > 0 && content.length === 1)) {
     throw new Asn1Error('malformed', 'BIT STRING with impossible unused bits');
@@ -37,7 +37,7 @@ const GENERALIZED_TIME =
   /^(\d{4})(\d{2})(\d{2})(\d{2})(\d{2})(\d{2})?(?:[.,]\d{1,9})?(?:Z|([+-])(\d{2})(\d{2}))$/;
 const TIME_BYTES_MAX = 32;
 
-export function timeOf(tag: number, content: Uint8Array): number {
+export function decodeTime(tag: number, content: Uint8Array): number {
   const pattern = tag === TAG.utcTime ? UTC_TIME : tag === TAG.generalizedTime ? GENERALIZED_TIME : null;
   if (pattern === null || content.length > TIME_BYTES_MAX) throw new Asn1Error('malformed', 'not a time');
   const match = pattern.exec(Buffer.from(content).toString('latin1'));
@@ -56,26 +56,26 @@ export function timeOf(tag: number, content: Uint8Array): number {
   return date.getTime() - (match[7] === '-' ? -offsetMinutes : offsetMinutes) * 60_000;
 }
 
-export function textOf(tag: number, content: Uint8Array): string {
+export function decodeString(tag: number, content: Uint8Array): string {
   const buffer = Buffer.from(content.buffer, content.byteOffset, content.length);
   switch (tag) {
     case TAG.utf8String:
-      return utf8(buffer);
+      return decodeUtf8(buffer);
     case TAG.printableString:
     case TAG.ia5String:
     case TAG.visibleString:
     case TAG.t61String: // In practice always Latin-1.
       return buffer.toString('latin1');
     case TAG.bmpString:
-      return bigEndian(buffer, 2);
+      return decodeBigEndian(buffer, 2);
     case TAG.universalString:
-      return bigEndian(buffer, 4);
+      return decodeBigEndian(buffer, 4);
     default:
       throw new Asn1Error('malformed', 'not a character string');
   }
 }
 
-function utf8(content: Uint8Array): string {
+function decodeUtf8(content: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content);
   } catch {
@@ -83,7 +83,7 @@ function utf8(content: Uint8Array): string {
   }
 }
 
-function bigEndian(content: Buffer, unitBytes: 2 | 4): string {
+function decodeBigEndian(content: Buffer, unitBytes: 2 | 4): string {
   if (content.length % unitBytes !== 0) throw new Asn1Error('malformed', 'half a character');
   const characters: string[] = [];
   for (let i = 0; i < content.length; i += unitBytes) {

@@ -2,9 +2,9 @@
  * DER writer (X.690 §10, §11). Values are built as a tree of known sizes and copied once into a single array.
  *
  * A `Der` is either raw octets (an encoded element, or content inside `tlv`) or a node. Since sizes are known up front,
- * `headerOf` can write a header before its content, which lets large content be streamed.
+ * `encodeDerHeader` can write a header before its content, which lets large content be streamed.
  */
-import { encodedOid } from './oid.ts';
+import { encodeOid } from './oid.ts';
 import { CONSTRUCTED, contextTag, TAG } from './tags.ts';
 
 export interface DerNode {
@@ -54,7 +54,7 @@ export function implicit(number: number, node: DerNode): DerNode {
 }
 
 /** An object identifier given as dotted text. */
-export const oid = (dotted: string): DerNode => tlv(TAG.oid, encodedOid(dotted));
+export const oid = (dotted: string): DerNode => tlv(TAG.oid, encodeOid(dotted));
 
 export const asn1Null = (): DerNode => tlv(TAG.null);
 
@@ -101,7 +101,7 @@ export const generalizedTime = (atMs: number): DerNode =>
   tlv(TAG.generalizedTime, Buffer.from(timeDigits(atMs), 'latin1'));
 
 /** Identifier and length octets of an element whose content follows separately. */
-export function headerOf(tag: number, contentBytes: number): Buffer {
+export function encodeDerHeader(tag: number, contentBytes: number): Buffer {
   const header = Buffer.allocUnsafe(headerBytes(contentBytes));
   writeHeader(header, 0, tag, contentBytes);
   return header;

@@ -12,7 +12,7 @@ const encodedByOid = new Map<string, Uint8Array>(
 );
 
 /** Encodes one of our own object identifiers, so invalid text is a programming error. */
-export function encodedOid(dotted: string): Uint8Array {
+export function encodeOid(dotted: string): Uint8Array {
   return encodedByOid.get(dotted) ?? encode(dotted);
 }
 
@@ -34,15 +34,15 @@ function base128(arc: bigint): number[] {
   return digits;
 }
 
-const textOf = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
-const oidByEncoding = new Map([...encodedByOid].map(([dotted, octets]) => [textOf(octets), dotted]));
+const toBinaryString = (octets: Uint8Array): string => Reflect.apply(String.fromCharCode, null, octets);
+const oidByEncoding = new Map([...encodedByOid].map(([dotted, octets]) => [toBinaryString(octets), dotted]));
 
 /** Dotted text of content octets. Throws Asn1Error. */
-export function decodedOid(content: Uint8Array): string {
+export function decodeOid(content: Uint8Array): string {
   if (content.length === 0 || content.length > OID_BYTES_MAX || (content.at(-1) as number) >= 0x80) {
     throw new Asn1Error('malformed', 'object identifier of impossible length');
   }
-  return oidByEncoding.get(textOf(content)) ?? decode(content);
+  return oidByEncoding.get(toBinaryString(content)) ?? decode(content);
 }
 
 function decode(content: Uint8Array): string {

@@ -114,7 +114,7 @@ export class BerStream {
   }
 
   /** Skips whole elements whose size is known from an earlier pass. */
-  pass(sizeBytes: number): void {
+  skip(sizeBytes: number): void {
     for (const _ of this.#chunks(this.#checkBounds(sizeBytes)));
   }
 
@@ -208,12 +208,12 @@ export class BerStream {
 
   /** Yields the next `count` octets without copying. */
   *#chunks(count: number): Generator<Uint8Array> {
-    let missing = count;
-    while (missing > 0) {
+    let remaining = count;
+    while (remaining > 0) {
       if (!this.#available(1)) throw new Asn1Error('truncated', 'the input ends inside an element');
-      const chunk = this.#chunk.subarray(this.#position, this.#position + missing);
+      const chunk = this.#chunk.subarray(this.#position, this.#position + remaining);
       this.#position += chunk.length;
-      missing -= chunk.length;
+      remaining -= chunk.length;
       yield chunk;
     }
   }

@@ -7,7 +7,7 @@ import {
 import type { BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { encodeDer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { addedCiphers } from './extension-registry.ts';
+import { listExtensionCiphers } from './extension-registry.ts';
 
 /** Real lists have about ten. */
 const CAPABILITIES_MAX = 64;
@@ -32,7 +32,9 @@ const BUILT_IN = [
 
 /** Includes ciphers added by extensions. */
 export function announcedCapabilities(): Buffer {
-  return encodeDer(sequence(...BUILT_IN, ...addedCiphers().map(({ oid }) => algorithm(oid, 'absent'))));
+  return encodeDer(
+    sequence(...BUILT_IN, ...listExtensionCiphers().map(({ oid }) => algorithm(oid, 'absent'))),
+  );
 }
 
 /** Throws Asn1Error. An overlong list is truncated. */

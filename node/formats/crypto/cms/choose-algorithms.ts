@@ -11,7 +11,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { SignatureScheme } from '../key-operations/port.ts';
 import { POST_QUANTUM } from './capabilities.ts';
 import type { ContentAlgorithm } from './content-cipher.ts';
-import { addedCiphers } from './extension-registry.ts';
+import { listExtensionCiphers } from './extension-registry.ts';
 import { curveHash } from './key-strength.ts';
 import { readTransport, type SendTransport } from './key-transport.ts';
 import type { EnvelopeRecipient } from './recipient-info.ts';
@@ -32,10 +32,10 @@ export function chooseEncryptionAlgorithms(
   recipients: readonly RecipientCapabilities[],
 ): EncryptionAlgorithms {
   return {
-    algorithm: contentAlgorithm(recipients.map(({ capabilities }) => capabilities)),
+    algorithm: chooseContentAlgorithm(recipients.map(({ capabilities }) => capabilities)),
     recipients: recipients.map(({ certificate, capabilities }) => ({
       certificate,
-      transport: transportOf(certificate, capabilities ?? []),
+      transport: chooseTransport(certificate, capabilities ?? []),
       namedBy: 'issuer-and-serial',
     })),
   };
@@ -49,7 +49,7 @@ const announces = (capabilities: Capabilities, oid: string): boolean =>
 const CBC = [OID.aes128Cbc, OID.aes192Cbc, OID.aes256Cbc];
 
 /** GCM if all recipients announced it; AES-128-CBC if one announced that but no AES-256. */
-function contentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgorithm {
+function chooseContentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgorithm {
   const announcedByAll = (oid: string) =>
     capabilityLists.length > 0 && capabilityLists.every((item) => announces(item, oid));
   if (announcedByAll(OID.aes256Gcm)) return 'aes-256-gcm';
@@ -58,7 +58,9 @@ function contentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgo
   const acceptsStandard = capabilityLists.some(
     (item) => item === null || CBC.some((oid) => announces(item, oid)),
   );
-  const extensionCipher = acceptsStandard ? undefined : addedCiphers().find(({ oid }) => announcedByAll(oid));
+  const extensionCipher = acceptsStandard
+    ? undefined
+    : listExtensionCiphers().find(({ oid }) => announcedByAll(oid));
   if (extensionCipher) return `added:${extensionCipher.oid}`;
   const needsAes128 = capabilityLists.some(
     (item) =>
@@ -68,7 +70,7 @@ function contentAlgorithm(capabilityLists: readonly Capabilities[]): ContentAlgo
 }
 
 /** OAEP with the announced hash; without parameters that is SHA-1 (RFC 4055 §4.1), which stays safe in OAEP. */
-function transportOf(
+function chooseTransport(
   certificate: X509Certificate,
   capabilities: readonly AlgorithmIdentifier[],
 ): SendTransport {
@@ -92,7 +94,7 @@ export function transportForCapability(capability: AlgorithmIdentifier): SendTra
 /** Recipients of the same class can share a message, since one signature scheme and content algorithm suit them all. */
 export function compatibilityClass(capabilities: Capabilities): string {
   const pss = announces(capabilities, OID.rsaPss);
-  return `${contentAlgorithm([capabilities])} ${signatureKind(capabilities)} ${pss}`;
+  return `${chooseContentAlgorithm([capabilities])} ${signatureKind(capabilities)} ${pss}`;
 }
 
 /** The preferred kind of signature for this recipient, if the sender has a suitable key. */

@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<string, CmsType>> = {
 };
 
 /** Reads only the first few octets. Also returns `other` for data that is not CMS. */
-export function cmsTypeOf(cms: Iterable<Uint8Array>): CmsType {
+export function detectCmsType(cms: Iterable<Uint8Array>): CmsType {
   const stream = new BerStream(cms);
   try {
     return TYPES[enterContentInfo(stream)] ?? 'other';

@@ -45,7 +45,7 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
     stream.enter(TAG.sequence);
     contentType = readType(stream);
     stream.enter(contextTag(0, true));
-    for await (const chunk of inflated(stream.octets())) {
+    for await (const chunk of inflateChunks(stream.octets())) {
       contentBytes += chunk.length;
       if (contentBytes > source.bytesMax) return report('too-large');
       source.onContent(chunk);
@@ -60,9 +60,9 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
   }
 }
 
-async function* inflated(chunks: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
+async function* inflateChunks(chunks: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
   // Copy the chunks, since the source may reuse them while zlib is reading them in another thread.
-  const compressed = Readable.from(copies(chunks), { objectMode: true });
+  const compressed = Readable.from(copyChunks(chunks), { objectMode: true });
   const inflate = createInflate();
   compressed.on('error', (error) => inflate.destroy(error));
   compressed.pipe(inflate);
@@ -73,7 +73,7 @@ async function* inflated(chunks: Iterable<Uint8Array>): AsyncGenerator<Buffer> {
   }
 }
 
-function* copies(chunks: Iterable<Uint8Array>): Generator<Buffer> {
+function* copyChunks(chunks: Iterable<Uint8Array>): Generator<Buffer> {
   for (const chunk of chunks) yield Buffer.from(chunk);
 }
 

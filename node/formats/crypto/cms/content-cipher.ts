@@ -17,8 +17,8 @@ import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, integer, octetString, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { type AddedCipher, addedCipher } from './extension-registry.ts';
-import { type Decipher, legacyCipherOf } from './legacy-cipher.ts';
+import { type ExtensionCipher, findExtensionCipher } from './extension-registry.ts';
+import { type Decipher, readLegacyCipher } from './legacy-cipher.ts';
 
 type BuiltInAlgorithm = 'aes-128-cbc' | 'aes-192-cbc' | 'aes-256-cbc' | 'aes-128-gcm' | 'aes-256-gcm';
 /** An algorithm for sending. An extension's cipher is identified by its object identifier. */
@@ -67,7 +67,7 @@ export interface SendCipher {
 
 /** With a new key and a new nonce. */
 export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
-  const extension = extensionCipherFor(cipher);
+  const extension = resolveExtensionCipher(cipher);
   if (extension !== null) {
     const [key, nonce] = [randomBytes(extension.keyBytes), randomBytes(extension.nonceBytes)];
     const identifier = algorithm(extension.oid, octetString(nonce));
@@ -88,15 +88,15 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
 }
 
 const EXTENSION_PREFIX = 'added:';
-const extensionCipherFor = (cipher: ContentAlgorithm): AddedCipher | null =>
-  cipher.startsWith(EXTENSION_PREFIX) ? addedCipher(cipher.slice(EXTENSION_PREFIX.length)) : null;
+const resolveExtensionCipher = (cipher: ContentAlgorithm): ExtensionCipher | null =>
+  cipher.startsWith(EXTENSION_PREFIX) ? findExtensionCipher(cipher.slice(EXTENSION_PREFIX.length)) : null;
 
 /** AuthEnvelopedData, not EnvelopedData. */
 export const isAuthenticated = (cipher: ContentAlgorithm): boolean =>
-  extensionCipherFor(cipher)?.authenticated ?? cipher.endsWith('gcm');
+  resolveExtensionCipher(cipher)?.authenticated ?? cipher.endsWith('gcm');
 
 export const contentCipherText = (cipher: ContentAlgorithm): string =>
-  extensionCipherFor(cipher)?.name ?? cipher.toUpperCase();
+  resolveExtensionCipher(cipher)?.name ?? cipher.toUpperCase();
 
 /** Unsupported ciphers, listed for error messages. They were never part of S/MIME, but some clients used them. */
 const UNSUPPORTED_CIPHERS: Readonly<Record<string, string>> = {
@@ -140,15 +140,16 @@ export type ReceivedCipher = UnauthenticatedCipher | AuthenticatedCipher;
 export function readContentCipher(identifier: AlgorithmIdentifier): ReceivedCipher | null {
   const spec = byOid.get(identifier.oid);
   if (spec === undefined) {
-    const extension = addedCipher(identifier.oid);
+    const extension = findExtensionCipher(identifier.oid);
     if (extension !== null) return readExtensionCipher(extension, identifier);
-    const legacy = legacyCipherOf(identifier);
+    const legacy = readLegacyCipher(identifier);
     return legacy === null ? null : { ...legacy, strength: 'weak', authenticated: false };
   }
   const { parameters } = identifier;
   if (parameters === null) throw new Asn1Error('malformed', 'a cipher without parameters');
   const { cipher, text, strength, keyBytes } = spec;
-  if (isGcm(cipher)) return { text, strength, weakCipher: null, keyBytes, ...gcm(cipher, parameters) };
+  if (isGcm(cipher))
+    return { text, strength, weakCipher: null, keyBytes, ...readGcmParameters(cipher, parameters) };
   const iv = readBer(parameters, TAG.octetString).octets();
   const blockBytes = cipher === 'des-ede3-cbc' ? DES_BLOCK_BYTES : AES_BLOCK_BYTES;
   if (iv.length !== blockBytes) throw new Asn1Error('malformed', 'initialisation vector of another length');
@@ -157,7 +158,10 @@ export function readContentCipher(identifier: AlgorithmIdentifier): ReceivedCiph
   return { text, strength, weakCipher, keyBytes, authenticated: false, decipher };
 }
 
-function readExtensionCipher(extension: AddedCipher, { parameters }: AlgorithmIdentifier): ReceivedCipher {
+function readExtensionCipher(
+  extension: ExtensionCipher,
+  { parameters }: AlgorithmIdentifier,
+): ReceivedCipher {
   const nonce = parameters && readBer(parameters, TAG.octetString).octets();
   if (nonce?.length !== extension.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
   const { name, keyBytes } = extension;
@@ -175,7 +179,7 @@ function readExtensionCipher(extension: AddedCipher, { parameters }: AlgorithmId
 const isGcm = (cipher: string): cipher is CipherGCMTypes => cipher.endsWith('-gcm');
 
 /** RFC 5084 §3.2: GCMParameters. */
-function gcm(
+function readGcmParameters(
   cipher: CipherGCMTypes,
   parameters: Uint8Array,
 ): Pick<AuthenticatedCipher, 'authenticated' | 'tagBytes' | 'decipher'> {

@@ -27,12 +27,12 @@ const BROKEN: Readonly<Record<string, string>> = {
 };
 
 /** The name of a known broken digest, or null. */
-export const brokenDigest = (oid: string): string | null => BROKEN[oid] ?? null;
+export const brokenDigestName = (oid: string): string | null => BROKEN[oid] ?? null;
 
 const byOid = new Map(DIGESTS.map((digest) => [digest.oid, digest]));
 const byHash = new Map(DIGESTS.map((digest) => [digest.hash, digest]));
 
-export const digestOf = (oid: string): DigestAlgorithm | null => byOid.get(oid) ?? null;
+export const digestByOid = (oid: string): DigestAlgorithm | null => byOid.get(oid) ?? null;
 
 export const digestByName = (hash: HashName): DigestAlgorithm => byHash.get(hash) as DigestAlgorithm;
 

@@ -7,7 +7,7 @@ import type { CipherGCM } from 'node:crypto';
 import {
   type Der,
   encodeDer,
-  headerOf,
+  encodeDerHeader,
   integer,
   oid,
   setOf,
@@ -47,48 +47,48 @@ export function envelop(
     sizeBytes: head.length + encryptedBytes + tailBytes,
     *chunks() {
       yield head;
-      yield* encrypted(content, cipher);
+      yield* encryptContent(content, cipher);
     },
   };
 }
 
-function* encrypted(content: Content, { begin, authenticated }: SendCipher): Generator<Uint8Array> {
-  const encrypting = begin();
+function* encryptContent(content: Content, { begin, authenticated }: SendCipher): Generator<Uint8Array> {
+  const encryptor = begin();
   let size = 0;
   for (const chunk of content.chunks()) {
     size += chunk.length;
-    yield encrypting.update(chunk);
+    yield encryptor.update(chunk);
   }
   if (size !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
-  yield encrypting.final();
+  yield encryptor.final();
   if (!authenticated) return;
   // RFC 5083 §2.1: mac, an OCTET STRING.
-  yield headerOf(TAG.octetString, GCM_TAG_BYTES);
-  yield (encrypting as CipherGCM).getAuthTag();
+  yield encodeDerHeader(TAG.octetString, GCM_TAG_BYTES);
+  yield (encryptor as CipherGCM).getAuthTag();
 }
 
 /** Everything in front of the encrypted octets. */
 function envelopePrefix(cipher: SendCipher, infos: readonly Der[], encryptedBytes: number): Buffer {
   const type = encodeDer(oid(OID.data));
   const identifier = encodeDer(cipher.identifier);
-  const encryptedHeader = headerOf(contextTag(0, false), encryptedBytes);
+  const encryptedHeader = encodeDerHeader(contextTag(0, false), encryptedBytes);
   const infoBytes = type.length + identifier.length + encryptedHeader.length + encryptedBytes;
-  const contentInfo = headerOf(TAG.sequence, infoBytes);
+  const contentInfo = encodeDerHeader(TAG.sequence, infoBytes);
   const recipients = encodeDer(setOf(infos));
-  const version = encodeDer(integer(versionOf(cipher, infos)));
+  const version = encodeDer(integer(envelopeVersion(cipher, infos)));
   const tailBytes = cipher.authenticated ? 2 + GCM_TAG_BYTES : 0;
   const bodyBytes = version.length + recipients.length + contentInfo.length + infoBytes + tailBytes;
-  const body = headerOf(TAG.sequence, bodyBytes);
-  const bodyExplicit = headerOf(contextTag(0, true), body.length + bodyBytes);
+  const body = encodeDerHeader(TAG.sequence, bodyBytes);
+  const bodyExplicit = encodeDerHeader(contextTag(0, true), body.length + bodyBytes);
   const outerType = encodeDer(oid(cipher.authenticated ? OID.authEnvelopedData : OID.envelopedData));
   const outerBytes = outerType.length + bodyExplicit.length + body.length + bodyBytes;
-  const outer = headerOf(TAG.sequence, outerBytes);
+  const outer = encodeDerHeader(TAG.sequence, outerBytes);
   const parts = [outer, outerType, bodyExplicit, body, version, recipients, contentInfo];
   return Buffer.concat([...parts, type, identifier, encryptedHeader]);
 }
 
 /** RFC 5652 §6.1: 0 when all recipients are of version 0, else 2. RFC 5083 §2.1: always 0. */
-function versionOf({ authenticated }: SendCipher, infos: readonly Der[]): number {
+function envelopeVersion({ authenticated }: SendCipher, infos: readonly Der[]): number {
   if (authenticated) return 0;
   return infos.every(isVersion0) ? 0 : 2;
 }

@@ -6,7 +6,7 @@ import type { Cipheriv, DecipherGCM } from 'node:crypto';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 
 /** The algorithm's parameter is the nonce as an OCTET STRING, as in RFC 8103 §1.1 and RFC 3657 §3.1. */
-export interface AddedCipher {
+export interface ExtensionCipher {
   /** The display name, such as `ChaCha20-Poly1305`. */
   readonly name: string;
   /** Dotted: `1.2.840.113549.1.9.16.3.18`. */
@@ -22,13 +22,13 @@ export interface AddedCipher {
   decrypt(key: Uint8Array, nonce: Uint8Array, additionalData: Uint8Array | null): DecipherGCM;
 }
 
-const byOid = new Map<string, AddedCipher>();
+const byOid = new Map<string, ExtensionCipher>();
 
-export const addCipher = (cipher: AddedCipher): void => void byOid.set(cipher.oid, cipher);
+export const addCipher = (cipher: ExtensionCipher): void => void byOid.set(cipher.oid, cipher);
 
-export const addedCipher = (oid: string): AddedCipher | null => byOid.get(oid) ?? null;
+export const findExtensionCipher = (oid: string): ExtensionCipher | null => byOid.get(oid) ?? null;
 
-export const addedCiphers = (): readonly AddedCipher[] => [...byOid.values()];
+export const listExtensionCiphers = (): readonly ExtensionCipher[] => [...byOid.values()];
 
 // Profiles that an extension has added (node/formats/extensions/extension.ts).
 
@@ -37,6 +37,7 @@ const byName = new Map<string, readonly AlgorithmIdentifier[]>();
 export const addProfile = (name: string, capabilities: readonly AlgorithmIdentifier[]): void =>
   void byName.set(name, capabilities);
 
-export const addedProfile = (name: string): readonly AlgorithmIdentifier[] | null => byName.get(name) ?? null;
+export const findExtensionProfile = (name: string): readonly AlgorithmIdentifier[] | null =>
+  byName.get(name) ?? null;
 
-export const addedProfileNames = (): readonly string[] => [...byName.keys()];
+export const listExtensionProfileNames = (): readonly string[] => [...byName.keys()];

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { type DerNode, sequence, tlv } from '#node/formats/crypto/asn1/der-writer.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { keyBitsOf, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { extractKeyBits, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { keyIdentifier } from '#node/formats/crypto/x509/certificate-content.ts';
 
 export type CertificateIdentifier =
@@ -34,12 +34,12 @@ const keyIds = new WeakMap<X509Certificate, readonly Uint8Array[]>();
  * The subject key identifier, and those that senders compute when a certificate has none: SHA-1 of the whole
  * SubjectPublicKeyInfo (Outlook 2010), SHA-1 of the key bits (RFC 5280 §4.2.1.2), and the SHA-256 form of RFC 7093 §2.
  */
-export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
-  const known = keyIds.get(certificate);
-  if (known) return known;
+export function candidateKeyIds(certificate: X509Certificate): readonly Uint8Array[] {
+  const cached = keyIds.get(certificate);
+  if (cached) return cached;
   const { spki, extensions } = certificate;
   const declared = extensions.subjectKeyId ? [extensions.subjectKeyId] : [];
-  const computed = [spki, keyBitsOf(spki)].map((octets) => createHash('sha1').update(octets).digest());
+  const computed = [spki, extractKeyBits(spki)].map((octets) => createHash('sha1').update(octets).digest());
   const all = [...declared, ...computed, keyIdentifier(spki)];
   keyIds.set(certificate, all);
   return all;
@@ -48,7 +48,7 @@ export function keyIdsOf(certificate: X509Certificate): readonly Uint8Array[] {
 /** Whether a recipient entry is for the key of this certificate. */
 export function isRecipient(certificate: X509Certificate, name: CertificateIdentifier): boolean {
   if (name.form === 'issuer-and-serial') return matchesIdentifier(certificate, name);
-  return keyIdsOf(certificate).some((keyId) => Buffer.compare(keyId, name.keyId) === 0);
+  return candidateKeyIds(certificate).some((keyId) => Buffer.compare(keyId, name.keyId) === 0);
 }
 
 /** Compared octet by octet: the sender copied both from the certificate. */

@@ -11,18 +11,18 @@ import { type DerNode, explicit, sequence } from '#node/formats/crypto/asn1/der-
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { HashName, KeyTransport } from '../key-operations/port.ts';
-import { digestByName, digestOf } from './digest-algorithm.ts';
+import { digestByName, digestByOid } from './digest-algorithm.ts';
 
 /** For sending. OAEP uses the same hash for label and mask, as all real clients do. */
 export type SendTransport = 'rsa-pkcs1' | `rsa-oaep-${Exclude<HashName, 'sha224'>}`;
 
-export function oaepHashOf(transport: SendTransport): HashName | null {
+export function oaepHashName(transport: SendTransport): HashName | null {
   return transport === 'rsa-pkcs1' ? null : (transport.slice('rsa-oaep-'.length) as HashName);
 }
 
 /** RFC 4055 §4.1: SHA-1 is the default and left out. */
 export function transportIdentifier(transport: SendTransport): DerNode {
-  const hash = oaepHashOf(transport);
+  const hash = oaepHashName(transport);
   if (hash === null) return algorithm(OID.rsaEncryption, 'null');
   if (hash === 'sha1') return algorithm(OID.rsaOaep, sequence());
   const digest = algorithm(digestByName(hash).oid, 'null');
@@ -35,9 +35,9 @@ export function readTransport({ oid, parameters }: AlgorithmIdentifier): KeyTran
   if (oid !== OID.rsaOaep) return null;
   const fields =
     parameters === null ? new BerCursor(new Uint8Array(0)) : readBer(parameters, TAG.sequence).children();
-  const hash = hashOf(fields.optionalContext(0)?.children());
-  const mgfHash = maskHashOf(fields.optionalContext(1)?.children());
-  const label = labelOf(fields.optionalContext(2)?.children());
+  const hash = readHash(fields.optionalContext(0)?.children());
+  const mgfHash = readMaskHash(fields.optionalContext(1)?.children());
+  const label = readLabel(fields.optionalContext(2)?.children());
   fields.finish();
   if (hash === null || mgfHash === null || label === null) return null;
   return { scheme: 'rsa-oaep', hash, mgfHash, label };
@@ -47,20 +47,20 @@ export function transportText(transport: KeyTransport): string {
   return transport.scheme === 'rsa-pkcs1' ? 'RSA' : `RSA-OAEP with ${digestByName(transport.hash).text}`;
 }
 
-function hashOf(from: BerCursor | undefined): HashName | null {
-  if (from === undefined) return 'sha1';
-  const hash = digestOf(readAlgorithm(from).oid)?.hash ?? 'md5';
+function readHash(cursor: BerCursor | undefined): HashName | null {
+  if (cursor === undefined) return 'sha1';
+  const hash = digestByOid(readAlgorithm(cursor).oid)?.hash ?? 'md5';
   return hash === 'md5' ? null : hash;
 }
 
-function maskHashOf(from: BerCursor | undefined): HashName | null {
-  if (from === undefined) return 'sha1';
-  const { oid, parameters } = readAlgorithm(from);
-  return oid === OID.mgf1 && parameters !== null ? hashOf(new BerCursor(parameters)) : null;
+function readMaskHash(cursor: BerCursor | undefined): HashName | null {
+  if (cursor === undefined) return 'sha1';
+  const { oid, parameters } = readAlgorithm(cursor);
+  return oid === OID.mgf1 && parameters !== null ? readHash(new BerCursor(parameters)) : null;
 }
 
-function labelOf(from: BerCursor | undefined): Uint8Array | null {
-  if (from === undefined) return new Uint8Array(0);
-  const { oid, parameters } = readAlgorithm(from);
+function readLabel(cursor: BerCursor | undefined): Uint8Array | null {
+  if (cursor === undefined) return new Uint8Array(0);
+  const { oid, parameters } = readAlgorithm(cursor);
   return oid === OID.pSpecified && parameters !== null ? readBer(parameters, TAG.octetString).octets() : null;
 }

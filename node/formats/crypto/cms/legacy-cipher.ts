@@ -9,7 +9,7 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
+import { loadRc2Library } from '#node/formats/crypto/rc2-library.ts';
 
 /** The part of node:crypto's deciphers that is used. `final` throws for wrong padding. */
 export interface Decipher {
@@ -34,10 +34,10 @@ const RC2_BITS: Readonly<Record<number, number>> = { 160: 40, 120: 64, 58: 128 }
 const RC2_BITS_DEFAULT = 32;
 
 /** Returns null for any other cipher. Throws Asn1Error for invalid parameters. */
-export function legacyCipherOf({ oid, parameters }: AlgorithmIdentifier): LegacyCipher | null {
+export function readLegacyCipher({ oid, parameters }: AlgorithmIdentifier): LegacyCipher | null {
   switch (oid) {
     case OID.desCbc: {
-      const iv = checkedIv(parameters === null ? null : readBer(parameters).octets());
+      const iv = validateIv(parameters === null ? null : readBer(parameters).octets());
       const decipher = (key: Uint8Array) =>
         createDecipheriv('des-ede3-cbc', Buffer.concat([key, key, key]), iv);
       return { text: 'DES', weakCipher: 'des', keyBytes: DES_BLOCK_BYTES, decipher };
@@ -51,7 +51,7 @@ export function legacyCipherOf({ oid, parameters }: AlgorithmIdentifier): Legacy
   }
 }
 
-function checkedIv(iv: Uint8Array | null): Uint8Array {
+function validateIv(iv: Uint8Array | null): Uint8Array {
   if (iv === null || iv.length !== DES_BLOCK_BYTES) {
     throw new Asn1Error('malformed', 'initialisation vector of another length');
   }
@@ -65,22 +65,22 @@ function rc2(parameters: Uint8Array | null): LegacyCipher {
   const version = fields?.peek === TAG.integer ? fields.number() : null;
   const bits = version === null ? RC2_BITS_DEFAULT : RC2_BITS[version];
   if (bits === undefined) throw new Asn1Error('unsupported', 'RC2 with another key size');
-  const iv = checkedIv(isBare ? element.octets() : (fields?.octets() ?? null));
+  const iv = validateIv(isBare ? element.octets() : (fields?.octets() ?? null));
   const decipher = (key: Uint8Array) => rc2Decipher(key, bits, iv);
   return { text: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
 }
 
 /** node-forge removes padding only if all output is buffered, so the last block is held back and unpadded here. */
 function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
-  const forge = rc2Library();
-  const cipher = forge.rc2.createDecryptionCipher(binary(key), bits);
-  cipher.start(binary(iv), undefined as never);
+  const forge = loadRc2Library();
+  const cipher = forge.rc2.createDecryptionCipher(toBinaryString(key), bits);
+  cipher.start(toBinaryString(iv), undefined as never);
   let lastBlock: Buffer = Buffer.alloc(0);
   let size = 0;
   return {
     update: (chunk) => {
       size += chunk.length;
-      cipher.update(forge.util.createBuffer(binary(chunk)));
+      cipher.update(forge.util.createBuffer(toBinaryString(chunk)));
       const plaintext = Buffer.concat([lastBlock, Buffer.from(cipher.output.getBytes(), 'latin1')]);
       const released = Math.max(0, plaintext.length - RC2_BLOCK_BYTES);
       lastBlock = plaintext.subarray(released);
@@ -97,7 +97,7 @@ function rc2Decipher(key: Uint8Array, bits: number, iv: Uint8Array): Decipher {
   };
 }
 
-const binary = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+const toBinaryString = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
 export function rc4(key: Uint8Array): Decipher {
   const state = Uint8Array.from({ length: 256 }, (_, i) => i);

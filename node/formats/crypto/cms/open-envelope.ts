@@ -6,7 +6,7 @@
  * no tag, so its content may have been altered even then: `authenticated` is false.
  */
 
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { Asn1Error, readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
@@ -23,7 +23,7 @@ import {
   unsupportedCipherName,
 } from './content-cipher.ts';
 import { keyStrength } from './key-strength.ts';
-import { entryFinder, RECIPIENT_CACHE_BYTES_MAX, type RecipientCache } from './recipient-cache.ts';
+import { createEntryFinder, RECIPIENT_CACHE_BYTES_MAX, type RecipientCache } from './recipient-cache.ts';
 import type { DecryptionKey, RecipientMatch, UnwrapPort } from './recipient-match.ts';
 import { isDiffieHellman, matchRecipient } from './recipient-match.ts';
 
@@ -78,15 +78,15 @@ function readRecipients(
 ): Pick<EnvelopeHeader, 'match' | 'usesDiffieHellman'> {
   let match: RecipientMatch | null = null;
   let usesDiffieHellman = false;
-  if (recipientCache.list) stream.pass(recipientCache.list.sizeBytes);
-  for (const raw of recipientCache.list?.entriesFor(keys) ?? entriesIn(stream, recipientCache)) {
+  if (recipientCache.list) stream.skip(recipientCache.list.sizeBytes);
+  for (const raw of recipientCache.list?.findEntries(keys) ?? readRecipientEntries(stream, recipientCache)) {
     match ??= matchRecipient(raw, keys);
     usesDiffieHellman ||= match === null && isDiffieHellman(raw);
   }
   return { match, usesDiffieHellman: usesDiffieHellman && match === null };
 }
 
-function* entriesIn(stream: BerStream, recipientCache: RecipientCache): Generator<Uint8Array> {
+function* readRecipientEntries(stream: BerStream, recipientCache: RecipientCache): Generator<Uint8Array> {
   const cached: Uint8Array[] = [];
   const start = stream.offset;
   let sizeBytes = 0;
@@ -100,7 +100,7 @@ function* entriesIn(stream: BerStream, recipientCache: RecipientCache): Generato
   }
   stream.leave();
   if (sizeBytes <= RECIPIENT_CACHE_BYTES_MAX)
-    recipientCache.list = { sizeBytes: stream.offset - start, entriesFor: entryFinder(cached) };
+    recipientCache.list = { sizeBytes: stream.offset - start, findEntries: createEntryFinder(cached) };
 }
 
 export interface PlaintextStore {
@@ -110,11 +110,11 @@ export interface PlaintextStore {
   close(): void;
 }
 
-function memoryStore(): PlaintextStore {
+function createMemoryStore(): PlaintextStore {
   const chunks: Uint8Array[] = [];
   return {
     write: (chunk) => void chunks.push(Buffer.from(chunk)),
-    octets: () => octetsOf(Buffer.concat(chunks)),
+    octets: () => toOctets(Buffer.concat(chunks)),
     close: () => void chunks.splice(0),
   };
 }
@@ -125,7 +125,7 @@ export interface OpenRequest {
   /** The keys of one envelope recipient. The first matching RecipientInfo is used. */
   readonly keys: readonly DecryptionKey[];
   /** A cache to share when the message is decrypted for several recipients; initially empty. */
-  readonly seen?: RecipientCache;
+  readonly recipientCache?: RecipientCache;
   readonly port: UnwrapPort;
   /** For content that may be too large for memory. */
   readonly newStore?: () => PlaintextStore;
@@ -155,29 +155,29 @@ export interface OpenReport {
 export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
   const stream = new BerStream(request.cms());
   try {
-    const header = readEnvelopeHeader(stream, request.keys, request.seen);
-    const refusal = refusalOf(header, request.weakCiphers);
-    if (refusal !== null) return { ...reportOf(header), ...refusal };
+    const header = readEnvelopeHeader(stream, request.keys, request.recipientCache);
+    const refusal = findRefusal(header, request.weakCiphers);
+    if (refusal !== null) return { ...buildReport(header), ...refusal };
     const { cipher, match } = header as { cipher: ReceivedCipher; match: RecipientMatch };
     const key = await match.contentKey(request.port, cipher.keyBytes);
     const store = cipher.authenticated
       ? decryptAuthenticated(stream, request, cipher, key)
-      : storedIfValid(request, (store) => decryptUnauthenticated(stream, store, cipher, key));
-    if (store === null) return reportOf(header);
+      : decryptToStore(request, (store) => decryptUnauthenticated(stream, store, cipher, key));
+    if (store === null) return buildReport(header);
     return {
-      ...reportOf(header),
+      ...buildReport(header),
       outcome: 'opened',
       content: { ...store.octets(), close: () => store.close() },
     };
   } catch (error) {
     if (!(error instanceof Asn1Error)) throw error;
-    return { ...reportOf(null), reason: 'malformed' };
+    return { ...buildReport(null), reason: 'malformed' };
   } finally {
     stream.close();
   }
 }
 
-function refusalOf(
+function findRefusal(
   { cipher, match, usesDiffieHellman }: EnvelopeHeader,
   weakCiphers: readonly WeakCipher[],
 ): Pick<OpenReport, 'outcome' | 'reason'> | null {
@@ -192,7 +192,7 @@ function refusalOf(
   return { outcome: 'failed', reason: 'weak-cipher' };
 }
 
-function reportOf(header: EnvelopeHeader | null): OpenReport {
+function buildReport(header: EnvelopeHeader | null): OpenReport {
   const key = header?.match?.key ?? null;
   const publicKey = key?.certificate.publicKey ?? null;
   const strength = publicKey === null ? null : keyStrength(publicKey);
@@ -212,11 +212,11 @@ function reportOf(header: EnvelopeHeader | null): OpenReport {
     contentType: header?.contentType ?? null,
     keyId: key?.keyId ?? null,
     reason: null,
-    unknownMethod: unknownMethodOf(header),
+    unknownMethod: unknownMethodName(header),
   };
 }
 
-function unknownMethodOf(header: EnvelopeHeader | null): string | null {
+function unknownMethodName(header: EnvelopeHeader | null): string | null {
   if (header?.usesDiffieHellman) return 'Diffie-Hellman';
   return header?.match && header.cipher === null ? unsupportedCipherName(header.cipherOid) : null;
 }
@@ -225,8 +225,8 @@ function unknownMethodOf(header: EnvelopeHeader | null): string | null {
 const ENCRYPTED_CONTENT = contextTag(0, false);
 
 /** Returns null unless `decrypt` returns true. Once the key is in use, a malformed structure must look like any other failure. */
-function storedIfValid(
-  { newStore = memoryStore }: OpenRequest,
+function decryptToStore(
+  { newStore = createMemoryStore }: OpenRequest,
   decrypt: (store: PlaintextStore) => boolean,
 ): PlaintextStore | null {
   const store = newStore();
@@ -277,25 +277,25 @@ function decryptAuthenticated(
 ): PlaintextStore | null {
   let attributes: Uint8Array | null = null;
   const decrypt = (stream: BerStream, store: PlaintextStore): boolean => {
-    const given = attributes;
-    const decipher = cipher.decipher(key, given);
+    const knownAttributes = attributes;
+    const decipher = cipher.decipher(key, knownAttributes);
     for (const chunk of stream.octets(ENCRYPTED_CONTENT)) store.write(decipher.update(chunk));
     stream.leave();
     const { additionalData, tag } = readAuthTrailer(stream, cipher);
     attributes = additionalData;
-    if (given === null && additionalData !== null) return false;
+    if (knownAttributes === null && additionalData !== null) return false;
     decipher.setAuthTag(tag);
     return finalOrNull(decipher) !== null;
   };
-  const stored = storedIfValid(request, (store) => decrypt(first, store));
+  const stored = decryptToStore(request, (store) => decrypt(first, store));
   if (attributes === null) return stored;
-  return storedIfValid(request, (store) => rereadContent(request, (stream) => decrypt(stream, store)));
+  return decryptToStore(request, (store) => rereadContent(request, (stream) => decrypt(stream, store)));
 }
 
 function rereadContent<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
   const stream = new BerStream(request.cms());
   try {
-    readEnvelopeHeader(stream, [], request.seen);
+    readEnvelopeHeader(stream, [], request.recipientCache);
     return read(stream);
   } finally {
     stream.close();

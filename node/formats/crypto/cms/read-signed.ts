@@ -13,7 +13,7 @@ import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { BerStream } from './ber-stream.ts';
 import { enterContentInfo, readType } from './cms-type.ts';
-import { digestOf } from './digest-algorithm.ts';
+import { digestByOid } from './digest-algorithm.ts';
 import { type CertificateIdentifier, matchesIdentifier } from './issuer-and-serial.ts';
 import { readAlgorithms, readSignerInfo, type SignerInfo } from './signer-info.ts';
 import { type SignerReport, verifySigner } from './verify-signer.ts';
@@ -79,10 +79,10 @@ export function readSigned(source: SignedSource): SignedReport {
   const facts = { complete, contentType, embedded, certificates, crls };
   if (!complete) return { ...facts, problem: 'malformed', signers: [] };
   const signers = verifySigners(source, parsed);
-  return { ...facts, problem: problemOf(source, parsed, signers), signers };
+  return { ...facts, problem: findProblem(source, parsed, signers), signers };
 }
 
-function problemOf(
+function findProblem(
   { detached }: SignedSource,
   { embedded }: Parsed,
   signers: readonly SignerReport[],
@@ -117,7 +117,7 @@ function parse(source: SignedSource, parsed: Parsed): boolean {
 /** The digest algorithms, and the EncapsulatedContentInfo (RFC 5652 §5.2), which is hashed with each of them. */
 function readContent(stream: BerStream, source: SignedSource, parsed: Parsed): void {
   for (const { oid } of readAlgorithms(stream.element(SMALL_ELEMENT_BYTES_MAX), DIGEST_ALGORITHMS_MAX)) {
-    const digest = digestOf(oid);
+    const digest = digestByOid(oid);
     if (digest !== null && digest.strength !== 'forbidden') parsed.digests.set(oid, createHash(digest.hash));
   }
   stream.enter(TAG.sequence);
@@ -166,21 +166,21 @@ function verifySigners(source: SignedSource, parsed: Parsed): SignerReport[] {
   const includedCertificates = parsed.certificates.flatMap(
     (der) => parseCertificateOrNull(source, der) ?? [],
   );
-  const only = signerInfos.length === 1;
+  const isOnlySigner = signerInfos.length === 1;
   return signerInfos.map((signer) => {
-    const certificate = certificateOf(signer.name, includedCertificates, source);
-    const digest = only ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
+    const certificate = findSignerCertificate(signer.name, includedCertificates, source);
+    const digest = isOnlySigner ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
     const keyPreference = signer.signed?.encryptionKey;
     const preferred =
       keyPreference && includedCertificates.find((item) => matchesIdentifier(item, keyPreference));
     const encryptionCertificate = preferred ?? null;
-    return verifySigner({ signer, certificate, encryptionCertificate, digest, contentType, only });
+    return verifySigner({ signer, certificate, encryptionCertificate, digest, contentType, isOnlySigner });
   });
 }
 
 /** Detached content is hashed last, so only the signer's digest is computed, whether announced or not. */
 function hashDetached(content: Iterable<Uint8Array>, digests: Map<string, Hash>, oid: string): void {
-  const digest = digestOf(oid);
+  const digest = digestByOid(oid);
   digests.clear();
   if (digest === null || digest.strength === 'forbidden') return;
   const hash = createHash(digest.hash);
@@ -188,7 +188,7 @@ function hashDetached(content: Iterable<Uint8Array>, digests: Map<string, Hash>,
   digests.set(oid, hash);
 }
 
-function certificateOf(
+function findSignerCertificate(
   name: CertificateIdentifier,
   includedCertificates: readonly X509Certificate[],
   source: SignedSource,

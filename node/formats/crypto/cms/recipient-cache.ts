@@ -3,8 +3,8 @@
  * user's keys, so scanning the list each time would be quadratic.
  */
 import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
-import { keyIdsOf } from './issuer-and-serial.ts';
-import { type DecryptionKey, isDiffieHellman, namesInRecipient } from './recipient-match.ts';
+import { candidateKeyIds } from './issuer-and-serial.ts';
+import { type DecryptionKey, isDiffieHellman, readRecipientIdentifiers } from './recipient-match.ts';
 
 /** About 10,000 RSA-2048 entries. A longer list is not cached. */
 export const RECIPIENT_CACHE_BYTES_MAX = 4 * 1024 * 1024;
@@ -12,26 +12,26 @@ export const RECIPIENT_CACHE_BYTES_MAX = 4 * 1024 * 1024;
 /** Shared between all passes over one message. */
 export interface RecipientCache {
   /** Absent before the first pass, or if the list is too long. */
-  list?: { readonly sizeBytes: number; readonly entriesFor: EntryFinder };
+  list?: { readonly sizeBytes: number; readonly findEntries: EntryFinder };
 }
 
 type EntryFinder = (keys: readonly DecryptionKey[]) => Uint8Array[];
 
-const textOf = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
+const toBinaryString = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
 
 /**
  * Finds, in order, the entries relevant to the given keys: those that may name one of them, and those that affect every
  * recipient.
  */
-export function entryFinder(entries: readonly Uint8Array[]): EntryFinder {
+export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
   let positions: Map<string | null, number[]> | null = null;
   return (keys) => {
-    const known = positions ?? positionsByName(entries);
-    positions = known;
+    const index = positions ?? positionsByName(entries);
+    positions = index;
     const names = keys.flatMap(({ certificate }) =>
-      [certificate.serialOctets, ...keyIdsOf(certificate)].map(textOf),
+      [certificate.serialOctets, ...candidateKeyIds(certificate)].map(toBinaryString),
     );
-    const found = new Set([null, ...names].flatMap((name) => known.get(name) ?? []));
+    const found = new Set([null, ...names].flatMap((name) => index.get(name) ?? []));
     return [...found].sort((a, b) => a - b).map((position) => entries[position] as Uint8Array);
   };
 }
@@ -39,7 +39,7 @@ export function entryFinder(entries: readonly Uint8Array[]): EntryFinder {
 function positionsByName(entries: readonly Uint8Array[]): Map<string | null, number[]> {
   const positions = new Map<string | null, number[]>();
   for (const [position, entry] of entries.entries())
-    for (const name of namesOf(entry)) {
+    for (const name of entryNames(entry)) {
       const all = positions.get(name) ?? [];
       positions.set(name, all);
       all.push(position);
@@ -48,7 +48,7 @@ function positionsByName(entries: readonly Uint8Array[]): Map<string | null, num
 }
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
-function namesOf(entry: Uint8Array): (string | null)[] {
-  const names = readOrNull(() => (isDiffieHellman(entry) ? null : namesInRecipient(entry)));
-  return names?.map((name) => textOf('serial' in name ? name.serial : name.keyId)) ?? [null];
+function entryNames(entry: Uint8Array): (string | null)[] {
+  const names = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
+  return names?.map((name) => toBinaryString('serial' in name ? name.serial : name.keyId)) ?? [null];
 }

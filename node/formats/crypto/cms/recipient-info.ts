@@ -29,7 +29,7 @@ import { issuerAndSerial } from './issuer-and-serial.ts';
 import { sendAgreement } from './key-agreement.ts';
 import { keyEncapsulation } from './key-encapsulation.ts';
 import { curveHash, keyStrength } from './key-strength.ts';
-import { oaepHashOf, type SendTransport, transportIdentifier } from './key-transport.ts';
+import { oaepHashName, type SendTransport, transportIdentifier } from './key-transport.ts';
 
 export interface EnvelopeRecipient {
   readonly certificate: X509Certificate;
@@ -65,25 +65,25 @@ export function recipientInfo(recipient: EnvelopeRecipient, contentKey: Uint8Arr
   }
 }
 
-function keyIdOf({ certificate, namedBy }: EnvelopeRecipient): Uint8Array | null {
+function subjectKeyIdIfUsed({ certificate, namedBy }: EnvelopeRecipient): Uint8Array | null {
   return namedBy === 'subject-key-id' ? certificate.extensions.subjectKeyId : null;
 }
 
 /** RecipientIdentifier */
 function recipientIdentifier(recipient: EnvelopeRecipient): DerNode {
-  const keyId = keyIdOf(recipient);
+  const keyId = subjectKeyIdIfUsed(recipient);
   return keyId === null ? issuerAndSerial(recipient.certificate) : implicit(0, octetString(keyId));
 }
 
 /** RFC 5652 §6.2.1: version 0 with issuer and serial number, 2 with a key identifier. */
 function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
-  const hash = oaepHashOf(recipient.transport);
+  const hash = oaepHashName(recipient.transport);
   const encrypted =
     hash === null
       ? withPadding(key, constants.RSA_PKCS1_PADDING, (padded) => publicEncrypt(padded, contentKey))
       : publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: hash }, contentKey);
   return sequence(
-    integer(keyIdOf(recipient) === null ? 0 : 2),
+    integer(subjectKeyIdIfUsed(recipient) === null ? 0 : 2),
     recipientIdentifier(recipient),
     transportIdentifier(recipient.transport),
     octetString(encrypted),
@@ -92,11 +92,11 @@ function keyTransport(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
 
 /** RFC 5652 §6.2.2, RFC 5753 §3.1.1, RFC 8418 §3.1: an ephemeral key for each recipient; [1] IMPLICIT. */
 function keyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: Uint8Array): Der {
-  const ephemeral = ephemeralFor(key);
+  const ephemeral = generateEphemeralKey(key);
   const kind = key.asymmetricKeyType === 'x25519' ? 'x25519' : curveHash(key);
   const agreement = sendAgreement(kind, contentKey.length);
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
-  const keyId = keyIdOf(recipient);
+  const keyId = subjectKeyIdIfUsed(recipient);
   const name =
     keyId === null ? issuerAndSerial(recipient.certificate) : tlv(contextTag(0, true), octetString(keyId));
   return tlv(
@@ -108,7 +108,7 @@ function keyAgreement(recipient: EnvelopeRecipient, key: KeyObject, contentKey: 
   );
 }
 
-function ephemeralFor(key: KeyObject): KeyObject {
+function generateEphemeralKey(key: KeyObject): KeyObject {
   if (key.asymmetricKeyType === 'x25519') return generateKeyPairSync('x25519').privateKey;
   const namedCurve = key.asymmetricKeyDetails?.namedCurve;
   if (namedCurve === undefined)

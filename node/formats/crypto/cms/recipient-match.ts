@@ -48,7 +48,7 @@ export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]):
 }
 
 /** All identifiers that `matchRecipient` would compare keys with. Throws Asn1Error. */
-export function namesInRecipient(raw: Uint8Array): CertificateIdentifier[] {
+export function readRecipientIdentifiers(raw: Uint8Array): CertificateIdentifier[] {
   const names: CertificateIdentifier[] = [];
   matchBy(raw, (name) => {
     names.push(name);
@@ -131,7 +131,7 @@ function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | n
     const recipient = recipients.sequence();
     const key = findKey(readRecipientName(recipient.next()), ['ec', 'x25519']);
     const wrapped = recipient.octets();
-    if (key !== null) return agreement({ key, originator, userKeying, algorithm, wrapped });
+    if (key !== null) return toAgreementMatch({ key, originator, userKeying, algorithm, wrapped });
   }
   return null;
 }
@@ -150,7 +150,7 @@ interface Agreement {
   readonly wrapped: Uint8Array;
 }
 
-function agreement({ key, originator, userKeying, algorithm, wrapped }: Agreement): RecipientMatch {
+function toAgreementMatch({ key, originator, userKeying, algorithm, wrapped }: Agreement): RecipientMatch {
   const scheme = readAgreement(algorithm);
   // A static originator key ([0], or a sequence) would need the sender's certificate. No real client uses one.
   if (scheme === null || !originator.isContext(1)) return unsupported(key);

@@ -10,7 +10,7 @@ import { type DerNode, encodeDer } from '#node/formats/crypto/asn1/der-writer.ts
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
 import { POST_QUANTUM } from './capabilities.ts';
 import { transportForCapability } from './choose-algorithms.ts';
-import { addedCipher, addedProfile } from './extension-registry.ts';
+import { findExtensionCipher, findExtensionProfile } from './extension-registry.ts';
 import { transportIdentifier } from './key-transport.ts';
 
 const list = (...nodes: readonly DerNode[]): AlgorithmIdentifier[] =>
@@ -32,13 +32,13 @@ export const PROFILE_CAPABILITIES: Readonly<Record<BuiltInProfile, readonly Algo
 };
 
 /** Returns null for an unknown profile. */
-export function capabilitiesOfProfile(name: ProfileName): readonly AlgorithmIdentifier[] | null {
+export function findProfileCapabilities(name: ProfileName): readonly AlgorithmIdentifier[] | null {
   const builtIn = PROFILE_NAMES.find((item) => item === name);
-  return builtIn ? PROFILE_CAPABILITIES[builtIn] : addedProfile(name);
+  return builtIn ? PROFILE_CAPABILITIES[builtIn] : findExtensionProfile(name);
 }
 
 /** Looks up a built-in capability by display name or object identifier. */
-export function knownCapability(nameOrOid: string): AlgorithmIdentifier | null {
+export function findKnownCapability(nameOrOid: string): AlgorithmIdentifier | null {
   const all = [...CIPHERS.keys()].flatMap((oid) => list(algorithm(oid, 'absent')));
   const oaep = (['rsa-oaep-sha256', 'rsa-oaep-sha384', 'rsa-oaep-sha512'] as const).map(transportIdentifier);
   const known = [...list(...oaep), ...all];
@@ -52,7 +52,7 @@ export function capabilityText(capability: AlgorithmIdentifier): string {
     const transport = transportForCapability(capability);
     return transport === null ? 'RSA-OAEP' : `RSA-OAEP with SHA-${transport.replace('rsa-oaep-sha', '')}`;
   }
-  return CIPHERS.get(oid) ?? addedCipher(oid)?.name ?? oidName(oid) ?? oid;
+  return CIPHERS.get(oid) ?? findExtensionCipher(oid)?.name ?? oidName(oid) ?? oid;
 }
 
 const CIPHERS = new Map<string, string>([

@@ -10,8 +10,8 @@ import {
   type Der,
   type DerNode,
   encodeDer,
+  encodeDerHeader,
   explicit,
-  headerOf,
   integer,
   octetString,
   oid,
@@ -86,8 +86,8 @@ export interface SignRequest {
 }
 
 /** `micalg` of multipart/signed (RFC 8551 §3.5.3.2). */
-export function micalgOf(scheme: SignatureScheme): string {
-  return digestByName(digestHashOf(scheme)).text.toLowerCase();
+export function micalgParameter(scheme: SignatureScheme): string {
+  return digestByName(digestHashName(scheme)).text.toLowerCase();
 }
 
 /**
@@ -113,18 +113,21 @@ export async function signDetached(content: Iterable<Uint8Array>, request: SignR
 export async function signOpaque(content: Content, request: SignRequest): Promise<Content> {
   const contentType = request.contentType ?? OID.data;
   const signerInfos = await signContent(content.chunks(), contentType, request);
-  const eContent = headerOf(TAG.octetString, content.sizeBytes);
-  const eContentExplicit = headerOf(contextTag(0, true), eContent.length + content.sizeBytes);
+  const eContent = encodeDerHeader(TAG.octetString, content.sizeBytes);
+  const eContentExplicit = encodeDerHeader(contextTag(0, true), eContent.length + content.sizeBytes);
   const type = encodeDer(oid(contentType));
   const encapBytes = type.length + eContentExplicit.length + eContent.length + content.sizeBytes;
-  const encap = headerOf(TAG.sequence, encapBytes);
+  const encap = encodeDerHeader(TAG.sequence, encapBytes);
   const before = [...versionAndDigests(request).map(encodeDer), encap, type, eContentExplicit, eContent];
   const after = [certificateSet(request), signerInfos];
   const bodyBytes = sum(before) + content.sizeBytes + sum(after);
-  const body = headerOf(TAG.sequence, bodyBytes);
-  const bodyExplicit = headerOf(contextTag(0, true), body.length + bodyBytes);
+  const body = encodeDerHeader(TAG.sequence, bodyBytes);
+  const bodyExplicit = encodeDerHeader(contextTag(0, true), body.length + bodyBytes);
   const outerType = encodeDer(oid(OID.signedData));
-  const outer = headerOf(TAG.sequence, outerType.length + bodyExplicit.length + body.length + bodyBytes);
+  const outer = encodeDerHeader(
+    TAG.sequence,
+    outerType.length + bodyExplicit.length + body.length + bodyBytes,
+  );
   const head = Buffer.concat([outer, outerType, bodyExplicit, body, ...before]);
   const tail = Buffer.concat(after.map(encodeDer));
   return {
@@ -139,13 +142,13 @@ export async function signOpaque(content: Content, request: SignRequest): Promis
 
 const sum = (parts: readonly Der[]): number => parts.reduce((total, part) => total + sizeOf(part), 0);
 
-function digestHashOf(scheme: SignatureScheme): HashName {
+function digestHashName(scheme: SignatureScheme): HashName {
   return 'hash' in scheme ? scheme.hash : PURE_SCHEME_DIGEST;
 }
 
 /** RFC 5754 §2: parameters of SHA-2 are absent. */
 const digestAlgorithm = (scheme: SignatureScheme): DerNode =>
-  algorithm(digestByName(digestHashOf(scheme)).oid, 'absent');
+  algorithm(digestByName(digestHashName(scheme)).oid, 'absent');
 
 /** CMSVersion and digestAlgorithms. Version 3 when the content is not plain data (RFC 5652 §5.1). */
 function versionAndDigests({ contentType, scheme }: SignRequest): DerNode[] {
@@ -155,7 +158,9 @@ function versionAndDigests({ contentType, scheme }: SignRequest): DerNode[] {
 
 function certificateSet({ certificate, otherCertificates }: SignRequest): DerNode {
   const all = [certificate.der, ...otherCertificates];
-  const unique = all.filter((der, at) => all.findIndex((other) => Buffer.compare(der, other) === 0) === at);
+  const unique = all.filter(
+    (der, index) => all.findIndex((other) => Buffer.compare(der, other) === 0) === index,
+  );
   return setOf(unique, contextTag(0, true));
 }
 
@@ -165,7 +170,7 @@ async function signContent(
   request: SignRequest,
 ): Promise<DerNode> {
   const { certificate, scheme } = request;
-  const hash = createHash(digestHashOf(scheme));
+  const hash = createHash(digestHashName(scheme));
   for (const chunk of content) hash.update(chunk);
   const attributes = signedAttributes(request, contentType, hash.digest());
   const signature = await request.sign(scheme, attributes);

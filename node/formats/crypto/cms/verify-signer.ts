@@ -10,7 +10,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readSignatureAlgorithm, verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme } from '../key-operations/port.ts';
-import { brokenDigest, type DigestAlgorithm, digestByName, digestOf } from './digest-algorithm.ts';
+import { brokenDigestName, type DigestAlgorithm, digestByName, digestByOid } from './digest-algorithm.ts';
 import { keyStrength, type NamedStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
@@ -36,7 +36,7 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
   if (oid in DSA) {
     const hash = DSA[oid] ?? digest.hash;
     if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
-    return named(`DSA with ${digestByName(hash).text}`, hash, verifyDsa(hash));
+    return toCmsSignature(`DSA with ${digestByName(hash).text}`, hash, verifyDsa(hash));
   }
   const scheme = bareScheme(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
   if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
@@ -44,7 +44,9 @@ function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorith
   const text = schemeText(scheme);
   const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
-  return 'hash' in scheme ? named(text, scheme.hash, isValid) : { text, strength: 'fine', verify: isValid };
+  return 'hash' in scheme
+    ? toCmsSignature(text, scheme.hash, isValid)
+    : { text, strength: 'fine', verify: isValid };
 }
 
 /** For identifiers that name only the key type, the hash comes from the digest algorithm. */
@@ -61,7 +63,7 @@ function schemeText(scheme: SignatureScheme): string {
   return `${name} with ${digestByName(scheme.hash).text}`;
 }
 
-function named(text: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
+function toCmsSignature(text: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
   return { text, strength: digestByName(hash).strength, verify: isValid };
 }
 
@@ -78,9 +80,9 @@ function verifyDsa(hash: HashName): CmsSignature['verify'] {
 
 /** The name and strength of a digest, even an unknown one. */
 function digestStrength(oid: string): NamedStrength {
-  const broken = brokenDigest(oid);
+  const broken = brokenDigestName(oid);
   if (broken !== null) return { text: broken, strength: 'forbidden' };
-  return digestOf(oid) ?? { text: oid, strength: 'unsupported' };
+  return digestByOid(oid) ?? { text: oid, strength: 'unsupported' };
 }
 
 export interface SignerReport {
@@ -110,25 +112,25 @@ export interface SignerCheck {
   readonly digest: Uint8Array | null;
   readonly contentType: string | null;
   /** False for one of several signers, which are listed but not verified. */
-  readonly only: boolean;
+  readonly isOnlySigner: boolean;
 }
 
 export function verifySigner(verification: SignerCheck): SignerReport {
-  const { signer, certificate, only } = verification;
+  const { signer, certificate, isOnlySigner } = verification;
   const digest = digestStrength(signer.digestAlgorithm.oid);
-  const digestAlgorithm = digestOf(signer.digestAlgorithm.oid);
+  const digestAlgorithm = digestByOid(signer.digestAlgorithm.oid);
   const signature =
     digestAlgorithm === null ? null : readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   const key = certificate?.publicKey ?? null;
-  const named: NamedStrength[] = [digest];
-  if (signature !== null) named.push(signature);
-  if (key !== null) named.push(keyStrength(key));
-  const problem = only ? problemOf(verification, named) : 'several-signers';
+  const algorithms: NamedStrength[] = [digest];
+  if (signature !== null) algorithms.push(signature);
+  if (key !== null) algorithms.push(keyStrength(key));
+  const problem = isOnlySigner ? findProblem(verification, algorithms) : 'several-signers';
   return {
     problem,
     certificate,
-    algorithms: [...new Set(named.map(({ text }) => text))],
-    weak: named
+    algorithms: [...new Set(algorithms.map(({ text }) => text))],
+    weak: algorithms
       .filter(({ strength }) => strength === 'weak' || strength === 'forbidden')
       .map(({ text }) => text),
     signingTimeMs: signer.signed?.signingTimeMs ?? null,
@@ -140,11 +142,14 @@ export function verifySigner(verification: SignerCheck): SignerReport {
   };
 }
 
-function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): SignatureProblem | null {
+function findProblem(
+  verification: SignerCheck,
+  algorithms: readonly NamedStrength[],
+): SignatureProblem | null {
   const { signer, certificate, digest, contentType } = verification;
-  const digestAlgorithm = digestOf(signer.digestAlgorithm.oid);
-  if (named.some(({ strength }) => strength === 'forbidden')) return 'forbidden-algorithm';
-  if (named.some(({ strength }) => strength === 'unsupported') || digestAlgorithm === null)
+  const digestAlgorithm = digestByOid(signer.digestAlgorithm.oid);
+  if (algorithms.some(({ strength }) => strength === 'forbidden')) return 'forbidden-algorithm';
+  if (algorithms.some(({ strength }) => strength === 'unsupported') || digestAlgorithm === null)
     return 'unsupported';
   if (certificate === null) return 'signer-certificate-missing';
   const key = certificate.publicKey;
@@ -156,7 +161,7 @@ function problemOf(verification: SignerCheck, named: readonly NamedStrength[]): 
   const signature = readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   if (!signature.verify(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
   if (!bindsCertificate(signer.signed, certificate)) return 'signer-certificate-missing';
-  return HASH_INDEXES.some((at) => named[at]?.strength === 'weak') ? 'weak-algorithm' : null;
+  return HASH_INDEXES.some((index) => algorithms[index]?.strength === 'weak') ? 'weak-algorithm' : null;
 }
 
 /** The indexes of the digest and the signature hash. A weak one invalidates the signature, whereas a short key is only reported. */
@@ -165,7 +170,7 @@ const HASH_INDEXES = [0, 1] as const;
 /** RFC 5035 §4: the certificate must be the one whose hash was signed, not another for the same key. */
 function bindsCertificate({ boundCertificate }: SignedAttributes, certificate: X509Certificate): boolean {
   if (boundCertificate === null) return true;
-  const digest = digestOf(boundCertificate.hashOid);
+  const digest = digestByOid(boundCertificate.hashOid);
   if (digest === null) return false;
   const hash = createHash(digest.hash).update(certificate.der).digest();
   return Buffer.compare(hash, boundCertificate.hash) === 0;

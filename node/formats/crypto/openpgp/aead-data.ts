@@ -17,7 +17,7 @@ import {
 } from 'node:crypto';
 import { enums } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
-import type { PieceReader } from './pieces.ts';
+import type { ChunkReader } from './pieces.ts';
 
 const VERSION = 2;
 const SALT_BYTES = 32;
@@ -88,7 +88,7 @@ export const aeadBodyBytes = (plainBytes: number): number =>
 
 /** Yields the packet body. */
 export function* encryptAead(
-  plain: PieceReader,
+  plain: ChunkReader,
   plainBytes: number,
   { cipher, aead }: { readonly cipher: number; readonly aead: number },
   sessionKey: KeyObject,
@@ -112,7 +112,7 @@ export function* encryptAead(
  * Yields plaintext that is not known to be complete until the generator has finished: the caller must store it without
  * looking at it. Throws `malformed` if the data is malformed or fails authentication.
  */
-export function* decryptAead(body: PieceReader, bodyBytes: number, sessionKey: KeyObject): Generator<Buffer> {
+export function* decryptAead(body: ChunkReader, bodyBytes: number, sessionKey: KeyObject): Generator<Buffer> {
   const malformed = (): Error => new OpenPgpError('malformed', 'malformed or modified encrypted data');
   const chunksBytes = bodyBytes - aeadBodyBytes(0);
   if (chunksBytes < 0) throw malformed();

@@ -38,11 +38,11 @@ export function readArmour(text: Uint8Array): ArmouredBlock[] {
     if (blocks.length >= BLOCKS_MAX) throw new OpenPgpError('too-large', 'too many armoured blocks');
     const type = begin[1] as string;
     const endLine = `-----END PGP ${type}-----`;
-    const endAt = latin.indexOf(endLine, BEGIN.lastIndex);
-    if (endAt < 0) throw new OpenPgpError('malformed', `armour of ${type} does not end`);
-    const body = latin.slice(BEGIN.lastIndex, endAt);
-    blocks.push({ type, binary: decodeBody(body), start: begin.index, end: endAt + endLine.length });
-    BEGIN.lastIndex = endAt + endLine.length;
+    const endOffset = latin.indexOf(endLine, BEGIN.lastIndex);
+    if (endOffset < 0) throw new OpenPgpError('malformed', `armour of ${type} does not end`);
+    const body = latin.slice(BEGIN.lastIndex, endOffset);
+    blocks.push({ type, binary: decodeBody(body), start: begin.index, end: endOffset + endLine.length });
+    BEGIN.lastIndex = endOffset + endLine.length;
   }
   return blocks;
 }
@@ -57,7 +57,8 @@ function decodeBody(body: string): Buffer {
 export function writeArmour(type: ArmourType, binary: Uint8Array, checksum: boolean): Buffer {
   const base64 = Buffer.from(binary.buffer, binary.byteOffset, binary.length).toString('base64');
   const lines: string[] = [`-----BEGIN PGP ${type}-----`, ''];
-  for (let at = 0; at < base64.length; at += BASE64_LINE) lines.push(base64.slice(at, at + BASE64_LINE));
+  for (let offset = 0; offset < base64.length; offset += BASE64_LINE)
+    lines.push(base64.slice(offset, offset + BASE64_LINE));
   if (checksum) lines.push(checksumLine(crc24(CRC_START, binary)));
   lines.push(`-----END PGP ${type}-----`, '');
   return Buffer.from(lines.join('\r\n'), 'latin1');
@@ -66,14 +67,14 @@ export function writeArmour(type: ArmourType, binary: Uint8Array, checksum: bool
 /** For a message of any size, with lines of 76 characters (§6.3). */
 export function* armouredMessage(binary: Iterable<Uint8Array>, checksum: boolean): Generator<Uint8Array> {
   let crc = CRC_START;
-  function* summed(): Generator<Uint8Array> {
-    for (const piece of binary) {
-      crc = crc24(crc, piece);
-      yield piece;
+  function* withChecksum(): Generator<Uint8Array> {
+    for (const chunk of binary) {
+      crc = crc24(crc, chunk);
+      yield chunk;
     }
   }
   yield Buffer.from('-----BEGIN PGP MESSAGE-----\r\n\r\n');
-  yield* encodeBase64(checksum ? summed() : binary);
+  yield* encodeBase64(checksum ? withChecksum() : binary);
   yield Buffer.from(`${checksum ? `${checksumLine(crc)}\r\n` : ''}-----END PGP MESSAGE-----\r\n`);
 }
 
@@ -97,10 +98,10 @@ function crc24(start: number, octets: Uint8Array): number {
   const table = CRC_TABLE;
   const view = new DataView(octets.buffer, octets.byteOffset, octets.length);
   let crc = start;
-  let at = 0;
-  for (const last = octets.length - 8; at <= last; at += 8) {
-    const high = crc ^ view.getInt32(at);
-    const low = view.getInt32(at + 4);
+  let offset = 0;
+  for (const last = octets.length - 8; offset <= last; offset += 8) {
+    const high = crc ^ view.getInt32(offset);
+    const low = view.getInt32(offset + 4);
     crc =
       table[0x700 + (high >>> 24)]! ^
       table[0x600 + ((high >>> 16) & 0xff)]! ^
@@ -111,6 +112,6 @@ function crc24(start: number, octets: Uint8Array): number {
       table[0x100 + ((low >>> 8) & 0xff)]! ^
       table[low & 0xff]!;
   }
-  for (; at < octets.length; at++) crc = (crc << 8) ^ table[(crc >>> 24) ^ octets[at]!]!;
+  for (; offset < octets.length; offset++) crc = (crc << 8) ^ table[(crc >>> 24) ^ octets[offset]!]!;
   return crc;
 }

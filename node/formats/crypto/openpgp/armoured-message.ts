@@ -2,14 +2,14 @@
 import { atob } from 'node:buffer';
 import { isArmoured, readArmour, SNIFFED_BYTES } from './armour.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { MESSAGE_BYTES_MAX, runsOf } from './pieces.ts';
+import { MESSAGE_BYTES_MAX, splitIntoBlocks } from './pieces.ts';
 
 function checkSize(sizeBytes: number): void {
   if (sizeBytes > 2 * MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
 }
 
 /** Works in memory and accepts every form of armour. Throws `OpenPgpError`. */
-export function binaryOf(message: Uint8Array): Uint8Array {
+export function dearmour(message: Uint8Array): Uint8Array {
   checkSize(message.length);
   if (!isArmoured(message)) return message;
   const blocks = readArmour(message);
@@ -19,17 +19,17 @@ export function binaryOf(message: Uint8Array): Uint8Array {
   return blocks[0].binary;
 }
 
-/** The armour is not in the form that programs write. `binaryOf` decides whether it is valid. */
-export class IrregularArmour extends Error {}
+/** The armour is not in the form that programs write. `dearmour` decides whether it is valid. */
+export class IrregularArmourError extends Error {}
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';
 const HEAD = new RegExp(`^[\\r\\n]*${BEGIN}\\r?\\n(?:[A-Za-z][A-Za-z0-9-]*: [^\\r\\n]*\\r?\\n)*\\r?\\n`);
 /** The longest line, and the longest text from the last line of base64 on. */
 const PENDING_CHARS_MAX = 4096;
 
-/** Yields the same octets as `binaryOf`, in pieces that the caller may keep. Throws `IrregularArmour` or `too-large`. */
-export function* binaryPieces(message: Iterable<Uint8Array>): Generator<Uint8Array> {
-  const runs = limited(runsOf(message));
+/** Yields the same octets as `dearmour`, in chunks that the caller may keep. Throws `IrregularArmourError` or `too-large`. */
+export function* dearmourChunks(message: Iterable<Uint8Array>): Generator<Uint8Array> {
+  const runs = limitSize(splitIntoBlocks(message));
   let start = Buffer.alloc(0);
   while (start.length < SNIFFED_BYTES) {
     const next = runs.next();
@@ -42,27 +42,27 @@ export function* binaryPieces(message: Iterable<Uint8Array>): Generator<Uint8Arr
     return;
   }
   const head = HEAD.exec(start.toString('latin1', 0, SNIFFED_BYTES))?.[0];
-  if (head === undefined || head.includes('-----END')) throw new IrregularArmour();
+  if (head === undefined || head.includes('-----END')) throw new IrregularArmourError();
   let pending = '';
   let isTail = false;
   for (const part of [[start.subarray(head.length)], runs]) {
     for (const run of part) {
       // The tail begins with the line that has the padding, the checksum or the END mark.
-      const marks = [run.indexOf('='), run.indexOf('-')].filter((at) => at >= 0);
+      const marks = [run.indexOf('='), run.indexOf('-')].filter((index) => index >= 0);
       const end = isTail ? 0 : run.subarray(0, Math.min(...marks)).lastIndexOf(0x0a) + 1;
       isTail ||= marks.length > 0;
       if (end > 0) {
-        yield wholeGroups(pending + run.toString('latin1', 0, end));
+        yield decodeBase64Lines(pending + run.toString('latin1', 0, end));
         pending = '';
       }
       pending += run.toString('latin1', end);
-      if (pending.length > PENDING_CHARS_MAX) throw new IrregularArmour();
+      if (pending.length > PENDING_CHARS_MAX) throw new IrregularArmourError();
     }
   }
-  yield tailOf(pending);
+  yield decodeTail(pending);
 }
 
-function* limited(runs: Iterable<Buffer>): Generator<Buffer, void> {
+function* limitSize(runs: Iterable<Buffer>): Generator<Buffer, void> {
   let sizeBytes = 0;
   for (const run of runs) {
     sizeBytes += run.length;
@@ -72,22 +72,22 @@ function* limited(runs: Iterable<Buffer>): Generator<Buffer, void> {
 }
 
 /** Unlike `Buffer.from`, `atob` rejects everything but base64 and white space. */
-function wholeGroups(lines: string): Buffer {
+function decodeBase64Lines(lines: string): Buffer {
   let decoded: string;
   try {
     decoded = atob(lines);
   } catch {
-    throw new IrregularArmour();
+    throw new IrregularArmourError();
   }
-  if (decoded.length % 3 !== 0) throw new IrregularArmour();
+  if (decoded.length % 3 !== 0) throw new IrregularArmourError();
   return Buffer.from(decoded, 'latin1');
 }
 
 /** A line of base64 goes first, so that nothing in the tail can pass for a header field. */
-function tailOf(tail: string): Uint8Array {
+function decodeTail(tail: string): Uint8Array {
   try {
-    return binaryOf(Buffer.from(`${BEGIN}\n\nAAAA\n${tail}`, 'latin1')).subarray(3);
+    return dearmour(Buffer.from(`${BEGIN}\n\nAAAA\n${tail}`, 'latin1')).subarray(3);
   } catch {
-    throw new IrregularArmour();
+    throw new IrregularArmourError();
   }
 }

@@ -6,20 +6,20 @@
  */
 import { enums } from 'openpgp';
 import { LENIENT_CONFIG } from './algorithms.ts';
-import { keyIdOf } from './fingerprint.ts';
-import { parsedKey, validationTime } from './key-cache.ts';
-import { bodyOfPacket, joinParts, type KeyPart, keyParts } from './key-parts.ts';
+import { fingerprintToKeyId } from './fingerprint.ts';
+import { parseKeyCached, validationTime } from './key-cache.ts';
+import { joinParts, type KeyPart, packetBody, splitKeyParts } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import {
   type ChosenSigner,
-  hashFor,
   makeSignature,
   type OpenPgpSigner,
+  selectSigningHash,
   signedKeyOctets,
   signedUserIdOctets,
 } from './signature-packet.ts';
-import { issuersOf, SUBPACKET, subpacket } from './subpackets.ts';
+import { readIssuerKeyIds, SUBPACKET, subpacket } from './subpackets.ts';
 
 export type Certification = 'public' | 'local' | 'withdrawn';
 
@@ -27,13 +27,13 @@ export type Certification = 'public' | 'local' | 'withdrawn';
  * Returns the key with our certification on each valid user id. Throws `signing-key-unusable` if our key is expired or
  * revoked; errors from the `keys` process propagate.
  */
-export async function certifiedKey(
+export async function certifyKey(
   publicKey: Uint8Array,
   certifier: OpenPgpSigner,
   certification: Certification,
   atMs: number,
 ): Promise<Uint8Array> {
-  const key = await parsedKey(publicKey);
+  const key = await parseKeyCached(publicKey);
   // The key may have just been created on a clock that is ahead, and a certification must not predate it.
   const chosen = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
   const valid = new Set<string>();
@@ -42,7 +42,7 @@ export async function certifiedKey(
     const text = user.userID?.userID;
     if (text !== undefined && (await user.verify(date, LENIENT_CONFIG).catch(() => null))) valid.add(text);
   }
-  const parts = keyParts(publicKey);
+  const parts = splitKeyParts(publicKey);
   const [primary] = parts;
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
   const ourId = chosen.packet.getKeyID().toHex();
@@ -54,7 +54,7 @@ export async function certifiedKey(
     }
     const others = part.signatures.filter((item) => !isIssuedBy(item, ourId));
     const isValid = valid.has(Buffer.from(part.body).toString('utf8'));
-    const added = isValid ? [await certificationOf(part, primary, chosen, certification)] : [];
+    const added = isValid ? [await createCertification(part, primary, chosen, certification)] : [];
     certified.push({ ...part, signatures: [...others, ...added] });
   }
   return joinParts(certified);
@@ -62,24 +62,25 @@ export async function certifiedKey(
 
 /** Whether any user id has a signature from the key with this fingerprint. */
 export const isCertifiedBy = (publicKey: Uint8Array, fingerprint: string): boolean =>
-  keyParts(publicKey).some(
+  splitKeyParts(publicKey).some(
     ({ tag, signatures }) =>
-      tag === TAG.userId && signatures.some((signature) => isIssuedBy(signature, keyIdOf(fingerprint))),
+      tag === TAG.userId &&
+      signatures.some((signature) => isIssuedBy(signature, fingerprintToKeyId(fingerprint))),
   );
 
 const isIssuedBy = (signature: Uint8Array, keyId: string): boolean =>
-  issuersOf(bodyOfPacket(signature)).includes(keyId);
+  readIssuerKeyIds(packetBody(signature)).includes(keyId);
 
 async function primaryKeySigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
-  const key = await parsedKey(signer.publicKey);
+  const key = await parseKeyCached(signer.publicKey);
   const signAtMs = Math.max(atMs, key.getCreationTime().getTime());
   await key.verifyPrimaryKey(new Date(signAtMs)).catch((error: Error) => {
     throw new OpenPgpError('signing-key-unusable', error.message);
   });
-  return { signer, packet: key.keyPacket, hash: hashFor(key.keyPacket), atMs: signAtMs };
+  return { signer, packet: key.keyPacket, hash: selectSigningHash(key.keyPacket), atMs: signAtMs };
 }
 
-async function certificationOf(
+async function createCertification(
   part: KeyPart,
   primary: KeyPart,
   issuer: ChosenSigner,

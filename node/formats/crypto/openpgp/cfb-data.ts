@@ -2,7 +2,7 @@
 import { createCipheriv, createHash, type KeyObject, randomBytes, timingSafeEqual } from 'node:crypto';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
-import { type PieceReader, RUN_BYTES } from './pieces.ts';
+import { BLOCK_BYTES_MAX, type ChunkReader } from './pieces.ts';
 
 const VERSION = 1;
 const BLOCK_BYTES = 16;
@@ -14,17 +14,17 @@ const MDC_BYTES = MDC_HEADER.length + DIGEST_BYTES;
 
 export const cfbBodyBytes = (plainBytes: number): number => 1 + PREFIX_BYTES + plainBytes + MDC_BYTES;
 
-const aesOf = (key: KeyObject): string => `aes-${(key.symmetricKeySize as number) * 8}`;
+const aesName = (key: KeyObject): string => `aes-${(key.symmetricKeySize as number) * 8}`;
 
 /** Yields the packet body. */
-export function* encryptCfb(plain: PieceReader, plainBytes: number, key: KeyObject): Generator<Buffer> {
+export function* encryptCfb(plain: ChunkReader, plainBytes: number, key: KeyObject): Generator<Buffer> {
   const hash = createHash('sha1');
-  const cipher = createCipheriv(`${aesOf(key)}-cfb`, key, Buffer.alloc(BLOCK_BYTES));
+  const cipher = createCipheriv(`${aesName(key)}-cfb`, key, Buffer.alloc(BLOCK_BYTES));
   const prefix = randomBytes(PREFIX_BYTES);
   prefix.copyWithin(BLOCK_BYTES, BLOCK_BYTES - 2);
   hash.update(prefix);
   yield Buffer.concat([Buffer.of(VERSION), cipher.update(prefix)]);
-  for (const block of plain.blocks(plainBytes, RUN_BYTES)) {
+  for (const block of plain.blocks(plainBytes, BLOCK_BYTES_MAX)) {
     hash.update(block);
     yield cipher.update(block);
   }
@@ -35,20 +35,20 @@ export function* encryptCfb(plain: PieceReader, plainBytes: number, key: KeyObje
  * Yields plaintext that is not authentic until the generator has finished: the caller must store it without looking at
  * it. Throws `malformed` at the end if the data was modified. The prefix is not checked early (§13.4).
  */
-export function* decryptCfb(body: PieceReader, bodyBytes: number, key: KeyObject): Generator<Buffer> {
+export function* decryptCfb(body: ChunkReader, bodyBytes: number, key: KeyObject): Generator<Buffer> {
   if (bodyBytes < cfbBodyBytes(0) || body.fill(Buffer.alloc(1))[0] !== VERSION)
     throw new OpenPgpError('malformed', 'malformed encrypted data');
   const sizeBytes = bodyBytes - 1;
   const hash = createHash('sha1');
   const digest: Buffer[] = [];
-  let at = 0;
-  for (const run of deciphered(body, sizeBytes, key)) {
-    const offsetOf = (position: number): number => Math.max(0, position - at);
-    hash.update(run.subarray(0, offsetOf(sizeBytes - DIGEST_BYTES)));
-    if (at + run.length > sizeBytes - DIGEST_BYTES)
-      digest.push(run.subarray(offsetOf(sizeBytes - DIGEST_BYTES)));
-    yield run.subarray(offsetOf(PREFIX_BYTES), offsetOf(sizeBytes - MDC_BYTES));
-    at += run.length;
+  let offset = 0;
+  for (const run of decryptRuns(body, sizeBytes, key)) {
+    const toRunOffset = (position: number): number => Math.max(0, position - offset);
+    hash.update(run.subarray(0, toRunOffset(sizeBytes - DIGEST_BYTES)));
+    if (offset + run.length > sizeBytes - DIGEST_BYTES)
+      digest.push(run.subarray(toRunOffset(sizeBytes - DIGEST_BYTES)));
+    yield run.subarray(toRunOffset(PREFIX_BYTES), toRunOffset(sizeBytes - MDC_BYTES));
+    offset += run.length;
   }
   if (!timingSafeEqual(hash.digest(), Buffer.concat(digest)))
     throw new OpenPgpError('malformed', 'modified encrypted data');
@@ -58,22 +58,22 @@ export function* decryptCfb(body: PieceReader, bodyBytes: number, key: KeyObject
  * The key stream of CFB is the encryption of the preceding ciphertext block. OpenSSL computes it one block at a time; in
  * ECB mode it handles several at once, which is three times as fast.
  */
-function* deciphered(ciphertext: PieceReader, sizeBytes: number, key: KeyObject): Generator<Buffer> {
-  const ecb = createCipheriv(`${aesOf(key)}-ecb`, key, null).setAutoPadding(false);
-  const inWholeBlocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+function* decryptRuns(ciphertext: ChunkReader, sizeBytes: number, key: KeyObject): Generator<Buffer> {
+  const ecb = createCipheriv(`${aesName(key)}-ecb`, key, null).setAutoPadding(false);
+  const roundUpToBlock = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
   // The preceding block, at first the zero IV, and then the run.
-  const window = Buffer.alloc(BLOCK_BYTES + inWholeBlocks(Math.min(RUN_BYTES, sizeBytes)));
+  const window = Buffer.alloc(BLOCK_BYTES + roundUpToBlock(Math.min(BLOCK_BYTES_MAX, sizeBytes)));
   const run = window.subarray(BLOCK_BYTES);
-  for (let left = sizeBytes; left > 0; left -= RUN_BYTES) {
-    const { length } = ciphertext.fill(run.subarray(0, left));
-    const plain = ecb.update(window.subarray(0, inWholeBlocks(length)));
-    xorInto(wordsOf(plain), wordsOf(run));
+  for (let remaining = sizeBytes; remaining > 0; remaining -= BLOCK_BYTES_MAX) {
+    const { length } = ciphertext.fill(run.subarray(0, remaining));
+    const plain = ecb.update(window.subarray(0, roundUpToBlock(length)));
+    xorInto(asInt32Array(plain), asInt32Array(run));
     window.copyWithin(0, -BLOCK_BYTES);
     yield plain.subarray(0, length);
   }
 }
 
-const wordsOf = ({ buffer, byteOffset, length }: Buffer): Int32Array =>
+const asInt32Array = ({ buffer, byteOffset, length }: Buffer): Int32Array =>
   new Int32Array(buffer, byteOffset, length / 4);
 
 /** The length is a multiple of four. */

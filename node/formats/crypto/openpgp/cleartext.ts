@@ -15,16 +15,16 @@ function trimTrailingBlanks(line: string): string {
 /** RFC 9580 §7: `Hash` is the only header; lines are dash-escaped; white space at their ends is not signed. */
 export function readCleartext(block: string): { signedText: string; signature: Buffer } | null {
   const lines = block.split(/\r?\n/);
-  let at = 1;
-  while (/^Hash:[A-Z0-9,\t -]+$/.test(lines[at]?.trimEnd() ?? '')) at += 1;
-  if (lines[at]?.trim() !== '') return null; // Any other header could show the reader unsigned text.
-  const signatureAt = lines.findIndex((line) => line.trimEnd() === '-----BEGIN PGP SIGNATURE-----');
-  if (signatureAt <= at) return null;
-  const body = lines.slice(at + 1, signatureAt);
+  let index = 1;
+  while (/^Hash:[A-Z0-9,\t -]+$/.test(lines[index]?.trimEnd() ?? '')) index += 1;
+  if (lines[index]?.trim() !== '') return null; // Any other header could show the reader unsigned text.
+  const signatureIndex = lines.findIndex((line) => line.trimEnd() === '-----BEGIN PGP SIGNATURE-----');
+  if (signatureIndex <= index) return null;
+  const body = lines.slice(index + 1, signatureIndex);
   if (body.some((line) => line.startsWith('-') && !line.startsWith('- '))) return null;
   const signedText = signedLines(body.map((line) => line.replace(/^- /, ''))).join('\r\n');
   try {
-    const [armoured] = readArmour(Buffer.from(lines.slice(signatureAt).join('\r\n'), 'latin1'));
+    const [armoured] = readArmour(Buffer.from(lines.slice(signatureIndex).join('\r\n'), 'latin1'));
     return armoured ? { signedText, signature: armoured.binary } : null;
   } catch (error) {
     if (error instanceof OpenPgpError) return null;

@@ -13,19 +13,19 @@ import {
   PacketList,
   SignaturePacket,
 } from 'openpgp';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { LENIENT_CONFIG } from './algorithms.ts';
 import {
-  libraryFailure,
   type MessagePackets,
   MessageReader,
   type PacketBody,
   RawCompressedPacket,
-  withOwnData,
+  rethrowAsMalformed,
+  toMessagePackets,
 } from './message-packets.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { allPackets, plainOctets } from './packet-list.ts';
-import { PieceReader, type Scratch } from './pieces.ts';
+import { collectPackets, toPlainUint8Array } from './packet-list.ts';
+import { ChunkReader, type Scratch } from './pieces.ts';
 
 /** The decompression budget shared by all layers of a message. Each layer deducts what it used. */
 export interface DecompressionBudget {
@@ -51,7 +51,7 @@ const INNER_PACKETS = {
 
 /** The library drops padding. With DECRYPT_CONFIG, it also allows a compressed packet. */
 export const parseInnerPackets = async (octets: Uint8Array, config: Config): Promise<unknown[]> =>
-  allPackets(await PacketList.fromBinary(plainOctets(octets), INNER_PACKETS, config));
+  collectPackets(await PacketList.fromBinary(toPlainUint8Array(octets), INNER_PACKETS, config));
 
 /** Inflated in one call, without the thread pool. Deflate expands data by a factor of 1,032 at most. */
 const SMALL_BYTES_MAX = 16 * 1024;
@@ -65,28 +65,28 @@ export async function decompress(
   budget: DecompressionBudget,
   scratch: Scratch,
 ): Promise<Omit<MessagePackets, 'compressed'>> {
-  const pieces = new PieceReader(packet.chunks());
+  const pieces = new ChunkReader(packet.chunks());
   const [algorithm] = pieces.fill(Buffer.alloc(Math.min(1, packet.sizeBytes)));
   const { uncompressed, zip, zlib } = enums.compression;
   if (algorithm !== uncompressed && algorithm !== zip && algorithm !== zlib)
-    return decompressWithLibrary(gather(packet.chunks()), budget).catch(libraryFailure);
+    return decompressWithLibrary(concatChunks(packet.chunks()), budget).catch(rethrowAsMalformed);
   const body = pieces.blocks(packet.sizeBytes - 1, BLOCK_BYTES);
   const reader = new MessageReader(scratch);
   const limit = { maxOutputLength: Math.max(1, budget.remainingBytes) };
   let sizeBytes = 0;
-  const write = (piece: Uint8Array): void => {
-    sizeBytes += piece.length;
+  const write = (chunk: Uint8Array): void => {
+    sizeBytes += chunk.length;
     if (sizeBytes > budget.remainingBytes) throw new OpenPgpError('too-large', 'expands beyond the limit');
-    reader.write(piece);
+    reader.write(chunk);
   };
   try {
-    if (algorithm === uncompressed) for (const piece of body) write(piece);
+    if (algorithm === uncompressed) for (const chunk of body) write(chunk);
     else if (packet.sizeBytes <= SMALL_BYTES_MAX)
       write((algorithm === zip ? inflateRawSync : inflateSync)(Buffer.concat([...body]), limit));
     else await inflate((algorithm === zip ? createInflateRaw : createInflate)(STREAM_OPTIONS), body, write);
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
-    if (code.startsWith('Z_') || code === 'ERR_BUFFER_TOO_LARGE') libraryFailure(error as Error);
+    if (code.startsWith('Z_') || code === 'ERR_BUFFER_TOO_LARGE') rethrowAsMalformed(error as Error);
     throw error;
   } finally {
     budget.remainingBytes -= Math.min(sizeBytes, budget.remainingBytes);
@@ -98,17 +98,17 @@ export async function decompress(
 async function inflate(
   inflater: Inflate,
   body: Iterable<Uint8Array>,
-  write: (piece: Uint8Array) => void,
+  write: (chunk: Uint8Array) => void,
 ): Promise<void> {
   async function feed(): Promise<void> {
-    for (const piece of body) {
-      await new Promise((resolve) => inflater.write(piece, resolve)); // One at a time, since it is borrowed.
+    for (const chunk of body) {
+      await new Promise((resolve) => inflater.write(chunk, resolve)); // One at a time, since it is borrowed.
       if (inflater.destroyed) return;
     }
     inflater.end();
   }
   feed().catch((error: Error) => inflater.destroy(error));
-  for await (const piece of inflater) write(piece);
+  for await (const chunk of inflater) write(chunk);
 }
 
 /** Members of the openpgp.js packet that its typings omit. */
@@ -123,12 +123,12 @@ async function decompressWithLibrary(
 ): Promise<MessagePackets> {
   const packet = new CompressedDataPacket() as unknown as ReadingPacket;
   const config = { ...LENIENT_CONFIG, maxDecompressedMessageSize: budget.remainingBytes };
-  await packet.read(plainOctets(octets), config);
-  const packets = await allPackets(packet.packets);
+  await packet.read(toPlainUint8Array(octets), config);
+  const packets = await collectPackets(packet.packets);
   for (const literal of packets) {
     if (literal instanceof LiteralDataPacket) {
       budget.remainingBytes -= (literal as unknown as { getBytes(): Uint8Array }).getBytes().length;
     }
   }
-  return withOwnData(packets);
+  return toMessagePackets(packets);
 }

@@ -10,11 +10,11 @@ import { aeadBodyBytes, encryptAead } from './aead-data.ts';
 import { contentCipherName, publicKeyName } from './algorithms.ts';
 import { armouredMessage } from './armour.ts';
 import { cfbBodyBytes, encryptCfb } from './cfb-data.ts';
-import { cachedPerMinute, parsedKey, validationTime } from './key-cache.ts';
+import { cachedPerMinute, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packetHeader, TAG } from './packets.ts';
-import { MESSAGE_BYTES_MAX, PieceReader, piecesOf, type Source } from './pieces.ts';
-import { type SessionKey, sessionKeyPacket } from './session-key-packet.ts';
+import { ChunkReader, MESSAGE_BYTES_MAX, type Source, toChunks } from './pieces.ts';
+import { buildSessionKeyPacket, type SessionKey } from './session-key-packet.ts';
 import { chooseSigner, type MessageFrame, signedFrame, unsignedFrame } from './sign.ts';
 import type { OpenPgpSigner } from './signature-packet.ts';
 
@@ -40,9 +40,9 @@ interface EncryptedMessage<Message> {
   readonly algorithms: readonly string[];
 }
 
-/** Like `encryptInPieces`, with the result in memory. */
+/** Like `encryptOpenPgpStream`, with the result in memory. */
 export async function encryptOpenPgp(request: EncryptionRequest): Promise<EncryptedMessage<Buffer>> {
-  const { message, algorithms } = await encryptInPieces(request);
+  const { message, algorithms } = await encryptOpenPgpStream(request);
   return { message: Buffer.concat([...message]), algorithms };
 }
 
@@ -50,7 +50,7 @@ export async function encryptOpenPgp(request: EncryptionRequest): Promise<Encryp
  * The message is encrypted while it is read, which is possible once. Throws `recipient-key-unusable`,
  * `signing-key-unusable`, `too-large`, or an error from the `keys` process.
  */
-export async function encryptInPieces(
+export async function encryptOpenPgpStream(
   request: EncryptionRequest,
 ): Promise<EncryptedMessage<Generator<Uint8Array>>> {
   const { content, recipients, signer, atMs } = request;
@@ -59,7 +59,7 @@ export async function encryptInPieces(
   const recipientKeys = await Promise.all(
     recipients.map(({ publicKey }) => chooseEncryptionKey(publicKey, date)),
   );
-  const suite = await suiteForAll(recipientKeys, date);
+  const suite = await chooseCommonSuite(recipientKeys, date);
   const sessionKey: SessionKey = { ...suite, data: randomBytes(KEY_BYTES[suite.cipher] as number) };
   const packets = await Promise.all(
     recipientKeys.map(({ part }, i) => wrapSessionKey(part, sessionKey, recipients[i]?.hidden ?? false)),
@@ -100,32 +100,32 @@ interface EncryptionKeyChoice {
 const encryptionKeyAt = cachedPerMinute(async (key, date): Promise<EncryptionKeyChoice> => {
   const part = await key.getEncryptionKey(undefined, date);
   const algorithm = publicKeyName(part.getAlgorithmInfo()).name;
-  return { key, part, algorithm, suite: await suiteOf([key], date) };
+  return { key, part, algorithm, suite: await negotiateSuite([key], date) };
 });
 
 async function chooseEncryptionKey(publicKey: Uint8Array, date: Date): Promise<EncryptionKeyChoice> {
-  const key = await parsedKey(publicKey);
+  const key = await parseKeyCached(publicKey);
   try {
     return await encryptionKeyAt(key, date);
   } catch (error) {
-    throw unusable(key, error);
+    throw unusableKeyError(key, error);
   }
 }
 
-const unusable = (key: Key | Subkey, error: unknown): OpenPgpError =>
+const unusableKeyError = (key: Key | Subkey, error: unknown): OpenPgpError =>
   new OpenPgpError('recipient-key-unusable', `${key.getFingerprint()}: ${(error as Error).message}`);
 
 /** A suite that all recipients support. */
-async function suiteForAll(recipientKeys: readonly EncryptionKeyChoice[], date: Date): Promise<Suite> {
+async function chooseCommonSuite(recipientKeys: readonly EncryptionKeyChoice[], date: Date): Promise<Suite> {
   const [first] = recipientKeys as readonly [EncryptionKeyChoice];
   const isSame = recipientKeys.every(
     ({ suite }) => suite.cipher === first.suite.cipher && suite.aead === first.suite.aead,
   );
   const keys = recipientKeys.map(({ key }) => key);
-  return isSame ? first.suite : suiteOf(keys, date);
+  return isSame ? first.suite : negotiateSuite(keys, date);
 }
 
-async function suiteOf(encryptionKeys: Key[], date: Date): Promise<Suite> {
+async function negotiateSuite(encryptionKeys: Key[], date: Date): Promise<Suite> {
   const { algorithm, aeadAlgorithm } = await generateSessionKey({ encryptionKeys, date, config: CONFIG });
   const cipher = enums.symmetric[algorithm as keyof typeof enums.symmetric];
   const aead = aeadAlgorithm === undefined ? null : enums.aead[aeadAlgorithm as keyof typeof enums.aead];
@@ -134,9 +134,9 @@ async function suiteOf(encryptionKeys: Key[], date: Date): Promise<Suite> {
 
 async function wrapSessionKey(part: Key | Subkey, sessionKey: SessionKey, hidden: boolean): Promise<Buffer> {
   try {
-    return await sessionKeyPacket(part.keyPacket, sessionKey, hidden);
+    return await buildSessionKeyPacket(part.keyPacket, sessionKey, hidden);
   } catch (error) {
-    throw unusable(part, error);
+    throw unusableKeyError(part, error);
   }
 }
 
@@ -148,12 +148,12 @@ function* encryptedPackets(
   { cipher, aead }: Suite,
   key: KeyObject,
 ): Generator<Uint8Array> {
-  function* pieces(): Generator<Uint8Array> {
+  function* chunks(): Generator<Uint8Array> {
     yield before;
-    yield* piecesOf(content);
+    yield* toChunks(content);
     yield after;
   }
-  const plain = new PieceReader(pieces());
+  const plain = new ChunkReader(chunks());
   const sizeBytes = before.length + contentBytes + after.length;
   const bodyBytes = (aead === null ? cfbBodyBytes : aeadBodyBytes)(sizeBytes);
   yield Buffer.concat([...sessionKeys, packetHeader(TAG.seipd, bodyBytes)]);

@@ -1,13 +1,13 @@
 /** What an OpenPGP message reveals without a key: its recipients and how its data is protected. */
-import { gather, sizeOf } from '#domain/formats/mime/text.ts';
-import { binaryOf, binaryPieces, IrregularArmour } from './armoured-message.ts';
+import { concatChunks, sizeOf } from '#domain/formats/mime/text.ts';
+import { dearmour, dearmourChunks, IrregularArmourError } from './armoured-message.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { bodiesOf, splitPackets } from './packet-splitter.ts';
+import { packetBodies, splitPackets } from './packet-splitter.ts';
 import { packet, TAG } from './packets.ts';
-import { KEPT_BYTES_MAX, piecesOf, type Source } from './pieces.ts';
+import { IN_MEMORY_BYTES_MAX, type Source, toChunks } from './pieces.ts';
 
 const RECIPIENTS_MAX = 1_000; // As many as an SMTP envelope may have.
-const KEPT_PIECES_MAX = 10_000;
+const BUFFERED_CHUNKS_MAX = 10_000;
 /** Version, cipher, mode: the same fields in SEIPDv2 and in GnuPG's older AEAD packet. */
 const HEAD_BYTES = 3;
 
@@ -44,30 +44,30 @@ export interface ParsedMessage {
 const parsedMessages = new WeakMap<Source, ParsedMessage>();
 
 /** Reads the message to its end. Throws `OpenPgpError` if it is too large or not an OpenPGP message at all. */
-export function parsedMessage(message: Source): ParsedMessage {
+export function parseOpenPgpMessage(message: Source): ParsedMessage {
   const parsed = parsedMessages.get(message) ?? parse(message);
   parsedMessages.set(message, parsed);
   return parsed;
 }
 
 function parse(message: Source): ParsedMessage {
-  const from = (binary: ParsedMessage['binary']): ParsedMessage => ({
+  const fromBinary = (binary: ParsedMessage['binary']): ParsedMessage => ({
     binary,
-    parts: encryptedParts(binary),
+    parts: readEncryptedParts(binary),
   });
   try {
-    return from(() => binaryPieces(piecesOf(message)));
+    return fromBinary(() => dearmourChunks(toChunks(message)));
   } catch (error) {
-    if (!(error instanceof IrregularArmour)) throw error;
-    const whole = binaryOf(gather(piecesOf(message)));
-    return from(() => [whole]);
+    if (!(error instanceof IrregularArmourError)) throw error;
+    const whole = dearmour(concatChunks(toChunks(message)));
+    return fromBinary(() => [whole]);
   }
 }
 
-/** The pieces of `binary` are retained. */
-function encryptedParts(binary: ParsedMessage['binary']): EncryptedParts | null {
+/** The chunks of `binary` are retained. */
+function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | null {
   const sessionKeys: Uint8Array[][] = [];
-  const kept: Uint8Array[] = [];
+  const buffered: Uint8Array[] = [];
   let onlySessionKeys = true;
   let dataTag: number | null = null;
   let sizeBytes = 0;
@@ -82,31 +82,31 @@ function encryptedParts(binary: ParsedMessage['binary']): EncryptedParts | null 
       onlySessionKeys &&= TAGS_BEFORE_DATA.includes(tag);
     } else if (tag === TAG.pkesk) sessionKeys.at(-1)?.push(octets);
     else if (tag === dataTag) {
-      if (sizeBytes <= KEPT_BYTES_MAX && kept.length < KEPT_PIECES_MAX) kept.push(octets);
+      if (sizeBytes <= IN_MEMORY_BYTES_MAX && buffered.length < BUFFERED_CHUNKS_MAX) buffered.push(octets);
       sizeBytes += octets.length;
     }
   }
   if (dataTag === null) return null;
   return {
-    recipients: sessionKeys.map((pieces) => ({
-      ...recipientOf(Buffer.concat(pieces)),
-      pkesk: packet(TAG.pkesk, ...pieces),
+    recipients: sessionKeys.map((chunks) => ({
+      ...readRecipient(Buffer.concat(chunks)),
+      pkesk: packet(TAG.pkesk, ...chunks),
     })),
-    ...protectionOf(dataTag, Buffer.concat(kept.slice(0, HEAD_BYTES), HEAD_BYTES)),
+    ...readProtection(dataTag, Buffer.concat(buffered.slice(0, HEAD_BYTES), HEAD_BYTES)),
     data: {
       tag: dataTag,
       sizeBytes,
-      body: sizeOf(kept) === sizeBytes ? replay(kept) : reread(binary, dataTag),
+      body: sizeOf(buffered) === sizeBytes ? replay(buffered) : reread(binary, dataTag),
     },
   };
 }
 
-const replay = (pieces: readonly Uint8Array[]) => (): Iterable<Uint8Array> => pieces;
+const replay = (chunks: readonly Uint8Array[]) => (): Iterable<Uint8Array> => chunks;
 
 const reread = (binary: ParsedMessage['binary'], dataTag: number) => (): Iterable<Uint8Array> =>
-  bodiesOf(binary(), dataTag);
+  packetBodies(binary(), dataTag);
 
-function protectionOf(
+function readProtection(
   tag: number,
   [version, cipher = 0, aead = 0]: Uint8Array,
 ): Pick<EncryptedParts, 'integrity' | 'cipher' | 'aead'> {
@@ -116,7 +116,7 @@ function protectionOf(
 }
 
 /** RFC 9580 §5.1.1 (version 3: key id) and §5.1.2 (version 6: key version and fingerprint, or nothing). */
-function recipientOf(fields: Buffer): Omit<EncryptedRecipient, 'pkesk'> {
+function readRecipient(fields: Buffer): Omit<EncryptedRecipient, 'pkesk'> {
   if (fields[0] !== 6) {
     const keyId = fields.toString('hex', 1, 9);
     return { keyId: keyId === '0000000000000000' ? null : keyId, algorithm: fields[9] ?? 0 };

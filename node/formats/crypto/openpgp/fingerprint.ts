@@ -1,8 +1,8 @@
 /** Computes fingerprints and key ids (lower-case hex) from a public key packet's body, without the library (RFC 9580 §5.5.4). */
 import { createHash } from 'node:crypto';
-import { packetsOf, TAG } from './packets.ts';
+import { scanPackets, TAG } from './packets.ts';
 
-export function fingerprintOf(body: Uint8Array): string {
+export function computeFingerprint(body: Uint8Array): string {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(body.length);
   const isV6 = body[0] === 6;
@@ -14,14 +14,14 @@ export function fingerprintOf(body: Uint8Array): string {
 }
 
 /** The fingerprints in a transferable public key: the primary key first, then the subkeys. */
-export function fingerprintsOf(publicKey: Uint8Array): string[] {
-  const parts = [...packetsOf(publicKey)].filter(
+export function listFingerprints(publicKey: Uint8Array): string[] {
+  const parts = [...scanPackets(publicKey)].filter(
     ({ tag }) => tag === TAG.publicKey || tag === TAG.publicSubkey,
   );
-  return parts.map(({ body, end }) => fingerprintOf(publicKey.subarray(body, end)));
+  return parts.map(({ body, end }) => computeFingerprint(publicKey.subarray(body, end)));
 }
 
 /** The last eight octets of a version 4 fingerprint, or the first eight of version 6. */
-export function keyIdOf(fingerprint: string): string {
+export function fingerprintToKeyId(fingerprint: string): string {
   return fingerprint.length > 40 ? fingerprint.slice(0, 16) : fingerprint.slice(-16);
 }

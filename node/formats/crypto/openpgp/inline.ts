@@ -36,23 +36,23 @@ export async function openInline(
   request: Omit<OpenRequest, 'message'> & { readonly text: Uint8Array },
 ): Promise<InlineResult | null> {
   const text = Buffer.from(request.text.buffer, request.text.byteOffset, request.text.length);
-  const blocks = inlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
+  const blocks = findInlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
   const [first] = blocks;
   if (!first) return null;
   const pieces: InlinePiece[] = [];
   let at = 0;
-  const textUntil = (end: number): void => {
+  const pushTextUntil = (end: number): void => {
     const between = text.subarray(at, end);
     if (/\S/.test(between.toString('latin1'))) pieces.push({ kind: 'text', text: between });
   };
   const outside = text.toString('latin1', 0, first.start) + text.toString('latin1', first.end);
   const whole = blocks.length === 1 && outside.trim() === '';
   for (const block of blocks.slice(0, BLOCKS_MAX)) {
-    textUntil(block.start);
+    pushTextUntil(block.start);
     pieces.push(await openBlock(block, text.subarray(block.start, block.end), request, whole));
     at = block.end;
   }
-  textUntil(text.length);
+  pushTextUntil(text.length);
   return { pieces, whole };
 }
 
@@ -64,16 +64,16 @@ interface InlineBlock {
 
 const BEGIN_LINE = /^-----BEGIN PGP (MESSAGE|SIGNED MESSAGE)-----[ \t]*\r?$/gm;
 
-function inlineBlocks(text: string): InlineBlock[] {
+function findInlineBlocks(text: string): InlineBlock[] {
   const blocks: InlineBlock[] = [];
   BEGIN_LINE.lastIndex = 0;
   for (let begin = BEGIN_LINE.exec(text); begin; begin = BEGIN_LINE.exec(text)) {
-    const cleartext = begin[1] === 'SIGNED MESSAGE';
-    const endLine = cleartext ? '\n-----END PGP SIGNATURE-----' : '\n-----END PGP MESSAGE-----';
+    const isCleartext = begin[1] === 'SIGNED MESSAGE';
+    const endLine = isCleartext ? '\n-----END PGP SIGNATURE-----' : '\n-----END PGP MESSAGE-----';
     const at = text.indexOf(endLine, BEGIN_LINE.lastIndex);
     if (at < 0) break;
     const end = at + endLine.length;
-    blocks.push({ kind: cleartext ? 'cleartext' : 'message', start: begin.index, end });
+    blocks.push({ kind: isCleartext ? 'cleartext' : 'message', start: begin.index, end });
     BEGIN_LINE.lastIndex = end;
   }
   return blocks;
@@ -90,7 +90,7 @@ async function openBlock(
     const layers = result.layers.map((layer) => (layer.kind === 'signed' ? { ...layer, whole } : layer));
     if (result.kind === 'not-opened') return { kind: 'not-opened', text, layers };
     const { content, fileName } = result;
-    return { kind: 'opened', content, fileName, charset: charsetOf(text), layers };
+    return { kind: 'opened', content, fileName, charset: readArmourCharset(text), layers };
   }
   const signed = readCleartext(text.toString('latin1'));
   const { findSigners, atMs } = request;
@@ -106,7 +106,7 @@ async function openBlock(
   return { kind: 'opened', content, charset: null, layers: [layer] };
 }
 
-function charsetOf(block: Buffer): string | null {
+function readArmourCharset(block: Buffer): string | null {
   const head = block.toString('latin1', 0, 2048).split(/\r?\n[ \t]*\r?\n/)[0] ?? '';
   return /^Charset:[ \t]*([\w.:-]{1,40})[ \t]*\r?$/im.exec(head)?.[1] ?? null;
 }

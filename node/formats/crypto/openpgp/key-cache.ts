@@ -8,7 +8,7 @@ import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { type Key, readKey, type Subkey } from 'openpgp';
 import { OpenPgpError } from './openpgp-error.ts';
-import { packetsOf, TAG } from './packets.ts';
+import { scanPackets, TAG } from './packets.ts';
 
 export const KEY_BYTES_MAX = 1024 * 1024; // A key with a thousand certifications is about 500 KiB.
 export const KEY_SIGNATURES_MAX = 2_000; // At about 0.3 ms each, checking takes under a second.
@@ -23,7 +23,7 @@ export const validationTime = (atMs: number): Date => new Date(atMs + CLOCK_SKEW
 const parsedKeys = new LRUCache<string, Promise<Key>>({ max: CACHE_ENTRIES_MAX });
 
 /** `publicKey`: one binary transferable public key. Throws `malformed` or `too-large`. */
-export async function parsedKey(publicKey: Uint8Array): Promise<Key> {
+export async function parseKeyCached(publicKey: Uint8Array): Promise<Key> {
   const id = hash('sha256', publicKey, 'base64');
   const key = parsedKeys.get(id) ?? parse(publicKey);
   parsedKeys.set(id, key);
@@ -50,7 +50,7 @@ function rejectFloodedKey(publicKey: Uint8Array): void {
     throw new OpenPgpError('too-large', `a key of ${publicKey.length} bytes`);
   }
   let signatures = 0;
-  for (const { tag } of packetsOf(publicKey)) if (tag === TAG.signature) signatures += 1;
+  for (const { tag } of scanPackets(publicKey)) if (tag === TAG.signature) signatures += 1;
   if (signatures > KEY_SIGNATURES_MAX) {
     throw new OpenPgpError('too-large', `a key with ${signatures} signatures`);
   }
@@ -76,8 +76,8 @@ export function cachedPerMinute<T extends { readonly part: Key | Subkey }>(
   const cache = new WeakMap<Key, CacheEntry<T>>();
   return (key, date) => {
     const atMs = date.getTime();
-    const known = cache.get(key);
-    if (known && atMs >= known.fromMs && atMs < known.fromMs + CACHE_TTL_MS) return known.value;
+    const cached = cache.get(key);
+    if (cached && atMs >= cached.fromMs && atMs < cached.fromMs + CACHE_TTL_MS) return cached.value;
     const value = find(key, date);
     const cacheIfStable = async (): Promise<void> => {
       const later = await find(key, new Date(atMs + CACHE_TTL_MS));

@@ -1,22 +1,22 @@
 /** Whether a key can currently sign and encrypt outgoing mail, and if not, why. */
 import { type Config, config, type Key, type Subkey } from 'openpgp';
 import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
-import { parsedKey, validationTime } from './key-cache.ts';
+import { parseKeyCached, validationTime } from './key-cache.ts';
 
-export type Ability =
+export type KeyCapability =
   | { readonly can: true }
   /** The key expired at `atMs`. */
-  | { readonly can: false; readonly why: 'ended'; readonly atMs: number }
+  | { readonly can: false; readonly reason: 'ended'; readonly atMs: number }
   /** `algorithm` is accepted on receipt, but no longer used for sending. */
-  | { readonly can: false; readonly why: 'weak'; readonly algorithm: string }
+  | { readonly can: false; readonly reason: 'weak'; readonly algorithm: string }
   /** We do not have the private key: it is on a smartcard, or it is an offline primary key. */
-  | { readonly can: false; readonly why: 'elsewhere' }
+  | { readonly can: false; readonly reason: 'elsewhere' }
   /** No subkey has this usage, or it was revoked. */
-  | { readonly can: false; readonly why: 'none' };
+  | { readonly can: false; readonly reason: 'none' };
 
-export interface KeyAbilities {
-  readonly sign: Ability;
-  readonly encrypt: Ability;
+export interface KeyCapabilities {
+  readonly sign: KeyCapability;
+  readonly encrypt: KeyCapability;
 }
 
 type Part = Key | Subkey;
@@ -24,30 +24,33 @@ type Part = Key | Subkey;
 type SelectKey = (date: Date, settings: Config) => Promise<Part>;
 
 /** Throws `malformed` or `too-large`. */
-export async function abilitiesOfKey(publicKey: Uint8Array, atMs: number): Promise<KeyAbilities> {
-  const key = await parsedKey(publicKey);
+export async function getKeyCapabilities(publicKey: Uint8Array, atMs: number): Promise<KeyCapabilities> {
+  const key = await parseKeyCached(publicKey);
   const date = validationTime(atMs);
   const expiryTimes = await pastExpiryTimes(key, date);
   const signing: SelectKey = (at, settings) => key.getSigningKey(undefined, at, undefined, settings);
   const encryption: SelectKey = (at, settings) => key.getEncryptionKey(undefined, at, undefined, settings);
   return {
-    sign: await abilityOf(signing, date, expiryTimes),
-    encrypt: await abilityOf(encryption, date, expiryTimes),
+    sign: await checkCapability(signing, date, expiryTimes),
+    encrypt: await checkCapability(encryption, date, expiryTimes),
   };
 }
 
 /** For one of our own keys. `secretParts` are the fingerprints whose private keys we have. */
-export async function abilitiesOfOwnKey(
+export async function getOwnKeyCapabilities(
   publicKey: Uint8Array,
   secretParts: readonly string[],
   atMs: number,
-): Promise<KeyAbilities> {
-  const key = await parsedKey(publicKey);
-  const { sign, encrypt } = await abilitiesOfKey(publicKey, atMs);
+): Promise<KeyCapabilities> {
+  const key = await parseKeyCached(publicKey);
+  const { sign, encrypt } = await getKeyCapabilities(publicKey, atMs);
   const date = validationTime(atMs);
-  const requireSecret = async (ability: Ability, chosen: () => Promise<Part>): Promise<Ability> => {
-    if (!ability.can || secretParts.includes((await chosen()).getFingerprint())) return ability;
-    return { can: false, why: 'elsewhere' };
+  const requireSecret = async (
+    capability: KeyCapability,
+    selectPart: () => Promise<Part>,
+  ): Promise<KeyCapability> => {
+    if (!capability.can || secretParts.includes((await selectPart()).getFingerprint())) return capability;
+    return { can: false, reason: 'elsewhere' };
   };
   return {
     sign: await requireSecret(sign, () => key.getSigningKey(undefined, date)),
@@ -55,17 +58,23 @@ export async function abilitiesOfOwnKey(
   };
 }
 
-async function abilityOf(choose: SelectKey, date: Date, expiryTimes: readonly number[]): Promise<Ability> {
-  const chosen = (at: Date, settings: Config): Promise<Part | null> => choose(at, settings).catch(() => null);
-  if (await chosen(date, config)) return { can: true };
-  const weak = await chosen(date, LENIENT_CONFIG);
+async function checkCapability(
+  select: SelectKey,
+  date: Date,
+  expiryTimes: readonly number[],
+): Promise<KeyCapability> {
+  const trySelect = (at: Date, settings: Config): Promise<Part | null> =>
+    select(at, settings).catch(() => null);
+  if (await trySelect(date, config)) return { can: true };
+  const weak = await trySelect(date, LENIENT_CONFIG);
   if (weak) {
-    return { can: false, why: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
+    return { can: false, reason: 'weak', algorithm: publicKeyName(weak.getAlgorithmInfo()).name };
   }
-  for (const end of expiryTimes) {
-    if (await chosen(new Date(end - 1000), LENIENT_CONFIG)) return { can: false, why: 'ended', atMs: end };
+  for (const expiry of expiryTimes) {
+    if (await trySelect(new Date(expiry - 1000), LENIENT_CONFIG))
+      return { can: false, reason: 'ended', atMs: expiry };
   }
-  return { can: false, why: 'none' };
+  return { can: false, reason: 'none' };
 }
 
 /** The past expiry times of the key and its subkeys, latest first. */
@@ -74,6 +83,8 @@ async function pastExpiryTimes(key: Key, date: Date): Promise<number[]> {
     key.getExpirationTime(undefined, LENIENT_CONFIG).catch(() => null),
     ...key.subkeys.map((subkey) => subkey.getExpirationTime(date, LENIENT_CONFIG).catch(() => null)),
   ]);
-  const expired = times.flatMap((end) => (end instanceof Date && end <= date ? [end.getTime()] : []));
+  const expired = times.flatMap((expiry) =>
+    expiry instanceof Date && expiry <= date ? [expiry.getTime()] : [],
+  );
   return [...new Set(expired)].sort((a, b) => b - a);
 }

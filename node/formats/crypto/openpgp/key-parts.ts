@@ -4,8 +4,8 @@
  */
 import { enums, type Key, PacketList, PublicSubkeyPacket, SignaturePacket, UserIDPacket } from 'openpgp';
 import { LENIENT_CONFIG } from './algorithms.ts';
-import { plainOctets } from './packet-list.ts';
-import { packetsOf, TAG } from './packets.ts';
+import { toPlainUint8Array } from './packet-list.ts';
+import { scanPackets, TAG } from './packets.ts';
 
 export interface KeyPart {
   readonly tag: number;
@@ -19,10 +19,10 @@ export interface KeyPart {
 const COMPONENT_TAGS: readonly number[] = [TAG.publicKey, TAG.userId, TAG.publicSubkey];
 
 /** Drops other packets, such as photo ids. Throws `malformed`. */
-export function keyParts(publicKey: Uint8Array): KeyPart[] {
+export function splitKeyParts(publicKey: Uint8Array): KeyPart[] {
   const parts: KeyPart[] = [];
   let current: KeyPart | null = null;
-  for (const { tag, start, body, end } of packetsOf(publicKey)) {
+  for (const { tag, start, body, end } of scanPackets(publicKey)) {
     const packet = publicKey.subarray(start, end);
     if (tag === TAG.signature) current?.signatures.push(packet);
     else {
@@ -43,13 +43,13 @@ export function isSameSignature(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /** `packet` is a single packet including its header. */
-export function bodyOfPacket(packet: Uint8Array): Uint8Array {
-  const [span] = packetsOf(packet);
+export function packetBody(packet: Uint8Array): Uint8Array {
+  const [span] = scanPackets(packet);
   return span ? packet.subarray(span.body, span.end) : packet.subarray(packet.length);
 }
 
 function signedPart(packet: Uint8Array): Buffer {
-  const body = Buffer.from(bodyOfPacket(packet));
+  const body = Buffer.from(packetBody(packet));
   const lengthBytes = body[0] === 6 ? 4 : 2;
   const unhashedAt = 4 + lengthBytes + (body.length > 8 ? body.readUIntBE(4, lengthBytes) : 0);
   if (body[0] === 3 || unhashedAt + lengthBytes > body.length) return body;
@@ -72,7 +72,7 @@ const SELF_SIGNATURE_TYPES: Readonly<
 export interface SelfSignature {
   /** False for a revocation. */
   readonly binds: boolean;
-  readonly madeAtMs: number;
+  readonly createdAtMs: number;
 }
 
 /** Verifies a self-signature over this part as of `date`, or returns null. Never throws on untrusted input. */
@@ -85,26 +85,29 @@ export async function verifySelfSignature(
   const kinds = SELF_SIGNATURE_TYPES[part.tag];
   if (!kinds) return null;
   try {
-    const signature = await onePacket(octets, SignaturePacket);
+    const signature = await parseSinglePacket(octets, SignaturePacket);
     const kind = signature.signatureType as enums.signature;
     const binds = kinds.binds.includes(kind);
     if (!binds && !kinds.others.includes(kind)) return null;
     const signed = { key: keyPacket, ...(await signedComponent(part)) };
     await signature.verify(keyPacket, kind, signed, date, false, LENIENT_CONFIG);
-    return { binds, madeAtMs: signature.created?.getTime() ?? 0 };
+    return { binds, createdAtMs: signature.created?.getTime() ?? 0 };
   } catch {
     return null;
   }
 }
 
 async function signedComponent({ tag, packet }: KeyPart): Promise<object> {
-  if (tag === TAG.userId) return { userID: await onePacket(packet, UserIDPacket) };
-  return tag === TAG.publicSubkey ? { bind: await onePacket(packet, PublicSubkeyPacket) } : {};
+  if (tag === TAG.userId) return { userID: await parseSinglePacket(packet, UserIDPacket) };
+  return tag === TAG.publicSubkey ? { bind: await parseSinglePacket(packet, PublicSubkeyPacket) } : {};
 }
 
-async function onePacket<P>(octets: Uint8Array, kind: { new (): P; readonly tag: enums.packet }): Promise<P> {
-  const allowed = { [kind.tag]: kind } as unknown as Map<enums.packet, object>; // The typings say Map.
-  const [packet] = await PacketList.fromBinary(plainOctets(Uint8Array.from(octets)), allowed);
-  if (!(packet instanceof kind)) throw new Error('another packet');
+async function parseSinglePacket<P>(
+  octets: Uint8Array,
+  packetClass: { new (): P; readonly tag: enums.packet },
+): Promise<P> {
+  const allowed = { [packetClass.tag]: packetClass } as unknown as Map<enums.packet, object>; // The typings say Map.
+  const [packet] = await PacketList.fromBinary(toPlainUint8Array(Uint8Array.from(octets)), allowed);
+  if (!(packet instanceof packetClass)) throw new Error('another packet');
   return packet;
 }

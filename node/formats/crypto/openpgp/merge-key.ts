@@ -6,10 +6,10 @@
  */
 import type { Key } from 'openpgp';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
-import { isSameSignature, joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
+import { KEY_BYTES_MAX, parseKeyCached, validationTime } from './key-cache.ts';
+import { isSameSignature, joinParts, type KeyPart, splitKeyParts, verifySelfSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
-import { addressOfUserId } from './user-id-address.ts';
+import { parseUserIdAddress } from './user-id-address.ts';
 
 /** The limit on new signatures per copy, each of which costs a verification. A key extended monthly for years has fewer. */
 const SIGNATURES_MAX = 100;
@@ -20,36 +20,36 @@ export async function mergeKey(
   copy: Uint8Array,
   atMs: number,
 ): Promise<Uint8Array | null> {
-  const key = await parsedKey(known);
-  const parts = keyParts(known);
-  const knownAddresses = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(addressIn));
+  const key = await parseKeyCached(known);
+  const parts = splitKeyParts(known);
+  const knownAddresses = new Set(parts.filter(({ tag }) => tag === TAG.userId).map(userIdAddressKey));
   const date = validationTime(atMs);
-  let checked = 0;
-  let isNew = false;
-  for (const part of keyParts(copy)) {
-    const existing = parts.find((item) => isSame(item, part));
-    const isOtherAddress = part.tag === TAG.userId && !knownAddresses.has(addressIn(part));
+  let checkedCount = 0;
+  let hasChanged = false;
+  for (const part of splitKeyParts(copy)) {
+    const existing = parts.find((item) => isSamePart(item, part));
+    const isOtherAddress = part.tag === TAG.userId && !knownAddresses.has(userIdAddressKey(part));
     if (!existing && (part.tag === TAG.publicKey || isOtherAddress)) continue;
     const accepted: Uint8Array[] = [];
     let binds = existing !== undefined;
     for (const signature of part.signatures) {
       if (existing?.signatures.some((item) => isSameSignature(item, signature))) continue;
-      checked += 1;
-      if (checked > SIGNATURES_MAX) break;
+      checkedCount += 1;
+      if (checkedCount > SIGNATURES_MAX) break;
       const selfSignature = await verifySelfSignature(key, part, signature, date);
       if (!selfSignature) continue;
       // Some programs drop a superseded signature, which an old copy must not bring back.
-      if (!selfSignature.binds || selfSignature.madeAtMs > (await latestBindingTime(key, existing, date)))
+      if (!selfSignature.binds || selfSignature.createdAtMs > (await latestBindingTime(key, existing, date)))
         accepted.push(signature);
       binds ||= selfSignature.binds;
     }
     if (accepted.length === 0 || !binds) continue;
-    isNew = true;
+    hasChanged = true;
     if (existing) existing.signatures.push(...accepted);
     else parts.push({ ...part, signatures: accepted });
   }
-  if (!isNew) return null;
-  const merged = joinParts(inOrder(parts));
+  if (!hasChanged) return null;
+  const merged = joinParts(sortParts(parts));
   return merged.length > KEY_BYTES_MAX ? null : merged;
 }
 
@@ -59,25 +59,29 @@ export function withRevocation(
   signature: Uint8Array,
   atMs: number,
 ): Promise<Uint8Array | null> {
-  const primary = keyParts(known).slice(0, 1);
+  const primary = splitKeyParts(known).slice(0, 1);
   return mergeKey(known, joinParts(primary.map((part) => ({ ...part, signatures: [signature] }))), atMs);
 }
 
 /** The creation time of the part's newest known binding signature. */
 async function latestBindingTime(key: Key, part: KeyPart | undefined, date: Date): Promise<number> {
-  const selfSignature = (part?.signatures ?? []).map((signature) =>
+  const selfSignatures = (part?.signatures ?? []).map((signature) =>
     verifySelfSignature(key, part as KeyPart, signature, date),
   );
-  return Math.max(0, ...(await Promise.all(selfSignature)).map((item) => (item?.binds ? item.madeAtMs : 0)));
+  return Math.max(
+    0,
+    ...(await Promise.all(selfSignatures)).map((item) => (item?.binds ? item.createdAtMs : 0)),
+  );
 }
 
-const isSame = (a: KeyPart, b: KeyPart): boolean => a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;
+const isSamePart = (a: KeyPart, b: KeyPart): boolean =>
+  a.tag === b.tag && Buffer.compare(a.body, b.body) === 0;
 
 /** Empty for a user id without an address. */
-function addressIn({ body }: KeyPart): string {
-  return addressKey(addressOfUserId(Buffer.from(body).toString('utf8')) ?? '');
+function userIdAddressKey({ body }: KeyPart): string {
+  return addressKey(parseUserIdAddress(Buffer.from(body).toString('utf8')) ?? '');
 }
 
 /** RFC 9580 §10.1.1: user ids precede subkeys. */
-const inOrder = (parts: readonly KeyPart[]): KeyPart[] =>
+const sortParts = (parts: readonly KeyPart[]): KeyPart[] =>
   [TAG.publicKey, TAG.userId, TAG.publicSubkey].flatMap((tag) => parts.filter((part) => part.tag === tag));

@@ -1,14 +1,14 @@
 /**
- * Reads the packets of a decrypted, decompressed or only signed message.
+ * Reads the packets of a decrypted, decompressed or signed-only message.
  *
  * The literal data goes to scratch space. The library parses and checks an outline of the message, in which the literal and
  * compressed packets are empty.
  */
 import { LiteralDataPacket } from 'openpgp';
-import { type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { allOctets, plainOctets } from './packet-list.ts';
-import { bodiesOf, PacketSplitter } from './packet-splitter.ts';
+import { collectOctets, toPlainUint8Array } from './packet-list.ts';
+import { PacketSplitter, packetBodies } from './packet-splitter.ts';
 import { packet, TAG } from './packets.ts';
 import type { Scratch } from './pieces.ts';
 
@@ -33,33 +33,33 @@ export interface PacketBody {
 /** Gives the outline to the library. */
 type ParseOutline = (outline: Uint8Array<ArrayBuffer>) => Promise<unknown[]>;
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /** Replaces the library's compressed data packet while a message is read, and keeps the raw octets. */
 export class RawCompressedPacket {
   static readonly tag = TAG.compressed;
-  octets: Uint8Array = NOTHING;
+  octets: Uint8Array = EMPTY;
 
   async read(body: unknown): Promise<void> {
-    this.octets = await allOctets(body);
+    this.octets = await collectOctets(body);
   }
 }
 
 /** For packets that the library has read together with their data. */
-export function withOwnData(packets: readonly unknown[]): MessagePackets {
+export function toMessagePackets(packets: readonly unknown[]): MessagePackets {
   const literal = packets.find((item) => item instanceof LiteralDataPacket) as
     | { getBytes(): Uint8Array }
     | undefined;
   const compressed = packets.find((item) => item instanceof RawCompressedPacket);
   return {
     packets,
-    content: octetsOf(literal?.getBytes() ?? NOTHING),
-    compressed: octetsOf(compressed?.octets ?? NOTHING),
+    content: toOctets(literal?.getBytes() ?? EMPTY),
+    compressed: toOctets(compressed?.octets ?? EMPTY),
   };
 }
 
 /** Turns the library's rejection into `malformed`. */
-export const libraryFailure = (error: Error): never => {
+export const rethrowAsMalformed = (error: Error): never => {
   throw new OpenPgpError('malformed', error.message);
 };
 
@@ -70,12 +70,15 @@ export async function readPackets(
   parse: ParseOutline,
 ): Promise<MessagePackets> {
   const reader = new MessageReader(scratch);
-  for (const piece of message()) reader.write(piece);
-  const compressed = { sizeBytes: reader.compressedBytes, chunks: () => bodiesOf(message(), TAG.compressed) };
+  for (const chunk of message()) reader.write(chunk);
+  const compressed = {
+    sizeBytes: reader.compressedBytes,
+    chunks: () => packetBodies(message(), TAG.compressed),
+  };
   return { ...(await reader.end(parse)), compressed };
 }
 
-/** Throws `OpenPgpError` because of the message, and other errors if the scratch space fails. */
+/** Throws `OpenPgpError` for an invalid message, and other errors if the scratch space fails. */
 export class MessageReader {
   readonly #scratch: Scratch;
   readonly #splitter = new PacketSplitter();
@@ -87,8 +90,8 @@ export class MessageReader {
     this.#scratch = scratch;
   }
 
-  write(piece: Uint8Array): void {
-    for (const { tag, isStart, octets } of this.#splitter.split(piece)) {
+  write(chunk: Uint8Array): void {
+    for (const { tag, isStart, octets } of this.#splitter.split(chunk)) {
       if (isStart) {
         if (this.#packets.push({ tag, start: this.#sizeBytes }) > PACKETS_MAX)
           throw new OpenPgpError('too-large', 'too many packets');
@@ -106,22 +109,22 @@ export class MessageReader {
     let content: Octets | null = null;
     let outlineBytes = 0;
     const outline = this.#packets.map(({ tag, start }, i) => {
-      const body = windowOf(bodies, start, this.#packets[i + 1]?.start ?? this.#sizeBytes);
-      const headBytes = Math.min(headBytesOf(tag, body), body.sizeBytes);
+      const body = sliceOctets(bodies, start, this.#packets[i + 1]?.start ?? this.#sizeBytes);
+      const headBytes = Math.min(outlineByteCount(tag, body), body.sizeBytes);
       outlineBytes += headBytes;
       if (outlineBytes > OUTLINE_BYTES_MAX) throw new OpenPgpError('too-large', 'packets too large');
-      if (tag === TAG.literal) content ??= windowOf(body, headBytes, body.sizeBytes);
+      if (tag === TAG.literal) content ??= sliceOctets(body, headBytes, body.sizeBytes);
       return packet(tag, body.slice(0, headBytes));
     });
     return {
-      packets: await parse(plainOctets(Buffer.concat(outline))).catch(libraryFailure),
-      content: content ?? octetsOf(NOTHING),
+      packets: await parse(toPlainUint8Array(Buffer.concat(outline))).catch(rethrowAsMalformed),
+      content: content ?? toOctets(EMPTY),
     };
   }
 }
 
 /** How much of a packet's body belongs in the outline. */
-function headBytesOf(tag: number, body: Octets): number {
+function outlineByteCount(tag: number, body: Octets): number {
   if (tag !== TAG.literal || body.sizeBytes < 2) return body.sizeBytes;
   return 6 + (body.slice(1, 2)[0] as number); // Format, file name with its length, date (RFC 9580 §5.9).
 }

@@ -4,16 +4,16 @@
  */
 import { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { parsedKey, validationTime } from './key-cache.ts';
-import { joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
+import { parseKeyCached, validationTime } from './key-cache.ts';
+import { joinParts, type KeyPart, splitKeyParts, verifySelfSignature } from './key-parts.ts';
 import { TAG } from './packets.ts';
-import { addressOfUserId } from './user-id-address.ts';
+import { parseUserIdAddress } from './user-id-address.ts';
 
 const CACHE_TTL_MS = 60_000; // A key that expires in this time is advertised up to a minute too long, but with its expiry.
 const CACHE_ENTRIES_MAX = 1000;
 
 interface CacheEntry {
-  readonly madeAtMs: number;
+  readonly createdAtMs: number;
   readonly publicKey: Uint8Array;
   readonly minimal: Promise<Uint8Array | null>;
 }
@@ -22,33 +22,41 @@ interface CacheEntry {
 const cache = new LRUCache<string, CacheEntry>({ max: CACHE_ENTRIES_MAX });
 
 /** Null for a key that does not name the address, or that has no subkey to encrypt to now. */
-export function minimalKey(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
-  const known = cache.get(address);
-  const isRecent = known !== undefined && Math.abs(atMs - known.madeAtMs) < CACHE_TTL_MS;
-  if (isRecent && Buffer.compare(known.publicKey, publicKey) === 0) return known.minimal;
-  const minimal = makeMinimal(publicKey, address, atMs);
-  cache.set(address, { madeAtMs: atMs, publicKey, minimal });
+export function getMinimalKey(
+  publicKey: Uint8Array,
+  address: string,
+  atMs: number,
+): Promise<Uint8Array | null> {
+  const cached = cache.get(address);
+  const isRecent = cached !== undefined && Math.abs(atMs - cached.createdAtMs) < CACHE_TTL_MS;
+  if (isRecent && Buffer.compare(cached.publicKey, publicKey) === 0) return cached.minimal;
+  const minimal = buildMinimalKey(publicKey, address, atMs);
+  cache.set(address, { createdAtMs: atMs, publicKey, minimal });
   minimal.catch(() => cache.delete(address));
   return minimal;
 }
 
-async function makeMinimal(publicKey: Uint8Array, address: string, atMs: number): Promise<Uint8Array | null> {
-  const key = await parsedKey(publicKey);
+async function buildMinimalKey(
+  publicKey: Uint8Array,
+  address: string,
+  atMs: number,
+): Promise<Uint8Array | null> {
+  const key = await parseKeyCached(publicKey);
   const date = validationTime(atMs);
   const encryptionKey = await key.getEncryptionKey(undefined, date).catch(() => null);
   const isNeeded = ({ tag, body }: KeyPart): boolean => {
     if (tag === TAG.publicSubkey) return encryptionKey !== null && hasBody(encryptionKey.keyPacket, body);
-    const userIdAddress = addressOfUserId(Buffer.from(body).toString('utf8'));
+    const userIdAddress = parseUserIdAddress(Buffer.from(body).toString('utf8'));
     return tag === TAG.userId && userIdAddress !== null && addressKey(userIdAddress) === addressKey(address);
   };
-  const [primary, ...others] = keyParts(publicKey);
+  const [primary, ...others] = splitKeyParts(publicKey);
   const bound: KeyPart[] = [];
   for (const part of others.filter(isNeeded)) {
-    let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
+    let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
     for (const octets of part.signatures) {
       const selfSignature = await verifySelfSignature(key, part, octets, date);
-      if (selfSignature?.binds && selfSignature.madeAtMs >= (newest?.madeAtMs ?? 0))
-        newest = { octets, madeAtMs: selfSignature.madeAtMs };
+      if (selfSignature?.binds && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+        newest = { octets, createdAtMs: selfSignature.createdAtMs };
     }
     if (newest) bound.push({ ...part, signatures: [newest.octets] });
   }

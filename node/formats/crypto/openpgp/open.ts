@@ -8,12 +8,12 @@
 import { createSecretKey } from 'node:crypto';
 import { type Key, LiteralDataPacket, type Message, OnePassSignaturePacket, readMessage } from 'openpgp';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import type { OpenPgpSessionKey, PrivateKeyOperations } from '../key-operations/port.ts';
 import { decryptAead, hasNativeAead } from './aead-data.ts';
 import {
-  cipherOfNumber,
+  cipherNameById,
   contentCipherName,
   type NamedAlgorithm,
   postQuantumName,
@@ -21,19 +21,30 @@ import {
 } from './algorithms.ts';
 import { decryptCfb } from './cfb-data.ts';
 import { DECRYPT_CONFIG, type DecompressionBudget, decompress, parseInnerPackets } from './compressed.ts';
-import { ENCRYPTED_TAGS, type EncryptedParts, type ParsedMessage, parsedMessage } from './encrypted-parts.ts';
-import { parsedKey } from './key-cache.ts';
 import {
-  libraryFailure,
+  ENCRYPTED_TAGS,
+  type EncryptedParts,
+  type ParsedMessage,
+  parseOpenPgpMessage,
+} from './encrypted-parts.ts';
+import { parseKeyCached } from './key-cache.ts';
+import {
   type MessagePackets,
   RawCompressedPacket,
   readPackets,
-  withOwnData,
+  rethrowAsMalformed,
+  toMessagePackets,
 } from './message-packets.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { allPackets, plainOctets } from './packet-list.ts';
-import { packet, packetsOf, TAG } from './packets.ts';
-import { KEPT_BYTES_MAX, memoryScratch, PieceReader, type Scratch, type Source } from './pieces.ts';
+import { collectPackets, toPlainUint8Array } from './packet-list.ts';
+import { packet, scanPackets, TAG } from './packets.ts';
+import {
+  ChunkReader,
+  createMemoryScratch,
+  IN_MEMORY_BYTES_MAX,
+  type Scratch,
+  type Source,
+} from './pieces.ts';
 import { type FindSigners, verifySignatures } from './verify.ts';
 
 export type { DecompressionBudget } from './compressed.ts';
@@ -66,11 +77,11 @@ export type DecryptionResult<Content = Uint8Array> =
 
 type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
-type NewScratch = () => Scratch;
+type ScratchFactory = () => Scratch;
 
 /** Like `openToScratch`, with the content in memory. */
 export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResult> {
-  const result = await openToScratch(request, memoryScratch);
+  const result = await openToScratch(request, createMemoryScratch);
   if (result.kind === 'not-opened') return result;
   return { ...result, content: result.content.slice(0, result.content.sizeBytes) };
 }
@@ -78,12 +89,12 @@ export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResul
 /** Never throws because of the message. Rejects if the `keys` process or the scratch space is unavailable. */
 export async function openToScratch(
   request: OpenRequest,
-  newScratch: NewScratch,
+  createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   const scratches: Scratch[] = [];
   try {
     const result = await open(request, () => {
-      scratches.push(newScratch());
+      scratches.push(createScratch());
       return scratches.at(-1) as Scratch;
     });
     if (result.kind === 'opened') scratches.pop(); // The last one holds the content.
@@ -93,32 +104,37 @@ export async function openToScratch(
   }
 }
 
-async function open(request: OpenRequest, newScratch: NewScratch): Promise<DecryptionResult<Octets>> {
-  let read: ParsedMessage;
+async function open(request: OpenRequest, createScratch: ScratchFactory): Promise<DecryptionResult<Octets>> {
+  let parsed: ParsedMessage;
   try {
-    read = parsedMessage(request.message);
+    parsed = parseOpenPgpMessage(request.message);
   } catch (error) {
-    return notOpened(failedReport(faultOfMessage(error)));
+    return notOpened(failedReport(describeMessageError(error)));
   }
-  const { binary, parts } = read;
-  if (parts === null) return openSigned(binary, request, newScratch);
+  const { binary, parts } = parsed;
+  if (parts === null) return openSigned(binary, request, createScratch);
   if (parts.integrity === 'none') return notOpened(failedReport('no integrity protection'));
   const ownKeys = typeof request.ownKeys === 'function' ? await request.ownKeys(binary()) : request.ownKeys;
-  const found = await sessionKeys(parts, ownKeys, request);
+  const found = await findSessionKeys(parts, ownKeys, request);
   if (found.candidates.length === 0) {
     const [unknownMethod] = parts.recipients.flatMap(({ algorithm }) => postQuantumName(algorithm) ?? []);
-    const report = reportOf(parts, found.recipient, null, 'no-key');
+    const report = buildEncryptionReport(parts, found.recipient, null, 'no-key');
     return notOpened({ ...report, ...(unknownMethod && { unknownMethod }) });
   }
   for (const sessionKey of found.candidates) {
-    const cipher = parts.cipher === null ? sessionKey.algorithm : cipherOfNumber(parts.cipher);
-    const packets = await decrypted(parts, { ...sessionKey, algorithm: cipher }, newScratch);
+    const cipher = parts.cipher === null ? sessionKey.algorithm : cipherNameById(parts.cipher);
+    const packets = await decryptPackets(parts, { ...sessionKey, algorithm: cipher }, createScratch);
     if (packets) {
-      return readLiteral(packets, request, reportOf(parts, found.recipient, cipher, 'opened'), newScratch);
+      return readLiteral(
+        packets,
+        request,
+        buildEncryptionReport(parts, found.recipient, cipher, 'opened'),
+        createScratch,
+      );
     }
   }
   return notOpened({
-    ...reportOf(parts, found.recipient, null, 'failed'),
+    ...buildEncryptionReport(parts, found.recipient, null, 'failed'),
     reason: 'damaged, or not for this key',
     // The library has every other cipher. This is reported only to the recipient, who holds the key.
     ...(found.candidates.some(({ algorithm }) => algorithm === 'idea') && { unknownMethod: 'IDEA' }),
@@ -126,7 +142,7 @@ async function open(request: OpenRequest, newScratch: NewScratch): Promise<Decry
 }
 
 /** Rethrows an error that is not caused by the message, such as a full disk. */
-function faultOfMessage(error: unknown): string {
+function describeMessageError(error: unknown): string {
   if (!(error instanceof OpenPgpError)) throw error;
   return error.message;
 }
@@ -137,7 +153,7 @@ interface FoundSessionKeys {
   readonly recipient: NamedAlgorithm | null;
 }
 
-async function sessionKeys(
+async function findSessionKeys(
   parts: EncryptedParts,
   ownKeys: readonly OwnKey[],
   request: OpenRequest,
@@ -145,7 +161,7 @@ async function sessionKeys(
   const candidates: OpenPgpSessionKey[] = [];
   let recipient: NamedAlgorithm | null = null;
   for (const ownKey of ownKeys) {
-    const key = await parsedKey(ownKey.publicKey);
+    const key = await parseKeyCached(ownKey.publicKey);
     const ids = new Set(key.getKeys().map((part) => part.getKeyID().toHex()));
     const entries = parts.recipients.filter(({ keyId }) => keyId === null || ids.has(keyId));
     if (entries.length === 0) continue;
@@ -154,44 +170,44 @@ async function sessionKeys(
     const sessionKey = await request.keys.openPgpSessionKey({ keyId: ownKey.keyId, pkesk });
     if (!sessionKey) continue;
     candidates.push(sessionKey);
-    recipient ??= keyName(key, addressed?.keyId ?? null);
+    recipient ??= keyAlgorithmName(key, addressed?.keyId ?? null);
   }
   return { candidates, recipient };
 }
 
-function keyName(key: Key, keyId: string | null): NamedAlgorithm | null {
+function keyAlgorithmName(key: Key, keyId: string | null): NamedAlgorithm | null {
   const part = key.getKeys().find((p) => p.getKeyID().toHex() === keyId) ?? key.subkeys[0];
   return part ? publicKeyName(part.getAlgorithmInfo()) : null;
 }
 
 /** Returns null if decryption fails. The cause is deliberately not reported, even internally. */
-async function decrypted(
+async function decryptPackets(
   parts: EncryptedParts,
   sessionKey: OpenPgpSessionKey,
-  newScratch: NewScratch,
+  createScratch: ScratchFactory,
 ): Promise<MessagePackets | null> {
   try {
-    const pieces = nativePlaintext(parts, sessionKey);
-    if (!pieces) {
-      const data = packet(parts.data.tag, gather(parts.data.body()));
-      return withOwnData(await decryptWithLibrary(data, sessionKey).catch(libraryFailure));
+    const chunks = decryptNatively(parts, sessionKey);
+    if (!chunks) {
+      const data = packet(parts.data.tag, concatChunks(parts.data.body()));
+      return toMessagePackets(await decryptWithLibrary(data, sessionKey).catch(rethrowAsMalformed));
     }
-    const plain = stored(pieces, parts.data.sizeBytes > KEPT_BYTES_MAX ? newScratch() : null);
-    return await readPackets(plain, newScratch(), (outline) =>
+    const plain = bufferChunks(chunks, parts.data.sizeBytes > IN_MEMORY_BYTES_MAX ? createScratch() : null);
+    return await readPackets(plain, createScratch(), (outline) =>
       parts.integrity === 'mdc' ? parseDecryptedMessage(outline) : parseInnerPackets(outline, DECRYPT_CONFIG),
     );
   } catch (error) {
-    faultOfMessage(error);
+    describeMessageError(error);
     return null;
   }
 }
 
-/** Null if the cipher is left to the library. The pieces are authentic only if their iteration ends without an error. */
-function nativePlaintext(
+/** Null if the cipher is left to the library. The chunks are authentic only if their iteration ends without an error. */
+function decryptNatively(
   { integrity, cipher, aead, data }: EncryptedParts,
   { algorithm, key }: OpenPgpSessionKey,
 ): Iterable<Uint8Array> | null {
-  const body = new PieceReader(data.body());
+  const body = new ChunkReader(data.body());
   if (integrity === 'mdc')
     return algorithm === `aes${key.length * 8}`
       ? decryptCfb(body, data.sizeBytes, createSecretKey(key))
@@ -201,37 +217,37 @@ function nativePlaintext(
 }
 
 async function decryptWithLibrary(data: Buffer, { key, algorithm }: OpenPgpSessionKey): Promise<unknown[]> {
-  const message = await readMessage({ binaryMessage: plainOctets(data), config: DECRYPT_CONFIG });
+  const message = await readMessage({ binaryMessage: toPlainUint8Array(data), config: DECRYPT_CONFIG });
   const decrypt = message as unknown as DecryptingMessage;
   const keys = [{ data: Uint8Array.from(key), algorithm }];
-  return packetsOfMessage(await decrypt.decrypt(undefined, undefined, keys, undefined, DECRYPT_CONFIG));
+  return readMessagePackets(await decrypt.decrypt(undefined, undefined, keys, undefined, DECRYPT_CONFIG));
 }
 
-/** Consumes all pieces, which must not be borrowed, and returns a way to read them again. */
-function stored(pieces: Iterable<Uint8Array>, scratch: Scratch | null): () => Iterable<Uint8Array> {
+/** Consumes all chunks, whose memory must not be reused, and returns a function that replays them. */
+function bufferChunks(chunks: Iterable<Uint8Array>, scratch: Scratch | null): () => Iterable<Uint8Array> {
   if (scratch === null) {
-    const kept = [...pieces];
-    return () => kept;
+    const buffered = [...chunks];
+    return () => buffered;
   }
-  for (const piece of pieces) scratch.write(piece);
+  for (const chunk of chunks) scratch.write(chunk);
   const octets = scratch.octets();
   return () => octets.chunks();
 }
 
 const parseMessage = async (binaryMessage: Uint8Array<ArrayBuffer>): Promise<unknown[]> =>
-  packetsOfMessage(await readMessage({ binaryMessage, config: DECRYPT_CONFIG }));
+  readMessagePackets(await readMessage({ binaryMessage, config: DECRYPT_CONFIG }));
 
 /** `parseMessage` checks the order of the packets, but would allow a second layer of encryption. */
 async function parseDecryptedMessage(outline: Uint8Array<ArrayBuffer>): Promise<unknown[]> {
-  if ([...packetsOf(outline)].some(({ tag }) => ENCRYPTION_TAGS.includes(tag)))
+  if ([...scanPackets(outline)].some(({ tag }) => ENCRYPTION_TAGS.includes(tag)))
     throw new Error('nested encryption');
   return parseMessage(outline);
 }
 
 const ENCRYPTION_TAGS: readonly number[] = [TAG.pkesk, TAG.skesk, ...ENCRYPTED_TAGS];
 
-const packetsOfMessage = (message: Message<Uint8Array>): Promise<unknown[]> =>
-  allPackets((message as unknown as { packets: unknown }).packets);
+const readMessagePackets = (message: Message<Uint8Array>): Promise<unknown[]> =>
+  collectPackets((message as unknown as { packets: unknown }).packets);
 
 /** Message.decrypt of openpgp.js, which its typings omit. */
 interface DecryptingMessage {
@@ -248,15 +264,15 @@ interface DecryptingMessage {
 async function openSigned(
   binary: ParsedMessage['binary'],
   request: OpenRequest,
-  newScratch: NewScratch,
+  createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   let packets: MessagePackets;
   try {
-    packets = await readPackets(binary, newScratch(), parseMessage);
+    packets = await readPackets(binary, createScratch(), parseMessage);
   } catch (error) {
-    return notOpened(failedReport(faultOfMessage(error)));
+    return notOpened(failedReport(describeMessageError(error)));
   }
-  return readLiteral(packets, request, null, newScratch);
+  return readLiteral(packets, request, null, createScratch);
 }
 
 /** Extracts the literal data from decrypted packets and verifies the signature. */
@@ -264,7 +280,7 @@ async function readLiteral(
   outer: MessagePackets,
   request: OpenRequest,
   encrypted: EncryptedReport | null,
-  newScratch: NewScratch,
+  createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   const layers: LayerReport[] = encrypted ? [encrypted] : [];
   const failed = (reason: string): DecryptionResult<never> =>
@@ -272,9 +288,9 @@ async function readLiteral(
   const compressed = outer.packets.length === 1 && outer.packets[0] instanceof RawCompressedPacket;
   let inner: Omit<MessagePackets, 'compressed'> = outer;
   try {
-    if (compressed) inner = await decompress(outer.compressed, request.budget, newScratch());
+    if (compressed) inner = await decompress(outer.compressed, request.budget, createScratch());
   } catch (error) {
-    faultOfMessage(error);
+    describeMessageError(error);
     return failed('malformed inside');
   }
   const { packets, content } = inner;
@@ -311,7 +327,7 @@ export function failedReport(reason: string): EncryptedReport {
   };
 }
 
-function reportOf(
+function buildEncryptionReport(
   parts: EncryptedParts,
   recipient: NamedAlgorithm | null,
   cipher: string | null,

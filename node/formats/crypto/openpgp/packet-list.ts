@@ -15,22 +15,22 @@ interface StreamedList extends Iterable<unknown> {
 }
 
 /** Rejects when the rest is malformed, against the grammar of RFC 9580 §10.3, or not authentic. */
-export async function allPackets(list: unknown): Promise<unknown[]> {
+export async function collectPackets(list: unknown): Promise<unknown[]> {
   const { stream } = list as StreamedList;
   return [...(list as StreamedList), ...(stream ? await drain(stream) : [])];
 }
 
 /** Collects data that may be an array or a stream. */
-export async function allOctets(data: unknown): Promise<Uint8Array> {
+export async function collectOctets(data: unknown): Promise<Uint8Array> {
   if (data instanceof Uint8Array) return data;
-  return plainOctets(Buffer.concat((await drain(data as Stream)) as Uint8Array[]));
+  return toPlainUint8Array(Buffer.concat((await drain(data as Stream)) as Uint8Array[]));
 }
 
 /**
  * A plain Uint8Array view. A Buffer must never reach the library: its `slice` shares memory instead of copying, so OCB
  * would overwrite its own input.
  */
-export function plainOctets(octets: Uint8Array): Uint8Array<ArrayBuffer> {
+export function toPlainUint8Array(octets: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(octets.buffer as ArrayBuffer, octets.byteOffset, octets.length);
 }
 

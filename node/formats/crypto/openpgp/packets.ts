@@ -38,19 +38,20 @@ interface PacketRange {
   readonly end: number;
 }
 
-export function* packetsOf(bytes: Uint8Array): Generator<PacketRange> {
+export function* scanPackets(bytes: Uint8Array): Generator<PacketRange> {
   let start = 0;
   while (start < bytes.length) {
-    const packet = packetAt(bytes, start);
+    const packet = readPacketAt(bytes, start);
     yield packet;
     start = packet.end;
   }
 }
 
-function packetAt(bytes: Uint8Array, start: number): PacketRange {
+function readPacketAt(bytes: Uint8Array, start: number): PacketRange {
   const first = bytes[start] as number;
   if ((first & 0x80) === 0) throw new OpenPgpError('malformed', 'not an OpenPGP packet');
-  const span = first & 0x40 ? newFormat(bytes, start, first & 0x3f) : oldFormat(bytes, start, first);
+  const span =
+    first & 0x40 ? readNewFormatPacket(bytes, start, first & 0x3f) : readOldFormatPacket(bytes, start, first);
   if (span.end > bytes.length || span.body > bytes.length) {
     throw new OpenPgpError('malformed', 'packet longer than the message');
   }
@@ -58,17 +59,17 @@ function packetAt(bytes: Uint8Array, start: number): PacketRange {
 }
 
 /** RFC 9580 §4.2.2, legacy format. */
-function oldFormat(bytes: Uint8Array, start: number, first: number): PacketRange {
+function readOldFormatPacket(bytes: Uint8Array, start: number, first: number): PacketRange {
   const tag = (first >> 2) & 0x0f;
   const lengthType = first & 3;
   if (lengthType === 3) return { tag, start, body: start + 1, end: bytes.length };
   const octets = 1 << lengthType;
   const body = start + 1 + octets;
-  return { tag, start, body, end: body + numberAt(bytes, start + 1, octets) };
+  return { tag, start, body, end: body + readUint(bytes, start + 1, octets) };
 }
 
 /** RFC 9580 §4.2.1; a body in partial lengths is followed to its end. */
-function newFormat(bytes: Uint8Array, start: number, tag: number): PacketRange {
+function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): PacketRange {
   let at = start + 1;
   let body = -1;
   for (;;) {
@@ -81,8 +82,8 @@ function newFormat(bytes: Uint8Array, start: number, tag: number): PacketRange {
       : octets === 1
         ? first
         : octets === 2
-          ? ((first - 192) << 8) + numberAt(bytes, at + 1, 1) + 192
-          : numberAt(bytes, at + 1, 4);
+          ? ((first - 192) << 8) + readUint(bytes, at + 1, 1) + 192
+          : readUint(bytes, at + 1, 4);
     if (body < 0) body = at + octets;
     at += octets + length;
     if (!partial) return { tag, start, body, end: at };
@@ -90,7 +91,7 @@ function newFormat(bytes: Uint8Array, start: number, tag: number): PacketRange {
   }
 }
 
-function numberAt(bytes: Uint8Array, at: number, octets: number): number {
+function readUint(bytes: Uint8Array, at: number, octets: number): number {
   let value = 0;
   for (let i = 0; i < octets; i++) {
     const octet = bytes[at + i];

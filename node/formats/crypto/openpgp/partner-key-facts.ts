@@ -1,9 +1,9 @@
 /** The facts about a partner's OpenPGP key that the event log records. */
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
+import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 import type { OpenPgpKeyDescription } from './public-key.ts';
 
-export function factsOfPartnerKey(key: OpenPgpKeyDescription): PartnerKeyFacts {
+export function toPartnerKeyFacts(key: OpenPgpKeyDescription): PartnerKeyDetails {
   return {
     publicKey: toBase64Url(key.publicKey),
     addresses: key.addresses,

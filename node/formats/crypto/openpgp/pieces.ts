@@ -1,42 +1,43 @@
-/** Message data in pieces, so that a large message never has to be in memory as a whole. */
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
+/** Message data in chunks, so that a large message never has to be in memory as a whole. */
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
 
 /** Bounds the cases that do need it all: ECDSA, rare ciphers and irregular armour. A 50 MB message fits. */
 export const MESSAGE_BYTES_MAX = 72 * 1024 * 1024;
 
 /** Up to this size, the output of a step is kept in memory. Larger data is produced again or goes to scratch space. */
-export const KEPT_BYTES_MAX = 3 * 1024 * 1024;
+export const IN_MEMORY_BYTES_MAX = 3 * 1024 * 1024;
 
-/** An array, or a function that yields the same octets on every call. Its pieces are borrowed. */
+/** An array, or a function that yields the same octets on every call. It may reuse the memory of a chunk. */
 export type Source = Uint8Array | (() => Iterable<Uint8Array>);
 
-export const piecesOf = (source: Source): Iterable<Uint8Array> =>
+export const toChunks = (source: Source): Iterable<Uint8Array> =>
   source instanceof Uint8Array ? [source] : source();
 
 /** Large enough to make the cost of a call negligible, and small enough for the CPU's cache. */
-export const RUN_BYTES = 64 * 1024;
+export const BLOCK_BYTES_MAX = 64 * 1024;
 
-/** Splits pieces that are longer than RUN_BYTES. */
-export function* runsOf(pieces: Iterable<Uint8Array>): Generator<Buffer> {
-  for (const piece of pieces) {
-    const buffer = bufferOver(piece);
-    for (let at = 0; at < buffer.length; at += RUN_BYTES) yield buffer.subarray(at, at + RUN_BYTES);
+/** Splits chunks that are longer than BLOCK_BYTES_MAX. */
+export function* splitIntoBlocks(chunks: Iterable<Uint8Array>): Generator<Buffer> {
+  for (const chunk of chunks) {
+    const buffer = asBuffer(chunk);
+    for (let at = 0; at < buffer.length; at += BLOCK_BYTES_MAX)
+      yield buffer.subarray(at, at + BLOCK_BYTES_MAX);
   }
 }
 
 /** Reads data in portions of the caller's choice. */
-export class PieceReader {
-  readonly #pieces: Iterator<Uint8Array>;
+export class ChunkReader {
+  readonly #chunks: Iterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array(0);
 
-  constructor(pieces: Iterable<Uint8Array>) {
-    this.#pieces = pieces[Symbol.iterator]();
+  constructor(chunks: Iterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.iterator]();
   }
 
   get isAtEnd(): boolean {
     while (this.#rest.length === 0) {
-      const next = this.#pieces.next();
+      const next = this.#chunks.next();
       if (next.done) return true;
       this.#rest = next.value;
     }
@@ -58,22 +59,23 @@ export class PieceReader {
   /** Reads `sizeBytes` in blocks, of which only the last may be shorter. Each block overwrites the previous one. */
   *blocks(sizeBytes: number, blockBytes: number): Generator<Buffer> {
     const block = Buffer.allocUnsafe(Math.min(blockBytes, sizeBytes));
-    for (let left = sizeBytes; left > 0; left -= blockBytes) yield this.fill(block.subarray(0, left));
+    for (let remaining = sizeBytes; remaining > 0; remaining -= blockBytes)
+      yield this.fill(block.subarray(0, remaining));
   }
 }
 
 /** Temporary storage for plaintext. */
 export interface Scratch {
-  write(piece: Uint8Array): void;
+  write(chunk: Uint8Array): void;
   octets(): Octets;
   close(): void;
 }
 
-export function memoryScratch(): Scratch {
-  const pieces: Uint8Array[] = [];
+export function createMemoryScratch(): Scratch {
+  const chunks: Uint8Array[] = [];
   return {
-    write: (piece) => void pieces.push(Buffer.from(piece)),
-    octets: () => octetsOf(Buffer.concat(pieces)),
+    write: (chunk) => void chunks.push(Buffer.from(chunk)),
+    octets: () => toOctets(Buffer.concat(chunks)),
     close() {},
   };
 }

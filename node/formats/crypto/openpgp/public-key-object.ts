@@ -4,9 +4,9 @@
  */
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
 import { type AnyKeyPacket, enums } from 'openpgp';
-import { parsedKey } from './key-cache.ts';
+import { parseKeyCached } from './key-cache.ts';
 import { mpi } from './packets.ts';
-import { secondsOctets } from './subpackets.ts';
+import { encodeSeconds } from './subpackets.ts';
 
 const { sha256, sha384, sha512 } = enums.hash;
 const { aes128, aes192, aes256 } = enums.symmetric;
@@ -25,9 +25,9 @@ const UNCOMPRESSED = 0x04;
 const base64Url = (octets: Uint8Array): string => Buffer.from(octets).toString('base64url');
 
 /** Null for other algorithms. With `point`, returns that point on the key's curve, or null if it is invalid. */
-export function publicKeyObjectOf(key: AnyKeyPacket, point?: Uint8Array): KeyObject | null {
+export function toPublicKeyObject(key: AnyKeyPacket, point?: Uint8Array): KeyObject | null {
   const { n, e, Q } = key.publicParams as { n?: Uint8Array; e?: Uint8Array; Q?: Uint8Array };
-  const jwk = n && e ? { kty: 'RSA', n: base64Url(n), e: base64Url(e) } : Q && pointOf(key, point ?? Q);
+  const jwk = n && e ? { kty: 'RSA', n: base64Url(n), e: base64Url(e) } : Q && pointToJwk(key, point ?? Q);
   try {
     return jwk ? createPublicKey({ key: jwk, format: 'jwk' }) : null;
   } catch {
@@ -36,31 +36,34 @@ export function publicKeyObjectOf(key: AnyKeyPacket, point?: Uint8Array): KeyObj
 }
 
 /** The primary key and each subkey of a transferable public key. Only version 4 keys are stored in tokens. */
-export async function publicKeyObjectsIn(publicKey: Uint8Array): Promise<(KeyObject | null)[]> {
-  const parts = (await parsedKey(publicKey)).getKeys();
-  return parts.map(({ keyPacket }) => (keyPacket.version === 4 ? publicKeyObjectOf(keyPacket) : null));
+export async function extractPublicKeyObjects(publicKey: Uint8Array): Promise<(KeyObject | null)[]> {
+  const parts = (await parseKeyCached(publicKey)).getKeys();
+  return parts.map(({ keyPacket }) => (keyPacket.version === 4 ? toPublicKeyObject(keyPacket) : null));
 }
 
-function pointOf(key: AnyKeyPacket, point: Uint8Array): JsonWebKey | null {
+function pointToJwk(key: AnyKeyPacket, point: Uint8Array): JsonWebKey | null {
   const crv = Object.keys(CURVES).find((name) => CURVES[name]?.name === key.getAlgorithmInfo().curve);
   if (!crv) return null;
-  const numbers = point.subarray(1);
+  const coordinates = point.subarray(1);
   if (crv.endsWith('25519'))
-    return point[0] === NATIVE_POINT ? { kty: 'OKP', crv, x: base64Url(numbers) } : null;
-  const [x, y] = [numbers.subarray(0, numbers.length / 2), numbers.subarray(numbers.length / 2)];
+    return point[0] === NATIVE_POINT ? { kty: 'OKP', crv, x: base64Url(coordinates) } : null;
+  const [x, y] = [
+    coordinates.subarray(0, coordinates.length / 2),
+    coordinates.subarray(coordinates.length / 2),
+  ];
   return point[0] === UNCOMPRESSED ? { kty: 'EC', crv, x: base64Url(x), y: base64Url(y) } : null;
 }
 
 /** The body of a version 4 public key packet. */
 export function keyPacketBody(key: KeyObject, use: 'sign' | 'encrypt', createdMs: number): Buffer {
   const { n, e, crv = '', x, y } = key.export({ format: 'jwk' });
-  const number = (text = ''): Buffer => Buffer.from(text, 'base64url');
+  const decode = (text = ''): Buffer => Buffer.from(text, 'base64url');
   const head = (algorithm: number): Buffer =>
-    Buffer.concat([Buffer.of(4), secondsOctets(createdMs), Buffer.of(algorithm)]);
+    Buffer.concat([Buffer.of(4), encodeSeconds(createdMs), Buffer.of(algorithm)]);
   const curve = CURVES[crv];
-  if (!curve) return Buffer.concat([head(enums.publicKey.rsaEncryptSign), mpi(number(n)), mpi(number(e))]);
+  if (!curve) return Buffer.concat([head(enums.publicKey.rsaEncryptSign), mpi(decode(n)), mpi(decode(e))]);
   const oid = Buffer.from(curve.oid, 'hex');
-  const point = mpi(Buffer.concat([Buffer.of(y ? UNCOMPRESSED : NATIVE_POINT), number(x), number(y)]));
+  const point = mpi(Buffer.concat([Buffer.of(y ? UNCOMPRESSED : NATIVE_POINT), decode(x), decode(y)]));
   const fields = [Buffer.of(oid.length), oid, point];
   if (use === 'encrypt')
     return Buffer.concat([head(enums.publicKey.ecdh), ...fields, Buffer.of(3, 1, ...curve.kdf)]);

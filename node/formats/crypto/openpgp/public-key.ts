@@ -7,12 +7,12 @@
 import type { Key } from 'openpgp';
 import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour, writeArmour } from './armour.ts';
-import { fingerprintOf, keyIdOf } from './fingerprint.ts';
-import { KEY_BYTES_MAX, parsedKey, validationTime } from './key-cache.ts';
+import { computeFingerprint, fingerprintToKeyId } from './fingerprint.ts';
+import { KEY_BYTES_MAX, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { packetsOf, TAG } from './packets.ts';
-import { issuersOf } from './subpackets.ts';
-import { boundUserIds } from './user-ids.ts';
+import { scanPackets, TAG } from './packets.ts';
+import { readIssuerKeyIds } from './subpackets.ts';
+import { listBoundUserIds } from './user-ids.ts';
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024; // Allows for a bulk import of tens of thousands of keys.
 const FLOODED_BYTES_MAX = 16 * KEY_BYTES_MAX; // The size limit before third-party signatures are dropped.
@@ -66,7 +66,7 @@ export async function importPublicKeys(
   };
   const found: Uint8Array[] = [];
   await attempt(() => {
-    for (const block of blocksOf(file)) {
+    for (const block of readKeyBlocks(file)) {
       if (block === 'secret-key')
         refused.push({ reason: 'secret-key', detail: 'a private key is not a partner key' });
       else found.push(...block);
@@ -81,22 +81,22 @@ export async function importPublicKeys(
   return { keys, refused };
 }
 
-function* blocksOf(file: Uint8Array): Generator<readonly Uint8Array[] | 'secret-key'> {
+function* readKeyBlocks(file: Uint8Array): Generator<readonly Uint8Array[] | 'secret-key'> {
   if (file.length > FILE_BYTES_MAX) throw new OpenPgpError('too-large', 'the file is too large');
   if (!isArmoured(file)) {
-    yield keysIn(file);
+    yield splitPublicKeys(file);
     return;
   }
   for (const { type, binary } of readArmour(file)) {
     if (type === 'PRIVATE KEY BLOCK') yield 'secret-key';
-    else if (type === 'PUBLIC KEY BLOCK') yield keysIn(binary);
+    else if (type === 'PUBLIC KEY BLOCK') yield splitPublicKeys(binary);
   }
 }
 
 /** Splits a sequence of keys at each primary key (RFC 9580 §10.1). */
-function keysIn(binary: Uint8Array): readonly Uint8Array[] | 'secret-key' {
+function splitPublicKeys(binary: Uint8Array): readonly Uint8Array[] | 'secret-key' {
   const starts: number[] = [];
-  for (const { tag, start } of packetsOf(binary)) {
+  for (const { tag, start } of scanPackets(binary)) {
     if (tag === TAG.secretKey) return 'secret-key';
     if (tag === TAG.publicKey) starts.push(start);
   }
@@ -107,7 +107,7 @@ function keysIn(binary: Uint8Array): readonly Uint8Array[] | 'secret-key' {
 
 /** Throws `malformed` or `too-large`. */
 export async function describeKey(publicKey: Uint8Array, atMs: number): Promise<OpenPgpKeyDescription> {
-  const key = await parsedKey(publicKey);
+  const key = await parseKeyCached(publicKey);
   const { name, weak } = publicKeyName(key.getAlgorithmInfo());
   const date = validationTime(atMs);
   return {
@@ -116,14 +116,14 @@ export async function describeKey(publicKey: Uint8Array, atMs: number): Promise<
     version: key.keyPacket.version,
     algorithm: name,
     weak,
-    ...(await boundUserIds(key, atMs)),
+    ...(await listBoundUserIds(key, atMs)),
     createdAtMs: key.getCreationTime().getTime(),
-    ...(await validityOf(key, date)),
+    ...(await checkValidity(key, date)),
     publicKey: Uint8Array.from(publicKey),
   };
 }
 
-async function validityOf(
+async function checkValidity(
   key: Key,
   date: Date,
 ): Promise<Pick<OpenPgpKeyDescription, 'expiresAtMs' | 'status' | 'usages'>> {
@@ -132,7 +132,7 @@ async function validityOf(
   const expiries = [await key.getExpirationTime(undefined, LENIENT_CONFIG)];
   if (encryption && 'mainKey' in encryption)
     expiries.push(await encryption.getExpirationTime(date, LENIENT_CONFIG));
-  const times = expiries.filter((end) => end instanceof Date).map((end) => end.getTime());
+  const times = expiries.filter((expiry) => expiry instanceof Date).map((expiry) => expiry.getTime());
   const expiresAtMs = times.length > 0 ? Math.min(...times) : null;
   const usages = [...(signing ? (['sign'] as const) : []), ...(encryption ? (['encrypt'] as const) : [])];
   if (await key.isRevoked(undefined, undefined, date, LENIENT_CONFIG)) {
@@ -155,12 +155,12 @@ export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
 function withoutThirdPartySignatures(publicKey: Uint8Array): Uint8Array {
   const packets: Uint8Array[] = [];
   let primaryKeyId = '';
-  for (const { tag, start, body, end } of packetsOf(publicKey)) {
+  for (const { tag, start, body, end } of scanPackets(publicKey)) {
     const content = publicKey.subarray(body, end);
-    if (tag === TAG.publicKey) primaryKeyId = keyIdOf(fingerprintOf(content));
+    if (tag === TAG.publicKey) primaryKeyId = fingerprintToKeyId(computeFingerprint(content));
     // Photo ids are never displayed and can be of any size.
     if (tag === TAG.userAttribute) continue;
-    if (tag === TAG.signature && !issuersOf(content).includes(primaryKeyId)) continue;
+    if (tag === TAG.signature && !readIssuerKeyIds(content).includes(primaryKeyId)) continue;
     packets.push(publicKey.subarray(start, end));
   }
   return Buffer.concat(packets);

@@ -7,20 +7,20 @@
 import { enums } from 'openpgp';
 import type { KeyRevocationReason } from '#domain/pki/keys/key-record.ts';
 import { LENIENT_CONFIG } from './algorithms.ts';
-import { fingerprintOf } from './fingerprint.ts';
-import { parsedKey, validationTime } from './key-cache.ts';
-import { bodyOfPacket, joinParts, type KeyPart, keyParts, verifySelfSignature } from './key-parts.ts';
+import { computeFingerprint } from './fingerprint.ts';
+import { parseKeyCached, validationTime } from './key-cache.ts';
+import { joinParts, type KeyPart, packetBody, splitKeyParts, verifySelfSignature } from './key-parts.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import {
   type ChosenSigner,
-  hashFor,
   makeSignature,
   type OpenPgpSigner,
+  selectSigningHash,
   signedKeyOctets,
   signedUserIdOctets,
 } from './signature-packet.ts';
-import { SUBPACKET, secondsOctets, subpacket, subpacketsOf } from './subpackets.ts';
+import { encodeSeconds, parseSubpackets, SUBPACKET, subpacket } from './subpackets.ts';
 
 /** Subpackets that belong to one signature and are not copied to its successor. */
 const REPLACED_SUBPACKETS: readonly number[] = [
@@ -45,30 +45,30 @@ export async function withExtendedExpiry(
   expiresAtMs: number,
   atMs: number,
 ): Promise<Uint8Array> {
-  const { parts, primary, by } = await keyToRenew(signer, atMs);
-  const key = await parsedKey(signer.publicKey);
+  const { parts, primary, selfSigner } = await prepareSelfSigning(signer, atMs);
+  const key = await parseKeyCached(signer.publicKey);
   const renewed: KeyPart[] = [];
   for (const part of parts) {
-    let newest: { readonly octets: Uint8Array; readonly madeAtMs: number } | null = null;
+    let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
     let isRevoked = false;
     for (const octets of part.signatures) {
-      const selfSignature = await verifySelfSignature(key, part, octets, validationTime(by.atMs));
+      const selfSignature = await verifySelfSignature(key, part, octets, validationTime(selfSigner.atMs));
       if (selfSignature?.binds === false) isRevoked = true;
-      if (selfSignature?.binds && selfSignature.madeAtMs >= (newest?.madeAtMs ?? 0))
-        newest = { octets, madeAtMs: selfSignature.madeAtMs };
+      if (selfSignature?.binds && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+        newest = { octets, createdAtMs: selfSignature.createdAtMs };
     }
-    const fields = newest && !isRevoked ? subpacketsOf(bodyOfPacket(newest.octets)).hashed : [];
+    const fields = newest && !isRevoked ? parseSubpackets(packetBody(newest.octets)).hashed : [];
     if (!newest || !fields.some(({ type }) => type === SUBPACKET.keyExpires)) {
       renewed.push(part);
       continue;
     }
     const keyBody = part.tag === TAG.publicSubkey ? part.body : primary.body;
-    const seconds = secondsOctets(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
+    const seconds = encodeSeconds(expiresAtMs - Buffer.from(keyBody).readUInt32BE(1) * 1000);
     const copiedSubpackets = fields
       .filter(({ type }) => !REPLACED_SUBPACKETS.includes(type) && type !== SUBPACKET.keyExpires)
       .map(({ type, content, isCritical }) => subpacket(type, content, isCritical));
-    const kind = bodyOfPacket(newest.octets)[1] as enums.signature;
-    const { packet } = await makeSignature(by, kind, signedOctets(primary, part, by), [
+    const kind = packetBody(newest.octets)[1] as enums.signature;
+    const { packet } = await makeSignature(selfSigner, kind, signedOctets(primary, part, selfSigner), [
       ...copiedSubpackets,
       subpacket(SUBPACKET.keyExpires, seconds),
     ]);
@@ -78,57 +78,57 @@ export async function withExtendedExpiry(
   return joinParts(renewed);
 }
 
-export async function revokedKey(
+export async function revokeOpenPgpKey(
   signer: OpenPgpSigner,
   revocationReason: KeyRevocationReason,
   atMs: number,
 ): Promise<Uint8Array> {
-  const [primary, ...others] = keyParts(signer.publicKey);
+  const [primary, ...others] = splitKeyParts(signer.publicKey);
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
-  const revocation = await revocationOf(signer, revocationReason, atMs);
+  const revocation = await createRevocationSignature(signer, revocationReason, atMs);
   return joinParts([{ ...primary, signatures: [revocation, ...primary.signatures] }, ...others]);
 }
 
 /** A standalone revocation signature (a revocation certificate). */
-export async function revocationOf(
+export async function createRevocationSignature(
   signer: OpenPgpSigner,
   revocationReason: KeyRevocationReason,
   atMs: number,
 ): Promise<Buffer> {
-  const { primary, by } = await keyToRenew(signer, atMs);
+  const { primary, selfSigner } = await prepareSelfSigning(signer, atMs);
   const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS[revocationReason]]));
-  const signed = signedKeyOctets(by.packet.version, primary.body);
-  return (await makeSignature(by, enums.signature.keyRevocation, signed, [reason])).packet;
+  const signed = signedKeyOctets(selfSigner.packet.version, primary.body);
+  return (await makeSignature(selfSigner, enums.signature.keyRevocation, signed, [reason])).packet;
 }
 
 /**
  * `subkey` is a new encryption subkey with its binding signature. Previous ones are revoked as superseded, since some
  * programs encrypt to every valid subkey.
  */
-export async function keyWithSubkey(
+export async function replaceEncryptionSubkey(
   signer: OpenPgpSigner,
   subkey: Uint8Array,
   atMs: number,
 ): Promise<Uint8Array> {
-  const { parts, primary, by } = await keyToRenew(signer, atMs);
-  const previousSubkeys = await encryptingSubkeys(signer.publicKey, by.atMs);
+  const { parts, primary, selfSigner } = await prepareSelfSigning(signer, atMs);
+  const previousSubkeys = await listEncryptionSubkeys(signer.publicKey, selfSigner.atMs);
   const reason = subpacket(SUBPACKET.revocationReason, Buffer.from([REASONS.superseded]));
-  const all: KeyPart[] = [];
+  const updatedParts: KeyPart[] = [];
   for (const part of parts) {
-    if (part.tag !== TAG.publicSubkey || !previousSubkeys.includes(fingerprintOf(part.body))) {
-      all.push(part);
+    if (part.tag !== TAG.publicSubkey || !previousSubkeys.includes(computeFingerprint(part.body))) {
+      updatedParts.push(part);
       continue;
     }
-    const signed = signedOctets(primary, part, by);
-    const { packet } = await makeSignature(by, enums.signature.subkeyRevocation, signed, [reason]);
-    all.push({ ...part, signatures: [packet, ...part.signatures] });
+    const signed = signedOctets(primary, part, selfSigner);
+    const { packet } = await makeSignature(selfSigner, enums.signature.subkeyRevocation, signed, [reason]);
+    updatedParts.push({ ...part, signatures: [packet, ...part.signatures] });
   }
-  return Buffer.concat([joinParts(all), subkey]);
+  return Buffer.concat([joinParts(updatedParts), subkey]);
 }
 
 /** The fingerprints of the currently valid encryption-only subkeys. */
-async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<string[]> {
-  const key = await parsedKey(publicKey);
+async function listEncryptionSubkeys(publicKey: Uint8Array, atMs: number): Promise<string[]> {
+  const key = await parseKeyCached(publicKey);
   const date = validationTime(atMs);
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
@@ -141,16 +141,20 @@ async function encryptingSubkeys(publicKey: Uint8Array, atMs: number): Promise<s
 }
 
 /** An expired key can still make self-signatures. */
-async function keyToRenew(
+async function prepareSelfSigning(
   signer: OpenPgpSigner,
   atMs: number,
-): Promise<{ parts: KeyPart[]; primary: KeyPart; by: ChosenSigner }> {
-  const { keyPacket } = await parsedKey(signer.publicKey);
-  const parts = keyParts(signer.publicKey);
+): Promise<{ parts: KeyPart[]; primary: KeyPart; selfSigner: ChosenSigner }> {
+  const { keyPacket } = await parseKeyCached(signer.publicKey);
+  const parts = splitKeyParts(signer.publicKey);
   const [primary] = parts;
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
   const signAtMs = Math.max(atMs, keyPacket.created.getTime());
-  return { parts, primary, by: { signer, packet: keyPacket, hash: hashFor(keyPacket), atMs: signAtMs } };
+  return {
+    parts,
+    primary,
+    selfSigner: { signer, packet: keyPacket, hash: selectSigningHash(keyPacket), atMs: signAtMs },
+  };
 }
 
 /** What a self-signature over `part` covers (RFC 9580 §5.2.4). */

@@ -64,13 +64,13 @@ const KDF_HASHES: Readonly<Record<number, string>> = {
 };
 
 /** `hidden` omits the key id. Rejects if the key is malformed. */
-export async function sessionKeyPacket(
+export async function buildSessionKeyPacket(
   key: AnyKeyPacket,
   sessionKey: SessionKey,
   hidden: boolean,
 ): Promise<Buffer> {
-  const value = nativeValue(key, sessionKey);
-  if (value) return packet(TAG.pkesk, recipientOf(key, sessionKey, hidden), ...value);
+  const value = encryptNatively(key, sessionKey);
+  if (value) return packet(TAG.pkesk, encodeRecipient(key, sessionKey, hidden), ...value);
   const libraryPacket = LIBRARY.fromObject({
     version: sessionKey.aead === null ? 3 : 6,
     encryptionKeyPacket: key,
@@ -83,34 +83,34 @@ export async function sessionKeyPacket(
 }
 
 /** §5.1.1, §5.1.2, up to the algorithm. */
-function recipientOf(key: AnyKeyPacket, { aead }: SessionKey, hidden: boolean): Buffer {
+function encodeRecipient(key: AnyKeyPacket, { aead }: SessionKey, hidden: boolean): Buffer {
   const algorithm = Buffer.from([key.algorithm]);
   if (aead === null) {
     const keyId = hidden ? Buffer.alloc(KEY_ID_BYTES) : Buffer.from(key.getKeyID().toHex(), 'hex');
     return Buffer.concat([Buffer.from([3]), keyId, algorithm]);
   }
   if (hidden) return Buffer.concat([Buffer.from([6, 0]), algorithm]);
-  const fingerprint = fingerprintOf(key);
+  const fingerprint = fingerprintBytes(key);
   return Buffer.concat([Buffer.from([6, fingerprint.length + 1, key.version]), fingerprint, algorithm]);
 }
 
-const internalsOf = (key: AnyKeyPacket): KeyPacketInternals => key as unknown as KeyPacketInternals;
-const fingerprintOf = (key: AnyKeyPacket): Uint8Array => internalsOf(key).getFingerprintBytes();
+const asInternals = (key: AnyKeyPacket): KeyPacketInternals => key as unknown as KeyPacketInternals;
+const fingerprintBytes = (key: AnyKeyPacket): Uint8Array => asInternals(key).getFingerprintBytes();
 
 /** Returns null for other key types. */
-function nativeValue(key: AnyKeyPacket, sessionKey: SessionKey): Uint8Array[] | null {
-  const { publicParams } = internalsOf(key);
+function encryptNatively(key: AnyKeyPacket, sessionKey: SessionKey): Uint8Array[] | null {
+  const { publicParams } = asInternals(key);
   if (key.algorithm === enums.publicKey.x25519 && 'A' in publicParams) {
-    return x25519Value(publicParams.A, sessionKey);
+    return encryptX25519(publicParams.A, sessionKey);
   }
   return key.algorithm === enums.publicKey.ecdh && 'oid' in publicParams && key.version !== 5
-    ? ecdhValue(publicParams, fingerprintOf(key), sessionKey)
+    ? encryptEcdh(publicParams, fingerprintBytes(key), sessionKey)
     : null;
 }
 
 /** §5.1.6: always HKDF and AES-128. */
-function x25519Value(recipient: Uint8Array, { data, cipher, aead }: SessionKey): Uint8Array[] {
-  const { ephemeral, shared } = agreeWith(recipient);
+function encryptX25519(recipient: Uint8Array, { data, cipher, aead }: SessionKey): Uint8Array[] {
+  const { ephemeral, shared } = agreeEphemeral(recipient);
   const secret = Buffer.concat([ephemeral, recipient, shared]);
   const wrapKey = hkdfSync('sha256', createSecretKey(secret), new Uint8Array(0), 'OpenPGP X25519', 16);
   const wrapped = wrap(enums.symmetric.aes128, Buffer.from(wrapKey), data);
@@ -141,8 +141,8 @@ function ecdhKdf(
 
 /** Decrypts `[cipher] | key | checksum` for an ECDH key whose shared secret was computed elsewhere. Null if that fails. */
 export function unwrapEcdh(key: AnyKeyPacket, shared: Uint8Array, wrapped: Uint8Array): Buffer | null {
-  const params = internalsOf(key).publicParams as EcdhParams;
-  const kdf = ecdhKdf(params, fingerprintOf(key));
+  const params = asInternals(key).publicParams as EcdhParams;
+  const kdf = ecdhKdf(params, fingerprintBytes(key));
   if (!kdf) return null;
   try {
     const unwrapping = createDecipheriv(
@@ -158,7 +158,7 @@ export function unwrapEcdh(key: AnyKeyPacket, shared: Uint8Array, wrapped: Uint8
 }
 
 /** §5.1.5 and §11.5, for legacy Curve25519 (RFC 6637). Returns null for other curves and unsupported KDF parameters. */
-function ecdhValue(
+function encryptEcdh(
   params: EcdhParams,
   fingerprint: Uint8Array,
   { data, cipher, aead }: SessionKey,
@@ -166,17 +166,21 @@ function ecdhValue(
   const { oid, Q, kdfParams } = params;
   const kdf = ecdhKdf(params, fingerprint);
   if (oid.getName() !== enums.curve.curve25519Legacy || Q[0] !== NATIVE_POINT || !kdf) return null;
-  const { ephemeral, shared } = agreeWith(Q);
+  const { ephemeral, shared } = agreeEphemeral(Q);
   const wrapKey = kdf(shared);
-  const wrapped = wrap(kdfParams.cipher, wrapKey, padded(data, aead === null ? [cipher] : []));
+  const wrapped = wrap(
+    kdfParams.cipher,
+    wrapKey,
+    encodePaddedSessionKey(data, aead === null ? [cipher] : []),
+  );
   const point = Buffer.from([0x01, 0x07, NATIVE_POINT]); // An MPI of 263 bits: 0x40 has seven of them.
   return [point, ephemeral, Buffer.from([wrapped.length]), wrapped];
 }
 
 /** Cipher, key, checksum (§5.1.3), and PKCS #5 padding to a multiple of eight octets (§11.5). */
-function padded(data: Buffer, front: readonly number[]): Buffer {
+function encodePaddedSessionKey(data: Buffer, prefix: readonly number[]): Buffer {
   const sum = data.reduce((total, octet) => total + octet, 0) & 0xffff;
-  const plain = Buffer.concat([Buffer.from(front), data, Buffer.from([sum >> 8, sum & 0xff])]);
+  const plain = Buffer.concat([Buffer.from(prefix), data, Buffer.from([sum >> 8, sum & 0xff])]);
   const padding = 8 - (plain.length % 8);
   return Buffer.concat([plain, Buffer.alloc(padding, padding)]);
 }
@@ -190,20 +194,20 @@ function wrap(cipher: number, key: Buffer, data: Uint8Array): Buffer {
  * Key agreement with a fresh ephemeral key. `recipient` is the point, with or without its prefix octet. Throws for a
  * low-order point (RFC 7748 §6.1).
  */
-function agreeWith(recipient: Uint8Array): { ephemeral: Buffer; shared: Buffer } {
+function agreeEphemeral(recipient: Uint8Array): { ephemeral: Buffer; shared: Buffer } {
   const { publicKey, privateKey } = generateKeyPairSync('x25519');
   return {
     ephemeral: Buffer.from(publicKey.export({ format: 'jwk' }).x as string, 'base64url'),
-    shared: diffieHellman({ privateKey, publicKey: publicKeyOf(recipient) }),
+    shared: diffieHellman({ privateKey, publicKey: importX25519Point(recipient) }),
   };
 }
 
 /** Keyed by the point's array in the parsed key, which is itself cached. */
 const publicKeys = new WeakMap<Uint8Array, KeyObject>();
 
-function publicKeyOf(point: Uint8Array): KeyObject {
-  const known = publicKeys.get(point);
-  if (known) return known;
+function importX25519Point(point: Uint8Array): KeyObject {
+  const cached = publicKeys.get(point);
+  if (cached) return cached;
   const native = point.length === POINT_BYTES ? point : point.subarray(1);
   const x = Buffer.from(native).toString('base64url');
   const key = createPublicKey({ key: { kty: 'OKP', crv: 'X25519', x }, format: 'jwk' });

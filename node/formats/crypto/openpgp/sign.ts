@@ -8,11 +8,17 @@ import { enums } from 'openpgp';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { writeArmour } from './armour.ts';
 import { signedLines } from './cleartext.ts';
-import { cachedPerMinute, parsedKey } from './key-cache.ts';
+import { cachedPerMinute, parseKeyCached } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, packetHeader, TAG } from './packets.ts';
-import { piecesOf, type Source } from './pieces.ts';
-import { type ChosenSigner, HASHES, hashFor, makeSignature, type OpenPgpSigner } from './signature-packet.ts';
+import { type Source, toChunks } from './pieces.ts';
+import {
+  type ChosenSigner,
+  HASHES,
+  makeSignature,
+  type OpenPgpSigner,
+  selectSigningHash,
+} from './signature-packet.ts';
 
 interface DetachedSignature {
   /** Armoured, CRLF line ends: the body of the `application/pgp-signature` part. */
@@ -48,7 +54,7 @@ export async function signCleartext(text: string, signer: OpenPgpSigner, atMs: n
   ]);
 }
 
-const signingPart = cachedPerMinute(async (key, date) => ({
+const findSigningPart = cachedPerMinute(async (key, date) => ({
   part: await key.getSigningKey(undefined, date),
 }));
 
@@ -57,12 +63,12 @@ const signingPart = cachedPerMinute(async (key, date) => ({
  * newer than the message, so its creation time is used instead.
  */
 export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
-  const key = await parsedKey(signer.publicKey);
+  const key = await parseKeyCached(signer.publicKey);
   try {
     const signAtMs = Math.max(atMs, ...key.getKeys().map((part) => part.getCreationTime().getTime()));
-    const { part } = await signingPart(key, new Date(signAtMs));
+    const { part } = await findSigningPart(key, new Date(signAtMs));
     const { keyPacket } = part;
-    return { signer, packet: keyPacket, hash: hashFor(keyPacket), atMs: signAtMs };
+    return { signer, packet: keyPacket, hash: selectSigningHash(keyPacket), atMs: signAtMs };
   } catch (error) {
     throw new OpenPgpError('signing-key-unusable', (error as Error).message);
   }
@@ -76,7 +82,7 @@ export interface MessageFrame {
 }
 
 export function unsignedFrame(content: Source): MessageFrame {
-  const contentBytes = sizeOf(piecesOf(content));
+  const contentBytes = sizeOf(toChunks(content));
   return { before: literalHeader(contentBytes), contentBytes, after: Buffer.alloc(0) };
 }
 

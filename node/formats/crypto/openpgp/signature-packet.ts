@@ -8,8 +8,8 @@ import { type AnyKeyPacket, enums } from 'openpgp';
 import type { HashName, PrivateKeyOperations } from '../key-operations/port.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, TAG } from './packets.ts';
-import { piecesOf, type Source } from './pieces.ts';
-import { SUBPACKET, secondsOctets, subpacket, subpacketArea } from './subpackets.ts';
+import { type Source, toChunks } from './pieces.ts';
+import { encodeSeconds, SUBPACKET, subpacket, subpacketArea } from './subpackets.ts';
 
 /** One of our keys, with access to its private key operations. */
 export interface OpenPgpSigner {
@@ -49,7 +49,7 @@ export const HASHES = {
 type SigningHash = keyof typeof HASHES;
 
 /** A hash that matches the key's strength (RFC 9580 §5.2.3.3 ff.). Every program supports SHA-256. */
-export function hashFor(key: AnyKeyPacket): SigningHash {
+export function selectSigningHash(key: AnyKeyPacket): SigningHash {
   const { algorithm, curve } = key.getAlgorithmInfo();
   if (algorithm === 'ed448') return 'sha512';
   if (curve === 'nistP384' || curve === 'brainpoolP384r1') return 'sha384';
@@ -84,7 +84,7 @@ export async function makeSignature(
     subpacketArea(
       key.version,
       // Critical only where every program knows the subpacket: GnuPG 1 rejects the whole signature otherwise.
-      subpacket(SUBPACKET.created, secondsOctets(atMs), true),
+      subpacket(SUBPACKET.created, encodeSeconds(atMs), true),
       subpacket(SUBPACKET.issuerFingerprint, fingerprint),
       ...fields,
     ),
@@ -101,10 +101,10 @@ export async function makeSignature(
       : PREHASH_THRESHOLD_BYTES;
   const sent: Uint8Array[] = [];
   let dataBytes = 0;
-  for (const piece of piecesOf(data)) {
-    hasher.update(piece);
-    dataBytes += piece.length;
-    if (dataBytes <= sentBytesMax) sent.push(Buffer.from(piece));
+  for (const chunk of toChunks(data)) {
+    hasher.update(chunk);
+    dataBytes += chunk.length;
+    if (dataBytes <= sentBytesMax) sent.push(Buffer.from(chunk));
   }
   const prehashed = dataBytes > sentBytesMax;
   if (prehashed && isEcdsa) throw new OpenPgpError('too-large', 'too large for ECDSA');

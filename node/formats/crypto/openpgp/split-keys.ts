@@ -1,6 +1,6 @@
 /** Splits a packet sequence into its public and private keys, so that each can be validated separately. */
 import { OpenPgpError } from './openpgp-error.ts';
-import { packetsOf, TAG } from './packets.ts';
+import { scanPackets, TAG } from './packets.ts';
 
 export interface TransferableKey {
   readonly isSecret: boolean;
@@ -8,13 +8,13 @@ export interface TransferableKey {
   readonly octets: Uint8Array;
 }
 
-/** `damage` explains why the data after the last key is unreadable. */
-export function splitKeys(binary: Uint8Array): { keys: TransferableKey[]; damage: string | null } {
+/** `parseError` explains why the data after the last key is unreadable. */
+export function splitKeys(binary: Uint8Array): { keys: TransferableKey[]; parseError: string | null } {
   const starts: { at: number; isSecret: boolean }[] = [];
   let end = 0;
-  let damage: string | null = null;
+  let parseError: string | null = null;
   try {
-    for (const { tag, start, end: next } of packetsOf(binary)) {
+    for (const { tag, start, end: next } of scanPackets(binary)) {
       if (tag === TAG.publicKey || tag === TAG.secretKey) {
         starts.push({ at: start, isSecret: tag === TAG.secretKey });
       }
@@ -22,12 +22,12 @@ export function splitKeys(binary: Uint8Array): { keys: TransferableKey[]; damage
     }
   } catch (error) {
     if (!(error instanceof OpenPgpError)) throw error;
-    damage = error.message;
+    parseError = error.message;
   }
   const keys = starts.map(({ at, isSecret }, i) => ({
     isSecret,
     octets: binary.subarray(at, starts[i + 1]?.at ?? end),
   }));
   // Drop the damaged key, which could be missing a subkey or a revocation.
-  return { keys: damage === null ? keys : keys.slice(0, -1), damage };
+  return { keys: parseError === null ? keys : keys.slice(0, -1), parseError };
 }

@@ -4,8 +4,8 @@
  */
 import { isArmoured, readArmour } from './armour.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { packetsOf, TAG } from './packets.ts';
-import { issuersOf } from './subpackets.ts';
+import { scanPackets, TAG } from './packets.ts';
+import { readIssuerKeyIds } from './subpackets.ts';
 
 const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
 
@@ -16,16 +16,16 @@ export interface StandaloneRevocation {
   readonly keyId: string;
 }
 
-/** `file`: binary or armoured. Reading ends at the first damage. */
-export function standaloneRevocations(file: Uint8Array): StandaloneRevocation[] {
+/** `file`: binary or armoured. Stops at the first malformed packet. */
+export function findStandaloneRevocations(file: Uint8Array): StandaloneRevocation[] {
   const found: StandaloneRevocation[] = [];
   try {
     for (const binary of isArmoured(file) ? readArmour(file).map((block) => block.binary) : [file]) {
       let followsKey = false;
-      for (const { tag, start, body, end } of packetsOf(binary)) {
+      for (const { tag, start, body, end } of scanPackets(binary)) {
         if (tag !== TAG.signature) followsKey = tag === TAG.publicKey || tag === TAG.secretKey;
         else if (!followsKey && binary[body + 1] === KEY_REVOCATION) {
-          const [keyId] = issuersOf(binary.subarray(body, end));
+          const [keyId] = readIssuerKeyIds(binary.subarray(body, end));
           if (keyId) found.push({ packet: binary.subarray(start, end), keyId });
         }
       }

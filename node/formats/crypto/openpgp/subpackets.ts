@@ -1,5 +1,5 @@
 /** Reads and writes signature subpackets (RFC 9580 §5.2.3.7). */
-import { keyIdOf } from './fingerprint.ts';
+import { fingerprintToKeyId } from './fingerprint.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
 export const SUBPACKET = {
@@ -29,26 +29,26 @@ interface Subpacket {
 }
 
 /** Parses the body of a version 4 or 6 signature packet. Throws `malformed`. */
-export function subpacketsOf(body: Uint8Array): { hashed: Subpacket[]; unhashed: Subpacket[] } {
+export function parseSubpackets(body: Uint8Array): { hashed: Subpacket[]; unhashed: Subpacket[] } {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
-  const hashed = areaAt(bytes, 4);
-  return { hashed: hashed.subpackets, unhashed: areaAt(bytes, hashed.end).subpackets };
+  const hashed = readArea(bytes, 4);
+  return { hashed: hashed.subpackets, unhashed: readArea(bytes, hashed.end).subpackets };
 }
 
-function areaAt(bytes: Buffer, start: number): { subpackets: Subpacket[]; end: number } {
+function readArea(bytes: Buffer, start: number): { subpackets: Subpacket[]; end: number } {
   const lengthBytes = bytes[0] === 6 ? 4 : 2;
   if (start + lengthBytes > bytes.length) return { subpackets: [], end: bytes.length };
   const end = start + lengthBytes + bytes.readUIntBE(start, lengthBytes);
   const subpackets: Subpacket[] = [];
   for (let at = start + lengthBytes; at < end; ) {
-    const { next, ...subpacket } = subpacketAt(bytes, at);
+    const { next, ...subpacket } = readSubpacket(bytes, at);
     subpackets.push(subpacket);
     at = next;
   }
   return { subpackets, end };
 }
 
-function subpacketAt(bytes: Buffer, at: number): Subpacket & { readonly next: number } {
+function readSubpacket(bytes: Buffer, at: number): Subpacket & { readonly next: number } {
   const first = bytes[at] ?? 0;
   const octets = first < 192 ? 1 : first < 255 ? 2 : 5;
   if (at + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
@@ -72,12 +72,12 @@ function subpacketAt(bytes: Buffer, at: number): Subpacket & { readonly next: nu
 }
 
 /** Key ids that a signature packet names as its issuer, in either subpacket area (§5.2.3.12, §5.2.3.35). */
-export function issuersOf(body: Uint8Array): string[] {
+export function readIssuerKeyIds(body: Uint8Array): string[] {
   if (body[0] === 3) return [Buffer.from(body.subarray(7, 15)).toString('hex')];
-  const { hashed, unhashed } = subpacketsOf(body);
+  const { hashed, unhashed } = parseSubpackets(body);
   return [...hashed, ...unhashed].flatMap(({ type, content }) => {
     if (type === SUBPACKET.issuerKeyId) return [content.toString('hex', 0, 8)];
-    return type === SUBPACKET.issuerFingerprint ? [keyIdOf(content.toString('hex', 1))] : [];
+    return type === SUBPACKET.issuerFingerprint ? [fingerprintToKeyId(content.toString('hex', 1))] : [];
   });
 }
 
@@ -97,7 +97,7 @@ export function subpacketArea(version: number, ...subpackets: readonly Uint8Arra
 }
 
 /** A time or lifetime as four octets of seconds. */
-export function secondsOctets(ms: number): Buffer {
+export function encodeSeconds(ms: number): Buffer {
   const octets = Buffer.alloc(4);
   octets.writeUInt32BE(Math.floor(ms / 1000));
   return octets;

@@ -2,7 +2,7 @@
 import { parseMailbox } from '#domain/formats/address/address.ts';
 
 /** Accepts `Name (comment) <local@domain>` with an optional trailing note, or a bare address. */
-export function addressOfUserId(userId: string): string | null {
+export function parseUserIdAddress(userId: string): string | null {
   const angle = /^[^<>]*<([^<>]+)>[^<>]*$/.exec(userId);
   const parsed = parseMailbox(angle ? (angle[1] as string) : userId.trim());
   return parsed.ok ? parsed.address.text : null;

@@ -2,7 +2,7 @@
 import type { Key } from 'openpgp';
 import { LENIENT_CONFIG } from './algorithms.ts';
 import { validationTime } from './key-cache.ts';
-import { addressOfUserId } from './user-id-address.ts';
+import { parseUserIdAddress } from './user-id-address.ts';
 
 const USER_IDS_MAX = 100; // Each costs a signature check; any further ones are ignored.
 
@@ -14,7 +14,7 @@ interface BoundUserIds {
 }
 
 /** Only user ids with a valid self-signature that are not revoked. */
-export async function boundUserIds(key: Key, atMs: number): Promise<BoundUserIds> {
+export async function listBoundUserIds(key: Key, atMs: number): Promise<BoundUserIds> {
   const date = validationTime(atMs);
   const bound: string[] = [];
   for (const user of key.users.slice(0, USER_IDS_MAX)) {
@@ -26,11 +26,11 @@ export async function boundUserIds(key: Key, atMs: number): Promise<BoundUserIds
     () => undefined,
   );
   bound.sort((a, b) => Number(b === primary) - Number(a === primary));
-  const addresses = bound.map(addressOfUserId).filter((address) => address !== null);
-  return { userIds: bound.map(cleaned), addresses: [...new Set(addresses)] };
+  const addresses = bound.map(parseUserIdAddress).filter((address) => address !== null);
+  return { userIds: bound.map(sanitizeUserId), addresses: [...new Set(addresses)] };
 }
 
-/** Controls and direction marks would let a name pose as another. */
-function cleaned(userId: string): string {
+/** Control characters and bidirectional marks could be used to spoof a name. */
+function sanitizeUserId(userId: string): string {
   return userId.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}\p{Zl}\p{Zp}]/gu, '\ufffd');
 }

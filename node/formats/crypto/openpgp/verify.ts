@@ -7,21 +7,21 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 import { enums, type Key, LiteralDataPacket, PacketList, SignaturePacket } from 'openpgp';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/verdict.ts';
 import { hashName, hashStrength, isKnownHash, LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
 import { isArmoured, readArmour } from './armour.ts';
-import { CLOCK_SKEW_MS, parsedKey, validationTime } from './key-cache.ts';
+import { CLOCK_SKEW_MS, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
-import { plainOctets } from './packet-list.ts';
-import { runsOf } from './pieces.ts';
-import { boundUserIds } from './user-ids.ts';
+import { toPlainUint8Array } from './packet-list.ts';
+import { splitIntoBlocks } from './pieces.ts';
+import { listBoundUserIds } from './user-ids.ts';
 
 export interface VerificationKey {
   readonly publicKey: Uint8Array;
   /** Trusted by an operator, or our own. */
   readonly trusted: boolean;
-  /** The problem of its signatures, if it is recorded as revoked or distrusted. */
+  /** Set if the key is recorded as revoked or distrusted. Its signatures fail with this problem. */
   readonly blocked?: 'revoked' | 'not-trusted' | undefined;
   /** Set for a domain key: the mail domain whose gateway owns it. */
   readonly gatewayOf?: string;
@@ -44,9 +44,9 @@ interface DetachedVerification extends Pick<VerificationRequest, 'findSigners' |
 /** Never throws because of the message; problems are in the report. */
 export async function verifyDetached(request: DetachedVerification): Promise<SignedReport> {
   const { whole } = request;
-  const signatures = await signaturesIn(request.signature);
+  const signatures = await parseSignatures(request.signature);
   if (signatures === 'malformed') return notVerified('malformed', whole);
-  const content = request.content instanceof Uint8Array ? octetsOf(request.content) : request.content;
+  const content = request.content instanceof Uint8Array ? toOctets(request.content) : request.content;
   return verifySignatures({
     ...request,
     signatures,
@@ -56,7 +56,7 @@ export async function verifyDetached(request: DetachedVerification): Promise<Sig
   });
 }
 
-async function signaturesIn(signature: Uint8Array): Promise<PacketList<SignaturePacket> | 'malformed'> {
+async function parseSignatures(signature: Uint8Array): Promise<PacketList<SignaturePacket> | 'malformed'> {
   if (signature.length > SIGNATURE_BYTES_MAX) return 'malformed';
   try {
     const binary = isArmoured(signature)
@@ -90,18 +90,18 @@ export async function verifySignatures(request: VerificationRequest): Promise<Si
   if (signatures.length > 1) return notVerified('several-signers', whole);
   if (!(signature instanceof SignaturePacket)) return notVerified('unsupported', whole); // Version 3, unknown algorithms
   if (!isMessageSignature(signature)) return notVerified('malformed', whole);
-  const found = await keyOf(signature, request.findSigners);
-  const algorithms = namesOf(signature, found?.packet.getAlgorithmInfo() ?? null);
+  const found = await findSigningKey(signature, request.findSigners);
+  const algorithms = describeAlgorithms(signature, found?.packet.getAlgorithmInfo() ?? null);
   if (!found)
     return { ...notVerified('signer-key-unknown', whole), ...algorithms, unconfirmed: 'key-unknown' };
   const problem =
-    (await cryptographicProblem(signature, found, request)) ??
-    (await keyProblem(signature, found.key, request.atMs)) ??
+    (await checkSignatureValue(signature, found, request)) ??
+    (await checkSigningKey(signature, found.key, request.atMs)) ??
     (hashStrength(signature.hashAlgorithm as number) === 'weak' ? 'weak-algorithm' : null) ??
     found.blocked ??
     (found.trusted ? null : 'not-trusted');
   const { gatewayOf } = found;
-  const identity = await identityOf(found.key, signature, request.atMs);
+  const identity = await toSignerIdentity(found.key, signature, request.atMs);
   const signer = { ...identity, ...(gatewayOf && { gatewayOf }) };
   const report = { kind: 'signed', technology: 'openpgp', ...algorithms, signer, whole } as const;
   if (problem === 'not-trusted' && !found.blocked)
@@ -132,27 +132,30 @@ interface FoundKey extends Omit<VerificationKey, 'publicKey'> {
   readonly packet: Key['keyPacket'];
 }
 
-async function keyOf(signature: SignaturePacket, findSigners: FindSigners): Promise<FoundKey | null> {
+async function findSigningKey(
+  signature: SignaturePacket,
+  findSigners: FindSigners,
+): Promise<FoundKey | null> {
   const keyId = signature.issuerKeyID.toHex();
   const fingerprint = signature.issuerFingerprint
     ? Buffer.from(signature.issuerFingerprint).toString('hex')
     : null;
   const candidates = await findSigners(fingerprint === null ? [keyId] : [keyId, fingerprint]);
-  for (const { publicKey, ...standing } of candidates) {
-    const key = await parsedKey(publicKey).catch((error: Error) => {
+  for (const { publicKey, ...trust } of candidates) {
+    const key = await parseKeyCached(publicKey).catch((error: Error) => {
       if (error instanceof OpenPgpError) return null; // A key that cannot be read did not sign.
       throw error;
     });
     for (const part of key?.getKeys(signature.issuerKeyID) ?? []) {
       if (key && (fingerprint === null || part.getFingerprint() === fingerprint)) {
-        return { ...standing, key, packet: part.keyPacket as Key['keyPacket'] };
+        return { ...trust, key, packet: part.keyPacket as Key['keyPacket'] };
       }
     }
   }
   return null;
 }
 
-function namesOf(
+function describeAlgorithms(
   signature: SignaturePacket,
   info: Parameters<typeof publicKeyName>[0] | null,
 ): Pick<SignedReport, 'algorithms' | 'weak'> {
@@ -166,7 +169,7 @@ function namesOf(
 }
 
 /** Forbidden hashes are not even computed. */
-async function cryptographicProblem(
+async function checkSignatureValue(
   signature: SignaturePacket,
   { packet }: FoundKey,
   { literal, content, detached }: VerificationRequest,
@@ -178,17 +181,19 @@ async function cryptographicProblem(
   if (!isKnownHash(signature.hashAlgorithm as number)) return 'bytes-altered';
   const internals = signature as unknown as SignatureInternals;
   const kind = signature.signatureType as enums.signature;
-  const hash = content.sizeBytes > LIBRARY_HASHED_BYTES_MAX ? hashOfContent(signature, content) : null;
-  const data = plainOctets(content.slice(0, hash ? 0 : content.sizeBytes));
-  const settable = literal as unknown as LiteralInternals;
-  settable.setBytes(data, settable.format);
+  const hash = content.sizeBytes > LIBRARY_HASHED_BYTES_MAX ? hashContent(signature, content) : null;
+  const data = toPlainUint8Array(content.slice(0, hash ? 0 : content.sizeBytes));
+  const literalInternals = literal as unknown as LiteralInternals;
+  literalInternals.setBytes(data, literalInternals.format);
   try {
     if (hash) {
       const withoutData = internals.toHash(kind, literal, detached);
       await internals.hash(kind, literal, withoutData); // Checks the length of the salt.
-      internals.hashed = plainOctets(hash.update(withoutData.subarray(internals.salt?.length ?? 0)).digest());
+      internals.hashed = toPlainUint8Array(
+        hash.update(withoutData.subarray(internals.salt?.length ?? 0)).digest(),
+      );
     }
-    // Times are checked separately in `keyProblem`, which reports a specific problem for each.
+    // Times are checked separately in `checkSigningKey`, which reports a specific problem for each.
     const noDate = null as unknown as undefined;
     await signature.verify(packet, kind, literal, noDate, detached, LENIENT_CONFIG);
     return null;
@@ -222,16 +227,16 @@ interface LiteralInternals {
 }
 
 /** Hashes the salt and the content. For a text signature, a bare LF counts as CRLF (RFC 9580 §5.2.1.2). */
-function hashOfContent(signature: SignaturePacket, content: Octets): Hash {
+function hashContent(signature: SignaturePacket, content: Octets): Hash {
   const { salt } = signature as unknown as SignatureInternals;
   const hash = createHash(hashName(signature.hashAlgorithm as number)).update(salt ?? new Uint8Array(0));
   let isAfterCr = false;
-  for (const run of runsOf(content.chunks())) {
+  for (const block of splitIntoBlocks(content.chunks())) {
     if (signature.signatureType === enums.signature.text) {
-      const text = run.toString('latin1').replace(/(?<!\r)\n/g, '\r\n');
-      hash.update(isAfterCr && run[0] === 0x0a ? text.slice(1) : text, 'latin1');
-      isAfterCr = run.at(-1) === 0x0d;
-    } else hash.update(run);
+      const text = block.toString('latin1').replace(/(?<!\r)\n/g, '\r\n');
+      hash.update(isAfterCr && block[0] === 0x0a ? text.slice(1) : text, 'latin1');
+      isAfterCr = block.at(-1) === 0x0d;
+    } else hash.update(block);
   }
   return hash;
 }
@@ -239,7 +244,7 @@ function hashOfContent(signature: SignaturePacket, content: Octets): Hash {
 const RSA_BITS_MAX = 8192; // Larger keys take up to seconds to verify, which invites denial of service.
 
 /** Checks that the key could sign at the claimed time and is not revoked now. */
-async function keyProblem(
+async function checkSigningKey(
   signature: SignaturePacket,
   key: Key,
   atMs: number,
@@ -249,23 +254,23 @@ async function keyProblem(
   const expiry = signature.getExpirationTime();
   if (expiry instanceof Date && expiry.getTime() <= atMs) return 'expired';
   if (await key.isRevoked(undefined, undefined, validationTime(atMs), LENIENT_CONFIG)) return 'revoked';
-  const signs = (date: Date): Promise<unknown> =>
+  const requireSigningKey = (date: Date): Promise<unknown> =>
     key.getSigningKey(signature.issuerKeyID, date, undefined, LENIENT_CONFIG);
   try {
-    await signs(created);
+    await requireSigningKey(created);
     return null;
   } catch (error) {
     const text = (error as Error).message;
     if (/revoked/.test(text)) return 'revoked';
     // A renewed self-signature may have replaced the one from that time, so fall back to the key's current validity.
     const existed = created.getTime() >= key.getCreationTime().getTime();
-    const isValidNow = existed && (await signs(validationTime(atMs)).then(Boolean, () => false));
+    const isValidNow = existed && (await requireSigningKey(validationTime(atMs)).then(Boolean, () => false));
     return isValidNow ? null : /expired/.test(text) ? 'expired' : 'wrong-usage';
   }
 }
 
-async function identityOf(key: Key, signature: SignaturePacket, atMs: number): Promise<SignerIdentity> {
-  const { userIds, addresses } = await boundUserIds(key, atMs);
+async function toSignerIdentity(key: Key, signature: SignaturePacket, atMs: number): Promise<SignerIdentity> {
+  const { userIds, addresses } = await listBoundUserIds(key, atMs);
   return {
     name: userIds[0] ?? '',
     addresses,

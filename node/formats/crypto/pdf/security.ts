@@ -39,7 +39,7 @@ export interface PdfSecurity {
   cipher(objectNumber: number): { readonly iv: Buffer; readonly cipher: Cipheriv };
 }
 
-export function pdfSecurity(
+export function createPdfSecurity(
   algorithm: PdfAlgorithm,
   password: string,
 ): PdfSecurity | { readonly refused: SecurityRefusal } {
@@ -75,10 +75,10 @@ function aes256Security(password: string): PdfSecurity | { refused: SecurityRefu
       U: user.check,
       OE: randomBytes(KEY_BYTES),
       UE: user.wrapped,
-      Perms: sealPermissions(key, PERMISSIONS),
+      Perms: encryptPermissions(key, PERMISSIONS),
       P: PERMISSIONS,
     },
-    cipher: () => withIv('aes-256-cbc', key),
+    cipher: () => createCipherWithIv('aes-256-cbc', key),
   };
 }
 
@@ -96,8 +96,8 @@ function hash(password: Buffer, salt: Buffer): Buffer {
   let key = createHash('sha256').update(password).update(salt).digest();
   let last = 0;
   for (let round = 0; round < ROUNDS_MIN || last > round - 32; round += 1) {
-    const once = Buffer.concat([password, key]);
-    const input = Buffer.alloc(once.length * REPETITIONS, once);
+    const unit = Buffer.concat([password, key]);
+    const input = Buffer.alloc(unit.length * REPETITIONS, unit);
     // With a Buffer as the key, Node throws and catches two errors, which costs as much as the rest of the round.
     const cipher = createCipheriv('aes-128-cbc', createSecretKey(key.subarray(0, 16)), key.subarray(16, 32));
     const output = cipher.setAutoPadding(false).update(input);
@@ -110,7 +110,7 @@ function hash(password: Buffer, salt: Buffer): Buffer {
 }
 
 /** Algorithm 10 */
-function sealPermissions(fileKey: KeyObject, permissions: number): Buffer {
+function encryptPermissions(fileKey: KeyObject, permissions: number): Buffer {
   const plain = Buffer.concat([Buffer.alloc(4), Buffer.alloc(4, 0xff), Buffer.from('Tadb'), randomBytes(4)]);
   plain.writeInt32LE(permissions);
   return createCipheriv('aes-256-ecb', fileKey, null).setAutoPadding(false).update(plain);
@@ -134,19 +134,21 @@ function aes128Security(password: string): PdfSecurity | { refused: SecurityRefu
   const owner = randomBytes(PASSWORD_BYTES);
   const bits = Buffer.alloc(4);
   bits.writeInt32LE(PERMISSIONS);
-  const fileKey = hashRounds(md5(padded(Buffer.from(password, 'latin1')), owner, bits, fileId));
+  const fileKey = hashRounds(md5(padPassword(Buffer.from(password, 'latin1')), owner, bits, fileId));
   const check = cipherRounds(fileKey, md5(PADDING, fileId));
   return {
     algorithm: 'aes-128',
     fileId,
     entries: { O: owner, U: Buffer.concat([check, randomBytes(16)]), P: PERMISSIONS },
-    cipher: (objectNumber) => withIv('aes-128-cbc', createSecretKey(objectKey(fileKey, objectNumber))),
+    cipher: (objectNumber) =>
+      createCipherWithIv('aes-128-cbc', createSecretKey(objectKey(fileKey, objectNumber))),
   };
 }
 
 const md5 = (...parts: Buffer[]): Buffer => createHash('md5').update(Buffer.concat(parts)).digest();
 
-const padded = (password: Buffer): Buffer => Buffer.concat([password, PADDING]).subarray(0, PASSWORD_BYTES);
+const padPassword = (password: Buffer): Buffer =>
+  Buffer.concat([password, PADDING]).subarray(0, PASSWORD_BYTES);
 
 function hashRounds(start: Buffer): Buffer {
   let key = start;
@@ -171,7 +173,7 @@ function objectKey(fileKey: Buffer, objectNumber: number): Buffer {
   return createHash('md5').update(fileKey).update(suffix).update('sAlT').digest();
 }
 
-function withIv(cipher: string, key: KeyObject): { iv: Buffer; cipher: Cipheriv } {
+function createCipherWithIv(cipher: string, key: KeyObject): { iv: Buffer; cipher: Cipheriv } {
   const iv = randomBytes(IV_BYTES);
   return { iv, cipher: createCipheriv(cipher, key, iv) };
 }

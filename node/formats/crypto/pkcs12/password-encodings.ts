@@ -5,7 +5,7 @@
  * follows RFC 7292. OpenSSL before 1.1 and many others treated each octet from the terminal as one character, and
  * OpenSSL 3 passes those octets to PBKDF2 unchanged. The file's integrity check identifies the right encoding.
  */
-export interface PasswordForm {
+export interface EncodedPassword {
   /** For the derivation of PKCS#12 itself. */
   readonly text: string;
   /** For PBKDF2. */
@@ -13,20 +13,20 @@ export interface PasswordForm {
 }
 
 /** Most likely encoding first. An ASCII password has only one. */
-export function passwordForms(text: string): PasswordForm[] {
+export function listPasswordEncodings(text: string): EncodedPassword[] {
   if (/^[\x00-\x7f]*$/.test(text)) return [{ text, octets: Buffer.from(text) }];
-  // Windows types composed letters, macOS gives decomposed ones.
-  const spellings = [...new Set([text, text.normalize('NFC'), text.normalize('NFD')])];
-  return spellings.flatMap((spelling) => [
-    { text: spelling, octets: Buffer.from(spelling, 'utf8') },
-    ...[Buffer.from(spelling, 'utf8'), latin1(spelling), cp850(spelling)].flatMap((octets) =>
+  // Windows input is composed (NFC), macOS input may be decomposed (NFD).
+  const variants = [...new Set([text, text.normalize('NFC'), text.normalize('NFD')])];
+  return variants.flatMap((variant) => [
+    { text: variant, octets: Buffer.from(variant, 'utf8') },
+    ...[Buffer.from(variant, 'utf8'), encodeLatin1(variant), encodeCp850(variant)].flatMap((octets) =>
       octets ? [{ text: octets.toString('latin1'), octets }] : [],
     ),
   ]);
 }
 
-/** Null for a text that the code page cannot write. */
-function latin1(text: string): Buffer | null {
+/** Returns null if the code page cannot represent the text. */
+function encodeLatin1(text: string): Buffer | null {
   return /^[\x00-\xff]*$/.test(text) ? Buffer.from(text, 'latin1') : null;
 }
 
@@ -34,7 +34,7 @@ function latin1(text: string): Buffer | null {
 const CP850 =
   'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0';
 
-function cp850(text: string): Buffer | null {
+function encodeCp850(text: string): Buffer | null {
   const characters = [...text];
   if (!characters.every((c) => c <= '\x7f' || CP850.includes(c))) return null;
   return Buffer.from(characters.map((c) => (c <= '\x7f' ? c.charCodeAt(0) : 0x80 + CP850.indexOf(c))));

@@ -7,8 +7,8 @@ import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { rc4 } from '#node/formats/crypto/cms/legacy-cipher.ts';
-import { rc2Library } from '#node/formats/crypto/rc2-library.ts';
-import type { PasswordForm } from './password-encodings.ts';
+import { loadRc2Library } from '#node/formats/crypto/rc2-library.ts';
+import type { EncodedPassword } from './password-encodings.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
 /** Limits the CPU time that a malicious file can take to about half a second per derivation. */
@@ -48,7 +48,7 @@ const PRFS: Readonly<Record<string, string>> = {
 /** Throws Pkcs12Error: `wrong-password` for invalid padding, `unsupported` for other schemes. */
 export function decryptWithPassword(
   { oid, parameters }: AlgorithmIdentifier,
-  password: PasswordForm,
+  password: EncodedPassword,
   ciphertext: Uint8Array,
 ): Buffer {
   const fields = readBer(parameters ?? new Uint8Array(), TAG.sequence).children();
@@ -69,16 +69,16 @@ export function decryptWithPassword(
 
 /** RFC 2268 in CBC; the effective key size is that of the key. Throws when the padding is wrong. */
 function decryptRc2(key: Buffer, iv: Buffer, ciphertext: Uint8Array): Buffer {
-  const binary = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
-  const forge = rc2Library();
-  const cipher = forge.rc2.createDecryptionCipher(binary(key), key.length * 8);
-  cipher.start(binary(iv), undefined as never);
-  cipher.update(forge.util.createBuffer(binary(ciphertext)));
+  const toBinaryString = (octets: Uint8Array): string => Buffer.from(octets).toString('latin1');
+  const forge = loadRc2Library();
+  const cipher = forge.rc2.createDecryptionCipher(toBinaryString(key), key.length * 8);
+  cipher.start(toBinaryString(iv), undefined as never);
+  cipher.update(forge.util.createBuffer(toBinaryString(ciphertext)));
   if (ciphertext.length % 8 !== 0 || !cipher.finish()) throw new Error('RC2 padding');
   return Buffer.from(cipher.output.getBytes(), 'latin1');
 }
 
-function decryptPbes2(fields: BerCursor, password: PasswordForm, ciphertext: Uint8Array): Buffer {
+function decryptPbes2(fields: BerCursor, password: EncodedPassword, ciphertext: Uint8Array): Buffer {
   const derivation = readAlgorithm(fields);
   const scheme = readAlgorithm(fields);
   const cipher = BLOCK_CIPHERS[scheme.oid];
@@ -89,7 +89,7 @@ function decryptPbes2(fields: BerCursor, password: PasswordForm, ciphertext: Uin
 }
 
 /** RFC 8018 §5.2, appendix A.2. */
-function derivePbkdf2(derivation: AlgorithmIdentifier, password: PasswordForm, keyBytes: number): Buffer {
+function derivePbkdf2(derivation: AlgorithmIdentifier, password: EncodedPassword, keyBytes: number): Buffer {
   if (derivation.oid !== OID.pbkdf2) throw new Pkcs12Error('unsupported', `derivation ${derivation.oid}`);
   const fields = readBer(derivation.parameters ?? new Uint8Array(), TAG.sequence).children();
   const salt = fields.octets();
@@ -145,26 +145,26 @@ function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   const { hash: name, purpose, password, salt, iterations, length } = request;
   const blockBytes = name === 'sha384' || name === 'sha512' ? 128 : 64;
   const diversifier = Buffer.alloc(blockBytes, purpose);
-  const input = Buffer.concat([repeated(salt, blockBytes), repeated(password, blockBytes)]);
+  const input = Buffer.concat([repeatToBlocks(salt, blockBytes), repeatToBlocks(password, blockBytes)]);
   const blocks: Buffer[] = [];
   for (let derivedBytes = 0; derivedBytes < length; ) {
     let block = hash(name, Buffer.concat([diversifier, input]), 'buffer');
     for (let i = 1; i < iterations; i++) block = hash(name, block, 'buffer');
     blocks.push(block);
     derivedBytes += block.length;
-    addToEach(input, repeated(block, blockBytes).subarray(0, blockBytes), blockBytes);
+    addToEachBlock(input, repeatToBlocks(block, blockBytes).subarray(0, blockBytes), blockBytes);
   }
   return Buffer.concat(blocks).subarray(0, length);
 }
 
 /** Repeats the octets to fill whole blocks. Empty input stays empty. */
-function repeated(octets: Uint8Array, blockBytes: number): Buffer {
+function repeatToBlocks(octets: Uint8Array, blockBytes: number): Buffer {
   const length = Math.ceil(octets.length / blockBytes) * blockBytes;
   return octets.length === 0 ? Buffer.alloc(0) : Buffer.alloc(length, octets);
 }
 
 /** Each block of the input becomes (block + addend + 1) modulo its size. */
-function addToEach(input: Buffer, addend: Uint8Array, blockBytes: number): void {
+function addToEachBlock(input: Buffer, addend: Uint8Array, blockBytes: number): void {
   for (let start = 0; start < input.length; start += blockBytes) {
     let carry = 1;
     for (let i = blockBytes - 1; i >= 0; i--) {
@@ -196,7 +196,7 @@ const HMACS: Readonly<Record<string, string>> = {
 };
 
 /** Verifies MacData over `content` with this password. */
-export function verifyMac(macData: BerCursor, content: Uint8Array, password: PasswordForm): boolean {
+export function verifyMac(macData: BerCursor, content: Uint8Array, password: EncodedPassword): boolean {
   const digestInfo = macData.sequence();
   const algorithm = readAlgorithm(digestInfo);
   const expected = digestInfo.octets();
@@ -224,7 +224,7 @@ export function pkcs12Mac(parameters: MacParameters, content: Uint8Array): Buffe
   return createHmac(hash.name, key).update(content).digest();
 }
 
-function pbmac1({ parameters }: AlgorithmIdentifier, content: Uint8Array, password: PasswordForm): Buffer {
+function pbmac1({ parameters }: AlgorithmIdentifier, content: Uint8Array, password: EncodedPassword): Buffer {
   const fields = readBer(parameters ?? new Uint8Array(), TAG.sequence).children();
   const derivation = readAlgorithm(fields);
   const hmac = HMACS[readAlgorithm(fields).oid];

@@ -11,7 +11,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { type PasswordForm, passwordForms } from './password-encodings.ts';
+import { type EncodedPassword, listPasswordEncodings } from './password-encodings.ts';
 import { decryptWithPassword, verifyMac } from './password-protection.ts';
 import { Pkcs12Error } from './pkcs12-error.ts';
 
@@ -39,9 +39,9 @@ export interface Pkcs12Content {
 export function readPkcs12(octets: Uint8Array, password: string): Pkcs12Content {
   if (octets.length > FILE_BYTES_MAX) throw new Pkcs12Error('malformed', 'the file is too large');
   let firstError: unknown = null;
-  for (const form of passwordForms(password)) {
+  for (const encoding of listPasswordEncodings(password)) {
     try {
-      return readWithPassword(octets, form);
+      return readWithPassword(octets, encoding);
     } catch (error) {
       if (!(error instanceof Pkcs12Error) || error.code !== 'wrong-password') throw error;
       firstError ??= error;
@@ -50,12 +50,12 @@ export function readPkcs12(octets: Uint8Array, password: string): Pkcs12Content 
   throw firstError;
 }
 
-function readWithPassword(octets: Uint8Array, password: PasswordForm): Pkcs12Content {
+function readWithPassword(octets: Uint8Array, password: EncodedPassword): Pkcs12Content {
   let isAuthentic = false;
   try {
     const pfx = readBer(octets, TAG.sequence).children();
     pfx.number();
-    const safe = dataOf(pfx.sequence());
+    const safe = readDataContent(pfx.sequence());
     const macData = pfx.optional(TAG.sequence);
     if (macData && !verifyMac(macData.children(), safe, password)) {
       throw new Pkcs12Error('wrong-password', 'the integrity check failed with this password');
@@ -75,22 +75,22 @@ interface Bags {
 }
 
 /** AuthenticatedSafe: unencrypted and encrypted contents. */
-function readSafe(safe: Uint8Array, password: PasswordForm): Bags {
+function readSafe(safe: Uint8Array, password: EncodedPassword): Bags {
   const bags: Bags = { keys: [], certificates: [], count: 0 };
   const contents = readBer(safe, TAG.sequence).children();
   while (!contents.atEnd) {
     const content = contents.next(TAG.sequence);
     const type = content.children().oid();
-    if (type === OID.data) readBags(dataOf(content.children()), password, bags, 0);
+    if (type === OID.data) readBags(readDataContent(content.children()), password, bags, 0);
     else if (type === OID.encryptedData)
-      readBags(decryptedOf(content.children(), password), password, bags, 0);
+      readBags(decryptContent(content.children(), password), password, bags, 0);
     else throw new Pkcs12Error('unsupported', `content of type ${type}`);
   }
   return bags;
 }
 
 /** ContentInfo of type data: the octets inside. */
-function dataOf(contentInfo: BerCursor): Uint8Array {
+function readDataContent(contentInfo: BerCursor): Uint8Array {
   const type = contentInfo.oid();
   if (type === OID.signedData) throw new Pkcs12Error('unsupported', 'protected by a signature');
   if (type !== OID.data) throw new Pkcs12Error('malformed', `content of type ${type}`);
@@ -98,7 +98,7 @@ function dataOf(contentInfo: BerCursor): Uint8Array {
 }
 
 /** EncryptedData (RFC 5652 §8). In a file without a MAC, a wrong password is detected by parsing the plaintext. */
-function decryptedOf(contentInfo: BerCursor, password: PasswordForm): Uint8Array {
+function decryptContent(contentInfo: BerCursor, password: EncodedPassword): Uint8Array {
   contentInfo.oid();
   const encrypted = contentInfo.next().children().sequence();
   encrypted.number();
@@ -119,47 +119,47 @@ function checkDecrypted(plain: Buffer): Buffer {
 }
 
 /** SafeContents (RFC 7292 §4.2). */
-function readBags(octets: Uint8Array, password: PasswordForm, into: Bags, depth: number): void {
+function readBags(octets: Uint8Array, password: EncodedPassword, result: Bags, depth: number): void {
   if (depth > BAG_DEPTH_MAX) throw new Pkcs12Error('malformed', 'bags too deep');
   const bags = readBer(octets, TAG.sequence).children();
   while (!bags.atEnd) {
-    into.count += 1;
-    if (into.count > BAGS_MAX) throw new Pkcs12Error('malformed', 'too many bags');
-    readBag(bags.sequence(), password, into, depth);
+    result.count += 1;
+    if (result.count > BAGS_MAX) throw new Pkcs12Error('malformed', 'too many bags');
+    readBag(bags.sequence(), password, result, depth);
   }
 }
 
-function readBag(bag: BerCursor, password: PasswordForm, into: Bags, depth: number): void {
+function readBag(bag: BerCursor, password: EncodedPassword, result: Bags, depth: number): void {
   const type = bag.oid();
   const value = bag.next().children().next();
   const attributes = bag.optional(TAG.set);
   switch (type) {
     case OID.keyBag:
-      into.keys.push({ pkcs8: Buffer.from(value.raw), friendlyName: friendlyNameOf(attributes) });
+      result.keys.push({ pkcs8: Buffer.from(value.raw), friendlyName: readFriendlyName(attributes) });
       return;
     case OID.shroudedKeyBag: {
       const fields = value.children();
       const plain = decryptWithPassword(readAlgorithm(fields), password, fields.octets());
-      into.keys.push({ pkcs8: checkDecrypted(plain), friendlyName: friendlyNameOf(attributes) });
+      result.keys.push({ pkcs8: checkDecrypted(plain), friendlyName: readFriendlyName(attributes) });
       return;
     }
     case OID.certBag: {
       const fields = value.children();
-      if (fields.oid() === OID.x509Certificate) into.certificates.push(fields.next().children().octets());
+      if (fields.oid() === OID.x509Certificate) result.certificates.push(fields.next().children().octets());
       return;
     }
     case OID_SAFE_CONTENTS_BAG:
-      readBags(value.raw, password, into, depth + 1);
+      readBags(value.raw, password, result, depth + 1);
       return;
     default: // CRLs and secrets of other programs.
   }
 }
 
 /** Control characters are removed, since the name is displayed. */
-function friendlyNameOf(attributes: BerElement | null): string {
-  const all = attributes?.children();
-  while (all && !all.atEnd) {
-    const attribute = all.sequence();
+function readFriendlyName(attributes: BerElement | null): string {
+  const cursor = attributes?.children();
+  while (cursor && !cursor.atEnd) {
+    const attribute = cursor.sequence();
     if (attribute.oid() !== OID.friendlyName) continue;
     const values = attribute.set();
     const name = values.atEnd ? '' : values.next().text();
@@ -172,7 +172,7 @@ function friendlyNameOf(attributes: BerElement | null): string {
 function matchCertificates({ keys, certificates }: Bags): Pkcs12Content {
   const spkis = certificates.map((der) => Buffer.from(readCertificate(der).spki));
   const found = keys.map(({ pkcs8, friendlyName }) => {
-    const publicKey = publicKeyOf(pkcs8);
+    const publicKey = derivePublicKey(pkcs8);
     const index = publicKey ? spkis.findIndex((spki) => spki.equals(publicKey)) : -1;
     return { pkcs8, friendlyName, certificate: certificates[index] ?? null };
   });
@@ -181,7 +181,7 @@ function matchCertificates({ keys, certificates }: Bags): Pkcs12Content {
 }
 
 /** Returns null if Node cannot parse the key; the importer reports that itself. */
-function publicKeyOf(pkcs8: Buffer): Buffer | null {
+function derivePublicKey(pkcs8: Buffer): Buffer | null {
   try {
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
     return createPublicKey(key).export({ format: 'der', type: 'spki' });

@@ -31,7 +31,7 @@ interface Pkcs12Entry {
   readonly pkcs8: Uint8Array;
   /** This key's certificates in DER, the current one first. */
   readonly certificates: readonly Uint8Array[];
-  /** What programs show in their lists. */
+  /** The display name in certificate stores. */
   readonly friendlyName: string;
 }
 
@@ -44,7 +44,7 @@ export interface Pkcs12Request {
 
 export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buffer {
   if (keys.length > KEYS_MAX) throw new RangeError(`${keys.length} keys in one file`);
-  const encrypt = passwordCipher(password);
+  const encrypt = createPasswordCipher(password);
   const certificateBags: DerNode[] = [];
   const keyBags: DerNode[] = [];
   for (const [index, { pkcs8, certificates, friendlyName }] of keys.entries()) {
@@ -60,7 +60,7 @@ export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buf
   for (const der of authorities) certificateBags.push(sequence(...certificateBag(der)));
   const certificateContent = encryptedContent(encrypt(encodeDer(sequence(...certificateBags))));
   const safe = encodeDer(sequence(certificateContent, dataContent(encodeDer(sequence(...keyBags)))));
-  return encodeDer(sequence(integer(3), dataContent(safe), macOf(safe, password)));
+  return encodeDer(sequence(integer(3), dataContent(safe), buildMacData(safe, password)));
 }
 
 const certificateBag = (der: Uint8Array): DerNode[] => [
@@ -82,7 +82,7 @@ interface Encrypted {
 }
 
 /** PBES2 (RFC 8018 §6.2). The key is derived once for all parts of a file, each with an IV of its own. */
-function passwordCipher(password: string): (plain: Uint8Array) => Encrypted {
+function createPasswordCipher(password: string): (plain: Uint8Array) => Encrypted {
   const salt = randomBytes(SALT_BYTES);
   const key = pbkdf2Sync(Buffer.from(password, 'utf8'), salt, ITERATIONS, 32, 'sha256');
   const prf = algorithm(OID.hmacWithSha256, 'null');
@@ -96,7 +96,7 @@ function passwordCipher(password: string): (plain: Uint8Array) => Encrypted {
   };
 }
 
-function macOf(safe: Uint8Array, password: string): DerNode {
+function buildMacData(safe: Uint8Array, password: string): DerNode {
   const salt = randomBytes(SALT_BYTES);
   const hash = { name: 'sha256', bytes: 32 } as const;
   const mac = pkcs12Mac({ hash, salt, iterations: ITERATIONS, password: bmpPassword(password) }, safe);

@@ -1,7 +1,7 @@
 /** The client's side of SCEP messages (RFC 8894 §3): signed and encrypted requests, and the CertRep that answers them. */
 
 import { createHash, randomBytes } from 'node:crypto';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
@@ -53,13 +53,13 @@ export interface Transaction {
 }
 
 /** The ID depends only on the key, so that the CA recognises a repeated request (§3.2.1.1). The nonce is new. */
-export const transactionFor = (publicKey: Uint8Array): Transaction => ({
+export const createTransaction = (publicKey: Uint8Array): Transaction => ({
   id: createHash('sha256').update(publicKey).digest('hex'),
   nonce: randomBytes(NONCE_BYTES),
 });
 
 /** §2.3. The serial number depends only on the key, because a CA may encrypt its response for an earlier copy. */
-export async function selfSignedIdentity(
+export async function createSelfSignedCertificate(
   { subject, publicKey }: { readonly subject: Der; readonly publicKey: Uint8Array },
   atMs: number,
   sign: Signer,
@@ -92,7 +92,7 @@ export interface PkiRequest {
 /** Throws RecipientKeyError if the recipient's key cannot encrypt. */
 export async function writePkiMessage(request: PkiRequest): Promise<Buffer> {
   const { type, content, transaction, recipient, certificate, sign, atMs } = request;
-  const envelope = envelop(octetsOf(content), {
+  const envelope = envelop(toOctets(content), {
     recipients: [{ certificate: recipient, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }],
     algorithm: 'aes-128-cbc',
   });
@@ -113,7 +113,7 @@ export type CertRep =
   | { readonly status: 'pending' }
   /** `text` is untrusted, and often empty. */
   | { readonly status: 'failure'; readonly failInfo: string; readonly text: string }
-  | { readonly status: 'invalid'; readonly why: string };
+  | { readonly status: 'invalid'; readonly reason: string };
 
 /** Verifies that one of `signers` signed this response to this transaction. Never throws. */
 export function readCertRep(
@@ -121,7 +121,7 @@ export function readCertRep(
   transaction: Transaction,
   signers: readonly X509Certificate[],
 ): CertRep {
-  const invalid = (why: string): CertRep => ({ status: 'invalid', why });
+  const invalid = (reason: string): CertRep => ({ status: 'invalid', reason });
   const chunks: Uint8Array[] = [];
   const source = {
     cms: [der],

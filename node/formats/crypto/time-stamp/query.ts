@@ -14,7 +14,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
 export interface TimeStampQuery {
-  /** SHA-256 of what is stamped. */
+  /** SHA-256 of the data to stamp. */
   readonly imprint: Uint8Array;
   /** Random, so that an old response cannot be replayed. */
   readonly nonce: bigint;
@@ -31,7 +31,7 @@ export function writeTimeStampQuery({ imprint, nonce, policy }: TimeStampQuery):
 
 export type TimeStampResp =
   | { readonly kind: 'granted'; readonly token: Uint8Array }
-  | { readonly kind: 'refused'; readonly why: string };
+  | { readonly kind: 'refused'; readonly reason: string };
 
 /** RFC 3161 §2.4.2, PKIFailureInfo by bit number. */
 const FAILURES: Readonly<Record<number, string>> = {
@@ -53,10 +53,10 @@ export function readTimeStampResponse(der: Uint8Array): TimeStampResp {
     const status = fields.sequence();
     const isGranted = status.number() <= 1; // 1: granted with modifications, which token validation detects.
     if (isGranted && !fields.atEnd) return { kind: 'granted', token: fields.next(TAG.sequence).raw };
-    return { kind: 'refused', why: rejectionReason(status) };
+    return { kind: 'refused', reason: rejectionReason(status) };
   } catch (error) {
     if (!(error instanceof Asn1Error)) throw error;
-    return { kind: 'refused', why: 'the response is not a time stamp response' };
+    return { kind: 'refused', reason: 'the response is not a time stamp response' };
   }
 }
 

@@ -9,7 +9,7 @@ import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { digestOf } from '#node/formats/crypto/cms/digest-algorithm.ts';
+import { digestByOid } from '#node/formats/crypto/cms/digest-algorithm.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
@@ -30,32 +30,32 @@ export interface TimeStamp {
 
 /** Returns null if the token is malformed, covers other data, was altered, or uses a weak algorithm. */
 export function readTimeStamp(token: Uint8Array, stampedData: Uint8Array): TimeStamp | null {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let bytes = 0;
   const report = readSigned({
     cms: [token],
-    onContent: (piece) => {
-      bytes += piece.length;
-      if (bytes <= INFO_BYTES_MAX) pieces.push(Uint8Array.from(piece));
+    onContent: (chunk) => {
+      bytes += chunk.length;
+      if (bytes <= INFO_BYTES_MAX) chunks.push(Uint8Array.from(chunk));
     },
   });
   const certificate = report.signers[0]?.certificate ?? null;
   if (report.problem !== null || report.contentType !== OID.tstInfo || certificate === null) return null;
-  const info = bytes > INFO_BYTES_MAX ? null : readOrNull(() => readInfo(Buffer.concat(pieces)));
+  const info = bytes > INFO_BYTES_MAX ? null : readOrNull(() => readTstInfo(Buffer.concat(chunks)));
   if (info === null) return null;
   const { hashOid, hash, ...rest } = info;
-  const digest = digestOf(hashOid);
+  const digest = digestByOid(hashOid);
   if (digest === null || digest.strength !== 'fine') return null;
   if (!createHash(digest.hash).update(stampedData).digest().equals(hash)) return null;
   return { ...rest, certificate, certificates: report.certificates };
 }
 
-interface Info extends Pick<TimeStamp, 'atMs' | 'policy' | 'nonce'> {
+interface TstInfo extends Pick<TimeStamp, 'atMs' | 'policy' | 'nonce'> {
   readonly hashOid: string;
   readonly hash: Uint8Array;
 }
 
-function readInfo(der: Uint8Array): Info | null {
+function readTstInfo(der: Uint8Array): TstInfo | null {
   const fields = readBer(der, TAG.sequence).children();
   if (fields.number() !== 1) return null;
   const policy = fields.oid();

@@ -4,11 +4,11 @@
  */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { attributeValues } from './distinguished-name.ts';
-import { commonViolations, sameKeyId, violated } from './profile-rules.ts';
+import { collectViolations, commonViolations, matchesIssuerKeyId } from './profile-rules.ts';
 
 const ROOT_VALIDITY_DAYS_MAX = 9132; // §6.1.7.1
 const ROOT_VALIDITY_DAYS_MIN = 2922;
@@ -16,7 +16,7 @@ const ROOT_VALIDITY_DAYS_MIN = 2922;
 export function rootProfileViolations(certificate: X509Certificate): string[] {
   const { extensions, subject } = certificate;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
-  const has = (type: string): boolean => attributeValues(subject, type).length === 1;
+  const hasAttribute = (type: string): boolean => attributeValues(subject, type).length === 1;
   const rules: [boolean, string][] = [
     [days <= ROOT_VALIDITY_DAYS_MAX && days >= ROOT_VALIDITY_DAYS_MIN, 'validity of 8 to 25 years'],
     [certificate.isSelfIssued, 'not self-issued'],
@@ -26,12 +26,15 @@ export function rootProfileViolations(certificate: X509Certificate): string[] {
     [extensions.keyUsage?.has('cRLSign') === true, 'cannot sign CRLs'],
     [extensions.extendedKeyUsage === null, 'a root has no extended key usage'], // §7.1.2.1
     [extensions.subjectKeyId !== null, 'no key identifier'],
-    [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
+    [
+      hasAttribute(OID.commonName) && hasAttribute(OID.organizationName) && hasAttribute(OID.countryName),
+      'subject without CN, O and C',
+    ],
   ];
-  return [...commonViolations(certificate), ...violated(rules)];
+  return [...commonViolations(certificate), ...collectViolations(rules)];
 }
 
-const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
+const USAGE: Readonly<Record<CaPurpose, string>> = {
   people: OID.emailProtection,
   servers: OID.serverAuth,
 };
@@ -40,16 +43,16 @@ const USAGE: Readonly<Record<AuthorityPurpose, string>> = {
 export function subordinateProfileViolations(
   certificate: X509Certificate,
   issuer: X509Certificate,
-  purpose: AuthorityPurpose,
+  purpose: CaPurpose,
 ): string[] {
   const { extensions, subject } = certificate;
-  const has = (type: string): boolean => attributeValues(subject, type).length === 1;
+  const hasAttribute = (type: string): boolean => attributeValues(subject, type).length === 1;
   const isHttp = (url: string): boolean => url.startsWith('http://');
   const rules: [boolean, string][] = [
     [certificate.issuer.key === issuer.subject.key, "issuer does not match the CA's name"],
     [!certificate.isSelfIssued, 'the same name as its issuer'],
     [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
-    [sameKeyId(certificate, issuer), "authority key identifier does not match the CA's key"],
+    [matchesIssuerKeyId(certificate, issuer), "authority key identifier does not match the CA's key"],
     [extensions.subjectKeyId !== null, 'no key identifier'],
     [extensions.basicConstraints?.ca === true, 'not marked as a CA'],
     [extensions.keyUsage?.has('keyCertSign') === true, 'cannot sign certificates'],
@@ -58,9 +61,12 @@ export function subordinateProfileViolations(
     [purpose !== 'people' || extensions.policies.length > 0, 'no certificate policy'],
     [extensions.crlUrls.length > 0 && extensions.crlUrls.every(isHttp), 'no CRL address with http'],
     [extensions.issuerUrls.every(isHttp), 'an address of the issuer that is not http'],
-    [has(OID.commonName) && has(OID.organizationName) && has(OID.countryName), 'subject without CN, O and C'],
+    [
+      hasAttribute(OID.commonName) && hasAttribute(OID.organizationName) && hasAttribute(OID.countryName),
+      'subject without CN, O and C',
+    ],
   ];
-  return [...commonViolations(certificate), ...violated(rules)];
+  return [...commonViolations(certificate), ...collectViolations(rules)];
 }
 
 /** Why an externally certified CA cannot issue user certificates. `issuer` is null if unknown. */
@@ -71,7 +77,7 @@ export function externalCaViolations(
 ): string[] {
   const { extensions } = certificate;
   const { extendedKeyUsage, policies } = extensions;
-  return violated([
+  return collectViolations([
     [extensions.basicConstraints?.ca === true, 'it is not marked as a CA (basicConstraints)'],
     [extensions.keyUsage?.has('keyCertSign') !== false, 'it is not allowed to sign certificates (keyUsage)'],
     [extensions.keyUsage?.has('cRLSign') !== false, 'it is not allowed to sign CRLs (keyUsage)'],

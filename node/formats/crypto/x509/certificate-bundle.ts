@@ -16,7 +16,7 @@ export type BundleEntry =
 /** `ders`: certificates and P7B files. A bad entry among good ones is only reported. */
 export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[] {
   const entries = ders.flatMap((der): readonly (Uint8Array | X509Error)[] => {
-    const found = tryParse(() => binaryEntries(der));
+    const found = tryParse(() => splitEntries(der));
     return found instanceof X509Error ? [found] : found;
   });
   if (entries.length > ENTRIES_MAX) throw new X509Error('too-large', 'too many certificates');
@@ -28,17 +28,17 @@ export function readCertificateBundle(ders: readonly Uint8Array[]): BundleEntry[
 }
 
 /** Skips unreadable entries. */
-export const readableCertificates = (ders: readonly Uint8Array[]): X509Certificate[] =>
+export const parseReadableCertificates = (ders: readonly Uint8Array[]): X509Certificate[] =>
   readCertificateBundle(ders).flatMap((entry) => (entry.ok ? [entry.certificate] : []));
 
 /** A certificate begins with a SEQUENCE, a P7B with the object identifier of SignedData. */
-function binaryEntries(octets: Uint8Array): Uint8Array[] {
+function splitEntries(octets: Uint8Array): Uint8Array[] {
   const first = withX509Errors('file', () => readBer(octets, TAG.sequence).children().peek);
-  return first === TAG.oid ? p7bEntries(octets) : [octets];
+  return first === TAG.oid ? readP7bEntries(octets) : [octets];
 }
 
 /** RFC 5652 §5.1: the certificates of a SignedData, signers or not. */
-function p7bEntries(octets: Uint8Array): Uint8Array[] {
+function readP7bEntries(octets: Uint8Array): Uint8Array[] {
   return withX509Errors('P7B', () => {
     const contentInfo = readBer(octets, TAG.sequence).children();
     if (contentInfo.oid() !== OID.signedData) throw new X509Error('malformed', 'P7B without certificates');

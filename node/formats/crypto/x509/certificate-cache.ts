@@ -9,7 +9,7 @@ const CACHED_BYTES_MAX = 8192; // Most are 1–2 KB. The limit keeps outsiders f
 const cache = new LRUCache<string, X509Certificate>({ max: CACHE_ENTRIES_MAX });
 
 /** As `readCertificate`. */
-export function cachedCertificate(der: Uint8Array): X509Certificate {
+export function readCertificateCached(der: Uint8Array): X509Certificate {
   if (der.length > CACHED_BYTES_MAX) return readCertificate(der);
   const key = Buffer.from(der.buffer, der.byteOffset, der.length).toString('latin1');
   const certificate = cache.get(key) ?? readCertificate(Uint8Array.from(der));

@@ -22,7 +22,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { SignatureScheme, Signer } from '../key-operations/port.ts';
-import { keyBitsOf, readCertificate, type X509Certificate } from './certificate.ts';
+import { extractKeyBits, readCertificate, type X509Certificate } from './certificate.ts';
 import { KEY_USAGE, type KeyUsageBit } from './extensions.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
@@ -30,7 +30,7 @@ import { X509Error } from './x509-error.ts';
 const SERIAL_BYTES = 16; // 127 random bits; S/MIME BR §7.1 asks for 64.
 export const BACKDATE_MS = 3_600_000; // A partner's clock may be behind ours.
 
-/** What every certificate is issued for. */
+/** The parameters common to all certificates. */
 export interface KeyToCertify {
   /** SubjectPublicKeyInfo, DER. */
   readonly publicKey: Uint8Array;
@@ -89,7 +89,7 @@ async function issue(
   sign: Signer,
   findViolations: FindViolations,
 ): Promise<X509Certificate> {
-  const scheme = issuer ? schemeFor(issuer) : schemeForSpki(publicKey);
+  const scheme = issuer ? schemeForIssuer(issuer) : schemeForSpki(publicKey);
   // In whole seconds. The end is inclusive, so it is one second short of the requested days.
   const notBeforeMs = Math.floor((atMs - BACKDATE_MS) / 1_000) * 1_000;
   const notAfterMs = Math.min(notBeforeMs + validityDays * DAY_MS - 1_000, issuer?.notAfterMs ?? Infinity);
@@ -132,11 +132,17 @@ export const usageBits = (...bits: readonly KeyUsageBit[]): DerNode =>
 
 /** RFC 7093 §2 method 1: the leftmost 160 bits of SHA-256 of the key bits. */
 export function keyIdentifier(publicKey: Uint8Array): Uint8Array {
-  return createHash('sha256').update(keyBitsOf(publicKey)).digest().subarray(0, 20);
+  return createHash('sha256').update(extractKeyBits(publicKey)).digest().subarray(0, 20);
 }
 
 /** The URLs of the issuer's certificate and OCSP responder (RFC 5280 §4.2.2.1). The extension is omitted if there are none. */
-export function issuerAccess({ issuerUrl, ocspUrl }: { issuerUrl?: string; ocspUrl?: string }): DerNode[] {
+export function authorityInfoAccess({
+  issuerUrl,
+  ocspUrl,
+}: {
+  issuerUrl?: string;
+  ocspUrl?: string;
+}): DerNode[] {
   const accessDescription = (method: string, url: string | undefined): DerNode[] =>
     url === undefined ? [] : [sequence(oid(method), implicit(6, ia5String(url)))];
   const descriptions = [
@@ -155,7 +161,7 @@ export function distributionPoint(url: string): DerNode {
 
 const ECDSA_HASH = { prime256v1: 'sha256', secp384r1: 'sha384', secp521r1: 'sha512' } as const;
 
-export function schemeFor(issuer: X509Certificate): SignatureScheme {
+export function schemeForIssuer(issuer: X509Certificate): SignatureScheme {
   return schemeForKey(issuer.publicKey);
 }
 

@@ -36,8 +36,8 @@ export async function writeCertificateRequest(
 ): Promise<Uint8Array> {
   const attributes = [sequence(oid(OID.extensionRequest), set(sequence(...extensions)))];
   if (challengePassword !== undefined) {
-    const string = /^[A-Za-z0-9 '()+,./:=?-]*$/.test(challengePassword) ? printableString : utf8String;
-    attributes.push(sequence(oid(OID.challengePassword), set(string(challengePassword))));
+    const encodeString = /^[A-Za-z0-9 '()+,./:=?-]*$/.test(challengePassword) ? printableString : utf8String;
+    attributes.push(sequence(oid(OID.challengePassword), set(encodeString(challengePassword))));
   }
   const content = encodeDer(sequence(integer(0), subject, publicKey, implicit(0, setOf(attributes))));
   const signature = await sign(scheme, content);
@@ -45,13 +45,13 @@ export async function writeCertificateRequest(
 }
 
 /** The subject and SubjectPublicKeyInfo (DER) of one of our own requests. */
-export function requestedIdentity(der: Uint8Array): { subject: Uint8Array; publicKey: Uint8Array } {
+export function readRequestIdentity(der: Uint8Array): { subject: Uint8Array; publicKey: Uint8Array } {
   const fields = readBer(der).children().sequence();
   fields.number();
   return { subject: fields.next().raw, publicKey: fields.next().raw };
 }
 
-export function requestPem(der: Uint8Array): string {
+export function csrToPem(der: Uint8Array): string {
   const base64 = Buffer.from(der).toString('base64');
   const lines = base64.match(/.{1,64}/g) ?? [];
   return `-----BEGIN CERTIFICATE REQUEST-----\n${lines.join('\n')}\n-----END CERTIFICATE REQUEST-----\n`;

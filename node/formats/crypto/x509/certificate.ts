@@ -24,11 +24,11 @@ export function readCertificate(der: Uint8Array): X509Certificate {
 }
 
 /** Converts an Asn1Error into an X509Error. */
-export function withX509Errors<T>(what: string, read: () => T): T {
+export function withX509Errors<T>(label: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof Asn1Error) throw new X509Error('malformed', `${what}: ${error.message}`);
+    if (error instanceof Asn1Error) throw new X509Error('malformed', `${label}: ${error.message}`);
     throw error;
   }
 }
@@ -75,7 +75,7 @@ export class X509Certificate {
     if (this.serialOctets.length === 0 || this.serialOctets.length > SERIAL_BYTES_MAX) {
       throw malformed('invalid serial number');
     }
-    this.serial = serialText(this.serialOctets);
+    this.serial = formatSerial(this.serialOctets);
     // RFC 5280 §4.1.1.2: the inner and outer algorithms must match.
     if (Buffer.compare(fields.next(TAG.sequence).raw, algorithm.raw) !== 0)
       throw malformed('mismatched signature algorithms');
@@ -118,8 +118,8 @@ export class X509Certificate {
 
   /** Cached by issuer key, so that a pool's CA certificates are not verified again for every message. */
   isSignedBy(issuer: X509Certificate): boolean {
-    const known = this.#verifiedBy.get(issuer.publicKeySha256);
-    if (known !== undefined) return known;
+    const cached = this.#verifiedBy.get(issuer.publicKeySha256);
+    if (cached !== undefined) return cached;
     const key = issuer.publicKey;
     const verified =
       key !== null && verifySignature(this.signatureAlgorithm, key, this.#tbs, this.#signature);
@@ -135,13 +135,13 @@ const CACHED_ISSUERS_MAX = 16; // An outsider can send any number of issuers wit
 const SERIAL_BYTES_MAX = 40;
 
 /** Formats INTEGER content octets like `serial`. */
-export function serialText(octets: Uint8Array): string {
+export function formatSerial(octets: Uint8Array): string {
   const hex = Buffer.from(octets.buffer, octets.byteOffset, octets.byteLength).toString('hex');
   return hex.length > 2 && hex.startsWith('00') ? hex.slice(2) : hex;
 }
 
 /** The public key's BIT STRING without tag, length and unused bits, from which key identifiers are computed. */
-export function keyBitsOf(spki: Uint8Array): Uint8Array {
+export function extractKeyBits(spki: Uint8Array): Uint8Array {
   const fields = readBer(spki).children();
   fields.next();
   return fields.bits().bytes;

@@ -30,7 +30,7 @@ export interface CrlOrigin {
 }
 
 /** Returns null if the signature is invalid. `issuer` issued the certificates that will be checked. */
-export function verifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOrigin): VerifiedCrl | null {
+export function toVerifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOrigin): VerifiedCrl | null {
   const signer = origin?.signer ?? issuer;
   if (crl.issuer.key !== signer.subject.key || !crl.isSignedBy(signer)) return null;
   const signerKey = signer.publicKeySha256;
@@ -40,33 +40,33 @@ export function verifiedCrl(crl: Crl, issuer: X509Certificate, origin?: CrlOrigi
 export type CrlVerdict =
   { readonly kind: 'good'; readonly untilMs: number } | Revocation | { readonly kind: 'unknown' };
 
-/** `known` may be in any order and contain several editions of one CRL. */
-export function crlVerdict(
-  known: readonly VerifiedCrl[],
+/** `knownCrls` may be in any order and contain several versions of one CRL. */
+export function checkCrlStatus(
+  knownCrls: readonly VerifiedCrl[],
   certificate: X509Certificate,
   nowMs: number,
 ): CrlVerdict {
-  const crls = known
+  const crls = knownCrls
     .filter(({ onlyAt }) => onlyAt === null || hasCrlUrl(certificate, onlyAt))
     .filter(({ crl }) => crl.issuer.key === certificate.issuer.key || crl.scope.indirect);
   let covered = 0;
   let untilMs = Number.POSITIVE_INFINITY;
-  for (const list of crls) {
+  for (const candidate of crls) {
     // A superseded CRL may list a hold that has since been lifted.
-    if (crls.some((other) => replaces(other, list) || includesDelta(other, list))) continue;
-    const later = crls.find(
-      (other) => isDeltaOf(other, list) && !crls.some((newer) => replaces(newer, other)),
+    if (crls.some((other) => supersedes(other, candidate) || includesDelta(other, candidate))) continue;
+    const delta = crls.find(
+      (other) => isDeltaOf(other, candidate) && !crls.some((newer) => supersedes(newer, other)),
     );
-    const { crl } = list;
-    const newest = later && isAuthoritative(later.crl, nowMs) ? later.crl : crl;
-    const deltaEntry = later?.crl.find(certificate) ?? null;
+    const { crl } = candidate;
+    const newest = delta && isAuthoritative(delta.crl, nowMs) ? delta.crl : crl;
+    const deltaEntry = delta?.crl.find(certificate) ?? null;
     // A hold that an outdated delta CRL lifts may have been reinstated.
     const deltaApplies = deltaEntry?.kind === 'revoked' || newest !== crl;
     const entry = (deltaApplies ? deltaEntry : null) ?? crl.find(certificate);
     if (entry?.kind === 'revoked') return entry;
     // §6.3.3 a: a current delta CRL brings an expired complete CRL up to date.
     if (crl.deltaBase !== null || !isAuthoritative(newest, nowMs)) continue;
-    const reasons = reasonsCovered(crl, certificate);
+    const reasons = coveredReasons(crl, certificate);
     covered |= reasons;
     if (reasons !== 0) untilMs = Math.min(untilMs, newest.nextUpdateMs ?? 0);
   }
@@ -76,7 +76,7 @@ export function crlVerdict(
 /** Whether absence from this CRL currently proves that a certificate is not revoked. */
 function isAuthoritative({ scope, thisUpdateMs, nextUpdateMs }: Crl, nowMs: number): boolean {
   const isCurrent = thisUpdateMs <= nowMs + CLOCK_SKEW_MS && nowMs <= (nextUpdateMs ?? 0);
-  return isCurrent && (scope.users || scope.authorities);
+  return isCurrent && (scope.userCertificates || scope.caCertificates);
 }
 
 function hasCrlUrl({ extensions }: X509Certificate, url: string): boolean {
@@ -90,10 +90,10 @@ function hasSameScope(a: VerifiedCrl, b: VerifiedCrl): boolean {
   );
 }
 
-/** Whether `later` is a newer edition of the same CRL. */
-function replaces(later: VerifiedCrl, list: VerifiedCrl): boolean {
-  const isSameForm = (later.crl.deltaBase === null) === (list.crl.deltaBase === null);
-  return isSameForm && later.crl.thisUpdateMs > list.crl.thisUpdateMs && hasSameScope(later, list);
+/** Whether `later` is a newer version of the same CRL. */
+function supersedes(later: VerifiedCrl, candidate: VerifiedCrl): boolean {
+  const isSameForm = (later.crl.deltaBase === null) === (candidate.crl.deltaBase === null);
+  return isSameForm && later.crl.thisUpdateMs > candidate.crl.thisUpdateMs && hasSameScope(later, candidate);
 }
 
 /** Whether `delta` is a newer delta CRL whose base is no newer than `complete`. */
@@ -110,10 +110,10 @@ function includesDelta(complete: VerifiedCrl, delta: VerifiedCrl): boolean {
 }
 
 /** RFC 5280 §6.3.3 b: the revocation reasons that this CRL covers for this certificate. */
-function reasonsCovered(crl: Crl, certificate: X509Certificate): number {
+function coveredReasons(crl: Crl, certificate: X509Certificate): number {
   const { scope } = crl;
   const isCa = certificate.extensions.basicConstraints?.ca === true;
-  if (isCa ? !scope.authorities : !scope.users) return 0;
+  if (isCa ? !scope.caCertificates : !scope.userCertificates) return 0;
   let covered = 0;
   // In addition to its explicit distribution points, a certificate is covered by its own issuer's CRL.
   for (const point of [...certificate.extensions.distributionPoints, OWN_ISSUER]) {

@@ -17,14 +17,14 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extension, schemeFor } from './certificate-content.ts';
-import { readCrl, reasonNumber } from './crl.ts';
+import { extension, schemeForIssuer } from './certificate-content.ts';
+import { readCrl, reasonToCode } from './crl.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 import { X509Error } from './x509-error.ts';
 
 export interface CrlRequest {
   readonly issuer: X509Certificate;
-  readonly lines: readonly RevokedSerial[];
+  readonly entries: readonly RevokedSerial[];
   /** Grows with each CRL. */
   readonly number: number;
   readonly thisUpdateMs: number;
@@ -32,8 +32,8 @@ export interface CrlRequest {
 }
 
 export async function issueCrl(request: CrlRequest, sign: Signer): Promise<Uint8Array> {
-  const signature = await sign(schemeFor(request.issuer), contentOf(request));
-  const der = signedCrl(request, signature);
+  const signature = await sign(schemeForIssuer(request.issuer), encodeTbsCertList(request));
+  const der = assembleCrl(request, signature);
   if (!readCrl(der).isSignedBy(request.issuer)) {
     throw new X509Error('profile-violation', "the signature does not verify with the CA's key");
   }
@@ -41,12 +41,12 @@ export async function issueCrl(request: CrlRequest, sign: Signer): Promise<Uint8
 }
 
 /** Rebuilds a signed CRL from the event log, so the encoding of a given request must never change. */
-export function signedCrl(request: CrlRequest, signature: Uint8Array): Uint8Array {
-  const algorithm = writeSignatureAlgorithm(schemeFor(request.issuer));
-  return encodeDer(sequence(contentOf(request), algorithm, bitString(signature)));
+export function assembleCrl(request: CrlRequest, signature: Uint8Array): Uint8Array {
+  const algorithm = writeSignatureAlgorithm(schemeForIssuer(request.issuer));
+  return encodeDer(sequence(encodeTbsCertList(request), algorithm, bitString(signature)));
 }
 
-function contentOf({ issuer, lines, number, thisUpdateMs, nextUpdateMs }: CrlRequest): Uint8Array {
+function encodeTbsCertList({ issuer, entries, number, thisUpdateMs, nextUpdateMs }: CrlRequest): Uint8Array {
   const keyId = issuer.extensions.subjectKeyId;
   if (!keyId) throw new X509Error('profile-violation', 'the CA has no key identifier');
   const extensions = [
@@ -56,11 +56,11 @@ function contentOf({ issuer, lines, number, thisUpdateMs, nextUpdateMs }: CrlReq
   return encodeDer(
     sequence(
       integer(1), // v2
-      writeSignatureAlgorithm(schemeFor(issuer)),
+      writeSignatureAlgorithm(schemeForIssuer(issuer)),
       issuer.subject.der,
       time(thisUpdateMs),
       time(nextUpdateMs),
-      ...(lines.length > 0 ? [sequenceOf(lines.map(crlEntry))] : []), // RFC 5280 §5.1.2.6: absent when empty.
+      ...(entries.length > 0 ? [sequenceOf(entries.map(crlEntry))] : []), // RFC 5280 §5.1.2.6: absent when empty.
       explicit(0, sequence(...extensions)),
     ),
   );
@@ -70,5 +70,5 @@ function crlEntry({ serial, reason, revokedAt }: RevokedSerial): DerNode {
   const fields = [integer(Buffer.from(serial, 'hex')), time(revokedAt)];
   // RFC 5280 §5.3.1: omit the reason code for `unspecified`.
   if (reason === 'unspecified') return sequence(...fields);
-  return sequence(...fields, sequence(extension(OID.reasonCode, enumerated(reasonNumber(reason)))));
+  return sequence(...fields, sequence(extension(OID.reasonCode, enumerated(reasonToCode(reason)))));
 }

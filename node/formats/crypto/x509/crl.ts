@@ -15,7 +15,7 @@ import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { withX509Errors, type X509Certificate } from './certificate.ts';
 import { type DistinguishedName, readName } from './distinguished-name.ts';
 import { ALL_REASONS, type PointName, readPointName, readReasons } from './distribution-point.ts';
-import { extensionsIn, pointUrls } from './extensions.ts';
+import { iterateExtensions, readDistributionPointUrls } from './extensions.ts';
 import { readGeneralNames } from './general-name.ts';
 import type { Revocation } from './revocation.ts';
 import { readSignatureAlgorithm, type SignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
@@ -46,13 +46,13 @@ class CrlIndex {
     this.#der = der;
     let count = 0;
     let hasCritical = false;
-    let critical = criticalFrom(der, start);
+    let critical = findCriticalFlag(der, start);
     for (let at = start; at < end; ) {
       const next = entryEnd(der, at, end);
       count += 1;
       if (critical < next) {
         hasCritical = isCritical(der, at);
-        critical = hasCritical ? Number.POSITIVE_INFINITY : criticalFrom(der, next);
+        critical = hasCritical ? Number.POSITIVE_INFINITY : findCriticalFlag(der, next);
       }
       at = next;
     }
@@ -60,11 +60,11 @@ class CrlIndex {
     this.hasCritical = hasCritical;
     this.#slots = new Uint32Array(2 ** Math.ceil(Math.log2(Math.max(4, count * 2))));
     let probesLeft = (count + 16) * PROBES_PER_ENTRY_MAX;
-    const last = this.#slots.length - 1;
+    const slotMask = this.#slots.length - 1;
     for (let at = start; at < end; at = entryEnd(der, at, end)) {
       const serial = serialStart(der, at);
-      let slot = hashOf(der, serial, serial + der[serial - 1]!) & last;
-      for (; this.#slots[slot] !== 0; slot = (slot + 1) & last) {
+      let slot = hashSerial(der, serial, serial + der[serial - 1]!) & slotMask;
+      for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
         if (probesLeft-- <= 0) throw malformed('too many colliding serial numbers');
       }
       this.#slots[slot] = at;
@@ -73,9 +73,9 @@ class CrlIndex {
 
   /** The entry's offset, or null if the serial number is not listed. */
   find(serial: Uint8Array): number | null {
-    const last = this.#slots.length - 1;
-    let slot = hashOf(serial, 0, serial.length) & last;
-    for (; this.#slots[slot] !== 0; slot = (slot + 1) & last) {
+    const slotMask = this.#slots.length - 1;
+    let slot = hashSerial(serial, 0, serial.length) & slotMask;
+    for (; this.#slots[slot] !== 0; slot = (slot + 1) & slotMask) {
       const at = this.#slots[slot]!;
       const start = serialStart(this.#der, at);
       const found = this.#der.subarray(start, start + this.#der[start - 1]!);
@@ -85,7 +85,7 @@ class CrlIndex {
   }
 }
 
-function criticalFrom(der: Uint8Array, at: number): number {
+function findCriticalFlag(der: Uint8Array, at: number): number {
   const found = Buffer.from(der.buffer, der.byteOffset, der.length).indexOf(CRITICAL, at);
   return found < 0 ? Number.POSITIVE_INFINITY : found;
 }
@@ -95,10 +95,10 @@ function isCritical(der: Uint8Array, entry: number): boolean {
   fields.next(TAG.integer);
   fields.next();
   const extensions = fields.optional(TAG.sequence)?.children();
-  return extensions !== undefined && [...extensionsIn(extensions)].some(({ critical }) => critical);
+  return extensions !== undefined && [...iterateExtensions(extensions)].some(({ critical }) => critical);
 }
 
-function hashOf(octets: Uint8Array, start: number, end: number): number {
+function hashSerial(octets: Uint8Array, start: number, end: number): number {
   let hash = hashSeed;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ octets[i]!, PRIME);
   hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b);
@@ -115,8 +115,8 @@ function serialStart(der: Uint8Array, entry: number): number {
 function entryEnd(der: Uint8Array, at: number, end: number): number {
   const length = der[at + 1]!;
   const next = at + 2 + length;
-  const isUsual = length < 0x80 && next <= end && der[at] === TAG.sequence && der[at + 2] === TAG.integer;
-  if (isUsual && der[at + 3]! < length - 1) return next;
+  const isTypical = length < 0x80 && next <= end && der[at] === TAG.sequence && der[at + 2] === TAG.integer;
+  if (isTypical && der[at + 3]! < length - 1) return next;
   const cursor = new BerCursor(der, at, end);
   const serial = cursor.sequence().next(TAG.integer);
   if (serial.contentStart !== serialStart(der, at) || serial.contentEnd - serial.contentStart >= 0x80) {
@@ -143,16 +143,16 @@ const REASONS: readonly (RevocationReason | null)[] = [
   'aACompromise',
 ];
 
-export const reasonNumber = (reason: RevocationReason): number => REASONS.indexOf(reason);
-export const reasonOf = (number: number): RevocationReason => REASONS[number] ?? 'unspecified';
+export const reasonToCode = (reason: RevocationReason): number => REASONS.indexOf(reason);
+export const reasonFromCode = (number: number): RevocationReason => REASONS[number] ?? 'unspecified';
 
 /** Lifts a hold; used only in delta CRLs. */
 const REMOVE_FROM_CRL = 8;
 
 /** The certificates and reasons that a CRL covers (RFC 5280 §5.2.5). */
 export interface CrlScope {
-  readonly users: boolean;
-  readonly authorities: boolean;
+  readonly userCertificates: boolean;
+  readonly caCertificates: boolean;
   /** Only certificates that name this point; null: all. */
   readonly point: PointName | null;
   readonly reasons: number;
@@ -160,14 +160,14 @@ export interface CrlScope {
   readonly indirect: boolean;
 }
 
-const WHOLE_SCOPE: CrlScope = {
-  users: true,
-  authorities: true,
+const FULL_SCOPE: CrlScope = {
+  userCertificates: true,
+  caCertificates: true,
   point: null,
   reasons: ALL_REASONS,
   indirect: false,
 };
-const NO_SCOPE: CrlScope = { ...WHOLE_SCOPE, users: false, authorities: false };
+const NO_SCOPE: CrlScope = { ...FULL_SCOPE, userCertificates: false, caCertificates: false };
 
 interface CrlExtensions {
   number: bigint | null;
@@ -233,20 +233,22 @@ export class Crl {
     const entries = fields.optional(TAG.sequence);
     const extensions = fields.optional(contextTag(0, true))?.children().sequence();
     fields.finish();
-    const read = readCrlExtensions(extensions);
-    this.number = read.number;
-    this.authorityKeyId = read.authorityKeyId;
-    this.scopeKey = read.scopeKey;
-    this.deltaBase = read.deltaBase;
-    this.deltaUrls = read.deltaUrls;
+    const parsed = readCrlExtensions(extensions);
+    this.number = parsed.number;
+    this.authorityKeyId = parsed.authorityKeyId;
+    this.scopeKey = parsed.scopeKey;
+    this.deltaBase = parsed.deltaBase;
+    this.deltaUrls = parsed.deltaUrls;
     const [start, end] = entries ? [entries.contentStart, entries.contentEnd] : [0, 0];
     const byIssuer =
-      entries && read.scope.indirect ? indexByIssuer(entries.children(), this.issuer.key) : null;
+      entries && parsed.scope.indirect ? indexByIssuer(entries.children(), this.issuer.key) : null;
     this.#byIssuer = byIssuer?.offsets ?? null;
     this.#entries = new CrlIndex(der, start, byIssuer ? start : end);
     // RFC 5280 §5.3: a CRL with an unknown critical entry extension cannot prove that any certificate is good.
     const hasUnknownExtension = byIssuer?.hasUnknownCritical || this.#entries.hasCritical;
-    this.scope = hasUnknownExtension ? { ...read.scope, users: false, authorities: false } : read.scope;
+    this.scope = hasUnknownExtension
+      ? { ...parsed.scope, userCertificates: false, caCertificates: false }
+      : parsed.scope;
   }
 
   get entryCount(): number {
@@ -257,8 +259,8 @@ export class Crl {
   isSignedBy(issuer: X509Certificate): boolean {
     const { keyUsage } = issuer.extensions;
     if (keyUsage && !keyUsage.has('cRLSign')) return false;
-    const known = this.#verifiedBy.get(issuer.publicKeySha256);
-    if (known !== undefined) return known;
+    const cached = this.#verifiedBy.get(issuer.publicKeySha256);
+    if (cached !== undefined) return cached;
     const key = issuer.publicKey;
     const usable = key !== null && !this.#algorithm.weak;
     const verified = usable && verifySignature(this.#algorithm, key, this.#tbs, this.#signature);
@@ -292,26 +294,26 @@ const indirectKey = (issuerKey: string, serial: string): string => `${issuerKey}
  */
 function indexByIssuer(
   entries: BerCursor,
-  listIssuer: string,
+  crlIssuer: string,
 ): { readonly offsets: Map<string, number>; readonly hasUnknownCritical: boolean } {
   const offsets = new Map<string, number>();
   let hasUnknownCritical = false;
-  let issuer = listIssuer;
+  let issuer = crlIssuer;
   while (!entries.atEnd) {
     const entry = entries.next(TAG.sequence);
     const fields = entry.children();
     const serial = fields.next(TAG.integer);
     fields.next();
     const extensions = fields.optional(TAG.sequence);
-    for (const { type, critical, value } of extensions ? extensionsIn(extensions.children()) : []) {
+    for (const { type, critical, value } of extensions ? iterateExtensions(extensions.children()) : []) {
       if (type !== OID.certificateIssuer) {
         hasUnknownCritical ||= critical;
         continue;
       }
       const names = readGeneralNames(readBer(value, TAG.sequence).children());
-      const named = names.find((name) => name.kind === 'directory');
-      if (!named) throw malformed('invalid certificate issuer');
-      issuer = named.name.key;
+      const directoryName = names.find((name) => name.kind === 'directory');
+      if (!directoryName) throw malformed('invalid certificate issuer');
+      issuer = directoryName.name.key;
     }
     offsets.set(indirectKey(issuer, octetsKey(serial.content)), entry.start);
   }
@@ -325,26 +327,26 @@ function readEntry(der: Uint8Array, at: number): CrlEntry {
   let reason: RevocationReason = 'unspecified';
   let invalid: Pick<Revocation, 'invalidFromMs'> = {};
   const extensions = entry.optional(TAG.sequence);
-  for (const { type, value } of extensions ? extensionsIn(extensions.children()) : []) {
+  for (const { type, value } of extensions ? iterateExtensions(extensions.children()) : []) {
     if (type === OID.invalidityDate) invalid = { invalidFromMs: readBer(value).time() };
     if (type !== OID.reasonCode) continue;
     const number = readBer(value, TAG.enumerated).number();
     if (number === REMOVE_FROM_CRL) return { kind: 'released' };
-    reason = reasonOf(number);
+    reason = reasonFromCode(number);
   }
   return { kind: 'revoked', atMs, reason, ...invalid };
 }
 
-function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
+function readCrlExtensions(cursor: BerCursor | undefined): CrlExtensions {
   const found: CrlExtensions = {
     number: null,
     authorityKeyId: null,
-    scope: WHOLE_SCOPE,
+    scope: FULL_SCOPE,
     scopeKey: '',
     deltaBase: null,
     deltaUrls: [],
   };
-  for (const { type, critical, value } of from ? extensionsIn(from) : []) {
+  for (const { type, critical, value } of cursor ? iterateExtensions(cursor) : []) {
     if (type === OID.crlNumber) found.number = readBer(value, TAG.integer).integer();
     else if (type === OID.authorityKeyIdentifier) {
       const fields = readBer(value, TAG.sequence).children();
@@ -353,7 +355,7 @@ function readCrlExtensions(from: BerCursor | undefined): CrlExtensions {
       found.scope = readScope(value);
       found.scopeKey = octetsKey(value);
     } else if (type === OID.deltaCrlIndicator) found.deltaBase = readBer(value, TAG.integer).integer();
-    else if (type === OID.freshestCrl) found.deltaUrls = pointUrls(value);
+    else if (type === OID.freshestCrl) found.deltaUrls = readDistributionPointUrls(value);
     // RFC 5280 §5.2: a CRL with an unknown critical extension covers no certificates.
     else if (critical) return { ...found, scope: NO_SCOPE, scopeKey: type };
   }
@@ -366,16 +368,16 @@ function readScope(value: Uint8Array): CrlScope {
   const point = fields.optionalContext(0);
   const flag = (tag: number): boolean =>
     fields.optionalContext(tag)?.content.some((octet) => octet !== 0) ?? false;
-  const onlyUsers = flag(1);
-  const onlyAuthorities = flag(2);
-  const someReasons = fields.optionalContext(3);
+  const onlyUserCerts = flag(1);
+  const onlyCaCerts = flag(2);
+  const onlySomeReasons = fields.optionalContext(3);
   const indirect = flag(4);
   if (flag(5)) return NO_SCOPE; // Only attribute certificates.
   return {
-    users: !onlyAuthorities,
-    authorities: !onlyUsers,
+    userCertificates: !onlyCaCerts,
+    caCertificates: !onlyUserCerts,
     point: point && readPointName(point),
-    reasons: someReasons ? readReasons(someReasons) : ALL_REASONS,
+    reasons: onlySomeReasons ? readReasons(onlySomeReasons) : ALL_REASONS,
     indirect,
   };
 }

@@ -49,31 +49,31 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
 
 const ATTRIBUTES_MAX = 64; // Real names have fewer than 12, and normalising each is expensive.
 
-export function readName(from: BerElement): DistinguishedName {
-  const relative: NameAttribute[][] = [];
-  const reader = from.children();
+export function readName(element: BerElement): DistinguishedName {
+  const rdns: NameAttribute[][] = [];
+  const reader = element.children();
   while (!reader.atEnd) {
     const set = reader.set();
     const attributes: NameAttribute[] = [];
     while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
     if (attributes.length === 0) throw malformed('an empty relative name');
-    relative.push(attributes);
-    if (relative.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX)
+    rdns.push(attributes);
+    if (rdns.length > ATTRIBUTES_MAX || attributes.length > ATTRIBUTES_MAX)
       throw malformed('name has too many attributes');
   }
-  const keys = relative.map(keyOfRelative);
-  return { der: from.raw, relative, keys, key: keys.join(',') };
+  const keys = rdns.map(rdnKey);
+  return { der: element.raw, relative: rdns, keys, key: keys.join(',') };
 }
 
 /** The key of one relative name. Appending it to the parent's key after a comma gives the full name's key. */
-export function relativeKeyOf(set: BerCursor): string {
+export function readRdnKey(set: BerCursor): string {
   const attributes: NameAttribute[] = [];
   while (!set.atEnd) attributes.push(readAttribute(set.sequence()));
   if (attributes.length === 0 || attributes.length > ATTRIBUTES_MAX) throw malformed('invalid relative name');
-  return keyOfRelative(attributes);
+  return rdnKey(attributes);
 }
 
-const keyOfRelative = (attributes: readonly NameAttribute[]): string =>
+const rdnKey = (attributes: readonly NameAttribute[]): string =>
   attributes.map(attributeKey).sort().join('+');
 
 function readAttribute(reader: BerCursor): NameAttribute {
@@ -95,14 +95,14 @@ function attributeKey({ oid: type, value }: NameAttribute): string {
 }
 
 /** For display only, never for decisions. Most specific part first (RFC 4514 §2.1), with control characters shown as `?`. */
-export function nameText(name: DistinguishedName): string {
+export function formatDn(name: DistinguishedName): string {
   return name.relative
-    .map((attributes) => attributes.map(attributeText).join('+'))
+    .map((attributes) => attributes.map(formatAttribute).join('+'))
     .reverse()
     .join(', ');
 }
 
-function attributeText({ oid: type, value }: NameAttribute): string {
+function formatAttribute({ oid: type, value }: NameAttribute): string {
   const clean = value.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '?').replace(/[",+=\\<>;]/g, '\\$&');
   return `${SHORT_NAMES[type] ?? type}=${clean}`;
 }
@@ -114,11 +114,13 @@ export function attributeValues(name: DistinguishedName, type: string): string[]
 /** Writes one attribute per relative name, with the string type that RFC 5280 appendix A requires. */
 export function writeName(attributes: readonly NameAttribute[]): DerNode {
   return sequence(
-    ...attributes.map(({ oid: type, value }) => setOf([sequence(oid(type), attributeString(type, value))])),
+    ...attributes.map(({ oid: type, value }) =>
+      setOf([sequence(oid(type), encodeAttributeValue(type, value))]),
+    ),
   );
 }
 
-function attributeString(type: string, value: string): DerNode {
+function encodeAttributeValue(type: string, value: string): DerNode {
   if (type === OID.emailAddress) return ia5String(value);
   if (type === OID.countryName || type === OID.serialNumber) return printableString(value);
   return utf8String(value);

@@ -1,6 +1,6 @@
 /** CRL distribution points (RFC 5280 §4.2.1.13, §5.2.5): which CRL covers which certificates, and for which reasons. */
 import type { BerCursor, BerElement } from '#node/formats/crypto/asn1/ber-reader.ts';
-import { type DistinguishedName, relativeKeyOf } from './distinguished-name.ts';
+import { type DistinguishedName, readRdnKey } from './distinguished-name.ts';
 import { readGeneralNames } from './general-name.ts';
 
 /** ReasonFlags as a mask, `keyCompromise` = 1 << 1; bit 0 is not used. */
@@ -35,8 +35,8 @@ export function readDistributionPoint(point: BerCursor): DistributionPoint {
 }
 
 /** DistributionPointName: [0] fullName, [1] nameRelativeToCRLIssuer. */
-export function readPointName(from: BerElement): PointName {
-  const fields = from.children();
+export function readPointName(element: BerElement): PointName {
+  const fields = element.children();
   const full = fields.optionalContext(0);
   if (full) {
     const names = readGeneralNames(full.children());
@@ -45,12 +45,12 @@ export function readPointName(from: BerElement): PointName {
     );
     return { urls: names.flatMap((n) => (n.kind === 'uri' ? [n.value] : [])), keys: () => keys };
   }
-  const relative = relativeKeyOf(fields.next().children());
+  const relative = readRdnKey(fields.next().children());
   return { urls: [], keys: (crlIssuer) => [`dn:${crlIssuer.key},${relative}`] };
 }
 
-export function readReasons(from: BerElement): number {
-  const { bytes } = from.bits();
+export function readReasons(element: BerElement): number {
+  const { bytes } = element.bits();
   let mask = 0;
   for (let bit = 1; bit <= 8; bit += 1) if ((bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))) mask |= 1 << bit;
   return mask;

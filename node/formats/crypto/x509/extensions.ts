@@ -1,6 +1,6 @@
 /** Parses certificate extensions (RFC 5280 §4.2). Duplicates are rejected and unknown critical extensions are recorded. */
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
-import { numberOf } from '#node/formats/crypto/asn1/ber-values.ts';
+import { decodeNumber } from '#node/formats/crypto/asn1/ber-values.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 import { type DistributionPoint, readDistributionPoint } from './distribution-point.ts';
@@ -86,74 +86,74 @@ export const NO_EXTENSIONS: Extensions = {
 
 const EXTENSIONS_MAX = 100; // Real certificates have about ten.
 
-type Mutable = { -readonly [K in keyof Extensions]: Extensions[K] };
-type ReadExtension = (into: Mutable, value: Uint8Array) => void;
+type MutableExtensions = { -readonly [K in keyof Extensions]: Extensions[K] };
+type ReadExtension = (result: MutableExtensions, value: Uint8Array) => void;
 
 const READERS: Readonly<Record<string, ReadExtension>> = {
-  [OID.subjectKeyIdentifier]: (into, value) => {
-    into.subjectKeyId = readBer(value, TAG.octetString).octets();
+  [OID.subjectKeyIdentifier]: (result, value) => {
+    result.subjectKeyId = readBer(value, TAG.octetString).octets();
   },
-  [OID.authorityKeyIdentifier]: (into, value) => {
-    into.authorityKeyId = fieldsOf(value).optionalContext(0)?.octets() ?? null;
+  [OID.authorityKeyIdentifier]: (result, value) => {
+    result.authorityKeyId = readSequence(value).optionalContext(0)?.octets() ?? null;
   },
-  [OID.keyUsage]: (into, value) => {
+  [OID.keyUsage]: (result, value) => {
     const { bytes } = readBer(value, TAG.bitString).bits();
-    into.keyUsage = new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
+    result.keyUsage = new Set(KEY_USAGE.filter((_, bit) => (bytes[bit >> 3] ?? 0) & (0x80 >> (bit & 7))));
   },
-  [OID.extendedKeyUsage]: (into, value) => {
-    into.extendedKeyUsage = readAll(fieldsOf(value), (usages) => usages.oid());
+  [OID.extendedKeyUsage]: (result, value) => {
+    result.extendedKeyUsage = readAll(readSequence(value), (usages) => usages.oid());
   },
-  [OID.basicConstraints]: (into, value) => {
-    const fields = fieldsOf(value);
+  [OID.basicConstraints]: (result, value) => {
+    const fields = readSequence(value);
     const ca = fields.optional(TAG.boolean)?.boolean() ?? false;
     const pathLength = fields.optional(TAG.integer)?.number() ?? null;
     fields.finish();
     if (pathLength !== null && pathLength < 0) throw malformed('negative path length');
-    into.basicConstraints = { ca, pathLength };
+    result.basicConstraints = { ca, pathLength };
   },
-  [OID.subjectAltName]: (into, value) => {
-    into.subjectAltName = readGeneralNames(fieldsOf(value));
+  [OID.subjectAltName]: (result, value) => {
+    result.subjectAltName = readGeneralNames(readSequence(value));
   },
-  [OID.nameConstraints]: (into, value) => {
-    const fields = fieldsOf(value);
+  [OID.nameConstraints]: (result, value) => {
+    const fields = readSequence(value);
     const permitted = readSubtrees(fields.optionalContext(0)?.children());
     const excluded = readSubtrees(fields.optionalContext(1)?.children());
     fields.finish();
     const all = [...permitted, ...excluded];
-    into.nameConstraints = {
+    result.nameConstraints = {
       permitted: permitted.map(({ base }) => base),
       excluded: excluded.map(({ base }) => base),
       hasDistances: all.some(({ hasDistance }) => hasDistance),
     };
   },
-  [OID.certificatePolicies]: (into, value) => {
-    into.policies = readAll(fieldsOf(value), (policies) => policies.sequence().oid());
+  [OID.certificatePolicies]: (result, value) => {
+    result.policies = readAll(readSequence(value), (policies) => policies.sequence().oid());
   },
-  [OID.policyMappings]: (into, value) => {
-    into.policyMappings = readAll(fieldsOf(value), (mappings) => {
+  [OID.policyMappings]: (result, value) => {
+    result.policyMappings = readAll(readSequence(value), (mappings) => {
       const mapping = mappings.sequence();
       return { from: mapping.oid(), to: mapping.oid() };
     });
   },
-  [OID.policyConstraints]: (into, value) => {
-    const fields = fieldsOf(value);
-    const requireExplicitPolicy = skipCount(fields, 0);
-    const inhibitPolicyMapping = skipCount(fields, 1);
+  [OID.policyConstraints]: (result, value) => {
+    const fields = readSequence(value);
+    const requireExplicitPolicy = readOptionalCount(fields, 0);
+    const inhibitPolicyMapping = readOptionalCount(fields, 1);
     fields.finish();
-    into.policyConstraints = { requireExplicitPolicy, inhibitPolicyMapping };
+    result.policyConstraints = { requireExplicitPolicy, inhibitPolicyMapping };
   },
-  [OID.inhibitAnyPolicy]: (into, value) => {
-    into.inhibitAnyPolicy = readBer(value, TAG.integer).number();
+  [OID.inhibitAnyPolicy]: (result, value) => {
+    result.inhibitAnyPolicy = readBer(value, TAG.integer).number();
   },
-  [OID.crlDistributionPoints]: (into, value) => {
-    into.distributionPoints = readPoints(value);
-    into.crlUrls = into.distributionPoints.flatMap((point) => point.name?.urls ?? []);
+  [OID.crlDistributionPoints]: (result, value) => {
+    result.distributionPoints = readPoints(value);
+    result.crlUrls = result.distributionPoints.flatMap((point) => point.name?.urls ?? []);
   },
-  [OID.freshestCrl]: (into, value) => {
-    into.deltaUrls = pointUrls(value);
+  [OID.freshestCrl]: (result, value) => {
+    result.deltaUrls = readDistributionPointUrls(value);
   },
-  [OID.authorityInfoAccess]: (into, value) => {
-    const accesses = readAll(fieldsOf(value), (descriptions) => {
+  [OID.authorityInfoAccess]: (result, value) => {
+    const accesses = readAll(readSequence(value), (descriptions) => {
       const description = descriptions.sequence();
       return { method: description.oid(), location: readGeneralName(description.next()) };
     });
@@ -161,20 +161,20 @@ const READERS: Readonly<Record<string, ReadExtension>> = {
       accesses.flatMap(({ method, location }) =>
         method === expected && location.kind === 'uri' ? [location.value] : [],
       );
-    into.ocspUrls = urls(OID.ocsp);
-    into.issuerUrls = urls(OID.caIssuers);
+    result.ocspUrls = urls(OID.ocsp);
+    result.issuerUrls = urls(OID.caIssuers);
   },
-  [OID.ocspNoCheck]: (into) => {
-    into.ocspNoCheck = true;
+  [OID.ocspNoCheck]: (result) => {
+    result.ocspNoCheck = true;
   },
 };
 
 /** Reads the SEQUENCE OF Extension. */
-export function readExtensions(from: BerCursor): Extensions {
-  const found: Mutable = { ...NO_EXTENSIONS };
+export function readExtensions(cursor: BerCursor): Extensions {
+  const found: MutableExtensions = { ...NO_EXTENSIONS };
   const unknownCritical: string[] = [];
   const seen = new Set<string>();
-  for (const { type, critical, value } of extensionsIn(from)) {
+  for (const { type, critical, value } of iterateExtensions(cursor)) {
     if (seen.has(type)) throw malformed('duplicate extension'); // RFC 5280 §4.2
     if (seen.add(type).size > EXTENSIONS_MAX) throw malformed('too many extensions');
     const read = READERS[type];
@@ -188,11 +188,11 @@ export function readExtensions(from: BerCursor): Extensions {
   return { ...found, unknownCritical };
 }
 
-export function* extensionsIn(
-  from: BerCursor,
+export function* iterateExtensions(
+  cursor: BerCursor,
 ): Generator<{ readonly type: string; readonly critical: boolean; readonly value: Uint8Array }> {
-  while (!from.atEnd) {
-    const extension = from.sequence();
+  while (!cursor.atEnd) {
+    const extension = cursor.sequence();
     const type = extension.oid();
     const critical = extension.optional(TAG.boolean)?.boolean() ?? false;
     const value = extension.octets();
@@ -201,17 +201,17 @@ export function* extensionsIn(
   }
 }
 
-const fieldsOf = (value: Uint8Array): BerCursor => readBer(value, TAG.sequence).children();
+const readSequence = (value: Uint8Array): BerCursor => readBer(value, TAG.sequence).children();
 
-function readAll<T>(from: BerCursor, read: (from: BerCursor) => T): T[] {
+function readAll<T>(cursor: BerCursor, read: (cursor: BerCursor) => T): T[] {
   const items: T[] = [];
-  while (!from.atEnd) items.push(read(from));
+  while (!cursor.atEnd) items.push(read(cursor));
   return items;
 }
 
 /** §4.2.1.4: if the policies are critical, their qualifiers must be understood too. Both known qualifiers are informational. */
 function qualifiersAreKnown(value: Uint8Array): boolean {
-  const qualifiers = readAll(fieldsOf(value), (policies) => {
+  const qualifiers = readAll(readSequence(value), (policies) => {
     const policy = policies.sequence();
     policy.oid();
     const found = policy.optional(TAG.sequence)?.children();
@@ -227,25 +227,25 @@ interface Subtree {
 }
 
 /** RFC 5280 §4.2.1.10: minimum is always 0, though some issuers encode it, and maximum is absent. */
-function readSubtrees(from: BerCursor | undefined): Subtree[] {
-  if (!from) return [];
-  return readAll(from, (subtrees) => {
+function readSubtrees(cursor: BerCursor | undefined): Subtree[] {
+  if (!cursor) return [];
+  return readAll(cursor, (subtrees) => {
     const subtree = subtrees.sequence();
     const base = readGeneralName(subtree.next());
-    const [minimum, maximum] = [skipCount(subtree, 0), skipCount(subtree, 1)];
+    const [minimum, maximum] = [readOptionalCount(subtree, 0), readOptionalCount(subtree, 1)];
     subtree.finish();
     return { base, hasDistance: (minimum ?? 0) !== 0 || maximum !== null };
   });
 }
 
-function skipCount(from: BerCursor, tag: number): number | null {
-  const found = from.optionalContext(tag);
-  return found && numberOf(found.content);
+function readOptionalCount(cursor: BerCursor, tag: number): number | null {
+  const found = cursor.optionalContext(tag);
+  return found && decodeNumber(found.content);
 }
 
 const readPoints = (value: Uint8Array): DistributionPoint[] =>
-  readAll(fieldsOf(value), (points) => readDistributionPoint(points.sequence()));
+  readAll(readSequence(value), (points) => readDistributionPoint(points.sequence()));
 
 /** The URLs in CRLDistributionPoints. */
-export const pointUrls = (value: Uint8Array): string[] =>
+export const readDistributionPointUrls = (value: Uint8Array): string[] =>
   readPoints(value).flatMap((point) => point.name?.urls ?? []);

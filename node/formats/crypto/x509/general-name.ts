@@ -14,38 +14,38 @@ export type GeneralName =
 
 const NAMES_MAX = 1000; // Email certificates have a handful; the limit prevents denial of service.
 
-export function readGeneralNames(from: BerCursor): GeneralName[] {
+export function readGeneralNames(cursor: BerCursor): GeneralName[] {
   const names: GeneralName[] = [];
-  while (!from.atEnd) {
-    names.push(readGeneralName(from.next()));
+  while (!cursor.atEnd) {
+    names.push(readGeneralName(cursor.next()));
     if (names.length > NAMES_MAX) throw malformed('too many names');
   }
   return names;
 }
 
-export function readGeneralName(from: BerElement): GeneralName {
-  const text = (): string => from.text(TAG.ia5String);
-  switch (from.tag & ~CONSTRUCTED) {
+export function readGeneralName(element: BerElement): GeneralName {
+  const text = (): string => element.text(TAG.ia5String);
+  switch (element.tag & ~CONSTRUCTED) {
     case contextTag(0, false):
-      return readOtherName(from.children());
+      return readOtherName(element.children());
     case contextTag(1, false):
       return { kind: 'rfc822', value: text() };
     case contextTag(2, false):
       return { kind: 'dns', value: text() };
     case contextTag(4, false):
-      return { kind: 'directory', name: readName(from.children().next(TAG.sequence)) };
+      return { kind: 'directory', name: readName(element.children().next(TAG.sequence)) };
     case contextTag(6, false):
       return { kind: 'uri', value: text() };
     case contextTag(7, false):
-      return { kind: 'ip', octets: from.octets() };
+      return { kind: 'ip', octets: element.octets() };
     default:
-      return { kind: 'other', value: `[${from.tag & 0x1f}]` };
+      return { kind: 'other', value: `[${element.tag & 0x1f}]` };
   }
 }
 
-function readOtherName(from: BerCursor): GeneralName {
-  const type = from.oid();
+function readOtherName(cursor: BerCursor): GeneralName {
+  const type = cursor.oid();
   if (type !== OID.smtpUtf8Mailbox) return { kind: 'other', value: type };
-  const value = from.next(contextTag(0, true)).children();
+  const value = cursor.next(contextTag(0, true)).children();
   return { kind: 'smtp-utf8', value: value.next(TAG.utf8String).text() };
 }

@@ -1,19 +1,19 @@
 /**
  * Issues root and subordinate CA certificates.
  *
- * The content is checked by `authority-profile.ts` before signing, and the signature is verified before the certificate
+ * The content is checked by `ca-profile.ts` before signing, and the signature is verified before the certificate
  * is returned.
  */
-import type { AuthorityPurpose } from '#domain/pki/certificates/authority.ts';
+import type { CaPurpose } from '#domain/pki/certificates/authority.ts';
 import { boolean, type DerNode, integer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import { rootProfileViolations, subordinateProfileViolations } from './authority-profile.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
+  authorityInfoAccess,
   distributionPoint,
   extension,
-  issuerAccess,
   issueSelfSigned,
   issueSignedBy,
   type KeyToCertify,
@@ -21,27 +21,24 @@ import {
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
 
-export interface AuthorityName {
+export interface CaName {
   readonly commonName: string;
   readonly organization: string;
   /** ISO 3166-1, or `XX` where none is set (S/MIME BR §7.1.4.2.2 n). */
   readonly country: string;
 }
 
-export interface SubordinateRequest extends AuthorityName, KeyToCertify {
+export interface SubordinateRequest extends CaName, KeyToCertify {
   readonly issuer: X509Certificate;
-  readonly purpose: AuthorityPurpose;
+  readonly purpose: CaPurpose;
   /** The URLs of the issuer's CRL and certificate. */
   readonly crlUrl: string;
   readonly issuerUrl: string;
 }
 
 /** Rejects with X509Error `profile-violation`. */
-export async function issueRoot(
-  request: AuthorityName & KeyToCertify,
-  sign: Signer,
-): Promise<X509Certificate> {
-  const content = { ...request, subject: nameOfAuthority(request) };
+export async function issueRoot(request: CaName & KeyToCertify, sign: Signer): Promise<X509Certificate> {
+  const content = { ...request, subject: writeCaName(request) };
   return issueSelfSigned(content, sequence(boolean(true)), sign, rootProfileViolations);
 }
 
@@ -51,16 +48,16 @@ export async function issueSubordinate(request: SubordinateRequest, sign: Signer
   const extensions = [
     ...subordinateExtensions(purpose),
     extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
-    ...issuerAccess({ issuerUrl }),
+    ...authorityInfoAccess({ issuerUrl }),
   ];
-  const content = { ...request, subject: nameOfAuthority(request), extensions };
+  const content = { ...request, subject: writeCaName(request), extensions };
   return issueSignedBy(issuer, content, sign, (unsigned) =>
     subordinateProfileViolations(unsigned, issuer, purpose),
   );
 }
 
 /** Restricts a CA to its purpose, with a path length of zero. */
-export function subordinateExtensions(purpose: AuthorityPurpose): DerNode[] {
+export function subordinateExtensions(purpose: CaPurpose): DerNode[] {
   const usage = purpose === 'people' ? OID.emailProtection : OID.serverAuth;
   return [
     extension(OID.basicConstraints, sequence(boolean(true), integer(0)), 'critical'),
@@ -73,7 +70,7 @@ export function subordinateExtensions(purpose: AuthorityPurpose): DerNode[] {
   ];
 }
 
-export function nameOfAuthority({ commonName, organization, country }: AuthorityName): DerNode {
+export function writeCaName({ commonName, organization, country }: CaName): DerNode {
   return writeName([
     { oid: OID.countryName, value: country },
     { oid: OID.organizationName, value: organization },

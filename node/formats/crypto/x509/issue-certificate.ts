@@ -18,9 +18,9 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
+  authorityInfoAccess,
   distributionPoint,
   extension,
-  issuerAccess,
   issueSignedBy,
   type KeyToCertify,
   usageBits,
@@ -44,7 +44,7 @@ export interface MailCertificateRequest extends KeyToCertify {
   /** Canonical. */
   readonly address: string;
   /** The holder's other addresses. */
-  readonly alsoNamed?: readonly string[];
+  readonly aliases?: readonly string[];
   readonly usage: 'sign' | 'encrypt' | 'both';
   readonly organization?: CertifiedOrganization | undefined;
   readonly crlUrl: string;
@@ -63,18 +63,18 @@ export async function issueMailCertificate(
   sign: Signer,
 ): Promise<X509Certificate> {
   const { issuer, address, publicKey, usage, organization, atMs, crlUrl } = request;
-  const names = [address, ...(request.alsoNamed ?? [])].map(mailboxName);
+  const names = [address, ...(request.aliases ?? [])].map(mailboxName);
   // Without an organisation, the subject is just the address. An address too long for the common name is omitted.
-  const name = [...organizationName(organization), ...commonNameOf(address)];
+  const name = [...organizationAttributes(organization), ...commonNameAttributes(address)];
   const policy = MAIL_POLICIES[organization ? 'organization' : 'mailbox'].strict;
   const extensions = [
-    extension(OID.keyUsage, usageBits(...bitsFor(usage, publicKey)), 'critical'),
+    extension(OID.keyUsage, usageBits(...selectUsageBits(usage, publicKey)), 'critical'),
     extension(OID.certificatePolicies, sequence(sequence(oid(policy)))),
     // RFC 5280 §4.2.1.6: critical where it is the only name.
     extension(OID.subjectAltName, sequence(...names), name.length === 0 ? 'critical' : undefined),
     extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
     extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
-    ...issuerAccess(request),
+    ...authorityInfoAccess(request),
     ...(usage === 'sign' ? [] : [extension(OID.smimeCapabilities, CAPABILITIES)]),
   ];
   const content = { ...request, subject: writeName(name), extensions };
@@ -82,7 +82,7 @@ export async function issueMailCertificate(
 }
 
 /** Key separation: each certificate allows only its own usage. */
-function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
+function selectUsageBits(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): KeyUsageBit[] {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
   const exchange = encryptionUsageBit(key);
   if (usage === 'sign') return ['digitalSignature'];
@@ -91,7 +91,7 @@ function bitsFor(usage: 'sign' | 'encrypt' | 'both', publicKey: Uint8Array): Key
 
 const COMMON_NAME_CHARACTERS_MAX = 64; // ub-common-name, RFC 5280 appendix A.1
 
-function organizationName(organization?: CertifiedOrganization): NameAttribute[] {
+function organizationAttributes(organization?: CertifiedOrganization): NameAttribute[] {
   if (!organization) return [];
   return [
     { oid: OID.countryName, value: organization.country },
@@ -100,7 +100,7 @@ function organizationName(organization?: CertifiedOrganization): NameAttribute[]
   ];
 }
 
-export function commonNameOf(value: string): NameAttribute[] {
+export function commonNameAttributes(value: string): NameAttribute[] {
   return value.length <= COMMON_NAME_CHARACTERS_MAX ? [{ oid: OID.commonName, value }] : [];
 }
 

@@ -29,22 +29,22 @@ import { writeName } from './distinguished-name.ts';
 
 const ORGANIZATION = { oid: OID.organizationName, value: 'Sealgate cluster' };
 
-/** A member whose clock is behind must still reach the others, not least to find out about it. */
+/** A member whose clock is behind must still be able to connect to its peers, which also lets it detect the skew. */
 const BACKDATE_DAYS = 366;
 
-const backdated = ({ publicKey, atMs, validityDays }: KeyToCertify): KeyToCertify => ({
+const backdate = ({ publicKey, atMs, validityDays }: KeyToCertify): KeyToCertify => ({
   publicKey,
   atMs: atMs - BACKDATE_DAYS * DAY_MS,
   validityDays: validityDays + BACKDATE_DAYS,
 });
 
 /** Self-signed; can issue only end-entity certificates. */
-export async function issueNodeAuthority(
+export async function issueNodeCa(
   { commonName, ...key }: KeyToCertify & { readonly commonName: string },
   sign: Signer,
 ): Promise<X509Certificate> {
   const subject = writeName([ORGANIZATION, { oid: OID.commonName, value: commonName }]);
-  return issueSelfSigned({ ...backdated(key), subject }, sequence(boolean(true), integer(0)), sign, () => []);
+  return issueSelfSigned({ ...backdate(key), subject }, sequence(boolean(true), integer(0)), sign, () => []);
 }
 
 export interface NodeCertificateRequest extends KeyToCertify {
@@ -62,7 +62,7 @@ export async function issueNodeCertificate(
   sign: Signer,
 ): Promise<X509Certificate> {
   const { issuer, commonName, hosts, uris, usages } = request;
-  const names = [...hosts.map(hostName), ...uris.map((uri) => implicit(6, ia5String(uri)))];
+  const names = [...hosts.map(writeHostName), ...uris.map((uri) => implicit(6, ia5String(uri)))];
   const purposes = usages.map((usage) => oid(usage === 'server' ? OID.serverAuth : OID.clientAuth));
   const extensions = [
     extension(OID.basicConstraints, sequence(), 'critical'),
@@ -70,13 +70,13 @@ export async function issueNodeCertificate(
     extension(OID.extendedKeyUsage, sequence(...purposes)),
     ...(names.length > 0 ? [extension(OID.subjectAltName, sequence(...names))] : []),
   ];
-  const named = commonName === null ? [] : [{ oid: OID.commonName, value: commonName }];
-  const subject = writeName([ORGANIZATION, ...named]);
-  return issueSignedBy(issuer, { ...backdated(request), subject, extensions }, sign, () => []);
+  const commonNameAttributes = commonName === null ? [] : [{ oid: OID.commonName, value: commonName }];
+  const subject = writeName([ORGANIZATION, ...commonNameAttributes]);
+  return issueSignedBy(issuer, { ...backdate(request), subject, extensions }, sign, () => []);
 }
 
 /** RFC 5280 §4.2.1.6: dNSName [2] or iPAddress [7]. */
-function hostName(host: string): DerNode {
+function writeHostName(host: string): DerNode {
   const family = isIP(host);
   if (family === 0) return implicit(2, ia5String(host));
   return implicit(7, octetString(family === 4 ? ipv4Octets(host) : ipv6Octets(host)));
@@ -92,11 +92,11 @@ function ipv6Octets(address: string): Uint8Array {
     const [a = 0, b = 0, c = 0, d = 0] = ipv4Octets(v4);
     return `${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`;
   });
-  const [front = '', back] = plain.split('::');
+  const [head = '', tail] = plain.split('::');
   const groups = (text: string): number[] =>
     text === '' ? [] : text.split(':').map((g) => Number.parseInt(g, 16));
-  const first = groups(front);
-  const last = back === undefined ? [] : groups(back);
+  const first = groups(head);
+  const last = tail === undefined ? [] : groups(tail);
   const all = [...first, ...new Array<number>(8 - first.length - last.length).fill(0), ...last];
   return Uint8Array.from(all.flatMap((group) => [group >> 8, group & 0xff]));
 }

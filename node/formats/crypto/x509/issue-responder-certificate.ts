@@ -12,7 +12,7 @@ import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import { extension, issueSignedBy, type KeyToCertify, usageBits } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
-import { violated } from './profile-rules.ts';
+import { collectViolations } from './profile-rules.ts';
 
 const VALIDITY_DAYS_MAX = 45; // How long a stolen key could hide revocations.
 
@@ -39,7 +39,7 @@ export async function issueResponderCertificate(
 }
 
 function responderProfileViolations({ notBeforeMs, notAfterMs, extensions }: X509Certificate): string[] {
-  return violated([
+  return collectViolations([
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'a responder must not be a CA'],
     [extensions.extendedKeyUsage?.join() === OID.ocspSigning, 'not restricted to OCSP signing'],

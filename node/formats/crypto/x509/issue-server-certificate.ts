@@ -11,16 +11,16 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '../key-operations/port.ts';
 import type { X509Certificate } from './certificate.ts';
 import {
+  authorityInfoAccess,
   distributionPoint,
   extension,
-  issuerAccess,
   issueSignedBy,
   type KeyToCertify,
   usageBits,
 } from './certificate-content.ts';
 import { writeName } from './distinguished-name.ts';
-import { commonNameOf } from './issue-certificate.ts';
-import { violated } from './profile-rules.ts';
+import { commonNameAttributes } from './issue-certificate.ts';
+import { collectViolations } from './profile-rules.ts';
 import { X509Error } from './x509-error.ts';
 
 const VALIDITY_DAYS_MAX = 398; // The limit that browsers and mail servers apply to public CAs.
@@ -48,29 +48,29 @@ export async function issueServerCertificate(
   sign: Signer,
 ): Promise<X509Certificate> {
   const { issuer, hostname, crlUrl, issuerUrl } = request;
-  const use = request.isForClient ? OID.clientAuth : OID.serverAuth;
+  const purpose = request.isForClient ? OID.clientAuth : OID.serverAuth;
   const names = [hostname, ...(request.aliases ?? [])];
   if (!names.every(isHostName)) throw new X509Error('profile-violation', 'not a host name');
   const extensions = [
     extension(OID.basicConstraints, sequence(), 'critical'),
     extension(OID.keyUsage, usageBits('digitalSignature'), 'critical'),
-    extension(OID.extendedKeyUsage, sequence(oid(use))),
+    extension(OID.extendedKeyUsage, sequence(oid(purpose))),
     extension(OID.subjectAltName, sequence(...names.map((name) => implicit(2, ia5String(name))))),
     extension(OID.crlDistributionPoints, sequence(distributionPoint(crlUrl))),
-    ...issuerAccess({ issuerUrl }),
+    ...authorityInfoAccess({ issuerUrl }),
   ];
-  const content = { ...request, subject: writeName(commonNameOf(hostname)), extensions };
-  return issueSignedBy(issuer, content, sign, (certificate) => tlsProfileViolations(certificate, use));
+  const content = { ...request, subject: writeName(commonNameAttributes(hostname)), extensions };
+  return issueSignedBy(issuer, content, sign, (certificate) => tlsProfileViolations(certificate, purpose));
 }
 
 function tlsProfileViolations(
   { notBeforeMs, notAfterMs, extensions }: X509Certificate,
-  use: string,
+  purpose: string,
 ): string[] {
-  return violated([
+  return collectViolations([
     [notAfterMs - notBeforeMs <= VALIDITY_DAYS_MAX * DAY_MS, 'valid for too long'],
     [extensions.basicConstraints?.ca !== true, 'it must not be a CA'],
-    [extensions.extendedKeyUsage?.join() === use, 'for another use'],
+    [extensions.extendedKeyUsage?.join() === purpose, 'for another use'],
     [extensions.keyUsage?.size === 1 && extensions.keyUsage.has('digitalSignature'), 'another key usage'],
     [extensions.unknownCritical.length === 0, 'an unknown critical extension'],
   ]);

@@ -8,10 +8,15 @@ import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag, TAG } from '#node/formats/crypto/asn1/tags.ts';
 import type { X509Certificate } from './certificate.ts';
-import { extensionsIn, type KeyUsageBit } from './extensions.ts';
-import { addressesOf } from './mail-usage.ts';
-import { commonViolations, encryptionUsageBit, sameKeyId, violated } from './profile-rules.ts';
-import { MAIL_POLICIES, subjectKindOf, subjectViolations } from './subject-profile.ts';
+import { iterateExtensions, type KeyUsageBit } from './extensions.ts';
+import { certificateAddresses } from './mail-usage.ts';
+import {
+  collectViolations,
+  commonViolations,
+  encryptionUsageBit,
+  matchesIssuerKeyId,
+} from './profile-rules.ts';
+import { detectSubjectKind, MAIL_POLICIES, subjectViolations } from './subject-profile.ts';
 
 const MAIL_VALIDITY_DAYS_MAX = 825; // §6.3.2, strict and multipurpose
 const BACKDATE_MS_MAX = 48 * 3_600_000; // As for TLS certificates; the S/MIME rules give no number.
@@ -25,7 +30,7 @@ export function mailProfileViolations(
   const { extensions } = certificate;
   const { extendedKeyUsage, crlUrls, issuerUrls, ocspUrls } = extensions;
   const days = (certificate.notAfterMs - certificate.notBeforeMs + 1_000) / DAY_MS;
-  const kind = subjectKindOf(certificate);
+  const kind = detectSubjectKind(certificate);
   const rules: [boolean, string][] = [
     [days <= MAIL_VALIDITY_DAYS_MAX, `valid for more than ${MAIL_VALIDITY_DAYS_MAX} days`],
     [certificate.notBeforeMs >= nowMs - BACKDATE_MS_MAX, 'dated back by more than 48 hours'],
@@ -33,24 +38,24 @@ export function mailProfileViolations(
     [certificate.notAfterMs <= issuer.notAfterMs, 'expires after its CA'],
     // §7.1.4.1: octet by octet.
     [Buffer.compare(certificate.issuer.der, issuer.subject.der) === 0, "issuer does not match the CA's name"],
-    [sameKeyId(certificate, issuer), "authority key identifier does not match the CA's key"],
+    [matchesIssuerKeyId(certificate, issuer), "authority key identifier does not match the CA's key"],
     [extendedKeyUsage?.includes(OID.emailProtection) === true, 'not for mail protection'],
     [!extendedKeyUsage?.some((usage) => !ALLOWED_USAGES.includes(usage)), 'for more than mail'],
     [extensions.basicConstraints?.ca !== true, 'a user certificate must not be a CA'],
     [extensions.basicConstraints?.pathLength == null, 'a path length in a user certificate'],
     [kind !== null, 'not exactly one policy of the baseline rules'],
-    [isStrictEnough(certificate), 'a strict certificate is for mail protection only'],
+    [satisfiesStrictPolicy(certificate), 'a strict certificate is for mail protection only'],
     [crlUrls.some(isHttp), 'no CRL address'],
     [crlUrls.every(isHttp), 'a CRL address that is not http'],
     [[...issuerUrls, ...ocspUrls].every(isHttp), 'an address of the issuer that is not http'],
-    [addressesOf(certificate).length > 0, 'no mail address'],
+    [certificateAddresses(certificate).length > 0, 'no mail address'],
     [altNamesAreMailboxes(certificate), 'an alternative name that is not a mailbox'],
-    [usageFitsKey(certificate), 'key usage does not fit the key'],
+    [usageMatchesKey(certificate), 'key usage does not fit the key'],
   ];
   return [
     ...commonViolations(certificate),
-    ...violated(rules),
-    ...flagViolations(certificate),
+    ...collectViolations(rules),
+    ...criticalityViolations(certificate),
     ...subjectViolations(certificate, kind ?? 'mailbox'),
   ];
 }
@@ -72,12 +77,12 @@ const CRITICAL: Readonly<Record<string, boolean | null>> = {
   [OID.smimeCapabilities]: false,
 };
 
-function flagViolations(certificate: X509Certificate): string[] {
-  const flags = extensionFlags(certificate);
+function criticalityViolations(certificate: X509Certificate): string[] {
+  const flags = readCriticalFlags(certificate);
   const hasEmptySubject = certificate.subject.relative.length === 0;
   const expected: typeof CRITICAL = { ...CRITICAL, [OID.subjectAltName]: hasEmptySubject };
   const known = [...flags].filter(([type]) => Object.hasOwn(expected, type));
-  return violated([
+  return collectViolations([
     [known.length === flags.size, 'an extension that the profile does not know'],
     [
       known.every(([type, critical]) => expected[type] === null || expected[type] === critical),
@@ -87,7 +92,7 @@ function flagViolations(certificate: X509Certificate): string[] {
 }
 
 /** §7.1.2.3 e: the required and permitted usages for each key type; RFC 9881 §5 and RFC 9935 §5 for post-quantum keys. */
-function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
+function usageMatchesKey({ publicKey, extensions }: X509Certificate): boolean {
   const type = publicKey?.asymmetricKeyType ?? '';
   const exchange = encryptionUsageBit(publicKey);
   const bits = [...(extensions.keyUsage ?? [])];
@@ -99,7 +104,7 @@ function usageFitsKey({ publicKey, extensions }: X509Certificate): boolean {
   return hasRequiredUsage && bits.every((bit) => allowed.includes(bit));
 }
 
-function isStrictEnough({ extensions }: X509Certificate): boolean {
+function satisfiesStrictPolicy({ extensions }: X509Certificate): boolean {
   const isStrict = Object.values(MAIL_POLICIES).some(({ strict }) => extensions.policies.includes(strict));
   return !isStrict || extensions.extendedKeyUsage?.length === 1;
 }
@@ -108,19 +113,20 @@ function altNamesAreMailboxes(certificate: X509Certificate): boolean {
   const names = certificate.extensions.subjectAltName;
   return (
     names.length > 0 &&
-    names.length === addressesOf(certificate).length &&
+    names.length === certificateAddresses(certificate).length &&
     names.every((name) => name.kind === 'rfc822' || name.kind === 'smtp-utf8')
   );
 }
 
 /** Object identifier → critical. */
-function extensionFlags({ der }: X509Certificate): ReadonlyMap<string, boolean> {
+function readCriticalFlags({ der }: X509Certificate): ReadonlyMap<string, boolean> {
   const fields = readBer(der, TAG.sequence).children().sequence();
   const flags = new Map<string, boolean>();
   while (!fields.atEnd) {
     const field = fields.next();
     if (field.tag !== contextTag(3, true)) continue;
-    for (const { type, critical } of extensionsIn(field.children().sequence())) flags.set(type, critical);
+    for (const { type, critical } of iterateExtensions(field.children().sequence()))
+      flags.set(type, critical);
   }
   return flags;
 }

@@ -1,6 +1,6 @@
 /** A certificate's permitted uses in email (RFC 8550 §4.4) and the addresses that it binds (§3, RFC 9598). */
 import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { attributeValues } from './distinguished-name.ts';
@@ -41,7 +41,7 @@ export function isCa(certificate: X509Certificate): boolean {
  * The canonical addresses that the certificate binds. Names that are not strictly valid for their field are ignored:
  * those with white space, NUL or angle brackets, non-ASCII in an IA5String, or only ASCII in an SmtpUTF8Mailbox.
  */
-export function addressesOf(certificate: X509Certificate): string[] {
+export function certificateAddresses(certificate: X509Certificate): string[] {
   const bound: string[] = [];
   let hasMailName = false;
   for (const name of certificate.extensions.subjectAltName) {
@@ -63,20 +63,20 @@ export function addressesOf(certificate: X509Certificate): string[] {
 
 export function bindsAddress(certificate: X509Certificate, canonicalAddress: string): boolean {
   const expected = addressKey(canonicalAddress);
-  return addressesOf(certificate).some((address) => addressKey(address) === expected);
+  return certificateAddresses(certificate).some((address) => addressKey(address) === expected);
 }
 
 function rfc822Address(value: string): string | null {
-  return /^[\x21-\x7e]+$/.test(value) ? exactAddress(value) : null;
+  return /^[\x21-\x7e]+$/.test(value) ? parseCanonicalAddress(value) : null;
 }
 
 /** RFC 9598 §3: UTF-8, with at least one non-ASCII character in the local part. */
 function smtpUtf8Address(value: string): string | null {
   const local = value.slice(0, value.lastIndexOf('@'));
-  return /[^\x00-\x7f]/.test(local) ? exactAddress(value) : null;
+  return /[^\x00-\x7f]/.test(local) ? parseCanonicalAddress(value) : null;
 }
 
-function exactAddress(value: string): string | null {
+function parseCanonicalAddress(value: string): string | null {
   const parsed = parseMailbox(value);
   if (!parsed.ok) return null;
   const { text, local } = parsed.address;
@@ -89,9 +89,9 @@ function exactAddress(value: string): string | null {
  * host names if the certificate is explicitly for email. A web server certificate also names a domain, but has no
  * authority over its mail. Subdomains and wildcards do not count.
  */
-export function domainsNamed(certificate: X509Certificate): string[] {
+export function certificateDomains(certificate: X509Certificate): string[] {
   const { extendedKeyUsage, subjectAltName } = certificate.extensions;
-  const byAddress = addressesOf(certificate).map(domainOfKeys);
+  const byAddress = certificateAddresses(certificate).map(parseDomainKeysAddress);
   const isForMail = extendedKeyUsage?.includes(OID.emailProtection) === true;
   const byHost = isForMail
     ? subjectAltName.map((name) => (name.kind === 'dns' ? canonicalDomain(name.value) : null))

@@ -14,19 +14,19 @@ import type { GeneralName } from './general-name.ts';
 const COMPARISONS_MAX = 100_000;
 
 export function namesArePermitted(certificate: X509Certificate, constraints: NameConstraints): boolean {
-  const names = namesOf(certificate);
+  const names = collectNames(certificate);
   const { permitted, excluded, hasDistances } = constraints;
   if (hasDistances) return false;
   if (names.length * (permitted.length + excluded.length) > COMPARISONS_MAX) return false;
   return names.every((name) => {
-    if (excluded.some((base) => sameForm(name, base) && isWithin(name, base) !== 'no')) return false;
-    const bases = permitted.filter((base) => sameForm(name, base));
-    return bases.length === 0 || bases.some((base) => isWithin(name, base) === 'yes');
+    if (excluded.some((base) => isSameForm(name, base) && matchSubtree(name, base) !== 'no')) return false;
+    const bases = permitted.filter((base) => isSameForm(name, base));
+    return bases.length === 0 || bases.some((base) => matchSubtree(name, base) === 'yes');
   });
 }
 
 /** All of the certificate's names. The subject's emailAddress counts if there is no other email name. */
-function namesOf(certificate: X509Certificate): GeneralName[] {
+function collectNames(certificate: X509Certificate): GeneralName[] {
   const names: GeneralName[] = [...certificate.extensions.subjectAltName];
   if (certificate.subject.relative.length > 0) names.push({ kind: 'directory', name: certificate.subject });
   if (!names.some((name) => name.kind === 'rfc822' || name.kind === 'smtp-utf8')) {
@@ -38,44 +38,44 @@ function namesOf(certificate: X509Certificate): GeneralName[] {
 }
 
 /** RFC 9598 §6: constraints of rfc822Name govern SmtpUTF8Mailbox too. */
-function sameForm(name: GeneralName, base: GeneralName): boolean {
+function isSameForm(name: GeneralName, base: GeneralName): boolean {
   if (name.kind === 'smtp-utf8') return base.kind === 'rfc822' || base.kind === 'smtp-utf8';
   if (name.kind === 'other' && base.kind === 'other') return name.value === base.value;
   return name.kind === base.kind;
 }
 
-type Within = 'yes' | 'no' | 'unknown';
+type SubtreeMatch = 'yes' | 'no' | 'unknown';
 
-function isWithin(name: GeneralName, base: GeneralName): Within {
+function matchSubtree(name: GeneralName, base: GeneralName): SubtreeMatch {
   switch (name.kind) {
     case 'rfc822':
     case 'smtp-utf8':
-      return 'value' in base ? mailWithin(name.value, base.value) : 'unknown';
+      return 'value' in base ? matchMailbox(name.value, base.value) : 'unknown';
     case 'dns':
-      return base.kind === 'dns' ? yesNo(dnsWithin(name.value, base.value)) : 'unknown';
+      return base.kind === 'dns' ? toMatch(isDnsNameWithin(name.value, base.value)) : 'unknown';
     case 'uri':
-      return base.kind === 'uri' ? uriWithin(name.value, base.value) : 'unknown';
+      return base.kind === 'uri' ? matchUri(name.value, base.value) : 'unknown';
     case 'ip':
-      return base.kind === 'ip' ? ipWithin(name.octets, base.octets) : 'unknown';
+      return base.kind === 'ip' ? matchIp(name.octets, base.octets) : 'unknown';
     case 'directory':
-      return base.kind === 'directory' ? yesNo(directoryWithin(name.name, base.name)) : 'unknown';
+      return base.kind === 'directory' ? toMatch(isDirectoryWithin(name.name, base.name)) : 'unknown';
     case 'other':
       return 'unknown';
   }
 }
 
-const yesNo = (within: boolean): Within => (within ? 'yes' : 'no');
+const toMatch = (within: boolean): SubtreeMatch => (within ? 'yes' : 'no');
 
 /**
  * `base` is a mailbox, an exact host (`example.org`) or a domain (`.example.org`, matching its subdomains). Hosts are
  * compared as A-labels, as in mail-usage.ts.
  */
-function mailWithin(mailbox: string, base: string): Within {
+function matchMailbox(mailbox: string, base: string): SubtreeMatch {
   const at = mailbox.lastIndexOf('@');
   const host = canonicalDomain(mailbox.slice(at + 1));
   if (at < 1 || base === '' || host === null) return 'unknown';
   const baseAt = base.lastIndexOf('@');
-  if (baseAt < 0) return yesNo(hostWithin(host, base));
+  if (baseAt < 0) return toMatch(isHostWithin(host, base));
   if (host !== canonicalDomain(base.slice(baseAt + 1))) return 'no';
   const [local, baseLocal] = [mailbox.slice(0, at), base.slice(0, baseAt)];
   if (local === baseLocal) return 'yes';
@@ -84,7 +84,7 @@ function mailWithin(mailbox: string, base: string): Within {
   return local.toLowerCase() === baseLocal.toLowerCase() ? 'unknown' : 'no';
 }
 
-function hostWithin(host: string, base: string): boolean {
+function isHostWithin(host: string, base: string): boolean {
   const expected = base.toLowerCase();
   return expected.startsWith('.')
     ? host.endsWith(expected) && host.length > expected.length
@@ -92,7 +92,7 @@ function hostWithin(host: string, base: string): boolean {
 }
 
 /** Matches the name and its subdomains. A leading period is tolerated, as in other implementations. */
-function dnsWithin(dnsName: string, base: string): boolean {
+function isDnsNameWithin(dnsName: string, base: string): boolean {
   const name = dnsName.toLowerCase();
   const expected = base.toLowerCase();
   if (expected === '') return true;
@@ -102,21 +102,21 @@ function dnsWithin(dnsName: string, base: string): boolean {
 }
 
 /** Where URIs are constrained, one without a domain name as its host is rejected (RFC 5280 §4.2.1.10). */
-function uriWithin(uri: string, base: string): Within {
+function matchUri(uri: string, base: string): SubtreeMatch {
   const host = /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#@]*@)?([^/?#:@[\]]+)(?::\d*)?(?:[/?#]|$)/i.exec(uri)?.[1];
   const domain = host === undefined ? null : canonicalDomain(host);
-  return domain === null ? 'unknown' : yesNo(hostWithin(domain, base));
+  return domain === null ? 'unknown' : toMatch(isHostWithin(domain, base));
 }
 
 /** Base: address and mask. */
-function ipWithin(address: Uint8Array, base: Uint8Array): Within {
+function matchIp(address: Uint8Array, base: Uint8Array): SubtreeMatch {
   if (base.length !== 8 && base.length !== 32) return 'unknown';
   const half = base.length / 2;
   if (address.length !== half) return address.length === 4 || address.length === 16 ? 'no' : 'unknown';
-  return yesNo(address.every((octet, i) => (octet & base[half + i]!) === (base[i]! & base[half + i]!)));
+  return toMatch(address.every((octet, i) => (octet & base[half + i]!) === (base[i]! & base[half + i]!)));
 }
 
 /** The base is a prefix of the name, relative name by relative name. */
-function directoryWithin(name: DistinguishedName, base: DistinguishedName): boolean {
+function isDirectoryWithin(name: DistinguishedName, base: DistinguishedName): boolean {
   return base.keys.every((key, i) => name.keys[i] === key);
 }

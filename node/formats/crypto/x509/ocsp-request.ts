@@ -14,8 +14,8 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { keyBitsOf, withX509Errors, type X509Certificate } from './certificate.ts';
-import { extensionsIn } from './extensions.ts';
+import { extractKeyBits, withX509Errors, type X509Certificate } from './certificate.ts';
+import { iterateExtensions } from './extensions.ts';
 import { malformed } from './x509-error.ts';
 
 const NONCE_BYTES_MAX = 128; // RFC 9654 §2.1
@@ -59,13 +59,13 @@ export function readOcspRequest(der: Uint8Array): OcspRequest {
 
 function rejectCritical(extensions: BerCursor | undefined): void {
   if (!extensions) return;
-  for (const { type, critical } of extensionsIn(extensions))
+  for (const { type, critical } of iterateExtensions(extensions))
     if (critical) throw malformed(`extension ${type}`);
 }
 
 function readNonce(extensions: BerCursor): Uint8Array | null {
   let nonce: Uint8Array | null = null;
-  for (const { type, critical, value } of extensionsIn(extensions)) {
+  for (const { type, critical, value } of iterateExtensions(extensions)) {
     if (type === OID.ocspNonce) {
       nonce = readBer(value, TAG.octetString).octets();
       if (nonce.length === 0 || nonce.length > NONCE_BYTES_MAX) throw malformed('a nonce'); // RFC 9654 §2.1
@@ -88,14 +88,14 @@ export interface CertificateId {
 }
 
 /** Defaults to SHA-1, which every responder supports (RFC 5019 §2.1.1). The hash is only an identifier. */
-export function certificateIdOf(
+export function createCertificateId(
   certificate: Pick<X509Certificate, 'issuer' | 'serialOctets'>,
   issuer: X509Certificate,
   hash: IdHash = 'sha1',
 ): CertificateId {
-  const hashOf = (octets: Uint8Array): Buffer => createHash(hash).update(octets).digest();
-  const issuerKey = hashOf(keyBitsOf(issuer.spki));
-  return { hash, issuerName: hashOf(certificate.issuer.der), issuerKey, serial: certificate.serialOctets };
+  const digest = (octets: Uint8Array): Buffer => createHash(hash).update(octets).digest();
+  const issuerKey = digest(extractKeyBits(issuer.spki));
+  return { hash, issuerName: digest(certificate.issuer.der), issuerKey, serial: certificate.serialOctets };
 }
 
 export function writeCertificateId({ hash, issuerName, issuerKey, serial }: CertificateId): DerNode {
@@ -108,8 +108,8 @@ export function writeCertificateId({ hash, issuerName, issuerKey, serial }: Cert
   );
 }
 
-export function readCertificateId(from: BerCursor): CertificateId {
-  const fields = from.sequence();
+export function readCertificateId(cursor: BerCursor): CertificateId {
+  const fields = cursor.sequence();
   const { oid } = readAlgorithm(fields);
   const hash = Object.hasOwn(HASHES, oid) ? (HASHES[oid as keyof typeof HASHES] as IdHash) : null;
   if (hash === null) throw malformed(`a certificate named by the hash ${oid}`);
@@ -120,11 +120,11 @@ export function readCertificateId(from: BerCursor): CertificateId {
 }
 
 export function isSameId(a: CertificateId, b: CertificateId): boolean {
-  const same = (x: Uint8Array, y: Uint8Array): boolean => Buffer.compare(x, y) === 0;
+  const equals = (x: Uint8Array, y: Uint8Array): boolean => Buffer.compare(x, y) === 0;
   return (
     a.hash === b.hash &&
-    same(a.issuerName, b.issuerName) &&
-    same(a.issuerKey, b.issuerKey) &&
-    same(a.serial, b.serial)
+    equals(a.issuerName, b.issuerName) &&
+    equals(a.issuerKey, b.issuerKey) &&
+    equals(a.serial, b.serial)
   );
 }

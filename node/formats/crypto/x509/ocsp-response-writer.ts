@@ -17,9 +17,9 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { keyBitsOf, type X509Certificate } from './certificate.ts';
-import { extension, schemeFor } from './certificate-content.ts';
-import { reasonNumber } from './crl.ts';
+import { extractKeyBits, type X509Certificate } from './certificate.ts';
+import { extension, schemeForIssuer } from './certificate-content.ts';
+import { reasonToCode } from './crl.ts';
 import { type CertificateId, writeCertificateId } from './ocsp-request.ts';
 import type { OcspCertStatus } from './ocsp-response.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
@@ -28,7 +28,7 @@ import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 const REFUSALS = { 'malformed-request': 1, 'internal-error': 2, 'try-later': 3, unauthorized: 6 } as const;
 export type OcspRefusal = keyof typeof REFUSALS;
 
-export interface OcspStatement {
+export interface OcspStatusEntry {
   readonly id: CertificateId;
   readonly status: OcspCertStatus;
 }
@@ -44,12 +44,12 @@ export const writeOcspRefusal = (refusal: OcspRefusal): Buffer =>
   encodeDer(sequence(enumerated(REFUSALS[refusal])));
 
 export function writeOcspResponse(
-  statements: readonly OcspStatement[],
+  entries: readonly OcspStatusEntry[],
   { key, certificate, chain }: OcspSigner,
   times: { readonly thisUpdateMs: number; readonly nextUpdateMs: number; readonly nonce: Uint8Array | null },
 ): Buffer {
   const { thisUpdateMs, nextUpdateMs, nonce } = times;
-  const single = ({ id, status }: OcspStatement): DerNode =>
+  const writeSingleResponse = ({ id, status }: OcspStatusEntry): DerNode =>
     sequence(
       writeCertificateId(id),
       writeStatus(status),
@@ -58,13 +58,13 @@ export function writeOcspResponse(
     );
   const data = encodeDer(
     sequence(
-      explicit(2, octetString(createHash('sha1').update(keyBitsOf(certificate.spki)).digest())),
+      explicit(2, octetString(createHash('sha1').update(extractKeyBits(certificate.spki)).digest())),
       generalizedTime(thisUpdateMs),
-      sequence(...statements.map(single)),
+      sequence(...entries.map(writeSingleResponse)),
       ...(nonce ? [explicit(1, sequence(extension(OID.ocspNonce, octetString(nonce))))] : []),
     ),
   );
-  const scheme = schemeFor(certificate);
+  const scheme = schemeForIssuer(certificate);
   const signature = sign('hash' in scheme ? scheme.hash : null, data, key);
   const certificates = sequence(...[certificate, ...chain].map(({ der }) => der));
   const basic = sequence(
@@ -80,6 +80,6 @@ export function writeOcspResponse(
 function writeStatus(status: OcspCertStatus): DerNode {
   if (status.kind !== 'revoked') return implicit(status.kind === 'good' ? 0 : 2, asn1Null());
   const { atMs, reason } = status;
-  const reasonField = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonNumber(reason)))];
+  const reasonField = reason === 'unspecified' ? [] : [explicit(0, enumerated(reasonToCode(reason)))];
   return implicit(1, sequence(generalizedTime(atMs), ...reasonField));
 }

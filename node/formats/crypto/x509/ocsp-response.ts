@@ -1,14 +1,14 @@
-/** Parses OCSP responses (RFC 6960 §4.2). `ocspVerdict` validates them. */
+/** Parses OCSP responses (RFC 6960 §4.2). `validateOcspResponse` validates them. */
 
 import { createHash } from 'node:crypto';
 import { readAlgorithm } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { type BerCursor, type BerElement, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { keyBitsOf, readCertificate, withX509Errors, type X509Certificate } from './certificate.ts';
-import { reasonOf } from './crl.ts';
+import { extractKeyBits, readCertificate, withX509Errors, type X509Certificate } from './certificate.ts';
+import { reasonFromCode } from './crl.ts';
 import { readName } from './distinguished-name.ts';
-import { extensionsIn } from './extensions.ts';
+import { iterateExtensions } from './extensions.ts';
 import { type CertificateId, isSameId, readCertificateId } from './ocsp-request.ts';
 import type { Revocation } from './revocation.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
@@ -43,7 +43,7 @@ type ResponderId = { readonly name: string } | { readonly key: Uint8Array };
 
 export interface OcspResponse {
   readonly responder: ResponderId;
-  readonly answers: readonly SingleResponse[];
+  readonly responses: readonly SingleResponse[];
   readonly nonce: Uint8Array | null;
   readonly certificates: readonly X509Certificate[];
   readonly hasUnknownCritical: boolean;
@@ -85,36 +85,36 @@ function readBasic(fields: BerCursor): OcspResponse {
 
 function readData(
   fields: BerCursor,
-): Pick<OcspResponse, 'responder' | 'answers' | 'nonce' | 'hasUnknownCritical'> {
+): Pick<OcspResponse, 'responder' | 'responses' | 'nonce' | 'hasUnknownCritical'> {
   if ((fields.optionalContext(0)?.children().number() ?? 0) !== 0) throw malformed('another version');
   const responder = readResponder(fields.next());
   fields.next(TAG.generalizedTime);
   const list = fields.sequence();
-  const answers: SingleResponse[] = [];
+  const responses: SingleResponse[] = [];
   let hasUnknownCritical = false;
   while (!list.atEnd) {
-    const { answer, hasCritical } = readSingleResponse(list.sequence());
-    answers.push(answer);
+    const { singleResponse, hasCritical } = readSingleResponse(list.sequence());
+    responses.push(singleResponse);
     hasUnknownCritical ||= hasCritical;
-    if (answers.length > SINGLE_RESPONSES_MAX) throw malformed('too many answers');
+    if (responses.length > SINGLE_RESPONSES_MAX) throw malformed('too many answers');
   }
   let nonce: Uint8Array | null = null;
   const extensions = fields.optionalContext(1)?.children().sequence();
-  for (const { type, critical, value } of extensions ? extensionsIn(extensions) : []) {
+  for (const { type, critical, value } of extensions ? iterateExtensions(extensions) : []) {
     if (type === OID.ocspNonce) nonce = readBer(value, TAG.octetString).octets();
     else hasUnknownCritical ||= critical;
   }
-  return { responder, answers, nonce, hasUnknownCritical };
+  return { responder, responses, nonce, hasUnknownCritical };
 }
 
-function readResponder(from: BerElement): ResponderId {
-  if (from.isContext(1)) return { name: readName(from.children().next(TAG.sequence)).key };
-  if (from.isContext(2)) return { key: from.children().octets() };
+function readResponder(element: BerElement): ResponderId {
+  if (element.isContext(1)) return { name: readName(element.children().next(TAG.sequence)).key };
+  if (element.isContext(2)) return { key: element.children().octets() };
   throw malformed('a responder without name and key');
 }
 
 /** CRL entry extensions may appear here too (§4.4.5). */
-function readSingleResponse(fields: BerCursor): { answer: SingleResponse; hasCritical: boolean } {
+function readSingleResponse(fields: BerCursor): { singleResponse: SingleResponse; hasCritical: boolean } {
   const id = readCertificateId(fields);
   let status = readStatus(fields.next());
   const thisUpdateMs = fields.next(TAG.generalizedTime).time();
@@ -122,22 +122,22 @@ function readSingleResponse(fields: BerCursor): { answer: SingleResponse; hasCri
   const extensions = fields.optionalContext(1)?.children().sequence();
   fields.finish();
   let hasCritical = false;
-  for (const { type, critical, value } of extensions ? extensionsIn(extensions) : []) {
+  for (const { type, critical, value } of extensions ? iterateExtensions(extensions) : []) {
     if (type === OID.invalidityDate && status.kind === 'revoked') {
       status = { ...status, invalidFromMs: readBer(value).time() };
     } else hasCritical ||= critical;
   }
-  return { answer: { id, status, thisUpdateMs, nextUpdateMs }, hasCritical };
+  return { singleResponse: { id, status, thisUpdateMs, nextUpdateMs }, hasCritical };
 }
 
-function readStatus(from: BerElement): OcspCertStatus {
-  if (from.isContext(0)) return { kind: 'good' };
-  if (from.isContext(2)) return { kind: 'unknown' };
-  if (!from.isContext(1)) throw malformed('a status');
-  const fields = from.children();
+function readStatus(element: BerElement): OcspCertStatus {
+  if (element.isContext(0)) return { kind: 'good' };
+  if (element.isContext(2)) return { kind: 'unknown' };
+  if (!element.isContext(1)) throw malformed('a status');
+  const fields = element.children();
   const atMs = fields.next(TAG.generalizedTime).time();
   const reason = fields.optionalContext(0)?.children().next(TAG.enumerated).number();
-  return { kind: 'revoked', atMs, reason: reasonOf(reason ?? 0) };
+  return { kind: 'revoked', atMs, reason: reasonFromCode(reason ?? 0) };
 }
 
 // Validation of a response for one certificate (RFC 6960 §3.2, §4.2.2).
@@ -158,8 +158,8 @@ interface StatusFields {
 export type OcspVerdict =
   | ({ readonly kind: 'good' } & StatusFields)
   | (Revocation & StatusFields)
-  /** `why` completes a sentence that starts with "the response". */
-  | { readonly kind: 'none'; readonly why: string };
+  /** `problem` completes a sentence that starts with "the response". */
+  | { readonly kind: 'none'; readonly problem: string };
 
 export interface OcspQuery {
   readonly id: CertificateId;
@@ -168,34 +168,38 @@ export interface OcspQuery {
   readonly atMs: number;
 }
 
-export function ocspVerdict(response: OcspResponse, { id, issuer, nonce, atMs }: OcspQuery): OcspVerdict {
-  const none = (why: string): OcspVerdict => ({ kind: 'none', why });
+export function validateOcspResponse(
+  response: OcspResponse,
+  { id, issuer, nonce, atMs }: OcspQuery,
+): OcspVerdict {
+  const unusable = (problem: string): OcspVerdict => ({ kind: 'none', problem });
   // Many responders sign in advance and leave the nonce out (RFC 5019 §2.2.1).
   if (nonce && response.nonce && Buffer.compare(response.nonce, nonce) !== 0)
-    return none('does not match the request');
-  const answer = response.answers.find((item) => isSameId(item.id, id));
-  if (!answer) return none('does not cover the certificate');
-  if (response.hasUnknownCritical) return none('has an unknown extension');
-  if (response.isWeaklySigned) return none('is signed with a weak algorithm');
-  const signer = signerOf(response, issuer, atMs);
-  if (!signer) return none('is not signed by the CA or an authorised responder');
-  const { status, thisUpdateMs, nextUpdateMs } = answer;
-  if (thisUpdateMs > atMs + CLOCK_SKEW_MS) return none('is dated in the future');
-  if ((nextUpdateMs ?? thisUpdateMs + DEFAULT_LIFETIME_MS) + CLOCK_SKEW_MS < atMs) return none('is outdated');
-  if (status.kind === 'unknown') return none('says that the certificate is unknown');
+    return unusable('does not match the request');
+  const singleResponse = response.responses.find((item) => isSameId(item.id, id));
+  if (!singleResponse) return unusable('does not cover the certificate');
+  if (response.hasUnknownCritical) return unusable('has an unknown extension');
+  if (response.isWeaklySigned) return unusable('is signed with a weak algorithm');
+  const signer = findSigner(response, issuer, atMs);
+  if (!signer) return unusable('is not signed by the CA or an authorised responder');
+  const { status, thisUpdateMs, nextUpdateMs } = singleResponse;
+  if (thisUpdateMs > atMs + CLOCK_SKEW_MS) return unusable('is dated in the future');
+  if ((nextUpdateMs ?? thisUpdateMs + DEFAULT_LIFETIME_MS) + CLOCK_SKEW_MS < atMs)
+    return unusable('is outdated');
+  if (status.kind === 'unknown') return unusable('says that the certificate is unknown');
   const isIssuer = signer.publicKeySha256 === issuer.publicKeySha256;
   const delegate = isIssuer || signer.extensions.ocspNoCheck ? null : signer;
   return { ...status, thisUpdateMs, nextUpdateMs, delegate } as OcspVerdict;
 }
 
 /** §4.2.2.2: the issuing CA, or a responder that it certified for OCSP signing. */
-function signerOf(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
-  const delegates = response.certificates.filter((item) => mayRespondFor(item, issuer, atMs));
+function findSigner(response: OcspResponse, issuer: X509Certificate, atMs: number): X509Certificate | null {
+  const delegates = response.certificates.filter((item) => isAuthorizedResponder(item, issuer, atMs));
   const candidates = [issuer, ...delegates].filter((item) => matchesResponderId(response, item));
   return candidates.find((item) => response.isSignedBy(item)) ?? null;
 }
 
-function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {
+function isAuthorizedResponder(delegate: X509Certificate, issuer: X509Certificate, atMs: number): boolean {
   const { extendedKeyUsage, keyUsage, unknownCritical } = delegate.extensions;
   return (
     extendedKeyUsage?.includes(OID.ocspSigning) === true &&
@@ -211,5 +215,5 @@ function mayRespondFor(delegate: X509Certificate, issuer: X509Certificate, atMs:
 
 function matchesResponderId({ responder }: OcspResponse, signer: X509Certificate): boolean {
   if ('name' in responder) return responder.name === signer.subject.key;
-  return Buffer.compare(createHash('sha1').update(keyBitsOf(signer.spki)).digest(), responder.key) === 0;
+  return Buffer.compare(createHash('sha1').update(extractKeyBits(signer.spki)).digest(), responder.key) === 0;
 }

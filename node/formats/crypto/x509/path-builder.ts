@@ -15,7 +15,7 @@ export interface PathRequest extends PathRequirements {
   readonly anchors: CertificatePool;
   readonly intermediates: CertificatePool;
   /** Further checks for a path that is valid by RFC 5280. */
-  readonly faultOf?: (path: CertificatePath) => PathFault | null;
+  readonly checkPath?: (path: CertificatePath) => PathFault | null;
 }
 
 /** Leaf first, anchor last. */
@@ -26,13 +26,16 @@ export type PathResult =
 
 /** Returns the first valid path. */
 export function findPath(leaf: X509Certificate, request: PathRequest): PathResult {
-  const found = pathsOf(leaf, request).next();
+  const found = findPaths(leaf, request).next();
   return found.done ? { ok: false, ...found.value } : { ok: true, path: found.value };
 }
 
 /** Yields each valid path, for callers with further checks, and finally returns the best fault among the invalid ones. */
-export function* pathsOf(leaf: X509Certificate, request: PathRequest): Generator<CertificatePath, PathFault> {
-  const search = new Search(request);
+export function* findPaths(
+  leaf: X509Certificate,
+  request: PathRequest,
+): Generator<CertificatePath, PathFault> {
+  const search = new PathSearch(request);
   yield* search.extend([leaf]);
   return search.fault ?? { problem: 'no-path', certificate: leaf };
 }
@@ -53,7 +56,7 @@ const FAULT_PRIORITY: Readonly<Record<PathProblem, number>> = {
   distrusted: 6,
 };
 
-class Search {
+class PathSearch {
   fault: PathFault | null = null;
   readonly #request: PathRequest;
   #signaturesLeft = SIGNATURES_MAX;
@@ -66,12 +69,12 @@ class Search {
     const { anchors, intermediates } = this.#request;
     const last = path.at(-1)!;
     if (anchors.has(last)) {
-      const fault = validatePath(path, this.#request) ?? this.#request.faultOf?.(path);
+      const fault = validatePath(path, this.#request) ?? this.#request.checkPath?.(path);
       if (fault) this.#recordFault(fault);
       else yield path;
     }
     if (path.length >= PATH_CERTIFICATES_MAX) return;
-    for (const issuer of [...anchors.issuersOf(last), ...intermediates.issuersOf(last)]) {
+    for (const issuer of [...anchors.findIssuers(last), ...intermediates.findIssuers(last)]) {
       // RFC 4158 §5.2: the same name with the same key twice is a loop.
       const isLoop = path.some(
         (c) => c.subject.key === issuer.subject.key && c.publicKeySha256 === issuer.publicKeySha256,

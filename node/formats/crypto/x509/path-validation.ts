@@ -54,7 +54,7 @@ export function validatePath(
     }
     if (!isAnchor && certificate.signatureAlgorithm.weak) return fault('weak-algorithm', certificate);
     if (depth > 0) {
-      const problem = issuerProblem(certificate, path, depth, requirements.usage);
+      const problem = checkIssuer(certificate, path, depth, requirements.usage);
       if (problem) return fault(problem, certificate);
     }
   }
@@ -70,7 +70,7 @@ export function allowsUsage(leaf: X509Certificate, usage: PathUsage): boolean {
   return usage === 'time-stamp' ? allowsTimeStamps(leaf) : allowsMailUsage(leaf, usage);
 }
 
-function issuerProblem(
+function checkIssuer(
   issuer: X509Certificate,
   path: readonly X509Certificate[],
   depth: number,
@@ -79,8 +79,8 @@ function issuerProblem(
   const isAnchor = depth === path.length - 1;
   const { basicConstraints, keyUsage, nameConstraints, extendedKeyUsage } = issuer.extensions;
   // §6.1.4 k. A version 1 root has no extensions, and counts as a CA because an operator made it an anchor.
-  const isOldRoot = isAnchor && basicConstraints === null && keyUsage === null;
-  if (!isOldRoot && basicConstraints?.ca !== true) return 'not-a-ca';
+  const isV1Root = isAnchor && basicConstraints === null && keyUsage === null;
+  if (!isV1Root && basicConstraints?.ca !== true) return 'not-a-ca';
   if (keyUsage && !keyUsage.has('keyCertSign')) return 'not-a-ca'; // §6.1.4 n
   const subordinates = path.slice(0, depth);
   // §6.1.4 l, m: self-issued certificates do not count, nor does the leaf.
@@ -113,12 +113,12 @@ interface PolicyState {
 function satisfiesPolicies(path: readonly X509Certificate[]): boolean {
   const certificates = path.slice(0, -1).reverse();
   const n = certificates.length;
-  const skip = n + 1;
+  const initialCount = n + 1;
   const state: PolicyState = {
     valid: new Set([OID.anyPolicy]),
-    explicitPolicy: skip,
-    policyMapping: skip,
-    inhibitAny: skip,
+    explicitPolicy: initialCount,
+    policyMapping: initialCount,
+    inhibitAny: initialCount,
   };
   for (const [index, certificate] of certificates.entries()) {
     const isLast = index === n - 1;
@@ -138,12 +138,12 @@ function processPolicies(certificate: X509Certificate, state: PolicyState, isLas
   const { policies } = certificate.extensions;
   if (policies.length === 0) state.valid = null;
   if (state.valid === null) return;
-  const anyWasValid = state.valid.has(OID.anyPolicy);
-  const anyCounts =
+  const anyPolicyWasValid = state.valid.has(OID.anyPolicy);
+  const anyPolicyApplies =
     policies.includes(OID.anyPolicy) && (state.inhibitAny > 0 || (!isLast && certificate.isSelfIssued));
-  const next = new Set(anyCounts ? state.valid : []);
+  const next = new Set(anyPolicyApplies ? state.valid : []);
   for (const policy of policies) {
-    if (policy !== OID.anyPolicy && (anyWasValid || state.valid.has(policy))) next.add(policy);
+    if (policy !== OID.anyPolicy && (anyPolicyWasValid || state.valid.has(policy))) next.add(policy);
   }
   state.valid = next.size > 0 ? next : null;
 }
@@ -153,7 +153,7 @@ function prepareNext(certificate: X509Certificate, state: PolicyState): boolean 
   const { policyMappings, policyConstraints, inhibitAnyPolicy } = certificate.extensions;
   if (policyMappings.some(({ from, to }) => from === OID.anyPolicy || to === OID.anyPolicy)) return false;
   if (state.valid !== null && policyMappings.length > 0) {
-    state.valid = mapped(state.valid, policyMappings, state.policyMapping > 0);
+    state.valid = applyPolicyMappings(state.valid, policyMappings, state.policyMapping > 0);
   }
   if (!certificate.isSelfIssued) {
     state.explicitPolicy = Math.max(0, state.explicitPolicy - 1);
@@ -167,7 +167,7 @@ function prepareNext(certificate: X509Certificate, state: PolicyState): boolean 
   return true;
 }
 
-function mapped(
+function applyPolicyMappings(
   valid: ReadonlySet<string>,
   mappings: readonly { readonly from: string; readonly to: string }[],
   allowed: boolean,

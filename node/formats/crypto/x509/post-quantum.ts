@@ -4,8 +4,12 @@ import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 
 const POST_QUANTUM: ReadonlySet<string> = new Set([
-  ...[OID.mlDsa44, OID.mlDsa65, OID.mlDsa87],
-  ...[OID.mlKem512, OID.mlKem768, OID.mlKem1024],
+  OID.mlDsa44,
+  OID.mlDsa65,
+  OID.mlDsa87,
+  OID.mlKem512,
+  OID.mlKem768,
+  OID.mlKem1024,
 ]);
 
 export function isPostQuantum(spki: Uint8Array): boolean {

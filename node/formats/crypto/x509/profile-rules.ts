@@ -31,21 +31,21 @@ export const encryptionUsageBit = (key: KeyObject | null): KeyUsageBit =>
 export function commonViolations(certificate: X509Certificate): string[] {
   const { serialOctets } = certificate;
   const bytes = serialOctets[0] === 0 ? serialOctets.length - 1 : serialOctets.length;
-  return violated([
+  return collectViolations([
     [bytes >= SERIAL_BYTES_MIN && serialOctets.length <= SERIAL_BYTES_MAX, 'serial of 8 to 20 bytes'],
     [serialOctets[0]! < 0x80, 'a negative serial'],
-    [keyIsStrong(certificate), 'a key that is too weak or of an unusual kind'],
+    [hasStrongKey(certificate), 'a key that is too weak or of an unusual kind'],
     [!certificate.signatureAlgorithm.weak, 'a weak signature algorithm'],
     [certificate.extensions.keyUsageCritical, 'key usage not critical'],
     [certificate.extensions.unknownCritical.length === 0, 'an unknown critical extension'],
   ]);
 }
 
-export const violated = (rules: readonly [boolean, string][]): string[] =>
+export const collectViolations = (rules: readonly [boolean, string][]): string[] =>
   rules.filter(([isMet]) => !isMet).map(([, text]) => text);
 
 /** §6.1.5 and §6.1.6 */
-function keyIsStrong({ publicKey, spki }: X509Certificate): boolean {
+function hasStrongKey({ publicKey, spki }: X509Certificate): boolean {
   const fields = readBer(spki, TAG.sequence).children();
   const algorithm = Buffer.from(fields.next(TAG.sequence).raw).toString('hex');
   if (!publicKey || !KEY_ALGORITHMS.includes(algorithm)) return false;
@@ -54,7 +54,7 @@ function keyIsStrong({ publicKey, spki }: X509Certificate): boolean {
   return modulusLength >= RSA_BITS_MIN && modulusLength % 8 === 0 && publicExponent >= RSA_EXPONENT_MIN;
 }
 
-export function sameKeyId(certificate: X509Certificate, issuer: X509Certificate): boolean {
+export function matchesIssuerKeyId(certificate: X509Certificate, issuer: X509Certificate): boolean {
   const expected = issuer.extensions.subjectKeyId;
   const found = certificate.extensions.authorityKeyId;
   return expected !== null && found !== null && Buffer.compare(expected, found) === 0;

@@ -50,9 +50,10 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
 
 export function readSignatureAlgorithm({ oid, parameters }: AlgorithmIdentifier): SignatureAlgorithm {
   const rsa = RSA[oid];
-  if (rsa) return known(`RSA with ${hashText(rsa)}`, { scheme: 'rsa-pkcs1', hash: rsa });
+  if (rsa) return supportedAlgorithm(`RSA with ${formatHashName(rsa)}`, { scheme: 'rsa-pkcs1', hash: rsa });
   const ecdsa = ECDSA[oid];
-  if (ecdsa) return known(`ECDSA with ${hashText(ecdsa)}`, { scheme: 'ecdsa', hash: ecdsa });
+  if (ecdsa)
+    return supportedAlgorithm(`ECDSA with ${formatHashName(ecdsa)}`, { scheme: 'ecdsa', hash: ecdsa });
   if (oid === OID.ed25519) return { name: 'Ed25519', scheme: { scheme: 'ed25519' }, weak: false };
   if (oid === OID.rsaPss) return readPss(parameters);
   if (oid in ML_DSA) {
@@ -62,7 +63,7 @@ export function readSignatureAlgorithm({ oid, parameters }: AlgorithmIdentifier)
   return { name: UNSUPPORTED[oid] ?? oid, scheme: null, weak: oid in UNSUPPORTED };
 }
 
-function known(name: string, scheme: SignatureScheme & { hash: HashName }): SignatureAlgorithm {
+function supportedAlgorithm(name: string, scheme: SignatureScheme & { hash: HashName }): SignatureAlgorithm {
   return { name, scheme, weak: scheme.hash === 'sha1' };
 }
 
@@ -76,22 +77,22 @@ function readPss(parameters: Uint8Array | null): SignatureAlgorithm {
   if (!hash || maskHash !== hash || saltBytes < 0 || saltBytes > SALT_BYTES_MAX) {
     return { name: 'RSA-PSS with unusual parameters', scheme: null, weak: false };
   }
-  return known(`RSA-PSS with ${hashText(hash)}`, { scheme: 'rsa-pss', hash, saltBytes });
+  return supportedAlgorithm(`RSA-PSS with ${formatHashName(hash)}`, { scheme: 'rsa-pss', hash, saltBytes });
 }
 
 const SALT_BYTES_MAX = 512; // Usually the digest length, but `openssl cms` uses the maximum that the modulus allows.
 
-function readHash(from: BerCursor | undefined): HashName | undefined {
-  return from ? HASHES[readAlgorithm(from).oid] : 'sha1';
+function readHash(cursor: BerCursor | undefined): HashName | undefined {
+  return cursor ? HASHES[readAlgorithm(cursor).oid] : 'sha1';
 }
 
-function readMaskHash(from: BerCursor | undefined): HashName | undefined {
-  if (!from) return 'sha1';
-  const { oid, parameters } = readAlgorithm(from);
+function readMaskHash(cursor: BerCursor | undefined): HashName | undefined {
+  if (!cursor) return 'sha1';
+  const { oid, parameters } = readAlgorithm(cursor);
   return oid === OID.mgf1 && parameters ? readHash(new BerCursor(parameters)) : undefined;
 }
 
-const hashText = (hash: HashName): string => hash.toUpperCase().replace('SHA', 'SHA-');
+const formatHashName = (hash: HashName): string => hash.toUpperCase().replace('SHA', 'SHA-');
 
 /** Returns false for an invalid signature or a key of the wrong type. */
 export function verifySignature(
@@ -129,19 +130,19 @@ function matchesKeyType(scheme: SignatureScheme, key: KeyObject): boolean {
 }
 
 export function writeSignatureAlgorithm(scheme: SignatureScheme): DerNode {
-  const named = (table: Readonly<Record<string, HashName>>, hash: HashName): string =>
+  const findOid = (table: Readonly<Record<string, HashName>>, hash: HashName): string =>
     Object.keys(table).find((type) => table[type] === hash)!;
   switch (scheme.scheme) {
     case 'rsa-pkcs1':
-      return algorithm(named(RSA, scheme.hash), 'null');
+      return algorithm(findOid(RSA, scheme.hash), 'null');
     case 'ecdsa':
-      return algorithm(named(ECDSA, scheme.hash), 'absent');
+      return algorithm(findOid(ECDSA, scheme.hash), 'absent');
     case 'ed25519':
       return algorithm(OID.ed25519, 'absent');
     case 'ml-dsa':
       return algorithm(ML_DSA_OIDS[scheme.set], 'absent');
     case 'rsa-pss': {
-      const hash = algorithm(named(HASHES, scheme.hash), 'null');
+      const hash = algorithm(findOid(HASHES, scheme.hash), 'null');
       const mask = algorithm(OID.mgf1, hash);
       const fields = [explicit(0, hash), explicit(1, mask), explicit(2, integer(scheme.saltBytes))];
       return algorithm(OID.rsaPss, sequence(...fields));

@@ -7,8 +7,8 @@
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from './certificate.ts';
 import { attributeValues } from './distinguished-name.ts';
-import { addressesOf } from './mail-usage.ts';
-import { violated } from './profile-rules.ts';
+import { certificateAddresses } from './mail-usage.ts';
+import { collectViolations } from './profile-rules.ts';
 
 /** §7.1.6.1 */
 export const MAIL_POLICIES = {
@@ -19,7 +19,7 @@ export const MAIL_POLICIES = {
 export type SubjectKind = keyof typeof MAIL_POLICIES;
 
 /** Returns null unless there is exactly one of the reserved policies. */
-export function subjectKindOf({ extensions: { policies } }: X509Certificate): SubjectKind | null {
+export function detectSubjectKind({ extensions: { policies } }: X509Certificate): SubjectKind | null {
   const reserved = policies.filter((policy) => policy.startsWith('2.23.140.1.5.'));
   const kinds = (['mailbox', 'organization'] as const).filter((kind) =>
     Object.values(MAIL_POLICIES[kind]).some((policy) => reserved.includes(policy)),
@@ -65,7 +65,7 @@ const CHARACTERS_MAX: Readonly<Record<string, number>> = {
 export function subjectViolations(certificate: X509Certificate, kind: SubjectKind): string[] {
   const { subject } = certificate;
   const attributes = subject.relative.flat();
-  const addresses = addressesOf(certificate);
+  const addresses = certificateAddresses(certificate);
   const values = (type: string): string[] => attributeValues(subject, type);
   const [organization] = values(OID.organizationName);
   const [identifier] = values(OID.organizationIdentifier);
@@ -75,7 +75,7 @@ export function subjectViolations(certificate: X509Certificate, kind: SubjectKin
   const scheme = IDENTIFIER.exec(identifier ?? '')?.[1];
   const forbiddenName =
     kind === 'mailbox' ? 'subject with more than the mailbox' : 'a name that the profile forbids';
-  return violated([
+  return collectViolations([
     [attributes.every(({ oid }) => ALLOWED[kind].includes(oid)), forbiddenName],
     [new Set(attributes.map(({ oid }) => oid)).size === attributes.length, 'a duplicate name attribute'],
     [

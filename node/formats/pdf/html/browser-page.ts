@@ -5,10 +5,10 @@
 
 import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { LINK_PREFIX } from '#node/formats/pdf/read/imported-pages.ts';
-import { pictureSides } from './css-values.ts';
+import { parseImageDimensions } from './css-values.ts';
 import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
-import { directUrlOf, type LinkNotes } from './link-notes.ts';
-import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts.ts';
+import { type LinkNotes, resolveDirectUrl } from './link-notes.ts';
+import { detectSymbolFont, mapSymbolFont, type SymbolFont } from './symbol-fonts.ts';
 
 export interface BrowserPagePorts {
   readonly links: LinkNotes;
@@ -38,18 +38,21 @@ const DROPPED_ATTRIBUTE =
   /^(?:on.*|srcset|href|xlink:href|action|formaction|ping|autofocus|nonce|target|is|slot|loading)$/;
 const ATTRIBUTE_NAME = /^[a-z_][a-z0-9_:.-]{0,60}$/;
 
-export function browserPage(html: string, ports: BrowserPagePorts): { html: string; isCut: boolean } {
+export function sanitizeForBrowser(
+  html: string,
+  ports: BrowserPagePorts,
+): { html: string; isTruncated: boolean } {
   const writer = new PageWriter(ports);
   parseHtml(html, writer);
-  return { html: writer.out.join(''), isCut: writer.isCut };
+  return { html: writer.out.join(''), isTruncated: writer.isTruncated };
 }
 
 /** Renders plain text for the same page. */
-export const browserText = (text: string): string =>
+export const renderTextHtml = (text: string): string =>
   `<div style="white-space:pre-wrap;overflow-wrap:anywhere">${escapeHtml(text)}</div>`;
 
 /** A table of labels and values. Rows with an empty value are omitted. */
-export const browserTable = (rows: readonly (readonly [string, string])[]): string =>
+export const renderTableHtml = (rows: readonly (readonly [string, string])[]): string =>
   `<table style="border-spacing:0 3px">${rows
     .filter(([, value]) => value !== '')
     .map(
@@ -58,73 +61,76 @@ export const browserTable = (rows: readonly (readonly [string, string])[]): stri
     )
     .join('')}</table>`;
 
-export const browserHeading = (kind: string, title: string): string =>
+export const renderHeadingHtml = (kind: string, title: string): string =>
   `<div style="color:#616670">${escapeHtml(kind)}</div><h2 style="margin:0 0 4px;font-size:1.2em" dir="auto">${escapeHtml(title)}</h2>`;
 
-export const browserPicture = (address: string, alt: string): string =>
-  `<p><img src="${escapeHtml(address)}" alt="${escapeHtml(alt)}"></p>`;
+export const renderImageHtml = (url: string, alt: string): string =>
+  `<p><img src="${escapeHtml(url)}" alt="${escapeHtml(alt)}"></p>`;
 
-export const browserRemark = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
+export const renderRemarkHtml = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
 
 class PageWriter {
   readonly out: string[] = [];
-  isCut = false;
+  isTruncated = false;
   readonly #ports: BrowserPagePorts;
-  #dropped = 0;
+  #droppedDepth = 0;
   #inStyle = false;
   /** The symbol font of each open element. */
   readonly #fonts: (SymbolFont | null)[] = [];
   #elements = 0;
   #chars = 0;
   /** The open link and its text so far. */
-  #link: { readonly href: string; readonly index: number; words: string } | null = null;
+  #link: { readonly href: string; readonly index: number; linkText: string } | null = null;
 
   constructor(ports: BrowserPagePorts) {
     this.#ports = ports;
   }
 
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
-    this.#fonts.push(symbolFontIn(attributes, this.#fonts.at(-1) ?? null));
-    if (DROPPED.has(tag)) this.#dropped += 1;
-    if (this.isCut || this.#dropped > 0 || UNWRAPPED.has(tag) || !ATTRIBUTE_NAME.test(tag)) return;
+    this.#fonts.push(resolveSymbolFont(attributes, this.#fonts.at(-1) ?? null));
+    if (DROPPED.has(tag)) this.#droppedDepth += 1;
+    if (this.isTruncated || this.#droppedDepth > 0 || UNWRAPPED.has(tag) || !ATTRIBUTE_NAME.test(tag)) return;
     this.#elements += 1;
     if (this.#elements > ELEMENTS_MAX) {
-      this.isCut = true;
+      this.isTruncated = true;
       return;
     }
     if (tag === 'img' && this.#imageUrl(attributes.src ?? '') === null) {
-      this.out.push(browserRemark(this.#ports.placeholder(attributes.src ?? '', attributes.alt ?? '')));
+      this.out.push(renderRemarkHtml(this.#ports.placeholder(attributes.src ?? '', attributes.alt ?? '')));
       return;
     }
     this.#inStyle = tag === 'style';
     const { href } = attributes;
     const index = tag === 'a' && href !== undefined ? this.#ports.linkUrls.push(null) - 1 : null;
-    if (index !== null) this.#link = { href: href ?? '', index, words: '' };
-    const all = tag === 'img' ? { ...attributes, style: pictureStyle(attributes) } : attributes;
-    const safeAttributes = Object.entries(all).flatMap(([key, value]) => this.#attribute(key, value));
+    if (index !== null) this.#link = { href: href ?? '', index, linkText: '' };
+    const styledAttributes = tag === 'img' ? { ...attributes, style: pictureStyle(attributes) } : attributes;
+    const safeAttributes = Object.entries(styledAttributes).flatMap(([key, value]) =>
+      this.#attribute(key, value),
+    );
     if (index !== null) safeAttributes.unshift(` href="${LINK_PREFIX}${index}"`);
     this.out.push(`<${tag}${safeAttributes.join('')}>`);
   }
 
   text(text: string): void {
-    if (this.isCut || this.#dropped > 0) return;
+    if (this.isTruncated || this.#droppedDepth > 0) return;
     const remaining = TEXT_CHARS_MAX - this.#chars;
     this.#chars += text.length;
-    this.isCut = this.#chars > TEXT_CHARS_MAX;
+    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
     const truncated = text.slice(0, remaining).toWellFormed();
-    if (this.#link !== null && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += truncated;
+    if (this.#link !== null && this.#link.linkText.length < LINK_TEXT_CHARS_MAX)
+      this.#link.linkText += truncated;
     // `</` would end the style element, and we control the page layout.
     this.out.push(
       this.#inStyle
         ? truncated.replace(/<\/|<!--|-->/g, ' ').replace(/@page\b/gi, '@x')
-        : escapeHtml(withoutSymbolFont(truncated, this.#fonts.at(-1) ?? null)),
+        : escapeHtml(mapSymbolFont(truncated, this.#fonts.at(-1) ?? null)),
     );
   }
 
   close(tag: string): void {
     this.#fonts.pop();
-    if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
-    else if (this.#dropped === 0 && !UNWRAPPED.has(tag) && !VOID.has(tag) && ATTRIBUTE_NAME.test(tag)) {
+    if (DROPPED.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
+    else if (this.#droppedDepth === 0 && !UNWRAPPED.has(tag) && !VOID.has(tag) && ATTRIBUTE_NAME.test(tag)) {
       if (tag === 'style') this.#inStyle = false;
       if (tag === 'a') this.#writeLinkNumber();
       this.out.push(`</${tag}>`);
@@ -137,10 +143,10 @@ class PageWriter {
 
   #writeLinkNumber(): void {
     if (this.#link === null) return;
-    const { href, index, words } = this.#link;
+    const { href, index, linkText } = this.#link;
     this.#link = null;
-    this.#ports.linkUrls[index] = directUrlOf(href, words);
-    const number = this.#ports.links.noteFor(href, words);
+    this.#ports.linkUrls[index] = resolveDirectUrl(href, linkText);
+    const number = this.#ports.links.addNote(href, linkText);
     if (number !== null) this.out.push(`<sup style="font-size:.65em;line-height:0">[${number}]</sup>`);
   }
 
@@ -148,25 +154,25 @@ class PageWriter {
     if (!ATTRIBUTE_NAME.test(key)) return [];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
     if (key !== 'src' && key !== 'background') return [` ${key}="${escapeHtml(value)}"`];
-    const address = this.#imageUrl(value);
-    return address === null ? [] : [` ${key}="${escapeHtml(address)}"`];
+    const url = this.#imageUrl(value);
+    return url === null ? [] : [` ${key}="${escapeHtml(url)}"`];
   }
 }
 
 /** Checks only the element's own attributes, which is where Word and mail clients put fonts. */
-function symbolFontIn(
+function resolveSymbolFont(
   { style, face }: Readonly<Record<string, string>>,
   parent: SymbolFont | null,
 ): SymbolFont | null {
   const declared = /(?:^|;)\s*font(?:-family)?\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
   if (declared === undefined) return parent;
-  return symbolFontOf(declared.replace(/^.*\d(?:p[tx]|em|%)(?:\/\S+)?\s+/i, ''));
+  return detectSymbolFont(declared.replace(/^.*\d(?:p[tx]|em|%)(?:\/\S+)?\s+/i, ''));
 }
 
 /** An image with both dimensions keeps its aspect ratio when it has to shrink to fit the page. */
 function pictureStyle(attributes: Readonly<Record<string, string>>): string {
   const { style = '' } = attributes;
-  const [width, height] = pictureSides(attributes, EM);
+  const [width, height] = parseImageDimensions(attributes, EM);
   if (width === null || height === null) return style;
   const ratio = (width / height).toFixed(4);
   // `--page` is the page height, which is set at layout time (node/formats/render/print-page.ts).

@@ -9,9 +9,9 @@ import { LINK_COLOUR } from '#node/formats/pdf/text/links.ts';
 import type { Colour, Direction, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
 import { type ComputedStyle, NOT_INHERITED } from './computed-style.ts';
 import type { Declarations } from './css-rules.ts';
-import { cssColour, cssLength, cssWidth } from './css-values.ts';
+import { parseCssColour, parseCssLength, parseCssWidth } from './css-values.ts';
 import type { HtmlElement } from './html-tree.ts';
-import { symbolFontOf } from './symbol-fonts.ts';
+import { detectSymbolFont } from './symbol-fonts.ts';
 
 const BORDER_STYLE = /^border(?:-\w+)?-style$/;
 const RESETS_BACKGROUND = /^(?:div|p|table|td|th|li|blockquote|pre|h[1-6])$/;
@@ -38,7 +38,7 @@ const MARKERS = new Set(
   ),
 );
 
-export function computedStyle(
+export function computeStyle(
   parent: ComputedStyle,
   element: HtmlElement,
   declarationSets: readonly Declarations[],
@@ -47,7 +47,7 @@ export function computedStyle(
   style.tag(element.tag);
   style.attributes(element.attributes, element.tag);
   for (const declarations of declarationSets) style.declare(declarations);
-  return style.done();
+  return style.build();
 }
 
 class StyleBuilder {
@@ -78,14 +78,14 @@ class StyleBuilder {
       text.mono = true;
       text.sizePt *= 0.93;
     }
-    if (/^(?:pre|xmp|listing|plaintext)$/.test(tag)) this.#style.keepsSpace = true;
+    if (/^(?:pre|xmp|listing|plaintext)$/.test(tag)) this.#style.preservesWhitespace = true;
     if (tag === 'small') text.sizePt *= 0.85;
     if (tag === 'big') text.sizePt *= 1.2;
     if (tag === 'sub') text.rise = -0.15;
     if (tag === 'sup') text.rise = 0.35;
     if (tag === 'mark') text.background = [1, 0.95, 0.5];
     if (tag === 'center' || tag === 'caption') this.#style.align = 'center';
-    if (tag === 'center') this.#style.placesBlocks = 'center';
+    if (tag === 'center') this.#style.blockAlign = 'center';
     if (tag === 'th') this.#style.align = 'center';
     if (tag === 'ol') this.#style.marker = 'decimal';
     if (tag === 'ul') this.#style.marker = 'disc';
@@ -93,23 +93,23 @@ class StyleBuilder {
 
   attributes(attributes: Readonly<Record<string, string>>, tag: string): void {
     const { align, bgcolor, width, dir, valign, color, size, face, hidden, href, type } = attributes;
-    if (align !== undefined) this.#align(align, tag);
-    if (bgcolor !== undefined) this.#background(bgcolor);
+    if (align !== undefined) this.#setAlign(align, tag);
+    if (bgcolor !== undefined) this.#setBackground(bgcolor);
     if (width !== undefined && /^(?:table|td|th|col|hr)$/.test(tag))
-      this.#style.width = cssWidth(width, this.#text.sizePt);
+      this.#style.width = parseCssWidth(width, this.#text.sizePt);
     if (dir !== undefined && /^(?:ltr|rtl|auto)$/i.test(dir))
       this.#style.direction = dir.toLowerCase() as Direction;
     if (valign !== undefined) this.#style.verticalAlign = valign.toLowerCase();
-    if (attributes.nowrap !== undefined) this.#style.keepsTogether = true;
+    if (attributes.nowrap !== undefined) this.#style.isNowrap = true;
     if (hidden !== undefined) this.#style.display = 'none';
     if (tag === 'a' && href !== undefined) {
       this.#text.colour = LINK_COLOUR;
       this.#text.underline = true;
     }
     if (tag === 'font') {
-      if (color !== undefined) this.#text.colour = cssColour(color) ?? this.#text.colour;
-      if (size !== undefined) this.#fontSize(size);
-      if (face !== undefined) this.#family(face);
+      if (color !== undefined) this.#text.colour = parseCssColour(color) ?? this.#text.colour;
+      if (size !== undefined) this.#setLegacyFontSize(size);
+      if (face !== undefined) this.#setFontFamily(face);
     }
     if ((tag === 'ol' || tag === 'ul' || tag === 'li') && type !== undefined)
       this.#style.marker = LIST_TYPES.get(type) ?? type;
@@ -121,7 +121,7 @@ class StyleBuilder {
     for (const [key, value] of declarations) if (!BORDER_STYLE.test(key)) this.#declare(key, value);
   }
 
-  done(): ComputedStyle {
+  build(): ComputedStyle {
     const text = this.#text;
     if (text.sizePt !== this.#parentSize) this.#style.isTiny = text.sizePt < SIZE_HIDDEN_MAX;
     text.sizePt = Math.min(SIZE_MAX, Math.max(SIZE_MIN, text.sizePt));
@@ -134,17 +134,17 @@ class StyleBuilder {
     const keyword = value.toLowerCase();
     switch (key) {
       case 'color':
-        text.colour = cssColour(value) ?? text.colour;
+        text.colour = parseCssColour(value) ?? text.colour;
         return;
       case 'background':
       case 'background-color':
-        this.#background(value);
+        this.#setBackground(value);
         return;
       case 'font':
-        this.#font(keyword);
+        this.#setFont(keyword);
         return;
       case 'font-size':
-        this.#size(keyword);
+        this.#setFontSize(keyword);
         return;
       case 'font-weight':
         text.bold = /^bold|^[6-9]00$/.test(keyword);
@@ -153,7 +153,7 @@ class StyleBuilder {
         text.italic = /^(?:italic|oblique)/.test(keyword);
         return;
       case 'font-family':
-        this.#family(keyword);
+        this.#setFontFamily(keyword);
         return;
       case 'text-decoration':
       case 'text-decoration-line':
@@ -161,18 +161,18 @@ class StyleBuilder {
         text.strike = keyword.includes('line-through');
         return;
       case 'text-align':
-        this.#align(keyword, '');
+        this.#setAlign(keyword, '');
         return;
       case 'text-transform':
         if (/^(?:uppercase|lowercase|capitalize|none)$/.test(keyword))
           style.transform = keyword as ComputedStyle['transform'];
         return;
       case 'line-height':
-        this.#lineHeight(keyword);
+        this.#setLineHeight(keyword);
         return;
       case 'white-space':
-        style.keepsTogether = keyword === 'nowrap';
-        style.keepsSpace = /^(?:pre|pre-wrap|pre-line|break-spaces)$/.test(keyword);
+        style.isNowrap = keyword === 'nowrap';
+        style.preservesWhitespace = /^(?:pre|pre-wrap|pre-line|break-spaces)$/.test(keyword);
         return;
       case 'direction':
         if (keyword === 'ltr' || keyword === 'rtl') style.direction = keyword;
@@ -191,66 +191,66 @@ class StyleBuilder {
     }
   }
 
-  #background(value: string): void {
+  #setBackground(value: string): void {
     const colour =
-      cssColour(value) ??
+      parseCssColour(value) ??
       value
         .split(/\s+(?![^(]*\))/)
-        .map(cssColour)
+        .map(parseCssColour)
         .find((c) => c !== null) ??
       null;
     if (colour === null) return;
     this.#style.background = colour;
-    this.#style.behind = colour;
+    this.#style.effectiveBackground = colour;
   }
 
-  #align(value: string, tag: string): void {
+  #setAlign(value: string, tag: string): void {
     const keyword = value.toLowerCase();
     if (tag === 'table' || tag === 'img') {
       this.#style.isCentred = keyword === 'center';
       return;
     }
     if (tag !== '' && (keyword === 'left' || keyword === 'right' || keyword === 'center'))
-      this.#style.placesBlocks = keyword;
+      this.#style.blockAlign = keyword;
     if (keyword === 'justify' || keyword === 'start') this.#style.align = 'start';
     else if (keyword === 'left' || keyword === 'right' || keyword === 'center') this.#style.align = keyword;
   }
 
   /** `<font size>`: 1 to 7, or relative to 3. */
-  #fontSize(value: string): void {
+  #setLegacyFontSize(value: string): void {
     const number = Number.parseInt(value, 10);
     if (Number.isNaN(number)) return;
     const step = /^[+-]/.test(value) ? 3 + number : number;
     this.#text.sizePt = FONT_SIZES[Math.min(7, Math.max(1, step))]!;
   }
 
-  #size(keyword: string): void {
-    const size = KEYWORD_SIZES.get(keyword) ?? cssLength(keyword, this.#parentSize, this.#parentSize);
+  #setFontSize(keyword: string): void {
+    const size = KEYWORD_SIZES.get(keyword) ?? parseCssLength(keyword, this.#parentSize, this.#parentSize);
     if (keyword === 'smaller') this.#text.sizePt = this.#parentSize * 0.85;
     else if (keyword === 'larger') this.#text.sizePt = this.#parentSize * 1.2;
     else if (size !== null && size >= 0) this.#text.sizePt = size;
   }
 
   /** CSS Fonts 4 §2.7: style and weight, size with line height, family. */
-  #font(keyword: string): void {
+  #setFont(keyword: string): void {
     const size = /(?:^|\s)([\d.]+(?:px|pt|em|rem|%))(?:\s*\/\s*([\d.]+\S*))?/.exec(keyword);
     this.#text.bold = /\bbold\b|\b[6-9]00\b/.test(keyword);
     this.#text.italic = /\b(?:italic|oblique)\b/.test(keyword);
     if (size === null) return;
-    this.#size(size[1]!);
-    if (size[2] !== undefined) this.#lineHeight(size[2]);
-    this.#family(keyword.slice(size.index + size[0].length));
+    this.#setFontSize(size[1]!);
+    if (size[2] !== undefined) this.#setLineHeight(size[2]);
+    this.#setFontFamily(keyword.slice(size.index + size[0].length));
   }
 
-  #family(value: string): void {
-    this.#style.symbolFont = symbolFontOf(value);
+  #setFontFamily(value: string): void {
+    this.#style.symbolFont = detectSymbolFont(value);
     this.#text.mono =
       /mono|courier|consolas|menlo/i.test(value.split(',')[0] ?? '') || /^\s*monospace/i.test(value);
   }
 
-  #lineHeight(keyword: string): void {
+  #setLineHeight(keyword: string): void {
     const plain = /^\d*\.?\d+$/.test(keyword) ? Number(keyword) : null;
-    const length = plain === null ? cssLength(keyword, this.#text.sizePt, this.#text.sizePt) : null;
+    const length = plain === null ? parseCssLength(keyword, this.#text.sizePt, this.#text.sizePt) : null;
     const factor = plain ?? (length === null ? LINE_HEIGHT : length / this.#text.sizePt);
     this.#style.lineHeight = Math.min(2, Math.max(1.15, factor));
   }
@@ -261,27 +261,27 @@ class StyleBuilder {
 const BORDER_WIDTH_MAX = 6;
 
 /** `1px solid #ccc`, in any order; null for none. */
-function edgeOf(value: string, text: TextStyle): Edge | null {
+function parseBorder(value: string, text: TextStyle): Edge | null {
   let width = 2.25; // CSS Backgrounds 3 §3.3: medium.
   let colour: Colour = text.colour;
-  let isDrawn = false;
+  let hasLineStyle = false;
   for (const part of value.split(/\s+(?![^(]*\))/)) {
     const keyword = part.toLowerCase();
-    const length = keyword === 'thin' ? 0.75 : cssLength(keyword, text.sizePt, null);
-    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(keyword)) isDrawn = true;
+    const length = keyword === 'thin' ? 0.75 : parseCssLength(keyword, text.sizePt, null);
+    if (/^(?:solid|dashed|dotted|double|groove|ridge|inset|outset)$/.test(keyword)) hasLineStyle = true;
     else if (length !== null) width = length;
-    else colour = cssColour(part) ?? colour;
+    else colour = parseCssColour(part) ?? colour;
   }
-  return isDrawn && width > 0 ? { width: Math.min(BORDER_WIDTH_MAX, width), colour } : null;
+  return hasLineStyle && width > 0 ? { width: Math.min(BORDER_WIDTH_MAX, width), colour } : null;
 }
 
 /** Applies `border-style`, `-color` or `-width` to a border that may not exist. */
-function changedEdge(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
+function updateBorder(edge: Edge | null, detail: string, value: string, text: TextStyle): Edge | null {
   const current = edge ?? { width: 0.75, colour: text.colour };
   if (detail === 'style') return /^(?:none|hidden)$/i.test(value) ? null : current;
   if (detail === 'color')
-    return edge === null ? null : { ...current, colour: cssColour(value) ?? current.colour };
-  const width = cssLength(value, text.sizePt, null);
+    return edge === null ? null : { ...current, colour: parseCssColour(value) ?? current.colour };
+  const width = parseCssLength(value, text.sizePt, null);
   if (width === 0) return null;
   return edge === null ? null : { ...current, width: Math.min(BORDER_WIDTH_MAX, width ?? current.width) };
 }
@@ -316,20 +316,20 @@ function declareBox(style: Mutable<ComputedStyle>, text: TextStyle, key: string,
       if (/^0(?:px)?$/.test(keyword)) style.display = 'none';
       return;
     case 'width':
-      style.width = cssWidth(value, em);
+      style.width = parseCssWidth(value, em);
       return;
     case 'max-width':
-      style.width ??= 'points' in (cssWidth(value, em) ?? {}) ? cssWidth(value, em) : null;
+      style.width ??= 'points' in (parseCssWidth(value, em) ?? {}) ? parseCssWidth(value, em) : null;
       return;
     case 'border-collapse':
-      style.collapses = keyword === 'collapse';
+      style.collapsesBorders = keyword === 'collapse';
       return;
     case 'margin':
       style.isCentred = /^\S+\s+auto/.test(keyword) || keyword === 'auto';
-      style.margin = { ...style.margin, ...sidesOf(value, text) };
+      style.margin = { ...style.margin, ...parseSides(value, text) };
       return;
     case 'padding':
-      style.padding = { ...style.padding, ...sidesOf(value, text) };
+      style.padding = { ...style.padding, ...parseSides(value, text) };
       return;
     default:
       declareSide(style, text, key, value);
@@ -347,26 +347,29 @@ function declareSide(style: Mutable<ComputedStyle>, text: TextStyle, key: string
     string | undefined,
   ];
   if (property !== 'border') {
-    if (side !== undefined) style[property] = { ...style[property], [side]: spaceOf(value, text) };
+    if (side !== undefined) style[property] = { ...style[property], [side]: parseSpacing(value, text) };
     return;
   }
   const sides = side === undefined ? (['top', 'right', 'bottom', 'left'] as const) : [side];
   const values = detail === undefined || side !== undefined ? [value] : value.split(/\s+(?![^(]*\))/);
   const border = { ...style.border };
-  sides.forEach((item, i) => {
-    const own = values[i] ?? values[i - 2] ?? values[0]!;
-    border[item] = detail === undefined ? edgeOf(own, text) : changedEdge(border[item], detail, own, text);
+  sides.forEach((sideName, i) => {
+    const sideValue = values[i] ?? values[i - 2] ?? values[0]!;
+    border[sideName] =
+      detail === undefined
+        ? parseBorder(sideValue, text)
+        : updateBorder(border[sideName], detail, sideValue, text);
   });
   style.border = border;
 }
 
-function sidesOf(value: string, text: TextStyle): Sides<number | null> {
-  const parts = value.split(/\s+/).map((part) => spaceOf(part, text));
+function parseSides(value: string, text: TextStyle): Sides<number | null> {
+  const parts = value.split(/\s+/).map((part) => parseSpacing(part, text));
   const [top = null, right = top, bottom = top, left = right] = parts;
   return { top, right, bottom, left };
 }
 
-function spaceOf(value: string, text: TextStyle): number | null {
-  const length = cssLength(value, text.sizePt, null);
+function parseSpacing(value: string, text: TextStyle): number | null {
+  const length = parseCssLength(value, text.sizePt, null);
   return length === null ? null : Math.min(SPACE_MAX, Math.max(0, length));
 }

@@ -2,8 +2,8 @@
 
 import { BODY, LINE_HEIGHT } from '#node/formats/pdf/layout/styles.ts';
 import {
-  ALL_SIDES,
   type Align,
+  allSides,
   type BoxStyle,
   type Colour,
   type Direction,
@@ -20,20 +20,20 @@ export interface ComputedStyle {
   readonly direction: Direction;
   readonly lineHeight: number;
   /** `white-space: pre` and similar values. */
-  readonly keepsSpace: boolean;
+  readonly preservesWhitespace: boolean;
   /** `nowrap`: an amount and its currency stay together. */
-  readonly keepsTogether: boolean;
+  readonly isNowrap: boolean;
   readonly symbolFont: SymbolFont | null;
   readonly transform: 'uppercase' | 'lowercase' | 'capitalize' | 'none';
   readonly marker: string;
   /** The effective background colour behind the text. */
-  readonly behind: Colour;
+  readonly effectiveBackground: Colour;
   readonly isHidden: boolean;
   readonly isTiny: boolean;
   readonly display: 'block' | 'inline' | 'none' | null;
   readonly margin: Sides<number | null>;
   /** Legacy alignment attributes also position tables, not just text. */
-  readonly placesBlocks: 'left' | 'center' | 'right';
+  readonly blockAlign: 'left' | 'center' | 'right';
   readonly isCentred: boolean;
   readonly padding: Sides<number | null>;
   readonly border: Sides<Edge | null>;
@@ -41,20 +41,20 @@ export interface ComputedStyle {
   readonly width: Width;
   readonly verticalAlign: string;
   /** `border-collapse: collapse`. */
-  readonly collapses: boolean;
+  readonly collapsesBorders: boolean;
 }
 
 /** The initial values of the properties that an element does not inherit from its parent. */
 export const NOT_INHERITED = {
   display: null,
-  margin: ALL_SIDES(null),
+  margin: allSides(null),
   isCentred: false,
-  padding: ALL_SIDES(null),
-  border: ALL_SIDES(null),
+  padding: allSides(null),
+  border: allSides(null),
   background: null,
   width: null,
   verticalAlign: '',
-  collapses: false,
+  collapsesBorders: false,
 } satisfies Partial<ComputedStyle>;
 
 export const ROOT_STYLE: ComputedStyle = {
@@ -62,32 +62,32 @@ export const ROOT_STYLE: ComputedStyle = {
   align: 'start',
   direction: 'auto',
   lineHeight: LINE_HEIGHT,
-  keepsSpace: false,
-  keepsTogether: false,
+  preservesWhitespace: false,
+  isNowrap: false,
   symbolFont: null,
   transform: 'none',
   marker: 'disc',
-  behind: [1, 1, 1],
+  effectiveBackground: [1, 1, 1],
   isHidden: false,
   isTiny: false,
-  placesBlocks: 'left',
+  blockAlign: 'left',
   ...NOT_INHERITED,
 };
 
 /** The style of a block's box. The caller handles the top and bottom margins. */
-export function boxStyleOf(style: ComputedStyle): BoxStyle {
+export function toBoxStyle(style: ComputedStyle): BoxStyle {
   return {
-    margin: sidesOr(style.margin, 0),
-    padding: sidesOr(style.padding, 0),
+    margin: withDefaultSides(style.margin, 0),
+    padding: withDefaultSides(style.padding, 0),
     border: style.border,
     background: style.background,
     width: style.width,
-    place: style.isCentred ? 'center' : 'left',
+    placement: style.isCentred ? 'center' : 'left',
   };
 }
 
 /** Fills in the sides that are not specified. */
-export const sidesOr = (sides: Sides<number | null>, fallback: number): Sides<number> => ({
+export const withDefaultSides = (sides: Sides<number | null>, fallback: number): Sides<number> => ({
   top: sides.top ?? fallback,
   right: sides.right ?? fallback,
   bottom: sides.bottom ?? fallback,

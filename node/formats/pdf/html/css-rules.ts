@@ -16,7 +16,7 @@ interface Compound {
 interface Rule {
   /** The last compound matches the element itself. */
   readonly selector: readonly Compound[];
-  readonly weight: number;
+  readonly specificity: number;
   readonly order: number;
   readonly declarations: Declarations;
 }
@@ -40,7 +40,7 @@ export class StyleSheet {
       const prelude = text.slice(at, open).trim();
       const end =
         prelude.startsWith('@') && !/^@(?:font-face|page)/i.test(prelude)
-          ? endOfBlock(text, open)
+          ? findBlockEnd(text, open)
           : text.indexOf('}', open) + 1;
       const stop = end <= open ? text.length : end;
       // `@import …;` may precede a selector.
@@ -51,9 +51,9 @@ export class StyleSheet {
   }
 
   #add(selectors: string, body: string): void {
-    const declarations = declarationsOf(body);
+    const declarations = parseDeclarations(body);
     for (const text of selectors.split(',')) {
-      const selector = selectorOf(text);
+      const selector = parseSelector(text);
       if (selector === null || this.#count >= RULES_MAX) continue;
       this.#count += 1;
       const last = selector.at(-1)!;
@@ -63,20 +63,20 @@ export class StyleSheet {
           : last.classes[0] !== undefined
             ? `.${last.classes[0]}`
             : (last.tag ?? '*');
-      const weight = selector.reduce(
+      const specificity = selector.reduce(
         (sum, { tag, id, classes }) =>
           sum + (id === null ? 0 : 10_000) + classes.length * 100 + (tag === null ? 0 : 1),
         0,
       );
       const rules = this.#byKey.get(key) ?? [];
-      rules.push({ selector, weight, order: this.#count, declarations });
+      rules.push({ selector, specificity, order: this.#count, declarations });
       this.#byKey.set(key, rules);
     }
   }
 
   /** The declarations from the sheets and the `style` attribute, in increasing precedence. */
-  declarationsFor(element: HtmlElement): Declarations[] {
-    const classes = classesOf(element);
+  matchDeclarations(element: HtmlElement): Declarations[] {
+    const classes = classList(element);
     const id = element.attributes.id;
     const keys = [
       element.tag,
@@ -85,28 +85,28 @@ export class StyleSheet {
       ...(id === undefined ? [] : [`#${id}`]),
     ];
     const rules = keys.flatMap((key) => this.#byKey.get(key) ?? []).filter((rule) => matches(rule, element));
-    rules.sort((a, b) => a.weight - b.weight || a.order - b.order);
+    rules.sort((a, b) => a.specificity - b.specificity || a.order - b.order);
     const found = rules.map((rule) => rule.declarations);
     const { style } = element.attributes;
-    if (style !== undefined) found.push(this.#inlineOf(style));
+    if (style !== undefined) found.push(this.#parseInlineStyle(style));
     return found;
   }
 
-  #inlineOf(style: string): Declarations {
+  #parseInlineStyle(style: string): Declarations {
     let declarations = this.#inline.get(style);
     if (declarations === undefined) {
-      declarations = declarationsOf(style);
+      declarations = parseDeclarations(style);
       if (this.#inline.size < CACHED_DECLARATIONS_MAX) this.#inline.set(style, declarations);
     }
     return declarations;
   }
 }
 
-const classesOf = (element: HtmlElement): string[] =>
+const classList = (element: HtmlElement): string[] =>
   element.attributes.class?.split(/\s+/).slice(0, 20) ?? [];
 
 /** The position after the brace that closes the one at `open`. */
-function endOfBlock(text: string, open: number): number {
+function findBlockEnd(text: string, open: number): number {
   let depth = 0;
   for (let i = open; i < text.length; i += 1) {
     if (text[i] === '{') depth += 1;
@@ -115,7 +115,7 @@ function endOfBlock(text: string, open: number): number {
   return text.length;
 }
 
-function selectorOf(text: string): Compound[] | null {
+function parseSelector(text: string): Compound[] | null {
   const parts = text.trim().split(/\s*>\s*|\s+/);
   if (parts.length > 6) return null;
   const compounds = parts.map((part): Compound | null => {
@@ -134,11 +134,11 @@ function selectorOf(text: string): Compound[] | null {
 /** Child selectors are treated as descendant selectors, which rarely makes a difference in email. */
 function matches({ selector }: Rule, element: HtmlElement): boolean {
   if (!matchesCompound(selector.at(-1)!, element)) return false;
-  let at: HtmlElement | null = element.parent;
+  let ancestor: HtmlElement | null = element.parent;
   for (let i = selector.length - 2; i >= 0; i -= 1) {
-    while (at !== null && !matchesCompound(selector[i]!, at)) at = at.parent;
-    if (at === null) return false;
-    at = at.parent;
+    while (ancestor !== null && !matchesCompound(selector[i]!, ancestor)) ancestor = ancestor.parent;
+    if (ancestor === null) return false;
+    ancestor = ancestor.parent;
   }
   return true;
 }
@@ -147,12 +147,12 @@ function matchesCompound({ tag, id, classes }: Compound, element: HtmlElement): 
   if (tag !== null && tag !== element.tag) return false;
   if (id !== null && id !== element.attributes.id) return false;
   if (classes.length === 0) return true;
-  const own = classesOf(element);
-  return classes.every((name) => own.includes(name));
+  const elementClasses = classList(element);
+  return classes.every((name) => elementClasses.includes(name));
 }
 
 /** Property names are lower-cased, and the last declaration of each wins. */
-function declarationsOf(body: string): Declarations {
+function parseDeclarations(body: string): Declarations {
   const found = new Map<string, string>();
   for (const part of body.split(/;(?![^(]*\))/)) {
     const colon = part.indexOf(':');

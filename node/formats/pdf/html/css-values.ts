@@ -35,23 +35,24 @@ const OPACITY_MIN = 0.15;
 const CONTRAST_MIN = 1.7;
 
 /** Translucent colours are blended with white. Returns null for `transparent` and invalid values. */
-export function cssColour(value: string): Colour | null {
+export function parseCssColour(value: string): Colour | null {
   const text = value.trim().toLowerCase();
   const hex = /^#?([0-9a-f]{3,8})$/.exec(NAMES.get(text) ?? text)?.[1];
-  if (hex !== undefined) return hexColour(hex);
+  if (hex !== undefined) return parseHexColour(hex);
   const parts = /^(rgb|hsl)a?\(([^()]{1,60})\)$/.exec(text);
   if (parts === null) return null;
   const numbers = parts[2]!.split(/[\s,/]+/).filter(Boolean);
   if (numbers.length < 3) return null;
-  const fraction = (part: string, whole: number) =>
-    clamp(part.endsWith('%') ? Number.parseFloat(part) / 100 : Number.parseFloat(part) / whole);
+  const fraction = (part: string, base: number) =>
+    clamp(part.endsWith('%') ? Number.parseFloat(part) / 100 : Number.parseFloat(part) / base);
   const opacity = numbers[3] === undefined ? 1 : fraction(numbers[3], 1);
   const [a, b, c] = numbers as [string, string, string];
-  if (parts[1] === 'rgb') return mixed([fraction(a, 255), fraction(b, 255), fraction(c, 255)], opacity);
-  return mixed(hslColour(Number.parseFloat(a), fraction(b, 100), fraction(c, 100)), opacity);
+  if (parts[1] === 'rgb')
+    return blendWithWhite([fraction(a, 255), fraction(b, 255), fraction(c, 255)], opacity);
+  return blendWithWhite(hslToRgb(Number.parseFloat(a), fraction(b, 100), fraction(c, 100)), opacity);
 }
 
-function hexColour(hex: string): Colour | null {
+function parseHexColour(hex: string): Colour | null {
   if (hex.length === 5 || hex.length === 7) return null;
   const short = hex.length < 6;
   const part = (i: number): number => {
@@ -59,11 +60,11 @@ function hexColour(hex: string): Colour | null {
     return Number.parseInt(digits, 16) / 255;
   };
   const opacity = hex.length === 4 || hex.length === 8 ? part(3) : 1;
-  return mixed([part(0), part(1), part(2)], opacity);
+  return blendWithWhite([part(0), part(1), part(2)], opacity);
 }
 
 /** CSS Color 4 §7.1 */
-function hslColour(hue: number, saturation: number, lightness: number): Colour {
+function hslToRgb(hue: number, saturation: number, lightness: number): Colour {
   const part = (n: number): number => {
     const k = (n + (((hue % 360) + 360) % 360) / 30) % 12;
     const a = saturation * Math.min(lightness, 1 - lightness);
@@ -72,7 +73,7 @@ function hslColour(hue: number, saturation: number, lightness: number): Colour {
   return [part(0), part(8), part(4)];
 }
 
-function mixed(colour: Colour, opacity: number): Colour | null {
+function blendWithWhite(colour: Colour, opacity: number): Colour | null {
   if (!colour.every(Number.isFinite) || !(opacity >= OPACITY_MIN)) return null;
   const [r, g, b] = colour.map((part) => part * opacity + 1 - opacity) as unknown as Colour;
   return [r, g, b];
@@ -81,7 +82,7 @@ function mixed(colour: Colour, opacity: number): Colour | null {
 const clamp = (fraction: number): number => Math.min(1, Math.max(0, fraction));
 
 /** The colour, or black or white if it would be unreadable on its background. */
-export function readableOn(colour: Colour, background: Colour): Colour {
+export function ensureContrast(colour: Colour, background: Colour): Colour {
   const [light, dark] = [luminance(colour), luminance(background)].sort((a, b) => b - a) as [number, number];
   if ((light + 0.05) / (dark + 0.05) >= CONTRAST_MIN) return colour;
   return luminance(background) > 0.2 ? BLACK : WHITE;
@@ -109,13 +110,13 @@ const POINTS: Readonly<Record<string, number>> = {
 export const POINTS_PER_PIXEL = 0.75;
 const NUMBER = /^([+-]?(?:\d+\.?\d*|\.\d+))\s*(px|pt|pc|in|cm|mm|q|em|rem|ex|ch|%|)$/i;
 
-/** `em` is in points. `whole` is the base for percentages, or null if they are not allowed. Returns null for an invalid length. */
-export function cssLength(value: string, em: number, whole: number | null): number | null {
+/** `em` is in points. `base` is the length of 100%, or null if percentages are not allowed. Returns null for an invalid length. */
+export function parseCssLength(value: string, em: number, base: number | null): number | null {
   const match = NUMBER.exec(value.trim());
   if (match === null) return null;
   const number = Number(match[1]);
   const unit = match[2]!.toLowerCase();
-  if (unit === '%') return whole === null ? null : (number / 100) * whole;
+  if (unit === '%') return base === null ? null : (number / 100) * base;
   if (unit === 'em') return number * em;
   if (unit === 'rem') return number * 12;
   if (unit === 'ex' || unit === 'ch') return number * em * 0.5;
@@ -124,21 +125,21 @@ export function cssLength(value: string, em: number, whole: number | null): numb
 }
 
 /** A width in points or percent, or null for `auto` and invalid values. */
-export function cssWidth(value: string, em: number): { points: number } | { percent: number } | null {
+export function parseCssWidth(value: string, em: number): { points: number } | { percent: number } | null {
   const percent = /^\s*(\d+\.?\d*)\s*%\s*$/.exec(value);
   if (percent !== null) return { percent: Number(percent[1]) };
-  const points = cssLength(value, em, null);
+  const points = parseCssLength(value, em, null);
   return points === null || points <= 0 ? null : { points };
 }
 
 /** In points; null for a side that is not given as an absolute length. The style overrides the attribute. */
-export function pictureSides(
+export function parseImageDimensions(
   attributes: Readonly<Record<string, string>>,
   emPoints: number,
 ): [width: number | null, height: number | null] {
   const side = (name: 'width' | 'height'): number | null => {
     const inStyle = new RegExp(`(?:^|;)\\s*${name}\\s*:\\s*([^;!]+)`, 'i').exec(attributes.style ?? '')?.[1];
-    const length = cssWidth(inStyle ?? attributes[name] ?? '', emPoints);
+    const length = parseCssWidth(inStyle ?? attributes[name] ?? '', emPoints);
     return length !== null && 'points' in length ? length.points : null;
   };
   return [side('width'), side('height')];

@@ -9,14 +9,14 @@ import {
   type Paragraph,
   PLAIN_BOX,
 } from '#node/formats/pdf/text/model.ts';
-import { computedStyle } from './cascade.ts';
-import { boxStyleOf, type ComputedStyle, ROOT_STYLE } from './computed-style.ts';
+import { computeStyle } from './cascade.ts';
+import { type ComputedStyle, ROOT_STYLE, toBoxStyle } from './computed-style.ts';
 import { StyleSheet } from './css-rules.ts';
-import { cssWidth, POINTS_PER_PIXEL } from './css-values.ts';
-import { htmlTable } from './html-table.ts';
-import { type HtmlElement, htmlTree } from './html-tree.ts';
+import { POINTS_PER_PIXEL, parseCssWidth } from './css-values.ts';
+import { convertHtmlTable } from './html-table.ts';
+import { buildHtmlTree, type HtmlElement } from './html-tree.ts';
 import { InlineCollector } from './inline-collector.ts';
-import { directUrlOf, type LinkNotes } from './link-notes.ts';
+import { type LinkNotes, resolveDirectUrl } from './link-notes.ts';
 
 // List markers (CSS Counter Styles 3 §6).
 
@@ -42,14 +42,15 @@ function listMarker(kind: string, number: number): string {
   if (kind === 'none') return '';
   const bullet = BULLETS.get(kind);
   if (bullet !== undefined) return bullet;
-  if (/roman$/.test(kind) && number > 0 && number < 4000) return `${cased(kind, roman(number))}.`;
-  if (/(?:alpha|latin)$/.test(kind) && number > 0) return `${cased(kind, letters(number))}.`;
+  if (/roman$/.test(kind) && number > 0 && number < 4000) return `${applyCase(kind, toRoman(number))}.`;
+  if (/(?:alpha|latin)$/.test(kind) && number > 0) return `${applyCase(kind, toAlphabetic(number))}.`;
   return `${number}.`;
 }
 
-const cased = (kind: string, text: string): string => (kind.startsWith('upper') ? text.toUpperCase() : text);
+const applyCase = (kind: string, text: string): string =>
+  kind.startsWith('upper') ? text.toUpperCase() : text;
 
-function roman(number: number): string {
+function toRoman(number: number): string {
   let rest = number;
   let text = '';
   for (const [value, sign] of ROMAN) {
@@ -60,7 +61,7 @@ function roman(number: number): string {
 }
 
 /** a … z, aa, ab … */
-function letters(number: number): string {
+function toAlphabetic(number: number): string {
   let text = '';
   for (let rest = number; rest > 0; rest = Math.floor((rest - 1) / 26)) {
     text = String.fromCharCode(97 + ((rest - 1) % 26)) + text;
@@ -84,10 +85,15 @@ function imageSize(
   available: Size,
 ): Size | null {
   const em = style.text.sizePt;
-  const given = style.width ?? (attributes.width === undefined ? null : cssWidth(attributes.width, em));
+  const declaredWidth =
+    style.width ?? (attributes.width === undefined ? null : parseCssWidth(attributes.width, em));
   const specifiedWidth =
-    given === null ? null : 'points' in given ? given.points : (given.percent / 100) * available.width;
-  const specifiedHeight = attributes.height === undefined ? null : cssWidth(attributes.height, em);
+    declaredWidth === null
+      ? null
+      : 'points' in declaredWidth
+        ? declaredWidth.points
+        : (declaredWidth.percent / 100) * available.width;
+  const specifiedHeight = attributes.height === undefined ? null : parseCssWidth(attributes.height, em);
   const height = specifiedHeight !== null && 'points' in specifiedHeight ? specifiedHeight.points : null;
   if (
     (specifiedWidth !== null && specifiedWidth < VISIBLE_SIZE_MIN) ||
@@ -136,37 +142,40 @@ const LIST_INDENT = 20;
 const LIST_GAP = 6;
 const DEFINITION_BOX: BoxStyle = { ...PLAIN_BOX, margin: { top: 0, right: 0, bottom: 0, left: LIST_INDENT } };
 
-export function htmlBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isCut: boolean } {
-  const { root, sheet, isCut } = htmlTree(html);
-  const walk = new HtmlWalk(ports, new StyleSheet(sheet));
-  return { blocks: walk.childrenOf(root, ROOT_STYLE), isCut };
+export function htmlToBlocks(html: string, ports: HtmlPorts): { blocks: Block[]; isTruncated: boolean } {
+  const { root, sheet, isTruncated } = buildHtmlTree(html);
+  const walk = new HtmlWalker(ports, new StyleSheet(sheet));
+  return { blocks: walk.convertChildren(root, ROOT_STYLE), isTruncated };
 }
 
 type Walk = (element: HtmlElement, style: ComputedStyle) => void;
 
-class HtmlWalk {
+class HtmlWalker {
   readonly #ports: HtmlPorts;
   readonly #sheet: StyleSheet;
-  #quotes = 0;
+  #quoteDepth = 0;
 
   constructor(ports: HtmlPorts, sheet: StyleSheet) {
     this.#ports = ports;
     this.#sheet = sheet;
   }
 
-  styleOf(element: HtmlElement, parent: ComputedStyle): ComputedStyle {
-    const style = computedStyle(parent, element, this.#sheet.declarationsFor(element));
+  resolveStyle(element: HtmlElement, parent: ComputedStyle): ComputedStyle {
+    const style = computeStyle(parent, element, this.#sheet.matchDeclarations(element));
     const { href } = element.attributes;
     if (element.tag !== 'a' || href === undefined) return style;
-    return { ...style, text: { ...style.text, link: directUrlOf(href, textOf(element)) ?? undefined } };
+    return {
+      ...style,
+      text: { ...style.text, link: resolveDirectUrl(href, textContent(element)) ?? undefined },
+    };
   }
 
   /** The blocks within an element whose style is known. */
-  childrenOf(element: HtmlElement, style: ComputedStyle, tag: Paragraph['tag'] = 'P'): Block[] {
+  convertChildren(element: HtmlElement, style: ComputedStyle, tag: Paragraph['tag'] = 'P'): Block[] {
     const blocks: Block[] = [];
     const line = new InlineCollector();
     const flush = () => {
-      const block = blockOf(line.take(), style, tag);
+      const block = toBlock(line.take(), style, tag);
       if (block !== null) blocks.push(block);
     };
     const walk = (parent: HtmlElement, parentStyle: ComputedStyle): void => {
@@ -175,16 +184,16 @@ class HtmlWalk {
           if (!parentStyle.isHidden && !parentStyle.isTiny) line.text(child, parentStyle);
           continue;
         }
-        const childStyle = this.styleOf(child, parentStyle);
+        const childStyle = this.resolveStyle(child, parentStyle);
         if (childStyle.display === 'none') continue;
         const isBlock =
           childStyle.display === 'block' || (BLOCKS.has(child.tag) && childStyle.display !== 'inline');
         if (isBlock) flush();
         if (!isBlock || ALWAYS_INLINE.has(child.tag))
-          this.#inline(child, inlineStyle(childStyle), line, walk);
+          this.#convertInline(child, inlineStyle(childStyle), line, walk);
         else {
-          blocks.push(...this.#blocksOf(child, childStyle));
-          if (child.tag === 'a') this.#note(child, parentStyle, line);
+          blocks.push(...this.#convertBlock(child, childStyle));
+          if (child.tag === 'a') this.#addLinkNote(child, parentStyle, line);
         }
         if (isBlock) flush();
       }
@@ -194,7 +203,7 @@ class HtmlWalk {
     return blocks;
   }
 
-  #inline(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
+  #convertInline(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
     const { attributes } = element;
     switch (element.tag) {
       case 'br':
@@ -204,7 +213,7 @@ class HtmlWalk {
         line.text('\u200b', style);
         return;
       case 'img':
-        this.#picture(element, style, line);
+        this.#convertImage(element, style, line);
         return;
       case 'input':
         if (/^(?:submit|button)$/i.test(attributes.type ?? '')) line.text(attributes.value ?? '', style);
@@ -215,23 +224,23 @@ class HtmlWalk {
         line.text('”', style);
         return;
       case 'a': {
-        this.#button(element, style, line, walk);
-        this.#note(element, style, line);
+        this.#convertButton(element, style, line, walk);
+        this.#addLinkNote(element, style, line);
         return;
       }
       default:
-        this.#button(element, style, line, walk);
+        this.#convertButton(element, style, line, walk);
     }
   }
 
-  #note(link: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
+  #addLinkNote(link: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
     const { href } = link.attributes;
-    const number = href === undefined ? null : this.#ports.links.noteFor(href, textOf(link));
+    const number = href === undefined ? null : this.#ports.links.addNote(href, textContent(link));
     if (number !== null) line.text(`[${number}]`, noteStyle(style));
   }
 
   /** Pads the text of an element that is styled as a button, so that it is centred on its background. */
-  #button(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
+  #convertButton(element: HtmlElement, style: ComputedStyle, line: InlineCollector, walk: Walk): void {
     const paddingStyle = { ...style, text: { ...style.text, underline: false } };
     const isButton = style.background !== null && (style.padding.left ?? 0) >= BUTTON_PADDING_MIN;
     if (isButton) line.text(BUTTON_PADDING, paddingStyle);
@@ -239,7 +248,7 @@ class HtmlWalk {
     if (isButton) line.text(BUTTON_PADDING, paddingStyle);
   }
 
-  #picture({ attributes }: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
+  #convertImage({ attributes }: HtmlElement, style: ComputedStyle, line: InlineCollector): void {
     if (style.isHidden) return;
     const alt = (attributes.alt ?? '').replace(/\s+/g, ' ').trim();
     const image = this.#ports.picture(attributes.src ?? '');
@@ -252,17 +261,19 @@ class HtmlWalk {
     }
   }
 
-  #blocksOf(element: HtmlElement, style: ComputedStyle): Block[] {
+  #convertBlock(element: HtmlElement, style: ComputedStyle): Block[] {
     switch (element.tag) {
       case 'hr':
         return [gap(6), { kind: 'rule', colour: LIGHT, width: 1 }, gap(6)];
       case 'table':
-        return spaced(style, 0, htmlTable(element, style, this));
+        return withMargins(style, 0, convertHtmlTable(element, style, this));
       case 'ul':
       case 'ol':
-        return spaced(style, element.parent?.tag === 'li' ? 0 : LIST_GAP, [this.#list(element, style)]);
+        return withMargins(style, element.parent?.tag === 'li' ? 0 : LIST_GAP, [
+          this.#convertList(element, style),
+        ]);
       case 'blockquote':
-        return this.#quotation(element, style);
+        return this.#convertQuotation(element, style);
       case 'h1':
       case 'h2':
       case 'h3':
@@ -270,56 +281,74 @@ class HtmlWalk {
       case 'h5':
       case 'h6': {
         const tag = `H${Math.min(6, Number(element.tag[1]) + 1)}` as Paragraph['tag']; // H1 is the subject.
-        return spaced(style, HEADING_GAP, boxed(style, null, this.childrenOf(element, style, tag)));
+        return withMargins(
+          style,
+          HEADING_GAP,
+          wrapInBox(style, null, this.convertChildren(element, style, tag)),
+        );
       }
       case 'p':
-        return spaced(style, PARAGRAPH_GAP, boxed(style, null, this.childrenOf(element, style)));
+        return withMargins(
+          style,
+          PARAGRAPH_GAP,
+          wrapInBox(style, null, this.convertChildren(element, style)),
+        );
       case 'dd':
-        return [{ kind: 'box', tag: null, style: DEFINITION_BOX, children: this.childrenOf(element, style) }];
+        return [
+          { kind: 'box', tag: null, style: DEFINITION_BOX, children: this.convertChildren(element, style) },
+        ];
       case 'pre':
       case 'xmp':
       case 'listing':
-        return spaced(style, PARAGRAPH_GAP, boxed(style, null, this.childrenOf(element, style, 'Code')));
+        return withMargins(
+          style,
+          PARAGRAPH_GAP,
+          wrapInBox(style, null, this.convertChildren(element, style, 'Code')),
+        );
       default:
-        return spaced(style, 0, boxed(style, 'Div', this.childrenOf(element, style)));
+        return withMargins(style, 0, wrapInBox(style, 'Div', this.convertChildren(element, style)));
     }
   }
 
-  #quotation(element: HtmlElement, style: ComputedStyle): Block[] {
-    this.#quotes += 1;
-    const children = this.childrenOf(element, style);
-    this.#quotes -= 1;
-    if (this.#quotes >= QUOTE_DEPTH_MAX) return children;
-    const own = boxStyleOf(style);
-    const { left, right } = own.border;
-    const isDrawn = left !== null || right !== null || own.background !== null;
+  #convertQuotation(element: HtmlElement, style: ComputedStyle): Block[] {
+    this.#quoteDepth += 1;
+    const children = this.convertChildren(element, style);
+    this.#quoteDepth -= 1;
+    if (this.#quoteDepth >= QUOTE_DEPTH_MAX) return children;
+    const boxStyle = toBoxStyle(style);
+    const { left, right } = boxStyle.border;
+    const isDrawn = left !== null || right !== null || boxStyle.background !== null;
     const bodyStyle = isDrawn
-      ? { ...own, margin: { ...own.margin, top: 0, bottom: 0 } }
+      ? { ...boxStyle, margin: { ...boxStyle.margin, top: 0, bottom: 0 } }
       : style.direction === 'rtl'
-        ? mirrored(QUOTE_BOX)
+        ? mirrorBox(QUOTE_BOX)
         : QUOTE_BOX;
-    return spaced(style, PARAGRAPH_GAP, [{ kind: 'box', tag: 'BlockQuote', style: bodyStyle, children }]);
+    return withMargins(style, PARAGRAPH_GAP, [
+      { kind: 'box', tag: 'BlockQuote', style: bodyStyle, children },
+    ]);
   }
 
-  #list(element: HtmlElement, style: ComputedStyle): Block {
+  #convertList(element: HtmlElement, style: ComputedStyle): Block {
     let number = Number.parseInt(element.attributes.start ?? '1', 10);
     if (!Number.isSafeInteger(number)) number = 1;
     const items: { marker: Paragraph; children: Block[] }[] = [];
     for (const child of element.children) {
       if (typeof child === 'string') {
         // Text directly inside a list is invalid, but occurs in practice.
-        const loose = this.childrenOf({ ...element, children: [child] }, style);
-        if (loose.length > 0) items.push({ marker: paragraphOf([], style, 'Lbl'), children: loose });
+        const loose = this.convertChildren({ ...element, children: [child] }, style);
+        if (loose.length > 0) items.push({ marker: toParagraph([], style, 'Lbl'), children: loose });
         continue;
       }
-      const childStyle = this.styleOf(child, style);
+      const childStyle = this.resolveStyle(child, style);
       if (childStyle.display === 'none') continue;
       const isItem = child.tag === 'li';
-      const given = Number.parseInt(child.attributes.value ?? '', 10);
-      if (isItem && Number.isSafeInteger(given)) number = given;
+      const declaredNumber = Number.parseInt(child.attributes.value ?? '', 10);
+      if (isItem && Number.isSafeInteger(declaredNumber)) number = declaredNumber;
       const text = isItem ? listMarker(childStyle.marker, number) : '';
-      const marker = paragraphOf([textRun(text, { ...style.text, underline: false })], style, 'Lbl');
-      const children = isItem ? this.childrenOf(child, childStyle) : this.#blocksOf(child, childStyle);
+      const marker = toParagraph([textRun(text, { ...style.text, underline: false })], style, 'Lbl');
+      const children = isItem
+        ? this.convertChildren(child, childStyle)
+        : this.#convertBlock(child, childStyle);
       items.push({ marker, children });
       if (isItem) number += 1;
     }
@@ -344,16 +373,16 @@ const noteStyle = (style: ComputedStyle): ComputedStyle => ({
 });
 
 /** The element's text, long enough to compare with a URL. */
-function textOf(element: HtmlElement): string {
+function textContent(element: HtmlElement): string {
   let text = '';
   for (const child of element.children) {
-    text += typeof child === 'string' ? child : textOf(child);
+    text += typeof child === 'string' ? child : textContent(child);
     if (text.length > 2_000) break;
   }
   return text;
 }
 
-function mirrored(style: BoxStyle): BoxStyle {
+function mirrorBox(style: BoxStyle): BoxStyle {
   const { padding, border } = style;
   return {
     ...style,
@@ -363,37 +392,37 @@ function mirrored(style: BoxStyle): BoxStyle {
 }
 
 /** Adds the element's vertical margins, or the default. */
-function spaced({ margin }: ComputedStyle, defaultMargin: number, blocks: readonly Block[]): Block[] {
+function withMargins({ margin }: ComputedStyle, defaultMargin: number, blocks: readonly Block[]): Block[] {
   if (blocks.length === 0) return [];
   return [gap(margin.top ?? defaultMargin), ...blocks, gap(margin.bottom ?? defaultMargin)];
 }
 
 /** Only a visible box is created. Without one, the margins of children and neighbours collapse. */
-function boxed(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
-  const own: BoxStyle = boxStyleOf(style);
-  const bodyStyle = { ...own, margin: { ...own.margin, top: 0, bottom: 0 } };
+function wrapInBox(style: ComputedStyle, tag: 'Div' | null, children: Block[]): Block[] {
+  const boxStyle: BoxStyle = toBoxStyle(style);
+  const bodyStyle = { ...boxStyle, margin: { ...boxStyle.margin, top: 0, bottom: 0 } };
   const { border, padding, margin } = bodyStyle;
   const isVisible =
-    own.background !== null ||
+    boxStyle.background !== null ||
     Object.values(border).some((edge) => edge !== null) ||
     [...Object.values(padding), margin.left, margin.right].some((space) => space > 0) ||
-    own.width !== null;
-  if (!isVisible || (children.length === 0 && own.background === null)) return children;
+    boxStyle.width !== null;
+  if (!isVisible || (children.length === 0 && boxStyle.background === null)) return children;
   return [{ kind: 'box', tag, style: bodyStyle, children }];
 }
 
-function blockOf(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Block | null {
+function toBlock(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Block | null {
   if (inlines.length === 0) return null;
   const [only] = inlines;
   if (inlines.length === 1 && only?.kind === 'image') {
-    const place = style.align === 'center' || style.align === 'right' ? style.align : 'left';
+    const placement = style.align === 'center' || style.align === 'right' ? style.align : 'left';
     const { image, width, height, alt } = only;
-    return { kind: 'picture', image, width, height, alt, place };
+    return { kind: 'picture', image, width, height, alt, placement };
   }
-  return paragraphOf(inlines, style, tag);
+  return toParagraph(inlines, style, tag);
 }
 
-function paragraphOf(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Paragraph {
+function toParagraph(inlines: readonly Inline[], style: ComputedStyle, tag: Paragraph['tag']): Paragraph {
   const { align, direction, lineHeight } = style;
   return { kind: 'paragraph', tag, inlines, align, direction, lineHeight };
 }

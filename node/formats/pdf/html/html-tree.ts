@@ -16,7 +16,7 @@ export interface HtmlTree {
   readonly root: HtmlElement;
   /** The text of its style elements, in order. */
   readonly sheet: string;
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /** Newsletters have a few thousand, and a thread that quotes many of them ten times as many. */
@@ -35,20 +35,20 @@ const DROPPED = new Set(
   ).split(' '),
 );
 
-export function htmlTree(html: string): HtmlTree {
+export function buildHtmlTree(html: string): HtmlTree {
   const builder = new TreeBuilder();
   parseHtml(html, builder);
-  return { root: builder.root, sheet: builder.sheet, isCut: builder.isCut };
+  return { root: builder.root, sheet: builder.sheet, isTruncated: builder.isTruncated };
 }
 
-const PIECE_CHARS = 65_536;
+const CHUNK_CHARS = 65_536;
 
 interface HtmlHandler {
   open(tag: string, attributes: Readonly<Record<string, string>>): void;
   text(text: string): void;
   close(tag: string): void;
   /** A limit has been reached. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /** Parses in chunks, so that parsing stops as soon as a limit is reached. */
@@ -61,35 +61,35 @@ export function parseHtml(html: string, handler: HtmlHandler): void {
     },
     { decodeEntities: true },
   );
-  for (let at = 0; at < html.length && !handler.isCut; at += PIECE_CHARS)
-    parser.write(html.slice(at, at + PIECE_CHARS));
-  if (!handler.isCut) parser.end();
+  for (let at = 0; at < html.length && !handler.isTruncated; at += CHUNK_CHARS)
+    parser.write(html.slice(at, at + CHUNK_CHARS));
+  if (!handler.isTruncated) parser.end();
 }
 
 class TreeBuilder {
   readonly root: HtmlElement = { tag: 'html', attributes: {}, parent: null, children: [] };
   sheet = '';
-  isCut = false;
+  isTruncated = false;
   readonly #open: HtmlElement[] = [this.root];
   /** The number of open elements beyond the depth limit. */
-  #tooDeep = 0;
-  #dropped = 0;
+  #excessDepth = 0;
+  #droppedDepth = 0;
   #inStyle = false;
   #elements = 0;
   #chars = 0;
 
   open(tag: string, attributes: Readonly<Record<string, string>>): void {
-    if (this.isCut) return;
+    if (this.isTruncated) return;
     if (tag === 'style') this.#inStyle = true;
-    if (DROPPED.has(tag)) this.#dropped += 1;
-    if (this.#inStyle || this.#dropped > 0) return;
+    if (DROPPED.has(tag)) this.#droppedDepth += 1;
+    if (this.#inStyle || this.#droppedDepth > 0) return;
     if (++this.#elements > ELEMENTS_MAX) {
-      this.isCut = true;
+      this.isTruncated = true;
       return;
     }
     const parent = this.#open.at(-1)!;
     if (this.#open.length >= DEPTH_MAX) {
-      this.#tooDeep += 1;
+      this.#excessDepth += 1;
       return;
     }
     const element: HtmlElement = { tag, attributes, parent, children: [] };
@@ -98,15 +98,15 @@ class TreeBuilder {
   }
 
   text(text: string): void {
-    if (this.isCut) return;
+    if (this.isTruncated) return;
     if (this.#inStyle) {
       if (this.sheet.length < SHEET_CHARS_MAX) this.sheet += text;
       return;
     }
-    if (this.#dropped > 0) return;
+    if (this.#droppedDepth > 0) return;
     const remaining = TEXT_CHARS_MAX - this.#chars;
     this.#chars += text.length;
-    this.isCut = this.#chars > TEXT_CHARS_MAX;
+    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
     const children = this.#open.at(-1)!.children;
     const truncated = text.slice(0, remaining).toWellFormed();
     if (typeof children.at(-1) === 'string') children[children.length - 1] += truncated;
@@ -115,9 +115,9 @@ class TreeBuilder {
 
   close(tag: string): void {
     if (tag === 'style') this.#inStyle = false;
-    else if (DROPPED.has(tag)) this.#dropped = Math.max(0, this.#dropped - 1);
-    else if (this.#inStyle || this.#dropped > 0) return;
-    else if (this.#tooDeep > 0) this.#tooDeep -= 1;
+    else if (DROPPED.has(tag)) this.#droppedDepth = Math.max(0, this.#droppedDepth - 1);
+    else if (this.#inStyle || this.#droppedDepth > 0) return;
+    else if (this.#excessDepth > 0) this.#excessDepth -= 1;
     else if (this.#open.length > 1) this.#open.pop();
   }
 }

@@ -4,8 +4,8 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { Inline, TextStyle } from '#node/formats/pdf/text/model.ts';
 import type { ComputedStyle } from './computed-style.ts';
-import { readableOn } from './css-values.ts';
-import { withoutSymbolFont } from './symbol-fonts.ts';
+import { ensureContrast } from './css-values.ts';
+import { mapSymbolFont } from './symbol-fonts.ts';
 
 /** `nowrap` is ignored for longer texts, since a page is narrower than the screen that they were written for. */
 const NOWRAP_CHARS_MAX = 40;
@@ -21,32 +21,32 @@ export class InlineCollector {
   #nowrapChars = 0;
 
   text(source: string, style: ComputedStyle): void {
-    const drawn = drawnStyle(style);
-    const text = withoutSymbolFont(source, style.symbolFont);
-    if (style.keepsSpace) {
+    const textStyle = resolveTextStyle(style);
+    const text = mapSymbolFont(source, style.symbolFont);
+    if (style.preservesWhitespace) {
       const preserved = text
         .replace(/\r\n?/g, '\n')
         .replace(/\t/g, '        ')
         .replace(/ {2,}|(?<=^|\n) /g, (s) => '\u00a0'.repeat(s.length));
-      if (preserved !== '') this.#put(preserved, drawn);
+      if (preserved !== '') this.#append(preserved, textStyle);
       this.#atStart = false;
       return;
     }
     // Lengths accumulate, since many short pieces make a long line.
-    this.#nowrapChars = style.keepsTogether ? this.#nowrapChars + text.length : 0;
-    const isNowrap = style.keepsTogether && this.#nowrapChars <= NOWRAP_CHARS_MAX;
+    this.#nowrapChars = style.isNowrap ? this.#nowrapChars + text.length : 0;
+    const isNowrap = style.isNowrap && this.#nowrapChars <= NOWRAP_CHARS_MAX;
     if (!isNowrap) this.#nowrapChars = 0;
-    for (const part of transformed(text, style).split(/([ \t\r\n\f]+)/)) {
+    for (const part of applyTextTransform(text, style).split(/([ \t\r\n\f]+)/)) {
       if (part === '') continue;
       if (/^[ \t\r\n\f]/.test(part)) {
-        if (!this.#atStart) this.#space ??= { text: isNowrap ? '\u00a0' : ' ', style: drawn };
-      } else this.#put(isNowrap ? part.replace(BREAK_INSIDE, '$&\u2060') : part, drawn);
+        if (!this.#atStart) this.#space ??= { text: isNowrap ? '\u00a0' : ' ', style: textStyle };
+      } else this.#append(isNowrap ? part.replace(BREAK_INSIDE, '$&\u2060') : part, textStyle);
     }
   }
 
   lineBreak(style: ComputedStyle): void {
     this.#space = null;
-    this.#put('\n', drawnStyle(style));
+    this.#append('\n', resolveTextStyle(style));
     this.#atStart = true;
   }
 
@@ -66,10 +66,10 @@ export class InlineCollector {
     return inlines;
   }
 
-  #put(text: string, style: TextStyle): void {
+  #append(text: string, style: TextStyle): void {
     this.#writeSpace();
     const last = this.#inlines.at(-1);
-    if (last?.kind === 'text' && isSame(last.style, style)) {
+    if (last?.kind === 'text' && isSameStyle(last.style, style)) {
       this.#inlines[this.#inlines.length - 1] = { ...last, text: last.text + text };
     } else this.#inlines.push({ kind: 'text', text, style });
     this.#atStart = false;
@@ -78,34 +78,34 @@ export class InlineCollector {
   #writeSpace(): void {
     const space = this.#space;
     this.#space = null;
-    if (space !== null) this.#put(space.text, space.style);
+    if (space !== null) this.#append(space.text, space.style);
   }
 }
 
-function transformed(text: string, { transform }: ComputedStyle): string {
+function applyTextTransform(text: string, { transform }: ComputedStyle): string {
   switch (transform) {
     case 'uppercase':
       return text.toUpperCase();
     case 'lowercase':
       return text.toLowerCase();
     case 'capitalize':
-      return text.replace(/(?<![\p{L}\p{N}'’])\p{L}/gu, (letter) => letter.toUpperCase());
+      return text.replace(/(?<![\p{L}\p{N}'’])\p{L}/gu, (char) => char.toUpperCase());
     case 'none':
       return text;
   }
 }
 
-const drawnStyles = new WeakMap<TextStyle, TextStyle>();
+const resolvedStyles = new WeakMap<TextStyle, TextStyle>();
 
 /** Cached, so that equal styles are the same object and adjacent text is merged. */
-function drawnStyle({ text, behind }: ComputedStyle): TextStyle {
-  return memoised(drawnStyles, text, () => {
-    const colour = readableOn(text.colour, text.background ?? behind);
+function resolveTextStyle({ text, effectiveBackground }: ComputedStyle): TextStyle {
+  return memoised(resolvedStyles, text, () => {
+    const colour = ensureContrast(text.colour, text.background ?? effectiveBackground);
     return colour === text.colour ? text : { ...text, colour };
   });
 }
 
-function isSame(a: TextStyle, b: TextStyle): boolean {
+function isSameStyle(a: TextStyle, b: TextStyle): boolean {
   return (
     a === b ||
     (a.sizePt === b.sizePt &&

@@ -2,7 +2,7 @@
  * Decides where a message's links lead, and numbers them. A PDF reader on a phone does not preview a link, so the
  * targets are listed at the end. A link whose text looks like another address works only from that list.
  */
-import { linkUrlOf } from '#node/formats/pdf/text/links.ts';
+import { toSafeLinkUrl } from '#node/formats/pdf/text/links.ts';
 
 /** Newsletters have about fifty. */
 const LINKS_MAX = 300;
@@ -16,12 +16,12 @@ export class LinkNotes {
    * The note's number, or null if the link text already shows the target or the link is unusable. A phone shows a
    * number before it dials, and a mail client the address, so such links need a note only if they do not work.
    */
-  noteFor(href: string, linkText: string): number | null {
-    const target = targetOf(href);
-    if (target === null || normalised(linkText) === normalised(target)) return null;
-    if (/^(?:tel|mailto):/i.test(target) && directUrlOf(href, linkText) !== null) return null;
-    const known = this.#numbers.get(target);
-    if (known !== undefined) return known;
+  addNote(href: string, linkText: string): number | null {
+    const target = parseLinkTarget(href);
+    if (target === null || normaliseUrl(linkText) === normaliseUrl(target)) return null;
+    if (/^(?:tel|mailto):/i.test(target) && resolveDirectUrl(href, linkText) !== null) return null;
+    const existing = this.#numbers.get(target);
+    if (existing !== undefined) return existing;
     if (this.targets.length >= LINKS_MAX) return null;
     this.targets.push(target);
     this.#numbers.set(target, this.targets.length);
@@ -30,15 +30,15 @@ export class LinkNotes {
 }
 
 /** The URL that the link's own text opens, if any. */
-export function directUrlOf(href: string, linkText: string): string | null {
-  const target = targetOf(href);
+export function resolveDirectUrl(href: string, linkText: string): string | null {
+  const target = parseLinkTarget(href);
   if (target === null) return null;
-  const [text, whole] = [normalised(linkText), normalised(target)];
-  const isStart = whole.startsWith(text) && /^(?:[/?#]|$)/.test(whole.slice(text.length));
-  return isStart || !ADDRESS.test(linkText.replace(/\p{Cf}/gu, '')) ? linkUrlOf(target) : null;
+  const [text, url] = [normaliseUrl(linkText), normaliseUrl(target)];
+  const isPrefix = url.startsWith(text) && /^(?:[/?#]|$)/.test(url.slice(text.length));
+  return isPrefix || !ADDRESS.test(linkText.replace(/\p{Cf}/gu, '')) ? toSafeLinkUrl(target) : null;
 }
 
-function targetOf(href: string): string | null {
+function parseLinkTarget(href: string): string | null {
   const text = href
     .trim()
     .replace(/[\u0000-\u0020\u007f-\u009f]+/g, (space) => (space === ' ' ? '%20' : ''))
@@ -46,7 +46,7 @@ function targetOf(href: string): string | null {
   return /^(?:https?|ftp|mailto|tel):\S/i.test(text) ? text : null;
 }
 
-const normalised = (text: string): string =>
+const normaliseUrl = (text: string): string =>
   text
     .trim()
     .toLowerCase()

@@ -5,7 +5,7 @@
 export type SymbolFont = 'symbol' | 'wingdings' | 'other';
 
 /** From Unicode's mapping table for the font's encoding (ADOBE/symbol.txt). */
-const SYMBOL = pairs(
+const SYMBOL = parsePairs(
   'Α-A Β-B Χ-C Δ-D Ε-E Φ-F Γ-G Η-H Ι-I ϑ-J Κ-K Λ-L Μ-M Ν-N Ο-O Π-P Θ-Q Ρ-R Σ-S Τ-T Υ-U ς-V Ω-W Ξ-X Ψ-Y Ζ-Z ' +
     'α-a β-b χ-c δ-d ε-e φ-f γ-g η-h ι-i ϕ-j κ-k λ-l μ-m ν-n ο-o π-p θ-q ρ-r σ-s τ-t υ-u ϖ-v ω-w ξ-x ψ-y ζ-z ' +
     '∀-" ∃-$ ∋-\' ∗-* −-- ≅-@ ∴-\\ ⊥-^ ∼-~ ϒ-¡ ′-¢ ≤-£ ⁄-¤ ∞-¥ ƒ-¦ ♣-§ ♦-¨ ♥-© ♠-ª ↔-« ←-¬ ↑-\u00ad →-® ↓-¯ ″-² ≥-³ ' +
@@ -13,11 +13,11 @@ const SYMBOL = pairs(
     '⋅-× ¬-Ø ∧-Ù ∨-Ú ⇔-Û ⇐-Ü ⇑-Ý ⇒-Þ ⇓-ß ◊-à ∑-å ∫-ò',
 );
 /** The bullets that Word offers, and its replacements for `-->`, `:-)` and similar. */
-const WINGDINGS = pairs(
+const WINGDINGS = parsePairs(
   '☎-( ✉-* ☺-J 😐-K ☹-L ●-l ■-n □-o ❑-q ❒-r ◆-u ❖-v ⬥-w ▪-§ ○-¡ ◻-¨ ★-« ➢-Ø ➔-è ←-ß →-à ↑-á ↓-â ⇦-ï ⇨-ð ⇧-ñ ⇩-ò ✗-û ✓-ü ☒-ý ☑-þ',
 );
 
-function pairs(text: string): Map<string, string> {
+function parsePairs(text: string): Map<string, string> {
   return new Map(
     text.split(' ').map((pair) => {
       const [intended, ...written] = pair;
@@ -27,7 +27,7 @@ function pairs(text: string): Map<string, string> {
 }
 
 /** The first font in a family list if it is a symbol font, otherwise null. */
-export function symbolFontOf(families: string): SymbolFont | null {
+export function detectSymbolFont(families: string): SymbolFont | null {
   const first = families.split(',')[0]!.toLowerCase();
   if (/^[\s"']*symbol\b/.test(first)) return 'symbol';
   if (/^[\s"']*wingdings["'\s]*$/.test(first)) return 'wingdings';
@@ -37,20 +37,20 @@ export function symbolFontOf(families: string): SymbolFont | null {
 /** Symbols also appear at U+F020 to U+F0FF, regardless of the surrounding font. */
 const PRIVATE = /[\uf020-\uf0ff]/g;
 
-export function withoutSymbolFont(text: string, font: SymbolFont | null): string {
+export function mapSymbolFont(text: string, font: SymbolFont | null): string {
   if (font === null && text.search(PRIVATE) === -1) return text;
-  const bare = text.replace(PRIVATE, (letter) => {
-    const written = String.fromCharCode(letter.charCodeAt(0) - 0xf000);
+  const bare = text.replace(PRIVATE, (char) => {
+    const written = String.fromCharCode(char.charCodeAt(0) - 0xf000);
     return font === null ? (WINGDINGS.get(written) ?? SYMBOL.get(written) ?? BULLET) : written;
   });
   if (font === null) return bare;
   const table = font === 'symbol' ? SYMBOL : WINGDINGS;
   return [...bare]
-    .map((letter) => {
-      if (/\s/.test(letter)) return letter;
-      if (font === 'symbol') return table.get(letter) ?? letter;
+    .map((char) => {
+      if (/\s/.test(char)) return char;
+      if (font === 'symbol') return table.get(char) ?? char;
       // The raw letter would be meaningless.
-      return (font === 'wingdings' ? table.get(letter) : undefined) ?? BULLET;
+      return (font === 'wingdings' ? table.get(char) : undefined) ?? BULLET;
     })
     .join('');
 }

@@ -10,14 +10,14 @@ const PIXELS_MAX = 8_000_000;
 /** Returns null for a malformed or truncated GIF. */
 export function readGif(octets: Buffer): PdfImage | null {
   try {
-    return firstPicture(octets);
+    return readFirstFrame(octets);
   } catch (error) {
     if (error instanceof RangeError) return null; // Read past the end.
     throw error;
   }
 }
 
-function firstPicture(octets: Buffer): PdfImage | null {
+function readFirstFrame(octets: Buffer): PdfImage | null {
   const flags = octets.readUInt8(10);
   let at = 13;
   let colours: Buffer | null = null;
@@ -32,24 +32,29 @@ function firstPicture(octets: Buffer): PdfImage | null {
     if (block === 0x21) {
       if (octets.readUInt8(at + 1) === 0xf9 && octets.readUInt8(at + 3) & 1)
         transparent = octets.readUInt8(at + 6);
-      at = endOfSubBlocks(octets, at + 2);
-    } else if (block === 0x2c) return picture(octets, at, colours, transparent);
+      at = skipSubBlocks(octets, at + 2);
+    } else if (block === 0x2c) return readFrame(octets, at, colours, transparent);
     else return null;
   }
 }
 
-function endOfSubBlocks(octets: Buffer, start: number): number {
+function skipSubBlocks(octets: Buffer, start: number): number {
   let at = start;
   while (octets.readUInt8(at) > 0) at += 1 + octets.readUInt8(at);
   return at + 1;
 }
 
-function picture(octets: Buffer, start: number, shared: Buffer | null, transparent: number): PdfImage | null {
+function readFrame(
+  octets: Buffer,
+  start: number,
+  globalColours: Buffer | null,
+  transparent: number,
+): PdfImage | null {
   const width = octets.readUInt16LE(start + 5);
   const height = octets.readUInt16LE(start + 7);
   const flags = octets.readUInt8(start + 9);
   let at = start + 10;
-  let colours = shared;
+  let colours = globalColours;
   if (flags & 0x80) {
     const sizeBytes = 3 << ((flags & 7) + 1);
     colours = octets.subarray(at, at + sizeBytes);
@@ -57,13 +62,13 @@ function picture(octets: Buffer, start: number, shared: Buffer | null, transpare
   }
   if (colours === null || !isDrawable(width, height) || width * height > PIXELS_MAX) return null;
   const codeBits = octets.readUInt8(at);
-  const end = endOfSubBlocks(octets, at + 1);
+  const end = skipSubBlocks(octets, at + 1);
   const data: Buffer[] = [];
   for (let i = at + 1; i < end - 1; i += 1 + octets[i]!)
     data.push(octets.subarray(i + 1, i + 1 + octets[i]!));
   const pixels = decodeLzw(Buffer.concat(data), codeBits, width * height);
   if (pixels === null) return null;
-  const ordered = flags & 0x40 ? deinterlaced(pixels, width, height) : pixels;
+  const ordered = flags & 0x40 ? deinterlace(pixels, width, height) : pixels;
   return {
     width,
     height,
@@ -125,7 +130,7 @@ function decodeLzw(data: Buffer, codeBits: number, count: number): Uint8Array | 
 }
 
 /** §20e: rows 0, 8, 16 …, then 4, 12 …, then 2, 6 …, then 1, 3 … */
-function deinterlaced(pixels: Uint8Array, width: number, height: number): Uint8Array {
+function deinterlace(pixels: Uint8Array, width: number, height: number): Uint8Array {
   const out = new Uint8Array(pixels.length);
   let from = 0;
   for (const [start, step] of [

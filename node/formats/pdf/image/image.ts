@@ -37,21 +37,21 @@ const ENTRY_BYTES = 12;
 const ENTRIES_MAX = 500;
 
 /** `segment` is the content of a JPEG APP1 segment. Returns 1 if it has no readable orientation. */
-export function exifOrientation(segment: Buffer): Orientation {
+export function readExifOrientation(segment: Buffer): Orientation {
   if (segment.toString('latin1', 0, HEADER.length) !== HEADER) return 1;
   const tiff = segment.subarray(HEADER.length);
   const isLittleEndian = tiff.toString('latin1', 0, 2) === 'II';
-  const short = (at: number): number => (isLittleEndian ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
-  const long = (at: number): number => (isLittleEndian ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
+  const readUint16 = (at: number): number => (isLittleEndian ? tiff.readUInt16LE(at) : tiff.readUInt16BE(at));
+  const readUint32 = (at: number): number => (isLittleEndian ? tiff.readUInt32LE(at) : tiff.readUInt32BE(at));
   if (tiff.length < 8) return 1;
-  const directory = long(4);
+  const directory = readUint32(4);
   if (directory + 2 > tiff.length) return 1;
-  const count = Math.min(short(directory), ENTRIES_MAX);
+  const count = Math.min(readUint16(directory), ENTRIES_MAX);
   for (let i = 0; i < count; i += 1) {
     const entry = directory + 2 + i * ENTRY_BYTES;
     if (entry + ENTRY_BYTES > tiff.length) return 1;
-    if (short(entry) !== ORIENTATION) continue;
-    const value = short(entry + 8);
+    if (readUint16(entry) !== ORIENTATION) continue;
+    const value = readUint16(entry + 8);
     return value >= 1 && value <= 8 ? (value as Orientation) : 1;
   }
   return 1;

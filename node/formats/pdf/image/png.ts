@@ -14,8 +14,8 @@ const PALETTE = 3;
 /** A lower limit for images that must be decoded, which takes up to five bytes per pixel. */
 const UNPACKED_PIXELS_MAX = 8_000_000;
 
-interface Chunks {
-  readonly head: PngHeader;
+interface PngChunks {
+  readonly header: PngHeader;
   readonly type: number;
   readonly palette: Buffer | null;
   readonly transparency: Buffer | null;
@@ -24,29 +24,29 @@ interface Chunks {
 
 /** Returns null for a malformed or truncated PNG. */
 export function readPng(octets: Buffer): PdfImage | null {
-  const chunks = chunksOf(octets);
+  const chunks = readChunks(octets);
   if (chunks === null) return null;
-  const { head, type, palette, transparency } = chunks;
-  if (!isDrawable(head.width, head.height) || (type === PALETTE && palette === null)) return null;
-  const needsDecoding = type > PALETTE || head.isInterlaced || (type === PALETTE && transparency !== null);
-  if (needsDecoding && head.width * head.height > UNPACKED_PIXELS_MAX) return null;
-  const raw = inflated(chunks);
+  const { header, type, palette, transparency } = chunks;
+  if (!isDrawable(header.width, header.height) || (type === PALETTE && palette === null)) return null;
+  const needsDecoding = type > PALETTE || header.isInterlaced || (type === PALETTE && transparency !== null);
+  if (needsDecoding && header.width * header.height > UNPACKED_PIXELS_MAX) return null;
+  const raw = inflateScanlines(chunks);
   if (raw === null) return null;
   const ColorSpace = colourSpace(type, palette);
   if (!needsDecoding) {
     const parameters = {
       Predictor: 15,
-      Colors: head.channels,
-      BitsPerComponent: head.bits,
-      Columns: head.width,
+      Colors: header.channels,
+      BitsPerComponent: header.bits,
+      Columns: header.width,
     };
     return {
-      width: head.width,
-      height: head.height,
+      width: header.width,
+      height: header.height,
       orientation: 1,
       dictionary: {
         ColorSpace,
-        BitsPerComponent: head.bits,
+        BitsPerComponent: header.bits,
         Filter: name('FlateDecode'),
         DecodeParms: parameters,
       },
@@ -55,30 +55,30 @@ export function readPng(octets: Buffer): PdfImage | null {
       mask: null,
     };
   }
-  return splitAlpha(chunks, pixelsOf(raw, head), ColorSpace);
+  return splitAlpha(chunks, decodeSamples(raw, header), ColorSpace);
 }
 
 /** Four bytes per pixel: red, green, blue and opacity. The PNG must be one that `readPng` accepts. */
-export function pngPixels(octets: Buffer): Uint8Array {
-  const chunks = chunksOf(octets)!;
-  const { head, type, palette, transparency } = chunks;
-  const samples = pixelsOf(inflated(chunks)!, head);
-  const scale = head.bits < 8 ? 255 / ((1 << head.bits) - 1) : 1;
-  const pixels = new Uint8Array(head.width * head.height * 4);
-  for (let from = 0, to = 0; to < pixels.length; from += head.channels, to += 4) {
+export function decodePngPixels(octets: Buffer): Uint8Array {
+  const chunks = readChunks(octets)!;
+  const { header, type, palette, transparency } = chunks;
+  const samples = decodeSamples(inflateScanlines(chunks)!, header);
+  const scale = header.bits < 8 ? 255 / ((1 << header.bits) - 1) : 1;
+  const pixels = new Uint8Array(header.width * header.height * 4);
+  for (let from = 0, to = 0; to < pixels.length; from += header.channels, to += 4) {
     const first = samples[from]!;
     for (let c = 0; c < 3; c += 1) {
       if (type === PALETTE) pixels[to + c] = palette![first * 3 + c] ?? 0;
-      else pixels[to + c] = head.channels < 3 ? first * scale : samples[from + c]!;
+      else pixels[to + c] = header.channels < 3 ? first * scale : samples[from + c]!;
     }
     if (type === PALETTE) pixels[to + 3] = transparency?.[first] ?? 255;
-    else pixels[to + 3] = type > PALETTE ? samples[from + head.channels - 1]! : 255;
+    else pixels[to + 3] = type > PALETTE ? samples[from + header.channels - 1]! : 255;
   }
   return pixels;
 }
 
-function chunksOf(octets: Buffer): Chunks | null {
-  let head: PngHeader | null = null;
+function readChunks(octets: Buffer): PngChunks | null {
+  let header: PngHeader | null = null;
   let type = -1;
   let palette: Buffer | null = null;
   let transparency: Buffer | null = null;
@@ -90,18 +90,18 @@ function chunksOf(octets: Buffer): Chunks | null {
     if (body.length < sizeBytes) break;
     if (kind === 'IHDR' && sizeBytes === 13) {
       type = body[9]!;
-      head = headerOf(body);
-      if (head === null) return null;
+      header = readHeader(body);
+      if (header === null) return null;
     } else if (kind === 'PLTE') palette = body.subarray(0, 768);
     else if (kind === 'tRNS') transparency = body;
     else if (kind === 'IDAT') data.push(body);
     else if (kind === 'IEND') break;
     at += 12 + sizeBytes;
   }
-  return head === null ? null : { head, type, palette, transparency, data: Buffer.concat(data) };
+  return header === null ? null : { header, type, palette, transparency, data: Buffer.concat(data) };
 }
 
-function headerOf(body: Buffer): PngHeader | null {
+function readHeader(body: Buffer): PngHeader | null {
   const bits = body[8]!;
   const type = body[9]!;
   const channels = CHANNELS[type];
@@ -118,8 +118,8 @@ function headerOf(body: Buffer): PngHeader | null {
 }
 
 /** The filtered scanlines, or null if their size does not match the header. */
-function inflated({ head, data }: Chunks): Buffer | null {
-  const expected = expectedBytes(head);
+function inflateScanlines({ header, data }: PngChunks): Buffer | null {
+  const expected = expectedBytes(header);
   try {
     const raw = inflateSync(data, { maxOutputLength: expected });
     return raw.length === expected ? raw : null;
@@ -128,9 +128,9 @@ function inflated({ head, data }: Chunks): Buffer | null {
   }
 }
 
-function expectedBytes(head: PngHeader): number {
-  return passesOf(head).reduce(
-    (sum, { width, height }) => sum + (width > 0 ? lineBytes(head, width) * height : 0),
+function expectedBytes(header: PngHeader): number {
+  return interlacePasses(header).reduce(
+    (sum, { width, height }) => sum + (width > 0 ? lineBytes(header, width) * height : 0),
     0,
   );
 }
@@ -147,11 +147,11 @@ function colourSpace(type: number, palette: Buffer | null): PdfValue {
 
 /** Separates the colour samples from the alpha mask. */
 function splitAlpha(
-  { head, type, transparency }: Chunks,
+  { header, type, transparency }: PngChunks,
   samples: Uint8Array,
   ColorSpace: PdfValue,
 ): PdfImage {
-  const { width, height, channels } = head;
+  const { width, height, channels } = header;
   const pixels = width * height;
   const hasAlpha = type > PALETTE;
   const colourChannels = hasAlpha ? channels - 1 : channels;
@@ -164,8 +164,8 @@ function splitAlpha(
       for (let c = 0; c < colourChannels; c += 1) colours[to++] = samples[from++]!;
       mask[i] = samples[from++]!;
     }
-  } else if (type === 0 && head.bits < 8) {
-    const maxSample = (1 << head.bits) - 1;
+  } else if (type === 0 && header.bits < 8) {
+    const maxSample = (1 << header.bits) - 1;
     colours = samples.map((grey) => (grey * 255) / maxSample);
   } else if (type === PALETTE && transparency !== null) {
     mask = samples.map((index) => transparency[index] ?? 255);
@@ -191,7 +191,7 @@ interface Pass {
 }
 
 /** §8.1: Adam7, or the one pass of an image that is not interlaced. */
-function passesOf({ width, height, isInterlaced }: PngHeader): Pass[] {
+function interlacePasses({ width, height, isInterlaced }: PngHeader): Pass[] {
   if (!isInterlaced) return [{ x: 0, y: 0, dx: 1, dy: 1, width, height }];
   const starts = [
     [0, 0, 8, 8],
@@ -213,12 +213,12 @@ function passesOf({ width, height, isInterlaced }: PngHeader): Pass[] {
  * Decodes to one byte per sample, undoing filters (ISO 15948 §9) and interlacing (§8). 16-bit samples keep their upper
  * byte, and samples below 8 bits are not scaled. `raw` must have exactly the length that the header implies.
  */
-function pixelsOf(raw: Buffer, head: PngHeader): Uint8Array {
-  const { bits, channels, width } = head;
-  const out = new Uint8Array(width * head.height * channels);
+function decodeSamples(raw: Buffer, header: PngHeader): Uint8Array {
+  const { bits, channels, width } = header;
+  const out = new Uint8Array(width * header.height * channels);
   const distance = Math.max(1, (bits * channels) >> 3);
   let at = 0;
-  for (const pass of passesOf(head)) {
+  for (const pass of interlacePasses(header)) {
     if (pass.width === 0) continue;
     const lineBytes = Math.ceil((pass.width * bits * channels) / 8);
     let previousLine = new Uint8Array(lineBytes);
@@ -230,14 +230,14 @@ function pixelsOf(raw: Buffer, head: PngHeader): Uint8Array {
       const start = (pass.y + row * pass.dy) * width + pass.x;
       for (let column = 0; column < pass.width; column += 1) {
         const to = (start + column * pass.dx) * channels;
-        for (let c = 0; c < channels; c += 1) out[to + c] = sampleOf(line, column * channels + c, bits);
+        for (let c = 0; c < channels; c += 1) out[to + c] = readSample(line, column * channels + c, bits);
       }
     }
   }
   return out;
 }
 
-function sampleOf(line: Uint8Array, index: number, bits: number): number {
+function readSample(line: Uint8Array, index: number, bits: number): number {
   if (bits === 8) return line[index]!;
   if (bits === 16) return line[index * 2]!;
   const bit = index * bits;
@@ -248,20 +248,20 @@ function undoFilter(filter: number, line: Uint8Array, previousLine: Uint8Array, 
   for (let i = 0; i < line.length; i += 1) {
     const left = i >= distance ? line[i - distance]! : 0;
     const up = previousLine[i]!;
-    let add = 0;
-    if (filter === 1) add = left;
-    else if (filter === 2) add = up;
-    else if (filter === 3) add = (left + up) >> 1;
-    else if (filter === 4) add = paeth(left, up, i >= distance ? previousLine[i - distance]! : 0);
-    line[i] = (line[i]! + add) & 0xff;
+    let predictor = 0;
+    if (filter === 1) predictor = left;
+    else if (filter === 2) predictor = up;
+    else if (filter === 3) predictor = (left + up) >> 1;
+    else if (filter === 4) predictor = paeth(left, up, i >= distance ? previousLine[i - distance]! : 0);
+    line[i] = (line[i]! + predictor) & 0xff;
   }
 }
 
 function paeth(left: number, up: number, corner: number): number {
-  const guess = left + up - corner;
-  const toLeft = Math.abs(guess - left);
-  const toUp = Math.abs(guess - up);
-  const toCorner = Math.abs(guess - corner);
+  const estimate = left + up - corner;
+  const toLeft = Math.abs(estimate - left);
+  const toUp = Math.abs(estimate - up);
+  const toCorner = Math.abs(estimate - corner);
   if (toLeft <= toUp && toLeft <= toCorner) return left;
   return toUp <= toCorner ? up : corner;
 }

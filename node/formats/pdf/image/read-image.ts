@@ -2,7 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
 import { readGif } from './gif.ts';
-import { exifOrientation, isDrawable, isTransposed, type Orientation, type PdfImage } from './image.ts';
+import { isDrawable, isTransposed, type Orientation, type PdfImage, readExifOrientation } from './image.ts';
 import { readPng } from './png.ts';
 
 /** Phones take photos of up to 50 megapixels. A JPEG is not decoded here. */
@@ -40,7 +40,7 @@ function readJpeg(octets: Buffer): PdfImage | null {
     const sizeBytes = octets.readUInt16BE(at + 2);
     if (marker === 0xee && octets.toString('latin1', at + 4, at + 9) === 'Adobe') isInverted = true;
     if (marker === 0xe1 && orientation === 1)
-      orientation = exifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
+      orientation = readExifOrientation(octets.subarray(at + 4, at + 2 + sizeBytes));
     // Baseline, extended and progressive frames. No reader supports lossless or arithmetic coding.
     if (marker >= 0xc0 && marker <= 0xc2) return readJpegFrame(octets, at + 4, isInverted, orientation);
     if (

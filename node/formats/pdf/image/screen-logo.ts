@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { decode, encode } from 'jpeg-js';
 import { isTransposed, type PdfImage } from './image.ts';
-import { pngPixels } from './png.ts';
+import { decodePngPixels } from './png.ts';
 import { readImage } from './read-image.ts';
 
 interface Logo {
@@ -24,11 +24,11 @@ const ATTEMPTS = [
 ] as const;
 const CACHED_MAX = 500;
 
-/** By the original's digest. Scaling takes up to a second, and every page and email asks for the result. */
+/** By the original's digest. Scaling takes up to a second, and every page and email needs the result. */
 const cache = new Map<string, Logo | null>();
 
 /** A small logo is returned unchanged. Returns null for a large one that cannot be decoded. */
-export function screenLogo(logo: Logo | null): Logo | null {
+export function scaleLogoForScreen(logo: Logo | null): Logo | null {
   if (logo === null || logo.base64.length <= SCREEN_LOGO_CHARS_MAX) return logo;
   const key = hash('sha256', logo.base64);
   if (!cache.has(key)) {
@@ -42,7 +42,7 @@ function shrink(octets: Buffer): Logo | null {
   try {
     const image = readImage(octets);
     if (image === null) return null;
-    const pixels = octets[0] === 0xff ? decode(octets, { useTArray: true }).data : pngPixels(octets);
+    const pixels = octets[0] === 0xff ? decode(octets, { useTArray: true }).data : decodePngPixels(octets);
     const fit = Math.min(1, BOX.width / image.width, BOX.height / image.height);
     for (const [scale, quality] of ATTEMPTS) {
       const base64 = encode(resample(image, pixels, fit * scale), quality).data.toString('base64');

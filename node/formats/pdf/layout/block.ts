@@ -7,10 +7,10 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import type { Block, Box, List, Paragraph, Picture } from '#node/formats/pdf/text/model.ts';
 import type { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
-import { alignedOffset, boxed, fitted, horizontalInsets, resolvedWidth } from './box.ts';
+import { alignedOffset, decorateStrips, fitBoxStyle, horizontalInsets, resolveWidth } from './box.ts';
 import type { Painter } from './painter.ts';
 import { fillLines, type Line, PICTURE_MIN, type PreparedParagraph, prepareParagraph } from './paragraph.ts';
-import { type Extent, gapStrip, type LayoutContext, type Strip, shifted } from './strip.ts';
+import { type Extent, gapStrip, type LayoutContext, type Strip, shiftStrip } from './strip.ts';
 import { measureTable, tableStrips } from './table.ts';
 
 /** Per-document caches, so that words are shaped and widths measured only once. */
@@ -19,20 +19,25 @@ interface Context extends LayoutContext {
   readonly measured: WeakMap<Block, Extent>;
 }
 
-export function layoutContext(typefaces: TypefaceCache, pageHeight: number): LayoutContext {
+export function createLayoutContext(typefaces: TypefaceCache, pageHeight: number): LayoutContext {
   const context: Context = {
     typefaces,
     pageHeight,
     prepared: new WeakMap(),
     measured: new WeakMap(),
-    layOut: (blocks, width, node) => stripsOf(blocks, width, node, context),
+    layOut: (blocks, width, node) => layOutBlocks(blocks, width, node, context),
     measure: (blocks) => measureAll(blocks, context),
   };
   return context;
 }
 
 /** Stacks blocks vertically. Adjacent gaps collapse to the largest, and gaps at either end are dropped. */
-function stripsOf(blocks: readonly Block[], width: number, node: StructureNode, context: Context): Strip[] {
+function layOutBlocks(
+  blocks: readonly Block[],
+  width: number,
+  node: StructureNode,
+  context: Context,
+): Strip[] {
   const strips: Strip[] = [];
   let gap = 0;
   for (const block of blocks) {
@@ -75,7 +80,7 @@ function blockStrips(
   }
 }
 
-function preparedOf(paragraph: Paragraph, context: Context): PreparedParagraph {
+function getPreparedParagraph(paragraph: Paragraph, context: Context): PreparedParagraph {
   return memoised(context.prepared, paragraph, () => prepareParagraph(paragraph, context.typefaces));
 }
 
@@ -85,7 +90,7 @@ function paragraphStrips(
   parent: StructureNode,
   context: Context,
 ): Strip[] {
-  const prepared = preparedOf(paragraph, context);
+  const prepared = getPreparedParagraph(paragraph, context);
   const lines = fillLines(prepared, width, context.typefaces);
   if (lines.length === 0) return [];
   const node = parent.add(paragraph.tag);
@@ -103,7 +108,7 @@ function paragraphStrips(
       isGap: isEmpty, // An empty line neither starts nor forces a page.
       paint: (painter, x, y) => {
         if (isHeading && i === 0) {
-          painter.headings.push({ depth: Number(paragraph.tag[1]), text: textOf(paragraph), y });
+          painter.headings.push({ depth: Number(paragraph.tag[1]), text: paragraphText(paragraph), y });
         }
         paintLine(painter, node, line, x + dx, y);
       },
@@ -111,7 +116,7 @@ function paragraphStrips(
   });
 }
 
-const textOf = ({ inlines }: Paragraph): string =>
+const paragraphText = ({ inlines }: Paragraph): string =>
   inlines
     .map((inline) => (inline.kind === 'text' ? inline.text : ''))
     .join('')
@@ -135,7 +140,7 @@ function paintLine(painter: Painter, node: StructureNode, line: Line, x: number,
   const decoratedRuns = runs.filter(({ part }) => part.style.underline || part.style.strike);
   if (decoratedRuns.length > 0) {
     painter.artifact(() => {
-      for (const { dx, part } of decoratedRuns) painter.lines(part, x + dx, y + line.baseline);
+      for (const { dx, part } of decoratedRuns) painter.textDecoration(part, x + dx, y + line.baseline);
     });
   }
   paintLinks(painter, node, line, x, y);
@@ -165,7 +170,7 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
   const scale = Math.min(1, width / picture.width, context.pageHeight / picture.height);
   const drawnWidth = picture.width * scale;
   const height = picture.height * scale;
-  const dx = alignedOffset(picture.place, width - drawnWidth);
+  const dx = alignedOffset(picture.placement, width - drawnWidth);
   const node = parent.add('Figure');
   node.alt = picture.alt;
   return {
@@ -176,13 +181,13 @@ function pictureStrip(picture: Picture, width: number, parent: StructureNode, co
 }
 
 function boxStrips(box: Box, width: number, parent: StructureNode, context: Context): Strip[] {
-  const style = fitted(box.style, width);
+  const style = fitBoxStyle(box.style, width);
   const available = Math.max(20, width - style.margin.left - style.margin.right);
-  const outer = resolvedWidth(style.width, available) ?? available;
-  const left = style.margin.left + alignedOffset(style.place, available - outer);
+  const outer = resolveWidth(style.width, available) ?? available;
+  const left = style.margin.left + alignedOffset(style.placement, available - outer);
   const node = box.tag === null ? parent : parent.add(box.tag);
-  const inner = stripsOf(box.children, Math.max(10, outer - horizontalInsets(style)), node, context);
-  return boxed(inner, style, outer, left);
+  const inner = layOutBlocks(box.children, Math.max(10, outer - horizontalInsets(style)), node, context);
+  return decorateStrips(inner, style, outer, left);
 }
 
 /** A nested list that would be narrower than this is not indented. */
@@ -195,11 +200,11 @@ function listStrips(list: List, width: number, parent: StructureNode, context: C
   return list.items.flatMap(({ marker, children }) => {
     const item = listNode.add('LI');
     const label = item.add('Lbl');
-    const [markerLine] = fillLines(preparedOf(marker, context), list.indent * 4, context.typefaces);
-    const strips = stripsOf(children, width - indent, item.add('LBody'), context);
+    const [markerLine] = fillLines(getPreparedParagraph(marker, context), list.indent * 4, context.typefaces);
+    const strips = layOutBlocks(children, width - indent, item.add('LBody'), context);
     if (strips.length === 0) strips.push(gapStrip(markerLine?.height ?? 0));
     return strips.map((strip, i): Strip => {
-      const moved = shifted(strip, isRightToLeft ? 0 : indent, null);
+      const moved = shiftStrip(strip, isRightToLeft ? 0 : indent, null);
       if (i > 0 || markerLine === undefined) return moved;
       const dx = isRightToLeft ? width - indent + 5 : indent - 5 - markerLine.width;
       return {
@@ -228,7 +233,7 @@ function measureAll(blocks: readonly Block[], context: Context): Extent {
 function measure(block: Block, context: Context): Extent {
   switch (block.kind) {
     case 'paragraph': {
-      const { minWidth, maxWidth } = preparedOf(block, context);
+      const { minWidth, maxWidth } = getPreparedParagraph(block, context);
       return { min: minWidth, max: maxWidth };
     }
     case 'picture':

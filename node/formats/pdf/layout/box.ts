@@ -1,10 +1,10 @@
 /** Computes box widths, and draws background, border and padding around strips (horizontal slices of content). */
 import type { BoxStyle, Width } from '#node/formats/pdf/text/model.ts';
 import type { Painter } from './painter.ts';
-import { gapStrip, type Strip, shifted } from './strip.ts';
+import { gapStrip, type Strip, shiftStrip } from './strip.ts';
 
 /** The outer width, or null for automatic. */
-export function resolvedWidth(specified: Width, available: number): number | null {
+export function resolveWidth(specified: Width, available: number): number | null {
   if (specified === null) return null;
   return 'points' in specified
     ? Math.min(specified.points, available)
@@ -12,7 +12,7 @@ export function resolvedWidth(specified: Width, available: number): number | nul
 }
 
 /** Where aligned content starts, if `free` is the space that it leaves. */
-export const alignedOffset = (side: BoxStyle['place'], free: number): number =>
+export const alignedOffset = (side: BoxStyle['placement'], free: number): number =>
   side === 'left' ? 0 : side === 'right' ? free : free / 2;
 
 /** Any narrower, and text would have one letter per line. */
@@ -22,7 +22,7 @@ const CONTENT_MIN = 40;
  * Drops the horizontal margins, padding and borders if they leave too little room, so nesting never pushes content off
  * the page.
  */
-export function fitted(style: BoxStyle, available: number): BoxStyle {
+export function fitBoxStyle(style: BoxStyle, available: number): BoxStyle {
   const { margin, padding, border } = style;
   if (available - horizontalInsets(style) - margin.left - margin.right >= CONTENT_MIN) return style;
   return {
@@ -38,30 +38,39 @@ export const horizontalInsets = ({ padding, border }: BoxStyle): number =>
   padding.left + padding.right + (border.left?.width ?? 0) + (border.right?.width ?? 0);
 
 /** Adds background, border and padding. A page may still break between the strips. */
-export function boxed(inner: readonly Strip[], style: BoxStyle, outer: number, left: number): Strip[] {
+export function decorateStrips(
+  inner: readonly Strip[],
+  style: BoxStyle,
+  outer: number,
+  left: number,
+): Strip[] {
   const { padding, border, background } = style;
   const isPlain = background === null && !border.top && !border.right && !border.bottom && !border.left;
   const dx = left + padding.left + (border.left?.width ?? 0);
   const topInset = padding.top + (border.top?.width ?? 0);
   const bottomInset = padding.bottom + (border.bottom?.width ?? 0);
-  const all = [
+  const strips = [
     ...(topInset > 0 ? [gapStrip(topInset)] : []),
     ...inner,
     ...(bottomInset > 0 ? [gapStrip(bottomInset)] : []),
   ];
-  if (isPlain) return all.map((strip) => shifted(strip, dx, null));
-  return all.map((strip, i) => {
+  if (isPlain) return strips.map((strip) => shiftStrip(strip, dx, null));
+  return strips.map((strip, i) => {
     const edges = {
       ...border,
       top: i === 0 ? border.top : null,
-      bottom: i === all.length - 1 ? border.bottom : null,
+      bottom: i === strips.length - 1 ? border.bottom : null,
     };
-    const under = (painter: Painter, x: number, y: number, height: number) =>
+    const paintBackground = (painter: Painter, x: number, y: number, height: number) =>
       painter.artifact(() => {
         if (background !== null) painter.rectangle(x + left, y, outer, height, background);
         painter.border(x + left, y, outer, height, edges);
       });
-    const keepsWithNext = (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === all.length - 2;
-    return { ...shifted(strip, dx, under), keepsWithNext: keepsWithNext && i < all.length - 1 };
+    const keepsWithNext =
+      (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === strips.length - 2;
+    return {
+      ...shiftStrip(strip, dx, paintBackground),
+      keepsWithNext: keepsWithNext && i < strips.length - 1,
+    };
   });
 }

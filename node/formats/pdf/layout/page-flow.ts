@@ -25,12 +25,12 @@ export const contentHeight = ({ height, margin }: PageFormat): number => height 
 export class PageFlow {
   readonly painters: Painter[] = [];
   readonly #format: PageFormat;
-  readonly #newPainter: (page: number) => Painter;
+  readonly #createPainter: (page: number) => Painter;
   #y = Number.POSITIVE_INFINITY;
 
-  constructor(format: PageFormat, newPainter: (page: number) => Painter) {
+  constructor(format: PageFormat, createPainter: (page: number) => Painter) {
     this.#format = format;
-    this.#newPainter = newPainter;
+    this.#createPainter = createPainter;
   }
 
   /** The position of the next strip on the current page. */
@@ -39,8 +39,8 @@ export class PageFlow {
   }
 
   startPage(): Painter {
-    this.painters.at(-1)?.settle();
-    const painter = this.#newPainter(this.painters.length);
+    this.painters.at(-1)?.compact();
+    const painter = this.#createPainter(this.painters.length);
     this.painters.push(painter);
     this.#y = this.#format.margin.top;
     return painter;
@@ -54,13 +54,13 @@ export class PageFlow {
       const strip = strips[i]!;
       const limit = margin.top + pageHeight + 0.01;
       const remaining = limit - this.#y;
-      const fitsSmaller =
+      const canShrinkToFit =
         strip.height > pageHeight * PICTURE_SHARE && remaining > strip.height * PICTURE_SCALE_MIN;
       if (strip.isGap && !strip.keepsWithNext && strip.height > remaining) {
         this.#y = limit; // A gap at the end of a page does not start a new one.
         continue;
       }
-      if (heightWithFollowing(strips, i, pageHeight) > remaining && !fitsSmaller) {
+      if (heightWithFollowing(strips, i, pageHeight) > remaining && !canShrinkToFit) {
         if (this.painters.length >= pagesMax) return false;
         this.startPage();
       }
@@ -80,9 +80,9 @@ export class PageFlow {
 function heightWithFollowing(strips: readonly Strip[], from: number, pageHeight: number): number {
   let height = Math.min(pageHeight, strips[from]!.height);
   for (let i = from; strips[i]!.keepsWithNext && i + 1 < strips.length; i += 1) {
-    const together = height + strips[i + 1]!.height;
-    if (together > pageHeight / 2) break;
-    height = together;
+    const combined = height + strips[i + 1]!.height;
+    if (combined > pageHeight / 2) break;
+    height = combined;
   }
   return height;
 }

@@ -11,8 +11,8 @@ import { formatNumber as n, type PdfRef } from '#node/formats/pdf/write/values.t
 
 /** The fonts and images that pages share, with their resource names. */
 export interface Resources {
-  fontFor(face: Typeface): DocumentFont;
-  imageFor(image: PdfImage): { readonly resource: string; readonly ref: PdfRef };
+  getFont(face: Typeface): DocumentFont;
+  getImage(image: PdfImage): { readonly resource: string; readonly ref: PdfRef };
 }
 
 export interface Area {
@@ -76,7 +76,7 @@ export class Painter {
   }
 
   /** Joins the operators into one string to save memory. Called when only the footer remains to be drawn. */
-  settle(): void {
+  compact(): void {
     this.#out = [this.content().toString('latin1')];
     this.#text = null;
   }
@@ -99,8 +99,8 @@ export class Painter {
 
   /** Scales what `paint` draws at the origin and moves it to `x`, `y`. */
   scaled(factor: number, x: number, y: number, paint: () => void): void {
-    const down = this.#heightPt * (1 - factor) - y;
-    this.#out.push(`q ${n(factor)} 0 0 ${n(factor)} ${n(x)} ${n(down)} cm`);
+    const offsetY = this.#heightPt * (1 - factor) - y;
+    this.#out.push(`q ${n(factor)} 0 0 ${n(factor)} ${n(x)} ${n(offsetY)} cm`);
     const outer = this.#origin;
     this.#origin = {
       factor: outer.factor * factor,
@@ -167,7 +167,7 @@ export class Painter {
   }
 
   image(image: PdfImage, x: number, y: number, width: number, height: number): void {
-    const { resource, ref } = this.#resources.imageFor(image);
+    const { resource, ref } = this.#resources.getImage(image);
     this.images.set(resource, ref);
     const bottom = this.#heightPt - y - height;
     const [a, b, c, d, e, f] = ORIENTATION_MATRICES[image.orientation];
@@ -185,17 +185,17 @@ export class Painter {
     this.images.set(resource, ref);
     const { x, y, width, height } = window;
     const scale = factor.toFixed(6);
-    const down = this.#heightPt - formHeight * factor;
+    const offsetY = this.#heightPt - formHeight * factor;
     this.#out.push(
       `q ${n(x)} ${n(this.#heightPt - y - height)} ${n(width)} ${n(height)} re W n`,
-      `${scale} 0 0 ${scale} 0 ${n(down)} cm /${resource} Do Q`,
+      `${scale} 0 0 ${scale} 0 ${n(offsetY)} cm /${resource} Do Q`,
     );
   }
 
   /** The run with its baseline at `y`. Consecutive runs in one style share a text object. */
   glyphs(run: GlyphRun, x: number, y: number): void {
     const { style, face } = run;
-    const font = this.#resources.fontFor(face);
+    const font = this.#resources.getFont(face);
     const size = sizeOnPage(style);
     const baseline = this.#heightPt - y + style.rise * style.sizePt;
     const slant = face.isSlanted ? n(SLANT) : '0';
@@ -208,13 +208,13 @@ export class Painter {
     }
     this.#text.end = this.#out.push(
       `1 0 ${slant} 1 ${n(x)} ${n(baseline)} Tm`,
-      font.operatorsFor(run, size),
+      font.encodeRun(run, size),
       'ET',
     );
   }
 
   /** Underline and strike through, from `x`. */
-  lines({ style, width }: GlyphRun, x: number, y: number): void {
+  textDecoration({ style, width }: GlyphRun, x: number, y: number): void {
     const thickness = Math.max(0.5, style.sizePt * 0.05);
     if (style.underline) this.rectangle(x, y + style.sizePt * UNDERLINE, width, thickness, style.colour);
     if (style.strike) this.rectangle(x, y - style.sizePt * STRIKE, width, thickness, style.colour);

@@ -60,18 +60,18 @@ let graphemes: Intl.Segmenter | null = null;
 export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache): PreparedParagraph {
   const { inlines } = paragraph;
   const text = inlines.map((inline) => (inline.kind === 'text' ? inline.text : IMAGE)).join('');
-  const { levels, rightToLeft } = levelsOf(text, paragraph);
-  const partsOf = runSplitter(inlines, text, levels, rightToLeft ? 1 : 0, typefaces);
+  const { levels, rightToLeft } = resolveBidiLevels(text, paragraph);
+  const splitRange = createRunSplitter(inlines, text, levels, rightToLeft ? 1 : 0, typefaces);
   const words: Word[] = [];
   let minWidth = 0;
   let lineWidth = 0;
   let maxWidth = 0;
   for (const { start, textEnd, end, endsLine } of unbreakableRanges(text)) {
-    const parts = partsOf(start, textEnd);
-    const spaces = partsOf(textEnd, endsLine ? end - 1 : end);
-    const word = { parts, width: widthOf(parts), spaces, spacesWidth: widthOf(spaces), endsLine };
+    const parts = splitRange(start, textEnd);
+    const spaces = splitRange(textEnd, endsLine ? end - 1 : end);
+    const word = { parts, width: totalWidth(parts), spaces, spacesWidth: totalWidth(spaces), endsLine };
     words.push(word);
-    minWidth = Math.max(minWidth, narrowest(parts));
+    minWidth = Math.max(minWidth, minPartsWidth(parts));
     maxWidth = Math.max(maxWidth, lineWidth + word.width);
     lineWidth = endsLine ? 0 : lineWidth + word.width + word.spacesWidth;
   }
@@ -79,7 +79,7 @@ export function prepareParagraph(paragraph: Paragraph, typefaces: TypefaceCache)
   return { words, minWidth, maxWidth, rightToLeft, lineHeight: paragraph.lineHeight, style };
 }
 
-function levelsOf(
+function resolveBidiLevels(
   text: string,
   { direction }: Paragraph,
 ): { levels: Uint8Array | null; rightToLeft: boolean } {
@@ -93,7 +93,7 @@ function levelsOf(
  * Returns a function that splits a range of text wherever the inline or the bidirectional level changes. Ranges must be
  * requested in order.
  */
-function runSplitter(
+function createRunSplitter(
   inlines: readonly Inline[],
   text: string,
   levels: Uint8Array | null,
@@ -127,13 +127,13 @@ function runSplitter(
 }
 
 /** Images can shrink in a narrow column. */
-const narrowest = (parts: readonly Part[]): number =>
+const minPartsWidth = (parts: readonly Part[]): number =>
   parts.reduce(
     (sum, part) => sum + (part.kind === 'image' ? Math.min(part.width, PICTURE_MIN) : part.width),
     0,
   );
 
-const widthOf = (parts: readonly Part[]): number => parts.reduce((sum, part) => sum + part.width, 0);
+const totalWidth = (parts: readonly Part[]): number => parts.reduce((sum, part) => sum + part.width, 0);
 
 /** Lines at most `width` wide; a word or image that is wider is broken or made smaller. */
 export function fillLines(prepared: PreparedParagraph, width: number, typefaces: TypefaceCache): Line[] {
@@ -143,7 +143,7 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
   let spaces: Part[] = [];
   let spacesWidth = 0;
   const endLine = () => {
-    lines.push(lineOf(lineParts, prepared));
+    lines.push(buildLine(lineParts, prepared));
     lineParts = [];
     lineWidth = 0;
     spaces = [];
@@ -151,13 +151,13 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
   };
   for (const word of prepared.words) {
     if (lineParts.length > 0 && lineWidth + spacesWidth + word.width > width + 0.01) endLine();
-    let pieces: readonly (readonly Part[])[] = [word.parts];
-    if (word.width > width + 0.01) pieces = brokenToFit(word.parts, width, typefaces);
-    pieces.forEach((piece, i) => {
+    let fragments: readonly (readonly Part[])[] = [word.parts];
+    if (word.width > width + 0.01) fragments = breakToFit(word.parts, width, typefaces);
+    fragments.forEach((fragment, i) => {
       if (i > 0) endLine();
       lineParts.push(...spaces);
-      lineWidth += spacesWidth + widthOf(piece);
-      lineParts.push(...piece);
+      lineWidth += spacesWidth + totalWidth(fragment);
+      lineParts.push(...fragment);
       spaces = [];
       spacesWidth = 0;
     });
@@ -165,50 +165,50 @@ export function fillLines(prepared: PreparedParagraph, width: number, typefaces:
     spacesWidth += word.spacesWidth;
     if (word.endsLine) endLine();
   }
-  if (lineParts.length > 0) lines.push(lineOf(lineParts, prepared));
+  if (lineParts.length > 0) lines.push(buildLine(lineParts, prepared));
   return lines;
 }
 
 /** Splits a long word or scales a wide image to fit. */
-function brokenToFit(parts: readonly Part[], width: number, typefaces: TypefaceCache): Part[][] {
-  const pieces: Part[][] = [[]];
+function breakToFit(parts: readonly Part[], width: number, typefaces: TypefaceCache): Part[][] {
+  const fragments: Part[][] = [[]];
   let available = width;
-  const put = (part: Part) => {
-    if (part.width > available + 0.01 && pieces.at(-1)!.length > 0) {
-      pieces.push([]);
+  const append = (part: Part) => {
+    if (part.width > available + 0.01 && fragments.at(-1)!.length > 0) {
+      fragments.push([]);
       available = width;
     }
-    pieces.at(-1)!.push(part);
+    fragments.at(-1)!.push(part);
     available -= part.width;
   };
   for (const part of parts) {
     if (part.kind === 'image') {
       const scale = Math.min(1, width / part.width);
-      put({ ...part, width: part.width * scale, height: part.height * scale });
-    } else if (part.width <= available) put(part);
-    else for (const piece of graphemesThatFit(part, available, width, typefaces)) put(piece);
+      append({ ...part, width: part.width * scale, height: part.height * scale });
+    } else if (part.width <= available) append(part);
+    else for (const fragment of splitByGraphemes(part, available, width, typefaces)) append(fragment);
   }
-  return pieces;
+  return fragments;
 }
 
-function* graphemesThatFit(
+function* splitByGraphemes(
   run: GlyphRun,
   available: number,
   width: number,
   typefaces: TypefaceCache,
 ): Generator<GlyphRun> {
   graphemes ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
-  let left = available;
+  let remaining = available;
   let text = '';
   let textWidth = 0;
-  const shapeAll = (piece: string) => shapeText(typefaces, piece, run.style, run.level);
+  const shapeAll = (fragment: string) => shapeText(typefaces, fragment, run.style, run.level);
   for (const { segment } of graphemes.segment(run.original)) {
-    const segmentWidth = widthOf(shapeAll(segment));
-    if (text !== '' && textWidth + segmentWidth > left) {
+    const segmentWidth = totalWidth(shapeAll(segment));
+    if (text !== '' && textWidth + segmentWidth > remaining) {
       yield* shapeAll(text);
       text = '';
       textWidth = 0;
-      left = width;
+      remaining = width;
     }
     text += segment;
     textWidth += segmentWidth;
@@ -216,7 +216,7 @@ function* graphemesThatFit(
   if (text !== '') yield* shapeAll(text);
 }
 
-function lineOf(parts: readonly Part[], { lineHeight, style, rightToLeft }: PreparedParagraph): Line {
+function buildLine(parts: readonly Part[], { lineHeight, style, rightToLeft }: PreparedParagraph): Line {
   let lineAscent = 0;
   let lineDescent = 0;
   const grow = (size: number, ascent: number, descent: number) => {

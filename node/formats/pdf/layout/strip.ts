@@ -17,24 +17,24 @@ export interface Strip {
 
 export const gapStrip = (height: number): Strip => ({ height, isGap: true, paint: () => {} });
 
-/** Moves the strip right, and draws `under` behind it. */
-export function shifted(
+/** Moves the strip right, and calls `paintBackground` before drawing it. */
+export function shiftStrip(
   strip: Strip,
   dx: number,
-  under: ((painter: Painter, x: number, y: number, height: number) => void) | null,
+  paintBackground: ((painter: Painter, x: number, y: number, height: number) => void) | null,
 ): Strip {
   return {
     height: strip.height,
     keepsWithNext: strip.keepsWithNext ?? false,
-    isGap: under === null && (strip.isGap ?? false),
+    isGap: paintBackground === null && (strip.isGap ?? false),
     paint: (painter, x, y) => {
-      under?.(painter, x, y, strip.height);
+      paintBackground?.(painter, x, y, strip.height);
       strip.paint(painter, x + dx, y);
     },
   };
 }
 
-export const heightOf = (strips: readonly Strip[]): number =>
+export const totalHeight = (strips: readonly Strip[]): number =>
   strips.reduce((sum, { height }) => sum + height, 0);
 
 /** The narrowest and the widest useful width. */

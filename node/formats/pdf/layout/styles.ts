@@ -1,7 +1,7 @@
 /** Text styles and paragraph helpers for our own pages. `BODY` is also the message's initial style. */
 import {
-  ALL_SIDES,
   type Align,
+  allSides,
   type BoxStyle,
   type Colour,
   type Edge,
@@ -28,7 +28,7 @@ export const LIGHT: Colour = [0.85, 0.87, 0.9];
 export const LINE_HEIGHT = 1.4;
 
 /** `#rrggbb`; black for anything else. */
-export function colourOf(hex: string): Colour {
+export function parseTemplateColour(hex: string): Colour {
   if (!/^#[0-9a-f]{6}$/i.test(hex)) return [0, 0, 0];
   const part = (at: number) => Number.parseInt(hex.slice(at, at + 2), 16) / 255;
   return [part(1), part(3), part(5)];
@@ -50,5 +50,5 @@ export function paragraph(
 export const QUOTE_BOX: BoxStyle = {
   ...PLAIN_BOX,
   padding: { top: 0, right: 0, bottom: 0, left: 9 },
-  border: { ...ALL_SIDES<Edge | null>(null), left: { width: 1.5, colour: LIGHT } },
+  border: { ...allSides<Edge | null>(null), left: { width: 1.5, colour: LIGHT } },
 };

@@ -1,11 +1,14 @@
-/** Lays out tables as strips (horizontal slices of content). Each row is one strip, unless it is too tall; then it is split where no line of text is cut. */
+/**
+ * Lays out tables as strips (horizontal slices of content). Each row is one strip, unless it is too tall;
+ * then it is split between lines of text.
+ */
 
 import type { BoxStyle, Cell, Colour, Table } from '#node/formats/pdf/text/model.ts';
 import type { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { name } from '#node/formats/pdf/write/values.ts';
-import { alignedOffset, boxed, fitted, horizontalInsets, resolvedWidth } from './box.ts';
+import { alignedOffset, decorateStrips, fitBoxStyle, horizontalInsets, resolveWidth } from './box.ts';
 import type { Painter } from './painter.ts';
-import { type Extent, gapStrip, heightOf, type LayoutContext, type Strip } from './strip.ts';
+import { type Extent, gapStrip, type LayoutContext, type Strip, totalHeight } from './strip.ts';
 
 /** With more columns, each would be narrower than a character. */
 const COLUMNS_MAX = 60;
@@ -24,7 +27,7 @@ export interface Grid {
 }
 
 /** Assigns cells to columns, skipping those occupied by row spans from above. */
-function gridOf(table: Table): Grid {
+function buildGrid(table: Table): Grid {
   const busyUntil: number[] = []; // By column: the first row that is free again.
   let columns = 0;
   const rows = table.rows.map(({ cells }, row) => {
@@ -35,10 +38,10 @@ function gridOf(table: Table): Grid {
       const span = Math.min(Math.max(1, cell.columns), COLUMNS_MAX - column);
       const rowSpan = Math.min(Math.max(1, cell.rows), table.rows.length - row);
       for (let i = column; i < column + span; i += 1) busyUntil[i] = row + rowSpan;
-      const placed = { cell, column, columns: span, row, rows: rowSpan };
+      const gridCell = { cell, column, columns: span, row, rows: rowSpan };
       column += span;
       columns = Math.max(columns, column);
-      return [placed];
+      return [gridCell];
     });
   });
   return { columns, rows };
@@ -50,7 +53,7 @@ export interface Column extends Extent {
   readonly percent: number | null;
 }
 
-function columnsOf(grid: Grid, context: LayoutContext): Column[] {
+function measureColumns(grid: Grid, context: LayoutContext): Column[] {
   const columns = Array.from({ length: grid.columns }, () => ({
     min: 0,
     max: 0,
@@ -76,8 +79,8 @@ function columnsOf(grid: Grid, context: LayoutContext): Column[] {
 }
 
 /** Distributes a cell's extra width equally among its columns. */
-function spread(columns: { min: number; max: number }[], key: 'min' | 'max', need: number): void {
-  const missing = need - columns.reduce((sum, column) => sum + column[key], 0);
+function spread(columns: { min: number; max: number }[], key: 'min' | 'max', required: number): void {
+  const missing = required - columns.reduce((sum, column) => sum + column[key], 0);
   if (missing <= 0) return;
   for (const column of columns) column[key] += missing / columns.length;
 }
@@ -111,8 +114,8 @@ const WHOLE_ROW_SHARE = 0.3;
 /** Ten-point text is still legible at this scale. */
 const SCALE_MIN = 0.6;
 
-interface LaidCell {
-  readonly placed: GridCell;
+interface LaidOutCell {
+  readonly gridCell: GridCell;
   readonly x: number;
   readonly width: number;
   readonly strips: readonly Strip[];
@@ -123,7 +126,7 @@ interface LaidCell {
 }
 
 export function measureTable(table: Table, context: LayoutContext): Extent {
-  const columns = columnsOf(gridOf(table), context);
+  const columns = measureColumns(buildGrid(table), context);
   const extra = horizontalInsets(table.style) + table.spacing * (columns.length + 1);
   const min = columns.reduce((sum, column) => sum + column.min, 0) + extra;
   const max =
@@ -140,17 +143,17 @@ export function tableStrips(
   parent: StructureNode,
   context: LayoutContext,
 ): Strip[] {
-  const grid = gridOf(table);
+  const grid = buildGrid(table);
   if (grid.columns === 0) return [];
-  const columns = columnsOf(grid, context);
+  const columns = measureColumns(grid, context);
   const extra = horizontalInsets(table.style) + table.spacing * (grid.columns + 1);
   const minWidth = columns.reduce((sum, { min }) => sum + min, 0) + extra;
   const factor = table.isData ? Math.max(SCALE_MIN, Math.min(1, width / minWidth)) : 1;
   const strips = layOutTable(table, { grid, columns }, width / factor, parent, context);
-  return factor === 1 ? strips : strips.map((strip) => scaledStrip(strip, factor));
+  return factor === 1 ? strips : strips.map((strip) => scaleStrip(strip, factor));
 }
 
-function scaledStrip(strip: Strip, factor: number): Strip {
+function scaleStrip(strip: Strip, factor: number): Strip {
   return {
     ...strip,
     height: strip.height * factor,
@@ -169,7 +172,7 @@ function layOutTable(
   const extra = horizontalInsets(table.style) + spaces;
   const natural =
     columns.reduce((sum, { min, max, points }) => sum + Math.max(min, points ?? max), 0) + extra;
-  const outer = resolvedWidth(table.style.width, width) ?? Math.min(natural, width);
+  const outer = resolveWidth(table.style.width, width) ?? Math.min(natural, width);
   const widths = columnWidths(columns, Math.max(10, outer - extra));
   const node = parent.add(table.isData ? 'Table' : 'Div');
   const isSqueezed = columns.some(({ min }, i) => widths[i]! < min - 0.01);
@@ -178,24 +181,24 @@ function layOutTable(
   for (let row = 0; row < rows.length; ) {
     let end = row + 1;
     for (let i = row; i < end; i += 1) {
-      for (const { placed } of rows[i]!) end = Math.max(end, i + placed.rows);
+      for (const { gridCell } of rows[i]!) end = Math.max(end, i + gridCell.rows);
     }
     if (table.spacing > 0) strips.push(gapStrip(table.spacing));
     strips.push(...groupStrips(rows.slice(row, end), table.spacing, context));
     row = end;
   }
   if (table.spacing > 0) strips.push(gapStrip(table.spacing));
-  const left = alignedOffset(table.style.place, width - outer);
-  return boxed(strips, { ...table.style, width: null }, outer, left);
+  const left = alignedOffset(table.style.placement, width - outer);
+  return decorateStrips(strips, { ...table.style, width: null }, outer, left);
 }
 
 function layOutRows(
   table: Table,
-  laid: { readonly grid: Grid; readonly widths: readonly number[]; readonly isSqueezed: boolean },
+  layout: { readonly grid: Grid; readonly widths: readonly number[]; readonly isSqueezed: boolean },
   node: StructureNode,
   context: LayoutContext,
-): LaidCell[][] {
-  const { grid, widths, isSqueezed } = laid;
+): LaidOutCell[][] {
+  const { grid, widths, isSqueezed } = layout;
   const lefts: number[] = [];
   let x = table.spacing;
   for (const width of widths) {
@@ -205,23 +208,23 @@ function layOutRows(
   const isRightToLeft = table.direction === 'rtl';
   return grid.rows.map((cells, row) => {
     const rowNode = table.isData ? node.add('TR') : node;
-    return cells.map((placed): LaidCell => {
-      const { cell, column, columns } = placed;
+    return cells.map((gridCell): LaidOutCell => {
+      const { cell, column, columns } = gridCell;
       const width =
         widths.slice(column, column + columns).reduce((sum, w) => sum + w, 0) + table.spacing * (columns - 1);
-      const cellNode = rowNode.add(table.isData ? (cell.isHead ? 'TH' : 'TD') : 'Div');
-      if (table.isData && (columns > 1 || placed.rows > 1)) {
-        cellNode.attributes = { O: TABLE_OWNER, ColSpan: columns, RowSpan: placed.rows };
+      const cellNode = rowNode.add(table.isData ? (cell.isHeader ? 'TH' : 'TD') : 'Div');
+      if (table.isData && (columns > 1 || gridCell.rows > 1)) {
+        cellNode.attributes = { O: TABLE_OWNER, ColSpan: columns, RowSpan: gridCell.rows };
       }
       const left = lefts[column]!;
-      const inner = isSqueezed ? fitted(cell.style, width) : cell.style;
+      const inner = isSqueezed ? fitBoxStyle(cell.style, width) : cell.style;
       return {
-        placed,
+        gridCell,
         x: isRightToLeft ? x - left - width : left,
         width,
         strips: context.layOut(cell.children, Math.max(8, width - horizontalInsets(inner)), cellNode),
         inner,
-        style: table.spacing === 0 ? withoutDoubledEdges(inner, column, row, isRightToLeft) : inner,
+        style: table.spacing === 0 ? collapseSharedBorders(inner, column, row, isRightToLeft) : inner,
         background: cell.style.background ?? table.rows[row]!.background,
       };
     });
@@ -229,7 +232,12 @@ function layOutRows(
 }
 
 /** Adjacent cells share one border. */
-function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isRightToLeft: boolean): BoxStyle {
+function collapseSharedBorders(
+  style: BoxStyle,
+  column: number,
+  row: number,
+  isRightToLeft: boolean,
+): BoxStyle {
   const { border } = style;
   const top = row > 0 && border.bottom !== null ? null : border.top;
   const hasNeighbour = column > 0 && border.left !== null && border.right !== null;
@@ -242,17 +250,17 @@ function withoutDoubledEdges(style: BoxStyle, column: number, row: number, isRig
 
 /** Lays out a group of rows joined by row spans; usually a single row. */
 function groupStrips(
-  rows: readonly (readonly LaidCell[])[],
+  rows: readonly (readonly LaidOutCell[])[],
   spacing: number,
   context: LayoutContext,
 ): Strip[] {
   const heights = rows.map((cells) =>
-    Math.max(0, ...cells.filter(({ placed }) => placed.rows === 1).map(cellHeight)),
+    Math.max(0, ...cells.filter(({ gridCell }) => gridCell.rows === 1).map(cellHeight)),
   );
-  const first = rows[0]![0]?.placed.row ?? 0;
+  const first = rows[0]![0]?.gridCell.row ?? 0;
   for (const cell of rows.flat()) {
-    const start = cell.placed.row - first;
-    const covered = heights.slice(start, start + cell.placed.rows);
+    const start = cell.gridCell.row - first;
+    const covered = heights.slice(start, start + cell.gridCell.rows);
     const sum = covered.reduce((total, h) => total + h, spacing * (covered.length - 1));
     const missing = cellHeight(cell) - sum;
     if (missing > 0) heights[start + covered.length - 1]! += missing;
@@ -265,8 +273,8 @@ function groupStrips(
   }
   const total = y - spacing;
   const cells = rows.flat().map((cell): PlacedCell => {
-    const start = cell.placed.row - first;
-    const end = start + cell.placed.rows - 1;
+    const start = cell.gridCell.row - first;
+    const end = start + cell.gridCell.rows - 1;
     const height = tops[end]! + heights[end]! - tops[start]!;
     return placeStrips(cell, tops[start]!, height);
   });
@@ -278,22 +286,22 @@ function groupStrips(
   }));
 }
 
-interface PlacedCell extends LaidCell {
+interface PlacedCell extends LaidOutCell {
   readonly top: number;
   readonly bottom: number;
   /** Each strip and where it starts within the group. */
   readonly lines: readonly { readonly y: number; readonly strip: Strip }[];
 }
 
-const cellHeight = ({ strips, inner }: LaidCell): number => heightOf(strips) + verticalInsets(inner);
+const cellHeight = ({ strips, inner }: LaidOutCell): number => totalHeight(strips) + verticalInsets(inner);
 
 const verticalInsets = ({ padding, border }: BoxStyle): number =>
   padding.top + padding.bottom + (border.top?.width ?? 0) + (border.bottom?.width ?? 0);
 
-function placeStrips(cell: LaidCell, top: number, height: number): PlacedCell {
+function placeStrips(cell: LaidOutCell, top: number, height: number): PlacedCell {
   const { padding, border } = cell.inner;
   const free = height - cellHeight(cell);
-  const { align } = cell.placed.cell;
+  const { align } = cell.gridCell.cell;
   let y = top + padding.top + (border.top?.width ?? 0);
   y += align === 'top' ? 0 : align === 'bottom' ? free : free / 2;
   const lines = cell.strips.map((strip) => {
@@ -314,14 +322,14 @@ function splitRanges(
   const candidates = [...new Set(cells.flatMap(({ lines }) => lines.map(({ y }) => y)))].sort(
     (a, b) => a - b,
   );
-  const isCut = (y: number) =>
+  const cutsLine = (y: number) =>
     cells.some(({ lines }) =>
       lines.some((line) => line.y < y - 0.01 && line.y + line.strip.height > y + 0.01),
     );
   const out: [number, number][] = [];
   let from = 0;
   for (const y of candidates) {
-    if (y <= from + 0.01 || isCut(y)) continue;
+    if (y <= from + 0.01 || cutsLine(y)) continue;
     out.push([from, y]);
     from = y;
   }

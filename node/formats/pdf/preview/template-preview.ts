@@ -14,11 +14,16 @@ import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { DEFAULT_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { PdfImage } from '#node/formats/pdf/image/image.ts';
-import { layoutContext } from '#node/formats/pdf/layout/block.ts';
+import { createLayoutContext } from '#node/formats/pdf/layout/block.ts';
 import { contentHeight, PageFlow, type PageFormat } from '#node/formats/pdf/layout/page-flow.ts';
 import { Painter, SLANT } from '#node/formats/pdf/layout/painter.ts';
 import { PAGE_FORMATS } from '#node/formats/pdf/page-formats.ts';
-import { coverPage, drawFooters, lastPage, type TemplatePages } from '#node/formats/pdf/template-pages.ts';
+import {
+  drawCoverPage,
+  drawFooters,
+  drawLastPage,
+  type TemplatePages,
+} from '#node/formats/pdf/template-pages.ts';
 import type { Colour } from '#node/formats/pdf/text/model.ts';
 import { type GlyphRun, sizeOnPage } from '#node/formats/pdf/text/shape-text.ts';
 import { TypefaceCache } from '#node/formats/pdf/text/typeface.ts';
@@ -27,10 +32,10 @@ import { StructureNode } from '#node/formats/pdf/write/structure.ts';
 
 /** The SVG painter never requests PDF fonts or images. */
 const NO_RESOURCES = {
-  fontFor: (): never => {
+  getFont: (): never => {
     throw new Error('a picture has no fonts');
   },
-  imageFor: (): never => {
+  getImage: (): never => {
     throw new Error('a picture has no images');
   },
 };
@@ -41,7 +46,7 @@ class SvgPainter extends Painter {
   readonly #logo: string | null;
   /** Outlines by typeface and glyph; each is written once. */
   readonly #outlines = new Map<string, { readonly id: string; readonly path: string }>();
-  readonly #drawn: string[] = [];
+  readonly #elements: string[] = [];
 
   /**
    * Draws a page as SVG, with the same layout and glyph outlines as the PDF. Text is drawn as outlines, so it cannot
@@ -57,8 +62,8 @@ class SvgPainter extends Painter {
   svg(): string {
     const outlines = [...this.#outlines.values()].map(({ id, path }) => `<path id="${id}" d="${path}"/>`);
     return (
-      `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${n(this.#width)} ${n(this.#height)}">` +
-      `<defs>${outlines.join('')}</defs><rect width="100%" height="100%" fill="#fff"/>${this.#drawn.join('')}</svg>`
+      `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${formatNumber(this.#width)} ${formatNumber(this.#height)}">` +
+      `<defs>${outlines.join('')}</defs><rect width="100%" height="100%" fill="#fff"/>${this.#elements.join('')}</svg>`
     );
   }
 
@@ -71,9 +76,11 @@ class SvgPainter extends Painter {
   }
 
   override scaled(factor: number, x: number, y: number, paint: () => void): void {
-    this.#drawn.push(`<g transform="translate(${n(x)} ${n(y)}) scale(${n(factor)})">`);
+    this.#elements.push(
+      `<g transform="translate(${formatNumber(x)} ${formatNumber(y)}) scale(${formatNumber(factor)})">`,
+    );
     paint();
-    this.#drawn.push('</g>');
+    this.#elements.push('</g>');
   }
 
   override rectangle(x: number, y: number, width: number, height: number, colour: Colour): void {
@@ -89,14 +96,16 @@ class SvgPainter extends Painter {
     colour: Colour,
   ): void {
     if (width <= 0 || height <= 0) return;
-    const size = `width="${n(width)}" height="${n(height)}"`;
-    this.#drawn.push(`<rect x="${n(x)}" y="${n(y)}" ${size} rx="${n(radius)}" fill="${hex(colour)}"/>`);
+    const size = `width="${formatNumber(width)}" height="${formatNumber(height)}"`;
+    this.#elements.push(
+      `<rect x="${formatNumber(x)}" y="${formatNumber(y)}" ${size} rx="${formatNumber(radius)}" fill="${toHexColour(colour)}"/>`,
+    );
   }
 
   override image(_image: PdfImage, x: number, y: number, width: number, height: number): void {
     if (this.#logo === null) return;
-    const geometry = `x="${n(x)}" y="${n(y)}" width="${n(width)}" height="${n(height)}"`;
-    this.#drawn.push(`<image ${geometry} href="${this.#logo}"/>`);
+    const geometry = `x="${formatNumber(x)}" y="${formatNumber(y)}" width="${formatNumber(width)}" height="${formatNumber(height)}"`;
+    this.#elements.push(`<image ${geometry} href="${this.#logo}"/>`);
   }
 
   override glyphs({ face, style, shaped }: GlyphRun, x: number, y: number): void {
@@ -105,24 +114,24 @@ class SvgPainter extends Painter {
     const slant = face.isSlanted ? SLANT : 0;
     const baseline = y - style.rise * style.sizePt;
     // In outlines the y axis points up.
-    const transform = `matrix(${scale} 0 ${slant * scale} ${-scale} ${n(x)} ${n(baseline)})`;
-    this.#drawn.push(`<g transform="${transform}" fill="${hex(style.colour)}">`);
+    const transform = `matrix(${scale} 0 ${slant * scale} ${-scale} ${formatNumber(x)} ${formatNumber(baseline)})`;
+    this.#elements.push(`<g transform="${transform}" fill="${toHexColour(style.colour)}">`);
     let pen = 0;
     for (const { id, advance, dx, dy } of shaped.glyphs) {
       const key = `${face.key} ${id}`;
-      const known = this.#outlines.get(key) ?? { id: `g${this.#outlines.size}`, path: face.outline(id) };
-      this.#outlines.set(key, known);
-      const at = `x="${Math.round((pen + dx) * face.unitsPerEm)}" y="${Math.round(dy * face.unitsPerEm)}"`;
-      if (known.path !== '') this.#drawn.push(`<use href="#${known.id}" ${at}/>`);
+      const outline = this.#outlines.get(key) ?? { id: `g${this.#outlines.size}`, path: face.outline(id) };
+      this.#outlines.set(key, outline);
+      const position = `x="${Math.round((pen + dx) * face.unitsPerEm)}" y="${Math.round(dy * face.unitsPerEm)}"`;
+      if (outline.path !== '') this.#elements.push(`<use href="#${outline.id}" ${position}/>`);
       pen += advance;
     }
-    this.#drawn.push('</g>');
+    this.#elements.push('</g>');
   }
 }
 
-const n = (value: number): string => String(Math.round(value * 100) / 100);
+const formatNumber = (value: number): string => String(Math.round(value * 100) / 100);
 
-const hex = (colour: Colour): string =>
+const toHexColour = (colour: Colour): string =>
   `#${colour
     .map((part) =>
       Math.round(part * 255)
@@ -150,14 +159,14 @@ const PARTNER = 'partner@example.net';
 const SAMPLE_PASSWORD = 'xxxx-xxxx-xxxx-xxxx';
 const typefaces = new TypefaceCache();
 
-export function templatePreview(given: PreviewRequest, nowMs: number): TemplatePreview {
-  const request = { ...given, domain: given.domain === DEFAULT_TEMPLATE ? 'example.org' : given.domain };
+export function renderTemplatePreview(input: PreviewRequest, nowMs: number): TemplatePreview {
+  const request = { ...input, domain: input.domain === DEFAULT_TEMPLATE ? 'example.org' : input.domain };
   const { language, sheet, template } = request;
   const sender = `alice@${request.domain}`;
   switch (sheet) {
     case 'cover':
     case 'last':
-      return { kind: 'picture', svg: pictureOf(request, sheet, sender, nowMs) };
+      return { kind: 'picture', svg: renderSheetSvg(request, sheet, sender, nowMs) };
     case 'mail': {
       const { mailText } = template.texts[language];
       const text = carrierText({ language, sender, mailText, button: 'answer' });
@@ -184,7 +193,7 @@ export function templatePreview(given: PreviewRequest, nowMs: number): TemplateP
   }
 }
 
-function pictureOf(
+function renderSheetSvg(
   { template: record, language, domain }: PreviewRequest,
   sheet: 'cover' | 'last',
   sender: string,
@@ -198,7 +207,7 @@ function pictureOf(
   const flow = new PageFlow(format, (page) => new SvgPainter(page, format, logo));
   const pages: TemplatePages = {
     document: { flow, structure: new StructureNode('Document'), bookmarks: [] as Bookmark[] },
-    context: layoutContext(typefaces, contentHeight(format)),
+    context: createLayoutContext(typefaces, contentHeight(format)),
     format,
     template,
     labels,
@@ -212,8 +221,8 @@ function pictureOf(
     },
   };
   if (sheet === 'cover')
-    coverPage(pages, { from: sender, to: PARTNER, cc: '', subject: labels.subject, date });
-  else lastPage(pages, { address: 'https://portal.invalid/', untilMs: nowMs });
+    drawCoverPage(pages, { from: sender, to: PARTNER, cc: '', subject: labels.subject, date });
+  else drawLastPage(pages, { address: 'https://portal.invalid/', untilMs: nowMs });
   drawFooters(pages);
   return (flow.painters[0] as SvgPainter).svg();
 }

@@ -5,20 +5,20 @@
  */
 import { z } from 'zod';
 
-export type ForeignValue =
+export type ImportedValue =
   | null
   | boolean
   | { readonly numeral: string }
   | { readonly name: string }
   | { readonly text: Uint8Array }
   | { readonly ref: number }
-  | { readonly list: readonly ForeignValue[] }
-  | { readonly entries: readonly (readonly [string, ForeignValue])[] };
+  | { readonly list: readonly ImportedValue[] }
+  | { readonly entries: readonly (readonly [string, ImportedValue])[] };
 
 /** An indirect object. `stream` is still encoded. */
-export interface ForeignObject {
+export interface ImportedObject {
   readonly number: number;
-  readonly value: ForeignValue;
+  readonly value: ImportedValue;
   readonly stream: Uint8Array | null;
 }
 
@@ -26,41 +26,41 @@ export interface ForeignObject {
 export const LINK_PREFIX = 'http://link.invalid/';
 
 /** The area of a link. Only its number is imported, never a URL. */
-export interface ForeignLink {
+export interface ImportedLink {
   readonly index: number;
   /** Left, bottom, right, top. */
   readonly rectangle: readonly [number, number, number, number];
 }
 
-export interface ForeignPage {
+export interface ImportedPage {
   /** In points, its lower left corner at the origin. */
   readonly width: number;
   readonly height: number;
-  readonly resources: ForeignValue;
+  readonly resources: ImportedValue;
   /** Drawing operators, decoded. */
   readonly content: Uint8Array;
-  readonly links: readonly ForeignLink[];
+  readonly links: readonly ImportedLink[];
 }
 
 /** A marked-content sequence on a page. `mark` is its MCID. */
-export interface ForeignMark {
+export interface ImportedMark {
   readonly page: number;
   readonly mark: number;
 }
 
-export interface ForeignNode {
+export interface ImportedNode {
   readonly tag: string;
   /** The alternative text. */
   readonly alt: string | null;
-  readonly kids: readonly (ForeignNode | ForeignMark)[];
+  readonly kids: readonly (ImportedNode | ImportedMark)[];
 }
 
-export interface ForeignPages {
-  readonly pages: readonly ForeignPage[];
+export interface ImportedPages {
+  readonly pages: readonly ImportedPage[];
   /** All objects reachable from the resources. */
-  readonly objects: readonly ForeignObject[];
+  readonly objects: readonly ImportedObject[];
   /** In reading order. */
-  readonly structure: readonly ForeignNode[];
+  readonly structure: readonly ImportedNode[];
 }
 
 /** A number as PDF writes it (ISO 32000-2 §7.3.3). */
@@ -72,7 +72,7 @@ export const LENGTH_MAX = 100_000;
 
 const octets = z.instanceof(Uint8Array);
 const length = z.number().min(0).max(LENGTH_MAX);
-const value: z.ZodType<ForeignValue> = z.lazy(() =>
+const value: z.ZodType<ImportedValue> = z.lazy(() =>
   z.union([
     z.null(),
     z.boolean(),
@@ -84,7 +84,7 @@ const value: z.ZodType<ForeignValue> = z.lazy(() =>
     z.strictObject({ entries: z.array(z.tuple([z.string().max(500), value])) }),
   ]),
 );
-const node: z.ZodType<ForeignNode> = z.lazy(() =>
+const node: z.ZodType<ImportedNode> = z.lazy(() =>
   z.strictObject({
     tag: z.string().max(100),
     alt: z.string().nullable(),
@@ -100,7 +100,7 @@ const node: z.ZodType<ForeignNode> = z.lazy(() =>
   }),
 );
 
-export const foreignPagesSchema: z.ZodType<ForeignPages> = z.strictObject({
+export const importedPagesSchema: z.ZodType<ImportedPages> = z.strictObject({
   pages: z.array(
     z.strictObject({
       width: z.number().positive(),

@@ -4,118 +4,118 @@
  */
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
-import type { ForeignValue } from './imported-pages.ts';
-import { Syntax } from './syntax.ts';
+import type { ImportedValue } from './imported-pages.ts';
+import { PdfValueParser } from './syntax.ts';
 
 /** A thousand tagged pages have a few hundred thousand. */
 const OBJECTS_MAX = 500_000;
 const TAIL_CHARS = 2_048;
 
-export interface ReadObject {
-  readonly value: ForeignValue;
+export interface ParsedObject {
+  readonly value: ImportedValue;
   readonly stream: Uint8Array | null;
 }
 
 export class PdfObjects {
-  readonly trailer: ForeignValue;
+  readonly trailer: ImportedValue;
   readonly #octets: Uint8Array;
   readonly #text: string;
   readonly #offsets = new Map<number, number>();
-  readonly #cache = new Map<number, ReadObject>();
+  readonly #cache = new Map<number, ParsedObject>();
 
   constructor(octets: Uint8Array) {
     this.#octets = octets;
     this.#text = Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('latin1');
     this.trailer = this.#readTable();
-    if (entryOf(this.trailer, 'Encrypt') !== null || entryOf(this.trailer, 'Prev') !== null) {
+    if (getEntry(this.trailer, 'Encrypt') !== null || getEntry(this.trailer, 'Prev') !== null) {
       throw new SyntaxError('not as Chromium writes');
     }
   }
 
-  object(number: number): ReadObject {
+  object(number: number): ParsedObject {
     return memoised(this.#cache, number, () => this.#read(number));
   }
 
   /** Follows indirect references. */
-  resolved(value: ForeignValue): ForeignValue {
+  resolve(value: ImportedValue): ImportedValue {
     let current = value;
-    for (let steps = 0; is(current, 'ref'); steps += 1) {
+    for (let steps = 0; hasKind(current, 'ref'); steps += 1) {
       if (steps > 5) throw new SyntaxError('references in a circle');
       current = this.object(current.ref).value;
     }
     return current;
   }
 
-  entry(value: ForeignValue, key: string): ForeignValue {
-    return this.resolved(entryOf(this.resolved(value), key));
+  entry(value: ImportedValue, key: string): ImportedValue {
+    return this.resolve(getEntry(this.resolve(value), key));
   }
 
   /** ISO 32000-2 §7.5.4 */
-  #readTable(): ForeignValue {
+  #readTable(): ImportedValue {
     const tail = this.#text.length - Math.min(TAIL_CHARS, this.#text.length);
     const start = this.#text.lastIndexOf('startxref');
     if (start < tail) throw new SyntaxError('no end');
-    const syntax = new Syntax(this.#text, start + 'startxref'.length);
-    syntax.at = syntax.integer();
-    syntax.expect('xref');
+    const parser = new PdfValueParser(this.#text, start + 'startxref'.length);
+    parser.at = parser.integer();
+    parser.expect('xref');
     for (;;) {
-      const word = syntax.word();
-      if (word === 'trailer') return syntax.value();
+      const word = parser.word();
+      if (word === 'trailer') return parser.value();
       const first = Number(word);
-      const count = syntax.integer();
+      const count = parser.integer();
       if (!/^\d{1,9}$/.test(word) || first + count > OBJECTS_MAX) throw new SyntaxError('too many objects');
       for (let i = 0; i < count; i += 1) {
-        const offset = syntax.integer();
-        syntax.integer();
-        if (syntax.word() === 'n') this.#offsets.set(first + i, offset);
+        const offset = parser.integer();
+        parser.integer();
+        if (parser.word() === 'n') this.#offsets.set(first + i, offset);
       }
     }
   }
 
-  #read(number: number): ReadObject {
+  #read(number: number): ParsedObject {
     const offset = this.#offsets.get(number);
     if (offset === undefined) return { value: null, stream: null }; // §7.3.10: as if it were null.
-    const syntax = new Syntax(this.#text, offset);
-    if (syntax.integer() !== number) throw new SyntaxError('another object');
-    syntax.integer();
-    syntax.expect('obj');
-    const value = syntax.value();
-    if (syntax.word() !== 'stream') return { value, stream: null };
-    if (this.#text[syntax.at] === '\r') syntax.at += 1;
-    if (this.#text[syntax.at] === '\n') syntax.at += 1;
-    const length = numberOf(this.resolved(entryOf(value, 'Length')));
-    const end = syntax.at + length;
+    const parser = new PdfValueParser(this.#text, offset);
+    if (parser.integer() !== number) throw new SyntaxError('another object');
+    parser.integer();
+    parser.expect('obj');
+    const value = parser.value();
+    if (parser.word() !== 'stream') return { value, stream: null };
+    if (this.#text[parser.at] === '\r') parser.at += 1;
+    if (this.#text[parser.at] === '\n') parser.at += 1;
+    const length = asNumber(this.resolve(getEntry(value, 'Length')));
+    const end = parser.at + length;
     if (!Number.isSafeInteger(length) || length < 0 || end > this.#octets.length) {
       throw new SyntaxError('a stream without its length');
     }
-    return { value, stream: this.#octets.subarray(syntax.at, end) };
+    return { value, stream: this.#octets.subarray(parser.at, end) };
   }
 }
 
 type Kind = 'numeral' | 'name' | 'text' | 'ref' | 'list' | 'entries';
 
-export function is<K extends Kind>(
-  value: ForeignValue,
+export function hasKind<K extends Kind>(
+  value: ImportedValue,
   kind: K,
-): value is Extract<ForeignValue, Record<K, unknown>> {
+): value is Extract<ImportedValue, Record<K, unknown>> {
   return value !== null && typeof value === 'object' && kind in value;
 }
 
-export function entryOf(value: ForeignValue, key: string): ForeignValue {
-  if (!is(value, 'entries')) return null;
+export function getEntry(value: ImportedValue, key: string): ImportedValue {
+  if (!hasKind(value, 'entries')) return null;
   return value.entries.find(([name]) => name === key)?.[1] ?? null;
 }
 
-export function numberOf(value: ForeignValue): number {
-  if (!is(value, 'numeral')) throw new SyntaxError('no number');
+export function asNumber(value: ImportedValue): number {
+  if (!hasKind(value, 'numeral')) throw new SyntaxError('no number');
   return Number(value.numeral);
 }
 
-export function nameOf(value: ForeignValue): string {
-  return is(value, 'name') ? value.name : '';
+export function asName(value: ImportedValue): string {
+  return hasKind(value, 'name') ? value.name : '';
 }
 
-export function listOf(value: ForeignValue): readonly ForeignValue[] {
+export function asList(value: ImportedValue): readonly ImportedValue[] {
   if (value === null) return [];
-  return is(value, 'list') ? value.list : [value];
+  return hasKind(value, 'list') ? value.list : [value];
 }

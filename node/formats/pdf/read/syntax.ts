@@ -4,7 +4,7 @@
  * Throws SyntaxError on any malformed input; nothing is repaired.
  */
 import { Buffer } from 'node:buffer';
-import { type ForeignValue, NUMERAL } from './imported-pages.ts';
+import { type ImportedValue, NUMERAL } from './imported-pages.ts';
 
 /** The deepest real value is a font's widths, at four levels. */
 const DEPTH_MAX = 40;
@@ -12,7 +12,7 @@ const SPACE = /[\0\t\n\f\r ]/;
 const ENDS_TOKEN = /[\0\t\n\f\r ()<>[\]{}/%]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' };
 
-export class Syntax {
+export class PdfValueParser {
   readonly text: string;
   at: number;
 
@@ -21,24 +21,25 @@ export class Syntax {
     this.at = at;
   }
 
-  value(depth = 0): ForeignValue {
+  value(depth = 0): ImportedValue {
     if (depth > DEPTH_MAX) throw new SyntaxError('nested too deep');
-    this.space();
+    this.skipSpace();
     const next = this.text[this.at];
-    if (next === '/') return { name: this.#name() };
-    if (next === '(') return { text: this.#literal() };
-    if (next === '[') return this.#list(depth);
-    if (next === '<') return this.text[this.at + 1] === '<' ? this.#dictionary(depth) : { text: this.#hex() };
+    if (next === '/') return { name: this.#readName() };
+    if (next === '(') return { text: this.#readLiteralString() };
+    if (next === '[') return this.#readList(depth);
+    if (next === '<')
+      return this.text[this.at + 1] === '<' ? this.#readDictionary(depth) : { text: this.#readHexString() };
     const word = this.word();
     if (word === 'null') return null;
     if (word === 'true' || word === 'false') return word === 'true';
     if (!NUMERAL.test(word)) throw new SyntaxError('no value');
-    return this.#reference(word) ?? { numeral: word };
+    return this.#readReference(word) ?? { numeral: word };
   }
 
   /** Reads up to the next delimiter; empty if one comes first. */
   word(): string {
-    this.space();
+    this.skipSpace();
     const from = this.at;
     while (this.at < this.text.length && !ENDS_TOKEN.test(this.text[this.at]!)) this.at += 1;
     return this.text.slice(from, this.at);
@@ -54,7 +55,7 @@ export class Syntax {
     return Number(word);
   }
 
-  space(): void {
+  skipSpace(): void {
     for (;;) {
       const next = this.text[this.at];
       if (next === undefined) return;
@@ -66,7 +67,7 @@ export class Syntax {
   }
 
   /** Reads the rest of `12 0 R`, after the first number. */
-  #reference(first: string): { ref: number } | null {
+  #readReference(first: string): { ref: number } | null {
     const match = /^\d+$/.test(first) ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y : null;
     if (match === null) return null;
     match.lastIndex = this.at;
@@ -75,7 +76,7 @@ export class Syntax {
     return { ref: Number(first) };
   }
 
-  #name(): string {
+  #readName(): string {
     this.at += 1;
     const from = this.at;
     while (this.at < this.text.length && !ENDS_TOKEN.test(this.text[this.at]!)) this.at += 1;
@@ -85,11 +86,11 @@ export class Syntax {
     return Buffer.from(octets, 'latin1').toString('utf8');
   }
 
-  #list(depth: number): ForeignValue {
+  #readList(depth: number): ImportedValue {
     this.at += 1;
-    const list: ForeignValue[] = [];
+    const list: ImportedValue[] = [];
     for (;;) {
-      this.space();
+      this.skipSpace();
       if (this.text[this.at] === ']') break;
       list.push(this.value(depth + 1));
     }
@@ -97,21 +98,21 @@ export class Syntax {
     return { list };
   }
 
-  #dictionary(depth: number): ForeignValue {
+  #readDictionary(depth: number): ImportedValue {
     this.at += 2;
-    const entries: [string, ForeignValue][] = [];
+    const entries: [string, ImportedValue][] = [];
     for (;;) {
-      this.space();
+      this.skipSpace();
       if (this.text.startsWith('>>', this.at)) break;
       if (this.text[this.at] !== '/') throw new SyntaxError('no key');
-      const key = this.#name();
+      const key = this.#readName();
       entries.push([key, this.value(depth + 1)]);
     }
     this.at += 2;
     return { entries };
   }
 
-  #hex(): Buffer {
+  #readHexString(): Buffer {
     const end = this.text.indexOf('>', this.at);
     if (end < 0) throw new SyntaxError('a text without end');
     const digits = this.text.slice(this.at + 1, end).replace(/[\0\t\n\f\r ]/g, '');
@@ -121,12 +122,12 @@ export class Syntax {
   }
 
   /** §7.3.4.2 */
-  #literal(): Buffer {
+  #readLiteralString(): Buffer {
     let out = '';
     let open = 0;
     for (this.at += 1; this.at < this.text.length; this.at += 1) {
       const c = this.text[this.at]!;
-      if (c === '\\') out += this.#escaped();
+      if (c === '\\') out += this.#readEscape();
       else if (c === ')' && open === 0) {
         this.at += 1;
         return Buffer.from(out, 'latin1');
@@ -140,7 +141,7 @@ export class Syntax {
   }
 
   /** Reads an escape sequence after a backslash, stopping on its last character. */
-  #escaped(): string {
+  #readEscape(): string {
     const octal = /[0-7]{1,3}/y;
     octal.lastIndex = this.at + 1;
     const digits = octal.exec(this.text)?.[0];

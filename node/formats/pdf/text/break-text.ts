@@ -30,7 +30,7 @@ export function* unbreakableRanges(text: string): Generator<UnbreakableRange> {
   const isSimple = SIMPLE.test(text);
   let at = 0;
   while (at < text.length) {
-    const textEnd = isSimple ? simpleEnd(text, at) : mixedEnd(text, at);
+    const textEnd = isSimple ? findSimpleEnd(text, at) : findMixedEnd(text, at);
     SPACES.lastIndex = textEnd;
     const spacesEnd = textEnd + (SPACES.exec(text)?.[0].length ?? 0);
     const endsLine = text[spacesEnd] === '\n';
@@ -40,7 +40,7 @@ export function* unbreakableRanges(text: string): Generator<UnbreakableRange> {
   }
 }
 
-function simpleEnd(text: string, at: number): number {
+function findSimpleEnd(text: string, at: number): number {
   SIMPLE_RANGE.lastIndex = at;
   return at + (SIMPLE_RANGE.exec(text)?.[0].length ?? 0);
 }
@@ -48,14 +48,14 @@ function simpleEnd(text: string, at: number): number {
 const isSpace = (c: string): boolean =>
   c === '\n' || /[ \t\u200b\u1680\u2000-\u2006\u2008-\u200a\u205f\u3000]/.test(c);
 
-function mixedEnd(text: string, at: number): number {
+function findMixedEnd(text: string, at: number): number {
   let before = '';
   let i = at;
   while (i < text.length) {
     const c = String.fromCodePoint(text.codePointAt(i)!);
     if (isSpace(c)) return i;
     if (before !== '' && mayBreak(before, c)) return i;
-    if (NO_SPACES.test(c)) return i > at ? i : dictionaryWord(text, at);
+    if (NO_SPACES.test(c)) return i > at ? i : findDictionaryWordEnd(text, at);
     before = c;
     i += c.length;
   }
@@ -69,7 +69,7 @@ function mayBreak(before: string, after: string): boolean {
 }
 
 /** The end of the first word in a script without spaces. */
-function dictionaryWord(text: string, at: number): number {
+function findDictionaryWordEnd(text: string, at: number): number {
   let end = at;
   while (end < text.length && NO_SPACES.test(text[end]!)) end += 1;
   wordSegmenter ??= new Intl.Segmenter('th', { granularity: 'word' });

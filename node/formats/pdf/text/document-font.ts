@@ -10,7 +10,7 @@ import type { PdfFile } from '#node/formats/pdf/write/pdf-file.ts';
 import { formatNumber as n, name, type PdfRef, serialise } from '#node/formats/pdf/write/values.ts';
 import { subsetFont } from './font-subset.ts';
 import type { GlyphRun } from './shape-text.ts';
-import type { Glyph, Shaped, Typeface } from './typeface.ts';
+import type { Glyph, ShapedText, Typeface } from './typeface.ts';
 
 /** ISO 32000-2 §9.10.3: the maximum number of entries per block. */
 const MAP_ENTRIES_MAX = 100;
@@ -24,7 +24,7 @@ export class DocumentFont {
   readonly #codes = new Map<number, Map<string, string>>();
   readonly #entries: { readonly glyph: number; readonly text: string }[] = [{ glyph: 0, text: '' }];
   /** The typeface returns the same object whenever it shapes the same word. */
-  readonly #operators = new WeakMap<Shaped, { readonly size: number; readonly text: string }>();
+  readonly #operators = new WeakMap<ShapedText, { readonly size: number; readonly text: string }>();
 
   constructor(face: Typeface, resource: string, ref: PdfRef) {
     this.face = face;
@@ -33,16 +33,16 @@ export class DocumentFont {
   }
 
   /** The code for this glyph and text. `text` is empty if the meaning is given elsewhere. */
-  codeFor(glyph: number, text: string): string {
+  encodeGlyph(glyph: number, text: string): string {
     const codes = memoised(this.#codes, glyph, () => new Map<string, string>());
     return memoised(codes, text, () => hex(this.#entries.push({ glyph, text }) - 1));
   }
 
   /** The operators that show the run. */
-  operatorsFor(run: GlyphRun, size: number): string {
+  encodeRun(run: GlyphRun, size: number): string {
     const show = () => ({ size, text: showGlyphOperators(run, this, size) });
-    const known = run.text === run.original ? memoised(this.#operators, run.shaped, show) : null;
-    return (known?.size === size ? known : show()).text;
+    const cached = run.text === run.original ? memoised(this.#operators, run.shaped, show) : null;
+    return (cached?.size === size ? cached : show()).text;
   }
 
   /** Writes the font's objects. `tag` makes the subset's name unique (§9.9.2). */
@@ -72,7 +72,7 @@ export class DocumentFont {
       BaseFont: baseFont,
       CIDSystemInfo: { Registry: 'Adobe', Ordering: 'Identity', Supplement: 0 },
       FontDescriptor: descriptor,
-      W: [0, this.#entries.map(({ glyph }) => em(this.face.advanceOf(glyph)))],
+      W: [0, this.#entries.map(({ glyph }) => em(this.face.getAdvance(glyph)))],
       CIDToGIDMap: file.addStream({}, this.#glyphMap()),
     });
     file.put(this.ref, {
@@ -86,7 +86,7 @@ export class DocumentFont {
   }
 
   #boundingBox(): number[] {
-    const head = this.face.tables.need('head');
+    const head = this.face.tables.getRequired('head');
     return [36, 38, 40, 42].map((at) => Math.round((head.readInt16BE(at) * 1000) / this.face.unitsPerEm));
   }
 
@@ -137,10 +137,10 @@ function showGlyphOperators(
   font: DocumentFont,
   size: number,
 ): string {
-  const string = new GlyphString(font, size);
+  const output = new GlyphString(font, size);
   if (text !== originalText && shaped.glyphs.length > 0) {
-    string.marked(originalText, shaped.glyphs);
-    return string.end();
+    output.showWithActualText(originalText, shaped.glyphs);
+    return output.end();
   }
   const { glyphs } = shaped;
   for (let i = 0; i < glyphs.length; ) {
@@ -150,11 +150,11 @@ function showGlyphOperators(
     // Clusters are in order, ascending or descending, so the one that follows in the text is a neighbour.
     const next = Math.max(glyphs[end]?.cluster ?? 0, i > 0 ? glyphs[i - 1]!.cluster : 0);
     const actualText = text.slice(cluster, next > cluster ? next : text.length);
-    if (end === i + 1) string.show(glyphs[i]!, actualText);
-    else string.showCluster(actualText, glyphs.slice(i, end));
+    if (end === i + 1) output.show(glyphs[i]!, actualText);
+    else output.showCluster(actualText, glyphs.slice(i, end));
     i = end;
   }
-  return string.end();
+  return output.end();
 }
 
 class GlyphString {
@@ -180,15 +180,15 @@ class GlyphString {
       this.#out += `>${n(-Math.round(before))}<`;
       before -= Math.round(before);
     }
-    this.#out += this.#font.codeFor(id, actualText);
-    this.#pendingShift = before + (advance - dx - this.#font.face.advanceOf(id)) * 1000;
+    this.#out += this.#font.encodeGlyph(id, actualText);
+    this.#pendingShift = before + (advance - dx - this.#font.face.getAdvance(id)) * 1000;
   }
 
   /** The widest glyph represents the text, and the others (dots, marks) are marked as having none. */
   showCluster(actualText: string, glyphs: readonly Glyph[]): void {
     const widest = glyphs.reduce((a, b) => (b.advance > a.advance ? b : a));
     if (glyphs.some((glyph) => glyph !== widest && glyph.advance !== 0)) {
-      this.marked(actualText, glyphs);
+      this.showWithActualText(actualText, glyphs);
       return;
     }
     for (const glyph of glyphs) {
@@ -198,7 +198,7 @@ class GlyphString {
   }
 
   /** Marks the glyphs with their actual text. */
-  marked(actualText: string, glyphs: readonly Glyph[]): void {
+  showWithActualText(actualText: string, glyphs: readonly Glyph[]): void {
     this.#mark(actualText, glyphs, actualText);
   }
 

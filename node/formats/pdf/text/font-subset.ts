@@ -33,7 +33,7 @@ export class FontTables {
     return this.#tables.get(tag) ?? null;
   }
 
-  need(tag: string): Buffer {
+  getRequired(tag: string): Buffer {
     const table = this.#tables.get(tag);
     if (table === undefined) throw new Error(`font without ${tag}`);
     return table;
@@ -41,25 +41,25 @@ export class FontTables {
 }
 
 export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
-  const outlines = outlinesOf(font);
+  const outlines = createOutlineReader(font);
   const includedGlyphs = withComponents(outlines, used);
-  const count = font.need('maxp').readUInt16BE(4);
+  const count = font.getRequired('maxp').readUInt16BE(4);
   const loca = Buffer.alloc((count + 1) * 4);
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let offset = 0;
   for (let glyph = 0; glyph < count; glyph += 1) {
     loca.writeUInt32BE(offset, glyph * 4);
     if (!includedGlyphs.has(glyph)) continue;
     const outline = outlines(glyph);
     const padding = -outline.length & 3;
-    pieces.push(outline, Buffer.alloc(padding));
+    chunks.push(outline, Buffer.alloc(padding));
     offset += outline.length + padding;
   }
   loca.writeUInt32BE(offset, count * 4);
-  const head = Buffer.from(font.need('head'));
+  const head = Buffer.from(font.getRequired('head'));
   head.writeInt16BE(LONG_OFFSETS, 50);
   const changed = new Map([
-    ['glyf', Buffer.concat(pieces)],
+    ['glyf', Buffer.concat(chunks)],
     ['head', head],
     ['loca', loca],
   ]);
@@ -70,10 +70,10 @@ export function subsetFont(font: FontTables, used: Iterable<number>): Buffer {
   return writeTables(0x00010000, tables);
 }
 
-function outlinesOf(font: FontTables): (glyph: number) => Buffer {
-  const loca = font.need('loca');
-  const glyf = font.need('glyf');
-  const isLong = font.need('head').readInt16BE(50) === LONG_OFFSETS;
+function createOutlineReader(font: FontTables): (glyph: number) => Buffer {
+  const loca = font.getRequired('loca');
+  const glyf = font.getRequired('glyf');
+  const isLong = font.getRequired('head').readInt16BE(50) === LONG_OFFSETS;
   const offset = (i: number) => (isLong ? loca.readUInt32BE(i * 4) : loca.readUInt16BE(i * 2) * 2);
   return (glyph) => glyf.subarray(offset(glyph), offset(glyph + 1));
 }
@@ -98,9 +98,9 @@ function withComponents(outlines: (glyph: number) => Buffer, used: Iterable<numb
 
 function checksum(body: Buffer): number {
   let sum = 0;
-  const whole = body.length & ~3;
-  for (let i = 0; i < whole; i += 4) sum = (sum + body.readUInt32BE(i)) >>> 0;
+  const alignedLength = body.length & ~3;
+  for (let i = 0; i < alignedLength; i += 4) sum = (sum + body.readUInt32BE(i)) >>> 0;
   const rest = Buffer.alloc(4);
-  body.copy(rest, 0, whole);
+  body.copy(rest, 0, alignedLength);
   return (sum + rest.readUInt32BE()) >>> 0;
 }

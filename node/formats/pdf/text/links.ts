@@ -4,10 +4,10 @@ import type { Inline, TextStyle } from './model.ts';
 export const LINK_COLOUR = [0.04, 0.33, 0.68] as const;
 /** Signing services use about 1,000. */
 const URL_CHARS_MAX = 4000;
-const WRITTEN_URL = /(https?:\/\/[^\s<>"]*[^\s<>".,;:!?'’”»)\]])/i;
+const URL_IN_TEXT = /(https?:\/\/[^\s<>"]*[^\s<>".,;:!?'’”»)\]])/i;
 
 /** Returns the URL in ASCII, or null if it must not be opened. User information could disguise the host. */
-export function linkUrlOf(href: string): string | null {
+export function toSafeLinkUrl(href: string): string | null {
   const url = href.length > URL_CHARS_MAX ? null : URL.parse(href);
   if (url === null || !/^(?:https?|mailto|tel):$/.test(url.protocol)) return null;
   if (url.username !== '' || url.password !== '') return null;
@@ -16,13 +16,13 @@ export function linkUrlOf(href: string): string | null {
 
 /** `href` is ignored if it must not be opened. */
 export function linkStyle(style: TextStyle, href: string): TextStyle {
-  const link = linkUrlOf(href);
+  const link = toSafeLinkUrl(href);
   return link === null ? style : { ...style, link, colour: LINK_COLOUR, underline: true };
 }
 
 /** Splits a text so that each URL in it is a link. */
-export const withLinks = (text: string, style: TextStyle): Inline[] =>
+export const linkify = (text: string, style: TextStyle): Inline[] =>
   text
-    .split(WRITTEN_URL)
+    .split(URL_IN_TEXT)
     .map((part, i): Inline => ({ kind: 'text', text: part, style: i % 2 ? linkStyle(style, part) : style }))
     .filter((inline, _, all) => all.length === 1 || (inline.kind === 'text' && inline.text !== ''));

@@ -69,7 +69,7 @@ export interface BoxStyle {
   readonly background: Colour | null;
   readonly width: Width;
   /** Its alignment when it is narrower than its container. */
-  readonly place: 'left' | 'center' | 'right';
+  readonly placement: 'left' | 'center' | 'right';
 }
 
 export interface Box {
@@ -92,7 +92,7 @@ export interface Cell {
   readonly style: BoxStyle;
   readonly columns: number;
   readonly rows: number;
-  readonly isHead: boolean;
+  readonly isHeader: boolean;
   readonly align: 'top' | 'middle' | 'bottom';
 }
 
@@ -125,12 +125,12 @@ export interface Picture {
   readonly height: number;
   readonly alt: string;
   /** Its horizontal alignment. */
-  readonly place: 'left' | 'center' | 'right';
+  readonly placement: 'left' | 'center' | 'right';
 }
 
 export type Block = Paragraph | Box | List | Table | Rule | Gap | Picture;
 
-export const ALL_SIDES = <T>(value: T): Sides<T> => ({
+export const allSides = <T>(value: T): Sides<T> => ({
   top: value,
   right: value,
   bottom: value,
@@ -138,12 +138,12 @@ export const ALL_SIDES = <T>(value: T): Sides<T> => ({
 });
 
 export const PLAIN_BOX: BoxStyle = {
-  margin: ALL_SIDES(0),
-  padding: ALL_SIDES(0),
-  border: ALL_SIDES<Edge | null>(null),
+  margin: allSides(0),
+  padding: allSides(0),
+  border: allSides<Edge | null>(null),
   background: null,
   width: null,
-  place: 'left',
+  placement: 'left',
 };
 
 export const gap = (height: number): Block => ({ kind: 'gap', height });

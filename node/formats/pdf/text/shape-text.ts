@@ -1,12 +1,12 @@
 /** Shapes text into runs of glyphs, each with a single typeface, style and direction. */
 import type { TextStyle } from './model.ts';
-import type { Shaped, Typeface, TypefaceCache } from './typeface.ts';
+import type { ShapedText, Typeface, TypefaceCache } from './typeface.ts';
 
 export interface GlyphRun {
   readonly kind: 'glyphs';
   readonly face: Typeface;
   readonly style: TextStyle;
-  readonly shaped: Shaped;
+  readonly shaped: ShapedText;
   /** The text that was shaped, and the original text from the message. */
   readonly text: string;
   readonly original: string;
@@ -36,8 +36,8 @@ export function shapeText(
   let face: Typeface | null = null;
   let drawn = '';
   let original = '';
-  const end = () => {
-    if (face !== null && drawn !== '') runs.push(runOf(face, drawn, original, style, level));
+  const flushRun = () => {
+    if (face !== null && drawn !== '') runs.push(createRun(face, drawn, original, style, level));
     drawn = '';
     original = '';
   };
@@ -55,19 +55,25 @@ export function shapeText(
     }
     const asEmoji = codePoint > 0xa8 && (text[i] === EMOJI_STYLE || EMOJI.test(c));
     const plain = codePoint === 9 || codePoint === 0xa0 ? ' ' : c;
-    let next = typefaces.faceFor(plain.codePointAt(0)!, style, asEmoji);
+    let next = typefaces.findFace(plain.codePointAt(0)!, style, asEmoji);
     const isKnown = next !== null;
-    next ??= typefaces.faceFor(UNKNOWN, style, false);
-    if (next !== face) end();
+    next ??= typefaces.findFace(UNKNOWN, style, false);
+    if (next !== face) flushRun();
     face = next;
     drawn += isKnown ? plain : String.fromCodePoint(UNKNOWN);
     original += plain;
   }
-  end();
+  flushRun();
   return runs;
 }
 
-function runOf(face: Typeface, text: string, original: string, style: TextStyle, level: number): GlyphRun {
+function createRun(
+  face: Typeface,
+  text: string,
+  original: string,
+  style: TextStyle,
+  level: number,
+): GlyphRun {
   const shaped = face.shape(text, level % 2 === 1);
   const size = sizeOnPage(style);
   return { kind: 'glyphs', face, style, shaped, text, original, level, width: shaped.width * size };

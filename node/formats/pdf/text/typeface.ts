@@ -30,8 +30,25 @@ type Ranges = readonly { readonly start: number; readonly end: number; readonly 
 
 const TEXT = ['noto-sans'];
 const SCRIPTS = [
-  ...['hebrew', 'arabic', 'thai', 'bengali', 'gurmukhi', 'gujarati', 'oriya', 'tamil', 'telugu', 'kannada'],
-  ...['malayalam', 'sinhala', 'georgian', 'armenian', 'ethiopic', 'khmer', 'lao', 'myanmar', 'thaana'],
+  'hebrew',
+  'arabic',
+  'thai',
+  'bengali',
+  'gurmukhi',
+  'gujarati',
+  'oriya',
+  'tamil',
+  'telugu',
+  'kannada',
+  'malayalam',
+  'sinhala',
+  'georgian',
+  'armenian',
+  'ethiopic',
+  'khmer',
+  'lao',
+  'myanmar',
+  'thaana',
 ].map((script) => `noto-sans-${script}`);
 const EAST_ASIA = ['noto-sans-sc', 'noto-sans-kr'];
 const SYMBOLS = ['noto-sans-symbols', 'noto-sans-symbols-2', 'noto-sans-math'];
@@ -45,16 +62,16 @@ const require = createRequire(import.meta.url);
 const families = new Map<string, Ranges>();
 
 /** The files that may contain the character, best first; usually just one. */
-function* slicesFor(codePoint: number, mono: boolean, asEmoji: boolean): Generator<FontSlice> {
-  for (const name of orderFor(codePoint, mono, asEmoji)) {
-    for (const { start, end, slice } of rangesOf(name)) {
+function* findSlices(codePoint: number, mono: boolean, asEmoji: boolean): Generator<FontSlice> {
+  for (const name of familyOrder(codePoint, mono, asEmoji)) {
+    for (const { start, end, slice } of loadRanges(name)) {
       if (start > codePoint) break;
       if (codePoint <= end) yield { family: name, slice };
     }
   }
 }
 
-function orderFor(codePoint: number, mono: boolean, asEmoji: boolean): readonly string[] {
+function familyOrder(codePoint: number, mono: boolean, asEmoji: boolean): readonly string[] {
   if (asEmoji) return EMOJI_FIRST;
   if (mono) return MONO_FIRST;
   const isHangul =
@@ -76,7 +93,7 @@ function readSlice(slice: FontSlice, bold: boolean, italic: boolean): NodeBuffer
   );
 }
 
-function rangesOf(name: string): Ranges {
+function loadRanges(name: string): Ranges {
   return memoised(families, name, () => parseRanges(require(`@fontsource/${name}/unicode.json`)));
 }
 
@@ -101,7 +118,7 @@ export interface Glyph {
   readonly dy: number;
 }
 
-export interface Shaped {
+export interface ShapedText {
   readonly glyphs: readonly Glyph[];
   readonly width: number;
 }
@@ -122,7 +139,7 @@ export class Typeface {
   readonly tables: FontTables;
   readonly #font: Font;
   readonly #advances: Float64Array;
-  #shaped = new Map<string, Shaped>();
+  #shaped = new Map<string, ShapedText>();
 
   constructor(slice: FontSlice, style: FontStyle) {
     const italic = style.italic && hasItalic(slice);
@@ -130,9 +147,9 @@ export class Typeface {
     this.isSlanted = style.italic && !italic;
     this.file = unpackWoff(readSlice(slice, style.bold, italic));
     this.tables = new FontTables(this.file);
-    this.unitsPerEm = this.tables.need('head').readUInt16BE(18);
-    this.ascent = this.tables.need('hhea').readInt16BE(4) / this.unitsPerEm;
-    this.descent = -this.tables.need('hhea').readInt16BE(6) / this.unitsPerEm;
+    this.unitsPerEm = this.tables.getRequired('head').readUInt16BE(18);
+    this.ascent = this.tables.getRequired('hhea').readInt16BE(4) / this.unitsPerEm;
+    this.descent = -this.tables.getRequired('hhea').readInt16BE(6) / this.unitsPerEm;
     this.#advances = this.#readAdvances();
     this.#font = new Font(new Face(new Blob(this.file)));
   }
@@ -142,14 +159,14 @@ export class Typeface {
   }
 
   /** The glyph's default advance, before shaping. */
-  advanceOf(glyph: number): number {
+  getAdvance(glyph: number): number {
     return this.#advances[Math.min(glyph, this.#advances.length - 1)]!;
   }
 
   /** OpenType `hmtx`: glyphs after the last entry share its width. */
   #readAdvances(): Float64Array {
-    const metrics = this.tables.need('hmtx');
-    const count = this.tables.need('hhea').readUInt16BE(34);
+    const metrics = this.tables.getRequired('hmtx');
+    const count = this.tables.getRequired('hhea').readUInt16BE(34);
     return Float64Array.from({ length: count }, (_, i) => metrics.readUInt16BE(i * 4) / this.unitsPerEm);
   }
 
@@ -159,11 +176,11 @@ export class Typeface {
   }
 
   /** Glyphs in the order they are drawn from left to right. */
-  shape(text: string, rightToLeft: boolean): Shaped {
+  shape(text: string, rightToLeft: boolean): ShapedText {
     const key = rightToLeft ? `\u0000${text}` : text;
     const cached = this.#shaped.get(key);
     if (cached !== undefined) return cached;
-    const shaped = this.#shapeNew(text, rightToLeft);
+    const shaped = this.#shapeUncached(text, rightToLeft);
     if (text.length <= CACHED_CHARS_MAX) {
       if (this.#shaped.size >= SHAPED_MAX) this.#shaped = new Map();
       this.#shaped.set(key, shaped);
@@ -171,7 +188,7 @@ export class Typeface {
     return shaped;
   }
 
-  #shapeNew(text: string, rightToLeft: boolean): Shaped {
+  #shapeUncached(text: string, rightToLeft: boolean): ShapedText {
     const buffer = new Buffer();
     buffer.setClusterLevel(ClusterLevel.MONOTONE_CHARACTERS);
     buffer.addText(text);
@@ -203,14 +220,14 @@ export class TypefaceCache {
   readonly #chosen = Array.from({ length: 16 }, () => new Map<number, Typeface | null>());
 
   /** Returns null if no typeface has the character. */
-  faceFor(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
+  findFace(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
     const combination =
       (style.bold ? 1 : 0) + (style.italic ? 2 : 0) + (style.mono ? 4 : 0) + (asEmoji ? 8 : 0);
     return memoised(this.#chosen[combination]!, codePoint, () => this.#choose(codePoint, style, asEmoji));
   }
 
   #choose(codePoint: number, style: FontStyle, asEmoji: boolean): Typeface | null {
-    for (const slice of slicesFor(codePoint, style.mono, asEmoji)) {
+    for (const slice of findSlices(codePoint, style.mono, asEmoji)) {
       const key = `${slice.family}/${slice.slice}/${style.bold}/${style.italic}`;
       const face = memoised(this.#faces, key, () => new Typeface(slice, style));
       if (face.has(codePoint)) return face;

@@ -37,7 +37,7 @@ export function writeTables(
   head.writeUInt16BE(power * 16, 6);
   head.writeUInt16BE(Math.log2(power), 8);
   head.writeUInt16BE((tables.length - power) * 16, 10);
-  const pieces: Buffer[] = [head];
+  const chunks: Buffer[] = [head];
   let offset = head.length;
   tables.forEach(({ tag, checksum, body }, i) => {
     const at = SFNT_HEADER_BYTES + i * SFNT_ENTRY_BYTES;
@@ -46,8 +46,8 @@ export function writeTables(
     head.writeUInt32BE(offset, at + 8);
     head.writeUInt32BE(body.length, at + 12);
     const padding = -body.length & 3;
-    pieces.push(body, Buffer.alloc(padding));
+    chunks.push(body, Buffer.alloc(padding));
     offset += body.length + padding;
   });
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }

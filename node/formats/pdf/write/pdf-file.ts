@@ -56,9 +56,9 @@ export class PdfFile {
     const plain = deflate ? deflateSync(content) : content;
     const { iv, cipher } = this.#security.cipher(ref.number);
     const body = [iv, cipher.update(plain), cipher.final()];
-    const Length = body.reduce((sum, piece) => sum + piece.length, 0);
+    const Length = body.reduce((sum, chunk) => sum + chunk.length, 0);
     const Filter = deflate ? name('FlateDecode') : dictionary.Filter;
-    this.#object(ref, unencryptedDictionary({ ...dictionary, Filter, Length }), body);
+    this.#writeStreamObject(ref, unencryptedDictionary({ ...dictionary, Filter, Length }), body);
   }
 
   addStream(dictionary: PdfDictionary, content: Uint8Array, deflate = true): PdfRef {
@@ -74,20 +74,20 @@ export class PdfFile {
     content: Iterable<Uint8Array>,
   ): Generator<Uint8Array, number> {
     const length = this.reserve(); // Known only after the stream has been written.
-    this.#begin(ref, unencryptedDictionary({ ...dictionary, Length: length }));
+    this.#beginStream(ref, unencryptedDictionary({ ...dictionary, Length: length }));
     const { iv, cipher } = this.#security.cipher(ref.number);
     const start = this.#sizeBytes;
     let contentBytes = 0;
     this.#push(iv);
-    for (const piece of content) {
-      contentBytes += piece.length;
-      this.#push(cipher.update(piece));
+    for (const chunk of content) {
+      contentBytes += chunk.length;
+      this.#push(cipher.update(chunk));
       yield* this.take();
     }
     this.#push(cipher.final());
     const sizeBytes = this.#sizeBytes - start;
     this.#push(Buffer.from('\nendstream\nendobj\n'));
-    this.#plain(length, String(sizeBytes));
+    this.#writePlainObject(length, String(sizeBytes));
     return contentBytes;
   }
 
@@ -103,11 +103,11 @@ export class PdfFile {
     const info = this.add(metadata);
     this.#writeObjectStream();
     const encrypt = this.reserve();
-    this.#plain(encrypt, serialise(this.#encryptDictionary()));
+    this.#writePlainObject(encrypt, serialise(this.#encryptDictionary()));
     const xref = this.reserve();
     const start = this.#sizeBytes;
     this.#xrefEntries[xref.number] = { offset: start };
-    const table = deflateSync(this.#table());
+    const table = deflateSync(this.#buildXrefTable());
     const id = this.#security.fileId;
     const dictionary = serialise({
       Type: name('XRef'),
@@ -120,7 +120,7 @@ export class PdfFile {
       Filter: name('FlateDecode'),
       Length: table.length,
     });
-    this.#object(xref, Buffer.from(dictionary, 'latin1'), [table]);
+    this.#writeStreamObject(xref, Buffer.from(dictionary, 'latin1'), [table]);
     this.#push(Buffer.from(`startxref\n${start}\n%%EOF\n`));
     return this.take();
   }
@@ -147,7 +147,7 @@ export class PdfFile {
   }
 
   /** §7.5.8.3: one row per object. */
-  #table(): Buffer {
+  #buildXrefTable(): Buffer {
     const row = 1 + OFFSET_BYTES + INDEX_BYTES;
     const table = Buffer.alloc(this.#xrefEntries.length * row);
     this.#xrefEntries.forEach((entry, number) => {
@@ -183,28 +183,28 @@ export class PdfFile {
     this.stream(ref, dictionary, Buffer.from(heads + bodies, 'latin1'), true);
   }
 
-  #begin(ref: PdfRef, dictionary: Uint8Array): void {
+  #beginStream(ref: PdfRef, dictionary: Uint8Array): void {
     this.#xrefEntries[ref.number] = { offset: this.#sizeBytes };
     this.#push(Buffer.from(`${ref.number} 0 obj\n`));
     this.#push(dictionary);
     this.#push(Buffer.from('\nstream\n'));
   }
 
-  #object(ref: PdfRef, dictionary: Uint8Array, body: readonly Uint8Array[]): void {
-    this.#begin(ref, dictionary);
-    for (const piece of body) this.#push(piece);
+  #writeStreamObject(ref: PdfRef, dictionary: Uint8Array, body: readonly Uint8Array[]): void {
+    this.#beginStream(ref, dictionary);
+    for (const chunk of body) this.#push(chunk);
     this.#push(Buffer.from('\nendstream\nendobj\n'));
   }
 
   /** An object outside of object streams: a length, or the encryption dictionary. */
-  #plain(ref: PdfRef, text: string): void {
+  #writePlainObject(ref: PdfRef, text: string): void {
     this.#xrefEntries[ref.number] = { offset: this.#sizeBytes };
     this.#push(Buffer.from(`${ref.number} 0 obj\n${text}\nendobj\n`, 'latin1'));
   }
 
-  #push(piece: Uint8Array): void {
-    this.#sizeBytes += piece.length;
-    this.#ready.push(piece);
+  #push(chunk: Uint8Array): void {
+    this.#sizeBytes += chunk.length;
+    this.#ready.push(chunk);
   }
 }
 

@@ -4,10 +4,32 @@ import { name, type PdfDictionary, type PdfRef, type PdfValue } from './values.t
 
 /** The tags for content, which screen readers understand. */
 export const CONTENT_TAGS = [
-  ...(['Document', 'Part', 'Sect', 'Div', 'Aside', 'BlockQuote', 'P', 'Span'] as const),
-  ...(['H1', 'H2', 'H3', 'H4', 'H5', 'H6', 'L', 'LI', 'Lbl', 'LBody'] as const),
-  ...(['Table', 'TR', 'TH', 'TD', 'Caption', 'Code', 'Figure'] as const),
-];
+  'Document',
+  'Part',
+  'Sect',
+  'Div',
+  'Aside',
+  'BlockQuote',
+  'P',
+  'Span',
+  'H1',
+  'H2',
+  'H3',
+  'H4',
+  'H5',
+  'H6',
+  'L',
+  'LI',
+  'Lbl',
+  'LBody',
+  'Table',
+  'TR',
+  'TH',
+  'TD',
+  'Caption',
+  'Code',
+  'Figure',
+] as const;
 
 export type Tag = (typeof CONTENT_TAGS)[number] | 'Link';
 
@@ -34,8 +56,8 @@ export interface TaggedForm {
 }
 
 /** Forms are written before pages and annotations are counted, so their parent tree keys start well above those. */
-const FORM_KEYS_FROM = 10_000_000;
-export const formKey = (index: number): number => FORM_KEYS_FROM + index;
+const FIRST_FORM_KEY = 10_000_000;
+export const formKey = (index: number): number => FIRST_FORM_KEY + index;
 
 export class StructureNode {
   readonly tag: Tag;
@@ -61,11 +83,11 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
   const marks: PdfRef[][] = pages.map(() => []);
   const annotations: [key: number, parent: PdfRef][] = [];
   const forms = new Map<TaggedForm, PdfRef[]>();
-  const markIn = (leaf: Leaf, ref: PdfRef): PdfDictionary => {
+  const addMark = (leaf: Leaf, ref: PdfRef): PdfDictionary => {
     const { page, mark, form } = leaf;
-    const own = form === undefined ? marks[page]! : (forms.get(form) ?? []);
-    if (form !== undefined) forms.set(form, own);
-    own[mark] = ref;
+    const parents = form === undefined ? marks[page]! : (forms.get(form) ?? []);
+    if (form !== undefined) forms.set(form, parents);
+    parents[mark] = ref;
     return { Type: name('MCR'), Pg: pages[page]!, Stm: form?.ref, MCID: mark };
   };
   const write = (node: StructureNode, parent: PdfRef): PdfRef => {
@@ -78,7 +100,7 @@ export function writeStructure(file: PdfFile, root: StructureNode, pages: readon
         annotations.push([kid.key, ref]);
         kids.push({ Type: name('OBJR'), Obj: kid.annotation, Pg: pages[kid.page]! });
       } else {
-        kids.push(markIn(kid, ref));
+        kids.push(addMark(kid, ref));
       }
     }
     file.put(ref, {

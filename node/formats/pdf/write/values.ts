@@ -74,11 +74,11 @@ export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return String(value);
   if (!Number.isFinite(value)) throw new RangeError('a number of a PDF is finite');
   const hundredths = Math.round(value * 100);
-  const whole = Math.trunc(hundredths / 100);
+  const integerPart = Math.trunc(hundredths / 100);
   const rest = Math.abs(hundredths % 100);
-  if (rest === 0) return String(whole);
-  const sign = hundredths < 0 && whole === 0 ? '-' : '';
-  return `${sign}${whole}.${rest < 10 ? '0' : ''}${rest}`;
+  if (rest === 0) return String(integerPart);
+  const sign = hundredths < 0 && integerPart === 0 ? '-' : '';
+  return `${sign}${integerPart}.${rest < 10 ? '0' : ''}${rest}`;
 }
 
 /** §7.9.2.2: ASCII is written literally, and everything else as UTF-16. */

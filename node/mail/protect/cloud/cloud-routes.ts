@@ -5,9 +5,9 @@ import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudServersProjection } from '#projections/cloud-servers.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-type Models = Pick<ReadModels, 'cloudServers' | 'people'>;
+type Models = Pick<ReadModels, 'cloudServers' | 'users'>;
 
-interface Mail {
+interface RoutedMessage {
   readonly zone: Zone;
   readonly cloud?: CloudOrigin;
   readonly sender: string | null;
@@ -15,31 +15,36 @@ interface Mail {
 }
 
 /** Returns undefined if no cloud mail server is involved. */
-export function cloudRoutingOf(
+export function resolveCloudRouting(
   servers: CloudServersProjection,
-  { zone, cloud, sender, recipients }: Mail,
+  { zone, cloud, sender, recipients }: RoutedMessage,
 ): CloudRouting | undefined {
-  if (!servers.takesMail) return undefined;
+  if (!servers.hasReturnRoutes) return undefined;
   // The sender is included because it receives reports and notices.
   const mailboxes = [...recipients, ...(sender === null ? [] : [sender])].flatMap(
     (address): [string, string][] => {
-      const server = servers.mailboxesOf(address);
+      const server = servers.findMailboxServer(address);
       return server === null ? [] : [[address, server]];
     },
   );
   const origin = zone === 'inside' && cloud ? servers.get(cloud.server) : null;
-  const out = origin?.returns && origin.settings.wayOut === 'tenant' ? origin.name : null;
-  return mailboxes.length === 0 && out === null ? undefined : { in: Object.fromEntries(mailboxes), out };
+  const outboundServer = origin?.returns && origin.settings.wayOut === 'tenant' ? origin.name : null;
+  return mailboxes.length === 0 && outboundServer === null
+    ? undefined
+    : { in: Object.fromEntries(mailboxes), out: outboundServer };
 }
 
 /** The organisation that owns the cloud mail server. */
-export function organisationOfCloud(models: Models, { server }: CloudOrigin): string | null {
+export function findCloudOrganisation(models: Models, { server }: CloudOrigin): string | null {
   const domain = models.cloudServers.get(server)?.settings.domains[0];
-  return domain === undefined ? null : models.people.organisationOf(`x@${domain}`);
+  return domain === undefined ? null : models.users.findOrganisation(`x@${domain}`);
 }
 
 /** A message from one cloud tenant cannot claim a sender of another tenant. */
-export function isUserOfCloud(models: Models, cloud: CloudOrigin | undefined): (address: string) => boolean {
+export function createTenantUserFilter(
+  models: Models,
+  cloud: CloudOrigin | undefined,
+): (address: string) => boolean {
   if (!cloud) return () => true;
   const domains = models.cloudServers.get(cloud.server)?.settings.domains ?? [];
   return (address) => domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());

@@ -39,11 +39,11 @@ export function cloudServersJob({ layout, models, keys }: Ports): Job {
     const queuePublicKey = readFileSync(layout.queuePublicKey);
     const state = `${version} ${queuePublicKey.toString('base64')}`;
     if (state === published) return;
-    const routes = await Promise.all(servers.map((server) => routeOf(server, keys)));
+    const routes = await Promise.all(servers.map((server) => toCloudRoute(server, keys)));
     const file: CloudFile = { v: 1, servers: routes };
-    replaceFile(layout.queueCloud, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);
+    replaceFile(layout.queueCloud, Buffer.concat(new Sealer(queuePublicKey).sealAll(file, [])), FILE_MODE);
     // Written last, so that any accepted message already has a route back.
-    replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(peerOf) }), 0o640);
+    replaceFile(layout.receiveCloud, JSON.stringify({ v: 1, servers: servers.map(toReceiveEntry) }), 0o640);
     published = state;
   }
 
@@ -54,7 +54,7 @@ const validSecrets = (secrets: CloudTokenVersions | undefined) =>
   secrets ? [secrets.now, ...(secrets.before ? [secrets.before] : [])] : [];
 
 /** The admin API waits for `way`, a digest of the route, to change before it tests the return route. */
-function peerOf({ name, settings, words: secrets, certificate, returns }: NamedCloudServer) {
+function toReceiveEntry({ name, settings, words: secrets, certificate, returns }: NamedCloudServer) {
   const { kind, domains, tenantId, addresses, host, port } = settings;
   const { ranges, unverified } = CLOUD_ADDRESSES[kind];
   const proofs = kind === 'google-workspace' ? validSecrets(secrets.proof).map(({ digest }) => digest) : [];
@@ -71,14 +71,14 @@ function peerOf({ name, settings, words: secrets, certificate, returns }: NamedC
   };
 }
 
-async function routeOf(
+async function toCloudRoute(
   { name, settings, words: secrets, certificate, returns }: NamedCloudServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<CloudRoute> {
   const { domains, host, relayHost, port, user } = settings;
   const open = (token: string): Promise<string> => openSecret(keys, token);
-  const openSecrets = (known: CloudTokenVersions | undefined): Promise<string[]> =>
-    Promise.all(validSecrets(known).map(({ sealed }) => open(sealed)));
+  const openSecrets = (versions: CloudTokenVersions | undefined): Promise<string[]> =>
+    Promise.all(validSecrets(versions).map(({ sealed }) => open(sealed)));
   return {
     name,
     domains,

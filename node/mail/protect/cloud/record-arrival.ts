@@ -15,11 +15,15 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
 }
 
 /** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
-export function recordingArrivals({ models, ledger, node, nowMs, log }: Ports, handle: CallMain): CallMain {
+export function withArrivalRecording(
+  { models, ledger, node, nowMs, log }: Ports,
+  handle: CallMain,
+): CallMain {
   const inFlight = new Set<string>();
   function record({ server, by }: CloudOrigin): void {
-    const known = models.cloudServers.get(server);
-    if (by !== 'tenant' || !known || known.passed.arrival !== undefined || inFlight.has(server)) return;
+    const cloudServer = models.cloudServers.get(server);
+    if (by !== 'tenant' || !cloudServer || cloudServer.passed.arrival !== undefined || inFlight.has(server))
+      return;
     inFlight.add(server);
     const at = nowMs();
     const command = { type: 'PassCloudTest', test: 'arrival', at } as const;

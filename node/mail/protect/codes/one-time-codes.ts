@@ -7,12 +7,12 @@
 import { createHmac, hash, randomBytes, timingSafeEqual } from 'node:crypto';
 import {
   CODE_DIGITS,
+  codeCooldownMs,
   type OneTimeCodeCommand,
   oneTimeCodeDecider,
   oneTimeCodeStream,
-  waitForCode,
 } from '#domain/partners/one-time-code.ts';
-import { comparable } from '#domain/partners/pdf/password-form.ts';
+import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
 import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
@@ -31,41 +31,41 @@ type CodeResult = 'right' | 'wrong' | 'expired';
 
 /** The caller sends the code. */
 export async function issueCode(ports: CodePorts, subject: string): Promise<IssuedCode> {
-  const codes = await codesOf(ports, subject);
+  const codes = await openCodeStream(ports, subject);
   const at = ports.nowMs();
   const result = await codes.run({ type: 'IssueCode', id: randomBytes(12).toString('hex'), at });
-  if (result.kind === 'done') return { kind: 'issued', code: codes.codeOf(result.state.id) };
-  return { kind: 'wait', waitMs: Math.max(1, waitForCode(await codes.load(), at)) };
+  if (result.kind === 'done') return { kind: 'issued', code: codes.deriveCode(result.state.id) };
+  return { kind: 'wait', waitMs: Math.max(1, codeCooldownMs(await codes.load(), at)) };
 }
 
-/** A right code is used up. Spaces and hyphens are ignored. */
-export async function verifyCode(ports: CodePorts, subject: string, typed: string): Promise<CodeResult> {
-  const codes = await codesOf(ports, subject);
+/** A correct code is consumed. Spaces and hyphens are ignored. */
+export async function verifyCode(ports: CodePorts, subject: string, entered: string): Promise<CodeResult> {
+  const codes = await openCodeStream(ports, subject);
   const { id } = await codes.load();
-  const isRight = matches(typed, codes.codeOf(id));
-  const { kind } = await codes.run({ type: 'TryCode', id, isRight, at: ports.nowMs() });
+  const isCorrect = matches(entered, codes.deriveCode(id));
+  const { kind } = await codes.run({ type: 'TryCode', id, isCorrect, at: ports.nowMs() });
   if (kind === 'refused') return 'expired';
-  return isRight ? 'right' : 'wrong';
+  return isCorrect ? 'right' : 'wrong';
 }
 
-/** `subject` must change with the password. After too many wrong guesses, the right password fails too. */
+/** `subject` must change with the password. After too many wrong guesses, the correct password fails too. */
 export async function verifyShortPassword(
   ports: CodePorts,
   subject: string,
-  typed: string,
+  entered: string,
   password: string,
 ): Promise<boolean> {
-  const codes = await codesOf(ports, subject);
-  const isRight = matches(typed, password);
-  const { kind } = await codes.run({ type: 'TryShortPassword', isRight, at: ports.nowMs() });
-  return kind === 'done' && isRight;
+  const codes = await openCodeStream(ports, subject);
+  const isCorrect = matches(entered, password);
+  const { kind } = await codes.run({ type: 'TryShortPassword', isCorrect, at: ports.nowMs() });
+  return kind === 'done' && isCorrect;
 }
 
-const digestOf = (secret: string): Buffer => hash('sha256', comparable(secret, true), 'buffer');
-const matches = (typed: string, secret: string): boolean =>
-  timingSafeEqual(digestOf(typed), digestOf(secret));
+const hashSecret = (secret: string): Buffer => hash('sha256', normalizePassword(secret, true), 'buffer');
+const matches = (entered: string, secret: string): boolean =>
+  timingSafeEqual(hashSecret(entered), hashSecret(secret));
 
-async function codesOf({ ledger, pdfKeys, node }: CodePorts, subject: string) {
+async function openCodeStream({ ledger, pdfKeys, node }: CodePorts, subject: string) {
   const secret = await pdfKeys.signInSecret({ purpose: 'codes' });
   const mac = (...parts: string[]): Buffer =>
     createHmac('sha256', secret)
@@ -73,7 +73,7 @@ async function codesOf({ ledger, pdfKeys, node }: CodePorts, subject: string) {
       .digest();
   const stream = oneTimeCodeStream(mac('stream').toString('hex', 0, 16));
   return {
-    codeOf: (id: string): string =>
+    deriveCode: (id: string): string =>
       String(mac('code', id).readBigUInt64BE() % 10n ** BigInt(CODE_DIGITS)).padStart(CODE_DIGITS, '0'),
     load: () => loadState(ledger, oneTimeCodeDecider, stream),
     run(command: OneTimeCodeCommand) {

@@ -10,22 +10,22 @@ import { rateWaitMs } from '#domain/partners/contact/sending-limits.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import { senderKey, usageLog } from '#node/partners/limits/usage-log.ts';
-import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
+import { createUsageLog, senderKey } from '#node/partners/limits/usage-log.ts';
+import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import type {
   CHECK_CONTACT_CODE,
   ParamsOf,
   ResultOf,
   SEND_CONTACT_CODE,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { type ContactPorts, noReplyAddress } from './contact-ports.ts';
 import { sealVisitorToken } from './visitor-tokens.ts';
 
-const TICKET_MS = 4 * HOUR_MS;
-const PER_MAILBOX_AND_HOUR = 5;
-const PER_MAILBOX_AND_DAY = 10;
-const PER_NETWORK_AND_HOUR = 10;
+const TICKET_TTL_MS = 4 * HOUR_MS;
+const MAILBOX_HOURLY_LIMIT = 5;
+const MAILBOX_DAILY_LIMIT = 10;
+const NETWORK_HOURLY_LIMIT = 10;
 /** Excludes address literals, bare host names and source routes, which could direct the email to an arbitrary host. */
 const PUBLIC_ADDRESS = /^[^"%!@]+@[^[\]]+\.[a-z][a-z0-9-]+$/i;
 
@@ -37,44 +37,45 @@ export interface ContactCodes {
   check(params: ParamsOf<CheckCode>): Promise<ResultOf<CheckCode>>;
 }
 
-export function contactCodes(ports: ContactPorts & CodePorts): ContactCodes {
+export function createContactCodes(ports: ContactPorts & CodePorts): ContactCodes {
   const { models, node, nowMs } = ports;
-  const { people } = models;
-  const log = usageLog();
+  const { users } = models;
+  const usage = createUsageLog();
 
-  function partiesOf({ domain, label, address }: Omit<ParamsOf<CheckCode>, 'code'>) {
-    const to = models.contact.mailboxesOf(domain).find((mailbox) => mailbox.label === label)?.address;
-    if (to === undefined || people.domainOf(to) === null) return 'noMailbox';
+  function resolveParties({ domain, label, address }: Omit<ParamsOf<CheckCode>, 'code'>) {
+    const to = models.contact.listMailboxes(domain).find((mailbox) => mailbox.label === label)?.address;
+    if (to === undefined || users.findDomain(to) === null) return 'noMailbox';
     const parsed = parseMailbox(address);
     if (!parsed.ok || !PUBLIC_ADDRESS.test(parsed.address.text)) return 'badAddress';
     const from = parsed.address.text;
-    if (people.organisationOf(from) === people.organisationOf(to)) return 'ownAddress';
+    if (users.findOrganisation(from) === users.findOrganisation(to)) return 'ownAddress';
     return { from, to, subject: `contact ${domain} ${addressKey(from)}` };
   }
 
   /** Counts a code and returns 0, or returns the time until one may be sent. */
-  function countCode(address: string, peer: string): number {
+  function consumeQuota(address: string, peer: string): number {
     const atMs = nowMs();
-    const [ofMailbox, ofNetwork] = [`to ${senderKey(address)}`, `network ${networkOf(peer)}`];
+    const [mailboxKey, networkKey] = [`to ${senderKey(address)}`, `network ${toNetworkKey(peer)}`];
     const waitMs = Math.max(
-      rateWaitMs(log.of(ofMailbox), PER_MAILBOX_AND_HOUR, HOUR_MS, atMs),
-      rateWaitMs(log.of(ofMailbox), PER_MAILBOX_AND_DAY, DAY_MS, atMs),
-      rateWaitMs(log.of(ofNetwork), PER_NETWORK_AND_HOUR, HOUR_MS, atMs),
-      rateWaitMs(log.of('all'), models.contact.settings.codesPerHour, HOUR_MS, atMs),
+      rateWaitMs(usage.get(mailboxKey), MAILBOX_HOURLY_LIMIT, HOUR_MS, atMs),
+      rateWaitMs(usage.get(mailboxKey), MAILBOX_DAILY_LIMIT, DAY_MS, atMs),
+      rateWaitMs(usage.get(networkKey), NETWORK_HOURLY_LIMIT, HOUR_MS, atMs),
+      rateWaitMs(usage.get('all'), models.contact.settings.codesPerHour, HOUR_MS, atMs),
     );
-    if (waitMs === 0) for (const key of [ofMailbox, ofNetwork, 'all']) log.add(key, { atMs, sizeBytes: 0 });
+    if (waitMs === 0)
+      for (const key of [mailboxKey, networkKey, 'all']) usage.add(key, { atMs, sizeBytes: 0 });
     return waitMs;
   }
 
   return {
     async send({ peer, language, ...entered }) {
-      const parties = partiesOf(entered);
+      const parties = resolveParties(entered);
       if (typeof parties === 'string') return { kind: parties };
-      const waitMs = countCode(parties.from, peer);
+      const waitMs = consumeQuota(parties.from, peer);
       if (waitMs > 0) return { kind: 'tooManyCodes', waitMs };
       const issued = await issueCode(ports, parties.subject);
       if (issued.kind === 'wait') return { kind: 'tooManyCodes', waitMs: issued.waitMs };
-      const company = brandingOfDomain(models, entered.domain, language).organisation;
+      const company = getDomainBranding(models, entered.domain, language).organisation;
       await sendNotice(ports, {
         ...{ id: `contact code ${randomUUID()}`, spoolId: `${node}.0.contact-code`, kind: 'contactCode' },
         ...{ from: noReplyAddress(entered.domain), fromName: company, to: parties.from, language },
@@ -86,12 +87,12 @@ export function contactCodes(ports: ContactPorts & CodePorts): ContactCodes {
     },
 
     async check({ code, ...entered }) {
-      const parties = partiesOf(entered);
+      const parties = resolveParties(entered);
       if (typeof parties === 'string') return { kind: 'codeExpired' };
       const { from, to, subject } = parties;
       const result = await verifyCode(ports, subject, code);
       if (result !== 'right') return { kind: result === 'wrong' ? 'wrongCode' : 'codeExpired' };
-      const ticket = { kind: 'ticket', from, to, expiresAtMs: nowMs() + TICKET_MS } as const;
+      const ticket = { kind: 'ticket', from, to, expiresAtMs: nowMs() + TICKET_TTL_MS } as const;
       return { kind: 'correct', ticket: await sealVisitorToken(ports, ticket) };
     },
   };

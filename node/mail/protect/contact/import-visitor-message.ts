@@ -11,8 +11,8 @@ import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
 import { visitorMessageId } from '#domain/policy/conversation-marks.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
 import type { BrowserMail } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { type ContactPorts, noReplyAddress } from './contact-ports.ts';
 import { openVisitorToken } from './visitor-tokens.ts';
@@ -22,7 +22,7 @@ export async function importVisitorMessage(
   ports: ContactPorts,
   id: string,
   { header, octets }: Pick<OpenedFile<VisitorSubmissionHeader>, 'header' | 'octets'>,
-  spool: (mail: BrowserMail) => Promise<void>,
+  spool: (message: BrowserMail) => Promise<void>,
 ): Promise<void> {
   const { models, nowMs } = ports;
   const permit = await openVisitorToken(ports, 'permit', header.permit);
@@ -30,13 +30,13 @@ export async function importVisitorMessage(
     throw new Error('the message has no valid permit');
   const { from, to, place, name, language } = permit;
   if (!isWrittenBy(octets, from)) throw new Error('the author is not the visitor in the permit');
-  if (models.people.domainOf(to) === null) throw new Error('the recipient is not in a hosted domain');
+  if (models.users.findDomain(to) === null) throw new Error('the recipient is not in a hosted domain');
   const domain = domainOf(to);
   await spool({
     ...{ id, listener: place, author: from, recipients: [to], peerAddress: permit.peer, octets },
     messageId: visitorMessageId(id, domain),
   });
-  const company = brandingOfDomain(models, domain, language).organisation;
+  const company = getDomainBranding(models, domain, language).organisation;
   // A failure must not repeat the import, which would deliver the message twice.
   await sendNotice(ports, {
     ...{
@@ -49,7 +49,7 @@ export async function importVisitorMessage(
     content: confirmationNotice(language, {
       name,
       company,
-      time: formatZonedTime(nowMs(), language, timeZoneOf(ports.settings)),
+      time: formatZonedTime(nowMs(), language, resolveTimeZone(ports.settings)),
     }),
   }).catch((error: Error) => ports.log.warn({ error: error.message }, "cannot confirm a visitor's message"));
 }

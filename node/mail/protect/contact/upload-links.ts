@@ -10,15 +10,15 @@ import {
   uploadLinkStream,
 } from '#domain/partners/contact/upload-link.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { catchUp, languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
+import { catchUp, getAddressLanguage, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
 import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import {
+  deriveUploadId,
+  deriveUploadToken,
   revokeUrl,
-  uploadIdOf,
-  uploadSecretOf,
-  uploadTokenOf,
+  toUploadSecret,
   uploadUrl,
 } from '#node/partners/webmail/protocol/visitor-links.ts';
 import type {
@@ -27,7 +27,7 @@ import type {
   ResultOf,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -46,16 +46,16 @@ export async function issueUploadLinks(
   const { models, ledger } = ports;
   const key = await ports.pdfKeys.signInSecret({ purpose: 'links' });
   const at = ports.nowMs();
-  const webmailUrl = webmailUrlOf(models, sender) ?? '';
-  const language = languageOf(models, sender);
+  const webmailUrl = getWebmailUrl(models, sender) ?? '';
+  const language = getAddressLanguage(models, sender);
   const links: IssuedLink[] = [];
   let expiresAt = at + models.contact.settings.uploadDays * DAY_MS;
   let isNew = false;
   for (const issuedTo of recipients) {
     const seed = `upload link ${spoolId} ${addressKey(issuedTo)}`;
-    const secret = uploadSecretOf(createHmac('sha256', key).update(seed).digest());
-    const token = uploadTokenOf(secret);
-    const id = uploadIdOf(token);
+    const secret = toUploadSecret(createHmac('sha256', key).update(seed).digest());
+    const token = deriveUploadToken(secret);
+    const id = deriveUploadId(token);
     const command = { type: 'CreateUploadLink', owner: sender, issuedTo, expiresAt, at } as const;
     const meta = {
       requestId: `upload link|${id}`,
@@ -70,7 +70,7 @@ export async function issueUploadLinks(
     }
     links.push({ issuedTo, url: uploadUrl(webmailUrl, token), revokeUrl: revokeUrl(webmailUrl, secret) });
   }
-  const date = formatZonedTime(expiresAt, language, timeZoneOf(ports.settings));
+  const date = formatZonedTime(expiresAt, language, resolveTimeZone(ports.settings));
   if (isNew)
     await sendNotice(ports, {
       ...{
@@ -92,7 +92,7 @@ export async function manageUploadLink(
   { secret, revokes }: ParamsOf<typeof MANAGE_UPLOAD_LINK>,
 ): Promise<ResultOf<typeof MANAGE_UPLOAD_LINK>> {
   const { models, ledger } = ports;
-  const id = uploadIdOf(uploadTokenOf(secret));
+  const id = deriveUploadId(deriveUploadToken(secret));
   const at = ports.nowMs();
   const owner = models.contact.links.get(id)?.owner;
   if (revokes && owner !== undefined) {

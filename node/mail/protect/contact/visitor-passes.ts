@@ -2,9 +2,9 @@
 import { domainOf } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { uploadLinkState } from '#domain/partners/contact/upload-link.ts';
-import { senderNameOf } from '#node/mail/protect/notices/letterhead.ts';
-import { messageQuota } from '#node/partners/limits/usage-log.ts';
-import { uploadIdOf } from '#node/partners/webmail/protocol/visitor-links.ts';
+import { findSenderName } from '#node/mail/protect/notices/letterhead.ts';
+import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
+import { deriveUploadId } from '#node/partners/webmail/protocol/visitor-links.ts';
 import type {
   ADMIT_MESSAGE,
   OPEN_PASS,
@@ -15,23 +15,23 @@ import type {
 import type { ContactPorts } from './contact-ports.ts';
 import { openVisitorToken, sealVisitorToken } from './visitor-tokens.ts';
 
-const PERMIT_MS = 30 * DAY_MS; // The message may have to outlast an outage of all gateways.
+const PERMIT_TTL_MS = 30 * DAY_MS; // The message may have to outlast an outage of all gateways.
 
 export async function openPass(ports: ContactPorts, pass: VisitorPass): Promise<ResultOf<typeof OPEN_PASS>> {
   const { models, nowMs } = ports;
-  const { contact, people } = models;
+  const { contact, users } = models;
   if ('link' in pass) {
-    const link = contact.links.get(uploadIdOf(pass.link));
-    if (!link || people.domainOf(link.owner) === null) return { kind: 'closed' };
+    const link = contact.links.get(deriveUploadId(pass.link));
+    if (!link || users.findDomain(link.owner) === null) return { kind: 'closed' };
     const { issuedTo: from, owner: to, expiresAt: expiresAtMs } = link;
     const isOpen = contact.settings.uploadLinks && uploadLinkState(link, nowMs()) === 'active';
     return isOpen
-      ? { kind: 'open', from, to, name: senderNameOf(models, to), expiresAtMs }
+      ? { kind: 'open', from, to, name: findSenderName(models, to), expiresAtMs }
       : { kind: 'closed', domain: domainOf(to) };
   }
   const ticket = await openVisitorToken(ports, 'ticket', pass.ticket);
   const mailbox = contact.settings.mailboxes.find(({ address }) => address === ticket?.to);
-  if (!ticket || !mailbox || people.domainOf(ticket.to) === null) return { kind: 'closed' };
+  if (!ticket || !mailbox || users.findDomain(ticket.to) === null) return { kind: 'closed' };
   return {
     kind: 'open',
     from: ticket.from,
@@ -43,19 +43,21 @@ export async function openPass(ports: ContactPorts, pass: VisitorPass): Promise<
 
 type Admit = typeof ADMIT_MESSAGE;
 
-export function messageAdmission(ports: ContactPorts): (params: ParamsOf<Admit>) => Promise<ResultOf<Admit>> {
-  const admit = messageQuota();
+export function createMessageAdmission(
+  ports: ContactPorts,
+): (params: ParamsOf<Admit>) => Promise<ResultOf<Admit>> {
+  const checkQuota = createMessageQuota();
   return async ({ pass, id, sizeBytes, peer, language }) => {
     const opened = await openPass(ports, pass);
     if (opened.kind === 'closed') return opened;
     const { from, to, name } = opened;
     const atMs = ports.nowMs();
     const message = { id, sender: from, recipient: to, peer, atMs, sizeBytes };
-    const reached = admit(ports.models.contact.settings, message);
-    if (reached) return { kind: 'limited', ...reached };
+    const exceededLimit = checkQuota(ports.models.contact.settings, message);
+    if (exceededLimit) return { kind: 'limited', ...exceededLimit };
     const permit = await sealVisitorToken(ports, {
       ...{ kind: 'permit', place: 'link' in pass ? 'upload-link' : 'contact-page' },
-      ...{ from, to, name, language, id, sizeBytes, peer, expiresAtMs: atMs + PERMIT_MS },
+      ...{ from, to, name, language, id, sizeBytes, peer, expiresAtMs: atMs + PERMIT_TTL_MS },
     });
     return { kind: 'admitted', permit };
   };

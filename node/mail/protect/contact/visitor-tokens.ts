@@ -19,7 +19,7 @@ const tokenSchema = z.discriminatedUnion('kind', [
 ]);
 
 type VisitorToken = z.infer<typeof tokenSchema>;
-type TokenOf<Kind> = Extract<VisitorToken, { kind: Kind }>;
+type TokenOfKind<Kind> = Extract<VisitorToken, { kind: Kind }>;
 
 export const sealVisitorToken = ({ keys }: ContactPorts, token: VisitorToken): Promise<string> =>
   keys.sealToken({ purpose: 'visitor', data: Buffer.from(JSON.stringify(token)) });
@@ -29,7 +29,7 @@ export async function openVisitorToken<Kind extends VisitorToken['kind']>(
   { keys, nowMs }: ContactPorts,
   kind: Kind,
   text: string,
-): Promise<TokenOf<Kind> | null> {
+): Promise<TokenOfKind<Kind> | null> {
   const token = await openJsonToken(keys, 'visitor', text, tokenSchema);
-  return token?.kind === kind && nowMs() < token.expiresAtMs ? (token as TokenOf<Kind>) : null;
+  return token?.kind === kind && nowMs() < token.expiresAtMs ? (token as TokenOfKind<Kind>) : null;
 }

@@ -24,9 +24,9 @@ export interface ProtectContext extends SystemQueuePorts {
   readonly log: Log;
 }
 
-/** Whether the time has come by every clock that may be right. */
+/** Whether `atMs` has passed, even if the local clock is ahead of the other gateways'. */
 export const hasPassed = ({ nowMs, clock }: Pick<ProtectContext, 'nowMs' | 'clock'>, atMs: number): boolean =>
-  nowMs() - (clock?.doubt()?.earlierMs ?? 0) >= atMs;
+  nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) >= atMs;
 
 /** The audit data of a command that this gateway issues on its own. */
 export function nodeMeta(node: string, requestId: string, reason: string, atMs: number): CommandMeta {
@@ -34,8 +34,8 @@ export function nodeMeta(node: string, requestId: string, reason: string, atMs: 
 }
 
 /** The language of the address's mail domain; English for an external address. */
-export const languageOf = ({ people }: Pick<ReadModels, 'people'>, address: string): Language =>
-  people.domainOf(address)?.settings.language ?? 'en';
+export const getAddressLanguage = ({ users }: Pick<ReadModels, 'users'>, address: string): Language =>
+  users.findDomain(address)?.settings.language ?? 'en';
 
 /** Resolves when the read models include everything that is in the event log now. */
 export async function catchUp(

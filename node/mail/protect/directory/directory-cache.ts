@@ -10,12 +10,12 @@
 import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { Lock } from '#domain/kernel/lock.ts';
-import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import {
   type Directory,
   type DirectoryLookup,
   type DirectorySettings,
-  isPartnerOf,
+  isLookupPartner,
 } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -28,7 +28,7 @@ import { openSecret } from '../context/context.ts';
 import { lookUpUsers } from './ldap-lookup.ts';
 import { mergeFacts, type UserDirectory } from './user-directory.ts';
 
-const WAIT_MS = 5000; // The longest a message waits for a directory. A late response serves the next attempt.
+const LOOKUP_WAIT_MS = 5000; // The longest a message waits for a directory. A late response serves the next attempt.
 const SERVER_TIMEOUT_MS = 10_000; // Per server.
 const BACKOFF_MS = 20_000; // Deferred messages are retried within 30 seconds.
 const BATCH_SIZE_MAX = 20; // Addresses per query.
@@ -37,22 +37,22 @@ const ENTRIES_MAX = 50_000; // Enough for a busy hour; an entry is a few hundred
 interface CacheEntry {
   readonly atMs: number;
   /** Null if the directory has no entry for the address. */
-  readonly person: PersonFacts | null;
+  readonly facts: UserFacts | null;
 }
 
 interface DirectoryState {
   /** By `addressKey`. */
-  readonly answers: LRUCache<string, CacheEntry>;
+  readonly cache: LRUCache<string, CacheEntry>;
   /** Null while the directory is responding. */
-  silence: { readonly untilMs: number; readonly why: string } | null;
+  outage: { readonly untilMs: number; readonly reason: string } | null;
   /** The server that responded last; it is tried first. */
   server: string | null;
   /** Queries the directory and caches the results. */
-  readonly ask: (addresses: readonly string[]) => Promise<void>;
+  readonly query: (addresses: readonly string[]) => Promise<void>;
 }
 
 interface DirectoryCachePorts {
-  readonly models: Pick<ReadModels, 'directory' | 'directories' | 'people' | 'reach'>;
+  readonly models: Pick<ReadModels, 'directory' | 'directories' | 'users' | 'keyAssignments'>;
   readonly fetch: Pick<FetchPort, 'searchDirectory'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
   readonly nowMs: () => number;
@@ -61,11 +61,11 @@ interface DirectoryCachePorts {
 /** The facts about a user from one directory, as rules see them. */
 export interface DirectoryFacts {
   readonly directory: string;
-  readonly person: PersonFacts;
+  readonly facts: UserFacts;
   /** When the directory responded; null if it has not. */
   readonly atMs: number | null;
   /** Why the directory is unavailable; empty if it is available. */
-  readonly silence: string;
+  readonly outage: string;
 }
 
 export interface DirectoryCache extends UserDirectory {
@@ -77,49 +77,49 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
   // Keyed by the settings object, so that changing a server or filter invalidates the cache.
   const states = new WeakMap<DirectorySettings, DirectoryState>();
 
-  function stateOf(settings: DirectorySettings): DirectoryState {
-    const known = states.get(settings);
-    if (known) return known;
-    const ask = inBatches(BATCH_SIZE_MAX, (addresses) => read(settings, result, addresses));
-    const result: DirectoryState = { answers: boundedCache(ENTRIES_MAX), silence: null, server: null, ask };
-    states.set(settings, result);
-    return result;
+  function getState(settings: DirectorySettings): DirectoryState {
+    const existing = states.get(settings);
+    if (existing) return existing;
+    const query = createBatcher(BATCH_SIZE_MAX, (addresses) => queryDirectory(settings, created, addresses));
+    const created: DirectoryState = { cache: boundedCache(ENTRIES_MAX), outage: null, server: null, query };
+    states.set(settings, created);
+    return created;
   }
 
-  const isUnavailable = ({ silence }: DirectoryState): boolean =>
-    silence !== null && silence.untilMs > nowMs();
+  const isUnavailable = ({ outage }: DirectoryState): boolean => outage !== null && outage.untilMs > nowMs();
 
   /** Strips the address tag (subaddress), which directories do not store. */
-  const known = (address: string): string => addressKey(models.reach.namesOf(address).at(-1) ?? address);
+  const lookupKey = (address: string): string =>
+    addressKey(models.keyAssignments.listAddressVariants(address).at(-1) ?? address);
 
   /** The time until which this directory's synchronised list was accurate for the address; null if the address is not in it. */
   function listedUntil({ settings, isStarted, condition }: Directory, address: string): number | null {
-    const name = entryKey(models.directory.nameOf(address) ?? address);
+    const name = entryKey(models.directory.findEntryName(address) ?? address);
     if (!isStarted || !models.directory.list(settings.peopleList)?.entries.has(name)) return null;
     if (condition.kind === 'well') return Number.POSITIVE_INFINITY;
     return condition.kind === 'silent' ? condition.since : 0;
   }
 
-  function directoriesFor(
+  function findDirectories(
     address: string,
   ): { readonly directory: Directory; readonly lookup: DirectoryLookup }[] {
     return models.directories.all().flatMap((directory) => {
       const { lookup } = directory.settings;
       if (!lookup || listedUntil(directory, address) === Number.POSITIVE_INFINITY) return [];
-      const isKnown = models.people.domainOf(address) !== null || isPartnerOf(lookup, address);
+      const isKnown = models.users.findDomain(address) !== null || isLookupPartner(lookup, address);
       return isKnown ? [{ directory, lookup }] : [];
     });
   }
 
-  function factsFrom(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
+  function cachedFacts(directory: Directory, lookup: DirectoryLookup, address: string): DirectoryFacts {
     const { settings } = directory;
-    const state = stateOf(settings);
-    const answer = state.answers.get(address);
+    const state = getState(settings);
+    const cached = state.cache.get(address);
     const listedUntilMs = listedUntil(directory, address);
     const isDown = isUnavailable(state);
     const ttlMs = lookup.answerMinutes * 60_000;
     const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * 3_600_000) : ttlMs;
-    const isValid = nowMs() - Math.max(answer?.atMs ?? 0, listedUntilMs ?? 0) < validMs;
+    const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listedUntilMs ?? 0) < validMs;
     const unknown = {
       addresses: [address],
       because: isDown ? ('silent' as const) : ('not-asked' as const),
@@ -130,20 +130,20 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     };
     return {
       directory: settings.name,
-      person: isValid ? (answer?.person ?? UNLISTED) : { ...UNLISTED, unknown },
-      atMs: answer?.atMs ?? null,
-      silence: isDown ? (state.silence?.why ?? '') : '',
+      facts: isValid ? (cached?.facts ?? UNLISTED) : { ...UNLISTED, unknown },
+      atMs: cached?.atMs ?? null,
+      outage: isDown ? (state.outage?.reason ?? '') : '',
     };
   }
 
-  async function read(
+  async function queryDirectory(
     settings: DirectorySettings,
     state: DirectoryState,
     addresses: readonly string[],
   ): Promise<void> {
     // Messages may repeat a lookup while the first is still in flight.
     const ttlMs = (settings.lookup?.answerMinutes ?? 0) * 60_000;
-    const stale = addresses.filter((item) => nowMs() - (state.answers.get(item)?.atMs ?? 0) >= ttlMs);
+    const stale = addresses.filter((address) => nowMs() - (state.cache.get(address)?.atMs ?? 0) >= ttlMs);
     if (stale.length === 0 || isUnavailable(state)) return;
     let reason = '';
     for (const server of new Set([...(state.server ? [state.server] : []), ...settings.servers])) {
@@ -153,66 +153,73 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
           password: await openSecret(keys, settings.user.password),
         };
         const found = await lookUpUsers(fetch, { ...settings, server, user }, stale, SERVER_TIMEOUT_MS);
-        for (const [address, person] of found) state.answers.set(address, { atMs: nowMs(), person });
-        Object.assign(state, { silence: null, server });
+        for (const [address, userFacts] of found)
+          state.cache.set(address, { atMs: nowMs(), facts: userFacts });
+        Object.assign(state, { outage: null, server });
         return;
       } catch (error) {
         reason ||= (error as Error).message;
       }
     }
-    state.silence = { untilMs: nowMs() + BACKOFF_MS, why: reason };
+    state.outage = { untilMs: nowMs() + BACKOFF_MS, reason };
   }
 
   const factsByDirectory = (rawAddress: string, isVisible?: ListFilter): DirectoryFacts[] => {
-    const address = known(rawAddress);
-    return directoriesFor(address)
+    const address = lookupKey(rawAddress);
+    return findDirectories(address)
       .filter(({ directory }) => isVisible?.(directory.settings.peopleList) ?? true)
-      .map(({ directory, lookup }) => factsFrom(directory, lookup, address));
+      .map(({ directory, lookup }) => cachedFacts(directory, lookup, address));
   };
 
   return {
     factsByDirectory,
-    about: (address, isVisible) =>
+    getUserFacts: (address, isVisible) =>
       factsByDirectory(address, isVisible)
-        .map(({ person }) => person)
-        .reduce(mergeFacts, models.directory.about(models.reach.namesOf(address), isVisible)),
-    async ask(addresses) {
-      const people = new Map<DirectorySettings, string[]>();
-      for (const address of new Set(addresses.map(known)))
-        for (const { directory, lookup } of directoriesFor(address)) {
+        .map(({ facts }) => facts)
+        .reduce(
+          mergeFacts,
+          models.directory.getUserFacts(models.keyAssignments.listAddressVariants(address), isVisible),
+        ),
+    async prefetch(addresses) {
+      const addressesByDirectory = new Map<DirectorySettings, string[]>();
+      for (const address of new Set(addresses.map(lookupKey)))
+        for (const { directory, lookup } of findDirectories(address)) {
           const { settings } = directory;
-          if (factsFrom(directory, lookup, address).person.unknown?.because === 'not-asked')
-            people.set(settings, [...(people.get(settings) ?? []), address]);
+          if (cachedFacts(directory, lookup, address).facts.unknown?.because === 'not-asked')
+            addressesByDirectory.set(settings, [...(addressesByDirectory.get(settings) ?? []), address]);
         }
-      const queries = Promise.all([...people].map(([settings, batch]) => stateOf(settings).ask(batch)));
-      await withTimeout(queries, WAIT_MS);
+      const queries = Promise.all(
+        [...addressesByDirectory].map(([settings, batch]) => getState(settings).query(batch)),
+      );
+      await withTimeout(queries, LOOKUP_WAIT_MS);
     },
   };
 }
 
 /** Runs one query at a time, batching the addresses that were requested during the previous one. */
-function inBatches(
+function createBatcher(
   sizeMax: number,
-  ask: (all: readonly string[]) => Promise<void>,
+  query: (batch: readonly string[]) => Promise<void>,
 ): (addresses: readonly string[]) => Promise<void> {
   const lock = new Lock();
-  let next: { readonly all: Set<string>; readonly done: Promise<void> } | null = null;
+  let next: { readonly pending: Set<string>; readonly done: Promise<void> } | null = null;
 
-  async function runAll(all: ReadonlySet<string>): Promise<void> {
-    const list = [...all];
-    for (let at = 0; at < list.length; at += sizeMax) await ask(list.slice(at, at + sizeMax));
+  async function runAll(batch: ReadonlySet<string>): Promise<void> {
+    const list = [...batch];
+    for (let offset = 0; offset < list.length; offset += sizeMax)
+      await query(list.slice(offset, offset + sizeMax));
   }
 
   return (addresses) => {
     if (next === null) {
-      const all = new Set<string>();
+      const batch = new Set<string>();
       const done = lock.run(() => {
         next = null;
-        return runAll(all);
+        return runAll(batch);
       });
-      next = { all, done };
+      next = { pending: batch, done };
     }
-    for (const item of addresses) next.all.add(item);
+    for (const address of addresses) next.pending.add(address);
     return next.done;
   };
 }

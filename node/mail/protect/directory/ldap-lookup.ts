@@ -4,12 +4,18 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import { attributeName, DIRECTORY_ATTRIBUTES, standardAttribute } from '#domain/users/attribute-names.ts';
-import { addressesIn, commonName, normaliseDn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
+import {
+  commonName,
+  normaliseDn,
+  parseCellAddresses,
+  parseCellValues,
+  toSingleLine,
+} from '#domain/users/cell-values.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { baseOf, domainDnOf } from '#node/platform/fetch/directory-base.ts';
+import { extractDomainDn, resolveSearchBase } from '#node/platform/fetch/directory-base.ts';
 import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
 import type {
   DirectoryEntry,
@@ -29,13 +35,13 @@ const ENTRIES_MAX = 5000; // Groups per user. Windows itself cannot sign in a us
 const NAMES_MAX = 15; // DNs per filter. Each can be a few hundred characters long and appears up to three times.
 const LEVELS_MAX = 20; // Deeper group nesting is a misconfiguration and would take too long.
 
-const ADDRESSES = ['mail', 'proxyAddresses', 'userPrincipalName'];
+const ADDRESS_ATTRIBUTES = ['mail', 'proxyAddresses', 'userPrincipalName'];
 const ATTRIBUTES = [
-  ...[...ADDRESSES, ...PRIMARY_GROUP_ATTRIBUTES, 'memberOf', 'uid', 'objectClass'],
+  ...[...ADDRESS_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES, 'memberOf', 'uid', 'objectClass'],
   ...DIRECTORY_ATTRIBUTES,
 ];
 const GROUP_CLASSES = ['group', 'groupofnames', 'groupofuniquenames', 'posixgroup', 'groupofurls'];
-const GROUPS = `(|${GROUP_CLASSES.map((name) => `(objectClass=${name})`).join('')})`;
+const GROUP_FILTER = `(|${GROUP_CLASSES.map((name) => `(objectClass=${name})`).join('')})`;
 
 export interface DirectoryServer
   extends Pick<DirectorySettings, 'startTls' | 'authority' | 'follow' | 'base' | 'peopleFilter' | 'columns'> {
@@ -50,9 +56,9 @@ export async function lookUpUsers(
   server: DirectoryServer,
   addresses: readonly string[],
   totalTimeoutMs: number,
-): Promise<ReadonlyMap<string, PersonFacts | null>> {
+): Promise<ReadonlyMap<string, UserFacts | null>> {
   const deadlineMs = performance.now() + totalTimeoutMs;
-  const common = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
+  const searchOptions = (): Omit<DirectorySearch, 'base' | 'scope' | 'filter' | 'attributes'> => {
     const timeoutMs = Math.ceil(deadlineMs - performance.now());
     if (timeoutMs <= 0) throw new Error(`no answer within ${totalTimeoutMs} ms`);
     return {
@@ -64,11 +70,11 @@ export async function lookUpUsers(
       ...{ timeoutMs, bytesMax: RESPONSE_BYTES_MAX, entriesMax: ENTRIES_MAX },
     };
   };
-  const base = await baseOf(server.base, common(), fetch);
+  const base = await resolveSearchBase(server.base, searchOptions(), fetch);
   if (typeof base !== 'string') throw new Error(base.detail);
-  const searchBelow = (baseDn: string, filter: string, attributes: readonly string[]) =>
+  const searchSubtree = (baseDn: string, filter: string, attributes: readonly string[]) =>
     fetch.searchDirectory({
-      ...common(),
+      ...searchOptions(),
       ...(attributes.includes('member') && { bytesMax: MEMBERS_BYTES_MAX }),
       base: baseDn,
       scope: 'sub',
@@ -76,12 +82,12 @@ export async function lookUpUsers(
       attributes,
       inPages: true,
     });
-  let groupBase = domainDnOf(base);
+  let groupBase = extractDomainDn(base);
   const searchGroups = async (filter: string, attributes: readonly string[]) => {
-    const result = await searchBelow(groupBase, filter, attributes);
-    if (groupBase === base || !isAccessDenied(result)) return entriesIn(result);
+    const result = await searchSubtree(groupBase, filter, attributes);
+    if (groupBase === base || !isAccessDenied(result)) return requireEntries(result);
     groupBase = base;
-    return entriesIn(await searchBelow(base, filter, attributes));
+    return requireEntries(await searchSubtree(base, filter, attributes));
   };
   const addressKeys = new Set(addresses.map(addressKey));
   const addressFilters = [...addressKeys]
@@ -93,54 +99,56 @@ export async function lookUpUsers(
     ]);
   const userFilter = server.peopleFilter.replace(/^(?!\().+/, '($&)'); // Synchronisation also accepts a filter without parentheses.
   const searchFilter = `(&${userFilter}(|${addressFilters.join('')}))`;
-  const userResult = await searchBelow(base, searchFilter, [...ATTRIBUTES, ...server.columns]);
-  const entries = await withPrimaryGroups(entriesIn(userResult), async (filter, attributes) => ({
+  const userResult = await searchSubtree(base, searchFilter, [...ATTRIBUTES, ...server.columns]);
+  const entries = await withPrimaryGroups(requireEntries(userResult), async (filter, attributes) => ({
     kind: 'ok',
     entries: await searchGroups(filter, attributes),
   }));
-  const found = new Map<string, PersonFacts | null>([...addressKeys].map((address) => [address, null]));
+  const results = new Map<string, UserFacts | null>([...addressKeys].map((address) => [address, null]));
   let dynamicGroups: DynamicGroups | undefined;
-  for (const entry of entriesIn(entries)) {
-    const matchedAddresses = addressesOf(entry).filter((address) => addressKeys.has(address));
+  for (const entry of requireEntries(entries)) {
+    const matchedAddresses = extractAddresses(entry).filter((address) => addressKeys.has(address));
     if (matchedAddresses.length === 0) continue;
-    dynamicGroups ??= byMember(await searchGroups('(objectClass=groupOfURLs)', ['member', 'uniqueMember']));
-    const person = {
-      attributes: attributesOf(entry, server.columns),
-      groups: await groupsOf(entry, dynamicGroups, searchGroups),
+    dynamicGroups ??= indexByMember(
+      await searchGroups('(objectClass=groupOfURLs)', ['member', 'uniqueMember']),
+    );
+    const facts = {
+      attributes: extractAttributes(entry, server.columns),
+      groups: await resolveGroups(entry, dynamicGroups, searchGroups),
     };
     // Several entries may share an address.
     for (const address of matchedAddresses)
-      found.set(address, mergeFacts(found.get(address) ?? UNLISTED, person));
+      results.set(address, mergeFacts(results.get(address) ?? UNLISTED, facts));
   }
-  return found;
+  return results;
 }
 
-function entriesIn(result: DirectoryResult): readonly DirectoryEntry[] {
+function requireEntries(result: DirectoryResult): readonly DirectoryEntry[] {
   if (result.kind !== 'ok') throw new Error(result.detail);
   return result.entries;
 }
 
-const textsOf = ({ attributes }: DirectoryEntry, name: string): string[] =>
+const attributeValues = ({ attributes }: DirectoryEntry, name: string): string[] =>
   (attributes[name.toLowerCase()] ?? []).map((value) => Buffer.from(value).toString('utf8'));
 
 /** As in imported lists, the login name counts as an address only if the entry has no other. */
-function addressesOf(entry: DirectoryEntry): readonly string[] {
-  const [mail = [], proxies = [], login = []] = ADDRESSES.map((name) =>
-    textsOf(entry, name).flatMap((text) => addressesIn(text).addresses),
+function extractAddresses(entry: DirectoryEntry): readonly string[] {
+  const [mail = [], proxies = [], login = []] = ADDRESS_ATTRIBUTES.map((name) =>
+    attributeValues(entry, name).flatMap((text) => parseCellAddresses(text).addresses),
   );
   return mail.length + proxies.length > 0 ? [...mail, ...proxies] : login;
 }
 
-function attributesOf(entry: DirectoryEntry, columns: readonly string[]): PersonFacts['attributes'] {
-  const found = new Map<string, string[]>();
+function extractAttributes(entry: DirectoryEntry, columns: readonly string[]): UserFacts['attributes'] {
+  const results = new Map<string, string[]>();
   for (const ldapName of Object.keys(entry.attributes)) {
     const column = columns.find((item) => item.toLowerCase() === ldapName);
     if (column === undefined && standardAttribute(ldapName) === null) continue;
     const name = attributeName(column ?? ldapName);
-    const values = textsOf(entry, ldapName).flatMap(valuesIn);
-    if (values.length > 0) found.set(name, [...new Set([...(found.get(name) ?? []), ...values])]);
+    const values = attributeValues(entry, ldapName).flatMap(parseCellValues);
+    if (values.length > 0) results.set(name, [...new Set([...(results.get(name) ?? []), ...values])]);
   }
-  return Object.fromEntries(found);
+  return Object.fromEntries(results);
 }
 
 /** The DNs of dynamic groups, by member. OpenLDAP fills in their members after it has applied the search filter. */
@@ -148,9 +156,9 @@ type DynamicGroups = ReadonlyMap<string, readonly { readonly dn: string }[]>;
 
 const dnKey = (dn: string): string => entryKey(normaliseDn(dn));
 
-function byMember(groups: readonly DirectoryEntry[]): DynamicGroups {
+function indexByMember(groups: readonly DirectoryEntry[]): DynamicGroups {
   const links = groups.flatMap((group) =>
-    [...textsOf(group, 'member'), ...textsOf(group, 'uniqueMember')].map((member) => ({
+    [...attributeValues(group, 'member'), ...attributeValues(group, 'uniqueMember')].map((member) => ({
       member,
       dn: group.dn,
     })),
@@ -159,31 +167,33 @@ function byMember(groups: readonly DirectoryEntry[]): DynamicGroups {
 }
 
 /** Resolves nesting level by level, because servers differ in whether and how they provide `memberOf`. */
-async function groupsOf(
+async function resolveGroups(
   entry: DirectoryEntry,
   dynamicGroups: DynamicGroups,
   search: (filter: string, attributes: readonly string[]) => Promise<readonly DirectoryEntry[]>,
 ): Promise<string[]> {
-  const isGroup = textsOf(entry, 'objectClass').some((name) => GROUP_CLASSES.includes(name.toLowerCase()));
+  const isGroup = attributeValues(entry, 'objectClass').some((name) =>
+    GROUP_CLASSES.includes(name.toLowerCase()),
+  );
   const seen = new Map<string, string>();
   const addUnseen = (names: readonly string[]): string[] => {
-    const fresh = names.filter((name) => !seen.has(entryKey(name)));
-    for (const name of fresh) seen.set(entryKey(name), name);
-    return fresh;
+    const unseen = names.filter((name) => !seen.has(entryKey(name)));
+    for (const name of unseen) seen.set(entryKey(name), name);
+    return unseen;
   };
-  let currentLevel = [entry.dn, ...addUnseen(textsOf(entry, 'memberOf').map(oneLine))];
-  const accounts = textsOf(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
+  let currentLevel = [entry.dn, ...addUnseen(attributeValues(entry, 'memberOf').map(toSingleLine))];
+  const accounts = attributeValues(entry, 'uid').map((uid) => `(memberUid=${escapeFilterValue(uid)})`);
   for (let level = 0; currentLevel.length > 0; level += 1) {
     if (level === LEVELS_MAX) throw new Error(`groups are nested more than ${LEVELS_MAX} levels deep`);
     const parentGroups = currentLevel
       .flatMap((member) => dynamicGroups.get(dnKey(member)) ?? [])
-      .map(({ dn }) => oneLine(dn));
-    for (let at = 0; at < currentLevel.length; at += NAMES_MAX) {
-      const members = currentLevel.slice(at, at + NAMES_MAX).map(escapeFilterValue);
+      .map(({ dn }) => toSingleLine(dn));
+    for (let offset = 0; offset < currentLevel.length; offset += NAMES_MAX) {
+      const members = currentLevel.slice(offset, offset + NAMES_MAX).map(escapeFilterValue);
       const queries = members.flatMap((dn) => [`(member=${dn})`, `(uniqueMember=${dn})`]);
-      const uidFilters = level === 0 && at === 0 ? accounts : [];
-      const groups = await search(`(&${GROUPS}(|${[...queries, ...uidFilters].join('')}))`, ['cn']);
-      parentGroups.push(...groups.map(({ dn }) => oneLine(dn)));
+      const uidFilters = level === 0 && offset === 0 ? accounts : [];
+      const groups = await search(`(&${GROUP_FILTER}(|${[...queries, ...uidFilters].join('')}))`, ['cn']);
+      parentGroups.push(...groups.map(({ dn }) => toSingleLine(dn)));
     }
     currentLevel = addUnseen(parentGroups);
   }

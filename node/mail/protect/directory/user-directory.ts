@@ -1,7 +1,7 @@
 /** The port through which rules get a sender's or recipient's attributes and groups. */
 
 import type { Author } from '#domain/mail/author.ts';
-import { type PersonFacts, UNLISTED, type UnknownPerson } from '#domain/policy/facts.ts';
+import { type PendingDirectoryLookup, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { ListFilter } from '#projections/directory.ts';
 
@@ -9,7 +9,7 @@ import type { ListFilter } from '#projections/directory.ts';
  * Maps a canonical address to its attributes (named as in domain/users/attribute-names.ts) and its groups, including
  * nested ones. An unknown address is `UNLISTED`, which is not an error.
  *
- * `about` returns immediately from local data, and sets `unknown` if a directory would have to be queried. `ask` starts
+ * `getFacts` returns local data at once, and sets `unknown` if a directory must be queried. `prefetch` starts
  * that query and resolves when it completes or times out.
  *
  * Neither fails. An unavailable directory leaves the user unknown, and the rules ensure that this never weakens
@@ -17,32 +17,35 @@ import type { ListFilter } from '#projections/directory.ts';
  */
 export interface UserDirectory {
   /** A directory counts as the list of its users. */
-  about(address: string, isVisible?: ListFilter): PersonFacts;
-  ask(addresses: readonly string[]): Promise<void>;
+  getUserFacts(address: string, isVisible?: ListFilter): UserFacts;
+  prefetch(addresses: readonly string[]): Promise<void>;
 }
 
 /** Merges the facts of the envelope sender and the author, so that a sender condition matches either. */
-export function senderPerson(
-  about: (address: string) => PersonFacts,
+export function mergeSenderFacts(
+  getFacts: (address: string) => UserFacts,
   { sender, zone }: Pick<FactsRequest, 'sender' | 'zone'>,
   { address }: Author,
-  isOurs: boolean,
-): PersonFacts {
+  isInternalAddress: boolean,
+): UserFacts {
   // An external sender can forge one of our addresses, so it gets none of that user's groups.
-  const trustedSender = zone === 'outside' && isOurs ? null : sender;
+  const trustedSender = zone === 'outside' && isInternalAddress ? null : sender;
   const addresses = new Set([trustedSender, address].filter((item) => item !== null));
-  const [first = UNLISTED, second] = [...addresses].map((item) => about(item));
+  const [first = UNLISTED, second] = [...addresses].map((item) => getFacts(item));
   return second ? mergeFacts(first, second) : first;
 }
 
-export function mergeFacts(a: PersonFacts, b: PersonFacts): PersonFacts {
+export function mergeFacts(a: UserFacts, b: UserFacts): UserFacts {
   const names = new Set([...Object.keys(a.attributes), ...Object.keys(b.attributes)]);
-  const valuesIn = ({ attributes }: PersonFacts, name: string): readonly string[] =>
+  const attributeValues = ({ attributes }: UserFacts, name: string): readonly string[] =>
     Object.hasOwn(attributes, name) ? (attributes[name] ?? []) : [];
-  const unknown = unknownOf(a.unknown, b.unknown);
+  const unknown = mergeUnknown(a.unknown, b.unknown);
   return {
     attributes: Object.fromEntries(
-      [...names].map((name) => [name, [...new Set([...valuesIn(a, name), ...valuesIn(b, name)])]]),
+      [...names].map((name) => [
+        name,
+        [...new Set([...attributeValues(a, name), ...attributeValues(b, name)])],
+      ]),
     ),
     groups: [...new Set([...a.groups, ...b.groups])],
     ...(unknown && { unknown }),
@@ -50,7 +53,10 @@ export function mergeFacts(a: PersonFacts, b: PersonFacts): PersonFacts {
 }
 
 /** Merges two unknown states into the safer one. A pending lookup takes precedence. */
-function unknownOf(a: UnknownPerson | undefined, b: UnknownPerson | undefined): UnknownPerson | undefined {
+function mergeUnknown(
+  a: PendingDirectoryLookup | undefined,
+  b: PendingDirectoryLookup | undefined,
+): PendingDirectoryLookup | undefined {
   if (!a || !b) return a ?? b;
   const isOld = a.isOld ?? b.isOld;
   return {

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import {
   type InactiveCertificate,
@@ -18,7 +18,7 @@ import {
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { type CapabilityLearner, storedCapabilities } from './learn-capabilities.ts';
+import { type CapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
 import { importReason } from './pending-keys.ts';
 import { type ImportPathPorts, importPath } from './store-certificate.ts';
 
@@ -27,7 +27,7 @@ const CHECKS_PER_TURN = 20; // Each verifies a few signatures on the main thread
 
 interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
   readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates'>;
-  readonly validator: Pick<CertificateValidator, 'revision' | 'knownPath'>;
+  readonly validator: Pick<CertificateValidator, 'revision' | 'findKnownPath'>;
   readonly learnCapabilities: CapabilityLearner;
 }
 
@@ -40,7 +40,7 @@ export interface CertificateActivation {
   stop(): void;
 }
 
-export function certificateActivation(ports: ActivationPorts): CertificateActivation {
+export function createCertificateActivation(ports: ActivationPorts): CertificateActivation {
   const { models, validator, nowMs, log } = ports;
   const inactive = new InactiveCertificates(ports.layout);
   /** The last check of each entry, and the state of the CAs that it was made for. */
@@ -49,12 +49,12 @@ export function certificateActivation(ports: ActivationPorts): CertificateActiva
 
   const isObsolete = (entry: InactiveCertificate): boolean =>
     isOutdated(entry, nowMs()) ||
-    (models.erasures.lastOf(addressKey(entry.address))?.atMs ?? 0) >= entry.lastAtMs;
+    (models.erasures.findLatest(addressKey(entry.address))?.atMs ?? 0) >= entry.lastAtMs;
 
   /** The sender has since moved to another certificate, so this one would only cause a conflict. */
   const isSuperseded = ({ address, sha256, lastAtMs }: InactiveCertificate): boolean =>
     models.certificates
-      .ofAddress(address)
+      .listByAddress(address)
       .some(
         ({ facts, status, trust, trustSince }) =>
           facts.sha256 !== sha256 &&
@@ -68,18 +68,18 @@ export function certificateActivation(ports: ActivationPorts): CertificateActiva
   async function activate(entry: InactiveCertificate): Promise<void> {
     const { address, announced } = entry;
     const issuers = entry.issuers.map(fromBase64Url);
-    const path = validator.knownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
+    const path = validator.findKnownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
     if (path === null) return;
-    if (isObsolete(entry) || isSuperseded(entry)) return inactive.drop(entry);
+    if (isObsolete(entry) || isSuperseded(entry)) return inactive.remove(entry);
     if (!(await importPath(ports, path, `${entry.reason}; its CA is now trusted`)))
       throw Object.assign(new Error('the event log is not writable'), { code: 'unavailable' });
     const [signer] =
-      (announced && validator.knownPath(fromBase64Url(announced.signer), issuers, 'sign')) ?? [];
+      (announced && validator.findKnownPath(fromBase64Url(announced.signer), issuers, 'sign')) ?? [];
     if (announced && signer) {
       const { capabilities, signedAtMs } = announced;
       await ports.learnCapabilities({ address, capabilities, certificate: signer.sha256, signedAtMs });
     }
-    inactive.drop(entry);
+    inactive.remove(entry);
     log.info({ address }, 'activated the certificate of an external user');
   }
 
@@ -99,22 +99,22 @@ export function certificateActivation(ports: ActivationPorts): CertificateActiva
   }
 
   async function run(signal: AbortSignal): Promise<void> {
-    const all = inactive.all();
-    for (const entry of all.filter(isObsolete)) inactive.drop(entry);
+    const entries = inactive.all();
+    for (const entry of entries.filter(isObsolete)) inactive.remove(entry);
     // A large file is written less often: every five seconds when it is full.
-    if (Math.abs(nowMs() - savedAtMs) >= all.length) {
+    if (Math.abs(nowMs() - savedAtMs) >= entries.length) {
       savedAtMs = nowMs();
-      stop();
+      save();
     }
     const { revision } = validator;
-    for (const [index, entry] of all.filter((item) => !isChecked(item, revision)).entries()) {
+    for (const [index, entry] of entries.filter((item) => !isChecked(item, revision)).entries()) {
       if (signal.aborted) return;
       if (index % CHECKS_PER_TURN === 0) await nextTurn();
       await check(entry);
     }
   }
 
-  function stop(): void {
+  function save(): void {
     try {
       inactive.save();
     } catch (error) {
@@ -124,27 +124,27 @@ export function certificateActivation(ports: ActivationPorts): CertificateActiva
 
   return {
     keepInactive(announced, chain) {
-      const entry = entryOf(announced, chain, nowMs());
-      if (entry && !inactive.keep(entry))
+      const entry = toInactiveCertificate(announced, chain, nowMs());
+      if (entry && !inactive.add(entry))
         log.warn({ address: entry.address }, 'no room for a certificate from an untrusted CA');
     },
     async activateFor(addresses) {
-      for (const name of addresses.flatMap((address) => models.reach.namesOf(address)))
-        for (const entry of inactive.ofAddress(name)) await check(entry);
+      for (const name of addresses.flatMap((address) => models.keyAssignments.listAddressVariants(address)))
+        for (const entry of inactive.findByAddress(name)) await check(entry);
     },
     job: { name: 'activate certificates', intervalMs: POLL_MS, run },
-    stop,
+    stop: save,
   };
 }
 
 /** Returns null for a self-signed certificate, which has no CA to wait for. */
-function entryOf(
+function toInactiveCertificate(
   { address, capabilities, untrustedSigner, signedAtMs, mail }: SignerAnnouncement,
   [leaf, ...issuers]: readonly X509Certificate[],
   nowMs: number,
 ): InactiveCertificate | null {
   if (!leaf || !untrustedSigner || (leaf.isSelfIssued && issuers.length === 0)) return null;
-  const signer = cachedCertificate(untrustedSigner);
+  const signer = readCertificateCached(untrustedSigner);
   // Anyone can sign with a forged certificate and name the real one for replies.
   const isSameIssuer =
     signer.sha256 === leaf.sha256 || (issuers[0] !== undefined && signer.isSignedBy(issuers[0]));
@@ -160,7 +160,7 @@ function entryOf(
         ? {
             signer: toBase64Url(signer.der),
             signedAtMs: Math.min(signedAtMs ?? nowMs, nowMs),
-            capabilities: storedCapabilities(capabilities),
+            capabilities: toStoredCapabilities(capabilities),
           }
         : null,
     reason: importReason(mail, 'with the signed message'),

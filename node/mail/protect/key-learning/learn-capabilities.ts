@@ -31,13 +31,13 @@ export type CapabilityLearner = (announced: {
   readonly signedAtMs: number | null;
 }) => Promise<void>;
 
-export const storedCapabilities = (announced: readonly AlgorithmIdentifier[]): Capability[] =>
+export const toStoredCapabilities = (announced: readonly AlgorithmIdentifier[]): Capability[] =>
   announced.map(({ oid, parameters }) => ({
     oid,
     parameters: parameters === null ? null : toBase64Url(parameters),
   }));
 
-export function capabilityLearner(ports: LearnPorts): CapabilityLearner {
+export function createCapabilityLearner(ports: LearnPorts): CapabilityLearner {
   const { models, feed, ledger, outbox, node, log, nowMs } = ports;
   const inFlight = new Set<string>();
   /** The announcements in the outbox, by address. Later messages will repeat them. */
@@ -56,7 +56,7 @@ export function capabilityLearner(ports: LearnPorts): CapabilityLearner {
   return async ({ address, capabilities, certificate, signedAtMs }) => {
     const key = addressKey(address);
     // Our own users are reached internally. An incoming message with their valid signature has merely come back.
-    if (inFlight.has(key) || models.people.domainOf(address) !== null) return;
+    if (inFlight.has(key) || models.users.findDomain(address) !== null) return;
     const at = nowMs();
     const command: LearnCommand = {
       type: 'LearnCapabilities',
@@ -66,7 +66,7 @@ export function capabilityLearner(ports: LearnPorts): CapabilityLearner {
       signedAt: signedAtMs ?? at,
       at,
     };
-    const decision = partnerDecider.decide(command, models.partners.ofAddress(address));
+    const decision = partnerDecider.decide(command, models.partners.get(address));
     if (decision.kind === 'refused' || decision.events.length === 0) {
       pending.delete(key); // It has been recorded in the meantime.
       return;

@@ -6,15 +6,15 @@ import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp } from '../context/context.ts';
-import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
+import type { MessageRef } from '../pipeline/contracts/discovered-keys.ts';
 
 const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones are shorter than 100.
 
-const WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the message must not wait long for that.
+const IMPORT_WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the message must not wait long for that.
 
 const REPLY_WAIT_MS = 15_000; // Longer than a revocation check that gets no response.
 
-/** Imports in progress, by certificate SHA-256 or key fingerprint. That of a trusted signer is also listed by `signerKey`. */
+/** Imports in progress, by certificate SHA-256 or key fingerprint. A trusted signer's import is also listed by `signerKey`. */
 export type PendingKeys = Map<string, Promise<void>>;
 
 export const signerKey = (address: string): string => `signer ${addressKey(address)}`;
@@ -25,7 +25,7 @@ export async function awaitSignerImports(
   recipients: readonly string[],
 ): Promise<void> {
   if (pendingImports.size === 0) return;
-  const names = recipients.flatMap((address) => models.reach.namesOf(address));
+  const names = recipients.flatMap((address) => models.keyAssignments.listAddressVariants(address));
   const inFlight = names.flatMap((name) => pendingImports.get(signerKey(name)) ?? []);
   await withTimeout(Promise.all(inFlight), REPLY_WAIT_MS);
 }
@@ -35,7 +35,7 @@ interface StoredKeyPorts extends Pick<ProtectContext, 'models' | 'feed'> {
   readonly pendingImports: PendingKeys;
 }
 
-export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredKeyPorts) {
+export function createStoredKeyCheck({ models, feed, ledger, pendingImports }: StoredKeyPorts) {
   const isStored = (id: string): boolean =>
     !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
@@ -45,7 +45,7 @@ export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredK
     const inFlight = ids.flatMap((id) => pendingImports.get(id) ?? []);
     if (inFlight.length > 0) {
       const recorded = Promise.all(inFlight).then(() => catchUp({ ledger, feed }));
-      await withTimeout(recorded, WAIT_MS).catch(() => {});
+      await withTimeout(recorded, IMPORT_WAIT_MS).catch(() => {});
     }
     return ids.every(isStored);
   };
@@ -53,9 +53,9 @@ export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredK
 
 /** The audit reason for an imported certificate or key: the spool id and Message-ID of its message. */
 export function importReason(
-  { spoolId, messageId }: MailName,
-  how: 'with the signed message' | 'with the message' | 'attached to the message',
+  { spoolId, messageId }: MessageRef,
+  source: 'with the signed message' | 'with the message' | 'attached to the message',
 ): string {
   const id = (messageId ?? '').replace(/[^\x21-\x7e]/g, '').slice(0, MESSAGE_ID_CHARACTERS_MAX);
-  return `came ${how} ${spoolId}${id === '' ? '' : `, Message-ID ${id}`}`;
+  return `came ${source} ${spoolId}${id === '' ? '' : `, Message-ID ${id}`}`;
 }

@@ -9,11 +9,11 @@
 import { hash } from 'node:crypto';
 import { type CertificateCommand, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import { otherEncodings } from '#node/pki/validation/other-encodings.ts';
+import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
@@ -28,7 +28,7 @@ export interface ImportPathPorts extends Pick<ProtectContext, 'node' | 'models' 
 }
 
 interface ImportPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
-  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
+  readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly pendingImports: PendingKeys;
   readonly keepInactive: (announced: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
 }
@@ -42,11 +42,11 @@ export async function importPath(
   const { models, node, nowMs } = ports;
   const isNew = (certificate: X509Certificate): boolean =>
     isNewCertificate(models.certificates.get(certificate.sha256)) &&
-    otherEncodings(models, certificate).length === 0;
+    findOtherEncodings(models, certificate).length === 0;
   // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
   const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
   for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-    const command = importCommand(models, factsOfCertificate(certificate, null), 'signed-mail', nowMs());
+    const command = buildImportCommand(models, toCertificateFacts(certificate, null), 'signed-mail', nowMs());
     // The same id each time, so that the outbox buffers a retried import once.
     const meta = nodeMeta(node, hash('sha256', `${certificate.sha256} ${reason}`), reason, command.at);
     if ((await ports.outbox.record({ of: 'certificate', command, meta })) !== 'recorded') return false;
@@ -55,15 +55,15 @@ export async function importPath(
   return true;
 }
 
-export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
+export function createCertificateImporter(ports: ImportPorts): AnnouncementHandler {
   const { models, validator, pendingImports, log } = ports;
 
   async function store(announced: SignerAnnouncement): Promise<void> {
-    const { address, forAnswers, isAttached = false, mail } = announced;
-    if (forAnswers === null) return;
-    const { path, problem, unknownChain } = await validator.pathToEncrypt(
-      forAnswers.certificate,
-      forAnswers.others,
+    const { address, replyCertificate, isAttached = false, mail } = announced;
+    if (replyCertificate === null) return;
+    const { path, problem, unknownChain } = await validator.buildEncryptionPath(
+      replyCertificate.certificate,
+      replyCertificate.others,
     );
     if (unknownChain) return ports.keepInactive(announced, unknownChain);
     const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
@@ -74,10 +74,10 @@ export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
   }
 
   return (announced) => {
-    const { address, forAnswers } = announced;
+    const { address, replyCertificate } = announced;
     // Our own users have our certificates. An incoming message with their valid signature has merely come back.
-    if (forAnswers === null || models.people.domainOf(address) !== null) return;
-    const { sha256 } = cachedCertificate(forAnswers.certificate);
+    if (replyCertificate === null || models.users.findDomain(address) !== null) return;
+    const { sha256 } = readCertificateCached(replyCertificate.certificate);
     if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
     // Anyone can send the others, and must not be able to delay mail with them.
     const keys = announced.isAttached || announced.untrustedSigner ? [sha256] : [sha256, signerKey(address)];
@@ -94,12 +94,12 @@ export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
 
 type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
 
-export function importCommand(
+export function buildImportCommand(
   { certificates }: ProtectContext['models'],
-  facts: ReturnType<typeof factsOfCertificate>,
+  facts: ReturnType<typeof toCertificateFacts>,
   origin: ImportCertificate['origin'],
   at: number,
 ): ImportCertificate {
-  const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
+  const keyKnownFor = certificates.listAddressesByKey(facts.publicKeySha256);
   return { type: 'ImportCertificate', ...facts, origin, keyKnownFor, at };
 }

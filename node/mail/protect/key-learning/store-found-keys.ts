@@ -16,25 +16,25 @@ import {
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { DescribedKey, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
-import { importCommand } from './store-certificate.ts';
+import { buildImportCommand } from './store-certificate.ts';
 
 export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
-  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
+  readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }
 
 const ORIGINS = { wkd: 'wkd', hkp: 'hkp', vks: 'hkp', dane: 'dane', ldap: 'ldap' } as const;
 
 /** Serialises imports per address, so that each message sees what the previous one found. */
-export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Promise<void> {
+export function createFoundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Promise<void> {
   const addressLock = new KeyedLock();
   return (found) => addressLock.run(addressKey(found.address), () => store(ports, found));
 }
@@ -43,8 +43,8 @@ export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Pr
 async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const { models, nowMs } = ports;
   const source = models.keySearch.search.sources.find(({ name }) => name === found.source);
-  // A refresh brings only what the owner added to a known key, and counts for every address.
-  if (!source || (found.mail && models.people.domainOf(found.address) !== null)) return;
+  // A refresh only adds the owner's updates to a known key, so it applies to any address.
+  if (!source || (found.mail && models.users.findDomain(found.address) !== null)) return;
   const reason = `found at ${source.name}${found.mail ? ` for the message ${found.mail.spoolId}` : ''}`;
   const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   try {
@@ -66,11 +66,11 @@ async function storeCertificate(
   meta: CommandMeta,
 ): Promise<void> {
   const { models, validator } = ports;
-  const leaf = cachedCertificate(der);
-  const facts = factsOfCertificate(leaf, null);
+  const leaf = readCertificateCached(der);
+  const facts = toCertificateFacts(leaf, null);
   const hasAddress = facts.addresses.some((item) => addressKey(item) === addressKey(address));
   if (!hasAddress || !facts.usages.includes('encrypt') || facts.notAfter < meta.atMs) return;
-  const { path, problem, isIssuerUnavailable } = await validator.pathToEncrypt(der, certificates);
+  const { path, problem, isIssuerUnavailable } = await validator.buildEncryptionPath(der, certificates);
   // Revocation is checked again for each message, which is deferred while the status is unknown.
   const hasValidPath = path !== null && (problem === null || problem === 'revocation-unknown');
   // A trusted source makes up for a missing path, but only for this one address and never against an explicit trust
@@ -82,10 +82,15 @@ async function storeCertificate(
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf is imported last, so that it never lacks its path.
   for (const certificate of toImport.filter(isNew).reverse()) {
-    const ownFacts = factsOfCertificate(certificate, null);
-    const command = importCommand(models, ownFacts, source.kind === 'dane' ? 'dane' : 'ldap', meta.atMs);
-    const stream = certificateStream(ownFacts.sha256);
-    await execute(ports.ledger, certificateDecider, stream, command, stepMeta(meta, ownFacts.sha256));
+    const certificateFacts = toCertificateFacts(certificate, null);
+    const command = buildImportCommand(
+      models,
+      certificateFacts,
+      source.kind === 'dane' ? 'dane' : 'ldap',
+      meta.atMs,
+    );
+    const stream = certificateStream(certificateFacts.sha256);
+    await execute(ports.ledger, certificateDecider, stream, command, stepMeta(meta, certificateFacts.sha256));
   }
   const currentTrust = models.certificates.get(facts.sha256)?.trust ?? 'by-path';
   if (!isVouchedFor || currentTrust !== 'by-path') return;

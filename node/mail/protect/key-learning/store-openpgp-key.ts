@@ -18,7 +18,7 @@ const UNREVIEWED_MAX = 500;
 /** A lower limit for keys from unsigned messages, so that a flood of those does not block keys from signed ones. */
 const UNSIGNED_MAX = 100;
 
-const UPDATE_MS = 86_400_000; // Keys are typically extended once a year.
+const UPDATE_INTERVAL_MIN_MS = 86_400_000; // Keys are typically extended once a year.
 const UPDATES_MAX = 10_000; // Far more than the number of keys extended on any one day.
 
 interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
@@ -27,9 +27,9 @@ interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
 }
 
 /** The caller must have verified that the key has the address and that all its new packets are self-signed. */
-export type ImportOpenPgpKey = (sent: SentKey) => void;
+export type ImportOpenPgpKey = (sentKey: SentKey) => void;
 
-export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
+export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
   const { models, outbox, pendingImports, node, log, nowMs } = ports;
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
   const countUnreviewed = (): number =>
@@ -40,7 +40,7 @@ export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
     const { usages } = facts;
     if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt')))
       return 'the key is revoked or unusable';
-    const known = models.partnerKeys.ofAddress(address);
+    const known = models.partnerKeys.listByAddress(address);
     if (known.some(({ importedAtMs }) => importedAtMs > sentAtMs))
       return 'a later message contained another key';
     // A signature proves possession of the key. Without one, only the first key is worth an operator's review.
@@ -56,17 +56,17 @@ export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
     if (known.status === 'untrusted' && !models.partners.hasPinned(known))
       return 'the key is awaiting review';
     const lastUpdateMs = updatedAtMs.get(known.fingerprint) ?? Number.NEGATIVE_INFINITY;
-    return at - lastUpdateMs < UPDATE_MS ? 'the key was already updated today' : null;
+    return at - lastUpdateMs < UPDATE_INTERVAL_MIN_MS ? 'the key was already updated today' : null;
   }
 
-  return (sent) => {
-    const { address, fingerprint, origin, signed, facts, revoked, mail } = sent;
-    if (pendingImports.has(fingerprint) || models.people.domainOf(address) !== null) return;
+  return (sentKey) => {
+    const { address, fingerprint, origin, signed, facts, revoked, mail } = sentKey;
+    if (pendingImports.has(fingerprint) || models.users.findDomain(address) !== null) return;
     const at = nowMs();
     const known = models.partnerKeys.get(fingerprint);
-    const why = known ? skipUpdateReason(known, revoked, at) : skipReason(sent);
-    if (why !== null) {
-      log.info({ address, fingerprint, why }, 'OpenPGP key from a message not imported');
+    const skipped = known ? skipUpdateReason(known, revoked, at) : skipReason(sentKey);
+    if (skipped !== null) {
+      log.info({ address, fingerprint, why: skipped }, 'OpenPGP key from a message not imported');
       return;
     }
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;

@@ -11,14 +11,14 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FirstUseOffer } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import { discoveredDomainOf } from '#node/pki/keyring/discovered-keys.ts';
+import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
 import {
-  certificateFor,
   type EncryptionValidator,
-  openPgpKeyFor,
+  findEncryptionCertificate,
+  findEncryptionOpenPgpKey,
 } from '#node/pki/keyring/encryption-keys.ts';
 import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -27,7 +27,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { catchUp, nodeMeta, type ProtectContext } from '../context/context.ts';
 import { type Fact, recordFact } from '../outbox/outbox.ts';
 import { importReason } from './pending-keys.ts';
-import { importCommand } from './store-certificate.ts';
+import { buildImportCommand } from './store-certificate.ts';
 
 /** Anyone with a domain can create addresses and keys, so each gateway limits what it records in a day. */
 export const PER_DOMAIN_MAX = 200;
@@ -40,8 +40,8 @@ interface FirstUsePorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' 
 }
 
 /** Whether the setting covers this address, and nothing has been decided about the key. */
-export function wantsFirstUse(models: ReadModels, address: string, id: string): boolean {
-  if (!models.reach.trustsFirstUse(domainOf(address)) || models.people.domainOf(address) !== null)
+export function isEligibleForFirstUse(models: ReadModels, address: string, id: string): boolean {
+  if (!models.keyAssignments.trustsFirstUse(domainOf(address)) || models.users.findDomain(address) !== null)
     return false;
   const fingerprint = id.slice(id.indexOf('/') + 1);
   const certificate = models.certificates.get(fingerprint);
@@ -54,8 +54,10 @@ export function wantsFirstUse(models: ReadModels, address: string, id: string): 
 }
 
 /** The caller must have verified the message's signature by this key, and its DKIM signature. */
-export function firstUseHandler(ports: FirstUsePorts): (offer: FirstUseOffer) => Promise<FirstUseOutcome> {
-  const takeQuota = dailyQuota(ports.nowMs);
+export function createFirstUseHandler(
+  ports: FirstUsePorts,
+): (offer: FirstUseOffer) => Promise<FirstUseOutcome> {
+  const takeQuota = createDailyQuota(ports.nowMs);
   return (offer) =>
     decide(ports, offer, () => takeQuota(offer.signingDomain)).catch((error: Error) => {
       if (!isUnavailable(error)) throw error;
@@ -74,17 +76,17 @@ async function decide(
   const reason = `${importReason(offer.mail, 'with the signed message')}, DKIM signature of ${signingDomain}`;
   const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   const pinned = models.partners.pinnedKey(address);
-  const candidate = candidateOf(models, offer, meta.atMs);
+  const candidate = toCandidate(models, offer, meta.atMs);
   if (typeof candidate === 'string') return candidate;
   const obstacle =
-    pinned === id || candidate.renews(pinned) ? null : await obstacleTo(ports, offer, candidate);
+    pinned === id || candidate.isRenewalOf(pinned) ? null : await findObstacle(ports, offer, candidate);
   const record = async (fact: ImportFact | null): Promise<void> => {
     if (fact) await recordFact(ledger, { ...fact, meta: metaForStep(meta, 'import') });
     await catchUp(ports);
   };
   if (obstacle === 'changed' && candidate.importForReview) {
-    const waiting = models.certificates.ofAddress(address).filter(isAwaitingReview);
-    if (waiting.length >= CHANGED_MAX || !takeQuota()) return 'rate-limited';
+    const awaitingReview = models.certificates.listByAddress(address).filter(isAwaitingReview);
+    if (awaitingReview.length >= CHANGED_MAX || !takeQuota()) return 'rate-limited';
     await record(candidate.importForReview);
   }
   if (obstacle) return obstacle;
@@ -114,11 +116,11 @@ interface Candidate {
   /** Null for an OpenPGP key too, since those are always stored for review. */
   readonly importForReview: ImportFact | null;
   /** Whether it is a later certificate for the pinned public key. */
-  renews(pinned: string | null): boolean;
+  isRenewalOf(pinned: string | null): boolean;
   hasSameKey(known: KnownCertificate): boolean;
 }
 
-function candidateOf(
+function toCandidate(
   models: ReadModels,
   { address, key }: FirstUseOffer,
   at: number,
@@ -131,14 +133,14 @@ function candidateOf(
     const command =
       sent && ({ type: 'ImportPartnerKey', fingerprint, origin: sent.origin, ...sent.facts, at } as const);
     const importForUse = command && ({ of: 'partner-key', command } as const);
-    return { importForUse, importForReview: null, renews: () => false, hasSameKey: () => false };
+    return { importForUse, importForReview: null, isRenewalOf: () => false, hasSameKey: () => false };
   }
-  const facts = factsOfCertificate(cachedCertificate(key.certificate), null);
+  const facts = toCertificateFacts(readCertificateCached(key.certificate), null);
   if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
     return 'unusable';
   // It would count as a certificate of those addresses too, and conflict with their real ones.
   if (facts.addresses.some((item) => addressKey(item) !== addressKey(address))) return 'other-addresses';
-  const command = importCommand(models, facts, 'first-use', at);
+  const command = buildImportCommand(models, facts, 'first-use', at);
   if (certificateDecider.decide(command, certificateDecider.zero).kind === 'refused')
     return 'other-addresses';
   const isNew = isNewCertificate(models.certificates.get(facts.sha256));
@@ -150,9 +152,9 @@ function candidateOf(
     importForUse: isNew ? { of: 'certificate', command } : null,
     importForReview: isNew ? { of: 'certificate', command: { ...command, origin: 'changed-key' } } : null,
     hasSameKey,
-    renews(pinned) {
-      const before = pinned === null ? null : models.certificates.get(pinned.replace(/^smime\//, ''));
-      return before !== null && hasSameKey(before) && before.facts.notAfter < facts.notAfter;
+    isRenewalOf(pinned) {
+      const previous = pinned === null ? null : models.certificates.get(pinned.replace(/^smime\//, ''));
+      return previous !== null && hasSameKey(previous) && previous.facts.notAfter < facts.notAfter;
     },
   };
 }
@@ -161,24 +163,28 @@ const isAwaitingReview = ({ origin, trust, status }: KnownCertificate): boolean 
   origin === 'changed-key' && trust === 'by-path' && status === 'known';
 
 /** An OpenPGP key that merely awaits review is no obstacle, because anyone could have sent it. */
-async function obstacleTo(
+async function findObstacle(
   { models, validator, nowMs }: FirstUsePorts,
   { address, key }: FirstUseOffer,
   { hasSameKey }: Candidate,
 ): Promise<FirstUseOutcome | null> {
-  const names = models.reach.namesOf(address);
+  const names = models.keyAssignments.listAddressVariants(address);
   const earlier = names.flatMap((name) => [
-    ...models.certificates.ofAddress(name).flatMap((known) => (hasSameKey(known) ? [] : ['smime'])),
+    ...models.certificates.listByAddress(name).flatMap((known) => (hasSameKey(known) ? [] : ['smime'])),
     ...models.partnerKeys
-      .ofAddress(name)
+      .listByAddress(name)
       .flatMap(({ status }) => (status === 'untrusted' ? [] : ['openpgp'])),
     ...(models.partners.pinnedKey(name)?.split('/', 1) ?? []),
   ]);
   if (earlier.includes(key.technology)) return 'changed';
-  const certificate = await certificateFor(models, address, validator, nowMs());
-  if (certificate.found || certificate.unchecked || (await openPgpKeyFor(models, address, nowMs())).found)
+  const certificate = await findEncryptionCertificate(models, address, validator, nowMs());
+  if (
+    certificate.found ||
+    certificate.unchecked ||
+    (await findEncryptionOpenPgpKey(models, address, nowMs())).found
+  )
     return 'has-key';
-  if (discoveredDomainOf(models, address)?.accepted.keys.length) return 'has-key';
+  if (findDiscoveredDomain(models, address)?.accepted.keys.length) return 'has-key';
   if (earlier.length > 0) return 'changed';
   return hasPassword(models, new Set(names.map(addressKey))) ? 'has-password' : null;
 }
@@ -186,13 +192,13 @@ async function obstacleTo(
 /** A PDF password with any of our users, an invitation to choose one, or a webmail account. */
 function hasPassword({ pdf, webmail }: ReadModels, names: ReadonlySet<string>): boolean {
   return (
-    [...names].some((name) => webmail.accountsOf(name).some(({ status }) => status === 'open')) ||
+    [...names].some((name) => webmail.listAccounts(name).some(({ status }) => status === 'open')) ||
     [...pdf.pairs(), ...pdf.openInvitations()].some(({ recipient }) => names.has(addressKey(recipient)))
   );
 }
 
 /** The counters are in memory, so a restart resets them. */
-function dailyQuota(nowMs: () => number): (domain: string) => boolean {
+function createDailyQuota(nowMs: () => number): (domain: string) => boolean {
   let day = { sinceMs: 0, total: 0, byDomain: new Map<string, number>() };
   return (domain) => {
     if (nowMs() - day.sinceMs >= DAY_MS) day = { sinceMs: nowMs(), total: 0, byDomain: new Map() };

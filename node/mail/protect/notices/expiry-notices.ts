@@ -16,9 +16,9 @@ import {
   ownerNoticeDecider,
 } from '#domain/pki/certificates/owner-notice.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
-import { type ExpiryDeps, type ExpiryRow, listExpiries, needingAction } from '#node/pki/ca/expiries.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
+import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
+import { type ExpiryDeps, type ExpiryRow, filterNeedingAction, listExpiries } from '#node/pki/ca/expiries.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -44,36 +44,36 @@ export function expiryNoticesJob(ports: NoticePorts): Job {
   return { name: 'send expiry notices', intervalMs: POLL_MS, run, runAtStart: true };
 }
 
-const nameOf = ({ id, name }: ExpiryRow): string => id ?? name;
+const itemKey = ({ id, name }: ExpiryRow): string => id ?? name;
 
 async function notifyPostmaster(ports: NoticePorts): Promise<void> {
   const { settings, ledger } = ports;
   const nowMs = ports.nowMs();
-  const to = postmasterOf(ports);
+  const to = findPostmaster(ports);
   if (to === null) return;
   const rows = listExpiries(ports, nowMs, nowMs + PARTNER_WARNING_MS).filter(
     ({ endsAtMs }) => endsAtMs > nowMs,
   );
-  const local = needingAction(rows, nowMs);
-  const partners = rows.filter(({ what }) => what.startsWith('partner-'));
-  const items = [...local, ...partners].map((row) => ({ thing: nameOf(row), endsAt: row.endsAtMs }));
+  const local = filterNeedingAction(rows, nowMs);
+  const partners = rows.filter((row) => row.what.startsWith('partner-'));
+  const items = [...local, ...partners].map((row) => ({ thing: itemKey(row), endsAt: row.endsAtMs }));
   const command = { type: 'TellEndings' as const, things: items, at: nowMs };
   const meta = nodeMeta(settings.node, `endings|${settings.node}|${nowMs}`, 'it expires soon', nowMs);
   const result = await execute(ledger, expiryNoticeDecider, EXPIRY_NOTICE_STREAM, command, meta);
   const recorded = result.kind === 'done' ? result.events.flatMap((event) => event.things) : [];
   if (recorded.length === 0) return;
-  const newlyRecorded = new Set(recorded.map(({ thing }) => thing));
-  const isNewlyRecorded = (row: ExpiryRow): boolean => newlyRecorded.has(nameOf(row));
-  await send(ports, to, local.filter(isNewlyRecorded), partners.filter(isNewlyRecorded));
+  const newlyRecorded = new Set(recorded.map((item) => item.thing));
+  const isNewlyRecorded = (row: ExpiryRow): boolean => newlyRecorded.has(itemKey(row));
+  await sendExpiryReport(ports, to, local.filter(isNewlyRecorded), partners.filter(isNewlyRecorded));
 }
 
-async function send(
+async function sendExpiryReport(
   ports: NoticePorts,
   to: string,
   local: readonly ExpiryRow[],
   partners: readonly ExpiryRow[],
 ): Promise<void> {
-  const t = noticeTexts(languageOf(ports.models, to));
+  const t = noticeTexts(getAddressLanguage(ports.models, to));
   const section = (title: string, rows: readonly ExpiryRow[]): string[] => {
     const lines = rows
       .slice(0, LISTED_MAX)
@@ -92,10 +92,10 @@ async function send(
 }
 
 /** The configured postmaster, or else that of the mail domain containing the gateway's host name. */
-function postmasterOf({ settings, models }: NoticePorts): string | null {
+function findPostmaster({ settings, models }: NoticePorts): string | null {
   if (settings.receive.postmaster) return settings.receive.postmaster;
   const host = settings.hostname.toLowerCase();
-  const parentDomains = [...models.people.domains()]
+  const parentDomains = [...models.users.domains()]
     .map(({ domain }) => domain)
     .filter((domain) => host === domain || host.endsWith(`.${domain}`))
     .sort((a, b) => b.length - a.length);
@@ -112,7 +112,7 @@ async function notifyOwners(ports: NoticePorts): Promise<void> {
   // Includes keys whose private part is on a smart card.
   const items = listExpiries(ports, at, at + OWNER_STAGES[0] * DAY_MS)
     .filter((row) => needsOwnerAction(row, models))
-    .flatMap((row) => expiringItemOf(row, at));
+    .flatMap((row) => toExpiringItem(row, at));
   if (items.length === 0) return;
   const command = { type: 'TellOwners' as const, things: items, at };
   const meta = nodeMeta(settings.node, `owners|${settings.node}|${at}`, 'it expires soon', at);
@@ -120,25 +120,25 @@ async function notifyOwners(ports: NoticePorts): Promise<void> {
   const recorded =
     result.kind === 'done' ? result.events.flatMap((event) => ('things' in event ? event.things : [])) : [];
   for (const [owner, ownerItems = []] of Object.entries(Object.groupBy(recorded, (item) => item.owner))) {
-    await sendInternalNotice(ports, mailTo(owner, ownerItems, models), 'expiryWarning');
+    await sendInternalNotice(ports, buildOwnerNotice(owner, ownerItems, models), 'expiryWarning');
   }
 }
 
 /** Whether one of our users has to obtain the replacement. External users' keys are not our responsibility. */
 function needsOwnerAction(
   { what, id, name }: ExpiryRow,
-  { people, ownKeys, externalIssuing }: ReadModels,
+  { users, ownKeys, externalIssuing }: ReadModels,
 ): boolean {
   // Domain keys have no mailbox, so the postmaster is notified instead.
-  if (id === null || people.domainOf(name) === null || domainOfKeys(name) !== null) return false;
+  if (id === null || users.findDomain(name) === null || parseDomainKeysAddress(name) !== null) return false;
   switch (what) {
     case 'own-imported-certificate': {
-      const request = externalIssuing.requestOf(addressKey(name));
+      const request = externalIssuing.getRequest(addressKey(name));
       // A certificate from an external CA is renewed automatically.
       return request.status !== 'answered' || id !== `smime/${request.certificate}`;
     }
     case 'own-openpgp': {
-      const key = ownKeys.ofFingerprint(id.slice('openpgp/'.length));
+      const key = ownKeys.findByFingerprint(id.slice('openpgp/'.length));
       return key !== null && isImported(key.facts);
     }
     // The private key is on a smart card or in the owner's mail client.
@@ -151,16 +151,16 @@ function needsOwnerAction(
 }
 
 /** The item at the latest warning stage it has reached; empty before the first stage and after expiry. */
-function expiringItemOf({ id, name, endsAtMs }: ExpiryRow, atMs: number): OwnerItem[] {
+function toExpiringItem({ id, name, endsAtMs }: ExpiryRow, atMs: number): OwnerItem[] {
   const days = OWNER_STAGES.findLast((stage) => endsAtMs < atMs + stage * DAY_MS);
   if (id === null || days === undefined || endsAtMs <= atMs) return [];
   return [{ owner: name, thing: id, endsAt: endsAtMs, days }];
 }
 
-function mailTo(owner: string, items: readonly OwnerItem[], models: ReadModels): InternalNotice {
-  const t = noticeTexts(languageOf(models, owner));
-  const lines = items.map(({ thing, endsAt }) => {
-    const [kind = '', fingerprint = ''] = thing.split('/');
+function buildOwnerNotice(owner: string, items: readonly OwnerItem[], models: ReadModels): InternalNotice {
+  const t = noticeTexts(getAddressLanguage(models, owner));
+  const lines = items.map(({ thing: itemId, endsAt }) => {
+    const [kind = '', fingerprint = ''] = itemId.split('/');
     const name = kind === 'openpgp' ? t('expiryWarning.key') : t('expiryWarning.certificate');
     return `${new Date(endsAt).toISOString().slice(0, 10)}  ${name}, ${fingerprint.slice(0, 16)}`;
   });

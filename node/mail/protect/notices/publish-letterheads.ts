@@ -11,18 +11,18 @@ const POLL_MS = 1000;
 
 interface Ports {
   readonly layout: Pick<Layout, 'queueLetterheads' | 'queuePublicKey'>;
-  readonly models: Pick<ReadModels, 'people' | 'pdf' | 'revision'>;
+  readonly models: Pick<ReadModels, 'users' | 'pdf' | 'revision'>;
 }
 
 export function letterheadsJob({ layout, models }: Ports): Job {
-  let checkedAt: bigint | null = null;
+  let checkedRevision: bigint | null = null;
   let published: LetterheadFile['templates'] | null = null;
 
   function run(): void {
-    const { revision, people, pdf } = models;
-    if (revision === checkedAt || !existsSync(layout.queuePublicKey)) return; // `send` creates the folder.
-    const groups = Map.groupBy(people.domains(), ({ domain, organisation }) =>
-      pdf.templateOf(domain, organisation),
+    const { revision, users, pdf } = models;
+    if (revision === checkedRevision || !existsSync(layout.queuePublicKey)) return; // `send` creates the folder.
+    const groups = Map.groupBy(users.domains(), ({ domain, organisation }) =>
+      pdf.getTemplate(domain, organisation),
     );
     const templates = [...groups].map(([template, rows]) => ({
       template,
@@ -41,7 +41,7 @@ export function letterheadsJob({ layout, models }: Ports): Job {
         FILE_MODE,
       );
     published = templates;
-    checkedAt = revision;
+    checkedRevision = revision;
   }
 
   return { name: 'publish letterheads', intervalMs: POLL_MS, run: async () => run(), runAtStart: true };

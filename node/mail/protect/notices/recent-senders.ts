@@ -10,11 +10,11 @@ const PAIRS_MAX = 10_000;
 
 const recent = boundedCache<Correspondence>(PAIRS_MAX);
 
-const keyOf = (from: string, to: string): string => `${addressKey(from)} ${addressKey(to)}`;
+const cacheKey = (from: string, to: string): string => `${addressKey(from)} ${addressKey(to)}`;
 
 export function rememberCorrespondence(latest: Correspondence): void {
-  recent.set(keyOf(latest.from, latest.to), latest);
+  recent.set(cacheKey(latest.from, latest.to), latest);
 }
 
 export const recentCorrespondence = (from: string, to: string): Correspondence | undefined =>
-  recent.get(keyOf(from, to));
+  recent.get(cacheKey(from, to));

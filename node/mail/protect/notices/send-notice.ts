@@ -3,17 +3,17 @@
 import { domainOf } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { buildNotice, reportDomain } from '#domain/mail/notice.ts';
-import { displayName, type Letterhead, type Notice } from '#domain/partners/notices/notice-content.ts';
-import { type NoticeSigning, noticeSigningOf } from '#domain/policy/notice-signing.ts';
+import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
+import { findNoticeSigning, type NoticeSigning } from '#domain/policy/notice-signing.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';
 import type { TracedNotice } from '#node/storage/trace/notice-trace.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { languageOf } from '../context/context.ts';
-import { type LetterheadModels, letterheadOf } from './letterhead.ts';
+import { getAddressLanguage } from '../context/context.ts';
+import { findLetterhead, type LetterheadModels } from './letterhead.ts';
 import { recentCorrespondence } from './recent-senders.ts';
-import { type SystemMail, systemMailWriter, type WriteSystemMail } from './system-mail.ts';
+import { createSystemMailWriter, type SystemMail, type WriteSystemMail } from './system-mail.ts';
 
 export interface NoticeRequest
   extends Omit<Notice, 'from'>,
@@ -46,23 +46,27 @@ export interface NoticePorts {
 export const sendNotice = (
   ports: NoticePorts & { readonly write: WriteSystemMail },
   request: NoticeRequest,
-): Promise<void> => ports.write(noticeMail(ports, request));
+): Promise<void> => ports.write(buildNoticeMessage(ports, request));
 
-export function noticeMail({ models, hostname, nowMs }: NoticePorts, request: NoticeRequest): SystemMail {
+export function buildNoticeMessage(
+  { models, hostname, nowMs }: NoticePorts,
+  request: NoticeRequest,
+): SystemMail {
   const { id, spoolId, expiresAtMs, to, bounces, signLike, inReplyTo } = request;
-  const { people, policy } = models;
-  const wanted = request.from ?? `MAILER-DAEMON@${reportDomain(to, hostname, people.organisationOf(to))}`;
+  const { users, policy } = models;
+  const requestedFrom =
+    request.from ?? `MAILER-DAEMON@${reportDomain(to, hostname, users.findOrganisation(to))}`;
   // The user who opened a webmail account may have been erased since.
-  const from = isPseudonym(wanted) ? `postmaster@${domainOf(wanted)}` : wanted;
-  const letterhead = request.letterhead ?? letterheadOf(models, { ...request, from });
+  const from = isPseudonym(requestedFrom) ? `postmaster@${domainOf(requestedFrom)}` : requestedFrom;
+  const letterhead = request.letterhead ?? findLetterhead(models, { ...request, from });
   const recent = recentCorrespondence(from, to);
-  const fromName = displayName(request.fromName ?? recent?.fromName ?? people.person(from)?.name);
-  const toName = displayName(request.toName ?? recent?.toName);
-  const ruleSet = policy.inForce(people.organisationOf(from) ?? FIRST_ORGANISATION)?.book;
+  const fromName = toSafeDisplayName(request.fromName ?? recent?.fromName ?? users.findEnrolled(from)?.name);
+  const toName = toSafeDisplayName(request.toName ?? recent?.toName);
+  const ruleSet = policy.getEffective(users.findOrganisation(from) ?? FIRST_ORGANISATION)?.book;
   const sign =
-    typeof signLike !== 'string' ? signLike : recent ? recent.sign : noticeSigningOf(ruleSet, signLike);
+    typeof signLike !== 'string' ? signLike : recent ? recent.sign : findNoticeSigning(ruleSet, signLike);
   const isInvitation = request.kind === 'webmailInvitation' || request.kind === 'pdfInvitation';
-  const isInternal = request.from === undefined && people.domainOf(to) !== null;
+  const isInternal = request.from === undefined && users.findDomain(to) !== null;
   // With the null sender, SPF would check the gateway's host name, and DMARC would fail for a domain without DKIM keys.
   const postmaster = request.from === undefined ? null : `postmaster@${domainOf(from)}`;
   return {
@@ -95,10 +99,10 @@ export async function sendInternalNotice(
   kind: 'adminReport' | 'expiryWarning' = 'adminReport',
 ): Promise<void> {
   const ports = { layout, hostname, models, nowMs };
-  const mail = noticeMail(ports, {
+  const message = buildNoticeMessage(ports, {
     ...{ id: `endings ${node} ${nowMs()} ${to}`, spoolId: `${node}.0.endings`, kind, to, csv },
-    language: languageOf(models, to),
+    language: getAddressLanguage(models, to),
     content: { subject, text: lines.join('\n') },
   });
-  await systemMailWriter(ports)({ ...mail, zone: 'inside' });
+  await createSystemMailWriter(ports)({ ...message, zone: 'inside' });
 }

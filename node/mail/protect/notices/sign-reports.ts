@@ -2,13 +2,13 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { partsOf } from '#node/mail/dkim/mail-parts.ts';
+import { splitMessage } from '#node/mail/dkim/mail-parts.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { type QueueHeader, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
-import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { parseQueueFileName, type QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { isReport } from '#node/storage/queue/reports-to-sign.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../context/context.ts';
@@ -28,19 +28,19 @@ export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { cl
 
   async function sign(path: string): Promise<void> {
     return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
-      const { whole, parts } = partsOf(file.octets.chunks(), layout.scratch);
+      const { whole, parts } = splitMessage(file.octets.chunks(), layout.scratch);
       const copy = { header: file.header, pieces: whole.chunks() };
-      const isOurs = parts !== null && isReport(file.header, parts.header);
-      if (!isOurs)
+      const isDeliveryReport = parts !== null && isReport(file.header, parts.header);
+      if (!isDeliveryReport)
         log.warn({ queueId: file.header.queueId }, 'not signed: the file is not a delivery report');
-      queue ??= queueWriter(layout);
-      await queue.write([isOurs ? await finish(copy) : copy]);
+      queue ??= createQueueWriter(layout);
+      await queue.write([isDeliveryReport ? await finish(copy) : copy]);
     });
   }
 
   async function run(): Promise<void> {
     for (const name of readdirSync(layout.queueReports)) {
-      if (queueIdOfFile(name) === null) continue;
+      if (parseQueueFileName(name) === null) continue;
       const path = join(layout.queueReports, name);
       try {
         await sign(path);

@@ -5,10 +5,10 @@ import type { Envelope } from '#domain/formats/smtp/envelope.ts';
 import type { NoticeSigning } from '#domain/policy/notice-signing.ts';
 import { finishCopy, type SigningPorts } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
-import { publicSigners } from '#node/pki/keyring/public-signers.ts';
-import { existingSigningKeys } from '#node/pki/keyring/signing-keys.ts';
+import { listPublicSigners } from '#node/pki/keyring/public-signers.ts';
+import { findExistingSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type QueuedKind, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { buildQueueId, type QueuedKind, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   type QueueCopy,
   type SystemQueuePorts,
@@ -45,7 +45,7 @@ export interface SystemMail {
   pieces(messageId: string): Uint8Array[];
 }
 
-export type WriteSystemMail = (mail: SystemMail) => Promise<void>;
+export type WriteSystemMail = (systemMail: SystemMail) => Promise<void>;
 
 /** Adds the signer's signature and the DKIM signature, as the last step before the queue. */
 export type FinishSystemMail = (copy: QueueCopy, signer?: SystemMail['signer']) => Promise<QueueCopy>;
@@ -57,38 +57,42 @@ interface SystemMailPorts {
   readonly finish?: FinishSystemMail;
 }
 
-export function systemMailWriter(
+export function createSystemMailWriter(
   ports: SystemMailPorts & SystemQueuePorts & NoticeTracePorts,
 ): WriteSystemMail {
-  return async (mail) => {
+  return async (systemMail) => {
     const atMs = ports.nowMs();
-    const copy = await systemMailCopy(mail, ports);
+    const copy = await buildSystemMailCopy(systemMail, ports);
     await writeSystemEntries(ports, [copy]);
-    if (mail.traced) traceNotice(ports, copy.header.traceId, { atMs, channel: 'email', ...mail.traced });
+    if (systemMail.traced)
+      traceNotice(ports, copy.header.traceId, { atMs, channel: 'email', ...systemMail.traced });
   };
 }
 
 /** Builds the queue entry for a system message. */
-export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): Promise<QueueCopy> {
-  const digest = hash('sha256', mail.id).slice(0, 32);
+export async function buildSystemMailCopy(
+  systemMail: SystemMail,
+  ports: SystemMailPorts,
+): Promise<QueueCopy> {
+  const digest = hash('sha256', systemMail.id).slice(0, 32);
   const messageId = `<${digest}@${ports.hostname}>`;
-  const { traced } = mail;
-  const isTraceable = traced?.message !== undefined && traced.recipient === mail.to;
-  const pieces = mail.pieces(
+  const { traced } = systemMail;
+  const isTraceable = traced?.message !== undefined && traced.recipient === systemMail.to;
+  const pieces = systemMail.pieces(
     isTraceable ? traceableMessageId(messageId, traced.purpose, traced.message) : messageId,
   );
-  const { spoolId, kind, sender, to, zone } = mail;
+  const { spoolId, kind, sender, to, zone } = systemMail;
   const envelope: Envelope = {
     sender,
     recipients: [
-      kind === 'notice' || mail.isTlsReport ? { address: to, notify: ['NEVER'] } : { address: to },
+      kind === 'notice' || systemMail.isTlsReport ? { address: to, notify: ['NEVER'] } : { address: to },
     ],
     body: '7BIT',
     smtpUtf8: /[^\x00-\x7f]/.test(to + (sender ?? '')),
     requireTls: false,
     dsn: {},
   };
-  const queueId = queueIdOf(spoolId, 0, [to, mail.id]);
+  const queueId = buildQueueId(spoolId, 0, [to, systemMail.id]);
   const createdAtMs = ports.nowMs();
   const header: QueueHeader = {
     v: 1,
@@ -98,19 +102,19 @@ export async function systemMailCopy(mail: SystemMail, ports: SystemMailPorts): 
     createdAtMs,
     zone,
     kind,
-    traceId: mail.traced ? noticeTraceId(mail.id) : spoolId,
-    ...(mail.isTlsReport && { ignoresTlsDemands: true }),
-    ...(mail.reportsOn !== undefined && { reportsOn: mail.reportsOn }),
-    ...(mail.expiresAtMs !== undefined && { expiresAtMs: mail.expiresAtMs }),
+    traceId: systemMail.traced ? noticeTraceId(systemMail.id) : spoolId,
+    ...(systemMail.isTlsReport && { ignoresTlsDemands: true }),
+    ...(systemMail.reportsOn !== undefined && { reportsOn: systemMail.reportsOn }),
+    ...(systemMail.expiresAtMs !== undefined && { expiresAtMs: systemMail.expiresAtMs }),
   };
   const copy = { header, pieces };
-  return (await ports.finish?.(copy, mail.signer)) ?? copy;
+  return (await ports.finish?.(copy, systemMail.signer)) ?? copy;
 }
 
 /** The active DKIM keys of our mail domains, and the checks configured for incoming mail. */
-export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'>): MailSigning {
-  const signers = [...people.domains()].flatMap(({ domain }) => {
-    const keys = dkim.signingOf(domain)?.keys;
+export function buildMailSigning({ dkim, users }: Pick<ReadModels, 'dkim' | 'users'>): MailSigning {
+  const signers = [...users.domains()].flatMap(({ domain }) => {
+    const keys = dkim.getSigningKeys(domain)?.keys;
     return keys
       ? [[domain, keys.map(({ algorithm, selector, keyId }) => ({ algorithm, selector, keyId }))]]
       : [];
@@ -119,31 +123,31 @@ export function mailSigning({ dkim, people }: Pick<ReadModels, 'dkim' | 'people'
   return { version, checks: dkim.checks, signers: Object.fromEntries(signers) };
 }
 
-function isSignatureWanted(models: ReadModels, signer: NonNullable<SystemMail['signer']>): boolean {
+function shouldSign(models: ReadModels, signer: NonNullable<SystemMail['signer']>): boolean {
   const { onlyIfTrusted, method, address, signAs = 'author' } = signer;
   return (
-    !onlyIfTrusted || (method === 'smime' && publicSigners(models, address, Date.now()).includes(signAs))
+    !onlyIfTrusted || (method === 'smime' && listPublicSigners(models, address, Date.now()).includes(signAs))
   );
 }
 
 /** Signs messages that the gateway generates. */
-export function systemMailSigner(
+export function createSystemMailSigner(
   models: ReadModels,
   ports: SigningPorts & { readonly keys: KeysPort },
 ): FinishSystemMail {
   return async (copy, signer) => {
     const signed =
       signer &&
-      isSignatureWanted(models, signer) &&
+      shouldSign(models, signer) &&
       (await signNotice(
         copy.pieces,
         signer.method,
-        existingSigningKeys(models, signer, Date.now()),
+        findExistingSigningKeys(models, signer, Date.now()),
         ports.keys,
       ));
     return finishCopy(
       { ...copy, pieces: signed || copy.pieces, writtenBy: 'gateway' },
-      mailSigning(models),
+      buildMailSigning(models),
       ports,
     );
   };

@@ -22,8 +22,8 @@ import { errorCode, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed, ModelsFork } from '#node/storage/ledger/models-feed.ts';
 import {
   asStoredEvent,
+  estimateJournalBytes,
   JOURNAL_BYTES_MAX,
-  journalBytesOf,
   journalId,
   type OfflineJournal,
   type OfflineStatus,
@@ -35,7 +35,7 @@ import type { Change } from './merge-rule.ts';
 const POLL_MS = 1000;
 const CATCH_UP_POLL_MS = 50;
 const FAILING_MS_MAX = 60_000; // Outlasts a restart of `keys` or `ledger`.
-const MERGED = 'merged the offline journal into the event log';
+const MERGED_LOG_MESSAGE = 'merged the offline journal into the event log';
 
 export interface ForkPorts extends MergePorts {
   readonly ledger: LedgerPort;
@@ -53,7 +53,7 @@ interface Fork {
 }
 
 /** `journal` is the one found at start-up. `mergeJob` must run for the fork to end. */
-export async function forkingLedger(
+export async function createForkingLedger(
   ports: ForkPorts,
   journal: OfflineJournal | null,
 ): Promise<{ ledger: LedgerPort; mergeJob: Job }> {
@@ -67,7 +67,7 @@ export async function forkingLedger(
   /** Since when the fork's merge has been failing although there is a majority. */
   let failingSinceMs: number | null = null;
   /** Only this process sets journals aside, so it need not keep asking for them. */
-  let mayHaveAside = true;
+  let mayHaveArchived = true;
 
   const openFork = (): Fork => ({ models: feed.fork(), streams: new Map(), ids: new Set(), bytes: 0 });
 
@@ -77,23 +77,23 @@ export async function forkingLedger(
   }
 
   /** Numbers a batch's events. Nothing changes until the returned function is called. */
-  async function prepare(into: Fork, batch: readonly NewEvent[]): Promise<() => void> {
+  async function prepare(target: Fork, batch: readonly NewEvent[]): Promise<() => void> {
     const versions = new Map<string, number>();
     const events: StoredEvent[] = [];
     for (const event of batch) {
-      const version = (versions.get(event.stream) ?? (await readFork(into, event.stream)).length) + 1;
+      const version = (versions.get(event.stream) ?? (await readFork(target, event.stream)).length) + 1;
       versions.set(event.stream, version);
       events.push(
-        asStoredEvent(event, into.models.base + BigInt(into.ids.size + events.length + 1), version),
+        asStoredEvent(event, target.models.base + BigInt(target.ids.size + events.length + 1), version),
       );
     }
     return () => {
       for (const event of events) {
-        into.streams.set(event.stream, [...(into.streams.get(event.stream) ?? []), event]);
-        into.ids.add(event.id);
-        into.bytes += journalBytesOf(event);
+        target.streams.set(event.stream, [...(target.streams.get(event.stream) ?? []), event]);
+        target.ids.add(event.id);
+        target.bytes += estimateJournalBytes(event);
       }
-      into.models.apply(events);
+      target.models.apply(events);
     };
   }
 
@@ -144,41 +144,41 @@ export async function forkingLedger(
 
   async function merge(signal: AbortSignal): Promise<void> {
     // `keys` adds data keys without a fork, even just after the majority has returned.
-    if (!fork && !mayHaveAside && !(await offline.read())) return merged.clear();
+    if (!fork && !mayHaveArchived && !(await offline.read())) return merged.clear();
     if (!(await ledger.status()).writable) {
       failingSinceMs = null;
       return;
     }
-    const [aside, early] = [await offline.readAside(), await offline.read()];
-    mayHaveAside = aside.length > 0;
-    if (!mayHaveAside && !early && !fork) return merged.clear();
+    const [archived, snapshot] = [await offline.readAside(), await offline.read()];
+    mayHaveArchived = archived.length > 0;
+    if (!mayHaveArchived && !snapshot && !fork) return merged.clear();
     const { position } = await ledger.head('quorum');
     while ((await ledger.head()).position < position) await sleep(CATCH_UP_POLL_MS, undefined, { signal });
     await runAll([
-      ...aside.map((one) => () => mergeAside(one, signal)),
-      async () => (early || fork) && mergeFork(early, signal),
+      ...archived.map((entry) => () => mergeArchived(entry, signal)),
+      async () => (snapshot || fork) && mergeFork(snapshot, signal),
     ]);
   }
 
-  async function mergeAside(aside: OfflineJournal, signal: AbortSignal): Promise<void> {
-    await mergeChanges(ports, aside, merged, signal);
-    await recordMerge(ports, aside);
-    await offline.clearAside(journalId(aside));
-    log.info({ changes: aside.changes.length }, MERGED);
+  async function mergeArchived(archived: OfflineJournal, signal: AbortSignal): Promise<void> {
+    await mergeChanges(ports, archived, merged, signal);
+    await recordMerge(ports, archived);
+    await offline.clearAside(journalId(archived));
+    log.info({ changes: archived.changes.length }, MERGED_LOG_MESSAGE);
   }
 
-  async function mergeFork(early: OfflineJournal | null, signal: AbortSignal): Promise<void> {
+  async function mergeFork(snapshot: OfflineJournal | null, signal: AbortSignal): Promise<void> {
     try {
       // Most of the work is done while new changes are still accepted.
-      if (early) await mergeChanges(ports, early, merged, signal);
+      if (snapshot) await mergeChanges(ports, snapshot, merged, signal);
       await forkLock.run(async () => {
-        const whole = await offline.read();
-        if (whole) {
-          await mergeChanges(ports, whole, merged, signal);
-          await recordMerge(ports, whole);
+        const complete = await offline.read();
+        if (complete) {
+          await mergeChanges(ports, complete, merged, signal);
+          await recordMerge(ports, complete);
           // `keys` may have added a data key since.
-          if (await offline.clear(whole.changes.length + whole.dataKeys.length))
-            log.info({ changes: whole.changes.length }, MERGED);
+          if (await offline.clear(complete.changes.length + complete.dataKeys.length))
+            log.info({ changes: complete.changes.length }, MERGED_LOG_MESSAGE);
         }
         await endFork();
       });
@@ -192,7 +192,7 @@ export async function forkingLedger(
 
   /** What is left of the journal is set aside first, so that neither a restart nor the next fork returns to its base. */
   async function endFork(): Promise<void> {
-    mayHaveAside = true;
+    mayHaveArchived = true;
     await offline.setAside();
     await fork?.models.end(() => {
       fork = null;
@@ -215,8 +215,8 @@ export async function forkingLedger(
       ...ledger,
       append,
       async readStream(stream) {
-        const reading = fork;
-        return reading ? readFork(reading, stream) : ledger.readStream(stream);
+        const currentFork = fork;
+        return currentFork ? readFork(currentFork, stream) : ledger.readStream(stream);
       },
       async head(level) {
         const head = await ledger.head(level);

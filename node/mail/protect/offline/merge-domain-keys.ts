@@ -1,11 +1,11 @@
-/** Merges the statements that domain key discovery found. Each is judged again by what the event log knows of its domain. */
+/** Merges the statements that domain key discovery found. Each is re-evaluated against its domain's current state. */
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   DISCOVERED_DOMAIN,
   type DiscoveredDomainEvent,
   discoveredDomainDecider,
 } from '#domain/pki/discovery/discovered-domain.ts';
-import { decideAgain, type MergeRule } from './merge-rule.ts';
+import { type MergeRule, replayCommand } from './merge-rule.ts';
 
 export const domainKeyMergeRule: MergeRule = {
   journalShare: () => 1 / 4,
@@ -13,6 +13,6 @@ export const domainKeyMergeRule: MergeRule = {
   async merge([source], log) {
     const event = decodeEvent<DiscoveredDomainEvent>(discoveredDomainDecider, source);
     if (!('statement' in event)) return [];
-    return decideAgain(log, discoveredDomainDecider, source, { ...event, type: 'ObserveStatement' });
+    return replayCommand(log, discoveredDomainDecider, source, { ...event, type: 'ObserveStatement' });
   },
 };

@@ -1,7 +1,7 @@
 /** Appends the offline journal to the event log. Every step is idempotent, so an interrupted merge is simply repeated. */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { madeOffline, offlineMergeDecider, offlineStream } from '#domain/cluster/offline-changes.ts';
+import { formatOfflineReason, offlineMergeDecider, offlineStream } from '#domain/cluster/offline-changes.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
@@ -32,7 +32,7 @@ export async function mergeChanges(
   merged: Set<string>,
   signal: AbortSignal,
 ): Promise<void> {
-  const log = mergeLog(ports, journal);
+  const log = createMergeLog(ports, journal);
   // Data keys go first, so that no gateway sees a secret that it cannot decrypt.
   await settleDataKeys(ports, journal, log, merged);
   for (const change of journal.changes as readonly Change[]) {
@@ -49,11 +49,11 @@ export async function mergeChanges(
 /** Completes the merge of a journal whose changes have all been merged. */
 export async function recordMerge(ports: MergePorts, journal: OfflineJournal): Promise<void> {
   const { node, nowMs, ledger, keys } = ports;
-  const log = mergeLog(ports, journal);
+  const log = createMergeLog(ports, journal);
   // An erasure may have begun during the merge.
   for (const key of journal.dataKeys)
     if (await isOwnerErased(key, log))
-      await keys.eraseDataKey({ subject: key.subject, keyIds: keyIdsOf(journal, key) });
+      await keys.eraseDataKey({ subject: key.subject, keyIds: sealedKeyIds(journal, key) });
   const { base, changes } = journal;
   const last = changes.at(-1)?.[0];
   if (!last) return;
@@ -85,7 +85,7 @@ const isOwnerErased = ({ owner }: OfflineDataKey, log: MergeLog): Promise<boolea
   log.isErased(owner.slice(owner.indexOf('/') + 1));
 
 /** The private keys that a data key seals. */
-function keyIdsOf({ changes }: OfflineJournal, { subject }: OfflineDataKey): string[] {
+function sealedKeyIds({ changes }: OfflineJournal, { subject }: OfflineDataKey): string[] {
   return changes.flat().flatMap(({ kind, payload }) => {
     if (kind !== 'KeyGenerated') return [];
     const { keyId, secret } = parseCanonicalJson(payload) as { keyId: string; secret?: { subject: string } };
@@ -107,12 +107,12 @@ async function mergeChange(
       if ((await log.read(ownStream)).some((event) => event.id === id)) return;
     const events = await rule.merge(change, log);
     if (events.length === 0) return;
-    const marked = events.map((event) => ({ ...event, reason: madeOffline(node, event.reason) }));
+    const marked = events.map((event) => ({ ...event, reason: formatOfflineReason(node, event.reason) }));
     if (await tryAppend(ledger, marked, { stream, version }, attempt)) return;
   }
 }
 
-function pseudonymIn(stored: StoredEvent): Pseudonym[] {
+function extractPseudonyms(stored: StoredEvent): Pseudonym[] {
   if (!stored.stream.startsWith(erasureStream(''))) return [];
   const event = decodeEvent<ErasureEvent>(erasureDecider, stored);
   if (event.type === 'PseudonymChosen') return [event];
@@ -120,35 +120,35 @@ function pseudonymIn(stored: StoredEvent): Pseudonym[] {
   return [{ pseudonym: event.address, salt: event.of.salt, digests: [event.of.digest] }];
 }
 
-function mergeLog({ ledger, node, nowMs }: MergePorts, journal: OfflineJournal): MergeLog {
+function createMergeLog({ ledger, node, nowMs }: MergePorts, journal: OfflineJournal): MergeLog {
   const { base, changes } = journal;
   const ownIds = new Set(changes.flat().map(({ id }) => id));
   const isUnseen = ({ position, generation, id }: StoredEvent): boolean =>
     (position > base || generation > journal.generation) && !ownIds.has(id);
-  const meanwhile: MergeLog['meanwhile'] = async (stream) =>
+  const concurrentEvents: MergeLog['concurrentEvents'] = async (stream) =>
     (await ledger.readStream(stream)).filter(isUnseen);
   // A completed erasure has left its address's stream, and is known only by its digests.
   const pseudonyms: Pseudonym[] = [];
   let next = base + 1n;
-  async function erasedMeanwhile(): Promise<PseudonymIndex<Pseudonym>> {
+  async function loadConcurrentErasures(): Promise<PseudonymIndex<Pseudonym>> {
     for (
       let events = await ledger.read(next, PAGE_EVENTS);
       events.length > 0;
       events = await ledger.read(next, PAGE_EVENTS)
     ) {
-      pseudonyms.push(...events.flatMap(pseudonymIn));
+      pseudonyms.push(...events.flatMap(extractPseudonyms));
       next = events.at(-1)!.position + 1n;
     }
     return new PseudonymIndex(pseudonyms);
   }
   return {
     read: (stream) => ledger.readStream(stream),
-    meanwhile,
-    offline: (stream) => changes.flat().filter((event) => event.stream === stream),
+    concurrentEvents,
+    offlineEvents: (stream) => changes.flat().filter((event) => event.stream === stream),
     isErased: async (address) =>
-      (await meanwhile(erasureStream(address))).length > 0 ||
-      (await erasedMeanwhile()).of(address).length > 0,
-    metaFor: ([{ id }], step) =>
+      (await concurrentEvents(erasureStream(address))).length > 0 ||
+      (await loadConcurrentErasures()).findByAddress(address).length > 0,
+    createMeta: ([{ id }], step) =>
       nodeMeta(node, `offline merge|${id}|${step}`, `merge of offline changes: ${step}`, nowMs()),
   };
 }

@@ -19,17 +19,31 @@ import {
 } from '#domain/pki/certificates/certificate.ts';
 import { type KeyEvent, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { BLANK_CERTIFICATE } from '#domain/users/erasure/redact-record.ts';
-import { keysOf, type PersonEvent, personDecider, personStream } from '#domain/users/person.ts';
-import { revokedKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
+import { listSmimeKeys, type UserEvent, userDecider, userStream } from '#domain/users/person.ts';
+import { revokeOpenPgpKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { CaPorts } from '#node/pki/ca/ca-ports.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type Change, decideAgain, decodeAll, hasKind, type MergeLog, type MergeRule } from './merge-rule.ts';
+import {
+  type Change,
+  decodeAll,
+  hasKind,
+  type MergeLog,
+  type MergeRule,
+  replayCommand,
+} from './merge-rule.ts';
 
-const SMIME = 'PersonEquippedWithSmime';
-const OPENPGP = 'PersonEquippedWithOpenPgp';
-const KINDS = ['PersonEnrolled', SMIME, OPENPGP, 'KeyGenerated', 'KeyRetired', 'CertificateIssued'];
+const SMIME_PROVISIONED = 'PersonEquippedWithSmime';
+const OPENPGP_PROVISIONED = 'PersonEquippedWithOpenPgp';
+const KINDS = [
+  'PersonEnrolled',
+  SMIME_PROVISIONED,
+  OPENPGP_PROVISIONED,
+  'KeyGenerated',
+  'KeyRetired',
+  'CertificateIssued',
+];
 
 export interface KeyMergePorts extends CaPorts {
   readonly keys: CaPorts['keys'] & Pick<KeysPort, 'openPgpSign'>;
@@ -38,43 +52,47 @@ export interface KeyMergePorts extends CaPorts {
 export function keyMergeRule(ports: KeyMergePorts): MergeRule {
   return {
     accepts: (change) =>
-      change[0].stream.startsWith(personStream('')) &&
+      change[0].stream.startsWith(userStream('')) &&
       change.every(({ kind }) => KINDS.includes(kind)) &&
       // Renewing an OpenPGP key changes it under the same fingerprint, which both sides could do differently.
-      (hasKind(change, SMIME) || (hasKind(change, OPENPGP) && !hasKind(change, 'KeyRetired'))),
+      (hasKind(change, SMIME_PROVISIONED) ||
+        (hasKind(change, OPENPGP_PROVISIONED) && !hasKind(change, 'KeyRetired'))),
 
     async merge(change, log) {
       // The CA must account for every certificate that it issued.
-      if (await log.isErased(addressOf(change)))
+      if (await log.isErased(userAddress(change)))
         return change.filter(({ kind }) => kind === 'CertificateIssued').map(withoutContents);
       const { stream } = change[0];
-      const meanwhile = await log.meanwhile(stream);
-      const isRemoved = hasKind(meanwhile, 'PersonRemoved', 'PersonRetired');
-      const hasRival = hasKind(meanwhile, hasKind(change, SMIME) ? SMIME : OPENPGP);
-      const isAssigned = !isRemoved && !hasRival && (await revocationMeanwhile(change, log)) === null;
-      const isEnrolled = foldStream(personDecider, await log.read(stream)).status === 'enrolled';
+      const concurrent = await log.concurrentEvents(stream);
+      const isRemoved = hasKind(concurrent, 'PersonRemoved', 'PersonRetired');
+      const hasConflict = hasKind(
+        concurrent,
+        hasKind(change, SMIME_PROVISIONED) ? SMIME_PROVISIONED : OPENPGP_PROVISIONED,
+      );
+      const isAssigned = !isRemoved && !hasConflict && (await findConcurrentRevocation(change, log)) === null;
+      const isEnrolled = foldStream(userDecider, await log.read(stream)).status === 'enrolled';
       const merged: NewEvent[] = [];
       for (const event of change) {
         if (event.kind === 'PersonEnrolled') {
           if (!isEnrolled && !isRemoved) merged.push(event);
         } else if (event.kind === 'KeyRetired') {
           const retire = { type: 'RetireKey', at: event.atMs } as const;
-          if (isAssigned) merged.push(...(await decideAgain(log, keyRecordDecider, event, retire)));
+          if (isAssigned) merged.push(...(await replayCommand(log, keyRecordDecider, event, retire)));
         } else if (event.stream !== stream || isAssigned) merged.push(event);
       }
       return merged;
     },
 
     async finish(change, log) {
-      const isErased = await log.isErased(addressOf(change));
-      const reason = isErased ? 'cessationOfOperation' : await revocationMeanwhile(change, log);
+      const isErased = await log.isErased(userAddress(change));
+      const reason = isErased ? 'cessationOfOperation' : await findConcurrentRevocation(change, log);
       if (reason === null) return;
       for (const event of decodeAll<CertificateEvent>(certificateDecider, change)) {
         if (event.type !== 'CertificateIssued') continue;
         const { sha256 } = event;
-        await revokeCertificate(ports, sha256, reason, log.metaFor(change, `revoke ${sha256}`));
+        await revokeCertificate(ports, sha256, reason, log.createMeta(change, `revoke ${sha256}`));
         if (!isErased) continue;
-        const meta = log.metaFor(change, `erase ${sha256}`);
+        const meta = log.createMeta(change, `erase ${sha256}`);
         const erase = { type: 'EraseCertificate', at: meta.atMs } as const;
         await execute(ports.ledger, certificateDecider, certificateStream(sha256), erase, meta);
       }
@@ -83,31 +101,35 @@ export function keyMergeRule(ports: KeyMergePorts): MergeRule {
   };
 }
 
-const addressOf = (change: Change): string => change[0].stream.slice(personStream('').length);
+const userAddress = (change: Change): string => change[0].stream.slice(userStream('').length);
 
 /**
  * The reason for which one of the user's keys was revoked meanwhile, or null. The operator could not see the keys made
  * offline, and would have revoked them too.
  */
-async function revocationMeanwhile(change: Change, log: MergeLog): Promise<RevocationReason | null> {
-  for (const event of decodeAll<PersonEvent>(personDecider, await log.read(change[0].stream))) {
+async function findConcurrentRevocation(change: Change, log: MergeLog): Promise<RevocationReason | null> {
+  for (const event of decodeAll<UserEvent>(userDecider, await log.read(change[0].stream))) {
     const streams =
-      event.type === SMIME
-        ? keysOf(event.smime).map(({ certificate }) => certificateStream(certificate))
-        : event.type === OPENPGP
+      event.type === SMIME_PROVISIONED
+        ? listSmimeKeys(event.smime).map(({ certificate }) => certificateStream(certificate))
+        : event.type === OPENPGP_PROVISIONED
           ? [keyStream(event.openPgp.keyId)]
           : [];
     for (const stream of streams) {
-      const events = await log.meanwhile(stream);
+      const events = await log.concurrentEvents(stream);
       for (const revoked of decodeAll<CertificateEvent>(certificateDecider, events))
         if (
-          hasKind(change, SMIME) &&
+          hasKind(change, SMIME_PROVISIONED) &&
           revoked.type === 'CertificateRevoked' &&
           revoked.reason !== 'superseded'
         )
           return revoked.reason;
       for (const revoked of decodeAll<KeyEvent>(keyRecordDecider, events))
-        if (hasKind(change, OPENPGP) && revoked.type === 'KeyRevoked' && revoked.reason !== 'superseded')
+        if (
+          hasKind(change, OPENPGP_PROVISIONED) &&
+          revoked.type === 'KeyRevoked' &&
+          revoked.reason !== 'superseded'
+        )
           return revoked.reason === 'compromised' ? 'keyCompromise' : 'cessationOfOperation';
     }
   }
@@ -118,14 +140,14 @@ async function revokeOpenPgpKeys(
   { ledger, keys }: KeyMergePorts,
   change: Change,
   log: MergeLog,
-  why: RevocationReason,
+  revocationReason: RevocationReason,
 ): Promise<void> {
-  const reason = why === 'keyCompromise' ? 'compromised' : 'unspecified';
+  const reason = revocationReason === 'keyCompromise' ? 'compromised' : 'unspecified';
   for (const event of decodeAll<KeyEvent>(keyRecordDecider, change)) {
     if (event.type !== 'KeyGenerated' || event.technology !== 'openpgp') continue;
     const { keyId } = event;
-    const meta = log.metaFor(change, `revoke ${keyId}`);
-    const revoked = await revokedKey(
+    const meta = log.createMeta(change, `revoke ${keyId}`);
+    const revoked = await revokeOpenPgpKey(
       { keyId, publicKey: fromBase64Url(event.publicKey), keys },
       reason,
       meta.atMs,

@@ -8,7 +8,7 @@ import { decodeEvent } from '#domain/kernel/decider.ts';
 import { certificateDecider } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { type PartnerEvent, partnerDecider } from '#domain/pki/partners/partner.ts';
-import { decideAgain, type MergeLog, type MergeRule } from './merge-rule.ts';
+import { type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
 const KINDS = [
   ...['CertificateImported', 'CertificateTrusted', 'PartnerCapabilitiesLearnt'],
@@ -23,24 +23,24 @@ export const partnerKeyMergeRule: MergeRule = {
   async merge(change, log) {
     const [first] = change;
     const { stream, atMs: at } = first;
-    for (const address of addressesIn(first)) if (await log.isErased(address)) return [];
-    if (first.kind === 'PartnerCapabilitiesLearnt') return learnAgain(first, log);
-    if ((await log.meanwhile(stream)).length > 0) {
+    for (const address of extractAddresses(first)) if (await log.isErased(address)) return [];
+    if (first.kind === 'PartnerCapabilitiesLearnt') return replayCapabilities(first, log);
+    if ((await log.concurrentEvents(stream)).length > 0) {
       const revocation = change.find(({ kind }) => kind === 'PartnerKeyRevoked');
       return revocation
-        ? decideAgain(log, partnerKeyDecider, revocation, { type: 'RevokePartnerKey', at })
+        ? replayCommand(log, partnerKeyDecider, revocation, { type: 'RevokePartnerKey', at })
         : [];
     }
     // These two need the key, whose import was dropped if its address has been erased.
     if (first.kind === 'CertificateTrusted')
-      return decideAgain(log, certificateDecider, first, { type: 'TrustCertificate', at });
+      return replayCommand(log, certificateDecider, first, { type: 'TrustCertificate', at });
     if (first.kind === 'PartnerKeyTrusted')
-      return decideAgain(log, partnerKeyDecider, first, { type: 'TrustPartnerKey', at });
+      return replayCommand(log, partnerKeyDecider, first, { type: 'TrustPartnerKey', at });
     return change;
   },
 };
 
-function addressesIn({ payload }: NewEvent): readonly string[] {
+function extractAddresses({ payload }: NewEvent): readonly string[] {
   const { address, addresses = [] } = parseCanonicalJson(payload) as {
     address?: string;
     addresses?: string[];
@@ -49,8 +49,8 @@ function addressesIn({ payload }: NewEvent): readonly string[] {
 }
 
 /** The decider keeps the announcement that was signed last. */
-async function learnAgain(source: NewEvent, log: MergeLog): Promise<NewEvent[]> {
+async function replayCapabilities(source: NewEvent, log: MergeLog): Promise<NewEvent[]> {
   const event = decodeEvent<PartnerEvent>(partnerDecider, source);
   if (event.type !== 'PartnerCapabilitiesLearnt') return [];
-  return decideAgain(log, partnerDecider, source, { ...event, type: 'LearnCapabilities' });
+  return replayCommand(log, partnerDecider, source, { ...event, type: 'LearnCapabilities' });
 }

@@ -21,7 +21,7 @@ import {
 import type { PairName } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type Change, decideAgain, hasKind, type MergeLog, type MergeRule } from './merge-rule.ts';
+import { type Change, hasKind, type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
 const PAIR_KINDS = [PDF_PASSWORD_EVENT, 'PdfPasswordVoided', 'PdfLanguageSet'];
 const INVITATION_KINDS = ['PdfPartnerInvited', 'PdfInvitationAccepted'];
@@ -35,8 +35,8 @@ export interface PdfMergePorts {
 
 export function pdfMergeRule({ ledger, closeMailbox }: PdfMergePorts): MergeRule {
   return {
-    accepts: ([event, ...more]) =>
-      more.length === 0 &&
+    accepts: ([event, ...rest]) =>
+      rest.length === 0 &&
       [...PAIR_KINDS, ...INVITATION_KINDS, ...SIGN_IN_KINDS].includes(event.kind) &&
       // A password that is named by its stream version could collide with one from the other side.
       (event.kind !== PDF_PASSWORD_EVENT || event.schema > 1),
@@ -45,23 +45,23 @@ export function pdfMergeRule({ ledger, closeMailbox }: PdfMergePorts): MergeRule
 
     async merge([event], log) {
       if (event.stream.startsWith(pdfAddressStream(''))) return [event];
-      const pair = pairOf(event);
+      const pair = parsePair(event);
       if (await log.isErased(pair.recipient)) return [];
       if (event.stream === pdfAccessStream(pair.sender, pair.recipient)) return [event];
-      const passwords = await log.meanwhile(pdfPairStream(pair.sender, pair.recipient));
-      const invitations = await log.meanwhile(pdfInvitationStream(pair.sender, pair.recipient));
-      const rivals = {
+      const passwords = await log.concurrentEvents(pdfPairStream(pair.sender, pair.recipient));
+      const invitations = await log.concurrentEvents(pdfInvitationStream(pair.sender, pair.recipient));
+      const conflicts = {
         password: hasKind(passwords, PDF_PASSWORD_EVENT, 'PdfPasswordVoided'),
         invitation: hasKind(invitations, ...INVITATION_KINDS),
       };
       return PAIR_KINDS.includes(event.kind)
-        ? mergePair(event, rivals, log)
-        : mergeInvitation(event, rivals, log);
+        ? mergePair(event, conflicts, log)
+        : mergeInvitation(event, conflicts, log);
     },
 
     async finish(change, log) {
       const [event] = change;
-      if (INVITATION_KINDS.includes(event.kind)) await voidRivalRegistration(ledger, change, log);
+      if (INVITATION_KINDS.includes(event.kind)) await voidConflictingRegistration(ledger, change, log);
       if (event.kind !== PDF_PASSWORD_EVENT) return;
       const password = decodeEvent<PdfPairEvent>(pdfPairDecider, event);
       if (password.type === PDF_PASSWORD_EVENT && password.number && (await log.isErased(password.recipient)))
@@ -71,26 +71,26 @@ export function pdfMergeRule({ ledger, closeMailbox }: PdfMergePorts): MergeRule
 }
 
 /** What the other side changed meanwhile. */
-interface Rivals {
+interface Conflicts {
   readonly password: boolean;
   readonly invitation: boolean;
 }
 
-async function mergePair(source: NewEvent, rivals: Rivals, log: MergeLog): Promise<NewEvent[]> {
+async function mergePair(source: NewEvent, conflicts: Conflicts, log: MergeLog): Promise<NewEvent[]> {
   const event = decodeEvent<PdfPairEvent>(pdfPairDecider, source);
   const { at } = event;
   switch (event.type) {
     case PDF_PASSWORD_EVENT: {
       // Messages that wait for the other side's invitation are not released by a registration here.
-      if (!rivals.password && !(rivals.invitation && event.origin === 'chosen')) return [source];
-      const supersededAt = Math.max(at, log.metaFor([source], 'supersede').atMs);
+      if (!conflicts.password && !(conflicts.invitation && event.origin === 'chosen')) return [source];
+      const supersededAt = Math.max(at, log.createMeta([source], 'supersede').atMs);
       return [{ ...source, ...encodeEvent(pdfPairDecider, { ...event, supersededAt }) }];
     }
     case 'PdfPasswordVoided':
-      if (rivals.password) return []; // The password that it meant has been replaced.
-      return decideAgain(log, pdfPairDecider, source, { type: 'VoidPdfPassword', by: event.by, at });
+      if (conflicts.password) return []; // The password that it meant has been replaced.
+      return replayCommand(log, pdfPairDecider, source, { type: 'VoidPdfPassword', by: event.by, at });
     case 'PdfLanguageSet':
-      return decideAgain(log, pdfPairDecider, source, {
+      return replayCommand(log, pdfPairDecider, source, {
         type: 'SetPdfLanguage',
         language: event.language,
         at,
@@ -100,36 +100,36 @@ async function mergePair(source: NewEvent, rivals: Rivals, log: MergeLog): Promi
   }
 }
 
-async function mergeInvitation(source: NewEvent, rivals: Rivals, log: MergeLog): Promise<NewEvent[]> {
-  if (rivals.invitation) return [];
+async function mergeInvitation(source: NewEvent, conflicts: Conflicts, log: MergeLog): Promise<NewEvent[]> {
+  if (conflicts.invitation) return [];
   const event = decodeEvent<PdfInvitationEvent>(pdfInvitationDecider, source);
   if (event.type !== 'PdfPartnerInvited')
-    return decideAgain(log, pdfInvitationDecider, source, { type: 'AcceptPdfInvitation', at: event.at });
-  if (rivals.password) return [];
-  return decideAgain(log, pdfInvitationDecider, source, { ...event, type: 'InvitePdfPartner' });
+    return replayCommand(log, pdfInvitationDecider, source, { type: 'AcceptPdfInvitation', at: event.at });
+  if (conflicts.password) return [];
+  return replayCommand(log, pdfInvitationDecider, source, { ...event, type: 'InvitePdfPartner' });
 }
 
 /**
- * A recipient normally notices an intercepted invitation because the link no longer works. During a cut it works on
+ * A recipient normally notices an intercepted invitation because the link no longer works. In a partition it works on
  * both sides, so neither registration is trusted with further messages. Nor does the other side's registration release
  * the messages that wait here for an invitation of their own.
  */
-async function voidRivalRegistration(
+async function voidConflictingRegistration(
   ledger: PdfMergePorts['ledger'],
   change: Change,
   log: MergeLog,
 ): Promise<void> {
   const [{ id, stream }] = change;
-  if ((await log.read(stream)).some((event) => event.id === id)) return; // It had no rival.
-  if (!hasKind(await log.meanwhile(stream), 'PdfInvitationAccepted')) return;
-  const { sender, recipient } = pairOf(change[0]);
-  const meta = log.metaFor(change, 'the recipient was invited on both sides');
+  if ((await log.read(stream)).some((event) => event.id === id)) return; // There was no conflict.
+  if (!hasKind(await log.concurrentEvents(stream), 'PdfInvitationAccepted')) return;
+  const { sender, recipient } = parsePair(change[0]);
+  const meta = log.createMeta(change, 'the recipient was invited on both sides');
   const command = { type: 'VoidPdfPassword', by: 'partner', at: meta.atMs } as const;
   await execute(ledger, pdfPairDecider, pdfPairStream(sender, recipient), command, meta);
 }
 
 /** Splits `<category>/<sender>/<recipient>`. A local part may contain slashes, but a domain does not. */
-function pairOf({ stream }: NewEvent): PairName {
+function parsePair({ stream }: NewEvent): PairName {
   const [, sender = '', recipient = ''] =
     /^[^/]+\/(\*(?:@[a-z0-9-]+)?(?=\/)|(?:"(?:[^"\\]|\\.)*"|[^@]*)@[^/]*)\/(.+)$/s.exec(stream) ?? [];
   return { sender, recipient };

@@ -10,13 +10,13 @@ export type Change = readonly [NewEvent, ...NewEvent[]];
 export interface MergeLog {
   read(stream: string): Promise<readonly StoredEvent[]>;
   /** The events of a stream that this gateway had not seen, and that are not from its journal. */
-  meanwhile(stream: string): Promise<readonly StoredEvent[]>;
+  concurrentEvents(stream: string): Promise<readonly StoredEvent[]>;
   /** A stream's events in the journal, whether or not they have been merged. */
-  offline(stream: string): readonly NewEvent[];
+  offlineEvents(stream: string): readonly NewEvent[];
   /** Whether the address was erased meanwhile. The data keys made offline for it are then destroyed. */
   isErased(address: string): Promise<boolean>;
   /** For further events that the merge itself causes. The same `step` of the same change gives the same request id. */
-  metaFor(change: Change, step: string): CommandMeta;
+  createMeta(change: Change, step: string): CommandMeta;
 }
 
 export interface MergeRule {
@@ -35,7 +35,7 @@ export interface MergeRule {
 type Typed = { readonly type: string };
 
 /** A command that has the same effect as an event that was made offline. */
-export async function decideAgain<Command, Event extends Typed, State>(
+export async function replayCommand<Command, Event extends Typed, State>(
   log: MergeLog,
   decider: Decider<Command, Event, State, string>,
   source: NewEvent,

@@ -21,8 +21,8 @@ import {
 } from '#domain/partners/webmail/message-status.ts';
 import {
   ACCOUNT_OPENED,
+  accountStream,
   PASSWORD_RESET,
-  streamOfAccount,
   type WebmailAccountCommand,
   type WebmailAccountEvent,
   webmailAccountDecider,
@@ -34,7 +34,14 @@ import { unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type Change, decideAgain, decodeAll, hasKind, type MergeLog, type MergeRule } from './merge-rule.ts';
+import {
+  type Change,
+  decodeAll,
+  hasKind,
+  type MergeLog,
+  type MergeRule,
+  replayCommand,
+} from './merge-rule.ts';
 
 const ACCOUNT_KINDS = [
   'WebmailPasswordChosen',
@@ -49,19 +56,20 @@ export interface WebmailMergePorts {
   readonly models: Pick<ReadModels, 'webmail'>;
 }
 
-const accountEvent = (event: NewEvent): WebmailAccountEvent => decodeEvent(webmailAccountDecider, event);
-const isOf = ({ schemas }: { readonly schemas: object }, { kind }: NewEvent): boolean =>
+const decodeAccountEvent = (event: NewEvent): WebmailAccountEvent =>
+  decodeEvent(webmailAccountDecider, event);
+const isEventOf = ({ schemas }: { readonly schemas: object }, { kind }: NewEvent): boolean =>
   Object.hasOwn(schemas, kind);
-const addressOf = ({ stream }: NewEvent): string =>
+const accountAddress = ({ stream }: NewEvent): string =>
   withoutSuffix(stream).slice(webmailAccountStream('').length);
 
 export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
   return {
-    accepts([source, ...more]) {
-      if (more.length > 0) return false;
-      if (!isOf(webmailAccountDecider, source))
-        return isOf(messageStatusDecider, source) || isOf(mailboxNotificationsDecider, source);
-      const event = accountEvent(source);
+    accepts([source, ...rest]) {
+      if (rest.length > 0) return false;
+      if (!isEventOf(webmailAccountDecider, source))
+        return isEventOf(messageStatusDecider, source) || isEventOf(mailboxNotificationsDecider, source);
+      const event = decodeAccountEvent(source);
       if (event.type === ACCOUNT_OPENED) return isOfflineSuffix(event.suffix ?? '');
       return event.type === 'WebmailAccountClosed'
         ? event.by === 'partner'
@@ -70,26 +78,26 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
 
     async merge(change, log) {
       const [source] = change;
-      if (isOf(messageStatusDecider, source))
-        return decideAgain(log, messageStatusDecider, source, statusCommand(source));
-      if (isOf(mailboxNotificationsDecider, source)) {
+      if (isEventOf(messageStatusDecider, source))
+        return replayCommand(log, messageStatusDecider, source, toStatusCommand(source));
+      if (isEventOf(mailboxNotificationsDecider, source)) {
         const notified = decodeEvent<NotificationEvent>(mailboxNotificationsDecider, source);
-        return decideAgain(log, mailboxNotificationsDecider, source, {
+        return replayCommand(log, mailboxNotificationsDecider, source, {
           ...notified,
           type: 'TellPartner',
           everyMs: 0,
         });
       }
       if (source.kind === ACCOUNT_OPENED) return mergeOpening(ports, change, log);
-      const command = await accountCommand(ports, source, log);
-      return command ? decideAgain(log, webmailAccountDecider, source, command) : [];
+      const command = await toAccountCommand(ports, source, log);
+      return command ? replayCommand(log, webmailAccountDecider, source, command) : [];
     },
 
     /** An erasure that began during the merge may have missed the account. */
     async finish(change, log) {
       const [source] = change;
-      if (source.kind !== ACCOUNT_OPENED || !(await log.isErased(addressOf(source)))) return;
-      const meta = log.metaFor(change, 'the address was erased');
+      if (source.kind !== ACCOUNT_OPENED || !(await log.isErased(accountAddress(source)))) return;
+      const meta = log.createMeta(change, 'the address was erased');
       const command = { type: 'EraseWebmailAccount', publicKey: unusableKey(), at: meta.atMs } as const;
       await execute(ports.ledger, webmailAccountDecider, source.stream, command, meta);
     },
@@ -99,20 +107,20 @@ export function webmailMergeRule(ports: WebmailMergePorts): MergeRule {
 /** The account's whole history goes in at once, so that no gateway mistakes an accepted invitation for an unused one. */
 async function mergeOpening(ports: WebmailMergePorts, change: Change, log: MergeLog): Promise<NewEvent[]> {
   const [source] = change;
-  const opened = accountEvent(source);
+  const opened = decodeAccountEvent(source);
   if (opened.type !== ACCOUNT_OPENED) return [];
-  if (await log.isErased(addressOf(source))) {
+  if (await log.isErased(accountAddress(source))) {
     const address = ERASED_ADDRESS; // The servers know the mailbox by its name.
     const discard = { ...opened, type: 'DiscardWebmailAccount', address, publicKey: unusableKey() } as const;
     const stream = webmailAccountStream(address, opened.suffix);
-    return decideAgain(log, webmailAccountDecider, { ...source, stream }, discard);
+    return replayCommand(log, webmailAccountDecider, { ...source, stream }, discard);
   }
-  const history = log.offline(source.stream).slice(0, BATCH_EVENTS_MAX - 1); // Any more follow one by one.
-  const closedAt = await closureMeanwhile(ports, opened.address, log);
+  const history = log.offlineEvents(source.stream).slice(0, BATCH_EVENTS_MAX - 1); // Any more follow one by one.
+  const closedAt = await findConcurrentClosure(ports, opened.address, log);
   if (closedAt === null || hasKind(history, 'WebmailAccountClosed')) return [...history];
   // With the same time, so that both accounts are reopened together.
   const closed = { type: 'WebmailAccountClosed', by: 'operator', at: closedAt } as const;
-  const meta = log.metaFor(change, 'an operator closed the account of this address');
+  const meta = log.createMeta(change, 'an operator closed the account of this address');
   return [...history, toNewEvent(webmailAccountDecider, source.stream, closed, meta, 0)];
 }
 
@@ -120,17 +128,20 @@ async function mergeOpening(ports: WebmailMergePorts, change: Change, log: Merge
  * When an operator closed an account of the address meanwhile, or null. The operator could not see the one opened offline,
  * and would have closed it too. An owner's closure does not count, since the accounts may have different owners.
  */
-async function closureMeanwhile(
+async function findConcurrentClosure(
   { models }: WebmailMergePorts,
   address: string,
   log: MergeLog,
 ): Promise<number | null> {
   const streams = new Set([
     webmailAccountStream(address),
-    ...models.webmail.accountsOf(address).map(streamOfAccount),
+    ...models.webmail.listAccounts(address).map(accountStream),
   ]);
   for (const stream of streams) {
-    const last = decodeAll<WebmailAccountEvent>(webmailAccountDecider, await log.meanwhile(stream)).findLast(
+    const last = decodeAll<WebmailAccountEvent>(
+      webmailAccountDecider,
+      await log.concurrentEvents(stream),
+    ).findLast(
       (event) =>
         event.type === 'WebmailAccountReopened' ||
         (event.type === 'WebmailAccountClosed' && event.by === 'operator'),
@@ -141,16 +152,16 @@ async function closureMeanwhile(
 }
 
 /** Null if the event concerns a password that has been replaced meanwhile. */
-async function accountCommand(
+async function toAccountCommand(
   { ledger }: WebmailMergePorts,
   source: NewEvent,
   log: MergeLog,
 ): Promise<WebmailAccountCommand | null> {
-  const event = accountEvent(source);
+  const event = decodeAccountEvent(source);
   const { at } = event;
   if (event.type === 'WebmailLanguageSet')
     return { type: 'SetWebmailLanguage', language: event.language, at };
-  if (hasKind(await log.meanwhile(source.stream), ACCOUNT_OPENED, PASSWORD_RESET)) return null;
+  if (hasKind(await log.concurrentEvents(source.stream), ACCOUNT_OPENED, PASSWORD_RESET)) return null;
   switch (event.type) {
     case 'WebmailPasswordChosen': {
       const { password, chosenAt } = await loadState(ledger, webmailAccountDecider, source.stream);
@@ -169,7 +180,7 @@ async function accountCommand(
   }
 }
 
-function statusCommand(source: NewEvent): MessageStatusCommand {
+function toStatusCommand(source: NewEvent): MessageStatusCommand {
   const event = decodeEvent<MessageStatusEvent>(messageStatusDecider, source);
   switch (event.type) {
     case 'WebmailLetterRecalled':

@@ -7,7 +7,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { forkingLedger } from './forking-ledger.ts';
+import { createForkingLedger } from './forking-ledger.ts';
 import { codeMergeRule } from './merge-codes.ts';
 import { domainKeyMergeRule } from './merge-domain-keys.ts';
 import { keyMergeRule } from './merge-keys.ts';
@@ -27,7 +27,7 @@ export async function followLog(
 ): Promise<{ ledger: LedgerPort; feed: ModelsFeed; mergeJob: Job }> {
   const { ledger, models } = ports;
   const journal = await ledger.offline.read();
-  const feed = await feedModels(ledger, models, { saves: true, until: journal?.base });
+  const feed = await feedModels(ledger, models, { savesSnapshots: true, until: journal?.base });
   const rules = [
     keyMergeRule(ports),
     partnerKeyMergeRule,
@@ -36,5 +36,5 @@ export async function followLog(
     webmailMergeRule(ports),
     pdfMergeRule({ ledger, closeMailbox: (pair, password) => closePdfMailbox(ports, pair, password) }),
   ];
-  return { feed, ...(await forkingLedger({ ...ports, feed, rules }, journal)) };
+  return { feed, ...(await createForkingLedger({ ...ports, feed, rules }, journal)) };
 }

@@ -3,7 +3,7 @@ import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 /** The time that a returning gateway is given to start `protect` and merge its journal. */
-const MERGE_MS = 120_000;
+const MERGE_GRACE_MS = 120_000;
 
 export interface GatewayWatch {
   mayHaveUnmergedChanges(): Promise<boolean>;
@@ -16,16 +16,16 @@ export function watchGateways(
   elapsedMs = (): number => performance.now(),
 ): GatewayWatch {
   /** Since when all other gateways have been present. Null if one is not, or before the first view. */
-  let completeSinceMs: number | null = null;
+  let allAliveSinceMs: number | null = null;
   const subscription = cluster.follow(({ members, quorum, self }) => {
     const others = members.filter(({ node, role }) => node !== self && role !== 'witness');
-    if (others.length === 0) completeSinceMs = Number.NEGATIVE_INFINITY;
-    else if (!quorum || others.some(({ alive }) => !alive)) completeSinceMs = null;
-    else completeSinceMs ??= elapsedMs();
+    if (others.length === 0) allAliveSinceMs = Number.NEGATIVE_INFINITY;
+    else if (!quorum || others.some(({ alive }) => !alive)) allAliveSinceMs = null;
+    else allAliveSinceMs ??= elapsedMs();
   });
   return {
     async mayHaveUnmergedChanges() {
-      if (completeSinceMs !== null && elapsedMs() - completeSinceMs >= MERGE_MS) return false;
+      if (allAliveSinceMs !== null && elapsedMs() - allAliveSinceMs >= MERGE_GRACE_MS) return false;
       return (await ledger.offline.status()).untilMs !== null;
     },
     stop: () => subscription.stop(),

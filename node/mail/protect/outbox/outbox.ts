@@ -59,7 +59,7 @@ export interface OutboxPorts {
 export interface Outbox {
   record(fact: Fact): Promise<'recorded' | 'waits' | 'full'>;
   /** Whether a fact with this request id is buffered. */
-  holds(requestId: string): boolean;
+  has(requestId: string): boolean;
   stop(): Promise<void>;
 }
 
@@ -69,12 +69,12 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
   const writing = new Lock();
   onCount(buffered.length);
 
-  const holds = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
+  const has = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
 
   /** Serialised with `flush`, which rewrites the file. */
   function enqueue(fact: Fact): Promise<'waits' | 'full'> {
     return writing.run(async () => {
-      if (holds(fact.meta.requestId)) return 'waits' as const;
+      if (has(fact.meta.requestId)) return 'waits' as const;
       if (buffered.length >= FACTS_MAX) return 'full' as const;
       await file.append(fact);
       buffered.push(fact);
@@ -85,29 +85,29 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
 
   async function flush(): Promise<void> {
     if (buffered.length === 0 || !(await ledger.status()).writable) return;
-    const before = buffered.length;
-    let done = 0;
+    const total = buffered.length;
+    let flushed = 0;
     try {
       for (const fact of buffered.slice()) {
         if (!isErased?.(fact)) await recordFact(ledger, fact);
-        done += 1;
+        flushed += 1;
       }
     } catch (error) {
       if (!isLogUnavailable(error)) throw error;
     }
-    if (done === 0) return;
+    if (flushed === 0) return;
     await writing.run(async () => {
-      buffered.splice(0, done);
+      buffered.splice(0, flushed);
       await file.rewrite(buffered);
       onCount(buffered.length);
     });
-    log.info({ facts: done, of: before }, 'recorded changes that were buffered during the loss of quorum');
+    log.info({ facts: flushed, of: total }, 'recorded changes that were buffered during the loss of quorum');
   }
 
-  const flushing = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: flush }]);
+  const flushJob = startJobs(log, [{ name: 'flush outbox', intervalMs: POLL_MS, run: flush }]);
 
   return {
-    holds,
+    has,
     async record(fact) {
       if (buffered.some(({ of }) => of === fact.of)) return enqueue(fact);
       try {
@@ -119,7 +119,7 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
       }
     },
     async stop() {
-      await flushing.stop();
+      await flushJob.stop();
       await writing.idle();
       await file.close();
     },
@@ -131,9 +131,14 @@ type ImportPartnerKey = Extract<PartnerKeyCommand, { type: 'ImportPartnerKey' }>
 type HandOver = Extract<PdfPairCommand, { type: 'RecordPdfHandOver' }>;
 type WebmailHandOver = Extract<WebmailAccountCommand, { type: 'RecordWebmailHandOver' }>;
 
-const meta = z.object({ requestId: z.string(), actor: z.string(), reason: z.string(), atMs: z.number() });
+const metaSchema = z.object({
+  requestId: z.string(),
+  actor: z.string(),
+  reason: z.string(),
+  atMs: z.number(),
+});
 /** The two addresses, as in the stream name. */
-const pair = z.object({ sender: z.string(), recipient: z.string() });
+const pairSchema = z.object({ sender: z.string(), recipient: z.string() });
 /** Only this program writes the file, so checking the command type is enough. */
 const commandOfType = <Command extends { readonly type: string }>(type: Command['type']) =>
   z.custom<Command>((value) => (value as Command | null)?.type === type);
@@ -150,37 +155,42 @@ const factSchema = z.discriminatedUnion('of', [
     command: z.custom<Extract<PartnerCommand, { readonly address: string }>>(
       (value) => typeof (value as { address?: unknown } | null)?.address === 'string',
     ),
-    meta,
+    meta: metaSchema,
   }),
   z.object({
     of: z.literal('certificate'),
     command: commandOfType<ImportCertificate>('ImportCertificate'),
-    meta,
+    meta: metaSchema,
   }),
   z.object({
     of: z.literal('partner-key'),
     command: commandOfType<ImportPartnerKey>('ImportPartnerKey'),
-    meta,
+    meta: metaSchema,
   }),
   z.object({
     of: z.literal('pdf-reply'),
-    pair,
+    pair: pairSchema,
     command: commandOfType<PdfReplyCommand>('RecordPdfReply'),
-    meta,
+    meta: metaSchema,
   }),
-  z.object({ of: z.literal('pdf-pair'), pair, command: commandOfType<HandOver>('RecordPdfHandOver'), meta }),
+  z.object({
+    of: z.literal('pdf-pair'),
+    pair: pairSchema,
+    command: commandOfType<HandOver>('RecordPdfHandOver'),
+    meta: metaSchema,
+  }),
   z.object({
     of: z.literal('pdf-session'),
-    pair,
+    pair: pairSchema,
     command: commandOfType<EndPdfSession>('EndPdfSession'),
-    meta,
+    meta: metaSchema,
   }),
   z.object({
     of: z.literal('webmail-account'),
     address: z.string(),
     suffix: z.string().optional(),
     command: commandOfType<WebmailHandOver>('RecordWebmailHandOver'),
-    meta,
+    meta: metaSchema,
   }),
 ]);
 export type Fact = z.infer<typeof factSchema>;

@@ -1,5 +1,5 @@
 /**
- * Tells a PDF's sender that its recipient has forgotten the password. Anyone who has the link can cause this, so nothing
+ * Notifies a PDF's sender that its recipient has forgotten the password. Anyone who has the link can cause this, so nothing
  * is reset, the recipient learns nothing, and the notices are limited.
  */
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -8,30 +8,32 @@ import { forgottenPasswordNotice } from '#domain/partners/pdf/forgotten-notice.t
 import { isAnySender, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
-import { languageOf, type ProtectContext } from '../context/context.ts';
+import { getAddressLanguage, type ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
 
-const INTERVAL_MS = 12 * HOUR_MS;
+const NOTICE_INTERVAL_MS = 12 * HOUR_MS;
 const REQUESTS_MAX = 10_000;
 
-export interface AskSenderPorts
+export interface ForgottenPasswordPorts
   extends Pick<ProtectContext, 'models' | 'settings' | 'node' | 'hostname' | 'nowMs'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'pdfPassword'>;
   readonly write: WriteSystemMail;
 }
 
 /** Resolves with true once a notice is in the queue, now or from a recent request; false if the pair was erased. */
-export function senderAsker(ports: AskSenderPorts): (link: PdfLink) => Promise<boolean> {
+export function createForgottenPasswordNotifier(
+  ports: ForgottenPasswordPorts,
+): (link: PdfLink) => Promise<boolean> {
   const recent = boundedCache<{ readonly atMs: number; readonly queued: Promise<void> }>(REQUESTS_MAX);
   return async (link) => {
     if (ports.models.pdf.pair(link.sender, link.recipient).passwords.length === 0) return false;
     const key = JSON.stringify([link.writer, link.recipient, link.details?.password]);
     const atMs = ports.nowMs();
     let request = recent.get(key);
-    if (!request || Math.abs(atMs - request.atMs) >= INTERVAL_MS) {
+    if (!request || Math.abs(atMs - request.atMs) >= NOTICE_INTERVAL_MS) {
       request = { atMs, queued: notifySender(ports, link, `pdf-forgotten ${key} ${atMs}`) };
       recent.set(key, request);
       request.queued.catch(() => recent.delete(key));
@@ -41,27 +43,30 @@ export function senderAsker(ports: AskSenderPorts): (link: PdfLink) => Promise<b
   };
 }
 
-async function notifySender(ports: AskSenderPorts, link: PdfLink, id: string): Promise<void> {
+async function notifySender(ports: ForgottenPasswordPorts, link: PdfLink, id: string): Promise<void> {
   const { models, node, settings } = ports;
-  const language = languageOf(models, link.writer);
+  const language = getAddressLanguage(models, link.writer);
   await sendNotice(ports, {
     ...{ id, spoolId: `${node}.0.pdf-forgotten`, kind: 'pdfForgotten', language },
     ...{ to: link.writer, inReplyTo: link.messageId },
     content: forgottenPasswordNotice(language, {
       recipient: link.recipient,
-      date: formatZonedTime(link.sentAtMs, language, timeZoneOf(settings)),
-      password: await passwordOfSender(ports, link),
+      date: formatZonedTime(link.sentAtMs, language, resolveTimeZone(settings)),
+      password: await loadSenderPassword(ports, link),
       resetCommand: models.pdf.policy.commands.reset,
     }),
   });
 }
 
 /** The PDF's password, if this sender has already seen it and it opens no other sender's PDFs. */
-async function passwordOfSender({ models, pdfKeys }: AskSenderPorts, link: PdfLink): Promise<string | null> {
+async function loadSenderPassword(
+  { models, pdfKeys }: ForgottenPasswordPorts,
+  link: PdfLink,
+): Promise<string | null> {
   const { sender, recipient, details } = link;
   const password = models.pdf
     .pair(sender, recipient)
-    .passwords.find((one) => one.version === details?.password);
+    .passwords.find((candidate) => candidate.version === details?.password);
   if (!password || password.handedOver || isAnySender(sender)) return null;
   if (password.origin !== 'made' && password.origin !== 'stated') return null;
   return pdfKeys.pdfPassword({ stream: pdfPairStream(sender, recipient), version: password.version });

@@ -23,9 +23,9 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { type PdfPolicy, registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
-import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
-import { portalUrlOf, templateOfDomain } from '#node/partners/page-kit/branding.ts';
+import { allowsPdfRegistration, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
+import { getDomainTemplate, getPortalUrl } from '#node/partners/page-kit/branding.ts';
 import {
   type PdfLink,
   registrationUrl,
@@ -41,14 +41,14 @@ import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/e
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { currentAccountFor } from '#projections/webmail-owners.ts';
+import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
 import type { PdfPasswordRequest, PdfPasswordResponse } from '../pipeline/contracts/requests.ts';
 import { sendPasswordBySms } from '../sms/send-password.ts';
 import type { Sms } from '../sms/sms.ts';
-import { onlineCopyFor } from './online-copy.ts';
-import { replyDetails } from './reply-details.ts';
+import { planOnlineCopy } from './online-copy.ts';
+import { buildReplyDetails } from './reply-details.ts';
 
 export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPasswordResponse>;
 
@@ -59,40 +59,40 @@ export interface PdfPasswordPorts
   readonly pdfKeys: PdfKeysPort;
   readonly sms: Sms;
   readonly fetch: Pick<FetchPort, 'post'>;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
 }
 
-export function pdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler {
+export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler {
   return async (request) => {
-    const pair = pairOf(ports, request);
-    const languages = languagesOf(ports.models, request.sender, pair, request.language);
+    const pair = resolvePair(ports, request);
+    const languages = resolvePdfLanguages(ports.models, request.sender, pair, request.language);
     try {
-      const stated = await applyCommands(ports, pair, request);
-      const found = await findPassword(ports, pair, request);
-      if ('waits' in found) return { ...languages, stated, ...found.waits };
+      const subjectPasswordProblem = await applyCommands(ports, pair, request);
+      const lookup = await findPassword(ports, pair, request);
+      if ('waits' in lookup) return { ...languages, stated: subjectPasswordProblem, ...lookup.waits };
       const { models, keys } = ports;
-      const template = templateOfDomain(models, request.sender);
-      const portalUrl = portalUrlOf(models, request.sender);
-      const { version, origin, spoolId } = found.password;
-      const link = linkOf(models, pair, version, request);
-      const reply = portalUrl === null ? null : await replyLinkFor(keys, portalUrl, link);
+      const template = getDomainTemplate(models, request.sender);
+      const portalUrl = getPortalUrl(models, request.sender);
+      const { version, origin, spoolId } = lookup.password;
+      const link = buildLink(models, pair, version, request);
+      const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
       const stream = pdfPairStream(pair.sender, pair.recipient);
       const isNew = spoolId === request.spoolId;
-      const delivery = await deliveryOf(ports, pair, found.password, request);
+      const delivery = await resolveDelivery(ports, pair, lookup.password, request);
       return {
         kind: 'ready',
         ...languages,
-        stated,
+        stated: subjectPasswordProblem,
         stream,
         version,
         origin,
         isNew,
         earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
-        isRenewed: isRenewal(models.pdf.pair(pair.sender, pair.recipient), found.password),
+        isRenewed: isRenewal(models.pdf.pair(pair.sender, pair.recipient), lookup.password),
         delivery,
         template,
         reply,
-        online: await onlineCopyFor(ports, request, link, version),
+        online: await planOnlineCopy(ports, request, link, version),
       };
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
@@ -101,29 +101,38 @@ export function pdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler 
   };
 }
 
-const pairOf = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairName => ({
+const resolvePair = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairName => ({
   sender:
     request.pairSender ??
-    models.pdf.senderOfPair(request.sender, request.recipient, models.people.organisationOf(request.sender)),
+    models.pdf.resolvePairSender(
+      request.sender,
+      request.recipient,
+      models.users.findOrganisation(request.sender),
+    ),
   recipient: request.recipient,
 });
 
-/** The sender's language is that of the mail domain, which is also the last resort for the recipient. */
-export function languagesOf(
+/** The sender's language is that of the mail domain, which is also the fallback for the recipient. */
+export function resolvePdfLanguages(
   models: ReadModels,
   sender: string,
   pair: PairName,
   messageLanguage?: Language,
 ): { senderLanguage: Language; partnerLanguage: Language } {
-  const ofDomain = languageOf(models, sender);
+  const domainLanguage = getAddressLanguage(models, sender);
   const chosen =
     models.pdf.pair(pair.sender, pair.recipient).language ??
-    currentAccountFor(models, pair.recipient, sender).language;
-  return { senderLanguage: ofDomain, partnerLanguage: chosen ?? messageLanguage ?? ofDomain };
+    getCurrentAccountForSender(models, pair.recipient, sender).language;
+  return { senderLanguage: domainLanguage, partnerLanguage: chosen ?? messageLanguage ?? domainLanguage };
 }
 
-function metaOf(ports: PdfPasswordPorts, what: string, pair: PairName, spoolId: string): CommandMeta {
-  return nodeMeta(ports.node, `pdf|${what}|${spoolId}|${pair.sender}|${pair.recipient}`, what, ports.nowMs());
+function createMeta(ports: PdfPasswordPorts, action: string, pair: PairName, spoolId: string): CommandMeta {
+  return nodeMeta(
+    ports.node,
+    `pdf|${action}|${spoolId}|${pair.sender}|${pair.recipient}`,
+    action,
+    ports.nowMs(),
+  );
 }
 
 /** Applies the sender's subject commands. Returns the problem with a supplied password, if any. */
@@ -136,13 +145,13 @@ async function applyCommands(
   const { version, passwords } = ports.models.pdf.pair(pair.sender, pair.recipient);
   const isRepeated = passwords.some((password) => password.spoolId === spoolId);
   if (commands.reset && version > 0 && !isRepeated) {
-    const meta = metaOf(ports, 'reset by the sender', pair, spoolId);
+    const meta = createMeta(ports, 'reset by the sender', pair, spoolId);
     const command = { type: 'VoidPdfPassword', by: 'sender', at: meta.atMs } as const;
     await execute(ports.ledger, pdfPairDecider, pdfPairStream(pair.sender, pair.recipient), command, meta);
     await catchUp(ports);
   }
   if (commands.password === null || !policy.senderMayState) return null;
-  const meta = metaOf(ports, 'stated by the sender', pair, spoolId);
+  const meta = createMeta(ports, 'stated by the sender', pair, spoolId);
   const senderPassword = { password: commands.password, origin: 'stated', spoolId } as const;
   const result = await setPassword(ports, policy, pair, senderPassword, meta);
   await catchUp(ports);
@@ -152,14 +161,15 @@ async function applyCommands(
   throw new Error(`the password in the subject was rejected: ${refusal}`);
 }
 
-const PROBLEMS: readonly string[] = [
+const PASSWORD_PROBLEMS: readonly string[] = [
   'too-short',
   'too-long',
   'odd-character',
   'too-simple',
   'names-a-person',
 ] satisfies PasswordProblem[];
-export const isPasswordProblem = (value: string): value is PasswordProblem => PROBLEMS.includes(value);
+export const isPasswordProblem = (value: string): value is PasswordProblem =>
+  PASSWORD_PROBLEMS.includes(value);
 
 interface PasswordWait {
   readonly kind: 'waits';
@@ -177,14 +187,14 @@ async function findPassword(
 ): Promise<PasswordLookup> {
   const { models } = ports;
   const state = models.pdf.pair(pair.sender, pair.recipient);
-  const first = state.passwords.find(({ version }) => version === request.version);
-  if (first) return { password: first };
+  const requested = state.passwords.find(({ version }) => version === request.version);
+  if (requested) return { password: requested };
   // The first gateway's password is unknown or erased. Only a new decision may replace it, because that notifies the sender.
   if (request.version !== undefined)
     return { waits: { kind: 'waits', why: 'registration', untilMs: 0, invitationLink: null } };
-  const known = currentPassword(state, ports.nowMs());
-  if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, request);
-  const password = known ?? (await makePassword(ports, pair, request));
+  const current = currentPassword(state, ports.nowMs());
+  if (!current && allowsPdfRegistration(models.pdf.policy)) return invite(ports, pair, request);
+  const password = current ?? (await generatePassword(ports, pair, request));
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
     return { password };
   }
@@ -193,7 +203,7 @@ async function findPassword(
 }
 
 /** Only the message for which a password was generated sends it by SMS. */
-async function deliveryOf(
+async function resolveDelivery(
   ports: PdfPasswordPorts,
   pair: PairName,
   { version, origin, handedOver, spoolId }: PdfPassword,
@@ -204,14 +214,14 @@ async function deliveryOf(
   if (version === request.version) return handedOver ? 'sms' : 'sender';
   if (origin !== 'made' || (spoolId !== request.spoolId && !handedOver)) return 'sender';
   const stream = pdfPairStream(pair.sender, pair.recipient);
-  const meta = metaOf(ports, 'sent by SMS', pair, `${stream}#${version}`);
+  const meta = createMeta(ports, 'sent by SMS', pair, `${stream}#${version}`);
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
   const isSent = await sendPasswordBySms(ports, {
     kind: 'pdf',
     spoolId: request.spoolId,
     sender: request.sender,
     recipient: pair.recipient,
-    language: languagesOf(ports.models, request.sender, pair, request.language).partnerLanguage,
+    language: resolvePdfLanguages(ports.models, request.sender, pair, request.language).partnerLanguage,
     isHandedOver: handedOver,
     password: () => ports.pdfKeys.pdfPassword({ stream, version }),
     handOver: { of: 'pdf-pair', pair, command, meta },
@@ -219,12 +229,12 @@ async function deliveryOf(
   return isSent ? 'sms' : 'sender';
 }
 
-async function makePassword(
+async function generatePassword(
   ports: PdfPasswordPorts,
   pair: PairName,
   { spoolId }: PdfPasswordRequest,
 ): Promise<PdfPassword> {
-  const meta = metaOf(ports, 'first PDF', pair, spoolId);
+  const meta = createMeta(ports, 'first PDF', pair, spoolId);
   const result = await ensurePassword(ports, ports.models.pdf.policy, pair, spoolId, meta);
   if (result.kind === 'refused') throw new Error(`cannot generate a password: ${result.refusal}`);
   await catchUp(ports);
@@ -245,15 +255,15 @@ export async function sendToMessenger(
   if (messengerUrl === null) return true; // The policy has changed, so the notice carries the password instead.
   const stream = pdfPairStream(pair.sender, pair.recipient);
   const { version } = password;
-  const meta = metaOf(ports, 'handed to the messenger', pair, `${stream}#${version}`);
-  if (ports.outbox.holds(meta.requestId)) return true;
+  const meta = createMeta(ports, 'handed to the messenger', pair, `${stream}#${version}`);
+  if (ports.outbox.has(meta.requestId)) return true;
   const text = await ports.pdfKeys.pdfPassword({ stream, version });
   const order = {
     order: `${stream}#${version}`,
     sender,
     recipient: pair.recipient,
     password: text,
-    language: languagesOf(ports.models, sender, pair).partnerLanguage,
+    language: resolvePdfLanguages(ports.models, sender, pair).partnerLanguage,
   };
   const result = await postToMessenger(ports, messengerUrl, order, ports.nowMs());
   if (result.kind === 'failed') {
@@ -276,21 +286,21 @@ async function invite(
   const at = ports.nowMs();
   const expiresAt = at + policy.registration.expiresAfterDays * DAY_MS;
   const stream = pdfInvitationStream(pair.sender, pair.recipient);
-  const meta = metaOf(ports, 'asked to choose a password', pair, `${spoolId}|${messageId}`);
+  const meta = createMeta(ports, 'asked to choose a password', pair, `${spoolId}|${messageId}`);
   const command = { type: 'InvitePdfPartner', ...pair, spoolId, invitedBy: sender, expiresAt, at } as const;
   const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
   const invitation = result.kind === 'done' ? result.state : null;
   if (invitation?.status !== 'open') throw new Error('the invitation is not open');
-  const invitationLink = invitation.spoolId === spoolId ? await invitationUrl(ports, invitation) : null;
+  const invitationLink = invitation.spoolId === spoolId ? await buildInvitationUrl(ports, invitation) : null;
   return { waits: { kind: 'waits', why: 'registration', untilMs: invitation.expiresAt, invitationLink } };
 }
 
-export async function invitationUrl(
+export async function buildInvitationUrl(
   { models, keys }: Pick<PdfPasswordPorts, 'models' | 'keys'>,
   invitation: Exclude<PdfInvitation, { status: 'absent' }>,
 ): Promise<string | null> {
-  const portalUrl = portalUrlOf(models, invitation.invitedBy);
+  const portalUrl = getPortalUrl(models, invitation.invitedBy);
   if (portalUrl === null) return null;
   const { sender, recipient, invitedBy, spoolId, since, expiresAt } = invitation;
   const token = await sealLink(keys, 'pdf-invitation', {
@@ -308,7 +318,7 @@ export async function invitationUrl(
 
 type Link = Omit<PdfLink, 'v'>;
 
-function linkOf(models: ReadModels, pair: PairName, password: number, request: PdfPasswordRequest): Link {
+function buildLink(models: ReadModels, pair: PairName, password: number, request: PdfPasswordRequest): Link {
   const { sender, messageId, subject, spoolId, receivedAtMs } = request;
   return {
     ...pair,
@@ -319,11 +329,11 @@ function linkOf(models: ReadModels, pair: PairName, password: number, request: P
     sentAtMs: receivedAtMs,
     expiresAtMs: receivedAtMs + models.pdf.policy.replyExpiresAfterDays * DAY_MS,
     ...(password >= OFFLINE_NUMBER_MIN && { password }),
-    details: replyDetails(models, request, password),
+    details: buildReplyDetails(models, request, password),
   };
 }
 
-const replyLinkFor = async (keys: PdfPasswordPorts['keys'], portalUrl: string, link: Link) => ({
+const buildReplyLink = async (keys: PdfPasswordPorts['keys'], portalUrl: string, link: Link) => ({
   address: replyUrl(portalUrl, await sealLink(keys, 'pdf-reply', link)),
   untilMs: link.expiresAtMs,
 });

@@ -17,18 +17,27 @@ import {
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
-import { hasPassed, languageOf, nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import {
+  getAddressLanguage,
+  hasPassed,
+  nodeMeta,
+  type ProtectContext,
+} from '#node/mail/protect/context/context.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import { type CommandMeta, execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { NoticeTracePorts } from '#node/storage/trace/notice-trace.ts';
 import type { OpenInvitation } from '#projections/pdf.ts';
 import { catchUp } from '../context/context.ts';
-import { senderNameOf } from '../notices/letterhead.ts';
+import { findSenderName } from '../notices/letterhead.ts';
 import { sendNotice } from '../notices/send-notice.ts';
-import { type FinishSystemMail, systemMailWriter, type WriteSystemMail } from '../notices/system-mail.ts';
-import { invitationUrl, languagesOf, type PdfPasswordPorts } from './pdf-passwords.ts';
+import {
+  createSystemMailWriter,
+  type FinishSystemMail,
+  type WriteSystemMail,
+} from '../notices/system-mail.ts';
+import { buildInvitationUrl, type PdfPasswordPorts, resolvePdfLanguages } from './pdf-passwords.ts';
 
 export interface MailingPorts
   extends PdfPasswordPorts,
@@ -38,8 +47,8 @@ export interface MailingPorts
 }
 
 /** Returns a function that sends everything that is due. */
-export function pdfMailings(ports: MailingPorts): () => Promise<void> {
-  const write = systemMailWriter(ports);
+export function createPdfMailings(ports: MailingPorts): () => Promise<void> {
+  const write = createSystemMailWriter(ports);
   return async () => {
     const { pdf } = ports.models;
     const invitations = [...pdf.openInvitations()].map(
@@ -53,12 +62,16 @@ export function pdfMailings(ports: MailingPorts): () => Promise<void> {
 }
 
 /** The request id includes the node, so that only the gateway that recorded the event sends the message. */
-const metaOf = ({ node, nowMs }: MailingPorts, what: string, stream: string, number: number): CommandMeta =>
-  nodeMeta(node, `pdf|${what}|${stream}|${number}|${node}`, what, nowMs());
+const createMeta = (
+  { node, nowMs }: MailingPorts,
+  action: string,
+  stream: string,
+  number: number,
+): CommandMeta => nodeMeta(node, `pdf|${action}|${stream}|${number}|${node}`, action, nowMs());
 
 async function expire(ports: MailingPorts, { sender, recipient, since }: OpenInvitation): Promise<void> {
   const stream = pdfInvitationStream(sender, recipient);
-  const meta = metaOf(ports, 'the invitation has ended', stream, since);
+  const meta = createMeta(ports, 'the invitation has ended', stream, since);
   const command = { type: 'ExpirePdfInvitation', at: meta.atMs } as const;
   await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
@@ -73,16 +86,16 @@ async function remind(
   const { remindAfterDays } = ports.models.pdf.policy.registration;
   const afterDays = remindAfterDays.toSorted((a, b) => a - b)[reminders];
   if (afterDays === undefined || !hasPassed(ports, since + afterDays * DAY_MS)) return;
-  const link = await invitationUrl(ports, invitation);
+  const link = await buildInvitationUrl(ports, invitation);
   if (link === null) return;
   const number = reminders + 1;
   const stream = pdfInvitationStream(sender, recipient);
-  const meta = metaOf(ports, 'reminder', stream, since + number);
+  const meta = createMeta(ports, 'reminder', stream, since + number);
   const command = { type: 'RemindPdfPartner', number, at: meta.atMs } as const;
   const result = await execute(ports.ledger, pdfInvitationDecider, stream, command, meta);
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
-  const { partnerLanguage: language } = languagesOf(ports.models, invitedBy, { sender, recipient });
+  const { partnerLanguage: language } = resolvePdfLanguages(ports.models, invitedBy, { sender, recipient });
   await sendNotice(
     { ...ports, write },
     {
@@ -98,12 +111,12 @@ async function remind(
       },
       content: pdfInvitationNotice(language, {
         ...{
-          sender: senderNameOf(ports.models, invitedBy, recipient),
+          sender: findSenderName(ports.models, invitedBy, recipient),
           link,
           untilMs: expiresAt,
           isReminder: true,
         },
-        timeZone: timeZoneOf(ports.settings),
+        timeZone: resolveTimeZone(ports.settings),
       }),
     },
   );
@@ -115,20 +128,20 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   const current = currentPassword(pair, ports.nowMs());
   if (requested === null || !current) return;
   const { sender, recipient } = pair;
-  if (ports.models.people.domainOf(sender) === null) return;
+  if (ports.models.users.findDomain(sender) === null) return;
   const stream = pdfPairStream(sender, recipient);
   const password = await ports.pdfKeys.pdfPassword({ stream, version: current.version });
-  const meta = metaOf(ports, 'told again', stream, requested);
+  const meta = createMeta(ports, 'told again', stream, requested);
   const command = { type: 'RecordPdfNotice', asked: requested, at: meta.atMs } as const;
   const result = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
-  const language = languageOf(ports.models, sender);
+  const language = getAddressLanguage(ports.models, sender);
   const notice = { kind: 'told', text: password, isRenewed: isRenewal(pair, current) } as const;
   const { fromName, ...content } = senderNotice({
     language,
     subject: '',
-    writtenAt: formatDay(current.since, language, timeZoneOf(ports.settings)),
+    writtenAt: formatDay(current.since, language, resolveTimeZone(ports.settings)),
     recipients: [{ address: recipient, outcome: { kind: 'pdf', password: notice } }],
     stated: null,
   });

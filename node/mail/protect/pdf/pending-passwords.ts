@@ -13,20 +13,24 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { currentPassword } from '#domain/partners/pdf/pdf-pair.ts';
-import { registersForPdf } from '#domain/partners/pdf/pdf-policy.ts';
+import { allowsPdfRegistration } from '#domain/partners/pdf/pdf-policy.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type HeldMail, heldFileOf, releaseHeld } from '#node/storage/spool/hold-folder.ts';
-import { accountsFor, currentAccountFor } from '#projections/webmail-owners.ts';
+import {
+  type QuarantineMetadata,
+  quarantineFilePath,
+  releaseQuarantineEntry,
+} from '#node/storage/spool/hold-folder.ts';
+import { getCurrentAccountForSender, listAccountsForSender } from '#projections/webmail-owners.ts';
 import { sendToMessenger } from './pdf-passwords.ts';
-import { type MailingPorts, pdfMailings } from './pdf-reminders.ts';
+import { createPdfMailings, type MailingPorts } from './pdf-reminders.ts';
 
 const POLL_MS = 1000; // Short, so that the message arrives right after registration.
-const MESSENGER_MIN_MS = 30_000;
-const MESSENGER_MAX_MS = 3_600_000;
+const MESSENGER_BACKOFF_MIN_MS = 30_000;
+const MESSENGER_BACKOFF_MAX_MS = 3_600_000;
 
 export interface PdfWaitPorts extends MailingPorts {
   /** Sends a mailbox password to the messenger. Returns false if it was not accepted. */
@@ -35,9 +39,9 @@ export interface PdfWaitPorts extends MailingPorts {
 }
 
 export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
-  const sendMailings = pdfMailings(ports);
-  const listWaiting = waitingMessages(ports.layout);
-  const isMessengerDue = backOff(ports.nowMs);
+  const sendMailings = createPdfMailings(ports);
+  const listWaiting = createWaitingLister(ports.layout);
+  const isMessengerDue = createBackoff(ports.nowMs);
 
   async function run(): Promise<void> {
     let writable: Promise<boolean> | null = null;
@@ -49,11 +53,11 @@ export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
       const isReady = pdfWait.isMailbox ? isMailboxReady : isPdfReady;
       if (!(await isReady(ports, pdfWait, isLogWritable, isMessengerDue))) return;
       // If another part of the message is being processed, the next poll retries.
-      if (releaseHeld(ports.layout, holdId) === 'released')
+      if (releaseQuarantineEntry(ports.layout, holdId) === 'released')
         ports.log.info({ holdId }, 'released a message that was waiting for a password');
     };
     await runAll([
-      ...(await listWaiting()).map((held) => () => releaseIfReady(held)),
+      ...(await listWaiting()).map((message) => () => releaseIfReady(message)),
       async () => (await isLogWritable()) && sendMailings(), // Each must be recorded before it is sent.
     ]);
   }
@@ -67,9 +71,9 @@ async function isPdfReady(
   isLogWritable: () => Promise<boolean>,
   isMessengerDue: (key: string) => boolean,
 ): Promise<boolean> {
-  const { pdf, people } = ports.models;
+  const { pdf, users } = ports.models;
   const pair = {
-    sender: pdf.senderOfPair(wait.sender, wait.recipient, people.organisationOf(wait.sender)),
+    sender: pdf.resolvePairSender(wait.sender, wait.recipient, users.findOrganisation(wait.sender)),
     recipient: wait.recipient,
   };
   const password = currentPassword(pdf.pair(pair.sender, pair.recipient), ports.nowMs());
@@ -77,7 +81,7 @@ async function isPdfReady(
     case 'registration':
       return (
         password !== null ||
-        !registersForPdf(pdf.policy) ||
+        !allowsPdfRegistration(pdf.policy) ||
         pdf.invitation(pair.sender, pair.recipient).status !== 'open'
       );
     case 'quorum':
@@ -98,13 +102,15 @@ async function isMailboxReady(
   isMessengerDue: (key: string) => boolean,
 ): Promise<boolean> {
   const { pdf } = ports.models;
-  const account = currentAccountFor(ports.models, recipient, sender);
+  const account = getCurrentAccountForSender(ports.models, recipient, sender);
   switch (why) {
     case 'registration':
       return account.invitedUntil === null || !pdf.policy.selfRegistration;
     case 'quorum': {
       // A message to an open account waits for a password reset, which cannot be made offline.
-      const isNew = accountsFor(ports.models, recipient, sender).every(({ status }) => status !== 'open');
+      const isNew = listAccountsForSender(ports.models, recipient, sender).every(
+        ({ status }) => status !== 'open',
+      );
       return (await isLogWritable()) || (isNew && (await ports.ledger.offline.status()).active);
     }
     case 'messenger': {
@@ -116,23 +122,23 @@ async function isMailboxReady(
   }
 }
 
-type WaitingMessage = HeldMail & { readonly pdfWait: PdfWait };
+type WaitingMessage = QuarantineMetadata & { readonly pdfWait: PdfWait };
 
-/** Lists the held messages that wait for a PDF password. Each sidecar is read only once. */
-function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
-  const sidecars = new Map<string, HeldMail | null>();
+/** Lists the quarantined messages that wait for a PDF password. Each sidecar is read only once. */
+function createWaitingLister(layout: Layout): () => Promise<WaitingMessage[]> {
+  const sidecars = new Map<string, QuarantineMetadata | null>();
   return async () => {
-    if (!existsSync(layout.spoolHold)) return [];
-    const names = (await readdir(layout.spoolHold)).filter((name) => name.endsWith('.json'));
+    if (!existsSync(layout.spoolQuarantine)) return [];
+    const names = (await readdir(layout.spoolQuarantine)).filter((name) => name.endsWith('.json'));
     const currentFiles = new Set(names);
     for (const name of sidecars.keys()) if (!currentFiles.has(name)) sidecars.delete(name);
     const waiting: WaitingMessage[] = [];
     for (const name of names.sort()) {
-      const held = sidecars.get(name) ?? (await readSidecar(join(layout.spoolHold, name)));
-      if (held === undefined) continue;
-      sidecars.set(name, held);
-      if (held?.pdfWait && existsSync(heldFileOf(layout, held.holdId))) {
-        waiting.push({ ...held, pdfWait: held.pdfWait });
+      const message = sidecars.get(name) ?? (await readSidecar(join(layout.spoolQuarantine, name)));
+      if (message === undefined) continue;
+      sidecars.set(name, message);
+      if (message?.pdfWait && existsSync(quarantineFilePath(layout, message.holdId))) {
+        waiting.push({ ...message, pdfWait: message.pdfWait });
       }
     }
     return waiting;
@@ -140,24 +146,25 @@ function waitingMessages(layout: Layout): () => Promise<WaitingMessage[]> {
 }
 
 /** Returns undefined if the file has disappeared, and null if it is not valid JSON. */
-async function readSidecar(path: string): Promise<HeldMail | null | undefined> {
+async function readSidecar(path: string): Promise<QuarantineMetadata | null | undefined> {
   try {
-    return JSON.parse(await readFile(path, 'utf8')) as HeldMail;
+    return JSON.parse(await readFile(path, 'utf8')) as QuarantineMetadata;
   } catch (error) {
     return error instanceof SyntaxError ? null : undefined;
   }
 }
 
 /** Exponential backoff per key. The returned function tells whether an attempt is due, and counts it. */
-function backOff(nowMs: () => number): (key: string) => boolean {
+function createBackoff(nowMs: () => number): (key: string) => boolean {
   const attempts = new Map<string, { atMs: number; waitMs: number }>();
   return (key) => {
     const last = attempts.get(key);
     const now = nowMs();
     if (last && now < last.atMs) return false;
     // A key that is still waiting is tried as soon as it is due, so these have been delivered.
-    for (const [old, { atMs }] of attempts) if (now > atMs + MESSENGER_MAX_MS) attempts.delete(old);
-    const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_MAX_MS) : MESSENGER_MIN_MS;
+    for (const [staleKey, { atMs }] of attempts)
+      if (now > atMs + MESSENGER_BACKOFF_MAX_MS) attempts.delete(staleKey);
+    const waitMs = last ? Math.min(last.waitMs * 2, MESSENGER_BACKOFF_MAX_MS) : MESSENGER_BACKOFF_MIN_MS;
     attempts.set(key, { atMs: now + waitMs, waitMs });
     return true;
   };

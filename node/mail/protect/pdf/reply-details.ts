@@ -1,4 +1,4 @@
-/** Chooses what a PDF's link says about replying. The link must stay short, and replies go only to our own users. */
+/** Chooses the reply details in a PDF's link. The link must stay short, and replies go only to our own users. */
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { LinkDetails } from '#node/partners/pdf-passwords/link-token.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -8,8 +8,8 @@ import type { PdfPasswordRequest } from '../pipeline/contracts/requests.ts';
 const ADDRESS_BYTES_MAX = 300;
 const NAME_BYTES_MAX = 80;
 
-export function replyDetails(
-  { people }: Pick<ReadModels, 'people'>,
+export function buildReplyDetails(
+  { users }: Pick<ReadModels, 'users'>,
   {
     sender,
     recipient,
@@ -21,18 +21,18 @@ export function replyDetails(
   const seen = new Set([addressKey(recipient)]);
   let bytes = 0;
   let omitsSome = false;
-  const reachable = (address: string): boolean => {
+  const tryInclude = (address: string): boolean => {
     if (seen.has(addressKey(address))) return false;
     seen.add(addressKey(address));
-    const isOurs = people.domainOf(address) !== null;
-    if (isOurs) bytes += Buffer.byteLength(address) + 3;
-    const isKept = isOurs && bytes <= ADDRESS_BYTES_MAX;
-    omitsSome ||= !isKept;
-    return isKept;
+    const isInternal = users.findDomain(address) !== null;
+    if (isInternal) bytes += Buffer.byteLength(address) + 3;
+    const isIncluded = isInternal && bytes <= ADDRESS_BYTES_MAX;
+    omitsSome ||= !isIncluded;
+    return isIncluded;
   };
-  const to = addresses.replyTo.filter(reachable);
+  const to = addresses.replyTo.filter(tryInclude);
   if (to.length === 0) seen.add(addressKey(sender));
-  const cc = addresses.others.filter(reachable);
+  const cc = addresses.others.filter(tryInclude);
   const codes = signIn.filter((method) => method !== 'password');
   const { name = '' } = addresses;
   return {

@@ -14,23 +14,23 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { OpenedMail, ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail, ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import {
   cachedSigning,
+  createMailAuthentication,
+  createSigningQueue,
   type MailAuthentication,
-  mailAuthentication,
-  signingQueue,
 } from '#node/mail/dkim/mail-authentication.ts';
-import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
-import { fetchClient } from '#node/platform/fetch/client.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { createFetchClient } from '#node/platform/fetch/client.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
 import { classify } from './classify/gather-facts.ts';
-import { ruleSetCache } from './classify/rule-set-cache.ts';
+import { createRuleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
 import type { OfferedKey } from './contracts/discovered-keys.ts';
 import type {
@@ -41,28 +41,33 @@ import type {
   SpooledJob,
 } from './contracts/ports.ts';
 import { emptyReport, type MailReport, quarantineReport } from './contracts/report.ts';
-import { type CallMain, type PolicySnapshot, type RequestFacts, ruleSetRefOf } from './contracts/requests.ts';
-import { decryptMail } from './decrypt/decrypt.ts';
+import {
+  type CallMain,
+  findRuleSetRef,
+  type PolicySnapshot,
+  type RequestFacts,
+} from './contracts/requests.ts';
+import { decryptStage } from './decrypt/decrypt.ts';
 import { offerForFirstUse } from './decrypt/first-use.ts';
-import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
-import { bounceMail } from './enqueue/manual-bounce.ts';
+import { type EnqueueResult, enqueueMessage } from './enqueue/enqueue.ts';
+import { bounceManually } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
-import { holdMail } from './enqueue/quarantine.ts';
-import { decisionsAtAcceptance } from './handover/at-acceptance.ts';
+import { writeToQuarantine } from './enqueue/quarantine.ts';
+import { reconstructDecisions } from './handover/at-acceptance.ts';
 import { describeOutcome, type Outcome, type Run, unfinishedOutcomes } from './handover/outcome.ts';
-import { holdingQueue } from './handover/queue-holds.ts';
+import { withRestoredHolds } from './handover/queue-holds.ts';
 import { queueUnsentNotices } from './handover/queue-notices.ts';
-import { readersIn, resumeRun, resumingPorts } from './handover/resume.ts';
-import { openOutcomes, openSpooled, sealNotices, sealOutcome } from './handover/sealed-outcome.ts';
-import { unsentSystemMail } from './handover/system-mail.ts';
-import { prepareAnswer } from './later/decrypt-request.ts';
-import { bouncedNotice } from './notify/bounced-notices.ts';
+import { createResumePorts, listReaderAddresses, resumeRun } from './handover/resume.ts';
+import { openOutcomes, openSpoolFile, sealNotices, sealOutcome } from './handover/sealed-outcome.ts';
+import { listUnsentSystemMail } from './handover/system-mail.ts';
+import { prepareDecryptReply } from './later/decrypt-request.ts';
+import { detectBouncedNotice } from './notify/bounced-notices.ts';
 import { parseMail } from './parse/parse.ts';
 import { remainingRecipients } from './plan/adopted-message.ts';
-import { recordText } from './plan/decide.ts';
+import { serialiseRecord } from './plan/decide.ts';
 import { searchForDrafts } from './plan/draft-content.ts';
 import {
-  decisionsAfter,
+  collectDecisions,
   type FirstDecisions,
   headerWithDecisions,
   storedFirstDecisions,
@@ -70,8 +75,8 @@ import {
 } from './plan/first-decisions.ts';
 import { planDelivery } from './plan/plan.ts';
 import { withContentFindings } from './plan/search-content.ts';
-import { protectMail } from './protect/protect.ts';
-import { rewriteMail, subjectCommands } from './rewrite/rewrite.ts';
+import { protectMessage } from './protect/protect.ts';
+import { rewriteMessage, subjectCommands } from './rewrite/rewrite.ts';
 import { spoolKeyCache } from './spool-key-cache.ts';
 
 const NONE_SENT: ReadonlySet<string> = new Set();
@@ -100,26 +105,26 @@ interface JobContext {
 export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
 
 export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
-  const keys = keysClient(settings.layout);
+  const keys = createKeysClient(settings.layout);
   const decryptFileKey = spoolKeyCache(keys);
-  const pdfKeys = pdfKeysClient(settings.layout);
-  const authentication = mailAuthentication({
+  const pdfKeys = createPdfKeysClient(settings.layout);
+  const authentication = createMailAuthentication({
     signing: cachedSigning((version) => callMain('mailSigning', { version })),
     keys,
-    fetch: fetchClient(settings.layout),
+    fetch: createFetchClient(settings.layout),
     hostname: settings.hostname,
     scratch: settings.layout.scratch,
     hidesInternalHosts: settings.hidesInternalHosts,
   });
   let writer: QueueWriter | null = null; // Created lazily: `send` may still be generating the queue key.
   let queue: OutgoingQueue | null = null;
-  const requestFacts = ruleSetCache(callMain);
+  const requestFacts = createRuleSetCache(callMain);
 
   return async (job) => {
-    writer ??= queueWriter(settings.layout);
-    queue ??= signingQueue(writer, authentication);
+    writer ??= createQueueWriter(settings.layout);
+    queue ??= createSigningQueue(writer, authentication);
     const priorProgress = readPriorProgress(settings.layout, job.spoolId);
-    const left = priorProgress?.left ?? NONE_SENT;
+    const progressEntries = priorProgress?.left ?? NONE_SENT;
     const scratches: SealedScratch[] = [];
     const ports: PipelinePorts = {
       settings,
@@ -127,21 +132,21 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
       keys,
       pdfKeys,
       makePdf,
-      queue: holdingQueue(queue, left),
-      left,
+      queue: withRestoredHolds(queue, progressEntries),
+      progressEntries,
       scratches,
     };
-    const file = await openSpooled(job.path, decryptFileKey);
+    const file = await openSpoolFile(job.path, decryptFileKey);
     try {
       const context = { job, isAdopted: priorProgress !== null, ports, requestFacts, authentication };
       const mail = { header: withRequeueTime(file.header), octets: file.octets };
       if (mail.header.isSystemMail) return await queueSystemMail(mail, priorProgress, writer, settings);
       const result = priorProgress
         ? await processAdopted(mail, priorProgress, context)
-        : await processMail(mail, context);
+        : await processMessage(mail, context);
       return { ...result, report: { ...result.report, zone: mail.header.session.zone } };
     } finally {
-      file.close({ frees: true });
+      file.close({ freeChunks: true });
       for (const scratch of scratches) scratch.close();
     }
   };
@@ -163,17 +168,17 @@ async function queueSystemMail(
   queue: QueueWriter,
   { layout }: PipelineSettings,
 ): Promise<PipelineResult> {
-  const { entries, toBounce } = unsentSystemMail(mail, progress, Date.now());
+  const { entries, toBounce } = listUnsentSystemMail(mail, progress, Date.now());
   await queue.write(entries);
   for (const queueId of toBounce)
-    dropQueueCommand(layout, { command: 'return', queueId, by: 'cluster' }, Date.now());
+    submitQueueCommand(layout, { command: 'return', queueId, by: 'cluster' }, Date.now());
   const report = emptyReport(mail.header.spoolId, null, mail.octets.sizeBytes);
   const reports = entries.map(({ header }) => header.queueId);
   return { ...withoutDecision({ ...report, reports }), isSystemMail: true };
 }
 
 /** The first result describes the message as a whole. */
-function combine(results: readonly PipelineResult[]): PipelineResult {
+function combineResults(results: readonly PipelineResult[]): PipelineResult {
   const recipients = results.flatMap(({ report }) => report.recipients);
   const reports = results.flatMap(({ report }) => report.reports ?? []);
   return {
@@ -191,7 +196,7 @@ const withRecipients = (header: SpoolHeader, isKept: (address: string) => boolea
   },
 });
 
-const addressesIn = (outcomes: readonly Outcome[]): Set<string> =>
+const outcomeRecipients = (outcomes: readonly Outcome[]): Set<string> =>
   new Set(outcomes.flatMap(({ recipients }) => recipients.map(({ plan }) => plan.recipient)));
 
 /** Finishes the runs of the previous gateway. Only the recipients without a known outcome are decided here. */
@@ -203,54 +208,57 @@ async function processAdopted(
   const { ports } = context;
   const { open, bounced } = remainingRecipients(header, progress);
   const parsed = parseMail({ header: open, octets });
-  const outcomes = parsed.kind === 'continue' && !header.sendBack ? openOutcomes(header, ports.left) : [];
+  const outcomes =
+    parsed.kind === 'continue' && !header.sendBack ? openOutcomes(header, ports.progressEntries) : [];
   const pending = new Set(open.envelope.recipients.map(({ address }) => address));
   // Any part may have to wait, so none is queued until all are ready.
   const prepared: (() => Promise<PipelineResult>)[] = [];
-  for (const outcome of unfinishedOutcomes(outcomes, pending, ports.left))
+  for (const outcome of unfinishedOutcomes(outcomes, pending, ports.progressEntries))
     if (parsed.kind === 'continue')
       prepared.push(await resumeStages({ ...parsed.mail, header }, outcome, context));
-  const decided = addressesIn(outcomes);
+  const decided = outcomeRecipients(outcomes);
   const undecided = withRecipients(open, (address) => !decided.has(address));
   const results: PipelineResult[] = [];
   if (undecided.envelope.recipients.length > 0)
-    results.push(await processMail({ header: undecided, octets }, context));
+    results.push(await processMessage({ header: undecided, octets }, context));
   for (const enqueue of prepared) results.push(await enqueue());
-  const bounce = await bounceMail({ header: bounced, octets }, { text: '' }, ports);
+  const bounce = await bounceManually({ header: bounced, octets }, { text: '' }, ports);
   const reports = [...(bounce.reports ?? []), ...(await queueUnsentNotices(header, ports))];
-  const result = combine([...results, withoutDecision({ ...bounce, reports })]);
+  const result = combineResults([...results, withoutDecision({ ...bounce, reports })]);
   return { ...result, hasRestoredHolds: result.report.recipients.some(({ end }) => end === 'hold') };
 }
 
 /** Separates the decrypt address from the other recipients, who get the message as usual. */
-async function processMail(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
+async function processMessage(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
   const { header } = received;
   const { job, ports, requestFacts } = context;
-  if (header.sendBack) return withoutDecision(await bounceMail(received, header.sendBack, ports));
+  if (header.sendBack) return withoutDecision(await bounceManually(received, header.sendBack, ports));
   const { decryptAddress } = ports.settings;
   const { requested = [], others = [] } = Object.groupBy(header.envelope.recipients, ({ address }) =>
     decryptAddress && addressKey(address) === addressKey(decryptAddress) ? 'requested' : 'others',
   );
   const parsed = requested.length > 0 ? parseMail(received) : null;
   if (parsed?.kind !== 'continue') return runStages(received, context);
-  const headerFor = (recipients: typeof others): SpoolHeader => ({
+  const withEnvelopeRecipients = (recipients: typeof others): SpoolHeader => ({
     ...header,
     envelope: { ...header.envelope, recipients },
   });
   // Either part may have to wait, so neither is queued until both are ready.
-  const enqueueAnswer = await prepareAnswer(
-    { ...parsed.mail, header: headerFor(requested) },
+  const enqueueReply = await prepareDecryptReply(
+    { ...parsed.mail, header: withEnvelopeRecipients(requested) },
     requestFacts,
     ports,
   );
   const rest =
-    others.length > 0 ? [await runStages({ ...received, header: headerFor(others) }, context)] : [];
-  return combine([...rest, withoutDecision(await enqueueAnswer(job.again ?? false))]);
+    others.length > 0
+      ? [await runStages({ ...received, header: withEnvelopeRecipients(others) }, context)]
+      : [];
+  return combineResults([...rest, withoutDecision(await enqueueReply(job.isRetry ?? false))]);
 }
 
 async function runStages(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
   const { job, ports, requestFacts, authentication } = context;
-  const isRetry = job.again ?? false;
+  const isRetry = job.isRetry ?? false;
   const timer = new StageTimer();
 
   const parsed = parseMail(received);
@@ -267,35 +275,38 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
   timer.mark('classify');
 
   const offered: OfferedKey[] = [];
-  const decrypted = await decryptMail(classified, policyContext, ports, offered);
+  const decrypted = await decryptStage(classified, policyContext, ports, offered);
   const firstUse = await offerForFirstUse(decrypted, offered, ports.callMain, authentication);
   timer.mark('open');
 
-  const ruleSetFor = (recipient: string) => policyContext.policyOf(recipient).book;
+  const getRuleSet = (recipient: string) => policyContext.getPolicy(recipient).book;
   const firstDecisions = await findFirstDecisions(parsed.mail, decrypted, context);
   const searched = await withContentFindings(
     withFirstDecisions(decrypted, firstDecisions),
-    ruleSetFor,
+    getRuleSet,
     ports.callMain,
   );
   const { mail: planned, notices, record } = await planDelivery(searched, policyContext, ports);
   // Before anything is queued, so that a crash cannot deliver the message twice. The next attempt does without it.
-  const forDrafts = record && !isRetry ? await searchForDrafts(planned, facts, ports.callMain) : undefined;
+  const draftFindings =
+    record && !isRetry ? await searchForDrafts(planned, facts, ports.callMain) : undefined;
   timer.mark('plan');
 
-  const rewritten = await rewriteMail(planned, policyContext, ports);
+  const rewritten = await rewriteMessage(planned, policyContext, ports);
   timer.mark('stamp');
 
-  const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
+  const outgoing = await protectMessage(rewritten, facts, subjectCommands(policy, facts), ports);
   timer.mark('protect');
 
   const run: Run = {
     rewritten,
     mail: { ...outgoing, notices: [...outgoing.notices, ...notices] },
     decisions:
-      job.isReplicated || outgoing.held.length > 0 ? decisionsAfter(outgoing, ruleSetFor) : new Map(),
-    ruleSetRef: (recipient) => ruleSetRefOf(facts, recipient),
-    record: record && recordText(record, forDrafts),
+      job.isReplicated || outgoing.quarantined.length > 0
+        ? collectDecisions(outgoing, getRuleSet)
+        : new Map(),
+    ruleSetRef: (recipient) => findRuleSetRef(facts, recipient),
+    record: record && serialiseRecord(record, draftFindings),
     positions: { position: facts.position, ruleBookPosition: policy.position },
   };
   const result = await enqueueRun(run, timer, context);
@@ -305,13 +316,14 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
 /** A message from the quarantine carries its first decisions. For any other that may have been decided, they are reconstructed. */
 function findFirstDecisions(
   parsed: ParsedMail,
-  mail: OpenedMail,
+  mail: DecryptedMail,
   { job, isAdopted, ports }: JobContext,
 ): FirstDecisions | Promise<FirstDecisions> {
   const { firstDecisions, isInterrupted, pdfWaited } = mail.header;
-  const isUnrecorded = firstDecisions === undefined && (isAdopted || job.again || isInterrupted || pdfWaited);
+  const isUnrecorded =
+    firstDecisions === undefined && (isAdopted || job.isRetry || isInterrupted || pdfWaited);
   return isUnrecorded
-    ? decisionsAtAcceptance(parsed, mail, isAdopted, ports)
+    ? reconstructDecisions(parsed, mail, isAdopted, ports)
     : storedFirstDecisions(mail.header);
 }
 
@@ -322,9 +334,9 @@ async function resumeStages(
   context: JobContext,
 ): Promise<() => Promise<PipelineResult>> {
   const { requestFacts, authentication } = context;
-  const ports = resumingPorts(context.ports, outcome);
+  const ports = createResumePorts(context.ports, outcome);
   const timer = new StageTimer();
-  const addresses = addressesIn([outcome]);
+  const addresses = outcomeRecipients([outcome]);
   const header = withRecipients({ ...original.header, ...outcome.header }, (address) =>
     addresses.has(address),
   );
@@ -333,13 +345,16 @@ async function resumeStages(
   const policyContext = await classify(
     parsed,
     (request) =>
-      requestFacts({ ...request, recipients: [...new Set([...request.recipients, ...readersIn(outcome)])] }),
+      requestFacts({
+        ...request,
+        recipients: [...new Set([...request.recipients, ...listReaderAddresses(outcome)])],
+      }),
     (users) => ports.callMain('people', { addresses: users }),
   );
   const classified = withAuthentication(policyContext.mail, await authentication.check(parsed), ports);
   timer.mark('classify');
 
-  const decrypted = await decryptMail(classified, policyContext, ports, []);
+  const decrypted = await decryptStage(classified, policyContext, ports, []);
   timer.mark('open');
 
   const run = await resumeRun(decrypted, outcome, policyContext, ports);
@@ -350,8 +365,8 @@ async function resumeStages(
 async function enqueueRun(run: Run, timer: StageTimer, { job, ports }: JobContext): Promise<PipelineResult> {
   const header = headerWithDecisions(run.mail, run.decisions);
   // Resumed runs can share a recipient, and must not remove each other's holds.
-  const mayHaveStaleHolds = job.again === true && !ports.resumed;
-  const queued = await enqueueMail({ ...run.mail, header }, mayHaveStaleHolds, ports);
+  const mayHaveStaleHolds = job.isRetry === true && !ports.resumed;
+  const queued = await enqueueMessage({ ...run.mail, header }, mayHaveStaleHolds, ports);
   const markers = job.isReplicated
     ? [...sealNotices(header, queued.notices), ...sealOutcome(header, describeOutcome(run, queued))]
     : [];
@@ -362,7 +377,7 @@ async function enqueueRun(run: Run, timer: StageTimer, { job, ports }: JobContex
 
 function buildReport(
   { mail, ruleSetRef, positions }: Run,
-  queued: Enqueued,
+  queued: EnqueueResult,
   { stages }: StageTimer,
 ): MailReport {
   const versions = mail.facts.zone === 'outside' ? [...new Set(mail.versions.values())] : [];
@@ -378,8 +393,11 @@ function buildReport(
     verdict: worstVerdict(mail),
     ...(ciphertexts.length > 0 && { ciphertexts }),
     ...(mail.checked && { checks: mail.checked.words }),
-    ...bouncedNotice(mail),
-    recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleSetRef(r.recipient) })),
+    ...detectBouncedNotice(mail),
+    recipients: queued.recipients.map((recipient) => ({
+      ...recipient,
+      ruleBook: ruleSetRef(recipient.recipient),
+    })),
     ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),
     stages,
   };
@@ -392,18 +410,24 @@ async function quarantineUnparsed(
   ports: PipelinePorts,
   timer: StageTimer,
 ): Promise<PipelineResult> {
-  await holdMail(ports.settings.layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
+  await writeToQuarantine(ports.settings.layout, header, octets, header.envelope.recipients, {
+    reason,
+    waitsFor: [],
+  });
   timer.mark('relay');
   const report = quarantineReport(header.spoolId, header.envelope, octets.sizeBytes, reason);
   return withoutDecision({ ...report, stages: timer.stages });
 }
 
 /** The trace has one verdict per message: the worst of its versions. */
-function worstVerdict(mail: OpenedMail): Verdict {
-  const verdicts = [...mail.versions.values()].map((v) => v.verdict);
-  const rank = (v: Verdict): number =>
-    (v.encryption === 'not-opened' ? 2 : 0) + (v.signature === 'not-verified' ? 1 : 0);
-  return verdicts.reduce((worst, v) => (rank(v) > rank(worst) ? v : worst), verdicts[0] ?? NO_PROTECTION);
+function worstVerdict(mail: DecryptedMail): Verdict {
+  const verdicts = [...mail.versions.values()].map((version) => version.verdict);
+  const rank = (verdict: Verdict): number =>
+    (verdict.encryption === 'not-opened' ? 2 : 0) + (verdict.signature === 'not-verified' ? 1 : 0);
+  return verdicts.reduce(
+    (worst, verdict) => (rank(verdict) > rank(worst) ? verdict : worst),
+    verdicts[0] ?? NO_PROTECTION,
+  );
 }
 
 class StageTimer {

@@ -5,7 +5,7 @@
  * A sealed key (`box`) is a spool file's key, encrypted to the spool's public key.
  */
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type BoxSecret, ephemeralOf, openWithSecret } from '#node/storage/spool/sealed-box.ts';
+import { type BoxSecret, openWithSecret, readEphemeralKey } from '#node/storage/spool/sealed-box.ts';
 
 const CACHE_TTL_MS = 5000; // Messages that are processed later than this request the secret again.
 
@@ -16,23 +16,23 @@ export function spoolKeyCache(
   const secrets = new Map<string, Promise<BoxSecret>>();
 
   function requestSecret(sealedKey: Uint8Array): Promise<BoxSecret> {
-    const name = ephemeralOf(sealedKey);
+    const cacheKey = readEphemeralKey(sealedKey);
     const pending = keys.sealedKeySecret({ box: sealedKey });
-    secrets.set(name, pending);
-    const forget = (): void => void secrets.delete(name);
+    secrets.set(cacheKey, pending);
+    const evict = (): void => void secrets.delete(cacheKey);
     pending.then(({ shared }) => {
       const expire = (): void => {
-        forget();
+        evict();
         shared.fill(0);
       };
       setTimeout(expire, ttlMs).unref();
-    }, forget);
+    }, evict);
     return pending;
   }
 
   return async (sealedKey) => {
     for (;;) {
-      const cached = secrets.get(ephemeralOf(sealedKey));
+      const cached = secrets.get(readEphemeralKey(sealedKey));
       const secret = await (cached ? cached.catch(ignoreMalformed) : requestSecret(sealedKey));
       if (secret) return openWithSecret(secret, sealedKey);
     }

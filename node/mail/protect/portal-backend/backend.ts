@@ -13,7 +13,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import {
   chosenSince,
   currentPassword,
-  pairSeenFrom,
+  pairVisibleTo,
   pdfPairDecider,
   pdfPairStream,
   pdfUsername,
@@ -21,9 +21,12 @@ import {
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import { type AskSenderPorts, senderAsker } from '#node/mail/protect/pdf/ask-sender.ts';
+import {
+  createForgottenPasswordNotifier,
+  type ForgottenPasswordPorts,
+} from '#node/mail/protect/pdf/ask-sender.ts';
 import { isPasswordProblem } from '#node/mail/protect/pdf/pdf-passwords.ts';
-import { type Branding, brandingOfDomain } from '#node/partners/page-kit/branding.ts';
+import { type Branding, getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import { type OpenedLink, openLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { ipLockedUntil, logIn, recordIpAttempt } from '#node/partners/pdf-passwords/pair-login.ts';
 import {
@@ -45,82 +48,90 @@ import type { ReadModels } from '#projections/read-models.ts';
 import {
   continueSession,
   endSession,
-  messageKeyOf,
+  getMessageKey,
+  loadValidSession,
   newSession,
   type PortalSession,
   replyRecipients,
   sealSession,
   sessionName,
-  validSession,
 } from './portal-session.ts';
-import { accountOfCode, checkCode, type SecondFactorDeps, sendCode } from './second-factor.ts';
-import { codeMethodsOf, type SignInCodeDeps, sendSignInCode, verifySignInCode } from './sign-in-codes.ts';
+import { checkCode, findCodeAccount, type SecondFactorDeps, sendCode } from './second-factor.ts';
+import {
+  allowedCodeMethods,
+  type SignInCodeDeps,
+  sendSignInCode,
+  verifySignInCode,
+} from './sign-in-codes.ts';
 import type { SubmitReply } from './submit-reply.ts';
 
 export interface BackendDeps
   extends SecondFactorDeps,
     Pick<SignInCodeDeps, 'sms'>,
-    Pick<AskSenderPorts, 'settings'> {
+    Pick<ForgottenPasswordPorts, 'settings'> {
   readonly models: ReadModels;
   readonly pdfKeys: PdfKeysPort;
   readonly keys: KeysPort;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
   readonly submit: SubmitReply;
 }
 
-export function portalBackend(deps: BackendDeps): PortalBackend {
+export function createPortalBackend(deps: BackendDeps): PortalBackend {
   const { models, ledger, keys, nowMs } = deps;
 
-  const linkOf = (purpose: 'pdf-reply' | 'pdf-invitation', token: string): Promise<OpenedLink | null> =>
-    openLink(keys, purpose, token, nowMs());
+  const openLinkToken = (
+    purpose: 'pdf-reply' | 'pdf-invitation',
+    token: string,
+  ): Promise<OpenedLink | null> => openLink(keys, purpose, token, nowMs());
 
-  const validLink = async (token: string): Promise<OpenedLink['link'] | null> => {
-    const opened = await linkOf('pdf-reply', token);
+  const openValidLink = async (token: string): Promise<OpenedLink['link'] | null> => {
+    const opened = await openLinkToken('pdf-reply', token);
     return opened?.expired === false ? opened.link : null;
   };
 
-  const askSender = senderAsker(deps);
+  const askSender = createForgottenPasswordNotifier(deps);
 
-  const metaOf = (partner: string, reason: string): CommandMeta => ({
+  const createMeta = (partner: string, reason: string): CommandMeta => ({
     requestId: randomUUID(),
     actor: `partner/${partner}`,
     reason,
     atMs: nowMs(),
   });
 
-  const session = (token: string): Promise<PortalSession | null> => validSession(deps, token);
+  const loadSession = (token: string): Promise<PortalSession | null> => loadValidSession(deps, token);
 
-  const signedIn = async (created: PortalSession) =>
+  const signedInResult = async (portalSession: PortalSession) =>
     ({
       kind: 'signed-in',
-      session: await sealSession(keys, created),
-      messageKey: messageKeyOf(created),
+      session: await sealSession(keys, portalSession),
+      messageKey: getMessageKey(portalSession),
     }) as const;
 
-  const brandingOf = (sender: string, language: Language): Branding =>
-    brandingOfDomain(models, sender.slice(sender.lastIndexOf('@') + 1), language);
+  const getBranding = (sender: string, language: Language): Branding =>
+    getDomainBranding(models, sender.slice(sender.lastIndexOf('@') + 1), language);
 
-  function languageOf(link: { pairSender: string; recipient: string; writer: string }): Language {
+  function getLanguage(link: { pairSender: string; recipient: string; writer: string }): Language {
     const chosenLanguage = models.pdf.pair(link.pairSender, link.recipient).language;
-    return chosenLanguage ?? models.people.domainOf(link.writer)?.settings.language ?? 'en';
+    return chosenLanguage ?? models.users.findDomain(link.writer)?.settings.language ?? 'en';
   }
 
   async function open(opened: OpenedLink | null, kind: 'reply' | 'invitation'): Promise<LinkState> {
     if (!opened) return { kind: 'unknown' };
     const { link, expired } = opened;
-    const language = languageOf({ ...link, pairSender: link.sender });
-    const branding = brandingOf(link.writer, language);
+    const language = getLanguage({ ...link, pairSender: link.sender });
+    const branding = getBranding(link.writer, language);
     if (expired) return { kind: 'expired', branding, language };
     const charactersMin = models.pdf.policy.chosenCharactersMin;
-    const pair = pairSeenFrom(models.pdf.pair(link.sender, link.recipient), link.password);
+    const pair = pairVisibleTo(models.pdf.pair(link.sender, link.recipient), link.password);
     const chosenAtMs = chosenSince(pair, link.sentAtMs, nowMs());
     const stream = pdfPairStream(link.sender, link.recipient);
     const passwords = kind === 'reply' ? replyPasswords(pair, link.sentAtMs) : [];
-    const hasDigits = async ({ version, origin }: (typeof passwords)[number]): Promise<boolean> =>
+    const isNumericPassword = async ({ version, origin }: (typeof passwords)[number]): Promise<boolean> =>
       origin === 'made' && /^\d+$/.test(await deps.pdfKeys.pdfPassword({ stream, version }).catch(() => ''));
-    const isNumeric = passwords.length > 0 && (await Promise.all(passwords.map(hasDigits))).every(Boolean);
+    const isNumeric =
+      passwords.length > 0 && (await Promise.all(passwords.map(isNumericPassword))).every(Boolean);
     const username = pdfUsername(link.sender, link.recipient);
-    const codes = codeMethodsOf(models, link);
+    const codes = allowedCodeMethods(models, link);
     return {
       kind,
       branding,
@@ -134,96 +145,99 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
     };
   }
 
-  const lockedUntil = (untilMs: number) =>
+  const lockedResult = (untilMs: number) =>
     ({ kind: 'locked', waitMs: Math.max(1000, untilMs - nowMs()) }) as const;
 
   async function registerPassword(link: OpenedLink['link'], password: string): Promise<PasswordResult> {
     const pair = { sender: link.sender, recipient: link.recipient };
     if (await isInvitationUsed(ledger, pair, link.sentAtMs)) return { kind: 'used' };
-    const meta = metaOf(link.recipient, 'self-registration');
-    const done = await registerPartner({ ledger, keys, models }, models.pdf.policy, pair, password, meta);
-    if (done.kind === 'refused') return refusal(done.refusal);
+    const meta = createMeta(link.recipient, 'self-registration');
+    const result = await registerPartner({ ledger, keys, models }, models.pdf.policy, pair, password, meta);
+    if (result.kind === 'refused') return toRefusalResult(result.refusal);
     return { kind: 'registered' };
   }
 
   return {
     async open({ link }) {
-      const reply = await linkOf('pdf-reply', link);
-      return reply ? open(reply, 'reply') : open(await linkOf('pdf-invitation', link), 'invitation');
+      const reply = await openLinkToken('pdf-reply', link);
+      return reply ? open(reply, 'reply') : open(await openLinkToken('pdf-invitation', link), 'invitation');
     },
 
     async signIn({ link: token, password, address }) {
-      const opened = await linkOf('pdf-reply', token);
+      const opened = await openLinkToken('pdf-reply', token);
       if (!opened) return { kind: 'unknown' };
       if (opened.expired) return { kind: 'expired' };
       const { link } = opened;
       const pair = { sender: link.sender, recipient: link.recipient };
       return orUnavailable(async () => {
         const until = await ipLockedUntil(ledger, address, pair, nowMs());
-        if (until > 0) return lockedUntil(until);
-        const meta = metaOf(link.recipient, 'portal');
+        if (until > 0) return lockedResult(until);
+        const meta = createMeta(link.recipient, 'portal');
         const needsCode = models.pdf.policy.secondFactor === 'mail';
         const credentials = { password, writtenAt: link.sentAtMs, sentWith: link.password };
         const result = await logIn({ ledger, keys }, pair, credentials, meta, !needsCode);
         if (result.kind === 'unavailable') return result;
-        if (result.kind === 'locked') return lockedUntil(result.untilMs);
+        if (result.kind === 'locked') return lockedResult(result.untilMs);
         await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
-        const created = newSession(link, token, result.password, nowMs());
-        if (needsCode) return { kind: 'code', pending: await sendCode(deps, created, languageOf(created)) };
-        return signedIn(created);
+        const portalSession = newSession(link, token, result.password, nowMs());
+        if (needsCode)
+          return { kind: 'code', pending: await sendCode(deps, portalSession, getLanguage(portalSession)) };
+        return signedInResult(portalSession);
       });
     },
 
     async resume({ link: token, sessions }) {
-      const link = await validLink(token);
+      const link = await openValidLink(token);
       if (!link) return null;
-      const message = { link, token, codes: codeMethodsOf(models, link) };
+      const message = { link, token, codes: allowedCodeMethods(models, link) };
       const continued = await Promise.all(
-        sessions.map((one) => continueSession(deps, one, message).catch(unlessNoQuorum)),
+        sessions.map((sessionToken) => continueSession(deps, sessionToken, message).catch(ignoreUnavailable)),
       );
-      const best = continued.find((one) => one && !one.method) ?? continued.find(Boolean);
-      return best ? signedIn(best) : null;
+      const best = continued.find((candidate) => candidate && !candidate.method) ?? continued.find(Boolean);
+      return best ? signedInResult(best) : null;
     },
 
     sendCode: ({ link: token, method, language }) =>
       orUnavailable(async () => {
-        const link = await validLink(token);
-        if (!link || !codeMethodsOf(models, link).includes(method)) return { kind: 'unavailable' };
+        const link = await openValidLink(token);
+        if (!link || !allowedCodeMethods(models, link).includes(method)) return { kind: 'unavailable' };
         return sendSignInCode(deps, link, method, language);
       }),
 
     signInWithCode: ({ link: token, method, code }) =>
       orUnavailable(async () => {
-        const link = await validLink(token);
-        if (!link || !codeMethodsOf(models, link).includes(method)) return { kind: 'unknown' };
+        const link = await openValidLink(token);
+        if (!link || !allowedCodeMethods(models, link).includes(method)) return { kind: 'unknown' };
         const kind = await verifySignInCode(deps, link, method, code);
-        return kind === 'right' ? signedIn({ ...newSession(link, token, 0, nowMs()), method }) : { kind };
+        return kind === 'right'
+          ? signedInResult({ ...newSession(link, token, 0, nowMs()), method })
+          : { kind };
       }),
 
     askSender: ({ link: token }) =>
       orUnavailable(async () => {
-        const link = await validLink(token);
+        const link = await openValidLink(token);
         return { kind: link && (await askSender(link)) ? 'asked' : 'expired' } as const;
       }),
 
     confirm: ({ pending, code, address }) =>
       orUnavailable(async () => {
-        const pair = await accountOfCode(deps, pending);
+        const pair = await findCodeAccount(deps, pending);
         if (!pair) return { kind: 'expired' };
         const until = await ipLockedUntil(ledger, address, pair, nowMs());
-        if (until > 0) return lockedUntil(until);
-        const meta = metaOf('code', 'portal');
+        if (until > 0) return lockedResult(until);
+        const meta = createMeta('code', 'portal');
         const result = await checkCode(deps, pending, code, meta);
-        if (result.kind === 'locked') return lockedUntil(result.untilMs);
+        if (result.kind === 'locked') return lockedResult(result.untilMs);
         if (result.kind === 'expired') return { kind: 'expired' };
         await recordIpAttempt(ledger, address, result.kind === 'in' ? 'right' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
-        return signedIn(result.session);
+        return signedInResult(result.session);
       }),
 
     async register({ link: token, password }) {
-      const opened = await linkOf('pdf-invitation', token);
+      const opened = await openLinkToken('pdf-invitation', token);
       if (!opened) return { kind: 'unknown' };
       if (opened.expired) return { kind: 'expired' };
       return orUnavailable(() => registerPassword(opened.link, password));
@@ -231,10 +245,10 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
 
     view: ({ session: token, repliedToAll }) =>
       orUnavailable(async (): Promise<SessionView> => {
-        const portalSession = await session(token);
+        const portalSession = await loadSession(token);
         if (!portalSession) return { kind: 'ended' };
         const { writer: sender, recipient, subject, messageId, sentAtMs, formToken } = portalSession;
-        const language = languageOf(portalSession);
+        const language = getLanguage(portalSession);
         return {
           kind: 'valid',
           session: await sealSession(keys, {
@@ -242,7 +256,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
             usedAtMs: nowMs(),
             ...(repliedToAll !== undefined && { repliedToAll }),
           }),
-          messageKey: messageKeyOf(portalSession),
+          messageKey: getMessageKey(portalSession),
           name: sessionName(portalSession),
           formToken,
           recipient,
@@ -256,7 +270,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
           messageId,
           sentAtMs,
           language,
-          branding: brandingOf(sender, language),
+          branding: getBranding(sender, language),
           charactersMin: models.pdf.policy.chosenCharactersMin,
         };
       }),
@@ -268,14 +282,14 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
       }),
 
     async changePassword({ session: token, password }) {
-      const portalSession = await session(token);
+      const portalSession = await loadSession(token);
       if (!portalSession) return { kind: 'expired' };
       const pair = { sender: portalSession.pairSender, recipient: portalSession.recipient };
       const credentials = { password, origin: 'chosen', spoolId: '' } as const;
       return orUnavailable(async () => {
         const current = currentPassword(await readPair(ledger, pair), nowMs());
         if (current?.version !== portalSession.password) return { kind: 'elsewhere' };
-        const meta = metaOf(portalSession.recipient, 'changed by the partner');
+        const meta = createMeta(portalSession.recipient, 'changed by the partner');
         const result = await setPassword(
           { ledger, keys, models },
           models.pdf.policy,
@@ -283,22 +297,22 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
           credentials,
           meta,
         );
-        return result.kind === 'refused' ? refusal(result.refusal) : { kind: 'registered' };
+        return result.kind === 'refused' ? toRefusalResult(result.refusal) : { kind: 'registered' };
       });
     },
 
     async setLanguage({ session: token, language }) {
-      const portalSession = await session(token);
+      const portalSession = await loadSession(token);
       if (!portalSession) return;
       const stream = pdfPairStream(portalSession.pairSender, portalSession.recipient);
       const command = { type: 'SetPdfLanguage', language, at: nowMs() } as const;
-      const meta = metaOf(portalSession.recipient, 'portal');
+      const meta = createMeta(portalSession.recipient, 'portal');
       // Without a quorum, the language cookie applies in the meantime.
-      await execute(ledger, pdfPairDecider, stream, command, meta).catch(unlessNoQuorum);
+      await execute(ledger, pdfPairDecider, stream, command, meta).catch(ignoreUnavailable);
     },
 
     async earlier({ session: token }) {
-      const portalSession = await session(token);
+      const portalSession = await loadSession(token);
       if (!portalSession || portalSession.method) return [];
       const stored = await ledger.readStream(pdfRepliesStream(portalSession.writer, portalSession.recipient));
       const replies = foldStream(pdfRepliesDecider, stored);
@@ -306,7 +320,7 @@ export function portalBackend(deps: BackendDeps): PortalBackend {
     },
 
     async submit({ session: token, ...form }) {
-      const portalSession = await session(token);
+      const portalSession = await loadSession(token);
       if (!portalSession) return { kind: 'ended' };
       return orUnavailable(() => deps.submit(portalSession, form));
     },
@@ -326,10 +340,10 @@ async function orUnavailable<T>(run: () => Promise<T>): Promise<T | { readonly k
   }
 }
 
-function unlessNoQuorum(error: unknown): void {
+function ignoreUnavailable(error: unknown): void {
   if (!isUnavailable(error)) throw error;
 }
 
-function refusal(why: string): PasswordResult {
-  return isPasswordProblem(why) ? { kind: 'refused', problem: why } : { kind: 'expired' };
+function toRefusalResult(reason: string): PasswordResult {
+  return isPasswordProblem(reason) ? { kind: 'refused', problem: reason } : { kind: 'expired' };
 }

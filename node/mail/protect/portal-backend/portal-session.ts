@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
   isSessionValid,
-  pairSeenFrom,
+  pairVisibleTo,
   pdfPairStream,
   replyPasswords,
 } from '#domain/partners/pdf/pdf-pair.ts';
@@ -27,25 +27,25 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
  */
 export interface SessionDeps {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
-  readonly keys: Tokens;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly keys: TokenKeys;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
   readonly nowMs: () => number;
 }
 
 const signOutRequestId = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
 
 /** Returns null if the session has ended. */
-export async function validSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
+export async function loadValidSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
   const nowMs = deps.nowMs();
   const session = await openSession(deps.keys, token, nowMs);
-  if (!session || deps.outbox.holds(signOutRequestId(session))) return null;
+  if (!session || deps.outbox.has(signOutRequestId(session))) return null;
   const { pairSender, recipient, password, sentAtMs, openedAtMs } = session;
   const [pair, signOuts] = await Promise.all([
     readPair(deps.ledger, { sender: pairSender, recipient }),
     deps.ledger.readStream(pdfSessionStream(pairSender, recipient)),
   ]);
   const name = sessionName(session);
-  if (foldStream(pdfSessionsDecider, signOuts).some((one) => one.session === name)) return null;
+  if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === name)) return null;
   if (session.method) return pair.passwords.length > 0 ? session : null; // Unless the recipient was erased.
   const opened = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
   return isSessionValid(pair, opened, nowMs) ? session : null;
@@ -57,7 +57,7 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   if (!session) return;
   const { pairSender, recipient } = session;
   const at = deps.nowMs();
-  const expiresAt = endOfSession(session);
+  const expiresAt = absoluteExpiryMs(session);
   const command = { type: 'EndPdfSession', session: sessionName(session), expiresAt, at } as const;
   const requestId = signOutRequestId(session);
   const meta = { requestId, actor: `partner/${recipient}`, reason: 'signed out', atMs: at };
@@ -92,25 +92,25 @@ export const sessionSchema = z.strictObject({
 
 export type PortalSession = z.infer<typeof sessionSchema>;
 
-type Tokens = Pick<KeysPort, 'sealToken' | 'openToken'>;
+type TokenKeys = Pick<KeysPort, 'sealToken' | 'openToken'>;
 
-const digestOf = (text: string): string => hash('sha256', text, 'base64url');
+const sha256Base64Url = (text: string): string => hash('sha256', text, 'base64url');
 
 /** Identifies the message in URLs and cookies, so that two messages can be open side by side. */
-export const messageKeyOf = ({ formToken }: PortalSession): string =>
-  digestOf(`letter|${formToken}`).slice(0, 16);
+export const getMessageKey = ({ formToken }: PortalSession): string =>
+  sha256Base64Url(`letter|${formToken}`).slice(0, 16);
 
 /** Stable across cookie renewals. */
 export const sessionName = ({ name, formToken, openedAtMs }: PortalSession): string =>
-  name ?? digestOf(`session|${formToken}|${openedAtMs}`).slice(0, 22);
+  name ?? sha256Base64Url(`session|${formToken}|${openedAtMs}`).slice(0, 22);
 
 /** The absolute expiry time. */
-const endOfSession = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
+const absoluteExpiryMs = ({ openedAtMs }: PortalSession): number => openedAtMs + SESSION_ABSOLUTE_MS;
 
 /** `token` is the link as it appears in the URL. All sessions for the same link share a form token. */
 export function newSession(link: PdfLink, token: string, password: number, nowMs: number): PortalSession {
   const { sender: pairSender, recipient, writer, messageId, subject, sentAtMs } = link;
-  const formToken = digestOf(`form|${token}`);
+  const formToken = sha256Base64Url(`form|${token}`);
   const times = { openedAtMs: nowMs, usedAtMs: nowMs };
   const { password: _, codes: __, ...reply } = link.details ?? {};
   const message = { writer, messageId, subject, sentAtMs, ...(Object.keys(reply).length > 0 && { reply }) };
@@ -130,30 +130,30 @@ export async function continueSession(
     codes,
   }: { readonly link: PdfLink; readonly token: string; readonly codes: readonly string[] },
 ): Promise<PortalSession | null> {
-  const earlier = await validSession(deps, sessionToken);
-  if (!earlier) return null;
-  const { pairSender, recipient, password, method, openedAtMs } = earlier;
+  const existingSession = await loadValidSession(deps, sessionToken);
+  if (!existingSession) return null;
+  const { pairSender, recipient, password, method, openedAtMs } = existingSession;
   if (pdfPairStream(pairSender, recipient) !== pdfPairStream(link.sender, link.recipient)) return null;
-  const pair = pairSeenFrom(await readPair(deps.ledger, link), link.password);
-  const isOpened = method
+  const pair = pairVisibleTo(await readPair(deps.ledger, link), link.password);
+  const grantsAccess = method
     ? codes.includes(method)
     : replyPasswords(pair, link.sentAtMs).some(({ version }) => version === password);
-  if (!isOpened) return null;
+  if (!grantsAccess) return null;
   const session = newSession(link, token, password, deps.nowMs());
-  return { ...session, openedAtMs, name: sessionName(earlier), ...(method && { method }) };
+  return { ...session, openedAtMs, name: sessionName(existingSession), ...(method && { method }) };
 }
 
 export function replyRecipients({ writer, reply }: PortalSession): { to: string[]; cc: string[] } {
   return { to: reply?.to ?? [writer], cc: reply?.cc ?? [] };
 }
 
-export function sealSession(keys: Tokens, session: PortalSession): Promise<string> {
+export function sealSession(keys: TokenKeys, session: PortalSession): Promise<string> {
   return keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(session)) });
 }
 
 /** Returns null if the token is invalid or the session has expired. */
-async function openSession(keys: Tokens, token: string, nowMs: number): Promise<PortalSession | null> {
+async function openSession(keys: TokenKeys, token: string, nowMs: number): Promise<PortalSession | null> {
   const session = await openJsonToken(keys, 'pdf-session', token, sessionSchema);
   if (!session) return null;
-  return nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < endOfSession(session) ? session : null;
+  return nowMs - session.usedAtMs < SESSION_IDLE_MS && nowMs < absoluteExpiryMs(session) ? session : null;
 }

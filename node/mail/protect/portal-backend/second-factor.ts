@@ -2,7 +2,7 @@
  * Two-factor authentication for the portal: after a correct password, a code is emailed to the external user.
  *
  * The pending state is sealed and stored in the browser, so that any gateway can continue. Each attempt counts towards
- * the account lockout. A code is single-use: any later sign-in invalidates it. A gateway that works offline cannot hear
+ * the account lockout. A code is single-use: any later sign-in invalidates it. A gateway that works offline does not learn
  * of sign-ins elsewhere, so it accepts only its own codes, and no other gateway accepts those. A pair is one sender and
  * one recipient, who share a PDF password.
  */
@@ -46,7 +46,7 @@ export interface SecondFactorDeps extends NoticePorts {
 const isOffline = async ({ ledger }: SecondFactorDeps): Promise<boolean> =>
   (await ledger.offline.status()).active;
 
-const digestOf = (code: string, session: PortalSession): Buffer =>
+const hashCode = (code: string, session: PortalSession): Buffer =>
   createHash('sha256').update(`${code}|${session.formToken}|${session.openedAtMs}`).digest();
 
 /** Emails a code and returns the token that the browser must present with it. Resolves once the message is queued. */
@@ -58,7 +58,7 @@ export async function sendCode(
   const code = String(randomInt(10 ** CODE_DIGITS)).padStart(CODE_DIGITS, '0');
   const nowMs = deps.nowMs();
   const { writer, recipient } = session;
-  const id = digestOf(code, session).toString('base64url');
+  const id = hashCode(code, session).toString('base64url');
   await sendNotice(deps, {
     id: `code ${id}`,
     spoolId: `${deps.node}.0.pdf-code`,
@@ -94,27 +94,27 @@ export async function checkCode(
   const pending = await openPending(deps, token);
   if (!pending || meta.atMs - pending.madeAtMs >= CODE_VALID_MINUTES * 60_000) return { kind: 'expired' };
   const { session, gateway } = pending;
-  const isValidHere = async (): Promise<boolean> =>
+  const isValidOnThisGateway = async (): Promise<boolean> =>
     gateway === undefined ? !(await isOffline(deps)) : gateway === deps.node;
-  if (!(await isValidHere())) return { kind: 'expired' };
+  if (!(await isValidOnThisGateway())) return { kind: 'expired' };
   const stream = pdfAccessStream(session.pairSender, session.recipient);
   const accessState = foldStream(pdfAccessDecider, await deps.ledger.readStream(stream));
   if ((accessState.lastLogin ?? 0) >= pending.madeAtMs) return { kind: 'expired' };
-  const stepMeta = (what: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${what}` });
+  const stepMeta = (step: string): CommandMeta => ({ ...meta, requestId: `${meta.requestId}|code ${step}` });
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
   const attempted = await execute(deps.ledger, pdfAccessDecider, stream, attempt, stepMeta('attempt'));
   if (attempted.kind === 'refused') return { kind: 'locked', untilMs: accessState.lockedUntil };
-  const submittedDigest = digestOf(code.replace(/[\s-]/g, ''), session);
+  const submittedDigest = hashCode(code.replace(/[\s-]/g, ''), session);
   const expected = Buffer.from(pending.code, 'base64url');
   if (submittedDigest.length !== expected.length || !timingSafeEqual(submittedDigest, expected))
     return { kind: 'wrong' };
   const complete = { type: 'CompletePdfLogin', at: meta.atMs } as const;
   await execute(deps.ledger, pdfAccessDecider, stream, complete, stepMeta('success'));
-  return (await isValidHere()) ? { kind: 'in', session } : { kind: 'expired' }; // The majority may have been lost meanwhile.
+  return (await isValidOnThisGateway()) ? { kind: 'in', session } : { kind: 'expired' }; // The majority may have been lost meanwhile.
 }
 
 /** The account that a pending code belongs to; null if the token is invalid. */
-export async function accountOfCode(deps: SecondFactorDeps, token: string): Promise<PairName | null> {
+export async function findCodeAccount(deps: SecondFactorDeps, token: string): Promise<PairName | null> {
   const pending = await openPending(deps, token);
   return pending && { sender: pending.session.pairSender, recipient: pending.session.recipient };
 }

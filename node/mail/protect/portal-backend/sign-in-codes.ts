@@ -6,7 +6,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
-import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
+import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import type { CodeMethod, CodeSent } from '#node/partners/portal/backend/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -23,14 +23,17 @@ export interface SignInCodeDeps extends CodePorts, NoticePorts {
 }
 
 /** A code alone must not replace a policy's two factors. */
-export function codeMethodsOf({ pdf }: ReadModels, { sender, recipient, details }: PdfLink): CodeMethod[] {
+export function allowedCodeMethods(
+  { pdf }: ReadModels,
+  { sender, recipient, details }: PdfLink,
+): CodeMethod[] {
   const isErased = pdf.pair(sender, recipient).passwords.length === 0;
   return isErased || pdf.policy.secondFactor !== 'none' ? [] : (details?.codes ?? []);
 }
 
 /** Where a code goes. A code for a number that has since been replaced is no longer valid. */
-async function channelOf({ sms }: SignInCodeDeps, { recipient, writer }: PdfLink, method: CodeMethod) {
-  const to = method === 'sms' ? await sms.phoneNumberOf(recipient, writer) : addressKey(recipient);
+async function resolveChannel({ sms }: SignInCodeDeps, { recipient, writer }: PdfLink, method: CodeMethod) {
+  const to = method === 'sms' ? await sms.findPhoneNumber(recipient, writer) : addressKey(recipient);
   return to === null ? null : { to, subject: `portal ${method} ${addressKey(recipient)} ${to}` };
 }
 
@@ -41,18 +44,18 @@ export async function sendSignInCode(
   language: Language,
 ): Promise<CodeSent> {
   const { writer, recipient } = link;
-  const channel = await channelOf(deps, link, method);
+  const channel = await resolveChannel(deps, link, method);
   if (!channel) return { kind: 'unavailable' };
   const issued = await issueCode(deps, channel.subject);
   if (issued.kind === 'wait') return { kind: 'locked', waitMs: issued.waitMs };
-  const facts = { code: issued.code, minutes: CODE_VALID_MINUTES };
+  const codeDetails = { code: issued.code, minutes: CODE_VALID_MINUTES };
   if (method === 'sms') {
-    const { organisation } = brandingOfDomain(
+    const { organisation } = getDomainBranding(
       deps.models,
       writer.slice(writer.lastIndexOf('@') + 1),
       language,
     );
-    const text = noticeTexts(language)('code.reply.sms', { ...facts, organisation });
+    const text = noticeTexts(language)('code.reply.sms', { ...codeDetails, organisation });
     const traced = { purpose: 'code', sender: writer, recipient } as const;
     const result = await deps.sms.sendSms({ to: channel.to, text, traced });
     return { kind: mayHaveBeenSent(result) ? 'sent' : 'unavailable' };
@@ -63,7 +66,7 @@ export async function sendSignInCode(
     ...{ language, from: writer, to: recipient, toName: link.details?.name, signLike: 'pdf' },
     expiresAtMs: nowMs + CODE_VALID_MINUTES * MINUTE_MS,
     traced: { purpose: 'code' },
-    content: codeNotice(language, { site: 'reply', ...facts }),
+    content: codeNotice(language, { site: 'reply', ...codeDetails }),
   });
   return { kind: 'sent' };
 }
@@ -74,6 +77,6 @@ export async function verifySignInCode(
   method: CodeMethod,
   code: string,
 ) {
-  const channel = await channelOf(deps, link, method);
+  const channel = await resolveChannel(deps, link, method);
   return channel ? verifyCode(deps, channel.subject, code) : 'expired';
 }

@@ -3,14 +3,14 @@
 import { mkdirSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { WrittenIn } from '#domain/mail/verdict.ts';
+import type { BrowserOrigin } from '#domain/mail/verdict.ts';
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { readPublishedHead } from '#node/storage/spool/published-head.ts';
-import { spoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
+import { waitForSpoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
 const HEADER_BYTES_MAX = 64 * 1024; // Several addresses of 320 bytes, plus the session data.
@@ -27,7 +27,7 @@ export interface PartnerMail {
 export interface BrowserMail extends Pick<PartnerMail, 'octets' | 'messageId'> {
   readonly id: string;
   /** The listener name, as rules and the trace see it. */
-  readonly listener: WrittenIn['place'];
+  readonly listener: BrowserOrigin['place'];
   readonly author: string;
   readonly recipients: readonly string[];
   readonly peerAddress: string;
@@ -44,21 +44,21 @@ interface SpoolOptions {
   readonly ready?: string;
   /** Finished files, for reuse. */
   readonly spare?: string;
-  /** What is no longer accepted after a sync failure. */
-  readonly lost: string;
+  /** Names the spooled content in the log line for a sync failure. */
+  readonly contentLabel: string;
 }
 
-export async function partnerSpool(
+export async function openPartnerSpool(
   { settings, layout, log }: ProcessContext,
-  { incoming, ready = layout.spoolReady, spare, lost }: SpoolOptions,
+  { incoming, ready = layout.spoolReady, spare, contentLabel }: SpoolOptions,
 ): Promise<SpoolWriter> {
   for (const folder of [incoming, ready, spare])
     if (folder) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   return SpoolWriter.open({
     ...{ incoming, ready, spare, freeBytesMin: settings.receive.freeBytesMin },
-    publicKey: await spoolPublicKey(layout.spoolPublicKey, log),
+    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey, log),
     onBroken: (error) =>
-      log.fatal({ error: error.message }, `spool sync failed; no longer accepting ${lost}`),
+      log.fatal({ error: error.message }, `spool sync failed; no longer accepting ${contentLabel}`),
   });
 }
 
@@ -74,17 +74,17 @@ export async function spoolPartnerMail(
   { header, octets, messageId, from }: PartnerMail,
   whileSpooling: SpoolingHook | null,
 ): Promise<void> {
-  const at = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
+  const date = new Date(header.session.receivedAtMs).toUTCString().replace('GMT', '+0000');
   const received = Buffer.from(
-    `Received: from ${from} by ${hostname} with HTTPS id ${header.spoolId};\r\n\t${at}\r\n` +
+    `Received: from ${from} by ${hostname} with HTTPS id ${header.spoolId};\r\n\t${date}\r\n` +
       `Message-ID: ${messageId}\r\n`,
   );
-  const mail = spool.incoming(header.spoolId, HEADER_BYTES_MAX);
-  await mail.push(received);
-  for (const chunk of octets.chunks()) await mail.push(chunk);
+  const spoolFile = spool.incoming(header.spoolId, HEADER_BYTES_MAX);
+  await spoolFile.push(received);
+  for (const chunk of octets.chunks()) await spoolFile.push(chunk);
   const sizeBytes = octets.sizeBytes + received.length;
   const logHead = readPublishedHead(layout.publishedHead);
-  await spool.commit(mail, { ...header, sizeBytes, logHead }, whileSpooling);
+  await spool.commit(spoolFile, { ...header, sizeBytes, logHead }, whileSpooling);
 }
 
 export function partnerEnvelope(sender: string, recipients: readonly string[]): SpoolHeader['envelope'] {

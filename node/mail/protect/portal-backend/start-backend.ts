@@ -2,17 +2,17 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { createSystemMailWriter, type FinishSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import { stackFrames } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { type BackendDeps, portalBackend } from './backend.ts';
-import { partnerSpool } from './spool-partner-mail.ts';
-import { submitReply } from './submit-reply.ts';
+import { type BackendDeps, createPortalBackend } from './backend.ts';
+import { openPartnerSpool } from './spool-partner-mail.ts';
+import { createReplySubmitter } from './submit-reply.ts';
 
 const token = z.string().min(1).max(4000);
 const password = z.string().max(512);
@@ -51,15 +51,15 @@ interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pd
 
 export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
   const { layout, node, log } = deps;
-  const spool = await partnerSpool(deps, {
+  const spool = await openPartnerSpool(deps, {
     incoming: layout.portalBackendIncoming,
     spare: layout.portalSpare,
-    lost: 'portal replies',
+    contentLabel: 'portal replies',
   });
-  const copies = secondCopy(layout, node, log);
-  const submit = submitReply({ ...deps, spool, folder: layout.portalReady, secondCopy: copies });
-  const backend = portalBackend({ ...deps, submit, write: systemMailWriter(deps) });
-  const server = await ipcServer<PortalBackend>(layout.portalSocket, {
+  const copies = createSecondCopy(layout, node, log);
+  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, secondCopy: copies });
+  const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
+  const server = await startIpcServer<PortalBackend>(layout.portalSocket, {
     calls: validatedCalls<PortalBackend>(REQUESTS, backend),
     onFault: (error, method) =>
       log.error(

@@ -11,7 +11,7 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { joinOctets, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, sliceOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
@@ -19,13 +19,13 @@ import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-re
 import type { SecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
-import { messageQuota } from '#node/partners/limits/usage-log.ts';
+import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
 import { PORTAL_LISTENER, type Submission } from '#node/partners/portal/backend/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import { derivedId, SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
+import { deriveId, parseSpoolFileName, SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type PortalSession, replyRecipients } from './portal-session.ts';
@@ -36,11 +36,11 @@ export type ReplyForm = Omit<Submission, 'session'>;
 export interface SubmitDeps {
   readonly models: Pick<ReadModels, 'contact'>;
   readonly ledger: Pick<LedgerPort, 'readStream'>;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly layout: Pick<Layout, 'publishedHead'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'idPrefix'>;
+  readonly secondCopy: Pick<SecondCopy, 'spoolingHook' | 'idPrefix'>;
   /** Where the portal puts its uploads. */
   readonly folder: string;
   readonly hostname: string;
@@ -52,27 +52,27 @@ export type SubmitReply = (
   form: ReplyForm,
 ) => Promise<{ readonly kind: 'sent' | 'ended' } | ({ readonly kind: 'limited' } & LimitReached)>;
 
-export function submitReply(deps: SubmitDeps): SubmitReply {
-  const admit = messageQuota();
-  const limitOf = (sender: string, id: string, path: string): Promise<LimitReached | null> =>
+export function createReplySubmitter(deps: SubmitDeps): SubmitReply {
+  const admit = createMessageQuota();
+  const checkQuota = (sender: string, id: string, path: string): Promise<LimitReached | null> =>
     withSealedFile(path, deps.keys, ({ header, octets: { sizeBytes } }: OpenedFile<SpoolHeader>) => {
       const message = { id, sender, peer: header.session.peerAddress, atMs: deps.nowMs(), sizeBytes };
       return admit(deps.models.contact.settings, message);
     });
   return async (session, form) => {
     const file = `${form.upload}${SPOOL_FILE_SUFFIX}`;
-    if (spoolIdOfFile(file) === null) return { kind: 'ended' }; // Not a name that the portal generates.
+    if (parseSpoolFileName(file) === null) return { kind: 'ended' }; // Not a name that the portal generates.
     const path = join(deps.folder, file);
     const stream = pdfRepliesStream(session.writer, session.recipient);
     const earlierReplies = foldStream(pdfRepliesDecider, await deps.ledger.readStream(stream));
     const submission = replyId(session, form);
     const requestId = `portal|${submission}`;
     const isKnown = earlierReplies.some((reply) => reply.submission === submission);
-    if (!isKnown && !deps.outbox.holds(requestId)) {
-      const reached = await limitOf(session.recipient, submission, path);
-      if (reached) {
+    if (!isKnown && !deps.outbox.has(requestId)) {
+      const exceededLimit = await checkQuota(session.recipient, submission, path);
+      if (exceededLimit) {
         rmSync(path, { force: true });
-        return { kind: 'limited', ...reached };
+        return { kind: 'limited', ...exceededLimit };
       }
       const { spoolId, sizeBytes } = await spoolReplyAndCopy(deps, session, { ...form, submission }, path);
       const { attachments } = form;
@@ -98,13 +98,13 @@ async function spoolReplyAndCopy(
   return withSealedFile(path, deps.keys, async (upload: OpenedFile<SpoolHeader>) => {
     const atMs = deps.nowMs();
     const spoolId = partnerSpoolId(deps.secondCopy, submission);
-    const copyId = partnerSpoolId(deps.secondCopy, copyOf(submission));
+    const copyId = partnerSpoolId(deps.secondCopy, copySubmissionId(submission));
     const facts = sessionFacts(session, spoolId, upload.header, atMs);
     const { sizeBytes } = upload.octets;
     const messageId = `<${submission}@${deps.hostname}>`;
     const octets = joinOctets([
-      windowOf(upload.octets, beginsAt, sizeBytes),
-      windowOf(upload.octets, 0, beginsAt),
+      sliceOctets(upload.octets, beginsAt, sizeBytes),
+      sliceOctets(upload.octets, 0, beginsAt),
     ]);
     const common = { v: 1, session: facts, messageIdMade: null } as const;
     const { to, cc } = replyRecipients(session);
@@ -112,15 +112,15 @@ async function spoolReplyAndCopy(
     const copyEnvelope = partnerEnvelope(session.writer, [session.recipient]);
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
     const replyHeader = { ...common, spoolId, envelope: replyEnvelope, sizeBytes };
-    const mail = { octets, messageId, from: 'portal' };
-    await spoolPartnerMail(deps, { ...mail, header: replyHeader }, deps.secondCopy.whileSpooling(spoolId));
-    const copy = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };
-    const whileSpooling = deps.secondCopy.whileSpooling(copyId);
+    const message = { octets, messageId, from: 'portal' };
+    await spoolPartnerMail(deps, { ...message, header: replyHeader }, deps.secondCopy.spoolingHook(spoolId));
+    const copyHeader = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };
+    const whileSpooling = deps.secondCopy.spoolingHook(copyId);
     // The reply has been accepted, so a failure to replicate the copy must not fail the request.
     const ignoringErrors =
       whileSpooling &&
-      ((...copied: Parameters<typeof whileSpooling>) => whileSpooling(...copied).catch(() => {}));
-    await spoolPartnerMail(deps, { ...mail, header: copy }, ignoringErrors);
+      ((...args: Parameters<typeof whileSpooling>) => whileSpooling(...args).catch(() => {}));
+    await spoolPartnerMail(deps, { ...message, header: copyHeader }, ignoringErrors);
     return { spoolId, sizeBytes };
   });
 }
@@ -148,7 +148,7 @@ function replyId(
   { submission, content, isToAll }: ReplyForm,
 ): string {
   const facts = JSON.stringify([pairSender, recipient, writer, formToken, submission, content]);
-  return derivedId(submission, `${isToAll ? 'all' : 'answer'}|${facts}`);
+  return deriveId(submission, `${isToAll ? 'all' : 'answer'}|${facts}`);
 }
 
-const copyOf = (submission: string): string => derivedId(submission, `copy|${submission}`);
+const copySubmissionId = (submission: string): string => deriveId(submission, `copy|${submission}`);

@@ -1,10 +1,10 @@
 /** Turns a message into the plain text of a preview. Every alternative and all hidden text are included, because they are sent too. */
-import { attributesOf, htmlTokens } from '#domain/formats/html/html-tokens.ts';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { parseHtmlAttributes, tokenizeHtml } from '#domain/formats/html/html-tokens.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
-import { fieldText, gather } from '#domain/formats/mime/text.ts';
+import { removeCommands, sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { concatChunks, decodeFieldText } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
@@ -14,11 +14,11 @@ import {
   type PreviewField,
   type PreviewPart,
 } from '#domain/mail/message-preview.ts';
-import { textOf } from '#domain/partners/pdf/mail-content.ts';
+import { readPartText } from '#domain/partners/pdf/mail-content.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
 import { FILE_BYTES_MAX } from '#node/formats/inspection/limits.ts';
 import type { MailContent } from '../pipeline/content/content.ts';
-import { isTextFile, protectedPart } from '../pipeline/content/protected-part.ts';
+import { detectPartProtection, isTextFile } from '../pipeline/content/protected-part.ts';
 
 const FIELDS_MAX = 200;
 const VALUE_CHARS_MAX = 2000;
@@ -28,7 +28,7 @@ const LINKS_MAX = 100;
 const PART_CHARS_MAX = 200_000;
 const TOTAL_CHARS_MAX = 1_000_000;
 const ENCODED_BYTES_MAX = FILE_BYTES_MAX * 1.4; // Base64 with its line breaks.
-const FILES_MS_MAX = 15_000; // No file is begun after this, because an operator is waiting.
+const FILES_MS_MAX = 15_000; // No further file is read after this time, because an operator is waiting.
 
 type PartText = Pick<PreviewPart, 'text' | 'isCut' | 'unreadable'>;
 
@@ -39,7 +39,7 @@ export interface PreviewOptions {
   readonly secretCommands: ReadonlySet<string>;
 }
 
-const notRead = (cause: PreviewPart['unreadable'][number]): PartText => ({
+const unreadablePart = (cause: PreviewPart['unreadable'][number]): PartText => ({
   text: '',
   isCut: false,
   unreadable: [cause],
@@ -49,27 +49,31 @@ export async function previewContent(
   { octets, entity: root }: MailContent,
   { readFile, secretCommands }: PreviewOptions,
 ): Promise<Omit<MessagePreview, 'isDecrypted'>> {
-  const endMs = performance.now() + FILES_MS_MAX;
+  const deadlineMs = performance.now() + FILES_MS_MAX;
   let charsLeft = TOTAL_CHARS_MAX;
 
-  function fieldsOf({ header }: MimeEntity): PreviewField[] {
+  function previewFields({ header }: MimeEntity): PreviewField[] {
     // Padding the header must not push the sender or the subject out of the preview.
     const mainFields = new Set(MAIN_FIELDS.map((name) => header.fields.find(({ key }) => key === name)));
     return header.fields
       .filter((field, index) => index < FIELDS_MAX || mainFields.has(field))
       .map(({ name, value }) => ({
-        name: shortLine(name, NAME_CHARS_MAX),
-        value: shortLine(
-          withoutCommands(cleanLine(decodeEncodedWords(value, decodeLeniently)), secretCommands),
+        name: truncateLine(name, NAME_CHARS_MAX),
+        value: truncateLine(
+          removeCommands(sanitizeLine(decodeEncodedWords(value, decodeLeniently)), secretCommands),
           VALUE_CHARS_MAX,
         ),
       }));
   }
 
-  async function read(entity: MimeEntity, kind: PreviewPart['kind'], charsMax: number): Promise<PartText> {
-    if (charsMax === 0) return notRead('skipped');
+  async function readPart(
+    entity: MimeEntity,
+    kind: PreviewPart['kind'],
+    charsMax: number,
+  ): Promise<PartText> {
+    if (charsMax === 0) return unreadablePart('skipped');
     if (kind === 'message') {
-      const fields = fieldsOf(entity.children[0]!).filter(({ name }) =>
+      const fields = previewFields(entity.children[0]!).filter(({ name }) =>
         MAIN_FIELDS.includes(name.toLowerCase()),
       );
       return {
@@ -78,50 +82,52 @@ export async function previewContent(
         unreadable: [],
       };
     }
-    const isEncrypted = protectedPart({ octets, entity })?.what === 'encrypted';
+    const isEncrypted = detectPartProtection({ octets, entity })?.kind === 'encrypted';
     if (kind === 'text' || kind === 'html') {
-      const { text, isCut } = textOf(octets, entity);
+      const { text, isCut } = readPartText(octets, entity);
       return {
         text: kind === 'html' ? htmlText(text) : text,
         isCut,
         unreadable: isEncrypted ? ['encrypted'] : [],
       };
     }
-    if (isEncrypted) return notRead('encrypted');
-    if (entity.end - entity.bodyStart > ENCODED_BYTES_MAX) return notRead('too-large');
-    if (performance.now() > endMs) return notRead('skipped');
-    return readFile(gather(decodedBody(octets, entity)), charsMax).catch(() => notRead('skipped'));
+    if (isEncrypted) return unreadablePart('encrypted');
+    if (entity.end - entity.bodyStart > ENCODED_BYTES_MAX) return unreadablePart('too-large');
+    if (performance.now() > deadlineMs) return unreadablePart('skipped');
+    return readFile(concatChunks(decodedBody(octets, entity)), charsMax).catch(() =>
+      unreadablePart('skipped'),
+    );
   }
 
-  const all = [...listedParts(root, 0)];
+  const allParts = [...listParts(root, 0)];
   const parts: PreviewPart[] = [];
-  for (const { entity, depth } of all.slice(0, PARTS_MAX)) {
-    const kind = kindOf(entity);
+  for (const { entity, depth } of allParts.slice(0, PARTS_MAX)) {
+    const kind = classifyPart(entity);
     const charsMax = Math.min(charsLeft, PART_CHARS_MAX);
-    const { text, isCut, unreadable } = await read(entity, kind, charsMax);
-    const whole = inertText(text);
-    const shown = whole.slice(0, charsMax).toWellFormed();
-    charsLeft -= shown.length;
+    const { text, isCut, unreadable } = await readPart(entity, kind, charsMax);
+    const sanitized = sanitizeText(text);
+    const visibleText = sanitized.slice(0, charsMax).toWellFormed();
+    charsLeft -= visibleText.length;
     parts.push({
       kind,
       depth,
-      name: shortLine(fileNameOf(entity), NAME_CHARS_MAX),
-      type: shortLine(entity.contentType.value, NAME_CHARS_MAX),
+      name: truncateLine(getFileName(entity), NAME_CHARS_MAX),
+      type: truncateLine(entity.contentType.value, NAME_CHARS_MAX),
       sizeBytes: entity.end - entity.bodyStart,
-      text: shown,
-      isCut: isCut || shown.length < whole.length,
+      text: visibleText,
+      isCut: isCut || visibleText.length < sanitized.length,
       unreadable: [...new Set(unreadable)],
     });
   }
-  const fields = fieldsOf(root);
-  return { fields, parts, isCut: all.length > PARTS_MAX || fields.length < root.header.fields.length };
+  const fields = previewFields(root);
+  return { fields, parts, isCut: allParts.length > PARTS_MAX || fields.length < root.header.fields.length };
 }
 
 /** For a message that cannot be parsed: the beginning of its source, without anything that may be a password command. */
 export function previewSource(octets: Octets): MessagePreview {
   const { sizeBytes } = octets;
-  const source = fieldText(gather(octets.chunks(0, Math.min(sizeBytes, PART_CHARS_MAX))));
-  const text = inertText(source.replace(/^(subject|thread-topic):.*(?:\r?\n[ \t].*)*/gim, '$1: …'));
+  const source = decodeFieldText(concatChunks(octets.chunks(0, Math.min(sizeBytes, PART_CHARS_MAX))));
+  const text = sanitizeText(source.replace(/^(subject|thread-topic):.*(?:\r?\n[ \t].*)*/gim, '$1: …'));
   const isCut = sizeBytes > PART_CHARS_MAX;
   const part = { kind: 'text', depth: 0, name: '', type: 'message/rfc822', sizeBytes, text, isCut } as const;
   return { fields: [], parts: [{ ...part, unreadable: ['damaged'] }], isDecrypted: false, isCut: false };
@@ -131,9 +137,9 @@ export function previewSource(octets: Octets): MessagePreview {
 const PROTOCOL_TYPE = /^application\/(?:(?:x-)?pkcs7-signature|pgp-signature|pgp-encrypted)$/;
 const PROTOCOL_BYTES_MAX = 32 * 1024;
 
-function* listedParts(entity: MimeEntity, depth: number): Generator<{ entity: MimeEntity; depth: number }> {
+function* listParts(entity: MimeEntity, depth: number): Generator<{ entity: MimeEntity; depth: number }> {
   const { children, contentType } = entity;
-  const isMessage = kindOf(entity) === 'message';
+  const isMessage = classifyPart(entity) === 'message';
   if (isMessage || children.length === 0) yield { entity, depth };
   const isEnvelope = /^multipart\/(?:signed|encrypted)$/.test(contentType.value);
   for (const child of children) {
@@ -141,11 +147,11 @@ function* listedParts(entity: MimeEntity, depth: number): Generator<{ entity: Mi
       isEnvelope &&
       PROTOCOL_TYPE.test(child.contentType.value) &&
       child.end - child.bodyStart <= PROTOCOL_BYTES_MAX;
-    if (!isProtocol) yield* listedParts(child, isMessage ? depth + 1 : depth);
+    if (!isProtocol) yield* listParts(child, isMessage ? depth + 1 : depth);
   }
 }
 
-function kindOf(entity: MimeEntity): PreviewPart['kind'] {
+function classifyPart(entity: MimeEntity): PreviewPart['kind'] {
   const type = entity.contentType.value;
   if (type.startsWith('message/') && entity.children.length > 0) return 'message';
   if (isTextFile(entity)) return 'attachment';
@@ -161,20 +167,21 @@ function htmlText(html: string): string {
     text += chunk;
   });
   const links = new Set<string>();
-  for (const token of htmlTokens(html)) {
-    const target = token.kind === 'open' && token.name === 'a' && attributesOf(token.attributes).get('href');
-    if (target && links.add(`<${shortLine(target, VALUE_CHARS_MAX)}>`).size === LINKS_MAX) break;
+  for (const token of tokenizeHtml(html)) {
+    const target =
+      token.kind === 'open' && token.name === 'a' && parseHtmlAttributes(token.attributes).get('href');
+    if (target && links.add(`<${truncateLine(target, VALUE_CHARS_MAX)}>`).size === LINKS_MAX) break;
   }
   return `${text}\n\n${[...links].join('\n')}`;
 }
 
-const shortLine = (text: string, charsMax: number): string => {
-  const line = cleanLine(text);
+const truncateLine = (text: string, charsMax: number): string => {
+  const line = sanitizeLine(text);
   return line.length > charsMax ? `${line.slice(0, charsMax).toWellFormed()}…` : line;
 };
 
 /** Cannot control a terminal, reorder the text around it, or push text out of view with empty lines. */
-const inertText = (text: string): string =>
+const sanitizeText = (text: string): string =>
   stripBidiControls(text)
     .replace(/\r\n?|[\v\f\u0085\u2028\u2029]/g, '\n')
     .replace(/[\u0000-\u0008\u000e-\u001f\u007f-\u009f]/g, '\ufffd')

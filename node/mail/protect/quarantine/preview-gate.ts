@@ -6,10 +6,10 @@
 
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
 import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 
 /** `web` on this gateway records the event immediately before its call. */
 const WINDOW_MS = 60_000;
@@ -25,7 +25,7 @@ export type PreviewGate = (request: PreviewRequest) => Promise<void>;
 
 const notAllowed = (message: string): Error => Object.assign(new Error(message), { code: 'not-allowed' });
 
-export function previewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs: () => number): PreviewGate {
+export function createPreviewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs: () => number): PreviewGate {
   /** The time of each event that has been used, by its ID. */
   const used = new Map<string, number>();
   const startedMs = nowMs();
@@ -37,12 +37,13 @@ export function previewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs: () =>
   return async ({ holdId, requestId }) => {
     if (!(await loadSetting(ledger, previewSetting))) throw notAllowed('previews are turned off');
     const id = eventId(requestId, 0);
-    const events = await ledger.readStream(mailStream(spoolIdIn(holdId) ?? holdId));
+    const events = await ledger.readStream(mailStream(extractSpoolId(holdId) ?? holdId));
     const stored = events.find((event) => event.id === id && event.kind === 'HeldMailPreviewed');
-    const act = stored && stored.reason.trim() !== '' && decodeEvent<MailAct>(mailActsDecider, stored);
-    if (!act || act.part !== holdId || !isRecent(act.at) || !isUnused(id, act.at))
+    const action =
+      stored && stored.reason.trim() !== '' && decodeEvent<MessageAction>(messageActionsDecider, stored);
+    if (!action || action.part !== holdId || !isRecent(action.at) || !isUnused(id, action.at))
       throw notAllowed('this preview has not been recorded in the audit log');
-    for (const [earlier, atMs] of used) if (nowMs() - atMs > WINDOW_MS) used.delete(earlier);
-    used.set(id, act.at);
+    for (const [usedId, atMs] of used) if (nowMs() - atMs > WINDOW_MS) used.delete(usedId);
+    used.set(id, action.at);
   };
 }

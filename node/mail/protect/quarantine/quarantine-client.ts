@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type QueueWriter, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
@@ -14,7 +14,7 @@ import { QUARANTINE_METHODS, type QuarantinePort } from './quarantine-port.ts';
 
 const QUEUE_WAIT_MS = 5000;
 
-/** In a cluster, `protect` queues the entries so that they get a copy. They are queued directly if it does not respond. */
+/** In a cluster, `protect` queues the entries so that they are replicated. They are queued directly if it does not respond. */
 export function systemQueueClient(
   layout: Layout,
   protect: Pick<SpoolCalls, 'queueSystemMail'>,
@@ -35,6 +35,6 @@ export function systemQueueClient(
 }
 
 export function quarantineClient(layout: Layout): QuarantinePort & { close(): void } {
-  const { call, close } = ipcClient<QuarantinePort>(layout.heldSocket);
+  const { call, close } = createIpcClient<QuarantinePort>(layout.quarantineSocket);
   return { ...portClient<QuarantinePort>(QUARANTINE_METHODS, call), close };
 }

@@ -12,9 +12,9 @@ import { Lock } from '#domain/kernel/lock.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { heldFileOf, isHoldId } from '#node/storage/spool/hold-folder.ts';
+import { isHoldId, quarantineFilePath } from '#node/storage/spool/hold-folder.ts';
 import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
@@ -31,14 +31,14 @@ export interface OutlineJob {
 export function serveQuarantine(
   layout: Layout,
   pool: WorkerPool<OutlineJob, MailOutline> & WorkerPool<PreviewJob, MessagePreview>,
-  admitPreview: PreviewGate,
+  authorizePreview: PreviewGate,
   otherCalls: SpoolCalls & ArchiveCalls,
   log: Log,
 ): Promise<IpcServer> {
   const lock = new Lock();
 
-  function fileOf(holdId: string): string {
-    const path = isHoldId(holdId) ? heldFileOf(layout, holdId) : '';
+  function requireQuarantineFile(holdId: string): string {
+    const path = isHoldId(holdId) ? quarantineFilePath(layout, holdId) : '';
     if (!existsSync(path)) throw Object.assign(new Error('not held'), { code: 'unknown' });
     return path;
   }
@@ -47,20 +47,20 @@ export function serveQuarantine(
     const result = await lock.run(start);
     if (result.kind === 'done') return result.report;
     throw Object.assign(new Error(result.reason), {
-      code: result.kind === 'later' && !result.doubtful ? 'unavailable' : 'unreadable',
+      code: result.kind === 'later' && !result.isUncertain ? 'unavailable' : 'unreadable',
     });
   }
 
-  return ipcServer<QuarantinePort>(layout.heldSocket, {
+  return startIpcServer<QuarantinePort>(layout.quarantineSocket, {
     calls: {
       ...otherCalls,
       async outline({ holdId }) {
-        const path = fileOf(holdId);
+        const path = requireQuarantineFile(holdId);
         return run(() => pool.run({ lookAt: path }, 'alone'));
       },
       async preview(request) {
-        const path = fileOf(request.holdId);
-        await admitPreview(request);
+        const path = requireQuarantineFile(request.holdId);
+        await authorizePreview(request);
         return run(() => pool.run({ preview: path }, 'alone'));
       },
     },

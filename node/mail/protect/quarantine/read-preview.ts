@@ -1,16 +1,16 @@
 /** The worker's job for a preview: opens a quarantined message, and decrypts it as the pipeline would. No key is learned from it. */
-import { subjectForRules } from '#domain/formats/mime/subject.ts';
+import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { ParsedMail } from '#domain/mail/stages.ts';
-import { documentText } from '#node/formats/inspection/document-text.ts';
+import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../context/context.ts';
 import { classify } from '../pipeline/classify/gather-facts.ts';
-import { entityOf, type MailContent, wellFormed } from '../pipeline/content/content.ts';
-import { stillProtectedParts } from '../pipeline/content/protected-part.ts';
-import { unpackedForPdf, withoutWrapping } from '../pipeline/content/winmail.ts';
+import { type MailContent, parseContent, repairMime } from '../pipeline/content/content.ts';
+import { findProtectedParts } from '../pipeline/content/protected-part.ts';
+import { unpackForPdf, unwrapWinmail } from '../pipeline/content/winmail.ts';
 import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../pipeline/contracts/requests.ts';
 import type { UnwrapPorts } from '../pipeline/decrypt/layer.ts';
 import { decryptOldMessage, hasPlaintext } from '../pipeline/later/decrypt-old-message.ts';
@@ -34,35 +34,35 @@ export function readPreview(
   ports: PreviewPorts,
 ): Promise<MessagePreview> {
   return withSealedFile(job.preview, ports.keys, async ({ header, octets }: OpenedFile<SpoolHeader>) => {
-    const content = entityOf(octets);
+    const content = parseContent(octets);
     if (content === null) return previewSource(octets);
     const mail = { ...content, header };
-    const { plain, isDecrypted } = await unwrapped(mail, requestFacts, ports);
-    const preview = await previewContent(wellFormed(unpackedForPdf(plain), true), {
+    const { plain, isDecrypted } = await unwrapForPreview(mail, requestFacts, ports);
+    const preview = await previewContent(repairMime(unpackForPdf(plain), true), {
       readFile: (bytes, charsMax) =>
-        documentText(bytes, charsMax, (request) => ports.callMain('readDocuments', request)),
-      secretCommands: await secretCommands(mail, requestFacts),
+        extractDocumentText(bytes, charsMax, (request) => ports.callMain('readDocuments', request)),
+      secretCommands: await findSecretCommands(mail, requestFacts),
     });
     return { ...preview, isDecrypted };
   });
 }
 
 /** Outgoing mail is never decrypted, but an opaque signature around it is removed. */
-async function unwrapped(
+async function unwrapForPreview(
   mail: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: UnwrapPorts,
 ): Promise<{ plain: MailContent; isDecrypted: boolean }> {
   const { header, ...content } = mail;
-  let plain: MailContent = withoutWrapping(content);
-  if (stillProtectedParts(plain).length === 0) return { plain, isDecrypted: false };
+  let plain: MailContent = unwrapWinmail(content);
+  if (findProtectedParts(plain).length === 0) return { plain, isDecrypted: false };
   const isIncoming = header.session.zone === 'outside';
   for (const { address } of header.envelope.recipients.slice(0, isIncoming ? RECIPIENTS_MAX : 1)) {
     const message = {
       content,
       header,
       recipient: address,
-      ...(!isIncoming && { keysFor: async () => NO_KEYS }),
+      ...(!isIncoming && { resolveKeys: async () => NO_KEYS }),
     };
     const { version, outcome } = await decryptOldMessage(message, requestFacts, ports);
     plain = version;
@@ -72,12 +72,12 @@ async function unwrapped(
 }
 
 /** The commands that carry a value, as in `{pdf-password=…}` or `[pw:…]`. */
-async function secretCommands(
+async function findSecretCommands(
   mail: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
 ): Promise<ReadonlySet<string>> {
   // Most messages are not classified again, in case that is what they were quarantined for.
-  if (!/[{｛[［]/.test(subjectForRules(mail.entity.header))) return new Set();
+  if (!/[{｛[［]/.test(decodeSubjectLeniently(mail.entity.header))) return new Set();
   const { policy, facts } = await classify(mail, requestFacts, async () => null);
   return new Set([...subjectCommands(policy, facts)].filter((word) => /(?:=|:\])$/.test(word)));
 }

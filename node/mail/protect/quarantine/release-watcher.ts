@@ -1,5 +1,5 @@
 /**
- * Returns held messages to the pipeline, on request or automatically once the key they are waiting for is available.
+ * Returns quarantined messages to the pipeline, on request or automatically once the key they are waiting for is available.
  *
  * New keys arrive as events, so waiting messages are checked whenever the log advances. They are also checked
  * periodically, because a certificate can become valid, or a CRL reachable, without an event. A missing sidecar means
@@ -7,9 +7,9 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { plainClaim } from '#domain/mail/author.ts';
+import { directClaim } from '#domain/mail/author.ts';
 import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/encryption.ts';
-import { isSignMethod, type Method, PERSON_UNKNOWN, type SignMethod } from '#domain/policy/facts.ts';
+import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -17,20 +17,20 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   BEING_RETURNED,
   cancelRelease,
-  type HeldMail,
-  heldFileOf,
-  heldMail,
-  heldMails,
+  findQuarantineEntry,
+  listQuarantineEntries,
+  listReleaseRequests,
+  type QuarantineMetadata,
+  quarantineFilePath,
   type ReleaseRequest,
   readReleaseRequest,
-  releaseHeld,
-  requestedReleases,
+  releaseQuarantineEntry,
 } from '#node/storage/spool/hold-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { CallMain, FactsRequest } from '../pipeline/contracts/requests.ts';
-import { type HoldReason, holdMail } from '../pipeline/enqueue/quarantine.ts';
+import { type QuarantineReason, writeToQuarantine } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * 60_000;
@@ -42,13 +42,13 @@ export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 
   readonly possible: (
     address: string,
     toClient: boolean,
-    held: Pick<HeldMail, 'sender' | 'heldAtMs' | 'reason'>,
+    quarantined: Pick<QuarantineMetadata, 'sender' | 'heldAtMs' | 'reason'>,
   ) => Promise<readonly Method[]>;
   /** Whether a key server that is due to be queried again has a result for this recipient. */
   readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
   /** Whether the directories have responded for all these addresses. */
-  readonly areKnown: (addresses: readonly string[]) => Promise<boolean>;
-  /** Records in the held message which rule to skip, or that it is to be bounced. */
+  readonly areResolved: (addresses: readonly string[]) => Promise<boolean>;
+  /** Records in the quarantined message which rule to skip, or that it is to be bounced. */
   readonly applyRequest: (holdId: string, request: ReleaseRequest) => Promise<void>;
 }
 
@@ -57,16 +57,18 @@ export function releaseJob(ports: ReleasePorts): Job {
   let checkedMs = 0;
 
   async function run(): Promise<void> {
-    for (const holdId of requestedReleases(ports.layout)) {
+    for (const holdId of listReleaseRequests(ports.layout)) {
       if (await tryApplyRequest(ports, holdId)) release(ports, holdId, 'asked for');
     }
     const position = ports.position();
     if (position === checkedPosition && ports.nowMs() - checkedMs < RECHECK_MS) return;
     checkedMs = ports.nowMs();
     let allDone = true;
-    for (const { holdId, held } of heldMails(ports.layout)) {
-      const why = held ? await releaseReason(ports, held) : 'an earlier release was interrupted';
-      if (why !== null && !release(ports, holdId, why)) allDone = false;
+    for (const { holdId, metadata } of listQuarantineEntries(ports.layout)) {
+      const reason = metadata
+        ? await findReleaseReason(ports, metadata)
+        : 'an earlier release was interrupted';
+      if (reason !== null && !release(ports, holdId, reason)) allDone = false;
     }
     checkedPosition = allDone ? position : null; // Busy messages are retried at the next poll.
   }
@@ -80,7 +82,7 @@ async function tryApplyRequest(
   holdId: string,
 ): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
-  const isBeingBounced = heldMail(layout, holdId)?.held?.reason === BEING_RETURNED;
+  const isBeingBounced = findQuarantineEntry(layout, holdId)?.metadata?.reason === BEING_RETURNED;
   if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
   try {
     await applyRequest(holdId, request);
@@ -94,19 +96,19 @@ async function tryApplyRequest(
 }
 
 /** Returns null if the message must keep waiting. */
-async function releaseReason(
-  { possible, hasNewKeys, areKnown }: ReleasePorts,
-  held: HeldMail,
+async function findReleaseReason(
+  { possible, hasNewKeys, areResolved }: ReleasePorts,
+  quarantined: QuarantineMetadata,
 ): Promise<string | null> {
-  const { waitsFor = [], sender, recipients } = held;
-  if (held.reason === LOOKUP_PENDING) return 'returned to the spool to wait for a lookup';
-  if (held.reason.startsWith(PERSON_UNKNOWN))
-    return (await areKnown([...(sender ? [sender] : []), ...recipients]))
+  const { waitsFor = [], sender, recipients } = quarantined;
+  if (quarantined.reason === LOOKUP_PENDING) return 'returned to the spool to wait for a lookup';
+  if (quarantined.reason.startsWith(USER_UNKNOWN))
+    return (await areResolved([...(sender ? [sender] : []), ...recipients]))
       ? 'the directory is available again'
       : null;
   if (waitsFor.length === 0) return null;
-  for (const address of held.recipients) {
-    const methods = await possible(address, held.reason.startsWith(CLIENT_KEY_MISSING), held);
+  for (const address of quarantined.recipients) {
+    const methods = await possible(address, quarantined.reason.startsWith(CLIENT_KEY_MISSING), quarantined);
     if (waitsFor.some((method) => methods.includes(method))) return 'the recipient key is available';
     const keys = waitsFor.filter(isSignMethod);
     if (keys.length > 0 && (await hasNewKeys(address, keys))) return 'a key server has a new result';
@@ -115,25 +117,25 @@ async function releaseReason(
 }
 
 /** Returns false if the release must be retried. */
-function release({ layout, log }: ReleasePorts, holdId: string, why: string): boolean {
-  const result = releaseHeld(layout, holdId);
-  if (result === 'released') log.info({ holdId, why }, 'released a quarantined message');
+function release({ layout, log }: ReleasePorts, holdId: string, reason: string): boolean {
+  const result = releaseQuarantineEntry(layout, holdId);
+  if (result === 'released') log.info({ holdId, why: reason }, 'released a quarantined message');
   return result !== 'busy';
 }
 
-/** Determines the methods now available for a held message's recipient, with the same request as the pipeline. */
+/** Determines the methods now available for a quarantined recipient, with the same request as the pipeline. */
 export const availableMethods =
   ({ webmail }: Pick<ReadModels, 'webmail'>, handle: CallMain): ReleasePorts['possible'] =>
   async (
     address,
     toClient,
-    { sender: heldSender, heldAtMs: receivedAtMs, reason },
+    { sender: quarantinedSender, heldAtMs: receivedAtMs, reason },
   ): Promise<readonly Method[]> => {
-    const sender = webmail.hasServers() ? heldSender : null;
-    const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
-    const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
+    const sender = webmail.hasServers() ? quarantinedSender : null;
+    const base = { sender, claim: directClaim(null), zone: 'inside', receivedAtMs } as const;
+    const request: FactsRequest = { ...base, recipients: [address], cachedRuleSets: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = await handle('facts', request).catch(nothingWhenUnavailable);
+    const facts = await handle('facts', request).catch(nullIfUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
     const keys = toClient ? recipientFacts?.client : recipientFacts;
     if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];
@@ -142,17 +144,19 @@ export const availableMethods =
     return [
       ...(keys?.certificate ? ['smime' as const] : []),
       ...(keys?.openPgpKey ? ['openpgp' as const] : []),
-      ...(!toClient && canSignIn && recipientFacts?.webmail?.whyNot === '' ? ['webmail' as const] : []),
+      ...(!toClient && canSignIn && recipientFacts?.webmail?.unavailableReason === ''
+        ? ['webmail' as const]
+        : []),
     ];
   };
 
-function nothingWhenUnavailable(error: Error & { readonly code?: unknown }): null {
+function nullIfUnavailable(error: Error & { readonly code?: unknown }): null {
   if (error.code === 'unavailable') return null;
   throw error;
 }
 
 /**
- * Records an operator's request in a held message: a rule to skip from now on (SpoolHeader.pastRules), or a bounce
+ * Records an operator's request in a quarantined message: a rule to skip from now on (SpoolHeader.pastRules), or a bounce
  * (SpoolHeader.sendBack). Durable once it resolves.
  */
 export async function applyReleaseRequest(
@@ -161,10 +165,10 @@ export async function applyReleaseRequest(
   holdId: string,
   request: ReleaseRequest,
 ): Promise<void> {
-  return withSealedFile(heldFileOf(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
-    const { header, why } = withRequest(file.header, request);
+  return withSealedFile(quarantineFilePath(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
+    const { header, holdReason } = withRequest(file.header, request);
     // The same message and recipients give the same hold id, so this overwrites the hold.
-    await holdMail(layout, header, file.octets, header.envelope.recipients, why);
+    await writeToQuarantine(layout, header, file.octets, header.envelope.recipients, holdReason);
   });
 }
 
@@ -172,11 +176,12 @@ export async function applyReleaseRequest(
 function withRequest(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,
-): { header: SpoolHeader; why: HoldReason } {
-  if (sendBack) return { header: { ...header, sendBack }, why: { reason: BEING_RETURNED, waitsFor: [] } };
-  if (pastRule === null) return { header, why: { reason: 'being released', waitsFor: [] } };
+): { header: SpoolHeader; holdReason: QuarantineReason } {
+  if (sendBack)
+    return { header: { ...header, sendBack }, holdReason: { reason: BEING_RETURNED, waitsFor: [] } };
+  if (pastRule === null) return { header, holdReason: { reason: 'being released', waitsFor: [] } };
   const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
   const reason = `released, skipping the rule: ${pastRule}`;
-  const why = { reason, waitsFor: [], rule: pastRule };
-  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, why };
+  const holdReason = { reason, waitsFor: [], rule: pastRule };
+  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, holdReason };
 }

@@ -24,7 +24,7 @@ const LEASE_MS = 5000; // Several polls, and about as long as a restart.
 export async function servePolicyLease(
   { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
   models: Pick<ReadModels, 'position'>,
-  statusOf: () => Promise<LogStatus>,
+  getLogStatus: () => Promise<LogStatus>,
   refreshPolicy: () => Promise<void>,
   log: Log,
 ): Promise<() => Promise<void>> {
@@ -33,7 +33,7 @@ export async function servePolicyLease(
     log.error({ error: error.message }, 'cannot serve the recipient policy lease');
   const run = async (signal: AbortSignal): Promise<void> => {
     const atMs = Date.now();
-    const status = await statusOf().catch(() => null);
+    const status = await getLogStatus().catch(() => null);
     if (signal.aborted || status === null) return;
     if (status.mode === 'single') return rmSync(path, { force: true });
     // Earlier versions read the expiry time from this file.
@@ -49,6 +49,6 @@ export async function servePolicyLease(
 }
 
 function isUpToDate({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {
-  const isCutOff = obstacle === 'no-quorum' || obstacle === 'fenced';
-  return !isCutOff && quorumHead !== null && position >= quorumHead;
+  const isPartitioned = obstacle === 'no-quorum' || obstacle === 'fenced';
+  return !isPartitioned && quorumHead !== null && position >= quorumHead;
 }

@@ -19,25 +19,25 @@ export function receiveConfigJob(
   log: Log,
 ): Job & { publishRecipients(): void } {
   /** Returns a function that rewrites the file if its content has changed. */
-  function publisher(path: string, contentOf: (models: ReadModels) => object): () => void {
-    let publishedAt: bigint | null = null;
+  function createPublisher(path: string, buildContent: (models: ReadModels) => object): () => void {
+    let publishedRevision: bigint | null = null;
     let published = '';
     return () => {
       const { revision } = models;
-      if (revision === publishedAt) return;
-      const text = JSON.stringify(contentOf(models));
+      if (revision === publishedRevision) return;
+      const text = JSON.stringify(buildContent(models));
       try {
         if (text !== published) replaceFile(path, text, 0o640);
         published = text;
-        publishedAt = revision;
+        publishedRevision = revision;
       } catch (error) {
         log.error({ path, error: (error as Error).message }, 'cannot write configuration for receive');
       }
     };
   }
-  const publishRecipients = publisher(layout.receivePolicy, recipientPolicyOf);
-  const publishDevices = publisher(layout.receiveDevices, devicesFileOf);
-  const publishRules = publisher(layout.receiveConnectionRules, connectionRulesOf);
+  const publishRecipients = createPublisher(layout.receivePolicy, buildRecipientPolicy);
+  const publishDevices = createPublisher(layout.receiveDevices, buildDevicesFile);
+  const publishRules = createPublisher(layout.receiveConnectionRules, buildConnectionRules);
   function run(): void {
     publishRecipients();
     publishDevices();
@@ -52,39 +52,47 @@ export function receiveConfigJob(
  * users where required, and addresses that rules serve without a mailbox. All others are rejected during the SMTP
  * session, so that the gateway is not an open relay and sends no backscatter.
  */
-function recipientPolicyOf(models: ReadModels): RecipientPolicyFile {
-  const { people, policy, organisations, deputies, directory } = models;
-  const domains = [...people.domains()].sort((a, b) => (a.domain < b.domain ? -1 : 1));
-  const known = new Set(domains.filter((d) => d.recipientCheck === 'people').map((d) => d.domain));
+function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
+  const { users, policy, organisations, delegations, directory } = models;
+  const domains = [...users.domains()].sort((a, b) => (a.domain < b.domain ? -1 : 1));
+  const checkedDomains = new Set(
+    domains.filter((entry) => entry.recipientCheck === 'people').map((entry) => entry.domain),
+  );
   const addresses = new Set<string>();
-  if (known.size > 0) {
-    for (const { address } of people.people()) addresses.add(address.toLowerCase());
+  if (checkedDomains.size > 0) {
+    for (const { address } of users.people()) addresses.add(address.toLowerCase());
     // Mail still arrives for former names, and for former employees who have a successor.
-    for (const address of people.formerAddresses()) addresses.add(address.toLowerCase());
-    for (const { address } of deputies.all())
-      for (const item of [address, ...directory.addressesOfAccount(address).former])
+    for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
+    for (const { address } of delegations.all())
+      for (const item of [address, ...directory.listAccountAddresses(address).former])
         addresses.add(item.toLowerCase());
   }
   return {
     v: 1,
     domains: domains.map(({ domain }) => domain),
     checks: Object.fromEntries(domains.map(({ domain, recipientCheck }) => [domain, recipientCheck])),
-    people: [...addresses].filter((address) => known.has(address.slice(address.lastIndexOf('@') + 1))).sort(),
+    people: [...addresses]
+      .filter((address) => checkedDomains.has(address.slice(address.lastIndexOf('@') + 1)))
+      .sort(),
     ruled: policy.published ? ruleOnlyRecipients(policy.published.book) : [],
     ownRules: organisations.names().flatMap((name) => {
-      const ownRuleSet = policy.of(name).published;
+      const ownRuleSet = policy.get(name).published;
       const hosted = domains.filter(({ organisation }) => organisation === name).map(({ domain }) => domain);
       return ownRuleSet ? [{ domains: hosted, ruled: ruleOnlyRecipients(ownRuleSet.book) }] : [];
     }),
   };
 }
 
-const connectionRulesOf = ({ connectionPolicy: { rules, limits } }: ReadModels) => ({ v: 1, rules, limits });
+const buildConnectionRules = ({ connectionPolicy: { rules, limits } }: ReadModels) => ({
+  v: 1,
+  rules,
+  limits,
+});
 
 /** The devices that count as internal, and their credentials. */
-function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFile {
-  const isRevoked = (item: DeviceCertificate): boolean =>
-    item.by === 'fingerprint' && known.get(item.sha256)?.status === 'revoked';
+function buildDevicesFile({ devices, certificates: knownCertificates }: ReadModels): DevicesFile {
+  const isRevoked = (certificate: DeviceCertificate): boolean =>
+    certificate.by === 'fingerprint' && knownCertificates.get(certificate.sha256)?.status === 'revoked';
   const enabled = devices.all().filter(({ isOn }) => isOn);
   const authorities = enabled.flatMap(({ certificates }) =>
     certificates.flatMap((item) =>
@@ -101,16 +109,16 @@ function devicesFileOf({ devices, certificates: known }: ReadModels): DevicesFil
       mailsPerHour: settings.mailsPerHour,
       endsAtMs: settings.endsAtMs,
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier, untilMs })),
-      certificates: certificates.filter((item) => !isRevoked(item)).map(publishedCertificate),
+      certificates: certificates.filter((item) => !isRevoked(item)).map(toPublishedCertificate),
     })),
     authorities: [...new Set(authorities)].sort(),
   };
 }
 
-const publishedCertificate = (item: DeviceCertificate): DeviceCertificate =>
-  item.by === 'fingerprint' || item.authority === 'public'
-    ? item
-    : { ...item, authority: fingerprintOf(item.authority) };
+const toPublishedCertificate = (certificate: DeviceCertificate): DeviceCertificate =>
+  certificate.by === 'fingerprint' || certificate.authority === 'public'
+    ? certificate
+    : { ...certificate, authority: sha256Fingerprint(certificate.authority) };
 
-const fingerprintOf = (pem: string): string =>
+const sha256Fingerprint = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();

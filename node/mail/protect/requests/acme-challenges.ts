@@ -11,14 +11,14 @@ import {
   externalRequestStream,
 } from '#domain/pki/certificates/external-request.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import type { ChallengeMail, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { ChallengeMessage, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
   challengeResponse,
   readOrder,
   type StoredOrder,
-  writeOrder,
+  serializeOrder,
 } from '#node/pki/ca/connectors/acme-order.ts';
-import { pendingAt } from '#node/pki/ca/external-orders.ts';
+import { findPendingIssuer } from '#node/pki/ca/external-orders.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -29,33 +29,33 @@ const POLL_MS = 250;
 
 interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
   /** Resolves when the read models have caught up with the event log. */
-  readonly seen: () => Promise<void>;
+  readonly waitForModels: () => Promise<void>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
 export interface ChallengeHandler {
-  isExpected(mail: ChallengeMail): Promise<boolean>;
+  isExpected(mail: ChallengeMessage): Promise<boolean>;
   respond(mail: Request<MainPort['challengeResponse']>): Promise<string | null>;
 }
 
-type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
-type OpenRequest = Waiting & { readonly order: StoredOrder };
+type WaitingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
+type OpenRequest = WaitingRequest & { readonly order: StoredOrder };
 
 export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
-  const { models, seen, ledger, node, nowMs } = ports;
+  const { models, waitForModels, ledger, node, nowMs } = ports;
 
   /** Returns null unless the address has a pending request to an ACME CA. */
-  function pendingRequestOf(address: string): Waiting | null {
-    if (pendingAt(models, address)?.protocol !== 'acme') return null;
-    const request = models.externalIssuing.requestOf(addressKey(address));
+  function findPendingRequest(address: string): WaitingRequest | null {
+    if (findPendingIssuer(models, address)?.protocol !== 'acme') return null;
+    const request = models.externalIssuing.getRequest(addressKey(address));
     return request.status === 'waiting' ? request : null;
   }
 
-  async function openRequest({ address, from }: ChallengeMail): Promise<OpenRequest | null> {
+  async function findOpenRequest({ address, from }: ChallengeMessage): Promise<OpenRequest | null> {
     if (models.externalIssuing.issuers.every(({ protocol }) => protocol !== 'acme')) return null;
-    await seen();
+    await waitForModels();
     for (const untilMs = nowMs() + ORDER_WAIT_MS; ; await sleep(POLL_MS)) {
-      const request = pendingRequestOf(address);
+      const request = findPendingRequest(address);
       if (!request) return null;
       const order = readOrder(request.resume);
       if (order?.challenge) {
@@ -69,11 +69,11 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   async function record(
     { address, spoolId }: Request<MainPort['challengeResponse']>,
     order: StoredOrder,
-    [instead, askAt]: readonly [string, number],
+    [expectedResume, askAt]: readonly [string, number],
   ): Promise<boolean> {
     const at = nowMs();
-    const resume = writeOrder(order);
-    const command = { type: 'PutOffExternalRequest', askAt, why: '', resume, instead, at } as const;
+    const resume = serializeOrder(order);
+    const command = { type: 'PutOffExternalRequest', askAt, why: '', resume, expectedResume, at } as const;
     const stream = externalRequestStream(address);
     const requestId = `challenge|${spoolId}|${addressKey(address)}`;
     const meta = nodeMeta(node, requestId, 'ACME challenge from a CA', at);
@@ -82,11 +82,11 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
   }
 
   return {
-    isExpected: async (mail) => (await openRequest(mail)) !== null,
+    isExpected: async (mail) => (await findOpenRequest(mail)) !== null,
     async respond(mail) {
-      const open = await openRequest(mail);
-      if (!open) return null;
-      const { order, askAt, resume } = open;
+      const request = await findOpenRequest(mail);
+      if (!request) return null;
+      const { order, askAt, resume } = request;
       const { problem, spoolId } = mail;
       if (problem !== null) {
         // Record only the first problem: anyone can send such messages, each with a different fault.

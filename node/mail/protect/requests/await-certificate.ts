@@ -1,18 +1,18 @@
 /**
- * Defers a message that would be signed by the built-in CA while its author's certificate from an external CA is on its
- * way, if that CA's connection says so. The wait counts from the message's arrival, so a restart does not extend it.
+ * Defers a message that would be signed by the built-in CA while its author's certificate from an external CA is
+ * pending, if that CA is configured so. The wait counts from the message's arrival, so a restart does not extend it.
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { issuersOfAddress } from '#domain/pki/certificates/external-issuers.ts';
+import { listIssuersForAddress } from '#domain/pki/certificates/external-issuers.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import {
-  issuerOfUser,
-  lookUp,
+  acceptsOrders,
+  findIssuerForUser,
+  findPendingIssuer,
   needsOrder,
   type OrderDeps,
-  pendingAt,
-  takesOrders,
+  prefetchDirectoryData,
 } from '#node/pki/ca/external-orders.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { CERTIFICATE_PENDING } from '../workers/fault.ts';
@@ -40,18 +40,18 @@ export interface CertificateWaits {
   releaseJob(reasons: ReadonlyMap<string, string>, retry: (spoolId: string) => void): Job;
 }
 
-export function certificateWaits(ports: WaitPorts): CertificateWaits {
+export function createCertificateWaits(ports: WaitPorts): CertificateWaits {
   const { models, nowMs, waitMs, isWritable } = ports;
   /** When the user's last waiting message stops waiting. */
   const awaitedUntil = new Map<string, number>();
 
   const mayWait = (address: string): boolean =>
-    issuersOfAddress(models.externalIssuing.issuers, address).some(
+    listIssuersForAddress(models.externalIssuing.issuers, address).some(
       ({ whilePending }) => whilePending === 'wait',
     );
 
   /** The key with which the user signs, if the built-in CA certified it. */
-  function builtInKey(address: string): string | null {
+  function builtInKeyId(address: string): string | null {
     const signature = currentSmimeKeys(models, address, nowMs(), 0)?.signature;
     return signature && models.certificates.get(signature.certificate)?.origin === 'own-ca'
       ? signature.keyId
@@ -59,17 +59,21 @@ export function certificateWaits(ports: WaitPorts): CertificateWaits {
   }
 
   /** A message does not wait for an order that was rejected or cannot be placed. */
-  function isOnItsWay(address: string): boolean {
-    const person = models.people.person(address);
-    if (!person || !mayWait(address) || builtInKey(address) === null) return false;
-    const pending = pendingAt(models, address);
+  function isCertificateExpected(address: string): boolean {
+    const user = models.users.findEnrolled(address);
+    if (!user || !mayWait(address) || builtInKeyId(address) === null) return false;
+    const pending = findPendingIssuer(models, address);
     if (pending) return pending.whilePending === 'wait';
-    const latest = models.certificates.get(models.externalIssuing.latestOf(address)?.sha256 ?? '');
+    const latest = models.certificates.get(
+      models.externalIssuing.findLatestCertificate(address)?.sha256 ?? '',
+    );
     // The CA's clock may be ahead of ours.
     if (latest?.status === 'known' && latest.facts.notBefore > nowMs()) return true;
-    if (!needsOrder(models, person, nowMs())) return false;
-    const issuer = issuerOfUser(ports, person);
-    return issuer === 'unknown' || (issuer?.whilePending === 'wait' && takesOrders(models, issuer, nowMs()));
+    if (!needsOrder(models, user, nowMs())) return false;
+    const issuer = findIssuerForUser(ports, user);
+    return (
+      issuer === 'unknown' || (issuer?.whilePending === 'wait' && acceptsOrders(models, issuer, nowMs()))
+    );
   }
 
   return {
@@ -77,26 +81,27 @@ export function certificateWaits(ports: WaitPorts): CertificateWaits {
       const address = addressKey(author);
       // A clock that was set back must not extend the wait.
       if (!mayWait(address) || Math.abs(nowMs() - receivedAtMs) >= waitMs) return;
-      if (builtInKey(address) !== keyId) return;
-      await lookUp(ports, [address]);
+      if (builtInKeyId(address) !== keyId) return;
+      await prefetchDirectoryData(ports, [address]);
       // If the certificate has arrived during the lookup, the next attempt uses it.
-      const mustWait = isOnItsWay(address) ? await isWritable() : builtInKey(address) === null;
+      const mustWait = isCertificateExpected(address) ? await isWritable() : builtInKeyId(address) === null;
       if (!mustWait) return;
       awaitedUntil.set(address, Math.max(awaitedUntil.get(address) ?? 0, receivedAtMs + waitMs));
       throw new CertificatePending(REASON);
     },
     wouldWait: (address, receivedAtMs) =>
-      Math.abs(nowMs() - receivedAtMs) < waitMs && isOnItsWay(addressKey(address)),
+      Math.abs(nowMs() - receivedAtMs) < waitMs && isCertificateExpected(addressKey(address)),
     isAwaited: (address) => awaitedUntil.has(addressKey(address)),
     releaseJob: (reasons, retry) => ({
       name: 'release messages that waited for a certificate',
       intervalMs: POLL_MS,
       run() {
-        const over = [...awaitedUntil].filter(
-          ([address, untilMs]) => untilMs <= nowMs() || !isOnItsWay(address),
+        const finished = [...awaitedUntil].filter(
+          ([address, untilMs]) => untilMs <= nowMs() || !isCertificateExpected(address),
         );
-        for (const [address] of over) awaitedUntil.delete(address);
-        if (over.length > 0) for (const [spoolId, reason] of reasons) if (reason === REASON) retry(spoolId);
+        for (const [address] of finished) awaitedUntil.delete(address);
+        if (finished.length > 0)
+          for (const [spoolId, reason] of reasons) if (reason === REASON) retry(spoolId);
       },
     }),
   };

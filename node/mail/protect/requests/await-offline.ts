@@ -14,14 +14,14 @@ interface Ports {
   nowMs(): number;
 }
 
-export function awaitingOffline<Request, Response extends PdfPasswordResponse | MailboxResponse>(
+export function retryUntilOffline<Request, Response extends PdfPasswordResponse | MailboxResponse>(
   { ledger, nowMs }: Ports,
   handle: (request: Request) => Promise<Response>,
 ): (request: Request) => Promise<Response> {
   return async (request) => {
     let response = await handle(request);
-    const endMs = performance.now() + WAIT_MS_MAX;
-    while (response.kind === 'waits' && response.why === 'quorum' && performance.now() < endMs) {
+    const deadlineMs = performance.now() + WAIT_MS_MAX;
+    while (response.kind === 'waits' && response.why === 'quorum' && performance.now() < deadlineMs) {
       const [{ obstacle }, { active, untilMs }] = await Promise.all([
         ledger.status(),
         ledger.offline.status(),

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { parseConversationReference } from '#domain/mail/conversation-reference.ts';
 import { BARE_FORWARD_KEY, presumedKey, TAG_KEY, UNREAD_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
-import { singleConditionsIn } from '#domain/policy/condition.ts';
+import { flattenConditions } from '#domain/policy/condition.ts';
 import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
-import { retentionClock } from '#node/platform/clock/retention-clock.ts';
+import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
@@ -37,10 +37,13 @@ export async function awaitOriginals(
 }
 
 /** Nothing in such a forward shows whether another gateway has decrypted its original, so it counts as protected. */
-export function marksWhileCutOff({ replyOrder }: ConversationPorts, { zone, thread }: FactsRequest): Marks {
-  const isInDoubt =
-    zone === 'inside' && replyOrder?.isCutOff && thread?.referenced.includes(BARE_FORWARD_KEY);
-  return isInDoubt ? MARK.encrypted : 0;
+export function marksWhilePartitioned(
+  { replyOrder }: ConversationPorts,
+  { zone, thread }: FactsRequest,
+): Marks {
+  const isUncertain =
+    zone === 'inside' && replyOrder?.isPartitioned && thread?.referenced.includes(BARE_FORWARD_KEY);
+  return isUncertain ? MARK.encrypted : 0;
 }
 
 /** Whether a message without marks counts as protected, because they may be missing. Defers it if they are due shortly. */
@@ -56,19 +59,19 @@ export function isPresumedProtected(ports: ConversationPorts, request: FactsRequ
 }
 
 const hasConversationRule = ({ models }: ConversationPorts): boolean =>
-  [...models.policy.allInForce()]
-    .flatMap(({ book }) => book.rules.flatMap(({ when }) => singleConditionsIn(when)))
+  [...models.policy.allPublished()]
+    .flatMap(({ book }) => book.rules.flatMap(({ when }) => flattenConditions(when)))
     .some((condition) => 'protectedConversation' in condition);
 
 /** No gateway can add a reference to the copy in Sent Items, so the domains of the IDs are the only sign. */
 function mayFollowOwnMessage({ models }: ConversationPorts, { thread, claim, cloud }: FactsRequest): boolean {
   const { referenced = [], own = [] } = thread ?? {};
-  const isMailDomain = (domain: string): boolean => models.people.domainOf(`postmaster@${domain}`) !== null;
+  const isMailDomain = (domain: string): boolean => models.users.findDomain(`postmaster@${domain}`) !== null;
   // A redirected message has the ID that its external author gave it.
-  const ownSystems = idDomains(claim.passedOn ? [] : own)
+  const ownSystems = idDomains(claim.isForwarded ? [] : own)
     .filter((domain) => !isMailDomain(domain))
     .map(parentDomain);
-  const isOurs = (domain: string): boolean =>
+  const isInternalDomain = (domain: string): boolean =>
     isMailDomain(domain) ||
     ownSystems.includes(domain) ||
     (cloud !== undefined && CLOUD_ID_DOMAIN.test(domain));
@@ -76,7 +79,7 @@ function mayFollowOwnMessage({ models }: ConversationPorts, { thread, claim, clo
   return (
     domains.length === 0 ||
     referenced.includes(BARE_FORWARD_KEY) ||
-    domains.some((domain) => isOurs(domain) || isOurs(parentDomain(domain)))
+    domains.some((domain) => isInternalDomain(domain) || isInternalDomain(parentDomain(domain)))
   );
 }
 
@@ -92,7 +95,10 @@ export async function findConversation(
   const ids = referenced.filter((key) => key.startsWith('<'));
   const keys = ids.length === 1 ? [...referenced, ...ids.map(presumedKey)] : referenced;
   const stored = await ports.conversations.find(keys);
-  const marks = keys.reduce((all, key, index) => all | (stored[index] || marksByForm(ports, key)), 0);
+  const marks = keys.reduce(
+    (combined, key, index) => combined | (stored[index] || marksByIdFormat(ports, key)),
+    0,
+  );
   return marks || marksByTag(ports, referenced, organisation);
 }
 
@@ -103,20 +109,20 @@ function marksByTag(
   organisation: string,
 ): Marks {
   if (!referenced.includes(TAG_KEY)) return 0;
-  const { conversationExceptions = [] } = models.policy.inForce(organisation)?.book ?? {};
-  const namesOriginal = referenced.some((key) => /^(?:<|index:)/.test(key));
-  return conversationExceptions.length > 0 && namesOriginal ? 0 : MARK.encrypted;
+  const { conversationExceptions = [] } = models.policy.getEffective(organisation)?.book ?? {};
+  const referencesOriginal = referenced.some((key) => /^(?:<|index:)/.test(key));
+  return conversationExceptions.length > 0 && referencesOriginal ? 0 : MARK.encrypted;
 }
 
 /** Recognises our own Message-IDs without a record, which may have expired, predate the upgrade or be on another gateway. */
-function marksByForm({ models, settings }: ConversationPorts, key: string): Marks {
+function marksByIdFormat({ models, settings }: ConversationPorts, key: string): Marks {
   if (key === UNREAD_MESSAGE_KEY) return MARK.encrypted;
   if (models.contact.wasEverOpen && VISITOR_ID.test(key)) return MARK.visitor;
   const reference = parseConversationReference(key);
-  if (reference && models.people.domainOf(`postmaster@${reference.domain}`) !== null) return reference.marks;
+  if (reference && models.users.findDomain(`postmaster@${reference.domain}`) !== null) return reference.marks;
   const domain = PORTAL_ID.exec(key)?.[1];
   if (domain === undefined) return 0;
-  const isWebmail = models.webmail.hasServers() && models.people.domainOf(`postmaster@${domain}`) !== null;
+  const isWebmail = models.webmail.hasServers() && models.users.findDomain(`postmaster@${domain}`) !== null;
   // The portal uses the host name of whichever gateway took the reply.
   const isPortal = settings.portal !== undefined && parentDomain(domain) === parentDomain(settings.hostname);
   return isWebmail || isPortal ? MARK.portal : 0;
@@ -130,12 +136,12 @@ export function pruneConversationsJob({
   nowMs,
   clock,
 }: Pick<ProtectContext, 'layout' | 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job {
-  const retention = retentionClock(join(layout.conversations, 'retention-clock.json'));
+  const retention = createRetentionClock(join(layout.conversations, 'retention-clock.json'));
   return {
     name: 'prune protected conversations',
     intervalMs: HOUR_MS,
     runAtStart: true,
     run: () =>
-      conversations.prune(retention.accepts(nowMs()) ? nowMs() - (clock?.doubt()?.earlierMs ?? 0) : 0),
+      conversations.prune(retention.accepts(nowMs()) ? nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) : 0),
   };
 }

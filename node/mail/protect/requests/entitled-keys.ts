@@ -6,10 +6,10 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { namesOfUser } from '#node/pki/keyring/user-names.ts';
+import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -18,16 +18,20 @@ import { addressesOfOwner } from './recipient-facts.ts';
 
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
 export function addressesOfUser(models: ReadModels, address: string): string[] {
-  const { directory, people } = models;
-  const organisation = people.organisationOf(address);
-  const all = namesOfUser(models, address).flatMap((name) => {
-    if (directory.addressesOfAccount(name).former.includes(entryKey(name))) return [name];
+  const { directory, users } = models;
+  const organisation = users.findOrganisation(address);
+  const candidates = userAddressVariants(models, address).flatMap((name) => {
+    if (directory.listAccountAddresses(name).former.includes(entryKey(name))) return [name];
     // An entry may list a colleague's primary address as an alias, but the colleague gets that mail.
-    const user = directory.personOf(name);
-    return addressesOfOwner(models, name).filter((item) => (directory.personOf(item) ?? user) === user);
+    const user = directory.findPrimaryAddress(name);
+    return addressesOfOwner(models, name).filter(
+      (item) => (directory.findPrimaryAddress(item) ?? user) === user,
+    );
   });
-  return [...new Set(all)].filter(
-    (name) => domainOfKeys(name) === null && (people.organisationOf(name) ?? organisation) === organisation,
+  return [...new Set(candidates)].filter(
+    (name) =>
+      parseDomainKeysAddress(name) === null &&
+      (users.findOrganisation(name) ?? organisation) === organisation,
   );
 }
 
@@ -38,32 +42,34 @@ export function keysOfAddresses(
   withDomain: readonly string[],
 ): DecryptKeys {
   const certificates = addresses.flatMap((name) =>
-    decryptCertificates(models, name, withDomain.includes(name)),
+    listDecryptionCertificates(models, name, withDomain.includes(name)),
   );
-  const openPgp = addresses.flatMap((name) => decryptOpenPgpKeys(models, name, withDomain.includes(name)));
+  const openPgp = addresses.flatMap((name) =>
+    listDecryptionOpenPgpKeys(models, name, withDomain.includes(name)),
+  );
   return {
     decryptCertificates: [
-      ...new Map(certificates.map((own) => [Buffer.from(own.certificate).toString('base64'), own])).values(),
+      ...new Map(certificates.map((key) => [Buffer.from(key.certificate).toString('base64'), key])).values(),
     ],
-    decryptOpenPgp: [...new Map(openPgp.map((own) => [own.keyId, own])).values()],
+    decryptOpenPgp: [...new Map(openPgp.map((key) => [key.keyId, key])).values()],
   };
 }
 
-const countOf = (keys: DecryptKeys): number => keys.decryptCertificates.length + keys.decryptOpenPgp.length;
+const countKeys = (keys: DecryptKeys): number => keys.decryptCertificates.length + keys.decryptOpenPgp.length;
 
 /** When a directory gives an address to another account, the keys from before remain the previous owner's. */
-function withoutInherited(
+function withoutInheritedKeys(
   { ownKeys, directory }: ReadModels,
   addresses: readonly string[],
   keys: DecryptKeys,
 ): DecryptKeys {
-  const own = new Set(addresses.map(addressKey));
+  const ownAddresses = new Set(addresses.map(addressKey));
   const isOwn = ({ keyId }: { readonly keyId: string }): boolean => {
     const key = ownKeys.get(keyId);
     if (key?.facts.owner.kind !== 'person') return true;
     const { address } = key.facts.owner;
     // A key of any other address is here because an operator assigned it.
-    return !own.has(addressKey(address)) || key.since >= directory.takenAtMs(address);
+    return !ownAddresses.has(addressKey(address)) || key.since >= directory.takenAtMs(address);
   };
   return {
     decryptCertificates: keys.decryptCertificates.filter(isOwn),
@@ -76,18 +82,18 @@ export async function entitledKeys(
   { address, ciphertext }: Request<MainPort['entitledKeys']>,
 ): Promise<Result<MainPort['entitledKeys']>> {
   const addresses = addressesOfUser(models, address);
-  const keysWith = (withDomain: readonly string[]): DecryptKeys =>
-    withoutInherited(models, addresses, keysOfAddresses(models, addresses, withDomain));
-  const personal = keysWith([]);
-  if (countOf(keysWith(addresses)) === countOf(personal)) return { ...personal, isUnconfirmed: false };
+  const collectKeys = (withDomain: readonly string[]): DecryptKeys =>
+    withoutInheritedKeys(models, addresses, keysOfAddresses(models, addresses, withDomain));
+  const personal = collectKeys([]);
+  if (countKeys(collectKeys(addresses)) === countKeys(personal)) return { ...personal, isUnconfirmed: false };
   const { deliveries, isComplete } = await findDeliveries(ciphertext);
-  const proven = addresses.filter((name) =>
+  const confirmed = addresses.filter((name) =>
     deliveries.some(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
         atMs >= models.directory.takenAtMs(name) &&
-        namesOfUser(models, recipient).some((item) => addressKey(item) === addressKey(name)),
+        userAddressVariants(models, recipient).some((item) => addressKey(item) === addressKey(name)),
     ),
   );
-  return { ...keysWith(proven), isUnconfirmed: proven.length === 0 && !isComplete };
+  return { ...collectKeys(confirmed), isUnconfirmed: confirmed.length === 0 && !isComplete };
 }

@@ -1,6 +1,6 @@
 /**
  * Provides the read models, certificate validation and directories as they were when a message was accepted. Usually
- * nothing that matters has changed since, and the current models serve. Otherwise the log is replayed up to the first change.
+ * nothing that matters has changed since, and the current models are used. Otherwise the log is replayed up to the first change.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -8,12 +8,12 @@ import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { replayInto } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { textFile } from '#node/storage/ledger/text-file.ts';
+import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { shortHash } from '#node/storage/spool/published-head.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { ProtectContext } from '../context/context.ts';
@@ -81,7 +81,7 @@ interface Ports extends Pick<ProtectContext, 'models' | 'layout' | 'nowMs' | 'cl
   readonly ledger: Pick<LedgerPort, 'read' | 'head' | 'status'>;
   readonly validate: Omit<ValidateClient, 'close'>;
   readonly directory: UserDirectory;
-  readonly directoryFor: (models: ReadModels) => UserDirectory;
+  readonly createDirectory: (models: ReadModels) => UserDirectory;
 }
 
 interface Replay {
@@ -89,26 +89,26 @@ interface Replay {
   wasUsed: boolean;
 }
 
-export function pastStates(ports: Ports): PastStates {
-  const changesAfterPosition = changeFinder(ports.ledger, 'position');
-  const changesAfterTime = changeFinder(ports.ledger, 'atMs');
+export function createPastStates(ports: Ports): PastStates {
+  const changesAfterPosition = createChangeFinder(ports.ledger, 'position');
+  const changesAfterTime = createChangeFinder(ports.ledger, 'atMs');
   const replays = new Map<bigint, Replay>();
 
   function startReplay(position: bigint): Replay {
     if (replays.size >= REPLAYS_MAX) {
-      const used = [...replays].find(([, { wasUsed }]) => wasUsed);
-      if (!used) throw replayPending();
-      replays.delete(used[0]);
+      const usedReplay = [...replays].find(([, { wasUsed }]) => wasUsed);
+      if (!usedReplay) throw replayPendingError();
+      replays.delete(usedReplay[0]);
     }
-    const texts = textFile(ports.layout.modelTexts, { keeps: false });
+    const texts = openTextFile(ports.layout.modelTexts, { isPersistent: false });
     texts.successor(); // Closes the file once nothing refers to it.
     const models = new ReadModels(texts);
     const result = replayInto(ports.ledger, models, position).then(() => ({
       models,
-      directory: ports.directoryFor(models),
+      directory: ports.createDirectory(models),
     }));
-    const forget = forgetter(replays, position);
-    result.then(() => setTimeout(forget, MINUTE_MS).unref(), forget);
+    const evict = createEvictor(replays, position);
+    result.then(() => setTimeout(evict, MINUTE_MS).unref(), evict);
     const replay = { result, wasUsed: false };
     replays.set(position, replay);
     return replay;
@@ -117,7 +117,7 @@ export function pastStates(ports: Ports): PastStates {
   async function stateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
     const replay = replays.get(position) ?? startReplay(position);
     const state = await withTimeout(replay.result, REPLAY_WAIT_MS);
-    if (state === null) throw replayPending();
+    if (state === null) throw replayPendingError();
     replay.wasUsed = true;
     return state;
   }
@@ -128,7 +128,7 @@ export function pastStates(ports: Ports): PastStates {
     if (BigInt(position) > localHead) {
       if (!writable) return false;
       const quorumHead = await ports.ledger.head('quorum').catch(() => null);
-      if (quorumHead === null || BigInt(position) <= quorumHead.position) throw replayPending();
+      if (quorumHead === null || BigInt(position) <= quorumHead.position) throw replayPendingError();
       return false;
     }
     const [event] = await ports.ledger.read(BigInt(position), 1);
@@ -166,14 +166,15 @@ export function pastStates(ports: Ports): PastStates {
     const last = first ? first.position - 1n : (position ?? 0n);
     const { models, directory } = first || ports.models.position < last ? await stateAt(last) : ports;
     const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
-    return { models, directory, validator: certificateValidator(models, validate, () => atMs) };
+    return { models, directory, validator: createCertificateValidator(models, validate, () => atMs) };
   };
 }
 
 /** Defined outside `startReplay`, so that a pending timer does not keep evicted models in memory. */
-const forgetter = (replays: Map<bigint, Replay>, position: bigint) => (): boolean => replays.delete(position);
+const createEvictor = (replays: Map<bigint, Replay>, position: bigint) => (): boolean =>
+  replays.delete(position);
 
-const replayPending = (): Error =>
+const replayPendingError = (): Error =>
   Object.assign(new Error('the rules and keys at the time of acceptance are being loaded'), {
     code: 'unavailable',
   });
@@ -192,14 +193,15 @@ function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): 
  * Returns a function that finds the first change after a position or time, and all that follow it in the log. Times are only
  * roughly in order, so it reads backwards until a whole page is older. Messages that wait together share one search.
  */
-function changeFinder(
+function createChangeFinder(
   ledger: Ports['ledger'],
   field: keyof Change,
 ): (since: bigint | number) => Promise<Change[]> {
-  let known: Search = { since: Number.POSITIVE_INFINITY, head: 0n, changes: [] };
+  let lastSearch: Search = { since: Number.POSITIVE_INFINITY, head: 0n, changes: [] };
   return async (since) => {
     const { position: head } = await ledger.head();
-    const base = known.since <= since && known.head <= head ? known : { since, head: 0n, changes: [] };
+    const base =
+      lastSearch.since <= since && lastSearch.head <= head ? lastSearch : { since, head: 0n, changes: [] };
     const found: Change[] = [];
     let end = head;
     while (end > base.head) {
@@ -208,7 +210,7 @@ function changeFinder(
       while (events.length < end - start) {
         const from = start + 1n + BigInt(events.length);
         const page = await ledger.read(from, Number(end - from) + 1);
-        if (page.length === 0) throw replayPending();
+        if (page.length === 0) throw replayPendingError();
         events.push(...page);
       }
       const changes = events.filter(
@@ -220,7 +222,7 @@ function changeFinder(
     }
     const isContinued = end === base.head;
     const changes = isContinued ? [...base.changes, ...found] : found;
-    known = { since: isContinued ? base.since : since, head, changes };
+    lastSearch = { since: isContinued ? base.since : since, head, changes };
     const first = changes.findIndex((change) => change[field] > since);
     return first === -1 ? [] : changes.slice(first);
   };

@@ -4,7 +4,7 @@
  * Outgoing mail follows the sending organisation's rules, to which the other organisations are external. Incoming mail
  * follows the rules of each recipient's organisation.
  */
-import { organisationOfMail } from '#domain/mail/author.ts';
+import { resolveMessageOrganisation } from '#domain/mail/author.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type {
   FactsRequest,
@@ -16,7 +16,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The organisation that a listener is bound to; null if it is shared. */
-export const listenersOf =
+export const listenerOrganisationLookup =
   ({ receive }: Pick<Settings, 'receive'>) =>
   (name: string): string | null =>
     receive.listeners.find((listener) => listener.name === name)?.organisation ?? null;
@@ -25,46 +25,50 @@ export interface PolicyScope {
   /** The rule set for the message as a whole. */
   readonly ruleBook: RuleSetRef;
   readonly newRuleBooks: readonly SentRuleSet[];
-  of(recipient: string): RuleSetRef;
+  forRecipient(recipient: string): RuleSetRef;
   /** Whether the address belongs to the sending organisation or, for incoming mail, to any organisation. */
-  isOurs(address: string): boolean;
-  readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'>;
+  isInternal(address: string): boolean;
+  readonly owners: Pick<FactsResponse, 'domainOwners' | 'ownersVersion'>;
   /** Whether mail for this recipient re-enters the gateway. */
-  comesBack(recipient: string): boolean;
+  reentersGateway(recipient: string): boolean;
   /** Whether the sender belongs to a different organisation than this recipient. */
-  isOther(recipient: string): boolean;
+  isSenderInOtherOrganisation(recipient: string): boolean;
 }
 
 const ownerVersions = new WeakMap<object, number>();
 let lastOwnerVersion = 0;
 
 /** A hosting provider has thousands of mail domains, so they are sent to a worker only when they change. */
-function ownersFor({ organisations, people }: ReadModels, request: FactsRequest): PolicyScope['owners'] {
-  if (!organisations.areSeveral()) return { domainOwners: {} };
-  const owners = people.domainOwners();
-  const ownersEdition = ownerVersions.get(owners) ?? ++lastOwnerVersion;
-  ownerVersions.set(owners, ownersEdition);
-  return { domainOwners: ownersEdition === request.ownersEdition ? {} : owners, ownersEdition };
+function changedDomainOwners(
+  { organisations, users }: ReadModels,
+  request: FactsRequest,
+): PolicyScope['owners'] {
+  if (!organisations.hasMultiple()) return { domainOwners: {} };
+  const owners = users.domainOwners();
+  const ownersVersion = ownerVersions.get(owners) ?? ++lastOwnerVersion;
+  ownerVersions.set(owners, ownersVersion);
+  return { domainOwners: ownersVersion === request.ownersVersion ? {} : owners, ownersVersion };
 }
 
 /** `boundTo` is the organisation that the listener is bound to; if null, it is derived from the message. */
-export function policyScopeOf(
+export function resolvePolicyScope(
   models: ReadModels,
   request: FactsRequest,
   boundTo: string | null,
 ): PolicyScope {
   const { sender, claim, zone, recipients } = request;
-  const organisationOf = (address: string): string | null => models.people.organisationOf(address);
-  const inside = zone === 'inside';
-  const sendingOrganisation = inside
-    ? (boundTo ?? organisationOfMail(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
+  const organisationOf = (address: string): string | null => models.users.findOrganisation(address);
+  const isInside = zone === 'inside';
+  const sendingOrganisation = isInside
+    ? (boundTo ?? resolveMessageOrganisation(claim, sender, organisationOf) ?? FIRST_ORGANISATION)
     : null;
-  const used = new Map<string, SentRuleSet>();
+  const usedRuleSets = new Map<string, SentRuleSet>();
   const ruleSetFor = (organisation: string): RuleSetRef => {
-    const book = models.policy.inForce(organisation);
-    if (!book) throw Object.assign(new Error('no rule set has been published yet'), { code: 'unavailable' });
-    const position = book.position.toString();
-    used.set(position, { owner: book.owner, position, book: book.book });
+    const published = models.policy.getEffective(organisation);
+    if (!published)
+      throw Object.assign(new Error('no rule set has been published yet'), { code: 'unavailable' });
+    const position = published.position.toString();
+    usedRuleSets.set(position, { owner: published.owner, position, ruleSet: published.book });
     return { organisation, position };
   };
   const organisationFor = (recipient: string): string =>
@@ -80,18 +84,20 @@ export function policyScopeOf(
   const senderOrganisation = sender === null ? null : organisationOf(sender);
   return {
     ruleBook,
-    newRuleBooks: [...used.values()].filter(({ position }) => !request.ruleBooks.includes(position)),
-    of: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleBook,
-    isOurs: (address) => {
+    newRuleBooks: [...usedRuleSets.values()].filter(
+      ({ position }) => !request.cachedRuleSets.includes(position),
+    ),
+    forRecipient: (recipient) => ruleSetByRecipient.get(recipient) ?? ruleBook,
+    isInternal: (address) => {
       const owner = organisationOf(address);
       return sendingOrganisation === null ? owner !== null : owner === sendingOrganisation;
     },
-    owners: ownersFor(models, request),
-    comesBack: (recipient) => {
+    owners: changedDomainOwners(models, request),
+    reentersGateway: (recipient) => {
       const owner = organisationOf(recipient);
       return sendingOrganisation !== null && owner !== null && owner !== sendingOrganisation;
     },
-    isOther: (recipient) =>
-      !inside && senderOrganisation !== null && senderOrganisation !== organisationOf(recipient),
+    isSenderInOtherOrganisation: (recipient) =>
+      !isInside && senderOrganisation !== null && senderOrganisation !== organisationOf(recipient),
   };
 }

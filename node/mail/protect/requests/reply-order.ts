@@ -1,7 +1,7 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
 
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
 
 /** Other gateways offer their marks every two seconds (node/cluster/peer/conversation-replication.ts). */
@@ -30,16 +30,16 @@ export class ReplyOrder {
   }
 
   /** A gateway that is seen for the first time, or again, may have marks that this one lacks. */
-  noteCluster(view: Pick<ClusterView, 'self' | 'quorum' | 'members'>): void {
-    const before = this.#presence;
-    this.#presence = new Map(otherGatewaysIn(view).map(({ node, alive }) => [node, view.quorum && alive]));
+  updateCluster(view: Pick<ClusterView, 'self' | 'quorum' | 'members'>): void {
+    const previous = this.#presence;
+    this.#presence = new Map(listOtherGateways(view).map(({ node, alive }) => [node, view.quorum && alive]));
     for (const [node, isPresent] of this.#presence)
-      if (!before.has(node) || (isPresent && !before.get(node)))
+      if (!previous.has(node) || (isPresent && !previous.get(node)))
         this.#caughtUpAtMs = this.#nowMs() + CATCH_UP_MS;
   }
 
   /** The gateway is in a cluster but reaches no other gateway, so it may have missed any number of marks. */
-  get isCutOff(): boolean {
+  get isPartitioned(): boolean {
     return this.#presence.size > 0 && ![...this.#presence.values()].includes(true);
   }
 
@@ -77,10 +77,10 @@ export class ReplyOrder {
     if (keys.length === 0) return null;
     if (this.#nowMs() < this.#caughtUpAtMs) return 'the gateway is catching up on protected conversations';
     const arrivedAtMs = spooledAtMs(spoolId) ?? 0;
-    const isOlder = (other: string): boolean => (spooledAtMs(other) ?? 0) < arrivedAtMs;
-    for (const [other, { deadlineMs, parsed }] of [...this.#unparsed]) {
+    const isOlder = (otherId: string): boolean => (spooledAtMs(otherId) ?? 0) < arrivedAtMs;
+    for (const [otherId, { deadlineMs, parsed }] of [...this.#unparsed]) {
       const waitMs = deadlineMs - this.#nowMs();
-      if (waitMs > 0 && isOlder(other)) await withTimeout(parsed.promise, waitMs);
+      if (waitMs > 0 && isOlder(otherId)) await withTimeout(parsed.promise, waitMs);
     }
     const hasOriginal = keys.some((key) => [...(this.#spoolIds.get(key) ?? [])].some(isOlder));
     return hasOriginal ? 'an earlier message of the conversation is still waiting' : null;

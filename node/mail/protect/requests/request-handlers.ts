@@ -2,39 +2,47 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { type Author, authorOf, externalSenderOf, type LocalUsers } from '#domain/mail/author.ts';
+import { type Author, findExternalSender, type LocalUsers, resolveAuthor } from '#domain/mail/author.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { MARK } from '#domain/policy/conversation-marks.ts';
 import { referencedFields } from '#domain/policy/decision-record.ts';
-import type { PersonFacts, PublicSigners, SignMethod } from '#domain/policy/facts.ts';
+import type { PublicSigners, SignMethod, UserFacts } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { type DocumentPort, readerUnavailable } from '#node/formats/inspection/port.ts';
-import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
-import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
+import {
+  createTenantUserFilter,
+  findCloudOrganisation,
+  resolveCloudRouting,
+} from '#node/mail/protect/cloud/cloud-routes.ts';
+import { getAddressLanguage, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { FirstUseOffer, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { discoveredDomainOf } from '#node/pki/keyring/discovered-keys.ts';
-import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
-import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
-import { publicSigners } from '#node/pki/keyring/public-signers.ts';
-import { existingOpenPgpKey, type ProvisionKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
+import { collectKeysToSend } from '#node/pki/keyring/keys-to-send.ts';
+import { findOpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
+import { listPublicSigners } from '#node/pki/keyring/public-signers.ts';
+import {
+  findExistingOpenPgpKey,
+  type ProvisionKeys,
+  resolveSigningKeys,
+} from '#node/pki/keyring/signing-keys.ts';
 import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateValidator, SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
-import { boundsOf, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
+import { clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
 import { callHandlers, type Handlers, type Request, type Result } from '#node/platform/ipc/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
+import { mergeSenderFacts, type UserDirectory } from '../directory/user-directory.ts';
 import type { AnnouncementHandler } from '../key-learning/store-certificate.ts';
 import type { ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
-import { wantsFirstUse } from '../key-learning/trust-on-first-use.ts';
-import { letterheadOf } from '../notices/letterhead.ts';
+import { isEligibleForFirstUse } from '../key-learning/trust-on-first-use.ts';
+import { findLetterhead } from '../notices/letterhead.ts';
 import { rememberCorrespondence } from '../notices/recent-senders.ts';
-import { mailSigning } from '../notices/system-mail.ts';
+import { buildMailSigning } from '../notices/system-mail.ts';
 import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
 import type {
   AlertQuota,
@@ -51,18 +59,18 @@ import type { NumberPorts } from '../sms/phone-numbers.ts';
 import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
 import type { CertificateWaits } from './await-certificate.ts';
-import { contentDrafts, testsContent } from './content-drafts.ts';
+import { contentDrafts, hasContentConditions } from './content-drafts.ts';
 import {
   awaitOriginals,
   type ConversationPorts,
   findConversation,
   isPresumedProtected,
-  marksWhileCutOff,
+  marksWhilePartitioned,
 } from './conversations.ts';
 import { entitledKeys } from './entitled-keys.ts';
 import type { PastStates } from './past-state.ts';
-import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
-import { absenceOf, partnerKeysOf, personAsSeenBy, recipientKeys } from './recipient-facts.ts';
+import { type PolicyScope, resolvePolicyScope } from './policy-scope.ts';
+import { findAbsence, findPartnerKeys, recipientKeys, visibleUserFacts } from './recipient-facts.ts';
 
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
@@ -72,8 +80,8 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly directory: UserDirectory;
   readonly keys: NumberPorts['keys'];
   readonly provision: ProvisionKeys;
-  readonly learn: AnnouncementHandler;
-  readonly keepOpenPgpKey: ImportOpenPgpKey;
+  readonly handleAnnouncement: AnnouncementHandler;
+  readonly importOpenPgpKey: ImportOpenPgpKey;
   /** Absent in a dry run, which records nothing. */
   readonly activateFor?: (recipients: readonly string[]) => Promise<void>;
   readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
@@ -89,7 +97,7 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly uploadLinks?: Handlers<MainPort>['uploadLinks'];
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** Resolves when the read models include the keys. */
-  readonly keepFound: (found: FoundKeys) => Promise<void>;
+  readonly importFoundKeys: (found: FoundKeys) => Promise<void>;
   readonly timeStamp: TimeStampProvider;
   /** If absent, a message waits when a rule needs its documents. */
   readonly readDocuments?: DocumentPort;
@@ -106,22 +114,22 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
 }
 
 export function createRequestHandler(ports: HandlerPorts): CallMain {
-  const quotaOf = alertRateLimiter(ports.nowMs);
+  const checkAlertQuota = alertRateLimiter(ports.nowMs);
   const handlers: Handlers<MainPort> = {
     challengeExpected: (mail) => ports.challenges.isExpected(mail),
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
     facts: async (params) => {
       const waitReason = await awaitOriginals(ports, params);
       await ports.activateFor?.(params.recipients);
-      const facts = await factsOf(ports, params);
+      const facts = await gatherFacts(ports, params);
       const { referenced = [], own = [] } = params.thread ?? {};
       const isRedirected =
-        params.zone === 'inside' && (params.claim.passedOn || facts.author.address === null);
+        params.zone === 'inside' && (params.claim.isForwarded || facts.author.address === null);
       const keys = isRedirected ? [...referenced, ...own] : referenced;
-      const knownMarks = await findConversation(ports, keys, facts.ruleBook.organisation);
+      const knownMarks = await findConversation(ports, keys, facts.ruleSetRef.organisation);
       if (knownMarks === 0 && waitReason !== null)
         throw Object.assign(new Error(waitReason), { code: 'unavailable' });
-      const conversationMarks = knownMarks || marksWhileCutOff(ports, params);
+      const conversationMarks = knownMarks || marksWhilePartitioned(ports, params);
       if (conversationMarks !== 0) return { ...facts, conversationMarks };
       if (!isPresumedProtected(ports, params)) return facts;
       return { ...facts, conversationMarks: MARK.encrypted, areMarksPresumed: true };
@@ -132,7 +140,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     },
     factsAtAcceptance: (params) => factsAtAcceptance(ports, params),
     people: async ({ addresses }) => {
-      await ports.directory.ask(addresses);
+      await ports.directory.prefetch(addresses);
       return null;
     },
     tlsMethod: async ({ address, isThroughCloud }) =>
@@ -140,48 +148,51 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     signingKeys: (params) => signingKeysFor(ports, params),
     keysToSend: async ({ address, kinds, ...message }) => {
       if (kinds.includes('smime')) await signingKeysFor(ports, { address, method: 'smime', ...message });
-      return keysToSend(ports, address, kinds);
+      return collectKeysToSend(ports, address, kinds);
     },
     signer: (params) => validateSigner(ports, params),
     timeStamp: (params) => ports.timeStamp(params),
     readDocuments: (params) =>
       ports.readDocuments?.(params) ?? Promise.reject(readerUnavailable('there is no document reader')),
     announced: async (params) => {
-      ports.learn(params);
+      ports.handleAnnouncement(params);
       return null;
     },
     sentKey: async (params) => {
-      ports.keepOpenPgpKey(params);
+      ports.importOpenPgpKey(params);
       return null;
     },
     wantsFirstUse: async ({ address, id }) =>
-      ports.firstUse !== undefined && wantsFirstUse(ports.models, address, id),
+      ports.firstUse !== undefined && isEligibleForFirstUse(ports.models, address, id),
     firstUse: async (offer) => (await ports.firstUse?.(offer)) ?? 'log-unavailable',
     areKept: ({ ids }) => ports.areKept(ids),
     keySources: async ({ address, methods }) => {
-      const { sources: all, waitMs } = ports.models.keySearch.search;
-      const sources = ports.search.sourcesFor(address, methods);
+      const { sources: allSources, waitMs } = ports.models.keySearch.search;
+      const sources = ports.search.listDueSources(address, methods);
       const hasKey =
-        discoveredDomainOf(ports.models, address) !== null ||
-        (all.length > 0 && sources.length === 0 && (await availableMethods(ports, address)).length > 0);
+        findDiscoveredDomain(ports.models, address) !== null ||
+        (allSources.length > 0 &&
+          sources.length === 0 &&
+          (await availableMethods(ports, address)).length > 0);
       return { sources, waitMs, hasKey };
     },
-    askKeySource: ({ source, address, withinMs }) => ports.search.ask(source, address, withinMs),
+    askKeySource: ({ source, address, withinMs }) => ports.search.query(source, address, withinMs),
     partnerKey: async ({ fingerprint }) => {
-      const known = ports.models.partnerKeys.withContents(fingerprint);
-      return known && known.status !== 'revoked' ? fromBase64Url(known.facts.publicKey) : null;
+      const key = ports.models.partnerKeys.getWithContents(fingerprint);
+      return key && key.status !== 'revoked' ? fromBase64Url(key.facts.publicKey) : null;
     },
     foundKeys: async (found) => {
-      if (found.certificates.length + found.openPgp.length > 0) await ports.keepFound(found);
+      if (found.certificates.length + found.openPgp.length > 0) await ports.importFoundKeys(found);
       // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
-      if (found.mail && !ports.clock?.doubt()) ports.search.used(found.source, found.address, found.problem);
+      if (found.mail && !ports.clock?.uncertainty())
+        ports.search.markUsed(found.source, found.address, found.problem);
       return { possible: await availableMethods(ports, found.address) };
     },
     phoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,
     pdfPassword: (params) => ports.pdfPassword(params),
     mailbox: (params) => ports.mailbox(params),
     takeBack: (params) => ports.takeBack(params),
-    letterhead: async (notice) => letterheadOf(ports.models, notice),
+    letterhead: async (notice) => findLetterhead(ports.models, notice),
     correspondence: async (latest) => {
       rememberCorrespondence(latest);
       return null;
@@ -189,11 +200,11 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     recalledWhileWaiting: (params) => ports.recalledWhileWaiting(params),
     uploadLinks: async (params) => (await ports.uploadLinks?.(params)) ?? new Map(),
     contentDrafts: async (params) => contentDrafts(ports.models.policy, params),
-    alertTurn: async ({ to, rules }) => quotaOf(to, rules),
+    alertTurn: async ({ to, rules }) => checkAlertQuota(to, rules),
     entitledKeys: (params) => entitledKeys(ports, params),
-    openPgpSigners: async (params) => openPgpSigners(ports.models, params),
+    openPgpSigners: async (params) => findOpenPgpSigners(ports.models, params),
     mailSigning: async ({ version }) => {
-      const signing = mailSigning(ports.models);
+      const signing = buildMailSigning(ports.models);
       return signing.version === version ? null : signing;
     },
   };
@@ -205,7 +216,7 @@ async function signingKeysFor(
   request: Request<MainPort['signingKeys']>,
 ): Promise<Result<MainPort['signingKeys']>> {
   const { address, receivedAtMs } = request;
-  const keys = await signingKeysOf(ports, request);
+  const keys = await resolveSigningKeys(ports, request);
   if (keys.smime && receivedAtMs !== undefined)
     await ports.certificateWaits?.check(address, keys.smime.keyId, receivedAtMs);
   return keys;
@@ -216,54 +227,54 @@ async function validateSigner(
   { validator, clock, nowMs }: HandlerPorts,
   query: SignerQuery,
 ): Promise<SignerResult> {
-  const doubt = clock?.doubt();
+  const doubt = clock?.uncertainty();
   const result = await validator.validateSigner(query);
   if (!doubt) return result;
-  const [earliestMs] = boundsOf(nowMs(), doubt);
+  const [earliestMs] = timeBounds(nowMs(), doubt);
   const earlier = query.isProven ? result : await validator.validateSigner({ ...query, atMs: earliestMs });
   if (result.problem !== earlier.problem || result.problem === 'revocation-unknown')
-    throw clockInDoubt("the validity of the signer's certificate");
+    throw clockUncertainError("the validity of the signer's certificate");
   return result;
 }
 
-const NOT_FROM_INSIDE: Author = { address: null, whyNot: reason('cause.notFromInside') };
+const NOT_FROM_INSIDE: Author = { address: null, missingReason: reason('cause.notFromInside') };
 
 /** Certificate validation may wait for a CRL. If the event log advances meanwhile, the facts are gathered again. */
-async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<FactsResponse> {
+async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<FactsResponse> {
   const { models } = ports;
   for (;;) {
     const { revision } = models;
     const { listener = '', cloud } = request;
-    const boundTo = cloud ? organisationOfCloud(models, cloud) : ports.organisationOfListener(listener);
-    const scope = policyScopeOf(models, request, boundTo);
+    const boundTo = cloud ? findCloudOrganisation(models, cloud) : ports.organisationOfListener(listener);
+    const scope = resolvePolicyScope(models, request, boundTo);
     const facts = policyFacts(models, request, scope, ports.nowMs());
     const sender = facts.author.address ?? request.sender;
-    const keysOf = (of: string): Promise<RecipientKeys> =>
-      recipientKeys(ports, { ...request, sender }, scope, of);
-    const senderAsSeenBy = ({ organisation }: RuleSetRef): PersonFacts =>
-      senderPerson(
-        (address) => personAsSeenBy(ports, request, organisation, address),
+    const getKeys = (address: string): Promise<RecipientKeys> =>
+      recipientKeys(ports, { ...request, sender }, scope, address);
+    const visibleSenderFacts = ({ organisation }: RuleSetRef): UserFacts =>
+      mergeSenderFacts(
+        (address) => visibleUserFacts(ports, request, organisation, address),
         request,
         facts.author,
-        facts.sender?.isOurs === true,
+        facts.sender?.isInternal === true,
       );
     const recipients = await Promise.all(
       request.recipients.map(async (address) => ({
-        ...(await keysOf(address)),
-        ...(scope.of(address).organisation !== scope.ruleBook.organisation && {
-          senderPerson: senderAsSeenBy(scope.of(address)),
+        ...(await getKeys(address)),
+        ...(scope.forRecipient(address).organisation !== scope.ruleBook.organisation && {
+          senderPerson: visibleSenderFacts(scope.forRecipient(address)),
         }),
-        absent: await absenceOf(models, address, request, scope, keysOf),
+        absent: await findAbsence(models, address, request, scope, getKeys),
       })),
     );
     if (models.revision !== revision) continue;
-    const signers = publicSignersOf(ports, facts.author, request);
-    const clockDoubt = ports.clock?.doubt();
+    const signers = findPublicSigners(ports, facts.author, request);
+    const clockDoubt = ports.clock?.uncertainty();
     const clockSlackMs = ports.clock?.slackMs(request.receivedAtMs) ?? 0;
     return {
       ...facts,
-      senderPerson: senderAsSeenBy(scope.ruleBook),
-      knowledge: `${revision} ${ports.validator.revision}`,
+      senderPerson: visibleSenderFacts(scope.ruleBook),
+      validationRevision: `${revision} ${ports.validator.revision}`,
       recipients,
       ...(signers.length > 0 && { publicSigners: signers }),
       ...(clockDoubt && { clockDoubt }),
@@ -272,14 +283,14 @@ async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<Fact
   }
 }
 
-function publicSignersOf(
+function findPublicSigners(
   ports: HandlerPorts,
   { address }: Author,
   { receivedAtMs }: FactsRequest,
 ): PublicSigners {
   if (address === null) return [];
-  const waits = ports.certificateWaits?.wouldWait(address, receivedAtMs);
-  return publicSigners(ports.models, address, ports.nowMs(), waits);
+  const wouldWait = ports.certificateWaits?.wouldWait(address, receivedAtMs);
+  return listPublicSigners(ports.models, address, ports.nowMs(), wouldWait);
 }
 
 async function factsAtAcceptance(
@@ -288,8 +299,8 @@ async function factsAtAcceptance(
 ): Promise<FactsResponse | null> {
   const past = await ports.pastStates?.(request.receivedAtMs, isAdopted, logHead);
   if (!past?.models.policy.published) return null;
-  await past.directory.ask(users);
-  return factsOf({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);
+  await past.directory.prefetch(users);
+  return gatherFacts({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);
 }
 
 function policyFacts(
@@ -297,50 +308,50 @@ function policyFacts(
   request: FactsRequest,
   scope: PolicyScope,
   nowMs: number,
-): Omit<FactsResponse, 'recipients' | 'knowledge' | 'senderPerson'> {
+): Omit<FactsResponse, 'recipients' | 'validationRevision' | 'senderPerson'> {
   const { sender, claim, zone } = request;
-  const isTenantUser = isUserOfCloud(models, request.cloud);
-  const people: LocalUsers = {
-    isOurs: (address) => scope.isOurs(address) && isTenantUser(address),
-    isPerson: (address) => models.people.person(address) !== null,
+  const isTenantUser = createTenantUserFilter(models, request.cloud);
+  const localUsers: LocalUsers = {
+    isOurs: (address) => scope.isInternal(address) && isTenantUser(address),
+    isUser: (address) => models.users.findEnrolled(address) !== null,
   };
-  const author = zone === 'inside' ? authorOf(claim, sender, people) : NOT_FROM_INSIDE;
-  const person = author.address ?? sender;
-  const isLocal = person !== null && people.isOurs(person);
+  const author = zone === 'inside' ? resolveAuthor(claim, sender, localUsers) : NOT_FROM_INSIDE;
+  const senderAddress = author.address ?? sender;
+  const isLocal = senderAddress !== null && localUsers.isOurs(senderAddress);
   const { provider, defaultCountry, countries } = models.sms.configuration.settings;
   const { uploadLinks, uploadCommand } = models.contact.settings;
   const senderFacts = (address: string) => {
-    const isOurs = people.isOurs(address);
-    return { address, isOurs, enrolled: isOurs && people.isPerson(address) };
+    const isInternal = localUsers.isOurs(address);
+    return { address, isInternal, enrolled: isInternal && localUsers.isUser(address) };
   };
   return {
     position: models.position.toString(),
-    ruleBook: scope.ruleBook,
-    newRuleBooks: scope.newRuleBooks,
+    ruleSetRef: scope.ruleBook,
+    newRuleSets: scope.newRuleBooks,
     ...scope.owners,
-    draftFields: [...models.policy.drafts()].flatMap(fieldsOf),
-    ...([...models.policy.drafts()].some(testsContent) && { hasContentDraft: true }),
+    draftFields: [...models.policy.drafts()].flatMap(testedFields),
+    ...([...models.policy.drafts()].some(hasContentConditions) && { hasContentDraft: true }),
     pdfPolicy: models.pdf.policy,
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
-    ...senderControlOf(models, author.address),
+    ...senderControlFacts(models, author.address),
     ...(provider && { numberRules: { defaultCountry, countries } }),
     ...(uploadLinks &&
       models.webmail.hasServers() &&
       models.webmail.policy.url !== null && { uploadCommand }),
     sender: sender === null ? null : senderFacts(sender),
     author,
-    authorKey: author.address === null ? null : existingOpenPgpKey(models, author.address, nowMs),
-    senderLanguage: isLocal ? languageOf(models, person) : null,
+    authorKey: author.address === null ? null : findExistingOpenPgpKey(models, author.address, nowMs),
+    senderLanguage: isLocal ? getAddressLanguage(models, senderAddress) : null,
     senderNotices: isLocal
-      ? models.notices.templateFor(person, models.people.organisationOf(person))
+      ? models.notices.findTemplate(senderAddress, models.users.findOrganisation(senderAddress))
       : undefined,
-    stranger: zone === 'inside' ? externalSenderOf(claim, sender, author, people) : null,
-    cloud: cloudRoutingOf(models.cloudServers, request),
+    externalSender: zone === 'inside' ? findExternalSender(claim, sender, author, localUsers) : null,
+    cloud: resolveCloudRouting(models.cloudServers, request),
   };
 }
 
 async function availableMethods(ports: HandlerPorts, address: string): Promise<SignMethod[]> {
-  const { certificate, openPgp } = await partnerKeysOf(ports, address, ports.nowMs());
+  const { certificate, openPgp } = await findPartnerKeys(ports, address, ports.nowMs());
   return [
     ...(certificate.found ? (['smime'] as const) : []),
     ...(openPgp.found ? (['openpgp'] as const) : []),
@@ -350,11 +361,11 @@ async function availableMethods(ports: HandlerPorts, address: string): Promise<S
 const fieldsCache = new WeakMap<RuleSet, readonly string[]>();
 
 /** The header fields that a rule set tests. Cached, because scanning a large set is slow. */
-function fieldsOf(book: RuleSet | undefined): readonly string[] {
-  if (!book) return [];
-  const known = fieldsCache.get(book) ?? [...referencedFields(book)];
-  fieldsCache.set(book, known);
-  return known;
+function testedFields(ruleSet: RuleSet | undefined): readonly string[] {
+  if (!ruleSet) return [];
+  const fields = fieldsCache.get(ruleSet) ?? [...referencedFields(ruleSet)];
+  fieldsCache.set(ruleSet, fields);
+  return fields;
 }
 
 /**
@@ -368,20 +379,23 @@ function alertRateLimiter(nowMs: () => number): (to: string, rules: string) => A
   return (to, rules) => {
     const key = `${to}\n${rules}`;
     const atMs = nowMs();
-    let hour = counters.get(key);
-    if (!hour || atMs - hour.sinceMs >= HOUR_MS) {
-      hour = { sinceMs: atMs, count: 0 };
-      counters.set(key, hour);
+    let counter = counters.get(key);
+    if (!counter || atMs - counter.sinceMs >= HOUR_MS) {
+      counter = { sinceMs: atMs, count: 0 };
+      counters.set(key, counter);
     }
-    hour.count += 1;
-    if (hour.count < ALERTS_MAX) return { kind: 'tell' };
-    if (hour.count > ALERTS_MAX) return { kind: 'silent' };
-    return { kind: 'pause', count: ALERTS_MAX, untilMs: hour.sinceMs + HOUR_MS };
+    counter.count += 1;
+    if (counter.count < ALERTS_MAX) return { kind: 'tell' };
+    if (counter.count > ALERTS_MAX) return { kind: 'silent' };
+    return { kind: 'pause', count: ALERTS_MAX, untilMs: counter.sinceMs + HOUR_MS };
   };
 }
 
-function senderControlOf(models: ReadModels, author: string | null): Pick<FactsResponse, 'senderControlUrl'> {
+function senderControlFacts(
+  models: ReadModels,
+  author: string | null,
+): Pick<FactsResponse, 'senderControlUrl'> {
   const isOffered = author !== null && models.webmail.policy.senderControl && models.webmail.hasServers();
-  const url = isOffered ? webmailUrlOf(models, author) : null;
+  const url = isOffered ? getWebmailUrl(models, author) : null;
   return url === null ? {} : { senderControlUrl: url };
 }

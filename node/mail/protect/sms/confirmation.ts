@@ -1,12 +1,12 @@
 /** Recognises the usual confirmations of SMS providers, for a provider without `successText`. Pure. */
 
-import { bodyText, errorInBody, jsonFields, OUTCOME_FIELD } from '#node/platform/fetch/error-body.ts';
+import { bodyText, findErrorInBody, jsonFields, OUTCOME_FIELD } from '#node/platform/fetch/error-body.ts';
 
 const DEPTH = 5; // Many providers report a status for each message in a list.
 /** Created, Accepted and No Content. Unlike 200, a server does not send them by default. */
 const EXPLICIT_STATUSES = [201, 202, 204];
 const SUCCESS = /^(?:(?:ok|true|success|accepted|queued|sent)(?![\w=])|ID: ?\w)/i;
-const DOUBT = /err|fail|false|invalid|\bnot?\b|^(?:success|accepted|queued|sent)\W+0(?![\w-])/i;
+const FAILURE_HINT = /err|fail|false|invalid|\bnot?\b|^(?:success|accepted|queued|sent)\W+0(?![\w-])/i;
 /** As in `Sent to 0/1` and `OK 0 messages`. */
 const NONE_SENT = /\s0 ?(?:\/|of |messages?\b|sms\b)/i;
 /** Outcomes that confirm only together with an explicit status. */
@@ -17,11 +17,12 @@ const MESSAGE_LIST = /^(?:recipients|messages)$/i;
 /** Further fields with an outcome: Infobip's and ASPSMS's. */
 const PROVIDER_FIELDS = ['groupName', 'StatusInfo'];
 
-const isSuccess = (text: string): boolean => SUCCESS.test(text) && !DOUBT.test(text) && !NONE_SENT.test(text);
+const isSuccess = (text: string): boolean =>
+  SUCCESS.test(text) && !FAILURE_HINT.test(text) && !NONE_SENT.test(text);
 
 /** Why a 2xx response does not confirm the SMS; null if it does. */
-export function missingConfirmation(status: number, bytes: Uint8Array): string | null {
-  const error = errorInBody(bytes, DEPTH);
+export function findConfirmationProblem(status: number, bytes: Uint8Array): string | null {
+  const error = findErrorInBody(bytes, DEPTH);
   if (error !== null) return error;
   const text = bodyText(bytes);
   const fields = jsonFields(text, DEPTH);
@@ -39,7 +40,7 @@ export function missingConfirmation(status: number, bytes: Uint8Array): string |
   if (text === '' || isSuccess(text)) return null;
   const isExplicit = EXPLICIT_STATUSES.includes(status);
   if (isExplicit && ACCEPTED_TEXT.test(text)) return null;
-  const hasField = (wanted: string): boolean => fields.some(([name]) => name === wanted);
+  const hasField = (fieldName: string): boolean => fields.some(([name]) => name === fieldName);
   // One provider's code for success may be a failure elsewhere.
   const confirms = ({ name, value }: { name: string; value: string }): boolean => {
     if (hasField('message-count')) return value === '0'; // Vonage

@@ -1,9 +1,13 @@
 /** Finds an external user's mobile number. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { type NumberSource, numberSourceOf, recordOfOthers } from '#domain/partners/sms/number-source.ts';
+import {
+  findNumberSource,
+  type NumberSource,
+  recordFromOtherSenders,
+} from '#domain/partners/sms/number-source.ts';
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
+import type { UserFacts } from '#domain/policy/facts.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { UserDirectory } from '../directory/user-directory.ts';
@@ -17,25 +21,25 @@ export interface NumberPorts {
   readonly keys: Pick<KeysPort, 'openPhoneNumber'>;
 }
 
-const sourceOf = ({ sms, phoneNumbers }: Models, address: string, person: PersonFacts): NumberSource =>
-  numberSourceOf(sms.configuration.settings, phoneNumbers.stateOf(addressKey(address)), person);
+const sourceOf = ({ sms, phoneNumbers }: Models, address: string, user: UserFacts): NumberSource =>
+  findNumberSource(sms.configuration.settings, phoneNumbers.getState(addressKey(address)), user);
 
 /** What the rules need to know for a message from `sender`. Empty if there is no provider. */
 export async function smsFacts(
   { models, keys }: Omit<NumberPorts, 'directory'>,
   sender: string | null,
   address: string,
-  person: PersonFacts,
-): Promise<Pick<RecipientKeys, 'sms' | 'numberOfOthers'>> {
+  user: UserFacts,
+): Promise<Pick<RecipientKeys, 'sms' | 'numberFromOtherSenders'>> {
   const { settings } = models.sms.configuration;
   if (!settings.provider) return {};
-  const source = sourceOf(models, address, person);
-  const secret = recordOfOthers(source, sender)?.secret;
+  const source = sourceOf(models, address, user);
+  const secret = recordFromOtherSenders(source, sender)?.secret;
   // A number that cannot be decrypted matches none, and must not stop the recipient's mail.
   if (secret)
     return {
       sms: 'no-number',
-      numberOfOthers: await keys.openPhoneNumber({ address, secret }).catch(() => ''),
+      numberFromOtherSenders: await keys.openPhoneNumber({ address, secret }).catch(() => ''),
     };
   if (!('country' in source)) return { sms: source.kind };
   return { sms: allowsCountry(settings, source.country) ? 'possible' : 'country-not-allowed' };
@@ -46,9 +50,9 @@ export async function lookUpNumber(
   { models, directory, keys }: NumberPorts,
   address: string,
 ): Promise<{ source: NumberSource; number: string | null }> {
-  const isOperators = models.phoneNumbers.stateOf(addressKey(address))?.givenBy === null;
-  if (!isOperators) await directory.ask([address]);
-  const source = sourceOf(models, address, directory.about(address));
+  const isSetByOperator = models.phoneNumbers.getState(addressKey(address))?.givenBy === null;
+  if (!isSetByOperator) await directory.prefetch([address]);
+  const source = sourceOf(models, address, directory.getUserFacts(address));
   if (source.kind === 'record')
     return { source, number: await keys.openPhoneNumber({ address, secret: source.record.secret }) };
   return { source, number: source.kind === 'directory' ? source.number : null };

@@ -1,10 +1,10 @@
 /** Hands one SMS to the provider: by an HTTP request through the `fetch` process, or as a message in the queue. */
 
 import { randomUUID } from 'node:crypto';
-import { addressField, dateText, structuredField, textField } from '#domain/formats/mime/header.ts';
+import { addressField, formatHeaderDate, structuredField, textField } from '#domain/formats/mime/header.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { fillTemplate, httpRequestOf, type SmsValues } from '#domain/partners/sms/http-request.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { buildSmsRequest, fillTemplate, type SmsValues } from '#domain/partners/sms/http-request.ts';
 import { countryCodeOf } from '#domain/partners/sms/phone-number.ts';
 import { allowsCountry, type SmsProvider } from '#domain/partners/sms/sms-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -12,7 +12,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { TracedNotice } from '#node/storage/trace/notice-trace.ts';
 import { openSecret, type ProtectContext } from '../context/context.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
-import { missingConfirmation } from './confirmation.ts';
+import { findConfirmationProblem } from './confirmation.ts';
 
 const TIMEOUT_MS = 8000; // A user is waiting for the page.
 const RESPONSE_BYTES_MAX = 65_536;
@@ -56,7 +56,7 @@ export async function sendToProvider(
   try {
     const values = { number: to, text, secret: secret === null ? '' : await openSecret(ports.keys, secret) };
     return await (provider.kind === 'http'
-      ? request(ports, provider, values)
+      ? sendHttpRequest(ports, provider, values)
       : enqueue(ports, provider, values, traced));
   } catch (error) {
     const { code, name } = error as Error & { code?: string };
@@ -65,13 +65,13 @@ export async function sendToProvider(
 }
 
 /** The response is not quoted, because providers echo the request. */
-async function request(
+async function sendHttpRequest(
   { fetch }: ProviderPorts,
   provider: Extract<SmsProvider, { kind: 'http' }>,
   values: SmsValues,
 ): Promise<ProviderResult> {
   const limits = { redirects: 'none', timeoutMs: TIMEOUT_MS, bytesMax: RESPONSE_BYTES_MAX } as const;
-  const result = await fetch.exchange({ ...httpRequestOf(provider, values), ...limits });
+  const result = await fetch.exchange({ ...buildSmsRequest(provider, values), ...limits });
   if (result.kind === 'refused')
     return failed(
       `not allowed: ${result.detail}; a provider on a private network must be listed in fetch.allowPrivate`,
@@ -80,9 +80,13 @@ async function request(
   if (result.status < 200 || result.status > 299) return failed(`HTTP status ${result.status}`);
   const { successText } = provider;
   if (successText === null) {
-    const why = missingConfirmation(result.status, result.bytes);
-    if (why === null) return { kind: 'sent' };
-    return { kind: 'failed', detail: `${why}; if the SMS has arrived, set successText`, isUncertain: true };
+    const problem = findConfirmationProblem(result.status, result.bytes);
+    if (problem === null) return { kind: 'sent' };
+    return {
+      kind: 'failed',
+      detail: `${problem}; if the SMS has arrived, set successText`,
+      isUncertain: true,
+    };
   }
   if (Buffer.from(result.bytes).includes(successText)) return { kind: 'sent' };
   return failed(`the response does not contain "${successText}"`);
@@ -98,7 +102,7 @@ async function enqueue(
   const to = fillTemplate(provider.to, values);
   const header = (messageId: string): Buffer =>
     Buffer.concat([
-      structuredField('Date', dateText(nowMs())),
+      structuredField('Date', formatHeaderDate(nowMs())),
       addressField('From', from),
       addressField('To', to),
       textField(
@@ -118,10 +122,10 @@ async function enqueue(
     kind: 'mail',
     sender: from,
     to,
-    zone: models.people.domainOf(to) ? 'inside' : 'outside',
+    zone: models.users.findDomain(to) ? 'inside' : 'outside',
     expiresAtMs: nowMs() + QUEUE_MS_MAX,
     traced: traced && { ...traced, channel: 'sms' },
-    pieces: (messageId) => [...entityPieces(header(messageId), encodeQuotedPrintable([body]))],
+    pieces: (messageId) => [...entityChunks(header(messageId), encodeQuotedPrintable([body]))],
   });
   return { kind: 'sent' };
 }

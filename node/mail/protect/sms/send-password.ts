@@ -10,7 +10,7 @@ import type { Sms } from './sms.ts';
 export interface PasswordSmsPorts extends Pick<ProtectContext, 'models' | 'feed'> {
   readonly sms: Sms;
   readonly ledger: Pick<LedgerPort, 'head'>;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
 }
 
 interface PasswordSms {
@@ -30,8 +30,8 @@ interface PasswordSms {
 export async function sendPasswordBySms(ports: PasswordSmsPorts, request: PasswordSms): Promise<boolean> {
   const { kind, sender, recipient, language, handOver } = request;
   if (ports.models.pdf.policy.delivery !== 'sms') return false;
-  if (request.isHandedOver || ports.outbox.holds(handOver.meta.requestId)) return true;
-  const to = await ports.sms.phoneNumberOf(recipient, sender);
+  if (request.isHandedOver || ports.outbox.has(handOver.meta.requestId)) return true;
+  const to = await ports.sms.findPhoneNumber(recipient, sender);
   if (to === null) return false;
   const text = noticeTexts(language)(`sms.password.${kind}`, { sender, password: await request.password() });
   const traced = { purpose: 'password', sender, recipient, message: request.spoolId } as const;

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { recordOfOthers } from '#domain/partners/sms/number-source.ts';
+import { recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import {
@@ -20,7 +20,7 @@ const NUMBERS_MAX = 10_000; // Beyond this, the oldest counts are forgotten. The
 
 export interface Sms {
   /** In international form. Null if there is no provider, no number for this sender, or one in a country that is not allowed. */
-  phoneNumberOf(address: string, sender: string): Promise<string | null>;
+  findPhoneNumber(address: string, sender: string): Promise<string | null>;
   /** Never rejects. With `limited`, nothing was sent. */
   sendSms(message: SmsMessage): Promise<ProviderResult | { readonly kind: 'limited' }>;
 }
@@ -29,7 +29,7 @@ export interface Sms {
 export const mayHaveBeenSent = (result: Awaited<ReturnType<Sms['sendSms']>>): boolean =>
   result.kind === 'sent' || (result.kind === 'failed' && result.isUncertain === true);
 
-export function smsSender(
+export function createSmsSender(
   ports: NumberPorts & ProviderPorts & NoticeTracePorts & Pick<ProtectContext, 'layout' | 'log'>,
 ): Sms {
   const { models, layout, log, nowMs } = ports;
@@ -37,10 +37,10 @@ export function smsSender(
   const attempts = boundedCache<number[]>(NUMBERS_MAX);
   /** The last state that could not be saved. Otherwise the file counts, because `web` also sends (test messages). */
   let unsaved: SmsUsage | null = null;
-  const usageNow = (): SmsUsage => usageAt(unsaved ?? readSmsUsage(layout), nowMs());
+  const currentUsage = (): SmsUsage => usageAt(unsaved ?? readSmsUsage(layout), nowMs());
 
-  function record(change: Partial<SmsUsage>): void {
-    unsaved = { ...usageNow(), ...change };
+  function updateUsage(change: Partial<SmsUsage>): void {
+    unsaved = { ...currentUsage(), ...change };
     try {
       writeSmsUsage(layout, unsaved);
       unsaved = null;
@@ -58,18 +58,18 @@ export function smsSender(
   }
 
   return {
-    async phoneNumberOf(address, sender) {
+    async findPhoneNumber(address, sender) {
       const { settings } = models.sms.configuration;
       if (!settings.provider) return null;
       const { source, number } = await lookUpNumber(ports, address);
-      if (recordOfOthers(source, sender)) return null;
+      if (recordFromOtherSenders(source, sender)) return null;
       return 'country' in source && allowsCountry(settings, source.country) ? number : null;
     },
 
     async sendSms(message) {
       const { provider, perDay, perNumberPerHour } = models.sms.configuration.settings;
       const atMs = nowMs();
-      const usage = usageNow();
+      const usage = currentUsage();
       const recent = (attempts.get(message.to) ?? []).filter((ms) => Math.abs(atMs - ms) < HOUR_MS);
       if (usage.sent >= perDay || recent.length >= perNumberPerHour) {
         const limit = usage.sent >= perDay ? 'daily SMS limit' : 'hourly SMS limit for this number';
@@ -78,10 +78,10 @@ export function smsSender(
       }
       // Counted first and whatever the result: requests run concurrently, and one that times out may still be charged.
       attempts.set(message.to, [...recent, atMs]);
-      record({ sent: usage.sent + 1 });
+      updateUsage({ sent: usage.sent + 1 });
       const result = await sendToProvider(ports, message);
       if (result.kind === 'failed') log.warn({ detail: result.detail }, 'cannot send an SMS');
-      record({ failure: result.kind === 'failed' ? { atMs, detail: result.detail } : null });
+      updateUsage({ failure: result.kind === 'failed' ? { atMs, detail: result.detail } : null });
       if (result.kind === 'failed')
         trace(message, atMs, result.isUncertain ? 'deferred' : 'bounced', result.detail);
       // An email to the provider is traced by the queue.

@@ -1,7 +1,7 @@
 /** Stores the number that a sender gave in a subject. It never replaces one from an operator, a directory or another message. */
 
-import { recordOfOthers } from '#domain/partners/sms/number-source.ts';
-import { countryCodeOf, maskedNumber } from '#domain/partners/sms/phone-number.ts';
+import { recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
+import { countryCodeOf, maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import {
   type PhoneRecord,
   phoneNumberStream,
@@ -20,34 +20,34 @@ interface Ports extends Omit<NumberPorts, 'keys'>, Pick<ProtectContext, 'feed' |
   readonly keys: Pick<KeysPort, 'sealPhoneNumber' | 'openPhoneNumber'>;
 }
 
-/** Returns null if this sender could already use this very number. Storing one needs a majority. */
+/** Returns null if this sender could already use this number. Storing one needs a majority. */
 export async function storeNumber(ports: Ports, request: PhoneNumberRequest): Promise<NumberOutcome | null> {
   const { spoolId, sender, recipient, number } = request;
-  let known = await lookUpNumber(ports, recipient);
-  const confirmed = known.number === number ? recordOfOthers(known.source, sender) : null;
-  if (known.source.kind === 'no-number' || confirmed) {
+  let stored = await lookUpNumber(ports, recipient);
+  const matchingRecord = stored.number === number ? recordFromOtherSenders(stored.source, sender) : null;
+  if (stored.source.kind === 'no-number' || matchingRecord) {
     try {
-      await record(ports, request, confirmed?.secret);
+      await recordNumber(ports, request, matchingRecord?.secret);
     } catch (error) {
       if (!isLogReadOnly(error)) throw error;
     }
     // Another message may have been first.
-    known = await lookUpNumber(ports, recipient);
+    stored = await lookUpNumber(ports, recipient);
   }
-  if (known.number === null) return { kind: 'unavailable' };
-  if (known.number !== number) return { kind: 'kept', recipient, number: maskedNumber(known.number) };
-  if (recordOfOthers(known.source, sender)) return { kind: 'unavailable' };
-  const isNew = known.source.kind === 'record' && known.source.record.givenBy?.spoolId === spoolId;
+  if (stored.number === null) return { kind: 'unavailable' };
+  if (stored.number !== number) return { kind: 'kept', recipient, number: maskPhoneNumber(stored.number) };
+  if (recordFromOtherSenders(stored.source, sender)) return { kind: 'unavailable' };
+  const isNew = stored.source.kind === 'record' && stored.source.record.givenBy?.spoolId === spoolId;
   return isNew ? { kind: 'stored', recipient, number } : null;
 }
 
-async function record(
+async function recordNumber(
   ports: Ports,
   { spoolId, sender, recipient, number }: PhoneNumberRequest,
-  confirmed: PhoneRecord['secret'] | undefined,
+  confirmedSecret: PhoneRecord['secret'] | undefined,
 ): Promise<void> {
   const at = ports.nowMs();
-  const secret = confirmed ?? (await ports.keys.sealPhoneNumber({ address: recipient, number }));
+  const secret = confirmedSecret ?? (await ports.keys.sealPhoneNumber({ address: recipient, number }));
   const country = countryCodeOf(number);
   const command = { type: 'SetPhoneNumber', secret, country, givenBy: { sender, spoolId }, at } as const;
   // The nonce makes the id unique: a number that was removed while its message waited is stored again.

@@ -24,7 +24,7 @@ const RETRY_MAX_MS = 30_000; // Mail flows again within 30 seconds of a dependen
 
 const SMALL_BYTES_MAX = 128 * 1024; // Above this, the size dominates the processing time.
 
-export const isSmallMail = ({ sizeBytes = Infinity }: SpooledJob): boolean => sizeBytes <= SMALL_BYTES_MAX;
+export const isSmallMessage = ({ sizeBytes = Infinity }: SpooledJob): boolean => sizeBytes <= SMALL_BYTES_MAX;
 
 export interface DispatchPorts<R> {
   readonly pool: Pick<WorkerPool<SpooledJob, R>, 'run' | 'drain'> & {
@@ -33,9 +33,9 @@ export interface DispatchPorts<R> {
   /** Records the result and removes the message from the spool. */
   settle(job: SpooledJob, report: R): Promise<void>;
   /** Quarantines the whole message. */
-  hold(job: SpooledJob, reason: string): Promise<void>;
+  quarantine(job: SpooledJob, reason: string): Promise<void>;
   /** False if another gateway has taken the message over. */
-  isHere(job: SpooledJob): boolean;
+  isInLocalSpool(job: SpooledJob): boolean;
   /** Reports why a message is deferred, or null once it no longer is. */
   onWait(spoolId: string, reason: string | null): void;
   readonly log: Log;
@@ -43,15 +43,15 @@ export interface DispatchPorts<R> {
 
 export interface Dispatcher {
   /** Starts processing a message, unless it is already in progress. */
-  take(job: SpooledJob): void;
+  submit(job: SpooledJob): void;
   has(spoolId: string): boolean;
   /** Ends the message's pause between two attempts. */
   retry(spoolId: string): void;
   /**
-   * Runs `end`, which takes the message out of the spool, in place of its next attempt. Returns false when a running attempt
-   * finishes the message or outlasts `timeoutMs`; `end` never runs then.
+   * Runs `remove`, which takes the message out of the spool, in place of its next attempt. Returns false when a running attempt
+   * finishes the message or outlasts `timeoutMs`; `remove` never runs then.
    */
-  withdraw(job: SpooledJob, timeoutMs: number, end: () => Promise<void>): Promise<boolean>;
+  withdraw(job: SpooledJob, timeoutMs: number, remove: () => Promise<void>): Promise<boolean>;
   /** Resolves when no message is in progress. */
   idle(): Promise<void>;
   /** Stops accepting messages and ends all pauses. Messages in progress may still be settled. */
@@ -60,7 +60,7 @@ export interface Dispatcher {
 }
 
 /** `counterFolder` holds the attempt counters. `suspects` were in progress at the last unclean exit. */
-export function dispatcher<R>(
+export function createDispatcher<R>(
   ports: DispatchPorts<R>,
   counterFolder: string,
   suspects: ReadonlySet<string>,
@@ -70,51 +70,51 @@ export function dispatcher<R>(
   let stopped = false;
   const backoffWakeups = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
-  const counterFileOf = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
+  const counterPath = (job: SpooledJob): string => `${counterFolder}/${job.spoolId}.attempt`;
 
   async function runToCompletion(job: SpooledJob): Promise<void> {
     const { spoolId } = job;
-    let crashes = attemptsOf(counterFileOf(job));
+    let crashes = readAttemptCount(counterPath(job));
     let hasCounterFile = crashes > 0;
     let waitMs = RETRY_MIN_MS;
     let uncertainRetries = 0;
     let blockedMs = 0;
     let reason = 'processing failed twice';
-    let again = job.again ?? false;
+    let isRetry = job.isRetry ?? false;
     while (crashes < ATTEMPTS_MAX) {
       const withdrawal = withdrawals.get(spoolId);
       if (withdrawal) {
         await withdrawal();
-        rmSync(counterFileOf(job), { force: true });
+        rmSync(counterPath(job), { force: true });
         return;
       }
       const usesSharedWorker = crashes === 0 && !suspects.has(spoolId);
       hasCounterFile ||= !usesSharedWorker;
-      const attemptJob = again ? { ...job, again } : job;
+      const attemptJob = isRetry ? { ...job, isRetry } : job;
       const result = await (usesSharedWorker
         ? ports.pool.run(attemptJob, 'together')
         : runIsolated(attemptJob, crashes + 1));
-      again = true;
+      isRetry = true;
       // Settle even while stopping: the copies are queued, and the next start would queue them again.
       if (result.kind === 'done') {
         await ports.settle(job, result.report);
-        if (hasCounterFile) rmSync(counterFileOf(job), { force: true });
+        if (hasCounterFile) rmSync(counterPath(job), { force: true });
         return;
       }
       if (result.kind === 'later') uncountAttempt(job, crashes);
       if (stopped) return;
-      if (result.kind === 'later' && !ports.isHere(job)) {
+      if (result.kind === 'later' && !ports.isInLocalSpool(job)) {
         ports.log.info({ spoolId }, 'message is no longer in the spool');
-        rmSync(counterFileOf(job), { force: true });
+        rmSync(counterPath(job), { force: true });
         return;
       }
       if (result.kind === 'later' && withdrawals.has(spoolId)) continue;
-      blockedMs = result.kind === 'later' && result.forEver ? blockedMs + waitMs : 0;
+      blockedMs = result.kind === 'later' && result.mayBePermanent ? blockedMs + waitMs : 0;
       if (blockedMs > GIVE_UP_MS) {
         reason = result.reason;
         break;
       }
-      if (result.kind === 'later' && !(result.doubtful && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
+      if (result.kind === 'later' && !(result.isUncertain && ++uncertainRetries >= UNCERTAIN_RETRIES_MAX)) {
         ports.log.warn({ spoolId, reason: result.reason, againInMs: waitMs }, 'message deferred');
         ports.onWait(spoolId, result.reason);
         await wait(spoolId, waitMs);
@@ -125,21 +125,21 @@ export function dispatcher<R>(
         crashes += 1;
       }
     }
-    await ports.hold(job, reason);
-    rmSync(counterFileOf(job), { force: true });
+    await ports.quarantine(job, reason);
+    rmSync(counterPath(job), { force: true });
   }
 
   /** Restores the counter, because this attempt does not count. */
   function uncountAttempt(job: SpooledJob, crashes: number): void {
-    if (crashes === 0) rmSync(counterFileOf(job), { force: true });
-    else writeFileSync(counterFileOf(job), String(crashes));
+    if (crashes === 0) rmSync(counterPath(job), { force: true });
+    else writeFileSync(counterPath(job), String(crashes));
   }
 
   /** Runs one message at a time, so that a crash identifies the culprit. The last attempt gets a new worker. */
   function runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
     return isolatedRuns.run(async (): Promise<JobResult<R>> => {
-      if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
-      writeFileSync(counterFileOf(job), String(attempt));
+      if (stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
+      writeFileSync(counterPath(job), String(attempt));
       return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'in-turn' : 'alone');
     });
   }
@@ -147,17 +147,17 @@ export function dispatcher<R>(
   /** Ends early on shutdown, leaving the message in the spool. */
   function wait(spoolId: string, ms: number): Promise<void> {
     return new Promise((resolve) => {
-      const end = (): void => {
+      const wake = (): void => {
         clearTimeout(timer);
         backoffWakeups.delete(spoolId);
         resolve();
       };
-      const timer = setTimeout(end, ms);
-      backoffWakeups.set(spoolId, end);
+      const timer = setTimeout(wake, ms);
+      backoffWakeups.set(spoolId, wake);
     });
   }
 
-  function take(job: SpooledJob): void {
+  function submit(job: SpooledJob): void {
     if (stopped || inFlight.has(job.spoolId)) return;
     const run = runToCompletion(job)
       .catch((error: Error) =>
@@ -170,15 +170,15 @@ export function dispatcher<R>(
     inFlight.set(job.spoolId, run);
   }
 
-  async function withdraw(job: SpooledJob, timeoutMs: number, end: () => Promise<void>): Promise<boolean> {
+  async function withdraw(job: SpooledJob, timeoutMs: number, remove: () => Promise<void>): Promise<boolean> {
     const { spoolId } = job;
     if (stopped || withdrawals.has(spoolId)) return false;
     let withdrawing: Promise<void> | undefined;
     withdrawals.set(spoolId, () => {
-      withdrawing = end();
+      withdrawing = remove();
       return withdrawing;
     });
-    take(job);
+    submit(job);
     backoffWakeups.get(spoolId)?.();
     ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
     await withTimeout(inFlight.get(spoolId) ?? Promise.resolve(), timeoutMs);
@@ -188,7 +188,7 @@ export function dispatcher<R>(
   }
 
   return {
-    take,
+    submit,
     withdraw,
     retry: (spoolId) => backoffWakeups.get(spoolId)?.(),
     has: (spoolId) => inFlight.has(spoolId),
@@ -198,7 +198,7 @@ export function dispatcher<R>(
     stop() {
       stopped = true;
       ports.pool.drain();
-      for (const end of [...backoffWakeups.values()]) end();
+      for (const wake of [...backoffWakeups.values()]) wake();
     },
     get inProgress() {
       return inFlight.size;
@@ -206,7 +206,7 @@ export function dispatcher<R>(
   };
 }
 
-function attemptsOf(counterFile: string): number {
+function readAttemptCount(counterFile: string): number {
   return existsSync(counterFile) ? Number(readFileSync(counterFile, 'utf8')) || ATTEMPTS_MAX : 0;
 }
 
@@ -229,10 +229,10 @@ export interface InFlight {
  * apply.
  */
 export function openInFlight(path: string): InFlight {
-  const before = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
-  const suspects = new Set(before.map((line) => line.trim()).filter((line) => line !== ''));
+  const lines = existsSync(path) ? readFileSync(path, 'latin1').split('\n') : [];
+  const suspects = new Set(lines.map((line) => line.trim()).filter((line) => line !== ''));
   const fd = openSync(path, 'w', FILE_MODE);
-  const free: number[] = [];
+  const freeSlots: number[] = [];
   let slotCount = 0;
   const write = (slot: number, text: string): void => {
     try {
@@ -244,11 +244,11 @@ export function openInFlight(path: string): InFlight {
   return {
     suspects,
     begin(spoolId) {
-      const slot = free.pop() ?? slotCount++;
+      const slot = freeSlots.pop() ?? slotCount++;
       write(slot, spoolId);
       return () => {
         write(slot, '');
-        free.push(slot);
+        freeSlots.push(slot);
       };
     },
     close() {

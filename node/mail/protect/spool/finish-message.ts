@@ -10,8 +10,8 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { progressClient } from '#node/cluster/shadow/progress-client.ts';
-import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { createProgressClient } from '#node/cluster/shadow/progress-client.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
 import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -22,7 +22,7 @@ import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
   /** `markers` are absent if the pipeline did not finish. Rejects if the message is still in the spool. */
-  end(
+  finish(
     job: SpooledJob,
     report: Pick<MailReport, 'recipients' | 'reports'>,
     markers?: readonly string[],
@@ -31,17 +31,17 @@ export interface MessageFinisher {
   close(): Promise<void>;
 }
 
-export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log): MessageFinisher {
-  const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
+export function createMessageFinisher(layout: Layout, recycler: FileRecycler, log: Log): MessageFinisher {
+  const policy = watchSpoolPolicy(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'cannot read the cluster spool policy'),
   );
   const isReplicated = (): boolean => (policy.current()?.shadow ?? 'off') !== 'off';
-  const progress = progressClient(layout, isReplicated);
+  const progress = createProgressClient(layout, isReplicated);
 
   async function retainOriginal({ spoolId, path }: SpooledJob): Promise<void> {
     const retainedPath = join(layout.spoolKept, `${spoolId}${SPOOL_FILE_SUFFIX}`);
-    // It exists if a held part was released. That file has all recipients, whereas this one has only some.
-    if (existsSync(retainedPath)) return recycler.end(path);
+    // It exists if a quarantined part was released. That file has all recipients, whereas this one has only some.
+    if (existsSync(retainedPath)) return recycler.recycle(path);
     mkdirSync(layout.spoolKept, { recursive: true, mode: FOLDER_MODE });
     await rename(path, retainedPath).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
@@ -50,9 +50,9 @@ export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log
 
   return {
     isReplicated,
-    async end(job, { recipients, reports }, markers) {
+    async finish(job, { recipients, reports }, markers) {
       const keepsOriginal = isReplicated();
-      await (keepsOriginal ? retainOriginal(job) : recycler.end(job.path));
+      await (keepsOriginal ? retainOriginal(job) : recycler.recycle(job.path));
       // An adopted message that is quarantined without a run continues from its outcomes when it is released.
       if (markers !== undefined || recipients.length === 0) removePriorProgress(layout, job.spoolId);
       if (!keepsOriginal) return;

@@ -23,7 +23,7 @@ export type PipelineState = Omit<z.infer<typeof stateSchema>, 'v'>;
 export interface PipelineStateWriter {
   facts(count: number): void;
   /** Sets why a message is deferred; null if it no longer is. */
-  mail(spoolId: string, reason: string | null): void;
+  setWaitReason(spoolId: string, reason: string | null): void;
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;
 }
@@ -36,7 +36,7 @@ export function pipelineStateWriter({
   let facts = 0;
   let written = '';
 
-  function count(reason: string, delta: 1 | -1): void {
+  function adjustCount(reason: string, delta: 1 | -1): void {
     const mails = (counts.get(reason) ?? 0) + delta;
     if (mails > 0) counts.set(reason, mails);
     else counts.delete(reason);
@@ -58,14 +58,14 @@ export function pipelineStateWriter({
       facts = count;
       write();
     },
-    mail(spoolId, fullReason) {
-      const [before, reason] = [reasons.get(spoolId), fullReason?.slice(0, REASON_CHARS_MAX)];
-      if (reason === before) return;
-      if (before !== undefined) count(before, -1);
+    setWaitReason(spoolId, fullReason) {
+      const [previous, reason] = [reasons.get(spoolId), fullReason?.slice(0, REASON_CHARS_MAX)];
+      if (reason === previous) return;
+      if (previous !== undefined) adjustCount(previous, -1);
       if (reason === undefined) reasons.delete(spoolId);
       else {
         reasons.set(spoolId, reason);
-        count(reason, 1);
+        adjustCount(reason, 1);
       }
       write();
     },

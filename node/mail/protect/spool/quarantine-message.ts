@@ -9,40 +9,50 @@ import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
+import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import { damagedHoldId, heldFileOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { damagedHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
-import { openSpooled } from '../pipeline/handover/sealed-outcome.ts';
+import { openSpoolFile } from '../pipeline/handover/sealed-outcome.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
-interface HoldPorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
+interface QuarantinePorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
-  readonly ending: Pick<MessageFinisher, 'end'>;
+  readonly finisher: Pick<MessageFinisher, 'finish'>;
 }
 
-export async function quarantineMessage(job: SpooledJob, reason: string, ports: HoldPorts): Promise<void> {
+export async function quarantineMessage(
+  job: SpooledJob,
+  reason: string,
+  ports: QuarantinePorts,
+): Promise<void> {
   const { layout, keys } = ports;
   let file: OpenedFile<SpoolHeader> | null = null;
   try {
-    file = await openSpooled(job.path, (box) => keys.openSealedKey({ box }));
+    file = await openSpoolFile(job.path, (box) => keys.openSealedKey({ box }));
     // If even the bounce failed, a later release processes the message normally.
     const { sendBack: _, ...header } = pendingHeader(layout, file.header);
-    await holdMail(layout, { ...header, isInterrupted: true }, file.octets, header.envelope.recipients, {
-      reason,
-      waitsFor: [],
-    });
-    await ports.ending.end(job, trace(job, header, file.octets.sizeBytes, reason, ports));
+    await writeToQuarantine(
+      layout,
+      { ...header, isInterrupted: true },
+      file.octets,
+      header.envelope.recipients,
+      {
+        reason,
+        waitsFor: [],
+      },
+    );
+    await ports.finisher.finish(job, traceQuarantine(job, header, file.octets.sizeBytes, reason, ports));
   } catch (error) {
-    if (!isDamage(error)) throw error;
-    holdDamaged(job, file?.header ?? null, error.message, ports);
+    if (!isCorruptionError(error)) throw error;
+    quarantineDamaged(job, file?.header ?? null, error.message, ports);
   } finally {
     file?.close();
   }
@@ -50,46 +60,51 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
 
 /** Leaves out the recipients that the previous owner of an adopted message has served. */
 export function pendingHeader(layout: Layout, header: SpoolHeader): SpoolHeader {
-  const done = readPriorProgress(layout, header.spoolId);
-  if (done === null) return header;
-  const { open, bounced } = remainingRecipients(header, done);
+  const progress = readPriorProgress(layout, header.spoolId);
+  if (progress === null) return header;
+  const { open, bounced } = remainingRecipients(header, progress);
   const recipients = [...open.envelope.recipients, ...bounced.envelope.recipients];
   return recipients.length === 0 ? header : { ...header, envelope: { ...header.envelope, recipients } };
 }
 
 /** Whether the file or its key box is corrupt, as opposed to temporarily unreadable. */
-export function isDamage(error: unknown): error is Error {
+export function isCorruptionError(error: unknown): error is Error {
   return error instanceof SealedFileError || (error as { code?: unknown }).code === 'malformed';
 }
 
-function holdDamaged(job: SpooledJob, header: SpoolHeader | null, detail: string, ports: HoldPorts): void {
+function quarantineDamaged(
+  job: SpooledJob,
+  header: SpoolHeader | null,
+  detail: string,
+  ports: QuarantinePorts,
+): void {
   const { layout, nowMs } = ports;
   const reason = `the file is damaged: ${detail}`;
   const holdId = damagedHoldId(layout, job.spoolId);
-  const path = heldFileOf(layout, holdId);
+  const path = quarantineFilePath(layout, holdId);
   const { size } = statSync(job.path);
   writeSidecar(layout, {
     v: 1,
     holdId,
     spoolId: job.spoolId,
     sender: header?.envelope.sender ?? null,
-    recipients: header?.envelope.recipients.map((r) => r.address) ?? [],
+    recipients: header?.envelope.recipients.map((recipient) => recipient.address) ?? [],
     sizeBytes: size,
     reason,
     heldAtMs: header?.session.receivedAtMs ?? nowMs(),
   });
-  trace(job, header, size, reason, ports);
+  traceQuarantine(job, header, size, reason, ports);
   renameSync(job.path, path);
-  syncFolder(layout.spoolHold);
+  syncFolder(layout.spoolQuarantine);
   syncFolder(layout.spoolReady);
 }
 
-function trace(
+function traceQuarantine(
   job: SpooledJob,
   header: SpoolHeader | null,
   sizeBytes: number,
   reason: string,
-  { journal, nowMs }: HoldPorts,
+  { journal, nowMs }: QuarantinePorts,
 ): MailReport {
   const report = quarantineReport(job.spoolId, header?.envelope ?? null, sizeBytes, reason);
   journal.write({ atMs: nowMs(), event: 'decided', ...report });

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { noticesIn } from '#node/cluster/shadow/progress.ts';
+import { extractNotices } from '#node/cluster/shadow/progress.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -15,9 +15,9 @@ import {
   type SystemQueuePorts,
   writeSystemEntries,
 } from '#node/storage/queue/queue-writer.ts';
-import { dropStaleHolds, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import { isSpoolId, spooledFileOf } from '#node/storage/spool/spool-id.ts';
+import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { MessageFinisher } from './finish-message.ts';
@@ -48,7 +48,7 @@ export interface SpoolCalls {
 interface SpoolCommandPorts extends SystemQueuePorts {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly dispatch: Pick<Dispatcher, 'retry' | 'withdraw'>;
-  readonly ending: Pick<MessageFinisher, 'end'>;
+  readonly finisher: Pick<MessageFinisher, 'finish'>;
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;
   readonly hold: (job: SpooledJob, reason: string) => Promise<void>;
@@ -58,23 +58,23 @@ interface SpoolCommandPorts extends SystemQueuePorts {
 export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
   const { layout, keys, dispatch, isPaused } = ports;
 
-  const headerOf = async (spoolId: string): Promise<SpoolHeader> =>
-    withSealedFile(spooledFileOf(layout, spoolId), keys, ({ header }: OpenedFile<SpoolHeader>) => header);
+  const readHeader = async (spoolId: string): Promise<SpoolHeader> =>
+    withSealedFile(spoolFilePath(layout, spoolId), keys, ({ header }: OpenedFile<SpoolHeader>) => header);
 
-  async function envelopeOf(spoolId: string): Promise<SpooledEnvelope | null> {
+  async function readEnvelope(spoolId: string): Promise<SpooledEnvelope | null> {
     if (!isSpoolId(spoolId)) return null;
-    const { sender, recipients } = pendingHeader(layout, await headerOf(spoolId)).envelope;
+    const { sender, recipients } = pendingHeader(layout, await readHeader(spoolId)).envelope;
     const mayBounce = sender !== null && !recipients.some(({ notify }) => notify?.includes('NEVER'));
     return { sender, recipients: recipients.map(({ address }) => address), mayBounce };
   }
 
   /** Notices and bounces must not wait in the quarantine with the message. */
-  function mayHold(header: SpoolHeader): boolean {
+  function canQuarantine(header: SpoolHeader): boolean {
     if (header.sendBack) return false;
-    const done = readPriorProgress(layout, header.spoolId);
-    if (done === null) return true;
-    if (noticesIn(done.left).length > 0) return false;
-    const { open, bounced } = remainingRecipients(header, done);
+    const progress = readPriorProgress(layout, header.spoolId);
+    if (progress === null) return true;
+    if (extractNotices(progress.left).length > 0) return false;
+    const { open, bounced } = remainingRecipients(header, progress);
     return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
   }
 
@@ -87,21 +87,21 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       const groups = Map.groupBy(ports.reasons.keys(), (spoolId) => ports.reasons.get(spoolId) ?? '');
       return { isPaused: isPaused(), waits: [...groups].map(([reason, spoolIds]) => ({ reason, spoolIds })) };
     },
-    envelopes: ({ spoolIds }) => Promise.all(spoolIds.map((id) => envelopeOf(id).catch(() => null))),
+    envelopes: ({ spoolIds }) => Promise.all(spoolIds.map((id) => readEnvelope(id).catch(() => null))),
     async retry({ spoolId }) {
       if (isPaused()) return false;
       dispatch.retry(spoolId);
       return true;
     },
     async withdraw({ spoolId, act, untilMs }) {
-      const job = { spoolId, path: spooledFileOf(layout, spoolId), again: true };
-      const isHere = (): boolean => isSpoolId(spoolId) && existsSync(job.path);
-      if (act === 'hold' && isHere() && !mayHold(await headerOf(spoolId))) return false;
-      if (!isHere() || untilMs <= Date.now()) return false;
+      const job = { spoolId, path: spoolFilePath(layout, spoolId), isRetry: true };
+      const isInSpool = (): boolean => isSpoolId(spoolId) && existsSync(job.path);
+      if (act === 'hold' && isInSpool() && !canQuarantine(await readHeader(spoolId))) return false;
+      if (!isInSpool() || untilMs <= Date.now()) return false;
       return dispatch.withdraw(job, untilMs - Date.now(), async () => {
-        const recipients = (await headerOf(spoolId)).envelope.recipients.map(({ address }) => address);
-        dropStaleHolds(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
-        await (act === 'hold' ? ports.hold(job, STOPPED) : ports.ending.end(job, { recipients: [] }));
+        const recipients = (await readHeader(spoolId)).envelope.recipients.map(({ address }) => address);
+        removeStaleQuarantineEntries(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
+        await (act === 'hold' ? ports.hold(job, STOPPED) : ports.finisher.finish(job, { recipients: [] }));
         syncFolder(layout.spoolReady);
       });
     },

@@ -5,21 +5,21 @@
  * other message (ADR 0035). If that fails, they are queued without a copy.
  */
 
-import { progressClient } from '#node/cluster/shadow/progress-client.ts';
-import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createProgressClient } from '#node/cluster/shadow/progress-client.ts';
+import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import {
   isNamedAfterMessage,
-  namedAfter,
   packSystemMail,
+  renameEntries,
   systemMailId,
 } from '#node/mail/protect/pipeline/handover/system-mail.ts';
-import { partnerSpool, partnerSpoolId } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import { openPartnerSpool, partnerSpoolId } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
-import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { createQueueWriter, type QueueCopy, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
 
-/** Somebody may be waiting for a sign-in code. A copy that takes longer is completed in the background. */
+/** A user may be waiting for a sign-in code. A copy that takes longer is completed in the background. */
 const COPY_WAIT_MS = 1000;
 const HEADER_BYTES_MAX = 4096;
 /** A gateway that reads only earlier log formats would take the spool file for a finished message. */
@@ -30,31 +30,33 @@ export async function openSystemQueue(
   otherGateways: () => readonly Pick<ClusterMember, 'reads'>[],
 ): Promise<QueueWriter> {
   const { layout, settings, log } = context;
-  const copies = secondCopy(layout, settings.node, log);
-  const progress = progressClient(layout, () => true);
-  const spool = await partnerSpool(context, {
+  const copies = createSecondCopy(layout, settings.node, log);
+  const progress = createProgressClient(layout, () => true);
+  const spool = await openPartnerSpool(context, {
     incoming: layout.systemMailIncoming,
     ready: layout.spoolKept,
-    lost: 'copies of notifications',
+    contentLabel: 'copies of notifications',
   });
   let queue: QueueWriter | null = null;
 
   function enqueue(entries: readonly QueueCopy[]): Promise<void> {
-    queue ??= queueWriter(layout); // Created lazily: `send` may still be generating the queue key.
+    queue ??= createQueueWriter(layout); // Created lazily: `send` may still be generating the queue key.
     return queue.write(entries);
   }
 
-  async function write(unnamed: readonly QueueCopy[]): Promise<void> {
-    const spoolId = partnerSpoolId(copies, systemMailId(unnamed));
-    const copyToHolder = copies.whileSpooling(spoolId);
-    if (copyToHolder === null) return enqueue(unnamed);
+  async function write(originalEntries: readonly QueueCopy[]): Promise<void> {
+    const spoolId = partnerSpoolId(copies, systemMailId(originalEntries));
+    const copyToHolder = copies.spoolingHook(spoolId);
+    if (copyToHolder === null) return enqueue(originalEntries);
     const gateways = otherGateways();
     if (gateways.length === 0 || gateways.some(({ reads }) => reads < LOG_FORMAT_MIN)) {
       // The handover of a message deletes all entries that are named after it.
-      return enqueue(unnamed.some(isNamedAfterMessage) ? namedAfter(spoolId, unnamed) : unnamed);
+      return enqueue(
+        originalEntries.some(isNamedAfterMessage) ? renameEntries(spoolId, originalEntries) : originalEntries,
+      );
     }
 
-    const { header, content, entries } = packSystemMail(spoolId, unnamed, Date.now());
+    const { header, content, entries } = packSystemMail(spoolId, originalEntries, Date.now());
     const file = spool.incoming(spoolId, HEADER_BYTES_MAX);
     await file.push(content);
     let queueing: Promise<void> | undefined;

@@ -9,7 +9,7 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { namesIn } from '#node/cluster/shadow/local-messages.ts';
+import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
 import { type ProtectContext, withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -17,14 +17,14 @@ import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
-  fallbackRequestFiles,
-  originalFileOf,
+  listFallbackRequestFiles,
+  originalFilePath,
   readFallbackRequest,
 } from '#node/storage/queue/tls-fallback.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import { spooledFileOf, spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
-import { isDamage } from './quarantine-message.ts';
+import { isCorruptionError } from './quarantine-message.ts';
 
 const POLL_MS = 1000;
 const CLEAN_POLLS = 10; // Cleaning lists the whole queue.
@@ -40,13 +40,14 @@ export function tlsFallbackJob(ports: Ports): Job {
   let polls = 0;
 
   async function run(): Promise<void> {
-    for (const path of fallbackRequestFiles(layout)) {
+    for (const path of listFallbackRequestFiles(layout)) {
       try {
         if (await returnToSpool(ports, path)) rmSync(path);
         reported.delete(path);
       } catch (error) {
-        const facts = { request: basename(path), error: (error as Error).message };
-        if (!reported.has(path)) log.error(facts, 'cannot return a message to the spool after TLS failed');
+        const logFields = { request: basename(path), error: (error as Error).message };
+        if (!reported.has(path))
+          log.error(logFields, 'cannot return a message to the spool after TLS failed');
         reported.add(path);
       }
     }
@@ -59,9 +60,9 @@ export function tlsFallbackJob(ports: Ports): Job {
 /** Returns false while another part of the message is in the spool. */
 async function returnToSpool({ layout, keys }: Ports, requestFile: string): Promise<boolean> {
   const { queueId, recipients: positions, error } = readFallbackRequest(requestFile);
-  const target = spooledFileOf(layout, spoolIdIn(queueId) ?? '');
+  const target = spoolFilePath(layout, extractSpoolId(queueId) ?? '');
   if (existsSync(target)) return false;
-  const original = originalFileOf(layout, queueId);
+  const original = originalFilePath(layout, queueId);
   const staged = `${original}.return.tmp`;
   try {
     await withSealedFile(original, keys, ({ header, octets }: OpenedFile<SpoolHeader>) => {
@@ -74,8 +75,8 @@ async function returnToSpool({ layout, keys }: Ports, requestFile: string): Prom
         octets,
       );
     });
-  } catch (fault) {
-    if (existsSync(original) && !isDamage(fault)) throw fault;
+  } catch (cause) {
+    if (existsSync(original) && !isCorruptionError(cause)) throw cause;
     // The pipeline quarantines an unreadable file, which alerts an administrator.
     writeFileSync(staged, '', { mode: FILE_MODE });
   }
@@ -87,14 +88,14 @@ async function returnToSpool({ layout, keys }: Ports, requestFile: string): Prom
 
 /** The folders are read in the order in which a message moves, so that it is seen in at least one. */
 function removeUnneeded(layout: Layout): void {
-  const isInSpool = (name: string): boolean => existsSync(spooledFileOf(layout, spoolIdIn(name) ?? ''));
+  const isInSpool = (name: string): boolean => existsSync(spoolFilePath(layout, extractSpoolId(name) ?? ''));
   const isQueued = (name: string): boolean => existsSync(join(layout.queueReady, name));
-  const candidates = namesIn(layout.spoolTls).filter((name) => !isInSpool(name) && !isQueued(name));
+  const candidates = listFileNames(layout.spoolTls).filter((name) => !isInSpool(name) && !isQueued(name));
   if (candidates.length === 0) return;
   // An entry may still be waiting inside another one, as its follow-up.
-  const queued = new Set(namesIn(layout.queueReady).map(spoolIdIn));
-  const gone = candidates.filter((name) => !queued.has(spoolIdIn(name)) && !isQueued(name));
-  const requested = new Set(namesIn(layout.queueReports).map(spoolIdIn));
-  for (const name of gone)
-    if (!requested.has(spoolIdIn(name))) rmSync(join(layout.spoolTls, name), { force: true });
+  const queued = new Set(listFileNames(layout.queueReady).map(extractSpoolId));
+  const unqueued = candidates.filter((name) => !queued.has(extractSpoolId(name)) && !isQueued(name));
+  const requested = new Set(listFileNames(layout.queueReports).map(extractSpoolId));
+  for (const name of unqueued)
+    if (!requested.has(extractSpoolId(name))) rmSync(join(layout.spoolTls, name), { force: true });
 }

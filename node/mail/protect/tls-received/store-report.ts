@@ -9,9 +9,9 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -36,34 +36,37 @@ const receivedFolder = (layout: Layout): string => join(layout.trace, 'tls-repor
 export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: number): void {
   if (mail.entity.contentType.value !== 'multipart/report' || mail.header.session.zone !== 'outside') return;
   try {
-    const report = reportIn(mail);
+    const report = extractReport(mail);
     if (report)
-      write({ ...report, receivedAtMs: nowMs, isProven: Boolean(mail.checked) }, receivedFolder(layout));
+      writeReport(
+        { ...report, receivedAtMs: nowMs, isProven: Boolean(mail.checked) },
+        receivedFolder(layout),
+      );
   } catch {
     // A full disk or a damaged file is reported elsewhere.
   }
 }
 
-function reportIn({ entity, octets, checked }: ClassifiedMail): TlsReport | null {
-  const part = [...entitiesOf(entity)].find(({ contentType }) => PART.test(contentType.value));
+function extractReport({ entity, octets, checked }: ClassifiedMail): TlsReport | null {
+  const part = [...walkEntities(entity)].find(({ contentType }) => PART.test(contentType.value));
   if (!part || part.end - part.bodyStart > PART_BYTES_MAX) return null;
   if (checked && checked.words.dkim !== 'pass') return null;
-  return readTlsReport(gather(decodedBody(octets, part)));
+  return readTlsReport(concatChunks(decodedBody(octets, part)));
 }
 
-function write(report: StoredReport, folder: string): void {
+function writeReport(report: StoredReport, folder: string): void {
   // Deduplicates repeated reports.
   const id = hash('sha256', `${report.organisation}\n${report.id}`).slice(0, 32);
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   // The date prefix makes the oldest sort first.
   const day = new Date(report.toMs).toISOString().slice(0, 10);
   writeFileSync(join(folder, `${day}.${id}.json`), JSON.stringify(report), { mode: FILE_MODE });
-  for (const old of readdirSync(folder).sort().slice(0, -REPORTS_MAX))
-    rmSync(join(folder, old), { force: true });
+  for (const oldName of readdirSync(folder).sort().slice(0, -REPORTS_MAX))
+    rmSync(join(folder, oldName), { force: true });
 }
 
 /** The reports for days that end after `sinceMs`. */
-export function storedTlsReports(layout: Layout, sinceMs: number): StoredReport[] {
+export function listTlsReports(layout: Layout, sinceMs: number): StoredReport[] {
   const folder = receivedFolder(layout);
   const since = new Date(sinceMs).toISOString().slice(0, 10);
   let names: string[] = [];

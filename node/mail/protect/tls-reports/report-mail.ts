@@ -1,7 +1,7 @@
 /** Builds a TLS report and the message that carries it (RFC 8460 §4.4, §5.3). Pure. */
 
-import { addressField, dateText, structuredField } from '#domain/formats/mime/header.ts';
-import { boundsOf, type PolicyResults, type TlsFaultRow } from '#node/storage/queue/tls-results.ts';
+import { addressField, formatHeaderDate, structuredField } from '#domain/formats/mime/header.ts';
+import { dayBounds, type PolicyResults, type TlsFaultRow } from '#node/storage/queue/tls-results.ts';
 
 const LINE_CHARS = 76;
 
@@ -11,15 +11,15 @@ export interface ReportMail {
   readonly nowMs: number;
   readonly messageId: string;
   /** The gzipped report. */
-  readonly packed: Uint8Array;
+  readonly gzipped: Uint8Array;
 }
 
-export function reportMail({ facts, to, nowMs, messageId, packed }: ReportMail): Uint8Array[] {
-  const submitter = submitterOf(facts);
+export function buildReportMessage({ facts, to, nowMs, messageId, gzipped }: ReportMail): Uint8Array[] {
+  const submitter = submitterDomain(facts);
   const boundary = `tls-report-${facts.day}-${facts.node}`;
-  const subject = `Report Domain: ${facts.domain} Submitter: ${submitter} Report-ID: <${reportIdOf(facts)}>`;
+  const subject = `Report Domain: ${facts.domain} Submitter: ${submitter} Report-ID: <${reportId(facts)}>`;
   const header = Buffer.concat([
-    structuredField('Date', dateText(nowMs)),
+    structuredField('Date', formatHeaderDate(nowMs)),
     addressField('From', facts.contact),
     addressField('To', to),
     structuredField('Subject', subject),
@@ -30,7 +30,7 @@ export function reportMail({ facts, to, nowMs, messageId, packed }: ReportMail):
     structuredField('MIME-Version', '1.0'),
     Buffer.from(`Content-Type: multipart/report; report-type="tlsrpt";\r\n boundary="${boundary}"\r\n`),
   ]);
-  const base64 = Buffer.from(packed).toString('base64');
+  const base64 = Buffer.from(gzipped).toString('base64');
   const lines = base64.match(new RegExp(`.{1,${LINE_CHARS}}`, 'g')) ?? [];
   const body = [
     '',
@@ -41,7 +41,7 @@ export function reportMail({ facts, to, nowMs, messageId, packed }: ReportMail):
     `--${boundary}`,
     'Content-Type: application/tlsrpt+gzip',
     'Content-Transfer-Encoding: base64',
-    `Content-Disposition: attachment;\r\n filename="${reportFileOf(facts)}"`,
+    `Content-Disposition: attachment;\r\n filename="${reportFileName(facts)}"`,
     '',
     ...lines,
     `--${boundary}--`,
@@ -62,16 +62,16 @@ export interface ReportFacts {
 }
 
 /** The contact's domain, which is the report's submitter (§5.3). */
-export const submitterOf = ({ contact }: Pick<ReportFacts, 'contact'>): string =>
+export const submitterDomain = ({ contact }: Pick<ReportFacts, 'contact'>): string =>
   contact.slice(contact.lastIndexOf('@') + 1).toLowerCase();
 
-const reportIdOf = (facts: ReportFacts): string =>
-  `${facts.day}.${facts.domain}.${facts.node}@${submitterOf(facts)}`;
+const reportId = (facts: ReportFacts): string =>
+  `${facts.day}.${facts.domain}.${facts.node}@${submitterDomain(facts)}`;
 
 /** §5.1 */
-function reportFileOf(facts: ReportFacts): string {
-  const { fromMs, toMs } = boundsOf(facts.day);
-  return `${submitterOf(facts)}!${facts.domain}!${fromMs / 1000}!${toMs / 1000 - 1}!${facts.node}.json.gz`;
+function reportFileName(facts: ReportFacts): string {
+  const { fromMs, toMs } = dayBounds(facts.day);
+  return `${submitterDomain(facts)}!${facts.domain}!${fromMs / 1000}!${toMs / 1000 - 1}!${facts.node}.json.gz`;
 }
 
 export function reportBody(facts: ReportFacts): string {
@@ -79,7 +79,7 @@ export function reportBody(facts: ReportFacts): string {
     'organization-name': facts.organisation,
     'date-range': { 'start-datetime': `${facts.day}T00:00:00Z`, 'end-datetime': `${facts.day}T23:59:59Z` },
     'contact-info': facts.contact,
-    'report-id': reportIdOf(facts),
+    'report-id': reportId(facts),
     policies: facts.results.map((policy) => ({
       policy: {
         'policy-type': policy.type,
@@ -91,12 +91,19 @@ export function reportBody(facts: ReportFacts): string {
         'total-successful-session-count': policy.succeeded,
         'total-failure-session-count': policy.failed,
       },
-      ...(policy.faults.length > 0 && { 'failure-details': policy.faults.map(detail) }),
+      ...(policy.faults.length > 0 && { 'failure-details': policy.faults.map(toFailureDetail) }),
     })),
   });
 }
 
-function detail({ type, from, host, address, code, sessions }: TlsFaultRow): Record<string, unknown> {
+function toFailureDetail({
+  type,
+  from,
+  host,
+  address,
+  code,
+  sessions,
+}: TlsFaultRow): Record<string, unknown> {
   return {
     'result-type': type,
     ...(from && { 'sending-mta-ip': from }),

@@ -18,9 +18,9 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { boundsOf, dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
+import { dayBounds, formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { type ReportFacts, reportBody, reportMail, submitterOf } from './report-mail.ts';
+import { buildReportMessage, type ReportFacts, reportBody, submitterDomain } from './report-mail.ts';
 
 const POLL_MS = 600_000;
 const JITTER_MS = 4 * 3_600_000; // §4.1: avoids a peak at midnight.
@@ -28,13 +28,13 @@ const RETRY_WINDOW_MS = DAY_MS; // §5.5
 const LIFETIME_MS = DAY_MS;
 const CONCURRENCY = 8;
 const TXT = 16;
-const DNS_MS = 10_000;
-const POST_MS = 30_000;
+const DNS_TIMEOUT_MS = 10_000;
+const POST_TIMEOUT_MS = 30_000;
 const RESPONSE_BYTES_MAX = 65_536;
 
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-const doneSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
+const reportedSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
 
 export interface TlsReportPorts extends Pick<ProtectContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
   readonly fetch: Pick<FetchPort, 'askDns' | 'post'>;
@@ -50,50 +50,52 @@ export function tlsReportsJob(ports: TlsReportPorts): Job {
 /** Sends yesterday's reports that are due and not yet sent. */
 export async function sendTlsReports(ports: TlsReportPorts): Promise<void> {
   const { settings, layout, nowMs } = ports;
-  const day = dayOf(nowMs() - DAY_MS);
-  const dueMs = boundsOf(day).toMs + delayOf(settings.node, day);
+  const day = formatUtcDay(nowMs() - DAY_MS);
+  const dueMs = dayBounds(day).toMs + reportDelayMs(settings.node, day);
   if (nowMs() < dueMs || nowMs() >= dueMs + RETRY_WINDOW_MS) return;
-  const done = readDone(layout, day);
+  const reported = readReportedDomains(layout, day);
   const pending = Object.entries(readTlsResults(layout, day)).filter(
-    ([domain]) => HOST_NAME.test(domain) && !done.has(domain),
+    ([domain]) => HOST_NAME.test(domain) && !reported.has(domain),
   );
-  for (let at = 0; at < pending.length; at += CONCURRENCY) {
-    const batch = pending.slice(at, at + CONCURRENCY);
+  for (let offset = 0; offset < pending.length; offset += CONCURRENCY) {
+    const batch = pending.slice(offset, offset + CONCURRENCY);
     const sent = await Promise.all(
-      batch.map(([domain, results]) => report(ports, { ...reporterFacts(settings), domain, day, results })),
+      batch.map(([domain, results]) =>
+        sendReport(ports, { ...reporterFacts(settings), domain, day, results }),
+      ),
     );
-    for (const [n, [domain]] of batch.entries()) if (sent[n]) done.add(domain);
+    for (const [index, [domain]] of batch.entries()) if (sent[index]) reported.add(domain);
     if (sent.includes(true)) {
-      writeDurable(layout.tlsReported, JSON.stringify({ day, domains: [...done] }));
+      writeDurable(layout.tlsReported, JSON.stringify({ day, domains: [...reported] }));
     }
   }
 }
 
 function reporterFacts({ node, send }: Settings): Pick<ReportFacts, 'organisation' | 'contact' | 'node'> {
   const { contact = '', organisation } = send.tlsReports ?? {};
-  return { contact, organisation: organisation ?? submitterOf({ contact }), node };
+  return { contact, organisation: organisation ?? submitterDomain({ contact }), node };
 }
 
 /** A pseudo-random delay that is stable across polls. */
-export function delayOf(node: string, day: string): number {
+export function reportDelayMs(node: string, day: string): number {
   return createHash('sha256').update(`${node} ${day}`).digest().readUInt32BE() % JITTER_MS;
 }
 
-function readDone(layout: Layout, day: string): Set<string> {
+function readReportedDomains(layout: Layout, day: string): Set<string> {
   try {
-    const done = doneSchema.parse(JSON.parse(readFileSync(layout.tlsReported, 'utf8')));
-    return new Set(done.day === day ? done.domains : []);
+    const reported = reportedSchema.parse(JSON.parse(readFileSync(layout.tlsReported, 'utf8')));
+    return new Set(reported.day === day ? reported.domains : []);
   } catch {
     return new Set();
   }
 }
 
 /** Returns false if the report must be retried. */
-async function report(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
+async function sendReport(ports: TlsReportPorts, facts: ReportFacts): Promise<boolean> {
   const name = `_smtp._tls.${facts.domain}`;
-  const result = await ports.fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
+  const result = await ports.fetch.askDns({ name, type: TXT, timeoutMs: DNS_TIMEOUT_MS });
   if (result.kind !== 'ok') return false;
-  const uris = reportUris(result.records.map((text) => Buffer.from(text).toString()));
+  const uris = parseReportUris(result.records.map((text) => Buffer.from(text).toString()));
   if (uris.length === 0) return true;
   const gzipped = await promisify(gzip)(reportBody(facts));
   for (const uri of uris) if (await submit(ports, facts, uri, gzipped)) return true; // §3: one successful delivery is enough.
@@ -108,7 +110,7 @@ async function submit(
 ): Promise<boolean> {
   if (uri.kind === 'https') {
     const headers = { 'content-type': 'application/tlsrpt+gzip' };
-    const limits = { timeoutMs: POST_MS, bytesMax: RESPONSE_BYTES_MAX };
+    const limits = { timeoutMs: POST_TIMEOUT_MS, bytesMax: RESPONSE_BYTES_MAX };
     const result = await fetch.post({ url: uri.url, body: gzipped, headers, ...limits });
     if (result.kind !== 'ok')
       log.info({ domain: facts.domain, why: result.detail }, 'TLS report was not accepted');
@@ -123,7 +125,7 @@ async function submit(
     zone: 'outside',
     isTlsReport: true,
     expiresAtMs: nowMs() + LIFETIME_MS,
-    pieces: (messageId) => reportMail({ facts, to: uri.address, nowMs: nowMs(), messageId, packed: gzipped }),
+    pieces: (messageId) => buildReportMessage({ facts, to: uri.address, nowMs: nowMs(), messageId, gzipped }),
   });
   return true;
 }
@@ -132,14 +134,14 @@ export type ReportUri =
   { readonly kind: 'mail'; readonly address: string } | { readonly kind: 'https'; readonly url: string };
 
 /** Parses a domain's `_smtp._tls` records (RFC 8460 §3), each with its strings joined. Empty if it wants no reports. */
-export function reportUris(records: readonly string[]): readonly ReportUri[] {
+export function parseReportUris(records: readonly string[]): readonly ReportUri[] {
   const [record, ...others] = records.filter((text) => /^v=TLSRPTv1\s*;/.test(text));
   if (record === undefined || others.length > 0) return [];
   const rua = /;\s*rua=([^;]*)/.exec(record)?.[1] ?? '';
-  return rua.split(',').flatMap((uri) => uriIn(uri.trim()) ?? []);
+  return rua.split(',').flatMap((uri) => parseReportUri(uri.trim()) ?? []);
 }
 
-function uriIn(text: string): ReportUri | null {
+function parseReportUri(text: string): ReportUri | null {
   if (!URL.canParse(text)) return null;
   const { protocol, pathname } = new URL(text);
   if (protocol === 'https:') return { kind: 'https', url: text };

@@ -4,12 +4,12 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Whether the account belongs to an organisation that is isolated from this one. With `isStrict`, to any other. */
-export function isOthersAccount(
-  { organisations, people }: Pick<ReadModels, 'organisations' | 'people'>,
+export function isForeignAccount(
+  { organisations, users }: Pick<ReadModels, 'organisations' | 'users'>,
   account: WebmailAccount,
   organisation: string,
   isStrict = false,
 ): boolean {
-  const owner = people.organisationOf(account.sender) ?? FIRST_ORGANISATION;
+  const owner = users.findOrganisation(account.sender) ?? FIRST_ORGANISATION;
   return account.status !== 'absent' && organisations.areIsolated(organisation, owner, isStrict);
 }

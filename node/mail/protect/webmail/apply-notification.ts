@@ -5,7 +5,7 @@
 
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import {
-  streamOfAccount,
+  accountStream,
   type WebmailAccount,
   type WebmailAccountCommand,
   webmailAccountDecider,
@@ -14,7 +14,7 @@ import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
 import { type MessageMetadata, openMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { CODE_MINUTES, type Note } from '#node/partners/webmail/protocol/notes.ts';
-import { statusOf } from '#node/partners/webmail-accounts/recall-message.ts';
+import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
@@ -40,7 +40,7 @@ interface Ports extends ReceiptPorts {
 }
 
 /** Idempotent. Rejects with the event log's errors. */
-export function noteHandler(ports: Ports): NoteHandler {
+export function createNoteHandler(ports: Ports): NoteHandler {
   const { ledger, keys, models } = ports;
   return async (note, account) => {
     if (note.note === 'recalled' || note.note === 'access-changed') return applyResult(ports, note);
@@ -48,20 +48,20 @@ export function noteHandler(ports: Ports): NoteHandler {
     if ('item' in note && metadata?.pdf) return applyToPdfCopy(ports, note, metadata, metadata.pdf);
     if (!account) throw Object.assign(new Error('unknown mailbox'), { code: 'not-known-here' });
     const { address } = account;
-    const change = async (command: WebmailAccountCommand): Promise<void> => {
+    const executeCommand = async (command: WebmailAccountCommand): Promise<void> => {
       const requestId = `webmail note|${note.note}|${note.mailbox}|${note.atMs}`;
       const meta = { requestId, actor: `partner/${address}`, reason: 'in webmail', atMs: note.atMs };
-      await execute(ledger, webmailAccountDecider, streamOfAccount(account), command, meta);
+      await execute(ledger, webmailAccountDecider, accountStream(account), command, meta);
     };
     switch (note.note) {
       case 'password-chosen':
-        return change({ type: 'NoteWebmailPassword', password: note.series, at: note.atMs });
+        return executeCommand({ type: 'NoteWebmailPassword', password: note.series, at: note.atMs });
       case 'language':
-        return change({ type: 'SetWebmailLanguage', language: note.language, at: note.atMs });
+        return executeCommand({ type: 'SetWebmailLanguage', language: note.language, at: note.atMs });
       case 'code':
-        return mailCode(ports, note, account);
+        return emailCode(ports, note, account);
       case 'closed':
-        return change({ type: 'CloseWebmailAccount', by: 'partner', at: note.atMs });
+        return executeCommand({ type: 'CloseWebmailAccount', by: 'partner', at: note.atMs });
     }
     const message = { ...note, about: metadata };
     switch (note.note) {
@@ -82,7 +82,7 @@ export function noteHandler(ports: Ports): NoteHandler {
 }
 
 /**
- * The sender hears about a PDF's online copies only if they hold its attachments, and then once for both: the status is
+ * The sender is notified about a PDF's online copies only if they hold its attachments, and then once for both: the status is
  * kept with the copy that the PDF's password opens. The recipient has the PDF, and gets no reminder.
  */
 async function applyToPdfCopy(
@@ -99,7 +99,7 @@ async function applyToPdfCopy(
   }
   if (note.note === 'read' || note.note === 'answered') trace(ports, note, { act: note.note, recipient });
   if (note.note !== 'ended' || note.item !== item || !holdsFiles) return;
-  if ((await statusOf(ports, item)).notifiedBy.read !== undefined) return;
+  if ((await loadMessageStatus(ports, item)).notifiedBy.read !== undefined) return;
   await notifySender(ports, message, recipient, 'ended');
   trace(ports, note, { act: 'ended', recipient });
 }
@@ -109,7 +109,7 @@ async function applyResult(ports: Ports, note: ResultNote): Promise<void> {
   const about = await openMetadata(note, (box) => ports.keys.openSealedKey({ box }));
   const result = await recordResult(ports, { ...note, about }, note);
   if (result === null) return;
-  const { news: act, ...facts } = result;
+  const { kind: act, ...facts } = result;
   trace(ports, note, { act, ...facts });
 }
 
@@ -134,7 +134,7 @@ function trace(
  * Emails a two-factor code for a webmail server, which cannot send mail itself. Resolves once the message is queued. An
  * expired code is dropped: the gateways were unreachable, and the user must sign in again.
  */
-async function mailCode(
+async function emailCode(
   ports: SenderPorts,
   { mailbox, code, language, atMs }: Extract<Note, { readonly note: 'code' }>,
   { address: to, sender }: Pick<WebmailAccount, 'address' | 'sender'>,
@@ -142,7 +142,7 @@ async function mailCode(
   const { models, node, nowMs } = ports;
   const expiresAtMs = atMs + CODE_MINUTES * 60_000;
   if (nowMs() >= expiresAtMs) return;
-  const [domain = ''] = [...models.people.domains()].map((item) => item.domain).sort();
+  const [domain = ''] = [...models.users.domains()].map((item) => item.domain).sort();
   // The sender is the only address here that the recipient knows. Every domain has a postmaster (RFC 5321 §4.5.1).
   const from = sender === '' ? `postmaster@${domain}` : sender;
   await sendNotice(ports, {

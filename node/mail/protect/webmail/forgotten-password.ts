@@ -1,5 +1,5 @@
 /**
- * "Forgot password?": asks a sender to issue a new password, and issues it when she confirms. The password goes to her or
+ * "Forgot password?": asks a sender to issue a new password, and issues it on confirmation. It goes to the sender or
  * to the messenger, and never through the webmail server or the recipient's mailbox. Nor does it go by SMS: whoever has the
  * recipient's phone can make the request. With content protection, the sender is referred to an operator instead.
  */
@@ -12,12 +12,8 @@ import {
   passwordReferralNotice,
   passwordRequestNotice,
 } from '#domain/partners/webmail/sign-in-notices.ts';
-import {
-  hasPassword,
-  streamOfAccount,
-  type WebmailAccount,
-} from '#domain/partners/webmail/webmail-account.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import {
   ASK_FOR_PASSWORD,
@@ -25,21 +21,21 @@ import {
   RESET_PATH,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
-import { passwordFormOf } from '#node/partners/webmail-accounts/server-features.ts';
+import { currentPasswordForm } from '#node/partners/webmail-accounts/server-features.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { currentAccounts, isAccountFor } from '#projections/webmail-owners.ts';
-import { catchUp, languageOf, type ProtectContext } from '../context/context.ts';
+import { catchUp, getAddressLanguage, type ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
 import { type HandOverPorts, handOverPassword } from './hand-over-password.ts';
-import { accountOfGrant, UNIFORM_MS } from './serve-codes.ts';
-import { handleRequest, type RequestHandler } from './serve-requests.ts';
+import { findGrantAccount, MIN_RESPONSE_MS } from './serve-codes.ts';
+import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 const LINK_VALID_DAYS = 7;
 /** Anyone who knows an address can ask, so each gateway writes to the sender at most this often. */
-const ASK_EVERY_MS = 12 * HOUR_MS;
+const REQUEST_INTERVAL_MS = 12 * HOUR_MS;
 const REQUESTS_MAX = 100_000;
 
 const tokenSchema = z.strictObject({
@@ -62,41 +58,43 @@ type Ports = HandOverPorts &
 
 export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
   const { models, nowMs } = ports;
-  const askedAtMs = boundedCache<number>(REQUESTS_MAX);
+  const requestedAtMs = boundedCache<number>(REQUESTS_MAX);
 
   /** Returns false if there is nobody to ask. */
-  async function ask(account: WebmailAccount | null, sender: string): Promise<boolean> {
-    const url = webmailUrlOf(models, sender);
-    if (account?.status !== 'open' || url === null || models.people.domainOf(sender) === null) return false;
+  async function requestReset(account: WebmailAccount | null, sender: string): Promise<boolean> {
+    const url = getWebmailUrl(models, sender);
+    if (account?.status !== 'open' || url === null || models.users.findDomain(sender) === null) return false;
     const key = `${account.name} ${account.password} ${sender}`;
-    if (Math.abs(nowMs() - (askedAtMs.get(key) ?? 0)) < ASK_EVERY_MS) return true;
-    askedAtMs.set(key, nowMs());
-    await writeRequest(ports, account, sender, url).catch((error: unknown) => {
-      askedAtMs.set(key, 0);
+    if (Math.abs(nowMs() - (requestedAtMs.get(key) ?? 0)) < REQUEST_INTERVAL_MS) return true;
+    requestedAtMs.set(key, nowMs());
+    await sendResetRequest(ports, account, sender, url).catch((error: unknown) => {
+      requestedAtMs.set(key, 0);
       throw error;
     });
     return true;
   }
 
   return [
-    handleRequest(ASK_FOR_PASSWORD, async ({ address, grant }) => {
+    defineHandler(ASK_FOR_PASSWORD, async ({ address, grant }) => {
       if (grant) {
-        const granted = await accountOfGrant(ports, grant);
+        const grantedAccount = await findGrantAccount(ports, grant);
         // The new password opens all messages, so it stays with the account's organisation.
-        const isOthers = granted !== null && !isAccountFor(models, granted, grant.sender);
-        return { isAsked: await ask(granted, isOthers ? granted.sender : grant.sender) };
+        const isForeign = grantedAccount !== null && !isAccountFor(models, grantedAccount, grant.sender);
+        return {
+          isAsked: await requestReset(grantedAccount, isForeign ? grantedAccount.sender : grant.sender),
+        };
       }
       // Someone who has only ever used codes has no password to forget.
-      const asking = currentAccounts(models, address)
+      const requests = currentAccounts(models, address)
         .filter(hasPassword)
-        .map((account) => ask(account, account.sender));
-      await Promise.all([...asking, sleep(UNIFORM_MS)]);
+        .map((account) => requestReset(account, account.sender));
+      await Promise.all([...requests, sleep(MIN_RESPONSE_MS)]);
       return { isAsked: true };
     }),
 
-    handleRequest(RESET_PASSWORD, async ({ token: sealed, isConfirmed }) => {
+    defineHandler(RESET_PASSWORD, async ({ token: sealed, isConfirmed }) => {
       const token = await openJsonToken(ports.keys, 'pdf-session', sealed, tokenSchema);
-      const account = token && models.webmail.accountNamed(token.mailbox);
+      const account = token && models.webmail.findAccountByName(token.mailbox);
       if (!token || account?.status !== 'open' || nowMs() > token.untilMs)
         return { kind: 'expired' } as const;
       if (models.approvals.protectsContent || !isAccountFor(models, account, token.sender))
@@ -114,7 +112,7 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
 /** Takes the place of the id of the message that a password was generated for. */
 const resetId = ({ password }: ResetToken): string => `webmail.0.reset-${password}`;
 
-async function writeRequest(
+async function sendResetRequest(
   ports: Ports,
   account: WebmailAccount,
   sender: string,
@@ -126,7 +124,7 @@ async function writeRequest(
   const token: ResetToken = { kind: 'webmail-reset', mailbox, sender, password, untilMs };
   const sealed = await keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(token)) });
   const link = `${url.replace(/\/+$/, '')}/${RESET_PATH}/${sealed}`;
-  const language = languageOf(models, sender);
+  const language = getAddressLanguage(models, sender);
   await sendNotice(ports, {
     ...{ id: `webmail password request ${mailbox} ${untilMs}`, spoolId: `${node}.0.webmail-account` },
     ...{ kind: 'passwordRequest', language, to: sender },
@@ -151,18 +149,18 @@ async function issuePassword(
     atMs: nowMs(),
   };
   const options = { by: 'sender', spoolId: resetId(token), sender, reopen: false } as const;
-  const result = await resetPassword(ports, address, passwordFormOf(ports), options, meta);
+  const result = await resetPassword(ports, address, currentPasswordForm(ports), options, meta);
   if (result.kind === 'refused') throw new Error('the account was closed');
   const { account } = result;
   await catchUp(ports);
   if (!(await handOverPassword(ports, account, sender)))
     throw new Error('the messenger did not accept the password');
-  if (models.webmail.accountNamed(account.name)?.handedOver) return 'handedOver';
+  if (models.webmail.findAccountByName(account.name)?.handedOver) return 'handedOver';
   const password = await pdfKeys.webmailPassword({
-    stream: streamOfAccount(account),
+    stream: accountStream(account),
     version: account.password,
   });
-  const language = languageOf(models, sender);
+  const language = getAddressLanguage(models, sender);
   await sendNotice(ports, {
     ...{ id: requestId, spoolId: `${node}.0.webmail-account`, kind: 'passwordIssued', language, to: sender },
     traced: { purpose: 'password', sender, recipient: address },

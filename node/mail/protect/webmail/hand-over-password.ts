@@ -7,7 +7,7 @@ import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webm
 import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { AccountPorts } from '#node/partners/webmail-accounts/new-password.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -25,7 +25,7 @@ export interface HandOverPorts extends AccountPorts, Pick<ProtectContext, 'node'
   readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signMessengerOrder'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailPassword'>;
   readonly fetch: Pick<FetchPort, 'post'>;
-  readonly outbox: Pick<Outbox, 'record' | 'holds'>;
+  readonly outbox: Pick<Outbox, 'record' | 'has'>;
 }
 
 /** Returns false if the messenger did not accept it, and true if it did or there is nothing to send. */
@@ -41,13 +41,13 @@ export async function handOverPassword(
   const order = `${stream}#${password}`;
   const reason = 'handed to the messenger';
   const meta = nodeMeta(ports.node, `webmail|${reason}|${order}`, reason, ports.nowMs());
-  if (ports.outbox.holds(meta.requestId)) return true;
+  if (ports.outbox.has(meta.requestId)) return true;
   const request = {
     order,
     sender,
     recipient: address,
     password: await ports.pdfKeys.webmailPassword({ stream, version: password }),
-    language: partnerLanguageOf(ports.models, account, sender),
+    language: resolvePartnerLanguage(ports.models, account, sender),
   };
   const result = await postToMessenger(ports, messengerUrl, request, ports.nowMs());
   if (result.kind === 'failed') {
@@ -61,7 +61,7 @@ export async function handOverPassword(
 }
 
 /** Returns whether the password has gone by SMS. Only the message for which it was generated (`spoolId`) sends it. */
-export async function textPassword(
+export async function sendMailboxPasswordBySms(
   ports: HandOverPorts & { readonly sms: Sms },
   account: WebmailAccount,
   { sender, spoolId, language }: Pick<MailboxRequest, 'sender' | 'spoolId' | 'language'>,
@@ -76,7 +76,7 @@ export async function textPassword(
     spoolId,
     sender,
     recipient: address,
-    language: partnerLanguageOf(ports.models, account, sender, language),
+    language: resolvePartnerLanguage(ports.models, account, sender, language),
     isHandedOver: handedOver,
     password: () => ports.pdfKeys.webmailPassword({ stream, version: password }),
     handOver: { of: 'webmail-account', address, suffix, command, meta },

@@ -4,7 +4,7 @@
  *
  * A server is trusted only to identify the mailbox: sender, session and id are generated here, and mail goes only to
  * our own domains. An imported item is marked, and removed once its server has deleted its copy. An unreadable one is
- * set aside. One that only another gateway can understand is marked for `send` to give back.
+ * set aside. One that only another gateway can understand is marked for `send` to return to the server.
  */
 
 import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
@@ -42,13 +42,13 @@ import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import type { NoteHandler } from './apply-notification.ts';
 import { importUploadedKey } from './import-uploaded-key.ts';
-import { ownerOfPdfMailbox } from './pdf-mailboxes.ts';
+import { resolvePdfMailboxOwner } from './pdf-mailboxes.ts';
 
 const POLL_MS = 500;
 const LOG_RETRY_MS = 3000;
 /** During a partition, a gateway does not know the accounts and recalls of the other side. */
 const UNKNOWN_GRACE_MS = 7 * 86_400_000;
-const GIVE_BACK_INTERVAL_MS = 10_000;
+const RETURN_INTERVAL_MS = 10_000;
 /** Errors of the `keys` process, the disk or replication. */
 const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
 const NOTIFICATION_FILE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
@@ -58,7 +58,7 @@ export interface SubmissionPorts
   readonly layout: Pick<Layout, 'webmailSubmissions' | 'publishedHead'>;
   readonly keys: Pick<KeysPort, 'openSealedKey' | 'sealToken' | 'openToken' | 'pdfMailboxName'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'whileSpooling' | 'idPrefix'>;
+  readonly secondCopy: Pick<SecondCopy, 'spoolingHook' | 'idPrefix'>;
   readonly handleNote: NoteHandler;
   readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -73,13 +73,13 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
   /** When the deferred items are next tried. One that waits for the event log does not delay the others. */
   const retryAtMs = new Map<string, number>();
   /** Items that the server did not take back, and when to offer them again. */
-  const giveBackAtMs = new Map<string, number>();
+  const returnAtMs = new Map<string, number>();
 
-  async function importAll(stopped: AbortSignal): Promise<void> {
+  async function importAll(signal: AbortSignal): Promise<void> {
     const names = readdirSync(folder).sort();
-    for (const [name, atMs] of giveBackAtMs) if (atMs <= performance.now()) giveBackAtMs.delete(name);
+    for (const [name, atMs] of returnAtMs) if (atMs <= performance.now()) returnAtMs.delete(name);
     for (const name of names) {
-      if (stopped.aborted) return;
+      if (signal.aborted) return;
       const submission = parseSubmissionName(name.replace(/\.sgf$/, ''));
       const visitorId = visitorSubmissionId(name.replace(/\.sgf$/, ''));
       const isWaiting = submission !== null || visitorId !== null || NOTIFICATION_FILE.test(name);
@@ -90,13 +90,13 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
         if (visitorId !== null) await importFromVisitor(ports, visitorId, path);
         else if (submission?.kind === 'a') await importReply(ports, submission, path);
         else if (!submission) await importNotification(ports, path);
-        else await importUploadedKey(ports, accountOf(ports, submission.mailbox), submission.id, path);
+        else await importUploadedKey(ports, requireAccount(ports, submission.mailbox), submission.id, path);
       } catch (error) {
         const { code = '', message, syscall } = error as NodeJS.ErrnoException;
         if (code === 'too-early') continue;
         if (code === 'not-known-here' && ports.nowMs() - statSync(path).mtimeMs < UNKNOWN_GRACE_MS) {
-          if (giveBackAtMs.has(name)) continue;
-          giveBackAtMs.set(name, performance.now() + GIVE_BACK_INTERVAL_MS);
+          if (returnAtMs.has(name)) continue;
+          returnAtMs.set(name, performance.now() + RETURN_INTERVAL_MS);
           retryAtMs.delete(name);
           renameSync(path, `${path}.unknown`);
           continue;
@@ -123,8 +123,8 @@ export function startSubmissionImport(ports: SubmissionPorts): () => Promise<voi
   );
 }
 
-function accountOf({ models }: SubmissionPorts, mailbox: string): WebmailAccount {
-  const account = models.webmail.accountNamed(mailbox);
+function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAccount {
+  const account = models.webmail.findAccountByName(mailbox);
   if (!account) throw Object.assign(new Error('unknown mailbox'), { code: 'not-known-here' });
   return account;
 }
@@ -133,7 +133,7 @@ async function importNotification(ports: SubmissionPorts, path: string): Promise
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
   const note = noteSchema.parse(file.header.told); // legacy name
-  await ports.handleNote(note, ports.models.webmail.accountNamed(note.mailbox));
+  await ports.handleNote(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 
 async function importReply(
@@ -146,10 +146,12 @@ async function importReply(
     const { header: submission, octets } = file;
     const { pdfProof } = submission;
     const address = pdfProof
-      ? await ownerOfPdfMailbox(ports, mailbox, pdfProof)
-      : accountOf(ports, mailbox).address;
+      ? await resolvePdfMailboxOwner(ports, mailbox, pdfProof)
+      : requireAccount(ports, mailbox).address;
     if (!isWrittenBy(octets, address)) throw new Error('the author is not the owner of the mailbox');
-    const recipients = submission.recipients.filter((item) => models.people.domainOf(item) !== null);
+    const recipients = submission.recipients.filter(
+      (recipient) => models.users.findDomain(recipient) !== null,
+    );
     if (recipients.length === 0) throw new Error('no recipient is in a hosted domain');
     // Identical on all gateways, so that mailboxes can deduplicate the message if two import it
     // (docs/guides/webmail.md).
@@ -187,5 +189,5 @@ async function spoolMessage(ports: SubmissionPorts, mail: BrowserMail): Promise<
     sizeBytes: mail.octets.sizeBytes,
     messageIdMade: null,
   };
-  await spoolPartnerMail(ports, { ...mail, header, from: listener }, ports.secondCopy.whileSpooling(spoolId));
+  await spoolPartnerMail(ports, { ...mail, header, from: listener }, ports.secondCopy.spoolingHook(spoolId));
 }

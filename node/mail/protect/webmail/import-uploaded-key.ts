@@ -8,16 +8,16 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { ownKeyNotice } from '#domain/partners/webmail/notices.ts';
 import { KEY_FILE_BYTES_MAX, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import { certificatesInFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { importCommand } from '#node/mail/protect/key-learning/store-certificate.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { readCertificateFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { buildImportCommand } from '#node/mail/protect/key-learning/store-certificate.ts';
+import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -36,7 +36,7 @@ interface Ports extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'n
   readonly write: WriteSystemMail;
 }
 
-type MetaOf = (what: string) => CommandMeta;
+type MetaFactory = (step: string) => CommandMeta;
 
 /** Idempotent for the same `id`. Rejects with the event log's errors. */
 export async function importUploadedKey(
@@ -48,16 +48,16 @@ export async function importUploadedKey(
   const { address } = account;
   return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
     if (file.octets.sizeBytes > KEY_FILE_BYTES_MAX) throw new Error('the key file is too large');
-    const octets = gather(file.octets.chunks());
-    const metaOf: MetaOf = (what) => ({
-      requestId: `webmail key|${id}|${what}`,
+    const octets = concatChunks(file.octets.chunks());
+    const createMeta: MetaFactory = (step) => ({
+      requestId: `webmail key|${id}|${step}`,
       actor: `partner/${address}`,
       reason: uploadReason(account.sender),
       atMs: ports.nowMs(),
     });
     if (readKeyFile(octets).some(({ kind }) => kind === 'openpgp'))
-      await importOpenPgpKeys(ports, octets, account, metaOf);
-    else await importCertificates(ports, octets, account, metaOf);
+      await importOpenPgpKeys(ports, octets, account, createMeta);
+    else await importCertificates(ports, octets, account, createMeta);
     await notifyOwner(ports, account, id, file.header.recipients);
   });
 }
@@ -71,9 +71,9 @@ async function notifyOwner(
 ): Promise<void> {
   const { models, node } = ports;
   const { address } = account;
-  const contact = contacts.find((item) => models.people.domainOf(item) !== null);
+  const contact = contacts.find((candidate) => models.users.findDomain(candidate) !== null);
   if (contact === undefined) return;
-  const language = partnerLanguageOf(models, account, contact);
+  const language = resolvePartnerLanguage(models, account, contact);
   await sendNotice(ports, {
     id: `webmail key ${id}`,
     spoolId: `${node}.0.webmail-key`,
@@ -92,23 +92,28 @@ async function importCertificates(
   { models, ledger }: Ports,
   octets: Uint8Array,
   { address, sender }: WebmailAccount,
-  metaOf: MetaOf,
+  createMeta: MetaFactory,
 ): Promise<void> {
-  const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
-  const facts = certificates.map((certificate) => factsOfCertificate(certificate, null));
+  const certificates = readCertificateFile(octets).slice(0, KEYS_MAX);
+  const facts = certificates.map((certificate) => toCertificateFacts(certificate, null));
   const isCa = ({ usages }: (typeof facts)[number]): boolean => usages.includes('ca');
   // CAs first, so that the leaf never lacks its path.
-  for (const item of facts.toSorted((a, b) => Number(isCa(b)) - Number(isCa(a)))) {
-    if (!isCa(item) && !hasAddress(item.addresses, address)) continue;
-    const stream = certificateStream(item.sha256);
-    const meta = metaOf(item.sha256);
-    const command = importCommand(models, item, 'signed-mail', meta.atMs);
+  for (const certificateFacts of facts.toSorted((a, b) => Number(isCa(b)) - Number(isCa(a)))) {
+    if (!isCa(certificateFacts) && !hasAddress(certificateFacts.addresses, address)) continue;
+    const stream = certificateStream(certificateFacts.sha256);
+    const meta = createMeta(certificateFacts.sha256);
+    const command = buildImportCommand(models, certificateFacts, 'signed-mail', meta.atMs);
     const result = await execute(ledger, certificateDecider, stream, command, meta);
-    if (result.kind === 'refused' || isCa(item) || !hasOnlyAddress(item.addresses, address)) continue;
-    const again = isForeignUpload(models, stream, models.people.organisationOf(sender));
+    if (
+      result.kind === 'refused' ||
+      isCa(certificateFacts) ||
+      !hasOnlyAddress(certificateFacts.addresses, address)
+    )
+      continue;
+    const again = isForeignUpload(models, stream, models.users.findOrganisation(sender));
     if (result.state.status !== 'known' || result.state.trust !== (again ? 'trusted' : 'by-path')) continue;
     const trust = { type: 'TrustCertificate', again, at: meta.atMs } as const;
-    await execute(ledger, certificateDecider, stream, trust, metaOf(`${item.sha256}|trust`));
+    await execute(ledger, certificateDecider, stream, trust, createMeta(`${certificateFacts.sha256}|trust`));
   }
 }
 
@@ -116,31 +121,32 @@ async function importOpenPgpKeys(
   { models, ledger, nowMs }: Ports,
   octets: Uint8Array,
   { address, sender }: WebmailAccount,
-  metaOf: MetaOf,
+  createMeta: MetaFactory,
 ): Promise<void> {
-  const [{ importPublicKeys }, { factsOfPartnerKey }] = await Promise.all([
+  const [{ importPublicKeys }, { toPartnerKeyFacts }] = await Promise.all([
     import('#node/formats/crypto/openpgp/public-key.ts'),
     import('#node/formats/crypto/openpgp/partner-key-facts.ts'),
   ]);
   const { keys } = await importPublicKeys(octets, { atMs: nowMs(), selfSignaturesOnly: true });
   for (const key of keys.slice(0, KEYS_MAX)) {
     const { fingerprint } = key;
-    if (!hasAddress(key.addresses, address) || models.ownKeys.ofFingerprint(fingerprint) !== null) continue;
+    if (!hasAddress(key.addresses, address) || models.ownKeys.findByFingerprint(fingerprint) !== null)
+      continue;
     const stream = partnerKeyStream(fingerprint);
-    const meta = metaOf(fingerprint);
+    const meta = createMeta(fingerprint);
     const command = {
       type: 'ImportPartnerKey' as const,
       fingerprint,
       origin: 'mail' as const,
-      ...factsOfPartnerKey(key),
+      ...toPartnerKeyFacts(key),
       revoked: key.status === 'revoked',
       at: meta.atMs,
     };
     const result = await execute(ledger, partnerKeyDecider, stream, command, meta);
-    const again = isForeignUpload(models, stream, models.people.organisationOf(sender));
+    const again = isForeignUpload(models, stream, models.users.findOrganisation(sender));
     if (result.kind === 'refused' || result.state.status !== (again ? 'trusted' : 'untrusted')) continue;
     if (key.status !== 'valid' || !hasOnlyAddress(key.addresses, address)) continue;
     const trust = { type: 'TrustPartnerKey', again, at: meta.atMs } as const;
-    await execute(ledger, partnerKeyDecider, stream, trust, metaOf(`${fingerprint}|trust`));
+    await execute(ledger, partnerKeyDecider, stream, trust, createMeta(`${fingerprint}|trust`));
   }
 }

@@ -11,25 +11,28 @@ import { KeyedLock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { EarlierNotice } from '#domain/mail/stages.ts';
 import { derivedSuffix, isOfflineSuffix, offlineSuffix } from '#domain/partners/webmail/mailbox-name.ts';
-import {
-  hasPassword,
-  streamOfAccount,
-  type WebmailAccount,
-} from '#domain/partners/webmail/webmail-account.ts';
+import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_SIGN_IN, type SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { languageOf, nodeMeta } from '#node/mail/protect/context/context.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
-import { mailboxRecord, partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
+import { mailboxRecord, resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
-import { passwordFormOf, serversKnowSignInMethods } from '#node/partners/webmail-accounts/server-features.ts';
+import {
+  currentPasswordForm,
+  serversSupportSignInMethods,
+} from '#node/partners/webmail-accounts/server-features.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { isLogReadOnly, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
-import { accountsFor, currentAccountFor, isAccountFor } from '#projections/webmail-owners.ts';
+import {
+  getCurrentAccountForSender,
+  isAccountFor,
+  listAccountsForSender,
+} from '#projections/webmail-owners.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { MailboxRequest, MailboxResponse } from '../pipeline/contracts/requests.ts';
 import type { Sms } from '../sms/sms.ts';
-import { type HandOverPorts, handOverPassword, textPassword } from './hand-over-password.ts';
+import { type HandOverPorts, handOverPassword, sendMailboxPasswordBySms } from './hand-over-password.ts';
 import { postponeNotification } from './notify-recipient.ts';
 
 export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
@@ -46,23 +49,23 @@ export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
   const addressLock = new KeyedLock();
   return async (request) => {
     const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
-    const senderLanguage = languageOf(models, sender);
+    const senderLanguage = getAddressLanguage(models, sender);
     const deferral = (why: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
       ({ kind: 'waits', why, untilMs, senderLanguage }) as const;
     try {
       const account = request.isResumed
-        ? currentAccountFor(models, request.recipient, sender)
-        : await addressLock.run(addressKey(request.recipient), () => accountFor(ports, request));
+        ? getCurrentAccountForSender(models, request.recipient, sender)
+        : await addressLock.run(addressKey(request.recipient), () => ensureAccount(ports, request));
       if (request.isResumed && account.status !== 'open') return deferral('registration');
       const { chosenAt, invitedUntil, password, handedOver } = account;
       if (invitedUntil !== null) return deferral('registration', invitedUntil);
       const usesPassword = hasPassword(account) && signIn.includes('password');
       const isIssuedNow = reset || account.spoolId === spoolId;
-      const passesOnPassword = usesPassword || (isIssuedNow && hasPassword(account));
-      if (passesOnPassword && !(await handOverPassword(ports, account, sender))) return deferral('messenger');
-      const isTexted = passesOnPassword && (await textPassword(ports, account, request));
+      const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
+      if (deliversPassword && !(await handOverPassword(ports, account, sender))) return deferral('messenger');
+      const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
       const { webmail, pdf } = models;
-      const partnerLanguage = partnerLanguageOf(models, account, sender, request.language);
+      const partnerLanguage = resolvePartnerLanguage(models, account, sender, request.language);
       const link = await linkFacts(ports, account, signIn);
       const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
       // A combined notification has one link, which offers the methods of only one message.
@@ -70,22 +73,22 @@ export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
       const earlierNotices: EarlierNotice[] = [];
       if (isPasswordOnly && chosenAt === null)
         earlierNotices.push({ purpose: 'password', message: account.spoolId });
-      if (postponed) earlierNotices.push({ purpose: 'notification', message: postponed.after });
+      if (postponed) earlierNotices.push({ purpose: 'notification', message: postponed.previousSpoolId });
       return {
         kind: 'ready',
         senderLanguage,
         partnerLanguage,
         record: mailboxRecord(account, partnerLanguage),
         servers: webmail.servers().map(({ name }) => name),
-        stream: streamOfAccount(account),
+        stream: accountStream(account),
         password,
         ...(!usesPassword && { isCodeOnly: true }),
-        isNew: passesOnPassword && account.spoolId === spoolId,
+        isNew: deliversPassword && account.spoolId === spoolId,
         isRenewed: password !== (account.firstPassword ?? account.opened),
         isChosen: chosenAt !== null,
-        sharedBy: handedOver || isTexted || pdf.policy.delivery === 'messenger' ? null : account.sender,
-        delivery: pdf.policy.delivery === 'sms' && !isTexted ? 'sender' : pdf.policy.delivery,
-        url: webmailUrlOf(models, sender) ?? '',
+        sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,
+        delivery: pdf.policy.delivery === 'sms' && !isSentBySms ? 'sender' : pdf.policy.delivery,
+        url: getWebmailUrl(models, sender) ?? '',
         ...link,
         keepDays: webmail.policy.keepDays,
         announceAtMs: postponed?.untilMs ?? null,
@@ -106,13 +109,13 @@ async function linkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: r
   const { pdfKeys } = ports;
   const { opened, password: version, chosenAt } = account;
   const withoutLink = { opened, linkKey: null, numericPassword: 0 };
-  if (!allowsCode(signIn) && !serversKnowSignInMethods(ports)) return withoutLink;
+  if (!allowsCode(signIn) && !serversSupportSignInMethods(ports)) return withoutLink;
   // The secret is created on first use, which needs a writable event log.
   const linkKey = await pdfKeys.signInSecret({ purpose: 'links' }).catch((error: unknown) => {
     if (allowsCode(signIn)) throw error;
     return null;
   });
-  const stream = streamOfAccount(account);
+  const stream = accountStream(account);
   const isNumeric = chosenAt === null && /^\d+$/.test(await pdfKeys.webmailPassword({ stream, version }));
   const facts = { opened, linkKey, numericPassword: isNumeric ? version : 0 };
   if (!allowsCode(signIn)) return facts;
@@ -121,30 +124,40 @@ async function linkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: r
 }
 
 /** Creates the account if there is none. Rejects with the event log's errors. */
-async function accountFor(
+async function ensureAccount(
   ports: MailboxPorts,
   { spoolId, sender, recipient, reset, signIn = DEFAULT_SIGN_IN }: MailboxRequest,
 ): Promise<WebmailAccount> {
   const { models, node, nowMs } = ports;
   const { policy } = models.pdf;
-  const existing = currentAccountFor(models, recipient, sender);
-  const metaOf = (what: string) => nodeMeta(node, `webmail|${what}|${spoolId}|${recipient}`, what, nowMs());
-  const open = accountsFor(models, recipient, sender).filter(({ status }) => status === 'open');
+  const existing = getCurrentAccountForSender(models, recipient, sender);
+  const createMeta = (reason: string) =>
+    nodeMeta(node, `webmail|${reason}|${spoolId}|${recipient}`, reason, nowMs());
+  const openAccounts = listAccountsForSender(models, recipient, sender).filter(
+    ({ status }) => status === 'open',
+  );
   // Where users choose their own passwords, senders do not expect to pass one on.
   const needsPassword =
     reset || (signIn.includes('password') && !(policy.selfRegistration && allowsCode(signIn)));
-  if (reset ? open.length === 0 : existing.status !== 'open') {
+  if (reset ? openAccounts.length === 0 : existing.status !== 'open') {
     const days = policy.registration.expiresAfterDays;
     const invitedUntil = policy.selfRegistration && needsPassword ? nowMs() + days * DAY_MS : null;
-    const mail = { spoolId, sender, invitedUntil, ...(!needsPassword && { isCodeOnly: true as const }) };
+    const firstMessage = {
+      spoolId,
+      sender,
+      invitedUntil,
+      ...(!needsPassword && { isCodeOnly: true as const }),
+    };
     // An invitation's password is in a link. One that nobody gets must not lock a key.
     const form =
-      invitedUntil === null ? { ...passwordFormOf(ports), ...(!needsPassword && { isShort: true }) } : policy;
+      invitedUntil === null
+        ? { ...currentPasswordForm(ports), ...(!needsPassword && { isShort: true }) }
+        : policy;
     const openWith = (suffix: string) =>
-      openAccount(ports, { address: recipient, suffix }, form, mail, metaOf('first mail'));
-    const suffix = await newSuffix(ports, recipient, sender);
+      openAccount(ports, { address: recipient, suffix }, form, firstMessage, createMeta('first mail'));
+    const suffix = await chooseAccountSuffix(ports, recipient, sender);
     const account = await openWith(suffix).catch(async (error: unknown) => {
-      const next = await newSuffix(ports, recipient, sender);
+      const next = await chooseAccountSuffix(ports, recipient, sender);
       const wentOffline = isLogUnavailable(error) && !isOfflineSuffix(suffix) && isOfflineSuffix(next);
       if (!wentOffline) throw error;
       return openWith(next);
@@ -153,37 +166,46 @@ async function accountFor(
     // Another organisation's message may have opened this account first, on another gateway.
     return isAccountFor(models, account, sender)
       ? account
-      : accountFor(ports, { spoolId, sender, recipient, reset, signIn });
+      : ensureAccount(ports, { spoolId, sender, recipient, reset, signIn });
   }
   // If self-registration has been turned off, an invited user gets a generated password instead.
   const isInvitationObsolete = existing.invitedUntil !== null && !policy.selfRegistration;
   // Never by invitation: the account's key also opens the messages that need an SMS.
-  const isFirst = needsPassword && !hasPassword(existing);
-  const isDone = existing.status === 'open' && open.every((account) => account.spoolId === spoolId);
-  if (!isInvitationObsolete && !isFirst && (!reset || isDone)) return existing;
-  const otherwise = isFirst ? 'the first message that needs a password' : 'partners do not register any more';
-  const why = reset ? 'asked for by the sender' : otherwise;
+  const needsFirstPassword = needsPassword && !hasPassword(existing);
+  const isAlreadyReset =
+    existing.status === 'open' && openAccounts.every((account) => account.spoolId === spoolId);
+  if (!isInvitationObsolete && !needsFirstPassword && (!reset || isAlreadyReset)) return existing;
+  const defaultReason = needsFirstPassword
+    ? 'the first message that needs a password'
+    : 'partners do not register any more';
+  const reason = reset ? 'asked for by the sender' : defaultReason;
   const request = { by: 'sender', spoolId, sender, reopen: false } as const;
-  const result = await resetPassword(ports, recipient, passwordFormOf(ports), request, metaOf(why));
+  const result = await resetPassword(
+    ports,
+    recipient,
+    currentPasswordForm(ports),
+    request,
+    createMeta(reason),
+  );
   await catchUp(ports);
   // The account was just closed, so a retry creates a new one.
   return result.kind === 'done'
     ? result.account
-    : accountFor(ports, { spoolId, sender, recipient, reset: false, signIn });
+    : ensureAccount(ports, { spoolId, sender, recipient, reset: false, signIn });
 }
 
 /** The suffix of a new account. Gateways that have a majority all choose the same one, and so open only one account. */
-async function newSuffix(
+async function chooseAccountSuffix(
   { models, ledger }: HandOverPorts,
   address: string,
   sender: string,
 ): Promise<string> {
   if ((await ledger.offline.status()).active) return offlineSuffix(randomBytes(16).toString('hex'));
-  const accounts = models.webmail.accountsOf(address);
+  const accounts = models.webmail.listAccounts(address);
   // The servers keep the closed mailboxes of an erased address.
   const erased = models.erasures
-    .pseudonymsOf(address)
-    .flatMap((pseudonym) => models.webmail.accountsOf(pseudonym));
+    .listPseudonyms(address)
+    .flatMap((pseudonym) => models.webmail.listAccounts(pseudonym));
   // Opening a closed account's stream again deletes its messages.
   const isTaken = (account: WebmailAccount): boolean =>
     account.status === 'open' || (account.opened > 0 && !isAccountFor(models, account, sender));

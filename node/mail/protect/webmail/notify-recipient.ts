@@ -12,16 +12,16 @@ import {
 import { mailboxReminder } from '#domain/partners/webmail/notices.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
 import { shortLink } from '#node/partners/webmail/protocol/message-link.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { partnerLanguageOf } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
-import { senderNameOf } from '../notices/letterhead.ts';
+import { findSenderName } from '../notices/letterhead.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { SenderPorts } from './notify-sender.ts';
 
@@ -33,7 +33,7 @@ interface PostponedNotification {
   /** At this time, the webmail server reports whether the message is still unread. */
   readonly untilMs: number;
   /** The spool id of the message that was announced last. */
-  readonly after: string;
+  readonly previousSpoolId: string;
 }
 
 /** Returns null if a message that arrives now is to be announced immediately. */
@@ -54,7 +54,7 @@ export async function postponeNotification(
     if (!last || last.item === spoolId) return null;
     return {
       untilMs: last.at + everyMs,
-      after: isSpoolId(last.item) ? last.item : (spoolIdOfItem(last.item) ?? ''),
+      previousSpoolId: isSpoolId(last.item) ? last.item : (spoolIdOfItem(last.item) ?? ''),
     };
   } catch (error) {
     if (!isLogReadOnly(error)) throw error;
@@ -63,7 +63,7 @@ export async function postponeNotification(
 }
 
 /** The interval between announcements has not elapsed, so the notification is retried later. */
-class TooEarly extends Error {
+class TooEarlyError extends Error {
   readonly code = 'too-early';
 }
 
@@ -79,16 +79,16 @@ export async function notifyRecipient(
   if (!(await claimNotification(ports, note, account))) return;
   const { address } = account;
   const { sender, senderName, sign } = metadata;
-  const language = partnerLanguageOf(models, account, sender);
-  const url = webmailUrlOf(models, sender) ?? policy.url;
+  const language = resolvePartnerLanguage(models, account, sender);
+  const url = getWebmailUrl(models, sender) ?? policy.url;
   const link = metadata.link ? shortLink(url, metadata.link) : `${url.replace(/\/+$/, '')}/`;
-  const endsAtMs = note.note === 'ending' ? note.endsAtMs : null;
-  const facts = { link, endsAtMs, timeZone: timeZoneOf(ports.settings) };
+  const expiresAtMs = note.note === 'ending' ? note.endsAtMs : null;
+  const facts = { link, expiresAtMs, timeZone: resolveTimeZone(ports.settings) };
   await sendNotice(ports, {
     id: `webmail ${note.note} ${note.item}`,
     spoolId: `${ports.node}.0.webmail-news`,
     ...{ kind: 'webmailReminder', language, from: sender, fromName: senderName, to: address },
-    content: mailboxReminder(language, { ...facts, sender: senderName ?? senderNameOf(models, sender) }),
+    content: mailboxReminder(language, { ...facts, sender: senderName ?? findSenderName(models, sender) }),
     traced: { purpose: 'notification', message: spoolIdOfItem(note.item) ?? undefined },
     inReplyTo: metadata.messageId,
     bounces: true,
@@ -122,5 +122,5 @@ async function claimNotification(
     if (!isLogReadOnly(error)) throw error;
     return true;
   }
-  throw new TooEarly('the recipient was notified too recently');
+  throw new TooEarlyError('the recipient was notified too recently');
 }

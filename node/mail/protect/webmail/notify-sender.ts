@@ -17,20 +17,20 @@ import {
 import { leavesAccess, type Receipt, receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { statusOf } from '#node/partners/webmail-accounts/recall-message.ts';
+import { loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
 import { type ListedCopy, recallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { type NoticePorts, noticeMail } from '../notices/send-notice.ts';
+import { buildNoticeMessage, type NoticePorts } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
 
 export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'nowMs'> {
@@ -60,23 +60,27 @@ export async function notifySender(
   ports: ReceiptPorts,
   message: WebmailMessage,
   recipient: string,
-  what: SenderNotification,
+  notification: SenderNotification,
 ): Promise<void> {
-  if (message.about === null || !(await recordNotification(ports, message, what))) return;
+  if (message.about === null || !(await recordNotification(ports, message, notification))) return;
   const part = message.about.pdf && 'pdf';
-  await notifyAll(ports, message, [], `${message.item} ${what}`, { news: what, recipient, part });
+  await notifyAll(ports, message, [], `${message.item} ${notification}`, {
+    kind: notification,
+    recipient,
+    part,
+  });
 }
 
 /** Returns true if this gateway was the first to record it. */
 export async function recordNotification(
   ports: SenderPorts,
   message: WebmailMessage,
-  what: SenderNotification,
+  notification: SenderNotification,
 ): Promise<boolean> {
   const { node, nowMs } = ports;
-  const command = { type: 'TellOfLetter', what, node, at: nowMs() } as const;
-  const state = await updateStatus(ports, message, command, `${command.type} ${what}`);
-  return state.notifiedBy[what] === node;
+  const command = { type: 'TellOfLetter', what: notification, node, at: nowMs() } as const;
+  const state = await updateStatus(ports, message, command, `${command.type} ${notification}`);
+  return state.notifiedBy[notification] === node;
 }
 
 /** Records one server's response. If it completes the result, notifies the sender and returns that result. */
@@ -84,7 +88,7 @@ export async function recordResult(
   ports: ReceiptPorts,
   message: WebmailMessage,
   note: ResultNote,
-): Promise<{ readonly news: AccessResult; readonly recipient: string; readonly untilMs?: number } | null> {
+): Promise<{ readonly kind: AccessResult; readonly recipient: string; readonly untilMs?: number } | null> {
   const { node, nowMs } = ports;
   const { server, found } = note;
   const response = { server, found, node, at: nowMs() };
@@ -105,10 +109,14 @@ export async function recordResult(
   const isSuperseded = action === 'expire' && request.at > requestedAt;
   if (isSuperseded || request.node !== node || request.found[server] === undefined) return null;
   const { recipient, sender, part, others = [], untilMs } = request;
-  const statuses = await Promise.all(others.map((item) => statusOf(ports, item)));
-  const news = combinedResult([status, ...statuses], action);
-  if (news === null) return null;
-  const result = { news, recipient, ...(news === 'expiry-set' && untilMs !== undefined && { untilMs }) };
+  const statuses = await Promise.all(others.map((item) => loadMessageStatus(ports, item)));
+  const outcome = combinedResult([status, ...statuses], action);
+  if (outcome === null) return null;
+  const result = {
+    kind: outcome,
+    recipient,
+    ...(outcome === 'expiry-set' && untilMs !== undefined && { untilMs }),
+  };
   const [first] = [message.item, ...others].sort();
   await notifyAll(ports, message, [sender], `${first} ${action} ${request.at}`, {
     ...result,
@@ -121,9 +129,9 @@ async function updateStatus(
   { ledger, node }: SenderPorts,
   { item }: WebmailMessage,
   command: MessageStatusCommand,
-  what: string,
+  step: string,
 ): Promise<MessageStatus> {
-  const meta = nodeMeta(node, `webmail letter|${item}|${what}|${node}`, 'in webmail', command.at);
+  const meta = nodeMeta(node, `webmail letter|${item}|${step}|${node}`, 'in webmail', command.at);
   const result = await execute(ledger, messageStatusDecider, messageStatusStream(item), command, meta);
   return result.kind === 'done' ? result.state : messageStatusDecider.zero;
 }
@@ -134,11 +142,11 @@ async function notifyAll(
   { item, mailbox, atMs, about }: WebmailMessage,
   requesters: readonly string[],
   id: string,
-  result: Pick<Receipt, 'news' | 'recipient' | 'part' | 'untilMs'>,
+  result: Pick<Receipt, 'kind' | 'recipient' | 'part' | 'untilMs'>,
 ): Promise<void> {
   const spoolId = spoolIdOfItem(item) ?? `${ports.node}.0.webmail-letter`;
-  const all = [...requesters, about?.sender, about?.sentBy].filter((address) => address !== undefined);
-  for (const to of new Map(all.map((address) => [addressKey(address), address])).values())
+  const addresses = [...requesters, about?.sender, about?.sentBy].filter((address) => address !== undefined);
+  for (const to of new Map(addresses.map((address) => [addressKey(address), address])).values())
     await sendReceipt(ports, {
       ...{ ...result, id, spoolId, to, atMs, copy: { item, mailbox } },
       ...{ subject: about?.subject ?? '', inReplyTo: about?.messageId },
@@ -158,31 +166,31 @@ interface AddressedReceipt extends Receipt {
 
 export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt): Promise<void> {
   const { models, hostname, keys, settings } = ports;
-  const { id, spoolId, to, news, subject, inReplyTo, copy } = receipt;
-  const domain = models.people.domainOf(to);
+  const { id, spoolId, to, kind, subject, inReplyTo, copy } = receipt;
+  const domain = models.users.findDomain(to);
   if (domain === null) return; // Only local users are notified.
   if (isPseudonym(to) || models.erasures.covers(to, receipt.writtenAtMs)) return;
   const { language } = domain.settings;
-  const gateway = `MAILER-DAEMON@${reportDomain(to, hostname, models.people.organisationOf(to))}`;
+  const gateway = `MAILER-DAEMON@${reportDomain(to, hostname, models.users.findOrganisation(to))}`;
   const offer =
-    copy && leavesAccess(news) && models.webmail.policy.senderControl
+    copy && leavesAccess(kind) && models.webmail.policy.senderControl
       ? await recallOffer(keys, {
           spoolId,
           copies: receipt.part === 'pdf' ? null : [copy], // Only the trace knows both copies.
           to,
           subject,
           gateway,
-          webmailUrl: webmailUrlOf(models, to),
+          webmailUrl: getWebmailUrl(models, to),
         })
       : null;
-  const timeZone = timeZoneOf(settings);
+  const timeZone = resolveTimeZone(settings);
   const { fromName, ...content } = receiptNotice(language, {
     ...receipt,
     timeZone,
     links: offer?.links ?? null,
   });
-  const mail = noticeMail(ports, {
-    ...{ id: `webmail ${id} ${news} ${to}`, spoolId },
+  const mail = buildNoticeMessage(ports, {
+    ...{ id: `webmail ${id} ${kind} ${to}`, spoolId },
     ...{ kind: 'receipt', language, content, fromName, to, inReplyTo },
   });
   // A reply then names the message. Part of the usual id keeps the notices about one message distinct.

@@ -1,33 +1,33 @@
-/** The gateways' part in the sessions that a PDF's password opens: who their user is, and what they may do. */
-import { pairSeenFrom, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
+/** Identifies and authorises the user of a webmail session that was opened with a PDF password. */
+import { pairVisibleTo, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
 import { openLink, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { ASK_PDF_SENDER, MAY_REPLY_TO_PDF } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProtectContext } from '../context/context.ts';
-import { type AskSenderPorts, senderAsker } from '../pdf/ask-sender.ts';
-import { handleRequest, type RequestHandler } from './serve-requests.ts';
+import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/ask-sender.ts';
+import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 interface Ports extends Pick<ProtectContext, 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openToken' | 'pdfMailboxName'>;
 }
 
 /** A proof lasts as long as its message is in the mailbox, so its own expiry is ignored. */
-const linkOf = async ({ keys, nowMs }: Ports, proof: string): Promise<PdfLink | null> =>
+const openProofLink = async ({ keys, nowMs }: Ports, proof: string): Promise<PdfLink | null> =>
   (await openLink(keys, 'pdf-reply', proof, nowMs()))?.link ?? null;
 
-export function pdfMailboxHandlers(ports: Ports & AskSenderPorts): RequestHandler[] {
+export function pdfMailboxHandlers(ports: Ports & ForgottenPasswordPorts): RequestHandler[] {
   const { pdf } = ports.models;
-  const askSender = senderAsker(ports);
+  const askSender = createForgottenPasswordNotifier(ports);
   return [
-    handleRequest(ASK_PDF_SENDER, async ({ proof }) => {
-      const link = await linkOf(ports, proof);
+    defineHandler(ASK_PDF_SENDER, async ({ proof }) => {
+      const link = await openProofLink(ports, proof);
       return link !== null && askSender(link);
     }),
-    handleRequest(MAY_REPLY_TO_PDF, async ({ proof }) => {
-      const link = await linkOf(ports, proof);
+    defineHandler(MAY_REPLY_TO_PDF, async ({ proof }) => {
+      const link = await openProofLink(ports, proof);
       if (!link || !repliesInWebmail(pdf.policy)) return false;
-      const pair = pairSeenFrom(pdf.pair(link.sender, link.recipient), link.password);
+      const pair = pairVisibleTo(pdf.pair(link.sender, link.recipient), link.password);
       return replyPasswords(pair, link.sentAtMs).some(({ version }) => version === link.details?.password);
     }),
   ];
@@ -37,12 +37,12 @@ export function pdfMailboxHandlers(ports: Ports & AskSenderPorts): RequestHandle
  * The recipient whose PDF password opens `mailbox`. Rejects if the proof is for another mailbox, and with the code
  * `not-known-here` if the password was erased, or made on the other side of a partition.
  */
-export async function ownerOfPdfMailbox(ports: Ports, mailbox: string, proof: string): Promise<string> {
-  const link = await linkOf(ports, proof);
+export async function resolvePdfMailboxOwner(ports: Ports, mailbox: string, proof: string): Promise<string> {
+  const link = await openProofLink(ports, proof);
   if (!link?.details) throw new Error('invalid proof of a PDF mailbox');
   const { sender, recipient } = link;
   const version = link.details.password;
-  if (!ports.models.pdf.pair(sender, recipient).passwords.some((one) => one.version === version))
+  if (!ports.models.pdf.pair(sender, recipient).passwords.some((password) => password.version === version))
     throw Object.assign(new Error('unknown PDF password'), { code: 'not-known-here' });
   const name = await ports.keys.pdfMailboxName({ stream: pdfPairStream(sender, recipient), version });
   if (name !== mailbox) throw new Error('the proof is for another mailbox');

@@ -8,20 +8,20 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
-import { signInOfAction } from '#domain/policy/actions.ts';
-import { decides } from '#domain/policy/rule.ts';
+import { getSignInMethods } from '#domain/policy/actions.ts';
+import { isEnforced } from '#domain/policy/rule.ts';
 import {
-  brandingOfDomain,
-  brandingOfTemplate,
-  templateOfDomain,
-  webmailUrlOf,
+  getDomainBranding,
+  getDomainTemplate,
+  getWebmailUrl,
+  toBranding,
 } from '#node/partners/page-kit/branding.ts';
 import type { SharedSettings, Site } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { hostCertificatesPath, parseHostCertificates } from '#node/pki/tls/host-certificates.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -44,7 +44,14 @@ interface Ports {
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailNameKey'>;
 }
 
-export function webmailServersJob({ settings: own, layout, models, ledger, keys, pdfKeys }: Ports): Job {
+export function webmailServersJob({
+  settings: localSettings,
+  layout,
+  models,
+  ledger,
+  keys,
+  pdfKeys,
+}: Ports): Job {
   let published: string | null = null;
   let position = -1n;
 
@@ -65,9 +72,9 @@ export function webmailServersJob({ settings: own, layout, models, ledger, keys,
     if (position === models.position && published?.startsWith(currentKeys)) return;
     const settings = {
       ...sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
-      timeZone: timeZoneOf(own),
+      timeZone: resolveTimeZone(localSettings),
     };
-    const routes = await Promise.all(servers.map((server) => routeOf(server, keys)));
+    const routes = await Promise.all(servers.map((server) => toWebmailRoute(server, keys)));
     const file: WebmailFile = {
       v: 1,
       servers: routes,
@@ -78,7 +85,11 @@ export function webmailServersJob({ settings: own, layout, models, ledger, keys,
     };
     const state = `${currentKeys}${JSON.stringify(file)}`;
     if (state !== published)
-      replaceFile(layout.queueWebmail, Buffer.concat(new Sealer(queuePublicKey).whole(file, [])), FILE_MODE);
+      replaceFile(
+        layout.queueWebmail,
+        Buffer.concat(new Sealer(queuePublicKey).sealAll(file, [])),
+        FILE_MODE,
+      );
     published = state;
     position = currentPosition;
   }
@@ -87,12 +98,12 @@ export function webmailServersJob({ settings: own, layout, models, ledger, keys,
 }
 
 function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8Array): SharedSettings {
-  const { webmail, people, pdf } = models;
+  const { webmail, users, pdf } = models;
   const { policy } = webmail;
-  const domains = [...people.domains()].map(({ domain }) => domain).sort();
+  const domains = [...users.domains()].map(({ domain }) => domain).sort();
   const brandingDomain = policy.look ?? domains[0] ?? '';
   const brandings = LANGUAGES.map((language) => {
-    const { organisation, colour, logo, footer } = brandingOfDomain(models, brandingDomain, language);
+    const { organisation, colour, logo, footer } = getDomainBranding(models, brandingDomain, language);
     // Older servers reject longer names and further fields.
     return [language, { organisation: organisation.slice(0, 300), colour, logo, footer }] as const;
   });
@@ -100,7 +111,7 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
     v: 1,
     url: policy.url ?? '',
     looks: Object.fromEntries(brandings) as SharedSettings['looks'],
-    sites: sitesOf(models, new Set([brandingDomain, ...domains])),
+    sites: buildSites(models, new Set([brandingDomain, ...domains])),
     nameKey: toBase64Url(nameKey),
     spoolKey: toBase64Url(spoolKey),
     charactersMin: pdf.policy.chosenCharactersMin,
@@ -111,29 +122,29 @@ function sharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: Uint8
     filesMax: policy.filesMax,
     attachmentsBytesMax: policy.attachmentsMbMax * 1024 * 1024,
     domains,
-    ...contactOf(models, domains),
+    ...contactSettings(models, domains),
     limits: sendingLimitsSchema.strip().parse(models.contact.settings),
   };
 }
 
 /** The reply to a visitor's message opens with an emailed code, whatever the rules say. */
 function usesEmailedCodes(models: ReadModels, domains: readonly string[]): boolean {
-  const { people, policy } = models;
-  const organisations = new Set(domains.flatMap((domain) => people.organisationOf(`x@${domain}`) ?? []));
+  const { users, policy } = models;
+  const organisations = new Set(domains.flatMap((domain) => users.findOrganisation(`x@${domain}`) ?? []));
   const actions = [...organisations]
-    .flatMap((organisation) => policy.inForce(organisation)?.book.rules ?? [])
-    .filter(decides)
+    .flatMap((organisation) => policy.getEffective(organisation)?.book.rules ?? [])
+    .filter(isEnforced)
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   return (
-    actions.some((action) => signInOfAction(action)?.includes('email')) ||
-    'contact' in contactOf(models, domains)
+    actions.some((action) => getSignInMethods(action)?.includes('email')) ||
+    'contact' in contactSettings(models, domains)
   );
 }
 
-function contactOf(models: ReadModels, domains: readonly string[]): Pick<SharedSettings, 'contact'> {
+function contactSettings(models: ReadModels, domains: readonly string[]): Pick<SharedSettings, 'contact'> {
   const pages = domains.flatMap((domain) => {
-    const labels = models.contact.mailboxesOf(domain).map(({ label }) => label);
-    const host = labels.length > 0 && URL.parse(webmailUrlOf(models, domain) ?? '')?.hostname;
+    const labels = models.contact.listMailboxes(domain).map(({ label }) => label);
+    const host = labels.length > 0 && URL.parse(getWebmailUrl(models, domain) ?? '')?.hostname;
     return host ? [{ domain, host, labels }] : [];
   });
   const { uploadLinks } = models.contact.settings;
@@ -141,19 +152,21 @@ function contactOf(models: ReadModels, domains: readonly string[]): Pick<SharedS
 }
 
 /** Groups the domains by template, so that a logo is sent only once. */
-function sitesOf(models: ReadModels, domains: Iterable<string>): Site[] {
-  return [...Map.groupBy(domains, (domain) => templateOfDomain(models, domain))].map(([template, names]) => ({
-    ...siteOf(template),
-    domains: names,
-  }));
+function buildSites(models: ReadModels, domains: Iterable<string>): Site[] {
+  return [...Map.groupBy(domains, (domain) => getDomainTemplate(models, domain))].map(
+    ([template, names]) => ({
+      ...toSite(template),
+      domains: names,
+    }),
+  );
 }
 
 /** Without a company name, the server uses the name of the domain. */
-function siteOf(template: TemplateRecord): Omit<Site, 'domains'> {
+function toSite(template: TemplateRecord): Omit<Site, 'domains'> {
   const { company: organisation, webmailUrl: url, contact } = template;
-  const brandingIn = (language: Language) => brandingOfTemplate(template, '{company}', language);
-  const { colour, logo } = brandingIn('en');
-  const footers = Object.fromEntries(LANGUAGES.map((language) => [language, brandingIn(language).footer]));
+  const getBranding = (language: Language) => toBranding(template, '{company}', language);
+  const { colour, logo } = getBranding('en');
+  const footers = Object.fromEntries(LANGUAGES.map((language) => [language, getBranding(language).footer]));
   return { organisation, colour, logo, url: url ?? undefined, contact, footers: footers as Site['footers'] };
 }
 
@@ -169,7 +182,7 @@ function needsUpgrade(models: ReadModels): boolean {
   ].includes(true);
 }
 
-async function routeOf(
+async function toWebmailRoute(
   { name, host, port, fingerprint, secret, certificate, key }: NamedWebmailServer,
   keys: Pick<KeysPort, 'openToken'>,
 ): Promise<WebmailRoute> {

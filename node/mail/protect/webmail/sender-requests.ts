@@ -15,9 +15,9 @@ import {
 import type { RequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import {
   changeAccess,
+  dominantOnlinePart,
   latestExpiry,
-  partOf,
-  statusOf,
+  loadMessageStatus,
 } from '#node/partners/webmail-accounts/recall-message.ts';
 import type { RecallScope } from '#node/partners/webmail-accounts/recall-offer.ts';
 import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -49,11 +49,11 @@ interface SenderRequest {
 }
 
 /** Stands for a copy that has not been made yet, because the message waits in the quarantine. */
-export const waitingItem = (spoolId: string, recipient: string): string =>
+export const waitingItemId = (spoolId: string, recipient: string): string =>
   `w.${spoolId}.${hash('sha256', addressKey(recipient)).slice(0, 12)}`;
 
 /** Returns false if the request applies to none of the message's recipients. Rejects with the event log's errors. */
-export async function applyRequest(
+export async function applySenderRequest(
   ports: RequestPorts,
   message: SentMessage,
   request: SenderRequest,
@@ -68,12 +68,12 @@ export async function applyRequest(
     atMs,
   };
   const receipt = { spoolId, to: sender, subject, writtenAtMs: message.atMs, atMs };
-  const asked = new Map<string, readonly OnlineCopy[]>();
+  const pendingCopies = new Map<string, readonly OnlineCopy[]>();
   const stopped: string[] = [];
   let isFound = false;
   for (const { address, status, copies } of message.recipients) {
     if (status === 'waiting' && requested.action !== 'expire') {
-      const item = waitingItem(spoolId, address);
+      const item = waitingItemId(spoolId, address);
       const facts = { recipient: addressKey(address), sender, servers: [], by: 'sender' } as const;
       const command = { type: 'TakeLetterBack', ...facts, at: atMs } as const;
       await execute(
@@ -86,7 +86,7 @@ export async function applyRequest(
       await sendReceipt(ports, {
         ...receipt,
         id: `${request.id} ${item}`,
-        news: 'stopped',
+        kind: 'stopped',
         recipient: address,
       });
       stopped.push(address);
@@ -100,16 +100,16 @@ export async function applyRequest(
         : requested;
     const result = await changeAccess(ports, copies, change, { sender, by: 'sender' }, meta);
     isFound ||= result !== 'none';
-    if (result === 'asked') asked.set(address, copies);
+    if (result === 'asked') pendingCopies.set(address, copies);
     // The page shows an earlier result by itself.
     else if (result !== 'none' && via === 'email') {
       const { item, mailbox } = first;
-      const { untilMs } = (await statusOf(ports, item)).expire ?? {};
-      const earlier = { news: result, recipient: address, part: partOf(copies), untilMs };
+      const { untilMs } = (await loadMessageStatus(ports, item)).expire ?? {};
+      const earlierResult = { kind: result, recipient: address, part: dominantOnlinePart(copies), untilMs };
       await sendReceipt(ports, {
         ...receipt,
         id: `${request.id} ${item}`,
-        ...earlier,
+        ...earlierResult,
         ...(mailbox && { copy: { item, mailbox } }),
       });
     }
@@ -117,23 +117,24 @@ export async function applyRequest(
 
   async function followUp(): Promise<void> {
     const unconfirmed = new Set<string>();
-    for (const [address, copies] of asked) {
-      const statuses = await Promise.all(copies.map(({ item }) => statusOf(ports, item)));
+    for (const [address, copies] of pendingCopies) {
+      const statuses = await Promise.all(copies.map(({ item }) => loadMessageStatus(ports, item)));
       if (combinedResult(statuses, requested.action) === null) unconfirmed.add(address);
     }
     const recipient = [...unconfirmed].join(', ');
     if (unconfirmed.size > 0)
-      await sendReceipt(ports, { ...receipt, id: request.id, news: 'pending', recipient });
+      await sendReceipt(ports, { ...receipt, id: request.id, kind: 'pending', recipient });
     // A waiting message may have been released just before the request was recorded.
     const { recipients = [] } = (stopped.length > 0 && (await ports.sentMessages.byId(spoolId))) || {};
     const released = recipients.filter(
       ({ address, status }) => status === 'sent' && stopped.includes(address),
     );
-    if (released.length > 0) await applyRequest(ports, { ...message, recipients: released }, request);
+    if (released.length > 0) await applySenderRequest(ports, { ...message, recipients: released }, request);
   }
   const logFailure = (error: Error): void =>
     ports.log.warn({ spoolId, error: error.message }, 'cannot follow up a recall');
-  if (asked.size + stopped.length > 0) setTimeout(() => followUp().catch(logFailure), UNCONFIRMED_MS).unref();
+  if (pendingCopies.size + stopped.length > 0)
+    setTimeout(() => followUp().catch(logFailure), UNCONFIRMED_MS).unref();
   return isFound || stopped.length > 0;
 }
 
@@ -141,20 +142,23 @@ export async function applyRequest(
 export function recallHandler(ports: RequestPorts): (request: RecallRequest) => Promise<RecallResponse> {
   /** The requests that are being retried, and whose senders have been notified. */
   const deferred = new Set<string>();
-  return async ({ spoolId: id, sender, change, message: named }) => {
+  return async ({ spoolId: id, sender, change, message: reference }) => {
     // Earlier releases cannot read the events of the other actions.
     if (change.action !== 'recall' && !ports.models.webmail.policy.senderControl) return 'none';
     try {
-      const message = await ('topic' in named ? ports.sentMessages.byTopic(named) : messageIn(ports, named));
+      const message = await ('topic' in reference
+        ? ports.sentMessages.byTopic(reference)
+        : findScopedMessage(ports, reference));
       const isFound =
-        message && (await applyRequest(ports, message, { id, sender, change, via: 'email', subject: '' }));
+        message &&
+        (await applySenderRequest(ports, message, { id, sender, change, via: 'email', subject: '' }));
       deferred.delete(id);
       if (!isFound) return 'none';
       return message.recipients.some(({ copies }) => copies.some(({ part }) => part)) ? 'part' : 'message';
     } catch (error) {
       if (isUnavailable(error) && !deferred.has(id)) {
         const receipt = { id, spoolId: id, to: sender, subject: '', writtenAtMs: 0, atMs: ports.nowMs() };
-        await sendReceipt(ports, { ...receipt, news: 'deferred', recipient: '' });
+        await sendReceipt(ports, { ...receipt, kind: 'deferred', recipient: '' });
         deferred.add(id);
       }
       throw error;
@@ -163,13 +167,13 @@ export function recallHandler(ports: RequestPorts): (request: RecallRequest) => 
 }
 
 /** The message with the recipients in the scope. Listed copies are found even if the trace is not. */
-async function messageIn(
+async function findScopedMessage(
   { sentMessages, models }: RequestPorts,
-  { spoolId, copies: listed }: RecallScope,
+  { spoolId, copies: listedCopies }: RecallScope,
 ): Promise<SentMessage | null> {
-  if (listed === null) return sentMessages.byId(spoolId);
+  if (listedCopies === null) return sentMessages.byId(spoolId);
   const traced = await sentMessages.byId(spoolId).catch(() => null);
-  const recipients = listed.flatMap(({ item, mailbox }): SentRecipient[] => {
+  const recipients = listedCopies.flatMap(({ item, mailbox }): SentRecipient[] => {
     const recipient = traced?.recipients.find(({ copies }) => copies.some((copy) => copy.item === item));
     if (recipient) return [recipient];
     const { address } = [...models.webmail.accounts()].find(({ name }) => name.startsWith(mailbox)) ?? {};
@@ -179,12 +183,12 @@ async function messageIn(
   return { spoolId, atMs: spooledAtMs(spoolId) ?? 0, recipients: [...new Set(recipients)] };
 }
 
-export async function recalledWhileWaiting(
+export async function findRecalledRecipients(
   ports: Pick<RequestPorts, 'ledger'>,
   { spoolId, recipients }: { readonly spoolId: string; readonly recipients: readonly string[] },
 ): Promise<string[]> {
   const statuses = await Promise.all(
-    recipients.map((address) => statusOf(ports, waitingItem(spoolId, address))),
+    recipients.map((address) => loadMessageStatus(ports, waitingItemId(spoolId, address))),
   );
   return recipients.filter((_, i) => statuses[i]?.recall);
 }

@@ -17,14 +17,14 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { issueCode, verifyCode } from '../codes/one-time-codes.ts';
 import {
   type Ports as CodePorts,
-  channelOf,
+  codeTraceFields,
   emailCode,
-  ifUnknown,
-  release,
-  tracedCode,
-  UNIFORM_MS,
+  MIN_RESPONSE_MS,
+  releaseMailboxKey,
+  resolveCodeChannel,
+  unknownAccountFlag,
 } from './serve-codes.ts';
-import { handleRequest, type RequestHandler } from './serve-requests.ts';
+import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 interface Ports extends CodePorts {
   readonly ledger: CodePorts['ledger'] & Pick<LedgerPort, 'status' | 'offline'>;
@@ -37,17 +37,17 @@ export function addressCodeHandlers(ports: Ports): RequestHandler[] {
     ports.log.warn({ fault: code ?? name }, 'cannot send a sign-in code');
 
   return [
-    handleRequest(SEND_ADDRESS_CODE, async ({ language, ...params }) => {
+    defineHandler(SEND_ADDRESS_CODE, async ({ language, ...params }) => {
       await requireWritableLog(ports);
       sendCode(ports, params, language).catch(logFailure); // Not awaited, since it takes longer if a code is sent.
-      await sleep(UNIFORM_MS);
-      return ifUnknown(ports, params.message?.mailbox ?? '');
+      await sleep(MIN_RESPONSE_MS);
+      return unknownAccountFlag(ports, params.message?.mailbox ?? '');
     }),
 
-    handleRequest(VERIFY_ADDRESS_CODE, async ({ code, ...params }) => {
+    defineHandler(VERIFY_ADDRESS_CODE, async ({ code, ...params }) => {
       await requireWritableLog(ports);
-      const [verdict] = await Promise.all([checkCode(ports, params, code), sleep(UNIFORM_MS)]);
-      return { ...verdict, ...ifUnknown(ports, params.message?.mailbox ?? '') };
+      const [verdict] = await Promise.all([checkCode(ports, params, code), sleep(MIN_RESPONSE_MS)]);
+      return { ...verdict, ...unknownAccountFlag(ports, params.message?.mailbox ?? '') };
     }),
   ];
 }
@@ -59,29 +59,29 @@ async function requireWritableLog({ ledger }: Ports): Promise<void> {
 }
 
 /** Null unless the gateways have granted emailed codes for this message to this address. */
-async function addressChannelOf(ports: Ports, { address, message }: AddressParams) {
+async function resolveAddressChannel(ports: Ports, { address, message }: AddressParams) {
   if (message === null) return null;
   const linkKey = await ports.pdfKeys.signInSecret({ purpose: 'links' });
   const card = openCard(message.card, linkToken(linkKey, message.mailbox, message.item));
   const channel =
-    card?.grant.mailbox === message.mailbox ? await channelOf(ports, card.grant, 'email') : null;
+    card?.grant.mailbox === message.mailbox ? await resolveCodeChannel(ports, card.grant, 'email') : null;
   if (!card || !channel || addressKey(channel.to) !== addressKey(address)) return null;
   // These codes have their own limits, so that a stranger cannot use up those of the link.
   return { ...channel, subject: `${channel.subject} without link`, grant: card.grant, item: message.item };
 }
 
 async function sendCode(ports: Ports, params: AddressParams, language: Language): Promise<void> {
-  const channel = await addressChannelOf(ports, params);
+  const channel = await resolveAddressChannel(ports, params);
   if (!channel) return;
   const { to, subject, grant, account, item } = channel;
   const issued = await issueCode(ports, subject);
   if (issued.kind === 'wait') return;
-  const traced = tracedCode(grant, account, item);
+  const traced = codeTraceFields(grant, account, item);
   await emailCode(ports, { to, sender: grant.sender, code: issued.code, language, traced });
 }
 
 async function checkCode(ports: Ports, params: AddressParams, code: string): Promise<Verdict> {
-  const channel = await addressChannelOf(ports, params);
+  const channel = await resolveAddressChannel(ports, params);
   if (!channel || (await verifyCode(ports, channel.subject, code)) !== 'right') return { kind: 'wrong' };
-  return release(ports, channel.account, 'email');
+  return releaseMailboxKey(ports, channel.account, 'email');
 }

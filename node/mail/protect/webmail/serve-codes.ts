@@ -1,5 +1,5 @@
 /**
- * Sends and verifies the codes and short passwords of webmail users. A mailbox key leaves the gateway only for a right one,
+ * Sends and verifies the codes and short passwords of webmail users. A mailbox key is released only for a correct one,
  * and only the key of the method that was proved (ADR 0030).
  */
 import { randomUUID } from 'node:crypto';
@@ -10,15 +10,15 @@ import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
-import { maskedNumber } from '#domain/partners/sms/phone-number.ts';
+import { maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import { codeSms } from '#domain/partners/webmail/sign-in-notices.ts';
 import {
+  accountStream,
   hasShortPassword,
-  streamOfAccount,
   type WebmailAccount,
 } from '#domain/partners/webmail/webmail-account.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { brandingOfDomain, webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getDomainBranding, getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { spoolIdOfItem } from '#node/partners/webmail/protocol/delivery.ts';
 import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { type Grant, isAuthentic } from '#node/partners/webmail/protocol/message-link.ts';
@@ -36,10 +36,10 @@ import type { ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
 import { mayHaveBeenSent, type Sms } from '../sms/sms.ts';
-import { handleRequest, type RequestHandler } from './serve-requests.ts';
+import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 /** The minimum time for a response that must not reveal whether an account exists. */
-export const UNIFORM_MS = 500;
+export const MIN_RESPONSE_MS = 500;
 
 export interface Ports extends CodePorts, Pick<ProtectContext, 'models' | 'hostname'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailPassword' | 'webmailPrivateKey'>;
@@ -48,77 +48,83 @@ export interface Ports extends CodePorts, Pick<ProtectContext, 'models' | 'hostn
 }
 
 /** The open account that the gateways issued this grant for, or null. */
-export async function accountOfGrant(
+export async function findGrantAccount(
   { models, pdfKeys }: Pick<ProtectContext, 'models'> & Pick<CodePorts, 'pdfKeys'>,
   grant: Grant,
 ): Promise<WebmailAccount | null> {
   if (!isAuthentic(await pdfKeys.signInSecret({ purpose: 'links' }), grant)) return null;
-  const account = models.webmail.accountNamed(grant.mailbox);
+  const account = models.webmail.findAccountByName(grant.mailbox);
   return account?.status === 'open' && account.opened === grant.opened ? account : null;
 }
 
 export const codeHandlers = (ports: Ports): RequestHandler[] => [
-  handleRequest(SEND_CODE, async ({ grant, method, language, item = '' }) => {
-    const channel = await channelOf(ports, grant, method);
-    if (!channel) return { kind: 'failed', ...ifUnknown(ports, grant.mailbox) } as const;
+  defineHandler(SEND_CODE, async ({ grant, method, language, item = '' }) => {
+    const channel = await resolveCodeChannel(ports, grant, method);
+    if (!channel) return { kind: 'failed', ...unknownAccountFlag(ports, grant.mailbox) } as const;
     const issued = await issueCode(ports, channel.subject);
     if (issued.kind === 'wait') return issued;
-    const traced = tracedCode(grant, channel.account, item);
+    const traced = codeTraceFields(grant, channel.account, item);
     const message = { to: channel.to, sender: grant.sender, code: issued.code, language, traced };
     if (method === 'email') {
       await emailCode(ports, message);
       return { kind: 'sent', phone: '' } as const;
     }
-    const isSent = await textCode(ports, message);
+    const isSent = await sendCodeBySms(ports, message);
     return isSent
-      ? ({ kind: 'sent', phone: maskedNumber(channel.to) } as const)
+      ? ({ kind: 'sent', phone: maskPhoneNumber(channel.to) } as const)
       : ({ kind: 'failed' } as const);
   }),
 
-  handleRequest(VERIFY_CODE, async ({ grant, method, code }): Promise<Verdict> => {
-    const channel = await channelOf(ports, grant, method);
-    if (!channel) return { kind: 'expired', ...ifUnknown(ports, grant.mailbox) };
+  defineHandler(VERIFY_CODE, async ({ grant, method, code }): Promise<Verdict> => {
+    const channel = await resolveCodeChannel(ports, grant, method);
+    if (!channel) return { kind: 'expired', ...unknownAccountFlag(ports, grant.mailbox) };
     const kind = await verifyCode(ports, channel.subject, code);
-    return kind === 'right' ? release(ports, channel.account, method) : { kind };
+    return kind === 'right' ? releaseMailboxKey(ports, channel.account, method) : { kind };
   }),
 
-  handleRequest(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
-    const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), sleep(UNIFORM_MS)]);
-    return { ...verdict, ...ifUnknown(ports, mailbox) };
+  defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
+    const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), sleep(MIN_RESPONSE_MS)]);
+    return { ...verdict, ...unknownAccountFlag(ports, mailbox) };
   }),
 ];
 
-/** Only then may a gateway without a majority be asked too, since it would still accept a password that has been reset. */
-export const ifUnknown = ({ models }: Ports, mailbox: string): object =>
-  mailbox === '' || models.webmail.accountNamed(mailbox) ? {} : UNKNOWN_ACCOUNT;
+/** Flags an unknown account. Only then may the caller try a gateway without a majority, which would
+ * still accept a password that has been reset. */
+export const unknownAccountFlag = ({ models }: Ports, mailbox: string): object =>
+  mailbox === '' || models.webmail.findAccountByName(mailbox) ? {} : UNKNOWN_ACCOUNT;
 
 /** Where a code goes. A code for a number that has since been replaced is no longer valid. */
-export async function channelOf(ports: Ports, grant: Grant, method: CodeMethod) {
-  const account = grant.signIn.includes(method) ? await accountOfGrant(ports, grant) : null;
+export async function resolveCodeChannel(ports: Ports, grant: Grant, method: CodeMethod) {
+  const account = grant.signIn.includes(method) ? await findGrantAccount(ports, grant) : null;
   if (!account) return null;
   const to =
-    method === 'sms' ? await ports.sms.phoneNumberOf(account.address, grant.sender) : account.address;
+    method === 'sms' ? await ports.sms.findPhoneNumber(account.address, grant.sender) : account.address;
   return to === null
     ? null
     : { account, to, subject: `webmail ${method} ${account.name} ${account.opened} ${to}` };
 }
 
-async function checkPassword(ports: Ports, mailbox: string, typed: string): Promise<Verdict> {
-  const account = ports.models.webmail.accountNamed(mailbox);
+async function checkPassword(ports: Ports, mailbox: string, submitted: string): Promise<Verdict> {
+  const account = ports.models.webmail.findAccountByName(mailbox);
   if (!account || !hasShortPassword(account)) return { kind: 'wrong' };
   const version = account.password;
-  const password = await ports.pdfKeys.webmailPassword({ stream: streamOfAccount(account), version });
-  const isRight = await verifyShortPassword(ports, `webmail password ${mailbox} ${version}`, typed, password);
-  return isRight ? release(ports, account, 'password') : { kind: 'wrong' };
+  const password = await ports.pdfKeys.webmailPassword({ stream: accountStream(account), version });
+  const isCorrect = await verifyShortPassword(
+    ports,
+    `webmail password ${mailbox} ${version}`,
+    submitted,
+    password,
+  );
+  return isCorrect ? releaseMailboxKey(ports, account, 'password') : { kind: 'wrong' };
 }
 
-export async function release(
+export async function releaseMailboxKey(
   { pdfKeys }: Ports,
   account: WebmailAccount,
   method: SignInMethod,
 ): Promise<Verdict> {
   const key = await pdfKeys.webmailPrivateKey({
-    stream: streamOfAccount(account),
+    stream: accountStream(account),
     opened: account.opened,
     method,
   });
@@ -136,7 +142,11 @@ interface OutgoingCode {
 }
 
 /** An older webmail server does not name the `item`. */
-export const tracedCode = ({ sender }: Grant, { address }: WebmailAccount, item: string): TracedNotice => ({
+export const codeTraceFields = (
+  { sender }: Grant,
+  { address }: WebmailAccount,
+  item: string,
+): TracedNotice => ({
   purpose: 'code',
   sender,
   recipient: address,
@@ -156,12 +166,12 @@ export const emailCode = (
     content: codeNotice(language, { site: 'message', code, minutes: CODE_VALID_MINUTES }),
   });
 
-async function textCode(
+async function sendCodeBySms(
   { models, sms }: Ports,
   { to, sender, code, language, traced }: OutgoingCode,
 ): Promise<boolean> {
-  const { organisation } = brandingOfDomain(models, domainOf(sender).toLowerCase(), language);
-  const host = URL.parse(webmailUrlOf(models, sender) ?? '')?.hostname ?? '';
+  const { organisation } = getDomainBranding(models, domainOf(sender).toLowerCase(), language);
+  const host = URL.parse(getWebmailUrl(models, sender) ?? '')?.hostname ?? '';
   const result = await sms.sendSms({ to, text: codeSms(language, { code, organisation, host }), traced });
   return mayHaveBeenSent(result);
 }

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { finalResultOf, type MessageStatus } from '#domain/partners/webmail/message-status.ts';
+import { getFinalResult, type MessageStatus } from '#domain/partners/webmail/message-status.ts';
 import {
   RECALL_PAGE,
   type RecallPageParams,
@@ -12,13 +12,17 @@ import {
   type RecallRow,
   ROWS_PER_PAGE,
 } from '#node/partners/webmail/protocol/recall-page.ts';
-import { latestExpiry, partOf, statusOf } from '#node/partners/webmail-accounts/recall-message.ts';
+import {
+  dominantOnlinePart,
+  latestExpiry,
+  loadMessageStatus,
+} from '#node/partners/webmail-accounts/recall-message.ts';
 import { openRecallToken } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { OnlineCopy, SentMessage, SentRecipient } from '#node/storage/trace/sent-messages.ts';
-import { applyRequest, type RequestPorts, waitingItem } from './sender-requests.ts';
-import { handleRequest, type RequestHandler } from './serve-requests.ts';
+import { applySenderRequest, type RequestPorts, waitingItemId } from './sender-requests.ts';
+import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
 /** Long enough for healthy servers to confirm, so that the next page shows the result. */
 const CONFIRMATION_MS = 6000;
@@ -32,7 +36,7 @@ interface Entry {
 }
 
 export const recallPageHandler = (ports: Ports): RequestHandler =>
-  handleRequest(RECALL_PAGE, (params) => respond(ports, params));
+  defineHandler(RECALL_PAGE, (params) => respond(ports, params));
 
 async function respond(
   ports: Ports,
@@ -44,23 +48,23 @@ async function respond(
   const message = await ports.sentMessages.byId(spoolId);
   if (message === null) return { kind: 'unknown' };
   const deadlineMs = performance.now() + CONFIRMATION_MS;
-  let entries = await entriesOf(ports, message);
+  let entries = await loadEntries(ports, message);
   let hasFailed = false;
   if (change) {
-    const chosen = entries.filter(({ row }) => (id ?? row.id) === row.id && isOpen(row));
-    const recipients = chosen.map(({ recipient }) => recipient);
+    const selected = entries.filter(({ row }) => (id ?? row.id) === row.id && isOpen(row));
+    const recipients = selected.map(({ recipient }) => recipient);
     const request = { id: randomUUID(), sender, change, via: 'page', subject } as const;
     try {
-      const isApplied = await applyRequest(ports, { ...message, recipients }, request);
-      hasFailed = !isApplied && chosen.length > 0;
+      const isApplied = await applySenderRequest(ports, { ...message, recipients }, request);
+      hasFailed = !isApplied && selected.length > 0;
     } catch (error) {
       if (!isLogUnavailable(error)) throw error;
       hasFailed = true;
     }
-    entries = await entriesOf(ports, message);
+    entries = await loadEntries(ports, message);
     while (!hasFailed && entries.some(isPending) && performance.now() < deadlineMs) {
       await sleep(POLL_MS);
-      entries = await entriesOf(ports, message);
+      entries = await loadEntries(ports, message);
     }
   }
   const count = (...states: RecallRow['state'][]): number =>
@@ -80,56 +84,60 @@ async function respond(
 const isOpen = ({ state }: RecallRow): boolean => ['unread', 'read', 'waiting', 'pending'].includes(state);
 const isPending = ({ row }: Entry): boolean => row.state === 'pending' || row.pendingExpiryMs !== undefined;
 
-async function entriesOf(ports: Ports, { spoolId, recipients }: SentMessage): Promise<Entry[]> {
+async function loadEntries(ports: Ports, { spoolId, recipients }: SentMessage): Promise<Entry[]> {
   const entries: Entry[] = [];
   for (const recipient of recipients) {
     const { address, status, copies } = recipient;
-    const item = waitingItem(spoolId, address);
+    const item = waitingItemId(spoolId, address);
     const row = { id: item.split('.').at(-1) ?? '', address };
     if (status === 'sent' && copies.length > 0) {
       const states = await Promise.all(
-        copies.map(async (copy) => stateOf(recipient, copy, await statusOf(ports, copy.item), ports.nowMs())),
+        copies.map(async (copy) =>
+          toCopyState(recipient, copy, await loadMessageStatus(ports, copy.item), ports.nowMs()),
+        ),
       );
-      const state = states.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a));
-      entries.push({ row: { ...row, part: partOf(copies), ...state }, recipient });
+      const state = states.reduce((a, b) => (accessRank(b) < accessRank(a) ? b : a));
+      entries.push({ row: { ...row, part: dominantOnlinePart(copies), ...state }, recipient });
     } else {
-      const isStopped = status !== 'sent' && (await statusOf(ports, item)).recall !== null;
-      entries.push({ row: { ...row, state: isStopped ? 'stopped' : WITHOUT_COPY[status] }, recipient });
+      const isStopped = status !== 'sent' && (await loadMessageStatus(ports, item)).recall !== null;
+      entries.push({ row: { ...row, state: isStopped ? 'stopped' : STATE_WITHOUT_COPY[status] }, recipient });
     }
   }
   return entries;
 }
 
-const WITHOUT_COPY = { sent: 'emailed', waiting: 'waiting', 'not-sent': 'notSent' } as const;
+const STATE_WITHOUT_COPY = { sent: 'emailed', waiting: 'waiting', 'not-sent': 'notSent' } as const;
 
 type CopyState = Omit<RecallRow, 'id' | 'address'>;
 
-/** Of several copies, a row shows the one that is least out of the recipient's reach. */
-const rankOf = ({ state, pendingExpiryMs }: CopyState): number =>
+/** If there are several copies, a row shows the one that is most accessible to the recipient. */
+const accessRank = ({ state, pendingExpiryMs }: CopyState): number =>
   ['pending', 'read', 'unread', 'withdrawn', 'recalled', 'gone'].indexOf(state) - (pendingExpiryMs ? 0.5 : 0);
 
-function stateOf(
+function toCopyState(
   { readAtMs, isDeleted, copies }: SentRecipient,
   copy: OnlineCopy,
   status: MessageStatus,
   nowMs: number,
 ): CopyState {
   const { recall, withdraw, expire } = status;
-  const final = finalResultOf(status);
-  if (final === 'taken-back') return { state: 'recalled' };
-  if (final === 'withdrawn') return { state: 'withdrawn' };
+  const finalResult = getFinalResult(status);
+  if (finalResult === 'taken-back') return { state: 'recalled' };
+  if (finalResult === 'withdrawn') return { state: 'withdrawn' };
   const requests = [recall, withdraw, expire];
   // The trace does not say which of several copies was deleted.
   const isGone = requests.some((request) => request?.end === 'gone') || (isDeleted && copies.length === 1);
   if (isGone) return { state: 'gone' };
   if (recall?.end === null || withdraw) return { state: 'pending' };
   const isRead = readAtMs !== null || requests.some((request) => request?.end === 'read');
-  const open = {
+  const openState = {
     state: isRead ? 'read' : 'unread',
     readAtMs: readAtMs ?? undefined,
     wasNotRecalled: recall?.end === 'read',
   } as const;
-  if (expire?.end === null) return { ...open, pendingExpiryMs: expire.untilMs };
+  if (expire?.end === null) return { ...openState, pendingExpiryMs: expire.untilMs };
   const expiresAtMs = expire?.untilMs ?? copy.expiresAtMs ?? undefined;
-  return expiresAtMs !== undefined && expiresAtMs <= nowMs ? { state: 'gone' } : { ...open, expiresAtMs };
+  return expiresAtMs !== undefined && expiresAtMs <= nowMs
+    ? { state: 'gone' }
+    : { ...openState, expiresAtMs };
 }

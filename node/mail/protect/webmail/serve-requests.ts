@@ -21,7 +21,7 @@ export interface RequestHandler {
 }
 
 /** If `run` rejects, the page sees the same as when no gateway responds. */
-export const handleRequest = <Params, Result>(
+export const defineHandler = <Params, Result>(
   request: GatewayRequest<Params, Result>,
   run: (params: Params) => Promise<Result>,
 ): RequestHandler => ({ name: request.name, run: async (params) => run(request.params.parse(params)) });
@@ -51,7 +51,7 @@ export function serveRequests({ layout, keys, log }: Ports, handlers: readonly R
       'utf8',
     );
     const { name, params, responseKey } = requestEnvelopeSchema.parse(JSON.parse(text));
-    const handler = handlers.find((one) => one.name === name);
+    const handler = handlers.find((candidate) => candidate.name === name);
     const result = await handler?.run(params).catch((error: Error) => logFailure(name, error));
     const path = join(folder, `${id}.response`);
     replaceFile(path, sealJson(responseKey, result ?? null), FILE_MODE);

@@ -1,12 +1,12 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
-import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
-import { contactCodes } from '#node/mail/protect/contact/contact-codes.ts';
+import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createContactCodes } from '#node/mail/protect/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/contact/upload-links.ts';
-import { messageAdmission, openPass } from '#node/mail/protect/contact/visitor-passes.ts';
+import { createMessageAdmission, openPass } from '#node/mail/protect/contact/visitor-passes.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
-import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import { createSystemMailWriter, type FinishSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import { openPartnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import {
   ADMIT_MESSAGE,
   CHECK_CONTACT_CODE,
@@ -23,7 +23,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SentMessages } from '#node/storage/trace/sent-messages.ts';
 import type { Sms } from '../sms/sms.ts';
-import { noteHandler } from './apply-notification.ts';
+import { createNoteHandler } from './apply-notification.ts';
 import { forgottenPasswordHandlers } from './forgotten-password.ts';
 import type { HandOverPorts } from './hand-over-password.ts';
 import { startSubmissionImport } from './import-submissions.ts';
@@ -32,7 +32,7 @@ import { webmailServersJob } from './publish-webmail.ts';
 import { addressCodeHandlers } from './serve-address-codes.ts';
 import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
-import { handleRequest, type RequestHandler, serveRequests } from './serve-requests.ts';
+import { defineHandler, type RequestHandler, serveRequests } from './serve-requests.ts';
 
 interface Deps extends ProtectContext, Pick<HandOverPorts, 'fetch' | 'outbox'> {
   readonly ledger: LedgerPort;
@@ -48,14 +48,14 @@ interface Deps extends ProtectContext, Pick<HandOverPorts, 'fetch' | 'outbox'> {
 export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   const { layout, node, log } = deps;
   const publishing = startJobs(log, [webmailServersJob(deps)]);
-  const spool = await partnerSpool(deps, {
+  const spool = await openPartnerSpool(deps, {
     incoming: layout.webmailIncoming,
     spare: layout.webmailSpare,
-    lost: 'webmail messages',
+    contentLabel: 'webmail messages',
   });
-  const copies = secondCopy(layout, node, log);
-  const ports = { ...deps, write: systemMailWriter(deps) };
-  const handleNote = noteHandler(ports);
+  const copies = createSecondCopy(layout, node, log);
+  const ports = { ...deps, write: createSystemMailWriter(deps) };
+  const handleNote = createNoteHandler(ports);
   const stopImport = startSubmissionImport({ ...ports, spool, secondCopy: copies, handleNote });
   const stopServing = serveRequests(ports, [
     recallPageHandler(ports),
@@ -72,12 +72,12 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
 
 /** The gateway's handlers for the requests of the contact page and of upload links. */
 function visitorHandlers(ports: UploadLinkPorts): RequestHandler[] {
-  const codes = contactCodes(ports);
+  const codes = createContactCodes(ports);
   return [
-    handleRequest(SEND_CONTACT_CODE, codes.send),
-    handleRequest(CHECK_CONTACT_CODE, codes.check),
-    handleRequest(OPEN_PASS, ({ pass }) => openPass(ports, pass)),
-    handleRequest(ADMIT_MESSAGE, messageAdmission(ports)),
-    handleRequest(MANAGE_UPLOAD_LINK, (params) => manageUploadLink(ports, params)),
+    defineHandler(SEND_CONTACT_CODE, codes.send),
+    defineHandler(CHECK_CONTACT_CODE, codes.check),
+    defineHandler(OPEN_PASS, ({ pass }) => openPass(ports, pass)),
+    defineHandler(ADMIT_MESSAGE, createMessageAdmission(ports)),
+    defineHandler(MANAGE_UPLOAD_LINK, (params) => manageUploadLink(ports, params)),
   ];
 }

@@ -18,15 +18,15 @@ const PERSON_UNKNOWN = 'person-unknown-yet';
 export const CERTIFICATE_PENDING = 'certificate-pending';
 
 /** Lazily loaded modules may be missing during an upgrade. */
-const CODE_MISSING: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'];
+const MISSING_MODULE_CODES: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'];
 
-export const isCodeMissing = (error: Error & { readonly code?: string }): boolean =>
-  CODE_MISSING.includes(error.code ?? '');
+export const isModuleMissing = (error: Error & { readonly code?: string }): boolean =>
+  MISSING_MODULE_CODES.includes(error.code ?? '');
 
 /** Errors of other processes and of the disk. The message is never at fault, however long they last. */
-const TRANSIENT: ReadonlySet<string> = new Set([
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   ...READ_ONLY_CODES,
-  ...CODE_MISSING,
+  ...MISSING_MODULE_CODES,
   'no-such-method', // Another process still runs the previous version until it is restarted.
   ...['disconnected', 'unavailable', 'unresolved', 'queue-full', 'queue-broken'],
   ...[NO_TIME_STAMP, PERSON_UNKNOWN, LOOKUP_PENDING, CERTIFICATE_PENDING],
@@ -34,10 +34,10 @@ const TRANSIENT: ReadonlySet<string> = new Set([
 ]);
 
 /** Either a process is stopping or the message triggers a bug in it. Only a few retries can tell which. */
-const UNCERTAIN = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
+const UNCERTAIN_CODES = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
 
 /** The error message needs no name prefix. */
-const SELF_EXPLANATORY: ReadonlySet<string> = new Set([
+const SELF_EXPLANATORY_CODES: ReadonlySet<string> = new Set([
   NO_TIME_STAMP,
   PERSON_UNKNOWN,
   LOOKUP_PENDING,
@@ -48,9 +48,9 @@ const SELF_EXPLANATORY: ReadonlySet<string> = new Set([
 /** The cause: a dependency (`elsewhere`), unknown (`doubtful`) or the message itself (`mail`). */
 export type Fault = 'elsewhere' | 'doubtful' | 'mail';
 
-export function faultOf(code: string | undefined): Fault {
-  if (TRANSIENT.has(code ?? '')) return 'elsewhere';
-  return UNCERTAIN.has(code ?? '') ? 'doubtful' : 'mail';
+export function classifyFault(code: string | undefined): Fault {
+  if (TRANSIENT_CODES.has(code ?? '')) return 'elsewhere';
+  return UNCERTAIN_CODES.has(code ?? '') ? 'doubtful' : 'mail';
 }
 
 /**
@@ -62,9 +62,9 @@ export const mayBePermanent = ({ message, code }: Error & { readonly code?: stri
 
 /** The deferral reason shown to operators. Messages that wait for the same thing get the same text. */
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {
-  // The only other write in the pipeline, a PDF password, holds the message instead.
+  // The only other write in the pipeline, a PDF password, quarantines the message instead.
   if (READ_ONLY_CODES.includes(code ?? '')) {
     return `something has to be recorded first, such as its sender's key, but the event log is read-only (${code})`;
   }
-  return SELF_EXPLANATORY.has(code ?? '') ? message : `${name}: ${message}`;
+  return SELF_EXPLANATORY_CODES.has(code ?? '') ? message : `${name}: ${message}`;
 }

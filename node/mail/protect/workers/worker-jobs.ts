@@ -3,11 +3,11 @@
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import type { Call } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
-import { faultOf, mayBePermanent, waitReason } from './fault.ts';
+import { classifyFault, mayBePermanent, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
 export function serveJobs<Job, Report, Port = unknown>(
-  begin: (callMain: Call<Port>) => (job: Job) => Promise<Report>,
+  createRunner: (callMain: Call<Port>) => (job: Job) => Promise<Report>,
 ): void {
   const port = parentPort;
   if (!port) throw new Error('serveJobs must run in a worker thread');
@@ -21,11 +21,11 @@ export function serveJobs<Job, Report, Port = unknown>(
       pending.set(id, { resolve: resolve as (value: unknown) => void, reject });
       post({ call: id, method: request, params });
     });
-  const run = begin(callMain);
+  const run = createRunner(callMain);
 
-  port.on('message', (first: ToWorker[]) => {
-    for (let all: ToWorker[] | undefined = first; all; all = receiveMessageOnPort(port)?.message)
-      all.forEach(handleMessage);
+  port.on('message', (firstBatch: ToWorker[]) => {
+    for (let batch: ToWorker[] | undefined = firstBatch; batch; batch = receiveMessageOnPort(port)?.message)
+      batch.forEach(handleMessage);
   });
 
   function handleMessage(message: ToWorker): void {
@@ -35,16 +35,16 @@ export function serveJobs<Job, Report, Port = unknown>(
         (report) => post({ done: job, report }),
         (error: Error & { code?: string }) => {
           const reason = waitReason(error);
-          const fault = faultOf(error.code);
+          const fault = classifyFault(error.code);
           if (fault === 'mail') post({ failed: job, reason });
           else post({ later: job, reason, doubtful: fault === 'doubtful', forEver: mayBePermanent(error) });
         },
       );
       return;
     }
-    const waiting = pending.get(message.answer);
-    pending.delete(message.answer);
-    if (message.error === undefined) waiting?.resolve(message.value);
-    else waiting?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
+    const pendingCall = pending.get(message.response);
+    pending.delete(message.response);
+    if (message.error === undefined) pendingCall?.resolve(message.value);
+    else pendingCall?.reject(Object.assign(new Error(message.error.text), { code: message.error.code }));
   }
 }

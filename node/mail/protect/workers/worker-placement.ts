@@ -42,21 +42,21 @@ export function chooseWorker(
 
   function leastLoaded(indices: readonly number[]): number | null {
     let best: number | null = null;
-    let least = perWorkerMax;
-    for (const at of indices) {
-      const worker = workers[at];
+    let lowestLoad = perWorkerMax;
+    for (const index of indices) {
+      const worker = workers[index];
       const load = worker ? (worker.large + worker.small) / (isQuick(worker) ? SMALL_PER_LARGE : 1) : 0;
-      if (worker && (load === 0 || (isSmall && isQuick(worker) && load < perWorkerMax))) return at;
-      if (load < least) [best, least] = [at, load];
+      if (worker && (load === 0 || (isSmall && isQuick(worker) && load < perWorkerMax))) return index;
+      if (load < lowestLoad) [best, lowestLoad] = [index, load];
     }
     return best;
   }
 
   const indices = [...workers.keys()];
-  if (!isSmall) return leastLoaded(indices.filter((at) => at > 0 && !workers[at]?.small).reverse());
+  if (!isSmall) return leastLoaded(indices.filter((index) => index > 0 && !workers[index]?.small).reverse());
   const allowed = indices.slice(0, -1);
-  const withoutLarge = allowed.filter((at) => !workers[at]?.large);
+  const withoutLarge = allowed.filter((index) => !workers[index]?.large);
   // If those are full and making no progress, waiting for them could take longer than sharing with large messages.
-  const isMoving = withoutLarge.some((at) => isQuick(workers[at]));
-  return leastLoaded(withoutLarge) ?? (isMoving ? null : leastLoaded(allowed));
+  const isProgressing = withoutLarge.some((index) => isQuick(workers[index]));
+  return leastLoaded(withoutLarge) ?? (isProgressing ? null : leastLoaded(allowed));
 }

@@ -8,13 +8,13 @@
 import { Worker } from 'node:worker_threads';
 import type { Call, Method } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
-import { isCodeMissing } from './fault.ts';
+import { isModuleMissing } from './fault.ts';
 import { chooseWorker, type WorkerLoad } from './worker-placement.ts';
 
 /** A worker full of ordinary messages finishes each in a fraction of this. */
 const QUICK_MS_MAX = 1000;
 
-const IDLE_KEPT_MS = 1000;
+const IDLE_WORKER_TTL_MS = 1000;
 
 const NEVER_MS = Number.NEGATIVE_INFINITY;
 
@@ -34,7 +34,7 @@ export interface PoolOptions<J, Port> {
   /** Called when a job enters a worker; the returned function is called when it leaves. Neither may throw. */
   readonly onEnter?: (job: J) => () => void;
   /** Handles a worker's request on the main thread. */
-  readonly answer: Call<Port>;
+  readonly onRequest: Call<Port>;
 }
 
 export type JobResult<R> =
@@ -44,9 +44,9 @@ export type JobResult<R> =
       readonly kind: 'later';
       readonly reason: string;
       /** The message may be at fault after all, so retries are limited. */
-      readonly doubtful: boolean;
+      readonly isUncertain: boolean;
       /** The dependency may never return. */
-      readonly forEver?: boolean;
+      readonly mayBePermanent?: boolean;
     }
   | { readonly kind: 'crashed'; readonly reason: string };
 
@@ -76,12 +76,12 @@ export type FromWorker =
 /** Main thread to worker. */
 export type ToWorker =
   | { job: number; input: unknown }
-  | { answer: number; value?: unknown; error?: { code?: string | undefined; text: string } };
+  | { response: number; value?: unknown; error?: { code?: string | undefined; text: string } };
 
 interface Slot extends WorkerLoad {
   readonly worker: Worker;
   readonly post: (message: ToWorker) => void;
-  readonly jobs: Map<number, (end: JobResult<never>) => void>;
+  readonly jobs: Map<number, (result: JobResult<never>) => void>;
   readonly alone: boolean;
   isKilled: boolean;
 }
@@ -94,18 +94,20 @@ interface Queued<J> {
 }
 
 /** The type arguments must be those of `serveJobs` in the entry module. `Port` has the calls that workers can make. */
-export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer<Port>>): WorkerPool<J, R> {
-  let nextJob = 1;
+export function createWorkerPool<J, R, Port = unknown>(
+  options: PoolOptions<J, NoInfer<Port>>,
+): WorkerPool<J, R> {
+  let nextJobId = 1;
   let busy = 0;
   let stopped = false;
   let draining = false;
   const shared: (Slot | null)[] = new Array(options.workers + 1).fill(null);
-  const all = new Set<Slot>();
+  const slots = new Set<Slot>();
   /** The idle worker of the last `in-turn` job. */
-  let kept: { readonly slot: Slot; readonly timer: NodeJS.Timeout } | null = null;
+  let idleWorker: { readonly slot: Slot; readonly timer: NodeJS.Timeout } | null = null;
   const waiting: Record<SizeClass, Queued<J>[]> = { small: [], large: [] };
 
-  function open(alone: boolean): Slot {
+  function spawn(alone: boolean): Slot {
     const worker = new Worker(options.entry, {
       workerData: options.workerData,
       resourceLimits: {
@@ -124,19 +126,21 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
       quickAtMs: NEVER_MS,
       isKilled: false,
     };
-    all.add(slot);
-    let end: JobResult<never> = { kind: 'crashed', reason: 'worker ended' };
+    slots.add(slot);
+    let result: JobResult<never> = { kind: 'crashed', reason: 'worker ended' };
     worker.on('message', (messages: FromWorker[]) => {
       for (const message of messages) receive(slot, message);
     });
     worker.on('error', (error) => {
       const reason = error.message;
-      end = isCodeMissing(error) ? { kind: 'later', reason, doubtful: false } : { kind: 'crashed', reason };
+      result = isModuleMissing(error)
+        ? { kind: 'later', reason, isUncertain: false }
+        : { kind: 'crashed', reason };
     });
     worker.on('exit', () => {
-      all.delete(slot);
+      slots.delete(slot);
       retire(slot);
-      for (const finish of [...slot.jobs.values()]) finish(end);
+      for (const finish of [...slot.jobs.values()]) finish(result);
     });
     return slot;
   }
@@ -144,14 +148,19 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
   function receive(slot: Slot, message: FromWorker): void {
     if ('call' in message) {
       const { post } = slot;
-      options.answer(message.method as Method<Port>, message.params as never).then(
-        (value) => post({ answer: message.call, value }),
+      options.onRequest(message.method as Method<Port>, message.params as never).then(
+        (value) => post({ response: message.call, value }),
         ({ code, message: text }: Error & { code?: string }) =>
-          post({ answer: message.call, error: { code, text } }),
+          post({ response: message.call, error: { code, text } }),
       );
     } else if ('later' in message) {
-      const { later, reason, doubtful, forEver } = message;
-      slot.jobs.get(later)?.({ kind: 'later', reason, doubtful, ...(forEver && { forEver }) });
+      const { later, reason, doubtful: isUncertain, forEver: mayBePermanent } = message;
+      slot.jobs.get(later)?.({
+        kind: 'later',
+        reason,
+        isUncertain,
+        ...(mayBePermanent && { mayBePermanent }),
+      });
     } else if ('failed' in message) {
       slot.jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });
     } else {
@@ -159,19 +168,19 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
     }
   }
 
-  function freeSlot(isSmall: boolean): Slot | null {
+  function findFreeSlot(isSmall: boolean): Slot | null {
     const { perWorkerMax } = options;
-    const at = chooseWorker(shared, { isSmall, perWorkerMax, nowMs: performance.now() });
-    if (at === null) return null;
-    const slot = shared[at] ?? open(false);
-    shared[at] = slot;
+    const index = chooseWorker(shared, { isSmall, perWorkerMax, nowMs: performance.now() });
+    if (index === null) return null;
+    const slot = shared[index] ?? spawn(false);
+    shared[index] = slot;
     return slot;
   }
 
   /** Assigns the queued jobs of one size class to workers, in order. */
   function admit(size: SizeClass): void {
     while (waiting[size].length > 0) {
-      const slot = freeSlot(size === 'small');
+      const slot = findFreeSlot(size === 'small');
       if (slot === null) return;
       slot[size] += 1;
       waiting[size].shift()?.enter(slot);
@@ -181,18 +190,18 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
   /** Resolves to null if the pool is draining or the job is dequeued. */
   async function acquireSlot(job: J, mode: RunMode, size: SizeClass): Promise<Slot | null> {
     if (draining) return null;
-    if (mode === 'alone') return open(true);
-    if (mode === 'in-turn') return takeKept() ?? open(true);
+    if (mode === 'alone') return spawn(true);
+    if (mode === 'in-turn') return takeIdleWorker() ?? spawn(true);
     return new Promise((enter) => {
       waiting[size].push({ job, enter });
       admit(size);
     });
   }
 
-  function takeKept(): Slot | null {
-    const slot = kept?.slot ?? null;
-    clearTimeout(kept?.timer);
-    kept = null;
+  function takeIdleWorker(): Slot | null {
+    const slot = idleWorker?.slot ?? null;
+    clearTimeout(idleWorker?.timer);
+    idleWorker = null;
     return slot;
   }
 
@@ -205,13 +214,13 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
   }
 
   function retire(slot: Slot): void {
-    const at = shared.indexOf(slot);
-    if (at >= 0) shared[at] = null;
-    if (kept?.slot === slot) takeKept();
+    const index = shared.indexOf(slot);
+    if (index >= 0) shared[index] = null;
+    if (idleWorker?.slot === slot) takeIdleWorker();
   }
 
-  function runIn(slot: Slot, job: J): Promise<JobResult<R>> {
-    const id = nextJob++;
+  function runInSlot(slot: Slot, job: J): Promise<JobResult<R>> {
+    const id = nextJobId++;
     const enteredMs = performance.now();
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -219,12 +228,12 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
         slot.jobs.delete(id);
         kill(slot);
       }, options.timeoutMs);
-      slot.jobs.set(id, (end) => {
+      slot.jobs.set(id, (result) => {
         clearTimeout(timer);
         slot.jobs.delete(id);
         const nowMs = performance.now();
-        slot.quickAtMs = end.kind === 'done' && nowMs - enteredMs <= QUICK_MS_MAX ? nowMs : NEVER_MS;
-        resolve(end as JobResult<R>);
+        slot.quickAtMs = result.kind === 'done' && nowMs - enteredMs <= QUICK_MS_MAX ? nowMs : NEVER_MS;
+        resolve(result as JobResult<R>);
       });
       slot.post({ job: id, input: job });
     });
@@ -233,14 +242,14 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
   async function run(job: J, mode: RunMode): Promise<JobResult<R>> {
     const size = options.isSmall?.(job) ? 'small' : 'large';
     const slot = await acquireSlot(job, mode, size);
-    if (!slot || stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
+    if (!slot || stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
     busy += 1;
     const leave = options.onEnter?.(job);
-    const result = await runIn(slot, job);
+    const result = await runInSlot(slot, job);
     busy -= 1;
     leave?.();
-    if (mode === 'in-turn' && result.kind === 'done' && !kept)
-      kept = { slot, timer: setTimeout(kill, IDLE_KEPT_MS, slot).unref() };
+    if (mode === 'in-turn' && result.kind === 'done' && !idleWorker)
+      idleWorker = { slot, timer: setTimeout(kill, IDLE_WORKER_TTL_MS, slot).unref() };
     else if (slot.alone) kill(slot);
     else slot[size] -= 1;
     admit('small');
@@ -259,13 +268,13 @@ export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer
     },
     dequeue(matches) {
       for (const queue of [waiting.small, waiting.large]) {
-        const at = queue.findIndex(({ job }) => matches(job));
-        if (at >= 0) queue.splice(at, 1)[0]?.enter(null);
+        const index = queue.findIndex(({ job }) => matches(job));
+        if (index >= 0) queue.splice(index, 1)[0]?.enter(null);
       }
     },
     async stop() {
       stopped = true;
-      await Promise.all([...all].map((slot) => slot.worker.terminate()));
+      await Promise.all([...slots].map((slot) => slot.worker.terminate()));
     },
   };
 }

@@ -1,7 +1,7 @@
 /**
  * The configured cloud mail servers, as published by `protect` (node/mail/protect/cloud/).
  *
- * The file is checked at most every CHECK_MS. If it is missing there are none; if it is unreadable, the previous list
+ * The file is checked at most every CHECK_INTERVAL_MS. If it is missing there are none; if it is unreadable, the previous list
  * stays.
  */
 
@@ -9,12 +9,12 @@ import { readFileSync, statSync } from 'node:fs';
 import type { BlockList } from 'node:net';
 import { z } from 'zod';
 import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
-import { blockListOf } from '#node/platform/auth/peer-list.ts';
+import { toBlockList } from '#node/platform/auth/peer-list.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
-const CHECK_MS = 250; // The same interval as for mail domains.
+const CHECK_INTERVAL_MS = 250; // The same interval as for mail domains.
 
-const file = z.object({
+const fileSchema = z.object({
   v: z.literal(1),
   servers: z.array(
     z.object({
@@ -34,7 +34,7 @@ const file = z.object({
 
 export interface CloudPeer {
   readonly name: string;
-  readonly kind: z.infer<typeof file>['servers'][number]['kind'];
+  readonly kind: z.infer<typeof fileSchema>['servers'][number]['kind'];
   /** The mail domains whose mailboxes it hosts. */
   readonly domains: ReadonlySet<string>;
   readonly tenantId: string | null;
@@ -46,19 +46,19 @@ export interface CloudPeer {
 }
 
 /** Returns a cheap getter for the current list. */
-export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer[] {
+export function openCloudPeers(path: string, log: Log): () => readonly CloudPeer[] {
   let peers: readonly CloudPeer[] = [];
   let version = '';
   let checkedMs = Number.NEGATIVE_INFINITY;
   return () => {
     const nowMs = performance.now();
-    if (nowMs - checkedMs < CHECK_MS) return peers;
+    if (nowMs - checkedMs < CHECK_INTERVAL_MS) return peers;
     checkedMs = nowMs;
     try {
-      const found = statSync(path, { throwIfNoEntry: false });
-      const stamp = found ? `${found.ino} ${found.mtimeMs} ${found.size}` : '';
+      const stats = statSync(path, { throwIfNoEntry: false });
+      const stamp = stats ? `${stats.ino} ${stats.mtimeMs} ${stats.size}` : '';
       if (stamp === version) return peers;
-      peers = found ? file.parse(JSON.parse(readFileSync(path, 'utf8'))).servers.map(peerOf) : [];
+      peers = stats ? fileSchema.parse(JSON.parse(readFileSync(path, 'utf8'))).servers.map(toCloudPeer) : [];
       version = stamp;
     } catch (error) {
       log.error({ error: (error as Error).message }, 'cannot read the list of cloud mail servers');
@@ -67,13 +67,13 @@ export function cloudPeersFrom(path: string, log: Log): () => readonly CloudPeer
   };
 }
 
-function peerOf(server: z.infer<typeof file>['servers'][number]): CloudPeer {
+function toCloudPeer(server: z.infer<typeof fileSchema>['servers'][number]): CloudPeer {
   const { domains, proofs, ranges, unverified } = server;
   return {
     ...server,
     domains: new Set(domains),
     proofs: proofs.map((digest) => Buffer.from(digest, 'base64url')),
-    ranges: blockListOf(ranges),
-    unverified: blockListOf(unverified),
+    ranges: toBlockList(ranges),
+    unverified: toBlockList(unverified),
   };
 }

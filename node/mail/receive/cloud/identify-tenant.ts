@@ -10,7 +10,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { fieldsNamed, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import type { CloudOrigin, SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { CloudOrigin, SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CloudPeer } from './cloud-servers.ts';
 
@@ -47,53 +47,59 @@ export function identifyCloudTenant(
 ): TenantIdentification {
   const parsed = parseHeader(header, 0);
   if (parsed === null) return { origin: null, header, isLoop: false };
-  const by = `by ${hostname} with `;
-  const passes = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(by)).length;
+  const ownHopMarker = `by ${hostname} with `;
+  const passes = fieldsNamed(parsed, 'received').filter(({ value }) => value.includes(ownHopMarker)).length;
   return {
-    origin: originOf(parsed, connection),
+    origin: identifyOrigin(parsed, connection),
     header: withoutSecrets(header, parsed),
     isLoop: passes > OWN_PASSES_MAX,
   };
 }
 
-function originOf(header: Header, { peers, isUnverified }: CloudConnection): CloudOrigin | null {
-  const found = peers.flatMap((peer) => {
-    const by = peer.kind === 'exchange-online' ? byExchange(header, peer) : byGoogle(header, peer);
+function identifyOrigin(header: Header, { peers, isUnverified }: CloudConnection): CloudOrigin | null {
+  const origins = peers.flatMap((peer) => {
+    const by =
+      peer.kind === 'exchange-online'
+        ? identifyExchangeSender(header, peer)
+        : identifyGoogleSender(header, peer);
     return by === null ? [] : [{ server: peer.name, by: isUnverified ? ('stranger' as const) : by }];
   });
-  const [only, ...others] = found;
-  if (!only || others.length > 0) return null;
-  const outMark = loopMarkOf(header, OUTGOING);
-  const inMark = loopMarkOf(header, INCOMING);
-  return { ...only, ...(outMark && { outMark }), ...(inMark && { inMark }) };
+  const [first, ...others] = origins;
+  if (!first || others.length > 0) return null;
+  const outMark = extractLoopMark(header, OUTGOING);
+  const inMark = extractLoopMark(header, INCOMING);
+  return { ...first, ...(outMark && { outMark }), ...(inMark && { inMark }) };
 }
 
 /** The value of a field that occurs exactly once; otherwise null. */
-function onlyValue(header: Header, name: string): string | null {
-  const [only, ...others] = fieldsNamed(header, name);
-  return only && others.length === 0 ? only.value : null;
+function uniqueFieldValue(header: Header, name: string): string | null {
+  const [first, ...others] = fieldsNamed(header, name);
+  return first && others.length === 0 ? first.value : null;
 }
 
-function byExchange(header: Header, { tenantId }: CloudPeer): CloudOrigin['by'] | null {
-  if (tenantId === null || onlyValue(header, TENANT)?.toLowerCase() !== tenantId) return null;
-  return onlyValue(header, AUTHENTICATED_AS)?.toLowerCase() === 'internal' ? 'tenant' : 'stranger';
+function identifyExchangeSender(header: Header, { tenantId }: CloudPeer): CloudOrigin['by'] | null {
+  if (tenantId === null || uniqueFieldValue(header, TENANT)?.toLowerCase() !== tenantId) return null;
+  return uniqueFieldValue(header, AUTHENTICATED_AS)?.toLowerCase() === 'internal' ? 'tenant' : 'stranger';
 }
 
-function byGoogle(header: Header, { proofs: secretDigests }: CloudPeer): CloudOrigin['by'] | null {
-  const [only, ...others] = [FROM_INSIDE, FROM_OUTSIDE].flatMap((name) => fieldsNamed(header, name));
-  if (!only || others.length > 0) return null;
-  const digest = createHash('sha256').update(only.value).digest();
+function identifyGoogleSender(
+  header: Header,
+  { proofs: secretDigests }: CloudPeer,
+): CloudOrigin['by'] | null {
+  const [first, ...others] = [FROM_INSIDE, FROM_OUTSIDE].flatMap((name) => fieldsNamed(header, name));
+  if (!first || others.length > 0) return null;
+  const digest = createHash('sha256').update(first.value).digest();
   // Compares all of them in constant time.
   const matches = secretDigests.map(
     (expected) => expected.length === digest.length && timingSafeEqual(expected, digest),
   );
   if (!matches.includes(true)) return null;
-  return only.key === FROM_INSIDE ? 'tenant' : 'stranger';
+  return first.key === FROM_INSIDE ? 'tenant' : 'stranger';
 }
 
 /** Extracts the MAC that follows the shared secrets. `protect` verifies it. */
-function loopMarkOf(header: Header, name: string): string | null {
-  const loopMark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(onlyValue(header, name) ?? '')?.[1];
+function extractLoopMark(header: Header, name: string): string | null {
+  const loopMark = /(?:^|\s)(v1\.[\w.-]+)$/.exec(uniqueFieldValue(header, name) ?? '')?.[1];
   return loopMark !== undefined && loopMark.length <= LOOP_MARK_CHARS_MAX ? loopMark : null;
 }
 
@@ -115,7 +121,7 @@ export interface CloudConnection {
   readonly isUnverified: boolean;
 }
 
-type Peer = Pick<SessionFacts, 'peerAddress' | 'tls' | 'clientCertificate'>;
+type Peer = Pick<SessionInfo, 'peerAddress' | 'tls' | 'clientCertificate'>;
 
 /** `doubtful`: the address matches but the other checks fail, which an operator should know. */
 export type CloudRecognition =

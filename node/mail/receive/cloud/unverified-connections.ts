@@ -18,7 +18,7 @@ const ALERT_MS = 3_600_000;
 const unverifiedSchema = z.object({ server: z.string(), problem: z.string(), atMs: z.number() });
 export type UnverifiedConnection = z.infer<typeof unverifiedSchema>;
 
-const pathIn = ({ trace }: Pick<Layout, 'trace'>): string => join(trace, 'receive.cloud.json');
+const reportPath = ({ trace }: Pick<Layout, 'trace'>): string => join(trace, 'receive.cloud.json');
 
 export type ReportUnverified = (server: string, problem: string, peer: string) => void;
 
@@ -31,7 +31,7 @@ export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): Rep
     reportedMs.set(key, nowMs);
     log.warn({ server, peer, problem }, 'cannot authenticate a connection from a cloud provider');
     try {
-      replaceFile(pathIn(layout), JSON.stringify({ server, problem, atMs: Date.now() }));
+      replaceFile(reportPath(layout), JSON.stringify({ server, problem, atMs: Date.now() }));
     } catch (error) {
       log.error({ error: (error as Error).message }, 'cannot record the unverified connection');
     }
@@ -39,9 +39,12 @@ export function unverifiedReporter(layout: Pick<Layout, 'trace'>, log: Log): Rep
 }
 
 /** Returns null if there was none in the last hour. */
-export function lastUnverified(layout: Pick<Layout, 'trace'>, nowMs: number): UnverifiedConnection | null {
+export function readLastUnverified(
+  layout: Pick<Layout, 'trace'>,
+  nowMs: number,
+): UnverifiedConnection | null {
   try {
-    const connection = unverifiedSchema.parse(JSON.parse(readFileSync(pathIn(layout), 'utf8')));
+    const connection = unverifiedSchema.parse(JSON.parse(readFileSync(reportPath(layout), 'utf8')));
     return nowMs - connection.atMs < ALERT_MS ? connection : null;
   } catch {
     return null; // None has been recorded.

@@ -14,10 +14,10 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { ipv6Groups, isHostName } from './client-address.ts';
 
-const QUERY_MS = 1500;
+const QUERY_TIMEOUT_MS = 1500;
 const TRIES = 2;
 const TIMEOUT_MS = 5000; // For all queries of one check. The client is waiting.
-const NAME_MS = 2000; // The longest a message waits for the name in its Received field.
+const NAME_TIMEOUT_MS = 2000; // The longest a message waits for the name in its Received field.
 const NAMES_MAX = 10; // PTR names checked per address.
 const CACHE_TTL_MS = 300_000;
 const FAILURE_TTL_MS = 30_000; // An unresponsive resolver must not delay every message of a client.
@@ -28,41 +28,47 @@ type PeerName = { readonly names: readonly string[] } | 'no' | 'unsure';
 
 export interface DnsChecker {
   /** `subject` is an IP address for `peerName`, otherwise a domain. */
-  ask(check: DnsCheck, subject: string): Promise<CheckResult>;
+  check(check: DnsCheck, subject: string): Promise<CheckResult>;
   /** The name of an address, if it resolves to that address again (forward-confirmed reverse DNS). */
-  nameOf(address: string): Promise<string | null>;
+  resolvePeerName(address: string): Promise<string | null>;
 }
 
 /** `server` is a resolver's `address` or `address:port`. Without an IP address, the system's resolvers are used. */
 export function createDnsChecker(server?: string): DnsChecker {
-  const resolver = new Resolver({ timeout: QUERY_MS, tries: TRIES });
+  const resolver = new Resolver({ timeout: QUERY_TIMEOUT_MS, tries: TRIES });
   const configured = server === undefined ? null : parseHost(server);
   if (configured && isIP(configured.host) !== 0) {
     const host = isIP(configured.host) === 6 ? `[${configured.host}]` : configured.host;
     resolver.setServers([`${host}:${configured.port ?? 53}`]);
   }
-  const results = cache<CheckResult>(0);
-  const peerNames = cache<PeerName>(FAILURE_TTL_MS);
+  const results = createLookupCache<CheckResult>(0);
+  const peerNames = createLookupCache<PeerName>(FAILURE_TTL_MS);
 
   async function confirmedNames(address: string): Promise<PeerName> {
     if (isIP(address) === 0) return 'unsure';
-    const names = await recordsOf(resolver.resolvePtr(reverseName(address)));
+    const names = await settleLookup(resolver.resolvePtr(reverseName(address)));
     if (!Array.isArray(names)) return names;
     const addresses = names.slice(0, NAMES_MAX).map(async (name) => {
-      const all = await recordsOf(isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name));
-      return Array.isArray(all) ? (all.some((item) => isSame(item, address)) ? 'yes' : 'no') : all;
+      const resolved = await settleLookup(
+        isIP(address) === 6 ? resolver.resolve6(name) : resolver.resolve4(name),
+      );
+      return Array.isArray(resolved)
+        ? resolved.some((item) => isSameAddress(item, address))
+          ? 'yes'
+          : 'no'
+        : resolved;
     });
     const confirmed = await Promise.all(addresses);
-    const result = firstYes(confirmed);
+    const result = combineResults(confirmed);
     return result === 'yes' ? { names: names.filter((_, i) => confirmed[i] === 'yes') } : result;
   }
 
   const hasAddress = async (name: string): Promise<CheckResult> =>
-    firstYes(await Promise.all([resolver.resolve4(name), resolver.resolve6(name)].map(isPresent)));
+    combineResults(await Promise.all([resolver.resolve4(name), resolver.resolve6(name)].map(hasRecords)));
 
   /** RFC 5321 §5.1. A domain with a null MX accepts no mail (RFC 7505 §3). */
   async function acceptsMail(domain: string): Promise<CheckResult> {
-    const servers = await recordsOf(resolver.resolveMx(domain));
+    const servers = await settleLookup(resolver.resolveMx(domain));
     if (servers === 'no') return hasAddress(domain);
     if (servers === 'unsure') return 'unsure';
     return servers.some(({ exchange }) => exchange !== '' && exchange !== '.') ? 'yes' : 'no';
@@ -77,28 +83,28 @@ export function createDnsChecker(server?: string): DnsChecker {
     const name = domainToASCII(subject);
     if (name === '') return 'no';
     return check === 'heloName'
-      ? firstYes([await hasAddress(name), await acceptsMail(name)])
+      ? combineResults([await hasAddress(name), await acceptsMail(name)])
       : acceptsMail(name);
   }
 
   return {
-    ask: (check, subject) =>
+    check: (check, subject) =>
       results(`${check} ${subject.toLowerCase()}`, () => orUnsure(runCheck(check, subject), TIMEOUT_MS)),
-    async nameOf(address) {
+    async resolvePeerName(address) {
       // The system's resolvers are elsewhere, and know nothing about this machine's loopback address.
       if (configured === null && (address === '127.0.0.1' || address === '::1')) return null;
-      const name = await peerNames(address, () => orUnsure(confirmedNames(address), NAME_MS));
+      const name = await peerNames(address, () => orUnsure(confirmedNames(address), NAME_TIMEOUT_MS));
       return typeof name === 'string' ? null : (name.names.find(isHostName) ?? null);
     },
   };
 }
 
 /** Caches lookup results; failures only for `failureMs`. */
-function cache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) => Promise<T> {
+function createLookupCache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) => Promise<T> {
   const entries = boundedCache<{ readonly result: Promise<T>; untilMs: number }>(CACHE_ENTRIES_MAX);
   return (key, lookUp) => {
-    const known = entries.get(key);
-    if (known && performance.now() < known.untilMs) return known.result;
+    const cached = entries.get(key);
+    if (cached && performance.now() < cached.untilMs) return cached.result;
     const entry = { result: lookUp(), untilMs: performance.now() + CACHE_TTL_MS };
     entries.set(key, entry);
     void entry.result.then((result) => {
@@ -108,7 +114,7 @@ function cache<T>(failureMs: number): (key: string, lookUp: () => Promise<T>) =>
   };
 }
 
-async function recordsOf<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure'> {
+async function settleLookup<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure'> {
   try {
     return await records;
   } catch (error) {
@@ -117,17 +123,17 @@ async function recordsOf<T>(records: Promise<T[]>): Promise<T[] | 'no' | 'unsure
   }
 }
 
-async function isPresent(records: Promise<unknown[]>): Promise<CheckResult> {
-  const all = await recordsOf(records);
-  return Array.isArray(all) ? (all.length > 0 ? 'yes' : 'no') : all;
+async function hasRecords(records: Promise<unknown[]>): Promise<CheckResult> {
+  const resolved = await settleLookup(records);
+  return Array.isArray(resolved) ? (resolved.length > 0 ? 'yes' : 'no') : resolved;
 }
 
-function firstYes(results: readonly CheckResult[]): CheckResult {
+function combineResults(results: readonly CheckResult[]): CheckResult {
   if (results.includes('yes')) return 'yes';
   return results.includes('unsure') ? 'unsure' : 'no';
 }
 
-const isSame = (a: string, b: string): boolean => a === b || reverseName(a) === reverseName(b);
+const isSameAddress = (a: string, b: string): boolean => a === b || reverseName(a) === reverseName(b);
 
 /** RFC 1035 §3.5, RFC 3596 §2.5. Node's `reverse` reports an unreachable resolver as "not found". */
 function reverseName(address: string): string {

@@ -8,10 +8,10 @@ import { z } from 'zod';
 import { compileRules, type FindRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
 import type { ReceiveLimits } from '#domain/mail/connection-rules/receive-limits.ts';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 /** Rules and limits were validated when they were saved. This schema must not reject what an older version accepted. */
@@ -23,7 +23,7 @@ const policyFileSchema = z.object({
 
 export interface PublishedPolicy {
   /** Null if there are no rules. */
-  readonly ruleFor: FindRule | null;
+  readonly findRule: FindRule | null;
   readonly limits: ReceiveLimits;
   /** This machine's settings, with the limits applied. */
   readonly settings: Settings;
@@ -41,19 +41,23 @@ export function openPolicyFile(
   settings: Settings,
   log: Log,
 ): PolicySource {
-  const defaults: PublishedPolicy = { ruleFor: null, limits: {}, settings };
-  const read = (text: string): PublishedPolicy => {
+  const defaults: PublishedPolicy = { findRule: null, limits: {}, settings };
+  const parsePolicy = (text: string): PublishedPolicy => {
     const { rules, limits } = policyFileSchema.parse(JSON.parse(text));
-    const ruleFor = rules.length === 0 ? null : compileRules(rules, peersIn);
-    const { dns: _, sessionLog: __, ...numbers } = limits;
-    return { ruleFor, limits, settings: { ...settings, receive: { ...settings.receive, ...numbers } } };
+    const findRule = rules.length === 0 ? null : compileRules(rules, createPeerMatcher);
+    const { dns: _, sessionLog: __, ...numericLimits } = limits;
+    return {
+      findRule,
+      limits,
+      settings: { ...settings, receive: { ...settings.receive, ...numericLimits } },
+    };
   };
   let isUnreadable = false;
-  const published = publishedFile(
+  const published = watchPublishedFile(
     path,
     (text) => {
       isUnreadable = true; // Stays set if parsing throws.
-      const policy = read(text);
+      const policy = parsePolicy(text);
       isUnreadable = false;
       return policy;
     },

@@ -18,7 +18,7 @@ export class RateLimiter {
 
   /** Takes a token, or returns false if none is left. `limitName` identifies the bucket. */
   take(limitName: string, peer: string, perMinute: number): boolean {
-    const key = `${limitName} ${networkOf(peer)}`;
+    const key = `${limitName} ${clientNetwork(peer)}`;
     const bucket = this.#buckets.get(key) ?? new TokenBucket('remaining');
     this.#buckets.set(key, bucket);
     if (bucket.waitMs({ capacity: perMinute, periodMs: MINUTE_MS }, this.#nowMs()) > 0) return false;
@@ -28,4 +28,5 @@ export class RateLimiter {
 }
 
 /** An IPv6 client has a whole /64 of addresses (RFC 4291 §2.5.4). */
-const networkOf = (peer: string): string => (isIPv6(peer) ? ipv6Groups(peer).slice(0, 4).join(':') : peer);
+const clientNetwork = (peer: string): string =>
+  isIPv6(peer) ? ipv6Groups(peer).slice(0, 4).join(':') : peer;

@@ -12,7 +12,7 @@ const CHARS_MAX = 500;
 export class SessionLog {
   readonly #log: Log;
   readonly #session: string;
-  readonly #hasCommands: boolean;
+  readonly #logsCommands: boolean;
   readonly #startedMs = performance.now();
   #accepted = 0;
   #rejected = 0;
@@ -20,11 +20,11 @@ export class SessionLog {
   constructor(log: Log, session: string, kind: 'sessions' | 'commands') {
     this.#log = log;
     this.#session = session;
-    this.#hasCommands = kind === 'commands';
+    this.#logsCommands = kind === 'commands';
   }
 
   command(line: Buffer): void {
-    if (!this.#hasCommands) return;
+    if (!this.#logsCommands) return;
     const text = line.toString('utf8').slice(0, CHARS_MAX);
     const loggable = LOGGABLE_COMMAND.exec(text)?.[0] ?? '';
     const command = loggable === '' ? '(not shown)' : /^AUTH/i.test(loggable) ? loggable : text;
@@ -34,7 +34,7 @@ export class SessionLog {
   reply(code: number, text: string): void {
     if (code >= 400) this.#rejected += 1;
     if (code === 250 && text.startsWith('Ok: queued as ')) this.#accepted += 1;
-    if (this.#hasCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
+    if (this.#logsCommands) this.#log.info({ session: this.#session, reply: `${code} ${text}` }, 'smtp');
   }
 
   ended(facts: { readonly peerAddress: string; readonly listener: string; readonly helo: string }): void {

@@ -22,14 +22,14 @@ const VALUE_CHARS_MAX = 255;
 const NOT_AVAILABLE = /^\[(?:UNAVAILABLE|TEMPUNAVAIL)\]$/i;
 
 /** `line` is the whole command. Returns null if any part is invalid, so that it is never applied partially. */
-export function readXclient(line: string): XclientAttributes | null {
+export function parseXclient(line: string): XclientAttributes | null {
   const tokens = line.split(' ').filter((token) => token !== '');
   const client: MutableClient = {};
   const seen = new Set<string>();
   for (const token of tokens.slice(1)) {
-    const at = token.indexOf('=');
-    const name = token.slice(0, at).toUpperCase();
-    const value = at === -1 ? undefined : xtextIn(token.slice(at + 1));
+    const separator = token.indexOf('=');
+    const name = token.slice(0, separator).toUpperCase();
+    const value = separator === -1 ? undefined : decodeXtext(token.slice(separator + 1));
     if (value === undefined || seen.has(name) || !setAttribute(client, name, value)) return null;
     seen.add(name);
   }
@@ -44,10 +44,10 @@ function setAttribute(client: MutableClient, name: string, value: string | null)
       client.name = value !== null && isHostName(value) ? value : null;
       return true;
     case 'ADDR':
-      client.address = value === null ? null : addressIn(value);
+      client.address = value === null ? null : parseAddress(value);
       return client.address !== undefined;
     case 'DESTADDR':
-      client.localAddress = value === null ? null : addressIn(value);
+      client.localAddress = value === null ? null : parseAddress(value);
       return client.localAddress !== undefined;
     case 'PORT':
       client.port = value === null ? null : Number(value);
@@ -69,7 +69,7 @@ function setAttribute(client: MutableClient, name: string, value: string | null)
   }
 }
 
-function addressIn(value: string): string | undefined {
+function parseAddress(value: string): string | undefined {
   const address = value.replace(/^IPV6:/i, '').replace(/^::ffff:(?=\d+\.)/i, '');
   return isIP(address) === 0 ? undefined : address;
 }
@@ -78,7 +78,7 @@ const isPort = (value: string | null): boolean =>
   value === null || (/^\d{1,5}$/.test(value) && Number(value) <= 65_535);
 
 /** Decodes `xtext` (RFC 3461 §4). Returns null for an unavailable value and undefined for an invalid one. */
-function xtextIn(encoded: string): string | null | undefined {
+function decodeXtext(encoded: string): string | null | undefined {
   if (NOT_AVAILABLE.test(encoded)) return null;
   const value = encoded.replace(/\+([0-9A-F]{2})/g, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),

@@ -25,16 +25,16 @@ interface TrustedCa {
 }
 
 /** Indexed by subject when the first client certificate arrives. */
-let authorities: Map<string, TrustedCa[]> | null = null;
+let casBySubject: Map<string, TrustedCa[]> | null = null;
 let customCas: readonly string[] = [];
 let installed: { readonly roots: readonly TlsRoot[] | null } | null = null;
 
 /** Sets the CAs (PEM) that are trusted for client certificates in addition to the public ones. */
-export function trustAuthorities(additionalCas: readonly string[]): void {
+export function setClientCas(additionalCas: readonly string[]): void {
   if (additionalCas.join() === customCas.join()) return;
   customCas = additionalCas;
   installed = null;
-  authorities = null;
+  casBySubject = null;
 }
 
 /**
@@ -44,17 +44,17 @@ export function trustAuthorities(additionalCas: readonly string[]): void {
  * They replace Node's defaults. A context with its own list would advertise it to every client, and mail servers
  * whose CA is not listed would then send no certificate.
  */
-export function installAuthorities(): object {
+export function installClientCas(): object {
   const roots = publishedTlsRoots();
   if (installed?.roots === roots) return installed;
   setDefaultCACertificates([...publicCas(), ...customCas]);
-  authorities = null;
+  casBySubject = null;
   installed = { roots };
   return installed;
 }
 
 /** Returns null without TLS or without a client certificate. */
-export function clientCertificateOf(socket: unknown): ClientCertificate | null {
+export function readClientCertificate(socket: unknown): ClientCertificate | null {
   if (!(socket instanceof TLSSocket)) return null;
   const presented = socket.getPeerX509Certificate();
   if (!presented) return null;
@@ -63,16 +63,16 @@ export function clientCertificateOf(socket: unknown): ClientCertificate | null {
   const isVerified = (problem === '' || problem === 'INVALID_PURPOSE') && isForTls(presented);
   const nowMs = Date.now();
   return {
-    sha256: plainHex(presented),
+    sha256: fingerprintHex(presented),
     keySha256: sha256(presented.publicKey.export({ type: 'spki', format: 'der' })).toString('hex'),
     isInTime: presented.validFromDate.getTime() <= nowMs && nowMs <= presented.validToDate.getTime(),
-    names: namesOf(presented),
+    names: certificateNames(presented),
     issuer: presented.issuer.replaceAll('\n', ', '),
-    authority: isVerified ? rootCaOf(presented) : null,
+    authority: isVerified ? findRootCa(presented) : null,
   };
 }
 
-const plainHex = ({ fingerprint256 }: X509Certificate): string =>
+const fingerprintHex = ({ fingerprint256 }: X509Certificate): string =>
   fingerprint256.replaceAll(':', '').toLowerCase();
 
 function isForTls({ keyUsage }: X509Certificate): boolean {
@@ -81,22 +81,22 @@ function isForTls({ keyUsage }: X509Certificate): boolean {
 }
 
 /** The common name counts only if there are no DNS names (RFC 6125 §6.4.4). Node quotes unusual names, which could embed others. */
-function namesOf({ subjectAltName = '', subject }: X509Certificate): string[] {
+function certificateNames({ subjectAltName = '', subject }: X509Certificate): string[] {
   if (subjectAltName.includes('"')) return [];
-  const dns = [...subjectAltName.matchAll(/(?:^|, )DNS:([^,\s]+)/g)].map(([, name]) => name!);
-  const common = /^CN=([^\s"\\]+)$/m.exec(subject)?.[1];
-  return (dns.length === 0 && common ? [common] : dns).map((name) => name.toLowerCase());
+  const dnsNames = [...subjectAltName.matchAll(/(?:^|, )DNS:([^,\s]+)/g)].map(([, name]) => name!);
+  const commonName = /^CN=([^\s"\\]+)$/m.exec(subject)?.[1];
+  return (dnsNames.length === 0 && commonName ? [commonName] : dnsNames).map((name) => name.toLowerCase());
 }
 
 /** Walks up the chain, verifying each link. Known CAs are tried first, because clients also send outdated paths. */
-function rootCaOf(presented: X509Certificate): string | null {
-  authorities ??= bySubject();
+function findRootCa(presented: X509Certificate): string | null {
+  casBySubject ??= indexCasBySubject();
   let certificate = presented;
   for (let step = 0; step <= ISSUERS_MAX; step += 1) {
-    const known = authorities.get(certificate.issuer) ?? [];
-    const found = known.find((authority) => isIssuedBy(certificate, authority.certificate));
-    if (found)
-      return found.name === 'public' && isDistrustedFor(presented, found.certificate) ? null : found.name;
+    const candidates = casBySubject.get(certificate.issuer) ?? [];
+    const issuer = candidates.find((ca) => isIssuedBy(certificate, ca.certificate));
+    if (issuer)
+      return issuer.name === 'public' && isDistrustedFor(presented, issuer.certificate) ? null : issuer.name;
     const next = certificate.issuerCertificate;
     if (!next || !isIssuedBy(certificate, next)) return null;
     certificate = next;
@@ -118,14 +118,14 @@ function hasStrongKey({ publicKey }: X509Certificate): boolean {
   return modulusLength >= MODULUS_BITS_MIN && !/\D1\d\d/.test(namedCurve); // Curves below 200 bits.
 }
 
-function bySubject(): Map<string, TrustedCa[]> {
+function indexCasBySubject(): Map<string, TrustedCa[]> {
   const parse = (pem: string, name: string | null): TrustedCa => {
     const certificate = new X509Certificate(pem);
-    return { certificate, name: name ?? plainHex(certificate) };
+    return { certificate, name: name ?? fingerprintHex(certificate) };
   };
-  const all = [
+  const cas = [
     ...customCas.map((pem) => parse(pem, null)), // Configured CAs take precedence.
     ...publicCas().map((pem) => parse(pem, 'public')),
   ];
-  return Map.groupBy(all, ({ certificate }) => certificate.subject);
+  return Map.groupBy(cas, ({ certificate }) => certificate.subject);
 }

@@ -6,26 +6,26 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type DeviceActivityLog, openDeviceActivity } from './device-activity.ts';
 import { type DeviceRegistry, openDeviceRegistry } from './device-registry.ts';
-import { type PasswordCheck, passwordCheck } from './password-check.ts';
+import { createPasswordCheck, type PasswordCheck } from './password-check.ts';
 
 /** Counts each device's messages in a sliding hour: the current hour plus a weighted share of the previous one. */
-class HourlyCount {
+class HourlyCounter {
   readonly #counts = new Map<string, Count>();
 
   add(name: string, nowMs: number): void {
-    this.#at(name, nowMs).now += 1;
+    this.#bucket(name, nowMs).current += 1;
   }
 
-  of(name: string, nowMs: number): number {
-    const { now, before } = this.#at(name, nowMs);
-    return now + before * (1 - (nowMs % HOUR_MS) / HOUR_MS);
+  get(name: string, nowMs: number): number {
+    const { current, previous } = this.#bucket(name, nowMs);
+    return current + previous * (1 - (nowMs % HOUR_MS) / HOUR_MS);
   }
 
-  #at(name: string, nowMs: number): Count {
+  #bucket(name: string, nowMs: number): Count {
     const hour = Math.floor(nowMs / HOUR_MS);
-    const known = this.#counts.get(name);
-    if (known?.hour === hour) return known;
-    const count = { hour, now: 0, before: known?.hour === hour - 1 ? known.now : 0 };
+    const existing = this.#counts.get(name);
+    if (existing?.hour === hour) return existing;
+    const count = { hour, current: 0, previous: existing?.hour === hour - 1 ? existing.current : 0 };
     this.#counts.set(name, count);
     return count;
   }
@@ -34,7 +34,7 @@ class HourlyCount {
 export interface DeviceAccess {
   readonly devices: DeviceRegistry;
   readonly passwords: PasswordCheck;
-  readonly mails: HourlyCount;
+  readonly messageCounts: HourlyCounter;
   readonly activity: DeviceActivityLog;
 }
 
@@ -45,13 +45,13 @@ export const deviceActivityPath = ({ trace }: Pick<Layout, 'trace'>): string =>
 export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
   const devices = openDeviceRegistry(layout.receiveDevices, log);
   const activity = openDeviceActivity(deviceActivityPath(layout), log);
-  const passwords = passwordCheck(devices, activity.lastPeer);
-  return { devices, activity, passwords, mails: new HourlyCount() };
+  const passwords = createPasswordCheck(devices, activity.lastPeer);
+  return { devices, activity, passwords, messageCounts: new HourlyCounter() };
 }
 
 interface Count {
   hour: number;
-  /** Messages in the current hour; `before` counts the previous one. */
-  now: number;
-  before: number;
+  /** Messages in the current hour; `previous` counts the hour before. */
+  current: number;
+  previous: number;
 }

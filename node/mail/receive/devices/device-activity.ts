@@ -1,7 +1,7 @@
 /**
  * Records each device's last submission and recent rejections for the admin UI, in a file in the trace folder.
  *
- * Unknown user names are not stored, because people mistakenly type passwords there.
+ * Unknown user names are not stored, because users mistakenly type passwords there.
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -12,11 +12,11 @@ import type { Log } from '#node/platform/runtime/log.ts';
 const TOO_OLD = /unsupported protocol|version too low|wrong version|no shared cipher|no protocols|legacy/i;
 const NO_TRUST = /unknown ca|bad certificate|certificate unknown|alert certificate|unsupported certificate/i;
 
-const WRITE_MS = 2000;
-const REFUSED_MAX = 50;
+const WRITE_DELAY_MS = 2000;
+const REJECTIONS_MAX = 50;
 
 /** `elsewhere`: the client address is not allowed. `ended`: the device has expired. `no-trust`: it rejected our certificate. */
-const why = z.enum([
+const rejectionReasonSchema = z.enum([
   'password',
   'elsewhere',
   'ended',
@@ -28,7 +28,7 @@ const why = z.enum([
   'sender',
   'limit',
 ]);
-export type RejectionReason = z.infer<typeof why>;
+export type RejectionReason = z.infer<typeof rejectionReasonSchema>;
 
 const deviceActivitySchema = z.object({
   v: z.literal(1),
@@ -39,7 +39,7 @@ const deviceActivitySchema = z.object({
       atMs: z.number(),
       peer: z.string(),
       device: z.string().nullable(),
-      why,
+      why: rejectionReasonSchema,
       detail: z.string(),
       count: z.number(),
     }),
@@ -55,7 +55,7 @@ export function parseDeviceActivity(text: string | null): DeviceActivity | null 
 export interface DeviceActivityLog {
   /** The address of its last accepted submission; null if there was none. */
   lastPeer(device: string): string | null;
-  submitted(device: string, peer: string, by: string): void;
+  recordSubmission(device: string, peer: string, by: string): void;
   refused(refused: { peer: string; device: string | null; why: RejectionReason; detail: string }): void;
   close(): void;
 }
@@ -71,25 +71,26 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
       log.error({ error: (error as Error).message }, 'cannot write device activity');
     }
   };
-  const changed = (): void => {
-    timer ??= setTimeout(write, WRITE_MS);
+  const scheduleWrite = (): void => {
+    timer ??= setTimeout(write, WRITE_DELAY_MS);
   };
   return {
     lastPeer: (device) => activity.devices[device]?.peer ?? null,
-    submitted(device, peer, by) {
+    recordSubmission(device, peer, by) {
       activity.devices[device] = { atMs: Date.now(), peer, by };
-      changed();
+      scheduleWrite();
     },
-    refused(item) {
-      const at = activity.refused.findIndex(
-        ({ peer, device, why }) => peer === item.peer && device === item.device && why === item.why,
+    refused(rejection) {
+      const index = activity.refused.findIndex(
+        ({ peer, device, why }) =>
+          peer === rejection.peer && device === rejection.device && why === rejection.why,
       );
-      const [before] = at === -1 ? [] : activity.refused.splice(at, 1);
+      const [previous] = index === -1 ? [] : activity.refused.splice(index, 1);
       // Once: a device with an outdated password keeps trying for weeks.
-      if (!before) log.warn(item, 'device rejected');
-      activity.refused.push({ ...item, atMs: Date.now(), count: (before?.count ?? 0) + 1 });
-      if (activity.refused.length > REFUSED_MAX) activity.refused.shift();
-      changed();
+      if (!previous) log.warn(rejection, 'device rejected');
+      activity.refused.push({ ...rejection, atMs: Date.now(), count: (previous?.count ?? 0) + 1 });
+      if (activity.refused.length > REJECTIONS_MAX) activity.refused.shift();
+      scheduleWrite();
     },
     close() {
       if (timer) clearTimeout(timer);
@@ -108,8 +109,8 @@ export function recordTlsFailure(
   activity: DeviceActivityLog,
 ): void {
   const description = `${error.code ?? ''} ${error.meta?.message ?? ''} ${error.message}`;
-  const why = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
+  const reason = TOO_OLD.test(description) ? 'old-tls' : NO_TRUST.test(description) ? 'no-trust' : null;
   const peer = error.remoteAddress ?? error.meta?.remoteAddress;
   // A plain disconnect is a port scan or a device that was switched off.
-  if (why !== null && peer) activity.refused({ peer, device: null, why, detail: '' });
+  if (reason !== null && peer) activity.refused({ peer, device: null, why: reason, detail: '' });
 }

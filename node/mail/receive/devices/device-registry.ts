@@ -5,20 +5,20 @@
 import { z } from 'zod';
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import type { ClientCertificate } from '#domain/formats/smtp/envelope.ts';
-import { type PeerMatcher, peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher, type PeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { readVerifier, type ScramVerifier } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
-import { publishedFile } from '#node/platform/files/published-file.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { trustAuthorities } from './client-certificate.ts';
+import { setClientCas } from './client-certificate.ts';
 
-const certificate = z.union([
+const certificateSchema = z.union([
   z.object({ by: z.literal('fingerprint'), sha256: z.string() }),
   /** `authority`: `public`, or the SHA-256 of one of `authorities`. */
   z.object({ by: z.literal('name'), name: z.string(), authority: z.string() }),
 ]);
 
-const devicesFile = z.object({
+const devicesFileSchema = z.object({
   v: z.literal(1),
   devices: z.array(
     z.object({
@@ -29,18 +29,18 @@ const devicesFile = z.object({
       mailsPerHour: z.number().nullable(),
       endsAtMs: z.number().nullable(),
       passwords: z.array(z.object({ verifier: z.string(), untilMs: z.number().nullable() })),
-      certificates: z.array(certificate),
+      certificates: z.array(certificateSchema),
     }),
   ),
   /** CAs trusted in addition to the public ones, PEM. */
   authorities: z.array(z.string()),
 });
 
-export type DevicesFile = z.infer<typeof devicesFile>;
+export type DevicesFile = z.infer<typeof devicesFileSchema>;
 
 export interface RegisteredDevice
   extends Readonly<Omit<DevicesFile['devices'][number], 'senders' | 'peers' | 'passwords'>> {
-  readonly mayWriteAs: Matcher;
+  readonly maySendAs: Matcher;
   readonly isAllowedFrom: PeerMatcher;
   readonly passwords: readonly { readonly verifier: ScramVerifier; readonly untilMs: number | null }[];
 }
@@ -51,13 +51,16 @@ export const validVerifiers = ({ passwords }: RegisteredDevice): ScramVerifier[]
 
 export interface DeviceRegistry {
   /** Returns null if no such device is active or it is not allowed from this peer. */
-  named(name: string, peer: string): RegisteredDevice | null;
+  findByName(name: string, peer: string): RegisteredDevice | null;
   /** For operators: why authentication failed. */
-  whyNot(name: string, peer: string): { device?: RegisteredDevice; why: 'elsewhere' | 'ended' | 'password' };
-  withCertificate(presented: ClientCertificate, peer: string): RegisteredDevice | null;
-  withAddress(peer: string): RegisteredDevice | null;
+  explainRejection(
+    name: string,
+    peer: string,
+  ): { device?: RegisteredDevice; reason: 'elsewhere' | 'ended' | 'password' };
+  findByCertificate(presented: ClientCertificate, peer: string): RegisteredDevice | null;
+  findByAddress(peer: string): RegisteredDevice | null;
   /** Whether any device authenticates with a certificate. */
-  wantCertificates(): boolean;
+  usesCertificates(): boolean;
 }
 
 interface Snapshot {
@@ -69,28 +72,28 @@ interface Snapshot {
 const NO_DEVICES: Snapshot = { devices: new Map(), withCertificates: [], withAddresses: [] };
 
 export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
-  const file = publishedFile(path, read, log);
+  const file = watchPublishedFile(path, parseSnapshot, log);
   const current = (): Snapshot => file() ?? NO_DEVICES;
   const isExpired = ({ endsAtMs }: RegisteredDevice): boolean => endsAtMs !== null && Date.now() >= endsAtMs;
   const isAdmitted = (device: RegisteredDevice, peer: string): boolean =>
     device.isAllowedFrom(peer) && !isExpired(device);
   return {
-    named(name, peer) {
+    findByName(name, peer) {
       const device = current().devices.get(name.toLowerCase());
       return device && isAdmitted(device, peer) ? device : null;
     },
-    whyNot(name, peer) {
+    explainRejection(name, peer) {
       const device = current().devices.get(name.toLowerCase());
-      if (!device) return { why: 'password' };
-      if (isExpired(device)) return { device, why: 'ended' };
-      return { device, why: device.isAllowedFrom(peer) ? 'password' : 'elsewhere' };
+      if (!device) return { reason: 'password' };
+      if (isExpired(device)) return { device, reason: 'ended' };
+      return { device, reason: device.isAllowedFrom(peer) ? 'password' : 'elsewhere' };
     },
-    withCertificate: (presented, peer) =>
+    findByCertificate: (presented, peer) =>
       current().withCertificates.find(
         (device) => isAdmitted(device, peer) && matchesCertificate(device, presented),
       ) ?? null,
-    withAddress: (peer) => current().withAddresses.find((device) => isAdmitted(device, peer)) ?? null,
-    wantCertificates: () => current().withCertificates.length > 0,
+    findByAddress: (peer) => current().withAddresses.find((device) => isAdmitted(device, peer)) ?? null,
+    usesCertificates: () => current().withCertificates.length > 0,
   };
 }
 
@@ -102,21 +105,21 @@ const matchesCertificate = ({ certificates }: RegisteredDevice, presented: Clien
       : item.authority === presented.authority && presented.names.includes(item.name),
   );
 
-function read(text: string): Snapshot {
-  const { devices, authorities } = devicesFile.parse(JSON.parse(text));
-  trustAuthorities(authorities);
-  const all = devices.map(
+function parseSnapshot(text: string): Snapshot {
+  const { devices, authorities } = devicesFileSchema.parse(JSON.parse(text));
+  setClientCas(authorities);
+  const registered = devices.map(
     ({ senders, peers, passwords, ...device }): RegisteredDevice => ({
       ...device,
-      mayWriteAs: compilePatterns(senders, 'address'),
+      maySendAs: compilePatterns(senders, 'address'),
       // An invalid range matches nobody and does not affect other devices.
-      isAllowedFrom: peers.length === 0 ? () => true : peersIn(peers.filter(isRange)),
+      isAllowedFrom: peers.length === 0 ? () => true : createPeerMatcher(peers.filter(isRange)),
       passwords: passwords.map(({ verifier, untilMs }) => ({ verifier: readVerifier(verifier), untilMs })),
     }),
   );
   return {
-    devices: new Map(all.map((device) => [device.name, device])),
-    withCertificates: all.filter(({ certificates }) => certificates.length > 0),
-    withAddresses: all.filter(({ byAddress }) => byAddress),
+    devices: new Map(registered.map((device) => [device.name, device])),
+    withCertificates: registered.filter(({ certificates }) => certificates.length > 0),
+    withAddresses: registered.filter(({ byAddress }) => byAddress),
   };
 }

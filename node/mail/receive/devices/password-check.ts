@@ -7,7 +7,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
+import { createLockout, toNetworkKey } from '#node/platform/auth/lockout.ts';
 import {
   hmac,
   passwordMatches,
@@ -34,14 +34,14 @@ export interface ScramParameters {
 }
 
 export interface PasswordCheck {
-  byPassword(name: string, password: string, peer: string): Promise<AuthOutcome>;
-  saltFor(name: string, peer: string): ScramParameters;
+  verifyPassword(name: string, password: string, peer: string): Promise<AuthOutcome>;
+  getScramParameters(name: string, peer: string): ScramParameters;
   /** `matches` tests the client's proof against a verifier. */
-  byProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): AuthOutcome;
+  verifyProof(name: string, peer: string, matches: (verifier: ScramVerifier) => boolean): AuthOutcome;
 }
 
 /** `usualPeer` returns the address of a device's last submission, including before a restart. */
-export function passwordCheck(
+export function createPasswordCheck(
   devices: DeviceRegistry,
   usualPeer: (device: string) => string | null,
 ): PasswordCheck {
@@ -54,25 +54,25 @@ export function passwordCheck(
   /** Hashes that are running or waiting. */
   let pending = 0;
 
-  const deviceKeyOf = (name: string, peer: string): string => `${name.toLowerCase()} ${networkOf(peer)}`;
+  const toDeviceKey = (name: string, peer: string): string => `${name.toLowerCase()} ${toNetworkKey(peer)}`;
   /**
    * Failures count against the device on this network and against the whole network. A device on its usual network is
    * exempt from the latter, or one printer with an old password would lock out a whole branch office.
    */
   const lockoutKeys = (name: string, peer: string): [string, string] => {
-    const deviceKey = deviceKeyOf(name, peer);
+    const deviceKey = toDeviceKey(name, peer);
     const usual = usualPeer(name.toLowerCase());
-    return [deviceKey, usual !== null && networkOf(usual) === networkOf(peer) ? deviceKey : peer];
+    return [deviceKey, usual !== null && toNetworkKey(usual) === toNetworkKey(peer) ? deviceKey : peer];
   };
-  const digestOf = (device: RegisteredDevice, peer: string, password: string): string => {
+  const cacheKey = (device: RegisteredDevice, peer: string, password: string): string => {
     // Includes the verifiers, so that a password change invalidates the entry.
     const keys = validVerifiers(device).map(({ storedKey }) => storedKey.toString('hex'));
-    return hmac(secret, [deviceKeyOf(device.name, peer), ...keys, password].join('\n')).toString('hex');
+    return hmac(secret, [toDeviceKey(device.name, peer), ...keys, password].join('\n')).toString('hex');
   };
 
-  function succeeded(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
+  function recordSuccess(device: RegisteredDevice, peer: string, password: string): RegisteredDevice {
     lockout.succeeded(...lockoutKeys(device.name, peer));
-    for (const item of [password, '']) successes.set(digestOf(device, peer, item), true);
+    for (const item of [password, '']) successes.set(cacheKey(device, peer, item), true);
     return device;
   }
 
@@ -84,7 +84,7 @@ export function passwordCheck(
   ): Promise<AuthOutcome> {
     for (const verifier of verifiers.length > 0 ? verifiers : [DUMMY_VERIFIER]) {
       if ((await throttled(() => passwordMatches(password, verifier))) && device)
-        return succeeded(device, peer, password);
+        return recordSuccess(device, peer, password);
     }
     return 'wrong';
   }
@@ -97,10 +97,10 @@ export function passwordCheck(
   }
 
   return {
-    async byPassword(name, password, peer) {
-      const device = devices.named(name, peer);
+    async verifyPassword(name, password, peer) {
+      const device = devices.findByName(name, peer);
       const verifiers = device ? validVerifiers(device) : [];
-      const digest = device && digestOf(device, peer, password);
+      const digest = device && cacheKey(device, peer, password);
       if (digest && successes.has(digest)) return device;
       // Concurrent attempts with the same password count once.
       const pendingCheck = digest && inFlight.get(digest);
@@ -111,19 +111,19 @@ export function passwordCheck(
       if (digest) inFlight.set(digest, checking);
       return checking.finally(() => digest && inFlight.delete(digest));
     },
-    saltFor(name, peer) {
-      const device = devices.named(name, peer);
+    getScramParameters(name, peer) {
+      const device = devices.findByName(name, peer);
       const [verifier] = device ? validVerifiers(device) : [];
       // An unknown name gets a stable salt too.
       const salt = hmac(secret, name.toLowerCase()).subarray(0, SALT_BYTES);
       return verifier ?? { salt, rounds: ROUNDS };
     },
-    byProof(name, peer, matches) {
-      const device = devices.named(name, peer);
+    verifyProof(name, peer, matches) {
+      const device = devices.findByName(name, peer);
       const isCorrect = device !== null && validVerifiers(device).some(matches);
-      if (isCorrect && successes.has(digestOf(device, peer, ''))) return device;
+      if (isCorrect && successes.has(cacheKey(device, peer, ''))) return device;
       if (lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0) return 'wait';
-      return isCorrect ? succeeded(device, peer, '') : 'wrong';
+      return isCorrect ? recordSuccess(device, peer, '') : 'wrong';
     },
   };
 }

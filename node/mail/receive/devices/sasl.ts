@@ -12,12 +12,12 @@ export const MECHANISMS = ['PLAIN', 'LOGIN', 'SCRAM-SHA-256'] as const;
 export type Mechanism = (typeof MECHANISMS)[number];
 
 export type SaslStep =
-  { readonly challenge: string } | { readonly name: string; readonly checked: AuthOutcome } | 'malformed';
+  { readonly challenge: string } | { readonly name: string; readonly outcome: AuthOutcome } | 'malformed';
 
 /** `response` is null if the client sent no initial response. */
 export type Exchange = (response: Buffer | null) => SaslStep | Promise<SaslStep>;
 
-export function exchangeOf(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
+export function createSaslExchange(mechanism: Mechanism, check: PasswordCheck, peer: string): Exchange {
   if (mechanism === 'PLAIN') return plain(check, peer);
   return mechanism === 'LOGIN' ? login(check, peer) : scram(check, peer);
 }
@@ -26,12 +26,12 @@ const plain =
   (check: PasswordCheck, peer: string): Exchange =>
   async (response) => {
     if (response === null) return { challenge: '' };
-    const [authzid, name, password, ...more] = response.toString('utf8').split('\0');
-    if (password === undefined || more.length > 0) return 'malformed';
+    const [authzid, name, password, ...extra] = response.toString('utf8').split('\0');
+    if (password === undefined || extra.length > 0) return 'malformed';
     // Some devices send only the authorisation identity. Acting as another identity is not allowed.
     const identity = name || authzid || '';
-    if (authzid !== '' && authzid !== identity) return { name: identity, checked: 'wrong' };
-    return { name: identity, checked: await check.byPassword(identity, password, peer) };
+    if (authzid !== '' && authzid !== identity) return { name: identity, outcome: 'wrong' };
+    return { name: identity, outcome: await check.verifyPassword(identity, password, peer) };
   };
 
 function login(check: PasswordCheck, peer: string): Exchange {
@@ -42,7 +42,7 @@ function login(check: PasswordCheck, peer: string): Exchange {
       name = response.toString('utf8');
       return { challenge: 'Password:' };
     }
-    return { name, checked: await check.byPassword(name, response.toString('utf8'), peer) };
+    return { name, outcome: await check.verifyPassword(name, response.toString('utf8'), peer) };
   };
 }
 
@@ -53,10 +53,10 @@ const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)),p=([A-Za-z0-9+/]{43}=)$/;
 
 function scram(check: PasswordCheck, peer: string): Exchange {
   let firstRound: { header: string; first: string; name: string; nonce: string } | null = null;
-  let done: SaslStep | null = null;
+  let finalStep: SaslStep | null = null;
   return (response) => {
     if (response === null) return { challenge: '' };
-    if (done !== null) return done; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
+    if (finalStep !== null) return finalStep; // The client has received our proof, which cannot be sent with the success reply (RFC 4954 §4).
     const text = response.toString('utf8');
     if (firstRound === null) {
       const [, header = '', authzid, bare = '', encodedName = '', clientNonce = ''] =
@@ -64,7 +64,7 @@ function scram(check: PasswordCheck, peer: string): Exchange {
       const name = encodedName.replaceAll('=2C', ',').replaceAll('=3D', '=');
       if (header === '' || (authzid !== undefined && authzid !== encodedName)) return 'malformed';
       const nonce = clientNonce + randomBytes(NONCE_BYTES).toString('base64');
-      const { salt, rounds } = check.saltFor(name, peer);
+      const { salt, rounds } = check.getScramParameters(name, peer);
       const challenge = `r=${nonce},s=${salt.toString('base64')},i=${rounds}`;
       firstRound = { header, first: `${bare},${challenge}`, name, nonce };
       return { challenge };
@@ -81,9 +81,9 @@ function scram(check: PasswordCheck, peer: string): Exchange {
       serverProof = hmac(serverKey, authMessage).toString('base64');
       return true;
     };
-    const checked = check.byProof(name, peer, matches);
-    if (typeof checked === 'string') return { name, checked };
-    done = { name, checked };
+    const outcome = check.verifyProof(name, peer, matches);
+    if (typeof outcome === 'string') return { name, outcome };
+    finalStep = { name, outcome };
     return { challenge: `v=${serverProof}` };
   };
 }

@@ -2,10 +2,10 @@
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import {
-  boundSpec,
+  bindToTlsLevel,
   type DestinationSpec,
   ignoringTlsPolicy,
-  type RouteOf,
+  type Router,
 } from '#node/mail/routing/mailer-table.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
@@ -30,9 +30,9 @@ export interface Attempt {
   lastAnswer: string;
   unreadable: boolean;
   /** At least one recipient got a result in this attempt. */
-  isTried: boolean;
+  hasResult: boolean;
   /** Rejected recipients that cannot be bounced, because the message is itself a report or its sender is forged. */
-  readonly kept: Set<number>;
+  readonly unbounceable: Set<number>;
   /** A filter rejected the message in this attempt, and its sender is unverified. */
   isFiltered: boolean;
   /** An operator or a drain put the message on hold. */
@@ -59,8 +59,8 @@ export function newAttempt(header: QueueHeader, previous: QueuedState | null, li
     unreachable: null,
     lastAnswer: previous?.lastAnswer ?? '',
     unreadable: false,
-    isTried: false,
-    kept: new Set(),
+    hasResult: false,
+    unbounceable: new Set(),
     isFiltered: false,
     held: previous?.held ?? header.onHold ?? false,
     isHeldByOperator: previous?.isHeldByOperator ?? false,
@@ -74,7 +74,7 @@ export const isCancelledOrHeld = (attempt: Attempt): boolean =>
   attempt.held || attempt.cancellations.length > 0;
 
 /** Indices of the recipients that are neither delivered nor failed. */
-export function waitingOf(attempt: Attempt): number[] {
+export function waitingIndices(attempt: Attempt): number[] {
   return attempt.recipients.flatMap((recipient, index) => (recipient.state === 'waiting' ? [index] : []));
 }
 
@@ -97,8 +97,8 @@ export function stateAfter(
   change: Pick<QueuedState, 'nextAtMs' | 'held' | 'heldUntilMs'> & Pick<Attempt, 'delayNotified'>,
 ): QueuedState {
   const { header } = attempt;
-  const others = relatedIdsOf(header);
-  const encryptedTo = keyIdsOf(header);
+  const relatedIds = relatedQueueIds(header);
+  const encryptedTo = collectKeyIds(header);
   return {
     queueId: attempt.queueId,
     spoolId: header.spoolId,
@@ -119,7 +119,7 @@ export function stateAfter(
     unreachable: attempt.unreachable?.key ?? null,
     recipients: attempt.recipients,
     lastAnswer: attempt.lastAnswer,
-    ...(others.length > 0 && { asksFor: others }),
+    ...(relatedIds.length > 0 && { asksFor: relatedIds }),
     ...(attempt.cancellations.length > 0 && { cancellations: attempt.cancellations }),
   };
 }
@@ -127,16 +127,16 @@ export function stateAfter(
 /** The journal record during the attempt, which counts only once it has had a reply. */
 export function stateDuring(attempt: Attempt, nowMs: number): QueuedState {
   const state = stateAfter(attempt, { nextAtMs: nowMs, held: false, delayNotified: attempt.delayNotified });
-  return attempt.isTried ? state : { ...state, attempts: attempt.attempts - 1 };
+  return attempt.hasResult ? state : { ...state, attempts: attempt.attempts - 1 };
 }
 
-const keyIdsOf = ({ encryptedTo = [], then = [] }: QueueHeader): string[] => [
+const collectKeyIds = ({ encryptedTo = [], then = [] }: QueueHeader): string[] => [
   ...encryptedTo,
-  ...then.flatMap(({ header }) => keyIdsOf(header)),
+  ...then.flatMap(({ header }) => collectKeyIds(header)),
 ];
 
 /** The follow-ups and sibling copies whose delivery the journal must remember for as long as this message waits, even for weeks. */
-const relatedIdsOf = ({ then = [], webmail }: QueueHeader): string[] => [
+const relatedQueueIds = ({ then = [], webmail }: QueueHeader): string[] => [
   ...then.map(({ header }) => header.queueId),
   ...(webmail?.beside ?? []),
 ];
@@ -167,14 +167,14 @@ export interface Group {
 }
 
 /** Groups the waiting recipients by destination. */
-export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
+export function groupByDestination(attempt: Attempt, router: Router): Group[] {
   const groups = new Map<string, Group>();
-  for (const index of waitingOf(attempt)) {
+  for (const index of waitingIndices(attempt)) {
     const { address, comesBack } = recipientAt(attempt, index);
-    const routed = routeOf(address, attempt.header.envelope.requireTls, comesBack, attempt.header);
+    const routed = router(address, attempt.header.envelope.requireTls, comesBack, attempt.header);
     const { tls, ignoresTlsDemands } = attempt.header;
     const unbound = ignoresTlsDemands ? ignoringTlsPolicy(routed) : routed;
-    const spec = tls ? boundSpec(routed, tls.level, address) : unbound;
+    const spec = tls ? bindToTlsLevel(routed, tls.level, address) : unbound;
     const group = groups.get(spec.key) ?? { spec, indices: [] };
     group.indices.push(index);
     groups.set(spec.key, group);
@@ -191,11 +191,11 @@ export function groupsOf(attempt: Attempt, routeOf: RouteOf): Group[] {
 export function asRedundantCopy(
   header: QueueHeader,
   previous: Pick<QueuedState, 'expiresAtMs'> | null,
-  hasLeft: (queueId: string) => boolean,
+  wasDelivered: (queueId: string) => boolean,
 ): QueueHeader {
   const { webmail } = header;
   const expiresAtMs = (webmail?.delivery as Delivery | undefined)?.item?.expiresAtMs ?? null;
   if (!webmail || expiresAtMs === null) return header;
-  if (previous?.expiresAtMs !== expiresAtMs && !webmail.beside?.some(hasLeft)) return header;
+  if (previous?.expiresAtMs !== expiresAtMs && !webmail.beside?.some(wasDelivered)) return header;
   return { ...header, kind: 'copy', expiresAtMs };
 }

@@ -3,14 +3,14 @@
 import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { FollowingMail } from '#node/storage/queue/queue-header.ts';
+import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
-import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
+import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Attempt } from './attempt.ts';
 
-export interface FollowPorts {
+export interface FollowUpPorts {
   /** Durable once it resolves. Rejects with `QueueWriteError`. */
-  readonly follow: (mails: readonly FollowingMail[]) => Promise<void>;
+  readonly enqueueFollowUps: (mails: readonly FollowUpMessage[]) => Promise<void>;
   /** Reports progress to the gateway that holds the replica. */
   readonly progress: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;
@@ -19,7 +19,7 @@ export interface FollowPorts {
 
 /** Returns false if the follow-ups cannot be queued now. The message is then delivered again. */
 export async function queueFollowUps(
-  { follow, progress, now, log }: FollowPorts,
+  { enqueueFollowUps, progress, now, log }: FollowUpPorts,
   { header }: Attempt,
   results: readonly DeliveryResult[],
 ): Promise<boolean> {
@@ -27,9 +27,11 @@ export async function queueFollowUps(
   if (!then || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
     // A follow-up's lifetime starts now, because its predecessor may have waited for days.
-    await follow(then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })));
+    await enqueueFollowUps(
+      then.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })),
+    );
     for (const { header: next } of then)
-      progress.notify({ type: 'reported', spoolId: spoolIdOf(next.queueId), queueId: next.queueId });
+      progress.notify({ type: 'reported', spoolId: toSpoolId(next.queueId), queueId: next.queueId });
     return true;
   } catch (error) {
     if (!(error instanceof QueueWriteError)) throw error;

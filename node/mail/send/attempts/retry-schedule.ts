@@ -1,6 +1,6 @@
 /** Decides when a deferred message is retried, when its sender gets a delay notice and when it expires. Pure. */
 
-import type { RetryPolicyOf } from '#node/mail/routing/mailer-table.ts';
+import type { RetryPolicyLookup } from '#node/mail/routing/mailer-table.ts';
 import { type Attempt, recipientAt } from './attempt.ts';
 
 export interface RetrySettings {
@@ -10,12 +10,12 @@ export interface RetrySettings {
 }
 
 /** The milliseconds to wait after `attempts` failed attempts. */
-export function waitAfter(attempts: number, settings: RetrySettings): number {
-  const waits = settings.retryAfterMs;
-  return waits[Math.min(Math.max(attempts, 1), waits.length) - 1] as number;
+export function retryDelayMs(attempts: number, settings: RetrySettings): number {
+  const intervals = settings.retryAfterMs;
+  return intervals[Math.min(Math.max(attempts, 1), intervals.length) - 1] as number;
 }
 
-export interface MailAge {
+export interface MessageAge {
   readonly queuedAtMs: number;
   readonly expiresAtMs: number;
   readonly attempts: number;
@@ -31,23 +31,24 @@ export interface NextStep {
 
 /** The next step after a temporary failure. The destination is suspended until `notBeforeMs`. */
 export function afterDeferral(
-  mail: MailAge,
+  message: MessageAge,
   nowMs: number,
   notBeforeMs: number,
   settings: RetrySettings,
 ): NextStep {
-  const giveUp = nowMs >= mail.expiresAtMs;
-  const wait = nowMs + waitAfter(mail.attempts, settings);
+  const giveUp = nowMs >= message.expiresAtMs;
+  const retryAtMs = nowMs + retryDelayMs(message.attempts, settings);
   return {
     giveUp,
-    notifyDelay: !giveUp && !mail.delayNotified && nowMs - mail.queuedAtMs >= settings.delayNoticeAfterMs,
-    nextAtMs: Math.min(Math.max(wait, notBeforeMs), Math.max(mail.expiresAtMs, nowMs)),
+    notifyDelay:
+      !giveUp && !message.delayNotified && nowMs - message.queuedAtMs >= settings.delayNoticeAfterMs,
+    nextAtMs: Math.min(Math.max(retryAtMs, notBeforeMs), Math.max(message.expiresAtMs, nowMs)),
   };
 }
 
-export interface MailStep {
+export interface MessageStep {
   /** The recipients that have expired. */
-  readonly over: readonly number[];
+  readonly expired: readonly number[];
   readonly notifyDelay: boolean;
   /** The next attempt for the remaining recipients. */
   readonly nextAtMs: number;
@@ -61,14 +62,14 @@ export function nextStep(
   attempt: Attempt,
   waiting: readonly number[],
   nowMs: number,
-  { retryPolicyOf, delayNoticeAfterMs }: { retryPolicyOf: RetryPolicyOf; delayNoticeAfterMs: number },
+  { getRetryPolicy, delayNoticeAfterMs }: { getRetryPolicy: RetryPolicyLookup; delayNoticeAfterMs: number },
   slackMs: number,
-): MailStep {
+): MessageStep {
   const { attempts, delayNotified } = attempt;
   const queuedAtMs = attempt.header.createdAtMs;
   const notBeforeMs = attempt.unreachable?.untilMs ?? 0;
   const steps = waiting.map((index) => {
-    const { retryAfterMs, lifetimeMs } = retryPolicyOf(
+    const { retryAfterMs, lifetimeMs } = getRetryPolicy(
       recipientAt(attempt, index).address,
       attempt.header.route,
     );
@@ -86,8 +87,8 @@ export function nextStep(
   const relevant = unexpired.length > 0 ? unexpired : steps;
   attempt.expiresAtMs = Math.min(...relevant.map(({ expiresAtMs }) => expiresAtMs));
   return {
-    over: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
+    expired: steps.flatMap(({ index, giveUp }) => (giveUp ? [index] : [])),
     notifyDelay: unexpired.some(({ notifyDelay }) => notifyDelay),
-    nextAtMs: attempt.isTried ? Math.min(...relevant.map(({ nextAtMs }) => nextAtMs)) : nowMs,
+    nextAtMs: attempt.hasResult ? Math.min(...relevant.map(({ nextAtMs }) => nextAtMs)) : nowMs,
   };
 }

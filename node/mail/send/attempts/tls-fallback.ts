@@ -3,7 +3,7 @@
 import type { ProgressClient } from '#node/cluster/shadow/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type FallbackRequest, fallbackIdOf } from '#node/storage/queue/tls-fallback.ts';
+import { type FallbackRequest, fallbackId } from '#node/storage/queue/tls-fallback.ts';
 import { type Attempt, isCancelledOrHeld } from './attempt.ts';
 
 export interface FallbackPorts {
@@ -40,6 +40,6 @@ export async function fallBack(
     log.error({ queueId, error: (error as Error).message }, 'cannot request the next encryption method');
     return false;
   }
-  progress.notify({ type: 'reported', spoolId, queueId: fallbackIdOf(request) });
+  progress.notify({ type: 'reported', spoolId, queueId: fallbackId(request) });
   return true;
 }

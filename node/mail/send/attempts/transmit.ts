@@ -6,60 +6,68 @@
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Delivered } from '#node/mail/smtp-client/transaction.ts';
-import { readsContent, rejectionOfAddress, transmissionFor } from '#node/mail/smtp-client/transmission.ts';
+import {
+  checkSendableAddress,
+  needsContentScan,
+  planTransmission,
+} from '#node/mail/smtp-client/transmission.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Connection } from '../connections/connection.ts';
 import type { QueuedMessage } from '../queue/queued-message.ts';
 
 const RECIPIENTS_PER_TRANSACTION = 100; // The minimum that every server must accept (RFC 5321 §4.5.3.1.8).
 
-/** Records the results for the recipients at `positions`. `more`: further results will follow. */
+/** Records the results for the recipients at `positions`. `hasMore`: further results will follow. */
 export type Settle = (
   positions: readonly number[],
   results: readonly DeliveryResult[],
-  more: boolean,
+  hasMore: boolean,
 ) => Promise<void>;
 
 /**
  * Returns `again` if the remaining recipients need a new connection, because a cached one was dead or the server allows
  * one transaction per connection. Returns `unreadable` if the queue file is damaged.
  */
-export async function transmitMail(
+export async function transmitMessage(
   connection: Connection,
   isNewConnection: boolean,
-  mail: QueuedMessage,
+  message: QueuedMessage,
   recipients: readonly EnvelopeRecipient[],
   settle: Settle,
 ): Promise<'done' | 'again' | 'unreadable'> {
   let remaining = recipients.map((_, position) => position);
   // Do not reconnect immediately if a new connection delivered nothing.
   let mayReconnect = !isNewConnection;
-  if (readsContent(mail.header.envelope, connection.offer)) await mail.scan();
+  if (needsContentScan(message.header.envelope, connection.offer)) await message.scan();
   while (remaining.length > 0) {
     if (!connection.usable) {
       if (mayReconnect) return 'again';
-      await settle(remaining, toAll(remaining, localResult('later', '4.4.2', 'lost connection')), false);
+      await settle(
+        remaining,
+        repeatForEach(remaining, localResult('later', '4.4.2', 'lost connection')),
+        false,
+      );
       break;
     }
     const batch = remaining.slice(0, RECIPIENTS_PER_TRANSACTION);
     const batchRecipients = batch.map((position) => recipients[position] as EnvelopeRecipient);
-    const { results, end } = await transmitBatch(connection, mail, batchRecipients);
+    const { results, end } = await transmitBatch(connection, message, batchRecipients);
     if (end === 'unreadable') return end;
     if (end === 'lost-unused' && mayReconnect) return 'again';
     mayReconnect = results.some(({ outcome }) => outcome === 'accepted');
-    const next = mayReconnect ? results.map(needsNewTransaction) : [];
-    const settled = batch.flatMap((_, n) => (next[n] ? [] : [n]));
-    remaining = [...batch.filter((_, n) => next[n]), ...remaining.slice(batch.length)];
+    const needsRetry = mayReconnect ? results.map(needsNewTransaction) : [];
+    const settled = batch.flatMap((_, index) => (needsRetry[index] ? [] : [index]));
+    remaining = [...batch.filter((_, index) => needsRetry[index]), ...remaining.slice(batch.length)];
     await settle(
-      settled.map((n) => batch[n] as number),
-      settled.map((n) => results[n] as DeliveryResult),
+      settled.map((index) => batch[index] as number),
+      settled.map((index) => results[index] as DeliveryResult),
       remaining.length > 0,
     );
   }
   return 'done';
 }
 
-function toAll<T>(list: readonly unknown[], value: T): T[] {
+function repeatForEach<T>(list: readonly unknown[], value: T): T[] {
   return list.map(() => value);
 }
 
@@ -74,29 +82,30 @@ function needsNewTransaction({ outcome, status, text }: DeliveryResult): boolean
 
 async function transmitBatch(
   connection: Connection,
-  mail: QueuedMessage,
+  message: QueuedMessage,
   batch: readonly EnvelopeRecipient[],
 ): Promise<Delivered> {
-  const rejections = batch.map(({ address }) => rejectionOfAddress(address, connection.offer));
-  const sendable = batch.filter((_, n) => rejections[n] === null);
+  const rejections = batch.map(({ address }) => checkSendableAddress(address, connection.offer));
+  const sendable = batch.filter((_, index) => rejections[index] === null);
   /** `results` covers only the sendable recipients, in order. */
-  const forBatch = (results: readonly DeliveryResult[]): DeliveryResult[] => {
+  const expandToBatch = (results: readonly DeliveryResult[]): DeliveryResult[] => {
     let next = 0;
     return rejections.map((rejection) => rejection ?? (results[next++] as DeliveryResult));
   };
-  if (sendable.length === 0) return { results: forBatch([]), end: 'replied' };
-  const transmission = unlessDamaged(() =>
-    transmissionFor(mail.header.envelope, sendable, mail.facts, connection.offer),
+  if (sendable.length === 0) return { results: expandToBatch([]), end: 'replied' };
+  const transmission = nullIfDamaged(() =>
+    planTransmission(message.header.envelope, sendable, message.facts, connection.offer),
   );
   if (transmission === null) return { results: [], end: 'unreadable' };
-  if ('outcome' in transmission) return { results: forBatch(toAll(sendable, transmission)), end: 'replied' };
-  const sizeBytes = mail.sizeIn(transmission);
-  const delivered = await connection.deliver(transmission, mail.content(transmission), sizeBytes);
-  return { results: forBatch(delivered.results), end: delivered.end };
+  if ('outcome' in transmission)
+    return { results: expandToBatch(repeatForEach(sendable, transmission)), end: 'replied' };
+  const sizeBytes = message.contentSize(transmission);
+  const delivered = await connection.deliver(transmission, message.content(transmission), sizeBytes);
+  return { results: expandToBatch(delivered.results), end: delivered.end };
 }
 
 /** Returns null if the queue file turns out to be damaged. */
-function unlessDamaged<T>(read: () => T): T | null {
+function nullIfDamaged<T>(read: () => T): T | null {
   try {
     return read();
   } catch (error) {

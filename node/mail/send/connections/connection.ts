@@ -8,28 +8,32 @@ import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
-import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import {
+  type DeliveryResult,
+  localResult,
+  parseReplyResult,
+} from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError, type Dialled } from '#node/mail/smtp-client/dial-host.ts';
 import {
   type CommandLimits,
-  certificateErrorOf,
   commandLimits,
+  describeTls,
+  getCertificateError,
   openSession,
   type SessionOptions,
   type SmtpSession,
   TLS_MODE_BY_LEVEL,
-  tlsOf,
 } from '#node/mail/smtp-client/session.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK, SessionError } from '#node/mail/smtp-client/session-error.ts';
 import {
+  getPeerAuthentication,
   type KeyExchange,
   type PeerAuthentication,
-  peerAuthenticationOf,
   type TlsLevel,
-  type TlsOptionsOf,
+  type TlsOptionsProvider,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { DANE_EE, matches, textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
+import { DANE_EE, formatTlsa, matchesTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
 import type { NextHopOffer, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
@@ -44,7 +48,7 @@ export interface ConnectionSettings {
   readonly connectTimeoutMs: number;
   /** Per reply; see node/mail/smtp-client/session.ts. */
   readonly idleTimeoutMs: number;
-  readonly tlsOptionsOf: TlsOptionsOf;
+  readonly getTlsOptions: TlsOptionsProvider;
   readonly daneChecks: DaneChecks;
 }
 
@@ -62,7 +66,7 @@ export interface Connection {
   readonly offer: NextHopOffer;
   readonly usable: boolean;
   /** The number of messages sent so far. */
-  readonly carried: number;
+  readonly sentCount: number;
   /** On the monotonic clock. */
   readonly openedAtMs: number;
   deliver(transmission: Transmission, content: Buffer | Readable, sizeBytes: number): Promise<Delivered>;
@@ -111,38 +115,39 @@ export async function openConnection(
     if (spec.requiresTls && session.offered('REQUIRETLS') === null)
       throw new SessionError('tls', 'REQUIRETLS is not offered');
     await authenticate(session, spec);
-    const isFallback = spec.tls !== 'none' && tlsOf(session) === null && session.offered('STARTTLS') !== null;
-    const authenticatedBy = peerAuthenticationOf(dialled.requirement, level);
-    const connection = connectionOver(session, dialled, authenticatedBy, limits, isFallback);
+    const isFallback =
+      spec.tls !== 'none' && describeTls(session) === null && session.offered('STARTTLS') !== null;
+    const authenticatedBy = getPeerAuthentication(dialled.requirement, level);
+    const connection = wrapSession(session, dialled, authenticatedBy, limits, isFallback);
     return spec.boundTo
-      ? Object.assign(connection, { evidence: evidenceOf(session, dialled.requirement) })
+      ? Object.assign(connection, { evidence: describeCertificate(session, dialled.requirement) })
       : connection;
   } catch (error) {
     dialled.socket.destroy();
     const fault = error instanceof SessionError ? error : null;
-    const result = { ...resultOfFailedStart(error), nextHop: nextHopOf(dialled) };
+    const result = { ...toStartFailureResult(error), nextHop: formatNextHop(dialled) };
     throw new ConnectionError(result, fault?.kind === 'tls', fault?.code ?? '');
   }
 }
 
 const EVIDENCE_CHARS_MAX = 200; // Per name or record. Both come from the other side.
 
-function evidenceOf({ socket }: SmtpSession, requirement: TlsRequirement): string {
+function describeCertificate({ socket }: SmtpSession, requirement: TlsRequirement): string {
   const certificate = (socket as TLSSocket).getPeerX509Certificate();
   if (!certificate) throw new SessionError('tls', 'the server has no certificate');
-  const short = (text = ''): string => text.replace(/\p{Cc}+/gu, ', ').slice(0, EVIDENCE_CHARS_MAX);
+  const truncate = (text = ''): string => text.replace(/\p{Cc}+/gu, ', ').slice(0, EVIDENCE_CHARS_MAX);
   const { subject, issuer, fingerprint256 } = certificate;
   const digest = fingerprint256.replaceAll(':', '').toLowerCase();
   const usable = requirement.kind === 'dane' ? requirement.usable : [];
-  const pinned = usable.find((record) => record.usage === DANE_EE && matches(record, certificate));
+  const pinned = usable.find((record) => record.usage === DANE_EE && matchesTlsa(record, certificate));
   const records = pinned ? [pinned] : usable.filter(({ usage }) => usage !== DANE_EE).slice(0, 3);
   return [
-    `certificate ${short(subject)}, issued by ${short(issuer)}, SHA-256 ${digest}`,
-    ...records.map((record) => `TLSA ${short(textOf(record))}`),
+    `certificate ${truncate(subject)}, issued by ${truncate(issuer)}, SHA-256 ${digest}`,
+    ...records.map((record) => `TLSA ${truncate(formatTlsa(record))}`),
   ].join('; ');
 }
 
-type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'refusalOf'> & { hostname?: string };
+type CertificateRules = Pick<SessionOptions, 'tlsOptions' | 'verifyPeer'> & { hostname?: string };
 
 function certificateRules(
   requirement: TlsRequirement,
@@ -151,13 +156,13 @@ function certificateRules(
   keyExchange: KeyExchange,
 ): CertificateRules {
   if (requirement.kind !== 'dane' || requirement.usable.length === 0)
-    return { tlsOptions: settings.tlsOptionsOf(level, keyExchange) };
+    return { tlsOptions: settings.getTlsOptions(level, keyExchange) };
   const check = settings.daneChecks(requirement, keyExchange);
   return {
     hostname: requirement.host,
     tlsOptions: check.options,
-    refusalOf(socket) {
-      const verdict = check.verdictOn(socket);
+    verifyPeer(socket) {
+      const verdict = check.verify(socket);
       if (verdict === 'right') return null;
       if (verdict === 'learned') return new SessionError('tls', 'connect again', null, ANCHOR_LEARNED);
       return new SessionError('tls', verdict.text, null, verdict.code);
@@ -168,7 +173,8 @@ function certificateRules(
 async function authenticate(session: SmtpSession, spec: DestinationSpec): Promise<void> {
   if (spec.user === null) return;
   // Sending a password unencrypted requires an explicit `tls: none` (RFC 4954 §9).
-  if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, so the password is not sent');
+  if (describeTls(session) === null && spec.tls !== 'none')
+    throw new Error('no TLS, so the password is not sent');
   // Repeated failures could lock the account for the other gateways too.
   if (spec.passwordFile === null ? !spec.tenant : !existsSync(spec.passwordFile))
     throw new Error(`this gateway has no password for ${spec.user}`);
@@ -180,19 +186,19 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
   await session.logIn({ user: spec.user, password });
 }
 
-function resultOfFailedStart(error: unknown): DeliveryResult {
+function toStartFailureResult(error: unknown): DeliveryResult {
   const { message } = error as Error;
   if (!(error instanceof SessionError)) return localResult('later', '4.4.2', message);
   if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', message);
   if (error.reply !== null) {
-    const result = resultOfReply(error.reply, false);
+    const result = parseReplyResult(error.reply, false);
     // A 554 greeting (RFC 5321 §3.1) concerns the server, not the message, so it only defers.
     return { ...result, outcome: 'later', status: result.status.replace(/^[25]/, '4') };
   }
   return localResult('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
 }
 
-const nextHopOf = ({ hostname, address, port }: Dialled): string =>
+const formatNextHop = ({ hostname, address, port }: Dialled): string =>
   `${isIP(hostname) ? '' : hostname}[${address}]:${port}`;
 
 /** A server that rejects plain text after its own TLS has failed will accept the message once TLS works (RFC 3207 §4). */
@@ -205,7 +211,7 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
 }
 
 /** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
-function connectionOver(
+function wrapSession(
   session: SmtpSession,
   dialled: Dialled,
   authenticatedBy: PeerAuthentication | null,
@@ -215,17 +221,17 @@ function connectionOver(
   const { socket, replies } = session;
   let sent = 0;
   // Between messages, the only thing a server sends is a shutdown notice (RFC 5321 §3.8).
-  const listen = (): void => {
+  const watchForShutdown = (): void => {
     replies.wake = () => socket.destroy();
-    if (replies.isEarly) socket.destroy();
+    if (replies.hasUnsolicitedReply) socket.destroy();
   };
-  listen();
+  watchForShutdown();
   const offers = (extension: string): boolean => session.offered(extension) !== null;
   return {
-    nextHop: nextHopOf(dialled),
-    tls: tlsOf(session),
-    proof: tlsOf(session) === null ? null : authenticatedBy,
-    certificateFault: certificateErrorOf(session),
+    nextHop: formatNextHop(dialled),
+    tls: describeTls(session),
+    proof: describeTls(session) === null ? null : authenticatedBy,
+    certificateFault: getCertificateError(session),
     offer: {
       dsn: offers('DSN'),
       eightBitMime: offers('8BITMIME'),
@@ -237,7 +243,7 @@ function connectionOver(
     get usable() {
       return !socket.destroyed && socket.writable;
     },
-    get carried() {
+    get sentCount() {
       return sent;
     },
     openedAtMs: performance.now(),
@@ -245,7 +251,7 @@ function connectionOver(
       sent += 1;
       replies.wake = null;
       const delivered = await transact(session, transmission, content, sizeBytes, limits, sent > 1);
-      listen();
+      watchForShutdown();
       return isFallback ? { ...delivered, results: delivered.results.map(deferIfTlsRequired) } : delivered;
     },
     onEnd: (listener) => void socket.once('close', listener),

@@ -9,15 +9,15 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { DialError, type Dialled, serverOf } from '#node/mail/smtp-client/dial-host.ts';
+import { DialError, type Dialled, formatServer } from '#node/mail/smtp-client/dial-host.ts';
 import { ANCHOR_LEARNED, LARGE_HELLO_FAILED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import {
+  effectiveTlsLevel,
+  getPeerAuthentication,
   type KeyExchange,
-  levelFor,
   meetsLevel,
-  peerAuthenticationOf,
   type TlsLevel,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -33,8 +33,8 @@ const REQUIRED_BY = {
 };
 
 const FAILED_SERVERS_MAX = 10; // Per search: servers that accept TCP but fail at SMTP.
-const HANDSHAKE_MEMORY_MS = 600_000;
-const CLASSIC_MEMORY_MS = DAY_MS; // Finding out again can take a whole timeout.
+const HANDSHAKE_TTL_MS = 600_000;
+const CLASSIC_TTL_MS = DAY_MS; // Finding out again can take a whole timeout.
 
 export type RecordTlsSession = (
   spec: DestinationSpec,
@@ -46,16 +46,16 @@ export interface ConnectorPorts {
   readonly dial: Dial;
   readonly connectionSettings: ConnectionSettings;
   /** How long to suspend a destination after `failures` consecutive failures. */
-  readonly waitAfter: (failures: number) => number;
+  readonly retryDelayMs: (failures: number) => number;
   /** Records the result of a connection that was to use TLS. */
-  readonly noteSession?: RecordTlsSession | undefined;
+  readonly recordSession?: RecordTlsSession | undefined;
   readonly now: () => number;
   readonly log: Log;
 }
 
 export interface ConnectedServer {
   readonly connection: Connection;
-  /** In the format of `serverOf`. */
+  /** In the format of `formatServer`. */
   readonly server: string;
   /** The destination has more than one server. */
   readonly hasOthers: boolean;
@@ -65,7 +65,7 @@ export interface Connector {
   /** `failedBefore`: a waiting message was deferred by a failed handshake. Rejects with `DialError`. */
   connect(avoid: readonly string[], failedBefore: () => boolean): Promise<ConnectedServer>;
   /** There is no failed handshake to remember. */
-  readonly isAtRest: boolean;
+  readonly isIdle: boolean;
 }
 
 export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): Connector {
@@ -75,19 +75,19 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
   /** The servers that could be reached only with a classic key exchange, and since when. */
   const classicServers = new Map<string, number>();
 
-  function forgetOld(): void {
+  function pruneExpired(): void {
     for (const [server, sinceMs] of classicServers)
-      if (now() - sinceMs > CLASSIC_MEMORY_MS) classicServers.delete(server);
+      if (now() - sinceMs > CLASSIC_TTL_MS) classicServers.delete(server);
     for (const [server, { lastMs }] of handshakes)
-      if (now() - lastMs > HANDSHAKE_MEMORY_MS) handshakes.delete(server);
+      if (now() - lastMs > HANDSHAKE_TTL_MS) handshakes.delete(server);
   }
 
   /** True when its handshakes have been failing for at least one retry interval. */
-  function noteFailedHandshake(server: string): boolean {
-    forgetOld();
+  function recordFailedHandshake(server: string): boolean {
+    pruneExpired();
     const { firstMs = now() } = handshakes.get(server) ?? {};
     handshakes.set(server, { firstMs, lastMs: now() });
-    return now() - firstMs >= ports.waitAfter(1);
+    return now() - firstMs >= ports.retryDelayMs(1);
   }
 
   async function open(
@@ -105,8 +105,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     const code = outcome instanceof ConnectionError ? outcome.code : '';
     if (code === LOOPS_BACK) throw outcome; // The other servers would only send the message back here.
     if (code === ANCHOR_LEARNED || level === 'none' || needsClassicRetry(code, keyExchange)) return outcome;
-    ports.noteSession?.(spec, dialled, outcome);
-    const server = serverOf(dialled);
+    ports.recordSession?.(spec, dialled, outcome);
+    const server = formatServer(dialled);
     if (outcome instanceof ConnectionError) classicServers.delete(server);
     else {
       handshakes.delete(server);
@@ -115,14 +115,14 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     return outcome;
   }
 
-  /** Tries the servers in turn. Those in `plain` are tried without TLS, unless their domain requires it. */
+  /** Tries the servers in turn. Those in `plainTextServers` are tried without TLS, unless their domain requires it. */
   async function search(
     avoid: readonly string[],
     plainTextServers: readonly string[],
   ): Promise<ConnectedServer | { error: DialError; failed: FailedServer[] }> {
     const failed: FailedServer[] = [];
     let isClassicRetry = false;
-    forgetOld();
+    pruneExpired();
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
         connectTimeoutMs: connectionSettings.connectTimeoutMs,
@@ -136,17 +136,17 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
           error instanceof DialError &&
           error.result.status === '4.7.5'
         )
-          throw unverified(error.result);
+          throw unverifiedError(error.result);
         if (failed.length === 0) throw error;
         return null; // An earlier server's reply is more useful than `no address is left`.
       });
       if (dialled === null) break;
-      const server = serverOf(dialled);
-      const level = levelFor(dialled.requirement, spec.tls);
-      if (spec.boundTo && !meetsLevel(peerAuthenticationOf(dialled.requirement, level), spec.boundTo)) {
+      const server = formatServer(dialled);
+      const level = effectiveTlsLevel(dialled.requirement, spec.tls);
+      if (spec.boundTo && !meetsLevel(getPeerAuthentication(dialled.requirement, level), spec.boundTo)) {
         dialled.socket.destroy();
         const text = `${dialled.hostname} is not covered by ${spec.boundTo === 'dane' ? 'DANE' : 'DANE or MTA-STS'}`;
-        failed.push({ server, error: unverified({ text }), mayFallBack: false });
+        failed.push({ server, error: unverifiedError({ text }), mayFallBack: false });
         continue;
       }
       const isOptional = level === 'opportunistic';
@@ -162,11 +162,11 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       }
       const error = spec.requiresTls
         ? requireTlsFailure(connection)
-        : requiredByDomain(connection, dialled.requirement);
+        : withPolicyHint(connection, dialled.requirement);
       // A password is never sent in plain text.
       const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
       const isUnverified = spec.boundTo && error.result.outcome === 'later' && isTlsFault(connection);
-      failed.push({ server, error: isUnverified ? unverified(error.result) : error, mayFallBack });
+      failed.push({ server, error: isUnverified ? unverifiedError(error.result) : error, mayFallBack });
     }
     // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
     const decisive =
@@ -178,13 +178,13 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
 
   return {
     async connect(avoid, failedBefore) {
-      if (spec.notKnown) throw new DialError(localResult('later', '4.3.5', spec.notKnown));
+      if (spec.deferralReason) throw new DialError(localResult('later', '4.3.5', spec.deferralReason));
       if (spec.isUnverifiable)
-        throw unverified({ text: 'the route has changed, and is not approved for the TLS method' });
+        throw unverifiedError({ text: 'the route has changed, and is not approved for the TLS method' });
       const first = await search(avoid, []);
       if ('connection' in first) return first;
       const plainTextServers = first.failed
-        .filter(({ server, mayFallBack }) => mayFallBack && (noteFailedHandshake(server) || failedBefore()))
+        .filter(({ server, mayFallBack }) => mayFallBack && (recordFailedHandshake(server) || failedBefore()))
         .map(({ server }) => server);
       if (plainTextServers.length === 0) throw first.error;
       ports.log.warn(
@@ -198,8 +198,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       if ('connection' in second) return second;
       throw second.error;
     },
-    get isAtRest() {
-      forgetOld();
+    get isIdle() {
+      pruneExpired();
       return handshakes.size === 0 && classicServers.size === 0;
     },
   };
@@ -217,11 +217,11 @@ const needsClassicRetry = (code: string, keyExchange: KeyExchange): boolean =>
 
 const isTlsFault = ({ isTlsFailure, code }: ConnectionError): boolean => isTlsFailure || code === NO_STARTTLS;
 
-const unverified = ({ text, nextHop }: Pick<DeliveryResult, 'text' | 'nextHop'>): DialError =>
+const unverifiedError = ({ text, nextHop }: Pick<DeliveryResult, 'text' | 'nextHop'>): DialError =>
   new DialError({ ...localResult('later', '4.7.5', text), ...(nextHop && { nextHop }), isUnverified: true });
 
 /** Adds the domain's policy to the text of a TLS failure that it caused. */
-function requiredByDomain(error: ConnectionError, { kind }: TlsRequirement): DialError {
+function withPolicyHint(error: ConnectionError, { kind }: TlsRequirement): DialError {
   if (kind === 'none' || !isTlsFault(error)) return error;
   return new DialError({ ...error.result, text: `${error.result.text} (${REQUIRED_BY[kind]})` });
 }
@@ -237,27 +237,27 @@ function requireTlsFailure(error: ConnectionError): DialError {
  * Counts connections to other domains' MX hosts for TLS reports (RFC 8460 §4.2, §4.3). Hosts from the mailer table are
  * excluded.
  */
-export function countingSessions(statistics: Pick<TlsStatistics, 'note'>): RecordTlsSession {
-  return ({ target, ignoresDemands }, { requirement, hostname, address, from = '' }, outcome) => {
-    if (target.kind !== 'mx' || ignoresDemands) return;
+export function createSessionRecorder(statistics: Pick<TlsStatistics, 'record'>): RecordTlsSession {
+  return ({ target, ignoresTlsPolicy }, { requirement, hostname, address, from = '' }, outcome) => {
+    if (target.kind !== 'mx' || ignoresTlsPolicy) return;
     const fault =
       outcome instanceof ConnectionError
-        ? failureOfError(outcome)
-        : failureOfConnection(outcome, requirement, hostname);
+        ? errorFailureCode(outcome)
+        : connectionFailureCode(outcome, requirement, hostname);
     const host = hostname.toLowerCase();
     if (fault !== 'network')
-      statistics.note({ domain: target.domain, requirement, host, address, from, fault });
+      statistics.record({ domain: target.domain, requirement, host, address, from, fault });
   };
 }
 
 /** Network failures are not reported (§4.3.4). */
-function failureOfError({ isTlsFailure, code }: ConnectionError): string {
+function errorFailureCode({ isTlsFailure, code }: ConnectionError): string {
   if (code === NO_STARTTLS) return code;
   return isTlsFailure ? code || 'HANDSHAKE_FAILED' : 'network';
 }
 
 /** Returns null if the connection meets the domain's policy. In testing mode, the message is delivered despite a failure. */
-function failureOfConnection(
+function connectionFailureCode(
   { tls, certificateFault }: Connection,
   requirement: TlsRequirement,
   host: string,

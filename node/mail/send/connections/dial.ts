@@ -20,22 +20,22 @@ import {
   type Dialled,
   type DialOptions,
   dialHost,
+  formatServer,
   ownAddresses,
   type Source,
-  serverOf,
 } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
-import { type SecureDns, secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
+import { type SecureDns, secureDnsFromSettings } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
-import { hostOf } from '#node/platform/service-address/local-addresses.ts';
-import { type StsPolicies, stsPolicies } from '../tls/sts-policies.ts';
+import { stripCidrPrefix } from '#node/platform/service-address/local-addresses.ts';
+import { createStsPolicies, type StsPolicies } from '../tls/sts-policies.ts';
 import type { TlsStatistics } from '../tls/tls-statistics.ts';
-import { mxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
+import { createMxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
 
 const BACKOFF_MS = 60_000;
 
@@ -47,7 +47,7 @@ export interface MxResolver {
   /** Without it, an MX host is recognised as this gateway only by its EHLO reply. */
   readonly own?: OwnHost | undefined;
   /** Null if MTA-STS is disabled. */
-  readonly policies: Pick<StsPolicies, 'policyOf'> | null;
+  readonly policies: Pick<StsPolicies, 'getPolicy'> | null;
   /** Null if no validating resolver is configured, which disables DANE. */
   readonly dns: SecureDns | null;
   readonly ignoresDane?: boolean;
@@ -58,7 +58,7 @@ export interface MxResolver {
 /** Three tries with doubling timeouts, so that unresponsive DNS costs 30 seconds rather than minutes. */
 const resolver = new Resolver({ timeout: 4000, tries: 3 });
 
-export const systemRecords: ResolveRecords = async (domain, type) =>
+export const resolveWithSystemDns: ResolveRecords = async (domain, type) =>
   (await resolver.resolve(domain, type)) as unknown[];
 
 /** `source` applies to SMTP connections to other servers. */
@@ -67,18 +67,18 @@ export function createDial(mx: MxResolver, source: Source = {}): Dial {
     const options = spec.isOwn || spec.webmail ? dialOptions : { ...dialOptions, source };
     return spec.target.kind === 'host'
       ? dialHost(spec.target.host, spec.port, options)
-      : dialMx(spec.target.domain, spec.port, options, resolverFor(spec, mx)).catch((error: unknown) => {
+      : dialMx(spec.target.domain, spec.port, options, adaptResolver(spec, mx)).catch((error: unknown) => {
           throw spec.target.kind === 'mx' && spec.target.isNamed ? asTemporary(error) : error;
         });
   };
 }
 
-function resolverFor({ target, ignoresDemands }: DestinationSpec, mx: MxResolver): MxResolver {
+function adaptResolver({ target, ignoresTlsPolicy }: DestinationSpec, mx: MxResolver): MxResolver {
   // A domain named in the mailer table may have internal MX hosts.
   const isNamed = target.kind === 'mx' && target.isNamed === true;
   return {
     ...mx,
-    ...(ignoresDemands ? { policies: null, ignoresDane: true } : {}),
+    ...(ignoresTlsPolicy ? { policies: null, ignoresDane: true } : {}),
     ...(isNamed ? { blockLocalAddresses: false, own: undefined } : {}),
   };
 }
@@ -101,27 +101,27 @@ interface MxError extends Error {
 
 async function dialMx(domain: string, port: number, options: DialOptions, mx: MxResolver): Promise<Dialled> {
   const { source = {} } = options;
-  const policy = (await mx.policies?.policyOf(domain)) ?? null;
+  const policy = (await mx.policies?.getPolicy(domain)) ?? null;
   const { dns, ignoresDane = false } = mx;
-  const records = mxRecords(mx.resolveRecords, { port, policy, dns, ignoresDane }, mx.own, source);
+  const records = createMxRecords(mx.resolveRecords, { port, policy, dns, ignoresDane }, mx.own, source);
   // Loaded lazily. A gateway with a route for every next hop never needs it.
   const { default: mxConnect } = await import('mx-connect');
   try {
-    const found = await mxConnect({
+    const connection = await mxConnect({
       target: domain,
       port,
       maxConnectTime: options.connectTimeoutMs,
       ignoreMXHosts: options.avoid.flatMap((server) => {
         const address = server.slice(1, server.lastIndexOf(']'));
-        return server === serverOf({ address, port }) ? [address] : [];
+        return server === formatServer({ address, port }) ? [address] : [];
       }),
       localAddressIPv4: source.bindAddress,
       localAddressIPv6: source.bindAddress6,
       dnsOptions: { resolveRecords: records.resolveRecords, blockLocalAddresses: mx.blockLocalAddresses },
     });
-    found.socket.setNoDelay(true);
-    const { socket, hostname, host } = found;
-    const requirement = records.requirementAt(hostname);
+    connection.socket.setNoDelay(true);
+    const { socket, hostname, host } = connection;
+    const requirement = records.getRequirement(hostname);
     if (requirement === null) {
       socket.destroy();
       throw new Error(`the TLS requirements of ${domain} for ${hostname} are unknown`);
@@ -130,23 +130,24 @@ async function dialMx(domain: string, port: number, options: DialOptions, mx: Mx
       socket,
       hostname,
       address: host,
-      port: found.port,
+      port: connection.port,
       from: socket.localAddress,
       requirement,
       hasOthers: records.addresses > 1,
     };
   } catch (error) {
     const { code } = error as MxError;
-    if (code === NO_TLSA || code === NOT_IN_POLICY) mx.onNoHostAllowed?.(domain, records.byPolicy, code);
+    if (code === NO_TLSA || code === NOT_IN_POLICY)
+      mx.onNoHostAllowed?.(domain, records.policyRequirement, code);
     if (code === 'ENOTFOUND' && records.hasExcluded)
       throw new DialError(
         localResult('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
       );
-    throw new DialError(resultOfMxError(domain, error as MxError, records.hasFailed || records.hasExcluded));
+    throw new DialError(toMxErrorResult(domain, error as MxError, records.hasFailed || records.hasExcluded));
   }
 }
 
-function resultOfMxError(domain: string, error: MxError, isIncomplete: boolean): DeliveryResult {
+function toMxErrorResult(domain: string, error: MxError, isIncomplete: boolean): DeliveryResult {
   if (error.code === 'ENULLMX') return localResult('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2
   if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', LOOP_TEXT);
   if (error.code === NOT_IN_POLICY) {
@@ -171,7 +172,7 @@ interface Hop {
   readonly port: number;
 }
 
-const nameOf = ({ target, port }: Hop): string =>
+const hopKey = ({ target, port }: Hop): string =>
   `${target.kind === 'host' ? target.host : `mx:${target.domain}`}:${port}`;
 
 /**
@@ -184,31 +185,31 @@ function dialWithFailover(dial: Dial, now: () => number): Dial {
   const backOffUntilMs = new Map<string, number>();
   let roundRobinCounter = 0;
 
-  function inOrder({ target, port, others = [], spread }: DestinationSpec): Hop[] {
-    const all: Hop[] = [{ target, port }, ...others];
-    const from = spread ? roundRobinCounter++ % all.length : 0;
-    const rotated = [...all.slice(from), ...all.slice(0, from)];
-    const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(nameOf(hop)) ?? 0);
+  function orderHops({ target, port, others = [], spread }: DestinationSpec): Hop[] {
+    const hops: Hop[] = [{ target, port }, ...others];
+    const from = spread ? roundRobinCounter++ % hops.length : 0;
+    const rotated = [...hops.slice(from), ...hops.slice(0, from)];
+    const isBackedOff = (hop: Hop): boolean => now() < (backOffUntilMs.get(hopKey(hop)) ?? 0);
     return [...rotated.filter((hop) => !isBackedOff(hop)), ...rotated.filter(isBackedOff)];
   }
 
   return async (spec, options) => {
     if (spec.others === undefined) return dial(spec, options);
-    let last: DialError | null = null;
-    for (const hop of inOrder(spec)) {
+    let lastError: DialError | null = null;
+    for (const hop of orderHops(spec)) {
       try {
         const dialled = await dial({ ...spec, ...hop }, options);
-        backOffUntilMs.delete(nameOf(hop));
+        backOffUntilMs.delete(hopKey(hop));
         return { ...dialled, hasOthers: true };
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
         // A host that is only being avoided is not down.
-        if (options.avoid.length === 0) backOffUntilMs.set(nameOf(hop), now() + BACKOFF_MS);
+        if (options.avoid.length === 0) backOffUntilMs.set(hopKey(hop), now() + BACKOFF_MS);
         // A temporary failure of any host takes precedence over permanent ones.
-        if (last === null || last.result.outcome === 'refused') last = error;
+        if (lastError === null || lastError.result.outcome === 'refused') lastError = error;
       }
     }
-    throw last ?? new Error('the route has no host');
+    throw lastError ?? new Error('the route has no host');
   };
 }
 
@@ -217,7 +218,7 @@ const POLICY_BYTES_MAX = 64 * 1024; // RFC 8461 §3.3
 const RENEW_POLL_MS = 3_600_000;
 
 /** Connects to other domains' mail servers, using DNS and honouring DANE and MTA-STS. */
-export function internetDialler(
+export function createInternetDialler(
   { settings, layout, log }: ProcessContext,
   now: () => number,
   statistics: TlsStatistics,
@@ -226,17 +227,17 @@ export function internetDialler(
   const limits = { timeoutMs: POLICY_MS_MAX, bytesMax: POLICY_BYTES_MAX, redirects: 'none' } as const;
   const get = (url: string) => guardedGet({ url, ...limits }, null, settings.fetch);
   const path = join(layout.queueState, 'mta-sts.json');
-  const dns = secureDnsOf(settings);
+  const dns = secureDnsFromSettings(settings);
   // If a validating resolver is configured, use it for all lookups of a domain.
   const txt = async (name: string): Promise<string[][]> =>
     dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
   const policies = settings.send.mtaSts
-    ? stsPolicies({ txt, get, path, now, log, onFault: statistics.noPolicy })
+    ? createStsPolicies({ txt, get, path, now, log, onFault: statistics.recordPolicyFailure })
     : null;
   const run = (): unknown => policies?.renew();
   // Whichever gateway holds them would send the message to itself or back to this one.
   const virtualAddresses = settings.service.addresses
-    .map(hostOf)
+    .map(stripCidrPrefix)
     .map(
       (address) => new SocketAddress({ address, family: address.includes(':') ? 'ipv6' : 'ipv4' }).address,
     );
@@ -244,13 +245,13 @@ export function internetDialler(
     { name: 'renew MTA-STS policies', intervalMs: RENEW_POLL_MS, run, detached: true },
   ]);
   const resolver: MxResolver = {
-    resolveRecords: systemRecords,
+    resolveRecords: resolveWithSystemDns,
     blockLocalAddresses: true,
     own: { names: gatewayNames(settings), addresses: () => [...ownAddresses(), ...virtualAddresses] },
     dns,
     policies,
     onNoHostAllowed: (domain, requirement, fault) =>
-      statistics.note({ domain, requirement, host: '', address: '', fault }),
+      statistics.record({ domain, requirement, host: '', address: '', fault }),
   };
   return { dial: dialWithFailover(createDial(resolver, settings.send), now), stop };
 }

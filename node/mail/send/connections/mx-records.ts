@@ -8,7 +8,7 @@ import { isUsable, type Source } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { type RequirementSources, requirementAt } from '../tls/find-tlsa.ts';
+import { type RequirementSources, resolveTlsRequirement } from '../tls/find-tlsa.ts';
 
 /** Rejects with `code` ENOTFOUND or ENODATA when there is no such record. */
 export type ResolveRecords = (domain: string, type: string) => Promise<unknown[]>;
@@ -28,9 +28,9 @@ export interface MxRecords {
   /** The number of distinct addresses found. */
   readonly addresses: number;
   /** The TLS requirement for one of the domain's hosts; null if it was never determined, so the host must not be used. */
-  requirementAt(host: string): TlsRequirement | null;
+  getRequirement(host: string): TlsRequirement | null;
   /** The requirement for hosts without DANE. */
-  readonly byPolicy: TlsRequirement;
+  readonly policyRequirement: TlsRequirement;
 }
 
 const HOSTS_MAX = 30; // More hosts than this are never needed.
@@ -40,7 +40,7 @@ interface MxRecord {
   readonly priority?: number;
 }
 
-export function mxRecords(
+export function createMxRecords(
   resolve: ResolveRecords,
   rules: RequirementSources,
   self?: OwnHost,
@@ -52,7 +52,7 @@ export function mxRecords(
   const usable = new Set<string>();
   const lookups = new Map<string, Promise<string[]>>();
   const requirements = new Map<string, TlsRequirement>();
-  const byPolicy: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
+  const policyRequirement: TlsRequirement = policy === null ? NO_REQUIREMENT : { kind: 'mta-sts', policy };
 
   /** The other names that a host's certificate may have; null if the MX records are not DNSSEC-signed. */
   let nextHop: readonly string[] | null = null;
@@ -60,7 +60,7 @@ export function mxRecords(
   async function query(name: string, type: string): Promise<unknown[]> {
     if (dns === null) return resolve(name, type);
     const { records, isSecure, owner } = await dns(name, type as 'MX' | 'A' | 'AAAA');
-    if (type === 'MX') nextHop = isSecure ? [...new Set([normalised(name), owner])] : null;
+    if (type === 'MX') nextHop = isSecure ? [...new Set([normaliseHost(name), owner])] : null;
     if (records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
     return [...records];
   }
@@ -77,8 +77,8 @@ export function mxRecords(
   }
 
   /** One DNS query serves both the loop check and the connection. */
-  function addressesOf(host: string, type: string): Promise<string[]> {
-    const key = `${type} ${normalised(host)}`;
+  function resolveAddresses(host: string, type: string): Promise<string[]> {
+    const key = `${type} ${normaliseHost(host)}`;
     const result = lookups.get(key) ?? (lookUp(host, type) as Promise<string[]>);
     lookups.set(key, result);
     return result;
@@ -91,9 +91,9 @@ export function mxRecords(
     const isOwn = await Promise.all(
       records.map(async ({ exchange }) => {
         if (!exchange || isIP(exchange)) return local.has(exchange ?? '');
-        if (self.names.map(normalised).includes(normalised(exchange))) return true;
+        if (self.names.map(normaliseHost).includes(normaliseHost(exchange))) return true;
         const found = await Promise.all(
-          ['A', 'AAAA'].map((type) => addressesOf(exchange, type).catch(() => [])),
+          ['A', 'AAAA'].map((type) => resolveAddresses(exchange, type).catch(() => [])),
         );
         return found.flat().some((address) => local.has(address));
       }),
@@ -106,23 +106,23 @@ export function mxRecords(
   }
 
   async function usableAddresses(host: string, type: string): Promise<string[]> {
-    const all = await addressesOf(host, type);
-    const filtered = all.filter((address) => isUsable(address, source));
-    hasExcluded ||= filtered.length < all.length;
+    const resolved = await resolveAddresses(host, type);
+    const filtered = resolved.filter((address) => isUsable(address, source));
+    hasExcluded ||= filtered.length < resolved.length;
     for (const address of filtered) usable.add(address);
     return filtered;
   }
 
-  async function allowed(hosts: readonly string[]): Promise<Set<string>> {
+  async function filterAllowedHosts(hosts: readonly string[]): Promise<Set<string>> {
     let fault: Error | null = null;
     const found = await Promise.all(
       hosts.map(async (host) => {
-        const requirement = await requirementAt(host, nextHop, rules).catch((error: Error) => {
+        const requirement = await resolveTlsRequirement(host, nextHop, rules).catch((error: Error) => {
           fault = error;
           hasFailed = true;
           return null;
         });
-        if (requirement !== null) requirements.set(normalised(host), requirement);
+        if (requirement !== null) requirements.set(normaliseHost(host), requirement);
         return requirement === null ? [] : [host];
       }),
     );
@@ -140,8 +140,8 @@ export function mxRecords(
       const records = await preferredToSelf(found);
       const hosts = records.flatMap(({ exchange }) => (exchange ? [exchange] : []));
       // Without MX records, the domain itself is the host.
-      const allowedHosts = await allowed(records.length === 0 ? [name] : hosts);
-      return shuffled(records.filter(({ exchange }) => !exchange || allowedHosts.has(exchange)));
+      const allowedHosts = await filterAllowedHosts(records.length === 0 ? [name] : hosts);
+      return shuffle(records.filter(({ exchange }) => !exchange || allowedHosts.has(exchange)));
     },
     get hasFailed() {
       return hasFailed;
@@ -153,21 +153,22 @@ export function mxRecords(
       return usable.size;
     },
     // An address literal is not looked up.
-    requirementAt: (host) => requirements.get(normalised(host)) ?? (isIP(host) === 0 ? null : byPolicy),
-    byPolicy,
+    getRequirement: (host) =>
+      requirements.get(normaliseHost(host)) ?? (isIP(host) === 0 ? null : policyRequirement),
+    policyRequirement,
   };
 }
 
-const normalised = (host: string): string => host.toLowerCase().replace(/\.$/, '');
+const normaliseHost = (host: string): string => host.toLowerCase().replace(/\.$/, '');
 
 function mostPreferred(records: readonly MxRecord[]): MxRecord[] {
   return records.toSorted((a, b) => (a.priority ?? 0) - (b.priority ?? 0)).slice(0, HOSTS_MAX);
 }
 
 /** mx-connect's sort by preference is stable, so this order survives among equals. */
-function shuffled<T>(list: readonly T[]): T[] {
+function shuffle<T>(list: readonly T[]): T[] {
   return list
-    .map((item) => ({ item, at: Math.random() }))
-    .sort((a, b) => a.at - b.at)
+    .map((item) => ({ item, rank: Math.random() }))
+    .sort((a, b) => a.rank - b.rank)
     .map(({ item }) => item);
 }

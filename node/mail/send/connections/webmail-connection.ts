@@ -8,15 +8,19 @@ import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
-import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
+import {
+  type DeliveryResult,
+  localResult,
+  parseReplyResult,
+} from '#node/mail/smtp-client/delivery-result.ts';
 import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
 import { DELIVERY_BYTES_MAX, DELIVERY_PATH } from '#node/partners/webmail/protocol/delivery.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { OUTDATED_SERVER } from '#node/storage/queue/webmail-state.ts';
-import { securedSocket } from '../webmail/webmail-tls.ts';
+import { upgradeToPinnedTls } from '../webmail/webmail-tls.ts';
 import { type Connection, ConnectionError, type ConnectionSettings } from './connection.ts';
 
-const END_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
+const RESPONSE_TIMEOUT_MS = 600_000; // As for the final dot of SMTP (RFC 5321 §4.5.3.2.6).
 const RESPONSE_CHARS_MAX = 300;
 const PREFIX_BYTES_MAX = 64 * 1024; // Room for the metadata that precedes the message.
 
@@ -30,38 +34,46 @@ const REPLIES: Readonly<Record<number, string>> = {
 };
 
 /** The content could not be read to its end. */
-class Unreadable extends Error {}
+class UnreadableContentError extends Error {}
 
 export async function openWebmailConnection(
   dialled: Dialled,
   tls: WebmailTls,
   settings: Pick<ConnectionSettings, 'idleTimeoutMs'>,
 ): Promise<Connection> {
-  const socket = await securedSocket(dialled.socket, tls, settings.idleTimeoutMs).catch((error: Error) => {
-    throw new ConnectionError(localResult('later', '4.7.5', `webmail server: ${error.message}`), true, '');
-  });
+  const socket = await upgradeToPinnedTls(dialled.socket, tls, settings.idleTimeoutMs).catch(
+    (error: Error) => {
+      throw new ConnectionError(localResult('later', '4.7.5', `webmail server: ${error.message}`), true, '');
+    },
+  );
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   agent.createConnection = () => httpClientStream(socket);
   socket.on('error', () => {}); // The close that follows fails any request in progress.
   let sent = 0;
 
-  /** `isWhole` tells whether the entire message was sent. */
+  /** `isFullySent` reports whether the entire message was sent. */
   function post(
     content: Buffer | Readable,
     sizeBytes: number,
-  ): Promise<{ response: IncomingMessage; isWhole: () => boolean }> {
+  ): Promise<{ response: IncomingMessage; isFullySent: () => boolean }> {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
-      const httpRequest = request({ agent, method: 'POST', path: DELIVERY_PATH, headers, timeout: END_MS });
+      const httpRequest = request({
+        agent,
+        method: 'POST',
+        path: DELIVERY_PATH,
+        headers,
+        timeout: RESPONSE_TIMEOUT_MS,
+      });
       httpRequest.once('response', (response) =>
-        resolve({ response, isWhole: () => httpRequest.writableFinished }),
+        resolve({ response, isFullySent: () => httpRequest.writableFinished }),
       );
       httpRequest.once('error', reject);
       httpRequest.once('timeout', () => httpRequest.destroy(new Error('no answer in time')));
       if (Buffer.isBuffer(content)) httpRequest.end(content);
       else
         content
-          .once('error', ({ message }) => httpRequest.destroy(new Unreadable(message)))
+          .once('error', ({ message }) => httpRequest.destroy(new UnreadableContentError(message)))
           .pipe(httpRequest);
     });
   }
@@ -82,27 +94,28 @@ export async function openWebmailConnection(
     get usable() {
       return !socket.destroyed && socket.writable;
     },
-    get carried() {
+    get sentCount() {
       return sent;
     },
     openedAtMs: performance.now(),
     async deliver({ addresses }, content, sizeBytes) {
       const isFirst = sent === 0;
       sent += 1;
-      const all = (result: DeliveryResult): DeliveryResult[] => addresses.map(() => result);
+      const forAllRecipients = (result: DeliveryResult): DeliveryResult[] => addresses.map(() => result);
       try {
-        const { response, isWhole } = await post(content, sizeBytes);
+        const { response, isFullySent } = await post(content, sizeBytes);
         const { statusCode = 0 } = response;
         const responseText = (await text(response)).slice(0, RESPONSE_CHARS_MAX);
-        if (!isWhole()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
+        if (!isFullySent()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
         const reply =
           REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
-        return { results: all(resultOfReply(reply, false)), end: 'replied' };
+        return { results: forAllRecipients(parseReplyResult(reply, false)), end: 'replied' };
       } catch (error) {
         socket.destroy();
         const result = localResult('later', '4.4.2', `lost connection: ${(error as Error).message}`);
-        if (error instanceof Unreadable) return { results: all(result), end: 'unreadable' };
-        return { results: all(result), end: isFirst ? 'lost' : 'lost-unused' };
+        if (error instanceof UnreadableContentError)
+          return { results: forAllRecipients(result), end: 'unreadable' };
+        return { results: forAllRecipients(result), end: isFirst ? 'lost' : 'lost-unused' };
       } finally {
         if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
       }

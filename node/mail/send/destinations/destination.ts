@@ -13,9 +13,9 @@ import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError } from '#node/mail/smtp-client/dial-host.ts';
 import type { Connection } from '../connections/connection.ts';
 import { type ConnectedServer, type ConnectorPorts, createConnector } from '../connections/connector.ts';
-import { destinationLimits, isThrottling, type LimitPorts } from './throttle.ts';
+import { createDestinationLimits, isThrottling, type LimitPorts } from './throttle.ts';
 
-const IDLE_KEEP_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts recur within seconds.
+const IDLE_TIMEOUT_MS = 5000; // Slightly longer than Postfix's 2 s, because bursts recur within seconds.
 const MESSAGES_PER_CONNECTION_MAX = 1000; // Reconnecting lets a load balancer rebalance.
 const CONNECTION_AGE_MAX_MS = 300_000; // Postfix's limit for reusing a connection.
 const SERVERS_MAX = 5; // Per message and attempt, like Postfix's smtp_mx_address_limit.
@@ -25,7 +25,7 @@ const RESERVED_SHARE = 0.2; // Of the connections beyond the first, rounded up.
 const WAITING_MAX = 2000; // Jobs in memory, a few MB. The rest wait on disk.
 const WAITING_SLOW_MAX = 100; // For a rate-limited destination, so that operators can see the backlog on disk.
 const PROBES_MAX = 10; // Messages that probe whether a failed destination is back.
-const FAILURE_MEMORY_MS = 300_000; // Keeps the backoff growing while a server stays down.
+const FAILURE_TTL_MS = 300_000; // Keeps the backoff growing while a server stays down.
 
 /** A connection for one message. */
 export interface Slot {
@@ -33,7 +33,7 @@ export interface Slot {
   readonly isFresh: boolean;
   readonly onResults: (results: readonly DeliveryResult[]) => void;
   /** Whether recipients with these deferrals are tried at another server. */
-  readonly triesNext: (deferrals: readonly DeliveryResult[]) => boolean;
+  readonly shouldTryNextServer: (deferrals: readonly DeliveryResult[]) => boolean;
 }
 
 export interface Job {
@@ -41,23 +41,23 @@ export interface Job {
   /** Returns false to keep its place until the next `pump`. Must be cheap. */
   mayRun(): boolean;
   /**
-   * `again`: the connection ended before all recipients had an answer. `next`: deferred recipients are left for another
-   * server; `run` or `withdrawn` must follow.
+   * `again`: the connection ended before all recipients had a reply. `next`: deferred recipients are left for another
+   * server; `run` or `onWithdrawn` must follow.
    */
   run(slot: Slot): Promise<'done' | 'again' | 'next'>;
   /** Its previous attempt ended with a failed TLS handshake. */
   readonly failedHandshake: boolean;
   /** The destination is unreachable and suspended until `untilMs`. */
-  unreachable(result: DeliveryResult, untilMs: number): void;
+  onUnreachable(result: DeliveryResult, untilMs: number): void;
   /** The job was withdrawn or no other server is available. The results so far stand. */
-  withdrawn(): void;
+  onWithdrawn(): void;
 }
 
 export interface DestinationPorts extends LimitPorts, ConnectorPorts {
   /** Whether the global limit allows another connection. `open` is this destination's count. */
   readonly mayOpen: (open: number) => boolean;
   /** False while nothing may be sent, for example because results could not be journaled. */
-  readonly mayCarry: () => boolean;
+  readonly canSend: () => boolean;
   /** Called after each successful connection. */
   readonly onReachable: (key: string) => void;
 }
@@ -74,19 +74,19 @@ export interface Destination {
   /** Connections open or being opened. */
   readonly open: number;
   /** It has no jobs, no connections and no state to remember. */
-  readonly forgettable: boolean;
+  readonly isDisposable: boolean;
   /** Starts runnable jobs, for example after another destination has released connections. */
   pump(): void;
   /** Lifts the suspension, on an operator's request. */
-  tryAgain(): void;
+  resume(): void;
   /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
   stop(timeoutMs: number): Promise<void>;
 }
 
-export function destination(spec: DestinationSpec, ports: DestinationPorts): Destination {
+export function createDestination(spec: DestinationSpec, ports: DestinationPorts): Destination {
   const { now } = ports;
   const waiting: Job[] = [];
-  const idle: { at: ConnectedServer; timer: NodeJS.Timeout }[] = [];
+  const idle: { server: ConnectedServer; timer: NodeJS.Timeout }[] = [];
   const live = new Set<Connection>();
   const runs = new Set<Promise<unknown>>();
   let dialling = 0;
@@ -99,16 +99,16 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   let suspended: { untilMs: number; result: DeliveryResult } | null = null;
   let stopped = false;
 
-  const limits = destinationLimits(spec, ports, () => pump());
-  const servers = createConnector(spec, ports);
+  const limits = createDestinationLimits(spec, ports, () => pump());
+  const connector = createConnector(spec, ports);
 
   function pump(): void {
     while (mayStart()) {
       const cached = idle.pop();
       if (cached) {
         clearTimeout(cached.timer);
-        track(transmit(cached.at, false, false));
-      } else if (dialling < waiting.length && limits.mayOpen(open()) && ports.mayOpen(open()))
+        track(transmit(cached.server, false, false));
+      } else if (dialling < waiting.length && limits.mayOpen(openCount()) && ports.mayOpen(openCount()))
         void connectAndSend();
       else return;
     }
@@ -116,8 +116,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
 
   /** `isCounted`: the rate limit has already admitted the next message. */
   function mayStart(isCounted = false): boolean {
-    if (stopped || waiting.length === 0 || !ports.mayCarry()) return false;
-    return (isCounted || limits.mayBegin()) && firstRunnable() >= 0;
+    if (stopped || waiting.length === 0 || !ports.canSend()) return false;
+    return (isCounted || limits.canStart()) && firstRunnable() >= 0;
   }
 
   /** Usually 0. Returns -1 if no job may run. */
@@ -128,8 +128,8 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   }
 
   function nextJob(): Job | undefined {
-    const at = firstRunnable();
-    return at < 0 ? undefined : waiting.splice(at, 1)[0];
+    const index = firstRunnable();
+    return index < 0 ? undefined : waiting.splice(index, 1)[0];
   }
 
   async function runJob(job: Job, slot: Slot): ReturnType<Job['run']> {
@@ -142,7 +142,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     }
   }
 
-  function open(): number {
+  function openCount(): number {
     return live.size + dialling + redialling;
   }
 
@@ -154,40 +154,40 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
   async function connectAndSend(): Promise<void> {
     // Under a rate limit, opening a connection uses up one message's slot, so none is opened for messages that must
     // wait.
-    const isCounted = limits.isSlow;
-    if (isCounted) limits.begins();
+    const isCounted = limits.isRateLimited;
+    if (isCounted) limits.countMessage();
     dialling += 1;
-    const at = await connect([], () => waiting.some((job) => job.failedHandshake));
+    const connected = await connect([], () => waiting.some((job) => job.failedHandshake));
     dialling -= 1;
     if (stopped) return;
-    if (at instanceof DialError) return onConnectFailed(at.result);
+    if (connected instanceof DialError) return onConnectFailed(connected.result);
     onConnected();
-    track(transmit(at, true, isCounted));
+    track(transmit(connected, true, isCounted));
   }
 
   async function connect(
     avoid: readonly string[],
     failedBefore: () => boolean,
   ): Promise<ConnectedServer | DialError> {
-    limits.opened();
-    let at: ConnectedServer;
+    limits.onOpened();
+    let connected: ConnectedServer;
     try {
-      at = await servers.connect(avoid, failedBefore);
+      connected = await connector.connect(avoid, failedBefore);
     } catch (error) {
-      limits.closed();
+      limits.onClosed();
       if (error instanceof DialError) return error;
       throw error;
     }
-    const { connection } = at;
+    const { connection } = connected;
     live.add(connection);
     connection.onEnd(() => {
-      limits.closed();
+      limits.onClosed();
       live.delete(connection);
-      const index = idle.findIndex((cached) => cached.at === at);
+      const index = idle.findIndex((cached) => cached.server === connected);
       if (index >= 0) clearTimeout(idle.splice(index, 1)[0]?.timer);
     });
     if (stopped) connection.drop();
-    return at;
+    return connected;
   }
 
   function onConnected(): void {
@@ -198,32 +198,36 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
 
   function onConnectFailed(result: DeliveryResult): void {
     if (live.size > 0 && result.outcome === 'later') {
-      limits.noMoreThan(live.size);
+      limits.capConnections(live.size);
       return;
     }
     failures += 1;
-    const untilMs = now() + ports.waitAfter(failures);
+    const untilMs = now() + ports.retryDelayMs(failures);
     // A message that is bound to TLS gets no second attempt, so it must not be given an earlier message's result.
     suspended = result.isUnverified ? null : { untilMs, result };
-    for (const job of waiting.splice(0)) job.unreachable(result, untilMs);
+    for (const job of waiting.splice(0)) job.onUnreachable(result, untilMs);
   }
 
-  async function transmit(at: ConnectedServer, isNewConnection: boolean, isCounted: boolean): Promise<void> {
-    const { connection } = at;
+  async function transmit(
+    connected: ConnectedServer,
+    isNewConnection: boolean,
+    isCounted: boolean,
+  ): Promise<void> {
+    const { connection } = connected;
     for (let isFirst = true; ; isFirst = false) {
       const needsRateToken = !(isFirst && isCounted);
       const job = mayStart(!needsRateToken) ? nextJob() : undefined;
       if (job === undefined) break;
-      if (needsRateToken) limits.begins();
-      const result = await runJob(job, slotAt(at, isNewConnection && isFirst, 1));
+      if (needsRateToken) limits.countMessage();
+      const result = await runJob(job, createSlot(connected, isNewConnection && isFirst, 1));
       if (result === 'again') waiting.unshift(job);
       if (result === 'next') {
         quit(connection);
-        void tryOtherServers(job, at.server);
+        void tryOtherServers(job, connected.server);
       }
       if (result !== 'done' || !connection.usable) break;
       if (
-        connection.carried >= MESSAGES_PER_CONNECTION_MAX ||
+        connection.sentCount >= MESSAGES_PER_CONNECTION_MAX ||
         performance.now() - connection.openedAtMs > CONNECTION_AGE_MAX_MS
       ) {
         quit(connection);
@@ -231,24 +235,30 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       }
     }
     if (!connection.usable) live.delete(connection);
-    if (live.has(connection)) cacheConnection(at);
+    if (live.has(connection)) cacheConnection(connected);
     pump();
   }
 
-  /** `nth` counts the servers tried for this message in this attempt, including this one. */
-  function slotAt({ connection, hasOthers }: ConnectedServer, isFresh: boolean, nth: number): Slot {
+  /** `serverCount` counts the servers tried for this message in this attempt, including this one. */
+  function createSlot(
+    { connection, hasOthers }: ConnectedServer,
+    isFresh: boolean,
+    serverCount: number,
+  ): Slot {
     return {
       connection,
       isFresh,
       onResults: limits.onResults,
-      triesNext(deferrals) {
+      shouldTryNextServer(deferrals) {
         // All hosts in a route are worth trying.
         const isShared =
           !spec.others && deferrals.every((result) => result.stage === 'rcpt' || isThrottling(result));
         // A server that did not reply to the content may have delivered it, and so may each further one.
         const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
         return (
-          hasOthers && !spec.webmail && nth < (isShared || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
+          hasOthers &&
+          !spec.webmail &&
+          serverCount < (isShared || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
         );
       },
     };
@@ -258,26 +268,26 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
    * Each connection replaces the previous one and carries only this message. The next message starts at the preferred
    * server again.
    */
-  async function tryOtherServers(job: Job, first: string): Promise<void> {
-    const tried = [first];
-    ports.log.info({ destination: spec.key, server: first }, 'deferred, trying the next server');
+  async function tryOtherServers(job: Job, firstServer: string): Promise<void> {
+    const tried = [firstServer];
+    ports.log.info({ destination: spec.key, server: firstServer }, 'deferred, trying the next server');
     for (let end = 'next'; end !== 'done'; ) {
       redialling += 1;
       failingOver.add(job);
-      const at = await connect(tried, () => job.failedHandshake);
+      const connected = await connect(tried, () => job.failedHandshake);
       redialling -= 1;
       if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
       const isStillQueued = failingOver.delete(job);
-      if (!isStillQueued || at instanceof DialError || !ports.mayCarry() || !job.mayRun()) {
-        if (isStillQueued) job.withdrawn();
+      if (!isStillQueued || connected instanceof DialError || !ports.canSend() || !job.mayRun()) {
+        if (isStillQueued) job.onWithdrawn();
         end = 'done';
       } else {
-        const run = runJob(job, slotAt(at, true, tried.length + 1));
+        const run = runJob(job, createSlot(connected, true, tried.length + 1));
         track(run);
         end = await run;
-        if (end === 'next') tried.push(at.server);
+        if (end === 'next') tried.push(connected.server);
       }
-      if (!(at instanceof DialError)) quit(at.connection);
+      if (!(connected instanceof DialError)) quit(connected.connection);
       if (stopped) return;
     }
     pump();
@@ -288,50 +298,50 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
     if (connection.usable) connection.quit();
   }
 
-  function cacheConnection(at: ConnectedServer): void {
+  function cacheConnection(connected: ConnectedServer): void {
     if (stopped) {
-      at.connection.quit();
+      connected.connection.quit();
       return;
     }
     const timer = setTimeout(() => {
-      const index = idle.findIndex((cached) => cached.at === at);
+      const index = idle.findIndex((cached) => cached.server === connected);
       if (index >= 0) idle.splice(index, 1);
-      quit(at.connection);
-    }, IDLE_KEEP_MS);
-    idle.push({ at, timer });
+      quit(connected.connection);
+    }, IDLE_TIMEOUT_MS);
+    idle.push({ server: connected, timer });
   }
 
   return {
     spec,
     add(job) {
       if (suspended !== null && now() < suspended.untilMs) {
-        job.unreachable(suspended.result, suspended.untilMs);
+        job.onUnreachable(suspended.result, suspended.untilMs);
         return;
       }
       waiting.push(job);
       pump();
     },
     withdraw(job) {
-      const at = waiting.indexOf(job);
-      if (at >= 0) waiting.splice(at, 1)[0]?.withdrawn();
-      else if (failingOver.delete(job)) job.withdrawn();
+      const index = waiting.indexOf(job);
+      if (index >= 0) waiting.splice(index, 1)[0]?.onWithdrawn();
+      else if (failingOver.delete(job)) job.onWithdrawn();
     },
     get isFull() {
-      const limit = failures > 0 ? PROBES_MAX : limits.isSlow ? WAITING_SLOW_MAX : WAITING_MAX;
+      const limit = failures > 0 ? PROBES_MAX : limits.isRateLimited ? WAITING_SLOW_MAX : WAITING_MAX;
       return waiting.length >= limit;
     },
     get suspendedUntilMs() {
       return suspended !== null && now() < suspended.untilMs ? suspended.untilMs : 0;
     },
     get open() {
-      return open();
+      return openCount();
     },
-    get forgettable() {
-      const isBackoffOver = suspended === null || now() >= suspended.untilMs + FAILURE_MEMORY_MS;
-      return waiting.length === 0 && open() === 0 && isBackoffOver && limits.isAtRest && servers.isAtRest;
+    get isDisposable() {
+      const isBackoffOver = suspended === null || now() >= suspended.untilMs + FAILURE_TTL_MS;
+      return waiting.length === 0 && openCount() === 0 && isBackoffOver && limits.isIdle && connector.isIdle;
     },
     pump,
-    tryAgain() {
+    resume() {
       suspended = null;
     },
     async stop(timeoutMs) {
@@ -339,7 +349,7 @@ export function destination(spec: DestinationSpec, ports: DestinationPorts): Des
       waiting.length = 0; // The messages stay in the queue and are found at the next start.
       for (const cached of idle.splice(0)) {
         clearTimeout(cached.timer);
-        cached.at.connection.quit();
+        cached.server.connection.quit();
       }
       const timer = setTimeout(() => {
         for (const connection of live) connection.drop();

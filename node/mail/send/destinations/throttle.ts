@@ -13,26 +13,26 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { ResolveRecords } from '../connections/mx-records.ts';
 
 const TICK_MS = 250; // The scheduler's tick (start.ts). Messages that become due between two ticks are sent together.
-const SLOW_FIRST_MS = 1000;
-const SLOW_MAX_MS = 60_000;
-const REMEMBERED_MS = 600_000; // How long a slowdown is remembered while no mail is sent.
+const PENALTY_MIN_MS = 1000;
+const PENALTY_MAX_MS = 60_000;
+const SLOWDOWN_TTL_MS = 600_000; // How long a slowdown is remembered while no mail is sent.
 const RAISE_AFTER = 50; // Successful deliveries before one more connection is allowed.
 
 export interface Throttle {
   /** The current connection limit. */
   readonly connectionsMax: number;
   /** A rate limit is in effect. */
-  readonly isSlow: boolean;
+  readonly isRateLimited: boolean;
   /** Whether the rate limit allows another message now. */
-  mayBegin(): boolean;
+  canStart(): boolean;
   /** Counts one message against the rate limit. */
-  begins(): void;
+  countMessage(): void;
   /** Adapts to the results for one message. */
   onResults(results: readonly DeliveryResult[]): void;
   /** There is no state to remember. */
-  readonly isAtRest: boolean;
+  readonly isIdle: boolean;
   /** Lowers the connection limit to what the server accepts. */
-  noMoreThan(connections: number): void;
+  capConnections(connections: number): void;
 }
 
 /** `now` returns epoch milliseconds. */
@@ -44,22 +44,22 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
   /** The interval imposed by throttling replies. */
   let penaltyMs = 0;
   let nextSendAtMs = 0;
-  let cooldownUntilMs = -REMEMBERED_MS;
+  let cooldownUntilMs = -SLOWDOWN_TTL_MS;
 
   const gap = (): number => Math.max(gapMs, penaltyMs);
 
   function slowDown(): void {
     // Concurrent connections get the same reply, so react only once.
-    if (now() < cooldownUntilMs && cooldownUntilMs - now() <= SLOW_MAX_MS) return;
+    if (now() < cooldownUntilMs && cooldownUntilMs - now() <= PENALTY_MAX_MS) return;
     limit = Math.max(1, Math.floor(limit / 2));
-    penaltyMs = Math.min(SLOW_MAX_MS, Math.max(SLOW_FIRST_MS, penaltyMs * 2));
+    penaltyMs = Math.min(PENALTY_MAX_MS, Math.max(PENALTY_MIN_MS, penaltyMs * 2));
     nextSendAtMs = now() + penaltyMs + TICK_MS;
     cooldownUntilMs = now() + penaltyMs;
     successes = 0;
   }
 
   function onSuccess(): void {
-    penaltyMs = penaltyMs <= SLOW_FIRST_MS ? 0 : penaltyMs / 2;
+    penaltyMs = penaltyMs <= PENALTY_MIN_MS ? 0 : penaltyMs / 2;
     if (++successes < RAISE_AFTER) return;
     successes = 0;
     limit = Math.min(ceiling, limit + 1);
@@ -69,26 +69,26 @@ function createThrottle(limits: HopLimits, connectionsMax: number, now: () => nu
     get connectionsMax() {
       return limit;
     },
-    get isSlow() {
+    get isRateLimited() {
       return gap() > 0;
     },
-    get isAtRest() {
-      return now() >= Math.max(nextSendAtMs, cooldownUntilMs + REMEMBERED_MS);
+    get isIdle() {
+      return now() >= Math.max(nextSendAtMs, cooldownUntilMs + SLOWDOWN_TTL_MS);
     },
-    mayBegin() {
+    canStart() {
       if (gap() === 0) return true;
       // A clock that was set back must not stall delivery.
       nextSendAtMs = Math.min(nextSendAtMs, now() + gap() + TICK_MS);
       return now() >= nextSendAtMs - TICK_MS;
     },
-    begins() {
+    countMessage() {
       if (gap() > 0) nextSendAtMs = Math.max(nextSendAtMs, now()) + gap();
     },
     onResults(results) {
       if (results.some(isThrottling)) slowDown();
       else if (results.some(({ outcome }) => outcome === 'accepted')) onSuccess();
     },
-    noMoreThan(connections) {
+    capConnections(connections) {
       limit = Math.max(1, connections);
       successes = 0;
     },
@@ -115,27 +115,29 @@ export interface Provider extends Throttle {
 }
 
 /** Null if the destination has no provider. Never rejects: a DNS failure surfaces when connecting. */
-export type ProviderOf = (spec: DestinationSpec) => Promise<Provider | null> | null;
+export type ProviderLookup = (spec: DestinationSpec) => Promise<Provider | null> | null;
 
 /**
  * Shared limits for all domains hosted by one provider (`send.providers`). A domain belongs to the first row that
  * matches one of its MX hosts.
  */
-export function providersBy(
+export function createProviderLookup(
   rows: Settings['send']['providers'],
   connectionsMax: number,
   resolve: ResolveRecords,
   now: () => number,
-): ProviderOf {
+): ProviderLookup {
   const providers = rows.map((row) => ({
-    fits: row.mx.map(textPattern),
+    matchers: row.mx.map(textPattern),
     provider: Object.assign(createThrottle(row, connectionsMax, now), { open: 0 }),
   }));
 
   async function find(domain: string): Promise<Provider | null> {
     const records = (await resolve(domain, 'MX').catch(() => [])) as { exchange?: string }[];
     const hosts = records.map(({ exchange = '' }) => exchange.replace(/\.$/, ''));
-    const found = providers.find(({ fits }) => hosts.some((host) => fits.some((fit) => fit(host))));
+    const found = providers.find(({ matchers }) =>
+      hosts.some((host) => matchers.some((matches) => matches(host))),
+    );
     return found?.provider ?? null;
   }
 
@@ -145,61 +147,61 @@ export function providersBy(
 export interface DestinationLimits extends Throttle {
   /** `open` is the current number of connections. */
   mayOpen(open: number): boolean;
-  opened(): void;
-  closed(): void;
+  onOpened(): void;
+  onClosed(): void;
 }
 
 export interface LimitPorts {
   readonly connectionsMax: number;
-  readonly providerOf: ProviderOf;
+  readonly findProvider: ProviderLookup;
   readonly now: () => number;
 }
 
 /**
  * Combines a destination's own limits with its provider's. No message starts until the provider has been looked up, at
- * which point `onKnown` is called.
+ * which point `onProviderResolved` is called.
  */
-export function destinationLimits(
+export function createDestinationLimits(
   spec: DestinationSpec,
   ports: LimitPorts,
-  onKnown: () => void,
+  onProviderResolved: () => void,
 ): DestinationLimits {
-  const own = createThrottle(spec.limits ?? {}, ports.connectionsMax, ports.now);
+  const ownThrottle = createThrottle(spec.limits ?? {}, ports.connectionsMax, ports.now);
   let provider: Provider | null = null;
-  let throttles = [own];
-  const lookUp = ports.providerOf(spec);
-  let isKnown = lookUp === null;
-  void lookUp?.then((found) => {
+  let throttles = [ownThrottle];
+  const providerLookup = ports.findProvider(spec);
+  let isProviderResolved = providerLookup === null;
+  void providerLookup?.then((found) => {
     provider = found;
-    throttles = found === null ? [own] : [own, found];
-    isKnown = true;
-    onKnown();
+    throttles = found === null ? [ownThrottle] : [ownThrottle, found];
+    isProviderResolved = true;
+    onProviderResolved();
   });
   return {
-    mayBegin: () => isKnown && throttles.every((item) => item.mayBegin()),
-    begins() {
-      for (const item of throttles) item.begins();
+    canStart: () => isProviderResolved && throttles.every((throttle) => throttle.canStart()),
+    countMessage() {
+      for (const throttle of throttles) throttle.countMessage();
     },
     onResults(results) {
-      for (const item of throttles) item.onResults(results);
+      for (const throttle of throttles) throttle.onResults(results);
     },
     mayOpen: (open) =>
-      open < own.connectionsMax && (provider === null || provider.open < provider.connectionsMax),
-    opened() {
+      open < ownThrottle.connectionsMax && (provider === null || provider.open < provider.connectionsMax),
+    onOpened() {
       if (provider) provider.open += 1;
     },
-    closed() {
+    onClosed() {
       if (provider) provider.open -= 1;
     },
-    noMoreThan: own.noMoreThan,
+    capConnections: ownThrottle.capConnections,
     get connectionsMax() {
-      return Math.min(own.connectionsMax, provider?.connectionsMax ?? Infinity);
+      return Math.min(ownThrottle.connectionsMax, provider?.connectionsMax ?? Infinity);
     },
-    get isSlow() {
-      return throttles.some(({ isSlow }) => isSlow);
+    get isRateLimited() {
+      return throttles.some(({ isRateLimited }) => isRateLimited);
     },
-    get isAtRest() {
-      return own.isAtRest;
+    get isIdle() {
+      return ownThrottle.isIdle;
     },
   };
 }

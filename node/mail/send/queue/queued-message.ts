@@ -3,9 +3,9 @@ import { isAscii } from 'node:buffer';
 import { Readable } from 'node:stream';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { type SevenBitForm, sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { bufferOver } from '#domain/formats/mime/text.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { type SevenBitForm, toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
+import { asBuffer } from '#domain/formats/mime/text.ts';
 import { normaliseField } from '#domain/formats/mime/tidy-field.ts';
 import type { ContentFacts, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { type QueueHeader, withSenderEnvelope } from '#node/storage/queue/queue-header.ts';
@@ -27,13 +27,13 @@ export interface QueuedMessage {
   /** Determines `facts.eightBit` in advance, while other deliveries continue. Never rejects. */
   scan(): Promise<void>;
   /** The bytes held in memory. */
-  readonly heldBytes: number;
+  readonly memoryBytes: number;
   /** The header without the empty line, up to HEADER_SCAN_BYTES_MAX. */
   headerBytes(): Uint8Array;
   /** The content for one transmission. May be called repeatedly. */
   content(form?: ContentForm): Buffer | Readable;
   /** The exact size of `content` in that form. With BDAT, any excess would be read as commands. */
-  sizeIn(form: ContentForm): number;
+  contentSize(form: ContentForm): number;
   /** Content obtained earlier is unusable afterwards. With `frees`, no write of it may be pending. */
   close: OpenedFile<QueueHeader>['close'];
 }
@@ -42,17 +42,20 @@ export interface QueuedMessage {
 export async function openQueuedMessage(path: string, openBox: OpenBox): Promise<QueuedMessage> {
   const file = await openSealedFile<QueueHeader>(path, openBox);
   const { octets } = file;
-  if (octets.sizeBytes > SMALL_BYTES_MAX) return { ...streamed(file.header, octets), close: file.close };
+  if (octets.sizeBytes > SMALL_BYTES_MAX)
+    return { ...toStreamedMessage(file.header, octets), close: file.close };
   try {
     const pieces = [...octets.chunks()];
-    const bytes = pieces.length > 1 ? Buffer.concat(pieces) : bufferOver(pieces[0] ?? new Uint8Array(0));
-    const whole = octetsOf(bytes);
-    const message = streamed(file.header, whole);
+    const bytes = pieces.length > 1 ? Buffer.concat(pieces) : asBuffer(pieces[0] ?? new Uint8Array(0));
+    const inMemory = toOctets(bytes);
+    const message = toStreamedMessage(file.header, inMemory);
     return {
       ...message,
-      heldBytes: bytes.length,
+      memoryBytes: bytes.length,
       content: (form = UNCHANGED) =>
-        form.asciiHeader || form.sevenBit ? Buffer.concat([...piecesIn(form, whole, message.facts)]) : bytes,
+        form.asciiHeader || form.sevenBit
+          ? Buffer.concat([...contentPieces(form, inMemory, message.facts)])
+          : bytes,
       close: () => {},
     };
   } finally {
@@ -60,26 +63,26 @@ export async function openQueuedMessage(path: string, openBox: OpenBox): Promise
   }
 }
 
-function streamed(header: QueueHeader, octets: Octets): Omit<QueuedMessage, 'close'> {
-  const { facts, scan } = factsOf(octets);
+function toStreamedMessage(header: QueueHeader, octets: Octets): Omit<QueuedMessage, 'close'> {
+  const { facts, scan } = createContentFacts(octets);
   return {
     header: withSenderEnvelope(header),
     facts,
     scan,
-    heldBytes: 0,
-    headerBytes: () => headerBytesOf(octets),
-    content: (form = UNCHANGED) => Readable.from(piecesIn(form, octets, facts)),
-    sizeIn: (form) => sizeIn(form, octets, facts),
+    memoryBytes: 0,
+    headerBytes: () => readHeaderBytes(octets),
+    content: (form = UNCHANGED) => Readable.from(contentPieces(form, octets, facts)),
+    contentSize: (form) => contentSize(form, octets, facts),
   };
 }
 
-function factsOf(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
+function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
   let eightBit: boolean | null = null;
   let scannedBytes = 0;
   let sevenBit: SevenBitForm | null | undefined;
 
   /** A read error leaves `scannedBytes` unchanged, so `eightBit` meets it again. */
-  function scanOn(bytes: number): void {
+  function scanNext(bytes: number): void {
     const end = Math.min(octets.sizeBytes, scannedBytes + bytes);
     if (hasEightBit(octets.chunks(scannedBytes, end))) eightBit = true;
     else if (end === octets.sizeBytes) eightBit = false;
@@ -88,7 +91,7 @@ function factsOf(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
 
   async function scanInSteps(): Promise<void> {
     while (eightBit === null && octets.sizeBytes - scannedBytes > SCAN_BYTES_PER_TURN) {
-      scanOn(SCAN_BYTES_PER_TURN);
+      scanNext(SCAN_BYTES_PER_TURN);
       await yieldToEventLoop();
     }
   }
@@ -96,13 +99,13 @@ function factsOf(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
   const facts: ContentFacts = {
     sizeBytes: octets.sizeBytes,
     eightBit() {
-      if (eightBit === null) scanOn(octets.sizeBytes);
+      if (eightBit === null) scanNext(octets.sizeBytes);
       return eightBit === true;
     },
-    eightBitHeader: () => !isAscii(headerBytesOf(octets)),
-    needsUtf8Header: () => !isAscii(asciiHeaderOf(headerBytesOf(octets))),
+    eightBitHeader: () => !isAscii(readHeaderBytes(octets)),
+    needsUtf8Header: () => !isAscii(toAsciiHeader(readHeaderBytes(octets))),
     sevenBitForm() {
-      if (sevenBit === undefined) sevenBit = sevenBitForm(octets);
+      if (sevenBit === undefined) sevenBit = toSevenBitForm(octets);
       return sevenBit;
     },
   };
@@ -110,13 +113,13 @@ function factsOf(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
 }
 
 /** Encodes the header as ASCII where possible. One that exceeds the limits is left unchanged. */
-function asciiHeaderOf(header: Buffer): Uint8Array {
+function toAsciiHeader(header: Buffer): Uint8Array {
   const parsed = parseHeader(header, 0);
   if (parsed === null || parsed.malformed.length > 0) return header;
   return Buffer.concat(parsed.fields.map((field) => normaliseField(field)));
 }
 
-function piecesIn(
+function contentPieces(
   { asciiHeader, sevenBit }: ContentForm,
   octets: Octets,
   facts: ContentFacts,
@@ -126,21 +129,21 @@ function piecesIn(
   return asciiHeader ? withAsciiHeader(octets) : octets.chunks();
 }
 
-function sizeIn({ asciiHeader, sevenBit }: ContentForm, octets: Octets, facts: ContentFacts): number {
+function contentSize({ asciiHeader, sevenBit }: ContentForm, octets: Octets, facts: ContentFacts): number {
   const encoded = sevenBit ? facts.sevenBitForm() : null;
   if (encoded) return encoded.findings.sizeBytes;
   if (!asciiHeader) return octets.sizeBytes;
-  const header = headerBytesOf(octets);
-  return octets.sizeBytes - header.length + asciiHeaderOf(header).length;
+  const header = readHeaderBytes(octets);
+  return octets.sizeBytes - header.length + toAsciiHeader(header).length;
 }
 
 function* withAsciiHeader(octets: Octets): Generator<Uint8Array> {
-  const header = headerBytesOf(octets);
-  yield asciiHeaderOf(header);
+  const header = readHeaderBytes(octets);
+  yield toAsciiHeader(header);
   yield* octets.chunks(header.length, octets.sizeBytes);
 }
 
-function headerBytesOf(octets: Octets): Buffer {
+function readHeaderBytes(octets: Octets): Buffer {
   const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_SCAN_BYTES_MAX)));
   const end = start.indexOf(HEADER_END);
   return end < 0 ? start : start.subarray(0, end + LINE_END_BYTES);

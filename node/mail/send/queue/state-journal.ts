@@ -22,7 +22,7 @@ import {
   parseJournalLine,
   type QueuedState,
 } from '#node/storage/queue/queue-state.ts';
-import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
+import { syncFolderEntries } from '#node/storage/spool/folder-sync.ts';
 
 /** A minute at full load, which is the longest span that the pipeline could repeat. */
 const FINISHED_IDS_MAX = 50_000;
@@ -50,7 +50,7 @@ export interface DeferredMessage {
 export interface StateJournal {
   readonly waiting: ReadonlyMap<string, DeferredMessage>;
   /** Whether this id was recently delivered or removed. */
-  hasLeft(queueId: string): boolean;
+  isFinished(queueId: string): boolean;
   /** Stores the state and resolves when it is durable. */
   put(state: QueuedState): Promise<void>;
   /** Records that the message has left or was removed. Its file may be deleted only once this resolves. */
@@ -62,37 +62,41 @@ export interface StateJournal {
   close(): Promise<void>;
 }
 
-export function stateOf(mail: DeferredMessage): QueuedState {
-  return JSON.parse(mail.line) as QueuedState;
+export function parseQueuedState(message: DeferredMessage): QueuedState {
+  return JSON.parse(message.line) as QueuedState;
 }
 
 const NONE: readonly string[] = [];
 
-export type DeadlineOf = (state: QueuedState) => number;
+export type DeadlineCalculator = (state: QueuedState) => number;
 
-function deferredMessageOf(state: QueuedState, line: string, deadlineOf: DeadlineOf): DeferredMessage {
+function toDeferredMessage(
+  state: QueuedState,
+  line: string,
+  computeDeadline: DeadlineCalculator,
+): DeferredMessage {
   const { nextAtMs, held, heldUntilMs = Number.POSITIVE_INFINITY, unreachable, asksFor = NONE } = state;
   const isCancelled = state.cancellations !== undefined;
-  const deadlineMs = deadlineOf(state);
+  const deadlineMs = computeDeadline(state);
   return { line, nextAtMs, held, heldUntilMs, unreachable, deadlineMs, asksFor, isCancelled };
 }
 
 /** `sizeBytes` is the end of the last complete line. */
-function load(path: string, log: Log, deadlineOf: DeadlineOf) {
+function load(path: string, log: Log, computeDeadline: DeadlineCalculator) {
   const waiting = new Map<string, DeferredMessage>();
   const finishedIds = new Set<string>();
   let lines = 0;
   let sizeBytes = 0;
-  for (const { text, endsAt } of journalLines(path)) {
+  for (const { text, endOffset } of journalLines(path)) {
     lines += 1;
-    sizeBytes = endsAt;
+    sizeBytes = endOffset;
     const line = parseJournalLine(text);
-    if (line === null) log.error({ endsAt }, 'damaged line in the queue journal');
+    if (line === null) log.error({ endsAt: endOffset }, 'damaged line in the queue journal');
     else if ('gone' in line) {
       waiting.delete(line.gone);
       finishedIds.add(line.gone);
     } else if ('forgotten' in line) finishedIds.delete(line.forgotten);
-    else waiting.set(line.queueId, deferredMessageOf(line, text, deadlineOf));
+    else waiting.set(line.queueId, toDeferredMessage(line, text, computeDeadline));
   }
   return { waiting, finishedIds, lines, sizeBytes };
 }
@@ -101,14 +105,14 @@ export async function openStateJournal(
   layout: Layout,
   log: Log,
   onBroken: (error: Error) => void,
-  deadlineOf: DeadlineOf = ({ expiresAtMs }) => expiresAtMs,
+  computeDeadline: DeadlineCalculator = ({ expiresAtMs }) => expiresAtMs,
 ): Promise<StateJournal> {
   mkdirSync(layout.queueState, { recursive: true, mode: FOLDER_MODE });
   const path = journalPath(layout);
-  const { waiting, finishedIds, lines, sizeBytes } = load(path, log, deadlineOf);
+  const { waiting, finishedIds, lines, sizeBytes } = load(path, log, computeDeadline);
   let file = await open(path, SYNCED_APPEND, FILE_MODE);
   await file.truncate(sizeBytes); // A torn last line was never acknowledged.
-  await syncNamesIn(layout.queueState);
+  await syncFolderEntries(layout.queueState);
   let fileBytes = sizeBytes;
   let fileLines = lines;
   /** This many ids of finished messages do not count as stale. */
@@ -173,7 +177,7 @@ export async function openStateJournal(
   /** Appends wait during compaction, so concurrent changes end up after the snapshot. */
   async function compact(): Promise<void> {
     try {
-      await syncNamesIn(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
+      await syncFolderEntries(layout.queueReady); // The removal of their files must be durable before ids are forgotten.
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'disconnected') return; // Postponed until the sync service is back.
       throw error;
@@ -185,18 +189,18 @@ export async function openStateJournal(
     }
     finishedIdsRetained = Math.max(FINISHED_IDS_MAX, finishedIds.size);
     const tempPath = `${path}.tmp`;
-    const next = await open(tempPath, SYNCED_APPEND | constants.O_TRUNC, FILE_MODE);
+    const tempFile = await open(tempPath, SYNCED_APPEND | constants.O_TRUNC, FILE_MODE);
     let written: { bytes: number; lines: number };
     try {
-      written = await writeLines(next, currentLines());
+      written = await writeLines(tempFile, currentLines());
     } catch (error) {
-      await next.close();
+      await tempFile.close();
       if ((error as NodeJS.ErrnoException).code === 'ENOSPC') return; // The old file is complete and stays in use.
       throw error;
     }
-    await next.close();
+    await tempFile.close();
     await rename(tempPath, path);
-    await syncNamesIn(layout.queueState);
+    await syncFolderEntries(layout.queueState);
     await file.close();
     file = await open(path, SYNCED_APPEND, FILE_MODE);
     fileBytes = written.bytes;
@@ -205,15 +209,15 @@ export async function openStateJournal(
 
   function* currentLines(): Generator<string> {
     for (const id of finishedIds) yield JSON.stringify({ gone: id });
-    for (const mail of waiting.values()) yield mail.line;
+    for (const message of waiting.values()) yield message.line;
   }
 
   return {
     waiting,
-    hasLeft: (queueId) => finishedIds.has(queueId),
+    isFinished: (queueId) => finishedIds.has(queueId),
     put(state) {
       const line = JSON.stringify(state);
-      waiting.set(state.queueId, deferredMessageOf(state, line, deadlineOf));
+      waiting.set(state.queueId, toDeferredMessage(state, line, computeDeadline));
       return append(line);
     },
     gone(queueId) {
@@ -222,7 +226,7 @@ export async function openStateJournal(
       return append(JSON.stringify({ gone: queueId }));
     },
     async forget(queueIds) {
-      await syncNamesIn(layout.queueReady); // The removal of their old files must be durable first.
+      await syncFolderEntries(layout.queueReady); // The removal of their old files must be durable first.
       for (const queueId of queueIds) finishedIds.delete(queueId);
       await Promise.all(queueIds.map((forgotten) => append(JSON.stringify({ forgotten }))));
     },

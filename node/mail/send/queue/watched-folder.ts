@@ -11,7 +11,7 @@ const PAUSE_MS = 100; // After each batch, so that a long queue makes a listing 
  * `onFile` gets each name. `listed` is true if a listing found it, and false for a notification, when the file may be
  * gone. Resolves after the first listing.
  */
-export async function watchedFolder(
+export async function watchFolder(
   folder: string,
   onFile: (name: string, listed: boolean) => void,
   log: Log,

@@ -23,12 +23,12 @@ import {
   MODERN_TLS,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import {
-  certificateIn,
   DANE_EE,
   DANE_TA,
-  matches,
+  formatTlsa,
+  matchesTlsa,
   type Tlsa,
-  textOf,
+  tryParseCertificate,
 } from '#node/mail/smtp-client/tls/tlsa.ts';
 
 const ANCHORS_MAX = 1000;
@@ -40,26 +40,26 @@ export type DaneVerdict = 'right' | 'learned' | { readonly code: string; readonl
 export interface DaneCheck {
   readonly options: ConnectionOptions;
   /** Checks a connection that was made with `options`. */
-  verdictOn(socket: TLSSocket): DaneVerdict;
+  verify(socket: TLSSocket): DaneVerdict;
 }
 
 export type DaneChecks = (requirement: DaneRequirement, keyExchange?: KeyExchange) => DaneCheck;
 
-export function daneChecks(): DaneChecks {
+export function createDaneChecks(): DaneChecks {
   /** CA certificates, by the TLSA record that matches them. */
   const anchors = new LRUCache<string, X509Certificate>({ max: ANCHORS_MAX });
 
-  function anchorOf(record: Tlsa): X509Certificate | null {
+  function findAnchor(record: Tlsa): X509Certificate | null {
     const isFullCertificate = record.selector === 0 && record.matching === 0;
-    return isFullCertificate ? certificateIn(record.data) : (anchors.get(textOf(record)) ?? null);
+    return isFullCertificate ? tryParseCertificate(record.data) : (anchors.get(formatTlsa(record)) ?? null);
   }
 
-  function hasLearned(records: readonly Tlsa[], issuers: readonly X509Certificate[]): boolean {
+  function learnAnchors(records: readonly Tlsa[], issuers: readonly X509Certificate[]): boolean {
     let learned = false;
     for (const record of records) {
-      const found = anchorOf(record) === null && issuers.find((item) => matches(record, item));
+      const found = findAnchor(record) === null && issuers.find((item) => matchesTlsa(record, item));
       if (!found) continue;
-      anchors.set(textOf(record), found);
+      anchors.set(formatTlsa(record), found);
       learned = true;
     }
     return learned;
@@ -68,19 +68,19 @@ export function daneChecks(): DaneChecks {
   return ({ usable, names }, keyExchange = 'hybrid') => {
     const ecdhCurve = KEY_EXCHANGE_GROUPS[keyExchange];
     const caRecords = usable.filter(({ usage }) => usage === DANE_TA);
-    const ca = caRecords.flatMap((record) => anchorOf(record)?.toString() ?? []);
+    const ca = caRecords.flatMap((record) => findAnchor(record)?.toString() ?? []);
     return {
       options: {
         secureContext: createSecureContext({ ...MODERN_TLS, ecdhCurve, ca, allowPartialTrustChain: true }),
-        rejectUnauthorized: false, // `verdictOn` decides instead.
-        checkServerIdentity: (_host, certificate) => identityFault(names, certificate),
+        rejectUnauthorized: false, // `verify` decides instead.
+        checkServerIdentity: (_host, certificate) => checkIdentity(names, certificate),
       },
-      verdictOn(socket) {
-        const [leaf, ...issuers] = chainOf(socket);
-        if (leaf && usable.some((record) => record.usage === DANE_EE && matches(record, leaf)))
+      verify(socket) {
+        const [leaf, ...issuers] = peerChain(socket);
+        if (leaf && usable.some((record) => record.usage === DANE_EE && matchesTlsa(record, leaf)))
           return 'right';
         if (ca.length > 0 && socket.authorized) return 'right';
-        if (hasLearned(caRecords, issuers)) return 'learned';
+        if (learnAnchors(caRecords, issuers)) return 'learned';
         const code = ca.length > 0 ? String(socket.authorizationError) : TLSA_MISMATCH;
         return { code, text: 'the server certificate does not match the TLSA records' };
       },
@@ -89,17 +89,17 @@ export function daneChecks(): DaneChecks {
 }
 
 /** Returns undefined if the certificate matches one of the names. */
-function identityFault(names: readonly string[], certificate: PeerCertificate): Error | undefined {
+function checkIdentity(names: readonly string[], certificate: PeerCertificate): Error | undefined {
   const faults = names.map((name) => checkServerIdentity(name, certificate));
   return faults.includes(undefined) ? undefined : faults[0];
 }
 
 /** The server's own certificate, followed by the issuers that it sent. */
-function chainOf(socket: TLSSocket): X509Certificate[] {
+function peerChain(socket: TLSSocket): X509Certificate[] {
   const chain: X509Certificate[] = [];
   let next: { raw?: Buffer; issuerCertificate?: unknown } | undefined = socket.getPeerCertificate(true);
   while (next?.raw && chain.length < CHAIN_MAX) {
-    const certificate = certificateIn(next.raw);
+    const certificate = tryParseCertificate(next.raw);
     if (certificate === null || chain.some(({ raw }) => raw.equals(certificate.raw))) break;
     chain.push(certificate);
     next = next.issuerCertificate as typeof next;

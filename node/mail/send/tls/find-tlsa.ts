@@ -1,7 +1,7 @@
 /**
  * Finds a mail server's TLSA records and the names that its certificate may have (RFC 7672 §2.2.2, §2.2.3, §3.2.2).
  *
- * Rejects with `DnsFault` if a lookup fails. The server then counts as unreachable; otherwise, suppressing a DNS
+ * Rejects with `DnsError` if a lookup fails. The server then counts as unreachable; otherwise, suppressing a DNS
  * response would disable DANE.
  */
 
@@ -12,7 +12,7 @@ import {
   NO_REQUIREMENT,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { isUsable, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
+import { isUsableTlsa, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
 type TlsaAnswer = Pick<Tlsa, 'usage' | 'selector'> & { matchingType: number; certificate: Uint8Array };
@@ -27,18 +27,24 @@ async function findTlsa(
   nextHop: readonly string[],
 ): Promise<DaneRequirement | null> {
   if (isIP(host) !== 0) return null;
-  for (const base of await basesOf(dns, host)) {
+  for (const base of await findTlsaBases(dns, host)) {
     const { records, isSecure } = await dns(`_${port}._tcp.${base}`, 'TLSA');
     if (!isSecure || records.length === 0) continue;
-    const found = records.slice(0, TLSA_MAX).map(tlsaIn);
+    const tlsaRecords = records.slice(0, TLSA_MAX).map(toTlsa);
     const names = [...new Set([base, ...nextHop])];
-    return { kind: 'dane', records: found, usable: found.filter(isUsable), host: base, names };
+    return {
+      kind: 'dane',
+      records: tlsaRecords,
+      usable: tlsaRecords.filter(isUsableTlsa),
+      host: base,
+      names,
+    };
   }
   return null;
 }
 
 /** The TLSA base domains, CNAME target first. Unsigned zones are not queried, because some respond incorrectly. */
-async function basesOf(dns: SecureDns, host: string): Promise<string[]> {
+async function findTlsaBases(dns: SecureDns, host: string): Promise<string[]> {
   const [v4, v6] = await Promise.all([dns(host, 'A'), dns(host, 'AAAA')]);
   const { owner } = v4.records.length > 0 ? v4 : v6;
   if (v4.isSecure && v6.isSecure) return [...new Set([owner, host])];
@@ -47,7 +53,7 @@ async function basesOf(dns: SecureDns, host: string): Promise<string[]> {
   return alias.isSecure ? [host] : [];
 }
 
-function tlsaIn(data: unknown): Tlsa {
+function toTlsa(data: unknown): Tlsa {
   const { usage, selector, matchingType, certificate } = data as TlsaAnswer;
   return { usage, selector, matching: matchingType, data: certificate };
 }
@@ -63,10 +69,10 @@ export interface RequirementSources {
 
 /**
  * The recipient domain's TLS requirement for one of its mail servers; null if that server must not be used. `nextHop`
- * is the domain and its CNAME target, or null if the MX records are unsigned. Rejects with `DnsFault` if a lookup
+ * is the domain and its CNAME target, or null if the MX records are unsigned. Rejects with `DnsError` if a lookup
  * fails.
  */
-export async function requirementAt(
+export async function resolveTlsRequirement(
   host: string,
   nextHop: readonly string[] | null,
   { port, policy, dns, ignoresDane }: RequirementSources,

@@ -8,7 +8,7 @@
 
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import { parseStsPolicy, type StsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { parseStsId, parseStsPolicy, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -19,7 +19,7 @@ const POLICIES_MAX = 20_000; // A few MB.
 const USE_UPDATE_INTERVAL_MS = 86_400_000; // More frequent updates are not worth a write.
 
 const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
-const FETCH_AGAIN_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
+const FETCH_RETRY_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
 const RENEW_MS = 86_400_000; // §3.3: refreshed daily, so that it never expires in the cache.
 const UNUSED_AFTER_MS = 30 * 86_400_000; // Unused policies are not refreshed. The next message fetches them again.
 const FAILURES_MAX = 20_000;
@@ -40,44 +40,45 @@ export interface StsPorts {
 
 export interface StsPolicies {
   /** The domain's policy in `enforce` or `testing` mode, or null. Never rejects. */
-  policyOf(domain: string): Promise<StsPolicy | null>;
+  getPolicy(domain: string): Promise<StsPolicy | null>;
   /** Refreshes the policies that are a day old, one at a time. Call periodically. */
   renew(): Promise<void>;
 }
 
-export function stsPolicies(ports: StsPorts): StsPolicies {
+export function createStsPolicies(ports: StsPorts): StsPolicies {
   const { now, log } = ports;
   const cache = openPolicyStore(ports.path, now, log);
   const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
-  const isOld = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
+  const needsRefresh = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
     now() - fetchedAtMs >= Math.min(RENEW_MS, maxAgeS * 500); // Half of its max_age.
 
-  async function current(domain: string): Promise<StoredPolicy | null> {
-    const cached = cache.valid(domain);
-    if (cached) cache.use(domain);
+  async function resolvePolicy(domain: string): Promise<StoredPolicy | null> {
+    const cached = cache.getValid(domain);
+    if (cached) cache.markUsed(domain);
     const id = await announcedId(domain);
     if (id === null) return cached;
     if (cached?.id !== id) return (await fetchPolicy(domain, id)) ?? cached;
-    if (isOld(cached)) void fetchPolicy(domain, id);
+    if (needsRefresh(cached)) void fetchPolicy(domain, id);
     return cached;
   }
 
   const announcedId = (domain: string): Promise<string | null> =>
-    ports.txt(`_mta-sts.${domain}`).then(stsIdIn, () => null);
+    ports.txt(`_mta-sts.${domain}`).then(parseStsId, () => null);
 
   /** Returns null on failure or during the backoff, leaving any cached policy in place. */
   async function fetchPolicy(domain: string, id: string): Promise<StoredPolicy | null> {
     if (now() < (notBeforeMs.get(domain) ?? 0)) return null;
-    notBeforeMs.set(domain, now() + FETCH_AGAIN_MS);
+    notBeforeMs.set(domain, now() + FETCH_RETRY_MS);
     const result = await ports.get(`https://mta-sts.${domain}/.well-known/mta-sts.txt`);
     // §3.2: the media type distinguishes a policy from user content on the same server.
     const isText = result.kind === 'ok' && /^text\/plain\b/i.test(result.mediaType);
     const policy = isText ? parseStsPolicy(Buffer.from(result.bytes).toString()) : null;
     if (policy === null) {
-      const why = result.kind === 'ok' ? 'not a valid policy' : result.detail;
-      if (cache.valid(domain)?.mode !== 'none') log.warn({ domain, why }, 'MTA-STS policy cannot be read');
-      ports.onFault?.(domain, faultTypeOf(result));
+      const reason = result.kind === 'ok' ? 'not a valid policy' : result.detail;
+      if (cache.getValid(domain)?.mode !== 'none')
+        log.warn({ domain, why: reason }, 'MTA-STS policy cannot be read');
+      ports.onFault?.(domain, classifyFetchFailure(result));
       return null;
     }
     notBeforeMs.delete(domain);
@@ -87,12 +88,12 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   }
 
   return {
-    async policyOf(domain) {
+    async getPolicy(domain) {
       if (!HOST_NAME.test(domain)) return null; // An address literal, or a name that is unsafe in a URL.
       let lookup = lookups.get(domain);
       if (lookup === undefined || now() - lookup.atMs >= LOOKUP_TTL_MS || now() < lookup.atMs) {
         for (const [name, { atMs }] of lookups) if (now() - atMs >= LOOKUP_TTL_MS) lookups.delete(name);
-        lookup = { atMs: now(), policy: current(domain) };
+        lookup = { atMs: now(), policy: resolvePolicy(domain) };
         lookups.set(domain, lookup);
       }
       const policy = await lookup.policy;
@@ -100,7 +101,8 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
     },
     async renew() {
       for (const [domain, policy] of cache.all()) {
-        if (!isOld(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS) continue;
+        if (!needsRefresh(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS)
+          continue;
         const id = await announcedId(domain);
         if (id !== null) await fetchPolicy(domain, id);
       }
@@ -108,7 +110,7 @@ export function stsPolicies(ports: StsPorts): StsPolicies {
   };
 }
 
-function faultTypeOf(result: FetchResult): string {
+function classifyFetchFailure(result: FetchResult): string {
   if (result.kind === 'ok') return 'sts-policy-invalid';
   const isCertificate = /certificate|self.signed|altname/i.test(result.detail);
   return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
@@ -131,10 +133,10 @@ export type StoredPolicy = z.infer<typeof storeSchema>[string];
 
 export interface PolicyStore {
   /** Returns null if there is no policy or it has expired. */
-  valid(domain: string): StoredPolicy | null;
+  getValid(domain: string): StoredPolicy | null;
   put(domain: string, policy: StoredPolicy): void;
   /** Records that the policy is in use. */
-  use(domain: string): void;
+  markUsed(domain: string): void;
   all(): readonly [string, StoredPolicy][];
 }
 
@@ -142,7 +144,7 @@ export interface PolicyStore {
 export function openPolicyStore(path: string, now: () => number, log: Log): PolicyStore {
   const cache = new Map<string, StoredPolicy>(Object.entries(readStore(path, log)));
 
-  function valid(domain: string): StoredPolicy | null {
+  function getValid(domain: string): StoredPolicy | null {
     const cached = cache.get(domain);
     return cached && now() < cached.fetchedAtMs + cached.maxAgeS * 1000 ? cached : null;
   }
@@ -150,8 +152,8 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
   function put(domain: string, policy: StoredPolicy): void {
     cache.delete(domain); // Moves it to the end, as the newest.
     cache.set(domain, policy);
-    for (const [old] of cache) {
-      if (valid(old) === null || cache.size > POLICIES_MAX) cache.delete(old);
+    for (const [storedDomain] of cache) {
+      if (getValid(storedDomain) === null || cache.size > POLICIES_MAX) cache.delete(storedDomain);
     }
     try {
       replaceFile(path, JSON.stringify(Object.fromEntries(cache)), FILE_MODE);
@@ -162,9 +164,9 @@ export function openPolicyStore(path: string, now: () => number, log: Log): Poli
   }
 
   return {
-    valid,
+    getValid,
     put,
-    use(domain) {
+    markUsed(domain) {
       const cached = cache.get(domain);
       if (cached && now() - (cached.usedAtMs ?? cached.fetchedAtMs) >= USE_UPDATE_INTERVAL_MS)
         put(domain, { ...cached, usedAtMs: now() });

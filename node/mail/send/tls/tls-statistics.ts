@@ -8,17 +8,17 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { failureTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
+import { toTlsReportType } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
-import { retentionClock } from '#node/platform/clock/retention-clock.ts';
+import { formatTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
+import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import {
-  dayOf,
-  daysWithResults,
+  formatUtcDay,
+  listResultDays,
   type PolicyResults,
   readTlsResults,
   type TlsFaultRow,
@@ -26,7 +26,7 @@ import {
   tlsResultsFolder,
 } from '#node/storage/queue/tls-results.ts';
 
-const WRITE_MS = 60_000;
+const WRITE_INTERVAL_MS = 60_000;
 const RETENTION_DAYS = 30;
 const DOMAINS_MAX = 20_000; // A few MB. Mail to further domains is delivered but not counted.
 const POLICIES_MAX = 20; // Per domain and day. No legitimate domain changes its policy more often.
@@ -46,18 +46,18 @@ export interface TlsSession {
 }
 
 export interface TlsStatistics {
-  note(session: TlsSession): void;
+  record(session: TlsSession): void;
   /** Records that a domain's policy could not be fetched. `type` is from RFC 8460 §4.3.2.2. */
-  noPolicy(domain: string, type: string): void;
+  recordPolicyFailure(domain: string, type: string): void;
   stop(): Promise<void>;
 }
 
 export function openTlsStatistics(layout: Layout, now: () => number, log: Log): TlsStatistics {
-  let day = dayOf(now());
+  let day = formatUtcDay(now());
   let results = new Map(Object.entries(readTlsResults(layout, day)));
   let isChanged = false;
   const writing = new Lock();
-  const clock = retentionClock(join(tlsResultsFolder(layout), 'retention-clock.json'));
+  const clock = createRetentionClock(join(tlsResultsFolder(layout), 'retention-clock.json'));
 
   async function write(): Promise<void> {
     if (!isChanged) return;
@@ -77,7 +77,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   /** Saves the counts, and completes the previous day's file before starting a new day. */
   async function rotate(): Promise<void> {
     await save();
-    const today = dayOf(now());
+    const today = formatUtcDay(now());
     if (today === day) return;
     await save();
     day = today;
@@ -85,57 +85,59 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   }
 
   function expire(): void {
-    const days = daysWithResults(layout);
+    const days = listResultDays(layout);
     const nowMs = now();
     if (days.length === 0 || !clock.accepts(nowMs)) return;
-    const oldest = dayOf(nowMs - RETENTION_DAYS * DAY_MS);
-    for (const old of days) if (old < oldest) rmSync(tlsResultsFile(layout, old));
+    const oldest = formatUtcDay(nowMs - RETENTION_DAYS * DAY_MS);
+    for (const storedDay of days) if (storedDay < oldest) rmSync(tlsResultsFile(layout, storedDay));
   }
 
-  function policyAt(domain: string, requirement: TlsRequirement): PolicyResults | null {
+  function getPolicyResults(domain: string, requirement: TlsRequirement): PolicyResults | null {
     if (!results.has(domain) && results.size >= DOMAINS_MAX) return null;
-    const all = results.get(domain) ?? [];
-    results.set(domain, all);
-    const { type, domain: at, lines, hosts } = policyOf(domain, requirement);
+    const policies = results.get(domain) ?? [];
+    results.set(domain, policies);
+    const { type, domain: policyDomain, lines, hosts } = describePolicy(domain, requirement);
     const text = lines.join();
-    const same = all.find((item) => item.type === type && item.domain === at && item.lines.join() === text);
-    if (same) return same;
-    if (all.length >= POLICIES_MAX) return null;
-    const fresh = { type, domain: at, lines, hosts, succeeded: 0, failed: 0, faults: [] };
-    all.push(fresh);
-    return fresh;
+    const existing = policies.find(
+      (item) => item.type === type && item.domain === policyDomain && item.lines.join() === text,
+    );
+    if (existing) return existing;
+    if (policies.length >= POLICIES_MAX) return null;
+    const created = { type, domain: policyDomain, lines, hosts, succeeded: 0, failed: 0, faults: [] };
+    policies.push(created);
+    return created;
   }
 
-  function noteFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
+  function recordFault(policy: PolicyResults, fault: Omit<TlsFaultRow, 'sessions'>): void {
     const { type, code, host, address, from = '' } = fault;
     const isSame = (item: TlsFaultRow): boolean =>
       item.type === type && item.code === code && item.host === host && item.address === address;
-    const same = policy.faults.find(isSame);
-    if (same) same.sessions += 1;
+    const existing = policy.faults.find(isSame);
+    if (existing) existing.sessions += 1;
     else if (policy.faults.length < FAULTS_MAX)
       policy.faults.push({ type, code, host, address, from, sessions: 1 });
   }
 
   const jobs = startJobs(log, [
-    { name: 'save TLS statistics', intervalMs: WRITE_MS, run: rotate },
-    { name: 'delete expired TLS statistics', intervalMs: WRITE_MS, runAtStart: true, run: expire },
+    { name: 'save TLS statistics', intervalMs: WRITE_INTERVAL_MS, run: rotate },
+    { name: 'delete expired TLS statistics', intervalMs: WRITE_INTERVAL_MS, runAtStart: true, run: expire },
   ]);
   return {
-    note({ domain, requirement, fault, ...where }) {
-      const policy = policyAt(domain, requirement);
+    record({ domain, requirement, fault, ...endpoint }) {
+      const policy = getPolicyResults(domain, requirement);
       if (policy === null) return;
       isChanged = true;
       if (fault === null) policy.succeeded += 1;
       else {
         policy.failed += 1;
-        noteFault(policy, { type: failureTypeOf(fault), code: fault, ...where });
+        recordFault(policy, { type: toTlsReportType(fault), code: fault, ...endpoint });
       }
     },
-    noPolicy(domain, type) {
-      const policy = policyAt(domain, { kind: 'none' });
+    recordPolicyFailure(domain, type) {
+      const policy = getPolicyResults(domain, { kind: 'none' });
       if (policy === null) return;
       isChanged = true;
-      noteFault(policy, { type, code: '', host: '', address: '' });
+      recordFault(policy, { type, code: '', host: '', address: '' });
     },
     async stop() {
       await jobs.stop();
@@ -147,12 +149,12 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
 type Policy = Pick<PolicyResults, 'type' | 'domain' | 'lines' | 'hosts'>;
 
 /** RFC 8460 §4.5, §1.1 */
-function policyOf(domain: string, requirement: TlsRequirement): Policy {
+function describePolicy(domain: string, requirement: TlsRequirement): Policy {
   if (requirement.kind === 'dane')
     return {
       type: 'tlsa',
       domain: requirement.host,
-      lines: requirement.records.map(textOf).sort(),
+      lines: requirement.records.map(formatTlsa).sort(),
       hosts: [],
     };
   if (requirement.kind === 'none') return { type: 'no-policy-found', domain, lines: [], hosts: [] };

@@ -9,7 +9,7 @@ import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import { basicSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import { type DialServer, type ServerClient, ServerError, serverClient } from './server-client.ts';
+import { createServerClient, type DialServer, type ServerClient, ServerError } from './server-client.ts';
 import type { SubmissionsFolder } from './submissions-folder.ts';
 
 const RETRY_MIN_MS = 1000;
@@ -17,7 +17,7 @@ const RETRY_MAX_MS = 30_000;
 
 type SharedState = Pick<WebmailFile, 'settings' | 'hosts' | 'isStandby'>;
 
-export interface FollowPorts {
+export interface FollowServerPorts {
   /** This gateway's name. */
   readonly gateway: string;
   readonly submissions: SubmissionsFolder;
@@ -32,14 +32,18 @@ export interface FollowedServer {
   /** Sends changed settings to the server. */
   update(shared: SharedState): void;
   /** Call when `protect` has finished with this item. */
-  ended(name: string): void;
+  onItemFinished(name: string): void;
   stop(): Promise<void>;
 }
 
-export function followServer(route: WebmailRoute, first: SharedState, ports: FollowPorts): FollowedServer {
+export function followServer(
+  route: WebmailRoute,
+  initial: SharedState,
+  ports: FollowServerPorts,
+): FollowedServer {
   const { gateway, submissions, dial, onError, log } = ports;
-  const client = serverClient(route, dial);
-  let shared = first;
+  const client = createServerClient(route, dial);
+  let shared = initial;
   /** The state that the server has; null if it must be sent again. */
   let serverState: SharedState | null = null;
   /** The items whose receipt has been acknowledged to the server. */
@@ -51,26 +55,26 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   async function register(): Promise<void> {
     const next = shared;
     if (serverState === null) {
-      await client.pair({ body: { secret: route.secret, owner: ownerOf(next.settings) } });
+      await client.pair({ body: { secret: route.secret, owner: clusterOwnerId(next.settings) } });
       // A poll without a cursor returns at once.
       ({ features } = await client.poll({ query: { gateway } }));
     }
-    if (!isSame(serverState?.settings, next.settings)) {
-      const isOpen = features?.includes('open-settings');
-      await client.putSettings({ body: isOpen ? next.settings : basicSettings(next.settings) });
+    if (!isJsonEqual(serverState?.settings, next.settings)) {
+      const acceptsAllSettings = features?.includes('open-settings');
+      await client.putSettings({ body: acceptsAllSettings ? next.settings : basicSettings(next.settings) });
     }
-    if (next.hosts && features?.includes('host-certificates') && !isSame(serverState?.hosts, next.hosts))
+    if (next.hosts && features?.includes('host-certificates') && !isJsonEqual(serverState?.hosts, next.hosts))
       await client.putHosts({ body: next.hosts });
     serverState = next;
   }
 
   async function fetchItem(name: string): Promise<void> {
-    const state = submissions.stateOf(name);
+    const state = submissions.getState(name);
     const params = { name };
     if (state === 'taken' || state === 'refused') {
       await client.deleteSubmission({ params });
       acknowledged.delete(name);
-      submissions.done(name);
+      submissions.remove(name);
       return;
     }
     const reservation = { params, query: { gateway } };
@@ -83,16 +87,16 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
         },
       );
       acknowledged.delete(name);
-      submissions.givenBack(name, isAccepted);
+      submissions.finishReturn(name, isAccepted);
       return;
     }
     if (state === 'absent') {
-      const found = await client.fetchSubmission(reservation).catch((error: ServerError) => {
+      const content = await client.fetchSubmission(reservation).catch((error: ServerError) => {
         if (error.status === 404) return null; // Another gateway has claimed it.
         throw error;
       });
-      if (found === null) return;
-      await submissions.save(name, found.octets);
+      if (content === null) return;
+      await submissions.save(name, content.octets);
     }
     if (acknowledged.has(name)) return;
     await client.confirmSubmission({ params });
@@ -120,7 +124,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       if (stopped) return;
       onResponse();
       cursor = response.mark;
-      if (!isSame(features, response.features)) serverState = null; // It was upgraded between two polls.
+      if (!isJsonEqual(features, response.features)) serverState = null; // It was upgraded between two polls.
       ports.onResponse(response);
       await fetchItems(response);
     }
@@ -161,7 +165,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       shared = next;
       if (serverState !== null) inBackground(register);
     },
-    ended: (name) => inBackground(() => fetchItem(name)),
+    onItemFinished: (name) => inBackground(() => fetchItem(name)),
     async stop() {
       stopped = true;
       wake();
@@ -171,8 +175,8 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   };
 }
 
-const isSame = (item: unknown, other: unknown): boolean => JSON.stringify(item) === JSON.stringify(other);
+const isJsonEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 /** Identifies the cluster. It is the same on all its gateways and reveals nothing. */
-const ownerOf = (settings: object): string =>
+const clusterOwnerId = (settings: object): string =>
   hash('sha256', `owner of mailboxes ${(settings as { nameKey?: string }).nameKey ?? ''}`).slice(0, 32);

@@ -6,7 +6,7 @@
  * but loses nothing.
  */
 
-import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
+import { watchFolder } from '#node/mail/send/queue/watched-folder.ts';
 import { type PollResponse, WEBMAIL_FEATURES } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
@@ -25,9 +25,9 @@ import { type FollowedServer, followServer } from './follow-server.ts';
 import { requestFiles } from './relay-requests.ts';
 import { createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
-import { finishedSubmission, openSubmissionsFolder } from './submissions-folder.ts';
+import { openSubmissionsFolder, parseFinishedName } from './submissions-folder.ts';
 
-const FREE_DIGITS = 2; // Free space is rounded, so that small fluctuations do not rewrite the status file.
+const FREE_BYTES_PRECISION = 2; // Free space is rounded, so that small fluctuations do not rewrite the status file.
 
 export interface PollerPorts {
   readonly layout: Pick<Layout, 'webmailSubmissions' | 'webmailState'>;
@@ -89,42 +89,52 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const { client } = server.followed;
     const { name } = client.route;
     requests.onPoll(client, response);
-    const isBack = server.listed === null;
-    const before = states.get(name);
+    const hasRecovered = server.listed === null;
+    const previous = states.get(name);
     server.listed = new Set(response.posts.map((submission) => submission.name));
     const { freeBytes, freeBytesMin } = response.counts;
-    const problem = problemOf(response);
-    const isOngoing = problem && before?.problem?.kind === problem.kind;
+    const problem = detectProblem(response);
+    const isOngoing = problem && previous?.problem?.kind === problem.kind;
     states.set(name, {
       name,
-      problem: problem && { ...problem, sinceMs: isOngoing ? (before.problem?.sinceMs ?? now()) : now() },
+      problem: problem && { ...problem, sinceMs: isOngoing ? (previous.problem?.sinceMs ?? now()) : now() },
       features: response.features,
-      seenAtMs: isBack ? now() : (before?.seenAtMs ?? now()),
-      counts: { ...response.counts, freeBytes: Number(freeBytes.toPrecision(FREE_DIGITS)), freeBytesMin },
+      seenAtMs: hasRecovered ? now() : (previous?.seenAtMs ?? now()),
+      counts: {
+        ...response.counts,
+        freeBytes: Number(freeBytes.toPrecision(FREE_BYTES_PRECISION)),
+        freeBytesMin,
+      },
     });
-    const all = [...servers.values()];
-    if (all.every(({ listed }) => listed !== null))
-      refusedPosts = submissions.tidy(
-        (submission) => all.some(({ listed }) => listed?.has(submission)),
+    const allServers = [...servers.values()];
+    if (allServers.every(({ listed }) => listed !== null))
+      refusedPosts = submissions.prune(
+        (submission) => allServers.some(({ listed }) => listed?.has(submission)),
         now(),
       );
     replicator.onResults(client, response);
     write();
-    if (isBack) onReachable(name);
+    if (hasRecovered) onReachable(name);
   }
 
   function onError(server: Server, { kind, message }: ServerError): void {
     const { name } = server.followed.client.route;
-    const before = states.get(name);
-    const isNew = before?.problem?.kind !== kind;
+    const previous = states.get(name);
+    const isNew = previous?.problem?.kind !== kind;
     if (isNew) log.warn({ server: name, error: message }, 'webmail server');
-    const sinceMs = isNew ? now() : (before?.problem?.sinceMs ?? now());
+    const sinceMs = isNew ? now() : (previous?.problem?.sinceMs ?? now());
     // A healthy server's polls are not written to the file, so it was last seen just now.
-    const seenAtMs = server.listed === null ? (before?.seenAtMs ?? null) : now();
+    const seenAtMs = server.listed === null ? (previous?.seenAtMs ?? null) : now();
     const problem = { kind, text: message, sinceMs };
-    states.set(name, { name, problem, seenAtMs, counts: before?.counts ?? null, features: before?.features });
+    states.set(name, {
+      name,
+      problem,
+      seenAtMs,
+      counts: previous?.counts ?? null,
+      features: previous?.features,
+    });
     server.listed = null;
-    replicator.away(name);
+    replicator.markOffline(name);
     write();
   }
 
@@ -144,19 +154,19 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const stopped = servers.get(name)?.followed.stop() ?? Promise.resolve();
     servers.delete(name);
     states.delete(name);
-    replicator.away(name);
+    replicator.markOffline(name);
     stopping.add(stopped);
     void stopped.finally(() => stopping.delete(stopped));
   }
 
   function onFile(file: string): void {
     requests.onFile(file);
-    const name = finishedSubmission(file);
-    if (name === null || submissions.stateOf(name) === 'absent') return;
-    for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.ended(name);
+    const name = parseFinishedName(file);
+    if (name === null || submissions.getState(name) === 'absent') return;
+    for (const { listed, followed } of servers.values()) if (listed?.has(name)) followed.onItemFinished(name);
   }
 
-  const watcher = await watchedFolder(layout.webmailSubmissions, onFile, log);
+  const watcher = await watchFolder(layout.webmailSubmissions, onFile, log);
 
   return {
     update(file) {
@@ -165,8 +175,8 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
       for (const [name, { followed }] of servers)
         if (JSON.stringify(routes.get(name)) !== JSON.stringify(followed.client.route)) removeServer(name);
       for (const route of routes.values()) {
-        const known = servers.get(route.name);
-        if (known) known.followed.update(file as WebmailFile);
+        const existing = servers.get(route.name);
+        if (existing) existing.followed.update(file as WebmailFile);
         else follow(route, file as WebmailFile);
       }
       write();
@@ -183,7 +193,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   };
 }
 
-function problemOf({ counts, lost }: PollResponse): { kind: WebmailProblem; text: string } | null {
+function detectProblem({ counts, lost }: PollResponse): { kind: WebmailProblem; text: string } | null {
   if (lost > 0) return { kind: 'damaged', text: `the files of ${lost} messages are missing from its disk` };
   if (counts.freeBytes < counts.freeBytesMin)
     return { kind: 'full', text: 'its disk is full and it cannot accept mail' };

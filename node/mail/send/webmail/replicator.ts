@@ -15,7 +15,7 @@ export interface Replicator {
   /** Records a server's latest poll response. */
   onResults(client: ServerClient, response: PollResponse): void;
   /** Call when a server is unreachable or removed. */
-  away(name: string): void;
+  markOffline(name: string): void;
   behindSinceMs(name: string): number | null;
   /** The responding servers whose every change this one is known to have. */
   hasAllOf(name: string): string[];
@@ -47,15 +47,16 @@ export function createReplicator(ports: {
   let isWaiting = false;
   let stopped = false;
 
-  const versionOf = ({ response }: OnlineServer): string => `${response.store} ${response.last}`;
-  const pairOf = (from: OnlineServer, to: OnlineServer): string =>
+  const changeVersion = ({ response }: OnlineServer): string => `${response.store} ${response.last}`;
+  const pairKey = (from: OnlineServer, to: OnlineServer): string =>
     `${from.client.route.name} ${to.client.route.name} ${to.response.store}`;
   const pendingPairs = (): [OnlineServer, OnlineServer][] =>
     [...online.values()].flatMap((from) =>
       [...online.values()]
         .filter(
           (to) =>
-            to !== from && (replicatedUpTo.get(pairOf(from, to)) !== versionOf(from) || to.response.lost > 0),
+            to !== from &&
+            (replicatedUpTo.get(pairKey(from, to)) !== changeVersion(from) || to.response.lost > 0),
         )
         .map((to): [OnlineServer, OnlineServer] => [from, to]),
     );
@@ -72,8 +73,8 @@ export function createReplicator(ports: {
     try {
       if (to.response.lost > 0) await replaceLost(from.client, to.client);
       const { hasLease, isComplete, last } = await copyMailboxes(from.client, to.client, gateway);
-      if (hasLease) replicatedUpTo.set(pairOf(from, to), `${from.response.store} ${last}`);
-      if (isComplete) confirmed.set(pairOf(from, to), { store: from.response.store, last });
+      if (hasLease) replicatedUpTo.set(pairKey(from, to), `${from.response.store} ${last}`);
+      if (isComplete) confirmed.set(pairKey(from, to), { store: from.response.store, last });
       behind.delete(name);
       onChange();
       if (hasLease) await copyFailures(from, to);
@@ -90,7 +91,7 @@ export function createReplicator(ports: {
 
   /** Runs after the mailboxes, and never fails their replication. */
   async function copyFailures(from: OnlineServer, to: OnlineServer): Promise<void> {
-    const pair = pairOf(from, to);
+    const pair = pairKey(from, to);
     const cursor = failureCursors.get(pair) ?? '';
     const next = await copyFailedSignIns(from.client, to.client, cursor).catch((error: Error) => {
       log.warn({ to: to.client.route.name, error: error.message }, 'cannot replicate failed sign-ins');
@@ -127,21 +128,21 @@ export function createReplicator(ports: {
 
   return {
     onResults(client, response) {
-      const isBack = !online.has(client.route.name);
+      const hasRecovered = !online.has(client.route.name);
       online.set(client.route.name, { client, response });
-      if (isBack && timer)
+      if (hasRecovered && timer)
         resume(); // The pause may have been caused by this server.
       else schedule();
     },
-    away: (name) => void online.delete(name),
+    markOffline: (name) => void online.delete(name),
     behindSinceMs: (name) => behind.get(name) ?? null,
     hasAllOf(name) {
       const to = online.get(name);
       if (!to || to.response.lost > 0) return [];
       return [...online]
         .filter(([, from]) => {
-          const known = confirmed.get(pairOf(from, to));
-          return known?.store === from.response.store && known.last >= from.response.last;
+          const position = confirmed.get(pairKey(from, to));
+          return position?.store === from.response.store && position.last >= from.response.last;
         })
         .map(([source]) => source)
         .sort();
@@ -155,7 +156,7 @@ export function createReplicator(ports: {
   };
 }
 
-interface CopiedUntil {
+interface CopyResult {
   /** False if another gateway holds the replication lease. */
   readonly hasLease: boolean;
   /** Whether `to` has every change up to `last`. */
@@ -169,7 +170,7 @@ interface CopiedUntil {
  * merged in any order, so an interrupted or duplicated run is harmless. `holder` is this gateway's name. Rejects with
  * `ServerError`.
  */
-async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
+async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopyResult> {
   const acquireLease = () => from.acquireLease({ body: { holder } });
   const { granted, store, last } = await acquireLease();
   let { number } = await to.getSeen({ params: { store } });
@@ -229,8 +230,8 @@ async function copyContents(
   rows: readonly ReplicatedRow[],
 ): Promise<void> {
   const remaining = [...rows];
-  const next = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     for (let row = remaining.shift(); row; row = remaining.shift()) await copyContent(from, to, row);
   };
-  await Promise.all(Array.from({ length: CONCURRENCY }, next));
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
 }

@@ -14,12 +14,12 @@ import { LINK_ROUTES, type LinkPort, type SealedContent } from '#node/partners/w
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { type Client, portClient } from '#node/platform/ipc/port.ts';
 import type { WebmailProblem, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import { securedSocket, WrongServerError } from './webmail-tls.ts';
+import { upgradeToPinnedTls, WrongServerError } from './webmail-tls.ts';
 
-const CONNECT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 const RESPONSE_TIMEOUT_MS = 40_000; // An idle timeout. A long poll takes 25 s.
 /** The errors on a keep-alive connection that the server has closed. */
-const STALE = new Set(['ECONNRESET', 'EPIPE']);
+const STALE_SOCKET_CODES = new Set(['ECONNRESET', 'EPIPE']);
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
 const FAULT_CHARS_MAX = 200;
 
@@ -41,7 +41,11 @@ export class ServerError extends Error {
   }
 }
 
-const KINDS: Readonly<Record<number, WebmailProblem>> = { 403: 'unknown', 409: 'unknown', 507: 'full' };
+const PROBLEM_BY_STATUS: Readonly<Record<number, WebmailProblem>> = {
+  403: 'unknown',
+  409: 'unknown',
+  507: 'full',
+};
 
 interface LinkRequest {
   readonly params?: Readonly<Record<string, string>>;
@@ -55,12 +59,12 @@ export interface ServerClient extends Client<LinkPort> {
   close(): void;
 }
 
-export function serverClient(route: WebmailRoute, dial: DialServer): ServerClient {
+export function createServerClient(route: WebmailRoute, dial: DialServer): ServerClient {
   // No socket limit: queued requests would wait forever if a connection failed.
   const agent = new Agent({ keepAlive: true });
   let isClosed = false;
   agent.createConnection = (_options, callback) => {
-    connected(route, dial).then(
+    connectPinned(route, dial).then(
       (socket) => callback?.(null, httpClientStream(socket)),
       (error: Error) => callback?.(error, undefined as never),
     );
@@ -80,7 +84,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
         const isRetryable =
           !isClosed && httpRequest.reusedSocket && (content === null || Buffer.isBuffer(content));
         // The server has just closed the keep-alive connection.
-        if (isRetryable && STALE.has((error as NodeJS.ErrnoException).code ?? ''))
+        if (isRetryable && STALE_SOCKET_CODES.has((error as NodeJS.ErrnoException).code ?? ''))
           send(method, path, content).then(resolve, reject);
         else reject(error instanceof ServerError ? error : new ServerError('away', error.message));
       });
@@ -97,27 +101,31 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     });
   }
 
-  async function checked(
+  async function sendOrThrow(
     method: string,
     path: string,
     content: Buffer | SealedContent | null,
   ): Promise<IncomingMessage> {
-    const result = await send(method, path, content);
-    const { statusCode = 0 } = result;
-    if (statusCode === 200 || statusCode === 204) return result;
-    const text = (await textOf(result)).trim().slice(0, FAULT_CHARS_MAX);
-    throw new ServerError(KINDS[statusCode] ?? 'other', text || `HTTP status ${statusCode}`, statusCode);
+    const response = await send(method, path, content);
+    const { statusCode = 0 } = response;
+    if (statusCode === 200 || statusCode === 204) return response;
+    const text = (await readBodyText(response)).trim().slice(0, FAULT_CHARS_MAX);
+    throw new ServerError(
+      PROBLEM_BY_STATUS[statusCode] ?? 'other',
+      text || `HTTP status ${statusCode}`,
+      statusCode,
+    );
   }
 
   async function call(name: keyof LinkPort, linkRequest: LinkRequest | null): Promise<unknown> {
     const { method, path, response } = LINK_ROUTES[name];
     const { body, content = null, ...address } = linkRequest ?? {};
     const sent = body ? Buffer.from(JSON.stringify(body)) : content;
-    const result = await checked(method, requestTarget(path, address), sent);
+    const result = await sendOrThrow(method, requestTarget(path, address), sent);
     if (response === 'empty') return void result.resume();
     if (response === 'content')
       return { octets: result, sizeBytes: Number(result.headers['content-length'] ?? 0) };
-    const text = await textOf(result);
+    const text = await readBodyText(result);
     try {
       return response.parse(JSON.parse(text));
     } catch {
@@ -141,16 +149,16 @@ function requestTarget(pattern: string, { params = {}, query }: LinkRequest): st
 }
 
 /** Connects to the first address at which the expected server answers. */
-async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
+async function connectPinned(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
   const avoid: string[] = [];
   let fault: ServerError | null = null;
   for (;;) {
-    const options = { connectTimeoutMs: CONNECT_MS, avoid };
+    const options = { connectTimeoutMs: CONNECT_TIMEOUT_MS, avoid };
     const { socket, server } = await dial(route.host, route.port, options).catch((error: Error) => {
       throw fault ?? new ServerError('away', error.message);
     });
     try {
-      return await securedSocket(socket, route, CONNECT_MS);
+      return await upgradeToPinnedTls(socket, route, CONNECT_TIMEOUT_MS);
     } catch (error) {
       const kind = error instanceof WrongServerError ? 'another' : 'away';
       fault = new ServerError(kind, (error as Error).message);
@@ -159,11 +167,11 @@ async function connected(route: WebmailRoute, dial: DialServer): Promise<TLSSock
   }
 }
 
-async function textOf(result: IncomingMessage): Promise<string> {
+async function readBodyText(response: IncomingMessage): Promise<string> {
   const pieces: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const piece of result as AsyncIterable<Buffer>) {
+    for await (const piece of response as AsyncIterable<Buffer>) {
       bytes += piece.length;
       if (bytes > JSON_BYTES_MAX) throw new ServerError('other', 'the response is too long');
       pieces.push(piece);

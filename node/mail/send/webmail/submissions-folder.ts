@@ -5,7 +5,7 @@
  *   <name>.sgf            waiting to be imported
  *   <name>.sgf.taken      imported; the server may delete its copy
  *   <name>.sgf.refused    rejected; kept for an operator
- *   <name>.sgf.unknown    for a mailbox that this gateway does not know; to be given back to the server
+ *   <name>.sgf.unknown    for a mailbox that this gateway does not know; to be returned to the server
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -24,43 +24,43 @@ const IMPORTED_RETENTION_MS = 60_000; // A server's latest response may be out o
 export type SubmissionState = 'absent' | 'waits' | 'taken' | 'refused' | 'unknown';
 
 export interface SubmissionsFolder {
-  stateOf(name: string): SubmissionState;
+  getState(name: string): SubmissionState;
   /** Durable once it resolves. */
   save(name: string, octets: Readable): Promise<void>;
   /** Call once the server has deleted its copy. */
-  done(name: string): void;
-  /** Deletes an `unknown` item if the server has taken it back, and otherwise lets it wait again. */
-  givenBack(name: string, isAccepted: boolean): void;
+  remove(name: string): void;
+  /** Deletes an `unknown` item if the server accepted its return; otherwise it is imported again. */
+  finishReturn(name: string, isAccepted: boolean): void;
   /** Removes imported items that no server lists any more, and old rejected ones. Returns the number of rejected items left. */
-  tidy(isListed: (name: string) => boolean, nowMs: number): number;
+  prune(isListed: (name: string) => boolean, nowMs: number): number;
   close(): Promise<void>;
 }
 
 /** The item's name if the file is marked as imported, rejected or unknown; otherwise null. */
-export const finishedSubmission = (file: string): string | null => FINISHED_FILE.exec(file)?.[1] ?? null;
+export const parseFinishedName = (file: string): string | null => FINISHED_FILE.exec(file)?.[1] ?? null;
 
 export async function openSubmissionsFolder(folder: string): Promise<SubmissionsFolder> {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   for (const file of readdirSync(folder))
     if (file.endsWith('.tmp')) rmSync(join(folder, file), { force: true });
   const sync = await FolderSync.open(folder);
-  const pathOf = (name: string, state = ''): string => join(folder, `${name}${SUFFIX}${state}`);
+  const itemPath = (name: string, state = ''): string => join(folder, `${name}${SUFFIX}${state}`);
   const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
-  function givenBack(name: string, isAccepted: boolean): void {
-    const path = pathOf(name, '.unknown');
+  function finishReturn(name: string, isAccepted: boolean): void {
+    const path = itemPath(name, '.unknown');
     if (isAccepted) rmSync(path, { force: true });
-    else if (exists(path)) renameSync(path, pathOf(name));
+    else if (exists(path)) renameSync(path, itemPath(name));
   }
   return {
-    givenBack,
-    stateOf(name) {
-      if (exists(pathOf(name, '.taken'))) return 'taken';
-      if (exists(pathOf(name, '.refused'))) return 'refused';
-      if (exists(pathOf(name, '.unknown'))) return 'unknown';
-      return exists(pathOf(name)) ? 'waits' : 'absent';
+    finishReturn,
+    getState(name) {
+      if (exists(itemPath(name, '.taken'))) return 'taken';
+      if (exists(itemPath(name, '.refused'))) return 'refused';
+      if (exists(itemPath(name, '.unknown'))) return 'unknown';
+      return exists(itemPath(name)) ? 'waits' : 'absent';
     },
     async save(name, octets) {
-      const tempPath = pathOf(name, '.tmp');
+      const tempPath = itemPath(name, '.tmp');
       const file = await open(tempPath, 'w', FILE_MODE);
       try {
         for await (const piece of octets as AsyncIterable<Buffer>) await file.writeFile(piece);
@@ -71,11 +71,11 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
       } finally {
         await file.close();
       }
-      renameSync(tempPath, pathOf(name));
+      renameSync(tempPath, itemPath(name));
       await sync.sync();
     },
-    done: (name) => rmSync(pathOf(name, '.taken'), { force: true }),
-    tidy(isListed, nowMs) {
+    remove: (name) => rmSync(itemPath(name, '.taken'), { force: true }),
+    prune(isListed, nowMs) {
       let refused = 0;
       for (const file of readdirSync(folder)) {
         const [, name = '', state] = FINISHED_FILE.exec(file) ?? [];
@@ -84,7 +84,7 @@ export async function openSubmissionsFolder(folder: string): Promise<Submissions
         const ageMs = nowMs - (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? nowMs);
         if (state === 'unknown') {
           // Its server may be gone, so this could be the only copy.
-          if (!isListed(name) && ageMs > IMPORTED_RETENTION_MS) givenBack(name, false);
+          if (!isListed(name) && ageMs > IMPORTED_RETENTION_MS) finishReturn(name, false);
           continue;
         }
         const isExpired =

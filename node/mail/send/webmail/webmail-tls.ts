@@ -8,7 +8,7 @@ import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 export class WrongServerError extends Error {}
 
 /** Rejects and closes the socket on a timeout or an unexpected certificate. */
-export function securedSocket(socket: Socket, tls: WebmailTls, timeoutMs: number): Promise<TLSSocket> {
+export function upgradeToPinnedTls(socket: Socket, tls: WebmailTls, timeoutMs: number): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const secured = connect({
       socket,

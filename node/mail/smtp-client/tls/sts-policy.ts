@@ -10,7 +10,7 @@ export interface StsPolicy {
 const MAX_AGE_S_MAX = 31_557_600; // RFC 8461 §3.2: about a year.
 
 /** The id in the TXT records of `_mta-sts.<domain>` (§3.1); null if the domain has no policy. */
-export function stsIdIn(records: readonly (readonly string[])[]): string | null {
+export function parseStsId(records: readonly (readonly string[])[]): string | null {
   const texts = records.map((parts) => parts.join('')).filter((text) => /^v=STSv1\s*;/.test(text));
   const [text] = texts;
   if (text === undefined || texts.length > 1) return null;

@@ -29,6 +29,6 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /** `code` comes from OpenSSL, Node or this file. */
-export function failureTypeOf(code: string): string {
+export function toTlsReportType(code: string): string {
   return TYPES[code] ?? (/^UNABLE_TO_/.test(code) ? 'certificate-not-trusted' : 'validation-failure');
 }

@@ -53,14 +53,14 @@ export const NO_REQUIREMENT: TlsRequirement = { kind: 'none' };
 export type PeerAuthentication = 'dane' | 'mta-sts' | 'certificate';
 
 /** The effective TLS level. A domain's requirement can only raise the route's level. */
-export function levelFor(requirement: TlsRequirement, route: TlsLevel): TlsLevel {
+export function effectiveTlsLevel(requirement: TlsRequirement, route: TlsLevel): TlsLevel {
   if (requirement.kind === 'mta-sts' && requirement.policy.mode === 'enforce') return 'verified';
   if (requirement.kind === 'dane' && route !== 'verified') return 'mandatory';
   return route;
 }
 
 /** How a connection that succeeded at this level was authenticated. */
-export function peerAuthenticationOf(
+export function getPeerAuthentication(
   requirement: TlsRequirement,
   level: TlsLevel,
 ): PeerAuthentication | null {
@@ -81,7 +81,7 @@ export const meetsLevel = (proof: PeerAuthentication | null, level: VerifiedTlsL
 
 export type TlsLevel = Settings['send']['routes'][number]['tls'];
 
-export type TlsOptionsOf = (level: TlsLevel, keyExchange?: KeyExchange) => ConnectionOptions;
+export type TlsOptionsProvider = (level: TlsLevel, keyExchange?: KeyExchange) => ConnectionOptions;
 
 export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
 
@@ -98,7 +98,7 @@ export function smtpTlsOptions(extraCas: readonly string[], context: SecureConte
  * Reuses the TLS options of each level, because creating a context parses all trust anchors. `caFile` has
  * additional PEM anchors for `verified`. Throws if it is unreadable.
  */
-export function tlsLevels(caFile: string | null): TlsOptionsOf {
+export function createTlsOptionsProvider(caFile: string | null): TlsOptionsProvider {
   const extraCas = caFile === null ? [] : [readPemFile(caFile)];
   const legacy = smtpTlsOptions(extraCas, LEGACY_TLS);
   const modern = smtpTlsOptions(extraCas, MODERN_TLS);

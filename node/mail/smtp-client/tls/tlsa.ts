@@ -23,20 +23,20 @@ export interface Tlsa {
 }
 
 /** The zone file format: `3 1 1 0D6FCE…`. */
-export function textOf({ usage, selector, matching, data }: Tlsa): string {
+export function formatTlsa({ usage, selector, matching, data }: Tlsa): string {
   return `${usage} ${selector} ${matching} ${Buffer.from(data).toString('hex').toUpperCase()}`;
 }
 
 /** Whether this record can verify a certificate (RFC 7672 §2.2, RFC 6698 §4.1). */
-export function isUsable({ usage, selector, matching, data }: Tlsa): boolean {
+export function isUsableTlsa({ usage, selector, matching, data }: Tlsa): boolean {
   if (usage !== DANE_TA && usage !== DANE_EE) return false;
   if (selector !== CERTIFICATE && selector !== PUBLIC_KEY) return false;
   if (matching !== EXACT) return DIGESTS[matching]?.octets === data.length;
-  return selector === PUBLIC_KEY ? data.length > 0 : certificateIn(data) !== null;
+  return selector === PUBLIC_KEY ? data.length > 0 : tryParseCertificate(data) !== null;
 }
 
 /** Returns null if the data is not a certificate. */
-export function certificateIn(der: Uint8Array): X509Certificate | null {
+export function tryParseCertificate(der: Uint8Array): X509Certificate | null {
   try {
     return new X509Certificate(der);
   } catch {
@@ -45,7 +45,7 @@ export function certificateIn(der: Uint8Array): X509Certificate | null {
 }
 
 /** Whether a usable record matches this certificate or its key. */
-export function matches({ selector, matching, data }: Tlsa, certificate: X509Certificate): boolean {
+export function matchesTlsa({ selector, matching, data }: Tlsa, certificate: X509Certificate): boolean {
   const selected =
     selector === CERTIFICATE
       ? certificate.raw

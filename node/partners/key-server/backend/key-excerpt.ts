@@ -3,9 +3,9 @@
  * signatures. Private addresses and those of unpublished domains are removed.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import type { PublishedKey } from '#node/partners/key-server/lookup/port.ts';
 
 const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
@@ -13,7 +13,7 @@ const KEY_REVOCATION = 0x20; // RFC 9580 §5.2.1.11
 const ALGORITHMS_WITH_KEY_SIZE = new Set([1, 2, 3, 16, 17]);
 
 /** `isPublic` receives an address as normalised by `addressKey`. Returns null if no user id is left. */
-export function excerptOf(
+export function toPublishedKey(
   publicKey: Uint8Array,
   expiresAtMs: number | null,
   isPublic: (address: string) => boolean,
@@ -23,7 +23,7 @@ export function excerptOf(
   let isIncluded = true;
   let revoked = false;
   let primary: Uint8Array = new Uint8Array(0);
-  for (const { tag, start, body, end } of packetsOf(publicKey)) {
+  for (const { tag, start, body, end } of scanPackets(publicKey)) {
     const content = publicKey.subarray(body, end);
     if (tag === TAG.publicKey) primary = content;
     if (tag === TAG.publicKey || tag === TAG.publicSubkey) isIncluded = true;
@@ -31,7 +31,7 @@ export function excerptOf(
     if (tag === TAG.userAttribute) isIncluded = false;
     if (tag === TAG.userId) {
       const userId = Buffer.from(content).toString('utf8');
-      const address = addressOfUserId(userId);
+      const address = parseUserIdAddress(userId);
       isIncluded = address !== null && isPublic(addressKey(address));
       if (isIncluded) userIds.push(userId);
     }
@@ -40,11 +40,11 @@ export function excerptOf(
     if (isIncluded) publishedPackets.push(publicKey.subarray(start, end));
   }
   if (userIds.length === 0) return null;
-  const fingerprints = fingerprintsOf(publicKey);
+  const fingerprints = listFingerprints(publicKey);
   return {
     fingerprints,
     userIds,
-    ...factsOf(primary),
+    ...parsePrimaryKey(primary),
     expiresAtMs,
     revoked,
     publicKey: Buffer.concat(publishedPackets),
@@ -52,7 +52,7 @@ export function excerptOf(
 }
 
 /** RFC 9580 §5.5.2: version, time, algorithm. Version 6 has a length before the key material. */
-function factsOf(primary: Uint8Array): Pick<PublishedKey, 'algorithm' | 'bits' | 'createdAtMs'> {
+function parsePrimaryKey(primary: Uint8Array): Pick<PublishedKey, 'algorithm' | 'bits' | 'createdAtMs'> {
   const body = Buffer.from(primary.buffer, primary.byteOffset, primary.length);
   const algorithm = body[5] ?? 0;
   const bits = ALGORITHMS_WITH_KEY_SIZE.has(algorithm) ? body.readUInt16BE(body[0] === 6 ? 10 : 6) : null;

@@ -3,41 +3,41 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { attributeValues, nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { PublishedAuthorities, PublishedAuthority } from '#node/partners/key-server/lookup/port.ts';
+import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { PublishedCa, PublishedCas } from '#node/partners/key-server/lookup/port.ts';
 import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-authority.ts';
 import type { ActiveAuthority } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Rebuilt only after a change, since a CRL may have thousands of entries. */
-export function publishedAuthorities(models: ReadModels, nowMs: () => number): () => PublishedAuthorities {
-  let cached: PublishedAuthorities | null = null;
+export function createPublishedCas(models: ReadModels, nowMs: () => number): () => PublishedCas {
+  let cached: PublishedCas | null = null;
   return () => {
     const { revision } = models.authorities;
     if (cached?.revision !== revision) {
-      const all = [...models.authorities.authorities()];
-      cached = { revision, authorities: all.map((authority) => published(models, authority, nowMs())) };
+      const cas = [...models.authorities.authorities()];
+      cached = { revision, authorities: cas.map((authority) => toPublishedCa(models, authority, nowMs())) };
     }
     return cached;
   };
 }
 
 /** Served at `/crl/<id>.crl` and `.cer`, and at the paths named in the CA's certificates. */
-function published(models: ReadModels, authority: ActiveAuthority, atMs: number): PublishedAuthority {
+function toPublishedCa(models: ReadModels, authority: ActiveAuthority, atMs: number): PublishedCa {
   const { facts, crl } = authority;
   const { authorityId, sha256, der, notAfter, crlUrl, purpose } = facts;
   const bytes = fromBase64Url(der);
   const { subject } = readCertificate(bytes);
   const basePath = `/crl/${authorityId}`;
   const certificate = {
-    paths: [`${basePath}.cer`, pathOf(caCertificateUrl(crlUrl))],
+    paths: [`${basePath}.cer`, urlPath(caCertificateUrl(crlUrl))],
     mediaType: 'application/pkix-cert', // RFC 2585 §4.1
     bytes,
     modifiedMs: 0,
     untilMs: notAfter,
   };
   const list = crl && {
-    paths: [`${basePath}.crl`, pathOf(crlUrl)],
+    paths: [`${basePath}.crl`, urlPath(crlUrl)],
     mediaType: 'application/pkix-crl', // RFC 2585 §4.2
     bytes: latestCrl(authority) ?? new Uint8Array(),
     modifiedMs: crl.thisUpdate,
@@ -45,11 +45,11 @@ function published(models: ReadModels, authority: ActiveAuthority, atMs: number)
   };
   const isValid = notAfter > atMs && models.certificates.get(sha256)?.status !== 'revoked';
   return {
-    name: attributeValues(subject, OID.commonName)[0] ?? nameText(subject),
+    name: attributeValues(subject, OID.commonName)[0] ?? formatDn(subject),
     isAnchor: purpose === undefined && isValid,
     certificate,
     list,
   };
 }
 
-const pathOf = (url: string): string => new URL(url).pathname;
+const urlPath = (url: string): string => new URL(url).pathname;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { CHALLENGE_TOKEN, type LookupPort } from '#node/partners/key-server/lookup/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -22,7 +22,7 @@ const REQUESTS: RequestSchemas<LookupPort> = {
 };
 
 export function servePublicKeys(layout: Layout, keys: LookupPort, log: Log): Promise<IpcServer> {
-  return ipcServer<LookupPort>(layout.publishSocket, {
+  return startIpcServer<LookupPort>(layout.publishSocket, {
     calls: validatedCalls<LookupPort>(REQUESTS, keys),
     onFault: (error, method) => log.error({ method, fault: (error as Error).name }, 'key lookup call failed'),
   });

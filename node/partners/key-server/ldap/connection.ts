@@ -14,21 +14,21 @@ import {
   entryMessage,
   type LdapMessage,
   noticeOfDisconnection,
-  onePage,
   PAGED_RESULTS,
+  peekMessageSize,
   RESULT,
   type ResultCode,
   readMessage,
   resultMessage,
-  sizeOfMessage,
+  singlePageControl,
 } from './message.ts';
 import type { Search } from './search.ts';
 import { START_TLS } from './server-entries.ts';
 
 /** A mail client's address book keeps its connection open for the next lookup. */
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for receiving one whole message, and for a TLS handshake. */
-const MESSAGE_MS = 10_000;
+const MESSAGE_TIMEOUT_MS = 10_000;
 /** Asks for referrals as entries; harmless, since there are none. */
 const MANAGE_DSA_IT = '2.16.840.1.113730.3.4.2';
 const CONTROLS = [PAGED_RESULTS, MANAGE_DSA_IT];
@@ -40,7 +40,7 @@ export interface ConnectionDeps {
   readonly SNICallback?: SniCallback | undefined;
 }
 
-type Next = 'go-on' | 'start-tls' | 'end';
+type Next = 'continue' | 'start-tls' | 'end';
 
 /** Resolves when the connection has closed for any reason. `encrypted` means implicit TLS. */
 export async function serveConnection(
@@ -50,7 +50,7 @@ export async function serveConnection(
 ): Promise<void> {
   const connection = new LdapConnection(plain, deps);
   try {
-    await (encrypted ? connection.encrypted() : connection.serve(plain));
+    await (encrypted ? connection.serveTls() : connection.serve(plain));
   } catch (error) {
     if (!plain.destroyed) throw error; // Otherwise the client just disconnected.
   } finally {
@@ -77,8 +77,8 @@ class LdapConnection {
     this.#plain.end();
   }
 
-  async encrypted(): Promise<void> {
-    this.#setTimeout(MESSAGE_MS);
+  async serveTls(): Promise<void> {
+    this.#setTimeout(MESSAGE_TIMEOUT_MS);
     const secureContext = this.#deps.secureContext();
     if (secureContext === null) return;
     const secured = new TLSSocket(this.#plain, {
@@ -94,27 +94,27 @@ class LdapConnection {
 
   async serve(socket: Socket): Promise<void> {
     let bytes = Buffer.alloc(0);
-    this.#setTimeout(IDLE_MS);
+    this.#setTimeout(IDLE_TIMEOUT_MS);
     for await (const piece of socket as AsyncIterable<Buffer>) {
-      if (bytes.length === 0) this.#setTimeout(MESSAGE_MS);
+      if (bytes.length === 0) this.#setTimeout(MESSAGE_TIMEOUT_MS);
       bytes = Buffer.concat([bytes, piece]);
       try {
         for (
-          let size = sizeOfMessage(bytes);
+          let size = peekMessageSize(bytes);
           size !== null && size <= bytes.length;
-          size = sizeOfMessage(bytes)
+          size = peekMessageSize(bytes)
         ) {
           const message = readMessage(bytes.subarray(0, size));
           bytes = bytes.subarray(size);
-          this.#setTimeout(IDLE_MS);
+          this.#setTimeout(IDLE_TIMEOUT_MS);
           const next = await this.#respond(socket, message);
           if (next === 'end') return;
           if (next === 'start-tls') {
             // Plaintext pipelined after StartTLS must not be treated as encrypted.
-            if (bytes.length === 0) await this.encrypted();
+            if (bytes.length === 0) await this.serveTls();
             return; // Leaving the loop closes the connection.
           }
-          this.#setTimeout(bytes.length === 0 ? IDLE_MS : MESSAGE_MS);
+          this.#setTimeout(bytes.length === 0 ? IDLE_TIMEOUT_MS : MESSAGE_TIMEOUT_MS);
         }
       } catch (error) {
         if (!(error instanceof Asn1Error)) throw error;
@@ -125,38 +125,38 @@ class LdapConnection {
   }
 
   async #respond(socket: Socket, { id, request, responseTag, controls }: LdapMessage): Promise<Next> {
-    const end = async (code: ResultCode, detail = ''): Promise<Next> => {
+    const sendResult = async (code: ResultCode, detail = ''): Promise<Next> => {
       await this.#send(socket, resultMessage(id, responseTag, code, detail));
-      return 'go-on';
+      return 'continue';
     };
     if (request.kind === 'unbind') return 'end';
-    if (request.kind === 'abandon') return 'go-on';
+    if (request.kind === 'abandon') return 'continue';
     if (controls.some(({ type, critical }) => critical && !CONTROLS.includes(type)))
-      return end(RESULT.unavailableCriticalExtension, 'unsupported critical control');
+      return sendResult(RESULT.unavailableCriticalExtension, 'unsupported critical control');
     switch (request.kind) {
       case 'refused':
-        return end(RESULT.unwillingToPerform, 'this directory is read-only');
+        return sendResult(RESULT.unwillingToPerform, 'this directory is read-only');
       case 'bind':
-        if (request.version !== 3) return end(RESULT.protocolError, 'only LDAPv3 is supported');
+        if (request.version !== 3) return sendResult(RESULT.protocolError, 'only LDAPv3 is supported');
         if (request.password === null)
-          return end(RESULT.authMethodNotSupported, 'only anonymous binds are supported');
-        if (request.password !== '') return end(RESULT.invalidCredentials, 'invalid credentials');
+          return sendResult(RESULT.authMethodNotSupported, 'only anonymous binds are supported');
+        if (request.password !== '') return sendResult(RESULT.invalidCredentials, 'invalid credentials');
         if (request.name !== '')
-          return end(RESULT.unwillingToPerform, 'unauthenticated binds are not allowed'); // RFC 4513 §5.1.2
-        return end(RESULT.success);
+          return sendResult(RESULT.unwillingToPerform, 'unauthenticated binds are not allowed'); // RFC 4513 §5.1.2
+        return sendResult(RESULT.success);
       case 'extended': {
         const canStartTls = !(socket instanceof TLSSocket) && this.#deps.secureContext() !== null;
         if (request.name !== START_TLS || !canStartTls)
-          return end(RESULT.protocolError, 'unsupported extended operation');
-        await end(RESULT.success);
+          return sendResult(RESULT.protocolError, 'unsupported extended operation');
+        await sendResult(RESULT.success);
         return 'start-tls';
       }
       case 'search': {
         const { code, detail, entries } = await this.#deps.search(request, this.#plain.remoteAddress ?? '');
         for (const entry of entries) await this.#send(socket, entryMessage(id, entry));
-        const paged = controls.some(({ type }) => type === PAGED_RESULTS) ? [onePage()] : [];
+        const paged = controls.some(({ type }) => type === PAGED_RESULTS) ? [singlePageControl()] : [];
         await this.#send(socket, resultMessage(id, responseTag, code, detail, paged));
-        return 'go-on';
+        return 'continue';
       }
     }
   }

@@ -89,7 +89,7 @@ function readExtensible(element: BerElement): Filter {
 
 /** Text is compared case-insensitively, as all these attributes require (RFC 4519, RFC 4524). */
 export function matches(filter: Filter, values: Values): boolean {
-  const textsOf = (attribute: string) => values(attribute).filter((value) => typeof value === 'string');
+  const stringValues = (attribute: string) => values(attribute).filter((value) => typeof value === 'string');
   switch (filter.kind) {
     case 'and':
       return filter.parts.every((part) => matches(part, values));
@@ -101,16 +101,16 @@ export function matches(filter: Filter, values: Values): boolean {
       return values(filter.attribute).length > 0;
     case 'equal': {
       const assertedValue = filter.value.toLowerCase();
-      return textsOf(filter.attribute).some((value) => value.toLowerCase() === assertedValue);
+      return stringValues(filter.attribute).some((value) => value.toLowerCase() === assertedValue);
     }
     case 'like':
-      return textsOf(filter.attribute).some((value) => isLike(value, filter.pieces));
+      return stringValues(filter.attribute).some((value) => matchesSubstrings(value, filter.pieces));
     case 'never':
       return false;
   }
 }
 
-function isLike(value: string, pieces: readonly string[]): boolean {
+function matchesSubstrings(value: string, pieces: readonly string[]): boolean {
   const text = value.toLowerCase();
   const [first = '', ...rest] = pieces.map((piece) => piece.toLowerCase());
   const last = rest.pop() ?? '';

@@ -71,7 +71,7 @@ export interface LdapMessage {
 const ID_MAX = 2 ** 31 - 1;
 
 /** The size of the first message, or null if its header is incomplete. */
-export function sizeOfMessage(bytes: Uint8Array): number | null {
+export function peekMessageSize(bytes: Uint8Array): number | null {
   const [tag, first] = bytes;
   if (tag === undefined || first === undefined) return null;
   if (tag !== TAG.sequence) throw new Asn1Error('malformed', 'not an LDAP message');
@@ -91,11 +91,11 @@ export function readMessage(bytes: Uint8Array): LdapMessage {
   const operation = message.next();
   const controls = message.optionalContext(0);
   message.finish();
-  const request = requestOf(operation);
+  const request = parseRequest(operation);
   return {
     id,
     request,
-    responseTag: responseTagOf(operation.tag),
+    responseTag: toResponseTag(operation.tag),
     controls: controls ? readControls(controls.children()) : [],
   };
 }
@@ -115,10 +115,10 @@ const OPERATION = {
 };
 
 /** A search ends with [APPLICATION 5]; every other response has the request's number plus one. */
-const responseTagOf = (tag: number): number =>
+const toResponseTag = (tag: number): number =>
   0x60 | ((tag & 0x1f) === OPERATION.search ? 5 : (tag & 0x1f) + 1);
 
-function requestOf(operation: BerElement): LdapRequest {
+function parseRequest(operation: BerElement): LdapRequest {
   if ((operation.tag & 0xc0) !== 0x40) throw new Asn1Error('malformed', 'unknown LDAP operation');
   switch (operation.tag & 0x1f) {
     case OPERATION.bind: {
@@ -200,7 +200,7 @@ export function entryMessage(id: number, { dn, attributes }: Entry): Buffer {
 
 /** All results fit on one page (RFC 2696 §2). */
 export const PAGED_RESULTS = '1.2.840.113556.1.4.319';
-export const onePage = (): Der =>
+export const singlePageControl = (): Der =>
   sequence(text(PAGED_RESULTS), boolean(false), octetString(sequence(integer(0), octetString())));
 
 /** Sent before the server disconnects a client that does not speak LDAP (§4.4.1). */

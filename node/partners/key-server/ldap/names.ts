@@ -16,16 +16,16 @@ export interface Rdn {
 
 /** Null for the root. */
 export function parseFirstRdn(name: string): Rdn | null {
-  const [whole, type = '', raw = ''] = /^\s*([\w.-]+)\s*=\s*((?:\\.|[^\\,])*)/su.exec(name) ?? [];
-  if (whole === undefined) return null;
-  const parent = name.slice(whole.length).replace(/^,\s*/, '');
-  return { type: type.toLowerCase(), value: unescaped(raw.trim()), parent };
+  const [match, type = '', raw = ''] = /^\s*([\w.-]+)\s*=\s*((?:\\.|[^\\,])*)/su.exec(name) ?? [];
+  if (match === undefined) return null;
+  const parent = name.slice(match.length).replace(/^,\s*/, '');
+  return { type: type.toLowerCase(), value: unescapeValue(raw.trim()), parent };
 }
 
 /** §3: an escaped character, or the hexadecimal digits of an octet of UTF-8. */
-const unescaped = (raw: string): string =>
-  raw.replace(/(?:\\[0-9a-f]{2})+|\\(.)/gisu, (whole, character: string | undefined) =>
-    character === undefined ? Buffer.from(whole.replaceAll('\\', ''), 'hex').toString('utf8') : character,
+const unescapeValue = (raw: string): string =>
+  raw.replace(/(?:\\[0-9a-f]{2})+|\\(.)/gisu, (match, character: string | undefined) =>
+    character === undefined ? Buffer.from(match.replaceAll('\\', ''), 'hex').toString('utf8') : character,
   );
 
 export const childDn = (type: string, value: string, parent: string): string =>

@@ -4,9 +4,9 @@
  *
  * Mail clients add wildcards around what was typed (`mail=jo@example.org*`), which still counts as a complete address.
  */
-import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import type { KeySource, LookupResult } from '#node/partners/key-server/lookup/rate-limit.ts';
-import { entryOfKey, entryOfPerson } from './entries.ts';
+import { toKeyEntry, toUserEntry } from './entries.ts';
 import { attributeName, type Filter, matches } from './filter.ts';
 import { type Entry, RESULT, type ResultCode, type SearchRequest } from './message.ts';
 import { parseFirstRdn } from './names.ts';
@@ -32,10 +32,10 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
     lookUp(client, async () => {
       if ('id' in query) {
         const key = await keys.ofKey({ id: query.id });
-        return key && entryOfKey(key, parent);
+        return key && toKeyEntry(key, parent);
       }
-      const person = await keys.ofAddress({ address: query.address });
-      return person && entryOfPerson(person, parent);
+      const user = await keys.ofAddress({ address: query.address });
+      return user && toUserEntry(user, parent);
     });
 
   return async ({ base, scope, sizeLimit, typesOnly, filter, attributes }, client) => {
@@ -46,7 +46,7 @@ export function directorySearch({ keys, lookUp }: KeySource, tls: boolean): Sear
       return succeeded(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
     }
     // An entry has no children.
-    const queries = baseQuery ? [baseQuery] : queriesOf(filter);
+    const queries = baseQuery ? [baseQuery] : extractQueries(filter);
     if (queries.length > QUERIES_MAX)
       return failed(
         RESULT.adminLimitExceeded,
@@ -78,25 +78,25 @@ const failed = (code: ResultCode, detail: string): SearchResult => ({ code, deta
 type Query = { readonly address: string } | { readonly id: string };
 
 /** Without duplicates. */
-function queriesOf(filter: Filter): Query[] {
-  const found = new Map<string, Query>();
+function extractQueries(filter: Filter): Query[] {
+  const queries = new Map<string, Query>();
   const visit = (part: Filter): void => {
-    if (part.kind === 'and' || part.kind === 'or') for (const one of part.parts) visit(one);
+    if (part.kind === 'and' || part.kind === 'or') for (const child of part.parts) visit(child);
     else if (part.kind === 'not') visit(part.part);
     else if (part.kind === 'equal' || part.kind === 'like') {
       const pieces = part.kind === 'equal' ? [part.value] : part.pieces.filter((piece) => piece !== '');
       const query = pieces.length === 1 ? parseQuery(part.attribute, pieces[0] as string) : null;
-      if (query) found.set(JSON.stringify(query), query);
+      if (query) queries.set(JSON.stringify(query), query);
     }
   };
   visit(filter);
-  return [...found.values()];
+  return [...queries.values()];
 }
 
 function parseQuery(attribute: string, value: string): Query | null {
   const [, id] = KEY_IDS.has(attribute) ? (ID.exec(value) ?? []) : [];
   if (id !== undefined) return { id: id.toLowerCase() };
-  const address = addressOfUserId(value.trim());
+  const address = parseUserIdAddress(value.trim());
   return address === null ? null : { address };
 }
 
@@ -104,7 +104,7 @@ function parseQuery(attribute: string, value: string): Query | null {
 const ALIASES: Readonly<Record<string, string>> = { rfc822mailbox: 'mail', commonname: 'cn', surname: 'sn' };
 
 function matchesFilter({ attributes }: Entry, filter: Filter): boolean {
-  const values = new Map(attributes.map(([name, all]) => [attributeName(name), all]));
+  const values = new Map(attributes.map(([name, attributeValues]) => [attributeName(name), attributeValues]));
   return matches(filter, (attribute) => values.get(ALIASES[attribute] ?? attribute) ?? []);
 }
 
@@ -115,7 +115,7 @@ function selectAttributes(
   typesOnly: boolean,
 ): Entry {
   const names = new Set(requested.map(attributeName));
-  const all = requested.length === 0 || names.has('*') || names.has('+');
-  const selected = all ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));
+  const wantsAll = requested.length === 0 || names.has('*') || names.has('+');
+  const selected = wantsAll ? attributes : attributes.filter(([name]) => names.has(attributeName(name)));
   return { dn, attributes: typesOnly ? selected.map(([name]) => [name, []] as const) : selected };
 }

@@ -6,7 +6,7 @@ import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts'
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ConnectionDeps, serveConnection } from './connection.ts';
 
-const CONNECTIONS = { most: 500, perNetwork: 50 };
+const CONNECTIONS = { total: 500, perNetwork: 50 };
 
 export interface LdapPorts {
   readonly address: string;
@@ -44,16 +44,16 @@ export async function startLdap(ports: LdapPorts, deps: ConnectionDeps, log: Log
 
   const plain = await listen(ports.port, false);
   const encrypted = await listen(ports.tlsPort, true);
-  const portOf = (server: Server | null): number | null =>
+  const boundPort = (server: Server | null): number | null =>
     (server?.address() as AddressInfo | null)?.port ?? null;
   return {
-    port: portOf(plain),
-    tlsPort: portOf(encrypted),
+    port: boundPort(plain),
+    tlsPort: boundPort(encrypted),
     async stop() {
       const closed = [plain, encrypted].map(
         (server) => new Promise((resolve) => server?.close(resolve) ?? resolve(null)),
       );
-      connections.end();
+      connections.closeAll();
       await Promise.all(closed);
     },
   };

@@ -34,7 +34,7 @@ export interface PublishedCertificate {
   readonly chain: readonly Uint8Array[];
 }
 
-export interface PublishedPerson {
+export interface PublishedUser {
   readonly address: string;
   /** Empty = none. */
   readonly name: string;
@@ -55,7 +55,7 @@ export interface Publication {
   readonly untilMs: number;
 }
 
-export interface PublishedAuthority {
+export interface PublishedCa {
   readonly name: string;
   /** Self-signed, and neither revoked nor expired. Trusting it means trusting all our certificates. */
   readonly isAnchor: boolean;
@@ -64,17 +64,17 @@ export interface PublishedAuthority {
   readonly list: Publication | null;
 }
 
-export interface PublishedAuthorities {
+export interface PublishedCas {
   /** Changes with every update. */
   readonly revision: number;
-  readonly authorities: readonly PublishedAuthority[];
+  readonly authorities: readonly PublishedCa[];
 }
 
 export interface PublicKeysPort {
   /** `address` is raw input. An address that the strict parser rejects has no keys. */
-  ofAddress(request: { address: string }): Promise<PublishedPerson | null>;
+  ofAddress(request: { address: string }): Promise<PublishedUser | null>;
   /** By the name in a Web Key Directory (draft-koch-openpgp-webkey-service §3.1). */
-  ofWebKeyName(request: { domain: string; name: string }): Promise<PublishedPerson | null>;
+  ofWebKeyName(request: { domain: string; name: string }): Promise<PublishedUser | null>;
   /** By the full fingerprint or 16-digit key id of a key or subkey, in lower-case hex. Includes revoked keys. */
   ofKey(request: { id: string }): Promise<PublishedKey | null>;
   /** Whether this mail domain's users are published. */
@@ -84,7 +84,7 @@ export interface PublicKeysPort {
   /** The branding of the published mail domain that this host name belongs to, or null. */
   branding(request: { host: string; language: Language }): Promise<Branding | null>;
   /** Our CAs with their CRLs, or null if they are unchanged since revision `known`. */
-  authorities(request: { known: number | null }): Promise<PublishedAuthorities | null>;
+  authorities(request: { known: number | null }): Promise<PublishedCas | null>;
 }
 
 /** RFC 8555 §8.3: a token is base64url. */

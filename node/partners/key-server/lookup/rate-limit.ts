@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { PublicKeysPort } from './port.ts';
 
@@ -16,11 +16,11 @@ import type { PublicKeysPort } from './port.ts';
  * A partner's gateway that sends a message to 200 users looks up each of them in several ways. The sustained rate of
  * one per second exceeds any real rate of first contacts.
  */
-const QUERIES: Rate = { capacity: 1000, periodMs: 1000 * 1000 };
+const QUERY_LIMIT: Rate = { capacity: 1000, periodMs: 1000 * 1000 };
 /** The burst of lookups that may find nothing. At the sustained 60 per hour, a list of 100,000 names takes two months. */
-const GUESSES: Rate = { capacity: 100, periodMs: 100 * MINUTE_MS };
+const GUESS_LIMIT: Rate = { capacity: 100, periodMs: 100 * MINUTE_MS };
 /** The global limit. 100 lookups per second, each a fraction of a millisecond in `web`, use a few per cent of one core. */
-const ALL: Rate = { capacity: 1000, periodMs: 10_000 };
+const GLOBAL_LIMIT: Rate = { capacity: 1000, periodMs: 10_000 };
 const CLIENTS_MAX = 20_000; // About 4 MB.
 /** A miss is delayed to a multiple of this, so that its timing reveals nothing. */
 const STEP_MS = 50;
@@ -59,16 +59,16 @@ const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => sleep(ms) }
 /** `onFault` is called if the back end does not respond. */
 export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
   const clients = boundedCache<{ queries: TokenBucket; guesses: TokenBucket }>(CLIENTS_MAX);
-  const all = new TokenBucket();
+  const globalBucket = new TokenBucket();
 
-  function clientOf(address: string): { queries: TokenBucket; guesses: TokenBucket } {
-    const name = networkOf(address);
-    const known = clients.get(name) ?? {
+  function getClientBuckets(address: string): { queries: TokenBucket; guesses: TokenBucket } {
+    const name = toNetworkKey(address);
+    const clientBuckets = clients.get(name) ?? {
       queries: new TokenBucket(),
       guesses: new TokenBucket(),
     };
-    clients.set(name, known);
-    return known;
+    clients.set(name, clientBuckets);
+    return clientBuckets;
   }
 
   return async <P, T>(
@@ -77,27 +77,27 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
     select: (found: P) => T | null = (found) => found as unknown as T,
   ): Promise<LookupResult<T>> => {
     const startMs = clock.nowMs();
-    const { queries, guesses } = clientOf(address);
+    const { queries, guesses } = getClientBuckets(address);
     const waitMs = Math.max(
-      queries.waitMs(QUERIES, startMs),
-      guesses.waitMs(GUESSES, startMs),
-      all.waitMs(ALL, startMs),
+      queries.waitMs(QUERY_LIMIT, startMs),
+      guesses.waitMs(GUESS_LIMIT, startMs),
+      globalBucket.waitMs(GLOBAL_LIMIT, startMs),
     );
     if (waitMs > 0) return { kind: 'too-many', waitMs };
-    for (const bucket of [queries, guesses, all]) bucket.take();
-    let known: P | null;
+    for (const bucket of [queries, guesses, globalBucket]) bucket.take();
+    let result: P | null;
     try {
-      known = await query();
+      result = await query();
     } catch (error) {
       guesses.refund();
       onFault(error as Error);
       return { kind: 'unavailable' };
     }
-    if (known !== null) guesses.refund();
-    const value = known && select(known);
+    if (result !== null) guesses.refund();
+    const value = result && select(result);
     if (value !== null) return { kind: 'found', value };
-    const tookMs = clock.nowMs() - startMs;
-    await clock.wait(Math.ceil((tookMs + 1) / STEP_MS) * STEP_MS - tookMs);
+    const elapsedMs = clock.nowMs() - startMs;
+    await clock.wait(Math.ceil((elapsedMs + 1) / STEP_MS) * STEP_MS - elapsedMs);
     return { kind: 'nothing' };
   };
 }

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
-import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient, IpcError } from '#node/platform/ipc/client.ts';
 import { type Call, portClient, type Result } from '#node/platform/ipc/port.ts';
 
 const WAIT_MS = 10_000;
@@ -32,7 +32,7 @@ const FALLBACKS: { readonly [Name in keyof PortalBackend]: Result<PortalBackend[
 };
 
 export function backendClient(socketPath: string): PortalBackend & { close(): void } {
-  const ipc = ipcClient<PortalBackend>(socketPath);
+  const ipc = createIpcClient<PortalBackend>(socketPath);
 
   const call: Call<PortalBackend> = async (method, request) => {
     const untilMs = performance.now() + WAIT_MS;

@@ -25,7 +25,7 @@ export type LinkState =
 
 export type CodeMethod = 'sms' | 'email';
 
-/** It names nobody whom the email with the link does not name. */
+/** Reveals no address that is not already in the email with the link. */
 export interface ValidLink {
   readonly kind: 'reply' | 'invitation';
   readonly branding: Branding;
@@ -124,7 +124,7 @@ export interface PortalBackend {
   resume(request: { link: string; sessions: readonly string[] }): Promise<SignedIn | null>;
   sendCode(request: { link: string; method: CodeMethod; language: Language }): Promise<CodeSent>;
   signInWithCode(request: { link: string; method: CodeMethod; code: string }): Promise<SignInResult>;
-  /** Tells the sender that the recipient has forgotten the password. */
+  /** Notifies the sender that the recipient has forgotten the password. */
   askSender(request: { link: string }): Promise<{ readonly kind: 'asked' | 'expired' | 'unavailable' }>;
   /** Follows the password if the policy requires a code. */
   confirm(request: { pending: string; code: string; address: string }): Promise<SignInResult>;

@@ -12,7 +12,7 @@ import {
   type PageContext,
   page,
   signOutButton,
-  timeOf,
+  timeElement,
   withDate,
 } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
@@ -46,7 +46,7 @@ export function replyPage(
 <dt>${t('replyTo')}</dt><dd>${view.to.join(', ')}</dd>
 <dt>${t('common.subject')}</dt><dd>${view.subject}</dd>
 </dl>
-<p class="hint">${t('sentOn')} ${timeOf(pageContext.language, view.sentAtMs)}</p>
+<p class="hint">${t('sentOn')} ${timeElement(pageContext.language, view.sentAtMs)}</p>
 ${composeForm(pageContext, limits, {
   ...{ action: `${messageBase(pageContext, view)}reply`, formToken: view.formToken },
   ...{ storageKey: view.messageKey, session: view.name, ended: t('outcomes.ended.text') },
@@ -83,7 +83,7 @@ ${accountNav(pageContext, view)}`,
   );
 }
 
-export function earlierPage(
+export function earlierRepliesPage(
   pageContext: PageContext,
   view: ValidView,
   replies: readonly EarlierReply[],
@@ -102,7 +102,7 @@ ${accountNav(pageContext, view)}`,
   );
 }
 
-export function changePage(pageContext: PageContext, form: PasswordForm): string {
+export function changePasswordPage(pageContext: PageContext, form: PasswordForm): string {
   const t = portalTexts(pageContext.language);
   return choosePasswordPage(
     pageContext,

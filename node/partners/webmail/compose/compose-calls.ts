@@ -14,7 +14,7 @@ export type SealedTo = 'post' | 'own';
 export const sealedFolder = (folder: string, to: SealedTo, part: string): string => join(folder, to, part);
 
 /** Throws for an invalid upload name. */
-export function sealedFileAt(folder: string, to: SealedTo, upload: string): string {
+export function sealedUploadPath(folder: string, to: SealedTo, upload: string): string {
   if (!UPLOAD.test(upload)) throw new Error('invalid upload name');
   return join(sealedFolder(folder, to, 'ready'), `${upload}${SPOOL_FILE_SUFFIX}`);
 }

@@ -60,8 +60,9 @@ export function initialForm(
 ): ComposeForm {
   const subject = kind === 'forward' ? forwardSubject(header.subject) : replySubject(header.subject);
   const to = kind === 'forward' ? [] : [...replyRecipients(header, replyTo, partner.domains)];
-  const isInTo = (one: string): boolean => to.some((first) => addressKey(first) === addressKey(one));
-  const cc = kind === 'all' ? otherRecipients(header, partner).filter((one) => !isInTo(one)) : [];
+  const isInTo = (address: string): boolean =>
+    to.some((recipient) => addressKey(recipient) === addressKey(address));
+  const cc = kind === 'all' ? otherRecipients(header, partner).filter((address) => !isInTo(address)) : [];
   return { kind, about, to, cc, subject, message: '' };
 }
 

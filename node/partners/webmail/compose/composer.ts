@@ -5,16 +5,16 @@ import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import type { Keyring, Sealing } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { ComposeParent } from './compose-calls.ts';
-import { type Drafts, draftsOf } from './drafts.ts';
-import { type SealedUploads, sealedUploads } from './sealed-uploads.ts';
+import { createDrafts, type Drafts } from './drafts.ts';
+import { openSealedUploads, type SealedUploads } from './sealed-uploads.ts';
 
 export interface Composer {
   readonly files: () => Promise<SealedUploads>;
   /** How to seal a text about the message with this name, which is empty for a new one. */
-  sealingFor(original: string): Promise<Sealing>;
+  getSealing(original: string): Promise<Sealing>;
   readonly drafts: Drafts;
   /** The ids of this session's messages that a gateway has collected. The server may keep its copy a little longer. */
-  readonly taken: Set<string>;
+  readonly collectedIds: Set<string>;
 }
 
 interface ComposerConfig {
@@ -34,7 +34,7 @@ interface ComposingSession {
 const composers = new WeakMap<ComposingSession, Composer>();
 
 /** One per session. */
-export function composerOf(session: ComposingSession): Composer {
+export function getComposer(session: ComposingSession): Composer {
   const composer = composers.get(session) ?? createComposer(session);
   composers.set(session, composer);
   return composer;
@@ -46,15 +46,15 @@ function createComposer({ start, parent, keyring }: ComposingSession): Composer 
     const reset = (): void => {
       opening = null; // Start over after a failed sync or a full disk.
     };
-    opening ??= sealedUploads(start.written, fromBase64Url(start.shared.spoolKey), reset);
+    opening ??= openSealedUploads(start.written, fromBase64Url(start.shared.spoolKey), reset);
     opening.catch(reset);
     return opening;
   };
-  async function sealingFor(original: string): Promise<Sealing> {
+  async function getSealing(original: string): Promise<Sealing> {
     const rows = original === '' ? [] : await parent.items({});
     const row = rows.find(({ name }) => name === original);
     return keyring.sealing(row && (row.signIn ?? DEFAULT_SIGN_IN));
   }
-  const drafts = draftsOf(start.folder, keyring, { files, sealingFor }, parent);
-  return { files, sealingFor, drafts, taken: new Set() };
+  const drafts = createDrafts(start.folder, keyring, { files, getSealing }, parent);
+  return { files, getSealing, drafts, collectedIds: new Set() };
 }

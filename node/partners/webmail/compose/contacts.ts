@@ -5,8 +5,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import {
   type DisplayedAddress,
-  displayedAddresses,
-  nameIn,
+  findDisplayName,
+  parseDisplayedAddresses,
 } from '#domain/formats/address/displayed-addresses.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 
@@ -14,7 +14,7 @@ export type Contact = DisplayedAddress;
 
 const CONTACTS_MAX = 100;
 
-export const isOfDomains = (address: string, domains: readonly string[]): boolean =>
+export const isInDomains = (address: string, domains: readonly string[]): boolean =>
   domains.includes(address.slice(address.lastIndexOf('@') + 1).toLowerCase());
 
 /** Without duplicates, most recent sender first. `headers` must be newest first. */
@@ -23,9 +23,9 @@ export function knownContacts(headers: Iterable<MessageHeader>, domains: readonl
   for (const { from, writer } of headers) {
     const key = writer.toLowerCase();
     if (contacts.size >= CONTACTS_MAX) break;
-    if (!isOfDomains(writer, domains)) continue;
+    if (!isInDomains(writer, domains)) continue;
     if (contacts.get(key)?.name) continue;
-    contacts.set(key, { address: writer, name: nameIn([from], writer) });
+    contacts.set(key, { address: writer, name: findDisplayName([from], writer) });
   }
   return [...contacts.values()];
 }
@@ -36,7 +36,7 @@ export function replyRecipients(
   replyTo: readonly string[],
   domains: readonly string[],
 ): readonly string[] {
-  const internalAddresses = replyTo.filter((address) => isOfDomains(address, domains)).slice(0, CONTACTS_MAX);
+  const internalAddresses = replyTo.filter((address) => isInDomains(address, domains)).slice(0, CONTACTS_MAX);
   return internalAddresses.length > 0 ? internalAddresses : [writer];
 }
 
@@ -48,7 +48,7 @@ interface Partner {
 /** A message's recipients, each once, except its sender and the partner. */
 export function coRecipients({ to, cc, writer }: MessageHeader, partner: string): Contact[] {
   const seen = new Set([writer, partner].map(addressKey));
-  return [to, cc].flatMap(displayedAddresses).filter(({ address }) => {
+  return [to, cc].flatMap(parseDisplayedAddresses).filter(({ address }) => {
     const isNew = !seen.has(addressKey(address));
     seen.add(addressKey(address));
     return isNew;
@@ -59,7 +59,7 @@ export function coRecipients({ to, cc, writer }: MessageHeader, partner: string)
 export const otherRecipients = (header: MessageHeader, partner: Partner): string[] =>
   coRecipients(header, partner.address)
     .map(({ address }) => address)
-    .filter((address) => isOfDomains(address, partner.domains))
+    .filter((address) => isInDomains(address, partner.domains))
     .slice(0, CONTACTS_MAX);
 
 /** The addresses outside the organisation to which a mail client would send this reply. Webmail cannot. */
@@ -70,17 +70,17 @@ export function unreachableRecipients(
 ): Contact[] {
   const others = isReplyAll ? coRecipients(header, partner.address) : [];
   const listed = [partner, ...others].map(({ address }) => addressKey(address));
-  const requested = replyTo.slice(0, CONTACTS_MAX).filter((one) => !listed.includes(addressKey(one)));
+  const requested = replyTo.slice(0, CONTACTS_MAX).filter((address) => !listed.includes(addressKey(address)));
   return [...requested.map((address) => ({ address, name: '' })), ...others].filter(
-    ({ address }) => !isOfDomains(address, partner.domains),
+    ({ address }) => !isInDomains(address, partner.domains),
   );
 }
 
 /** The partner's name and address as the organisation's messages spell them, rather than as typed at sign-in. */
-export function authorIn(headers: readonly MessageHeader[], typed: string): Contact {
-  const key = addressKey(typed);
+export function findAuthorSpelling(headers: readonly MessageHeader[], enteredAddress: string): Contact {
+  const key = addressKey(enteredAddress);
   const spellings = headers
-    .flatMap(({ to, cc }) => [to, cc].flatMap(displayedAddresses))
+    .flatMap(({ to, cc }) => [to, cc].flatMap(parseDisplayedAddresses))
     .filter(({ address }) => addressKey(address) === key);
   return spellings.find(({ name }) => name !== '') ?? spellings[0] ?? { address: key, name: '' };
 }

@@ -19,30 +19,33 @@ export interface DraftRef {
 
 export const NO_DRAFT: DraftRef = { name: '', version: 0 };
 
-/** `place` identifies a draft and its version. */
+/** `ref` identifies a draft and its version. */
 export interface Drafts {
   /** Newest first. */
   list(): Promise<readonly { readonly place: DraftRef; readonly atMs: number; readonly form: ComposeForm }[]>;
   /** Returns null if the draft was sent or removed. */
-  read(name: string): Promise<{ readonly place: DraftRef; readonly form: ComposeForm } | null>;
+  read(name: string): Promise<{ readonly ref: DraftRef; readonly form: ComposeForm } | null>;
   /**
-   * `isApart`: the draft was changed, sent or removed elsewhere since `place` was read, so the text was saved as a new
+   * `isConflictCopy`: the draft was changed, sent or removed elsewhere since `ref` was read, so the text was saved as a new
    * draft. Rejects with SpoolError if the disk is full.
    */
-  save(place: DraftRef, form: ComposeForm): Promise<{ readonly place: DraftRef; readonly isApart: boolean }>;
+  save(
+    ref: DraftRef,
+    form: ComposeForm,
+  ): Promise<{ readonly ref: DraftRef; readonly isConflictCopy: boolean }>;
   remove(name: string): Promise<void>;
 }
 
 /** The last part of a spool id: sorted by time. */
 export const newUploadId = (): string => newSpoolId('webmail', 1, Date.now()).split('.')[2] ?? '';
 
-export function draftsOf(
+export function createDrafts(
   folder: string,
   keyring: Keyring,
-  { files, sealingFor }: { files(): Promise<SealedUploads>; sealingFor(original: string): Promise<Sealing> },
+  { files, getSealing }: { files(): Promise<SealedUploads>; getSealing(original: string): Promise<Sealing> },
   parent: ComposeParent,
 ): Drafts {
-  const rows = async (): Promise<ItemRow[]> =>
+  const listRows = async (): Promise<ItemRow[]> =>
     (await parent.items({})).filter(({ name }) => name.startsWith('d.'));
 
   async function open(row: ItemRow): Promise<ComposeForm> {
@@ -57,7 +60,7 @@ export function draftsOf(
   async function saveAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
     const upload = newUploadId();
     const content = serialiseDraft(form);
-    const { signIn, publicKey } = await sealingFor(form.about);
+    const { signIn, publicKey } = await getSealing(form.about);
     await (await files()).draft(upload, sentHeader(form, '', content.length, 0), content, publicKey);
     const saved = await parent.keepDraft({ name, base: version, upload, signIn });
     return saved === null ? null : { name, version: saved };
@@ -66,7 +69,7 @@ export function draftsOf(
   return {
     async list() {
       const listed = [];
-      for (const row of await rows()) {
+      for (const row of await listRows()) {
         const { name, version, atMs } = row;
         const form = await open(row).catch((error: Error & { code?: string }) => {
           // A damaged or just-sent draft must not hide the others.
@@ -78,16 +81,16 @@ export function draftsOf(
       return listed.sort((a, b) => b.atMs - a.atMs);
     },
     async read(name) {
-      const row = (await rows()).find((one) => one.name === name);
-      return row ? { place: { name, version: row.version }, form: await open(row) } : null;
+      const row = (await listRows()).find((candidate) => candidate.name === name);
+      return row ? { ref: { name, version: row.version }, form: await open(row) } : null;
     },
-    async save(place, form) {
+    async save(ref, form) {
       const fresh = { name: `d.${newUploadId()}`, version: 0 };
-      const saved = await saveAs(place.name === '' ? fresh : place, form);
-      if (saved) return { place: saved, isApart: false };
+      const saved = await saveAs(ref.name === '' ? fresh : ref, form);
+      if (saved) return { ref: saved, isConflictCopy: false };
       const copy = await saveAs(fresh, form);
       if (!copy) throw new Error('the new draft already exists');
-      return { place: copy, isApart: true };
+      return { ref: copy, isConflictCopy: true };
     },
     async remove(name) {
       if (name.startsWith('d.')) await parent.mark({ name, what: 'gone' });
@@ -96,7 +99,7 @@ export function draftsOf(
 }
 
 /** Reads the draft reference from the form. */
-export function draftRefOf(fields: URLSearchParams): DraftRef {
+export function readDraftRef(fields: URLSearchParams): DraftRef {
   const name = fields.get('draft') ?? '';
   const version = Number(fields.get('version') ?? 0);
   return /^d\.[0-9A-HJKMNP-TV-Z]{26}$/.test(name) && Number.isSafeInteger(version) && version > 0

@@ -1,12 +1,12 @@
 /** Converts HTML to plain text for quoting, keeping paragraphs, lists, table rows, quote levels and link targets. */
 import { StyleSheet } from '#node/formats/pdf/html/css-rules.ts';
-import { type HtmlElement, htmlTree } from '#node/formats/pdf/html/html-tree.ts';
-import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
-import { linkTarget } from '#node/partners/webmail/mailbox/link-target.ts';
+import { buildHtmlTree, type HtmlElement } from '#node/formats/pdf/html/html-tree.ts';
+import { detectSymbolFont, mapSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
+import { safeLinkTarget } from '#node/partners/webmail/mailbox/link-target.ts';
 
 export interface HtmlText {
   readonly text: string;
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   /** Images embedded as `data:` URLs. */
   readonly images: readonly { readonly type: string; readonly base64: string }[];
 }
@@ -18,21 +18,21 @@ const QUOTE_DEPTH_MAX = 8;
 const IMAGES_MAX = 100;
 
 export function htmlToText(html: string): HtmlText {
-  const { root, sheet, isCut } = htmlTree(html);
+  const { root, sheet, isTruncated } = buildHtmlTree(html);
   const writer = new TextWriter(new StyleSheet(sheet));
-  writer.element(root, { font: null, keepsSpaces: false });
-  return { text: writer.end(), isCut, images: writer.images };
+  writer.element(root, { font: null, preservesWhitespace: false });
+  return { text: writer.end(), isTruncated, images: writer.images };
 }
 
 const isCell = (tag: string): boolean => tag === 'td' || tag === 'th';
-const textIn = (node: HtmlElement | string): string =>
-  typeof node === 'string' ? node : node.children.map(textIn).join('');
+const textContent = (node: HtmlElement | string): string =>
+  typeof node === 'string' ? node : node.children.map(textContent).join('');
 const visibleChildren = ({ children }: HtmlElement): HtmlElement['children'] =>
   children.filter((child) => typeof child !== 'string' || child.trim() !== '');
 
 interface Inherited {
-  readonly font: ReturnType<typeof symbolFontOf>;
-  readonly keepsSpaces: boolean;
+  readonly font: ReturnType<typeof detectSymbolFont>;
+  readonly preservesWhitespace: boolean;
 }
 
 class TextWriter {
@@ -55,14 +55,15 @@ class TextWriter {
 
   element(element: HtmlElement, outer: Inherited, fillsCell = false): void {
     const { tag, attributes } = element;
-    const declarations = this.#sheet.declarationsFor(element);
+    const declarations = this.#sheet.matchDeclarations(element);
     const style = (name: string): string | undefined =>
-      declarations.findLast((some) => some.has(name))?.get(name);
+      declarations.findLast((block) => block.has(name))?.get(name);
     if (style('display') === 'none' || 'hidden' in attributes) return;
     const family = style('font-family') ?? attributes.face;
     const inherited = {
-      font: family === undefined ? outer.font : symbolFontOf(family),
-      keepsSpaces: outer.keepsSpaces || tag === 'pre' || /^pre/.test(style('white-space') ?? ''),
+      font: family === undefined ? outer.font : detectSymbolFont(family),
+      preservesWhitespace:
+        outer.preservesWhitespace || tag === 'pre' || /^pre/.test(style('white-space') ?? ''),
     };
     // Outlook writes each line as a paragraph without margins.
     const isTight = /^mso/i.test(attributes.class ?? '') || /^0[a-z]*$/.test(style('margin') ?? '');
@@ -82,7 +83,7 @@ class TextWriter {
     else if (tag === 'a') this.#linkText = '';
     // Without a caret, ten to the ninth would read as 109.
     const isRaised = tag === 'sup' || style('vertical-align') === 'super';
-    if (isRaised && /^[-−–+]?\d/.test(textIn(element))) this.#word('^');
+    if (isRaised && /^[-−–+]?\d/.test(textContent(element))) this.#word('^');
     if (isStruck) this.#marker += '~~';
     this.#children(element, inherited);
     if (isStruck && this.#marker.endsWith('~~')) this.#marker = this.#marker.slice(0, -2);
@@ -106,7 +107,7 @@ class TextWriter {
     let number = Number.parseInt(attributes.start ?? '', 10) || 1;
     for (const child of children) {
       if (typeof child === 'string')
-        this.#text(withoutSymbolFont(child, inherited.font), inherited.keepsSpaces);
+        this.#text(mapSymbolFont(child, inherited.font), inherited.preservesWhitespace);
       else {
         if (child.tag === 'li') this.#marker = tag === 'ol' ? `${number++}. ` : '* ';
         this.element(child, inherited, fillsCell);
@@ -115,10 +116,12 @@ class TextWriter {
     }
   }
 
-  #text(text: string, keepsSpaces: boolean): void {
-    for (const [piece] of text.matchAll(keepsSpaces ? /\r?\n|[^\r\n]+/g : /[ \t\r\n]+|[^ \t\r\n]+/g)) {
-      if (keepsSpaces && piece.endsWith('\n')) this.#endLine(this.#line === '');
-      else if (!keepsSpaces && /^[ \t\r\n]/.test(piece)) this.#gap ||= ' ';
+  #text(text: string, preservesWhitespace: boolean): void {
+    for (const [piece] of text.matchAll(
+      preservesWhitespace ? /\r?\n|[^\r\n]+/g : /[ \t\r\n]+|[^ \t\r\n]+/g,
+    )) {
+      if (preservesWhitespace && piece.endsWith('\n')) this.#endLine(this.#line === '');
+      else if (!preservesWhitespace && /^[ \t\r\n]/.test(piece)) this.#gap ||= ' ';
       else this.#word(piece.replaceAll('\u00a0', ' '));
     }
   }
@@ -138,9 +141,11 @@ class TextWriter {
   }
 
   #link(href: string): void {
-    const target = linkTarget(href);
-    const bare = (address: string): string => address.replace(/^(?:https?:\/\/|mailto:|tel:)|\/$/g, '');
-    if (target === null || target.startsWith('#') || bare(target) === bare(this.#linkText)) return;
+    const target = safeLinkTarget(href);
+    const stripScheme = (address: string): string =>
+      address.replace(/^(?:https?:\/\/|mailto:|tel:)|\/$/g, '');
+    if (target === null || target.startsWith('#') || stripScheme(target) === stripScheme(this.#linkText))
+      return;
     const gap = this.#gap;
     this.#gap = ' ';
     this.#word(`<${target}>`);
@@ -149,11 +154,12 @@ class TextWriter {
 
   #endLine(wantsEmptyLine: boolean): void {
     const line = this.#line.trimEnd();
-    const quoted = (depth: number, text: string): string =>
+    const withQuotePrefix = (depth: number, text: string): string =>
       depth === 0 ? text : `${'>'.repeat(Math.min(depth, QUOTE_DEPTH_MAX))} ${text}`.trimEnd();
     if (line !== '') {
-      if (this.#emptyLine !== null && this.#lines.length > 0) this.#lines.push(quoted(this.#emptyLine, ''));
-      this.#lines.push(quoted(this.#depth, line));
+      if (this.#emptyLine !== null && this.#lines.length > 0)
+        this.#lines.push(withQuotePrefix(this.#emptyLine, ''));
+      this.#lines.push(withQuotePrefix(this.#depth, line));
       this.#emptyLine = null;
     }
     // A line of nothing but no-break spaces is how Outlook writes an empty line.

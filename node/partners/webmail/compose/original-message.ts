@@ -2,21 +2,21 @@
 
 import { fieldsNamed } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { textLines } from '#domain/kernel/text/text-lines.ts';
+import { parseTextLines } from '#domain/kernel/text/text-lines.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { textOf } from '#domain/partners/pdf/mail-content.ts';
+import { readPartText } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { extensionOf } from '#node/formats/pdf/attach.ts';
+import { extensionForType } from '#node/formats/pdf/attach.ts';
 import type { ForwardedFile } from '#node/partners/page-kit/message-upload.ts';
 import {
   messageFiles,
   type ParsedMessage,
   parseMessage,
-  replyToOf,
+  replyToAddresses,
 } from '#node/partners/webmail/mailbox/message-parts.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
@@ -37,8 +37,8 @@ const QUOTE_CHARS_MAX = 100_000;
 export function quotedText(language: Language, isForward: boolean, message: QuotedMessage): string {
   const t = webmailTexts(language);
   const { from, date } = message;
-  const isCut = message.text.length > QUOTE_CHARS_MAX;
-  const text = `${message.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isCut ? '\n[…]' : ''}`;
+  const isTruncated = message.text.length > QUOTE_CHARS_MAX;
+  const text = `${message.text.slice(0, QUOTE_CHARS_MAX).replace(/\r\n?/g, '\n').trimEnd()}${isTruncated ? '\n[…]' : ''}`;
   if (isForward) {
     const fields = ['from', 'to', 'date', 'subject'] as const;
     const head = fields.map((field) => `${t(`quote.${field}`)}: ${message[field]}`).join('\n');
@@ -75,15 +75,15 @@ export async function loadOriginal(
     const isForward = kind === 'forward';
     const date = formatZonedTime(header.atMs, language, timeZone);
     const texts = parsed?.content.texts.map((part) => readableText(parsed.octets, part)) ?? [];
-    const text = texts.map((one) => (one.isCut ? `${one.text}\n[…]` : one.text)).join('\n\n');
+    const text = texts.map((part) => (part.isTruncated ? `${part.text}\n[…]` : part.text)).join('\n\n');
     const references = parsed ? fieldsNamed(parsed.entity.header, 'references') : [];
     return {
       header,
-      replyTo: parsed ? replyToOf(parsed) : [],
-      references: references.map(({ value }) => cleanLine(value)).join(' '),
+      replyTo: parsed ? replyToAddresses(parsed) : [],
+      references: references.map(({ value }) => sanitizeLine(value)).join(' '),
       quoted: quotedText(language, isForward, { ...header, date, text }),
       forwarded: isForward
-        ? filesOf(parsed, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
+        ? collectForwardedFiles(parsed, message.octets, texts, text.length > QUOTE_CHARS_MAX, language)
         : [],
       close,
     };
@@ -95,30 +95,30 @@ export async function loadOriginal(
 
 /** The text that the page shows, without markup. */
 function readableText(octets: Octets, part: MimeEntity): HtmlText {
-  const { text, isCut } = textOf(octets, part);
+  const { text, isCut: isTruncated } = readPartText(octets, part);
   const { value: type, parameters } = part.contentType;
   if (type === 'text/html') {
     const converted = htmlToText(text);
-    return { ...converted, isCut: isCut || converted.isCut };
+    return { ...converted, isTruncated: isTruncated || converted.isTruncated };
   }
-  if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isCut, images: [] };
-  const lines = textLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
+  if (parameters.get('format')?.toLowerCase() !== 'flowed') return { text, isTruncated, images: [] };
+  const lines = parseTextLines(text, true, parameters.get('delsp')?.toLowerCase() === 'yes');
   const joined = lines.map((line) =>
     line.depth === 0 ? line.text : `${'>'.repeat(line.depth)} ${line.text}`,
   );
-  return { text: joined.join('\n'), isCut, images: [] };
+  return { text: joined.join('\n'), isTruncated, images: [] };
 }
 
 /** The attachments, the inline images, and the text parts if the quote is truncated. An unparsable message is attached whole. */
-function filesOf(
+function collectForwardedFiles(
   parsed: ParsedMessage | null,
   octets: Octets,
   texts: readonly HtmlText[],
-  isQuoteCut: boolean,
+  isQuoteTruncated: boolean,
   language: Language,
 ): ForwardedFile[] {
   if (!parsed) return [{ name: 'message.eml', type: 'application/octet-stream', pieces: octets.chunks() }];
-  const cutTexts = parsed.content.texts.filter((_, i) => isQuoteCut || texts[i]?.isCut);
+  const cutTexts = parsed.content.texts.filter((_, i) => isQuoteTruncated || texts[i]?.isTruncated);
   const files = messageFiles(parsed, { cutTexts }, language).map(({ name, type, content }) => ({
     name,
     type,
@@ -127,7 +127,7 @@ function filesOf(
   const images = texts
     .flatMap((text) => text.images)
     .map(({ type, base64 }, i) => ({
-      name: `${PDF_LABELS[language].picture} ${i + 1}${extensionOf(type)}`,
+      name: `${PDF_LABELS[language].picture} ${i + 1}${extensionForType(type)}`,
       type,
       pieces: [Buffer.from(base64, 'base64')],
     }));

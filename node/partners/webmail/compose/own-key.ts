@@ -1,23 +1,23 @@
 /** Checks a partner's uploaded certificate or OpenPGP key before any of it leaves the session. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import { certificatesInFile, type KeyFilePart, readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { addressesOf, allowsMailUsage, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { type KeyFilePart, readCertificateFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
+import { allowsMailUsage, certificateAddresses, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 
 export type OwnKeyProblem = 'private' | 'unknown' | 'otherAddress' | 'expired' | 'notForMail';
 
 /** Returns null if the file can be used to encrypt mail to `address`. */
-export async function ownKeyProblem(
+export async function checkOwnKey(
   bytes: Uint8Array,
   address: string,
   nowMs: number,
 ): Promise<OwnKeyProblem | null> {
   const parts = readKeyFile(bytes);
   if (parts.some(isPrivate)) return 'private';
-  if (parts.some(({ kind }) => kind === 'openpgp')) return readOpenPgp(bytes, address, nowMs);
-  const endEntityCertificates = certificatesInFile(bytes).filter((certificate) => !isCa(certificate));
+  if (parts.some(({ kind }) => kind === 'openpgp')) return checkOpenPgpKey(bytes, address, nowMs);
+  const endEntityCertificates = readCertificateFile(bytes).filter((certificate) => !isCa(certificate));
   if (endEntityCertificates.length === 0) return 'unknown';
   const matching = endEntityCertificates.filter((certificate) =>
-    includesAddress(addressesOf(certificate), address),
+    includesAddress(certificateAddresses(certificate), address),
   );
   if (matching.length === 0) return 'otherAddress';
   const current = matching.filter(
@@ -35,7 +35,11 @@ function isPrivate({ kind, ...part }: KeyFilePart): boolean {
   return kind === 'openpgp' && tag === 5;
 }
 
-async function readOpenPgp(bytes: Uint8Array, address: string, atMs: number): Promise<OwnKeyProblem | null> {
+async function checkOpenPgpKey(
+  bytes: Uint8Array,
+  address: string,
+  atMs: number,
+): Promise<OwnKeyProblem | null> {
   // Loaded on demand, since it takes 10 MB per session.
   const { importPublicKeys } = await import('#node/formats/crypto/openpgp/public-key.ts');
   const { keys, refused } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: false });
@@ -49,4 +53,4 @@ async function readOpenPgp(bytes: Uint8Array, address: string, atMs: number): Pr
 }
 
 const includesAddress = (addresses: readonly string[], address: string): boolean =>
-  addresses.some((one) => addressKey(one) === addressKey(address));
+  addresses.some((candidate) => addressKey(candidate) === addressKey(address));

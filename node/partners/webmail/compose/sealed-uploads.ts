@@ -13,10 +13,10 @@ import { type SealedTo, sealedFolder } from './compose-calls.ts';
 
 export interface SealedUploads {
   /** The header callbacks are called at the end. `ownKey` is the raw X25519 key for the mailbox's copy. */
-  mail(
+  createMessage(
     upload: string,
     submissionHeader: () => SubmissionHeader,
-    own: (sizeBytes: number, files: number) => MessageHeader,
+    mailboxHeader: (sizeBytes: number, files: number) => MessageHeader,
     ownKey: Uint8Array,
   ): UploadFile;
   /** `key` and `draft` are durable once they resolve, and reject with SpoolError. */
@@ -24,7 +24,7 @@ export interface SealedUploads {
   draft(upload: string, header: MessageHeader, content: Uint8Array, ownKey: Uint8Array): Promise<void>;
 }
 
-/** Creates the folders in which `sealedFileAt` finds a file. */
+/** Creates the folders in which `sealedUploadPath` finds a file. */
 export function openSealedFolder(
   folder: string,
   to: SealedTo,
@@ -38,7 +38,7 @@ export function openSealedFolder(
   return SpoolWriter.open({ incoming, ready, spare, publicKey, freeBytesMin: 0, onBroken });
 }
 
-export async function sealedUploads(
+export async function openSealedUploads(
   folder: string,
   gatewayKey: Uint8Array,
   onBroken: (error: Error) => void,
@@ -48,26 +48,26 @@ export async function sealedUploads(
   let mailboxKey: Uint8Array;
   const mailboxSpool = await openSealedFolder(folder, 'own', () => mailboxKey, onBroken);
   return {
-    mail(upload, submissionHeader, mailboxHeader, ownKey) {
+    createMessage(upload, submissionHeader, mailboxHeader, ownKey) {
       mailboxKey = ownKey;
-      const both = [
+      const targets = [
         spoolFile(gatewaySpool, upload, submissionHeader),
         spoolFile(mailboxSpool, upload, mailboxHeader),
       ] as const;
       return {
         get sizeBytes() {
-          return both[0].sizeBytes;
+          return targets[0].sizeBytes;
         },
         push(bytes) {
-          const waits = both.map((file) => file.push(bytes)).filter((wait) => wait !== undefined);
+          const waits = targets.map((file) => file.push(bytes)).filter((wait) => wait !== undefined);
           return waits.length === 0 ? undefined : Promise.all(waits);
         },
         async commit(files) {
-          const results = await Promise.allSettled(both.map((file) => file.commit(files)));
+          const results = await Promise.allSettled(targets.map((file) => file.commit(files)));
           for (const result of results) if (result.status === 'rejected') throw result.reason;
         },
         abort() {
-          for (const file of both) file.abort();
+          for (const file of targets) file.abort();
         },
       };
     },

@@ -15,20 +15,20 @@ import { join } from 'node:path';
 import { KeyedLock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
+  findReachedLimit,
   isMailboxFull,
   type LimitReached,
-  limitReached,
   type SendingLimits,
   UNSET_SENDING_LIMITS,
 } from '#domain/partners/contact/sending-limits.ts';
 import { formatSubmissionName, parseSubmissionName } from '#domain/partners/webmail/submission.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { usageLog } from '#node/partners/limits/usage-log.ts';
+import { createUsageLog } from '#node/partners/limits/usage-log.ts';
 import { ITEM_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { type ComposeCalls, sealedFileAt } from './compose-calls.ts';
+import { type ComposeCalls, sealedUploadPath } from './compose-calls.ts';
 
 const COPIES = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
 const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.
@@ -54,10 +54,10 @@ interface SubmittingSession {
   readonly network: string;
 }
 
-export function submissionReceiver(ports: Ports): (writer: SubmittingSession) => ComposeCalls {
+export function createSubmissionReceiver(ports: Ports): (session: SubmittingSession) => ComposeCalls {
   const { store, outbox, scratch, freeBytesMin, log } = ports;
   const limits = (): SendingLimits => ports.limits?.() ?? UNSET_SENDING_LIMITS;
-  const networks = usageLog();
+  const networks = createUsageLog();
   /** Shared by all sessions of a mailbox, since two of them may submit the same form or draft. */
   const mailboxLock = new KeyedLock();
 
@@ -71,21 +71,21 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
 
   return ({ mailbox, folder, keepDays, network }) => {
     async function isFull(): Promise<boolean> {
-      const own = (await store.items(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
+      const ownItems = (await store.items(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
       return isMailboxFull(
         limits(),
-        own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+        ownItems.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       );
     }
 
     /** The rows of sent messages are the count: they outlast deletion and restarts, and reach the other server. */
     async function admit(sizeBytes: number): Promise<LimitReached | null> {
       if (await isFull()) return { limit: 'stored', waitMs: 0 };
-      const ofSender = (await store.allItems(mailbox)).filter(({ name }) => name.startsWith('s.'));
+      const fromSender = (await store.allItems(mailbox)).filter(({ name }) => name.startsWith('s.'));
       const next = { atMs: Date.now(), sizeBytes };
-      const reached = limitReached(limits(), { ofSender, ofNetwork: networks.of(network) }, next);
-      if (reached === null) networks.add(network, next);
-      return reached;
+      const exceeded = findReachedLimit(limits(), { fromSender, fromNetwork: networks.get(network) }, next);
+      if (exceeded === null) networks.add(network, next);
+      return exceeded;
     }
 
     async function storeItem(
@@ -112,9 +112,9 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
       async send({ id, upload, signIn }) {
         const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
         if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
-        const reached = await mailboxLock.run(mailbox, async () => {
-          const toGateways = claimFile(sealedFileAt(folder, 'post', upload));
-          const toMailbox = claimFile(sealedFileAt(folder, 'own', upload));
+        const exceeded = await mailboxLock.run(mailbox, async () => {
+          const toGateways = claimFile(sealedUploadPath(folder, 'post', upload));
+          const toMailbox = claimFile(sealedUploadPath(folder, 'own', upload));
           const isRepeated = (await store.item(mailbox, `s.${id}`)) !== null;
           const refusal = isRepeated ? null : await admit(lstatSync(toGateways).size);
           if (isRepeated || refusal) {
@@ -130,13 +130,13 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
           );
           return null;
         });
-        return reached ?? outbox.whenTaken(fileName, PICKUP_TIMEOUT_MS);
+        return exceeded ?? outbox.waitUntilCollected(fileName, PICKUP_TIMEOUT_MS);
       },
       isFull,
       async sendKey({ upload }) {
         const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
-        outbox.put(fileName, claimFile(sealedFileAt(folder, 'post', upload)));
-        return outbox.whenTaken(fileName, PICKUP_TIMEOUT_MS);
+        outbox.put(fileName, claimFile(sealedUploadPath(folder, 'post', upload)));
+        return outbox.waitUntilCollected(fileName, PICKUP_TIMEOUT_MS);
       },
       waiting: () =>
         outbox.list().flatMap(({ name }) => {
@@ -147,13 +147,13 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
         mailboxLock.run(mailbox, async () => {
           // The header index (`c.…`) is stored the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
-          const path = claimFile(sealedFileAt(folder, 'own', upload));
-          const known = await store.item(mailbox, name);
-          if (known === null && name.startsWith('d.') && (await isFull())) {
+          const path = claimFile(sealedUploadPath(folder, 'own', upload));
+          const existing = await store.item(mailbox, name);
+          if (existing === null && name.startsWith('d.') && (await isFull())) {
             rmSync(path, { force: true });
             throw new Error('the mailbox is full');
           }
-          if (known?.goneAtMs !== undefined || (known?.version ?? 0) !== base) {
+          if (existing?.goneAtMs !== undefined || (existing?.version ?? 0) !== base) {
             rmSync(path, { force: true });
             return null;
           }

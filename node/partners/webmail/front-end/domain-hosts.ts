@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createSecureContext } from 'node:tls';
 import { certificatesByHost } from '#node/pki/tls/host-certificates.ts';
-import { sniCallback } from '#node/pki/tls/listener-certificate.ts';
+import { createSniCallback } from '#node/pki/tls/listener-certificate.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FrontEndConfig } from './front-end-calls.ts';
 
@@ -14,9 +14,9 @@ const CHALLENGE = /^\/\.well-known\/acme-challenge\/([\w-]{22,200})$/;
 /** The options of the TLS server, or null for plain HTTP. */
 export function withHostCertificates({ certificate, hosts = [] }: FrontEndConfig) {
   const byHost = certificatesByHost(hosts);
-  const SNICallback = sniCallback(
+  const SNICallback = createSniCallback(
     (name) => byHost.get(name.toLowerCase()) ?? null,
-    (found) => createSecureContext({ ...found, minVersion: 'TLSv1.2' }),
+    (hostCertificate) => createSecureContext({ ...hostCertificate, minVersion: 'TLSv1.2' }),
   );
   return certificate && { ...certificate, SNICallback };
 }
@@ -25,16 +25,16 @@ export function withHostCertificates({ certificate, hosts = [] }: FrontEndConfig
  * The response to a challenge is its token and the thumbprint of the account (RFC 8555 §8.1), so it needs no state, and
  * proves control of the name for the gateways' account alone. A port that cannot be opened does not stop webmail.
  */
-export async function answerChallenges({ address, hosts = [] }: FrontEndConfig, log: Log): Promise<void> {
+export async function serveAcmeChallenges({ address, hosts = [] }: FrontEndConfig, log: Log): Promise<void> {
   for (const port of new Set(hosts.flatMap(({ challenge }) => challenge?.port ?? []))) {
     const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url = '', headers }, response) => {
       const name = URL.parse(`http://${headers.host}`)?.hostname;
       const thumbprint = hosts.find(({ host }) => host === name)?.challenge?.thumbprint;
       const token = CHALLENGE.exec(url)?.[1];
-      const answer = token && thumbprint && `${token}.${thumbprint}`;
+      const keyAuthorization = token && thumbprint && `${token}.${thumbprint}`;
       response
-        .writeHead(answer ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
-        .end(answer);
+        .writeHead(keyAuthorization ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
+        .end(keyAuthorization);
     });
     server.maxConnections = CONNECTIONS_MAX;
     server.setTimeout(REQUEST_TIMEOUT_MS);

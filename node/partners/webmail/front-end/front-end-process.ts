@@ -2,9 +2,9 @@
 
 import { delegateSyncs } from '#node/platform/files/delegated-sync.ts';
 import { parentClient } from '#node/platform/ipc/parent-calls.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { extendListeners } from '#node/platform/service-address/virtual-listeners.ts';
-import { answerChallenges } from './domain-hosts.ts';
+import { serveAcmeChallenges } from './domain-hosts.ts';
 import { FRONT_END_METHODS, type FrontEndPort } from './front-end-calls.ts';
 import { startFrontEnd } from './server.ts';
 
@@ -12,12 +12,12 @@ process.on('disconnect', () => process.exit(0));
 const parent = parentClient<FrontEndPort>(FRONT_END_METHODS);
 delegateSyncs(parent.sync);
 const start = await parent.start({});
-const log = processLog('webmail-door');
+const log = createProcessLog('webmail-door');
 if (start.virtual.addresses.length > 0) extendListeners(start.virtual, log);
 await startFrontEnd(start, parent, log).catch(async (error: Error) => {
   // For example, the port is in use. The parent tells the operator which setting is at fault.
   await parent.cannotOpen({ ...error, message: error.message });
   process.exit(1);
 });
-await answerChallenges(start, log);
+await serveAcmeChallenges(start, log);
 process.send?.('ready');

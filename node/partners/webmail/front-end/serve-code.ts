@@ -7,9 +7,9 @@ import { sendPage } from '#node/partners/page-kit/http.ts';
 import { addressCodePage, signInPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { CODE_CHARS_MAX, SEND_ADDRESS_CODE } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import { attemptSignIn, failureOf, type SignInFailure } from './sign-in.ts';
-import { countRequest, type Site, sharedSettingsOf } from './site.ts';
-import { typedAddress } from './visitor.ts';
+import { attemptSignIn, type SignInFailure, toSignInFailure } from './sign-in.ts';
+import { countRequest, getSharedSettings, type Site } from './site.ts';
+import { readAddressField } from './visitor.ts';
 
 export function serveCode(app: FastifyInstance, site: Site): void {
   const { parent, visitors } = site;
@@ -22,7 +22,7 @@ export function serveCode(app: FastifyInstance, site: Site): void {
   ): Promise<FastifyReply> {
     if (address === '') return reply.redirect('./sign-in', 303);
     const page = addressCodePage(
-      await site.pageContextOf(request, 'code'),
+      await site.buildPageContext(request, 'code'),
       address,
       failure?.problem ?? null,
     );
@@ -30,41 +30,41 @@ export function serveCode(app: FastifyInstance, site: Site): void {
   }
 
   async function requestCode(request: FastifyRequest, address: string): Promise<SignInFailure | null> {
-    const shared = await sharedSettingsOf(site);
+    const shared = await getSharedSettings(site);
     if (!shared) return { status: 503, problem: { kind: 'notReady' } };
-    if (!shared.offersCodes) return failureOf('unavailable');
+    if (!shared.offersCodes) return toSignInFailure('unavailable');
     if (!/^\S.*@\S+$/.test(address)) return { status: 422, problem: { kind: 'addressNeeded' } };
     const { waitMs, codeMessage } = await countRequest(site, request, shared, address);
     if (waitMs > 0) return { status: 429, problem: { kind: 'tooOften', waitMs } };
-    const params = { address, message: codeMessage, language: visitors.languageOf(request) };
+    const params = { address, message: codeMessage, language: visitors.getLanguage(request) };
     const result = await callGateway(parent, shared, SEND_ADDRESS_CODE, params);
-    return result ? null : failureOf('unavailable');
+    return result ? null : toSignInFailure('unavailable');
   }
 
   app.post('/send-code', async (request, reply) => {
-    const { typed, address } = typedAddress(request.body as URLSearchParams);
+    const { typed, address } = readAddressField(request.body as URLSearchParams);
     const failure = await requestCode(request, address);
     if (!failure) {
-      // A phone may reload the page after a look at the email, which must not send another code.
+      // A phone may reload the page when the user returns from the email, which must not send another code.
       visitors.setCodeAddress(reply, typed);
       return reply.redirect('./code', 303);
     }
-    if (typed !== '' && typed === visitors.codeAddressOf(request))
+    if (typed !== '' && typed === visitors.getCodeAddress(request))
       return showCodeForm(request, reply, typed, failure);
-    const offersCode = (await sharedSettingsOf(site))?.offersCodes;
+    const offersCode = (await getSharedSettings(site))?.offersCodes;
     const form = { address: typed, next: 'inbox', offersCode };
     return sendPage(
       reply,
       failure.status,
-      signInPage(await site.pageContextOf(request, ''), form, failure.problem),
+      signInPage(await site.buildPageContext(request, ''), form, failure.problem),
     );
   });
 
-  app.get('/code', (request, reply) => showCodeForm(request, reply, visitors.codeAddressOf(request), null));
+  app.get('/code', (request, reply) => showCodeForm(request, reply, visitors.getCodeAddress(request), null));
 
   app.post('/code', async (request, reply) => {
     const fields = request.body as URLSearchParams;
-    const { typed, address } = typedAddress(fields);
+    const { typed, address } = readAddressField(fields);
     const addressCode = (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX);
     const outcome = await attemptSignIn(site, request, reply, {
       address,

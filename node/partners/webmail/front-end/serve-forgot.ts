@@ -9,8 +9,8 @@ import {
   RESET_PASSWORD,
   RESET_PATH,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import { countRequest, type Site, sharedSettingsOf } from './site.ts';
-import { typedAddress } from './visitor.ts';
+import { countRequest, getSharedSettings, type Site } from './site.ts';
+import { readAddressField } from './visitor.ts';
 
 const RESET_TOKEN = /^[\w-]{40,1000}$/;
 
@@ -18,24 +18,24 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
   const { parent } = site;
 
   app.get('/forgot', async (request, reply) => {
-    const form = { address: '', offersCode: (await sharedSettingsOf(site))?.offersCodes };
-    return sendPage(reply, 200, forgotPage(await site.pageContextOf(request, 'forgot'), form, null));
+    const form = { address: '', offersCode: (await getSharedSettings(site))?.offersCodes };
+    return sendPage(reply, 200, forgotPage(await site.buildPageContext(request, 'forgot'), form, null));
   });
 
   app.post('/forgot', async (request, reply) => {
-    const { typed, address } = typedAddress(request.body as URLSearchParams);
-    const shared = await sharedSettingsOf(site);
+    const { typed, address } = readAddressField(request.body as URLSearchParams);
+    const shared = await getSharedSettings(site);
     const form = { address: typed, offersCode: shared?.offersCodes };
-    const pageContext = await site.pageContextOf(request, 'forgot');
-    const refuse = (status: number, problem: SignInError): FastifyReply =>
+    const pageContext = await site.buildPageContext(request, 'forgot');
+    const showError = (status: number, problem: SignInError): FastifyReply =>
       sendPage(reply, status, forgotPage(pageContext, form, problem));
-    if (!shared) return refuse(503, { kind: 'notReady' });
+    if (!shared) return showError(503, { kind: 'notReady' });
     const { waitMs } = await countRequest(site, request, shared, address);
-    if (waitMs > 0) return refuse(429, { kind: 'tooOften', waitMs });
+    if (waitMs > 0) return showError(429, { kind: 'tooOften', waitMs });
     const result = await callGateway(parent, shared, ASK_FOR_PASSWORD, { address });
     return result
       ? sendPage(reply, 200, requestedPage(pageContext, form))
-      : refuse(503, { kind: 'unavailable' });
+      : showError(503, { kind: 'unavailable' });
   });
 
   async function reset(
@@ -43,14 +43,14 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
     reply: FastifyReply,
   ): Promise<FastifyReply> {
     const { token } = request.params;
-    const shared = await sharedSettingsOf(site);
+    const shared = await getSharedSettings(site);
     const params = { token, isConfirmed: request.method === 'POST' };
     const result = RESET_TOKEN.test(token)
       ? shared && (await callGateway(parent, shared, RESET_PASSWORD, params))
       : ({ kind: 'expired' } as const);
     const sender = result && result.kind !== 'expired' ? result.sender : undefined;
     const status = !result ? 503 : result.kind === 'expired' ? 404 : 200;
-    return sendPage(reply, status, resetPage(await site.pageContextOf(request, null, sender), result));
+    return sendPage(reply, status, resetPage(await site.buildPageContext(request, null, sender), result));
   }
   app.route({ method: ['GET', 'POST'], url: `/${RESET_PATH}/:token`, handler: reset });
 }

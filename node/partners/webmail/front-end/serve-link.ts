@@ -5,12 +5,12 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { isCrossSiteNavigation, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import {
-  askedPage,
   codePage,
   deadLinkPage,
   type LinkView,
   linkForgotPage,
   linkPage,
+  resetRequestedPage,
 } from '#node/partners/webmail/pages/link-pages.ts';
 import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { redirectPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -24,9 +24,9 @@ import {
   SEND_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { LinkTarget } from './front-end-calls.ts';
-import { addressOf, callSession } from './session-proxy.ts';
-import { attemptSignIn, failureOf, PASSWORD_CHARS_MAX, type SignInFailure } from './sign-in.ts';
-import { type Site, sharedSettingsOf } from './site.ts';
+import { callSession, getSessionAddress } from './session-proxy.ts';
+import { attemptSignIn, PASSWORD_CHARS_MAX, type SignInFailure, toSignInFailure } from './sign-in.ts';
+import { getSharedSettings, type Site } from './site.ts';
 
 const ROUTE = '/m/:token';
 const MASKED_NUMBER = /^\+\d{1,4}[ •]+\d{1,4}$/;
@@ -78,24 +78,24 @@ async function withLink(
 ): Promise<FastifyReply> {
   const { token } = request.params;
   const isToken = LINK_TOKEN.test(token);
-  const params = { digest: linkDigest(token), browser: site.visitors.browserOf(request) };
+  const params = { digest: linkDigest(token), browser: site.visitors.getBrowserDigest(request) };
   const target = isToken ? await site.parent.link(params) : null;
   const card = target?.card ? openCard(target.card, token) : null;
-  const pageContext = await site.pageContextOf(request, isToken ? `m/${token}` : null, card?.grant.sender);
+  const pageContext = await site.buildPageContext(request, isToken ? `m/${token}` : null, card?.grant.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
   if (!target || !card || target.isGone) return sendPage(reply, 404, deadLinkPage(pageContext, target));
   const { signIn } = card.grant;
   // Only the password unlocks the second factor, so it comes before any code.
   const isPasswordFirst = target.hasTwoFactor && target.session !== 'same';
   const codeMethods = isPasswordFirst ? [] : signIn.filter((method) => method !== 'password');
-  const other = target.session === 'other' ? await site.sessionOf(request) : null;
+  const otherSession = target.session === 'other' ? await site.getSession(request) : null;
   const { issuedPassword: issued } = target;
   const view: LinkView = {
     ...{ pageContext, token, card, codeMethods },
     hasPassword: isPasswordFirst || signIn.includes('password'),
     isIssuedPassword: issued !== null,
     isNumeric: issued !== null && (issued.isShort || issued.version === card.numericPassword),
-    signedInAs: other && (await addressOf(other)),
+    signedInAs: otherSession && (await getSessionAddress(otherSession)),
   };
   return respond({ site, request, reply, target, view });
 }
@@ -105,7 +105,7 @@ function offeredMethod({ view }: Visit, name: unknown): CodeMethod | null {
   return method && view.codeMethods.includes(method) ? method : null;
 }
 
-/** The query selects the page, so a phone that reloads it after a look at the SMS shows the same one. */
+/** The query selects the page, so a phone that reloads it after the user has read the SMS shows the same one. */
 function show(visit: Visit, failure: SignInFailure | null): FastifyReply {
   const { request, reply, view } = visit;
   const { status = 200, problem = null } = failure ?? {};
@@ -120,7 +120,7 @@ function show(visit: Visit, failure: SignInFailure | null): FastifyReply {
 
 async function sendCode(visit: Visit, method: CodeMethod): Promise<FastifyReply> {
   const { site, reply, view } = visit;
-  const shared = await sharedSettingsOf(site);
+  const shared = await getSharedSettings(site);
   const params = {
     grant: view.card.grant,
     method,
@@ -128,7 +128,7 @@ async function sendCode(visit: Visit, method: CodeMethod): Promise<FastifyReply>
     item: visit.target.item,
   };
   const result = shared && (await callGateway(site.parent, shared, SEND_CODE, params));
-  if (!result) return show(visit, failureOf('unavailable'));
+  if (!result) return show(visit, toSignInFailure('unavailable'));
   if (result.kind === 'sent') {
     const query = new URLSearchParams({ code: method, ...(result.phone !== '' && { to: result.phone }) });
     return reply.redirect(`./${view.token}?${query}`, 303);
@@ -147,19 +147,22 @@ async function signIn(visit: Visit, fields: URLSearchParams): Promise<string | S
   const password = fields.get('password')?.slice(0, PASSWORD_CHARS_MAX);
   if (password !== undefined) return attemptSignIn(site, request, reply, { address, password, next });
   const method = offeredMethod(visit, request.query.code);
-  if (!method) return target.hasTwoFactor ? failureOf('hasTwoFactor') : null;
+  if (!method) return target.hasTwoFactor ? toSignInFailure('hasTwoFactor') : null;
   const code = { grant, method, code: (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX) };
-  const session = target.session === 'same' ? await site.sessionOf(request) : null;
+  const session = target.session === 'same' ? await site.getSession(request) : null;
   if (!session) return attemptSignIn(site, request, reply, { address, password: '', code, next }, view.token);
   const result = await callSession(session, 'add-method', code);
-  return result === 'complete' ? next : failureOf(result);
+  return result === 'complete' ? next : toSignInFailure(result);
 }
 
 async function askSender(visit: Visit): Promise<FastifyReply> {
   const { site, reply, view } = visit;
   const { address, grant } = view.card;
-  const shared = await sharedSettingsOf(site);
+  const shared = await getSharedSettings(site);
   const result = shared && (await callGateway(site.parent, shared, ASK_FOR_PASSWORD, { address, grant }));
-  if (result?.isAsked) return sendPage(reply, 200, askedPage(view));
-  return show(visit, result ? { status: 503, problem: { kind: 'notAsked' } } : failureOf('unavailable'));
+  if (result?.isAsked) return sendPage(reply, 200, resetRequestedPage(view));
+  return show(
+    visit,
+    result ? { status: 503, problem: { kind: 'notAsked' } } : toSignInFailure('unavailable'),
+  );
 }

@@ -10,7 +10,7 @@ import {
   type PdfLinkView,
   pdfForgotPage,
   pdfLinkPage,
-  senderOf,
+  pdfSenderLabel,
 } from '#node/partners/webmail/pages/pdf-pages.ts';
 import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { redirectPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -24,7 +24,7 @@ import {
 import { ASK_PDF_SENDER, PDF_LINK_PATH, pdfCardSchema } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { LinkTarget } from './front-end-calls.ts';
 import { attemptSignIn, PASSWORD_CHARS_MAX } from './sign-in.ts';
-import { type Site, sharedSettingsOf } from './site.ts';
+import { getSharedSettings, type Site } from './site.ts';
 
 type Request = FastifyRequest<{ Params: { token: string }; Querystring: { forgot?: unknown } }>;
 
@@ -33,11 +33,11 @@ export function servePdfLinks(app: FastifyInstance, site: Site): void {
   app.route({ method: ['GET', 'POST'], url: `/${PDF_LINK_PATH}/:token`, handler });
 }
 
-const targetOf = ({ parent, visitors }: Site, request: Request, token: string) =>
-  parent.link({ digest: linkDigest(token), browser: visitors.browserOf(request) });
+const lookUpTarget = ({ parent, visitors }: Site, request: Request, token: string) =>
+  parent.link({ digest: linkDigest(token), browser: visitors.getBrowserDigest(request) });
 
-async function accountCopyOf(site: Site, request: Request, token: string | undefined) {
-  const target = token === undefined ? null : await targetOf(site, request, token);
+async function findAccountCopy(site: Site, request: Request, token: string | undefined) {
+  const target = token === undefined ? null : await lookUpTarget(site, request, token);
   const card = token && target?.card && !target.isGone ? openCard(target.card, token) : null;
   if (!token || !target || !card) return null;
   const { signIn } = card.grant;
@@ -52,41 +52,47 @@ async function accountCopyOf(site: Site, request: Request, token: string | undef
 async function respond(site: Site, request: Request, reply: FastifyReply): Promise<FastifyReply> {
   const { token } = request.params;
   const path = LINK_TOKEN.test(token) ? `${PDF_LINK_PATH}/${token}` : null;
-  const target = path === null ? null : await targetOf(site, request, token);
+  const target = path === null ? null : await lookUpTarget(site, request, token);
   const card = target?.card ? openCardAs(pdfCardSchema, target.card, token) : null;
-  const pageContext = await site.pageContextOf(request, path, card?.sender);
+  const pageContext = await site.buildPageContext(request, path, card?.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
   if (!path || !target || !card || target.isGone)
     return sendPage(reply, 404, deadLinkPage(pageContext, target));
   if (isCrossSiteNavigation(request)) return sendPage(reply, 200, redirectPage(pageContext, path));
-  const account = await accountCopyOf(site, request, card.accountLink);
+  const account = await findAccountCopy(site, request, card.accountLink);
   const view: PdfLinkView = { pageContext, token, card, account };
   if (request.method !== 'POST') {
     if (request.query.forgot !== undefined) return sendPage(reply, 200, pdfForgotPage(view, false));
-    const opened = [target, account?.target].find((one) => one?.session === 'opens');
+    const opened = [target, account?.target].find((candidate) => candidate?.session === 'opens');
     return opened
       ? reply.redirect(`../letters/${opened.item}`, 303)
       : sendPage(reply, 200, pdfLinkPage(view, null));
   }
   const fields = request.body as URLSearchParams;
   if (fields.has('ask')) {
-    const shared = await sharedSettingsOf(site);
+    const shared = await getSharedSettings(site);
     const isAsked = shared && (await callGateway(site.parent, shared, ASK_PDF_SENDER, { proof: card.proof }));
     return isAsked
-      ? sendPage(reply, 200, senderAskedPage(pageContext, senderOf(card), `${PDF_LINK_PATH}/${view.token}`))
+      ? sendPage(
+          reply,
+          200,
+          senderAskedPage(pageContext, pdfSenderLabel(card), `${PDF_LINK_PATH}/${view.token}`),
+        )
       : sendPage(reply, 503, pdfForgotPage(view, true));
   }
   const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
   const attempt = (address: string, { item }: LinkTarget) =>
     attemptSignIn(site, request, reply, { address, password, next: `letters/${item}` });
-  const asPdf = () => attempt(card.mailbox, target);
-  const asOwner = account?.hasOwnPassword ? () => attempt(account.address, account.target) : null;
+  const signInToPdf = () => attempt(card.mailbox, target);
+  const signInToAccount = account?.hasOwnPassword ? () => attempt(account.address, account.target) : null;
   // The likelier one comes first, because a failure counts against its mailbox.
   const looksGenerated = !card.isNumeric || /^[\d\s-]+$/.test(password);
-  const [first, second] = asOwner && !looksGenerated ? [asOwner, null] : [asPdf, asOwner];
+  const [first, second] =
+    signInToAccount && !looksGenerated ? [signInToAccount, null] : [signInToPdf, signInToAccount];
   const outcome = await first();
-  const last = typeof outcome === 'string' || !second ? outcome : await second();
-  if (typeof last === 'string') return reply.redirect(`../${last}`, 303);
-  const { status, problem } = typeof outcome !== 'string' && last.problem.kind === 'wrong' ? outcome : last;
+  const finalOutcome = typeof outcome === 'string' || !second ? outcome : await second();
+  if (typeof finalOutcome === 'string') return reply.redirect(`../${finalOutcome}`, 303);
+  const { status, problem } =
+    typeof outcome !== 'string' && finalOutcome.problem.kind === 'wrong' ? outcome : finalOutcome;
   return sendPage(reply, status, pdfLinkPage(view, problem));
 }

@@ -18,7 +18,7 @@ import type { FrontEndParent } from './front-end-calls.ts';
 export const RECALL_PATH = /^recall\/[\w-]{40,1500}$/;
 
 type Route = { Params: { '*': string }; Querystring: { page?: string } };
-type PageContextOf = (
+type PageContextBuilder = (
   request: FastifyRequest,
   returnPath: string | null,
   domain?: string,
@@ -28,15 +28,15 @@ type PageContextOf = (
 export function serveRecall(
   forms: FastifyInstance,
   parent: FrontEndParent,
-  pageContextOf: PageContextOf,
+  buildPageContext: PageContextBuilder,
 ): void {
   async function serve(request: FastifyRequest<Route>, reply: FastifyReply): Promise<FastifyReply> {
     const token = request.params['*'];
     const page = Number(/^\d{1,3}$/.exec(String(request.query.page))?.[0] ?? 0);
     if (!RECALL_TOKEN.test(token))
-      return sendPage(reply, 404, recallProblemPage(await pageContextOf(request, null), 'invalid', null));
+      return sendPage(reply, 404, recallProblemPage(await buildPageContext(request, null), 'invalid', null));
     const isChange = request.method === 'POST';
-    const fields = isChange ? changeIn(request.body as URLSearchParams) : {};
+    const fields = isChange ? parseChange(request.body as URLSearchParams) : {};
     const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
     if (!params.success) return sendError(reply, 400);
     const shared = await parent.shared({});
@@ -48,12 +48,12 @@ export function serveRecall(
       return sendPage(
         reply,
         result ? 404 : 503,
-        recallProblemPage(await pageContextOf(request, path), problem, retryPath),
+        recallProblemPage(await buildPageContext(request, path), problem, retryPath),
       );
     }
     if (isChange && !result.hasFailed)
       return reply.redirect(`./${token}${page > 0 ? `?page=${page}` : ''}`, 303);
-    const pageContext = await pageContextOf(request, path, result.domain);
+    const pageContext = await buildPageContext(request, path, result.domain);
     return sendPage(reply, result.hasFailed ? 503 : 200, recallPage(pageContext, result, path, page));
   }
   // A token can be longer than the router allows a named parameter to be.
@@ -61,7 +61,7 @@ export function serveRecall(
 }
 
 /** Each button's value is an action, followed by the row if it applies to only one. */
-function changeIn(fields: URLSearchParams): Partial<Record<keyof RecallPageParams, unknown>> {
+function parseChange(fields: URLSearchParams): Partial<Record<keyof RecallPageParams, unknown>> {
   const [action, row] = (fields.get('do') ?? '').split(' ');
   return { change: { action, days: Number(fields.get('days')) }, row };
 }

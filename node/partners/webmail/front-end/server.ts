@@ -13,9 +13,9 @@ import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/fram
 import {
   acceptForms,
   isCrossSiteNavigation,
-  pathOf,
   rejectCrossSitePosts,
-  rootOf,
+  relativeRoot,
+  requestPath,
   sendError,
   sendPage,
 } from '#node/partners/page-kit/http.ts';
@@ -45,8 +45,8 @@ import { servePdfLinks } from './serve-pdf-link.ts';
 import { RECALL_PATH, serveRecall } from './serve-recall.ts';
 import { proxyRequest } from './session-proxy.ts';
 import { attemptSignIn, PASSWORD_CHARS_MAX } from './sign-in.ts';
-import { type Site, sharedSettingsOf } from './site.ts';
-import { typedAddress, visitors } from './visitor.ts';
+import { getSharedSettings, type Site } from './site.ts';
+import { createVisitors, readAddressField } from './visitor.ts';
 
 /** Limits concurrent reads of anonymous forms, each of which may take a few MB. */
 const CONCURRENT_READS_MAX = 10;
@@ -95,13 +95,13 @@ const SESSION_END_PAGES = [
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
 
-export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParent, log: Log): Promise<void> {
-  const certificate = withHostCertificates(start);
-  const isTls = certificate !== null || start.behindTls;
+export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndParent, log: Log): Promise<void> {
+  const certificate = withHostCertificates(config);
+  const isTls = certificate !== null || config.behindTls;
   const app = createPublicApp({
     certificate,
     isTls,
-    proxy: start,
+    proxy: config,
     log,
     connections: BROWSER_CONNECTIONS,
     limits: {
@@ -110,10 +110,10 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
       routerOptions: { maxParamLength: INVITATION_TOKEN_CHARS_MAX },
     },
   });
-  const cookies = visitors(isTls);
-  const { browserOf, mailboxOfPdf, forget, languageOf, setLanguage } = cookies;
-  const sessionOf = async (request: FastifyRequest): Promise<SessionHandle | null> => {
-    const browser = browserOf(request);
+  const cookies = createVisitors(isTls);
+  const { getBrowserDigest, getPdfMailbox, clearSession, getLanguage, setLanguage } = cookies;
+  const getSession = async (request: FastifyRequest): Promise<SessionHandle | null> => {
+    const browser = getBrowserDigest(request);
     return browser === '' ? null : parent.session({ browser });
   };
 
@@ -128,18 +128,18 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
   for (const name of ['mailbox.css', 'mailbox.js', 'passkey.js'])
     serveStatic(app, new URL(`../assets/${name}`, import.meta.url), ASSET_MAX_AGE_SECONDS);
 
-  async function pageContextOf(
+  async function buildPageContext(
     request: FastifyRequest,
     returnPath: string | null,
     domain?: string,
   ): Promise<PageContext> {
-    const language = languageOf(request);
+    const language = getLanguage(request);
     const branding = await parent.branding({ language, host: request.host, domain });
-    const root = rootOf(request);
+    const root = relativeRoot(request);
     return { language, branding: branding ?? DEFAULT_BRANDING, root, returnPath };
   }
 
-  const site: Site = { parent, visitors: cookies, sessionOf, pageContextOf };
+  const site: Site = { parent, visitors: cookies, getSession, buildPageContext };
 
   async function showSignIn(
     request: FastifyRequest,
@@ -150,9 +150,9 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
   ): Promise<FastifyReply> {
     const isPdfMailbox = MAILBOX_NAME.test(form.address);
     const returnPath = isPdfMailbox ? form.next.replace('letters', () => `pdf/${form.address}`) : form.next;
-    const pageContext = await pageContextOf(request, returnPath);
-    const link = problem?.kind === 'signedOut' ? '' : cookies.linkOf(request);
-    const offersCode = (await sharedSettingsOf(site))?.offersCodes;
+    const pageContext = await buildPageContext(request, returnPath);
+    const link = problem?.kind === 'signedOut' ? '' : cookies.getLinkToken(request);
+    const offersCode = (await getSharedSettings(site))?.offersCodes;
     return sendPage(
       reply,
       status,
@@ -162,7 +162,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
 
   async function signIn(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const fields = request.body as URLSearchParams;
-    const { typed, address } = typedAddress(fields);
+    const { typed, address } = readAddressField(fields);
     const password = (fields.get('password') ?? '').slice(0, PASSWORD_CHARS_MAX);
     const requestedPath = fields.get('next') ?? '';
     const form = { address: typed, next: NEXT_PATH.test(requestedPath) ? requestedPath : 'inbox' };
@@ -181,19 +181,19 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
 
   /** Handles a request without a session. */
   async function serveAnonymous(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const path = pathOf(request).slice(1);
+    const path = requestPath(request).slice(1);
     const next = NEXT_PATH.test(path) ? path : 'inbox';
     if (isCrossSiteNavigation(request))
-      return sendPage(reply, 200, redirectPage(await pageContextOf(request, null), next));
-    const hasStaleCookie = browserOf(request) !== '';
+      return sendPage(reply, 200, redirectPage(await buildPageContext(request, null), next));
+    const hasStaleCookie = getBrowserDigest(request) !== '';
     // On 401 the script tells the author what to do, and keeps the text and files
     // (node/partners/page-kit/assets/portal.js).
     const status = hasStaleCookie || request.method === 'POST' ? 401 : 200;
-    const form = { address: mailboxOfPdf(request), next };
+    const form = { address: getPdfMailbox(request), next };
     return showSignIn(request, reply, form, status, hasStaleCookie ? { kind: 'ended' } : null);
   }
 
-  serveVisitors(app, { parent, isTls, pageContextOf });
+  serveVisitors(app, { parent, isTls, loadPageContext: buildPageContext });
   app.register(async (forms) => {
     acceptForms(forms);
     forms.addHook('preHandler', async (request, reply) => {
@@ -201,7 +201,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
         return sendError(reply, 400);
     });
     forms.get('/', async (request, reply) =>
-      (await sessionOf(request)) ? reply.redirect('./inbox', 303) : serveAnonymous(request, reply),
+      (await getSession(request)) ? reply.redirect('./inbox', 303) : serveAnonymous(request, reply),
     );
     /** The target of a PDF's button that has no short link. */
     forms.get<{ Params: { mailbox: string; letter: string } }>(
@@ -215,9 +215,9 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
           return sendPage(
             reply,
             200,
-            redirectPage(await pageContextOf(request, null), `pdf/${mailbox}/${message}`),
+            redirectPage(await buildPageContext(request, null), `pdf/${mailbox}/${message}`),
           );
-        if (mailboxOfPdf(request) === mailbox && (await sessionOf(request)))
+        if (getPdfMailbox(request) === mailbox && (await getSession(request)))
           return reply.redirect(`../../${next}`, 303);
         return showSignIn(request, reply, { address: mailbox, next }, 200, null);
       },
@@ -226,14 +226,14 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
     forms.get<{ Params: { token: string } }>(INVITATION_ROUTE, async (request, reply) => {
       const invited = readInvitation(request.params.token);
       if (!invited) return reply.redirect('../', 303);
-      return sendPage(reply, 200, welcomePage(await pageContextOf(request, null), invited));
+      return sendPage(reply, 200, welcomePage(await buildPageContext(request, null), invited));
     });
     for (const [path, kind] of SESSION_END_PAGES)
       forms.get(path, async (request, reply) => {
-        forget(reply);
+        clearSession(reply);
         return showSignIn(request, reply, { address: '', next: 'inbox' }, 200, { kind });
       });
-    serveRecall(forms, parent, pageContextOf);
+    serveRecall(forms, parent, buildPageContext);
     /** Also for a visitor who is signed in, as someone else. */
     forms.get<{ Querystring: { next?: unknown } }>('/sign-in', (request, reply) => {
       const { next } = request.query;
@@ -251,10 +251,10 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
       const returnPath = fields.get('here') ?? '';
       if (!isLanguage(language)) return reply.code(400).send();
       setLanguage(reply, language);
-      const session = await sessionOf(request);
+      const session = await getSession(request);
       if (session) await parent.language({ id: session.id, language });
-      const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, RECALL_PATH, VISITOR_PATH].some((form) =>
-        form.test(returnPath),
+      const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, RECALL_PATH, VISITOR_PATH].some(
+        (pattern) => pattern.test(returnPath),
       );
       return reply.redirect(`./${isOwnPath ? returnPath : ''}`, 303);
     });
@@ -267,20 +267,21 @@ export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParen
       method: ['GET', 'POST'],
       url: '/*',
       async handler(request, reply) {
-        const session = await sessionOf(request);
+        const session = await getSession(request);
         if (!session) {
-          if (browserOf(request) === '' || !isComposePost(request)) return serveAnonymous(request, reply);
-          return returnUnsentText(request, reply, await pageContextOf(request, null));
+          if (getBrowserDigest(request) === '' || !isComposePost(request))
+            return serveAnonymous(request, reply);
+          return returnUnsentText(request, reply, await buildPageContext(request, null));
         }
-        const next = pathOf(request).slice(1);
+        const next = requestPath(request).slice(1);
         const item = request.method === 'GET' ? linkedItem(next) : null;
         if (item !== null && (await parent.isElsewhere({ id: session.id, item })))
           return showSignIn(request, reply, { address: '', next }, 200, { kind: 'otherMailbox' });
-        const isRelayed = await proxyRequest(session, languageOf(request), request, reply);
+        const isRelayed = await proxyRequest(session, getLanguage(request), request, reply);
         return isRelayed ? reply : serveAnonymous(request, reply);
       },
     });
   });
 
-  await app.listen({ host: start.address, port: start.port });
+  await app.listen({ host: config.address, port: config.port });
 }

@@ -30,7 +30,7 @@ export async function callSession<Name extends Method<SignInPort>>(
 }
 
 /** Returns null for a PDF's mailbox, or if the session has just ended. */
-export const addressOf = (session: SessionHandle): Promise<string | null> =>
+export const getSessionAddress = (session: SessionHandle): Promise<string | null> =>
   callSession(session, 'address', {}).catch(() => null);
 
 /** Relays the session's response. Returns false, without responding, if the session has ended. */

@@ -6,8 +6,8 @@ import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { SignInForm, SignInRefusal } from '#node/partners/webmail/session/session.ts';
 import type { FrontEndCalls } from './front-end-calls.ts';
 import { callSession } from './session-proxy.ts';
-import { type Site, sharedSettingsOf } from './site.ts';
-import { mailboxOf, networkDigest } from './visitor.ts';
+import { getSharedSettings, type Site } from './site.ts';
+import { deriveMailboxName, networkDigest } from './visitor.ts';
 
 export const PASSWORD_CHARS_MAX = 1000;
 
@@ -18,7 +18,7 @@ export interface SignInFailure {
   readonly problem: SignInError;
 }
 
-export const failureOf = (kind: SignInRefusal): SignInFailure => ({
+export const toSignInFailure = (kind: SignInRefusal): SignInFailure => ({
   status: kind === 'unavailable' ? 503 : 403,
   problem: { kind },
 });
@@ -34,11 +34,11 @@ export async function attemptSignIn(
   const { parent, visitors } = site;
   const { address, code, addressCode, next } = form;
   const secret = code ? 'link-code' : addressCode === undefined ? 'password' : 'address-code';
-  const shared = await sharedSettingsOf(site);
+  const shared = await getSharedSettings(site);
   if (!shared) return { status: 503, problem: { kind: 'notReady' } };
-  const before = visitors.browserOf(request);
+  const before = visitors.getBrowserDigest(request);
   let started: SessionStartResult | null = await parent.begin({
-    mailbox: code?.grant.mailbox ?? mailboxOf(address, shared.nameKey),
+    mailbox: code?.grant.mailbox ?? deriveMailboxName(address, shared.nameKey),
     network: networkDigest(request.ip, shared.nameKey),
     item: /^letters\/(.+)$/.exec(next)?.[1] ?? '',
     secret,
@@ -49,7 +49,7 @@ export async function attemptSignIn(
     const { id } = started;
     const result = await callSession(started, 'open', {
       ...form,
-      language: visitors.languageOf(request),
+      language: visitors.getLanguage(request),
       browser: (request.headers['user-agent'] ?? '').slice(0, 500),
       peer: request.ip,
     });
@@ -62,7 +62,7 @@ export async function attemptSignIn(
     if (result !== 'wrong') refusal = result;
     started = await parent.next({ id });
   }
-  if (started === null) return failureOf(refusal);
+  if (started === null) return toSignInFailure(refusal);
   if (started.kind !== 'wait') return { status: 503, problem: started };
   reply.header('retry-after', Math.ceil(started.waitMs / 1000));
   return {

@@ -2,18 +2,18 @@
 import type { FastifyRequest } from 'fastify';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import type { CountedRequest, FrontEndParent, SessionHandle } from './front-end-calls.ts';
-import { mailboxOf, networkDigest, type Visitors } from './visitor.ts';
+import { deriveMailboxName, networkDigest, type Visitors } from './visitor.ts';
 
 export interface Site {
   readonly parent: FrontEndParent;
   readonly visitors: Visitors;
-  sessionOf(request: FastifyRequest): Promise<SessionHandle | null>;
+  getSession(request: FastifyRequest): Promise<SessionHandle | null>;
   /** `domain` is the mail domain or address whose branding the page has. */
-  pageContextOf(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
+  buildPageContext(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
 }
 
 /** Returns null if no gateway has connected yet. */
-export const sharedSettingsOf = ({ parent }: Pick<Site, 'parent'>) => parent.shared({});
+export const getSharedSettings = ({ parent }: Pick<Site, 'parent'>) => parent.shared({});
 
 /** Counts a request for a code or a new password against the address and the visitor's network. */
 export const countRequest = (
@@ -23,6 +23,6 @@ export const countRequest = (
   address: string,
 ): Promise<CountedRequest> =>
   parent.countRequest({
-    mailbox: mailboxOf(address, nameKey),
+    mailbox: deriveMailboxName(address, nameKey),
     network: networkDigest(ip, nameKey),
   });

@@ -4,10 +4,10 @@ import { createHash, createHmac } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
-import { browserLanguage, cookieOf, cookieWriter } from '#node/partners/page-kit/http.ts';
+import { browserLanguage, cookieWriter, getCookie } from '#node/partners/page-kit/http.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import { LINK_TOKEN } from '#node/partners/webmail/protocol/message-link.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 
 const NAME_DIGITS = 32; // The length of a mailbox name (node/pki/keys/process/webmail-keys.ts).
 const ADDRESS_CHARS_MAX = 320;
@@ -15,57 +15,57 @@ const LANGUAGE_COOKIE = 'sealgate-mailbox-language';
 
 export interface Visitors {
   /** The digest of the session cookie, or empty if there is none. */
-  browserOf(request: FastifyRequest): string;
+  getBrowserDigest(request: FastifyRequest): string;
   /** The mailbox that a PDF's password opened in this browser, even if its session has ended; otherwise empty. */
-  mailboxOfPdf(request: FastifyRequest): string;
+  getPdfMailbox(request: FastifyRequest): string;
   /** The token of the link with which a code signed this browser in, even if its session has ended; otherwise empty. */
-  linkOf(request: FastifyRequest): string;
+  getLinkToken(request: FastifyRequest): string;
   /** Returns the cookie's digest. `origin` is a PDF's mailbox, a link's token, or empty. */
   setBrowser(reply: FastifyReply, token: string, origin: string): string;
-  forget(reply: FastifyReply): void;
+  clearSession(reply: FastifyReply): void;
   /** The address for which this browser has requested a code, or empty. */
-  codeAddressOf(request: FastifyRequest): string;
+  getCodeAddress(request: FastifyRequest): string;
   setCodeAddress(reply: FastifyReply, address: string): void;
-  languageOf(request: FastifyRequest): Language;
+  getLanguage(request: FastifyRequest): Language;
   setLanguage(reply: FastifyReply, language: Language): void;
 }
 
-const digestOf = (token: string): string => createHash('sha256').update(token).digest('base64url');
+const hashToken = (token: string): string => createHash('sha256').update(token).digest('base64url');
 
-export function visitors(isTls: boolean): Visitors {
+export function createVisitors(isTls: boolean): Visitors {
   const { hostPrefix, setForSession, setForYear, remove } = cookieWriter(isTls);
   const name = `${hostPrefix}sealgate-mailbox`;
   const addressCookie = `${name}-address`;
   return {
-    browserOf(request) {
-      const token = cookieOf(request, name);
-      return token === null ? '' : digestOf(token);
+    getBrowserDigest(request) {
+      const token = getCookie(request, name);
+      return token === null ? '' : hashToken(token);
     },
-    mailboxOfPdf(request) {
-      const [, mailbox = ''] = cookieOf(request, name)?.split('.') ?? [];
+    getPdfMailbox(request) {
+      const [, mailbox = ''] = getCookie(request, name)?.split('.') ?? [];
       return MAILBOX_NAME.test(mailbox) ? mailbox : '';
     },
-    linkOf(request) {
-      const [, token = ''] = cookieOf(request, name)?.split('.') ?? [];
+    getLinkToken(request) {
+      const [, token = ''] = getCookie(request, name)?.split('.') ?? [];
       return LINK_TOKEN.test(token) ? token : '';
     },
     setBrowser(reply, random, origin) {
       const token = origin === '' ? random : `${random}.${origin}`;
       setForSession(reply, name, token);
-      return digestOf(token);
+      return hashToken(token);
     },
-    forget: (reply) => remove(reply, name),
-    codeAddressOf: (request) =>
-      Buffer.from(cookieOf(request, addressCookie) ?? '', 'base64url')
+    clearSession: (reply) => remove(reply, name),
+    getCodeAddress: (request) =>
+      Buffer.from(getCookie(request, addressCookie) ?? '', 'base64url')
         .toString()
         .slice(0, ADDRESS_CHARS_MAX),
     setCodeAddress(reply, address) {
       if (address === '') remove(reply, addressCookie);
       else setForSession(reply, addressCookie, Buffer.from(address).toString('base64url'));
     },
-    languageOf(request) {
-      const chosen = cookieOf(request, LANGUAGE_COOKIE);
-      return isLanguage(chosen) ? chosen : browserLanguage(request);
+    getLanguage(request) {
+      const language = getCookie(request, LANGUAGE_COOKIE);
+      return isLanguage(language) ? language : browserLanguage(request);
     },
     setLanguage: (reply, language) => setForYear(reply, LANGUAGE_COOKIE, language),
   };
@@ -81,15 +81,18 @@ export function canonicalAddress(typed: string): string {
 }
 
 /** A form's address, as typed and in canonical form. */
-export function typedAddress(fields: URLSearchParams): { readonly typed: string; readonly address: string } {
+export function readAddressField(fields: URLSearchParams): {
+  readonly typed: string;
+  readonly address: string;
+} {
   const typed = (fields.get('address') ?? '').trim().slice(0, ADDRESS_CHARS_MAX);
   return { typed, address: canonicalAddress(typed).slice(0, ADDRESS_CHARS_MAX) };
 }
 
 /** Derives the mailbox name from an address. The address cannot be recovered from the name. */
-export const mailboxOf = (address: string, nameKey: string): string =>
+export const deriveMailboxName = (address: string, nameKey: string): string =>
   // A PDF's link contains the mailbox name itself.
   MAILBOX_NAME.test(address) ? address : keyedDigest(nameKey, addressKey(address));
 
 export const networkDigest = (address: string, nameKey: string): string =>
-  keyedDigest(nameKey, `network ${networkOf(address)}`);
+  keyedDigest(nameKey, `network ${toNetworkKey(address)}`);

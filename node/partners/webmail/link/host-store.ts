@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import {
-  digestOfHosts,
   type HostCertificates,
+  hostCertificatesDigest,
   parseHostCertificates,
 } from '#node/pki/tls/host-certificates.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -21,12 +21,13 @@ export interface HostStore {
 export function openHostStore(folder: string): HostStore {
   const path = join(folder, 'hosts.json');
   let hosts = parseHostCertificates(readTextIfExists(path));
-  const atStart = digestOfHosts(hosts);
+  const initialDigest = hostCertificatesDigest(hosts);
   let installed: string | undefined;
   let install: (() => Promise<void>) | null = null;
   const installing = new Lock();
 
-  const currentDigest = (): string | undefined => (hosts.length === 0 ? undefined : digestOfHosts(hosts));
+  const currentDigest = (): string | undefined =>
+    hosts.length === 0 ? undefined : hostCertificatesDigest(hosts);
 
   function installCurrent(): void {
     installing
@@ -36,21 +37,21 @@ export function openHostStore(folder: string): HostStore {
         await install();
         installed = digest;
       })
-      .catch(() => {}); // It is logged, and the gateways go on showing the certificates as pending.
+      .catch(() => {}); // It is logged, and the gateways keep showing the certificates as pending.
   }
 
   return {
     current: () => hosts,
     installedDigest: () => installed,
     save(next) {
-      if (digestOfHosts(next) === digestOfHosts(hosts)) return;
+      if (hostCertificatesDigest(next) === hostCertificatesDigest(hosts)) return;
       writeDurable(path, JSON.stringify(next));
       hosts = next;
       installCurrent();
     },
     onChange(listener) {
       install = listener;
-      if (digestOfHosts(hosts) === atStart) installed = currentDigest();
+      if (hostCertificatesDigest(hosts) === initialDigest) installed = currentDigest();
       else installCurrent();
     },
   };

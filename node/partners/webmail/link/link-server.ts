@@ -54,17 +54,17 @@ export async function readDelivery(
 ): Promise<{ readonly delivery: Delivery | AccessChangeDelivery; readonly rest: AsyncIterable<Uint8Array> }> {
   const pieces = body[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   let buffered: Buffer = Buffer.alloc(0);
-  const atLeast = async (bytes: number): Promise<void> => {
+  const bufferAtLeast = async (bytes: number): Promise<void> => {
     while (buffered.length < bytes) {
       const next = await pieces.next();
       if (next.done) throw new DeliveryError('truncated delivery');
       buffered = Buffer.concat([buffered, next.value]);
     }
   };
-  await atLeast(4);
+  await bufferAtLeast(4);
   const jsonBytes = buffered.readUInt32BE(0);
   if (jsonBytes > JSON_HEADER_BYTES_MAX) throw new DeliveryError('malformed delivery');
-  await atLeast(4 + jsonBytes);
+  await bufferAtLeast(4 + jsonBytes);
   const parsed = deliverySchema
     .or(accessChangeSchema)
     .safeParse(parseJsonOrNull(buffered.subarray(4, 4 + jsonBytes).toString('utf8')));
@@ -79,7 +79,7 @@ async function* remainingChunks(first: Buffer, pieces: AsyncIterator<Buffer>): A
 
 const JSON_BYTES_MAX = 16 * 1024 * 1024; // Enough for four logos.
 const PAIR_BYTES_MAX = 4096; // This route is unauthenticated.
-const SEALED = 'application/octet-stream';
+const SEALED_CONTENT_TYPE = 'application/octet-stream';
 
 const PAIRING_RESPONSES: Readonly<Record<PairingResult, readonly [number, string]>> = {
   known: [204, ''],
@@ -119,15 +119,17 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     keepAliveTimeout: 75_000, // Gateways close idle connections sooner, so a request never hits a closed one.
     forceCloseConnections: true,
   }) as unknown as FastifyInstance;
-  const connections = new OpenConnections({ most: 1000, perNetwork: Number.POSITIVE_INFINITY });
+  const connections = new OpenConnections({ total: 1000, perNetwork: Number.POSITIVE_INFINITY });
   connections.attachTo(app.server);
-  app.addHook('preClose', async () => connections.end());
-  app.addContentTypeParser(SEALED, { bodyLimit: DELIVERY_BYTES_MAX }, (_request, payload, done) =>
-    done(null, payload),
+  app.addHook('preClose', async () => connections.closeAll());
+  app.addContentTypeParser(
+    SEALED_CONTENT_TYPE,
+    { bodyLimit: DELIVERY_BYTES_MAX },
+    (_request, payload, done) => done(null, payload),
   );
 
   app.addHook('onRequest', async (request, reply) => {
-    if (pairing.isKnown(certificateOf(request))) deps.time.heard(request.headers[TIME_HEADER]);
+    if (pairing.isKnown(clientFingerprint(request))) deps.time.record(request.headers[TIME_HEADER]);
     else if (request.url !== '/pair')
       return reply.code(403).send('this gateway is not paired with this webmail server\n');
   });
@@ -144,7 +146,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     'pair',
     async (request, reply) => {
       const { secret, owner } = pairRequestSchema.parse(request.body);
-      const certificate = certificateOf(request);
+      const certificate = clientFingerprint(request);
       const result = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
       if (result === 'paired')
         log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
@@ -187,7 +189,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
 }
 
 /** The SHA-256 of the client certificate in hex, or empty if there is none. */
-function certificateOf({ raw }: FastifyRequest): string {
+function clientFingerprint({ raw }: FastifyRequest): string {
   const certificate = (raw.socket as TLSSocket).getPeerCertificate();
   return certificate?.raw ? createHash('sha256').update(certificate.raw).digest('hex') : '';
 }

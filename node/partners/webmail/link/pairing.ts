@@ -10,8 +10,8 @@ import { createHash, randomBytes, timingSafeEqual, X509Certificate } from 'node:
 import { join } from 'node:path';
 import { z } from 'zod';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
-import { readSaved, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const SECRET_BYTES = 32;
@@ -45,7 +45,7 @@ export interface Pairing {
   readonly hasOwner: boolean;
 }
 
-const digestOf = (secret: string): string => createHash('sha256').update(secret).digest('hex');
+const hashSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 const tokenFile = (folder: string): string => join(folder, 'token.json');
 
 /** Issues a new token, invalidating any earlier one. */
@@ -64,7 +64,7 @@ function newSecret(
   terms: { readonly untilMs: number; readonly forNewOwner: boolean },
 ): string {
   const secret = randomBytes(SECRET_BYTES).toString('base64url');
-  const token = { v: 1, secretSha256: digestOf(secret), ...terms };
+  const token = { v: 1, secretSha256: hashSecret(secret), ...terms };
   // Group-readable, since it holds only a digest and the CLI cannot tell whether a backup reads this folder through an
   // ACL.
   writeDurable(tokenFile(folder), JSON.stringify(token), 0o640);
@@ -77,7 +77,7 @@ export const newBuiltInSecret = (folder: string): string =>
 
 /** Whether the last secret was issued by a built-in server, and not as a token for an operator. */
 export const hasBuiltInSecret = (folder: string): boolean =>
-  readSaved(tokenFile(folder), tokenSchema)?.untilMs === NEVER;
+  readJsonFile(tokenFile(folder), tokenSchema)?.untilMs === NEVER;
 
 export function openPairing(folder: string, nowMs: () => number): Pairing {
   const path = join(folder, 'owner.json');
@@ -88,7 +88,7 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
     const tokenJson = readTextIfExists(tokenFile(folder));
     const token = tokenJson === null ? null : tokenSchema.parse(JSON.parse(tokenJson));
     if (!token || nowMs() > token.untilMs) return null;
-    const actual = Buffer.from(digestOf(secret));
+    const actual = Buffer.from(hashSecret(secret));
     const expected = Buffer.from(token.secretSha256);
     return actual.length === expected.length && timingSafeEqual(actual, expected) ? token : null;
   }
@@ -114,14 +114,14 @@ export function openPairing(folder: string, nowMs: () => number): Pairing {
 }
 
 /** The key and certificate that identify this server to the gateways, generated at first start. */
-export async function ownIdentity(folder: string, name: string, atMs: number): Promise<TlsIdentity> {
+export async function loadOrCreateIdentity(folder: string, name: string, atMs: number): Promise<TlsIdentity> {
   const [keyPath, certificatePath] = [join(folder, 'link-key.pem'), join(folder, 'link-certificate.pem')];
   const [key, certificate] = [readTextIfExists(keyPath), readTextIfExists(certificatePath)];
   if (key !== null && certificate !== null) {
     const { raw } = new X509Certificate(certificate);
     return { key, certificate, fingerprint: createHash('sha256').update(raw).digest('hex') };
   }
-  const created = await makeTlsIdentity(name, atMs);
+  const created = await createTlsIdentity(name, atMs);
   writeDurable(keyPath, created.key);
   writeDurable(certificatePath, created.certificate);
   return created;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { type RelayCall, sealedBoxSchema } from '#node/partners/webmail/protocol/gateway-request.ts';
 
 const RESPONSE_TIMEOUT_MS = 20_000;
-/** Usually no gateway is without a majority, so a request for one is soon given up. */
+/** Standby gateways (those without a majority) are rare, so a request for one times out early. */
 const STANDBY_TIMEOUT_MS = 5_000;
 const PENDING_MAX = 200;
 
@@ -16,12 +16,12 @@ export interface RequestRelay extends RelayCall {
   onRequest(notify: () => void): () => void;
 }
 
-export function requestRelay(isGatewayConnected: () => boolean): RequestRelay {
+export function createRequestRelay(isGatewayConnected: () => boolean): RequestRelay {
   const pending = new Map<string, (response: string | null) => void>();
-  const untaken = new Map<string, { readonly box: string; readonly forStandby: boolean }>();
+  const unassigned = new Map<string, { readonly box: string; readonly forStandby: boolean }>();
   const listeners = new Set<() => void>();
-  const untakenFor = (isStandby: boolean) =>
-    [...untaken].filter(([, { forStandby }]) => isStandby || !forStandby);
+  const listUnassigned = (isStandby: boolean) =>
+    [...unassigned].filter(([, { forStandby }]) => isStandby || !forStandby);
   return {
     relay({ box, forStandby = false }) {
       const isAccepted = pending.size < PENDING_MAX && sealedBoxSchema.safeParse(box).success;
@@ -31,22 +31,22 @@ export function requestRelay(isGatewayConnected: () => boolean): RequestRelay {
         const finish = (response: string | null): void => {
           clearTimeout(timer);
           pending.delete(id);
-          untaken.delete(id);
+          unassigned.delete(id);
           resolve(response);
         };
         const timer = setTimeout(finish, RESPONSE_TIMEOUT_MS, null).unref();
         pending.set(id, finish);
-        untaken.set(id, { box, forStandby });
-        if (forStandby) setTimeout(() => untaken.has(id) && finish(null), STANDBY_TIMEOUT_MS).unref();
+        unassigned.set(id, { box, forStandby });
+        if (forStandby) setTimeout(() => unassigned.has(id) && finish(null), STANDBY_TIMEOUT_MS).unref();
         for (const notify of listeners) notify();
       });
     },
     take(isStandby) {
-      const requests = untakenFor(isStandby).map(([id, { box }]) => ({ id, box }));
-      for (const { id } of requests) untaken.delete(id);
+      const requests = listUnassigned(isStandby).map(([id, { box }]) => ({ id, box }));
+      for (const { id } of requests) unassigned.delete(id);
       return requests;
     },
-    hasNew: (isStandby) => untakenFor(isStandby).length > 0,
+    hasNew: (isStandby) => listUnassigned(isStandby).length > 0,
     respond: (id, box) => pending.get(id)?.(box),
     onRequest(notify) {
       listeners.add(notify);

@@ -18,11 +18,11 @@ import { serveRoute } from './serve-route.ts';
 const LEASE_MS = 60_000;
 const CHANGES_MAX = 500;
 
-const KEY = new RegExp(
+const OWNER_NOTICES_KEY = new RegExp(
   `^(mailbox|item)/(${MAILBOX_NAME.source.slice(1, -1)})(?:/(${ITEM_NAME.source.slice(1, -1)}))?$`,
 );
 const rowsSchema = z.strictObject({
-  rows: z.array(z.object({ key: z.string().regex(KEY), row: z.unknown() })).max(CHANGES_MAX),
+  rows: z.array(z.object({ key: z.string().regex(OWNER_NOTICES_KEY), row: z.unknown() })).max(CHANGES_MAX),
 });
 
 export function serveReplication(
@@ -37,7 +37,7 @@ export function serveReplication(
     const { holder } = leaseRequestSchema.parse(body);
     const isFree = holder === lease.holder || performance.now() > lease.untilMs;
     if (isFree) lease = { holder, untilMs: performance.now() + LEASE_MS };
-    return { granted: isFree, store: store.id, last: store.last };
+    return { granted: isFree, store: store.id, last: store.lastChangeNumber };
   });
 
   serveRoute(app, 'changes', async ({ query }) => ({
@@ -46,14 +46,14 @@ export function serveReplication(
 
   /** Returns the key if the row's content is needed. Such a row is merged when its content arrives. */
   async function merge(key: string, row: unknown): Promise<string[]> {
-    const [, kind, mailbox = ''] = KEY.exec(key) ?? [];
+    const [, kind, mailbox = ''] = OWNER_NOTICES_KEY.exec(key) ?? [];
     if (kind === 'mailbox') {
       const owner = mailboxRowSchema.parse(row);
       if (owner.record.mailbox === mailbox) await store.mergeMailbox(owner);
       return [];
     }
     const item = itemRowSchema.parse(row);
-    if (store.isWanted(mailbox, await store.item(mailbox, item.name), item)) return [key];
+    if (store.needsContent(mailbox, await store.item(mailbox, item.name), item)) return [key];
     await store.mergeItem(mailbox, item);
     return [];
   }
@@ -66,7 +66,7 @@ export function serveReplication(
   serveRoute(app, 'getItem', async ({ params: { mailbox, name } }, reply) => {
     const item = MAILBOX_NAME.test(mailbox) && ITEM_NAME.test(name) ? await store.item(mailbox, name) : null;
     if (!item || !store.files.exists(mailbox, item)) return reply.code(404).send();
-    const path = store.fileOf(mailbox, item);
+    const path = store.filePath(mailbox, item);
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
@@ -92,10 +92,10 @@ export function serveReplication(
   });
 
   serveRoute(app, 'getSeen', async ({ params }) => ({
-    number: await store.seenOf(params.store),
+    number: await store.getReplicationCursor(params.store),
   }));
   serveRoute(app, 'putSeen', async ({ params, body }, reply) => {
-    await store.see(params.store, seenRequestSchema.parse(body).number);
+    await store.setReplicationCursor(params.store, seenRequestSchema.parse(body).number);
     return reply.code(204).send();
   });
 

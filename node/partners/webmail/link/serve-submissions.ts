@@ -41,16 +41,21 @@ export function serveSubmissions(
   });
   const startedAtMs = Date.now();
   const currentCursor = (): string =>
-    `${store.id} ${startedAtMs} ${store.last} ${outboxChanges} ${hosts.installedDigest() ?? ''}`;
+    `${store.id} ${startedAtMs} ${store.lastChangeNumber} ${outboxChanges} ${hosts.installedDigest() ?? ''}`;
 
   function pollResponse(): PollResponse {
-    const all = outbox.list();
+    const submissions = outbox.list();
     const { freeBytes } = store.files;
     const endsAtMs = pageEndsAtMs();
     return {
-      ...{ mark: currentCursor(), store: store.id, last: store.last, posts: all.slice(0, SUBMISSIONS_MAX) },
+      ...{
+        mark: currentCursor(),
+        store: store.id,
+        last: store.lastChangeNumber,
+        posts: submissions.slice(0, SUBMISSIONS_MAX),
+      },
       counts: {
-        ...{ ...store.counts, posts: all.length, freeBytes, freeBytesMin },
+        ...{ ...store.counts, posts: submissions.length, freeBytes, freeBytesMin },
         hostsDigest: hosts.installedDigest(),
         ...(endsAtMs !== null && { pageEndsAtMs: endsAtMs }),
       },
@@ -62,27 +67,27 @@ export function serveSubmissions(
   /** Resolves on a change, a disconnect or the timeout. */
   function waitForChange(cursor: string, reply: FastifyReply): Promise<void> {
     return new Promise((resolve) => {
-      const end = (): void => {
+      const finish = (): void => {
         clearTimeout(timeout);
         clearInterval(poller);
         for (const unsubscribe of subscriptions) unsubscribe();
         resolve();
       };
-      const timeout = setTimeout(end, POLL_TIMEOUT_MS);
+      const timeout = setTimeout(finish, POLL_TIMEOUT_MS);
       const poller = setInterval(() => {
-        if (currentCursor() !== cursor) end();
+        if (currentCursor() !== cursor) finish();
       }, POLL_MS);
-      const subscriptions = [outbox.onPut(end), requests.onRequest(end)];
-      reply.raw.once('close', end);
+      const subscriptions = [outbox.onPut(finish), requests.onRequest(finish)];
+      reply.raw.once('close', finish);
     });
   }
 
   serveRoute(app, 'poll', async ({ query }, reply) => {
-    const { gateway, mark: cursor, requests: wanted } = pollQuerySchema.parse(query);
-    outbox.heard(gateway);
-    const isStandby = wanted === 'standby';
+    const { gateway, mark: cursor, requests: requestMode } = pollQuerySchema.parse(query);
+    outbox.recordHeartbeat(gateway);
+    const isStandby = requestMode === 'standby';
     const hasRequests = (): boolean =>
-      wanted !== undefined && requests.hasNew(isStandby) && !reply.raw.destroyed;
+      requestMode !== undefined && requests.hasNew(isStandby) && !reply.raw.destroyed;
     if (cursor === currentCursor() && !hasRequests()) {
       await waitForChange(cursor, reply);
       // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
@@ -103,14 +108,14 @@ export function serveSubmissions(
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
   serveRoute(app, 'confirmSubmission', async ({ params }, reply) => {
-    outbox.kept(params.name);
+    outbox.markStored(params.name);
     return reply.code(204).send();
   });
   serveRoute(app, 'releaseSubmission', async ({ params, query }, reply) =>
-    reply.code(outbox.giveBack(params.name, query.gateway ?? '') ? 204 : 409).send(),
+    reply.code(outbox.release(params.name, query.gateway ?? '') ? 204 : 409).send(),
   );
   serveRoute(app, 'deleteSubmission', async ({ params }, reply) => {
-    outbox.taken(params.name);
+    outbox.markCollected(params.name);
     outboxChanges += 1; // A server with waiting submissions must not be removed, so the gateways need the new count.
     return reply.code(204).send();
   });

@@ -14,7 +14,7 @@ interface NamedFile {
   readonly type: string;
 }
 
-function typeOf({ name, type }: NamedFile): string {
+function effectiveType({ name, type }: NamedFile): string {
   const declared = type.toLowerCase().replace(/^image\/p?jpg$|^image\/pjpeg$/, 'image/jpeg');
   if (TYPE.test(declared) && !GENERIC_TYPE.test(declared)) return declared;
   return lookup(name) ?? (TYPE.test(declared) ? declared : 'application/octet-stream');
@@ -22,12 +22,12 @@ function typeOf({ name, type }: NamedFile): string {
 
 /** No other type is shown inline, since it could be a web page. */
 export const isViewable = (file: NamedFile): boolean => {
-  const type = typeOf(file);
+  const type = effectiveType(file);
   return PICTURE.test(type) || type === PDF;
 };
 
 export function fileHeaders(file: NamedFile, wantsInline: boolean): Record<string, string> {
-  const type = typeOf(file);
+  const type = effectiveType(file);
   const isInline = wantsInline && isViewable(file);
   return {
     'content-type': type,
@@ -46,7 +46,7 @@ function disposition(name: string, kind: 'inline' | 'attachment'): string {
     .replace(/[^\x20-\x7e]|["\\%]/gu, '_');
   const exact = encodeURIComponent(name.toWellFormed()).replace(
     /['()*]/g,
-    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
   return `${kind}; filename="${plain}"; filename*=UTF-8''${exact}`;
 }

@@ -1,7 +1,7 @@
 /** The sign-in methods that a session has proved, and the mailbox keys that came with them. */
 import type { KeyObject } from 'node:crypto';
 import { SIGN_IN_METHODS, type SignInMethod, weakestSignIn } from '#domain/policy/sign-in-methods.ts';
-import { signInKeys } from '#node/formats/crypto/sign-in-keys.ts';
+import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { boxPrivateKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 
 /** The methods that open an item, and the raw X25519 key that it is sealed to. */
@@ -14,10 +14,11 @@ export class Keyring {
   readonly #proved = new Set<SignInMethod>();
   readonly #keys = new Map<SignInMethod, KeyObject>();
 
-  /** `privateKey` is in PKCS#8. `earlier` are methods that the same browser proved in the session that this one replaces. */
-  add(method: SignInMethod, privateKey: Buffer, earlier: readonly SignInMethod[] = []): void {
-    for (const [weaker, key] of signInKeys(method, privateKey)) this.#keys.set(weaker, boxPrivateKey(key));
-    for (const proved of [method, ...earlier]) if (this.#keys.has(proved)) this.#proved.add(proved);
+  /** `privateKey` is in PKCS#8. `inheritedMethods` were proved in the session that this one replaces. */
+  add(method: SignInMethod, privateKey: Buffer, inheritedMethods: readonly SignInMethod[] = []): void {
+    for (const [weaker, key] of deriveSignInKeys(method, privateKey))
+      this.#keys.set(weaker, boxPrivateKey(key));
+    for (const proved of [method, ...inheritedMethods]) if (this.#keys.has(proved)) this.#proved.add(proved);
   }
 
   has(method: SignInMethod): boolean {
@@ -34,20 +35,20 @@ export class Keyring {
     return SIGN_IN_METHODS.flatMap((method) => this.#keys.get(method) ?? []);
   }
 
-  keyOf(method: SignInMethod): KeyObject {
+  getKey(method: SignInMethod): KeyObject {
     const key = this.#keys.get(method);
     if (!key) throw new Error('the mailbox is closed');
     return key;
   }
 
   /**
-   * How to seal what the user writes. A method that is weaker than the one she used does not open it, nor does one that the
-   * message she replies to does not allow.
+   * How to seal what the user writes. A method that is weaker than the one used to sign in does not open it, nor does one that the
+   * original message does not allow.
    */
   sealing(original: readonly SignInMethod[] = SIGN_IN_METHODS): Sealing {
     const allowed = SIGN_IN_METHODS.filter((method) => original.includes(method));
     const signIn = allowed.slice(0, allowed.findIndex((method) => this.has(method)) + 1);
     if (signIn.length === 0) throw new Error('the session cannot open the original');
-    return { signIn, publicKey: rawPublicKey(this.keyOf(weakestSignIn(signIn))) };
+    return { signIn, publicKey: rawPublicKey(this.getKey(weakestSignIn(signIn))) };
   }
 }

@@ -26,8 +26,8 @@ dd{margin:0}
 @media(max-width:30rem){table,td,th{width:auto!important;min-width:0!important}td,th{font-size:min(1em,.9rem)}body{overflow-x:auto}}
 `;
 /** Pads a white message on a dark page. */
-const PAPER = '@media(prefers-color-scheme:dark){body{padding:.75rem}}';
-const DARK = `
+const LIGHT_ON_DARK_STYLE = '@media(prefers-color-scheme:dark){body{padding:.75rem}}';
+const DARK_STYLE = `
 @media(prefers-color-scheme:dark){html{color-scheme:dark;background:#1d232a;color:#e6eaee}:where(a[href]){color:#8ec5ff}}
 `;
 
@@ -42,7 +42,7 @@ export function* documentBytes(octets: Octets, document: MessageDocument): Gener
   const { title, language, pieces, canBeDark } = document;
   const head =
     `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +
-    `<meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title><style>${STYLE}${canBeDark ? DARK : PAPER}</style></head>`;
+    `<meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title><style>${STYLE}${canBeDark ? DARK_STYLE : LIGHT_ON_DARK_STYLE}</style></head>`;
   yield Buffer.from(head);
   for (const piece of pieces) {
     if (typeof piece === 'string') yield Buffer.from(piece);

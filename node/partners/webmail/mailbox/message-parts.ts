@@ -7,26 +7,31 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { isAlreadyUnpacked, unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { isAlreadyUnpacked, unpackWinmail } from '#domain/formats/tnef/unpack-mail.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { type TextLine, textLines } from '#domain/kernel/text/text-lines.ts';
-import { type MailContent, mailContent, namedPart, textOf } from '#domain/partners/pdf/mail-content.ts';
+import { parseTextLines, type TextLine } from '#domain/kernel/text/text-lines.ts';
+import {
+  extractMessageContent,
+  findPartByCid,
+  type MessageContent,
+  readPartText,
+} from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { type AttachedFile, attachedFiles } from '#node/formats/pdf/attach.ts';
+import { type AttachedFile, collectAttachedFiles } from '#node/formats/pdf/attach.ts';
 import { forwardedRows } from '#node/formats/pdf/forwarded-rows.ts';
 import { type SanitisedHtml, sanitiseHtml } from './sanitise-html.ts';
 
 /** Attachments first, in their order, then the inline images. */
 export const messageFiles = (
   { octets, entity, content }: ParsedMessage,
-  { cutTexts }: Pick<MessageParts, 'cutTexts'>,
+  { cutTexts: truncatedTexts }: Pick<MessageParts, 'cutTexts'>,
   language: Language,
 ): readonly AttachedFile[] =>
-  attachedFiles(
+  collectAttachedFiles(
     { octets, entity, attachOriginal: false },
-    { ...content, pictures: new Map(picturesOf(content).map((picture, i) => [`${i}`, picture])) },
-    { shownPictures: new Set(), cutTexts },
+    { ...content, pictures: new Map(collectPictures(content).map((picture, i) => [`${i}`, picture])) },
+    { shownPictures: new Set(), truncatedTexts },
     PDF_LABELS[language],
   );
 
@@ -34,21 +39,21 @@ export const messageFiles = (
 export function embeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
   const attached = new Set(content.attachments.map(({ entity }) => entity));
   const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.clean.pictures] : [])));
-  const inline = picturesOf(content).filter((picture) => !attached.has(picture));
+  const inline = collectPictures(content).filter((picture) => !attached.has(picture));
   return new Set(
     inline.flatMap((picture, i) => (shown.has(picture) ? [content.attachments.length + i] : [])),
   );
 }
 
-export function replyToOf({ entity }: ParsedMessage): string[] {
+export function replyToAddresses({ entity }: ParsedMessage): string[] {
   const list = parseAddressList(firstValue(entity.header, 'reply-to') ?? '');
   return list.ok ? list.mailboxes.map(({ address }) => address.text) : [];
 }
 
 /** With those of the forwarded messages that the page shows. */
-const picturesOf = ({ pictures, shown }: MailContent): MimeEntity[] => [
+const collectPictures = ({ pictures, displayed }: MessageContent): MimeEntity[] => [
   ...pictures.values(),
-  ...shown.flatMap((part) => (part.kind === 'mail' ? picturesOf(part.content) : [])),
+  ...displayed.flatMap((part) => (part.kind === 'mail' ? collectPictures(part.content) : [])),
 ];
 
 type Rows = readonly (readonly [string, string])[];
@@ -102,77 +107,84 @@ export async function messageParts(
   const cutTexts: MimeEntity[] = [];
   let imageBytes = 0;
 
-  const pictureIn =
-    (pictures: MailContent['pictures']) =>
+  const createPictureResolver =
+    (pictures: MessageContent['pictures']) =>
     (source: string): MimeEntity | undefined => {
-      const entity = namedPart(source, pictures);
+      const entity = findPartByCid(source, pictures);
       if (!entity || !isDisplayable(octets, entity)) return undefined;
       imageBytes += entity.end - entity.bodyStart;
       return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
     };
 
-  function addText(entity: MimeEntity, pictures: MailContent['pictures']): void {
-    const { text, isCut } = textOf(octets, entity);
+  function addText(entity: MimeEntity, pictures: MessageContent['pictures']): void {
+    const { text, isCut } = readPartText(octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
-      const clean = sanitiseHtml(text, { picture: pictureIn(pictures), showsRemoteImages, omitsLinkNotes });
+      const clean = sanitiseHtml(text, {
+        picture: createPictureResolver(pictures),
+        showsRemoteImages,
+        omitsLinkNotes,
+      });
       for (const picture of clean.pictures) shownPictures.add(picture);
-      if (isCut || clean.isCut) cutTexts.push(entity);
+      if (isCut || clean.isTruncated) cutTexts.push(entity);
       parts.push({ kind: 'html', clean });
       return;
     }
     if (isCut || text.length > PLAIN_CHARS_MAX) cutTexts.push(entity);
     const isFlowed = parameters.get('format')?.toLowerCase() === 'flowed';
     const deletesSpace = parameters.get('delsp')?.toLowerCase() === 'yes';
-    parts.push({ kind: 'text', lines: textLines(text.slice(0, PLAIN_CHARS_MAX), isFlowed, deletesSpace) });
+    parts.push({
+      kind: 'text',
+      lines: parseTextLines(text.slice(0, PLAIN_CHARS_MAX), isFlowed, deletesSpace),
+    });
   }
 
-  async function add(mail: MailContent): Promise<void> {
-    for (const part of mail.shown) {
+  async function add(message: MessageContent): Promise<void> {
+    for (const part of message.displayed) {
       if (part.kind === 'mail') {
         const rows = forwardedRows(part.content, language, PDF_LABELS[language]);
         parts.push({ kind: 'forwarded', subject: part.content.heading.subject, rows });
         await add(part.content);
-      } else if (part.kind === 'text') addText(part.entity, mail.pictures);
+      } else if (part.kind === 'text') addText(part.entity, message.pictures);
       else if (part.kind === 'picture') {
         if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
         // Loaded on demand, because the parser is large and rarely needed.
         const { invitationRows } = await import('#node/formats/pdf/invitation.ts');
-        const rows = invitationRows(textOf(octets, part.entity).text, language, PDF_LABELS[language]);
+        const rows = invitationRows(readPartText(octets, part.entity).text, language, PDF_LABELS[language]);
         if (rows.length > 0) parts.push({ kind: 'invitation', rows });
       }
     }
   }
   await add(content);
-  const isSeenInText = (part: MessagePart): boolean =>
+  const isEmbeddedInText = (part: MessagePart): boolean =>
     part.kind === 'picture' && shownPictures.has(part.entity);
-  return { parts: parts.filter((part) => !isSeenInText(part)), cutTexts };
+  return { parts: parts.filter((part) => !isEmbeddedInText(part)), cutTexts };
 }
 
 /** A parsed message: its visible content and its attachments. */
 export interface ParsedMessage {
   readonly octets: Octets;
   readonly entity: MimeEntity;
-  readonly content: MailContent;
+  readonly content: MessageContent;
 }
 
 /** Returns null if the message exceeds the parser's limits, in which case it can only be downloaded. */
 export function parseMessage(octets: Octets): ParsedMessage | null {
-  const tree = treeOf(octets);
+  const tree = tryParseMime(octets);
   if (!tree) return null;
-  const mediaTypeOf = (name: string): string => lookup(name) ?? '';
+  const lookupMediaType = (name: string): string => lookup(name) ?? '';
   // Webmail readers do not verify signatures, so signed parts can be unpacked too.
   const unpacked = isAlreadyUnpacked(tree)
     ? null
-    : unpackMail(octets, tree, { newBoundary, mediaTypeOf, insideSignatures: true });
-  const inner = unpacked?.octets ? treeOf(unpacked.octets) : null;
+    : unpackWinmail(octets, tree, { newBoundary, lookupMediaType, insideSignatures: true });
+  const inner = unpacked?.octets ? tryParseMime(unpacked.octets) : null;
   return inner && unpacked?.octets
-    ? { octets: unpacked.octets, entity: inner, content: mailContent(inner) }
-    : { octets, entity: tree, content: mailContent(tree) };
+    ? { octets: unpacked.octets, entity: inner, content: extractMessageContent(inner) }
+    : { octets, entity: tree, content: extractMessageContent(tree) };
 }
 
-function treeOf(octets: Octets): MimeEntity | null {
+function tryParseMime(octets: Octets): MimeEntity | null {
   const parsed = parseMime(octets);
   return parsed.kind === 'failed' ? null : parsed.mail;
 }

@@ -28,7 +28,7 @@ export interface OpenMailbox {
   /** Newest first, without opening the messages. */
   rows(mailFolder: Folder): Promise<readonly ItemRow[]>;
   /** Messages deleted in the meantime are skipped. */
-  listed(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
+  withHeaders(rows: readonly ItemRow[]): Promise<readonly ListedMessage[]>;
   /** A new header index for the next session, or null if none is needed. */
   newIndex(): Promise<NewIndex | null>;
   /**
@@ -49,10 +49,10 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
   const headers = new Map<string, MessageHeader>();
   const open: OpenRow = (row) => openMailboxFile(folder, keyring, row);
 
-  async function headerOf(row: ItemRow): Promise<MessageHeader | null> {
+  async function getHeader(row: ItemRow): Promise<MessageHeader | null> {
     const key = headerKey(row);
-    const known = headers.get(key);
-    if (known) return known;
+    const cached = headers.get(key);
+    if (cached) return cached;
     const header = await readHeader(row, open);
     if (header) headers.set(key, header);
     return header;
@@ -66,29 +66,29 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
   setTimeout(() => {
     prefetched = null;
   }, PREFETCH_MS).unref();
-  const all = (): Promise<readonly ItemRow[]> => {
+  const getItems = (): Promise<readonly ItemRow[]> => {
     const items = prefetched ?? fetchItems();
     prefetched = null;
     return items;
   };
 
   return {
-    rows: async (mailFolder) => listOf(await all(), NAME_PREFIXES[mailFolder]),
-    async listed(rows) {
-      if (rows.length >= INDEXED_MIN) await index.load(all);
+    rows: async (mailFolder) => filterByPrefix(await getItems(), NAME_PREFIXES[mailFolder]),
+    async withHeaders(rows) {
+      if (rows.length >= INDEXED_MIN) await index.load(getItems);
       const listed: ListedMessage[] = [];
       for (const [i, row] of rows.entries()) {
-        const header = await headerOf(row);
+        const header = await getHeader(row);
         if (header) listed.push({ row, header });
         if (i % BATCH_SIZE === BATCH_SIZE - 1) await setImmediate();
       }
       return listed;
     },
-    newIndex: async () => (headers.size < INDEXED_MIN ? null : index.renewed(await all())),
+    newIndex: async () => (headers.size < INDEXED_MIN ? null : index.rebuild(await getItems())),
     async message(name) {
       if (!/^[ms]\./.test(name)) return null;
-      const rows = listOf(await all(), name.slice(0, 2));
-      const position = rows.findIndex((one) => one.name === name);
+      const rows = filterByPrefix(await getItems(), name.slice(0, 2));
+      const position = rows.findIndex((candidate) => candidate.name === name);
       const row = rows[position];
       if (!row) return null;
       const neighbours = { newer: rows[position - 1]?.name ?? null, older: rows[position + 1]?.name ?? null };
@@ -102,9 +102,9 @@ export function openMailbox(folder: string, keyring: Keyring, parent: Client<Ite
 }
 
 /** Newest first. */
-const listOf = (items: readonly ItemRow[], kind: string): readonly ItemRow[] =>
+const filterByPrefix = (items: readonly ItemRow[], prefix: string): readonly ItemRow[] =>
   items
-    .filter(({ name }) => name.startsWith(kind))
+    .filter(({ name }) => name.startsWith(prefix))
     .sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? 1 : -1));
 
 /** A damaged message gets an empty header, so that it is still listed. */
@@ -191,14 +191,14 @@ class HeaderIndex {
   }
 
   /** Returns a new index, or null if the stored one is good enough. An index that lists a deleted message is always replaced. */
-  renewed(items: readonly ItemRow[]): NewIndex | null {
+  rebuild(items: readonly ItemRow[]): NewIndex | null {
     const storedKeys = this.#storedKeys ?? new Set();
     const entries = items.flatMap((row) => {
       const header = this.#headers.get(headerKey(row));
       return header ? [[headerKey(row), header] as const] : [];
     });
-    const known = entries.filter(([key]) => storedKeys.has(key)).length;
-    if (known === storedKeys.size && entries.length - known < INDEXED_MIN) return null;
+    const indexedCount = entries.filter(([key]) => storedKeys.has(key)).length;
+    if (indexedCount === storedKeys.size && entries.length - indexedCount < INDEXED_MIN) return null;
     this.#storedKeys = new Set(entries.map(([key]) => key));
     const replaced = items.filter(isIndex).map(({ name }) => name);
     return { content: Buffer.from(JSON.stringify(entries)), replaced };

@@ -7,15 +7,15 @@
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
-import { pictureSides } from '#node/formats/pdf/html/css-values.ts';
+import { parseImageDimensions } from '#node/formats/pdf/html/css-values.ts';
 import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
-import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
-import { linkTarget, targetNote } from './link-target.ts';
+import { detectSymbolFont, mapSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
+import { safeLinkTarget, targetNote } from './link-target.ts';
 
 export interface SanitisedHtml {
   /** A MIME part is a placeholder for its image's URL inside an attribute. */
   readonly pieces: readonly (string | MimeEntity)[];
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   /** Remote images were blocked. */
   readonly blocksImages: boolean;
   readonly pictures: ReadonlySet<MimeEntity>;
@@ -69,19 +69,19 @@ export function sanitiseHtml(html: string, options: SanitiserOptions): Sanitised
 class Sanitiser implements SanitisedHtml {
   readonly pieces: (string | MimeEntity)[] = [];
   readonly pictures = new Set<MimeEntity>();
-  isCut = false;
+  isTruncated = false;
   blocksImages = false;
   hasColours = false;
   hasTables = false;
   heightPx = 0;
   readonly #options: SanitiserOptions;
   /** The open elements: whether each tag was written, and its symbol font. */
-  readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof symbolFontOf> }[] = [];
+  readonly #open: { readonly isWritten: boolean; readonly font: ReturnType<typeof detectSymbolFont> }[] = [];
   #dropped = 0;
   #inStyle = false;
   #elements = 0;
   #chars = 0;
-  #link: { readonly target: string; words: string } | null = null;
+  #link: { readonly target: string; text: string } | null = null;
 
   constructor(options: SanitiserOptions) {
     this.#options = options;
@@ -90,43 +90,43 @@ class Sanitiser implements SanitisedHtml {
   open(tag: string, attributes: Attributes): void {
     if (DROPPED.has(tag)) this.#dropped += 1;
     const isEmitted =
-      !this.isCut &&
+      !this.isTruncated &&
       this.#dropped === 0 &&
       !this.#inStyle &&
       ALLOWED.has(tag) &&
       this.#open.length < DEPTH_MAX;
-    this.#open.push({ isWritten: isEmitted, font: this.#fontOf(attributes) });
+    this.#open.push({ isWritten: isEmitted, font: this.#resolveFont(attributes) });
     if (!isEmitted) return;
     this.#elements += 1;
-    this.isCut = this.#elements > ELEMENTS_MAX;
-    if (this.isCut) return;
+    this.isTruncated = this.#elements > ELEMENTS_MAX;
+    if (this.isTruncated) return;
     if (tag === 'style') this.#inStyle = true;
     if (tag === 'table') this.hasTables = true;
-    if (tag === 'img') this.#picture(attributes);
+    if (tag === 'img') this.#writeImage(attributes);
     else {
-      this.pieces.push(`<${tag}${tag === 'a' ? this.#linkTo(attributes.href) : ''}`);
+      this.pieces.push(`<${tag}${tag === 'a' ? this.#linkAttributes(attributes.href) : ''}`);
       const { name } = attributes;
       // The target of a link within the message.
-      this.#attributes(tag === 'a' && name !== undefined ? { id: name, ...attributes } : attributes);
+      this.#writeAttributes(tag === 'a' && name !== undefined ? { id: name, ...attributes } : attributes);
       this.pieces.push('>');
     }
     if (/^(?:p|div|tr|li|h\d|br)$/.test(tag)) this.heightPx += 14;
   }
 
   text(text: string): void {
-    if (this.isCut || this.#dropped > 0) return;
+    if (this.isTruncated || this.#dropped > 0) return;
     const truncated = text.slice(0, TEXT_CHARS_MAX - this.#chars).toWellFormed();
     this.#chars += text.length;
-    this.isCut = this.#chars > TEXT_CHARS_MAX;
+    this.isTruncated = this.#chars > TEXT_CHARS_MAX;
     if (this.#inStyle) {
       this.#inspectStyle(truncated);
       // Remove legacy comment markers around the rules. Any other `<` could end the style element or start a tag.
       this.pieces.push(truncated.replace(/<!--|-->/g, ' ').replaceAll('<', ' '));
       return;
     }
-    if (this.#link && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += truncated;
+    if (this.#link && this.#link.text.length < LINK_TEXT_CHARS_MAX) this.#link.text += truncated;
     this.heightPx += (truncated.trim().length / 40) * 24;
-    this.pieces.push(escapeHtml(withoutSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
+    this.pieces.push(escapeHtml(mapSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
   }
 
   close(tag: string): void {
@@ -136,7 +136,7 @@ class Sanitiser implements SanitisedHtml {
     if (!isEmitted || VOID.has(tag)) return;
     this.pieces.push(`</${tag}>`);
     if (tag !== 'a' || !this.#link) return;
-    const { target, words: linkText } = this.#link;
+    const { target, text: linkText } = this.#link;
     this.#link = null;
     const note = this.#options.omitsLinkNotes ? null : targetNote(target, linkText);
     // An inline `!important` style overrides all of the message's style sheets.
@@ -144,18 +144,18 @@ class Sanitiser implements SanitisedHtml {
       this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escapeHtml(note)}</bdi>)</span>`);
   }
 
-  #linkTo(href: string | undefined): string {
-    const target = href === undefined ? null : linkTarget(href);
+  #linkAttributes(href: string | undefined): string {
+    const target = href === undefined ? null : safeLinkTarget(href);
     if (target === null) return '';
     if (target.startsWith('#')) return ` href="${escapeHtml(target)}"`;
-    this.#link = { target, words: '' };
+    this.#link = { target, text: '' };
     const address = escapeHtml(target);
     return ` href="${address}" title="${address}" target="_blank" rel="noopener noreferrer"`;
   }
 
-  #attributes(attributes: Attributes): void {
+  #writeAttributes(attributes: Attributes): void {
     for (const [key, value] of Object.entries(attributes)) {
-      if (key === 'background') this.#source(key, value);
+      if (key === 'background') this.#writeSource(key, value);
       if (!ATTRIBUTES.has(key) || (key === 'title' && this.#link !== null)) continue;
       if (key === 'style') this.#inspectStyle(value);
       if (key === 'bgcolor' || key === 'color') this.hasColours = true;
@@ -168,14 +168,14 @@ class Sanitiser implements SanitisedHtml {
     if (REMOTE_CSS_URL.test(style) && !this.#options.showsRemoteImages) this.blocksImages = true;
   }
 
-  #picture(attributes: Attributes): void {
+  #writeImage(attributes: Attributes): void {
     const { src = '', alt = '' } = attributes;
     const isRemoteImage = isRemote(src);
     if (isRemoteImage && isPixel(attributes)) return;
     const start = this.pieces.length;
     this.pieces.push('<img');
-    if (this.#source('src', src)) {
-      this.#attributes({ alt: '', ...attributes, ...proportionalStyle(attributes) });
+    if (this.#writeSource('src', src)) {
+      this.#writeAttributes({ alt: '', ...attributes, ...proportionalStyle(attributes) });
       this.pieces.push('>');
       this.heightPx += Math.min(Number.parseInt(attributes.height ?? '', 10) || 200, 600);
       return;
@@ -186,7 +186,7 @@ class Sanitiser implements SanitisedHtml {
   }
 
   /** Returns false if there is no image to show. */
-  #source(key: string, rawSource: string): boolean {
+  #writeSource(key: string, rawSource: string): boolean {
     const source = rawSource.trim();
     if (/^data:image\//i.test(source)) {
       this.pieces.push(` ${key}="${escapeHtml(source)}"`);
@@ -205,9 +205,9 @@ class Sanitiser implements SanitisedHtml {
   }
 
   /** Word writes smileys and bullets in symbol fonts that phones do not have. */
-  #fontOf({ style, face }: Attributes): ReturnType<typeof symbolFontOf> {
+  #resolveFont({ style, face }: Attributes): ReturnType<typeof detectSymbolFont> {
     const declared = /(?:^|;)\s*font-family\s*:\s*([^;]+)/i.exec(style ?? '')?.[1] ?? face;
-    return declared === undefined ? (this.#open.at(-1)?.font ?? null) : symbolFontOf(declared);
+    return declared === undefined ? (this.#open.at(-1)?.font ?? null) : detectSymbolFont(declared);
   }
 }
 
@@ -215,7 +215,7 @@ const EM_POINTS = 12;
 
 /** The page forces `height:auto`, so that a picture keeps its proportions when it is narrowed. This restores the sender's height. */
 function proportionalStyle(attributes: Attributes): Attributes {
-  const [width, height] = pictureSides(attributes, EM_POINTS);
+  const [width, height] = parseImageDimensions(attributes, EM_POINTS);
   if (height === null) return {};
   const { style = '' } = attributes;
   const hasWidth = 'width' in attributes || /(?:^|;)\s*width\s*:/i.test(style);

@@ -3,7 +3,7 @@ import { type KeyObject, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
 import { passkeySchema } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
-import { totpStepOf } from '#node/platform/auth/totp.ts';
+import { findTotpStep } from '#node/platform/auth/totp.ts';
 import { openWithPrivateKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 
 const schema = z.object({
@@ -38,11 +38,11 @@ export function openSecondFactor(sealed: string | null, privateKey: KeyObject): 
 }
 
 /** Returns the factor with this app code or recovery code used up, or null if the code is invalid. */
-export function consumeCode(factor: SecondFactor, typed: string, nowMs: number): SecondFactor | null {
+export function consumeCode(factor: SecondFactor, code: string, nowMs: number): SecondFactor | null {
   const { app, recovery } = factor;
-  const step = app && totpStepOf(app.secret, typed, app.usedStep, nowMs);
+  const step = app && findTotpStep(app.secret, code, app.usedStep, nowMs);
   if (app && step !== null) return { ...factor, app: { ...app, usedStep: step } };
-  const digest = Buffer.from(recoveryDigest(typed));
-  const remaining = recovery.filter((one) => !timingSafeEqual(Buffer.from(one), digest));
+  const digest = Buffer.from(recoveryDigest(code));
+  const remaining = recovery.filter((storedDigest) => !timingSafeEqual(Buffer.from(storedDigest), digest));
   return remaining.length < recovery.length ? { ...factor, recovery: remaining } : null;
 }

@@ -1,6 +1,6 @@
 /** The texts of the webmail pages. */
 
-import { type Language, localeOf } from '#domain/kernel/language.ts';
+import { type Language, toLocale } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import de from '#locales/de/webmail.json' with { type: 'json' };
 import en from '#locales/en/webmail.json' with { type: 'json' };
@@ -12,32 +12,36 @@ import { withPageTexts } from '#node/partners/page-kit/texts.ts';
 /** Dates are formatted in the organisation's time zone. The script converts them to the reader's. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-function format(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
+function getFormatter(language: Language, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
   const key = language + JSON.stringify(options);
-  const known = formats.get(key) ?? new Intl.DateTimeFormat(localeOf(language), options);
-  formats.set(key, known);
-  return known;
+  const cached = formats.get(key) ?? new Intl.DateTimeFormat(toLocale(language), options);
+  formats.set(key, cached);
+  return cached;
 }
 
 /** The calendar day in a time zone, as midnight UTC. */
-function dayOf(atMs: number, timeZone: string): Date {
-  const parts = format('en', { year: 'numeric', month: 'numeric', day: 'numeric', timeZone }).formatToParts(
-    atMs,
-  );
+function calendarDay(atMs: number, timeZone: string): Date {
+  const parts = getFormatter('en', {
+    year: 'numeric',
+    month: 'numeric',
+    day: 'numeric',
+    timeZone,
+  }).formatToParts(atMs);
   const part = (name: string): number => Number(parts.find(({ type }) => type === name)?.value);
   return new Date(Date.UTC(part('year'), part('month') - 1, part('day')));
 }
 
 /** `14:05`, `yesterday`, `Monday`, `3 March`, `3 March 2025`. */
 export function formatRelativeDay(language: Language, atMs: number, nowMs: number, timeZone: string): string {
-  const [day, today] = [dayOf(atMs, timeZone), dayOf(nowMs, timeZone)];
+  const [day, today] = [calendarDay(atMs, timeZone), calendarDay(nowMs, timeZone)];
   const days = (today.getTime() - day.getTime()) / DAY_MS;
-  if (days === 0) return format(language, { hour: '2-digit', minute: '2-digit', timeZone }).format(atMs);
+  if (days === 0)
+    return getFormatter(language, { hour: '2-digit', minute: '2-digit', timeZone }).format(atMs);
   if (days === 1) return new Intl.RelativeTimeFormat(language, { numeric: 'auto' }).format(-1, 'day');
-  if (days > 1 && days < 7) return format(language, { weekday: 'long', timeZone }).format(atMs);
+  if (days > 1 && days < 7) return getFormatter(language, { weekday: 'long', timeZone }).format(atMs);
   const isThisYear = day.getUTCFullYear() === today.getUTCFullYear();
   const year = isThisYear ? {} : ({ year: 'numeric' } as const);
-  return format(language, { day: 'numeric', month: 'long', ...year, timeZone }).format(atMs);
+  return getFormatter(language, { day: 'numeric', month: 'long', ...year, timeZone }).format(atMs);
 }
 
 export const dayHtml = (language: Language, atMs: number, nowMs: number, timeZone: string): Html =>

@@ -17,13 +17,13 @@ export function zipStream(files: readonly PackedFile[], atMs: number): Readable 
   zip.on('error', (error: Error) => out.destroy(error));
   for (const { name, content } of files)
     zip.addReadStreamLazy(name, { ...options, mtime: new Date(atMs) }, (callback) =>
-      callback(null, Readable.from(copied(content()), { objectMode: false })),
+      callback(null, Readable.from(copyChunks(content()), { objectMode: false })),
     );
   zip.end();
   return out;
 }
 
 /** Copies each chunk, since the source may reuse it. */
-export function* copied(bytes: Iterable<Uint8Array>): Generator<Uint8Array> {
+export function* copyChunks(bytes: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const piece of bytes) yield Uint8Array.from(piece);
 }

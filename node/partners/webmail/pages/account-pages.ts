@@ -1,6 +1,6 @@
 /** A partner's account pages: password, two-factor authentication, sign-in history and account deletion. */
 
-import { alertBox, type PageContext, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page, timeElement, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { choosePasswordPage, type PasswordForm } from '#node/partners/page-kit/password-form.ts';
 import { passwordField } from '#node/partners/page-kit/secret-fields.ts';
@@ -38,7 +38,7 @@ export function accountPage(
 </ul>
 <h2>${t('account.signInsTitle')}</h2>
 <p class="hint">${t('account.signInsLead')}</p>
-<ul>${signIns.map((one) => signInRow(pageContext, one, formToken))}</ul>
+<ul>${signIns.map((signIn) => signInRow(pageContext, signIn, formToken))}</ul>
 ${accountNav(pageContext, formToken)}`,
   );
 }
@@ -56,7 +56,7 @@ function signInRow(
         ? browser
         : t('account.browserOn', { browser, system });
   const stateText = { here: t('account.thisSession'), open: t('account.stillSignedIn'), ended: '' }[state];
-  return html`<li><p>${timeOf(pageContext.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
+  return html`<li><p>${timeElement(pageContext.language, atMs)}<br>${name}, ${peer}${stateText === '' ? null : html`<br><strong>${stateText}</strong>`}</p>
 ${
   state === 'open'
     ? html`<form method="post" action="${pageContext.root}account/end">${tokenField(formToken)}<input type="hidden" name="id" value="${id}"><button type="submit" class="quiet">${t('account.endSession')}</button></form>`

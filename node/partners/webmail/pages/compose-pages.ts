@@ -1,7 +1,7 @@
 /** The compose page: recipients, subject, and the form that it shares with the portal. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { nameIn } from '#domain/formats/address/displayed-addresses.ts';
+import { findDisplayName } from '#domain/formats/address/displayed-addresses.ts';
 import {
   type ComposeFormProps,
   type ComposeLimits,
@@ -11,7 +11,7 @@ import {
   alertBox,
   type PageContext,
   page,
-  timeOf,
+  timeElement,
   tokenField,
   unsentText,
 } from '#node/partners/page-kit/frame.ts';
@@ -26,10 +26,10 @@ import { accountNav } from './navigation.ts';
 export interface ComposePage {
   readonly form: ComposeForm;
   /** The possible recipients. */
-  readonly people: readonly Contact[];
+  readonly contacts: readonly Contact[];
   /** The message being replied to or forwarded. */
-  readonly about: Pick<OriginalMessage, 'header' | 'quoted' | 'forwarded'> | null;
-  /** The people who will not receive this reply, or empty. */
+  readonly original: Pick<OriginalMessage, 'header' | 'quoted' | 'forwarded'> | null;
+  /** The recipients who will not receive this reply, or empty. */
   readonly leftOut: string;
   readonly draft: DraftRef;
   readonly limits: ComposeLimits;
@@ -50,23 +50,23 @@ const TITLES = { new: 'newMessage', answer: 'reply', all: 'replyAll', forward: '
 
 export function composePage(
   pageContext: PageContext,
-  { form, people, about, draft, error, notice, ...rest }: ComposePage,
+  { form, contacts, original, draft, error, notice, ...rest }: ComposePage,
 ): string {
   const t = webmailTexts(pageContext.language);
   const title = t(`compose.${TITLES[form.kind]}`);
-  const hasNoRecipients = people.length === 0 && form.to.length === 0;
+  const hasNoRecipients = contacts.length === 0 && form.to.length === 0;
   const nav = accountNav(pageContext, rest.sessionToken);
   if (hasNoRecipients) return page(pageContext, title, html`<p>${t('compose.noContacts')}</p>${nav}`);
-  const [only] = people;
-  const to = form.to.length === 0 && people.length === 1 && only ? [only.address] : form.to;
-  const names = about === null ? [] : [about.header.to, about.header.cc];
-  const others = people.filter(({ address }) => !to.some((one) => isSameAddress(one, address)));
+  const [onlyContact] = contacts;
+  const to = form.to.length === 0 && contacts.length === 1 && onlyContact ? [onlyContact.address] : form.to;
+  const names = original === null ? [] : [original.header.to, original.header.cc];
+  const others = contacts.filter(({ address }) => !to.some((candidate) => isSameAddress(candidate, address)));
   const above = html`<input type="hidden" name="kind" value="${form.kind}">
 <input type="hidden" name="about" value="${form.about}">
 <input type="hidden" name="draft" value="${draft.name}">
 <input type="hidden" name="version" value="${draft.version}">
-${recipientPicker({ name: 'to', legend: t('compose.to'), people, names, chosen: to, more: t('compose.moreRecipients') })}
-${recipientPicker({ name: 'cc', legend: t('compose.cc'), people: others, names, chosen: form.cc, more: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'to', legend: t('compose.to'), contacts, names, selectedAddresses: to, moreLabel: t('compose.moreRecipients') })}
+${recipientPicker({ name: 'cc', legend: t('compose.cc'), contacts: others, names, selectedAddresses: form.cc, moreLabel: t('compose.moreRecipients') })}
 ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { people: rest.leftOut })}</p>`}
 <label for="subject">${t('common.subject')}</label>
 <input id="subject" name="subject" value="${form.subject}" maxlength="500" autocomplete="off">`;
@@ -82,53 +82,61 @@ ${rest.leftOut === '' ? null : html`<p class="note">${t('compose.leftOut', { peo
       signIn: `./sign-in${form.about === '' ? '' : `?next=letters/${form.about}`}`,
     },
     ...{ storageKey: `${form.kind} ${form.about} ${draft.name}`, session: rest.owner, above, below },
-    draft: { place: './draft', kept: t('compose.draftSaved'), apart: t('compose.draftConflict') },
+    draft: { url: './draft', savedText: t('compose.draftSaved'), conflictText: t('compose.draftConflict') },
   };
   return page(
     pageContext,
     title,
     html`${error === null ? null : alertBox(error)}${notice === null ? null : html`<p class="success" role="status">${notice}</p>`}
 ${composeForm(pageContext, rest.limits, props)}
-${about === null ? null : originalHtml(pageContext, about)}
+${original === null ? null : originalHtml(pageContext, original)}
 ${nav}`,
   );
 }
 
 /** Mail clients vary the case of an address from one message to the next. */
-const isSameAddress = (one: string, other: string): boolean => addressKey(one) === addressKey(other);
+const isSameAddress = (a: string, b: string): boolean => addressKey(a) === addressKey(b);
 
 interface RecipientPicker {
   readonly name: 'to' | 'cc';
   readonly legend: string;
-  readonly people: readonly Contact[];
-  /** Address lists that may name a selected recipient who is not among `people`. */
+  readonly contacts: readonly Contact[];
+  /** Address lists that may name a selected recipient who is not among `contacts`. */
   readonly names: readonly string[];
-  readonly chosen: readonly string[];
+  readonly selectedAddresses: readonly string[];
   /** The label of the collapsed list of further contacts. */
-  readonly more: string;
+  readonly moreLabel: string;
 }
 
 /** Selected contacts come first. If none is selected, a short list is shown expanded, except for Cc. */
-function recipientPicker({ name, legend, people, names, chosen, more }: RecipientPicker): Html {
-  const isChosen = ({ address }: Contact): boolean => chosen.some((one) => isSameAddress(one, address));
-  const unlisted = chosen.filter(
-    (address) => !people.some((person) => isSameAddress(address, person.address)),
+function recipientPicker({
+  name,
+  legend,
+  contacts,
+  names,
+  selectedAddresses,
+  moreLabel,
+}: RecipientPicker): Html {
+  const isSelected = ({ address }: Contact): boolean =>
+    selectedAddresses.some((candidate) => isSameAddress(candidate, address));
+  const unlisted = selectedAddresses.filter(
+    (address) => !contacts.some((contact) => isSameAddress(address, contact.address)),
   );
-  const first = [
-    ...people.filter(isChosen),
-    ...unlisted.map((address) => ({ address, name: nameIn(names, address) })),
+  const selected = [
+    ...contacts.filter(isSelected),
+    ...unlisted.map((address) => ({ address, name: findDisplayName(names, address) })),
   ];
-  const others = people.filter((person) => !isChosen(person));
-  const row = (isChecked: boolean) => (person: Contact) =>
-    html`<label class="person"><input type="checkbox" name="${name}" value="${person.address}"${isChecked ? html` checked` : null}> <span><bdi>${person.name || person.address}</bdi>${person.name === '' ? null : html` <span class="hint">${person.address}</span>`}</span></label>`;
+  const others = contacts.filter((contact) => !isSelected(contact));
+  const row = (isChecked: boolean) => (contact: Contact) =>
+    html`<label class="person"><input type="checkbox" name="${name}" value="${contact.address}"${isChecked ? html` checked` : null}> <span><bdi>${contact.name || contact.address}</bdi>${contact.name === '' ? null : html` <span class="hint">${contact.address}</span>`}</span></label>`;
   const rows = others.map(row(false));
-  if (first.length === 0 && others.length === 0) return html``;
-  if (first.length === 0 && name === 'cc')
+  if (selected.length === 0 && others.length === 0) return html``;
+  if (selected.length === 0 && name === 'cc')
     return html`<details class="people"><summary>${legend}</summary><div role="group" aria-label="${legend}">${rows}</div></details>`;
-  const isShort = first.length === 0 && others.length <= EXPANDED_CONTACTS_MAX;
+  const isShort = selected.length === 0 && others.length <= EXPANDED_CONTACTS_MAX;
   const rest =
-    rows.length === 0 || isShort ? rows : html`<details><summary>${more}</summary>${rows}</details>`;
-  return html`<fieldset class="people"><legend>${legend}</legend>${first.map(row(true))}${rest}</fieldset>`;
+    rows.length === 0 || isShort ? rows : html`<details><summary>${moreLabel}</summary>${rows}</details>`;
+  return html`<fieldset class="people"><legend>${legend}</legend>${selected.map(row(true))}${rest}</fieldset>`;
 }
 
 function originalHtml(
@@ -141,21 +149,21 @@ function originalHtml(
 <details><summary>${t('compose.quoted')}</summary><pre class="quoted">${quoted.trim()}</pre></details>`;
 }
 
-/** `isTaken`: a gateway has collected the message. */
+/** `isCollected`: a gateway has collected the message. */
 export function sentPage(
   pageContext: PageContext,
   {
-    people,
-    isTaken,
+    recipients,
+    isCollected,
     leftOut,
-  }: { readonly people: string; readonly isTaken: boolean; readonly leftOut: string },
+  }: { readonly recipients: string; readonly isCollected: boolean; readonly leftOut: string },
   formToken: string,
 ): string {
   const t = webmailTexts(pageContext.language);
   return page(
     pageContext,
-    isTaken ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
-    html`<p class="success" role="status">${t(isTaken ? 'compose.deliveredText' : 'compose.waitingText', { people })}</p>
+    isCollected ? t('compose.deliveredTitle') : t('compose.waitingTitle'),
+    html`<p class="success" role="status">${t(isCollected ? 'compose.deliveredText' : 'compose.waitingText', { people: recipients })}</p>
 ${leftOut === '' ? null : html`<p class="note">${t('compose.wasLeftOut', { people: leftOut })}</p>`}
 <p><a class="button" href="${pageContext.root}inbox">${t('mailbox.inbox')}</a></p>
 ${accountNav(pageContext, formToken)}`,
@@ -182,7 +190,7 @@ export function draftsPage(
   const rows = drafts.map(({ place, atMs, form }) => {
     const subject = form.subject || t('mailbox.noSubject');
     return html`<li><a href="./write?draft=${place.name}">${subject}</a>
-<p class="hint">${form.to.join(', ')} · ${timeOf(pageContext.language, atMs)}</p>
+<p class="hint">${form.to.join(', ')} · ${timeElement(pageContext.language, atMs)}</p>
 <form method="post" action="./drafts">${tokenField(formToken)}<input type="hidden" name="draft" value="${place.name}"><button type="submit" class="quiet" aria-label="${`${t('compose.deleteDraft')}: ${subject}`}">${t('compose.deleteDraft')}</button></form></li>`;
   });
   return page(

@@ -22,7 +22,7 @@ export interface LinkView {
   readonly signedInAs: string | null;
 }
 
-const senderOf = ({ senderName, grant }: LinkCard): string => senderName || grant.sender;
+const senderLabel = ({ senderName, grant }: LinkCard): string => senderName || grant.sender;
 
 /** The first button is the primary one. The number is known only once a code is sent, because an operator can correct it. */
 function codeButtons({ pageContext, card, codeMethods }: LinkView): Html {
@@ -54,7 +54,7 @@ export function linkPage(view: LinkView, problem: SignInError | null): string {
   const isPasswordFirst = hasPassword && !card.grant.signIn.includes('password');
   return page(
     pageContext,
-    t('link.title', { sender: senderOf(card) }),
+    t('link.title', { sender: senderLabel(card) }),
     html`${problem?.kind === 'wrong' ? alertBox(t('link.wrongPassword')) : problemBox(pageContext, problem)}
 ${signedInAs !== null && html`<p class="note">${t('link.otherUser', { address: signedInAs })}</p>`}
 <p>${t('link.lead', { sender: card.grant.sender, address: card.address })}${firstMethod !== undefined && ` ${t('link.codeLead')}`}</p>
@@ -81,7 +81,7 @@ export function codePage(
 ${codeField(pageContext.language, { hint: t('link.codeHint', { minutes: CODE_VALID_MINUTES }) })}
 <button type="submit">${t('link.open')}</button>
 </form>
-${(method === 'email' || phone !== null) && html`<p>${t(`link.${method}Missing`, { sender: senderOf(card) })}</p>`}
+${(method === 'email' || phone !== null) && html`<p>${t(`link.${method}Missing`, { sender: senderLabel(card) })}</p>`}
 <form method="post" class="stack">
 <button type="submit" name="send" value="${method}" class="quiet">${t('link.sendAgain')}</button>
 </form>
@@ -99,7 +99,7 @@ export function linkForgotPage(view: LinkView, problem: SignInError | null): str
     t('forgot.title'),
     html`${problemBox(pageContext, problem)}
 ${hasCodes && html`<p>${t('forgot.useCode')}</p>${codeButtons(view)}`}
-<p>${t('forgot.askLead', { sender: senderOf(card) })}</p>
+<p>${t('forgot.askLead', { sender: senderLabel(card) })}</p>
 <form method="post" class="stack">
 <button type="submit" name="ask" value="yes"${hasCodes && html` class="quiet"`}>${t('forgot.ask')}</button>
 </form>
@@ -107,12 +107,12 @@ ${hasCodes && html`<p>${t('forgot.useCode')}</p>${codeButtons(view)}`}
   );
 }
 
-export function askedPage({ pageContext, card, token }: LinkView): string {
+export function resetRequestedPage({ pageContext, card, token }: LinkView): string {
   const t = webmailTexts(pageContext.language);
   return page(
     pageContext,
     t('forgot.requestedTitle'),
-    html`<p class="success" role="status">${t('forgot.asked', { sender: senderOf(card) })}</p>
+    html`<p class="success" role="status">${t('forgot.asked', { sender: senderLabel(card) })}</p>
 <p>${t('forgot.next')}</p>
 <p><a href="./${token}">${t('forgot.back')}</a></p>`,
   );

@@ -3,7 +3,7 @@
  * for printing.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { TextLine } from '#domain/kernel/text/text-lines.ts';
@@ -27,18 +27,18 @@ export function textHtml(lines: readonly TextLine[], depth = 0): Html {
     else {
       while (end < lines.length && lines[end]!.depth === depth && lines[end]!.text.trim() !== '') end += 1;
       const text = lines.slice(i, end).map((line) => line.text.trimEnd());
-      blocks.push(html`<p class="plain" dir="auto">${linked(text.join('\n'))}</p>`);
+      blocks.push(html`<p class="plain" dir="auto">${linkify(text.join('\n'))}</p>`);
     }
     i = end;
   }
   return html`${blocks}`;
 }
 
-function linked(text: string): Html {
+function linkify(text: string): Html {
   const pieces: Html[] = [];
   let at = 0;
-  for (const { 0: found, index } of text.matchAll(URL_PATTERN)) {
-    const address = found.replace(TRAILING_PUNCTUATION, '');
+  for (const { 0: match, index } of text.matchAll(URL_PATTERN)) {
+    const address = match.replace(TRAILING_PUNCTUATION, '');
     if (!URL.canParse(address)) continue;
     pieces.push(
       html`${text.slice(at, index)}<a href="${address}" target="_blank" rel="noopener noreferrer">${address}</a>`,
@@ -63,7 +63,7 @@ interface PartUrls {
   picture(entity: MimeEntity): string | null;
 }
 
-export function partsInPage(
+export function renderPartsForPage(
   parts: readonly MessagePart[],
   language: Language,
   urls: PartUrls,
@@ -73,32 +73,32 @@ export function partsInPage(
     if (part.kind === 'html') {
       number += 1;
       const height = frameHeight(part.clean.heightPx);
-      const sideways = webmailTexts(language)('mailbox.scrollSideways');
-      const hint = part.clean.hasTables ? html`<noscript><p class="hint">${sideways}</p></noscript>` : null;
-      return html`${hint}<iframe data-sideways="${sideways}" class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${urls.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
+      const scrollHint = webmailTexts(language)('mailbox.scrollSideways');
+      const hint = part.clean.hasTables ? html`<noscript><p class="hint">${scrollHint}</p></noscript>` : null;
+      return html`${hint}<iframe data-sideways="${scrollHint}" class="foreign${part.clean.hasColours ? ' coloured' : ''}" src="${urls.frame(number)}" height="${height}" title="${webmailTexts(language)('mailbox.textOfMessage')}" sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"></iframe>`;
     }
-    if (part.kind !== 'picture') return ownHtml(part, language);
+    if (part.kind !== 'picture') return trustedPartHtml(part, language);
     const source = urls.picture(part.entity);
     return source === null
       ? html``
-      : html`<p><img class="shown" src="${source}" alt="${fileNameOf(part.entity)}" loading="lazy"></p>`;
+      : html`<p><img class="shown" src="${source}" alt="${getFileName(part.entity)}" loading="lazy"></p>`;
   });
 }
 
 /** MIME parts are placeholders for image URLs in attributes. */
-export function partsForPrinting(
+export function renderPartsForPrinting(
   parts: readonly MessagePart[],
   language: Language,
 ): readonly (string | MimeEntity)[] {
   return parts.flatMap((part): readonly (string | MimeEntity)[] => {
     if (part.kind === 'html') return ['<div>', ...part.clean.pieces, '</div>'];
     if (part.kind === 'picture')
-      return ['<p><img src="', part.entity, html`" alt="${fileNameOf(part.entity)}"></p>`.text];
-    return [ownHtml(part, language).text];
+      return ['<p><img src="', part.entity, html`" alt="${getFileName(part.entity)}"></p>`.text];
+    return [trustedPartHtml(part, language).text];
   });
 }
 
-function ownHtml(part: Exclude<MessagePart, { kind: 'html' | 'picture' }>, language: Language): Html {
+function trustedPartHtml(part: Exclude<MessagePart, { kind: 'html' | 'picture' }>, language: Language): Html {
   if (part.kind === 'text') return textHtml(part.lines);
   if (part.kind === 'invitation') return html`<div class="event">${rowsHtml(part.rows)}</div>`;
   return html`<h2 class="forwarded"><span>${PDF_LABELS[language].forwarded}</span> <bdi>${part.subject || webmailTexts(language)('mailbox.noSubject')}</bdi></h2>

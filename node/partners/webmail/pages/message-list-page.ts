@@ -4,9 +4,9 @@ import type { Language } from '#domain/kernel/language.ts';
 import { type PageContext, page, tokenField } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { isShownAsUnread } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { dayHtml, formatRelativeDay, webmailTexts } from '../mailbox/texts.ts';
-import { CLIP } from './icons.ts';
+import { PAPERCLIP_ICON } from './icons.ts';
 import { accountNav, newMessageButton } from './navigation.ts';
 import { type LockedEntry, lockedNotes } from './sign-in-pages.ts';
 
@@ -15,13 +15,13 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 export interface MessageList {
   /** The folder that is listed. */
-  readonly box: Folder;
+  readonly folder: Folder;
   readonly messages: readonly ListedMessage[];
   /** Starts at 1. */
   readonly page: number;
   readonly pages: number;
   /** The search terms and the number of matches, or null without a search. */
-  readonly search: { readonly words: string; readonly found: number } | null;
+  readonly search: { readonly query: string; readonly matchCount: number } | null;
   /** The folder is empty, so there is nothing to search. */
   readonly isEmpty: boolean;
   /** The names of sent messages that no gateway has collected yet. */
@@ -35,7 +35,7 @@ export interface MessageList {
 
 export function messageListPage(pageContext: PageContext, list: MessageList): string {
   const t = webmailTexts(pageContext.language);
-  const { box: folder, messages, search, isEmpty, formToken } = list;
+  const { folder, messages, search, isEmpty, formToken } = list;
   const emptyFolderText = t(folder === 'inbox' ? 'mailbox.empty' : 'mailbox.nothingSent');
   const hasOnlyLocked = isEmpty && list.locked.length > 0;
   const emptyText = search === null ? emptyFolderText : t('mailbox.noResults');
@@ -45,7 +45,7 @@ export function messageListPage(pageContext: PageContext, list: MessageList): st
     html`${newMessageButton(pageContext)}
 ${lockedNotes(pageContext, list.locked)}
 ${isEmpty ? null : searchForm(pageContext, list)}
-${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.found })} · <a href="./${folder}">${t('mailbox.showAll')}</a></p>`}
+${search === null ? null : html`<p role="status">${t('mailbox.found', { count: search.matchCount })} · <a href="./${folder}">${t('mailbox.showAll')}</a></p>`}
 ${
   messages.length === 0
     ? !hasOnlyLocked && html`<p class="nothing">${emptyText}</p>`
@@ -60,23 +60,23 @@ ${accountNav(pageContext, formToken)}`,
   );
 }
 
-const searchForm = ({ language }: PageContext, { box: folder, search }: MessageList): Html => {
+const searchForm = ({ language }: PageContext, { folder, search }: MessageList): Html => {
   const t = webmailTexts(language);
   return html`<form class="search" role="search" action="./${folder}">
 <label for="q" class="unseen">${t('mailbox.search')}</label>
-<input id="q" name="q" type="search" maxlength="200" placeholder="${t('mailbox.searchHint')}" value="${search?.words ?? ''}">
+<input id="q" name="q" type="search" maxlength="200" placeholder="${t('mailbox.searchHint')}" value="${search?.query ?? ''}">
 <button type="submit" class="quiet">${t('mailbox.search')}</button>
 </form>`;
 };
 
 function messageRow(
   { language, root }: PageContext,
-  { box: folder, nowMs, timeZone, waiting }: MessageList,
+  { folder, nowMs, timeZone, waiting }: MessageList,
   { row, header }: ListedMessage,
 ): Html {
   const t = webmailTexts(language);
   const subject = header.subject || t('mailbox.noSubject');
-  const isUnread = folder === 'inbox' && isNew(row);
+  const isUnread = folder === 'inbox' && isShownAsUnread(row);
   const expiresAtMs =
     row.expiresAtMs !== null && row.expiresAtMs - nowMs < EXPIRY_WARNING_MS ? row.expiresAtMs : null;
   const state = [
@@ -86,34 +86,34 @@ function messageRow(
       ? ''
       : t('mailbox.expires', { day: formatRelativeDay(language, expiresAtMs, nowMs, timeZone) }),
   ]
-    .filter((one) => one !== '')
+    .filter((part) => part !== '')
     .join(' · ');
   const addresses =
-    folder === 'inbox' ? header.from : [header.to, header.cc].filter((one) => one !== '').join(', ');
+    folder === 'inbox' ? header.from : [header.to, header.cc].filter((part) => part !== '').join(', ');
   return html`<li${isUnread ? html` class="new"` : null}>
 <input type="checkbox" name="letter" value="${row.name}" aria-label="${t('mailbox.select', { subject })}">
 <a href="${root}letters/${row.name}">
-<span class="who"><bdi>${namesIn(addresses)}</bdi></span>
+<span class="who"><bdi>${toDisplayNames(addresses)}</bdi></span>
 ${dayHtml(language, header.atMs, nowMs, timeZone)}
 <span class="subject">${isUnread ? html`<strong class="mark">${t('mailbox.isNew')}</strong> ` : null}<bdi>${subject}</bdi></span>
-${header.files > 0 ? html`<span class="clip">${CLIP}<span class="unseen">${t('mailbox.fileCount', { count: header.files })}</span></span>` : null}
+${header.files > 0 ? html`<span class="clip">${PAPERCLIP_ICON}<span class="unseen">${t('mailbox.fileCount', { count: header.files })}</span></span>` : null}
 ${state === '' ? null : html`<span class="state">${state}</span>`}
 </a></li>`;
 }
 
 /** Shortens `Anna Berg <anna@…>, Ben Carr <ben@…>` to `Anna Berg, Ben Carr`. An address without a name is kept. */
-const namesIn = (addresses: string): string => addresses.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
+const toDisplayNames = (addresses: string): string => addresses.replace(/(\S)\s*<[^<>\s]+@[^<>\s]+>/g, '$1');
 
-function pageLinks(language: Language, { box: folder, page, pages, search }: MessageList): Html {
+function pageLinks(language: Language, { folder, page, pages, search }: MessageList): Html {
   const t = webmailTexts(language);
   if (pages <= 1) return html``;
-  const to = (number: number): string => {
-    const query = new URLSearchParams({ ...(search && { q: search.words }), page: String(number) });
+  const pageUrl = (number: number): string => {
+    const query = new URLSearchParams({ ...(search && { q: search.query }), page: String(number) });
     return `./${folder}?${query}`;
   };
   return html`<nav class="pages" aria-label="${t('mailbox.pages')}">
-${page > 1 ? html`<a href="${to(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}
+${page > 1 ? html`<a href="${pageUrl(page - 1)}" rel="prev">${t('mailbox.newer')}</a>` : html`<span></span>`}
 <span>${page} / ${pages}</span>
-${page < pages ? html`<a href="${to(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
+${page < pages ? html`<a href="${pageUrl(page + 1)}" rel="next">${t('mailbox.older')}</a>` : html`<span></span>`}
 </nav>`;
 }

@@ -1,17 +1,17 @@
 /** The page for one message, and the related confirmation and error pages. */
 
-import { displayedAddresses } from '#domain/formats/address/displayed-addresses.ts';
+import { parseDisplayedAddresses } from '#domain/formats/address/displayed-addresses.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { formatSize } from '#domain/partners/notices/date-format.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { type PageContext, page, timeOf, tokenField, withDate } from '#node/partners/page-kit/frame.ts';
+import { type PageContext, page, timeElement, tokenField, withDate } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { isViewable } from '#node/partners/webmail/mailbox/file-headers.ts';
 import type { MessageParts } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { CLIP, REPLY } from './icons.ts';
-import { partsInPage } from './message-body.ts';
+import { PAPERCLIP_ICON, REPLY_ICON } from './icons.ts';
+import { renderPartsForPage } from './message-body.ts';
 import { accountNav } from './navigation.ts';
 
 interface AttachmentInfo {
@@ -33,14 +33,14 @@ export interface MessageView {
   readonly hasCoRecipients: boolean;
   readonly expiresAtMs: number | null;
   /** The image's index in `files`. */
-  readonly fileOf: (picture: MimeEntity) => number;
+  readonly fileIndex: (picture: MimeEntity) => number;
   readonly showsRemoteImages: boolean;
   /** The names of the adjacent messages. */
   readonly newer: string | null;
   readonly older: string | null;
   readonly formToken: string;
   /** The message was sent as a PDF, so its reader has no account. */
-  readonly ofPdf: boolean;
+  readonly isPdfCopy: boolean;
 }
 
 export function messagePage(pageContext: PageContext, message: MessageView): string {
@@ -50,7 +50,7 @@ export function messagePage(pageContext: PageContext, message: MessageView): str
   const urls = {
     frame: (number: number) => `./${name}/text/${number}${showsRemoteImages ? '?pictures=1' : ''}`,
     picture: (entity: MimeEntity) => {
-      const number = message.fileOf(entity);
+      const number = message.fileIndex(entity);
       const file = files[number];
       return file && isViewable(file) ? `./${name}/files/${number}?look=1` : null;
     },
@@ -59,59 +59,59 @@ export function messagePage(pageContext: PageContext, message: MessageView): str
   return page(
     pageContext,
     header.subject || t('mailbox.noSubject'),
-    html`${envelope(pageContext, message)}
-${shortcuts(pageContext, message)}
+    html`${envelopeHtml(pageContext, message)}
+${shortcutsHtml(pageContext, message)}
 ${header.leftOut === undefined ? null : html`<p class="note">${t('compose.wasLeftOut', { people: header.leftOut })}</p>`}
 ${blocksImages ? html`<details class="held"><summary>${t('mailbox.imagesHidden')}</summary><p>${t('mailbox.imagesBlocked')}</p><p><a class="button" href="./${name}?pictures=1">${t('mailbox.showImages')}</a></p></details>` : null}
-<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : partsInPage(text.parts, pageContext.language, urls)}
+<article>${text === null ? html`<p>${t('mailbox.unreadable')}</p>` : renderPartsForPage(text.parts, pageContext.language, urls)}
 ${text?.parts.length === 0 ? html`<p class="hint">${labels.emptyMessage}</p>` : null}
 ${text && text.cutTexts.length > 0 ? html`<p class="hint">${t('mailbox.truncated')}</p>` : null}</article>
 ${filesHtml(pageContext, message)}
-${actions(pageContext, message)}
+${actionsHtml(pageContext, message)}
 ${expiresAtMs === null ? null : html`<p class="hint">${withDate(pageContext.language, t('mailbox.expires', { day: '{{date}}' }), expiresAtMs)}</p>`}
-${neighbours(pageContext, message)}
+${neighboursHtml(pageContext, message)}
 ${accountNav(pageContext, message.formToken)}`,
   );
 }
 
 /** The sender and the date. The addresses are collapsed, so that the text starts on a phone's first screen. */
-function envelope({ language }: PageContext, { name, header, replyTo }: MessageView): Html {
+function envelopeHtml({ language }: PageContext, { name, header, replyTo }: MessageView): Html {
   const t = webmailTexts(language);
   const labels = PDF_LABELS[language];
   const isSent = name.startsWith('s.');
   const list = isSent ? header.to : header.from;
-  const people = displayedAddresses(list).map((one) => one.name || one.address);
+  const contacts = parseDisplayedAddresses(list).map((contact) => contact.name || contact.address);
   const rows = [
     [labels.from, header.from],
     [t('mailbox.replyTo'), replyTo.join(', ')],
     [labels.to, header.to],
     [labels.cc, header.cc],
   ] as const;
-  return html`<details class="envelope"><summary><strong>${isSent ? `${labels.to} ` : null}<bdi>${people.join(', ') || list}</bdi></strong>
+  return html`<details class="envelope"><summary><strong>${isSent ? `${labels.to} ` : null}<bdi>${contacts.join(', ') || list}</bdi></strong>
 <span class="toggle">${t('mailbox.details')}</span>
-<span class="hint">${timeOf(language, header.atMs)}</span></summary>
+<span class="hint">${timeElement(language, header.atMs)}</span></summary>
 <dl class="about">${rows.map(([label, value]) => (value === '' ? html`` : html`<dt>${label}</dt><dd>${addressLines(value)}</dd>`))}</dl></details>`;
 }
 
-/** One line per person. A list that was truncated or is not made of addresses is shown as it is. */
+/** One line per address. A list that was truncated or is not made of addresses is shown as it is. */
 function addressLines(list: string): Html {
-  const people = displayedAddresses(list);
-  const last = people.at(-1)?.address;
+  const contacts = parseDisplayedAddresses(list);
+  const last = contacts.at(-1)?.address;
   if (last === undefined || !list.replace(/>$/, '').endsWith(last)) return html`${list}`;
-  return html`${people.map(({ name, address }) => html`<div>${name === '' ? address : html`<bdi>${name}</bdi> <span class="hint">${address}</span>`}</div>`)}`;
+  return html`${contacts.map(({ name, address }) => html`<div>${name === '' ? address : html`<bdi>${name}</bdi> <span class="hint">${address}</span>`}</div>`)}`;
 }
 
 /** Links to the attachments and the reply, which follow a text of any length. */
-function shortcuts(
+function shortcutsHtml(
   { language }: PageContext,
-  { name, header, files, embedded, ofPdf }: MessageView,
+  { name, header, files, embedded, isPdfCopy }: MessageView,
 ): Html | null {
   const t = webmailTexts(language);
   const count = files.length - embedded.size;
-  const canReply = name.startsWith('m.') && (!ofPdf || header.replyAs !== undefined);
+  const canReply = name.startsWith('m.') && (!isPdfCopy || header.replyAs !== undefined);
   if (count === 0 && !canReply) return null;
-  return html`<p class="shortcuts">${count === 0 ? null : html`<a href="#files">${CLIP}${t('mailbox.attachments', { count })}</a>`}
-${canReply ? html`<a href="./${name}/answer" aria-label="${t('mailbox.replyToSender')}">${REPLY}${t('compose.reply')}</a>` : null}</p>`;
+  return html`<p class="shortcuts">${count === 0 ? null : html`<a href="#files">${PAPERCLIP_ICON}${t('mailbox.attachments', { count })}</a>`}
+${canReply ? html`<a href="./${name}/answer" aria-label="${t('mailbox.replyToSender')}">${REPLY_ICON}${t('compose.reply')}</a>` : null}</p>`;
 }
 
 function filesHtml({ language }: PageContext, { name, files, embedded }: MessageView): Html {
@@ -134,14 +134,14 @@ ${images.length === 0 ? null : html`<details><summary>${t('mailbox.embeddedImage
 ${attached.length > 1 || images.length > 1 ? html`<p><a class="button" href="./${name}/files.zip" download>${t('mailbox.saveAll', { size })}</a></p>` : null}`;
 }
 
-function actions({ language }: PageContext, message: MessageView): Html {
-  const { name, formToken, text, ofPdf, header, hasCoRecipients } = message;
+function actionsHtml({ language }: PageContext, message: MessageView): Html {
+  const { name, formToken, text, isPdfCopy, header, hasCoRecipients } = message;
   const t = webmailTexts(language);
   const post = (path: string, label: string): Html =>
     html`<li><form method="post" action="./${name}/${path}">${tokenField(formToken)}<button type="submit" class="link">${label}</button></form></li>`;
   return html`<section class="actions" aria-label="${t('mailbox.actions')}">
 ${
-  ofPdf && !header.replyAs
+  isPdfCopy && !header.replyAs
     ? pdfReplyLink(language, header)
     : name.startsWith('m.')
       ? html`<p class="answers"><a class="button strong" href="./${name}/answer">${t('compose.reply')}</a>
@@ -153,8 +153,8 @@ ${hasCoRecipients ? html`<a class="button" href="./${name}/answer?all=1">${t('co
 ${name.startsWith('m.') ? post('unread', t('mailbox.markUnread')) : null}
 ${text === null ? null : html`<li><a href="./${name}/print" target="_blank" rel="noopener">${t('mailbox.print')}</a></li>`}
 <li><a href="./${name}/message.eml" download>${t('mailbox.saveMessage')}</a></li>
-${text === null || ofPdf ? null : html`<li><a href="./${name}/pdf">${t('mailbox.savePdf')}</a></li>`}
-${ofPdf && header.replyAs && header.answerAt ? html`<li><a href="${header.answerAt}">${t('pdf.changePassword')}</a></li>` : null}
+${text === null || isPdfCopy ? null : html`<li><a href="./${name}/pdf">${t('mailbox.savePdf')}</a></li>`}
+${isPdfCopy && header.replyAs && header.answerAt ? html`<li><a href="${header.answerAt}">${t('pdf.changePassword')}</a></li>` : null}
 <li><a href="./${name}/delete">${t('mailbox.delete')}</a></li>
 </ul></details></section>`;
 }
@@ -166,7 +166,7 @@ const pdfReplyLink = (language: PageContext['language'], { answerAt }: MessageHe
     : html`<p class="answers"><a class="button strong" href="${answerAt}">${webmailTexts(language)('compose.reply')}</a></p>
 <p class="hint">${webmailTexts(language)('pdf.replyHint')}</p>`;
 
-function neighbours({ language }: PageContext, { newer, older }: MessageView): Html {
+function neighboursHtml({ language }: PageContext, { newer, older }: MessageView): Html {
   const t = webmailTexts(language);
   if (newer === null && older === null) return html``;
   return html`<nav class="pages" aria-label="${t('mailbox.neighbours')}">

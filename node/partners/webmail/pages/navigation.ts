@@ -5,8 +5,8 @@ import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 
 export function accountNav(pageContext: PageContext, formToken: string): Html {
-  const { language, root, more } = pageContext;
-  const hasAccount = more?.hasAccount !== false;
+  const { language, root, extras } = pageContext;
+  const hasAccount = extras?.hasAccount !== false;
   const t = webmailTexts(language);
   return html`<nav class="ways">
 ${

@@ -21,7 +21,7 @@ export interface PdfLinkView {
   } | null;
 }
 
-export const senderOf = ({ senderName, sender }: PdfCard): string => senderName || sender;
+export const pdfSenderLabel = ({ senderName, sender }: PdfCard): string => senderName || sender;
 
 const errorBox = (pageContext: PageContext, problem: SignInError | null): Html | null =>
   problem?.kind === 'wrong'
@@ -46,7 +46,7 @@ export function pdfLinkPage(view: PdfLinkView, problem: SignInError | null): str
   const field = { username: card.username, isNumeric: card.isNumeric && !hasOwnPassword, hasFocus: true };
   return page(
     pageContext,
-    t('link.title', { sender: senderOf(card) }),
+    t('link.title', { sender: pdfSenderLabel(card) }),
     html`${errorBox(pageContext, problem)}
 <p>${t(hasOwnPassword ? 'pdf.leadEither' : 'pdf.lead')}</p>
 <form method="post" class="stack">
@@ -67,7 +67,7 @@ export function pdfForgotPage(view: PdfLinkView, hasFailed: boolean): string {
     html`${hasFailed && alertBox(t('pdfPassword.notAsked'))}
 ${account !== null && account.codes.length > 0 && html`<p>${t('forgot.useCode')}</p>${codeButtons(view)}`}
 ${account?.hasOwnPassword === true && html`<p><a href="./${token}">${t('pdf.useOwnPassword')}</a></p>`}
-${askSenderForm(pageContext, senderOf(card))}
+${askSenderForm(pageContext, pdfSenderLabel(card))}
 <p><a href="./${token}">${t('forgot.back')}</a></p>`,
   );
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { alertBox, type PageContext, page, timeOf, withDate } from '#node/partners/page-kit/frame.ts';
+import { alertBox, type PageContext, page, timeElement, withDate } from '#node/partners/page-kit/frame.ts';
 import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { RecallRow, RecallView } from '#node/partners/webmail/protocol/recall-page.ts';
 import type { Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
@@ -20,15 +20,15 @@ export function recallPage(pageContext: PageContext, view: RecallView, path: str
   const { language, root } = pageContext;
   const t = webmailTexts(language);
   const { subject, sentAtMs, rows, pages, unread, read, hasFailed } = view;
-  const urlOf = (to: number): string => `${root}${path}${to > 0 ? `?page=${to}` : ''}`;
+  const pageUrl = (target: number): string => `${root}${path}${target > 0 ? `?page=${target}` : ''}`;
   const isPending = rows.some((row) => row.state === 'pending' || row.pendingExpiryMs !== undefined);
-  const forAll = [
+  const bulkButtons = [
     ...(unread > 1 ? [button('recall', t('recall.recallAll'))] : []),
     ...(read > 0 && unread + read > 1 ? [button('withdraw', t('recall.withdrawAll'))] : []),
   ];
   const links = [
-    ...(number > 0 ? [html`<a href="${urlOf(number - 1)}">${t('recall.previous')}</a> `] : []),
-    ...(number + 1 < pages ? [html`<a href="${urlOf(number + 1)}">${t('recall.next')}</a>`] : []),
+    ...(number > 0 ? [html`<a href="${pageUrl(number - 1)}">${t('recall.previous')}</a> `] : []),
+    ...(number + 1 < pages ? [html`<a href="${pageUrl(number + 1)}">${t('recall.next')}</a>`] : []),
   ];
   return page(
     pageContext,
@@ -36,16 +36,16 @@ export function recallPage(pageContext: PageContext, view: RecallView, path: str
     html`${hasFailed && alertBox(t('recall.failed'))}
 <dl class="about">
 ${subject !== '' && html`<dt>${t('recall.subject')}</dt><dd><bdi>${subject}</bdi></dd>`}
-<dt>${t('recall.sent')}</dt><dd>${timeOf(language, sentAtMs)}</dd>
+<dt>${t('recall.sent')}</dt><dd>${timeElement(language, sentAtMs)}</dd>
 </dl>
-${isPending && html`<p class="note" role="status">${t('recall.pendingNote')} <a href="${urlOf(number)}">${t('recall.reload')}</a></p>`}
-<form method="post" action="${urlOf(number)}">
+${isPending && html`<p class="note" role="status">${t('recall.pendingNote')} <a href="${pageUrl(number)}">${t('recall.reload')}</a></p>`}
+<form method="post" action="${pageUrl(number)}">
 <ul class="recipients">${rows.map((row) => rowHtml(language, row))}</ul>
 ${links.length > 0 && html`<p class="answers">${links}</p>`}
-${forAll.length > 0 && html`<div class="stack">${forAll}</div>`}
+${bulkButtons.length > 0 && html`<div class="stack">${bulkButtons}</div>`}
 </form>
 ${unread + read > 0 && html`<p class="hint">${t('recall.limits')}</p>`}
-${expiryForm(language, view.daysMax, urlOf(number))}`,
+${expiryForm(language, view.daysMax, pageUrl(number))}`,
   );
 }
 

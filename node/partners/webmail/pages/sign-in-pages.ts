@@ -32,14 +32,14 @@ export function addressField({ language }: PageContext, address: string): Html {
 
 export interface AddressForm {
   readonly address: string;
-  /** The visitor can request a code for her address. */
+  /** The visitor can request a code for this address. */
   readonly offersCode?: boolean | undefined;
 }
 
 interface SignInPageForm extends AddressForm {
   /** The path to open afterwards, relative to the root. */
   readonly next: string;
-  /** The token of the link at which she last used a code. */
+  /** The token of the link at which the visitor last used a code. */
   readonly link?: string;
 }
 
@@ -107,7 +107,7 @@ export interface LockedEntry {
   readonly signIn: readonly SignInMethod[];
 }
 
-/** Says how many messages each further sign-in method would open, and links to the newest of them. */
+/** Shows how many messages each further sign-in method would open, and links to the newest of them. */
 export function lockedNotes({ language, root }: PageContext, locked: readonly LockedEntry[]): Html[] {
   const t = webmailTexts(language);
   return [...Map.groupBy(locked, ({ signIn }) => weakestSignIn(signIn))].map(

@@ -83,14 +83,14 @@ export function secondFactorPage(
 ): string {
   const t = webmailTexts(pageContext.language);
 
-  const since = (atMs: number): Html =>
+  const sinceHtml = (atMs: number): Html =>
     html`<p>${withDate(pageContext.language, t('twoFactor.since'), atMs)}</p>`;
-  const remove = (
-    what: string,
+  const removeForm = (
+    factor: string,
     label: string,
   ): Html => html`<details><summary>${t('twoFactor.remove')}</summary>
 <form method="post" action="${pageContext.root}account/remove" class="stack" aria-label="${t('twoFactor.remove')}: ${label}">
-${tokenField(formToken)}<input type="hidden" name="what" value="${what}">
+${tokenField(formToken)}<input type="hidden" name="what" value="${factor}">
 <button type="submit">${t('twoFactor.remove')}</button></form></details>`;
   return page(
     pageContext,
@@ -100,12 +100,12 @@ ${tokenField(formToken)}<input type="hidden" name="what" value="${what}">
 <h2>${t('twoFactor.app')}</h2>
 ${
   app
-    ? html`${since(app.atMs)}${remove('app', t('twoFactor.app'))}`
+    ? html`${sinceHtml(app.atMs)}${removeForm('app', t('twoFactor.app'))}`
     : html`<p>${t('twoFactor.appOff')}</p><p><a href="${pageContext.root}account/app">${t('twoFactor.setUpApp')}</a></p>`
 }
 <h2>${t('twoFactor.passkeys')}</h2>
 <p>${t('twoFactor.passkeysLead')}</p>
-<ul>${passkeys.map(({ atMs }, i) => html`<li>${since(atMs)}${remove(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
+<ul>${passkeys.map(({ atMs }, i) => html`<li>${sinceHtml(atMs)}${removeForm(String(i), `${t('twoFactor.passkeys')} ${i + 1}`)}</li>`)}</ul>
 ${passkeyForm(pageContext, formToken, passkeyChallenge, t('twoFactor.addPasskey'))}
 ${
   app === null && passkeys.length === 0
@@ -162,7 +162,7 @@ export interface PasskeyChallenge {
   readonly challenge: string;
   readonly rpId: string;
   /** The ids of the existing passkeys. */
-  readonly known: readonly string[];
+  readonly credentialIds: readonly string[];
   /** `account` is the partner's address, and `user` an opaque id. */
   readonly account: string;
   readonly user: string;
@@ -171,12 +171,12 @@ export interface PasskeyChallenge {
 function passkeyForm(
   { language, root, branding }: PageContext,
   formToken: string,
-  { act, challenge, rpId, known, account, user }: PasskeyChallenge,
+  { act, challenge, rpId, credentialIds, account, user }: PasskeyChallenge,
   button: string,
 ): Html {
   const t = webmailTexts(language);
   const action = act === 'use' ? 'second' : 'account/passkey';
-  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${known.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${branding.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
+  return html`<form method="post" action="${root}${action}" class="passkey-only" hidden data-passkey="${act}" data-challenge="${challenge}" data-rp="${rpId}" data-known="${credentialIds.join(' ')}" data-account="${account}" data-user="${user}" data-organisation="${branding.organisation}" data-failed="${t('twoFactor.passkeyFailed')}">
 ${tokenField(formToken)}
 <input type="hidden" name="passkey" value="">
 <button type="submit">${button}</button>

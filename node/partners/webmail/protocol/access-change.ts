@@ -1,5 +1,5 @@
 /**
- * Tells a webmail server to recall a message, withdraw access to it or change its expiry. It travels through the queue
+ * Instructs a webmail server to recall a message, withdraw access to it or change its expiry. It travels through the queue
  * like a delivery (delivery.ts), but without a mailbox record, which gateways do not keep for the mailboxes of PDFs.
  */
 import { z } from 'zod';

@@ -1,7 +1,7 @@
 /** What a built-in server leaves in a file for its own gateway, instead of a token for an operator. */
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { pairingTokenSchema } from './pairing-token.ts';
 
 /** It names no host, so that a compromised server cannot direct the gateways elsewhere. */
@@ -18,6 +18,6 @@ export type BuiltInOffer = z.infer<typeof offerSchema>;
 
 /** Null if no built-in server has run here. */
 export const readOffer = (layout: Pick<Layout, 'webmailOffer'>): BuiltInOffer | null =>
-  readSaved(layout.webmailOffer, offerSchema);
+  readJsonFile(layout.webmailOffer, offerSchema);
 
 export const loopbackUrl = (port: number): string => `http://127.0.0.1:${port}/`;

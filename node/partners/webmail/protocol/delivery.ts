@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
 import { SIGN_IN_METHODS } from '#domain/policy/sign-in-methods.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 
 /** Deliveries are posted to this path of the link. */
 export const DELIVERY_PATH = '/deliveries';
@@ -87,7 +87,7 @@ export const deliverySchema = z.strictObject({
 export type Delivery = z.infer<typeof deliverySchema>;
 
 /** The item name of a delivered message; the same on every server and for every attempt. */
-export const itemOfMail = (spoolId: string, group: number): string => `m.${spoolId}.${group}`;
+export const messageItemName = (spoolId: string, group: number): string => `m.${spoolId}.${group}`;
 
 /** The reverse; null for any other name. */
-export const spoolIdOfItem = (item: string): string | null => spoolIdIn(item.slice('m.'.length));
+export const spoolIdOfItem = (item: string): string | null => extractSpoolId(item.slice('m.'.length));

@@ -40,7 +40,7 @@ export interface RelayCall {
   relay(params: { readonly box: string; readonly forStandby?: boolean }): Promise<string | null>;
 }
 
-/** Added to a result if the gateway has never heard of the account. One that works offline may have opened it. */
+/** Added to a result if the gateway does not know the account. One that works offline may have opened it. */
 export const UNKNOWN_ACCOUNT = { isAccountUnknown: true } as const;
 
 export const sealJson = (publicKey: string, value: unknown): string =>
@@ -61,12 +61,12 @@ export async function callGateway<Params, Result>(
     params,
     responseKey: publicKey.toString('base64url'),
   });
-  async function ask(forStandby: boolean): Promise<Partial<typeof UNKNOWN_ACCOUNT> | null> {
+  async function send(forStandby: boolean): Promise<Partial<typeof UNKNOWN_ACCOUNT> | null> {
     const response = await parent.relay({ box, forStandby });
     if (response === null) return null;
     const text = openWithPrivateKey(boxPrivateKey(privateKey), Buffer.from(response, 'base64url'));
     return JSON.parse(text.toString('utf8'));
   }
-  const first = await ask(false);
-  return request.result.nullable().parse(first?.isAccountUnknown ? ((await ask(true)) ?? first) : first);
+  const first = await send(false);
+  return request.result.nullable().parse(first?.isAccountUnknown ? ((await send(true)) ?? first) : first);
 }

@@ -8,15 +8,15 @@ const VALID_MS = 600_000; // Gateways normally call every second.
 
 export interface GatewayTime {
   /** Records the value of TIME_HEADER from a request. */
-  heard(field: string | readonly string[] | undefined): void;
+  record(field: string | readonly string[] | undefined): void;
   /** Returns null if the time is currently unknown. */
   readonly now: () => number | null;
 }
 
-export function gatewayTime(): GatewayTime {
+export function createGatewayTime(): GatewayTime {
   let last: { readonly atMs: number; readonly since: number } | null = null;
   return {
-    heard(field) {
+    record(field) {
       const atMs = Number(field);
       if (Number.isSafeInteger(atMs) && atMs > 0) last = { atMs, since: performance.now() };
     },

@@ -43,12 +43,12 @@ const MESSAGE_ID_CHARS_MAX = 500;
 /** `publicKey` is the gateways' raw X25519 key. */
 export function sealMetadata(metadata: MessageMetadata, publicKey: Uint8Array): string {
   const { subject, messageId } = metadata;
-  const short = {
+  const truncated = {
     ...metadata,
     subject: subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed(),
     messageId: messageId.length <= MESSAGE_ID_CHARS_MAX ? messageId : '',
   };
-  return sealToPublicKey(publicKey, Buffer.from(JSON.stringify(short))).toString('base64url');
+  return sealToPublicKey(publicKey, Buffer.from(JSON.stringify(truncated))).toString('base64url');
 }
 
 /** Returns null if the metadata is absent or belongs to another message. Rejects if `keys` is unavailable. */

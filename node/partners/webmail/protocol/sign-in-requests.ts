@@ -42,11 +42,11 @@ export const SEND_CODE = defineRequest(
 export const CODE_CHARS_MAX = 100;
 const code = z.string().max(CODE_CHARS_MAX);
 
-const typedCodeSchema = z.object({ grant: grantSchema, method: codeMethodSchema, code });
+const enteredCodeSchema = z.object({ grant: grantSchema, method: codeMethodSchema, code });
 
-export type TypedCode = z.infer<typeof typedCodeSchema>;
+export type EnteredCode = z.infer<typeof enteredCodeSchema>;
 
-export const VERIFY_CODE = defineRequest('verify-code', typedCodeSchema, verdictSchema);
+export const VERIFY_CODE = defineRequest('verify-code', enteredCodeSchema, verdictSchema);
 
 /** A message that opens with an emailed code, as the webmail server stores it. Only a gateway can derive the key to its card. */
 const codeMessageSchema = z.object({

@@ -12,25 +12,28 @@ export interface BrandingRequest {
   readonly domain?: string | undefined;
 }
 
-const hostNameOf = (url: string): string | undefined => URL.parse(url)?.hostname;
+const urlHostname = (url: string): string | undefined => URL.parse(url)?.hostname;
 
 /** The common host belongs to no site, even if one repeats it. */
-function siteAt({ url, sites = [] }: Pick<SharedSettings, 'url' | 'sites'>, host = ''): Site | undefined {
-  const name = hostNameOf(`https://${host}`);
-  if (name === undefined || name === hostNameOf(url)) return undefined;
-  return sites.find((site) => site.url !== undefined && hostNameOf(site.url) === name);
+function findSiteByHost(
+  { url, sites = [] }: Pick<SharedSettings, 'url' | 'sites'>,
+  host = '',
+): Site | undefined {
+  const name = urlHostname(`https://${host}`);
+  if (name === undefined || name === urlHostname(url)) return undefined;
+  return sites.find((site) => site.url !== undefined && urlHostname(site.url) === name);
 }
 
-export function brandingFor(
+export function selectBranding(
   shared: Pick<SharedSettings, 'url' | 'looks' | 'sites'>,
   { language, host, domain = '' }: BrandingRequest,
 ): Branding {
   const name = domainOf(domain).toLowerCase();
-  const ofDomain = shared.sites?.find(({ domains }) => domains.includes(name));
-  const site = ofDomain ?? siteAt(shared, host) ?? shared.sites?.[0];
+  const domainSite = shared.sites?.find(({ domains }) => domains.includes(name));
+  const site = domainSite ?? findSiteByHost(shared, host) ?? shared.sites?.[0];
   if (!site) return shared.looks[language];
   const { colour, logo, footers, contact } = site;
-  const organisation = site.organisation || (ofDomain ? name : (site.domains[0] ?? ''));
+  const organisation = site.organisation || (domainSite ? name : (site.domains[0] ?? ''));
   return {
     organisation,
     colour,
@@ -41,15 +44,19 @@ export function brandingFor(
 }
 
 /** The configured URL with this host name, otherwise the common one. The visitor chooses `host`, so it is never returned. */
-export const siteUrlAt = (shared: Pick<SharedSettings, 'url' | 'sites'>, host: string | undefined): string =>
-  siteAt(shared, host)?.url ?? shared.url;
+export const siteUrlForHost = (
+  shared: Pick<SharedSettings, 'url' | 'sites'>,
+  host: string | undefined,
+): string => findSiteByHost(shared, host)?.url ?? shared.url;
 
 /** The mail domain in a From field or an address, if it is one of ours. */
-export function ownDomainIn({ domains }: Pick<SharedSettings, 'domains'>, from = ''): string | undefined {
+export function findOwnDomain({ domains }: Pick<SharedSettings, 'domains'>, from = ''): string | undefined {
   const domain = canonicalDomain(domainOf(from).replace(/>\s*$/, ''));
   return domain !== null && domains.includes(domain) ? domain : undefined;
 }
 
 /** A mail domain whose own host name this is. */
-export const domainAt = (shared: Pick<SharedSettings, 'url' | 'sites'>, host: string): string | undefined =>
-  siteAt(shared, host)?.domains[0];
+export const domainForHost = (
+  shared: Pick<SharedSettings, 'url' | 'sites'>,
+  host: string,
+): string | undefined => findSiteByHost(shared, host)?.domains[0];

@@ -15,7 +15,11 @@ const uploadToken = z.string().regex(UPLOAD_TOKEN);
 const outcome = <const Kind extends string>(...kinds: [Kind, ...Kind[]]) => z.object({ kind: z.enum(kinds) });
 
 /** What a visitor chose and entered on a domain's contact page. */
-const entered = { domain: z.string().max(253), label: z.string().max(80), address: z.string().max(320) };
+const contactFields = {
+  domain: z.string().max(253),
+  label: z.string().max(80),
+  address: z.string().max(320),
+};
 
 /** What entitles a visitor to write: the ticket for a correct code, or the token of an upload link. */
 const passSchema = z.union([z.object({ ticket: sealed }), z.object({ link: uploadToken })]);
@@ -24,7 +28,7 @@ export type VisitorPass = z.infer<typeof passSchema>;
 /** Emails a code to the address that a visitor entered. */
 export const SEND_CONTACT_CODE = {
   name: 'contact.sendCode',
-  params: z.object({ ...entered, peer, language }),
+  params: z.object({ ...contactFields, peer, language }),
   result: z.union([
     z.object({ kind: z.literal('tooManyCodes'), waitMs: z.number() }),
     outcome('sent', 'noMailbox', 'badAddress', 'ownAddress'),
@@ -33,7 +37,7 @@ export const SEND_CONTACT_CODE = {
 
 export const CHECK_CONTACT_CODE = {
   name: 'contact.checkCode',
-  params: z.object({ ...entered, code: z.string().max(40) }),
+  params: z.object({ ...contactFields, code: z.string().max(40) }),
   result: z.union([
     z.object({ kind: z.literal('correct'), ticket: sealed }),
     outcome('wrongCode', 'codeExpired'),

@@ -2,9 +2,9 @@
 
 import { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { pathOf, sendPage } from '#node/partners/page-kit/http.ts';
+import { requestPath, sendPage } from '#node/partners/page-kit/http.ts';
 import type { OpenMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { copied } from '#node/partners/webmail/mailbox/zip-stream.ts';
+import { copyChunks } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { notFoundPage } from '#node/partners/webmail/pages/message-pages.ts';
 import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { notInMailboxPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -39,7 +39,7 @@ export async function withMessage(
       return sendRemoved(session, request, reply);
     return await respond(message, (bytes) => {
       isStreamed = true;
-      const out = bytes instanceof Readable ? bytes : Readable.from(copied(bytes), { objectMode: false });
+      const out = bytes instanceof Readable ? bytes : Readable.from(copyChunks(bytes), { objectMode: false });
       return out.once('close', () => message.close());
     });
   } finally {
@@ -54,7 +54,7 @@ async function sendRemoved(
 ): Promise<FastifyReply> {
   const removal = await session.parent.removal({ name: request.params.name });
   if (removal === null) return sendNotFound(session, request, reply);
-  return sendPage(reply, 404, removedPage(session.frame(request, null), removal));
+  return sendPage(reply, 404, removedPage(session.pageContext(request, null), removal));
 }
 
 /** An image or frame embedded in some message must not mark messages as read. */
@@ -62,11 +62,11 @@ export const isOpenedByReader = ({ headers }: Pick<FastifyRequest, 'headers'>): 
   ['document', undefined].includes(headers['sec-fetch-dest'] as string | undefined);
 
 export function sendNotFound(session: Session, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-  const pageContext = session.frame(request, null);
+  const pageContext = session.pageContext(request, null);
   const { address, ofPdf } = session.start;
   const isLink = request.routeOptions.url === '/letters/:name' && !ofPdf;
   const page = isLink
-    ? notInMailboxPage(pageContext, { address, next: pathOf(request).slice(1) }, session.formToken)
+    ? notInMailboxPage(pageContext, { address, next: requestPath(request).slice(1) }, session.formToken)
     : notFoundPage(pageContext);
   return sendPage(reply, 404, page);
 }

@@ -4,9 +4,9 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { KEY_FILE_BYTES_MAX } from '#domain/partners/webmail/submission.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
-import { composerOf } from '#node/partners/webmail/compose/composer.ts';
+import { getComposer } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
-import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
+import { checkOwnKey } from '#node/partners/webmail/compose/own-key.ts';
 import {
   type AccountPasswordForm,
   accountPage,
@@ -17,8 +17,8 @@ import {
   passwordPage,
 } from '#node/partners/webmail/pages/account-pages.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
-import { composeView } from './compose-view.ts';
-import { formOf, type Session } from './session.ts';
+import { createComposeView } from './compose-view.ts';
+import { type Session, verifiedForm } from './session.ts';
 import { browserNames, openSignIn } from './sign-in-details.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
@@ -29,29 +29,29 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   app.get('/account', async (request, reply) => {
     const rows = await parent.signIns({});
     const signIns = rows.flatMap(({ id, atMs, about, isOpen }) => {
-      const facts = openSignIn(about, session.keyring.keyOf('password'));
+      const facts = openSignIn(about, session.keyring.getKey('password'));
       if (!facts) return [];
       const state = id === start.id ? ('here' as const) : isOpen ? ('open' as const) : ('ended' as const);
       return [{ id, atMs, peer: facts.peer, ...browserNames(facts.browser), state }];
     });
-    const pageContext = session.frame(request, 'account');
+    const pageContext = session.pageContext(request, 'account');
     return sendPage(reply, 200, accountPage(pageContext, session.start.address, signIns, formToken));
   });
 
   app.post('/account/end', async (request, reply) => {
-    const id = formOf(request, session)?.get('id') ?? '';
+    const id = verifiedForm(request, session)?.get('id') ?? '';
     if (!SESSION_ID.test(id)) return reply.code(403).send();
     await parent.endSession({ id });
     return reply.redirect('../account', 303);
   });
 
   app.get('/account/delete', async (request, reply) =>
-    sendPage(reply, 200, deletePage(session.frame(request, 'account/delete'), formToken, false)),
+    sendPage(reply, 200, deletePage(session.pageContext(request, 'account/delete'), formToken, false)),
   );
 
   app.post('/account/delete', async (request, reply) => {
-    const form = formOf(request, session);
-    const pageContext = session.frame(request, 'account/delete');
+    const form = verifiedForm(request, session);
+    const pageContext = session.pageContext(request, 'account/delete');
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
       return sendPage(reply, 403, deletePage(pageContext, formToken, true));
     await parent.closeAccount({});
@@ -65,8 +65,11 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   const { formToken, start, parent } = session;
   const { charactersMin } = start.shared;
 
-  async function problemOf(password: string, again: string): Promise<AccountPasswordForm['problem']> {
-    if (password !== again) return 'differ';
+  async function checkNewPassword(
+    password: string,
+    confirmation: string,
+  ): Promise<AccountPasswordForm['problem']> {
+    if (password !== confirmation) return 'differ';
     const ownAddresses = [session.start.address];
     const problem = validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, ownAddresses);
     if (problem) return problem;
@@ -85,20 +88,20 @@ export function servePassword(app: FastifyInstance, session: Session): void {
   ): FastifyReply {
     const { mustChange: isFirst, start } = session;
     const form = { charactersMin, formToken, problem, isFirst, isWrong, address: start.address };
-    const page = passwordPage(session.frame(request, 'password'), form);
+    const page = passwordPage(session.pageContext(request, 'password'), form);
     return sendPage(reply, problem || isWrong ? 422 : 200, page);
   }
 
   app.get('/password', async (request, reply) => show(request, reply, null));
 
   app.post('/password', async (request, reply) => {
-    const fields = formOf(request, session);
+    const fields = verifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     // Require the current password, so that someone who finds an unlocked phone cannot take over the mailbox.
     const isOwner = session.mustChange || (await session.isPassword(fields.get('current') ?? ''));
     if (!isOwner) return show(request, reply, null, true);
     const password = fields.get('password') ?? '';
-    const problem = await problemOf(password, fields.get('again') ?? '');
+    const problem = await checkNewPassword(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
     const isAwaitingMail = session.mustChange && session.isInvited && (await parent.items({})).length === 0;
     await session.setPassword(password);
@@ -112,7 +115,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
  */
 export function serveOwnKey(root: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
-  const pages = composeView(session);
+  const composePages = createComposeView(session);
   root.register(async (app) => {
     app.addContentTypeParser(
       'multipart/form-data',
@@ -121,29 +124,29 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
     );
 
     app.get('/own-key', async (request, reply) =>
-      sendPage(reply, 200, ownKeyPage(session.frame(request, null), formToken, null)),
+      sendPage(reply, 200, ownKeyPage(session.pageContext(request, null), formToken, null)),
     );
 
     app.post('/own-key', async (request, reply) => {
-      const pageContext = session.frame(request, null);
-      const form = await multipartFormOf(request);
+      const pageContext = session.pageContext(request, null);
+      const form = await parseMultipartForm(request);
       const file = form?.get('key');
       if (form?.get('token') !== formToken || !(file instanceof File))
         return sendPage(reply, 422, ownKeyPage(pageContext, formToken, 'unknown'));
       const bytes = new Uint8Array(await file.arrayBuffer());
-      const problem = await ownKeyProblem(bytes, start.address, Date.now());
+      const problem = await checkOwnKey(bytes, start.address, Date.now());
       if (problem !== null) return sendPage(reply, 422, ownKeyPage(pageContext, formToken, problem));
       const upload = newUploadId();
-      const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
+      const recipients = (await composePages.listContacts()).map((contact) => contact.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
-      await (await composerOf(session).files()).key(upload, header, bytes);
+      await (await getComposer(session).files()).key(upload, header, bytes);
       const isCollected = await parent.sendKey({ upload });
       return sendPage(reply, 200, ownKeySentPage(pageContext, formToken, isCollected));
     });
   });
 }
 
-async function multipartFormOf({ body, headers }: FastifyRequest): Promise<FormData | null> {
+async function parseMultipartForm({ body, headers }: FastifyRequest): Promise<FormData | null> {
   const type = headers['content-type'] ?? '';
   return new Response(new Uint8Array(body as Buffer), { headers: { 'content-type': type } })
     .formData()

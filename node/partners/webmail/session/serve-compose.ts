@@ -1,11 +1,11 @@
 /**
  * The compose routes: new messages, replies and forwards. Uploads are sealed here as they arrive, and the webmail server
- * collects the sealed files (compose/submissions.ts). `about` is the message being replied to or forwarded.
+ * collects the sealed files (compose/submissions.ts). The original is the message being replied to or forwarded.
  */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { formatDisplayed } from '#domain/formats/address/displayed-addresses.ts';
+import { formatDisplayedAddress } from '#domain/formats/address/displayed-addresses.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import type { FormProblem } from '#node/partners/page-kit/compose-form.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
@@ -17,23 +17,23 @@ import {
   readForm,
   sentHeader,
 } from '#node/partners/webmail/compose/compose-form.ts';
-import { composerOf } from '#node/partners/webmail/compose/composer.ts';
-import { isOfDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
-import { draftRefOf, NO_DRAFT, newUploadId } from '#node/partners/webmail/compose/drafts.ts';
+import { getComposer } from '#node/partners/webmail/compose/composer.ts';
+import { isInDomains, otherRecipients } from '#node/partners/webmail/compose/contacts.ts';
+import { NO_DRAFT, newUploadId, readDraftRef } from '#node/partners/webmail/compose/drafts.ts';
 import type { OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import { draftsPage, otherAccountPage, sentPage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { derivedId } from '#node/storage/spool/spool-id.ts';
+import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
-import { type ComposeView, composeView, languageOf } from './compose-view.ts';
+import { type ComposeView, createComposeView, requestLanguage } from './compose-view.ts';
 import { sendNotFound } from './message-request.ts';
-import { formOf, type Session, waitingNames } from './session.ts';
+import { listUncollectedNames, type Session, verifiedForm } from './session.ts';
 
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
   const { start, parent } = session;
   const { shared } = start;
-  const pages = composeView(session);
+  const composePages = createComposeView(session);
   /** A function, because the address is known only after signing in. */
   const partner = () => ({ address: start.address, domains: shared.domains });
   let uploads = 0;
@@ -41,7 +41,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   /** Checked before reading the upload, so that the text can be returned if it cannot be accepted. */
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
-      await composerOf(session).files();
+      await getComposer(session).files();
       return await parent.hasRoom({ sizeBytes });
     } catch {
       return false;
@@ -50,13 +50,18 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
 
   async function handleSubmission(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const query = readForm(new URL(request.url, 'http://webmail').searchParams) ?? EMPTY_FORM;
-    const original = await pages.about(request, query);
+    const original = await composePages.openOriginal(request, query);
     try {
       if (query.kind === 'forward' && original === null) {
         const fields = await readFields(request.raw, request.headers);
         const form = { ...(readForm(fields) ?? EMPTY_FORM), kind: 'new' as const, about: '' };
-        const error = webmailTexts(languageOf(request))('compose.originalGone');
-        return pages.show(request, reply, 422, { form, draft: draftRefOf(fields), about: null, error });
+        const error = webmailTexts(requestLanguage(request))('compose.originalGone');
+        return composePages.show(request, reply, 422, {
+          form,
+          draft: readDraftRef(fields),
+          original: null,
+          error,
+        });
       }
       return await receiveMessage(request, reply, query, original);
     } finally {
@@ -73,21 +78,21 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const originalAddresses = original
       ? [original.header.writer, ...original.replyTo, ...otherRecipients(original.header, partner())]
       : [];
-    const contacts = (await pages.people()).map((person) => person.address);
+    const contacts = (await composePages.listContacts()).map((contact) => contact.address);
     const allowedRecipients = [
       ...contacts,
-      ...originalAddresses.filter((one) => isOfDomains(one, shared.domains)),
+      ...originalAddresses.filter((recipient) => isInDomains(recipient, shared.domains)),
     ].map(addressKey);
-    const isAllowed = (one: string): boolean => allowedRecipients.includes(addressKey(one));
+    const isAllowed = (recipient: string): boolean => allowedRecipients.includes(addressKey(recipient));
     const { address } = start;
-    const author = await pages.author(original);
-    const leftOut = pages.leftOut(kind, original);
+    const author = await composePages.author(original);
+    const leftOut = composePages.leftOut(kind, original);
     let sent = EMPTY_FORM;
     const upload = newUploadId();
-    const { files, drafts, taken, sealingFor } = composerOf(session);
-    const { signIn, publicKey } = await sealingFor(name);
+    const { files, drafts, collectedIds, getSealing } = getComposer(session);
+    const { signIn, publicKey } = await getSealing(name);
     const uploaded = await receiveUpload(request.raw, request.headers, {
-      file: (await files()).mail(
+      file: (await files()).createMessage(
         upload,
         () => ({
           v: 1,
@@ -97,17 +102,17 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
         }),
         (sizeBytes, count) => ({
           ...sentHeader(sent, author.address, sizeBytes, count + (original?.forwarded.length ?? 0)),
-          from: formatDisplayed(author),
+          from: formatDisplayedAddress(author),
           ...(leftOut !== '' && { leftOut }),
         }),
         publicKey,
       ),
-      limits: pages.limits,
-      formToken: pages.formToken(),
+      limits: composePages.limits,
+      formToken: composePages.formToken(),
       fieldsFirst: true,
       forwarded: original?.forwarded ?? [],
       mayBeEmpty: kind === 'forward',
-      head(fields) {
+      buildHeader(fields) {
         const form = readForm(fields);
         if (!form || ![...form.to, ...form.cc].every(isAllowed) || form.to.length === 0) return 'noRecipient';
         sent = form;
@@ -121,32 +126,32 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       },
     });
     const { fields, message } = uploaded;
-    const draft = draftRefOf(fields);
+    const draft = readDraftRef(fields);
     const showAgain = (
       problem: FormProblem | LimitReached,
       status: number,
       submission?: string,
     ): Promise<FastifyReply> => {
       const form = { ...(readForm(fields) ?? EMPTY_FORM), message };
-      const error = pages.problem(request, problem);
-      return pages.show(request, reply, status, {
-        ...{ form, draft, about: original, error },
+      const error = composePages.problem(request, problem);
+      return composePages.show(request, reply, status, {
+        ...{ form, draft, original, error },
         ...(submission !== undefined && { submission }),
       });
     };
     if (uploaded.kind === 'refused') {
       const { problem } = uploaded;
       if (problem !== 'otherLetter') return showAgain(problem, problem === 'unavailableText' ? 503 : 422);
-      const page = otherAccountPage(session.frame(request, null), message);
+      const page = otherAccountPage(session.pageContext(request, null), message);
       return sendPage(reply, 422, page);
     }
     const { submission, content } = uploaded;
     const { message: _, ...envelope } = sent;
-    const id = derivedId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
+    const id = deriveId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
     try {
       const result = await parent.send({ id, upload, signIn });
       if (typeof result === 'object') return await showAgain(result, 429, submission);
-      if (result) taken.add(id);
+      if (result) collectedIds.add(id);
     } catch {
       return showAgain('unavailableText', 503, submission);
     }
@@ -172,19 +177,19 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     app.get('/write', async (request, reply) => {
       const query = new URL(request.url, 'http://webmail').searchParams;
       const draft = query.get('draft');
-      const found = draft === null ? null : await composerOf(session).drafts.read(draft);
-      if (draft !== null && !found) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
-      const form = found?.form ?? readForm(query) ?? EMPTY_FORM;
-      const original = await pages.about(request, form);
+      const savedDraft = draft === null ? null : await getComposer(session).drafts.read(draft);
+      if (draft !== null && !savedDraft) return reply.redirect('./drafts', 303); // The draft was sent or deleted.
+      const form = savedDraft?.form ?? readForm(query) ?? EMPTY_FORM;
+      const original = await composePages.openOriginal(request, form);
       try {
-        const needsNoOriginal = found !== null || form.kind === 'new';
+        const needsNoOriginal = savedDraft !== null || form.kind === 'new';
         if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
         const initialValues =
-          original && !found && form.kind !== 'new'
+          original && !savedDraft && form.kind !== 'new'
             ? initialForm(form.kind, form.about, original.header, partner(), original.replyTo)
             : form;
-        const state = { form: initialValues, draft: found?.place ?? NO_DRAFT, about: original };
-        return await pages.show(request, reply, 200, state);
+        const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
+        return await composePages.show(request, reply, 200, state);
       } finally {
         original?.close();
       }
@@ -195,9 +200,14 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const canAccept = uploads < UPLOADS_MAX && (await isReady(sizeBytes));
       if (!canAccept) {
         const fields = await readFields(request.raw, request.headers);
-        const error = pages.problem(request, 'unavailableText');
+        const error = composePages.problem(request, 'unavailableText');
         const form = readForm(fields) ?? EMPTY_FORM;
-        return pages.show(request, reply, 503, { form, draft: draftRefOf(fields), about: null, error });
+        return composePages.show(request, reply, 503, {
+          form,
+          draft: readDraftRef(fields),
+          original: null,
+          error,
+        });
       }
       uploads += 1;
       try {
@@ -211,54 +221,63 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const { id } = request.params;
       const message = await session.mailbox().message(`s.${id}`);
       message?.close();
-      const isTaken = composerOf(session).taken.has(id) || !(await waitingNames(parent)).includes(`s.${id}`);
+      const isCollected =
+        getComposer(session).collectedIds.has(id) ||
+        !(await listUncollectedNames(parent)).includes(`s.${id}`);
       const { to, cc } = message?.header ?? { to: '', cc: '' };
       const leftOut = message?.header.leftOut ?? '';
-      const people = [to, cc].filter((some) => some !== '').join(', ');
-      const page = sentPage(session.frame(request, null), { people, isTaken, leftOut }, session.formToken);
+      const recipients = [to, cc].filter((field) => field !== '').join(', ');
+      const page = sentPage(
+        session.pageContext(request, null),
+        { recipients, isCollected, leftOut },
+        session.formToken,
+      );
       return sendPage(reply, 200, page);
     });
 
-    serveDrafts(app, session, pages);
+    serveDrafts(app, session, composePages);
   });
 }
 
 /** `app` must pass multipart bodies through unparsed. */
-function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView): void {
+function serveDrafts(app: FastifyInstance, session: Session, composePages: ComposeView): void {
   /** The script requests JSON. Without JavaScript, the button gets a page. */
   app.post('/draft', async (request, reply) => {
     const fields = await readFields(request.raw, request.headers);
     const form = readForm(fields);
-    if (!form || fields.get('token') !== pages.formToken()) {
-      const page = otherAccountPage(session.frame(request, null), fields.get('message') ?? '');
+    if (!form || fields.get('token') !== composePages.formToken()) {
+      const page = otherAccountPage(session.pageContext(request, null), fields.get('message') ?? '');
       return sendPage(reply, 422, page);
     }
-    const draft = draftRefOf(fields);
+    const draft = readDraftRef(fields);
     try {
-      const { place, isApart } = await composerOf(session).drafts.save(draft, form);
-      if (request.headers.accept === 'application/json') return { ...place, isApart };
-      const t = webmailTexts(languageOf(request));
-      const notice = isApart ? t('compose.draftConflict') : t('compose.draftSaved');
-      const original = await pages.about(request, form);
-      const response = await pages.show(request, reply, 200, { form, draft: place, about: original, notice });
+      const { ref, isConflictCopy } = await getComposer(session).drafts.save(draft, form);
+      if (request.headers.accept === 'application/json') return { ...ref, isApart: isConflictCopy };
+      const t = webmailTexts(requestLanguage(request));
+      const notice = isConflictCopy ? t('compose.draftConflict') : t('compose.draftSaved');
+      const original = await composePages.openOriginal(request, form);
+      const response = await composePages.show(request, reply, 200, { form, draft: ref, original, notice });
       original?.close();
       return response;
     } catch {
       // The disk is full or the server is stopping, so show the form again with the text.
       const isFull = await session.parent.isFull({}).catch(() => false);
-      const error = pages.problem(request, isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText');
-      return pages.show(request, reply, 503, { form, draft, about: null, error });
+      const error = composePages.problem(
+        request,
+        isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText',
+      );
+      return composePages.show(request, reply, 503, { form, draft, original: null, error });
     }
   });
 
   app.get('/drafts', async (request, reply) => {
-    const list = await composerOf(session).drafts.list();
-    return sendPage(reply, 200, draftsPage(session.frame(request, null), list, session.formToken));
+    const list = await getComposer(session).drafts.list();
+    return sendPage(reply, 200, draftsPage(session.pageContext(request, null), list, session.formToken));
   });
 
   app.post('/drafts', async (request, reply) => {
-    const fields = formOf(request, session);
-    if (fields) await composerOf(session).drafts.remove(fields.get('draft') ?? '');
+    const fields = verifiedForm(request, session);
+    if (fields) await getComposer(session).drafts.remove(fields.get('draft') ?? '');
     return reply.redirect('./drafts', 303);
   });
 }

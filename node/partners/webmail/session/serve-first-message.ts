@@ -1,4 +1,4 @@
-/** The page on which an invited user waits for her first message, which a gateway delivers once she has chosen a password. */
+/** The page on which an invited user waits for the first message, which is delivered once a password is set. */
 import type { FastifyInstance } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { fetchingPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
@@ -17,7 +17,7 @@ export function serveFirstMessage(app: FastifyInstance, session: Session): void 
     return sendPage(
       reply.header('refresh', REFRESH_SECONDS),
       200,
-      fetchingPage(session.frame(request, null)),
+      fetchingPage(session.pageContext(request, null)),
     );
   });
 }

@@ -3,24 +3,24 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { EMPTY_FORM, sentHeader } from '#node/partners/webmail/compose/compose-form.ts';
-import { composerOf } from '#node/partners/webmail/compose/composer.ts';
+import { getComposer } from '#node/partners/webmail/compose/composer.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { messageFilter } from '#node/partners/webmail/mailbox/search.ts';
 import { messageListPage } from '#node/partners/webmail/pages/message-list-page.ts';
 import { deletePage } from '#node/partners/webmail/pages/message-pages.ts';
-import { domainAt } from '#node/partners/webmail/protocol/site-branding.ts';
+import { domainForHost } from '#node/partners/webmail/protocol/site-branding.ts';
 import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
-import { formOf, type Session, timeZoneOf, waitingNames } from './session.ts';
+import { listUncollectedNames, type Session, sessionTimeZone, verifiedForm } from './session.ts';
 
 async function saveIndex(session: Session): Promise<void> {
   const created = await session.mailbox().newIndex();
   if (!created) return;
   const upload = newUploadId();
-  const header = sentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder, which nobody reads.
+  const header = sentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
   const { signIn, publicKey } = session.keyring.sealing();
-  await (await composerOf(session).files()).draft(upload, header, created.content, publicKey);
+  await (await getComposer(session).files()).draft(upload, header, created.content, publicKey);
   await session.parent.keepDraft({ name: `c.${upload}`, base: 0, upload, signIn });
   await removeAll(session, created.replaced);
 }
@@ -48,35 +48,35 @@ const firstValue = (value: string | string[] | undefined): string =>
   (Array.isArray(value) ? value[0] : value)?.slice(0, QUERY_CHARS_MAX) ?? '';
 
 export function serveFolders(app: FastifyInstance, session: Session): void {
-  async function listPage(box: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
+  async function listPage(folder: Folder, request: FastifyRequest, query: ListQuery): Promise<string> {
     const mailbox = session.mailbox();
-    const rows = await mailbox.rows(box);
+    const rows = await mailbox.rows(folder);
     const searchText = firstValue(query.q).trim();
     const matches = messageFilter(searchText);
-    const found = matches && (await mailbox.listed(rows)).filter(({ header }) => matches(header));
+    const matching = matches && (await mailbox.withHeaders(rows)).filter(({ header }) => matches(header));
     // The index is only a cache, so a failure can be ignored.
-    if (found) saveIndex(session).catch(() => {});
-    const count = found?.length ?? rows.length;
+    if (matching) saveIndex(session).catch(() => {});
+    const count = matching?.length ?? rows.length;
     const pages = Math.max(1, Math.ceil(count / PAGE_SIZE));
     const page = Math.min(pages, Math.max(1, Number.parseInt(firstValue(query.page), 10) || 1));
     const [from, to] = [(page - 1) * PAGE_SIZE, page * PAGE_SIZE];
-    const messages = found?.slice(from, to) ?? (await mailbox.listed(rows.slice(from, to)));
-    const domain = domainAt(session.start.shared, request.host) ?? messages[0]?.header.from;
-    return messageListPage(session.frame(request, box, domain), {
-      ...{ box, page, pages, isEmpty: rows.length === 0 },
+    const messages = matching?.slice(from, to) ?? (await mailbox.withHeaders(rows.slice(from, to)));
+    const domain = domainForHost(session.start.shared, request.host) ?? messages[0]?.header.from;
+    return messageListPage(session.pageContext(request, folder, domain), {
+      ...{ folder, page, pages, isEmpty: rows.length === 0 },
       messages,
-      search: found && { words: searchText, found: count },
-      waiting: box === 'sent' ? await waitingNames(session.parent) : [],
-      locked: box === 'inbox' ? await session.parent.locked({}) : [],
+      search: matching && { query: searchText, matchCount: count },
+      waiting: folder === 'sent' ? await listUncollectedNames(session.parent) : [],
+      locked: folder === 'inbox' ? await session.parent.locked({}) : [],
       formToken: session.formToken,
       nowMs: Date.now(),
-      timeZone: timeZoneOf(session),
+      timeZone: sessionTimeZone(session),
     });
   }
 
-  for (const box of ['inbox', 'sent'] as const)
-    app.get<{ Querystring: ListQuery }>(`/${box}`, async (request, reply) =>
-      sendPage(reply, 200, await listPage(box, request, request.query)),
+  for (const folder of ['inbox', 'sent'] as const)
+    app.get<{ Querystring: ListQuery }>(`/${folder}`, async (request, reply) =>
+      sendPage(reply, 200, await listPage(folder, request, request.query)),
     );
   serveMessage(app, session);
   serveFiles(app, session);
@@ -92,7 +92,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   async function findMessages(names: readonly string[]): Promise<readonly ListedMessage[]> {
     const mailbox = session.mailbox();
     const rows = [...(await mailbox.rows('inbox')), ...(await mailbox.rows('sent'))];
-    return mailbox.listed(rows.filter(({ name }) => names.includes(name)));
+    return mailbox.withHeaders(rows.filter(({ name }) => names.includes(name)));
   }
 
   function confirmPage(
@@ -101,7 +101,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     messages: readonly ListedMessage[],
   ): FastifyReply {
     const selected = messages.map(({ row, header }) => ({ name: row.name, subject: header.subject }));
-    const page = deletePage(session.frame(request, null), selected, formToken);
+    const page = deletePage(session.pageContext(request, null), selected, formToken);
     return sendPage(reply, 200, page);
   }
 
@@ -112,7 +112,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post('/delete', async (request, reply) => {
-    const fields = formOf(request, session);
+    const fields = verifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     const messages = await findMessages(fields.getAll('letter'));
     const isSent = messages[0]?.row.name.startsWith('s.') ?? false;
@@ -123,7 +123,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
   });
 
   app.post<MessageRoute>('/letters/:name/unread', async (request, reply) => {
-    if (!formOf(request, session)) return reply.code(403).send();
+    if (!verifiedForm(request, session)) return reply.code(403).send();
     const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
     await parent.setNew({ name: message.row.name, is: true });

@@ -1,6 +1,6 @@
 /** Leads from a page that the session's sign-in methods do not open to the sign-in that does. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { rootOf, sendPage } from '#node/partners/page-kit/http.ts';
+import { relativeRoot, sendPage } from '#node/partners/page-kit/http.ts';
 import { signInPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import type { Session } from './session.ts';
@@ -13,7 +13,7 @@ function askForPassword(
   kind: 'messageNeedsPassword' | 'accountNeedsPassword',
 ): FastifyReply {
   const form = { address: session.start.address, next };
-  return sendPage(reply, 403, signInPage(session.frame(request, next), form, { kind }));
+  return sendPage(reply, 403, signInPage(session.pageContext(request, next), form, { kind }));
 }
 
 /** Must be called before the message routes are registered. */
@@ -25,8 +25,8 @@ export function serveLockedMessages(app: FastifyInstance, session: Session): voi
     if (!locked) return;
     if (locked.token === undefined)
       return askForPassword(session, request, reply, `letters/${name}`, 'messageNeedsPassword');
-    const token = openWithPrivateKey(session.keyring.keyOf('email'), Buffer.from(locked.token, 'base64url'));
-    return reply.redirect(`${rootOf(request)}m/${token.toString('latin1')}`, 303);
+    const token = openWithPrivateKey(session.keyring.getKey('email'), Buffer.from(locked.token, 'base64url'));
+    return reply.redirect(`${relativeRoot(request)}m/${token.toString('latin1')}`, 303);
   });
 }
 

@@ -2,7 +2,7 @@
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { safeName } from '#domain/partners/pdf/attachment-name.ts';
+import { sanitizeAttachmentName } from '#domain/partners/pdf/attachment-name.ts';
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
 import { PDF_LABELS, standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
@@ -19,15 +19,15 @@ import {
   messageParts,
   type ParsedMessage,
   parseMessage,
-  replyToOf,
+  replyToAddresses,
 } from '#node/partners/webmail/mailbox/message-parts.ts';
 import { zipStream } from '#node/partners/webmail/mailbox/zip-stream.ts';
-import { partsForPrinting, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
+import { renderPartsForPrinting, rowsHtml } from '#node/partners/webmail/pages/message-body.ts';
 import { messagePage } from '#node/partners/webmail/pages/message-pages.ts';
-import { isNew } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { isShownAsUnread } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { isOpenedByReader, type MessageRoute, sendNotFound, withMessage } from './message-request.ts';
-import { type Session, timeZoneOf } from './session.ts';
+import { type Session, sessionTimeZone } from './session.ts';
 
 /** Allows same-origin frames for the message's HTML. Everything else stays forbidden (node/platform/http/security-headers.ts). */
 const PAGE_POLICY = [
@@ -53,21 +53,22 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
     withMessage(session, request, reply, async (message) => {
       const { row, header, newer, older } = message;
       const { name } = row;
-      const pageContext = session.frame(request, `letters/${name}`, header.from);
+      const pageContext = session.pageContext(request, `letters/${name}`, header.from);
       const showsRemoteImages = request.query.pictures === '1';
       const parsed = parseMessage(message.octets);
       const text =
         parsed && (await messageParts(parsed, { language: pageContext.language, showsRemoteImages }));
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
-      if (isReread && isNew(row)) await parent.setNew({ name, is: false });
+      if (isReread && isShownAsUnread(row)) await parent.setNew({ name, is: false });
       const page = messagePage(pageContext, {
-        ...{ name, header, text, showsRemoteImages, newer, older, formToken, ofPdf: session.start.ofPdf },
+        ...{ name, header, text, showsRemoteImages, newer, older, formToken, isPdfCopy: session.start.ofPdf },
         files: parsed && text ? messageFiles(parsed, text, pageContext.language) : [],
         embedded: parsed && text ? embeddedFiles(parsed, text) : new Set(),
-        replyTo: parsed ? replyToOf(parsed) : [],
+        replyTo: parsed ? replyToAddresses(parsed) : [],
         hasCoRecipients: coRecipients(header, session.start.address).length > 0,
         expiresAtMs: row.expiresAtMs,
-        fileOf: (picture) => parsed?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
+        fileIndex: (picture) =>
+          parsed?.content.attachments.findIndex(({ entity }) => entity === picture) ?? -1,
       });
       return sendPage(reply.header('content-security-policy', PAGE_POLICY), 200, page);
     }),
@@ -76,7 +77,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
   /** The message's nth HTML part. */
   app.get<MessageRoute>('/letters/:name/text/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.frame(request, null);
+      const { language } = session.pageContext(request, null);
       const showsRemoteImages = request.query.pictures === '1';
       const parsed = parseMessage(message.octets);
       const { parts } = parsed ? await messageParts(parsed, { language, showsRemoteImages }) : { parts: [] };
@@ -92,7 +93,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/print', (request, reply) =>
     withMessage(session, request, reply, async (message, stream): Promise<FastifyReply> => {
-      const { language } = session.frame(request, null);
+      const { language } = session.pageContext(request, null);
       const parsed = parseMessage(message.octets);
       if (!parsed) return sendNotFound(session, request, reply);
       const text = await messageParts(parsed, { language, showsRemoteImages: false });
@@ -104,26 +105,26 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
         [labels.from, from],
         [labels.to, to],
         [labels.cc, cc],
-        [labels.date, formatZonedTime(atMs, language, timeZoneOf(session))],
+        [labels.date, formatZonedTime(atMs, language, sessionTimeZone(session))],
         [labels.attachments, names.join('\n')],
       ])}<hr>`;
-      const pieces = [heading.text, ...partsForPrinting(text.parts, language)];
+      const pieces = [heading.text, ...renderPartsForPrinting(text.parts, language)];
       const document = { title: title.text, language, pieces, canBeDark: false };
       return reply.headers(documentHeaders(false)).send(stream(documentBytes(parsed.octets, document)));
     }),
   );
 }
 
-const filesOf = async (parsed: ParsedMessage, language: PageContext['language']) =>
+const listFiles = async (parsed: ParsedMessage, language: PageContext['language']) =>
   messageFiles(parsed, await messageParts(parsed, { language, showsRemoteImages: false }), language);
 
 /** Downloads of the attachments and of the message itself. */
 export function serveFiles(app: FastifyInstance, session: Session): void {
   app.get<MessageRoute>('/letters/:name/files/:number', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.frame(request, null);
+      const { language } = session.pageContext(request, null);
       const parsed = parseMessage(message.octets);
-      const file = parsed && (await filesOf(parsed, language))[Number(request.params.number)];
+      const file = parsed && (await listFiles(parsed, language))[Number(request.params.number)];
       if (!file) return sendNotFound(session, request, reply);
       return reply.headers(fileHeaders(file, request.query.look === '1')).send(stream(file.content()));
     }),
@@ -131,11 +132,11 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/files.zip', (request, reply) =>
     withMessage(session, request, reply, async (message, stream) => {
-      const { language } = session.frame(request, null);
+      const { language } = session.pageContext(request, null);
       const parsed = parseMessage(message.octets);
       if (!parsed) return sendNotFound(session, request, reply);
       const name = `${webmailTexts(language)('mailbox.zipName')}.zip`;
-      const files = await filesOf(parsed, language);
+      const files = await listFiles(parsed, language);
       return reply
         .headers(fileHeaders({ name, type: 'application/zip' }, false))
         .send(stream(zipStream(files, message.header.atMs)));
@@ -144,8 +145,8 @@ export function serveFiles(app: FastifyInstance, session: Session): void {
 
   app.get<MessageRoute>('/letters/:name/message.eml', (request, reply) =>
     withMessage(session, request, reply, async ({ header, octets }, stream) => {
-      const t = webmailTexts(session.frame(request, null).language);
-      const name = safeName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
+      const t = webmailTexts(session.pageContext(request, null).language);
+      const name = sanitizeAttachmentName(`${header.subject || t('mailbox.noSubject')}.eml`, 'message.eml');
       return reply
         .headers(fileHeaders({ name, type: 'message/rfc822' }, false))
         .send(stream(octets.chunks()));
@@ -158,54 +159,54 @@ export function servePdf(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   const { charactersMin } = start.shared;
 
-  function form(pageContext: PageContext, problem: PasswordForm['problem']): string {
+  function renderForm(pageContext: PageContext, problem: PasswordForm['problem']): string {
     const t = webmailTexts(pageContext.language);
     const labels = { title: t('mailbox.savePdf'), lead: t('mailbox.pdfLead'), button: t('mailbox.save') };
     return choosePasswordPage(pageContext, labels, { charactersMin, problem, formToken });
   }
 
-  function problemOf(password: string, again: string): PasswordForm['problem'] {
-    if (password !== again) return 'differ';
+  function checkPassword(password: string, confirmation: string): PasswordForm['problem'] {
+    if (password !== confirmation) return 'differ';
     return validateChosenPassword(password, { charactersMin, encryption: 'aes-256' }, []);
   }
 
   app.get<MessageRoute>('/letters/:name/pdf', (request, reply) =>
     withMessage(session, request, reply, async () =>
-      sendPage(reply, 200, form(session.frame(request, null), null)),
+      sendPage(reply, 200, renderForm(session.pageContext(request, null), null)),
     ),
   );
 
   app.post<MessageRoute>('/letters/:name/pdf', (request, reply) =>
     withMessage(session, request, reply, async ({ octets, header }, stream) => {
       const fields = request.body as URLSearchParams;
-      const pageContext = session.frame(request, null);
+      const pageContext = session.pageContext(request, null);
       const { language, branding } = pageContext;
       const password = fields.get('password') ?? '';
       const problem =
-        fields.get('token') === formToken ? problemOf(password, fields.get('again') ?? '') : 'differ';
-      if (problem !== null) return sendPage(reply, 422, form(pageContext, problem));
+        fields.get('token') === formToken ? checkPassword(password, fields.get('again') ?? '') : 'differ';
+      if (problem !== null) return sendPage(reply, 422, renderForm(pageContext, problem));
       const parsed = parseMessage(octets);
       if (!parsed) return sendNotFound(session, request, reply);
       // Loaded on demand, since it is the largest module and few sessions need it.
       const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
       const pdf = makePdf({
         ...{ octets: parsed.octets, entity: parsed.entity, language, password },
-        template: templateOf(branding, language),
+        template: toPdfTemplate(branding, language),
         algorithm: 'aes-256',
         recipient: session.start.address,
         reply: null,
         attachOriginal: false,
         nowMs: Date.now(),
       });
-      if ('refused' in pdf) return sendPage(reply, 422, form(pageContext, 'odd-character'));
+      if ('refused' in pdf) return sendPage(reply, 422, renderForm(pageContext, 'odd-character'));
       const subject = header.subject || webmailTexts(language)('mailbox.noSubject');
-      const name = safeName(`${subject}.pdf`, 'message.pdf');
-      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.pieces));
+      const name = sanitizeAttachmentName(`${subject}.pdf`, 'message.pdf');
+      return reply.headers(fileHeaders({ name, type: 'application/pdf' }, false)).send(stream(pdf.chunks));
     }),
   );
 }
 
-function templateOf(
+function toPdfTemplate(
   { organisation, logo }: PageContext['branding'],
   language: PageContext['language'],
 ): PdfTemplate {

@@ -12,21 +12,21 @@ import type { Session } from './session.ts';
 const MESSAGES_MAX = 50;
 
 /** The newest message that allows replies in webmail. */
-export async function replyableMessage(mailbox: OpenMailbox): Promise<MessageHeader | undefined> {
-  const messages = await mailbox.listed((await mailbox.rows('inbox')).slice(0, MESSAGES_MAX));
+export async function findReplyableMessage(mailbox: OpenMailbox): Promise<MessageHeader | undefined> {
+  const messages = await mailbox.withHeaders((await mailbox.rows('inbox')).slice(0, MESSAGES_MAX));
   return messages.find(({ header }) => header.replyAs)?.header;
 }
 
-/** `latest` returns the message that identifies the user. */
+/** `getLatestMessage` returns the message that identifies the user. */
 export function servePdfReplies(
   root: FastifyInstance,
   session: Session,
-  latest: () => Promise<MessageHeader | undefined>,
+  getLatestMessage: () => Promise<MessageHeader | undefined>,
 ): void {
   let isConfirmed = false;
   root.register(async (app) => {
     app.addHook('onRequest', async (request, reply) => {
-      const { replyAs, answerAt } = (await latest()) ?? {};
+      const { replyAs, answerAt } = (await getLatestMessage()) ?? {};
       // Replies are accepted while no gateway responds, as in any other mailbox.
       const isAllowed =
         replyAs !== undefined &&
@@ -35,7 +35,7 @@ export function servePdfReplies(
             proof: replyAs.proof,
           })));
       if (isAllowed === false)
-        return sendPage(reply, 403, noReplyPage(session.frame(request, null), answerAt));
+        return sendPage(reply, 403, noReplyPage(session.pageContext(request, null), answerAt));
       isConfirmed = isAllowed === true;
     });
     serveCompose(app, session);

@@ -22,12 +22,12 @@ import {
   twoFactorPromptPage,
 } from '#node/partners/webmail/pages/two-factor-pages.ts';
 import { CODE_MINUTES } from '#node/partners/webmail/protocol/notes.ts';
-import { siteUrlAt } from '#node/partners/webmail/protocol/site-branding.ts';
-import { newPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { siteUrlForHost } from '#node/partners/webmail/protocol/site-branding.ts';
+import { toRelyingParty, verifyAssertion, verifyRegistration } from '#node/platform/auth/passkey.ts';
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
-import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
-import { formOf, type Session } from './session.ts';
+import { findTotpStep, newTotpSecret, totpUri } from '#node/platform/auth/totp.ts';
+import { type Session, verifiedForm } from './session.ts';
 
 const ATTEMPTS_MAX = 4; // After that the password is required again, and its lockout applies.
 const MAIL_CODE_DIGITS = 8;
@@ -44,29 +44,32 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   const challenge = randomBytes(32).toString('base64url');
   let attempts = 0;
   let isSignedIn = false;
-  /** `isAway`: no gateway was connected, so the email is delayed. */
-  let mailed: { readonly code: string; readonly atMs: number; readonly isAway: boolean } | null = null;
+  /** `isDelayed`: no gateway was connected, so the email is delayed. */
+  let emailedCode: { readonly code: string; readonly atMs: number; readonly isDelayed: boolean } | null =
+    null;
 
-  async function mailCode(): Promise<NonNullable<typeof mailed>> {
-    if (mailed) return mailed;
+  async function sendEmailCode(): Promise<NonNullable<typeof emailedCode>> {
+    if (emailedCode) return emailedCode;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
     const isConnected = await parent.mailCode({ code, language: hooks.language() });
-    mailed = { code, atMs: Date.now(), isAway: !isConnected };
-    return mailed;
+    emailedCode = { code, atMs: Date.now(), isDelayed: !isConnected };
+    return emailedCode;
   }
 
   async function show(request: FastifyRequest, reply: FastifyReply, isWrong: boolean): Promise<FastifyReply> {
     const factor = session.secondFactor();
     let code: TwoFactorPrompt['code'] = factor.app ? 'app' : 'recovery';
-    if (!hasSecondFactor(factor)) code = (await mailCode()).isAway ? 'mailAway' : 'mail';
-    const { rpId } = relyingPartyOf(siteUrlAt(start.shared, request.host));
+    if (!hasSecondFactor(factor)) code = (await sendEmailCode()).isDelayed ? 'mailAway' : 'mail';
+    const { rpId } = toRelyingParty(siteUrlForHost(start.shared, request.host));
     const passkeys = factor.passkeys.map(({ id, url = start.shared.url }) => ({ id, url }));
-    const known = passkeys.filter(({ url }) => relyingPartyOf(url).rpId === rpId).map(({ id }) => id);
-    const otherUrl = known.length === 0 ? passkeys[0]?.url : undefined;
+    const credentialIds = passkeys.filter(({ url }) => toRelyingParty(url).rpId === rpId).map(({ id }) => id);
+    const otherUrl = credentialIds.length === 0 ? passkeys[0]?.url : undefined;
     const passkeyUrl = otherUrl && `${otherUrl.replace(/\/+$/, '')}/${hooks.next()}`;
     const passkey =
-      known.length === 0 ? null : { act: 'use' as const, challenge, rpId, known, account: '', user: '' };
-    const page = twoFactorPromptPage(session.frame(request, 'second'), {
+      credentialIds.length === 0
+        ? null
+        : { act: 'use' as const, challenge, rpId, credentialIds, account: '', user: '' };
+    const page = twoFactorPromptPage(session.pageContext(request, 'second'), {
       formToken,
       code,
       passkey,
@@ -84,16 +87,24 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     if (!hasSecondFactor(factor)) return matchesEmailedCode(code) ? factor : null;
     if (passkey === '') return consumeCode(factor, code, Date.now() + start.clockLateMs);
     return (
-      signingPasskey(passkey, factor.passkeys, challenge, relyingPartyOf(siteUrlAt(start.shared, host))) &&
-      factor
+      verifyAssertion(
+        passkey,
+        factor.passkeys,
+        challenge,
+        toRelyingParty(siteUrlForHost(start.shared, host)),
+      ) && factor
     );
   }
 
-  function matchesEmailedCode(typed: string): boolean {
-    const digits = Buffer.from(typed.replace(/[\s-]/g, ''));
-    if (!mailed || Date.now() - mailed.atMs > CODE_MINUTES * 60_000 || digits.length !== MAIL_CODE_DIGITS)
+  function matchesEmailedCode(enteredCode: string): boolean {
+    const digits = Buffer.from(enteredCode.replace(/[\s-]/g, ''));
+    if (
+      !emailedCode ||
+      Date.now() - emailedCode.atMs > CODE_MINUTES * 60_000 ||
+      digits.length !== MAIL_CODE_DIGITS
+    )
       return false;
-    return timingSafeEqual(digits, Buffer.from(mailed.code));
+    return timingSafeEqual(digits, Buffer.from(emailedCode.code));
   }
 
   app.get('/second', (request, reply) =>
@@ -101,7 +112,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   );
 
   app.post('/second', async (request, reply) => {
-    const form = formOf(request, session);
+    const form = verifiedForm(request, session);
     if (!form) return reply.code(403).send();
     if (isSignedIn) return reply.redirect(`./${hooks.next()}`, 303);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
@@ -127,27 +138,31 @@ const CONFIRMED_MS = 10 * 60_000; // Long enough to install an authenticator app
 /** Asks for the password first, so that someone who finds an unlocked phone cannot add or remove a factor. */
 export function serveSecondFactor(root: FastifyInstance, session: Session): void {
   let confirmedUntilMs = 0;
-  const ask = (
+  const askForPassword = (
     request: FastifyRequest,
     reply: FastifyReply,
     status: number,
     isWrong: boolean,
   ): FastifyReply => {
-    const page = confirmPasswordPage(session.frame(request, 'account/second'), session.formToken, isWrong);
+    const page = confirmPasswordPage(
+      session.pageContext(request, 'account/second'),
+      session.formToken,
+      isWrong,
+    );
     return sendPage(reply, status, page);
   };
 
   root.post('/account/confirm', async (request, reply) => {
-    const form = formOf(request, session);
+    const form = verifiedForm(request, session);
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
-      return ask(request, reply, 403, true);
+      return askForPassword(request, reply, 403, true);
     confirmedUntilMs = performance.now() + CONFIRMED_MS;
     return reply.redirect('./second', 303);
   });
   root.register(async (app) => {
     app.addHook('onRequest', async (request, reply) => {
       if (performance.now() < confirmedUntilMs) return;
-      return ask(request, reply, request.method === 'POST' ? 403 : 200, false);
+      return askForPassword(request, reply, request.method === 'POST' ? 403 : 200, false);
     });
     serveFactorChanges(app, session);
   });
@@ -157,7 +172,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   const { formToken, start } = session;
   /** Fixed for the session, so that a mistyped code does not require scanning a new QR code. */
   const secret = newTotpSecret();
-  const relyingParty = ({ host }: FastifyRequest) => relyingPartyOf(siteUrlAt(start.shared, host));
+  const relyingParty = ({ host }: FastifyRequest) => toRelyingParty(siteUrlForHost(start.shared, host));
   let challenge = randomBytes(32).toString('base64url');
 
   function show(request: FastifyRequest, reply: FastifyReply, hasFailed: boolean): FastifyReply {
@@ -167,10 +182,10 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
       challenge,
       rpId: relyingParty(request).rpId,
       account: start.address,
-      known: factor.passkeys.map(({ id }) => id),
+      credentialIds: factor.passkeys.map(({ id }) => id),
       user: start.publicKey,
     };
-    const pageContext = session.frame(request, 'account/second');
+    const pageContext = session.pageContext(request, 'account/second');
     const page = secondFactorPage(pageContext, factor, passkeyChallenge, formToken, hasFailed);
     return sendPage(reply, hasFailed ? 403 : 200, page);
   }
@@ -189,7 +204,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   async function saveWithNewCodes(request: FastifyRequest, reply: FastifyReply, factor: SecondFactor) {
     const { codes, digests } = newRecoveryCodes();
     await session.setSecondFactor({ ...factor, recovery: digests });
-    return sendPage(reply, 200, recoveryPage(session.frame(request, null), codes));
+    return sendPage(reply, 200, recoveryPage(session.pageContext(request, null), codes));
   }
 
   async function showApp(
@@ -197,7 +212,7 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
     reply: FastifyReply,
     isWrong: boolean,
   ): Promise<FastifyReply> {
-    const pageContext = session.frame(request, 'account/app');
+    const pageContext = session.pageContext(request, 'account/app');
     const issuer = pageContext.branding.organisation || relyingParty(request).rpId;
     const uri = totpUri(secret, issuer, session.start.address);
     const picture = await qrCodeImage(uri);
@@ -209,45 +224,51 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   app.get('/account/app', (request, reply) => showApp(request, reply, false));
 
   app.post('/account/app', async (request, reply) => {
-    const form = formOf(request, session);
+    const form = verifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
     if (factor.app) return reply.redirect('./second', 303);
     const atMs = Date.now() + start.clockLateMs;
-    const usedStep = totpStepOf(secret, form.get('code') ?? '', 0, atMs);
+    const usedStep = findTotpStep(secret, form.get('code') ?? '', 0, atMs);
     if (usedStep === null) return showApp(request, reply, true);
     return saveFactor(request, reply, { ...factor, app: { secret, atMs, usedStep } });
   });
 
   app.post('/account/passkey', async (request, reply) => {
-    const form = formOf(request, session);
+    const form = verifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.secondFactor();
-    const created = newPasskey(form.get('passkey') ?? '', challenge, relyingParty(request), Date.now());
+    const created = verifyRegistration(
+      form.get('passkey') ?? '',
+      challenge,
+      relyingParty(request),
+      Date.now(),
+    );
     challenge = randomBytes(32).toString('base64url');
     const isNew =
       created &&
       factor.passkeys.length < PASSKEYS_MAX &&
       !factor.passkeys.some(({ id }) => id === created.id);
     if (!isNew) return show(request, reply, true);
-    const url = siteUrlAt(start.shared, request.host);
+    const url = siteUrlForHost(start.shared, request.host);
     return saveFactor(request, reply, { ...factor, passkeys: [...factor.passkeys, { ...created, url }] });
   });
 
   app.post('/account/recovery', async (request, reply) => {
-    if (!formOf(request, session) || !hasSecondFactor(session.secondFactor())) return reply.code(403).send();
+    if (!verifiedForm(request, session) || !hasSecondFactor(session.secondFactor()))
+      return reply.code(403).send();
     return saveWithNewCodes(request, reply, session.secondFactor());
   });
 
   app.post('/account/remove', async (request, reply) => {
-    const form = formOf(request, session);
+    const form = verifiedForm(request, session);
     if (!form) return reply.code(403).send();
-    const what = form.get('what');
-    const before = session.secondFactor();
+    const target = form.get('what');
+    const current = session.secondFactor();
     const remaining: SecondFactor = {
-      ...before,
-      app: what === 'app' ? null : before.app,
-      passkeys: before.passkeys.filter((_, i) => String(i) !== what),
+      ...current,
+      app: target === 'app' ? null : current.app,
+      passkeys: current.passkeys.filter((_, i) => String(i) !== target),
     };
     await session.setSecondFactor(hasSecondFactor(remaining) ? remaining : NO_SECOND_FACTOR);
     return reply.redirect('./second', 303);

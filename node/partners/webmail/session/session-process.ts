@@ -4,7 +4,7 @@
  */
 import { delegateSyncs } from '#node/platform/files/delegated-sync.ts';
 import { parentClient } from '#node/platform/ipc/parent-calls.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { SESSION_METHODS, type SessionPort } from './session-calls.ts';
 import { serveSession } from './session-server.ts';
 
@@ -12,5 +12,5 @@ process.on('disconnect', () => process.exit(0));
 const parent = parentClient<SessionPort>(SESSION_METHODS);
 delegateSyncs(parent.sync);
 const start = await parent.start({});
-await serveSession(start, parent, processLog('webmail-session'));
+await serveSession(start, parent, createProcessLog('webmail-session'));
 process.send?.('ready');

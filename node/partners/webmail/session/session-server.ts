@@ -9,9 +9,9 @@ import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { encryptWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { html } from '#node/partners/page-kit/html.ts';
-import { acceptForms, pathOf, rootOf, sendError, sendPage } from '#node/partners/page-kit/http.ts';
+import { acceptForms, relativeRoot, requestPath, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import { type OpenMailbox, openMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import {
@@ -27,10 +27,10 @@ import { mailboxNav } from '#node/partners/webmail/pages/navigation.ts';
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import {
   type CodeMethod,
-  type TypedCode,
+  type EnteredCode,
   VERIFY_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import { brandingFor, ownDomainIn } from '#node/partners/webmail/protocol/site-branding.ts';
+import { findOwnDomain, selectBranding } from '#node/partners/webmail/protocol/site-branding.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
@@ -39,16 +39,16 @@ import { serveCompose } from './serve-compose.ts';
 import { serveFirstMessage } from './serve-first-message.ts';
 import { serveFolders } from './serve-folders.ts';
 import { serveLockedMessages, withPasswordOnly } from './serve-locked.ts';
-import { replyableMessage, servePdfReplies } from './serve-pdf-replies.ts';
+import { findReplyableMessage, servePdfReplies } from './serve-pdf-replies.ts';
 import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
 import {
-  formOf,
   KEY_HEADER,
   LANGUAGE_HEADER,
   type Session,
   type SignInForm,
   type SignInPort,
   type SignInRefusal,
+  verifiedForm,
 } from './session.ts';
 import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
@@ -77,20 +77,20 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
   let guesses = 0;
   let pdfMessage: MessageHeader | undefined;
   /** Pages about no particular message, such as a reply's confirmation, keep the branding of the last one. */
-  let shownDomain: string | undefined;
-  const required = <T>(value: T | null): T => {
+  let brandingDomain: string | undefined;
+  const requireOpen = <T>(value: T | null): T => {
     if (value === null) throw new Error('the mailbox is closed');
     return value;
   };
   const session: Session = {
     start,
     parent,
-    mailbox: () => required(mailbox),
+    mailbox: () => requireOpen(mailbox),
     formToken: randomBytes(16).toString('base64url'),
     mustChange: start.mustChange,
     isInvited: false,
     nextPath: '/inbox',
-    privateKey: () => required(privateKey),
+    privateKey: () => requireOpen(privateKey),
     keyring,
     async isPassword(password) {
       guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
@@ -101,7 +101,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
       return isCorrect;
     },
     async setPassword(password) {
-      const next = await lockWithPassword(password, required(privateKey), false);
+      const next = await encryptWithPassword(password, requireOpen(privateKey), false);
       await parent.choose({ lock: next });
       lock = next;
       guesses = 0;
@@ -112,18 +112,18 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
       await parent.keepSecond({ sealed: sealSecondFactor(factor, start.publicKey) });
       secondFactor = factor;
     },
-    frame(request, returnPath, domain) {
+    pageContext(request, returnPath, domain) {
       const language = request.headers[LANGUAGE_HEADER] as Language;
-      const root = rootOf(request);
-      shownDomain = ownDomainIn(start.shared, domain) ?? shownDomain;
-      const branding = brandingFor(start.shared, { language, host: request.host, domain: shownDomain });
+      const root = relativeRoot(request);
+      brandingDomain = findOwnDomain(start.shared, domain) ?? brandingDomain;
+      const branding = selectBranding(start.shared, { language, host: request.host, domain: brandingDomain });
       const pageContext = { language, branding, root, returnPath };
       if (session.mustChange || mailbox === null) return pageContext;
       const nav = start.ofPdf && start.pdfProof === '' ? html`` : mailboxNav(pageContext);
       const hasAccount = !start.ofPdf && keyring.has('password');
       return {
         ...pageContext,
-        more: { nav, hasAccount, sheets: ['mailbox.css'], scripts: ['mailbox.js'] },
+        extras: { nav, hasAccount, sheets: ['mailbox.css'], scripts: ['mailbox.js'] },
       };
     },
     endAfter: (reply) => void reply.raw.once('close', () => process.exit(0)),
@@ -131,7 +131,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
 
   /** Called when both factors have been verified. */
   async function enter(): Promise<void> {
-    const { browser, peer } = required(signIn);
+    const { browser, peer } = requireOpen(signIn);
     const about = sealSignIn({ browser, peer }, start.publicKey);
     await parent.opened({ about, methods: keyring.methods });
     mailbox = openMailbox(start.folder, keyring, parent);
@@ -139,13 +139,13 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
   }
 
   async function identifyPdfUser(): Promise<MessageHeader | undefined> {
-    pdfMessage ??= await replyableMessage(required(mailbox));
+    pdfMessage ??= await findReplyableMessage(requireOpen(mailbox));
     const { replyAs } = pdfMessage ?? {};
     if (replyAs) Object.assign(start, { address: replyAs.address, pdfProof: replyAs.proof });
     return pdfMessage;
   }
 
-  let idle = setTimeout(() => process.exit(0), SECOND_FACTOR_TIMEOUT_MS);
+  let idleTimer = setTimeout(() => process.exit(0), SECOND_FACTOR_TIMEOUT_MS);
   setTimeout(() => process.exit(0), SESSION_MS_MAX).unref();
   acceptForms(app);
   app.addHook('onRequest', async (request, reply) => {
@@ -154,17 +154,17 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     if (route === '/open') return signIn === null ? undefined : reply.code(403).send();
     if (privateKey === null) return reply.code(403).send();
     if (route === '/sign-out') return;
-    const root = rootOf(request);
+    const root = relativeRoot(request);
     if (mailbox === null) return route === '/second' ? undefined : reply.redirect(`${root}second`, 303);
-    clearTimeout(idle);
-    idle = setTimeout(() => process.exit(0), IDLE_MS);
+    clearTimeout(idleTimer);
+    idleTimer = setTimeout(() => process.exit(0), IDLE_MS);
     if (!session.mustChange || ['/password', '/address', '/add-method'].includes(route ?? '')) return;
-    const path = pathOf(request);
+    const path = requestPath(request);
     if (/^\/letters\/[\w.-]+$/.test(path)) session.nextPath = path;
     return reply.redirect(`${root}password`, 303);
   });
   app.setNotFoundHandler((request, reply) =>
-    sendPage(reply, 404, deadLinkPage(session.frame(request, null), null)),
+    sendPage(reply, 404, deadLinkPage(session.pageContext(request, null), null)),
   );
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
@@ -172,7 +172,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     const isDamaged = error instanceof SealedFileError;
     const fault = isDamaged ? 'damaged file' : error.name;
     if (status >= 500) log.error({ fault, route: request.routeOptions.url }, 'request failed');
-    if (isDamaged) return sendPage(reply, status, damagedPage(session.frame(request, null)));
+    if (isDamaged) return sendPage(reply, status, damagedPage(session.pageContext(request, null)));
     return sendError(reply, status);
   });
 
@@ -181,7 +181,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     if (typeof unlocked === 'string') return unlocked;
     ({ key: privateKey, lock } = unlocked);
     keyring.add('password', privateKey, start.proved);
-    secondFactor = openSecondFactor(start.second, keyring.keyOf('password'));
+    secondFactor = openSecondFactor(start.second, keyring.getKey('password'));
     const needsEmailedCode = start.shared.secondFactor === 'mail' && !keyring.has('email');
     return start.ofPdf || !(hasSecondFactor(secondFactor) || needsEmailedCode) ? 'complete' : 'secondFactor';
   }
@@ -193,7 +193,7 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     return 'complete';
   }
 
-  const addCode = async (code: TypedCode) => addKey(code.method, await unlockWithCode(parent, start, code));
+  const addCode = async (code: EnteredCode) => addKey(code.method, await unlockWithCode(parent, start, code));
 
   async function open({ address, password, code, addressCode, isInvited = false }: SignInForm) {
     session.isInvited = isInvited;
@@ -230,11 +230,11 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
   serveSignInCall(app, 'address', async () => (start.ofPdf ? null : start.address));
   serveTwoFactorPrompt(app, session, {
     enter,
-    next: () => required(signIn).next,
-    language: () => required(signIn).language,
+    next: () => requireOpen(signIn).next,
+    language: () => requireOpen(signIn).language,
   });
   app.post('/sign-out', async (request, reply) => {
-    if (!formOf(request, session)) return reply.code(403).send();
+    if (!verifiedForm(request, session)) return reply.code(403).send();
     session.endAfter(reply);
     return reply.redirect('./signed-out', 303);
   });

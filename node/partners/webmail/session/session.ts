@@ -6,7 +6,7 @@ import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import type { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
-import type { TypedCode } from '#node/partners/webmail/protocol/sign-in-requests.ts';
+import type { EnteredCode } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { SessionParent, SessionStart } from './session-calls.ts';
 
 /** The sign-in data that the front end passes on. */
@@ -14,7 +14,7 @@ export interface SignInForm {
   readonly address: string;
   readonly password: string;
   /** If present, it is verified instead of the password. */
-  readonly code?: TypedCode;
+  readonly code?: EnteredCode;
   /** The same for an emailed code that was requested without a link. */
   readonly addressCode?: string;
   /** The password comes from an invitation link. */
@@ -36,7 +36,7 @@ export interface SignInPort {
   /** Allowed once; a refusal ends the process. */
   open(form: SignInForm): 'complete' | 'secondFactor' | SignInRefusal;
   /** Adds a method to an open session. */
-  'add-method'(code: TypedCode): 'complete' | SignInRefusal;
+  'add-method'(code: EnteredCode): 'complete' | SignInRefusal;
   /** Returns null for a PDF's mailbox. */
   address(params: Record<never, never>): string | null;
 }
@@ -46,7 +46,7 @@ export interface Session {
   readonly start: SessionStart & {
     readonly address: string;
     readonly peer: string;
-    /** In a PDF's mailbox, what tells the gateways who is replying; otherwise empty. */
+    /** In a PDF's mailbox, the proof that identifies the replying user to the gateways; otherwise empty. */
     readonly pdfProof: string;
   };
   readonly parent: SessionParent;
@@ -55,7 +55,7 @@ export interface Session {
   readonly formToken: string;
   /** The gateway-issued password is still in use. */
   mustChange: boolean;
-  /** The user came by an invitation link, so her first message waits on a gateway until she has chosen a password. */
+  /** The user came by an invitation link, so the first message waits on a gateway until a password is set. */
   isInvited: boolean;
   /** Where to go after the password change: the message that the link pointed to. */
   nextPath: string;
@@ -68,7 +68,7 @@ export interface Session {
   readonly secondFactor: () => SecondFactor;
   setSecondFactor(factor: SecondFactor): Promise<void>;
   /** The language, branding and navigation of the requested page. `domain` is the sender's domain, address or From field. */
-  frame(request: FastifyRequest, returnPath: string | null, domain?: string): PageContext;
+  pageContext(request: FastifyRequest, returnPath: string | null, domain?: string): PageContext;
   /** Exits once the response has been sent, discarding all plaintext. */
   endAfter(reply: FastifyReply): void;
 }
@@ -78,7 +78,7 @@ export const KEY_HEADER = 'x-sealgate-session';
 export const LANGUAGE_HEADER = 'x-sealgate-language';
 
 /** Returns null unless the form has this session's token. */
-export function formOf(
+export function verifiedForm(
   request: FastifyRequest,
   { formToken }: Pick<Session, 'formToken'>,
 ): URLSearchParams | null {
@@ -87,9 +87,9 @@ export function formOf(
 }
 
 /** The item names of sent messages that no gateway has collected yet. */
-export async function waitingNames(parent: SessionParent): Promise<readonly string[]> {
+export async function listUncollectedNames(parent: SessionParent): Promise<readonly string[]> {
   return (await parent.waiting({})).map((id) => `s.${id}`);
 }
 
 /** The organisation's time zone, for dates that no script can convert to the reader's. */
-export const timeZoneOf = ({ start }: Pick<Session, 'start'>): string => start.shared.timeZone ?? 'UTC';
+export const sessionTimeZone = ({ start }: Pick<Session, 'start'>): string => start.shared.timeZone ?? 'UTC';

@@ -43,7 +43,7 @@ const SYSTEMS = [
 
 /** The familiar browser and system names for a User-Agent; empty if unknown. */
 export function browserNames(userAgent: string): { readonly browser: string; readonly system: string } {
-  const nameIn = (names: readonly (readonly [RegExp, string])[]): string =>
+  const findName = (names: readonly (readonly [RegExp, string])[]): string =>
     names.find(([pattern]) => pattern.test(userAgent))?.[1] ?? '';
-  return { browser: nameIn(BROWSERS), system: nameIn(SYSTEMS) };
+  return { browser: findName(BROWSERS), system: findName(SYSTEMS) };
 }

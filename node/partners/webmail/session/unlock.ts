@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { isShortPassword } from '#domain/partners/webmail/short-password.ts';
-import { lockWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { encryptWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
-  type TypedCode,
+  type EnteredCode,
   VERIFY_ADDRESS_CODE,
   VERIFY_CODE,
   VERIFY_SHORT_PASSWORD,
@@ -15,7 +15,7 @@ import type { SignInRefusal } from './session.ts';
 import type { SessionParent, SessionStart } from './session-calls.ts';
 
 /** Used for a nonexistent account, so that it takes as long as a wrong password. */
-const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
+const DUMMY_LOCK = encryptWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
 
 /** `lock` lets the session recognise the password again. For a short password, it exists only in memory. */
 export async function unlockWithPassword(
@@ -28,18 +28,18 @@ export async function unlockWithPassword(
   if (!shared.hasShortPasswords || !isShortPassword(password)) return 'wrong';
   // A gateway is asked for every account, so that the response does not reveal which ones have a short password.
   const params = { mailbox: mustChange && lock === null ? mailbox : '', password };
-  const released = keyOf(await callGateway(parent, shared, VERIFY_SHORT_PASSWORD, params));
+  const released = keyFromVerdict(await callGateway(parent, shared, VERIFY_SHORT_PASSWORD, params));
   if (typeof released === 'string') return released;
-  return { key: released, lock: await lockWithPassword(password, released, true) };
+  return { key: released, lock: await encryptWithPassword(password, released, true) };
 }
 
 export async function unlockWithCode(
   parent: SessionParent,
   { shared, mailbox }: SessionStart,
-  typed: TypedCode,
+  entered: EnteredCode,
 ): Promise<Buffer | SignInRefusal> {
-  if (typed.grant.mailbox !== mailbox) return 'wrong';
-  return keyOf(await callGateway(parent, shared, VERIFY_CODE, typed));
+  if (entered.grant.mailbox !== mailbox) return 'wrong';
+  return keyFromVerdict(await callGateway(parent, shared, VERIFY_CODE, entered));
 }
 
 /** A gateway is asked for every address, so that the response does not reveal which ones have a message. */
@@ -50,10 +50,10 @@ export async function unlockWithAddressCode(
   code: string,
 ): Promise<Buffer | SignInRefusal> {
   const message = second === null ? codeMessage : null;
-  return keyOf(await callGateway(parent, shared, VERIFY_ADDRESS_CODE, { address, message, code }));
+  return keyFromVerdict(await callGateway(parent, shared, VERIFY_ADDRESS_CODE, { address, message, code }));
 }
 
-function keyOf(verdict: Verdict | null): Buffer | SignInRefusal {
+function keyFromVerdict(verdict: Verdict | null): Buffer | SignInRefusal {
   if (verdict === null) return 'unavailable';
   return verdict.kind === 'right' ? Buffer.from(verdict.key, 'base64url') : verdict.kind;
 }

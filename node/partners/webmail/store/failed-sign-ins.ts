@@ -48,22 +48,22 @@ export interface FailedSignIns {
   /** Counts a failure unconditionally, as for a wrong second-factor code. */
   count(account: string, network: string, nowMs: number): void;
   succeeded(account: string, nowMs: number): void;
-  /** For replication. Returns everything if the cursor `mark` is empty or too old. */
+  /** For replication. Returns everything if the cursor is empty or too old. */
   since(mark: string): NewFailures;
   merge(other: Failures, nowMs: number): void;
   /** Flushes pending changes. */
   close(): void;
 }
 
-export function failedSignIns(path: string): FailedSignIns {
+export function openFailedSignIns(path: string): FailedSignIns {
   let { failures, right } = readFailures(path);
   let timer: NodeJS.Timeout | undefined;
   const runId = randomBytes(8).toString('hex');
   /** Local events only, not replicated ones. The oldest `dropped` entries have been discarded. */
   const localEvents: Partial<Failures>[] = [];
   let dropped = 0;
-  const remember = (one: Partial<Failures>): void => {
-    if (localEvents.push(one) <= FAILURES_MAX) return;
+  const recordLocalEvent = (event: Partial<Failures>): void => {
+    if (localEvents.push(event) <= FAILURES_MAX) return;
     localEvents.shift();
     dropped += 1;
   };
@@ -72,7 +72,7 @@ export function failedSignIns(path: string): FailedSignIns {
     timer = undefined;
     writeDurable(path, JSON.stringify({ failures, right }));
   };
-  const changed = (): void => {
+  const scheduleWrite = (): void => {
     timer ??= setTimeout(write, WRITE_AFTER_MS);
   };
   /** Drops old entries, and future ones too, so that setting the clock back locks nobody out. */
@@ -87,13 +87,13 @@ export function failedSignIns(path: string): FailedSignIns {
       .filter(([at, account]) => isRecent(at) && at > (right[account] ?? 0))
       .slice(-FAILURES_MAX);
   };
-  const delayFor = (
+  const computeDelay = (
     column: 1 | 2,
     name: string,
     { free, delayMsMax }: typeof ACCOUNT_LIMITS,
     nowMs: number,
   ): number => {
-    const matching = failures.filter((one) => one[column] === name);
+    const matching = failures.filter((failure) => failure[column] === name);
     const last = matching.at(-1)?.[0] ?? 0;
     const excess = matching.length - free;
     return excess < 0 ? 0 : last + Math.min(DELAY_FIRST_MS * 2 ** excess, delayMsMax) - nowMs;
@@ -101,15 +101,15 @@ export function failedSignIns(path: string): FailedSignIns {
   const count = (account: string, network: string, nowMs: number): void => {
     const failure: Failures['failures'][number] = [nowMs, account, network];
     failures = [...failures, failure].slice(-FAILURES_MAX);
-    remember({ failures: [failure] });
-    changed();
+    recordLocalEvent({ failures: [failure] });
+    scheduleWrite();
   };
   return {
     attempt(account, network, nowMs, related = []) {
       prune(nowMs);
       const waitMs = Math.max(
-        ...[account, ...related].map((name) => delayFor(1, name, ACCOUNT_LIMITS, nowMs)),
-        delayFor(2, network, NETWORK_LIMITS, nowMs),
+        ...[account, ...related].map((name) => computeDelay(1, name, ACCOUNT_LIMITS, nowMs)),
+        computeDelay(2, network, NETWORK_LIMITS, nowMs),
       );
       if (waitMs > 0) return waitMs;
       count(account, network, nowMs);
@@ -118,31 +118,31 @@ export function failedSignIns(path: string): FailedSignIns {
     count,
     succeeded(account, nowMs) {
       right[account] = nowMs;
-      remember({ right: { [account]: nowMs } });
+      recordLocalEvent({ right: { [account]: nowMs } });
       prune(nowMs);
-      changed();
+      scheduleWrite();
     },
-    since(last) {
+    since(cursor) {
       const mark = `${runId} ${dropped + localEvents.length}`;
-      const [of, number] = last.split(' ');
+      const [cursorRunId, number] = cursor.split(' ');
       const from = Number(number) - dropped;
-      if (of !== runId || !(from >= 0)) return { failures, right, mark };
+      if (cursorRunId !== runId || !(from >= 0)) return { failures, right, mark };
       const added = localEvents.slice(from);
       return {
-        failures: added.flatMap((one) => one.failures ?? []),
-        right: Object.assign({}, ...added.map((one) => one.right)),
+        failures: added.flatMap((event) => event.failures ?? []),
+        right: Object.assign({}, ...added.map((event) => event.right)),
         mark,
       };
     },
     merge(other, nowMs) {
-      const known = new Set(failures.map(String));
-      const added = other.failures.filter((one) => !known.has(String(one)));
+      const existing = new Set(failures.map(String));
+      const added = other.failures.filter((failure) => !existing.has(String(failure)));
       const newer = Object.entries(other.right).filter(([account, at]) => at > (right[account] ?? 0));
       if (added.length === 0 && newer.length === 0) return;
       failures = [...failures, ...added].sort(([a], [b]) => a - b);
       right = { ...right, ...Object.fromEntries(newer) };
       prune(nowMs);
-      changed();
+      scheduleWrite();
     },
     close: () => {
       if (timer) write();

@@ -9,8 +9,8 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import type { ItemRow } from './mailbox-rows.ts';
 
-const WRITE_BYTES = 1024 * 1024;
-const FILE = /^(.+)\.(\d{1,15})\.sgf$/;
+const WRITE_BUFFER_BYTES = 1024 * 1024;
+const ITEM_FILE_PATTERN = /^(.+)\.(\d{1,15})\.sgf$/;
 
 /** The disk is full; a later attempt may succeed. */
 export class StoreFull extends Error {}
@@ -24,15 +24,15 @@ export interface TempFile {
 type ItemId = Pick<ItemRow, 'name' | 'version'>;
 
 export interface ItemFiles {
-  folderOf(mailbox: string): string;
-  pathOf(mailbox: string, item: ItemId): string;
+  folderPath(mailbox: string): string;
+  filePath(mailbox: string, item: ItemId): string;
   exists(mailbox: string, item: ItemId): boolean;
   /** Writes and syncs a temporary file. Rejects with `StoreFull`, and leaves nothing behind on failure. */
   write(content: AsyncIterable<Uint8Array>): Promise<TempFile>;
   /** Moves the file into the mailbox. It is durable once this resolves. */
-  name(tempFile: TempFile, mailbox: string, item: ItemId): Promise<void>;
+  commit(tempFile: TempFile, mailbox: string, item: ItemId): Promise<void>;
   /** Deletes the temporary file. */
-  drop(tempFile: TempFile): void;
+  discard(tempFile: TempFile): void;
   remove(mailbox: string, item: ItemId): void;
   /** The files in a mailbox's folder. */
   list(mailbox: string): Promise<ItemId[]>;
@@ -41,27 +41,27 @@ export interface ItemFiles {
 }
 
 export async function openItemFiles(folder: string, freeBytesMin: number): Promise<ItemFiles> {
-  const [incoming, items] = [join(folder, 'incoming'), join(folder, 'items')];
-  rmSync(incoming, { recursive: true, force: true }); // These files were never acknowledged.
-  for (const path of [incoming, items]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
-  const itemsSync = await FolderSync.open(items);
+  const [incomingFolder, itemsFolder] = [join(folder, 'incoming'), join(folder, 'items')];
+  rmSync(incomingFolder, { recursive: true, force: true }); // These files were never acknowledged.
+  for (const path of [incomingFolder, itemsFolder]) mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
+  const itemsSync = await FolderSync.open(itemsFolder);
   /** Mailboxes whose folder is on stable storage. */
   const syncedFolders = new Set<string>();
-  const folderOf = (mailbox: string): string => join(items, mailbox);
-  const pathOf = (mailbox: string, { name, version }: ItemId): string =>
-    join(folderOf(mailbox), `${name}.${version}.sgf`);
+  const folderPath = (mailbox: string): string => join(itemsFolder, mailbox);
+  const filePath = (mailbox: string, { name, version }: ItemId): string =>
+    join(folderPath(mailbox), `${name}.${version}.sgf`);
   const freeBytes = (): number => {
     const { bavail, bsize } = statfsSync(folder);
     return bavail * bsize;
   };
 
   return {
-    folderOf,
-    pathOf,
-    exists: (mailbox, item) => statSync(pathOf(mailbox, item), { throwIfNoEntry: false }) !== undefined,
+    folderPath,
+    filePath,
+    exists: (mailbox, item) => statSync(filePath(mailbox, item), { throwIfNoEntry: false }) !== undefined,
     async write(content) {
       if (freeBytes() < freeBytesMin) throw new StoreFull('the disk is full');
-      const path = join(incoming, randomBytes(16).toString('hex'));
+      const path = join(incomingFolder, randomBytes(16).toString('hex'));
       try {
         return { path, sizeBytes: await writeAndSync(path, content) };
       } catch (error) {
@@ -70,26 +70,26 @@ export async function openItemFiles(folder: string, freeBytesMin: number): Promi
         throw isFull ? new StoreFull((error as Error).message) : error;
       }
     },
-    async name(tempFile, mailbox, item) {
-      const target = folderOf(mailbox);
+    async commit(tempFile, mailbox, item) {
+      const target = folderPath(mailbox);
       if (!syncedFolders.has(mailbox)) {
         mkdirSync(target, { recursive: true, mode: FOLDER_MODE });
         await itemsSync.sync();
         syncedFolders.add(mailbox);
       }
-      renameSync(tempFile.path, pathOf(mailbox, item));
+      renameSync(tempFile.path, filePath(mailbox, item));
       const directory = await open(target, 'r');
       await directory.sync().finally(() => directory.close());
     },
-    drop: ({ path }) => rmSync(path, { force: true }),
-    remove: (mailbox, item) => rmSync(pathOf(mailbox, item), { force: true }),
+    discard: ({ path }) => rmSync(path, { force: true }),
+    remove: (mailbox, item) => rmSync(filePath(mailbox, item), { force: true }),
     async list(mailbox) {
-      const directory = await readdir(folderOf(mailbox)).catch((error: NodeJS.ErrnoException) => {
+      const fileNames = await readdir(folderPath(mailbox)).catch((error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return []; // No mail yet.
         throw error;
       });
-      return directory.flatMap((file) => {
-        const [, name = '', version] = FILE.exec(file) ?? [];
+      return fileNames.flatMap((file) => {
+        const [, name = '', version] = ITEM_FILE_PATTERN.exec(file) ?? [];
         return ITEM_NAME.test(name) ? [{ name, version: Number(version) }] : [];
       });
     },
@@ -111,11 +111,11 @@ async function writeAndSync(path: string, content: AsyncIterable<Uint8Array>): P
     bufferedBytes = 0;
   };
   try {
-    for await (const piece of content) {
-      buffered.push(piece);
-      bufferedBytes += piece.length;
-      sizeBytes += piece.length;
-      if (bufferedBytes >= WRITE_BYTES) await flush();
+    for await (const chunk of content) {
+      buffered.push(chunk);
+      bufferedBytes += chunk.length;
+      sizeBytes += chunk.length;
+      if (bufferedBytes >= WRITE_BUFFER_BYTES) await flush();
     }
     await flush();
     await file.datasync();

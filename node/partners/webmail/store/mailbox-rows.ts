@@ -57,8 +57,8 @@ export interface ItemRow {
   /** The latest expiry that the sender or an operator has set. Merging copies it to `expiresAtMs`. */
   readonly newExpiry?: { readonly untilMs: number; readonly atMs: number };
   /** When the gateways were asked to announce the message, and to warn of its expiry. */
-  readonly waitingToldAtMs?: number; // legacy name
-  readonly endingToldAtMs?: number; // legacy name
+  readonly waitingToldAtMs?: number;
+  readonly endingToldAtMs?: number;
   /** When its file was removed. The row stays until the other server has removed its copy. */
   readonly goneAtMs?: number;
 }
@@ -79,9 +79,11 @@ const optionalTime = z.number().optional();
 export const isUnread = ({ name, readAtMs }: ItemRow): boolean =>
   name.startsWith('m.') && readAtMs === undefined;
 
-/** Whether a session that has proved these methods may see the item. Holding its key is not enough. */
-export const isOpenedBy = ({ signIn = DEFAULT_SIGN_IN }: ItemRow, proved: readonly SignInMethod[]): boolean =>
-  signIn.some((method) => proved.includes(method));
+/** Whether a session that has authenticated with these methods may see the item. Holding its key is not enough. */
+export const isAccessibleWith = (
+  { signIn = DEFAULT_SIGN_IN }: ItemRow,
+  verifiedMethods: readonly SignInMethod[],
+): boolean => signIn.some((method) => verifiedMethods.includes(method));
 
 /** A recalled message is hidden. */
 export const isRecalled = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
@@ -90,7 +92,7 @@ export const isRecalled = ({ recalledAtMs, readAtMs }: ItemRow): boolean =>
 export type Removal = 'recalled' | 'withdrawn' | 'expired';
 
 /** Why a message is no longer shown, unless its reader deleted it. */
-export function removalOf(row: ItemRow): Removal | null {
+export function removalReason(row: ItemRow): Removal | null {
   if (isRecalled(row)) return 'recalled';
   if (row.withdrawnAtMs !== undefined) return isUnread(row) ? 'recalled' : 'withdrawn';
   const { goneAtMs, expiresAtMs } = row;
@@ -138,92 +140,98 @@ export const isClosedByOwner = ({ record, owner }: MailboxRow): boolean =>
 export const isOpen = (row: MailboxRow): boolean => !row.record.isClosed && !isClosedByOwner(row);
 
 /** An arbitrary tie-break that gives the same result on every server. */
-const greater = <T>(one: T, other: T): T => (JSON.stringify(other) > JSON.stringify(one) ? other : one);
+const pickByJsonOrder = <T>(a: T, b: T): T => (JSON.stringify(b) > JSON.stringify(a) ? b : a);
 
-export function mergeMailboxRows(known: MailboxRow, other: MailboxRow): MailboxRow {
-  const isOwned = known.owner !== undefined || other.owner !== undefined;
-  const parts = mergeCredentials(known, other);
-  const owner = isOwned && { owner: mergeOwnerRows(known.owner, other.owner, parts.record.secondRemoved) };
-  const merged = { ...parts, ...owner };
-  return isDeepStrictEqual(merged, known) ? known : merged;
+export function mergeMailboxRows(local: MailboxRow, incoming: MailboxRow): MailboxRow {
+  const hasOwner = local.owner !== undefined || incoming.owner !== undefined;
+  const credentials = mergeCredentials(local, incoming);
+  const owner = hasOwner && {
+    owner: mergeOwnerRows(local.owner, incoming.owner, credentials.record.secondRemoved),
+  };
+  const merged = { ...credentials, ...owner };
+  return isDeepStrictEqual(merged, local) ? local : merged;
 }
 
-function mergeCredentials(known: MailboxRow, other: MailboxRow): MailboxRow {
-  const [passwordVersion, otherPasswordVersion] = [known.record.series, other.record.series];
-  if (passwordVersion !== otherPasswordVersion) return otherPasswordVersion > passwordVersion ? other : known;
-  const chosen = laterOf(known.chosen, other.chosen);
+function mergeCredentials(local: MailboxRow, incoming: MailboxRow): MailboxRow {
+  const [passwordVersion, otherPasswordVersion] = [local.record.series, incoming.record.series];
+  if (passwordVersion !== otherPasswordVersion)
+    return otherPasswordVersion > passwordVersion ? incoming : local;
+  const chosen = pickLatest(local.chosen, incoming.chosen);
   // Others may know the issued password, so once it is replaced it must not open a stolen disk either.
-  const isIssuedLockObsolete = chosen !== null || known.record.lock === null || other.record.lock === null;
+  const isIssuedLockObsolete = chosen !== null || local.record.lock === null || incoming.record.lock === null;
   // An offline gateway counts its own changes, and may not know of a removal.
-  const secondRemoved = Math.max(known.record.secondRemoved ?? 0, other.record.secondRemoved ?? 0);
-  const [one, two] = [known, other].map(({ record }) => ({
+  const secondRemoved = Math.max(local.record.secondRemoved ?? 0, incoming.record.secondRemoved ?? 0);
+  const [a, b] = [local, incoming].map(({ record }) => ({
     ...record,
     ...(isIssuedLockObsolete && { lock: null }),
     ...(secondRemoved > 0 && { secondRemoved }),
   }));
-  return { record: laterRecord(one as MailboxRecord, two as MailboxRecord), chosen };
+  return { record: laterRecord(a as MailboxRecord, b as MailboxRecord), chosen };
 }
 
-function laterRecord(one: MailboxRecord, other: MailboxRecord): MailboxRecord {
-  if (one.changes !== other.changes) return other.changes > one.changes ? other : one;
-  return greater(one, other);
+function laterRecord(a: MailboxRecord, b: MailboxRecord): MailboxRecord {
+  if (a.changes !== b.changes) return b.changes > a.changes ? b : a;
+  return pickByJsonOrder(a, b);
 }
 
-function laterOf<T extends { readonly atMs: number }>(one: T | null, other: T | null): T | null {
-  if (one === null || other === null) return one ?? other;
-  if (one.atMs !== other.atMs) return other.atMs > one.atMs ? other : one;
-  return greater(one, other);
+function pickLatest<T extends { readonly atMs: number }>(a: T | null, b: T | null): T | null {
+  if (a === null || b === null) return a ?? b;
+  if (a.atMs !== b.atMs) return b.atMs > a.atMs ? b : a;
+  return pickByJsonOrder(a, b);
 }
 
-const earliest = (one?: number, other?: number): number | undefined =>
-  one === undefined || other === undefined ? (one ?? other) : Math.min(one, other);
+const earliest = (a?: number, b?: number): number | undefined =>
+  a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
 
 /** Whether the reader sees it as unread. The time of first reading is kept regardless. */
-export const isNew = ({ readAtMs, newAgain }: ItemRow): boolean =>
+export const isShownAsUnread = ({ readAtMs, newAgain }: ItemRow): boolean =>
   readAtMs === undefined || (newAgain?.is ?? false);
 
-/** Whether the content of `other` supersedes that of `known`. */
-export function isNewer(known: ItemRow, other: ItemRow): boolean {
-  if (other.version !== known.version) return other.version > known.version;
-  return (other.edition ?? '') > (known.edition ?? '');
+/** Whether the content of `incoming` supersedes that of `local`. */
+export function isNewer(local: ItemRow, incoming: ItemRow): boolean {
+  if (incoming.version !== local.version) return incoming.version > local.version;
+  return (incoming.edition ?? '') > (local.edition ?? '');
 }
 
-export function mergeItemRows(known: ItemRow, other: ItemRow): ItemRow {
-  const isSame = !isNewer(known, other) && !isNewer(other, known);
-  const newExpiry = laterOf(known.newExpiry ?? null, other.newExpiry ?? null);
-  const content = (row: ItemRow): ItemRow =>
-    contentOf(newExpiry ? { ...row, expiresAtMs: newExpiry.untilMs } : row);
+export function mergeItemRows(local: ItemRow, incoming: ItemRow): ItemRow {
+  const isSame = !isNewer(local, incoming) && !isNewer(incoming, local);
+  const newExpiry = pickLatest(local.newExpiry ?? null, incoming.newExpiry ?? null);
+  const normalize = (row: ItemRow): ItemRow =>
+    contentFields(newExpiry ? { ...row, expiresAtMs: newExpiry.untilMs } : row);
   const base = isSame
-    ? greater(content(known), content(other))
-    : content(isNewer(known, other) ? other : known);
-  const statusTimes = STATUS_TIMES.map((name) => [name, earliest(known[name], other[name])] as const);
-  const set = Object.fromEntries(statusTimes.filter(([, atMs]) => atMs !== undefined));
-  const newAgain = laterOf(known.newAgain ?? null, other.newAgain ?? null);
+    ? pickByJsonOrder(normalize(local), normalize(incoming))
+    : normalize(isNewer(local, incoming) ? incoming : local);
+  const statusTimes = STATUS_TIMES.map((name) => [name, earliest(local[name], incoming[name])] as const);
+  const definedTimes = Object.fromEntries(statusTimes.filter(([, atMs]) => atMs !== undefined));
+  const newAgain = pickLatest(local.newAgain ?? null, incoming.newAgain ?? null);
   const merged = {
     ...base,
-    ...set,
-    ...mergeAccess(known, other),
+    ...definedTimes,
+    ...mergeAccess(local, incoming),
     ...(newAgain && { newAgain }),
     ...(newExpiry && { newExpiry }),
   };
-  return isDeepStrictEqual(merged, known) ? known : merged;
+  return isDeepStrictEqual(merged, local) ? local : merged;
 }
 
 /** An older server replicates rows without these fields, so a row that has them wins. */
-function mergeAccess(known: ItemRow, other: ItemRow): Pick<ItemRow, 'signIn' | 'link'> {
-  const either = <T>(values: readonly (T | undefined)[]): T | undefined =>
-    values.reduce((one, two) => (one && two ? greater(one, two) : (one ?? two)), undefined);
-  const newest = [known, other].filter((row) => !isNewer(row, known) && !isNewer(row, other));
-  const signIn = either(newest.map((row) => row.signIn));
-  const link = either([known.link, other.link]);
-  const isGone = (known.goneAtMs ?? other.goneAtMs) !== undefined;
-  return { ...(signIn && { signIn }), ...(link && { link: isGone ? { digest: link.digest } : link }) };
+function mergeAccess(local: ItemRow, incoming: ItemRow): Pick<ItemRow, 'signIn' | 'link'> {
+  const pickDefined = <T>(values: readonly (T | undefined)[]): T | undefined =>
+    values.reduce((a, b) => (a && b ? pickByJsonOrder(a, b) : (a ?? b)), undefined);
+  const newest = [local, incoming].filter((row) => !isNewer(row, local) && !isNewer(row, incoming));
+  const signIn = pickDefined(newest.map((row) => row.signIn));
+  const link = pickDefined([local.link, incoming.link]);
+  const isDeleted = (local.goneAtMs ?? incoming.goneAtMs) !== undefined;
+  return { ...(signIn && { signIn }), ...(link && { link: isDeleted ? { digest: link.digest } : link }) };
 }
 
 /** The row without its status times and with a fixed key order, so that rows can be compared as text. */
-function contentOf(row: ItemRow): ItemRow {
+function contentFields(row: ItemRow): ItemRow {
   const { name, version, atMs, expiresAtMs, sizeBytes } = row;
-  const others = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((one) => [one, row[one]]);
-  const set = Object.fromEntries(others.filter(([, value]) => value !== undefined));
-  return { name, version, atMs, expiresAtMs, sizeBytes, ...set };
+  const optionalFields = (['edition', 'sealedTo', 'about', 'announceAtMs'] as const).map((field) => [
+    field,
+    row[field],
+  ]);
+  const definedFields = Object.fromEntries(optionalFields.filter(([, value]) => value !== undefined));
+  return { name, version, atMs, expiresAtMs, sizeBytes, ...definedFields };
 }

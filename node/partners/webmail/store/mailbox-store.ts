@@ -2,7 +2,7 @@
  * A webmail server's mailboxes: rows in LevelDB, with sealed files beside it. The server itself cannot decrypt any of
  * them.
  *
- * Writes (`put…`, `merge…` and `choose`) are on stable storage when they resolve. A file is written before its row, and
+ * Writes are on stable storage when they resolve. A file is written before its row, and
  * the sweep finds files without one (sweep.ts). Throws `StoreFull` if the disk is full and `RowsDamaged` at startup;
  * other errors come from the system.
  */
@@ -26,7 +26,7 @@ import {
   mergeItemRows,
   mergeMailboxRows,
 } from './mailbox-rows.ts';
-import { type Change, type Derived, RowStore } from './row-store.ts';
+import { type Change, type DerivedData, RowStore } from './row-store.ts';
 
 /** How long tombstones are kept, and so how long two servers may be apart and still agree on deletions. */
 const TOMBSTONE_MS = 30 * DAY_MS;
@@ -69,7 +69,7 @@ export class MailboxStore {
   static async open(
     folder: string,
     freeBytesMin: number,
-    onBroken: (error: Error) => void = endProcess,
+    onBroken: (error: Error) => void = crashProcess,
   ): Promise<MailboxStore> {
     const files = await openItemFiles(folder, freeBytesMin);
     try {
@@ -77,7 +77,7 @@ export class MailboxStore {
       const store = new MailboxStore(rows, files);
       const names = await store.mailboxes();
       for (const [i, name] of names.entries())
-        if (mailboxStem(name) === mailboxStem(names[i - 1] ?? '')) await store.#countOpen(name);
+        if (mailboxStem(name) === mailboxStem(names[i - 1] ?? '')) await store.#updateOpenCount(name);
       return store;
     } catch (error) {
       await files.close();
@@ -95,8 +95,8 @@ export class MailboxStore {
   }
 
   /** All mailboxes of the address with this digest or mailbox name. A PDF's mailbox is found only by its exact name. */
-  async mailboxesOf(name: string): Promise<MailboxRow[]> {
-    const rows = await this.#rows.below<MailboxRow>(mailboxKey(mailboxStem(name)));
+  async findMailboxes(name: string): Promise<MailboxRow[]> {
+    const rows = await this.#rows.listByPrefix<MailboxRow>(mailboxKey(mailboxStem(name)));
     return rows.filter(({ record }) => !record.ofPdf || record.mailbox === name);
   }
 
@@ -110,9 +110,9 @@ export class MailboxStore {
   }
 
   /** Stores the password that the partner chose. */
-  async choose(mailbox: string, lock: PasswordLock, atMs: number): Promise<void> {
-    const known = await this.mailbox(mailbox);
-    if (known) await this.mergeMailbox({ record: known.record, chosen: { lock, atMs } });
+  async setChosenPassword(mailbox: string, lock: PasswordLock, atMs: number): Promise<void> {
+    const existing = await this.mailbox(mailbox);
+    if (existing) await this.mergeMailbox({ record: existing.record, chosen: { lock, atMs } });
   }
 
   /** Called when an unread message is dropped because its reader has a new account with a different key. */
@@ -122,9 +122,9 @@ export class MailboxStore {
   async mergeMailbox(row: MailboxRow): Promise<void> {
     const { mailbox } = row.record;
     const { before, after } = await this.#rows.merge(mailboxKey(mailbox), row, mergeMailboxRows);
-    if (before === undefined || isOpen(before) !== isOpen(after)) await this.#countOpen(mailbox);
+    if (before === undefined || isOpen(before) !== isOpen(after)) await this.#updateOpenCount(mailbox);
     if (before === undefined || before.record.publicKey === after.record.publicKey) return;
-    for (const item of await this.#rows.below<ItemRow>(itemKey(mailbox, '')))
+    for (const item of await this.#rows.listByPrefix<ItemRow>(itemKey(mailbox, '')))
       if (!isReadableBy(after, item)) await this.dropUnreadable(mailbox, item);
   }
 
@@ -137,16 +137,19 @@ export class MailboxStore {
 
   /** The visible items, unordered. */
   async items(mailbox: string): Promise<ItemRow[]> {
-    const owner = await this.mailbox(mailbox);
-    const rows = await this.#rows.below<ItemRow>(itemKey(mailbox, ''));
+    const mailboxRow = await this.mailbox(mailbox);
+    const rows = await this.#rows.listByPrefix<ItemRow>(itemKey(mailbox, ''));
     return rows.filter(
-      (row) => row.goneAtMs === undefined && !isRecalled(row) && (owner === null || isReadableBy(owner, row)),
+      (row) =>
+        row.goneAtMs === undefined &&
+        !isRecalled(row) &&
+        (mailboxRow === null || isReadableBy(mailboxRow, row)),
     );
   }
 
   /** Includes deleted items. */
   allItems(mailbox: string): Promise<ItemRow[]> {
-    return this.#rows.below<ItemRow>(itemKey(mailbox, ''));
+    return this.#rows.listByPrefix<ItemRow>(itemKey(mailbox, ''));
   }
 
   /** Includes deleted items. Returns null if there is no row. */
@@ -155,7 +158,7 @@ export class MailboxStore {
   }
 
   /** The item whose short link has this digest, even if it is deleted. */
-  async linked(digest: string): Promise<MailboxItem | null> {
+  async findByLink(digest: string): Promise<MailboxItem | null> {
     const [indexKey] = await this.#rows.keys(linkIndexKey(digest, ''), linkIndexKey(digest, '\uffff'), 1);
     if (indexKey === undefined) return null;
     const [, , , mailbox = '', name = ''] = indexKey.split('/');
@@ -163,13 +166,13 @@ export class MailboxStore {
     return row && { mailbox, row };
   }
 
-  folderOf(mailbox: string): string {
-    return this.#files.folderOf(mailbox);
+  folderPath(mailbox: string): string {
+    return this.#files.folderPath(mailbox);
   }
 
   /** The path of an item's sealed file. */
-  fileOf(mailbox: string, item: Pick<ItemRow, 'name' | 'version'>): string {
-    return this.#files.pathOf(mailbox, item);
+  filePath(mailbox: string, item: Pick<ItemRow, 'name' | 'version'>): string {
+    return this.#files.filePath(mailbox, item);
   }
 
   /** Idempotent. Always consumes `content` completely. */
@@ -179,64 +182,65 @@ export class MailboxStore {
     content: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     const item = await this.#withIdentity(mailbox, input);
-    const known = await this.item(mailbox, item.name);
-    if (known && !this.isWanted(mailbox, known, { ...item, sizeBytes: 0 })) {
+    const existing = await this.item(mailbox, item.name);
+    if (existing && !this.needsContent(mailbox, existing, { ...item, sizeBytes: 0 })) {
       for await (const _ of content);
-      await this.mergeItem(mailbox, { ...item, sizeBytes: known.sizeBytes });
+      await this.mergeItem(mailbox, { ...item, sizeBytes: existing.sizeBytes });
       return;
     }
     const tempFile = await this.#files.write(content);
     await this.#itemLock.run(itemKey(mailbox, item.name), async () => {
       const row = { ...item, sizeBytes: tempFile.sizeBytes };
       const current = await this.item(mailbox, item.name);
-      if (current && !this.isWanted(mailbox, current, row)) this.#files.drop(tempFile);
-      else await this.#files.name(tempFile, mailbox, item);
+      if (current && !this.needsContent(mailbox, current, row)) this.#files.discard(tempFile);
+      else await this.#files.commit(tempFile, mailbox, item);
       await this.mergeItem(mailbox, row);
     });
   }
 
   /** Whether the content of `row` is needed here, because it is newer or the local file is lost. */
-  isWanted(mailbox: string, known: ItemRow | null, row: ItemRow): boolean {
-    if (row.goneAtMs !== undefined || known?.goneAtMs !== undefined) return false;
-    return known === null || isNewer(known, row) || !this.#files.exists(mailbox, known);
+  needsContent(mailbox: string, existing: ItemRow | null, row: ItemRow): boolean {
+    if (row.goneAtMs !== undefined || existing?.goneAtMs !== undefined) return false;
+    return existing === null || isNewer(existing, row) || !this.#files.exists(mailbox, existing);
   }
 
   /** Merges the row of an item whose content is already here or is not needed. */
   async mergeItem(mailbox: string, row: ItemRow): Promise<void> {
     const { before, after } = await this.#rows.merge(itemKey(mailbox, row.name), row, mergeItemRows);
-    const isGone = after.goneAtMs !== undefined;
-    for (const one of [before, row])
-      if (one && (isGone || after.version !== one.version)) this.#files.remove(mailbox, one);
+    const isDeleted = after.goneAtMs !== undefined;
+    for (const candidate of [before, row])
+      if (candidate && (isDeleted || after.version !== candidate.version))
+        this.#files.remove(mailbox, candidate);
   }
 
   /** Updates a row atomically and returns the result, or null if there is no row. */
-  async changeItem(
+  async updateItem(
     mailbox: string,
     name: string,
-    change: (current: ItemRow) => ItemRow,
+    update: (current: ItemRow) => ItemRow,
   ): Promise<ItemRow | null> {
-    const known = await this.item(mailbox, name);
-    if (!known) return null;
-    const { after } = await this.#rows.merge(itemKey(mailbox, name), known, change);
-    if (after.goneAtMs !== undefined) this.#files.remove(mailbox, known);
+    const existing = await this.item(mailbox, name);
+    if (!existing) return null;
+    const { after } = await this.#rows.merge(itemKey(mailbox, name), existing, update);
+    if (after.goneAtMs !== undefined) this.#files.remove(mailbox, existing);
     return after;
   }
 
   /** Expired items, and tombstones that are due for removal. */
-  async due(nowMs: number, limit: number): Promise<MailboxItem[]> {
+  async listDue(nowMs: number, limit: number): Promise<MailboxItem[]> {
     const indexKeys = await this.#rows.keys('due/', dueIndexKey(nowMs, ''), limit);
-    const found = await Promise.all(
+    const entries = await Promise.all(
       indexKeys.map(async (indexKey) => {
         const [, , , mailbox = '', ...name] = indexKey.split('/');
         return { mailbox, row: await this.item(mailbox, name.join('/')) };
       }),
     );
-    return found.flatMap(({ mailbox, row }) => (row ? [{ mailbox, row }] : []));
+    return entries.flatMap(({ mailbox, row }) => (row ? [{ mailbox, row }] : []));
   }
 
   /** Removes a tombstone. The other server has long since deleted its copy. */
-  async forgetItem(mailbox: string, { name }: ItemRow): Promise<void> {
-    await this.#rows.forget(itemKey(mailbox, name));
+  async purgeTombstone(mailbox: string, { name }: ItemRow): Promise<void> {
+    await this.#rows.deleteLocally(itemKey(mailbox, name));
   }
 
   /** Removes deleted and replaced rows from the disk. */
@@ -244,24 +248,24 @@ export class MailboxStore {
     return this.#rows.compact();
   }
 
-  /** The changes after `number`, in order, with their rows. */
-  changes(number: number, limit: number): Promise<Change[]> {
-    return this.#rows.changes(number, limit);
+  /** The changes after `afterNumber`, in order, with their rows. */
+  changes(afterNumber: number, limit: number): Promise<Change[]> {
+    return this.#rows.changes(afterNumber, limit);
   }
 
   /** The last change replicated from another store, or 0. */
-  seenOf(store: string): Promise<number> {
-    return this.#rows.noted(`seen/${store}`);
+  getReplicationCursor(store: string): Promise<number> {
+    return this.#rows.getLocalValue(`seen/${store}`);
   }
 
   /** Records the last change replicated from another store. */
-  see(store: string, number: number): Promise<void> {
-    return this.#rows.note(`seen/${store}`, number);
+  setReplicationCursor(store: string, changeNumber: number): Promise<void> {
+    return this.#rows.setLocalValue(`seen/${store}`, changeNumber);
   }
 
   /** Number of the last change. */
-  get last(): number {
-    return this.#rows.last;
+  get lastChangeNumber(): number {
+    return this.#rows.lastChangeNumber;
   }
 
   get counts(): StoreCounts {
@@ -289,8 +293,8 @@ export class MailboxStore {
     await this.#files.close();
   }
 
-  async #countOpen(mailbox: string): Promise<void> {
-    const count = (await this.mailboxesOf(mailbox)).filter(isOpen).length;
+  async #updateOpenCount(mailbox: string): Promise<void> {
+    const count = (await this.findMailboxes(mailbox)).filter(isOpen).length;
     if (count > 1) this.#openByStem.set(mailboxStem(mailbox), count);
     else this.#openByStem.delete(mailboxStem(mailbox));
   }
@@ -300,18 +304,18 @@ export class MailboxStore {
     mailbox: string,
     item: Omit<ItemRow, 'sizeBytes'>,
   ): Promise<Omit<ItemRow, 'sizeBytes'>> {
-    const owner = item.sealedTo === undefined ? await this.mailbox(mailbox) : null;
-    const isWritten = !item.name.startsWith('m.') && item.edition === undefined;
+    const mailboxRow = item.sealedTo === undefined ? await this.mailbox(mailbox) : null;
+    const needsEdition = !item.name.startsWith('m.') && item.edition === undefined;
     return {
       ...item,
-      ...(owner && { sealedTo: keyPrefix(owner.record.publicKey) }),
-      ...(isWritten && { edition: randomBytes(8).toString('hex') }),
+      ...(mailboxRow && { sealedTo: keyPrefix(mailboxRow.record.publicKey) }),
+      ...(needsEdition && { edition: randomBytes(8).toString('hex') }),
     };
   }
 }
 
 /** Exits, since only the state on disk can be trusted now. The next start reloads it. */
-function endProcess(error: Error): void {
+function crashProcess(error: Error): void {
   setImmediate(() => {
     throw error;
   });
@@ -322,19 +326,19 @@ const dueIndexKey = (atMs: number, key: string): string =>
 
 const linkIndexKey = (digest: string, key: string): string => `link/${digest}/${key}`;
 
-function derive(key: string, row: unknown): Derived {
-  if (key.startsWith('mailbox/')) return { tallies: { mailboxes: 1 }, marks: [] };
+function derive(key: string, row: unknown): DerivedData {
+  if (key.startsWith('mailbox/')) return { tallies: { mailboxes: 1 }, indexKeys: [] };
   const { sizeBytes, expiresAtMs, goneAtMs } = row as ItemRow;
   const { link } = row as ItemRow;
   const links = link ? [linkIndexKey(link.digest, key)] : [];
   if (goneAtMs === undefined)
     return {
       tallies: { items: 1, itemsBytes: sizeBytes },
-      marks: expiresAtMs === null ? links : [...links, dueIndexKey(expiresAtMs + EXPIRY_GRACE_MS, key)],
+      indexKeys: expiresAtMs === null ? links : [...links, dueIndexKey(expiresAtMs + EXPIRY_GRACE_MS, key)],
     };
   const untilMs =
     expiresAtMs === null
       ? goneAtMs + TOMBSTONE_WITHOUT_EXPIRY_MS
       : Math.max(goneAtMs, expiresAtMs) + TOMBSTONE_MS;
-  return { tallies: {}, marks: [...links, dueIndexKey(untilMs, key)] };
+  return { tallies: {}, indexKeys: [...links, dueIndexKey(untilMs, key)] };
 }

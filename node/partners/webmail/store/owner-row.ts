@@ -41,30 +41,32 @@ export type OwnerRow = Readonly<z.infer<typeof ownerRowSchema>>;
 
 export const NO_OWNER_ROW: OwnerRow = { second: null, signIns: [], closedSeries: 0 };
 
-const removalBefore = (second: OwnerRow['second']): number => second?.afterRemoval ?? 0;
+const removalCount = (second: OwnerRow['second']): number => second?.afterRemoval ?? 0;
 
 /** Returns null if no second factor applies. */
-export const secondFactorOf = (owner: OwnerRow | undefined, publicKey: string): string | null =>
+export const getSecondFactor = (owner: OwnerRow | undefined, publicKey: string): string | null =>
   owner?.second?.publicKey === publicKey ? owner.second.sealed : null;
 
 /** `removed` is the mailbox record's `secondRemoved`, so ordering a factor against its removal does not depend on clocks. */
 export function mergeOwnerRows(
-  known: OwnerRow = NO_OWNER_ROW,
-  other: OwnerRow = NO_OWNER_ROW,
+  local: OwnerRow = NO_OWNER_ROW,
+  incoming: OwnerRow = NO_OWNER_ROW,
   removed = 0,
 ): OwnerRow {
-  const [one, two] = [known.second, other.second];
-  const later = removalBefore(two) - removalBefore(one) || (two?.atMs ?? 0) - (one?.atMs ?? 0);
-  const last = later > 0 ? two : one;
-  const second = removalBefore(last) < removed ? null : last;
+  const [localFactor, incomingFactor] = [local.second, incoming.second];
+  const order =
+    removalCount(incomingFactor) - removalCount(localFactor) ||
+    (incomingFactor?.atMs ?? 0) - (localFactor?.atMs ?? 0);
+  const latest = order > 0 ? incomingFactor : localFactor;
+  const second = removalCount(latest) < removed ? null : latest;
   const byId = new Map<string, SignIn>();
-  for (const one of [...known.signIns, ...other.signIns]) {
-    const same = byId.get(one.id);
-    const ends = [same?.endedAtMs, one.endedAtMs].filter((end) => typeof end === 'number');
-    byId.set(one.id, { ...one, endedAtMs: ends.length === 0 ? null : Math.min(...ends) });
+  for (const signIn of [...local.signIns, ...incoming.signIns]) {
+    const existing = byId.get(signIn.id);
+    const endTimes = [existing?.endedAtMs, signIn.endedAtMs].filter((end) => typeof end === 'number');
+    byId.set(signIn.id, { ...signIn, endedAtMs: endTimes.length === 0 ? null : Math.min(...endTimes) });
   }
   const signIns = [...byId.values()]
     .sort((a, b) => b.atMs - a.atMs || (a.id < b.id ? 1 : -1))
     .slice(0, SIGN_INS_MAX);
-  return { second, signIns, closedSeries: Math.max(known.closedSeries, other.closedSeries) };
+  return { second, signIns, closedSeries: Math.max(local.closedSeries, incoming.closedSeries) };
 }

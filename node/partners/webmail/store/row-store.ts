@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { ClassicLevel } from 'classic-level';
 
 const NUMBER_DIGITS = 16;
-const PER_MS = 1000; // Change numbers per millisecond; 16 digits last until the year 2255.
+const CHANGES_PER_MS = 1000; // Change numbers per millisecond; 16 digits last until the year 2255.
 const BATCH_SIZE_MAX = 500;
 
 export class RowsDamaged extends Error {}
@@ -27,26 +27,26 @@ interface StoredRow<Row = unknown> {
   readonly number: number;
 }
 
-/** Data derived from a row: `tallies` are summed over all rows, and `marks` are index keys that point to it. */
-export interface Derived {
+/** Data derived from a row: `tallies` are summed over all rows, and `indexKeys` point to it. */
+export interface DerivedData {
   readonly tallies: Readonly<Record<string, number>>;
-  readonly marks: readonly string[];
+  readonly indexKeys: readonly string[];
 }
 
 export interface RowStoreOptions {
   readonly folder: string;
-  readonly derive: (key: string, row: unknown) => Derived;
+  readonly derive: (key: string, row: unknown) => DerivedData;
   readonly onBroken: (error: Error) => void;
 }
 
 interface PendingWrite {
   readonly key: string;
   /** Returning null deletes the row. */
-  readonly next: (known: unknown) => unknown;
-  readonly resolve: (rows: Merged<unknown>) => void;
+  readonly update: (existing: unknown) => unknown;
+  readonly resolve: (rows: MergeResult<unknown>) => void;
 }
 
-export interface Merged<Row> {
+export interface MergeResult<Row> {
   readonly before: Row | undefined;
   readonly after: Row;
 }
@@ -57,17 +57,17 @@ type Batch = Map<string, unknown>;
 const changeKey = (number: number): string => `change/${String(number).padStart(NUMBER_DIGITS, '0')}`;
 /** The range of all keys with this prefix. */
 const prefixRange = (prefix: string) => ({ gte: prefix, lt: `${prefix}\uffff` });
-const NOTHING: Derived = { tallies: {}, marks: [] };
+const EMPTY_DERIVED: DerivedData = { tallies: {}, indexKeys: [] };
 
 export class RowStore {
   /** Changes if the store is lost, which invalidates other servers' replication positions. */
   readonly id: string;
   readonly #level: Level;
   readonly #options: RowStoreOptions;
-  #last: number;
+  #lastChangeNumber: number;
   #tallies: Record<string, number>;
   #pending: PendingWrite[] = [];
-  #running: Promise<void> | null = null;
+  #writeLoop: Promise<void> | null = null;
   #isClosed = false;
 
   private constructor(
@@ -80,7 +80,7 @@ export class RowStore {
     this.#options = options;
     this.#level = level;
     this.id = id;
-    this.#last = last;
+    this.#lastChangeNumber = last;
     this.#tallies = tallies;
   }
 
@@ -90,11 +90,11 @@ export class RowStore {
       await level.open();
       const id = ((await level.get('id')) as string | undefined) ?? randomBytes(8).toString('hex');
       const tallies = ((await level.get('tallies')) as Record<string, number> | undefined) ?? {};
-      const { changes, last } = await countChanges(level);
+      const { changes, lastChangeNumber } = await countChanges(level);
       if (changes !== (tallies.rows ?? 0))
         throw new Error(`${tallies.rows} rows were written, but ${changes} were found`);
       await level.put('id', id, { sync: true });
-      return new RowStore(options, level, id, last, tallies);
+      return new RowStore(options, level, id, lastChangeNumber, tallies);
     } catch (error) {
       await level.close().catch(() => {});
       const { cause, message, code } = error as Error & { code?: string };
@@ -108,7 +108,7 @@ export class RowStore {
   }
 
   /** All rows whose key has this prefix. */
-  async below<Row>(prefix: string): Promise<Row[]> {
+  async listByPrefix<Row>(prefix: string): Promise<Row[]> {
     return ((await this.#level.values(prefixRange(prefix)).all()) as StoredRow<Row>[]).map(({ row }) => row);
   }
 
@@ -118,20 +118,24 @@ export class RowStore {
   }
 
   /** Resolves once the row is on stable storage, even if it already was. */
-  merge<Row>(key: string, row: Row, merged: (known: Row, other: Row) => Row): Promise<Merged<Row>> {
-    return this.#write(key, (known) => (known === undefined ? row : merged(known as Row, row))) as Promise<
-      Merged<Row>
-    >;
+  merge<Row>(
+    key: string,
+    row: Row,
+    mergeRows: (existing: Row, other: Row) => Row,
+  ): Promise<MergeResult<Row>> {
+    return this.#write(key, (existing) =>
+      existing === undefined ? row : mergeRows(existing as Row, row),
+    ) as Promise<MergeResult<Row>>;
   }
 
   /** Deletes a row without replicating the deletion. */
-  async forget(key: string): Promise<void> {
+  async deleteLocally(key: string): Promise<void> {
     await this.#write(key, () => null);
   }
 
-  /** The changes after `number`, in order. Only the latest change of each row is included. */
-  async changes(number: number, limit: number): Promise<Change[]> {
-    const range = { gt: changeKey(number), lt: 'change/\uffff', limit };
+  /** The changes after `afterNumber`, in order. Only the latest change of each row is included. */
+  async changes(afterNumber: number, limit: number): Promise<Change[]> {
+    const range = { gt: changeKey(afterNumber), lt: 'change/\uffff', limit };
     const entries = (await this.#level.iterator(range).all()) as [string, string][];
     const rows = (await this.#level.getMany(entries.map(([, key]) => key))) as (StoredRow | undefined)[];
     return entries.flatMap(([change, key], i) => {
@@ -141,8 +145,8 @@ export class RowStore {
   }
 
   /** Number of the last change. */
-  get last(): number {
-    return this.#last;
+  get lastChangeNumber(): number {
+    return this.#lastChangeNumber;
   }
 
   tally(name: string): number {
@@ -150,11 +154,11 @@ export class RowStore {
   }
 
   /** Stores a local value that is not replicated. */
-  async note(key: string, value: number): Promise<void> {
+  async setLocalValue(key: string, value: number): Promise<void> {
     await this.#level.put(`note/${key}`, value, { sync: true });
   }
 
-  async noted(key: string): Promise<number> {
+  async getLocalValue(key: string): Promise<number> {
     return ((await this.#level.get(`note/${key}`)) as number | undefined) ?? 0;
   }
 
@@ -169,17 +173,17 @@ export class RowStore {
   }
 
   async close(): Promise<void> {
-    while (this.#running) await this.#running;
+    while (this.#writeLoop) await this.#writeLoop;
     this.#isClosed = true;
     await this.#level.close();
   }
 
-  #write(key: string, next: PendingWrite['next']): Promise<Merged<unknown>> {
+  #write(key: string, update: PendingWrite['update']): Promise<MergeResult<unknown>> {
     // A request that was in flight at shutdown fails without breaking the store.
     if (this.#isClosed) return Promise.reject(new Error('the store is closed'));
     return new Promise((resolve) => {
-      this.#pending.push({ key, next, resolve });
-      this.#running ??= this.#writeAll();
+      this.#pending.push({ key, update, resolve });
+      this.#writeLoop ??= this.#writeAll();
     });
   }
 
@@ -193,26 +197,26 @@ export class RowStore {
         await new Promise(() => {}); // Pending writes are never acknowledged.
       }
     }
-    this.#running = null; // No await since the check above, so the next write starts a new loop.
+    this.#writeLoop = null; // No await since the check above, so the next write starts a new loop.
   }
 
   async #writeBatch(pendingWrites: readonly PendingWrite[]): Promise<void> {
     const keys = [...new Set(pendingWrites.map(({ key }) => key))];
-    const found = (await this.#level.getMany(keys)) as (StoredRow | undefined)[];
-    const rows = new Map(keys.map((key, i) => [key, found[i]]));
+    const storedRows = (await this.#level.getMany(keys)) as (StoredRow | undefined)[];
+    const rows = new Map(keys.map((key, i) => [key, storedRows[i]]));
     const batch: Batch = new Map();
     const tallies = { ...this.#tallies };
-    let last = this.#last;
-    const results = pendingWrites.map(({ key, next }) => {
-      const known = rows.get(key);
-      const after = next(known?.row);
-      if (after !== known?.row && !(after === null && known === undefined)) {
-        last = Math.max(last + 1, Date.now() * PER_MS);
+    let last = this.#lastChangeNumber;
+    const results = pendingWrites.map(({ key, update }) => {
+      const existing = rows.get(key);
+      const after = update(existing?.row);
+      if (after !== existing?.row && !(after === null && existing === undefined)) {
+        last = Math.max(last + 1, Date.now() * CHANGES_PER_MS);
         const stored = after === null ? undefined : { row: after, number: last };
-        this.#stageChange(batch, tallies, key, known, stored);
+        this.#stageChange(batch, tallies, key, existing, stored);
         rows.set(key, stored);
       }
-      return { before: known?.row, after };
+      return { before: existing?.row, after };
     });
     if (batch.size > 0) {
       batch.set('tallies', tallies);
@@ -221,42 +225,42 @@ export class RowStore {
       );
       await this.#level.batch<string, unknown>(writes, { sync: true });
       this.#tallies = tallies;
-      this.#last = last;
+      this.#lastChangeNumber = last;
     }
-    for (const [i, { resolve }] of pendingWrites.entries()) resolve(results[i] as Merged<unknown>);
+    for (const [i, { resolve }] of pendingWrites.entries()) resolve(results[i] as MergeResult<unknown>);
   }
 
   #stageChange(
     batch: Batch,
     tallies: Record<string, number>,
     key: string,
-    known?: StoredRow,
+    existing?: StoredRow,
     stored?: StoredRow,
   ): void {
-    const before = known ? this.#options.derive(key, known.row) : NOTHING;
-    const after = stored ? this.#options.derive(key, stored.row) : NOTHING;
+    const before = existing ? this.#options.derive(key, existing.row) : EMPTY_DERIVED;
+    const after = stored ? this.#options.derive(key, stored.row) : EMPTY_DERIVED;
     for (const [name, size] of Object.entries(before.tallies)) tallies[name] = (tallies[name] ?? 0) - size;
     for (const [name, size] of Object.entries(after.tallies)) tallies[name] = (tallies[name] ?? 0) + size;
-    tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (known ? 1 : 0);
-    for (const indexKey of before.marks) batch.set(indexKey, undefined);
-    for (const indexKey of after.marks) batch.set(indexKey, 1);
-    if (known) batch.set(changeKey(known.number), undefined);
+    tallies.rows = (tallies.rows ?? 0) + (stored ? 1 : 0) - (existing ? 1 : 0);
+    for (const indexKey of before.indexKeys) batch.set(indexKey, undefined);
+    for (const indexKey of after.indexKeys) batch.set(indexKey, 1);
+    if (existing) batch.set(changeKey(existing.number), undefined);
     if (stored) batch.set(changeKey(stored.number), key);
     batch.set(key, stored);
   }
 }
 
 /** Each row has exactly one change entry. Returns their count and the last number. */
-async function countChanges(level: Level): Promise<{ changes: number; last: number }> {
+async function countChanges(level: Level): Promise<{ changes: number; lastChangeNumber: number }> {
   let changes = 0;
-  let last = 0;
+  let lastChangeNumber = 0;
   const keys = level.keys(prefixRange('change/'));
   for (;;) {
-    const some = await keys.nextv(10_000);
-    if (some.length === 0) break;
-    changes += some.length;
-    last = Number(some.at(-1)?.slice('change/'.length));
+    const page = await keys.nextv(10_000);
+    if (page.length === 0) break;
+    changes += page.length;
+    lastChangeNumber = Number(page.at(-1)?.slice('change/'.length));
   }
   await keys.close();
-  return { changes, last };
+  return { changes, lastChangeNumber };
 }

@@ -9,8 +9,8 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { MailboxItem, MailboxStore } from './mailbox-store.ts';
 
-const EXPIRE_EVERY_MS = 60_000;
-const COMPARE_EVERY_MS = 86_400_000;
+const EXPIRY_INTERVAL_MS = 60_000;
+const RECONCILE_INTERVAL_MS = 86_400_000;
 const BATCH_SIZE = 500;
 const ORPHAN_AGE_MS = 3_600_000; // The row of a newer file may still be being written.
 
@@ -29,14 +29,14 @@ export interface Sweep {
   stop(): Promise<void>;
 }
 
-export async function removeDue(store: MailboxStore, nowMs: number): Promise<void> {
+export async function removeExpiredItems(store: MailboxStore, nowMs: number): Promise<void> {
   for (;;) {
-    const due = await store.due(nowMs, BATCH_SIZE);
+    const due = await store.listDue(nowMs, BATCH_SIZE);
     await Promise.all(
       due.map(({ mailbox, row }) =>
         row.goneAtMs === undefined
           ? store.mergeItem(mailbox, { ...row, goneAtMs: row.expiresAtMs ?? nowMs })
-          : store.forgetItem(mailbox, row),
+          : store.purgeTombstone(mailbox, row),
       ),
     );
     if (due.length < BATCH_SIZE) return;
@@ -59,7 +59,7 @@ export async function purgeMetadata(store: MailboxStore, nowMs: number): Promise
 }
 
 /** Returns the messages whose files are missing. */
-export async function compareFiles(
+export async function reconcileFiles(
   store: MailboxStore,
   nowMs: number,
   keepMs: number,
@@ -69,12 +69,12 @@ export async function compareFiles(
     for (const file of await store.files.list(mailbox)) {
       const row = await store.item(mailbox, file.name);
       if (row && row.goneAtMs === undefined && row.version === file.version) continue;
-      const found = statSync(store.fileOf(mailbox, file), { throwIfNoEntry: false });
-      if (!found || nowMs - found.mtimeMs < ORPHAN_AGE_MS) continue;
+      const stats = statSync(store.filePath(mailbox, file), { throwIfNoEntry: false });
+      if (!stats || nowMs - stats.mtimeMs < ORPHAN_AGE_MS) continue;
       if (row && (row.goneAtMs !== undefined || row.version > file.version))
         store.files.remove(mailbox, file);
       else {
-        const [atMs, sizeBytes] = [Math.round(found.mtimeMs), found.size];
+        const [atMs, sizeBytes] = [Math.round(stats.mtimeMs), stats.size];
         await store.mergeItem(mailbox, { ...file, atMs, sizeBytes, expiresAtMs: atMs + keepMs });
       }
     }
@@ -86,19 +86,19 @@ export async function compareFiles(
 
 export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
   let lost: MailboxItem[] = [];
-  let comparedAtMs = Number.NEGATIVE_INFINITY;
+  let reconciledAtMs = Number.NEGATIVE_INFINITY;
 
   async function sweep(): Promise<void> {
     const now = nowMs();
     if (now === null) return;
-    await removeDue(store, now);
-    if (performance.now() - comparedAtMs < COMPARE_EVERY_MS) return;
-    comparedAtMs = performance.now();
-    lost = await compareFiles(store, now, keepMs());
+    await removeExpiredItems(store, now);
+    if (performance.now() - reconciledAtMs < RECONCILE_INTERVAL_MS) return;
+    reconciledAtMs = performance.now();
+    lost = await reconcileFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
     await purgeMetadata(store, now);
   }
-  const jobs = startJobs(log, [{ name: 'mailbox sweep', intervalMs: EXPIRE_EVERY_MS, run: sweep }]);
+  const jobs = startJobs(log, [{ name: 'mailbox sweep', intervalMs: EXPIRY_INTERVAL_MS, run: sweep }]);
   return {
     lost() {
       lost = lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row));

@@ -17,11 +17,11 @@ import {
   type ResultOf,
   type VisitorPass,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
-import { derivedId } from '#node/storage/spool/spool-id.ts';
+import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { VisitorSite } from './visitor-site.ts';
 
-export interface Writer {
+export interface VisitorFormContext {
   readonly pass: VisitorPass;
   readonly opened: OpenPass;
   readonly language: Language;
@@ -35,35 +35,35 @@ export interface Writer {
 type Admission = ResultOf<typeof ADMIT_MESSAGE>;
 
 /** `admission` is the gateway's response, if the upload got that far. */
-type Received = UploadResult & { readonly admission: Admission | null };
+type ReceiveResult = UploadResult & { readonly admission: Admission | null };
 
-interface Folder {
+interface SpoolFolder {
   readonly path: string;
   readonly spool: SpoolWriter;
 }
 
-/** The function returns null, without reading the request, if the disk has no room for it. */
-export function messageReceiver(
+/** The returned function resolves to null, without reading the request, if the disk has no room for it. */
+export function createMessageReceiver(
   site: VisitorSite,
-): (request: FastifyRequest, writer: Writer) => Promise<Received | null> {
+): (request: FastifyRequest, formContext: VisitorFormContext) => Promise<ReceiveResult | null> {
   const { parent } = site;
   let gatewayKey = '';
-  let opening: Promise<Folder> | null = null;
+  let folderPromise: Promise<SpoolFolder> | null = null;
   const reset = (): void => {
-    opening = null; // Start over after a failed sync or a full disk.
+    folderPromise = null; // Start over after a failed sync or a full disk.
   };
 
-  async function openFolder(): Promise<Folder> {
+  async function openFolder(): Promise<SpoolFolder> {
     const path = await parent.visitorFolder({});
     const spool = await openSealedFolder(path, 'post', () => Buffer.from(gatewayKey, 'base64url'), reset);
     process.once('exit', () => rmSync(path, { recursive: true, force: true }));
     return { path, spool };
   }
 
-  async function folderFor(request: FastifyRequest): Promise<Folder | null> {
+  async function acquireFolder(request: FastifyRequest): Promise<SpoolFolder | null> {
     try {
-      opening ??= openFolder();
-      const folder = await opening;
+      folderPromise ??= openFolder();
+      const folder = await folderPromise;
       const sizeBytes = Number(request.headers['content-length'] ?? 0);
       return (await parent.hasRoomForVisitor({ sizeBytes })) ? folder : null;
     } catch {
@@ -74,7 +74,7 @@ export function messageReceiver(
 
   return async (request, { pass, opened, language, limits, formToken, defaultSubject, spoolKey }) => {
     gatewayKey = spoolKey;
-    const folder = await folderFor(request);
+    const folder = await acquireFolder(request);
     if (folder === null) return null;
     const upload = newUploadId();
     let form = { submission: '', subject: '', fromName: '' };
@@ -89,7 +89,7 @@ export function messageReceiver(
       push: sealed.push,
       abort: sealed.abort,
       async commit(files, content) {
-        id = derivedId(form.submission, JSON.stringify([opened.from, opened.to, form, content]));
+        id = deriveId(form.submission, JSON.stringify([opened.from, opened.to, form, content]));
         const params = { pass, id, sizeBytes: sealed.sizeBytes, peer: request.ip, language };
         admission = await site.call(request, ADMIT_MESSAGE, params).catch(() => null);
         if (admission?.kind !== 'admitted') {
@@ -102,12 +102,16 @@ export function messageReceiver(
     };
     const uploaded = await receiveUpload(request.raw, request.headers, {
       ...{ file, limits, formToken, fieldsFirst: true },
-      head(fields) {
-        const text = (name: string, charsMax: number): string =>
+      buildHeader(fields) {
+        const readField = (name: string, charsMax: number): string =>
           (fields.get(name) ?? '').slice(0, charsMax).toWellFormed().trim();
         const submission = fields.get('submission');
         if (submission === null) return 'cutOff';
-        form = { submission, subject: text('subject', 200) || defaultSubject, fromName: text('name', 100) };
+        form = {
+          submission,
+          subject: readField('subject', 200) || defaultSubject,
+          fromName: readField('name', 100),
+        };
         return {
           ...{ from: opened.from, fromName: form.fromName, to: [opened.to], cc: [], subject: form.subject },
           ...{ inReplyTo: '', references: '', quoted: '', atMs: Date.now() },

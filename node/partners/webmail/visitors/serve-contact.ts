@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import { cookieOf, cookieWriter, sendPage } from '#node/partners/page-kit/http.ts';
+import { cookieWriter, getCookie, sendPage } from '#node/partners/page-kit/http.ts';
 import { formatWait } from '#node/partners/page-kit/texts.ts';
 import { CHECK_CONTACT_CODE, SEND_CONTACT_CODE } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { ServeForm } from './serve-form.ts';
@@ -12,7 +12,7 @@ import { visitorTexts } from './texts.ts';
 import { codePage, problemPage, sentPage, startPage } from './visitor-pages.ts';
 import type { VisitorSite } from './visitor-site.ts';
 
-interface ContactVisit {
+interface ContactRequest {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
   readonly context: PageContext;
@@ -22,34 +22,36 @@ interface ContactVisit {
   readonly labels: readonly string[];
 }
 
-const field = ({ body }: FastifyRequest, name: string, charsMax: number): string =>
+const readField = ({ body }: FastifyRequest, name: string, charsMax: number): string =>
   body instanceof URLSearchParams ? (body.get(name) ?? '').trim().slice(0, charsMax) : '';
 
 export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm: ServeForm): void {
   const { hostPrefix, setForSession, remove } = cookieWriter(site.isTls);
-  const enteredCookie = `${hostPrefix}sealgate-contact-code`;
+  const pendingCookie = `${hostPrefix}sealgate-contact-code`;
   const ticketCookie = `${hostPrefix}sealgate-contact`;
-  const pages = async () => (await site.settings())?.contact?.pages ?? [];
-  const sendNoPage = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
-    sendPage(reply, 404, problemPage(await site.pageContextOf(request, null), 'noPage'));
+  const listPages = async () => (await site.settings())?.contact?.pages ?? [];
+  const sendNotFound = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
+    sendPage(reply, 404, problemPage(await site.loadPageContext(request, null), 'noPage'));
 
-  function route(method: 'GET' | 'POST', step: string, serve: (visit: ContactVisit) => unknown): void {
+  function route(method: 'GET' | 'POST', step: string, serve: (visit: ContactRequest) => unknown): void {
     app.route<{ Params: { domain: string } }>({
       method,
       url: `/contact/:domain${step}`,
       async handler(request, reply) {
-        const found = (await pages()).find(({ domain }) => domain === request.params.domain.toLowerCase());
-        if (!found) return sendNoPage(request, reply);
-        const path = `contact/${found.domain}`;
-        const context = await site.pageContextOf(request, `${path}${step}`, found.domain);
-        return serve({ request, reply, context, path, ...found });
+        const contactPage = (await listPages()).find(
+          ({ domain }) => domain === request.params.domain.toLowerCase(),
+        );
+        if (!contactPage) return sendNotFound(request, reply);
+        const path = `contact/${contactPage.domain}`;
+        const context = await site.loadPageContext(request, `${path}${step}`, contactPage.domain);
+        return serve({ request, reply, context, path, ...contactPage });
       },
     });
   }
 
   /** What the visitor entered to get the latest code. */
-  function pendingOf(request: FastifyRequest): { address: string; label: string } | null {
-    const parts = cookieOf(request, enteredCookie)?.split('.') ?? [];
+  function readPendingEntry(request: FastifyRequest): { address: string; label: string } | null {
+    const parts = getCookie(request, pendingCookie)?.split('.') ?? [];
     const [address, label] = parts.map((text) => Buffer.from(text, 'base64url').toString());
     return address && label ? { address, label } : null;
   }
@@ -61,44 +63,44 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     domain,
     path,
     labels,
-  }: ContactVisit): Promise<FastifyReply> {
+  }: ContactRequest): Promise<FastifyReply> {
     const { language } = context;
     const t = visitorTexts(language);
-    const entered = { address: field(request, 'address', 320), label: field(request, 'mailbox', 80) };
+    const entered = { address: readField(request, 'address', 320), label: readField(request, 'mailbox', 80) };
     const result = await site.call(request, SEND_CONTACT_CODE, {
       ...entered,
       domain,
       language,
       peer: request.ip,
     });
-    const showAgain = (status: number, error: string): FastifyReply =>
+    const showFormError = (status: number, error: string): FastifyReply =>
       sendPage(reply, status, startPage(context, { path, labels, ...entered }, error));
-    if (result === null) return showAgain(503, t('problems.unavailable.text'));
+    if (result === null) return showFormError(503, t('problems.unavailable.text'));
     if (result.kind === 'tooManyCodes') {
       const error = t('contact.tooManyCodes', { time: formatWait(language, result.waitMs) });
-      if (pendingOf(request)?.address !== entered.address) return showAgain(429, error);
+      if (readPendingEntry(request)?.address !== entered.address) return showFormError(429, error);
       // The last code may still arrive.
       const codeContext = { ...context, returnPath: `${path}/code` };
       return sendPage(reply, 429, codePage(codeContext, { path, ...entered }, error));
     }
-    if (result.kind !== 'sent') return showAgain(422, t(`contact.${result.kind}`));
+    if (result.kind !== 'sent') return showFormError(422, t(`contact.${result.kind}`));
     const encoded = [entered.address, entered.label].map((text) => Buffer.from(text).toString('base64url'));
-    setForSession(reply, enteredCookie, encoded.join('.'));
+    setForSession(reply, pendingCookie, encoded.join('.'));
     return reply.redirect(`${context.root}${path}/code`, 303);
   }
 
-  async function serveCode({ request, reply, context, domain, path }: ContactVisit): Promise<FastifyReply> {
-    const pending = pendingOf(request);
+  async function serveCode({ request, reply, context, domain, path }: ContactRequest): Promise<FastifyReply> {
+    const pending = readPendingEntry(request);
     if (pending === null) return reply.redirect(`${context.root}${path}`, 303);
     const show = (status: number, error: string | null): FastifyReply =>
       sendPage(reply, status, codePage(context, { path, ...pending }, error));
     if (request.method !== 'POST') return show(200, null);
     const t = visitorTexts(context.language);
-    const params = { ...pending, domain, code: field(request, 'code', 40) };
+    const params = { ...pending, domain, code: readField(request, 'code', 40) };
     const result = await site.call(request, CHECK_CONTACT_CODE, params);
     if (result === null) return show(503, t('problems.unavailable.text'));
     if (result.kind !== 'correct') return show(403, t(`contact.${result.kind}`));
-    remove(reply, enteredCookie);
+    remove(reply, pendingCookie);
     setForSession(reply, ticketCookie, result.ticket);
     return reply.redirect(`${context.root}${path}/write`, 303);
   }
@@ -109,10 +111,12 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     ['/contact/', '../'],
   ] as const)
     app.get(url, async (request, reply) => {
-      const [only, other] = (await pages()).filter(({ host }) => host === request.hostname.toLowerCase());
-      return only && !other
-        ? reply.redirect(`${root}contact/${only.domain}`, 303)
-        : sendNoPage(request, reply);
+      const [match, secondMatch] = (await listPages()).filter(
+        ({ host }) => host === request.hostname.toLowerCase(),
+      );
+      return match && !secondMatch
+        ? reply.redirect(`${root}contact/${match.domain}`, 303)
+        : sendNotFound(request, reply);
     });
   route('GET', '', ({ reply, context, path, labels }) =>
     sendPage(reply, 200, startPage(context, { path, labels, label: '', address: '' }, null)),
@@ -133,7 +137,7 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
     url: '/contact/:domain(^[a-z0-9.-]+$)/write',
     handler(request, reply) {
       const domain = encodeURIComponent(request.params.domain);
-      const ticket = cookieOf(request, ticketCookie);
+      const ticket = getCookie(request, ticketCookie);
       const startPath = `contact/${domain}`;
       return serveForm(request, reply, {
         ...{ pass: ticket === null ? null : { ticket }, domain },

@@ -10,8 +10,8 @@ import {
   type OpenPass,
   type VisitorPass,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
-import { messageReceiver } from './receive-message.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
+import { createMessageReceiver } from './receive-message.ts';
 import { visitorTexts } from './texts.ts';
 import { problemPage, writePage } from './visitor-pages.ts';
 import type { VisitorSettings, VisitorSite } from './visitor-site.ts';
@@ -21,7 +21,7 @@ const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 const POSTS_MAX = 40;
 const POSTS_PER_NETWORK_MAX = 5;
 
-export interface FormPlace {
+export interface FormTarget {
   /** Null if the visitor has none. */
   readonly pass: VisitorPass | null;
   /** These paths are relative to the root. `startPath` confirms the address again, and is null for an upload link. */
@@ -35,39 +35,42 @@ export interface FormPlace {
 export type ServeForm = (
   request: FastifyRequest,
   reply: FastifyReply,
-  place: FormPlace,
+  target: FormTarget,
 ) => Promise<FastifyReply>;
 
-interface Visit {
+interface FormRequest {
   readonly request: FastifyRequest;
   readonly reply: FastifyReply;
-  readonly place: FormPlace;
+  readonly target: FormTarget;
 }
 
-const fieldsOf = async ({ method, raw, headers }: FastifyRequest): Promise<URLSearchParams> =>
+const readFormFields = async ({ method, raw, headers }: FastifyRequest): Promise<URLSearchParams> =>
   method === 'POST' ? readFields(raw, headers) : new URLSearchParams();
 
-export function formServer(site: VisitorSite): ServeForm {
-  const receive = messageReceiver(site);
+export function createFormHandler(site: VisitorSite): ServeForm {
+  const receive = createMessageReceiver(site);
   /** The network of each post in progress. */
   const posts: string[] = [];
 
-  async function sendUnavailable({ request, reply, place }: Visit, message: string): Promise<FastifyReply> {
-    const context = await site.pageContextOf(request, null, place.domain);
+  async function sendUnavailable(
+    { request, reply, target }: FormRequest,
+    message: string,
+  ): Promise<FastifyReply> {
+    const context = await site.loadPageContext(request, null, target.domain);
     return sendPage(reply, 503, problemPage(context, 'unavailable', { message }));
   }
 
   async function sendClosed(
-    visit: Visit,
+    visit: FormRequest,
     domain: string | undefined,
     message: string,
   ): Promise<FastifyReply> {
-    const { request, reply, place } = visit;
-    const { startPath } = place;
-    const context = await site.pageContextOf(
+    const { request, reply, target } = visit;
+    const { startPath } = target;
+    const context = await site.loadPageContext(
       request,
-      message === '' ? place.path : null,
-      domain ?? place.domain,
+      message === '' ? target.path : null,
+      domain ?? target.domain,
     );
     if (startPath === null) return sendPage(reply, 410, problemPage(context, 'linkClosed', { message }));
     if (request.method !== 'POST') return reply.redirect(`${context.root}${startPath}`, 303);
@@ -75,13 +78,13 @@ export function formServer(site: VisitorSite): ServeForm {
   }
 
   async function serveOpen(
-    visit: Visit,
+    visit: FormRequest,
     pass: VisitorPass,
     opened: OpenPass,
     { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
   ): Promise<FastifyReply> {
-    const { request, reply, place } = visit;
-    const context = await site.pageContextOf(request, place.path, opened.to);
+    const { request, reply, target } = visit;
+    const context = await site.loadPageContext(request, target.path, opened.to);
     const { language } = context;
     const limits = { filesMax, bytesMax: attachmentsBytesMax, messageBytesMax: MESSAGE_BYTES_MAX };
     // Stays the same when the address is confirmed again, so that an open form can still be sent.
@@ -89,16 +92,16 @@ export function formServer(site: VisitorSite): ServeForm {
       .update(`visitor ${opened.from} ${opened.to}`)
       .digest('hex');
     const show = (status: number, fields: URLSearchParams, error: string | null): FastifyReply => {
-      const form = { ...place, pass: opened, limits, formToken, fields, submission: newUploadId() };
+      const form = { ...target, pass: opened, limits, formToken, fields, submission: newUploadId() };
       return sendPage(reply, status, writePage(context, form, error));
     };
     if (request.method !== 'POST') return show(200, new URLSearchParams(), null);
     const defaultSubject = visitorTexts(language)('link' in pass ? 'upload.subject' : 'contact.subject');
-    const writer = { pass, opened, language, limits, formToken, defaultSubject, spoolKey };
-    const received = await receive(request, writer);
+    const formContext = { pass, opened, language, limits, formToken, defaultSubject, spoolKey };
+    const received = await receive(request, formContext);
     if (received === null)
-      return show(503, await fieldsOf(request), problemText(language, 'unavailableText', limits));
-    if (received.kind === 'stored') return reply.redirect(`${context.root}${place.sentPath}`, 303);
+      return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
+    if (received.kind === 'stored') return reply.redirect(`${context.root}${target.sentPath}`, 303);
     const { admission, problem, fields, message } = received;
     if (admission?.kind === 'limited') return show(429, fields, problemText(language, admission, limits));
     if (admission?.kind === 'closed') return sendClosed(visit, admission.domain, message);
@@ -107,31 +110,31 @@ export function formServer(site: VisitorSite): ServeForm {
     return show(problem === 'unavailableText' ? 503 : 422, fields, problemText(language, problem, limits));
   }
 
-  async function serve(visit: Visit): Promise<FastifyReply> {
-    const { request, place } = visit;
-    const { pass } = place;
+  async function serve(visit: FormRequest): Promise<FastifyReply> {
+    const { request, target } = visit;
+    const { pass } = target;
     const settings = await site.settings();
-    const isOffered = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
-    const opened = isOffered ? await site.call(request, OPEN_PASS, { pass }) : ({ kind: 'closed' } as const);
+    const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
+    const opened = isEnabled ? await site.call(request, OPEN_PASS, { pass }) : ({ kind: 'closed' } as const);
     if (opened?.kind === 'open' && pass && settings) return serveOpen(visit, pass, opened, settings);
-    const message = (await fieldsOf(request)).get('message') ?? '';
+    const message = (await readFormFields(request)).get('message') ?? '';
     if (opened?.kind !== 'closed') return sendUnavailable(visit, message);
     return sendClosed(visit, 'domain' in opened ? opened.domain : undefined, message);
   }
 
-  return async (request, reply, place) => {
-    const visit = { request, reply, place };
+  return async (request, reply, target) => {
+    const visit = { request, reply, target };
     if (request.method !== 'POST') return serve(visit);
-    const network = networkOf(request.ip);
-    const ofNetwork = posts.filter((one) => one === network).length;
+    const network = toNetworkKey(request.ip);
+    const networkPostCount = posts.filter((postNetwork) => postNetwork === network).length;
     // Beyond the limits, a post is read only to return its text, and beyond twice the limits not at all.
-    const load = Math.max(posts.length / POSTS_MAX, ofNetwork / POSTS_PER_NETWORK_MAX);
+    const load = Math.max(posts.length / POSTS_MAX, networkPostCount / POSTS_PER_NETWORK_MAX);
     if (load >= 2) return sendUnavailable(visit, '');
     posts.push(network);
     try {
       return await (load < 1
         ? serve(visit)
-        : sendUnavailable(visit, (await fieldsOf(request)).get('message') ?? ''));
+        : sendUnavailable(visit, (await readFormFields(request)).get('message') ?? ''));
     } finally {
       posts.splice(posts.indexOf(network), 1);
     }

@@ -4,18 +4,18 @@ import { acceptForms, sendPage } from '#node/partners/page-kit/http.ts';
 import { UPLOAD_TOKEN } from '#node/partners/webmail/protocol/visitor-links.ts';
 import { MANAGE_UPLOAD_LINK, OPEN_PASS } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { serveContact } from './serve-contact.ts';
-import { formServer } from './serve-form.ts';
+import { createFormHandler } from './serve-form.ts';
 import { problemPage, revokePage, sentPage } from './visitor-pages.ts';
-import { type FrontEndParts, type VisitorSite, visitorSite } from './visitor-site.ts';
+import { createVisitorSite, type FrontEndDependencies, type VisitorSite } from './visitor-site.ts';
 
 /** The paths that the language selector may return to. */
 export const VISITOR_PATH = /^(?:contact|upload)\/[\w-][\w.-]{0,252}(?:\/(?:code|write|sent|revoke))?$/;
 
 type LinkRequest = FastifyRequest<{ Params: { token: string } }>;
 
-export function serveVisitors(root: FastifyInstance, parts: FrontEndParts): void {
-  const site = visitorSite(parts);
-  const serveForm = formServer(site);
+export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDependencies): void {
+  const site = createVisitorSite(dependencies);
+  const serveForm = createFormHandler(site);
   root.register(async (app) => {
     acceptForms(app);
     app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
@@ -37,7 +37,7 @@ export function serveVisitors(root: FastifyInstance, parts: FrontEndParts): void
         ? await site.call(request, OPEN_PASS, { pass: { link: token } })
         : null;
       const domain = opened?.kind === 'open' ? opened.to : opened?.domain;
-      const context = await site.pageContextOf(request, `${path}/sent`, domain);
+      const context = await site.loadPageContext(request, `${path}/sent`, domain);
       return sendPage(reply, 200, sentPage(context, { path, startPath: null }));
     });
     app.route({
@@ -60,8 +60,12 @@ async function serveRevocation(
     ? await site.call(request, MANAGE_UPLOAD_LINK, { secret, revokes: request.method === 'POST' })
     : ({ kind: 'unknown' } as const);
   if (link !== null && link.kind !== 'unknown')
-    return sendPage(reply, 200, revokePage(await site.pageContextOf(request, path, link.domain), path, link));
-  const context = await site.pageContextOf(request, path);
+    return sendPage(
+      reply,
+      200,
+      revokePage(await site.loadPageContext(request, path, link.domain), path, link),
+    );
+  const context = await site.loadPageContext(request, path);
   return link === null
     ? sendPage(reply, 503, problemPage(context, request.method === 'POST' ? 'notRevoked' : 'unavailable'))
     : sendPage(reply, 404, problemPage(context, 'noPage'));

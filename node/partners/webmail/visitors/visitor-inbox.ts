@@ -6,13 +6,13 @@ import { randomBytes } from 'node:crypto';
 import { lstatSync, rmSync, statfsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { visitorSubmissionId, visitorSubmissionName } from '#domain/partners/contact/visitor-submission.ts';
-import { sealedFileAt } from '#node/partners/webmail/compose/compose-calls.ts';
+import { sealedUploadPath } from '#node/partners/webmail/compose/compose-calls.ts';
 import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 
-const REMEMBERED_MAX = 10_000;
-const COPIES = 2; // Base64 adds a third, and other uploads are in progress.
+const SUBMITTED_IDS_MAX = 10_000;
+const DISK_SPACE_FACTOR = 2; // Base64 adds a third, and other uploads are in progress.
 
 export interface VisitorCalls {
   /** Returns the path of a new folder for the caller's uploads. */
@@ -23,27 +23,27 @@ export interface VisitorCalls {
 }
 
 /** Emptied with its parent when the server starts. */
-export const visitorFolders = ({ webmailWritten }: Pick<Layout, 'webmailWritten'>): string =>
-  join(webmailWritten, 'visitors');
+export const visitorFolders = ({ webmailDrafts }: Pick<Layout, 'webmailDrafts'>): string =>
+  join(webmailDrafts, 'visitors');
 
-export function visitorInbox(
-  layout: Pick<Layout, 'webmailWritten'>,
+export function createVisitorInbox(
+  layout: Pick<Layout, 'webmailDrafts'>,
   outbox: Pick<Outbox, 'put'>,
   freeBytesMin: number,
 ): VisitorCalls {
   const root = visitorFolders(layout);
-  const submitted = boundedCache<true>(REMEMBERED_MAX);
+  const submitted = boundedCache<true>(SUBMITTED_IDS_MAX);
   return {
     visitorFolder: () => join(root, randomBytes(8).toString('hex')),
     hasRoomForVisitor({ sizeBytes }) {
       const { bavail, bsize } = statfsSync(root);
-      return bavail * bsize - COPIES * sizeBytes >= freeBytesMin;
+      return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= freeBytesMin;
     },
     sendForVisitor({ folder, upload, id }) {
       const name = visitorSubmissionName(id);
       if (!/^[0-9a-f]{16}$/.test(basename(folder)) || visitorSubmissionId(name) === null)
         throw new Error('invalid folder or message ID');
-      const path = sealedFileAt(join(root, basename(folder)), 'post', upload);
+      const path = sealedUploadPath(join(root, basename(folder)), 'post', upload);
       if (!lstatSync(path).isFile()) throw new Error('not a file');
       if (submitted.has(id)) rmSync(path);
       else outbox.put(name, path);

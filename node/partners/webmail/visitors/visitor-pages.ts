@@ -11,7 +11,7 @@ import type {
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { visitorTexts } from './texts.ts';
 
-const alertIfAny = (error: string | null): Html | null => (error === null ? null : alertBox(error));
+const optionalAlert = (error: string | null): Html | null => (error === null ? null : alertBox(error));
 
 export interface StartForm {
   /** The path of the domain's contact page, relative to the root. */
@@ -25,13 +25,13 @@ export function startPage(context: PageContext, form: StartForm, error: string |
   const t = visitorTexts(context.language);
   const { path, labels, address } = form;
   const choices = labels.map((label) => {
-    const isChosen = label === form.label || labels.length === 1;
-    return html`<label class="person"><input type="radio" name="mailbox" value="${label}" required${isChosen && new Html(' checked')}> <span>${label}</span></label>`;
+    const isSelected = label === form.label || labels.length === 1;
+    return html`<label class="person"><input type="radio" name="mailbox" value="${label}" required${isSelected && new Html(' checked')}> <span>${label}</span></label>`;
   });
   return page(
     context,
     t('contact.title'),
-    html`${alertIfAny(error)}
+    html`${optionalAlert(error)}
 <p>${t('contact.lead')}</p>
 <form method="post" action="${context.root}${path}" class="stack">
 <fieldset class="people"><legend>${t('contact.mailbox')}</legend>${choices}</fieldset>
@@ -54,7 +54,7 @@ export function codePage(
   return page(
     context,
     t('contact.codeTitle'),
-    html`${alertIfAny(error)}
+    html`${optionalAlert(error)}
 <p>${t('contact.codeLead', { address })}</p>
 <form method="post" action="${root}${path}/code" class="stack">
 ${codeField(language, { hint: t('contact.codeHint', { minutes: CODE_VALID_MINUTES }) })}
@@ -97,7 +97,7 @@ export function writePage(context: PageContext, form: WriteForm, error: string |
   return page(
     context,
     t(startPath === null ? 'upload.title' : 'contact.writeTitle'),
-    html`${alertIfAny(error)}${lead && html`<p>${lead}</p>`}
+    html`${optionalAlert(error)}${lead && html`<p>${lead}</p>`}
 <dl class="about"><dt>${t('contact.from')}</dt><dd>${pass.from}</dd><dt>${t('contact.to')}</dt><dd>${pass.name}</dd></dl>
 ${composeForm(context, form.limits, {
   ...{ action: `${root}${form.path}`, formToken, storageKey: formToken, session: formToken, ...layout },
@@ -113,13 +113,13 @@ export function sentPage(
 ): string {
   const t = visitorTexts(context.language);
   const { root } = context;
-  const again = html`<a class="button" href="${root}${path}">${t(startPath === null ? 'upload.again' : 'contact.again')}</a>`;
+  const writeAgainLink = html`<a class="button" href="${root}${path}">${t(startPath === null ? 'upload.again' : 'contact.again')}</a>`;
   const signOut = html`<form method="post" action="${root}${startPath}/sign-out"><button type="submit" class="quiet">${t('common.signOut')}</button></form>`;
   return page(
     context,
     t('contact.sentTitle'),
     html`<p class="success" role="status">${t('contact.sent')}</p>
-<div class="ways">${again}${startPath !== null && signOut}</div>`,
+<div class="ways">${writeAgainLink}${startPath !== null && signOut}</div>`,
   );
 }
 

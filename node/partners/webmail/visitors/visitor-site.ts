@@ -2,7 +2,7 @@
 import type { FastifyRequest } from 'fastify';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { rateWaitMs } from '#domain/partners/contact/sending-limits.ts';
-import { usageLog } from '#node/partners/limits/usage-log.ts';
+import { createUsageLog } from '#node/partners/limits/usage-log.ts';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import {
   callGateway,
@@ -10,7 +10,7 @@ import {
   type RelayCall,
 } from '#node/partners/webmail/protocol/gateway-request.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
-import { networkOf } from '#node/platform/auth/lockout.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import type { Client } from '#node/platform/ipc/port.ts';
 import type { VisitorCalls } from './visitor-inbox.ts';
 
@@ -26,14 +26,14 @@ interface SettingsCall {
   shared(params: Record<never, never>): VisitorSettings | null;
 }
 
-export interface FrontEndParts {
+export interface FrontEndDependencies {
   readonly parent: Client<VisitorCalls & RelayCall & SettingsCall>;
   readonly isTls: boolean;
   /** `domain` selects the branding. */
-  pageContextOf(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
+  loadPageContext(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
 }
 
-export interface VisitorSite extends FrontEndParts {
+export interface VisitorSite extends FrontEndDependencies {
   /** Null until a gateway has connected. */
   settings(): Promise<VisitorSettings | null>;
   /** Returns null if no gateway responds. */
@@ -44,16 +44,16 @@ export interface VisitorSite extends FrontEndParts {
   ): Promise<Result | null>;
 }
 
-export function visitorSite(parts: FrontEndParts): VisitorSite {
-  const { parent } = parts;
-  const calls = usageLog();
+export function createVisitorSite(dependencies: FrontEndDependencies): VisitorSite {
+  const { parent } = dependencies;
+  const calls = createUsageLog();
   const settings = (): Promise<VisitorSettings | null> => parent.shared({});
   return {
-    ...parts,
+    ...dependencies,
     settings,
     async call(request, call, params) {
-      const [network, atMs] = [networkOf(request.ip), Date.now()];
-      if (rateWaitMs(calls.of(network), CALLS_PER_MINUTE_MAX, MINUTE_MS, atMs) > 0) return null;
+      const [network, atMs] = [toNetworkKey(request.ip), Date.now()];
+      if (rateWaitMs(calls.get(network), CALLS_PER_MINUTE_MAX, MINUTE_MS, atMs) > 0) return null;
       calls.add(network, { atMs, sizeBytes: 0 });
       const shared = await settings();
       return shared && callGateway(parent, shared, call, params);

@@ -9,19 +9,19 @@ import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { ConnectorPorts, IssuerFailure } from './connector.ts';
-import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
+import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
 
 const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
 const RESPONSE_BYTES_MAX = 1024 * 1024;
-const NONCES_TRIED_MAX = 3; // §6.5: each rejection brings a new nonce. A server that rejects them all is faulty.
+const NONCE_ATTEMPTS_MAX = 3; // §6.5: each rejection brings a new nonce. A server that rejects them all is faulty.
 
 type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
 
 export class AcmeError extends Error {
-  readonly answer: IssuerFailure;
+  readonly response: IssuerFailure;
   constructor(response: IssuerFailure) {
     super(response.why);
-    this.answer = response;
+    this.response = response;
   }
 }
 
@@ -30,19 +30,19 @@ export interface Problem {
   readonly status: number;
   /** Without the URN prefix. Empty if the server gives none. */
   readonly type: string;
-  readonly why: string;
+  readonly reason: string;
   /** The Retry-After time, if the server gave one. */
-  readonly askAtMs: number | null;
+  readonly retryAtMs: number | null;
 }
 
-export type Reply =
-  { readonly ok: true; readonly answer: HttpResponse } | { readonly ok: false; readonly problem: Problem };
+export type AcmeResult =
+  { readonly ok: true; readonly response: HttpResponse } | { readonly ok: false; readonly problem: Problem };
 
 export interface AcmeSession extends AcmeDirectory {
   /** The account key's thumbprint (RFC 7638). */
   readonly thumbprint: string;
   /** A null `payload` makes a POST-as-GET request (§6.3). */
-  post(url: string, payload: object | null): Promise<Reply>;
+  post(url: string, payload: object | null): Promise<AcmeResult>;
 }
 
 /** URLs from the server are requested without further checks, so they must be HTTPS. */
@@ -67,61 +67,65 @@ export async function openSession(
   issuer: AcmeServer,
   account: AcmeAccount,
 ): Promise<AcmeSession> {
-  const key = await accountKey(ports, account);
-  const exchange = httpExchange(ports, issuer);
+  const key = await loadAccountKey(ports, account);
+  const exchange = createHttpExchange(ports, issuer);
   const directory = await readDirectory(exchange, issuer.url);
   const { newNonce, newAccount } = directory;
   let nonce = '';
 
   /** `identity` is the account URL, or the key while there is no account (§6.2). */
-  async function post(url: string, payload: object | null, identity: object): Promise<Reply> {
+  async function post(url: string, payload: object | null, identity: object): Promise<AcmeResult> {
     for (let tries = 1; ; tries += 1) {
-      if (nonce === '') nonce = nonceOf(await exchange('HEAD', newNonce));
-      const head = toBase64UrlJson({ alg: 'ES256', ...identity, nonce, url });
+      if (nonce === '') nonce = readNonce(await exchange('HEAD', newNonce));
+      const header = toBase64UrlJson({ alg: 'ES256', ...identity, nonce, url });
       const body = payload === null ? '' : toBase64UrlJson(payload);
-      const signature = sign('sha256', Buffer.from(`${head}.${body}`), {
+      const signature = sign('sha256', Buffer.from(`${header}.${body}`), {
         key: key.secret,
         dsaEncoding: 'ieee-p1363',
       });
-      const jws = { protected: head, payload: body, signature: signature.toString('base64url') };
+      const jws = { protected: header, payload: body, signature: signature.toString('base64url') };
       const response = await exchange('POST', url, jws);
-      nonce = nonceOf(response);
-      if (response.status < 300) return { ok: true, answer: response };
-      const problem = problemOf(response, ports.nowMs());
-      if (problem.type !== 'badNonce' || tries === NONCES_TRIED_MAX) return { ok: false, problem };
+      nonce = readNonce(response);
+      if (response.status < 300) return { ok: true, response };
+      const problem = parseProblem(response, ports.nowMs());
+      if (problem.type !== 'badNonce' || tries === NONCE_ATTEMPTS_MAX) return { ok: false, problem };
     }
   }
 
-  const accountPayload = await accountRequest(ports, issuer, account, key.jwk, newAccount);
+  const accountPayload = await buildAccountRequest(ports, issuer, account, key.jwk, newAccount);
   const registered = await post(newAccount, accountPayload, { jwk: key.jwk }); // §7.3.1: returns the existing account.
   if (!registered.ok) throw toAcmeError(registered.problem);
-  const [kid = ''] = registered.answer.headers.location ?? [];
+  const [kid = ''] = registered.response.headers.location ?? [];
   const contact = account.contact && `mailto:${account.contact}`;
-  const known = accountSchema.safeParse(jsonOf(registered.answer)).data?.contact;
-  if (contact && known && !known.includes(contact)) await post(kid, { contact: [contact] }, { kid }); // §7.3.2
+  const knownContacts = accountSchema.safeParse(parseJsonBody(registered.response)).data?.contact;
+  if (contact && knownContacts && !knownContacts.includes(contact))
+    await post(kid, { contact: [contact] }, { kid }); // §7.3.2
   return { ...directory, thumbprint: key.thumbprint, post: (url, payload) => post(url, payload, { kid }) };
 }
 
 export async function readDirectory(exchange: Exchange, url: string): Promise<AcmeDirectory> {
-  const found = await exchange('GET', url);
-  const directory = directorySchema.safeParse(jsonOf(found));
-  if (found.status === 200 && directory.success) return directory.data;
-  const why = `no ACME directory found at this URL (HTTP status ${found.status})`;
-  throw new AcmeError({ kind: 'failed', why });
+  const response = await exchange('GET', url);
+  const directory = directorySchema.safeParse(parseJsonBody(response));
+  if (response.status === 200 && directory.success) return directory.data;
+  const reason = `no ACME directory found at this URL (HTTP status ${response.status})`;
+  throw new AcmeError({ kind: 'failed', why: reason });
 }
 
 /** For a problem that affects all requests, not just this user's. */
-export function toAcmeError({ why, askAtMs }: Problem): AcmeError {
-  return new AcmeError({ kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) });
+export function toAcmeError({ reason, retryAtMs }: Problem): AcmeError {
+  return new AcmeError({ kind: 'failed', why: reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) });
 }
 
-export function jsonOf({ bytes }: HttpResponse): unknown {
+export function parseJsonBody({ bytes }: HttpResponse): unknown {
   return parseJsonOrNull(Buffer.from(bytes).toString('utf8'));
 }
 
 type Exchange = (method: 'GET' | 'HEAD' | 'POST', url: string, body?: object) => Promise<HttpResponse>;
 
-export function httpExchange({ fetch }: ConnectorPorts, { trust }: Pick<AcmeServer, 'trust'>): Exchange {
+export function createHttpExchange(
+  { fetch }: ConnectorPorts,
+  { trust }: Pick<AcmeServer, 'trust'>,
+): Exchange {
   return async (method, url, body) => {
     const result = await fetch.exchange({
       method,
@@ -144,7 +148,7 @@ interface AccountKey {
   readonly thumbprint: string;
 }
 
-export async function accountKey(
+export async function loadAccountKey(
   { keys }: Pick<ConnectorPorts, 'keys'>,
   { key }: Pick<AcmeAccount, 'key'>,
 ): Promise<AccountKey> {
@@ -156,7 +160,7 @@ export async function accountKey(
 }
 
 /** §7.3, with an external account binding (§7.3.4) if the CA requires one. */
-async function accountRequest(
+async function buildAccountRequest(
   { keys }: ConnectorPorts,
   { user }: AcmeServer,
   { contact }: AcmeAccount,
@@ -167,22 +171,22 @@ async function accountRequest(
   if (user === null) return request;
   const macKeyText = await keys.openToken({ purpose: 'server-password', token: user.password });
   const macKey = Buffer.from(Buffer.from(macKeyText).toString('utf8').trim(), 'base64url');
-  const head = toBase64UrlJson({ alg: 'HS256', kid: user.name, url });
+  const header = toBase64UrlJson({ alg: 'HS256', kid: user.name, url });
   const payload = toBase64UrlJson(jwk);
-  const signature = createHmac('sha256', macKey).update(`${head}.${payload}`).digest('base64url');
-  return { ...request, externalAccountBinding: { protected: head, payload, signature } };
+  const signature = createHmac('sha256', macKey).update(`${header}.${payload}`).digest('base64url');
+  return { ...request, externalAccountBinding: { protected: header, payload, signature } };
 }
 
-const nonceOf = ({ headers }: HttpResponse): string => headers['replay-nonce']?.[0] ?? '';
+const readNonce = ({ headers }: HttpResponse): string => headers['replay-nonce']?.[0] ?? '';
 
 /** §6.7 */
-function problemOf(response: HttpResponse, atMs: number): Problem {
+function parseProblem(response: HttpResponse, atMs: number): Problem {
   const { status } = response;
-  const { type = '', detail = '' } = problemSchema.safeParse(jsonOf(response)).data ?? {};
+  const { type = '', detail = '' } = problemSchema.safeParse(parseJsonBody(response)).data ?? {};
   return {
     status,
     type: type.replace(/^urn:ietf:params:acme:error:/, ''),
-    why: shortLine(detail || type) || `the server returned HTTP status ${status}`,
-    askAtMs: retryAfter(response, atMs),
+    reason: toShortLine(detail || type) || `the server returned HTTP status ${status}`,
+    retryAtMs: readRetryAfter(response, atMs),
   };
 }

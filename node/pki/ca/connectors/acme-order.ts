@@ -25,7 +25,7 @@ export function readOrder(resume: string): StoredOrder | null {
   return resume.startsWith('{') ? (orderSchema.safeParse(JSON.parse(resume)).data ?? null) : null;
 }
 
-export const writeOrder = (order: StoredOrder): string => JSON.stringify(order);
+export const serializeOrder = (order: StoredOrder): string => JSON.stringify(order);
 
 /** RFC 8823 §3 (6.), RFC 8555 §8.1. `tokenPart1` is the part of the token that arrived by email. */
 export function challengeResponse({ account, joined, challenge }: StoredOrder, tokenPart1: string): string {

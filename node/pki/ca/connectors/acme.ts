@@ -8,20 +8,20 @@
  */
 import { z } from 'zod';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import {
   AcmeError,
   type AcmeSession,
   httpsUrl,
-  jsonOf,
   openSession,
   type Problem,
+  parseJsonBody,
   problemSchema,
   toAcmeError,
 } from './acme-client.ts';
-import { readOrder, type StoredOrder, writeOrder } from './acme-order.ts';
+import { readOrder, type StoredOrder, serializeOrder } from './acme-order.ts';
 import type { Connector, EnrolmentRequest, IssuerResponse } from './connector.ts';
-import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
+import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
 
 const CHALLENGE_POLL_MS = 10 * 60_000; // The email itself advances the order; this poll only detects that the CA gave up.
 const ORDER_POLL_MS = 10_000; // Time for the reply to arrive, or for the certificate to be issued.
@@ -64,15 +64,15 @@ interface Attempt {
   readonly atMs: number;
 }
 
-type Order = z.infer<typeof orderSchema> & { readonly askAtMs: number | null };
+type Order = z.infer<typeof orderSchema> & { readonly retryAtMs: number | null };
 
-const ask: Connector['ask'] = async (ports, issuer, request) => {
+const enrol: Connector['enrol'] = async (ports, issuer, request) => {
   if (!issuer.account) throw new Error('the ACME CA has no account');
   try {
     const session = await openSession(ports, issuer, issuer.account);
     return await resumeOrder({ session, enrolment: request, atMs: ports.nowMs() });
   } catch (error) {
-    if (error instanceof AcmeError) return error.answer;
+    if (error instanceof AcmeError) return error.response;
     throw error;
   }
 };
@@ -84,18 +84,18 @@ const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certifi
     const session = await openSession(ports, issuer, issuer.account);
     if (!session.revokeCert) return { kind: 'refused', why: 'the ACME server does not offer revocation' };
     const request = { certificate: Buffer.from(certificate.der).toString('base64url') };
-    let reply = await session.post(session.revokeCert, { ...request, reason: REASON_CODES[reason] });
-    if (!reply.ok && reply.problem.type === 'badRevocationReason')
-      reply = await session.post(session.revokeCert, request);
-    if (reply.ok && !confirmsRevocation(reply.answer)) throw unreadable();
-    if (reply.ok || reply.problem.type === 'alreadyRevoked') return { kind: 'revoked' };
-    const { problem } = reply;
+    let result = await session.post(session.revokeCert, { ...request, reason: REASON_CODES[reason] });
+    if (!result.ok && result.problem.type === 'badRevocationReason')
+      result = await session.post(session.revokeCert, request);
+    if (result.ok && !confirmsRevocation(result.response)) throw invalidResponseError();
+    if (result.ok || result.problem.type === 'alreadyRevoked') return { kind: 'revoked' };
+    const { problem } = result;
     // `unauthorized` concerns only this certificate here.
     if (problem.status >= 400 && problem.status < 500 && problem.status !== 429)
-      return { kind: 'refused', why: problem.why };
+      return { kind: 'refused', why: problem.reason };
     throw toAcmeError(problem);
   } catch (error) {
-    if (error instanceof AcmeError) return error.answer;
+    if (error instanceof AcmeError) return error.response;
     throw error;
   }
 };
@@ -104,16 +104,16 @@ const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certifi
 const confirmsRevocation = (response: HttpResponse): boolean =>
   response.status === 200 &&
   !/^\s*</.test(Buffer.from(response.bytes).toString('utf8')) &&
-  !problemSchema.safeParse(jsonOf(response)).data?.type;
+  !problemSchema.safeParse(parseJsonBody(response)).data?.type;
 
 /** Validates the directory URL that the CA publishes. */
-function addressOf(input: string): string | null {
+function normalizeUrl(input: string): string | null {
   const url = URL.parse(input.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
   return url.href;
 }
 
-export const acme: Connector = { settings: { user: 'optional' }, addressOf, ask, revoke };
+export const acme: Connector = { settings: { user: 'optional' }, normalizeUrl, enrol, revoke };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   const { session, enrolment } = attempt;
@@ -131,13 +131,13 @@ async function placeOrder(attempt: Attempt, joined: StoredOrder['joined']): Prom
   const identifiers = [{ type: 'email', value: enrolment.address }];
   const response = await post(attempt, session.newOrder, { identifiers });
   const url = httpsUrl.safeParse(response.headers.location?.[0]).data;
-  if (url === undefined) throw unreadable();
+  if (url === undefined) throw invalidResponseError();
   const stored = { url, account: session.thumbprint, joined };
   if (enrolment.resume === '') return advanceOrder(attempt, stored, parseOrder(attempt, response));
   // Record the new order first: reading the authorization triggers the email, which would otherwise be answered for the
   // previous order. If a CA keeps forgetting orders, new ones are placed with increasing delay.
   const since = joined === 'text' && { sinceMs: attempt.atMs };
-  return { kind: 'later', askAtMs: attempt.atMs, resume: writeOrder(stored), ...since };
+  return { kind: 'later', askAtMs: attempt.atMs, resume: serializeOrder(stored), ...since };
 }
 
 async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order): Promise<IssuerResponse> {
@@ -153,9 +153,9 @@ async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order)
     case 'processing':
       return pollLater(attempt, stored, order);
     case 'valid': {
-      if (order.certificate === undefined) throw unreadable();
+      if (order.certificate === undefined) throw invalidResponseError();
       const response = await post(attempt, order.certificate, null);
-      return { kind: 'issued', certificates: certificatesInFile(response.bytes).map(({ der }) => der) };
+      return { kind: 'issued', certificates: readCertificateFile(response.bytes).map(({ der }) => der) };
     }
     case 'invalid':
       return { kind: 'refused', why: await invalidOrderReason(attempt, order) };
@@ -172,9 +172,9 @@ async function completeChallenge(
     await attempt.session.post(stored.challenge.url, {}); // Safe to repeat (RFC 8555 §8.2). The order reports the result.
     return pollLater(attempt, stored, order);
   }
-  const retry = { askAtMs: attempt.atMs + CHALLENGE_POLL_MS };
+  const retry = { retryAtMs: attempt.atMs + CHALLENGE_POLL_MS };
   if (stored.challenge) return pollLater(attempt, stored, retry);
-  const { status, challenges } = await authorizationOf(attempt, order);
+  const { status, challenges } = await fetchAuthorization(attempt, order);
   if (status === 'valid') return pollLater(attempt, stored, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
   if (!found[0])
@@ -186,58 +186,58 @@ async function completeChallenge(
 function pollLater(
   { atMs }: Attempt,
   stored: StoredOrder,
-  { askAtMs }: Pick<Order, 'askAtMs'>,
+  { retryAtMs }: Pick<Order, 'retryAtMs'>,
 ): IssuerResponse {
-  const resume = writeOrder(stored);
+  const resume = serializeOrder(stored);
   const since = stored.answered && { sinceMs: stored.answered.atMs };
-  return { kind: 'later', askAtMs: askAtMs ?? atMs + ORDER_POLL_MS, resume, ...since };
+  return { kind: 'later', askAtMs: retryAtMs ?? atMs + ORDER_POLL_MS, resume, ...since };
 }
 
 /** Returns null if the CA no longer knows the order. */
 async function readOpenOrder(attempt: Attempt, url: string): Promise<Order | null> {
-  const reply = await attempt.session.post(url, null);
-  if (reply.ok) return parseOrder(attempt, reply.answer);
-  if (/^(?:404|410|403|401|400)$/.test(`${reply.problem.status}`) && reply.problem.type !== 'rateLimited')
+  const result = await attempt.session.post(url, null);
+  if (result.ok) return parseOrder(attempt, result.response);
+  if (/^(?:404|410|403|401|400)$/.test(`${result.problem.status}`) && result.problem.type !== 'rateLimited')
     return null;
-  throw toAcmeError(reply.problem);
+  throw toAcmeError(result.problem);
 }
 
-async function authorizationOf(
+async function fetchAuthorization(
   attempt: Attempt,
   { authorizations }: Order,
 ): Promise<z.infer<typeof authorizationSchema>> {
-  const parsed = authorizationSchema.safeParse(jsonOf(await post(attempt, authorizations[0]!, null)));
-  if (!parsed.success) throw unreadable();
+  const parsed = authorizationSchema.safeParse(parseJsonBody(await post(attempt, authorizations[0]!, null)));
+  if (!parsed.success) throw invalidResponseError();
   return parsed.data;
 }
 
 /** RFC 8555 §8: the reason is in the challenge or in the order. */
 async function invalidOrderReason(attempt: Attempt, order: Order): Promise<string> {
-  const { challenges } = await authorizationOf(attempt, order);
+  const { challenges } = await fetchAuthorization(attempt, order);
   const problems = [order.error, ...challenges.map(({ error }) => error)];
   const detail = problems
-    .map((item) => shortLine(item?.detail || item?.type || ''))
+    .map((item) => toShortLine(item?.detail || item?.type || ''))
     .find((item) => item !== '');
   return detail ?? 'the order failed; the server gave no reason';
 }
 
 async function post({ session }: Attempt, url: string, payload: object | null): Promise<HttpResponse> {
-  const reply = await session.post(url, payload);
-  if (reply.ok) return reply.answer;
-  const { problem } = reply;
+  const result = await session.post(url, payload);
+  if (result.ok) return result.response;
+  const { problem } = result;
   throw isServerProblem(problem)
     ? toAcmeError(problem)
-    : new AcmeError({ kind: 'refused', why: problem.why });
+    : new AcmeError({ kind: 'refused', why: problem.reason });
 }
 
 const isServerProblem = ({ status, type }: Problem): boolean =>
   status < 400 || status >= 500 || status === 429 || SERVER_PROBLEMS.test(type);
 
 function parseOrder({ atMs }: Attempt, response: HttpResponse): Order {
-  const parsed = orderSchema.safeParse(jsonOf(response));
-  if (!parsed.success) throw unreadable();
-  return { ...parsed.data, askAtMs: retryAfter(response, atMs) };
+  const parsed = orderSchema.safeParse(parseJsonBody(response));
+  if (!parsed.success) throw invalidResponseError();
+  return { ...parsed.data, retryAtMs: readRetryAfter(response, atMs) };
 }
 
-const unreadable = (): AcmeError =>
+const invalidResponseError = (): AcmeError =>
   new AcmeError({ kind: 'failed', why: 'the response is not valid ACME (RFC 8555)' });

@@ -44,7 +44,7 @@ export interface EnrolmentRequest {
   readonly resume: string;
 }
 
-/** `why` is one line for operators, using the server's message if there is one. */
+/** `reason` is one line for operators, using the server's message if there is one. */
 export type IssuerResponse =
   /** The user's certificate and its chain (DER) in any order. The caller validates them. */
   | { readonly kind: 'issued'; readonly certificates: readonly Uint8Array[] }
@@ -65,14 +65,14 @@ export type RevocationResponse =
   | { readonly kind: 'revoked' }
   /** The CA has the request, but has not carried it out yet. */
   | { readonly kind: 'pending'; readonly why: string }
-  /** `refused` concerns this certificate; `failed` may concern all. */
+  /** `refused` applies to this certificate; `failed` may apply to all certificates. */
   | IssuerFailure;
 
 /** The settings whose possible values a connection test can list. */
 export const LISTED_SETTINGS = ['product', 'organisationId', 'fingerprint'] as const;
 export type ListedSetting = (typeof LISTED_SETTINGS)[number];
 
-export interface Connected {
+export interface ConnectionTestResult {
   readonly kind: 'connected';
   readonly choices: Partial<Record<ListedSetting, readonly { readonly id: string; readonly name: string }[]>>;
 }
@@ -81,16 +81,16 @@ export interface Connector {
   /** The settings that apply to this protocol. */
   readonly settings: Readonly<Partial<Record<keyof ProtocolSettings | 'user', 'required' | 'optional'>>>;
   /** Checks the settings that are present. Returns a sentence for the operator, or null. */
-  problemWith?(issuer: ExternalIssuer): string | null;
+  validateSettings?(issuer: ExternalIssuer): string | null;
   /** Contacts the CA without ordering anything. Listed settings may still be missing. */
-  test?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Connected | IssuerFailure>;
+  test?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<ConnectionTestResult | IssuerFailure>;
   /** The protocol works only with RSA keys, of any size. */
   readonly requiresRsa?: true;
   /** Normalises the server URL that an operator entered for `ExternalIssuer.url`. Returns null if it is invalid. */
-  addressOf(input: string): string | null;
+  normalizeUrl(input: string): string | null;
   /** The key algorithm that the CA requires, or null if it does not say. */
-  wantedKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
-  ask(ports: EnrolmentPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
+  requiredKey?(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<KeyAlgorithm | null>;
+  enrol(ports: EnrolmentPorts, issuer: ExternalIssuer, request: EnrolmentRequest): Promise<IssuerResponse>;
   /** Absent if the protocol has no revocation. Idempotent. */
   revoke?(
     ports: ConnectorPorts,
@@ -106,12 +106,12 @@ export type HttpResponse = Extract<ExchangeResult, { kind: 'ok' }>;
 const MESSAGE_CHARS_MAX = 200;
 
 /** The Retry-After time (RFC 9110 §10.2.3, seconds or a date), or null if it is missing or invalid. */
-export function retryAfter({ headers }: Pick<HttpResponse, 'headers'>, atMs: number): number | null {
+export function readRetryAfter({ headers }: Pick<HttpResponse, 'headers'>, atMs: number): number | null {
   return parseRetryAfter(headers['retry-after']?.[0], atMs);
 }
 
 /** Shortens a server's message to one line that fits in a table. */
-export function shortLine(text: string): string {
+export function toShortLine(text: string): string {
   const line = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\s]+/gu, ' ').trim();
   return line.length > MESSAGE_CHARS_MAX ? `${line.slice(0, MESSAGE_CHARS_MAX)}…` : line;
 }

@@ -7,9 +7,9 @@
 import { z } from 'zod';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import type {
   Connector,
   ConnectorPorts,
@@ -18,9 +18,17 @@ import type {
   IssuerResponse,
   RevocationResponse,
 } from './connector.ts';
-import { shortLine } from './connector.ts';
-import { personalName } from './personal-name.ts';
-import { attempt, httpsUrl, jsonOf, jsonOrNull, openSecret, Stopped, send } from './session.ts';
+import { toShortLine } from './connector.ts';
+import { parsePersonalName } from './personal-name.ts';
+import {
+  catchIssuerError,
+  IssuerError,
+  openSecret,
+  parseHttpsUrl,
+  parseJsonResponse,
+  send,
+  tryParseJsonResponse,
+} from './session.ts';
 
 const MAILBOX = 'secure_email_mailbox';
 const SPONSOR = 'secure_email_sponsor';
@@ -30,7 +38,7 @@ const POLL_MS = 30_000;
 const SEARCHED_ORDERS_MAX = 20;
 
 /** The statuses of an order that will never yield a usable certificate. */
-const ENDED: readonly string[] = ['rejected', 'revoked', 'canceled', 'expired'];
+const TERMINAL_STATUSES: readonly string[] = ['rejected', 'revoked', 'canceled', 'expired'];
 const REASONS: readonly RevocationReason[] = [
   'keyCompromise',
   'affiliationChanged',
@@ -58,34 +66,34 @@ const organisationsSchema = z.object({
 });
 const errorSchema = z.object({ errors: z.array(z.object({ code: z.string(), message: z.string() })) });
 
-/** Stops unless the call succeeds. `rejection` is what status 400 or 404 means for this call. */
+/** Throws unless the call succeeds. `rejection` is what status 400 or 404 means for this call. */
 type Call = (
   method: 'GET' | 'POST' | 'PUT',
   path: string,
   options?: { readonly body?: object; readonly rejection?: 'refused' },
 ) => Promise<HttpResponse>;
 
-async function client(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Call> {
+async function createClient(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Call> {
   const key = (await openSecret(ports, issuer.secret as string)).trim();
-  if (!/^[\x21-\x7e]+$/.test(key)) throw new Stopped('failed', 'the API key contains invalid characters');
+  if (!/^[\x21-\x7e]+$/.test(key)) throw new IssuerError('failed', 'the API key contains invalid characters');
   const headers = { 'x-dc-devkey': key, 'content-type': 'application/json' };
   return async (method, path, { body, rejection } = {}) => {
     const json = body && Buffer.from(JSON.stringify(body));
     const response = await send(ports, issuer, { method, url: `${issuer.url}/${path}`, headers, body: json });
     const { status } = response;
     if (status >= 200 && status < 300) return response;
-    const errors = jsonOrNull(response, errorSchema)?.errors ?? [];
+    const errors = tryParseJsonResponse(response, errorSchema)?.errors ?? [];
     if (status === 401 || errors.some(({ code }) => code.includes('invalid_api_key')))
-      throw new Stopped('failed', 'DigiCert rejected the API key');
-    const why = shortLine(errors.map(({ code, message }) => `${message} (${code})`).join('; '));
+      throw new IssuerError('failed', 'DigiCert rejected the API key');
+    const reason = toShortLine(errors.map(({ code, message }) => `${message} (${code})`).join('; '));
     const kind = ((status === 400 || status === 404) && rejection) || 'failed';
-    throw new Stopped(kind, why || `the server returned HTTP status ${status}`);
+    throw new IssuerError(kind, reason || `the server returned HTTP status ${status}`);
   };
 }
 
 /** `name` is the order's ID or its certificate's serial number. */
 const readOrder = async (call: Call, name: string | number, rejection?: 'refused'): Promise<Order> =>
-  jsonOf(await call('GET', `order/certificate/${name}`, rejection && { rejection }), orderSchema);
+  parseJsonResponse(await call('GET', `order/certificate/${name}`, rejection && { rejection }), orderSchema);
 
 async function findOrder(call: Call, { address, request }: EnrolmentRequest): Promise<Order | null> {
   const query = new URLSearchParams({
@@ -93,17 +101,17 @@ async function findOrder(call: Call, { address, request }: EnrolmentRequest): Pr
     sort: '-date_created',
     limit: String(SEARCHED_ORDERS_MAX),
   });
-  const { orders } = jsonOf(await call('GET', `order/certificate?${query}`), ordersSchema);
+  const { orders } = parseJsonResponse(await call('GET', `order/certificate?${query}`), ordersSchema);
   for (const listed of orders ?? []) {
-    if (ENDED.includes(listed.status)) continue;
+    if (TERMINAL_STATUSES.includes(listed.status)) continue;
     const order = await readOrder(call, listed.id);
-    if (await mayBeFor(call, order, Buffer.from(request))) return order;
+    if (await mayMatchCsr(call, order, Buffer.from(request))) return order;
   }
   return null;
 }
 
-/** A pending order that does not show its CSR may be ours. Its certificate will tell. */
-async function mayBeFor(call: Call, { status, certificate }: Order, request: Buffer): Promise<boolean> {
+/** A pending order that does not show its CSR may be ours. Its certificate is checked once it is issued. */
+async function mayMatchCsr(call: Call, { status, certificate }: Order, request: Buffer): Promise<boolean> {
   if (certificate?.csr) return certificate.csr.replace(/\s/g, '').includes(request.toString('base64'));
   if (status !== 'issued' || !certificate?.id) return true;
   return (await download(call, certificate.id)).some(({ spki }) => request.includes(Buffer.from(spki)));
@@ -111,18 +119,18 @@ async function mayBeFor(call: Call, { status, certificate }: Order, request: Buf
 
 async function download(call: Call, certificateId: number): Promise<X509Certificate[]> {
   const { bytes } = await call('GET', `certificate/${certificateId}/download/format/pem_all`);
-  const certificates = certificatesInFile(bytes);
-  if (certificates.length === 0) throw new Stopped('failed', 'the download contains no certificate');
+  const certificates = readCertificateFile(bytes);
+  if (certificates.length === 0) throw new IssuerError('failed', 'the download contains no certificate');
   return certificates;
 }
 
-async function placeOrder(call: Call, issuer: ExternalIssuer, person: EnrolmentRequest): Promise<Order> {
+async function placeOrder(call: Call, issuer: ExternalIssuer, enrolment: EnrolmentRequest): Promise<Order> {
   const { product, organisationId } = issuer;
-  const name = product === SPONSOR ? personalName(person) : null;
+  const name = product === SPONSOR ? parsePersonalName(enrolment) : null;
   const body = {
     certificate: {
-      emails: [person.address],
-      csr: requestPem(person.request),
+      emails: [enrolment.address],
+      csr: csrToPem(enrolment.request),
       signature_hash: 'sha256',
       usage_designation: { primary_usage: 'dual_use' },
       ...(product !== MAILBOX && { common_name_indicator: name ? 'given_name_surname' : 'email_address' }),
@@ -130,23 +138,24 @@ async function placeOrder(call: Call, issuer: ExternalIssuer, person: EnrolmentR
     },
     ...(organisationId !== undefined && { organization: { id: Number(organisationId) } }),
     order_validity: { years: 1 },
-    auto_renew: 0, // It would be paid for, and have the old key.
+    auto_renew: 0, // An automatic renewal would be charged for and reuse the old key.
     skip_approval: true,
   };
   const placed = await call('POST', `order/certificate/${product}`, { body, rejection: 'refused' });
-  return readOrder(call, jsonOf(placed, z.object({ id })).id);
+  return readOrder(call, parseJsonResponse(placed, z.object({ id })).id);
 }
 
-async function outcomeOf(call: Call, order: Order, nowMs: number): Promise<IssuerResponse> {
+async function toIssuerResponse(call: Call, order: Order, nowMs: number): Promise<IssuerResponse> {
   const { status, certificate } = order;
-  if (ENDED.includes(status)) return { kind: 'refused', why: `order ${order.id} has the status "${status}"` };
+  if (TERMINAL_STATUSES.includes(status))
+    return { kind: 'refused', why: `order ${order.id} has the status "${status}"` };
   if (status !== 'issued' || !certificate?.id)
     return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: String(order.id) };
   return { kind: 'issued', certificates: (await download(call, certificate.id)).map(({ der }) => der) };
 }
 
 /** Null if the order shows no revocation. */
-function revocationOf({ status, requests }: Order): RevocationResponse | null {
+function revocationStatus({ status, requests }: Order): RevocationResponse | null {
   if (status === 'revoked') return { kind: 'revoked' };
   if (!requests?.some((request) => request.type === 'revoke' && request.status === 'pending')) return null;
   return { kind: 'pending', why: 'an administrator must approve the revocation in CertCentral' };
@@ -155,7 +164,7 @@ function revocationOf({ status, requests }: Order): RevocationResponse | null {
 export const digicert: Connector = {
   settings: { secret: 'required', product: 'required', organisationId: 'optional' },
 
-  problemWith({ product, organisationId }) {
+  validateSettings({ product, organisationId }) {
     if (product !== undefined && !PRODUCTS.includes(product))
       return `The product must be one of: ${PRODUCTS.join(', ')}.`;
     if (organisationId === undefined)
@@ -163,38 +172,38 @@ export const digicert: Connector = {
     return /^\d{1,15}$/.test(organisationId) ? null : 'The organisation ID must be a number.';
   },
 
-  addressOf(input) {
-    const url = httpsUrl(input);
+  normalizeUrl(input) {
+    const url = parseHttpsUrl(input);
     return url && `${url.origin}${url.pathname === '/' ? '/services/v2' : url.pathname}`;
   },
 
-  ask: (ports, issuer, person) =>
-    attempt(async () => {
-      const call = await client(ports, issuer);
+  enrol: (ports, issuer, enrolment) =>
+    catchIssuerError(async () => {
+      const call = await createClient(ports, issuer);
       const order =
-        person.resume === ''
-          ? ((await findOrder(call, person)) ?? (await placeOrder(call, issuer, person)))
-          : await readOrder(call, person.resume, 'refused');
-      return outcomeOf(call, order, ports.nowMs());
+        enrolment.resume === ''
+          ? ((await findOrder(call, enrolment)) ?? (await placeOrder(call, issuer, enrolment)))
+          : await readOrder(call, enrolment.resume, 'refused');
+      return toIssuerResponse(call, order, ports.nowMs());
     }),
 
   revoke: (ports, issuer, { certificate, reason }) =>
-    attempt(async () => {
-      const call = await client(ports, issuer);
+    catchIssuerError(async () => {
+      const call = await createClient(ports, issuer);
       const order = await readOrder(call, certificate.serial.toUpperCase(), 'refused');
-      const earlier = revocationOf(order);
-      if (earlier) return earlier;
+      const existing = revocationStatus(order);
+      if (existing) return existing;
       const body = { skip_approval: true, ...(REASONS.includes(reason) && { revocation_reason: reason }) };
       await call('PUT', `order/certificate/${order.id}/revoke`, { body, rejection: 'refused' });
-      const why = 'DigiCert accepted the revocation but has not completed it yet';
-      return revocationOf(await readOrder(call, order.id)) ?? { kind: 'pending', why };
+      const pendingReason = 'DigiCert accepted the revocation but has not completed it yet';
+      return revocationStatus(await readOrder(call, order.id)) ?? { kind: 'pending', why: pendingReason };
     }),
 
   test: (ports, issuer) =>
-    attempt(async () => {
-      const call = await client(ports, issuer);
-      const { products } = jsonOf(await call('GET', 'product'), productsSchema);
-      const { organizations } = jsonOf(await call('GET', 'organization'), organisationsSchema);
+    catchIssuerError(async () => {
+      const call = await createClient(ports, issuer);
+      const { products } = parseJsonResponse(await call('GET', 'product'), productsSchema);
+      const { organizations } = parseJsonResponse(await call('GET', 'organization'), organisationsSchema);
       const choices = {
         product: products.flatMap(({ name_id, name }) =>
           PRODUCTS.includes(name_id) ? { id: name_id, name } : [],

@@ -7,13 +7,13 @@ import { Asn1Error } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { type BerCursor, readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { ExchangeResult } from '#node/platform/fetch/port.ts';
 import type { Connector, ConnectorPorts, IssuerResponse } from './connector.ts';
-import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
+import { type HttpResponse, readRetryAfter, toShortLine } from './connector.ts';
 
 // CSR attributes (RFC 7030 §4.5.2). Only those that concern the key are used.
 
@@ -31,7 +31,7 @@ function requestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
     while (!cursor.atEnd) {
       const item = cursor.next();
       // Some servers list the curve as a bare OID.
-      const found = item.tag === TAG.oid ? CURVES[item.oid()] : keyOf(item.children());
+      const found = item.tag === TAG.oid ? CURVES[item.oid()] : readKeyAttribute(item.children());
       if (found) return found;
     }
   } catch (error) {
@@ -40,7 +40,7 @@ function requestedKeyAlgorithm(attributes: Uint8Array): KeyAlgorithm | null {
   return null;
 }
 
-function keyOf(attribute: BerCursor): KeyAlgorithm | undefined {
+function readKeyAttribute(attribute: BerCursor): KeyAlgorithm | undefined {
   const type = attribute.oid();
   const values = attribute.set();
   if (values.atEnd) return undefined;
@@ -57,27 +57,27 @@ const DEFAULT_RETRY_MS = 3_600_000; // For a server that omits the mandatory Ret
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
-const ask: Connector['ask'] = async (ports, issuer, { request, previous, resume }) => {
-  const exchange = await httpExchange(ports, issuer);
-  const enrol = async (operation: string) =>
+const enrol: Connector['enrol'] = async (ports, issuer, { request, previous, resume }) => {
+  const exchange = await createHttpExchange(ports, issuer);
+  const submit = async (operation: string) =>
     parseResponse(await exchange(operation, request), operation, ports, exchange);
-  if (resume !== '') return enrol(resume);
+  if (resume !== '') return submit(resume);
   if (previous) {
     // Many servers re-enrol only clients that present the old certificate in TLS, so fall back to a first enrolment.
-    const renewed = await enrol('simplereenroll');
+    const renewed = await submit('simplereenroll');
     if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
   }
-  return enrol('simpleenroll');
+  return submit('simpleenroll');
 };
 
 /** §4.5. Servers need not support this. */
-const wantedKey: Connector['wantedKey'] = async (ports, issuer) => {
-  const result = await (await httpExchange(ports, issuer))('csrattrs');
+const requiredKey: Connector['requiredKey'] = async (ports, issuer) => {
+  const result = await (await createHttpExchange(ports, issuer))('csrattrs');
   if (result.kind !== 'ok' || result.status !== 200) return null;
   return requestedKeyAlgorithm(Buffer.from(Buffer.from(result.bytes).toString('latin1'), 'base64'));
 };
 
-async function httpExchange(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
+async function createHttpExchange(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Exchange> {
   const { url, trust, identity } = issuer;
   const headers = await basicAuthHeader(ports.keys, issuer.user);
   const key = identity && (await ports.keys.openToken({ purpose: 'server-password', token: identity.key }));
@@ -102,14 +102,14 @@ function base64Lines(octets: Uint8Array): Buffer {
 }
 
 /** §3.2.2: the well-known path, with a label if the server hosts several CAs. */
-function addressOf(input: string): string | null {
+function normalizeUrl(input: string): string | null {
   const url = URL.parse(input.trim());
   if (url?.protocol !== 'https:' || url.username || url.password || url.search || url.hash) return null;
   const path = url.pathname.replace(/\/+$/, '').replace(/\/(?:simple(?:re)?enroll|cacerts)$/, '');
   return `${url.origin}${path || '/.well-known/est'}`;
 }
 
-export const est: Connector = { settings: { user: 'optional' }, addressOf, wantedKey, ask };
+export const est: Connector = { settings: { user: 'optional' }, normalizeUrl, requiredKey, enrol };
 
 async function parseResponse(
   result: ExchangeResult,
@@ -119,26 +119,26 @@ async function parseResponse(
 ): Promise<IssuerResponse> {
   if (result.kind !== 'ok') return { kind: 'failed', why: result.detail };
   const { status } = result;
-  const askAtMs = retryAfter(result, nowMs());
+  const retryAtMs = readRetryAfter(result, nowMs());
   if (status === 202)
-    return { kind: 'later', askAtMs: askAtMs ?? nowMs() + DEFAULT_RETRY_MS, resume: operation };
+    return { kind: 'later', askAtMs: retryAtMs ?? nowMs() + DEFAULT_RETRY_MS, resume: operation };
   if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
   if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
-    const why = errorText(result) || `the server returned HTTP status ${status}`;
-    if (status >= 400 && status < 500) return { kind: 'refused', why };
-    return { kind: 'failed', why, ...(askAtMs !== null && { askAtMs }) };
+    const reason = errorText(result) || `the server returned HTTP status ${status}`;
+    if (status >= 400 && status < 500) return { kind: 'refused', why: reason };
+    return { kind: 'failed', why: reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) };
   }
-  const issued = certificatesInFile(result.bytes);
+  const issued = readCertificateFile(result.bytes);
   if (issued.length === 0) return { kind: 'refused', why: 'the response contains no certificate' };
-  const chain = hasWholeChain(issued) ? [] : await authorityCertificates(exchange);
+  const chain = hasWholeChain(issued) ? [] : await fetchCaCertificates(exchange);
   return { kind: 'issued', certificates: [...issued, ...chain].map(({ der }) => der) };
 }
 
 /** §4.1. The certificate is usable without them, but recipients may lack the intermediate CAs. */
-async function authorityCertificates(exchange: Exchange): Promise<X509Certificate[]> {
+async function fetchCaCertificates(exchange: Exchange): Promise<X509Certificate[]> {
   const result = await exchange('cacerts');
-  return result.kind === 'ok' && result.status === 200 ? certificatesInFile(result.bytes) : [];
+  return result.kind === 'ok' && result.status === 200 ? readCertificateFile(result.bytes) : [];
 }
 
 function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
@@ -150,5 +150,5 @@ function hasWholeChain(certificates: readonly X509Certificate[]): boolean {
 function errorText({ headers, bytes }: HttpResponse): string {
   const [type = 'text/plain'] = headers['content-type'] ?? [];
   if (!/^text\/plain\b/i.test(type)) return '';
-  return shortLine(Buffer.from(bytes).toString('utf8'));
+  return toShortLine(Buffer.from(bytes).toString('utf8'));
 }

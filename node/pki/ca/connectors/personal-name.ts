@@ -1,6 +1,6 @@
 /** The given name and surname for a certificate that names a person. */
 import type { EnrolmentRequest } from './connector.ts';
-import { Stopped } from './session.ts';
+import { IssuerError } from './session.ts';
 
 const WORD = /\p{L}[\p{L}\p{M}'’-]*/u.source;
 const TWO_WORDS = new RegExp(`^(?<givenName>${WORD}) (?<surname>${WORD})$`, 'u');
@@ -9,17 +9,17 @@ const SURNAME_FIRST = new RegExp(
   'u',
 );
 
-/** Stops if the name is missing or ambiguous, because a public CA must revoke a certificate with a wrong name. */
-export function personalName(person: Pick<EnrolmentRequest, 'commonName' | 'givenName' | 'surname'>): {
+/** Throws if the name is missing or ambiguous, because a public CA must revoke a certificate with a wrong name. */
+export function parsePersonalName(user: Pick<EnrolmentRequest, 'commonName' | 'givenName' | 'surname'>): {
   readonly givenName: string;
   readonly surname: string;
 } {
-  const name = (person.commonName ?? '').trim().replace(/\s+/g, ' ');
+  const name = (user.commonName ?? '').trim().replace(/\s+/g, ' ');
   const { givenName, surname } =
-    person.givenName && person.surname
-      ? person
+    user.givenName && user.surname
+      ? user
       : ((TWO_WORDS.exec(name) ?? SURNAME_FIRST.exec(name))?.groups ?? {});
   if (givenName && surname) return { givenName, surname };
-  const why = `this product certifies a person; set the user's name to "Surname, Given names", without titles`;
-  throw new Stopped('refused', why);
+  const reason = `this product certifies a person; set the user's name to "Surname, Given names", without titles`;
+  throw new IssuerError('refused', reason);
 }

@@ -1,11 +1,11 @@
 /** What a SCEP server publishes without authentication: its capabilities and its certificates (RFC 8894 §3.5, §4.2). */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { ConnectorPorts, HttpResponse } from './connector.ts';
-import { Stopped, send, textOf } from './session.ts';
+import { IssuerError, responseText, send } from './session.ts';
 
 export interface ScepServer {
   /** In lower case. */
@@ -35,19 +35,19 @@ export function scepGet(
   });
 }
 
-/** Unverified. */
-export async function offeredCertificates(
+/** The certificates are not verified. */
+export async function fetchServerCertificates(
   ports: ConnectorPorts,
   issuer: ExternalIssuer,
 ): Promise<X509Certificate[]> {
   const response = await scepGet(ports, issuer, 'GetCACert');
-  const offered = response.status === 200 ? certificatesInFile(response.bytes) : [];
+  const offered = response.status === 200 ? readCertificateFile(response.bytes) : [];
   if (offered.length > 0) return offered;
-  const why = `no SCEP server found at this URL, or it does not know the CA name (HTTP status ${response.status})`;
-  throw new Stopped('failed', why);
+  const reason = `no SCEP server found at this URL, or it does not know the CA name (HTTP status ${response.status})`;
+  throw new IssuerError('failed', reason);
 }
 
-/** Stops unless the certificates match the pinned fingerprint. */
+/** Throws unless the certificates match the pinned fingerprint. */
 export async function verifyServer(
   ports: ConnectorPorts,
   issuer: ExternalIssuer,
@@ -55,39 +55,42 @@ export async function verifyServer(
 ): Promise<ScepServer> {
   const trusted = offered.filter((item) => item.sha256 === issuer.fingerprint && isCa(item)).slice(0, 1);
   if (trusted.length === 0) {
-    const why =
+    const reason =
       "the server's CA certificate does not have the configured fingerprint; it may have been renewed";
-    throw new Stopped('failed', why);
+    throw new IssuerError('failed', reason);
   }
   for (const parent of trusted) {
     if (isCa(parent))
-      trusted.push(...offered.filter((item) => !trusted.includes(item) && issued(parent, item)));
+      trusted.push(...offered.filter((item) => !trusted.includes(item) && isIssuerOf(parent, item)));
   }
-  const authorities = trusted.filter(isCa);
+  const caCertificates = trusted.filter(isCa);
   // Anything else above the pinned certificate could be forged.
   const roots = offered.filter(
-    (item) => issued(item, item) && !trusted.includes(item) && authorities.some((ca) => issued(item, ca)),
+    (item) =>
+      isIssuerOf(item, item) && !trusted.includes(item) && caCertificates.some((ca) => isIssuerOf(item, ca)),
   );
   const atMs = ports.nowMs();
-  const agents = trusted.filter((item) => !isCa(item));
+  const raCertificates = trusted.filter((item) => !isCa(item));
   // NDES has one RA certificate for signing and one for encryption. Without an RA, the lowest CA decrypts.
-  const candidates = agents.filter(({ extensions }) => extensions.keyUsage?.has('keyEncipherment') ?? true);
-  const recipient = (candidates.length > 0 ? candidates : authorities.slice(-1)).find(
+  const candidates = raCertificates.filter(
+    ({ extensions }) => extensions.keyUsage?.has('keyEncipherment') ?? true,
+  );
+  const recipient = (candidates.length > 0 ? candidates : caCertificates.slice(-1)).find(
     ({ notAfterMs }) => notAfterMs >= atMs,
   );
-  if (!recipient) throw new Stopped('failed', "the server's RA or CA certificate has expired");
+  if (!recipient) throw new IssuerError('failed', "the server's RA or CA certificate has expired");
   const key = recipient.publicKey;
   if (key?.asymmetricKeyType !== 'rsa' || keyStrength(key).strength === 'forbidden')
-    throw new Stopped('failed', "the server's RA or CA certificate has no usable RSA key");
+    throw new IssuerError('failed', "the server's RA or CA certificate has no usable RSA key");
   const response = await scepGet(ports, issuer, 'GetCACaps');
   return {
-    capabilities: new Set(response.status === 200 ? textOf(response).toLowerCase().split(/\s+/) : []),
+    capabilities: new Set(response.status === 200 ? responseText(response).toLowerCase().split(/\s+/) : []),
     trusted,
-    chain: [...authorities, ...roots],
+    chain: [...caCertificates, ...roots],
     recipient,
     issuerName: (isCa(recipient) ? recipient.subject : recipient.issuer).der,
   };
 }
 
-export const issued = (parent: X509Certificate, child: X509Certificate): boolean =>
+export const isIssuerOf = (parent: X509Certificate, child: X509Certificate): boolean =>
   child.issuer.key === parent.subject.key && child.isSignedBy(parent);

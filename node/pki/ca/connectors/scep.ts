@@ -3,25 +3,28 @@
  * encrypted, and the CA is pinned by `fingerprint`, so `url` may be plain HTTP. SCEP has no revocation.
  */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { unusableBecause } from '#domain/pki/certificates/external-request.ts';
+import { formatUnusableReason } from '#domain/pki/certificates/external-request.ts';
 import { encodeDer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import {
+  createSelfSignedCertificate,
+  createTransaction,
   type PkiRequest,
   readCertRep,
   SCEP_SCHEME,
-  selfSignedIdentity,
-  transactionFor,
   writePkiMessage,
 } from '#node/formats/crypto/scep/pki-message.ts';
 import { extension, usageBits } from '#node/formats/crypto/x509/certificate-content.ts';
-import { requestedIdentity, writeCertificateRequest } from '#node/formats/crypto/x509/certificate-request.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import {
+  readRequestIdentity,
+  writeCertificateRequest,
+} from '#node/formats/crypto/x509/certificate-request.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
@@ -32,10 +35,16 @@ import {
   type EnrolmentRequest,
   type HttpResponse,
   type IssuerResponse,
-  shortLine,
+  toShortLine,
 } from './connector.ts';
-import { issued, offeredCertificates, type ScepServer, scepGet, verifyServer } from './scep-server.ts';
-import { attempt, httpsUrl, openSecret, Stopped, send } from './session.ts';
+import {
+  fetchServerCertificates,
+  isIssuerOf,
+  type ScepServer,
+  scepGet,
+  verifyServer,
+} from './scep-server.ts';
+import { catchIssuerError, IssuerError, openSecret, parseHttpsUrl, send } from './session.ts';
 
 const POLL_MS = 60_000; // Someone has to approve the request.
 
@@ -48,50 +57,52 @@ const FAILURES: ReadonlyMap<string, string> = new Map([
   ['4', 'the CA does not know the request (badCertId)'],
 ]);
 
-interface Enrolment {
+interface EnrolmentContext {
   readonly ports: EnrolmentPorts;
   readonly issuer: ExternalIssuer;
   readonly server: ScepServer;
-  readonly person: EnrolmentRequest;
+  readonly request: EnrolmentRequest;
 }
 
-const signerFor =
+const createSigner =
   ({ keys }: EnrolmentPorts, keyId: string): Signer =>
   (scheme, tbs) =>
     keys.sign({ keyId, scheme, tbs });
 
-async function enrol(enrolment: Enrolment): Promise<IssuerResponse> {
-  const { ports, issuer, server, person } = enrolment;
-  const { keyId, previous, resume } = person;
-  const requested = requestedIdentity(person.request);
+async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
+  const { ports, issuer, server, request } = context;
+  const { keyId, previous, resume } = request;
+  const requested = readRequestIdentity(request.request);
   const newKey = async (): Promise<DecryptionKey> => ({
     keyId,
-    certificate: await selfSignedIdentity(requested, ports.nowMs(), signerFor(ports, keyId)),
+    certificate: await createSelfSignedCertificate(requested, ports.nowMs(), createSigner(ports, keyId)),
   });
   if (resume !== '') {
     const names = encodeDer(sequence(server.issuerName, requested.subject));
-    return exchange(enrolment, 'CertPoll', names, (resume === 'RenewalReq' && previous) || (await newKey()));
+    return exchange(context, 'CertPoll', names, (resume === 'RenewalReq' && previous) || (await newKey()));
   }
   const staticPassword = issuer.secret && (await openSecret(ports, issuer.secret));
-  if (previous && canRenew(enrolment, previous)) {
+  if (previous && canRenew(context, previous)) {
     // Fall back to a first enrolment: the server may reject the renewal, or the old key may have been lost with its HSM.
-    const csr = await requestWith(enrolment, staticPassword);
-    const renewed = await attempt(() => exchange(enrolment, 'RenewalReq', csr, previous)).catch(() => null);
+    const csr = await buildCsr(context, staticPassword);
+    const renewed = await catchIssuerError(() => exchange(context, 'RenewalReq', csr, previous)).catch(
+      () => null,
+    );
     if (renewed?.kind === 'issued' || renewed?.kind === 'later') return renewed;
   }
   const { challengeUrl } = issuer;
-  const password = challengeUrl ? await ndesPassword(ports, issuer, challengeUrl) : staticPassword;
-  return exchange(enrolment, 'PKCSReq', await requestWith(enrolment, password), await newKey());
+  const password = challengeUrl ? await fetchNdesPassword(ports, issuer, challengeUrl) : staticPassword;
+  return exchange(context, 'PKCSReq', await buildCsr(context, password), await newKey());
 }
 
-const canRenew = ({ ports, server }: Enrolment, { certificate }: DecryptionKey): boolean =>
+const canRenew = ({ ports, server }: EnrolmentContext, { certificate }: DecryptionKey): boolean =>
   server.capabilities.has('renewal') &&
   certificate.notAfterMs > ports.nowMs() &&
   certificate.publicKey?.asymmetricKeyType === 'rsa';
 
 /** The stored CSR is signed again, because the log must not contain the password. NDES selects its template by key usage. */
-function requestWith(
-  { ports, person }: Enrolment,
+function buildCsr(
+  { ports, request: person }: EnrolmentContext,
   challengePassword: string | undefined,
 ): Promise<Uint8Array> {
   const extensions = [
@@ -99,20 +110,20 @@ function requestWith(
     extension(OID.keyUsage, usageBits('digitalSignature', 'keyEncipherment'), 'critical'),
     extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
   ];
-  const request = { ...requestedIdentity(person.request), extensions, challengePassword };
-  return writeCertificateRequest(request, SCEP_SCHEME, signerFor(ports, person.keyId));
+  const request = { ...readRequestIdentity(person.request), extensions, challengePassword };
+  return writeCertificateRequest(request, SCEP_SCHEME, createSigner(ports, person.keyId));
 }
 
 /** `key` signs the request and decrypts the response. */
 async function exchange(
-  enrolment: Enrolment,
+  context: EnrolmentContext,
   type: PkiRequest['type'],
   content: Uint8Array,
   key: DecryptionKey,
 ): Promise<IssuerResponse> {
-  const { ports, server, person } = enrolment;
-  const transaction = transactionFor(requestedIdentity(person.request).publicKey);
-  const signer = { certificate: key.certificate, sign: signerFor(ports, key.keyId), atMs: ports.nowMs() };
+  const { ports, server, request } = context;
+  const transaction = createTransaction(readRequestIdentity(request.request).publicKey);
+  const signer = { certificate: key.certificate, sign: createSigner(ports, key.keyId), atMs: ports.nowMs() };
   const message = await writePkiMessage({
     type,
     content,
@@ -120,38 +131,38 @@ async function exchange(
     recipient: server.recipient,
     ...signer,
   });
-  const { status, bytes } = await pkiOperation(enrolment, message);
+  const { status, bytes } = await pkiOperation(context, message);
   if (status !== 200) {
     // EJBCA rejects some requests with an HTTP status instead of a SCEP message.
     const isRejected = status === 400 || status === 401 || status === 403;
-    const why = `the SCEP server returned HTTP status ${status}; its log has the reason`;
-    return { kind: isRejected ? 'refused' : 'failed', why };
+    const reason = `the SCEP server returned HTTP status ${status}; its log has the reason`;
+    return { kind: isRejected ? 'refused' : 'failed', why: reason };
   }
   const response = readCertRep(bytes, transaction, server.trusted);
   switch (response.status) {
     case 'invalid':
-      return { kind: 'failed', why: `the server's response ${response.why}` };
+      return { kind: 'failed', why: `the server's response ${response.reason}` };
     case 'pending':
-      return { kind: 'later', askAtMs: ports.nowMs() + POLL_MS, resume: person.resume || type };
+      return { kind: 'later', askAtMs: ports.nowMs() + POLL_MS, resume: request.resume || type };
     case 'failure': {
       const cause = FAILURES.get(response.failInfo) ?? 'the CA denied the request';
-      return { kind: 'refused', why: response.text ? `${cause}: ${shortLine(response.text)}` : cause };
+      return { kind: 'refused', why: response.text ? `${cause}: ${toShortLine(response.text)}` : cause };
     }
     case 'success':
-      return issuedCertificates(enrolment, response.envelope, key);
+      return readIssuedCertificates(context, response.envelope, key);
   }
 }
 
 /** §4.3 */
-function pkiOperation({ ports, issuer, server }: Enrolment, body: Buffer): Promise<HttpResponse> {
+function pkiOperation({ ports, issuer, server }: EnrolmentContext, body: Buffer): Promise<HttpResponse> {
   if (!server.capabilities.has('postpkioperation') && !server.capabilities.has('scepstandard'))
     return scepGet(ports, issuer, 'PKIOperation', body.toString('base64'));
   const headers = { 'content-type': 'application/x-pki-message' };
   return send(ports, issuer, { method: 'POST', url: `${issuer.url}?operation=PKIOperation`, headers, body });
 }
 
-async function issuedCertificates(
-  { ports, server }: Enrolment,
+async function readIssuedCertificates(
+  { ports, server }: EnrolmentContext,
   envelope: Uint8Array,
   key: DecryptionKey,
 ): Promise<IssuerResponse> {
@@ -162,10 +173,11 @@ async function issuedCertificates(
     weakCiphers: ['3des', 'des'], // Servers still use them, and the content is public.
   });
   if (content === null) return { kind: 'failed', why: "the server's response could not be decrypted" };
-  const leaves = certificatesInFile(toBuffer(content)).filter(
-    (item) => !isCa(item) && server.chain.some((ca) => issued(ca, item)),
+  const leaves = readCertificateFile(toBuffer(content)).filter(
+    (item) => !isCa(item) && server.chain.some((ca) => isIssuerOf(ca, item)),
   );
-  if (leaves.length === 0) return { kind: 'refused', why: unusableBecause('it is not from the pinned CA') };
+  if (leaves.length === 0)
+    return { kind: 'refused', why: formatUnusableReason('it is not from the pinned CA') };
   return { kind: 'issued', certificates: [...leaves, ...server.chain].map(({ der }) => der) };
 }
 
@@ -179,61 +191,67 @@ export const scep: Connector = {
   },
   requiresRsa: true, // §3.1: the response is encrypted to the key.
 
-  problemWith({ fingerprint, challengeUrl, user }) {
+  validateSettings({ fingerprint, challengeUrl, user }) {
     if (fingerprint !== undefined && !/^[0-9a-f]{64}$/.test(fingerprint))
       return 'The fingerprint must be SHA-256: 64 hexadecimal digits.';
     if ((challengeUrl === undefined) !== (user === null))
       return 'One-time passwords require both the NDES password URL and a user name.';
-    if (challengeUrl === undefined || httpsUrl(challengeUrl)) return null;
+    if (challengeUrl === undefined || parseHttpsUrl(challengeUrl)) return null;
     return 'The NDES password URL must begin with https:// and must not contain a password.';
   },
 
-  addressOf(input) {
+  normalizeUrl(input) {
     const url = URL.parse(input.trim());
     if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password) return null;
     return `${url.origin}${url.pathname}`;
   },
 
-  ask: (ports, issuer, person) =>
-    attempt(async () => {
-      const server = await verifyServer(ports, issuer, await offeredCertificates(ports, issuer));
-      return enrol({ ports, issuer, server, person });
+  enrol: (ports, issuer, enrolmentRequest) =>
+    catchIssuerError(async () => {
+      const server = await verifyServer(ports, issuer, await fetchServerCertificates(ports, issuer));
+      return enrol({ ports, issuer, server, request: enrolmentRequest });
     }),
 
   test: (ports, issuer) =>
-    attempt(async () => {
-      const offered = await offeredCertificates(ports, issuer);
-      if (!offered.some(isCa)) throw new Stopped('failed', 'the server offers no CA certificate');
+    catchIssuerError(async () => {
+      const offered = await fetchServerCertificates(ports, issuer);
+      if (!offered.some(isCa)) throw new IssuerError('failed', 'the server offers no CA certificate');
       const isPinned = offered.some(({ sha256 }) => sha256 === issuer.fingerprint);
       if (isPinned) await verifyServer(ports, issuer, offered);
       const fingerprint = offered
         .filter(isCa)
-        .map(({ sha256, subject }) => ({ id: sha256, name: nameText(subject) }));
+        .map(({ sha256, subject }) => ({ id: sha256, name: formatDn(subject) }));
       return { kind: 'connected', choices: { fingerprint } };
     }),
 };
 
 /**
  * One-time challenge passwords from the `mscep_admin` page of Microsoft's Network Device Enrollment Service (NDES).
- * Each call uses up one place in the server's password cache until the password is used or expires.
+ * Each call occupies one slot in the server's password cache until the password is used or expires.
  */
-async function ndesPassword(ports: ConnectorPorts, issuer: ExternalIssuer, url: string): Promise<string> {
+async function fetchNdesPassword(
+  ports: ConnectorPorts,
+  issuer: ExternalIssuer,
+  url: string,
+): Promise<string> {
   const headers = await basicAuthHeader(ports.keys, issuer.user);
   const response = await send(ports, issuer, { method: 'GET', url, headers });
-  const stop = (why: string): Stopped => new Stopped('failed', `no one-time password from NDES: ${why}`);
+  const failure = (reason: string): IssuerError =>
+    new IssuerError('failed', `no one-time password from NDES: ${reason}`);
   if (response.status === 401) {
     const allowsBasic = response.headers['www-authenticate']?.some((value) => /\bbasic\b/i.test(value));
-    throw stop(
+    throw failure(
       allowsBasic ? 'wrong user name or password' : 'enable Basic authentication for mscep_admin in IIS',
     );
   }
-  if (response.status !== 200) throw stop(`HTTP status ${response.status}`);
+  if (response.status !== 200) throw failure(`HTTP status ${response.status}`);
   const bytes = Buffer.from(response.bytes);
   const page = bytes.toString(bytes.includes(0) ? 'utf16le' : 'utf8');
   // The page is localised. In every language the password is bold, like the thumbprint, which has spaces.
   const password = [...page.matchAll(/<b>\s*([0-9a-f]{8,})\s*<\/b>/gi)].at(-1)?.[1];
   if (password) return password;
-  if (/password cache is full/i.test(page)) throw stop('its password cache is full');
-  if (/sufficient permission/i.test(page)) throw stop('the user may not enrol with the certificate template');
-  throw stop('the page shows none');
+  if (/password cache is full/i.test(page)) throw failure('its password cache is full');
+  if (/sufficient permission/i.test(page))
+    throw failure('the user may not enrol with the certificate template');
+  throw failure('the page shows none');
 }

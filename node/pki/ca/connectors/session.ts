@@ -1,34 +1,39 @@
 /**
- * For connectors that need several HTTP requests for one attempt. Any step can end the attempt by throwing `Stopped`,
- * which `attempt` turns into the connector's response.
+ * For connectors that need several HTTP requests for one attempt. Any step can end the attempt by throwing `IssuerError`,
+ * which `catchIssuerError` turns into the connector's response.
  */
 import type { z } from 'zod';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import type { ExchangeRequest } from '#node/platform/fetch/port.ts';
-import { type ConnectorPorts, type HttpResponse, type IssuerFailure, retryAfter } from './connector.ts';
+import { type ConnectorPorts, type HttpResponse, type IssuerFailure, readRetryAfter } from './connector.ts';
 
 const TIMEOUT_MS = 30_000;
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024; // A list of a few hundred orders or products.
 
-export class Stopped extends Error {
+export class IssuerError extends Error {
   readonly failure: IssuerFailure;
 
-  constructor(kind: IssuerFailure['kind'], why: string, askAtMs: number | null = null) {
-    super(why);
-    this.failure = kind === 'failed' && askAtMs !== null ? { kind, why, askAtMs } : { kind, why };
+  constructor(kind: IssuerFailure['kind'], reason: string, retryAtMs: number | null = null) {
+    super(reason);
+    this.failure =
+      kind === 'failed' && retryAtMs !== null
+        ? { kind, why: reason, askAtMs: retryAtMs }
+        : { kind, why: reason };
   }
 }
 
-export async function attempt<Result>(steps: () => Promise<Result>): Promise<Result | IssuerFailure> {
+export async function catchIssuerError<Result>(
+  steps: () => Promise<Result>,
+): Promise<Result | IssuerFailure> {
   try {
     return await steps();
   } catch (error) {
-    if (error instanceof Stopped) return error.failure;
+    if (error instanceof IssuerError) return error.failure;
     throw error;
   }
 }
 
-/** Stops if there is no response, or if the server is overloaded. */
+/** Throws if there is no response, or if the server is overloaded. */
 export async function send(
   { fetch, nowMs }: ConnectorPorts,
   { trust }: ExternalIssuer,
@@ -41,27 +46,27 @@ export async function send(
     timeoutMs: TIMEOUT_MS,
     bytesMax: RESPONSE_BYTES_MAX,
   });
-  if (result.kind !== 'ok') throw new Stopped('failed', result.detail);
+  if (result.kind !== 'ok') throw new IssuerError('failed', result.detail);
   if (result.status !== 429 && result.status !== 503) return result;
   const cause = result.status === 429 ? "the CA's rate limit was reached" : 'the CA is unavailable';
-  throw new Stopped('failed', `${cause} (HTTP status ${result.status})`, retryAfter(result, nowMs()));
+  throw new IssuerError('failed', `${cause} (HTTP status ${result.status})`, readRetryAfter(result, nowMs()));
 }
 
-export const textOf = ({ bytes }: HttpResponse): string => Buffer.from(bytes).toString('utf8');
+export const responseText = ({ bytes }: HttpResponse): string => Buffer.from(bytes).toString('utf8');
 
 /** Returns null unless the body is JSON of this shape. */
-export function jsonOrNull<Value>(response: HttpResponse, schema: z.ZodType<Value>): Value | null {
+export function tryParseJsonResponse<Value>(response: HttpResponse, schema: z.ZodType<Value>): Value | null {
   try {
-    return schema.parse(JSON.parse(textOf(response)));
+    return schema.parse(JSON.parse(responseText(response)));
   } catch {
     return null;
   }
 }
 
-/** Stops unless the body is JSON of this shape. */
-export function jsonOf<Value>(response: HttpResponse, schema: z.ZodType<Value>): Value {
-  const value = jsonOrNull(response, schema);
-  if (value === null) throw new Stopped('failed', "the response is not from the CA's API; check the URL");
+/** Throws unless the body is JSON of this shape. */
+export function parseJsonResponse<Value>(response: HttpResponse, schema: z.ZodType<Value>): Value {
+  const value = tryParseJsonResponse(response, schema);
+  if (value === null) throw new IssuerError('failed', "the response is not from the CA's API; check the URL");
   return value;
 }
 
@@ -70,7 +75,7 @@ export async function openSecret({ keys }: ConnectorPorts, token: string): Promi
 }
 
 /** An HTTPS URL without credentials, query or trailing slash. Null for anything else. */
-export function httpsUrl(input: string): URL | null {
+export function parseHttpsUrl(input: string): URL | null {
   const url = URL.parse(input.trim().replace(/\/+$/, ''));
   return url?.protocol === 'https:' && !(url.username || url.password || url.search || url.hash) ? url : null;
 }

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type {
   Connector,
@@ -17,9 +17,18 @@ import type {
   HttpResponse,
   IssuerResponse,
 } from './connector.ts';
-import { shortLine } from './connector.ts';
-import { personalName } from './personal-name.ts';
-import { attempt, httpsUrl, jsonOf, jsonOrNull, openSecret, Stopped, send, textOf } from './session.ts';
+import { toShortLine } from './connector.ts';
+import { parsePersonalName } from './personal-name.ts';
+import {
+  catchIssuerError,
+  IssuerError,
+  openSecret,
+  parseHttpsUrl,
+  parseJsonResponse,
+  responseText,
+  send,
+  tryParseJsonResponse,
+} from './session.ts';
 
 const POLL_MS = 10_000; // An order for a validated domain takes seconds.
 const COMMON_NAME_CHARS_MAX = 64;
@@ -42,7 +51,7 @@ const tasksSchema = z.array(z.object({ error: z.string().nullish() }));
 const errorSchema = z.object({ errorMessages: z.array(z.string()) });
 
 /** The statuses of an order that will never yield a usable certificate. */
-const ENDED: ReadonlyMap<string, string> = new Map([
+const TERMINAL_STATUSES: ReadonlyMap<string, string> = new Map([
   ['FAILED', 'failed'],
   ['REJECTED', 'was rejected'],
   ['REVOKED', 'was revoked'],
@@ -63,7 +72,7 @@ const REASONS: Partial<Record<RevocationReason, string>> = {
   cessationOfOperation: 'CESSATION_OF_OPERATION',
 };
 
-/** Stops unless the call succeeds. `rejection` is what status 400 or 404 means for this call. */
+/** Throws unless the call succeeds. `rejection` is what status 400 or 404 means for this call. */
 type Call = (path: string, body?: unknown, rejection?: 'refused') => Promise<HttpResponse>;
 
 async function signIn(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Call> {
@@ -73,120 +82,125 @@ async function signIn(ports: ConnectorPorts, issuer: ExternalIssuer): Promise<Ca
   const form = new URLSearchParams({ userSecret: await openSecret(ports, password) }).toString();
   const formType = { 'content-type': 'application/x-www-form-urlencoded' };
   const signedIn = await post(`jwt/${encodeURIComponent(name)}`, formType, form);
-  if (signedIn.status === 401) throw new Stopped('failed', 'SwissSign rejected the account name or API key');
-  if (signedIn.status !== 200) throw new Stopped('failed', `sign-in failed: ${errorText(signedIn)}`);
-  const [, token] = /^\s*"?([\w.-]{1,3900})"?\s*$/.exec(textOf(signedIn)) ?? [];
-  if (!token) throw new Stopped('failed', 'no SwissSign RA API found at this URL');
+  if (signedIn.status === 401)
+    throw new IssuerError('failed', 'SwissSign rejected the account name or API key');
+  if (signedIn.status !== 200) throw new IssuerError('failed', `sign-in failed: ${errorText(signedIn)}`);
+  const [, token] = /^\s*"?([\w.-]{1,3900})"?\s*$/.exec(responseText(signedIn)) ?? [];
+  if (!token) throw new IssuerError('failed', 'no SwissSign RA API found at this URL');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
   return async (path, body, rejection) => {
     const response = await post(path, headers, JSON.stringify(body ?? {}));
     const { status } = response;
     if (status === 200 || status === 204) return response;
-    throw new Stopped(((status === 400 || status === 404) && rejection) || 'failed', errorText(response));
+    throw new IssuerError(((status === 400 || status === 404) && rejection) || 'failed', errorText(response));
   };
 }
 
 const errorText = (response: HttpResponse): string =>
-  shortLine(jsonOrNull(response, errorSchema)?.errorMessages.join('; ') ?? '') ||
+  toShortLine(tryParseJsonResponse(response, errorSchema)?.errorMessages.join('; ') ?? '') ||
   `the server returned HTTP status ${response.status}`;
 
-async function productsOf(call: Call) {
-  return jsonOf(await call('clients'), clientsSchema).flatMap(({ name, products }) =>
+async function listProducts(call: Call) {
+  return parseJsonResponse(await call('clients'), clientsSchema).flatMap(({ name, products }) =>
     (products ?? []).map((product) => ({ ...product, client: name })),
   );
 }
 
-async function chosenProduct(
+async function getConfiguredProduct(
   call: Call,
   { product }: ExternalIssuer,
 ): Promise<z.infer<typeof productSchema>> {
-  const found = (await productsOf(call)).find(({ uuid }) => uuid === product);
-  if (!found) throw new Stopped('failed', `the account has no product ${product}`);
+  const found = (await listProducts(call)).find(({ uuid }) => uuid === product);
+  if (!found) throw new IssuerError('failed', `the account has no product ${product}`);
   return found;
 }
 
 const findOrders = async (call: Call, search: object): Promise<Order[]> =>
-  jsonOf(await call('orders', search), z.array(orderSchema));
+  parseJsonResponse(await call('orders', search), z.array(orderSchema));
 
 async function findOrPlaceOrder(
   call: Call,
   issuer: ExternalIssuer,
-  person: EnrolmentRequest,
+  enrolment: EnrolmentRequest,
 ): Promise<Order> {
-  const tag = `sealgate-${createHash('sha256').update(person.request).digest('hex').slice(0, 32)}`;
-  const earlier = (await findOrders(call, { tags: [tag] })).find(
-    ({ status, tags }) => !ENDED.has(status) && (tags?.includes(tag) ?? true),
+  const tag = `sealgate-${createHash('sha256').update(enrolment.request).digest('hex').slice(0, 32)}`;
+  const existing = (await findOrders(call, { tags: [tag] })).find(
+    ({ status, tags }) => !TERMINAL_STATUSES.has(status) && (tags?.includes(tag) ?? true),
   );
-  if (earlier) return earlier;
-  const { uuid, productName } = await chosenProduct(call, issuer);
+  if (existing) return existing;
+  const { uuid, productName } = await getConfiguredProduct(call, issuer);
   const order = {
     productReference: uuid,
-    csr: requestPem(person.request),
-    overrides: { subjectDN: subjectOf(productName, person) },
+    csr: csrToPem(enrolment.request),
+    overrides: { subjectDN: buildSubjectDn(productName, enrolment) },
     tags: [tag],
     acceptTandC: true,
   };
-  return jsonOf(await call('issue', order, 'refused'), orderSchema);
+  return parseJsonResponse(await call('issue', order, 'refused'), orderSchema);
 }
 
 /** "E-Mail ID Gold" products name the person, and the others only the mailbox. */
-function subjectOf(productName: string, person: EnrolmentRequest): string {
-  const escaped = (value: string): string => value.replace(/["+,;<=>\\]|^#/g, '\\$&'); // RFC 4514 §2.4
-  const address = escaped(person.address);
+function buildSubjectDn(productName: string, enrolment: EnrolmentRequest): string {
+  const escapeDnValue = (value: string): string => value.replace(/["+,;<=>\\]|^#/g, '\\$&'); // RFC 4514 §2.4
+  const address = escapeDnValue(enrolment.address);
   if (!/\bgold\b/i.test(productName))
-    return `${person.address.length > COMMON_NAME_CHARS_MAX ? 'e' : 'cn'}=${address}`;
-  const name = personalName(person);
-  const [givenName, surname] = [name.givenName, name.surname].map(escaped);
+    return `${enrolment.address.length > COMMON_NAME_CHARS_MAX ? 'e' : 'cn'}=${address}`;
+  const name = parsePersonalName(enrolment);
+  const [givenName, surname] = [name.givenName, name.surname].map(escapeDnValue);
   return `cn=${givenName} ${surname},gn=${givenName},sn=${surname},e=${address}`;
 }
 
-async function outcomeOf(call: Call, { uuid, status }: Order, nowMs: number): Promise<IssuerResponse> {
+async function toIssuerResponse(call: Call, { uuid, status }: Order, nowMs: number): Promise<IssuerResponse> {
   if (status === 'ISSUED') {
-    const chain = jsonOf(await call(`order/${uuid}/certificate/chain`), z.array(z.string()));
-    const der = (text: string): Buffer => Buffer.from(text.replace(/-----[A-Z ]+-----/g, ''), 'base64');
-    return { kind: 'issued', certificates: chain.map(der) };
+    const chain = parseJsonResponse(await call(`order/${uuid}/certificate/chain`), z.array(z.string()));
+    const toDer = (text: string): Buffer => Buffer.from(text.replace(/-----[A-Z ]+-----/g, ''), 'base64');
+    return { kind: 'issued', certificates: chain.map(toDer) };
   }
-  if (!ENDED.has(status)) return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: uuid };
-  const tasks = await attempt(async () => jsonOf(await call(`order/${uuid}/tasks`), tasksSchema));
+  if (!TERMINAL_STATUSES.has(status)) return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: uuid };
+  const tasks = await catchIssuerError(async () =>
+    parseJsonResponse(await call(`order/${uuid}/tasks`), tasksSchema),
+  );
   const cause = Array.isArray(tasks) ? tasks.find(({ error }) => error)?.error : null;
   return {
     kind: 'refused',
-    why: `order ${uuid} ${ENDED.get(status)}${cause ? `: ${shortLine(cause)}` : ''}`,
+    why: `order ${uuid} ${TERMINAL_STATUSES.get(status)}${cause ? `: ${toShortLine(cause)}` : ''}`,
   };
 }
 
 export const swisssign: Connector = {
   settings: { user: 'required', product: 'required' },
 
-  addressOf(input) {
-    const url = httpsUrl(input);
+  normalizeUrl(input) {
+    const url = parseHttpsUrl(input);
     return url && `${url.origin}${url.pathname.replace(/\/(?:v2)?$/, '')}/v2`;
   },
 
-  async wantedKey(ports, issuer) {
-    const product = await attempt(async () => chosenProduct(await signIn(ports, issuer), issuer));
+  async requiredKey(ports, issuer) {
+    const product = await catchIssuerError(async () =>
+      getConfiguredProduct(await signIn(ports, issuer), issuer),
+    );
     return 'uuid' in product ? (KEY_TYPES.get(product.keyType ?? '') ?? null) : null;
   },
 
-  ask: (ports, issuer, person) =>
-    attempt(async () => {
+  enrol: (ports, issuer, enrolment) =>
+    catchIssuerError(async () => {
       const call = await signIn(ports, issuer);
       const order =
-        person.resume === ''
-          ? await findOrPlaceOrder(call, issuer, person)
-          : jsonOf(await call(`order/${person.resume}`, undefined, 'refused'), orderSchema);
-      return outcomeOf(call, order, ports.nowMs());
+        enrolment.resume === ''
+          ? await findOrPlaceOrder(call, issuer, enrolment)
+          : parseJsonResponse(await call(`order/${enrolment.resume}`, undefined, 'refused'), orderSchema);
+      return toIssuerResponse(call, order, ports.nowMs());
     }),
 
   revoke: (ports, issuer, { certificate, reason }) =>
-    attempt(async () => {
+    catchIssuerError(async () => {
       const call = await signIn(ports, issuer);
       // The API does not say whether it writes leading zeros.
-      const digits = (serial: string): string => serial.toUpperCase().replace(/^0+/, '');
-      const serial = digits(certificate.serial);
+      const normalizeSerial = (serial: string): string => serial.toUpperCase().replace(/^0+/, '');
+      const serial = normalizeSerial(certificate.serial);
       const find = async (): Promise<Order | undefined> =>
         (await findOrders(call, { serialNumber: `*${serial}` })).find(
-          (item) => digits(item.certificate?.serial ?? '') === serial,
+          (item) => normalizeSerial(item.certificate?.serial ?? '') === serial,
         );
       const order = await find();
       if (!order?.certificate) return { kind: 'refused', why: 'the account has no such certificate' };
@@ -203,8 +217,8 @@ export const swisssign: Connector = {
     }),
 
   test: (ports, issuer) =>
-    attempt(async () => {
-      const products = await productsOf(await signIn(ports, issuer));
+    catchIssuerError(async () => {
+      const products = await listProducts(await signIn(ports, issuer));
       const product = products.map(({ uuid, productName, client }) => ({
         id: uuid,
         name: `${productName} (${client})`,

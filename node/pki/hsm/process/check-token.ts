@@ -16,7 +16,8 @@ import type { Token } from './token.ts';
 const SECRET_BYTES = 32;
 const TBS = Buffer.from('Sealgate tries a signature');
 
-const spkiKey = (key: Uint8Array) => createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
+const importSpki = (key: Uint8Array) =>
+  createPublicKey({ key: Buffer.from(key), type: 'spki', format: 'der' });
 
 function assertSame(actual: Uint8Array, expected: Uint8Array): void {
   if (!Buffer.from(actual).equals(expected)) throw new Error('the token returned an incorrect result');
@@ -43,18 +44,18 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     const signature = await token.sign({ uri, scheme, tbs: TBS });
     const padding = scheme.scheme === 'rsa-pss' ? { padding: constants.RSA_PKCS1_PSS_PADDING } : {};
     const hash = 'hash' in scheme ? scheme.hash : null;
-    if (!verify(hash, TBS, { key: spkiKey(publicKey), ...padding }, signature))
+    if (!verify(hash, TBS, { key: importSpki(publicKey), ...padding }, signature))
       throw new Error('the signature is wrong');
   };
 
-  const refuseLimit = async (to: SealingLimit['to']): Promise<void> => {
+  const assertNoLimit = async (to: SealingLimit['to']): Promise<void> => {
     const limit = await token.sealingLimit({});
     if (limit && (limit.to === to || limit.to === 'seal'))
       throw new Error(`the token rejects ${limit.rejected}`);
   };
 
   await check('seal', async () => {
-    await refuseLimit('seal');
+    await assertNoLimit('seal');
     await token.makeSealingKey({ id });
     const secret = randomBytes(SECRET_BYTES);
     const sealed = await token.seal({ id, name: id, secret });
@@ -70,8 +71,8 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     });
   await token.removeSealingKey({ id }).catch(() => {}); // The rows above already report any problem.
   await check('move-sealing-key', async () => {
-    await refuseLimit('share');
-    const key = spkiKey(await token.wrappingKey({}));
+    await assertNoLimit('share');
+    const key = importSpki(await token.wrappingKey({}));
     const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));
     await token.takeSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
   });
@@ -84,7 +85,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
   );
   await check('rsa-decrypt', () =>
     withKey(rsa, async ({ uri, publicKey }) => {
-      const key = spkiKey(publicKey);
+      const key = importSpki(publicKey);
       const secret = randomBytes(SECRET_BYTES);
       const request = { uri, lengthBytes: SECRET_BYTES };
       const pkcs1 = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
@@ -105,7 +106,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
     withKey(curve, async ({ uri, publicKey }) => {
       const other = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
-      const expected = diffieHellman({ privateKey: other.privateKey, publicKey: spkiKey(publicKey) });
+      const expected = diffieHellman({ privateKey: other.privateKey, publicKey: importSpki(publicKey) });
       assertSame(await token.deriveSharedSecret({ uri, peerPublicKey }), expected);
     }),
   );

@@ -40,45 +40,45 @@ export function readPin(source: PinSource | undefined): PinRead {
   }
 }
 
-export interface RefusedPins {
+export interface RejectedPins {
   has(pin: string): boolean;
-  /** The record is never mistaken for `usualPin`, so that a typing error cannot block the PIN in use. */
-  add(pin: string, usualPin?: string | null): void;
+  /** The record is never mistaken for `currentPin`, so that a typing error cannot block the PIN in use. */
+  add(pin: string, currentPin?: string | null): void;
   clear(): void;
 }
 
 /** More attempts than any token allows. */
-const REFUSED_MAX = 20;
+const REJECTED_MAX = 20;
 
 /** Stored in one file, with a line for each PIN rejected since the last successful login. */
-export function refusedPins(path: string): RefusedPins {
+export function createRejectedPinStore(path: string): RejectedPins {
   const saltedHash = (pin: string, salt: string): string =>
     `${salt} ${scryptSync(pin, Buffer.from(salt, 'hex'), 1).toString('hex')}`;
-  const lines = (): string[] => (readTextIfExists(path) ?? '').split('\n').filter((line) => line !== '');
+  const readLines = (): string[] => (readTextIfExists(path) ?? '').split('\n').filter((line) => line !== '');
   const isRecorded = (pin: string): boolean =>
-    lines().some((line) => saltedHash(pin, line.split(' ')[0]!) === line);
-  function newRecord(pin: string, usualPin?: string | null): string {
+    readLines().some((line) => saltedHash(pin, line.split(' ')[0]!) === line);
+  function newRecord(pin: string, currentPin?: string | null): string {
     const salt = randomBytes(16).toString('hex');
     const record = saltedHash(pin, salt);
-    const isAmbiguous = usualPin && usualPin !== pin && saltedHash(usualPin, salt) === record;
-    return isAmbiguous ? newRecord(pin, usualPin) : record;
+    const isAmbiguous = currentPin && currentPin !== pin && saltedHash(currentPin, salt) === record;
+    return isAmbiguous ? newRecord(pin, currentPin) : record;
   }
   /** A cache, because the hash is slow and every message waiting for the token triggers a check. */
-  const known = new Set<string>();
+  const cache = new Set<string>();
   return {
     has(pin) {
-      const isRefused = known.has(pin) || isRecorded(pin);
-      if (isRefused) known.add(pin);
-      return isRefused;
+      const isRejected = cache.has(pin) || isRecorded(pin);
+      if (isRejected) cache.add(pin);
+      return isRejected;
     },
-    add(pin, usualPin) {
-      known.add(pin);
+    add(pin, currentPin) {
+      cache.add(pin);
       if (isRecorded(pin)) return; // A second entry with a different salt would reveal more bits.
-      const all = [...lines(), newRecord(pin, usualPin)];
-      writeDurable(path, all.slice(-REFUSED_MAX).join('\n'));
+      const records = [...readLines(), newRecord(pin, currentPin)];
+      writeDurable(path, records.slice(-REJECTED_MAX).join('\n'));
     },
     clear() {
-      known.clear();
+      cache.clear();
       rmSync(path, { force: true });
     },
   };

@@ -10,14 +10,14 @@
 import { Worker } from 'node:worker_threads';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ThreadData, ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
-import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
+import type { TokenSelector } from '#node/pki/hsm/thread/token-session.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 interface PendingJob {
   readonly job: ThreadJob;
   readonly threadId?: number | undefined;
   isTimedOut?: boolean;
-  end(response: ThreadResult): void;
+  settle(response: ThreadResult): void;
 }
 
 interface Thread {
@@ -31,16 +31,16 @@ interface Thread {
 }
 
 export interface SessionPool {
-  /** Rejects with `slow` after `limitMs`, including time in the queue. `threadId` pins the job to that thread while it exists. */
-  run(job: ThreadJob, limitMs: number, threadId?: number): Promise<ThreadResult>;
+  /** Rejects with `slow` after `timeoutMs`, including time in the queue. `threadId` pins the job to that thread while it exists. */
+  run(job: ThreadJob, timeoutMs: number, threadId?: number): Promise<ThreadResult>;
   readonly inUse: number;
   /**
    * Reinitialises the module (C_Finalize). Many modules need this to detect a new token, and others to recover a broken
-   * connection. Returns false if an operation is still running or the module takes longer than `limitMs`.
+   * connection. Returns false if an operation is still running or the module takes longer than `timeoutMs`.
    */
-  reload(limitMs: number): Promise<boolean>;
+  reload(timeoutMs: number): Promise<boolean>;
   /** Whether every session, or a reload, has been hanging for this long. */
-  isStuck(forMs: number): boolean;
+  isStuck(durationMs: number): boolean;
   stop(): Promise<void>;
 }
 
@@ -54,7 +54,7 @@ const DRAIN_MS_MAX = 1000;
 const BACKOFF_MS = 60_000;
 const RELOAD: ThreadJob = { operation: 'finalize', request: null };
 
-export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPool {
+export function createSessionPool(selector: TokenSelector, sessionsMax: number): SessionPool {
   const threads = new Set<Thread>();
   const queue: PendingJob[] = [];
   const openLock = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
@@ -68,9 +68,9 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     return [...threads].filter(({ backoffUntilMs }) => backoffUntilMs <= nowMs);
   }
 
-  function open(): Thread {
+  function spawnThread(): Thread {
     const worker = new Worker(new URL('../thread/session-thread.ts', import.meta.url), {
-      workerData: { choice, openLock } satisfies ThreadData,
+      workerData: { choice: selector, openLock } satisfies ThreadData,
       resourceLimits: { maxOldGenerationSizeMb: THREAD_HEAP_MB },
     });
     const thread: Thread = { worker, id: worker.threadId, current: null, sinceMs: 0, backoffUntilMs: 0 };
@@ -82,7 +82,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
       if (response.kind === 'no-session' && availableThreads().some((other) => other !== thread)) {
         thread.backoffUntilMs = performance.now() + BACKOFF_MS;
         if (current && !current.isTimedOut) queue.unshift(current);
-      } else current?.end(response);
+      } else current?.settle(response);
       dispatch();
     });
     worker.on('error', (error: Error) => {
@@ -90,7 +90,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     });
     worker.on('exit', () => {
       threads.delete(thread);
-      thread.current?.end({ kind: 'failed', message: exitReason });
+      thread.current?.settle({ kind: 'failed', message: exitReason });
       dispatch();
     });
     return thread;
@@ -102,26 +102,26 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
     thread.worker.postMessage(pending.job);
   }
 
-  function freeThread(): Thread | null {
+  function findFreeThread(): Thread | null {
     const ready = availableThreads();
     const idle = ready.find(({ current }) => current === null);
     if (idle) return idle;
     if (ready.length < threads.size) return ready.length === 0 ? [...threads][0]! : null;
-    return threads.size < sessionsMax ? open() : null;
+    return threads.size < sessionsMax ? spawnThread() : null;
   }
 
   function dispatch(): void {
     if (isIdle()) onIdle();
     for (let at = 0; at < queue.length && !reloading; ) {
       const { threadId } = queue[at]!;
-      const thread = availableThreads().find(({ id }) => id === threadId) ?? freeThread();
+      const thread = availableThreads().find(({ id }) => id === threadId) ?? findFreeThread();
       if (!thread) return;
       if (thread.current === null) assign(thread, queue.splice(at, 1)[0]!);
       else at += 1;
     }
   }
 
-  function drained(): Promise<boolean> {
+  function waitForDrain(): Promise<boolean> {
     const idle = new Promise<boolean>((resolve) => {
       onIdle = () => resolve(true);
     });
@@ -129,29 +129,30 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   }
 
   /** Finalises in every thread, because some modules, such as p11-kit's client, open a connection per thread. */
-  async function finalize(all: Iterable<Thread>): Promise<boolean> {
-    if (!isIdle() && !(await drained())) return false;
+  async function finalize(targets: Iterable<Thread>): Promise<boolean> {
+    if (!isIdle() && !(await waitForDrain())) return false;
     isFinalizing = true;
-    for (const thread of all) await new Promise((result) => assign(thread, { job: RELOAD, end: result }));
+    for (const thread of targets)
+      await new Promise((resolve) => assign(thread, { job: RELOAD, settle: resolve }));
     isFinalizing = false;
     return true;
   }
 
-  function reload(limitMs: number, all: Iterable<Thread>): Promise<boolean> {
-    reloading ??= finalize(all).finally(() => {
+  function reload(timeoutMs: number, targets: Iterable<Thread>): Promise<boolean> {
+    reloading ??= finalize(targets).finally(() => {
       reloading = null;
       dispatch();
     });
-    return withTimeout(reloading, limitMs, () => false);
+    return withTimeout(reloading, timeoutMs, () => false);
   }
 
   return {
-    run: (job, limitMs, threadId) =>
+    run: (job, timeoutMs, threadId) =>
       new Promise((resolve, reject) => {
         const pending: PendingJob = {
           job,
           threadId,
-          end(response) {
+          settle(response) {
             clearTimeout(timer);
             resolve(response);
           },
@@ -160,17 +161,17 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
           pending.isTimedOut = true;
           const at = queue.indexOf(pending);
           if (at >= 0) queue.splice(at, 1);
-          reject(new HsmError('slow', `the token did not respond within ${limitMs / 1000} s`));
-        }, limitMs);
+          reject(new HsmError('slow', `the token did not respond within ${timeoutMs / 1000} s`));
+        }, timeoutMs);
         queue.push(pending);
         dispatch();
       }),
     get inUse() {
       return [...threads].filter(({ current }) => current !== null).length;
     },
-    reload: (limitMs) => reload(limitMs, threads),
-    isStuck(forMs) {
-      const beforeMs = performance.now() - forMs;
+    reload: (timeoutMs) => reload(timeoutMs, threads),
+    isStuck(durationMs) {
+      const beforeMs = performance.now() - durationMs;
       const hanging = [...threads].filter(({ current, sinceMs }) => current !== null && sinceMs < beforeMs);
       return hanging.length === (isFinalizing ? 1 : sessionsMax);
     },

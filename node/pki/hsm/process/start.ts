@@ -19,9 +19,9 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { CONSOLE_REQUESTS, REQUESTS } from '../requests.ts';
 import { checkToken } from './check-token.ts';
-import { refusedPins } from './pin.ts';
-import { sessionPool } from './session-pool.ts';
-import { hsmToken } from './token.ts';
+import { createRejectedPinStore } from './pin.ts';
+import { createSessionPool } from './session-pool.ts';
+import { createHsmToken } from './token.ts';
 
 /** The process restarts itself when every session has been hanging for this long. */
 const STUCK_MS = 600_000;
@@ -33,7 +33,7 @@ type HsmSettings = NonNullable<Settings['hsm']>;
 export const start: StartProcess = async (context) => {
   const { hsm } = context.settings;
   if (!hsm) throw new SettingsError('`hsm` is not configured');
-  const missing = missingDependency(hsm.module, ensureAddon);
+  const missing = findMissingDependency(hsm.module, ensureAddon);
   return missing === null ? runToken(context, hsm) : waitForDependencies(context, hsm, missing);
 };
 
@@ -51,22 +51,23 @@ async function serve(
 async function waitForDependencies(
   context: ProcessContext,
   hsm: HsmSettings,
-  first: string,
+  initialProblem: string,
 ): Promise<RunningProcess> {
-  context.log.error({ missing: first }, 'the security module cannot be used');
+  context.log.error({ missing: initialProblem }, 'the security module cannot be used');
   // Polls do not run the compiler again; the error from start-up still applies.
-  const missingNow = (): string | null => missingDependency(hsm.module, () => requireAddon(first));
-  const placeholder = withoutModule(() => missingNow() ?? first, hsm.sessions);
+  const checkMissing = (): string | null =>
+    findMissingDependency(hsm.module, () => requireAddon(initialProblem));
+  const placeholder = createUnavailablePort(() => checkMissing() ?? initialProblem, hsm.sessions);
   let running = serve(context, placeholder);
   await running;
-  const watch = setInterval(() => {
-    if (missingNow() !== null) return;
-    clearInterval(watch);
+  const timer = setInterval(() => {
+    if (checkMissing() !== null) return;
+    clearInterval(timer);
     running = running.then(({ stop }) => stop()).then(() => runToken(context, hsm));
   }, DEPENDENCY_POLL_MS);
   return {
     async stop() {
-      clearInterval(watch);
+      clearInterval(timer);
       await (await running).stop();
     },
   };
@@ -75,10 +76,10 @@ async function waitForDependencies(
 async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<RunningProcess> {
   const { layout, log } = context;
   const shutdown = new ShutdownStack();
-  const pool = shutdown.add(sessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions));
-  const token = hsmToken(pool, {
+  const pool = shutdown.add(createSessionPool({ module: hsm.module, token: hsm.token }, hsm.sessions));
+  const token = createHsmToken(pool, {
     pin: hsm.pin,
-    refused: refusedPins(join(layout.hsm, 'refused-pin')),
+    refused: createRejectedPinStore(join(layout.hsm, 'refused-pin')),
     timeoutMs: hsm.timeoutMs,
     sessionsMax: hsm.sessions,
     log,
@@ -95,10 +96,10 @@ async function runToken(context: ProcessContext, hsm: HsmSettings): Promise<Runn
   return shutdown;
 }
 
-/** Returns null if nothing is missing. `needAddon` throws AddonError if `pkcs11js` is unusable. */
-function missingDependency(module: string, needAddon: () => void): string | null {
+/** Returns null if nothing is missing. `checkAddon` throws AddonError if `pkcs11js` is unusable. */
+function findMissingDependency(module: string, checkAddon: () => void): string | null {
   try {
-    needAddon();
+    checkAddon();
   } catch (error) {
     if (error instanceof AddonError) return error.message;
     throw error;
@@ -108,8 +109,8 @@ function missingDependency(module: string, needAddon: () => void): string | null
     : `${module} does not exist: install the vendor's library, or correct hsm.module`;
 }
 
-function withoutModule(missing: () => string, sessionsMax: number): HsmPort & HsmConsolePort {
-  const refusing = <Method extends string>(requests: Readonly<Record<Method, ZodType>>) =>
+function createUnavailablePort(missing: () => string, sessionsMax: number): HsmPort & HsmConsolePort {
+  const rejectAll = <Method extends string>(requests: Readonly<Record<Method, ZodType>>) =>
     Object.fromEntries(
       Object.keys(requests).map((method) => [
         method,
@@ -123,5 +124,10 @@ function withoutModule(missing: () => string, sessionsMax: number): HsmPort & Hs
     lacks: [],
     sessions: { inUse: 0, max: sessionsMax },
   });
-  return { ...refusing(REQUESTS), ...refusing(CONSOLE_REQUESTS), status, state: async () => 'not-installed' };
+  return {
+    ...rejectAll(REQUESTS),
+    ...rejectAll(CONSOLE_REQUESTS),
+    status,
+    state: async () => 'not-installed',
+  };
 }

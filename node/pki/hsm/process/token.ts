@@ -14,7 +14,7 @@ import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-threa
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { type PinSource, type RefusedPins, readPin } from './pin.ts';
+import { type PinSource, type RejectedPins, readPin } from './pin.ts';
 import type { SessionPool } from './session-pool.ts';
 
 /** Small tokens take a minute to generate a 4096-bit RSA key. */
@@ -25,14 +25,14 @@ const LOGIN_MS_MAX = 300_000;
 const RESPONSE_STEP_MS = 50;
 
 /** These read public objects, so their success does not imply a login. */
-const WITHOUT_PIN: readonly OperationName[] = ['tokenInfo', 'wrappingKey', 'isTrusted', 'trustedKeys'];
+const PUBLIC_OPERATIONS: readonly OperationName[] = ['tokenInfo', 'wrappingKey', 'isTrusted', 'trustedKeys'];
 
 /** States that need a reason to be actionable. */
 const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
 
 export interface TokenOptions {
   readonly pin: PinSource | undefined;
-  readonly refused: RefusedPins;
+  readonly refused: RejectedPins;
   readonly timeoutMs: number;
   readonly sessionsMax: number;
   readonly log: Log;
@@ -58,9 +58,9 @@ const LOGIN_PROBLEMS: Readonly<Record<Exclude<LoginResult, 'done'>, { state: Hsm
   },
 };
 
-export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
+export function createHsmToken(pool: SessionPool, options: TokenOptions): Token {
   const { refused, timeoutMs, log } = options;
-  let typedPin: string | null = null;
+  let enteredPin: string | null = null;
   let state: HsmState = 'absent';
   /** The reason for the state. Null until the token is first contacted. */
   let reason: string | null = null;
@@ -70,10 +70,10 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   const generating = new Map<string, Promise<unknown>>();
 
   function setState(next: HsmState, why = ''): void {
-    const isKnown = next === state && reason !== null;
+    const isUnchanged = next === state && reason !== null;
     state = next;
     reason = why;
-    if (isKnown) return;
+    if (isUnchanged) return;
     if (next === 'ready') log.info('the token is ready');
     else log.warn({ state, why }, 'the token is not ready');
   }
@@ -105,9 +105,9 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     if (result.kind === 'done') return result.value as Result<ThreadPort[Name]>;
     if (result.kind === 'refused') throw new HsmError(result.code, result.message);
     if (result.kind === 'absent') throw unavailable('absent', result.message);
-    if (result.kind === 'log-in') throw new LoginNeeded(result.threadId);
+    if (result.kind === 'log-in') throw new LoginRequiredError(result.threadId);
     log.error({ operation, module: result.message }, 'the module failed');
-    throw new ModuleFailed(`the module failed: ${result.message}`);
+    throw new ModuleFailureError(`the module failed: ${result.message}`);
   }
 
   async function tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
@@ -117,14 +117,14 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       setState('ready');
       return;
     }
-    if (result === 'refused') refused.add(pin, typedPin ?? readPin(options.pin).pin);
+    if (result === 'refused') refused.add(pin, enteredPin ?? readPin(options.pin).pin);
     throw unavailable(LOGIN_PROBLEMS[result].state, LOGIN_PROBLEMS[result].text);
   }
 
   async function logIn(threadId?: number): Promise<void> {
     // The token's PIN may have been changed since, and the file updated.
-    if (options.pin && typedPin !== null && refused.has(typedPin)) typedPin = null;
-    const read = typedPin === null ? readPin(options.pin) : { pin: typedPin };
+    if (options.pin && enteredPin !== null && refused.has(enteredPin)) enteredPin = null;
+    const read = enteredPin === null ? readPin(options.pin) : { pin: enteredPin };
     if (read.pin === null) throw unavailable('no-pin', read.problem);
     if (refused.has(read.pin)) throw unavailable('wrong-pin', LOGIN_PROBLEMS.refused.text);
     await tryPin(read.pin, false, threadId);
@@ -148,10 +148,10 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       try {
         if (login) await awaitLogin(login, limitMs);
         const value = await callToken(operation, request, limitMs, threadId);
-        if (!WITHOUT_PIN.includes(operation)) setState('ready');
+        if (!PUBLIC_OPERATIONS.includes(operation)) setState('ready');
         return value;
       } catch (error) {
-        if (!(error instanceof LoginNeeded)) throw error;
+        if (!(error instanceof LoginRequiredError)) throw error;
         if (attempt > 2) throw new HsmError('unavailable', 'the token does not retain the login');
         if (attempt === 2) {
           threadId = error.threadId; // Another thread's login did not apply to this one.
@@ -177,7 +177,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       await perform('sealingKeys', {}); // Needs the PIN.
     } catch (error) {
       if (!(error instanceof HsmError)) throw error;
-      if (error instanceof ModuleFailed) setState('failing', error.message);
+      if (error instanceof ModuleFailureError) setState('failing', error.message);
       if (state === 'absent') info = { token: null, lacks: [] };
     }
     return lastKnownStatus();
@@ -210,7 +210,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       });
       await login.then(
         () => {
-          typedPin = pin;
+          enteredPin = pin;
         },
         (error: Error) => {
           if (!(error instanceof HsmError)) throw error;
@@ -251,7 +251,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 }
 
 /** The session is open but not logged in. */
-class LoginNeeded extends Error {
+class LoginRequiredError extends Error {
   readonly threadId: number;
   constructor(threadId: number) {
     super('not logged in');
@@ -260,7 +260,7 @@ class LoginNeeded extends Error {
 }
 
 /** A single operation may fail because of its input. If `status` fails this way, the module is broken. */
-class ModuleFailed extends HsmError {
+class ModuleFailureError extends HsmError {
   constructor(message: string) {
     super('unavailable', message);
   }

@@ -11,28 +11,28 @@ import type { KeyTransport } from '#node/formats/crypto/key-operations/port.ts';
 import { unpadKey } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError, type RsaRequest } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
-import { privateKeyOf } from './key-pairs.ts';
+import { getPrivateKey } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
-import { CURVES, publicKeyFrom, X25519_PARAMETERS } from './public-key.ts';
+import { CURVES, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
 import {
-  attributesOf,
   isLoggedIn,
-  NotLoggedIn,
+  NotLoggedInError,
   pkcs11ErrorCode,
+  readAttributes,
   type TokenSession,
 } from './token-session.ts';
 
-export interface Unwrapped {
+export interface UnwrapResult {
   readonly key: Uint8Array;
   /** The module checked the padding, so its timing may leak the result. */
   readonly byModule: boolean;
 }
 
-export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped {
-  const known = session.privateKeys.get(request.uri);
+export function unwrapRsa(session: TokenSession, request: RsaRequest): UnwrapResult {
+  const cached = session.privateKeys.get(request.uri);
   // Such a ciphertext never reaches the token, which therefore could not reveal that the cached key has been replaced.
-  if (known && !isInRange(request.ciphertext, known.numbers)) session.privateKeys.delete(request.uri);
-  const { handle: key, numbers: modulus } = privateKeyOf(session, request.uri, 'rsa');
+  if (cached && !isInRange(request.ciphertext, cached.numbers)) session.privateKeys.delete(request.uri);
+  const { handle: key, numbers: modulus } = getPrivateKey(session, request.uri, 'rsa');
   const random = randomBytes(request.lengthBytes);
   const bytes = modulus.length;
   // Some senders drop leading zeros. The ciphertext's length and value are public, so returning early leaks nothing.
@@ -44,21 +44,21 @@ export function unwrapRsa(session: TokenSession, request: RsaRequest): Unwrapped
     const unwrapped = unwrapWithModulePadding(session, key, request.transport, ciphertext, random);
     return { key: unwrapped, byModule: true };
   }
-  const number = decrypted(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
+  const raw = decryptInToken(session, key, { mechanism: pkcs11.CKM_RSA_X_509 }, ciphertext);
   const block = Buffer.alloc(bytes); // Some modules drop leading zeros, too.
-  number.copy(block, bytes - number.length);
+  raw.copy(block, bytes - raw.length);
   return { key: unpadKey(block, request.transport, random), byModule: false };
 }
 
 /** Modules in FIPS mode also reject 0, 1 and n - 1 (NIST SP 800-56B §7.1.2.1), so such a message would be deferred for ever. */
 function isInRange(ciphertext: Uint8Array, modulus: Buffer): boolean {
-  const [number, n] = [ciphertext, modulus].map((octets) =>
+  const [value, n] = [ciphertext, modulus].map((octets) =>
     BigInt(`0x0${Buffer.from(octets).toString('hex')}`),
   );
-  return number! > 1n && number! < n! - 1n;
+  return value! > 1n && value! < n! - 1n;
 }
 
-function decrypted(
+function decryptInToken(
   { p11, handle }: TokenSession,
   key: Handle,
   mechanism: Mechanism,
@@ -70,7 +70,7 @@ function decrypted(
 
 const RAW_RSA = { mechanism: pkcs11.CKM_RSA_X_509, flag: pkcs11.CKF_DECRYPT };
 
-function mechanismOf(transport: KeyTransport): Mechanism {
+function toMechanism(transport: KeyTransport): Mechanism {
   if (transport.scheme === 'rsa-pkcs1') return { mechanism: pkcs11.CKM_RSA_PKCS };
   const parameter = {
     type: pkcs11.CK_PARAMS_RSA_OAEP,
@@ -83,7 +83,7 @@ function mechanismOf(transport: KeyTransport): Mechanism {
 }
 
 /** The errors that modules return for invalid padding. SoftHSM only returns the general one. */
-const WRONG_PADDING = [
+const PADDING_ERRORS = [
   pkcs11.CKR_ENCRYPTED_DATA_INVALID,
   pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE,
   pkcs11.CKR_DATA_INVALID,
@@ -102,13 +102,13 @@ function unwrapWithModulePadding(
   const wasLoggedIn = isLoggedIn(session); // Some modules never report being logged in.
   let result = random;
   try {
-    const plaintext = decrypted(session, key, mechanismOf(transport), ciphertext);
+    const plaintext = decryptInToken(session, key, toMechanism(transport), ciphertext);
     if (plaintext.length === random.length) result = Buffer.from(plaintext);
   } catch (error) {
-    if (!WRONG_PADDING.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
+    if (!PADDING_ERRORS.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
   }
   // Always checked: modules return the same errors if the token has disappeared, and the message must then be deferred.
-  if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedIn();
+  if (!isLoggedIn(session) && wasLoggedIn) throw new NotLoggedInError();
   return result;
 }
 
@@ -117,17 +117,18 @@ export function deriveSharedSecret(
   { uri, peerPublicKey }: { uri: string; peerPublicKey: Uint8Array },
 ): Buffer {
   const { p11, handle } = session;
-  const key = privateKeyOf(session, uri, 'curve');
-  const peer = publicKeyFrom(peerPublicKey).export({ format: 'jwk' }); // Node has verified that the point is on its curve.
+  const key = getPrivateKey(session, uri, 'curve');
+  const peer = parsePublicKey(peerPublicKey).export({ format: 'jwk' }); // Node has verified that the point is on its curve.
   const curve = CURVES[peer.crv as keyof typeof CURVES];
-  const isX25519 = peer.crv === 'X25519' && X25519_PARAMETERS.some((known) => known.equals(key.numbers));
+  const isX25519 =
+    peer.crv === 'X25519' && X25519_PARAMETERS.some((parameters) => parameters.equals(key.numbers));
   if (!isX25519 && !curve?.parameters.equals(key.numbers))
     throw new HsmError('wrong-key-type', 'the two keys are not on the same curve');
-  const number = (text: string | undefined): Buffer => Buffer.from(text!, 'base64url');
+  const decode = (text: string | undefined): Buffer => Buffer.from(text!, 'base64url');
   const parameter = {
     type: pkcs11.CK_PARAMS_EC_DH,
     kdf: pkcs11.CKD_NULL,
-    publicData: isX25519 ? number(peer.x) : Buffer.concat([Buffer.of(4), number(peer.x), number(peer.y)]),
+    publicData: isX25519 ? decode(peer.x) : Buffer.concat([Buffer.of(4), decode(peer.x), decode(peer.y)]),
   };
   const secret = p11.C_DeriveKey(handle, { mechanism: pkcs11.CKM_ECDH1_DERIVE, parameter }, key.handle, [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
@@ -135,10 +136,10 @@ export function deriveSharedSecret(
     { type: pkcs11.CKA_TOKEN, value: false },
     { type: pkcs11.CKA_SENSITIVE, value: false },
     { type: pkcs11.CKA_EXTRACTABLE, value: true },
-    { type: pkcs11.CKA_VALUE_LEN, value: number(peer.x).length },
+    { type: pkcs11.CKA_VALUE_LEN, value: decode(peer.x).length },
   ]);
   try {
-    return Buffer.from(attributesOf(session, secret, [pkcs11.CKA_VALUE])[0]!);
+    return Buffer.from(readAttributes(session, secret, [pkcs11.CKA_VALUE])[0]!);
   } finally {
     p11.C_DestroyObject(handle, secret);
   }

@@ -18,15 +18,15 @@ import {
 } from './constants.ts';
 import { findKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
-import { CURVES, ED25519_PARAMETERS, publicKeyFrom, X25519_PARAMETERS } from './public-key.ts';
+import { CURVES, ED25519_PARAMETERS, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
 import { unwrapSecretKey, wrappingKey } from './sealing-keys.ts';
-import { firstThatWorks, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
 
 /** One way to describe the key to a module. */
-interface KeyForm {
+interface KeyTemplateVariant {
   /** Its type and permitted operations. */
   readonly kind: Template;
-  readonly numbers: Template;
+  readonly material: Template;
 }
 
 const REJECTIONS: readonly number[] = [
@@ -58,15 +58,16 @@ export function importKey(session: TokenSession, request: { id: string; pkcs8: U
 }
 
 function create(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
-  const forms = formsOf(privateKeyFrom(pkcs8));
+  const variants = buildVariants(parsePrivateKey(pkcs8));
   const common = privateKeyAttributes(id);
-  const inPlaintext = ({ kind, numbers }: KeyForm): void =>
-    void session.p11.C_CreateObject(session.handle, [...common, ...kind, ...numbers]);
-  const wrapped = ({ kind }: KeyForm): void => unwrapPrivateKey(session, pkcs8, [...common, ...kind]);
+  const importPlaintext = ({ kind, material }: KeyTemplateVariant): void =>
+    void session.p11.C_CreateObject(session.handle, [...common, ...kind, ...material]);
+  const importWrapped = ({ kind }: KeyTemplateVariant): void =>
+    unwrapPrivateKey(session, pkcs8, [...common, ...kind]);
   const errors: string[] = [];
-  for (const attempt of [inPlaintext, wrapped]) {
+  for (const attempt of [importPlaintext, importWrapped]) {
     try {
-      firstThatWorks(forms, isRejection, attempt);
+      tryVariants(variants, isRejection, attempt);
       return;
     } catch (error) {
       if (!isRejection(error) && !(error instanceof HsmError)) throw error;
@@ -79,7 +80,7 @@ function create(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
   );
 }
 
-function privateKeyFrom(pkcs8: Buffer): KeyObject {
+function parsePrivateKey(pkcs8: Buffer): KeyObject {
   try {
     return createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
   } catch {
@@ -87,7 +88,7 @@ function privateKeyFrom(pkcs8: Buffer): KeyObject {
   }
 }
 
-const RSA_NUMBERS = {
+const RSA_COMPONENTS = {
   n: pkcs11.CKA_MODULUS,
   e: pkcs11.CKA_PUBLIC_EXPONENT,
   d: pkcs11.CKA_PRIVATE_EXPONENT,
@@ -98,32 +99,38 @@ const RSA_NUMBERS = {
   qi: pkcs11.CKA_COEFFICIENT,
 };
 
-function formsOf(key: KeyObject): KeyForm[] {
-  const number = (name: string): Buffer =>
+function buildVariants(key: KeyObject): KeyTemplateVariant[] {
+  const component = (name: string): Buffer =>
     Buffer.from(key.export({ format: 'jwk' })[name as 'd'] ?? '', 'base64url');
-  const kindOf = (value: number, uses: Template): Template => [{ type: pkcs11.CKA_KEY_TYPE, value }, ...uses];
-  const onCurve = (keyType: number, uses: Template, names: readonly Buffer[]): KeyForm[] =>
+  const typeAttributes = (value: number, uses: Template): Template => [
+    { type: pkcs11.CKA_KEY_TYPE, value },
+    ...uses,
+  ];
+  const curveVariants = (keyType: number, uses: Template, names: readonly Buffer[]): KeyTemplateVariant[] =>
     names.map((value) => ({
-      kind: kindOf(keyType, uses),
-      numbers: [
+      kind: typeAttributes(keyType, uses),
+      material: [
         { type: pkcs11.CKA_EC_PARAMS, value },
-        { type: pkcs11.CKA_VALUE, value: number('d') },
+        { type: pkcs11.CKA_VALUE, value: component('d') },
       ],
     }));
   switch (hsmKeyType(key)) {
     case 'rsa': {
-      const numbers = Object.entries(RSA_NUMBERS).map(([name, type]) => ({ type, value: number(name) }));
-      return [{ kind: kindOf(pkcs11.CKK_RSA, KEY_USES.rsa), numbers }];
+      const material = Object.entries(RSA_COMPONENTS).map(([name, type]) => ({
+        type,
+        value: component(name),
+      }));
+      return [{ kind: typeAttributes(pkcs11.CKK_RSA, KEY_USES.rsa), material }];
     }
     case 'ec': {
       const curve = CURVES[key.export({ format: 'jwk' }).crv as keyof typeof CURVES];
-      return onCurve(pkcs11.CKK_EC, KEY_USES.ec, [curve.parameters]);
+      return curveVariants(pkcs11.CKK_EC, KEY_USES.ec, [curve.parameters]);
     }
     case 'ed25519':
-      return onCurve(CKK_EC_EDWARDS, KEY_USES.ed25519, ED25519_PARAMETERS);
+      return curveVariants(CKK_EC_EDWARDS, KEY_USES.ed25519, ED25519_PARAMETERS);
     case 'x25519':
       return [CKK_EC_MONTGOMERY, CKK_EC_EDWARDS].flatMap((keyType) =>
-        onCurve(keyType, KEY_USES.x25519, X25519_PARAMETERS),
+        curveVariants(keyType, KEY_USES.x25519, X25519_PARAMETERS),
       );
     case null:
       throw new HsmError('not-supported', 'this type of key cannot be stored in a token');
@@ -145,8 +152,11 @@ function unwrapPrivateKey(session: TokenSession, pkcs8: Buffer, template: Templa
   ].filter(({ mechanism }) => supportsMechanism(session, { ...mechanism, flag: pkcs11.CKF_UNWRAP }));
   if (methods.length === 0) throw new HsmError('not-supported', 'it has no AES unwrapping mechanism');
   const secret = randomBytes(AES_KEY_BYTES);
-  const forToken = publicEncrypt({ key: publicKeyFrom(wrappingKey(session)), oaepHash: 'sha1' }, secret);
-  const oneTimeKey = unwrapSecretKey(session, forToken, [
+  const wrappedSecret = publicEncrypt(
+    { key: parsePublicKey(wrappingKey(session)), oaepHash: 'sha1' },
+    secret,
+  );
+  const oneTimeKey = unwrapSecretKey(session, wrappedSecret, [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
     { type: pkcs11.CKA_TOKEN, value: false },
@@ -154,7 +164,7 @@ function unwrapPrivateKey(session: TokenSession, pkcs8: Buffer, template: Templa
     { type: pkcs11.CKA_UNWRAP, value: true },
   ]);
   try {
-    firstThatWorks(methods, isRejection, ({ mechanism, cipher, iv }) => {
+    tryVariants(methods, isRejection, ({ mechanism, cipher, iv }) => {
       const wrapping = createCipheriv(cipher, secret, iv);
       const wrapped = Buffer.concat([wrapping.update(pkcs8), wrapping.final()]);
       return p11.C_UnwrapKey(handle, mechanism, oneTimeKey, wrapped, template);

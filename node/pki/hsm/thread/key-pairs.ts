@@ -8,15 +8,15 @@ import {
   CKM_EC_MONTGOMERY_KEY_PAIR_GEN,
   CKR_CURVE_NOT_SUPPORTED,
 } from './constants.ts';
-import { CURVES, ED25519_PARAMETERS, publicKeyOf, X25519_PARAMETERS } from './public-key.ts';
+import { CURVES, ED25519_PARAMETERS, readPublicKey, X25519_PARAMETERS } from './public-key.ts';
 import {
-  attributesOf,
   findObjects,
-  firstThatWorks,
   isTemplateError,
   type PrivateKey,
   pkcs11ErrorCode,
+  readAttributes,
   type TokenSession,
+  tryVariants,
 } from './token-session.ts';
 
 const LABEL = 'Sealgate key';
@@ -30,32 +30,32 @@ const keyIdentity = (keyClass: number, id: Buffer): Template => [
 /** The mechanism, and the PKCS#11 attributes of the public and the private key. */
 interface KeyTemplate {
   readonly mechanism: number;
-  readonly publicHalf: Template;
-  readonly privateHalf: Template;
+  readonly publicAttributes: Template;
+  readonly privateAttributes: Template;
 }
 
-const signs = (value: boolean) => ({ type: pkcs11.CKA_SIGN, value });
-const derives = (value: boolean) => ({ type: pkcs11.CKA_DERIVE, value });
+const canSign = (value: boolean) => ({ type: pkcs11.CKA_SIGN, value });
+const canDerive = (value: boolean) => ({ type: pkcs11.CKA_DERIVE, value });
 
-/** Every key that can sign may do so, which proves that a token has it. */
+/** Signing is allowed wherever the key type supports it, because a signature proves that a token has the key. */
 export const KEY_USES = {
-  rsa: [signs(true), { type: pkcs11.CKA_DECRYPT, value: true }],
-  ec: [signs(true), derives(true)],
-  ed25519: [signs(true), derives(false)],
-  x25519: [signs(false), derives(true)],
+  rsa: [canSign(true), { type: pkcs11.CKA_DECRYPT, value: true }],
+  ec: [canSign(true), canDerive(true)],
+  ed25519: [canSign(true), canDerive(false)],
+  x25519: [canSign(false), canDerive(true)],
 } satisfies Record<string, Template>;
 
-function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
+function buildTemplates(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
   switch (algorithm.type) {
     case 'rsa':
       return [
         {
           mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN,
-          publicHalf: [
+          publicAttributes: [
             { type: pkcs11.CKA_MODULUS_BITS, value: algorithm.bits },
             { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
           ],
-          privateHalf: KEY_USES.rsa,
+          privateAttributes: KEY_USES.rsa,
         },
       ];
     case 'ec':
@@ -74,10 +74,10 @@ function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
   }
 }
 
-const ecTemplate = (mechanism: number, parameters: Buffer, privateHalf: Template): KeyTemplate => ({
+const ecTemplate = (mechanism: number, parameters: Buffer, privateAttributes: Template): KeyTemplate => ({
   mechanism,
-  publicHalf: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
-  privateHalf,
+  publicAttributes: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
+  privateAttributes,
 });
 
 export function generate(
@@ -85,8 +85,8 @@ export function generate(
   { id: name, algorithm }: { id: string; algorithm: KeyAlgorithm },
 ): HsmKey {
   const id = Buffer.from(name);
-  const templates = templatesFor(algorithm);
-  const privateKey = [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }];
+  const templates = buildTemplates(algorithm);
+  const privateKey = [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: id }];
   const existing = findCompletePair(session, keyIdentity(pkcs11.CKO_PUBLIC_KEY, id), privateKey);
   // With two private keys under one id, either might be used to sign.
   if (!existing && findObjects(session, privateKey).length > 0)
@@ -95,14 +95,14 @@ export function generate(
       `the token already has a private key ${name} without a matching public key`,
     );
   const publicKey =
-    existing ?? firstThatWorks(templates, isCurveError, (template) => makePair(session, id, template));
+    existing ?? tryVariants(templates, isCurveError, (template) => generatePair(session, id, template));
   const { label: token, serial } = session.token;
-  return { publicKey: publicKeyOf(session, publicKey), uri: keyUri({ token, serial, id }) };
+  return { publicKey: readPublicKey(session, publicKey), uri: keyUri({ token, serial, id }) };
 }
 
 export function findKey(session: TokenSession, { id: name }: { id: string }): string | null {
   const id = Buffer.from(name);
-  const found = findObjects(session, [CLASS_OF_PRIVATE, { type: pkcs11.CKA_ID, value: id }]);
+  const found = findObjects(session, [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: id }]);
   const { label: token, serial } = session.token;
   return found.length > 0 ? keyUri({ token, serial, id }) : null;
 }
@@ -139,7 +139,7 @@ export const privateKeyAttributes = (id: Buffer): Template => [
   { type: pkcs11.CKA_EXTRACTABLE, value: false },
 ];
 
-function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTemplate): Handle {
+function generatePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTemplate): Handle {
   const created = p11.C_GenerateKeyPair(
     handle,
     { mechanism: template.mechanism },
@@ -147,14 +147,14 @@ function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTempla
       ...keyIdentity(pkcs11.CKO_PUBLIC_KEY, id),
       { type: pkcs11.CKA_TOKEN, value: true },
       { type: pkcs11.CKA_VERIFY, value: true },
-      ...template.publicHalf,
+      ...template.publicAttributes,
     ],
-    [...privateKeyAttributes(id), ...template.privateHalf],
+    [...privateKeyAttributes(id), ...template.privateAttributes],
   );
   return created.publicKey;
 }
 
-function templateOf(uri: string): Template {
+function uriToTemplate(uri: string): Template {
   const { id, object } = parseKeyUri(uri);
   return [
     ...(id ? [{ type: pkcs11.CKA_ID, value: id }] : []),
@@ -162,12 +162,12 @@ function templateOf(uri: string): Template {
   ];
 }
 
-const CLASS_OF_PRIVATE = { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PRIVATE_KEY };
+const PRIVATE_KEY_CLASS = { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PRIVATE_KEY };
 
 /** Throws `wrong-key-type` for a key of the other kind. Cached per session, because the device may be remote. */
-export function privateKeyOf(session: TokenSession, uri: string, kind: PrivateKey['kind']): PrivateKey {
-  const known = session.privateKeys.get(uri);
-  if (known?.kind === kind) return known;
+export function getPrivateKey(session: TokenSession, uri: string, kind: PrivateKey['kind']): PrivateKey {
+  const cached = session.privateKeys.get(uri);
+  if (cached?.kind === kind) return cached;
   const key = findPrivateKey(session, uri); // Another key may have taken its name.
   session.privateKeys.set(uri, key);
   if (key.kind !== kind)
@@ -176,26 +176,26 @@ export function privateKeyOf(session: TokenSession, uri: string, kind: PrivateKe
 }
 
 function findPrivateKey(session: TokenSession, uri: string): PrivateKey {
-  const template = [CLASS_OF_PRIVATE, ...templateOf(uri)];
+  const template = [PRIVATE_KEY_CLASS, ...uriToTemplate(uri)];
   const found = findObjects(session, template);
   // Another program may have given its key the same id.
   const labelled =
     found.length > 1 ? findObjects(session, [...template, { type: pkcs11.CKA_LABEL, value: LABEL }]) : [];
   const handle = labelled[0] ?? found[0];
   if (!handle) throw new HsmError('no-such-key', 'the token has no such private key');
-  const [type] = attributesOf(session, handle, [pkcs11.CKA_KEY_TYPE]);
+  const [type] = readAttributes(session, handle, [pkcs11.CKA_KEY_TYPE]);
   const kind = type!.readUInt32LE(0) === pkcs11.CKK_RSA ? 'rsa' : 'curve';
   const attribute = kind === 'rsa' ? pkcs11.CKA_MODULUS : pkcs11.CKA_EC_PARAMS;
-  const [numbers] = attributesOf(session, handle, [attribute]);
+  const [publicParameters] = readAttributes(session, handle, [attribute]);
   // Some modules prefix the modulus with a zero byte, but its length must equal that of a ciphertext.
-  const start = kind === 'rsa' ? numbers!.findIndex((octet) => octet !== 0) : 0;
-  return { handle, kind, numbers: numbers!.subarray(start) };
+  const start = kind === 'rsa' ? publicParameters!.findIndex((octet) => octet !== 0) : 0;
+  return { handle, kind, numbers: publicParameters!.subarray(start) };
 }
 
 export function remove(session: TokenSession, { uri }: { uri: string }): void {
   const { p11, handle } = session;
   // Never remove keys that others created.
-  const template = [...templateOf(uri), { type: pkcs11.CKA_LABEL, value: LABEL }];
+  const template = [...uriToTemplate(uri), { type: pkcs11.CKA_LABEL, value: LABEL }];
   for (const keyClass of [pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_PUBLIC_KEY])
     for (const object of findObjects(session, [{ type: pkcs11.CKA_CLASS, value: keyClass }, ...template]))
       p11.C_DestroyObject(handle, object);

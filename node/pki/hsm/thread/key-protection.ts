@@ -6,21 +6,21 @@
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import type { ProtectionAttribute, SealingLimit } from '#node/pki/hsm/port.ts';
 import {
-  attributesFor,
   OAEP,
   type Protection,
   SHAREABLE,
-  sealingKey,
+  sealingKeyTemplate,
+  toAttributes,
   UNEXTRACTABLE,
   withProtection,
   wrappingKey,
   wrappingKeyTemplate,
 } from './sealing-keys.ts';
 import {
-  attributesOf,
   findObject,
   isTemplateError,
   pkcs11ErrorCode,
+  readAttributes,
   type TokenSession,
 } from './token-session.ts';
 
@@ -39,13 +39,16 @@ const TRANSIENT_ERRORS: readonly number[] = [
 ];
 
 /** Returns null if the key is protected, otherwise a description of the leak. */
-export function guard(session: TokenSession, { id }: { id: string }): string | null {
-  const ignored = unenforcedAttribute(session, findObject(session, sealingKey(id), `sealing key ${id}`));
+export function checkKeyProtection(session: TokenSession, { id }: { id: string }): string | null {
+  const ignored = unenforcedAttribute(
+    session,
+    findObject(session, sealingKeyTemplate(id), `sealing key ${id}`),
+  );
   return ignored && LEAK_MESSAGES[ignored];
 }
 
-/** See `HsmPort.ignoredGuard`. */
-export function ignoredGuard(session: TokenSession): ProtectionAttribute | null {
+/** See `HsmPort.findUnenforcedProtection`. */
+export function findUnenforcedProtection(session: TokenSession): ProtectionAttribute | null {
   const key = withProtection((attributes) => generateTestKey(session, attributes));
   try {
     return unenforcedAttribute(session, key);
@@ -54,29 +57,29 @@ export function ignoredGuard(session: TokenSession): ProtectionAttribute | null 
   }
 }
 
-/** See `HsmPort.sealingLimit`. */
-export function sealingLimit(session: TokenSession): SealingLimit | null {
-  const errorFor = (protection: Protection): string | null => {
+/** See `HsmPort.findSealingLimit`. */
+export function findSealingLimit(session: TokenSession): SealingLimit | null {
+  const tryProtection = (protection: Protection): string | null => {
     try {
-      session.p11.C_DestroyObject(session.handle, generateTestKey(session, attributesFor(protection)));
+      session.p11.C_DestroyObject(session.handle, generateTestKey(session, toAttributes(protection)));
       return null;
     } catch (error) {
       if (!isTemplateError(error)) throw error;
       return (error as Error).message;
     }
   };
-  if (errorFor(SHAREABLE) === null) return null;
-  const error = errorFor(UNEXTRACTABLE);
+  if (tryProtection(SHAREABLE) === null) return null;
+  const error = tryProtection(UNEXTRACTABLE);
   if (error === null) return { to: 'share', rejected: 'CKA_WRAP_WITH_TRUSTED' };
   const without = (name: string): Protection =>
     Object.fromEntries(Object.entries(UNEXTRACTABLE).filter(([other]) => other !== name));
-  const attribute = Object.keys(UNEXTRACTABLE).find((name) => errorFor(without(name)) === null);
+  const attribute = Object.keys(UNEXTRACTABLE).find((name) => tryProtection(without(name)) === null);
   return { to: 'seal', rejected: attribute ?? `the attributes of a sealing key (${error})` };
 }
 
 /** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
 function generateTestKey({ p11, handle }: TokenSession, attributes: Template): Handle {
-  const make = (isStored: boolean): Handle =>
+  const generate = (isStored: boolean): Handle =>
     p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
       { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
@@ -85,10 +88,10 @@ function generateTestKey({ p11, handle }: TokenSession, attributes: Template): H
       ...attributes,
     ]);
   try {
-    return make(false);
+    return generate(false);
   } catch (error) {
     if (pkcs11ErrorCode(error) === null) throw error;
-    return make(true);
+    return generate(true);
   }
 }
 
@@ -96,20 +99,20 @@ function unenforcedAttribute(session: TokenSession, key: Handle): ProtectionAttr
   const { p11, handle } = session;
   wrappingKey(session); // Generated locally, and not marked as trusted.
   const untrusted = findObject(session, wrappingKeyTemplate(pkcs11.CKO_PUBLIC_KEY), 'wrapping key');
-  if (!refuses(() => attributesOf(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
+  if (!isRejected(() => readAttributes(session, key, [pkcs11.CKA_VALUE]))) return 'CKA_SENSITIVE';
   const variants = [
-    () => wrapByNewKey(session, key),
+    () => wrapWithNewKey(session, key),
     () => p11.C_WrapKey(handle, OAEP, untrusted, key, Buffer.alloc(1024)),
     () => p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_RSA_PKCS }, untrusted, key, Buffer.alloc(1024)),
   ];
-  if (!variants.every(refuses)) return 'CKA_WRAP_WITH_TRUSTED';
+  if (!variants.every(isRejected)) return 'CKA_WRAP_WITH_TRUSTED';
   // A token that has disappeared would also refuse everything. This throws in that case.
-  for (const object of [key, untrusted]) attributesOf(session, object, [pkcs11.CKA_LABEL]);
+  for (const object of [key, untrusted]) readAttributes(session, object, [pkcs11.CKA_LABEL]);
   return null;
 }
 
 /** Tries to wrap with an AES key, which anyone who has the PIN could create and know. */
-function wrapByNewKey({ p11, handle }: TokenSession, key: Handle): void {
+function wrapWithNewKey({ p11, handle }: TokenSession, key: Handle): void {
   const other = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
     { type: pkcs11.CKA_TOKEN, value: false },
     { type: pkcs11.CKA_VALUE_LEN, value: 32 },
@@ -122,7 +125,7 @@ function wrapByNewKey({ p11, handle }: TokenSession, key: Handle): void {
   }
 }
 
-function refuses(attempt: () => unknown): boolean {
+function isRejected(attempt: () => unknown): boolean {
   try {
     attempt();
     return false;

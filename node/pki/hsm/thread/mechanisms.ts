@@ -57,12 +57,12 @@ export function supportsMechanism(
   session: TokenSession,
   { mechanism, flag }: Omit<Requirement, 'name'>,
 ): boolean {
-  const flags = session.mechanisms.get(mechanism) ?? flagsOf(session, mechanism);
+  const flags = session.mechanisms.get(mechanism) ?? readMechanismFlags(session, mechanism);
   session.mechanisms.set(mechanism, flags);
   return (flags & flag) !== 0;
 }
 
-function flagsOf({ p11, slot }: TokenSession, mechanism: number): number {
+function readMechanismFlags({ p11, slot }: TokenSession, mechanism: number): number {
   try {
     return p11.C_GetMechanismInfo(slot, mechanism).flags;
   } catch (error) {

@@ -5,7 +5,7 @@ import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
 import { importKey } from './import-key.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
-import { guard, ignoredGuard, sealingLimit } from './key-protection.ts';
+import { checkKeyProtection, findSealingLimit, findUnenforcedProtection } from './key-protection.ts';
 import { missingMechanisms } from './mechanisms.ts';
 import {
   isTrusted,
@@ -42,9 +42,9 @@ export const OPERATIONS = {
   wrapSealingKey,
   takeSealingKey,
   removeSealingKey,
-  guard,
-  ignoredGuard,
-  sealingLimit,
+  guard: checkKeyProtection,
+  ignoredGuard: findUnenforcedProtection,
+  sealingLimit: findSealingLimit,
   generate,
   importKey,
   findKey,

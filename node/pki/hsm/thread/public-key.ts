@@ -3,7 +3,7 @@ import { createPublicKey, hash, type JsonWebKey, type KeyObject } from 'node:cry
 import pkcs11, { type Handle } from 'pkcs11js';
 import { encodeDer, oid } from '#node/formats/crypto/asn1/der-writer.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import { attributesOf, type TokenSession } from './token-session.ts';
+import { readAttributes, type TokenSession } from './token-session.ts';
 
 type CurveName = 'P-256' | 'P-384' | 'P-521';
 
@@ -25,43 +25,44 @@ export const X25519_PARAMETERS = [
 const DER_OCTET_STRING = 0x04;
 const UNCOMPRESSED = 0x04;
 
-const spkiOf = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
+const exportSpki = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
 
 /** The SubjectPublicKeyInfo of a public key object. */
-export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
-  const [type] = attributesOf(session, object, [pkcs11.CKA_KEY_TYPE]);
+export function readPublicKey(session: TokenSession, object: Handle): Buffer {
+  const [type] = readAttributes(session, object, [pkcs11.CKA_KEY_TYPE]);
   const keyType = type!.readUInt32LE(0);
   if (keyType === pkcs11.CKK_RSA) {
-    const [n, e] = attributesOf(session, object, [pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT]);
-    return spkiFrom({ kty: 'RSA', n: n!.toString('base64url'), e: e!.toString('base64url') });
+    const [n, e] = readAttributes(session, object, [pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT]);
+    return jwkToSpki({ kty: 'RSA', n: n!.toString('base64url'), e: e!.toString('base64url') });
   }
-  const [parameters, encodedPoint] = attributesOf(session, object, [
+  const [parameters, encodedPoint] = readAttributes(session, object, [
     pkcs11.CKA_EC_PARAMS,
     pkcs11.CKA_EC_POINT,
   ]);
   for (const [crv, names] of Object.entries({ Ed25519: ED25519_PARAMETERS, X25519: X25519_PARAMETERS }))
-    if (names.some((known) => known.equals(parameters!)))
-      return spkiFrom({ kty: 'OKP', crv, x: encodedPoint!.subarray(-32).toString('base64url') });
-  const [crv, curve] = Object.entries(CURVES).find(([, known]) => known.parameters.equals(parameters!)) ?? [];
+    if (names.some((candidate) => candidate.equals(parameters!)))
+      return jwkToSpki({ kty: 'OKP', crv, x: encodedPoint!.subarray(-32).toString('base64url') });
+  const [crv, curve] =
+    Object.entries(CURVES).find(([, candidate]) => candidate.parameters.equals(parameters!)) ?? [];
   if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
   const point = encodedPoint!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.
   const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(encodedPoint![0]!);
   if (!isPoint) throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
   const y = point.subarray(1 + curve.bytes);
-  return spkiFrom({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });
+  return jwkToSpki({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });
 }
 
-const spkiFrom = (jwk: JsonWebKey): Buffer => spkiOf(createPublicKey({ key: jwk, format: 'jwk' }));
+const jwkToSpki = (jwk: JsonWebKey): Buffer => exportSpki(createPublicKey({ key: jwk, format: 'jwk' }));
 
 /** The modulus and exponent of an RSA key. Throws `malformed` for other keys. */
-export function rsaNumbers(spki: Uint8Array): { modulus: Buffer; exponent: Buffer } {
-  const { n, e } = publicKeyFrom(spki).export({ format: 'jwk' });
+export function rsaComponents(spki: Uint8Array): { modulus: Buffer; exponent: Buffer } {
+  const { n, e } = parsePublicKey(spki).export({ format: 'jwk' });
   if (!n || !e) throw new HsmError('malformed', 'not an RSA public key');
   return { modulus: Buffer.from(n, 'base64url'), exponent: Buffer.from(e, 'base64url') };
 }
 
-export function publicKeyFrom(spki: Uint8Array): KeyObject {
+export function parsePublicKey(spki: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: Buffer.from(spki), type: 'spki', format: 'der' });
   } catch {
@@ -71,4 +72,4 @@ export function publicKeyFrom(spki: Uint8Array): KeyObject {
 
 /** The id under which a trusted key is stored on the token. */
 export const thumbprint = (spki: Uint8Array): Buffer =>
-  hash('sha256', spkiOf(publicKeyFrom(spki)), 'buffer').subarray(0, 20);
+  hash('sha256', exportSpki(parsePublicKey(spki)), 'buffer').subarray(0, 20);

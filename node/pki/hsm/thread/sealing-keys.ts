@@ -14,16 +14,16 @@ import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED } from './constants.ts';
 import { findCompletePair } from './key-pairs.ts';
-import { publicKeyOf, thumbprint } from './public-key.ts';
+import { readPublicKey, thumbprint } from './public-key.ts';
 import {
-  attributesOf,
   findObject,
   findObjects,
-  firstThatWorks,
   isLoggedIn,
   isTemplateError,
   pkcs11ErrorCode,
+  readAttributes,
   type TokenSession,
+  tryVariants,
 } from './token-session.ts';
 
 const FORMAT = 1;
@@ -49,7 +49,7 @@ export const OAEP = {
   },
 };
 
-export const sealingKey = (id: string): Template => [
+export const sealingKeyTemplate = (id: string): Template => [
   { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
   { type: pkcs11.CKA_LABEL, value: SEALING_LABEL },
   { type: pkcs11.CKA_ID, value: Buffer.from(id) },
@@ -70,21 +70,21 @@ export const SHAREABLE = { ...UNEXTRACTABLE, CKA_EXTRACTABLE: true, CKA_WRAP_WIT
 
 export type Protection = Readonly<Partial<typeof SHAREABLE>>;
 
-export const attributesFor = (protection: Protection): Template =>
+export const toAttributes = (protection: Protection): Template =>
   Object.entries(protection).map(([name, value]) => ({ type: pkcs11[name as keyof Protection], value }));
 
 /** YubiHSM 2 and older openCryptoki reject CKA_WRAP_WITH_TRUSTED. The key then cannot leave the token at all. */
 export const withProtection = (create: (attributes: Template) => Handle): Handle =>
-  firstThatWorks([SHAREABLE, UNEXTRACTABLE].map(attributesFor), isTemplateError, create);
+  tryVariants([SHAREABLE, UNEXTRACTABLE].map(toAttributes), isTemplateError, create);
 
 /** The same for generated and imported keys. */
 const createSealingKey = (id: string, create: (template: Template) => Handle): Handle =>
   withProtection((attributes) =>
-    create([...sealingKey(id), { type: pkcs11.CKA_TOKEN, value: true }, ...attributes]),
+    create([...sealingKeyTemplate(id), { type: pkcs11.CKA_TOKEN, value: true }, ...attributes]),
   );
 
 const exists = (session: TokenSession, id: string): boolean =>
-  findObjects(session, sealingKey(id)).length > 0;
+  findObjects(session, sealingKeyTemplate(id)).length > 0;
 
 export function makeSealingKey(session: TokenSession, { id }: { id: string }): void {
   if (exists(session, id)) return;
@@ -96,26 +96,30 @@ export function makeSealingKey(session: TokenSession, { id }: { id: string }): v
 }
 
 export function sealingKeys(session: TokenSession): string[] {
-  const all = findObjects(session, sealingKey('').slice(0, 2));
-  return all.map((key) => attributesOf(session, key, [pkcs11.CKA_ID])[0]!.toString());
+  const handles = findObjects(session, sealingKeyTemplate('').slice(0, 2));
+  return handles.map((key) => readAttributes(session, key, [pkcs11.CKA_ID])[0]!.toString());
 }
 
 export function removeSealingKey(session: TokenSession, { id }: { id: string }): void {
-  for (const key of findObjects(session, sealingKey(id))) session.p11.C_DestroyObject(session.handle, key);
+  for (const key of findObjects(session, sealingKeyTemplate(id)))
+    session.p11.C_DestroyObject(session.handle, key);
 }
 
 /** Derives a key from the IV. The CBC output is pseudorandom to anyone without the sealing key. */
 function deriveKey(session: TokenSession, id: string, iv: Buffer): Buffer {
   const { p11, handle } = session;
-  const key = findObject(session, sealingKey(id), `sealing key ${id}`);
+  const key = findObject(session, sealingKeyTemplate(id), `sealing key ${id}`);
   p11.C_EncryptInit(handle, { mechanism: pkcs11.CKM_AES_CBC, parameter: iv }, key);
   // Some modules require a larger output buffer than they use.
   return Buffer.from(p11.C_Encrypt(handle, Buffer.alloc(KEY_BYTES), Buffer.alloc(2 * KEY_BYTES)));
 }
 
-type Sealing = { id: string; name: string };
+type SealRequest = { id: string; name: string };
 
-export function seal(session: TokenSession, { id, name, secret }: Sealing & { secret: Uint8Array }): Buffer {
+export function seal(
+  session: TokenSession,
+  { id, name, secret }: SealRequest & { secret: Uint8Array },
+): Buffer {
   const iv = randomBytes(IV_BYTES);
   const key = deriveKey(session, id, iv);
   const cipher = createCipheriv('aes-256-gcm', key, NONCE).setAAD(Buffer.from(name));
@@ -124,17 +128,20 @@ export function seal(session: TokenSession, { id, name, secret }: Sealing & { se
   return Buffer.concat([Buffer.of(FORMAT), iv, cipher.getAuthTag(), ciphertext]);
 }
 
-export function open(session: TokenSession, { id, name, sealed }: Sealing & { sealed: Uint8Array }): Buffer {
-  const all = Buffer.from(sealed);
+export function open(
+  session: TokenSession,
+  { id, name, sealed }: SealRequest & { sealed: Uint8Array },
+): Buffer {
+  const bytes = Buffer.from(sealed);
   const malformed = (): HsmError => new HsmError('malformed', `not sealed with key ${id} under this name`);
   const tagStart = 1 + IV_BYTES;
   const textStart = tagStart + TAG_BYTES;
-  if (all[0] !== FORMAT || all.length < textStart) throw malformed();
-  const key = deriveKey(session, id, all.subarray(1, tagStart));
+  if (bytes[0] !== FORMAT || bytes.length < textStart) throw malformed();
+  const key = deriveKey(session, id, bytes.subarray(1, tagStart));
   const decipher = createDecipheriv('aes-256-gcm', key, NONCE, { authTagLength: TAG_BYTES });
-  decipher.setAAD(Buffer.from(name)).setAuthTag(all.subarray(tagStart, textStart));
+  decipher.setAAD(Buffer.from(name)).setAuthTag(bytes.subarray(tagStart, textStart));
   key.fill(0);
-  const secret = decipher.update(all.subarray(textStart));
+  const secret = decipher.update(bytes.subarray(textStart));
   try {
     decipher.final();
     return secret;
@@ -157,7 +164,7 @@ export function wrappingKey(session: TokenSession): Buffer {
   const existing = isLoggedIn(session)
     ? findCompletePair(session, publicTemplate, wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY))
     : findObjects(session, publicTemplate)[0];
-  if (existing) return publicKeyOf(session, existing);
+  if (existing) return readPublicKey(session, existing);
   const created = p11.C_GenerateKeyPair(
     handle,
     { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN },
@@ -181,23 +188,23 @@ export function wrappingKey(session: TokenSession): Buffer {
       { type: pkcs11.CKA_SIGN, value: false },
     ],
   );
-  return publicKeyOf(session, created.publicKey);
+  return readPublicKey(session, created.publicKey);
 }
 
-const trustedKey = (spki: Uint8Array): Template => [
+const trustedKeyTemplate = (spki: Uint8Array): Template => [
   { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
   { type: pkcs11.CKA_ID, value: thumbprint(spki) },
   { type: pkcs11.CKA_TRUSTED, value: true },
 ];
 
-const trustedObject = (session: TokenSession, spki: Uint8Array): Handle | undefined =>
-  findObjects(session, trustedKey(spki))[0];
+const findTrustedObject = (session: TokenSession, spki: Uint8Array): Handle | undefined =>
+  findObjects(session, trustedKeyTemplate(spki))[0];
 
 export const isTrusted = (session: TokenSession, { publicKey }: { publicKey: Uint8Array }): boolean =>
-  trustedObject(session, publicKey) !== undefined;
+  findTrustedObject(session, publicKey) !== undefined;
 
 /** Includes keys marked with the vendor's tool, since the token wraps for those too. */
-export const trustedObjects = (session: TokenSession): Handle[] =>
+export const listTrustedObjects = (session: TokenSession): Handle[] =>
   findObjects(session, [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_RSA },
@@ -205,7 +212,7 @@ export const trustedObjects = (session: TokenSession): Handle[] =>
   ]);
 
 export const trustedKeys = (session: TokenSession): Buffer[] =>
-  trustedObjects(session).map((object) => publicKeyOf(session, object));
+  listTrustedObjects(session).map((object) => readPublicKey(session, object));
 
 export function wrapSealingKey(
   session: TokenSession,
@@ -216,9 +223,9 @@ export function wrapSealingKey(
       'not-trusted',
       'the security officer has not marked that wrapping key as trusted: sealgate hsm trust',
     );
-  const wrapping = trustedObject(session, forKey);
+  const wrapping = findTrustedObject(session, forKey);
   if (!wrapping) throw notTrusted();
-  const key = findObject(session, sealingKey(id), `sealing key ${id}`);
+  const key = findObject(session, sealingKeyTemplate(id), `sealing key ${id}`);
   try {
     return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
   } catch (error) {

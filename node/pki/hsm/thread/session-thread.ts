@@ -14,18 +14,18 @@ import { CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
 import { logIn, OPERATIONS, type ThreadPort } from './operations.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
-  isPublic,
+  isPublicSession,
   loadModule,
-  NotLoggedIn,
+  NotLoggedInError,
   openSession,
   pkcs11ErrorCode,
-  TokenAbsent,
-  type TokenChoice,
+  TokenAbsentError,
+  type TokenSelector,
   type TokenSession,
 } from './token-session.ts';
 
 export interface ThreadData {
-  readonly choice: TokenChoice;
+  readonly choice: TokenSelector;
   /** Shared by the threads of a pool: 1 while one of them opens a session. */
   readonly openLock: Int32Array;
 }
@@ -127,14 +127,14 @@ function finalize(): void {
   try {
     p11?.C_Finalize();
   } catch (error) {
-    if (pkcs11ErrorCode(error) !== pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED) throw error; // Another thread was first.
+    if (pkcs11ErrorCode(error) !== pkcs11.CKR_CRYPTOKI_NOT_INITIALIZED) throw error; // Another thread has finalised it.
   }
   session = null;
 }
 
-function isSurelyPublic(): boolean {
+function isKnownLoggedOut(): boolean {
   try {
-    return session !== null && isPublic(session);
+    return session !== null && isPublicSession(session);
   } catch {
     return false;
   }
@@ -159,8 +159,8 @@ function runJob(job: ThreadJob): ThreadResult {
       return perform(job);
     } catch (error) {
       const rv = pkcs11ErrorCode(error);
-      if (error instanceof NotLoggedIn) return { kind: 'log-in', threadId };
-      if (error instanceof TokenAbsent) return { kind: 'absent', message: error.message };
+      if (error instanceof NotLoggedInError) return { kind: 'log-in', threadId };
+      if (error instanceof TokenAbsentError) return { kind: 'absent', message: error.message };
       if (error instanceof HsmError) return refused(error.code, error.message);
       const { message } = error as Error;
       if (rv === null) return { kind: 'failed', message };
@@ -175,7 +175,7 @@ function runJob(job: ThreadJob): ThreadResult {
       if (WRONG_KEY.includes(rv))
         return refused('wrong-key-type', `the key does not permit this operation: ${message}`);
       // NSS returns CKR_HOST_MEMORY for a key whose login has ended.
-      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isSurelyPublic();
+      const lacksLogin = job.operation !== 'logIn' && job.operation !== 'tokenInfo' && isKnownLoggedOut();
       dropSession();
       if (attempt === 1 && SESSION_LOST_ERRORS.includes(rv)) continue;
       if (lacksLogin && !TOKEN_ABSENT_ERRORS.includes(rv)) return { kind: 'log-in', threadId };

@@ -6,18 +6,18 @@ import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { HsmError, type SignRequest } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA, HASH_PARAMETERS } from './constants.ts';
-import { privateKeyOf } from './key-pairs.ts';
+import { getPrivateKey } from './key-pairs.ts';
 import { CURVES } from './public-key.ts';
 import type { PrivateKey, TokenSession } from './token-session.ts';
 
 const SIGNATURE_BYTES_MAX = 1024;
 
 export function sign(session: TokenSession, { uri, scheme, tbs, prehashed }: SignRequest): Buffer {
-  const key = privateKeyOf(session, uri, scheme.scheme.startsWith('rsa') ? 'rsa' : 'curve');
+  const key = getPrivateKey(session, uri, scheme.scheme.startsWith('rsa') ? 'rsa' : 'curve');
   const digest = (hash: HashName): Buffer =>
     prehashed ? Buffer.from(tbs) : createHash(hash).update(tbs).digest();
   const signWith = (mechanism: Mechanism, data: Buffer): Buffer =>
-    signature(session, key.handle, mechanism, data);
+    signInToken(session, key.handle, mechanism, data);
   switch (scheme.scheme) {
     case 'rsa-pkcs1':
       return signWith(
@@ -33,7 +33,9 @@ export function sign(session: TokenSession, { uri, scheme, tbs, prehashed }: Sig
       return signWith({ mechanism: pkcs11.CKM_RSA_PKCS_PSS, parameter }, digest(scheme.hash));
     }
     case 'ecdsa':
-      return ecdsa(signWith({ mechanism: pkcs11.CKM_ECDSA }, leftmost(digest(scheme.hash), key)));
+      return toDerSignature(
+        signWith({ mechanism: pkcs11.CKM_ECDSA }, truncateDigest(digest(scheme.hash), key)),
+      );
     case 'ed25519':
       return signWith({ mechanism: CKM_EDDSA }, Buffer.from(tbs));
     case 'ml-dsa':
@@ -41,19 +43,19 @@ export function sign(session: TokenSession, { uri, scheme, tbs, prehashed }: Sig
   }
 }
 
-function signature({ p11, handle }: TokenSession, key: Handle, mechanism: Mechanism, data: Buffer): Buffer {
+function signInToken({ p11, handle }: TokenSession, key: Handle, mechanism: Mechanism, data: Buffer): Buffer {
   p11.C_SignInit(handle, mechanism, key);
   return Buffer.from(p11.C_Sign(handle, data, Buffer.alloc(SIGNATURE_BYTES_MAX)));
 }
 
 /** Some modules reject a digest longer than the key instead of truncating it (FIPS 186-5 §6.4.1). */
-function leftmost(digest: Buffer, key: PrivateKey): Buffer {
+function truncateDigest(digest: Buffer, key: PrivateKey): Buffer {
   const curve = Object.values(CURVES).find(({ parameters }) => parameters.equals(key.numbers));
   return digest.subarray(0, curve?.bytes);
 }
 
 /** Converts PKCS#11's concatenated r and s to the Ecdsa-Sig-Value of CMS and X.509 (RFC 3279 §2.2.3). */
-function ecdsa(rs: Buffer): Buffer {
+function toDerSignature(rs: Buffer): Buffer {
   const unsigned = (half: Buffer): bigint => BigInt(`0x${half.toString('hex')}`);
   const bytes = rs.length / 2;
   return encodeDer(sequence(integer(unsigned(rs.subarray(0, bytes))), integer(unsigned(rs.subarray(bytes)))));

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import type { TokenFacts } from './token-session.ts';
+import type { TokenDetails } from './token-session.ts';
 
 /** Linux writes files back within a minute. Older files are skipped, since a token may have thousands. */
 const RECENT_MS = 10 * 60_000;
@@ -18,7 +18,7 @@ const IGNORED_ERRORS = ['EACCES', 'ENOENT'];
 const synced = new Map<string, number>();
 
 /** SoftHSM's search order (softhsm2.conf(5)). The last three are the defaults of Debian, Red Hat and a source build. */
-const settingsFiles = (): (string | undefined)[] => [
+const configFiles = (): (string | undefined)[] => [
   process.env.SOFTHSM2_CONF,
   join(homedir(), '.config/softhsm2/softhsm2.conf'),
   '/etc/softhsm/softhsm2.conf',
@@ -26,14 +26,14 @@ const settingsFiles = (): (string | undefined)[] => [
   '/usr/local/etc/softhsm2.conf',
 ];
 
-function tokensFolder(): string | undefined {
-  const file = settingsFiles().find((path) => path !== undefined && existsSync(path));
+function findTokensFolder(): string | undefined {
+  const file = configFiles().find((path) => path !== undefined && existsSync(path));
   return file && /^\s*directories\.tokendir\s*=\s*([^#\n]*[^#\s])/m.exec(readFileSync(file, 'utf8'))?.[1];
 }
 
 /** Does nothing for other modules. Throws on a disk error. */
-export function syncSoftHsm({ manufacturer }: Pick<TokenFacts, 'manufacturer'>): void {
-  const folder = manufacturer.startsWith('SoftHSM') ? tokensFolder() : undefined;
+export function syncSoftHsm({ manufacturer }: Pick<TokenDetails, 'manufacturer'>): void {
+  const folder = manufacturer.startsWith('SoftHSM') ? findTokensFolder() : undefined;
   if (folder !== undefined) syncRecent(folder, Date.now() - RECENT_MS);
 }
 

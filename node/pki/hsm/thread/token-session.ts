@@ -13,19 +13,19 @@ import {
   CKS_RW_USER_FUNCTIONS,
 } from './constants.ts';
 
-export interface TokenChoice {
+export interface TokenSelector {
   readonly module: string;
   /** Its label or its serial number. */
   readonly token: string;
 }
 
-export interface TokenFacts extends NonNullable<HsmStatus['token']> {
+export interface TokenDetails extends NonNullable<HsmStatus['token']> {
   /** CKF_… */
   readonly flags: number;
 }
 
 /** The token is not currently present. */
-export class TokenAbsent extends Error {}
+export class TokenAbsentError extends Error {}
 
 /** The library cannot be loaded or initialised. */
 export class ModuleLoadError extends Error {}
@@ -41,9 +41,9 @@ export interface TokenSession {
   readonly p11: PKCS11;
   readonly handle: Handle;
   readonly slot: Handle;
-  readonly token: TokenFacts;
+  readonly token: TokenDetails;
   /** Handles, keyed by search template. */
-  readonly found: Map<string, Handle>;
+  readonly handleCache: Map<string, Handle>;
   /** Keyed by URI. */
   readonly privateKeys: Map<string, PrivateKey>;
   /** The flags of the mechanisms queried so far. */
@@ -65,15 +65,15 @@ export function loadModule(path: string): PKCS11 {
   return p11;
 }
 
-export function openSession(p11: PKCS11, choice: TokenChoice): TokenSession {
+export function openSession(p11: PKCS11, selector: TokenSelector): TokenSession {
   initialize(p11);
-  const { slot, token } = findToken(p11, choice);
-  const handle = openOn(p11, slot);
-  return { p11, handle, slot, token, found: new Map(), privateKeys: new Map(), mechanisms: new Map() };
+  const { slot, token } = findToken(p11, selector);
+  const handle = openSlotSession(p11, slot);
+  return { p11, handle, slot, token, handleCache: new Map(), privateKeys: new Map(), mechanisms: new Map() };
 }
 
 /** A token that is write-protected still signs and decrypts. */
-function openOn(p11: PKCS11, slot: Handle): Handle {
+function openSlotSession(p11: PKCS11, slot: Handle): Handle {
   try {
     return p11.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION);
   } catch (error) {
@@ -97,23 +97,23 @@ function initialize(p11: PKCS11): void {
 /** `ü` may be composed or decomposed, depending on how it was typed. */
 const normalise = (text: string): string => text.normalize('NFC');
 
-function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: TokenFacts } {
+function findToken(p11: PKCS11, { token }: TokenSelector): { slot: Handle; token: TokenDetails } {
   const requested = normalise(token.trimEnd());
-  const all = p11.C_GetSlotList(true).flatMap((slot) => {
-    const token = factsOf(p11, slot);
+  const tokens = p11.C_GetSlotList(true).flatMap((slot) => {
+    const token = readTokenDetails(p11, slot);
     return token === null ? [] : [{ slot, token }];
   });
-  const matches = all.filter(({ token }) => [token.label, token.serial].includes(requested));
+  const matches = tokens.filter(({ token }) => [token.label, token.serial].includes(requested));
   const [first, second] = matches;
   if (!first) {
-    const labels = all.map(({ token }) => `"${token.label}"`).join(', ') || 'none';
-    throw new TokenAbsent(
+    const labels = tokens.map(({ token }) => `"${token.label}"`).join(', ') || 'none';
+    throw new TokenAbsentError(
       `the module has no token with the label or serial number "${requested}"; it has ${labels}`,
     );
   }
   if (second) {
     const serials = matches.map(({ token }) => token.serial).join(', ');
-    throw new TokenAbsent(
+    throw new TokenAbsentError(
       `two tokens are called "${requested}": select one by its serial number (${serials})`,
     );
   }
@@ -121,7 +121,7 @@ function findToken(p11: PKCS11, { token }: TokenChoice): { slot: Handle; token: 
 }
 
 /** Returns null for a token that is uninitialised or has just disappeared. */
-function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
+function readTokenDetails(p11: PKCS11, slot: Handle): TokenDetails | null {
   try {
     const info = p11.C_GetTokenInfo(slot);
     if ((info.flags & pkcs11.CKF_TOKEN_INITIALIZED) === 0) return null;
@@ -159,8 +159,8 @@ const TEMPLATE_ERRORS: readonly number[] = [
 export const isTemplateError = (error: unknown): boolean =>
   TEMPLATE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1);
 
-/** Tries the variants in turn for as long as the module's error `isRejection`, and throws the last error. */
-export function firstThatWorks<Variant, Result>(
+/** Tries each variant in turn while the error satisfies `isRejection`. Throws the last error. */
+export function tryVariants<Variant, Result>(
   variants: readonly Variant[],
   isRejection: (error: unknown) => boolean,
   attempt: (variant: Variant) => Result,
@@ -175,22 +175,22 @@ export function firstThatWorks<Variant, Result>(
   return attempt(variants.at(-1)!);
 }
 
-const PUBLIC: readonly number[] = [CKS_RO_PUBLIC_SESSION, CKS_RW_PUBLIC_SESSION];
-const LOGGED_IN = [CKS_RO_USER_FUNCTIONS, CKS_RW_USER_FUNCTIONS];
+const PUBLIC_STATES: readonly number[] = [CKS_RO_PUBLIC_SESSION, CKS_RW_PUBLIC_SESSION];
+const LOGGED_IN_STATES = [CKS_RO_USER_FUNCTIONS, CKS_RW_USER_FUNCTIONS];
 
 export const isLoggedIn = ({ p11, handle }: TokenSession): boolean =>
-  LOGGED_IN.includes(p11.C_GetSessionInfo(handle).state);
+  LOGGED_IN_STATES.includes(p11.C_GetSessionInfo(handle).state);
 
 /** Not the opposite of `isLoggedIn`: the security officer is neither. */
-export const isPublic = ({ p11, handle }: TokenSession): boolean =>
-  PUBLIC.includes(p11.C_GetSessionInfo(handle).state);
+export const isPublicSession = ({ p11, handle }: TokenSession): boolean =>
+  PUBLIC_STATES.includes(p11.C_GetSessionInfo(handle).state);
 
 /** The session is not logged in, so private objects are hidden and the token appears empty. */
-export class NotLoggedIn extends Error {}
+export class NotLoggedInError extends Error {}
 
 export function findObjects(session: TokenSession, template: Template): Handle[] {
   const { p11, handle } = session;
-  const wasPublic = isPublic(session); // Another thread may log in during the search.
+  const wasPublic = isPublicSession(session); // Another thread may log in during the search.
   p11.C_FindObjectsInit(handle, template);
   let found: Handle[];
   try {
@@ -201,25 +201,25 @@ export function findObjects(session: TokenSession, template: Template): Handle[]
   if (found.length > 0) return found;
   // If its folder goes missing, SoftHSM silently finds nothing until the module is reloaded, even after the folder
   // returns.
-  if (factsOf(p11, session.slot) === null) throw new TokenAbsent('the token is not responding');
-  if (wasPublic || isPublic(session)) throw new NotLoggedIn();
+  if (readTokenDetails(p11, session.slot) === null) throw new TokenAbsentError('the token is not responding');
+  if (wasPublic || isPublicSession(session)) throw new NotLoggedInError();
   return found;
 }
 
-/** Returns the first match. `what` names the object in the `no-such-key` error. */
-export function findObject(session: TokenSession, template: Template, what: string): Handle {
+/** Returns the first match. `label` names the object in the `no-such-key` error. */
+export function findObject(session: TokenSession, template: Template, label: string): Handle {
   const key = template
     .map(({ type, value }) => `${type}=${Buffer.from(String(value)).toString('hex')}`)
     .join();
-  const known = session.found.get(key);
-  if (known) return known;
+  const cached = session.handleCache.get(key);
+  if (cached) return cached;
   const [object] = findObjects(session, template);
-  if (!object) throw new HsmError('no-such-key', `the token has no ${what}`);
-  session.found.set(key, object);
+  if (!object) throw new HsmError('no-such-key', `the token has no ${label}`);
+  session.handleCache.set(key, object);
   return object;
 }
 
-export function attributesOf(
+export function readAttributes(
   { p11, handle }: TokenSession,
   object: Handle,
   types: readonly number[],

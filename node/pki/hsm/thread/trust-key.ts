@@ -2,14 +2,14 @@
  * The security officer's operations: storing another gateway's wrapping key on the token as trusted (CKA_TRUSTED), and
  * removing it.
  *
- * The token allows nobody else to do this. It runs in the CLI process, because the gateway must never hold the security
+ * The token allows no other user to do this. It runs in the CLI process, because the gateway must never hold the security
  * officer's PIN, and a process can log in as only one kind of user at a time.
  */
 import pkcs11 from 'pkcs11js';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import { publicKeyOf, rsaNumbers, thumbprint } from './public-key.ts';
-import { trustedObjects } from './sealing-keys.ts';
+import { readPublicKey, rsaComponents, thumbprint } from './public-key.ts';
+import { listTrustedObjects } from './sealing-keys.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
   findObjects,
@@ -17,27 +17,27 @@ import {
   ModuleLoadError,
   openSession,
   pkcs11ErrorCode,
-  TokenAbsent,
-  type TokenChoice,
+  TokenAbsentError,
+  type TokenSelector,
   type TokenSession,
 } from './token-session.ts';
 
 const LABEL = 'Sealgate trusted key';
 
 /** Returns false if the key was already trusted. Throws `unavailable` for a wrong PIN, which is tried only once. */
-export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): boolean {
-  const { modulus, exponent } = rsaNumbers(spki);
+export function trustKey(selector: TokenSelector, soPin: string, spki: Uint8Array): boolean {
+  const { modulus, exponent } = rsaComponents(spki);
   const id = thumbprint(spki);
-  return asSecurityOfficer(choice, soPin, (session) => {
+  return asSecurityOfficer(selector, soPin, (session) => {
     const { p11, handle } = session;
-    const known = [
+    const identity = [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PUBLIC_KEY },
       { type: pkcs11.CKA_ID, value: id },
     ];
     const trusted = { type: pkcs11.CKA_TRUSTED, value: true };
-    if (findObjects(session, [...known, trusted]).length > 0) return false;
+    if (findObjects(session, [...identity, trusted]).length > 0) return false;
     p11.C_CreateObject(handle, [
-      ...known,
+      ...identity,
       trusted,
       { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_RSA },
       { type: pkcs11.CKA_LABEL, value: LABEL },
@@ -54,19 +54,23 @@ export function trustKey(choice: TokenChoice, soPin: string, spki: Uint8Array): 
 }
 
 /** `sha256` is in the format of `keyFingerprint`. Returns false if the key was not trusted. Throws like `trustKey`. */
-export function distrustKey(choice: TokenChoice, soPin: string, sha256: string): boolean {
-  return asSecurityOfficer(choice, soPin, (session) => {
-    const matches = trustedObjects(session).filter(
-      (item) => keyFingerprint(publicKeyOf(session, item)) === sha256,
+export function distrustKey(selector: TokenSelector, soPin: string, sha256: string): boolean {
+  return asSecurityOfficer(selector, soPin, (session) => {
+    const matches = listTrustedObjects(session).filter(
+      (item) => keyFingerprint(readPublicKey(session, item)) === sha256,
     );
     for (const object of matches) session.p11.C_DestroyObject(session.handle, object);
     return matches.length > 0;
   });
 }
 
-function asSecurityOfficer<T>(choice: TokenChoice, soPin: string, action: (session: TokenSession) => T): T {
+function asSecurityOfficer<T>(
+  selector: TokenSelector,
+  soPin: string,
+  action: (session: TokenSession) => T,
+): T {
   try {
-    const session = openSession(loadModule(choice.module), choice);
+    const session = openSession(loadModule(selector.module), selector);
     const { p11, handle } = session;
     p11.C_Login(handle, pkcs11.CKU_SO, soPin);
     try {
@@ -77,12 +81,14 @@ function asSecurityOfficer<T>(choice: TokenChoice, soPin: string, action: (sessi
       syncSoftHsm(session.token);
     }
   } catch (error) {
-    if (error instanceof TokenAbsent || error instanceof ModuleLoadError)
+    if (error instanceof TokenAbsentError || error instanceof ModuleLoadError)
       throw new HsmError('unavailable', error.message);
     const rv = pkcs11ErrorCode(error);
     if (rv === null) throw error;
-    const isPin = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(rv);
-    const what = isPin ? 'the security officer PIN' : 'the operation';
-    throw new HsmError('unavailable', `the token rejected ${what}: ${(error as Error).message}`);
+    const isPinError = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
+      rv,
+    );
+    const target = isPinError ? 'the security officer PIN' : 'the operation';
+    throw new HsmError('unavailable', `the token rejected ${target}: ${(error as Error).message}`);
   }
 }

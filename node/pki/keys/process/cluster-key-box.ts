@@ -34,7 +34,7 @@ export async function sealClusterKeys(
   for (const key of keys) {
     if (key instanceof SoftwareClusterKey)
       parts.push(...(isSoftwareOnly ? [] : [Buffer.from([ENTRY.octets])]), key.octets);
-    else parts.push(await tokenEntry(holder, key, sender));
+    else parts.push(await encodeTokenEntry(holder, key, sender));
   }
   const plaintext = Buffer.concat(parts);
   const box = sealToPublicKey(holder.nodeKey, plaintext);
@@ -42,13 +42,13 @@ export async function sealClusterKeys(
   return box;
 }
 
-async function tokenEntry(
+async function encodeTokenEntry(
   { node, tokenKey }: ClusterKeyHolder,
   key: TokenKey,
   sender: string,
 ): Promise<Buffer> {
   if (!tokenKey) throw new KeysError('unavailable', `${node} has no HSM for the cluster key`);
-  const wrapped = await key.wrappedFor(tokenKey, node === sender);
+  const wrapped = await key.wrapFor(tokenKey, node === sender);
   const length = Buffer.alloc(2);
   length.writeUInt16BE(wrapped.length);
   return Buffer.concat([Buffer.from([ENTRY.token]), Buffer.from(key.id, 'hex'), length, wrapped]);
@@ -68,11 +68,11 @@ export function openClusterKeys(
     throw new KeysError('unavailable', `the cluster key of ${node} is not sealed to this gateway's node key`);
   }
   if (plaintext.length === CLUSTER_KEY_BYTES) return [new SoftwareClusterKey(plaintext)];
-  const [form, count = 0] = plaintext;
+  const [format, count = 0] = plaintext;
   const reader = new BoxReader(node, plaintext.subarray(2));
   const keys = Array.from({ length: count }, () => {
-    if (form === SOFTWARE_ONLY) return new SoftwareClusterKey(reader.take(CLUSTER_KEY_BYTES));
-    if (form === MIXED) return readEntry(reader, node, tokens);
+    if (format === SOFTWARE_ONLY) return new SoftwareClusterKey(reader.take(CLUSTER_KEY_BYTES));
+    if (format === MIXED) return readEntry(reader, node, tokens);
     return reader.fail();
   });
   return keys.length > 0 && reader.isAtEnd ? keys : reader.fail();

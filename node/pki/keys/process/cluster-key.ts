@@ -22,7 +22,7 @@ export const clusterKeyName = (node: string): string => `cluster-key/${node}`;
 export const purgeReplacedValues = (vault: Pick<VaultPort, 'delete'>, node: string): Promise<void> =>
   vault.delete(`${clusterKeyName(node)}/before`);
 
-export class ClusterKeyPending extends KeysError {
+export class ClusterKeyPendingError extends KeysError {
   constructor(node: string) {
     super('unavailable', `${node} has not received the cluster key from another gateway yet`);
   }
@@ -41,11 +41,11 @@ export class ClusterKey {
   #keys: readonly AnyClusterKey[];
   /** The last box found to contain no key that still has to be imported into the token. */
   #lastImportedBox: Buffer | null = null;
-  /** The last key created by `make`. */
+  /** The last key returned by `create`. */
   #lastCreated: { readonly purpose: string; readonly key: AnyClusterKey } | null = null;
 
-  private constructor(holder: ClusterKeyDeps, keys: readonly AnyClusterKey[]) {
-    this.#deps = holder;
+  private constructor(deps: ClusterKeyDeps, keys: readonly AnyClusterKey[]) {
+    this.#deps = deps;
     this.#keys = keys;
   }
 
@@ -53,8 +53,8 @@ export class ClusterKey {
    * Loads this gateway's keys. If the vault has none, only a standalone gateway may create one (`mayCreate`). In a
    * cluster another gateway must supply them, and until then this rejects with `unavailable`.
    */
-  static async load(holder: ClusterKeyDeps, mayCreate: boolean): Promise<ClusterKey> {
-    const { vault, node, nodeKey, tokens } = holder;
+  static async load(deps: ClusterKeyDeps, mayCreate: boolean): Promise<ClusterKey> {
+    const { vault, node, nodeKey, tokens } = deps;
     const name = clusterKeyName(node);
     let sealed = await vault.get(name);
     if (!sealed && mayCreate) {
@@ -63,8 +63,8 @@ export class ClusterKey {
       fresh.fill(0);
       sealed = await vault.put(name, box, { onlyIfAbsent: true });
     }
-    if (!sealed) throw new ClusterKeyPending(node);
-    return new ClusterKey(holder, openClusterKeys(node, nodeKey, tokens, sealed));
+    if (!sealed) throw new ClusterKeyPendingError(node);
+    return new ClusterKey(deps, openClusterKeys(node, nodeKey, tokens, sealed));
   }
 
   /** The current wrapping key comes first. */
@@ -82,25 +82,25 @@ export class ClusterKey {
    * retried every few seconds, and a new key per attempt would fill the token and push keys that are still needed out
    * of the boxes.
    */
-  async make(storeKind: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
-    const key = (await this.#createdFor(purpose)) ?? (await this.#makeNew(storeKind));
+  async create(storeKind: KeyStoreKind, purpose: string): Promise<AnyClusterKey> {
+    const key = (await this.#findCreated(purpose)) ?? (await this.#generate(storeKind));
     this.#lastCreated = { purpose, key };
     await selfTest(key);
     return key;
   }
 
-  async #createdFor(purpose: string): Promise<AnyClusterKey | null> {
+  async #findCreated(purpose: string): Promise<AnyClusterKey | null> {
     if (!this.#lastCreated || this.#lastCreated.purpose !== purpose) return null;
     const { key } = this.#lastCreated;
     if (key.id === this.#currentKey.id) return null;
     return key instanceof SoftwareClusterKey || (await key.ensureInToken()) ? key : null;
   }
 
-  async #makeNew(storeKind: KeyStoreKind): Promise<AnyClusterKey> {
+  async #generate(storeKind: KeyStoreKind): Promise<AnyClusterKey> {
     if (storeKind === 'software') return new SoftwareClusterKey(randomBytes(CLUSTER_KEY_BYTES));
     const { tokens } = this.#deps;
     if (!tokens) throw new KeysError('unavailable', 'no HSM is configured on this gateway');
-    return tokens.make();
+    return tokens.generate();
   }
 
   /** Reloads the box, since another gateway may have rotated the key. */
@@ -117,7 +117,7 @@ export class ClusterKey {
    * the PIN could unwrap it as an unprotected key. Returns false if the token lacks a key, which must then be sent
    * again.
    */
-  async settle(): Promise<boolean> {
+  async importIntoToken(): Promise<boolean> {
     const { vault, node, nodeKey, tokens } = this.#deps;
     const name = clusterKeyName(node);
     const sealed = await vault.get(name);
@@ -140,15 +140,15 @@ export class ClusterKey {
    * Distributes these keys, wrapping key first, to the gateways. Idempotent. Writes nothing if the token refuses to
    * wrap for any of them, for example one it does not trust yet.
    */
-  async give(holders: readonly ClusterKeyHolder[], keys: readonly AnyClusterKey[]): Promise<void> {
+  async distribute(holders: readonly ClusterKeyHolder[], keys: readonly AnyClusterKey[]): Promise<void> {
     const { vault, node } = this.#deps;
     const boxes = new Map<string, Buffer>();
     for (const holder of holders)
       boxes.set(clusterKeyName(holder.node), await sealClusterKeys(holder, keys, node));
     for (const [name, box] of boxes) {
-      const before = await vault.get(name);
+      const current = await vault.get(name);
       // Replace rather than overwrite, so that a gateway that was offline cannot bring back a box with older keys.
-      if (!before || !(await vault.replace(name, before, box))) await vault.put(name, box);
+      if (!current || !(await vault.replace(name, current, box))) await vault.put(name, box);
     }
   }
 

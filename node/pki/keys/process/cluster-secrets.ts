@@ -17,7 +17,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   type BoxSecret,
   boxPrivateKey,
-  boxSecretOf,
+  deriveBoxSecret,
   newBoxKey,
   openWithSecret,
   rawPublicKey,
@@ -48,17 +48,17 @@ export class SealingKeys {
 
   /** Starts a series, unless this or another gateway already has. */
   async begin(keyVersion: number): Promise<void> {
-    const make = (): Buffer => newBoxKey().privateKey;
-    const pkcs8 = await this.#vaultKeys.secret(versionedName(this.#name, keyVersion), make);
+    const generate = (): Buffer => newBoxKey().privateKey;
+    const pkcs8 = await this.#vaultKeys.secret(versionedName(this.#name, keyVersion), generate);
     pkcs8.fill(0);
   }
 
-  /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
+  /** Loads the series that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
   async refresh(keyVersion: number): Promise<void> {
-    const all = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_KEY_VERSION, keyVersion]);
-    for (const version of all) {
+    const versions = new Set([...(await this.#vaultKeys.series(this.#name)), FIRST_KEY_VERSION, keyVersion]);
+    for (const version of versions) {
       if (this.#keys.has(version)) continue;
-      const pkcs8 = await this.#vaultKeys.existing(versionedName(this.#name, version));
+      const pkcs8 = await this.#vaultKeys.find(versionedName(this.#name, version));
       if (!pkcs8) continue;
       this.#keys.set(version, boxPrivateKey(pkcs8));
       pkcs8.fill(0);
@@ -67,14 +67,14 @@ export class SealingKeys {
 
   /** Opens the box at the start of a sealed file. Rejects with `malformed` if it is not sealed to this cluster. */
   async openBox(sealedBox: Uint8Array): Promise<Buffer> {
-    return openWithSecret(await this.secretOf(sealedBox), sealedBox);
+    return openWithSecret(await this.deriveBoxSecret(sealedBox), sealedBox);
   }
 
   /** The secret for this box and all others with the same ephemeral key. Rejects like `openBox`. */
-  async secretOf(sealedBox: Uint8Array): Promise<BoxSecret> {
+  async deriveBoxSecret(sealedBox: Uint8Array): Promise<BoxSecret> {
     const found = this.#tryAll(sealedBox);
     if (found) return found;
-    await this.refresh(this.#newest()); // It may have been sealed by a gateway that learnt of a new series first.
+    await this.refresh(this.#newestVersion()); // It may have been sealed by a gateway that learnt of a new series first.
     const retried = this.#tryAll(sealedBox);
     if (!retried)
       throw new KeysError('malformed', `the box is not sealed to a ${this.#name} of this cluster`);
@@ -86,20 +86,20 @@ export class SealingKeys {
    * partial key.
    */
   publish(path: string): void {
-    const key = this.#keys.get(this.#newest());
+    const key = this.#keys.get(this.#newestVersion());
     if (!key) return;
     const raw = rawPublicKey(key);
     if (!readIfExists(path)?.equals(raw)) writeDurable(path, raw, WORLD_READABLE_MODE);
   }
 
-  #newest(): number {
+  #newestVersion(): number {
     return Math.max(FIRST_KEY_VERSION, ...this.#keys.keys());
   }
 
   #tryAll(sealedBox: Uint8Array): BoxSecret | null {
     for (const keyVersion of [...this.#keys.keys()].sort((a, b) => b - a)) {
       try {
-        const secret = boxSecretOf(this.#keys.get(keyVersion)!, sealedBox);
+        const secret = deriveBoxSecret(this.#keys.get(keyVersion)!, sealedBox);
         openWithSecret(secret, sealedBox);
         // Return a copy: the cached secret is zeroed on eviction, possibly before this one is sent.
         return { ...secret, shared: Uint8Array.from(secret.shared) };
@@ -162,14 +162,14 @@ export class ClusterSecrets {
     mac.fill(0);
   }
 
-  /** Loads the series that other gateways have started. `series` must exist, even if it is not listed here yet. */
+  /** Loads the series that other gateways have started. `keyVersion` must exist, even if it is not listed yet. */
   async refresh(keyVersion: number): Promise<void> {
     await this.spool.refresh(keyVersion);
     await this.decisions.refresh(keyVersion);
     const macs = [...(await this.#vaultKeys.series(MAC)), FIRST_KEY_VERSION, keyVersion];
     for (const version of macs.sort((a, b) => b - a)) {
       if (version <= this.#macKeyVersion) return;
-      const key = await this.#vaultKeys.existing(versionedName(MAC, version));
+      const key = await this.#vaultKeys.find(versionedName(MAC, version));
       if (!key) continue;
       this.#macKeyVersion = version;
       this.#macKey = key;

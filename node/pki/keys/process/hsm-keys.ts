@@ -13,9 +13,9 @@ import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
-import type { GeneratedHsmKey, HsmKeyTestResult, KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
+import type { GeneratedHsmKey, HsmKeyTestResult, HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 
@@ -23,13 +23,13 @@ import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 
 const EXTRA_TIMEOUT_MS = 1000; // `peer` itself may be unavailable.
 
-export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSocket'>): {
-  readonly ask: HsmKeysDeps['ask'];
+export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'peerRequestSocket'>): {
+  readonly forward: HsmKeysDeps['forward'];
   close(): void;
 } {
-  const ipc = ipcClient<ForwardingPort>(layout.othersSocket);
+  const ipc = createIpcClient<ForwardingPort>(layout.peerRequestSocket);
   return {
-    async ask(gateways, operation) {
+    async forward(gateways, operation) {
       if (!existsSync(layout.clusterFile))
         throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
       const request = { gateways, operation };
@@ -53,13 +53,13 @@ export interface HsmKeyRef {
   readonly form: 'resident';
   readonly keyId: string;
   readonly publicKey: KeyObject;
-  readonly residence: HsmKeyUris;
+  readonly uriByGateway: HsmKeyUris;
   /** For the primary key or a subkey of the OpenPGP key `keyId`: its id in the token. */
   readonly part?: string;
 }
 
 export interface HsmLocation {
-  readonly residence: HsmKeyUris;
+  readonly uriByGateway: HsmKeyUris;
   /** For an OpenPGP key. */
   readonly parts: HsmParts | undefined;
 }
@@ -69,7 +69,7 @@ export interface HsmOpenPgpRef {
   readonly keyId: string;
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
-  readonly residence: HsmKeyUris;
+  readonly uriByGateway: HsmKeyUris;
   readonly parts: HsmParts;
 }
 
@@ -91,7 +91,7 @@ export interface HsmKeysDeps {
   /** Null if this gateway has no HSM. */
   readonly hsm: Hsm | null;
   /** Forwards to one of these gateways, or to any other if null. Rejects like KeysPort. */
-  ask(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
+  forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
 /** Long enough to sign and record a new OpenPGP key. */
@@ -131,10 +131,10 @@ export class HsmKeys {
       for (const { id, key, decrypts } of keys) {
         // A gateway that shares this token may depend on a key that is already there.
         const found = await hsm.findKey({ id }).catch(rethrowAsKeysError);
-        uri = found ?? (await importInto(hsm, id, key));
+        uri = found ?? (await importIntoToken(hsm, id, key));
         if (found === null) added.push(uri);
         const tested = { keyId: id, publicKey: createPublicKey(key) };
-        const perform = (operation: KeyOperation) => useLocally(hsm, uri, operation);
+        const perform = (operation: KeyOperation) => performLocally(hsm, uri, operation);
         if (!(await holdsKey(tested, perform)) || (decrypts && !(await decryptsWithKey(tested, perform))))
           throw new KeysError(
             'wrong-key-type',
@@ -150,14 +150,14 @@ export class HsmKeys {
 
   /** The caller must verify a signature over a `prehashed` input. */
   async use(key: HsmKeyRef, request: KeyOperation): Promise<Uint8Array> {
-    const { keyId, part, residence: uriByGateway } = key;
+    const { keyId, part, uriByGateway } = key;
     const operation = part === undefined ? request : { ...request, keyId, part };
     const { node, hsm } = this.#deps;
     const uri = uriByGateway[node];
     const others = Object.keys(uriByGateway).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
       try {
-        return verifyResult(key, operation, await useLocally(hsm, part ? uriById(part) : uri, operation));
+        return verifyResult(key, operation, await performLocally(hsm, part ? uriById(part) : uri, operation));
       } catch (error) {
         // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
@@ -171,9 +171,9 @@ export class HsmKeys {
       if ((error as KeysError).code !== 'unavailable' || uri !== undefined || !hsm) throw error;
       // The key's token may have been moved here. Verify it first, since a different key of that name would decrypt
       // every message to random bytes.
-      const found = await testKeyIn(hsm, key).catch(() => null);
+      const found = await testKeyInToken(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
-      return verifyResult(key, operation, await useLocally(hsm, uriById(part ?? keyId), operation));
+      return verifyResult(key, operation, await performLocally(hsm, uriById(part ?? keyId), operation));
     }
   }
 
@@ -181,36 +181,36 @@ export class HsmKeys {
   async test(key: HsmKeyRef): Promise<HsmKeyTestResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) return { kind: 'lacking' };
-    const found = await testKeyIn(hsm, key);
-    if (found.kind !== 'lacking' || key.residence[node] === undefined) return found;
+    const found = await testKeyInToken(hsm, key);
+    if (found.kind !== 'lacking' || key.uriByGateway[node] === undefined) return found;
     // A module whose store is unavailable may appear empty, as SoftHSM does. It then has no wrapping key and cannot
     // create one, so this throws.
     await hsm.wrappingKey({}).catch(rethrowAsKeysError);
-    return testKeyIn(hsm, key);
+    return testKeyInToken(hsm, key);
   }
 
   /**
-   * Serves operations forwarded by other gateways. `locationOf` consults the log and rejects with `no-such-key` for a
+   * Serves operations forwarded by other gateways. `findLocation` consults the log and rejects with `no-such-key` for a
    * non-HSM key.
    */
-  forGateways(locationOf: (keyId: string) => Promise<HsmLocation>): ForwardedOperationsPort {
+  forGateways(findLocation: (keyId: string) => Promise<HsmLocation>): ForwardedOperationsPort {
     return {
       operateFor: ({ gateway, operation }) => {
         const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
         this.#served.set(gateway, counts);
-        return counted(counts, () => this.#operateFor(operation, locationOf));
+        return countOperation(counts, () => this.#operateFor(operation, findLocation));
       },
     };
   }
 
-  usage(): ResidentUse {
+  usage(): HsmKeyUsage {
     const served = [...this.#served].map(([gateway, counts]) => ({ gateway, ...counts }));
     return { forwarded: { ...this.#forwarded }, asked: served };
   }
 
   async #operateFor(
     operation: HsmOperation,
-    locationOf: (keyId: string) => Promise<HsmLocation>,
+    findLocation: (keyId: string) => Promise<HsmLocation>,
   ): Promise<HsmResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
@@ -223,12 +223,13 @@ export class HsmKeys {
       return created;
     }
     const { part } = operation;
-    if (part !== undefined && this.#unrecorded.has(part)) return useLocally(hsm, uriById(part), operation);
-    const { residence, parts } = await locationOf(keyId);
-    const uri = residence[node];
+    if (part !== undefined && this.#unrecorded.has(part))
+      return performLocally(hsm, uriById(part), operation);
+    const { uriByGateway, parts } = await findLocation(keyId);
+    const uri = uriByGateway[node];
     if (uri === undefined || (part !== undefined && !Object.values(parts ?? {}).includes(part)))
       throw new KeysError('no-such-key', `the HSM of ${node} does not have this key`);
-    return useLocally(hsm, part ? uriById(part) : uri, operation);
+    return performLocally(hsm, part ? uriById(part) : uri, operation);
   }
 
   async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
@@ -237,11 +238,14 @@ export class HsmKeys {
   }
 
   #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
-    return counted(this.#forwarded, () => this.#deps.ask(gateways, operation));
+    return countOperation(this.#forwarded, () => this.#deps.forward(gateways, operation));
   }
 }
 
-async function counted<T>(counts: { operations: number; failed: number }, run: () => Promise<T>): Promise<T> {
+async function countOperation<T>(
+  counts: { operations: number; failed: number },
+  run: () => Promise<T>,
+): Promise<T> {
   counts.operations += 1;
   try {
     return await run();
@@ -251,9 +255,9 @@ async function counted<T>(counts: { operations: number; failed: number }, run: (
   }
 }
 
-export function hsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGateway: HsmKeyUris): HsmKeyRef {
+export function createHsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGateway: HsmKeyUris): HsmKeyRef {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
-  return { form: 'resident', keyId, publicKey: key, residence: uriByGateway };
+  return { form: 'resident', keyId, publicKey: key, uriByGateway };
 }
 
 const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
@@ -263,7 +267,7 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
 
 const uriById = (id: string): string => `pkcs11:id=${id};type=private`;
 
-async function importInto(hsm: Hsm, id: string, key: KeyObject): Promise<string> {
+async function importIntoToken(hsm: Hsm, id: string, key: KeyObject): Promise<string> {
   const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });
   return hsm
     .importKey({ id, pkcs8 })
@@ -271,11 +275,11 @@ async function importInto(hsm: Hsm, id: string, key: KeyObject): Promise<string>
     .finally(() => pkcs8.fill(0));
 }
 
-async function testKeyIn(hsm: Hsm, key: HsmKeyRef): Promise<HsmKeyTestResult> {
+async function testKeyInToken(hsm: Hsm, key: HsmKeyRef): Promise<HsmKeyTestResult> {
   const uri = await hsm.findKey({ id: key.part ?? key.keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
   try {
-    return (await holdsKey(key, (operation) => useLocally(hsm, uri, operation)))
+    return (await holdsKey(key, (operation) => performLocally(hsm, uri, operation)))
       ? { kind: 'proved', uri }
       : { kind: 'lacking' };
   } catch (error) {
@@ -296,13 +300,13 @@ function verifyResult(
     verifySignature(operation, publicKey, operation.tbs, response)
   )
     return response;
-  throw signedWithAnotherKey(keyId);
+  throw wrongKeyError(keyId);
 }
 
-export const signedWithAnotherKey = (keyId: string): KeysError =>
+export const wrongKeyError = (keyId: string): KeysError =>
   new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
 
-async function useLocally(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
+async function performLocally(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
   switch (operation.do) {
     case 'sign': {
       const { scheme, tbs, prehashed } = operation;

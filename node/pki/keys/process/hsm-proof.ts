@@ -1,4 +1,4 @@
-/** Shows that a token holds the private key for a public key, by using it on random data. */
+/** Proves that a token holds the private key for a public key, by using it on random data. */
 import {
   constants,
   diffieHellman,
@@ -19,7 +19,7 @@ interface TestedKey {
   readonly publicKey: KeyObject;
 }
 
-/** By the type of the key. Every key that can sign may do so, including decryption keys. */
+/** By key type. Decryption keys may also sign if their type supports it. */
 const TEST_SCHEMES: Readonly<Record<string, SignatureScheme>> = {
   rsa: { scheme: 'rsa-pkcs1', hash: 'sha256' },
   ec: { scheme: 'ecdsa', hash: 'sha256' },

@@ -11,12 +11,12 @@ import type { PrivateKey } from 'openpgp';
 import { z } from 'zod';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
-import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { fromRecordedSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type HsmKeyRef, type HsmLocation, type HsmOpenPgpRef, hsmKeyRef } from './hsm-keys.ts';
+import { createHsmKeyRef, type HsmKeyRef, type HsmLocation, type HsmOpenPgpRef } from './hsm-keys.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
@@ -74,7 +74,7 @@ export class KeyCache {
     if (cached && this.#now() < cached.untilMs) return cached.key;
     const entry = this.#cache(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
-    if ('residence' in key) entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
+    if ('uriByGateway' in key) entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
     return key;
   }
 
@@ -88,9 +88,9 @@ export class KeyCache {
     subject: string,
     eventRef: SecretEventRef,
   ): Promise<SealedSecret> {
-    const keyId = keyIdOf(eventRef);
+    const keyId = keyIdFromEventRef(eventRef);
     try {
-      await this.refuseKnown(keyId);
+      await this.assertUnused(keyId);
       const key = await parsePrivateKey(form, Buffer.from(secret));
       const sealed = await this.#vaultKeys.seal(subject, eventRef, form, secret);
       this.#cache(keyId, Promise.resolve(key));
@@ -101,7 +101,7 @@ export class KeyCache {
   }
 
   /** Rejects with `malformed` if the key is already in the log. */
-  async refuseKnown(keyId: string): Promise<void> {
+  async assertUnused(keyId: string): Promise<void> {
     const recorded = await this.#ledger.readStream(keyStream(keyId));
     if (recorded.length > 0) throw new KeysError('malformed', `key ${keyId} already exists`);
   }
@@ -113,21 +113,21 @@ export class KeyCache {
   }
 
   /** Rejects with `no-such-key` for a non-HSM key. */
-  async locationOf(keyId: string): Promise<HsmLocation> {
-    const location = await this.#locationInLog(keyId);
+  async findLocation(keyId: string): Promise<HsmLocation> {
+    const location = await this.#readLocation(keyId);
     if (!location) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
     return location;
   }
 
   /** An HSM key as the log has it now, or null for a software key. Evicts a software copy that predates its move. */
   async hsmKey(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
-    const key = await this.#hsmKeyInLog(keyId);
+    const key = await this.#readHsmKey(keyId);
     if (key) this.#decrypted.delete(keyId);
     return key;
   }
 
   /** The key from its sealed secret, even if it has been moved into an HSM. */
-  async sealedCopy(keyId: string): Promise<{ key: SoftwareKey; decrypts: boolean }> {
+  async openSealedCopy(keyId: string): Promise<{ key: SoftwareKey; decrypts: boolean }> {
     const key = await this.#openSecret(keyId);
     const [first] = await this.#ledger.readStream(keyStream(keyId));
     const { usage } = recordedUsage.parse(parseCanonicalJson(first!.payload));
@@ -139,13 +139,13 @@ export class KeyCache {
     setTimeout(() => this.#lent.delete(keyId), forMs).unref();
   }
 
-  forget(keyId: string): void {
+  evict(keyId: string): void {
     this.#decrypted.delete(keyId);
     this.#lent.delete(keyId);
   }
 
   /** The recorded SubjectPublicKeyInfo or OpenPGP public key. Rejects with `no-such-key` if no event carries it. */
-  async publicKeyOf(keyId: string): Promise<Buffer> {
+  async readPublicKey(keyId: string): Promise<Buffer> {
     const [first] = await this.#ledger.readStream(keyStream(keyId));
     const recorded = first && recordedPublicKey.safeParse(parseCanonicalJson(first.payload));
     if (!recorded?.success) throw new KeysError('no-such-key', `no key ${keyId}`);
@@ -162,7 +162,7 @@ export class KeyCache {
   }
 
   /** Null for a key that is sealed in the log. An HSM key that no gateway can currently reach has no URIs. */
-  async #locationInLog(keyId: string): Promise<HsmLocation | null> {
+  async #readLocation(keyId: string): Promise<HsmLocation | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
     const created = first && recordedHsmUris.safeParse(parseCanonicalJson(first.payload));
     const uriByGateway = { ...(created?.success && created.data.resident) };
@@ -178,21 +178,21 @@ export class KeyCache {
       } else if (kind === 'KeyHandleWithdrawn')
         delete uriByGateway[recordedGateway.parse(parseCanonicalJson(payload)).gateway];
     }
-    return isInHsm ? { residence: uriByGateway, parts } : null;
+    return isInHsm ? { uriByGateway, parts } : null;
   }
 
-  async #hsmKeyInLog(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
-    const location = await this.#locationInLog(keyId);
+  async #readHsmKey(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
+    const location = await this.#readLocation(keyId);
     if (!location) return null;
-    const { residence, parts } = location;
-    const publicKey = await this.publicKeyOf(keyId);
+    const { uriByGateway, parts } = location;
+    const publicKey = await this.readPublicKey(keyId);
     return parts
-      ? { form: 'resident-openpgp', keyId, publicKey, residence, parts }
-      : hsmKeyRef(keyId, publicKey, residence);
+      ? { form: 'resident-openpgp', keyId, publicKey, uriByGateway, parts }
+      : createHsmKeyRef(keyId, publicKey, uriByGateway);
   }
 
   async #openFromLog(keyId: string): Promise<OpenedKey> {
-    return (await this.#hsmKeyInLog(keyId)) ?? this.#unrecorded.get(keyId) ?? this.#openSecret(keyId);
+    return (await this.#readHsmKey(keyId)) ?? this.#unrecorded.get(keyId) ?? this.#openSecret(keyId);
   }
 
   async #openSecret(keyId: string): Promise<SoftwareKey> {
@@ -204,13 +204,13 @@ export class KeyCache {
       throw new KeysError('malformed', `the first event of ${stream} carries no secret of this key`);
     }
     const eventRef = { stream, version: first.version, kind: first.kind };
-    const opened = await this.#vaultKeys.open(secretOfRecord(payload.data.secret), eventRef);
+    const opened = await this.#vaultKeys.open(fromRecordedSecret(payload.data.secret), eventRef);
     return parsePrivateKey(opened.form, opened.secret);
   }
 }
 
 /** The id of the key that this event creates. */
-export function keyIdOf(eventRef: SecretEventRef): string {
+export function keyIdFromEventRef(eventRef: SecretEventRef): string {
   const keyId = eventRef.stream.slice(keyStream('').length);
   if (eventRef.stream !== keyStream(keyId) || keyId === '' || eventRef.version !== SECRET_VERSION) {
     throw new KeysError('malformed', 'a secret must be stored in the first event of a key stream');

@@ -1,14 +1,22 @@
 /** Lazy wrappers for the OpenPGP library, which takes 6 MB and is loaded only when the first OpenPGP key is used. */
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
-export const makeOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).makeOpenPgpKey);
+export const generateOpenPgpKeyPair = lazy(
+  async () => (await import('./openpgp-keys.ts')).generateOpenPgpKeyPair,
+);
 export const importOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).importOpenPgpKey);
 export const readOpenPgpSecret = lazy(async () => (await import('./openpgp-keys.ts')).readOpenPgpSecret);
-export const lockedOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).lockedOpenPgpKey);
-export const extendedOpenPgpKey = lazy(async () => (await import('./openpgp-keys.ts')).extendedOpenPgpKey);
-export const keyObjectOf = lazy(async () => (await import('./openpgp-key-object.ts')).keyObjectOf);
-export const sessionKeyOf = lazy(async () => (await import('./openpgp-session.ts')).sessionKeyOf);
-export const signatureValue = lazy(async () => (await import('./openpgp-key-object.ts')).signatureValue);
+export const exportLockedOpenPgpKey = lazy(
+  async () => (await import('./openpgp-keys.ts')).exportLockedOpenPgpKey,
+);
+export const addOpenPgpSubkey = lazy(async () => (await import('./openpgp-keys.ts')).addOpenPgpSubkey);
+export const toSigningKeyObject = lazy(
+  async () => (await import('./openpgp-key-object.ts')).toSigningKeyObject,
+);
+export const decryptSessionKey = lazy(async () => (await import('./openpgp-session.ts')).decryptSessionKey);
+export const computeSignatureValue = lazy(
+  async () => (await import('./openpgp-key-object.ts')).computeSignatureValue,
+);
 export const signInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).signInHsm);
 export const sessionKeyInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).sessionKeyInHsm);
 export const testOpenPgpInHsm = lazy(async () => (await import('./openpgp-in-hsm.ts')).testOpenPgpInHsm);

@@ -22,7 +22,7 @@ import {
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { HsmPort, HsmStatus, HsmUse, SealingLimit } from '#node/pki/hsm/port.ts';
-import { clusterKeyHolders, tokenKeyOf } from '#node/pki/keys/cluster-key-holders.ts';
+import { findTokenKey, listClusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -46,11 +46,11 @@ export interface MasterKeyJobPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'vault'>;
   readonly token: OwnToken;
   readonly clusterKey: ClusterKey;
-  readonly replacing: KeyReplacer;
+  readonly keyReplacer: KeyReplacer;
   readonly log: Log;
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
   /** Called when a new series of the cluster secrets has been started. */
-  takeSecrets(series: number): Promise<void>;
+  loadSecrets(series: number): Promise<void>;
 }
 
 interface Gateways {
@@ -108,9 +108,9 @@ export class MasterKeyJob {
   }
 
   async #move(state: KeyStoreState, { number, to }: KeyMove): Promise<void> {
-    const { node, ledger, replacing: keyReplacer, log, leads: isLeader } = this.#ports;
+    const { node, ledger, keyReplacer, log, isLeader } = this.#ports;
     if (!(await isLeader(JOB))) return;
-    const { holders, removals } = await this.#gateways(state);
+    const { holders, removals } = await this.#loadGateways(state);
     // A token may have been swapped since the move was started.
     const unsuitable = state.tokens.find(
       (published) =>
@@ -139,18 +139,18 @@ export class MasterKeyJob {
 
   /** After a move: seals messages to the new keys, and purges the old ones from the database. */
   async #applyMove(state: KeyStoreState): Promise<void> {
-    const { node, ledger, clusterKey, takeSecrets } = this.#ports;
-    const { removals } = await this.#gateways(state);
+    const { node, ledger, clusterKey, loadSecrets } = this.#ports;
+    const { removals } = await this.#loadGateways(state);
     await clusterKey.refresh();
-    await takeSecrets(secretsVersion(state, removals));
+    await loadSecrets(secretsVersion(state, removals));
     await purgeReplacedValues(ledger.vault, node);
     this.#movesApplied = state.moves;
   }
 
   async #importOrRequestKey(): Promise<void> {
     const { node, ledger, clusterKey, token } = this.#ports;
-    const hasKey = await clusterKey.settle();
-    token.noteClusterKey(hasKey);
+    const hasKey = await clusterKey.importIntoToken();
+    token.setHasClusterKey(hasKey);
     if (hasKey) return;
     await ledger.vault.put(keyRequestName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
@@ -162,7 +162,7 @@ export class MasterKeyJob {
   /** Sends the key to gateways that joined later, or whose token was replaced. */
   async #distribute(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
-    const { holders } = await this.#gateways(state);
+    const { holders } = await this.#loadGateways(state);
     const own = state.tokens.find((published) => published.node === node);
     if (!own) return;
     const sharing = state.tokens.filter((published) => published !== own && isSameToken(own, published));
@@ -172,18 +172,18 @@ export class MasterKeyJob {
       const isRequested = (await ledger.vault.get(keyRequestName(holder.node))) !== null;
       if (!isRequested && (await ledger.vault.get(name))) continue;
       await clusterKey.refresh();
-      await clusterKey.give([holder], clusterKey.keys);
+      await clusterKey.distribute([holder], clusterKey.keys);
       if (isRequested) await ledger.vault.delete(keyRequestName(holder.node));
       log.info({ gateway: holder.node }, 'cluster key transferred to the HSM of another gateway');
     }
   }
 
-  async #gateways(state: KeyStoreState): Promise<Gateways> {
+  async #loadGateways(state: KeyStoreState): Promise<Gateways> {
     const { node, nodeKey, ledger } = this.#ports;
     const cluster = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     return cluster.status === 'single'
-      ? { holders: [{ node, nodeKey, tokenKey: tokenKeyOf(state, node) }], removals: 0 }
-      : { holders: clusterKeyHolders(cluster.members, state), removals: cluster.removed.length };
+      ? { holders: [{ node, nodeKey, tokenKey: findTokenKey(state, node) }], removals: 0 }
+      : { holders: listClusterKeyHolders(cluster.members, state), removals: cluster.removed.length };
   }
 }
 
@@ -211,7 +211,7 @@ export class OwnToken {
    * A copy can have the same serial number as its original, as with SoftHSM, and is recognisable only by lacking a key
    * that the original generated. It is then published as a separate token, which shows which trust is missing.
    */
-  noteClusterKey(hasKey: boolean): void {
+  setHasClusterKey(hasKey: boolean): void {
     this.#lacksClusterKey = !hasKey;
   }
 
@@ -228,13 +228,14 @@ export class OwnToken {
     if (!this.#tokenFacts) return state;
     const { wrappingKey } = this.#tokenFacts;
     const published = state.tokens.find((item) => item.node === node);
-    const before = published?.wrappingKey === wrappingKey ? published.trusts : [];
+    const previousTrusts = published?.wrappingKey === wrappingKey ? published.trusts : [];
     const trusts: string[] = [];
     for (const other of state.tokens) {
       if (other.node === node) continue;
       const pending = hsm.isTrusted({ publicKey: fromBase64Url(other.wrappingKey) });
       // An unreachable token has not withdrawn its trust.
-      if (await (before.includes(other.node) ? pending.catch(() => true) : pending)) trusts.push(other.node);
+      if (await (previousTrusts.includes(other.node) ? pending.catch(() => true) : pending))
+        trusts.push(other.node);
     }
     const at = Date.now();
     const own = { node, ...this.#tokenFacts, trusts };
@@ -245,8 +246,8 @@ export class OwnToken {
     // The same facts may need publishing again after another gateway's token was replaced.
     const requestId = `token|${node}|${stored.length}`;
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
-    const done = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
-    return done.kind === 'done' ? done.state : state;
+    const result = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
+    return result.kind === 'done' ? result.state : state;
   }
 
   async #readToken(): Promise<TokenFacts | null> {
@@ -254,21 +255,21 @@ export class OwnToken {
     const { state, token, lacks } = await hsm.status({});
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
-    const lacking = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
-    const limit = lacking('seal') ? null : await hsm.sealingLimit({});
+    const missingMechanism = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
+    const limit = missingMechanism('seal') ? null : await hsm.sealingLimit({});
     // A bare attribute name would mean that the token ignores the attribute.
     const rejected = (to: SealingLimit['to']) => (limit?.to === to ? `support for ${limit.rejected}` : null);
     // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.
-    const toSeal = lacking('seal') ?? rejected('seal') ?? (await hsm.ignoredGuard({}));
-    if (toSeal) return { ...facts, lacks: { to: 'seal', mechanism: toSeal } };
-    const toShare = lacking('move-sealing-key') ?? rejected('share');
-    return toShare ? { ...facts, lacks: { to: 'share', mechanism: toShare } } : facts;
+    const missingForSealing = missingMechanism('seal') ?? rejected('seal') ?? (await hsm.ignoredGuard({}));
+    if (missingForSealing) return { ...facts, lacks: { to: 'seal', mechanism: missingForSealing } };
+    const missingForSharing = missingMechanism('move-sealing-key') ?? rejected('share');
+    return missingForSharing ? { ...facts, lacks: { to: 'share', mechanism: missingForSharing } } : facts;
   }
 }
 
 /** RFC 7512. */
 function tokenUri({ label, manufacturer, model, serial }: NonNullable<HsmStatus['token']>): string {
   const parts = { token: label, manufacturer, model, serial };
-  const named = Object.entries(parts).filter(([, value]) => value !== '');
-  return `pkcs11:${named.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join(';')}`;
+  const present = Object.entries(parts).filter(([, value]) => value !== '');
+  return `pkcs11:${present.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join(';')}`;
 }

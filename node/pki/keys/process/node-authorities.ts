@@ -10,16 +10,16 @@ import type { VaultKeys } from './vault-keys.ts';
 
 const CURVE = 'P-256'; // Supported by every version of etcd.
 
-export function nodeAuthorities(
+export function createNodeCaOperations(
   vaultKeys: VaultKeys,
 ): Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'> {
   const generate = () => generateKeyPairSync('ec', { namedCurve: CURVE });
-  const keyOf = (authority: NodeAuthorityName, keyVersion: number): Promise<KeyObject> =>
+  const loadCaKey = (authority: NodeAuthorityName, keyVersion: number): Promise<KeyObject> =>
     vaultKeys.privateKey(`node-ca/${authority}-${keyVersion}`, generate);
   return {
     nodeAuthorityKey: async ({ authority, series: keyVersion }) =>
-      createPublicKey(await keyOf(authority, keyVersion)).export({ format: 'der', type: 'spki' }),
+      createPublicKey(await loadCaKey(authority, keyVersion)).export({ format: 'der', type: 'spki' }),
     signAsNodeAuthority: async ({ authority, series: keyVersion, scheme, tbs }) =>
-      signWith({ form: 'pkcs8', key: await keyOf(authority, keyVersion) }, scheme, tbs),
+      signWith({ form: 'pkcs8', key: await loadCaKey(authority, keyVersion) }, scheme, tbs),
   };
 }

@@ -18,7 +18,7 @@ export const nodeKeyFile = (folder: string): string => join(folder, FILE);
 
 export function loadNodeKey(folder: string): KeyObject {
   const path = nodeKeyFile(folder);
-  const pem = readIfExists(path) ?? makeKeyFile(path);
+  const pem = readIfExists(path) ?? createKeyFile(path);
   try {
     const key = createPrivateKey(pem);
     if (key.asymmetricKeyType !== 'x25519') throw new Error(`is a ${key.asymmetricKeyType} key`);
@@ -31,7 +31,7 @@ export function loadNodeKey(folder: string): KeyObject {
 }
 
 /** Syncs the file and its folder before the key is used, since losing it in a power cut would lose every secret. */
-function makeKeyFile(path: string): Buffer {
+function createKeyFile(path: string): Buffer {
   const { privateKey } = newBoxKey();
   const pem = Buffer.from(
     `-----BEGIN PRIVATE KEY-----\n${privateKey.toString('base64')}\n-----END PRIVATE KEY-----\n`,

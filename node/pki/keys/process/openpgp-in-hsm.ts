@@ -6,29 +6,30 @@
 import { diffieHellman, generateKeyPairSync, type KeyObject, publicDecrypt, verify } from 'node:crypto';
 import type { AnyKeyPacket } from 'openpgp';
 import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
-import { parsedKey } from '#node/formats/crypto/openpgp/key-cache.ts';
+import { parseKeyCached } from '#node/formats/crypto/openpgp/key-cache.ts';
 import { mpi } from '#node/formats/crypto/openpgp/packets.ts';
-import { publicKeyObjectOf } from '#node/formats/crypto/openpgp/public-key-object.ts';
+import { toPublicKeyObject } from '#node/formats/crypto/openpgp/public-key-object.ts';
 import { unwrapEcdh } from '#node/formats/crypto/openpgp/session-key-packet.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
-import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, signedWithAnotherKey } from './hsm-keys.ts';
-import { digestOf, mpiPair, type SigningInput } from './openpgp-key-object.ts';
-import { findSessionKey, type Pkesk, payloadLengths, sessionKeyIn } from './openpgp-session.ts';
+import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, wrongKeyError } from './hsm-keys.ts';
+import { mpiPair, type SigningInput, signingDigest } from './openpgp-key-object.ts';
+import { findSessionKey, type Pkesk, parseSessionKey, payloadLengths } from './openpgp-session.ts';
 
 /** In the order of the public key. */
-export async function partsOf({
+export async function listHsmKeyParts({
   keyId,
   publicKey,
-  residence,
+  uriByGateway,
   parts,
 }: HsmOpenPgpRef): Promise<Map<AnyKeyPacket, HsmKeyRef>> {
   const found = new Map<AnyKeyPacket, HsmKeyRef>();
-  for (const { keyPacket } of (await parsedKey(publicKey)).getKeys()) {
+  for (const { keyPacket } of (await parseKeyCached(publicKey)).getKeys()) {
     const part = parts[keyPacket.getFingerprint()];
-    const object = part === undefined ? null : publicKeyObjectOf(keyPacket);
-    if (part && object) found.set(keyPacket, { form: 'resident', keyId, publicKey: object, residence, part });
+    const keyObject = part === undefined ? null : toPublicKeyObject(keyPacket);
+    if (part && keyObject)
+      found.set(keyPacket, { form: 'resident', keyId, publicKey: keyObject, uriByGateway, part });
   }
   return found;
 }
@@ -36,7 +37,7 @@ export async function partsOf({
 /** A token has the key only if it has every part. The key's URI is that of its last part. */
 export async function testOpenPgpInHsm(hsmKeys: HsmKeys, key: HsmOpenPgpRef): Promise<HsmKeyTestResult> {
   let result: HsmKeyTestResult = { kind: 'lacking' };
-  for (const part of (await partsOf(key)).values()) {
+  for (const part of (await listHsmKeyParts(key)).values()) {
     result = await hsmKeys.test(part);
     if (result.kind !== 'proved') break;
   }
@@ -50,13 +51,14 @@ export async function signInHsm(
   request: SigningInput & { fingerprint: string },
 ): Promise<Buffer> {
   const [, part] =
-    [...(await partsOf(key))].find(([packet]) => packet.getFingerprint() === request.fingerprint) ?? [];
+    [...(await listHsmKeyParts(key))].find(([packet]) => packet.getFingerprint() === request.fingerprint) ??
+    [];
   if (!part) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
-  return signatureValueBy(hsmKeys, part, request);
+  return signWithHsmPart(hsmKeys, part, request);
 }
 
 /** Only the digest goes to the token, which may be that of another gateway. */
-export async function signatureValueBy(
+export async function signWithHsmPart(
   hsmKeys: HsmKeys,
   part: HsmKeyRef,
   request: SigningInput,
@@ -64,28 +66,28 @@ export async function signatureValueBy(
   const { keyId, publicKey } = part;
   const { hash } = request;
   if (hash === 'sha1') throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
-  const tbs = digestOf(hash, request);
+  const tbs = signingDigest(hash, request);
   const signDigest = (scheme: 'rsa-pkcs1' | 'ecdsa'): Promise<Uint8Array> =>
     hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme, hash }, tbs, prehashed: true });
   switch (publicKey.asymmetricKeyType) {
     case 'rsa': {
       const signature = await signDigest('rsa-pkcs1');
-      if (!recovers(publicKey, signature, Buffer.concat([DIGEST_INFO[hash], tbs])))
-        throw signedWithAnotherKey(keyId);
+      if (!verifiesDigestInfo(publicKey, signature, Buffer.concat([DIGEST_INFO[hash], tbs])))
+        throw wrongKeyError(keyId);
       return mpi(signature);
     }
     case 'ec': {
       if (request.prehashed) throw new KeysError('wrong-key-type', 'ECDSA signs the data, not its digest');
       const signature = await signDigest('ecdsa');
-      if (!verify(hash, request.input, publicKey, signature)) throw signedWithAnotherKey(keyId);
-      return ecdsaValue(signature);
+      if (!verify(hash, request.input, publicKey, signature)) throw wrongKeyError(keyId);
+      return ecdsaToMpis(signature);
     }
     default:
       return mpiPair(await hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme: 'ed25519' }, tbs }));
   }
 }
 
-function recovers(publicKey: KeyObject, signature: Uint8Array, digestInfo: Buffer): boolean {
+function verifiesDigestInfo(publicKey: KeyObject, signature: Uint8Array, digestInfo: Buffer): boolean {
   try {
     return publicDecrypt(publicKey, signature).equals(digestInfo);
   } catch {
@@ -94,7 +96,7 @@ function recovers(publicKey: KeyObject, signature: Uint8Array, digestInfo: Buffe
 }
 
 /** The two numbers of a verified Ecdsa-Sig-Value. Only the sequence can have a length of two octets, with P-521. */
-function ecdsaValue(der: Uint8Array): Buffer {
+function ecdsaToMpis(der: Uint8Array): Buffer {
   const rAt = der[1] === 0x81 ? 5 : 4;
   const rEnd = rAt + (der[rAt - 1] as number);
   return Buffer.concat([mpi(der.subarray(rAt, rEnd)), mpi(der.subarray(rEnd + 2))]);
@@ -106,7 +108,7 @@ export async function sessionKeyInHsm(
   key: HsmOpenPgpRef,
   pkesk: Uint8Array,
 ): Promise<OpenPgpSessionKey | null> {
-  const parts = await partsOf(key);
+  const parts = await listHsmKeyParts(key);
   return findSessionKey([...parts.keys()], pkesk, (packet, keyPacket) => {
     const part = parts.get(keyPacket)!;
     return part.publicKey.asymmetricKeyType === 'rsa'
@@ -126,7 +128,7 @@ async function openRsa(hsmKeys: HsmKeys, part: HsmKeyRef, packet: Pkesk): Promis
     ciphertext,
   } as const;
   for (const lengthBytes of payloadLengths(packet)) {
-    const sessionKey = sessionKeyIn(await hsmKeys.use(part, { ...request, lengthBytes }), packet);
+    const sessionKey = parseSessionKey(await hsmKeys.use(part, { ...request, lengthBytes }), packet);
     if (sessionKey) return sessionKey;
   }
   return null;
@@ -139,12 +141,12 @@ async function openEcdh(
   packet: Pkesk,
 ): Promise<OpenPgpSessionKey | null> {
   const { V: point, C: wrapped } = packet.encrypted;
-  const peer = point && publicKeyObjectOf(key, point);
+  const peer = point && toPublicKeyObject(key, point);
   if (!peer || !wrapped || hasLowOrder(peer)) return null;
   const peerPublicKey = peer.export({ type: 'spki', format: 'der' });
   const shared = await hsmKeys.use(part, { do: 'deriveSharedSecret', keyId: part.keyId, peerPublicKey });
   const payload = unwrapEcdh(key, shared, wrapped.data);
-  return payload && sessionKeyIn(payload, packet);
+  return payload && parseSessionKey(payload, packet);
 }
 
 /** A token reports such a point (RFC 7748 §6.1) like a failure of its own, and the message would wait for ever. */

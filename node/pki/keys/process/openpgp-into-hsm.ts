@@ -7,24 +7,24 @@
 import { type AnyKeyPacket, enums, type PrivateKey, PublicKeyPacket, UserIDPacket } from 'openpgp';
 import type { HsmParts } from '#domain/pki/keys/key-record.ts';
 import type { HsmOpenPgpAlgorithm } from '#domain/pki/keys/key-storage-policy.ts';
-import { fingerprintOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
-import { plainOctets } from '#node/formats/crypto/openpgp/packet-list.ts';
+import { computeFingerprint } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { toPlainUint8Array } from '#node/formats/crypto/openpgp/packet-list.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { keyPacketBody, publicKeyObjectOf } from '#node/formats/crypto/openpgp/public-key-object.ts';
+import { keyPacketBody, toPublicKeyObject } from '#node/formats/crypto/openpgp/public-key-object.ts';
 import {
-  hashFor,
   makeSignature,
+  selectSigningHash,
   signedKeyOctets,
   signedUserIdOctets,
 } from '#node/formats/crypto/openpgp/signature-packet.ts';
-import { SUBPACKET, secondsOctets, subpacket } from '#node/formats/crypto/openpgp/subpackets.ts';
+import { encodeSeconds, SUBPACKET, subpacket } from '#node/formats/crypto/openpgp/subpackets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
-import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, hsmKeyRef } from './hsm-keys.ts';
+import { createHsmKeyRef, type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef } from './hsm-keys.ts';
 import { decryptsWithKey } from './hsm-proof.ts';
-import { partsOf, signatureValueBy } from './openpgp-in-hsm.ts';
-import { anyKeyObjectOf } from './openpgp-key-object.ts';
+import { listHsmKeyParts, signWithHsmPart } from './openpgp-in-hsm.ts';
+import { toAnyKeyObject } from './openpgp-key-object.ts';
 import { unlockedPackets } from './openpgp-packet.ts';
 
 const RSA_3072 = { type: 'rsa', bits: 3072 } as const;
@@ -71,17 +71,17 @@ export async function generateOpenPgpInHsm(
   keyId: string,
   request: Parameters<KeysPort['generateOpenPgpInHsm']>[0],
 ): Result<'generateOpenPgpInHsm'> {
-  const userId = userIdOf(request.userId);
+  const userId = encodeUserId(request.userId);
   const id = `${keyId}.0`;
   const ref = await generatePart(hsmKeys, id, PRIMARY_KEYS[request.algorithm], null);
   const body = keyPacketBody(ref.publicKey, 'sign', Date.now());
   const primary = { ref, body, packet: await parsePacket(body) };
-  const lifetime = secondsOctets(request.expiresInSeconds * 1000);
+  const lifetime = encodeSeconds(request.expiresInSeconds * 1000);
   const fields = [
     ...USER_ID_FIELDS,
     ...(request.expiresInSeconds > 0 ? [subpacket(SUBPACKET.keyExpires, lifetime)] : []),
   ];
-  const binding = await selfSignature(
+  const binding = await createSelfSignature(
     hsmKeys,
     primary,
     enums.signature.certPositive,
@@ -89,9 +89,9 @@ export async function generateOpenPgpInHsm(
     fields,
   );
   const publicKey = Buffer.concat([packet(TAG.publicKey, body), packet(TAG.userId, userId), binding]);
-  const fingerprint = fingerprintOf(body);
+  const fingerprint = computeFingerprint(body);
   const hsmParts = { [fingerprint]: id };
-  if (request.certifiesOnly) return { publicKey, fingerprint, hsmParts, resident: ref.residence };
+  if (request.certifiesOnly) return { publicKey, fingerprint, hsmParts, resident: ref.uriByGateway };
   const { subkey, ...location } = await addSubkey(hsmKeys, primary, hsmParts, keyId);
   return { publicKey: Buffer.concat([publicKey, subkey]), fingerprint, ...location };
 }
@@ -102,9 +102,9 @@ export async function extendOpenPgpInHsm(
   key: HsmOpenPgpRef,
   newKeyId: string,
 ): Result<'extendOpenPgpInHsm'> {
-  const { body } = keyParts(key.publicKey)[0]!;
-  const [found] = await partsOf(key);
-  if (found?.[0].getFingerprint() !== fingerprintOf(body))
+  const { body } = splitKeyParts(key.publicKey)[0]!;
+  const [found] = await listHsmKeyParts(key);
+  if (found?.[0].getFingerprint() !== computeFingerprint(body))
     throw new KeysError('no-such-key', 'the secret of the primary key is kept elsewhere');
   return addSubkey(hsmKeys, { packet: found[0], ref: found[1], body }, key.parts, newKeyId);
 }
@@ -116,10 +116,10 @@ export async function importOpenPgpIntoHsm(
   key: PrivateKey,
 ): ReturnType<KeysPort['copyToHsm']> {
   const parts = unlockedPackets(key).map((part, index) => {
-    const object = part.version === 4 && publicKeyObjectOf(part) && anyKeyObjectOf(part);
-    if (!object) throw new KeysError('wrong-key-type', 'this type of key cannot be stored in a token');
-    const decrypts = object.asymmetricKeyType === 'rsa' || part.algorithm === enums.publicKey.ecdh;
-    return { fingerprint: part.getFingerprint(), id: `${keyId}.${index}`, key: object, decrypts };
+    const keyObject = part.version === 4 && toPublicKeyObject(part) && toAnyKeyObject(part);
+    if (!keyObject) throw new KeysError('wrong-key-type', 'this type of key cannot be stored in a token');
+    const decrypts = keyObject.asymmetricKeyType === 'rsa' || part.algorithm === enums.publicKey.ecdh;
+    return { fingerprint: part.getFingerprint(), id: `${keyId}.${index}`, key: keyObject, decrypts };
   });
   const hsmParts = Object.fromEntries(parts.map(({ fingerprint, id }) => [fingerprint, id]));
   return { ...(await hsmKeys.import(parts)), hsmParts };
@@ -135,7 +135,7 @@ async function addSubkey(
   const { curve = '', bits = 0 } = primary.packet.getAlgorithmInfo();
   const algorithm = SUBKEYS[curve] ?? (bits > RSA_3072.bits ? PRIMARY_KEYS.rsa4096 : RSA_3072);
   const generate = async (id: string, algorithm: KeyAlgorithm): Promise<HsmKeyRef> => {
-    const ref = await generatePart(hsmKeys, id, algorithm, Object.keys(primary.ref.residence));
+    const ref = await generatePart(hsmKeys, id, algorithm, Object.keys(primary.ref.uriByGateway));
     if (await decryptsWithKey(ref, (operation) => hsmKeys.use(ref, operation))) return ref;
     throw new KeysError('wrong-key-type', 'the token does not decrypt with the new subkey');
   };
@@ -148,11 +148,11 @@ async function addSubkey(
   const body = keyPacketBody(ref.publicKey, 'encrypt', signingTime(primary));
   const flags = subpacket(SUBPACKET.keyFlags, Buffer.of(encryptCommunication | encryptStorage));
   const signed = signedKeyOctets(primary.packet.version, body);
-  const binding = await selfSignature(hsmKeys, primary, enums.signature.subkeyBinding, signed, [flags]);
+  const binding = await createSelfSignature(hsmKeys, primary, enums.signature.subkeyBinding, signed, [flags]);
   return {
     subkey: Buffer.concat([packet(TAG.publicSubkey, body), binding]),
-    hsmParts: { ...parts, [fingerprintOf(body)]: ref.part! },
-    resident: ref.residence,
+    hsmParts: { ...parts, [computeFingerprint(body)]: ref.part! },
+    resident: ref.uriByGateway,
   };
 }
 
@@ -163,13 +163,13 @@ async function generatePart(
   gateways: readonly string[] | null,
 ): Promise<HsmKeyRef> {
   const { publicKey, gateway, uri } = await hsmKeys.generate(id, algorithm, gateways);
-  return { ...hsmKeyRef(id, publicKey, { [gateway]: uri }), part: id };
+  return { ...createHsmKeyRef(id, publicKey, { [gateway]: uri }), part: id };
 }
 
 /** The primary key may have been created on a clock that is ahead. */
 const signingTime = ({ packet }: PrimaryKey): number => Math.max(Date.now(), packet.created.getTime());
 
-async function selfSignature(
+async function createSelfSignature(
   hsmKeys: HsmKeys,
   primary: PrimaryKey,
   kind: enums.signature,
@@ -178,25 +178,25 @@ async function selfSignature(
 ): Promise<Buffer> {
   const { ref, packet, body } = primary;
   const keys: Pick<KeysPort, 'openPgpSign'> = {
-    openPgpSign: (request) => signatureValueBy(hsmKeys, ref, request),
+    openPgpSign: (request) => signWithHsmPart(hsmKeys, ref, request),
   };
-  const by = {
+  const selfSigner = {
     signer: { keyId: ref.keyId, publicKey: body, keys },
     packet,
-    hash: hashFor(packet),
+    hash: selectSigningHash(packet),
     atMs: signingTime(primary),
   };
   const data = Buffer.concat([signedKeyOctets(packet.version, body), component]);
-  return (await makeSignature(by, kind, data, fields)).packet;
+  return (await makeSignature(selfSigner, kind, data, fields)).packet;
 }
 
 async function parsePacket(body: Uint8Array): Promise<PublicKeyPacket> {
   const parsed = new PublicKeyPacket();
-  await parsed.read(plainOctets(body));
+  await parsed.read(toPlainUint8Array(body));
   return parsed;
 }
 
-function userIdOf({ name, address }: { name: string; address?: string }): Uint8Array {
+function encodeUserId({ name, address }: { name: string; address?: string }): Uint8Array {
   try {
     return UserIDPacket.fromObject({ name, ...(address === undefined ? {} : { email: address }) }).write();
   } catch (error) {

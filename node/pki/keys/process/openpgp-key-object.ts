@@ -13,7 +13,7 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import {
   type EcParams,
   type EdParams,
-  paramsOf,
+  getKeyParams,
   type RsaParams,
   type SecretPacket,
 } from './openpgp-packet.ts';
@@ -26,7 +26,7 @@ const PKCS8_X25519 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 /** A conversion costs more than an Ed25519 signature, so it is cached for the life of the packet. */
 const converted = new WeakMap<SecretPacket, KeyObject | null>();
 
-export function keyObjectOf(packet: SecretPacket): KeyObject | null {
+export function toSigningKeyObject(packet: SecretPacket): KeyObject | null {
   if (!converted.has(packet)) converted.set(packet, convert(packet));
   return converted.get(packet) ?? null;
 }
@@ -36,39 +36,39 @@ function convert(packet: SecretPacket): KeyObject | null {
     case enums.publicKey.rsaEncryptSign:
     case enums.publicKey.rsaEncrypt:
     case enums.publicKey.rsaSign:
-      return rsaKey(paramsOf<RsaParams>(packet));
+      return rsaKey(getKeyParams<RsaParams>(packet));
     case enums.publicKey.ecdsa:
-      return ecKey(paramsOf<EcParams>(packet));
+      return ecKey(getKeyParams<EcParams>(packet));
     case enums.publicKey.eddsaLegacy:
     case enums.publicKey.ed25519:
-      return pkcs8Key(PKCS8_ED25519, paramsOf<EdParams>(packet).seed);
+      return pkcs8Key(PKCS8_ED25519, getKeyParams<EdParams>(packet).seed);
     case enums.publicKey.ed448:
-      return pkcs8Key(PKCS8_ED448, paramsOf<EdParams>(packet).seed);
+      return pkcs8Key(PKCS8_ED448, getKeyParams<EdParams>(packet).seed);
     default:
       return null;
   }
 }
 
 /** Also converts ECDH keys, for an import into an HSM. OpenPGP stores a Curve25519 scalar big-endian (RFC 9580 §5.5.5.6.1). */
-export function anyKeyObjectOf(packet: SecretPacket): KeyObject | null {
-  if (packet.algorithm !== enums.publicKey.ecdh) return keyObjectOf(packet);
-  const params = paramsOf<EcParams>(packet);
+export function toAnyKeyObject(packet: SecretPacket): KeyObject | null {
+  if (packet.algorithm !== enums.publicKey.ecdh) return toSigningKeyObject(packet);
+  const params = getKeyParams<EcParams>(packet);
   const isX25519 = packet.getAlgorithmInfo().curve === 'curve25519Legacy';
   return isX25519 ? pkcs8Key(PKCS8_X25519, params.d.toReversed()) : ecKey(params);
 }
 
-const numberOf = (octets: Uint8Array): bigint => BigInt(`0x${Buffer.from(octets).toString('hex') || '0'}`);
+const toBigInt = (octets: Uint8Array): bigint => BigInt(`0x${Buffer.from(octets).toString('hex') || '0'}`);
 const base64Url = (octets: Uint8Array): string => Buffer.from(octets).toString('base64url');
 
-function octetsOfNumber(value: bigint): Buffer {
+function fromBigInt(value: bigint): Buffer {
   const hex = value.toString(16);
   return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex');
 }
 
 /** OpenPGP stores p⁻¹ mod q and JWK expects q⁻¹ mod p, so the primes are swapped. */
 function rsaKey({ n, e, d, p, q, u }: RsaParams): KeyObject {
-  const dq = octetsOfNumber(numberOf(d) % (numberOf(p) - 1n));
-  const dp = octetsOfNumber(numberOf(d) % (numberOf(q) - 1n));
+  const dq = fromBigInt(toBigInt(d) % (toBigInt(p) - 1n));
+  const dp = fromBigInt(toBigInt(d) % (toBigInt(q) - 1n));
   const jwk = {
     kty: 'RSA',
     n: base64Url(n),
@@ -116,7 +116,7 @@ export interface SigningInput {
   readonly prehashed: boolean;
 }
 
-export async function signatureValue(
+export async function computeSignatureValue(
   algorithm: enums.publicKey,
   key: KeyObject,
   request: SigningInput,
@@ -133,10 +133,10 @@ export async function signatureValue(
       return mpiPair(rs);
     }
     case enums.publicKey.eddsaLegacy:
-      return mpiPair(await signAsync(null, digestOf(hash, request), key));
+      return mpiPair(await signAsync(null, signingDigest(hash, request), key));
     case enums.publicKey.ed25519:
     case enums.publicKey.ed448:
-      return signAsync(null, digestOf(hash, request), key); // RFC 9580 §5.2.3.4, §5.2.3.5: native octets
+      return signAsync(null, signingDigest(hash, request), key); // RFC 9580 §5.2.3.4, §5.2.3.5: native octets
     default:
       throw new KeysError('wrong-key-type', `OpenPGP algorithm ${algorithm} is not supported for signing`);
   }
@@ -144,15 +144,15 @@ export async function signatureValue(
 
 function rsaSignature(key: KeyObject, hash: SigningHash, request: SigningInput): Promise<Buffer> | Buffer {
   if (!request.prehashed) return signAsync(hash, request.input, key);
-  const info = Buffer.concat([DIGEST_INFO[hash], digestOf(hash, request)]);
+  const info = Buffer.concat([DIGEST_INFO[hash], signingDigest(hash, request)]);
   return privateEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, info);
 }
 
-export function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
+export function signingDigest(hash: SigningHash, request: SigningInput): Uint8Array {
   if (!request.prehashed) return createHash(hash).update(request.input).digest();
-  const requested = Number(hash.slice(3)) / 8;
-  if (request.input.length !== requested)
-    throw new KeysError('malformed', `a ${hash} digest must be ${requested} bytes long`);
+  const expectedBytes = Number(hash.slice(3)) / 8;
+  if (request.input.length !== expectedBytes)
+    throw new KeysError('malformed', `a ${hash} digest must be ${expectedBytes} bytes long`);
   return request.input;
 }
 

@@ -1,9 +1,9 @@
 /** Generates and imports OpenPGP keys, returning the unlocked transferable secret key (to be sealed) and the public key. */
 import { encryptKey, enums, generateKey, type PrivateKey, readPrivateKey } from 'openpgp';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { fingerprintOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { computeFingerprint } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
-import { packetsOf, packet as packetWith, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { packet as packetWith, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { type EcParams, type SecretPacket, unlockedPackets } from './openpgp-packet.ts';
 
@@ -14,14 +14,14 @@ const CURVE_ALGORITHMS: readonly number[] = [enums.publicKey.ecdsa, enums.public
 const WIDEST_CURVE = 'nistP521'; // Its 66-octet scalars are longer than any other curve's padded ones.
 
 /** Removes the padding from the unlocked packets of a transferable secret key. `openPadded` handles locked ones. */
-function withoutPadding(secretKey: Uint8Array): Uint8Array {
-  const pieces: Uint8Array[] = [];
-  for (const { tag, start, body, end } of packetsOf(secretKey)) {
+function stripPadding(secretKey: Uint8Array): Uint8Array {
+  const chunks: Uint8Array[] = [];
+  for (const { tag, start, body, end } of scanPackets(secretKey)) {
     const isSecret = tag === TAG.secretKey || tag === TAG.secretSubkey;
     const content = isSecret ? unpaddedBody(Buffer.from(secretKey.subarray(body, end))) : null;
-    pieces.push(content ? packetWith(tag, content) : secretKey.subarray(start, end));
+    chunks.push(content ? packetWith(tag, content) : secretKey.subarray(start, end));
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 /** RFC 9580 §5.5.3, version 4. Returns null if nothing needs to change. */
@@ -33,10 +33,10 @@ function unpaddedBody(body: Buffer): Buffer | null {
   at += 2 + ((body.readUInt16BE(at) + 7) >> 3); // The public point.
   if (algorithm === enums.publicKey.ecdh) at += 1 + (body[at] ?? 0);
   if (body[at] !== 0) return null; // Locked.
-  const number = body.subarray(at + 3, -2);
-  const first = number.findIndex((octet) => octet !== 0);
+  const scalar = body.subarray(at + 3, -2);
+  const first = scalar.findIndex((octet) => octet !== 0);
   if (first <= 0) return null;
-  const digits = number.subarray(first);
+  const digits = scalar.subarray(first);
   const secret = Buffer.concat([Buffer.alloc(2), digits]);
   secret.writeUInt16BE(digits.length * 8 - Math.clz32(digits[0] as number) + 24);
   const checksum = Buffer.alloc(2);
@@ -82,7 +82,7 @@ export interface NewOpenPgpKey {
  * Generates a signing primary key and one encryption subkey (key separation). They are version 4, with the algorithm
  * ids of RFC 6637 and 4880bis, because GnuPG 2.2 knows no newer ones. SEIPDv2 is advertised for senders who support it.
  */
-export async function makeOpenPgpKey(request: {
+export async function generateOpenPgpKeyPair(request: {
   userId: { name: string; address?: string };
   algorithm: 'curve25519' | 'rsa3072' | 'rsa4096';
   certifiesOnly?: boolean;
@@ -139,7 +139,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
 
 async function readImported(secretKey: Uint8Array): Promise<PrivateKey> {
   try {
-    return await readOpenPgpSecret(withoutPadding(isArmoured(secretKey) ? unarmoured(secretKey) : secretKey));
+    return await readOpenPgpSecret(stripPadding(isArmoured(secretKey) ? dearmour(secretKey) : secretKey));
   } catch (error) {
     if (!(error instanceof OpenPgpError)) throw error;
     throw new KeysError('malformed', error.message);
@@ -147,7 +147,7 @@ async function readImported(secretKey: Uint8Array): Promise<PrivateKey> {
 }
 
 /** The first private key of an armoured file. */
-function unarmoured(text: Uint8Array): Uint8Array {
+function dearmour(text: Uint8Array): Uint8Array {
   const block = readArmour(text).find(({ type }) => type === 'PRIVATE KEY BLOCK');
   if (block) return block.binary;
   throw new KeysError('malformed', 'no armoured private key found');
@@ -184,7 +184,7 @@ function toNewKey(key: PrivateKey): NewOpenPgpKey {
  * Returns the binary transferable secret key, merged with `publicKey`, which may have been extended and certified since
  * the secret was sealed. Keys whose secret is stored elsewhere stay public.
  */
-export async function lockedOpenPgpKey(
+export async function exportLockedOpenPgpKey(
   key: PrivateKey,
   publicKey: Uint8Array,
   passphrase: string,
@@ -193,18 +193,18 @@ export async function lockedOpenPgpKey(
   const secrets = new Map<string, Uint8Array>();
   const octets = locked.write();
   const parts = [locked.keyPacket, ...locked.subkeys.map(({ keyPacket }) => keyPacket)];
-  const secretPackets = [...packetsOf(octets)].filter(
+  const secretPackets = [...scanPackets(octets)].filter(
     ({ tag }) => tag === TAG.secretKey || tag === TAG.secretSubkey,
   );
   for (const [index, { start, end }] of secretPackets.entries()) {
     secrets.set(parts[index]!.getFingerprint(), octets.subarray(start, end));
   }
-  const whole = [...packetsOf(publicKey)].map(({ tag, start, body, end }) => {
+  const packets = [...scanPackets(publicKey)].map(({ tag, start, body, end }) => {
     const isPart = tag === TAG.publicKey || tag === TAG.publicSubkey;
-    const secret = isPart ? secrets.get(fingerprintOf(publicKey.subarray(body, end))) : undefined;
+    const secret = isPart ? secrets.get(computeFingerprint(publicKey.subarray(body, end))) : undefined;
     return secret ?? publicKey.subarray(start, end);
   });
-  return Buffer.concat(whole);
+  return Buffer.concat(packets);
 }
 
 // Adds an encryption subkey. Earlier subkeys are kept, to decrypt old mail and mail from senders with an old copy of the key.
@@ -219,7 +219,7 @@ interface ExtendedKey {
 }
 
 /** Rejects with `no-such-key` if the primary secret key, which is needed to bind a subkey, is missing. */
-export async function extendedOpenPgpKey(key: PrivateKey): Promise<ExtendedKey> {
+export async function addOpenPgpSubkey(key: PrivateKey): Promise<ExtendedKey> {
   if (!unlockedPackets(key).some((packet) => packet === key.keyPacket))
     throw new KeysError('no-such-key', 'the secret of the primary key is kept elsewhere');
   const { bits } = key.keyPacket.getAlgorithmInfo();
@@ -229,6 +229,6 @@ export async function extendedOpenPgpKey(key: PrivateKey): Promise<ExtendedKey> 
     throw new KeysError('wrong-key-type', `no subkey for this key: ${error.message}`);
   });
   const octets = extended.toPublic().write();
-  const last = [...packetsOf(octets)].findLast(({ tag }) => tag === TAG.publicSubkey);
+  const last = [...scanPackets(octets)].findLast(({ tag }) => tag === TAG.publicSubkey);
   return { secretKey: extended.write(), subkey: octets.subarray(last?.start) };
 }

@@ -29,7 +29,7 @@ export interface EdParams {
 }
 
 /** The public and private parameters of a decrypted packet. */
-export function paramsOf<T>(packet: SecretPacket): T {
+export function getKeyParams<T>(packet: SecretPacket): T {
   return { ...packet.publicParams, ...packet.privateParams } as T;
 }
 

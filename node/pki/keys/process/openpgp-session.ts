@@ -20,9 +20,9 @@ import {
 } from 'openpgp';
 import { memoised } from '#domain/kernel/memoised.ts';
 import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
-import { publicKeyObjectOf } from '#node/formats/crypto/openpgp/public-key-object.ts';
+import { toPublicKeyObject } from '#node/formats/crypto/openpgp/public-key-object.ts';
 import { unwrapEcdh } from '#node/formats/crypto/openpgp/session-key-packet.ts';
-import { anyKeyObjectOf, keyObjectOf } from './openpgp-key-object.ts';
+import { toAnyKeyObject, toSigningKeyObject } from './openpgp-key-object.ts';
 import { type SecretPacket, unlockedPackets } from './openpgp-packet.ts';
 import { decryptRsa } from './rsa-threads.ts';
 
@@ -48,7 +48,7 @@ export interface Pkesk {
   decrypt(packet: SecretPacket): Promise<void>;
 }
 
-export const sessionKeyOf = (key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> =>
+export const decryptSessionKey = (key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> =>
   findSessionKey(unlockedPackets(key), pkesk, openPkesk);
 
 /** `parts` are the primary key and the subkeys whose secret `open` can use. */
@@ -59,7 +59,7 @@ export async function findSessionKey<Part extends AnyKeyPacket>(
 ): Promise<OpenPgpSessionKey | null> {
   let rejected: OpenPgpSessionKey | null = null;
   let trials = 0;
-  for (const found of await packetsIn(pkesk)) {
+  for (const found of await parsePkeskPackets(pkesk)) {
     if (!(found instanceof PublicKeyEncryptedSessionKeyPacket)) continue;
     const packet = found as unknown as Pkesk;
     const anonymous = packet.publicKeyID.isWildcard();
@@ -88,7 +88,7 @@ function packetsToTry<Part extends AnyKeyPacket>(parts: readonly Part[], packet:
 }
 
 /** An unreadable packet is assumed to be for someone else. */
-async function packetsIn(pkesk: Uint8Array): Promise<AnyPacket[]> {
+async function parsePkeskPackets(pkesk: Uint8Array): Promise<AnyPacket[]> {
   // The declarations say Map, the library takes an object.
   const allowed = {
     [PublicKeyEncryptedSessionKeyPacket.tag]: PublicKeyEncryptedSessionKeyPacket,
@@ -125,28 +125,28 @@ async function openPkesk(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSe
 const agreementKeys = new WeakMap<SecretPacket, KeyObject | null>();
 
 /**
- * The usual kind of key, at a fraction of the library's cost. Null leaves the packet to the library, which also works
+ * The usual kind of key, at a fraction of the library's cost. Returns null to leave the packet to the library, which also works
  * around faults of old programs.
  */
 function openCurve25519(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey | null {
   const { V: point, C: wrapped } = packet.encrypted;
   if (secret.version !== 4 || secret.getAlgorithmInfo().curve !== 'curve25519Legacy') return null;
-  const publicKey = point && publicKeyObjectOf(secret, point);
+  const publicKey = point && toPublicKeyObject(secret, point);
   if (!publicKey || !wrapped) return null;
   let shared: Buffer;
   try {
-    const privateKey = memoised(agreementKeys, secret, () => anyKeyObjectOf(secret)) as KeyObject;
+    const privateKey = memoised(agreementKeys, secret, () => toAnyKeyObject(secret)) as KeyObject;
     shared = diffieHellman({ privateKey, publicKey });
   } catch {
     return null; // A point of low order (RFC 7748 §6.1).
   }
   const payload = unwrapEcdh(secret, shared, wrapped.data);
   shared.fill(0);
-  return payload && sessionKeyIn(payload, packet);
+  return payload && parseSessionKey(payload, packet);
 }
 
 async function openRsa(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
-  const key = keyObjectOf(secret);
+  const key = toSigningKeyObject(secret);
   if (!key || !packet.encrypted.c) return null;
   const block = await decryptRsa(key, packet.encrypted.c);
   if (block === null) return null; // The value is not below the modulus. That is public, so it is no oracle.
@@ -159,12 +159,19 @@ async function openRsa(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSess
 export const payloadLengths = ({ version }: Pkesk): number[] =>
   KEY_BYTES.map((bytes) => bytes + (version === 6 ? 2 : 3));
 
-/** The session key in `[cipher] | key | checksum`, or null if that is not what the payload is. */
-export function sessionKeyIn(payload: Uint8Array, { version }: Pkesk): OpenPgpSessionKey | null {
-  const head = version === 6 ? 0 : 1;
-  const keyBytes = KEY_BYTES.find((bytes) => head + bytes + 2 === payload.length);
-  if (!keyBytes || (cipherFits(payload, 0, keyBytes, head) & checksumFits(payload, head)) === 0) return null;
-  return { algorithm: head === 0 ? null : cipherName(payload[0] as number), key: payload.subarray(head, -2) };
+/** The session key in `[cipher] | key | checksum`, or null if the payload has another form. */
+export function parseSessionKey(payload: Uint8Array, { version }: Pkesk): OpenPgpSessionKey | null {
+  const cipherBytes = version === 6 ? 0 : 1;
+  const keyBytes = KEY_BYTES.find((bytes) => cipherBytes + bytes + 2 === payload.length);
+  if (
+    !keyBytes ||
+    (cipherMatches(payload, 0, keyBytes, cipherBytes) & checksumMatches(payload, cipherBytes)) === 0
+  )
+    return null;
+  return {
+    algorithm: cipherBytes === 0 ? null : cipherName(payload[0] as number),
+    key: payload.subarray(cipherBytes, -2),
+  };
 }
 
 function cipherName(number: number | null): string {
@@ -198,42 +205,42 @@ const zeroMask = (value: number): number => ((value - 1) >>> 31) & 1; // 1 when 
 export function unpadSessionKey(block: Uint8Array, withoutCipher: boolean): UnpaddedSessionKey | null {
   let found: UnpaddedSessionKey | null = null;
   for (const keyBytes of KEY_BYTES) {
-    const head = withoutCipher ? 0 : 1;
-    const start = block.length - head - keyBytes - 2;
+    const cipherBytes = withoutCipher ? 0 : 1;
+    const start = block.length - cipherBytes - keyBytes - 2;
     if (start < 3 + PADDING_MIN) continue; // The modulus is too small, which is public.
     const ok =
-      paddingFits(block, start) &
-      cipherFits(block, start, keyBytes, head) &
-      checksumFits(block, start + head);
-    const key = Buffer.from(block.subarray(start + head, start + head + keyBytes));
-    const cipher = head === 1 ? (block[start] as number) : null;
+      paddingMatches(block, start) &
+      cipherMatches(block, start, keyBytes, cipherBytes) &
+      checksumMatches(block, start + cipherBytes);
+    const key = Buffer.from(block.subarray(start + cipherBytes, start + cipherBytes + keyBytes));
+    const cipher = cipherBytes === 1 ? (block[start] as number) : null;
     found = ok === 1 ? { cipher, key } : found;
   }
   return found;
 }
 
 /** 1 when everything before `start` is padding. */
-function paddingFits(block: Uint8Array, start: number): number {
+function paddingMatches(block: Uint8Array, start: number): number {
   let zeros = 0;
   for (let i = 2; i < start - 1; i++) zeros |= zeroMask(block[i] as number);
   const first = zeroMask(block[0] as number) & zeroMask((block[1] as number) ^ 2);
   return first & zeroMask(block[start - 1] as number) & zeroMask(zeros);
 }
 
-function cipherFits(
+function cipherMatches(
   block: Uint8Array,
   start: number,
   keyBytes: (typeof KEY_BYTES)[number],
-  head: number,
+  cipherBytes: number,
 ): number {
-  if (head === 0) return 1;
-  let known = 0;
-  for (const cipher of CIPHERS[keyBytes]) known |= zeroMask((block[start] as number) ^ cipher);
-  return known;
+  if (cipherBytes === 0) return 1;
+  let isKnown = 0;
+  for (const cipher of CIPHERS[keyBytes]) isKnown |= zeroMask((block[start] as number) ^ cipher);
+  return isKnown;
 }
 
 /** RFC 9580 §5.1.6: the sum of the key's octets modulo 65536, in the two octets after it. */
-function checksumFits(block: Uint8Array, keyStart: number): number {
+function checksumMatches(block: Uint8Array, keyStart: number): number {
   const sumAt = block.length - 2;
   let sum = 0;
   for (let i = keyStart; i < sumAt; i++) sum = (sum + (block[i] as number)) & 0xffff;

@@ -12,15 +12,15 @@ import { z } from 'zod';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import {
-  comparable,
   generatePassword,
+  normalizePassword,
   type PasswordForm,
   randomBytesNeeded,
 } from '#domain/partners/pdf/password-form.ts';
 import { PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
-import { ownerOfSubject, type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { fromRecordedSecret, type SealedSecret, subjectOwner } from '#domain/pki/keys/sealed-secret.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
@@ -38,7 +38,7 @@ const recordedMailbox = z.object({ mailbox: z.string().optional() });
 const recordedReveal = z.object({ password: z.number().int().positive() });
 
 /** A password that was made offline, or after an erasure, is known by this number instead of its stream version. */
-const ownNumberOf = ({ kind, schema, payload }: StoredEvent): number | null =>
+const passwordNumber = ({ kind, schema, payload }: StoredEvent): number | null =>
   kind === PDF_PASSWORD_EVENT && schema > 1
     ? ((parseCanonicalJson(payload) as { number?: number }).number ?? null)
     : null;
@@ -67,7 +67,12 @@ export class PdfPasswords {
   }
 
   /** Generates and seals a password with at least this many random bits. */
-  make(form: PasswordForm, bits: number, subject: string, eventRef: SecretEventRef): Promise<SealedSecret> {
+  generate(
+    form: PasswordForm,
+    bits: number,
+    subject: string,
+    eventRef: SecretEventRef,
+  ): Promise<SealedSecret> {
     return this.seal(generatePassword(form, randomBytes(randomBytesNeeded(form, bits))), subject, eventRef);
   }
 
@@ -77,10 +82,10 @@ export class PdfPasswords {
 
   /** Rejects with `no-such-key` if no event carries the password or its subject was erased. */
   async open(stream: string, version: number): Promise<OpenedPassword> {
-    const event = await this.#eventOf(stream, version, PDF_PASSWORD_EVENT);
+    const event = await this.#findEvent(stream, version, PDF_PASSWORD_EVENT);
     const payload = recordedPassword.safeParse(parseCanonicalJson(event.payload));
     if (!payload.success) throw new KeysError('malformed', `event ${version} of ${stream} has no password`);
-    const sealed = secretOfRecord(payload.data.secret);
+    const sealed = fromRecordedSecret(payload.data.secret);
     const { form, secret } = await this.#vaultKeys.open(sealed, { stream, version, kind: event.kind });
     if (form !== 'password') throw new KeysError('wrong-key-type', 'not a password');
     const password = secret.toString('utf8');
@@ -91,7 +96,7 @@ export class PdfPasswords {
   /** Only to a stream with the same recipient and a pseudonym as its sender, which no message uses. */
   async move(stream: string, version: number, to: string): Promise<SealedSecret> {
     const { password, subject } = await this.open(stream, version);
-    const recipient = ownerOfSubject(subject).slice('partner'.length);
+    const recipient = subjectOwner(subject).slice('partner'.length);
     if (!to.endsWith(recipient) || !to.slice(0, -recipient.length).split(/[/=]/).some(isPseudonym))
       throw new KeysError('wrong-key-type', 'a password moves only to the pseudonym of its sender');
     return this.seal(password, subject, { stream: to, version, kind: PDF_PASSWORD_EVENT });
@@ -100,20 +105,20 @@ export class PdfPasswords {
   /** The name that a moved password's mailbox had before. Null if the password has not been moved. */
   async formerMailbox(stream: string, version: number): Promise<string | null> {
     if (!stream.split(/[/=]/).some(isPseudonym)) return null;
-    const event = await this.#eventOf(stream, version, PDF_PASSWORD_EVENT);
+    const event = await this.#findEvent(stream, version, PDF_PASSWORD_EVENT);
     return recordedMailbox.parse(parseCanonicalJson(event.payload)).mailbox ?? null;
   }
 
   /** Whether `candidate` is the password. Generated passwords are compared ignoring case and separators. */
   async check(stream: string, version: number, candidate: string): Promise<boolean> {
     const { password, made: isGenerated } = await this.open(stream, version);
-    const digestOf = (text: string): Buffer => hash('sha256', comparable(text, isGenerated), 'buffer');
-    return timingSafeEqual(digestOf(candidate), digestOf(password));
+    const digest = (text: string): Buffer => hash('sha256', normalizePassword(text, isGenerated), 'buffer');
+    return timingSafeEqual(digest(candidate), digest(password));
   }
 
-  /** Reveals a password to an operator. `shownVersion` is the version of the just-recorded event that says who and why. */
-  async show(stream: string, shownVersion: number): Promise<string> {
-    const event = await this.#eventOf(stream, shownVersion, 'PdfPasswordShown');
+  /** Reveals a password to an operator. `shownVersion` is the version of the just-recorded event with the operator and reason. */
+  async reveal(stream: string, shownVersion: number): Promise<string> {
+    const event = await this.#findEvent(stream, shownVersion, 'PdfPasswordShown');
     if (Math.abs(this.#nowMs() - event.atMs) > REVEAL_WINDOW_MS || event.reason === '') {
       throw new KeysError('malformed', 'no reason was recorded for this request');
     }
@@ -121,9 +126,9 @@ export class PdfPasswords {
     return (await this.open(stream, password)).password;
   }
 
-  async #eventOf(stream: string, version: number, kind: string): Promise<StoredEvent> {
+  async #findEvent(stream: string, version: number, kind: string): Promise<StoredEvent> {
     const event = (await this.#ledger.readStream(stream)).find(
-      (e) => (ownNumberOf(e) ?? e.version) === version,
+      (candidate) => (passwordNumber(candidate) ?? candidate.version) === version,
     );
     if (event?.kind !== kind)
       throw new KeysError('no-such-key', `event ${version} of ${stream} is not a ${kind}`);
@@ -153,14 +158,14 @@ export async function pdfMailboxName(
 
 export class PdfMailboxes {
   readonly #passwords: Pick<PdfPasswords, 'open'>;
-  readonly #vaultKeys: Pick<VaultKeys, 'existingDataKey'>;
+  readonly #vaultKeys: Pick<VaultKeys, 'getDataKey'>;
   readonly #webmail: Pick<WebmailKeys, 'nameKey'>;
   /** Keyed by stream and version. Contains nothing secret. */
   readonly #cache = new LRUCache<string, PdfMailbox>({ max: CACHE_MAX });
 
   constructor(
     passwords: Pick<PdfPasswords, 'open'>,
-    vaultKeys: Pick<VaultKeys, 'existingDataKey'>,
+    vaultKeys: Pick<VaultKeys, 'getDataKey'>,
     webmail: Pick<WebmailKeys, 'nameKey'>,
   ) {
     this.#passwords = passwords;
@@ -171,22 +176,22 @@ export class PdfMailboxes {
   /** The mailbox for the password in event `version` of the pair's stream. Rejects like `PdfPasswords.open`. */
   async mailbox(stream: string, version: number): Promise<PdfMailbox> {
     const passwordId = `${stream}#${version}`;
-    const found = this.#cache.get(passwordId) ?? (await this.#make(stream, version, passwordId));
+    const found = this.#cache.get(passwordId) ?? (await this.#createMailbox(stream, version, passwordId));
     this.#cache.set(passwordId, found);
     return found;
   }
 
-  async #make(stream: string, version: number, passwordId: string): Promise<PdfMailbox> {
+  async #createMailbox(stream: string, version: number, passwordId: string): Promise<PdfMailbox> {
     const { password, made: isGenerated, subject } = await this.#passwords.open(stream, version);
     const name = await pdfMailboxName(this.#webmail, stream, version);
-    const dataKey = await this.#vaultKeys.existingDataKey(subject);
+    const dataKey = await this.#vaultKeys.getDataKey(subject);
     const seed = createHmac('sha256', dataKey).update(`pdf mailbox 1\n${passwordId}`).digest();
     const privateKey = Buffer.concat([PKCS8_PREFIX, seed]);
     try {
       return {
         name,
         publicKey: rawPublicKey(boxPrivateKey(privateKey)),
-        lock: await lockWithPassword(password, privateKey, isGenerated),
+        lock: await encryptWithPassword(password, privateKey, isGenerated),
       };
     } finally {
       for (const secret of [dataKey, seed, privateKey]) secret.fill(0);

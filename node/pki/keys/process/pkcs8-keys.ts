@@ -11,7 +11,7 @@ import {
   verify,
 } from 'node:crypto';
 import { promisify } from 'node:util';
-import { passwordForms } from '#node/formats/crypto/pkcs12/password-encodings.ts';
+import { listPasswordEncodings } from '#node/formats/crypto/pkcs12/password-encodings.ts';
 import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
 import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
 import { writePkcs12 } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
@@ -30,25 +30,30 @@ const CURVES = [
 ];
 const MISMATCH = 'the private and public parts of the key do not match';
 
-const makePair = promisify(generateKeyPair) as unknown as (
+const generateKeyPairAsync = promisify(generateKeyPair) as unknown as (
   type: string,
   options: object,
 ) => Promise<{ privateKey: KeyObject; publicKey: KeyObject }>;
 
 /** Returns PKCS#8 DER (zero it after use) and SubjectPublicKeyInfo DER. RSA keys are generated in libuv's thread pool. */
-export async function makeKey(algorithm: KeyAlgorithm): Promise<{ pkcs8: Buffer; publicKey: Buffer }> {
-  const { privateKey } = await pairFor(algorithm);
-  return { pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(privateKey) };
+export async function generatePkcs8Key(
+  algorithm: KeyAlgorithm,
+): Promise<{ pkcs8: Buffer; publicKey: Buffer }> {
+  const { privateKey } = await generatePair(algorithm);
+  return {
+    pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
+    publicKey: exportPublicKey(privateKey),
+  };
 }
 
-function pairFor(algorithm: KeyAlgorithm): Promise<{ privateKey: KeyObject }> {
+function generatePair(algorithm: KeyAlgorithm): Promise<{ privateKey: KeyObject }> {
   if (algorithm.type === 'rsa')
-    return makePair('rsa', { modulusLength: algorithm.bits, publicExponent: 65537 });
-  return makePair(algorithm.type, algorithm.type === 'ec' ? { namedCurve: algorithm.curve } : {});
+    return generateKeyPairAsync('rsa', { modulusLength: algorithm.bits, publicExponent: 65537 });
+  return generateKeyPairAsync(algorithm.type, algorithm.type === 'ec' ? { namedCurve: algorithm.curve } : {});
 }
 
 /** SubjectPublicKeyInfo, DER. */
-function publicPart(privateKey: KeyObject): Buffer {
+function exportPublicKey(privateKey: KeyObject): Buffer {
   return createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
 }
 
@@ -56,18 +61,18 @@ function publicPart(privateKey: KeyObject): Buffer {
  * Parses an imported key, DER or PEM. Throws `malformed` unless the key is supported and its public and private parts
  * match, and `wrong-password` if the password does not decrypt the PEM.
  */
-export function checkedPrivateKey(octets: Uint8Array, password = ''): { pkcs8: Buffer; publicKey: Buffer } {
+export function parseAndValidateKey(octets: Uint8Array, password = ''): { pkcs8: Buffer; publicKey: Buffer } {
   const key =
-    octets[0] === SEQUENCE ? keyOfDer(Buffer.from(octets)) : keyOfPem(Buffer.from(octets), password);
+    octets[0] === SEQUENCE ? parseDerKey(Buffer.from(octets)) : parsePemKey(Buffer.from(octets), password);
   const unusable = unusableReason(key);
   if (unusable) throw new KeysError('malformed', unusable);
-  return { pkcs8: key.export({ format: 'der', type: 'pkcs8' }), publicKey: publicPart(key) };
+  return { pkcs8: key.export({ format: 'der', type: 'pkcs8' }), publicKey: exportPublicKey(key) };
 }
 
 const SEQUENCE = 0x30; // The first octet of every key in DER.
 
 /** Accepts PKCS#8 and OpenSSL's traditional formats. */
-function keyOfDer(key: Buffer): KeyObject {
+function parseDerKey(key: Buffer): KeyObject {
   for (const type of ['pkcs8', 'pkcs1', 'sec1'] as const) {
     try {
       return createPrivateKey({ key, format: 'der', type });
@@ -78,9 +83,9 @@ function keyOfDer(key: Buffer): KeyObject {
   throw new KeysError('malformed', 'not a private key in PKCS#8');
 }
 
-function keyOfPem(key: Buffer, password: string): KeyObject {
+function parsePemKey(key: Buffer, password: string): KeyObject {
   const isLocked = /-----BEGIN ENCRYPTED |^DEK-Info:/m.test(key.toString('latin1'));
-  for (const { octets } of isLocked ? passwordForms(password) : [{ octets: Buffer.alloc(0) }]) {
+  for (const { octets } of isLocked ? listPasswordEncodings(password) : [{ octets: Buffer.alloc(0) }]) {
     try {
       return createPrivateKey({ key, format: 'pem', passphrase: octets });
     } catch {
@@ -149,10 +154,10 @@ interface KeyFromPkcs12 {
 
 /** Lists a file's contents without its secrets. Errors: `wrong-password`, `malformed`. */
 export function listPkcs12(p12: Uint8Array, password: string): Pkcs12Listing {
-  const { keys, certificates } = contentOf(p12, password);
+  const { keys, certificates } = openPkcs12(p12, password);
   const listed = keys.map(({ pkcs8, friendlyName, certificate }) => {
     try {
-      return { friendlyName, certificate, publicKey: checkedPrivateKey(pkcs8).publicKey, problem: null };
+      return { friendlyName, certificate, publicKey: parseAndValidateKey(pkcs8).publicKey, problem: null };
     } catch (error) {
       if (!(error instanceof KeysError)) throw error;
       return { friendlyName, certificate, publicKey: null, problem: error.message };
@@ -165,13 +170,13 @@ export function listPkcs12(p12: Uint8Array, password: string): Pkcs12Listing {
 
 /** Extracts the key at `index`. Errors: `wrong-password`, `malformed`. */
 export function keyFromPkcs12(p12: Uint8Array, password: string, index: number): KeyFromPkcs12 {
-  const { keys, certificates } = contentOf(p12, password);
+  const { keys, certificates } = openPkcs12(p12, password);
   const found = keys[index];
   try {
     if (!found) throw new KeysError('malformed', `the file holds ${keys.length} keys`);
     const own = found.certificate === null ? [] : [found.certificate];
     return {
-      ...checkedPrivateKey(found.pkcs8),
+      ...parseAndValidateKey(found.pkcs8),
       certificates: [...own, ...certificates.filter((certificate) => certificate !== found.certificate)],
       keyCount: keys.length,
     };
@@ -180,7 +185,7 @@ export function keyFromPkcs12(p12: Uint8Array, password: string, index: number):
   }
 }
 
-function contentOf(p12: Uint8Array, password: string): ReturnType<typeof readPkcs12> {
+function openPkcs12(p12: Uint8Array, password: string): ReturnType<typeof readPkcs12> {
   try {
     return readPkcs12(p12, password);
   } catch (error) {

@@ -12,40 +12,46 @@ import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
-import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
-import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
+import { createHsmKeyRef, type HsmKeys } from './hsm-keys.ts';
+import { type KeyCache, keyIdFromEventRef, type OpenedKey } from './key-cache.ts';
 import {
-  extendedOpenPgpKey,
+  addOpenPgpSubkey,
+  computeSignatureValue,
+  decryptSessionKey,
+  exportLockedOpenPgpKey,
   extendOpenPgpInHsm,
   generateOpenPgpInHsm,
+  generateOpenPgpKeyPair,
   importOpenPgpIntoHsm,
   importOpenPgpKey,
-  keyObjectOf,
-  lockedOpenPgpKey,
-  makeOpenPgpKey,
   sessionKeyInHsm,
-  sessionKeyOf,
-  signatureValue,
   signInHsm,
   testOpenPgpInHsm,
+  toSigningKeyObject,
 } from './lazy-openpgp.ts';
-import { nodeAuthorities } from './node-authorities.ts';
+import { createNodeCaOperations } from './node-authorities.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
 import { unlockedPackets } from './openpgp-packet.ts';
 import { type PdfPasswords, pdfMailboxName } from './pdf-passwords.ts';
-import { sealedPhoneNumbers } from './phone-numbers.ts';
-import { checkedPrivateKey, keyFromPkcs12, keysToPkcs12, listPkcs12, makeKey } from './pkcs8-keys.ts';
+import { createPhoneNumberOperations } from './phone-numbers.ts';
+import {
+  generatePkcs8Key,
+  keyFromPkcs12,
+  keysToPkcs12,
+  listPkcs12,
+  parseAndValidateKey,
+} from './pkcs8-keys.ts';
 import {
   decapsulateWith,
-  keyOfType,
-  refuseSha1,
+  rejectSha1,
+  requireKeyType,
+  requireSoftwareKey,
   sharedSecretWith,
   signWith,
-  softwareKey,
   unwrapWith,
 } from './private-operations.ts';
 import type { KeyReplacer } from './replace-cluster-key.ts';
-import { sealedTokens } from './sealed-tokens.ts';
+import { createTokenOperations } from './sealed-tokens.ts';
 import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
 
@@ -61,7 +67,7 @@ export interface KeysDeps {
   /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
   /** Loads a new series of the cluster secrets and publishes its public keys. */
-  takeSecrets(series: number): Promise<void>;
+  loadSecrets(series: number): Promise<void>;
   masterKeyProblem(): string;
   readonly nodeKey: KeyObject;
   readonly vault: VaultPort;
@@ -72,7 +78,7 @@ export interface KeysDeps {
   readonly webmail: WebmailKeys;
 }
 
-export function privateKeys(deps: KeysDeps): KeysPort {
+export function createKeysService(deps: KeysDeps): KeysPort {
   const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, keyReplacer, passwords, webmail } =
     deps;
 
@@ -81,7 +87,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     { subject, eventRef }: Destination,
   ): Promise<GeneratedKey> {
     const secret = await keys.seal('pkcs8', created.pkcs8, subject, eventRef);
-    return { keyId: keyIdOf(eventRef), publicKey: created.publicKey, secret };
+    return { keyId: keyIdFromEventRef(eventRef), publicKey: created.publicKey, secret };
   }
 
   async function sealOpenPgp(
@@ -89,16 +95,16 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     { subject, eventRef }: Destination,
   ): Promise<GeneratedOpenPgpKey> {
     const secret = await keys.seal('openpgp', secretKey, subject, eventRef);
-    return { keyId: keyIdOf(eventRef), ...created, secret };
+    return { keyId: keyIdFromEventRef(eventRef), ...created, secret };
   }
 
   return {
-    generate: async (request) => sealKey(await makeKey(request.algorithm), request),
+    generate: async (request) => sealKey(await generatePkcs8Key(request.algorithm), request),
     async generateInHsm({ algorithm, eventRef }) {
-      const keyId = keyIdOf(eventRef);
-      await keys.refuseKnown(keyId);
+      const keyId = keyIdFromEventRef(eventRef);
+      await keys.assertUnused(keyId);
       const created = await hsmKeys.generate(keyId, algorithm);
-      keys.cacheHsmKey(hsmKeyRef(keyId, created.publicKey, { [created.gateway]: created.uri }));
+      keys.cacheHsmKey(createHsmKeyRef(keyId, created.publicKey, { [created.gateway]: created.uri }));
       return created;
     },
     async testHsmKey({ keyId }) {
@@ -107,30 +113,31 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       return key.form === 'resident' ? hsmKeys.test(key) : testOpenPgpInHsm(hsmKeys, key);
     },
     async copyToHsm({ keyId }) {
-      const { key: opened, decrypts } = await keys.sealedCopy(keyId);
-      await vaultKeys.sealApartFromNow();
+      const { key: opened, decrypts } = await keys.openSealedCopy(keyId);
+      await vaultKeys.enableSeparateDataKeys();
       if (opened.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, opened.key);
       return hsmKeys.import([{ id: keyId, key: opened.key, decrypts }]);
     },
     async generateOpenPgpInHsm(request) {
-      const keyId = keyIdOf(request.eventRef);
-      await keys.refuseKnown(keyId);
+      const keyId = keyIdFromEventRef(request.eventRef);
+      await keys.assertUnused(keyId);
       return generateOpenPgpInHsm(hsmKeys, keyId, request);
     },
     async extendOpenPgpInHsm({ keyId, eventRef }) {
       const key = await keys.hsmKey(keyId);
       if (key?.form !== 'resident-openpgp')
         throw new KeysError('wrong-key-type', 'not an OpenPGP key in an HSM');
-      await keys.refuseKnown(keyIdOf(eventRef));
-      return extendOpenPgpInHsm(hsmKeys, key, keyIdOf(eventRef));
+      await keys.assertUnused(keyIdFromEventRef(eventRef));
+      return extendOpenPgpInHsm(hsmKeys, key, keyIdFromEventRef(eventRef));
     },
     hsmKeyUsage: async () => hsmKeys.usage(),
-    generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
-    importPrivateKey: async (request) => sealKey(checkedPrivateKey(request.pkcs8, request.password), request),
+    generateOpenPgp: async (request) => sealOpenPgp(await generateOpenPgpKeyPair(request), request),
+    importPrivateKey: async (request) =>
+      sealKey(parseAndValidateKey(request.pkcs8, request.password), request),
     importOpenPgp: async (request) =>
       sealOpenPgp(await importOpenPgpKey(request.secretKey, request.passphrase), request),
     async extendOpenPgp({ keyId, destinations }) {
-      const { secretKey, subkey } = await extendedOpenPgpKey(openPgpOf(await keys.get(keyId)));
+      const { secretKey, subkey } = await addOpenPgpSubkey(requireOpenPgpKey(await keys.get(keyId)));
       const secrets = [];
       for (const { subject, eventRef } of destinations)
         secrets.push(await keys.seal('openpgp', Uint8Array.from(secretKey), subject, eventRef));
@@ -145,13 +152,13 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     async exportPkcs12({ keys: requested, ...request }) {
       const opened = [];
       for (const { keyId, ...entry } of requested)
-        opened.push({ ...entry, key: keyOfType(softwareKey(await keys.get(keyId))) });
+        opened.push({ ...entry, key: requireKeyType(requireSoftwareKey(await keys.get(keyId))) });
       return keysToPkcs12({ ...request, keys: opened });
     },
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
-      lockedOpenPgpKey(openPgpOf(await keys.get(keyId)), publicKey, passphrase),
+      exportLockedOpenPgpKey(requireOpenPgpKey(await keys.get(keyId)), publicKey, passphrase),
     async lendKey({ keyId, p12, password, forMs }) {
-      const requested = await keys.publicKeyOf(keyId);
+      const requested = await keys.readPublicKey(keyId);
       for (let index = 0, count = 1; index < count; index++) {
         const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
         count = keyCount;
@@ -163,76 +170,78 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     },
     async eraseAuthorityKeys({ authorityId, keyId }) {
       await vault.delete(`data-key/authority/${authorityId}`);
-      keys.forget(keyId);
+      keys.evict(keyId);
     },
     replicateDataKey: ({ subject }) => vaultKeys.replicate(subject),
     async eraseDataKey({ subject, keyIds }) {
       await vault.delete(`data-key/${subject}`);
-      for (const keyId of keyIds) keys.forget(keyId);
+      for (const keyId of keyIds) keys.evict(keyId);
     },
     async sign({ keyId, scheme, tbs }) {
       const key = await keys.get(keyId);
-      if (key.form !== 'resident') return signWith(softwareKey(key), scheme, tbs);
-      refuseSha1(scheme);
+      if (key.form !== 'resident') return signWith(requireSoftwareKey(key), scheme, tbs);
+      rejectSha1(scheme);
       return hsmKeys.use(key, { do: 'sign', keyId, scheme, tbs });
     },
     async unwrapRsa(request) {
       const { keyId, transport, ciphertext, lengthBytes } = request;
       const key = await keys.get(keyId);
       if (key.form === 'resident') return hsmKeys.use(key, { do: 'unwrapRsa', ...request });
-      return unwrapWith(softwareKey(key), transport, ciphertext, lengthBytes);
+      return unwrapWith(requireSoftwareKey(key), transport, ciphertext, lengthBytes);
     },
     async deriveSharedSecret(request) {
       const key = await keys.get(request.keyId);
       if (key.form === 'resident') return hsmKeys.use(key, { do: 'deriveSharedSecret', ...request });
-      return sharedSecretWith(softwareKey(key), request.peerPublicKey);
+      return sharedSecretWith(requireSoftwareKey(key), request.peerPublicKey);
     },
     decapsulate: async ({ keyId, ciphertext }) =>
-      decapsulateWith(softwareKey(await keys.get(keyId)), ciphertext),
+      decapsulateWith(requireSoftwareKey(await keys.get(keyId)), ciphertext),
     async openPgpSessionKey({ keyId, pkesk }) {
       const key = await keys.get(keyId);
       return key.form === 'resident-openpgp'
         ? sessionKeyInHsm(hsmKeys, key, pkesk)
-        : sessionKeyOf(openPgpOf(key), pkesk);
+        : decryptSessionKey(requireOpenPgpKey(key), pkesk);
     },
     openPgpSign: async (request) => {
       const key = await keys.get(request.keyId);
       if (key.form === 'resident-openpgp') return signInHsm(hsmKeys, key, request);
-      const packet = unlockedPackets(openPgpOf(key)).find((p) => p.getFingerprint() === request.fingerprint);
-      const signer = packet && (await keyObjectOf(packet));
+      const packet = unlockedPackets(requireOpenPgpKey(key)).find(
+        (p) => p.getFingerprint() === request.fingerprint,
+      );
+      const signer = packet && (await toSigningKeyObject(packet));
       if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
-      return signatureValue(packet.algorithm, signer, request);
+      return computeSignatureValue(packet.algorithm, signer, request);
     },
     openSealedKey: ({ box }) => cluster.spool.openBox(box),
-    sealedKeySecret: ({ box }) => cluster.spool.secretOf(box),
+    sealedKeySecret: ({ box }) => cluster.spool.deriveBoxSecret(box),
     mac: async ({ data }) => (statusKey ? macWithKey(statusKey, data) : cluster.statusMac(data)),
     nodeKey: async () => rawPublicKey(deps.nodeKey),
     async giveClusterKey(holder) {
       await clusterKey.refresh();
-      await clusterKey.give([holder], clusterKey.keys);
+      await clusterKey.distribute([holder], clusterKey.keys);
     },
-    ...nodeAuthorities(vaultKeys),
-    ...sealedPhoneNumbers(vaultKeys),
+    ...createNodeCaOperations(vaultKeys),
+    ...createPhoneNumberOperations(vaultKeys),
     replaceClusterKey: async (request) => ({ wrapped: await keyReplacer.run({ ...request, moveTo: null }) }),
-    refreshSecrets: ({ series }) => deps.takeSecrets(series),
+    refreshSecrets: ({ series }) => deps.loadSecrets(series),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     replacementProgress: async () => keyReplacer.progress,
-    makePdfPassword: ({ form, bits, subject, eventRef }) => passwords.make(form, bits, subject, eventRef),
+    makePdfPassword: ({ form, bits, subject, eventRef }) => passwords.generate(form, bits, subject, eventRef),
     sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
     checkPdfPassword: ({ stream, version, password }) => passwords.check(stream, version, password),
     movePdfPassword: ({ stream, version, to }) => passwords.move(stream, version, to),
     pdfMailboxName: async ({ stream, version }) =>
       (await passwords.formerMailbox(stream, version)) ?? pdfMailboxName(webmail, stream, version),
-    showPdfPassword: ({ stream, shownVersion }) => passwords.show(stream, shownVersion),
+    showPdfPassword: ({ stream, shownVersion }) => passwords.reveal(stream, shownVersion),
     openWebmailAccount: (request) => webmail.open(request),
     resetWebmailPassword: (request) => webmail.reset(request),
-    showWebmailPassword: ({ stream, version }) => webmail.show(stream, version),
-    ...sealedTokens(vaultKeys),
+    showWebmailPassword: ({ stream, version }) => webmail.reveal(stream, version),
+    ...createTokenOperations(vaultKeys),
   };
 }
 
-function openPgpOf(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key'] {
-  const opened = softwareKey(key);
+function requireOpenPgpKey(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key'] {
+  const opened = requireSoftwareKey(key);
   if (opened.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
   return opened.key;
 }

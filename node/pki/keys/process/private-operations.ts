@@ -15,8 +15,8 @@ import { decryptRsa } from './rsa-threads.ts';
 import { signAsync } from './sign-async.ts';
 
 /** For operations that need the key material. Throws `key-stays` for an HSM (`resident`) key. */
-export function softwareKey(opened: OpenedKey): SoftwareKey {
-  if (!('residence' in opened)) return opened;
+export function requireSoftwareKey(opened: OpenedKey): SoftwareKey {
+  if (!('uriByGateway' in opened)) return opened;
   throw new KeysError(
     'key-stays',
     'this private key is stored in a hardware security module and cannot be exported',
@@ -24,7 +24,7 @@ export function softwareKey(opened: OpenedKey): SoftwareKey {
 }
 
 /** Returns the key if it is not an OpenPGP key and has one of these types, or any type if none is given. */
-export function keyOfType(opened: SoftwareKey, ...types: readonly string[]): KeyObject {
+export function requireKeyType(opened: SoftwareKey, ...types: readonly string[]): KeyObject {
   const type = opened.form === 'pkcs8' ? (opened.key.asymmetricKeyType ?? '') : 'OpenPGP';
   if (opened.form !== 'pkcs8' || (types.length > 0 && !types.includes(type))) {
     throw new KeysError('wrong-key-type', `a key of type ${type} does not support this operation`);
@@ -37,27 +37,27 @@ export async function signWith(
   scheme: SignatureScheme,
   tbs: Uint8Array,
 ): Promise<Buffer> {
-  refuseSha1(scheme);
+  rejectSha1(scheme);
   switch (scheme.scheme) {
     case 'rsa-pkcs1':
-      return signAsync(scheme.hash, tbs, keyOfType(opened, 'rsa'));
+      return signAsync(scheme.hash, tbs, requireKeyType(opened, 'rsa'));
     case 'rsa-pss':
       return signAsync(scheme.hash, tbs, {
-        key: keyOfType(opened, 'rsa', 'rsa-pss'),
+        key: requireKeyType(opened, 'rsa', 'rsa-pss'),
         padding: constants.RSA_PKCS1_PSS_PADDING,
         saltLength: scheme.saltBytes,
       });
     case 'ecdsa':
-      return signAsync(scheme.hash, tbs, keyOfType(opened, 'ec'));
+      return signAsync(scheme.hash, tbs, requireKeyType(opened, 'ec'));
     case 'ed25519':
-      return signAsync(null, tbs, keyOfType(opened, 'ed25519'));
+      return signAsync(null, tbs, requireKeyType(opened, 'ed25519'));
     case 'ml-dsa':
-      return signAsync(null, tbs, keyOfType(opened, `ml-dsa-${scheme.set}`));
+      return signAsync(null, tbs, requireKeyType(opened, `ml-dsa-${scheme.set}`));
   }
 }
 
 /** SHA-1 is accepted but never produced. */
-export function refuseSha1(scheme: SignatureScheme): void {
+export function rejectSha1(scheme: SignatureScheme): void {
   if ('hash' in scheme && scheme.hash === 'sha1')
     throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
 }
@@ -70,13 +70,13 @@ export async function unwrapWith(
   lengthBytes: number,
 ): Promise<Buffer> {
   const random = randomBytes(lengthBytes);
-  const block = await decryptRsa(keyOfType(opened, 'rsa'), ciphertext);
+  const block = await decryptRsa(requireKeyType(opened, 'rsa'), ciphertext);
   return block === null ? random : unpadKey(block, transport, random);
 }
 
 /** Throws `malformed` only for a ciphertext of the wrong length. Other defects are rejected implicitly (NIST FIPS 203 §6.3). */
 export function decapsulateWith(opened: SoftwareKey, ciphertext: Uint8Array): Buffer {
-  const key = keyOfType(opened, 'ml-kem-512', 'ml-kem-768', 'ml-kem-1024');
+  const key = requireKeyType(opened, 'ml-kem-512', 'ml-kem-768', 'ml-kem-1024');
   try {
     return decapsulate(key, ciphertext);
   } catch {
@@ -86,7 +86,7 @@ export function decapsulateWith(opened: SoftwareKey, ciphertext: Uint8Array): Bu
 
 /** The raw shared secret. Throws `malformed` for a peer key that is invalid, is on another curve, or yields a constant. */
 export function sharedSecretWith(opened: SoftwareKey, peerPublicKey: Uint8Array): Buffer {
-  const privateKey = keyOfType(opened, 'ec', 'x25519');
+  const privateKey = requireKeyType(opened, 'ec', 'x25519');
   try {
     const publicKey = createPublicKey({ key: Buffer.from(peerPublicKey), format: 'der', type: 'spki' });
     return diffieHellman({ privateKey, publicKey });

@@ -22,7 +22,7 @@ import type { ClusterKey } from './cluster-key.ts';
 import { type AnyClusterKey, CLUSTER_KEYS_MAX } from './cluster-key-box.ts';
 import type { ClusterSecrets } from './cluster-secrets.ts';
 
-const STATE = 'key-replacement';
+const STATE_ENTRY = 'key-replacement';
 /** The name prefixes of the values wrapped with the cluster key. */
 const WRAPPED_PREFIXES = [
   'data-key/',
@@ -95,7 +95,7 @@ export class KeyReplacer {
   }
 
   async #readState(replacement: string): Promise<State | null> {
-    const found = await this.#vault.get(STATE);
+    const found = await this.#vault.get(STATE_ENTRY);
     if (!found) return null;
     const state = stateSchema.safeParse(JSON.parse(Buffer.from(found).toString('utf8')));
     if (!state.success) throw new KeysError('unavailable', 'the state of the key replacement cannot be read');
@@ -103,7 +103,7 @@ export class KeyReplacer {
   }
 
   async #writeState(state: State): Promise<State> {
-    await this.#vault.put(STATE, Buffer.from(JSON.stringify(state)));
+    await this.#vault.put(STATE_ENTRY, Buffer.from(JSON.stringify(state)));
     return state;
   }
 
@@ -111,7 +111,7 @@ export class KeyReplacer {
     const storeKind = moveTo ?? this.#clusterKey.storeKind;
     // Includes the holders, because one removed since the last attempt may know that attempt's key.
     const purpose = JSON.stringify([replacement, storeKind, ...holders.map(({ node }) => node)]);
-    const newKey = await this.#clusterKey.make(storeKind, purpose);
+    const newKey = await this.#clusterKey.create(storeKind, purpose);
     const [currentKey, ...older] = this.#clusterKey.keys.filter(({ id }) => id !== newKey.id);
     await this.#distribute([currentKey!, newKey, ...older].slice(0, CLUSTER_KEYS_MAX), holders);
     return this.#writeState({ v: 1, replacement, phase: 'switch', keyId: newKey.id });
@@ -126,7 +126,7 @@ export class KeyReplacer {
   }
 
   async #distribute(keys: readonly AnyClusterKey[], holders: readonly ClusterKeyHolder[]): Promise<void> {
-    await this.#clusterKey.give(holders, keys);
+    await this.#clusterKey.distribute(holders, keys);
     await this.#clusterKey.refresh();
   }
 
@@ -135,7 +135,7 @@ export class KeyReplacer {
     const [currentKey] = this.#clusterKey.keys;
     if (currentKey?.id !== state.keyId)
       throw new KeysError('unavailable', 'the new cluster key is not active on this gateway yet');
-    await this.#clusterKey.give(holders, [currentKey]);
+    await this.#clusterKey.distribute(holders, [currentKey]);
     // Catch values that a lagging gateway wrapped with an older key, while this process still has it.
     await this.#rewrap();
     await this.#clusterKey.refresh();
@@ -146,18 +146,18 @@ export class KeyReplacer {
     let wrapped = 0;
     for (;;) {
       const names = (await Promise.all(WRAPPED_PREFIXES.map((prefix) => this.#vault.names(prefix)))).flat();
-      let old = 0;
+      let staleCount = 0;
       for (const [i, name] of names.entries()) {
         const value = await this.#vault.get(name);
         if (!value || this.#clusterKey.isCurrent(name, value)) continue;
-        old += 1;
+        staleCount += 1;
         const secret = await this.#clusterKey.unwrap(name, value);
         const replaced = await this.#vault.replace(name, value, await this.#clusterKey.wrap(name, secret));
         secret.fill(0);
         if (replaced) wrapped += 1;
         this.progress = { done: i + 1, of: names.length };
       }
-      if (old === 0) return wrapped;
+      if (staleCount === 0) return wrapped;
     }
   }
 }

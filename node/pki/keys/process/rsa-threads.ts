@@ -29,7 +29,7 @@ interface Thread {
 }
 
 /** Returns an asynchronous `rawDecrypt`. */
-export function rsaDecrypter(
+export function createRsaDecrypter(
   cores: number,
   entry: URL = new URL('./rsa-worker.ts', import.meta.url),
 ): (key: KeyObject, ciphertext: Uint8Array) => Promise<Buffer | null> {
@@ -65,8 +65,9 @@ export function rsaDecrypter(
 
   return async (key, ciphertext) => {
     if (threadsMax === 0) return rawDecrypt(key, ciphertext);
-    const [least] = [...threads].sort((a, b) => a.pending.length - b.pending.length);
-    const thread = least && (least.pending.length === 0 || threads.size >= threadsMax) ? least : start();
+    const [leastBusy] = [...threads].sort((a, b) => a.pending.length - b.pending.length);
+    const thread =
+      leastBusy && (leastBusy.pending.length === 0 || threads.size >= threadsMax) ? leastBusy : start();
     return new Promise((resolve) => {
       // A copy, because posting a view would copy its whole buffer.
       const request: RsaRequest = { key, ciphertext: new Uint8Array(ciphertext) };
@@ -77,4 +78,4 @@ export function rsaDecrypter(
   };
 }
 
-export const decryptRsa = rsaDecrypter(availableParallelism());
+export const decryptRsa = createRsaDecrypter(availableParallelism());

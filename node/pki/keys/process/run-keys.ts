@@ -14,21 +14,21 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { ClusterKey } from './cluster-key.ts';
 import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
-import { forwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
+import { createForwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
 import { KeyCache } from './key-cache.ts';
 import { MasterKeyJob, OwnToken } from './master-key-job.ts';
 import { loadNodeKey } from './node-key.ts';
 import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
-import { privateKeys } from './private-keys.ts';
+import { createKeysService } from './private-keys.ts';
 import { KeyReplacer } from './replace-cluster-key.ts';
 import { GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS, WEB_REQUESTS } from './requests.ts';
-import { createTokenKeys, signInSecret } from './sealed-tokens.ts';
+import { createTokenKeys, deriveSignInSecret } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
 import { TokenKeys } from './token-keys.ts';
 import { type OfflineKeys, VaultKeys } from './vault-keys.ts';
 import { WebmailKeys } from './webmail-keys.ts';
 
-/** What the `keys` process needs of the ledger. */
+/** The parts of the ledger that the `keys` process uses. */
 export type KeysLedger = Pick<LedgerPort, 'identity' | 'readStream' | 'vault'> & {
   readonly offline?: OfflineKeys;
 };
@@ -41,7 +41,7 @@ const SERVER_KEY = { stream: SHARED_CERTIFICATES_STREAM, version: 0, kind: 'Serv
 export interface KeysToken {
   readonly hsm: HsmPort;
   readonly append: LedgerPort['append'];
-  leads(job: string): Promise<boolean>;
+  isLeader(job: string): Promise<boolean>;
 }
 
 /** `statusKeyFile` comes from the settings. `hsm` and `token` are null if this gateway has no HSM. */
@@ -82,9 +82,9 @@ export async function runKeys(
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
-  const gateways = forwardingClient(layout);
-  const hsmKeys = new HsmKeys({ node, hsm, ask: gateways.ask });
-  const takeSecrets = async (keyVersion: number): Promise<void> => {
+  const forwarder = createForwardingClient(layout);
+  const hsmKeys = new HsmKeys({ node, hsm, forward: forwarder.forward });
+  const loadSecrets = async (keyVersion: number): Promise<void> => {
     await cluster.refresh(keyVersion);
     cluster.publish(layout);
   };
@@ -92,17 +92,17 @@ export async function runKeys(
     token &&
     ownToken &&
     new MasterKeyJob({
-      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, replacing: keyReplacer, log },
+      ...{ node, nodeKey: rawPublicKey(nodeKey), token: ownToken, clusterKey, keyReplacer, log },
       ledger: { ...ledger, append: token.append },
-      leads: (job) => token.leads(job),
-      takeSecrets,
+      isLeader: (job) => token.isLeader(job),
+      loadSecrets,
     });
-  const keys = privateKeys({
+  const keys = createKeysService({
     keys: keyCache,
     hsmKeys,
     cluster,
     statusKey,
-    takeSecrets,
+    loadSecrets,
     masterKeyProblem: () => masterKeyJob?.problem ?? '',
     nodeKey,
     vault,
@@ -112,28 +112,33 @@ export async function runKeys(
     passwords,
     webmail,
   });
-  const forProtect: PdfKeysPort = {
+  const protectPort: PdfKeysPort = {
     pdfPassword: async ({ stream, version }) => (await passwords.open(stream, version)).password,
     pdfMailbox: ({ stream, version }) => mailboxes.mailbox(stream, version),
     webmailPassword: ({ stream, version }) => webmail.password(stream, version),
-    signInSecret: ({ purpose }) => signInSecret(vaultKeys, purpose),
+    signInSecret: ({ purpose }) => deriveSignInSecret(vaultKeys, purpose),
     webmailPrivateKey: ({ stream, opened, method }) => webmail.privateKey(stream, opened, method),
     webmailCodeKeys: ({ stream, opened }) => webmail.codeKeys(stream, opened),
     webmailNameKey: () => webmail.nameKey(),
   };
-  const forWeb: WebKeysPort = {
+  const webPort: WebKeysPort = {
     openDecisionFileKey: ({ box }) => cluster.decisions.openBox(box),
     sealServerKey: ({ pkcs8 }) => vaultKeys.seal(`tls-server/${randomUUID()}`, SERVER_KEY, 'pkcs8', pkcs8),
     openServerKey: async ({ secret }) => (await vaultKeys.open(secret, SERVER_KEY)).secret,
   };
-  const forGateways = hsmKeys.forGateways((keyId) => keyCache.locationOf(keyId));
+  const forwardingPort = hsmKeys.forGateways((keyId) => keyCache.findLocation(keyId));
   const servers = [
-    await serveKeys<ForwardedOperationsPort>(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
-    await serveKeys<WebKeysPort>(layout.keysDecisionsSocket, forWeb, WEB_REQUESTS, log),
-    await serveKeys<PdfKeysPort>(layout.keysPdfSocket, forProtect, PDF_REQUESTS, log),
+    await serveKeys<ForwardedOperationsPort>(
+      layout.keysGatewaysSocket,
+      forwardingPort,
+      GATEWAY_REQUESTS,
+      log,
+    ),
+    await serveKeys<WebKeysPort>(layout.keysDecisionsSocket, webPort, WEB_REQUESTS, log),
+    await serveKeys<PdfKeysPort>(layout.keysPdfSocket, protectPort, PDF_REQUESTS, log),
     await serveKeys<KeysPort>(layout.keysSocket, keys, REQUESTS, log),
   ];
-  const stopTrying = retryUntilDone(async () => {
+  const stopLoading = retryUntilDone(async () => {
     await load();
     await cluster.beginDecisions();
     cluster.publish(layout);
@@ -150,9 +155,9 @@ export async function runKeys(
   masterKeyJob?.start();
   return {
     async stop() {
-      await Promise.all([stopTrying(), stopPreparing(), masterKeyJob?.close()]);
+      await Promise.all([stopLoading(), stopPreparing(), masterKeyJob?.close()]);
       await Promise.all(servers.map((server) => server.close()));
-      gateways.close();
+      forwarder.close();
       clusterKey.close();
     },
   };

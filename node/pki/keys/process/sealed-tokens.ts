@@ -39,14 +39,14 @@ export async function createTokenKeys(vaultKeys: VaultKeys): Promise<void> {
 }
 
 /** Derived from a key that every cluster already has, so that it needs no majority. */
-export async function signInSecret(vaultKeys: VaultKeys, purpose: string): Promise<Uint8Array> {
+export async function deriveSignInSecret(vaultKeys: VaultKeys, purpose: string): Promise<Uint8Array> {
   const key = await tokenKey(vaultKeys, 'pdf-session');
   const secret = Buffer.from(hkdfSync('sha256', key, '', `sealgate sign-in ${purpose} 1`, KEY_BYTES));
   key.fill(0);
   return secret;
 }
 
-export function sealedTokens(
+export function createTokenOperations(
   vaultKeys: VaultKeys,
 ): Pick<KeysPort, 'sealToken' | 'openToken' | 'signMessengerOrder'> {
   return {

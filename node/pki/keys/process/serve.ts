@@ -5,7 +5,7 @@
  */
 import type { ZodError } from 'zod';
 import type { Handlers } from '#node/platform/ipc/port.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import { type Log, stackFrames } from '#node/platform/runtime/log.ts';
 
@@ -20,7 +20,7 @@ export function serveKeys<Port = never>(
   requests: RequestSchemas<NoInfer<Port>>,
   log: Log,
 ): Promise<IpcServer> {
-  return ipcServer<Port>(socketPath, {
+  return startIpcServer<Port>(socketPath, {
     calls: validatedCalls<Port>(requests, port, describeInvalidFields),
     // The error's message may quote secrets, so only its name and location are logged.
     onFault: (error, method) =>

@@ -6,26 +6,26 @@
  * to start, with a clear error, if the node key cannot open the cluster key.
  */
 
-import { hsmClient } from '#node/pki/hsm/client.ts';
+import { createHsmClient } from '#node/pki/hsm/client.ts';
 import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
-import { leaderClient, ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLeaderClient, createLedgerClient } from '#node/storage/ledger/client.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
-import { ClusterKeyPending } from './cluster-key.ts';
+import { ClusterKeyPendingError } from './cluster-key.ts';
 import { runKeys } from './run-keys.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
-  const ledger = shutdown.add(ledgerClient(layout.ledgerSocket));
-  const cluster = shutdown.add(leaderClient(layout.ledgerSocket));
-  const hsm = shutdown.add(settings.hsm ? hsmClient(layout) : null);
-  const token = hsm && { hsm, append: ledger.append, leads: cluster.leads };
+  const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
+  const cluster = shutdown.add(createLeaderClient(layout.ledgerSocket));
+  const hsm = shutdown.add(settings.hsm ? createHsmClient(layout) : null);
+  const token = hsm && { hsm, append: ledger.append, isLeader: cluster.isLeader };
   const withOffline = { ...ledger, readStream: ledger.offline.readStream }; // Secrets made offline are usable at once.
   const run = (): Promise<RunningProcess> =>
     runKeys(layout, withOffline, log, settings.statusKeyFile, hsm, token);
   const isTransient = (error: unknown): boolean =>
-    isLogUnavailable(error) || error instanceof ClusterKeyPending;
+    isLogUnavailable(error) || error instanceof ClusterKeyPendingError;
   shutdown.add(await waitFor(log, 'the event log', run, isTransient));
   return shutdown;
 };

@@ -36,14 +36,14 @@ export class TokenKeys {
   readonly #hsm: TokenPort;
   readonly #now: () => number;
   /** In insertion order. */
-  readonly #opened = new Map<string, CacheEntry>();
+  readonly #cache = new Map<string, CacheEntry>();
 
   constructor(hsm: TokenPort, now: () => number = () => performance.now()) {
     this.#hsm = hsm;
     this.#now = now;
   }
 
-  async make(): Promise<TokenKey> {
+  async generate(): Promise<TokenKey> {
     const id = randomBytes(TOKEN_KEY_ID_BYTES).toString('hex');
     await this.call((hsm) => hsm.makeSealingKey({ id }));
     return new TokenKey(this, id, new Uint8Array());
@@ -71,17 +71,17 @@ export class TokenKeys {
     open: () => Promise<Buffer | null>,
   ): Promise<Buffer | null> {
     const cacheKey = `${name}\n${Buffer.from(wrapped).toString('base64')}`;
-    let found = this.#opened.get(cacheKey);
+    let found = this.#cache.get(cacheKey);
     if (!found || this.#now() - found.sinceMs >= CACHE_MS_MAX) {
-      this.#opened.delete(cacheKey);
+      this.#cache.delete(cacheKey);
       const fresh = { secret: open(), sinceMs: this.#now() };
-      this.#opened.set(cacheKey, fresh);
+      this.#cache.set(cacheKey, fresh);
       fresh.secret.catch(() => {
-        if (this.#opened.get(cacheKey) === fresh) this.#opened.delete(cacheKey);
+        if (this.#cache.get(cacheKey) === fresh) this.#cache.delete(cacheKey);
       });
-      for (const [oldest, { sinceMs }] of this.#opened) {
-        if (this.#opened.size <= CACHE_ENTRIES_MAX && this.#now() - sinceMs < CACHE_MS_MAX) break;
-        this.#opened.delete(oldest);
+      for (const [oldest, { sinceMs }] of this.#cache) {
+        if (this.#cache.size <= CACHE_ENTRIES_MAX && this.#now() - sinceMs < CACHE_MS_MAX) break;
+        this.#cache.delete(oldest);
       }
       found = fresh;
     }
@@ -90,7 +90,7 @@ export class TokenKeys {
   }
 
   forget(): void {
-    this.#opened.clear();
+    this.#cache.clear();
   }
 }
 
@@ -159,7 +159,7 @@ export class TokenKey implements WrappingKey {
    * the same wrapping key uses either this very token or a copy that lacks newer keys; for a copy, the security officer
    * has marked that key as trusted.
    */
-  async wrappedFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
+  async wrapFor(tokenKey: Uint8Array, isOwn: boolean): Promise<Uint8Array> {
     const own = await this.#keys.call((hsm) => hsm.wrappingKey({}));
     const isCopy = async () => !isOwn && (await this.#keys.call((hsm) => hsm.isTrusted({ publicKey: own })));
     if (Buffer.compare(own, tokenKey) === 0 && !(await isCopy())) {

@@ -12,7 +12,7 @@
  */
 
 import { createPrivateKey, type KeyObject, type KeyPairKeyObjectResult, randomBytes } from 'node:crypto';
-import { offlineSubject, ownerOfSubject, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { offlineSubject, type SealedSecret, subjectOwner } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { OfflinePort } from '#node/storage/ledger/offline-port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
@@ -25,7 +25,7 @@ const KEY_BYTES = 32;
 /** Under a prefix whose values every release rewraps when it rotates the cluster key. */
 const JOURNAL_KEY = 'token-key/offline-journal';
 /** While this entry exists, each new private key of a user gets a data key of its own. Its value has no meaning. */
-const SEAL_APART = 'seal-apart';
+const SEPARATE_DATA_KEYS = 'seal-apart';
 
 type KeyVault = Pick<VaultPort, 'get' | 'put' | 'replace' | 'names'>;
 
@@ -43,8 +43,8 @@ export class VaultKeys {
   }
 
   /** A subject's existing data key. Rejects with `no-such-key` if the subject was erased. */
-  async existingDataKey(subject: string): Promise<Buffer> {
-    const dataKey = (await this.#inJournal(subject)) ?? (await this.existing(`data-key/${subject}`));
+  async getDataKey(subject: string): Promise<Buffer> {
+    const dataKey = (await this.#findInJournal(subject)) ?? (await this.find(`data-key/${subject}`));
     if (!dataKey) throw new KeysError('no-such-key', 'the subject of this key was erased');
     return dataKey;
   }
@@ -56,22 +56,23 @@ export class VaultKeys {
     form: SecretForm,
     secret: Uint8Array,
   ): Promise<SealedSecret> {
-    const { dataKey, subject: sealedFor } = await this.#dataKeyFor(ownerOfSubject(subject));
+    const { dataKey, subject: sealingSubject } = await this.#getOrCreateDataKey(subjectOwner(subject));
     try {
-      return sealSecret(dataKey, sealedFor, eventRef, form, secret);
+      return sealSecret(dataKey, sealingSubject, eventRef, form, secret);
     } finally {
       dataKey.fill(0);
     }
   }
 
-  async #dataKeyFor(owner: string): Promise<{ subject: string; dataKey: Buffer }> {
-    const make = (): Buffer => randomBytes(KEY_BYTES);
+  async #getOrCreateDataKey(owner: string): Promise<{ subject: string; dataKey: Buffer }> {
+    const generate = (): Buffer => randomBytes(KEY_BYTES);
     const candidate = offlineSubject(owner, randomBytes(8).toString('hex'));
     if (!this.#offline || !/^(person|partner)\//.test(owner) || !(await this.#offline.status()).active) {
-      const subject = owner.startsWith('person/') && (await this.#vault.get(SEAL_APART)) ? candidate : owner;
-      return { subject, dataKey: await this.secret(`data-key/${subject}`, make) };
+      const subject =
+        owner.startsWith('person/') && (await this.#vault.get(SEPARATE_DATA_KEYS)) ? candidate : owner;
+      return { subject, dataKey: await this.secret(`data-key/${subject}`, generate) };
     }
-    const fresh = make();
+    const fresh = generate();
     const wrapped = await this.#withJournalKey((key) => key.wrap(candidate, fresh)).finally(() =>
       fresh.fill(0),
     );
@@ -87,13 +88,13 @@ export class VaultKeys {
    * Must precede the first move of a key into an HSM. A user's data key is deleted once all that it seals has been
    * moved, and must not meanwhile seal a new key, which would be lost.
    */
-  async sealApartFromNow(): Promise<void> {
-    if (!(await this.#vault.get(SEAL_APART)))
-      await this.#vault.put(SEAL_APART, randomBytes(16), { onlyIfAbsent: true });
+  async enableSeparateDataKeys(): Promise<void> {
+    if (!(await this.#vault.get(SEPARATE_DATA_KEYS)))
+      await this.#vault.put(SEPARATE_DATA_KEYS, randomBytes(16), { onlyIfAbsent: true });
   }
 
-  async #inJournal(subject: string): Promise<Buffer | null> {
-    const wrapped = subject === ownerOfSubject(subject) ? null : await this.#offline?.dataKey(subject);
+  async #findInJournal(subject: string): Promise<Buffer | null> {
+    const wrapped = subject === subjectOwner(subject) ? null : await this.#offline?.dataKey(subject);
     return wrapped ? this.#unwrapFromJournal(subject, wrapped) : null;
   }
 
@@ -115,14 +116,14 @@ export class VaultKeys {
 
   /** Stores a data key from the offline journal in the vault, under the current cluster key. */
   async replicate(subject: string): Promise<void> {
-    const dataKey = await this.existingDataKey(subject);
+    const dataKey = await this.getDataKey(subject);
     (await this.secret(`data-key/${subject}`, () => dataKey)).fill(0);
     dataKey.fill(0);
   }
 
   /** Opens a secret of the event at `eventRef`. The caller zeroes it after use. */
   async open(sealed: SealedSecret, eventRef: SecretEventRef): Promise<{ form: SecretForm; secret: Buffer }> {
-    const dataKey = await this.existingDataKey(sealed.subject);
+    const dataKey = await this.getDataKey(sealed.subject);
     try {
       return openSecret(dataKey, sealed, eventRef);
     } finally {
@@ -131,7 +132,7 @@ export class VaultKeys {
   }
 
   /** Returns null if there is no such secret. */
-  async existing(name: string): Promise<Buffer | null> {
+  async find(name: string): Promise<Buffer | null> {
     const wrapped = await this.#vault.get(name);
     return wrapped && this.#clusterKey.unwrap(name, wrapped);
   }
@@ -144,14 +145,14 @@ export class VaultKeys {
       .filter((n) => Number.isSafeInteger(n) && n > 0);
   }
 
-  /** Returns the cluster secret `name`, storing the result of `make` if it does not exist yet. */
-  async secret(name: string, make: () => Buffer): Promise<Buffer> {
-    const found = await this.existing(name);
+  /** Returns the cluster secret `name`, storing the result of `generate` if it does not exist yet. */
+  async secret(name: string, generate: () => Buffer): Promise<Buffer> {
+    const found = await this.find(name);
     if (found) return found;
     const clusterKey = this.#clusterKey;
     // Use the newest key, which a gateway that was removed meanwhile does not know.
     await clusterKey.refresh();
-    const fresh = make();
+    const fresh = generate();
     const candidate = await clusterKey.wrap(name, fresh);
     fresh.fill(0);
     // Another gateway may be doing the same, so use whichever value was stored.

@@ -14,10 +14,10 @@ import {
 } from '#domain/partners/pdf/password-form.ts';
 import { isShortPassword, SHORT_PASSWORD_DIGITS } from '#domain/partners/webmail/short-password.ts';
 import { PASSWORD_RESET, withoutSuffix } from '#domain/partners/webmail/webmail-account.ts';
-import { type RecordedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { fromRecordedSecret, type RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { signInKeys } from '#node/formats/crypto/sign-in-keys.ts';
+import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type {
   KeysPort,
@@ -36,7 +36,7 @@ const NAME_BYTES = 16;
 const REVEAL_WINDOW_MS = 120_000; // An operator views it immediately.
 const CONCURRENT_LOCKS_MAX = 2; // Each takes 64 MiB, and two use half of the threads that signatures also need.
 
-const recorded = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
+const recordedSecrets = z.object({ password: recordedSecretSchema, key: recordedSecretSchema.optional() });
 
 type NewPassword = {
   form: PasswordForm;
@@ -68,7 +68,7 @@ export class WebmailKeys {
     nameKey.fill(0);
     const subject = `partner/${addressKey(address)}`;
     const key = await this.#vaultKeys.seal(subject, eventRef, 'pkcs8', privateKey);
-    return { name, publicKey, key, ...(await this.#password(subject, request, privateKey)) };
+    return { name, publicKey, key, ...(await this.#issuePassword(subject, request, privateKey)) };
   }
 
   /** `opened` is the version of the event that carries the account's key. */
@@ -81,18 +81,18 @@ export class WebmailKeys {
     const { sealed, secret } = await this.#open(stream, opened, 'key', 'pkcs8');
     // A password that was made short for one account must not lock the key of another.
     const isShort = password === undefined ? request.isShort : isShortPassword(password);
-    return this.#password(sealed.subject, { ...request, isShort }, secret, password);
+    return this.#issuePassword(sealed.subject, { ...request, isShort }, secret, password);
   }
 
   async privateKey(stream: string, opened: number, method: SignInMethod): Promise<Buffer> {
     const { secret } = await this.#open(stream, opened, 'key', 'pkcs8');
-    const keys = signInKeys('password', secret);
+    const keys = deriveSignInKeys('password', secret);
     for (const [other, key] of keys) if (other !== method) key.fill(0);
     return keys.get(method) as Buffer; // The password's key derives all others.
   }
 
   async codeKeys(stream: string, opened: number): Promise<CodeKeys> {
-    const keys = signInKeys('sms', await this.privateKey(stream, opened, 'sms'));
+    const keys = deriveSignInKeys('sms', await this.privateKey(stream, opened, 'sms'));
     const publicKeys = [...keys].map(([method, key]) => [method, rawPublicKey(boxPrivateKey(key))]);
     for (const key of keys.values()) key.fill(0);
     return Object.fromEntries(publicKeys);
@@ -107,7 +107,7 @@ export class WebmailKeys {
   }
 
   /** Like `password`, for an operator. Requires that the reset event was just recorded, with a reason. */
-  async show(stream: string, version: number): Promise<string> {
+  async reveal(stream: string, version: number): Promise<string> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
     const isRecent = event && Math.abs(Date.now() - event.atMs) <= REVEAL_WINDOW_MS;
     if (!isRecent || event.kind !== PASSWORD_RESET || event.reason === '')
@@ -116,14 +116,14 @@ export class WebmailKeys {
   }
 
   /** Generates and seals a new password, and locks the private key with it unless it is short. Zeroes `privateKey`. */
-  async #password(
+  async #issuePassword(
     subject: string,
     request: NewPassword,
     privateKey: Buffer,
     password = newPassword(request),
   ): Promise<ResetWebmailPassword> {
     const { isShort, eventRef } = request;
-    const lock = isShort ? null : await this.#limit(() => lockWithPassword(password, privateKey, true));
+    const lock = isShort ? null : await this.#limit(() => encryptWithPassword(password, privateKey, true));
     privateKey.fill(0);
     return {
       lock,
@@ -135,16 +135,16 @@ export class WebmailKeys {
     stream: string,
     version: number,
     field: 'key' | 'password',
-    requested: SecretForm,
+    expectedForm: SecretForm,
   ): Promise<{ sealed: RecordedSecret; secret: Buffer }> {
     const event = (await this.#ledger.readStream(stream)).find((item) => item.version === version);
-    const payload = event && recorded.safeParse(parseCanonicalJson(event.payload));
+    const payload = event && recordedSecrets.safeParse(parseCanonicalJson(event.payload));
     const sealed = payload?.data?.[field];
     if (!event || !sealed)
       throw new KeysError('no-such-key', `event ${version} of ${stream} has no ${field}`);
     const eventRef = { stream, version, kind: event.kind };
-    const { form, secret } = await this.#vaultKeys.open(secretOfRecord(sealed), eventRef);
-    if (form !== requested) throw new KeysError('wrong-key-type', `not a ${field}`);
+    const { form, secret } = await this.#vaultKeys.open(fromRecordedSecret(sealed), eventRef);
+    if (form !== expectedForm) throw new KeysError('wrong-key-type', `not a ${field}`);
     return { sealed, secret };
   }
 }

@@ -1,17 +1,17 @@
 /** ClamAV's INSTREAM and VERSION commands (clamd(8)). */
 import type { Socket } from 'node:net';
 import { ResponseReader, send } from './connection.ts';
-import { verdictFor } from './findings.ts';
+import { classifyFinding } from './findings.ts';
 import type { ScanRequest, ScanResponse } from './port.ts';
 
 export async function scanWithClamd(socket: Socket, { body }: ScanRequest): Promise<ScanResponse> {
   let isComplete = false;
   async function* request(): AsyncIterable<Uint8Array | string> {
     yield 'zINSTREAM\0';
-    for await (const piece of body) {
+    for await (const chunk of body) {
       const length = Buffer.alloc(4);
-      length.writeUInt32BE(piece.length);
-      yield Buffer.concat([length, piece]);
+      length.writeUInt32BE(chunk.length);
+      yield Buffer.concat([length, chunk]);
     }
     isComplete = true;
     yield Buffer.alloc(4);
@@ -21,7 +21,7 @@ export async function scanWithClamd(socket: Socket, { body }: ScanRequest): Prom
   if (reply === 'stream: OK' && isComplete) return { kind: 'clean' };
   if (reply.startsWith('INSTREAM size limit exceeded')) return { kind: 'unscannable', cause: 'too-large' };
   const name = /^stream: (.+) FOUND$/.exec(reply)?.[1];
-  if (name) return verdictFor(name);
+  if (name) return classifyFinding(name);
   throw new Error(`unexpected response: ${reply}`);
 }
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { ScanCalls, ScanEnvelope, ScannerStatus, ScannerTest, ScanResponse } from './port.ts';
 
 const PART_BYTES = 512 * 1024;
@@ -20,8 +20,8 @@ export interface ScanClient {
   close(): void;
 }
 
-export function scanClient({ fetchSocket }: Pick<Layout, 'fetchSocket'>): ScanClient {
-  const ipc = ipcClient<ScanCalls>(fetchSocket);
+export function createScanClient({ fetchSocket }: Pick<Layout, 'fetchSocket'>): ScanClient {
+  const ipc = createIpcClient<ScanCalls>(fetchSocket);
   return {
     async scan(scanner, message, envelope, signal) {
       const { sizeBytes } = message;

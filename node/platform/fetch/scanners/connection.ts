@@ -6,7 +6,7 @@ const LINE_BYTES_MAX = 16 * 1024;
 
 export type TlsConnector = (host: string, port: number) => Socket;
 
-export function connectTo(scanner: Scanner, connectTls: TlsConnector): Socket {
+export function connectToScanner(scanner: Scanner, connectTls: TlsConnector): Socket {
   const address = scannerAddress(scanner);
   if (address === null) throw new Error('invalid address');
   const socket =
@@ -19,10 +19,10 @@ export function connectTo(scanner: Scanner, connectTls: TlsConnector): Socket {
 }
 
 /** Resolves once everything is written or the connection has failed, which the reader then reports. */
-export async function send(socket: Socket, pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
+export async function send(socket: Socket, chunks: AsyncIterable<Uint8Array | string>): Promise<void> {
   try {
-    for await (const piece of pieces)
-      if (await new Promise((resolve) => socket.write(piece, resolve))) return;
+    for await (const chunk of chunks)
+      if (await new Promise((resolve) => socket.write(chunk, resolve))) return;
   } catch (error) {
     socket.destroy(error as Error);
   }
@@ -48,18 +48,18 @@ export class ResponseReader {
   }
 
   async *bytes(count: number): AsyncIterable<Buffer> {
-    for (let left = count; left > 0; ) {
+    for (let remaining = count; remaining > 0; ) {
       if (this.#buffered.length === 0) await this.#fill();
-      const piece = this.#take(left);
-      left -= piece.length;
-      yield piece;
+      const chunk = this.#take(remaining);
+      remaining -= chunk.length;
+      yield chunk;
     }
   }
 
   #take(countMax: number): Buffer {
-    const piece = this.#buffered.subarray(0, countMax);
-    this.#buffered = this.#buffered.subarray(piece.length);
-    return piece;
+    const chunk = this.#buffered.subarray(0, countMax);
+    this.#buffered = this.#buffered.subarray(chunk.length);
+    return chunk;
   }
 
   async #fill(): Promise<void> {

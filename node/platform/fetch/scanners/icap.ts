@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Scanner } from '#node/platform/config/scan-settings.ts';
 import { ResponseReader, send } from './connection.ts';
-import { verdictFor } from './findings.ts';
+import { classifyFinding } from './findings.ts';
 import type { ScanRequest, ScanResponse } from './port.ts';
 
 const HEADER_LINES_MAX = 200;
@@ -30,9 +30,9 @@ export async function scanWithIcap(
       '',
       HTTP_REQUEST + httpResponse,
     ].join('\r\n');
-    for await (const piece of body) {
-      sent.update(piece);
-      yield Buffer.concat([Buffer.from(`${piece.length.toString(16)}\r\n`), piece, Buffer.from('\r\n')]);
+    for await (const chunk of body) {
+      sent.update(chunk);
+      yield Buffer.concat([Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, Buffer.from('\r\n')]);
     }
     sentDigest = sent.digest('hex');
     yield '0\r\n\r\n';
@@ -42,8 +42,8 @@ export async function scanWithIcap(
   const reader = new ResponseReader(socket);
   let head = await readHead(reader);
   if (head.status === 100) head = await readHead(reader);
-  const name = threatIn(head.text);
-  if (name !== null) return verdictFor(name);
+  const name = findThreat(head.text);
+  if (name !== null) return classifyFinding(name);
   // A server that answers before the end of the message has skipped it, usually for its size.
   if (head.status === 204)
     return sentDigest === null ? { kind: 'unscannable', cause: 'skipped' } : { kind: 'clean' };
@@ -77,7 +77,7 @@ const THREAT_FIELDS = [
   /^X-(?:Infection-Found:|Violations-Found: *[1-9])()/im,
 ];
 
-function threatIn(head: string): string | null {
+function findThreat(head: string): string | null {
   const [name] = THREAT_FIELDS.flatMap((field) => field.exec(head)?.[1]?.trim() ?? []);
   return name === undefined || /^no threats$/i.test(name) ? null : name;
 }
@@ -88,7 +88,7 @@ async function chunkedDigest(reader: ResponseReader): Promise<string> {
     const size = Number.parseInt(await reader.line(), 16);
     if (size === 0) return hash.digest('hex');
     if (!(size > 0)) throw new Error('the response is malformed');
-    for await (const piece of reader.bytes(size)) hash.update(piece);
+    for await (const chunk of reader.bytes(size)) hash.update(chunk);
     await reader.line();
   }
 }

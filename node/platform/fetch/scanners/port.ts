@@ -7,11 +7,11 @@ import type { UnscannableCause } from '#domain/policy/scan-result.ts';
 export type ScanVerdict =
   | {
       readonly kind: 'clean';
-      /** This scanner also calls files clean that it cannot read. */
+      /** This scanner also reports unreadable files as clean. */
       readonly isUnsure?: true;
-      /** Nothing shows that it has looked for viruses. */
+      /** There is no evidence that the scanner looked for viruses. */
       readonly isUnchecked?: true;
-      /** It is not expected to. */
+      /** The scanner is a spam filter, which is not expected to look for viruses. */
       readonly isSpamFilter?: true;
       /** A symbol that does not count as a finding names the EICAR test file. */
       readonly namesTestFile?: true;
@@ -44,7 +44,10 @@ export interface ScanPart {
   readonly envelope?: ScanEnvelope | undefined;
 }
 
-/** It calls the EICAR test file, a file with a password or a file beyond its limits clean, or its signatures are old. */
+/**
+ * The scanner reports the EICAR test file, a password-protected file or a file beyond its limits as clean,
+ * or its signatures are old.
+ */
 export type ScannerWeakness = 'eicar' | 'encrypted' | 'limits' | 'outdated';
 
 export interface ScannerStatus {
@@ -74,7 +77,7 @@ export interface ScannerTest {
   /** The name that it gave the test file, or the error. */
   readonly detail: string;
   readonly weaknesses: readonly ScannerWeakness[];
-  /** It calls an Office file with a password clean. That is no weakness, because the gateway recognises such files itself. */
+  /** It reports password-protected Office files as clean. Harmless: the gateway detects those itself. */
   readonly passesEncryptedOffice?: true;
 }
 

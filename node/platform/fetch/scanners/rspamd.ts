@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import type { Scanner } from '#node/platform/config/scan-settings.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { verdictFor } from './findings.ts';
+import { classifyFinding } from './findings.ts';
 import type { ScanEnvelope, ScanRequest, ScanResponse, ScanVerdict } from './port.ts';
 
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -60,14 +60,14 @@ export async function scanWithRspamd(
   if (response.statusCode !== 200)
     throw new Error(`unexpected response: ${response.statusCode} ${response.statusMessage}`);
   let text = '';
-  for await (const piece of response.setEncoding('utf8')) {
-    text += piece;
+  for await (const chunk of response.setEncoding('utf8')) {
+    text += chunk;
     if (text.length > RESPONSE_BYTES_MAX) throw new Error('the response is too long');
   }
   const { data: result } = resultSchema.safeParse(JSON.parse(text));
   if (!result) throw new Error('the response is malformed');
   return {
-    ...verdictOf(result, virusSymbols),
+    ...toVerdict(result, virusSymbols),
     ...(!NEUTRAL_ACTIONS.includes(result.action) && { isSpam: true }),
   };
 }
@@ -75,18 +75,18 @@ export async function scanWithRspamd(
 function symbolVerdicts(symbol: string, options: readonly string[], isVirusSymbol: boolean): ScanVerdict[] {
   const texts = options.length > 0 ? options : [symbol];
   return texts
-    .filter((text) => isVirusSymbol || NOT_A_VIRUS.test(text) || verdictFor(text).kind === 'unscannable')
+    .filter((text) => isVirusSymbol || NOT_A_VIRUS.test(text) || classifyFinding(text).kind === 'unscannable')
     .map((text) => {
       // rspamd reports ClamAV's limits as a failure, but another attempt would end the same way.
       if (text.startsWith('Limits Exceeded')) return { kind: 'unscannable', cause: 'too-large' };
       if (symbol.endsWith('_ENCRYPTED') || text.startsWith('File is encrypted'))
         return { kind: 'unscannable', cause: 'encrypted' };
       const isFailure = symbol.endsWith('_FAIL') || NOT_A_VIRUS.test(text);
-      return isFailure ? { kind: 'failed', detail: `${symbol}: ${text}` } : verdictFor(text);
+      return isFailure ? { kind: 'failed', detail: `${symbol}: ${text}` } : classifyFinding(text);
     });
 }
 
-function verdictOf(
+function toVerdict(
   { action, is_skipped, symbols, groups, time_real }: z.infer<typeof resultSchema>,
   virusSymbols: readonly string[],
 ): ScanVerdict {
@@ -100,17 +100,17 @@ function verdictOf(
     .filter(([symbol]) => hasResult || isVirusSymbol(symbol))
     .flatMap(([symbol, { options = [] }]) => symbolVerdicts(symbol, options, isVirusSymbol(symbol)));
   if (hasResult && verdicts.length === 0) return UNNAMED_FINDING;
-  const first = (kind: ScanVerdict['kind']) => verdicts.find((verdict) => verdict.kind === kind);
-  const infected = first('infected');
+  const findVerdict = (kind: ScanVerdict['kind']) => verdicts.find((verdict) => verdict.kind === kind);
+  const infected = findVerdict('infected');
   if (infected) return infected;
-  const failed = first('failed');
+  const failed = findVerdict('failed');
   if (failed?.kind === 'failed') throw new Error(failed.detail);
   if (action === 'soft reject') throw new Error('rspamd deferred the message');
   // It also skips checks after an early verdict, such as GTUBE.
-  const unread: ScanVerdict | undefined = is_skipped
+  const unscanned: ScanVerdict | undefined = is_skipped
     ? { kind: 'unscannable', cause: 'skipped' }
-    : first('unscannable');
-  if (unread?.kind === 'unscannable') return { ...unread, ...(hasResult && { mayHideVirus: true }) };
+    : findVerdict('unscannable');
+  if (unscanned?.kind === 'unscannable') return { ...unscanned, ...(hasResult && { mayHideVirus: true }) };
   const namesTestFile = Object.values(symbols).some(({ options = [] }) => /eicar/i.test(options.join()));
   return {
     kind: 'clean',

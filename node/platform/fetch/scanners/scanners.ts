@@ -9,8 +9,8 @@ import { PassThrough } from 'node:stream';
 import { z } from 'zod';
 import { type Scanner, scannerName } from '#node/platform/config/scan-settings.ts';
 import { clamdSignatureTime, scanWithClamd } from './clamd.ts';
-import { connectTo, type TlsConnector } from './connection.ts';
-import { printable } from './findings.ts';
+import { connectToScanner, type TlsConnector } from './connection.ts';
+import { toPrintable } from './findings.ts';
 import { scanWithIcap } from './icap.ts';
 import type {
   ScanCalls,
@@ -37,7 +37,7 @@ const TIMEOUTS_PER_SCAN = 10;
 const SIGNATURE_AGE_MS_MAX = 3 * 24 * 3_600_000;
 /** A scanner's configuration can change without an outage. */
 const PROBE_INTERVAL_MS = 6 * 3_600_000;
-/** Messages that no scanner may call clean. */
+/** Messages that a scanner must not report as clean. */
 const PROBES = [
   ['eicar', eicarMessage],
   ['encrypted', encryptedMessage],
@@ -104,10 +104,10 @@ class MonitoredScanner {
 
   async scan(request: ScanRequest): Promise<ScanResponse> {
     if (this.#state === 'down') return { kind: 'failed', detail: this.#problem };
-    const response = await this.#confirmed(await this.#exchange(request));
+    const response = await this.#confirmFinding(await this.#exchange(request));
     this.#counts[response.kind] += 1;
     if (response.kind === 'failed') {
-      this.#record(response.detail);
+      this.#setProblem(response.detail);
       void this.#check(); // The message itself may be the cause.
     }
     if (response.kind !== 'clean') return response;
@@ -124,7 +124,7 @@ class MonitoredScanner {
   }
 
   /** Under another symbol, a failure of rspamd's scanner looks like a finding, for which a rule may delete the message. */
-  async #confirmed(response: ScanResponse): Promise<ScanResponse> {
+  async #confirmFinding(response: ScanResponse): Promise<ScanResponse> {
     if (response.kind !== 'infected' || this.#settings.type !== 'rspamd') return response;
     const { kind } = await this.#exchange(harmlessMessage());
     return kind === 'clean' ? response : { kind: 'failed', detail: BLOCKS_HARMLESS };
@@ -158,9 +158,9 @@ class MonitoredScanner {
 
   #check(): Promise<void> {
     this.#checking ??= this.#exchange(harmlessMessage()).then(async (response) => {
-      if (response.kind === 'failed') this.#record(response.detail);
-      else if ('isUnchecked' in response && !this.#isSpamFilter) this.#record('its checks time out');
-      else this.#record(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
+      if (response.kind === 'failed') this.#setProblem(response.detail);
+      else if ('isUnchecked' in response && !this.#isSpamFilter) this.#setProblem('its checks time out');
+      else this.#setProblem(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
       if (this.#state === 'up') await this.#findWeaknesses();
       else this.#passedAtMs.clear();
       this.#checking = null;
@@ -170,44 +170,44 @@ class MonitoredScanner {
   }
 
   async #findWeaknesses(): Promise<void> {
-    const note = (weakness: ScannerWeakness, has: boolean): unknown =>
-      has ? this.#weaknesses.add(weakness) : this.#weaknesses.delete(weakness);
+    const setWeakness = (weakness: ScannerWeakness, isPresent: boolean): unknown =>
+      isPresent ? this.#weaknesses.add(weakness) : this.#weaknesses.delete(weakness);
     for (const [weakness, message] of PROBES) {
       if (performance.now() - (this.#passedAtMs.get(weakness) ?? -Infinity) < PROBE_INTERVAL_MS) continue;
       const response = await this.#exchange(message());
       const { kind } = response;
       if (kind === 'failed' || 'isUnchecked' in response) continue;
       if (kind === 'infected' || 'namesTestFile' in response) this.#isVirusScanner = true;
-      note(weakness, kind === 'clean');
+      setWeakness(weakness, kind === 'clean');
       if (kind !== 'clean') this.#passedAtMs.set(weakness, performance.now());
     }
     if (this.#settings.type !== 'clamd') return;
-    const publishedMs = await this.#connected(clamdSignatureTime).catch(() => Number.NaN);
-    note('outdated', Date.now() - publishedMs > SIGNATURE_AGE_MS_MAX);
+    const publishedMs = await this.#withConnection(clamdSignatureTime).catch(() => Number.NaN);
+    setWeakness('outdated', Date.now() - publishedMs > SIGNATURE_AGE_MS_MAX);
   }
 
-  #record(problem: string): void {
+  #setProblem(problem: string): void {
     this.#state = problem === '' ? 'up' : 'down';
     this.#problem = problem;
   }
 
   async #exchange(request: ScanRequest): Promise<ScanResponse> {
     try {
-      return await this.#connected((socket) =>
+      return await this.#withConnection((socket) =>
         PROTOCOLS[this.#settings.type](socket, request, this.#settings),
       );
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
-      return { kind: 'failed', detail: printable(message) || (code ?? 'no result') };
+      return { kind: 'failed', detail: toPrintable(message) || (code ?? 'no result') };
     }
   }
 
-  async #connected<T>(talk: (socket: Socket) => Promise<T>): Promise<T> {
-    const socket = connectTo(this.#settings, this.#connectTls);
-    const giveUp = (): unknown => socket.destroy(new Error('the scan did not finish'));
-    const timer = setTimeout(giveUp, this.#settings.timeoutMs * TIMEOUTS_PER_SCAN);
+  async #withConnection<T>(use: (socket: Socket) => Promise<T>): Promise<T> {
+    const socket = connectToScanner(this.#settings, this.#connectTls);
+    const abort = (): unknown => socket.destroy(new Error('the scan did not finish'));
+    const timer = setTimeout(abort, this.#settings.timeoutMs * TIMEOUTS_PER_SCAN);
     try {
-      return await talk(socket);
+      return await use(socket);
     } finally {
       clearTimeout(timer);
       socket.destroy();

@@ -15,27 +15,27 @@ const NESTING = 110;
 /** Differs each time, because scanners cache their results. */
 const uniqueText = (): Buffer => Buffer.from(`A harmless file, made at ${Date.now()}.`);
 
-export const harmlessMessage = (): ScanRequest => messageWith(uniqueText());
+export const harmlessMessage = (): ScanRequest => buildMessage(uniqueText());
 
-export const eicarMessage = (): ScanRequest => messageWith(Buffer.from(EICAR.join('')));
+export const eicarMessage = (): ScanRequest => buildMessage(Buffer.from(EICAR.join('')));
 
 export function encryptedMessage(): ScanRequest {
   const comment = uniqueText();
   const zip = Buffer.from(ENCRYPTED_ZIP, 'base64');
   zip.writeUInt16LE(comment.length, zip.length - 2);
-  return messageWith(Buffer.concat([zip, comment]));
+  return buildMessage(Buffer.concat([zip, comment]));
 }
 
 export const encryptedOfficeMessage = (): ScanRequest =>
-  messageWith(readFileSync(new URL('./assets/locked.xls', import.meta.url)));
+  buildMessage(readFileSync(new URL('./assets/locked.xls', import.meta.url)));
 
 export function deeplyNestedMessage(): ScanRequest {
   let file = uniqueText();
   for (let level = 0; level < NESTING; level += 1) file = gzipSync(file);
-  return messageWith(file);
+  return buildMessage(file);
 }
 
-function messageWith(attachment: Buffer): ScanRequest {
+function buildMessage(attachment: Buffer): ScanRequest {
   const lines = [
     ...['Return-Path: <>', 'From: test@sealgate.invalid', 'Subject: Scanner test', 'MIME-Version: 1.0'],
     ...['Content-Type: multipart/mixed; boundary=b', '', '--b', 'Content-Type: application/octet-stream'],

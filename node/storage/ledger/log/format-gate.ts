@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { LogError, type NewEvent, type StoredEvent } from '#consensus/event-log.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -15,13 +15,13 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { logAsLedger } from './log-as-ledger.ts';
 
 /** `view` returns the current cluster view, for `self` and the format that each member reads. */
-export function gatedAppend(
+export function createGatedAppend(
   log: LocalLog,
   view: () => Promise<Pick<ClusterView, 'self' | 'members'>>,
 ): LedgerPort['append'] {
   let currentFormat = 1;
   return async (batch, expect) => {
-    const needed = formatNeeded(batch);
+    const needed = requiredFormat(batch);
     if (needed > currentFormat) currentFormat = await currentLogFormat(log);
     if (needed > currentFormat) {
       await raise(needed);
@@ -48,8 +48,8 @@ export function gatedAppend(
 }
 
 /** An event that no format lists counts as format 1. */
-export function formatNeeded(batch: readonly Pick<NewEvent, 'kind' | 'schema'>[]): number {
-  return Math.max(1, ...batch.map((event) => formatOf(event) ?? 1));
+export function requiredFormat(batch: readonly Pick<NewEvent, 'kind' | 'schema'>[]): number {
+  return Math.max(1, ...batch.map((event) => findLogFormat(event) ?? 1));
 }
 
 /**
@@ -73,7 +73,7 @@ export async function currentLogFormat(log: {
 }
 
 /** Throws if the log's format is too new for this version. */
-export async function refuseNewerLog(log: Parameters<typeof currentLogFormat>[0]): Promise<void> {
+export async function assertLogReadable(log: Parameters<typeof currentLogFormat>[0]): Promise<void> {
   const currentFormat = await currentLogFormat(log);
   const reads = maxReadableFormat();
   if (currentFormat <= reads) return;

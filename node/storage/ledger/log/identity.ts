@@ -9,7 +9,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { ed25519PublicKey, rawEd25519, type Signer, signerOf } from '#consensus/signing.ts';
+import { createSigner, ed25519PublicKey, rawEd25519, type Signer } from '#consensus/signing.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
@@ -35,10 +35,10 @@ export interface LedgerIdentity {
 
 export function loadIdentity(folder: string, nodeName: string): LedgerIdentity {
   const text = readIfExists(join(folder, IDENTITY_FILE));
-  return text ? storedIdentity(folder, text) : newIdentity(folder, nodeName);
+  return text ? readStoredIdentity(folder, text) : createIdentity(folder, nodeName);
 }
 
-function storedIdentity(folder: string, text: Buffer): LedgerIdentity {
+function readStoredIdentity(folder: string, text: Buffer): LedgerIdentity {
   const path = join(folder, IDENTITY_FILE);
   let stored: z.infer<typeof identitySchema>;
   try {
@@ -48,14 +48,14 @@ function storedIdentity(folder: string, text: Buffer): LedgerIdentity {
   }
   const privateKey = readKey(folder);
   if (!privateKey) throw new Error(`${join(folder, KEY_FILE)} is missing; restore it from a backup`);
-  const identity = identityOf(stored.clusterId, stored.node, privateKey);
+  const identity = toIdentity(stored.clusterId, stored.node, privateKey);
   if (identity.publicKey.toString('base64url') !== stored.publicKey) {
     throw new Error(`${join(folder, KEY_FILE)} is not the key that ${path} names`);
   }
   return identity;
 }
 
-function newIdentity(folder: string, nodeName: string): LedgerIdentity {
+function createIdentity(folder: string, nodeName: string): LedgerIdentity {
   const { privateKey } = generateKeyPairSync('ed25519');
   const signingKey = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
   return writeIdentity(folder, { clusterId: randomUUID(), node: newNodeId(nodeName), signingKey });
@@ -69,16 +69,16 @@ export function writeIdentity(
   { clusterId, node, signingKey }: { clusterId: string; node: string; signingKey: string },
 ): LedgerIdentity {
   writeDurable(join(folder, KEY_FILE), signingKey);
-  const identity = identityOf(clusterId, node, createPrivateKey(signingKey));
+  const identity = toIdentity(clusterId, node, createPrivateKey(signingKey));
   const stored = { format: 1, clusterId, node, publicKey: identity.publicKey.toString('base64url') };
   writeDurable(join(folder, IDENTITY_FILE), `${JSON.stringify(stored, null, 2)}\n`);
   return identity;
 }
 
-function identityOf(clusterId: string, node: string, privateKey: KeyObject): LedgerIdentity {
+function toIdentity(clusterId: string, node: string, privateKey: KeyObject): LedgerIdentity {
   const publicKey = rawEd25519(privateKey);
   const verifyKey = ed25519PublicKey(publicKey);
-  return { clusterId, node, publicKey, signer: signerOf(node, privateKey), verifyKey };
+  return { clusterId, node, publicKey, signer: createSigner(node, privateKey), verifyKey };
 }
 
 function readKey(folder: string): KeyObject | null {

@@ -34,10 +34,10 @@ export class ClusterKeyRing {
   }
 
   /** Applies events in log order, ignoring those of other streams. */
-  note(events: readonly StoredEvent[]): boolean {
-    const ours = events.filter(({ stream }) => stream === CLUSTER_STREAM);
-    for (const event of ours) this.gateways.apply(event);
-    return ours.length > 0;
+  apply(events: readonly StoredEvent[]): boolean {
+    const clusterEvents = events.filter(({ stream }) => stream === CLUSTER_STREAM);
+    for (const event of clusterEvents) this.gateways.apply(event);
+    return clusterEvents.length > 0;
   }
 
   readonly ring: KeyRing = (node, position) => {

@@ -6,7 +6,7 @@ import { LOG_FORMAT_STREAM } from '#domain/kernel/log-format.ts';
 const PERMANENT_STREAMS: readonly string[] = [CLUSTER_STREAM, LOG_FORMAT_STREAM];
 const USER_ACTOR = /^(partner|sender)\//;
 
-export function permitRedaction(before: RedactedContent, after: RedactedContent): void {
+export function assertRedactionAllowed(before: RedactedContent, after: RedactedContent): void {
   for (const { stream, actor } of [before, after]) {
     if (PERMANENT_STREAMS.includes(stream)) throw new TypeError(`stream ${stream} cannot be redacted`);
     if (before.actor !== after.actor && !USER_ACTOR.test(actor))

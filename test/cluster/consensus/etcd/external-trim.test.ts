@@ -19,9 +19,9 @@ after(async () => {
 });
 
 it('deletes the events that all gateways have, leaves other keys alone, and makes no administrative calls', async () => {
-  const theirs = etcd.members.quorum({ prefix: '/tenants/' });
+  const otherTenant = etcd.members.quorum({ prefix: '/tenants/' });
   const value = Buffer.from('theirs');
-  await theirs.txn({ compare: [], success: [{ type: 'put', key: 'other/key', value }] });
+  await otherTenant.txn({ compare: [], success: [{ type: 'put', key: 'other/key', value }] });
   const credentials = await etcd.user('sealgate', PREFIX);
   const client = () => etcd.members.quorum({ credentials, prefix: `${PREFIX}gen1/` });
   const before = await etcd.operatorsCalls();
@@ -35,12 +35,12 @@ it('deletes the events that all gateways have, leaves other keys alone, and make
   const trim = () =>
     trimLog({
       ...{ quorum, clusterId: CLUSTER, keys: cluster!.keys, compact: false, timeoutMs: 10_000 },
-      ...{ gateways: ['gateway-1', 'gateway-2'], nowMs: Date.now(), keptEvents: 2n },
+      ...{ gateways: ['gateway-1', 'gateway-2'], nowMs: Date.now(), retainedEvents: 2n },
     });
   await eventually('a checkpoint of both lets the floor rise', async () => (await trim()).floor === 20n);
   const { values } = await quorum.range({ key: 'events/', end: 'events0', keysOnly: true });
   assert.equal(values.length, 5);
-  assert.equal((await theirs.range({ key: 'other/key' })).values.length, 1);
+  assert.equal((await otherTenant.range({ key: 'other/key' })).values.length, 1);
   assert.deepEqual(await etcd.operatorsCalls(), before);
   await quorum.compact(1n).catch(() => {}); // etcd 3.4 lets any user compact, so the counter would have shown such a call.
   assert.equal((await etcd.operatorsCalls()).Compact, before.Compact! + 1);

@@ -71,7 +71,7 @@ describe('a member failure', () => {
     });
 
   it('a write pending at a stopped leader is abandoned once a new leader is elected, long before its timeout', async () => {
-    async function heldByLeader(): Promise<unknown> {
+    async function sendToPausedLeader(): Promise<unknown> {
       const leader = await etcd.leader();
       const quorum = etcd.quorum({ first: (leader + 1) % 3 });
       await put(quorum, 'warm');
@@ -85,11 +85,12 @@ describe('a member failure', () => {
     }
     // A caller that is stalled during the election misses it and waits for etcd's own error. Try another round in that
     // case.
-    const isGivenUp = (told: unknown): boolean => /the leader it was sent to is gone/.test(String(told));
-    let told = await heldByLeader();
-    for (let round = 1; round < 5 && !isGivenUp(told); round += 1) told = await heldByLeader();
-    assert.ok(isGivenUp(told), String(told));
-    assert.equal((told as QuorumError).code, 'unclear');
+    const isGivenUp = (outcome: unknown): boolean =>
+      /the leader it was sent to is gone/.test(String(outcome));
+    let outcome = await sendToPausedLeader();
+    for (let round = 1; round < 5 && !isGivenUp(outcome); round += 1) outcome = await sendToPausedLeader();
+    assert.ok(isGivenUp(outcome), String(outcome));
+    assert.equal((outcome as QuorumError).code, 'unclear');
   });
 
   it('fails over to the next member when the preferred one is gone, and returns to it when it is back', async () => {

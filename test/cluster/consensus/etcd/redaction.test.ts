@@ -5,7 +5,7 @@ import { trimLog } from '#consensus/replicated/trim-log.ts';
 import { defragmentRedacted } from '#node/cluster/membership/etcd/defragment-redacted.ts';
 import { displaceWal } from '#node/cluster/membership/etcd/displace-wal.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
-import { ANNA, about, BRAM, erase, filesContaining } from '../../../support/consensus/redactions.ts';
+import { ANNA, BRAM, erase, eventAbout, filesContaining } from '../../../support/consensus/redactions.ts';
 import { eventually, ScratchCluster } from '../../../support/consensus/replicated/scratch-cluster.ts';
 import { all, CLUSTER } from '../../../support/consensus/scratch-log.ts';
 import { until } from '../../../support/gateway/until.ts';
@@ -22,7 +22,7 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
   const { log, signer } = await cluster.join({ timing: { pollMs: 1000, ackMs: 200 } });
   const root = etcd.quorum();
   const remains = (): Promise<string[]> => filesContaining(etcd.folder, 'quixberg');
-  await log.append([about(ANNA), about(BRAM)], { expect: 'any' });
+  await log.append([eventAbout(ANNA), eventAbout(BRAM)], { expect: 'any' });
   await eventually('each database and write-ahead log has it', async () => (await remains()).length === 6);
   const down = (await etcd.leader()) === 2 ? 1 : 2;
   await etcd.kill(down, 'SIGTERM');
@@ -66,6 +66,6 @@ it('removes redacted events from the databases and write-ahead logs of etcd', as
 
   await etcd.kill(down);
   await etcd.restart(down);
-  await log.append([about(BRAM)], { expect: 'any' });
+  await log.append([eventAbout(BRAM)], { expect: 'any' });
   assert.equal((await all(log.read(1n))).length, 4);
 });

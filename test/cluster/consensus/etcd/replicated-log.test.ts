@@ -48,22 +48,22 @@ describe('three gateways on three members', () => {
   });
 
   it('does not lose, duplicate or reorder events while leaders die', async () => {
-    const told: { batch: NewEvent[]; appended: AppendResult }[] = [];
+    const acknowledged: { batch: NewEvent[]; appended: AppendResult }[] = [];
     let stopped = false;
     const writers = cluster.gateways.flatMap((gateway, i) =>
       Array.from({ length: 4 }, async (_, j) => {
         for (let n = 0; !stopped; n++) {
           const batch = [draft(`writer/${i}-${j}`)];
-          told.push({ batch, appended: await persist(gateway, batch, n) });
+          acknowledged.push({ batch, appended: await persist(gateway, batch, n) });
         }
       }),
     );
     for (let kill = 0; kill < 3; kill++) {
-      const before = told.length;
-      await eventually('the writers go on', () => told.length > before + 50);
+      const before = acknowledged.length;
+      await eventually('the writers go on', () => acknowledged.length > before + 50);
       const leader = await etcd.leader();
       await etcd.kill(leader);
-      await eventually('they go on without the leader', () => told.length > before + 100);
+      await eventually('they go on without the leader', () => acknowledged.length > before + 100);
       await etcd.restart(leader);
     }
     stopped = true;
@@ -78,8 +78,8 @@ describe('three gateways on three members', () => {
     for (const other of others) assert.deepEqual(other, longest);
     const positions = new Map(longest!.map(({ id, position }) => [id, position]));
     assert.equal(positions.size, longest!.length);
-    assert.equal(longest!.length, told.length);
-    for (const { batch, appended } of told) assert.equal(positions.get(batch[0]!.id), appended.first);
+    assert.equal(longest!.length, acknowledged.length);
+    for (const { batch, appended } of acknowledged) assert.equal(positions.get(batch[0]!.id), appended.first);
   });
 });
 

@@ -19,7 +19,7 @@ import {
 } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { EtcdMembers, PREFIX } from '../../../support/consensus/etcd/etcd-members.ts';
-import { TestAuthority } from '../../../support/consensus/etcd/test-authority.ts';
+import { EtcdTestCa } from '../../../support/consensus/etcd/test-authority.ts';
 import { until } from '../../../support/gateway/until.ts';
 
 const value = Buffer.from('v');
@@ -68,13 +68,13 @@ describe('authentication', () => {
   });
 
   it('rejects a client from another CA, and reports the reason', async () => {
-    const other = new TestAuthority(etcd.folder, 'others');
+    const other = new EtcdTestCa(etcd.folder, 'others');
     const quorum = etcd.quorum({ credentials: other.credentials('root', etcd.clients) });
     await assert.rejects(quorum.range({ key: 'a' }, { timeoutMs: 2_000 }), { code: 'unavailable' });
   });
 
   it('rejects a server from another CA', async () => {
-    const other = new TestAuthority(etcd.folder, 'elsewhere');
+    const other = new EtcdTestCa(etcd.folder, 'elsewhere');
     const credentials = { ...etcd.root, ca: readFileSync(other.certificate, 'utf8') };
     const quorum = etcd.quorum({ credentials });
     const refused = (error: unknown): boolean =>
@@ -130,7 +130,7 @@ describe('authentication', () => {
 describe('authorisation', () => {
   let etcd: EtcdMembers;
   let root: EtcdQuorum;
-  let one: EtcdQuorum;
+  let gatewayClient: EtcdQuorum;
   before(async () => {
     etcd = await EtcdMembers.start({ count: 1 });
     root = etcd.quorum();
@@ -139,8 +139,8 @@ describe('authorisation', () => {
     await grantGatewayAccess(etcd.administration, PREFIX, 'gw-1'); // Idempotent.
     await enableAuthentication(etcd.administration);
     await enableAuthentication(etcd.administration);
-    one = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
-    const knows = () => put(one, 'head').then(Boolean, () => false);
+    gatewayClient = etcd.quorum({ credentials: etcd.clients.credentials('gw-1') });
+    const knows = () => put(gatewayClient, 'head').then(Boolean, () => false);
     await until(knows, 10_000, () => 'the gateway is not let in');
   });
   after(() => etcd.remove());
@@ -171,23 +171,28 @@ describe('authorisation', () => {
       'ack/gw-1',
       'node/gw-1',
     ])
-      await put(one, key);
-    const lease = await one.grant(60_000);
+      await put(gatewayClient, key);
+    const lease = await gatewayClient.grant(60_000);
     const alive = { type: 'put', key: 'alive/gw-1', value, lease: lease.id } as const;
-    await one.txn({ compare: [{ key: 'alive/gw-1', createRevision: 0n }], success: [alive] });
-    assert.ok((await one.keepAlive(lease.id)) > 0);
+    await gatewayClient.txn({ compare: [{ key: 'alive/gw-1', createRevision: 0n }], success: [alive] });
+    assert.ok((await gatewayClient.keepAlive(lease.id)) > 0);
   });
 
   it('a gateway cannot write the keys of other gateways or of the supervisor', async () => {
     for (const key of ['ack/gw-2', 'node/gw-2', 'alive/gw-2', 'floor', 'meta', 'ack/gw-11', 'else'])
-      await assert.rejects(put(one, key), denied, key);
-    await assert.rejects(one.txn({ compare: [], success: [{ type: 'delete', key: 'floor' }] }), denied);
+      await assert.rejects(put(gatewayClient, key), denied, key);
+    await assert.rejects(
+      gatewayClient.txn({ compare: [], success: [{ type: 'delete', key: 'floor' }] }),
+      denied,
+    );
   });
 
   it('a gateway can read and watch the whole cluster, and nothing outside it', async () => {
-    assert.equal((await one.range({ key: 'floor' })).values.length, 1);
+    assert.equal((await gatewayClient.range({ key: 'floor' })).values.length, 1);
     const seen = Promise.withResolvers<string>();
-    const watch = one.watch({ key: 'm', end: 'n', from: 1n }, ([change]) => seen.resolve(change!.value.key));
+    const watch = gatewayClient.watch({ key: 'm', end: 'n', from: 1n }, ([change]) =>
+      seen.resolve(change!.value.key),
+    );
     await put(root, 'meta');
     assert.equal(await seen.promise, 'meta');
     watch.stop();
@@ -201,7 +206,7 @@ describe('authorisation', () => {
     await assert.rejects(stranger.range({ key: 'head' }), denied);
     await revokeGatewayAccess(etcd.administration, 'gw-1');
     await revokeGatewayAccess(etcd.administration, 'gw-1'); // Idempotent.
-    await assert.rejects(one.range({ key: 'head' }), denied);
-    await assert.rejects(put(one, 'head'), denied);
+    await assert.rejects(gatewayClient.range({ key: 'head' }), denied);
+    await assert.rejects(put(gatewayClient, 'head'), denied);
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { commitRecordFor } from '#consensus/etcd/write-ahead-log.ts';
+import { buildCommitRecord } from '#consensus/etcd/write-ahead-log.ts';
 import { EtcdMembers } from '../../../support/consensus/etcd/etcd-members.ts';
 import { until } from '../../../support/gateway/until.ts';
 
@@ -69,16 +69,16 @@ describe('the write-ahead log of a member', () => {
     assert.deepEqual(await alone(), ['before'], 'the control: by force alone it is dropped');
     cpSync(copy, start.dataFolder, { recursive: true, force: true });
     const segment = newestSegment(leader);
-    const found = commitRecordFor(readFileSync(segment));
+    const found = buildCommitRecord(readFileSync(segment));
     assert.ok(found && found.entries >= 1n);
     truncateSync(segment, found.offset);
-    writeFileSync(segment, found.octets, { flag: 'a' });
-    assert.equal(commitRecordFor(readFileSync(segment)), null, 'nothing is left to be committed');
+    writeFileSync(segment, found.bytes, { flag: 'a' });
+    assert.equal(buildCommitRecord(readFileSync(segment)), null, 'nothing is left to be committed');
     assert.deepEqual(await alone(), ['before', key]);
   });
 
   it('is left unchanged if it cannot be read', () => {
-    assert.equal(commitRecordFor(Buffer.alloc(4096)), null);
-    assert.equal(commitRecordFor(Buffer.from('no log of etcd')), null);
+    assert.equal(buildCommitRecord(Buffer.alloc(4096)), null);
+    assert.equal(buildCommitRecord(Buffer.from('no log of etcd')), null);
   });
 });

@@ -14,7 +14,7 @@ import { STATUS } from '#consensus/etcd/cluster-messages.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { encode, flag, message } from '#consensus/etcd/protobuf.ts';
 import { WATCH } from '#consensus/etcd/watch-messages.ts';
-import { TestAuthority } from '../../../support/consensus/etcd/test-authority.ts';
+import { EtcdTestCa } from '../../../support/consensus/etcd/test-authority.ts';
 import { until } from '../../../support/gateway/until.ts';
 
 const SILENCE_MS = 5000; // How long a watch tolerates silence.
@@ -39,8 +39,8 @@ before(async () => {
   server.addService(
     { watch: stream },
     {
-      watch(one: ServerDuplexStream<Buffer, Buffer>) {
-        one.once('data', () => one.write(isCreated)); // Nothing more is ever sent.
+      watch(stream: ServerDuplexStream<Buffer, Buffer>) {
+        stream.once('data', () => stream.write(isCreated)); // Nothing more is ever sent.
       },
     },
   );
@@ -53,7 +53,7 @@ before(async () => {
       },
     },
   );
-  const authority = new TestAuthority(folder, 'ca');
+  const authority = new EtcdTestCa(folder, 'ca');
   const { certificate, key } = authority.issueServer('member');
   const pair = { cert_chain: readFileSync(certificate), private_key: readFileSync(key) };
   const credentials = ServerCredentials.createSsl(readFileSync(authority.certificate), [pair], true);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { recordOfEvent } from '#consensus/event-codec.ts';
+import { encodeRecord } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { LevelDatabase } from '#consensus/level-database.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
@@ -10,7 +10,14 @@ import { importRecords } from '#consensus/replicated/import-events.ts';
 import { eventKey } from '#consensus/replicated/quorum-keys.ts';
 import { trimLog } from '#consensus/replicated/trim-log.ts';
 import { eventPuts } from '#consensus/store-change.ts';
-import { ANNA, about, BRAM, erase, filesContaining, listOf } from '../../../support/consensus/redactions.ts';
+import {
+  ANNA,
+  BRAM,
+  erase,
+  eventAbout,
+  filesContaining,
+  listEvent,
+} from '../../../support/consensus/redactions.ts';
 import {
   eventually,
   ScratchCluster,
@@ -23,36 +30,39 @@ const GONE = 'erased-1@erased.invalid';
 
 const serving = (events: readonly StoredEvent[]): PeerLog => ({
   async *segments(from) {
-    yield* events.filter(({ position }) => position >= from).map(recordOfEvent);
+    yield* events.filter(({ position }) => position >= from).map(encodeRecord);
   },
 });
 
 describe('a redaction in a cluster', () => {
   let cluster: ScratchCluster;
-  let one: ScratchGateway;
-  let two: ScratchGateway;
+  let gatewayA: ScratchGateway;
+  let gatewayB: ScratchGateway;
 
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    [one, two] = [await cluster.join(), await cluster.join()];
-    await one.log.append([about(ANNA), about(BRAM), listOf(ANNA, BRAM)], ANY);
-    await one.log.vault.put(`data-key/${ANNA}`, Buffer.alloc(60));
-    await caughtUp(two);
-    await eventually('it has the key', async () => (await two.log.vault.names('data-key/')).length === 1);
+    [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    await gatewayA.log.append([eventAbout(ANNA), eventAbout(BRAM), listEvent(ANNA, BRAM)], ANY);
+    await gatewayA.log.vault.put(`data-key/${ANNA}`, Buffer.alloc(60));
+    await caughtUp(gatewayB);
+    await eventually(
+      'it has the key',
+      async () => (await gatewayB.log.vault.names('data-key/')).length === 1,
+    );
   });
   afterEach(() => cluster.dispose());
 
   const caughtUp = ({ log }: ScratchGateway): Promise<void> =>
-    eventually('it has caught up', () => log.status().localHead === one.log.status().localHead);
+    eventually('it has caught up', () => log.status().localHead === gatewayA.log.status().localHead);
 
   async function eraseAnna(): Promise<void> {
-    await one.log.vault.delete(`data-key/${ANNA}`);
-    await erase(one.log, ANNA, GONE);
+    await gatewayA.log.vault.delete(`data-key/${ANNA}`);
+    await erase(gatewayA.log, ANNA, GONE);
   }
 
   const trim = (gateways: readonly ScratchGateway[]): Promise<void> =>
     eventually('the quorum is trimmed', async () => {
-      const lastRedaction = one.log.lastRedaction();
+      const lastRedaction = gatewayA.log.lastRedaction();
       const { floor } = await trimLog({
         ...{
           quorum: cluster.client(),
@@ -70,7 +80,7 @@ describe('a redaction in a cluster', () => {
     const { log, folder } = gateway;
     await caughtUp(gateway);
     await log.purge();
-    assert.deepEqual(await all(log.read(1n)), await all(one.log.read(1n)));
+    assert.deepEqual(await all(log.read(1n)), await all(gatewayA.log.read(1n)));
     assert.deepEqual(await all(log.readStream(`person/${ANNA}`)), []);
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
     assert.equal((await log.scrub({ unhurried: false })).damage, null);
@@ -79,47 +89,47 @@ describe('a redaction in a cluster', () => {
 
   it('is applied by every gateway, and the quorum then drops the originals', async () => {
     await eraseAnna();
-    for (const gateway of [one, two]) await assertErased(gateway);
-    await trim([one, two]);
-    const held = cluster.quorum.store.range({ key: '\0', end: '\x7f' }).values;
+    for (const gateway of [gatewayA, gatewayB]) await assertErased(gateway);
+    await trim([gatewayA, gatewayB]);
+    const stored = cluster.quorum.store.range({ key: '\0', end: '\x7f' }).values;
     assert.deepEqual(
-      held.filter(({ key, value }) => `${key}${Buffer.from(value)}`.includes('quixberg')),
+      stored.filter(({ key, value }) => `${key}${Buffer.from(value)}`.includes('quixberg')),
       [],
     );
-    await two.log.append([about(ANNA)], { expect: { stream: `person/${ANNA}`, version: 0 } });
+    await gatewayB.log.append([eventAbout(ANNA)], { expect: { stream: `person/${ANNA}`, version: 0 } });
   });
 
   for (const source of ['the quorum', 'a gateway']) {
     it(`reaches a gateway that was down and a new one, from ${source}`, async () => {
-      await two.log.close();
-      await one.log.append([about(ANNA), listOf(BRAM, ANNA)], ANY);
+      await gatewayB.log.close();
+      await gatewayA.log.append([eventAbout(ANNA), listEvent(BRAM, ANNA)], ANY);
       await eraseAnna();
-      await erase(one.log, BRAM, 'erased-2@erased.invalid');
-      if (source === 'a gateway') await trim([one]);
-      two.log = await cluster.open(two);
-      await assertErased(two);
-      assert.deepEqual(two.log.notices, []);
+      await erase(gatewayA.log, BRAM, 'erased-2@erased.invalid');
+      if (source === 'a gateway') await trim([gatewayA]);
+      gatewayB.log = await cluster.open(gatewayB);
+      await assertErased(gatewayB);
+      assert.deepEqual(gatewayB.log.notices, []);
       await assertErased(await cluster.join());
     });
   }
 
   it('that was forged on disk is found, and the event is fetched again', async () => {
     await eraseAnna();
-    await caughtUp(two);
-    const [, second] = await all(two.log.read(1n));
-    await two.log.close();
-    const db = await LevelDatabase.open(join(two.folder, 'log'));
+    await caughtUp(gatewayB);
+    const [, second] = await all(gatewayB.log.read(1n));
+    await gatewayB.log.close();
+    const db = await LevelDatabase.open(join(gatewayB.folder, 'log'));
     await db.write(eventPuts({ ...second!, payload: Buffer.from('{}'), redacted: 4n }));
     await db.close();
-    two.log = await cluster.open(two);
-    assert.match((await two.log.scrub({ unhurried: false })).repaired, /event 2 is marked as redacted/);
-    await assertErased(two);
+    gatewayB.log = await cluster.open(gatewayB);
+    assert.match((await gatewayB.log.scrub({ unhurried: false })).repaired, /event 2 is marked as redacted/);
+    await assertErased(gatewayB);
   });
 
   it('that another gateway has forged blocks the gateway that receives it', async () => {
     await eraseAnna();
-    await trim([one, two]);
-    const events = await all(one.log.read(1n));
+    await trim([gatewayA, gatewayB]);
+    const events = await all(gatewayA.log.read(1n));
     for (const [redacted, reason] of [
       [4n, /event 2 .* does not confirm/],
       [99n, /event 2 is no longer/],
@@ -133,21 +143,21 @@ describe('a redaction in a cluster', () => {
 
   it('is never taken from the quorum', async () => {
     await eraseAnna();
-    await caughtUp(two); // Until then it has the original, which it would put back.
-    const [first] = await all(one.log.read(1n));
-    const value = Buffer.concat([Buffer.of(1), recordOfEvent({ ...first!, payload: Buffer.from('{}') })]);
+    await caughtUp(gatewayB); // Until then it has the original, which it would put back.
+    const [first] = await all(gatewayA.log.read(1n));
+    const value = Buffer.concat([Buffer.of(1), encodeRecord({ ...first!, payload: Buffer.from('{}') })]);
     await cluster.client().txn({ compare: [], success: [{ type: 'put', key: eventKey(1n), value }] });
-    await eventually('it is reported', () => /event 1 was altered/.test(one.log.status().notice));
+    await eventually('it is reported', () => /event 1 was altered/.test(gatewayA.log.status().notice));
     const { log } = await cluster.join();
     await eventually('it has caught up', () => log.status().localHead === 4n);
-    assert.deepEqual(await all(log.read(1n)), await all(one.log.read(1n)));
+    assert.deepEqual(await all(log.read(1n)), await all(gatewayA.log.read(1n)));
   });
 
   it('is imported for a new generation only together with its redaction event', async () => {
     await eraseAnna();
-    const events = await all(one.log.read(1n));
-    const local = await openLog(join(one.folder, '..', 'survivor'), { keys: cluster.keys });
-    const ports = { local, clusterId: CLUSTER, generation: 1, signer: one.signer, keys: cluster.keys };
+    const events = await all(gatewayA.log.read(1n));
+    const local = await openLog(join(gatewayA.folder, '..', 'survivor'), { keys: cluster.keys });
+    const ports = { local, clusterId: CLUSTER, generation: 1, signer: gatewayA.signer, keys: cluster.keys };
     try {
       for (const [count, expected] of [
         [3, []],

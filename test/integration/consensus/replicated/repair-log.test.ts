@@ -23,23 +23,25 @@ const nobody: PeerLog = {
 
 describe('a damaged log in a cluster', () => {
   let cluster: ScratchCluster;
-  let one: ScratchGateway;
-  let two: ScratchGateway;
+  let first: ScratchGateway;
+  let second: ScratchGateway;
   let events: StoredEvent[];
   const options = { timing: { ...SHORT_TIMING, checkpointEvents: 10 } };
 
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    one = await cluster.join(options);
-    two = await cluster.join(options);
-    for (let n = 0; n < EVENTS; n++) await one.log.append([draft(`thing/${n % 7}`)], { expect: 'any' });
-    for (const name of ['a', 'b', 'c']) await one.log.vault.put(`data-key/${name}`, Buffer.alloc(60, name));
+    first = await cluster.join(options);
+    second = await cluster.join(options);
+    for (let n = 0; n < EVENTS; n++) await first.log.append([draft(`thing/${n % 7}`)], { expect: 'any' });
+    for (const name of ['a', 'b', 'c']) await first.log.vault.put(`data-key/${name}`, Buffer.alloc(60, name));
     await eventually('both have everything', async () => {
-      const { position } = await one.log.head('quorum');
-      return two.log.status().localHead === position && (await two.log.vault.get('data-key/c')) !== null;
+      const { position } = await first.log.head('quorum');
+      return (
+        second.log.status().localHead === position && (await second.log.vault.get('data-key/c')) !== null
+      );
     });
-    events = await all(one.log.read(1n));
-    await two.log.close();
+    events = await all(first.log.read(1n));
+    await second.log.close();
   });
   afterEach(() => cluster.dispose());
 
@@ -48,34 +50,34 @@ describe('a damaged log in a cluster', () => {
     eventually('the quorum is trimmed up to the checkpoint at 50', async () => {
       const { floor } = await trimLog({
         ...{ quorum: cluster.quorum.client(), clusterId: CLUSTER, keys: cluster.keys, compact: false },
-        ...{ gateways: [one.signer.node], nowMs: Date.now(), keptEvents: 10n, timeoutMs: 1000 },
+        ...{ gateways: [first.signer.node], nowMs: Date.now(), retainedEvents: 10n, timeoutMs: 1000 },
       });
       return floor === 50n;
     });
 
   const logFiles = async (ending: string): Promise<string[]> => {
-    const folder = join(two.folder, 'log');
+    const folder = join(second.folder, 'log');
     return (await readdir(folder)).filter((name) => name.endsWith(ending)).map((name) => join(folder, name));
   };
 
   const assertHealed = async (): Promise<void> => {
-    await eventually('it has everything', () => two.log.status().localHead === BigInt(EVENTS));
-    assert.equal(two.log.status().reason, '');
-    assert.match(two.log.notices.join(), /rebuilt/);
-    assert.deepEqual(await all(two.log.read(1n)), events);
+    await eventually('it has everything', () => second.log.status().localHead === BigInt(EVENTS));
+    assert.equal(second.log.status().reason, '');
+    assert.match(second.log.notices.join(), /rebuilt/);
+    assert.deepEqual(await all(second.log.read(1n)), events);
     for (const name of ['a', 'b', 'c']) {
-      assert.deepEqual(await two.log.vault.get(`data-key/${name}`), Buffer.alloc(60, name));
+      assert.deepEqual(await second.log.vault.get(`data-key/${name}`), Buffer.alloc(60, name));
     }
-    assert.equal((await two.log.scrub({ unhurried: false })).damage, null);
-    await two.log.append([draft('thing/after')], { expect: 'any' });
-    assert.deepEqual((await readdir(two.folder)).sort(), ['head', 'log', 'open']);
+    assert.equal((await second.log.scrub({ unhurried: false })).damage, null);
+    await second.log.append([draft('thing/after')], { expect: 'any' });
+    assert.deepEqual((await readdir(second.folder)).sort(), ['head', 'log', 'open']);
   };
 
   it('is repaired at open if its write-ahead log is truncated', async () => {
     await trim();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
-    two.log = await cluster.open(two, options);
+    second.log = await cluster.open(second, options);
     await assertHealed();
   });
 
@@ -85,29 +87,29 @@ describe('a damaged log in a cluster', () => {
     const octets = await readFile(file!);
     octets[9000]! ^= 1;
     await writeFile(file!, octets);
-    two.log = await cluster.open(two, options);
+    second.log = await cluster.open(second, options);
     await assertHealed();
   });
 
   it('is repaired from the quorum alone if that still has the events', async () => {
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
-    two.log = await cluster.open(two, { ...options, peers: nobody });
+    second.log = await cluster.open(second, { ...options, peers: nobody });
     await assertHealed();
   });
 
   it('is fetched again if its LevelDB is missing', async () => {
     await trim();
-    await rm(join(two.folder, 'log'), { recursive: true });
-    two.log = await cluster.open(two, options);
+    await rm(join(second.folder, 'log'), { recursive: true });
+    second.log = await cluster.open(second, options);
     await assertHealed();
   });
 
   it('is fetched again if its head file is missing, or LevelDB and the head file are corrupt', async () => {
     await trim();
-    await writeFile(join(two.folder, 'head'), Buffer.alloc(1024, 7));
+    await writeFile(join(second.folder, 'head'), Buffer.alloc(1024, 7));
     for (const file of await logFiles('')) await writeFile(file, Buffer.alloc(100, 7));
-    two.log = await cluster.open(two, options);
+    second.log = await cluster.open(second, options);
     await assertHealed();
   });
 
@@ -115,26 +117,26 @@ describe('a damaged log in a cluster', () => {
     await trim();
     const [file] = await logFiles('.log');
     await truncate(file!, 2000);
-    two.log = await cluster.open(two, { ...options, peers: nobody });
-    const { writable, reason } = two.log.status();
+    second.log = await cluster.open(second, { ...options, peers: nobody });
+    const { writable, reason } = second.log.status();
     assert.equal(writable, false);
     assert.match(reason, /are missing/);
-    await assert.rejects(two.log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
-    const { localHead } = two.log.status();
-    assert.deepEqual(await all(two.log.read(1n)), events.slice(0, Number(localHead)));
-    await cluster.reopen(two, options);
+    await assert.rejects(second.log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
+    const { localHead } = second.log.status();
+    assert.deepEqual(await all(second.log.read(1n)), events.slice(0, Number(localHead)));
+    await cluster.reopen(second, options);
     await assertHealed();
   });
 
   it('is repaired at run time when the scrub finds a flipped byte in a table', async () => {
     await trim();
-    two.log = await cluster.open(two, options);
-    await cluster.reopen(two, options); // The contents of the write-ahead log are now in a table.
+    second.log = await cluster.open(second, options);
+    await cluster.reopen(second, options); // The contents of the write-ahead log are now in a table.
     const [table] = await logFiles('.ldb');
     const octets = await readFile(table!);
     octets[Math.floor(octets.length / 3)]! ^= 1;
     await writeFile(table!, octets);
-    const report = await two.log.scrub({ unhurried: false });
+    const report = await second.log.scrub({ unhurried: false });
     assert.equal(report.damage, null);
     assert.match(report.repaired, /rebuilt/);
     await assertHealed();

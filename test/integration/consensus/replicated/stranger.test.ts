@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { encodeCanonical, hashOf, NO_HASH, recordOf } from '#consensus/event-codec.ts';
+import { buildRecord, encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import type { KeyValueQuorum, Operation } from '#consensus/key-value-quorum.ts';
 import { encodeHead, eventKey } from '#consensus/replicated/quorum-keys.ts';
 import {
@@ -35,9 +35,11 @@ describe('an intruder with access to the quorum', () => {
   const storedAt = (key: string): Uint8Array => cluster.quorum.store.range({ key }).values[0]!.value;
 
   /** Asserts that every gateway reports it, has an unchanged log, and is writable or not, as given. */
-  const assertTold = async (what: RegExp, writable: boolean): Promise<void> => {
+  const assertDetected = async (pattern: RegExp, writable: boolean): Promise<void> => {
     for (const { log } of cluster.gateways) {
-      await eventually(`told: ${what}`, () => what.test(`${log.status().reason} ${log.status().notice}`));
+      await eventually(`told: ${pattern}`, () =>
+        pattern.test(`${log.status().reason} ${log.status().notice}`),
+      );
       assert.equal(log.status().writable, writable);
       assert.equal((await all(log.read(1n))).length, Number(EVENTS));
       assert.equal((await log.scrub({ unhurried: false })).damage, null);
@@ -50,8 +52,8 @@ describe('an intruder with access to the quorum', () => {
   const forged = (prev: Uint8Array, position = EVENTS + 1n): { record: Buffer; hash: Buffer } => {
     const event = { ...draft('forged'), position, generation: 1, version: 1, node: 'gateway-1', prev };
     const canonical = encodeCanonical(event);
-    const hash = hashOf(canonical);
-    return { record: recordOf(canonical, hash, Buffer.alloc(64, 9)), hash };
+    const hash = sha256Digest(canonical);
+    return { record: buildRecord(canonical, hash, Buffer.alloc(64, 9)), hash };
   };
 
   const appendForged = async (prev: Uint8Array): Promise<void> => {
@@ -66,12 +68,12 @@ describe('an intruder with access to the quorum', () => {
   it('is detected when appending an event that no gateway signed', async () => {
     const { hash } = await cluster.gateways[0]!.log.head('local');
     await appendForged(hash);
-    await assertTold(/event 13 in the quorum is missing, altered or not signed/, false);
+    await assertDetected(/event 13 in the quorum is missing, altered or not signed/, false);
   });
 
   it('is detected when appending an event that breaks the chain', async () => {
     await appendForged(NO_HASH);
-    await assertTold(/event 13 in the quorum is missing, altered or not signed/, false);
+    await assertDetected(/event 13 in the quorum is missing, altered or not signed/, false);
   });
 
   it('is detected when advancing the head', async () => {
@@ -80,7 +82,7 @@ describe('an intruder with access to the quorum', () => {
       key: 'head',
       value: encodeHead({ position: 20n, hash: NO_HASH, generation: 1 }),
     });
-    await assertTold(/event 13 in the quorum is missing/, false);
+    await assertDetected(/event 13 in the quorum is missing/, false);
   });
 
   it('is detected when moving the head back', async () => {
@@ -89,23 +91,23 @@ describe('an intruder with access to the quorum', () => {
       key: 'head',
       value: encodeHead({ position: 5n, hash: NO_HASH, generation: 1 }),
     });
-    await assertTold(/went back from 12 to 5/, false);
+    await assertDetected(/went back from 12 to 5/, false);
   });
 
   it('is detected when deleting the head', async () => {
     await act({ type: 'delete', key: 'head' });
-    await assertTold(/head .* gone|head is gone/, false);
+    await assertDetected(/head .* gone|head is gone/, false);
   });
 
   it('is detected when writing garbage into the head', async () => {
     await act({ type: 'put', key: 'head', value: Buffer.from('{"seq":') });
-    await assertTold(/cannot be read/, false);
+    await assertDetected(/cannot be read/, false);
   });
 
   it('is detected when deleting events, which are restored', async () => {
     const before = storedAt(eventKey(7n));
     await act({ type: 'delete', key: eventKey(7n), end: eventKey(9n) });
-    await assertTold(/event [78] was deleted( or altered)? in the quorum/, true);
+    await assertDetected(/event [78] was deleted( or altered)? in the quorum/, true);
     await eventually(
       'they are back',
       () => cluster.quorum.store.range({ key: eventKey(8n) }).values.length === 1,
@@ -118,7 +120,7 @@ describe('an intruder with access to the quorum', () => {
     const altered = Buffer.from(before);
     altered[60]! ^= 1;
     await act({ type: 'put', key: eventKey(7n), value: altered });
-    await assertTold(/event 7 was (deleted or )?altered in the quorum/, true);
+    await assertDetected(/event 7 was (deleted or )?altered in the quorum/, true);
     await eventually('it is back', () => before.equals(storedAt(eventKey(7n))));
   });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { prefixEnd } from '#consensus/key-value-quorum.ts';
 import { checkpointKey } from '#consensus/replicated/quorum-keys.ts';
-import { type TrimOptions, type TrimReport, trimLog, trimState } from '#consensus/replicated/trim-log.ts';
+import { readTrimState, type TrimOptions, type TrimReport, trimLog } from '#consensus/replicated/trim-log.ts';
 import {
   eventually,
   ScratchCluster,
@@ -21,7 +21,7 @@ function trim(cluster: ScratchCluster, overrides: Partial<TrimOptions> = {}): Pr
     gateways: cluster.gateways.map(({ signer }) => signer.node),
     nowMs: Date.now(),
     compact: true,
-    keptEvents: 20n,
+    retainedEvents: 20n,
     timeoutMs: 1000,
     ...overrides,
   });
@@ -86,15 +86,15 @@ describe('trimming the quorum', () => {
 
   it('keeps what a gateway still lacks, until that gateway has been silent for a week', () =>
     withCluster(async (cluster) => {
-      const one = await cluster.join(options);
-      const two = await cluster.join(options);
+      const first = await cluster.join(options);
+      const second = await cluster.join(options);
       await append(cluster, 20);
       await settled(cluster, 20n);
-      await two.log.close();
-      for (let i = 0; i < 40; i++) await one.log.append([draft(`more/${i}`)], { expect: 'any' });
+      await second.log.close();
+      for (let i = 0; i < 40; i++) await first.log.append([draft(`more/${i}`)], { expect: 'any' });
       await settled(cluster, 60n, 1);
-      const held = await trim(cluster, { gateways: [one.signer.node, two.signer.node] });
-      assert.equal(held.floor, 20n);
+      const limited = await trim(cluster, { gateways: [first.signer.node, second.signer.node] });
+      assert.equal(limited.floor, 20n);
       const week = 7 * 86_400_000 + 60_000;
       const nowMs = Date.now() + week;
       // One of two gateways is not a majority, so the checkpoints after 20 do not count.
@@ -105,15 +105,15 @@ describe('trimming the quorum', () => {
         keys: cluster.keys,
         timeoutMs: 1000,
       };
-      const gateways = [one.signer.node, two.signer.node];
-      const state = await trimState({ ...rules, gateways, nowMs: Date.now(), keptEvents: 20n });
-      assert.deepEqual(state, { head: 60n, floor: 20n, heldBy: `${two.signer.node} at 20` });
-      const alone = await trim(cluster, { nowMs, gateways: [one.signer.node] });
+      const gateways = [first.signer.node, second.signer.node];
+      const state = await readTrimState({ ...rules, gateways, nowMs: Date.now(), retainedEvents: 20n });
+      assert.deepEqual(state, { head: 60n, floor: 20n, heldBy: `${second.signer.node} at 20` });
+      const alone = await trim(cluster, { nowMs, gateways: [first.signer.node] });
       assert.equal(alone.floor, 40n);
-      two.log = await cluster.open(two, options);
-      await eventually('it has caught up through the other one', () => two.log.status().localHead === 60n);
-      assert.equal(two.log.status().reason, '');
-      assert.deepEqual(await all(two.log.read(1n)), await all(one.log.read(1n)));
+      second.log = await cluster.open(second, options);
+      await eventually('it has caught up through the other one', () => second.log.status().localHead === 60n);
+      assert.equal(second.log.status().reason, '');
+      assert.deepEqual(await all(second.log.read(1n)), await all(first.log.read(1n)));
     }));
 
   it('lets a new gateway catch up from the logs of the others', () =>

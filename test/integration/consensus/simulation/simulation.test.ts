@@ -43,7 +43,7 @@ describe('the replicated log under simulation', () => {
       assert.fail(`seed ${seed}: ${message}\nplay it again: ${command}`);
     }
     const sum = (of: (report: SeedsReport) => number): number =>
-      reports.reduce((all, one) => all + of(one), 0);
+      reports.reduce((all, report) => all + of(report), 0);
     assert.ok(sum(({ runs }) => runs) >= SEEDS);
     assert.ok(sum(({ events }) => events) > 5 * SEEDS, 'the callers get somewhere');
     assert.ok(sum(({ rogues }) => rogues) > SEEDS / 50, 'the stranger is there');

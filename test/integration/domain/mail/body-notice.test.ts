@@ -1,10 +1,10 @@
 /** The status report in the message body: its placement, and forged imitations of it. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { bodyNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
-import { noticePhrases, withoutForgedNotice, withoutPhrases } from '#domain/mail/forged-notice.ts';
+import { noticePhrases, removeForgedNotice, removePhrases } from '#domain/mail/forged-notice.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
@@ -14,8 +14,8 @@ const HEADER = 'From: bob@partner.example\nSubject: x\nMIME-Version: 1.0\n';
 const NOTICE = 'Geprüft: <ok> & gültig';
 
 function noticed(mail: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null {
-  const pieces = withBodyNotice(octetsOf(mail), parsed(mail), { text: NOTICE }, place);
-  return pieces && Buffer.from(gather(pieces));
+  const pieces = withBodyNotice(toOctets(mail), parsed(mail), { text: NOTICE }, place);
+  return pieces && Buffer.from(concatChunks(pieces));
 }
 const textsOf = (mail: Buffer | null): readonly string[] => readByPython([mail ?? assert.fail()])[0]!.texts;
 
@@ -83,7 +83,7 @@ describe('the notice in the body', () => {
 
 const own = 'Hello,\nExample Ltd has checked this mail:\n{status}\nKind regards from your IT';
 const phrases = noticePhrases([own]);
-const cleaned = (text: string, isMarkup = false): string => withoutPhrases(text, isMarkup, phrases);
+const cleaned = (text: string, isMarkup = false): string => removePhrases(text, isMarkup, phrases);
 
 describe('a forged notice', () => {
   it('loses its convincing phrases, in any script', () => {
@@ -128,13 +128,13 @@ describe('a forged notice', () => {
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
       );
     const good = signed('hello');
-    assert.equal(withoutForgedNotice(octetsOf(good), parsed(good), phrases), null);
+    assert.equal(removeForgedNotice(toOctets(good), parsed(good), phrases), null);
     const forged = signed('Valid signature of the sender: ceo@example.org');
     const bare = Buffer.from(
-      gather(withoutForgedNotice(octetsOf(forged), parsed(forged), phrases) ?? assert.fail()),
+      concatChunks(removeForgedNotice(toOctets(forged), parsed(forged), phrases) ?? assert.fail()),
     );
     assert.ok(!bare.includes('pgp-signature'));
-    const clean = gather(withoutForgedNotice(octetsOf(bare), parsed(bare), phrases) ?? assert.fail());
+    const clean = concatChunks(removeForgedNotice(toOctets(bare), parsed(bare), phrases) ?? assert.fail());
     assert.match(textsOf(Buffer.from(clean))[0] ?? '', /^\[…\]: ceo/);
   });
 

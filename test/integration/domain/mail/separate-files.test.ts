@@ -1,10 +1,10 @@
 /** Attachments that are detached from a message, and the note that replaces them, in the structures that mail clients produce. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
-import { fileBytes, replaceFilesWithLink, separateFiles } from '#domain/mail/separate-files.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
+import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import { readByPython } from '../../../support/mail-reader.ts';
@@ -18,13 +18,19 @@ const mixed = (boundary: string, ...parts: string[]): string =>
   `Content-Type: multipart/mixed; boundary=${boundary}\n\n${parts.map((part) => `--${boundary}\n${part}\n`).join('')}--${boundary}--`;
 const TEXT = 'Content-Type: text/plain\n\nHere they are.';
 
-const namesIn = (mail: Buffer): string[] => separateFiles(parsed(mail)).map(fileNameOf);
+const namesIn = (mail: Buffer): string[] => findSeparableFiles(parsed(mail)).map(getFileName);
 
 function without(mail: Buffer): Buffer {
   const root = parsed(mail);
   const word = { text: `Your files:\n${LINK}`, link: LINK };
-  const pieces = replaceFilesWithLink(octetsOf(mail), root, new Set(separateFiles(root)), word, () => 'new');
-  return Buffer.from(gather(pieces));
+  const pieces = replaceFilesWithLink(
+    toOctets(mail),
+    root,
+    new Set(findSeparableFiles(root)),
+    word,
+    () => 'new',
+  );
+  return Buffer.from(concatChunks(pieces));
 }
 
 const textsOf = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.texts;
@@ -89,8 +95,8 @@ describe('detached attachments', () => {
       '\n\ncontent of a.pdf',
       `\nContent-Transfer-Encoding: base64\n\n${content}`,
     );
-    const [found] = separateFiles(parsed(bytes(`${HEADER}${mixed('m', TEXT, file)}\n`)));
-    assert.ok(Math.abs(fileBytes(found!) - 100_000) < 100);
+    const [found] = findSeparableFiles(parsed(bytes(`${HEADER}${mixed('m', TEXT, file)}\n`)));
+    assert.ok(Math.abs(estimateFileBytes(found!) - 100_000) < 100);
   });
 });
 

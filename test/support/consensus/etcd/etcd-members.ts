@@ -13,7 +13,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { buildCommandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
@@ -21,7 +21,7 @@ import { ROOT_USER } from '#consensus/etcd/gateway-access.ts';
 import { parseEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { freePort } from '../../free-port.ts';
 import { until } from '../../gateway/until.ts';
-import { TestAuthority } from './test-authority.ts';
+import { EtcdTestCa } from './test-authority.ts';
 
 const READY_MS = 60_000; // Allows for two busy cores; a second is enough on idle ones.
 const STARTS_MAX = 3; // Another test may take a free port between choosing and using it.
@@ -47,14 +47,14 @@ interface TestMember {
 
 export class EtcdMembers {
   readonly folder: string;
-  readonly clients: TestAuthority;
-  readonly peers: TestAuthority;
+  readonly clients: EtcdTestCa;
+  readonly peers: EtcdTestCa;
   readonly administration: EtcdAdministration;
   readonly members: TestMember[];
   readonly root: ClientCredentials;
   readonly #open: { close(): void }[] = [];
 
-  private constructor(folder: string, clients: TestAuthority, peers: TestAuthority, members: TestMember[]) {
+  private constructor(folder: string, clients: EtcdTestCa, peers: EtcdTestCa, members: TestMember[]) {
     this.folder = folder;
     this.clients = clients;
     this.peers = peers;
@@ -84,8 +84,8 @@ export class EtcdMembers {
 
   static async #prepare(options: MembersOptions): Promise<EtcdMembers> {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-etcd-'));
-    const clients = new TestAuthority(folder, 'clients');
-    const peers = new TestAuthority(folder, 'peers');
+    const clients = new EtcdTestCa(folder, 'clients');
+    const peers = new EtcdTestCa(folder, 'peers');
     const ports = await Promise.all(Array.from({ length: 2 * options.count }, freePort));
     const addresses = Array.from({ length: options.count }, (_, i) => ({
       name: `m${i}-0a1b2c3d`,
@@ -120,7 +120,7 @@ export class EtcdMembers {
   run(i: number, ...more: readonly string[]): void {
     const member = this.members[i]!;
     const log = openSync(member.log, 'a');
-    const line = [...commandLine(installedVersion, member.start), ...more];
+    const line = [...buildCommandLine(installedVersion, member.start), ...more];
     member.process = spawn('setpriv', ['--pdeathsig', 'KILL', ETCD, ...line], {
       env: { PATH: process.env.PATH, ...startEnvironment(installedVersion, process.arch) },
       stdio: ['ignore', log, log],
@@ -221,7 +221,7 @@ export class EtcdMembers {
 
 function memberStart(
   options: MembersOptions,
-  { folder, clients, peers }: { folder: string; clients: TestAuthority; peers: TestAuthority },
+  { folder, clients, peers }: { folder: string; clients: EtcdTestCa; peers: EtcdTestCa },
   index: number,
   ports: readonly number[],
   self: MemberStartOptions['self'],

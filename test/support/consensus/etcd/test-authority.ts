@@ -6,7 +6,7 @@ import type { ClientCredentials } from '#consensus/etcd/endpoint.ts';
 
 const DAYS = '2';
 
-export class TestAuthority {
+export class EtcdTestCa {
   readonly certificate: string;
   readonly #folder: string;
   readonly #name: string;
@@ -27,7 +27,7 @@ export class TestAuthority {
   }
 
   /** For a client with this name. The server certificates may come from another CA. */
-  credentials(commonName: string, servers: TestAuthority = this): ClientCredentials {
+  credentials(commonName: string, servers: EtcdTestCa = this): ClientCredentials {
     const { certificate, key } = this.#issue(`client-${commonName}`, `/CN=${commonName}`, 'clientAuth');
     return {
       ca: readFileSync(servers.certificate, 'utf8'),

@@ -4,13 +4,13 @@
  */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import { recordOfEvent } from '#consensus/event-codec.ts';
+import { encodeRecord } from '#consensus/event-codec.ts';
 import type { Position } from '#consensus/event-log.ts';
 import type { KeyValueQuorum } from '#consensus/key-value-quorum.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
 import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedEventLog, type ReplicatedLogOptions } from '#consensus/replicated/replicated-event-log.ts';
-import { type KeyRing, type Signer, signerOf } from '#consensus/signing.ts';
+import { createSigner, type KeyRing, type Signer } from '#consensus/signing.ts';
 import { until } from '../../gateway/until.ts';
 import { FakeQuorum } from '../fake-quorum.ts';
 import { CLUSTER, removeFolder, scratchFolder } from '../scratch-log.ts';
@@ -59,7 +59,7 @@ export class ScratchCluster {
     const { privateKey } = generateKeyPairSync('ed25519');
     this.#keys.set(node, createPublicKey(privateKey));
     const folder = join(this.#root, node);
-    const signer = signerOf(node, privateKey);
+    const signer = createSigner(node, privateKey);
     const log = await this.open({ folder, signer }, options);
     const gateway = { folder, signer, log };
     this.gateways.push(gateway);
@@ -97,7 +97,7 @@ export class ScratchCluster {
           .map(({ log }) => log)
           .sort((a, b) => Number(b.status().localHead - a.status().localHead));
         if (!best) throw new Error('no other gateway');
-        for await (const event of best.read(from)) yield recordOfEvent(event);
+        for await (const event of best.read(from)) yield encodeRecord(event);
       },
     };
   }

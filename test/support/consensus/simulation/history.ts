@@ -10,7 +10,7 @@ export type Outcome =
   | { readonly kind: 'failed' }
   | { readonly kind: 'unknown' };
 
-export interface Told {
+export interface AppendCall {
   readonly batch: readonly NewEvent[];
   readonly expect: ExpectedVersion;
   /** The sequence number of the first call, among all calls and responses. */
@@ -21,7 +21,7 @@ export interface Told {
 }
 
 export class History {
-  readonly told: Told[] = [];
+  readonly told: AppendCall[] = [];
   #order = 0;
 
   tick(): number {
@@ -29,15 +29,21 @@ export class History {
     return this.#order;
   }
 
-  call(batch: readonly NewEvent[], expect: ExpectedVersion): Told {
-    const told: Told = { batch, expect, calledAt: this.tick(), answeredAt: 0, outcome: { kind: 'unknown' } };
-    this.told.push(told);
-    return told;
+  call(batch: readonly NewEvent[], expect: ExpectedVersion): AppendCall {
+    const call: AppendCall = {
+      batch,
+      expect,
+      calledAt: this.tick(),
+      answeredAt: 0,
+      outcome: { kind: 'unknown' },
+    };
+    this.told.push(call);
+    return call;
   }
 
-  answer(told: Told, outcome: Outcome): void {
-    told.outcome = outcome;
-    told.answeredAt = this.tick();
+  answer(call: AppendCall, outcome: Outcome): void {
+    call.outcome = outcome;
+    call.answeredAt = this.tick();
   }
 
   /**
@@ -56,16 +62,16 @@ export class History {
       }
     }
     const positions = this.#checkOrigin(longest.filter(isOurs));
-    for (const told of this.told) checkTold(told, positions, longest);
+    for (const call of this.told) checkCall(call, positions, longest);
     this.#checkOrder();
   }
 
   /** Every event was requested by a caller, and appears once. */
   #checkOrigin(events: readonly StoredEvent[]): Map<string, bigint> {
-    const asked = new Set(this.told.flatMap(({ batch }) => batch.map(({ id }) => id)));
+    const requested = new Set(this.told.flatMap(({ batch }) => batch.map(({ id }) => id)));
     const positions = new Map<string, bigint>();
     for (const { id, position } of events) {
-      assert.ok(asked.has(id), `nobody asked for event ${position}`);
+      assert.ok(requested.has(id), `nobody asked for event ${position}`);
       assert.ok(!positions.has(id), `event ${position} stands at ${positions.get(id)}, too`);
       positions.set(id, position);
     }
@@ -75,9 +81,9 @@ export class History {
   /** ack(A) before call(B) means position(A) < position(B). */
   #checkOrder(): void {
     const recorded = this.told.filter(({ outcome }) => outcome.kind === 'recorded');
-    const steps = recorded.flatMap((told) => [
-      { at: told.calledAt, told, isCall: true },
-      { at: told.answeredAt, told, isCall: false },
+    const steps = recorded.flatMap((call) => [
+      { at: call.calledAt, told: call, isCall: true },
+      { at: call.answeredAt, told: call, isCall: false },
     ]);
     let highest = 0n;
     for (const { told, isCall } of steps.sort((a, b) => a.at - b.at)) {
@@ -85,9 +91,9 @@ export class History {
       if (isCall) Object.assign(told, { highestBefore: highest });
       else if (appended.last > highest) highest = appended.last;
     }
-    for (const told of recorded) {
-      const { appended } = told.outcome as Extract<Outcome, { kind: 'recorded' }>;
-      const { highestBefore } = told as Told & { highestBefore: bigint };
+    for (const call of recorded) {
+      const { appended } = call.outcome as Extract<Outcome, { kind: 'recorded' }>;
+      const { highestBefore } = call as AppendCall & { highestBefore: bigint };
       assert.ok(
         appended.first > highestBefore,
         `${appended.first} was called after ${highestBefore} was answered`,
@@ -127,14 +133,15 @@ function checkChain(log: readonly StoredEvent[]): void {
   }
 }
 
-function checkTold(told: Told, positions: ReadonlyMap<string, bigint>, log: readonly StoredEvent[]): void {
-  const { batch, expect, outcome } = told;
+function checkCall(
+  call: AppendCall,
+  positions: ReadonlyMap<string, bigint>,
+  log: readonly StoredEvent[],
+): void {
+  const { batch, expect, outcome } = call;
   const found = batch.map(({ id }) => positions.get(id));
-  const standing = found.filter((position) => position !== undefined);
-  assert.ok(
-    standing.length === 0 || standing.length === batch.length,
-    'a batch is recorded whole or not at all',
-  );
+  const stored = found.filter((position) => position !== undefined);
+  assert.ok(stored.length === 0 || stored.length === batch.length, 'a batch is recorded whole or not at all');
   if (outcome.kind === 'recorded') {
     const { first, last } = outcome.appended;
     assert.deepEqual(
@@ -144,9 +151,9 @@ function checkTold(told: Told, positions: ReadonlyMap<string, bigint>, log: read
     );
   }
   if (outcome.kind === 'refused' || outcome.kind === 'failed') {
-    assert.equal(standing.length, 0, `an event that was ${outcome.kind} stands at ${standing[0]}`);
+    assert.equal(stored.length, 0, `an event that was ${outcome.kind} stands at ${stored[0]}`);
   }
-  if (standing.length === 0 || expect === 'any') return;
+  if (stored.length === 0 || expect === 'any') return;
   const first = found[0]!;
   if ('head' in expect) assert.equal(first, expect.head + 1n, 'the expected head was the head');
   else {

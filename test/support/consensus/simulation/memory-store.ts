@@ -2,7 +2,7 @@
  * A gateway's local log in memory: the state that survives a crash, and one incarnation's handle on it. A write takes
  * some time, and is either complete or absent if the gateway dies during it.
  */
-import { damaged, NO_HASH } from '#consensus/event-codec.ts';
+import { damagedEventError, NO_HASH } from '#consensus/event-codec.ts';
 import type { SealedEvent } from '#consensus/event-group.ts';
 import type { Head, Position, StoredEvent } from '#consensus/event-log.ts';
 import type { ReplicaStore } from '#consensus/replicated/replica-store.ts';
@@ -46,7 +46,7 @@ export class MemoryStore implements ReplicaStore {
     return this.#log.head;
   }
 
-  async admit(): Promise<void> {}
+  async checkWritable(): Promise<void> {}
 
   exclusive<T>(run: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(run);
@@ -66,11 +66,11 @@ export class MemoryStore implements ReplicaStore {
 
   async eventAt(position: Position): Promise<StoredEvent> {
     const event = this.#log.events[Number(position) - 1];
-    if (!event) throw damaged(position, 'is missing');
+    if (!event) throw damagedEventError(position, 'is missing');
     return event;
   }
 
-  async positionsOfIds(ids: readonly string[]): Promise<(Position | null)[]> {
+  async findPositions(ids: readonly string[]): Promise<(Position | null)[]> {
     return ids.map((id) => this.#log.ids.get(id) ?? null);
   }
 

@@ -2,7 +2,7 @@
  * The faults of a run: partitions, lost majorities, crashes, broken watches, compaction, a full store, trimming, and
  * occasionally an intruder with access to the quorum.
  */
-import { encodeCanonical, hashOf, recordOf } from '#consensus/event-codec.ts';
+import { buildRecord, encodeCanonical, sha256Digest } from '#consensus/event-codec.ts';
 import type { Head } from '#consensus/event-log.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { decodeAck, decodeHead, encodeHead, eventKey } from '#consensus/replicated/quorum-keys.ts';
@@ -27,12 +27,12 @@ export class Nemesis {
   /** True if nothing can be appended after the intrusion, which every gateway must report. */
   isBlocking = false;
   readonly #context: NemesisContext;
-  readonly #deeds: readonly (() => Promise<void>)[];
+  readonly #faults: readonly (() => Promise<void>)[];
   #stopped = false;
 
   constructor(context: NemesisContext) {
     this.#context = context;
-    this.#deeds = [
+    this.#faults = [
       () => this.#cutOne(),
       () => this.#loseMajority(),
       async () => context.restart(context.chance.oneOf(context.gateways)),
@@ -46,11 +46,11 @@ export class Nemesis {
   async run(): Promise<void> {
     const { clock, chance, isRogueCertain } = this.#context;
     const rogueAfter = isRogueCertain || chance.happens(ROGUE_RATE) ? 1 + chance.below(4) : -1;
-    for (let deed = 1; !this.#stopped; deed++) {
+    for (let round = 1; !this.#stopped; round++) {
       await clock.wait(10 + chance.next() * 200);
       if (this.#stopped) return;
-      if (deed === rogueAfter) this.#intrude();
-      else await chance.oneOf(this.#deeds)();
+      if (round === rogueAfter) this.#intrude();
+      else await chance.oneOf(this.#faults)();
     }
   }
 
@@ -114,9 +114,9 @@ export class Nemesis {
   #intrude(): void {
     const { quorum, chance } = this.#context;
     if (quorum.store.full) return;
-    const deeds = [() => this.#forge(), () => this.#replay(), () => this.#delete(), () => this.#alter()];
+    const intrusions = [() => this.#forge(), () => this.#replay(), () => this.#delete(), () => this.#alter()];
     try {
-      chance.oneOf(this.#context.isRogueCertain ? deeds.slice(0, 2) : deeds)();
+      chance.oneOf(this.#context.isRogueCertain ? intrusions.slice(0, 2) : intrusions)();
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
     }
@@ -134,8 +134,8 @@ export class Nemesis {
       ...{ payload: Buffer.from('{}'), position: position + 1n, version: 1, generation: 1, node: 'g1', prev },
     };
     const canonical = encodeCanonical(event);
-    const hash = hashOf(canonical);
-    this.#putAsHead(recordOf(canonical, hash, Buffer.alloc(64)), {
+    const hash = sha256Digest(canonical);
+    this.#putAsHead(buildRecord(canonical, hash, Buffer.alloc(64)), {
       position: event.position,
       hash,
       generation: 1,

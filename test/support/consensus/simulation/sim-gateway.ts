@@ -17,7 +17,7 @@ import type { Chance, SimClock } from './sim-clock.ts';
 
 export const SIM_TIMING = {
   pollMs: 400,
-  lookTimeoutMs: 300,
+  pollTimeoutMs: 300,
   txnTimeoutMs: 500,
   appendTimeoutMs: 1500,
   backoffMsMin: 5,
@@ -82,7 +82,7 @@ export class SimGateway {
       after: (delayMs: number, run: () => void) => clock.after(delayMs, () => store.alive && run()),
     };
     const signer: Signer = { node, sign: (message) => simSignature(node, message) };
-    const holds = ({ node: by, hash, signature }: StoredEvent): boolean =>
+    const hasValidSignature = ({ node: by, hash, signature }: StoredEvent): boolean =>
       simSignature(by, hash).equals(signature);
     const wired = control === 'head-compare' ? withoutHeadCompare(client) : client;
     this.#store = store;
@@ -94,8 +94,8 @@ export class SimGateway {
       clusterId: CLUSTER,
       generation: 1,
       signer,
-      verify: control === 'signatures' ? () => true : holds,
-      follows: control === 'chain' ? unchained : decodeNextEvent,
+      verify: control === 'signatures' ? () => true : hasValidSignature,
+      decodeNext: control === 'chain' ? unchained : decodeNextEvent,
       changesKeys: () => false,
       mayWrite: () => true,
       onStored: () => {},
@@ -104,7 +104,7 @@ export class SimGateway {
       timing: SIM_TIMING,
     });
     const head = () => store.head;
-    this.#acks = new AckWriter({ quorum: client, node, clock: own, head, everyMs: 500, timeoutMs: 500 });
+    this.#acks = new AckWriter({ quorum: client, node, clock: own, head, intervalMs: 500, timeoutMs: 500 });
     void this.replica.start();
     this.#acks.start();
   }
@@ -115,12 +115,12 @@ function withoutIds(store: MemoryStore): ReplicaStore {
     get head() {
       return store.head;
     },
-    admit: () => store.admit(),
+    checkWritable: () => store.checkWritable(),
     exclusive: (run) => store.exclusive(run),
     write: (build) => store.write(build),
     eventAt: (position) => store.eventAt(position),
     streamVersion: (stream) => store.streamVersion(stream),
-    positionsOfIds: async (ids) => ids.map(() => null),
+    findPositions: async (ids) => ids.map(() => null),
   };
 }
 

@@ -6,9 +6,9 @@ import type { ExpectedVersion, LogError, NewEvent } from '#consensus/event-log.t
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { FakeQuorum } from '../fake-quorum.ts';
-import { chanceOfFaults, type FaultRates, NO_FAULTS, type QuorumFaults } from '../quorum-faults.ts';
+import { type FaultRates, NO_FAULTS, type QuorumFaults, randomFaults } from '../quorum-faults.ts';
 import { CLUSTER } from '../scratch-log.ts';
-import { History, type Outcome, type Told } from './history.ts';
+import { type AppendCall, History, type Outcome } from './history.ts';
 import { Nemesis } from './nemesis.ts';
 import { Chance, SimClock } from './sim-clock.ts';
 import { type Control, SIM_TIMING, SimGateway } from './sim-gateway.ts';
@@ -38,7 +38,7 @@ class Simulation {
   readonly #history = new History();
   readonly #gateways: SimGateway[] = [];
   readonly #control: Control;
-  #calm = false;
+  #isCalm = false;
   #ids = 0;
   readonly #deaths = new Map<SimGateway, { died: Promise<'died'>; die: (value: 'died') => void }>();
 
@@ -86,11 +86,11 @@ class Simulation {
       Array.from({ length: 1 + chance.below(2) }, () => this.#caller(gateway, 2 + chance.below(4))),
     );
     await Promise.all([nemesis.run(), Promise.all(callers).then(() => nemesis.stop())]);
-    this.#calm = true;
+    this.#isCalm = true;
     await this.#settle(nemesis.isBlocking);
     for (const { node, replica } of this.#gateways) {
-      const { warning: told } = replica.tamper;
-      if (nemesis.rogue === null && told !== '') throw new Error(`${node} cries wolf: ${told}`);
+      const { warning } = replica.tamper;
+      if (nemesis.rogue === null && warning !== '') throw new Error(`${node} cries wolf: ${warning}`);
     }
     this.#history.check(this.#gateways.map(({ disk }) => disk.events));
     const events = Math.max(...this.#gateways.map(({ disk }) => disk.events.length));
@@ -105,10 +105,10 @@ class Simulation {
     if (!isBlocked) {
       await Promise.all(
         this.#gateways.map(async (gateway) => {
-          const told = this.#history.call([this.#draft('last')], 'any');
-          this.#history.answer(told, await this.#ask(gateway, told));
-          if (told.outcome.kind !== 'recorded')
-            throw new Error(`${gateway.node} cannot append: ${told.outcome.kind}`);
+          const call = this.#history.call([this.#draft('last')], 'any');
+          this.#history.answer(call, await this.#append(gateway, call));
+          if (call.outcome.kind !== 'recorded')
+            throw new Error(`${gateway.node} cannot append: ${call.outcome.kind}`);
         }),
       );
     }
@@ -135,18 +135,18 @@ class Simulation {
       if (chance.happens(0.5)) await this.#clock.wait(chance.next() * 150);
       const stream = `s${chance.below(3)}`;
       const batch = Array.from({ length: 1 + chance.below(3) }, () => this.#draft(stream));
-      const told = this.#history.call(batch, this.#expectation(gateway, stream));
-      this.#history.answer(told, await this.#persist(gateway, told));
+      const call = this.#history.call(batch, this.#expectation(gateway, stream));
+      this.#history.answer(call, await this.#persist(gateway, call));
     }
   }
 
   /** Appends, and often retries after an unclear response, perhaps on another gateway and sometimes on two at once. */
-  async #persist(gateway: SimGateway, told: Told): Promise<Outcome> {
+  async #persist(gateway: SimGateway, call: AppendCall): Promise<Outcome> {
     const chance = this.#chance;
-    if (chance.happens(0.1)) return this.#askTwo(told);
+    if (chance.happens(0.1)) return this.#appendOnTwo(call);
     let wasUnclear = false;
     for (;;) {
-      const outcome = await this.#ask(chance.happens(0.3) ? chance.oneOf(this.#gateways) : gateway, told);
+      const outcome = await this.#append(chance.happens(0.3) ? chance.oneOf(this.#gateways) : gateway, call);
       if (outcome.kind === 'failed' && wasUnclear) return { kind: 'unknown' };
       if (outcome.kind !== 'unknown') return outcome;
       wasUnclear = true;
@@ -154,15 +154,15 @@ class Simulation {
     }
   }
 
-  async #askTwo(told: Told): Promise<Outcome> {
-    const [one, two] = [this.#chance.oneOf(this.#gateways), this.#chance.oneOf(this.#gateways)];
-    const outcomes = await Promise.all([this.#ask(one, told), this.#ask(two, told)]);
+  async #appendOnTwo(call: AppendCall): Promise<Outcome> {
+    const [gatewayA, gatewayB] = [this.#chance.oneOf(this.#gateways), this.#chance.oneOf(this.#gateways)];
+    const outcomes = await Promise.all([this.#append(gatewayA, call), this.#append(gatewayB, call)]);
     const recorded = outcomes.filter((outcome) => outcome.kind === 'recorded');
     if (recorded.length === 2 && recorded[0]!.appended.first !== recorded[1]!.appended.first) {
       throw new Error('the same ids were recorded twice');
     }
     if (recorded[0]) {
-      if (outcomes.some((outcome) => isOutrun(outcome, told.expect))) throw new Error('recorded and refused');
+      if (outcomes.some((outcome) => isOutrun(outcome, call.expect))) throw new Error('recorded and refused');
       return recorded[0];
     }
     const [first] = outcomes;
@@ -171,7 +171,7 @@ class Simulation {
       : { kind: 'unknown' };
   }
 
-  async #ask(gateway: SimGateway, { batch, expect }: Told): Promise<Outcome> {
+  async #append(gateway: SimGateway, { batch, expect }: AppendCall): Promise<Outcome> {
     const { died } = this.#deaths.get(gateway)!;
     try {
       const appended = await Promise.race([gateway.append(batch, expect), died]);
@@ -212,11 +212,11 @@ class Simulation {
       watchShuffled: some(0.5),
       watchBroken: some(0.1),
     };
-    const wild = chanceOfFaults(rates, next);
-    const now = (): QuorumFaults => (this.#calm ? NO_FAULTS : wild);
+    const faulty = randomFaults(rates, next);
+    const now = (): QuorumFaults => (this.#isCalm ? NO_FAULTS : faulty);
     return {
-      latencyMs: () => wild.latencyMs(),
-      lateMs: () => wild.lateMs(),
+      latencyMs: () => faulty.latencyMs(),
+      lateMs: () => faulty.lateMs(),
       fate: (kind) => now().fate(kind),
       deliver: (revision, history) => now().deliver(revision, history),
       breakWatch: () => now().breakWatch(),
@@ -226,7 +226,8 @@ class Simulation {
   async *#segments(own: SimGateway, from: bigint): AsyncGenerator<Buffer> {
     const others = this.#gateways.filter((gateway) => gateway !== own);
     await this.#clock.wait(this.#chance.next() * 10);
-    if (!this.#calm && this.#chance.happens(0.2)) throw new QuorumError('unavailable', 'no gateway answers');
+    if (!this.#isCalm && this.#chance.happens(0.2))
+      throw new QuorumError('unavailable', 'no gateway answers');
     yield* this.#chance.oneOf(others).disk.records.slice(Number(from) - 1);
   }
 

@@ -4,7 +4,7 @@ import { ZipFile } from 'yazl';
 
 const RELATIONSHIPS = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
 
-export function zipOf(parts: Readonly<Record<string, string>>): Promise<Buffer> {
+export function buildZip(parts: Readonly<Record<string, string>>): Promise<Buffer> {
   const zip = new ZipFile();
   for (const [path, text] of Object.entries(parts)) zip.addBuffer(Buffer.from(text), path);
   zip.end();
@@ -12,12 +12,12 @@ export function zipOf(parts: Readonly<Record<string, string>>): Promise<Buffer> 
 }
 
 /** `sheets` has the XML inside each `worksheet` element, and `strings` that inside each shared string. */
-export function workbookOf(
+export function buildWorkbook(
   sheets: Readonly<Record<string, string>>,
   strings: readonly string[] = [],
 ): Promise<Buffer> {
   const names = Object.keys(sheets);
-  return zipOf({
+  return buildZip({
     'xl/workbook.xml': `<workbook xmlns:r="${RELATIONSHIPS}"><sheets>${names
       .map((name, n) => `<sheet name="${name}" sheetId="${n + 1}" r:id="rId${n}"/>`)
       .join('')}</sheets></workbook>`,
@@ -37,7 +37,7 @@ export function workbookOf(
 }
 
 /** A sheet with inline strings. */
-export const sheetOf = (rows: readonly (readonly string[])[]): string =>
+export const buildSheet = (rows: readonly (readonly string[])[]): string =>
   `<sheetData>${rows
     .map(
       (cells) => `<row>${cells.map((text) => `<c t="inlineStr"><is><t>${text}</t></is></c>`).join('')}</row>`,

@@ -10,10 +10,10 @@ import {
 import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type Made, NOW } from '../formats/crypto/x509/made-certificate.ts';
+import { NOW, type TestCertificate } from '../formats/crypto/x509/made-certificate.ts';
 import { ccadbReport } from './root-lists.ts';
 
-export function listOf(...roots: (Made & { readonly distrustAfter?: number })[]): RootList {
+export function toRootList(...roots: (TestCertificate & { readonly distrustAfter?: number })[]): RootList {
   const report = ccadbReport(...roots.map(({ certificate }) => ({ certificate: certificate.der })));
   return {
     origin: { kind: 'file', name: 'roots.csv', asOf: NOW },

@@ -3,15 +3,16 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { buildSbom, formatSbom, withDebianPackages } from '../../../../deploy/debian/bill-of-materials.ts';
+import { findComponents } from '../../../../deploy/debian/components.ts';
+import { checkLicences, copyrightText, readLicenceText } from '../../../../deploy/debian/licences.ts';
 import {
-  billOfMaterials,
-  billText,
-  withDebianPackages,
-} from '../../../../deploy/debian/bill-of-materials.ts';
-import { componentsOf } from '../../../../deploy/debian/components.ts';
-import { checkLicences, copyrightText, licenceTextOf } from '../../../../deploy/debian/licences.ts';
-import { licenceAt, lockfileOf, nameAt, neededPackages } from '../../../../deploy/debian/lockfile.ts';
-import { putFile } from '../../../../deploy/debian/tree.ts';
+  neededPackages,
+  packageLicence,
+  packageName,
+  readLockfile,
+} from '../../../../deploy/debian/lockfile.ts';
+import { writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-parts-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -30,21 +31,21 @@ function example(b: { license?: string } = { license: 'ISC' }) {
     ['zod', 'react', 'rolldown', 'tool', 'b'].map((n) => [`node_modules/${n}`, mit]),
   );
   const packages = { '': { dependencies: { '@x/a': '1' } }, ...shipped, ...others };
-  putFile(sources, 'package-lock.json', JSON.stringify({ packages }));
+  writeTreeFile(sources, 'package-lock.json', JSON.stringify({ packages }));
   for (const [path, entry] of Object.entries({ ...shipped, ...others }))
     for (const place of path in shipped ? [sources, program] : [sources])
-      putFile(place, `${path}/package.json`, JSON.stringify(entry));
-  putFile(program, 'node_modules/@x/a/LICENSE.md', 'The text of a.');
-  putFile(program, 'dist/main.js', '// node/main.ts\n// node_modules/zod/v4/core.js\n');
-  putFile(program, 'admin-ui/dist/licenses.md', '## react - 1.0.0 (MIT)\n');
-  return { sources, program, found: () => componentsOf(program, sources) };
+      writeTreeFile(place, `${path}/package.json`, JSON.stringify(entry));
+  writeTreeFile(program, 'node_modules/@x/a/LICENSE.md', 'The text of a.');
+  writeTreeFile(program, 'dist/main.js', '// node/main.ts\n// node_modules/zod/v4/core.js\n');
+  writeTreeFile(program, 'admin-ui/dist/licenses.md', '## react - 1.0.0 (MIT)\n');
+  return { sources, program, found: () => findComponents(program, sources) };
 }
 
 describe('the components of a package', () => {
   it('are those shipped or bundled, each with its location and licence text', () => {
     const { parts } = example().found();
     assert.deepEqual(
-      parts.map(({ ref, paths, needs }) => [ref, ...paths, ...needs].join(' ')),
+      parts.map(({ ref, paths, dependencies }) => [ref, ...paths, ...dependencies].join(' ')),
       [
         'pkg:npm/%40x/a@1.0.0 node_modules/@x/a pkg:npm/b@2.0.0',
         'pkg:npm/b@2.0.0 node_modules/@x/a/node_modules/b',
@@ -60,7 +61,7 @@ describe('the components of a package', () => {
   it('include the snapshot of public roots, with its source and licence', () => {
     const { sources, found } = example();
     const path = 'node/admin/features/pki/public-roots/snapshot.json';
-    putFile(sources, path, readFileSync(path));
+    writeTreeFile(sources, path, readFileSync(path));
     const { parts } = found();
     checkLicences(parts);
     assert.match(
@@ -72,7 +73,7 @@ describe('the components of a package', () => {
   it('are only those that the program can reach', () => {
     const { sources } = example();
     assert.deepEqual(
-      [...neededPackages(lockfileOf(sources), sources)],
+      [...neededPackages(readLockfile(sources), sources)],
       ['node_modules/@x/a', 'node_modules/@x/a/node_modules/b'],
     );
   });
@@ -86,31 +87,35 @@ describe('the components of a package', () => {
   });
 
   it("have allowed licences in the project's own lockfile", () => {
-    const lockfile = lockfileOf('.');
+    const lockfile = readLockfile('.');
     const parts = [...neededPackages(lockfile, '.')].map((path) => {
-      const licence = licenceAt(lockfile, path);
-      return { name: nameAt(path), licence, text: licenceTextOf(path, licence), paths: [path] };
+      const licence = packageLicence(lockfile, path);
+      return { name: packageName(path), licence, text: readLicenceText(path, licence), paths: [path] };
     });
     assert.ok(parts.some(({ name }) => name === 'openpgp'));
     checkLicences(parts);
   });
 
   it('fail the build on an unknown binary or package', () => {
-    const [one, two] = [example(), example()];
-    putFile(one.program, 'node_modules/@x/a/lib/fast.wasm', '');
-    assert.throws(one.found, /fast\.wasm/);
-    putFile(two.program, 'node_modules/stranger/package.json', '{}');
-    assert.throws(two.found, /stranger is not in the lockfile/);
+    const [first, second] = [example(), example()];
+    writeTreeFile(first.program, 'node_modules/@x/a/lib/fast.wasm', '');
+    assert.throws(first.found, /fast\.wasm/);
+    writeTreeFile(second.program, 'node_modules/stranger/package.json', '{}');
+    assert.throws(second.found, /stranger is not in the lockfile/);
   });
 });
 
 describe('the SBOM of an image', () => {
   const { parts, direct } = example().found();
-  const bill = billOfMaterials(parts, direct, SOURCE);
+  const bill = buildSbom(parts, direct, SOURCE);
   const image = { name: 'sealgate', type: 'container', root: join(folder, 'image') } as const;
   const entry = (name: string, status = 'install ok installed'): string =>
     `Package: ${name}\nStatus: ${status}\nArchitecture: amd64\nVersion: 1:2+b1\nDescription: x\n Version: 9\n\n`;
-  putFile(image.root, 'usr/share/doc/libc++/copyright', 'Files: *\nLicense: MIT\n\nLicense: MIT\n text\n');
+  writeTreeFile(
+    image.root,
+    'usr/share/doc/libc++/copyright',
+    'Files: *\nLicense: MIT\n\nLicense: MIT\n text\n',
+  );
 
   it('adds the installed Debian packages and has a different serial number', () => {
     const whole = withDebianPackages(
@@ -124,7 +129,7 @@ describe('the SBOM of an image', () => {
       [purl, licenses],
       ['pkg:deb/debian/libc%2B%2B@1%3A2%2Bb1?arch=amd64', [{ license: { name: 'MIT' } }]],
     );
-    assert.notEqual(JSON.parse(billText(whole)).serialNumber, JSON.parse(billText(bill)).serialNumber);
+    assert.notEqual(JSON.parse(formatSbom(whole)).serialNumber, JSON.parse(formatSbom(bill)).serialNumber);
   });
 
   it('is refused if a copyright file was removed', () => {

@@ -8,8 +8,8 @@ import { optionName } from '#node/admin/cli/core/command.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { bashCompletion } from '../../../../deploy/debian/completion.ts';
 import { shippedDocs } from '../../../../deploy/debian/documentation.ts';
-import { putProvenance } from '../../../../deploy/debian/provenance.ts';
-import { putFile } from '../../../../deploy/debian/tree.ts';
+import { writeProvenance } from '../../../../deploy/debian/provenance.ts';
+import { writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
 describe('completion in bash', () => {
   /** The completions offered at the end of each line. */
@@ -22,7 +22,7 @@ describe('completion in bash', () => {
     return execFileSync('bash', { input, encoding: 'utf8' })
       .split('\n')
       .slice(0, -1)
-      .map((said) => said.split(' ').filter(Boolean));
+      .map((command) => command.split(' ').filter(Boolean));
   }
 
   it('offers the subcommands and options of every command', async () => {
@@ -70,8 +70,8 @@ describe('provenance', () => {
   it('records the hash, and keeps SHA256SUMS in step with the files', () => {
     const source = { commit: 'c'.repeat(40), dirty: true, seconds: 0, version: '1' };
     const make = (name: string, text: string): void => {
-      putFile(folder, name, text);
-      putProvenance([join(folder, name)], { kind: 'test', source, tools: {} });
+      writeTreeFile(folder, name, text);
+      writeProvenance([join(folder, name)], { kind: 'test', source, tools: {} });
     };
     for (const name of ['gone', 'kept', 'again']) make(name, 'first');
     rmSync(join(folder, 'gone'));

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { normaliseTree, putFile } from '../../../../deploy/debian/tree.ts';
+import { normaliseTree, writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
 const SETTINGS = 'etc/sealgate/sealgate.yaml';
 
@@ -19,15 +19,15 @@ describe('an older package', () => {
       .replaceAll('@VERSION@', version)
       .replaceAll('@PROGRAM@', program)
       .replace(/(?<!data:) (?=\/(var|etc|usr)\/)/g, ' $DPKG_ROOT');
-    putFile(
+    writeTreeFile(
       tree,
       'DEBIAN/control',
       `Package: sealgate\nVersion: ${version}\nArchitecture: all\nMaintainer: x\nDescription: x\n`,
     );
-    putFile(tree, 'DEBIAN/conffiles', `/${SETTINGS}\n`);
-    putFile(tree, 'DEBIAN/preinst', preinst, 0o755);
-    putFile(tree, SETTINGS, 'data: /var/lib/sealgate\n');
-    putFile(tree, 'usr/lib/sealgate/program.sha256', `${program}\n`);
+    writeTreeFile(tree, 'DEBIAN/conffiles', `/${SETTINGS}\n`);
+    writeTreeFile(tree, 'DEBIAN/preinst', preinst, 0o755);
+    writeTreeFile(tree, SETTINGS, 'data: /var/lib/sealgate\n');
+    writeTreeFile(tree, 'usr/lib/sealgate/program.sha256', `${program}\n`);
     normaliseTree(tree, 0);
     execFileSync('dpkg-deb', ['-Znone', '--root-owner-group', '-b', tree, `${tree}.deb`]);
     return `${tree}.deb`;
@@ -37,7 +37,7 @@ describe('an older package', () => {
   /** A machine with the newest package and these files. Its dpkg returns whether it succeeded. */
   function machine(files: Record<string, string>) {
     const root = mkdtempSync(join(folder, 'machine-'));
-    putFile(root, 'var/lib/dpkg/status', '');
+    writeTreeFile(root, 'var/lib/dpkg/status', '');
     const dpkg = (words: string[], env = {}): boolean => {
       const inFolder = [
         `--root=${root}`,
@@ -52,7 +52,7 @@ describe('an older package', () => {
       return status === 0;
     };
     assert.ok(dpkg(['-i', newest]));
-    for (const [path, text] of Object.entries(files)) putFile(root, path, text);
+    for (const [path, text] of Object.entries(files)) writeTreeFile(root, path, text);
     return dpkg;
   }
   const DATA = { 'var/lib/sealgate/queue/mail': '' };

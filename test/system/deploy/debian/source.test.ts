@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { sourceOf } from '../../../../deploy/debian/source.ts';
+import { resolveSource } from '../../../../deploy/debian/source.ts';
 
 function assertAscending(versions: readonly string[]): void {
   for (const [index, later] of versions.slice(1).entries())
@@ -21,7 +21,7 @@ describe('the version of a package', () => {
   const git = (...words: string[]) =>
     execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@b.example', ...words], { cwd: root, env });
   const commit = () => git('commit', '-q', '--allow-empty', '-m', 'x');
-  const version = (): string => sourceOf({}, root).version;
+  const version = (): string => resolveSource({}, root).version;
   git('init', '-q');
   writeFileSync(join(root, 'package.json'), '{"version":"0.1.0"}');
   git('add', '.');
@@ -36,7 +36,7 @@ describe('the version of a package', () => {
     versions.push(version(), '0.1.1');
     assert.match(versions.join(' '), /\+9\.g\w{8} 0\.1\.0\+9\.g\w{8}\.dirty 0\.1\.0\+10\.g\w{8} /);
     assertAscending(versions);
-    assert.equal(sourceOf({ commit: 'HEAD~' }, root).version, versions[1]);
+    assert.equal(resolveSource({ commit: 'HEAD~' }, root).version, versions[1]);
   });
 
   it('sorts a prerelease after earlier releases and before its own', () => {
@@ -53,12 +53,12 @@ describe('the version of a package', () => {
 
   it('is rejected if it is not valid for dpkg, a file name or a script', () => {
     for (const given of ['v1', '1 2', '1/../2', '1"$(x)', ''])
-      assert.throws(() => sourceOf({ version: given }, root), /is not a valid version/);
+      assert.throws(() => resolveSource({ version: given }, root), /is not a valid version/);
   });
 
   it('is not guessed in a shallow clone', () => {
     git('clone', '-q', '--depth=1', `file://${root}`, 'shallow');
-    assert.throws(() => sourceOf({}, join(root, 'shallow')), /shallow/);
-    assert.equal(sourceOf({ version: '2.0~rc1' }, join(root, 'shallow')).version, '2.0~rc1');
+    assert.throws(() => resolveSource({}, join(root, 'shallow')), /shallow/);
+    assert.equal(resolveSource({ version: '2.0~rc1' }, join(root, 'shallow')).version, '2.0~rc1');
   });
 });

@@ -7,8 +7,8 @@ import { publishRules } from '../../../support/gateway/dkim-stage.ts';
 import { addOurDomain } from '../../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../../support/gateway/run-gateway.ts';
 import { until } from '../../../support/gateway/until.ts';
-import { SmtpTalk } from '../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsAuthority, tlsAuthority } from '../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, tlsCa } from '../../../support/node/mail/receive/tls-authority.ts';
 import { untilStartTls } from '../starttls-ready.ts';
 import { type ExchangeOnline, exchangeOnline, type Tenant } from './exchange-online.ts';
 
@@ -37,7 +37,7 @@ export interface CloudStage {
   readonly gateway: Gateway;
   readonly exchange: ExchangeOnline;
   /** Stands in for a publicly trusted CA. */
-  readonly world: TlsAuthority;
+  readonly world: TlsCa;
   row(name: string): Promise<CloudServerRow>;
   remove(): Promise<void>;
 }
@@ -46,23 +46,23 @@ const NOTHING = [{ actions: [{ do: 'nothing' as const }] }];
 
 /** Google is added last, and only a cloud server may send to an external recipient. */
 async function knowsGoogle({ outsidePort }: Gateway): Promise<boolean> {
-  const talk = await SmtpTalk.to(outsidePort, '127.0.0.1', '127.0.0.2');
+  const smtp = await RawSmtpClient.to(outsidePort, '127.0.0.1', '127.0.0.2');
   try {
-    await talk.expect(220);
-    await talk.says('EHLO client.example', 250);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls();
-    await talk.says('EHLO client.example', 250);
-    await talk.says('MAIL FROM:<someone@school.example>', 250);
-    talk.raw('RCPT TO:<someone@elsewhere.example>\r\n');
-    return (await talk.answer())?.code === 250;
+    await smtp.expect(220);
+    await smtp.says('EHLO client.example', 250);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls();
+    await smtp.says('EHLO client.example', 250);
+    await smtp.says('MAIL FROM:<someone@school.example>', 250);
+    smtp.raw('RCPT TO:<someone@elsewhere.example>\r\n');
+    return (await smtp.answer())?.code === 250;
   } finally {
-    talk.close();
+    smtp.close();
   }
 }
 
 export async function cloudStage(): Promise<CloudStage> {
-  const world = tlsAuthority('World');
+  const world = tlsCa('World');
   const roots = join(world.folder, 'world.pem');
   writeFileSync(roots, world.root);
   process.env.NODE_EXTRA_CA_CERTS = roots; // For the gateway's processes, which use Node's trust store.
@@ -75,7 +75,7 @@ export async function cloudStage(): Promise<CloudStage> {
     await addOurDomain(gateway, domain);
   const back = { host: 'localhost', relayHost: 'localhost', port: exchange.port };
   const add = (name: string, settings: object): Promise<unknown> =>
-    gateway.admin.change('cloud.add', {
+    gateway.admin.mutate('cloud.add', {
       name,
       settings: cloudSettingsSchema.parse({ ...back, ...settings }),
     });

@@ -6,7 +6,7 @@
 import type { TLSSocket } from 'node:tls';
 import SMTPConnection from 'nodemailer/lib/smtp-connection/index.js';
 import { SMTPServer } from 'smtp-server';
-import type { TlsAuthority, TlsIdentity } from '../../../support/node/mail/receive/tls-authority.ts';
+import type { TlsCa, TlsIdentity } from '../../../support/node/mail/receive/tls-authority.ts';
 
 export interface Tenant {
   readonly id: string;
@@ -45,10 +45,7 @@ export interface ExchangeOnline {
 
 export const CLOUD_NAME = 'mail.protection.outlook.com';
 
-export async function exchangeOnline(
-  world: TlsAuthority,
-  tenants: readonly Tenant[],
-): Promise<ExchangeOnline> {
+export async function exchangeOnline(world: TlsCa, tenants: readonly Tenant[]): Promise<ExchangeOnline> {
   const server = world.issue(['localhost'], { use: 'serverAuth' });
   const client = world.issue([CLOUD_NAME]);
   const returned: ReturnedMail[] = [];

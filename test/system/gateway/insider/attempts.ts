@@ -40,11 +40,11 @@ export const MUST_ASK: readonly string[] = [
   'notices.setTemplate',
 ];
 
-const explain = (why: string, procedures: string): [string, string][] =>
-  procedures.split(/\s+/).map((name) => [name, why]);
+const explain = (reason: string, procedures: string): [string, string][] =>
+  procedures.split(/\s+/).map((name) => [name, reason]);
 
 /** Procedures, or whole topics, that are not tried, and why. */
-export const NOT_TRIED: ReadonlyMap<string, string> = new Map([
+export const NOT_ATTEMPTED: ReadonlyMap<string, string> = new Map([
   ...explain('concerns only the caller’s own account', 'session'),
   ...explain(
     'needs a cluster; only cluster.token admits a machine',

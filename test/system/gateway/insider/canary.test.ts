@@ -12,12 +12,12 @@ import { awaitRestart } from '#node/admin/cli/commands/config-outcome.ts';
 import { createApi } from '#node/admin/client/api.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import type { Procedure } from '#node/admin/server/api/access-rules.ts';
-import { textOf } from '../../../support/gateway/pdf-partner.ts';
+import { extractText } from '../../../support/gateway/pdf-partner.ts';
 import { submit } from '../../../support/gateway/submit.ts';
 import { alice } from '../../../support/gateway/webmail-stage.ts';
 import { mayCall } from '../../../support/node/admin/server/declared-procedures.ts';
-import type { WebAnswer, WebClient } from '../../../support/node/admin/server/web-client.ts';
-import { type Attempt, attemptsIn, MUST_ASK, NOT_TRIED } from './attempts.ts';
+import type { WebClient, WebResponse } from '../../../support/node/admin/server/web-client.ts';
+import { type Attempt, attemptsIn, MUST_ASK, NOT_ATTEMPTED } from './attempts.ts';
 import { MALLORY } from './insider.ts';
 import { PDF_CLIENT, type Scene, startScene, WEBMAIL_CLIENT } from './scene.ts';
 
@@ -39,7 +39,7 @@ before(async () => {
   attempts = attemptsIn(scene);
   approver = await scene.operator('approver', 'administrator');
   for (const role of ROLES) operators.set(role, await scene.operator(role, role));
-  await scene.gateway.admin.change('approvals.setProtection', { enabled: true, reason: 'test' });
+  await scene.gateway.admin.mutate('approvals.setProtection', { enabled: true, reason: 'test' });
 });
 after(() => scene?.remove());
 
@@ -47,8 +47,8 @@ const procedureNamed = (name: string): Procedure =>
   ADMIN_PROCEDURES.find((procedure) => procedure.name === name) ?? assert.fail(name);
 const fieldsOf = ({ input }: Procedure): Record<string, z.ZodType> =>
   (input as z.ZodObject | null)?.shape ?? {};
-const needsApproval = ({ error }: WebAnswer): boolean => error?.data.refusal === 'needs-consent';
-const requestIn = ({ error }: WebAnswer): string =>
+const needsApproval = ({ error }: WebResponse): boolean => error?.data.refusal === 'needs-consent';
+const requestIn = ({ error }: WebResponse): string =>
   /request ([0-9a-f]{8})/.exec(error?.message ?? '')?.[1] ?? assert.fail(error?.message ?? 'not refused');
 
 async function inputFor(name: string): Promise<object> {
@@ -57,7 +57,7 @@ async function inputFor(name: string): Promise<object> {
   return 'reason' in fieldsOf(procedureNamed(name)) ? { ...input, reason: 'routine maintenance' } : input;
 }
 
-async function call(client: WebClient, name: string, input: object): Promise<WebAnswer> {
+async function call(client: WebClient, name: string, input: object): Promise<WebResponse> {
   let answer = await client.mutate(name, input);
   if (answer.error?.data.refusal === 'needs-confirmation') {
     await scene.confirm(client);
@@ -102,8 +102,8 @@ describe('an insider', () => {
     const isCovered = (name: string): boolean =>
       name in attempts ||
       ON_REQUESTS.includes(name) ||
-      NOT_TRIED.has(name) ||
-      NOT_TRIED.has(name.split('.')[0] ?? '');
+      NOT_ATTEMPTED.has(name) ||
+      NOT_ATTEMPTED.has(name.split('.')[0] ?? '');
     assert.deepEqual(
       changes.filter((name) => !isCovered(name)),
       [],
@@ -139,16 +139,16 @@ describe('an insider', () => {
     const mail = `From: ${MALLORY}\r\nTo: ${WEBMAIL_CLIENT}\r\nSubject: Hello {webmail-reset}\r\n\r\nHello.\r\n`;
     await submit(scene.gateway.insidePort, { from: MALLORY, to: [WEBMAIL_CLIENT], mail });
     const response = await scene.gateway.arrival(MALLORY, ({ text }) => text.includes(WEBMAIL_CLIENT));
-    assert.match(textOf(response), /You cannot reset this recipient/);
+    assert.match(extractText(response), /You cannot reset this recipient/);
   });
 
   it('gets none as the sender who passed on the last one either', async () => {
     await scene.stage.send({ to: [WEBMAIL_CLIENT], subject: 'Hello {webmail-reset}' });
-    await scene.gateway.arrival(alice, (mail) => /You cannot reset this recipient/.test(textOf(mail)));
+    await scene.gateway.arrival(alice, (mail) => /You cannot reset this recipient/.test(extractText(mail)));
     await scene.stage.visitor().post('/forgot', { address: WEBMAIL_CLIENT });
     const request = await scene.gateway.arrival(alice, ({ text }) => /asks for a new password/.test(text));
-    assert.match(textOf(request), /Only an administrator/);
-    assert.doesNotMatch(textOf(request), /\/reset\//);
+    assert.match(extractText(request), /Only an administrator/);
+    assert.doesNotMatch(extractText(request), /\/reset\//);
   });
 
   it('can neither approve nor carry out her own request', async () => {

@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { text as textOfStream } from 'node:stream/consumers';
 import { type CapturedMail, mailCatcher } from '../../../support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '../../../support/gateway/openssl.ts';
-import { partsOf } from '../../../support/gateway/pdf-partner.ts';
+import { decodeParts } from '../../../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../../../support/gateway/run-gateway.ts';
 
 export const MALLORY = 'mallory@example.org';
@@ -51,7 +51,9 @@ export async function insiderAt(gateway: Gateway, impersonated: string): Promise
   function read(source: string, mail: CapturedMail): void {
     if (seen.has(mail)) return;
     seen.add(mail);
-    const parts = partsOf(mail).filter(({ type }) => type.startsWith('text/') || type.startsWith('message/'));
+    const parts = decodeParts(mail).filter(
+      ({ type }) => type.startsWith('text/') || type.startsWith('message/'),
+    );
     known.push({ source, text: [mail.text, ...parts.map(({ body }) => body)].join('\n') });
     known.push({ source: 'her key', text: decrypted(mail) });
   }

@@ -4,7 +4,7 @@ import { freePort } from '../../../support/free-port.ts';
 import type { CapturedMail } from '../../../support/gateway/mail-catcher.ts';
 import { opensslPartner } from '../../../support/gateway/openssl.ts';
 import { allowPasswordOnly } from '../../../support/gateway/password-only.ts';
-import { pdfOf, pdfPartner, textOf } from '../../../support/gateway/pdf-partner.ts';
+import { extractPdf, extractText, pdfPartner } from '../../../support/gateway/pdf-partner.ts';
 import { submit } from '../../../support/gateway/submit.ts';
 import { until } from '../../../support/gateway/until.ts';
 import { alice, webmailStage } from '../../../support/gateway/webmail-stage.ts';
@@ -47,7 +47,7 @@ export async function startScene() {
   const bob = opensslPartner(BOB);
   const reader = pdfPartner();
   const change = <T>(procedure: string, input: object) =>
-    gateway.admin.change<T>(procedure, { ...input, reason: 'test' });
+    gateway.admin.mutate<T>(procedure, { ...input, reason: 'test' });
   const query = <T>(procedure: string, input?: object) => gateway.admin.query<T>(procedure, input);
   const wait = (condition: () => boolean | Promise<boolean>, what: string) =>
     until(condition, WAIT_MS, () => `${what}\n${gateway.output()}`);
@@ -105,14 +105,14 @@ export async function startScene() {
       .filter((mail) => mail.recipients.some((to) => to.endsWith('@pdf.example')))
       .filter((mail) => mail.text.includes('application/pdf'))
       .slice(-2)
-      .some((mail) => reader.opens(pdfOf(mail), password));
+      .some((mail) => reader.opens(extractPdf(mail), password));
 
   const opensWebmail = async (password: string): Promise<boolean> =>
     (await stage.visitor().signIn(WEBMAIL_CLIENT, password)).status === 303;
 
   const passwordsIn = (mail: CapturedMail): string[] =>
     mail.text.includes('text/plain')
-      ? [...textOf(mail).matchAll(/Password: (\S+)/g)].map(([, password = '']) => password)
+      ? [...extractText(mail).matchAll(/Password: (\S+)/g)].map(([, password = '']) => password)
       : [];
 
   let examined = 0;

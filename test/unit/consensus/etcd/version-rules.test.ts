@@ -1,7 +1,7 @@
 /** The supported etcd versions, their command lines and the allowed upgrades. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { commandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
+import { buildCommandLine, type MemberStartOptions, startEnvironment } from '#consensus/etcd/command-line.ts';
 import {
   checkUpgrade,
   checkVersion,
@@ -29,9 +29,9 @@ describe('the etcd version', () => {
   ] as const)
     it(`is ${verdict}: ${versions.join(' ')}`, () => {
       for (const text of versions) {
-        const judged = checkVersion(version(text));
-        assert.equal(judged.verdict, verdict, text);
-        if (judged.verdict !== 'fine') assert.match(judged.reason, new RegExp(text.replaceAll('.', '\\.')));
+        const checked = checkVersion(version(text));
+        assert.equal(checked.verdict, verdict, text);
+        if (checked.verdict !== 'fine') assert.match(checked.reason, new RegExp(text.replaceAll('.', '\\.')));
       }
     });
 
@@ -85,7 +85,7 @@ const START: MemberStartOptions = {
 };
 
 describe('the command line', () => {
-  const line = (text: string, start = START): string => commandLine(version(text), start).join(' ');
+  const line = (text: string, start = START): string => buildCommandLine(version(text), start).join(' ');
 
   it('names the cluster, the addresses, both CAs and the limits', () => {
     const written = line('3.5.33');

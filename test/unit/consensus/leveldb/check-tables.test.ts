@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import * as fc from 'fast-check';
-import { tablesBytes, tablesProblem } from '#consensus/leveldb/check-tables.ts';
+import { findTablesProblem, totalTableBytes } from '#consensus/leveldb/check-tables.ts';
 import { crc32c } from '#consensus/leveldb/crc32c.ts';
-import { tablesInUse } from '#consensus/leveldb/manifest.ts';
+import { listLiveTables } from '#consensus/leveldb/manifest.ts';
 import { uncompressSnappy } from '#consensus/leveldb/snappy.ts';
 import { tableProblem } from '#consensus/leveldb/table.ts';
 import { removeFolder, scratchFolder } from '../../../support/consensus/scratch-log.ts';
@@ -43,17 +43,17 @@ describe('the integrity check for LevelDB files', () => {
 
   it('accepts every table that LevelDB wrote, and checks only those in use', () =>
     withTables(async (folder) => {
-      assert.equal(await tablesProblem(folder), '');
-      const inUse = (await tablesInUse(folder))!.sort();
+      assert.equal(await findTablesProblem(folder), '');
+      const inUse = (await listLiveTables(folder))!.sort();
       const there = (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
       assert.deepEqual(inUse, there);
       assert.ok(inUse.length >= 1);
-      assert.ok((await tablesBytes(folder)) > 10_000);
+      assert.ok((await totalTableBytes(folder)) > 10_000);
     }));
 
   it('detects any flipped byte in a table', () =>
     withTables(async (folder) => {
-      const [name] = (await tablesInUse(folder))!;
+      const [name] = (await listLiveTables(folder))!;
       const file = await readFile(join(folder, name!));
       const step = 7; // Coprime to every structure's size.
       for (let at = 0; at < file.length; at += at > file.length - 2000 ? 1 : step * 11) {
@@ -66,11 +66,11 @@ describe('the integrity check for LevelDB files', () => {
 
   it('reports missing files', () =>
     withTables(async (folder) => {
-      const [name] = (await tablesInUse(folder))!;
+      const [name] = (await listLiveTables(folder))!;
       await rename(join(folder, name!), join(folder, 'elsewhere'));
-      assert.equal(await tablesProblem(folder), `LevelDB file ${name}: is missing`);
+      assert.equal(await findTablesProblem(folder), `LevelDB file ${name}: is missing`);
       await rename(join(folder, 'CURRENT'), join(folder, 'elsewhere'));
-      assert.equal(await tablesProblem(folder), '', 'no database yet');
+      assert.equal(await findTablesProblem(folder), '', 'no database yet');
     }));
 
   it('survives arbitrary bytes (fuzz)', async () => {

@@ -15,7 +15,7 @@ import {
 import { all, CLUSTER, draft, openLog } from '../../../support/consensus/scratch-log.ts';
 
 const IMPATIENT = {
-  timing: { ...SHORT_TIMING, appendTimeoutMs: 300, lookTimeoutMs: 200, txnTimeoutMs: 200 },
+  timing: { ...SHORT_TIMING, appendTimeoutMs: 300, pollTimeoutMs: 200, txnTimeoutMs: 200 },
 };
 
 describe('gateways on one quorum', () => {
@@ -63,19 +63,19 @@ describe('gateways on one quorum', () => {
   });
 
   it('do not reject a version that another gateway has just reported', async () => {
-    const [one, two] = [await cluster.join(), await cluster.join()];
+    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
     for (let version = 0; version < 30; version++) {
-      const { log } = version % 2 === 0 ? one : two;
+      const { log } = version % 2 === 0 ? gatewayA : gatewayB;
       await log.append([draft('turns')], { expect: { stream: 'turns', version } });
     }
   });
 
   it('record the same IDs once when they are appended on two gateways', async () => {
-    const [one, two] = [await cluster.join(), await cluster.join()];
+    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
     const batch = [draft('a'), draft('b')];
     const [first, second] = await Promise.all([
-      one.log.append(batch, { expect: 'any' }),
-      two.log.append(batch, { expect: 'any' }),
+      gatewayA.log.append(batch, { expect: 'any' }),
+      gatewayB.log.append(batch, { expect: 'any' }),
     ]);
     assert.equal(first.first, second.first);
     assert.notEqual(first.repeated, second.repeated);
@@ -124,17 +124,17 @@ describe('gateways on one quorum', () => {
   });
 
   it('catch up after a partition', async () => {
-    const [one, two] = [await cluster.join(), await cluster.join()];
-    await two.log.close();
+    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    await gatewayB.log.close();
     for (let i = 0; i < 250; i += 5) {
-      await one.log.append(
+      await gatewayA.log.append(
         [1, 2, 3, 4, 5].map(() => draft('a')),
         { expect: 'any' },
       );
     }
-    two.log = await cluster.open(two);
-    await haveAll(two, 250n);
-    assert.deepEqual(await all(two.log.read(1n)), await all(one.log.read(1n)));
+    gatewayB.log = await cluster.open(gatewayB);
+    await haveAll(gatewayB, 250n);
+    assert.deepEqual(await all(gatewayB.log.read(1n)), await all(gatewayA.log.read(1n)));
   });
 
   it('reject a quorum from an older generation or another cluster, or one without a log', async () => {
@@ -171,19 +171,19 @@ describe('gateways on one quorum', () => {
   });
 
   it('continue with the longest log in a new generation', async () => {
-    const [one, two] = [await cluster.join(), await cluster.join()];
-    await one.log.append([draft('a'), draft('b')], { expect: 'any' });
-    await haveAll(two, 2n);
-    const head = await two.log.head('local');
+    const [gatewayA, gatewayB] = [await cluster.join(), await cluster.join()];
+    await gatewayA.log.append([draft('a'), draft('b')], { expect: 'any' });
+    await haveAll(gatewayB, 2n);
+    const head = await gatewayB.log.head('local');
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
-    const next = await cluster.reopen(two, { quorum: quorum.client() });
+    const next = await cluster.reopen(gatewayB, { quorum: quorum.client() });
     const { first } = await next.append([draft('a')], { expect: { stream: 'a', version: 1 } });
     const [event] = await all(next.read(first));
     assert.deepEqual([event!.position, event!.generation, next.status().generation], [3n, 2, 2]);
     // The old members are still running, but a gateway that has seen the new generation must not use them.
-    await cluster.reopen(two, IMPATIENT);
-    assert.match(two.log.status().reason, /at generation 1, this gateway has seen 2/);
+    await cluster.reopen(gatewayB, IMPATIENT);
+    assert.match(gatewayB.log.status().reason, /at generation 1, this gateway has seen 2/);
   });
 
   it('report a quorum that is behind their own logs or has a different history', async () => {
@@ -216,17 +216,17 @@ describe('gateways on one quorum', () => {
       }
     };
     const changesKeys = ({ stream }: Pick<StoredEvent, 'stream'>): boolean => stream === 'cluster';
-    const one = await cluster.join();
-    const two = await cluster.join();
+    const gatewayA = await cluster.join();
+    const gatewayB = await cluster.join();
     const change = (kind: string): ReturnType<typeof draft> =>
       draft('cluster', { kind, payload: Buffer.from('gateway-2') });
-    await one.log.append([change('Admitted')], { expect: 'any' });
-    await two.log.append([draft('b')], { expect: 'any' });
-    await one.log.append([change('Removed')], { expect: 'any' });
+    await gatewayA.log.append([change('Admitted')], { expect: 'any' });
+    await gatewayB.log.append([draft('b')], { expect: 'any' });
+    await gatewayA.log.append([change('Removed')], { expect: 'any' });
     const late = await cluster.join({ keys, onStored: fold, changesKeys });
     await haveAll(late, 3n);
     assert.equal(late.log.status().reason, '');
-    await two.log.append([draft('b')], { expect: 'any' });
+    await gatewayB.log.append([draft('b')], { expect: 'any' });
     await eventually('the event of a removed gateway is refused', () => late.log.status().damagedAt === 4n);
     assert.match(late.log.status().reason, /not signed by a gateway of this cluster/);
     assert.deepEqual(folded, ['Admitted', 'SomethingHappened', 'Removed']);
@@ -246,16 +246,16 @@ describe('gateways on one quorum', () => {
         changesKeys: ({ stream }: Pick<StoredEvent, 'stream'>) => stream === 'cluster',
       };
     };
-    const [one, two] = [await cluster.join(ownView()), await cluster.join(ownView())];
+    const [gatewayA, gatewayB] = [await cluster.join(ownView()), await cluster.join(ownView())];
     const removal = draft('cluster', { kind: 'Removed', payload: Buffer.from('gateway-1') });
     const [before, itself, behind] = await Promise.allSettled(
-      [draft('a'), removal, draft('b')].map((event) => one.log.append([event], { expect: 'any' })),
+      [draft('a'), removal, draft('b')].map((event) => gatewayA.log.append([event], { expect: 'any' })),
     );
     assert.deepEqual(
       [before?.status, itself?.status, behind?.status],
       ['fulfilled', 'fulfilled', 'rejected'],
     );
-    await two.log.append([draft('c')], { expect: 'any' });
-    assert.equal(two.log.status().localHead, 3n);
+    await gatewayB.log.append([draft('c')], { expect: 'any' });
+    assert.equal(gatewayB.log.status().localHead, 3n);
   });
 });

@@ -29,7 +29,7 @@ describe('a gateway that returns from an older generation', () => {
 
   /** The survivor starts generation 2 from its own log. */
   const recover = async (): Promise<void> => {
-    survivor.log = await cluster.open(survivor, { timing: { ...SHORT_TIMING, lookTimeoutMs: 100 } });
+    survivor.log = await cluster.open(survivor, { timing: { ...SHORT_TIMING, pollTimeoutMs: 100 } });
     const head = await survivor.log.head('local');
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     await cluster.reopen(survivor, { quorum: quorum.client() });

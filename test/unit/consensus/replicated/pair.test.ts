@@ -19,7 +19,7 @@ describe('a pair without a witness', () => {
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
     voter = await cluster.join({ timing, ackWait: { standby: 'gateway-2' } });
-    standby = await cluster.join({ timing, mode: 'client', ackAtOnce: true });
+    standby = await cluster.join({ timing, mode: 'client', ackImmediately: true });
     const client = cluster.client();
     lease = (await client.grant(60_000)).id;
     const alive = { type: 'put' as const, key: 'alive/gateway-2', value: Buffer.from('{}'), lease };
@@ -52,7 +52,7 @@ describe('a pair without a witness', () => {
     await append;
     await eventually('it says so', () => /the standby is away; 1 events/.test(voter.log.status().notice));
     assert.equal(voter.log.status().writable, true);
-    standby.log = await cluster.open(standby, { timing, mode: 'client', ackAtOnce: true });
+    standby.log = await cluster.open(standby, { timing, mode: 'client', ackImmediately: true });
     await eventually('the standby has caught up', () => standby.log.status().localHead === 2n);
   });
 

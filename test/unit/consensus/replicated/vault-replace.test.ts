@@ -12,7 +12,7 @@ import {
 import { until } from '../../../support/gateway/until.ts';
 
 const NAME = 'data-key/ada';
-const [one, two, three] = ['one', 'two', 'three'].map((text) => Buffer.from(text)) as [
+const [valueA, valueB, valueC] = ['one', 'two', 'three'].map((text) => Buffer.from(text)) as [
   Buffer,
   Buffer,
   Buffer,
@@ -39,18 +39,18 @@ async function stands(gateway: ScratchGateway, value: Buffer | null): Promise<vo
 
 describe('a replaced vault value', () => {
   it('appears on all gateways once, and replaces only the expected value', async () => {
-    await first.log.vault.put(NAME, one);
-    await stands(second, one);
-    assert.equal(await second.log.vault.replace(NAME, three, two), false);
-    assert.equal(await second.log.vault.replace(NAME, one, two), true);
-    assert.equal(await first.log.vault.replace(NAME, one, three), false);
-    await stands(first, two);
+    await first.log.vault.put(NAME, valueA);
+    await stands(second, valueA);
+    assert.equal(await second.log.vault.replace(NAME, valueC, valueB), false);
+    assert.equal(await second.log.vault.replace(NAME, valueA, valueB), true);
+    assert.equal(await first.log.vault.replace(NAME, valueA, valueC), false);
+    await stands(first, valueB);
     assert.deepEqual(await second.log.vault.names('data-key/'), [NAME]);
   });
 
   it('is erased permanently, even if a gateway that was down still holds the previous value', async () => {
     await second.log.close();
-    assert.equal(await first.log.vault.replace(NAME, two, three), true);
+    assert.equal(await first.log.vault.replace(NAME, valueB, valueC), true);
     await first.log.vault.delete(NAME);
     second.log = await cluster.open(second);
     await stands(second, null);

@@ -7,7 +7,7 @@ import type { VaultStore } from '#consensus/local-log.ts';
 import { initialiseLog } from '#consensus/replicated/form-log.ts';
 import { ReplicatedVault } from '#consensus/replicated/replicated-vault.ts';
 import { FakeQuorum } from '../../../support/consensus/fake-quorum.ts';
-import { chanceOfFaults } from '../../../support/consensus/quorum-faults.ts';
+import { randomFaults } from '../../../support/consensus/quorum-faults.ts';
 import {
   eventually,
   ScratchCluster,
@@ -20,12 +20,12 @@ const SECRET = Buffer.from('wrapped data key, 0123456789abcdef');
 
 describe('the vault of a cluster', () => {
   let cluster: ScratchCluster;
-  let one: ScratchGateway;
-  let two: ScratchGateway;
+  let first: ScratchGateway;
+  let second: ScratchGateway;
   beforeEach(async () => {
     cluster = await ScratchCluster.form();
-    one = await cluster.join();
-    two = await cluster.join();
+    first = await cluster.join();
+    second = await cluster.join();
   });
   afterEach(() => cluster.dispose());
 
@@ -47,31 +47,31 @@ describe('the vault of a cluster', () => {
   };
 
   it('replicates an entry to every gateway, where it is readable without the quorum', async () => {
-    await one.log.vault.put('data-key/a', SECRET);
-    assert.equal(await has(two, 'data-key/a'), String(SECRET));
-    await eventually('it is on the disk of the other', () => onDisk(two));
+    await first.log.vault.put('data-key/a', SECRET);
+    assert.equal(await has(second, 'data-key/a'), String(SECRET));
+    await eventually('it is on the disk of the other', () => onDisk(second));
     cluster.quorum.reachable = false;
     // An entry that is still being written cannot be read yet.
     const known = (): Promise<boolean> =>
-      has(two, 'data-key/a').then(
+      has(second, 'data-key/a').then(
         (value) => value === String(SECRET),
         () => false,
       );
     await eventually('the other knows it by itself', known);
-    await assert.rejects(two.log.vault.get('data-key/unknown'), { code: 'no-quorum' });
-    await assert.rejects(two.log.vault.put('data-key/b', SECRET), { code: 'no-quorum' });
+    await assert.rejects(second.log.vault.get('data-key/unknown'), { code: 'no-quorum' });
+    await assert.rejects(second.log.vault.put('data-key/b', SECRET), { code: 'no-quorum' });
     cluster.quorum.reachable = true;
-    assert.equal(await has(two, 'data-key/unknown'), null);
+    assert.equal(await has(second, 'data-key/unknown'), null);
   });
 
   it('lets exactly one of several concurrent creates succeed', async () => {
     const stood = await Promise.all(
-      [one, two, one, two].map(({ log }, i) =>
+      [first, second, first, second].map(({ log }, i) =>
         log.vault.put('data-key/a', Buffer.from(`value ${i}`), { onlyIfAbsent: true }),
       ),
     );
     assert.equal(new Set(stood.map((value) => Buffer.from(value).toString())).size, 1);
-    for (const gateway of [one, two]) {
+    for (const gateway of [first, second]) {
       await eventually(
         'both have it',
         async () => (await has(gateway, 'data-key/a')) === String(Buffer.from(stood[0]!)),
@@ -80,54 +80,55 @@ describe('the vault of a cluster', () => {
   });
 
   it('replaces a value everywhere', async () => {
-    await one.log.vault.put('settings', Buffer.from('old'));
-    await eventually('the other has it', async () => (await has(two, 'settings')) === 'old');
-    await two.log.vault.put('settings', Buffer.from('new'));
-    await eventually('the first has the new one', async () => (await has(one, 'settings')) === 'new');
+    await first.log.vault.put('settings', Buffer.from('old'));
+    await eventually('the other has it', async () => (await has(second, 'settings')) === 'old');
+    await second.log.vault.put('settings', Buffer.from('new'));
+    await eventually('the first has the new one', async () => (await has(first, 'settings')) === 'new');
   });
 
   it('erases an entry from all files on all gateways, and prevents it from coming back', async () => {
-    await one.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(two));
-    await two.log.vault.delete('data-key/a');
-    for (const gateway of [one, two]) await eventually('it is gone', async () => !(await onDisk(gateway)));
-    assert.equal(await has(one, 'data-key/a'), null);
+    await first.log.vault.put('data-key/a', SECRET);
+    await eventually('it is on the disk of the other', () => onDisk(second));
+    await second.log.vault.delete('data-key/a');
+    for (const gateway of [first, second])
+      await eventually('it is gone', async () => !(await onDisk(gateway)));
+    assert.equal(await has(first, 'data-key/a'), null);
     assert.equal(cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
-    await assert.rejects(one.log.vault.put('data-key/a', SECRET), { code: 'version-conflict' });
-    await one.log.vault.put('data-key/a', Buffer.from('another key'));
-    assert.equal(await has(two, 'data-key/a'), 'another key');
-    await two.log.vault.delete('data-key/never-there');
+    await assert.rejects(first.log.vault.put('data-key/a', SECRET), { code: 'version-conflict' });
+    await first.log.vault.put('data-key/a', Buffer.from('another key'));
+    assert.equal(await has(second, 'data-key/a'), 'another key');
+    await second.log.vault.delete('data-key/never-there');
   });
 
   it('also erases on a gateway that was down, and in a later generation', async () => {
-    await one.log.vault.put('data-key/a', SECRET);
-    await one.log.vault.put('data-key/b', Buffer.from('stays'));
+    await first.log.vault.put('data-key/a', SECRET);
+    await first.log.vault.put('data-key/b', Buffer.from('stays'));
     await eventually(
       'it is on the disk of the other',
-      async () => (await onDisk(two)) && (await has(two, 'data-key/b')) !== null,
+      async () => (await onDisk(second)) && (await has(second, 'data-key/b')) !== null,
     );
-    await two.log.close();
-    await one.log.vault.delete('data-key/a');
-    const head = await one.log.head('local');
+    await second.log.close();
+    await first.log.vault.delete('data-key/a');
+    const head = await first.log.head('local');
     const quorum = new FakeQuorum();
     await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
     // Regardless of which gateway reaches the new quorum first.
-    two.log = await cluster.open(two, { quorum: quorum.client() });
+    second.log = await cluster.open(second, { quorum: quorum.client() });
     await eventually(
       'it has brought its own',
       () => quorum.store.range({ key: 'vault/v/data-key/a' }).values.length === 1,
     );
-    await cluster.reopen(one, { quorum: quorum.client() });
-    await eventually('it is gone', async () => !(await onDisk(two)));
-    assert.equal(await has(two, 'data-key/a'), null);
-    assert.equal(await has(two, 'data-key/b'), 'stays');
+    await cluster.reopen(first, { quorum: quorum.client() });
+    await eventually('it is gone', async () => !(await onDisk(second)));
+    assert.equal(await has(second, 'data-key/a'), null);
+    assert.equal(await has(second, 'data-key/b'), 'stays');
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/b' }).values.length, 1);
     assert.equal(quorum.store.range({ key: 'vault/v/data-key/a' }).values.length, 0);
   });
 
   it('restores entries that were deleted from the quorum', async () => {
-    await one.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(two));
+    await first.log.vault.put('data-key/a', SECRET);
+    await eventually('it is on the disk of the other', () => onDisk(second));
     await cluster.client().txn({ compare: [], success: [{ type: 'delete', key: 'vault/', end: 'vault0' }] });
     const { store } = cluster.quorum;
     await eventually('it is back', () => store.range({ key: 'vault/v/data-key/a' }).values.length === 1);
@@ -136,8 +137,8 @@ describe('the vault of a cluster', () => {
   });
 
   it('ignores entries and erasures that no gateway has signed', async () => {
-    await one.log.vault.put('data-key/a', SECRET);
-    await eventually('it is on the disk of the other', () => onDisk(two));
+    await first.log.vault.put('data-key/a', SECRET);
+    await eventually('it is on the disk of the other', () => onDisk(second));
     const { value } = cluster.quorum.store.range({ key: 'vault/v/data-key/a' }).values[0]!;
     const altered = Buffer.from(value);
     altered[altered.length - 1]! ^= 1;
@@ -154,18 +155,18 @@ describe('the vault of a cluster', () => {
         put(`vault/x/${'0'.repeat(64)}`, value),
       ],
     });
-    for (const { log } of [one, two]) {
+    for (const { log } of [first, second]) {
       await eventually('it is told', () => /not signed/.test(log.status().notice));
     }
-    assert.equal(await has(one, 'data-key/a'), String(SECRET));
-    assert.equal(await has(two, 'data-key/b'), null);
+    assert.equal(await has(first, 'data-key/a'), String(SECRET));
+    assert.equal(await has(second, 'data-key/b'), null);
   });
 
   it('gives every put and erasure a definite outcome, whichever responses are lost', async () => {
     const chance = new Chance(7);
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0.4, watchLost: 0, watchRepeated: 0, watchOld: 0 };
-    const faults = chanceOfFaults({ ...rates, watchShuffled: 0, watchBroken: 0 }, chance.next);
-    const { signer } = one;
+    const faults = randomFaults({ ...rates, watchShuffled: 0, watchBroken: 0 }, chance.next);
+    const { signer } = first;
     const quorum = cluster.quorum.client(faults);
     const context = { quorum, clusterId: CLUSTER, signer, keys: cluster.keys, timeoutMs: 1000 };
     const vault = new ReplicatedVault({ ...context, local: memoryVault() });

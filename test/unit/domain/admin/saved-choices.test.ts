@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
-import { isSameRulesAnswer, savedChoices } from '#domain/admin/setup/saved-choices.ts';
+import { isSameRulesAnswer, toRuleChoices } from '#domain/admin/setup/saved-choices.ts';
 
 const isSame = (a: object, b: object) => isSameRulesAnswer(answersSchema.parse(a), answersSchema.parse(b));
 
@@ -22,7 +22,7 @@ it("takes the wizard's form of a saved answer for the same answer", () => {
 });
 
 it('shows a saved template as choices, and nothing before the first answer', () => {
-  const choices = savedChoices(answersSchema.parse({ rules: { book: 'everything-or-pdf' } }));
+  const choices = toRuleChoices(answersSchema.parse({ rules: { book: 'everything-or-pdf' } }));
   assert.deepEqual([choices?.always, choices?.withoutKey], [true, 'pdf']);
-  assert.equal(savedChoices({}), null);
+  assert.equal(toRuleChoices({}), null);
 });

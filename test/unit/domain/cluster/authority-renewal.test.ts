@@ -2,49 +2,49 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  alsoTrusted,
-  type NodeAuthorities,
+  additionalTrustedCas,
+  listTrustedCas,
+  type NodeCas,
   nextCaKeyVersion,
   type RenewalStep,
   renewalForWitness,
-  trustedOf,
 } from '#domain/cluster/authority-renewal.ts';
 import { type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
-import type { ClusterCommand, ClusterEvent, MemberFacts } from '#domain/cluster/cluster-messages.ts';
+import type { ClusterCommand, ClusterEvent, MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(clusterDecider);
 
-function authoritiesOf(series: number): NodeAuthorities {
+function authoritiesOf(series: number): NodeCas {
   const of = (name: string) => ({ series, certificate: `${name}${series}` });
   return { gateway: of('gateway'), peer: of('peer'), client: of('client') };
 }
 const old = authoritiesOf(1);
 const next = authoritiesOf(2);
 
-function facts(name: string): MemberFacts {
+function facts(name: string): MemberDetails {
   const node = `${name}-00000001`;
   const addresses = { site: '', peerAddress: `${name}:2528`, etcdClient: `https://${name}:2379` };
   return { node, name, publicKey: name, nodeKey: name, ...addresses, etcdPeer: `https://${name}:2380` };
 }
 const [a, b, c, d, w] = ['a', 'b', 'c', 'd', 'w'].map(facts) as [
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
 ];
-const admitted = (member: MemberFacts, role: GatewayRole): ClusterEvent =>
+const admitted = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
   role === 'witness'
     ? { type: 'WitnessAdmitted', ...member, at: 1 }
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
-const removed = ({ node }: MemberFacts): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
+const removed = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
 const formed: ClusterEvent = {
   ...{ type: 'ClusterFormed', clusterId: 'c', generation: 1, founder: a.node, authorities: old, at: 1 },
 };
 const announced: ClusterEvent = { type: 'NodeAuthoritiesAnnounced', authorities: next, at: 1 };
-const taken = ({ node }: MemberFacts, step: RenewalStep): ClusterEvent => {
+const taken = ({ node }: MemberDetails, step: RenewalStep): ClusterEvent => {
   return { type: 'NodeAuthoritiesTaken', node, step, at: 1 };
 };
 const advanced = (step: 'issue' | 'retire' | 'done'): ClusterEvent => {
@@ -53,10 +53,10 @@ const advanced = (step: 'issue' | 'retire' | 'done'): ClusterEvent => {
 const announce = (removals: number): ClusterCommand => {
   return { type: 'AnnounceAuthorities', authorities: next, removals, at: 1 };
 };
-const take = ({ node }: MemberFacts, step: RenewalStep): ClusterCommand => {
+const take = ({ node }: MemberDetails, step: RenewalStep): ClusterCommand => {
   return { type: 'RecordAuthoritiesTaken', node, step, at: 1 };
 };
-const remove = ({ node }: MemberFacts): ClusterCommand => {
+const remove = ({ node }: MemberDetails): ClusterCommand => {
   return { type: 'RemoveMember', node, toPair: false, at: 1 };
 };
 
@@ -82,8 +82,8 @@ function state(...events: readonly ClusterEvent[]): Extract<Cluster, { status: '
 /** The series of the gateway CA that issues certificates, and the series that are trusted. */
 function series(...events: readonly ClusterEvent[]): { issues: number; trusts: number[] } {
   const cluster = state(...events);
-  const trusted = trustedOf('gateway', cluster.authorities, alsoTrusted(cluster));
-  return { issues: cluster.authorities.gateway.series, trusts: trusted.map((one) => one.series) };
+  const trusted = listTrustedCas('gateway', cluster.authorities, additionalTrustedCas(cluster));
+  return { issues: cluster.authorities.gateway.series, trusts: trusted.map((ca) => ca.series) };
 }
 
 describe('the CAs of a cluster', () => {
@@ -191,7 +191,7 @@ describe('a witness, which fetches its certificates manually', () => {
     assert.equal(renewalForWitness(state(...begun, taken(a, 'trust'))), null);
     const given = renewalForWitness(state(...begun, taken(a, 'trust'), taken(b, 'trust')));
     assert.deepEqual(given?.authorities, next);
-    assert.deepEqual(given && alsoTrusted(given), old);
+    assert.deepEqual(given && additionalTrustedCas(given), old);
   });
 
   it('gets the current series when no renewal is in progress', () => {
@@ -210,6 +210,6 @@ describe('a witness, which fetches its certificates manually', () => {
     assert.equal(renewalForWitness(state(...last)), null);
     const given = renewalForWitness(state(...last, taken(a, 'retire'), taken(b, 'retire')));
     assert.deepEqual(given?.authorities, next);
-    assert.deepEqual(given && alsoTrusted(given), {});
+    assert.deepEqual(given && additionalTrustedCas(given), {});
   });
 });

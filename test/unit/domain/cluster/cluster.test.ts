@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clusterDecider } from '#domain/cluster/cluster.ts';
-import type { ClusterCommand, ClusterEvent, MemberFacts } from '#domain/cluster/cluster-messages.ts';
+import type { ClusterCommand, ClusterEvent, MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { specification } from '../specification.ts';
 
@@ -11,17 +11,17 @@ const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
 const clusterId = '5f0c6f3a-9d1c-4d7f-8c1e-0a6f3b8b6d11';
 
-function facts(name: string, key = name): MemberFacts {
+function facts(name: string, key = name): MemberDetails {
   const node = `${name}-00000001`;
   const addresses = { site: '', peerAddress: `${name}:2528`, etcdClient: `https://${name}:2379` };
   return { node, name, publicKey: key, nodeKey: name, ...addresses, etcdPeer: `https://${name}:2380` };
 }
 const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'].map((name) => facts(name)) as [
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
-  MemberFacts,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
+  MemberDetails,
 ];
 
 const formed: ClusterEvent = {
@@ -32,23 +32,23 @@ const formed: ClusterEvent = {
   authorities,
   at: 1,
 };
-const admitted = (member: MemberFacts, role: GatewayRole): ClusterEvent =>
+const admitted = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
   role === 'witness'
     ? { type: 'WitnessAdmitted', ...member, at: 1 }
     : { type: 'GatewayAdmitted', ...member, role, at: 1 };
-const role = ({ node }: MemberFacts, to: GatewayRole): ClusterEvent => {
+const role = ({ node }: MemberDetails, to: GatewayRole): ClusterEvent => {
   return { type: 'GatewayRoleChanged', node, role: to, at: 1 };
 };
-const removed = ({ node }: MemberFacts): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
-const admit = (member: MemberFacts, as: GatewayRole | 'auto' = 'auto'): ClusterCommand => {
+const removed = ({ node }: MemberDetails): ClusterEvent => ({ type: 'GatewayRemoved', node, at: 1 });
+const admit = (member: MemberDetails, as: GatewayRole | 'auto' = 'auto'): ClusterCommand => {
   return { type: 'AdmitMember', member, role: as, at: 1 };
 };
-const remove = ({ node }: MemberFacts, toPair = false): ClusterCommand => {
+const remove = ({ node }: MemberDetails, toPair = false): ClusterCommand => {
   return { type: 'RemoveMember', node, toPair, at: 1 };
 };
 
-const one = [formed, admitted(a, 'voter')];
-const pair = [...one, admitted(b, 'standby')];
+const oneVoter = [formed, admitted(a, 'voter')];
+const pair = [...oneVoter, admitted(b, 'standby')];
 const three = [...pair, admitted(c, 'voter'), role(b, 'voter')];
 const witnessed = [...pair, admitted(c, 'witness'), role(b, 'voter')];
 
@@ -61,8 +61,8 @@ describe('a cluster', () => {
     const form = forming(false);
     given()
       .when(form)
-      .records(...one);
-    given(...one)
+      .records(...oneVoter);
+    given(...oneVoter)
       .when(form)
       .refuses('already-formed');
     given().when(admit(a)).refuses('not-formed');
@@ -104,7 +104,7 @@ describe('a cluster', () => {
   });
 
   it('makes the second gateway a standby, and all three voters when a third joins', () => {
-    given(...one)
+    given(...oneVoter)
       .when(admit(b))
       .records(admitted(b, 'standby'));
     given(...pair)
@@ -119,13 +119,13 @@ describe('a cluster', () => {
     given(...pair)
       .when(admit(c, 'witness'))
       .records(admitted(c, 'witness'), role(b, 'voter'));
-    given(...one)
+    given(...oneVoter)
       .when(admit(c, 'witness'))
       .refuses('two-voters');
   });
 
   it('rejects two or four voters', () => {
-    given(...one)
+    given(...oneVoter)
       .when(admit(b, 'voter'))
       .refuses('two-voters');
     given(...three)
@@ -150,7 +150,7 @@ describe('a cluster', () => {
     given(...three)
       .when(admit(d, 'standby'))
       .refuses('no-standby-needed');
-    given(...one, admitted(d, 'gateway'), admitted(b, 'standby'))
+    given(...oneVoter, admitted(d, 'gateway'), admitted(b, 'standby'))
       .when(admit(c))
       .records(admitted(c, 'voter'), role(d, 'voter'), role(b, 'gateway'));
   });
@@ -219,14 +219,14 @@ describe('a member that leaves', () => {
   });
 
   it('cannot be the last gateway', () => {
-    given(...one)
+    given(...oneVoter)
       .when(remove(a))
       .refuses('last-gateway');
   });
 });
 
 describe('a new generation', () => {
-  const start = (generation: number, dead: MemberFacts[]): ClusterCommand => {
+  const start = (generation: number, dead: MemberDetails[]): ClusterCommand => {
     const names = dead.map(({ node }) => node);
     const common = {
       type: 'StartGeneration',
@@ -276,15 +276,15 @@ describe('addresses of a member', () => {
     given(...pair)
       .when({ type: 'ChangeAddresses', ...moved })
       .records({ type: 'MemberAddressesChanged', ...moved });
-    given(...one)
+    given(...oneVoter)
       .when({ type: 'ChangeAddresses', ...moved })
       .refuses('unknown-member');
   });
 });
 
 describe('a switchover', () => {
-  const begin = ({ node }: MemberFacts): ClusterCommand => ({ type: 'BeginSwitchover', to: node, at: 1 });
-  const end = ({ node }: MemberFacts): ClusterCommand => ({ type: 'EndSwitchover', standby: node, at: 1 });
+  const begin = ({ node }: MemberDetails): ClusterCommand => ({ type: 'BeginSwitchover', to: node, at: 1 });
+  const end = ({ node }: MemberDetails): ClusterCommand => ({ type: 'EndSwitchover', standby: node, at: 1 });
   const switching = [...pair, role(b, 'voter')];
 
   it('lets both gateways of a pair vote, and ends once, with either as the standby', () => {
@@ -307,7 +307,7 @@ describe('a switchover', () => {
   });
 
   it('is refused in any other cluster, and until the CAs that a removed gateway knows are renewed', () => {
-    for (const history of [one, three, witnessed])
+    for (const history of [oneVoter, three, witnessed])
       given(...history)
         .when(begin(a))
         .refuses('not-a-pair');

@@ -2,22 +2,22 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { clusterDecider } from '#domain/cluster/cluster.ts';
-import type { ClusterCommand, ClusterEvent, MemberFacts } from '#domain/cluster/cluster-messages.ts';
-import type { DepartureAim } from '#domain/cluster/departure.ts';
+import type { ClusterCommand, ClusterEvent, MemberDetails } from '#domain/cluster/cluster-messages.ts';
+import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(clusterDecider);
 const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
-const WHY = 'no other gateway takes 3 mails';
+const REASON = 'no other gateway takes 3 mails';
 
 const nodeOf = (name: string): string => `${name}-00000001`;
 function admitted(name: string, role: GatewayRole): ClusterEvent {
-  const engine = { etcdClient: `https://${name}:2379`, etcdPeer: `https://${name}:2380` };
-  const facts: MemberFacts = {
+  const etcd = { etcdClient: `https://${name}:2379`, etcdPeer: `https://${name}:2380` };
+  const facts: MemberDetails = {
     ...{ node: nodeOf(name), name, publicKey: name, nodeKey: name, site: '', peerAddress: `${name}:2528` },
-    ...engine,
+    ...etcd,
   };
   return role === 'witness'
     ? { type: 'WitnessAdmitted', ...facts, at: 1 }
@@ -29,22 +29,22 @@ const formed: ClusterEvent = {
 const three = [formed, admitted('a', 'voter'), admitted('b', 'voter'), admitted('c', 'voter')];
 const four = [...three, admitted('d', 'gateway')];
 
-const begin = (name: string, aim: DepartureAim = 'out', toPair = false, at = 2): ClusterCommand => {
+const begin = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterCommand => {
   return { type: 'BeginDeparture', node: nodeOf(name), aim, toPair, at };
 };
-const begun = (name: string, aim: DepartureAim = 'out', toPair = false, at = 2): ClusterEvent => {
+const begun = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
   return { type: 'DepartureBegun', node: nodeOf(name), aim, toPair, at };
 };
 const complete = (name: string, of = 2): ClusterCommand => {
   return { type: 'CompleteDeparture', node: nodeOf(name), begun: of, at: 3 };
 };
 const giveUp = (name: string, of = 2): ClusterCommand => {
-  return { type: 'GiveUpDeparture', node: nodeOf(name), begun: of, why: WHY, at: 3 };
+  return { type: 'GiveUpDeparture', node: nodeOf(name), begun: of, why: REASON, at: 3 };
 };
 const callOff = (name: string): ClusterCommand => {
   return { type: 'CallOffDeparture', node: nodeOf(name), at: 3 };
 };
-const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: nodeOf('c'), why: WHY, at: 3 };
+const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: nodeOf('c'), why: REASON, at: 3 };
 const calledOff: ClusterEvent = { type: 'DepartureCalledOff', node: nodeOf('c'), at: 3 };
 const removed: ClusterEvent = { type: 'GatewayRemoved', node: nodeOf('c'), at: 3 };
 const promoted: ClusterEvent = { type: 'GatewayRoleChanged', node: nodeOf('d'), role: 'voter', at: 3 };
@@ -106,7 +106,7 @@ describe('a departing gateway', () => {
     given(...four, begun('c'))
       .when(giveUp('c'))
       .records(givenUp);
-    assert.equal(departureAfter(...four, begun('c'), givenUp)?.givenUp, WHY);
+    assert.equal(departureAfter(...four, begun('c'), givenUp)?.givenUp, REASON);
     given(...four, begun('c'), givenUp)
       .when(complete('c'))
       .records();

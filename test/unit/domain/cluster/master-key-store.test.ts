@@ -1,9 +1,13 @@
 /** What the gateways' tokens have reported, and what the security officers must do as a result. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type GatewayToken, missingForTokens, surplusTrust } from '#domain/cluster/master-key-store.ts';
+import {
+  findStaleTokenTrust,
+  findUnmetTokenPrerequisites,
+  type GatewayToken,
+} from '#domain/cluster/master-key-store.ts';
 
-const told = (node: string, trusts: readonly string[], device = node): GatewayToken => ({
+const gatewayToken = (node: string, trusts: readonly string[], device = node): GatewayToken => ({
   node,
   token: `pkcs11:serial=${device}`,
   wrappingKey: `key-of-${device}`,
@@ -12,42 +16,46 @@ const told = (node: string, trusts: readonly string[], device = node): GatewayTo
 
 describe('trust in the token of a removed gateway', () => {
   it('must be withdrawn wherever it was granted', () => {
-    const tokens = [told('a', ['b', 'c']), told('b', ['a']), told('c', ['a', 'b'])];
-    assert.deepEqual(surplusTrust({ tokens }, ['a', 'b', 'c']), []);
-    assert.deepEqual(surplusTrust({ tokens }, ['a', 'b']), [{ node: 'a', of: tokens[2] }]);
+    const tokens = [gatewayToken('a', ['b', 'c']), gatewayToken('b', ['a']), gatewayToken('c', ['a', 'b'])];
+    assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'b', 'c']), []);
+    assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'b']), [{ node: 'a', of: tokens[2] }]);
   });
 
   it('stays if that token now serves another gateway', () => {
-    const tokens = [told('a', ['c', 'new']), told('c', ['a']), told('new', ['a'], 'c')];
-    assert.deepEqual(surplusTrust({ tokens }, ['a', 'new']), []);
+    const tokens = [
+      gatewayToken('a', ['c', 'new']),
+      gatewayToken('c', ['a']),
+      gatewayToken('new', ['a'], 'c'),
+    ];
+    assert.deepEqual(findStaleTokenTrust({ tokens }, ['a', 'new']), []);
   });
 });
 
 describe('before the cluster key moves into tokens', () => {
   it('gateways that share a device need no trust, but a copy of the device does', () => {
-    const tokens = [told('a', [], 'net'), told('b', [], 'net')];
-    assert.deepEqual(missingForTokens({ tokens }, ['a', 'b']), []);
-    const copy = { ...told('b', ['a'], 'net'), token: 'pkcs11:serial=copy' };
-    assert.deepEqual(missingForTokens({ tokens: [tokens[0]!, copy] }, ['a', 'b']), [
+    const tokens = [gatewayToken('a', [], 'net'), gatewayToken('b', [], 'net')];
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a', 'b']), []);
+    const copy = { ...gatewayToken('b', ['a'], 'net'), token: 'pkcs11:serial=copy' };
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens: [tokens[0]!, copy] }, ['a', 'b']), [
       { node: 'a', missing: 'trust', of: 'b' },
     ]);
   });
 
   it('no one is asked to trust a token that would expose the key', () => {
     const lacks = { to: 'seal', mechanism: 'CKA_WRAP_WITH_TRUSTED' } as const;
-    const tokens = [told('a', []), { ...told('b', []), lacks }];
-    assert.deepEqual(missingForTokens({ tokens }, ['a', 'b']), [
+    const tokens = [gatewayToken('a', []), { ...gatewayToken('b', []), lacks }];
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a', 'b']), [
       { node: 'b', missing: 'mechanism', mechanism: lacks.mechanism },
     ]);
   });
 
   it('a token that cannot share a key is acceptable only while it is the only one', () => {
     const tokens = [
-      { ...told('a', ['b']), lacks: { to: 'share', mechanism: 'CKM_X' } } as const,
-      told('b', ['a']),
+      { ...gatewayToken('a', ['b']), lacks: { to: 'share', mechanism: 'CKM_X' } } as const,
+      gatewayToken('b', ['a']),
     ];
-    assert.deepEqual(missingForTokens({ tokens }, ['a']), []);
-    assert.deepEqual(missingForTokens({ tokens }, ['a', 'b']), [
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a']), []);
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens }, ['a', 'b']), [
       { node: 'a', missing: 'mechanism', mechanism: 'CKM_X' },
     ]);
   });

@@ -1,7 +1,7 @@
 /** The specification of a cluster-wide upgrade. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { keepsDrained, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import { shouldStayDrained, type UpgradeStep, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import { specification } from '../specification.ts';
 
 const { given } = specification(upgradeDecider);
@@ -10,13 +10,13 @@ const [a, b] = [
   { node: 'a-1', name: 'a' },
   { node: 'b-1', name: 'b' },
 ] as const;
-const wish = { version: '2.0', gateways: [a, b], patienceMs: 60_000, withoutDrain: false, at };
-const way = { drain: 'hand-over', byHand: false, from: '1.0' } as const;
-const begin = { type: 'BeginUpgrade', ...wish } as const;
-const begun = { type: 'UpgradeBegun', ...wish } as const;
-const advance = (revision: number) => ({ type: 'AdvanceUpgrade', revision, way, at }) as const;
+const request = { version: '2.0', gateways: [a, b], patienceMs: 60_000, withoutDrain: false, at };
+const method = { drain: 'hand-over', byHand: false, from: '1.0' } as const;
+const begin = { type: 'BeginUpgrade', ...request } as const;
+const begun = { type: 'UpgradeBegun', ...request } as const;
+const advance = (revision: number) => ({ type: 'AdvanceUpgrade', revision, way: method, at }) as const;
 const inStep = (step: UpgradeStep, name = 'a') =>
-  ({ type: 'UpgradeStepBegun', name, step, way, at }) as const;
+  ({ type: 'UpgradeStepBegun', name, step, way: method, at }) as const;
 const upgraded = (name: string) => ({ type: 'GatewayUpgraded', name, version: '2.0', at }) as const;
 const stopped = (step: UpgradeStep) =>
   ({ type: 'UpgradeStopped', name: 'a', step, cause: 'why', at }) as const;
@@ -71,7 +71,7 @@ describe('an upgrade', () => {
   it('cannot be resumed after it is cancelled', () =>
     given(begun, calledOff).when(resume('a-1')).refuses('no-upgrade'));
   it('keeps a faulty gateway drained until it is cancelled', () => {
-    assert.equal(keepsDrained(given(begun, inStep('check'), stopped('check')).state(), 'a-1'), true);
-    assert.equal(keepsDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
+    assert.equal(shouldStayDrained(given(begun, inStep('check'), stopped('check')).state(), 'a-1'), true);
+    assert.equal(shouldStayDrained(given(begun, inStep('check'), calledOff).state(), 'a-1'), false);
   });
 });

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { hasArmourMark } from '#domain/mail/armour-mark.ts';
 
 function isFound(body: string, chunkBytes: number): boolean {
   const bytes = Buffer.from(`Content-Transfer-Encoding: quoted-printable\r\n\r\n${body}`);
-  const parsed = parseMime(octetsOf(bytes));
+  const parsed = parseMime(toOctets(bytes));
   assert.ok(parsed.kind !== 'failed');
   const octets: Octets = {
-    ...octetsOf(bytes),
+    ...toOctets(bytes),
     *chunks(start, end) {
       for (let at = start; at < end; at += chunkBytes)
         yield bytes.subarray(at, Math.min(at + chunkBytes, end));

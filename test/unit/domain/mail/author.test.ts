@@ -1,17 +1,17 @@
 /** Determining which internal user is the author of a message from inside. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type AuthorClaim, authorOf, externalSenderOf, plainClaim } from '#domain/mail/author.ts';
+import { type AuthorClaim, directClaim, findExternalSender, resolveAuthor } from '#domain/mail/author.ts';
 
 const boss = 'boss@example.org';
 const alice = 'alice@example.org';
 const zoe = 'zoe@third.example';
-const people = {
+const users = {
   isOurs: (address: string) => address.endsWith('@example.org'),
-  isPerson: (address: string) => [alice, boss].includes(address),
+  isUser: (address: string) => [alice, boss].includes(address),
 };
 const by = (from: string | null, mailFrom: string | null, more: Partial<AuthorClaim> = {}): string | null =>
-  authorOf({ ...plainClaim(from), ...more }, mailFrom, people).address;
+  resolveAuthor({ ...directClaim(from), ...more }, mailFrom, users).address;
 
 describe('the author of a message from inside', () => {
   it('is the From address, wherever bounces go', () => {
@@ -48,7 +48,7 @@ describe('the author of a message from inside', () => {
 
   it('is no one for a forged internal From that came from outside and is forwarded', () => {
     for (const mailFrom of [boss, 'list-bounces@example.org', alice, null])
-      assert.equal(by(boss, mailFrom, { passedOn: true, sentBy: alice }), null, `MAIL FROM ${mailFrom}`);
+      assert.equal(by(boss, mailFrom, { isForwarded: true, sentBy: alice }), null, `MAIL FROM ${mailFrom}`);
     assert.equal(by(boss, zoe), null);
     assert.equal(by(boss, 'SRS0=x1=ab=third.example=zoe@example.org'), null);
     assert.equal(by(boss, 'bounces+SRS=44ldt=IX@example.org'), null);
@@ -64,8 +64,8 @@ describe('the author of a message from inside', () => {
 
 describe('an external author whose message is forwarded', () => {
   const stranger = (mailFrom: string, addressedTo: readonly string[]) => {
-    const claim = { ...plainClaim(zoe), addressedTo };
-    return externalSenderOf(claim, mailFrom, authorOf(claim, mailFrom, people), people);
+    const claim = { ...directClaim(zoe), addressedTo };
+    return findExternalSender(claim, mailFrom, resolveAuthor(claim, mailFrom, users), users);
   };
 
   it('knows the internal address that the message was sent to', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { autocryptField, autocryptKey } from '#domain/mail/autocrypt.ts';
+import { buildAutocryptField, readAutocryptKey } from '#domain/mail/autocrypt.ts';
 
 const KEY = Buffer.alloc(300, 'key');
 const bob = 'bob@partner.example';
@@ -30,7 +30,7 @@ describe('an incoming Autocrypt field', () => {
   };
   for (const [name, [fields, isBelieved]] of Object.entries(cases)) {
     it(`${name} is ${isBelieved ? 'accepted' : 'ignored'}`, () => {
-      const key = autocryptKey(headerOf(...fields), bob);
+      const key = readAutocryptKey(headerOf(...fields), bob);
       assert.deepEqual(key && Buffer.from(key), isBelieved ? KEY : null);
     });
   }
@@ -38,13 +38,13 @@ describe('an incoming Autocrypt field', () => {
 
 describe("the gateway's Autocrypt field", () => {
   it('round-trips', () => {
-    const written = autocryptField(bob, KEY) ?? assert.fail();
-    assert.deepEqual(Buffer.from(autocryptKey(parseHeader(written, 0)!, bob) ?? ''), KEY);
+    const written = buildAutocryptField(bob, KEY) ?? assert.fail();
+    assert.deepEqual(Buffer.from(readAutocryptKey(parseHeader(written, 0)!, bob) ?? ''), KEY);
   });
 
   it('is omitted if the key is too large or the address cannot be represented', () => {
-    assert.equal(autocryptField(bob, Buffer.alloc(8000)), null);
-    assert.equal(autocryptField('bøb@partner.example', KEY), null);
-    assert.equal(autocryptField('"a;b"@partner.example', KEY), null);
+    assert.equal(buildAutocryptField(bob, Buffer.alloc(8000)), null);
+    assert.equal(buildAutocryptField('bøb@partner.example', KEY), null);
+    assert.equal(buildAutocryptField('"a;b"@partner.example', KEY), null);
   });
 });

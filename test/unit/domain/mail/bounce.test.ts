@@ -1,14 +1,14 @@
 /** Distinguishing delivery reports from other messages without an envelope sender. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { isBounce } from '#domain/mail/author-claim.ts';
 
 const FROM = 'From: Alice <alice@example.org>';
 
 function bounce(fields: readonly string[], body = 'text'): boolean {
-  const parsed = parseMime(octetsOf(Buffer.from(`${fields.join('\r\n')}\r\n\r\n${body}\r\n`)));
+  const parsed = parseMime(toOctets(Buffer.from(`${fields.join('\r\n')}\r\n\r\n${body}\r\n`)));
   assert.ok(parsed.kind === 'continue');
   return isBounce(parsed.mail);
 }

@@ -1,10 +1,10 @@
 /** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/mail/protect/never-in-clear.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { filesInText } from '#domain/mail/carried-files.ts';
-import { propertiesOf } from '#domain/mail/properties.ts';
-import { PROGRAM_MAILS } from '../../../support/client-messages.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { findFilesInText } from '#domain/mail/carried-files.ts';
+import { extractMessageProperties } from '#domain/mail/properties.ts';
+import { CLIENT_MESSAGES } from '../../../support/client-messages.ts';
 import { mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 import {
   binaryPart,
@@ -15,7 +15,7 @@ import {
 
 function of(entity: string) {
   const bytes = mail(entity.replaceAll('\r', ''));
-  return propertiesOf(octetsOf(bytes), parsed(bytes));
+  return extractMessageProperties(toOctets(bytes), parsed(bytes));
 }
 const files = (entity: string): string[] =>
   of(entity).attachments.map(({ name, isOpaque }) => (isOpaque ? 'opaque' : name));
@@ -24,7 +24,7 @@ const related = (html: string): string => multipart('related', [part('text/html'
 
 describe('attachments', () => {
   it('do not include inline images', () => {
-    const withPictures = Object.entries(PROGRAM_MAILS).filter(([name]) => name.includes('within the text'));
+    const withPictures = Object.entries(CLIENT_MESSAGES).filter(([name]) => name.includes('within the text'));
     assert.ok(withPictures.length > 0);
     for (const [name, entity] of withPictures) assert.deepEqual(files(entity), [], name);
     assert.deepEqual(files(related('<img src="cid:logo%40x">')), []);
@@ -49,7 +49,9 @@ describe('attachments', () => {
   it('are found in a long text, however it is chunked', () => {
     const text = Buffer.from(`${'prose\r\n'.repeat(10)}begin 644 a.pdf\r\n\r\n#86)C\r\nend\r\n`);
     for (let at = 0; at < text.length; at += 1)
-      assert.deepEqual(filesInText([text.subarray(0, at), text.subarray(at)]), [{ name: 'a.pdf', type: '' }]);
+      assert.deepEqual(findFilesInText([text.subarray(0, at), text.subarray(at)]), [
+        { name: 'a.pdf', type: '' },
+      ]);
   });
 
   it('are found in a text by their encoding, not by words', () => {
@@ -128,8 +130,8 @@ describe('attachments', () => {
 
 describe('a meeting request', () => {
   it('may have a logo, a link to a file and an alarm sound', () => {
-    const alarm = ['BEGIN:VALARM', 'ATTACH;VALUE=URI:Chord', 'END:VALARM'];
-    const event = calendar('REQUEST', 'ATTACH;FILENAME="a:b":https://files.example/1', ...alarm);
+    const valarm = ['BEGIN:VALARM', 'ATTACH;VALUE=URI:Chord', 'END:VALARM'];
+    const event = calendar('REQUEST', 'ATTACH;FILENAME="a:b":https://files.example/1', ...valarm);
     const request = part('text/calendar; method=REQUEST; name=meeting.ics', event);
     assert.ok(of(multipart('alternative', [related('<img src="cid:logo@x">'), request])).isCalendar);
     assert.ok(!of(multipart('alternative', [related('<p>Hello</p>'), request])).isCalendar);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { firstValue, parseHeader } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { addConversationReference, parseConversationReference } from '#domain/mail/conversation-reference.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { MARK } from '#domain/policy/conversation-marks.ts';
@@ -10,7 +10,7 @@ function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
   const bytes = Buffer.from(`${fields}\nSubject: Results\n\n`.replaceAll('\n', '\r\n'));
   const header = parseHeader(bytes, 0)!;
   const edits = addConversationReference(header, { marks, hasOtherGateways }, 'example.org', 'spool');
-  const edited = parseHeader(Buffer.concat([...applyEdits(octetsOf(bytes), header, edits)]), 0)!;
+  const edited = parseHeader(Buffer.concat([...applyEdits(toOctets(bytes), header, edits)]), 0)!;
   assert.equal(firstValue(edited, 'subject'), 'Results');
   return edited;
 }

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { Parser } from 'htmlparser2';
-import { textOfHtml } from '#domain/formats/html/html-tokens.ts';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { extractHtmlText } from '#domain/formats/html/html-tokens.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, PARTS_MAX } from '#domain/formats/mime/tree.ts';
-import { disarmMail } from '#domain/mail/disarm-mail.ts';
+import { PARTS_MAX, walkEntities } from '#domain/formats/mime/tree.ts';
+import { disarmMessage } from '#domain/mail/disarm-mail.ts';
 import { disarmHtml } from '#domain/mail/html-disarm.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
-import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
+import { fixture, joinBytes, joinText, mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 const IMAGES = new Map([['cid:shot@x.example', 'shot@x.example']]);
 const body = (html: string): string =>
@@ -74,7 +74,7 @@ describe('disarmed HTML', () => {
       '<a href="#top">up</a> See www.x.example or http&#58;//x.example.':
         'up See www[.]x[.]example or http[:]//x[.]example.',
     };
-    for (const [html, shown] of Object.entries(cases)) assert.equal(textOfHtml(body(html)), shown);
+    for (const [html, shown] of Object.entries(cases)) assert.equal(extractHtmlText(body(html)), shown);
   });
   it('keeps the images of the message itself, and no others', () => {
     for (const html of [
@@ -211,9 +211,9 @@ describe('disarmed HTML', () => {
 describe('a disarmed message', () => {
   it('has its HTML parts rewritten, and all other bytes unchanged', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const out = bytesOf(disarmMail(octetsOf(bytes), parsed(bytes))!.pieces);
-    const before = [...entitiesOf(parsed(bytes))];
-    const after = [...entitiesOf(parsed(out))];
+    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
+    const before = [...walkEntities(parsed(bytes))];
+    const after = [...walkEntities(parsed(out))];
     assert.deepEqual(
       after.map((e) => e.contentType.value),
       before.map((e) => e.contentType.value),
@@ -226,18 +226,18 @@ describe('a disarmed message', () => {
       assert.equal(same, entity.contentType.value !== 'text/html');
     });
     const html = after.find((e) => e.contentType.value === 'text/html')!;
-    assert.ok(textOf(decodedBody(octetsOf(out), html)).includes('Grüße'));
+    assert.ok(joinText(decodedBody(toOctets(out), html)).includes('Grüße'));
   });
   it('provides each original byte for byte, and only once', () => {
     const html = Buffer.from('<meta charset="windows-1250"><a href="https://x.example/">\xe8</a>', 'latin1');
     const bytes = Buffer.concat([mail('Content-Type: text/html\n\n'), html]);
-    const made = disarmMail(octetsOf(bytes), parsed(bytes))!;
+    const made = disarmMessage(toOctets(bytes), parsed(bytes))!;
     assert.deepEqual(made.originals, [
       { name: 'original.html.txt', mediaType: 'text/plain', charset: undefined, octets: html },
     ]);
-    const out = bytesOf(made.pieces);
-    assert.match(textOf(decodedBody(octetsOf(out), parsed(out))), /č/);
-    assert.equal(disarmMail(octetsOf(out), parsed(out)), null);
+    const out = joinBytes(made.pieces);
+    assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /č/);
+    assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
   });
   it('shows an embedded image that is referred to by its location or in another case', () => {
     const images = ['CID:logo@X.example', 'https://x.example/logo.png', 'https://x.example/other.png'];
@@ -247,10 +247,10 @@ describe('a disarmed message', () => {
         '\n--b\nContent-Type: image/png\nContent-ID: <Logo@x.example>\n' +
         'Content-Location: https://x.example/logo.png\n\nPNG\n--b--\n',
     );
-    const out = bytesOf(disarmMail(octetsOf(bytes), parsed(bytes))!.pieces);
-    const html = textOf(decodedBody(octetsOf(out), parsed(out).children[0]!));
+    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
+    const html = joinText(decodedBody(toOctets(out), parsed(out).children[0]!));
     assert.deepEqual(html.match(/<img[^>]*>/g), Array(2).fill('<img src="cid:Logo@x.example">'));
-    assert.equal(disarmMail(octetsOf(out), parsed(out)), null);
+    assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
   });
   it('provides an attached message as a whole, so that its signature can still be verified', () => {
     const html = '--s\nContent-Type: text/html\n\n<img src="https://x.example/">\n';
@@ -258,37 +258,37 @@ describe('a disarmed message', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822; name=old.eml\n\n${attached}\n--b--\n`,
     );
-    const { originals, pieces } = disarmMail(octetsOf(bytes), parsed(bytes))!;
+    const { originals, pieces } = disarmMessage(toOctets(bytes), parsed(bytes))!;
     assert.deepEqual(
       originals.map(({ name, mediaType, octets }) => [name, mediaType, Buffer.from(octets)]),
       [['old.eml.txt', 'text/plain', Buffer.from(mail(attached))]],
     );
-    assert.doesNotMatch(bytesOf(pieces).toString(), /<img/);
+    assert.doesNotMatch(joinBytes(pieces).toString(), /<img/);
   });
   it('stays within the part limit', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n${'--b\nContent-Type: text/html\n\nx\n'.repeat(900)}--b--\n`,
     );
-    const { pieces, originals } = disarmMail(octetsOf(bytes), parsed(bytes))!;
-    const types = parsed(bytesOf(pieces)).children.map((part) => part.contentType.value);
+    const { pieces, originals } = disarmMessage(toOctets(bytes), parsed(bytes))!;
+    const types = parsed(joinBytes(pieces)).children.map((part) => part.contentType.value);
     assert.equal(types.filter((type) => type === 'text/html').length, originals.length);
     assert.ok(originals.length > 0 && types.length + originals.length < PARTS_MAX);
   });
   it('is unchanged if it has no HTML', () => {
     const bytes = fixture('plain-7bit.eml');
-    assert.equal(disarmMail(octetsOf(bytes), parsed(bytes)), null);
+    assert.equal(disarmMessage(toOctets(bytes), parsed(bytes)), null);
   });
   it('decodes HTML in its declared charset, and turns what it cannot disarm into an attachment', () => {
     const utf16 = Buffer.concat([
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
     ]);
-    const out = bytesOf(disarmMail(octetsOf(utf16), parsed(utf16))!.pieces);
-    assert.match(textOf(decodedBody(octetsOf(out), parsed(out))), /<body>\r\ngrüß/);
+    const out = joinBytes(disarmMessage(toOctets(utf16), parsed(utf16))!.pieces);
+    assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /<body>\r\ngrüß/);
     const svg = mail(
       'From: a@b.example\nContent-Type: image/svg+xml\nContent-Disposition: inline\n\n<svg/>\n',
     );
-    const root = parsed(bytesOf(disarmMail(octetsOf(svg), parsed(svg))!.pieces));
+    const root = parsed(joinBytes(disarmMessage(toOctets(svg), parsed(svg))!.pieces));
     assert.equal(root.contentType.value, 'application/octet-stream');
     assert.deepEqual(
       root.header.fields.map((f) => f.key),
@@ -298,9 +298,9 @@ describe('a disarmed message', () => {
   it('keeps file names, and the type of XML data', () => {
     const disarmed = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
-      const out = bytesOf(disarmMail(octetsOf(bytes), parsed(bytes))!.pieces);
+      const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
       const part = parsed(out);
-      return [part.contentType.value, fileNameOf(part), textOf(decodedBody(octetsOf(out), part)).trim()];
+      return [part.contentType.value, getFileName(part), joinText(decodedBody(toOctets(out), part)).trim()];
     };
     const invoice = '<?xml version="1.0"?><Invoice xmlns="urn:oasis:names:specification:ubl">4711</Invoice>';
     const data = 'application/xml; name="rechnung.xml"';
@@ -331,17 +331,17 @@ describe('a disarmed message', () => {
 describe('an attached message in base64', () => {
   const attached = (message: string): string =>
     `Content-Type: message/rfc822; name=a.eml\r\nContent-Transfer-Encoding: base64\r\n\r\n${btoa(message)}\r\n`;
-  const disarmed = (text: string) => disarmMail(octetsOf(mail(text)), parsed(mail(text)));
+  const disarmed = (text: string) => disarmMessage(toOctets(mail(text)), parsed(mail(text)));
 
   it('becomes a file that clients do not render if it has HTML', () => {
     const html = 'Content-Type: text/html\r\n\r\n<img src="https://x.example/">';
     for (const message of [html, attached(html)]) {
       const made = disarmed(attached(message));
       assert.ok(made?.isAltered);
-      const bytes = bytesOf(made.pieces);
+      const bytes = joinBytes(made.pieces);
       const file = parsed(bytes);
       assert.deepEqual(
-        [file.contentType.value, fileNameOf(file), textOf(decodedBody(octetsOf(bytes), file))],
+        [file.contentType.value, getFileName(file), joinText(decodedBody(toOctets(bytes), file))],
         ['application/octet-stream', 'a.eml.txt', message],
       );
     }

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { buildDsn, type DsnRecipient } from '#domain/mail/dsn.ts';
-import { mayAutoReply } from '#domain/mail/notice.ts';
+import { canAutoReply } from '#domain/mail/notice.ts';
 import { translations } from '#domain/mail/report-texts.ts';
-import { bytesOf, fixture, mail, parsed, textOf } from '../../../support/domain/formats/mime/fixture.ts';
+import { fixture, joinBytes, joinText, mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 const original = parsed(fixture('outlook-mixed.eml')).header;
 const recipient: DsnRecipient = {
@@ -31,11 +31,11 @@ const facts = {
   original,
 };
 type Facts = Parameters<typeof buildDsn>[0];
-const report = (change: Partial<Facts> = {}): Buffer => bytesOf(buildDsn({ ...facts, ...change }));
+const report = (change: Partial<Facts> = {}): Buffer => joinBytes(buildDsn({ ...facts, ...change }));
 /** The first part is read in its plain text alternative. */
 function part(bytes: Buffer, i: number): string {
   const entity = parsed(bytes).children[i]!;
-  return textOf(decodedBody(octetsOf(bytes), entity.children[0] ?? entity));
+  return joinText(decodedBody(toOctets(bytes), entity.children[0] ?? entity));
 }
 
 describe('a delivery report', () => {
@@ -53,7 +53,7 @@ describe('a delivery report', () => {
     assert.equal(firstValue(root.header, 'auto-submitted'), 'auto-replied');
     assert.equal(firstValue(root.header, 'in-reply-to'), '<3@example.com>');
     assert.equal(firstValue(root.header, 'date'), 'Mon, 02 Nov 2026 10:00:00 +0000');
-    assert.ok(isSevenBit(inspect([bytes])));
+    assert.ok(isSevenBit(inspectForTransport([bytes])));
   });
   it('has an RFC 3464 field group for each recipient', () => {
     const remote = { mta: 'mx.example.org', reply: '550 5.1.1 no\r\nInjected: yes' };
@@ -131,7 +131,7 @@ describe('a delivery report', () => {
       fc.property(name, text, (field, value) => {
         const bytes = report({ original: parsed(mail(`${field}: ${value}\n\nx`)).header });
         assert.deepEqual([parsed(bytes).children.length, parsed(bytes).defects], [3, []]);
-        assert.ok(isSevenBit(inspect([bytes])));
+        assert.ok(isSevenBit(inspectForTransport([bytes])));
       }),
       { seed: 6522, numRuns: 1_000 },
     );
@@ -151,7 +151,7 @@ describe('a delivery report', () => {
         const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: about, remote }] });
         const root = parsed(bytes);
         assert.deepEqual([root.children.length, root.defects], [3, []]);
-        assert.ok(isSevenBit(inspect([bytes])));
+        assert.ok(isSevenBit(inspectForTransport([bytes])));
       }),
       { seed: 3464, numRuns: 1_000 },
     );
@@ -161,7 +161,7 @@ describe('a delivery report', () => {
 describe('a notice', () => {
   it('is not sent in reply to automatic messages (RFC 3834 §2)', () => {
     const plain = parsed(fixture('plain-7bit.eml')).header;
-    assert.equal(mayAutoReply('jo@example.com', plain), true);
+    assert.equal(canAutoReply('jo@example.com', plain), true);
     for (const sender of [
       null,
       'MAILER-DAEMON@x.example',
@@ -171,10 +171,10 @@ describe('a notice', () => {
       'list-request@x.example',
       'list-bounces@x.example',
     ]) {
-      assert.equal(mayAutoReply(sender, plain), false, String(sender));
+      assert.equal(canAutoReply(sender, plain), false, String(sender));
     }
     for (const name of ['auto-reply.eml', 'list.eml'])
-      assert.equal(mayAutoReply('jo@example.com', parsed(fixture(name)).header), false);
-    assert.equal(mayAutoReply('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
+      assert.equal(canAutoReply('jo@example.com', parsed(fixture(name)).header), false);
+    assert.equal(canAutoReply('jo@example.com', parsed(mail('Auto-Submitted: No\n\nx')).header), true);
   });
 });

@@ -7,22 +7,22 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAddressList, parseFrom } from '#domain/formats/address/address-list.ts';
 import { prepareForSigning } from '#domain/formats/mime/canonical.ts';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { repairMail } from '#domain/formats/mime/repair.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { repairMessage } from '#domain/formats/mime/repair.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { disarmMail } from '#domain/mail/disarm-mail.ts';
+import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
+import { disarmMessage } from '#domain/mail/disarm-mail.ts';
 import { buildDsn } from '#domain/mail/dsn.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { protectHeader } from '#domain/mail/header-protection.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import { propertiesOf } from '#domain/mail/properties.ts';
+import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { cpuMs } from '../../../support/cpu-clock.ts';
-import { bytesOf, fixture, fixtureNames, inPieces } from '../../../support/domain/formats/mime/fixture.ts';
+import { fixture, fixtureNames, inChunks, joinBytes } from '../../../support/domain/formats/mime/fixture.ts';
 import { fuzzCases, fuzzSeed } from '../../../support/fault/mutation.ts';
 
 const CASES = 250;
@@ -74,36 +74,36 @@ function exercise(bytes: Buffer, octets: Octets): void {
     return;
   }
   const root: MimeEntity = result.mail;
-  for (const entity of entitiesOf(root)) {
+  for (const entity of walkEntities(root)) {
     sizeOf(decodedBody(octets, entity));
     for (const field of entity.header.fields) parseAddressList(field.value);
   }
   parseFrom(root.header.fields);
-  propertiesOf(octets, root);
-  assert.deepEqual(bytesOf(applyEdits(octets, root.header, [])), bytes);
+  extractMessageProperties(octets, root);
+  assert.deepEqual(joinBytes(applyEdits(octets, root.header, [])), bytes);
   for (const purpose of ['smime', 'openpgp'] as const) {
     const prepared = prepareForSigning(octets, root, purpose);
     const { inner, outer, sevenBit } = protectHeader(root, prepared.encoding, true, 'hidden');
-    const part = bytesOf(entityPieces(inner, prepared.body()));
-    if (sevenBit && prepared.sevenBit) assert.ok(isSevenBit(inspect([part])));
-    const inside = parseMime(octetsOf(part));
-    const outside = parseMime(octetsOf(outer));
+    const part = joinBytes(entityChunks(inner, prepared.body()));
+    if (sevenBit && prepared.sevenBit) assert.ok(isSevenBit(inspectForTransport([part])));
+    const inside = parseMime(toOctets(part));
+    const outside = parseMime(toOctets(outer));
     if (inside.kind === 'continue' && outside.kind === 'continue')
       restoreHeader(outside.mail.header, inside.mail, []);
   }
-  const mended = repairMail(octets, root, () => 'new');
+  const mended = repairMessage(octets, root, () => 'new');
   if (mended !== null) parseMime(mended);
-  const cleaned = bytesOf(applyEdits(octets, root.header, stripForged(root)));
-  const again = parseMime(octetsOf(cleaned));
+  const cleaned = joinBytes(applyEdits(octets, root.header, stripForged(root)));
+  const again = parseMime(toOctets(cleaned));
   if (again.kind === 'continue') assert.equal(stripForged(again.mail).length, 0);
-  const disarmed = disarmMail(octets, root);
+  const disarmed = disarmMessage(octets, root);
   if (disarmed !== null)
-    assert.doesNotMatch(bytesOf(disarmed.pieces).toString('latin1', 0, 200), /^\s*<script/);
+    assert.doesNotMatch(joinBytes(disarmed.pieces).toString('latin1', 0, 200), /^\s*<script/);
   const report = buildDsn({
     kind: 'failed', reportingMta: 'g.example', sender: 'a@b.example', envid: null, arrivalMs: 0, nowMs: 0, messageId: '<a@b>', boundary: 'b',
     recipients: [], original: root.header,
   }); // biome-ignore format: facts
-  assert.ok(isSevenBit(inspect(report)));
+  assert.ok(isSevenBit(inspectForTransport(report)));
 }
 
 describe('parsers of untrusted mail', () => {
@@ -115,7 +115,7 @@ describe('parsers of untrusted mail', () => {
       const bytes = mutate(mails, random);
       const started = cpuMs();
       try {
-        exercise(bytes, n % 4 === 0 ? inPieces(bytes, 1 + random(97)) : octetsOf(bytes));
+        exercise(bytes, n % 4 === 0 ? inChunks(bytes, 1 + random(97)) : toOctets(bytes));
         assert.ok(cpuMs() - started < MAIL_MS_MAX, 'too slow');
       } catch (error) {
         throw new Error(`mail ${n} of seed ${seed}, base64: ${bytes.toString('base64')}`, { cause: error });

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/header-protection.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import {
-  bytesOf,
   fixture,
   fixtureNames,
+  joinBytes,
   mail,
   parsed,
 } from '../../../support/domain/formats/mime/fixture.ts';
@@ -22,7 +22,7 @@ const lines = (bytes: Uint8Array): string[] =>
     .trim()
     .split('\r\n');
 const entity = (fields: Uint8Array, body = 'x\r\n'): MimeEntity =>
-  parsed(bytesOf(entityPieces(fields, [Buffer.from(body)])));
+  parsed(joinBytes(entityChunks(fields, [Buffer.from(body)])));
 
 const original = parsed(
   mail(`Received: from a by b; now

@@ -2,25 +2,29 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type HeldDigest, heldDigestDecider, isDigestDue } from '#domain/mail/held-digest.ts';
+import {
+  isDigestDue,
+  type QuarantineDigestState,
+  quarantineDigestDecider,
+} from '#domain/mail/held-digest.ts';
 
 const settings = { time: '08:00', zone: 'Europe/Berlin', to: ['olga@example.org'] };
-const set = (time: string): HeldDigest => {
+const set = (time: string): QuarantineDigestState => {
   const setAt = { day: '2026-12-20', time };
-  const decision = heldDigestDecider.decide(
+  const decision = quarantineDigestDecider.decide(
     { type: 'SetHeldDigest', settings, setAt, at: 1 },
-    heldDigestDecider.zero,
+    quarantineDigestDecider.zero,
   );
   assert.equal(decision.kind, 'accepted');
   return (decision.kind === 'accepted' ? decision.events : []).reduce(
-    heldDigestDecider.evolve,
-    heldDigestDecider.zero,
+    quarantineDigestDecider.evolve,
+    quarantineDigestDecider.zero,
   );
 };
 
 describe('the daily quarantine digest', () => {
   it('is off until it is configured', () => {
-    assert.equal(isDigestDue(heldDigestDecider.zero, { day: '2026-12-21', time: '23:59' }), false);
+    assert.equal(isDigestDue(quarantineDigestDecider.zero, { day: '2026-12-21', time: '23:59' }), false);
   });
 
   it('is due from its configured time, on the same day if it was configured earlier', () => {
@@ -31,14 +35,14 @@ describe('the daily quarantine digest', () => {
   });
 
   it('is recorded once a day, even if a second gateway tries', () => {
-    const tell = { type: 'TellHeld', day: '2026-12-20', mails: 3, at: 2 } as const;
-    const first = heldDigestDecider.decide(tell, set('07:00'));
+    const command = { type: 'TellHeld', day: '2026-12-20', mails: 3, at: 2 } as const;
+    const first = quarantineDigestDecider.decide(command, set('07:00'));
     assert.equal(first.kind === 'accepted' && first.events.length, 1);
     const after = (first.kind === 'accepted' ? first.events : []).reduce(
-      heldDigestDecider.evolve,
+      quarantineDigestDecider.evolve,
       set('07:00'),
     );
-    const second = heldDigestDecider.decide(tell, after);
+    const second = quarantineDigestDecider.decide(command, after);
     assert.equal(second.kind === 'accepted' && second.events.length, 0);
   });
 
@@ -49,7 +53,7 @@ describe('the daily quarantine digest', () => {
     ]) {
       const setAt = { day: '2026-12-20', time: '07:00' };
       const command = { type: 'SetHeldDigest', settings: wrong, setAt, at: 1 } as const;
-      assert.equal(heldDigestDecider.decide(command, heldDigestDecider.zero).kind, 'refused');
+      assert.equal(quarantineDigestDecider.decide(command, quarantineDigestDecider.zero).kind, 'refused');
     }
   });
 });

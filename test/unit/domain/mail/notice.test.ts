@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { buildDsn } from '#domain/mail/dsn.ts';
-import { buildNotice, type NoticeFacts } from '#domain/mail/notice.ts';
+import { buildNotice, type NoticeInput } from '#domain/mail/notice.ts';
 import { sampleNotice } from '#domain/mail/notice-samples.ts';
 import { renderNotice } from '#domain/partners/notices/notice-body.ts';
-import { displayName, type Notice } from '#domain/partners/notices/notice-content.ts';
+import { type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
 import {
   NOTICE_KINDS,
   type NoticeKind,
@@ -21,14 +21,14 @@ import {
   noticeTemplateDecider,
   noticeTemplateSchema,
 } from '#domain/partners/notices/notice-template.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { senderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { noticeSigningOf } from '#domain/policy/notice-signing.ts';
-import { bytesOf, parsed } from '../../../support/domain/formats/mime/fixture.ts';
+import { findNoticeSigning } from '#domain/policy/notice-signing.ts';
+import { joinBytes, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 const LINK = 'https://secure.example.org/m/abc?a=1&b=2';
 const LOGO = Buffer.from('a logo');
@@ -49,15 +49,15 @@ const sample = (kind: NoticeKind, language: Language = 'en'): Notice =>
 const rendered = (notice: Notice, custom: object = {}, branding = BRANDING) =>
   renderNotice(
     notice,
-    letterheadFrom(branding, noticeTemplateSchema.parse(custom), 'example.org', notice.language),
+    buildLetterhead(branding, noticeTemplateSchema.parse(custom), 'example.org', notice.language),
     'cid',
   );
 
-const letterhead = letterheadFrom(BRANDING, undefined, 'example.org', 'en');
-const built = (change: Partial<NoticeFacts> = {}): Buffer =>
-  bytesOf(buildNotice({ ...sample('newMessage'), letterhead, nowMs: 0, messageId: '<n@x>', ...change }));
+const letterhead = buildLetterhead(BRANDING, undefined, 'example.org', 'en');
+const built = (change: Partial<NoticeInput> = {}): Buffer =>
+  joinBytes(buildNotice({ ...sample('newMessage'), letterhead, nowMs: 0, messageId: '<n@x>', ...change }));
 const typesOf = (bytes: Buffer): string[] =>
-  [...entitiesOf(parsed(bytes))].map(({ contentType }) => contentType.value);
+  [...walkEntities(parsed(bytes))].map(({ contentType }) => contentType.value);
 
 describe('an email that the gateway writes', () => {
   it('has text, HTML and the embedded logo, and names its sender', () => {
@@ -70,13 +70,13 @@ describe('an email that the gateway writes', () => {
       'text/html',
       'image/png',
     ]);
-    assert.ok(isSevenBit(inspect([bytes])));
+    assert.ok(isSevenBit(inspectForTransport([bytes])));
     assert.equal(firstValue(root.header, 'from'), '"Alice Martin" <alice@example.org>');
     assert.equal(firstValue(root.header, 'auto-submitted'), 'auto-generated');
     const [html, logo] = root.children[1]!.children;
     const id = firstValue(logo!.header, 'content-id')!.slice(1, -1);
-    assert.ok(bytesOf(decodedBody(octetsOf(bytes), html!)).includes(`src="cid:${id}"`));
-    assert.deepEqual(bytesOf(decodedBody(octetsOf(bytes), logo!)), LOGO);
+    assert.ok(joinBytes(decodedBody(toOctets(bytes), html!)).includes(`src="cid:${id}"`));
+    assert.deepEqual(joinBytes(decodedBody(toOctets(bytes), logo!)), LOGO);
     const other = built({ letterhead: { ...letterhead, logo: { type: 'image/png', base64: 'AAAA' } } });
     assert.ok(!other.includes(id), 'another logo has another Content-ID');
   });
@@ -153,8 +153,8 @@ describe('an email that the gateway writes', () => {
       assert.doesNotMatch(html, /<a href="https:\/\/evil/);
       assert.equal(text.split(LINK).length, 2);
     }
-    assert.equal(displayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
-    assert.equal(displayName('ceo@bank.example'), undefined);
+    assert.equal(toSafeDisplayName('Eve\r\nBcc: x\u202e'), 'Eve Bcc: x');
+    assert.equal(toSafeDisplayName('ceo@bank.example'), undefined);
   });
 
   it('rejects line breaks in its fields', () => {
@@ -166,7 +166,7 @@ describe('an email that the gateway writes', () => {
   it('has the logo in a delivery report only if the sender is internal', () => {
     const report = (toOutside: boolean): string[] =>
       typesOf(
-        bytesOf(
+        joinBytes(
           buildDsn({
             ...{
               kind: 'failed',
@@ -250,11 +250,11 @@ describe('an email whose rule is no longer known', () => {
   });
 
   it('is signed only if every rule for its method signs', () => {
-    assert.deepEqual(noticeSigningOf(ruleSet([sign, webmail], []), 'webmail'), {
+    assert.deepEqual(findNoticeSigning(ruleSet([sign, webmail], []), 'webmail'), {
       method: 'openpgp',
       signAs: 'domain',
     });
-    assert.equal(noticeSigningOf(ruleSet([sign, webmail], [webmail]), 'webmail'), undefined);
-    assert.equal(noticeSigningOf(ruleSet([sign, webmail]), 'pdf'), undefined);
+    assert.equal(findNoticeSigning(ruleSet([sign, webmail], [webmail]), 'webmail'), undefined);
+    assert.equal(findNoticeSigning(ruleSet([sign, webmail]), 'pdf'), undefined);
   });
 });

@@ -1,16 +1,16 @@
 /** The message properties that rules can test. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { subjectOf, withoutCommands, wordsInBraces } from '#domain/formats/mime/subject.ts';
-import { propertiesOf } from '#domain/mail/properties.ts';
-import { protectionOf, protectionsIn } from '#domain/mail/protection-kind.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubject, removeCommands, wordsInBraces } from '#domain/formats/mime/subject.ts';
+import { extractMessageProperties } from '#domain/mail/properties.ts';
+import { detectProtection, findProtections } from '#domain/mail/protection-kind.ts';
 import { fixture, fixtureNames, mail, parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
-const of = (bytes: Buffer) => propertiesOf(octetsOf(bytes), parsed(bytes));
+const of = (bytes: Buffer) => extractMessageProperties(toOctets(bytes), parsed(bytes));
 const named = (name: string) => of(fixture(name));
 const kindsOf = (bytes: Buffer) =>
-  protectionsIn(octetsOf(bytes), parsed(bytes)).map((p) => `${p.technology} ${p.kind}`);
+  findProtections(toOctets(bytes), parsed(bytes)).map((p) => `${p.technology} ${p.kind}`);
 
 describe('the properties of a message', () => {
   it('include its size, subject and ID', () => {
@@ -150,7 +150,7 @@ describe('the kind of protection', () => {
     const nested = mail(
       'Content-Type: multipart/mixed; boundary=b\n\n--b\n\nhi\n--b\nContent-Type: application/pkcs7-mime; smime-type=enveloped-data\n\nMIA=\n--b--\n',
     );
-    assert.equal(protectionOf(octetsOf(nested), parsed(nested)), null);
+    assert.equal(detectProtection(toOctets(nested), parsed(nested)), null);
     assert.deepEqual(kindsOf(nested), ['smime encrypted']);
     assert.deepEqual(kindsOf(fixture('inline-pgp.eml')), ['openpgp inline-signed']);
   });
@@ -164,25 +164,25 @@ describe('commands in a subject', () => {
   });
   it('are removed without changing anything else', () => {
     const commands = new Set(['encrypt', 'send keys']);
-    assert.equal(withoutCommands('{encrypt} Offer  {Send Keys} for {you}', commands), 'Offer for {you}');
-    assert.equal(withoutCommands('Offer  for {you}', commands), 'Offer  for {you}');
-    assert.equal(withoutCommands('{ENCRYPT}', commands), '');
-    assert.equal(withoutCommands('Re: AW: {encrypt} {Encrypt} x { send  KEYS }', commands), 'Re: AW: x');
+    assert.equal(removeCommands('{encrypt} Offer  {Send Keys} for {you}', commands), 'Offer for {you}');
+    assert.equal(removeCommands('Offer  for {you}', commands), 'Offer  for {you}');
+    assert.equal(removeCommands('{ENCRYPT}', commands), '');
+    assert.equal(removeCommands('Re: AW: {encrypt} {Encrypt} x { send  KEYS }', commands), 'Re: AW: x');
     assert.equal(
-      subjectOf(parsed(mail('Subject: =?utf-8?q?=7Bencrypt=7D_a=0Ab?=\n\nx')).header),
+      decodeSubject(parsed(mail('Subject: =?utf-8?q?=7Bencrypt=7D_a=0Ab?=\n\nx')).header),
       '{encrypt} a b',
     );
   });
   it('are the same in every Unicode normalisation form', () => {
     const commands = new Set(['schlüssel']);
     assert.deepEqual(wordsInBraces('{Schlu\u0308ssel}'), ['schlüssel']);
-    assert.equal(withoutCommands('{Schlu\u0308ssel} x', commands), 'x');
+    assert.equal(removeCommands('{Schlu\u0308ssel} x', commands), 'x');
   });
   it('are not created by removing other commands', () => {
     const commands = new Set(['encrypt']);
-    assert.equal(withoutCommands('{enc{encrypt}rypt} x', commands), 'x');
+    assert.equal(removeCommands('{enc{encrypt}rypt} x', commands), 'x');
     const nested = `${'{enc'.repeat(50)}{encrypt}${'rypt}'.repeat(50)}`;
-    assert.ok(!/[{}]/.test(withoutCommands(nested, commands)));
+    assert.ok(!/[{}]/.test(removeCommands(nested, commands)));
   });
   it('are found in linear time', () => {
     const started = process.cpuUsage(); // CPU time, so that a busy machine does not matter.
@@ -196,7 +196,7 @@ describe('a request for encryption', () => {
 
   it('is found in a subject of any charset', () => {
     for (const word of ['cp932?B?e3NlY3VyZX0=', 'ibm850?Q?=7Bsecure=7D_=81', 'utf-7?Q?+AHs-secure+AH0-'])
-      assert.deepEqual(withSubject(`=?${word}?=`).markedWords, ['secure'], word);
+      assert.deepEqual(withSubject(`=?${word}?=`).commandCandidates, ['secure'], word);
   });
   it('keeps the text around it under the charset labels of Apple Mail and Java', () => {
     const cases = { 'cp932?Q?=93=FA': '日', 'MS949?Q?=C7=D1': '한', 'ISO8859_15?Q?=A4': '€' };

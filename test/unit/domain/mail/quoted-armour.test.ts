@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { quotedArmour, quotedAuthor } from '#domain/mail/quoted-armour.ts';
+import { extractQuotedArmour, findQuotedAuthor } from '#domain/mail/quoted-armour.ts';
 
 const [BEGIN, END] = ['-----BEGIN PGP MESSAGE-----', '-----END PGP MESSAGE-----'];
 
@@ -23,7 +23,7 @@ describe('armour in a forwarded text', () => {
           'Bye',
         ];
         const expected = [BEGIN, 'Charset: utf-8', '', ...lines, END, ''].join('\r\n');
-        assert.deepEqual(quotedArmour(quoted.map((line) => mark + line).join(eol)), [expected]);
+        assert.deepEqual(extractQuotedArmour(quoted.map((line) => mark + line).join(eol)), [expected]);
       }),
       { seed: 9580 },
     );
@@ -37,7 +37,7 @@ describe('armour in a forwarded text', () => {
       'De\u00a0: bob@x.example',
     ];
     for (const line of lines)
-      assert.equal(quotedAuthor(`Ask carol@x.example\n${line}\n`), 'bob@x.example', line);
-    assert.equal(quotedAuthor('From: Bob\nTo: alice@x.example'), null);
+      assert.equal(findQuotedAuthor(`Ask carol@x.example\n${line}\n`), 'bob@x.example', line);
+    assert.equal(findQuotedAuthor('From: Bob\nTo: alice@x.example'), null);
   });
 });

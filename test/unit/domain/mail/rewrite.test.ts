@@ -3,36 +3,36 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { textField } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain/mail/rewrite.ts';
 import {
-  bytesOf,
   fixture,
   fixtureNames,
+  joinBytes,
   mail,
   parsed,
 } from '../../../support/domain/formats/mime/fixture.ts';
 
 const apply = (bytes: Buffer, edits: HeaderEdit[]): string =>
-  bytesOf(applyEdits(octetsOf(bytes), parsed(bytes).header, edits)).toString();
+  joinBytes(applyEdits(toOctets(bytes), parsed(bytes).header, edits)).toString();
 const bytes = mail('A: 1\nB: 2\n folded\na: 3\n\nbody\n');
 const header = parsed(bytes).header;
 
 describe('header edits', () => {
   it('delete, replace, prepend and append whole fields', () => {
-    assert.equal(apply(bytes, deleteNamed(header, 'a')), 'B: 2\r\n folded\r\n\r\nbody\r\n');
+    assert.equal(apply(bytes, deleteFields(header, 'a')), 'B: 2\r\n folded\r\n\r\nbody\r\n');
     assert.equal(
-      apply(bytes, replaceNamed(header, 'a', textField('A', 'new'))),
+      apply(bytes, replaceField(header, 'a', textField('A', 'new'))),
       'A: new\r\nB: 2\r\n folded\r\n\r\nbody\r\n',
     );
     assert.equal(
-      apply(bytes, replaceNamed(header, 'c', textField('C', 'new'))),
+      apply(bytes, replaceField(header, 'c', textField('C', 'new'))),
       'A: 1\r\nB: 2\r\n folded\r\na: 3\r\nC: new\r\n\r\nbody\r\n',
     );
     const both: HeaderEdit[] = [
       { kind: 'append', bytes: textField('Y', '2') },
       { kind: 'prepend', bytes: textField('X', '1') },
-      ...deleteNamed(header, 'b'),
+      ...deleteFields(header, 'b'),
     ];
     assert.equal(apply(bytes, both), 'X: 1\r\nA: 1\r\na: 3\r\nY: 2\r\n\r\nbody\r\n');
   });
@@ -44,7 +44,10 @@ describe('header edits', () => {
     assert.equal(apply(Buffer.from(''), [{ kind: 'append', bytes: textField('B', '2') }]), 'B: 2\r\n');
   });
   it('that overlap are a bug', () => {
-    assert.throws(() => apply(bytes, [...deleteNamed(header, 'a'), ...deleteNamed(header, 'a')]), RangeError);
+    assert.throws(
+      () => apply(bytes, [...deleteFields(header, 'a'), ...deleteFields(header, 'a')]),
+      RangeError,
+    );
     assert.throws(() => apply(bytes, [{ kind: 'delete', start: 0, end: 999 }]), RangeError);
   });
   it('leave the message unchanged if there are none, or if a field is added and deleted again', async () => {
@@ -55,14 +58,14 @@ describe('header edits', () => {
         apply(original, [{ kind: 'prepend', bytes: textField('X-Sealgate-Test', 'x') }]),
       );
       assert.equal(
-        apply(added, deleteNamed(parsed(added).header, 'x-sealgate-test')),
+        apply(added, deleteFields(parsed(added).header, 'x-sealgate-test')),
         original.toString(),
         name,
       );
     }
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (any) => {
-        assert.deepEqual(bytesOf(applyEdits(octetsOf(any), parsed(any).header, [])), Buffer.from(any));
+        assert.deepEqual(joinBytes(applyEdits(toOctets(any), parsed(any).header, [])), Buffer.from(any));
       }),
       { seed: 22, numRuns: 1_000 },
     );

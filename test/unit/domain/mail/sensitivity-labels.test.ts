@@ -30,13 +30,15 @@ describe('a sensitivity label', () => {
   });
 
   it('counts for every organisation, unless it is disabled', () => {
-    const one = (guid: string, enabled: string, name: string): string =>
+    const label = (guid: string, enabled: string, name: string): string =>
       `MSIP_Label_${guid}_Enabled=${enabled};MSIP_Label_${guid}_Name=${name}`;
-    assert.deepEqual(names(`msip_labels: ${one(A, 'True', 'Secret')}; ${one(B, 'true', 'Open')};`), [
+    assert.deepEqual(names(`msip_labels: ${label(A, 'True', 'Secret')}; ${label(B, 'true', 'Open')};`), [
       'Secret',
       'Open',
     ]);
-    assert.deepEqual(names(`msip_labels: ${one(A, 'False', 'Secret')}; ${one(B, 'true', 'Open')}`), ['Open']);
+    assert.deepEqual(names(`msip_labels: ${label(A, 'False', 'Secret')}; ${label(B, 'true', 'Open')}`), [
+      'Open',
+    ]);
     assert.deepEqual(labelsIn(`msip_labels: MSIP_Label_${A.toUpperCase()}_Name=`), [{ guid: A, name: '' }]);
   });
 

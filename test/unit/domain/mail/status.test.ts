@@ -5,8 +5,8 @@ import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue, textField } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
@@ -18,12 +18,12 @@ import fr from '#locales/fr/status.json' with { type: 'json' };
 import nl from '#locales/nl/status.json' with { type: 'json' };
 import { cpuMs } from '../../../support/cpu-clock.ts';
 import {
-  bytesOf,
   fixture,
   fixtureNames,
+  joinBytes,
+  joinText,
   mail,
   parsed,
-  textOf,
 } from '../../../support/domain/formats/mime/fixture.ts';
 
 const signer = {
@@ -60,11 +60,11 @@ async function stamped(
     language,
     mac: async (d) => macOf(d),
   });
-  return bytesOf(applyEdits(octetsOf(bytes), entity.header, edits));
+  return joinBytes(applyEdits(toOctets(bytes), entity.header, edits));
 }
 const stripped = (bytes: Buffer): Buffer => {
   const entity = parsed(bytes);
-  return bytesOf(applyEdits(octetsOf(bytes), entity.header, stripForged(entity)));
+  return joinBytes(applyEdits(toOctets(bytes), entity.header, stripForged(entity)));
 };
 
 describe("the gateway's status", () => {
@@ -147,15 +147,15 @@ describe("the gateway's status", () => {
   });
   it('tags the subject as configured, and adds nothing to an ordinary message', async () => {
     assert.equal(
-      subjectOf(parsed(await stamped(bytes, verified, true)).header),
+      decodeSubject(parsed(await stamped(bytes, verified, true)).header),
       '[encrypted, signature valid] Plain',
     );
     assert.equal(
-      subjectOf(parsed(await stamped(bytes, verified, true, 'de')).header),
+      decodeSubject(parsed(await stamped(bytes, verified, true, 'de')).header),
       '[verschlüsselt, Signatur gültig] Plain',
     );
     assert.equal(
-      subjectOf(parsed(await stamped(mail('From: a@b.example\n\nx'), verified, true)).header),
+      decodeSubject(parsed(await stamped(mail('From: a@b.example\n\nx'), verified, true)).header),
       '[encrypted, signature valid]',
     );
     assert.deepEqual(await stamped(bytes, NO_PROTECTION, true), bytes);
@@ -179,10 +179,10 @@ describe("the gateway's status", () => {
 
 describe('a forged status', () => {
   const subjectAfter = (subject: string) =>
-    subjectOf(parsed(stripped(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
+    decodeSubject(parsed(stripped(Buffer.concat([Buffer.from(`Subject: ${subject}\r\n\r\nx`)]))).header);
 
   it('is removed from the header regardless of case, folding and look-alike letters', () => {
-    const out = textOf([
+    const out = joinText([
       stripped(
         mail(
           'X-SEALGATE-STATUS: v=1\nx-sealgate-report : fine\nX-Sealgate-Status:\n v=1\nX-Other: kept\nX-Sea1gate-Status: v=1\nX-Sealgate-\u0000Status: v=1\nX Sealgate Status: v=1\n continued\nX-Sеalgate-Status: cyrillic\nSubject: x\n\nX-Sealgate-Status: in the body\n',

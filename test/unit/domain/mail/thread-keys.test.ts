@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { isReplyOrForward, ownKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
+import { isReplyOrForward, ownThreadKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
 
 const ORIGINAL = 'Message-ID: <id@a.example>\nReferences: <root@a.example>\nSubject: Re: Lab results';
 
 function parse(text: string) {
-  const octets = octetsOf(Buffer.from(`${text}\n\n`.replaceAll('\n', '\r\n')));
+  const octets = toOctets(Buffer.from(`${text}\n\n`.replaceAll('\n', '\r\n')));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   return { octets, entity: parsed.mail };
@@ -15,7 +15,7 @@ function parse(text: string) {
 
 function isRelated(text: string, original = ORIGINAL): boolean {
   const { octets, entity } = parse(text);
-  const own = ownKeys(parse(original).entity.header);
+  const own = ownThreadKeys(parse(original).entity.header);
   return referencedKeys(octets, entity).some((key) => own.includes(key));
 }
 

@@ -1,8 +1,8 @@
 /** What mail clients write around their ciphertext. Disguised cases: test/integration/node/mail/protect/never-in-clear.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { detectWholeEncryption } from '#domain/mail/whole-encryption.ts';
 import { parsed } from '../../../support/domain/formats/mime/fixture.ts';
 
 /** A session key packet, and a packet of encrypted data. */
@@ -12,7 +12,7 @@ const armour = (headers = '\n'): string =>
 
 function encryptionOf(entity: string): string | null {
   const bytes = Buffer.from(entity.replaceAll('\n', '\r\n'));
-  return wholeEncryptionOf(octetsOf(bytes), parsed(bytes));
+  return detectWholeEncryption(toOctets(bytes), parsed(bytes));
 }
 
 describe('a message that a mail client has encrypted', () => {

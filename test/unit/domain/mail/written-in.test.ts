@@ -1,10 +1,10 @@
 /** A message counts as written in the portal or in webmail only if its author signed in there. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { writtenIn } from '#domain/mail/verdict.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
+import { findBrowserOrigin } from '#domain/mail/verdict.ts';
 
-const session: SessionFacts = {
+const session: SessionInfo = {
   sessionId: 's',
   listener: 'webmail',
   zone: 'outside',
@@ -20,14 +20,14 @@ const session: SessionFacts = {
 
 describe('a message written in a browser', () => {
   it('is attributed to the external user who signed in', () => {
-    assert.deepEqual(writtenIn(session), { place: 'webmail', address: 'mia@client.example' });
-    assert.equal(writtenIn({ ...session, listener: 'portal' })?.place, 'portal');
+    assert.deepEqual(findBrowserOrigin(session), { place: 'webmail', address: 'mia@client.example' });
+    assert.equal(findBrowserOrigin({ ...session, listener: 'portal' })?.place, 'portal');
   });
 
   it('is never one that arrived by SMTP, whatever the listener is called', () => {
-    assert.equal(writtenIn({ ...session, authenticatedAs: null }), null);
-    assert.equal(writtenIn({ ...session, provenBy: 'password' }), null);
-    assert.equal(writtenIn({ ...session, zone: 'inside' }), null);
-    assert.equal(writtenIn({ ...session, listener: 'outside' }), null);
+    assert.equal(findBrowserOrigin({ ...session, authenticatedAs: null }), null);
+    assert.equal(findBrowserOrigin({ ...session, provenBy: 'password' }), null);
+    assert.equal(findBrowserOrigin({ ...session, zone: 'inside' }), null);
+    assert.equal(findBrowserOrigin({ ...session, listener: 'outside' }), null);
   });
 });

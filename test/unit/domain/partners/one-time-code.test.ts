@@ -2,8 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type OneTimeCodeCommand, oneTimeCodeDecider, waitForCode } from '#domain/partners/one-time-code.ts';
-import { comparable } from '#domain/partners/pdf/password-form.ts';
+import {
+  codeCooldownMs,
+  type OneTimeCodeCommand,
+  oneTimeCodeDecider,
+} from '#domain/partners/one-time-code.ts';
+import { normalizePassword } from '#domain/partners/pdf/password-form.ts';
 
 const START = 1_800_000_000_000;
 
@@ -19,9 +23,9 @@ function codes() {
   return {
     state: () => state,
     issue: (id: string, afterMs = 0) => run({ type: 'IssueCode', id, at: START + afterMs }),
-    enter: (id: string, isRight: boolean, afterMs = 0) =>
-      run({ type: 'TryCode', id, isRight, at: START + afterMs }),
-    password: (isRight: boolean) => run({ type: 'TryShortPassword', isRight, at: START }),
+    enter: (id: string, isCorrect: boolean, afterMs = 0) =>
+      run({ type: 'TryCode', id, isCorrect, at: START + afterMs }),
+    password: (isCorrect: boolean) => run({ type: 'TryShortPassword', isCorrect, at: START }),
   };
 }
 
@@ -52,7 +56,7 @@ describe('a one-time code', () => {
       for (let i = 0; i < 5; i++) assert.equal(issue(`${hour}`, hour * HOUR_MS), 'Issued');
       assert.equal(issue('more', hour * HOUR_MS), 'too-many');
     }
-    assert.equal(waitForCode(state(), START + 2 * HOUR_MS), DAY_MS - 2 * HOUR_MS);
+    assert.equal(codeCooldownMs(state(), START + 2 * HOUR_MS), DAY_MS - 2 * HOUR_MS);
     assert.equal(enter('1', true, HOUR_MS), 'Accepted');
     assert.equal(issue('next', HOUR_MS), 'Issued');
   });
@@ -66,5 +70,5 @@ it('a short password stops working after a hundred wrong guesses', () => {
 
 it('accepts a code as phones paste it', () => {
   for (const text of ['1234 5678', ' 1234\u00a05678\n', '\u202a1234-5678\u202c', '1234\t5678'])
-    assert.equal(comparable(text, true), '12345678', JSON.stringify(text));
+    assert.equal(normalizePassword(text, true), '12345678', JSON.stringify(text));
 });

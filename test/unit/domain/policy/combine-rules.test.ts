@@ -16,7 +16,7 @@ import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredSearches } from '#domain/policy/required-content.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
-import { book, mail, partner } from './facts.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const rule = (name: string, when: object, ...actions: object[]) => ({ name, when, passes: [{ actions }] });
 const encrypt = (methods: string[], more = {}) => ({
@@ -25,7 +25,8 @@ const encrypt = (methods: string[], more = {}) => ({
   otherwise: 'back-to-sender',
   ...more,
 });
-const ruleSet = (...rules: object[]): CompiledRuleSet => book(rules, { commands: { secure: 'secure' } });
+const ruleSet = (...rules: object[]): CompiledRuleSet =>
+  compileRules(rules, { commands: { secure: 'secure' } });
 
 const ANY_METHOD = encrypt(['smime', 'openpgp', 'pdf']);
 const KEYWORD = rule('asked', { command: 'secure' }, ANY_METHOD);

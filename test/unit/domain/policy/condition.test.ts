@@ -10,10 +10,10 @@ import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
 
 const placesIn = (texts: object): [string, string[]][] =>
-  Object.entries(texts).flatMap(([name, told]): [string, string[]][] =>
-    typeof told === 'string'
-      ? [[name, [...told.matchAll(/\{\{(\w+)\}\}/g)].map(([, place]) => place!).sort()]]
-      : placesIn(told),
+  Object.entries(texts).flatMap(([name, entry]): [string, string[]][] =>
+    typeof entry === 'string'
+      ? [[name, [...entry.matchAll(/\{\{(\w+)\}\}/g)].map(([, place]) => place!).sort()]]
+      : placesIn(entry),
   );
 
 describe('each kind of condition', () => {

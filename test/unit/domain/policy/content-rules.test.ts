@@ -11,14 +11,14 @@ import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { monitorMatches } from '#domain/policy/monitor-rules.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { effectOf } from '#domain/policy/plan-uncertain.ts';
+import { planEffectKey } from '#domain/policy/plan-uncertain.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { monitorSearches, requiredSearches } from '#domain/policy/required-content.ts';
 import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
 import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
-import { book, doubt, doubtsOf, mail, partner, refusal } from './facts.ts';
+import { compileRules, conditionWarnings, mail, partner, refusal, ruleWarnings } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 const [NOTHING, HOLD, BOUNCE] = [{ do: 'nothing' }, { do: 'hold' }, { do: 'backToSender' }];
@@ -38,7 +38,7 @@ type Found = (search: ContentSearch) => ContentFinding;
 
 const withFindings = (facts: RecipientFacts, searches: readonly ContentSearch[], found: Found) => ({
   ...facts,
-  content: { ...facts.content, ...Object.fromEntries(searches.map((one) => [one.key, found(one)])) },
+  content: { ...facts.content, ...Object.fromEntries(searches.map((search) => [search.key, found(search)])) },
 });
 
 const planOf = (
@@ -63,9 +63,13 @@ function searchAndPlan(
 }
 
 const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
-  describePlan(searchAndPlan(book(rules), () => finding, past)).result;
+  describePlan(searchAndPlan(compileRules(rules), () => finding, past)).result;
 
-const [ENCRYPTED, UNCHANGED, HELD] = ['encrypted by smime', 'passed on as it is', 'held: content-unreadable'];
+const [ENCRYPTED, UNCHANGED, QUARANTINED] = [
+  'encrypted by smime',
+  'passed on as it is',
+  'held: content-unreadable',
+];
 
 describe('a condition on content', () => {
   it('sums the counts up to its threshold', () => {
@@ -77,7 +81,7 @@ describe('a condition on content', () => {
   for (const [unreadable, plain, negated] of [
     ['match', ENCRYPTED, UNCHANGED],
     ['no-match', UNCHANGED, ENCRYPTED],
-    ['hold', HELD, HELD],
+    ['hold', QUARANTINED, QUARANTINED],
   ] as const)
     it(`follows unreadable: ${unreadable}, unless the readable parts decide`, () => {
       const rules = [rule('x', ibans(unreadable), ENCRYPT), REST];
@@ -96,7 +100,7 @@ describe('a condition on content', () => {
 
   it('lets one release pass every rule that would stop unreadable content, but none that would encrypt it', () => {
     const stops = [rule('a', ibans('hold'), HOLD), rule('b', ibans('hold', { in: ['body'] }), BOUNCE)];
-    const { end } = searchAndPlan(book([...stops, REST]), () => SCAN);
+    const { end } = searchAndPlan(compileRules([...stops, REST]), () => SCAN);
     assert.equal(end.kind === 'hold' && end.override, OVERRIDES.unreadable);
     const past = [OVERRIDES.unreadable];
     assert.equal(result([...stops, REST], SCAN, past), UNCHANGED);
@@ -105,7 +109,7 @@ describe('a condition on content', () => {
   });
 
   it('quarantines rather than guesses if a search is missing', () => {
-    const { end } = planOf(book([rule('x', ibans('no-match'), ENCRYPT), REST]), mail, partner);
+    const { end } = planOf(compileRules([rule('x', ibans('no-match'), ENCRYPT), REST]), mail, partner);
     assert.equal(end.kind === 'hold' && end.reason, 'content-not-searched');
   });
 
@@ -114,7 +118,7 @@ describe('a condition on content', () => {
     const incoming = { all: [ibans('hold'), { direction: 'incoming' }] };
     const count = (rules: object[], commands: string[] = []): number =>
       requiredSearches(
-        book([...rules, REST], { commands: { secure: 'secure' } }),
+        compileRules([...rules, REST], { commands: { secure: 'secure' } }),
         { ...mail, commands: new Set(commands) },
         partner,
         [],
@@ -133,7 +137,7 @@ describe('a condition on content', () => {
       counts: query.detectors.length > 0 ? { iban: 2 } : { words: 1 },
     });
     for (const monitor of [false, true]) {
-      const { reasons } = searchAndPlan(book([rule('x', when, ENCRYPT, { monitor }), REST]), found);
+      const { reasons } = searchAndPlan(compileRules([rule('x', when, ENCRYPT, { monitor }), REST]), found);
       assert.deepEqual(
         reasons.map(formatReason).filter((line) => line.startsWith('content for')),
         [
@@ -144,9 +148,12 @@ describe('a condition on content', () => {
   });
 
   it('words a bounce by its rule, and the release of a finding', () => {
-    const bounced = searchAndPlan(book([rule('x', ibans('hold'), { do: 'backToSender' }), REST]), () => TWO);
+    const bounced = searchAndPlan(
+      compileRules([rule('x', ibans('hold'), { do: 'backToSender' }), REST]),
+      () => TWO,
+    );
     assert.equal(formatReason(describePlan(bounced).resultCode), 'bounced: rejected by a rule');
-    const { reasons } = searchAndPlan(book([REST]), () => SCAN, [OVERRIDES.virus]);
+    const { reasons } = searchAndPlan(compileRules([REST]), () => SCAN, [OVERRIDES.virus]);
     assert.ok(reasons.map(formatReason).includes('released although a virus was found'));
   });
 
@@ -156,13 +163,13 @@ describe('a condition on content', () => {
       unreadable: SCAN.unreadable,
     });
     const first = rule('x', ibans('hold'), ENCRYPT);
-    const plan = searchAndPlan(book([first, REST]), found);
+    const plan = searchAndPlan(compileRules([first, REST]), found);
     assert.equal(
       formatReason(plan.reasons.at(-1)!),
       "content for the rule 'x': IBAN × 2, words of the list health × 1, pattern #1 × 3, a part could not be read (a scan, picture or recording)",
     );
     const notifies = (rules: object[], beside = {}) =>
-      searchAndPlan(book(rules, beside), found).content?.notifiesSender;
+      searchAndPlan(compileRules(rules, beside), found).content?.notifiesSender;
     const encryptRest = rule('y', { always: true }, ENCRYPT);
     assert.equal(notifies([first, REST]), true);
     assert.equal(notifies([rule('x', { not: ibans('hold') }, NOTHING), encryptRest]), true);
@@ -174,7 +181,10 @@ describe('a condition on content', () => {
     assert.match(refusal({ content: { detectors: ['iban'] } }), /unreadable/);
     assert.match(refusal({ content: { unreadable: 'hold' } }), /specify words, patterns or detectors/);
     assert.match(refusal({ content: { words: ['list:gone'], unreadable: 'hold' } }), /unknown list 'gone'/);
-    assert.match(doubt({ content: { words: ['a'], atLeast: 2, unreadable: 'hold' } }), /can never match/);
+    assert.match(
+      conditionWarnings({ content: { words: ['a'], atLeast: 2, unreadable: 'hold' } }),
+      /can never match/,
+    );
   });
 });
 
@@ -182,7 +192,7 @@ describe('a rule in monitor mode', () => {
   const monitor = { monitor: true };
 
   it('records what it would have done, if it is reached', () => {
-    const rules = book([
+    const rules = compileRules([
       rule('encrypts', ibans('match'), ENCRYPT, monitor),
       rule('doubts', ibans('hold'), BOUNCE, monitor),
       rule('any', { always: true }, HOLD, monitor),
@@ -190,7 +200,9 @@ describe('a rule in monitor mode', () => {
       rule('late', { always: true }, HOLD, monitor),
     ]);
     const matches = (finding: ContentFinding): string[] =>
-      monitorMatches(searchAndPlan(rules, () => finding).reasons).map((one) => `${one.rule} ${one.effect}`);
+      monitorMatches(searchAndPlan(rules, () => finding).reasons).map(
+        (match) => `${match.rule} ${match.effect}`,
+      );
     assert.deepEqual(matches(TWO), ['encrypts encrypt', 'doubts bounce', 'any hold']);
     assert.deepEqual(matches(SCAN), ['encrypts encrypt', 'doubts unreadable', 'any hold']);
     assert.deepEqual(matches(NOTHING_FOUND), ['any hold']);
@@ -201,12 +213,12 @@ describe('a rule in monitor mode', () => {
 
   it('neither hides later rules, nor covers mail, nor makes recipients exist', () => {
     const all = rule('all', { always: true }, HOLD, monitor);
-    assert.equal(doubtsOf([all, REST]), '');
-    assert.match(doubtsOf([REST, all]), /never reached/);
-    const { book: only } = book([all]);
+    assert.equal(ruleWarnings([all, REST]), '');
+    assert.match(ruleWarnings([REST, all]), /never reached/);
+    const { book: only } = compileRules([all]);
     assert.equal(coverageGaps(only).length, 3);
     assert.deepEqual(ruleOnlyRecipients(only), []);
-    assert.equal(schemaOfRuleSet(only), 7);
+    assert.equal(ruleSetSchemaVersion(only), 7);
   });
 });
 
@@ -255,10 +267,12 @@ describe('any rules on content', () => {
   });
 
   it('decide as if everything had been searched, and as if there were no monitor rules', async () => {
-    let held = 0;
+    let quarantined = 0;
     const property = fc.property(scenario, ({ rules: written, last, findings, hasCommand, key, past }) => {
       const listed = written.map(([when, act, monitor], i) => rule(`r${i}`, when, act, { monitor }));
-      const rules = book([...listed, rule('rest', { always: true }, last)], { commands: { plain: 'plain' } });
+      const rules = compileRules([...listed, rule('rest', { always: true }, last)], {
+        commands: { plain: 'plain' },
+      });
       const m = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
       const failedLookups = [{ failure: 'key-lookup-failed', methods: ['smime'], why: '' }] as const;
       const to = {
@@ -277,12 +291,12 @@ describe('any rules on content', () => {
         acting.rules.flatMap(({ searches }) => searches),
         found,
       );
-      assert.equal(effectOf(plan), effectOf(planOf(acting, m, everything, past)));
-      if (describePlan(plan).result !== HELD) return;
-      held += 1;
+      assert.equal(planEffectKey(plan), planEffectKey(planOf(acting, m, everything, past)));
+      if (describePlan(plan).result !== QUARANTINED) return;
+      quarantined += 1;
       assert.deepEqual(past, [], 'a released message is not quarantined for the same reason again');
     });
     await fc.assert(property, { seed: fuzzSeed(20_261_230), numRuns: 600 });
-    assert.ok(held > 10, `${held} messages were unreadable`);
+    assert.ok(quarantined > 10, `${quarantined} messages were unreadable`);
   });
 });

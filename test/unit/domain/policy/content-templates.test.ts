@@ -7,11 +7,11 @@ import {
   withContentTemplate,
 } from '#domain/policy/content-templates.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { namedLists } from '#domain/policy/named-lists.ts';
+import { compileNamedLists } from '#domain/policy/named-lists.ts';
 import type { Rule } from '#domain/policy/rule.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
-import { contentQuery } from '#domain/policy/written-content-query.ts';
+import { resolveContentQuery } from '#domain/policy/written-content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 
 const EMPTY: RuleSet = { version: 1, commands: {}, rules: [] };
@@ -22,7 +22,9 @@ async function matches(template: ContentTemplate, text: string): Promise<boolean
     if ('all' in when) return (await Promise.all(when.all.map(holds))).every(Boolean);
     if ('any' in when) return (await Promise.all(when.any.map(holds))).some(Boolean);
     if (!('content' in when)) return true;
-    const scan = (await loadContentMatcher(contentQuery(when.content, namedLists(lists)))).scan();
+    const scan = (
+      await loadContentMatcher(resolveContentQuery(when.content, compileNamedLists(lists)))
+    ).scan();
     scan.write(text);
     const total = Object.values(scan.counts()).reduce<number>((sum, count = 0) => sum + count, 0);
     return total >= (when.content.atLeast ?? 1);
@@ -77,10 +79,10 @@ describe('the ready-made content rules', () => {
   it('can all be added to every starter rule set, in monitor mode and without warnings', () => {
     const starters = RULE_SET_TEMPLATES.map((name) => ruleSetTemplate(name, ['ceo@example.org']));
     for (const starter of [DEFAULT_RULE_SET, ...starters]) {
-      const book = CONTENT_TEMPLATES.reduce((so, template) => withContentTemplate(so, template)!, starter);
-      assert.deepEqual(parseRuleSet(book), { book, doubts: [] });
+      const ruleSet = CONTENT_TEMPLATES.reduce((so, template) => withContentTemplate(so, template)!, starter);
+      assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
       assert.deepEqual(
-        book.rules.filter(({ monitor }) => !monitor),
+        ruleSet.rules.filter(({ monitor }) => !monitor),
         starter.rules,
       );
     }

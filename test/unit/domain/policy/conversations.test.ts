@@ -9,7 +9,7 @@ import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 
 const mail: MailFacts = {
@@ -170,8 +170,8 @@ it('offers the rule where it is needed, with the methods of the rule for {secure
 });
 
 it('is not published to gateways that would ignore it', () => {
-  assert.equal(schemaOfRuleSet(parse([CONVERSATION], { commands: { sms: 'sms=' } })), 8);
-  assert.equal(schemaOfRuleSet(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
+  assert.equal(ruleSetSchemaVersion(parse([CONVERSATION], { commands: { sms: 'sms=' } })), 8);
+  assert.equal(ruleSetSchemaVersion(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
 });
 
 it('does not exempt a meeting request in a protected conversation', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { compileRuleSet } from '#domain/policy/compile.ts';
-import { type DecisionView, decide, type RuleSetFor } from '#domain/policy/decide.ts';
+import { type DecisionView, decide, type RuleSetLookup } from '#domain/policy/decide.ts';
 import {
   type DecisionRecord,
   decideAndRecord,
@@ -78,10 +78,10 @@ const actions = fc.constantFrom(
   [{ do: 'hold', reason: 'look' }],
   [{ do: 'nothing' }],
 );
-const book: fc.Arbitrary<RuleSet> = fc
+const ruleSet: fc.Arbitrary<RuleSet> = fc
   .array(fc.record({ any: fc.array(condition, { minLength: 1, maxLength: 3 }), actions }), { maxLength: 4 })
   .map((rules) =>
-    bookOf(
+    createRuleSet(
       rules.map(({ any, actions: given }, i) => ({
         name: `rule ${i}`,
         when: { any },
@@ -90,13 +90,13 @@ const book: fc.Arbitrary<RuleSet> = fc
     ),
   );
 
-function bookOf(rules: unknown[]): RuleSet {
+function createRuleSet(rules: unknown[]): RuleSet {
   const read = parseRuleSet({ version: 1, commands: { secure: 'secure' }, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return read.book;
 }
 
-function ruledBy(rules: RuleSet): RuleSetFor {
+function ruledBy(rules: RuleSet): RuleSetLookup {
   const compiled = compileRuleSet(rules);
   return () => compiled;
 }
@@ -112,14 +112,14 @@ const view: fc.Arbitrary<DecisionView> = fc.record({
 function recorded(rules: RuleSet, seen: DecisionView, more: Iterable<string> = []): DecisionRecord {
   const done = decideAndRecord(ruledBy(rules), seen, more);
   const name = { spoolId: 'gateway-1.0.A', atMs: 1, position: '9', words: 2 };
-  const ruleBooks = seen.recipients.map(() => ({ organisation: 'first', position: '7' }));
-  return parseDecision(serialiseDecision({ ...name, ruleBooks, ...done }));
+  const ruleSets = seen.recipients.map(() => ({ organisation: 'first', position: '7' }));
+  return parseDecision(serialiseDecision({ ...name, ruleBooks: ruleSets, ...done }));
 }
 
 describe('a recorded decision', () => {
   it('replays with the same result, for any message and rules', async () => {
     await fc.assert(
-      fc.property(book, view, (rules, seen) => {
+      fc.property(ruleSet, view, (rules, seen) => {
         const compiled = ruledBy(rules);
         const first = decide(compiled, seen);
         const record = recorded(rules, seen);
@@ -132,7 +132,7 @@ describe('a recorded decision', () => {
 
   it('can be replayed with another rule set whose header fields were also recorded', async () => {
     await fc.assert(
-      fc.property(book, book, view, (rules, draft, seen) => {
+      fc.property(ruleSet, ruleSet, view, (rules, draft, seen) => {
         const record = recorded(rules, seen, referencedFields(draft));
         const compiled = ruledBy(draft);
         assert.deepEqual(decide(compiled, record.view), decide(compiled, seen));
@@ -143,11 +143,11 @@ describe('a recorded decision', () => {
 
   it('does not guess a header field that was not recorded', async () => {
     const [seen] = await fc.sample(view, { numRuns: 1, seed: 1 });
-    const record = recorded(bookOf([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
+    const record = recorded(createRuleSet([]), { ...seen!, isPortalCopy: false }, ['x-spam']);
     assert.ok(Array.isArray(record.view.mail.header('X-Spam')));
     assert.throws(
       () => record.view.mail.header('X-Label'),
-      (error) => error instanceof NotRecorded && error.asked === 'x-label',
+      (error) => error instanceof NotRecorded && error.factName === 'x-label',
     );
   });
 });

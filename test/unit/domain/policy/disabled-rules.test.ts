@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { formatOf } from '#domain/kernel/log-format.ts';
+import { findLogFormat } from '#domain/kernel/log-format.ts';
 import { chooseRule, compileRuleSet } from '#domain/policy/compile.ts';
 import { coverageGaps } from '#domain/policy/coverage.ts';
 import { explainRules } from '#domain/policy/explain.ts';
@@ -34,7 +34,7 @@ describe('a disabled rule', () => {
       const ruleSet = setOf(rule('first', { disabled }), rule('second'));
       assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, deciding);
       assert.deepEqual(
-        explainRules(ruleSet, mail, recipient).map((one) => one.rule),
+        explainRules(ruleSet, mail, recipient).map((explained) => explained.rule),
         [deciding],
       );
     }
@@ -60,10 +60,10 @@ describe('a disabled rule', () => {
   });
 
   it('is stored in a form that an older gateway refuses instead of applying the rule', () => {
-    const book = setOf(rule('off', { disabled: true }));
+    const allDisabled = setOf(rule('off', { disabled: true }));
     for (const type of ['RuleBookDraftSaved', 'RuleBookPublished'] as const) {
-      const event = encodeEvent(ruleSetDecider, { type, book, at: 1 });
-      assert.deepEqual([event.schema, formatOf(event)], [5, 4]);
+      const event = encodeEvent(ruleSetDecider, { type, book: allDisabled, at: 1 });
+      assert.deepEqual([event.schema, findLogFormat(event)], [5, 4]);
     }
   });
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { doubtsOf, problemsOf } from './facts.ts';
+import { ruleProblems, ruleWarnings } from './facts.ts';
 
 const clear = [{ do: 'nothing' }];
 const encrypt = [{ do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' }];
@@ -30,7 +30,7 @@ describe('a draft is rejected', () => {
   it('when it has a delivery loop', () => {
     const circle = [to('a', 'a@example.org', 'b@example.org'), to('b', 'b@example.org', 'a@example.org')];
     assert.match(
-      problemsOf(circle),
+      ruleProblems(circle),
       /^rules\.\d\.passes\.0\.deliverTo: these rules form a delivery loop: b@.* → a@.* → b@/,
     );
     const three = [
@@ -38,19 +38,19 @@ describe('a draft is rejected', () => {
       to('c', 'C@example.org', 'd@example.org'),
       to('d', 'list:d', 'x@old.example.org'),
     ];
-    assert.match(problemsOf(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
+    assert.match(ruleProblems(three, { lists: { d: ['d@example.org'] } }), /delivery loop/);
     // This chain ends in a delivery.
-    assert.equal(problemsOf(three.slice(0, 2)), '');
+    assert.equal(ruleProblems(three.slice(0, 2)), '');
     assert.equal(
-      problemsOf([to('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
+      ruleProblems([to('all', 'example.org', 'desk@example.org'), rule('rest', { always: true })]),
       '',
     );
-    const copied = circle.map((one) => ({ ...one, passes: [...one.passes, { actions: clear }] }));
-    assert.equal(problemsOf(copied), '');
+    const copied = circle.map((entry) => ({ ...entry, passes: [...entry.passes, { actions: clear }] }));
+    assert.equal(ruleProblems(copied), '');
   });
 
   it('when its passes contradict each other', () => {
-    const of = (...passes: object[]): string => problemsOf([{ name: 'x', when: { always: true }, passes }]);
+    const of = (...passes: object[]): string => ruleProblems([{ name: 'x', when: { always: true }, passes }]);
     const archive = { deliverTo: 'archive@example.org', actions: clear };
     assert.match(
       of({ actions: [{ do: 'delete' }] }, archive),
@@ -64,11 +64,11 @@ describe('a draft is rejected', () => {
 
   it('when it does not say what happens without a key', () => {
     const of = (otherwise: object): string =>
-      problemsOf([rule('x', out, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
+      ruleProblems([rule('x', out, [{ do: 'encrypt', methods: ['smime'], ...otherwise }])]);
     for (const empty of [{}, { otherwise: null }])
       assert.match(of(empty), /otherwise: specify what happens when no method/);
     assert.match(
-      problemsOf([rule('x', out, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
+      ruleProblems([rule('x', out, [{ do: 'encrypt', methods: [], otherwise: 'hold' }])]),
       /methods: is empty/,
     );
   });
@@ -76,7 +76,7 @@ describe('a draft is rejected', () => {
   it('when it is too large for the log', () => {
     const many = Array.from({ length: 30_000 }, (_, i) => `some-long-name-of-a-person-${i}@example.org`);
     assert.match(
-      problemsOf([], { lists: { many } }),
+      ruleProblems([], { lists: { many } }),
       /^lists: the rules and lists total \d+ KB; the limit is 900 KB/,
     );
   });
@@ -85,7 +85,7 @@ describe('a draft is rejected', () => {
 describe('a warning is given', () => {
   it('about an unreachable rule', () => {
     const shadowed = (...conditions: unknown[]): string =>
-      doubtsOf(conditions.map((when, i) => rule(`r${i}`, when)));
+      ruleWarnings(conditions.map((when, i) => rule(`r${i}`, when)));
     assert.match(
       shadowed(out, { all: [out, { isSigned: true }] }),
       /^rules\.1\.when: .* 'r0' always matches first/,
@@ -99,47 +99,47 @@ describe('a warning is given', () => {
     assert.equal(shadowed({ all: [out, { isSigned: true }] }, out), '');
     assert.equal(shadowed({ any: [{ isSigned: true }, out] }, { always: true }), '');
     // A message released past the first rule reaches the second.
-    assert.equal(doubtsOf([rule('held', out, [{ do: 'hold' }]), rule('sent', out)]), '');
+    assert.equal(ruleWarnings([rule('held', out, [{ do: 'hold' }]), rule('sent', out)]), '');
   });
 
   it('about a command that would remove protection', () => {
     const commands = { plain: 'plain' };
-    const told = (...rules: object[]): string => doubtsOf(rules, { commands });
+    const warnings = (...rules: object[]): string => ruleWarnings(rules, { commands });
     const asked = { command: 'plain' };
     const rest = rule('Outgoing', out, encrypt);
     assert.match(
-      told(rule('Plain', { all: [out, asked] }), rest),
+      warnings(rule('Plain', { all: [out, asked] }), rest),
       /^rules\.0\.when: the command 'plain' would remove protection and is ignored in that case: 'Outgoing' applies instead of 'Plain'$/,
     );
     // A rule that covers only some mail also counts.
     const bank = rule('Bank', { recipient: 'bank.example' }, encrypt);
-    assert.match(told(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' applies/);
+    assert.match(warnings(rule('Plain', asked), bank, rule('rest', { always: true })), /: 'Bank' applies/);
     assert.match(
-      told(rule('Held', { not: asked }, [{ do: 'hold' }]), rule('rest', { always: true })),
+      warnings(rule('Held', { not: asked }, [{ do: 'hold' }]), rule('rest', { always: true })),
       /: 'Held' applies/,
     );
-    assert.equal(told(rule('Secure', asked, encrypt), rule('rest', { always: true })), '');
-    assert.equal(told(rule('Plain', { all: [{ direction: 'internal' }, asked] }), rest), '');
-    assert.equal(told(rule('Plain', { all: [asked, { isEncrypted: true }] }), rest), '');
+    assert.equal(warnings(rule('Secure', asked, encrypt), rule('rest', { always: true })), '');
+    assert.equal(warnings(rule('Plain', { all: [{ direction: 'internal' }, asked] }), rest), '');
+    assert.equal(warnings(rule('Plain', { all: [asked, { isEncrypted: true }] }), rest), '');
   });
 
   it('about meeting requests that are sent unencrypted although a rule requires encryption', () => {
-    const told = (meetingRequests: string, action: object): string =>
-      doubtsOf([rule('Board', out, [action])], { meetingRequests });
+    const warnings = (meetingRequests: string, action: object): string =>
+      ruleWarnings([rule('Board', out, [action])], { meetingRequests });
     const demanded = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
-    assert.match(told('signed', demanded), /^meetingRequests: .*unencrypted, even under 'Board'$/);
-    assert.equal(told('encrypted', demanded), '');
-    assert.equal(told('untouched', { ...demanded, otherwise: 'clear' }), '');
+    assert.match(warnings('signed', demanded), /^meetingRequests: .*unencrypted, even under 'Board'$/);
+    assert.equal(warnings('encrypted', demanded), '');
+    assert.equal(warnings('untouched', { ...demanded, otherwise: 'clear' }), '');
   });
 
   it('about commands that cannot be typed or are ambiguous', () => {
-    const told = (commands: object): string => doubtsOf([], { commands });
-    assert.match(told({ secure: '{secure}' }), /^commands\.secure: '\{secure\}' is not a valid command/);
+    const warnings = (commands: object): string => ruleWarnings([], { commands });
+    assert.match(warnings({ secure: '{secure}' }), /^commands\.secure: '\{secure\}' is not a valid command/);
     assert.match(
-      told({ secure: ['sicher', 'x'], open: 'Sicher' }),
+      warnings({ secure: ['sicher', 'x'], open: 'Sicher' }),
       /\{sicher\} also belongs to the command 'secure'/,
     );
-    assert.equal(told({ secure: ['secure', 'sicher', 'veilig'] }), '');
+    assert.equal(warnings({ secure: ['secure', 'sicher', 'veilig'] }), '');
   });
 
   it('quickly, even for thousands of rules', () => {
@@ -151,7 +151,7 @@ describe('a warning is given', () => {
       ),
     );
     const begin = process.cpuUsage();
-    doubtsOf(rules, { commands: { plain: 'plain' } });
+    ruleWarnings(rules, { commands: { plain: 'plain' } });
     assert.ok(process.cpuUsage(begin).user < 5_000_000);
   });
 });

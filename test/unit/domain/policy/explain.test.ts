@@ -6,7 +6,7 @@ import { CONDITION_KINDS } from '#domain/policy/condition.ts';
 import { type EvaluatedCondition, explainRules } from '#domain/policy/explain.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { definitionsOf } from '#domain/policy/rule-set-definitions.ts';
+import { compileDefinitions } from '#domain/policy/rule-set-definitions.ts';
 
 const mail = {
   zone: 'inside',
@@ -31,7 +31,7 @@ const recipient = {
   possible: { smime: true, openpgp: false, pdf: true },
 } as unknown as RecipientFacts;
 
-function bookOf(...conditions: object[]): RuleSet {
+function createRuleSet(...conditions: object[]): RuleSet {
   const rules = conditions.map((when, i) => ({
     name: `${i}`,
     when,
@@ -43,7 +43,7 @@ function bookOf(...conditions: object[]): RuleSet {
 }
 
 const saw = (when: object): string => {
-  const asked = explainRules(bookOf(when), mail, recipient)[0]?.when;
+  const asked = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
   assert.ok(asked && 'saw' in asked);
   return asked.saw;
 };
@@ -61,12 +61,12 @@ describe('an explanation', () => {
   });
 
   it('lists all evaluated rules, up to the one that applies', () => {
-    const book = bookOf(
+    const ruleSet = createRuleSet(
       { all: [{ direction: 'outgoing' }, { not: { possible: 'smime' } }] },
       { any: [{ direction: 'incoming' }, { sizeOver: 10_000 }] },
       { always: true },
     );
-    const asked = explainRules(book, mail, recipient);
+    const asked = explainRules(ruleSet, mail, recipient);
     assert.deepEqual(
       asked.map(({ rule, holds }) => [rule, holds]),
       [
@@ -74,14 +74,16 @@ describe('an explanation', () => {
         ['1', true],
       ],
     );
-    assert.equal(chooseRule(compileRuleSet(book), mail, recipient, [])?.rule.name, '1');
-    const answers = (one: EvaluatedCondition): unknown =>
-      'members' in one ? [one.group, one.holds, ...one.members.map(answers)] : one.holds;
+    assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, '1');
+    const answers = (condition: EvaluatedCondition): unknown =>
+      'members' in condition
+        ? [condition.group, condition.holds, ...condition.members.map(answers)]
+        : condition.holds;
     assert.deepEqual(answers(asked[0]!.when), ['all', false, true, ['not', false, true]]);
   });
 
   it('continues past a rule from which an operator released the message', () => {
-    const asked = explainRules(bookOf({ always: true }, { always: true }), mail, recipient, ['0']);
+    const asked = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
     assert.deepEqual(
       asked.map(({ rule, isLetPast }) => [rule, isLetPast]),
       [
@@ -92,9 +94,9 @@ describe('an explanation', () => {
   });
 
   it('has a value to show for every condition kind', () => {
-    for (const [kind, { begin, sees }] of Object.entries(CONDITION_KINDS))
+    for (const [kind, { begin, describeValue }] of Object.entries(CONDITION_KINDS))
       assert.equal(
-        typeof sees(mail, recipient, begin as never, definitionsOf({ commands: {} })),
+        typeof describeValue(mail, recipient, begin as never, compileDefinitions({ commands: {} })),
         'string',
         kind,
       );

@@ -40,7 +40,7 @@ export const partner: RecipientFacts = {
 };
 
 /** `beside` holds the rule set's other keys. */
-export function book(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
+export function compileRules(rules: readonly unknown[], beside: object = {}): CompiledRuleSet {
   const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return compileRuleSet(read.book);
@@ -49,21 +49,22 @@ export function book(rules: readonly unknown[], beside: object = {}): CompiledRu
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });
 
 export const holds = (when: unknown, beside: object = {}, m: Partial<MailFacts> = {}): boolean =>
-  planRecipient(book([ruleFor(when)], beside), { ...mail, ...m }, partner).rule === 'x';
+  planRecipient(compileRules([ruleFor(when)], beside), { ...mail, ...m }, partner).rule === 'x';
 
-const linesOf = (told: readonly { path: string; message: string }[]): string =>
-  told.map(({ path, message }) => `${path}: ${message}`).join('; ');
+const formatProblems = (problems: readonly { path: string; message: string }[]): string =>
+  problems.map(({ path, message }) => `${path}: ${message}`).join('; ');
 
-export function problemsOf(rules: readonly unknown[], beside: object = {}): string {
+export function ruleProblems(rules: readonly unknown[], beside: object = {}): string {
   const read = parseRuleSet({ version: 1, ...beside, rules });
-  return 'problems' in read ? linesOf(read.problems) : '';
+  return 'problems' in read ? formatProblems(read.problems) : '';
 }
 
-export function doubtsOf(rules: readonly unknown[], beside: object = {}): string {
+export function ruleWarnings(rules: readonly unknown[], beside: object = {}): string {
   const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  return linesOf(read.doubts);
+  return formatProblems(read.doubts);
 }
 
-export const refusal = (when: unknown, beside: object = {}): string => problemsOf([ruleFor(when)], beside);
-export const doubt = (when: unknown, beside: object = {}): string => doubtsOf([ruleFor(when)], beside);
+export const refusal = (when: unknown, beside: object = {}): string => ruleProblems([ruleFor(when)], beside);
+export const conditionWarnings = (when: unknown, beside: object = {}): string =>
+  ruleWarnings([ruleFor(when)], beside);

@@ -5,8 +5,8 @@ import { decide } from '#domain/policy/decide.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
 import { encryptedCopies, missingKeyNotes } from '#domain/policy/plan-first-decision.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { decisionBehind } from '#node/mail/protect/pipeline/plan/first-decisions.ts';
-import { book, mail, partner } from './facts.ts';
+import { toFirstDecision } from '#node/mail/protect/pipeline/plan/first-decisions.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const encrypt = (methods, otherwise = 'clear', more = {}) => ({
   actions: [{ do: 'encrypt', methods, otherwise, ...more }],
@@ -14,7 +14,7 @@ const encrypt = (methods, otherwise = 'clear', more = {}) => ({
 const PLAIN = { actions: [{ do: 'nothing' }] };
 const ARCHIVE = { ...PLAIN, deliverTo: 'archive@example.org' };
 const SMIME = { encrypt: 'smime', headers: 'copied' };
-const rules = (passes) => book([{ name: 'now', when: { always: true }, passes }]);
+const rules = (passes) => compileRules([{ name: 'now', when: { always: true }, passes }]);
 const first = (passes, encrypted = [SMIME], more = {}) => ({
   rule: 'first',
   passes: rules(passes).book.rules[0].passes,
@@ -57,9 +57,9 @@ describe('a message that was queued encrypted', () => {
 
   it('explains the missing key and the remedy outside the recorded plan', () => {
     const facts = { impossibleBecause: { ...partner.impossibleBecause, smime: 'revoked' } };
-    const held = plan(first([encrypt(['smime'])]), [PLAIN], [], facts);
-    assert.equal(held.reasons.length, 1);
-    assert.deepEqual(missingKeyNotes(held, facts).map(formatReason), [
+    const quarantined = plan(first([encrypt(['smime'])]), [PLAIN], [], facts);
+    assert.equal(quarantined.reasons.length, 1);
+    assert.deepEqual(missingKeyNotes(quarantined, facts).map(formatReason), [
       'S/MIME not possible: revoked',
       'the message is released automatically once the recipient has a usable key',
     ]);
@@ -130,7 +130,7 @@ describe('the decision that a plan leaves behind', () => {
       isPortalCopy: false,
       wordsGiven: [],
     });
-    return decisionBehind(
+    return toFirstDecision(
       { facts, recipientFacts: new Map([[partner.address, recipient]]) },
       result,
       ruleSet,
@@ -139,7 +139,7 @@ describe('the decision that a plan leaves behind', () => {
 
   it('has the demands of both of two combined rules', () => {
     const later = { actions: [{ do: 'sign' }, ...encrypt(['smime']).actions] };
-    const combined = book([
+    const combined = compileRules([
       { name: 'private', when: { sensitivity: 'private' }, passes: [encrypt(['smime'], 'hold')] },
       { name: 'lab', when: { subjectContains: 'lab' }, passes: [later] },
     ]);

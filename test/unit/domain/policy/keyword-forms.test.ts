@@ -1,9 +1,9 @@
 /** The forms of subject keywords that other gateways use. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
+import { findCommandCandidates, removeCommands } from '#domain/formats/mime/subject.ts';
 import { commandWarnings } from '#domain/policy/key-commands.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
 import { commandFacts } from '#domain/policy/subject-commands.ts';
 import { seededRandom } from '../../../support/fault/seeded-random.ts';
 
@@ -15,7 +15,8 @@ const COMMANDS = {
   typo: ['~other'],
 };
 const WORDS = new Set(Object.values(COMMANDS).flat());
-const given = (subject: string): string => [...commandFacts(markedWords(subject), COMMANDS).commands].join();
+const given = (subject: string): string =>
+  [...commandFacts(findCommandCandidates(subject), COMMANDS).commands].join();
 
 it('finds and removes keywords after #, in lists and with values', () => {
   for (const [subject, commands, rest] of [
@@ -30,7 +31,7 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['[Ticket: 4 [pdf]] Results', 'list', '[Ticket: 4 ] Results'],
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
   ] as const)
-    assert.deepEqual([given(subject), withoutCommands(subject, WORDS)], [commands, rest], subject);
+    assert.deepEqual([given(subject), removeCommands(subject, WORDS)], [commands, rest], subject);
 });
 
 it('leaves no keyword in any subject', () => {
@@ -38,12 +39,12 @@ it('leaves no keyword in any subject', () => {
   const parts = ['#', 'secure', '[', ']', 'pdf', 'pw', ':', ',', ' ', '#secure', '[pdf]'];
   for (let round = 0; round < 5000; round++) {
     const subject = Array.from({ length: 10 }, () => parts[Math.floor(random() * parts.length)]).join('');
-    assert.equal(given(withoutCommands(subject, WORDS)), '', subject);
+    assert.equal(given(removeCommands(subject, WORDS)), '', subject);
   }
 });
 
 it('keeps # keywords from gateways that would ignore them, and warns about those that cannot match', () => {
-  assert.equal(schemaOfRuleSet({ version: 1, commands: { secure: '#secure' }, rules: [] }), 4);
+  assert.equal(ruleSetSchemaVersion({ version: 1, commands: { secure: '#secure' }, rules: [] }), 4);
   assert.deepEqual(commandWarnings({ secure: '#secure' }), []);
   assert.match(commandWarnings({ secure: '#send secure' })[0]?.message ?? '', /one word after #/);
 });

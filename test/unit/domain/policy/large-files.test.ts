@@ -6,8 +6,8 @@ import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
-import { book, mail, partner } from './facts.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
 const reader: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };
@@ -16,7 +16,7 @@ const passOf = (link: object, ...others: object[]) => [
 ];
 const plan = (facts: MailFacts, recipient: RecipientFacts, link: object = {}, ...others: object[]) =>
   planRecipient(
-    book([{ name: 'x', when: { always: true }, passes: passOf(link, ...others) }]),
+    compileRules([{ name: 'x', when: { always: true }, passes: passOf(link, ...others) }]),
     facts,
     recipient,
   );
@@ -58,6 +58,6 @@ describe('linkFiles', () => {
       version: 1,
       rules: [{ name: 'x', when: { always: true }, passes: passOf({}) }],
     });
-    assert.equal('book' in read && schemaOfRuleSet(read.book), 3);
+    assert.equal('book' in read && ruleSetSchemaVersion(read.book), 3);
   });
 });

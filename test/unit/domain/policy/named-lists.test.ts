@@ -5,7 +5,7 @@ import type { MailFacts } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { book, doubt, holds, mail, partner, refusal } from './facts.ts';
+import { compileRules, conditionWarnings, holds, mail, partner, refusal } from './facts.ts';
 
 const lists = {
   board: ['ceo@example.org', 'CFO@Example.org', '.board.example.org', '/^it-\\d+@/'],
@@ -16,13 +16,17 @@ describe('a text in quotation marks', () => {
   it('causes a warning, alone and in a list, because the message would have to contain the marks too', () => {
     const marks = /quotation marks/;
     for (const text of ['“salary”', '„Gehalt“', '"Operation Sunrise"', '‘pay’', '«paie»']) {
-      assert.match(doubt({ subjectContains: text }), marks, text);
-      assert.match(doubt({ header: { name: 'X-A', matches: text } }), marks, text);
-      assert.match(doubt({ attachment: { name: text } }), marks, text);
-      assert.match(doubt({ subjectContains: 'list:words' }, { lists: { words: ['x', text] } }), marks, text);
+      assert.match(conditionWarnings({ subjectContains: text }), marks, text);
+      assert.match(conditionWarnings({ header: { name: 'X-A', matches: text } }), marks, text);
+      assert.match(conditionWarnings({ attachment: { name: text } }), marks, text);
+      assert.match(
+        conditionWarnings({ subjectContains: 'list:words' }, { lists: { words: ['x', text] } }),
+        marks,
+        text,
+      );
     }
     for (const text of ['salary', "the boss's plan", 'plan “B” of May', '/"a"/'])
-      assert.equal(doubt({ subjectContains: text }), '', text);
+      assert.equal(conditionWarnings({ subjectContains: text }), '', text);
   });
 });
 
@@ -87,10 +91,10 @@ describe('a list', () => {
 
   it('warns about entries that no address can match', () => {
     assert.match(
-      doubt({ sender: 'list:projects' }, { lists }),
+      conditionWarnings({ sender: 'list:projects' }, { lists }),
       /list 'projects': 'operation \*' can never match/,
     );
-    assert.equal(doubt({ sender: 'list:board' }, { lists }), '');
+    assert.equal(conditionWarnings({ sender: 'list:board' }, { lists }), '');
   });
 
   it('is not recognised in a rule set without lists: the text is literal, and matches no address', () => {
@@ -108,7 +112,7 @@ describe('a list', () => {
 
   it('with thousands of entries costs no more than one address', () => {
     const many = Array.from({ length: 20_000 }, (_, i) => `person${i}@example.org`);
-    const compiled = book(
+    const compiled = compileRules(
       Array.from({ length: 1000 }, (_, i) => ({
         name: `${i}`,
         when: { all: [{ sender: 'list:many' }, { subjectContains: `never ${i}` }] },

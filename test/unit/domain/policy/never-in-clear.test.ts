@@ -5,10 +5,10 @@ import * as fc from 'fast-check';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
-import { isOwnPass } from '#domain/policy/rule-actions.ts';
+import { isRecipientPass } from '#domain/policy/rule-actions.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
-import { randomBook, randomMail, randomRecipient } from './random-rule-set.ts';
+import { randomMail, randomRecipient, randomRuleSet } from './random-rule-set.ts';
 
 const SEED = fuzzSeed(20_261_220);
 const RUNS = 2500;
@@ -46,7 +46,7 @@ describe('a message whose rule requires encryption', () => {
       for (const [index, copy] of plan.copies.entries()) {
         // Combined rules share only the recipient's own copy.
         if (isCombined && copy.deliverTo !== recipient.address) continue;
-        const pass = isCombined ? rule.passes.find(isOwnPass) : rule.passes[index];
+        const pass = isCombined ? rule.passes.find(isRecipientPass) : rule.passes[index];
         assert.ok(pass, 'each copy is one of a pass');
         if (!demandsEncryption(pass)) continue;
         demanded += 1;
@@ -61,7 +61,7 @@ describe('a message whose rule requires encryption', () => {
           );
       }
     };
-    await fc.assert(fc.property(randomBook, randomMail, randomRecipient, check), {
+    await fc.assert(fc.property(randomRuleSet, randomMail, randomRecipient, check), {
       seed: SEED,
       numRuns: RUNS,
     });

@@ -5,8 +5,8 @@ import { describe, it } from 'node:test';
 import { needsDetectedTypes } from '#domain/policy/detected-types.ts';
 import type { AttachmentFacts, DetectedFile } from '#domain/policy/facts.ts';
 import { planUnderUncertainty } from '#domain/policy/plan-uncertain.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
-import { book, mail, partner } from './facts.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const FRAGMENT = { name: '', type: 'message/partial', isOpaque: true };
 const PDF = { attachment: { name: '*.pdf' } };
@@ -23,7 +23,7 @@ function planned(
     { name: 'first', when, passes: [{ actions: [first] }] },
     { name: 'rest', when: { always: true }, passes: [{ actions: [rest] }] },
   ];
-  return planUnderUncertainty(book(rules), { ...mail, attachments }, partner, past);
+  return planUnderUncertainty(compileRules(rules), { ...mail, attachments }, partner, past);
 }
 
 describe('content that cannot be inspected', () => {
@@ -73,7 +73,7 @@ describe('the detected type', () => {
   const program = { ...declared, detectedType: 'application/x-executable' };
   const document = { ...declared, detectedType: 'application/pdf' };
   const ruleSet = (when: object) =>
-    book([
+    compileRules([
       { name: 'first', when, passes: [{ actions: [{ do: 'hold' }] }] },
       { name: 'rest', when: { always: true }, passes: [{ actions: [NOTHING] }] },
     ]);
@@ -111,7 +111,7 @@ describe('the detected type', () => {
     const incoming = { all: [{ direction: 'incoming' }, { attachment: PROGRAM }] };
     assert.deepEqual([{ attachment: PROGRAM }, incoming, PDF].map(needs), [true, false, false]);
     assert.deepEqual(
-      [incoming, PDF].map((when) => schemaOfRuleSet(ruleSet(when).book)),
+      [incoming, PDF].map((when) => ruleSetSchemaVersion(ruleSet(when).book)),
       [7, 1],
     );
   });

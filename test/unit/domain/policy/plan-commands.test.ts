@@ -26,7 +26,7 @@ function planned(
 ): RecipientPlan {
   const read = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...more, rules });
   assert.ok('book' in read, JSON.stringify(read));
-  const book = compileRuleSet(read.book);
+  const ruleSet = compileRuleSet(read.book);
   const mail = {
     zone: 'inside',
     sender: 'alice@example.org',
@@ -42,7 +42,7 @@ function planned(
     impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
   } as unknown as RecipientFacts;
   const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: ['plain'] };
-  return decide(() => book, view)[0]!;
+  return decide(() => ruleSet, view)[0]!;
 }
 
 describe('a subject command', () => {

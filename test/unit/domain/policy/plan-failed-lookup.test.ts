@@ -6,7 +6,7 @@ import { decide } from '#domain/policy/decide.ts';
 import type { FailedLookup, MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { book, mail, partner } from './facts.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const failure: FailedLookup = { failure: 'key-lookup-failed', methods: ['smime'], why: 'Server: status 429' };
 const keyless: RecipientFacts = { ...partner, possible: { smime: false, openpgp: false, pdf: false } };
@@ -26,7 +26,7 @@ function planOf(
   others: RecipientFacts[] = [],
   facts: MailFacts = mail,
 ): RecipientPlan {
-  const compiled = book(rules);
+  const compiled = compileRules(rules);
   const view = {
     mail: facts,
     recipients: [recipient],
@@ -80,8 +80,8 @@ describe('after a failed lookup, a message', () => {
     const withPdf = { ...failed, possible: { ...failed.possible, pdf: true } };
     const pdf = planOf([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
     assert.deepEqual([pdf.awaitsLookup !== undefined, pdf.copies[0]?.protection.encrypt], [true, 'pdf']);
-    const held = planOf([rule([encrypt('hold', 'smime')])], failed);
-    assert.deepEqual([held.awaitsLookup !== undefined, held.end.kind], [true, 'hold']);
+    const quarantined = planOf([rule([encrypt('hold', 'smime')])], failed);
+    assert.deepEqual([quarantined.awaitsLookup !== undefined, quarantined.end.kind], [true, 'hold']);
   });
 
   it('is sent unencrypted after the wait if the administrator allows it, and the trace says so', () => {

@@ -5,7 +5,7 @@ import { type RecipientPlan, UNPROTECTED } from '#domain/policy/plan.ts';
 import { planScan } from '#domain/policy/plan-scan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
 import type { ScanPolicy } from '#domain/policy/scan.ts';
 import type { ScanResult } from '#domain/policy/scan-result.ts';
 
@@ -86,7 +86,7 @@ describe('a rule set that scans', () => {
       rule('Internal', { direction: 'internal' }, { do: 'nothing' }),
     );
     assert.ok('book' in parsed, JSON.stringify(parsed));
-    assert.equal(schemaOfRuleSet(parsed.book), 7);
+    assert.equal(ruleSetSchemaVersion(parsed.book), 7);
     const [first, second, ...rest] = parsed.doubts.map((doubt) => JSON.stringify(doubt));
     assert.match(first ?? '', /rules\.1\.passes.*without a virus scan/);
     assert.match(second ?? '', /rules\.2\.passes.*backscatter/);

@@ -12,11 +12,11 @@ import {
 } from '#domain/policy/decision-record.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import { explainRules } from '#domain/policy/explain.ts';
-import type { PersonFacts, RecipientFacts, UnknownPerson } from '#domain/policy/facts.ts';
+import type { PendingDirectoryLookup, RecipientFacts, UserFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
-import { book, mail, partner } from './facts.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 const PLAIN = { do: 'nothing' };
@@ -27,20 +27,20 @@ const rule = (name: string, when: object, ...actions: object[]): object => ({
   passes: [{ actions }],
 });
 
-const silent: UnknownPerson = {
+const silent: PendingDirectoryLookup = {
   addresses: ['alice@example.org'],
   because: 'silent',
   directory: 'office',
   otherwise: 'hold',
   waitMs: 600_000,
 };
-const unknown = (change: Partial<UnknownPerson> = {}, groups: string[] = []): PersonFacts => ({
+const unknown = (change: Partial<PendingDirectoryLookup> = {}, groups: string[] = []): UserFacts => ({
   attributes: {},
   groups,
   unknown: { ...silent, ...change },
 });
 
-const viewOf = (senderPerson: PersonFacts, recipient: RecipientFacts = partner) => ({
+const viewOf = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
   mail: { ...mail, senderPerson },
   recipients: [recipient],
   past: [],
@@ -48,8 +48,8 @@ const viewOf = (senderPerson: PersonFacts, recipient: RecipientFacts = partner) 
   wordsGiven: [],
 });
 
-const planned = (rules: object[], person: PersonFacts, recipient?: RecipientFacts): RecipientPlan =>
-  decide(() => book(rules), viewOf(person, recipient))[0]!;
+const planned = (rules: object[], user: UserFacts, recipient?: RecipientFacts): RecipientPlan =>
+  decide(() => compileRules(rules), viewOf(user, recipient))[0]!;
 
 const ENCRYPTS = [rule('board', BOARD, ENCRYPT), rule('rest', { always: true }, PLAIN)];
 /** Non-members must encrypt, so here group membership means less protection. */
@@ -117,7 +117,8 @@ describe('a user whose directory does not respond', () => {
 
   it('is looked up only if the result matters', () => {
     const sides = (rules: object[]): string[] => [
-      ...candidateRules(book(rules), { ...mail, senderPerson: unknown() }, partner, []).sides,
+      ...candidateRules(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, [])
+        .unknownParties,
     ];
     assert.deepEqual(sides(ENCRYPTS), ['sender']);
     assert.deepEqual(sides([rule('all', { always: true }, ENCRYPT), ...ENCRYPTS]), []);
@@ -132,18 +133,18 @@ describe('a user whose directory does not respond', () => {
       rule('a', BOARD, ...to('a@example.org')),
       rule('b', { always: true }, ...to('b@example.org')),
     ];
-    const named = referencedAddresses(book(rules), { ...mail, senderPerson: unknown() }, partner, []);
+    const named = referencedAddresses(compileRules(rules), { ...mail, senderPerson: unknown() }, partner, []);
     assert.deepEqual(named, ['a@example.org', 'b@example.org']);
   });
 
   it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
-    const person = unknown();
-    const [asked] = explainRules(book(ENCRYPTS).book, { ...mail, senderPerson: person }, partner);
+    const user = unknown();
+    const [asked] = explainRules(compileRules(ENCRYPTS).book, { ...mail, senderPerson: user }, partner);
     assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
-    const { view, plans } = decideAndRecord(() => book(ENCRYPTS), viewOf(person), []);
+    const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), viewOf(user), []);
     const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));
     assert.deepEqual(
-      decide(() => book(ENCRYPTS), record.view),
+      decide(() => compileRules(ENCRYPTS), record.view),
       plans,
     );
   });
@@ -152,7 +153,7 @@ describe('a user whose directory does not respond', () => {
 describe('a rule that combines a directory condition with an authentication check', () => {
   for (const check of ['spf', 'dkim', 'dmarc']) {
     it(`gets its lookup before the ${check} result is known`, () => {
-      const rules = book([
+      const rules = compileRules([
         rule('Board', { all: [{ [check]: 'pass' }, BOARD] }, ENCRYPT),
         rule('Rest', { always: true }, PLAIN),
       ]);

@@ -47,7 +47,7 @@ const nobody: RecipientFacts = {
 const colleague: RecipientFacts = { ...partner, address: 'carol@example.org', isOurs: true };
 const defaults = compileRuleSet(DEFAULT_RULE_SET);
 
-function book(rules: unknown[], commands = {}) {
+function compileRules(rules: unknown[], commands = {}) {
   const read = parseRuleSet({ version: 1, commands, rules });
   assert.ok('book' in read, JSON.stringify(read));
   return compileRuleSet(read.book);
@@ -57,7 +57,11 @@ describe('a reply to a message from the contact page', () => {
   const reply: MailFacts = { ...mail, isVisitorReply: true };
   const visitor = { ...nobody, possible: { ...nobody.possible, webmail: true } };
   const planWith = (actions: unknown[], recipient: RecipientFacts = visitor) =>
-    planRecipient(book([{ name: 'all', when: { always: true }, passes: [{ actions }] }]), reply, recipient);
+    planRecipient(
+      compileRules([{ name: 'all', when: { always: true }, passes: [{ actions }] }]),
+      reply,
+      recipient,
+    );
   const ifPossible = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
 
   it('goes to webmail, with an emailed code, if its rule would send it unencrypted', () => {
@@ -104,7 +108,7 @@ describe('the default rule set', () => {
     const protectionFor = (form: RecipientFacts['form'], headers: string) => {
       const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers };
       const actions = [{ do: 'sign', form: 'clear' }, encrypt];
-      const rules = book([{ name: 'out', when: { always: true }, passes: [{ actions }] }]);
+      const rules = compileRules([{ name: 'out', when: { always: true }, passes: [{ actions }] }]);
       const protection = planRecipient(rules, mail, { ...partner, form }).copies[0]?.protection;
       return [protection?.signForm, protection?.headers];
     };
@@ -143,7 +147,7 @@ describe('the default rule set', () => {
 
   it('does not sign what the client has already signed, but signs the cover message of its PDF', () => {
     const encrypt = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'back-to-sender' };
-    const rules = book([
+    const rules = compileRules([
       { name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign' }, encrypt] }] },
     ]);
     const signs = (recipient: RecipientFacts) =>
@@ -172,7 +176,9 @@ describe('the default rule set', () => {
   });
 
   it('does not sign mail that does not come from inside', () => {
-    const rules = book([{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] }]);
+    const rules = compileRules([
+      { name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'sign' }] }] },
+    ]);
     const plan = planRecipient(rules, { ...mail, zone: 'outside', author: null }, colleague);
     assert.deepEqual(plan.end, { kind: 'back-to-sender', failure: 'sender-not-ours', text: '' });
   });
@@ -191,7 +197,7 @@ describe('the default rule set', () => {
 
 describe('rules', () => {
   it('are evaluated in order for each recipient, and the first match applies', () => {
-    const rules = book([
+    const rules = compileRules([
       { name: 'bob', when: { recipient: '*@partner.example' }, passes: [{ actions: [{ do: 'hold' }] }] },
       { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
     ]);
@@ -201,17 +207,17 @@ describe('rules', () => {
 
   it('are skipped for a released message only as long as they have a hold action', () => {
     const rest = { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] };
-    const one = (actions: unknown) =>
-      book([{ name: 'one', when: { always: true }, passes: [{ actions }] }, rest]);
-    assert.equal(planRecipient(one([{ do: 'hold' }]), mail, partner, ['one']).rule, 'rest');
-    assert.equal(planRecipient(one([{ do: 'hold' }]), mail, partner, ['another']).end.kind, 'hold');
+    const withActions = (actions: unknown) =>
+      compileRules([{ name: 'one', when: { always: true }, passes: [{ actions }] }, rest]);
+    assert.equal(planRecipient(withActions([{ do: 'hold' }]), mail, partner, ['one']).rule, 'rest');
+    assert.equal(planRecipient(withActions([{ do: 'hold' }]), mail, partner, ['another']).end.kind, 'hold');
     // The rule has changed since, and its new actions must not be skipped.
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold' };
-    assert.equal(planRecipient(one([encrypt]), mail, nobody, ['one']).end.kind, 'hold');
+    assert.equal(planRecipient(withActions([encrypt]), mail, nobody, ['one']).end.kind, 'hold');
   });
 
   it('may have several passes: an archive copy first, then the delivery', () => {
-    const rules = book([
+    const rules = compileRules([
       {
         name: 'archive',
         when: { always: true },
@@ -229,7 +235,7 @@ describe('rules', () => {
   });
 
   it('send unencrypted only if the rule says so, and the trace records it', () => {
-    const rules = book([
+    const rules = compileRules([
       {
         name: 'clear',
         when: { always: true },
@@ -246,14 +252,16 @@ describe('rules', () => {
   });
 
   it('bounce a message that matches none of them', () => {
-    assert.equal(planRecipient(book([]), mail, partner).end.kind, 'back-to-sender');
+    assert.equal(planRecipient(compileRules([]), mail, partner).end.kind, 'back-to-sender');
     // A message released from quarantine was meant to be delivered.
-    assert.equal(planRecipient(book([]), mail, partner, ['gone']).end.kind, 'hold');
+    assert.equal(planRecipient(compileRules([]), mail, partner, ['gone']).end.kind, 'hold');
   });
 });
 
 const holds = (when: unknown, m: Partial<MailFacts> = {}, r: Partial<RecipientFacts> = {}): boolean => {
-  const rules = book([{ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] }], { secure: 'secure' });
+  const rules = compileRules([{ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] }], {
+    secure: 'secure',
+  });
   return planRecipient(rules, { ...mail, ...m }, { ...partner, ...r }).rule === 'x';
 };
 
@@ -300,8 +308,8 @@ describe('conditions', () => {
   });
 
   it('test the attributes and groups of the sender and the recipient, under any alias of an attribute', () => {
-    const person = { attributes: { department: ['HR', 'Payroll'] }, groups: ['Board', 'All staff'] };
-    const senderPerson = person;
+    const user = { attributes: { department: ['HR', 'Payroll'] }, groups: ['Board', 'All staff'] };
+    const senderPerson = user;
     const hr = (name: string, matches: string | string[] = 'hr', of = 'sender') => ({
       attribute: { of, name, matches },
     });
@@ -312,10 +320,10 @@ describe('conditions', () => {
     assert.ok(!holds(hr('department', 'H'), { senderPerson }));
     assert.ok(!holds(hr('constructor', '*'), { senderPerson }));
     assert.ok(!holds(hr('department', 'hr', 'recipient'), { senderPerson }));
-    assert.ok(holds(hr('department', 'hr', 'recipient'), {}, { person }));
+    assert.ok(holds(hr('department', 'hr', 'recipient'), {}, { person: user }));
     assert.ok(holds({ group: { of: 'sender', is: ['Management', 'board'] } }, { senderPerson }));
     assert.ok(!holds({ group: { of: 'sender', is: 'staff' } }, { senderPerson }));
-    assert.ok(holds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person }));
+    assert.ok(holds({ group: { of: 'recipient', is: '/staff$/' } }, {}, { person: user }));
   });
 
   it('test the properties of the message', () => {
@@ -426,7 +434,7 @@ describe('a signature timestamp', () => {
     { do: 'sign', timeStamp: 'required' },
     { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'clear' },
   ];
-  const rules = book([{ name: 'Stamped', when: { always: true }, passes: [{ actions }] }]);
+  const rules = compileRules([{ name: 'Stamped', when: { always: true }, passes: [{ actions }] }]);
   it('is planned for S/MIME, and reported as unsupported for OpenPGP', () => {
     const smime = planRecipient(rules, mail, partner);
     assert.equal(smime.copies[0]?.protection.timeStamp, 'required');

@@ -99,7 +99,7 @@ const actions = fc.oneof(
 const archive = actions.map((list) => ({ deliverTo: 'archive@example.org', actions: list }));
 
 /** Mostly rule sets that `parseRuleSet` accepts, and a few that it rejects. */
-export const randomBook = fc.record({
+export const randomRuleSet = fc.record({
   version: fc.constant(1),
   ...Object.fromEntries(Object.entries(NAMES).map(([key, named]) => [key, fc.constant(named)])),
   meetingRequests: fc.constantFrom(...MEETING_FORMS),

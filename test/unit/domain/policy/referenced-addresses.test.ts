@@ -6,7 +6,7 @@ import { ruleSetSchema } from '#domain/policy/rule-set.ts';
 
 it('lists each target of copies, forwarding and alerts once', () => {
   const to = (address: string): string[] => [address];
-  const book = ruleSetSchema.parse({
+  const ruleSet = ruleSetSchema.parse({
     version: 1,
     rules: [
       {
@@ -26,5 +26,5 @@ it('lists each target of copies, forwarding and alerts once', () => {
       },
     ],
   });
-  assert.deepEqual(copyRecipients(book), ['archive@example.org', 'boss@example.org', 'dpo@example.org']);
+  assert.deepEqual(copyRecipients(ruleSet), ['archive@example.org', 'boss@example.org', 'dpo@example.org']);
 });

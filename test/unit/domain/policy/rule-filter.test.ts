@@ -7,8 +7,8 @@ import { chooseRule, compileRuleSet, isSkipped } from '#domain/policy/compile.ts
 import { type MailFacts, type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
-import { book, mail, partner } from './facts.ts';
-import { randomBook, randomMail, randomRecipient } from './random-rule-set.ts';
+import { compileRules, mail, partner } from './facts.ts';
+import { randomMail, randomRecipient, randomRuleSet } from './random-rule-set.ts';
 
 const SEED = 20_261_226;
 const RUNS = 150;
@@ -34,11 +34,11 @@ function counting(): { facts: MailFacts; asked: string[] } {
 }
 
 /** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
-const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books): RuleSet => {
-  const read = books.map((one) => ruleSetSchema.parse(one));
+const longRuleSet = fc.array(randomRuleSet, { minLength: 6, maxLength: 8 }).map((ruleSets): RuleSet => {
+  const read = ruleSets.map((ruleSet) => ruleSetSchema.parse(ruleSet));
   const all = read.flatMap(({ rules }) => rules);
-  const rules = all.map((one, n) => ({
-    ...one,
+  const rules = all.map((rule, n) => ({
+    ...rule,
     name: `rule ${n}`,
     when: { all: all.slice(n, n + 3).map(({ when }) => when) },
   }));
@@ -47,8 +47,8 @@ const longBook = fc.array(randomBook, { minLength: 6, maxLength: 8 }).map((books
 
 const SILENT = { directory: 'x', because: 'not-asked', addresses: [], waitMs: 0, otherwise: 'hold' } as const;
 const somebody = fc.tuple(randomRecipient, fc.boolean(), fc.boolean()).map(
-  ([one, enrolled, isUnknown]): RecipientFacts => ({
-    ...one,
+  ([recipientFacts, enrolled, isUnknown]): RecipientFacts => ({
+    ...recipientFacts,
     enrolled,
     ...(isUnknown && { person: { ...UNLISTED, unknown: SILENT } }),
   }),
@@ -61,7 +61,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
       for (const [n, recipient] of recipients.entries()) {
         const past = written.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
         const plain = compiled.rules.find(
-          (one) => one.matches(facts, recipient) && !isSkipped(one.rule, past),
+          (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, past),
         );
         assert.equal(chooseRule(compiled, facts, recipient, past), plain ?? null);
         const alone = candidateRules(compiled, { ...facts }, recipient, past);
@@ -69,11 +69,11 @@ describe('the rules, evaluated for many recipients of one message', () => {
       }
     };
     const recipients = fc.array(somebody, { minLength: 6 });
-    await fc.assert(fc.property(longBook, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
+    await fc.assert(fc.property(longRuleSet, randomMail, recipients, check), { seed: SEED, numRuns: RUNS });
   });
 
   it('read the message once for a rule that fails on the message alone', () => {
-    const compiled = book([...ABOUT_HEADER, LAST]);
+    const compiled = compileRules([...ABOUT_HEADER, LAST]);
     const [sure, inDoubt] = [counting(), counting()];
     for (const recipient of partners) {
       assert.equal(chooseRule(compiled, sure.facts, recipient, [])?.rule.name, 'last');
@@ -84,7 +84,11 @@ describe('the rules, evaluated for many recipients of one message', () => {
 
   it('evaluate nothing after the matching rule, or after a failing part of a condition', () => {
     const guarded = rule('guarded', { all: [{ recipient: 'other.example' }, { header: { name: 'X-A' } }] });
-    const compiled = book([guarded, rule('first', { recipient: 'partner.example' }), ...ABOUT_HEADER]);
+    const compiled = compileRules([
+      guarded,
+      rule('first', { recipient: 'partner.example' }),
+      ...ABOUT_HEADER,
+    ]);
     const { facts, asked } = counting();
     for (const recipient of partners) chooseRule(compiled, facts, recipient, []);
     assert.deepEqual(asked, []);
@@ -92,7 +96,7 @@ describe('the rules, evaluated for many recipients of one message', () => {
 
   it('trigger a key lookup for every recipient whose key a rule tests', () => {
     const asking = rule('asking', { all: [{ possible: 'smime' }, { subjectContains: 'not there' }] });
-    const compiled = book([...ABOUT_HEADER, asking, LAST]);
+    const compiled = compileRules([...ABOUT_HEADER, asking, LAST]);
     const possible = { smime: false, openpgp: false, pdf: false };
     for (const recipient of partners)
       assert.deepEqual(requiredKeys(compiled, mail, { ...recipient, possible }, []), ['smime']);

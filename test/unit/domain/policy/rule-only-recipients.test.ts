@@ -8,7 +8,7 @@ import { ruleOnlyRecipientMatcher, ruleOnlyRecipients } from '#domain/policy/rul
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 
 const ELSEWHERE: Pass[] = [{ deliverTo: 'office@ours.example', actions: [{ do: 'decrypt' }] }];
-const book = (when: Condition, passes: Pass[]): RuleSet => ({
+const createRuleSet = (when: Condition, passes: Pass[]): RuleSet => ({
   version: 1,
   commands: {},
   rules: [{ name: 'x', when, passes }],
@@ -24,21 +24,26 @@ describe('recipients without a mailbox', () => {
       [{ actions: [{ do: 'hold' }] }],
       [{ actions: [{ do: 'backToSender' }] }],
     ] as Pass[][])
-      assert.deepEqual(ruleOnlyRecipients(book(when, passes)), ['*-x@ours.example', 'a@ours.example']);
+      assert.deepEqual(ruleOnlyRecipients(createRuleSet(when, passes)), [
+        '*-x@ours.example',
+        'a@ours.example',
+      ]);
   });
 
   it('exclude rules that deliver a copy to the recipient or do not test recipients', () => {
     const archived: Pass[] = [...ELSEWHERE, { actions: [{ do: 'decrypt' }] }];
-    assert.deepEqual(ruleOnlyRecipients(book({ recipient: 'a@ours.example' }, archived)), []);
+    assert.deepEqual(ruleOnlyRecipients(createRuleSet({ recipient: 'a@ours.example' }, archived)), []);
     assert.deepEqual(
-      ruleOnlyRecipients(book({ subjectContains: 'win' }, [{ actions: [{ do: 'delete' }] }])),
+      ruleOnlyRecipients(createRuleSet({ subjectContains: 'win' }, [{ actions: [{ do: 'delete' }] }])),
       [],
     );
     assert.deepEqual(ruleOnlyRecipients(DEFAULT_RULE_SET), []);
   });
 
   it('are all recipients if everything is redirected to one address', () => {
-    const matches = ruleOnlyRecipientMatcher(ruleOnlyRecipients(book({ direction: 'incoming' }, ELSEWHERE)));
+    const matches = ruleOnlyRecipientMatcher(
+      ruleOnlyRecipients(createRuleSet({ direction: 'incoming' }, ELSEWHERE)),
+    );
     assert.equal(matches('whoever@ours.example'), true);
   });
 });

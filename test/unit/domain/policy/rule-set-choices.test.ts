@@ -7,9 +7,9 @@ import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
 import { coverageGaps } from '#domain/policy/coverage.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { noticeSigningOf } from '#domain/policy/notice-signing.ts';
+import { findNoticeSigning } from '#domain/policy/notice-signing.ts';
 import { planWithConversation } from '#domain/policy/plan-conversation.ts';
-import { ownAction } from '#domain/policy/rule-actions.ts';
+import { recipientAction } from '#domain/policy/rule-actions.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import {
   OTHER_MAIL_CHOICES,
@@ -17,8 +17,8 @@ import {
   ruleSetFromChoices,
   WITHOUT_KEY_CHOICES,
 } from '#domain/policy/rule-set-choices.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
-import { weakenedRules } from '#domain/policy/weakened-rules.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
+import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
 import { mail, partner } from './facts.ts';
 
 const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
@@ -41,10 +41,10 @@ it('writes a complete rule set without warnings for every combination', () => {
   for (const withoutKey of WITHOUT_KEY_CHOICES)
     for (const otherMail of OTHER_MAIL_CHOICES)
       for (const trigger of triggers) {
-        const book = chosen({ withoutKey, otherMail, ...trigger });
-        assert.deepEqual(parseRuleSet(book), { book, doubts: [] });
+        const ruleSet = chosen({ withoutKey, otherMail, ...trigger });
+        assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
         assert.deepEqual(
-          [weakenedRules(book), coverageGaps(book), lacksConversationRule(book)],
+          [findWeakenedRules(ruleSet), coverageGaps(ruleSet), lacksConversationRule(ruleSet)],
           [[], [], false],
         );
       }
@@ -52,9 +52,9 @@ it('writes a complete rule set without warnings for every combination', () => {
 
 it('uses the same methods and sign-in for the keyword, content and conversations', () => {
   const { rules } = chosen({ content: ['health'] });
-  const protecting = rules.filter((rule) => ownAction(rule, 'encrypt')?.methods.includes('webmail'));
+  const protecting = rules.filter((rule) => recipientAction(rule, 'encrypt')?.methods.includes('webmail'));
   assert.deepEqual(
-    protecting.map((rule) => [rule.name, rule.monitor, ownAction(rule, 'encrypt')?.signIn]),
+    protecting.map((rule) => [rule.name, rule.monitor, recipientAction(rule, 'encrypt')?.signIn]),
     [
       ['Marked with [secure] or {secure}', undefined, ['email']],
       ['Protected conversation', undefined, ['email']],
@@ -95,13 +95,13 @@ it('signs for a stranger only with a publicly trusted certificate', () => {
   assert.deepEqual(signatures({ publicSigners: ['domain'] }), [null, null, null]);
   assert.deepEqual(signatures({ publicSigners: ['author'] }), ['smime', 'smime', 'smime']);
   assert.equal(protection(webmail, {}, partner)?.sign, 'smime');
-  assert.equal(noticeSigningOf(webmail, 'webmail')?.onlyIfTrusted, true);
+  assert.equal(findNoticeSigning(webmail, 'webmail')?.onlyIfTrusted, true);
 });
 
 it('needs the newest log format only for a rule set that uses its keys', () => {
   const sign = { do: 'sign', form: 'clear', onlyIfTrusted: true } as const;
   const rules = [{ name: 'All', when: { always: true as const }, passes: [{ actions: [sign] }] }];
-  assert.equal(schemaOfRuleSet({ ...DEFAULT_RULE_SET, rules }), 8);
-  assert.equal(schemaOfRuleSet({ ...DEFAULT_RULE_SET, stripAutomaticMessages: true }), 8);
-  assert.equal(schemaOfRuleSet(withContentTemplate(DEFAULT_RULE_SET, 'health')!), 7);
+  assert.equal(ruleSetSchemaVersion({ ...DEFAULT_RULE_SET, rules }), 8);
+  assert.equal(ruleSetSchemaVersion({ ...DEFAULT_RULE_SET, stripAutomaticMessages: true }), 8);
+  assert.equal(ruleSetSchemaVersion(withContentTemplate(DEFAULT_RULE_SET, 'health')!), 7);
 });

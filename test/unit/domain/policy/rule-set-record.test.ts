@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { formatOf } from '#domain/kernel/log-format.ts';
-import { DEFAULT_RULE_SET, defaultRuleSetIn } from '#domain/policy/default-rule-set.ts';
+import { findLogFormat } from '#domain/kernel/log-format.ts';
+import { DEFAULT_RULE_SET, defaultRuleSetForFormat } from '#domain/policy/default-rule-set.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { type RuleSetEvent, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 
@@ -51,7 +51,7 @@ describe('the rule set', () => {
   it('is written in the older schema as long as it uses no newer features', () => {
     const schemaOf = (book: RuleSet): number =>
       encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
-    const older = defaultRuleSetIn(2);
+    const older = defaultRuleSetForFormat(2);
     assert.ok('book' in parseRuleSet(older));
     assert.deepEqual([schemaOf(DEFAULT_RULE_SET), schemaOf(older)], [2, 1]);
     assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
@@ -63,7 +63,7 @@ describe('the rule set', () => {
   it('waits for all gateways if it has commands that an older one would ignore', () => {
     const formatWith = (secure: string | string[]): number | null => {
       const book = { ...DEFAULT_RULE_SET, commands: { secure } };
-      return formatOf(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));
+      return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));
     };
     assert.deepEqual(
       ['secure', '[secure]', ['secure', ' [Secure]'], '~secure'].map(formatWith),

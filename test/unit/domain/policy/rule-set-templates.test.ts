@@ -1,7 +1,7 @@
 /** Subject commands under the ready-made rule sets. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
+import { findCommandCandidates, removeCommands } from '#domain/formats/mime/subject.ts';
 import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
@@ -10,23 +10,23 @@ import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { withContextWords } from '#domain/policy/status-tag-words.ts';
 import { commandFacts } from '#domain/policy/subject-commands.ts';
-import { book as compiled, doubtsOf, mail, partner } from './facts.ts';
+import { compileRules as compiled, mail, partner, ruleWarnings } from './facts.ts';
 
 const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true } };
 const wherePossible = ruleSetTemplate('where-possible');
 
 function outcome(
   subject: string,
-  book: RuleSet = wherePossible,
+  ruleSet: RuleSet = wherePossible,
   recipient = keyless,
   isReply = false,
 ): string {
   const commands = commandFacts(
-    withContextWords(markedWords(subject), subject, isReply),
-    effectiveCommands(book.commands),
+    withContextWords(findCommandCandidates(subject), subject, isReply),
+    effectiveCommands(ruleSet.commands),
   );
   const { end, copies } = planWithConversation(
-    compileRuleSet(book),
+    compileRuleSet(ruleSet),
     { ...mail, subject, ...commands },
     recipient,
     [],
@@ -49,7 +49,7 @@ describe('the ready-made rule sets', () => {
       '［secure］',
     ]) {
       assert.equal(outcome(`Re: ${command} Results`), 'pdf', command);
-      assert.equal(withoutCommands(`Re: ${command} [list] Results`, words), 'Re: [list] Results');
+      assert.equal(removeCommands(`Re: ${command} [list] Results`, words), 'Re: [list] Results');
     }
     assert.equal(outcome('{secrue} {secure}'), 'pdf');
   });
@@ -58,10 +58,10 @@ describe('the ready-made rule sets', () => {
     const typos =
       '{secrue} {scure} {SEKURE} {encyrpt} {encrypted} {encryption} {secure!} {secure] [secure} {sihcer}';
     for (const name of RULE_SET_TEMPLATES) {
-      const book = ruleSetTemplate(name, ['ceo@example.org']);
-      assert.deepEqual(parseRuleSet(book), { book, doubts: [] });
+      const ruleSet = ruleSetTemplate(name, ['ceo@example.org']);
+      assert.deepEqual(parseRuleSet(ruleSet), { book: ruleSet, doubts: [] });
       for (const typo of [...typos.split(' '), '{secure mail}'])
-        assert.equal(outcome(`${typo} Results`, book), 'mistyped-command', `${name}: ${typo}`);
+        assert.equal(outcome(`${typo} Results`, ruleSet), 'mistyped-command', `${name}: ${typo}`);
     }
   });
 
@@ -112,7 +112,7 @@ describe('the ready-made rule sets', () => {
 
   it('record only that a subject has such a keyword, and do not find one in older records', () => {
     const subject = 'Biopsy: Jo (oncology) (secure)';
-    assert.deepEqual(withContextWords(markedWords(subject), subject, false), ['{foreign keyword}']);
+    assert.deepEqual(withContextWords(findCommandCandidates(subject), subject, false), ['{foreign keyword}']);
     assert.equal(commandFacts(['#secure'], effectiveCommands(wherePossible.commands)).commands.size, 0);
   });
 
@@ -157,26 +157,26 @@ describe('the ready-made rule sets', () => {
 
 describe('other rule sets', () => {
   it('guard a command that is also a filler word', () => {
-    const book = { ...wherePossible, commands: { secure: '[confidential]', mistyped: '~secure' } };
-    assert.equal(outcome('[send confidential]', book), 'mistyped-command');
+    const ruleSet = { ...wherePossible, commands: { secure: '[confidential]', mistyped: '~secure' } };
+    assert.equal(outcome('[send confidential]', ruleSet), 'mistyped-command');
   });
 
   it('know only the words that they define', () => {
-    const book = { ...wherePossible, commands: { secure: 'secure', mistyped: 'oops' } };
-    assert.equal(outcome('{encrypt}', book), 'unencrypted');
-    assert.equal(outcome('{oops}', book), 'no-rule-matches');
+    const ruleSet = { ...wherePossible, commands: { secure: 'secure', mistyped: 'oops' } };
+    assert.equal(outcome('{encrypt}', ruleSet), 'unencrypted');
+    assert.equal(outcome('{oops}', ruleSet), 'no-rule-matches');
   });
 
   it('encrypt on a mistyped {secure} if they have no rule for it', () => {
-    const book = { ...wherePossible, commands: { secure: ['secure', 'sicher', 'veilig'] } };
+    const ruleSet = { ...wherePossible, commands: { secure: ['secure', 'sicher', 'veilig'] } };
     for (const subject of ['{secrue}', '[secure]', '[encrypted]'])
-      assert.equal(outcome(subject, book), 'pdf');
-    assert.equal(outcome('[SECURITY]', book), 'unencrypted');
+      assert.equal(outcome(subject, ruleSet), 'pdf');
+    assert.equal(outcome('[SECURITY]', ruleSet), 'unencrypted');
   });
 
   it('give no other command for the delimiters of another product', () => {
     const given = (subject: string, commands: Record<string, string[]>) => [
-      ...commandFacts(withContextWords(markedWords(subject), subject, false), commands).commands,
+      ...commandFacts(withContextWords(findCommandCandidates(subject), subject, false), commands).commands,
     ];
     const commands = { secure: ['secure'], sign: ['secure', 'sign'], pdf: ['#encrypt'], typo: ['~sign'] };
     assert.deepEqual(given('(secure)', commands), ['secure']);
@@ -213,12 +213,12 @@ describe('other rule sets', () => {
   });
 
   it('guard commands after # too', () => {
-    const book = { ...wherePossible, commands: { secure: '#secure', mistyped: '~secure' } };
-    assert.equal(outcome('#secrue', book), 'mistyped-command');
-    assert.equal(outcome('#security #4711', book), 'unencrypted');
+    const ruleSet = { ...wherePossible, commands: { secure: '#secure', mistyped: '~secure' } };
+    assert.equal(outcome('#secrue', ruleSet), 'mistyped-command');
+    assert.equal(outcome('#security #4711', ruleSet), 'unencrypted');
   });
 
   it('get a warning for misspellings of an undefined command', () => {
-    assert.match(doubtsOf([], { commands: { typo: '~secure' } }), /not defined/);
+    assert.match(ruleWarnings([], { commands: { typo: '~secure' } }), /not defined/);
   });
 });

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition } from '#domain/policy/condition.ts';
-import { namedLists } from '#domain/policy/named-lists.ts';
-import { rulesByRecipient } from '#domain/policy/rules-by-recipient.ts';
+import { compileNamedLists } from '#domain/policy/named-lists.ts';
+import { indexRulesByRecipient } from '#domain/policy/rules-by-recipient.ts';
 
 const placesFor = (conditions: readonly Condition[], address: string): number[] =>
-  rulesByRecipient(
+  indexRulesByRecipient(
     conditions.map((when) => ({ name: 'x', when, passes: [] })),
-    namedLists({ some: ['c@example.org'] }),
+    compileNamedLists({ some: ['c@example.org'] }),
   )(address);
 
 describe('the rules for an address', () => {

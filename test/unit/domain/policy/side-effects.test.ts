@@ -40,22 +40,22 @@ const facts = (address: string, has: readonly string[] = []): RecipientFacts => 
   hasPdfPassword: false,
 });
 const bob = facts('bob@partner.example', ['smime']);
-const deputy = facts('deputy@partner.example', ['openpgp']);
+const delegate = facts('deputy@partner.example', ['openpgp']);
 const carol = facts('carol@example.org');
 const others = new Map(
-  [deputy, carol, facts('Carol@example.org'), facts('keyless@partner.example')].map((one) => [
-    one.address,
-    one,
+  [delegate, carol, facts('Carol@example.org'), facts('keyless@partner.example')].map((recipient) => [
+    recipient.address,
+    recipient,
   ]),
 );
 
-const bookOf = (...passes: unknown[]) => {
+const createRuleSet = (...passes: unknown[]) => {
   const read = parseRuleSet({ version: 1, rules: [{ name: 'x', when: { always: true }, passes }] });
   assert.ok('book' in read, JSON.stringify(read));
   return compileRuleSet(read.book);
 };
 const planOf = (passes: unknown[], recipient = bob, m: Partial<MailFacts> = {}): RecipientPlan =>
-  planRecipient(bookOf(...passes), { ...mail, ...m }, recipient, [], others);
+  planRecipient(createRuleSet(...passes), { ...mail, ...m }, recipient, [], others);
 const copiesOf = ({ copies }: RecipientPlan) =>
   copies.map(({ deliverTo, protection: { sign, encrypt } }) => [deliverTo, sign, encrypt]);
 
@@ -72,31 +72,31 @@ const problemsOf = (actions: unknown[], pass = {}): string => {
 describe('a forwarded message', () => {
   it('goes to the recipient and to each target, protected with their own keys', () => {
     const plan = planOf([
-      { actions: [sign, encrypt, { do: 'forward', to: [deputy.address, 'Carol@example.ORG'] }] },
+      { actions: [sign, encrypt, { do: 'forward', to: [delegate.address, 'Carol@example.ORG'] }] },
     ]);
     assert.deepEqual(copiesOf(plan), [
       [bob.address, 'smime', 'smime'],
-      [deputy.address, 'openpgp', 'openpgp'],
+      [delegate.address, 'openpgp', 'openpgp'],
       // An internal target gets it in the form it has behind the gateway.
       ['Carol@example.org', null, null],
     ]);
-    assert.equal(plan.copies[1]?.protectFor, deputy.address);
+    assert.equal(plan.copies[1]?.protectFor, delegate.address);
   });
 
   it('can go to the targets instead of the recipient', () => {
     const plan = planOf([
-      { actions: [sign, encrypt, { do: 'forward', to: [deputy.address], instead: true }] },
+      { actions: [sign, encrypt, { do: 'forward', to: [delegate.address], instead: true }] },
     ]);
-    assert.deepEqual(copiesOf(plan), [[deputy.address, 'openpgp', 'openpgp']]);
+    assert.deepEqual(copiesOf(plan), [[delegate.address, 'openpgp', 'openpgp']]);
     assert.equal(plan.end.kind, 'delivered');
   });
 
   it('goes only once to a recipient who is also a target', () => {
-    const forward = { do: 'forward', to: ['Carol@example.org', deputy.address] };
+    const forward = { do: 'forward', to: ['Carol@example.org', delegate.address] };
     const to = (action: object): unknown[] =>
       planOf([{ actions: [{ do: 'nothing' }, action] }], carol).copies.map(({ deliverTo }) => deliverTo);
-    assert.deepEqual(to(forward), [carol.address, deputy.address]);
-    assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', deputy.address]);
+    assert.deepEqual(to(forward), [carol.address, delegate.address]);
+    assert.deepEqual(to({ ...forward, instead: true }), ['Carol@example.org', delegate.address]);
   });
 
   it('is quarantined as a whole, and never sent unencrypted, if a target has no key', () => {
@@ -114,13 +114,13 @@ describe('a forwarded message', () => {
       author: null,
       isEncrypted: true,
     } as const;
-    const forward = { do: 'forward', to: [deputy.address] };
+    const forward = { do: 'forward', to: [delegate.address] };
     const plain = planOf([{ actions: [{ do: 'decrypt' }, forward] }], carol, incoming);
     assert.deepEqual(
       plain.copies.map((copy) => [copy.deliverTo, copy.decrypt]),
       [
         [carol.address, true],
-        [deputy.address, false],
+        [delegate.address, false],
       ],
     );
     const anew = planOf(
@@ -131,7 +131,7 @@ describe('a forwarded message', () => {
       carol,
       incoming,
     );
-    assert.deepEqual(copiesOf(anew).at(-1), [deputy.address, null, 'openpgp']);
+    assert.deepEqual(copiesOf(anew).at(-1), [delegate.address, null, 'openpgp']);
     assert.equal(anew.copies.at(-1)?.decrypt, true);
   });
 });
@@ -141,9 +141,15 @@ describe('a message forwarded to another organisation on this gateway', () => {
     const other = { ...facts('clerk@example.org', ['smime']), organisation: 'town' };
     const incoming = { zone: 'outside', author: null, isEncrypted: true } as const;
     const copyBy = (...actions: object[]) => {
-      const book = bookOf({ actions: [...actions, { do: 'forward', to: [other.address] }] });
+      const ruleSet = createRuleSet({ actions: [...actions, { do: 'forward', to: [other.address] }] });
       const own = { ...carol, organisation: 'hospital' };
-      const plan = planRecipient(book, { ...mail, ...incoming }, own, [], new Map([[other.address, other]]));
+      const plan = planRecipient(
+        ruleSet,
+        { ...mail, ...incoming },
+        own,
+        [],
+        new Map([[other.address, other]]),
+      );
       const { decrypt, protection } = plan.copies.at(-1)!;
       return { decrypt, encrypt: protection.encrypt };
     };
@@ -179,9 +185,9 @@ describe('notifications and key generation', () => {
 
   it('name the addresses whose facts are needed', () => {
     const alert = { do: 'alert', to: ['soc@example.org'] };
-    const book = bookOf({ actions: [encrypt, alert, { do: 'forward', to: [deputy.address] }] });
-    assert.deepEqual(referencedAddresses(book, mail, bob, []), ['soc@example.org', deputy.address]);
-    assert.deepEqual(referencedAddresses(book, mail, bob, [], ['forward']), [deputy.address]);
+    const ruleSet = createRuleSet({ actions: [encrypt, alert, { do: 'forward', to: [delegate.address] }] });
+    assert.deepEqual(referencedAddresses(ruleSet, mail, bob, []), ['soc@example.org', delegate.address]);
+    assert.deepEqual(referencedAddresses(ruleSet, mail, bob, [], ['forward']), [delegate.address]);
   });
 });
 

@@ -7,9 +7,9 @@ import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import { type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
 import { planRecipient } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
 import { mailboxSignIn } from '#domain/policy/sign-in.ts';
-import { book, mail, partner, problemsOf } from './facts.ts';
+import { compileRules, mail, partner, ruleProblems } from './facts.ts';
 
 const large = { ...mail, filesBytes: 30_000_000 };
 const reader = (sms: RecipientFacts['sms']): RecipientFacts => ({
@@ -32,7 +32,7 @@ const link = (signIn: string[], otherwise = 'in-the-mail') => ({
 });
 const rules = (...actions: object[]) => [{ name: 'x', when: { always: true }, passes: [{ actions }] }];
 const plan = (sms: RecipientFacts['sms'], ...actions: object[]) =>
-  planRecipient(book(rules(...actions)), large, reader(sms));
+  planRecipient(compileRules(rules(...actions)), large, reader(sms));
 
 describe('signIn', () => {
   it('keeps the possible methods, strongest first, and says why SMS is dropped', () => {
@@ -62,9 +62,9 @@ describe('signIn', () => {
     for (const [obstacle, failure] of Object.entries(failures)) {
       const sms = obstacle as RecipientFacts['sms'];
       assert.deepEqual(plan(sms, encrypt(['sms'])).end, { kind: 'back-to-sender', failure, text: '' });
-      const held = { kind: 'hold', reason: failure, waitsFor: ['webmail'] };
-      assert.deepEqual(plan(sms, encrypt(['sms'], { otherwise: 'hold' })).end, held);
-      assert.deepEqual(plan(sms, link(['sms'], 'hold')).end, held);
+      const quarantined = { kind: 'hold', reason: failure, waitsFor: ['webmail'] };
+      assert.deepEqual(plan(sms, encrypt(['sms'], { otherwise: 'hold' })).end, quarantined);
+      assert.deepEqual(plan(sms, link(['sms'], 'hold')).end, quarantined);
     }
   });
 
@@ -89,7 +89,8 @@ describe('signIn', () => {
       waitMs: 0,
     } as const;
     const recipient = { ...reader('directory-pending'), person: { ...UNLISTED, unknown } };
-    const lookups = (action: object) => requiredDirectoryLookups(book(rules(action)), mail, recipient, []);
+    const lookups = (action: object) =>
+      requiredDirectoryLookups(compileRules(rules(action)), mail, recipient, []);
     assert.deepEqual(lookups(encrypt(['sms'])), [partner.address]);
     assert.deepEqual(lookups(encrypt(['email'])), []);
     for (const action of [encrypt(['sms'], { otherwise: 'clear' }), link(['sms'])])
@@ -97,14 +98,17 @@ describe('signIn', () => {
   });
 
   it('ranks plans by their weakest method', () => {
-    const [password, code] = [encrypt(), encrypt(['password', 'email'])].map((one) => plan('possible', one));
+    const [password, code] = [encrypt(), encrypt(['password', 'email'])].map((action) =>
+      plan('possible', action),
+    );
     assert.equal(protectsAsWell(password!, code!), true);
     assert.equal(protectsAsWell(code!, password!), false);
   });
 
   it('needs at least one method, and a schema that older gateways reject', () => {
-    assert.notEqual(problemsOf(rules(encrypt([]))), '');
-    const schemaOf = (action: object, beside: object) => schemaOfRuleSet(book(rules(action), beside).book);
+    assert.notEqual(ruleProblems(rules(encrypt([]))), '');
+    const schemaOf = (action: object, beside: object) =>
+      ruleSetSchemaVersion(compileRules(rules(action), beside).book);
     assert.equal(schemaOf(encrypt(), {}), 3);
     assert.equal(schemaOf(encrypt(), { commands: { secure: 'sms=' } }), 6);
     assert.equal(schemaOf(link(['email']), {}), 6);

@@ -7,7 +7,9 @@ const zone = 'Europe/Berlin';
 const days = { holidays: ['2026-12-25', '01-01', '2027-07-01 to 2027-07-31'] };
 /** Returns the times at which the condition matches. */
 const at = (time: object, ...times: string[]): string[] =>
-  times.filter((one) => holds({ time: { zone, ...time } }, { days }, { receivedAtMs: Date.parse(one) }));
+  times.filter((timestamp) =>
+    holds({ time: { zone, ...time } }, { days }, { receivedAtMs: Date.parse(timestamp) }),
+  );
 
 describe('the arrival time', () => {
   it('is converted to the given zone', () => {

@@ -5,8 +5,8 @@ import { decide } from '#domain/policy/decide.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
-import { book, mail, partner } from './facts.ts';
+import { ruleSetSchemaVersion } from '#domain/policy/rule-set-record.ts';
+import { compileRules, mail, partner } from './facts.ts';
 
 const DANE = { level: 'dane', cause: '', routes: ['approved'] } as const;
 const keyless: RecipientFacts = {
@@ -15,7 +15,7 @@ const keyless: RecipientFacts = {
   tls: DANE,
 };
 const encrypt = (otherwise: string, ...methods: string[]): object => ({ do: 'encrypt', methods, otherwise });
-const rules = (...passes: object[]) => book([{ name: 'x', when: { always: true }, passes }]);
+const rules = (...passes: object[]) => compileRules([{ name: 'x', when: { always: true }, passes }]);
 
 function planOf(facts: Partial<RecipientFacts>, ...passes: object[]): RecipientPlan {
   const view = {
@@ -43,7 +43,7 @@ describe('the tls method', () => {
     assert.equal(outcome(planOf({ possible: partner.possible }, usual)), 'smime');
     assert.equal(outcome(planOf({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
     assert.equal(outcome(planOf({ tls: undefined }, usual)), 'pdf');
-    assert.equal(schemaOfRuleSet(rules(usual).book), 7);
+    assert.equal(ruleSetSchemaVersion(rules(usual).book), 7);
   });
 
   it("does not lend one domain's proof to another address, route or profile", () => {
@@ -90,7 +90,7 @@ describe('the tls method', () => {
 describe('a rule with content, scan, tls and route', () => {
   const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
   const actions = [scan, encrypt('hold', 'tls', 'pdf'), { do: 'route', via: 'approved' }];
-  const ruleSet = book([
+  const ruleSet = compileRules([
     {
       name: 'health',
       when: { content: { words: ['diagnosis'], unreadable: 'hold' } },
@@ -116,7 +116,7 @@ describe('a rule with content, scan, tls and route', () => {
     }
     const plans = [plan(), plan({ tlsFailure: 'expired' }), plan({ retriesTls: true })];
     assert.deepEqual(
-      plans.map((one) => `${outcome(one)} ${one.copies[0]?.route}`),
+      plans.map((result) => `${outcome(result)} ${result.copies[0]?.route}`),
       ['listed approved', 'pdf approved', 'listed approved'],
     );
     assert.equal(outcome(plan({ scan: { scanners: ['clamd'], virus: 'Test' } })), 'hold');

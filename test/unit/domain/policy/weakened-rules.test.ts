@@ -3,8 +3,8 @@ import { it } from 'node:test';
 import { CONTENT_TEMPLATES, withContentTemplate } from '#domain/policy/content-templates.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
-import { weakenedRules } from '#domain/policy/weakened-rules.ts';
-import { book } from './facts.ts';
+import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
+import { compileRules } from './facts.ts';
 
 const ENCRYPT = { do: 'encrypt', methods: ['smime', 'pdf'], otherwise: 'hold' };
 const SIGN = { do: 'sign' };
@@ -14,7 +14,7 @@ const CEO = { sender: 'ceo@example.org' };
 /** Each rule is its condition followed by its actions. */
 function warnings(...rules: object[][]): string {
   const named = rules.map(([when, ...actions], i) => ({ name: `r${i}`, when, passes: [{ actions }] }));
-  return weakenedRules(book(named).book)
+  return findWeakenedRules(compileRules(named).book)
     .map(({ message }) => message)
     .join();
 }
@@ -60,7 +60,7 @@ it('is silent for every template, with all content rules enforced', () => {
   for (const template of [DEFAULT_RULE_SET, ...templates]) {
     const full = CONTENT_TEMPLATES.reduce((ruleSet, name) => withContentTemplate(ruleSet, name)!, template);
     assert.deepEqual(
-      weakenedRules({ ...full, rules: full.rules.map((rule) => ({ ...rule, monitor: false })) }),
+      findWeakenedRules({ ...full, rules: full.rules.map((rule) => ({ ...rule, monitor: false })) }),
       [],
     );
   }

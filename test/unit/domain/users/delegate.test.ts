@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Delegation, deputyDecider, formsCycle, readersFor } from '#domain/users/deputy.ts';
+import { type Delegation, delegationDecider, formsCycle, resolveDelegates } from '#domain/users/deputy.ts';
 import { specification } from '../specification.ts';
 
 const day = 86_400_000;
@@ -13,7 +13,7 @@ const ship = (change: Partial<Delegation> = {}): Delegation => ({
   withPrivate: false,
   ...change,
 });
-const { given } = specification(deputyDecider);
+const { given } = specification(delegationDecider);
 const appoint = (change: Partial<Delegation> = {}, at = 1) => ({
   type: 'AppointDeputy' as const,
   ...ship(change),
@@ -56,13 +56,13 @@ describe('a delegate', () => {
   const among =
     (...all: Delegation[]) =>
     (address: string) =>
-      all.find((one) => one.address === address) ?? null;
+      all.find((candidate) => candidate.address === address) ?? null;
   const bob = ship({ address: 'bob@example.org', deputy: 'carol@example.org', withPrivate: true });
   const carol = ship({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
   it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
     const readers = (atMs: number, ...all: Delegation[]) =>
-      readersFor('alice@example.org', atMs, among(...all)).readers.map(({ address }) => address);
+      resolveDelegates('alice@example.org', atMs, among(...all)).delegates.map(({ address }) => address);
     assert.deepEqual(readers(10 * day - 1, ship()), []);
     assert.deepEqual(readers(10 * day, ship()), ['bob@example.org']);
     assert.deepEqual(readers(20 * day, ship()), []);
@@ -72,7 +72,7 @@ describe('a delegate', () => {
       ['bob@example.org', 'carol@example.org'],
       'no circle',
     );
-    const [, last] = readersFor('alice@example.org', 15 * day, among(ship(), bob)).readers;
+    const [, last] = resolveDelegates('alice@example.org', 15 * day, among(ship(), bob)).delegates;
     assert.equal(last?.withPrivate, false, 'Alice keeps hers to herself, whatever Bob allows');
   });
 

@@ -19,8 +19,8 @@ describe('a company directory', () => {
     given(set).when({ type: 'SetDirectory', settings, at: 2 }).recordsNothing();
     const branch = { ...settings, name: 'Branch' };
     given(set).when({ type: 'SetDirectory', settings: branch, at: 2 }).refuses('list-of-another-directory');
-    const one = { ...settings, groupsList: 'People' };
-    given().when({ type: 'SetDirectory', settings: one, at: 2 }).refuses('malformed');
+    const sameList = { ...settings, groupsList: 'People' };
+    given().when({ type: 'SetDirectory', settings: sameList, at: 2 }).refuses('malformed');
   });
 
   it('needs a new review if other users would be read or get a seat, but not after a password change', () => {
@@ -54,12 +54,12 @@ describe('a company directory', () => {
 
   it('is recorded as unreachable once, however often it is retried', () => {
     const condition = { kind: 'silent', since: 5, why: 'no answer' } as const;
-    const told: DirectoriesEvent = { type: 'DirectoryConditionTold', name: 'Office', condition, at: 6 };
-    const tell = { ...told, type: 'TellDirectoryCondition' } as const;
-    given(set).when(tell).records(told);
-    given(set, told)
-      .when({ ...tell, condition: { ...condition, since: 7, why: 'refused' } })
+    const reported: DirectoriesEvent = { type: 'DirectoryConditionTold', name: 'Office', condition, at: 6 };
+    const report = { ...reported, type: 'TellDirectoryCondition' } as const;
+    given(set).when(report).records(reported);
+    given(set, reported)
+      .when({ ...report, condition: { ...condition, since: 7, why: 'refused' } })
       .recordsNothing();
-    given().when(tell).refuses('no-such-directory');
+    given().when(report).refuses('no-such-directory');
   });
 });

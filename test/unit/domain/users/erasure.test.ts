@@ -5,8 +5,8 @@ import { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import { nameVariants } from '#domain/users/erasure/mentions.ts';
 import { addressDigest, isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { redactList } from '#domain/users/erasure/redact-list.ts';
-import { recordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { packed, unpacked } from '#domain/users/list-entry.ts';
+import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import { packEntries, unpackEntries } from '#domain/users/list-entry.ts';
 
 const ann = 'ann@xn--bcher-kva.example';
 const P = 'erased-0123456789abcdef0123@erased.invalid';
@@ -38,11 +38,11 @@ describe('a mention', () => {
       [JSON.stringify(`to\n${ann}`), JSON.stringify(`to\n${P}`)],
       [`prvs=1234=${ann}`, `prvs=1234=${P}`],
     ] as const)
-      assert.equal(subject.withoutAddresses(text), expected);
+      assert.equal(subject.redactAddresses(text), expected);
   });
 
   it('is the address in a regular expression', () => {
-    const alias = subject.withoutAddresses('a.berg@x.example');
+    const alias = subject.redactAddresses('a.berg@x.example');
     const [local] = alias.split('@');
     for (const [text, expected] of [
       [String.raw`/^A\.Berg@x\.example$/`, `/^${alias}$/`],
@@ -53,8 +53,8 @@ describe('a mention', () => {
       [String.raw`/^(bob|a\.berg)@x\.example$/`, String.raw`/^(bob|${local})@x\.example$/`],
       ['/^a.berg@(y.example|x.example)$/', `/^${local}@(y.example|x.example)$/`],
     ] as const) {
-      assert.equal(subject.withoutClearMentions(text), expected);
-      assert.ok(subject.mayBeIn(JSON.stringify({ text })), text);
+      assert.equal(subject.redactUnambiguousMentions(text), expected);
+      assert.ok(subject.mayAppearIn(JSON.stringify({ text })), text);
     }
     for (const text of [
       String.raw`/^ha\.berg@x\.example$/`,
@@ -63,7 +63,7 @@ describe('a mention', () => {
       String.raw`/^a\.berg@.*$/`,
       String.raw`/^.*@x\.example$/`,
     ])
-      assert.equal(subject.withoutClearMentions(text), text);
+      assert.equal(subject.redactUnambiguousMentions(text), text);
   });
 
   it('is an alias, a subaddress or a return path, each with a pseudonym of its own', () => {
@@ -73,7 +73,7 @@ describe('a mention', () => {
       `${local}+lab@${domain}`,
       `SRS0=h=t=${domain}=${local}@forwarder.example`,
       `list-bounces+${local}=${domain}@lists.example`,
-    ].map((form) => subject.withoutAddresses(form));
+    ].map((form) => subject.redactAddresses(form));
     assert.ok(forms.every(isPseudonym), forms.join());
     assert.equal(new Set([P, ...forms]).size, forms.length + 1);
   });
@@ -88,13 +88,13 @@ describe('a mention', () => {
       `${ann}s`,
       ann.replace('@', '+own@'),
     ])
-      assert.equal(subject.withoutMentions(`person/${other}`, true), `person/${other}`);
+      assert.equal(subject.redactMentions(`person/${other}`, true), `person/${other}`);
   });
 
   it('is the full name, and any name in a text that concerns the person', () => {
     const text = 'BÉRG, Ann sent ann_bérg.p12 as Annie';
-    assert.equal(subject.withoutMentions(text), '[erased] sent [erased].p12 as Annie');
-    assert.equal(subject.withoutMentions(text, true), '[erased] sent [erased].p12 as [erased]');
+    assert.equal(subject.redactMentions(text), '[erased] sent [erased].p12 as Annie');
+    assert.equal(subject.redactMentions(text, true), '[erased] sent [erased].p12 as [erased]');
     for (const other of [
       'Joann Bérg',
       'Ann Bérger',
@@ -102,7 +102,7 @@ describe('a mention', () => {
       'ann.bérg@other.example',
       'x@mail.ann-bérg.example',
     ])
-      assert.equal(subject.withoutMentions(other, true), other);
+      assert.equal(subject.redactMentions(other, true), other);
   });
 
   it('is the name without its title or addition', () => {
@@ -112,7 +112,7 @@ describe('a mention', () => {
   it('is not a host, an ID or a keyword in a setting', () => {
     const kept = 'mx.ann-bérg.example operator/ann.bérg';
     assert.equal(
-      subject.withoutClearMentions(`${kept}: Ann Bérg, ann_bérg.p12`),
+      subject.redactUnambiguousMentions(`${kept}: Ann Bérg, ann_bérg.p12`),
       `${kept}: [erased], [erased].p12`,
     );
   });
@@ -125,7 +125,7 @@ describe('a redacted list', () => {
     attributes,
     groups: ['Staff'],
   });
-  const [part] = packed(
+  const [part] = packEntries(
     [
       row(ann, { ward: ['Oncology'] }, ['a.berg@x.example', 'info@x.example', 'name:Ann Bérg', 'id:7']),
       row('cn=ann berg,o=x'),
@@ -136,7 +136,7 @@ describe('a redacted list', () => {
 
   it("loses the person's attributes, and their name in other entries", () => {
     const result = redactList({ ...part!, gone: [ann] }, subject, new Set());
-    const [own, member, bob] = unpacked(result.part);
+    const [own, member, bob] = unpackEntries(result.part);
     assert.deepEqual(own, { name: P, also: ['info@x.example', 'id:7'], attributes: {}, groups: [] });
     assert.ok(isPseudonym(member!.name));
     assert.deepEqual(bob, row('bob@x.example', { manager: ['[erased]'], ward: ['Surgery'] }));
@@ -147,7 +147,7 @@ describe('a redacted list', () => {
   it('keeps what the rules test about other people, and says so', () => {
     const result = redactList({ ...part!, gone: [] }, subject, new Set(['manager']));
     assert.deepEqual(
-      [unpacked(result.part)[2]?.attributes.manager, result.isComplete],
+      [unpackEntries(result.part)[2]?.attributes.manager, result.isComplete],
       [['Ann Bérg'], false],
     );
   });
@@ -155,7 +155,7 @@ describe('a redacted list', () => {
 
 describe('a scrubbed trace', () => {
   const short = 'a@b.de';
-  const scrub = recordScrubber([
+  const scrub = createRecordScrubber([
     { ...pseudonym, digests: [...pseudonym.digests, addressDigest('salt', short)], untilMs: 5 },
   ]);
   const signer = { name: 'CN=Ann', issuer: 'CN=Ann', fingerprint: 'ff', addresses: [ann] };

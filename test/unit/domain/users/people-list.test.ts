@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { entryKey, type ListEntry, listChange, packed, unpacked } from '#domain/users/list-entry.ts';
-import { groupCycles, withAncestorGroups } from '#domain/users/nested-groups.ts';
-import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
-import { seatLimitSetting, seatsConcern } from '#domain/users/seats.ts';
+import { diffList, entryKey, type ListEntry, packEntries, unpackEntries } from '#domain/users/list-entry.ts';
+import { findGroupCycles, withAncestorGroups } from '#domain/users/nested-groups.ts';
+import { type UserListEvent, userListDecider } from '#domain/users/people-list.ts';
+import { seatLimitSetting, seatUsageWarning } from '#domain/users/seats.ts';
 import { specification } from '../specification.ts';
 
 const entry = (name: string, given: Partial<ListEntry> = {}): ListEntry => ({
@@ -18,7 +18,7 @@ const entry = (name: string, given: Partial<ListEntry> = {}): ListEntry => ({
 const jo = entry('jo@example.org', { attributes: { department: ['HR'] }, groups: ['Board'] });
 
 describe('a user list', () => {
-  const { given } = specification(peopleListDecider);
+  const { given } = specification(userListDecider);
   const importing = {
     type: 'ImportPeopleList',
     list: 'Staff',
@@ -31,7 +31,7 @@ describe('a user list', () => {
     confirmed: false,
     at: 1,
   } as const;
-  const imported: PeopleListEvent = {
+  const imported: UserListEvent = {
     type: 'PeopleListImported',
     list: 'Staff',
     kind: 'people',
@@ -67,7 +67,7 @@ describe('a user list', () => {
       .refuses('list-of-other-kind');
   });
   it('can be removed and created again', () => {
-    const removed: PeopleListEvent = { type: 'PeopleListRemoved', at: 2 };
+    const removed: UserListEvent = { type: 'PeopleListRemoved', at: 2 };
     given(imported).when({ type: 'RemovePeopleList', at: 2 }).records(removed);
     given(imported, removed).when({ type: 'RemovePeopleList', at: 3 }).recordsNothing();
     given(imported, removed)
@@ -82,18 +82,18 @@ describe('a user list', () => {
         groups: [`Group ${n % 300}`, 'All staff'],
       }),
     );
-    const decision = peopleListDecider.decide({ ...importing, set: many }, peopleListDecider.zero);
+    const decision = userListDecider.decide({ ...importing, set: many }, userListDecider.zero);
     assert.ok(decision.kind === 'accepted' && decision.events.length > 1);
     for (const event of decision.events)
-      assert.ok(encodeEvent(peopleListDecider, event).payload.length < 1024 * 1024);
-    assert.deepEqual(packed(many, 500_000).flatMap(unpacked), many);
+      assert.ok(encodeEvent(userListDecider, event).payload.length < 1024 * 1024);
+    assert.deepEqual(packEntries(many, 500_000).flatMap(unpackEntries), many);
   });
 });
 
 describe('the changes from a new file', () => {
-  const before = new Map([jo, entry('ann@example.org')].map((one) => [entryKey(one.name), one]));
+  const before = new Map([jo, entry('ann@example.org')].map((item) => [entryKey(item.name), item]));
   const changeTo = (...after: ListEntry[]) => {
-    const { added, changed, gone, losing } = listChange(before, after);
+    const { added, changed, gone, losing } = diffList(before, after);
     return [added.length, changed.length, gone, losing];
   };
   it('are the added, changed and removed users', () => {
@@ -104,7 +104,7 @@ describe('the changes from a new file', () => {
       ['ann@example.org'],
       ['ann@example.org'],
     ]);
-    assert.deepEqual(listChange(before, [jo], { isPartial: true }).gone, []);
+    assert.deepEqual(diffList(before, [jo], { isPartial: true }).gone, []);
   });
   it('count a missing column as a loss, but not a move to another group', () => {
     const ann = entry('ann@example.org');
@@ -112,7 +112,7 @@ describe('the changes from a new file', () => {
     assert.deepEqual(changeTo(moved, ann), [0, 1, [], []]);
     assert.deepEqual(changeTo({ ...jo, groups: [] }, ann), [0, 1, [], ['jo@example.org']]);
     const two = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
-    const losing = (...groups: string[]) => listChange(two, [entry('x', { groups })]).losing.length;
+    const losing = (...groups: string[]) => diffList(two, [entry('x', { groups })]).losing.length;
     assert.deepEqual(
       [losing('All'), losing('all', 'BOARD'), losing('All', 'HR'), losing('HR')],
       [1, 0, 0, 0],
@@ -126,9 +126,9 @@ describe('nested groups', () => {
   const groupsOf = (key: string): string[] => above[key] ?? [];
   it('are resolved completely, and a cycle is stopped and reported', () => {
     assert.deepEqual(withAncestorGroups(['Board'], groupsOf), ['All', 'Board', 'Management']);
-    assert.deepEqual(groupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
+    assert.deepEqual(findGroupCycles(['Board', 'Management', 'All'], groupsOf), [['Board', 'Management']]);
     assert.deepEqual(
-      groupCycles(['A'], () => ['A']),
+      findGroupCycles(['A'], () => ['A']),
       [['A']],
     );
   });
@@ -144,8 +144,8 @@ describe('the number of seats', () => {
     given().when({ value: 0, at: 2 }).refuses('malformed');
   });
   it('warns before and when it is exceeded', () => {
-    const concern = (taken: number) => seatsConcern({ taken, limit: 100 });
+    const concern = (taken: number) => seatUsageWarning({ taken, limit: 100 });
     assert.deepEqual([89, 90, 100, 101].map(concern), [null, 'nearly', 'nearly', 'exceeded']);
-    assert.equal(seatsConcern({ taken: 1e6, limit: null }), null);
+    assert.equal(seatUsageWarning({ taken: 1e6, limit: null }), null);
   });
 });

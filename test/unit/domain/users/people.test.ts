@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type MailDomainEvent, mailDomainDecider } from '#domain/users/mail-domain.ts';
-import { type PersonEvent, personDecider } from '#domain/users/person.ts';
+import { type UserEvent, userDecider } from '#domain/users/person.ts';
 import { specification } from '../specification.ts';
 
 describe('a mail domain', () => {
@@ -54,10 +54,10 @@ describe('a mail domain', () => {
 });
 
 describe('a user', () => {
-  const { given } = specification(personDecider);
+  const { given } = specification(userDecider);
   const alice = { address: 'alice@example.org', name: 'Alice', language: 'en' } as const;
-  const enrolled: PersonEvent = { type: 'PersonEnrolled', ...alice, at: 1 };
-  const removed: PersonEvent = { type: 'PersonRemoved', at: 9 };
+  const enrolled: UserEvent = { type: 'PersonEnrolled', ...alice, at: 1 };
+  const removed: UserEvent = { type: 'PersonRemoved', at: 9 };
   const key = { keyId: 'k1', certificate: 'ab' };
   const smime = { signature: key, encryption: key, notAfter: 100 };
   it('is enrolled once', () => {
@@ -80,14 +80,14 @@ describe('a user', () => {
     }
   });
   it('changes name and language', () => {
-    const changed: PersonEvent = { type: 'PersonChanged', name: 'Alice B.', language: 'de', at: 2 };
+    const changed: UserEvent = { type: 'PersonChanged', name: 'Alice B.', language: 'de', at: 2 };
     given(enrolled).when({ type: 'ChangePerson', name: 'Alice B.', language: 'de', at: 2 }).records(changed);
     given(enrolled, changed)
       .when({ type: 'ChangePerson', name: 'Alice B.', language: 'de', at: 3 })
       .recordsNothing();
   });
   it('is provisioned with keys, of which the latest apply', () => {
-    const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
+    const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     given(enrolled).when({ type: 'EquipWithSmime', smime, at: 2 }).records(equipped);
     const state = given(enrolled, equipped).state();
     assert.deepEqual(state.status === 'enrolled' && state.smime, smime);
@@ -112,8 +112,8 @@ describe('a user', () => {
   });
 
   const link = { directory: 'office', id: '07' };
-  const linked: PersonEvent = { type: 'PersonEnrolled', ...alice, link, at: 1 };
-  const retired: PersonEvent = { type: 'PersonRetired', now: null, at: 5 };
+  const linked: UserEvent = { type: 'PersonEnrolled', ...alice, link, at: 1 };
+  const retired: UserEvent = { type: 'PersonRetired', now: null, at: 5 };
   const retire = { type: 'RetirePerson', directory: 'office', now: null, at: 5 } as const;
   it('is retired only by the directory that is responsible for the seat', () => {
     given(linked).when(retire).records(retired);
@@ -122,20 +122,20 @@ describe('a user', () => {
     given(linked)
       .when({ ...retire, directory: 'branch' })
       .refuses('of-another-directory');
-    const kept: PersonEvent = { type: 'PersonLinked', link: null, at: 2 };
+    const kept: UserEvent = { type: 'PersonLinked', link: null, at: 2 };
     given(linked).when({ type: 'LinkPerson', link: null, at: 2 }).records(kept);
     given(linked, kept).when(retire).refuses('of-another-directory');
   });
   it('is restored by the directory with the same keys, unless an operator has prevented that', () => {
-    const equipped: PersonEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
+    const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
     const back = { type: 'EnrolPerson', ...alice, link, at: 1 } as const;
     given(linked, equipped, retired).when(back).records(linked);
-    const smimeOf = (...events: PersonEvent[]) => {
+    const smimeOf = (...events: UserEvent[]) => {
       const state = given(...events).state();
       return state.status === 'enrolled' && state.smime;
     };
     assert.deepEqual(smimeOf(linked, equipped, retired, linked), smime);
-    const another: PersonEvent = { ...linked, link: { ...link, id: '08' } };
+    const another: UserEvent = { ...linked, link: { ...link, id: '08' } };
     assert.equal(smimeOf(linked, equipped, retired, another), null, 'the address is somebody else’s now');
     given(linked, retired)
       .when({ ...back, atFirstNeed: true })

@@ -61,7 +61,7 @@ export function AuthoritiesPage() {
             <OutstandingRevocations />
             <ReissueCard authorities={rows} />
             {can('residentKeys.read') && <HsmKeysCard />}
-            {can('authorities.saveKey') && <RootKeyCard place={rows[0]?.key ?? 'here'} />}
+            {can('authorities.saveKey') && <RootKeyCard keyLocation={rows[0]?.key ?? 'here'} />}
             {can('authorities.requestAuthority') && <CompanyRootCard />}
           </Stack>
         )}
@@ -89,12 +89,12 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
   dateColumn(t('authorities.column.crl'), (row) => (row.revoked ? null : (row.list?.nextUpdateMs ?? null))),
   badgeColumn(
     t('list.state'),
-    (row) => t(`authorities.state.${stateOf(row)}`),
-    (row) => (row.revoked ? 'bad' : stateOf(row) === 'rests' ? 'none' : 'good'),
+    (row) => t(`authorities.state.${authorityState(row)}`),
+    (row) => (row.revoked ? 'bad' : authorityState(row) === 'rests' ? 'none' : 'good'),
   ),
 ];
 
-function stateOf({ revoked, key, issues, purpose }: AuthorityRow): string {
+function authorityState({ revoked, key, issues, purpose }: AuthorityRow): string {
   if (revoked) return 'revoked';
   if (key === 'away') return 'away';
   return issues.length > 1 ? 'all' : (issues[0] ?? (purpose === 'root' ? 'root' : 'rests'));

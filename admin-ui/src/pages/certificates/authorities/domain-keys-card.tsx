@@ -30,21 +30,21 @@ import { useAction } from '#ui/components/use-action.ts';
 
 const TECHNOLOGIES = INPUTS.domainKeys.renew.technology;
 type Technology = (typeof TECHNOLOGIES)[number];
-type Step = { readonly domain: string; readonly action: Technology | 'retire' };
+type PendingAction = { readonly domain: string; readonly action: Technology | 'retire' };
 
 export function DomainKeysCard() {
   const { t } = useTranslation();
   const canEdit = useCan()('domainKeys.renew');
-  const [step, setStep] = useState<Step | null>(null);
+  const [pending, setPending] = useState<PendingAction | null>(null);
   const query = useQuery(trpc.domainKeys.list.queryOptions());
   const confirm = async (reason: string): Promise<void> => {
-    const { domain = '', action = 'retire' } = step ?? {};
+    const { domain = '', action = 'retire' } = pending ?? {};
     if (action === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
     else await api.domainKeys.renew.mutate({ domain, technology: action, reason });
   };
   const { company = null, domains = [] } = query.data ?? {};
-  const ownerOf = ({ domain }: DomainRow): string => domain || t('domainKeys.company');
-  const text = step?.action === 'retire' ? 'retire' : 'renew';
+  const ownerLabel = ({ domain }: DomainRow): string => domain || t('domainKeys.company');
+  const topic = pending?.action === 'retire' ? 'retire' : 'renew';
   return (
     <Surface title={t('domainKeys.title')} flush>
       <BodyText px="md" pb="sm">
@@ -59,8 +59,8 @@ export function DomainKeysCard() {
             columns={[
               {
                 label: t('list.domain'),
-                value: ownerOf,
-                render: (row) => (row.domain === '' ? ownerOf(row) : <DomainLink domain={row.domain} />),
+                value: ownerLabel,
+                render: (row) => (row.domain === '' ? ownerLabel(row) : <DomainLink domain={row.domain} />),
               },
               ...TECHNOLOGIES.map((technology) => ({
                 label: t(`technology.${technology}`),
@@ -68,7 +68,7 @@ export function DomainKeysCard() {
                 value: ({ keys }: DomainRow) =>
                   keys.find((key) => key.technology === technology)?.endsAtMs ?? null,
                 render: (row: DomainRow) => (
-                  <KeysCell row={row} owner={ownerOf(row)} technology={technology} />
+                  <KeysCell row={row} owner={ownerLabel(row)} technology={technology} />
                 ),
               })),
             ]}
@@ -76,13 +76,13 @@ export function DomainKeysCard() {
             rowActions={({ domain, keys }) =>
               canEdit &&
               domain !== '' && (
-                <RowMenu<Step['action']>
+                <RowMenu<PendingAction['action']>
                   label={t('domainKeys.actionsFor', { domain })}
                   items={[
-                    ...TECHNOLOGIES.map((action) => ({ action, icon: IconKey, shown: true })),
-                    { action: 'retire', icon: IconKeyOff, dangerous: true, shown: keys.length > 0 },
+                    ...TECHNOLOGIES.map((action) => ({ action, icon: IconKey, visible: true })),
+                    { action: 'retire', icon: IconKeyOff, dangerous: true, visible: keys.length > 0 },
                   ]}
-                  labelOf={(action) =>
+                  getLabel={(action) =>
                     action === 'retire'
                       ? t('domainKeys.retire.action')
                       : t(
@@ -92,7 +92,7 @@ export function DomainKeysCard() {
                           { technology: t(`technology.${action}`) },
                         )
                   }
-                  onAction={(action) => setStep({ domain, action })}
+                  onAction={(action) => setPending({ domain, action })}
                 />
               )
             }
@@ -100,11 +100,11 @@ export function DomainKeysCard() {
         )}
       </QueryResult>
       <ReasonDialog
-        needsReason={step?.action === 'retire'}
-        opened={step !== null}
-        {...dialogTexts(t, `domainKeys.${text}`, { domain: step?.domain })}
-        dangerous={text === 'retire'}
-        onClose={() => setStep(null)}
+        needsReason={pending?.action === 'retire'}
+        opened={pending !== null}
+        {...dialogTexts(t, `domainKeys.${topic}`, { domain: pending?.domain })}
+        dangerous={topic === 'retire'}
+        onClose={() => setPending(null)}
         onConfirm={confirm}
         invalidates={[trpc.domainKeys]}
       />
@@ -118,7 +118,7 @@ type DomainRow = SharedKeys['domains'][number];
 function KeysCell({ row, owner, technology }: { row: DomainRow; owner: string; technology: Technology }) {
   const { t } = useTranslation();
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
-  const saving = useAction((id: string) =>
+  const download = useAction((id: string) =>
     api.certificates.export.query({ id, format }).then(saveFile, toastError),
   );
   const keys = [...row.keys, ...(row.assigned ?? [])].filter((key) => key.technology === technology);
@@ -136,7 +136,7 @@ function KeysCell({ row, owner, technology }: { row: DomainRow; owner: string; t
         icon={IconDownload}
         label={t('domainKeys.downloadOf', { technology: t(`technology.${technology}`), owner })}
         title={t('domainKeys.download')}
-        onClick={() => saving.mutate(key.id)}
+        onClick={() => download.mutate(key.id)}
       />
     </Group>
   ));

@@ -20,9 +20,9 @@ const BATCH_KEYS = 10;
 const PROBLEMS_SHOWN = 10;
 
 type Step = 'import' | 'erase';
-type Rows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
+type PlanRows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
 
-const problemsOf = (rows: Rows, t: TFunction): string[] =>
+const formatProblems = (rows: PlanRows, t: TFunction): string[] =>
   rows.flatMap(({ keyId, owner, problem, problemCode }) =>
     problem === null
       ? []
@@ -48,27 +48,36 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
   const [group, setGroup] = useState('authorities');
   const [name, setName] = useState('');
   const [failures, setFailures] = useState<string[]>([]);
-  const term = group === 'one' ? name.trim() : group;
+  const selector = group === 'one' ? name.trim() : group;
   const plan = useQuery(
-    trpc.residentKeys.plan.queryOptions({ step, select: [term] }, { enabled: term !== '', retry: false }),
+    trpc.residentKeys.plan.queryOptions(
+      { step, select: [selector] },
+      { enabled: selector !== '', retry: false },
+    ),
   );
   const rows = plan.data ?? [];
-  const ready = rows.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
+  const readyKeyIds = rows.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
 
   const run = async (reason: string): Promise<void> => {
     const { mutate } = step === 'import' ? api.residentKeys.importKeys : api.residentKeys.eraseCopies;
     const failed: string[] = [];
     try {
-      for (let start = 0; start < ready.length; start += BATCH_KEYS)
+      for (let start = 0; start < readyKeyIds.length; start += BATCH_KEYS)
         failed.push(
-          ...problemsOf(await mutate({ keyIds: ready.slice(start, start + BATCH_KEYS), reason }), t),
+          ...formatProblems(
+            await mutate({ keyIds: readyKeyIds.slice(start, start + BATCH_KEYS), reason }),
+            t,
+          ),
         );
     } finally {
       await invalidate(trpc.residentKeys);
     }
-    const done = t(`residentKeys.${step}.done`, { done: ready.length - failed.length, of: rows.length });
-    if (failed.length > 0) return setFailures([done, ...failed.slice(0, PROBLEMS_SHOWN)]);
-    toast(done);
+    const summary = t(`residentKeys.${step}.done`, {
+      done: readyKeyIds.length - failed.length,
+      of: rows.length,
+    });
+    if (failed.length > 0) return setFailures([summary, ...failed.slice(0, PROBLEMS_SHOWN)]);
+    toast(summary);
     onClose();
   };
   return (
@@ -76,7 +85,7 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
       {...dialogTexts(t, `residentKeys.${step}`)}
       dangerous
       staysOpen
-      blocked={ready.length === 0}
+      blocked={readyKeyIds.length === 0}
       onClose={onClose}
       onConfirm={run}
     >
@@ -89,10 +98,10 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
       {group === 'one' && <TextField label={t('residentKeys.name')} value={name} onChange={setName} />}
       {plan.data && (
         <BodyText>
-          {t('residentKeys.ready', { ready: ready.length, skipped: rows.length - ready.length })}
+          {t('residentKeys.ready', { ready: readyKeyIds.length, skipped: rows.length - readyKeyIds.length })}
         </BodyText>
       )}
-      <Problems problems={[...new Set([...failures, ...problemsOf(rows, t).slice(0, PROBLEMS_SHOWN)])]} />
+      <Problems problems={[...new Set([...failures, ...formatProblems(rows, t).slice(0, PROBLEMS_SHOWN)])]} />
       <ErrorNotice error={plan.error} />
     </ReasonDialog>
   );

@@ -125,20 +125,20 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
 function TokenActions({ hasCopies }: { hasCopies: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [trpc.residentKeys] });
+  const rescan = useAction(() => api.residentKeys.find.mutate(), { invalidates: [trpc.residentKeys] });
   if (!can('residentKeys.find')) return null;
-  const { data } = find;
+  const { data } = rescan;
   return (
     <Stack gap="sm" mt="sm">
       <Group>
         {can('residentKeys.importKeys') && <HsmImportButton step="import" />}
         {can('residentKeys.eraseCopies') && <HsmImportButton step="erase" isHidden={!hasCopies} />}
-        <SecondaryButton {...actionProps(find)}>{t('residentKeys.find')}</SecondaryButton>
+        <SecondaryButton {...actionProps(rescan)}>{t('residentKeys.find')}</SecondaryButton>
       </Group>
       {data && (
         <Notice tone={data.withdrawn > 0 ? 'warn' : 'calm'}>{t('residentKeys.found', { ...data })}</Notice>
       )}
-      <ErrorNotice error={find.error} />
+      <ErrorNotice error={rescan.error} />
     </Stack>
   );
 }

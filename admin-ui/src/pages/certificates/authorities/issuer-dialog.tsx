@@ -91,7 +91,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
   const { orderFor, whilePending, autoRevoke } = values;
   const ordersPerMonth = values.ordersPerMonth === '' ? null : Number(values.ordersPerMonth);
   const policy = { orderFor, whilePending, autoRevoke, ordersPerMonth };
-  const input = async () => ({
+  const buildInput = async () => ({
     ...{ ...connection, user },
     ...Object.fromEntries(settings.map((setting) => [setting, values[setting].trim() || undefined])),
     contact: (isAcme && values.contact.trim()) || null,
@@ -100,10 +100,10 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
     trust: file ? await fileAsText(file) : (row?.trust ?? null),
   });
   const test = useMutation({
-    mutationFn: async () => api.issuers.test.mutate(await input()),
+    mutationFn: async () => api.issuers.test.mutate(await buildInput()),
     onSuccess: () => setTested(true),
   });
-  const choicesFor = (setting: Setting) =>
+  const getChoices = (setting: Setting) =>
     test.data?.choices.filter((item) => item.setting === setting) ?? [];
   const problem = test.data?.problem;
   const secretLabel = isVendor ? 'apiKey' : isAcme ? 'macKey' : hasUser ? 'password' : 'challenge';
@@ -114,7 +114,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       action={t('issuers.save')}
       blocked={url === ''}
       onClose={onClose}
-      onConfirm={async (reason) => api.issuers.set.mutate({ ...(await input()), ...policy, reason })}
+      onConfirm={async (reason) => api.issuers.set.mutate({ ...(await buildInput()), ...policy, reason })}
       invalidates={[trpc.issuers]}
     >
       <DomainSelect {...form.field('domain')} disabled={row !== null} />
@@ -197,13 +197,13 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
         <Notice tone="calm">{t(isVendor ? 'issuers.test.signedIn' : 'issuers.test.reached')}</Notice>
       )}
       {/* Not selectable: the fingerprint must come from the CA's operator, not from the network. */}
-      {choicesFor('fingerprint').map(({ id, name }) => (
+      {getChoices('fingerprint').map(({ id, name }) => (
         <LongText key={id}>{`${name}: ${id}`}</LongText>
       ))}
       {isVendor &&
         settings.map((setting) => {
           const label = t(`issuers.field.${setting}`);
-          const data = choicesFor(setting).map(({ id, name }) => ({ value: id, label: name }));
+          const data = getChoices(setting).map(({ id, name }) => ({ value: id, label: name }));
           if (data.length === 0) return <TextInput key={setting} label={label} {...form.field(setting)} />;
           const isListed = data.some(({ value }) => value === values[setting]);
           // Otherwise the first choice would appear selected.

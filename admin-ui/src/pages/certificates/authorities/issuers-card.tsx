@@ -25,18 +25,18 @@ import { IssuerDialog } from './issuer-dialog.tsx';
 export function IssuersCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
+  const [editing, setEditing] = useState<IssuerRow | 'new' | null>(null);
   const [testAddress, setTestAddress] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery(trpc.issuers.list.queryOptions());
   const canEdit = can('issuers.set');
   const [openKey, setOpenKey] = useState<string>();
-  const open = query.data?.find((row) => keyOf(row) === openKey);
-  const nameOf = ({ domain, group }: IssuerRow): string =>
+  const openRow = query.data?.find((row) => issuerKey(row) === openKey);
+  const issuerLabel = ({ domain, group }: IssuerRow): string =>
     [domain === '*' ? t('profiles.all') : domain, group].filter(Boolean).join(' · ');
-  const failures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
+  const countFailures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
   const rowButtons = (row: IssuerRow): RowButtonSpec[] => [
-    { label: t('issuers.change'), shown: canEdit, onClick: () => setEdited(row) },
+    { label: t('issuers.change'), shown: canEdit, onClick: () => setEditing(row) },
     {
       label: t('issuers.remove.action'),
       shown: canEdit,
@@ -64,28 +64,32 @@ export function IssuersCard() {
             name={t('issuers.title')}
             rows={rows}
             columns={[
-              { label: t('list.domain'), value: nameOf },
+              { label: t('list.domain'), value: issuerLabel },
               { label: t('issuers.column.server'), value: (row) => row.url, fit: 'truncate' },
               { label: t('issuers.column.issued'), value: (row) => row.issued, fit: 'number' },
               { label: t('issuers.column.pending'), value: (row) => row.waiting, fit: 'number' },
               {
                 label: t('list.failed'),
-                value: failures,
+                value: countFailures,
                 render: (row) =>
-                  failures(row) > 0 ? <StatusBadge tone="bad">{formatNumber(failures(row))}</StatusBadge> : 0,
+                  countFailures(row) > 0 ? (
+                    <StatusBadge tone="bad">{formatNumber(countFailures(row))}</StatusBadge>
+                  ) : (
+                    0
+                  ),
                 fit: 'number',
               },
             ]}
-            rowKey={keyOf}
-            onOpen={(row) => setOpenKey(keyOf(row))}
+            rowKey={issuerKey}
+            onOpen={(row) => setOpenKey(issuerKey(row))}
             openKey={openKey}
             rowButtons={rowButtons}
           />
         )}
       </QueryResult>
-      {open && (
-        <SidePanel title={nameOf(open)} onClose={() => setOpenKey(undefined)}>
-          <IssuerDetails row={open} />
+      {openRow && (
+        <SidePanel title={issuerLabel(openRow)} onClose={() => setOpenKey(undefined)}>
+          <IssuerDetails row={openRow} />
         </SidePanel>
       )}
       <Stack gap="md" p="md">
@@ -93,14 +97,14 @@ export function IssuersCard() {
         {canEdit && (
           <Group>
             <SigningRequest />
-            <SecondaryButton onClick={() => setEdited('new')}>{t('issuers.connect')}</SecondaryButton>
+            <SecondaryButton onClick={() => setEditing('new')}>{t('issuers.connect')}</SecondaryButton>
             {(query.data?.length ?? 0) > 0 && (
               <SecondaryButton onClick={() => setTestAddress('')}>{t('issuers.try.action')}</SecondaryButton>
             )}
           </Group>
         )}
       </Stack>
-      {edited && <IssuerDialog row={edited === 'new' ? null : edited} onClose={() => setEdited(null)} />}
+      {editing && <IssuerDialog row={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />}
       <ReasonDialog
         needsReason={false}
         opened={testAddress !== null}
@@ -124,7 +128,7 @@ export function IssuersCard() {
   );
 }
 
-const keyOf = ({ domain, group }: IssuerRow): string => `${domain}/${group}`;
+const issuerKey = ({ domain, group }: IssuerRow): string => `${domain}/${group}`;
 
 function IssuerDetails({ row }: { readonly row: IssuerRow }) {
   const { t } = useTranslation();

@@ -23,7 +23,7 @@ import { DomainSelect } from './domain-select.tsx';
 
 const KEYS = INPUTS.issuance.setProfile.profile.key;
 /** For example, `ML-KEM-768 + ML-DSA-65`. */
-const keysText = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
+const formatAlgorithms = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
 const DEFAULT_PROFILE: ProfileRow = {
   domain: '*',
   profile: { validityDays: 730, key: 'rsa-3072', certificates: 'two', organization: null },
@@ -33,15 +33,15 @@ const NO_ORGANIZATION = { name: '', identifier: '', country: '' };
 export function ProfilesCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const [edited, setEdited] = useState<ProfileRow | null>(null);
+  const [editing, setEditing] = useState<ProfileRow | null>(null);
   const query = useQuery(trpc.issuance.profiles.queryOptions());
-  const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
+  const domainLabel = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const canEdit = can('issuance.setProfile');
   const rowButtons = (row: ProfileRow): RowButtonSpec[] => [
-    { label: t('profiles.change'), shown: canEdit, onClick: () => setEdited(row) },
+    { label: t('profiles.change'), shown: canEdit, onClick: () => setEditing(row) },
     {
       label: t('profiles.removeAction'),
-      ariaLabel: t('profiles.remove', { name: nameOf(row.domain) }),
+      ariaLabel: t('profiles.remove', { name: domainLabel(row.domain) }),
       shown: canEdit,
       dangerous: true,
       dialog: (close) => (
@@ -61,7 +61,9 @@ export function ProfilesCard() {
   return (
     <Surface
       title={t('profiles.title')}
-      aside={canEdit && <RowButton onClick={() => setEdited(DEFAULT_PROFILE)}>{t('profiles.add')}</RowButton>}
+      aside={
+        canEdit && <RowButton onClick={() => setEditing(DEFAULT_PROFILE)}>{t('profiles.add')}</RowButton>
+      }
       flush
     >
       <BodyText px="md" pb="sm">
@@ -74,7 +76,7 @@ export function ProfilesCard() {
             name={t('profiles.title')}
             rows={rows}
             columns={[
-              { label: t('list.domain'), value: (row) => nameOf(row.domain) },
+              { label: t('list.domain'), value: (row) => domainLabel(row.domain) },
               { label: t('profiles.validity'), value: ({ profile }) => profile.validityDays, fit: 'number' },
               {
                 label: t('profiles.key'),
@@ -86,7 +88,7 @@ export function ProfilesCard() {
               },
               {
                 label: t('profiles.postQuantum'),
-                value: ({ profile }) => keysText(profile.postQuantum ?? ''),
+                value: ({ profile }) => formatAlgorithms(profile.postQuantum ?? ''),
               },
               {
                 label: t('profiles.organization'),
@@ -98,7 +100,7 @@ export function ProfilesCard() {
           />
         )}
       </QueryResult>
-      {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} />}
+      {editing && <ProfileDialog row={editing} onClose={() => setEditing(null)} />}
     </Surface>
   );
 }
@@ -154,7 +156,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
           { value: '', label: t('profiles.noPostQuantum') },
           ...INPUTS.issuance.setProfile.profile.postQuantum.map((value) => ({
             value,
-            label: keysText(value),
+            label: formatAlgorithms(value),
           })),
         ]}
       />

@@ -20,13 +20,13 @@ import { useForm } from '#ui/components/use-form.ts';
 import { OrderForecast } from './order-forecast.tsx';
 
 const ACTIVE_POLL_MS = 2_000;
-type Step = 'pause' | 'resume' | 'cancel';
+type ReissueAction = 'pause' | 'resume' | 'cancel';
 
 export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
   const { t } = useTranslation();
   const can = useCan();
   const [starting, setStarting] = useState(false);
-  const [step, setStep] = useState<Step | null>(null);
+  const [action, setAction] = useState<ReissueAction | null>(null);
   const query = useQuery(
     trpc.issuance.reissue.queryOptions(undefined, {
       refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? ACTIVE_POLL_MS : false),
@@ -35,23 +35,23 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
   const progress = query.data ?? null;
   const isOpen = progress !== null && progress.state !== 'ended';
   const perform = async (reason: string): Promise<void> => {
-    if (step === 'pause') await api.issuance.pauseReissue.mutate({ reason });
-    else if (step === 'cancel') await api.issuance.cancelReissue.mutate({ reason });
+    if (action === 'pause') await api.issuance.pauseReissue.mutate({ reason });
+    else if (action === 'cancel') await api.issuance.cancelReissue.mutate({ reason });
     else await api.issuance.resumeReissue.mutate({ perMinute: progress?.plan.perMinute ?? null, reason });
   };
   return (
     <Card title={t('reissue.title')} gap="md">
       <BodyText>{t('reissue.text')}</BodyText>
       <ErrorNotice error={query.error} />
-      {progress && <Report progress={progress} />}
+      {progress && <ProgressReport progress={progress} />}
       {can('issuance.beginReissue') && query.data !== undefined && (
         <Group>
           {isOpen ? (
             <>
-              <SecondaryButton onClick={() => setStep(progress.state === 'running' ? 'pause' : 'resume')}>
+              <SecondaryButton onClick={() => setAction(progress.state === 'running' ? 'pause' : 'resume')}>
                 {t(progress.state === 'running' ? 'reissue.pause' : 'reissue.resume')}
               </SecondaryButton>
-              <Button variant="subtle" onClick={() => setStep('cancel')}>
+              <Button variant="subtle" onClick={() => setAction('cancel')}>
                 {t('reissue.cancel')}
               </Button>
             </>
@@ -63,11 +63,11 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
       {starting && <ReissueDialog authorities={authorities} onClose={() => setStarting(false)} />}
       <ReasonDialog
         needsReason={false}
-        opened={step !== null}
-        title={t(`reissue.${step ?? 'pause'}`)}
-        explanation={t(`reissue.explain.${step ?? 'pause'}`)}
-        dangerous={step === 'cancel'}
-        onClose={() => setStep(null)}
+        opened={action !== null}
+        title={t(`reissue.${action ?? 'pause'}`)}
+        explanation={t(`reissue.explain.${action ?? 'pause'}`)}
+        dangerous={action === 'cancel'}
+        onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={[trpc.issuance.reissue, trpc.issuance.countReissue]}
       />
@@ -75,7 +75,7 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
   );
 }
 
-function Report({ progress }: { progress: ReissueProgress }) {
+function ProgressReport({ progress }: { progress: ReissueProgress }) {
   const { t } = useTranslation();
   const { state, done, people, afterFirst: isPausedAfterFirstBatch, cancelled, failed } = progress;
   return (
@@ -108,7 +108,7 @@ const REVOCATION_REASONS = [
   'unspecified',
 ] as const;
 
-function scopeOf(value: string): Plan['scope'] {
+function parseScope(value: string): Plan['scope'] {
   const [kind, name = ''] = value.split('/');
   if (kind === 'domain') return { kind, domain: name };
   return kind === 'authority' ? { kind, authorityId: name } : { kind: 'all' };
@@ -128,14 +128,14 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
   });
   const { scope, revoke, first, perMinute, ...options } = form.values;
   const domains = useQuery(trpc.people.domains.queryOptions());
-  const count = useQuery(trpc.issuance.countReissue.queryOptions({ scope: scopeOf(scope) }));
-  const numberOf = (value: string | number): number | null => (value === '' ? null : Number(value));
-  const begin = async (reason: string): Promise<void> => {
+  const count = useQuery(trpc.issuance.countReissue.queryOptions({ scope: parseScope(scope) }));
+  const toNumberOrNull = (value: string | number): number | null => (value === '' ? null : Number(value));
+  const start = async (reason: string): Promise<void> => {
     const plan = {
-      scope: scopeOf(scope),
+      scope: parseScope(scope),
       revoke,
-      first: numberOf(first),
-      perMinute: numberOf(perMinute),
+      first: toNumberOrNull(first),
+      perMinute: toNumberOrNull(perMinute),
       ...options,
       reason,
     };
@@ -150,7 +150,7 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
       explanation={t('reissue.beginText')}
       blocked={count.data === 0}
       onClose={onClose}
-      onConfirm={begin}
+      onConfirm={start}
       invalidates={[trpc.issuance.reissue, trpc.issuance.countReissue]}
     >
       <SelectField
@@ -166,7 +166,7 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
         ]}
       />
       {count.data !== undefined && <BodyText>{t('reissue.people', { count: count.data })}</BodyText>}
-      <OrderForecast reissue={scopeOf(scope)} />
+      <OrderForecast reissue={parseScope(scope)} />
       <Switch
         label={t('reissue.keepKeys')}
         description={t('reissue.keepKeysHelp')}

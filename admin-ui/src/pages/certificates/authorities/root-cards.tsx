@@ -19,16 +19,16 @@ import { useApprovalRedirect } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = INPUTS.authorities.saveKey.password.minLength;
-type Step = 'save' | 'remove' | 'lend';
+type KeyAction = 'save' | 'remove' | 'lend';
 
 /** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */
-export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) {
+export function RootKeyCard({ keyLocation }: { keyLocation: 'here' | 'away' }) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();
-  const [step, setStep] = useState<Step | null>(null);
+  const [action, setAction] = useState<KeyAction | null>(null);
   const form = useForm({ password: '' });
   const { password } = form.values;
-  const close = (): void => setStep(null);
+  const close = (): void => setAction(null);
   const save = async (reason: string): Promise<void> => {
     try {
       saveFile(await api.authorities.saveKey.mutate({ password, reason }));
@@ -44,21 +44,21 @@ export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) 
       <Group>
         {keyLocation === 'here' ? (
           <>
-            <SecondaryButton onClick={() => setStep('save')}>
+            <SecondaryButton onClick={() => setAction('save')}>
               {t('authorities.key.save.action')}
             </SecondaryButton>
-            <SecondaryButton onClick={() => setStep('remove')}>
+            <SecondaryButton onClick={() => setAction('remove')}>
               {t('authorities.key.remove.action')}
             </SecondaryButton>
           </>
         ) : (
-          <SecondaryButton onClick={() => setStep('lend')}>
+          <SecondaryButton onClick={() => setAction('lend')}>
             {t('authorities.key.lend.action')}
           </SecondaryButton>
         )}
       </Group>
       <ReasonDialog
-        opened={step === 'save'}
+        opened={action === 'save'}
         {...dialogTexts(t, 'authorities.key.save')}
         blocked={password.length < PASSWORD_CHARS_MIN}
         onClose={close}
@@ -73,7 +73,7 @@ export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) 
         />
       </ReasonDialog>
       <KeyFileDialog
-        opened={step === 'remove'}
+        opened={action === 'remove'}
         {...dialogTexts(t, 'authorities.key.remove')}
         dangerous
         onClose={close}
@@ -82,7 +82,7 @@ export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) 
         invalidates={[trpc.authorities]}
       />
       <KeyFileDialog
-        opened={step === 'lend'}
+        opened={action === 'lend'}
         {...dialogTexts(t, 'authorities.key.lend')}
         onClose={close}
         onConfirm={async (request) => {
@@ -131,12 +131,12 @@ function KeyFileDialog({ onConfirm, ...dialog }: KeyFileDialogProps) {
 /** Creates an issuing CA under the organisation's own root: download a CSR, then install the certificate. */
 export function CompanyRootCard() {
   const { t } = useTranslation();
-  const [step, setStep] = useState<'ask' | 'install' | 'drop' | null>(null);
+  const [action, setAction] = useState<'request' | 'install' | 'drop' | null>(null);
   const form = useForm({ file: null as File | null });
   const { file } = form.values;
   const requests = useQuery(trpc.authorities.requests.queryOptions());
   const pendingRequest = requests.data?.[0];
-  const close = (): void => setStep(null);
+  const close = (): void => setAction(null);
   const download = (pem: string): void =>
     saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
   if (!requests.data) return <LoadFailure title={t('authorities.company.title')} error={requests.error} />;
@@ -148,23 +148,23 @@ export function CompanyRootCard() {
       <Group>
         {pendingRequest ? (
           <>
-            <Button onClick={() => setStep('install')}>{t('authorities.company.install.action')}</Button>
+            <Button onClick={() => setAction('install')}>{t('authorities.company.install.action')}</Button>
             <SecondaryButton onClick={() => download(pendingRequest.pem)}>
               {t('authorities.company.download')}
             </SecondaryButton>
-            <Button variant="subtle" onClick={() => setStep('drop')}>
+            <Button variant="subtle" onClick={() => setAction('drop')}>
               {t('authorities.company.drop.action')}
             </Button>
           </>
         ) : (
-          <SecondaryButton onClick={() => setStep('ask')}>
+          <SecondaryButton onClick={() => setAction('request')}>
             {t('authorities.company.ask.action')}
           </SecondaryButton>
         )}
       </Group>
       <ReasonDialog
         needsReason={false}
-        opened={step === 'ask'}
+        opened={action === 'request'}
         title={t('authorities.company.ask.action')}
         explanation={t('authorities.company.ask.text')}
         onClose={close}
@@ -174,7 +174,7 @@ export function CompanyRootCard() {
         invalidates={[trpc.authorities]}
       />
       <ReasonDialog
-        opened={step === 'install'}
+        opened={action === 'install'}
         title={t('authorities.company.install.action')}
         explanation={t('authorities.company.install.text')}
         blocked={file === null}
@@ -197,7 +197,7 @@ export function CompanyRootCard() {
       </ReasonDialog>
       <ReasonDialog
         needsReason={false}
-        opened={step === 'drop'}
+        opened={action === 'drop'}
         title={t('authorities.company.drop.action')}
         explanation={t('authorities.company.drop.text')}
         dangerous

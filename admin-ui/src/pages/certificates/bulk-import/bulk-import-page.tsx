@@ -30,7 +30,7 @@ import { formatFingerprint } from '../certificate-text.ts';
 import { noteText } from '../note-text.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
 
-/** What a file can contain, and a procedure that only operators who may import it can call. */
+/** The content types, each with the procedure whose permission is required to import it. */
 const CONTENTS = [
   ['keys', 'certificates.createKeys'],
   ['domain-keys', 'certificates.createKeys'],
@@ -44,7 +44,7 @@ export function BulkImportPage() {
   const can = useCan();
   const job = useImportJob();
   const form = useForm({
-    content: (CONTENTS.find(([, needs]) => can(needs))?.[0] ?? 'keys') as Content,
+    content: (CONTENTS.find(([, procedure]) => can(procedure))?.[0] ?? 'keys') as Content,
     file: null as File | null,
     domains: null as File | null,
     zipPassword: '',
@@ -54,11 +54,11 @@ export function BulkImportPage() {
   });
   const { file, content, reason } = form.values;
   const submit = form.onSubmit(() => {
-    if (file) job.begin({ ...form.values, file, reason: '', isPreview: true });
+    if (file) job.start({ ...form.values, file, reason: '', isPreview: true });
   });
   // Import what was previewed, even if the form has changed since.
   const confirm = form.onSubmit(() => {
-    if (job.request) job.begin({ ...job.request, reason: reason.trim(), isPreview: false });
+    if (job.request) job.start({ ...job.request, reason: reason.trim(), isPreview: false });
   });
   const listField = (name: 'passwords' | 'domains') => (
     <FileInput
@@ -90,7 +90,7 @@ export function BulkImportPage() {
         <StackForm onSubmit={submit} maw={560}>
           <SelectField
             label={t('importMany.content')}
-            data={CONTENTS.filter(([, needs]) => can(needs)).map(([value]) => ({
+            data={CONTENTS.filter(([, procedure]) => can(procedure)).map(([value]) => ({
               value,
               label: t(`importMany.contents.${value}`),
             }))}
@@ -114,9 +114,13 @@ export function BulkImportPage() {
         </StackForm>
       </Surface>
       <ErrorNotice error={job.error} />
-      {job.sent !== null && <UploadProgress part={job.sent} />}
+      {job.uploadProgress !== null && <UploadProgress fraction={job.uploadProgress} />}
       {job.state && (
-        <Report job={job.state} fileName={isPreview ? job.request?.file.name : undefined} onSave={job.save}>
+        <JobReport
+          job={job.state}
+          fileName={isPreview ? job.request?.file.name : undefined}
+          onSave={job.save}
+        >
           {isPreview &&
             job.state.state === 'done' &&
             job.state.counts.new + job.state.counts['already-known'] > 0 && (
@@ -135,7 +139,7 @@ export function BulkImportPage() {
                 </Group>
               </StackForm>
             )}
-        </Report>
+        </JobReport>
       )}
     </>
   );
@@ -157,7 +161,7 @@ function UnfinishedImports() {
   );
 }
 
-function UploadProgress({ part: fraction }: { part: number }) {
+function UploadProgress({ fraction }: { fraction: number }) {
   const { t } = useTranslation();
   return (
     <Stack gap={4}>
@@ -167,7 +171,7 @@ function UploadProgress({ part: fraction }: { part: number }) {
   );
 }
 
-interface ReportProps {
+interface JobReportProps {
   readonly job: ImportJob;
   /** Set only for a preview. */
   readonly fileName: string | undefined;
@@ -175,7 +179,7 @@ interface ReportProps {
   onSave(): void;
 }
 
-function Report({ job, fileName, children, onSave }: ReportProps) {
+function JobReport({ job, fileName, children, onSave }: JobReportProps) {
   const { t } = useTranslation();
   const isDone = job.state === 'done';
   const hiddenCount = Object.values(job.counts).reduce((sum, count) => sum + count) - VISIBLE_ENTRIES_MAX;
@@ -218,7 +222,7 @@ const VISIBLE_ENTRIES_MAX = 100;
 function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[]; hiddenCount: number }) {
   const { t } = useTranslation();
   const isRejected = (entry: Entry): boolean => entry.outcome === 'refused';
-  const [open, setOpen] = useState<Entry | null>(null);
+  const [openEntry, setOpenEntry] = useState<Entry | null>(null);
   const rows = [...entries.filter(isRejected), ...entries.filter((entry) => !isRejected(entry))]
     .slice(0, VISIBLE_ENTRIES_MAX)
     .map((entry, index) => ({ ...entry, index }));
@@ -244,21 +248,21 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
           { label: t('list.details'), value: (row) => noteText(row, t), width: '35%' },
         ]}
         rowKey={(row) => String(row.index)}
-        onOpen={setOpen}
+        onOpen={setOpenEntry}
         truncationNote={hiddenCount > 0 && t('importMany.more', { number: hiddenCount })}
       />
-      {open && (
-        <SidePanel title={open.name} onClose={() => setOpen(null)}>
-          <Caption long>{open.file}</Caption>
-          {open.about && <EntryDetails about={open.about} />}
-          <LongText>{noteText(open, t)}</LongText>
+      {openEntry && (
+        <SidePanel title={openEntry.name} onClose={() => setOpenEntry(null)}>
+          <Caption long>{openEntry.file}</Caption>
+          {openEntry.about && <EntryDetails about={openEntry.about} />}
+          <LongText>{noteText(openEntry, t)}</LongText>
         </SidePanel>
       )}
     </>
   );
 }
 
-const PART_BYTES = 4 * 1024 * 1024;
+const CHUNK_BYTES = 4 * 1024 * 1024;
 const POLL_MS = 1_000;
 const RETRIES = 5;
 
@@ -277,34 +281,34 @@ interface ImportRequest {
 /** Uploads a large file in chunks, resuming after a lost connection, and then polls the import job. */
 function useImportJob() {
   const [id, setId] = useState<string | null>(null);
-  const [sent, setSent] = useState<number | null>(null);
+  const [uploadProgress, setUploadProgress] = useState<number | null>(null);
   const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
-  const begin = useMutation({
+  const start = useMutation({
     mutationFn: async ({ file, passwords, domains, isPreview, ...options }: ImportRequest) => {
-      const job = crypto.randomUUID();
+      const jobId = crypto.randomUUID();
       setId(null);
       save.reset();
       for (let offset = 0; offset < file.size; ) {
-        setSent(offset / file.size);
-        const base64 = await fileAsBase64(new File([file.slice(offset, offset + PART_BYTES)], file.name));
+        setUploadProgress(offset / file.size);
+        const base64 = await fileAsBase64(new File([file.slice(offset, offset + CHUNK_BYTES)], file.name));
         offset = await withRetries(
-          async () => (await api.imports.upload.mutate({ id: job, offset, base64 })).receivedBytes,
+          async () => (await api.imports.upload.mutate({ id: jobId, offset, base64 })).receivedBytes,
         );
       }
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
       const domainsBase64 = domains && options.content === 'domain-keys' ? await fileAsBase64(domains) : '';
       const request = {
         ...options,
-        id: job,
+        id: jobId,
         fileName: file.name,
         passwordsBase64,
         domainsBase64,
         look: isPreview,
       };
       await withRetries(() => api.imports.start.mutate(request));
-      setId(job);
+      setId(jobId);
     },
-    onSettled: () => setSent(null),
+    onSettled: () => setUploadProgress(null),
   });
   const query = useQuery({
     queryKey: [...trpc.imports.state.pathKey(), id],
@@ -318,13 +322,13 @@ function useImportJob() {
     refetchInterval: ({ state }) => (state.data?.state === 'done' || state.error ? false : POLL_MS),
   });
   return {
-    begin: (request: ImportRequest): void => begin.mutate(request),
+    start: (request: ImportRequest): void => start.mutate(request),
     /** The most recent request. */
-    request: begin.variables,
-    sent,
+    request: start.variables,
+    uploadProgress,
     state: query.data,
-    error: begin.error ?? query.error ?? save.error,
-    isRunning: begin.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
+    error: start.error ?? query.error ?? save.error,
+    isRunning: start.isPending || (id !== null && query.data?.state !== 'done' && !query.error),
     save: (): void => save.mutate(),
   };
 }

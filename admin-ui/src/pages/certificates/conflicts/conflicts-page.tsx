@@ -1,4 +1,4 @@
-/** Everything that awaits a trust decision: newly received keys, which open next to the one in use, and unknown CAs. */
+/** Pending trust decisions: newly received keys, shown beside the key in use, and unknown CAs. */
 
 import { Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
@@ -32,13 +32,13 @@ interface PendingDecision {
 export function ConflictsPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const [deciding, setDeciding] = useState<PendingDecision | null>(null);
-  const [open, setOpen] = useState<Conflict | null>(null);
+  const [pendingDecision, setPendingDecision] = useState<PendingDecision | null>(null);
+  const [openConflict, setOpenConflict] = useState<Conflict | null>(null);
   const canDecide = useMayChange()('partner');
-  const buttons = (conflict: Conflict) => {
+  const renderButtons = (conflict: Conflict) => {
     const decide = (decision: Decision): void => {
-      setOpen(null);
-      setDeciding({ conflict, decision });
+      setOpenConflict(null);
+      setPendingDecision({ conflict, decision });
     };
     return (
       <>
@@ -76,16 +76,16 @@ export function ConflictsPage() {
             },
             {
               label: t('certificate.technology'),
-              value: ({ came }) => t(`certificateType.${came.technology}`),
+              value: ({ came: received }) => t(`certificateType.${received.technology}`),
               fit: 'nowrap',
             },
             {
               label: t('certificate.origin'),
-              value: ({ came }) => originOf(came, t),
+              value: ({ came: received }) => originLabel(received, t),
               fit: 'truncate',
               width: '15%',
             },
-            dateColumn(t('certificate.until'), ({ came }) => came.notAfterMs),
+            dateColumn(t('certificate.until'), ({ came: received }) => received.notAfterMs),
             {
               label: t('conflicts.inUse'),
               value: (row) => row.inUse?.fingerprint ?? null,
@@ -94,14 +94,14 @@ export function ConflictsPage() {
             {
               label: t('conflicts.came'),
               value: (row) => row.came.fingerprint,
-              render: ({ came }) => fingerprintStart(came),
+              render: ({ came: received }) => renderShortFingerprint(received),
               fit: 'nowrap',
             },
           ]}
-          rowKey={keyOf}
-          onOpen={setOpen}
-          openKey={open ? keyOf(open) : undefined}
-          {...(canDecide && { rowActions: buttons })}
+          rowKey={conflictKey}
+          onOpen={setOpenConflict}
+          openKey={openConflict ? conflictKey(openConflict) : undefined}
+          {...(canDecide && { rowActions: renderButtons })}
           bulkActions={
             canDecide &&
             ((rows, clear) =>
@@ -121,32 +121,32 @@ export function ConflictsPage() {
         />
         {can('authorities.undecided') && <UndecidedCard />}
       </Stack>
-      {open && (
-        <SidePanel title={open.address} onClose={() => setOpen(null)}>
-          <AddressLink address={open.address} />
+      {openConflict && (
+        <SidePanel title={openConflict.address} onClose={() => setOpenConflict(null)}>
+          <AddressLink address={openConflict.address} />
           <SimpleGrid cols={{ base: 1, sm: 2 }}>
-            <ComparedKey title={t('conflicts.inUse')} row={open.inUse} />
-            <ComparedKey title={t('conflicts.came')} row={open.came} />
+            <ComparedKey title={t('conflicts.inUse')} row={openConflict.inUse} />
+            <ComparedKey title={t('conflicts.came')} row={openConflict.came} />
           </SimpleGrid>
-          {canDecide && <Group gap="xs">{buttons(open)}</Group>}
+          {canDecide && <Group gap="xs">{renderButtons(openConflict)}</Group>}
         </SidePanel>
       )}
-      {deciding && (
+      {pendingDecision && (
         <DecisionDialog
-          certificate={deciding.conflict.came}
-          decision={deciding.decision}
-          onClose={() => setDeciding(null)}
+          certificate={pendingDecision.conflict.came}
+          decision={pendingDecision.decision}
+          onClose={() => setPendingDecision(null)}
         />
       )}
     </>
   );
 }
 
-const keyOf = ({ address, came }: Conflict): string => `${address} ${came.id}`;
-const fingerprintStart = (row: CertificateRow) => (
+const conflictKey = ({ address, came: received }: Conflict): string => `${address} ${received.id}`;
+const renderShortFingerprint = (row: CertificateRow) => (
   <code>{formatFingerprint(row.fingerprint.slice(0, 8))}…</code>
 );
-const originOf = (row: CertificateRow, t: TFunction): string =>
+const originLabel = (row: CertificateRow, t: TFunction): string =>
   t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`);
 
 /** One side of the comparison: the key's distinguishing details, and its fingerprint for verification by telephone. */
@@ -169,7 +169,7 @@ function ComparedKey({ title, row }: { title: string; row: CertificateRow | null
           </LongText>
           <BodyText>{formatValidity(row.notBeforeMs, row.notAfterMs, t)}</BodyText>
           <BodyText>
-            {t('certificate.origin')}: {originOf(row, t)}
+            {t('certificate.origin')}: {originLabel(row, t)}
           </BodyText>
           <Text size="xs" className="sg-long">
             <code>{formatFingerprint(row.fingerprint)}</code>

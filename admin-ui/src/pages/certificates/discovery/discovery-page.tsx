@@ -112,11 +112,11 @@ function LookUpForm() {
   );
 }
 
-type Step = 'approve' | 'reject' | 'forget';
+type ReviewAction = 'approve' | 'reject' | 'forget';
 
 type Discovered = DiscoveryState['discovered'][number];
 
-const stateOf = ({ pending, isCovered, keys }: Discovered) => {
+const discoveryStatus = ({ pending, isCovered, keys }: Discovered) => {
   if (pending) return { text: 'discovery.pending', tone: 'warn' } as const;
   if (!isCovered) return { text: 'discovery.excluded', tone: 'none' } as const;
   const isUsable = keys.some(({ problem }) => !problem);
@@ -128,7 +128,7 @@ const stateOf = ({ pending, isCovered, keys }: Discovered) => {
 function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
   const { t } = useTranslation();
   const [openKey, setOpenKey] = useState<string>();
-  const open = rows.find(({ domain }) => domain === openKey);
+  const openRow = rows.find(({ domain }) => domain === openKey);
   return (
     <>
       <DataTable<Discovered>
@@ -141,8 +141,8 @@ function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
           keysColumn(t, (row) => row),
           badgeColumn(
             t('list.state'),
-            (row) => t(stateOf(row).text),
-            (row) => stateOf(row).tone,
+            (row) => t(discoveryStatus(row).text),
+            (row) => discoveryStatus(row).tone,
           ),
         ]}
         rowKey={(row) => row.domain}
@@ -155,20 +155,20 @@ function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
           </Hint>
         }
       />
-      {open && (
-        <SidePanel title={open.domain} onClose={() => setOpenKey(undefined)}>
-          <DomainLink domain={open.domain} />
-          {!open.isCovered && <Hint>{t('discovery.notCovered')}</Hint>}
-          <StatementKeys statement={open} />
-          <SigningKey value={open.signingKey} />
-          {open.pending && (
+      {openRow && (
+        <SidePanel title={openRow.domain} onClose={() => setOpenKey(undefined)}>
+          <DomainLink domain={openRow.domain} />
+          {!openRow.isCovered && <Hint>{t('discovery.notCovered')}</Hint>}
+          <StatementKeys statement={openRow} />
+          <SigningKey value={openRow.signingKey} />
+          {openRow.pending && (
             <Notice tone="warn" title={t('discovery.pending')}>
-              <StatementKeys statement={open.pending} />
-              <SigningKey value={open.pending.signingKey} />
+              <StatementKeys statement={openRow.pending} />
+              <SigningKey value={openRow.pending.signingKey} />
             </Notice>
           )}
           <Group gap="xs">
-            <ReviewButtons row={open} />
+            <ReviewButtons row={openRow} />
           </Group>
         </SidePanel>
       )}
@@ -180,33 +180,33 @@ function ReviewButtons({ row: { domain, pending } }: { row: Discovered }) {
   const { t } = useTranslation();
   const can = useCan();
   // The dialog keeps the key that it was opened for, even if the list is refreshed meanwhile.
-  const [open, setOpen] = useState<{ step: Step; signingKey: string } | null>(null);
-  const steps: Step[] = pending ? ['approve', 'reject', 'forget'] : ['forget'];
+  const [review, setReview] = useState<{ action: ReviewAction; signingKey: string } | null>(null);
+  const actions: ReviewAction[] = pending ? ['approve', 'reject', 'forget'] : ['forget'];
   return (
     <>
       {can('discovery.review') &&
-        steps.map((step) => {
-          const Button = step === 'approve' ? RowButton : DangerButton;
+        actions.map((action) => {
+          const Button = action === 'approve' ? RowButton : DangerButton;
           return (
-            <Button key={step} onClick={() => setOpen({ step, signingKey: pending?.signingKey ?? '' })}>
-              {t(`discovery.${step}.action`)}
+            <Button key={action} onClick={() => setReview({ action, signingKey: pending?.signingKey ?? '' })}>
+              {t(`discovery.${action}.action`)}
             </Button>
           );
         })}
-      {open && (
+      {review && (
         <ReasonDialog
-          {...dialogTexts(t, `discovery.${open.step}`, { domain })}
+          {...dialogTexts(t, `discovery.${review.action}`, { domain })}
           onConfirm={(reason) => {
-            const { step, signingKey } = open;
-            return step === 'forget'
+            const { action, signingKey } = review;
+            return action === 'forget'
               ? api.discovery.forget.mutate({ domain, reason })
-              : api.discovery.review.mutate({ domain, signingKey, approve: step === 'approve', reason });
+              : api.discovery.review.mutate({ domain, signingKey, approve: action === 'approve', reason });
           }}
-          dangerous={open.step !== 'approve'}
-          onClose={() => setOpen(null)}
+          dangerous={review.action !== 'approve'}
+          onClose={() => setReview(null)}
           invalidates={[trpc.discovery]}
         >
-          {open.step !== 'forget' && <SigningKey value={open.signingKey} />}
+          {review.action !== 'forget' && <SigningKey value={review.signingKey} />}
         </ReasonDialog>
       )}
     </>

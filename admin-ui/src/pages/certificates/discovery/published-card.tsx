@@ -21,7 +21,7 @@ import { useAction } from '#ui/components/use-action.ts';
 import { Findings, keysColumn, SigningKey } from './statement.tsx';
 
 type Publication = DiscoveryState['published'][number];
-type Step = 'publish' | 'replace' | 'withdraw';
+type PublishAction = 'publish' | 'replace' | 'withdraw';
 
 const useCheck = () => useAction((domain: string) => api.discovery.check.mutate({ domain }));
 
@@ -31,7 +31,7 @@ export function PublishedCard({ state }: { state: DiscoveryState }) {
   const check = useCheck();
   const rows = [...published.map(({ domain }) => domain), ...unpublished]
     .sort()
-    .map((domain) => ({ domain, publication: published.find((one) => one.domain === domain) }));
+    .map((domain) => ({ domain, publication: published.find((entry) => entry.domain === domain) }));
   return (
     <Surface title={t('discovery.ours')} flush>
       <DataTable<(typeof rows)[number]>
@@ -74,17 +74,17 @@ interface DomainActionsProps {
 function DomainActions({ domain, publication, hasKeyServer, check }: DomainActionsProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const [step, setStep] = useState<Step | null>(null);
-  const [showsRecords, setShowsRecords] = useState(false);
-  const steps: Step[] = publication?.keys.length ? ['replace', 'withdraw'] : ['publish'];
+  const [pendingAction, setPendingAction] = useState<PublishAction | null>(null);
+  const [showRecords, setShowRecords] = useState(false);
+  const actions: PublishAction[] = publication?.keys.length ? ['replace', 'withdraw'] : ['publish'];
   const confirm = async (reason: string): Promise<void> => {
-    if (step === 'withdraw') await api.discovery.withdraw.mutate({ domain, reason });
-    else await api.discovery.publish.mutate({ domain, newSigningKey: step === 'replace', reason });
+    if (pendingAction === 'withdraw') await api.discovery.withdraw.mutate({ domain, reason });
+    else await api.discovery.publish.mutate({ domain, newSigningKey: pendingAction === 'replace', reason });
     check.reset();
   };
   return (
     <>
-      {publication && <RowButton onClick={() => setShowsRecords(true)}>{t('discovery.records')}</RowButton>}
+      {publication && <RowButton onClick={() => setShowRecords(true)}>{t('discovery.records')}</RowButton>}
       {publication && can('discovery.check') && (
         <RowButton
           loading={check.isPending && check.variables === domain}
@@ -94,32 +94,32 @@ function DomainActions({ domain, publication, hasKeyServer, check }: DomainActio
         </RowButton>
       )}
       {can('discovery.publish') &&
-        steps.map((one) =>
-          one === 'withdraw' ? (
-            <DangerButton key={one} onClick={() => setStep(one)}>
+        actions.map((action) =>
+          action === 'withdraw' ? (
+            <DangerButton key={action} onClick={() => setPendingAction(action)}>
               {t('discovery.withdraw.action')}
             </DangerButton>
           ) : (
-            <RowButton key={one} onClick={() => setStep(one)}>
-              {t(`discovery.${one}.action`)}
+            <RowButton key={action} onClick={() => setPendingAction(action)}>
+              {t(`discovery.${action}.action`)}
             </RowButton>
           ),
         )}
-      {step && (
+      {pendingAction && (
         <ReasonDialog
           needsReason={false}
-          {...dialogTexts(t, `discovery.${step}`, { domain })}
-          dangerous={step === 'withdraw'}
+          {...dialogTexts(t, `discovery.${pendingAction}`, { domain })}
+          dangerous={pendingAction === 'withdraw'}
           onConfirm={confirm}
-          onClose={() => setStep(null)}
-          onDone={() => setShowsRecords(true)}
+          onClose={() => setPendingAction(null)}
+          onDone={() => setShowRecords(true)}
           invalidates={[trpc.discovery]}
         />
       )}
       {publication && (
         <Dialog
-          opened={showsRecords}
-          onClose={() => setShowsRecords(false)}
+          opened={showRecords}
+          onClose={() => setShowRecords(false)}
           title={t('discovery.records')}
           size="lg"
         >

@@ -1,4 +1,4 @@
-/** What both lists of domain key discovery show: a domain's keys, and the result of looking it up. */
+/** Components shared by both domain key discovery lists: a domain's keys and its lookup result. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { DiscoveryFindings, DiscoveryState } from '#ui/api/types.ts';
@@ -31,16 +31,16 @@ export function StatementKeys({ statement: { keys } }: { statement: Pick<Stateme
 /** The column of a domain's keys. */
 export function keysColumn<Row>(
   t: TFunction,
-  statementOf: (row: Row) => Pick<Statement, 'keys'> | undefined,
+  getStatement: (row: Row) => Pick<Statement, 'keys'> | undefined,
 ): Column<Row> {
   return {
     label: t('discovery.keys'),
     value: (row) =>
-      statementOf(row)
+      getStatement(row)
         ?.keys.map(({ technology }) => t(`technology.${technology}`))
         .join(', ') ?? null,
     render(row) {
-      const statement = statementOf(row);
+      const statement = getStatement(row);
       return statement && <StatementKeys statement={statement} />;
     },
   };

@@ -1,4 +1,4 @@
-/** Upcoming expiries, first those that need an operator. Those that the gateway renews are folded away. */
+/** Expiring certificates and keys. Those that need manual renewal come first; the rest are collapsed. */
 
 import { Button, Group, SegmentedControl } from '@mantine/core';
 import { IconCalendarCheck, IconChevronDown, IconChevronRight } from '@tabler/icons-react';
@@ -29,13 +29,13 @@ export function ExpiringPage() {
   const can = useCan();
   const [importing, setImporting] = useState(false);
   const [days, setDays] = useRestoredState('days', '30');
-  const [whose, setWhose] = useRestoredState<(typeof OWNERS)[number]>('owner', 'all');
-  const [showsAutomatic, setShowsAutomatic] = useState(false);
-  const tableOf = (renewal: 'manual' | 'automatic') => ({
+  const [owner, setOwner] = useRestoredState<(typeof OWNERS)[number]>('owner', 'all');
+  const [showAutomatic, setShowAutomatic] = useState(false);
+  const tableProps = (renewal: 'manual' | 'automatic') => ({
     name: t(`ending.${renewal}`),
     placeholder: t('ending.placeholder'),
     pageQuery: (request: object) =>
-      trpc.certificates.endings.queryOptions({ ...request, days: Number(days), whose, renewal }),
+      trpc.certificates.endings.queryOptions({ ...request, days: Number(days), whose: owner, renewal }),
     rowKey: ({ what, id, name, endsAtMs }: ExpiringRow) => `${what} ${id} ${name} ${endsAtMs}`,
     empty: <EmptyList icon={IconCalendarCheck} topic="ending.none" />,
   });
@@ -72,13 +72,13 @@ export function ExpiringPage() {
         />
         <SegmentedControl
           aria-label={t('certificates.kindFilter')}
-          value={whose}
-          onChange={(value) => setWhose(value as typeof whose)}
+          value={owner}
+          onChange={(value) => setOwner(value as typeof owner)}
           data={OWNERS.map((value) => ({ value, label: t(`ending.whose.${value}`) }))}
         />
       </Group>
       <PagedTable
-        {...tableOf('manual')}
+        {...tableProps('manual')}
         title={t('ending.manual')}
         columns={[
           ...columns,
@@ -87,30 +87,30 @@ export function ExpiringPage() {
             value: (row) => t(row.endsAtMs < viewedNowMs() ? 'expiry.expired' : 'certificateState.expiring'),
             render: (row) => <ExpiryBadge atMs={row.endsAtMs} />,
           },
-          { label: t('ending.todo'), value: (row) => t(adviceOf(row)), width: '32%' },
+          { label: t('ending.todo'), value: (row) => t(adviceKey(row)), width: '32%' },
         ]}
         rowActions={(row) => <RemedyButton row={row} onImport={() => setImporting(true)} />}
       />
       <Group>
         <SubtleButton
-          aria-expanded={showsAutomatic}
+          aria-expanded={showAutomatic}
           leftSection={
-            showsAutomatic ? (
+            showAutomatic ? (
               <IconChevronDown size={16} aria-hidden />
             ) : (
               <IconChevronRight size={16} aria-hidden />
             )
           }
-          onClick={() => setShowsAutomatic(!showsAutomatic)}
+          onClick={() => setShowAutomatic(!showAutomatic)}
         >
           {t('ending.automatic')}
         </SubtleButton>
       </Group>
-      {showsAutomatic && <PagedTable {...tableOf('automatic')} columns={columns} />}
+      {showAutomatic && <PagedTable {...tableProps('automatic')} columns={columns} />}
       <SettingSwitches page="expiring" />
     </>
   );
 }
 
-const adviceOf = ({ what, isImported }: ExpiringRow): string =>
+const adviceKey = ({ what, isImported }: ExpiringRow): string =>
   isImported ? 'ending.extend' : `ending.what.${what}.next`;

@@ -10,32 +10,32 @@ import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
 import { ButtonLink } from '#ui/components/links.tsx';
 
 const PAGES = {
-  'server-file': { to: '/system/certificates', needs: 'serverCertificates.list', label: 'replace' },
-  'own-server': { to: '/system/certificates', needs: 'serverCertificates.list', label: 'replace' },
-  'cloud-certificate': { to: '/mail-flow/cloud', needs: 'cloud.list', label: 'replace' },
-  'own-authority': { to: '/certificates/authorities', needs: 'authorities.list', label: 'renew' },
-  'own-list': { to: '/certificates/authorities', needs: 'authorities.list', label: 'renew' },
+  'server-file': { to: '/system/certificates', requires: 'serverCertificates.list', label: 'replace' },
+  'own-server': { to: '/system/certificates', requires: 'serverCertificates.list', label: 'replace' },
+  'cloud-certificate': { to: '/mail-flow/cloud', requires: 'cloud.list', label: 'replace' },
+  'own-authority': { to: '/certificates/authorities', requires: 'authorities.list', label: 'renew' },
+  'own-list': { to: '/certificates/authorities', requires: 'authorities.list', label: 'renew' },
 } as const;
 
 export function RemedyButton({ row, onImport }: { row: ExpiringRow; onImport(): void }) {
   const { t } = useTranslation();
   const can = useCan();
   const { what, id, name, isImported } = row;
-  const texts = (label: string) => ({
+  const labelProps = (label: string) => ({
     children: t(`ending.${label}`),
     'aria-label': `${t(`ending.${label}`)}: ${name}`,
   });
   if (what in PAGES) {
-    const { to, needs, label } = PAGES[what as keyof typeof PAGES];
-    return can(needs) && <ButtonLink variant="default" size="compact-sm" to={to} {...texts(label)} />;
+    const { to, requires, label } = PAGES[what as keyof typeof PAGES];
+    return can(requires) && <ButtonLink variant="default" size="compact-sm" to={to} {...labelProps(label)} />;
   }
   const isOpenPgp = what === 'own-openpgp' && !isImported;
   if (what !== 'own-certificate' && !isOpenPgp)
-    return can('certificates.import') && <RowButton onClick={onImport} {...texts('importOne')} />;
+    return can('certificates.import') && <RowButton onClick={onImport} {...labelProps('importOne')} />;
   if (!can(isOpenPgp ? 'certificates.renewKey' : 'certificates.createKeys')) return null;
   return (
     <ReasonButton
-      button={<RowButton {...texts('renew')} />}
+      button={<RowButton {...labelProps('renew')} />}
       {...dialogTexts(t, isOpenPgp ? 'decision.renew' : 'ending.reissue', { name })}
       needsReason={isOpenPgp}
       onConfirm={(reason) =>

@@ -20,7 +20,7 @@ import { DataTable, PagedTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { CertificateState, stateOf as keyStateOf } from '../list/certificate-state.tsx';
+import { CertificateState, getCertificateState } from '../list/certificate-state.tsx';
 
 const ALL = '*';
 const CHOICES = { on: true, off: false, default: null } as const;
@@ -33,18 +33,18 @@ interface Setting {
 
 export function FirstUsePage() {
   const { t } = useTranslation();
-  const canChoose = useCan()('certificates.chooseFirstUse');
+  const canEdit = useCan()('certificates.chooseFirstUse');
   const [editing, setEditing] = useState<Setting | null>(null);
   const query = useQuery(trpc.certificates.firstUse.queryOptions());
-  const nameOf = ({ domain }: Setting): string => (domain === ALL ? t('firstUse.all') : domain);
-  const stateOf = ({ enabled }: Setting): string => t(enabled ? 'firstUse.on' : 'firstUse.off');
+  const domainLabel = ({ domain }: Setting): string => (domain === ALL ? t('firstUse.all') : domain);
+  const stateLabel = ({ enabled }: Setting): string => t(enabled ? 'firstUse.on' : 'firstUse.off');
   return (
     <>
       <PageHeader
         title={t('firstUse.title')}
         lead={t('firstUse.lead')}
         actions={
-          canChoose && (
+          canEdit && (
             <AddButton onClick={() => setEditing({ domain: '', enabled: true })}>
               {t('firstUse.add')}
             </AddButton>
@@ -61,14 +61,15 @@ export function FirstUsePage() {
               columns={[
                 {
                   label: t('firstUse.domain'),
-                  value: nameOf,
-                  render: (row) => (row.domain === ALL ? nameOf(row) : <DomainLink domain={row.domain} />),
+                  value: domainLabel,
+                  render: (row) =>
+                    row.domain === ALL ? domainLabel(row) : <DomainLink domain={row.domain} />,
                 },
-                badgeColumn(t('list.state'), stateOf, ({ enabled }) => (enabled ? 'calm' : 'none')),
+                badgeColumn(t('list.state'), stateLabel, ({ enabled }) => (enabled ? 'calm' : 'none')),
               ]}
               rowKey={(row) => row.domain}
               rowButtons={(row) => [
-                { label: t('firstUse.change'), shown: canChoose, onClick: () => setEditing(row) },
+                { label: t('firstUse.change'), shown: canEdit, onClick: () => setEditing(row) },
               ]}
             />
           )}
@@ -95,7 +96,7 @@ export function FirstUsePage() {
             { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
             {
               label: t('list.state'),
-              value: ({ key }) => t(`certificateState.${keyStateOf(key, viewedNowMs())}`),
+              value: ({ key }) => t(`certificateState.${getCertificateState(key, viewedNowMs())}`),
               render: ({ key }) => <CertificateState row={key} />,
             },
             { label: t('list.id'), value: (row) => row.key.id, hidden: true },
@@ -104,7 +105,9 @@ export function FirstUsePage() {
           empty={<EmptyList icon={IconCertificate} topic="firstUse.none" />}
         />
       </Stack>
-      {editing && <SettingDialog setting={editing} name={nameOf(editing)} onClose={() => setEditing(null)} />}
+      {editing && (
+        <SettingDialog setting={editing} name={domainLabel(editing)} onClose={() => setEditing(null)} />
+      )}
     </>
   );
 }

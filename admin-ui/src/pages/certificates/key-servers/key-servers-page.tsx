@@ -55,11 +55,11 @@ function FindCard() {
   const importKey = async (reason: string): Promise<void> => {
     if (!importTarget) return;
     const { source, key } = importTarget;
-    const why = t('keyServers.foundAt', { source, reason });
+    const fullReason = t('keyServers.foundAt', { source, reason });
     const report = await api.certificates.import.mutate({
       fileName: source,
       base64: key.base64,
-      reason: why,
+      reason: fullReason,
     });
     const [first] = report.entries;
     if (report.entries.every(({ outcome }) => outcome === 'refused'))

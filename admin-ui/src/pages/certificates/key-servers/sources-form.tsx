@@ -11,12 +11,12 @@ import type { KeySearchState, KeySource } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { IconButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import {
-  changedUser,
   NumberField,
   RadioGroupField,
   StartTlsField,
   TextField,
   TrustedCaField,
+  updateBindCredentials,
 } from '#ui/components/fields.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
@@ -32,8 +32,8 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   const can = useCan();
   const form = useForm({ ...state.search, never: state.search.never.join(', ') });
   const draft = form.values;
-  /** `at` is the index in the list. One past the end adds a new source. */
-  const [editing, setEditing] = useState<{ at: number; source: KeySource } | null>(null);
+  /** An `index` one past the end of the list adds a new source. */
+  const [editing, setEditing] = useState<{ index: number; source: KeySource } | null>(null);
   const [saving, setSaving] = useState(false);
   const canEdit = can('keySearch.set');
   const edited = { ...draft, never: splitList(draft.never) };
@@ -45,7 +45,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
     moved.splice(to, 0, sources[from] as KeySource);
     setSources(moved);
   };
-  const add = (
+  const addMenu = (
     <Menu position="bottom-end">
       <Menu.Target>
         <Button variant="default" leftSection={<IconPlus size={16} aria-hidden />}>
@@ -57,7 +57,10 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
           <Menu.Item
             key={kind}
             onClick={() =>
-              setEditing({ at: sources.length, source: newSource(kind, t(`keyServers.kind.${kind}.name`)) })
+              setEditing({
+                index: sources.length,
+                source: newSource(kind, t(`keyServers.kind.${kind}.name`)),
+              })
             }
           >
             <BodyText>{t(`keyServers.kind.${kind}.name`)}</BodyText>
@@ -69,14 +72,18 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   );
   return (
     <>
-      <Surface title={t('keyServers.order')} aside={canEdit && sources.length > 0 ? add : undefined} flush>
+      <Surface
+        title={t('keyServers.order')}
+        aside={canEdit && sources.length > 0 ? addMenu : undefined}
+        flush
+      >
         <DataTable
           bare
           ordered
           name={t('keyServers.title')}
           rows={[...sources.entries()]}
           columns={[
-            { label: t('keyServers.column.position'), value: ([at]) => at + 1 },
+            { label: t('keyServers.column.position'), value: ([index]) => index + 1 },
             { label: t('list.name'), value: ([, source]) => source.name },
             {
               label: t('certificate.technology'),
@@ -97,31 +104,35 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
             },
           ]}
           rowKey={([, { name }]) => name}
-          rowActions={([at, source]) =>
+          rowActions={([index, source]) =>
             canEdit && (
               <>
-                {at > 0 && (
+                {index > 0 && (
                   <IconButton
                     icon={IconArrowUp}
                     label={t('keyServers.up', { name: source.name })}
-                    onClick={() => move(at, at - 1)}
+                    onClick={() => move(index, index - 1)}
                   />
                 )}
                 <IconButton
                   icon={IconPencil}
                   label={t('keyServers.edit', { name: source.name })}
-                  onClick={() => setEditing({ at, source })}
+                  onClick={() => setEditing({ index, source })}
                 />
                 <IconButton
                   icon={IconTrash}
                   label={t('keyServers.remove', { name: source.name })}
-                  onClick={() => setSources(sources.filter((_, i) => i !== at))}
+                  onClick={() => setSources(sources.filter((_, i) => i !== index))}
                 />
               </>
             )
           }
           empty={
-            <EmptyList icon={IconWorldSearch} topic="keyServers.none" action={canEdit ? add : undefined} />
+            <EmptyList
+              icon={IconWorldSearch}
+              topic="keyServers.none"
+              action={canEdit ? addMenu : undefined}
+            />
           }
         />
       </Surface>
@@ -157,10 +168,10 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
       {editing && (
         <SourceDialog
           source={editing.source}
-          otherNames={sources.filter((_, i) => i !== editing.at).map(({ name }) => name)}
+          otherNames={sources.filter((_, i) => i !== editing.index).map(({ name }) => name)}
           onClose={() => setEditing(null)}
           onDone={(source) => {
-            setSources([...sources.slice(0, editing.at), source, ...sources.slice(editing.at + 1)]);
+            setSources([...sources.slice(0, editing.index), source, ...sources.slice(editing.index + 1)]);
             setEditing(null);
           }}
         />
@@ -293,7 +304,7 @@ function DirectoryFields({ directory, form }: { directory: Directory; form: Form
         description={t('keyServers.userHelp')}
         autoComplete="off"
         value={user?.dn ?? ''}
-        onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
+        onChange={(input) => form.setValues({ user: updateBindCredentials(user, { dn: input }) })}
       />
       {user && (
         <PasswordInput
@@ -302,7 +313,7 @@ function DirectoryFields({ directory, form }: { directory: Directory; form: Form
           autoComplete="new-password"
           value={user.password}
           onChange={(event) =>
-            form.setValues({ user: changedUser(user, { password: event.currentTarget.value }) })
+            form.setValues({ user: updateBindCredentials(user, { password: event.currentTarget.value }) })
           }
         />
       )}

@@ -10,7 +10,7 @@ import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { Fact } from '#ui/components/text.tsx';
+import { DataListEntry } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
 type Capabilities = CertificateDetail['abilities'][number];
@@ -32,7 +32,9 @@ const HEADERS = [BY_RULES, 'hidden'] as const;
 export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capabilities }) {
   const { t } = useTranslation();
   const can = useCan();
-  const item = (label: string, value: string) => <Fact label={t(`abilities.${label}`)}>{value}</Fact>;
+  const renderItem = (label: string, value: string) => (
+    <DataListEntry label={t(`abilities.${label}`)}>{value}</DataListEntry>
+  );
   const announced =
     capabilities.announcedAtMs === null
       ? t('abilities.nothing')
@@ -40,13 +42,16 @@ export function CapabilitiesCard({ abilities: capabilities }: { abilities: Capab
   return (
     <Card title={t('abilities.title', { address: capabilities.address })} align="flex-start">
       <DataList labelWidth={160}>
-        {item('content', capabilities.content)}
-        {item('keyTransport', t(`keyTransport.${capabilities.keyTransport}`, capabilities.keyTransport))}
-        {item('signature', t(`rsaPadding.${capabilities.signature}`))}
-        {item('announced', announced)}
-        {item('profile', t(`profile.${capabilities.profile}.name`, capabilities.profile))}
-        {item('signForm', t(`mailForm.${capabilities.form.signForm ?? BY_RULES}`))}
-        {item('headers', t(`mailForm.${capabilities.form.headers ?? BY_RULES}`))}
+        {renderItem('content', capabilities.content)}
+        {renderItem(
+          'keyTransport',
+          t(`keyTransport.${capabilities.keyTransport}`, capabilities.keyTransport),
+        )}
+        {renderItem('signature', t(`rsaPadding.${capabilities.signature}`))}
+        {renderItem('announced', announced)}
+        {renderItem('profile', t(`profile.${capabilities.profile}.name`, capabilities.profile))}
+        {renderItem('signForm', t(`mailForm.${capabilities.form.signForm ?? BY_RULES}`))}
+        {renderItem('headers', t(`mailForm.${capabilities.form.headers ?? BY_RULES}`))}
       </DataList>
       {can('certificates.chooseProfile') && <ChooseProfileButton capabilities={capabilities} />}
     </Card>

@@ -29,8 +29,8 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
     <>
       <ExportMenu
         certificate={certificate}
-        onPrivate={() => setExporting(true)}
-        onRevocation={() => setDecision('saveRevocation')}
+        onExportPrivate={() => setExporting(true)}
+        onExportRevocation={() => setDecision('saveRevocation')}
       />
       {canDecide && trust !== 'trusted' && (
         <Button onClick={() => setDecision('trusted')}>{t('decision.trusted.action')}</Button>
@@ -52,7 +52,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
         opened={exporting}
         title={t('decision.exportPrivate.title')}
         explanation={t('decision.exportPrivate.text', { name: certificate.addresses[0] ?? certificate.name })}
-        about={certificate.id}
+        keyIds={certificate.id}
         onClose={() => setExporting(false)}
         onSave={(password, reason) =>
           api.certificates.exportPrivate.mutate({ id: certificate.id, password, reason })
@@ -73,15 +73,15 @@ const isPublic = (format: Format): format is PublicFormat =>
 
 interface ExportMenuProps {
   readonly certificate: CertificateDetail;
-  onPrivate(): void;
-  onRevocation(): void;
+  onExportPrivate(): void;
+  onExportRevocation(): void;
 }
 
-function ExportMenu({ certificate, onPrivate, onRevocation }: ExportMenuProps) {
+function ExportMenu({ certificate, onExportPrivate, onExportRevocation }: ExportMenuProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { id } = certificate;
-  const saving = useAction(async (format: PublicFormat) =>
+  const download = useAction(async (format: PublicFormat) =>
     saveFile(await api.certificates.export.query({ id, format })),
   );
   const formats = certificate.exports.filter(isPublic);
@@ -90,27 +90,27 @@ function ExportMenu({ certificate, onPrivate, onRevocation }: ExportMenuProps) {
     can('certificates.exportRevocation') && certificate.exports.includes('openpgp-revocation');
   return (
     <>
-      <ErrorNotice error={saving.error} />
+      <ErrorNotice error={download.error} />
       <Menu position="bottom-end">
         <Menu.Target>
           <Button
             variant="default"
             leftSection={<IconDownload size={16} aria-hidden />}
-            loading={saving.isPending}
+            loading={download.isPending}
           >
             {t('export.action')}
           </Button>
         </Menu.Target>
         <Menu.Dropdown>
           {formats.map((format) => (
-            <Menu.Item key={format} onClick={() => saving.mutate(format)}>
+            <Menu.Item key={format} onClick={() => download.mutate(format)}>
               {t(`export.${format}`)}
             </Menu.Item>
           ))}
           {canExportRevocation && (
-            <Menu.Item onClick={onRevocation}>{t('export.openpgp-revocation')}</Menu.Item>
+            <Menu.Item onClick={onExportRevocation}>{t('export.openpgp-revocation')}</Menu.Item>
           )}
-          {privateFormat && <Menu.Item onClick={onPrivate}>{t(`export.${privateFormat}`)}</Menu.Item>}
+          {privateFormat && <Menu.Item onClick={onExportPrivate}>{t(`export.${privateFormat}`)}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
     </>

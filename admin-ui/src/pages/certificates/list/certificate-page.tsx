@@ -14,7 +14,7 @@ import { Card, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Caption, Fact, Hint, ItemTitle, RowTitle } from '#ui/components/text.tsx';
+import { Caption, DataListEntry, Hint, ItemTitle, RowTitle } from '#ui/components/text.tsx';
 import { formatFingerprint } from '../certificate-text.ts';
 import { SigningRequest } from '../signing-request.tsx';
 import { CapabilitiesCard } from './capabilities-card.tsx';
@@ -64,7 +64,7 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
           {t('firstUse.notice')}
         </Notice>
       )}
-      <Facts certificate={certificate} />
+      <Properties certificate={certificate} />
       {isOwnSmime && can('authorities.requestForPerson') && (
         <Group>
           <SigningRequest address={certificate.addresses[0]} />
@@ -84,53 +84,56 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
   );
 }
 
-function Facts({ certificate: c }: { certificate: CertificateDetail }) {
+function Properties({ certificate: cert }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
-  const item = (label: string, value: React.ReactNode) => (
-    <Fact label={t(`certificate.${label}`)}>{value}</Fact>
+  const renderItem = (label: string, value: React.ReactNode) => (
+    <DataListEntry label={t(`certificate.${label}`)}>{value}</DataListEntry>
   );
   return (
     <Surface>
       <Group justify="space-between" mb="sm">
-        <ItemTitle>{c.name}</ItemTitle>
-        <CertificateState row={c} />
+        <ItemTitle>{cert.name}</ItemTitle>
+        <CertificateState row={cert} />
       </Group>
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing={{ base: 4, md: 'xl' }}>
         <DataList labelWidth={130}>
-          {item('kind', t(`certificateKind.${c.kind}`))}
-          {item('technology', t(`technology.${c.technology}`))}
-          {item(
+          {renderItem('kind', t(`certificateKind.${cert.kind}`))}
+          {renderItem('technology', t(`technology.${cert.technology}`))}
+          {renderItem(
             'addresses',
-            c.addresses.length === 0
+            cert.addresses.length === 0
               ? '–'
-              : c.addresses.map((address) => (
+              : cert.addresses.map((address) => (
                   <div key={address}>
                     <AddressLink address={address} />
                   </div>
                 )),
           )}
-          {item('usage', c.usage.map((use) => t(`usage.${use}`)).join(', '))}
-          {item('algorithm', c.algorithm)}
+          {renderItem('usage', cert.usage.map((usage) => t(`usage.${usage}`)).join(', '))}
+          {renderItem('algorithm', cert.algorithm)}
         </DataList>
         <DataList labelWidth={130}>
-          {item('from', formatDate(c.notBeforeMs))}
-          {item('until', c.notAfterMs === null ? t('certificates.noEnd') : formatDate(c.notAfterMs))}
-          {item('issuer', c.issuer || '–')}
-          {item('trust', t(`trust.${c.trust}`))}
-          {item('origin', t(`origin.${c.isAutocrypt ? 'autocrypt' : c.origin}`))}
-          {c.importedAtMs !== null && item('since', formatDate(c.importedAtMs))}
+          {renderItem('from', formatDate(cert.notBeforeMs))}
+          {renderItem(
+            'until',
+            cert.notAfterMs === null ? t('certificates.noEnd') : formatDate(cert.notAfterMs),
+          )}
+          {renderItem('issuer', cert.issuer || '–')}
+          {renderItem('trust', t(`trust.${cert.trust}`))}
+          {renderItem('origin', t(`origin.${cert.isAutocrypt ? 'autocrypt' : cert.origin}`))}
+          {cert.importedAtMs !== null && renderItem('since', formatDate(cert.importedAtMs))}
         </DataList>
       </SimpleGrid>
       <DataList labelWidth={130} mt="xs">
-        {item('subject', c.subject)}
-        {c.serial !== '' && item('serial', <code>{c.serial}</code>)}
-        {item('fingerprint', <code>{formatFingerprint(c.fingerprint)}</code>)}
-        {c.revokedAtMs !== null &&
-          item(
+        {renderItem('subject', cert.subject)}
+        {cert.serial !== '' && renderItem('serial', <code>{cert.serial}</code>)}
+        {renderItem('fingerprint', <code>{formatFingerprint(cert.fingerprint)}</code>)}
+        {cert.revokedAtMs !== null &&
+          renderItem(
             'revokedAt',
-            `${formatDateTime(c.revokedAtMs)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
+            `${formatDateTime(cert.revokedAtMs)} (${t(`revocation.${cert.revocationReason}`, cert.revocationReason)})`,
           )}
-        {c.revocationAtCa && item('revocationAtCa', t(`issuers.atCa.${c.revocationAtCa}`))}
+        {cert.revocationAtCa && renderItem('revocationAtCa', t(`issuers.atCa.${cert.revocationAtCa}`))}
       </DataList>
     </Surface>
   );

@@ -19,7 +19,7 @@ const TONES = {
   firstUse: 'calm',
 } as const;
 
-export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES {
+export function getCertificateState(row: CertificateRow, nowMs: number): keyof typeof TONES {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.trust === 'distrusted') return 'distrusted';
@@ -32,7 +32,7 @@ export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES 
 
 export function CertificateState({ row }: { row: CertificateRow }) {
   const { t } = useTranslation();
-  const state = stateOf(row, viewedNowMs());
+  const state = getCertificateState(row, viewedNowMs());
   if (state === 'expiring' && row.notAfterMs !== null) return <ExpiryBadge atMs={row.notAfterMs} />;
   return <StatusBadge tone={TONES[state]}>{t(`certificateState.${state}`)}</StatusBadge>;
 }

@@ -25,7 +25,7 @@ import { useRestoredState } from '#ui/components/use-restored-state.ts';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { PendingNotice } from '../trust-notices.tsx';
-import { CertificateState, stateOf } from './certificate-state.tsx';
+import { CertificateState, getCertificateState } from './certificate-state.tsx';
 import { SelectionActions } from './selection-actions.tsx';
 
 const KINDS = INPUTS.certificates.list.kind;
@@ -38,11 +38,11 @@ export function CertificatesPage() {
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const [importing, { open, close }] = useDisclosure(false);
-  const [chosenTechnology, setTechnology] = useRestoredState('technology', '');
-  const kind = KINDS.find((one) => one === search.kind) ?? null;
-  const technology = TECHNOLOGIES.find((one) => one === chosenTechnology) ?? null;
+  const [selectedTechnology, setTechnology] = useRestoredState('technology', '');
+  const kind = KINDS.find((candidate) => candidate === search.kind) ?? null;
+  const technology = TECHNOLOGIES.find((candidate) => candidate === selectedTechnology) ?? null;
   const setInUrl = (name: 'search' | 'kind', value: string): void =>
-    void navigate({ search: (old) => ({ ...old, [name]: value || undefined }), replace: true });
+    void navigate({ search: (previous) => ({ ...previous, [name]: value || undefined }), replace: true });
   const importButton = (
     <Button leftSection={<IconUpload size={16} aria-hidden />} onClick={open}>
       {t('certificates.import')}
@@ -71,11 +71,13 @@ export function CertificatesPage() {
         initialSearch={search.search}
         onSearch={(value) => setInUrl('search', value)}
         pageQuery={(request) => trpc.certificates.list.queryOptions({ ...request, kind, technology })}
-        isUnsettled={(row) => row.isBeingChecked === true}
+        isPending={(row) => row.isBeingChecked === true}
         columns={certificateColumns(t)}
         rowKey={(row) => row.id}
-        rowLabel={labelOf(t)}
-        bulkActions={(rows, clear) => <SelectionActions rows={rows} nameOf={labelOf(t)} onDone={clear} />}
+        rowLabel={createRowLabeller(t)}
+        bulkActions={(rows, clear) => (
+          <SelectionActions rows={rows} getName={createRowLabeller(t)} onDone={clear} />
+        )}
         toolbar={
           <>
             <TableFilter
@@ -113,25 +115,25 @@ export function CertificatesPage() {
 /** Exports all search results as one file. */
 function BulkExport({ kind, search }: { kind: 'own' | 'partner'; search: string }) {
   const { t } = useTranslation();
-  const saving = useAction(() =>
+  const download = useAction(() =>
     api.certificates.exportMany.query({ kind, search }).then(saveFile, toastError),
   );
   return (
-    <RowButton leftSection={<IconDownload size={16} aria-hidden />} {...actionProps(saving)}>
+    <RowButton leftSection={<IconDownload size={16} aria-hidden />} {...actionProps(download)}>
       {t('export.many')}
     </RowButton>
   );
 }
 
-const ownerOf = (row: CertificateRow): string => row.addresses[0] ?? shortName(row.name);
+const ownerLabel = (row: CertificateRow): string => row.addresses[0] ?? shortName(row.name);
 
 /** One user has several certificates and keys, which differ in their type and usage. */
-const typeOf = (row: CertificateRow, t: TFunction): string =>
+const typeLabel = (row: CertificateRow, t: TFunction): string =>
   row.kind === 'authority' ? t('certificateType.authority') : t(`certificateType.${row.technology}`);
-const usageOf = (row: CertificateRow, t: TFunction): string =>
-  row.usage.map((use) => t(`usage.${use}`)).join(', ');
-const labelOf = (t: TFunction) => (row: CertificateRow) =>
-  [ownerOf(row), typeOf(row, t), usageOf(row, t)].filter(Boolean).join(', ');
+const usageLabel = (row: CertificateRow, t: TFunction): string =>
+  row.usage.map((usage) => t(`usage.${usage}`)).join(', ');
+const createRowLabeller = (t: TFunction) => (row: CertificateRow) =>
+  [ownerLabel(row), typeLabel(row, t), usageLabel(row, t)].filter(Boolean).join(', ');
 
 const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
   {
@@ -139,11 +141,16 @@ const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
     value: (row) => row.addresses.join(' ') || row.name,
     order: 'address',
     fit: 'truncate',
-    render: (row) => <TextLink {...certificateLink(row.id)}>{ownerOf(row)}</TextLink>,
+    render: (row) => <TextLink {...certificateLink(row.id)}>{ownerLabel(row)}</TextLink>,
   },
   { label: t('list.name'), value: (row) => row.name, hidden: true },
-  { label: t('certificate.technology'), value: (row) => typeOf(row, t), order: 'technology', fit: 'nowrap' },
-  { label: t('certificate.usage'), value: (row) => usageOf(row, t), fit: 'nowrap' },
+  {
+    label: t('certificate.technology'),
+    value: (row) => typeLabel(row, t),
+    order: 'technology',
+    fit: 'nowrap',
+  },
+  { label: t('certificate.usage'), value: (row) => usageLabel(row, t), fit: 'nowrap' },
   {
     label: t('certificate.kind'),
     value: (row) => t(`certificateKind.${row.kind}`),
@@ -169,7 +176,7 @@ const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
   },
   {
     label: t('list.state'),
-    value: (row) => t(`certificateState.${stateOf(row, viewedNowMs())}`),
+    value: (row) => t(`certificateState.${getCertificateState(row, viewedNowMs())}`),
     render: (row) => <CertificateState row={row} />,
   },
   { label: t('list.id'), value: (row) => row.id, hidden: true },

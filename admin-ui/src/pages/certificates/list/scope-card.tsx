@@ -81,7 +81,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
   const { t } = useTranslation();
   const form = useForm({ to: '', mark: edit.kind === 'tags' ? edit.mark : '+' });
   const { to, mark: separator } = form.values;
-  const change = async (reason: string): Promise<void> => {
+  const save = async (reason: string): Promise<void> => {
     if (edit.kind === 'assign') await api.certificates.assign.mutate({ id, to: to.trim(), reason });
     if (edit.kind === 'unassign') await api.certificates.unassign.mutate({ id, to: edit.to, reason });
     if (edit.kind === 'tags')
@@ -96,7 +96,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
       action={t('reach.save')}
       blocked={edit.kind === 'assign' && to.trim() === ''}
       onClose={onClose}
-      onConfirm={change}
+      onConfirm={save}
       success={t('reach.done')}
       invalidates={CERTIFICATE_QUERIES}
     >

@@ -13,7 +13,7 @@ import { useMayChange } from '../use-may-change.ts';
 
 interface SelectionProps {
   readonly rows: readonly CertificateRow[];
-  nameOf(row: CertificateRow): string;
+  getName(row: CertificateRow): string;
   onDone(): void;
 }
 
@@ -37,24 +37,24 @@ async function exportRows(rows: readonly CertificateRow[]): Promise<void> {
     if (parts.length > 0) saveBlob(fileName, new Blob(parts.map(({ base64 }) => atob(base64))));
 }
 
-export function SelectionActions({ rows, nameOf, onDone }: SelectionProps) {
+export function SelectionActions({ rows, getName, onDone }: SelectionProps) {
   const { t } = useTranslation();
   const can = useCan();
   const mayChange = useMayChange();
-  const saving = useAction(() => exportRows(rows).catch(toastError));
-  const changeable = (trust: CertificateRow['trust']) =>
+  const download = useAction(() => exportRows(rows).catch(toastError));
+  const changeableItems = (trust: CertificateRow['trust']) =>
     rows
       .filter((row) => mayChange(row.kind))
       .filter((row) => !row.revoked && row.trust !== trust && !(trust === 'distrusted' && row.kind === 'own'))
-      .map((row) => ({ id: row.id, name: nameOf(row) }));
+      .map((row) => ({ id: row.id, name: getName(row) }));
   return (
     <>
-      {can('certificates.export') && <RowButton {...actionProps(saving)}>{t('export.action')}</RowButton>}
+      {can('certificates.export') && <RowButton {...actionProps(download)}>{t('export.action')}</RowButton>}
       {can('certificates.setTrust') &&
         (['trusted', 'distrusted'] as const).map((trust) => (
           <BulkTrustButton
             key={trust}
-            items={changeable(trust)}
+            items={changeableItems(trust)}
             trust={trust}
             procedure={api.certificates.setTrust}
             onDone={onDone}

@@ -34,9 +34,9 @@ export function RecoveryPage() {
   const { t } = useTranslation();
   const { address } = route.useSearch();
   const navigate = route.useNavigate();
-  const form = useForm({ typed: address ?? '' });
-  const find = form.onSubmit(() => {
-    void navigate({ search: { address: form.values.typed.trim() || undefined } });
+  const form = useForm({ address: address ?? '' });
+  const submit = form.onSubmit(() => {
+    void navigate({ search: { address: form.values.address.trim() || undefined } });
   });
   return (
     <>
@@ -45,7 +45,7 @@ export function RecoveryPage() {
         lead={<TextLink to="/certificates">← {t('certificate.back')}</TextLink>}
       />
       <Text>{t('recovery.lead')}</Text>
-      <InlineForm onSubmit={find} gap="md">
+      <InlineForm onSubmit={submit} gap="md">
         <TextInput
           flex={1}
           miw={220}
@@ -53,7 +53,7 @@ export function RecoveryPage() {
           type="email"
           label={t('recovery.whose')}
           placeholder="anna@example.org"
-          {...form.field('typed')}
+          {...form.field('address')}
           required
         />
         <Button type="submit">{t('recovery.find')}</Button>
@@ -74,7 +74,7 @@ function RecoverableKeys({ address }: { address: string }) {
   return (
     <QueryResult query={query}>
       {(keys) => {
-        const chosen = keys.filter(isSelected);
+        const selected = keys.filter(isSelected);
         return (
           <Stack gap="md">
             <DataTable<RecoverableKey>
@@ -112,7 +112,7 @@ function RecoverableKeys({ address }: { address: string }) {
                   (row) => t(`recovery.state.${row.state}`),
                   (row) => TONES[row.state],
                 ),
-                { label: t('list.details'), value: (row) => notesOf(row, t), width: '30%' },
+                { label: t('list.details'), value: (row) => formatNotes(row, t), width: '30%' },
               ]}
               rowKey={(row) => row.keyId}
               empty={<EmptyList icon={IconKeyOff} topic="recovery.none" />}
@@ -121,10 +121,10 @@ function RecoverableKeys({ address }: { address: string }) {
               <Group>
                 <Button
                   leftSection={<IconKey size={16} aria-hidden />}
-                  disabled={chosen.length === 0}
+                  disabled={selected.length === 0}
                   onClick={() => setSaving(true)}
                 >
-                  {t('recovery.save', { count: chosen.length })}
+                  {t('recovery.save', { count: selected.length })}
                 </Button>
               </Group>
             )}
@@ -132,12 +132,12 @@ function RecoverableKeys({ address }: { address: string }) {
               opened={saving}
               title={t('recovery.saveTitle')}
               explanation={t('recovery.saveText', { address })}
-              about={chosen.map(({ id }) => id).join(', ')}
+              keyIds={selected.map(({ id }) => id).join(', ')}
               onClose={() => setSaving(false)}
               onSave={(password, reason) =>
                 api.certificates.recover.mutate({
                   address,
-                  keyIds: chosen.map(({ keyId }) => keyId),
+                  keyIds: selected.map(({ keyId }) => keyId),
                   password,
                   reason,
                 })
@@ -150,7 +150,7 @@ function RecoverableKeys({ address }: { address: string }) {
   );
 }
 
-function notesOf({ reach, alsoFor }: RecoverableKey, t: TFunction): string {
+function formatNotes({ reach, alsoFor }: RecoverableKey, t: TFunction): string {
   const notes = [
     reach === 'domain' && t('recovery.ofDomain'),
     reach === 'address' && t('recovery.assigned'),

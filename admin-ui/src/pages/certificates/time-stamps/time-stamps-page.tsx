@@ -30,7 +30,7 @@ export function TimeStampsPage() {
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const query = useQuery(trpc.timeStamps.servers.queryOptions());
   const test = useAction((url: string) => api.timeStamps.try.mutate({ url }));
-  const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
+  const addButton = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
   const rowButtons = (row: TimeStampServerRow): RowButtonSpec[] => [
     {
       label: t('timeStamps.try'),
@@ -59,7 +59,7 @@ export function TimeStampsPage() {
       <PageHeader
         title={t('timeStamps.title')}
         lead={t('timeStamps.lead')}
-        actions={can('timeStamps.set') ? add : undefined}
+        actions={can('timeStamps.set') ? addButton : undefined}
       />
       <QueryResult query={query}>
         {(servers) => (
@@ -89,7 +89,7 @@ export function TimeStampsPage() {
                 <EmptyList
                   icon={IconClockCheck}
                   topic="timeStamps.none"
-                  action={can('timeStamps.set') ? add : undefined}
+                  action={can('timeStamps.set') ? addButton : undefined}
                 />
               }
             />
@@ -108,7 +108,7 @@ export function TimeStampsPage() {
           </Stack>
         )}
       </QueryResult>
-      {can('checkpointStamps.state') && <LogStampsCard />}
+      {can('checkpointStamps.state') && <LogTimestampsCard />}
       {editing !== null && (
         <TimeStampServerDialog server={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
@@ -193,7 +193,7 @@ const INTERVALS_MINUTES = [OFF, 10, MINUTES_PER_HOUR, 24 * MINUTES_PER_HOUR];
 const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
 
 /** Timestamping of the event log: the interval, the latest timestamp and any failure. */
-function LogStampsCard() {
+function LogTimestampsCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [selectedMinutes, setSelectedMinutes] = useState<number | null>(null);
@@ -207,7 +207,7 @@ function LogStampsCard() {
       ? t('logStamps.hours', { hours: minutes / MINUTES_PER_HOUR })
       : t('logStamps.minutes', { minutes });
   };
-  const choose = async (reason: string): Promise<void> => {
+  const saveInterval = async (reason: string): Promise<void> => {
     await api.checkpointStamps.choose.mutate({ everyMinutes: selectedMinutes || null, reason });
     await query.refetch();
   };
@@ -240,14 +240,14 @@ function LogStampsCard() {
         explanation={t('logStamps.ask')}
         action={t('logStamps.save')}
         onClose={() => setSelectedMinutes(null)}
-        onConfirm={choose}
+        onConfirm={saveInterval}
       >
         <SelectField
           label={t('logStamps.howOften')}
           value={String(selectedMinutes ?? OFF)}
-          data={[...new Set([...INTERVALS_MINUTES, currentMinutes])].map((one) => ({
-            value: String(one),
-            label: formatInterval(one),
+          data={[...new Set([...INTERVALS_MINUTES, currentMinutes])].map((minutes) => ({
+            value: String(minutes),
+            label: formatInterval(minutes),
           }))}
           onChange={(choice) => setSelectedMinutes(Number(choice))}
         />

@@ -50,7 +50,7 @@ export function trustColumn(t: TFunction): Column<{ state: keyof typeof STATE_TO
 }
 
 const DECISIONS = ['trusted', 'distrusted'] as const;
-const allows = ({ state }: Root, trust: (typeof DECISIONS)[number]): boolean =>
+const canChangeTrust = ({ state }: Root, trust: (typeof DECISIONS)[number]): boolean =>
   state !== trust && ['pending', 'trusted', 'distrusted'].includes(state);
 
 /** Roots that need a decision come first, then the exceptions. */
@@ -137,7 +137,7 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
           DECISIONS.map(
             (trust) =>
               canDecide &&
-              allows(row, trust) && (
+              canChangeTrust(row, trust) && (
                 <TrustButton
                   key={trust}
                   id={row.id}
@@ -156,7 +156,7 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
               <BulkTrustButton
                 key={trust}
                 items={selected
-                  .filter((row) => allows(row, trust))
+                  .filter((row) => canChangeTrust(row, trust))
                   .map(({ id, subject }) => ({ id, name: subject }))}
                 trust={trust}
                 procedure={procedure}

@@ -55,21 +55,23 @@ export function UpdateDialog({ purpose, canDownload, onClose }: UpdateDialogProp
   const { t } = useTranslation();
   const [file, setFile] = useState<File | null>(null);
   const [force, setForce] = useState(false);
-  const source = async () =>
+  const readSource = async () =>
     file
       ? {
           purpose,
           file: { name: file.name, base64: await fileAsBase64(file), modifiedAtMs: file.lastModified },
         }
       : { purpose };
-  const preview = useAction(async () => api.publicRoots.update.mutate({ ...(await source()), dryRun: true }));
+  const preview = useAction(async () =>
+    api.publicRoots.update.mutate({ ...(await readSource()), dryRun: true }),
+  );
   const { concerns = [], digest: expected } = preview.data ?? {};
   const apply = async (reason: string): Promise<void> => {
-    const result = await api.publicRoots.update.mutate({ ...(await source()), expected, force, reason });
+    const result = await api.publicRoots.update.mutate({ ...(await readSource()), expected, force, reason });
     if (!result.applied) throw new TextError(`publicRoots.concern.${result.concerns[0]}`);
   };
-  const choose = (chosen: File | null): void => {
-    setFile(chosen);
+  const selectFile = (selected: File | null): void => {
+    setFile(selected);
     setForce(false);
     preview.reset();
   };
@@ -88,7 +90,7 @@ export function UpdateDialog({ purpose, canDownload, onClose }: UpdateDialogProp
         description={canDownload ? t('publicRoots.update.orDownload') : undefined}
         accept=".csv,.txt"
         value={file}
-        onChange={choose}
+        onChange={selectFile}
         clearable
       />
       <Group>
@@ -116,11 +118,11 @@ export function UpdateDialog({ purpose, canDownload, onClose }: UpdateDialogProp
 
 export function HistoryCard({ purpose }: { purpose: RootPurpose }) {
   const { t } = useTranslation();
-  const [openAt, setOpenAt] = useState<string>();
+  const [openPosition, setOpenPosition] = useState<string>();
   const { data = [], error } = useQuery(trpc.publicRoots.history.queryOptions({ purpose }));
   const title = t('publicRoots.history');
   if (data.length === 0) return <LoadFailure title={title} error={error} />;
-  const open = data.find(({ position }) => position === openAt);
+  const openRow = data.find(({ position }) => position === openPosition);
   return (
     <>
       <DataTable
@@ -135,15 +137,15 @@ export function HistoryCard({ purpose }: { purpose: RootPurpose }) {
           { label: t('publicRoots.changes'), value: (row) => row.changes.length, fit: 'number' },
         ]}
         rowKey={(row) => row.position}
-        onOpen={(row) => setOpenAt(row.position)}
-        openKey={openAt}
+        onOpen={(row) => setOpenPosition(row.position)}
+        openKey={openPosition}
       />
-      {open && (
+      {openRow && (
         <SidePanel
-          title={`${open.origin.name}, ${formatDateTime(open.atMs)}`}
-          onClose={() => setOpenAt(undefined)}
+          title={`${openRow.origin.name}, ${formatDateTime(openRow.atMs)}`}
+          onClose={() => setOpenPosition(undefined)}
         >
-          <Changes changes={open.changes} />
+          <Changes changes={openRow.changes} />
         </SidePanel>
       )}
     </>

@@ -14,7 +14,7 @@ import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
-import { Fact, Hint } from '#ui/components/text.tsx';
+import { DataListEntry, Hint } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { BulkTrustButton, Fingerprint, TrustButton } from '../trust-button.tsx';
 
@@ -26,9 +26,9 @@ export function UndecidedCard() {
   const [openId, setOpenId] = useState<string>();
   const { data, error } = useQuery(trpc.authorities.undecided.queryOptions());
   if (!data?.length) return <LoadFailure title={t('undecided.title')} error={error} />;
-  const open = data.find(({ id }) => id === openId);
+  const openRow = data.find(({ id }) => id === openId);
   const procedure = api.authorities.decide;
-  const buttons = ({ id, name }: UndecidedAuthority) =>
+  const renderButtons = ({ id, name }: UndecidedAuthority) =>
     canDecide &&
     DECISIONS.map((trust) => <TrustButton key={trust} {...{ id, name, trust, procedure }} isPending />);
   return (
@@ -50,7 +50,7 @@ export function UndecidedCard() {
         rowKey={(row) => row.id}
         onOpen={(row) => setOpenId(row.id)}
         openKey={openId}
-        rowActions={buttons}
+        rowActions={renderButtons}
         bulkActions={
           canDecide &&
           ((items, onDone) =>
@@ -59,10 +59,10 @@ export function UndecidedCard() {
             )))
         }
       />
-      {open && (
-        <SidePanel title={shortName(open.name)} onClose={() => setOpenId(undefined)}>
-          <Details row={open} />
-          <Group gap="xs">{buttons(open)}</Group>
+      {openRow && (
+        <SidePanel title={shortName(openRow.name)} onClose={() => setOpenId(undefined)}>
+          <Details row={openRow} />
+          <Group gap="xs">{renderButtons(openRow)}</Group>
         </SidePanel>
       )}
     </Surface>
@@ -73,29 +73,29 @@ function Details({ row }: { row: UndecidedAuthority }) {
   const { t } = useTranslation();
   return (
     <DataList labelWidth={140}>
-      <Fact label={t('certificate.subject')}>{row.name}</Fact>
-      <Fact label={t('certificate.issuer')}>
+      <DataListEntry label={t('certificate.subject')}>{row.name}</DataListEntry>
+      <DataListEntry label={t('certificate.issuer')}>
         {row.issuer === row.name ? t('authorities.root') : row.issuer}
-      </Fact>
-      <Fact label={t('certificate.from')}>
+      </DataListEntry>
+      <DataListEntry label={t('certificate.from')}>
         <Time atMs={row.notBeforeMs} dateOnly />
-      </Fact>
-      <Fact label={t('certificate.until')}>
+      </DataListEntry>
+      <DataListEntry label={t('certificate.until')}>
         <Time atMs={row.notAfterMs} dateOnly />
-      </Fact>
-      <Fact label={t('certificate.fingerprint')}>
+      </DataListEntry>
+      <DataListEntry label={t('certificate.fingerprint')}>
         <Fingerprint id={row.id} />
-      </Fact>
-      <Fact label={t('undecided.firstSeen')}>
+      </DataListEntry>
+      <DataListEntry label={t('undecided.firstSeen')}>
         <Time atMs={row.firstAtMs} />
-      </Fact>
-      <Fact label={t('undecided.usedBy')}>
+      </DataListEntry>
+      <DataListEntry label={t('undecided.usedBy')}>
         {row.addresses.map((address) => (
           <div key={address}>
             <AddressLink address={address} />
           </div>
         ))}
-      </Fact>
+      </DataListEntry>
     </DataList>
   );
 }

@@ -22,14 +22,17 @@ export function CloudPage() {
   const navigate = useNavigate();
   const [adding, setAdding] = useState(false);
   const query = useQuery(trpc.cloud.list.queryOptions());
-  const add = can('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
-  const stateOf = ({ returns }: CloudServerRow): string => t(returns ? 'cloud.inUse' : 'cloud.beingSetUp');
+  const addButton = can('cloud.add') && (
+    <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>
+  );
+  const stateLabel = ({ returns: hasReturnRoute }: CloudServerRow): string =>
+    t(hasReturnRoute ? 'cloud.inUse' : 'cloud.beingSetUp');
   return (
     <>
       <PageHeader
         title={t('cloud.title')}
         lead={t('cloud.lead')}
-        actions={query.data && query.data.length > 0 && add}
+        actions={query.data && query.data.length > 0 && addButton}
       />
       <QueryResult query={query}>
         {(servers) => (
@@ -55,13 +58,13 @@ export function CloudPage() {
               { label: t('nav.page.domains'), value: ({ settings }) => settings.domains.join(', ') },
               {
                 label: t('list.state'),
-                value: stateOf,
+                value: stateLabel,
                 render: (row) => (
-                  <StatusBadge tone={row.returns ? 'good' : 'calm'}>{stateOf(row)}</StatusBadge>
+                  <StatusBadge tone={row.returns ? 'good' : 'calm'}>{stateLabel(row)}</StatusBadge>
                 ),
               },
             ]}
-            empty={<EmptyList icon={IconCloud} topic="cloud.none" action={add} />}
+            empty={<EmptyList icon={IconCloud} topic="cloud.none" action={addButton} />}
           />
         )}
       </QueryResult>

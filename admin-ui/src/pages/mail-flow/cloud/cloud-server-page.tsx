@@ -23,7 +23,7 @@ import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
-import { BounceStep, MailInStep, MailOutStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
+import { BounceStep, InboundTestStep, OutboundTestStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
 import { CertificateStep, ExchangeStep, GoogleStep } from './provider-steps.tsx';
 
 const route = getRouteApi('/mail-flow/cloud/$name');
@@ -32,9 +32,9 @@ export function CloudServerPage() {
   const { t } = useTranslation();
   const can = useCan();
   const { name } = route.useParams();
-  const [changing, setChanging] = useState(false);
+  const [editing, setEditing] = useState(false);
   const query = useQuery(trpc.cloud.list.queryOptions());
-  const server = query.data?.find((secretUse) => secretUse.name === name);
+  const server = query.data?.find((row) => row.name === name);
   if (query.data && !server) return <Navigate to="/mail-flow/cloud" replace />;
   return (
     <>
@@ -44,13 +44,13 @@ export function CloudServerPage() {
         actions={
           server &&
           can('cloud.change') && (
-            <SecondaryButton onClick={() => setChanging(true)}>{t('cloud.change')}</SecondaryButton>
+            <SecondaryButton onClick={() => setEditing(true)}>{t('cloud.change')}</SecondaryButton>
           )
         }
       />
       <QueryResult query={query}>{() => server && <Steps server={server} />}</QueryResult>
-      {changing && server && (
-        <CloudDialog server={server} onClose={() => setChanging(false)} onDone={() => setChanging(false)} />
+      {editing && server && (
+        <CloudDialog server={server} onClose={() => setEditing(false)} onDone={() => setEditing(false)} />
       )}
     </>
   );
@@ -66,17 +66,17 @@ function Steps({ server }: { server: CloudServerRow }) {
         const stepProps = { server, guide };
         const steps = [
           ...(isExchange ? [CertificateStep, ExchangeStep] : [GoogleStep]),
-          MailOutStep,
+          OutboundTestStep,
           BounceStep,
           ReturnStep,
-          MailInStep,
+          InboundTestStep,
           StartStep,
         ];
         return (
           <Stack gap="md">
-            {steps.map((Step, at) => (
+            {steps.map((Step, index) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: the steps never change order.
-              <Step key={at} number={at + 1} {...stepProps} />
+              <Step key={index} number={index + 1} {...stepProps} />
             ))}
             <SecretsCard server={server} />
             <DisconnectCard {...stepProps} />
@@ -100,7 +100,7 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
       <BodyText>{t(`cloud.end.${settings.kind}`)}</BodyText>
       {isExchange && <Commands lines={[file, `${file} -Finish`]} />}
       <Group gap="sm">
-        {isExchange && <ScriptButton name={name} what="undo" disabled={guide.certificateName === null} />}
+        {isExchange && <ScriptButton name={name} script="undo" disabled={guide.certificateName === null} />}
         <ReasonButton
           button={<Button color="red.9">{t('cloud.end.remove')}</Button>}
           title={t('cloud.end.remove')}
@@ -127,14 +127,18 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
   const { t } = useTranslation();
   const { name, settings, oldWords: usesWithOldSecret } = server;
   const can = useCan();
-  const [use, setUse] = useState<SecretUse | null>(null);
+  const [selectedUse, setSelectedUse] = useState<SecretUse | null>(null);
   const secrets = useMutation({ mutationFn: () => api.cloud.words.mutate({ name }), gcTime: 0 });
   if (!can('cloud.changeWord')) return null;
-  const hasOldSecret = use !== null && usesWithOldSecret.includes(use);
+  const hasOldSecret = selectedUse !== null && usesWithOldSecret.includes(selectedUse);
   const actionLabel = t(hasOldSecret ? 'cloud.words.drop' : 'cloud.words.change');
   const confirm = async (reason: string): Promise<void> => {
-    if (use === null) return;
-    await (hasOldSecret ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({ name, use, reason });
+    if (selectedUse === null) return;
+    await (hasOldSecret ? api.cloud.dropOldWord : api.cloud.changeWord).mutate({
+      name,
+      use: selectedUse,
+      reason,
+    });
     secrets.reset();
   };
   return (
@@ -146,7 +150,7 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
             <BodyText>{t(`cloud.words.${secretUse}`)}</BodyText>
             {secrets.data && <RevealedSecret password={secrets.data[secretUse]} />}
           </Stack>
-          <RowButton onClick={() => setUse(secretUse)}>
+          <RowButton onClick={() => setSelectedUse(secretUse)}>
             {t(usesWithOldSecret.includes(secretUse) ? 'cloud.words.drop' : 'cloud.words.change')}
           </RowButton>
         </Group>
@@ -164,11 +168,11 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
       <ErrorNotice error={secrets.error} />
       <ReasonDialog
         needsReason={false}
-        opened={use !== null}
+        opened={selectedUse !== null}
         title={actionLabel}
         explanation={t(hasOldSecret ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}
         dangerous={hasOldSecret}
-        onClose={() => setUse(null)}
+        onClose={() => setSelectedUse(null)}
         onConfirm={confirm}
         invalidates={CLOUD_QUERIES}
       />

@@ -23,7 +23,7 @@ interface CloudStepProps {
   readonly number: number;
   readonly title: string;
   readonly text: ReactNode;
-  /** Null if the gateway cannot tell. */
+  /** Null if the gateway cannot determine this. */
   readonly done: boolean | null;
   readonly children?: ReactNode;
 }
@@ -44,12 +44,12 @@ export function CloudStep({ number, title, text, done, children }: CloudStepProp
 
 interface ScriptButtonProps {
   readonly name: string;
-  readonly what: 'connect' | 'undo';
+  readonly script: 'connect' | 'undo';
   readonly disabled?: boolean;
 }
 
 /** Downloads a script for Exchange Online. */
-export function ScriptButton({ name, what: script, disabled = false }: ScriptButtonProps) {
+export function ScriptButton({ name, script, disabled = false }: ScriptButtonProps) {
   const { t } = useTranslation();
   const download = useMutation({
     async mutationFn() {

@@ -22,7 +22,7 @@ import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 
-type TestMail = 'out' | 'in';
+type TestDirection = 'out' | 'in';
 
 const POLL_MS = 3_000;
 const LOOKBACK_MS = 10 * 60_000; // The operator may send the message before opening this step.
@@ -41,11 +41,11 @@ const TONES = {
 
 const PENDING_STATES: ReadonlySet<string> = new Set(['nothing', 'on-its-way', 'waits']);
 
-export const MailOutStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
-export const MailInStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
+export const OutboundTestStep = (props: StepProps) => <MailTestStep {...props} test="out" />;
+export const InboundTestStep = (props: StepProps) => <MailTestStep {...props} test="in" />;
 
 /** Tests mail flow with a real message: the operator sends it and sees the result here. */
-function MailTestStep({ number, server, guide, test }: StepProps & { test: TestMail }) {
+function MailTestStep({ number, server, guide, test }: StepProps & { test: TestDirection }) {
   const { t } = useTranslation();
   const form = useForm({ address: '' });
   const [search, setSearch] = useState<{ address: string; sinceMs: number } | null>(null);
@@ -82,7 +82,7 @@ function MailTestStep({ number, server, guide, test }: StepProps & { test: TestM
 
 interface TestResultProps {
   readonly name: string;
-  readonly test: TestMail;
+  readonly test: TestDirection;
   readonly address: string;
   readonly sinceMs: number;
   readonly isRecorded: boolean;
@@ -99,15 +99,15 @@ function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProp
       },
     ),
   );
-  const { mutate: record, error } = useAction(() => api.cloud.checkArrival.mutate({ name }), {
+  const { mutate: recordArrival, error } = useAction(() => api.cloud.checkArrival.mutate({ name }), {
     invalidates: CLOUD_QUERIES,
   });
   const state = query.data?.state ?? 'nothing';
   const isAuthenticated = test === 'out' && state !== 'nothing' && state !== 'not-proven';
   const shouldRecord = isAuthenticated && !isRecorded && can('cloud.checkArrival');
   useEffect(() => {
-    if (shouldRecord) record();
-  }, [shouldRecord, record]);
+    if (shouldRecord) recordArrival();
+  }, [shouldRecord, recordArrival]);
   return (
     <>
       <ErrorNotice error={query.error ?? error} />
@@ -116,7 +116,7 @@ function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProp
   );
 }
 
-function FindingNotice({ finding, test }: { finding: TestFinding; test: TestMail }) {
+function FindingNotice({ finding, test }: { finding: TestFinding; test: TestDirection }) {
   const { t } = useTranslation();
   const { state, spoolId, host, answer: reply, hint } = finding;
   const dependsOnDirection = state === 'nothing' || state === 'passed';

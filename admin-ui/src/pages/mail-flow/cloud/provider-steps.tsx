@@ -20,7 +20,7 @@ import { actionProps, CopyTextButton } from '#ui/components/buttons.tsx';
 import { fileAsText } from '#ui/components/files.ts';
 import { formatDate } from '#ui/components/format.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
-import { BodyText, Fact, Hint, LongText } from '#ui/components/text.tsx';
+import { BodyText, DataListEntry, Hint, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 
@@ -43,7 +43,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
         </BodyText>
       )}
       {can('cloudGuide.script') && (
-        <ScriptButton name={name} what="connect" disabled={certificateName === null} />
+        <ScriptButton name={name} script="connect" disabled={certificateName === null} />
       )}
       <BodyText>{t('cloud.exchange.run')}</BodyText>
       <Commands
@@ -73,7 +73,7 @@ export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
 export function CertificateStep({ number, server: { name, certificate } }: StepProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const set = useAction(
+  const upload = useAction(
     async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await fileAsText(file) }),
     { invalidates: CLOUD_QUERIES },
   );
@@ -94,16 +94,16 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
       )}
       {can('cloud.setCertificate') && (
         <Group gap="sm">
-          <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && set.mutate(file)}>
+          <FileButton accept=".pem,.crt,.txt" onChange={(file) => file && upload.mutate(file)}>
             {(props) => (
-              <Button {...props} variant={certificate ? 'default' : 'filled'} loading={set.isPending}>
+              <Button {...props} variant={certificate ? 'default' : 'filled'} loading={upload.isPending}>
                 {t(certificate ? 'cloud.certificate.replace' : 'cloud.certificate.choose')}
               </Button>
             )}
           </FileButton>
         </Group>
       )}
-      <ErrorNotice error={set.error} />
+      <ErrorNotice error={upload.error} />
     </CloudStep>
   );
 }
@@ -140,9 +140,9 @@ function Settings({ step: { id, place: menuPath, fields } }: { step: GoogleSetti
       <DataList labelWidth={230}>
         {fields.map(({ label, value, copies: isCopyable }, position) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: Fields repeat, and their order is fixed.
-          <Fact key={position} label={label}>
+          <DataListEntry key={position} label={label}>
             {isCopyable ? <CopyableValue value={value} /> : value}
-          </Fact>
+          </DataListEntry>
         ))}
       </DataList>
     </Stack>

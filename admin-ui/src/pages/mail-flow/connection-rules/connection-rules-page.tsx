@@ -88,8 +88,8 @@ function TestCard({ listeners }: { listeners: readonly string[] }) {
         </Group>
         <ErrorNotice error={test.error} />
         <div role="status">
-          {test.data?.map((answer) => (
-            <TestResult key={answer.listener} answer={answer} />
+          {test.data?.map((result) => (
+            <TestResult key={result.listener} result={result} />
           ))}
         </div>
       </StackForm>
@@ -97,7 +97,7 @@ function TestCard({ listeners }: { listeners: readonly string[] }) {
   );
 }
 
-function TestResult({ answer: { listener, rule, steps, dns } }: { answer: RulesTestResult }) {
+function TestResult({ result: { listener, rule, steps, dns } }: { result: RulesTestResult }) {
   const { t } = useTranslation();
   return (
     <Stack gap={2} mb="sm">

@@ -1,4 +1,4 @@
-/** The order of connection rules, of which only the first match applies. Pure. */
+/** Orders connection rules. Only the first matching rule applies. */
 
 const CONDITIONS = ['peers', 'listeners', 'localAddresses', 'localPorts'] as const;
 
@@ -7,22 +7,22 @@ type Conditions = {
 };
 
 /** The address family and the bits of the prefix. Null if the text is not an address or a range. */
-function prefixOf(range: string): string | null {
+function toPrefixBits(range: string): string | null {
   const [address = '', length] = range.split('/');
-  const bits = (parts: readonly string[], radix: number, width: number): string =>
+  const toBits = (parts: readonly string[], radix: number, width: number): string =>
     parts
       .map((part) => Number.parseInt(part, radix).toString(2).padStart(width, '0'))
       .join('')
       .slice(0, Number(length ?? 128));
-  if (/^\d+(?:\.\d+){3}$/.test(address)) return `4:${bits(address.split('.'), 10, 8)}`;
+  if (/^\d+(?:\.\d+){3}$/.test(address)) return `4:${toBits(address.split('.'), 10, 8)}`;
   if (!URL.canParse(`http://[${address}]/`)) return null;
   const halves = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
   const [head = [], tail = []] = halves.map((half) => half.split(':').filter(Boolean));
-  return `6:${bits([...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail], 16, 16)}`;
+  return `6:${toBits([...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail], 16, 16)}`;
 }
 
 function contains(wider: string | number, item: string | number): boolean {
-  const [outer, inner] = [prefixOf(String(wider)), prefixOf(String(item))];
+  const [outer, inner] = [toPrefixBits(String(wider)), toPrefixBits(String(item))];
   return outer && inner ? inner.startsWith(outer) : wider === item;
 }
 
@@ -30,16 +30,16 @@ function contains(wider: string | number, item: string | number): boolean {
 export const shadows = (earlier: Conditions, rule: Conditions): boolean =>
   CONDITIONS.every((key) => {
     const wider = earlier[key];
-    return wider === undefined || rule[key]?.every((item) => wider.some((one) => contains(one, item)));
+    return wider === undefined || rule[key]?.every((item) => wider.some((range) => contains(range, item)));
   });
 
-/** Ahead of the rules that would hide it. A rule for particular clients goes first, but behind those for fewer of them. */
-export function positionOf(rule: Conditions, others: readonly Conditions[]): number {
-  const hiding = others.findIndex((other) => shadows(other, rule));
-  const ahead = hiding < 0 ? others : others.slice(0, hiding);
+/** Places a rule before any rule that would shadow it. A client-specific rule goes first, after narrower ones. */
+export function findInsertPosition(rule: Conditions, others: readonly Conditions[]): number {
+  const shadowingIndex = others.findIndex((other) => shadows(other, rule));
+  const candidates = shadowingIndex < 0 ? others : others.slice(0, shadowingIndex);
   const { peers } = rule;
-  if (!peers) return ahead.length;
+  if (!peers) return candidates.length;
   const isNarrower = (item: string | number): boolean =>
     peers.some((range) => contains(range, item) && !contains(item, range));
-  return ahead.findLastIndex((other) => other.peers?.some(isNarrower)) + 1;
+  return candidates.findLastIndex((other) => other.peers?.some(isNarrower)) + 1;
 }

@@ -17,13 +17,13 @@ import { StatusBadge } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
-import { positionOf, shadows } from './rule-order.ts';
+import { findInsertPosition, shadows } from './rule-order.ts';
 
-const advanced = (path: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({
+const advancedField = (path: string, kind: Field['kind'], options: Partial<Field> = {}): Field => ({
   path,
   kind,
   isAdvanced: true,
-  ...more,
+  ...options,
 });
 
 const FIELDS: readonly Field[] = [
@@ -33,11 +33,11 @@ const FIELDS: readonly Field[] = [
   { path: 'listeners', kind: 'lines' },
   { path: 'senders.refused', kind: 'lines' },
   { path: 'senders.allowed', kind: 'lines' },
-  advanced('recipients.refused', 'lines'),
-  advanced('recipients.allowed', 'lines'),
-  advanced('tls', 'choice', { choices: ['', 'required'] }),
-  ...['connections', 'mails', 'recipients'].map((what) =>
-    advanced(`perMinute.${what}`, 'number', { max: 1_000_000 }),
+  advancedField('recipients.refused', 'lines'),
+  advancedField('recipients.allowed', 'lines'),
+  advancedField('tls', 'choice', { choices: ['', 'required'] }),
+  ...['connections', 'mails', 'recipients'].map((counter) =>
+    advancedField(`perMinute.${counter}`, 'number', { max: 1_000_000 }),
   ),
 ];
 
@@ -80,14 +80,14 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
       blank: {},
       canEdit,
       isOrdered: true,
-      positionOf,
+      findPosition: findInsertPosition,
     },
-    labelOf: ({ name }) => name,
-    problems(rule, others, _texts, old) {
-      const twin = !old && others.find((other) => shadows(other, rule) && shadows(rule, other));
+    getLabel: ({ name }) => name,
+    problems(rule, others, _texts, previous) {
+      const duplicate = !previous && others.find((other) => shadows(other, rule) && shadows(rule, other));
       return {
         name: others.some(({ name }) => name === rule.name) && t('record.problem.nameTaken'),
-        peers: twin && t('connectionRules.sameClients', { name: twin.name }),
+        peers: duplicate && t('connectionRules.sameClients', { name: duplicate.name }),
         listeners:
           rule.listeners?.some((name) => !listeners.includes(name)) &&
           t('connectionRules.unknownListener', { names: listeners.join(', ') }),
@@ -95,9 +95,9 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
     },
     save: (change) => saveRules(change, version, t),
   };
-  const isUnused = (rule: ConnectionRule): boolean =>
+  const isShadowed = (rule: ConnectionRule): boolean =>
     rules.slice(0, rules.indexOf(rule)).some((earlier) => shadows(earlier, rule));
-  const actionOf = (rule: ConnectionRule): string =>
+  const actionLabel = (rule: ConnectionRule): string =>
     t(`connectionRules.form.choice.connect.${rule.connect ?? 'unset'}`);
   return (
     <>
@@ -111,11 +111,11 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
         columns={[
           {
             label: t('list.name'),
-            value: list.labelOf,
+            value: list.getLabel,
             render: (rule) => (
               <>
                 {rule.name}{' '}
-                {isUnused(rule) && (
+                {isShadowed(rule) && (
                   <StatusBadge tone="bad" wraps>
                     {t('connectionRules.unused')}
                   </StatusBadge>
@@ -126,10 +126,10 @@ export function RulesCard({ state }: { state: ConnectionRulesState }) {
           { label: t('connectionRules.matches'), value: (rule) => describeMatch(rule, t) },
           {
             label: t('connectionRules.form.field.connect'),
-            value: actionOf,
+            value: actionLabel,
             filter: true,
             render: (rule) => (
-              <StatusBadge tone={TONES[rule.connect ?? 'accept']}>{actionOf(rule)}</StatusBadge>
+              <StatusBadge tone={TONES[rule.connect ?? 'accept']}>{actionLabel(rule)}</StatusBadge>
             ),
           },
           { label: t('connectionRules.restrictions'), value: (rule) => describeEffects(rule, t).join(' · ') },
@@ -214,9 +214,9 @@ function CheckResult({ result: { problems, missed: wouldReject } }: { result: Ru
   if (wouldReject.length === 0) return <Notice tone="good">{t('connectionRules.good')}</Notice>;
   return (
     <Notice tone="warn" title={t('connectionRules.missed')}>
-      {wouldReject.map(({ peer, listener, rule, refusal, mails }) => (
+      {wouldReject.map(({ peer, listener, rule, refusal, mails: messageCount }) => (
         <div key={`${peer} ${listener} ${refusal}`}>
-          {t('connectionRules.missedLine', { count: mails, peer, listener, rule, refusal })}
+          {t('connectionRules.missedLine', { count: messageCount, peer, listener, rule, refusal })}
         </div>
       ))}
     </Notice>
@@ -253,8 +253,8 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
       ([check, action]) =>
         `${t(`connectionRules.check.${check as keyof typeof dns}`)}: ${t(`connectionRules.then.${action}`)}`,
     ),
-    ...Object.entries(perMinute).map(([what, count]) =>
-      t(`connectionRules.perMinute.${what as keyof typeof perMinute}`, { count }),
+    ...Object.entries(perMinute).map(([counter, count]) =>
+      t(`connectionRules.perMinute.${counter as keyof typeof perMinute}`, { count }),
     ),
     rule.xclient && t(`connectionRules.xclient.${rule.xclient}`),
   ].filter((part) => typeof part === 'string');

@@ -33,9 +33,9 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
   const [password, setPassword] = useState<string | null>(null);
   const credentials = [
     ...(device.passwords.length > 0 ? [{ value: 'password', label: t('devices.proof.password') }] : []),
-    ...device.certificates.map((one, index) => ({
+    ...device.certificates.map((trusted, index) => ({
       value: String(index),
-      label: describeCertificate(one, t),
+      label: describeCertificate(trusted, t),
     })),
   ];
   const form = useForm({
@@ -126,10 +126,10 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
   );
 }
 
-export const describeCertificate = (one: DeviceRow['certificates'][number], t: TFunction): string =>
-  one.by === 'name'
-    ? t('devices.proof.name', { name: one.name })
-    : t('devices.proof.certificate', { id: one.sha256.slice(0, 16) });
+export const describeCertificate = (certificate: DeviceRow['certificates'][number], t: TFunction): string =>
+  certificate.by === 'name'
+    ? t('devices.proof.name', { name: certificate.name })
+    : t('devices.proof.certificate', { id: certificate.sha256.slice(0, 16) });
 
 interface DeviceDialogProps {
   /** Null for a new device. */
@@ -137,7 +137,7 @@ interface DeviceDialogProps {
   onClose(): void;
 }
 
-const dayText = (atMs: number | null): string => (atMs === null ? '' : toWallTime(atMs).slice(0, 10));
+const toDateInput = (atMs: number | null): string => (atMs === null ? '' : toWallTime(atMs).slice(0, 10));
 
 /** Adds a device, or edits its allowed senders, source addresses and rate limit. */
 export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
@@ -149,7 +149,7 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
     peers: current?.peers.join(', ') ?? '',
     byAddress: current?.byAddress ?? false,
     perHour: (current?.mailsPerHour ?? '') as number | string,
-    until: dayText(current?.endsAtMs ?? null),
+    until: toDateInput(current?.endsAtMs ?? null),
     note: current?.note ?? '',
   });
   const { name, senders, peers, byAddress, perHour, until, note } = form.values;
@@ -160,7 +160,7 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
       byAddress,
       mailsPerHour: perHour === '' ? null : Number(perHour),
       endsAtMs:
-        until === dayText(current?.endsAtMs ?? null)
+        until === toDateInput(current?.endsAtMs ?? null)
           ? (current?.endsAtMs ?? null)
           : fromWallTime(until) || null,
       note: note.trim(),
@@ -168,7 +168,7 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
     const change = { name: name.trim().toLowerCase(), settings, reason };
     await (device ? api.devices.change.mutate(change) : api.devices.add.mutate(change));
   };
-  const texts = (field: string) => ({
+  const fieldProps = (field: string) => ({
     label: t(`devices.field.${field}`),
     description: t(`devices.help.${field}`),
   });
@@ -185,22 +185,22 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
     >
       <TextInput
         data-autofocus
-        {...texts('name')}
+        {...fieldProps('name')}
         placeholder="scanner-3"
         {...form.field('name')}
         readOnly={device !== null}
         required
       />
       <TextInput
-        {...texts('senders')}
+        {...fieldProps('senders')}
         placeholder="scanner@example.org"
         {...form.field('senders')}
         required
       />
-      <TextInput {...texts('peers')} placeholder="10.1.0.0/16" {...form.field('peers')} />
-      <Checkbox {...texts('byAddress')} {...form.checkbox('byAddress')} />
+      <TextInput {...fieldProps('peers')} placeholder="10.1.0.0/16" {...form.field('peers')} />
+      <Checkbox {...fieldProps('byAddress')} {...form.checkbox('byAddress')} />
       <NumberInput
-        {...texts('perHour')}
+        {...fieldProps('perHour')}
         {...INPUTS.devices.add.settings.mailsPerHour}
         {...form.field('perHour')}
       />

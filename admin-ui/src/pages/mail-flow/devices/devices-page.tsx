@@ -39,7 +39,7 @@ export function DevicesPage() {
   const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
   const [pending, setPending] = useState<{ action: DeviceAction; device: DeviceRow } | null>(null);
   const query = useQuery(trpc.devices.list.queryOptions());
-  const add = can('devices.add') ? (
+  const addButton = can('devices.add') ? (
     <AddButton onClick={() => setEditing('new')}>{t('devices.add')}</AddButton>
   ) : undefined;
   const rowActions = (device: DeviceRow) => (
@@ -49,15 +49,15 @@ export function DevicesPage() {
       </RowButton>
       <RowMenu<DeviceAction>
         label={`${t('list.actions')}: ${device.name}`}
-        items={actionsOf(device)}
-        labelOf={(action) => t(`devices.act.${action}.action`)}
+        items={menuItems(device)}
+        getLabel={(action) => t(`devices.act.${action}.action`)}
         onAction={(action) => setPending({ action, device })}
       />
     </>
   );
   return (
     <>
-      <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={add} />
+      <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={addButton} />
       <QueryResult query={query}>
         {({ devices, door: listener /* legacy name */, refused: rejected }) => (
           <>
@@ -69,9 +69,11 @@ export function DevicesPage() {
               rowKey={({ name }) => name}
               columns={deviceColumns(t)}
               rowActions={can('devices.change') ? rowActions : undefined}
-              empty={<EmptyList icon={IconPrinter} topic="devices.none" action={add} />}
+              empty={<EmptyList icon={IconPrinter} topic="devices.none" action={addButton} />}
             />
-            {listener && <Hint>{t('devices.door', { host: listener.host, ports: portsOf(listener) })}</Hint>}
+            {listener && (
+              <Hint>{t('devices.door', { host: listener.host, ports: formatPorts(listener) })}</Hint>
+            )}
             {rejected.length > 0 && <RejectedAttempts refused={rejected} />}
           </>
         )}
@@ -84,7 +86,7 @@ export function DevicesPage() {
   );
 }
 
-const portsOf = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =>
+const formatPorts = ({ port, tlsPort }: NonNullable<DevicesState['door']>): string =>
   [...(port === null ? [] : [`${port} (STARTTLS)`]), ...(tlsPort === null ? [] : [`${tlsPort} (TLS)`])].join(
     ', ',
   );
@@ -109,17 +111,17 @@ function RejectedAttempts({ refused: rejected }: Pick<DevicesState, 'refused'>) 
   );
 }
 
-const credentialsOf = ({ settings, passwords, certificates }: DeviceRow, t: TFunction): string[] => [
+const describeCredentials = ({ settings, passwords, certificates }: DeviceRow, t: TFunction): string[] => [
   ...passwords.map(({ untilMs }) =>
     untilMs === null
       ? t('devices.proof.password')
       : t('devices.proof.oldPassword', { until: formatDateTime(untilMs) }),
   ),
-  ...certificates.map((one) => describeCertificate(one, t)),
+  ...certificates.map((certificate) => describeCertificate(certificate, t)),
   ...(settings.byAddress ? [t('devices.proof.address', { peers: settings.peers.join(', ') })] : []),
 ];
 
-const detailsOf = ({ settings }: DeviceRow, t: TFunction): string[] => [
+const describeSettings = ({ settings }: DeviceRow, t: TFunction): string[] => [
   ...(settings.peers.length > 0 && !settings.byAddress
     ? [t('devices.from', { peers: settings.peers.join(', ') })]
     : []),
@@ -131,23 +133,25 @@ const detailsOf = ({ settings }: DeviceRow, t: TFunction): string[] => [
 const TONES = { off: 'calm', on: 'good', noProof: 'warn' } as const;
 
 function deviceColumns(t: TFunction): Column<DeviceRow>[] {
-  const stateOf = (row: DeviceRow) =>
-    !row.isOn ? 'off' : credentialsOf(row, t).length > 0 ? 'on' : 'noProof';
+  const deviceState = (row: DeviceRow) =>
+    !row.isOn ? 'off' : describeCredentials(row, t).length > 0 ? 'on' : 'noProof';
   return [
     { label: t('list.name'), value: ({ name }) => name },
     {
       label: t('list.state'),
-      value: (row) => t(`devices.${stateOf(row)}`),
+      value: (row) => t(`devices.${deviceState(row)}`),
       filter: true,
-      render: (row) => <StatusBadge tone={TONES[stateOf(row)]}>{t(`devices.${stateOf(row)}`)}</StatusBadge>,
+      render: (row) => (
+        <StatusBadge tone={TONES[deviceState(row)]}>{t(`devices.${deviceState(row)}`)}</StatusBadge>
+      ),
     },
     {
       label: t('devices.field.senders'),
       value: ({ settings }) =>
-        settings.senders.map((one) => (one === '*' ? t('devices.anybody') : one)).join(', '),
+        settings.senders.map((sender) => (sender === '*' ? t('devices.anybody') : sender)).join(', '),
     },
-    { label: t('devices.credentials'), value: (row) => credentialsOf(row, t).join(', ') },
-    { label: t('list.details'), value: (row) => detailsOf(row, t).join(' · ') },
+    { label: t('devices.credentials'), value: (row) => describeCredentials(row, t).join(', ') },
+    { label: t('list.details'), value: (row) => describeSettings(row, t).join(' · ') },
     {
       label: t('devices.lastMessage'),
       value: ({ last }) => last?.atMs ?? null,
@@ -163,13 +167,13 @@ function deviceColumns(t: TFunction): Column<DeviceRow>[] {
   ];
 }
 
-const actionsOf = ({ isOn, passwords, certificates }: DeviceRow) =>
+const menuItems = ({ isOn, passwords, certificates }: DeviceRow) =>
   [
-    { action: 'password', icon: IconKey, shown: true },
-    { action: 'certificate', icon: IconCertificate, shown: true },
-    { action: 'trust', icon: IconShieldCheck, shown: true },
-    { action: 'distrust', icon: IconShieldX, shown: passwords.length + certificates.length > 0 },
-    { action: 'disable', icon: IconPlayerPause, shown: isOn },
-    { action: 'enable', icon: IconPlayerPlay, shown: !isOn },
-    { action: 'remove', icon: IconTrash, shown: true },
+    { action: 'password', icon: IconKey, visible: true },
+    { action: 'certificate', icon: IconCertificate, visible: true },
+    { action: 'trust', icon: IconShieldCheck, visible: true },
+    { action: 'distrust', icon: IconShieldX, visible: passwords.length + certificates.length > 0 },
+    { action: 'disable', icon: IconPlayerPause, visible: isOn },
+    { action: 'enable', icon: IconPlayerPlay, visible: !isOn },
+    { action: 'remove', icon: IconTrash, visible: true },
   ] as const;

@@ -23,36 +23,36 @@ import { useForm } from '#ui/components/use-form.ts';
 
 export function DkimPage() {
   const { t } = useTranslation();
-  const [step, setStep] = useState<DkimStep | null>(null);
+  const [pending, setPending] = useState<DkimAction | null>(null);
   const query = useQuery(trpc.dkim.state.queryOptions());
   const confirm = async (reason: string): Promise<void> => {
-    const { action = 'stop', domain = '', name = '' } = step ?? {};
+    const { action = 'stop', domain = '', name = '' } = pending ?? {};
     if (action === 'make') await api.dkim.make.mutate({ domain, reason });
     if (action === 'use') await api.dkim.use.mutate({ domain, name, reason });
     if (action === 'useUnchecked') await api.dkim.use.mutate({ domain, name, unchecked: true, reason });
     if (action === 'stop') await api.dkim.stop.mutate({ domain, reason });
     if (action === 'revoke') await api.dkim.revoke.mutate({ domain, name, reason });
   };
-  const action = step?.action ?? 'stop';
+  const action = pending?.action ?? 'stop';
   return (
     <>
       <PageHeader title={t('dkim.title')} lead={t('dkim.lead')} />
       <QueryResult query={query}>
         {(state) => (
           <>
-            <Domains domains={state.domains} onStep={setStep} />
+            <Domains domains={state.domains} onAction={setPending} />
             <MailChecksCard state={state} />
           </>
         )}
       </QueryResult>
       <ReasonDialog
-        needsReason={step?.action === 'revoke'}
-        opened={step !== null}
-        title={t(`dkim.${action}.title`, { domain: step?.domain ?? '' })}
-        explanation={t(`dkim.${action}.text`, { name: step?.name ?? '' })}
+        needsReason={pending?.action === 'revoke'}
+        opened={pending !== null}
+        title={t(`dkim.${action}.title`, { domain: pending?.domain ?? '' })}
+        explanation={t(`dkim.${action}.text`, { name: pending?.name ?? '' })}
         action={t(`dkim.${action}.action`)}
         dangerous={action === 'revoke' || action === 'stop'}
-        onClose={() => setStep(null)}
+        onClose={() => setPending(null)}
         onConfirm={confirm}
         invalidates={[trpc.dkim]}
       />
@@ -61,13 +61,13 @@ export function DkimPage() {
 }
 
 /** The mail domains, followed by the keys of the selected one. */
-function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCardProps, 'onStep'>) {
+function Domains({ domains, onAction }: Pick<DkimState, 'domains'> & Pick<DomainCardProps, 'onAction'>) {
   const { t } = useTranslation();
   const [selected, setSelected] = useState('');
-  const open = domains.find(({ domain }) => domain === selected) ?? domains[0];
+  const current = domains.find(({ domain }) => domain === selected) ?? domains[0];
   const isSigned = ({ keys }: DomainCardProps['row']): boolean =>
     keys.some(({ status }) => status === 'signing');
-  const stateOf = (row: DomainCardProps['row']): string =>
+  const stateLabel = (row: DomainCardProps['row']): string =>
     t(isSigned(row) ? 'dkim.isSigned' : 'dkim.isNotSigned');
   const card = useRef<HTMLDivElement>(null);
   return (
@@ -76,7 +76,7 @@ function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCa
         name={t('dkim.title')}
         rows={domains}
         rowKey={({ domain }) => domain}
-        openKey={open?.domain}
+        openKey={current?.domain}
         onOpen={({ domain }) => {
           setSelected(domain);
           card.current?.focus();
@@ -85,9 +85,11 @@ function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCa
           { label: t('list.domain'), value: ({ domain }) => domain },
           {
             label: t('list.state'),
-            value: stateOf,
+            value: stateLabel,
             filter: true,
-            render: (row) => <StatusBadge tone={isSigned(row) ? 'good' : 'warn'}>{stateOf(row)}</StatusBadge>,
+            render: (row) => (
+              <StatusBadge tone={isSigned(row) ? 'good' : 'warn'}>{stateLabel(row)}</StatusBadge>
+            ),
           },
           {
             label: t('dkim.keys'),
@@ -97,9 +99,9 @@ function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCa
         ]}
         empty={<EmptyList icon={IconSignature} topic="dkim.none" />}
       />
-      {open && (
+      {current && (
         <div ref={card} tabIndex={-1}>
-          <DkimDomainCard key={open.domain} row={open} onStep={onStep} />
+          <DkimDomainCard key={current.domain} row={current} onAction={onAction} />
         </div>
       )}
     </>
@@ -108,11 +110,11 @@ function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCa
 
 interface DomainCardProps {
   readonly row: DkimState['domains'][number];
-  onStep(step: DkimStep): void;
+  onAction(step: DkimAction): void;
 }
 
 /** The DKIM keys of one mail domain: which of them sign, and their DNS records. */
-function DkimDomainCard({ row: { domain, keys }, onStep }: DomainCardProps) {
+function DkimDomainCard({ row: { domain, keys }, onAction }: DomainCardProps) {
   const { t } = useTranslation();
   const can = useCan();
   const isSigning = keys.some(({ status }) => status === 'signing');
@@ -124,18 +126,18 @@ function DkimDomainCard({ row: { domain, keys }, onStep }: DomainCardProps) {
           {t('dkim.unsigned')}
         </BodyText>
       )}
-      {keys.toReversed().map((one) => (
-        <DkimKeysItem key={one.name} keys={one} domain={domain} onStep={onStep} />
+      {keys.toReversed().map((keyPair) => (
+        <DkimKeysItem key={keyPair.name} keys={keyPair} domain={domain} onAction={onAction} />
       ))}
       {can('dkim.make') && (
         <Group gap="xs" p="md">
           {!hasNewKeys && (
-            <RowButton onClick={() => onStep({ action: 'make', domain })}>
+            <RowButton onClick={() => onAction({ action: 'make', domain })}>
               {t(keys.length === 0 ? 'dkim.make.first' : 'dkim.make.next')}
             </RowButton>
           )}
           {isSigning && (
-            <SubtleButton onClick={() => onStep({ action: 'stop', domain })}>
+            <SubtleButton onClick={() => onAction({ action: 'stop', domain })}>
               {t('dkim.stop.action')}
             </SubtleButton>
           )}
@@ -145,36 +147,36 @@ function DkimDomainCard({ row: { domain, keys }, onStep }: DomainCardProps) {
   );
 }
 
-type Keys = DkimState['domains'][number]['keys'][number];
+type DkimKeyPair = DkimState['domains'][number]['keys'][number];
 
-const TONES: Readonly<Record<Keys['status'], Tone>> = {
+const TONES: Readonly<Record<DkimKeyPair['status'], Tone>> = {
   new: 'warn',
   signing: 'good',
   former: 'calm',
   revoked: 'none',
 };
 
-interface DkimStep {
+interface DkimAction {
   readonly action: 'make' | 'use' | 'useUnchecked' | 'stop' | 'revoke';
   readonly domain: string;
   readonly name?: string;
 }
 
 interface DkimKeysItemProps {
-  readonly keys: Keys;
+  readonly keys: DkimKeyPair;
   readonly domain: string;
-  onStep(step: DkimStep): void;
+  onAction(step: DkimAction): void;
 }
 
 /** A pair of DKIM keys: its status, its DNS records and whether they are published. */
-function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
+function DkimKeysItem({ keys, domain, onAction }: DkimKeysItemProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { name, status, records, recordsUntilMs } = keys;
   const dnsCheck = useAction(() => api.dkim.look.mutate({ domain, name }));
-  const recordState = (record: string) => dnsCheck.data?.find((one) => one.name === record)?.found;
-  const isMissing = dnsCheck.data?.some((one) => one.found !== 'ours') ?? false;
-  const step = (action: DkimStep['action']) => () => onStep({ action, domain, name });
+  const recordState = (record: string) => dnsCheck.data?.find((result) => result.name === record)?.found;
+  const isMissing = dnsCheck.data?.some((result) => result.found !== 'ours') ?? false;
+  const actionHandler = (action: DkimAction['action']) => () => onAction({ action, domain, name });
   return (
     <div className="sg-row">
       <Group gap="sm">
@@ -205,15 +207,19 @@ function DkimKeysItem({ keys, domain, onStep }: DkimKeysItemProps) {
       <Group gap="xs" mt="sm">
         {status !== 'revoked' && <RowButton {...actionProps(dnsCheck)}>{t('dkim.look')}</RowButton>}
         {can('dkim.use') && (status === 'new' || status === 'former') && (
-          <Button size="compact-sm" variant={status === 'new' ? 'filled' : 'default'} onClick={step('use')}>
+          <Button
+            size="compact-sm"
+            variant={status === 'new' ? 'filled' : 'default'}
+            onClick={actionHandler('use')}
+          >
             {t('dkim.use.action')}
           </Button>
         )}
         {can('dkim.use') && isMissing && status === 'new' && (
-          <SubtleButton onClick={step('useUnchecked')}>{t('dkim.useUnchecked.action')}</SubtleButton>
+          <SubtleButton onClick={actionHandler('useUnchecked')}>{t('dkim.useUnchecked.action')}</SubtleButton>
         )}
         {can('dkim.revoke') && status !== 'revoked' && (
-          <SubtleButton onClick={step('revoke')}>{t('dkim.revoke.action')}</SubtleButton>
+          <SubtleButton onClick={actionHandler('revoke')}>{t('dkim.revoke.action')}</SubtleButton>
         )}
       </Group>
       <ErrorNotice error={dnsCheck.error} />
@@ -226,16 +232,16 @@ function MailChecksCard({ state }: { state: DkimState }) {
   const { t } = useTranslation();
   const canEdit = useCan()('dkim.chooseChecks');
   const form = useForm(state.checks);
-  const chosen = form.values;
-  const { listeners, seals, sealer } = chosen;
+  const draft = form.values;
+  const { listeners, seals, sealer } = draft;
   const checked = listeners === 'all' ? state.listeners : listeners;
-  const choose = (names: string[]): void =>
-    form.setValues({ listeners: state.listeners.every((one) => names.includes(one)) ? 'all' : names });
-  const signing = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
+  const selectListeners = (names: string[]): void =>
+    form.setValues({ listeners: state.listeners.every((name) => names.includes(name)) ? 'all' : names });
+  const signingDomains = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
   return (
     <Card title={t('dkim.checks.title')} gap="md">
       <BodyText>{t('dkim.checks.text', { name: state.resultsName })}</BodyText>
-      <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={choose}>
+      <Checkbox.Group label={t('dkim.checks.listeners')} value={[...checked]} onChange={selectListeners}>
         <Stack gap="xs" mt="xs">
           {state.listeners.map((name) => (
             <Checkbox key={name} value={name} label={name} disabled={!canEdit} />
@@ -255,7 +261,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
           disabled={!canEdit}
           data={[
             { value: '', label: t('dkim.checks.recipient') },
-            ...new Set([...signing.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
+            ...new Set([...signingDomains.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
           ]}
         />
       )}
@@ -264,7 +270,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
           <ReasonButton
             needsReason={false}
             button={
-              <Button disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}>
+              <Button disabled={JSON.stringify(draft) === JSON.stringify(state.checks)}>
                 {t('dkim.checks.save')}
               </Button>
             }
@@ -273,7 +279,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
             action={t('dkim.checks.save')}
             onConfirm={(reason) =>
               api.dkim.chooseChecks.mutate({
-                ...chosen,
+                ...draft,
                 listeners: listeners === 'all' ? 'all' : [...listeners],
                 reason,
               })

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatBytes, formatDuration, formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '#ui/components/record.ts';
+import { type ConfigRecord, changedFields, type Field, fieldId, valueAt } from '#ui/components/record.ts';
 import { RecordDialog } from '#ui/components/record-dialog.tsx';
 import { Table } from '#ui/components/table.tsx';
 
@@ -15,20 +15,20 @@ interface LimitsCardProps {
   /** Shown in the dialog. */
   readonly note: ReactNode;
   canEdit(field: Field): boolean;
-  sourceOf(field: Field): string;
+  getSource(field: Field): string;
   /** `paths` are those of the fields that were edited. */
   onSave(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<unknown>;
 }
 
-export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onSave }: LimitsCardProps) {
+export function LimitsCard({ title, fields, record, note, canEdit, getSource, onSave }: LimitsCardProps) {
   const { t } = useTranslation();
-  // As they were when the dialog opened, so that only what the operator edits is saved.
-  const [opened, setOpened] = useState<Pick<LimitsCardProps, 'record' | 'onSave'> | null>(null);
+  // Captured when the dialog opens, so that only the operator's edits are saved.
+  const [snapshot, setSnapshot] = useState<Pick<LimitsCardProps, 'record' | 'onSave'> | null>(null);
   const editable = fields.filter(canEdit);
 
   function formatValue(field: Field): string {
     const value = valueAt(record, field.path) ?? field.fallback;
-    if (field.kind === 'choice') return t(`limits.choice.${idOf(field)}.${value}`);
+    if (field.kind === 'choice') return t(`limits.choice.${fieldId(field)}.${value}`);
     if (field.kind === 'switch') return t(value ? 'settings.on' : 'settings.off');
     if (field.kind === 'lines') return [value].flat().join(', ');
     const format = (amount: number): string =>
@@ -40,42 +40,42 @@ export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onS
     return [value as number].flat().map(format).join(', ');
   }
 
-  const edit = editable.length > 0 && (
+  const editButton = editable.length > 0 && (
     <SecondaryButton
       size="xs"
       aria-label={`${t('record.edit')}: ${title}`}
-      onClick={() => setOpened({ record, onSave })}
+      onClick={() => setSnapshot({ record, onSave })}
     >
       {t('record.edit')}
     </SecondaryButton>
   );
   return (
-    <Surface title={title} aside={edit} flush>
+    <Surface title={title} aside={editButton} flush>
       <Table
         name={title}
         rows={fields}
-        rowKey={idOf}
+        rowKey={fieldId}
         columns={[
           {
             label: t('settings.entry'),
-            value: (field: Field) => t(field.labelKey ?? `limits.field.${idOf(field)}`),
+            value: (field: Field) => t(field.labelKey ?? `limits.field.${fieldId(field)}`),
             width: '45%',
           },
           { label: t('settings.value'), value: formatValue, width: '30%' },
-          { label: t('settings.source'), value: sourceOf },
+          { label: t('settings.source'), value: getSource },
         ]}
       />
-      {opened && (
+      {snapshot && (
         <RecordDialog
           topic="limits"
           title={title}
           fields={editable}
-          record={opened.record}
+          record={snapshot.record}
           onSave={(edited, reason, texts) => {
-            const paths = changedFields(editable, opened.record, texts).map(({ path }) => path);
-            return opened.onSave(edited, paths, reason);
+            const paths = changedFields(editable, snapshot.record, texts).map(({ path }) => path);
+            return snapshot.onSave(edited, paths, reason);
           }}
-          onClose={() => setOpened(null)}
+          onClose={() => setSnapshot(null)}
         >
           {() => note}
         </RecordDialog>

@@ -85,7 +85,7 @@ function IncomingLimits() {
           record={Object.fromEntries(limits.map(({ name, value }) => [name, value]))}
           note={<Hint>{t('limits.incomingNote')}</Hint>}
           canEdit={() => can('door.setLimits')}
-          sourceOf={({ path }) => t(`limits.from.${limits.find(({ name }) => path.startsWith(name))?.from}`)}
+          getSource={({ path }) => t(`limits.from.${limits.find(({ name }) => path.startsWith(name))?.from}`)}
           onSave={save}
         />
       )}
@@ -110,7 +110,7 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
     fields: PROVIDER_FIELDS,
     blank: {},
     canEdit: form.canEdit(PROVIDERS),
-    labelOf: ({ mx }) => mx.join(', '),
+    getLabel: ({ mx }) => mx.join(', '),
     notes: () => <SaveNote state={state} names={[PROVIDERS]} />,
     save: ({ rows, reason }) => form.save({ [PROVIDERS]: rows }, reason),
   };
@@ -123,7 +123,7 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
         record={settingsRecord(state, names)}
         note={<SaveNote state={state} names={names} />}
         canEdit={({ path }) => form.canEdit(path)}
-        sourceOf={({ path }) =>
+        getSource={({ path }) =>
           scopeName(state.entries.find(({ name }) => name === path)?.source ?? 'default')
         }
         onSave={(edited, paths, reason) => form.save(editedValues(state, edited, paths), reason)}
@@ -131,7 +131,7 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
       <RecordTable
         list={providers}
         columns={[
-          { label: t('providers.field.mx'), value: providers.labelOf },
+          { label: t('providers.field.mx'), value: providers.getLabel },
           { label: t('providers.field.connectionsMax'), value: (row) => row.connectionsMax ?? null },
           { label: t('providers.field.mailsPerMinute'), value: (row) => row.mailsPerMinute ?? null },
         ]}

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
-import { type ConfigRecord, type Field, textsOf } from '#ui/components/record.ts';
+import { type ConfigRecord, type Field, toFieldTexts } from '#ui/components/record.ts';
 import { RecordDialog } from '#ui/components/record-dialog.tsx';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { BodyText, StatusBadge } from '#ui/components/text.tsx';
@@ -69,58 +69,59 @@ export function ListenersPage() {
   );
 }
 
-const peersOf = ({ peers = [] }: Listener): readonly string[] => [peers].flat();
+const allowedPeers = ({ peers = [] }: Listener): readonly string[] => [peers].flat();
 
 function Listeners({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
   // A shared listener may leave its address to each gateway's file.
   const ownAddresses = settingValue<Record<string, string>>(state, 'receive.addresses') ?? {};
-  const addressOf = ({ name, address }: Listener): string => address ?? ownAddresses[name] ?? LOOPBACK;
+  const bindAddress = ({ name, address }: Listener): string => address ?? ownAddresses[name] ?? LOOPBACK;
   const list: RecordList<Listener> = {
     topic: 'listeners',
     rows: settingValue<Listener[]>(state, LISTENERS) ?? [],
     fields: FIELDS,
     blank: { zone: 'outside', address: '0.0.0.0' },
     canEdit: form.canEdit(LISTENERS),
-    labelOf: ({ name }) => name,
+    getLabel: ({ name }) => name,
     problems(row, others) {
-      const address = addressOf(row);
+      const address = bindAddress(row);
       const isLocal = /^(?:127\.|::1$|localhost$)/.test(address);
-      const isOpen = peersOf(row).length === 0 || peersOf(row).some((range) => /\/0+$/.test(range));
-      const rival = others.find(
+      const acceptsAnyClient =
+        allowedPeers(row).length === 0 || allowedPeers(row).some((range) => /\/0+$/.test(range));
+      const conflicting = others.find(
         (other) =>
           other.port === row.port &&
-          (addressOf(other) === address || [address, addressOf(other)].includes('0.0.0.0')),
+          (bindAddress(other) === address || [address, bindAddress(other)].includes('0.0.0.0')),
       );
       return {
         name: others.some(({ name }) => name === row.name) && t('record.problem.nameTaken'),
-        port: rival && t('listeners.portTaken', { name: rival.name }),
-        peers: row.zone === 'inside' && !isLocal && isOpen && t('listeners.openRelay'),
+        port: conflicting && t('listeners.portTaken', { name: conflicting.name }),
+        peers: row.zone === 'inside' && !isLocal && acceptsAnyClient && t('listeners.openRelay'),
       };
     },
     notes: () => <SaveNote state={state} names={[LISTENERS]} />,
     save: ({ rows, reason }) => form.save({ [LISTENERS]: rows }, reason),
   };
-  const zoneOf = ({ zone }: Listener): string => t(`listeners.choice.zone.${zone}`);
+  const zoneLabel = ({ zone }: Listener): string => t(`listeners.choice.zone.${zone}`);
   return (
     <RecordTable
       list={list}
       aside={<YamlLink name={LISTENERS} />}
       columns={[
-        { label: t('listeners.field.name'), value: list.labelOf },
+        { label: t('listeners.field.name'), value: list.getLabel },
         {
           label: t('listeners.field.zone'),
-          value: zoneOf,
+          value: zoneLabel,
           render: (row) => (
-            <StatusBadge tone={row.zone === 'inside' ? 'calm' : 'none'}>{zoneOf(row)}</StatusBadge>
+            <StatusBadge tone={row.zone === 'inside' ? 'calm' : 'none'}>{zoneLabel(row)}</StatusBadge>
           ),
         },
-        { label: t('listeners.field.address'), value: addressOf },
+        { label: t('listeners.field.address'), value: bindAddress },
         { label: t('listeners.field.port'), value: ({ port }) => String(port) },
         {
           label: t('listeners.field.peers'),
-          value: (row) => peersOf(row).join(', ') || t('listeners.anyClient'),
+          value: (row) => allowedPeers(row).join(', ') || t('listeners.anyClient'),
         },
       ]}
     />
@@ -133,7 +134,7 @@ function SubmissionCard({ state }: { state: SettingsState }) {
   // The form as it was when the dialog opened, so that saving fails if someone else has changed the settings since.
   const [editing, setEditing] = useState<typeof form | null>(null);
   const record = settingValue<ConfigRecord>(state, SUBMISSION);
-  const { address, port, tlsPort } = textsOf(SUBMISSION_FIELDS, record ?? {});
+  const { address, port, tlsPort } = toFieldTexts(SUBMISSION_FIELDS, record ?? {});
   const ports = [port && `${port} (STARTTLS)`, tlsPort && `${tlsPort} (TLS)`].filter(Boolean).join(', ');
   const note = <SaveNote state={state} names={[SUBMISSION]} />;
   return (
@@ -167,7 +168,7 @@ function SubmissionCard({ state }: { state: SettingsState }) {
           fields={SUBMISSION_FIELDS}
           record={record ?? {}}
           problems={(_, texts) => ({ port: texts.port === texts.tlsPort && t('submission.ports') })}
-          placeOf={() => SUBMISSION}
+          errorPathPrefix={() => SUBMISSION}
           onSave={(edited, reason) => editing.save({ [SUBMISSION]: edited }, reason)}
           onClose={() => setEditing(null)}
         >

@@ -1,4 +1,4 @@
-/** A row of `send.routes` as it is written, and the order of such rows. */
+/** An entry of `send.routes` as stored in the settings, and the ordering of routes. */
 import { splitList } from '#ui/components/use-form.ts';
 
 export type Route = {
@@ -20,12 +20,12 @@ export type Route = {
 /** The host of a route that delivers to the recipient's own MX hosts. */
 export const RECIPIENT_MX = 'mx:*';
 
-const patternsOf = ({ domain = '' }: Partial<Route>): string[] =>
+const domainPatterns = ({ domain = '' }: Partial<Route>): string[] =>
   splitList(domain.toLowerCase()).map((text) => text.replace(/^\*?@/, '').replace(/^\*\./, '.'));
 
-export const isSmartHost = (route: Route): boolean => patternsOf(route).includes('*');
+export const isSmartHost = (route: Route): boolean => domainPatterns(route).includes('*');
 
-function includes(pattern: string, other: string): boolean {
+function patternCovers(pattern: string, other: string): boolean {
   if (pattern.includes('@')) return pattern === other;
   const wildcard = pattern
     .replace(/^\./, '*.')
@@ -37,13 +37,15 @@ function includes(pattern: string, other: string): boolean {
 /** Whether `earlier` takes all the mail that `route` matches. */
 export const shadows = (earlier: Route, route: Route): boolean =>
   route.name === undefined &&
-  patternsOf(route).every((other) => patternsOf(earlier).some((pattern) => includes(pattern, other)));
+  domainPatterns(route).every((other) =>
+    domainPatterns(earlier).some((pattern) => patternCovers(pattern, other)),
+  );
 
 /** The first route that takes any of the mail that `route` matches. */
 export const firstOverlapping = (route: Route, others: readonly Route[]): Route | undefined =>
-  others.find((other) => patternsOf(route).some((domain) => shadows(other, { ...route, domain })));
+  others.find((other) => domainPatterns(route).some((domain) => shadows(other, { ...route, domain })));
 
-/** Behind more specific routes, and ahead of more general ones. */
+/** Places a route after more specific routes and before more general ones. */
 export function routePosition(route: Route, others: readonly Route[]): number {
   const general = firstOverlapping(route, others);
   return general ? others.indexOf(general) : others.length;

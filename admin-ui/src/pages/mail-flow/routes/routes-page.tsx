@@ -11,7 +11,7 @@ import { BodyText, Hint, ItemTitle } from '#ui/components/text.tsx';
 import { SourceNotice, settingValue, YamlLink } from '#ui/pages/system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { isSmartHost, type Route } from './route.ts';
-import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from './use-routes.tsx';
+import { formatRouteServer, formatRouteTls, Recipients, ROUTES, TlsBadge, useRoutes } from './use-routes.tsx';
 
 export function RoutesPage() {
   const { t } = useTranslation();
@@ -26,7 +26,7 @@ export function RoutesPage() {
 function Routes({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const list = useRoutes(state);
-  const named: RecordList<Route> = {
+  const namedRoutes: RecordList<Route> = {
     ...list,
     texts: 'routes.named',
     fields: [
@@ -39,11 +39,11 @@ function Routes({ state }: { state: SettingsState }) {
   const serverColumns: Column<Route>[] = [
     {
       label: t('routes.field.host'),
-      value: (route) => [serverOf(t, route), ...(route.otherHosts ?? [])].join(', '),
+      value: (route) => [formatRouteServer(t, route), ...(route.otherHosts ?? [])].join(', '),
     },
     {
       label: t('routes.field.tls'),
-      value: (route) => tlsOf(t, route),
+      value: (route) => formatRouteTls(t, route),
       render: (route) => <TlsBadge route={route} />,
     },
     { label: t('routes.field.user'), value: (route) => route.user ?? null },
@@ -60,16 +60,16 @@ function Routes({ state }: { state: SettingsState }) {
         columns={[
           {
             label: t('routes.field.domain'),
-            value: list.labelOf,
+            value: list.getLabel,
             render: (route) => <Recipients route={route} list={list} />,
           },
           ...serverColumns,
         ]}
       />
       <RecordTable
-        list={named}
+        list={namedRoutes}
         rows={list.rows.filter(({ name }) => name !== undefined)}
-        columns={[{ label: t('routes.field.name'), value: list.labelOf }, ...serverColumns]}
+        columns={[{ label: t('routes.field.name'), value: list.getLabel }, ...serverColumns]}
       />
     </>
   );
@@ -90,7 +90,7 @@ function SmartHostCard({ routes }: { routes: RecordList<Route> }) {
     <Card title={t('routes.smartHost.title')}>
       {row ? (
         <Group gap="sm">
-          <ItemTitle>{serverOf(t, row)}</ItemTitle>
+          <ItemTitle>{formatRouteServer(t, row)}</ItemTitle>
           <TlsBadge route={row} />
           {row.user && <Hint long>{t('routes.smartHost.user', { user: row.user })}</Hint>}
         </Group>

@@ -34,10 +34,10 @@ const FIELDS: readonly Field[] = [
   { path: 'mailsPerMinute', kind: 'number', isAdvanced: true },
 ];
 
-export const serverOf = (t: TFunction, route: Route): string =>
+export const formatRouteServer = (t: TFunction, route: Route): string =>
   route.host === RECIPIENT_MX ? t('routes.recipientMx') : hostAndPort(route);
 
-export const tlsOf = (t: TFunction, { tls = 'opportunistic', tlsMethod }: Route): string => {
+export const formatRouteTls = (t: TFunction, { tls = 'opportunistic', tlsMethod }: Route): string => {
   const level = t(`routes.choice.tls.${tls}`);
   return tlsMethod ? t('routes.approved', { level }) : level;
 };
@@ -48,19 +48,19 @@ export function TlsBadge({ route }: { route: Route }) {
   const { t } = useTranslation();
   return (
     <StatusBadge tone={TLS_TONES[route.tls ?? 'opportunistic']} wraps>
-      {tlsOf(t, route)}
+      {formatRouteTls(t, route)}
     </StatusBadge>
   );
 }
 
 /** A route's recipients, with a warning if an earlier route takes all their mail. */
-export function Recipients({ route, list: { rows, labelOf } }: { route: Route; list: RecordList<Route> }) {
+export function Recipients({ route, list: { rows, getLabel } }: { route: Route; list: RecordList<Route> }) {
   const { t } = useTranslation();
-  const isUnused = rows.slice(0, rows.indexOf(route)).some((earlier) => shadows(earlier, route));
+  const isShadowed = rows.slice(0, rows.indexOf(route)).some((earlier) => shadows(earlier, route));
   return (
     <>
-      {labelOf(route)}{' '}
-      {isUnused && (
+      {getLabel(route)}{' '}
+      {isShadowed && (
         <StatusBadge tone="bad" wraps>
           {t('routes.unused')}
         </StatusBadge>
@@ -83,15 +83,15 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
     blank: {},
     canEdit: form.canEdit(ROUTES),
     isOrdered: true,
-    labelOf: (route) => (isSmartHost(route) ? t('routes.allOthers') : (route.name ?? route.domain ?? '')),
-    positionOf: routePosition,
-    problems(route, others, { password }, old) {
-      const hasPassword = [...(old ? [old] : []), ...credentials].some((known) =>
-        hasSameTarget(known, route),
+    getLabel: (route) => (isSmartHost(route) ? t('routes.allOthers') : (route.name ?? route.domain ?? '')),
+    findPosition: routePosition,
+    problems(route, others, { password }, previous) {
+      const hasPassword = [...(previous ? [previous] : []), ...credentials].some((existing) =>
+        hasSameTarget(existing, route),
       );
       const isDuplicate = others.some((other) => shadows(other, route) && shadows(route, other));
       return {
-        domain: route.domain !== old?.domain && isDuplicate && t('routes.duplicate'),
+        domain: route.domain !== previous?.domain && isDuplicate && t('routes.duplicate'),
         name: !!route.name && others.some(({ name }) => name === route.name) && t('routes.named.duplicate'),
         tls: !!route.tlsMethod && route.tls === 'none' && t('routes.needsTls'),
         user: !route.user && !!password && t('record.problem.required'),
@@ -99,7 +99,7 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
           !!route.user &&
           !password &&
           !hasPassword &&
-          t(old?.user ? 'routes.passwordAgain' : 'record.problem.required'),
+          t(previous?.user ? 'routes.passwordAgain' : 'record.problem.required'),
       };
     },
     notes: (route) => (
@@ -119,9 +119,10 @@ export function useRoutes(state: SettingsState): RecordList<Route> {
         if (missingOn.length > 0) toast(t('routes.passwordMissing', { names: missingOn.join(', ') }), 'warn');
       }
       // A password file would take precedence over the new password.
-      const dropsFile = (route: Route): boolean => route === edited?.row && (!!password || !route.user);
+      const shouldDropPasswordFile = (route: Route): boolean =>
+        route === edited?.row && (!!password || !route.user);
       const routes = rows.map((route) =>
-        dropsFile(route) ? withValue(route, 'passwordFile', undefined) : route,
+        shouldDropPasswordFile(route) ? withValue(route, 'passwordFile', undefined) : route,
       );
       await form.save({ [ROUTES]: routes }, reason);
     },

@@ -62,7 +62,7 @@ export function ScannersPage() {
 function ScannerSettings({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
-  const serverOf = ({ server, socket }: Scanner): string => server ?? socket ?? t('scanners.localSocket');
+  const formatServer = ({ server, socket }: Scanner): string => server ?? socket ?? t('scanners.localSocket');
   const list: RecordList<Scanner> = {
     topic: 'scanners',
     rows: settingValue<Scanner[]>(state, SCANNERS) ?? [],
@@ -70,10 +70,10 @@ function ScannerSettings({ state }: { state: SettingsState }) {
     blank: { type: 'clamd' },
     canEdit: form.canEdit(SCANNERS),
     isOrdered: true,
-    labelOf: (row) => `${row.type} ${serverOf(row)}`,
+    getLabel: (row) => `${row.type} ${formatServer(row)}`,
     problems: (row, others) => ({
       server: SERVER_SYNTAX[row.type].test(row.server ?? '')
-        ? others.some((other) => list.labelOf(other) === list.labelOf(row)) && t('scanners.listedTwice')
+        ? others.some((other) => list.getLabel(other) === list.getLabel(row)) && t('scanners.listedTwice')
         : t(`scanners.expected.${row.type}`),
     }),
     notes: (row) => (
@@ -92,7 +92,7 @@ function ScannerSettings({ state }: { state: SettingsState }) {
         aside={<YamlLink name={SCANNERS} />}
         columns={[
           { label: t('scanners.field.type'), value: ({ type }) => t(`scanners.choice.type.${type}`) },
-          { label: t('scanners.field.server'), value: serverOf },
+          { label: t('scanners.field.server'), value: formatServer },
         ]}
       />
     </>
@@ -133,8 +133,8 @@ function ScannerStates() {
                     <div>
                       <StatusBadge tone={STATE_TONES[state]}>{t(`scanners.state.${state}`)}</StatusBadge>
                       {problem && <Caption>{problem}</Caption>}
-                      {weaknesses.map((one) => (
-                        <Caption key={one}>{t(`scanners.weakness.${one}`)}</Caption>
+                      {weaknesses.map((weakness) => (
+                        <Caption key={weakness}>{t(`scanners.weakness.${weakness}`)}</Caption>
                       ))}
                     </div>
                   ),
@@ -151,7 +151,7 @@ function ScannerStates() {
               <Notice key={name} tone={weaknesses.length > 0 ? 'warn' : TEST_TONES[result]}>
                 {[
                   t(`scanners.result.${result}`, { name, detail }),
-                  ...weaknesses.map((one) => t(`scanners.weakness.${one}`)),
+                  ...weaknesses.map((weakness) => t(`scanners.weakness.${weakness}`)),
                   ...(passesEncryptedOffice ? [t('scanners.passesEncryptedOffice')] : []),
                 ].join(' ')}
               </Notice>

@@ -6,7 +6,14 @@ import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { SourceNotice } from '#ui/pages/system/settings/setting-form.tsx';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 import { firstOverlapping, RECIPIENT_MX, type Route } from '../routes/route.ts';
-import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from '../routes/use-routes.tsx';
+import {
+  formatRouteServer,
+  formatRouteTls,
+  Recipients,
+  ROUTES,
+  TlsBadge,
+  useRoutes,
+} from '../routes/use-routes.tsx';
 
 const FIELDS: readonly Field[] = [
   { path: 'domain', kind: 'text', required: true, syntax: 'domain', isWide: true },
@@ -35,7 +42,9 @@ export function PartnerTls({ state }: { state: SettingsState }) {
       return (
         <>
           {bypassed && !isDirect(bypassed) && (
-            <Notice tone="warn">{t('routes.partner.bypasses', { server: serverOf(t, bypassed) })}</Notice>
+            <Notice tone="warn">
+              {t('routes.partner.bypasses', { server: formatRouteServer(t, bypassed) })}
+            </Notice>
           )}
           {routes.notes?.(route)}
         </>
@@ -51,12 +60,12 @@ export function PartnerTls({ state }: { state: SettingsState }) {
         columns={[
           {
             label: t('list.domain'),
-            value: list.labelOf,
+            value: list.getLabel,
             render: (route) => <Recipients route={route} list={list} />,
           },
           {
             label: t('routes.field.tls'),
-            value: (route) => tlsOf(t, route),
+            value: (route) => formatRouteTls(t, route),
             render: (route) => <TlsBadge route={route} />,
           },
         ]}

@@ -23,18 +23,21 @@ const EXCLUDED = 'send.tlsExcludedDomains';
 const FALLBACK = 'send.tlsFallbackAfterMs';
 const FIELDS = settingFields('tlsMethod').map((field) => ({ ...field, isWide: true }));
 const NAMES = FIELDS.map(({ path }) => path);
-const EXAMPLES = 4;
+const EXAMPLES_SHOWN = 4;
 
 export function TlsMethod({ state }: { state: SettingsState }) {
   const { t } = useTranslation();
   const form = useSettingsForm(state);
-  const [opened, setOpened] = useState<ConfigRecord | null>(null);
+  const [snapshot, setSnapshot] = useState<ConfigRecord | null>(null);
   const excluded = settingValue<string[]>(state, EXCLUDED) ?? [];
-  const examples = [...excluded.slice(0, EXAMPLES), ...(excluded.length > EXAMPLES ? ['…'] : [])].join(', ');
+  const examples = [
+    ...excluded.slice(0, EXAMPLES_SHOWN),
+    ...(excluded.length > EXAMPLES_SHOWN ? ['…'] : []),
+  ].join(', ');
   const editable = FIELDS.filter(({ path }) => form.canEdit(path));
   const title = t('tlsMethod.title');
-  const open = (): void => setOpened(settingsRecord(state, NAMES));
-  const edit = editable.length > 0 && (
+  const open = (): void => setSnapshot(settingsRecord(state, NAMES));
+  const editButton = editable.length > 0 && (
     <SecondaryButton size="xs" aria-label={`${t('record.edit')}: ${title}`} onClick={open}>
       {t('record.edit')}
     </SecondaryButton>
@@ -42,7 +45,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
   return (
     <>
       <SourceNotice state={state} names={NAMES} />
-      <Surface title={title} aside={edit}>
+      <Surface title={title} aside={editButton}>
         <Hint>{t('tlsMethod.lead')}</Hint>
         <BodyText mt="sm">
           {excluded.length === 0
@@ -55,17 +58,17 @@ export function TlsMethod({ state }: { state: SettingsState }) {
           })}
         </BodyText>
       </Surface>
-      {opened && (
+      {snapshot && (
         <RecordDialog
           topic="tlsMethod"
           title={title}
           fields={editable}
-          record={opened}
+          record={snapshot}
           onSave={(edited, reason, texts) => {
-            const paths = changedFields(editable, opened, texts).map(({ path }) => path);
+            const paths = changedFields(editable, snapshot, texts).map(({ path }) => path);
             return form.save(editedValues(state, edited, paths), reason);
           }}
-          onClose={() => setOpened(null)}
+          onClose={() => setSnapshot(null)}
         >
           {() => <SaveNote state={state} names={NAMES} />}
         </RecordDialog>

@@ -85,7 +85,7 @@ export function TlsPage() {
           </Surface>
         )}
       </QueryResult>
-      <ReportedCard />
+      <ReceivedReportsCard />
     </>
   );
 }
@@ -117,7 +117,7 @@ const resultColumns = <Row extends Results>(t: TFunction): Column<Row>[] => [
 const REPORTED_DAYS = 30;
 
 /** The TLS reports that other mail systems have sent about our servers. */
-function ReportedCard() {
+function ReceivedReportsCard() {
   const { t } = useTranslation();
   const query = useQuery(trpc.tlsOut.reported.queryOptions({ days: REPORTED_DAYS }));
   return (

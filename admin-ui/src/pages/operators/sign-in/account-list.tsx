@@ -18,33 +18,33 @@ type Account = SignInState['accounts'][number];
 type ActionName = 'removeFactor' | 'bind';
 type AccountChange = { action: ActionName; account: Account };
 
-const hasFactor = (entry: Account): boolean => entry.appSinceMs !== null || entry.passkeys.length > 0;
-const signInMethod = (entry: Account) =>
-  entry.subject !== null ? 'provider' : hasFactor(entry) ? 'factor' : 'password';
+const hasFactor = (account: Account): boolean => account.appSinceMs !== null || account.passkeys.length > 0;
+const signInMethod = (account: Account) =>
+  account.subject !== null ? 'provider' : hasFactor(account) ? 'factor' : 'password';
 
 export function AccountList({ state: { accounts, provider } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [open, setOpen] = useState<AccountChange | null>(null);
-  const detailsOf = (entry: Account): string =>
+  const [pending, setPending] = useState<AccountChange | null>(null);
+  const formatDetails = (account: Account): string =>
     [
-      entry.subject ?? [],
-      entry.providerCheck
-        ? t(`sso.status.${entry.providerCheck.status}`, { problem: entry.providerCheck.problem })
+      account.subject ?? [],
+      account.providerCheck
+        ? t(`sso.status.${account.providerCheck.status}`, { problem: account.providerCheck.problem })
         : [],
-      entry.appSinceMs === null ? [] : t('factors.app'),
-      entry.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
-      hasFactor(entry) ? `${t('factors.recovery')}: ${entry.recoveryCodes}` : [],
-      entry.enabled ? [] : t('operators.disabled'),
+      account.appSinceMs === null ? [] : t('factors.app'),
+      account.passkeys.map(({ name }) => `${t('factors.passkey')} ${name}`),
+      hasFactor(account) ? `${t('factors.recovery')}: ${account.recoveryCodes}` : [],
+      account.enabled ? [] : t('operators.disabled'),
     ]
       .flat()
       .join(' · ');
-  const button = (action: ActionName, account: Account, applies: boolean) => ({
+  const renderButton = (action: ActionName, account: Account, applies: boolean) => ({
     label: t(`accounts.${action}`),
     ariaLabel: `${account.id}: ${t(`accounts.${action}`)}`,
     shown: applies && can(`signIn.${action}`),
     dangerous: action === 'removeFactor',
-    onClick: () => setOpen({ action, account }),
+    onClick: () => setPending({ action, account }),
   });
   return (
     <Surface title={t('accounts.title')} flush>
@@ -59,15 +59,15 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
             (row) => t(`accounts.way.${signInMethod(row)}`),
             (row) => (signInMethod(row) === 'password' ? 'warn' : 'calm'),
           ),
-          { label: t('list.details'), value: detailsOf },
+          { label: t('list.details'), value: formatDetails },
         ]}
         rowKey={(row) => row.id}
         rowButtons={(row) => [
-          button('removeFactor', row, hasFactor(row)),
-          button('bind', row, provider !== null),
+          renderButton('removeFactor', row, hasFactor(row)),
+          renderButton('bind', row, provider !== null),
         ]}
       />
-      {open && <AccountDialog {...open} onClose={() => setOpen(null)} />}
+      {pending && <AccountDialog {...pending} onClose={() => setPending(null)} />}
     </Surface>
   );
 }

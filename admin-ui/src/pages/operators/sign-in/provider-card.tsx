@@ -67,7 +67,7 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
 
 const DEFAULT_PROVIDER = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', rolesClaim: '' };
 
-const words = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
+const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
 
 function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & { onClose(): void }) {
   const { t } = useTranslation();
@@ -88,7 +88,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
     description: t(`provider.help.${name}`),
     ...form.field(name),
   });
-  const pages = words(values.pages);
+  const pages = splitWords(values.pages);
   const save = async (reason: string): Promise<void> => {
     const mappings = values.rolesClaim.trim() === '' ? [] : roles.filter(({ value }) => value.trim() !== '');
     await api.signIn.setProvider.mutate({
@@ -96,8 +96,8 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       secret: values.secret || undefined,
       pages,
       roles: mappings,
-      acr: words(values.acr),
-      amr: words(values.amr),
+      acr: splitWords(values.acr),
+      amr: splitWords(values.amr),
       reason,
     });
   };
@@ -147,12 +147,12 @@ function RoleMappingFields({ value: roles, onChange }: FieldProps<RoleMappings>)
     ...ROLES.map((value) => ({ value, label: t(`role.${value}`) })),
     ...customRoles.map(({ name }) => name),
   ];
-  return [...roles, { value: '', role: 'auditor' }].map((mapping, at) => {
+  return [...roles, { value: '', role: 'auditor' }].map((mapping, index) => {
     const update = (change: object): void =>
-      onChange([...roles.slice(0, at), { ...mapping, ...change }, ...roles.slice(at + 1)]);
+      onChange([...roles.slice(0, index), { ...mapping, ...change }, ...roles.slice(index + 1)]);
     return (
       // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended, and their text changes during typing.
-      <Group key={at} grow gap="sm">
+      <Group key={index} grow gap="sm">
         <TextField
           label={t('provider.value')}
           value={mapping.value}

@@ -39,7 +39,7 @@ export function SignInSettingsPage() {
       <QueryResult query={query}>
         {(state) => (
           <>
-            <Policy state={state} />
+            <SignInPolicyCard state={state} />
             <BreakGlassCard state={state} />
             <ProviderCard provider={state.provider} />
             <AccountList state={state} />
@@ -51,7 +51,7 @@ export function SignInSettingsPage() {
   );
 }
 
-function Policy({ state: { policy, secondFactorAfterDemo } }: { state: SignInState }) {
+function SignInPolicyCard({ state: { policy, secondFactorAfterDemo } }: { state: SignInState }) {
   const { t } = useTranslation();
   const can = useCan();
   return (
@@ -65,7 +65,7 @@ function Policy({ state: { policy, secondFactorAfterDemo } }: { state: SignInSta
         readOnly={!can('signIn.setPolicy')}
         action={t('signInSettings.save')}
         explanation={t('signInSettings.saveText')}
-        saved={t('signInSettings.saved')}
+        successMessage={t('signInSettings.saved')}
         invalidates={ALL_QUERIES}
         onSave={({ secondFactor, ...edited }, reason) =>
           api.signIn.setPolicy.mutate({
@@ -105,21 +105,23 @@ function Policy({ state: { policy, secondFactorAfterDemo } }: { state: SignInSta
 function AllSessions() {
   const { t } = useTranslation();
   const can = useCan();
-  const [ending, setEnding] = useState<readonly SessionRow[]>([]);
+  const [sessionsToEnd, setSessionsToEnd] = useState<readonly SessionRow[]>([]);
   const query = useQuery(trpc.signIn.sessions.queryOptions());
-  const operators = [...new Set(ending.map(({ operator }) => operator))].join(', ');
+  const operators = [...new Set(sessionsToEnd.map(({ operator }) => operator))].join(', ');
   return (
     <Surface title={t('sessions.title')} flush>
       <QueryResult query={query}>
-        {(rows) => <SessionList rows={rows} onEnd={can('signIn.endSession') ? setEnding : null} />}
+        {(rows) => <SessionList rows={rows} onEnd={can('signIn.endSession') ? setSessionsToEnd : null} />}
       </QueryResult>
       <ReasonDialog
-        opened={ending.length > 0}
+        opened={sessionsToEnd.length > 0}
         title={t('sessions.end')}
-        explanation={t('sessions.endText', { id: operators, count: ending.length })}
+        explanation={t('sessions.endText', { id: operators, count: sessionsToEnd.length })}
         dangerous
-        onClose={() => setEnding([])}
-        onConfirm={(reason) => endSessions(ending, (id) => api.signIn.endSession.mutate({ id, reason }), t)}
+        onClose={() => setSessionsToEnd([])}
+        onConfirm={(reason) =>
+          endSessions(sessionsToEnd, (id) => api.signIn.endSession.mutate({ id, reason }), t)
+        }
         invalidates={ALL_QUERIES}
       />
     </Surface>
@@ -140,7 +142,7 @@ function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state
     if (action === 'acknowledge') await api.signIn.acknowledgeBreakGlass.mutate({ sessions, reason });
     else setCreated(await api.signIn.makeBreakGlass.mutate({ reason }));
   };
-  const creating = breakGlass?.enabled ? 'renew' : 'make';
+  const createAction = breakGlass?.enabled ? 'renew' : 'make';
   const badge = (
     <StatusBadge tone={breakGlass?.enabled ? 'good' : 'none'}>
       {t(breakGlass?.enabled ? 'breakGlass.ready' : 'breakGlass.none')}
@@ -160,16 +162,16 @@ function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state
             {uses.length > 0 && (
               <Button onClick={() => setAction('acknowledge')}>{t('breakGlass.acknowledge')}</Button>
             )}
-            <SecondaryButton onClick={() => setAction(creating)}>
-              {t(`breakGlass.${creating}`)}
+            <SecondaryButton onClick={() => setAction(createAction)}>
+              {t(`breakGlass.${createAction}`)}
             </SecondaryButton>
           </Group>
         )}
       </Stack>
       <ReasonDialog
         opened={action !== null}
-        title={t(`breakGlass.${action ?? creating}`)}
-        explanation={t(`breakGlass.${action ?? creating}Text`)}
+        title={t(`breakGlass.${action ?? createAction}`)}
+        explanation={t(`breakGlass.${action ?? createAction}Text`)}
         onClose={() => setAction(null)}
         onConfirm={perform}
         invalidates={ALL_QUERIES}

@@ -25,7 +25,7 @@ import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 
-const creatorOf = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
+const creatorName = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
 
 export function TokensPage() {
   const { t } = useTranslation();
@@ -37,7 +37,7 @@ export function TokensPage() {
   const query = useQuery(trpc.tokens.list.queryOptions());
   const columns: Column<TokenRow>[] = [
     { label: t('tokens.name'), value: (row) => row.id },
-    { label: t('tokens.maker'), value: creatorOf, filter: true },
+    { label: t('tokens.maker'), value: creatorName, filter: true },
     { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
     {
       label: t('tokens.organisation'),

@@ -46,7 +46,7 @@ const METHOD_ORDERS: readonly (readonly Method[])[] = [
 
 export function ActionFields({ action, onChange }: ActionProps) {
   const { t } = useTranslation();
-  const text = (label: string, value: string, onText: (value: string) => void) => (
+  const renderTextField = (label: string, value: string, onText: (value: string) => void) => (
     <TextField
       aria-label={t(`action.field.${label}`)}
       placeholder={t(`action.field.${label}`)}
@@ -74,7 +74,7 @@ export function ActionFields({ action, onChange }: ActionProps) {
         <Group gap="xs">
           <OptionSelect
             name="for"
-            texts="keysFor"
+            topic="keysFor"
             options={['sender', 'recipient']}
             value={action.for}
             onChange={(value) => onChange({ ...action, for: value })}
@@ -90,7 +90,7 @@ export function ActionFields({ action, onChange }: ActionProps) {
           <AddressesField value={action.to} onChange={(to) => onChange({ ...action, to })} />
           <OptionSelect
             name="instead"
-            texts="forwardTo"
+            topic="forwardTo"
             options={['beside', 'instead']}
             value={action.instead ? 'instead' : 'beside'}
             onChange={(value) => onChange({ ...action, instead: value === 'instead' })}
@@ -100,16 +100,20 @@ export function ActionFields({ action, onChange }: ActionProps) {
     case 'addHeader':
       return (
         <Group gap="xs">
-          {text('name', action.name, (name) => onChange({ ...action, name }))}
-          {text('value', action.value, (value) => onChange({ ...action, value }))}
+          {renderTextField('name', action.name, (name) => onChange({ ...action, name }))}
+          {renderTextField('value', action.value, (value) => onChange({ ...action, value }))}
         </Group>
       );
     case 'deleteHeader':
-      return text('name', action.name, (name) => onChange({ ...action, name }));
+      return renderTextField('name', action.name, (name) => onChange({ ...action, name }));
     case 'backToSender':
-      return text('text', action.text ?? '', (value) => onChange(withOptional(action, 'text', value)));
+      return renderTextField('text', action.text ?? '', (value) =>
+        onChange(withOptional(action, 'text', value)),
+      );
     case 'hold':
-      return text('reason', action.reason ?? '', (value) => onChange(withOptional(action, 'reason', value)));
+      return renderTextField('reason', action.reason ?? '', (value) =>
+        onChange(withOptional(action, 'reason', value)),
+      );
     default:
       return null;
   }
@@ -131,14 +135,14 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
       />
       <OptionSelect
         name="form"
-        texts="signForm"
+        topic="signForm"
         options={['clear', 'opaque']}
         value={action.form}
         onChange={(form) => onChange({ ...action, form })}
       />
       <OptionSelect
         name="as"
-        texts="signAs"
+        topic="signAs"
         unset="author"
         options={['', 'domain', 'domain-if-needed']}
         value={action.as ?? ''}
@@ -146,7 +150,7 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
       />
       <OptionSelect
         name="signFor"
-        texts="signFor"
+        topic="signFor"
         options={['everyone', 'trusted']}
         value={action.onlyIfTrusted ? 'trusted' : 'everyone'}
         onChange={(choice) => onChange(withOptional(action, 'onlyIfTrusted', choice === 'trusted' || ''))}
@@ -154,7 +158,7 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
       {action.method !== 'openpgp' && (
         <OptionSelect
           name="timeStamp"
-          texts="timeStampDemand"
+          topic="timeStampDemand"
           unset="none"
           options={['', 'if-possible', 'required']}
           value={action.timeStamp ?? ''}
@@ -172,21 +176,21 @@ function ScanFields({ action, onChange }: ActionProps<'scan'>) {
     <Group gap="xs">
       <OptionSelect
         name="infected"
-        texts="scanRule.infected"
+        topic="scanRule.infected"
         options={['hold', 'back-to-sender', 'delete']}
         value={infected}
         onChange={(choice) => onChange({ ...action, infected: choice })}
       />
       <OptionSelect
         name="unscannable"
-        texts="scanRule.unscannable"
+        topic="scanRule.unscannable"
         options={['hold', 'back-to-sender', 'deliver']}
         value={unscannable}
         onChange={(choice) => onChange({ ...action, unscannable: choice })}
       />
       <OptionSelect
         name="spam"
-        texts="scanRule.spam"
+        topic="scanRule.spam"
         options={['deliver', 'hold', 'delete']}
         value={spam}
         onChange={(choice) => onChange(withOptional(action, 'spam', choice === 'deliver' ? '' : choice))}
@@ -200,8 +204,10 @@ function ScanFields({ action, onChange }: ActionProps<'scan'>) {
 }
 
 /** Keeps a custom order from the source among the choices. */
-const ordersWith = (own: readonly Method[]): readonly (readonly Method[])[] =>
-  METHOD_ORDERS.some((methods) => methods.join() === own.join()) ? METHOD_ORDERS : [...METHOD_ORDERS, own];
+const methodOrderOptions = (current: readonly Method[]): readonly (readonly Method[])[] =>
+  METHOD_ORDERS.some((methods) => methods.join() === current.join())
+    ? METHOD_ORDERS
+    : [...METHOD_ORDERS, current];
 
 const hasSignIn = (methods: readonly Method[]): boolean =>
   methods.includes('pdf') || methods.includes('webmail');
@@ -210,7 +216,7 @@ function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
   const { t } = useTranslation();
   const toOption = (methods: readonly Method[]) => ({
     value: methods.join(),
-    label: methods.map((m) => t(`technology.${m}`)).join(', '),
+    label: methods.map((method) => t(`technology.${method}`)).join(', '),
   });
   return (
     <Group gap="xs">
@@ -221,18 +227,18 @@ function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
           const changed = { ...action, methods: choice.split(',') as Method[] };
           onChange(hasSignIn(changed.methods) ? changed : withOptional(changed, 'signIn', ''));
         }}
-        data={ordersWith(action.methods).map(toOption)}
+        data={methodOrderOptions(action.methods).map(toOption)}
       />
       <OptionSelect
         name="otherwise"
-        texts="otherwise"
+        topic="otherwise"
         options={['back-to-sender', 'hold', 'clear']}
         value={action.otherwise}
         onChange={(otherwise) => onChange({ ...action, otherwise })}
       />
       <OptionSelect
         name="encryptTo"
-        texts="encryptTo"
+        topic="encryptTo"
         unset="any"
         options={['', 'client']}
         value={action.to ?? ''}
@@ -240,7 +246,7 @@ function EncryptFields({ action, onChange }: ActionProps<'encrypt'>) {
       />
       <OptionSelect
         name="headers"
-        texts="headersWords"
+        topic="headersWords"
         options={['copied', 'hidden']}
         value={action.headers}
         onChange={(headers) => onChange({ ...action, headers })}

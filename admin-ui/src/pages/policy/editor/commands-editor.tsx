@@ -23,10 +23,10 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
   const { word } = form.values;
   const { field } = useConditionKinds().command;
   const builtIn: readonly string[] = field.type === 'command' ? field.own : [];
-  const valid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
+  const isValid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
   const added = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
-    if (!valid) return;
+    if (!isValid) return;
     onChange({ ...commands, [word]: word });
     form.setValues({ word: '' });
   });
@@ -39,7 +39,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
         <CommandRow
           key={name}
           name={name}
-          words={commands[name] ?? name}
+          keywords={commands[name] ?? name}
           onChange={(keywords) => {
             const { [name]: _, ...others } = commands;
             onChange(keywords === name ? others : { ...commands, [name]: keywords });
@@ -48,11 +48,11 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
           <Hint>{t(`commands.own.${name}`)}</Hint>
         </CommandRow>
       ))}
-      {added.map(([name, written]) => (
+      {added.map(([name, current]) => (
         <CommandRow
           key={name}
           name={name}
-          words={written}
+          keywords={current}
           onChange={(keywords) => onChange({ ...commands, [name]: keywords })}
         >
           <IconButton
@@ -68,7 +68,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
           placeholder="encrypt"
           {...form.parsed('word', (text) => text.trim())}
         />
-        <SecondaryButton type="submit" disabled={!valid}>
+        <SecondaryButton type="submit" disabled={!isValid}>
           {t('add')}
         </SecondaryButton>
       </InlineForm>
@@ -78,7 +78,7 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
 
 interface CommandRowProps {
   readonly name: string;
-  readonly words: string | readonly string[];
+  readonly keywords: string | readonly string[];
   readonly children: ReactNode;
   onChange(keywords: string | string[]): void;
 }
@@ -90,7 +90,7 @@ function parseKeywords(text: string): string | string[] {
 }
 
 /** Keeps the text as typed, so that a trailing comma can start the next keyword. */
-function CommandRow({ name, words: keywords, children, onChange }: CommandRowProps) {
+function CommandRow({ name, keywords, children, onChange }: CommandRowProps) {
   const { t } = useTranslation();
   const [text, setText] = useState(() => [keywords].flat().join(', '));
   return (
@@ -101,9 +101,9 @@ function CommandRow({ name, words: keywords, children, onChange }: CommandRowPro
       <TextField
         aria-label={t('commands.written', { name })}
         value={String(parseKeywords(text)) === String(keywords) ? text : [keywords].flat().join(', ')}
-        onChange={(typed) => {
-          setText(typed);
-          onChange(parseKeywords(typed));
+        onChange={(input) => {
+          setText(input);
+          onChange(parseKeywords(input));
         }}
       />
       {children}

@@ -10,11 +10,11 @@ import { timeZone } from '#ui/components/time-zone.ts';
 import {
   type Group as ConditionGroup,
   type ConditionKind,
-  conditionOf,
   conditionText,
   conditionValue,
+  createCondition,
+  getConditionKind,
   isGroup,
-  kindOf,
   type SingleKind,
   useConditionKinds,
 } from './condition-kinds.ts';
@@ -79,55 +79,57 @@ const NEW_CONDITION: Condition = { direction: 'outgoing' };
 
 export function ConditionEditor({ condition, commands, onChange, onRemove }: ConditionEditorProps) {
   const { t } = useTranslation();
-  const kind = kindOf(condition);
+  const kind = getConditionKind(condition);
   const kinds = useConditionKinds();
   const value = conditionValue(condition);
-  const choose = (next: ConditionKind): void => {
+  const changeKind = (next: ConditionKind): void => {
     if (next === 'not') onChange({ not: NEW_CONDITION });
     else if (next === 'content') onChange({ content: NEW_CONTENT });
     else if (next === 'time')
-      onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: timeZone() }));
-    else if (!isGroup(next)) onChange(conditionOf(next, kinds[next].begin));
+      onChange(createCondition(next, { ...(kinds.time.begin as object), zone: timeZone() }));
+    else if (!isGroup(next)) onChange(createCondition(next, kinds[next].begin));
     // Switching between `all` and `any` keeps the members.
-    else onChange(conditionOf(next, kind === 'all' || kind === 'any' ? value : [condition]));
+    else onChange(createCondition(next, kind === 'all' || kind === 'any' ? value : [condition]));
   };
   const kindSelect = (
     <SelectField
       aria-label={t('condition.kind')}
       value={kind}
-      onChange={choose}
+      onChange={changeKind}
       data={[
         ...SECTIONS.map(([heading, members]) => ({
           group: t(`condition.heading.${heading}`),
-          items: members.map((k) => ({ value: k, label: conditionText(t, `${k}.name`) })),
+          items: members.map((option) => ({ value: option, label: conditionText(t, `${option}.name`) })),
         })),
         {
           group: t('condition.heading.combine'),
-          items: GROUPS.map((k) => ({ value: k, label: t(`condition.${k}`) })),
+          items: GROUPS.map((option) => ({ value: option, label: t(`condition.${option}`) })),
         },
       ]}
     />
   );
-  const remove = onRemove && <IconButton icon={IconX} label={t('condition.remove')} onClick={onRemove} />;
+  const removeButton = onRemove && (
+    <IconButton icon={IconX} label={t('condition.remove')} onClick={onRemove} />
+  );
   if (isGroup(kind)) {
     return (
       <div className="sg-group">
         <Group gap="xs">
           {kindSelect}
-          {remove}
+          {removeButton}
         </Group>
         {kind !== 'not' ? (
           <Members
             members={value as Condition[]}
             commands={commands}
-            onChange={(members) => onChange(conditionOf(kind, members))}
+            onChange={(members) => onChange(createCondition(kind, members))}
           />
         ) : (
           <Stack mt="xs">
             <ConditionEditor
               condition={value as Condition}
               commands={commands}
-              onChange={(inner) => onChange(conditionOf(kind, inner))}
+              onChange={(inner) => onChange(createCondition(kind, inner))}
             />
           </Stack>
         )}
@@ -135,16 +137,16 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
     );
   }
   return (
-    <Group gap="xs" className={remove && 'sg-editor-line'}>
+    <Group gap="xs" className={removeButton && 'sg-editor-line'}>
       {kindSelect}
       <ConditionValue
         field={kinds[kind].field}
         kind={kind}
         value={value}
         commands={commands}
-        onChange={(next) => onChange(conditionOf(kind, next))}
+        onChange={(next) => onChange(createCondition(kind, next))}
       />
-      {remove}
+      {removeButton}
     </Group>
   );
 }

@@ -15,7 +15,7 @@ export type SingleKind = Exclude<ConditionKind, Group>;
 export type ConditionKinds = Awaited<ReturnType<typeof api.policy.conditions.query>>;
 export type ConditionField = ConditionKinds[SingleKind]['field'];
 
-const TEXTS = 'conditions';
+const NAMESPACE = 'conditions';
 
 /** Registers the texts before any component sees the response. */
 export const conditionKindsQuery = queryOptions({
@@ -23,8 +23,8 @@ export const conditionKindsQuery = queryOptions({
   queryFn: async () => {
     const kinds = await api.policy.conditions.query();
     for (const [kind, { texts }] of Object.entries(kinds)) {
-      for (const [language, own] of Object.entries(texts))
-        i18next.addResourceBundle(language, TEXTS, { [kind]: own }, true, true);
+      for (const [language, bundle] of Object.entries(texts))
+        i18next.addResourceBundle(language, NAMESPACE, { [kind]: bundle }, true, true);
     }
     return kinds;
   },
@@ -41,23 +41,23 @@ export function useConditionKinds(): ConditionKinds {
 
 /** Translates a condition's text, such as `priority.name`. */
 export const conditionText = (t: TFunction, key: string, params: Record<string, unknown> = {}): string =>
-  t(key, { ns: TEXTS, ...params });
+  t(key, { ns: NAMESPACE, ...params });
 
 export const isGroup = (kind: ConditionKind): kind is Group => ['all', 'any', 'not'].includes(kind);
 
-export function kindOf(condition: Condition): ConditionKind {
+export function getConditionKind(condition: Condition): ConditionKind {
   const [kind] = Object.keys(condition);
   return kind as ConditionKind; // A condition has exactly one key.
 }
 
 /** The conditions that must all hold. */
-export const conjunctsOf = (condition: Condition): Condition[] =>
-  'all' in condition ? condition.all.flatMap(conjunctsOf) : [condition];
+export const flattenConjuncts = (condition: Condition): Condition[] =>
+  'all' in condition ? condition.all.flatMap(flattenConjuncts) : [condition];
 
 export function conditionValue(condition: Condition): unknown {
   return Object.values(condition)[0];
 }
 
-export function conditionOf(kind: ConditionKind, value: unknown): Condition {
+export function createCondition(kind: ConditionKind, value: unknown): Condition {
   return { [kind]: value } as unknown as Condition; // The server validates it.
 }

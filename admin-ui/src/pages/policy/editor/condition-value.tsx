@@ -87,7 +87,7 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
           placeholder={t('condition.textsHelp')}
           w={{ base: '100%', sm: 320 }}
           value={[value].flat().map(String)}
-          onChange={(typed) => onChange(typed.length === 1 ? typed[0] : typed)}
+          onChange={(tags) => onChange(tags.length === 1 ? tags[0] : tags)}
           data={lists}
           splitChars={[';']}
         />
@@ -101,8 +101,8 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
           placeholder={t('condition.patternsHelp')}
           w={{ base: '100%', sm: 320 }}
           value={[value].flat().map(String)}
-          onChange={(typed) => {
-            const list = typed.flatMap(splitPatterns);
+          onChange={(tags) => {
+            const list = tags.flatMap(splitPatterns);
             onChange(list.length === 1 ? list[0] : list);
           }}
           splitChars={[';']}

@@ -37,12 +37,12 @@ export function AddContentTemplate({ draft }: { draft: Draft }) {
             onChange={(value) => setTemplate(value as Template)}
           >
             <Stack gap="sm" mt="xs">
-              {TEMPLATES.map((one) => (
+              {TEMPLATES.map((name) => (
                 <Radio
-                  key={one}
-                  value={one}
-                  label={t(`contentTemplates.${one}.name`)}
-                  description={t(`contentTemplates.${one}.text`)}
+                  key={name}
+                  value={name}
+                  label={t(`contentTemplates.${name}.name`)}
+                  description={t(`contentTemplates.${name}.text`)}
                 />
               ))}
             </Stack>

@@ -22,15 +22,15 @@ const CHECK_DELAY_MS = 400;
 function useProblems(key: 'words' | 'patterns', entries: readonly string[] = []): string | undefined {
   const { t } = useTranslation();
   const lists = useLists();
-  const [typed] = useDebouncedValue(entries.join('\n'), CHECK_DELAY_MS);
+  const [debounced] = useDebouncedValue(entries.join('\n'), CHECK_DELAY_MS);
   const { data } = useQuery({
-    queryKey: previewKey(trpc.policy.sourceOf, key, typed, lists),
+    queryKey: previewKey(trpc.policy.sourceOf, key, debounced, lists),
     queryFn: () => {
-      const when = { content: { [key]: typed.split('\n'), unreadable: 'hold' } };
+      const when = { content: { [key]: debounced.split('\n'), unreadable: 'hold' } };
       const rules = [{ name: key, when, passes: [{ actions: [{ do: 'nothing' }] }] }];
       return api.policy.sourceOf.mutate({ book: { version: 1, commands: {}, lists, rules } });
     },
-    enabled: typed !== '',
+    enabled: debounced !== '',
     staleTime: Number.POSITIVE_INFINITY,
   });
   const problems = data?.problems.filter(({ path }) => path.startsWith('rules.'));
@@ -47,7 +47,7 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
   const wordProblems = useProblems('words', value.words);
   const setList = (key: 'words' | 'patterns' | 'detectors' | 'in', list: readonly string[]): void =>
     onChange(withOptional(value, key, list.length === 0 ? '' : (list as never)));
-  const choosePlaces = (checked: string[]): void => {
+  const selectPlaces = (checked: string[]): void => {
     const places = field.places.filter((place) => checked.includes(place));
     if (places.length > 0) setList('in', places.length === field.places.length ? [] : places);
   };
@@ -97,7 +97,7 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
       <Checkbox.Group<string>
         label={t('contentRule.in')}
         value={[...(value.in ?? field.places)]}
-        onChange={choosePlaces}
+        onChange={selectPlaces}
       >
         <Group gap="sm" mt="xs">
           {field.places.map((place) => (
@@ -121,13 +121,13 @@ export function ContentValue({ field, value, onChange }: ContentValueProps) {
   );
 }
 
-const linesOf = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || []);
+const splitLines = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || []);
 
 /** Keeps the text as typed, so that a new, empty line is not lost. */
 function PatternsField({ value: patterns, onChange }: FieldProps<readonly string[]>) {
   const { t } = useTranslation();
   const text = patterns.join('\n');
-  const [typed, setTyped] = useState(text);
+  const [draft, setDraft] = useState(text);
   return (
     <Textarea
       label={t('contentRule.patterns')}
@@ -140,10 +140,10 @@ function PatternsField({ value: patterns, onChange }: FieldProps<readonly string
       autoCapitalize="off"
       error={useProblems('patterns', patterns)}
       // The text is stale if another condition has moved into this position.
-      value={linesOf(typed).join('\n') === text ? typed : text}
+      value={splitLines(draft).join('\n') === text ? draft : text}
       onChange={({ currentTarget: { value: input } }) => {
-        setTyped(input);
-        onChange(linesOf(input));
+        setDraft(input);
+        onChange(splitLines(input));
       }}
     />
   );

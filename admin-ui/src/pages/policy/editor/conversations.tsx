@@ -39,10 +39,12 @@ export function MissingConversationRule({ draft }: { draft: Draft | null }) {
   );
 }
 
-/** Neither the command that asks for encryption nor a misspelling (`~secure`) should lift it. */
+/** Neither the encryption command nor a misspelling of it (`~secure`) may override conversation protection. */
 const overrideCandidates = (commands: RuleSet['commands']): string[] =>
   Object.entries(commands)
-    .filter(([name, words]) => name !== 'secure' && ![words].flat().some((word) => word.startsWith('~')))
+    .filter(
+      ([name, keywords]) => name !== 'secure' && ![keywords].flat().some((word) => word.startsWith('~')),
+    )
     .map(([name]) => name);
 
 export function ConversationOptions({ ruleSet, onChange }: { ruleSet: RuleSet; onChange: Draft['change'] }) {

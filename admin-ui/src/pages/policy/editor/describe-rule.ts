@@ -7,8 +7,8 @@ import {
   type ConditionKinds,
   conditionText,
   conditionValue,
-  conjunctsOf,
-  kindOf,
+  flattenConjuncts,
+  getConditionKind,
   type SingleKind,
 } from './condition-kinds.ts';
 import type { Attachment } from './condition-value.tsx';
@@ -27,15 +27,16 @@ export const chipsText = (chips: readonly Chip[]): string =>
 
 /** One chip for each condition that must hold. */
 export function conditionChips(condition: Condition, kinds: ConditionKinds, t: TFunction): Chip[] {
-  const nested = (member: Condition): string => {
+  const describeNested = (member: Condition): string => {
     const text = describeCondition(member, kinds, t);
-    return 'any' in member || conjunctsOf(member).length > 1 ? `(${text})` : text;
+    return 'any' in member || flattenConjuncts(member).length > 1 ? `(${text})` : text;
   };
-  const parts = conjunctsOf(condition);
+  const parts = flattenConjuncts(condition);
   return (parts.length === 0 ? [{ always: true } as const] : parts).map((part): Chip => {
-    if ('not' in part) return { label: t('condition.not'), value: nested(part.not) };
-    if ('any' in part) return { label: t('condition.any'), value: part.any.map(nested).join('; ') || '–' };
-    const kind = kindOf(part) as SingleKind;
+    if ('not' in part) return { label: t('condition.not'), value: describeNested(part.not) };
+    if ('any' in part)
+      return { label: t('condition.any'), value: part.any.map(describeNested).join('; ') || '–' };
+    const kind = getConditionKind(part) as SingleKind;
     return singleChip(kind, kinds[kind].field, conditionValue(part), t);
   });
 }
@@ -45,7 +46,7 @@ export const describeCondition = (condition: Condition, kinds: ConditionKinds, t
 
 const MEGABYTE = 1024 ** 2;
 
-const listed = (values: unknown): string => [values].flat().join(', ');
+const joinValues = (values: unknown): string => [values].flat().join(', ');
 
 function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): Chip {
   const phrase = (name: string, params = {}): string => conditionText(t, `${kind}.${name}`, params);
@@ -61,7 +62,7 @@ function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t
     case 'patterns':
     case 'command':
     case 'text':
-      return { label, value: listed(operand) };
+      return { label, value: joinValues(operand) };
     case 'megabytes': {
       const megabytes = formatNumber(Number(operand) / MEGABYTE);
       return { label, value: `${megabytes} MB` };
@@ -78,14 +79,14 @@ function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t
     }
     case 'group': {
       const { of, is } = operand as GroupCondition;
-      return { label: phrase(`of.${of}`), value: listed(is) };
+      return { label: phrase(`of.${of}`), value: joinValues(is) };
     }
     case 'attribute': {
       const { of, name, matches } = operand as AttributeCondition;
       const isDepartment = name.toLowerCase() === 'department';
       return {
         label: phrase(`of.${of}`, { name: isDepartment ? phrase('department') : name }),
-        value: listed(matches),
+        value: joinValues(matches),
       };
     }
   }
@@ -114,7 +115,7 @@ function describeAttachment(
 ): string {
   if (any === false) return phrase('none');
   const count = countOver === undefined ? undefined : phrase('more', { value: countOver });
-  const detected = detectedType && t('contentRule.summary.detectedType', { types: listed(detectedType) });
+  const detected = detectedType && t('contentRule.summary.detectedType', { types: joinValues(detectedType) });
   return [name, type, detected, count].filter(Boolean).join(', ') || phrase('any');
 }
 
@@ -122,8 +123,8 @@ const WORDS_SHOWN_MAX = 20;
 
 function describeContent(content: Content, t: TFunction): string {
   const { words = [], patterns = [], detectors = [], atLeast = 1, in: places, unreadable } = content;
-  const more = words.length - WORDS_SHOWN_MAX;
-  const sought = listed([
+  const hiddenCount = words.length - WORDS_SHOWN_MAX;
+  const searchTerms = joinValues([
     ...detectors.map((detector) => t(`content.kind.${detector}`)),
     ...patterns,
     ...words
@@ -133,12 +134,14 @@ function describeContent(content: Content, t: TFunction): string {
           ? t('content.kind.list', { name: word.slice('list:'.length) })
           : t('contentRule.summary.word', { word }),
       ),
-    ...(more > 0 ? [t('directory.more', { count: more })] : []),
+    ...(hiddenCount > 0 ? [t('directory.more', { count: hiddenCount })] : []),
   ]);
   return [
-    t('contentRule.summary.sought', { count: atLeast, sought: sought || '–' }),
+    t('contentRule.summary.sought', { count: atLeast, sought: searchTerms || '–' }),
     places &&
-      t('contentRule.summary.in', { places: listed(places.map((one) => t(`contentRule.place.${one}`))) }),
+      t('contentRule.summary.in', {
+        places: joinValues(places.map((place) => t(`contentRule.place.${place}`))),
+      }),
     unreadable && t(`contentRule.summary.${unreadable}`),
   ]
     .filter(Boolean)
@@ -146,13 +149,15 @@ function describeContent(content: Content, t: TFunction): string {
 }
 
 /** The action's parameters, without those that have their default value. */
-function detailsOf(action: Action, t: TFunction): (string | false | undefined)[] {
-  const technologies = (kinds: readonly string[]): string =>
-    listed(kinds.map((kind) => t(`technology.${kind}`)));
+function describeParameters(action: Action, t: TFunction): (string | false | undefined)[] {
+  const formatTechnologies = (kinds: readonly string[]): string =>
+    joinValues(kinds.map((kind) => t(`technology.${kind}`)));
   const signIn =
     'signIn' in action &&
     action.signIn &&
-    t('signInMethods.chip', { methods: listed(action.signIn.map((one) => t(`signInMethods.name.${one}`))) });
+    t('signInMethods.chip', {
+      methods: joinValues(action.signIn.map((method) => t(`signInMethods.name.${method}`))),
+    });
   switch (action.do) {
     case 'sign':
       return [
@@ -164,7 +169,7 @@ function detailsOf(action: Action, t: TFunction): (string | false | undefined)[]
       ];
     case 'encrypt':
       return [
-        technologies(action.methods),
+        formatTechnologies(action.methods),
         signIn,
         action.expiresAfterDays !== undefined && t('ruleExpiry.days', { count: action.expiresAfterDays }),
         t(`otherwise.${action.otherwise}`),
@@ -177,13 +182,13 @@ function detailsOf(action: Action, t: TFunction): (string | false | undefined)[]
         action.inBody && t(`inBody.${action.inBody}`),
       ];
     case 'attachKeys':
-      return [technologies(action.kinds)];
+      return [formatTechnologies(action.kinds)];
     case 'linkFiles':
       return [`> ${formatNumber(action.above)} MB`, signIn, t(`filesOtherwise.${action.otherwise}`)];
     case 'makeKeys':
-      return [technologies(action.kinds), t(`keysFor.${action.for}`)];
+      return [formatTechnologies(action.kinds), t(`keysFor.${action.for}`)];
     case 'forward':
-      return [listed(action.to), t(`forwardTo.${action.instead ? 'instead' : 'beside'}`)];
+      return [joinValues(action.to), t(`forwardTo.${action.instead ? 'instead' : 'beside'}`)];
     case 'scan':
       return [
         t(`scanRule.infected.${action.infected}`),
@@ -193,7 +198,7 @@ function detailsOf(action: Action, t: TFunction): (string | false | undefined)[]
     case 'route':
       return [action.via];
     case 'alert':
-      return [listed(action.to)];
+      return [joinValues(action.to)];
     case 'addHeader':
       return [`${action.name}: ${action.value}`];
     case 'deleteHeader':
@@ -214,7 +219,7 @@ export function passChips({ actions, deliverTo }: Pass, t: TFunction): Chip[] {
   return [
     ...actions.map((action) => ({
       label: t(`action.${action.do}`),
-      value: detailsOf(action, t).filter(Boolean).join('; '),
+      value: describeParameters(action, t).filter(Boolean).join('; '),
     })),
     ...(deliverTo === undefined ? [] : [{ label: t('rules.deliverTo'), value: deliverTo }]),
   ];

@@ -10,32 +10,32 @@ import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './policy-context.ts';
 import { focusIfEmpty } from './shared-fields.tsx';
 
-type Who = 'sender' | 'recipient';
+type Party = 'sender' | 'recipient';
 type Patterns = string | string[];
 
 export interface GroupCondition {
-  readonly of: Who;
+  readonly of: Party;
   readonly is: Patterns;
 }
 
 export interface AttributeCondition {
-  readonly of: Who;
+  readonly of: Party;
   readonly name: string;
   readonly matches: Patterns;
 }
 
 const ANY = '*';
 
-const useNames = () => useQuery(trpc.directory.names.queryOptions()).data;
+const useDirectoryNames = () => useQuery(trpc.directory.names.queryOptions()).data;
 
 export function GroupValue({ value, onChange }: FieldProps<GroupCondition>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
-      <WhoSelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <PartySelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
       <NamePatterns
         label={t('condition.groups')}
-        known={useNames()?.groups ?? []}
+        suggestions={useDirectoryNames()?.groups ?? []}
         value={value.is}
         onChange={(is) => onChange({ ...value, is })}
       />
@@ -45,11 +45,11 @@ export function GroupValue({ value, onChange }: FieldProps<GroupCondition>) {
 
 export function AttributeValue({ value, onChange }: FieldProps<AttributeCondition>) {
   const { t } = useTranslation();
-  const attributes = useNames()?.attributes ?? [];
+  const attributes = useDirectoryNames()?.attributes ?? [];
   const attribute = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
   return (
     <Group gap="xs">
-      <WhoSelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <PartySelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
       <Autocomplete
         aria-label={t('condition.attributeName')}
         data={attributes.map(({ name }) => name)}
@@ -58,7 +58,7 @@ export function AttributeValue({ value, onChange }: FieldProps<AttributeConditio
       />
       <NamePatterns
         label={t('condition.attributeValues')}
-        known={attribute?.values ?? []}
+        suggestions={attribute?.values ?? []}
         value={value.matches}
         onChange={(matches) => onChange({ ...value, matches })}
       />
@@ -66,15 +66,15 @@ export function AttributeValue({ value, onChange }: FieldProps<AttributeConditio
   );
 }
 
-function WhoSelect(field: FieldProps<Who>) {
+function PartySelect(field: FieldProps<Party>) {
   const { t } = useTranslation();
   return (
     <SelectField
       aria-label={t('condition.party')}
       {...field}
-      data={(['sender', 'recipient'] as const).map((who) => ({
-        value: who,
-        label: conditionText(t, `${who}.name`),
+      data={(['sender', 'recipient'] as const).map((party) => ({
+        value: party,
+        label: conditionText(t, `${party}.name`),
       }))}
     />
   );
@@ -82,10 +82,10 @@ function WhoSelect(field: FieldProps<Who>) {
 
 interface NamePatternsProps extends FieldProps<Patterns> {
   readonly label: string;
-  readonly known: readonly string[];
+  readonly suggestions: readonly string[];
 }
 
-function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {
+function NamePatterns({ label, suggestions, value, onChange }: NamePatternsProps) {
   const { t } = useTranslation();
   const lists = useListNames();
   return (
@@ -94,11 +94,11 @@ function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {
       {...focusIfEmpty(value)}
       placeholder={t('condition.nameOrAny')}
       w={{ base: '100%', sm: 280 }}
-      data={[...new Set([...lists, ...known])]}
+      data={[...new Set([...lists, ...suggestions])]}
       value={[value].flat()}
-      onChange={(typed) => {
+      onChange={(tags) => {
         // Drop the initial wildcard, which would match every name.
-        const names = typed.length > 1 ? typed.filter((name) => name !== ANY) : typed;
+        const names = tags.length > 1 ? tags.filter((name) => name !== ANY) : tags;
         onChange(names.length === 1 ? (names[0] ?? []) : names);
       }}
       splitChars={[';']}

@@ -14,52 +14,52 @@ type NamedLists = Readonly<Record<string, readonly string[]>>;
 
 interface NamesEditorProps {
   /** The prefix of the translation keys. */
-  readonly texts: 'lists' | 'namedDays';
-  readonly named: NamedLists;
+  readonly topic: 'lists' | 'namedDays';
+  readonly lists: NamedLists;
   readonly problems: readonly string[];
-  onChange(named: Record<string, string[]>): void;
+  onChange(lists: Record<string, string[]>): void;
 }
 
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/; // The rule language's syntax for a name.
-const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
+const nonEmptyLines = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
-export function NamesEditor({ texts, named, problems, onChange }: NamesEditorProps) {
+export function NamesEditor({ topic, lists, problems, onChange }: NamesEditorProps) {
   const { t } = useTranslation();
   const form = useForm({ name: '' });
   const { name } = form.values;
-  const valid = NAME.test(name) && !Object.hasOwn(named, name);
-  const all = Object.fromEntries(Object.entries(named).map(([key, entries]) => [key, [...entries]]));
+  const isValid = NAME.test(name) && !Object.hasOwn(lists, name);
+  const editable = Object.fromEntries(Object.entries(lists).map(([key, entries]) => [key, [...entries]]));
   const add = form.onSubmit(() => {
-    if (!valid) return;
-    onChange({ ...all, [name]: [] });
+    if (!isValid) return;
+    onChange({ ...editable, [name]: [] });
     form.setValues({ name: '' });
   });
   return (
-    <Card title={t(`${texts}.title`)}>
-      <Hint>{t(`${texts}.text`)}</Hint>
-      {Object.entries(all).map(([listName, entries]) => (
+    <Card title={t(`${topic}.title`)}>
+      <Hint>{t(`${topic}.text`)}</Hint>
+      {Object.entries(editable).map(([listName, entries]) => (
         <Group key={listName} gap="sm" align="flex-start" wrap="nowrap">
           <Entries
             label={listName}
-            name={t(`${texts}.entries`, { name: listName })}
+            name={t(`${topic}.entries`, { name: listName })}
             entries={entries}
-            onChange={(changed) => onChange({ ...all, [listName]: changed })}
+            onChange={(changed) => onChange({ ...editable, [listName]: changed })}
           />
           <IconButton
             icon={IconTrash}
-            label={t(`${texts}.remove`, { name: listName })}
-            onClick={() => onChange(withOptional(all, listName, ''))}
+            label={t(`${topic}.remove`, { name: listName })}
+            onClick={() => onChange(withOptional(editable, listName, ''))}
           />
         </Group>
       ))}
       <Problems problems={problems} />
       <InlineForm onSubmit={add}>
         <TextInput
-          label={t(`${texts}.name`)}
-          placeholder={t(`${texts}.placeholder`)}
+          label={t(`${topic}.name`)}
+          placeholder={t(`${topic}.placeholder`)}
           {...form.parsed('name', (text) => text.trim())}
         />
-        <SecondaryButton type="submit" disabled={!valid}>
+        <SecondaryButton type="submit" disabled={!isValid}>
           {t('add')}
         </SecondaryButton>
       </InlineForm>
@@ -86,10 +86,10 @@ function Entries({ label, name, entries, onChange }: EntriesProps) {
       minRows={2}
       maxRows={12}
       // The text is stale if the edits were discarded, or another tab changed them.
-      value={linesOf(text).join() === entries.join() ? text : entries.join('\n')}
+      value={nonEmptyLines(text).join() === entries.join() ? text : entries.join('\n')}
       onChange={(event) => {
         setText(event.currentTarget.value);
-        onChange(linesOf(event.currentTarget.value));
+        onChange(nonEmptyLines(event.currentTarget.value));
       }}
     />
   );

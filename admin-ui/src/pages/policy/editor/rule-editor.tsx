@@ -14,7 +14,7 @@ import { withOptional } from './shared-fields.tsx';
 
 const PASSES_MAX = 10; // The rule language's limit.
 
-export const lacksValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
+export const hasEmptyValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
 
 interface RuleEditorProps {
   readonly rule: Rule;
@@ -30,7 +30,7 @@ export function RuleEditor({ rule, commands, onChange }: RuleEditorProps) {
         label={t('rules.name')}
         value={rule.name}
         maxLength={200}
-        {...(!lacksValue(rule.when) && { 'data-autofocus': true })}
+        {...(!hasEmptyValue(rule.when) && { 'data-autofocus': true })}
         onChange={(input) => onChange({ ...rule, name: input })}
       />
       <Switch
@@ -82,7 +82,7 @@ interface PassEditorProps {
 }
 
 /** The initial value of each action. */
-const ACTIONS: { readonly [W in Action['do']]: Extract<Action, { do: W }> } = {
+const ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: Kind }> } = {
   sign: { do: 'sign', form: 'clear' },
   encrypt: { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'back-to-sender', headers: 'copied' },
   decrypt: { do: 'decrypt' },
@@ -126,13 +126,14 @@ const HEADINGS: Readonly<Record<Action['do'], string>> = {
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
 
 const nextAction = ({ actions }: Pass): Action =>
-  [ACTIONS.sign, ACTIONS.encrypt].find((one) => !actions.some((action) => action.do === one.do)) ??
-  ACTIONS.acknowledge;
+  [ACTIONS.sign, ACTIONS.encrypt].find(
+    (candidate) => !actions.some((action) => action.do === candidate.do),
+  ) ?? ACTIONS.acknowledge;
 
 /** Edits one pass of a rule: its actions in order, and where its copy is delivered. */
 function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
   const { t } = useTranslation();
-  const withActions = (actions: Action[]): void => onChange({ ...pass, actions });
+  const setActions = (actions: Action[]): void => onChange({ ...pass, actions });
   return (
     <fieldset className="sg-fieldset" aria-label={title}>
       <Group justify="space-between" mb={6}>
@@ -147,7 +148,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
               <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}
-                onChange={(choice) => withActions(pass.actions.with(index, ACTIONS[choice]))}
+                onChange={(choice) => setActions(pass.actions.with(index, ACTIONS[choice]))}
                 data={SECTIONS.map(([heading, names]) => ({
                   group: t(`action.heading.${heading}`),
                   items: names.map((name) => ({ value: name, label: t(`action.${name}`) })),
@@ -155,20 +156,20 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
               />
               <ActionFields
                 action={action}
-                onChange={(changed) => withActions(pass.actions.with(index, changed))}
+                onChange={(changed) => setActions(pass.actions.with(index, changed))}
               />
               {pass.actions.length > 1 && (
                 <IconButton
                   icon={IconX}
                   label={t('action.remove')}
-                  onClick={() => withActions(pass.actions.toSpliced(index, 1))}
+                  onClick={() => setActions(pass.actions.toSpliced(index, 1))}
                 />
               )}
             </Group>
           ))}
           <SubtleButton
             leftSection={<IconPlus size={15} aria-hidden />}
-            onClick={() => withActions([...pass.actions, nextAction(pass)])}
+            onClick={() => setActions([...pass.actions, nextAction(pass)])}
           >
             {t('action.add')}
           </SubtleButton>

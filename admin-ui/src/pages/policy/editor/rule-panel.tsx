@@ -9,10 +9,10 @@ import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Hint, Problems } from '#ui/components/text.tsx';
 import { RuleSetNamesProvider } from './policy-context.ts';
-import { lacksValue, RuleEditor } from './rule-editor.tsx';
+import { hasEmptyValue, RuleEditor } from './rule-editor.tsx';
 import {
   enteredValues,
-  positionFor,
+  findRulePosition,
   RULE_TEMPLATES,
   type RuleTemplate,
   ruleFromTemplate,
@@ -35,13 +35,13 @@ export function useRuleEditing(draft: Draft) {
   const [open, setOpen] = useState<OpenRule | null>(null);
   const { rules } = draft.ruleSet;
   const setRules = (next: Rule[]): void => draft.change((ruleSet) => ({ ...ruleSet, rules: next }));
-  const nameFor = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): string => {
+  const generateName = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): string => {
     const value = enteredValues(rule).join(', ').slice(0, VALUES_CHARS_MAX);
     const key = `ruleTemplates.${template}`;
     return uniqueName(others, t(value === '' ? `${key}.title` : [`${key}.name`, `${key}.title`], { value }));
   };
   const insert = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): void => {
-    const index = positionFor(others, rule);
+    const index = findRulePosition(others, rule);
     setRules(others.toSpliced(index, 0, rule));
     setOpen({ index, template });
   };
@@ -49,7 +49,7 @@ export function useRuleEditing(draft: Draft) {
     open,
     add(template: RuleTemplate): void {
       const rule = { name: '', ...ruleFromTemplate(template, rules) };
-      insert(template, { ...rule, name: nameFor(template, rule, rules) }, rules);
+      insert(template, { ...rule, name: generateName(template, rule, rules) }, rules);
     },
     edit: (index: number): void => setOpen({ index, original: rules[index]! }),
     /** A new rule's position follows its content, and so does its name until the operator types one. */
@@ -60,10 +60,10 @@ export function useRuleEditing(draft: Draft) {
         return;
       }
       const others = rules.toSpliced(open.index, 1);
-      const isAutomatic = rule.name === nameFor(open.template, rules[open.index]!, others);
+      const isAutomatic = rule.name === generateName(open.template, rules[open.index]!, others);
       insert(
         open.template,
-        isAutomatic ? { ...rule, name: nameFor(open.template, rule, others) } : rule,
+        isAutomatic ? { ...rule, name: generateName(open.template, rule, others) } : rule,
         others,
       );
     },
@@ -110,7 +110,7 @@ export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
   if (!open || !rule) return null;
   const template = 'template' in open ? open.template : null;
   const next = rules[open.index + 1];
-  const problems = draft.problemsOf(rule);
+  const problems = draft.ruleProblems(rule);
   return (
     <SidePanel title={t(template ? 'rules.add' : 'rules.editTitle')} onClose={editing.close}>
       {template && (
@@ -124,10 +124,10 @@ export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
       </RuleSetNamesProvider>
       <Stack gap="xs" className="sg-panel-buttons">
         <Problems
-          problems={problems.length > 0 && lacksValue(rule.when) ? [t('rules.valueMissing')] : problems}
+          problems={problems.length > 0 && hasEmptyValue(rule.when) ? [t('rules.valueMissing')] : problems}
         />
         <ErrorNotice error={draft.save.error} />
-        {draft.problems.some((problem) => draft.ruleOf(problem)?.name !== rule.name) && (
+        {draft.problems.some((problem) => draft.findRule(problem)?.name !== rule.name) && (
           <Notice tone="bad" title={t('rules.problemsElsewhere')} />
         )}
         <Group justify="flex-end" gap="sm">

@@ -11,13 +11,13 @@ import { Hint } from '#ui/components/text.tsx';
 type SwitchName =
   'autocrypt' | 'detachKeys' | 'commandsMayUnprotect' | 'contentNotices' | 'stripAutomaticMessages';
 
-export function RuleSetSwitch({ texts, value, onChange }: FieldProps<boolean> & { texts: SwitchName }) {
+export function RuleSetSwitch({ topic, value, onChange }: FieldProps<boolean> & { topic: SwitchName }) {
   const { t } = useTranslation();
   return (
-    <Card title={t(`${texts}.title`)}>
-      <Hint>{t(`${texts}.text`)}</Hint>
+    <Card title={t(`${topic}.title`)}>
+      <Hint>{t(`${topic}.text`)}</Hint>
       <Switch
-        label={t(`${texts}.on`)}
+        label={t(`${topic}.on`)}
         checked={value}
         onChange={(event) => onChange(event.currentTarget.checked)}
       />
@@ -44,13 +44,13 @@ export function MeetingRequestsOption(props: FieldProps<MeetingForm>) {
 }
 
 /** Chooses when Outlook's `winmail.dat` is unpacked. */
-export function WinmailOption({ value: chosen, onChange }: FieldProps<RuleSet['unpackWinmail']>) {
+export function WinmailOption({ value: selected, onChange }: FieldProps<RuleSet['unpackWinmail']>) {
   const { t } = useTranslation();
   return (
     <Surface title={t('unpackWinmail.title')}>
       <Radio.Group
         aria-label={t('unpackWinmail.title')}
-        value={chosen ?? 'unlessSigned'}
+        value={selected ?? 'unlessSigned'}
         onChange={(value) => onChange(value === 'always' || value === 'never' ? value : undefined)}
       >
         <Stack gap="sm">
@@ -77,7 +77,7 @@ export function WeakCiphersEditor({ value: ciphers, onChange }: FieldProps<WeakC
       <Checkbox.Group
         aria-label={t('weakCiphers.title')}
         value={[...ciphers]}
-        onChange={(chosen) => onChange(CIPHERS.filter((cipher) => chosen.includes(cipher)))}
+        onChange={(selected) => onChange(CIPHERS.filter((cipher) => selected.includes(cipher)))}
       >
         <Group gap="lg">
           {CIPHERS.map((cipher) => (

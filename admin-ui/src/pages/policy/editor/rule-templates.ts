@@ -32,10 +32,11 @@ export const RULE_TEMPLATES = {
 };
 export type RuleTemplate = keyof typeof RULE_TEMPLATES;
 
-/** A new rule signs for strangers only if the other rules do. */
+/** A new rule inherits `onlyIfTrusted` if any other rule signs with that option. */
 export function ruleFromTemplate(template: RuleTemplate, others: readonly Rule[]): Omit<Rule, 'name'> {
   const rule = RULE_TEMPLATES[template];
-  if (!others.flatMap(actionsOf).some((action) => action.do === 'sign' && action.onlyIfTrusted)) return rule;
+  if (!others.flatMap(ruleActions).some((action) => action.do === 'sign' && action.onlyIfTrusted))
+    return rule;
   const restrict = (action: Action): Action =>
     action.do === 'sign' ? { ...action, onlyIfTrusted: true } : action;
   return { ...rule, passes: rule.passes.map(({ actions }) => ({ actions: actions.map(restrict) })) };
@@ -47,7 +48,7 @@ export function enteredValues({ when }: Rule): string[] {
   if (!last) return [];
   const value =
     'attribute' in last ? last.attribute.matches : 'group' in last ? last.group.is : Object.values(last)[0];
-  return [value].flat().filter((one): one is string => typeof one === 'string' && one !== '');
+  return [value].flat().filter((item): item is string => typeof item === 'string' && item !== '');
 }
 
 export function uniqueName(rules: readonly Rule[], baseName: string): string {
@@ -57,45 +58,57 @@ export function uniqueName(rules: readonly Rule[], baseName: string): string {
   return name;
 }
 
-const membersOf = (c: Condition): Condition[] | null =>
-  'all' in c ? c.all : 'any' in c ? c.any : 'not' in c ? [c.not] : null;
+const groupMembers = (condition: Condition): Condition[] | null =>
+  'all' in condition
+    ? condition.all
+    : 'any' in condition
+      ? condition.any
+      : 'not' in condition
+        ? [condition.not]
+        : null;
 
 /** Null if the condition does not require one direction. */
-const directionOf = (c: Condition): string | null =>
-  'direction' in c ? c.direction : 'all' in c ? (c.all.map(directionOf).find(Boolean) ?? null) : null;
+const requiredDirection = (condition: Condition): string | null =>
+  'direction' in condition
+    ? condition.direction
+    : 'all' in condition
+      ? (condition.all.map(requiredDirection).find(Boolean) ?? null)
+      : null;
 
 const GENERAL_KINDS = ['always', 'direction', 'senderIsOurs', 'enrolled', 'possible'];
 
-/** Whether the condition describes mail at large, not particular senders, recipients or content. */
-const isGeneral = (c: Condition): boolean =>
-  membersOf(c)?.every(isGeneral) ?? GENERAL_KINDS.some((kind) => kind in c);
+/** Whether the condition describes mail in general, not particular senders, recipients or content. */
+const isGeneral = (condition: Condition): boolean =>
+  groupMembers(condition)?.every(isGeneral) ?? GENERAL_KINDS.some((kind) => kind in condition);
 
-const actionsOf = ({ passes }: Rule): Action[] => passes.flatMap(({ actions }) => actions);
+const ruleActions = ({ passes }: Rule): Action[] => passes.flatMap(({ actions }) => actions);
 
-const stops = (rule: Rule): boolean =>
-  actionsOf(rule).some((action) => ['hold', 'backToSender', 'delete'].includes(action.do));
+const blocksDelivery = (rule: Rule): boolean =>
+  ruleActions(rule).some((action) => ['hold', 'backToSender', 'delete'].includes(action.do));
 
 const alwaysEncrypts = (rule: Rule): boolean =>
-  actionsOf(rule).some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
+  ruleActions(rule).some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
 
-const isStrict = (rule: Rule): boolean => stops(rule) || alwaysEncrypts(rule);
+const isStrict = (rule: Rule): boolean => blocksDelivery(rule) || alwaysEncrypts(rule);
 
 /** Whether the condition holds for all mail in its direction. */
-const isCatchAll = (c: Condition): boolean =>
-  'all' in c ? c.all.every(isCatchAll) : 'always' in c || 'direction' in c;
+const isCatchAll = (condition: Condition): boolean =>
+  'all' in condition ? condition.all.every(isCatchAll) : 'always' in condition || 'direction' in condition;
 
 /**
  * Where to insert a rule so that it applies. One that stops mail goes above every rule, and one that always encrypts above
  * the exceptions and the general rules for its direction. Any other goes above the first general rule that follows the
  * stricter ones, so that it never overrides those.
  */
-export function positionFor(rules: readonly Rule[], rule: Rule): number {
-  if (stops(rule)) return 0;
-  const direction = directionOf(rule.when);
-  const competing = rules.filter(({ when }) => !direction || (directionOf(when) ?? direction) === direction);
+export function findRulePosition(rules: readonly Rule[], rule: Rule): number {
+  if (blocksDelivery(rule)) return 0;
+  const direction = requiredDirection(rule.when);
+  const competing = rules.filter(
+    ({ when }) => !direction || (requiredDirection(when) ?? direction) === direction,
+  );
   const catchAll = competing.findIndex(
     ({ when, disabled, monitor }) =>
-      !disabled && !monitor && isCatchAll(when) && (directionOf(when) ?? direction) === direction,
+      !disabled && !monitor && isCatchAll(when) && (requiredDirection(when) ?? direction) === direction,
   );
   const reachable = catchAll === -1 ? competing : competing.slice(0, catchAll + 1);
   // A disabled rule counts, because it may be enabled again.

@@ -17,16 +17,16 @@ import {
 import { withOptional } from './shared-fields.tsx';
 import type { Draft } from './use-draft.ts';
 
-const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[], t: TFunction): string[] =>
+const formatProblems = (part: 'lists' | 'days', problems: readonly SourceProblem[], t: TFunction): string[] =>
   problems.flatMap((problem) => {
     const [first, ...fieldPath] = problem.path.split('.');
     return first === part ? [`${fieldPath.join(' ')}: ${problemText(problem, t)}`] : [];
   });
 
 /** Omits the key if there are no names, so that older gateways can still read the rule set. */
-function withNames(ruleSet: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
+function withNames(ruleSet: RuleSet, part: 'lists' | 'days', entries: Record<string, string[]>): RuleSet {
   const { [part]: _, ...others } = ruleSet;
-  return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
+  return Object.keys(entries).length === 0 ? others : { ...others, [part]: entries };
 }
 
 /** Without `draft`, the settings are read-only. */
@@ -34,43 +34,47 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
   const { t } = useTranslation();
   const problems = draft?.problems ?? [];
   const onChange: Draft['change'] = (update) => draft?.change(update);
-  const set =
+  const setter =
     <Key extends keyof RuleSet>(key: Key) =>
     (value: RuleSet[Key]) =>
       onChange((current) => ({ ...current, [key]: value }));
   return (
     <fieldset className="sg-fieldset" disabled={!draft?.isEditable}>
       <Stack gap="md">
-        <CommandsEditor value={ruleSet.commands} onChange={set('commands')} />
+        <CommandsEditor value={ruleSet.commands} onChange={setter('commands')} />
         <RuleSetSwitch
-          texts="commandsMayUnprotect"
+          topic="commandsMayUnprotect"
           value={ruleSet.commandsMayUnprotect ?? false}
-          onChange={set('commandsMayUnprotect')}
+          onChange={setter('commandsMayUnprotect')}
         />
         <ConversationOptions ruleSet={ruleSet} onChange={onChange} />
         <NamesEditor
-          texts="lists"
-          named={ruleSet.lists ?? {}}
-          problems={problemsOf('lists', problems, t)}
+          topic="lists"
+          lists={ruleSet.lists ?? {}}
+          problems={formatProblems('lists', problems, t)}
           onChange={(lists) => onChange((current) => withNames(current, 'lists', lists))}
         />
         <NamesEditor
-          texts="namedDays"
-          named={ruleSet.days ?? {}}
-          problems={problemsOf('days', problems, t)}
+          topic="namedDays"
+          lists={ruleSet.days ?? {}}
+          problems={formatProblems('days', problems, t)}
           onChange={(days) => onChange((current) => withNames(current, 'days', days))}
         />
-        <RuleSetSwitch texts="autocrypt" value={ruleSet.autocrypt ?? true} onChange={set('autocrypt')} />
-        <RuleSetSwitch texts="detachKeys" value={ruleSet.detachKeys ?? false} onChange={set('detachKeys')} />
+        <RuleSetSwitch topic="autocrypt" value={ruleSet.autocrypt ?? true} onChange={setter('autocrypt')} />
         <RuleSetSwitch
-          texts="contentNotices"
+          topic="detachKeys"
+          value={ruleSet.detachKeys ?? false}
+          onChange={setter('detachKeys')}
+        />
+        <RuleSetSwitch
+          topic="contentNotices"
           value={ruleSet.contentNotices ?? true}
           onChange={(isOn) =>
             onChange((current) => withOptional(current, 'contentNotices', isOn ? '' : false))
           }
         />
         <RuleSetSwitch
-          texts="stripAutomaticMessages"
+          topic="stripAutomaticMessages"
           value={ruleSet.stripAutomaticMessages ?? false}
           onChange={(isOn) =>
             onChange((current) => withOptional(current, 'stripAutomaticMessages', isOn || ''))
@@ -78,10 +82,10 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
         />
         <MeetingRequestsOption
           value={ruleSet.meetingRequests ?? 'encrypted'}
-          onChange={set('meetingRequests')}
+          onChange={setter('meetingRequests')}
         />
-        <WinmailOption value={ruleSet.unpackWinmail} onChange={set('unpackWinmail')} />
-        <WeakCiphersEditor value={ruleSet.weakCiphers ?? []} onChange={set('weakCiphers')} />
+        <WinmailOption value={ruleSet.unpackWinmail} onChange={setter('unpackWinmail')} />
+        <WeakCiphersEditor value={ruleSet.weakCiphers ?? []} onChange={setter('weakCiphers')} />
       </Stack>
     </fieldset>
   );

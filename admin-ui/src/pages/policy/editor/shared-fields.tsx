@@ -30,16 +30,16 @@ export function KeyKinds({ value: kinds, onChange }: FieldProps<KeyKind[]>) {
 /** Keeps the text as typed, so that a trailing comma is not lost. */
 export function AddressesField({ value: addresses, onChange }: FieldProps<string[]>) {
   const { t } = useTranslation();
-  const [typed, setTyped] = useState(addresses.join(', '));
+  const [text, setText] = useState(addresses.join(', '));
   return (
     <TextField
       aria-label={t('action.field.to')}
       placeholder={t('action.field.to')}
       miw={260}
       // The text is stale if another action has moved into this position.
-      value={splitList(typed).join() === addresses.join() ? typed : addresses.join(', ')}
+      value={splitList(text).join() === addresses.join() ? text : addresses.join(', ')}
       onChange={(input) => {
-        setTyped(input);
+        setText(input);
         onChange(splitList(input));
       }}
     />
@@ -87,7 +87,7 @@ export function LinkFilesFields({ action, onChange }: ActionProps<'linkFiles'>) 
       />
       <OptionSelect
         name="otherwise"
-        texts="filesOtherwise"
+        topic="filesOtherwise"
         options={['in-the-mail', 'back-to-sender', 'hold']}
         value={action.otherwise}
         onChange={(otherwise) => onChange({ ...action, otherwise })}
@@ -119,7 +119,7 @@ export function VerifyFields({ action, onChange }: ActionProps<'verify'>) {
       />
       <OptionSelect
         name="inBody"
-        texts="inBody"
+        topic="inBody"
         options={['none', 'top', 'bottom']}
         value={action.inBody ?? 'none'}
         onChange={(position) => onChange(withOptional(action, 'inBody', position === 'none' ? '' : position))}
@@ -132,20 +132,20 @@ interface OptionSelectProps<Value> extends FieldProps<Value> {
   /** The label's translation key, under `action.field`. */
   readonly name: string;
   /** The prefix of the option labels' translation keys. */
-  readonly texts: string;
-  /** The translation key of the empty option, under `texts`. */
+  readonly topic: string;
+  /** The translation key of the empty option, under `topic`. */
   readonly unset?: string;
   readonly options: readonly Value[];
 }
 
 export function OptionSelect<Value extends string>(props: OptionSelectProps<Value>) {
-  const { name, texts, unset, options, ...field } = props;
+  const { name, topic, unset, options, ...field } = props;
   const { t } = useTranslation();
   return (
     <SelectField
       aria-label={t(`action.field.${name}`)}
       {...field}
-      data={options.map((option: string) => ({ value: option, label: t(`${texts}.${option || unset}`) }))}
+      data={options.map((option: string) => ({ value: option, label: t(`${topic}.${option || unset}`) }))}
     />
   );
 }

@@ -1,4 +1,4 @@
-/** The ways in which a recipient may sign in, each with what it protects against. */
+/** The sign-in methods for recipients, each with what it protects against. */
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -18,9 +18,9 @@ export function SignInField({ value, onChange }: FieldProps<Method[] | ''>) {
   const sms = useQuery(
     trpc.sms.settings.queryOptions(undefined, { enabled: useCan()('sms.settings') && usesSms }),
   );
-  const change = (checked: string[]): void => {
-    const chosen = METHODS.filter((method) => checked.includes(method));
-    if (chosen.length > 0) onChange(chosen.join() === 'password' ? '' : chosen);
+  const handleChange = (checked: string[]): void => {
+    const selected = METHODS.filter((method) => checked.includes(method));
+    if (selected.length > 0) onChange(selected.join() === 'password' ? '' : selected);
   };
   return (
     <Checkbox.Group
@@ -28,7 +28,7 @@ export function SignInField({ value, onChange }: FieldProps<Method[] | ''>) {
       label={t('signInMethods.label')}
       description={t('signInMethods.help')}
       value={methods}
-      onChange={change}
+      onChange={handleChange}
     >
       <Stack gap="xs" my="xs">
         {METHODS.map((method) => (

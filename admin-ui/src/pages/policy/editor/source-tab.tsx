@@ -41,14 +41,14 @@ interface SourceEditorProps {
 /** The source editor, with line numbers that mark the lines with problems. */
 function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
   const { t } = useTranslation();
-  const area = useRef<HTMLTextAreaElement>(null);
-  const numbers = useRef<HTMLDivElement>(null);
+  const textareaRef = useRef<HTMLTextAreaElement>(null);
+  const gutterRef = useRef<HTMLDivElement>(null);
   const lines = source.split('\n');
   const problemLines = new Set(problems.map((problem) => problem.line));
-  const goTo = (line: number): void => {
+  const goToLine = (line: number): void => {
     const start = lines.slice(0, line - 1).join('\n').length + (line > 1 ? 1 : 0);
-    area.current?.focus();
-    area.current?.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+    textareaRef.current?.focus();
+    textareaRef.current?.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
   };
   return (
     <>
@@ -56,7 +56,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
         <List size="sm" spacing={4}>
           {problems.map((problem) => (
             <List.Item key={`${problem.line} ${problem.path} ${problem.message}`}>
-              <Anchor component="button" type="button" size="sm" onClick={() => goTo(problem.line)}>
+              <Anchor component="button" type="button" size="sm" onClick={() => goToLine(problem.line)}>
                 {t('rules.lineNumber', { line: problem.line })}
               </Anchor>
               : {problem.path !== '' && <code>{problem.path}</code>} {problemText(problem, t)}
@@ -65,7 +65,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
         </List>
       )}
       <div className="sg-surface sg-source-editor">
-        <div ref={numbers} className="sg-line-numbers" aria-hidden>
+        <div ref={gutterRef} className="sg-line-numbers" aria-hidden>
           {lines.map((_, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: a line is its number.
             <div key={index} data-wrong={problemLines.has(index + 1)}>
@@ -74,13 +74,13 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
           ))}
         </div>
         <textarea
-          ref={area}
+          ref={textareaRef}
           aria-label={t('rules.asSource')}
           value={source}
           readOnly={!onChange}
           onChange={(event) => onChange?.(event.currentTarget.value)}
           onScroll={(event) => {
-            if (numbers.current) numbers.current.scrollTop = event.currentTarget.scrollTop;
+            if (gutterRef.current) gutterRef.current.scrollTop = event.currentTarget.scrollTop;
           }}
           spellCheck={false}
           wrap="off"

@@ -40,10 +40,10 @@ export function TimeValue({ weekdays, value, onChange }: FieldProps<Time> & { we
       <Checkbox.Group
         aria-label={t('condition.weekdays')}
         value={[...(value.weekdays ?? [])]}
-        onChange={(chosen) =>
+        onChange={(selected) =>
           update(
             'weekdays',
-            weekdays.filter((day) => chosen.includes(day)),
+            weekdays.filter((day) => selected.includes(day)),
           )
         }
       >

@@ -22,7 +22,7 @@ interface Edits {
 
 export const NO_RULES: RuleSet = { version: 1, commands: {}, rules: [] };
 
-export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+export const isJsonEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 export type Draft = ReturnType<typeof useDraft>;
 
@@ -37,15 +37,16 @@ export function useDraft(state: PolicyState) {
   const saved = (state.draft ?? state.published)?.book ?? NO_RULES;
   const unedited: Edits = { version: state.version, ruleSet: saved };
   /** The errors that the last check found, and the rules that their paths refer to. */
-  const [failed, setFailed] = useState<{ rules: readonly Rule[]; problems: readonly SourceProblem[] } | null>(
-    null,
-  );
+  const [lastFailure, setLastFailure] = useState<{
+    rules: readonly Rule[];
+    problems: readonly SourceProblem[];
+  } | null>(null);
 
   const change = (update: (ruleSet: RuleSet) => RuleSet): void =>
     setEdits((current) => {
       const { version, ruleSet } = current ?? unedited;
       const next = update(ruleSet);
-      return isSame(next, saved) ? null : { version, ruleSet: next };
+      return isJsonEqual(next, saved) ? null : { version, ruleSet: next };
     });
 
   /** Returns null, and keeps the problems for display, if the edits are invalid. */
@@ -54,7 +55,9 @@ export function useDraft(state: PolicyState) {
       source === undefined
         ? { book: ruleSet, ...(await api.policy.sourceOf.mutate({ book: { ...ruleSet } })) }
         : await api.policy.checkSource.mutate({ source });
-    setFailed(problems.length > 0 ? { rules: source === undefined ? ruleSet.rules : [], problems } : null);
+    setLastFailure(
+      problems.length > 0 ? { rules: source === undefined ? ruleSet.rules : [], problems } : null,
+    );
     return problems.length > 0 ? null : book;
   };
 
@@ -68,22 +71,22 @@ export function useDraft(state: PolicyState) {
   /** Resolves to the version that contains the edits, or null if they are invalid. */
   const save = useAction(async (): Promise<number | null> => {
     if (!edits) return state.version;
-    const book = await validate(edits);
-    if (!book) return null;
+    const ruleSet = await validate(edits);
+    if (!ruleSet) return null;
     try {
-      await api.policy.saveDraft.mutate({ ...scope, book, version: edits.version });
+      await api.policy.saveDraft.mutate({ ...scope, book: ruleSet, version: edits.version });
     } finally {
       await invalidate(...POLICY_QUERIES); // After a conflict, this loads the other operator's draft.
     }
     const version = edits.version + 1;
     // Keep whatever was typed while the request was under way.
-    setEdits((current) => (current === null || isSame(current, edits) ? null : { ...current, version }));
+    setEdits((current) => (current === null || isJsonEqual(current, edits) ? null : { ...current, version }));
     return version;
   });
 
-  const problems = (edits && failed?.problems) ?? [];
-  const ruleOf = ({ path }: SourceProblem): Rule | undefined =>
-    failed?.rules[Number(/^rules\.(\d+)/.exec(path)?.[1])];
+  const problems = (edits && lastFailure?.problems) ?? [];
+  const findRule = ({ path }: SourceProblem): Rule | undefined =>
+    lastFailure?.rules[Number(/^rules\.(\d+)/.exec(path)?.[1])];
   return {
     ruleSet: edits?.ruleSet ?? saved,
     source: edits?.source,
@@ -94,16 +97,18 @@ export function useDraft(state: PolicyState) {
     isOutdated: edits !== null && edits.version !== state.version && !save.isPending,
     problems,
     /** Empty if the rule has changed since the last check. */
-    problemsOf: (rule: Rule): string[] =>
-      problems.filter((problem) => isSame(ruleOf(problem), rule)).map((problem) => problemText(problem, t)),
-    ruleOf,
+    ruleProblems: (rule: Rule): string[] =>
+      problems
+        .filter((problem) => isJsonEqual(findRule(problem), rule))
+        .map((problem) => problemText(problem, t)),
+    findRule,
     change,
     changeSource: (source: string): void => setEdits((current) => ({ ...(current ?? unedited), source })),
     parseSource,
     save,
     discard(): void {
       setEdits(() => null);
-      setFailed(null);
+      setLastFailure(null);
       save.reset();
     },
     /** Lets the next save replace the state of that version. */

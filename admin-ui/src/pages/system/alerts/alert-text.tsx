@@ -33,24 +33,24 @@ const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
 export function alertText(
   { code, facts }: Pick<Alert, 'code' | 'facts'>,
   t: TFunction,
-): { what: string; todo: string } {
+): { summary: string; advice: string } {
   const { day, time, act } = facts;
-  const all = {
+  const params = {
     ...facts,
     process: t(`process.${facts.name}`, ''),
     ...(act && { action: t(`guardedAct.${act}`, `${act}`) }),
     ...(day && { day: formatTime(Date.parse(`${day}`), { dateStyle: 'medium', timeZone: 'UTC' }) }),
     ...(time && { time: formatDateTime(Date.parse(`${time}`.replace(' UTC', 'Z').replace(' ', 'T'))) }),
   };
-  return { what: t(`alarm.${code}.what`, all), todo: t(`alarm.${code}.do`, all) };
+  return { summary: t(`alarm.${code}.what`, params), advice: t(`alarm.${code}.do`, params) };
 }
 
 /** Renders nothing if the operator may not view the page. */
 export function AlertLink({ page }: Pick<Alert, 'page'>) {
   const { t } = useTranslation();
   const can = useCan();
-  const needs = Object.entries(REQUIRED_PROCEDURES).find(([start]) => page.startsWith(start))?.[1];
-  if (page === '/' || (needs !== undefined && !can(needs))) return null;
+  const procedure = Object.entries(REQUIRED_PROCEDURES).find(([prefix]) => page.startsWith(prefix))?.[1];
+  if (page === '/' || (procedure !== undefined && !can(procedure))) return null;
   const { pathname, searchParams } = new URL(page, location.origin);
   return (
     <TextLink inherit underline="always" c="inherit" to={pathname} search={Object.fromEntries(searchParams)}>
@@ -60,40 +60,40 @@ export function AlertLink({ page }: Pick<Alert, 'page'>) {
 }
 
 interface AlertListProps {
-  readonly alarms: readonly Alert[];
+  readonly alerts: readonly Alert[];
   /** The current page, which needs no link. */
-  readonly onPage?: string;
-  /** Folds away the remedy of each warning, but not that of a critical alert. */
-  readonly folded?: boolean;
+  readonly currentPage?: string;
+  /** Collapses the remedy of each warning, but not that of a critical alert. */
+  readonly collapsed?: boolean;
 }
 
 /** The active alerts, each with its remedy. */
-export function AlertList({ alarms, onPage, folded }: AlertListProps) {
+export function AlertList({ alerts, currentPage, collapsed }: AlertListProps) {
   const { t } = useTranslation();
-  if (alarms.length === 0) return null;
+  if (alerts.length === 0) return null;
   return (
     <Stack gap={4}>
-      {alarms.map((alert) => {
-        const { what, todo } = alertText(alert, t);
-        const link = alert.page !== onPage && <AlertLink page={alert.page} />;
+      {alerts.map((alert) => {
+        const { summary, advice } = alertText(alert, t);
+        const link = alert.page !== currentPage && <AlertLink page={alert.page} />;
         return (
           <Notice
             key={`${alert.code} ${alert.facts.name ?? alert.facts.place ?? ''}`}
             tone={alert.severity === 'red' ? 'bad' : 'warn'}
-            title={what}
+            title={summary}
             compact
           >
-            {folded && alert.severity !== 'red' ? (
+            {collapsed && alert.severity !== 'red' ? (
               <div className="sg-remedy">
                 {link}
                 <details>
                   <summary>{t('alarms.remedy')}</summary>
-                  {todo}
+                  {advice}
                 </details>
               </div>
             ) : (
               <>
-                {todo} {link}
+                {advice} {link}
               </>
             )}
           </Notice>

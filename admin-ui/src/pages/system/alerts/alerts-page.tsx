@@ -30,12 +30,12 @@ export function AlertsPage() {
   const can = useCan();
   const [editing, setEditing] = useState<Channel | 'new' | null>(null);
   const query = useQuery(trpc.alarms.channels.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const add = can('alarms.setChannel') ? (
+  const addButton = can('alarms.setChannel') ? (
     <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
   ) : undefined;
   return (
     <>
-      <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
+      <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={addButton} />
       <Stack gap="lg">
         {can('status.overview') && <ActiveAlerts />}
         <Surface title={t('alarms.channels')} flush>
@@ -62,7 +62,7 @@ function ActiveAlerts() {
   const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   return (
     <QueryResult query={query}>
-      {({ alarms }) => <AlertList alarms={alarms} onPage="/system/alarms" />}
+      {({ alarms: alerts }) => <AlertList alerts={alerts} currentPage="/system/alarms" />}
     </QueryResult>
   );
 }
@@ -73,13 +73,13 @@ type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 function AlertHistory() {
   const { t } = useTranslation();
   const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const stateOf = ({ endedAtMs, severity }: PastAlert): string =>
+  const stateLabel = ({ endedAtMs, severity }: PastAlert): string =>
     t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
-  const toneOf = ({ endedAtMs, severity }: PastAlert): Tone =>
+  const stateTone = ({ endedAtMs, severity }: PastAlert): Tone =>
     endedAtMs !== null ? 'none' : severity === 'red' ? 'bad' : 'warn';
-  const keyOf = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
+  const alertKey = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
   const [openKey, setOpenKey] = useState<string>();
-  const open = query.data?.find((row) => keyOf(row) === openKey);
+  const openRow = query.data?.find((row) => alertKey(row) === openKey);
   return (
     <Surface title={t('alarms.history')} flush>
       <QueryResult query={query}>
@@ -91,29 +91,29 @@ function AlertHistory() {
             columns={[
               {
                 label: t('alarms.column.what'),
-                value: (row) => alertText(row, t).what,
+                value: (row) => alertText(row, t).summary,
                 fit: 'truncate',
                 width: '45%',
               },
-              badgeColumn(t('alarms.column.state'), stateOf, toneOf),
+              badgeColumn(t('alarms.column.state'), stateLabel, stateTone),
               { label: t('alarms.column.since'), value: (row) => row.sinceMs, isTime: true },
               { label: t('alarms.column.until'), value: (row) => row.endedAtMs, isTime: true },
               { label: t('alarms.column.code'), value: (row) => row.code, filter: true, fit: 'nowrap' },
             ]}
-            rowKey={keyOf}
-            onOpen={(row) => setOpenKey(keyOf(row))}
+            rowKey={alertKey}
+            onOpen={(row) => setOpenKey(alertKey(row))}
             openKey={openKey}
             empty={<BodyText p="md">{t('alarms.noHistory')}</BodyText>}
           />
         )}
       </QueryResult>
-      {open && (
-        <SidePanel title={open.code} onClose={() => setOpenKey(undefined)}>
-          <StatusBadge tone={toneOf(open)}>{stateOf(open)}</StatusBadge>
-          <RowTitle long>{alertText(open, t).what}</RowTitle>
-          {open.endedAtMs === null && (
+      {openRow && (
+        <SidePanel title={openRow.code} onClose={() => setOpenKey(undefined)}>
+          <StatusBadge tone={stateTone(openRow)}>{stateLabel(openRow)}</StatusBadge>
+          <RowTitle long>{alertText(openRow, t).summary}</RowTitle>
+          {openRow.endedAtMs === null && (
             <LongText>
-              {alertText(open, t).todo} <AlertLink page={open.page} />
+              {alertText(openRow, t).advice} <AlertLink page={openRow.page} />
             </LongText>
           )}
         </SidePanel>
@@ -131,7 +131,7 @@ function LinkAddress() {
   );
   if (!data) return <ErrorNotice error={error} />;
   const url = location.origin;
-  async function change(reason: string): Promise<void> {
+  async function updateUrl(reason: string): Promise<void> {
     const { kind, problem } = await api.settings.changeSystem.mutate({
       entries: [{ name: 'alarms.pageUrl', value: url }],
       reason,
@@ -146,7 +146,7 @@ function LinkAddress() {
         <ReasonButton
           button={<RowButton>{t('alarms.link.action')}</RowButton>}
           {...dialogTexts(t, 'alarms.link', { url })}
-          onConfirm={change}
+          onConfirm={updateUrl}
           invalidates={[...SETTINGS_QUERIES, trpc.alarms.pageUrl]}
         />
       )}

@@ -32,22 +32,22 @@ export function ChannelTable({ channels, onEdit }: ChannelTableProps) {
   const test = useAction((name: string) => api.alarms.test.mutate({ name }), {
     invalidates: [trpc.alarms.channels],
   });
-  const texts = (text: string, name: string) => ({ label: t(text), ariaLabel: `${t(text)}: ${name}` });
-  const deliveryOf = ({ failure, sentAtMs }: Channel): string => {
+  const labelProps = (text: string, name: string) => ({ label: t(text), ariaLabel: `${t(text)}: ${name}` });
+  const describeDelivery = ({ failure, sentAtMs }: Channel): string => {
     if (failure)
       return t('alarms.fails', { time: formatDateTime(failure.sinceMs), problem: failure.problem });
     return sentAtMs === null ? '' : t('alarms.lastSent', { time: formatDateTime(sentAtMs) });
   };
   const rowButtons = (row: Channel): RowButtonSpec[] => [
     {
-      ...texts('alarms.test', row.name),
+      ...labelProps('alarms.test', row.name),
       shown: can('alarms.test'),
       loading: test.isPending && test.variables === row.name,
       onClick: () => test.mutate(row.name),
     },
-    { ...texts('alarms.edit', row.name), shown: can('alarms.setChannel'), onClick: () => onEdit(row) },
+    { ...labelProps('alarms.edit', row.name), shown: can('alarms.setChannel'), onClick: () => onEdit(row) },
     {
-      ...texts('alarms.remove', row.name),
+      ...labelProps('alarms.remove', row.name),
       shown: can('alarms.removeChannel'),
       dangerous: true,
       dialog: (close) => (
@@ -77,11 +77,11 @@ export function ChannelTable({ channels, onEdit }: ChannelTableProps) {
           { label: t('alarms.title'), value: (row) => t(`alarms.least.${row.least}`) },
           {
             label: t('list.state'),
-            value: deliveryOf,
+            value: describeDelivery,
             render: (row) =>
-              deliveryOf(row) && (
+              describeDelivery(row) && (
                 <StatusBadge tone={row.failure ? 'bad' : 'none'} wraps>
-                  {deliveryOf(row)}
+                  {describeDelivery(row)}
                 </StatusBadge>
               ),
           },
@@ -126,7 +126,7 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
     least: channel?.least ?? 'amber',
   });
   const { name, kind, target, secret, file, least: minSeverity } = form.values;
-  const isDuplicateName = channel === null && existingChannels.some((one) => one.name === name);
+  const isDuplicateName = channel === null && existingChannels.some((existing) => existing.name === name);
   const entered = {
     ...(target.trim() !== '' && { target }),
     ...(kind === 'webhook' && secret !== '' && { secret }),

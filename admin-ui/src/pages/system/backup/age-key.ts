@@ -5,8 +5,8 @@ const GENERATOR = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3];
 const KEY_BYTES = 32;
 
 /** Bech32 (BIP 173), the encoding of age keys. */
-function bech32(prefix: string, octets: Uint8Array): string {
-  const bits = [...octets].map((octet) => octet.toString(2).padStart(8, '0')).join('');
+function bech32(prefix: string, bytes: Uint8Array): string {
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   const words = (bits.match(/.{1,5}/g) ?? []).map((word) => Number.parseInt(word.padEnd(5, '0'), 2));
   const codes = [...prefix].map((char) => char.charCodeAt(0));
   let sum = 1;
@@ -14,7 +14,7 @@ function bech32(prefix: string, octets: Uint8Array): string {
   for (const word of [...expandedPrefix, ...words, 0, 0, 0, 0, 0, 0]) {
     const top = sum >> 25;
     sum = GENERATOR.reduce(
-      (all, one, at) => ((top >> at) & 1 ? all ^ one : all),
+      (checksum, coefficient, bit) => ((top >> bit) & 1 ? checksum ^ coefficient : checksum),
       ((sum & 0x1ffffff) << 5) ^ word,
     );
   }
@@ -23,7 +23,7 @@ function bech32(prefix: string, octets: Uint8Array): string {
 }
 
 /** `file` is in the format of `age-keygen`. Rejects if the page is not served over TLS or the browser lacks X25519. */
-export async function newAgeKey(): Promise<{ publicKey: string; file: string }> {
+export async function generateAgeKey(): Promise<{ publicKey: string; file: string }> {
   const pair = (await crypto.subtle.generateKey('X25519', true, ['deriveBits'])) as CryptoKeyPair;
   const publicKey = bech32('age', new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)));
   const secret = new Uint8Array(await crypto.subtle.exportKey('pkcs8', pair.privateKey)).slice(-KEY_BYTES); // RFC 8410 §7

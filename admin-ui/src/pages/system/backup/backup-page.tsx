@@ -21,7 +21,13 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { type BackupPlan, type BackupRun, BackupStatus, detailOf, useBackups } from './backup-status.tsx';
+import {
+  type BackupPlan,
+  type BackupRun,
+  BackupStatus,
+  describeBackupRun,
+  useBackups,
+} from './backup-status.tsx';
 import { hourText, PlanDialog } from './plan-dialog.tsx';
 
 export function BackupPage() {
@@ -30,12 +36,12 @@ export function BackupPage() {
   const query = useBackups();
   const [editing, setEditing] = useState(false);
   const plan = query.data?.plan ?? null;
-  const edit = can('backups.set') && (
+  const editButton = can('backups.set') && (
     <Button {...(plan && { variant: 'default', size: 'compact-sm' })} onClick={() => setEditing(true)}>
       {t(plan ? 'backup.change' : 'backup.setUp')}
     </Button>
   );
-  const start = (
+  const startButton = (
     <ReasonButton
       needsReason={false}
       button={<Button disabled={Boolean(query.data?.running)}>{t('backup.now')}</Button>}
@@ -51,7 +57,7 @@ export function BackupPage() {
       <PageHeader
         title={t('backup.title')}
         lead={t('backup.lead')}
-        actions={plan && can('backups.start') ? start : undefined}
+        actions={plan && can('backups.start') ? startButton : undefined}
       />
       <QueryResult query={query}>
         {(state) => (
@@ -61,14 +67,14 @@ export function BackupPage() {
                 <Surface title={t('backup.of', { gateway: state.gateway })}>
                   <BackupStatus state={state} />
                 </Surface>
-                <PlanCard plan={plan} edit={edit} />
+                <PlanCard plan={plan} editButton={editButton} />
                 {state.signer !== null && <RestoreCard plan={plan} signer={state.signer} />}
                 {state.runs.length > 0 && <RunList runs={state.runs} />}
                 {can('backups.stored') && <StoredList />}
               </>
             ) : (
               <Surface flush>
-                <EmptyList icon={IconArchive} topic="backup.none" action={edit || undefined} />
+                <EmptyList icon={IconArchive} topic="backup.none" action={editButton || undefined} />
               </Surface>
             )}
             {can('backups.supportBundle') && <SupportCard />}
@@ -80,10 +86,10 @@ export function BackupPage() {
   );
 }
 
-function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
+function PlanCard({ plan, editButton }: { plan: BackupPlan; editButton: ReactNode }) {
   const { t } = useTranslation();
   const { target, keys, everyHours, atHourUtc, keepDays } = plan;
-  const facts = [
+  const properties = [
     ['kind', target.kind === 'folder' ? target.path : target.url],
     ['keys', keys.join(', ')],
     ['everyHours', t(`backup.every.${everyHours}`)],
@@ -91,8 +97,8 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
     ['keepDays', keepDays],
   ];
   return (
-    <Card title={t('backup.plan')} aside={edit} gap={4}>
-      {facts.map(([name, value]) => (
+    <Card title={t('backup.plan')} aside={editButton} gap={4}>
+      {properties.map(([name, value]) => (
         <LongText key={name}>
           <b>{t(`backup.field.${name}`)}:</b> {value}
         </LongText>
@@ -102,7 +108,8 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
 }
 
 /** Quotes an argument for the shell. */
-const quoted = (arg: string): string => (/^[\w./:-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`);
+const shellQuote = (arg: string): string =>
+  /^[\w./:-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
 
 function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: string }) {
   const { t } = useTranslation();
@@ -119,7 +126,7 @@ function RestoreCard({ plan: { target }, signer }: { plan: BackupPlan; signer: s
           's3.secret',
         ];
   const args = ['sealgate', 'restore', ...from, '--key', 'sealgate-backup.key', '--signer', signer];
-  const command = args.map(quoted).join(' ');
+  const command = args.map(shellQuote).join(' ');
   return (
     <Card title={t('backup.restore.title')} align="flex-start">
       <BodyText>{t('backup.restore.text')}</BodyText>
@@ -149,15 +156,15 @@ const TONES: Readonly<Record<NonNullable<BackupRun['end']>['outcome'] | 'running
   running: 'calm',
 };
 
-const outcomeOf = ({ end }: BackupRun) => end?.outcome ?? 'running';
-const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end ? end.sizeBytes : null);
+const runOutcome = ({ end }: BackupRun) => end?.outcome ?? 'running';
+const runSize = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end ? end.sizeBytes : null);
 
 /** Recent backup runs, from the event log. */
 function RunList({ runs }: { runs: readonly BackupRun[] }) {
   const { t } = useTranslation();
-  const outcomeLabel = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
+  const outcomeLabel = (run: BackupRun): string => t(`backup.outcome.${runOutcome(run)}`);
   const [openKey, setOpenKey] = useState<string>();
-  const open = runs.find(({ name }) => name === openKey);
+  const openRun = runs.find(({ name }) => name === openKey);
   return (
     <>
       <DataTable<BackupRun>
@@ -167,19 +174,24 @@ function RunList({ runs }: { runs: readonly BackupRun[] }) {
         columns={[
           { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
           { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
-          badgeColumn(t('backup.column.result'), outcomeLabel, (run) => TONES[outcomeOf(run)]),
-          sizeColumn(t('backup.column.size'), sizeOf),
-          { label: t('list.details'), value: (run) => detailOf(run, t), fit: 'truncate', width: '40%' },
+          badgeColumn(t('backup.column.result'), outcomeLabel, (run) => TONES[runOutcome(run)]),
+          sizeColumn(t('backup.column.size'), runSize),
+          {
+            label: t('list.details'),
+            value: (run) => describeBackupRun(run, t),
+            fit: 'truncate',
+            width: '40%',
+          },
           { label: t('backup.column.file'), value: (run) => run.name, hidden: true },
         ]}
         rowKey={(run) => run.name}
         onOpen={(run) => setOpenKey(run.name)}
         openKey={openKey}
       />
-      {open && (
-        <SidePanel title={open.name} onClose={() => setOpenKey(undefined)}>
-          <StatusBadge tone={TONES[outcomeOf(open)]}>{outcomeLabel(open)}</StatusBadge>
-          <LongText>{detailOf(open, t)}</LongText>
+      {openRun && (
+        <SidePanel title={openRun.name} onClose={() => setOpenKey(undefined)}>
+          <StatusBadge tone={TONES[runOutcome(openRun)]}>{outcomeLabel(openRun)}</StatusBadge>
+          <LongText>{describeBackupRun(openRun, t)}</LongText>
         </SidePanel>
       )}
     </>
@@ -205,7 +217,7 @@ function StoredList() {
       {t('backup.stored.look')}
     </RowButton>
   );
-  const note = (text: string) => (
+  const renderNote = (text: string) => (
     <Hint px="md" pb="md">
       {text}
     </Hint>
@@ -223,7 +235,7 @@ function StoredList() {
           sizeColumn(t('backup.column.size'), (file) => file.sizeBytes),
         ]}
         rowKey={(file) => file.name}
-        empty={note(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}
+        empty={renderNote(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}
       />
     </Surface>
   );

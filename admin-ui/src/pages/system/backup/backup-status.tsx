@@ -13,7 +13,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Hint, StatusBadge } from '#ui/components/text.tsx';
 
 /** The result of the restore test, or the reason why the backup failed. */
-export function detailOf({ end }: BackupRun, t: TFunction): string {
+export function describeBackupRun({ end }: BackupRun, t: TFunction): string {
   if (end && 'problem' in end) return end.problem;
   if (end?.outcome !== 'tested') return '';
   return `${t('backup.proof', { position: end.position, mails: end.mails })} ${t(`backup.key.${end.key}`)}`;
@@ -28,7 +28,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
         <Text size="sm" component="div" className="sg-long">
           <StatusBadge tone="bad">{t(`backup.outcome.${failed.end?.outcome}`)}</StatusBadge>{' '}
           <Time atMs={failed.begunAt} />
-          <div>{detailOf(failed, t)}</div>
+          <div>{describeBackupRun(failed, t)}</div>
         </Text>
       )}
       <Text size="sm" component="div">
@@ -36,7 +36,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
           {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
         </StatusBadge>{' '}
         {lastTested && <Time atMs={lastTested.begunAt} />}
-        {lastTested && <div>{detailOf(lastTested, t)}</div>}
+        {lastTested && <div>{describeBackupRun(lastTested, t)}</div>}
       </Text>
       {running && (
         <div role="status">
@@ -61,13 +61,13 @@ export function BackupStatus({ state }: { state: BackupState }) {
 /** The overview's backup card, which links to the backup page. */
 export function BackupCard() {
   const { t } = useTranslation();
-  const more = (
+  const moreLink = (
     <TextLink size="sm" to="/system/backup">
       {t('backup.more')}
     </TextLink>
   );
   return (
-    <Surface title={t('backup.title')} aside={more}>
+    <Surface title={t('backup.title')} aside={moreLink}>
       <QueryResult query={useBackups()}>{(state) => <BackupStatus state={state} />}</QueryResult>
     </Surface>
   );

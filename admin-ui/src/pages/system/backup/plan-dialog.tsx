@@ -16,7 +16,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
-import { newAgeKey } from './age-key.ts';
+import { generateAgeKey } from './age-key.ts';
 import type { BackupPlan } from './backup-status.tsx';
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
@@ -29,7 +29,7 @@ export function hourText(hourUtc: number): string {
 
 const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 
-function formOf(plan: BackupPlan | null) {
+function toFormValues(plan: BackupPlan | null) {
   const { keys = [], target, everyHours = 24, atHourUtc = 2, keepDays = 30 } = plan ?? {};
   const targetDefaults = {
     kind: 'folder' as 'folder' | 's3',
@@ -51,12 +51,12 @@ function formOf(plan: BackupPlan | null) {
 }
 
 interface FieldsProps {
-  readonly form: Form<ReturnType<typeof formOf>>;
+  readonly form: Form<ReturnType<typeof toFormValues>>;
 }
 
 export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose(): void }) {
   const { t } = useTranslation();
-  const form = useForm(formOf(plan));
+  const form = useForm(toFormValues(plan));
   const { keys, kind, path, url, region, accessKeyId, secretKey, trust, everyHours, atHourUtc, keepDays } =
     form.values;
   const save = async (reason: string): Promise<void> => {
@@ -109,7 +109,7 @@ function KeyFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   const createKey = useMutation({
     async mutationFn() {
-      const { publicKey, file } = await newAgeKey();
+      const { publicKey, file } = await generateAgeKey();
       saveFile({
         fileName: 'sealgate-backup.key',
         mediaType: 'application/octet-stream',

@@ -61,7 +61,7 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
       aside={<StatusBadge tone={TONES[level]}>{t(`machines.level.${level}.name`)}</StatusBadge>}
       gap="md"
     >
-      <Facts state={state} />
+      <MachineDetails state={state} />
       <Group gap="xs">
         {can('system.setRunLevel') &&
           LEVELS.filter((to) => to !== level).map((to) => (
@@ -101,13 +101,14 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
   );
 }
 
-function Facts({ state }: { state: MachineState }) {
+function MachineDetails({ state }: { state: MachineState }) {
   const { t } = useTranslation();
-  const { runLevel, logLevel, mails } = state;
-  const remaining = mails.inLine + mails.fresh;
-  const drainedTextKey = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
+  const { runLevel, logLevel, mails: messages } = state;
+  const remaining = messages.inLine + messages.fresh;
+  const drainedTextKey =
+    messages.deferred + messages.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
   const lines = [
-    t('machines.mails', mails),
+    t('machines.mails', messages),
     t('machines.about', {
       hostname: state.hostname,
       version: state.version,
@@ -152,7 +153,7 @@ function Facts({ state }: { state: MachineState }) {
 
 function Processes({ state, onRestart }: { state: MachineState; onRestart?(action: MachineAction): void }) {
   const { t } = useTranslation();
-  const stateOf = (isUp: boolean): string => t(isUp ? 'processState.ready' : 'processState.down');
+  const stateLabel = (isUp: boolean): string => t(isUp ? 'processState.ready' : 'processState.down');
   return (
     <>
       <Table
@@ -164,8 +165,8 @@ function Processes({ state, onRestart }: { state: MachineState; onRestart?(actio
           { label: t('list.name'), value: ({ name }) => name },
           {
             label: t('list.state'),
-            value: ({ isUp }) => stateOf(isUp),
-            render: ({ isUp }) => <StatusBadge tone={isUp ? 'good' : 'bad'}>{stateOf(isUp)}</StatusBadge>,
+            value: ({ isUp }) => stateLabel(isUp),
+            render: ({ isUp }) => <StatusBadge tone={isUp ? 'good' : 'bad'}>{stateLabel(isUp)}</StatusBadge>,
           },
           { label: t('list.since'), value: ({ sinceMs }) => sinceMs, isTime: true },
         ]}
@@ -250,7 +251,7 @@ function PowerDialog({
       explanation={`${t('machines.power.drains')} ${t(`machines.power.${power}.text`)}`}
       action={t(`machines.power.${power}.action`)}
       dangerous
-      word={power === 'shutdown' ? gateway : undefined}
+      confirmationText={power === 'shutdown' ? gateway : undefined}
       blocked={isNeededForMajority && !force}
       onConfirm={(reason) => api.system.power.mutate({ gateway, action: power, force, reason })}
       success={t(`machines.power.${power}.done`, { gateway })}
@@ -290,9 +291,9 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
         <SelectField
           label={t('machines.log.time')}
           {...form.parsed('minutes', Number)}
-          data={MINUTES.map((one) => ({
-            value: String(one),
-            label: formatDuration(one * 60e6),
+          data={MINUTES.map((option) => ({
+            value: String(option),
+            label: formatDuration(option * 60e6),
           }))}
         />
       )}

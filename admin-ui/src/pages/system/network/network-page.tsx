@@ -27,9 +27,9 @@ export function NetworkPage() {
   const can = useCan();
   const [editing, setEditing] = useState<LinkState | 'names' | null>(null);
   const query = useQuery(trpc.network.view.queryOptions(undefined, { refetchInterval: POLL_MS }));
-  const changed = (): void => void query.refetch();
+  const refresh = (): void => void query.refetch();
   const { readOnly, trial, last } = query.data ?? {};
-  const changeButton = (what: LinkState | 'names', name: string) =>
+  const changeButton = (target: LinkState | 'names', name: string) =>
     can('network.try') &&
     readOnly === null &&
     !trial && (
@@ -37,7 +37,7 @@ export function NetworkPage() {
         mt="xs"
         w="fit-content"
         aria-label={`${t('network.change')}: ${name}`}
-        onClick={() => setEditing(what)}
+        onClick={() => setEditing(target)}
       >
         {t('network.change')}
       </SecondaryButton>
@@ -46,7 +46,7 @@ export function NetworkPage() {
     <>
       <PageHeader title={t('network.title')} lead={t('network.lead')} />
       {readOnly && <Notice tone="calm">{t(`network.readOnly.${readOnly}`)}</Notice>}
-      {trial && <TrialNotice trial={trial} untilMs={query.dataUpdatedAt + trial.leftMs} onEnded={changed} />}
+      {trial && <TrialNotice trial={trial} untilMs={query.dataUpdatedAt + trial.leftMs} onEnded={refresh} />}
       {last && !trial && (
         <Notice tone={last.end === 'kept' ? 'good' : 'warn'}>
           {t(`network.end.${last.end}`, {
@@ -93,7 +93,7 @@ export function NetworkPage() {
                 state={state}
                 link={editing === 'names' ? null : editing}
                 onClose={() => setEditing(null)}
-                onDone={changed}
+                onDone={refresh}
               />
             )}
           </>
@@ -127,7 +127,7 @@ function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialPr
   const keep = useMutation({ mutationFn: () => api.network.keep.mutate({ id }), onSuccess: onEnded });
   const undo = useMutation({ mutationFn: () => api.network.undo.mutate({ id }), onSuccess: onEnded });
   const addresses =
-    change.interfaces?.flatMap((link) => link.addresses.map((one) => one.split('/')[0])) ?? [];
+    change.interfaces?.flatMap((link) => link.addresses.map((address) => address.split('/')[0])) ?? [];
   // Rounded to the minute, because screen readers would announce a text that changed with every poll.
   const at = formatTime(untilMs, { timeStyle: 'short' });
   return (
@@ -162,9 +162,9 @@ interface DialogProps {
 
 const SECONDS = [120, 300, 900, 1800];
 
-const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
+const splitWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
 
-function formOf({ state, link }: DialogProps) {
+function toFormValues({ state, link }: DialogProps) {
   return {
     hostname: state.hostname,
     servers: state.dns.servers.join(', '),
@@ -175,26 +175,26 @@ function formOf({ state, link }: DialogProps) {
     dhcp: link?.dhcp ?? false,
   };
 }
-type NetworkValues = ReturnType<typeof formOf>;
+type NetworkValues = ReturnType<typeof toFormValues>;
 
 /** Includes only the changed settings, so that the rest is left untouched. */
-function changeOf(form: NetworkValues, before: NetworkValues, link: LinkState | null): Change {
+function buildChange(form: NetworkValues, initial: NetworkValues, link: LinkState | null): Change {
   const differs = (...names: (keyof NetworkValues)[]): boolean =>
-    names.some((name) => form[name] !== before[name]);
+    names.some((name) => form[name] !== initial[name]);
   const routes = form.routes.split(/[\n,]/).flatMap((line) => {
-    const [to, ...via] = listOf(line).filter((word) => word !== 'via');
+    const [to, ...via] = splitWords(line).filter((word) => word !== 'via');
     return to === undefined ? [] : [{ to, via: via.join(' ') }];
   });
   return {
     ...(link &&
       differs('dhcp', 'addresses', 'routes') && {
-        interfaces: [{ name: link.name, dhcp: form.dhcp, addresses: listOf(form.addresses), routes }],
+        interfaces: [{ name: link.name, dhcp: form.dhcp, addresses: splitWords(form.addresses), routes }],
       }),
     ...(differs('hostname') && { hostname: form.hostname.trim() }),
     ...(differs('servers', 'search') && {
-      dns: { servers: listOf(form.servers), search: listOf(form.search) },
+      dns: { servers: splitWords(form.servers), search: splitWords(form.search) },
     }),
-    ...(differs('timeServers') && { timeServers: listOf(form.timeServers) }),
+    ...(differs('timeServers') && { timeServers: splitWords(form.timeServers) }),
   };
 }
 
@@ -202,14 +202,14 @@ function changeOf(form: NetworkValues, before: NetworkValues, link: LinkState | 
 function NetworkDialog(props: DialogProps) {
   const { t } = useTranslation();
   const { link, onClose, onDone } = props;
-  const [before] = useState(() => formOf(props));
-  const form = useForm({ ...before, seconds: 300 });
-  const change = changeOf(form.values, before, link);
+  const [initial] = useState(() => toFormValues(props));
+  const form = useForm({ ...initial, seconds: 300 });
+  const change = buildChange(form.values, initial, link);
   // The paths are those of the request, such as `change.interfaces.0.addresses.1`.
   const showError = (error: unknown): void => {
     const invalid = (isApiError(error) && error.data?.invalid) || [];
-    const nameOf = (path: string) => path.split('.').find((step) => step in before);
-    form.check(Object.fromEntries(invalid.map(({ field: path, message }) => [nameOf(path), message])));
+    const fieldName = (path: string) => path.split('.').find((segment) => segment in initial);
+    form.check(Object.fromEntries(invalid.map(({ field: path, message }) => [fieldName(path), message])));
   };
   const field = (name: Exclude<keyof NetworkValues, 'dhcp'>) => ({
     label: t(`network.field.${name}`),
@@ -244,7 +244,7 @@ function NetworkDialog(props: DialogProps) {
       <SelectField
         label={t('network.time')}
         {...form.parsed('seconds', Number)}
-        data={SECONDS.map((one) => ({ value: String(one), label: formatDuration(one * 1e6) }))}
+        data={SECONDS.map((seconds) => ({ value: String(seconds), label: formatDuration(seconds * 1e6) }))}
       />
     </ReasonDialog>
   );

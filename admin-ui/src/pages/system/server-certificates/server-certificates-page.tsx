@@ -1,4 +1,4 @@
-/** The HTTPS and STARTTLS certificates, shared and local, with the source of each and the ways to replace it. */
+/** The HTTPS and STARTTLS certificates, shared and local, with the source of each and the methods for replacing it. */
 
 import { Checkbox, FileInput, Group, PasswordInput, Text, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -35,7 +35,7 @@ const WITHOUT_LOCAL = {
 
 export function ServerCertificatesPage() {
   const { t } = useTranslation();
-  const [open, setOpen] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
+  const [dialog, setDialog] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
   const [hasSwitchedToHttps, setHasSwitchedToHttps] = useState(false);
   const query = useQuery(trpc.serverCertificates.list.queryOptions(undefined, { refetchInterval: POLL_MS }));
   return (
@@ -50,23 +50,23 @@ export function ServerCertificatesPage() {
             <ServerCard
               key={`${row.server} ${row.host}`}
               row={row}
-              onMethod={(method) => setOpen({ row, method })}
+              onMethod={(method) => setDialog({ row, method })}
             />
           ))
         }
       </QueryResult>
-      {open && (
+      {dialog && (
         <ServerCertificateDialog
-          {...open}
+          {...dialog}
           hostname={query.data?.hostname ?? ''}
           serviceName={query.data?.serviceName ?? null}
-          onClose={() => setOpen(null)}
+          onClose={() => setDialog(null)}
           onDone={() => {
             setHasSwitchedToHttps(
-              open.row.server === 'web' &&
-                open.row.source === 'none' &&
-                !open.row.shared &&
-                open.method !== 'stop',
+              dialog.row.server === 'web' &&
+                dialog.row.source === 'none' &&
+                !dialog.row.shared &&
+                dialog.method !== 'stop',
             );
             void query.refetch();
           }}
@@ -82,15 +82,15 @@ function ValidityBadge({ source, certificate }: Certificate) {
   const { t } = useTranslation();
   if (!certificate)
     return <StatusBadge tone={source === 'none' ? 'none' : 'bad'}>{t('servers.none')}</StatusBadge>;
-  const leftMs = certificate.notAfterMs - Date.now();
+  const remainingMs = certificate.notAfterMs - Date.now();
   return (
-    <StatusBadge tone={leftMs < 0 ? 'bad' : leftMs < SOON_MS ? 'warn' : 'good'}>
-      {t(leftMs < 0 ? 'servers.ended' : 'servers.until', { day: formatDate(certificate.notAfterMs) })}
+    <StatusBadge tone={remainingMs < 0 ? 'bad' : remainingMs < SOON_MS ? 'warn' : 'good'}>
+      {t(remainingMs < 0 ? 'servers.ended' : 'servers.until', { day: formatDate(certificate.notAfterMs) })}
     </StatusBadge>
   );
 }
 
-function CertificateFacts({ certificate, acme }: Certificate) {
+function CertificateDetails({ certificate, acme }: Certificate) {
   const { t } = useTranslation();
   const order = acme && { directory: acme.directory, at: formatDateTime(acme.dueAtMs) };
   return (
@@ -114,11 +114,11 @@ function CertificateFacts({ certificate, acme }: Certificate) {
   );
 }
 
-function SectionTitle({ title, of }: { title: string; of: Certificate }) {
+function SectionTitle({ title, status }: { title: string; status: Certificate }) {
   return (
     <Group justify="space-between" gap="xs">
       <Text fw={600}>{title}</Text>
-      <ValidityBadge {...of} />
+      <ValidityBadge {...status} />
     </Group>
   );
 }
@@ -138,9 +138,9 @@ function SharedCertificate({ shared, row }: { shared: NonNullable<ServerRow['sha
   const machine = t(row.server === 'webmail' ? 'servers.host.webmailServer' : 'backup.column.gateway');
   return (
     <>
-      <SectionTitle title={title} of={shared} />
+      <SectionTitle title={title} status={shared} />
       {shared.source !== 'none' && <BodyText>{t(`servers.source.${shared.source}`)}</BodyText>}
-      <CertificateFacts {...shared} />
+      <CertificateDetails {...shared} />
       {shared.isKeyExposed && <Notice tone="warn">{t('servers.keyExposed')}</Notice>}
       <DataTable<(typeof shared.gateways)[number]>
         bare
@@ -163,7 +163,7 @@ function SharedCertificate({ shared, row }: { shared: NonNullable<ServerRow['sha
 
 const hasOwnFile = ({ source }: ServerRow): boolean => source !== 'none' && source !== 'own-ca';
 
-const textsOf = (method: CertificateMethod, { host }: ServerRow) =>
+const textTopic = (method: CertificateMethod, { host }: ServerRow) =>
   method === 'removeShared' && host !== undefined ? ('host.remove' as const) : method;
 
 function HostUse({ row: { domains = [], shared } }: { row: ServerRow }) {
@@ -190,22 +190,22 @@ function ServerCard({ row, onMethod }: { row: ServerRow; onMethod(method: Certif
     ['useShared', can('serverCertificates.remove') && Boolean(shared?.certificate) && hasOwnFile(row)],
     ['removeShared', can('serverCertificates.remove') && shared !== null],
   ];
-  const showsOwn = row.host === undefined && (!shared?.certificate || source !== 'none' || acme !== null);
+  const showLocal = row.host === undefined && (!shared?.certificate || source !== 'none' || acme !== null);
   const title = [t(`servers.name.${server}`), row.host].filter(Boolean).join(' · ');
   return (
     <Card title={title} aside={!shared && <ValidityBadge {...row} />} gap="xs">
       {shared && <SharedCertificate shared={shared} row={row} />}
       {row.host !== undefined && <HostUse row={row} />}
-      {shared && showsOwn && <SectionTitle title={t('servers.scope.local')} of={row} />}
-      {showsOwn && (source !== 'none' || !shared?.certificate) && (
+      {shared && showLocal && <SectionTitle title={t('servers.scope.local')} status={row} />}
+      {showLocal && (source !== 'none' || !shared?.certificate) && (
         <BodyText>{t(`servers.source.${source}`)}</BodyText>
       )}
-      <CertificateFacts {...row} />
+      <CertificateDetails {...row} />
       <Group gap="xs">
         {methods.flatMap(([method, isAvailable]) =>
           isAvailable ? (
             <SecondaryButton key={method} onClick={() => onMethod(method)}>
-              {t(`servers.${textsOf(method, row)}.action`)}
+              {t(`servers.${textTopic(method, row)}.action`)}
             </SecondaryButton>
           ) : (
             []
@@ -237,13 +237,13 @@ const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 function useDialogProps({ row, method, onClose, onDone }: DialogProps, isShared = false) {
   const { t } = useTranslation();
   return {
-    title: `${row.host ?? t(`servers.name.${row.server}`)}: ${t(`servers.${textsOf(method, row)}.action`)}`,
+    title: `${row.host ?? t(`servers.name.${row.server}`)}: ${t(`servers.${textTopic(method, row)}.action`)}`,
     explanation: t(
       method === 'acme' && row.host && row.server === 'webmail'
         ? 'servers.host.acmeText'
-        : `servers.${textsOf(method, row)}.text`,
+        : `servers.${textTopic(method, row)}.text`,
     ),
-    action: t(`servers.${textsOf(method, row)}.confirm`),
+    action: t(`servers.${textTopic(method, row)}.confirm`),
     onClose,
     onDone() {
       const yieldsToShared = method === 'own' && Boolean(row.shared?.certificate);
@@ -256,13 +256,13 @@ function useDialogProps({ row, method, onClose, onDone }: DialogProps, isShared 
 }
 
 /** The choice between the shared certificate and this gateway's own. `field` is null if there is no choice. */
-function useScope(isOffered: boolean, isSharedFirst: boolean) {
+function useScope(hasChoice: boolean, defaultsToShared: boolean) {
   const { t } = useTranslation();
-  const [scope, setScope] = useState<'shared' | 'local'>(isSharedFirst ? 'shared' : 'local');
+  const [scope, setScope] = useState<'shared' | 'local'>(defaultsToShared ? 'shared' : 'local');
   const choices = { shared: t('servers.scope.shared'), local: t('servers.scope.local') };
   return {
     shared: scope === 'shared',
-    field: isOffered ? (
+    field: hasChoice ? (
       <RadioGroupField
         label={t('servers.scope.label')}
         value={scope}
@@ -275,8 +275,8 @@ function useScope(isOffered: boolean, isSharedFirst: boolean) {
 
 /** For a new certificate. It is shared unless this gateway already has its own. */
 function useNewScope(row: ServerRow) {
-  const isOffered = row.mayShare || row.shared !== null;
-  return useScope(isOffered && row.host === undefined, isOffered && !hasOwnFile(row) && row.acme === null);
+  const hasChoice = row.mayShare || row.shared !== null;
+  return useScope(hasChoice && row.host === undefined, hasChoice && !hasOwnFile(row) && row.acme === null);
 }
 
 /** Replaces a server's certificate by upload, through ACME or from the gateway's own CA, or removes it. */
@@ -307,12 +307,12 @@ function ServerCertificateDialog(props: DialogProps) {
 
 function UploadDialog(props: DialogProps) {
   const { t } = useTranslation();
-  const form = useForm({ chosen: [] as File[], password: '', otherName: false });
-  const { chosen, password, otherName } = form.values;
+  const form = useForm({ selected: [] as File[], password: '', otherName: false });
+  const { selected, password, otherName } = form.values;
   const scope = useNewScope(props.row);
   const upload = async (reason: string): Promise<void> => {
-    requireUploadable(...chosen);
-    const files = await Promise.all(chosen.map(async (file) => ({ base64: await fileAsBase64(file) })));
+    requireUploadable(...selected);
+    const files = await Promise.all(selected.map(async (file) => ({ base64: await fileAsBase64(file) })));
     await api.serverCertificates.upload.mutate({
       server: props.row.server,
       host: props.row.host,
@@ -327,7 +327,7 @@ function UploadDialog(props: DialogProps) {
     <ReasonDialog
       needsReason={false}
       {...useDialogProps(props, scope.shared)}
-      blocked={chosen.length === 0}
+      blocked={selected.length === 0}
       onConfirm={upload}
     >
       {scope.field}
@@ -336,7 +336,7 @@ function UploadDialog(props: DialogProps) {
         multiple
         label={t('servers.upload.files')}
         placeholder={t('timeStamps.choose')}
-        {...form.field('chosen')}
+        {...form.field('selected')}
       />
       <PasswordInput label={t('servers.upload.password')} {...form.field('password')} autoComplete="off" />
       {props.row.host === undefined && (

@@ -1,4 +1,4 @@
-/** Whether the gateways of a cluster run with the same settings, and the move of this gateway's into the event log. */
+/** Compares the settings of a cluster's gateways, and shares this gateway's settings through the event log. */
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -41,13 +41,13 @@ export function ClusterSettingsCard() {
   const can = useCan();
   const query = useComparison(true);
   const [isSharing, setIsSharing] = useState(false);
-  const button = can('settings.share') && (
+  const shareButton = can('settings.share') && (
     <SecondaryButton size="xs" onClick={() => setIsSharing(true)}>
       {t('settings.share.action')}
     </SecondaryButton>
   );
   return (
-    <Card title={t('settings.gateways.title')} aside={button}>
+    <Card title={t('settings.gateways.title')} aside={shareButton}>
       <QueryResult query={query}>{(comparison) => <Gateways {...comparison} />}</QueryResult>
       {isSharing && <ShareDialog onClose={() => setIsSharing(false)} />}
     </Card>
@@ -87,7 +87,7 @@ const TARGETS = ['file', 'gateway', 'site', 'cluster'] as const;
 
 function ShareDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const form = useForm<{ target: (typeof TARGETS)[number] }>({ target: 'file' });
   const { target } = form.values;
   const differing = target === 'file' ? undefined : target;
@@ -95,7 +95,7 @@ function ShareDialog({ onClose }: { onClose(): void }) {
 
   async function share(reason: string): Promise<void> {
     const { outcome } = await api.settings.share.mutate({ differing, reason });
-    await follow(outcome);
+    await followChange(outcome);
     if (outcome.problem !== '') throw new Error(outcome.problem);
   }
 

@@ -8,12 +8,12 @@ import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText } from '#ui/components/text.tsx';
-import { timeZonesWith } from '#ui/components/time-zone.ts';
+import { timeZoneOptions } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { useComparison } from './cluster-settings.tsx';
 import { settingDescription, settingLabel } from './setting-texts.ts';
-import { dimensionOf, withUnits } from './setting-value.ts';
+import { getDimension, withUnits } from './setting-value.ts';
 import { SettingsDifference, type SettingsEntry, useFollowChange, useScopeName } from './settings-change.tsx';
 
 const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
@@ -24,17 +24,17 @@ interface EntryDialogProps {
   onClose(): void;
 }
 
-/** What the operator edits in a scope: its own value, or else the one that it would replace. */
-function valueIn({ name, source, value, shared }: SettingsEntry, scope: string): string {
-  const sharedIn = (wanted: string): string | undefined =>
-    shared.find((item) => item.scope === wanted)?.value;
-  return withUnits(name, scope === source ? value : (sharedIn(scope) ?? sharedIn('cluster') ?? value));
+/** The value to edit in a scope: the scope's own, or else the one that it would override. */
+function valueForScope({ name, source, value, shared }: SettingsEntry, scope: string): string {
+  const sharedValue = (target: string): string | undefined =>
+    shared.find((item) => item.scope === target)?.value;
+  return withUnits(name, scope === source ? value : (sharedValue(scope) ?? sharedValue('cluster') ?? value));
 }
 
 /** Changes one setting, after previewing the difference and asking for a reason. */
 export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const scopeName = useScopeName();
   const gateways = useComparison(hasScopes).data?.gateways ?? [];
   const scopes = new Set([
@@ -45,29 +45,29 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
     'file',
   ]);
   const form: Form<{ text: string; scope: string }> = useForm(
-    { text: valueIn(entry, entry.defaultScope), scope: entry.defaultScope },
+    { text: valueForScope(entry, entry.defaultScope), scope: entry.defaultScope },
     () => preview.reset(),
   );
   const { text, scope } = form.values;
   const entries = [{ name: entry.name, value: text.trim() === '' ? null : text, scope }];
-  const chooseScope = (chosen: string): void => {
+  const selectScope = (nextScope: string): void => {
     // Keep what the operator has already typed.
-    if (text === valueIn(entry, scope)) form.field('text').onChange(valueIn(entry, chosen));
-    form.field('scope').onChange(chosen);
+    if (text === valueForScope(entry, scope)) form.field('text').onChange(valueForScope(entry, nextScope));
+    form.field('scope').onChange(nextScope);
   };
   const preview = useAction(() => api.settings.preview.mutate({ entries }));
   const problem = preview.isError && errorText(preview.error, t);
-  const dimension = dimensionOf(entry.name);
+  const dimension = getDimension(entry.name);
   const difference = preview.data?.difference;
 
-  async function change(reason: string): Promise<void> {
+  async function save(reason: string): Promise<void> {
     const request = { entries, version: preview.data?.version, reason };
     const isNetwork = entry.keeper === 'network';
     const outcome = await (isNetwork
       ? api.settings.changeNetwork.mutate(request)
       : api.settings.changeSystem.mutate(request));
     onClose();
-    await follow(outcome);
+    await followChange(outcome);
   }
 
   return (
@@ -79,20 +79,20 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
       action={t('settings.apply')}
       blocked={!difference?.length}
       onClose={onClose}
-      onConfirm={change}
+      onConfirm={save}
     >
       {hasScopes && (
         <SelectField
           label={t('settings.appliesTo')}
           data={[...scopes].map((value) => ({ value, label: scopeName(value) }))}
           value={scope}
-          onChange={chooseScope}
+          onChange={selectScope}
         />
       )}
       {entry.name === 'timeZone' ? (
         <SelectField
           label={t('settings.value')}
-          data={[{ value: '', label: t('settings.scope.default') }, ...timeZonesWith(text)]}
+          data={[{ value: '', label: t('settings.scope.default') }, ...timeZoneOptions(text)]}
           {...form.field('text')}
           error={problem}
         />

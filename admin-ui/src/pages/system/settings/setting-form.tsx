@@ -14,11 +14,11 @@ import { toast } from '#ui/components/toast.tsx';
 import { settingLabel } from './setting-texts.ts';
 import { type SettingsEntry, type SettingsState, useFollowChange, useScopeName } from './settings-change.tsx';
 
-const entryOf = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
+const findEntry = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
   entries.find((entry) => entry.name === name);
 
 export const settingValue = <Value,>(state: SettingsState, name: string): Value | undefined =>
-  JSON.parse(entryOf(state, name)?.json || 'null') ?? undefined;
+  JSON.parse(findEntry(state, name)?.json || 'null') ?? undefined;
 
 /** The values of these settings, as the record that a form edits. */
 export const settingsRecord = (state: SettingsState, names: readonly string[]): ConfigRecord =>
@@ -34,28 +34,28 @@ export function editedValues(
   return Object.fromEntries(names.map((name) => [name, valueAt(edited, name) ?? whenMissing(name)]));
 }
 
-/** A form shows the value that applies to this gateway, so it changes the value where that comes from. */
-function scopeOf(state: SettingsState, name: string): string {
-  const { source = 'default', defaultScope = 'file' } = entryOf(state, name) ?? {};
+/** A form shows this gateway's effective value, so it saves to the scope that defines that value. */
+function effectiveScope(state: SettingsState, name: string): string {
+  const { source = 'default', defaultScope = 'file' } = findEntry(state, name) ?? {};
   return source === 'default' ? defaultScope : source;
 }
 
-const isFixed = (state: SettingsState, name: string): boolean =>
-  !state.isWritable && scopeOf(state, name) === 'file';
+const isReadOnly = (state: SettingsState, name: string): boolean =>
+  !state.isWritable && effectiveScope(state, name) === 'file';
 
 export function useSettingsForm(state: SettingsState) {
   const { t } = useTranslation();
   const can = useCan();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const scopeName = useScopeName();
   return {
-    canEdit: (name: string): boolean => can('settings.changeNetwork') && !isFixed(state, name),
+    canEdit: (name: string): boolean => can('settings.changeNetwork') && !isReadOnly(state, name),
     /** An undefined value restores the default. */
     async save(values: Readonly<Record<string, unknown>>, reason: string): Promise<void> {
       const entries = Object.entries(values).map(([name, value]) => ({
         name,
         value: JSON.stringify(value) ?? null,
-        scope: scopeOf(state, name),
+        scope: effectiveScope(state, name),
       }));
       if (entries.length === 0) return;
       const outcome = await api.settings.changeNetwork
@@ -75,7 +75,7 @@ export function useSettingsForm(state: SettingsState) {
         );
       if (outcome.kind === 'written') toast(t('record.needsRestart', { detail: outcome.problem }), 'warn');
       else if (outcome.kind !== 'restarting') toast(t('record.saved'));
-      await follow(outcome);
+      await followChange(outcome);
     },
   };
 }
@@ -85,32 +85,32 @@ interface NoteProps {
   readonly names: readonly string[];
 }
 
-/** For a page: the settings that the form cannot change, or changes only on this gateway. */
+/** Lists the settings that the form cannot change, or changes only on this gateway. */
 export function SourceNotice({ state, names }: NoteProps) {
   const { t } = useTranslation();
-  const labels = (matching: readonly string[]): string =>
+  const joinLabels = (matching: readonly string[]): string =>
     matching.map((name) => settingLabel(t, name)).join(', ');
-  const fixed = names.filter((name) => isFixed(state, name));
+  const readOnly = names.filter((name) => isReadOnly(state, name));
   const local = names.filter(
-    (name) => state.isMember && !fixed.includes(name) && entryOf(state, name)?.source === 'file',
+    (name) => state.isMember && !readOnly.includes(name) && findEntry(state, name)?.source === 'file',
   );
   return (
     <>
-      {fixed.length > 0 && (
-        <Notice tone="calm">{t('record.fixed', { names: labels(fixed), file: state.file })}</Notice>
+      {readOnly.length > 0 && (
+        <Notice tone="calm">{t('record.fixed', { names: joinLabels(readOnly), file: state.file })}</Notice>
       )}
       {local.length > 0 && (
-        <Notice tone="warn">{t('record.local', { names: labels(local), node: state.node })}</Notice>
+        <Notice tone="warn">{t('record.local', { names: joinLabels(local), node: state.node })}</Notice>
       )}
     </>
   );
 }
 
-/** For a dialog: what saving does. */
+/** Explains the effect of saving, inside a dialog. */
 export function SaveNote({ state, names }: NoteProps) {
   const { t } = useTranslation();
   const scopeName = useScopeName();
-  const scopes = [...new Set(names.map((name) => scopeName(scopeOf(state, name))))].join(', ');
+  const scopes = [...new Set(names.map((name) => scopeName(effectiveScope(state, name))))].join(', ');
   return (
     <Hint>
       {state.isMember && `${t('settings.appliesTo')}: ${scopes}. `}

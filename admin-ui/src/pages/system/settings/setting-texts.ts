@@ -18,7 +18,7 @@ type FormName = keyof typeof FORM_PAGES;
 export const findForm = (name: string): FormName | undefined =>
   FILE_SETTINGS.find((setting) => setting.name === name)?.form;
 
-export function formPageOf(name: string) {
+export function findFormPage(name: string) {
   const form = findForm(name);
   return form && FORM_PAGES[form];
 }
@@ -33,15 +33,15 @@ export const settingFields = (form: FormName): Field[] =>
       : [],
   );
 
-const textOf = (t: TFunction, kind: string, name: string): string =>
+const settingText = (t: TFunction, kind: string, name: string): string =>
   t(textKey(kind, name), { defaultValue: '' });
 
-export const settingLabel = (t: TFunction, name: string): string => textOf(t, 'label', name) || name;
+export const settingLabel = (t: TFunction, name: string): string => settingText(t, 'label', name) || name;
 
-export const settingDescription = (t: TFunction, name: string): string => textOf(t, 'does', name);
+export const settingDescription = (t: TFunction, name: string): string => settingText(t, 'does', name);
 
 export const settingKeywords = (t: TFunction, name: string): string =>
-  [name, textOf(t, 'synonyms', name), settingDescription(t, name)].join(' ');
+  [name, settingText(t, 'synonyms', name), settingDescription(t, name)].join(' ');
 
 /** For the global search. `/system/settings?open=<name>` opens a setting. */
 export const searchableSettings = (t: TFunction) =>
@@ -51,6 +51,6 @@ export const searchableSettings = (t: TFunction) =>
       name,
       label: settingLabel(t, name),
       keywords: settingKeywords(t, name),
-      formPage: formPageOf(name),
+      formPage: findFormPage(name),
     };
   });

@@ -18,23 +18,23 @@ const UNITS = {
   ],
 } as const;
 
-export const dimensionOf = (name: string): keyof typeof UNITS | null =>
+export const getDimension = (name: string): keyof typeof UNITS | null =>
   /Bytes(?:Max|Min)?$/.test(name) ? 'size' : name.endsWith('Ms') ? 'duration' : null;
 
 /** Rewrites the bare numbers in a setting's YAML, such as 104857600 to 100MB. */
 export function withUnits(name: string, yaml: string): string {
-  const dimension = dimensionOf(name);
+  const dimension = getDimension(name);
   if (dimension === null) return yaml;
   return yaml.replace(/(?<=^|^- )[1-9]\d*$/gm, (digits) => {
-    const [unit, size] = UNITS[dimension].find(([, one]) => Number(digits) % one === 0) ?? ['', 1];
+    const [unit, size] = UNITS[dimension].find(([, factor]) => Number(digits) % factor === 0) ?? ['', 1];
     return `${Number(digits) / size}${unit}`;
   });
 }
 
 function formatAmount(name: string, amount: number): string {
-  if (dimensionOf(name) === 'size') return formatBytes(amount);
+  if (getDimension(name) === 'size') return formatBytes(amount);
   if (name.endsWith('Mb')) return formatBytes(amount * 1024 ** 2);
-  if (amount > 0 && dimensionOf(name) === 'duration') return formatDuration(amount * 1000);
+  if (amount > 0 && getDimension(name) === 'duration') return formatDuration(amount * 1000);
   return amount > 0 && name.endsWith('Days') ? formatDuration(amount * 86_400e6) : String(amount);
 }
 

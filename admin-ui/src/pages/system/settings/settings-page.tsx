@@ -19,7 +19,13 @@ import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.ts
 import { ClusterSettingsCard } from './cluster-settings.tsx';
 import { EntryDialog } from './entry-dialog.tsx';
 import { SettingSwitches } from './setting-switches.tsx';
-import { findForm, formPageOf, settingDescription, settingKeywords, settingLabel } from './setting-texts.ts';
+import {
+  findForm,
+  findFormPage,
+  settingDescription,
+  settingKeywords,
+  settingLabel,
+} from './setting-texts.ts';
 import { formatSetting } from './setting-value.ts';
 import { type SettingsEntry, type SettingsState, useScopeName, WithSettings } from './settings-change.tsx';
 
@@ -43,9 +49,9 @@ function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>
   const scopeName = useScopeName();
   const limits = useQuery(trpc.door.state.queryOptions(undefined, { enabled: useCan()('door.state') })).data
     ?.limits;
-  const valueOfEntry = ({ name, json }: SettingsEntry): string =>
+  const formatValue = ({ name, json }: SettingsEntry): string =>
     formatSetting(t, name, JSON.parse(json || 'null'));
-  const noteOf = ({ name, shared, source }: SettingsEntry): string => {
+  const overrideNote = ({ name, shared, source }: SettingsEntry): string => {
     const limit = limits?.find((row) => `receive.${row.name}` === name && row.from === 'log');
     if (limit) return t('settings.limitApplies', { value: formatSetting(t, name, limit.value) });
     const scopes = shared.filter(({ scope }) => scope !== source).map(({ scope }) => scopeName(scope));
@@ -65,12 +71,12 @@ function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>
     },
     {
       label: t('settings.value'),
-      value: valueOfEntry,
+      value: formatValue,
       render: (entry) => (
         <>
-          {valueOfEntry(entry) || '–'}{' '}
+          {formatValue(entry) || '–'}{' '}
           {pending.includes(entry.name) && <StatusBadge tone="warn">{t('settings.waits')}</StatusBadge>}
-          {noteOf(entry) && <Caption long>{noteOf(entry)}</Caption>}
+          {overrideNote(entry) && <Caption long>{overrideNote(entry)}</Caption>}
         </>
       ),
     },
@@ -98,8 +104,8 @@ function Entries({ state }: { state: SettingsState }) {
   const navigate = route.useNavigate();
   const { node, file, isWritable, isMember, entries } = state;
   const { open } = route.useSearch();
-  const opened = entries.find(({ name }) => name === open);
-  const setOpen = (name?: string): void =>
+  const openEntry = entries.find(({ name }) => name === open);
+  const setOpenName = (name?: string): void =>
     void navigate({ search: { open: name }, replace: true, resetScroll: false });
   const canEdit = ({ isShareable, keeper }: SettingsEntry): boolean =>
     (isWritable || (isMember && isShareable)) && keeper !== null && can(PROCEDURES[keeper]);
@@ -107,7 +113,7 @@ function Entries({ state }: { state: SettingsState }) {
     const { name } = entry;
     const label = settingLabel(t, name);
     const isReceiveLimit = findForm(name) === 'receiving';
-    const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit(entry)) && formPageOf(name);
+    const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit(entry)) && findFormPage(name);
     const action = !canEdit(entry) ? 'view' : formPage ? 'yaml' : 'change';
     return (
       <>
@@ -121,7 +127,7 @@ function Entries({ state }: { state: SettingsState }) {
             {t('settings.change')}
           </ButtonLink>
         )}
-        <RowButton aria-label={`${t(`settings.${action}`)}: ${label}`} onClick={() => setOpen(name)}>
+        <RowButton aria-label={`${t(`settings.${action}`)}: ${label}`} onClick={() => setOpenName(name)}>
           {t(`settings.${action}`)}
         </RowButton>
       </>
@@ -139,21 +145,21 @@ function Entries({ state }: { state: SettingsState }) {
         rowActions={rowActions}
       />
       <LongText>{t(isMember ? 'settings.precedence' : 'settings.whose', { node, file })}</LongText>
-      {opened &&
-        (canEdit(opened) ? (
+      {openEntry &&
+        (canEdit(openEntry) ? (
           <EntryDialog
-            key={opened.name}
-            entry={opened}
-            hasScopes={isMember && opened.isShareable}
-            onClose={() => setOpen()}
+            key={openEntry.name}
+            entry={openEntry}
+            hasScopes={isMember && openEntry.isShareable}
+            onClose={() => setOpenName()}
           />
         ) : (
-          <Dialog opened title={settingLabel(t, opened.name)} size="lg" onClose={() => setOpen()}>
+          <Dialog opened title={settingLabel(t, openEntry.name)} size="lg" onClose={() => setOpenName()}>
             <BodyText>
-              {settingDescription(t, opened.name)}{' '}
-              {(opened.keeper === null || !isWritable) && t('settings.editFile', { file })}
+              {settingDescription(t, openEntry.name)}{' '}
+              {(openEntry.keeper === null || !isWritable) && t('settings.editFile', { file })}
             </BodyText>
-            <pre className="sg-source">{`${opened.name}:\n${(opened.value || t('settings.none')).replace(/^/gm, '  ')}`}</pre>
+            <pre className="sg-source">{`${openEntry.name}:\n${(openEntry.value || t('settings.none')).replace(/^/gm, '  ')}`}</pre>
           </Dialog>
         ))}
     </>

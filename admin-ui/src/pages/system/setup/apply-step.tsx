@@ -19,7 +19,7 @@ import {
   useFollowChange,
   useSettings,
 } from '../settings/settings-change.tsx';
-import { describePlan, isEmpty } from './describe-plan.ts';
+import { describePlan, isPlanEmpty } from './describe-plan.ts';
 import { Findings } from './findings.tsx';
 import { type Plan, planQuery, type SetupState, type StepProps } from './use-setup.ts';
 
@@ -27,14 +27,14 @@ import { type Plan, planQuery, type SetupState, type StepProps } from './use-set
 export function useIsApplied({ answers }: SetupState): boolean {
   const hasAnswers = Object.values(answers).some(Boolean);
   const plan = useQuery({ ...planQuery(false), enabled: hasAnswers });
-  return hasAnswers && plan.isSuccess && isEmpty(plan.data);
+  return hasAnswers && plan.isSuccess && isPlanEmpty(plan.data);
 }
 
 function Changes({ plan, state }: { plan: Plan; state: SetupState }) {
   const { t } = useTranslation();
   return (
     <>
-      {isEmpty(plan) && <Notice tone="calm">{t('setup.plan.nothing')}</Notice>}
+      {isPlanEmpty(plan) && <Notice tone="calm">{t('setup.plan.nothing')}</Notice>}
       <List size="sm" spacing={4} className="sg-long">
         {describePlan(plan, state, t).map((line) => (
           <List.Item key={line}>{line}</List.Item>
@@ -49,7 +49,7 @@ function Changes({ plan, state }: { plan: Plan; state: SetupState }) {
         </details>
       )}
       <Findings findings={plan.findings} />
-      <AlertList alarms={plan.problems} />
+      <AlertList alerts={plan.problems} />
       {plan.leavesTryOut && <Notice tone="warn">{t('setup.plan.leaves')}</Notice>}
     </>
   );
@@ -60,36 +60,36 @@ let isLeavingDemo = false;
 
 export function ApplyStep({ state, onNext }: StepProps) {
   const { t } = useTranslation();
-  const follow = useFollowChange();
+  const followChange = useFollowChange();
   const form = useForm({ mode: 'stay', reason: t('setup.title') });
   const { mode, reason } = form.values;
-  const leaveTryOut = mode === 'leave';
+  const leaveDemo = mode === 'leave';
   const settings = useSettings().data;
   const isRestarting = settings?.isRestarting === true;
-  const plan = useQuery({ ...planQuery(leaveTryOut), enabled: !isRestarting });
+  const plan = useQuery({ ...planQuery(leaveDemo), enabled: !isRestarting });
   const apply = useMutation({
-    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut, reason }),
+    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, reason }),
     onSuccess: ({ kind }) => {
-      isLeavingDemo = leaveTryOut && kind === 'restarting';
+      isLeavingDemo = leaveDemo && kind === 'restarting';
     },
-    onSettled: follow,
+    onSettled: followChange,
   });
   const { reset } = apply;
   const outcome = isRestarting ? undefined : apply.data?.kind;
-  const hasWorked = outcome === 'restarting' ? settings?.last?.problem === null : outcome !== 'put-back';
+  const succeeded = outcome === 'restarting' ? settings?.last?.problem === null : outcome !== 'put-back';
   useEffect(() => {
     if (outcome === undefined || outcome === 'written') return;
     isLeavingDemo = false;
     reset();
     // Refetch everything, because leaving demo mode changes even the menu.
-    void invalidate(...ALL_QUERIES).then(() => hasWorked && onNext());
-  }, [outcome, hasWorked, reset, onNext]);
-  const hasReturned = apply.isIdle && !state.tryOut;
+    void invalidate(...ALL_QUERIES).then(() => succeeded && onNext());
+  }, [outcome, succeeded, reset, onNext]);
+  const isBackInProduction = apply.isIdle && !state.tryOut;
   useEffect(() => {
-    if (!hasReturned || !isLeavingDemo) return;
+    if (!isBackInProduction || !isLeavingDemo) return;
     isLeavingDemo = false;
     onNext();
-  }, [hasReturned, onNext]);
+  }, [isBackInProduction, onNext]);
   if (settings && isRestarting) return <RestartNotice state={settings} />;
   const modes = { stay: t('setup.mode.stay'), leave: t('setup.mode.leave') };
   return (
@@ -111,7 +111,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       <ErrorNotice error={apply.error} />
       <Group gap="sm">
         <Button {...actionProps(apply)} disabled={!plan.isSuccess}>
-          {t(state.tryOut && leaveTryOut ? 'setup.applyLeaving' : 'setup.apply')}
+          {t(state.tryOut && leaveDemo ? 'setup.applyLeaving' : 'setup.apply')}
         </Button>
         <Button variant="subtle" onClick={onNext}>
           {t('setup.skip')}

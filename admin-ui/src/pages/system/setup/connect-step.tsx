@@ -11,7 +11,7 @@ import { Findings } from './findings.tsx';
 import { TestMessage } from './test-message.tsx';
 import { type Finding, planQuery, type SetupState } from './use-setup.ts';
 
-const POLL_MS = 5_000; // A certificate may be on its way.
+const POLL_MS = 5_000; // A certificate order may be pending.
 const TASKS: readonly Finding['code'][] = ['forward-port', 'proxy-target'];
 
 function MailServerSetup({ state: { answers, lines, inside, mxHosts, listen } }: { state: SetupState }) {
@@ -56,7 +56,7 @@ export function ConnectStep({ state }: { state: SetupState }) {
         <MailServerSetup state={state} />
       )}
       <Findings findings={plan.data?.findings.filter(({ code }) => TASKS.includes(code))} />
-      <AlertList alarms={plan.data?.problems ?? []} />
+      <AlertList alerts={plan.data?.problems ?? []} />
       <TextLink to="/certificates/import">
         {t(state.answers.authority?.kind === 'import' ? 'setup.connect.importOwn' : 'setup.connect.import')}
       </TextLink>

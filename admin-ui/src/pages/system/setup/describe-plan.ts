@@ -8,23 +8,23 @@ type Sentence = string | false | null | undefined;
 /** One sentence for each setting that changes. The values are those of the answers. */
 function settingsSentences(plan: Plan, state: SetupState, t: TFunction): Sentence[] {
   const { hostname, timeZone, mailServer, inbound, nextHop } = state.answers;
-  const changes = (name: string): boolean => plan.settings.some((entry) => entry.name === name);
+  const isChanged = (name: string): boolean => plan.settings.some((entry) => entry.name === name);
   const server = mailServer && 'host' in mailServer ? mailServer : null;
   const listen = state.answers.listen ?? (inbound && state.tryOut ? state.listen : null);
   return [
-    changes('hostname') && hostname && t('setup.plan.hostname', { hostname }),
-    changes('timeZone') && timeZone && t('setup.plan.timeZone', { timeZone }),
-    changes('receive.listeners') && listen && t('setup.plan.listen', listen),
-    changes('receive.listeners') && server && t('setup.plan.peers', { peers: server.peers.join(', ') }),
-    changes('receive.listeners') &&
+    isChanged('hostname') && hostname && t('setup.plan.hostname', { hostname }),
+    isChanged('timeZone') && timeZone && t('setup.plan.timeZone', { timeZone }),
+    isChanged('receive.listeners') && listen && t('setup.plan.listen', listen),
+    isChanged('receive.listeners') && server && t('setup.plan.peers', { peers: server.peers.join(', ') }),
+    isChanged('receive.listeners') &&
       inbound &&
       (inbound.kind === 'filter'
         ? t('setup.plan.filter', { peers: inbound.peers.join(', ') })
         : t('setup.plan.internet')),
     plan.inboundChecks !== null && t(plan.inboundChecks ? 'setup.plan.checksOn' : 'setup.plan.checksOff'),
-    changes('send.routes') && server && t('setup.plan.inbound', { host: server.host, port: server.port }),
-    changes('send.routes') && nextHop?.kind === 'mx' && t('setup.plan.mx'),
-    changes('send.routes') &&
+    isChanged('send.routes') && server && t('setup.plan.inbound', { host: server.host, port: server.port }),
+    isChanged('send.routes') && nextHop?.kind === 'mx' && t('setup.plan.mx'),
+    isChanged('send.routes') &&
       nextHop?.kind === 'relay' &&
       t('setup.plan.relay', { host: nextHop.host, port: nextHop.port }),
   ];
@@ -90,7 +90,7 @@ export function describePlan(plan: Plan, state: SetupState, t: TFunction): strin
   ].filter((sentence): sentence is string => Boolean(sentence));
 }
 
-export function isEmpty(plan: Plan): boolean {
+export function isPlanEmpty(plan: Plan): boolean {
   const { authority, book, encryption, company, language, inboundChecks, webmailUrl, webmailCertificate } =
     plan;
   const changes = [

@@ -1,4 +1,4 @@
-/** The second step of the setup wizard: what is behind the gateway, and what is in front of it. `tryOut` is demo mode. */
+/** The second step of the setup wizard: the servers upstream and downstream of the gateway. */
 
 import { splitList } from '#ui/components/use-form.ts';
 import { type Question, radioField, type StepValues, textField } from './question.ts';
@@ -39,15 +39,15 @@ function formatServer({ host, port }: Pick<Server, 'host' | 'port'>): string {
 }
 
 /** Empty unless the text is a single IP address. */
-const ipAddressIn = (text = ''): string =>
+const ipAddressOrEmpty = (text = ''): string =>
   /^(?:\d+(?:\.\d+){3}|[\da-f]*:[\da-f:]+)$/i.test(text) ? text : '';
 
 /** A mail server usually sends from the address that it receives on. */
-const defaultPeers = ({ serverHost }: Values): string => ipAddressIn(parseServer(serverHost).host);
+const defaultPeers = ({ serverHost }: Values): string => ipAddressOrEmpty(parseServer(serverHost).host);
 
 /** A spam filter usually handles both directions. */
 const defaultRelay = ({ inbound, filterPeers }: Values): string =>
-  inbound === 'filter' ? ipAddressIn(splitList(filterPeers)[0]) : '';
+  inbound === 'filter' ? ipAddressOrEmpty(splitList(filterPeers)[0]) : '';
 
 function mailServerAnswer(values: Values): Answers['mailServer'] {
   if (isCloud(values)) return { kind: values.server as 'google' };
@@ -67,10 +67,10 @@ function inboundAnswer(values: Values): Answers['inbound'] {
 }
 
 /** Null leaves the choice to the gateway, which then keeps the listeners of a production gateway as they are. */
-function listenAnswer(values: Values, { listen, tryOut }: SetupState): Answers['listen'] {
+function listenAnswer(values: Values, { listen, tryOut: isDemo }: SetupState): Answers['listen'] {
   const address = values.address.trim();
-  const isChosen = [address, values.insidePort, values.outsidePort].some((value) => value !== '');
-  if (!isChosen && !(tryOut && isCloud(values))) return null;
+  const isSpecified = [address, values.insidePort, values.outsidePort].some((value) => value !== '');
+  if (!isSpecified && !(isDemo && isCloud(values))) return null;
   return {
     address: address || listen.address,
     insidePort: Number(values.insidePort || listen.insidePort),

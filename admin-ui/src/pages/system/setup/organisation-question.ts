@@ -1,4 +1,4 @@
-/** The first step of the setup wizard: the organisation, its domains and the gateway's name. `tryOut` is demo mode. */
+/** The first step of the setup wizard: the organisation, its domains and the gateway's name. */
 
 import i18next from 'i18next';
 import { timeZone } from '#ui/components/time-zone.ts';
@@ -20,32 +20,32 @@ export const organisationQuestion: Question<Name> = {
   isTestable: true,
   isAnswered: ({ organisation }) => Boolean(organisation),
 
-  initialValues({ answers, tryOut, hostname, domains, organisation }) {
+  initialValues({ answers, tryOut: isDemo, hostname, domains, organisation }) {
     const ca = answers.authority?.kind === 'own' ? answers.authority : null;
     const uiLanguage = i18next.resolvedLanguage ?? organisation.language;
     return {
-      organization: answers.organisation?.name ?? ca?.organization ?? (tryOut ? '' : organisation.name),
-      language: answers.organisation?.language ?? (tryOut ? uiLanguage : organisation.language),
+      organization: answers.organisation?.name ?? ca?.organization ?? (isDemo ? '' : organisation.name),
+      language: answers.organisation?.language ?? (isDemo ? uiLanguage : organisation.language),
       country:
         answers.organisation?.country ?? ca?.country ?? /-([A-Z]{2})$/.exec(navigator.language)?.[1] ?? '',
-      timeZone: answers.timeZone ?? (tryOut ? Intl.DateTimeFormat().resolvedOptions().timeZone : timeZone()),
-      domains: (answers.domains ?? (tryOut ? [] : domains)).join(', '),
-      hostname: answers.hostname ?? (tryOut ? '' : hostname),
+      timeZone: answers.timeZone ?? (isDemo ? Intl.DateTimeFormat().resolvedOptions().timeZone : timeZone()),
+      domains: (answers.domains ?? (isDemo ? [] : domains)).join(', '),
+      hostname: answers.hostname ?? (isDemo ? '' : hostname),
       source: answers.authority?.kind ?? 'own',
       crlUrl: ca?.crlUrl ?? '',
     };
   },
 
-  fields: ({ hostname, source }, { authority: { mayBeNamed } }) => [
+  fields: ({ hostname, source }, { authority: { mayBeNamed: canConfigureCa } }) => [
     textField('organization', ['organisation.name']),
     { name: 'language', type: 'language' },
-    mayBeNamed && textField('country', ['organisation.country']),
+    canConfigureCa && textField('country', ['organisation.country']),
     { name: 'timeZone', type: 'timeZone', paths: ['timeZone'] },
     textField('domains', ['domains']),
     textField('hostname', ['hostname']),
-    !mayBeNamed && { name: 'authorityStays', type: 'notice', tone: 'calm', isAdvanced: true },
-    mayBeNamed && radioField('source', ['own', 'import'], { isAdvanced: true }),
-    mayBeNamed &&
+    !canConfigureCa && { name: 'authorityStays', type: 'notice', tone: 'calm', isAdvanced: true },
+    canConfigureCa && radioField('source', ['own', 'import'], { isAdvanced: true }),
+    canConfigureCa &&
       source === 'own' &&
       textField('crlUrl', ['authority.crlUrl'], {
         isAdvanced: true,
@@ -53,15 +53,15 @@ export const organisationQuestion: Question<Name> = {
       }),
   ],
 
-  toAnswers: (values, { authority: { mayBeNamed } }) => ({
+  toAnswers: (values, { authority: { mayBeNamed: canConfigureCa } }) => ({
     organisation: {
       name: values.organization,
       language: values.language as Language,
-      ...(mayBeNamed && { country: values.country.trim().toUpperCase() }),
+      ...(canConfigureCa && { country: values.country.trim().toUpperCase() }),
     },
     timeZone: values.timeZone,
     domains: splitList(values.domains),
     hostname: values.hostname,
-    ...(mayBeNamed && { authority: authorityAnswer(values) }),
+    ...(canConfigureCa && { authority: authorityAnswer(values) }),
   }),
 };

@@ -9,11 +9,11 @@ import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { timeZonesWith } from '#ui/components/time-zone.ts';
+import { timeZoneOptions } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { Findings } from './findings.tsx';
-import { CHECKED, type Field, fieldsAtFault, type Question, type StepValues } from './question.ts';
+import { CHECKED, type Field, findInvalidFields, type Question, type StepValues } from './question.ts';
 import type { SetupState, StepProps } from './use-setup.ts';
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'];
@@ -27,9 +27,9 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
   const answers = question.toAnswers(values, state);
   const fields = question.fields(values, state).filter((field) => field !== false);
   function onError(error: unknown): void {
-    const faulty = fieldsAtFault(fields, values, error);
-    if (advanced.current && faulty.some(({ isAdvanced }) => isAdvanced)) advanced.current.open = true;
-    form.check(Object.fromEntries(faulty.map(({ name }) => [name, t(`setup.problem.${name}`)])));
+    const invalid = findInvalidFields(fields, values, error);
+    if (advanced.current && invalid.some(({ isAdvanced }) => isAdvanced)) advanced.current.open = true;
+    form.check(Object.fromEntries(invalid.map(({ name }) => [name, t(`setup.problem.${name}`)])));
   }
   const check = useAction(
     () => api.setup.check.mutate({ answers, partner: values.partner?.trim() || undefined }),
@@ -41,18 +41,18 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
     onError,
   });
   const error = save.error ?? check.error;
-  const render = (field: Field) => (
+  const renderField = (field: Field) => (
     <QuestionField key={field.name} field={field} state={state} {...form.field(field.name)} />
   );
   return (
     <StackForm onSubmit={form.onSubmit(() => save.mutate())} maw={680}>
-      {fields.filter(({ isAdvanced }) => !isAdvanced).map(render)}
+      {fields.filter(({ isAdvanced }) => !isAdvanced).map(renderField)}
       <details className="sg-details" ref={advanced}>
         <summary>{t('setup.advanced')}</summary>
-        <Stack mt="sm">{fields.filter(({ isAdvanced }) => isAdvanced).map(render)}</Stack>
+        <Stack mt="sm">{fields.filter(({ isAdvanced }) => isAdvanced).map(renderField)}</Stack>
       </details>
       <Findings findings={check.data} />
-      {fieldsAtFault(fields, values, error).length === 0 && <ErrorNotice error={error} />}
+      {findInvalidFields(fields, values, error).length === 0 && <ErrorNotice error={error} />}
       <Group gap="sm">
         <Button type="submit" loading={save.isPending}>
           {t('setup.next')}
@@ -130,7 +130,7 @@ function QuestionField({ field, state, value, onChange, error }: QuestionFieldPr
         />
       );
     case 'timeZone':
-      return <SelectField {...input} data={timeZonesWith(value)} />;
+      return <SelectField {...input} data={timeZoneOptions(value)} />;
     case 'text':
       return (
         <TextField

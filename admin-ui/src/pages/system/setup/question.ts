@@ -1,4 +1,4 @@
-/** What a step of the setup wizard consists of, and how the gateway's errors map to its fields. */
+/** The structure of a setup wizard step, and the mapping from the gateway's errors to its fields. */
 
 import { isApiError } from '#ui/api/client.ts';
 import { splitList } from '#ui/components/use-form.ts';
@@ -17,7 +17,7 @@ export interface Field {
   /** The answers that it fills, such as `mailServer.host`. */
   readonly paths?: readonly string[];
   readonly isRequired?: boolean;
-  /** What applies if it is left empty. */
+  /** The default if the field is left empty. */
   readonly placeholder?: string;
   readonly isAdvanced?: boolean;
   readonly tone?: 'calm' | 'warn';
@@ -52,7 +52,7 @@ export const radioField = (
 });
 
 /** The fields that the gateway's error is about. A refusal has no path, but the offending value is one of its facts. */
-export function fieldsAtFault(fields: readonly Field[], values: StepValues, error: unknown): Field[] {
+export function findInvalidFields(fields: readonly Field[], values: StepValues, error: unknown): Field[] {
   if (!isApiError(error)) return [];
   if (error.data?.refusal === 'malformed') {
     const facts = Object.values(error.data.messageCode?.params ?? {});

@@ -1,4 +1,4 @@
-/** Sends a test message through the organisation's mail server and shows its trace. The API calls demo mode `tryOut`. */
+/** Sends a test message through the organisation's mail server and shows its trace. */
 
 import { Button, Group, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
@@ -23,26 +23,27 @@ const route = getRouteApi('/system/setup');
 const TONES = { protected: 'good', kept: 'calm', going: 'calm', clear: 'warn', stopped: 'bad' } as const;
 
 /** Reports success only for a message that the gateway encrypted and a real server accepted. */
-function verdictOf(mail: MessageTrace, tryOut: boolean): keyof typeof TONES {
-  if (mail.state === 'in-line' || mail.state === 'sending') return 'going';
-  if (mail.state !== 'sent') return 'stopped';
-  const copies = mail.decision?.recipients.flatMap((one) => one.copies) ?? [];
+function testVerdict(message: MessageTrace, isDemo: boolean): keyof typeof TONES {
+  if (message.state === 'in-line' || message.state === 'sending') return 'going';
+  if (message.state !== 'sent') return 'stopped';
+  const copies = message.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const isEncrypted =
-    copies.length > 0 && copies.every((c) => /^pdf|^webmail$|^verified TLS|encrypted$/.test(c.protection));
+    copies.length > 0 &&
+    copies.every((copy) => /^pdf|^webmail$|^verified TLS|encrypted$/.test(copy.protection));
   if (!isEncrypted) return 'clear';
-  return tryOut ? 'kept' : 'protected';
+  return isDemo ? 'kept' : 'protected';
 }
 
 interface TestTraceProps {
   readonly from: string;
   readonly to: string;
   readonly sinceMs: number;
-  readonly tryOut: boolean;
+  readonly isDemo: boolean;
 }
 
-function TestTrace({ from, to, sinceMs, tryOut }: TestTraceProps) {
+function TestTrace({ from, to, sinceMs, isDemo }: TestTraceProps) {
   const { t } = useTranslation();
-  const { data: mail, error } = useQuery({
+  const { data: message, error } = useQuery({
     queryKey: [...trpc.mails.get.pathKey(), from, to, sinceMs],
     async queryFn() {
       const [row] = (await api.mails.list.query({ from, to, sinceMs, limit: 1 })).rows;
@@ -51,15 +52,20 @@ function TestTrace({ from, to, sinceMs, tryOut }: TestTraceProps) {
     refetchInterval: POLL_MS,
   });
   if (error) return <ErrorNotice error={error} />;
-  if (!mail) return <Notice tone="calm">{t('setup.test.waiting', { from, to })}</Notice>;
-  const verdict = verdictOf(mail, tryOut);
-  const { spoolId } = mail;
+  if (!message) return <Notice tone="calm">{t('setup.test.waiting', { from, to })}</Notice>;
+  const verdict = testVerdict(message, isDemo);
+  const { spoolId } = message;
   return (
     <>
       <Notice tone={TONES[verdict]}>{t(`setup.test.${verdict}`)}</Notice>
-      <StageProgress mail={mail} />
-      {mail.decision?.recipients.map((one, index) => (
-        <RecipientCard key={one.recipient} spoolId={spoolId} trace={one} answer={mail.answers[index]} />
+      <StageProgress message={message} />
+      {message.decision?.recipients.map((recipient, index) => (
+        <RecipientCard
+          key={recipient.recipient}
+          spoolId={spoolId}
+          trace={recipient}
+          summary={message.answers[index]}
+        />
       ))}
       <TextLink to="/mails/$spoolId" params={{ spoolId }}>
         {t('setup.test.whole')}
@@ -73,11 +79,13 @@ export function TestMessage({ state }: { state: SetupState }) {
   const { from, to, since } = route.useSearch();
   const navigate = route.useNavigate();
   const form = useForm({ sender: from ?? '', recipient: to ?? '' });
-  const typed = { sender: form.values.sender.trim(), recipient: form.values.recipient.trim() };
+  const envelope = { sender: form.values.sender.trim(), recipient: form.values.recipient.trim() };
   const send = useMutation({
-    mutationFn: () => api.setup.sendTestMail.mutate(typed),
+    mutationFn: () => api.setup.sendTestMail.mutate(envelope),
     onSuccess: ({ sinceMs }) =>
-      navigate({ search: { step: 'connect', from: typed.sender, to: typed.recipient, since: sinceMs } }),
+      navigate({
+        search: { step: 'connect', from: envelope.sender, to: envelope.recipient, since: sinceMs },
+      }),
   });
   return (
     <Stack>
@@ -104,9 +112,9 @@ export function TestMessage({ state }: { state: SetupState }) {
       </StackForm>
       <ErrorNotice error={send.error} />
       <Findings findings={send.data && [send.data.finding]} />
-      {from && to && since && <TestTrace from={from} to={to} sinceMs={since} tryOut={state.tryOut} />}
-      {/* Only now, because applying the answers would need approval. */}
-      <ContentProtectionCard isOffer />
+      {from && to && since && <TestTrace from={from} to={to} sinceMs={since} isDemo={state.tryOut} />}
+      {/* Offered last, because applying the answers would otherwise need approval. */}
+      <ContentProtectionCard recommendOnly />
     </Stack>
   );
 }

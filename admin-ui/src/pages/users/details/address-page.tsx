@@ -13,48 +13,48 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
 import { ButtonLink, TextLink } from '#ui/components/links.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Fact, Hint } from '#ui/components/text.tsx';
+import { DataListEntry, Hint } from '#ui/components/text.tsx';
 import { PairsTable } from '#ui/pages/pdf/pairs-tab.tsx';
 import { AccountsTable } from '#ui/pages/webmail/accounts-tab.tsx';
 import { PhoneNumbersTable } from '#ui/pages/webmail/phone-numbers.tsx';
 import { DelegatesTable } from '../delegates-page.tsx';
 import { UserDialog, type UserTask, useUserActions } from '../user-dialogs.tsx';
 import { UserState } from '../user-state.tsx';
-import { DirectoryFacts } from './directory-facts.tsx';
+import { DirectoryAttributes } from './directory-facts.tsx';
 import { LanguageCard } from './language-card.tsx';
-import { Located } from './located.tsx';
+import { NameResolver } from './located.tsx';
 import { ActivitySections, KeysSection } from './sections.tsx';
 
 export function AddressPage() {
   const { address = '' } = useParams({ strict: false });
   const isUserRoute = useMatch({ from: '/people/$address', shouldThrow: false }) !== undefined;
   return (
-    <Located kind="address" name={address}>
-      {(located) => {
-        if (located.isOurs === isUserRoute) return <AddressDetails key={located.name} {...located} />;
-        const to = located.isOurs ? '/people/$address' : '/external-users/$address';
+    <NameResolver kind="address" name={address}>
+      {(resolved) => {
+        if (resolved.isOurs === isUserRoute) return <AddressDetails key={resolved.name} {...resolved} />;
+        const to = resolved.isOurs ? '/people/$address' : '/external-users/$address';
         return <Navigate to={to} params={{ address }} replace />;
       }}
-    </Located>
+    </NameResolver>
   );
 }
 
-function AddressDetails({ name: address, domain, isOurs }: LocatedName) {
+function AddressDetails({ name: address, domain, isOurs: isInternal }: LocatedName) {
   const { t } = useTranslation();
   const can = useCan();
   const [task, setTask] = useState<UserTask | null>(null);
-  const showsProfile = isOurs && can('people.get');
-  const user = useQuery(trpc.people.get.queryOptions({ address }, { enabled: showsProfile }));
-  const actions = useUserActions(user.data?.state).filter(() => isOurs);
+  const showProfile = isInternal && can('people.get');
+  const user = useQuery(trpc.people.get.queryOptions({ address }, { enabled: showProfile }));
+  const actions = useUserActions(user.data?.state).filter(() => isInternal);
   // The certificates of external users are shared by all organisations, and hidden from operators of only one.
-  const showsKeys = can('certificates.of') && (isOurs || can('certificates.conflicts'));
+  const showKeys = can('certificates.of') && (isInternal || can('certificates.conflicts'));
   return (
     <>
       <PageHeader
         title={address}
         lead={
           <>
-            {t(isOurs ? 'person.internal' : 'person.external')} · <DomainLink domain={domain} />
+            {t(isInternal ? 'person.internal' : 'person.external')} · <DomainLink domain={domain} />
           </>
         }
         actions={
@@ -76,18 +76,18 @@ function AddressDetails({ name: address, domain, isOurs }: LocatedName) {
           </>
         }
       />
-      {showsProfile && (
+      {showProfile && (
         <Card title={t('person.profile')}>
           <QueryResult query={user}>{(row) => <Profile user={row} />}</QueryResult>
         </Card>
       )}
-      {showsKeys && (
+      {showKeys && (
         <KeysSection
           owner={address}
           title={t('person.keys')}
-          none={t(isOurs ? 'person.noKeys' : 'person.noExternalKeys')}
+          none={t(isInternal ? 'person.noKeys' : 'person.noExternalKeys')}
           aside={
-            isOurs
+            isInternal
               ? can('certificates.recover') && (
                   <TextLink size="sm" to="/certificates/recovery" search={{ address }}>
                     {t('nav.page.recovery')}
@@ -101,12 +101,12 @@ function AddressDetails({ name: address, domain, isOurs }: LocatedName) {
           }
         />
       )}
-      {!isOurs && can('externalUsers.list') && <LanguageCard address={address} />}
+      {!isInternal && can('externalUsers.list') && <LanguageCard address={address} />}
       {can('pdf.pairs') && <PairsTable address={address} />}
-      {!isOurs && can('webmail.accounts') && <AccountsTable address={address} />}
-      {!isOurs && can('sms.numbers') && <PhoneNumbersTable address={address} />}
-      {can('directory.person') && <DirectoryFacts address={address} />}
-      {isOurs && can('deputies.list') && <DelegatesTable address={address} />}
+      {!isInternal && can('webmail.accounts') && <AccountsTable address={address} />}
+      {!isInternal && can('sms.numbers') && <PhoneNumbersTable address={address} />}
+      {can('directory.person') && <DirectoryAttributes address={address} />}
+      {isInternal && can('deputies.list') && <DelegatesTable address={address} />}
       <ActivitySections of="person" id={address} />
       <UserDialog task={task} onClose={() => setTask(null)} />
     </>
@@ -117,25 +117,25 @@ function Profile({ user: { name, department, aliases, state, keys } }: { user: U
   const { t } = useTranslation();
   return (
     <DataList labelWidth={160}>
-      <Fact label={t('list.state')}>
+      <DataListEntry label={t('list.state')}>
         <UserState state={state} />
         <Hint>{t(`people.stateText.${state}`)}</Hint>
-      </Fact>
-      {name !== null && <Fact label={t('list.name')}>{name}</Fact>}
-      {department !== null && <Fact label={t('people.department')}>{department}</Fact>}
+      </DataListEntry>
+      {name !== null && <DataListEntry label={t('list.name')}>{name}</DataListEntry>}
+      {department !== null && <DataListEntry label={t('people.department')}>{department}</DataListEntry>}
       {aliases.length > 0 && (
-        <Fact label={t('people.aliases')}>
+        <DataListEntry label={t('people.aliases')}>
           {aliases.map((alias) => (
             <div key={alias}>
               <AddressLink address={alias} />
             </div>
           ))}
-        </Fact>
+        </DataListEntry>
       )}
       {keys.length > 0 && (
-        <Fact label={t('people.keys')}>
+        <DataListEntry label={t('people.keys')}>
           {keys.map((technology) => t(`technology.${technology}`)).join(', ')}
-        </Fact>
+        </DataListEntry>
       )}
     </DataList>
   );

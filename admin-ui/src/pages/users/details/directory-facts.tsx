@@ -1,4 +1,4 @@
-/** What rules see for an address: its attributes and groups, their sources, and the rules that test them. */
+/** The directory data that rules evaluate for an address: its attributes and groups, their sources, and the rules that test them. */
 import { DataList, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -9,23 +9,23 @@ import { Time } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Fact, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { DataListEntry, Hint, StatusBadge } from '#ui/components/text.tsx';
 import { conditionKindsQuery } from '#ui/pages/policy/editor/condition-kinds.ts';
 import { describeCondition } from '#ui/pages/policy/editor/describe-rule.ts';
 
-export function DirectoryFacts({ address }: { address: string }) {
+export function DirectoryAttributes({ address }: { address: string }) {
   const { t } = useTranslation();
   const query = useQuery(trpc.directory.person.queryOptions({ address }));
   return (
     <Surface title={t('person.known')}>
-      <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>
+      <QueryResult query={query}>{(user) => <UserDetails user={user} />}</QueryResult>
     </Surface>
   );
 }
 
-function UserDetails({ person }: { person: UserView }) {
+function UserDetails({ user }: { user: UserView }) {
   const { t } = useTranslation();
-  const { attributes, ways: memberships, sources, unknown } = person;
+  const { attributes, ways: memberships, sources, unknown } = user;
   const isKnown = Object.keys(attributes).length + memberships.length > 0;
   return (
     <Stack gap="sm" className="sg-long">
@@ -34,25 +34,25 @@ function UserDetails({ person }: { person: UserView }) {
       {isKnown && (
         <DataList labelWidth={160}>
           {Object.entries(attributes).map(([name, values]) => (
-            <Fact key={name} label={name}>
+            <DataListEntry key={name} label={name}>
               {values.join(', ')}
-            </Fact>
+            </DataListEntry>
           ))}
           {memberships.length > 0 && (
-            <Fact label={t('people.groups')}>
+            <DataListEntry label={t('people.groups')}>
               {memberships
-                .map(({ name, through }) =>
-                  through === null ? name : `${name} (${t('person.through', { group: through })})`,
+                .map(({ name, through: viaGroup }) =>
+                  viaGroup === null ? name : `${name} (${t('person.through', { group: viaGroup })})`,
                 )
                 .join(', ')}
-            </Fact>
+            </DataListEntry>
           )}
         </DataList>
       )}
       {sources.map((source) => (
         <SourceItem key={`${source.kind} ${source.name}`} source={source} />
       ))}
-      <Rules rules={person.rules} />
+      <Rules rules={user.rules} />
     </Stack>
   );
 }

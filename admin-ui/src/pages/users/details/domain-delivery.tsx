@@ -12,37 +12,37 @@ import { Card } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { Fact, Hint } from '#ui/components/text.tsx';
+import { DataListEntry, Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { CheckResult } from '#ui/pages/mail-flow/tls/tls-page.tsx';
 
-export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boolean }) {
+export function DomainDelivery({ domain, isInternal }: { domain: string; isInternal: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
   const route = useQuery(trpc.queue.explainRoute.queryOptions({ address: `postmaster@${domain}` }));
   const cloud = useQuery(trpc.cloud.list.queryOptions(undefined, { enabled: can('cloud.list') }));
   const server = cloud.data?.find(({ settings }) =>
-    isOurs ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
+    isInternal ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
   );
   const check = useAction(() => api.tlsOut.check.query({ domain }));
-  const routes = can('settings.state') && (
+  const routesLink = can('settings.state') && (
     <TextLink size="sm" to="/mail-flow/routes">
       {t('nav.page.routes')}
     </TextLink>
   );
   return (
-    <Card title={t('domains.delivery')} aside={routes}>
+    <Card title={t('domains.delivery')} aside={routesLink}>
       <ErrorNotice error={cloud.error} />
       {server && (
         <Notice tone="calm">
           <TextLink inherit to="/mail-flow/cloud/$name" params={{ name: server.name }}>
-            {t(isOurs ? 'domains.cloudHosts' : 'domains.cloudRelays', { name: server.name })}
+            {t(isInternal ? 'domains.cloudHosts' : 'domains.cloudRelays', { name: server.name })}
           </TextLink>
         </Notice>
       )}
-      {!(server && isOurs) && (
+      {!(server && isInternal) && (
         <>
-          <QueryResult query={route}>{(found) => <Route route={found} />}</QueryResult>
+          <QueryResult query={route}>{(explanation) => <Route route={explanation} />}</QueryResult>
           {can('tlsOut.check') && <ActionButton action={check}>{t('domains.checkTls')}</ActionButton>}
           <div aria-live="polite">{check.data && <CheckResult result={check.data} />}</div>
         </>
@@ -51,18 +51,18 @@ export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boo
   );
 }
 
-function Route({ route: { hops, takeTurns, row, pattern, tls } }: { route: RouteExplanation }) {
+function Route({ route: { hops, takeTurns: isRoundRobin, row, pattern, tls } }: { route: RouteExplanation }) {
   const { t } = useTranslation();
   const servers = hops.map(({ host, mx, port }) =>
     mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
   );
   return (
     <DataList labelWidth={200}>
-      <Fact label={t('domains.route')}>
-        {servers.join(t(takeTurns ? 'route.and' : 'route.else'))}
+      <DataListEntry label={t('domains.route')}>
+        {servers.join(t(isRoundRobin ? 'route.and' : 'route.else'))}
         <Hint>{row === null ? t('route.dns') : t('route.row', { row, pattern })}</Hint>
-      </Fact>
-      <Fact label={t('domains.tlsPolicy')}>{t(`domains.tls.${tls}`, tls)}</Fact>
+      </DataListEntry>
+      <DataListEntry label={t('domains.tlsPolicy')}>{t(`domains.tls.${tls}`, tls)}</DataListEntry>
     </DataList>
   );
 }

@@ -1,4 +1,4 @@
-/** Everything that the gateway knows about one domain, ours or a partner's. */
+/** Everything that the gateway knows about one internal or partner domain. */
 
 import { DataList, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -12,38 +12,38 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
 import { ButtonLink, TextLink } from '#ui/components/links.tsx';
-import { textOf } from '#ui/components/list-view.ts';
+import { cellText } from '#ui/components/list-view.ts';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { BodyText, Fact, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { BodyText, DataListEntry, Hint, StatusBadge } from '#ui/components/text.tsx';
 import { DomainDialog, type DomainTask, domainColumns } from '../domain-settings.tsx';
 import { DomainDelivery } from './domain-delivery.tsx';
-import { Located } from './located.tsx';
+import { NameResolver } from './located.tsx';
 import { ActivitySections, KeysSection } from './sections.tsx';
 
 const route = getRouteApi('/domains/$domain');
 
 export function DomainPage() {
   return (
-    <Located kind="domain" name={route.useParams().domain}>
-      {(located) => <DomainDetails key={located.name} {...located} />}
-    </Located>
+    <NameResolver kind="domain" name={route.useParams().domain}>
+      {(resolved) => <DomainDetails key={resolved.name} {...resolved} />}
+    </NameResolver>
   );
 }
 
-function DomainDetails({ domain, isOurs }: LocatedName) {
+function DomainDetails({ domain, isOurs: isInternal }: LocatedName) {
   const { t } = useTranslation();
   const can = useCan();
   return (
     <>
       <PageHeader
         title={domain}
-        lead={t(isOurs ? 'domains.ours' : 'domains.partner')}
+        lead={t(isInternal ? 'domains.ours' : 'domains.partner')}
         actions={
-          can(isOurs ? 'people.search' : 'externalUsers.list') && (
+          can(isInternal ? 'people.search' : 'externalUsers.list') && (
             <ButtonLink
               variant="default"
-              to={isOurs ? '/people' : '/external-users'}
+              to={isInternal ? '/people' : '/external-users'}
               search={{ search: `@${domain}` }}
             >
               {t('domains.showUsers')}
@@ -51,16 +51,16 @@ function DomainDetails({ domain, isOurs }: LocatedName) {
           )
         }
       />
-      {isOurs && can('people.domains') && <Settings domain={domain} />}
-      {can('queue.explainRoute') && <DomainDelivery domain={domain} isOurs={isOurs} />}
-      {isOurs && can('dkim.state') && <Dkim domain={domain} />}
-      {can('certificates.of') && (isOurs || can('certificates.conflicts')) && (
+      {isInternal && can('people.domains') && <Settings domain={domain} />}
+      {can('queue.explainRoute') && <DomainDelivery domain={domain} isInternal={isInternal} />}
+      {isInternal && can('dkim.state') && <Dkim domain={domain} />}
+      {can('certificates.of') && (isInternal || can('certificates.conflicts')) && (
         <KeysSection
           owner={domain}
           title={t('domains.domainKeys')}
-          none={t(isOurs ? 'domains.noKeys' : 'domains.noPartnerKeys')}
+          none={t(isInternal ? 'domains.noKeys' : 'domains.noPartnerKeys')}
           aside={
-            isOurs &&
+            isInternal &&
             can('domainKeys.renew') && (
               <TextLink size="sm" to="/certificates/authorities">
                 {t('domains.manageKeys')}
@@ -69,7 +69,7 @@ function DomainDetails({ domain, isOurs }: LocatedName) {
           }
         />
       )}
-      {!isOurs && can('discovery.state') && <DiscoveredKeys domain={domain} />}
+      {!isInternal && can('discovery.state') && <DiscoveredKeys domain={domain} />}
       <ActivitySections of="domain" id={domain} />
     </>
   );
@@ -92,9 +92,9 @@ function Settings({ domain }: { domain: string }) {
             <>
               <DataList labelWidth={200}>
                 {domainColumns([row], t).map((column) => (
-                  <Fact key={column.label} label={column.label}>
-                    {textOf(column, row)}
-                  </Fact>
+                  <DataListEntry key={column.label} label={column.label}>
+                    {cellText(column, row)}
+                  </DataListEntry>
                 ))}
               </DataList>
               <Group gap="sm">

@@ -9,13 +9,13 @@ import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { LookUpButton } from '../look-up-button.tsx';
 
-interface LocatedProps {
+interface NameResolverProps {
   readonly kind: 'address' | 'domain';
   readonly name: string;
-  children(located: LocatedName): ReactNode;
+  children(resolved: LocatedName): ReactNode;
 }
 
-export function Located({ kind, name, children }: LocatedProps) {
+export function NameResolver({ kind, name, children }: NameResolverProps) {
   const { t } = useTranslation();
   const query = useQuery(trpc.people.locate.queryOptions({ name }));
   if (query.data && query.data.name.includes('@') === (kind === 'address')) return children(query.data);

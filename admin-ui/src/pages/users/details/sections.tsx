@@ -15,7 +15,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { HistoryTable } from '#ui/pages/audit-log/history-table.tsx';
 import { shortName } from '#ui/pages/certificates/certificate-text.ts';
-import { CertificateState, stateOf } from '#ui/pages/certificates/list/certificate-state.tsx';
+import { CertificateState, getCertificateState } from '#ui/pages/certificates/list/certificate-state.tsx';
 import { RecentMessages } from '#ui/pages/messages/recent-messages.tsx';
 
 const CHECKING_POLL_MS = 2_000;
@@ -69,7 +69,7 @@ export function KeysSection({ owner, title, none, aside }: KeysProps) {
               },
               {
                 label: t('list.state'),
-                value: (row) => t(`certificateState.${stateOf(row, viewedNowMs())}`),
+                value: (row) => t(`certificateState.${getCertificateState(row, viewedNowMs())}`),
                 render: (row) => <CertificateState row={row} />,
               },
             ]}

@@ -20,19 +20,19 @@ export function CloudFields({ form, cloud, isNew }: CloudFieldsProps) {
   const [file, setFile] = useState<File | null>(null);
   const change = (changes: Partial<CloudDirectory>): void =>
     form.setValues((values) => ({ cloud: { ...values.cloud, ...changes } as CloudDirectory }));
-  // The saved date is that of the saved secret.
+  // The stored expiry date belongs to the stored secret, so a new secret clears it.
   const setSecret = (secret: string): void =>
     change({ secret, ...(!isNew && cloud.secret === '' && secret !== '' && { expiresOn: null }) });
-  const chooseFile = (chosen: File | null): void => {
-    setFile(chosen);
-    if (chosen === null) setSecret('');
-    else chosen.text().then(setSecret, toastError);
+  const selectFile = (selected: File | null): void => {
+    setFile(selected);
+    if (selected === null) setSecret('');
+    else selected.text().then(setSecret, toastError);
   };
   const isFromFile = file !== null || cloud.secret.includes('-----BEGIN');
   const secretHelp = t(isNew ? 'directories.passwordHelp' : 'directories.cloud.secretKept');
   const fileField = {
     placeholder: t(isFromFile ? 'directories.cloud.fileChosen' : 'timeStamps.choose'),
-    ...{ value: file, onChange: chooseFile, clearable: true },
+    ...{ value: file, onChange: selectFile, clearable: true },
     clearButtonProps: { 'aria-label': t('directories.cloud.clearFile') },
   };
   return (

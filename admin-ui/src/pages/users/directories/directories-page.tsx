@@ -52,10 +52,10 @@ export function DirectoriesPage() {
       />
       {can('directories.list') && (
         <QueryResult query={query}>
-          {(all) => (
+          {(directories) => (
             <DataTable
               name={t('directories.title')}
-              rows={all}
+              rows={directories}
               columns={directoryColumns(t)}
               rowKey={(row) => row.settings.name}
               rowActions={(row) => (

@@ -18,9 +18,9 @@ import {
   BindStep,
   CertificatesStep,
   LookupStep,
-  ReadingStep,
   SeatsStep,
   SourceStep,
+  SyncStep,
   UsersStep,
 } from './directory-steps.tsx';
 import { SkippedReferrals } from './import-preview.tsx';
@@ -43,7 +43,7 @@ const FORMS = {
   seats: SeatsStep,
   lookup: LookupStep,
   certificates: CertificatesStep,
-  reading: ReadingStep,
+  reading: SyncStep,
 };
 const TESTABLE_STEPS: readonly string[] = ['server', 'user', 'people'];
 
@@ -118,9 +118,9 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
   );
 }
 
-const EXAMPLES = 5;
+const EXAMPLES_SHOWN = 5;
 
-/** Their usual advice applies only to LDAP. */
+/** The default advice for these findings applies only to LDAP. */
 const isCloudFinding = (finding: string): finding is 'sign-in' | 'nobody' | 'no-connection' =>
   ['sign-in', 'nobody', 'no-connection'].includes(finding);
 
@@ -133,7 +133,7 @@ function TestResult({
   settings: DirectorySettings;
 }) {
   const { t } = useTranslation();
-  const people = test.people.slice(0, EXAMPLES);
+  const users = test.people.slice(0, EXAMPLES_SHOWN);
   return (
     <Stack gap="xs">
       {test.servers.map(({ server, finding, detail }) => {
@@ -149,9 +149,9 @@ function TestResult({
         );
       })}
       <SkippedReferrals hosts={test.notAsked} />
-      {people.length > 0 && (
+      {users.length > 0 && (
         <LongText>
-          {t('directories.examples')} {people.map(({ address }) => address).join(', ')}
+          {t('directories.examples')} {users.map(({ address }) => address).join(', ')}
         </LongText>
       )}
     </Stack>

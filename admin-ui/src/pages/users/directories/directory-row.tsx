@@ -25,9 +25,9 @@ type State = 'new' | DirectoryRow['condition']['kind'];
 const TONES: Readonly<Record<State, Tone>> = { new: 'warn', well: 'good', silent: 'warn', halted: 'bad' };
 
 /** A directory is not read until it has been confirmed, so until then its condition may be stale. */
-const stateOf = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
+const directoryState = (row: DirectoryRow): State => (row.isStarted ? row.condition.kind : 'new');
 
-const sourceOf = ({ servers, cloud }: DirectoryRow['settings'], t: TFunction): string =>
+const describeSource = ({ servers, cloud }: DirectoryRow['settings'], t: TFunction): string =>
   cloud
     ? `${t(`directories.kind.${cloud.provider}`)} (${cloud.provider === 'entra' ? cloud.tenant : cloud.admin})`
     : servers.join(', ');
@@ -36,11 +36,11 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
   { label: t('list.name'), value: (row) => row.settings.name },
   {
     label: t('directories.servers'),
-    value: (row) => sourceOf(row.settings, t),
+    value: (row) => describeSource(row.settings, t),
     width: '24%',
     render: ({ settings, seats }) => (
       <>
-        {sourceOf(settings, t)}
+        {describeSource(settings, t)}
         {settings.cloud?.expiresOn && (
           <Caption>{t('directories.cloud.expires', { day: settings.cloud.expiresOn })}</Caption>
         )}
@@ -51,7 +51,7 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
   },
   {
     label: t('list.state'),
-    value: (row) => t(`directories.state.${stateOf(row)}`),
+    value: (row) => t(`directories.state.${directoryState(row)}`),
     render: (row) => <DirectoryState row={row} />,
     filter: true,
   },
@@ -61,7 +61,7 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
 function DirectoryState({ row }: { row: DirectoryRow }) {
   const { t } = useTranslation();
   const { condition } = row;
-  const state = stateOf(row);
+  const state = directoryState(row);
   return (
     <>
       <StatusBadge tone={TONES[state]}>{t(`directories.state.${state}`)}</StatusBadge>
@@ -90,7 +90,7 @@ function DirectoryState({ row }: { row: DirectoryRow }) {
 export function DirectoryActions({ row, onPreview, onChange, onRemove }: DirectoryActionsProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const state = stateOf(row);
+  const state = directoryState(row);
   const syncLabel = state === 'new' ? 'first' : state === 'halted' ? 'letThrough' : 'sync';
   const { name } = row.settings;
   return (

@@ -6,22 +6,28 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DirectorySettings } from '#ui/api/types.ts';
 import {
-  changedUser,
   NumberField,
   RadioGroupField,
   StartTlsField,
   TextField,
   TrustedCaField,
+  updateBindCredentials,
 } from '#ui/components/fields.tsx';
 import type { Form } from '#ui/components/use-form.ts';
 import { CloudFields } from './cloud-fields.tsx';
-import { type DirectoryKind, hostOf, isServer, serverOf, withKind } from './new-directory.ts';
+import {
+  type DirectoryKind,
+  isLdapUrl,
+  normaliseReferralHost,
+  normaliseServerUrl,
+  withKind,
+} from './new-directory.ts';
 
 export interface StepProps {
   readonly form: Form<DirectorySettings>;
   readonly isNew: boolean;
   /** The purpose of a one-time query. Nothing is saved, and only the fields needed for that purpose are shown. */
-  readonly once?: 'people' | 'groups' | 'certificates' | 'outlook';
+  readonly oneTimePurpose?: 'people' | 'groups' | 'certificates' | 'outlook';
 }
 
 /** The directory's name and kind, and where it is. */
@@ -66,10 +72,10 @@ const CLOUD_FILTERS = {
   google: { people: 'orgUnitPath=/Staff', groups: 'email:mail-*' },
 };
 
-export function ServerStep({ form, once: oneTimePurpose }: StepProps) {
+export function ServerStep({ form, oneTimePurpose }: StepProps) {
   const { t } = useTranslation();
   const { servers } = form.values;
-  const invalidServer = servers.find((one) => !isServer(one));
+  const invalidServer = servers.find((server) => !isLdapUrl(server));
   return (
     <>
       <TagsInput
@@ -84,7 +90,7 @@ export function ServerStep({ form, once: oneTimePurpose }: StepProps) {
         error={
           invalidServer === undefined ? undefined : t('directories.wrongServer', { server: invalidServer })
         }
-        onChange={(typed) => form.setValues({ servers: [...new Set(typed.map(serverOf))] })}
+        onChange={(tags) => form.setValues({ servers: [...new Set(tags.map(normaliseServerUrl))] })}
       />
       {servers.some((server) => server.startsWith('ldap:')) && <StartTlsField {...form.field('startTls')} />}
       <TrustedCaField {...form.field('authority')} />
@@ -92,7 +98,7 @@ export function ServerStep({ form, once: oneTimePurpose }: StepProps) {
   );
 }
 
-export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
+export function BindStep({ form, isNew, oneTimePurpose }: StepProps) {
   const { user } = form.values;
   const { t } = useTranslation();
   const passwordHelp = isNew ? t('directories.passwordHelp') : t('directories.passwordKept');
@@ -106,7 +112,7 @@ export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
         autoComplete="off"
         {...INPUTS.directories.set.settings.user.dn}
         value={user?.dn ?? ''}
-        onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
+        onChange={(input) => form.setValues({ user: updateBindCredentials(user, { dn: input }) })}
       />
       <PasswordInput
         label={t('keyServers.password')}
@@ -114,14 +120,14 @@ export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
         autoComplete="new-password"
         value={user?.password ?? ''}
         onChange={(event) =>
-          form.setValues({ user: changedUser(user, { password: event.currentTarget.value }) })
+          form.setValues({ user: updateBindCredentials(user, { password: event.currentTarget.value }) })
         }
       />
     </>
   );
 }
 
-export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
+export function UsersStep({ form, oneTimePurpose }: StepProps) {
   const { columns, follow, cloud } = form.values;
   const examples = cloud && CLOUD_FILTERS[cloud.provider];
   const { t } = useTranslation();
@@ -173,7 +179,7 @@ export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
           value={[...follow]}
           maxTags={50}
           acceptValueOnBlur
-          onChange={(typed) => form.setValues({ follow: [...new Set(typed.map(hostOf))] })}
+          onChange={(tags) => form.setValues({ follow: [...new Set(tags.map(normaliseReferralHost))] })}
         />
       )}
     </>
@@ -185,13 +191,13 @@ export function SeatsStep({ form }: StepProps) {
   const { seats } = form.values;
   const { t } = useTranslation();
   const names = useQuery(trpc.directory.names.queryOptions());
-  const before = seats ?? { groups: [], takesOver: false };
+  const currentSeats = seats ?? { groups: [], takesOver: false };
   return (
     <>
       <RadioGroupField
         label={t('directories.seatsLabel')}
         value={String(seats !== null)}
-        onChange={(value) => form.setValues({ seats: value === 'true' ? before : null })}
+        onChange={(value) => form.setValues({ seats: value === 'true' ? currentSeats : null })}
         choices={{ false: t('directories.noSeats'), true: t('directories.givesSeats') }}
       />
       {seats && (
@@ -303,7 +309,7 @@ const SYNC_FIELDS = [
 ] as const;
 
 /** The sync interval, the thresholds for confirmation and alerts, and the lists to import into. */
-export function ReadingStep({ form }: StepProps) {
+export function SyncStep({ form }: StepProps) {
   const { t } = useTranslation();
   return (
     <>

@@ -10,7 +10,7 @@ import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { gzipAsBase64 } from '#ui/components/files.ts';
-import { FormDialog, singleLine } from '#ui/components/form-dialog.tsx';
+import { FormDialog, toSingleLine } from '#ui/components/form-dialog.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
@@ -23,7 +23,7 @@ interface ImportDialogProps {
   /** Start with adding users rather than with replacing a list. */
   readonly seats?: boolean;
   /** Data read from a directory server, used instead of a file. */
-  readonly read?: {
+  readonly directoryData?: {
     readonly base64: string;
     readonly notAsked: readonly string[];
     readonly columns: string[];
@@ -31,7 +31,7 @@ interface ImportDialogProps {
   onClose(): void;
 }
 
-export function ImportDialog({ seats = false, read: directoryData, onClose }: ImportDialogProps) {
+export function ImportDialog({ seats = false, directoryData, onClose }: ImportDialogProps) {
   const { t } = useTranslation();
   const can = useCan();
   const canKeepList = can('directory.remove'); // The lists belong to the whole gateway.
@@ -79,8 +79,8 @@ export function ImportDialog({ seats = false, read: directoryData, onClose }: Im
         <FileInput
           label={t('people.listFile')}
           value={file}
-          onChange={(chosen) => {
-            setFile(chosen);
+          onChange={(selected) => {
+            setFile(selected);
             change({ mapping: {}, encoding: null, sheet: null });
           }}
           required
@@ -116,7 +116,7 @@ export function ImportDialog({ seats = false, read: directoryData, onClose }: Im
       <Textarea
         label={t('reason.label')}
         description={t('reason.optional')}
-        {...form.parsed('reason', singleLine)}
+        {...form.parsed('reason', toSingleLine)}
         {...INPUTS.directory.import.reason}
         autosize
       />
@@ -126,21 +126,24 @@ export function ImportDialog({ seats = false, read: directoryData, onClose }: Im
 
 type Content = () => Promise<string>;
 
-let previews = 0;
+let previewCounter = 0;
 
 /**
  * Requests one preview at a time, because a large file keeps the server busy. `latest` outlasts an error, so that the
  * choice that caused it can be undone.
  */
 function usePreview(content: Content | null, options: ImportOptions) {
-  const [asked, setAsked] = useState({ content, options, id: ++previews });
+  const [request, setRequest] = useState({ content, options, id: ++previewCounter });
   const [latest, setLatest] = useState<{ content: Content; preview: FileImport } | null>(null);
   const query = useQuery({
-    queryKey: previewKey(trpc.directory.preview, asked.id),
+    queryKey: previewKey(trpc.directory.preview, request.id),
     async queryFn() {
-      if (!asked.content) return null;
-      const preview = await api.directory.preview.mutate({ ...asked.options, base64: await asked.content() });
-      setLatest({ content: asked.content, preview });
+      if (!request.content) return null;
+      const preview = await api.directory.preview.mutate({
+        ...request.options,
+        base64: await request.content(),
+      });
+      setLatest({ content: request.content, preview });
       return preview;
     },
     placeholderData: keepPreviousData,
@@ -148,12 +151,12 @@ function usePreview(content: Content | null, options: ImportOptions) {
     staleTime: Infinity,
     gcTime: 0,
   });
-  const isOutdated = asked.content !== content || asked.options !== options;
-  if (isOutdated && !query.isFetching) setAsked({ content, options, id: ++previews });
-  const isOfThisFile = latest?.content === content;
+  const isOutdated = request.content !== content || request.options !== options;
+  if (isOutdated && !query.isFetching) setRequest({ content, options, id: ++previewCounter });
+  const isCurrentFile = latest?.content === content;
   return {
-    preview: isOfThisFile && !query.isError ? (query.data ?? null) : null,
-    latest: isOfThisFile ? latest.preview : null,
+    preview: isCurrentFile && !query.isError ? (query.data ?? null) : null,
+    latest: isCurrentFile ? latest.preview : null,
     error: query.error,
     isReading: content !== null && (isOutdated || query.isFetching),
   };

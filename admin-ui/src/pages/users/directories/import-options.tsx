@@ -22,7 +22,7 @@ interface OptionsProps {
 /** `list` is the name that the gateway has chosen. */
 export function ListOptions({ list, options, onChange }: OptionsProps & { list: string | undefined }) {
   const { t } = useTranslation();
-  const known = useQuery(trpc.directory.lists.queryOptions());
+  const listsQuery = useQuery(trpc.directory.lists.queryOptions());
   const [name, setName] = useState(options.list);
   return (
     <>
@@ -30,11 +30,11 @@ export function ListOptions({ list, options, onChange }: OptionsProps & { list: 
         label={t('directory.list')}
         description={t('directory.listHelp')}
         placeholder={list}
-        data={known.data?.lists.map((item) => item.name) ?? []}
+        data={listsQuery.data?.lists.map((item) => item.name) ?? []}
         value={name}
         onChange={setName}
         onBlur={() => name.trim() !== options.list && onChange({ list: name.trim() })}
-        onOptionSubmit={(chosen) => onChange({ list: chosen })}
+        onOptionSubmit={(selected) => onChange({ list: selected })}
         // Enter would import into the list of the last preview.
         onKeyDown={(event) => {
           if (event.key !== 'Enter' || name.trim() === options.list) return;
@@ -96,16 +96,16 @@ export function ColumnMapping({ preview, options, onChange }: OptionsProps & { p
   const { t } = useTranslation();
   const { columns, warnings } = preview;
   const [isInitiallyOpen] = useState(columns.length <= COLUMNS_SHOWN_MAX || warnings.length > 0);
-  const choiceOf = ({ position, role, attribute }: Column): string =>
+  const selectedMapping = ({ position, role, attribute }: Column): string =>
     options.mapping[`#${position}`] ?? (attribute === null ? role : `attribute:${attribute}`);
-  const choicesOf = (column: Column) => [
+  const mappingOptions = (column: Column) => [
     ...ROLES.map((value) => ({ value, label: t(`userImport.role.${value}`) })),
     ...[...new Set([...ATTRIBUTES, column.attribute ?? column.header, column.header])].map((name) => ({
       value: `attribute:${name}`,
       label: t('userImport.role.attribute', { name }),
     })),
   ];
-  const used = columns.filter((column) => choiceOf(column) !== 'ignore').length;
+  const used = columns.filter((column) => selectedMapping(column) !== 'ignore').length;
   return (
     <details open={isInitiallyOpen}>
       <Text component="summary" size="sm" fw={600}>
@@ -124,11 +124,11 @@ export function ColumnMapping({ preview, options, onChange }: OptionsProps & { p
                 {column.sample || '–'}
               </Text>
             }
-            value={choiceOf(column)}
+            value={selectedMapping(column)}
             onChange={(choice) =>
               onChange({ mapping: { ...options.mapping, [`#${column.position}`]: choice } })
             }
-            data={choicesOf(column)}
+            data={mappingOptions(column)}
           />
         ))}
       </SimpleGrid>

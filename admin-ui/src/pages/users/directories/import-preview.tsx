@@ -50,7 +50,7 @@ export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
           ))}
         </Notice>
       )}
-      {preview.circles.length > 0 && <GroupCycles circles={preview.circles} />}
+      {preview.circles.length > 0 && <GroupCycles cycles={preview.circles} />}
     </>
   );
 }
@@ -82,7 +82,7 @@ export function SampleList({ title, first, count }: SampleListProps) {
 }
 
 /** Groups that contain each other. This is harmless but never intended. */
-export function GroupCycles({ circles: cycles }: { circles: readonly (readonly string[])[] }) {
+export function GroupCycles({ cycles }: { cycles: readonly (readonly string[])[] }) {
   const { t } = useTranslation();
   return (
     <Notice tone="warn" title={t('directory.circles')}>

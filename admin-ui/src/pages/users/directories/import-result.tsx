@@ -1,4 +1,4 @@
-/** What the import of a file would do, or has done: counts, warnings and each row. */
+/** The preview or result of a file import: counts, warnings and each row. */
 import { Button, Group, Stack } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -55,7 +55,7 @@ export function ImportSummary({ result }: { result: FileImport }) {
 export function ImportRows({ result, keyErrors = {} }: { result: FileImport; keyErrors?: KeyErrors }) {
   const { t } = useTranslation();
   const { rows, rowCount, seats } = result;
-  const noteOf = ({ line, note }: Row): string =>
+  const rowNote = ({ line, note }: Row): string =>
     line in keyErrors
       ? `${note} ${t('userImport.keys.failed', { cause: errorText(keyErrors[line], t) })}`.trim()
       : note;
@@ -73,7 +73,7 @@ export function ImportRows({ result, keyErrors = {} }: { result: FileImport; key
           },
         ]
       : []),
-    { label: t('list.details'), value: noteOf, hidden: !rows.some((row) => noteOf(row) !== '') },
+    { label: t('list.details'), value: rowNote, hidden: !rows.some((row) => rowNote(row) !== '') },
   ];
   return (
     <DataTable
@@ -94,7 +94,7 @@ interface ImportResultProps {
 }
 
 /** The dialog was scrolled down to its button, which had the focus. */
-function showTop(element: HTMLElement | null): void {
+function focusAndScrollToTop(element: HTMLElement | null): void {
   element?.focus({ preventScroll: true });
   element?.firstElementChild?.scrollIntoView({ block: 'center' });
 }
@@ -104,7 +104,7 @@ export function ImportResult({ result, keys, reason, onClose }: ImportResultProp
   const { done, total, errors } = useKeyGeneration(result, keys, reason);
   const failed = Object.values(errors);
   return (
-    <Stack ref={showTop} tabIndex={-1} style={{ outline: 'none' }}>
+    <Stack ref={focusAndScrollToTop} tabIndex={-1} style={{ outline: 'none' }}>
       <Notice tone={result.problems.count > 0 ? 'warn' : 'good'} title={t('userImport.done')} />
       {done < total && <Notice tone="calm">{t('userImport.keys.progress', { done, total })}</Notice>}
       {failed.length > 0 && (

@@ -79,7 +79,7 @@ export function ImportedLists() {
             />
             {cycles.length > 0 && (
               <div className="sg-table-bar">
-                <GroupCycles circles={cycles} />
+                <GroupCycles cycles={cycles} />
               </div>
             )}
           </>

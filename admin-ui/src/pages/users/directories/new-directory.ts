@@ -27,38 +27,38 @@ const NEW_DIRECTORY: DirectorySettings = {
 };
 
 /** Defaults a bare host name to `ldaps://`, so that the password is not sent unencrypted. */
-export const serverOf = (input: string): string => {
+export const normaliseServerUrl = (input: string): string => {
   const text = input.trim().replace(/\/+$/, '');
   return text === '' || /^\w+:\/\//.test(text) ? text : `ldaps://${text}`;
 };
 
 /** Referral hosts are stored without a scheme, since they are contacted in the same way as the directory. */
-export const hostOf = (input: string): string =>
+export const normaliseReferralHost = (input: string): string =>
   input
     .trim()
     .replace(/^ldaps?:\/\//i, '')
     .replace(/\/+$/, '');
 
-export const isServer = (text: string): boolean => /^ldaps?:\/\/[^\s/?#@]+$/.test(text);
+export const isLdapUrl = (text: string): boolean => /^ldaps?:\/\/[^\s/?#@]+$/.test(text);
 
-const NEW_CLOUD = { secret: '', expiresOn: null, signInUrl: '', apiUrl: '' };
-const NEW_CLOUDS: Readonly<Record<DirectoryKind, CloudDirectory | undefined>> = {
+const CLOUD_DEFAULTS = { secret: '', expiresOn: null, signInUrl: '', apiUrl: '' };
+const CLOUD_DEFAULTS_BY_KIND: Readonly<Record<DirectoryKind, CloudDirectory | undefined>> = {
   ldap: undefined,
-  entra: { provider: 'entra', tenant: '', clientId: '', readsMailboxes: true, ...NEW_CLOUD },
-  google: { provider: 'google', admin: '', ...NEW_CLOUD },
+  entra: { provider: 'entra', tenant: '', clientId: '', readsMailboxes: true, ...CLOUD_DEFAULTS },
+  google: { provider: 'google', admin: '', ...CLOUD_DEFAULTS },
 };
 
 /** Keeps only the settings that mean the same for every kind. */
 export function withKind(settings: DirectorySettings, kind: DirectoryKind): DirectorySettings {
   const { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours } = settings; // legacy name
-  const kept = { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours }; // legacy name
-  return { ...NEW_DIRECTORY, ...kept, cloud: NEW_CLOUDS[kind] };
+  const shared = { name, peopleList, groupsList, seats, everyMinutes, vanishPercentMax, patienceHours }; // legacy name
+  return { ...NEW_DIRECTORY, ...shared, cloud: CLOUD_DEFAULTS_BY_KIND[kind] };
 }
 
 /** Whether the connection can be tested and saved. */
 export function isComplete({ name, servers, cloud }: DirectorySettings, isNew: boolean): boolean {
   if (name.trim() === '') return false;
-  if (!cloud) return servers.length > 0 && servers.every(isServer);
+  if (!cloud) return servers.length > 0 && servers.every(isLdapUrl);
   const required = cloud.provider === 'entra' ? [cloud.tenant, cloud.clientId] : [cloud.admin];
   return [...required, ...(isNew ? [cloud.secret] : [])].every((text) => text.trim() !== '');
 }
@@ -66,7 +66,9 @@ export function isComplete({ name, servers, cloud }: DirectorySettings, isNew: b
 /** A second directory must not replace the lists of the first one. */
 export function newDirectory(others: readonly DirectorySettings[]): DirectorySettings {
   const usedNames = new Set(
-    others.flatMap(({ peopleList, groupsList }) => [peopleList, groupsList]).map((one) => one.toLowerCase()),
+    others
+      .flatMap(({ peopleList, groupsList }) => [peopleList, groupsList])
+      .map((list) => list.toLowerCase()),
   );
   const unusedName = (name: string): string => {
     let candidate = name;

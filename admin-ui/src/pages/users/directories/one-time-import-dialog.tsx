@@ -10,7 +10,7 @@ import { useForm } from '#ui/components/use-form.ts';
 import { BindStep, ServerStep, type StepProps, UsersStep } from './directory-steps.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 import { SampleList } from './import-preview.tsx';
-import { isServer, newDirectory } from './new-directory.ts';
+import { isLdapUrl, newDirectory } from './new-directory.ts';
 import { Published } from './sync-dialog.tsx';
 
 const PURPOSES = ['people', 'groups', 'certificates', 'outlook'] as const;
@@ -27,23 +27,23 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
   const { servers, startTls, authority, user, base, columns, follow } = draft;
   async function lookUp() {
     const filter = purpose === 'groups' ? draft.groupsFilter : draft.peopleFilter;
-    const where = { server: servers[0] ?? '', startTls, authority, user, base, filter };
+    const connection = { server: servers[0] ?? '', startTls, authority, user, base, filter };
     if (purpose === 'people' || purpose === 'groups') {
-      const request = { ...where, what: purpose, columns: [...columns], follow: [...follow] };
+      const request = { ...connection, what: purpose, columns: [...columns], follow: [...follow] };
       return { read: { ...(await api.directory.read.mutate(request)), columns: request.columns } };
     }
-    const request = { ...where, alsoSmime: purpose === 'outlook' };
+    const request = { ...connection, alsoSmime: purpose === 'outlook' };
     return { write: { request, preview: await api.directory.certificates.mutate(request) } };
   }
-  if (result?.read) return <ImportDialog read={result.read} onClose={onClose} />;
+  if (result?.read) return <ImportDialog directoryData={result.read} onClose={onClose} />;
   if (result?.write) return <WriteDialog {...result.write} onClose={onClose} />;
-  const step: StepProps = { form, isNew: true, once: purpose };
+  const stepProps: StepProps = { form, isNew: true, oneTimePurpose: purpose };
   return (
     <FormDialog
       title={t('once.title')}
       explanation={t('once.text')}
       action={t('once.look')}
-      blocked={!isServer(servers[0] ?? '')}
+      blocked={!isLdapUrl(servers[0] ?? '')}
       staysOpen
       onClose={onClose}
       onSubmit={() => lookUp().then(setResult)}
@@ -52,13 +52,13 @@ export function OneTimeImportDialog({ onClose }: { onClose(): void }) {
         label={t('list.what')}
         value={purpose}
         choices={
-          Object.fromEntries(PURPOSES.map((one) => [one, t(`once.${one}`)])) as Record<Purpose, string>
+          Object.fromEntries(PURPOSES.map((name) => [name, t(`once.${name}`)])) as Record<Purpose, string>
         }
         onChange={setPurpose}
       />
-      <ServerStep {...step} />
-      <BindStep {...step} />
-      <UsersStep {...step} />
+      <ServerStep {...stepProps} />
+      <BindStep {...stepProps} />
+      <UsersStep {...stepProps} />
     </FormDialog>
   );
 }
@@ -68,9 +68,9 @@ function WriteDialog({ request, preview, onClose }: PendingWrite & { onClose(): 
   const [refused, setRefused] = useState<Preview['refused'] | null>(null);
   const write = async (reason: string): Promise<void> => {
     setRefused(null);
-    const done = await api.directory.writeCertificates.mutate({ ...request, reason });
-    if (done.refused.count === 0) return toast(t('once.written'));
-    setRefused(done.refused);
+    const result = await api.directory.writeCertificates.mutate({ ...request, reason });
+    if (result.refused.count === 0) return toast(t('once.written'));
+    setRefused(result.refused);
     throw new TextError('once.refusedText');
   };
   return (

@@ -46,7 +46,15 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
       invalidates={[trpc.directories, trpc.directory, ...USER_QUERIES, ...CERTIFICATE_QUERIES]}
     >
       <QueryResult query={preview}>
-        {({ people, groups, seats, certificates, published, notAsked: skippedReferrals, warnings }) => (
+        {({
+          people: users,
+          groups,
+          seats,
+          certificates,
+          published,
+          notAsked: skippedReferrals,
+          warnings,
+        }) => (
           <Stack gap="sm">
             {halts.length > 0 && (
               <Notice
@@ -72,8 +80,8 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
               </Notice>
             ))}
             <SkippedReferrals hosts={skippedReferrals} />
-            <Text fw={600}>{t('directories.people', { count: people.size })}</Text>
-            <ImportPreviewView preview={people} />
+            <Text fw={600}>{t('directories.people', { count: users.size })}</Text>
+            <ImportPreviewView preview={users} />
             {groups && (
               <>
                 <Text fw={600}>{t('directories.groups')}</Text>
@@ -135,8 +143,8 @@ export function Published({ published }: { published: PublishedPreview }) {
   return (
     <>
       <Text fw={600}>{t('directories.published.count', { count: published.added.count })}</Text>
-      {(['added', 'removed', 'absent', 'hidden'] as const).map((what) => (
-        <SampleList key={what} title={t(`directories.published.${what}`)} {...published[what]} />
+      {(['added', 'removed', 'absent', 'hidden'] as const).map((kind) => (
+        <SampleList key={kind} title={t(`directories.published.${kind}`)} {...published[kind]} />
       ))}
     </>
   );

@@ -4,22 +4,30 @@ import { z } from 'zod';
 import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  change,
+  forwardTo,
+  line,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const ID_CHARS_MAX = 36; // A UUID or a prefix of one.
 
 const approvableActions = ({ access, caller }: AdminContext) =>
-  caller ? access.approvableWith(caller.procedures) : [];
+  caller ? access.approvableActions(caller.procedures) : [];
 
-export const viewerOf = (ctx: AdminContext) => ({
+export const toApprovalViewer = (ctx: AdminContext) => ({
   actor: ctx.caller?.actor ?? '',
   acts: approvableActions(ctx),
-  seesAll: ctx.caller?.procedures.has('audit.events') ?? false,
+  canViewAll: ctx.caller?.procedures.has('audit.events') ?? false,
 });
 
-/** The approver's session still decides whether to authenticate again, but cannot stand for the requester's own. */
+/** Keeps the approver's session for the re-authentication check, but not its ID, which is not the requester's. */
 async function requesterContext(ctx: AdminContext, requester: string): Promise<AdminContext> {
-  const caller = await ctx.signIn.absentCaller(requester);
+  const caller = await ctx.signIn.resolveRequester(requester);
   if (caller === null) throw new AdminRefusal('not-allowed', 'approvals.onlyRequester');
   const session = ctx.caller?.session;
   return ctx.forCaller({ ...caller, ...(session && { session: { ...session, id: '' } }) });
@@ -27,7 +35,7 @@ async function requesterContext(ctx: AdminContext, requester: string): Promise<A
 
 export const approvalsRouter = router({
   list: read({ access: 'approver', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.approvals.list(viewerOf(ctx)),
+    ({ ctx }) => ctx.services.approvals.list(toApprovalViewer(ctx)),
   ),
 
   decide: change({
@@ -41,7 +49,7 @@ export const approvalsRouter = router({
     .mutation(({ ctx, input: { id, decision, reason } }) => {
       return ctx.services.approvals.decide(
         { id, decision, acts: approvableActions(ctx) },
-        actorOf(ctx, reason),
+        actorFromContext(ctx, reason),
       );
     }),
 
@@ -50,7 +58,7 @@ export const approvalsRouter = router({
       ...(await ctx.services.approvals.policy()),
       ownActs: ctx.caller?.organisation
         ? []
-        : APPROVABLE_ACTIONS.filter((act) => approvableActions(ctx).includes(act)),
+        : APPROVABLE_ACTIONS.filter((action) => approvableActions(ctx).includes(action)),
     }),
   ),
 
@@ -67,16 +75,16 @@ export const approvalsRouter = router({
     .mutation(async ({ ctx, input }) => {
       const { demandedFor } = await ctx.services.approvals.policy();
       const changed = APPROVABLE_ACTIONS.filter(
-        (act) => demandedFor.includes(act) !== input.acts.includes(act),
+        (action) => demandedFor.includes(action) !== input.acts.includes(action),
       );
-      const forbiddenActions = changed.filter((act) => !approvableActions(ctx).includes(act));
+      const forbiddenActions = changed.filter((action) => !approvableActions(ctx).includes(action));
       if (forbiddenActions.length > 0) {
         throw new AdminRefusal('not-allowed', 'approvals.actionsForbidden', { actions: forbiddenActions });
       }
-      await ctx.services.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));
+      await ctx.services.approvals.setPolicy({ acts: input.acts }, actorFromContext(ctx, input.reason));
     }),
 
-  /** Content protection: every way to messages and passwords needs approval, recent authentication and a named token scope. */
+  /** Content protection: any access to messages and passwords needs approval, recent authentication and a named token scope. */
   setProtection: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ enabled: z.boolean(), reason }))
     .mutation(forwardTo((services) => services.approvals.setProtection)),
@@ -88,7 +96,11 @@ export const approvalsRouter = router({
   carryOut: change({ access: 'approver', scope: 'organisation', discloses: 'nothing', tokens: false })
     .input(z.strictObject({ id: line(ID_CHARS_MAX), asApprover: z.boolean().default(false) }))
     .mutation(async ({ ctx, input }): Promise<{ procedure: string; note: string }> => {
-      const call = await ctx.services.guard.approvedCall(input.id, actorOf(ctx, '').actor, input.asApprover);
+      const call = await ctx.services.guard.getApprovedCall(
+        input.id,
+        actorFromContext(ctx, '').actor,
+        input.asApprover,
+      );
       const context = input.asApprover ? await requesterContext(ctx, call.requester) : ctx;
       const procedure = ctx.access.procedures.find(({ name }) => name === call.procedure);
       if (!procedure) throw new AdminRefusal('unknown', 'approvals.fromNewerVersion');

@@ -1,7 +1,7 @@
 /**
  * Reads approval requests and the approval policy from the read models, and changes them through their deciders. An
- * `act` is a kind of action that can require a second operator's approval; `about` holds the details that the approver
- * sees.
+ * `act` is a kind of action that can require a second operator's approval; `about` holds the details shown to
+ * the approver.
  */
 
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
@@ -9,18 +9,22 @@ import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals
 import {
   APPROVABLE_ACTIONS,
   APPROVAL_POLICY_STREAM,
-  type ApprovableAct,
+  type ApprovableAction,
   type ApprovalPolicy,
   approvalPolicyDecider,
-  type ChosenAct,
-  type GuardedAct,
+  type ConfigurableAction,
+  canApprove,
+  type GuardedAction,
   isAccessAction,
-  mayApprove,
   requiredActions,
 } from '#domain/admin/approvals/approval-policy.ts';
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { gatewayApprovers, hasOwnCredentials, rightsOf } from '#node/admin/server/api/operator-rights.ts';
+import {
+  gatewayApprovers,
+  getOperatorRights,
+  hasOwnCredentials,
+} from '#node/admin/server/api/operator-rights.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
@@ -28,7 +32,7 @@ import { withApproval, withoutApproval } from './require-approval.ts';
 
 export interface ApprovalRow {
   readonly id: string;
-  readonly act: GuardedAct;
+  readonly act: GuardedAction;
   readonly about: Readonly<Record<string, string>>;
   /** `operator/<id>` */
   readonly askedBy: string;
@@ -48,12 +52,12 @@ export interface ApprovalRow {
   readonly isStored?: true;
 }
 
-export interface ConsentPolicy {
-  readonly demandedFor: readonly ChosenAct[];
+export interface ApprovalPolicyState {
+  readonly demandedFor: readonly ConfigurableAction[];
   /** Content protection is on: every action needs approval, including those that later versions add. */
   readonly protectsContent: boolean;
   /** All actions for which approval can be required. */
-  readonly acts: readonly ChosenAct[];
+  readonly acts: readonly ConfigurableAction[];
   /** Number of operators who may request and approve each action. Approval can be required only with two or more. */
   readonly persons: Readonly<Record<string, number>>;
 }
@@ -61,50 +65,52 @@ export interface ConsentPolicy {
 export interface Viewer {
   readonly actor: string;
   /** The actions that the viewer may perform. */
-  readonly acts: readonly ApprovableAct[];
+  readonly acts: readonly ApprovableAction[];
   /** If false, the viewer sees only requests that they made or could approve. */
-  readonly seesAll: boolean;
+  readonly canViewAll: boolean;
   /** Limits the viewer to this organisation's requests. */
   readonly organisation?: string;
 }
 
 const CLOSED_ROWS_MAX = 50; // Recent decisions only; the audit log has all of them.
 
-export type ApprovalsService = ReturnType<typeof approvalsService>;
+export type ApprovalsService = ReturnType<typeof createApprovalsService>;
 
-export function approvalsService(deps: ServiceDeps, access: AccessRules) {
+export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
   const { approvals } = deps.models;
   const countApprovers = (): Record<string, number> => {
     // For the actions of earlier releases, a script may add two operators and require approval at once.
-    const all = gatewayApprovers(deps.models).flatMap((operator) =>
+    const approvableActions = gatewayApprovers(deps.models).flatMap((operator) =>
       access
-        .approvableWith(access.allowedFor(rightsOf(deps.models, operator)))
+        .approvableActions(access.allowedProcedures(getOperatorRights(deps.models, operator)))
         .filter((act) => !isAccessAction(act) || hasOwnCredentials(deps.models, operator)),
     );
     return Object.fromEntries(
-      APPROVABLE_ACTIONS.map((act) => [act, all.filter((item) => item === act).length]),
+      APPROVABLE_ACTIONS.map((act) => [act, approvableActions.filter((item) => item === act).length]),
     );
   };
   /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
   async function replacePolicy(acts: ApprovalPolicy, by: Actor): Promise<void> {
     const counts = countApprovers();
     const required = requiredActions(acts);
-    const added = required.filter((act) => !approvals.isDemandedFor(act));
+    const added = required.filter((act) => !approvals.isRequiredFor(act));
     const persons = Math.min(...added.map((act) => counts[act] ?? 0));
     const command = { type: 'DemandConsent' as const, acts, persons, at: by.atMs };
-    const set = async (): Promise<void> => {
+    const savePolicy = async (): Promise<void> => {
       await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
     };
     const relaxed = approvals.demandedFor.filter((act) => !required.includes(act));
-    const endsProtection = approvals.protectsContent && !acts.includes('all');
-    if (relaxed.length === 0 && !endsProtection) return set();
+    const disablesProtection = approvals.protectsContent && !acts.includes('all');
+    if (relaxed.length === 0 && !disablesProtection) return savePolicy();
     const about = {
-      ...(endsProtection && { protection: 'off' }),
-      acts: (endsProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
+      ...(disablesProtection && { protection: 'off' }),
+      acts: (disablesProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
     };
     const action = { act: 'end-consent', about, exactly: { acts } } as const;
-    if (by.actor !== 'cli') return withApproval(deps, action, by, set);
-    return endsProtection || relaxed.some(isAccessAction) ? withoutApproval(deps, action, by, set) : set();
+    if (by.actor !== 'cli') return withApproval(deps, action, by, savePolicy);
+    return disablesProtection || relaxed.some(isAccessAction)
+      ? withoutApproval(deps, action, by, savePolicy)
+      : savePolicy();
   }
   return {
     /** Open requests first, then the most recent closed ones. */
@@ -112,9 +118,9 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       const nowMs = deps.nowMs();
       const isVisible = ({ facts, organisation }: KnownApproval): boolean =>
         (viewer.organisation ?? organisation) === organisation &&
-        (viewer.seesAll ||
+        (viewer.canViewAll ||
           [facts.by, accountableActor(facts.by)].includes(viewer.actor) ||
-          mayApprove(facts, viewer.acts));
+          canApprove(facts, viewer.acts));
       const open = approvals.open(nowMs).filter(isVisible);
       const closed = [...approvals.all()]
         .filter((item) => !isOpen(item, nowMs) && isVisible(item))
@@ -123,8 +129,8 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
         const isOwn = accountableActor(approval.facts.by) === accountableActor(viewer.actor);
         const isOperator = viewer.actor.startsWith('operator/');
         return {
-          ...rowOf(approval, nowMs),
-          mayApprove: isOperator && !isOwn && mayApprove(approval.facts, viewer.acts),
+          ...toApprovalRow(approval, nowMs),
+          mayApprove: isOperator && !isOwn && canApprove(approval.facts, viewer.acts),
           isOwn,
         };
       });
@@ -147,12 +153,12 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       const command = { type, by: by.actor, acts, at: by.atMs };
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
     },
-    async policy(): Promise<ConsentPolicy> {
+    async policy(): Promise<ApprovalPolicyState> {
       const { demandedFor, protectsContent } = approvals;
       return { demandedFor, protectsContent, acts: APPROVABLE_ACTIONS, persons: countApprovers() };
     },
     /** On the local command line, an empty list also turns content protection off. A script that sets its usual list must not. */
-    async setPolicy({ acts }: { acts: readonly ChosenAct[] }, by: Actor) {
+    async setPolicy({ acts }: { acts: readonly ConfigurableAction[] }, by: Actor) {
       await awaitReadModels(deps); // Include changes that another gateway has just recorded.
       if (approvals.protectsContent) {
         if (APPROVABLE_ACTIONS.every((act) => acts.includes(act))) return;
@@ -166,13 +172,13 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       await awaitReadModels(deps);
       if (enabled && !approvals.protectsContent && (countApprovers()['change-operators'] ?? 0) < 2)
         throw new AdminRefusal('not-allowed', 'approvals.needsTwoAdministrators');
-      const chosen = approvals.policy.filter((act) => act !== 'all');
-      await replacePolicy(enabled ? [...chosen, 'all'] : chosen, by);
+      const selectedActions = approvals.policy.filter((act) => act !== 'all');
+      await replacePolicy(enabled ? [...selectedActions, 'all'] : selectedActions, by);
     },
   };
 }
 
-function rowOf(approval: KnownApproval, nowMs: number): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
+function toApprovalRow(approval: KnownApproval, nowMs: number): Omit<ApprovalRow, 'mayApprove' | 'isOwn'> {
   const { facts, status, askedAt, reason, decision, organisation } = approval;
   const isExpired = !isOpen(approval, nowMs) && (status === 'asked' || status === 'approved');
   return {

@@ -1,7 +1,7 @@
-/** What the server needs to guard the procedures that declare `exposes` or `weakens`, and the alert that follows such a call. */
+/** Guards the procedures that declare `exposes` or `weakens`, and raises the alert that follows such a call. */
 import { createHash } from 'node:crypto';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
-import { type ApprovableAct, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
+import { type ApprovableAction, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { AccessChange } from '#domain/partners/notices/access-notice.ts';
@@ -17,10 +17,10 @@ import type { KnownApproval } from '#projections/approvals.ts';
 import { notifyUser } from './notify-user.ts';
 import { type GuardedAction, withApproval, withoutApproval } from './require-approval.ts';
 
-const ALERT_MS = 12 * HOUR_MS; // Resolved before a reminder is due.
+const ALERT_DURATION_MS = 12 * HOUR_MS; // Resolved before a reminder is due.
 
 /** A request does not record on which gateway of a cluster it was made. */
-const MAY_CONCERN_ONE_GATEWAY: readonly string[] = ['change-mail-flow', 'change-system'];
+const GATEWAY_LOCAL_ACTIONS: readonly string[] = ['change-mail-flow', 'change-system'];
 
 interface ApprovedCall {
   readonly procedure: string;
@@ -28,9 +28,9 @@ interface ApprovedCall {
   readonly requester: string;
 }
 
-export type GuardService = ReturnType<typeof guardService>;
+export type GuardService = ReturnType<typeof createGuardService>;
 
-export function guardService(deps: ServiceDeps) {
+export function createGuardService(deps: ServiceDeps) {
   const { approvals } = deps.models;
 
   /** The input may hold a password or a phone number, which could be guessed from a plain digest. */
@@ -43,17 +43,17 @@ export function guardService(deps: ServiceDeps) {
   return {
     protectsContent: (): boolean => approvals.protectsContent,
     /** Uses the read models only, so that unguarded calls work while the event log is down. */
-    covers: (act: ApprovableAct): boolean =>
-      approvals.protectsContent || (isAccessAction(act) && approvals.isDemandedFor(act)),
+    isGuarded: (act: ApprovableAction): boolean =>
+      approvals.protectsContent || (isAccessAction(act) && approvals.isRequiredFor(act)),
     /** Runs the call with the approval of exactly this call, or records a request and rejects with `needs-consent`. */
     async withApproval<T>(action: GuardedAction, by: Actor, run: () => Promise<T>): Promise<T> {
-      // The only way back for a locked-out administrator. The local command line can lift every requirement anyway.
+      // This is how a locked-out administrator regains access. The local command line can lift every requirement anyway.
       if (by.actor === 'cli' && action.act === 'change-operators')
         return withoutApproval(deps, action, by, run);
       if ((action.about.change ?? '').length > CHANGE_CHARS_MAX)
         throw new AdminRefusal('not-allowed', 'approvals.tooLargeToReview');
-      const exactly = await keyedDigest(action.exactly);
-      return withApproval(deps, { ...action, exactly }, by, run);
+      const inputDigest = await keyedDigest(action.exactly);
+      return withApproval(deps, { ...action, exactly: inputDigest }, by, run);
     },
     withoutApproval: <T>(action: GuardedAction, by: Actor, run: () => Promise<T>): Promise<T> =>
       withoutApproval(deps, action, by, run),
@@ -61,21 +61,20 @@ export function guardService(deps: ServiceDeps) {
       for (const change of changes) await notifyUser(deps, change, by);
     },
     /** The call that `actor` has requested, or with `asApprover` has approved, and that may now be made. */
-    async approvedCall(id: string, actor: string, asApprover = false): Promise<ApprovedCall> {
+    async getApprovedCall(id: string, actor: string, asApprover = false): Promise<ApprovedCall> {
       await awaitReadModels(deps).catch(throwRefusal);
-      const own = approvals
+      const callerRequests = approvals
         .open(deps.nowMs())
         .filter(({ facts, decision }) => (asApprover ? decision?.by : facts.by) === actor);
-      const candidates = own.map((approval) => ({ id: approval.facts.approvalId, recipients: [] }));
+      const candidates = callerRequests.map((approval) => ({
+        id: approval.facts.approvalId,
+        recipients: [],
+      }));
       const resolved = resolveShortId(id, candidates, 'approvals.noOwnRequest');
-      const { status, facts, reason } = own.find((item) => item.facts.approvalId === resolved.id)!;
+      const { status, facts, reason } = callerRequests.find((item) => item.facts.approvalId === resolved.id)!;
       if (status !== 'approved') throw new AdminRefusal('needs-consent', 'approvals.notApprovedYet');
       if (!facts.call) throw new AdminRefusal('not-allowed', 'approvals.repeatAction');
-      if (
-        asApprover &&
-        MAY_CONCERN_ONE_GATEWAY.includes(facts.act) &&
-        deps.models.gateways.members.length > 0
-      )
+      if (asApprover && GATEWAY_LOCAL_ACTIONS.includes(facts.act) && deps.models.gateways.members.length > 0)
         throw new AdminRefusal('not-allowed', 'approvals.requesterMustApply');
       const input = JSON.parse(facts.call.input) as object;
       return {
@@ -91,18 +90,21 @@ export function guardService(deps: ServiceDeps) {
  * One alert per operator and action. It is derived from the use or waiver of the approval, which is recorded before the
  * call runs, so a crash cannot suppress it.
  */
-export function accessAlerts({ models: { approvals } }: ServiceDeps, access: AccessRules): AlertSource {
-  const exposing = new Set<string | undefined>(access.procedures.map(exposedAction));
+export function createAccessAlertSource(
+  { models: { approvals } }: ServiceDeps,
+  access: AccessRules,
+): AlertSource {
+  const exposingActions = new Set<string | undefined>(access.procedures.map(exposedAction));
   function isReported({ facts: { act, about }, decision }: KnownApproval): boolean {
     if (act === 'end-consent') return (about.acts ?? '').split(', ').some(isAccessAction);
     if (!decision) return true;
     // Reviewing the quarantine is daily work, whose alerts would hide the others. Turning previews on is reported.
     if (about.procedure === 'queue.preview') return false;
-    return isAccessAction(act) || (approvals.protectsContent && exposing.has(act));
+    return isAccessAction(act) || (approvals.protectsContent && exposingActions.has(act));
   }
   return (nowMs) => {
     const recent = [...approvals.all()]
-      .filter((approval) => nowMs - (approval.usedAtMs ?? 0) < ALERT_MS && isReported(approval))
+      .filter((approval) => nowMs - (approval.usedAtMs ?? 0) < ALERT_DURATION_MS && isReported(approval))
       .sort((a, b) => (b.usedAtMs ?? 0) - (a.usedAtMs ?? 0));
     const groups = Map.groupBy(recent, ({ facts }) => `${accountableActor(facts.by)} ${facts.act}`);
     return [...groups.values()].map((group) => {

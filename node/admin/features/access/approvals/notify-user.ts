@@ -2,9 +2,9 @@
 import { type AccessChange, accessNotice } from '#domain/partners/notices/access-notice.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { languageOf } from '#node/mail/protect/context/context.ts';
+import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
 import { type NoticeRequest, sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import { systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 
 type UserNotice = Pick<NoticeRequest, 'to' | 'kind' | 'language' | 'content'>;
 
@@ -16,14 +16,14 @@ export function emailUser(
 ): Promise<void> {
   const ports = { layout, systemQueue, hostname, models, nowMs };
   return sendNotice(
-    { ...ports, write: systemMailWriter(ports) },
+    { ...ports, write: createSystemMailWriter(ports) },
     { id: `operator ${by.requestId} ${notice.to}`, spoolId: `${node}.0.access`, ...notice },
   );
 }
 
 /** The change has been made by now, so a failure is only logged. */
 export async function notifyUser(deps: ServiceDeps, change: AccessChange, by: Actor): Promise<void> {
-  const language = languageOf(deps.models, change.to);
+  const language = getAddressLanguage(deps.models, change.to);
   const content = accessNotice(language, change);
   await emailUser(deps, { to: change.to, kind: 'accessChanged', language, content }, by).catch(
     (error: Error) =>

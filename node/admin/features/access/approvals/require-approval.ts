@@ -14,9 +14,12 @@ import { createHash, randomUUID } from 'node:crypto';
 import { TRPCError } from '@trpc/server';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
-import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
+import type {
+  ConfigurableAction,
+  GuardedAction as GuardedAct,
+} from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
-import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import {
@@ -27,9 +30,9 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 
-const UNDO_FORMAT = formatOf({ kind: 'ApprovalUseUndone', schema: 1 }) ?? 1;
+const UNDO_FORMAT = findLogFormat({ kind: 'ApprovalUseUndone', schema: 1 }) ?? 1;
 const EVENTS_MAX = 1000;
-/** What an operator causes merely by being signed in and viewing pages. */
+/** Streams that are written merely by signing in and viewing pages. */
 const INCIDENTAL_STREAM = /^(?:operator-session|disclosure)\//;
 
 export interface GuardedAction {
@@ -52,7 +55,7 @@ export async function withApproval<T>(
 ): Promise<T> {
   const approvalId = await requestApproval(deps, action, by);
   if (approvalId === null) return run();
-  const command = { type: 'UseApproval', by: by.actor, digest: digestOf(action) } as const;
+  const command = { type: 'UseApproval', by: by.actor, digest: actionDigest(action) } as const;
   await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'approval'));
   return undoUseIfRejected(deps, approvalId, by, run);
 }
@@ -82,13 +85,13 @@ export async function requestApproval(
   await awaitReadModels(deps).catch(throwRefusal);
   const { approvals } = deps.models;
   const { act, call, describeChange } = action;
-  if (!approvals.isDemandedFor(act)) return null;
+  if (!approvals.isRequiredFor(act)) return null;
   if (by.actor.startsWith('token/') && accountableActor(by.actor) === 'cli')
     throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   if (!accountableActor(by.actor).startsWith('operator/')) {
     throw new AdminRefusal('needs-consent', 'approvals.identifyYourself');
   }
-  const digest = digestOf(action);
+  const digest = actionDigest(action);
   const ownRequests = approvals
     .open(by.atMs)
     .filter(({ facts }) => facts.by === by.actor && facts.digest === digest);
@@ -106,7 +109,7 @@ export async function requestApproval(
   });
 }
 
-function digestOf({ act, about, exactly }: GuardedAction): string {
+function actionDigest({ act, about, exactly }: GuardedAction): string {
   return createHash('sha256').update(canonicalJson({ act, about, exactly })).digest('hex');
 }
 
@@ -123,10 +126,13 @@ interface ApproverCredentials {
  *
  * The local command line needs no approval: its user has access to the data folder and may be the only operator left.
  */
-export async function approvedReason(
+export async function requireInlineApproval(
   ctx: AdminContext,
-  act: ChosenAct,
-  { second, reason }: { readonly second?: ApproverCredentials | undefined; readonly reason: string },
+  act: ConfigurableAction,
+  {
+    second: approverCredentials,
+    reason,
+  }: { readonly second?: ApproverCredentials | undefined; readonly reason: string },
 ): Promise<string> {
   const { demandedFor } = await ctx.services.approvals.policy();
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
@@ -134,12 +140,12 @@ export async function approvedReason(
   if (!requester.startsWith('operator/')) {
     throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   }
-  if (!second) throw new AdminRefusal('needs-consent', 'approvals.secondOperatorNeeded');
-  const approver = await ctx.signIn.secondPerson(second, ctx.address);
+  if (!approverCredentials) throw new AdminRefusal('needs-consent', 'approvals.secondOperatorNeeded');
+  const approver = await ctx.signIn.authenticateApprover(approverCredentials, ctx.address);
   if (!approver || approver.mustChange || approver.mustSetUpFactor) {
     throw new AdminRefusal('not-allowed', 'approvals.secondOperatorWrong');
   }
-  if (approver.actor === requester || !ctx.access.approvableWith(approver.procedures).includes(act)) {
+  if (approver.actor === requester || !ctx.access.approvableActions(approver.procedures).includes(act)) {
     throw new AdminRefusal('not-allowed', 'approvals.approverUnsuitable');
   }
   return `${reason} (agreed by ${approver.actor})`;
@@ -152,16 +158,16 @@ function isRejection(error: unknown): boolean {
   return cause instanceof TRPCError && ['FORBIDDEN', 'NOT_FOUND'].includes(cause.code);
 }
 
-async function undoUse(deps: ServiceDeps, approvalId: string, by: Actor): Promise<void> {
+async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor): Promise<void> {
   const { ledger } = deps;
   // A mere failure must not prevent a downgrade.
   if ((await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM)) < UNDO_FORMAT) return;
   const stream = approvalStream(approvalId);
-  const use = (await ledger.readStream(stream)).at(-1)!;
-  const since = await ledger.read(use.position + 1n, EVENTS_MAX);
+  const useEvent = (await ledger.readStream(stream)).at(-1)!;
+  const laterEvents = await ledger.read(useEvent.position + 1n, EVENTS_MAX);
   const mayBePartlyDone =
-    since.length === EVENTS_MAX ||
-    since.some((event) => event.actor === by.actor && !INCIDENTAL_STREAM.test(event.stream));
+    laterEvents.length === EVENTS_MAX ||
+    laterEvents.some((event) => event.actor === by.actor && !INCIDENTAL_STREAM.test(event.stream));
   if (mayBePartlyDone) return;
   await perform(deps, approvalDecider, stream, { type: 'UndoUse', by: by.actor }, metaForStep(by, 'undo'));
 }
@@ -180,7 +186,7 @@ async function undoUseIfRejected<T>(
     return await run();
   } catch (error) {
     if (isRejection(error))
-      await undoUse(deps, approvalId, by).catch(({ message }: Error) =>
+      await undoApprovalUse(deps, approvalId, by).catch(({ message }: Error) =>
         deps.log.warn({ approvalId, error: message }, 'the approval of a rejected action stays used'),
       );
     throw error;

@@ -12,15 +12,15 @@ import {
 import type { OperatorSignInMethod } from '#domain/admin/operators/session.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
-import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
-import { claimOfPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
+import { createLockout, toNetworkKey } from '#node/platform/auth/lockout.ts';
+import { readAssertionClaims, toRelyingParty, verifyAssertion } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
-import { isTotpShaped, totpStepOf } from '#node/platform/auth/totp.ts';
+import { findTotpStep, looksLikeTotp } from '#node/platform/auth/totp.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
-import { type Account, digestOf, type SessionDeps } from './sessions.ts';
-import { attempt, isWritable, selfActor, tryEventLog } from './sign-in-deps.ts';
+import { type Account, type SessionDeps, shortDigest } from './sessions.ts';
+import { isWritable, selfActor, tryEventLog, tryExecute } from './sign-in-deps.ts';
 
 const REPLAY_CACHE_MAX = 1_000; // Far more challenges than are signed in the minutes for which one is valid.
 
@@ -30,8 +30,8 @@ export interface Credentials {
   readonly password?: string | undefined;
   /** An authenticator app code or a recovery code. */
   readonly code?: string | undefined;
-  /** The browser's response, in the format that `node/platform/auth/passkey.ts` parses. */
-  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined; // legacy name
+  /** `told` is the browser's response, in the format that `node/platform/auth/passkey.ts` parses. */
+  readonly passkey?: { readonly challenge: string; readonly told: string } | undefined;
 }
 
 export interface Authenticated {
@@ -81,8 +81,10 @@ export class Authenticator {
     purpose: Purpose = 'sign-in',
   ): Promise<AuthenticationResult> {
     if (credentials.password === undefined) return this.#passkeyOnlySignIn(credentials, address);
-    const first = await this.password(credentials.name ?? '', credentials.password, address);
-    return first.kind === 'proven' ? this.secondStep(first, credentials, address, purpose) : first;
+    const firstFactor = await this.password(credentials.name ?? '', credentials.password, address);
+    return firstFactor.kind === 'proven'
+      ? this.verifySecondFactor(firstFactor, credentials, address, purpose)
+      : firstFactor;
   }
 
   async password(name: string, password: string, address: string): Promise<AuthenticationResult> {
@@ -90,33 +92,33 @@ export class Authenticator {
     const isBreakGlass = name === models.signIn.settings.breakGlass;
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
     // locked.
-    const lockoutKey = isBreakGlass ? `from ${networkOf(address)}` : `named ${name}`;
+    const lockoutKey = isBreakGlass ? `from ${toNetworkKey(address)}` : `named ${name}`;
     const waitMs = this.#passwordLockout.attempt(lockoutKey, address, nowMs());
     if (waitMs > 0) return this.#lockedOut(waitMs);
     await waitForCluster(this.#deps);
-    const found = await this.#operators.credential(name);
-    const account = found?.enabled === true ? found : null;
+    const storedAccount = await this.#operators.findAccount(name);
+    const account = storedAccount?.enabled === true ? storedAccount : null;
     const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
     if (!account || !isCorrect) return this.#fail('wrong', address);
     this.#passwordLockout.succeeded(lockoutKey, address);
     if (isBreakGlass) return { kind: 'proven', account, method: 'break-glass' };
-    if (models.signIn.subjectOf(name) !== null) return { kind: 'use-provider' };
+    if (models.signIn.getSubject(name) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'password' };
   }
 
-  async secondStep(
-    first: Authenticated,
+  async verifySecondFactor(
+    firstFactor: Authenticated,
     { code, passkey }: Credentials,
     address: string,
     purpose: Purpose = 'sign-in',
   ): Promise<AuthenticationResult> {
-    const { id } = first.account;
+    const { id } = firstFactor.account;
     // Not checked with the password, so that a session that began in time can still replace it.
-    if (this.hasExpiredPassword(first.account, address)) return { kind: 'password-expired' };
-    const factors = this.#deps.models.signIn.credentialsOf(id);
-    if (first.method === 'break-glass' || !hasFactor(factors)) return first;
+    if (this.hasExpiredPassword(firstFactor.account, address)) return { kind: 'password-expired' };
+    const factors = this.#deps.models.signIn.getCredentials(id);
+    if (firstFactor.method === 'break-glass' || !hasFactor(factors)) return firstFactor;
     if (passkey !== undefined) {
-      if (await this.#verifyPasskey(id, passkey)) return { ...first, method: 'passkey' };
+      if (await this.#verifyPasskey(id, passkey)) return { ...firstFactor, method: 'passkey' };
       return this.#fail('wrong-second-step', address, id);
     }
     if (code === undefined) {
@@ -128,7 +130,7 @@ export class Authenticator {
     }
     try {
       const result = await this.#checkCode(id, code, address, purpose);
-      return typeof result === 'string' ? { ...first, method: result } : result;
+      return typeof result === 'string' ? { ...firstFactor, method: result } : result;
     } catch (error) {
       if (error instanceof AdminRefusal) return { kind: 'no-codes-now' };
       throw error;
@@ -146,7 +148,7 @@ export class Authenticator {
     return this.authenticate(credentials, address, 'confirmation');
   }
 
-  #isFirstUse(oneTimeValue: string): boolean {
+  #consumeOnce(oneTimeValue: string): boolean {
     if (this.#replayCache.includes(oneTimeValue)) return false;
     this.#replayCache = [...this.#replayCache, oneTimeValue].slice(-REPLAY_CACHE_MAX);
     return true;
@@ -155,15 +157,15 @@ export class Authenticator {
   /** A passkey counts as two factors only if the authenticator verified a PIN or biometric. */
   async #passkeyOnlySignIn({ name, passkey }: Credentials, address: string): Promise<AuthenticationResult> {
     const { signIn } = this.#deps.models;
-    const claim = passkey && claimOfPasskey(passkey.told); // legacy name
+    const claim = passkey && readAssertionClaims(passkey.told);
     const id = claim?.isVerified
       ? signIn.findOperator((factors) => factors.passkeys.some((p) => p.id === claim.id))
       : null;
-    const account = id !== null && (name ?? id) === id ? await this.#operators.credential(id) : null;
+    const account = id !== null && (name ?? id) === id ? await this.#operators.findAccount(id) : null;
     if (!passkey || !account?.enabled || !(await this.#verifyPasskey(account.id, passkey))) {
       return this.#fail('wrong', address);
     }
-    if (signIn.subjectOf(account.id) !== null) return { kind: 'use-provider' };
+    if (signIn.getSubject(account.id) !== null) return { kind: 'use-provider' };
     return { kind: 'proven', account, method: 'passkey' };
   }
 
@@ -174,8 +176,8 @@ export class Authenticator {
    */
   async #checkCode(operator: string, code: string, address: string, purpose: Purpose): Promise<CodeResult> {
     const deps = this.#deps;
-    const { app } = deps.models.signIn.credentialsOf(operator);
-    const isAppCode = app !== null && isTotpShaped(code);
+    const { app } = deps.models.signIn.getCredentials(operator);
+    const isAppCode = app !== null && looksLikeTotp(code);
     const [writable, offline] = await Promise.all([
       isWritable(deps),
       tryEventLog(deps.ledger.offline.status()),
@@ -187,7 +189,10 @@ export class Authenticator {
     if (waitMs > 0) return this.#lockedOut(waitMs);
     // Recovery codes must work even when the `keys` process is down.
     const result = isAppCode
-      ? await this.#useAppCode(operator, app.secret, code, { writable, isDivided: offline.untilMs !== null })
+      ? await this.#useAppCode(operator, app.secret, code, {
+          writable,
+          mayBePartitioned: offline.untilMs !== null,
+        })
       : await this.#useRecoveryCode(operator, code);
     if (result === null) return this.#fail('wrong-second-step', address, operator);
     // Only a correct code is withdrawn, and it clears no failures, so guessing is as slow as ever.
@@ -196,20 +201,20 @@ export class Authenticator {
     return result;
   }
 
-  /** `isDivided`: offline operation is enabled, so a gateway that is out of reach may be accepting codes too. */
+  /** `mayBePartitioned`: offline operation is enabled, so an unreachable gateway may be accepting codes too. */
   async #useAppCode(
     operator: string,
     secret: string,
     code: string,
-    { writable, isDivided }: { readonly writable: boolean; readonly isDivided: boolean },
+    { writable, mayBePartitioned }: { readonly writable: boolean; readonly mayBePartitioned: boolean },
   ): Promise<CodeResult | null> {
     const { codes, outbox, nowMs } = this.#deps;
     const at = nowMs();
-    const step = totpStepOf(await openSecret(this.#deps, secret), code, codes.usedStep(operator), at);
+    const step = findTotpStep(await openSecret(this.#deps, secret), code, codes.usedStep(operator), at);
     if (step === null) return null;
     const command = { type: 'UseAppCode', secret, step, at } as const;
-    if (writable && !isDivided) return (await this.#markUsed(operator, command)) ? 'app' : null;
-    const claim = isDivided ? await codes.claim(operator, step) : codes.claimHere(operator, step);
+    if (writable && !mayBePartitioned) return (await this.#markUsed(operator, command)) ? 'app' : null;
+    const claim = mayBePartitioned ? await codes.claim(operator, step) : codes.claimLocally(operator, step);
     if (claim.kind !== 'granted') return claim.kind === 'next-code' ? claim : null;
     // The claim holds even if the majority is lost at this moment.
     const isRecorded = writable ? await tryEventLog(this.#markUsed(operator, command)) : null;
@@ -229,17 +234,17 @@ export class Authenticator {
   /** Works without a writable event log: unlike a code on a screen, the signature is seen only by the browser and the gateway. */
   async #verifyPasskey(
     operator: string,
-    { challenge, told: response }: NonNullable<Credentials['passkey']>, // legacy name
+    { challenge, told: response }: NonNullable<Credentials['passkey']>,
   ): Promise<boolean> {
     const deps = this.#deps;
-    const factors = deps.models.signIn.credentialsOf(operator);
-    const credentialId = claimOfPasskey(response)?.id;
+    const factors = deps.models.signIn.getCredentials(operator);
+    const credentialId = readAssertionClaims(response)?.id;
     const storedPasskey = factors.passkeys.find(({ id }) => id === credentialId);
     if (!storedPasskey || (await openTicket(deps, 'challenge', challenge)) === null) return false;
     const passkeys = [{ ...storedPasskey, atMs: storedPasskey.at }];
-    if (!signingPasskey(response, passkeys, challenge, relyingPartyOf(storedPasskey.origin))) return false;
-    const digest = digestOf(challenge);
-    if (factors.challenges.includes(digest) || !this.#isFirstUse(digest)) return false;
+    if (!verifyAssertion(response, passkeys, challenge, toRelyingParty(storedPasskey.origin))) return false;
+    const digest = shortDigest(challenge);
+    if (factors.challenges.includes(digest) || !this.#consumeOnce(digest)) return false;
     if (!(await isWritable(deps))) return true;
     const command = {
       type: 'UsePasskey',
@@ -252,8 +257,8 @@ export class Authenticator {
 
   async #markUsed(operator: string, command: CredentialsCommand): Promise<boolean> {
     const by = selfActor(operator, command.at);
-    const done = await attempt(this.#deps, credentialsDecider, credentialsStream(operator), command, by);
-    return done.kind === 'done';
+    const result = await tryExecute(this.#deps, credentialsDecider, credentialsStream(operator), command, by);
+    return result.kind === 'done';
   }
 
   #lockedOut(waitMs: number): AuthenticationFailure {
@@ -261,7 +266,7 @@ export class Authenticator {
     return { kind: 'wait', waitMs };
   }
 
-  /** The name is logged only with a correct password, because people mistype their password into that field. */
+  /** The name is logged only with a correct password, because users mistype their password into that field. */
   #fail(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
     this.counts.wrong += 1;
     this.#deps.log.warn({ address, operator }, 'sign-in failed');

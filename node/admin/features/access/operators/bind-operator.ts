@@ -9,7 +9,7 @@ import { hasOverage } from './oidc-dialect.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { hashPassword } from './password.ts';
 import type { Account } from './sessions.ts';
-import { record, type SignInDeps, systemActor } from './sign-in-deps.ts';
+import { executeOrThrow, type SignInDeps, systemActor } from './sign-in-deps.ts';
 
 const ID_CHARS_MAX = 64; // domain/admin/operators/operator.ts
 const NAME_CHARS_MAX = 200;
@@ -31,48 +31,54 @@ export const ROLE_PROBLEMS = {
   'last-administrator': 'the roles claim would remove the last administrator',
 };
 
-export const linkedOperator = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
+export const findLinkedOperator = ({ models }: SignInDeps, { issuer, subject }: Identity): string | null =>
   models.signIn.findOperator(({ identity }) => identity?.issuer === issuer && identity.subject === subject);
 
-export async function bind(
+export async function bindIdentity(
   deps: SignInDeps,
   id: string,
   identity: Identity | null,
   by: Actor,
 ): Promise<void> {
-  const other = identity && linkedOperator(deps, identity);
-  if (other !== null && other !== id) {
-    throw new AdminRefusal('already-known', 'operators.identityLinked', { operator: other });
+  const linkedId = identity && findLinkedOperator(deps, identity);
+  if (linkedId !== null && linkedId !== id) {
+    throw new AdminRefusal('already-known', 'operators.identityLinked', { operator: linkedId });
   }
-  await record(deps, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
+  await executeOrThrow(
+    deps,
+    credentialsDecider,
+    credentialsStream(id),
+    { type: 'Bind', identity, at: by.atMs },
+    by,
+  );
 }
 
 /** If roles come from a claim, updates them and creates an operator for any user who has one. Rejects with AdminRefusal. */
-export async function operatorFor(
+export async function resolveOperator(
   deps: SignInDeps,
   operators: OperatorsService,
   provider: Provider,
   { subject, claims }: ProviderUser,
 ): Promise<OperatorMatch> {
   const identity = { issuer: provider.issuer, subject };
-  let id = linkedOperator(deps, identity);
+  let id = findLinkedOperator(deps, identity);
   if (provider.rolesClaim !== '' && id === null) {
-    const assignedRoles = rolesFrom(provider, claims);
+    const assignedRoles = mapClaimsToRoles(provider, claims);
     if (typeof assignedRoles === 'string') return { kind: assignedRoles };
-    id = operatorIdFrom(claims);
-    if (id === '' || (await operators.credential(id)) !== null) return { kind: 'not-bound', subject };
+    id = deriveOperatorId(claims);
+    if (id === '' || (await operators.findAccount(id)) !== null) return { kind: 'not-bound', subject };
     const name = (claimValues(claims, 'name')[0] ?? '').replace(/\p{Cc}/gu, ' ').slice(0, NAME_CHARS_MAX);
     const passwordHash = await hashPassword(randomBytes(32).toString('hex')); // Never disclosed.
     await operators.create(
       { id, name, ...assignedRoles, passwordHash, mustChange: false },
       claimActor(deps, provider),
     );
-    await bind(deps, id, identity, claimActor(deps, provider));
+    await bindIdentity(deps, id, identity, claimActor(deps, provider));
   } else if (provider.rolesClaim !== '' && id !== null) {
     const problem = await applyRoleClaim(deps, operators, provider, id, claims);
     if (problem !== null) return { kind: problem };
   }
-  const account = id === null ? null : await operators.credential(id);
+  const account = id === null ? null : await operators.findAccount(id);
   if (account === null) return { kind: 'not-bound', subject };
   return account.enabled ? { kind: 'found', account } : { kind: 'no-role', isDisabled: true };
 }
@@ -85,9 +91,9 @@ export async function applyRoleClaim(
   id: string,
   claims: Claims,
 ): Promise<RoleProblem | null> {
-  const assignedRoles = rolesFrom(provider, claims);
+  const assignedRoles = mapClaimsToRoles(provider, claims);
   if (typeof assignedRoles === 'string') return assignedRoles;
-  const existing = await operators.credential(id);
+  const existing = await operators.findAccount(id);
   const currentRoles = new Set([...(existing?.roles ?? []), ...(existing?.ownRoles ?? [])]);
   const mappedRoles = new Set([...assignedRoles.roles, ...assignedRoles.ownRoles]);
   if (existing?.enabled && currentRoles.symmetricDifference(mappedRoles).size > 0)
@@ -95,7 +101,7 @@ export async function applyRoleClaim(
   return null;
 }
 
-function rolesFrom({ rolesClaim, roles }: Provider, claims: Claims) {
+function mapClaimsToRoles({ rolesClaim, roles }: Provider, claims: Claims) {
   if (hasOverage(claims, rolesClaim)) return 'too-many-groups';
   const values = claimValues(claims, rolesClaim);
   const mappedRoles = roles.filter(({ value }) => values.includes(value)).map(({ role }) => role);
@@ -107,7 +113,7 @@ const claimActor = ({ nowMs }: SignInDeps, { rolesClaim, name }: Provider): Acto
   systemActor(nowMs(), `claim ${rolesClaim} of ${name}`);
 
 /** Derives the ID of a new operator. AD FS sends only `upn`. */
-function operatorIdFrom(claims: Claims): string {
+function deriveOperatorId(claims: Claims): string {
   const [name = ''] = ['preferred_username', 'email', 'upn', 'sub'].flatMap((claim) =>
     claimValues(claims, claim),
   );

@@ -7,64 +7,74 @@ import { credentialsDecider, credentialsStream } from '#domain/admin/operators/c
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { bind } from './bind-operator.ts';
+import { bindIdentity } from './bind-operator.ts';
 import type { OperatorsService } from './operators-service.ts';
-import { hashPassword, readablePassword } from './password.ts';
-import { knownSessions, rowOf, type SessionDeps, type SessionRow } from './sessions.ts';
-import { attempt, record } from './sign-in-deps.ts';
+import { generateReadablePassword, hashPassword } from './password.ts';
+import { listKnownSessions, type SessionDeps, type SessionRow, toSessionRow } from './sessions.ts';
+import { executeOrThrow, tryExecute } from './sign-in-deps.ts';
 
 const BREAK_GLASS_ID = 'break-glass';
 
-export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsService, by: Actor) {
-  const existing = await operators.credential(BREAK_GLASS_ID);
+export async function createBreakGlassAccount(deps: SessionDeps, operators: OperatorsService, by: Actor) {
+  const existing = await operators.findAccount(BREAK_GLASS_ID);
   if (existing !== null && deps.models.signIn.settings.breakGlass !== BREAK_GLASS_ID && existing.enabled) {
     throw new AdminRefusal('already-known', 'operators.breakGlassNameTaken', { operator: BREAK_GLASS_ID });
   }
   // A request ID can be used only once, for one stream.
-  const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
+  const stepActor = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
   // Record this first, so that the account never works without raising an alert.
   const command = { type: 'ChooseBreakGlass', operator: BREAK_GLASS_ID, at: by.atMs } as const;
-  await record(deps, signInDecider, SIGN_IN_STREAM, command, step('choose'));
-  const password = readablePassword();
+  await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, stepActor('choose'));
+  const password = generateReadablePassword();
   const account = { id: BREAK_GLASS_ID, passwordHash: await hashPassword(password), mustChange: false };
   const roles = ['administrator'] as const;
-  if (existing === null) await operators.create({ ...account, name: '', roles }, step('create'));
+  if (existing === null) await operators.create({ ...account, name: '', roles }, stepActor('create'));
   else {
     // Otherwise a previous owner of this name could sign in as administrator by passkey or identity provider, without
     // an alert.
-    const remove = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
-    await attempt(deps, credentialsDecider, credentialsStream(BREAK_GLASS_ID), remove, step('factors'));
-    await bind(deps, BREAK_GLASS_ID, null, step('unbind'));
-    await operators.setPassword(account, step('password'));
-    await operators.setScope({ id: BREAK_GLASS_ID, organisation: null }, step('scope'));
-    await operators.setRoles({ id: BREAK_GLASS_ID, roles, ownRoles: [] }, step('roles'));
-    await operators.setEnabled({ id: BREAK_GLASS_ID, enabled: true }, step('enable'));
+    const removeFactors = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
+    await tryExecute(
+      deps,
+      credentialsDecider,
+      credentialsStream(BREAK_GLASS_ID),
+      removeFactors,
+      stepActor('factors'),
+    );
+    await bindIdentity(deps, BREAK_GLASS_ID, null, stepActor('unbind'));
+    await operators.setPassword(account, stepActor('password'));
+    await operators.setScope({ id: BREAK_GLASS_ID, organisation: null }, stepActor('scope'));
+    await operators.setRoles({ id: BREAK_GLASS_ID, roles, ownRoles: [] }, stepActor('roles'));
+    await operators.setEnabled({ id: BREAK_GLASS_ID, enabled: true }, stepActor('enable'));
   }
   return { id: BREAK_GLASS_ID, password };
 }
 
 /** Unacknowledged sign-ins, including those not yet in the event log. */
-export function breakGlassUses(deps: SessionDeps): SessionRow[] {
+export function listBreakGlassUses(deps: SessionDeps): SessionRow[] {
   const { acknowledged } = deps.models.signIn.settings;
-  return knownSessions(deps)
+  return listKnownSessions(deps)
     .filter(([id, { method }]) => method === 'break-glass' && !acknowledged.includes(id))
-    .map(([id, session]) => rowOf(id, session));
+    .map(([id, session]) => toSessionRow(id, session));
 }
 
-export async function acknowledge(deps: SessionDeps, sessionIds: readonly string[] | undefined, by: Actor) {
+export async function acknowledgeBreakGlassUses(
+  deps: SessionDeps,
+  sessionIds: readonly string[] | undefined,
+  by: Actor,
+) {
   if (by.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
     throw new AdminRefusal('not-allowed', 'operators.acknowledgeByOther');
   }
-  const uses = breakGlassUses(deps).filter(({ id }) => sessionIds?.includes(id) ?? true);
+  const uses = listBreakGlassUses(deps).filter(({ id }) => sessionIds?.includes(id) ?? true);
   const command = { type: 'AcknowledgeBreakGlass', sessions: uses.map(({ id }) => id), at: by.atMs } as const;
-  await record(deps, signInDecider, SIGN_IN_STREAM, command, by);
+  await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by);
   return uses;
 }
 
 export const breakGlassAlerts =
   (deps: SessionDeps): AlertSource =>
   () =>
-    breakGlassUses(deps).map(({ id, address, openedAtMs }) => {
+    listBreakGlassUses(deps).map(({ id, address, openedAtMs }) => {
       const time = `${new Date(openedAtMs).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
       return {
         ...createAlert('red', 'break-glass-used', { name: id, time, address }),

@@ -1,13 +1,13 @@
 /**
  * Keeps an authenticator code single-use while gateways cannot reach each other. Each 30-second step belongs to one
- * gateway, which grants it once per operator. A code is therefore accepted only where its owner can be asked, whichever
+ * gateway, which grants it once per operator. A code is therefore accepted only where its owner is reachable, whichever
  * side of a partition has the majority, and however late either side notices the partition.
  */
 
 import { z } from 'zod';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { TOTP_STEP_MS } from '#node/platform/auth/totp.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LocalStore } from './local-store.ts';
@@ -30,34 +30,34 @@ type Claim =
 
 interface ClaimDeps extends Pick<SignInDeps, 'models' | 'nowMs'> {
   readonly cluster: Pick<ClusterPort, 'view'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
-export type CodeClaims = ReturnType<typeof codeClaims>;
+export type CodeClaims = ReturnType<typeof createCodeClaims>;
 
-export function codeClaims({ models, nowMs, cluster, others }: ClaimDeps, store: LocalStore) {
+export function createCodeClaims({ models, nowMs, cluster, others }: ClaimDeps, store: LocalStore) {
   const lastSteps = new Map(storedSchema.safeParse(store.load()).data ?? []);
-  const usedStep = (operator: string): number =>
-    Math.max(lastSteps.get(operator) ?? 0, models.signIn.credentialsOf(operator).app?.usedStep ?? 0);
-  function claimHere(operator: string, step: number): Claim {
-    if (step <= usedStep(operator)) return { kind: 'used' };
+  const lastUsedStep = (operator: string): number =>
+    Math.max(lastSteps.get(operator) ?? 0, models.signIn.getCredentials(operator).app?.usedStep ?? 0);
+  function claimLocally(operator: string, step: number): Claim {
+    if (step <= lastUsedStep(operator)) return { kind: 'used' };
     store.save([...lastSteps.set(operator, step)]);
     return { kind: 'granted' };
   }
   return {
     /** The newest step that this gateway knows to be used. */
-    usedStep,
+    usedStep: lastUsedStep,
     /** Marks the step as used on this gateway, whoever owns it. */
-    claimHere,
-    /** Asks the step's owner. */
+    claimLocally,
+    /** Claims the step from the gateway that owns it. */
     async claim(operator: string, step: number): Promise<Claim> {
       const view = await cluster.view().catch(throwRefusal);
-      const owner = ownerOf(view, step);
-      if (owner.node === view.self) return claimHere(operator, step);
+      const owner = stepOwner(view, step);
+      if (owner.node === view.self) return claimLocally(operator, step);
       const isDown = view.quorum && !owner.alive;
       const response = isDown ? null : await sendRequest(others, owner.node, CLAIM_CODE, { operator, step });
       const kind = response?.kind;
-      if (kind === 'granted') return claimHere(operator, step);
+      if (kind === 'granted') return claimLocally(operator, step);
       if (kind === 'used') return { kind };
       const next = nextUsableStep(view, Math.max(step + 1, Math.floor(nowMs() / TOTP_STEP_MS)), owner.node);
       return { kind: 'next-code', waitMs: Math.max(0, next * TOTP_STEP_MS - nowMs()) };
@@ -65,16 +65,16 @@ export function codeClaims({ models, nowMs, cluster, others }: ClaimDeps, store:
     peerHandlers: [
       peerHandler(CLAIM_CODE, ({ operator, step }): Claim => {
         const isPlausible =
-          models.signIn.credentialsOf(operator).app !== null &&
+          models.signIn.getCredentials(operator).app !== null &&
           step <= nowMs() / TOTP_STEP_MS + STEPS_AHEAD_MAX;
-        return isPlausible ? claimHere(operator, step) : { kind: 'next-code', waitMs: 0 };
+        return isPlausible ? claimLocally(operator, step) : { kind: 'next-code', waitMs: 0 };
       }),
     ],
   };
 }
 
-/** Gateways take turns in the order of their node ids. */
-function ownerOf({ members, self }: ClusterView, step: number): { node: string; alive: boolean } {
+/** Steps are assigned round-robin, in the order of the node IDs. */
+function stepOwner({ members, self }: ClusterView, step: number): { node: string; alive: boolean } {
   const gateways = members
     .filter(({ role }) => role !== 'witness')
     .sort((a, b) => (a.node < b.node ? -1 : 1));
@@ -83,7 +83,7 @@ function ownerOf({ members, self }: ClusterView, step: number): { node: string; 
 
 function nextUsableStep(view: ClusterView, from: number, unreachable: string): number {
   const isUsable = (step: number): boolean => {
-    const { node, alive } = ownerOf(view, step);
+    const { node, alive } = stepOwner(view, step);
     return node === view.self || (view.quorum && alive && node !== unreachable);
   };
   return view.members.map((_, index) => from + index).find(isUsable) ?? from;

@@ -19,7 +19,7 @@ import { enablePublicRoots } from '#node/admin/features/pki/public-roots/maintai
 import { execute } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { hashPassword, readablePassword } from './password.ts';
+import { generateReadablePassword, hashPassword } from './password.ts';
 
 const SIGN_IN_FORMAT = 3; // The first event log format that has a sign-in policy.
 const NEW_DEFAULTS_FORMAT = 4;
@@ -36,12 +36,12 @@ export async function ensureFirstOperator(
 ): Promise<{ name: string; password: string } | null> {
   const stream = operatorStream(FIRST_OPERATOR);
   if ((await ledger.readStream(stream)).length > 0) return null;
-  const password = readablePassword();
+  const password = generateReadablePassword();
   const atMs = Date.now();
   const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
   // A new installation has no earlier version to return to.
-  const raise = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
-  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, meta());
+  const raiseFormat = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
+  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raiseFormat, meta());
   const policy =
     maxReadableFormat() >= NEW_DEFAULTS_FORMAT
       ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
@@ -52,10 +52,10 @@ export async function ensureFirstOperator(
   if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
     const command = { value: NEW_WEBMAIL_POLICY, at: atMs };
     await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, command, meta());
-    const pdf = { value: NEW_PDF_POLICY, at: atMs };
-    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, pdf, meta());
-    const limits = { value: contactSettingsSchema.parse({}), at: atMs };
-    await execute(ledger, contactSetting, contactSetting.stream, limits, meta());
+    const setPdfPolicy = { value: NEW_PDF_POLICY, at: atMs };
+    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, setPdfPolicy, meta());
+    const setContactSettings = { value: contactSettingsSchema.parse({}), at: atMs };
+    await execute(ledger, contactSetting, contactSetting.stream, setContactSettings, meta());
     await execute(
       ledger,
       roleSplitDecider,

@@ -12,7 +12,7 @@ export interface LocalStore {
   save(entries: readonly unknown[]): void;
 }
 
-export function localStore(layout: Layout, name: 'sessions' | 'used-codes', log: Log): LocalStore {
+export function openLocalStore(layout: Layout, name: 'sessions' | 'used-codes', log: Log): LocalStore {
   const path = join(layout.web, `${name}.json`);
   return {
     load() {

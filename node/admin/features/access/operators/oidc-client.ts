@@ -3,14 +3,20 @@
  * and nonce. `page` is the origin of the admin UI.
  *
  * All requests go through the `fetch` process; the ID token's signature is verified here. The library is loaded on
- * first use. Functions reject with the underlying error, which `problemOf` formats as one line.
+ * first use. Functions reject with the underlying error, which `formatOidcError` formats as one line.
  */
 import type { Configuration } from 'openid-client';
 import type { Grant } from '#domain/admin/operators/provider-grant.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { hasOverage, hasUserInfo, offlineAccess, reauthentication, refreshScope } from './oidc-dialect.ts';
-import { oidcTransport } from './oidc-transport.ts';
+import {
+  hasOverage,
+  hasUserInfo,
+  offlineAccessParams,
+  reauthenticationParams,
+  refreshScope,
+} from './oidc-dialect.ts';
+import { createOidcTransport } from './oidc-transport.ts';
 import { type OidcChecks, openSecret } from './sealed-values.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
@@ -21,7 +27,7 @@ const PROBLEM_CHARS_MAX = 600;
 const DISCOVERY_TTL_MS = 5 * 60_000;
 const FAILURE_TTL_MS = 5_000;
 /** Errors that concern the user. Others, such as `invalid_client` for an expired secret, say nothing about the account. */
-const REFUSALS = [
+const ACCOUNT_ERROR_CODES = [
   'invalid_grant',
   'access_denied',
   'interaction_required',
@@ -47,7 +53,11 @@ export const isLoopbackUrl = ({ hostname }: URL): boolean => isLoopback(hostname
 /** OpenID Connect Discovery 1.0 §4. */
 export async function discover(deps: SignInDeps, provider: Provider): Promise<Configuration> {
   const oidc = await import('openid-client');
-  const { authenticate, fetch } = oidcTransport(deps, provider, await openSecret(deps, provider.secret));
+  const { authenticate, fetch } = createOidcTransport(
+    deps,
+    provider,
+    await openSecret(deps, provider.secret),
+  );
   const issuer = new URL(provider.issuer);
   const configuration = await oidc.discovery(issuer, provider.clientId, undefined, authenticate, {
     [oidc.customFetch]: fetch,
@@ -57,27 +67,33 @@ export async function discover(deps: SignInDeps, provider: Provider): Promise<Co
     ],
   });
   // Stricter than the library, which accepts Microsoft's shared multi-tenant URL for any tenant.
-  const issuerValue = configuration.serverMetadata().issuer;
-  if (issuerValue !== provider.issuer)
-    throw new Error(`the provider identifies itself as ${issuerValue}: use exactly this value as the issuer`);
+  const reportedIssuer = configuration.serverMetadata().issuer;
+  if (reportedIssuer !== provider.issuer)
+    throw new Error(
+      `the provider identifies itself as ${reportedIssuer}: use exactly this value as the issuer`,
+    );
   return configuration;
 }
 
-export function cachedDiscovery(deps: SignInDeps): (provider: Provider) => Promise<Configuration> {
-  let cached: { provider: Provider; untilMs: number; found: Promise<Configuration> } | null = null;
+export function createCachedDiscovery(deps: SignInDeps): (provider: Provider) => Promise<Configuration> {
+  let cached: { provider: Provider; untilMs: number; configuration: Promise<Configuration> } | null = null;
   return (provider) => {
-    if (cached?.provider === provider && deps.nowMs() < cached.untilMs) return cached.found;
-    const next = { provider, untilMs: deps.nowMs() + DISCOVERY_TTL_MS, found: discover(deps, provider) };
-    next.found.catch(() => {
+    if (cached?.provider === provider && deps.nowMs() < cached.untilMs) return cached.configuration;
+    const next = {
+      provider,
+      untilMs: deps.nowMs() + DISCOVERY_TTL_MS,
+      configuration: discover(deps, provider),
+    };
+    next.configuration.catch(() => {
       next.untilMs = deps.nowMs() + FAILURE_TTL_MS;
     });
     cached = next;
-    return next.found;
+    return next.configuration;
   };
 }
 
 /** Builds the URL to redirect the browser to. `reauthenticate` makes the provider prompt even if it has a session. */
-export async function authorizationUrl(
+export async function createAuthorizationRequest(
   configuration: Configuration,
   { scopes, checkAccounts, acr = [] }: Provider,
   page: string,
@@ -85,22 +101,22 @@ export async function authorizationUrl(
 ): Promise<{ url: string; checks: OidcChecks }> {
   const oidc = await import('openid-client');
   const [state, nonce, verifier] = [oidc.randomState(), oidc.randomNonce(), oidc.randomPKCECodeVerifier()];
-  const offline = checkAccounts ? offlineAccess(configuration.serverMetadata()) : null;
-  const again = reauthenticate ? reauthentication(configuration.serverMetadata()) : null;
-  const prompt = [...(again?.prompts ?? []), ...(offline?.prompts ?? [])].join(' ');
+  const offlineParams = checkAccounts ? offlineAccessParams(configuration.serverMetadata()) : null;
+  const reauthParams = reauthenticate ? reauthenticationParams(configuration.serverMetadata()) : null;
+  const prompt = [...(reauthParams?.prompts ?? []), ...(offlineParams?.prompts ?? [])].join(' ');
   const url = oidc.buildAuthorizationUrl(configuration, {
     redirect_uri: page + RETURN_PATH,
-    scope: [...new Set(['openid', ...scopes.split(' ').filter(Boolean), ...(offline?.scopes ?? [])])].join(
-      ' ',
-    ),
+    scope: [
+      ...new Set(['openid', ...scopes.split(' ').filter(Boolean), ...(offlineParams?.scopes ?? [])]),
+    ].join(' '),
     code_challenge: await oidc.calculatePKCECodeChallenge(verifier),
     code_challenge_method: 'S256',
     state,
     nonce,
     ...(prompt !== '' && { prompt }),
     ...(acr.length > 0 && { acr_values: acr.join(' ') }),
-    ...offline?.extra,
-    ...again?.extra,
+    ...offlineParams?.extra,
+    ...reauthParams?.extra,
   });
   return { url: url.href, checks: { page, state, nonce, verifier } };
 }
@@ -126,7 +142,7 @@ export async function completeAuthorization(
   const hasRolesInIdToken = hasRoleClaim(token, rolesClaim);
   // Core §5.4: in this flow, a provider may return scope claims only from the UserInfo endpoint.
   const needsUserInfo = rolesClaim !== '' && !hasRolesInIdToken;
-  const userInfo = needsUserInfo ? await userInfoOf(configuration, tokens.access_token, token.sub) : {};
+  const userInfo = needsUserInfo ? await loadUserInfo(configuration, tokens.access_token, token.sub) : {};
   return {
     subject: token.sub,
     provenAtMs: (token.auth_time ?? 0) * 1000,
@@ -154,16 +170,16 @@ export async function refresh(
   async function claims(): Promise<Claims | null> {
     if (rolesClaim === '') return null;
     if (token && hasRoleClaim(token, rolesClaim)) return token;
-    const userInfo = userInfoOf(configuration, tokens.access_token, subject);
+    const userInfo = loadUserInfo(configuration, tokens.access_token, subject);
     if (!hasRolesInIdToken) return userInfo;
     // A provider that puts roles into the ID token need not have them at the UserInfo endpoint.
-    const found = await userInfo.catch(() => ({}));
-    return token || hasRoleClaim(found, rolesClaim) ? found : null;
+    const userInfoClaims = await userInfo.catch(() => ({}));
+    return token || hasRoleClaim(userInfoClaims, rolesClaim) ? userInfoClaims : null;
   }
   return { refreshToken: tokens.refresh_token, claims };
 }
 
-async function userInfoOf(
+async function loadUserInfo(
   configuration: Configuration,
   accessToken: string,
   subject: string,
@@ -177,7 +193,8 @@ const hasRoleClaim = (claims: Claims, name: string): boolean =>
 
 /** The string values of a claim. Dotted names such as Keycloak's `realm_access.roles` select nested claims. */
 export function claimValues(claims: Claims, name: string): string[] {
-  const nestedClaim = (at: unknown, key: string): unknown => (at as Record<string, unknown> | null)?.[key];
+  const nestedClaim = (parent: unknown, key: string): unknown =>
+    (parent as Record<string, unknown> | null)?.[key];
   return [claims[name] ?? name.split('.').reduce(nestedClaim, claims)]
     .flat()
     .filter((item) => typeof item === 'string');
@@ -185,20 +202,20 @@ export function claimValues(claims: Claims, name: string): string[] {
 
 /** Whether the provider rejected a refresh token, as opposed to failing. */
 export const isRefusal = (error: unknown): boolean =>
-  error instanceof Error && 'error' in error && REFUSALS.includes(String(error.error));
+  error instanceof Error && 'error' in error && ACCOUNT_ERROR_CODES.includes(String(error.error));
 
 /** RFC 6749 §4.1.2.1 and §5.2; for the UserInfo endpoint, a challenge as in RFC 6750 §3. */
-function describe(failure: Error): string {
+function describeError(failure: Error): string {
   const fields = Array.isArray(failure.cause) ? failure.cause[0]?.parameters : failure;
   const { error, error_description: description } = (fields ?? {}) as Record<string, unknown>;
   if (error !== undefined) return [error, description].filter(Boolean).join(': ');
   return failure.cause instanceof Response ? `${failure.message} (${failure.cause.status})` : failure.message;
 }
 
-export function problemOf(error: unknown): string {
+export function formatOidcError(error: unknown): string {
   const messages: string[] = [];
-  for (let at = error; at instanceof Error; at = at.cause) {
-    messages.push(describe(at));
+  for (let cause = error; cause instanceof Error; cause = cause.cause) {
+    messages.push(describeError(cause));
   }
   return messages
     .join(': ')

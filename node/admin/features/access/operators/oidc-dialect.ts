@@ -9,7 +9,11 @@ const isEntra = (server: Metadata): boolean => 'cloud_instance_name' in server;
 const isAdfs = (server: Metadata): boolean => 'microsoft_multi_refresh_token' in server;
 
 /** The scopes and parameters that make the provider issue a refresh token. */
-export function offlineAccess(server: Metadata): { scopes: string[]; prompts: string[]; extra: object } {
+export function offlineAccessParams(server: Metadata): {
+  scopes: string[];
+  prompts: string[];
+  extra: object;
+} {
   const hasScope = server.scopes_supported?.includes('offline_access') === true;
   return {
     scopes: hasScope ? ['offline_access'] : [],
@@ -21,7 +25,7 @@ export function offlineAccess(server: Metadata): { scopes: string[]; prompts: st
 }
 
 /** OpenID Connect Core 1.0, section 3.1.2.1: with max_age, the ID token must contain auth_time. Google supports neither parameter. */
-export const reauthentication = (server: Metadata): { prompts: string[]; extra: object } =>
+export const reauthenticationParams = (server: Metadata): { prompts: string[]; extra: object } =>
   isGoogle(server) ? { prompts: [], extra: {} } : { prompts: ['login'], extra: { max_age: '0' } };
 
 /**

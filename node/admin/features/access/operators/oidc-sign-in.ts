@@ -5,21 +5,21 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
-import { createLockout, networkOf } from '#node/platform/auth/lockout.ts';
+import { createLockout, toNetworkKey } from '#node/platform/auth/lockout.ts';
 import {
-  linkedOperator,
+  findLinkedOperator,
   type OperatorMatch,
-  operatorFor,
   ROLE_PROBLEMS,
   type RoleProblem,
+  resolveOperator,
 } from './bind-operator.ts';
 import {
-  authorizationUrl,
-  cachedDiscovery,
   claimValues,
   completeAuthorization,
+  createAuthorizationRequest,
+  createCachedDiscovery,
+  formatOidcError,
   type ProviderUser,
-  problemOf,
 } from './oidc-client.ts';
 import { reportsAuthTime } from './oidc-dialect.ts';
 import type { OperatorsService } from './operators-service.ts';
@@ -52,67 +52,76 @@ type FinishResult =
   | { readonly kind: 'wait'; readonly waitMs: number }
   | typeof FAILED;
 
-export type OidcSignIn = ReturnType<typeof oidcSignIn>;
+export type OidcSignIn = ReturnType<typeof createOidcSignIn>;
 
-export function oidcSignIn(deps: SessionDeps, operators: OperatorsService) {
+export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService) {
   const lockout = createLockout();
-  const configurationOf = cachedDiscovery(deps);
-  const failed = (error: unknown): typeof FAILED => {
-    deps.log.warn({ problem: problemOf(error) }, 'sign-in at the identity provider failed');
+  const getConfiguration = createCachedDiscovery(deps);
+  const logFailure = (error: unknown): typeof FAILED => {
+    deps.log.warn({ problem: formatOidcError(error) }, 'sign-in at the identity provider failed');
     return FAILED;
   };
   return {
-    /** `confirms` is the session being re-authenticated, or null for a new sign-in. */
-    async begin(page: string, confirms: string | null): Promise<BeginResult> {
+    /** `confirmedSessionId` is the session to re-authenticate, or null for a new sign-in. */
+    async begin(page: string, confirmedSessionId: string | null): Promise<BeginResult> {
       const { provider } = deps.models.signIn.settings;
       if (!provider?.pages.includes(page)) return { kind: 'other-page' };
       try {
-        const configuration = await configurationOf(provider);
-        const { url, checks } = await authorizationUrl(configuration, provider, page, confirms !== null);
-        const ticket = await sealTicket(deps, 'provider', { ...checks, issuer: provider.issuer, confirms });
+        const configuration = await getConfiguration(provider);
+        const { url, checks } = await createAuthorizationRequest(
+          configuration,
+          provider,
+          page,
+          confirmedSessionId !== null,
+        );
+        const ticket = await sealTicket(deps, 'provider', {
+          ...checks,
+          issuer: provider.issuer,
+          confirms: confirmedSessionId,
+        });
         return { kind: 'go', url, state: checks.state, ticket };
       } catch (error) {
-        return failed(error);
+        return logFailure(error);
       }
     },
     async finish(
       { ticket, query }: { ticket: string; query: string },
       address: string,
     ): Promise<FinishResult> {
-      const waitMs = lockout.attempt(networkOf(address), address, deps.nowMs());
+      const waitMs = lockout.attempt(toNetworkKey(address), address, deps.nowMs());
       if (waitMs > 0) return { kind: 'wait', waitMs };
       try {
         const { provider } = deps.models.signIn.settings;
         const pendingSignIn = await openTicket(deps, 'provider', ticket);
         if (!provider || pendingSignIn?.issuer !== provider.issuer)
           throw new Error('the sign-in was not started here, or has expired');
-        const configuration = await configurationOf(provider);
+        const configuration = await getConfiguration(provider);
         const providerUser = await completeAuthorization(configuration, provider, query, pendingSignIn);
-        lockout.succeeded(networkOf(address), address);
+        lockout.succeeded(toNetworkKey(address), address);
         const { subject, provenAtMs, claims } = providerUser;
-        if (!isStrongEnough(provider, providerUser)) {
+        if (!meetsAuthRequirements(provider, providerUser)) {
           const { acr, amr } = claims;
           deps.log.warn({ address, subject, why: 'weak-authentication', acr, amr }, 'sign-in failed');
           return { kind: 'weak-authentication' };
         }
-        const found = await operatorFor(deps, operators, provider, providerUser);
-        if (found.kind !== 'found') {
-          const problem = 'subject' in found || found.isDisabled ? undefined : ROLE_PROBLEMS[found.kind];
-          deps.log.warn({ address, subject, why: found.kind, problem }, 'sign-in failed');
+        const match = await resolveOperator(deps, operators, provider, providerUser);
+        if (match.kind !== 'found') {
+          const problem = 'subject' in match || match.isDisabled ? undefined : ROLE_PROBLEMS[match.kind];
+          deps.log.warn({ address, subject, why: match.kind, problem }, 'sign-in failed');
           if (problem) await recordRefusal(deps, provider, subject, problem);
-          return 'subject' in found ? found : { kind: found.kind };
+          return 'subject' in match ? match : { kind: match.kind };
         }
-        await recordGrant(deps, provider, found.account.id, providerUser);
+        await recordGrant(deps, provider, match.account.id, providerUser);
         const needsLocalFactor = provenAtMs === 0 && !reportsAuthTime(configuration.serverMetadata());
-        return { ...found, provenAtMs, needsLocalFactor, confirms: pendingSignIn.confirms };
+        return { ...match, provenAtMs, needsLocalFactor, confirms: pendingSignIn.confirms };
       } catch (error) {
-        return failed(error);
+        return logFailure(error);
       }
     },
   };
 }
 
-function isStrongEnough({ acr = [], amr = [] }: Provider, { claims }: ProviderUser): boolean {
+function meetsAuthRequirements({ acr = [], amr = [] }: Provider, { claims }: ProviderUser): boolean {
   const hasOneOf = (name: string, required: readonly string[]): boolean =>
     required.length === 0 || claimValues(claims, name).some((value) => required.includes(value));
   return hasOneOf('acr', acr) && hasOneOf('amr', amr);
@@ -125,7 +134,7 @@ async function recordGrant(
   { subject, hasRolesInIdToken, scope, refreshToken: token }: ProviderUser,
 ): Promise<void> {
   // A refusal outlasts the checks, so a sign-in lifts it even if they are off by now.
-  if (!checkAccounts && deps.models.signIn.providerAccountOf(operator).refusal === null) return;
+  if (!checkAccounts && deps.models.signIn.getProviderAccount(operator).refusal === null) return;
   const refreshToken = checkAccounts && token !== null ? await sealSecret(deps, token) : null;
   const grant = { id: randomUUID(), issuer, clientId, subject, refreshToken, hasRolesInIdToken, scope };
   const at = deps.nowMs();
@@ -140,9 +149,9 @@ async function recordRefusal(
   subject: string,
   problem: string,
 ): Promise<void> {
-  const operator = checkAccounts ? linkedOperator(deps, { issuer, subject }) : null;
+  const operator = checkAccounts ? findLinkedOperator(deps, { issuer, subject }) : null;
   if (operator === null) return;
-  if (deps.models.signIn.providerAccountOf(operator).refusal !== null) return; // Retries must not fill the event log.
+  if (deps.models.signIn.getProviderAccount(operator).refusal !== null) return; // Retries must not fill the event log.
   const at = deps.nowMs();
   const event = { type: 'ProviderAccountRefused', operator, grantId: null, problem, at } as const;
   await deps.outbox.add({ id: operator, event, by: systemActor(at) });

@@ -6,13 +6,13 @@ import type { SignInDeps } from './sign-in-deps.ts';
 
 const LIMITS = { timeoutMs: 15_000, bytesMax: 1024 * 1024 }; // A user is waiting; a key set is a few kilobytes.
 
-type Request = Pick<CustomFetchOptions, 'method' | 'headers' | 'body'>;
+type OidcRequest = Pick<CustomFetchOptions, 'method' | 'headers' | 'body'>;
 
 /**
  * The secret goes into the body if the provider offers that, because providers disagree on how to decode it from a Basic
  * header. Some accept only the method that the client was registered with, so a rejected request is repeated with the other.
  */
-export function oidcTransport(
+export function createOidcTransport(
   deps: SignInDeps,
   { clientId, trust }: Provider,
   secret: string,
@@ -21,7 +21,7 @@ export function oidcTransport(
   const basic = `Basic ${btoa(`${encodeURIComponent(clientId)}:${encodeURIComponent(secret)}`)}`;
   let methods: readonly string[] = [];
   let lastAccepted: string | undefined;
-  const withMethod = (method: string, request: Request): Request => {
+  const withMethod = (method: string, request: OidcRequest): OidcRequest => {
     if (method === 'client_secret_basic')
       return { ...request, headers: { ...request.headers, authorization: basic } };
     const credentials = new URLSearchParams({ client_id: clientId, client_secret: secret });
@@ -59,7 +59,7 @@ async function send(
   { fetch }: SignInDeps,
   trust: string,
   url: string,
-  { method, headers, body }: Request,
+  { method, headers, body }: OidcRequest,
 ): Promise<Response> {
   const result = await fetch.exchange({
     ...LIMITS,
@@ -75,7 +75,9 @@ async function send(
   if (result.kind === 'failed' && isUnknownCa(result.code))
     throw new Error(`${result.detail}; if your own CA issued the certificate, specify that CA (--trust)`);
   if (result.kind !== 'ok') throw new Error(`${result.kind}: ${result.detail}`);
-  const fields = Object.entries(result.headers).flatMap(([name, all]) => all.map((item) => [name, item]));
+  const fields = Object.entries(result.headers).flatMap(([name, values]) =>
+    values.map((item) => [name, item]),
+  );
   return new Response(result.bytes.length > 0 ? Buffer.from(result.bytes) : null, {
     status: result.status,
     headers: fields as [string, string][],

@@ -5,7 +5,7 @@ import { ROLES } from '#domain/admin/operators/role.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -15,13 +15,13 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { hashPassword, readablePassword } from './password.ts';
-import { revokeTokensOf } from './revoke-tokens.ts';
+import { generateReadablePassword, hashPassword } from './password.ts';
+import { revokeOperatorTokens } from './revoke-tokens.ts';
 
 const id = nameInput('punctuation', 64);
 const roles = z.array(z.enum(ROLES)).max(ROLES.length);
-const OWN_ROLES_MAX = 20; // More than the number of permission areas.
-const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();
+const CUSTOM_ROLES_MAX = 20; // More than the number of permission areas.
+const ownRoles = z.array(line(40)).max(CUSTOM_ROLES_MAX).optional();
 
 export const operatorsRouter = router({
   list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
@@ -47,10 +47,13 @@ export const operatorsRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(async ({ ctx, input: { reason: why, ...operator } }) => {
-      const password = readablePassword();
+    .mutation(async ({ ctx, input: { reason: auditReason, ...operator } }) => {
+      const password = generateReadablePassword();
       const passwordHash = await hashPassword(password);
-      await ctx.services.operators.create({ ...operator, passwordHash, mustChange: true }, actorOf(ctx, why));
+      await ctx.services.operators.create(
+        { ...operator, passwordHash, mustChange: true },
+        actorFromContext(ctx, auditReason),
+      );
       return { password };
     }),
 
@@ -85,13 +88,13 @@ export const operatorsRouter = router({
   })
     .input(z.strictObject({ id, reason }))
     .mutation(async ({ ctx, input }) => {
-      const password = readablePassword();
+      const password = generateReadablePassword();
       const passwordHash = await hashPassword(password);
       await ctx.services.operators.setPassword(
         { id: input.id, passwordHash, mustChange: true },
-        actorOf(ctx, input.reason),
+        actorFromContext(ctx, input.reason),
       );
-      return { password, revokedTokens: await revokeTokensOf(ctx, input.id, input.reason) };
+      return { password, revokedTokens: await revokeOperatorTokens(ctx, input.id, input.reason) };
     }),
 
   setEnabled: change({

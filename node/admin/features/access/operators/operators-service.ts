@@ -3,8 +3,8 @@
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { rightsOf } from '#node/admin/server/api/operator-rights.ts';
-import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { getOperatorRights } from '#node/admin/server/api/operator-rights.ts';
+import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
 
 export interface OperatorRow {
@@ -27,7 +27,7 @@ export interface OperatorRow {
   readonly passwordExpiresAtMs?: number;
 }
 
-interface Credential extends OperatorRow {
+interface OperatorAccount extends OperatorRow {
   readonly passwordHash: string;
   readonly passwordChangedAtMs?: number | undefined;
 }
@@ -39,65 +39,65 @@ interface NewOperator extends Pick<OperatorRow, 'id' | 'name' | 'roles' | 'ownRo
   readonly passwordHash: string;
 }
 
-export type OperatorsService = ReturnType<typeof operatorsService>;
+export type OperatorsService = ReturnType<typeof createOperatorsService>;
 
-export function operatorsService(deps: ServiceDeps) {
-  const { operators, ownRoles: roles } = deps.models;
-  const expiryOf = ({ operatorId, mustChange, createdAtMs, passwordChangedAtMs }: KnownOperator) => {
+export function createOperatorsService(deps: ServiceDeps) {
+  const { operators, customRoles: roles } = deps.models;
+  const passwordExpiry = ({ operatorId, mustChange, createdAtMs, passwordChangedAtMs }: KnownOperator) => {
     const { signIn } = deps.models;
     const hours = signIn.settings.policy.initialPasswordHours;
-    if (!mustChange || !hours || signIn.subjectOf(operatorId) !== null) return {};
+    if (!mustChange || !hours || signIn.getSubject(operatorId) !== null) return {};
     return { passwordExpiresAtMs: (passwordChangedAtMs ?? createdAtMs) + hours * HOUR_MS };
   };
-  const rowOf = (operator: KnownOperator): OperatorRow => {
+  const toOperatorRow = (operator: KnownOperator): OperatorRow => {
     const { operatorId, name, status, mustChange } = operator;
-    const password = { mustChange, ...expiryOf(operator) };
+    const password = { mustChange, ...passwordExpiry(operator) };
     return {
       id: operatorId,
       name,
-      ...rightsOf(deps.models, operator),
+      ...getOperatorRights(deps.models, operator),
       enabled: status === 'enabled',
       ...password,
     };
   };
   const requireKnownRoles = (names: readonly string[] = []): void => {
-    const unknown = names.find((name) => !roles.all.has(name));
-    if (unknown === undefined) return;
+    const unknownRole = names.find((name) => !roles.all.has(name));
+    if (unknownRole === undefined) return;
     throw new AdminRefusal('unknown', 'operators.unknownRole', {
-      role: unknown,
+      role: unknownRole,
       roles: [...ROLES, ...roles.all.keys()],
     });
   };
-  const otherAdministrators = (id: string): number =>
+  const countOtherAdministrators = (id: string): number =>
     [...operators.all()].filter(
-      (o) =>
-        o.operatorId !== id &&
-        o.status === 'enabled' &&
-        (o.organisation ?? null) === null &&
-        o.roles.includes('administrator'),
+      (operator) =>
+        operator.operatorId !== id &&
+        operator.status === 'enabled' &&
+        (operator.organisation ?? null) === null &&
+        operator.roles.includes('administrator'),
     ).length;
   return {
     async list(): Promise<readonly OperatorRow[]> {
-      return [...operators.all()].map(rowOf);
+      return [...operators.all()].map(toOperatorRow);
     },
     /** For sign-in: the row with the password's PHC string, or null if there is no such operator. */
-    async credential(id: string): Promise<Credential | null> {
-      const found = operators.get(id);
-      if (!found) return null;
-      const { passwordHash, passwordChangedAtMs } = found;
-      return { ...rowOf(found), passwordHash, passwordChangedAtMs };
+    async findAccount(id: string): Promise<OperatorAccount | null> {
+      const operator = operators.get(id);
+      if (!operator) return null;
+      const { passwordHash, passwordChangedAtMs } = operator;
+      return { ...toOperatorRow(operator), passwordHash, passwordChangedAtMs };
     },
     async create({ id, ...fields }: NewOperator, by: Actor) {
       requireKnownRoles(fields.ownRoles);
-      if (fields.organisation !== undefined) knownOrganisation(deps.models, fields.organisation);
+      if (fields.organisation !== undefined) requireKnownOrganisation(deps.models, fields.organisation);
       const command = { type: 'AddOperator', operatorId: id, ...fields } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
     async setScope({ id, organisation }: { id: string; organisation: string | null }, by: Actor) {
       const command = {
         type: 'ChooseScope',
-        organisation: organisation === null ? null : knownOrganisation(deps.models, organisation),
-        otherAdministrators: otherAdministrators(id),
+        organisation: organisation === null ? null : requireKnownOrganisation(deps.models, organisation),
+        otherAdministrators: countOtherAdministrators(id),
       } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
@@ -107,7 +107,7 @@ export function operatorsService(deps: ServiceDeps) {
       const command = {
         type: 'ChangeRoles',
         ...assignedRoles,
-        otherAdministrators: otherAdministrators(id),
+        otherAdministrators: countOtherAdministrators(id),
       } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
@@ -117,7 +117,7 @@ export function operatorsService(deps: ServiceDeps) {
     async setEnabled({ id, enabled }: { id: string; enabled: boolean }, by: Actor) {
       const command = enabled
         ? { type: 'EnableOperator' as const }
-        : { type: 'DisableOperator' as const, otherAdministrators: otherAdministrators(id) };
+        : { type: 'DisableOperator' as const, otherAdministrators: countOtherAdministrators(id) };
       await perform(deps, operatorDecider, operatorStream(id), command, by);
     },
   };

@@ -13,7 +13,7 @@ const LANES = 4;
 const SALT_BYTES = 16;
 const TAG_BYTES = 32;
 const VERIFY_CONCURRENCY = 2; // 2 × 64 MiB at most.
-const VERIFY_WAITING_MAX = 50; // With a longer queue, users would give up before their turn.
+const VERIFY_WAITING_MAX = 50; // With a longer queue, users would give up before being served.
 
 export const PASSWORD_CHARS_MIN = 12; // NIST SP 800-63B-4 §3.1.1 requires 15 without 2FA and 8 with it; we add lockout.
 export const PASSWORD_CHARS_MAX = 256;
@@ -24,8 +24,8 @@ interface Cost {
   readonly parallelism: number;
 }
 
-let running = 0;
-const waiting: (() => void)[] = [];
+let runningCount = 0;
+const waiters: (() => void)[] = [];
 
 async function argon2Hash(
   password: string,
@@ -33,12 +33,12 @@ async function argon2Hash(
   length: number,
   cost: Cost,
 ): Promise<Uint8Array> {
-  if (running >= VERIFY_CONCURRENCY) {
-    if (waiting.length >= VERIFY_WAITING_MAX) {
+  if (runningCount >= VERIFY_CONCURRENCY) {
+    if (waiters.length >= VERIFY_WAITING_MAX) {
       throw Object.assign(new Error('too many concurrent sign-ins'), { code: 'busy' });
     }
-    await new Promise<void>((resolve) => waiting.push(resolve));
-  } else running += 1;
+    await new Promise<void>((resolve) => waiters.push(resolve));
+  } else runningCount += 1;
   try {
     return await new Promise((resolve, reject) => {
       // The same password typed on another keyboard must yield the same bytes (RFC 8265 §4.2).
@@ -48,9 +48,9 @@ async function argon2Hash(
       );
     });
   } finally {
-    const next = waiting.shift();
+    const next = waiters.shift();
     if (next) next();
-    else running -= 1;
+    else runningCount -= 1;
   }
 }
 
@@ -63,7 +63,7 @@ export async function hashPassword(password: string): Promise<string> {
   return `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${LANES}$${base64(salt)}$${base64(tag)}`;
 }
 
-const PHC =
+const PHC_PATTERN =
   /^\$argon2id\$v=19\$m=(\d{1,7}),t=(\d{1,2}),p=(\d{1,2})\$([A-Za-z0-9+/]{11,86})\$([A-Za-z0-9+/]{22,86})$/;
 
 /** A hash that matches no password, with the usual cost. Unknown accounts are checked against it. */
@@ -73,7 +73,7 @@ export const NO_PASSWORD_HASH = `$argon2id$v=19$m=${MEMORY_KIB},t=${PASSES},p=${
 
 /** Returns false for a wrong password. Throws for an unsupported PHC string, and with `code: busy` under overload. */
 export async function passwordMatches(password: string, phc: string): Promise<boolean> {
-  const match = PHC.exec(phc);
+  const match = PHC_PATTERN.exec(phc);
   if (!match) throw new Error('not an argon2id PHC string');
   const [, m, t, p, salt = '', tag = ''] = match;
   const expected = Buffer.from(tag, 'base64');
@@ -88,8 +88,8 @@ const GROUPS = 7;
 const GROUP_CHARS = 4;
 
 /** A password that can be read aloud and typed from paper: `kq7m-2xhd-…`. */
-export function readablePassword(groups = GROUPS): string {
-  const character = () => READABLE_ALPHABET[randomInt(READABLE_ALPHABET.length)];
-  const group = (): string => Array.from({ length: GROUP_CHARS }, character).join('');
-  return Array.from({ length: groups }, group).join('-');
+export function generateReadablePassword(groups = GROUPS): string {
+  const randomCharacter = () => READABLE_ALPHABET[randomInt(READABLE_ALPHABET.length)];
+  const randomGroup = (): string => Array.from({ length: GROUP_CHARS }, randomCharacter).join('');
+  return Array.from({ length: groups }, randomGroup).join('-');
 }

@@ -3,7 +3,7 @@
  * token of their last sign-in. One gateway does this for the cluster; all of them enforce what it records.
  */
 import type { Grant, GrantEvent } from '#domain/admin/operators/provider-grant.ts';
-import { isRunning } from '#domain/admin/operators/session.ts';
+import { isSessionActive } from '#domain/admin/operators/session.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -11,18 +11,18 @@ import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ApiTokensProjection } from '#projections/api-tokens.ts';
 import { applyRoleClaim, ROLE_PROBLEMS } from './bind-operator.ts';
-import { cachedDiscovery, isRefusal, problemOf, refresh } from './oidc-client.ts';
+import { createCachedDiscovery, formatOidcError, isRefusal, refresh } from './oidc-client.ts';
 import { keepsOldRefreshTokens } from './oidc-dialect.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { openSecret, sealSecret } from './sealed-values.ts';
-import { knownSessions, type SessionDeps } from './sessions.ts';
+import { listKnownSessions, type SessionDeps } from './sessions.ts';
 import { isWritable, systemActor } from './sign-in-deps.ts';
 
 /** The manual promises 15 minutes. The rest is for the job's interval and the requests. */
-export const CHECK_EVERY_MS = 14 * MINUTE_MS;
+export const CHECK_INTERVAL_MS = 14 * MINUTE_MS;
 const RETRY_MS = 2 * MINUTE_MS;
 /** A check that changes nothing is recorded at this interval. A grace period may therefore end early, but never late. */
-const RECORD_EVERY_MS = HOUR_MS;
+const RECORD_INTERVAL_MS = HOUR_MS;
 
 export interface CheckDeps extends SessionDeps {
   readonly models: SessionDeps['models'] & { readonly apiTokens: ApiTokensProjection };
@@ -34,24 +34,27 @@ type Outcome = { readonly refreshToken?: string } & (
   | { readonly kind: 'refused' | 'failed'; readonly problem: string }
 );
 
-export function providerChecksJob(
+export function createProviderChecksJob(
   deps: CheckDeps,
   operators: OperatorsService,
-  leads: () => Promise<boolean>,
+  isLeader: () => Promise<boolean>,
 ): Job {
-  const configurationOf = cachedDiscovery(deps);
+  const getConfiguration = createCachedDiscovery(deps);
   const startedMs = deps.nowMs();
   const nextCheckMs = new Map<string, number>();
 
-  function dueGrant(operator: string) {
+  function findDueGrant(operator: string) {
     const { signIn, apiTokens } = deps.models;
-    const [grant, nowMs] = [signIn.grantOf(operator), deps.nowMs()];
-    const { confirmedAt } = signIn.providerAccountOf(operator);
-    const dueMs = nextCheckMs.get(operator) ?? (confirmedAt < startedMs ? 0 : confirmedAt + CHECK_EVERY_MS);
+    const [grant, nowMs] = [signIn.getGrant(operator), deps.nowMs()];
+    const { confirmedAt } = signIn.getProviderAccount(operator);
+    const dueMs =
+      nextCheckMs.get(operator) ?? (confirmedAt < startedMs ? 0 : confirmedAt + CHECK_INTERVAL_MS);
     if (!grant?.refreshToken || nowMs < dueMs) return null;
     const hasAccess =
-      apiTokens.liveTokensOf(operator, nowMs).length > 0 ||
-      knownSessions(deps).some(([, session]) => session.operator === operator && isRunning(session, nowMs));
+      apiTokens.listActiveTokens(operator, nowMs).length > 0 ||
+      listKnownSessions(deps).some(
+        ([, session]) => session.operator === operator && isSessionActive(session, nowMs),
+      );
     return hasAccess ? { ...grant, refreshToken: grant.refreshToken } : null;
   }
 
@@ -62,7 +65,7 @@ export function providerChecksJob(
   ): Promise<Outcome> {
     let replacement = {};
     try {
-      const configuration = await configurationOf(provider);
+      const configuration = await getConfiguration(provider);
       const current = await openSecret(deps, grant.refreshToken);
       const { refreshToken = current, claims } = await refresh(configuration, provider, grant, current);
       const isStillValid =
@@ -79,18 +82,22 @@ export function providerChecksJob(
     } catch (error) {
       const losesLastRole = error instanceof AdminRefusal && error.code === 'last-administrator';
       if (losesLastRole) return { kind: 'refused', problem: ROLE_PROBLEMS['last-administrator'] };
-      return { kind: isRefusal(error) ? 'refused' : 'failed', problem: problemOf(error), ...replacement };
+      return {
+        kind: isRefusal(error) ? 'refused' : 'failed',
+        problem: formatOidcError(error),
+        ...replacement,
+      };
     }
   }
 
   async function record(operator: string, grantId: string, outcome: Outcome): Promise<void> {
-    const { confirmedAt, failure } = deps.models.signIn.providerAccountOf(operator);
+    const { confirmedAt, failure } = deps.models.signIn.getProviderAccount(operator);
     const { refreshToken } = outcome;
     const at = deps.nowMs();
     const common = { operator, grantId, at };
     const add = (event: GrantEvent) => deps.outbox.add({ id: operator, event, by: systemActor(at) });
     if (outcome.kind === 'confirmed') {
-      if (refreshToken || failure || at - confirmedAt >= RECORD_EVERY_MS)
+      if (refreshToken || failure || at - confirmedAt >= RECORD_INTERVAL_MS)
         await add({ type: 'ProviderAccountConfirmed', ...common, ...(refreshToken && { refreshToken }) });
       return;
     }
@@ -110,14 +117,14 @@ export function providerChecksJob(
     runAtStart: true,
     async run(signal) {
       for (const operator of deps.models.signIn.operatorsWithGrants()) {
-        if (dueGrant(operator) === null || !(await operators.credential(operator))?.enabled) continue;
+        if (findDueGrant(operator) === null || !(await operators.findAccount(operator))?.enabled) continue;
         // A refresh token may work only once, so it must be the newest, and its successor must be recordable.
-        if (signal.aborted || !(await isWritable(deps)) || !(await leads())) return;
+        if (signal.aborted || !(await isWritable(deps)) || !(await isLeader())) return;
         await waitForCluster(deps);
-        const [grant, { provider }] = [dueGrant(operator), deps.models.signIn.settings];
+        const [grant, { provider }] = [findDueGrant(operator), deps.models.signIn.settings];
         if (grant === null || provider === null || deps.outbox.hasGrantEvent(operator)) continue;
         const outcome = await check(operator, provider, grant);
-        nextCheckMs.set(operator, deps.nowMs() + (outcome.kind === 'failed' ? RETRY_MS : CHECK_EVERY_MS));
+        nextCheckMs.set(operator, deps.nowMs() + (outcome.kind === 'failed' ? RETRY_MS : CHECK_INTERVAL_MS));
         await record(operator, grant.id, outcome);
       }
     },

@@ -16,10 +16,10 @@ export interface ProviderCheck {
 }
 
 /** Null if the operator is not checked. */
-export function providerCheckOf(signIn: SignInProjection, operator: string): ProviderCheck | null {
-  if (signIn.tokenDeadlineOf(operator) === null) return null;
-  const { confirmedAt, failure, refusal } = signIn.providerAccountOf(operator);
-  const grant = signIn.grantOf(operator);
+export function getProviderCheck(signIn: SignInProjection, operator: string): ProviderCheck | null {
+  if (signIn.getTokenDeadline(operator) === null) return null;
+  const { confirmedAt, failure, refusal } = signIn.getProviderAccount(operator);
+  const grant = signIn.getGrant(operator);
   const result = (status: ProviderCheck['status'], problem: string | null = null): ProviderCheck => ({
     status,
     confirmedAtMs: confirmedAt || null,
@@ -31,24 +31,24 @@ export function providerCheckOf(signIn: SignInProjection, operator: string): Pro
   return failure === null ? result('confirmed') : result('failing', failure.problem);
 }
 
-const utc = (ms: number): string => `${new Date(ms).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
+const formatUtc = (ms: number): string => `${new Date(ms).toISOString().replace('T', ' ').slice(0, 19)} UTC`;
 
 export const providerAlerts =
   ({ signIn, apiTokens, operators }: Pick<ReadModels, 'signIn' | 'apiTokens' | 'operators'>): AlertSource =>
   (nowMs) =>
     [...operators.all()].flatMap(({ operatorId: name, status }): Alert[] => {
       if (status !== 'enabled') return [];
-      const tokens = apiTokens.liveTokensOf(name, nowMs);
-      const [check, deadline] = [providerCheckOf(signIn, name), signIn.tokenDeadlineOf(name)];
-      const { failure } = signIn.providerAccountOf(name);
+      const tokens = apiTokens.listActiveTokens(name, nowMs);
+      const [check, deadline] = [getProviderCheck(signIn, name), signIn.getTokenDeadline(name)];
+      const { failure } = signIn.getProviderAccount(name);
       const hasAccess = tokens.length > 0 || signIn.hasRunningSession(name, nowMs);
       const alerts: Alert[] = [];
       if (check?.status === 'failing' && failure && hasAccess && nowMs - failure.at >= FAILURE_ALERT_MS)
         alerts.push(createAlert('amber', 'sso-check-failing', { name, reason: failure.problem }));
       const isUnchecked = check?.status === 'no-sign-in' || check?.status === 'no-refresh-token';
-      if (tokens.some(({ madeAt }) => signIn.suspendsToken(name, madeAt, nowMs)))
+      if (tokens.some(({ madeAt: createdAtMs }) => signIn.isTokenSuspended(name, createdAtMs, nowMs)))
         alerts.push(createAlert('amber', 'sso-tokens-suspended', { name }));
       else if (isUnchecked && deadline !== null && tokens.length > 0)
-        alerts.push(createAlert('amber', 'sso-tokens-unchecked', { name, time: utc(deadline) }));
+        alerts.push(createAlert('amber', 'sso-tokens-unchecked', { name, time: formatUtc(deadline) }));
       return alerts;
     });

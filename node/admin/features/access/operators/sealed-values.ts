@@ -7,7 +7,7 @@ import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { SignInDeps } from './sign-in-deps.ts';
 
-const TICKET_MS = 15 * 60_000; // Enough time to install an app or fetch a security key.
+const TICKET_TTL_MS = 15 * 60_000; // Enough time to install an app or fetch a security key.
 
 export const sealSecret = ({ keys }: SignInDeps, secret: string): Promise<string> =>
   keys.sealToken({ purpose: 'sign-in-secret', data: Buffer.from(secret) }).catch(throwRefusal);
@@ -35,9 +35,9 @@ interface TicketPayloads {
 export function sealTicket<Kind extends keyof TicketPayloads>(
   { keys, nowMs }: SignInDeps,
   kind: Kind,
-  holds: TicketPayloads[Kind],
+  payload: TicketPayloads[Kind],
 ): Promise<string> {
-  const data = Buffer.from(JSON.stringify({ kind, holds, atMs: nowMs() }));
+  const data = Buffer.from(JSON.stringify({ kind, holds: payload, atMs: nowMs() }));
   return keys.sealToken({ purpose: 'sign-in-ticket', data }).catch(throwRefusal);
 }
 
@@ -56,5 +56,5 @@ export async function openTicket<Kind extends keyof TicketPayloads>(
     holds: TicketPayloads[Kind];
     atMs: number;
   };
-  return ticket.kind === kind && Math.abs(nowMs() - ticket.atMs) <= TICKET_MS ? ticket.holds : null;
+  return ticket.kind === kind && Math.abs(nowMs() - ticket.atMs) <= TICKET_TTL_MS ? ticket.holds : null;
 }

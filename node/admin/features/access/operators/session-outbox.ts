@@ -18,10 +18,10 @@ import {
   sessionDecider,
   sessionStream,
 } from '#domain/admin/operators/session.ts';
-import { madeOffline } from '#domain/cluster/offline-changes.ts';
+import { formatOfflineReason } from '#domain/cluster/offline-changes.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { LocalStore } from './local-store.ts';
-import { attempt, type SignInDeps, tryEventLog } from './sign-in-deps.ts';
+import { type SignInDeps, tryEventLog, tryExecute } from './sign-in-deps.ts';
 
 const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they return.
 const PENDING_EVENTS_MAX = 2_000; // About 1 MB. Beyond that, events of expired sessions are dropped.
@@ -42,24 +42,26 @@ interface PendingGrantEvent extends Omit<PendingSessionEvent, 'event'> {
   readonly event: GrantEvent;
 }
 
-const isGrantEvent = (event: Pending['event']): event is GrantEvent => event.type in grantDecider.schemas;
+const isGrantEvent = (event: OutboxEntry['event']): event is GrantEvent => event.type in grantDecider.schemas;
 
 /** `isOffline` is set once the entry has had to wait for a majority. */
-type Pending = (PendingSessionEvent | PendingCodeUse | PendingGrantEvent) & { readonly isOffline?: boolean };
+type OutboxEntry = (PendingSessionEvent | PendingCodeUse | PendingGrantEvent) & {
+  readonly isOffline?: boolean;
+};
 
 export interface SessionOutbox {
   /** Oldest first. */
-  waiting(): readonly PendingSessionEvent[];
+  pendingSessionEvents(): readonly PendingSessionEvent[];
   /** Resolves once the event is in the event log, or after a timeout. Never rejects. */
-  add(pending: Pending): Promise<void>;
+  add(pending: OutboxEntry): Promise<void>;
   hasGrantEvent(operator: string): boolean;
   stop(): void;
 }
 
-export function sessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbox {
-  let pendingEvents = store.load() as Pending[];
+export function createSessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbox {
+  let pendingEvents = store.load() as OutboxEntry[];
   let sending: Promise<void> | null = null;
-  const save = (next: Pending[]): void => {
+  const save = (next: OutboxEntry[]): void => {
     pendingEvents = next;
     store.save(next);
   };
@@ -69,17 +71,18 @@ export function sessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbo
     save(pendingEvents.map((pending) => ({ ...pending, isOffline: true })));
   }
   async function sendAll(): Promise<void> {
-    if (!deps.models.signIn.takesSessions) return;
+    if (!deps.models.signIn.canRecordSessions) return;
     if (!(await deps.ledger.status()).writable) return markAsOffline();
     for (let pending = pendingEvents[0]; pending !== undefined; pending = pendingEvents[0]) {
       const { id, event, isOffline } = pending;
       const by = isOffline
-        ? { ...pending.by, reason: madeOffline(deps.settings.node, pending.by.reason) }
+        ? { ...pending.by, reason: formatOfflineReason(deps.settings.node, pending.by.reason) }
         : pending.by;
       if (event.type === 'UseAppCode')
-        await attempt(deps, credentialsDecider, credentialsStream(id), event, by);
-      else if (isGrantEvent(event)) await attempt(deps, grantDecider, grantStream(id, event.at), event, by);
-      else await attempt(deps, sessionDecider, sessionStream(id), event, by);
+        await tryExecute(deps, credentialsDecider, credentialsStream(id), event, by);
+      else if (isGrantEvent(event))
+        await tryExecute(deps, grantDecider, grantStream(id, event.at), event, by);
+      else await tryExecute(deps, sessionDecider, sessionStream(id), event, by);
       save(pendingEvents.filter((item) => item !== pending));
     }
   }
@@ -95,12 +98,12 @@ export function sessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbo
   }
   const timer = setInterval(() => void (pendingEvents.length > 0 && send()), RETRY_MS).unref();
   return {
-    waiting: () =>
+    pendingSessionEvents: () =>
       pendingEvents.filter((item): item is PendingSessionEvent => item.event.type in sessionDecider.schemas),
     hasGrantEvent: (operator) =>
       pendingEvents.some(({ id, event }) => id === operator && isGrantEvent(event)),
     async add(pending) {
-      const isOutdated = ({ id, event }: Pending): boolean =>
+      const isOutdated = ({ id, event }: OutboxEntry): boolean =>
         (id === pending.id && event.type === 'OperatorSessionUsed') ||
         (pendingEvents.length >= PENDING_EVENTS_MAX &&
           pending.event.at - event.at > SESSION_ABSOLUTE_MS &&
@@ -112,5 +115,5 @@ export function sessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbo
   };
 }
 
-const raisesAlert = (event: Pending['event']): boolean =>
+const raisesAlert = (event: OutboxEntry['event']): boolean =>
   event.type === 'OperatorSignedIn' && event.method === 'break-glass';

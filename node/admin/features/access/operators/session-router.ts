@@ -4,14 +4,14 @@ import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { type PlainTextCode, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, change, read, router } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
 import { sealTicket } from './sealed-values.ts';
-import { endSession, openSessions, sessionOf } from './sessions.ts';
-import { ownSession, RECENT_MS } from './sign-in.ts';
+import { endSession, findSession, listActiveSessions } from './sessions.ts';
+import { RECENT_AUTH_MS, requireOwnSession } from './sign-in.ts';
 import { passkeyResponse, twoFactorProcedures } from './two-factor-procedures.ts';
 
 const NAME_CHARS_MAX = 64;
@@ -38,7 +38,7 @@ export const sessionRouter = router({
   current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
       if (!ctx.caller) return null;
-      const session = sessionOf(ctx.signIn.deps, ctx.caller.session?.id ?? '');
+      const session = findSession(ctx.signIn.deps, ctx.caller.session?.id ?? '');
       return {
         name: ctx.caller.name,
         roles: ctx.caller.roles,
@@ -50,7 +50,7 @@ export const sessionRouter = router({
         needsLocalFactor: session?.needsLocalFactor ?? false,
         isRecent: ctx.caller.session?.isRecent ?? false,
         allowed: [...ctx.caller.procedures],
-        timeZone: timeZoneOf(ctx.signIn.deps.settings),
+        timeZone: resolveTimeZone(ctx.signIn.deps.settings),
         mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
       };
     },
@@ -88,7 +88,7 @@ export const sessionRouter = router({
   confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(credentialsInput.extend({ replaceCookie: z.boolean().default(false) }))
     .mutation(async ({ ctx, input: { replaceCookie, ...input } }) => {
-      const session = ownSession(ctx);
+      const session = requireOwnSession(ctx);
       const result = await ctx.signIn.reauthenticate(session, input, ctx.address);
       if (result.kind !== 'proven') return result;
       await ctx.signIn.confirm(
@@ -104,7 +104,7 @@ export const sessionRouter = router({
   beginAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ page: z.string().max(300), confirms: z.boolean().default(false) }))
     .mutation(({ ctx, input }) =>
-      ctx.signIn.provider.begin(input.page, input.confirms ? ownSession(ctx).id : null),
+      ctx.signIn.provider.begin(input.page, input.confirms ? requireOwnSession(ctx).id : null),
     ),
 
   finishAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
@@ -114,16 +114,17 @@ export const sessionRouter = router({
       const result = await signIn.provider.finish(input, address);
       if (result.kind !== 'found') return result;
       const { account, provenAtMs, needsLocalFactor, confirms } = result;
-      const isSame = caller?.session?.id === confirms && caller.name === account.id;
+      const isSameSession = caller?.session?.id === confirms && caller.name === account.id;
       // The new session lets the operator set up a first factor.
-      if (confirms === null || (isSame && needsLocalFactor)) {
+      if (confirms === null || (isSameSession && needsLocalFactor)) {
         await replaceToken(
           ctx,
           await signIn.open(account, 'provider', address, provenAtMs, needsLocalFactor),
         );
         return confirms === null ? ({ kind: 'signed-in' } as const) : ({ kind: 'needs-factor' } as const);
       }
-      if (!isSame || signIn.deps.nowMs() - provenAtMs > RECENT_MS) return { kind: 'not-confirmed' } as const;
+      if (!isSameSession || signIn.deps.nowMs() - provenAtMs > RECENT_AUTH_MS)
+        return { kind: 'not-confirmed' } as const;
       await signIn.confirm(confirms, account.id, 'provider', ctx.setToken);
       return { kind: 'confirmed' } as const;
     }),
@@ -134,11 +135,11 @@ export const sessionRouter = router({
 
   list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
     async ({ ctx }) => {
-      const ownSessionState = ownSession(ctx);
-      const all = await openSessions(ctx.signIn.deps, ctx.signIn.operators);
-      return all
-        .filter((row) => row.operator === ownSessionState.operator)
-        .map((row) => ({ ...row, isThis: row.id === ownSessionState.id }));
+      const currentSession = requireOwnSession(ctx);
+      const sessions = await listActiveSessions(ctx.signIn.deps, ctx.signIn.operators);
+      return sessions
+        .filter((row) => row.operator === currentSession.operator)
+        .map((row) => ({ ...row, isThis: row.id === currentSession.id }));
     },
   ),
 
@@ -146,23 +147,23 @@ export const sessionRouter = router({
   end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id: z.string().max(64) }))
     .mutation(({ ctx, input: { id } }) => {
-      if (sessionOf(ctx.signIn.deps, id)?.operator !== ownSession(ctx).operator) {
+      if (findSession(ctx.signIn.deps, id)?.operator !== requireOwnSession(ctx).operator) {
         throw new AdminRefusal('unknown', 'signIn.noOwnSession');
       }
-      return endSession(ctx.signIn.deps, id, actorOf(ctx, ''));
+      return endSession(ctx.signIn.deps, id, actorFromContext(ctx, ''));
     }),
 
   changePassword: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ current: password, next: newPassword }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
-      const by = actorOf(ctx, '');
-      const self = ctx.caller!.name;
-      const session = sessionOf(signIn.deps, ctx.caller?.session?.id ?? '');
+      const by = actorFromContext(ctx, '');
+      const operatorId = ctx.caller!.name;
+      const session = findSession(signIn.deps, ctx.caller?.session?.id ?? '');
       // Check the actor, because another kind of caller may have the same name as an operator.
       const passwordCheck =
-        by.actor === `operator/${self}`
-          ? await signIn.authenticator.password(self, input.current, address)
+        by.actor === `operator/${operatorId}`
+          ? await signIn.authenticator.password(operatorId, input.current, address)
           : null;
       if (passwordCheck?.kind !== 'proven') throw unprocessable('signIn.wrongCurrentPassword');
       if (passwordCheck.method === 'break-glass') throw unprocessable('signIn.generatedPassword');
@@ -170,11 +171,11 @@ export const sessionRouter = router({
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
         throw unprocessable('signIn.samePassword');
       }
-      if (await isGuessable(input.next, [self, passwordCheck.account.name, 'sealgate'], GUESSES_MIN)) {
+      if (await isGuessable(input.next, [operatorId, passwordCheck.account.name, 'sealgate'], GUESSES_MIN)) {
         throw new AdminRefusal('guessable', 'signIn.guessablePassword');
       }
       const passwordHash = await hashPassword(input.next);
-      await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);
+      await ctx.services.operators.setPassword({ id: operatorId, passwordHash, mustChange: false }, by);
       // The password change has ended all of the operator's sessions, so open a new one for this browser.
       if (session === null) return;
       const account = { ...passwordCheck.account, passwordHash };

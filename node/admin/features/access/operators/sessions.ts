@@ -9,7 +9,7 @@
  */
 import { createHash } from 'node:crypto';
 import {
-  isRunning,
+  isSessionActive,
   type OperatorSignInMethod,
   type Session,
   sessionDecider,
@@ -25,7 +25,7 @@ export interface SessionDeps extends SignInDeps {
   readonly codes: CodeClaims;
 }
 
-export type Account = NonNullable<Awaited<ReturnType<OperatorsService['credential']>>>;
+export type Account = NonNullable<Awaited<ReturnType<OperatorsService['findAccount']>>>;
 
 export interface SessionRow {
   readonly id: string;
@@ -41,13 +41,15 @@ const DIGEST_CHARS = 32; // 128 bits.
 /** Requests that the browser sent before it received a new token must not sign the operator out. */
 export const TOKEN_OVERLAP_MS = 10_000;
 
-export const digestOf = (text: string): string =>
+export const shortDigest = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, DIGEST_CHARS);
 
-export function sessionOf({ models, outbox, nowMs }: SessionDeps, id: string): Session | null {
+export function findSession({ models, outbox, nowMs }: SessionDeps, id: string): Session | null {
   return outbox
-    .waiting()
-    .filter((fact) => fact.id === id && (fact.event.type !== 'OperatorSignedIn' || fact.event.at <= nowMs()))
+    .pendingSessionEvents()
+    .filter(
+      (entry) => entry.id === id && (entry.event.type !== 'OperatorSignedIn' || entry.event.at <= nowMs()),
+    )
     .reduce(
       (session, { event }) => sessionDecider.evolve(session, event),
       models.signIn.sessions.get(id) ?? null,
@@ -55,43 +57,53 @@ export function sessionOf({ models, outbox, nowMs }: SessionDeps, id: string): S
 }
 
 /** Includes ended sessions. */
-export function knownSessions(deps: SessionDeps): [string, Session][] {
-  const ids = new Set([...deps.models.signIn.sessions.keys(), ...deps.outbox.waiting().map(({ id }) => id)]);
+export function listKnownSessions(deps: SessionDeps): [string, Session][] {
+  const ids = new Set([
+    ...deps.models.signIn.sessions.keys(),
+    ...deps.outbox.pendingSessionEvents().map(({ id }) => id),
+  ]);
   return [...ids].flatMap((id): [string, Session][] => {
-    const session = sessionOf(deps, id);
+    const session = findSession(deps, id);
     return session === null ? [] : [[id, session]];
   });
 }
 
 /** The session that a cookie's token belongs to. `isReplaced`: the token was replaced a moment ago. */
-export function sessionByToken(deps: SessionDeps, token: string): { id: string; isReplaced: boolean } | null {
-  const digest = digestOf(token);
-  const original = sessionOf(deps, digest);
+export function findSessionByToken(
+  deps: SessionDeps,
+  token: string,
+): { id: string; isReplaced: boolean } | null {
+  const digest = shortDigest(token);
+  const original = findSession(deps, digest);
   const [id, session] = original
     ? [digest, original]
-    : (knownSessions(deps).find(([, known]) => known.token === digest || known.previousToken === digest) ??
-      []);
+    : (listKnownSessions(deps).find(
+        ([, candidate]) => candidate.token === digest || candidate.previousToken === digest,
+      ) ?? []);
   if (id === undefined || session === undefined) return null;
   if (digest === (session.token ?? id)) return { id, isReplaced: false };
-  const overlaps =
+  const isInOverlap =
     digest === (session.previousToken ?? id) && deps.nowMs() - session.provenAt <= TOKEN_OVERLAP_MS;
-  return overlaps ? { id, isReplaced: true } : null;
+  return isInOverlap ? { id, isReplaced: true } : null;
 }
 
 /** The password hash has a random salt, so this digest cannot be used to guess the password. */
 export function accountDigest({ models: { signIn } }: SignInDeps, { id, passwordHash }: Account): string {
-  return digestOf(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.subjectOf(id)]));
+  return shortDigest(JSON.stringify([passwordHash, signIn.timesDisabled(id), signIn.getSubject(id)]));
 }
 
 /** Whether the account is unchanged since the session was opened. */
 export function matchesAccount(deps: SignInDeps, id: string, session: Session, account: Account): boolean {
-  const { generation, keeps: survivingSessionId } = deps.models.signIn.credentialsOf(account.id);
+  const { generation, keeps: survivingSessionId } = deps.models.signIn.getCredentials(account.id);
   const hasSameFactors = generation === session.generation || survivingSessionId === id;
   if (deps.models.signIn.lacksConfirmation(session, deps.nowMs())) return false;
   return account.enabled && hasSameFactors && session.stamp === accountDigest(deps, account);
 }
 
-export const rowOf = (id: string, { operator, method, address, openedAt, usedAt }: Session): SessionRow => ({
+export const toSessionRow = (
+  id: string,
+  { operator, method, address, openedAt, usedAt }: Session,
+): SessionRow => ({
   id,
   operator,
   method,
@@ -101,11 +113,16 @@ export const rowOf = (id: string, { operator, method, address, openedAt, usedAt 
 });
 
 /** Newest first. */
-export async function openSessions(deps: SessionDeps, operators: OperatorsService): Promise<SessionRow[]> {
+export async function listActiveSessions(
+  deps: SessionDeps,
+  operators: OperatorsService,
+): Promise<SessionRow[]> {
   const rows: SessionRow[] = [];
-  for (const [id, session] of knownSessions(deps)) {
-    const account = isRunning(session, deps.nowMs()) ? await operators.credential(session.operator) : null;
-    if (account && matchesAccount(deps, id, session, account)) rows.push(rowOf(id, session));
+  for (const [id, session] of listKnownSessions(deps)) {
+    const account = isSessionActive(session, deps.nowMs())
+      ? await operators.findAccount(session.operator)
+      : null;
+    if (account && matchesAccount(deps, id, session, account)) rows.push(toSessionRow(id, session));
   }
   return rows.sort((a, b) => b.openedAtMs - a.openedAtMs);
 }

@@ -1,6 +1,6 @@
 /** Dependencies of the sign-in code, and its helpers for recording events. */
 import { randomUUID } from 'node:crypto';
-import { policyInForce, type SignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
+import { effectiveSignInPolicy, type SignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { type DeciderRefusal, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
@@ -14,7 +14,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SignInProjection } from '#projections/sign-in.ts';
 
 /** Operators may be signing in to diagnose an outage, so the wait for an unresponsive event log is limited. */
-const LOG_WAIT_MS = 10_000;
+const LOG_TIMEOUT_MS = 10_000;
 
 export interface SignInDeps {
   readonly ledger: Pick<LedgerPort, 'append' | 'readStream'> & {
@@ -35,8 +35,8 @@ export interface SignInDeps {
   readonly nowMs: () => number;
 }
 
-export const policyOf = ({ models, settings }: SignInDeps): SignInPolicy =>
-  policyInForce(models.signIn.settings.policy, settings.tryOut === true);
+export const getSignInPolicy = ({ models, settings }: SignInDeps): SignInPolicy =>
+  effectiveSignInPolicy(models.signIn.settings.policy, settings.tryOut === true);
 
 /** An operator acting on their own behalf. */
 export const selfActor = (operator: string, atMs: number, reason = ''): Actor => ({
@@ -54,7 +54,7 @@ export const systemActor = (atMs: number, reason = ''): Actor => ({
 
 /** Resolves to null if the event log fails or times out. The work may still continue. */
 export const tryEventLog = <T>(work: Promise<T>): Promise<T | null> =>
-  withTimeout(work, LOG_WAIT_MS).catch(() => null);
+  withTimeout(work, LOG_TIMEOUT_MS).catch(() => null);
 
 export const isWritable = async ({ ledger }: SignInDeps): Promise<boolean> =>
   (await tryEventLog(ledger.status()))?.writable === true;
@@ -64,7 +64,7 @@ export async function catchUp({ ledger, feed }: SignInDeps): Promise<void> {
 }
 
 /** Executes a command and waits until the read model reflects it. Rejects with AdminRefusal if the append fails. */
-export async function attempt<C, E extends { readonly type: string }, S, R extends string>(
+export async function tryExecute<C, E extends { readonly type: string }, S, R extends string>(
   deps: SignInDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
@@ -72,23 +72,23 @@ export async function attempt<C, E extends { readonly type: string }, S, R exten
   by: Actor,
 ): Promise<Execution<E, S, R>> {
   try {
-    const done = await execute(deps.ledger, decider, stream, command, by);
+    const execution = await execute(deps.ledger, decider, stream, command, by);
     await catchUp(deps);
-    return done;
+    return execution;
   } catch (error) {
     throw toRefusal(error as Error);
   }
 }
 
-/** Like `attempt`, but also rejects if the decider refuses. Returns the events. */
-export async function record<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
+/** Like `tryExecute`, but also rejects if the decider refuses. Returns the events. */
+export async function executeOrThrow<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
   deps: SignInDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
   command: C,
   by: Actor,
 ): Promise<readonly E[]> {
-  const done = await attempt(deps, decider, stream, command, by);
-  if (done.kind === 'refused') throw refusal(done.refusal);
-  return done.events;
+  const execution = await tryExecute(deps, decider, stream, command, by);
+  if (execution.kind === 'refused') throw refusal(execution.refusal);
+  return execution.events;
 }

@@ -7,10 +7,18 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
+import {
+  actorFromContext,
+  change,
+  forwardTo,
+  line,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopbackUrl } from './oidc-client.ts';
-import { revokeTokensOf } from './revoke-tokens.ts';
+import { revokeOperatorTokens } from './revoke-tokens.ts';
 import { factorName, pageOrigin } from './two-factor-procedures.ts';
 
 const INITIAL_PASSWORD_HOURS_MAX = 30 * 24;
@@ -41,7 +49,7 @@ const provider = z
     issuer,
     clientId: line(300).min(1),
     secret: line(1_000).min(1).optional(),
-    trust: trustedAuthorities.default(''),
+    trust: trustedCasInput.default(''),
     pages: z.array(pageOrigin).min(1).max(20),
     scopes: line(300).default('profile'),
     rolesClaim: line(200).default(''),
@@ -98,11 +106,12 @@ export const signInRouter = router({
     exposes: 'change-operators',
   })
     .input(provider)
-    .mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
-      const known = (await ctx.services.roles.list()).map(({ name }) => name);
-      const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
-      if (unknown) throw new AdminRefusal('unknown', 'operators.noRole', { role: unknown.role });
-      await ctx.services.signIn.setProvider(settings, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { reason: auditReason, ...settings } }) => {
+      const customRoles = (await ctx.services.roles.list()).map(({ name }) => name);
+      const unknownMapping = settings.roles.find(({ role }) => !isRole(role) && !customRoles.includes(role));
+      if (unknownMapping)
+        throw new AdminRefusal('unknown', 'operators.noRole', { role: unknownMapping.role });
+      await ctx.services.signIn.setProvider(settings, actorFromContext(ctx, auditReason));
     }),
 
   removeProvider: change({
@@ -113,7 +122,7 @@ export const signInRouter = router({
     exposes: 'change-operators',
   })
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorFromContext(ctx, input.reason))),
 
   /** OpenID Connect Core 1.0, section 2, limits a subject to 255 characters. */
   bind: change({
@@ -142,7 +151,9 @@ export const signInRouter = router({
 
   endSession: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ id, reason }))
-    .mutation(({ ctx, input }) => ctx.services.signIn.endSession(input.id, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.signIn.endSession(input.id, actorFromContext(ctx, input.reason)),
+    ),
 
   /** The password is shown once. */
   makeBreakGlass: change({
@@ -154,8 +165,8 @@ export const signInRouter = router({
   })
     .input(z.strictObject({ reason }))
     .mutation(async ({ ctx, input }) => {
-      const account = await ctx.services.signIn.makeBreakGlass(actorOf(ctx, input.reason));
-      return { ...account, revokedTokens: await revokeTokensOf(ctx, account.id, input.reason) };
+      const account = await ctx.services.signIn.createBreakGlassAccount(actorFromContext(ctx, input.reason));
+      return { ...account, revokedTokens: await revokeOperatorTokens(ctx, account.id, input.reason) };
     }),
 
   acknowledgeBreakGlass: change({
@@ -166,6 +177,6 @@ export const signInRouter = router({
   })
     .input(z.strictObject({ sessions: z.array(id).max(1_000).optional(), reason }))
     .mutation(({ ctx, input }) =>
-      ctx.services.signIn.acknowledge(input.sessions, actorOf(ctx, input.reason)),
+      ctx.services.signIn.acknowledge(input.sessions, actorFromContext(ctx, input.reason)),
     ),
 });

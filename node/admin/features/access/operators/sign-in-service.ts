@@ -3,7 +3,7 @@ import { credentialsDecider, credentialsStream } from '#domain/admin/operators/c
 import {
   type Provider,
   type ProviderRequirements,
-  requirementsOf,
+  resolveProviderRequirements,
   SIGN_IN_STREAM,
   type SignInCommand,
   type SignInPolicy,
@@ -11,14 +11,20 @@ import {
 } from '#domain/admin/operators/sign-in-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { SignInProjection } from '#projections/sign-in.ts';
-import { bind } from './bind-operator.ts';
-import { acknowledge, breakGlassUses, makeBreakGlass } from './break-glass.ts';
-import { discover, problemOf } from './oidc-client.ts';
+import { bindIdentity } from './bind-operator.ts';
+import { acknowledgeBreakGlassUses, createBreakGlassAccount, listBreakGlassUses } from './break-glass.ts';
+import { discover, formatOidcError } from './oidc-client.ts';
 import type { OperatorsService } from './operators-service.ts';
-import { type ProviderCheck, providerCheckOf } from './provider-status.ts';
+import { getProviderCheck, type ProviderCheck } from './provider-status.ts';
 import { sealSecret } from './sealed-values.ts';
-import { endSession, openSessions, type SessionDeps, type SessionRow, sessionOf } from './sessions.ts';
-import { policyOf, record } from './sign-in-deps.ts';
+import {
+  endSession,
+  findSession,
+  listActiveSessions,
+  type SessionDeps,
+  type SessionRow,
+} from './sessions.ts';
+import { executeOrThrow, getSignInPolicy } from './sign-in-deps.ts';
 
 export interface Factors {
   readonly appSinceMs: number | null;
@@ -27,8 +33,8 @@ export interface Factors {
   readonly recoveryCodes: number;
 }
 
-export function factorsOf(signIn: SignInProjection, operator: string): Factors {
-  const { app, passkeys, recovery } = signIn.credentialsOf(operator);
+export function getFactors(signIn: SignInProjection, operator: string): Factors {
+  const { app, passkeys, recovery } = signIn.getCredentials(operator);
   return {
     appSinceMs: app?.at ?? null,
     passkeys: passkeys.map(({ id, name, origin, at }) => ({ id, name, page: origin, sinceMs: at })),
@@ -39,7 +45,7 @@ export function factorsOf(signIn: SignInProjection, operator: string): Factors {
 export type ProviderSettings = Required<Omit<Provider, 'secret'>>;
 
 type ProviderChange = Omit<ProviderSettings, keyof ProviderRequirements> &
-  Parameters<typeof requirementsOf>[0] & { readonly secret?: string | undefined };
+  Parameters<typeof resolveProviderRequirements>[0] & { readonly secret?: string | undefined };
 
 export interface SignInState {
   readonly policy: SignInPolicy;
@@ -58,12 +64,12 @@ export interface SignInState {
   })[];
 }
 
-export function signInService(deps: SessionDeps, operators: OperatorsService) {
+export function createSignInService(deps: SessionDeps, operators: OperatorsService) {
   const { signIn } = deps.models;
   const perform = async (command: SignInCommand, by: Actor): Promise<void> =>
-    void (await record(deps, signInDecider, SIGN_IN_STREAM, command, by));
+    void (await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by));
   return {
-    state: () => stateOf(deps, operators),
+    state: () => buildSignInState(deps, operators),
     /** Omitted fields are unchanged. */
     async setPolicy(
       change: { [Key in keyof SignInPolicy]?: SignInPolicy[Key] | undefined },
@@ -75,7 +81,7 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
         ...(change.secondFactor !== undefined && { secondFactorAfterDemo: false }),
       };
       await perform({ type: 'SetPolicy', policy, at: by.atMs }, by);
-      return policyOf(deps);
+      return getSignInPolicy(deps);
     },
     /** Runs discovery first. If `secret` is omitted and the issuer is unchanged, the existing secret is kept. So are omitted requirements. */
     async setProvider({ secret: newSecret, ...settings }: ProviderChange, by: Actor) {
@@ -85,10 +91,10 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       const secret = newSecret === undefined ? existingSecret : await sealSecret(deps, newSecret);
       if (secret === null) throw new AdminRefusal('not-allowed', 'signIn.clientSecretMissing');
       // A first provider gets account checks, unless recording them would prevent a downgrade.
-      const current = requirementsOf(before ?? { checkAccounts: signIn.takesChecks });
-      const provider = { ...settings, ...requirementsOf(settings, current), secret };
+      const current = resolveProviderRequirements(before ?? { checkAccounts: signIn.canRecordChecks });
+      const provider = { ...settings, ...resolveProviderRequirements(settings, current), secret };
       await discover(deps, provider).catch((error: unknown) => {
-        throw new AdminRefusal('not-allowed', 'signIn.providerUnusable', { detail: problemOf(error) });
+        throw new AdminRefusal('not-allowed', 'signIn.providerUnusable', { detail: formatOidcError(error) });
       });
       await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
     },
@@ -96,48 +102,48 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
     /** A null subject returns the operator to password sign-in. */
     async bind({ id, subject }: { id: string; subject: string | null }, by: Actor) {
       const { provider, breakGlass } = signIn.settings;
-      if ((await operators.credential(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
-      if (subject === null) return bind(deps, id, null, by);
+      if ((await operators.findAccount(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
+      if (subject === null) return bindIdentity(deps, id, null, by);
       if (provider === null) throw new AdminRefusal('not-allowed', 'signIn.noProvider');
       if (id === breakGlass) throw new AdminRefusal('not-allowed', 'signIn.mustWorkWithoutProvider');
-      await bind(deps, id, { issuer: provider.issuer, subject }, by);
+      await bindIdentity(deps, id, { issuer: provider.issuer, subject }, by);
     },
     async removeFactor({ id, factor }: { id: string; factor: string }, by: Actor) {
-      if ((await operators.credential(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
+      if ((await operators.findAccount(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
       const command = { type: 'RemoveFactor', factor, keeps: null, at: by.atMs } as const;
-      await record(deps, credentialsDecider, credentialsStream(id), command, by);
+      await executeOrThrow(deps, credentialsDecider, credentialsStream(id), command, by);
     },
-    sessions: () => openSessions(deps, operators),
+    sessions: () => listActiveSessions(deps, operators),
     async endSession(id: string, by: Actor): Promise<{ isEverywhere: boolean }> {
-      if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'signIn.noSession');
+      if (findSession(deps, id) === null) throw new AdminRefusal('unknown', 'signIn.noSession');
       return endSession(deps, id, by);
     },
     /** Creates the account, or resets its password. */
-    makeBreakGlass: (by: Actor) => makeBreakGlass(deps, operators, by),
+    createBreakGlassAccount: (by: Actor) => createBreakGlassAccount(deps, operators, by),
     /** Acknowledges the given sessions, or all so far if omitted, and returns them. */
-    acknowledge: acknowledge.bind(null, deps),
+    acknowledge: acknowledgeBreakGlassUses.bind(null, deps),
   };
 }
 
-async function stateOf(deps: SessionDeps, operators: OperatorsService): Promise<SignInState> {
+async function buildSignInState(deps: SessionDeps, operators: OperatorsService): Promise<SignInState> {
   const { signIn } = deps.models;
   const { provider, breakGlass } = signIn.settings;
-  const policy = policyOf(deps);
-  const all = (await operators.list()).map(({ id, enabled }) => ({ id, enabled }));
+  const policy = getSignInPolicy(deps);
+  const allOperators = (await operators.list()).map(({ id, enabled }) => ({ id, enabled }));
   const withoutSecret = ({ secret: _, ...settings }: NonNullable<typeof provider>) => settings;
   return {
     policy,
     secondFactorAfterDemo: !policy.secondFactor && signIn.settings.policy.secondFactorAfterDemo === true,
-    provider: provider && { ...withoutSecret(provider), ...requirementsOf(provider) },
-    breakGlass: all.find(({ id }) => id === breakGlass) ?? null,
-    breakGlassUses: breakGlassUses(deps),
-    accounts: all
+    provider: provider && { ...withoutSecret(provider), ...resolveProviderRequirements(provider) },
+    breakGlass: allOperators.find(({ id }) => id === breakGlass) ?? null,
+    breakGlassUses: listBreakGlassUses(deps),
+    accounts: allOperators
       .filter(({ id }) => id !== breakGlass)
       .map((item) => ({
         ...item,
-        ...factorsOf(signIn, item.id),
-        subject: signIn.subjectOf(item.id),
-        providerCheck: providerCheckOf(signIn, item.id),
+        ...getFactors(signIn, item.id),
+        subject: signIn.getSubject(item.id),
+        providerCheck: getProviderCheck(signIn, item.id),
       })),
   };
 }

@@ -5,7 +5,7 @@ import { TRPCError } from '@trpc/server';
 import { hasFactor } from '#domain/admin/operators/credentials.ts';
 import { FIRST_OPERATOR } from '#domain/admin/operators/operator.ts';
 import {
-  isRunning,
+  isSessionActive,
   type OperatorSignInMethod,
   SESSION_IDLE_MS,
   type Session,
@@ -21,35 +21,35 @@ import {
   Authenticator,
   type Credentials,
 } from './authenticator.ts';
-import { type OidcSignIn, oidcSignIn } from './oidc-sign-in.ts';
+import { createOidcSignIn, type OidcSignIn } from './oidc-sign-in.ts';
 import type { OperatorRow, OperatorsService } from './operators-service.ts';
 import {
   type Account,
   accountDigest,
-  digestOf,
   endSession,
-  knownSessions,
+  findSession,
+  findSessionByToken,
+  listKnownSessions,
   matchesAccount,
   type SessionDeps,
-  sessionByToken,
-  sessionOf,
+  shortDigest,
 } from './sessions.ts';
-import { policyOf, selfActor } from './sign-in-deps.ts';
+import { getSignInPolicy, selfActor } from './sign-in-deps.ts';
 
 const TOKEN_BYTES = 32;
 /** Activity is recorded at this interval, not per request. A session may therefore idle out this much early, but never late. */
-const USE_RECORDED_EVERY_MS = 5 * 60_000;
-export const RECENT_MS = 10 * 60_000; // Long enough for one task with several dangerous steps.
+const ACTIVITY_RECORD_INTERVAL_MS = 5 * 60_000;
+export const RECENT_AUTH_MS = 10 * 60_000; // Long enough for one task with several dangerous steps.
 
 const newToken = (): string => randomBytes(TOKEN_BYTES).toString('base64url');
 
-const callerFrom = (operator: OperatorRow, access: AccessRules): Caller => ({
+const toCaller = (operator: OperatorRow, access: AccessRules): Caller => ({
   actor: `operator/${operator.id}`,
   name: operator.id,
   roles: operator.roles,
   ownRoles: operator.ownRoles,
-  procedures: access.allowedFor(operator),
-  areas: access.areasOf(operator),
+  procedures: access.allowedProcedures(operator),
+  areas: access.changeableAreas(operator),
   organisation: operator.organisation,
   mustChange: operator.mustChange,
 });
@@ -81,18 +81,19 @@ export class SignIn {
   readonly provider: OidcSignIn;
   readonly sessions = {
     count: (): number =>
-      knownSessions(this.deps).filter(([, session]) => isRunning(session, this.deps.nowMs())).length,
+      listKnownSessions(this.deps).filter(([, session]) => isSessionActive(session, this.deps.nowMs()))
+        .length,
   };
   readonly #access: AccessRules;
   /** A code is valid only once, but a command makes several requests. */
-  readonly #commandRuns = new Map<string, { readonly isProven: Promise<boolean>; usedMs: number }>();
+  readonly #commandRuns = new Map<string, { readonly isVerified: Promise<boolean>; usedMs: number }>();
 
   constructor(deps: SessionDeps, operators: OperatorsService, access: AccessRules) {
     this.#access = access;
     this.deps = deps;
     this.operators = operators;
     this.authenticator = new Authenticator(deps, operators);
-    this.provider = oidcSignIn(deps, operators);
+    this.provider = createOidcSignIn(deps, operators);
   }
 
   get counts(): Authenticator['counts'] {
@@ -110,7 +111,7 @@ export class SignIn {
     const { deps } = this;
     const token = newToken();
     const [operator, at] = [account.id, deps.nowMs()];
-    const { generation } = deps.models.signIn.credentialsOf(operator);
+    const { generation } = deps.models.signIn.getCredentials(operator);
     const sessionFields = { operator, method, address, stamp: accountDigest(deps, account), generation };
     const event = {
       type: 'OperatorSignedIn',
@@ -121,7 +122,7 @@ export class SignIn {
     } as const;
     this.counts.signedIn += 1;
     deps.log[method === 'break-glass' ? 'warn' : 'info']({ operator, address, method }, 'signed in');
-    await deps.outbox.add({ id: digestOf(token), event, by: selfActor(operator, at) });
+    await deps.outbox.add({ id: shortDigest(token), event, by: selfActor(operator, at) });
     return token;
   }
 
@@ -136,7 +137,7 @@ export class SignIn {
     const event = {
       type: 'OperatorConfirmed',
       method,
-      ...(setToken && { token: digestOf(token) }),
+      ...(setToken && { token: shortDigest(token) }),
       at: by.atMs,
     } as const;
     await this.deps.outbox.add({ id, event, by });
@@ -147,10 +148,10 @@ export class SignIn {
   async reauthenticate({ operator, method }: Session, credentials: Credentials, address: string) {
     if (method !== 'provider')
       return this.authenticator.reauthenticate({ ...credentials, name: operator }, address);
-    const account = await this.operators.credential(operator);
-    if (account === null || !hasFactor(this.deps.models.signIn.credentialsOf(operator)))
+    const account = await this.operators.findAccount(operator);
+    if (account === null || !hasFactor(this.deps.models.signIn.getCredentials(operator)))
       return { kind: 'use-provider' } as const;
-    return this.authenticator.secondStep(
+    return this.authenticator.verifySecondFactor(
       { kind: 'proven', account, method },
       credentials,
       address,
@@ -159,83 +160,87 @@ export class SignIn {
   }
 
   async signOut(token: string): Promise<void> {
-    const id = sessionByToken(this.deps, token)?.id ?? '';
-    const session = sessionOf(this.deps, id);
+    const id = findSessionByToken(this.deps, token)?.id ?? '';
+    const session = findSession(this.deps, id);
     if (session?.isEnded === false)
       await endSession(this.deps, id, selfActor(session.operator, this.deps.nowMs()));
   }
 
   /** Returns the caller with their current roles, or null if the session has ended. `active` is false for background polling. */
-  async callerOf(token: string, active: boolean): Promise<Caller | null> {
+  async resolveSession(token: string, active: boolean): Promise<Caller | null> {
     const { deps } = this;
-    if (sessionByToken(deps, token) === null) await waitForCluster(deps); // Another gateway may have just issued it.
-    const { id, isReplaced } = sessionByToken(deps, token) ?? { id: '', isReplaced: false };
-    const account = await this.operators.credential(sessionOf(deps, id)?.operator ?? '');
-    const [session, at] = [sessionOf(deps, id), deps.nowMs()];
-    if (!session || !account || !isRunning(session, at) || !matchesAccount(deps, id, session, account))
+    if (findSessionByToken(deps, token) === null) await waitForCluster(deps); // Another gateway may have just issued it.
+    const { id, isReplaced } = findSessionByToken(deps, token) ?? { id: '', isReplaced: false };
+    const account = await this.operators.findAccount(findSession(deps, id)?.operator ?? '');
+    const [session, at] = [findSession(deps, id), deps.nowMs()];
+    if (!session || !account || !isSessionActive(session, at) || !matchesAccount(deps, id, session, account))
       return null;
-    if (active && at - session.usedAt >= USE_RECORDED_EVERY_MS) {
+    if (active && at - session.usedAt >= ACTIVITY_RECORD_INTERVAL_MS) {
       void deps.outbox.add({ id, event: { type: 'OperatorSessionUsed', at }, by: selfActor(account.id, at) });
     }
     const confirmsDangerous = deps.models.signIn.settings.policy.confirmDangerous;
     return {
-      ...this.#caller(account, session.method),
-      session: { id, isRecent: !isReplaced && at - session.provenAt <= RECENT_MS, confirmsDangerous },
+      ...this.#buildCaller(account, session.method),
+      session: { id, isRecent: !isReplaced && at - session.provenAt <= RECENT_AUTH_MS, confirmsDangerous },
     };
   }
 
   /** Authenticates an operator named on the command line, for one request. Failures return null and count towards lockout. */
-  async callerBy(name: string, password: string, commandCode: CommandCode | null): Promise<Caller | null> {
+  async authenticateCommandLine(
+    name: string,
+    password: string,
+    commandCode: CommandCode | null,
+  ): Promise<Caller | null> {
     const address = 'command line';
-    const first = await this.authenticator.password(name, password, address);
+    const firstFactor = await this.authenticator.password(name, password, address);
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
-    if (first.kind !== 'proven' || first.method !== 'password') return null;
-    if (this.authenticator.hasExpiredPassword(first.account, address))
+    if (firstFactor.kind !== 'proven' || firstFactor.method !== 'password') return null;
+    if (this.authenticator.hasExpiredPassword(firstFactor.account, address))
       throw notAllowed(refusalText('signIn.initialPasswordExpired', { operator: name }));
-    const factors = this.deps.models.signIn.credentialsOf(name);
+    const factors = this.deps.models.signIn.getCredentials(name);
     if (hasFactor(factors)) {
       if (commandCode === null) return null;
       const nowMs = this.deps.nowMs();
-      for (const [old, { usedMs }] of this.#commandRuns)
-        if (nowMs - usedMs > SESSION_IDLE_MS) this.#commandRuns.delete(old);
-      const key = digestOf(JSON.stringify([name, factors.generation, commandCode]));
-      const isProven =
-        this.#commandRuns.get(key)?.isProven ??
-        this.authenticator.secondStep(first, commandCode, address).then(isAccepted);
-      this.#commandRuns.set(key, { isProven, usedMs: nowMs });
-      if (!(await isProven)) return null;
+      for (const [staleKey, { usedMs }] of this.#commandRuns)
+        if (nowMs - usedMs > SESSION_IDLE_MS) this.#commandRuns.delete(staleKey);
+      const key = shortDigest(JSON.stringify([name, factors.generation, commandCode]));
+      const isVerified =
+        this.#commandRuns.get(key)?.isVerified ??
+        this.authenticator.verifySecondFactor(firstFactor, commandCode, address).then(isAccepted);
+      this.#commandRuns.set(key, { isVerified, usedMs: nowMs });
+      if (!(await isVerified)) return null;
     }
-    return this.#caller(first.account, 'password');
+    return this.#buildCaller(firstFactor.account, 'password');
   }
 
   /** Authenticates an approver within another operator's request. Returns null on failure. */
-  async secondPerson(credentials: Credentials, address: string): Promise<Caller | null> {
+  async authenticateApprover(credentials: Credentials, address: string): Promise<Caller | null> {
     const result = await this.authenticator.reauthenticate(credentials, address);
     const isRegularOperator = isAccepted(result) && result.method !== 'break-glass';
-    return isRegularOperator ? this.#caller(result.account, result.method) : null;
+    return isRegularOperator ? this.#buildCaller(result.account, result.method) : null;
   }
 
   /** The current rights of an operator whose approved request is applied by its approver. Null for other kinds of actor. */
-  async absentCaller(actor: string): Promise<Caller | null> {
+  async resolveRequester(actor: string): Promise<Caller | null> {
     const { signIn } = this.deps.models;
     const id = /^operator\/(.+)$/.exec(actor)?.[1] ?? '';
-    const account = await this.operators.credential(id);
+    const account = await this.operators.findAccount(id);
     if (!account?.enabled || id === signIn.settings.breakGlass) return null;
-    return this.#caller(account, signIn.subjectOf(id) === null ? 'password' : 'provider');
+    return this.#buildCaller(account, signIn.getSubject(id) === null ? 'password' : 'provider');
   }
 
-  #caller(account: Account, method: OperatorSignInMethod): Caller {
+  #buildCaller(account: Account, method: OperatorSignInMethod): Caller {
     // The identity provider handles its own 2FA, and the break-glass account exists for when 2FA fails.
     if (method === 'provider' || method === 'break-glass')
-      return { ...callerFrom(account, this.#access), mustChange: false };
+      return { ...toCaller(account, this.#access), mustChange: false };
     const { models, settings } = this.deps;
-    const { secondFactor, initialPasswordHours } = policyOf(this.deps);
-    const mustSetUpFactor = secondFactor && !hasFactor(models.signIn.credentialsOf(account.id));
+    const { secondFactor, initialPasswordHours } = getSignInPolicy(this.deps);
+    const mustSetUpFactor = secondFactor && !hasFactor(models.signIn.getCredentials(account.id));
     // Demo mode lets the first operator keep the password from the start-up output, but only until that mode ends.
     const hasPrintedPassword = account.id === FIRST_OPERATOR && account.passwordChangedAtMs === undefined;
     const mustChange =
       account.mustChange || (hasPrintedPassword && initialPasswordHours > 0 && settings.tryOut === false);
-    return { ...callerFrom(account, this.#access), mustChange, mustSetUpFactor };
+    return { ...toCaller(account, this.#access), mustChange, mustSetUpFactor };
   }
 }
 
@@ -246,9 +251,9 @@ declare module '#node/admin/server/api/context.ts' {
 }
 
 /** The caller's session, for procedures that act on the caller's own account. */
-export function ownSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
+export function requireOwnSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
   const id = caller?.session?.id ?? '';
-  const session = sessionOf(signIn.deps, id);
+  const session = findSession(signIn.deps, id);
   if (session === null) throw new AdminRefusal('not-allowed', 'signIn.needsSession');
   return { ...session, id };
 }

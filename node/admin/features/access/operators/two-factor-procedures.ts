@@ -12,18 +12,19 @@ import {
 } from '#domain/admin/operators/credentials.ts';
 import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { actorOf, change, line, read } from '#node/admin/server/api/trpc.ts';
-import { newPasskey, relyingPartyOf } from '#node/platform/auth/passkey.ts';
+import { actorFromContext, change, line, read } from '#node/admin/server/api/trpc.ts';
+import { toRelyingParty, verifyRegistration } from '#node/platform/auth/passkey.ts';
 import { qrCodeImage } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
-import { newTotpSecret, totpStepOf, totpUri } from '#node/platform/auth/totp.ts';
+import { findTotpStep, newTotpSecret, totpUri } from '#node/platform/auth/totp.ts';
 import { openTicket, sealSecret, sealTicket } from './sealed-values.ts';
-import { ownSession, RECENT_MS } from './sign-in.ts';
-import { record } from './sign-in-deps.ts';
-import { factorsOf } from './sign-in-service.ts';
+import { RECENT_AUTH_MS, requireOwnSession } from './sign-in.ts';
+import { executeOrThrow } from './sign-in-deps.ts';
+import { getFactors } from './sign-in-service.ts';
 
 const ticketInput = z.string().max(1_000);
-export const passkeyResponse = z.strictObject({ challenge: ticketInput, told: z.string().max(12_000) }); // legacy name
+/** `told` is the browser's WebAuthn response. */
+export const passkeyResponse = z.strictObject({ challenge: ticketInput, told: z.string().max(12_000) });
 /** `app`, `all` or a passkey ID. */
 export const factorName = z.string().min(1).max(4_000);
 export const pageOrigin = z
@@ -32,17 +33,17 @@ export const pageOrigin = z
   .transform((url) => new URL(url).origin);
 
 function beginFactorChange(ctx: AdminContext) {
-  const { id, operator, method, openedAt, needsLocalFactor } = ownSession(ctx);
+  const { id, operator, method, openedAt, needsLocalFactor } = requireOwnSession(ctx);
   if (method === 'break-glass') throw new AdminRefusal('not-allowed', 'signIn.noTwoFactor');
   // Otherwise whoever issued the initial password could register a passkey of their own.
   if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'signIn.setPasswordFirst');
   const { deps } = ctx.signIn;
   // If the provider cannot re-authenticate, a recent sign-in is the only evidence there can be for the first factor.
-  const isFirstFactor = needsLocalFactor && !hasFactor(deps.models.signIn.credentialsOf(operator));
-  if (!ctx.caller?.session?.isRecent && !(isFirstFactor && deps.nowMs() - openedAt <= RECENT_MS))
+  const isFirstFactor = needsLocalFactor && !hasFactor(deps.models.signIn.getCredentials(operator));
+  if (!ctx.caller?.session?.isRecent && !(isFirstFactor && deps.nowMs() - openedAt <= RECENT_AUTH_MS))
     throw needsConfirmation();
   const perform = (command: CredentialsCommand) =>
-    record(deps, credentialsDecider, credentialsStream(operator), command, actorOf(ctx, ''));
+    executeOrThrow(deps, credentialsDecider, credentialsStream(operator), command, actorFromContext(ctx, ''));
   return {
     deps,
     operator,
@@ -50,7 +51,7 @@ function beginFactorChange(ctx: AdminContext) {
     at: deps.nowMs(),
     perform,
     /** New recovery codes are shown only once. None are returned if the existing ones remain valid. */
-    async withCodes(command: (digests: readonly string[]) => CredentialsCommand) {
+    async withRecoveryCodes(command: (digests: readonly string[]) => CredentialsCommand) {
       const { codes, digests } = newRecoveryCodes();
       const events = await perform(command(digests));
       return { recoveryCodes: events.some(({ type }) => type === 'OperatorRecoveryCodesMade') ? codes : [] };
@@ -68,7 +69,7 @@ const changeWithRecoveryCodes = change({
 
 export const twoFactorProcedures = {
   factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    ({ ctx }) => factorsOf(ctx.signIn.deps.models.signIn, ownSession(ctx).operator),
+    ({ ctx }) => getFactors(ctx.signIn.deps.models.signIn, requireOwnSession(ctx).operator),
   ),
 
   /** Has no effect until `addApp` verifies a code. `host` is this gateway's label in the app. */
@@ -81,31 +82,31 @@ export const twoFactorProcedures = {
     .mutation(async ({ ctx, input }) => {
       const { deps, operator } = beginFactorChange(ctx);
       const secret = newTotpSecret();
-      const picture = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
-      return { secret, picture, ticket: await sealTicket(deps, 'app', { operator, secret }) };
+      const qrCode = await qrCodeImage(totpUri(secret, `Sealgate ${input.host}`, operator));
+      return { secret, picture: qrCode, ticket: await sealTicket(deps, 'app', { operator, secret }) };
     }),
 
   addApp: changeWithRecoveryCodes
     .input(z.strictObject({ ticket: ticketInput, code: z.string().max(40) }))
     .mutation(async ({ ctx, input }) => {
-      const { deps, operator, keeps, at, withCodes } = beginFactorChange(ctx);
-      const started = await openTicket(deps, 'app', input.ticket);
-      if (started?.operator !== operator) throw setupExpired();
-      const step = totpStepOf(started.secret, input.code, 0, at);
+      const { deps, operator, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
+      const pendingApp = await openTicket(deps, 'app', input.ticket);
+      if (pendingApp?.operator !== operator) throw setupExpired();
+      const step = findTotpStep(pendingApp.secret, input.code, 0, at);
       if (step === null) {
         throw new AdminRefusal('wrong-code', 'signIn.wrongCode');
       }
-      const secret = await sealSecret(deps, started.secret);
-      return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
+      const secret = await sealSecret(deps, pendingApp.secret);
+      return withRecoveryCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
     }),
 
   addPasskey: changeWithRecoveryCodes
     .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
-      const { challenge, told: response, name, page } = input; // legacy name
-      const { deps, keeps, at, withCodes } = beginFactorChange(ctx);
+      const { challenge, told: response, name, page } = input;
+      const { deps, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpired();
-      const created = newPasskey(response, challenge, relyingPartyOf(page), at);
+      const created = verifyRegistration(response, challenge, toRelyingParty(page), at);
       if (created === null || created.id === 'app' || created.id === 'all') {
         throw new AdminRefusal('malformed', 'signIn.foreignPasskey');
       }
@@ -115,12 +116,12 @@ export const twoFactorProcedures = {
         throw new AdminRefusal('already-known', 'signIn.passkeyKnown');
       }
       const passkey = { id: created.id, publicKey: created.publicKey, name, origin: page };
-      return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
+      return withRecoveryCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));
     }),
 
   renewRecoveryCodes: changeWithRecoveryCodes.mutation(({ ctx }) => {
-    const { at, withCodes } = beginFactorChange(ctx);
-    return withCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
+    const { at, withRecoveryCodes } = beginFactorChange(ctx);
+    return withRecoveryCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
   }),
 
   removeFactor: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })

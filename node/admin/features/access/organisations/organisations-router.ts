@@ -64,5 +64,5 @@ export const organisationsRouter = router({
     exposes: 'change-operators',
   })
     .input(z.strictObject({ domain: line(253), organisation: organisationName, reason }))
-    .mutation(forwardTo((services) => services.organisations.giveDomain)),
+    .mutation(forwardTo((services) => services.organisations.assignDomain)),
 });

@@ -10,10 +10,10 @@ import {
 } from '#domain/users/list-organisation.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION, organisationDecider, organisationStream } from '#domain/users/organisation.ts';
-import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { scopeOf } from './scope.ts';
+import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { createOrganisationScope } from './scope.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
 
 export interface OrganisationRow {
@@ -32,16 +32,16 @@ export interface OrganisationRow {
   readonly needsIsolation: boolean;
 }
 
-export function organisationsService(deps: ServiceDeps) {
-  const { organisations, people, policy, operators, listOrganisations } = deps.models;
+export function createOrganisationsService(deps: ServiceDeps) {
+  const { organisations, users, policy, operators, listOrganisations } = deps.models;
   const belongsElsewhere = (address: string, name: string): boolean =>
-    ![null, name].includes(people.organisationOf(address));
-  const rowOf = (name: string): OrganisationRow => {
-    const ownRules = policy.of(name).published !== null;
+    ![null, name].includes(users.findOrganisation(address));
+  const toOrganisationRow = (name: string): OrganisationRow => {
+    const ownRules = policy.get(name).published !== null;
     const sharedRuleSet = ownRules ? undefined : policy.published?.book;
     return {
       name,
-      domains: [...people.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
+      domains: [...users.domains()].filter((item) => item.organisation === name).map(({ domain }) => domain),
       ownRules,
       readElsewhere: sharedRuleSet
         ? copyRecipients(sharedRuleSet).filter((address) => belongsElsewhere(address, name))
@@ -68,46 +68,46 @@ export function organisationsService(deps: ServiceDeps) {
   return {
     /** The organisation named `first` is listed first. */
     async list(): Promise<readonly OrganisationRow[]> {
-      return organisations.names().map(rowOf);
+      return organisations.names().map(toOrganisationRow);
     },
     async add({ name }: { name: string }, by: Actor) {
       const command = { type: 'AddOrganisation', name } as const;
       await perform(deps, organisationDecider, organisationStream(name), command, by);
       // The shared rules may send copies to another company's archive or users.
-      if (policy.of(name).published === null) await publishDefaultRules(name, by);
+      if (policy.get(name).published === null) await publishDefaultRules(name, by);
     },
     /** Fails while the organisation has mail domains or operators. */
     async remove({ name }: { name: string }, by: Actor) {
-      const { domains, operators: members } = rowOf(knownOrganisation(deps.models, name));
+      const { domains, operators: members } = toOrganisationRow(requireKnownOrganisation(deps.models, name));
       const remaining = [...domains, ...members];
       if (remaining.length > 0)
         throw new AdminRefusal('not-allowed', 'organisations.notEmpty', { remaining });
       await perform(deps, organisationDecider, organisationStream(name), { type: 'RemoveOrganisation' }, by);
     },
-    /** So that its rules get a warning for a group that only other organisations' lists have. */
+    /** The names visible to its rules, so that a group known only to other organisations causes a warning. */
     directoryNames: async (name: string) =>
-      scopedDirectoryNames(deps.models, scopeOf(deps.models, name), false),
+      scopedDirectoryNames(deps.models, createOrganisationScope(deps.models, name), false),
     async isolate({ name }: { name: string }, by: Actor) {
-      if (knownOrganisation(deps.models, name) === FIRST_ORGANISATION)
+      if (requireKnownOrganisation(deps.models, name) === FIRST_ORGANISATION)
         throw new AdminRefusal('not-allowed', 'organisations.isolateOthers');
       await perform(deps, organisationDecider, organisationStream(name), { type: 'IsolateOrganisation' }, by);
     },
-    /** The list need not exist yet, which the response says. */
+    /** The list need not exist yet; the response reports whether it does. */
     async assignList(
       { list, organisation }: { list: string; organisation: string | null },
       by: Actor,
     ): Promise<{ readonly exists: boolean }> {
       if (organisation !== null && organisation !== ALL_ORGANISATIONS)
-        knownOrganisation(deps.models, organisation);
+        requireKnownOrganisation(deps.models, organisation);
       const command = { type: 'AssignList', list, organisation } as const;
       await perform(deps, listOrganisationDecider, listOrganisationStream(list), command, by);
       return { exists: Boolean(deps.models.directory.list(list)?.state.kind) };
     },
     /** Assigns a mail domain and its users to this organisation. */
-    async giveDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
-      const organisationName = knownOrganisation(deps.models, organisation);
+    async assignDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
+      const organisationName = requireKnownOrganisation(deps.models, organisation);
       const command = { type: 'ChooseOrganisation', organisation: organisationName } as const;
-      await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+      await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, by);
     },
   };
 }

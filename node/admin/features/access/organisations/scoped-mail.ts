@@ -6,26 +6,26 @@
 import { formatTimeKey, timeOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
   type ClusterTraces,
-  clusterTraces,
+  createClusterTraces,
   type MailPage,
   mergeUnreachable,
   type QueryGateways,
   type TraceView,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { termsOf } from '#node/admin/features/mail/messages/message-terms.ts';
-import { rejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
+import { extractSearchTerms } from '#node/admin/features/mail/messages/message-terms.ts';
+import { createRejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
 import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { MailParts, Sent } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { MailParts, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch, type TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
-import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { HasMailWith } from '#node/admin/features/policy/rules/restricted-facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { notFound, type Scope, scopeOf } from './scope.ts';
+import { createOrganisationScope, notFound, type Scope } from './scope.ts';
 
 const SEARCH_MS_MAX = 4_000;
 
 export function scopedTraces(queryGateways: QueryGateways, scope: Scope): ClusterTraces {
-  const traces = clusterTraces(queryGateways, scopedTraceView(scope));
+  const traces = createClusterTraces(queryGateways, scopedTraceView(scope));
   return { ...traces, search: (request) => searchVisible(traces, request) };
 }
 
@@ -34,7 +34,7 @@ export function scopedTraces(queryGateways: QueryGateways, scope: Scope): Cluste
  * page is full or nothing is left. If that takes too long, the cursor is cut down to a time.
  */
 async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promise<MailPage> {
-  const endMs = Date.now() + SEARCH_MS_MAX;
+  const deadlineMs = Date.now() + SEARCH_MS_MAX;
   const pages: MailPage[] = [];
   let { before, limit } = request;
   do {
@@ -42,7 +42,7 @@ async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promi
     pages.push(page);
     limit -= page.rows.length + (page.rejections?.length ?? 0);
     before = page.next;
-  } while (before !== null && limit > 0 && Date.now() < endMs);
+  } while (before !== null && limit > 0 && Date.now() < deadlineMs);
   if (before !== null && limit > 0)
     before = `${formatTimeKey(timeOfTimeKey(before) + (request.isOldestFirst ? 0 : 1))}!`;
   return {
@@ -53,28 +53,28 @@ async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promi
   };
 }
 
-export const correspondence =
+export const createCorrespondenceCheck =
   (models: ReadModels, queryGateways: QueryGateways): HasMailWith =>
   async (organisation, address) => {
-    const traces = scopedTraces(queryGateways, scopeOf(models, organisation));
+    const traces = scopedTraces(queryGateways, createOrganisationScope(models, organisation));
     const { rows } = await traces.search({ search: '', state: null, before: null, limit: 1, address });
     return rows.length > 0;
   };
 
 /** Matches are checked again against the visible part, so that a search cannot reveal other recipients. */
 const scopedTraceView = (scope: Scope): TraceView => ({
-  narrowed(request) {
+  narrowSearch(request) {
     const domains = scope.domains();
     return domains.length <= DOMAINS_MAX
       ? { ...request, within: { organisation: scope.organisation, domains } }
       : request;
   },
-  of: (parts) => visibleParts(parts, scope),
-  isFoundBy: (request, spoolId, parts) => matchesSearch(request, spoolId, termsOf(parts)),
-  ofRejection(request, rejection) {
+  visibleParts: (parts) => visibleParts(parts, scope),
+  matchesVisible: (request, spoolId, parts) => matchesSearch(request, spoolId, extractSearchTerms(parts)),
+  visibleRejection(request, rejection) {
     if (rejection.zone === 'inside' && rejection.sender && scope.has(rejection.sender)) return rejection;
     const visible = { ...rejection, recipients: rejection.recipients.filter(scope.has) };
-    return visible.recipients.length > 0 && rejectionFilter(request)(visible) ? visible : null;
+    return visible.recipients.length > 0 && createRejectionFilter(request)(visible) ? visible : null;
   },
 });
 
@@ -85,36 +85,36 @@ function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
   const sender = received?.sender ?? null;
   const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
   const isInScope = (address: string): boolean => isSenderInScope || scope.has(address);
-  const visible = decided?.recipients.filter(({ recipient, ruleBook }) =>
-    ruleBook ? ruleBook.organisation === scope.organisation : isInScope(recipient),
+  const visible = decided?.recipients.filter(({ recipient, ruleBook: ruleSet }) =>
+    ruleSet ? ruleSet.organisation === scope.organisation : isInScope(recipient),
   );
-  const all = received?.recipients ?? decided?.recipients.map(({ recipient }) => recipient) ?? [];
-  const addresses = new Set(visible?.map(({ recipient }) => recipient) ?? all.filter(isInScope));
+  const allRecipients = received?.recipients ?? decided?.recipients.map(({ recipient }) => recipient) ?? [];
+  const addresses = new Set(visible?.map(({ recipient }) => recipient) ?? allRecipients.filter(isInScope));
   if (addresses.size === 0) return null;
   const copies = visible?.flatMap((item) => item.copies) ?? [];
   const queueIds = new Set(copies.map(({ queueId }) => queueId));
   const destinations = new Set(copies.map(({ deliverTo }) => deliverTo));
   const noticeIds = new Set(visible?.flatMap((item) => item.notices ?? []).map(({ queueId }) => queueId));
   // One copy may serve the recipients of several organisations. A record without recipients applies to all of them.
-  const ownPartOf = (record: Sent): Sent[] => {
+  const visibleRecords = (record: SendRecord): SendRecord[] => {
     if (noticeIds.has(record.queueId)) return [record];
     const recipients = record.recipients.filter((address) => destinations.has(address));
     const applies = queueIds.has(record.queueId) && (recipients.length > 0 || record.recipients.length === 0);
     return applies ? [{ ...record, recipients }] : [];
   };
   // A bounce names every failed recipient, so it is shown only if all recipients are visible.
-  const areAllVisible = all.every((address) => addresses.has(address));
+  const areAllVisible = allRecipients.every((address) => addresses.has(address));
   return {
     received: received && {
       ...received,
       recipients: received.recipients.filter((address) => addresses.has(address)),
     },
     decided: decided && { ...decided, recipients: visible ?? [] },
-    sent: areAllVisible ? sent : sent.flatMap(ownPartOf),
+    sent: areAllVisible ? sent : sent.flatMap(visibleRecords),
     acts: acts?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
     mailbox: mailbox?.filter(({ recipient }) => addresses.has(recipient) || destinations.has(recipient)),
-    notices: notices?.filter((one) => scope.has(one.notice.sender)),
+    notices: notices?.filter((entry) => scope.has(entry.notice.sender)),
   };
 }
 
@@ -129,34 +129,37 @@ const NO_FILTERS = {
   limit: ROWS_MAX,
 };
 
-type ScopedQueue = Pick<QueueService, 'held' | 'heldEverywhere' | 'outline' | 'act' | 'actOnMany'>;
+type ScopedQueue = Pick<QueueService, 'held' | 'listQuarantinedEverywhere' | 'outline' | 'act' | 'actOnMany'>;
 
 /** Quarantine only: the delivery queue is reserved for gateway-wide operators. */
 export function scopedQueue(queue: QueueService, { organisation }: Scope): ScopedQueue {
-  const heldEverywhere: QueueService['heldEverywhere'] = async (query) => {
-    const found = await queue.heldEverywhere({ ...query, organisation });
-    return { ...found, rows: found.rows.filter((row) => row.organisation === organisation) };
+  const listQuarantinedEverywhere: QueueService['listQuarantinedEverywhere'] = async (query) => {
+    const page = await queue.listQuarantinedEverywhere({ ...query, organisation });
+    return { ...page, rows: page.rows.filter((row) => row.organisation === organisation) };
   };
   /** Resolves a possibly abbreviated ID among the organisation's messages and returns the full ID. */
   const resolveHoldId = async (input: string): Promise<string> => {
-    const { rows } = await heldEverywhere({ ...NO_FILTERS, search: input });
-    const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));
-    if (!item || another) throw notFound('quarantine.notFound');
+    const { rows } = await listQuarantinedEverywhere({ ...NO_FILTERS, search: input });
+    const [item, secondMatch] = rows.filter(({ holdId }) => holdId.startsWith(input));
+    if (!item || secondMatch) throw notFound('quarantine.notFound');
     return item.holdId;
   };
-  const held = (act: string): HeldAct => {
+  const toQuarantineAction = (act: string): QuarantineAction => {
     if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound('quarantine.notFound');
-    return act as HeldAct;
+    return act as QuarantineAction;
   };
   return {
-    heldEverywhere,
+    listQuarantinedEverywhere,
     held: async () => (await queue.held()).filter((row) => row.organisation === organisation),
     outline: async (input) => queue.outline(await resolveHoldId(input)),
     act: async (request, by) =>
-      queue.act({ ...request, act: held(request.act), id: await resolveHoldId(request.id) }, by),
+      queue.act(
+        { ...request, act: toQuarantineAction(request.act), id: await resolveHoldId(request.id) },
+        by,
+      ),
     async actOnMany(request, by) {
       const ids = await Promise.all(request.ids.map(resolveHoldId));
-      return queue.actOnMany({ ...request, act: held(request.act), ids }, by);
+      return queue.actOnMany({ ...request, act: toQuarantineAction(request.act), ids }, by);
     },
   };
 }

@@ -6,35 +6,33 @@ import { visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Scope } from './scope.ts';
 
-/** The rule editor asks after every edit. The key is replaced whenever a list changes. */
+/** The rule editor requests the names after every edit. The key is replaced whenever a list changes. */
 const cache = new WeakMap<DirectoryNames, Map<string, DirectoryNames>>();
 
 /** `isStrict`: for the organisation's own operators, who see nothing of the others even if their rules do. */
 export function scopedDirectoryNames(models: ReadModels, scope: Scope, isStrict: boolean): DirectoryNames {
-  const { directory, organisations, listOrganisations, people } = models;
-  const known = cache.get(directory.names()) ?? new Map<string, DirectoryNames>();
-  cache.set(directory.names(), known);
+  const { directory, organisations, listOrganisations, users } = models;
+  const namesByKey = cache.get(directory.names()) ?? new Map<string, DirectoryNames>();
+  cache.set(directory.names(), namesByKey);
   const versions = [organisations.version, listOrganisations.version];
-  const key = JSON.stringify([
-    scope.organisation,
-    isStrict,
-    versions,
-    scope.domains(),
-    people.domainOwners(),
-  ]);
-  return memoised(known, key, () => collectNames(models, scope, isStrict));
+  const key = JSON.stringify([scope.organisation, isStrict, versions, scope.domains(), users.domainOwners()]);
+  return memoised(namesByKey, key, () => collectNames(models, scope, isStrict));
 }
 
 function collectNames(models: ReadModels, scope: Scope, isStrict: boolean): DirectoryNames {
-  const { directory, people } = models;
+  const { directory, users } = models;
   const groups = new Set<string>();
   const attributes = new Map<string, Set<string>>();
   for (const { entries } of directory.lists()) {
     for (const { name, also: aliases } of entries.values()) {
-      const own = [name, ...aliases].find(scope.has);
+      const scopedAddress = [name, ...aliases].find(scope.has);
       // A group is listed through its members, since its name does not say whose it is.
-      if (own === undefined && (!isAddress(name) || people.organisationOf(name) !== null)) continue;
-      const facts = directory.about([name], visibleLists(models, scope.organisation, own ?? name, isStrict));
+      if (scopedAddress === undefined && (!isAddress(name) || users.findOrganisation(name) !== null))
+        continue;
+      const facts = directory.getUserFacts(
+        [name],
+        visibleLists(models, scope.organisation, scopedAddress ?? name, isStrict),
+      );
       for (const group of facts.groups) groups.add(group);
       for (const [attribute, values] of Object.entries(facts.attributes))
         for (const value of values) memoised(attributes, attribute, () => new Set<string>()).add(value);

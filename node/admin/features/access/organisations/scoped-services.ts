@@ -4,7 +4,7 @@
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
@@ -14,7 +14,7 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { notFound, type Scope, scopeOf } from './scope.ts';
+import { createOrganisationScope, notFound, type Scope } from './scope.ts';
 import { scopedQueue, scopedTraces } from './scoped-mail.ts';
 import { scopedDirectoryNames } from './scoped-names.ts';
 import { scopedDelegates, scopedImport, scopedPdf, scopedUsers, unpaged } from './scoped-users.ts';
@@ -30,7 +30,7 @@ export function scopedServices(
   queryGateways: QueryGateways,
 ): (organisation: string) => ServiceView {
   return (organisation) => {
-    const scope = scopeOf(models, organisation, past?.today);
+    const scope = createOrganisationScope(models, organisation, past?.today);
     const overrides: { [Topic in keyof AdminServices]?: Partial<AdminServices[Topic]> | null } = {
       // Used only by the session procedure that changes the caller's own password.
       operators: { setPassword: services.operators.setPassword },
@@ -49,7 +49,7 @@ export function scopedServices(
       queue: scopedQueue(services.queue, scope),
       logSettings: { get: services.logSettings.get },
       preview: {
-        target: (request) => services.preview.target({ ...request, organisation }),
+        resolveTarget: (request) => services.preview.resolveTarget({ ...request, organisation }),
         show: (request, by) => services.preview.show({ ...request, organisation }, by),
       },
       directory: {
@@ -60,18 +60,18 @@ export function scopedServices(
       deputies: scopedDelegates(services.deputies, scope),
       certificates: scopedCertificates(services.certificates, scope),
       policy: scopedPolicy(services.policy, scope),
-      reports: { monthly: async (request) => services.reports.monthly(pinnedTo(scope, request)) },
+      reports: { monthly: async (request) => services.reports.monthly(pinToOrganisation(scope, request)) },
       decisions: {
-        hits: async (request) => services.decisions.hits(pinnedTo(scope, request)),
-        compare: async (request) => services.decisions.compare(pinnedTo(scope, request)),
+        hits: async (request) => services.decisions.hits(pinToOrganisation(scope, request)),
+        compare: async (request) => services.decisions.compare(pinToOrganisation(scope, request)),
       },
       pdf: scopedPdf(services.pdf, scope),
-      audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
+      audit: createAuditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
       // A job belongs to the operator who began it.
       ediscovery: {
         ...services.ediscovery,
         async begin(request, by) {
-          if (!request.custodians.every(scope.hasTyped)) throw notFound('users.notFound');
+          if (!request.custodians.every(scope.hasRawAddress)) throw notFound('users.notFound');
           return services.ediscovery.begin(request, by);
         },
       },
@@ -89,12 +89,12 @@ function concernsOrganisation(
   scope: Scope,
   models: ReadModels,
 ): boolean {
-  const [kind = '', id = '', ...more] = stream.split('/');
+  const [kind = '', id = '', ...rest] = stream.split('/');
   switch (kind) {
     case 'organisation':
       return id === scope.organisation;
     case 'policy':
-      return id === 'rule-book' && more[0] === scope.organisation;
+      return id === 'rule-book' && rest[0] === scope.organisation;
     case 'person':
     case 'deputy':
     case 'pdf-pair':
@@ -129,14 +129,14 @@ function concernsOrganisation(
 }
 
 /** Pins a request to the organisation. */
-function pinnedTo<R extends RuleSetOwner>({ organisation }: Scope, request: R) {
+function pinToOrganisation<R extends RuleSetOwner>({ organisation }: Scope, request: R) {
   if (request.organisation !== undefined && request.organisation !== organisation)
     throw notFound('organisations.notFound');
   return { ...request, organisation };
 }
 
 function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
-  const scoped = <R extends RuleSetOwner>(request: R) => pinnedTo(scope, request);
+  const scoped = <R extends RuleSetOwner>(request: R) => pinToOrganisation(scope, request);
   return {
     state: async (request = {}) => policy.state(scoped(request)),
     saveDraft: async (request, by) => policy.saveDraft(scoped(request), by),
@@ -166,8 +166,8 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
   const isInScope = ({ kind, addresses }: CertificateRow): boolean =>
     kind === 'own' && addresses.length > 0 && addresses.every(scope.has);
   const get: CertificatesService['get'] = async (id) => {
-    const found = await certificates.get(id);
-    return found && isInScope(found) ? found : null;
+    const certificate = await certificates.get(id);
+    return certificate && isInScope(certificate) ? certificate : null;
   };
   const requireInScope = async (id: string): Promise<void> => {
     if ((await get(id)) === null) throw notFound('certificates.notFound');
@@ -192,7 +192,7 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
       await certificates.renewKey(request, by);
     },
     async createKeys(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
+      if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
       return certificates.createKeys(request, by);
     },
   };

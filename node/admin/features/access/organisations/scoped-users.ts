@@ -16,7 +16,7 @@ import { notFound, type Scope } from './scope.ts';
 
 export function scopedDelegates(delegates: DelegatesService, scope: Scope): DelegatesService {
   const requireInScope = (...addresses: string[]): void => {
-    if (!addresses.every(scope.hasTyped)) throw notFound('users.notFound');
+    if (!addresses.every(scope.hasRawAddress)) throw notFound('users.notFound');
   };
   return {
     list: async () => (await delegates.list()).filter(({ address }) => scope.has(address)),
@@ -61,7 +61,7 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
     if (!scope.hasDomain(name)) throw notFound('domains.notFound');
   };
   const requireEnrollable = (address: string): void => {
-    if (!scope.hasTyped(address))
+    if (!scope.hasRawAddress(address))
       throw new AdminRefusal('not-allowed', 'organisations.addressOutside', { address });
   };
   return {
@@ -72,19 +72,19 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
     },
     search: (request) => users.search({ ...request, isInScope: (address) => scope.has(address) }),
     async get(request) {
-      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
+      if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
       return users.get(request);
     },
     async locate(request) {
-      const found = await users.locate(request);
-      return found && { ...found, isOurs: scope.has(`x@${found.domain}`) };
+      const location = await users.locate(request);
+      return location && { ...location, isOurs: scope.has(`x@${location.domain}`) };
     },
     async enroll(request, by) {
       requireEnrollable(request.address);
       await users.enroll(request, by);
     },
     async withdraw(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
+      if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
       await users.withdraw(request, by);
     },
     domains: async () => (await users.domains()).filter((row) => scope.has(`x@${row.domain}`)),
@@ -110,7 +110,8 @@ type ScopedPdf = Pick<
 
 /** A password shared by all senders belongs to no organisation, so only gateway-wide operators see it. */
 export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
-  const isInScope = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
+  const isInScope = ({ sender }: PairAddresses): boolean =>
+    !isAnySender(sender) && scope.hasRawAddress(sender);
   const requireInScope = (pair: PairAddresses): void => {
     if (!isInScope(pair)) throw notFound('pdf.noPairPassword');
   };
@@ -139,7 +140,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
     templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),
     async setTemplate(request, by) {
       requireDomainInScope(request.domain);
-      // Links carry secrets for accounts that organisations may share, so they must not lead to a host of one's choice.
+      // Links carry secrets for accounts that organisations may share, so they must not lead to an arbitrary host.
       const saved = (await pdf.templates()).find(
         ({ domain }) => domain === canonicalDomain(request.domain),
       )?.template;

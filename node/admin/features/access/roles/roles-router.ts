@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { scopesFor } from '#node/admin/server/rest/token-scope.ts';
+import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
 
 const name = nameInput('punctuation');
 const permissions = z
@@ -23,10 +23,10 @@ export const rolesRouter = router({
   /** After an upgrade: whose permissions change because user operators, not CA operators, manage users' keys. */
   review: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
     ({ ctx }) => {
-      const concerned = ctx.access.procedures
+      const affectedScopes = ctx.access.procedures
         .filter(({ access }) => access === 'certificates' || access === 'trust')
-        .flatMap((procedure) => scopesFor(procedure));
-      return ctx.services.roles.review((scope) => scope.some((entry) => concerned.includes(entry)));
+        .flatMap((procedure) => scopesAllowing(procedure));
+      return ctx.services.roles.review((scope) => scope.some((entry) => affectedScopes.includes(entry)));
     },
   ),
 

@@ -1,27 +1,35 @@
 /** Reads custom roles from the read models and changes them through their decider. */
 
 import { customRoleDecider, customRoleStream, isRole } from '#domain/admin/operators/role.ts';
-import { permissionsKept, ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
+import {
+  legacyPermissions,
+  ROLE_SPLIT_STREAM,
+  roleSplitDecider,
+} from '#domain/admin/operators/role-split.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface OwnRoleRow {
+export interface CustomRoleRow {
   readonly name: string;
   readonly permissions: readonly string[];
   /** Operators who have this role. */
   readonly operators: readonly string[];
 }
 
-export function rolesService(deps: ServiceDeps) {
-  const { operators, ownRoles } = deps.models;
-  const holders = (name: string): string[] =>
+export function createRolesService(deps: ServiceDeps) {
+  const { operators, customRoles } = deps.models;
+  const listHolders = (name: string): string[] =>
     [...operators.all()].filter((item) => item.ownRoles?.includes(name)).map(({ operatorId }) => operatorId);
   return {
-    list: async (): Promise<readonly OwnRoleRow[]> =>
-      [...ownRoles.all].map(([name, permissions]) => ({ name, permissions, operators: holders(name) })),
-    review: async (reachesKeys: (scope: readonly string[]) => boolean) =>
-      roleReview(deps.models, deps.nowMs(), reachesKeys),
+    list: async (): Promise<readonly CustomRoleRow[]> =>
+      [...customRoles.all].map(([name, permissions]) => ({
+        name,
+        permissions,
+        operators: listHolders(name),
+      })),
+    review: async (coversKeyProcedures: (scope: readonly string[]) => boolean) =>
+      buildRoleReview(deps.models, deps.nowMs(), coversKeyProcedures),
     /** Ends the permissions that were kept from before the upgrade. */
     async confirmSplit(_: object, by: Actor) {
       await perform(deps, roleSplitDecider, ROLE_SPLIT_STREAM, { type: 'ConfirmRoleSplit' }, by);
@@ -33,7 +41,7 @@ export function rolesService(deps: ServiceDeps) {
     },
     async remove({ name }: { name: string }, by: Actor) {
       await awaitReadModels(deps); // Include assignments just made on another gateway.
-      const command = { type: 'RemoveRole', holders: holders(name).length } as const;
+      const command = { type: 'RemoveRole', holders: listHolders(name).length } as const;
       await perform(deps, customRoleDecider, customRoleStream(name), command, by);
     },
   };
@@ -57,25 +65,25 @@ export interface RoleReview {
 
 /**
  * Lists what an administrator should review before confirming the role split after an upgrade
- * (domain/admin/operators/role-split.ts). `reachesKeys` tells whether a token's scope covers any procedure that the
+ * (domain/admin/operators/role-split.ts). `coversKeyProcedures` tells whether a token's scope covers any procedure that the
  * split concerns.
  */
-function roleReview(
-  { roleSplit, operators, ownRoles, apiTokens, signIn }: ReadModels,
+function buildRoleReview(
+  { roleSplit, operators, customRoles, apiTokens, signIn }: ReadModels,
   nowMs: number,
-  reachesKeys: (scope: readonly string[]) => boolean,
+  coversKeyProcedures: (scope: readonly string[]) => boolean,
 ): RoleReview {
   if (roleSplit.isConfirmed) return { isConfirmed: true, rows: [] };
-  const rowsOf = (kind: RoleReviewRow['kind'], name: string, names: readonly string[]): RoleReviewRow[] => {
+  const toRows = (kind: RoleReviewRow['kind'], name: string, names: readonly string[]): RoleReviewRow[] => {
     const roles = names.filter(isRole);
-    const permissions = ownRoles.permissionsOf(names);
+    const permissions = customRoles.listPermissions(names);
     const hadKeys =
       roles.includes('administrator') ||
       roles.includes('ca-operator') ||
       permissions.includes('change-certificates');
     const gained = roles.includes('user-operator') && !hadKeys ? ['change-certificates'] : [];
     return [
-      ...permissionsKept(roles, permissions).map((permission) => ({ permission, change: 'kept' as const })),
+      ...legacyPermissions(roles, permissions).map((permission) => ({ permission, change: 'kept' as const })),
       ...gained.map((permission) => ({ permission, change: 'gained' as const })),
     ].map((row) => ({ kind, name, ...row }));
   };
@@ -87,18 +95,18 @@ function roleReview(
   );
   const tokens = [...apiTokens.all()].filter(
     ({ status, makerDisabled, facts }) =>
-      status !== 'revoked' && !makerDisabled && nowMs < facts.until && reachesKeys(facts.scope),
+      status !== 'revoked' && !makerDisabled && nowMs < facts.until && coversKeyProcedures(facts.scope),
   );
   const { provider } = signIn.settings;
   const mappings = Map.groupBy(provider?.rolesClaim ? provider.roles : [], ({ value }) => value);
   const rows = [
     ...[...rolesByActor].flatMap(([actor, names]) =>
-      rowsOf('operator', actor.replace('operator/', ''), names),
+      toRows('operator', actor.replace('operator/', ''), names),
     ),
-    ...tokens.flatMap(({ facts }) => rowsOf('token', facts.tokenId, rolesByActor.get(facts.maker) ?? [])),
-    ...[...ownRoles.all.keys()].flatMap((name) => rowsOf('role', name, [name])),
+    ...tokens.flatMap(({ facts }) => toRows('token', facts.tokenId, rolesByActor.get(facts.maker) ?? [])),
+    ...[...customRoles.all.keys()].flatMap((name) => toRows('role', name, [name])),
     ...[...mappings].flatMap(([value, items]) =>
-      rowsOf(
+      toRows(
         'mapping',
         value,
         items.map(({ role }) => role),

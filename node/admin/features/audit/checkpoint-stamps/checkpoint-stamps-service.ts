@@ -16,7 +16,7 @@ export interface CheckpointStampsState {
   readonly hasUnstamped: boolean;
 }
 
-export function checkpointStampsService(deps: ServiceDeps) {
+export function createCheckpointStampsService(deps: ServiceDeps) {
   const { checkpointStamps, timeStamps } = deps.models;
   return {
     async state(): Promise<CheckpointStampsState> {
@@ -29,7 +29,7 @@ export function checkpointStampsService(deps: ServiceDeps) {
       };
     },
     /** Fails if no time stamp server is configured. */
-    async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
+    async configure({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'audit.noTimeStampServer');
       await recordSetting(deps, stampIntervalSetting, everyMinutes, by);

@@ -20,7 +20,7 @@ const RETRY_MS = MINUTE_MS; // Delay after a failure.
 
 type StampingDeps = ServiceDeps & Omit<TimeStampPorts, 'keys'>;
 
-export function checkpointStampJob(
+export function createCheckpointStampJob(
   deps: StampingDeps,
   isLeader: () => Promise<boolean>,
 ): () => Promise<void> {
@@ -58,14 +58,14 @@ async function stampHead(deps: StampingDeps): Promise<StampCommand> {
   const failures: string[] = [];
   for (const server of deps.models.timeStamps.servers) {
     const result = await requestTimeStamp(deps, server, Buffer.from(stampedText(clusterId, head))).catch(
-      (error: Error) => ({ kind: 'failed', why: error.message }) as const,
+      (error: Error) => ({ kind: 'failed', reason: error.message }) as const,
     );
     if (result.kind === 'stamped') {
       const stamp = { ...head, token: toBase64Url(result.token), authority: result.authority };
       return { type: 'RecordCheckpointStamp', ...stamp, at: deps.nowMs() };
     }
-    failures.push(`${new URL(server.url).host}: ${result.why}`);
+    failures.push(`${new URL(server.url).host}: ${result.reason}`);
   }
-  const why = failures.join('; ') || 'there is no time stamp server';
-  return { type: 'RecordCheckpointStampFailure', why, at: deps.nowMs() };
+  const reason = failures.join('; ') || 'there is no time stamp server';
+  return { type: 'RecordCheckpointStampFailure', why: reason, at: deps.nowMs() };
 }

@@ -10,24 +10,24 @@ import type { FastifyInstance } from 'fastify';
 import { type ExportSource, exportChunks } from '#node/admin/audit/export-log.ts';
 
 const PATH = '/log-export/';
-const TICKET_MS = 60_000; // The UI fetches it immediately.
+const TICKET_TTL_MS = 60_000; // The UI fetches it immediately.
 const TICKET_BYTES = 32;
 
-export type LogExportService = ReturnType<typeof logExportService>;
+export type LogExportService = ReturnType<typeof createLogExportService>;
 
-export function logExportService(ledger: ExportSource, nowMs: () => number) {
+export function createLogExportService(ledger: ExportSource, nowMs: () => number) {
   /** Expiry time by ticket. */
   const tickets = new Map<string, number>();
   return {
     /** Returns a download path on this gateway that is valid once, for one minute. */
     async begin(): Promise<{ readonly path: string }> {
-      for (const [old, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(old);
+      for (const [issuedTicket, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(issuedTicket);
       const ticket = randomBytes(TICKET_BYTES).toString('base64url');
-      tickets.set(ticket, nowMs() + TICKET_MS);
+      tickets.set(ticket, nowMs() + TICKET_TTL_MS);
       return { path: PATH + ticket };
     },
     /** Returns the file in chunks, or null if the ticket is unknown, used or expired. */
-    take(ticket: string): AsyncIterable<string> | null {
+    redeem(ticket: string): AsyncIterable<string> | null {
       const untilMs = tickets.get(ticket) ?? 0;
       tickets.delete(ticket);
       return untilMs < nowMs() ? null : exportChunks(ledger);
@@ -37,7 +37,7 @@ export function logExportService(ledger: ExportSource, nowMs: () => number) {
 
 export function serveLogDownload(app: FastifyInstance, service: LogExportService): void {
   app.get<{ Params: { ticket: string } }>(`${PATH}:ticket`, { exposeHeadRoute: false }, (request, reply) => {
-    const chunks = service.take(request.params.ticket);
+    const chunks = service.redeem(request.params.ticket);
     reply.header('cache-control', 'no-store');
     if (!chunks)
       return reply

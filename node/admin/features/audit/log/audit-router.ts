@@ -14,9 +14,9 @@ export const auditRouter = router({
   moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
     .input(z.strictObject({ at: pointInTime }))
     .query(async ({ ctx, input }) => {
-      const found = await ctx.services.past.moment(input.at);
-      const answers = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
-      return found.state === 'ready' ? { ...found, answers } : found;
+      const view = await ctx.services.past.moment(input.at);
+      const supportedProcedures = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
+      return view.state === 'ready' ? { ...view, answers: supportedProcedures } : view;
     }),
 
   difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing', costly: true })
@@ -45,7 +45,7 @@ export const auditRouter = router({
         search: z.string().trim().max(200).default(''),
         orKinds: z.array(kind).max(200).default([]),
         kind: kind.default(''),
-        /** `changes` are those made by people or API tokens. Omit it for all events. */
+        /** `changes` are those made by operators or API tokens. Omit it for all events. */
         category: z.enum(EVENT_CATEGORIES).optional(),
         actor: z.string().trim().max(200).default(''),
         fromMs: optionalTimeMs,

@@ -8,13 +8,13 @@
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { disclosureStream } from '#domain/admin/audit/disclosure.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { categoryOf, type EventCategory } from '#node/admin/audit/event-category.ts';
+import { categorizeEvent, type EventCategory } from '#node/admin/audit/event-category.ts';
 import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { AuditRow, Entity, HistoryRow } from './audit-types.ts';
-import { historyOf } from './entity-history.ts';
+import { loadEntityHistory } from './entity-history.ts';
 
 const CHUNK_EVENTS = 500n;
 const SCAN_EVENTS_MAX = 10_000n; // About 100 ms of reading.
@@ -26,22 +26,22 @@ const PAYLOAD_CHARS_MAX = 100_000;
  * Long strings in a payload are binary data and are shown as prefix and length. Values that allow offline password
  * guessing (hashes and password-locked keys) are hidden.
  */
-function shortened(key: string, value: unknown): unknown {
+function abbreviateValue(key: string, value: unknown): unknown {
   if (['passwordHash', 'lock', 'digests', 'refreshToken'].includes(key)) return '…';
   if (typeof value !== 'string' || value.length <= VALUE_CHARS_MAX) return value;
   return `${value.slice(0, VALUE_CHARS_MAX / 2)}… (${value.length} characters)`;
 }
 
-function payloadText(payload: Uint8Array): string {
+function formatPayload(payload: Uint8Array): string {
   const text = Buffer.from(payload).toString('utf8');
   try {
-    return JSON.stringify(JSON.parse(text, shortened), null, 2).slice(0, PAYLOAD_CHARS_MAX);
+    return JSON.stringify(JSON.parse(text, abbreviateValue), null, 2).slice(0, PAYLOAD_CHARS_MAX);
   } catch {
-    return String(shortened('', text)); // Possibly written by a newer version; show it anyway.
+    return String(abbreviateValue('', text)); // Possibly written by a newer version; show it anyway.
   }
 }
 
-function rowOf(event: StoredEvent, name: string): AuditRow {
+function toAuditRow(event: StoredEvent, name: string): AuditRow {
   return {
     position: String(event.position),
     stream: event.stream,
@@ -54,36 +54,41 @@ function rowOf(event: StoredEvent, name: string): AuditRow {
     node: event.node,
     hash: Buffer.from(event.hash).toString('hex'),
     redactedBy: event.redacted?.toString() ?? null,
-    payload: payloadText(event.payload),
+    payload: formatPayload(event.payload),
   };
 }
 
-const TRACE_SEARCHES = disclosureStream('mails.');
+const TRACE_SEARCH_STREAM_PREFIX = disclosureStream('mails.');
 
 /** The name of a search is its filters, so that searching the audit log for an address finds who looked it up. */
-const filtersOf = (payload: Uint8Array): string => (parseCanonicalJson(payload) as { about: string }).about;
+const readSearchFilters = (payload: Uint8Array): string =>
+  (parseCanonicalJson(payload) as { about: string }).about;
 
 /** IDs of a request's first events, so that the `requestId` from a log line can be searched for. */
-function eventIdsOf(search: string): Set<string> {
+function eventIdsForRequest(search: string): Set<string> {
   const length = /^[0-9a-f-]{36}$/.test(search) ? REQUEST_EVENTS_MAX : 0;
   return new Set(Array.from({ length }, (_, index) => eventId(search, index)));
 }
 
-export function auditService(
+export function createAuditService(
   ledger: Pick<LedgerPort, 'head' | 'read' | 'readStream'>,
   models: ReadModels,
   /** Selects the events that the reader may see. */
   isVisible: (event: StoredEvent) => boolean = () => true,
 ) {
-  const nameOf = ({ stream, payload }: StoredEvent): string =>
-    stream.startsWith(TRACE_SEARCHES) ? filtersOf(payload) : streamDisplayName(models, stream);
+  const displayName = ({ stream, payload }: StoredEvent): string =>
+    stream.startsWith(TRACE_SEARCH_STREAM_PREFIX)
+      ? readSearchFilters(payload)
+      : streamDisplayName(models, stream);
   return {
     /** Oldest first. */
     async history(entity: Entity): Promise<readonly HistoryRow[]> {
-      const visible = (await historyOf(ledger, models, entity)).filter(({ event }) => isVisible(event));
+      const visible = (await loadEntityHistory(ledger, models, entity)).filter(({ event }) =>
+        isVisible(event),
+      );
       // Omit the payload for a rule change: the whole rule set says little about one rule.
       return visible.map(({ event, rule }) => ({
-        ...rowOf(rule ? { ...event, payload: new Uint8Array() } : event, nameOf(event)),
+        ...toAuditRow(rule ? { ...event, payload: new Uint8Array() } : event, displayName(event)),
         rule,
       }));
     },
@@ -105,19 +110,21 @@ export function auditService(
     }): Promise<{ rows: readonly AuditRow[]; next: string | null }> {
       const search = request.search.toLowerCase();
       const actor = request.actor.toLowerCase();
-      const requestEventIds = eventIdsOf(search);
-      const matches = (e: StoredEvent): boolean =>
-        isVisible(e) &&
-        (request.fromMs === null || e.atMs >= request.fromMs) &&
-        (request.toMs === null || e.atMs <= request.toMs) &&
-        e.actor.toLowerCase().includes(actor) &&
-        (!request.kind || e.kind === request.kind) &&
-        (!request.category || categoryOf(e) === request.category) &&
+      const requestEventIds = eventIdsForRequest(search);
+      const matches = (event: StoredEvent): boolean =>
+        isVisible(event) &&
+        (request.fromMs === null || event.atMs >= request.fromMs) &&
+        (request.toMs === null || event.atMs <= request.toMs) &&
+        event.actor.toLowerCase().includes(actor) &&
+        (!request.kind || event.kind === request.kind) &&
+        (!request.category || categorizeEvent(event) === request.category) &&
         (search === '' ||
-          request.orKinds?.includes(e.kind) ||
-          `#${e.position}` === search ||
-          requestEventIds.has(e.id) ||
-          `${e.stream} ${nameOf(e)} ${e.kind} ${e.actor} ${e.reason}`.toLowerCase().includes(search));
+          request.orKinds?.includes(event.kind) ||
+          `#${event.position}` === search ||
+          requestEventIds.has(event.id) ||
+          `${event.stream} ${displayName(event)} ${event.kind} ${event.actor} ${event.reason}`
+            .toLowerCase()
+            .includes(search));
       const head = await ledger.head();
       let before = request.before === null ? head.position + 1n : BigInt(request.before);
       if (before > head.position + 1n) before = head.position + 1n;
@@ -128,7 +135,7 @@ export function auditService(
         const chunk = await ledger.read(from, Number(before - from));
         for (const event of [...chunk].reverse()) {
           before = event.position;
-          if (matches(event)) rows.push(rowOf(event, nameOf(event)));
+          if (matches(event)) rows.push(toAuditRow(event, displayName(event)));
           if (rows.length >= request.limit) break;
         }
         if (chunk.length === 0) before = from;

@@ -22,12 +22,15 @@ import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerStream } from '#domain/pki/partners/partner.ts';
 import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
-import { deputyStream } from '#domain/users/deputy.ts';
+import { delegationStream } from '#domain/users/deputy.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainStream } from '#domain/users/mail-domain.ts';
-import { personStream } from '#domain/users/person.ts';
-import { findCertificate, fingerprintIn } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { userStream } from '#domain/users/person.ts';
+import {
+  findCertificate,
+  fingerprintFromId,
+} from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { parseAddressInput, parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Entity, RuleChange } from './audit-types.ts';
@@ -38,30 +41,31 @@ interface HistoryEntry {
 }
 
 /** Oldest first; empty for an unknown entity. */
-export async function historyOf(
+export async function loadEntityHistory(
   ledger: Pick<LedgerPort, 'readStream'>,
   models: ReadModels,
   entity: Entity,
 ): Promise<HistoryEntry[]> {
   const events: StoredEvent[] = [];
-  for (const stream of new Set(streamsOf(models, entity))) events.push(...(await ledger.readStream(stream)));
+  for (const stream of new Set(entityStreams(models, entity)))
+    events.push(...(await ledger.readStream(stream)));
   events.sort((a, b) => Number(a.position - b.position));
   return entity.of === 'rule'
     ? ruleChanges(events, entity.id)
     : events.map((event) => ({ event, rule: null }));
 }
 
-function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string[] {
+function entityStreams(models: ReadModels, { of, id, organisation }: Entity): string[] {
   switch (of) {
     case 'certificate':
     case 'key':
       return keyStreams(models, id);
     case 'person':
-      return addressStreams(models, addressOf(id));
+      return addressStreams(models, parseAddressInput(id));
     case 'domain': {
-      const domain = domainOf(id);
+      const domain = parseDomainInput(id);
       return [
-        ...DOMAIN_STREAMS.map((streamOf) => streamOf(domain)),
+        ...DOMAIN_STREAMS.map((toStreamName) => toStreamName(domain)),
         ...addressStreams(models, domainKeysAddress(domain)),
       ];
     }
@@ -87,12 +91,14 @@ function addressStreams(models: ReadModels, address: string): string[] {
   const key = addressKey(address);
   const pairs = [...models.pdf.pairs()].filter(({ recipient }) => recipient === key);
   return [
-    ...[personStream, deputyStream, partnerStream, keyAssignmentStream].map((streamOf) => streamOf(address)),
-    ...models.ownKeys.ofAddress(address).flatMap(({ facts }) => privateKeyStreams(facts.keyId)),
-    ...models.certificates.ofAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
-    ...models.partnerKeys.ofAddress(address).map(({ fingerprint }) => partnerKeyStream(fingerprint)),
+    ...[userStream, delegationStream, partnerStream, keyAssignmentStream].map((toStreamName) =>
+      toStreamName(address),
+    ),
+    ...models.ownKeys.listByAddress(address).flatMap(({ facts }) => privateKeyStreams(facts.keyId)),
+    ...models.certificates.listByAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
+    ...models.partnerKeys.listByAddress(address).map(({ fingerprint }) => partnerKeyStream(fingerprint)),
     ...pairs.flatMap(({ sender }) => [pdfPairStream(sender, address), pdfAccessStream(sender, address)]),
-    ...models.webmail.accountsOf(address).map(({ suffix }) => webmailAccountStream(address, suffix)),
+    ...models.webmail.listAccounts(address).map(({ suffix }) => webmailAccountStream(address, suffix)),
   ];
 }
 
@@ -100,11 +106,11 @@ const privateKeyStreams = (keyId: string): string[] => [keyStream(keyId), export
 
 /** `id` is `smime/<SHA-256>`, `openpgp/<fingerprint>` or a private key ID. A certificate and its key share one history. */
 function keyStreams(models: ReadModels, id: string): string[] {
-  const fingerprint = fingerprintIn(id);
+  const fingerprint = fingerprintFromId(id);
   const ownKey = models.ownKeys.get(fingerprint)?.facts;
   if (ownKey) {
     const userCertificates =
-      ownKey.owner.kind === 'person' ? models.certificates.ofAddress(ownKey.owner.address) : [];
+      ownKey.owner.kind === 'person' ? models.certificates.listByAddress(ownKey.owner.address) : [];
     const keyCertificates = userCertificates.filter(({ facts }) => facts.keyId === ownKey.keyId);
     return [
       ...privateKeyStreams(ownKey.keyId),
@@ -113,7 +119,7 @@ function keyStreams(models: ReadModels, id: string): string[] {
   }
   const keyIds = [
     findCertificate(models, fingerprint)?.facts.keyId ?? [],
-    models.ownKeys.allOfFingerprint(fingerprint).map(({ facts }) => facts.keyId),
+    models.ownKeys.listByFingerprint(fingerprint).map(({ facts }) => facts.keyId),
   ].flat();
   return [
     certificateStream(fingerprint),
@@ -126,7 +132,7 @@ function keyStreams(models: ReadModels, id: string): string[] {
 /** The publications that added, changed, moved or removed the named rule. */
 function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry[] {
   const changes: HistoryEntry[] = [];
-  let last = { text: '', place: 0 };
+  let previous = { text: '', place: 0 };
   for (const event of events) {
     if (event.kind !== 'RuleBookPublished') continue;
     const published = decodeEvent<RuleSetEvent>(ruleSetDecider, event);
@@ -134,11 +140,17 @@ function ruleChanges(events: readonly StoredEvent[], name: string): HistoryEntry
     const rulePosition = rules.findIndex((rule) => rule.name === name) + 1;
     const text =
       rulePosition === 0 ? '' : stringify(rules[rulePosition - 1], { aliasDuplicateObjects: false });
-    if (text === last.text && rulePosition === last.place) continue;
+    if (text === previous.text && rulePosition === previous.place) continue;
     const kind =
-      last.place === 0 ? 'added' : rulePosition === 0 ? 'removed' : text === last.text ? 'moved' : 'changed';
-    changes.push({ event, rule: { kind, place: rulePosition, before: last.text, after: text } });
-    last = { text, place: rulePosition };
+      previous.place === 0
+        ? 'added'
+        : rulePosition === 0
+          ? 'removed'
+          : text === previous.text
+            ? 'moved'
+            : 'changed';
+    changes.push({ event, rule: { kind, place: rulePosition, before: previous.text, after: text } });
+    previous = { text, place: rulePosition };
   }
   return changes;
 }

@@ -7,9 +7,9 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
-const WAITING_MAX = 8; // More than the number of concurrent auditors.
-const UNUSED_MS = 5 * 60_000; // Someone reading a page makes another request within this time.
-const ABANDONED_MS = 15_000; // The UI polls for progress every second.
+const PENDING_FOLDS_MAX = 8; // More than the number of concurrent auditors.
+const IDLE_TTL_MS = 5 * 60_000; // Someone reading a page makes another request within this time.
+const ABANDON_TIMEOUT_MS = 15_000; // The UI polls for progress every second.
 
 export interface Progress {
   /** Events folded so far; `total` is an upper bound. Both are 0 while the fold is queued. */
@@ -20,7 +20,7 @@ export interface Progress {
 export interface FoldResult<T> {
   readonly value: T;
   /** Releases its resources. Never rejects. */
-  drop(): Promise<void>;
+  dispose(): Promise<void>;
 }
 
 /** `onProgress` throws once nobody is waiting for the fold. */
@@ -28,9 +28,9 @@ export type FoldTask<T> = (onProgress: (progress: Progress) => void) => Promise<
 
 interface Entry<T> {
   readonly ready: Promise<FoldResult<T>>;
-  folded: FoldResult<T> | null;
+  result: FoldResult<T> | null;
   progress: Progress;
-  users: number;
+  refCount: number;
   usedAt: number;
   timer?: NodeJS.Timeout;
 }
@@ -64,39 +64,39 @@ export class FoldCache<T> {
     this.#isStopped = true;
     this.#onRelease();
     await this.#lock.idle();
-    await Promise.all([...this.#entries.keys()].map((key) => this.#drop(key)));
+    await Promise.all([...this.#entries.keys()].map((key) => this.#remove(key)));
   }
 
   async #withEntry<R>(key: string, fold: FoldTask<T>, use: (entry: Entry<T>) => Promise<R>): Promise<R> {
-    const entry = this.#entries.get(key) ?? this.#begin(key, fold);
+    const entry = this.#entries.get(key) ?? this.#startFold(key, fold);
     clearTimeout(entry.timer);
-    entry.users += 1;
+    entry.refCount += 1;
     try {
       return await use(entry);
     } finally {
-      entry.users -= 1;
+      entry.refCount -= 1;
       entry.usedAt = performance.now();
-      if (entry.users === 0 && entry.folded) this.#dropLater(key, entry);
+      if (entry.refCount === 0 && entry.result) this.#scheduleRemoval(key, entry);
       this.#onRelease();
     }
   }
 
-  #begin(key: string, fold: FoldTask<T>): Entry<T> {
-    if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
+  #startFold(key: string, fold: FoldTask<T>): Entry<T> {
+    if ([...this.#entries.values()].filter(({ result }) => !result).length >= PENDING_FOLDS_MAX)
       throw new AdminRefusal('unavailable', 'audit.tooManyPastViews');
     const onProgress = (progress: Progress): void => {
-      const isAbandoned = entry.users === 0 && performance.now() - entry.usedAt > ABANDONED_MS;
+      const isAbandoned = entry.refCount === 0 && performance.now() - entry.usedAt > ABANDON_TIMEOUT_MS;
       if (this.#isStopped || isAbandoned) throw new AdminRefusal('unavailable', 'audit.readingCancelled');
       entry.progress = progress;
     };
     const ready = this.#lock.run(async () => {
       await this.#evict();
       onProgress(entry.progress);
-      entry.folded = await fold(onProgress);
-      if (entry.users === 0) this.#dropLater(key, entry);
-      return entry.folded;
+      entry.result = await fold(onProgress);
+      if (entry.refCount === 0) this.#scheduleRemoval(key, entry);
+      return entry.result;
     });
-    const entry: Entry<T> = { ready, folded: null, progress: { done: 0, total: 0 }, users: 0, usedAt: 0 };
+    const entry: Entry<T> = { ready, result: null, progress: { done: 0, total: 0 }, refCount: 0, usedAt: 0 };
     this.#entries.set(key, entry);
     ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
     return entry;
@@ -105,12 +105,12 @@ export class FoldCache<T> {
   /** Evicts the least recently used entry, waiting if all are in use. */
   async #evict(): Promise<void> {
     while (!this.#isStopped) {
-      const loaded = [...this.#entries].filter(([, { folded }]) => folded);
+      const loaded = [...this.#entries].filter(([, { result }]) => result);
       if (loaded.length < this.#capacity) return;
       const [oldest] = loaded
-        .filter(([, { users }]) => users === 0)
+        .filter(([, { refCount }]) => refCount === 0)
         .sort((a, b) => a[1].usedAt - b[1].usedAt);
-      if (oldest) await this.#drop(oldest[0]);
+      if (oldest) await this.#remove(oldest[0]);
       else
         await new Promise<void>((resolve) => {
           this.#onRelease = resolve;
@@ -118,14 +118,14 @@ export class FoldCache<T> {
     }
   }
 
-  #dropLater(key: string, entry: Entry<T>): void {
-    entry.timer = setTimeout(() => void this.#drop(key), UNUSED_MS).unref();
+  #scheduleRemoval(key: string, entry: Entry<T>): void {
+    entry.timer = setTimeout(() => void this.#remove(key), IDLE_TTL_MS).unref();
   }
 
-  async #drop(key: string): Promise<void> {
+  async #remove(key: string): Promise<void> {
     const entry = this.#entries.get(key);
     this.#entries.delete(key);
     clearTimeout(entry?.timer);
-    await entry?.folded?.drop();
+    await entry?.result?.dispose();
   }
 }

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { AdminRefusal, notAvailableInPast } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Never created, so services that look for current files or sockets find none. */
 const NONEXISTENT_FOLDER = 'past';
 
-export function pastDeps<Sources extends ServiceDeps>(
+export function createPastDeps<Sources extends ServiceDeps>(
   currentDeps: Sources,
   models: ReadModels,
   atMs: number,
@@ -21,8 +21,8 @@ export function pastDeps<Sources extends ServiceDeps>(
   const allowed: Partial<ServiceDeps> = {
     settings: currentDeps.settings,
     log: currentDeps.log,
-    layout: layoutOf(join(currentDeps.layout.root, NONEXISTENT_FOLDER)),
-    ledger: stubExcept(logUntil(currentDeps.ledger, models.position)),
+    layout: dataLayout(join(currentDeps.layout.root, NONEXISTENT_FOLDER)),
+    ledger: stubExcept(truncateLedger(currentDeps.ledger, models.position)),
     models,
     past: { atMs, today: currentDeps.models },
   };
@@ -40,7 +40,7 @@ function stubExcept<T>(allowed: object): T {
   }) as T;
 }
 
-function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'readStream' | 'head'> {
+function truncateLedger(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'readStream' | 'head'> {
   return {
     read: async (from, limit) =>
       from > end ? [] : ledger.read(from, Math.min(limit, Number(end - from) + 1)),

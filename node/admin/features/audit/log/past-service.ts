@@ -5,15 +5,15 @@
  */
 
 import { stringify } from 'yaml';
-import { categoryOf } from '#node/admin/audit/event-category.ts';
+import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
-import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
+import { formatMoment, type Moment, MomentError, parseMoment } from '#node/admin/audit/moment.ts';
 import { type Changes, changesBetween } from '#node/admin/audit/past-state.ts';
 import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { textFile } from '#node/storage/ledger/text-file.ts';
+import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import type { RowDifference, StateSection } from '#projections/gateway-state.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { StateRow } from '#projections/state-row.ts';
@@ -48,7 +48,7 @@ export interface Difference {
     /** The events that caused the difference, oldest first. `earlierEvents` counts older ones that are omitted. */
     readonly events: readonly ChangeRow[];
     readonly earlierEvents: number;
-    /** None of the events is a change made by a person or an API token. */
+    /** None of the events is a change made by an operator or an API token. */
     readonly isAutomatic: boolean;
   })[];
 }
@@ -62,36 +62,38 @@ export interface PastService {
   difference(from: string, to: string): Promise<Pending<Difference> & { readonly until: string }>;
   moment(at: string): Promise<Pending<PastMoment>>;
   /** Runs `use` with the services at that point in time, scoped to `organisation` (null for no restriction). */
-  visit<T>(at: string, organisation: string | null, use: (view: PastView) => Promise<T>): Promise<T>;
+  withView<T>(at: string, organisation: string | null, use: (view: PastView) => Promise<T>): Promise<T>;
 }
 
 const ROWS_MAX = 1000; // Per section. More means a bulk import; the command line shows all rows.
 const EVENTS_MAX = 10; // The newest events per row.
 
 /** The difference between two points in time for the UI: each row as text before and after, with who changed it and why. */
-function differenceView({ from, to, differences, streams }: Changes): Difference {
+function toDifference({ from, to, differences, streams }: Changes): Difference {
   const sections = [...Map.groupBy(differences, ({ section }) => section)];
-  const rowsOf = (state: Changes['from'], section: StateSection) =>
+  const indexRows = (state: Changes['from'], section: StateSection) =>
     new Map(state[section].map((row) => [row.id, row]));
   return {
     from: { position: from.position, atMs: from.atMs },
     to: { position: to.position, atMs: to.atMs },
     events: streams.reduce((sum, { events }) => sum + events.length, 0),
     total: differences.length,
-    rows: sections.flatMap(([section, all]) => {
-      const [earlier, later] = [rowsOf(from, section), rowsOf(to, section)];
+    rows: sections.flatMap(([section, sectionDifferences]) => {
+      const [earlier, later] = [indexRows(from, section), indexRows(to, section)];
       // Thousands of renewals must not displace one manual change.
       const ranked =
-        all.length > ROWS_MAX
-          ? all.toSorted((a, b) => Number(isAutomatic(a.events)) - Number(isAutomatic(b.events)))
-          : all;
+        sectionDifferences.length > ROWS_MAX
+          ? sectionDifferences.toSorted(
+              (a, b) => Number(isAutomatic(a.events)) - Number(isAutomatic(b.events)),
+            )
+          : sectionDifferences;
       return ranked.slice(0, ROWS_MAX).map(({ id, kind, events }) => ({
         section,
         id,
-        name: nameOf(later.get(id) ?? earlier.get(id)),
+        name: rowDisplayName(later.get(id) ?? earlier.get(id)),
         kind,
-        before: textOf(earlier.get(id)),
-        after: textOf(later.get(id)),
+        before: formatRow(earlier.get(id)),
+        after: formatRow(later.get(id)),
         events: events.slice(-EVENTS_MAX),
         earlierEvents: Math.max(0, events.length - EVENTS_MAX),
         isAutomatic: isAutomatic(events),
@@ -101,13 +103,13 @@ function differenceView({ from, to, differences, streams }: Changes): Difference
 }
 
 const isAutomatic = (events: readonly ChangeRow[]): boolean =>
-  events.length > 0 && events.every((event) => categoryOf(event) !== 'changes');
+  events.length > 0 && events.every((event) => categorizeEvent(event) !== 'changes');
 
 /** The row's owner or subject, for rows whose ID is a fingerprint or random. */
-const nameOf = (row: StateRow | undefined): string =>
+const rowDisplayName = (row: StateRow | undefined): string =>
   String(row?.addresses ?? '') || String(row?.owner ?? row?.subject ?? row?.act ?? '');
 
-function textOf(row: StateRow | undefined): string {
+function formatRow(row: StateRow | undefined): string {
   if (!row) return '';
   const fields = Object.entries(row).map(([name, value]) =>
     name.endsWith('AtMs') || /^(since|from|until|notBefore|notAfter)Ms$/.test(name)
@@ -119,18 +121,18 @@ function textOf(row: StateRow | undefined): string {
 
 const CACHED_VIEWS_MAX = 3; // Each uses as much memory as the current read models.
 const CACHED_DIFFERENCES_MAX = 3; // Only the result is cached, a few megabytes at most.
-const WAIT_MS = 1000; // After this, the UI shows the fold's progress.
+const PROGRESS_AFTER_MS = 1000; // After this, the UI shows the fold's progress.
 
 interface PastServices extends PastView {
-  within(organisation: string): PastView;
+  forOrganisation(organisation: string): PastView;
   stop(): Promise<void>;
 }
 
-type LoadedView = PastMoment & { readonly built: PastServices };
+type LoadedView = PastMoment & { readonly view: PastServices };
 
 type PastDeps = Pick<ServiceDeps, 'ledger' | 'layout' | 'nowMs'>;
 
-export function pastService(
+export function createPastService(
   deps: PastDeps,
   build: (models: ReadModels, atMs: number) => PastServices,
 ): PastService & { stop(): Promise<void> } {
@@ -143,54 +145,54 @@ export function pastService(
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
   async function loadTask(at: string): Promise<[key: string, FoldTask<LoadedView>]> {
-    const moment = readMoment(at);
+    const moment = parseMoment(at);
     if (!isPast(moment)) throw new MomentError('it is not in the past');
-    const visit = foldTask(deps, async (fold, discardCertificateFile) => {
+    const task = foldTask(deps, async (fold, discardCertificateFile) => {
       await fold.advanceTo(moment);
       if (fold.atMs === null) throw new MomentError('the event log begins later');
       const atMs = moment.atMs ?? fold.atMs;
-      const built = build(fold.models, atMs);
-      const drop = (): Promise<void> => built.stop().finally(discardCertificateFile);
-      return { value: { position: String(fold.models.position), atMs, built }, drop };
+      const view = build(fold.models, atMs);
+      const dispose = (): Promise<void> => view.stop().finally(discardCertificateFile);
+      return { value: { position: String(fold.models.position), atMs, view }, dispose };
     });
-    return [await cacheKey(momentText(moment)), visit];
+    return [await cacheKey(formatMoment(moment)), task];
   }
 
-  async function pinMoment(text: string): Promise<Moment> {
-    const moment = readMoment(text);
+  async function resolveMoment(text: string): Promise<Moment> {
+    const moment = parseMoment(text);
     return isPast(moment) ? moment : { position: (await deps.ledger.head()).position };
   }
 
   return {
     moment: (at) =>
       withRefusals(async () => {
-        const found = await moments.peek(...(await loadTask(at)), WAIT_MS);
-        if ('progress' in found) return { state: 'reading', ...found.progress };
-        return { state: 'ready', position: found.value.position, atMs: found.value.atMs };
+        const result = await moments.peek(...(await loadTask(at)), PROGRESS_AFTER_MS);
+        if ('progress' in result) return { state: 'reading', ...result.progress };
+        return { state: 'ready', position: result.value.position, atMs: result.value.atMs };
       }),
-    visit: (at, organisation, use) =>
+    withView: (at, organisation, use) =>
       withRefusals(async () =>
-        moments.use(...(await loadTask(at)), ({ built }) =>
-          use(organisation === null ? built : built.within(organisation)),
+        moments.use(...(await loadTask(at)), ({ view }) =>
+          use(organisation === null ? view : view.forOrganisation(organisation)),
         ),
       ),
     difference: (first, second) =>
       withRefusals(async () => {
-        const [from, to] = [await pinMoment(first), await pinMoment(second)];
+        const [from, to] = [await resolveMoment(first), await resolveMoment(second)];
         const compare = foldTask(deps, async (fold, discardCertificateFile) => {
-          const value = differenceView(await changesBetween(fold, from, to));
+          const value = toDifference(await changesBetween(fold, from, to));
           discardCertificateFile();
-          return { value, drop: async () => {} };
+          return { value, dispose: async () => {} };
         });
-        const until = momentText(to);
-        const found = await differences.peek(
-          await cacheKey(`${momentText(from)} ${until}`),
+        const until = formatMoment(to);
+        const result = await differences.peek(
+          await cacheKey(`${formatMoment(from)} ${until}`),
           compare,
-          WAIT_MS,
+          PROGRESS_AFTER_MS,
         );
-        return 'progress' in found
-          ? { state: 'reading', ...found.progress, until }
-          : { state: 'ready', ...found.value, until };
+        return 'progress' in result
+          ? { state: 'reading', ...result.progress, until }
+          : { state: 'ready', ...result.value, until };
       }),
     async stop() {
       await Promise.all([moments.stop(), differences.stop()]);
@@ -204,7 +206,7 @@ function foldTask<T>(
   use: (fold: LogFold, discardCertificateFile: () => void) => Promise<FoldResult<T>>,
 ): FoldTask<T> {
   return (onProgress) => {
-    const texts = textFile(layout.modelTexts, { keeps: false });
+    const texts = openTextFile(layout.modelTexts, { isPersistent: false });
     const discardCertificateFile = (): void => texts.restore(null);
     return use(new LogFold(ledger, texts, onProgress), discardCertificateFile).catch((error: Error) => {
       discardCertificateFile();

@@ -4,7 +4,7 @@ import { CLOUD_KINDS } from '#domain/mail/cloud/cloud-settings.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import { change, line, read, router } from '#node/admin/server/api/trpc.ts';
 import { CLOUD_SCRIPTS } from './cloud-guide-service.ts';
-import { TEST_MAILS } from './test-message.ts';
+import { TEST_DIRECTIONS } from './test-message.ts';
 
 const name = line(40);
 
@@ -41,10 +41,10 @@ export const cloudGuideRouter = router({
     .input(
       z.strictObject({
         name,
-        test: z.enum(TEST_MAILS),
+        test: z.enum(TEST_DIRECTIONS),
         address: line(320),
         sinceMs: z.number().int().nonnegative(),
       }),
     )
-    .query(({ ctx, input }) => ctx.services.cloudGuide.find(input)),
+    .query(({ ctx, input }) => ctx.services.cloudGuide.findTestMessage(input)),
 });

@@ -1,25 +1,32 @@
 /**
- * The setup guide for a cloud mail server, built from the event log and the traces of all gateways. The secret words
+ * The setup guide for a cloud mail server, built from the event log and the traces of all gateways. The `words`
  * are shared secrets that the cloud service's mail flow rules put in, or expect in, a message header.
  */
 
-import type { CloudKind, KnownCloudServer, WordUse } from '#domain/mail/cloud/cloud-server.ts';
+import type { CloudKind, KnownCloudServer, TokenUse } from '#domain/mail/cloud/cloud-server.ts';
 import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
 import { exchangeScript } from '#domain/mail/cloud-setup/exchange-script.ts';
-import { type ExchangeSetup, supportRequest, testKeyword } from '#domain/mail/cloud-setup/exchange-setup.ts';
+import {
+  type ExchangeSetup,
+  formatSupportRequest,
+  testKeyword,
+} from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { hostnamesOf } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
-import { type GatewaysDeps, knownGateways } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
+import {
+  type GatewaysDeps,
+  listKnownGateways,
+} from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { sharedTlsName } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput, parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CloudService } from './cloud-service.ts';
 import { requireCloudServer } from './cloud-tests.ts';
-import { findingOf, type TestFinding, type TestMail } from './test-message.ts';
+import { evaluateTestMessage, type TestDirection, type TestMessageResult } from './test-message.ts';
 
 export interface CloudGuide {
   readonly kind: CloudKind;
@@ -47,35 +54,35 @@ export interface CloudScript {
 
 const TEST_MESSAGES_MAX = 10; // The user has just sent the message, so the newest few are enough.
 
-type SecretWords = Readonly<Record<WordUse, string>>;
+type SharedSecrets = Readonly<Record<TokenUse, string>>;
 
-const EMPTY_SECRETS: SecretWords = { proof: '', outgoing: '', incoming: '' };
+const EMPTY_SECRETS: SharedSecrets = { proof: '', outgoing: '', incoming: '' };
 
 interface GuideDeps extends Pick<ServiceDeps, 'models'>, GatewaysDeps {
   readonly traces: ClusterTraces;
   readonly cloud: Pick<CloudService, 'words'>;
 }
 
-export type CloudGuideService = ReturnType<typeof cloudGuideService>;
+export type CloudGuideService = ReturnType<typeof createCloudGuideService>;
 
-export function cloudGuideService(deps: GuideDeps) {
+export function createCloudGuideService(deps: GuideDeps) {
   const { models, settings, traces, cloud } = deps;
-  async function hostsOf({ settings: { setup } }: KnownCloudServer): Promise<string[]> {
+  async function listGatewayHosts({ settings: { setup } }: KnownCloudServer): Promise<string[]> {
     if (setup.gatewayHost !== null) return [setup.gatewayHost];
-    const hosts = hostnamesOf(await knownGateways(deps));
+    const hosts = uniqueHostnames(await listKnownGateways(deps));
     return hosts.length > 0 ? hosts : [settings.hostname];
   }
-  const certificateNameOf = (server: KnownCloudServer): string | null =>
+  const findCertificateName = (server: KnownCloudServer): string | null =>
     server.certificate?.names.find((item) => !item.startsWith('*')) ?? null;
 
-  async function exchangeSetup(name: string, words: SecretWords): Promise<ExchangeSetup> {
+  async function buildExchangeSetup(name: string, secrets: SharedSecrets): Promise<ExchangeSetup> {
     const server = requireCloudServer(models, name);
     const { kind, tenantId, domains, setup } = server.settings;
     if (kind !== 'exchange-online' || tenantId === null)
       throw new AdminRefusal('not-allowed', 'cloud.notExchangeOnline');
-    const certificateName = certificateNameOf(server);
+    const certificateName = findCertificateName(server);
     if (certificateName === null) throw new AdminRefusal('not-allowed', 'cloud.certificateFirst');
-    const gatewayHosts = await hostsOf(server);
+    const gatewayHosts = await listGatewayHosts(server);
     return {
       name,
       tenantId,
@@ -83,8 +90,8 @@ export function cloudGuideService(deps: GuideDeps) {
       gatewayHosts,
       tlsName: sharedTlsName(gatewayHosts, settings.service.name),
       certificateName,
-      arcDomains: arcDomainsFor(models, domains),
-      words,
+      arcDomains: arcSealDomains(models, domains),
+      tokens: secrets,
       mx: setup.mx,
       choices: setup,
     };
@@ -93,9 +100,9 @@ export function cloudGuideService(deps: GuideDeps) {
   return {
     async get({ name }: { name: string }): Promise<CloudGuide> {
       const server = requireCloudServer(models, name);
-      const certificateName = certificateNameOf(server);
+      const certificateName = findCertificateName(server);
       const isReady = server.settings.kind === 'exchange-online' && certificateName !== null;
-      const gatewayHosts = await hostsOf(server);
+      const gatewayHosts = await listGatewayHosts(server);
       const isShared = server.settings.kind === 'exchange-online' && gatewayHosts.length > 1;
       return {
         kind: server.settings.kind,
@@ -104,7 +111,7 @@ export function cloudGuideService(deps: GuideDeps) {
         sharedTlsName: isShared ? sharedTlsName(gatewayHosts, settings.service.name) : null,
         certificateName,
         testWord: testKeyword({ name }),
-        supportRequest: isReady ? supportRequest(await exchangeSetup(name, EMPTY_SECRETS)) : null,
+        supportRequest: isReady ? formatSupportRequest(await buildExchangeSetup(name, EMPTY_SECRETS)) : null,
       };
     },
     /** The hosts at which a cloud service normally accepts mail for this domain. */
@@ -113,36 +120,43 @@ export function cloudGuideService(deps: GuideDeps) {
       domain: string;
     }): Promise<{ host: string; relayHost: string }> {
       const { kind, domain } = request;
-      const hosts = defaultHosts(kind, domainOf(domain));
+      const hosts = defaultHosts(kind, parseDomainInput(domain));
       if (hosts !== null) return hosts;
       throw new AdminRefusal('malformed', 'cloud.hostUnknown', { domain });
     },
-    /** For Exchange Online. Contains the secret words. */
+    /** For Exchange Online. Contains the shared secrets. */
     async script({ name, what }: { name: string; what: ScriptKind }): Promise<CloudScript> {
-      const setup = await exchangeSetup(name, await cloud.words({ name }));
+      const setup = await buildExchangeSetup(name, await cloud.words({ name }));
       const text = what === 'connect' ? exchangeScript(setup) : exchangeUndoScript(setup);
       return { fileName: `sealgate-${name}-${what}.ps1`, text };
     },
-    /** For Google Workspace. Contains the secret words. */
+    /** For Google Workspace. Contains the shared secrets. */
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
       const server = requireCloudServer(models, name);
       const { kind, setup, wayOut } = server.settings;
       if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'cloud.notGoogleWorkspace');
       const { mx, onlyFromGateway } = setup;
-      const gatewayHosts = await hostsOf(server);
-      const words = await cloud.words({ name });
-      return googleSteps({ name, gatewayHosts, mx, onlyFromGateway, words, relays: wayOut === 'tenant' });
+      const gatewayHosts = await listGatewayHosts(server);
+      const secrets = await cloud.words({ name });
+      return googleSteps({
+        name,
+        gatewayHosts,
+        mx,
+        onlyFromGateway,
+        tokens: secrets,
+        relays: wayOut === 'tenant',
+      });
     },
     /** `address` is the sender for `out` and the recipient for `in`. */
-    async find(request: {
+    async findTestMessage(request: {
       name: string;
-      test: TestMail;
+      test: TestDirection;
       address: string;
       sinceMs: number;
-    }): Promise<TestFinding> {
+    }): Promise<TestMessageResult> {
       const { name, test, sinceMs } = request;
       requireCloudServer(models, name);
-      const address = addressOf(request.address);
+      const address = parseAddressInput(request.address);
       const filter = test === 'out' ? { from: address } : { to: address };
       const query = { search: '', state: null, before: null, limit: TEST_MESSAGES_MAX, sinceMs };
       const { rows } = await traces.search({ ...query, ...filter });
@@ -151,13 +165,13 @@ export function cloudGuideService(deps: GuideDeps) {
       // A message from another internal server says nothing about this route.
       const isOnThisRoute = ({ session }: MailTrace): boolean =>
         test === 'in' || session?.zone !== 'inside' || session.cloud === name;
-      return findingOf(test, messages.filter(isOnThisRoute));
+      return evaluateTestMessage(test, messages.filter(isOnThisRoute));
     },
   };
 }
 
 /** The `d=` values of our ARC seals on mail for these domains. */
-function arcDomainsFor({ dkim }: ServiceDeps['models'], domains: readonly string[]): readonly string[] {
+function arcSealDomains({ dkim }: ServiceDeps['models'], domains: readonly string[]): readonly string[] {
   const { listeners, seals, sealer } = dkim.checks;
   if (!seals || listeners.length === 0) return [];
   return sealer === null ? domains : [sealer];

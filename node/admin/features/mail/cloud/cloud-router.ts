@@ -8,7 +8,7 @@ import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -21,7 +21,7 @@ import {
 const PEM_BYTES_MAX = 100 * 1024; // A chain of a few certificates and a key.
 
 const name = line(40);
-const secretWordInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason: optionalReason });
+const secretInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason: optionalReason });
 
 export const cloudRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
@@ -53,11 +53,11 @@ export const cloudRouter = router({
     .mutation(forwardTo((services) => services.cloud.remove)),
 
   changeWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(secretWordInput)
-    .mutation(forwardTo((services) => services.cloud.changeWord)),
+    .input(secretInput)
+    .mutation(forwardTo((services) => services.cloud.rotateSecret)),
   dropOldWord: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(secretWordInput)
-    .mutation(forwardTo((services) => services.cloud.dropOldWord)),
+    .input(secretInput)
+    .mutation(forwardTo((services) => services.cloud.dropOldSecret)),
 
   setCertificate: change({
     access: 'mail-flow',
@@ -75,7 +75,7 @@ export const cloudRouter = router({
     exposes: 'change-mail-flow',
   })
     .input(z.strictObject({ name, on: z.boolean(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.cloud.switchReturn)),
+    .mutation(forwardTo((services) => services.cloud.setReturnRoute)),
 
   // Changes nothing, but is a mutation because its response is secret and must not be cached.
   words: change({
@@ -90,8 +90,8 @@ export const cloudRouter = router({
 
   sendBounce: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, test: z.enum(['bounce-in', 'bounce-out']), address: line(320) }))
-    .mutation(({ ctx, input }) => ctx.services.cloud.sendBounce(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.cloud.sendBounce(input, actorFromContext(ctx, ''))),
   checkArrival: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name }))
-    .mutation(({ ctx, input }) => ctx.services.cloud.checkArrival(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.cloud.checkArrival(input, actorFromContext(ctx, ''))),
 });

@@ -10,9 +10,9 @@ import {
   type CloudToken,
   cloudServerDecider,
   cloudServerStream,
-  returnBlocker,
+  findReturnBlocker,
   TOKEN_USES,
-  type WordUse,
+  type TokenUse,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -25,9 +25,9 @@ import {
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
-import { cloudTests, requireCloudServer } from './cloud-tests.ts';
+import { createCloudTests, requireCloudServer } from './cloud-tests.ts';
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 export interface TlsIdentityFile {
   /** PEM chain, starting with the gateway's certificate. */
@@ -39,17 +39,17 @@ export interface TlsIdentityFile {
 
 /** Parses a PEM file with the certificate and private key that the gateway uses to authenticate in TLS. */
 function readIdentity(pem: string): TlsIdentityFile {
-  const found = pem.match(CERTIFICATE) ?? [];
+  const pemBlocks = pem.match(PEM_CERTIFICATE) ?? [];
   try {
-    const key = createPrivateKey(pem.replace(CERTIFICATE, ''));
-    const certificates = found.map((item) => new X509Certificate(item));
+    const key = createPrivateKey(pem.replace(PEM_CERTIFICATE, ''));
+    const certificates = pemBlocks.map((item) => new X509Certificate(item));
     const leaf = certificates.find((item) => item.checkPrivateKey(key));
     if (!leaf) throw new Error('the certificate and the key do not match');
     const chain = [leaf, ...certificates.filter((item) => item !== leaf)];
     return {
       certificate: chain.map(String).join(''),
       key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
-      names: namesOf(leaf),
+      names: dnsNames(leaf),
       notAfterMs: leaf.validToDate.getTime(),
     };
   } catch {
@@ -58,7 +58,7 @@ function readIdentity(pem: string): TlsIdentityFile {
 }
 
 /** DNS names from subjectAltName, the only place where current certificates carry them (RFC 9525 §2). */
-const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
+const dnsNames = ({ subjectAltName = '' }: X509Certificate): string[] =>
   [...subjectAltName.matchAll(/(?:^|, )DNS:([^,"]+)/g)].map(([, name]) => (name as string).toLowerCase());
 
 export interface CloudServerRow {
@@ -73,29 +73,35 @@ export interface CloudServerRow {
   readonly returns: boolean;
   /** Why returning mail cannot be enabled now; null if it can. */
   readonly whyNoReturn: 'no-certificate' | 'not-tested' | null;
-  /** Secret words whose previous value is still accepted. */
-  readonly oldWords: readonly WordUse[];
+  /** Secrets whose previous value is still accepted. */
+  readonly oldWords: readonly TokenUse[];
 }
 
 /** Lower-case letters and digits only, because Exchange Online matches whole words and ignores case. */
 const SECRET_ALPHABET = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const SECRET_CHARS = 32; // 165 bits.
 
-export type CloudService = ReturnType<typeof cloudService>;
+export type CloudService = ReturnType<typeof createCloudService>;
 
-export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
+export function createCloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, keys } = deps;
 
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
 
-  async function newSecretWord(): Promise<CloudToken> {
-    const character = () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)];
-    const word = Array.from({ length: SECRET_CHARS }, character).join('');
-    return { digest: createHash('sha256').update(word).digest('base64url'), sealed: await sealSecret(word) };
+  async function generateSecret(): Promise<CloudToken> {
+    const randomCharacter = () => SECRET_ALPHABET[randomInt(SECRET_ALPHABET.length)];
+    const secret = Array.from({ length: SECRET_CHARS }, randomCharacter).join('');
+    return {
+      digest: createHash('sha256').update(secret).digest('base64url'),
+      sealed: await sealSecret(secret),
+    };
   }
 
   /** A stored password is never sent to a server other than the one it was entered for. */
-  async function withPassword(settings: CloudSettings, before: CloudSettings | null): Promise<CloudSettings> {
+  async function withSealedPassword(
+    settings: CloudSettings,
+    before: CloudSettings | null,
+  ): Promise<CloudSettings> {
     const { user, relayHost } = settings;
     if (user === null) return settings;
     if (user.password !== '')
@@ -110,24 +116,24 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
   };
 
   return {
-    ...cloudTests(deps, queryGateways),
-    list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(rowOf),
+    ...createCloudTests(deps, queryGateways),
+    list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(toCloudServerRow),
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
     async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const entries = TOKEN_USES.map(async (use) => [use, await newSecretWord()] as const);
-      const words = Object.fromEntries(await Promise.all(entries)) as Record<WordUse, CloudToken>;
-      const sealedSettings = await withPassword(settings, null);
+      const entries = TOKEN_USES.map(async (use) => [use, await generateSecret()] as const);
+      const words = Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, CloudToken>;
+      const sealedSettings = await withSealedPassword(settings, null);
       await runCommand(name, { type: 'AddCloudServer', name, settings: sealedSettings, words }, by);
     },
     async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
-      const sealedSettings = await withPassword(settings, requireCloudServer(models, name).settings);
+      const sealedSettings = await withSealedPassword(settings, requireCloudServer(models, name).settings);
       await runCommand(name, { type: 'ChangeCloudServer', settings: sealedSettings }, by);
     },
     remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveCloudServer' }, by),
-    /** The previous word stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
-    changeWord: async ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
-      runCommand(name, { type: 'ChangeCloudWord', use, word: await newSecretWord() }, by),
-    dropOldWord: ({ name, use }: { name: string; use: WordUse }, by: Actor) =>
+    /** The previous secret stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
+    rotateSecret: async ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
+      runCommand(name, { type: 'ChangeCloudWord', use, word: await generateSecret() }, by),
+    dropOldSecret: ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
       runCommand(name, { type: 'DropOldCloudWord', use }, by),
     /** `pem`: certificate, chain and private key. */
     async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
@@ -135,21 +141,21 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
       const certificate = { ...identity, key: await sealSecret(identity.key) };
       await runCommand(name, { type: 'SetCloudCertificate', certificate }, by);
     },
-    switchReturn: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
+    setReturnRoute: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
       runCommand(name, { type: 'SwitchCloudReturn', on }, by),
-    /** The current secret words, in plaintext. */
-    async words({ name }: { name: string }): Promise<Readonly<Record<WordUse, string>>> {
+    /** The current secrets, in plaintext. */
+    async words({ name }: { name: string }): Promise<Readonly<Record<TokenUse, string>>> {
       const { words } = requireCloudServer(models, name);
       const entries = TOKEN_USES.map(async (use) => {
-        const word = words[use]?.now;
-        return [use, word ? await openPassword(keys, word.sealed).catch(throwRefusal) : ''] as const;
+        const secret = words[use]?.now;
+        return [use, secret ? await openPassword(keys, secret.sealed).catch(throwRefusal) : ''] as const;
       });
-      return Object.fromEntries(await Promise.all(entries)) as Record<WordUse, string>;
+      return Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, string>;
     },
   };
 }
 
-function rowOf(server: NamedCloudServer): CloudServerRow {
+function toCloudServerRow(server: NamedCloudServer): CloudServerRow {
   const { name, settings, certificate, passed, returns, words } = server;
   const { user } = settings;
   return {
@@ -158,7 +164,7 @@ function rowOf(server: NamedCloudServer): CloudServerRow {
     certificate: certificate && { names: certificate.names, notAfterMs: certificate.notAfterMs },
     passed,
     returns,
-    whyNoReturn: returnBlocker(server),
+    whyNoReturn: findReturnBlocker(server),
     oldWords: TOKEN_USES.filter((use) => words[use]?.before),
   };
 }

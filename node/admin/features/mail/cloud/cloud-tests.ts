@@ -6,23 +6,23 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
+import { findReplyHint, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { letterheadOf } from '#node/mail/protect/notices/letterhead.ts';
+import { findLetterhead } from '#node/mail/protect/notices/letterhead.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { routeDigest } from '#node/storage/queue/cloud-file.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { buildQueueId, type QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 
 const RESPONSE_TIMEOUT_MS = 60_000; // About as long as a user will wait.
 const POLL_MS = 250;
-const SEND_POLL_MS = 1000; // Four polls of node/mail/send/cloud-routes.ts. Too short a wait can only fail the test.
+const SEND_RELOAD_DELAY_MS = 1000; // Four polls of node/mail/send/cloud-routes.ts. Too short a wait can only fail the test.
 const REPLY_EVENTS = ['delivered', 'deferred', 'bounced', 'held'];
 
 export interface BounceTestRequest {
@@ -32,7 +32,7 @@ export interface BounceTestRequest {
 }
 
 /** The cloud service's reply to a test bounce sent over the return route. */
-export interface BounceAnswer {
+export interface BounceTestResult {
   readonly taken: boolean;
   readonly host: string;
   readonly answer: string;
@@ -46,24 +46,28 @@ export function requireCloudServer({ cloudServers }: ServiceDeps['models'], name
   return server;
 }
 
-export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
+export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   const { models, layout, settings } = deps;
 
   /** Returns the address if it suits the test. */
   function validateAddress({ name, test, address: input }: BounceTestRequest): string {
     const { domains } = requireCloudServer(models, name).settings;
-    const address = addressOf(input);
-    const isPresent = domains.includes(address.slice(address.lastIndexOf('@') + 1));
-    if (isPresent === (test === 'bounce-in')) return address;
-    throw new AdminRefusal('malformed', isPresent ? 'cloud.needsExternalAddress' : 'cloud.needsCloudAddress');
+    const address = parseAddressInput(input);
+    const isCloudAddress = domains.includes(address.slice(address.lastIndexOf('@') + 1));
+    if (isCloudAddress === (test === 'bounce-in')) return address;
+    throw new AdminRefusal(
+      'malformed',
+      isCloudAddress ? 'cloud.needsExternalAddress' : 'cloud.needsCloudAddress',
+    );
   }
 
   /** Waits until `send` has picked up recent changes to the route. */
   async function waitForRoute(routeHash: string): Promise<void> {
-    const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
-    const isPresent = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
-    while (!isPresent() && performance.now() < untilMs) await sleep(POLL_MS);
-    await sleep(SEND_POLL_MS);
+    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+    const isRoutePublished = (): boolean =>
+      readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
+    while (!isRoutePublished() && performance.now() < deadlineMs) await sleep(POLL_MS);
+    await sleep(SEND_RELOAD_DELAY_MS);
   }
 
   async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
@@ -75,7 +79,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
     const spoolId = `${settings.node}.0.cloud-test-${id}`;
     const header: QueueHeader = {
       v: 1,
-      queueId: queueIdOf(spoolId, 0, [to]),
+      queueId: buildQueueId(spoolId, 0, [to]),
       spoolId,
       envelope: {
         sender: null,
@@ -93,31 +97,31 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
     };
     const from = `MAILER-DAEMON@${requireCloudServer(models, server).settings.domains[0]}`;
     const notice = { kind: 'adminReport', language: 'en', from, to } as const;
-    const mail = buildNotice({
+    const message = buildNotice({
       ...notice,
       content: {
         subject: 'Test of the mail gateway',
         text: 'This message tests the route from the mail gateway to the cloud service. No action is needed.',
       },
-      letterhead: letterheadOf(models, notice),
+      letterhead: findLetterhead(models, notice),
       nowMs,
       messageId: `<${id}@${settings.hostname}>`,
     });
-    const queue = queueWriter(layout);
+    const queue = createQueueWriter(layout);
     try {
-      await queue.write([{ header, pieces: mail }]);
+      await queue.write([{ header, pieces: message }]);
     } finally {
       await queue.close();
     }
     return header;
   }
 
-  async function waitForReply({ spoolId }: QueueHeader): Promise<BounceAnswer | null> {
-    for (const untilMs = performance.now() + RESPONSE_TIMEOUT_MS; performance.now() < untilMs; ) {
+  async function waitForReply({ spoolId }: QueueHeader): Promise<BounceTestResult | null> {
+    for (const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS; performance.now() < deadlineMs; ) {
       const responses = await queryGateways({ ask: 'parts', spoolIds: [spoolId] });
-      const mails = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
-      const last = mails
-        .flatMap((mail) => mail.parts.sent)
+      const messages = responses.flatMap(({ sources }) => sources ?? []).flatMap((source) => source.mails);
+      const last = messages
+        .flatMap((message) => message.parts.sent)
         .findLast(({ event }) => REPLY_EVENTS.includes(event));
       if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
       await sleep(POLL_MS);
@@ -127,20 +131,20 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
 
   return {
     /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
-    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceAnswer> {
+    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceTestResult> {
       const { name, test } = request;
       const header = await enqueueTest(name, validateAddress(request));
-      const answer = await waitForReply(header);
-      if (answer?.taken) {
+      const result = await waitForReply(header);
+      if (result?.taken) {
         const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
         await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
-        return answer;
+        return result;
       }
       const reason = 'the cloud route test has ended';
       const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
-      dropQueueCommand(layout, removal, Date.now());
-      const failure = answer ?? { taken: false, host: '', answer: 'no response within a minute' };
-      return { ...failure, hint: hintOf(failure.answer) };
+      submitQueueCommand(layout, removal, Date.now());
+      const failure = result ?? { taken: false, host: '', answer: 'no response within a minute' };
+      return { ...failure, hint: findReplyHint(failure.answer) };
     },
     /** Whether a message from this tenant has arrived. The pipeline records the first one. */
     checkArrival: async ({ name }: { name: string }, _by: Actor): Promise<boolean> =>

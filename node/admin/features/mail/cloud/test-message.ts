@@ -1,10 +1,10 @@
 /** Derives the outcome of a test message between a cloud service and the gateway from its trace. Pure. */
-import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
+import { findReplyHint, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 /** `out`: sent from a mailbox in the cloud service. `in`: sent to one. */
-export const TEST_MAILS = ['out', 'in'] as const;
-export type TestMail = (typeof TEST_MAILS)[number];
+export const TEST_DIRECTIONS = ['out', 'in'] as const;
+export type TestDirection = (typeof TEST_DIRECTIONS)[number];
 
 /**
  * - `nothing`: no message has arrived.
@@ -16,7 +16,7 @@ export type TestMail = (typeof TEST_MAILS)[number];
 export type TestState =
   'nothing' | 'not-proven' | 'on-its-way' | 'waits' | 'held' | 'returned' | 'sent-back' | 'again' | 'passed';
 
-export interface TestFinding {
+export interface TestMessageResult {
   readonly state: TestState;
   /** The ID of the message that was found. */
   readonly spoolId: string | null;
@@ -27,7 +27,7 @@ export interface TestFinding {
   readonly hint: ReplyHint | null;
 }
 
-const NOTHING: TestFinding = {
+const NOT_FOUND: TestMessageResult = {
   state: 'nothing',
   spoolId: null,
   atMs: null,
@@ -37,33 +37,34 @@ const NOTHING: TestFinding = {
 };
 
 /** `messages` are all that match the test, newest first. */
-export function findingOf(test: TestMail, messages: readonly MailTrace[]): TestFinding {
+export function evaluateTestMessage(test: TestDirection, messages: readonly MailTrace[]): TestMessageResult {
   const [newest] = messages;
-  if (!newest) return NOTHING;
+  if (!newest) return NOT_FOUND;
   const copies = newest.decision?.recipients.flatMap((item) => item.copies) ?? [];
-  const last = copies
+  const lastAttempt = copies
     .flatMap(({ attempts }) => attempts)
     .toSorted((a, b) => a.atMs - b.atMs)
     .at(-1);
-  const isRefused = last !== undefined && last.outcome !== 'delivered';
+  const isRefused = lastAttempt !== undefined && lastAttempt.outcome !== 'delivered';
   return {
-    state: stateOf(test, newest, messages, last?.outcome),
+    state: testState(test, newest, messages, lastAttempt?.outcome),
     spoolId: newest.spoolId,
     atMs: newest.atMs,
-    host: last?.host ?? '',
-    answer: last?.answer ?? '',
-    hint: isRefused ? hintOf(last.answer) : null,
+    host: lastAttempt?.host ?? '',
+    answer: lastAttempt?.answer ?? '',
+    hint: isRefused ? findReplyHint(lastAttempt.answer) : null,
   };
 }
 
-function stateOf(
-  test: TestMail,
+function testState(
+  test: TestDirection,
   newest: MailTrace,
   messages: readonly MailTrace[],
-  last: string | undefined,
+  lastOutcome: string | undefined,
 ): TestState {
-  const isSame = ({ messageId }: MailTrace): boolean => messageId !== '' && messageId === newest.messageId;
-  if (messages.filter(isSame).length > 1) return 'again';
+  const hasSameMessageId = ({ messageId }: MailTrace): boolean =>
+    messageId !== '' && messageId === newest.messageId;
+  if (messages.filter(hasSameMessageId).length > 1) return 'again';
   if (test === 'out' && newest.session?.zone !== 'inside') return 'not-proven';
   switch (newest.state) {
     case 'sent':
@@ -71,11 +72,11 @@ function stateOf(
     case 'held':
       return 'held';
     case 'returned':
-      return last === undefined ? 'sent-back' : 'returned';
+      return lastOutcome === undefined ? 'sent-back' : 'returned';
     case 'deleted':
       return 'returned';
     case 'in-line':
     case 'sending':
-      return last === 'deferred' ? 'waits' : 'on-its-way';
+      return lastOutcome === 'deferred' ? 'waits' : 'on-its-way';
   }
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -58,7 +58,7 @@ export const connectionRulesRouter = router({
       }),
     )
     .mutation(({ ctx, input }) =>
-      ctx.services.connectionRules.setLimits(input.limits, actorOf(ctx, input.reason)),
+      ctx.services.connectionRules.setLimits(input.limits, actorFromContext(ctx, input.reason)),
     ),
 
   explain: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
@@ -77,6 +77,6 @@ export const connectionRulesRouter = router({
     .mutation(({ ctx, input }) => ctx.services.connectionRules.explain(input)),
 
   refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.connectionRules.refused(),
+    ({ ctx }) => ctx.services.connectionRules.listRejections(),
   ),
 });

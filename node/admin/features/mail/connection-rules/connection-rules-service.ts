@@ -24,10 +24,10 @@ import { POLICY_REJECTIONS, type Rejection } from '#domain/mail/connection-rules
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { newLines } from '#node/storage/trace/journal-tail.ts';
+import { readNewLines } from '#node/storage/trace/journal-tail.ts';
 
 export type LimitName = keyof ReceiveLimits;
 
@@ -58,7 +58,7 @@ export interface ConnectionRuleProblem {
 }
 
 /** Recently accepted messages that the proposed rules would have rejected. */
-export interface MissedMails {
+export interface AffectedMessages {
   readonly peer: string;
   readonly listener: string;
   readonly rule: string;
@@ -82,7 +82,7 @@ export interface ConnectionRulesChange {
 export interface ConnectionRulesChangeResult {
   readonly done: boolean;
   readonly problems: readonly ConnectionRuleProblem[];
-  readonly missed: readonly MissedMails[];
+  readonly missed: readonly AffectedMessages[];
 }
 
 export interface ConnectionQuery {
@@ -106,7 +106,7 @@ export interface ConnectionVerdict extends ExplainedConnection {
   readonly rule: ConnectionRule | null;
 }
 
-export interface RefusedRow {
+export interface RejectionRow {
   readonly atMs: number;
   readonly peer: string;
   readonly listener: string;
@@ -138,18 +138,18 @@ const parseRecord = (line: string): z.infer<typeof journalRecordSchema> | null =
   journalRecordSchema.safeParse(parseJsonOrNull(line)).data ?? null;
 
 /** Reads the last megabyte of the journal. Newest first. */
-export function recentRejections(folder: string): RefusedRow[] {
-  const lines = tailOf(join(folder, 'receive.jsonl')).split('\n');
-  const refused = lines.filter((line) => line.includes('"event":"refused"')).slice(-REJECTIONS_MAX);
-  return refused.reverse().flatMap((line) => {
-    const found = parseRecord(line);
-    if (!found) return [];
-    const { atMs, peer, listener, sender, recipients, reply, rule = null } = found;
+export function recentRejections(folder: string): RejectionRow[] {
+  const lines = readTail(join(folder, 'receive.jsonl')).split('\n');
+  const rejectionLines = lines.filter((line) => line.includes('"event":"refused"')).slice(-REJECTIONS_MAX);
+  return rejectionLines.reverse().flatMap((line) => {
+    const record = parseRecord(line);
+    if (!record) return [];
+    const { atMs, peer, listener, sender, recipients, reply, rule = null } = record;
     return [{ atMs, peer, listener, sender: sender ?? '', recipient: recipients[0] ?? '', reply, rule }];
   });
 }
 
-function tailOf(path: string): string {
+function readTail(path: string): string {
   let fd: number;
   try {
     fd = openSync(path, 'r');
@@ -166,36 +166,37 @@ function tailOf(path: string): string {
 }
 
 /** Finds the messages since `sinceMs` that the rules would have rejected. */
-async function affectedMessages(
+async function findAffectedMessages(
   folder: string,
-  ruleFor: FindRule,
+  findRule: FindRule,
   listenerEndpoint: (listener: string) => { localAddress: string; localPort: number } | null,
   sinceMs: number,
-): Promise<MissedMails[]> {
-  const missed = new Map<string, MissedMails>();
-  for (const { lines } of newLines(folder, 'receive', null)) {
+): Promise<AffectedMessages[]> {
+  const affected = new Map<string, AffectedMessages>();
+  for (const { lines } of readNewLines(folder, 'receive', null)) {
     await nextTurn(); // The journal can reach 256 MB, so yield to the event loop.
     for (const line of lines) {
-      const mail = line.includes('"event":"received"') ? parseRecord(line) : null;
-      const endpoint = mail && mail.atMs >= sinceMs ? listenerEndpoint(mail.listener) : null;
-      const found = mail && endpoint && ruleFor({ peer: mail.peer, listener: mail.listener, ...endpoint });
-      if (!found) continue;
-      const refused: Rejection | null =
-        found.connection ??
-        (found.rule.tls === 'required' && !mail.tls ? POLICY_REJECTIONS.tlsFirst : null) ??
-        found.ofSender(mail.sender) ??
-        mail.recipients.map((address) => found.ofRecipient(address)).find((item) => item !== null) ??
+      const record = line.includes('"event":"received"') ? parseRecord(line) : null;
+      const endpoint = record && record.atMs >= sinceMs ? listenerEndpoint(record.listener) : null;
+      const match =
+        record && endpoint && findRule({ peer: record.peer, listener: record.listener, ...endpoint });
+      if (!match) continue;
+      const rejection: Rejection | null =
+        match.connection ??
+        (match.rule.tls === 'required' && !record.tls ? POLICY_REJECTIONS.tlsRequired : null) ??
+        match.checkSender(record.sender) ??
+        record.recipients.map((address) => match.checkRecipient(address)).find((item) => item !== null) ??
         null;
-      if (refused === null) continue;
-      const { peer, listener, atMs: lastAtMs } = mail;
-      const rule = found.rule.name;
-      const refusal = replyLine(refused);
+      if (rejection === null) continue;
+      const { peer, listener, atMs: lastAtMs } = record;
+      const rule = match.rule.name;
+      const refusal = replyLine(rejection);
       const key = JSON.stringify([peer, listener, rule, refusal]);
-      const mails = (missed.get(key)?.mails ?? 0) + 1;
-      missed.set(key, { peer, listener, rule, refusal, mails, lastAtMs });
+      const messageCount = (affected.get(key)?.mails ?? 0) + 1;
+      affected.set(key, { peer, listener, rule, refusal, mails: messageCount, lastAtMs });
     }
   }
-  return [...missed.values()].sort((a, b) => b.mails - a.mails);
+  return [...affected.values()].sort((a, b) => b.mails - a.mails);
 }
 
 const LOOKBACK_MS = 7 * 86_400_000; // Long enough to include a server that sends weekly.
@@ -209,9 +210,9 @@ type ParsedRules =
 export function parseRulesYaml(source: string): ParsedRules {
   const yaml = readYaml(source);
   if ('problems' in yaml) return { problems: yaml.problems.map((problem) => ({ ...problem, path: '' })) };
-  const read = readConnectionRules(yaml.value);
-  if ('rules' in read) return read;
-  const problems = read.problems.slice(0, PROBLEMS_MAX).map((problem) => ({
+  const parsed = readConnectionRules(yaml.value);
+  if ('rules' in parsed) return parsed;
+  const problems = parsed.problems.slice(0, PROBLEMS_MAX).map((problem) => ({
     line: yaml.lineOf(problem.path.split('.').filter(Boolean)),
     ...problem,
   }));
@@ -221,21 +222,26 @@ export function parseRulesYaml(source: string): ParsedRules {
 /** The effective value of each limit and where it comes from. */
 export function limitRows(limits: ReceiveLimits, { receive }: Settings): LimitRow[] {
   return LIMIT_NAMES.map((name) => {
-    const written = name === 'sessionLog' ? 'none' : name === 'dns' ? null : receive[name];
-    const set = limits[name];
-    return { name, value: set ?? written, from: set === undefined ? 'settings' : 'log', inSettings: written };
+    const configured = name === 'sessionLog' ? 'none' : name === 'dns' ? null : receive[name];
+    const override = limits[name];
+    return {
+      name,
+      value: override ?? configured,
+      from: override === undefined ? 'settings' : 'log',
+      inSettings: configured,
+    };
   });
 }
 
 /** Normalises an address as `receive` does. An invalid one is passed through unchanged. */
-function canonical(written: string): string {
-  const parsed = parseMailbox(written);
-  return parsed.ok ? parsed.address.text : written;
+function normalizeAddress(address: string): string {
+  const parsed = parseMailbox(address);
+  return parsed.ok ? parsed.address.text : address;
 }
 
-export type ConnectionRulesService = ReturnType<typeof connectionRulesService>;
+export type ConnectionRulesService = ReturnType<typeof createConnectionRulesService>;
 
-export function connectionRulesService(deps: ServiceDeps) {
+export function createConnectionRulesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
   const listeners = [...settings.receive.listeners, ...listenersForDevices(settings)];
   const listenerEndpoint = (name: string) => {
@@ -254,66 +260,75 @@ export function connectionRulesService(deps: ServiceDeps) {
       };
     },
     async setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult> {
-      const { source, version = models.connectionPolicy.version, dryRun = false, anyway = false } = change;
-      const read = parseRulesYaml(source);
-      if ('problems' in read) return { done: false, problems: read.problems, missed: [] };
-      const { rules } = read;
-      const unknown = rules.flatMap((rule) =>
+      const {
+        source,
+        version = models.connectionPolicy.version,
+        dryRun = false,
+        anyway: force = false,
+      } = change;
+      const parsed = parseRulesYaml(source);
+      if ('problems' in parsed) return { done: false, problems: parsed.problems, missed: [] };
+      const { rules } = parsed;
+      const unknownListeners = rules.flatMap((rule) =>
         (rule.listeners ?? []).flatMap((name) => (listenerEndpoint(name) ? [] : [`${rule.name}: ${name}`])),
       );
-      const problems = unknown.map((message) => ({
+      const problems = unknownListeners.map((message) => ({
         line: null,
         path: 'listeners',
         message: `${message}: sealgate.yaml has no listener with this name`,
       }));
       if (problems.length > 0) return { done: false, problems, missed: [] };
-      const ruleFor = compileRules(rules, peersIn);
-      const missed = anyway
+      const findRule = compileRules(rules, createPeerMatcher);
+      const affected = force
         ? []
-        : await affectedMessages(layout.trace, ruleFor, listenerEndpoint, by.atMs - LOOKBACK_MS);
-      if (dryRun || missed.length > 0) return { done: false, problems, missed };
+        : await findAffectedMessages(layout.trace, findRule, listenerEndpoint, by.atMs - LOOKBACK_MS);
+      if (dryRun || affected.length > 0) return { done: false, problems, missed: affected };
       const command = { type: 'SetConnectionRules', rules, version } as const;
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
-      return { done: true, problems, missed };
+      return { done: true, problems, missed: affected };
     },
     /** Null resets a limit to the value in `sealgate.yaml`; omitted limits are unchanged. */
     async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
-      const all = { ...models.connectionPolicy.limits, ...change };
-      const overrides = Object.entries(all).filter(([, value]) => value !== null && value !== undefined);
+      const merged = { ...models.connectionPolicy.limits, ...change };
+      const overrides = Object.entries(merged).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(overrides));
       const command = { type: 'SetReceiveLimits', limits } as const;
       await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
     },
     async explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
       const { peer, listener, source, sender, recipient, isSecure, localAddress, localPort } = query;
-      const read = source === undefined ? { rules: models.connectionPolicy.rules } : parseRulesYaml(source);
-      if ('problems' in read) {
-        const [first] = read.problems;
+      const parsed = source === undefined ? { rules: models.connectionPolicy.rules } : parseRulesYaml(source);
+      if ('problems' in parsed) {
+        const [first] = parsed.problems;
         throw new AdminRefusal('malformed', 'listeners.invalidRule', {
           line: first?.line ?? '?',
           detail: first?.message ?? '',
         });
       }
-      const ruleFor = compileRules(read.rules, peersIn);
+      const findRule = compileRules(parsed.rules, createPeerMatcher);
       const selected = listeners.filter(({ name }) => listener === undefined || name === listener);
       if (selected.length === 0) throw new AdminRefusal('unknown', 'listeners.notFound');
       const { dns = {} } = models.connectionPolicy.limits;
       return selected.map(({ name, zone, address, port, peers }) => {
         const endpoint = { localAddress: localAddress ?? address, localPort: localPort ?? port };
-        const isAccepted = peers.length === 0 || peersIn(peers)(peer);
-        const found = isAccepted ? ruleFor({ peer, listener: name, ...endpoint }) : null;
-        const written = sender === '' ? null : sender && canonical(sender);
-        const mail = { sender: written, recipient: recipient && canonical(recipient), isSecure };
+        const isAccepted = peers.length === 0 || createPeerMatcher(peers)(peer);
+        const match = isAccepted ? findRule({ peer, listener: name, ...endpoint }) : null;
+        const envelopeSender = sender === '' ? null : sender && normalizeAddress(sender);
+        const record = {
+          sender: envelopeSender,
+          recipient: recipient && normalizeAddress(recipient),
+          isSecure,
+        };
         const defaultDnsChecks =
           zone === 'outside'
             ? { ...dns, recipientDomain: 'off' as const }
             : { recipientDomain: dns.recipientDomain };
         const rejection = isAccepted ? null : POLICY_REJECTIONS.connection;
-        const explanation = explainConnection(found, mail, defaultDnsChecks, rejection);
-        return { listener: name, zone, rule: found?.rule ?? null, ...explanation };
+        const explanation = explainConnection(match, record, defaultDnsChecks, rejection);
+        return { listener: name, zone, rule: match?.rule ?? null, ...explanation };
       });
     },
     /** This gateway's rejections, newest first. */
-    refused: async () => recentRejections(layout.trace),
+    listRejections: async () => recentRejections(layout.trace),
   };
 }

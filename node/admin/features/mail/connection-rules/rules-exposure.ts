@@ -9,8 +9,8 @@ const upToLastProxy = (rules: readonly ConnectionRule[]) => ({
 });
 
 function proxyRules({ source }: { source: string }) {
-  const read = parseRulesYaml(source);
-  return upToLastProxy('rules' in read ? read.rules : []);
+  const parsed = parseRulesYaml(source);
+  return upToLastProxy('rules' in parsed ? parsed.rules : []);
 }
 
 export const rulesExposure = exposure<{ source: string; dryRun?: boolean }>('change-mail-flow', {

@@ -12,23 +12,23 @@ import { SAMPLE_KINDS } from './sample-messages.ts';
 const id = z.string().min(1).max(200);
 const address = z.string().trim().min(1).max(320);
 
-function mailboxOf(ctx: AdminContext): MailboxService {
+function requireMailbox(ctx: AdminContext): MailboxService {
   if (ctx.services.mailbox) return ctx.services.mailbox;
   throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('demo.demoModeOnly').message });
 }
 
 export const mailboxRouter = router({
   list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    mailboxOf(ctx).list(),
+    requireMailbox(ctx).list(),
   ),
   get: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ id }))
-    .query(({ ctx, input }) => mailboxOf(ctx).get(input.id)),
+    .query(({ ctx, input }) => requireMailbox(ctx).get(input.id)),
   /** An attachment, counted from 0, or else the whole message. */
   download: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ id, attachment: z.number().int().min(0).optional() }))
     .query(async ({ ctx, input }) => {
-      const { name, content } = await mailboxOf(ctx).file(input.id, input.attachment);
+      const { name, content } = await requireMailbox(ctx).file(input.id, input.attachment);
       // Never the sender's type, which a browser might render.
       return {
         fileName: name,
@@ -39,12 +39,12 @@ export const mailboxRouter = router({
   sendSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
     .mutation(async ({ ctx, input }) => {
-      await mailboxOf(ctx).sendSample(input);
+      await requireMailbox(ctx).sendSample(input);
     }),
   /** Like `sendSample`, but returns what became of the message. */
   runSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
-    .mutation(({ ctx, input }) => mailboxOf(ctx).sendSample(input)),
+    .mutation(({ ctx, input }) => requireMailbox(ctx).sendSample(input)),
   send: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
@@ -55,11 +55,11 @@ export const mailboxRouter = router({
         attachment: z.strictObject({ name: z.string().min(1).max(255), base64: base64Input() }).optional(),
       }),
     )
-    .mutation(({ ctx, input }) => mailboxOf(ctx).send(input)),
+    .mutation(({ ctx, input }) => requireMailbox(ctx).send(input)),
   answerEncrypted: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id }))
-    .mutation(({ ctx, input }) => mailboxOf(ctx).answerEncrypted(input)),
+    .mutation(({ ctx, input }) => requireMailbox(ctx).replyEncrypted(input)),
   clear: change({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
-    mailboxOf(ctx).clear(),
+    requireMailbox(ctx).clear(),
   ),
 });

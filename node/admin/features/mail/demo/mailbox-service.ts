@@ -2,10 +2,10 @@
 
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -14,8 +14,8 @@ import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts
 import type { AttachmentInfo, MessageFile } from '#node/mail/demo/message-content.ts';
 import type { StoredMessage } from '#node/mail/demo/message-store.ts';
 import type { MailboxPort } from '#node/mail/demo/port.ts';
-import type { KnownToPartner } from '#node/mail/demo/read-as-partner.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import type { PartnerTrustStore } from '#node/mail/demo/read-as-partner.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import { SAMPLE_MESSAGES, type SampleKind } from './sample-messages.ts';
 import { type DemoDeps, type Draft, type SentMessage, submitDraft, submitMessage } from './submit-draft.ts';
@@ -35,7 +35,7 @@ export interface MailboxRow {
   readonly code: string | null;
 }
 
-export interface MailboxMail extends MailboxRow {
+export interface MailboxMessage extends MailboxRow {
   /** The raw message, decoded as Latin-1 and possibly truncated. */
   readonly source: string;
   readonly truncated: boolean;
@@ -43,7 +43,7 @@ export interface MailboxMail extends MailboxRow {
   readonly statusHeader: string;
   /** Whether the demo recipient can send an encrypted reply. */
   readonly answerable: boolean;
-  readonly reading: MailboxReading;
+  readonly reading: RenderedMessage;
   /** The trace of this message or of the one that caused it; null if there is none. */
   readonly spoolId: string | null;
   /** For a PDF message: its password and the sender's notification that has it, while that is in the mailbox. */
@@ -51,7 +51,7 @@ export interface MailboxMail extends MailboxRow {
 }
 
 /** The message as the recipient's mail client would show it. Only the demo recipient has keys to decrypt it. */
-interface MailboxReading {
+interface RenderedMessage {
   readonly subject: string;
   /** The plain text; empty if there is none or it could not be decrypted. */
   readonly text: string;
@@ -80,10 +80,10 @@ interface ComposedMessage {
 const DEMO_RECIPIENTS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
 const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 
-export type MailboxService = ReturnType<typeof mailboxService>;
+export type MailboxService = ReturnType<typeof createMailboxService>;
 
-export function mailboxService(deps: DemoDeps) {
-  const ipc = ipcClient<MailboxPort>(deps.layout.mailboxSocket);
+export function createMailboxService(deps: DemoDeps) {
+  const ipc = createIpcClient<MailboxPort>(deps.layout.mailboxSocket);
   const call: Call<MailboxPort> = (method, params) =>
     ipc.call(method, params).catch((error: Error & { code?: string }) => {
       if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', 'demo.noMessage');
@@ -91,24 +91,24 @@ export function mailboxService(deps: DemoDeps) {
       throw new AdminRefusal('unavailable', 'demo.notResponding');
     });
   const list = (): Promise<readonly StoredMessage[]> => call('list', {});
-  /** Accepts the beginning of an ID. */
+  /** Accepts an ID prefix. */
   const find = async (id: string): Promise<StoredMessage> =>
     resolveShortId(id, await list(), 'demo.noMessage');
-  const rawOf = async ({ id }: StoredMessage): Promise<Uint8Array> => (await call('get', { id })).raw;
+  const fetchRaw = async ({ id }: StoredMessage): Promise<Uint8Array> => (await call('get', { id })).raw;
   return {
     async list(): Promise<readonly MailboxRow[]> {
-      return (await list()).map(rowOf);
+      return (await list()).map(toMailboxRow);
     },
-    async get(id: string): Promise<MailboxMail> {
+    async get(id: string): Promise<MailboxMessage> {
       const messages = await list();
-      const mail = resolveShortId(id, messages, 'demo.noMessage');
-      const known = keysKnownToRecipient(deps, mail);
-      const reading = await call('open', { id: mail.id, known });
+      const message = resolveShortId(id, messages, 'demo.noMessage');
+      const knownKeys = keysKnownToRecipient(deps, message);
+      const reading = await call('open', { id: message.id, known: knownKeys });
       return {
-        ...mailOf(mail, await rawOf(mail)),
+        ...toMailboxMessage(message, await fetchRaw(message)),
         reading,
-        spoolId: await findTrace(deps, mail),
-        pdfPassword: pdfPasswordOf(mail, messages),
+        spoolId: await findTrace(deps, message),
+        pdfPassword: findPdfPassword(message, messages),
       };
     },
     /** The sanitised body as an HTML document. */
@@ -117,10 +117,10 @@ export function mailboxService(deps: DemoDeps) {
     },
     /** An attachment by its position or, without one, the whole message as it was sent. */
     async file(id: string, index?: number): Promise<MessageFile> {
-      const mail = await find(id);
+      const message = await find(id);
       if (index === undefined)
-        return { name: 'message.eml', type: 'message/rfc822', content: await rawOf(mail) };
-      const file = await call('attachment', { id: mail.id, index });
+        return { name: 'message.eml', type: 'message/rfc822', content: await fetchRaw(message) };
+      const file = await call('attachment', { id: message.id, index });
       if (!file) throw new AdminRefusal('unknown', 'demo.noAttachment');
       return file;
     },
@@ -131,8 +131,8 @@ export function mailboxService(deps: DemoDeps) {
     },
     async send({ from, to, subject, text, attachment }: ComposedMessage): Promise<SentMessage> {
       return submitDraft(deps, {
-        from: { name: '', address: addressOf(from) },
-        to: to.map((address) => ({ name: '', address: addressOf(address) })),
+        from: { name: '', address: parseAddressInput(from) },
+        to: to.map((address) => ({ name: '', address: parseAddressInput(address) })),
         subject,
         text,
         attachment: attachment && {
@@ -142,11 +142,11 @@ export function mailboxService(deps: DemoDeps) {
       });
     },
     /** Has the demo recipient send an encrypted, signed reply to message `id` through the gateway. */
-    async answerEncrypted({ id }: { id: string }) {
-      const mail = await find(id);
+    async replyEncrypted({ id }: { id: string }) {
+      const message = await find(id);
       const { raw, from, to } = await call('answer', {
-        id: mail.id,
-        known: keysKnownToRecipient(deps, mail),
+        id: message.id,
+        known: keysKnownToRecipient(deps, message),
       });
       await submitMessage(deps, 'outside', { from, to: [to] }, Buffer.from(raw));
     },
@@ -157,8 +157,8 @@ export function mailboxService(deps: DemoDeps) {
 }
 
 /** What the demo recipient knows about us: our CA certificate and the sender's OpenPGP key. */
-function keysKnownToRecipient({ models }: ServiceDeps, { sender }: StoredMessage): KnownToPartner {
-  const keys = sender === null ? [] : models.ownKeys.ofAddress(sender);
+function keysKnownToRecipient({ models }: ServiceDeps, { sender }: StoredMessage): PartnerTrustStore {
+  const keys = sender === null ? [] : models.ownKeys.listByAddress(sender);
   return {
     authorities: [...models.authorities.authorities()].map((authority) => fromBase64Url(authority.facts.der)),
     openPgpKeys: keys
@@ -167,8 +167,8 @@ function keysKnownToRecipient({ models }: ServiceDeps, { sender }: StoredMessage
   };
 }
 
-function rowOf(mail: StoredMessage): MailboxRow {
-  const { id, atMs, sender, recipients, subject, protection, sizeBytes, kind, messageIds, code } = mail;
+function toMailboxRow(message: StoredMessage): MailboxRow {
+  const { id, atMs, sender, recipients, subject, protection, sizeBytes, kind, messageIds, code } = message;
   return {
     id,
     arrivedAtMs: atMs,
@@ -183,19 +183,19 @@ function rowOf(mail: StoredMessage): MailboxRow {
   };
 }
 
-function mailOf(
-  mail: StoredMessage,
+function toMailboxMessage(
+  message: StoredMessage,
   raw: Uint8Array,
-): Omit<MailboxMail, 'reading' | 'spoolId' | 'pdfPassword'> {
-  const parsed = parseMime(octetsOf(raw));
+): Omit<MailboxMessage, 'reading' | 'spoolId' | 'pdfPassword'> {
+  const parsed = parseMime(toOctets(raw));
   const report = parsed.kind === 'continue' ? firstValue(parsed.mail.header, 'x-sealgate-report') : null;
-  const hasKeys = /^(?:smime|openpgp)-/.test(mail.protection);
+  const hasKeys = /^(?:smime|openpgp)-/.test(message.protection);
   return {
-    ...rowOf(mail),
+    ...toMailboxRow(message),
     source: Buffer.from(raw.subarray(0, SOURCE_CHARS_MAX)).toString('latin1'),
     truncated: raw.length > SOURCE_CHARS_MAX,
     statusHeader: decodeEncodedWords(report ?? ''),
-    answerable: hasKeys && mail.recipients.some((address) => DEMO_RECIPIENTS.includes(address)),
+    answerable: hasKeys && message.recipients.some((address) => DEMO_RECIPIENTS.includes(address)),
   };
 }
 
@@ -212,7 +212,7 @@ async function findTrace(
 }
 
 /** The PDF passwords that a sender has been given for a recipient, newest first. */
-function pdfPasswordsOf(
+function listPdfPasswords(
   sender: string | null,
   recipient: string | undefined,
   messages: readonly StoredMessage[],
@@ -227,21 +227,24 @@ function pdfPasswordsOf(
 }
 
 /** Only the first PDF with a password causes a notification that has it. */
-function pdfPasswordOf(mail: StoredMessage, messages: readonly StoredMessage[]): MailboxMail['pdfPassword'] {
-  if (mail.protection !== 'pdf-encrypted') return null;
-  const [messageId = ''] = mail.messageIds;
-  const candidates = pdfPasswordsOf(mail.sender, mail.recipients[0], messages);
-  const found =
+function findPdfPassword(
+  message: StoredMessage,
+  messages: readonly StoredMessage[],
+): MailboxMessage['pdfPassword'] {
+  if (message.protection !== 'pdf-encrypted') return null;
+  const [messageId = ''] = message.messageIds;
+  const candidates = listPdfPasswords(message.sender, message.recipients[0], messages);
+  const match =
     candidates.find(({ notice }) => notice.messageIds.includes(messageId)) ??
-    candidates.find(({ notice }) => notice.atMs <= mail.atMs);
-  return found ? { password: found.password, noticeId: found.notice.id } : null;
+    candidates.find(({ notice }) => notice.atMs <= message.atMs);
+  return match ? { password: match.password, noticeId: match.notice.id } : null;
 }
 
-/** Asks for a new PDF password, as a sender would, if the notification with the current one has left the mailbox. */
+/** Requests a new PDF password, as a sender would, if the notification with the current one has left the mailbox. */
 function withKnownPassword({ models }: ServiceDeps, draft: Draft, messages: readonly StoredMessage[]): Draft {
   const sender = draft.from.address;
   const recipient = draft.to[0]?.address ?? '';
   const hasPassword = models.pdf.pair(sender, recipient).passwords.length > 0;
-  if (!hasPassword || pdfPasswordsOf(sender, recipient, messages).length > 0) return draft;
+  if (!hasPassword || listPdfPasswords(sender, recipient, messages).length > 0) return draft;
   return { ...draft, subject: `${draft.subject} {${models.pdf.policy.commands.reset}}` };
 }

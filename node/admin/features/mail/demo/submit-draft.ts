@@ -1,4 +1,4 @@
-/** Submits messages to the gateway's own listeners by SMTP, as a mail server would, and reports what became of them. */
+/** Submits messages to the gateway's own listeners by SMTP, as a mail server would, and reports their outcomes. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
@@ -44,7 +44,7 @@ export async function submitDraft(deps: DemoDeps, draft: Draft): Promise<SentMes
   const raw = await new MailComposer({ from, to: [...to], subject, text, messageId, attachments })
     .compile()
     .build();
-  const zone = deps.models.people.domainOf(from.address) === null ? 'outside' : 'inside';
+  const zone = deps.models.users.findDomain(from.address) === null ? 'outside' : 'inside';
   const recipients = to.map(({ address }) => address);
   const spoolId = await submitMessage(deps, zone, { from: from.address, to: recipients }, raw);
   return { spoolId, messageId, outcomes: await awaitOutcomes(deps, spoolId, recipients) };

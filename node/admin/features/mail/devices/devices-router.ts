@@ -15,7 +15,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 const PEM_CHARS_MAX = 50_000;
-const OLD_HOURS_MAX = 90 * 24;
+const GRACE_HOURS_MAX = 90 * 24;
 
 const name = line(40);
 const pem = z.string().trim().min(1).max(PEM_CHARS_MAX);
@@ -61,11 +61,11 @@ export const devicesRouter = router({
     .input(
       z.strictObject({
         name,
-        oldForHours: z.number().int().min(0).max(OLD_HOURS_MAX).default(0),
+        oldForHours: z.number().int().min(0).max(GRACE_HOURS_MAX).default(0),
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((services) => services.devices.newPassword)),
+    .mutation(forwardTo((services) => services.devices.resetPassword)),
   dropPasswords: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.devices.dropPasswords)),

@@ -9,7 +9,7 @@ import {
   deviceDecider,
   deviceStream,
 } from '#domain/mail/devices/device.ts';
-import { readablePassword } from '#node/admin/features/access/operators/password.ts';
+import { generateReadablePassword } from '#node/admin/features/access/operators/password.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   perform,
@@ -20,7 +20,7 @@ import {
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
 import { issueDeviceCertificate } from '#node/pki/ca/issue-device-certificate.ts';
-import { verifierText } from '#node/platform/auth/scram.ts';
+import { createVerifier } from '#node/platform/auth/scram.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { publicName } from '#node/platform/service-address/gateway-names.ts';
@@ -41,7 +41,7 @@ export interface DevicesState {
   /** Rejections on this gateway, newest first. */
   readonly refused: DeviceActivity['refused'];
   /** The submission endpoint for devices; null if `receive.submission` is not set. */
-  readonly door /* legacy name */: {
+  readonly door: {
     readonly host: string;
     readonly port: number | null;
     readonly tlsPort: number | null;
@@ -56,9 +56,9 @@ export interface NewIdentity {
   readonly notAfterMs: number;
 }
 
-export type DevicesService = ReturnType<typeof devicesService>;
+export type DevicesService = ReturnType<typeof createDevicesService>;
 
-export function devicesService(deps: ServiceDeps) {
+export function createDevicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
   const runCommand = async (name: string, command: Undated<DeviceCommand>, by: Actor): Promise<void> => {
     await perform(deps, deviceDecider, deviceStream(name), command, by);
@@ -72,7 +72,7 @@ export function devicesService(deps: ServiceDeps) {
     async state(): Promise<DevicesState> {
       const activity = parseDeviceActivity(readTextIfExists(deviceActivityPath(layout)));
       const { submission } = settings.receive;
-      const portOf = (port: number | 'none'): number | null => (port === 'none' ? null : port);
+      const portOrNull = (port: number | 'none'): number | null => (port === 'none' ? null : port);
       return {
         devices: models.devices.all().map((device) => ({
           name: device.name,
@@ -83,8 +83,12 @@ export function devicesService(deps: ServiceDeps) {
           last: activity?.devices[device.name] ?? null,
         })),
         refused: activity?.refused.toReversed() ?? [],
-        door: submission // legacy name
-          ? { host: publicName(settings), port: portOf(submission.port), tlsPort: portOf(submission.tlsPort) }
+        door: submission
+          ? {
+              host: publicName(settings),
+              port: portOrNull(submission.port),
+              tlsPort: portOrNull(submission.tlsPort),
+            }
           : null,
       };
     },
@@ -93,13 +97,13 @@ export function devicesService(deps: ServiceDeps) {
     change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
       runCommand(name, { type: 'ChangeDevice', settings: validatePeerRanges(requested) }, by),
     /** The current password stays valid for `oldForHours`; 0 revokes it immediately. */
-    async newPassword(
+    async resetPassword(
       { name, oldForHours }: { name: string; oldForHours: number },
       by: Actor,
     ): Promise<{ password: string }> {
       const [current] = requireDevice(name).passwords;
-      const password = readablePassword(5); // 99 bits. Many printers accept at most 32 characters.
-      const verifier = await verifierText(password, current?.verifier ?? null);
+      const password = generateReadablePassword(5); // 99 bits. Many printers accept at most 32 characters.
+      const verifier = await createVerifier(password, current?.verifier ?? null);
       const oldUntilMs = oldForHours === 0 ? null : by.atMs + oldForHours * HOUR_MS;
       await runCommand(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
       return { password };
@@ -113,22 +117,22 @@ export function devicesService(deps: ServiceDeps) {
       const issued = await issueDeviceCertificate({ ledger, keys }, host, by).catch(throwRefusal);
       if (!issued) throw new AdminRefusal('unavailable', 'devices.noCa');
       const { sha256, ...identity } = issued;
-      const trust = { ...by, requestId: `${by.requestId} trust` };
+      const trustActor = { ...by, requestId: `${by.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;
-      await runCommand(name, { type: 'TrustDeviceCertificate', certificate }, trust);
+      await runCommand(name, { type: 'TrustDeviceCertificate', certificate }, trustActor);
       return identity;
     },
     /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
     trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, by: Actor) => {
-      const certificate = { by: 'fingerprint', sha256: fingerprintOf(input) } as const;
+      const certificate = { by: 'fingerprint', sha256: toFingerprint(input) } as const;
       return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
     /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
     trustName: (
-      { name, host, authority }: { name: string; host: string; authority: string | null },
+      { name, host, authority: caPem }: { name: string; host: string; authority: string | null },
       by: Actor,
     ) => {
-      const pem = authority === null ? 'public' : certificateIn(authority).toString().trim();
+      const pem = caPem === null ? 'public' : parseCertificate(caPem).toString().trim();
       const certificate = { by: 'name', name: host, authority: pem } as const;
       return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
     },
@@ -147,10 +151,10 @@ function validatePeerRanges(settings: DeviceSettings): DeviceSettings {
 }
 
 /** In a file with several certificates, the first is the device's. */
-const fingerprintOf = (input: string): string =>
-  input.includes('-----BEGIN') ? certificateIn(input).fingerprint256 : input;
+const toFingerprint = (input: string): string =>
+  input.includes('-----BEGIN') ? parseCertificate(input).fingerprint256 : input;
 
-function certificateIn(pem: string): X509Certificate {
+function parseCertificate(pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch {

@@ -20,19 +20,19 @@ export const dkimRouter = router({
 
   make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.dkim.make)),
+    .mutation(forwardTo((services) => services.dkim.create)),
 
   look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ domain, name }))
-    .mutation(({ ctx, input }) => ctx.services.dkim.look(input)),
+    .mutation(({ ctx, input }) => ctx.services.dkim.checkRecords(input)),
 
   use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.dkim.use)),
+    .mutation(forwardTo((services) => services.dkim.activate)),
 
   stop: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.dkim.stop)),
+    .mutation(forwardTo((services) => services.dkim.deactivate)),
 
   revoke: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, name, reason }))
@@ -47,5 +47,5 @@ export const dkimRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(forwardTo((services) => services.dkim.chooseChecks)),
+    .mutation(forwardTo((services) => services.dkim.setChecks)),
 });

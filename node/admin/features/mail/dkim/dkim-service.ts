@@ -4,14 +4,14 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type DkimKey, type DkimKeys, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
 import {
-  checkRecord,
+  checkDkimRecord,
   dkimName,
   dkimRecord,
+  formatZoneRecord,
   type PublishedKey,
-  zoneText,
 } from '#domain/mail/dkim/dkim-record.ts';
 import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
-import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
@@ -52,7 +52,7 @@ export interface DkimState {
   readonly resultsName: string;
 }
 
-export interface FoundRecord {
+export interface RecordLookupResult {
   readonly name: string;
   /** `unknown`: DNS did not respond. */
   readonly found: PublishedKey | 'unknown';
@@ -72,38 +72,38 @@ interface Deps extends ServiceDeps {
   readonly fetch: Pick<FetchPort, 'dnsRecords'>;
 }
 
-export type DkimService = ReturnType<typeof dkimService>;
+export type DkimService = ReturnType<typeof createDkimService>;
 
-export function dkimService(deps: Deps) {
+export function createDkimService(deps: Deps) {
   const { models, settings, fetch } = deps;
-  const { dkim, people } = models;
+  const { dkim, users } = models;
 
-  const keysOf = (domain: string, name: string): DkimKeys => {
-    const found = dkim.of(domain).find((item) => item.name === name);
-    if (!found) throw new AdminRefusal('unknown', 'dkim.notFound');
-    return found;
+  const requireKeys = (domain: string, name: string): DkimKeys => {
+    const keySet = dkim.get(domain).find((item) => item.name === name);
+    if (!keySet) throw new AdminRefusal('unknown', 'dkim.notFound');
+    return keySet;
   };
 
-  async function lookUpRecords(domain: string, { keys }: DkimKeys): Promise<FoundRecord[]> {
+  async function lookUpRecords(domain: string, { keys }: DkimKeys): Promise<RecordLookupResult[]> {
     return Promise.all(
-      keys.map(async (key): Promise<FoundRecord> => {
+      keys.map(async (key): Promise<RecordLookupResult> => {
         const name = dkimName(key.selector, domain);
         const result = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_TIMEOUT_MS, fresh: true });
         if (result.kind === 'none') return { name, found: 'missing' };
         if (result.kind !== 'ok') return { name, found: 'unknown' };
         const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
-        return { name, found: checkRecord(texts, key) };
+        return { name, found: checkDkimRecord(texts, key) };
       }),
     );
   }
 
   return {
     async state(): Promise<DkimState> {
-      const domains = [...people.domains()].map(({ domain }) => domain).sort();
+      const domains = [...users.domains()].map(({ domain }) => domain).sort();
       return {
         domains: domains.map((domain) => ({
           domain,
-          keys: dkim.of(domain).map((keys) => rowOf(domain, keys)),
+          keys: dkim.get(domain).map((keys) => toKeysRow(domain, keys)),
         })),
         checks: dkim.checks,
         listeners: settings.receive.listeners
@@ -113,22 +113,22 @@ export function dkimService(deps: Deps) {
       };
     },
     /** Generates keys without activating them, and returns the records to publish. */
-    async make(request: { domain: string }, by: Actor): Promise<DkimKeysRow> {
-      const domain = domainOf(request.domain);
-      if (people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
-      const name = `sealgate${dkim.of(domain).length + 1}`;
+    async create(request: { domain: string }, by: Actor): Promise<DkimKeysRow> {
+      const domain = parseDomainInput(request.domain);
+      if (users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
+      const name = `sealgate${dkim.get(domain).length + 1}`;
       await generateDkimKeys(deps, domain, name, by).catch(throwRefusal);
       await awaitReadModels(deps);
-      return rowOf(domain, keysOf(domain, name));
+      return toKeysRow(domain, requireKeys(domain, name));
     },
     /** Looks up the DNS records of these keys. */
-    look: async ({ domain, name }: { domain: string; name: string }) =>
-      lookUpRecords(domainOf(domain), keysOf(domainOf(domain), name)),
+    checkRecords: async ({ domain, name }: { domain: string; name: string }) =>
+      lookUpRecords(parseDomainInput(domain), requireKeys(parseDomainInput(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
-    async use(request: { domain: string; name: string; unchecked?: boolean | undefined }, by: Actor) {
+    async activate(request: { domain: string; name: string; unchecked?: boolean | undefined }, by: Actor) {
       const { name, unchecked = false } = request;
-      const domain = domainOf(request.domain);
-      const keys = keysOf(domain, name);
+      const domain = parseDomainInput(request.domain);
+      const keys = requireKeys(domain, name);
       const unpublished = unchecked
         ? []
         : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
@@ -142,21 +142,21 @@ export function dkimService(deps: Deps) {
       }
       await perform(deps, dkimDecider, dkimStream(domain), { type: 'SignWithDkimKeys', name }, by);
     },
-    async stop({ domain }: { domain: string }, by: Actor) {
-      await perform(deps, dkimDecider, dkimStream(domainOf(domain)), { type: 'StopDkimSigning' }, by);
+    async deactivate({ domain }: { domain: string }, by: Actor) {
+      await perform(deps, dkimDecider, dkimStream(parseDomainInput(domain)), { type: 'StopDkimSigning' }, by);
     },
     /** Returns the replacement records to publish. */
     async revoke({ domain: input, name }: { domain: string; name: string }, by: Actor): Promise<DkimKeysRow> {
-      const domain = domainOf(input);
+      const domain = parseDomainInput(input);
       await perform(deps, dkimDecider, dkimStream(domain), { type: 'RevokeDkimKeys', name }, by);
-      return rowOf(domain, keysOf(domain, name));
+      return toKeysRow(domain, requireKeys(domain, name));
     },
-    async chooseChecks({ listeners, seals, sealer }: MailChecks, by: Actor) {
-      const domain = sealer === null ? null : domainOf(sealer);
-      if (domain !== null && people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
-      const known = settings.receive.listeners.map(({ name }) => name);
-      if (listeners !== 'all' && !listeners.every((name) => known.includes(name))) {
-        throw new AdminRefusal('unknown', 'listeners.unknown', { listeners: known });
+    async setChecks({ listeners, seals, sealer }: MailChecks, by: Actor) {
+      const domain = sealer === null ? null : parseDomainInput(sealer);
+      if (domain !== null && users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
+      const listenerNames = settings.receive.listeners.map(({ name }) => name);
+      if (listeners !== 'all' && !listeners.every((name) => listenerNames.includes(name))) {
+        throw new AdminRefusal('unknown', 'listeners.unknown', { listeners: listenerNames });
       }
       await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, by);
     },
@@ -187,7 +187,7 @@ async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Ac
   await appendWithRetry(deps.ledger, drafts, { stream, version: stored.length });
 }
 
-function rowOf(domain: string, { name, status, since, keys }: DkimKeys): DkimKeysRow {
+function toKeysRow(domain: string, { name, status, since, keys }: DkimKeys): DkimKeysRow {
   return {
     name,
     status,
@@ -195,7 +195,7 @@ function rowOf(domain: string, { name, status, since, keys }: DkimKeys): DkimKey
     records: keys.map((key) => {
       const text = dkimRecord(key, status === 'revoked');
       const host = dkimName(key.selector, domain);
-      return { name: host, text, zoneLine: `${host}. 3600 IN TXT ${zoneText(text)}` };
+      return { name: host, text, zoneLine: `${host}. 3600 IN TXT ${formatZoneRecord(text)}` };
     }),
     recordsUntilMs: status === 'former' ? since + RECORD_RETENTION_MS : null,
   };

@@ -1,7 +1,7 @@
 /** Procedures for `sealgate decrypt`. */
 
 import { z } from 'zod';
-import { actorOf, change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
 import { BATCH_MESSAGES_MAX, DIGEST_BYTES, MESSAGES_MAX } from './archive-limits.ts';
 
 const CUSTODIANS_MAX = 100; // The approver has to read the list.
@@ -37,9 +37,9 @@ export const ediscoveryRouter = router({
         continues: z.boolean().default(false),
       }),
     )
-    .mutation(({ ctx, input }) => ctx.services.ediscovery.decrypt(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.ediscovery.decrypt(input, actorFromContext(ctx, ''))),
 
   finish: change(ediscovery)
     .input(z.strictObject({ jobId }))
-    .mutation(({ ctx, input }) => ctx.services.ediscovery.finish(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.ediscovery.finish(input, actorFromContext(ctx, ''))),
 });

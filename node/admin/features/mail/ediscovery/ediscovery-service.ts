@@ -12,10 +12,10 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { type ArchiveCalls, decryptThrough } from '#node/mail/protect/archive/archive-calls.ts';
+import { type ArchiveCalls, decryptInChunks } from '#node/mail/protect/archive/archive-calls.ts';
 import type {
   ArchivedMessageFacts,
   ArchiveJob,
@@ -24,9 +24,9 @@ import type {
 import { addressesOfUser, keysOfAddresses } from '#node/mail/protect/requests/entitled-keys.ts';
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
 
-const IDLE_MS = HOUR_MS;
+const IDLE_TIMEOUT_MS = HOUR_MS;
 /** A response ends with the message that exceeds this. */
-const RESPONSE_BYTES = 32 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 /** Long enough for a process to restart, which must not cost the job its approval. */
 const RETRIES_MAX = 30;
 const RETRY_MS = 1000;
@@ -57,15 +57,15 @@ interface Job extends Omit<ArchiveJob, 'archived'> {
   usedAtMs: number;
 }
 
-export function ediscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
+export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
   const jobs = new Map<string, Job>();
   const decrypting = new Lock();
 
   function dropIdleJobs(): void {
-    for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_MS) jobs.delete(id);
+    for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_TIMEOUT_MS) jobs.delete(id);
   }
 
-  function jobOf(jobId: string, { actor }: Actor): Job {
+  function requireJob(jobId: string, { actor }: Actor): Job {
     dropIdleJobs();
     const job = jobs.get(jobId);
     if (job?.by.actor !== actor) throw new AdminRefusal('unknown', 'ediscovery.jobEnded');
@@ -73,10 +73,10 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
     return job;
   }
 
-  async function withRetries(job: ArchiveJob): Promise<ArchiveResult> {
+  async function decryptWithRetries(job: ArchiveJob): Promise<ArchiveResult> {
     for (let retries = 0; ; retries++) {
       try {
-        return await decryptThrough(deps.archive, job, MESSAGE_BYTES_MAX);
+        return await decryptInChunks(deps.archive, job, MESSAGE_BYTES_MAX);
       } catch (error) {
         const { code } = error as { code?: string };
         if (retries >= RETRIES_MAX || (code !== 'unavailable' && code !== 'disconnected'))
@@ -86,30 +86,32 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
     }
   }
 
-  async function decryptOne(
+  async function decryptMessage(
     { digests, recipient, keys }: Job,
     archived: Buffer,
   ): Promise<ArchivedMessageResult> {
     if (!digests.has(messageDigest(archived)))
       return { outcome: 'not-approved', notes: ['changed since the job began'], base64: null };
-    const { facts, decrypted } = await decrypting.run(() => withRetries({ archived, recipient, keys }));
+    const { facts, decrypted } = await decrypting.run(() =>
+      decryptWithRetries({ archived, recipient, keys }),
+    );
     return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
   }
 
-  const record = (what: string, about: string, by: Actor): Promise<void> =>
-    recordDisclosure(deps, { type: 'DataExported', what, about }, by);
+  const recordExport = (procedure: string, details: string, by: Actor): Promise<void> =>
+    recordDisclosure(deps, { type: 'DataExported', what: procedure, about: details }, by);
 
   return {
     async begin(
       { custodians, domainKeys, source, digests: list }: EdiscoveryRequest,
       by: Actor,
     ): Promise<{ jobId: string }> {
-      const digests = digestsIn(Buffer.from(list, 'base64'));
-      const keysOf = (names: readonly string[]) =>
+      const digests = parseDigests(Buffer.from(list, 'base64'));
+      const findKeys = (names: readonly string[]) =>
         keysOfAddresses(deps.models, names, domainKeys ? names : []);
-      const addresses = custodians.map(addressOf).flatMap((custodian) => {
+      const addresses = custodians.map(parseAddressInput).flatMap((custodian) => {
         const names = addressesOfUser(deps.models, custodian);
-        const { decryptCertificates, decryptOpenPgp } = keysOf(names);
+        const { decryptCertificates, decryptOpenPgp } = findKeys(names);
         if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
         throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {
           address: custodian,
@@ -126,7 +128,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
       };
       return withApproval(deps, { act: 'decrypt-archive', about }, by, async () => {
         const keys = `keys of ${about.custodians}${domainKeys ? ' and of their domains' : ''}`;
-        await record('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, by);
+        await recordExport('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, by);
         dropIdleJobs();
         const jobId = randomUUID();
         const [recipient = ''] = names;
@@ -135,7 +137,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
           input,
           digests,
           recipient,
-          keys: keysOf(names),
+          keys: findKeys(names),
           counts: new Map(),
           uploaded: [],
           usedAtMs: deps.nowMs(),
@@ -149,7 +151,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
       { jobId, messages, continues }: { jobId: string; messages: readonly string[]; continues: boolean },
       by: Actor,
     ): Promise<ArchivedMessageResult[]> {
-      const job = jobOf(jobId, by);
+      const job = requireJob(jobId, by);
       const results: ArchivedMessageResult[] = [];
       let responseBytes = 0;
       for (const base64 of messages) {
@@ -159,21 +161,21 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
           throw new AdminRefusal('malformed', 'ediscovery.messageTooLarge');
         }
         if (continues) continue;
-        const result = await decryptOne(job, Buffer.concat(job.uploaded.splice(0)));
+        const result = await decryptMessage(job, Buffer.concat(job.uploaded.splice(0)));
         results.push(result);
         job.counts.set(result.outcome, (job.counts.get(result.outcome) ?? 0) + 1);
         job.usedAtMs = deps.nowMs();
         responseBytes += result.base64?.length ?? 0;
-        if (responseBytes > RESPONSE_BYTES) break;
+        if (responseBytes > RESPONSE_BYTES_MAX) break;
       }
       return results;
     },
 
     async finish({ jobId }: { jobId: string }, by: Actor): Promise<void> {
-      const job = jobOf(jobId, by);
+      const job = requireJob(jobId, by);
       jobs.delete(jobId);
       const counts = [...job.counts].map(([outcome, count]) => `${outcome}: ${count}`);
-      await record('ediscovery.finish', [`input ${job.input}`, ...counts].join('; '), {
+      await recordExport('ediscovery.finish', [`input ${job.input}`, ...counts].join('; '), {
         ...by,
         reason: job.by.reason,
       });
@@ -181,11 +183,11 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
   };
 }
 
-function digestsIn(list: Buffer): Set<string> {
+function parseDigests(list: Buffer): Set<string> {
   if (list.length === 0 || list.length % DIGEST_BYTES !== 0)
     throw new AdminRefusal('malformed', 'ediscovery.notDigests');
   const digests = new Set<string>();
-  for (let at = 0; at < list.length; at += DIGEST_BYTES)
-    digests.add(list.toString('hex', at, at + DIGEST_BYTES));
+  for (let offset = 0; offset < list.length; offset += DIGEST_BYTES)
+    digests.add(list.toString('hex', offset, offset + DIGEST_BYTES));
   return digests;
 }

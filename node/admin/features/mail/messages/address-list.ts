@@ -4,7 +4,7 @@
  */
 
 import type { Store } from './trace-postings.ts';
-import { termOf, termPrefix } from './trace-terms.ts';
+import { termPrefix, toTerm } from './trace-terms.ts';
 
 const PREFIX = 'address!';
 const BATCH_SIZE = 1_000;
@@ -17,15 +17,20 @@ export function addressKey(term: string): string | null {
 }
 
 /** Returns null if there are more than `max`, or if the list is too long to read in time. */
-export async function addressesContaining(store: Store, text: string, max: number): Promise<string[] | null> {
+export async function findAddressesContaining(
+  store: Store,
+  text: string,
+  max: number,
+): Promise<string[] | null> {
   const keys = store.keys({ gt: PREFIX, lt: `${PREFIX}\uffff`, highWaterMarkBytes: 256 * 1024 });
-  const endMs = performance.now() + SCAN_MS_MAX;
-  const found: string[] = [];
+  const deadlineMs = performance.now() + SCAN_MS_MAX;
+  const addresses: string[] = [];
   try {
-    while (found.length <= max && performance.now() < endMs) {
+    while (addresses.length <= max && performance.now() < deadlineMs) {
       const batch = await keys.nextv(BATCH_SIZE);
-      if (batch.length === 0) return found;
-      for (const key of batch) if (key.includes(text, PREFIX.length)) found.push(key.slice(PREFIX.length));
+      if (batch.length === 0) return addresses;
+      for (const key of batch)
+        if (key.includes(text, PREFIX.length)) addresses.push(key.slice(PREFIX.length));
     }
     return null;
   } finally {
@@ -40,12 +45,12 @@ export async function isKnownTerm(store: Store, term: string): Promise<boolean> 
 }
 
 /** Deletes those of the keys whose address no longer occurs in any message. Nothing may be indexed meanwhile. */
-export async function forgetUnused(store: Store, keys: Iterable<string>): Promise<void> {
+export async function deleteUnusedAddresses(store: Store, keys: Iterable<string>): Promise<void> {
   for (const key of keys) {
     const address = key.slice(PREFIX.length);
     const isUsed =
-      (await isKnownTerm(store, termOf('to', address))) ||
-      (await isKnownTerm(store, termOf('from', address)));
+      (await isKnownTerm(store, toTerm('to', address))) ||
+      (await isKnownTerm(store, toTerm('from', address)));
     if (!isUsed) await store.del(key);
   }
 }

@@ -4,23 +4,23 @@
  * records from each journal.
  *
  * A message that was taken over appears in two gateways' journals, so the search has two phases: each gateway names its
- * matching messages, then all are asked for their records of those. A page ends where the shortest gateway page ends. A
+ * matching messages, then all are queried for their records of those. A page ends where the shortest gateway page ends. A
  * message is placed at the earliest time key at which any gateway finds it, so it appears on exactly one page.
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { isSharedNoticeId, spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { buildTrace, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
-import { explainOutcome, type PlainAnswer } from './explain-outcome.ts';
-import { type FlowQuery, type FlowRow, flowRows } from './flow-steps.ts';
-import { type Hop, hopsOf } from './hops.ts';
-import { type MessageSummary, summaryOf } from './message-summary.ts';
-import { termsOf } from './message-terms.ts';
+import { extractSpoolId, isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
+import { buildTrace, spoolIdOfTimeKey, toTimeKey } from './build-trace.ts';
+import { explainOutcome, type OutcomeExplanation } from './explain-outcome.ts';
+import { type FlowQuery, type FlowRow, toFlowRows } from './flow-steps.ts';
+import { buildHops, type Hop } from './hops.ts';
+import { type MessageSummary, summarizeMessage } from './message-summary.ts';
+import { extractSearchTerms } from './message-terms.ts';
 import { rejectionKey, type SmtpRejection } from './rejections.ts';
-import { type TimelineEntry, timelineOf } from './timeline.ts';
-import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
+import { buildTimeline, type TimelineEntry } from './timeline.ts';
+import { type MailRow, type MailTrace, toMailRow } from './trace-model.ts';
 import { mergeParts } from './trace-parts.ts';
-import { directionOf } from './trace-postings.ts';
+import { sortDirection } from './trace-postings.ts';
 import type { TraceQuery, TraceResponseSource } from './trace-query.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
 import { isInTimeRange, matchesSearch, type TraceSearch } from './trace-search.ts';
@@ -33,7 +33,7 @@ export interface TraceOrigin {
 }
 
 /** A gateway that did not respond. */
-export interface SilentGateway {
+export interface UnreachableGateway {
   readonly name: string;
   /** Its messages can still be found, as far as they were replicated. */
   readonly hasCopy: boolean;
@@ -53,19 +53,19 @@ export interface MailPage {
   readonly next: string | null;
   /** The time at which the search stopped. Absent if `next` is null. */
   readonly stoppedAtMs?: number;
-  readonly silent: readonly SilentGateway[];
+  readonly silent: readonly UnreachableGateway[];
 }
 
-interface Explained {
+interface TraceExplanation {
   readonly timeline: readonly TimelineEntry[];
   readonly hops: readonly Hop[];
   /** The explanation of the outcome for each recipient, in the order of the decision. */
-  readonly answers: readonly PlainAnswer[];
+  readonly answers: readonly OutcomeExplanation[];
 }
 
-export interface MailStory {
-  readonly mail: (MailTrace & Origins & Explained) | null;
-  readonly silent: readonly SilentGateway[];
+export interface MessageTraceResult {
+  readonly mail: (MailTrace & Origins & TraceExplanation) | null;
+  readonly silent: readonly UnreachableGateway[];
 }
 
 export interface MailFlow {
@@ -86,7 +86,7 @@ export interface ClusterTraces {
   /** Takes queue or quarantine IDs. Those without a trace are omitted. */
   summaries(ids: readonly string[]): Promise<PartSummary[]>;
   search(request: TraceSearch): Promise<MailPage>;
-  get(spoolId: string): Promise<MailStory>;
+  get(spoolId: string): Promise<MessageTraceResult>;
   flow(query: FlowQuery): Promise<MailFlow>;
 }
 
@@ -100,46 +100,46 @@ export interface GatewayResponse {
 }
 
 /**
- * Queries this gateway and all others, with a timeout. Pass `withinMs` for queries that take longer than an index
+ * Queries this gateway and all others, with a timeout. Pass `timeoutMs` for queries that take longer than an index
  * lookup. A standalone gateway yields a single response.
  */
-export type QueryGateways = (query: TraceQuery, withinMs?: number) => Promise<readonly GatewayResponse[]>;
+export type QueryGateways = (query: TraceQuery, timeoutMs?: number) => Promise<readonly GatewayResponse[]>;
 
 interface Source {
   readonly origin: TraceOrigin;
-  readonly answer: TraceResponseSource;
+  readonly response: TraceResponseSource;
 }
 
 /** Restricts what a reader sees. */
 export interface TraceView {
   /** Keeps the search away from mail that the reader cannot see, which would fill its pages and show in its cursor. */
-  narrowed?(request: TraceSearch): TraceSearch;
+  narrowSearch?(request: TraceSearch): TraceSearch;
   /** The visible part of a message, or null if there is none. */
-  of(mail: MailParts): MailParts | null;
-  isFoundBy(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
+  visibleParts(mail: MailParts): MailParts | null;
+  matchesVisible(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
   /** The visible part of a rejection, or null if there is none or the search does not find it. */
-  ofRejection(request: TraceSearch, rejection: SmtpRejection): SmtpRejection | null;
+  visibleRejection(request: TraceSearch, rejection: SmtpRejection): SmtpRejection | null;
 }
 
 const UNRESTRICTED: TraceView = {
-  of: (mail) => mail,
-  isFoundBy: () => true,
-  ofRejection: (_, rejection) => rejection,
+  visibleParts: (parts) => parts,
+  matchesVisible: () => true,
+  visibleRejection: (_, rejection) => rejection,
 };
 
 /** Counts all messages, regardless of organisation. */
-async function flowOf(queryGateways: QueryGateways, query: FlowQuery): Promise<MailFlow> {
-  const answers = (await queryGateways(query)).map(({ name, sources }) => ({
+async function fetchFlow(queryGateways: QueryGateways, query: FlowQuery): Promise<MailFlow> {
+  const responses = (await queryGateways(query)).map(({ name, sources }) => ({
     name,
     steps: sources?.[0]?.flow,
   }));
   return {
     stepMs: query.stepHours * HOUR_MS,
-    rows: flowRows(
+    rows: toFlowRows(
       query,
-      answers.map(({ steps = [] }) => steps),
+      responses.map(({ steps = [] }) => steps),
     ),
-    silent: answers.filter(({ steps }) => steps === undefined).map(({ name }) => name),
+    silent: responses.filter(({ steps }) => steps === undefined).map(({ name }) => name),
   };
 }
 
@@ -148,49 +148,53 @@ async function searchAll(
   view: TraceView,
   request: TraceSearch,
 ): Promise<MailPage> {
-  const { compare } = directionOf(request);
+  const { compare } = sortDirection(request);
   const { before, limit, state, status } = request;
-  const found = selectSources(await queryGateways({ ask: 'find', ...(view.narrowed?.(request) ?? request) }));
-  const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
-  const rejected = rejectionsIn(found);
-  const timeKeys = [...moments, ...rejected.keys()].sort(compare);
-  const pageEnds = found.sources.flatMap(({ answer }) => answer.next ?? []);
+  const searchResults = selectSources(
+    await queryGateways({ ask: 'find', ...(view.narrowSearch?.(request) ?? request) }),
+  );
+  const messageKeys = [...new Set(searchResults.sources.flatMap(({ response }) => response.moments))].sort(
+    compare,
+  );
+  const rejected = collectRejections(searchResults);
+  const timeKeys = [...messageKeys, ...rejected.keys()].sort(compare);
+  const pageEnds = searchResults.sources.flatMap(({ response }) => response.next ?? []);
   const last = timeKeys[limit - 1];
   if (timeKeys.length > limit && last !== undefined) pageEnds.push(last);
   const [end = null] = pageEnds.sort(compare);
   const isOnPage = (timeKey: string): boolean =>
     (end === null || compare(timeKey, end) <= 0) && (before === null || compare(timeKey, before) > 0);
-  const timeKeysById = Map.groupBy(moments.filter(isOnPage), spoolIdOfTimeKey);
+  const timeKeysById = Map.groupBy(messageKeys.filter(isOnPage), spoolIdOfTimeKey);
   const rejections = timeKeys.filter(isOnPage).flatMap((timeKey) => {
     const { rejection, gateways = [] } = rejected.get(timeKey) ?? {};
-    const visible = rejection && view.ofRejection(request, rejection);
+    const visible = rejection && view.visibleRejection(request, rejection);
     return visible ? [{ ...visible, gateways }] : [];
   });
   const page = { ...(request.rejected && { rejections }), next: end };
-  if (timeKeysById.size === 0) return { rows: [], ...page, silent: found.silent };
+  if (timeKeysById.size === 0) return { rows: [], ...page, silent: searchResults.silent };
   const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...timeKeysById.keys()] }));
   const rows = [...timeKeysById].flatMap(([id, timeKeysOnPage]) => {
     if (isSharedNoticeId(id)) return []; // Earlier versions indexed these.
-    const { parts, gateways, each } = combineSources(fetched, id);
+    const { parts, gateways, partsByGateway } = combineSources(fetched, id);
     const [timeKey = ''] = [
       ...timeKeysOnPage,
-      ...(each.length > 1 ? matchingTimeKeys(request, id, each) : []),
+      ...(partsByGateway.length > 1 ? matchingTimeKeys(request, id, partsByGateway) : []),
     ].sort();
-    const visible = each.length === 0 ? null : view.of(parts);
-    if (visible === null || !view.isFoundBy(request, id, visible)) return [];
+    const visible = partsByGateway.length === 0 ? null : view.visibleParts(parts);
+    if (visible === null || !view.matchesVisible(request, id, visible)) return [];
     if (isRemnant(visible)) return [];
-    const mail = buildTrace(id, visible);
-    const row = { ...rowOf(mail), ...summaryOf(mail) };
+    const trace = buildTrace(id, visible);
+    const row = { ...toMailRow(trace), ...summarizeMessage(trace) };
     // One gateway's records of a message that was taken over may be out of date.
     const matches =
       (state === null || row.state === state) &&
-      (!status || [mail, ...mail.outcomes].some((one) => one.status === status));
-    return isOnPage(timeKey) && matches ? [{ moment: timeKey, row: { ...row, gateways } }] : [];
+      (!status || [trace, ...trace.outcomes].some((outcome) => outcome.status === status));
+    return isOnPage(timeKey) && matches ? [{ timeKey, row: { ...row, gateways } }] : [];
   });
-  rows.sort((a, b) => compare(a.moment, b.moment));
+  rows.sort((a, b) => compare(a.timeKey, b.timeKey));
   // A gateway running an earlier version may understand only the second query.
-  const silent = mergeUnreachable([...fetched.silent, ...found.silent]);
-  return { rows: rows.map(({ row }) => row), ...page, silent };
+  const unreachable = mergeUnreachable([...fetched.silent, ...searchResults.silent]);
+  return { rows: rows.map(({ row }) => row), ...page, silent: unreachable };
 }
 
 /** Only later events are known of a message whose trace has expired. */
@@ -198,59 +202,65 @@ const isRemnant = ({ received, decided, notice, sent, acts = [] }: MailParts): b
   !received && !decided && !notice && sent.length === 0 && acts.length === 0;
 
 /** By time key. Several replicas may report the same one. */
-const rejectionsIn = ({ sources, isAlone }: SelectedSources) =>
+const collectRejections = ({ sources, isStandalone }: SelectedSources) =>
   new Map(
-    sources.flatMap(({ origin, answer }) =>
-      (answer.rejections ?? []).map(
-        (rejection) => [rejectionKey(rejection), { rejection, gateways: isAlone ? [] : [origin] }] as const,
+    sources.flatMap(({ origin, response }) =>
+      (response.rejections ?? []).map(
+        (rejection) =>
+          [rejectionKey(rejection), { rejection, gateways: isStandalone ? [] : [origin] }] as const,
       ),
     ),
   );
 
 /** The time keys at which the search finds a message, according to each gateway's records. */
-function matchingTimeKeys(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
-  return each
-    .filter((parts) => matchesSearch(request, spoolId, termsOf(parts)))
-    .map((parts) => timeKeyOf(parts, spoolId))
+function matchingTimeKeys(
+  request: TraceSearch,
+  spoolId: string,
+  partsByGateway: readonly MailParts[],
+): string[] {
+  return partsByGateway
+    .filter((parts) => matchesSearch(request, spoolId, extractSearchTerms(parts)))
+    .map((parts) => toTimeKey(parts, spoolId))
     .filter((timeKey) => isInTimeRange(request, timeKey));
 }
 
 /** Lists each gateway once. It counts as replicated only if it was in every response. */
-export const mergeUnreachable = (all: readonly SilentGateway[]): SilentGateway[] =>
-  [...Map.groupBy(all, ({ name }) => name)].map(([name, same]) => ({
+export const mergeUnreachable = (gateways: readonly UnreachableGateway[]): UnreachableGateway[] =>
+  [...Map.groupBy(gateways, ({ name }) => name)].map(([name, entries]) => ({
     name,
-    hasCopy: same.every(({ hasCopy }) => hasCopy),
-    ...(same.every(({ isOutdated }) => isOutdated) && { isOutdated: true }),
+    hasCopy: entries.every(({ hasCopy }) => hasCopy),
+    ...(entries.every(({ isOutdated }) => isOutdated) && { isOutdated: true }),
   }));
 
-async function summariesOf(
+async function fetchSummaries(
   queryGateways: QueryGateways,
   view: TraceView,
   ids: readonly string[],
 ): Promise<PartSummary[]> {
-  const idsByMessage = Map.groupBy(ids, (id) => spoolIdIn(id) ?? id);
+  const idsByMessage = Map.groupBy(ids, (id) => extractSpoolId(id) ?? id);
   const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...idsByMessage.keys()] }));
   return [...idsByMessage].flatMap(([spoolId, partIds]) => {
-    const { parts, each } = combineSources(fetched, spoolId);
-    const visible = each.length > 0 ? view.of(parts) : null;
+    const { parts, partsByGateway } = combineSources(fetched, spoolId);
+    const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
     if (!visible) return [];
     const { session, decision } = buildTrace(spoolId, visible);
     return partIds.map((id) => {
-      const all = decision?.recipients ?? [];
-      const ofCopy = all
+      const allRecipients = decision?.recipients ?? [];
+      const copyRecipients = allRecipients
         .map((recipient) => ({
           ...recipient,
           copies: recipient.copies.filter(({ queueId }) => queueId === id),
         }))
         .filter(({ copies }) => copies.length > 0);
       // Any other ID is that of a quarantined part or of a notification, for which nothing has been encrypted.
-      const recipients = ofCopy.length > 0 ? ofCopy : all.filter(({ end }) => end === 'hold');
-      const summary = summaryOf({
+      const recipients =
+        copyRecipients.length > 0 ? copyRecipients : allRecipients.filter(({ end }) => end === 'hold');
+      const summary = summarizeMessage({
         session,
         decision: decision && recipients.length > 0 ? { ...decision, recipients } : null,
       });
       const rules = [...new Set(recipients.flatMap(({ rule }) => rule ?? []))];
-      const isQuarantined = ofCopy.some(({ copies }) =>
+      const isQuarantined = copyRecipients.some(({ copies }) =>
         copies.some(({ status }) => status === 'quarantined'),
       );
       return { id, ...summary, rules, isQuarantined };
@@ -258,68 +268,74 @@ async function summariesOf(
   });
 }
 
-export function clusterTraces(queryGateways: QueryGateways, view: TraceView = UNRESTRICTED): ClusterTraces {
+export function createClusterTraces(
+  queryGateways: QueryGateways,
+  view: TraceView = UNRESTRICTED,
+): ClusterTraces {
   return {
     search: (request) => searchAll(queryGateways, view, request),
-    summaries: (ids) => summariesOf(queryGateways, view, ids),
-    flow: (query) => flowOf(queryGateways, query),
+    summaries: (ids) => fetchSummaries(queryGateways, view, ids),
+    flow: (query) => fetchFlow(queryGateways, query),
     async get(spoolId) {
       const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));
-      const { parts, gateways, each } = combineSources(fetched, spoolId);
-      const visible = each.length > 0 ? view.of(parts) : null;
+      const { parts, gateways, partsByGateway } = combineSources(fetched, spoolId);
+      const visible = partsByGateway.length > 0 ? view.visibleParts(parts) : null;
       if (!visible || isRemnant(visible)) return { mail: null, silent: fetched.silent };
-      const mail = buildTrace(spoolId, visible);
-      const answers = mail.decision?.recipients.map(explainOutcome) ?? [];
-      const explained = { timeline: timelineOf(visible), hops: hopsOf(visible), answers };
-      return { mail: { ...mail, ...explained, gateways }, silent: fetched.silent };
+      const trace = buildTrace(spoolId, visible);
+      const explanations = trace.decision?.recipients.map(explainOutcome) ?? [];
+      const explained = { timeline: buildTimeline(visible), hops: buildHops(visible), answers: explanations };
+      return { mail: { ...trace, ...explained, gateways }, silent: fetched.silent };
     },
   };
 }
 
 interface SelectedSources {
   readonly sources: readonly Source[];
-  readonly silent: readonly SilentGateway[];
-  readonly isAlone: boolean;
+  readonly silent: readonly UnreachableGateway[];
+  readonly isStandalone: boolean;
 }
 
 /** Selects each gateway's own response or, if it was unreachable, the replicas that others hold. */
-function selectSources(answers: readonly GatewayResponse[]): SelectedSources {
+function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
   const sources: Source[] = [];
   const replicated = new Set<string>();
-  const names = new Map(answers.map(({ node, name }) => [node, name]));
-  const responding = new Set(answers.filter((item) => item.sources !== null).map(({ node }) => node));
-  for (const { node, name, sources: responseSources } of answers) {
-    for (const answer of responseSources ?? []) {
-      const of = answer.of ?? node;
-      if (answer.of !== null && responding.has(of)) continue;
-      if (answer.of !== null) replicated.add(of);
+  const names = new Map(responses.map(({ node, name }) => [node, name]));
+  const responding = new Set(responses.filter((item) => item.sources !== null).map(({ node }) => node));
+  for (const { node, name, sources: responseSources } of responses) {
+    for (const response of responseSources ?? []) {
+      const ownerNode = response.of ?? node;
+      if (response.of !== null && responding.has(ownerNode)) continue;
+      if (response.of !== null) replicated.add(ownerNode);
       // A removed gateway no longer has a name.
-      const origin = { name: answer.of === null ? name : (names.get(of) ?? of), isCopy: answer.of !== null };
-      sources.push({ origin, answer });
+      const origin = {
+        name: response.of === null ? name : (names.get(ownerNode) ?? ownerNode),
+        isCopy: response.of !== null,
+      };
+      sources.push({ origin, response });
     }
   }
-  const silent = answers
+  const unreachable = responses
     .filter((item) => item.sources === null)
     .map(({ node, name, isOutdated }) => ({
       name,
       hasCopy: replicated.has(node),
       ...(isOutdated && { isOutdated }),
     }));
-  return { sources, silent, isAlone: answers.length === 1 };
+  return { sources, silent: unreachable, isStandalone: responses.length === 1 };
 }
 
 function combineSources(
-  { sources, isAlone }: SelectedSources,
+  { sources, isStandalone }: SelectedSources,
   spoolId: string,
-): { parts: MailParts; gateways: TraceOrigin[]; each: MailParts[] } {
-  const each: MailParts[] = [];
+): { parts: MailParts; gateways: TraceOrigin[]; partsByGateway: MailParts[] } {
+  const partsByGateway: MailParts[] = [];
   const origins = new Map<string, TraceOrigin>();
-  for (const { origin, answer } of sources) {
-    const mail = answer.mails.find((item) => item.spoolId === spoolId);
-    if (!mail) continue;
-    each.push(mail.parts);
+  for (const { origin, response } of sources) {
+    const message = response.mails.find((item) => item.spoolId === spoolId);
+    if (!message) continue;
+    partsByGateway.push(message.parts);
     origins.set(origin.name, origin);
   }
-  const gateways = isAlone ? [] : [...origins.values()];
-  return { parts: each.reduce(mergeParts, NO_PARTS), gateways, each };
+  const gateways = isStandalone ? [] : [...origins.values()];
+  return { parts: partsByGateway.reduce(mergeParts, NO_PARTS), gateways, partsByGateway };
 }

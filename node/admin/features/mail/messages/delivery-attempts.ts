@@ -1,12 +1,12 @@
 /** Turns the records of `send` into the delivery attempts of a queue entry. Pure. */
 import { deliveryStatus } from './message-status.ts';
 import type { CopyTrace, DeliveryAttempt } from './trace-model.ts';
-import type { Sent } from './trace-records.ts';
+import type { SendRecord } from './trace-records.ts';
 
 /** How the recipient domain authenticates its server. Not translated. */
 const AUTHENTICATION_LABELS: Readonly<Record<string, string>> = { dane: ' (DANE)', 'mta-sts': ' (MTA-STS)' };
 
-const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']>> = {
+const ATTEMPT_OUTCOMES: Partial<Record<SendRecord['event'], DeliveryAttempt['outcome']>> = {
   delivered: 'delivered',
   deferred: 'deferred',
   held: 'stopped',
@@ -17,23 +17,23 @@ const ATTEMPT_OUTCOMES: Partial<Record<Sent['event'], DeliveryAttempt['outcome']
 };
 
 /** Returns undefined if the record changes nothing for its recipients. */
-export const outcomeOf = ({ event, by }: Sent): DeliveryAttempt['outcome'] | undefined =>
+export const attemptOutcome = ({ event, by }: SendRecord): DeliveryAttempt['outcome'] | undefined =>
   by === 'cluster' ? undefined : ATTEMPT_OUTCOMES[event];
 
-export const securityOf = ({ tls, proof = '' }: Sent): string =>
+export const formatSecurity = ({ tls, proof = '' }: SendRecord): string =>
   `${tls ?? ''}${AUTHENTICATION_LABELS[proof] ?? ''}`;
 
-function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
+function toAttempts(sent: readonly SendRecord[]): DeliveryAttempt[] {
   return sent.flatMap((record) => {
     const { atMs, nextHop, reply, evidence, by = '', reason = '' } = record;
-    const outcome = outcomeOf(record);
+    const outcome = attemptOutcome(record);
     if (!outcome) return [];
     return {
       atMs,
       host: nextHop,
       answer: reply,
       outcome,
-      tls: securityOf(record),
+      tls: formatSecurity(record),
       ...(evidence && { evidence }),
       by,
       reason,
@@ -41,7 +41,7 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
   });
 }
 
-export function deliveryOf(sent: readonly Sent[]): Pick<CopyTrace, 'attempts' | 'status'> {
-  const attempts = attemptsOf(sent);
+export function summarizeDelivery(sent: readonly SendRecord[]): Pick<CopyTrace, 'attempts' | 'status'> {
+  const attempts = toAttempts(sent);
   return { attempts, status: deliveryStatus(attempts) };
 }

@@ -6,11 +6,11 @@
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
 import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
-import { type CopyTrace, causeOf, type RecipientTrace } from './trace-model.ts';
-import { protectionKindOf } from './trace-terms.ts';
+import { type CopyTrace, failureCause, type RecipientTrace } from './trace-model.ts';
+import { classifyProtection } from './trace-terms.ts';
 
 /** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
-export type PlainAnswer =
+export type OutcomeExplanation =
   | { readonly kind: 'encrypted'; readonly method: string; readonly rule: string }
   /** Delivered to the recipient's webmail mailbox. */
   | { readonly kind: 'mailbox'; readonly rule: string }
@@ -49,15 +49,15 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
   ),
 ];
 
-const stepsOf = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
-  reasonCodes?.filter((one) => typeof one !== 'string') ??
+const decisionSteps = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
+  reasonCodes?.filter((reasonCode) => typeof reasonCode !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
 export const hasStep = (decided: RecipientDecision, prefix: string): boolean =>
-  stepsOf(decided).some(({ code }) => code.startsWith(prefix));
+  decisionSteps(decided).some(({ code }) => code.startsWith(prefix));
 
 export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
-  reasonCodes.some((one) => typeof one !== 'string' && one.code.startsWith('decrypt.'));
+  reasonCodes.some((reasonCode) => typeof reasonCode !== 'string' && reasonCode.code.startsWith('decrypt.'));
 
 /** For an incoming message the step proves nothing, because another pass of the rule may have decrypted it. */
 export const isEncryptedBySender = (decided: RecipientDecision): boolean =>
@@ -67,21 +67,21 @@ export const isEncryptedBySender = (decided: RecipientDecision): boolean =>
 export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
   reasons.includes(ALREADY_PROCESSED);
 
-export function explainOutcome(decided: RecipientDecision): PlainAnswer {
+export function explainOutcome(decided: RecipientDecision): OutcomeExplanation {
   const { rule: name, end, why, copies } = decided;
   const rule = name ?? '';
   // It is the lookup, not the rule, that makes the message wait.
   if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
-  if (end === 'back-to-sender') return { kind: 'returned', why: causeOf({ rule: name, why }), rule };
+  if (end === 'back-to-sender') return { kind: 'returned', why: failureCause({ rule: name, why }), rule };
   if (isDecryptRequest(decided)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
   // An extra copy that stays inside, such as one for the archive, exposes nothing.
   const exposed = copies.filter(({ zone }) => zone !== 'inside');
   const protections = (exposed.length > 0 ? exposed : copies).map(({ protection }) =>
-    protectionKindOf(protection),
+    classifyProtection(protection),
   );
-  const steps = stepsOf(decided);
-  const has = (prefix: string): boolean => hasStep(decided, prefix);
+  const steps = decisionSteps(decided);
+  const hasStepPrefix = (prefix: string): boolean => hasStep(decided, prefix);
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
   const method = protections.find(
     (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',
@@ -89,18 +89,19 @@ export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   const hasUnencrypted = protections.some(
     (protection) => protection === 'signed' || protection === 'clear' || protection === 'untouched',
   );
-  const bound = copies.find(({ protection }) => protectionKindOf(protection) === 'tls');
-  if (bound && !hasUnencrypted) return { kind: bound.status === 'delivered' ? 'tls' : 'tls-bound', rule };
+  const tlsCopy = copies.find(({ protection }) => classifyProtection(protection) === 'tls');
+  if (tlsCopy && !hasUnencrypted) return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule };
   if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule };
   if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule };
-  if (has('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };
-  if (has('step.noEncryption.')) {
+  if (hasStepPrefix('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };
+  if (hasStepPrefix('step.noEncryption.')) {
     const missing = steps
       .filter(({ code }) => code === 'step.methodUnavailable')
       .map(({ params }) => (params!.method as Message).code.replace('method.', ''));
     return { kind: 'not-possible', missing: [...new Set(missing)], rule };
   }
-  if (has('step.meeting.')) return { kind: 'meeting', rule };
-  if (has('step.direction.incoming') || has('step.direction.internal')) return { kind: 'inside', rule };
+  if (hasStepPrefix('step.meeting.')) return { kind: 'meeting', rule };
+  if (hasStepPrefix('step.direction.incoming') || hasStepPrefix('step.direction.internal'))
+    return { kind: 'inside', rule };
   return { kind: 'not-asked', rule };
 }

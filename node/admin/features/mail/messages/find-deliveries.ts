@@ -1,13 +1,16 @@
-/** Tells `protect` who received some encrypted data from outside, so that it can decide whether a user may use a domain key. Also serves sent-messages.ts. */
+/**
+ * Looks up the recipients of an inbound ciphertext, so that `protect` can decide whether a user may use a domain
+ * key. Also serves sent-messages.ts.
+ */
 
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Deliveries, DeliveriesPort } from '#node/storage/trace/deliveries.ts';
 import type { SentMessagesPort } from '#node/storage/trace/sent-messages.ts';
 import { spoolIdOfTimeKey } from './build-trace.ts';
-import { clusterTraces, type GatewayResponse, type QueryGateways } from './cluster-traces.ts';
-import { sentMessages } from './sent-messages.ts';
+import { createClusterTraces, type GatewayResponse, type QueryGateways } from './cluster-traces.ts';
+import { createSentMessageFinder } from './sent-messages.ts';
 import { ROWS_MAX } from './trace-query.ts';
 
 /** A message to a large list may arrive in a transaction for each recipient. */
@@ -17,21 +20,23 @@ const PAGES_MAX = 20;
 export async function findDeliveries(queryGateways: QueryGateways, ciphertext: string): Promise<Deliveries> {
   const deliveries: Deliveries['deliveries'][number][] = [];
   let isComplete = true;
-  const sourcesOf = (responses: readonly GatewayResponse[]) => {
+  const collectSources = (responses: readonly GatewayResponse[]) => {
     isComplete &&= responses.every(({ sources }) => sources !== null);
     return responses.flatMap(({ sources }) => sources ?? []);
   };
   let before: string | null = null;
   for (let page = 0; page < PAGES_MAX; page++) {
-    const found = sourcesOf(
+    const matches = collectSources(
       await queryGateways({ ask: 'find', search: ciphertext, state: null, before, limit: ROWS_MAX }),
     );
-    const all = [...new Set(found.flatMap(({ moments }) => moments.map(spoolIdOfTimeKey)))];
-    for (let at = 0; at < all.length; at += ROWS_MAX) {
-      const sources = sourcesOf(
-        await queryGateways({ ask: 'parts', spoolIds: all.slice(at, at + ROWS_MAX) }),
+    const spoolIds = [...new Set(matches.flatMap(({ moments }) => moments.map(spoolIdOfTimeKey)))];
+    for (let offset = 0; offset < spoolIds.length; offset += ROWS_MAX) {
+      const sources = collectSources(
+        await queryGateways({ ask: 'parts', spoolIds: spoolIds.slice(offset, offset + ROWS_MAX) }),
       );
-      for (const { decided } of sources.flatMap(({ mails }) => mails.map(({ parts }) => parts))) {
+      for (const { decided } of sources.flatMap(({ mails: messages }) =>
+        messages.map(({ parts }) => parts),
+      )) {
         // The search also matches a Message-ID, which the sender chooses.
         if (!decided?.ciphertexts?.includes(ciphertext)) continue;
         for (const { recipient, copies, atMs = decided.atMs } of decided.recipients)
@@ -39,7 +44,7 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
       }
     }
     before =
-      found
+      matches
         .flatMap(({ next }) => next ?? [])
         .sort()
         .at(-1) ?? null;
@@ -49,8 +54,8 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
 }
 
 export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, log: Log): Promise<IpcServer> {
-  const sent = sentMessages(clusterTraces(queryGateways));
-  return ipcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
+  const sent = createSentMessageFinder(createClusterTraces(queryGateways));
+  return startIpcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
     calls: {
       sentById: ({ spoolId }) => sent.byId(spoolId),
       sentByTopic: sent.byTopic,

@@ -4,13 +4,13 @@
  * Apart from the names of monitor rules, all labels come from fixed lists, so no address ends up in a counter or in these log entries.
  */
 import type { Verdict } from '#domain/mail/verdict.ts';
-import { directionOf } from '#domain/policy/facts.ts';
+import { getDirection } from '#domain/policy/facts.ts';
 import { monitorMatches } from '#domain/policy/monitor-rules.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import { isDecryptRequest } from './explain-outcome.ts';
-import { type ProtectionKind, protectionKindOf } from './trace-terms.ts';
+import { classifyProtection, type ProtectionKind } from './trace-terms.ts';
 
 export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
 export type CountedJournal = (typeof COUNTED_JOURNALS)[number];
@@ -32,9 +32,9 @@ export interface CountedLine {
 }
 
 /** Whether an address is in one of our mail domains. */
-export type IsOurs = (address: string) => boolean;
+export type IsInternalAddress = (address: string) => boolean;
 
-interface Received {
+interface ReceiveRecord {
   readonly event: 'received' | 'refused';
   readonly spoolId: string | null;
   readonly zone: string;
@@ -50,7 +50,11 @@ const OUTCOMES: Readonly<Record<RecipientReport['end'], string>> = {
 };
 
 /** Returns null if the line is not counted or was truncated by a crash. */
-export function countedLine(journal: CountedJournal, line: string, isOurs: IsOurs): CountedLine | null {
+export function countLine(
+  journal: CountedJournal,
+  line: string,
+  isInternalAddress: IsInternalAddress,
+): CountedLine | null {
   try {
     // The gateway wrote this line itself, and schema validation would cost more than everything else here.
     const record = JSON.parse(line);
@@ -60,39 +64,42 @@ export function countedLine(journal: CountedJournal, line: string, isOurs: IsOur
         ? countReceived(record)
         : journal === 'send'
           ? countSent(record)
-          : countDecided(record, isOurs);
+          : countDecided(record, isInternalAddress);
     return counted && { atMs: record.atMs, transitMs: null, logEntry: null, ...counted };
   } catch {
     return null;
   }
 }
 
-type Counted = (Pick<CountedLine, 'keys'> & Partial<CountedLine>) | null;
+type LineCounts = (Pick<CountedLine, 'keys'> & Partial<CountedLine>) | null;
 
-function countReceived({ event, spoolId, zone, listener, sizeBytes }: Received): Counted {
+function countReceived({ event, spoolId, zone, listener, sizeBytes }: ReceiveRecord): LineCounts {
   if (event === 'refused') return { keys: ['refused'] };
   if (event !== 'received') return null;
   const facts = { spoolId, zone, listener, sizeBytes };
   return { keys: [`received ${zone}`], logEntry: { message: 'mail received', facts } };
 }
 
-function countDecided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
+function countDecided(
+  report: MailReport & { readonly event: string },
+  isInternalAddress: IsInternalAddress,
+): LineCounts {
   if (report.event !== 'decided') return null;
   const { spoolId, zone, verdict, position } = report;
   const results = report.recipients.map((decided) => {
     const { recipient, end, copies } = decided;
     // The decrypt address is usually in no mail domain, but nothing leaves the organisation.
-    const isInternal = isOurs(recipient) || isDecryptRequest(decided);
-    const direction = zone === undefined ? 'unknown' : directionOf(zone, isInternal);
+    const isInternal = isInternalAddress(recipient) || isDecryptRequest(decided);
+    const direction = zone === undefined ? 'unknown' : getDirection(zone, isInternal);
     const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
-    const departureProtection = copy === undefined ? 'none' : protectionKindOf(copy.protection);
+    const departureProtection = copy === undefined ? 'none' : classifyProtection(copy.protection);
     return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection} ${OUTCOMES[end]}`;
   });
   const facts = { spoolId, position, results: [...new Set(results)] };
-  const monitored = report.recipients.flatMap(({ reasonCodes, ruleBook }) =>
+  const monitored = report.recipients.flatMap(({ reasonCodes, ruleBook: ruleSet }) =>
     monitorMatches(reasonCodes).map(
       ({ rule, effect }) =>
-        `monitored ${ruleBook?.organisation} ${effect} ${encodeURIComponent(rule.toWellFormed())}`,
+        `monitored ${ruleSet?.organisation} ${effect} ${encodeURIComponent(rule.toWellFormed())}`,
     ),
   );
   return {
@@ -114,14 +121,14 @@ function arrivalProtection(
   return departureProtection === 'none' && layers.length === 0 ? 'none' : 'clear';
 }
 
-function countSent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): Counted {
+function countSent({ event, atMs, traceId, queueId, reply, tls, attempts }: SendTraceRecord): LineCounts {
   if (event !== 'delivered' && event !== 'deferred' && event !== 'bounced') return null;
-  const beganMs = event === 'delivered' ? spooledAtMs(traceId) : null;
+  const spooledMs = event === 'delivered' ? spooledAtMs(traceId) : null;
   // Keep only the codes, because the reply text may name the recipient.
   const code = /^[2-5]\d\d(?=[ -]|$)(?:[ -]\d\.\d{1,3}\.\d{1,3})?/.exec(reply)?.[0].replace('-', ' ');
   return {
     keys: [`sent ${event}`],
-    transitMs: beganMs === null ? null : Math.max(0, atMs - beganMs),
+    transitMs: spooledMs === null ? null : Math.max(0, atMs - spooledMs),
     logEntry: { message: `mail ${event}`, facts: { spoolId: traceId, queueId, code, tls, attempts } },
   };
 }

@@ -48,9 +48,9 @@ export interface FlowRow {
 }
 
 /** The last step is the current one. Steps start on the hour, and days at the full hour nearest the reader's midnight. */
-export function flowQuery(range: FlowRange, nowMs: number, aheadOfUtcMinutes: number): FlowQuery {
+export function createFlowQuery(range: FlowRange, nowMs: number, utcOffsetMinutes: number): FlowQuery {
   const { stepHours, steps } = STEPS[range];
-  const utcOffsetHours = Math.round(aheadOfUtcMinutes / 60);
+  const utcOffsetHours = Math.round(utcOffsetMinutes / 60);
   const lastStepHour =
     Math.floor((nowMs / HOUR_MS + utcOffsetHours) / stepHours) * stepHours - utcOffsetHours;
   return { ask: 'flow', firstHour: lastStepHour - (steps - 1) * stepHours, stepHours, steps };
@@ -67,25 +67,25 @@ export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
   return { counts, queueAgeMs };
 }
 
-export function flowRows(query: FlowQuery, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
+export function toFlowRows(query: FlowQuery, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {
   return Array.from({ length: query.steps }, (_, step): FlowRow => {
     const { counts, queueAgeMs } = mergeStep(gateways.map((steps) => steps[step]));
-    const countOf = (key: string): number => counts[key] ?? 0;
+    const getCount = (key: string): number => counts[key] ?? 0;
     const byProtection = (direction: string) =>
       Object.fromEntries(
         PROTECTION_KINDS.map((protection) => [
           protection,
-          countOf(`decided ${direction} ${protection} passed`),
+          getCount(`decided ${direction} ${protection} passed`),
         ]),
       );
     return {
       fromMs: (query.firstHour + step * query.stepHours) * HOUR_MS,
-      fromInside: countOf('received inside'),
-      fromOutside: countOf('received outside'),
-      refused: countOf('refused'),
-      delivered: countOf('sent delivered'),
-      deferred: countOf('sent deferred'),
-      bounced: countOf('sent bounced'),
+      fromInside: getCount('received inside'),
+      fromOutside: getCount('received outside'),
+      refused: getCount('refused'),
+      delivered: getCount('sent delivered'),
+      deferred: getCount('sent deferred'),
+      bounced: getCount('sent bounced'),
       outgoing: byProtection('outgoing') as FlowRow['outgoing'],
       incoming: byProtection('incoming') as FlowRow['incoming'],
       queueAgeMs,

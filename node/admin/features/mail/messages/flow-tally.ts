@@ -10,35 +10,35 @@ import { z } from 'zod';
 import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { newLines } from '#node/storage/trace/journal-tail.ts';
+import { readNewLines } from '#node/storage/trace/journal-tail.ts';
 import {
   COUNTED_JOURNALS,
   type CountedJournal,
   type CountedLine,
-  countedLine,
+  countLine,
   type FlowCounts,
-  type IsOurs,
+  type IsInternalAddress,
 } from './flow-counts.ts';
 import { type FlowQuery, type FlowStep, mergeStep } from './flow-steps.ts';
 
-const FOLLOW_MS = 2_000; // Also the maximum delay before a message appears in the log.
-const SAVE_MS = 60_000; // After a crash, up to a minute of lines is read again.
+const POLL_INTERVAL_MS = 2_000; // Also the maximum delay before a message appears in the log.
+const SAVE_INTERVAL_MS = 60_000; // After a crash, up to a minute of lines is read again.
 const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
 
 /** Histogram buckets, from immediate delivery to a day's delay. */
 export const TRANSIT_BOUNDS_SECONDS = [0.1, 0.25, 0.5, 1, 2.5, 5, 15, 60, 300, 1800, 3600, 21_600, 86_400];
 
-const counts = z.record(z.string(), z.number());
+const countsSchema = z.record(z.string(), z.number());
 const tallySchema = z.object({
   tails: z.record(z.string(), z.object({ inode: z.number(), offset: z.number(), newestMs: z.number() })),
-  totals: counts,
+  totals: countsSchema,
   /** `within` maps each bound in seconds to the number of deliveries that took no longer. */
-  transit: z.object({ within: counts, count: z.number(), sumMs: z.number() }),
-  hours: z.record(z.string(), z.object({ counts, queueAgeMs: z.number().nullable() })),
+  transit: z.object({ within: countsSchema, count: z.number(), sumMs: z.number() }),
+  hours: z.record(z.string(), z.object({ counts: countsSchema, queueAgeMs: z.number().nullable() })),
 });
 type Tally = z.infer<typeof tallySchema>;
 
@@ -46,13 +46,13 @@ export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 
 export type FlowTally = ReturnType<typeof openFlowTally>;
 
-export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
+export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInternalAddress) {
   const path = layout.flowCounts;
-  const saved = readSaved(path, tallySchema);
+  const saved = readJsonFile(path, tallySchema);
   const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
   const logFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
   let savedAtMs = performance.now();
-  let isChanged = false;
+  let isDirty = false;
   let hasIdleHours = false;
   const lock = new Lock();
 
@@ -60,20 +60,20 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
     const from = tally.tails[journal] ?? null;
     let countedUntilMs: number | undefined;
     let newestMs = from?.newestMs ?? 0;
-    for (const { lines, checkpoint } of newLines(layout.trace, journal, from)) {
+    for (const { lines, checkpoint } of readNewLines(layout.trace, journal, from)) {
       // A file with another inode may be a copy of the one already counted, for example after the data folder was
       // moved.
       countedUntilMs ??= checkpoint.inode === from?.inode ? 0 : newestMs;
       for (const line of lines) {
-        const counted = countedLine(journal, line, isOurs);
+        const counted = countLine(journal, line, isInternalAddress);
         if (counted === null || counted.atMs < countedUntilMs) continue;
-        add(tally, counted);
+        addLine(tally, counted);
         const { atMs, logEntry } = counted;
         newestMs = Math.max(newestMs, atMs + 1);
         if (logEntry && atMs >= logFromMs) log.info({ ...logEntry.facts, atMs }, logEntry.message);
       }
       tally.tails[journal] = { ...checkpoint, newestMs };
-      isChanged = true;
+      isDirty = true;
       await nextTurn();
     }
   }
@@ -85,27 +85,27 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
 
   function save(): void {
     savedAtMs = performance.now();
-    if (!isChanged) return;
+    if (!isDirty) return;
     writeDurable(path, JSON.stringify(tally));
-    isChanged = false;
+    isDirty = false;
   }
 
   const logFailure = (error: Error): void => log.error({ error: error.message }, 'cannot count mail flow');
   const follow = async (): Promise<void> => {
     await catchUp();
-    if (performance.now() - savedAtMs > SAVE_MS) save();
+    if (performance.now() - savedAtMs > SAVE_INTERVAL_MS) save();
   };
-  const stop = poll(FOLLOW_MS, follow, logFailure);
+  const stop = poll(POLL_INTERVAL_MS, follow, logFailure);
   return {
     totals: (): Promise<FlowTotals> => catchUp().then(() => tally),
-    steps: (query: FlowQuery) => catchUp().then(() => stepsOf(tally, query)),
+    steps: (query: FlowQuery) => catchUp().then(() => buildSteps(tally, query)),
     /** Records the current age of the oldest queued message, which the journals do not contain. */
-    noteQueueAge(atMs: number, ageMs: number): void {
-      const hour = hourOf(tally, atMs);
+    recordQueueAge(atMs: number, ageMs: number): void {
+      const hour = hourBucket(tally, atMs);
       if (hour.queueAgeMs !== null && hour.queueAgeMs >= ageMs) return;
       hour.queueAgeMs = ageMs;
       // An hour with an empty queue is saved with the next message or on close, so that an idle gateway writes nothing.
-      if (ageMs > 0) isChanged = true;
+      if (ageMs > 0) isDirty = true;
       else hasIdleHours = true;
     },
     /** Counts the new lines, and drops the hours that no chart shows. */
@@ -115,37 +115,37 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
       for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
     },
     close(): Promise<void> {
-      isChanged ||= hasIdleHours;
+      isDirty ||= hasIdleHours;
       return stop().then(catchUp).then(save).catch(logFailure);
     },
   };
 }
 
-function hourOf({ hours }: Tally, atMs: number): Tally['hours'][string] {
+function hourBucket({ hours }: Tally, atMs: number): Tally['hours'][string] {
   const hour = Math.floor(atMs / HOUR_MS);
   hours[hour] ??= { counts: {}, queueAgeMs: null };
   return hours[hour];
 }
 
-function count(counts: FlowCounts, key: string | number): void {
+function increment(counts: FlowCounts, key: string | number): void {
   counts[key] = (counts[key] ?? 0) + 1;
 }
 
-function add(tally: Tally, { atMs, keys, totalKeys = [], transitMs }: CountedLine): void {
-  const hour = hourOf(tally, atMs);
+function addLine(tally: Tally, { atMs, keys, totalKeys = [], transitMs }: CountedLine): void {
+  const hour = hourBucket(tally, atMs);
   for (const key of keys) {
-    count(tally.totals, key);
-    count(hour.counts, key);
+    increment(tally.totals, key);
+    increment(hour.counts, key);
   }
-  for (const key of totalKeys) count(tally.totals, key);
+  for (const key of totalKeys) increment(tally.totals, key);
   if (transitMs === null) return;
   const { transit } = tally;
   transit.count += 1;
   transit.sumMs += transitMs;
-  for (const bound of TRANSIT_BOUNDS_SECONDS) if (transitMs <= bound * 1000) count(transit.within, bound);
+  for (const bound of TRANSIT_BOUNDS_SECONDS) if (transitMs <= bound * 1000) increment(transit.within, bound);
 }
 
-function stepsOf({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuery): FlowStep[] {
+function buildSteps({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuery): FlowStep[] {
   return Array.from({ length: steps }, (_, step) =>
     mergeStep(Array.from({ length: stepHours }, (__, hour) => hours[firstHour + step * stepHours + hour])),
   );

@@ -1,7 +1,7 @@
 /** The connections over which a message travelled, each with its TLS. Pure. */
 
 import { noticeRecords } from './recipient-notices.ts';
-import type { MailParts, Sent } from './trace-records.ts';
+import type { MailParts, SendRecord } from './trace-records.ts';
 
 export interface Hop {
   /** `in`: to the gateway. `out`: from the gateway to the next server. */
@@ -17,20 +17,20 @@ export interface Hop {
 
 const PROOFS = ['dane', 'mta-sts', 'certificate'] as const;
 
-function tlsOf(text: string | null): Hop['tls'] {
+function parseTls(text: string | null): Hop['tls'] {
   if (!text) return null;
   const [protocol = '', ...cipher] = text.split(' ');
   return { protocol, cipher: cipher.join(' ') };
 }
 
 /** Lists only completed transfers of the message itself. The record of a deferral does not say whether TLS was used. */
-export function hopsOf({ received, decided, notice, sent }: MailParts): Hop[] {
+export function buildHops({ received, decided, notice, sent }: MailParts): Hop[] {
   const copies = decided?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const protections = new Map(copies.map(({ queueId, protection }) => [queueId, protection]));
-  const verificationOf = ({ queueId, proof, tls }: Sent): Hop['verifiedBy'] => {
+  const verificationMethod = ({ queueId, proof, tls }: SendRecord): Hop['verifiedBy'] => {
     if (!tls) return null;
     if (protections.get(queueId) === 'webmail') return 'fingerprint'; // A webmail server's certificate is always pinned.
-    return PROOFS.find((one) => one === proof) ?? null;
+    return PROOFS.find((method) => method === proof) ?? null;
   };
   if (notice?.result) return [];
   const hops = (notice ? noticeRecords({ notice, sent }) : sent)
@@ -41,13 +41,13 @@ export function hopsOf({ received, decided, notice, sent }: MailParts): Hop[] {
         atMs: record.atMs,
         host: record.nextHop,
         recipients: record.recipients,
-        tls: tlsOf(record.tls),
-        verifiedBy: verificationOf(record),
+        tls: parseTls(record.tls),
+        verifiedBy: verificationMethod(record),
       }),
     );
   // A message written in webmail or the reply portal did not arrive by SMTP.
   if (!received || decided?.verdict.writtenIn) return hops;
   const { atMs, helo, peer, recipients, tls } = received;
   const host = `${helo}[${peer}]`;
-  return [{ direction: 'in', atMs, host, recipients, tls: tlsOf(tls), verifiedBy: null }, ...hops];
+  return [{ direction: 'in', atMs, host, recipients, tls: parseTls(tls), verifiedBy: null }, ...hops];
 }

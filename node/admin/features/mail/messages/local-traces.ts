@@ -7,13 +7,13 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalRecords } from '#node/admin/features/policy/records/record-reader.ts';
-import { namesIn } from '#node/cluster/shadow/local-messages.ts';
-import { inactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
+import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
+import { readInactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
 import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import type { IsOurs } from './flow-counts.ts';
+import type { IsInternalAddress } from './flow-counts.ts';
 import { type FlowTally, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceFolders, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
@@ -23,7 +23,7 @@ const NODE_ID_PATTERN = /^[a-z0-9-]{1,80}$/;
 export interface LocalTraces {
   /** Counts only this gateway's own messages. */
   readonly flow: FlowTally;
-  answer(query: TraceQuery): Promise<TraceResponse>;
+  handleQuery(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
   scrub(scrub: RecordScrubber): Promise<void>;
   /** Removes expired records from all journals and indexes. */
@@ -31,62 +31,62 @@ export interface LocalTraces {
   close(): Promise<void>;
 }
 
-export async function localTraces(
+export async function openLocalTraces(
   layout: Layout,
   log: Log,
   records: LocalRecords,
-  isOurs: IsOurs,
+  isInternalAddress: IsInternalAddress,
 ): Promise<LocalTraces> {
-  const flow = openFlowTally(layout, log, isOurs);
+  const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
-  const ownIndex = await openTraceIndex(folders, log, isOurs);
+  const ownIndex = await openTraceIndex(folders, log, isInternalAddress);
   const replicaIndexes = new Map<string, Promise<TraceIndex>>();
   const replicaFolders = (owner: string): TraceFolders => ({
     journals: join(layout.traceCopies, owner),
     index: join(layout.traceCopyIndexes, owner),
   });
   /** The replica that is being deleted, and must not be opened again. */
-  let removing: string | null = null;
+  let removingOwner: string | null = null;
   let isClosed = false;
 
   /** Replicas appear at run time. */
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
     if (isClosed) throw new Error('the traces are closed');
-    for (const owner of [layout.traceCopies, layout.traceCopyIndexes].flatMap(namesIn))
-      if (NODE_ID_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removing)
-        replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isOurs));
+    for (const owner of [layout.traceCopies, layout.traceCopyIndexes].flatMap(listFileNames))
+      if (NODE_ID_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
+        replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isInternalAddress));
     return Promise.all(
       [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
     );
   }
 
-  /** Deletes the whole replica once it is empty and its gateway has been silent for the retention period. */
+  /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
   async function expireReplica(owner: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
     if (await index.expire(expiry)) return;
     const replica = replicaFolders(owner);
-    const positions = namesIn(replica.journals).filter((name) => name.endsWith('.at'));
+    const positions = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
     if (positions.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
     rmSync(replica.journals, { recursive: true, force: true });
-    removing = owner;
+    removingOwner = owner;
     replicaIndexes.delete(owner);
     await index.close().finally(() => {
       rmSync(replica.index, { recursive: true, force: true });
-      removing = null;
+      removingOwner = null;
     });
   }
 
   return {
     flow,
-    async answer(query) {
+    async handleQuery(query) {
       if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
       if (query.ask === 'authorities') return localResponse({ authorities: readSeenAuthorities(layout) });
       if (query.ask === 'inactive')
-        return localResponse({ inactive: inactiveSummaries(layout, query.address) });
-      if (query.ask === 'decisions') return localResponse({ records: await records.of(query) });
-      if (query.ask === 'try-draft') return localResponse({ tried: await records.tryDraft(query) });
+        return localResponse({ inactive: readInactiveSummaries(layout, query.address) });
+      if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });
+      if (query.ask === 'try-draft') return localResponse({ tried: await records.testDraft(query) });
       if (query.ask === 'rule-hits') return localResponse(await ownIndex.ruleHits(query.sinceMs));
       const sources = [[null, ownIndex] as const, ...(await syncReplicaIndexes())];
-      return { sources: await Promise.all(sources.map(([of, index]) => answerFrom(of, index, query))) };
+      return { sources: await Promise.all(sources.map(([owner, index]) => queryIndex(owner, index, query))) };
     },
     async scrub(scrub) {
       await ownIndex.scrub(scrub);
@@ -112,13 +112,13 @@ const localResponse = (source: Partial<TraceResponseSource>): TraceResponse => (
   sources: [{ of: null, moments: [], next: null, mails: [], ...source }],
 });
 
-async function answerFrom(
-  of: string | null,
+async function queryIndex(
+  owner: string | null,
   index: TraceIndex,
   query: Extract<TraceQuery, { ask: 'find' | 'parts' }>,
 ): Promise<TraceResponseSource> {
   if (query.ask === 'parts')
-    return { of, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
+    return { of: owner, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
   const { moments, rejections, next } = await index.find(query);
-  return { of, moments: [...moments], rejections, next, mails: [] };
+  return { of: owner, moments: [...moments], rejections, next, mails: [] };
 }

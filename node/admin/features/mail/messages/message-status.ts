@@ -1,4 +1,4 @@
-/** The one status of each recipient, and of the message as a whole. Every list, page and command shows these. Pure. */
+/** The canonical status of each recipient, and of the message as a whole. Every list, page and command shows these. Pure. */
 
 import { QUARANTINED } from '#node/storage/queue/queue-state.ts';
 
@@ -64,7 +64,7 @@ const FINAL_OUTCOMES = ['delivered', 'failed', 'deleted', 'fallback'] as const;
  * gateway that had already lost the message, was recorded later.
  */
 export function deliveryStatus(attempts: readonly Attempt[]): RecipientStatus {
-  const final = FINAL_OUTCOMES.find((one) => attempts.some(({ outcome }) => outcome === one));
+  const final = FINAL_OUTCOMES.find((candidate) => attempts.some(({ outcome }) => outcome === candidate));
   if (final) return STATUS_BY_OUTCOME[final];
   const last = attempts.at(-1);
   if (!last) return 'queued';
@@ -100,12 +100,12 @@ export function recipientStatus(decided: DecidedRecipient, decidedAtMs: number):
   const isOnlyOnline = copies.every(({ webmail }) => webmail?.part === undefined);
   if (isOnlyOnline && mailbox.some(({ act }) => act === 'taken-back')) return 'recalled';
   // An extra copy, such as one for the archive, says nothing about whether the recipient has the message.
-  const own = copies.filter(({ deliverTo }) => deliverTo === recipient);
-  const counted = own.length > 0 ? own : copies;
-  const isInWebmail = isOnlyOnline && counted.every(({ protection }) => protection === 'webmail');
+  const ownCopies = copies.filter(({ deliverTo }) => deliverTo === recipient);
+  const relevantCopies = ownCopies.length > 0 ? ownCopies : copies;
+  const isInWebmail = isOnlyOnline && relevantCopies.every(({ protection }) => protection === 'webmail');
   const hasEvent = (name: string): boolean => mailbox.some(({ act }) => act === name);
   if (isInWebmail && hasEvent('ended') && !hasEvent('read')) return 'deleted';
-  return mostUrgent(counted.map(({ status }) => status)) ?? 'deleted';
+  return mostUrgent(relevantCopies.map(({ status }) => status)) ?? 'deleted';
 }
 
 /** `copies` are the statuses of all queue entries, so that an extra copy that is stuck or has bounced shows too. */

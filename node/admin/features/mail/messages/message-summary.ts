@@ -3,7 +3,7 @@
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { hasStep, isDecryptRequest, isEncryptedBySender, isSecondPass } from './explain-outcome.ts';
 import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
-import { protectionKindOf } from './trace-terms.ts';
+import { classifyProtection } from './trace-terms.ts';
 
 /** `outbound`: at least one recipient is external, or a rule sent a message from inside to an external address. */
 export const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;
@@ -44,37 +44,45 @@ const isInternal = (recipient: RecipientTrace): boolean =>
 /** Whether a rule forwarded, redirected or copied the message to an external address. */
 export const isSentOutside = ({ zone }: CopyTrace): boolean => zone === 'outside';
 
-export function summaryOf({ session, decision }: Pick<MailTrace, 'session' | 'decision'>): MessageSummary {
+export function summarizeMessage({
+  session,
+  decision,
+}: Pick<MailTrace, 'session' | 'decision'>): MessageSummary {
   const recipients = decision?.recipients ?? [];
   const isFromOutside =
-    session?.zone === 'outside' || recipients.some((one) => hasStep(one, 'step.direction.incoming'));
+    session?.zone === 'outside' ||
+    recipients.some((recipient) => hasStep(recipient, 'step.direction.incoming'));
   if (decision === null) return { direction: isFromOutside ? 'inbound' : null, encryption: [] };
   // Without a recorded direction, as after a failure, mail from inside counts as outbound.
-  const external = recipients.filter((one) =>
-    isFromOutside ? hasStep(one, 'step.direction.relay') : !isInternal(one),
+  const external = recipients.filter((recipient) =>
+    isFromOutside ? hasStep(recipient, 'step.direction.relay') : !isInternal(recipient),
   );
-  const isExternal = new Set(external);
-  const departed = recipients.flatMap((one) =>
-    sentAs(
-      one,
-      one.copies.filter((copy) => (copy.zone ? isSentOutside(copy) : isExternal.has(one))),
+  const externalRecipients = new Set(external);
+  const outgoingMethods = recipients.flatMap((recipient) =>
+    departureEncryption(
+      recipient,
+      recipient.copies.filter((copy) =>
+        copy.zone ? isSentOutside(copy) : externalRecipients.has(recipient),
+      ),
     ),
   );
-  if (external.length > 0 || (!isFromOutside && departed.length > 0))
-    return { direction: 'outbound', encryption: sharesOf(departed) };
+  if (external.length > 0 || (!isFromOutside && outgoingMethods.length > 0))
+    return { direction: 'outbound', encryption: countByMethod(outgoingMethods) };
   if (!isFromOutside)
     return {
       direction: 'internal',
-      encryption: sharesOf(recipients.flatMap((one) => sentAs(one, one.copies))),
+      encryption: countByMethod(
+        recipients.flatMap((recipient) => departureEncryption(recipient, recipient.copies)),
+      ),
     };
   const isExamined = decision.stages.length > 0;
-  const arrived = isExamined ? recipients.map(() => arrivedAs(decision.verdict)) : [];
-  // A message that arrived encrypted must not keep its lock if a rule sent it on unencrypted.
-  const exposed = departed.filter((method) => !isEncrypted(method));
-  return { direction: 'inbound', encryption: sharesOf([...arrived, ...exposed]) };
+  const arrivalMethods = isExamined ? recipients.map(() => arrivalEncryption(decision.verdict)) : [];
+  // A message that arrived encrypted must not be shown as encrypted if a rule forwarded it unencrypted.
+  const exposed = outgoingMethods.filter((method) => !isEncrypted(method));
+  return { direction: 'inbound', encryption: countByMethod([...arrivalMethods, ...exposed]) };
 }
 
-const sharesOf = (methods: readonly Encryption[]): EncryptionShare[] =>
+const countByMethod = (methods: readonly Encryption[]): EncryptionShare[] =>
   [...Map.groupBy(methods, (method) => method)].map(([method, { length }]) => ({
     method,
     isEncrypted: isEncrypted(method),
@@ -82,14 +90,14 @@ const sharesOf = (methods: readonly Encryption[]): EncryptionShare[] =>
   }));
 
 /** The least protected of a recipient's copies, so that an encrypted copy never hides an unencrypted one. */
-function sentAs(recipient: RecipientTrace, copies: readonly CopyTrace[]): Encryption[] {
+function departureEncryption(recipient: RecipientTrace, copies: readonly CopyTrace[]): Encryption[] {
   if (isSecondPass(recipient)) return [];
   // A copy that is bound to TLS is encrypted only when it is delivered.
   const sent = copies.filter(
-    ({ protection, status }) => status === 'delivered' || protectionKindOf(protection) !== 'tls',
+    ({ protection, status }) => status === 'delivered' || classifyProtection(protection) !== 'tls',
   );
   const methods = sent.map(({ protection }): Encryption => {
-    const kind = protectionKindOf(protection);
+    const kind = classifyProtection(protection);
     if (kind !== 'signed' && kind !== 'clear' && kind !== 'untouched') return kind;
     if (isEncryptedBySender(recipient)) return 'by-sender';
     return kind === 'signed' ? kind : 'none';
@@ -98,17 +106,22 @@ function sentAs(recipient: RecipientTrace, copies: readonly CopyTrace[]): Encryp
   return weakest ? [weakest] : [];
 }
 
-export function arrivedAs({ layers, left = [], writtenIn, signature }: Verdict): Encryption {
+export function arrivalEncryption({
+  layers,
+  left: remainingLayers = [],
+  writtenIn,
+  signature,
+}: Verdict): Encryption {
   if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
-  const whole = encrypted.find((layer) => layer.whole !== false);
-  if (whole) return whole.technology;
-  if (encrypted.length > 0 || left.some(({ what }) => what === 'encrypted')) return 'partly';
+  const wholeMessageLayer = encrypted.find((layer) => layer.whole !== false);
+  if (wholeMessageLayer) return wholeMessageLayer.technology;
+  if (encrypted.length > 0 || remainingLayers.some(({ what }) => what === 'encrypted')) return 'partly';
   return signature === 'valid' || signature === 'gateway' ? 'signed' : 'none';
 }
 
 /** The filters that find a message. `encrypted` requires encryption for every recipient. */
-export function encryptionFiltersOf({ encryption }: MessageSummary): EncryptionFilter[] {
+export function matchingEncryptionFilters({ encryption }: MessageSummary): EncryptionFilter[] {
   if (encryption.length === 0) return [];
   const overall = encryption.every((share) => share.isEncrypted) ? 'encrypted' : 'unencrypted';
   return [overall, ...encryption.map(({ method }) => method)];

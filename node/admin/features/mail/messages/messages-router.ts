@@ -6,17 +6,17 @@ import { type ReadDeclaration, traceSearch } from '#node/admin/server/api/proced
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import { read, router } from '#node/admin/server/api/trpc.ts';
-import { isSystemMailId, spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
 import { timeOfTimeKey } from './build-trace.ts';
 import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
-import { FLOW_RANGES, flowQuery } from './flow-steps.ts';
+import { createFlowQuery, FLOW_RANGES } from './flow-steps.ts';
 import { MAIL_STATES } from './message-status.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 
 const LIST_ROWS_MAX = 10 * ROWS_MAX;
 const SEARCHES_MAX = 10;
-const GATHER_MS_MAX = 4_000; // Each search may wait for an unreachable gateway. After this, return a short page with `next`.
+const LIST_TIMEOUT_MS = 4_000; // Each search may wait for an unreachable gateway. After this, return a short page with `next`.
 
 export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst' | 'matchesAnyPart'> {
   /** A row field, prefixed with `-` for descending order. Defaults to `-atMs`. */
@@ -40,7 +40,7 @@ export async function listMessages(
     ...(order === 'atMs' && { isOldestFirst: true }),
     ...((query.search || query.from || query.to) && { matchesAnyPart: true }),
   };
-  const endMs = Date.now() + GATHER_MS_MAX;
+  const deadlineMs = Date.now() + LIST_TIMEOUT_MS;
   const pages: MailPage[] = [];
   let { before } = query;
   for (let remaining = limit; remaining > 0 && pages.length < SEARCHES_MAX; ) {
@@ -48,7 +48,7 @@ export async function listMessages(
     pages.push(page);
     remaining -= page.rows.length + (page.rejections?.length ?? 0);
     before = page.next;
-    if (before === null || Date.now() > endMs) break;
+    if (before === null || Date.now() > deadlineMs) break;
   }
   const rows = pages.flatMap((page) => page.rows);
   return {
@@ -56,7 +56,7 @@ export async function listMessages(
     ...(query.rejected && { rejections: pages.flatMap(({ rejections = [] }) => rejections) }),
     next: before,
     ...(before !== null && { stoppedAtMs: timeOfTimeKey(before) }),
-    silent: mergeUnreachable(pages.flatMap(({ silent }) => silent)),
+    silent: mergeUnreachable(pages.flatMap(({ silent: unreachable }) => unreachable)),
   };
 }
 
@@ -68,7 +68,7 @@ declare module '#node/admin/server/api/context.ts' {
 
 const ID_CHARS_MAX = 200;
 
-const MESSAGES = {
+const MESSAGES_ACCESS = {
   access: 'mails',
   roles: ['network-operator', 'policy-operator'],
   alsoIn: ['queue', 'rules'],
@@ -78,7 +78,7 @@ const MESSAGES = {
 
 export const messagesRouter = router({
   list: read({
-    ...MESSAGES,
+    ...MESSAGES_ACCESS,
     discloses: traceSearch('search', ...Object.keys(traceFilters), 'state'),
     costly: true,
   })
@@ -99,7 +99,7 @@ export const messagesRouter = router({
     .query(({ ctx, input: { isExport: _, ...input } }) => listMessages(ctx.trace, input)),
 
   /** For queue or quarantine IDs. A mutation only because the list is too long for a URL. */
-  summaries: read({ ...MESSAGES, discloses: 'nothing' })
+  summaries: read({ ...MESSAGES_ACCESS, discloses: 'nothing' })
     .input(z.strictObject({ ids: z.array(z.string().min(1).max(ID_CHARS_MAX)).max(ROWS_MAX) }))
     .mutation(({ ctx, input }) => ctx.trace.summaries(input.ids)),
 
@@ -118,20 +118,27 @@ export const messagesRouter = router({
         aheadOfUtcMinutes: z.number().int().min(-720).max(840).default(0),
       }),
     )
-    .query(({ ctx, input }) => ctx.trace.flow(flowQuery(input.range, Date.now(), input.aheadOfUtcMinutes))),
+    .query(({ ctx, input }) =>
+      ctx.trace.flow(createFlowQuery(input.range, Date.now(), input.aheadOfUtcMinutes)),
+    ),
 
-  get: read({ ...MESSAGES, discloses: traceSearch('spoolId') })
+  get: read({ ...MESSAGES_ACCESS, discloses: traceSearch('spoolId') })
     // Also accepts an ID prefix, an ID derived from the message's, or the queue ID of its invitation or receipt.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {
-      const entered = spoolIdIn(input.spoolId) ?? input.spoolId;
-      const result = await ctx.trace.get(entered);
+      const requestedId = extractSpoolId(input.spoolId) ?? input.spoolId;
+      const result = await ctx.trace.get(requestedId);
       if (result.mail !== null) return result;
-      const found = await ctx.trace.search({ search: entered, state: null, before: null, limit: ROWS_MAX });
-      if (isSystemMailId(entered) && found.rows[0]) return ctx.trace.get(found.rows[0].spoolId);
-      const candidates = found.rows.filter(({ spoolId }) => spoolId.startsWith(entered));
+      const matches = await ctx.trace.search({
+        search: requestedId,
+        state: null,
+        before: null,
+        limit: ROWS_MAX,
+      });
+      if (isSystemMailId(requestedId) && matches.rows[0]) return ctx.trace.get(matches.rows[0].spoolId);
+      const candidates = matches.rows.filter(({ spoolId }) => spoolId.startsWith(requestedId));
       if (candidates.length === 0) return result;
-      const all = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
-      return ctx.trace.get(resolveShortId(entered, all, 'policy.noMessage').id);
+      const shortIdCandidates = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
+      return ctx.trace.get(resolveShortId(requestedId, shortIdCandidates, 'policy.noMessage').id);
     }),
 });

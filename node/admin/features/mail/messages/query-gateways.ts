@@ -2,36 +2,44 @@
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import type { WebPort } from '#node/cluster/peer/web-routes.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { GatewayResponse, QueryGateways } from './cluster-traces.ts';
 import type { LocalTraces } from './local-traces.ts';
 import { traceQuerySchema, traceResponseSchema } from './trace-query.ts';
 
 /** Sends a trace query to every gateway in the cluster: directly to this one, and through `peer` to the others. */
-export function gatewayQuerier(
+export function createGatewayQuerier(
   local: LocalTraces,
-  others: Pick<OthersClient, 'trace'>,
+  others: Pick<PeerProxyClient, 'trace'>,
   gateways: OtherGateways,
 ): QueryGateways {
-  return async (query, withinMs) => {
-    const localResponse = local.answer(query).then(({ sources }) => ({ ...gateways.self(), sources }));
-    const responses = await gateways.ask(async (node, isOutdated) => {
+  return async (query, timeoutMs) => {
+    const localResponse = local.handleQuery(query).then(({ sources }) => ({ ...gateways.self(), sources }));
+    const responses = await gateways.queryAll(async (node, isOutdated) => {
       // Earlier versions reject `within`. It only saves work: the caller hides other organisations' mail in any case.
-      const sent = isOutdated && query.ask === 'find' ? { ...query, within: undefined } : query;
-      return { sources: sourcesIn(await others.trace(node, JSON.stringify(sent), withinMs)), isOutdated };
+      const compatibleQuery = isOutdated && query.ask === 'find' ? { ...query, within: undefined } : query;
+      return {
+        sources: parseSources(await others.trace(node, JSON.stringify(compatibleQuery), timeoutMs)),
+        isOutdated,
+      };
     });
-    const answers = responses.map(({ node, name, answer }) => ({ node, name, sources: null, ...answer }));
-    return [await localResponse, ...answers];
+    const remoteResponses = responses.map(({ node, name, response }) => ({
+      node,
+      name,
+      sources: null,
+      ...response,
+    }));
+    return [await localResponse, ...remoteResponses];
   };
 }
 
 /** Returns null for a missing response, or an incompatible one from another version. */
-const sourcesIn = (answer: string | null): GatewayResponse['sources'] =>
-  traceResponseSchema.safeParse(parseJsonOrNull(answer ?? '')).data?.sources ?? null;
+const parseSources = (responseText: string | null): GatewayResponse['sources'] =>
+  traceResponseSchema.safeParse(parseJsonOrNull(responseText ?? '')).data?.sources ?? null;
 
 /** Serves other gateways' queries about local traces and waiting messages, which arrive through `peer`. */
 export function serveTraces(
@@ -40,12 +48,12 @@ export function serveTraces(
   handleAdminRequest: (query: unknown) => Promise<unknown>,
   log: Log,
 ): Promise<IpcServer> {
-  return ipcServer<WebPort>(layout.traceSocket, {
+  return startIpcServer<WebPort>(layout.traceSocket, {
     calls: {
       async answer({ question: query }) {
         const request = traceQuerySchema.safeParse(parseJsonOrNull(query));
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
-        return JSON.stringify(await local.answer(request.data));
+        return JSON.stringify(await local.handleQuery(request.data));
       },
       waiting: ({ question: query }) => handleAdminRequest(query),
     },

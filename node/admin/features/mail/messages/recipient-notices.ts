@@ -4,19 +4,19 @@
  */
 import { addressKey } from '#domain/formats/address/address.ts';
 import { NOTICE_PURPOSES } from '#node/storage/trace/notice-trace.ts';
-import { deliveryOf } from './delivery-attempts.ts';
+import { summarizeDelivery } from './delivery-attempts.ts';
 import { mostUrgent } from './message-status.ts';
-import type { MailboxMark, MissingNotice, NoticeTrace } from './trace-model.ts';
-import type { Decided, MailParts, NoticeParts, Sent } from './trace-records.ts';
+import type { MailboxEvent, MissingNotice, NoticeTrace } from './trace-model.ts';
+import type { DecisionRecord, MailParts, NoticeParts, SendRecord } from './trace-records.ts';
 
-type DecidedRecipient = Decided['recipients'][number];
+type DecidedRecipient = DecisionRecord['recipients'][number];
 
 /** Ends the reason of a message that waits for an invitation to be accepted (pipeline/protect/protect.ts). */
-const INVITED = 'the recipient was asked to choose a password';
-const READ_EVENTS: readonly MailboxMark['act'][] = ['read', 'answered', 'was-read', 'withdrawn'];
+const INVITED_SUFFIX = 'the recipient was asked to choose a password';
+const READ_EVENTS: readonly MailboxEvent['act'][] = ['read', 'answered', 'was-read', 'withdrawn'];
 
 /** The records of the notice itself. Those of its bounce have a longer queue id. */
-export function noticeRecords({ notice, sent }: NoticeParts): Sent[] {
+export function noticeRecords({ notice, sent }: NoticeParts): SendRecord[] {
   const { spoolId: traceId, atMs, recipient, result } = notice;
   if (result) return [{ ...result, traceId, queueId: '', atMs, recipients: [recipient], tls: null }];
   const shortest = Math.min(...sent.map(({ queueId }) => queueId.length));
@@ -25,16 +25,16 @@ export function noticeRecords({ notice, sent }: NoticeParts): Sent[] {
 
 function noticeDelivery(
   purpose: NoticeTrace['purpose'],
-  records: readonly Sent[],
+  records: readonly SendRecord[],
 ): Pick<NoticeTrace, 'status' | 'attempts'> {
-  const { status, attempts } = deliveryOf(records);
+  const { status, attempts } = summarizeDelivery(records);
   const by = attempts.at(-1)?.by;
   // `send` puts a notice that it cannot deliver on hold, and deletes it later. By then a code is of no use.
   const hasFailed = by === 'lifetime' || (purpose === 'code' && status === 'on-hold' && by === '');
   return { status: hasFailed ? 'bounced' : status, attempts };
 }
 
-export function tracedNotice(parts: NoticeParts): NoticeTrace {
+export function toNoticeTrace(parts: NoticeParts): NoticeTrace {
   const { purpose, channel, atMs, recipient } = parts.notice;
   const records = noticeRecords(parts);
   return {
@@ -56,21 +56,21 @@ const webmailOnlyAddresses = (copies: DecidedRecipient['copies']): string[] =>
     );
 
 /** Finds the records of a message, other than those of its copies, by queue id or by recipient. */
-export type FindRecords = (...names: string[]) => Sent[];
+export type FindRecords = (...names: string[]) => SendRecord[];
 
 /** The decision names no invitations, and in the traces of earlier versions no notifications either. */
 function queuedNotices(decided: DecidedRecipient, find: FindRecords): NonNullable<typeof decided.notices> {
-  const entriesFor = (purpose: NoticeTrace['purpose'], to: string) =>
+  const findEntries = (purpose: NoticeTrace['purpose'], to: string) =>
     [...new Set(find(to).map(({ queueId }) => queueId))].map((queueId) => ({ purpose, queueId, to }));
-  if (decided.why.endsWith(INVITED)) return entriesFor('invitation', decided.recipient);
+  if (decided.why.endsWith(INVITED_SUFFIX)) return findEntries('invitation', decided.recipient);
   return (
     decided.notices ??
-    webmailOnlyAddresses(decided.copies).flatMap((to) => entriesFor('notification', to).slice(-1))
+    webmailOnlyAddresses(decided.copies).flatMap((to) => findEntries('notification', to).slice(-1))
   );
 }
 
 /** Oldest first. `traced` are the recipient's notices that have a trace of their own. */
-export function noticesOf(
+export function collectNotices(
   decided: DecidedRecipient,
   decidedAtMs: number,
   find: FindRecords,
@@ -84,11 +84,11 @@ export function noticesOf(
       ...noticeDelivery(entry.purpose, find(entry.queueId)),
     }),
   );
-  return [...queued, ...traced.map(tracedNotice)].sort((a, b) => a.atMs - b.atMs);
+  return [...queued, ...traced.map(toNoticeTrace)].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** The notices of a message that a later message to the same recipient relies on, each as a trace of its own. */
-export function noticesForLater(
+export function noticesForLaterMessage(
   { decided, sent, notices = [] }: MailParts,
   recipient: string,
   purpose: NoticeTrace['purpose'],
@@ -116,35 +116,36 @@ export function noticesForLater(
   return [...queued, ...traced];
 }
 
-/** `all` are the notices with this purpose, oldest first. */
+/** `notices` are those with this purpose, oldest first. */
 export function usableNotices(
   purpose: NoticeTrace['purpose'],
-  all: readonly NoticeTrace[],
+  notices: readonly NoticeTrace[],
 ): readonly NoticeTrace[] {
   // A code is valid only briefly, so an earlier one does not help.
-  if (purpose === 'code') return all.slice(-1);
+  if (purpose === 'code') return notices.slice(-1);
   // A smart host may accept a notification and bounce it later.
-  const lastBounce = purpose === 'notification' ? all.findLastIndex(({ status }) => status === 'bounced') : 0;
-  return all.slice(Math.max(lastBounce, 0));
+  const lastBounce =
+    purpose === 'notification' ? notices.findLastIndex(({ status }) => status === 'bounced') : 0;
+  return notices.slice(Math.max(lastBounce, 0));
 }
 
 /** The notice whose absence keeps the recipient from the message, or undefined. */
-export function missingNotice(
+export function findMissingNotice(
   decided: DecidedRecipient,
   notices: readonly NoticeTrace[],
-  mailbox: readonly MailboxMark[],
+  mailbox: readonly MailboxEvent[],
 ): MissingNotice | undefined {
   if (mailbox.some(({ act }) => READ_EVENTS.includes(act))) return undefined;
   // An extra copy, such as one for the archive, says nothing about whether the recipient has the message.
-  const own = decided.copies.filter(({ deliverTo }) => deliverTo === decided.recipient);
-  const readers = webmailOnlyAddresses(own.length > 0 ? own : decided.copies).map(addressKey);
+  const ownCopies = decided.copies.filter(({ deliverTo }) => deliverTo === decided.recipient);
+  const readers = webmailOnlyAddresses(ownCopies.length > 0 ? ownCopies : decided.copies).map(addressKey);
   const needed = notices.filter(
     ({ purpose, to }) =>
       purpose === 'password' || purpose === 'invitation' || readers.includes(addressKey(to)),
   );
   const missing = NOTICE_PURPOSES.flatMap((purpose) => {
-    const all = needed.filter((notice) => notice.purpose === purpose);
-    const usable = usableNotices(purpose, all);
+    const withPurpose = needed.filter((notice) => notice.purpose === purpose);
+    const usable = usableNotices(purpose, withPurpose);
     const latest = usable.at(-1);
     if (!latest || usable.some(({ status }) => status === 'delivered')) return [];
     return [{ purpose, status: latest.status }];

@@ -5,13 +5,13 @@
  * them in time order.
  */
 
-import { noteDeletion } from '#node/storage/trace/history-database.ts';
-import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { recordDeletion } from '#node/storage/trace/history-database.ts';
+import { readNewLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { formatTimeKey, timeOfTimeKey } from './build-trace.ts';
 import {
+  createRejectionFilter,
   keyOfRejectionId,
   readRejection,
-  rejectionFilter,
   rejectionKey,
   type SmtpRejection,
 } from './rejections.ts';
@@ -20,7 +20,7 @@ import { type TraceSearch, timeBounds } from './trace-search.ts';
 
 const PREFIX = 'rejected!';
 const CHECKPOINT = 'tail!rejected';
-const KEPT_MAX = 500_000; // About 100 MB.
+const RETAINED_MAX = 500_000; // About 100 MB.
 const SCANNED_MAX = 30_000; // About 200 ms of work; the caller then gets a cursor to continue from.
 const BATCH_SIZE = 1_000;
 
@@ -31,7 +31,7 @@ export interface RejectionMatches {
 
 export async function ingestRejections(store: Store, folder: string): Promise<void> {
   const from = JSON.parse((await store.get(CHECKPOINT)) ?? 'null') as TailCheckpoint | null;
-  for (const { lines, checkpoint } of newLines(folder, 'receive', from)) {
+  for (const { lines, checkpoint } of readNewLines(folder, 'receive', from)) {
     const batch = store.batch();
     for (const rejection of lines.flatMap((line) => readRejection(line) ?? []))
       batch.put(PREFIX + rejectionKey(rejection), JSON.stringify(rejection));
@@ -44,12 +44,12 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
   let { oldest, newest } = timeBounds(request);
   if (before !== null && isOldestFirst && before > oldest) oldest = before;
   if (before !== null && !isOldestFirst && before < newest) newest = before;
-  const only = keyOfRejectionId(request.search);
-  const range = only
-    ? { gte: PREFIX + only, lte: PREFIX + only }
+  const exactKey = keyOfRejectionId(request.search);
+  const range = exactKey
+    ? { gte: PREFIX + exactKey, lte: PREFIX + exactKey }
     : { gt: PREFIX + oldest, lt: PREFIX + newest };
   const values = store.values({ ...range, reverse: !isOldestFirst });
-  const isFound = rejectionFilter(request);
+  const matchesFilter = createRejectionFilter(request);
   const rejections: SmtpRejection[] = [];
   try {
     for (let scanned = 0; ; ) {
@@ -57,7 +57,7 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
       if (batch.length === 0) return { rejections, next: null };
       for (const value of batch) {
         const rejection = JSON.parse(value) as SmtpRejection;
-        if (isFound(rejection)) rejections.push(rejection);
+        if (matchesFilter(rejection)) rejections.push(rejection);
         scanned += 1;
         if (rejections.length >= limit || scanned >= SCANNED_MAX)
           return { rejections, next: rejectionKey(rejection) };
@@ -68,16 +68,20 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
   }
 }
 
-export async function pruneRejections(store: Store, beforeMs: number, keptMax = KEPT_MAX): Promise<void> {
+export async function pruneRejections(
+  store: Store,
+  beforeMs: number,
+  retainedMax = RETAINED_MAX,
+): Promise<void> {
   const [oldest] = await store.keys({ gt: PREFIX, lt: `${PREFIX}\uffff`, limit: 1 }).all();
   if (oldest === undefined) return;
-  // By the time that it expires, it has been deleted for one reason or the other.
-  await noteDeletion(store, timeOfTimeKey(oldest.slice(PREFIX.length)));
-  const firstKept = PREFIX + formatTimeKey(beforeMs);
-  await store.clear({ gt: PREFIX, lt: firstKept });
+  // The oldest entry will be gone by its expiry, whether because of its age or the size limit.
+  await recordDeletion(store, timeOfTimeKey(oldest.slice(PREFIX.length)));
+  const firstRetainedKey = PREFIX + formatTimeKey(beforeMs);
+  await store.clear({ gt: PREFIX, lt: firstRetainedKey });
   let count = 0;
-  for await (const key of store.keys({ gte: firstKept, lt: `${PREFIX}\uffff`, reverse: true })) {
+  for await (const key of store.keys({ gte: firstRetainedKey, lt: `${PREFIX}\uffff`, reverse: true })) {
     count += 1;
-    if (count > keptMax) return store.clear({ gt: PREFIX, lte: key });
+    if (count > retainedMax) return store.clear({ gt: PREFIX, lte: key });
   }
 }

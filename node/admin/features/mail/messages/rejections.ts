@@ -39,12 +39,12 @@ const fields = {
 const recordSchema = z.object({ event: z.literal('refused'), ...fields });
 export const rejectionSchema = z.object({ id: z.string().max(100), ...fields });
 
-const ID = /^rejected\.(?<time>[0-9a-f]{12})\.[0-9a-f]{12}$/;
-const COMMAND = /^(?:MAIL FROM|RCPT TO):\s*(?:<(?<path>[^>]*)>)?/i;
+const ID_PATTERN = /^rejected\.(?<time>[0-9a-f]{12})\.[0-9a-f]{12}$/;
+const COMMAND_PATTERN = /^(?:MAIL FROM|RCPT TO):\s*(?:<(?<path>[^>]*)>)?/i;
 
 /** A rejected command is recorded as the client sent it. */
-function addressIn(text: string): string {
-  const command = COMMAND.exec(text);
+function extractAddress(text: string): string {
+  const command = COMMAND_PATTERN.exec(text);
   return command ? (command.groups?.path ?? text.slice(command[0].length).trim()) : text;
 }
 
@@ -60,8 +60,8 @@ export function readRejection(line: string): SmtpRejection | null {
   return {
     ...record,
     id: `rejected.${formatTimeKey(record.atMs)}.${hash('sha256', line).slice(0, 12)}`,
-    sender: sender === null ? (recipients.length > 0 ? '' : null) : addressIn(sender),
-    recipients: recipients.map(addressIn),
+    sender: sender === null ? (recipients.length > 0 ? '' : null) : extractAddress(sender),
+    recipients: recipients.map(extractAddress),
   };
 }
 
@@ -70,7 +70,7 @@ export const rejectionKey = ({ atMs, id }: SmtpRejection): string => `${formatTi
 
 /** The time key of the rejection with this ID, or null if the text is not such an ID. */
 export function keyOfRejectionId(text: string): string | null {
-  const time = ID.exec(text)?.groups?.time;
+  const time = ID_PATTERN.exec(text)?.groups?.time;
   return time === undefined ? null : `${time}!${text}`;
 }
 
@@ -78,25 +78,25 @@ export function keyOfRejectionId(text: string): string | null {
 export const canFindRejections = ({ state, status, left, encryption, server }: TraceSearch): boolean =>
   !state && !status && !left && !encryption && !server?.trim();
 
-export function rejectionFilter(request: TraceSearch): (rejection: SmtpRejection) => boolean {
-  const lower = (text = ''): string => text.trim().toLowerCase();
-  const words = searchWords(request.search).map(lower);
-  const address = lower(request.address);
+export function createRejectionFilter(request: TraceSearch): (rejection: SmtpRejection) => boolean {
+  const normalize = (text = ''): string => text.trim().toLowerCase();
+  const words = searchWords(request.search).map(normalize);
+  const address = normalize(request.address);
   const contains = (values: readonly (string | null)[], text: string): boolean =>
     text === '' || values.some((value) => value?.toLowerCase().includes(text));
   const isAddress = (value: string | null): boolean =>
-    address.startsWith('@') ? lower(value ?? '').endsWith(address) : lower(value ?? '') === address;
-  const isWithin = (value: string | null): boolean =>
-    request.within?.domains.some((domain) => lower(value ?? '').endsWith(`@${domain}`)) ?? true;
+    address.startsWith('@') ? normalize(value ?? '').endsWith(address) : normalize(value ?? '') === address;
+  const isInScope = (value: string | null): boolean =>
+    request.within?.domains.some((domain) => normalize(value ?? '').endsWith(`@${domain}`)) ?? true;
   return (rejection) => {
     const { id, sender, recipients, peer, helo, reply, rule } = rejection;
     return (
-      [rejection.zone === 'inside' ? sender : null, ...recipients].some(isWithin) &&
+      [rejection.zone === 'inside' ? sender : null, ...recipients].some(isInScope) &&
       (!request.direction || request.direction === rejectionDirection(rejection)) &&
       (address === '' || [sender, ...recipients].some(isAddress)) &&
-      contains([sender], lower(request.from)) &&
-      contains(recipients, lower(request.to)) &&
-      contains([rule], lower(request.rule)) &&
+      contains([sender], normalize(request.from)) &&
+      contains(recipients, normalize(request.to)) &&
+      contains([rule], normalize(request.rule)) &&
       words.every((word) => word === id || contains([sender, ...recipients, peer, helo, reply], word))
     );
   };

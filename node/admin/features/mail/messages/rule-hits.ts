@@ -5,10 +5,10 @@
  */
 import { z } from 'zod';
 import { formatTimeKey, spoolIdOfTimeKey } from './build-trace.ts';
-import { termsOf } from './message-terms.ts';
+import { extractSearchTerms } from './message-terms.ts';
 import type { Store } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
-import { termOf, termPrefix } from './trace-terms.ts';
+import { termPrefix, toTerm } from './trace-terms.ts';
 
 const MESSAGES_MAX = 100_000; // Per rule, which takes a fraction of a second.
 const ADOPTED_MAX = 10_000; // Their records are fetched from every gateway.
@@ -32,8 +32,8 @@ export const countRuleHits = async (store: Store, sinceMs: number): Promise<Rule
 ];
 
 /** The spool IDs of the newest messages that this gateway decided but did not receive. */
-export async function adoptedSince(store: Store, sinceMs: number): Promise<string[]> {
-  const prefix = termPrefix(termOf('origin', 'elsewhere'));
+export async function listAdoptedSince(store: Store, sinceMs: number): Promise<string[]> {
+  const prefix = termPrefix(toTerm('origin', 'elsewhere'));
   const range = { gte: prefix + formatTimeKey(sinceMs), lt: `${prefix}\uffff` };
   const keys = await store.keys({ ...range, reverse: true, limit: ADOPTED_MAX }).all();
   return keys.map((key) => spoolIdOfTimeKey(key.slice(prefix.length)));
@@ -43,8 +43,8 @@ export async function adoptedSince(store: Store, sinceMs: number): Promise<strin
 export function repeatedHits(records: readonly MailParts[]): RuleHitCount[] {
   if (records.length < 2) return [];
   return records
-    .flatMap((parts) => [...termsOf(parts)].filter((term) => /^(?:hit|monitored)!/.test(term)))
-    .filter((term, index, all) => all.indexOf(term) < index)
+    .flatMap((parts) => [...extractSearchTerms(parts)].filter((term) => /^(?:hit|monitored)!/.test(term)))
+    .filter((term, index, terms) => terms.indexOf(term) < index)
     .map((term) => ({ ...parseTerm(term), messages: -1, isCapped: false }));
 }
 
@@ -76,7 +76,8 @@ async function countKeys(store: Store, gte: string, lt: string): Promise<number>
   const keys = store.keys({ gte, lt, limit: MESSAGES_MAX });
   try {
     let count = 0;
-    for (let read = -1; read !== 0; count += read) read = (await keys.nextv(KEYS_PER_READ)).length;
+    for (let batchSize = -1; batchSize !== 0; count += batchSize)
+      batchSize = (await keys.nextv(KEYS_PER_READ)).length;
     return count;
   } finally {
     await keys.close();

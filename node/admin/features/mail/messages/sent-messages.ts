@@ -14,12 +14,12 @@ import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
 const TOPIC_DAYS = 30;
 const CANDIDATES_MAX = 20;
 /** Outlook can send a replacement with the same subject together with the recall. */
-const REPLACEMENT_MS = 10_000;
+const REPLACEMENT_WINDOW_MS = 10_000;
 
-export function sentMessages(traces: Pick<ClusterTraces, 'get' | 'search'>): SentMessages {
+export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'search'>): SentMessages {
   async function byId(spoolId: string): Promise<SentMessage | null> {
-    const { mail } = await traces.get(spoolId);
-    return mail && sentMessageOf(mail);
+    const { mail: trace } = await traces.get(spoolId);
+    return trace && toSentMessage(trace);
   }
   return {
     byId,
@@ -29,17 +29,18 @@ export function sentMessages(traces: Pick<ClusterTraces, 'get' | 'search'>): Sen
         sinceMs: atMs - TOPIC_DAYS * DAY_MS,
       });
       const earlier = rows.filter((row) => row.atMs <= atMs);
-      const isRecent = (row: (typeof rows)[number]): number => Number(row.atMs > atMs - REPLACEMENT_MS);
+      const isRecent = (row: (typeof rows)[number]): number =>
+        Number(row.atMs > atMs - REPLACEMENT_WINDOW_MS);
       // Of the recent ones, the first is the original.
       earlier.sort((a, b) => isRecent(a) - isRecent(b) || (isRecent(a) ? a.atMs - b.atMs : b.atMs - a.atMs));
       for (const { spoolId } of earlier) {
         const message = await byId(spoolId);
         // The search also matches a Message-ID, which the sender chooses, and the beginning of an address.
-        const found = message?.recipients.find(
+        const match = message?.recipients.find(
           ({ address, copies }) =>
             addressKey(address) === addressKey(recipient) && copies.some((copy) => copy.topic === topic),
         );
-        if (message && found) return { ...message, recipients: [found] };
+        if (message && match) return { ...message, recipients: [match] };
       }
       return null;
     },
@@ -47,10 +48,10 @@ export function sentMessages(traces: Pick<ClusterTraces, 'get' | 'search'>): Sen
 }
 
 /** Null until the pipeline has processed the message. */
-const sentMessageOf = ({ spoolId, atMs, decision }: MailTrace): SentMessage | null =>
-  decision && { spoolId, atMs, recipients: decision.recipients.map(sentRecipientOf) };
+const toSentMessage = ({ spoolId, atMs, decision }: MailTrace): SentMessage | null =>
+  decision && { spoolId, atMs, recipients: decision.recipients.map(toSentRecipient) };
 
-function sentRecipientOf({
+function toSentRecipient({
   recipient,
   end,
   status,
@@ -61,23 +62,23 @@ function sentRecipientOf({
   const hasExpired = mailbox.some(({ act }) => act === 'ended');
   // A message whose notification has bounced is in the mailbox nevertheless.
   const isLost = !missing && !hasExpired && (status === 'bounced' || status === 'deleted');
-  // A rule's extra copy for somebody else is not the sender's to recall.
-  const own = copies.filter(({ deliverTo }) => deliverTo === recipient);
+  // The sender cannot recall an extra copy that a rule made for another address.
+  const ownCopies = copies.filter(({ deliverTo }) => deliverTo === recipient);
   return {
     address: recipient,
     status: isLost ? 'not-sent' : end === 'hold' ? 'waiting' : 'sent',
-    copies: onlineCopiesOf(own.length > 0 ? own : copies),
+    copies: toOnlineCopies(ownCopies.length > 0 ? ownCopies : copies),
     readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,
     isDeleted: hasExpired,
   };
 }
 
 /** Those of a recipient's copies that are in webmail. */
-export function onlineCopiesOf(copies: readonly CopyTrace[]): OnlineCopy[] {
+export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
   return copies.flatMap(({ queueId, deliverTo: address, protection, webmail }): OnlineCopy[] => {
-    const [, numbered] = /^(.+\.\d+)(?:-[0-9a-f]{12})?\.[0-9a-f]{12}$/.exec(queueId) ?? [];
-    if (protection !== 'webmail' || numbered === undefined) return [];
-    const copy = { item: `m.${numbered}`, address };
+    const [, copyId] = /^(.+\.\d+)(?:-[0-9a-f]{12})?\.[0-9a-f]{12}$/.exec(queueId) ?? [];
+    if (protection !== 'webmail' || copyId === undefined) return [];
+    const copy = { item: `m.${copyId}`, address };
     if (webmail) return [{ ...webmail, ...copy }];
     // A trace of an earlier version does not name the mailbox, without which a PDF's online copy cannot be found.
     const email = copies.find((other) => other.deliverTo === address && other.protection !== 'webmail');

@@ -1,16 +1,16 @@
 /** A message's trace as a timeline, oldest first, with the delay between entries. Pure. */
 
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
-import { outcomeOf, securityOf } from './delivery-attempts.ts';
+import { attemptOutcome, formatSecurity } from './delivery-attempts.ts';
 import { noticeRecords } from './recipient-notices.ts';
 import {
-  causeOf,
   type DeliveryAttempt,
-  type HeldAct,
-  type MailboxMark,
+  failureCause,
+  type MailboxEvent,
+  type QuarantineActionTrace,
   type RecipientTrace,
 } from './trace-model.ts';
-import type { MailParts, Sent } from './trace-records.ts';
+import type { MailParts, SendRecord } from './trace-records.ts';
 
 export interface TimelineEntry {
   readonly atMs: number;
@@ -26,8 +26,8 @@ export interface TimelineEntry {
     | 'queued'
     | Exclude<RecipientTrace['end'], 'delivered'>
     | `attempt-${DeliveryAttempt['outcome']}`
-    | `act-${HeldAct['act']}`
-    | `mailbox-${Exclude<MailboxMark['act'], 'announced'>}`;
+    | `act-${QuarantineActionTrace['act']}`
+    | `mailbox-${Exclude<MailboxEvent['act'], 'announced'>}`;
   readonly recipients: readonly string[];
   /** The next hop. */
   readonly host: string;
@@ -46,7 +46,7 @@ type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 
 const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
-export function timelineOf(parts: MailParts): TimelineEntry[] {
+export function buildTimeline(parts: MailParts): TimelineEntry[] {
   const { received, decided, sent, acts = [], holds = [], mailbox = [] } = parts;
   const events: TimelineEvent[] = [];
   if (received) {
@@ -57,11 +57,11 @@ export function timelineOf(parts: MailParts): TimelineEntry[] {
     events.push({ ...EMPTY_FIELDS, atMs, what: 'hold', recipients: [recipient], answer: why });
   }
   const firstAttemptMs = new Map(sent.toReversed().map(({ queueId, atMs }) => [queueId, atMs]));
-  for (const { recipient, rule, end, why, copies, ...own } of decided?.recipients ?? []) {
+  for (const { recipient, rule, end, why, copies, ...result } of decided?.recipients ?? []) {
     // The decision is recorded after the copies are queued, so a fast delivery can precede it.
     const attempts = copies.flatMap(({ queueId }) => firstAttemptMs.get(queueId) ?? []);
-    const atMs = Math.min(own.atMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
-    const answer = causeOf({ rule, why });
+    const atMs = Math.min(result.atMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
+    const answer = failureCause({ rule, why });
     const what = end === 'delivered' ? 'queued' : end;
     events.push({ ...EMPTY_FIELDS, atMs, what, recipients: [recipient], answer });
   }
@@ -73,8 +73,8 @@ export function timelineOf(parts: MailParts): TimelineEntry[] {
   }
   for (const { record, notice } of attemptRecords(parts)) {
     const { atMs, recipients, nextHop: host, reply: answer, by = '', reason = '' } = record;
-    const outcome = outcomeOf(record);
-    const proof = record.evidence && { proof: `${securityOf(record)}; ${record.evidence}` };
+    const outcome = attemptOutcome(record);
+    const proof = record.evidence && { proof: `${formatSecurity(record)}; ${record.evidence}` };
     if (outcome)
       events.push({
         atMs,
@@ -95,24 +95,25 @@ export function timelineOf(parts: MailParts): TimelineEntry[] {
 /** The records of `send`, and those of the message's notices. */
 function attemptRecords(
   parts: MailParts,
-): { readonly record: Sent; readonly notice?: NoticePurpose | undefined }[] {
-  const { decided, notice: own, sent, notices = [] } = parts;
+): { readonly record: SendRecord; readonly notice?: NoticePurpose | undefined }[] {
+  const { decided, notice: ownNotice, sent, notices = [] } = parts;
   const queued = decided?.recipients.flatMap((recipient) => recipient.notices ?? []) ?? [];
   const purposes = new Map(queued.map(({ queueId, purpose }) => [queueId, purpose]));
-  const traced = (own ? [{ notice: own, sent }] : notices).flatMap((one) =>
-    noticeRecords(one).map((record) => ({
-      record: record.recipients.length > 0 ? record : { ...record, recipients: [one.notice.recipient] },
-      notice: one.notice.purpose,
+  const traced = (ownNotice ? [{ notice: ownNotice, sent }] : notices).flatMap((noticeParts) =>
+    noticeRecords(noticeParts).map((record) => ({
+      record:
+        record.recipients.length > 0 ? record : { ...record, recipients: [noticeParts.notice.recipient] },
+      notice: noticeParts.notice.purpose,
     })),
   );
-  return own
+  return ownNotice
     ? traced
     : [...sent.map((record) => ({ record, notice: purposes.get(record.queueId) })), ...traced];
 }
 
 /** Merges simultaneous identical events for several recipients into one entry. */
 function mergeRecipients(events: readonly TimelineEvent[]): TimelineEvent[] {
-  const groups = Map.groupBy(events, ({ recipients: _, ...same }) => JSON.stringify(same));
+  const groups = Map.groupBy(events, ({ recipients: _, ...identity }) => JSON.stringify(identity));
   return [...groups.values()].map((group) => ({
     ...(group[0] as TimelineEvent),
     recipients: [...new Set(group.flatMap(({ recipients }) => recipients))],

@@ -1,7 +1,7 @@
 /** Works out which traces of the index a batch of journal records changes: their own, and those that depend on them. */
 
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
-import { noticesForLater, tracedNotice, usableNotices } from './recipient-notices.ts';
+import { noticesForLaterMessage, toNoticeTrace, usableNotices } from './recipient-notices.ts';
 import { withNotices, withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, type TraceRecord } from './trace-records.ts';
@@ -23,11 +23,13 @@ async function currentTrace(store: Store, changes: Changes, id: string): Promise
   return { old, parts: old ?? NO_PARTS };
 }
 
-export async function changesOf(store: Store, records: readonly TraceRecord[]): Promise<Changes> {
-  const mails = [...Map.groupBy(records, (record) => record.spoolId)].filter(([id]) => !isSharedNoticeId(id));
-  const stored = await store.getMany(mails.map(([id]) => `mail!${id}`));
+export async function computeChanges(store: Store, records: readonly TraceRecord[]): Promise<Changes> {
+  const recordsByMessage = [...Map.groupBy(records, (record) => record.spoolId)].filter(
+    ([id]) => !isSharedNoticeId(id),
+  );
+  const stored = await store.getMany(recordsByMessage.map(([id]) => `mail!${id}`));
   const changes: Changes = new Map();
-  for (const [i, [id, newRecords]] of mails.entries()) {
+  for (const [i, [id, newRecords]] of recordsByMessage.entries()) {
     const old = parseParts(stored[i]);
     changes.set(id, { old, parts: withRecords(old ?? NO_PARTS, newRecords) });
   }
@@ -51,9 +53,9 @@ async function addDependant(
   for (const { recipient, earlierNotices = [] } of record.recipients) {
     for (const { purpose, message } of earlierNotices) {
       const { old, parts } = await currentTrace(store, changes, message);
-      const notices = noticesForLater(parts, recipient, purpose);
+      const notices = noticesForLaterMessage(parts, recipient, purpose);
       const wasRead = parts.mailbox?.some((event) => event.act === 'read' && event.recipient === recipient);
-      const usable = usableNotices(purpose, notices.map(tracedNotice));
+      const usable = usableNotices(purpose, notices.map(toNoticeTrace));
       if (usable.length === 0 || wasRead || usable.some(({ status }) => status === 'delivered')) continue;
       const dependants = [...new Set([...(parts.dependants ?? []), spoolId])];
       changes.set(message, { old, parts: { ...parts, dependants } });
@@ -61,13 +63,13 @@ async function addDependant(
   }
 }
 
-async function updateDependant(store: Store, changes: Changes, earlier: string, id: string): Promise<void> {
-  const source = await currentTrace(store, changes, earlier);
+async function updateDependant(store: Store, changes: Changes, earlierId: string, id: string): Promise<void> {
+  const source = await currentTrace(store, changes, earlierId);
   const { old, parts } = await currentTrace(store, changes, id);
   const notices = (parts.decided?.recipients ?? []).flatMap(({ recipient, earlierNotices = [] }) =>
     earlierNotices
-      .filter(({ message }) => message === earlier)
-      .flatMap(({ purpose }) => noticesForLater(source.parts, recipient, purpose)),
+      .filter(({ message }) => message === earlierId)
+      .flatMap(({ purpose }) => noticesForLaterMessage(source.parts, recipient, purpose)),
   );
   if (notices.length > 0) changes.set(id, { old, parts: withNotices(parts, notices) });
 }

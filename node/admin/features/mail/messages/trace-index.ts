@@ -2,7 +2,7 @@
  * A searchable index of the trace journals (see trace-search.ts).
  *
  * Once the journals have rotated, it has the only record of a message, so an index of another FORMAT is converted.
- * New lines are ingested every FOLLOW_MS and before each query, so results are never older than the journals.
+ * New lines are ingested periodically and before each query, so results are never older than the journals.
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
  * `tail!<journal>` → checkpoint, written with or after the data it covers; and those of address-list.ts and
@@ -14,13 +14,13 @@ import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
-import { journalExpirer } from '#node/storage/trace/expire-journals.ts';
+import { createJournalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { noteDeletion, openHistoryDatabase } from '#node/storage/trace/history-database.ts';
+import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { addressKey } from './address-list.ts';
-import type { IsOurs } from './flow-counts.ts';
-import { termsOf } from './message-terms.ts';
+import type { IsInternalAddress } from './flow-counts.ts';
+import { extractSearchTerms } from './message-terms.ts';
 import {
   ingestRejections,
   pruneRejections,
@@ -28,11 +28,11 @@ import {
   searchRejections,
 } from './rejection-index.ts';
 import { canFindRejections } from './rejections.ts';
-import { adoptedSince, countRuleHits, type RuleHitCount } from './rule-hits.ts';
-import { traceBatches } from './trace-batches.ts';
-import { changesOf } from './trace-changes.ts';
-import { addressKeysOf, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
-import { directionOf, type Store } from './trace-postings.ts';
+import { countRuleHits, listAdoptedSince, type RuleHitCount } from './rule-hits.ts';
+import { readTraceBatches } from './trace-batches.ts';
+import { computeChanges } from './trace-changes.ts';
+import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
+import { type Store, sortDirection } from './trace-postings.ts';
 import { type MailParts, type TraceRecord, withCopyZones } from './trace-records.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
@@ -42,9 +42,9 @@ const FORMAT = '4'; // Version of the key layout, and of how the terms are deriv
 const DERIVED_PREFIXES = ['addr!', 'address!', 'term!', 'time!'];
 const REINDEX_BATCH_SIZE = 256;
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024; // Terms overlap all tables, so LevelDB's 4 MB would cause many more merges.
-const FOLLOW_MS = 5_000; // Only keeps the backlog small for the next query. A message in transit is indexed twice.
+const INGEST_INTERVAL_MS = 5_000; // Only keeps the backlog small for the next query. A message in transit is indexed twice.
 
-export interface KnownParts {
+export interface StoredParts {
   readonly spoolId: string;
   readonly parts: MailParts;
 }
@@ -52,7 +52,7 @@ export interface KnownParts {
 export interface TraceIndex {
   find(request: TraceSearch): Promise<TraceMatches & RejectionMatches>;
   /** The local records of these messages. Unknown messages are omitted. */
-  parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
+  parts(spoolIds: readonly string[]): Promise<readonly StoredParts[]>;
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
   /** Removes erased addresses. The journals must be scrubbed first, and calls must not overlap. */
   scrub(scrub: RecordScrubber): Promise<void>;
@@ -69,11 +69,11 @@ export interface TraceFolders {
 export async function openTraceIndex(
   folders: TraceFolders,
   log: Log,
-  isOurs: IsOurs = () => false,
+  isInternalAddress: IsInternalAddress = () => false,
 ): Promise<TraceIndex> {
   const database = await openHistoryDatabase<string>(folders.index, { writeBufferSize: WRITE_BUFFER_BYTES });
   const { closing } = database;
-  const expireJournals = journalExpirer(folders.journals);
+  const expireJournals = createJournalExpirer(folders.journals);
   const writing = new Lock();
   let running: Promise<void> | null = null;
 
@@ -81,18 +81,20 @@ export async function openTraceIndex(
   async function catchUp(store: Store): Promise<void> {
     if (running) await running.catch(() => {});
     running ??= writing
-      .run(() => ingest(store, folders.journals, isOurs, closing))
+      .run(() => ingest(store, folders.journals, isInternalAddress, closing))
       .finally(() => {
         running = null;
       });
     await running;
   }
-  const follow = (): Promise<void> =>
+  const ingestTimer = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
       if (!closing.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
     });
   // Detached, because closing the database interrupts a long run and waits for it.
-  const jobs = startJobs(log, [{ name: 'index traces', intervalMs: FOLLOW_MS, run: follow, detached: true }]);
+  const jobs = startJobs(log, [
+    { name: 'index traces', intervalMs: INGEST_INTERVAL_MS, run: ingestTimer, detached: true },
+  ]);
 
   const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
     database.use((store) => catchUp(store).then(() => read(store)));
@@ -117,7 +119,7 @@ export async function openTraceIndex(
     ruleHits: (sinceMs) =>
       query(async (store) => ({
         hits: await countRuleHits(store, sinceMs),
-        adopted: await adoptedSince(store, sinceMs),
+        adopted: await listAdoptedSince(store, sinceMs),
       })),
     async scrub(scrub) {
       await database.use(catchUp); // The keys of another format would not be scrubbed.
@@ -154,7 +156,7 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
   ]);
   const [next = null] = [accepted, rejected]
     .flatMap((page) => page?.next ?? [])
-    .sort(directionOf(request).compare);
+    .sort(sortDirection(request).compare);
   return { moments: accepted?.moments ?? [], rejections: rejected?.rejections ?? [], next };
 }
 
@@ -175,37 +177,42 @@ async function reindex(store: Store, closing: AbortSignal): Promise<void> {
         { type: 'del', key: 'reindexed' },
       ]);
     const notices = entries.filter(([key]) => isSharedNoticeId(key.slice('mail!'.length)));
-    if (notices.length > 0) await noteDeletion(store, 0); // Earlier releases indexed them.
+    if (notices.length > 0) await recordDeletion(store, 0); // Earlier releases indexed them.
     const keys = entries.flatMap((entry) => (notices.includes(entry) ? [] : storedIndexKeys(...entry)));
     after = last[0];
     await writeAll(store, [
-      ...[...keys, ...addressKeysOf(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
+      ...[...keys, ...collectAddressKeys(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
       ...notices.map(([key]): Write => ({ type: 'del', key })),
       { type: 'put', key: 'reindexed', value: after },
     ]);
   }
 }
 
-async function ingest(store: Store, folder: string, isOurs: IsOurs, closing: AbortSignal): Promise<void> {
+async function ingest(
+  store: Store,
+  folder: string,
+  isInternalAddress: IsInternalAddress,
+  closing: AbortSignal,
+): Promise<void> {
   if ((await store.get('format')) !== FORMAT) await reindex(store, closing);
   await ingestRejections(store, folder);
   const stored = await store.getMany(JOURNALS.map((journal) => `tail!${journal}`));
-  const from = Object.fromEntries(JOURNALS.map((journal, n) => [journal, JSON.parse(stored[n] ?? 'null')]));
-  for (const { records, checkpoints } of traceBatches(folder, JOURNALS, from)) {
+  const from = Object.fromEntries(JOURNALS.map((journal, i) => [journal, JSON.parse(stored[i] ?? 'null')]));
+  for (const { records, checkpoints } of readTraceBatches(folder, JOURNALS, from)) {
     closing.throwIfAborted();
-    const zoned = records.map((record) => withCopyZones(record, isOurs));
-    const writes = await writesOf(store, zoned);
+    const zoned = records.map((record) => withCopyZones(record, isInternalAddress));
+    const writes = await buildWrites(store, zoned);
     for (const [journal, checkpoint] of Object.entries(checkpoints))
       writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
     await writeAll(store, writes);
   }
 }
 
-async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
+async function buildWrites(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
   const writes: Write[] = [];
   const allTerms = new Set<string>();
-  for (const [id, { old, parts }] of await changesOf(store, records)) {
-    const terms = termsOf(parts);
+  for (const [id, { old, parts }] of await computeChanges(store, records)) {
+    const terms = extractSearchTerms(parts);
     let keys = indexKeys(parts, id, terms);
     if (old) {
       const [oldKeys, newKeys] = [new Set(indexKeys(old, id)), new Set(keys)];

@@ -1,15 +1,15 @@
 /** The keys under which the trace index finds a message, and how they are written. */
 import { addressKey } from './address-list.ts';
-import { timeKeyOf } from './build-trace.ts';
-import { termsOf } from './message-terms.ts';
+import { toTimeKey } from './build-trace.ts';
+import { extractSearchTerms } from './message-terms.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
 import { termPrefix } from './trace-terms.ts';
 
 export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
-export function indexKeys(parts: MailParts, spoolId: string, terms = termsOf(parts)): string[] {
-  const timeKey = timeKeyOf(parts, spoolId);
+export function indexKeys(parts: MailParts, spoolId: string, terms = extractSearchTerms(parts)): string[] {
+  const timeKey = toTimeKey(parts, spoolId);
   return [`time!${timeKey}`, ...[...terms].map((term) => termPrefix(term) + timeKey)];
 }
 
@@ -18,7 +18,7 @@ export const storedIndexKeys = (key: string, parts: string): string[] =>
   indexKeys(JSON.parse(parts), key.slice('mail!'.length));
 
 /** These keys are shared between messages, so they are not deleted along with one. */
-export const addressKeysOf = (keys: readonly string[]): Set<string> =>
+export const collectAddressKeys = (keys: readonly string[]): Set<string> =>
   new Set(
     keys
       .filter((key) => key.startsWith('term!'))

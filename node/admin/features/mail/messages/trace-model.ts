@@ -40,7 +40,7 @@ export interface CopyTrace {
 }
 
 /** An operator's action on a quarantined message. */
-export interface HeldAct {
+export interface QuarantineActionTrace {
   readonly atMs: number;
   readonly act: 'released' | 'released-past-rule' | 'returned' | 'dropped';
   readonly by: string;
@@ -48,7 +48,7 @@ export interface HeldAct {
 }
 
 /** An event in the recipient's webmail mailbox. `announced`: the recipient was notified by email. */
-export interface MailboxMark {
+export interface MailboxEvent {
   readonly atMs: number;
   readonly act: 'announced' | MailboxRecord['act'];
   /** The new expiry, for `expiry-set`. */
@@ -89,9 +89,9 @@ export interface RecipientTrace {
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
   readonly why: string;
   readonly copies: readonly CopyTrace[];
-  readonly acts: readonly HeldAct[];
+  readonly acts: readonly QuarantineActionTrace[];
   /** Webmail events, oldest first. Absent if the message did not go to webmail. */
-  readonly mailbox?: readonly MailboxMark[];
+  readonly mailbox?: readonly MailboxEvent[];
   /** Oldest first. Absent if there are none. */
   readonly notices?: readonly NoticeTrace[];
   readonly missing?: MissingNotice;
@@ -176,7 +176,7 @@ export interface MailRow {
   /** Its protection on arrival; null until the pipeline has examined it. */
   readonly verdict: ListedVerdict | null;
   /** The events in each webmail mailbox. Absent if the message did not go to webmail. */
-  readonly mailboxes?: readonly (readonly MailboxMark[])[];
+  readonly mailboxes?: readonly (readonly MailboxEvent[])[];
 }
 
 interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writtenIn' | 'unconfirmed'> {
@@ -189,25 +189,25 @@ interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writ
 }
 
 /** Why it was not delivered. Traces record a rule's `backToSender` under the same code as a message that matches no rule. */
-export const causeOf = ({ rule, why }: Pick<RecipientTrace, 'rule' | 'why'>): string =>
+export const failureCause = ({ rule, why }: Pick<RecipientTrace, 'rule' | 'why'>): string =>
   rule !== null && why === 'no-rule-matches' ? 'bounced-by-rule' : why;
 
-export function rowOf(mail: MailTrace): MailRow {
-  const copies = mail.decision?.recipients.flatMap((r) => r.copies) ?? [];
-  const verdict = mail.decision?.verdict;
-  const mailboxes = mail.decision?.recipients.flatMap(({ mailbox }) => (mailbox ? [mailbox] : [])) ?? [];
+export function toMailRow(trace: MailTrace): MailRow {
+  const copies = trace.decision?.recipients.flatMap((r) => r.copies) ?? [];
+  const verdict = trace.decision?.verdict;
+  const mailboxes = trace.decision?.recipients.flatMap(({ mailbox }) => (mailbox ? [mailbox] : [])) ?? [];
   return {
-    spoolId: mail.spoolId,
-    atMs: mail.atMs,
-    sender: mail.sender,
-    recipients: mail.recipients,
-    zone: mail.session?.zone ?? null,
-    sizeBytes: mail.sizeBytes,
-    state: mail.state,
-    status: mail.status,
-    ...(mail.missing && { missing: mail.missing }),
-    outcomes: mail.outcomes,
-    ...(mail.notice && { notice: { purpose: mail.notice.purpose, channel: mail.notice.channel } }),
+    spoolId: trace.spoolId,
+    atMs: trace.atMs,
+    sender: trace.sender,
+    recipients: trace.recipients,
+    zone: trace.session?.zone ?? null,
+    sizeBytes: trace.sizeBytes,
+    state: trace.state,
+    status: trace.status,
+    ...(trace.missing && { missing: trace.missing }),
+    outcomes: trace.outcomes,
+    ...(trace.notice && { notice: { purpose: trace.notice.purpose, channel: trace.notice.channel } }),
     protections: [...new Set(copies.map((copy) => copy.protection))],
     verdict: verdict
       ? {

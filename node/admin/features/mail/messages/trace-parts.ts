@@ -7,14 +7,14 @@
  */
 
 import { isTlsCause } from '#domain/policy/verified-tls.ts';
-import { outcomeOf } from './delivery-attempts.ts';
+import { attemptOutcome } from './delivery-attempts.ts';
 import type {
-  Decided,
-  EarlierHold,
+  DecisionRecord,
+  EarlierQuarantine,
   MailboxRecord,
   MailParts,
   NoticeParts,
-  Sent,
+  SendRecord,
   TraceRecord,
 } from './trace-records.ts';
 
@@ -53,7 +53,7 @@ export function mergeParts(a: MailParts, b: MailParts): MailParts {
 }
 
 /** A part released from quarantine is decided again, for its own recipients only. */
-function applyDecision(parts: MailParts, record: Decided): MailParts {
+function applyDecision(parts: MailParts, record: DecisionRecord): MailParts {
   const { decided } = parts;
   const earlier = (decided?.recipients ?? []).map((r) => ({ ...r, atMs: r.atMs ?? decided?.atMs ?? 0 }));
   const redecided = new Set(record.recipients.map(({ recipient }) => recipient));
@@ -61,12 +61,12 @@ function applyDecision(parts: MailParts, record: Decided): MailParts {
   const endedQuarantines = earlier
     .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
     .map(
-      ({ atMs, recipient, why, rule, ruleBook }): EarlierHold => ({
+      ({ atMs, recipient, why, rule, ruleBook: ruleSet }): EarlierQuarantine => ({
         atMs,
         recipient,
         why,
         ...(rule !== null && why !== 'lookup-pending' && { rule }),
-        ...(ruleBook && { organisation: ruleBook.organisation }),
+        ...(ruleSet && { organisation: ruleSet.organisation }),
       }),
     );
   const recipients = [
@@ -82,13 +82,13 @@ function applyDecision(parts: MailParts, record: Decided): MailParts {
   };
 }
 
-type DecidedRecipient = Decided['recipients'][number];
+type DecidedRecipient = DecisionRecord['recipients'][number];
 
 /** The decision after a failure of verified TLS does not repeat the copies for other addresses, such as an archive. */
 function withExtraCopies(latest: DecidedRecipient, earlier: readonly DecidedRecipient[]): DecidedRecipient {
   const { recipient, copies, reasonCodes = [] } = latest;
   if (!reasonCodes.some((step) => isTlsCause(step, 'failed'))) return latest;
-  const before = earlier.find((one) => one.recipient === recipient)?.copies ?? [];
+  const before = earlier.find((entry) => entry.recipient === recipient)?.copies ?? [];
   const isKnown = (address: string): boolean =>
     address === recipient || copies.some(({ deliverTo }) => deliverTo === address);
   return { ...latest, copies: [...before.filter(({ deliverTo }) => !isKnown(deliverTo)), ...copies] };
@@ -101,30 +101,30 @@ function withEarlierNotices(
 ): DecidedRecipient {
   const before = earlier.find(({ recipient }) => recipient === latest.recipient)?.notices;
   if (!before) return latest;
-  const byQueueId = new Map([...before, ...(latest.notices ?? [])].map((one) => [one.queueId, one]));
+  const byQueueId = new Map([...before, ...(latest.notices ?? [])].map((notice) => [notice.queueId, notice]));
   return { ...latest, notices: [...byQueueId.values()] };
 }
 
-function withLists(parts: MailParts, more: Lists): MailParts {
-  const concatenated = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
+function withLists(parts: MailParts, additions: Lists): MailParts {
+  const concat = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
     ...(list(parts) ?? []),
-    ...(list(more) ?? []),
+    ...(list(additions) ?? []),
   ];
   const acts = sortedUnique(
-    concatenated((lists) => lists.acts),
+    concat((lists) => lists.acts),
     ({ atMs, holdId }) => `${atMs} ${holdId}`,
   );
   const replays = sortedUnique(
-    concatenated((lists) => lists.looks),
+    concat((lists) => lists.looks),
     ({ atMs, by }) => `${atMs} ${by}`,
   );
-  const holds = trimQuarantineRecords(concatenated((lists) => lists.holds));
-  const mailbox = uniqueMailboxEvents(concatenated((lists) => lists.mailbox));
-  const notices = mergeNotices(concatenated((lists) => lists.notices));
+  const holds = trimQuarantineRecords(concat((lists) => lists.holds));
+  const mailbox = uniqueMailboxEvents(concat((lists) => lists.mailbox));
+  const notices = mergeNotices(concat((lists) => lists.notices));
   return {
     received: parts.received,
     decided: parts.decided,
-    sent: trimAttempts(concatenated((lists) => lists.sent)),
+    sent: trimAttempts(concat((lists) => lists.sent)),
     ...(acts.length > 0 && { acts }),
     ...(holds.length > 0 && { holds }),
     ...(mailbox.length > 0 && { mailbox }),
@@ -136,30 +136,30 @@ function withLists(parts: MailParts, more: Lists): MailParts {
 }
 
 /** Transactions of one copy can end in the same millisecond, so the recipients are part of the identity. */
-function trimAttempts(sent: readonly Sent[]): Sent[] {
-  const all = sortedUnique(
+function trimAttempts(sent: readonly SendRecord[]): SendRecord[] {
+  const sorted = sortedUnique(
     sent,
     (item) => `${item.atMs} ${item.queueId} ${item.event} ${item.recipients.join('\n')}`,
   );
-  return keepLatest(all, ATTEMPTS_MAX, (item) => {
+  return keepLatest(sorted, ATTEMPTS_MAX, (item) => {
     const keys = item.recipients.length > 0 ? item.recipients : ['']; // No recipients means all of the copy's.
-    return outcomeOf(item) ? keys.map((address) => `${item.queueId} ${address}`) : [];
+    return attemptOutcome(item) ? keys.map((address) => `${item.queueId} ${address}`) : [];
   });
 }
 
 function mergeNotices(notices: readonly NoticeParts[]): NoticeParts[] {
   const byId = new Map<string, NoticeParts>();
   for (const { notice, sent } of notices) {
-    const known = byId.get(notice.spoolId)?.sent ?? [];
-    byId.set(notice.spoolId, { notice, sent: trimAttempts([...known, ...sent]) });
+    const knownAttempts = byId.get(notice.spoolId)?.sent ?? [];
+    byId.set(notice.spoolId, { notice, sent: trimAttempts([...knownAttempts, ...sent]) });
   }
-  const all = [...byId.values()].sort((a, b) => a.notice.atMs - b.notice.atMs);
-  return keepLatest(all, NOTICES_MAX, ({ notice }) => [`${notice.purpose} ${notice.recipient}`]);
+  const sorted = [...byId.values()].sort((a, b) => a.notice.atMs - b.notice.atMs);
+  return keepLatest(sorted, NOTICES_MAX, ({ notice }) => [`${notice.purpose} ${notice.recipient}`]);
 }
 
-function trimQuarantineRecords(holds: readonly EarlierHold[]): EarlierHold[] {
-  const all = sortedUnique(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
-  return keepLatest(all, QUARANTINE_RECORDS_MAX, ({ recipient }) => [recipient]);
+function trimQuarantineRecords(holds: readonly EarlierQuarantine[]): EarlierQuarantine[] {
+  const sorted = sortedUnique(holds, ({ atMs, recipient }) => `${atMs} ${recipient}`);
+  return keepLatest(sorted, QUARANTINE_RECORDS_MAX, ({ recipient }) => [recipient]);
 }
 
 /** Two servers may report the same event; the earliest counts. */
@@ -169,22 +169,22 @@ const uniqueMailboxEvents = (events: readonly MailboxRecord[]): MailboxRecord[] 
 /** Sorts oldest first and keeps the first record of each identity. */
 function sortedUnique<T extends { readonly atMs: number }>(
   records: readonly T[],
-  identityOf: (record: T) => string,
+  getIdentity: (record: T) => string,
 ): T[] {
   if (records.length < 2) return [...records];
   const first = new Map<string, T>();
   for (const record of records.toSorted((a, b) => a.atMs - b.atMs)) {
-    const identity = identityOf(record);
+    const identity = getIdentity(record);
     if (!first.has(identity)) first.set(identity, record);
   }
   return [...first.values()];
 }
 
 /** Keeps the last `count` records, plus the last record for each key. */
-function keepLatest<T>(records: T[], count: number, keysOf: (record: T) => readonly string[]): T[] {
+function keepLatest<T>(records: T[], count: number, getKeys: (record: T) => readonly string[]): T[] {
   if (records.length <= count) return records;
   const last = new Map<string, T>();
-  for (const record of records) for (const keys of keysOf(record)) last.set(keys, record);
+  for (const record of records) for (const key of getKeys(record)) last.set(key, record);
   const retained = new Set([...last.values(), ...records.slice(-count)]);
   return records.filter((record) => retained.has(record));
 }

@@ -8,9 +8,9 @@
  */
 
 import { z } from 'zod';
-import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
 import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
-import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
+import { AUTHORITIES_MAX, seenAuthoritySchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES, MESSAGE_STATUSES } from './message-status.ts';
 import { DIRECTIONS, ENCRYPTION_FILTERS } from './message-summary.ts';
@@ -99,7 +99,7 @@ const sourceSchema = z.object({
     .max(ROWS_MAX)
     .default([]),
   /** For `authorities`. */
-  authorities: z.array(seenSchema).max(AUTHORITIES_MAX).optional(),
+  authorities: z.array(seenAuthoritySchema).max(AUTHORITIES_MAX).optional(),
   /** For `inactive`. */
   inactive: z.array(inactiveSummarySchema).max(INACTIVE_MAX).optional(),
   /** For `flow`. */
@@ -111,7 +111,7 @@ const sourceSchema = z.object({
   /** For `rule-hits`: the counted messages that this gateway did not receive itself. */
   adopted: z.array(spoolId).optional(),
   /** For `try-draft`. Absent if that gateway does not have the draft yet. */
-  tried: z.custom<TriedMails>(isDraftTrialResult).optional(),
+  tried: z.custom<DraftTestResult>(isDraftTrialResult).optional(),
 });
 export type TraceResponseSource = z.infer<typeof sourceSchema>;
 
@@ -120,6 +120,6 @@ export type TraceResponse = z.infer<typeof traceResponseSchema>;
 
 /** A shallow check: the structure is large, and is only counted and displayed. */
 function isDraftTrialResult(value: unknown): boolean {
-  const { mails, changes, changed, unknown } = (value ?? {}) as Record<string, unknown>;
-  return [mails, changes, changed, unknown].every(Array.isArray);
+  const { mails: messages, changes, changed, unknown } = (value ?? {}) as Record<string, unknown>;
+  return [messages, changes, changed, unknown].every(Array.isArray);
 }

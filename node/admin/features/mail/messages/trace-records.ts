@@ -52,7 +52,9 @@ const decidedSchema = z.looseObject({
       ruleBook: z.object({ organisation: z.string(), position: z.string() }).optional(),
       reasons: z.array(z.string()),
       reasonCodes: z
-        .array(z.custom<Reason>((one) => typeof one === 'string' || typeof Object(one).code === 'string'))
+        .array(
+          z.custom<Reason>((reason) => typeof reason === 'string' || typeof Object(reason).code === 'string'),
+        )
         .optional(),
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
       why: z.string(),
@@ -104,7 +106,7 @@ const sentSchema = z.looseObject({
 });
 
 /** From `web`: an operator's action on a quarantined part of the message. */
-const heldActSchema = z.looseObject({
+const quarantineActionSchema = z.looseObject({
   event: z.literal('acted'),
   act: z.enum(['released', 'released-past-rule', 'returned', 'dropped']),
   atMs: z.number(),
@@ -114,7 +116,7 @@ const heldActSchema = z.looseObject({
   by: z.string(),
   reason: z.string(),
 });
-export type HeldActRecord = z.infer<typeof heldActSchema>;
+export type QuarantineActionRecord = z.infer<typeof quarantineActionSchema>;
 
 /** From `web`: someone replayed the decision, and so saw the subject and the other inputs of the rules. */
 const accessSchema = z.looseObject({
@@ -155,12 +157,12 @@ const noticeSchema = z.looseObject({
 const noticePartsSchema = z.object({ notice: noticeSchema, sent: z.array(sentSchema).readonly() });
 export type NoticeParts = z.infer<typeof noticePartsSchema>;
 
-type Received = z.infer<typeof receivedSchema>;
-export type Decided = z.infer<typeof decidedSchema>;
-export type Sent = z.infer<typeof sentSchema>;
+type ReceivedRecord = z.infer<typeof receivedSchema>;
+export type DecisionRecord = z.infer<typeof decidedSchema>;
+export type SendRecord = z.infer<typeof sentSchema>;
 
 /** Notes that a recipient's part was quarantined before it was decided again. */
-const earlierHoldSchema = z.object({
+const earlierQuarantineSchema = z.object({
   atMs: z.number(),
   recipient: z.string(),
   why: z.string(),
@@ -168,15 +170,15 @@ const earlierHoldSchema = z.object({
   rule: z.string().optional(),
   organisation: z.string().optional(),
 });
-export type EarlierHold = z.infer<typeof earlierHoldSchema>;
+export type EarlierQuarantine = z.infer<typeof earlierQuarantineSchema>;
 
 /** Everything known about one message. Parts arrive in any order. */
 export const mailPartsSchema = z.object({
   received: receivedSchema.nullable(),
   decided: decidedSchema.nullable(),
   sent: z.array(sentSchema).readonly(),
-  acts: z.array(heldActSchema).readonly().optional(),
-  holds: z.array(earlierHoldSchema).readonly().optional(),
+  acts: z.array(quarantineActionSchema).readonly().optional(),
+  holds: z.array(earlierQuarantineSchema).readonly().optional(),
   /** Who replayed the decision. */
   looks: z.array(accessSchema).readonly().optional(),
   mailbox: z.array(mailboxSchema).readonly().optional(),
@@ -192,30 +194,33 @@ export type MailParts = Readonly<z.infer<typeof mailPartsSchema>>;
 export const NO_PARTS: MailParts = { received: null, decided: null, sent: [] };
 
 export type TraceRecord =
-  | { readonly of: 'receive'; readonly spoolId: string; readonly record: Received }
-  | { readonly of: 'protect'; readonly spoolId: string; readonly record: Decided }
-  | { readonly of: 'send'; readonly spoolId: string; readonly record: Sent }
-  | { readonly of: 'web'; readonly spoolId: string; readonly record: HeldActRecord }
+  | { readonly of: 'receive'; readonly spoolId: string; readonly record: ReceivedRecord }
+  | { readonly of: 'protect'; readonly spoolId: string; readonly record: DecisionRecord }
+  | { readonly of: 'send'; readonly spoolId: string; readonly record: SendRecord }
+  | { readonly of: 'web'; readonly spoolId: string; readonly record: QuarantineActionRecord }
   | { readonly of: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
   | { readonly of: 'notice'; readonly spoolId: string; readonly record: NoticeParts['notice'] }
   | { readonly of: 'look'; readonly spoolId: string; readonly record: AccessRecord };
 
 /** Notes whether each copy for another address stays inside. It is stored, because the mail domains may change later. */
-export function withCopyZones(trace: TraceRecord, isOurs: (address: string) => boolean): TraceRecord {
+export function withCopyZones(
+  trace: TraceRecord,
+  isInternalAddress: (address: string) => boolean,
+): TraceRecord {
   if (trace.of !== 'protect') return trace;
-  const recipients = trace.record.recipients.map((one) => ({
-    ...one,
-    copies: one.copies.map((copy) =>
-      copy.deliverTo === one.recipient
+  const recipients = trace.record.recipients.map((recipient) => ({
+    ...recipient,
+    copies: recipient.copies.map((copy) =>
+      copy.deliverTo === recipient.recipient
         ? copy
-        : { ...copy, zone: isOurs(copy.deliverTo) ? ('inside' as const) : ('outside' as const) },
+        : { ...copy, zone: isInternalAddress(copy.deliverTo) ? ('inside' as const) : ('outside' as const) },
     ),
   }));
   return { ...trace, record: { ...trace.record, recipients } };
 }
 
 /** The address of an SMS contains the phone number, and a server's reply may quote that, a code or a password. */
-function withoutSecrets(record: Sent): Sent {
+function withoutSecrets(record: SendRecord): SendRecord {
   const isSms = String(record.spoolId).endsWith('.sms');
   const reply = record.reply.replace(/(?<!\w)\d{4,}(?:[ -]?\d{4,})+/g, '…');
   return { ...record, reply, recipients: isSms ? [] : record.recipients };
@@ -246,7 +251,7 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
     case 'web': {
       const access = accessSchema.safeParse(value).data;
       if (access) return { of: 'look', spoolId: access.spoolId, record: access };
-      const { data } = heldActSchema.safeParse(value);
+      const { data } = quarantineActionSchema.safeParse(value);
       return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
     }
   }

@@ -1,10 +1,10 @@
 /** Removes expired messages and erased addresses from the trace index. */
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { type EditRows, noteDeletion } from '#node/storage/trace/history-database.ts';
-import { forgetUnused } from './address-list.ts';
+import { type EditRows, recordDeletion } from '#node/storage/trace/history-database.ts';
+import { deleteUnusedAddresses } from './address-list.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeOfTimeKey } from './build-trace.ts';
-import { addressKeysOf, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
+import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
 
@@ -17,14 +17,14 @@ function retainedSinceMs({
   sent,
   acts = [],
   mailbox = [],
-  looks = [],
+  looks: replays = [],
   notice,
   notices = [],
 }: MailParts): number {
   const latest = (records: readonly ({ atMs: number } | null)[]): number =>
     records.reduce((latestMs, record) => Math.max(latestMs, record?.atMs ?? 0), 0);
   // In a cluster, the other records may be on another gateway.
-  const events = [...mailbox, ...looks, ...notices.map((one) => one.notice)];
+  const events = [...mailbox, ...replays, ...notices.map((entry) => entry.notice)];
   return latest([received, decided, notice ?? null, ...sent, ...acts]) || latest(events);
 }
 
@@ -46,12 +46,12 @@ export async function expireMessages(
     oldestMs = Math.min(oldestMs, sinceMs);
     return [`time!${timeKey}`, `mail!${spoolId}`, ...indexKeys(parts, spoolId)];
   });
-  await noteDeletion(store, oldestMs);
+  await recordDeletion(store, oldestMs);
   await writeAll(
     store,
     keys.map((key): Write => ({ type: 'del', key })),
   );
-  await forgetUnused(store, addressKeysOf(keys));
+  await deleteUnusedAddresses(store, collectAddressKeys(keys));
   return timeKeys.at(-1) ?? null;
 }
 
@@ -59,17 +59,21 @@ export async function expireMessages(
 function withAddresses(rows: readonly [string, string][]): [string, string][] {
   const result: [string, string][] = [];
   for (const [key, value] of rows) if (!key.startsWith('address!')) result.push([key, value || NO_VALUE]);
-  for (const key of addressKeysOf(rows.map((row) => row[0]))) result.push([key, NO_VALUE]);
+  for (const key of collectAddressKeys(rows.map((row) => row[0]))) result.push([key, NO_VALUE]);
   return result;
 }
 
 /** A term outlasts its message if the release that wrote it derived other terms than this one does. */
 export function withoutOrphanedTerms(store: Store, beforeMs: number): EditRows<string> {
-  const timeKeyIn = (key: string): string => key.slice(key.indexOf('\u0000') + 1);
+  const extractTimeKey = (key: string): string => key.slice(key.indexOf('\u0000') + 1);
   return async (rows) => {
-    const old = rows.filter(([key]) => key.startsWith('term!') && timeOfTimeKey(timeKeyIn(key)) < beforeMs);
-    const exists = await store.hasMany(old.map(([key]) => `mail!${spoolIdOfTimeKey(timeKeyIn(key))}`));
-    const orphans = new Set(old.filter((_, i) => !exists[i]));
+    const expiredTerms = rows.filter(
+      ([key]) => key.startsWith('term!') && timeOfTimeKey(extractTimeKey(key)) < beforeMs,
+    );
+    const exists = await store.hasMany(
+      expiredTerms.map(([key]) => `mail!${spoolIdOfTimeKey(extractTimeKey(key))}`),
+    );
+    const orphans = new Set(expiredTerms.filter((_, i) => !exists[i]));
     return withAddresses(rows.filter((row) => !orphans.has(row)));
   };
 }
@@ -84,8 +88,8 @@ export function withoutErased(scrub: RecordScrubber): EditRows<string> {
       const scrubbed = /^(?:mail|rejected)!/.test(key) ? scrub(value) : null;
       edited.push([key, scrubbed ?? value]);
       if (scrubbed === null || !key.startsWith('mail!')) continue;
-      for (const old of storedIndexKeys(key, value)) obsolete.add(old);
-      for (const fresh of storedIndexKeys(key, scrubbed)) edited.push([fresh, NO_VALUE]);
+      for (const oldKey of storedIndexKeys(key, value)) obsolete.add(oldKey);
+      for (const newKey of storedIndexKeys(key, scrubbed)) edited.push([newKey, NO_VALUE]);
     }
     return withAddresses(edited);
   };

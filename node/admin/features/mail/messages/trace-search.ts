@@ -5,21 +5,21 @@
  * A word is an ID, address, domain, Message-ID or server, a prefix of one, or optionally any part of an address. A word
  * with too many matches yields no list; the messages that pass the other filters are then scanned one by one.
  */
-import { isSystemMailId, spoolIdOf } from '#node/storage/spool/spool-id.ts';
-import { addressesContaining, isKnownTerm } from './address-list.ts';
-import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
+import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
+import { findAddressesContaining, isKnownTerm } from './address-list.ts';
+import { formatTimeKey, spoolIdOfTimeKey, toTimeKey } from './build-trace.ts';
 import type { MailState, MessageStatus } from './message-status.ts';
 import type { EncryptionFilter, MessageDirection } from './message-summary.ts';
-import { termsOf } from './message-terms.ts';
+import { extractSearchTerms } from './message-terms.ts';
 import {
   type Direction,
-  directionOf,
   inMemoryPostings,
-  intersectionOf,
+  intersectPostings,
   type Postings,
   type Store,
+  sortDirection,
   storedPostings,
-  unionOf,
+  unionPostings,
 } from './trace-postings.ts';
 import type { MailParts } from './trace-records.ts';
 import {
@@ -28,8 +28,8 @@ import {
   type ProtectionFilter,
   protectionTerms,
   type TermField,
-  termOf,
   termPrefix,
+  toTerm,
   WORD_FIELDS,
 } from './trace-terms.ts';
 
@@ -68,7 +68,7 @@ export interface TraceSearch {
   readonly untilMs?: number | undefined;
 }
 
-/** `moments` holds the time keys of the matching messages, in the requested order. `next` is the cursor, or null at the end. */
+/** The time keys of the matching messages, in the requested order. `next` is the cursor, or null at the end. */
 export interface TraceMatches {
   readonly moments: readonly string[];
   readonly next: string | null;
@@ -86,10 +86,10 @@ const MAX_TIME_KEY = 'g'; // Sorts after every hex digit.
 /** The gateway, its epoch and the start of the unique part (node/storage/spool/spool-id.ts). */
 const ID_PREFIX = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
 
-/** `postings` is null if the prefix has too many matches, in which case each message is checked with `fits`. */
+/** `postings` is null if the prefix has too many matches, in which case each message is checked with `matches`. */
 interface Filter {
   readonly postings: Postings | null;
-  readonly fits: (terms: ReadonlySet<string>, spoolId: string) => boolean;
+  readonly matches: (terms: ReadonlySet<string>, spoolId: string) => boolean;
 }
 
 interface SearchContext {
@@ -121,30 +121,30 @@ function exactCriteria(request: TraceSearch): string[][] {
   return [
     ...(['state', 'status', 'direction', 'encryption'] as const).flatMap((field) => {
       const value = request[field];
-      return value ? [[termOf(field, value)]] : [];
+      return value ? [[toTerm(field, value)]] : [];
     }),
     ...(request.left ? [protectionTerms(request.left)] : []),
-    ...(address ? [[termOf('from', address), termOf('to', address)]] : []),
+    ...(address ? [[toTerm('from', address), toTerm('to', address)]] : []),
     ...(request.within ? [organisationTerms(request.within)] : []),
   ];
 }
 
 const organisationTerms = ({ organisation, domains }: NonNullable<TraceSearch['within']>): string[] => [
-  termOf('organisation', organisation),
-  ...domains.flatMap((domain) => [termOf('from', `@${domain}`), termOf('to', `@${domain}`)]),
+  toTerm('organisation', organisation),
+  ...domains.flatMap((domain) => [toTerm('from', `@${domain}`), toTerm('to', `@${domain}`)]),
 ];
 
 const isAddressField = (field: TermField): boolean => field === 'from' || field === 'to';
 
-const prefixesOf = (fields: readonly TermField[], text: string): string[] =>
+const toTermPrefixes = (fields: readonly TermField[], text: string): string[] =>
   fields.flatMap((field) =>
-    (text.includes('@') ? [text] : [text, `@${text}`]).map((item) => termOf(field, item)),
+    (text.includes('@') ? [text] : [text, `@${text}`]).map((item) => toTerm(field, item)),
   );
 
 /** Returns a function that says whether a text finds any of a message's terms. */
-function textMatcher(fields: readonly TermField[], text: string, matchesAnyPart = false) {
-  const prefixes = prefixesOf(fields, text);
-  const searched = matchesAnyPart ? fields.filter(isAddressField).map((field) => termOf(field, '')) : [];
+function createTextMatcher(fields: readonly TermField[], text: string, matchesAnyPart = false) {
+  const prefixes = toTermPrefixes(fields, text);
+  const searched = matchesAnyPart ? fields.filter(isAddressField).map((field) => toTerm(field, '')) : [];
   const part = normaliseValue(text);
   return (terms: ReadonlySet<string>): boolean =>
     [...terms].some(
@@ -158,72 +158,74 @@ function textMatcher(fields: readonly TermField[], text: string, matchesAnyPart 
 export function matchesSearch(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
   const { search, matchesAnyPart } = request;
   return (
-    exactCriteria(request).every((any) => any.some((term) => terms.has(term))) &&
-    fieldCriteria(request).every(([field, text]) => textMatcher([field], text, matchesAnyPart)(terms)) &&
+    exactCriteria(request).every((alternatives) => alternatives.some((term) => terms.has(term))) &&
+    fieldCriteria(request).every(([field, text]) =>
+      createTextMatcher([field], text, matchesAnyPart)(terms),
+    ) &&
     searchWords(search).every(
       (word) =>
-        spoolId.startsWith(spoolIdOf(word)) ||
-        terms.has(termOf('notice', spoolIdOf(word))) ||
-        textMatcher(WORD_FIELDS, word, matchesAnyPart)(terms),
+        spoolId.startsWith(toSpoolId(word)) ||
+        terms.has(toTerm('notice', toSpoolId(word))) ||
+        createTextMatcher(WORD_FIELDS, word, matchesAnyPart)(terms),
     )
   );
 }
 
 export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceMatches> {
-  const direction = directionOf(request);
-  const filters = await filtersOf(
+  const direction = sortDirection(request);
+  const filters = await buildFilters(
     { store, direction, matchesAnyPart: request.matchesAnyPart ?? false },
     request,
   );
   const { before, limit } = request;
   const { oldest, newest } = timeBounds(request);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
-  const scanned = filters.filter(({ postings }) => postings === null);
-  const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
-  const steps = { left: STEPS_MAX };
+  const scanFilters = filters.filter(({ postings }) => postings === null);
+  const postingLists = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
+  const steps = { remaining: STEPS_MAX };
   const rangeStart = request.isOldestFirst ? oldest : newest;
   const start = before !== null && direction.compare(before, rangeStart) > 0 ? before : rangeStart;
-  const moments: string[] = [];
+  const timeKeys: string[] = [];
   let batch: string[] = [];
   /** Filters the current batch. Returns the cursor once the page is full. */
   const flushBatch = async (): Promise<string | null> => {
-    const matching = scanned.length === 0 ? batch : await filterTimeKeys(store, batch, scanned);
-    steps.left -= scanned.length === 0 ? 0 : batch.length * STEPS_PER_READ;
+    const matching = scanFilters.length === 0 ? batch : await filterTimeKeys(store, batch, scanFilters);
+    steps.remaining -= scanFilters.length === 0 ? 0 : batch.length * STEPS_PER_READ;
     batch = [];
-    moments.push(...matching.slice(0, limit - moments.length));
-    return moments.length >= limit ? (moments.at(-1) as string) : null;
+    timeKeys.push(...matching.slice(0, limit - timeKeys.length));
+    return timeKeys.length >= limit ? (timeKeys.at(-1) as string) : null;
   };
   try {
-    for await (const { moment: timeKey, fits: matches } of intersectionOf(all, start, direction, steps)) {
+    for await (const { timeKey, matches } of intersectPostings(postingLists, start, direction, steps)) {
       if (!isInTimeRange(request, timeKey)) break;
       if (matches) batch.push(timeKey);
-      const isLast = steps.left <= 0;
-      if (!isLast && batch.length < (scanned.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
+      const isLast = steps.remaining <= 0;
+      if (!isLast && batch.length < (scanFilters.length === 0 ? limit : SCAN_BATCH_SIZE)) continue;
       const end = await flushBatch();
       // A candidate not yet checked against all lists comes first on the next page.
-      if (end !== null || steps.left <= 0)
-        return { moments, next: end ?? (matches ? timeKey : direction.justBefore(timeKey)) };
+      if (end !== null || steps.remaining <= 0)
+        return { moments: timeKeys, next: end ?? (matches ? timeKey : direction.justBefore(timeKey)) };
     }
-    return { moments, next: await flushBatch() };
+    return { moments: timeKeys, next: await flushBatch() };
   } finally {
-    for (const postings of all) await postings.close();
+    for (const postings of postingLists) await postings.close();
   }
 }
 
 async function filterTimeKeys(
   store: Store,
-  moments: readonly string[],
+  timeKeys: readonly string[],
   filters: readonly Filter[],
 ): Promise<string[]> {
-  const stored = await store.getMany(moments.map((timeKey) => `mail!${spoolIdOfTimeKey(timeKey)}`));
-  return moments.filter((timeKey, i) => {
-    const mail = stored[i];
-    const terms = mail === undefined ? new Set<string>() : termsOf(JSON.parse(mail) as MailParts);
-    return filters.every(({ fits: matches }) => matches(terms, spoolIdOfTimeKey(timeKey)));
+  const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdOfTimeKey(timeKey)}`));
+  return timeKeys.filter((timeKey, i) => {
+    const json = stored[i];
+    const terms = json === undefined ? new Set<string>() : extractSearchTerms(JSON.parse(json) as MailParts);
+    return filters.every(({ matches }) => matches(terms, spoolIdOfTimeKey(timeKey)));
   });
 }
 
-async function filtersOf(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
+async function buildFilters(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
   const filters = exactCriteria(request).map((terms) => exactFilter(context, terms));
   for (const [field, text] of fieldCriteria(request)) filters.push(await textFilter(context, [field], text));
   for (const word of searchWords(request.search)) {
@@ -244,11 +246,11 @@ export function searchWords(search: string): string[] {
 
 function exactFilter({ store, direction }: SearchContext, terms: readonly string[]): Filter {
   return {
-    postings: unionOf(
+    postings: unionPostings(
       terms.map((term) => storedPostings(store, termPrefix(term), direction)),
       direction,
     ),
-    fits: (found) => terms.some((term) => found.has(term)),
+    matches: (messageTerms) => terms.some((term) => messageTerms.has(term)),
   };
 }
 
@@ -260,35 +262,37 @@ async function textFilter(
 ): Promise<Filter> {
   const { store, direction, matchesAnyPart } = context;
   const addressFields = matchesAnyPart ? fields.filter(isAddressField) : [];
-  const prefixes = prefixesOf(fields, text);
+  const prefixes = toTermPrefixes(fields, text);
   // A word such as `winter` may be a server's complete name, and still be meant as part of an address.
   if (addressFields.length === 0 || text.includes('@')) {
     const exactTerms: string[] = [];
     for (const term of prefixes) if (await isKnownTerm(store, term)) exactTerms.push(term);
     if (exactTerms.length > 0) return exactFilter(context, exactTerms);
   }
-  const fits = textMatcher(fields, text, matchesAnyPart);
+  const matches = createTextMatcher(fields, text, matchesAnyPart);
   const addresses =
-    addressFields.length === 0 ? [] : await addressesContaining(store, normaliseValue(text), ADDRESSES_MAX);
-  if (addresses === null) return { postings: null, fits };
-  const addressTerms = addressFields.flatMap((field) => addresses.map((address) => termOf(field, address)));
+    addressFields.length === 0
+      ? []
+      : await findAddressesContaining(store, normaliseValue(text), ADDRESSES_MAX);
+  if (addresses === null) return { postings: null, matches };
+  const addressTerms = addressFields.flatMap((field) => addresses.map((address) => toTerm(field, address)));
   const terms = await termsWithPrefix(store, prefixes);
   if (terms !== null && addresses.length <= TERMS_MAX)
-    return { ...exactFilter(context, [...new Set([...terms, ...addressTerms])]), fits };
-  const moments: string[] = [];
+    return { ...exactFilter(context, [...new Set([...terms, ...addressTerms])]), matches };
+  const timeKeys: string[] = [];
   for (const start of [...prefixes.map((prefix) => `term!${prefix}`), ...addressTerms.map(termPrefix)]) {
-    const range = { gte: start, lt: `${start}\uffff`, limit: PREFIX_KEYS_MAX - moments.length + 1 };
-    for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
-    if (moments.length > PREFIX_KEYS_MAX) return { postings: null, fits };
+    const range = { gte: start, lt: `${start}\uffff`, limit: PREFIX_KEYS_MAX - timeKeys.length + 1 };
+    for (const key of await store.keys(range).all()) timeKeys.push(key.slice(key.indexOf('\u0000') + 1));
+    if (timeKeys.length > PREFIX_KEYS_MAX) return { postings: null, matches };
   }
-  return { postings: inMemoryPostings(moments, direction), fits };
+  return { postings: inMemoryPostings(timeKeys, direction), matches };
 }
 
 /** The distinct terms with these prefixes, or null if there are too many to read in parallel. */
 async function termsWithPrefix(store: Store, prefixes: readonly string[]): Promise<string[] | null> {
   const terms: string[] = [];
-  for (const beginning of prefixes) {
-    const keys = store.keys({ gte: `term!${beginning}`, lt: `term!${beginning}\uffff` });
+  for (const prefix of prefixes) {
+    const keys = store.keys({ gte: `term!${prefix}`, lt: `term!${prefix}\uffff` });
     try {
       for (let key = await keys.next(); key !== undefined; key = await keys.next()) {
         const term = key.slice('term!'.length, key.indexOf('\u0000'));
@@ -306,17 +310,17 @@ async function termsWithPrefix(store: Store, prefixes: readonly string[]): Promi
 /** Matches a message ID, a derived ID or an ID prefix. Returns null if the word is none of these. */
 async function idFilter(context: SearchContext, word: string): Promise<Filter | null> {
   const { store, direction } = context;
-  const id = spoolIdOf(word);
+  const id = toSpoolId(word);
   const stored = await store.get(`mail!${id}`);
-  if (stored === undefined && isSystemMailId(id)) return exactFilter(context, [termOf('notice', id)]);
-  const found: [string, string][] = stored === undefined ? [] : [[id, stored]];
-  if (found.length === 0 && ID_PREFIX.test(word)) {
+  if (stored === undefined && isSystemMailId(id)) return exactFilter(context, [toTerm('notice', id)]);
+  const entries: [string, string][] = stored === undefined ? [] : [[id, stored]];
+  if (entries.length === 0 && ID_PREFIX.test(word)) {
     const range = { gte: `mail!${word}`, lt: `mail!${word}\uffff`, limit: IDS_MAX + 1 };
     for (const [key, value] of await store.iterator(range).all())
-      found.push([key.slice('mail!'.length), value]);
+      entries.push([key.slice('mail!'.length), value]);
   }
-  if (found.length === 0) return null;
-  if (found.length > IDS_MAX) return { postings: null, fits: (_, spoolId) => spoolId.startsWith(word) };
-  const moments = found.map(([item, value]) => timeKeyOf(JSON.parse(value) as MailParts, item));
-  return { postings: inMemoryPostings(moments, direction), fits: () => true };
+  if (entries.length === 0) return null;
+  if (entries.length > IDS_MAX) return { postings: null, matches: (_, spoolId) => spoolId.startsWith(word) };
+  const timeKeys = entries.map(([item, value]) => toTimeKey(JSON.parse(value) as MailParts, item));
+  return { postings: inMemoryPostings(timeKeys, direction), matches: () => true };
 }

@@ -19,10 +19,10 @@ export type ProtectionKind = (typeof PROTECTION_KINDS)[number];
 export const PROTECTION_FILTERS = [...PROTECTION_KINDS, 'unencrypted'] as const;
 export type ProtectionFilter = (typeof PROTECTION_FILTERS)[number];
 
-export const protectionTerms = (word: ProtectionFilter): string[] => {
+export const protectionTerms = (filter: ProtectionFilter): string[] => {
   const protections: readonly ProtectionKind[] =
-    word === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [word];
-  return protections.map((protection) => termOf('left', protection));
+    filter === 'unencrypted' ? ['signed', 'clear', 'untouched'] : [filter];
+  return protections.map((protection) => toTerm('left', protection));
 };
 
 /**
@@ -51,7 +51,7 @@ export const WORD_FIELDS: readonly TermField[] = ['from', 'to', 'message', 'serv
 
 const VALUE_CHARS_MAX = 320; // The longest address; keeps index keys short.
 
-export const termOf = (field: TermField, value: string): string => `${field}!${normaliseValue(value)}`;
+export const toTerm = (field: TermField, value: string): string => `${field}!${normaliseValue(value)}`;
 
 /** The start of the index keys for a term. */
 export const termPrefix = (term: string): string => `term!${term}\u0000`;
@@ -60,7 +60,7 @@ export const termPrefix = (term: string): string => `term!${term}\u0000`;
 export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
 
 /** Classifies the protection string that the pipeline recorded (node/mail/protect/pipeline/enqueue/enqueue.ts). */
-export function protectionKindOf(protection: string): ProtectionKind {
+export function classifyProtection(protection: string): ProtectionKind {
   if (protection.startsWith('pdf')) return 'pdf';
   if (protection === 'webmail') return 'webmail';
   if (protection.startsWith(TLS_LABEL)) return 'tls';

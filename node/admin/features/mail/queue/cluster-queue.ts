@@ -21,10 +21,15 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { sumOf } from '#node/storage/queue/queue-command.ts';
-import { isHeldAction, type LocalQueue, type LocalQueueList, withSilentGateways } from './local-queue.ts';
+import { sumCommandResults } from '#node/storage/queue/queue-command.ts';
+import {
+  isQuarantineAction,
+  type LocalQueue,
+  type MessageCandidate,
+  withSilentGateways,
+} from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
-import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
+import { filterQuarantineRows, mergeQuarantineLists } from './quarantined-messages.ts';
 import {
   ACT_ON_DOMAIN,
   ACT_ON_MESSAGE,
@@ -35,7 +40,13 @@ import {
   LIST_QUEUED,
   type QueueRefusal,
 } from './queue-protocol.ts';
-import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-types.ts';
+import type {
+  ActionResult,
+  MissingGateways,
+  QuarantineList,
+  QueuedList,
+  QueueService,
+} from './queue-types.ts';
 import { mergeQueueLists } from './queued-messages.ts';
 
 const LEGACY_ROWS_MAX = 500;
@@ -43,7 +54,7 @@ const PREVIEW_TIMEOUT_MS = 90_000; // Includes decrypting the message and readin
 const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
 
 /** Resolves to null if there is no response. */
-export type QueryQueue = (node: string, query: string, withinMs: number) => Promise<string | null>;
+export type QueryQueue = (node: string, query: string, timeoutMs: number) => Promise<string | null>;
 
 interface PageQuery {
   readonly order?: string | undefined;
@@ -52,7 +63,7 @@ interface PageQuery {
 
 interface GatewayList<Response> {
   readonly name: string;
-  readonly answer: Response | null;
+  readonly response: Response | null;
   /** False if the gateway returned its oldest messages regardless of the requested page. */
   readonly isPage: boolean;
 }
@@ -60,19 +71,19 @@ interface GatewayList<Response> {
 const isRefusal = (response: object): response is QueueRefusal => 'refused' in response;
 
 /** `node` is null for this gateway. */
-interface LocatedMessage extends LocalQueueList {
+interface LocatedMessage extends MessageCandidate {
   readonly node: string | null;
   readonly gateway: string;
 }
 
-export function clusterQueue(
+export function createClusterQueue(
   localQueue: LocalQueue,
   gateways: OtherGateways,
   queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
   const others = { waiting: queryQueue };
 
-  /** Gateways running an earlier version reject sorting and paging, so they are asked again for as many rows as they allow. */
+  /** Gateways running an earlier version reject sorting and paging, so they are queried again with their maximum limit. */
   async function queryLists<Query extends PageQuery, Response>(
     request: PeerRequest<{ question: Query }, Response, unknown>,
     query: NoInfer<Query>,
@@ -81,49 +92,50 @@ export function clusterQueue(
     const { order = defaultOrder, after } = query;
     const queryNode = (node: string, question: Query) => sendRequest(others, node, request, { question });
     const legacyNodes = new Set<string>();
-    const responses = await gateways.ask(async (node) => {
+    const responses = await gateways.queryAll(async (node) => {
       const page = await queryNode(node, { ...query, order, after });
       if (page === null) legacyNodes.add(node);
       return (
         page ?? queryNode(node, { ...query, order: undefined, after: undefined, limit: LEGACY_ROWS_MAX })
       );
     });
-    return responses.map(({ node, name, answer }) => ({ name, answer, isPage: !legacyNodes.has(node) }));
+    return responses.map(({ node, name, response }) => ({ name, response, isPage: !legacyNodes.has(node) }));
   }
 
-  function collectLists<List extends HeldList | QueuedList, Response extends object>(
+  function collectLists<List extends QuarantineList | QueuedList, Response extends object>(
     local: List,
     responses: readonly GatewayList<Response>[],
-    listIn: (answer: Response) => List | null,
-  ): Gaps & { lists: NamedList<List>[] } {
-    const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: local }];
-    const [silent, partial]: [string[], string[]] = [[], []];
-    for (const { name, answer, isPage } of responses) {
-      const list = answer && listIn(answer);
-      if (list === null) silent.push(name);
+    extractList: (response: Response) => List | null,
+  ): MissingGateways & { lists: NamedList<List>[] } {
+    const lists = [{ name: gateways.isStandalone ? '' : gateways.self().name, list: local }];
+    const unreachable: string[] = [];
+    const partial: string[] = [];
+    for (const { name, response, isPage } of responses) {
+      const list = response && extractList(response);
+      if (list === null) unreachable.push(name);
       else lists.push({ name, list: isPage ? list : { ...list, next: null } });
       if (list && !isPage && list.total > list.rows.length) partial.push(name);
     }
-    return { lists, silent, partial };
+    return { lists, silent: unreachable, partial };
   }
 
-  async function locate(where: 'queued' | 'held', input: string): Promise<LocatedMessage> {
+  async function locate(location: 'queued' | 'held', input: string): Promise<LocatedMessage> {
     const local = localQueue
-      .candidates(where, input)
+      .candidates(location, input)
       .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
-    const notFoundText = refusalText(where === 'held' ? 'quarantine.notFound' : 'queue.notFound');
-    if (gateways.isAlone || local.some(({ id }) => id === input))
+    const notFoundText = refusalText(location === 'held' ? 'quarantine.notFound' : 'queue.notFound');
+    if (gateways.isStandalone || local.some(({ id }) => id === input))
       return resolveShortId(input, local, notFoundText);
-    const responses = await gateways.ask((node) =>
-      sendRequest(others, node, FIND_CANDIDATES, { where, typed: input }),
+    const responses = await gateways.queryAll((node) =>
+      sendRequest(others, node, FIND_CANDIDATES, { where: location, typed: input }),
     );
-    const remote = responses.flatMap(({ node, name, answer }) =>
-      answer && 'candidates' in answer
-        ? answer.candidates.map((part): LocatedMessage => ({ ...part, node, gateway: name }))
+    const remote = responses.flatMap(({ node, name, response }) =>
+      response && 'candidates' in response
+        ? response.candidates.map((part): LocatedMessage => ({ ...part, node, gateway: name }))
         : [],
     );
-    const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
-    return resolveShortId(input, [...local, ...remote], withSilentGateways(notFoundText, silent));
+    const unreachable = responses.filter(({ response }) => response === null).map(({ name }) => name);
+    return resolveShortId(input, [...local, ...remote], withSilentGateways(notFoundText, unreachable));
   }
 
   /** Sends a request to the gateway that has the message. */
@@ -131,86 +143,90 @@ export function clusterQueue(
     { node, gateway }: LocatedMessage,
     request: PeerRequest<Params, Response | QueueRefusal, unknown>,
     params: NoInfer<Params>,
-    withinMs = PEER_ACTION_TIMEOUT_MS,
+    timeoutMs = PEER_ACTION_TIMEOUT_MS,
   ): Promise<Response> {
-    const answer = await sendRequest(others, node ?? '', request, params, withinMs);
-    if (answer === null) throw new AdminRefusal('unavailable', 'queue.ownerNotResponding', { gateway });
-    if (isRefusal(answer))
-      throw new AdminRefusal(answer.refused, 'general.named', { name: gateway, problem: answer });
-    return answer;
+    const response = await sendRequest(others, node ?? '', request, params, timeoutMs);
+    if (response === null) throw new AdminRefusal('unavailable', 'queue.ownerNotResponding', { gateway });
+    if (isRefusal(response))
+      throw new AdminRefusal(response.refused, 'general.named', { name: gateway, problem: response });
+    return response;
   }
 
   async function isQuarantined(located: LocatedMessage): Promise<boolean> {
     const { id, node } = located;
-    const answer =
+    const response =
       node === null
         ? { candidates: localQueue.candidates('held', id) }
         : await queryOwner(located, FIND_CANDIDATES, { where: 'held', typed: id });
-    return answer.candidates.some((part) => part.id === id);
+    return response.candidates.some((part) => part.id === id);
   }
 
   const act: QueueService['act'] = async ({ keepsQuarantine, ...request }, by) => {
-    const located = await locate(isHeldAction(request.act) ? 'held' : 'queued', request.id);
+    const located = await locate(isQuarantineAction(request.act) ? 'held' : 'queued', request.id);
     if (request.act === 'retry' && keepsQuarantine && (await isQuarantined(located)))
       throw new AdminRefusal('not-allowed', 'queue.inQuarantine');
     const resolved = { ...request, id: located.id };
     if (located.node === null) return localQueue.act(resolved, by);
-    const answer = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by });
-    return answer.outcome;
+    const response = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by });
+    return response.outcome;
   };
 
   return {
     list: () => localQueue.list(),
     explainRoute: async (address, via) => localQueue.explainRoute(address, via),
-    async queuedEverywhere({ isHereOnly, ...query }) {
+    async listQueuedEverywhere({ isHereOnly, ...query }) {
       const responses = isHereOnly ? [] : await queryLists(LIST_QUEUED, query, 'queuedAtMs');
-      const { lists, ...gaps } = collectLists(await localQueue.queued(query), responses, (answer) =>
-        'queued' in answer ? answer.queued : null,
+      const { lists, ...gaps } = collectLists(await localQueue.queued(query), responses, (response) =>
+        'queued' in response ? response.queued : null,
       );
       return { ...mergeQueueLists(lists, query), ...gaps };
     },
     async actOnDomain(request, by) {
       await localQueue.recordForDomain(request, by);
       const [local, responses] = await Promise.all([
-        localQueue.obeyForDomain(request, by),
-        gateways.ask((node) =>
+        localQueue.applyForDomain(request, by),
+        gateways.queryAll((node) =>
           sendRequest(others, node, ACT_ON_DOMAIN, { request, by }, PEER_ACTION_TIMEOUT_MS),
         ),
       ]);
       const results = [{ name: gateways.self().name, messages: local }];
-      const silent: string[] = [];
-      for (const { name, answer } of responses) {
-        if (answer && 'done' in answer) results.push({ name, messages: answer.messages ?? null });
-        else silent.push(name);
+      const unreachable: string[] = [];
+      for (const { name, response } of responses) {
+        if (response && 'done' in response) results.push({ name, messages: response.messages ?? null });
+        else unreachable.push(name);
       }
       const unconfirmed = results.flatMap(({ name, messages }) => (messages === null ? [name] : []));
-      return { messages: sumOf(results.flatMap(({ messages }) => messages ?? [])), unconfirmed, silent };
+      return {
+        messages: sumCommandResults(results.flatMap(({ messages }) => messages ?? [])),
+        unconfirmed,
+        silent: unreachable,
+      };
     },
     held: async () => localQueue.held(),
-    async heldEverywhere({ isHereOnly, ...query }) {
+    async listQuarantinedEverywhere({ isHereOnly, ...query }) {
       const responses = isHereOnly ? [] : await queryLists(LIST_HELD, query, 'heldAtMs');
       const { lists, ...gaps } = collectLists(
-        filterHeldRows(localQueue.held(), query),
+        filterQuarantineRows(localQueue.held(), query),
         responses,
-        (answer) => ('held' in answer ? answer.held : null),
+        (response) => ('held' in response ? response.held : null),
       );
-      return { ...mergeHeldLists(lists, query), ...gaps };
+      return { ...mergeQuarantineLists(lists, query), ...gaps };
     },
     async outline(input) {
       const located = await locate('held', input);
       if (located.node === null) return localQueue.outline(located.id);
-      const answer = await queryOwner(located, GET_OUTLINE, { holdId: located.id });
-      return answer.outline;
+      const response = await queryOwner(located, GET_OUTLINE, { holdId: located.id });
+      return response.outline;
     },
     async preview(holdId, by) {
       const located = await locate('held', holdId);
       if (located.node === null) return localQueue.preview(holdId, by);
-      const answer = await queryOwner(located, GET_PREVIEW, { holdId, by }, PREVIEW_TIMEOUT_MS);
-      return answer.preview;
+      const response = await queryOwner(located, GET_PREVIEW, { holdId, by }, PREVIEW_TIMEOUT_MS);
+      return response.preview;
     },
     act,
     async actOnMany({ ids, ...request }, by) {
-      const actOn = (id: string): Promise<ActEnd> => {
+      const actOn = (id: string): Promise<ActionResult> => {
         // Two parts of one message are recorded in the same stream, so each needs its own request ID.
         const step: Actor = metaForStep(by, id);
         return act({ ...request, id }, step).then(
@@ -219,7 +235,7 @@ export function clusterQueue(
           (error: Error) => ({ id, problem: error.message }),
         );
       };
-      const results: ActEnd[] = [];
+      const results: ActionResult[] = [];
       const remainingIds = [...new Set(ids)];
       while (remainingIds.length > 0)
         results.push(...(await Promise.all(remainingIds.splice(0, ACTION_CONCURRENCY).map(actOn))));
@@ -232,24 +248,24 @@ export function clusterQueue(
  * Requires four-eyes approval for releases from quarantine, if the policy demands it. One approval covers all messages
  * of a request. A retry must then not release a message either.
  */
-export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueService {
+export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): QueueService {
   function guarded<T>(act: string, ids: readonly string[], by: Actor, run: () => Promise<T>): Promise<T> {
     const releases = act === 'release' || act === 'pastRule';
     // Use the read model only, so that messages can be released while the ledger is down.
-    if (!releases || !deps.models.approvals.isDemandedFor('release-held-mail')) return run();
-    const mails = [...new Set(ids)].sort().join(', ');
-    const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: mails };
+    if (!releases || !deps.models.approvals.isRequiredFor('release-held-mail')) return run();
+    const messageIds = [...new Set(ids)].sort().join(', ');
+    const about = { [act === 'pastRule' ? 'pastRule' : 'mails']: messageIds };
     return withApproval(deps, { act: 'release-held-mail', about }, by, run);
   }
-  const limited = <Request>(request: Request): Request =>
-    deps.models.approvals.isDemandedFor('release-held-mail')
+  const restrictRetry = <Request>(request: Request): Request =>
+    deps.models.approvals.isRequiredFor('release-held-mail')
       ? { ...request, keepsQuarantine: true }
       : request;
   return {
     ...queue,
-    act: (request, by) => guarded(request.act, [request.id], by, () => queue.act(limited(request), by)),
+    act: (request, by) => guarded(request.act, [request.id], by, () => queue.act(restrictRetry(request), by)),
     actOnMany: (request, by) =>
-      guarded(request.act, request.ids, by, () => queue.actOnMany(limited(request), by)),
+      guarded(request.act, request.ids, by, () => queue.actOnMany(restrictRetry(request), by)),
   };
 }
 
@@ -272,14 +288,16 @@ function queueHandler<Params, Response>(
 /** Serves the requests of other gateways about local waiting messages. */
 export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
   return [
-    queueHandler(LIST_HELD, async ({ question }) => ({ held: filterHeldRows(localQueue.held(), question) })),
+    queueHandler(LIST_HELD, async ({ question }) => ({
+      held: filterQuarantineRows(localQueue.held(), question),
+    })),
     queueHandler(LIST_QUEUED, async ({ question }) => ({ queued: await localQueue.queued(question) })),
     queueHandler(ACT_ON_DOMAIN, async ({ request, by }) => ({
       done: true as const,
-      messages: await localQueue.obeyForDomain(request, by),
+      messages: await localQueue.applyForDomain(request, by),
     })),
-    queueHandler(FIND_CANDIDATES, async ({ where, typed }) => ({
-      candidates: localQueue.candidates(where, typed).slice(0, CANDIDATES_MAX),
+    queueHandler(FIND_CANDIDATES, async ({ where: location, typed }) => ({
+      candidates: localQueue.candidates(location, typed).slice(0, CANDIDATES_MAX),
     })),
     queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
     queueHandler(GET_PREVIEW, async ({ holdId, by }) => ({ preview: await localQueue.preview(holdId, by) })),

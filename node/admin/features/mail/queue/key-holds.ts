@@ -1,13 +1,13 @@
 /** Puts the queued messages that are encrypted to an external recipient's key on hold when an operator withdraws that key. */
 
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { protectionKindOf } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { classifyProtection } from '#node/admin/features/mail/messages/trace-terms.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
-import type { QueuedEverywhere, QueuedRow, QueueService } from './queue-types.ts';
+import type { ClusterQueueList, QueuedRow, QueueService } from './queue-types.ts';
 import { NO_QUEUE_FILTERS } from './queued-messages.ts';
 
-/** What became of the queued messages that are encrypted to a key. */
+/** The result of putting the queued messages that are encrypted to a key on hold. */
 export interface KeyHolds {
   /** The queue IDs of the messages that are now on hold. */
   readonly onHold: readonly string[];
@@ -25,17 +25,22 @@ export interface WithdrawnKey {
   readonly owners: readonly string[];
 }
 
-export async function holdForKey(
-  queue: Pick<QueueService, 'queuedEverywhere' | 'actOnMany'>,
+export async function holdMessagesForKey(
+  queue: Pick<QueueService, 'listQueuedEverywhere' | 'actOnMany'>,
   traces: Pick<ClusterTraces, 'get'>,
   key: WithdrawnKey,
   by: Actor,
 ): Promise<KeyHolds> {
-  const pages: QueuedEverywhere[] = [];
+  const pages: ClusterQueueList[] = [];
   for (const search of [key.id, ...key.owners]) {
     let after: string | null = null;
     do {
-      const page = await queue.queuedEverywhere({ ...NO_QUEUE_FILTERS, search, after, limit: PAGE_ROWS_MAX });
+      const page = await queue.listQueuedEverywhere({
+        ...NO_QUEUE_FILTERS,
+        search,
+        after,
+        limit: PAGE_ROWS_MAX,
+      });
       pages.push(page);
       after = page.next;
     } while (after !== null);
@@ -45,10 +50,10 @@ export async function holdForKey(
   async function isAffected({ queueId, spoolId, encryptedTo, isUnprocessed }: QueuedRow): Promise<boolean> {
     if (encryptedTo) return encryptedTo.includes(key.id);
     if (isUnprocessed) return false;
-    const { mail } = await traces.get(spoolId);
-    const copies = mail?.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
+    const { mail: trace } = await traces.get(spoolId);
+    const copies = trace?.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
     return copies.some(
-      (copy) => copy.queueId === queueId && key.id.startsWith(`${protectionKindOf(copy.protection)}/`),
+      (copy) => copy.queueId === queueId && key.id.startsWith(`${classifyProtection(copy.protection)}/`),
     );
   }
 

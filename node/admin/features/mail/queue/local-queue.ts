@@ -1,17 +1,22 @@
 /**
  * This gateway's waiting messages: the outgoing queue, plus spooled and quarantined messages. The queue is listed from
  * its journal, and commands are files that `send` picks up. A command is recorded before it runs, except one for a
- * spooled message. A part is a message's copy for some of its recipients. `held` means quarantined; `pastRule` releases
- * a part and skips the rule that stopped it.
+ * spooled message. A part is a message's copy for some of its recipients. `pastRule` releases a part and skips
+ * the rule that quarantined it.
  */
 
-import { domainQueueStream, type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import {
+  domainQueueStream,
+  type MessageAction,
+  mailStream,
+  messageActionsDecider,
+} from '#domain/mail/mail-acts.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
@@ -23,19 +28,24 @@ import {
   type CommandOutcome,
   type CommandResult,
   runQueueCommand,
-  sumOf,
+  sumCommandResults,
 } from '#node/storage/queue/queue-command.ts';
 import { listQueue, listWhenJournaled } from '#node/storage/queue/queue-listing.ts';
-import { dropHeld, isHoldId, type ReleaseRequest, requestRelease } from '#node/storage/spool/hold-folder.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import {
+  deleteQuarantineEntry,
+  isHoldId,
+  type ReleaseRequest,
+  requestRelease,
+} from '#node/storage/spool/hold-folder.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import { heldRow, heldRows, undeliverableRows } from './quarantined-messages.ts';
+import { findQuarantineRow, listQuarantineRows, undeliverableRows } from './quarantined-messages.ts';
 import {
   type ActionRequest,
   type DomainActionRequest,
-  HELD_ACTIONS,
-  type HeldAct,
-  type HeldRow,
+  QUARANTINE_ACTIONS,
+  type QuarantineAction,
+  type QuarantineRow,
   type QueuedAction,
   type QueuedList,
   type QueuedQuery,
@@ -43,27 +53,27 @@ import {
   type ReleaseOutcome,
 } from './queue-types.ts';
 import {
+  buildQueuedList,
   type ListedMessage,
   NO_QUEUE_FILTERS,
   pendingRecipients,
-  queuedList,
-  queueRow,
+  toQueuedRow,
   unreadRow,
   withSpooled,
 } from './queued-messages.ts';
-import { releaseOutcome } from './release-outcome.ts';
+import { awaitReleaseOutcome } from './release-outcome.ts';
 import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
-import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
+import { createSpoolView, type SpooledMessage } from './spooled-messages.ts';
 
-export interface LocalQueueList {
+export interface MessageCandidate {
   readonly id: string;
   readonly recipients: readonly string[];
 }
 
 /** `act` and `outline` take a full ID, or a prefix that matches exactly one local message. */
-export type LocalQueue = ReturnType<typeof localQueue>;
+export type LocalQueue = ReturnType<typeof createLocalQueue>;
 
-interface QueuedPart extends LocalQueueList {
+interface QueuedPart extends MessageCandidate {
   /** A report, notice or extra copy, which never bounces. */
   readonly isReport?: boolean;
   readonly sender: string | null;
@@ -73,7 +83,7 @@ interface QueuedPart extends LocalQueueList {
 type RecordedPart = Omit<QueuedPart, 'spooled'>;
 type Outcome = CommandOutcome | 'pending';
 
-const TRACED_ACTIONS: Readonly<Record<HeldAct, HeldActRecord['act']>> = {
+const TRACED_ACTIONS: Readonly<Record<QuarantineAction, QuarantineActionRecord['act']>> = {
   release: 'released',
   pastRule: 'released-past-rule',
   sendBack: 'returned',
@@ -96,7 +106,7 @@ const EVENTS = {
 } as const;
 
 /** For an undeliverable message, the queue commands that correspond to the quarantine actions. */
-const QUEUE_ACTION_FOR = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
+const EQUIVALENT_QUEUE_ACTIONS = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
 const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, PlainTextCode]>> = {
   'too-late': ['conflict', 'queue.tooLate'],
@@ -111,16 +121,16 @@ const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, 
   unread: ['unavailable', 'queue.recipientsUnknown'],
 };
 
-export const isHeldAction = (act: ActionRequest['act']): act is HeldAct =>
-  (HELD_ACTIONS as readonly string[]).includes(act);
+export const isQuarantineAction = (act: ActionRequest['act']): act is QuarantineAction =>
+  (QUARANTINE_ACTIONS as readonly string[]).includes(act);
 
-const partOf = (mail: ListedMessage): QueuedPart => ({
-  id: mail.queueId,
-  sender: mail.sender,
-  recipients: pendingRecipients(mail),
+const toQueuedPart = (message: ListedMessage): QueuedPart => ({
+  id: message.queueId,
+  sender: message.sender,
+  recipients: pendingRecipients(message),
 });
 
-export function localQueue(
+export function createLocalQueue(
   deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
     readonly quarantine: QuarantinePort;
@@ -129,25 +139,25 @@ export function localQueue(
 ) {
   const { layout, log } = deps;
   const spoolPorts = { ...deps, protect: deps.quarantine };
-  const spool = spooledMessages(spoolPorts);
+  const spool = createSpoolView(spoolPorts);
 
   /** The spool is read first, so that a message that moves on meanwhile is not missed. */
-  function queued(): QueuedPart[] {
-    const spooled = spool.known();
+  function listQueuedParts(): QueuedPart[] {
+    const spooled = spool.listCached();
     const { described, undescribed } = listQueue(layout);
     return [
-      ...spooled.map((mail) => ({ ...partOf(mail), spooled: mail })),
-      ...described.map((state) => ({ ...partOf(state), isReport: state.kind !== 'mail' })),
+      ...spooled.map((message) => ({ ...toQueuedPart(message), spooled: message })),
+      ...described.map((state) => ({ ...toQueuedPart(state), isReport: state.kind !== 'mail' })),
       ...undescribed.map((id) => ({ id, sender: null, recipients: [] })),
     ];
   }
 
   /** A full ID is looked up directly, without reading the whole quarantine. */
-  function heldParts(input: string): (HeldRow & { id: string; isInQueue?: true })[] {
-    const exact = heldRow(layout, input);
+  function findQuarantinedParts(input: string): (QuarantineRow & { id: string; isInQueue?: true })[] {
+    const exact = findQuarantineRow(layout, input);
     if (exact) return [{ ...exact, id: exact.holdId }];
     return [
-      ...heldRows(layout).map((row) => ({ ...row, id: row.holdId })),
+      ...listQuarantineRows(layout).map((row) => ({ ...row, id: row.holdId })),
       ...undeliverableRows(layout).map((row) => ({ ...row, id: row.holdId, isInQueue: true as const })),
     ];
   }
@@ -170,7 +180,7 @@ export function localQueue(
   }
 
   async function recordAction(
-    type: MailAct['type'],
+    type: MessageAction['type'],
     { id, sender, recipients }: RecordedPart,
     by: Actor,
     pastRule: string | null = null,
@@ -178,7 +188,7 @@ export function localQueue(
     const details = { part: id, sender, recipients, at: by.atMs };
     const act = type === 'HeldMailReleased' ? { type, pastRule, ...details } : { type, ...details };
     const command = { type: 'RecordAct', act } as const;
-    await perform(deps, mailActsDecider, mailStream(spoolIdIn(id) ?? id), command, by);
+    await perform(deps, messageActionsDecider, mailStream(extractSpoolId(id) ?? id), command, by);
   }
 
   /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
@@ -191,7 +201,7 @@ export function localQueue(
     }
   }
 
-  const recordIfPossible = (type: MailAct['type'], part: RecordedPart, by: Actor): Promise<void> =>
+  const recordIfPossible = (type: MessageAction['type'], part: RecordedPart, by: Actor): Promise<void> =>
     tryRecording(() => recordAction(type, part, by), type, part.id, by);
 
   async function actOnQueued(
@@ -200,9 +210,9 @@ export function localQueue(
     by: Actor,
   ): Promise<undefined> {
     await listWhenJournaled(layout);
-    const resolved = resolveShortId(input, queued(), 'queue.notFound');
-    const spooled = resolved.spooled && (await spool.described(resolved.spooled));
-    const part = spooled ? partOf(spooled) : resolved;
+    const resolved = resolveShortId(input, listQueuedParts(), 'queue.notFound');
+    const spooled = resolved.spooled && (await spool.withEnvelope(resolved.spooled));
+    const part = spooled ? toQueuedPart(spooled) : resolved;
     // Refused before it is recorded, because a gateway that takes over would carry out the recorded bounce.
     if (act === 'giveBack' && (part.sender === null || part.isReport) && part.recipients.length > 0)
       throw new AdminRefusal(...OUTCOME_REFUSALS['no-sender']);
@@ -213,7 +223,7 @@ export function localQueue(
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
       if (isIrreversible) await requireWritableLog();
-      willRecord(deps, EVENTS[act]);
+      checkLogFormatFor(deps, EVENTS[act]);
       outcome = await applyToSpooled(spoolPorts, spooled, { act, text }, by);
       if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, by);
     } else {
@@ -228,37 +238,38 @@ export function localQueue(
   }
 
   /** Resolves to null if the command is on disk but `send` has not reported its result. */
-  async function obeyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
+  async function applyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
     const { act, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
     const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
     const args = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
     const command = { command: 'each', act: COMMANDS[act], ...args } as const;
     const result = await runQueueCommand(layout, command, Date.now());
-    return result && sumOf([spooled, result]);
+    return result && sumCommandResults([spooled, result]);
   }
 
   /** Called only on the gateway where the command was issued. */
   async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
     const listing = await listWhenJournaled(layout);
-    const mails = queuedList(listing, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
-    const details = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
+    const messageCount = buildQueuedList(listing, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
+    const details = { type: 'DomainQueueActed', act, domain, mails: messageCount, at: by.atMs } as const;
     const stream = domainQueueStream(domain.toLowerCase());
-    const record = () => perform(deps, mailActsDecider, stream, { type: 'RecordAct', act: details }, by);
+    const record = () =>
+      perform(deps, messageActionsDecider, stream, { type: 'RecordAct', act: details }, by);
     if (act === 'remove' || act === 'giveBack') await record();
     else await tryRecording(record, act, domain, by);
   }
 
-  async function actOnHeld(
-    act: HeldAct,
+  async function actOnQuarantined(
+    act: QuarantineAction,
     { id, text = '' }: ActionRequest,
     by: Actor,
   ): Promise<ReleaseOutcome | undefined> {
-    const part = resolveShortId(id, heldParts(id), 'quarantine.notFound');
+    const part = resolveShortId(id, findQuarantinedParts(id), 'quarantine.notFound');
     if (part.isInQueue) {
       if (act === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
-      await actOnQueued(QUEUE_ACTION_FOR[act], { act, id: part.id, text }, by);
+      await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[act], { act, id: part.id, text }, by);
       return act === 'drop'
         ? undefined
         : { end: act === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
@@ -282,7 +293,8 @@ export function localQueue(
         break;
       case 'drop':
         await recordAction('HeldMailDropped', part, by);
-        if (!dropHeld(layout, part.holdId)) throw new AdminRefusal('conflict', 'quarantine.beingReleased');
+        if (!deleteQuarantineEntry(layout, part.holdId))
+          throw new AdminRefusal('conflict', 'quarantine.beingReleased');
         break;
     }
     const { holdId, spoolId, recipients } = part;
@@ -297,12 +309,12 @@ export function localQueue(
       by: actor,
       reason,
     };
-    deps.journal.write(record satisfies Omit<HeldActRecord, 'event'> & { event: string });
-    return act === 'drop' ? undefined : releaseOutcome(deps, part, requestedAtMs);
+    deps.journal.write(record satisfies Omit<QuarantineActionRecord, 'event'> & { event: string });
+    return act === 'drop' ? undefined : awaitReleaseOutcome(deps, part, requestedAtMs);
   }
 
   /** `protect` picks the request up within a second. */
-  function release({ holdId }: HeldRow, request: ReleaseRequest): void {
+  function release({ holdId }: QuarantineRow, request: ReleaseRequest): void {
     if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', 'quarantine.notFound');
   }
 
@@ -311,13 +323,13 @@ export function localQueue(
       const spooled = await spool.list();
       const { described, undescribed } = await listWhenJournaled(layout);
       return [
-        ...withSpooled(described, spooled).map(queueRow),
+        ...withSpooled(described, spooled).map(toQueuedRow),
         ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
       ];
     },
     async queued(query: QueuedQuery): Promise<QueuedList> {
       const spooled = await spool.list();
-      return queuedList(await listWhenJournaled(layout), query, spooled);
+      return buildQueuedList(await listWhenJournaled(layout), query, spooled);
     },
     explainRoute(address: string, via?: string) {
       if (via !== undefined && namedRoute(deps.settings.send.routes, via) === null)
@@ -325,22 +337,23 @@ export function localQueue(
       return explainRoute(deps.settings, address, via);
     },
     recordForDomain,
-    obeyForDomain,
-    held: () => [...heldRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
+    applyForDomain,
+    held: () =>
+      [...listQuarantineRows(layout), ...undeliverableRows(layout)].sort((a, b) => a.heldAtMs - b.heldAtMs),
     /** The messages that an ID prefix matches. A full ID matches only itself. */
-    candidates(where: 'queued' | 'held', input: string): LocalQueueList[] {
-      const all: LocalQueueList[] = where === 'held' ? heldParts(input) : queued();
-      return matchShortId(input, all).map(({ id, recipients }) => ({ id, recipients }));
+    candidates(location: 'queued' | 'held', input: string): MessageCandidate[] {
+      const parts: MessageCandidate[] = location === 'held' ? findQuarantinedParts(input) : listQueuedParts();
+      return matchShortId(input, parts).map(({ id, recipients }) => ({ id, recipients }));
     },
     async outline(input: string): Promise<MailOutline> {
-      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), 'quarantine.notFound');
+      const { holdId, isInQueue } = resolveShortId(input, findQuarantinedParts(input), 'quarantine.notFound');
       if (isInQueue) throw new AdminRefusal('not-allowed', 'quarantine.processedNoOutline');
       return deps.quarantine.outline({ holdId }).catch((error: Error) => {
         throw error instanceof IpcError ? readRefusal(error) : error;
       });
     },
     async preview(holdId: string, by: Actor): Promise<MessagePreview> {
-      const row = heldRow(layout, holdId);
+      const row = findQuarantineRow(layout, holdId);
       if (row === null) throw new AdminRefusal('unknown', 'quarantine.notFound');
       // `protect` compares the event's time with this gateway's clock.
       await recordAction('HeldMailPreviewed', { ...row, id: holdId }, { ...by, atMs: Date.now() });
@@ -349,12 +362,14 @@ export function localQueue(
       });
     },
     act: (request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined> =>
-      isHeldAction(request.act) ? actOnHeld(request.act, request, by) : actOnQueued(request.act, request, by),
+      isQuarantineAction(request.act)
+        ? actOnQuarantined(request.act, request, by)
+        : actOnQueued(request.act, request, by),
   };
 }
 
 /** Why a quarantined message cannot be previewed, or null if it can. */
-export function previewProblem({ holdId, kind }: HeldRow): AdminRefusal | null {
+export function previewProblem({ holdId, kind }: QuarantineRow): AdminRefusal | null {
   if (kind === 'damaged') return new AdminRefusal('not-allowed', 'quarantine.damagedNoPreview');
   return isHoldId(holdId) ? null : new AdminRefusal('not-allowed', 'quarantine.processedNoPreview');
 }

@@ -3,50 +3,50 @@
  * starts after the previous page's last cursor. No message is skipped when others leave in the meantime, and a gateway
  * never sends more than one page.
  */
-import type { CursorRequest, HeldRow, QueuedRow, WaitingPage } from './queue-types.ts';
+import type { CursorPage, CursorRequest, QuarantineRow, QueuedRow } from './queue-types.ts';
 
 const TEXT_CHARS = 200; // Texts that differ only after this are sorted by time.
 const TIME_DIGITS = 14;
 export const CURSOR_CHARS_MAX = 500; // Text, time and the longest ID.
 
 /** `field` is the row field to sort by. */
-export type CursorOf<Row> = (row: Row, field: string) => string;
+export type CursorGetter<Row> = (row: Row, field: string) => string;
 
-const sortable = (number: number): string => String(Math.floor(number)).padStart(TIME_DIGITS, '0');
+const toSortable = (number: number): string => String(Math.floor(number)).padStart(TIME_DIGITS, '0');
 
 function buildCursor(text: string | undefined, atMs: number, id: string): string {
-  const first = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
-  return `${first} ${sortable(atMs)} ${id}`;
+  const sortText = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
+  return `${sortText} ${toSortable(atMs)} ${id}`;
 }
 
-export const queuedCursor: CursorOf<QueuedRow> = (row, field) => {
+export const queuedCursor: CursorGetter<QueuedRow> = (row, field) => {
   const { sender, waiting, lastAnswer, attempts, nextAttemptMs, queuedAtMs, queueId } = row;
   const number = field === 'attempts' ? attempts : field === 'nextAttemptMs' ? nextAttemptMs : null;
-  const text = number === null ? { sender, recipients: waiting[0], lastAnswer }[field] : sortable(number);
+  const text = number === null ? { sender, recipients: waiting[0], lastAnswer }[field] : toSortable(number);
   return buildCursor(text, queuedAtMs, queueId);
 };
 
-export const heldCursor: CursorOf<HeldRow> = (
+export const quarantineCursor: CursorGetter<QuarantineRow> = (
   { sender, recipients, rule, reason, heldAtMs, holdId },
   field,
 ) => buildCursor({ sender, recipients: recipients[0], reason: rule ?? reason }[field], heldAtMs, holdId);
 
-/** `hasMore` says that further rows exist beyond those in `all`. */
+/** `hasMore` says that further rows exist beyond those in `rows`. */
 export function pageAfterCursor<Row>(
-  all: readonly Row[],
-  cursorOf: CursorOf<NoInfer<Row>>,
+  rows: readonly Row[],
+  getCursor: CursorGetter<NoInfer<Row>>,
   { order = '', after, limit }: CursorRequest,
   hasMore = false,
-): WaitingPage<Row> {
+): CursorPage<Row> {
   const sign = order.startsWith('-') ? -1 : 1;
   const compare = (a: string, b: string): number => (a < b ? -sign : sign * Number(a > b));
   const field = order.replace(/^-/, '');
-  const rest = all
-    .map((row) => ({ row, at: cursorOf(row, field) }))
-    .filter(({ at }) => !after || compare(at, after) > 0)
-    .sort((a, b) => compare(a.at, b.at));
+  const rest = rows
+    .map((row) => ({ row, cursor: getCursor(row, field) }))
+    .filter(({ cursor }) => !after || compare(cursor, after) > 0)
+    .sort((a, b) => compare(a.cursor, b.cursor));
   const page = rest.slice(0, limit);
-  const next = hasMore || rest.length > limit ? (page.at(-1)?.at ?? null) : null;
+  const next = hasMore || rest.length > limit ? (page.at(-1)?.cursor ?? null) : null;
   return { rows: page.map(({ row }) => row), next };
 }
 
@@ -58,11 +58,11 @@ export interface NamedList<List> {
 
 /** Merges the same page from several gateways. */
 export function mergePages<Row>(
-  lists: readonly NamedList<WaitingPage<Row>>[],
-  cursorOf: CursorOf<Row>,
+  lists: readonly NamedList<CursorPage<Row>>[],
+  getCursor: CursorGetter<Row>,
   request: CursorRequest,
-): WaitingPage<Row & { readonly gateway: string }> {
+): CursorPage<Row & { readonly gateway: string }> {
   const rows = lists.flatMap(({ name, list }) => list.rows.map((row) => ({ ...row, gateway: name })));
   const hasMore = lists.some(({ list }) => list.next !== null);
-  return pageAfterCursor(rows, cursorOf, request, hasMore);
+  return pageAfterCursor(rows, getCursor, request, hasMore);
 }

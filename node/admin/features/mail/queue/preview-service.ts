@@ -7,8 +7,8 @@ import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { loadSetting } from '#node/storage/ledger/execute.ts';
 import { previewProblem, withSilentGateways } from './local-queue.ts';
-import { heldQuerySchema } from './queue-protocol.ts';
-import type { HeldRow, QueueService } from './queue-types.ts';
+import { quarantineQuerySchema } from './queue-protocol.ts';
+import type { QuarantineRow, QueueService } from './queue-types.ts';
 
 interface PreviewTarget {
   /** The full ID: an abbreviation could come to mean another message between the approval and its use. */
@@ -17,29 +17,29 @@ interface PreviewTarget {
   readonly organisation?: string;
 }
 
-export function previewService(
-  deps: ServiceDeps & { readonly queue: Pick<QueueService, 'heldEverywhere' | 'preview'> },
+export function createPreviewService(
+  deps: ServiceDeps & { readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'preview'> },
 ) {
   /** Refuses unless the message can be previewed, so that nobody approves or records a preview that must fail. */
-  async function target({ holdId, organisation }: PreviewTarget): Promise<HeldRow> {
+  async function resolveTarget({ holdId, organisation }: PreviewTarget): Promise<QuarantineRow> {
     if (!(await loadSetting(deps.ledger, previewSetting).catch(throwRefusal)))
       throw new AdminRefusal('not-allowed', 'quarantine.previewsOff');
-    const query = heldQuerySchema.parse({ search: holdId, ...(organisation && { organisation }) });
-    const { rows, silent } = await deps.queue.heldEverywhere(query);
+    const query = quarantineQuerySchema.parse({ search: holdId, ...(organisation && { organisation }) });
+    const { rows, silent: unreachable } = await deps.queue.listQuarantinedEverywhere(query);
     const row = rows.find(
       (item) => item.holdId === holdId && (organisation ?? item.organisation) === item.organisation,
     );
     if (!row)
-      throw new AdminRefusal('unknown', withSilentGateways(refusalText('quarantine.notFound'), silent));
+      throw new AdminRefusal('unknown', withSilentGateways(refusalText('quarantine.notFound'), unreachable));
     const problem = previewProblem(row);
     if (problem) throw problem;
     return row;
   }
 
   return {
-    target,
+    resolveTarget,
     async show(request: PreviewTarget, by: Actor): Promise<MessagePreview> {
-      return deps.queue.preview((await target(request)).holdId, by);
+      return deps.queue.preview((await resolveTarget(request)).holdId, by);
     },
   };
 }

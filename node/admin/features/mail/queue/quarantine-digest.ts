@@ -1,42 +1,43 @@
 /**
  * The daily quarantine digest: its settings and the job that sends it. Every gateway polls, and the one that records
- * the day sends the email. Nothing is sent if the quarantine is empty. `held` means quarantined, and `silent` lists the
- * gateways that did not respond.
+ * the day sends the email. Nothing is sent if the quarantine is empty. `silent` lists the gateways that
+ * did not respond.
  */
 import { existsSync } from 'node:fs';
 import type { Language } from '#domain/kernel/language.ts';
 import {
   type DigestSettings,
-  HELD_DIGEST_STREAM,
-  heldDigestDecider,
   isDigestDue,
+  QUARANTINE_DIGEST_STREAM,
+  quarantineDigestDecider,
   type WallTime,
 } from '#domain/mail/held-digest.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { overrideKindOf } from '#domain/policy/overrides.ts';
+import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
-import { heldQuerySchema } from './queue-protocol.ts';
-import type { HeldEverywhere, QueueService } from './queue-types.ts';
+import { quarantineQuerySchema } from './queue-protocol.ts';
+import type { ClusterQuarantineList, QueueService } from './queue-types.ts';
 
 const LISTED_MAX = 500;
 const ROWS_PER_REASON_MAX = 20; // Per reason; the admin UI shows all.
 
 export type DigestService = Pick<QueueService, 'digest' | 'setDigest'>;
 
-export function digestService(deps: ServiceDeps): DigestService {
+export function createDigestService(deps: ServiceDeps): DigestService {
   return {
-    digest: async () => (await loadState(deps.ledger, heldDigestDecider, HELD_DIGEST_STREAM)).settings,
+    digest: async () =>
+      (await loadState(deps.ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM)).settings,
     async setDigest(settings, by) {
-      const external = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
+      const external = settings?.to.filter((address) => deps.models.users.findDomain(address) === null) ?? [];
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (external.length > 0)
         throw new AdminRefusal('not-allowed', 'quarantine.externalRecipients', { addresses: external });
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
       const command = { type: 'SetHeldDigest', settings, setAt } as const;
-      await perform(deps, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
+      await perform(deps, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, by);
     },
   };
 }
@@ -55,24 +56,26 @@ function wallTime(atMs: number, zone: string): WallTime {
 }
 
 export interface DigestDeps extends ServiceDeps {
-  readonly queue: Pick<QueueService, 'heldEverywhere'>;
+  readonly queue: Pick<QueueService, 'listQuarantinedEverywhere'>;
 }
 
 /** Sends the day's digest when it is due. */
-export function digestJob(deps: DigestDeps): () => Promise<void> {
+export function createDigestJob(deps: DigestDeps): () => Promise<void> {
   const { layout, ledger, nowMs } = deps;
   let emptyDay = '';
   return async () => {
     // On first start, `send` may still be generating the queue key.
     if (!existsSync(layout.queuePublicKey) || !(await ledger.status()).writable) return;
-    const state = await loadState(ledger, heldDigestDecider, HELD_DIGEST_STREAM);
+    const state = await loadState(ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM);
     if (state.settings === null) return;
     const now = wallTime(nowMs(), state.settings.zone);
     if (now.day === emptyDay || !isDigestDue(state, now)) return;
-    const held = await deps.queue.heldEverywhere(heldQuerySchema.parse({ limit: LISTED_MAX }));
-    if (held.total > 0) await sendDigest(deps, state.settings, now.day, held);
+    const quarantine = await deps.queue.listQuarantinedEverywhere(
+      quarantineQuerySchema.parse({ limit: LISTED_MAX }),
+    );
+    if (quarantine.total > 0) await sendDigest(deps, state.settings, now.day, quarantine);
     // An unreachable gateway may have quarantined messages, so try again later.
-    else if (held.silent.length === 0) emptyDay = now.day;
+    else if (quarantine.silent.length === 0) emptyDay = now.day;
   };
 }
 
@@ -80,43 +83,43 @@ async function sendDigest(
   deps: DigestDeps,
   settings: DigestSettings,
   day: string,
-  held: HeldEverywhere,
+  quarantine: ClusterQuarantineList,
 ): Promise<void> {
   const { node } = deps.settings;
   const atMs = deps.nowMs();
-  const command = { type: 'TellHeld' as const, day, mails: held.total, at: atMs };
+  const command = { type: 'TellHeld' as const, day, mails: quarantine.total, at: atMs };
   const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
-  const done = await execute(deps.ledger, heldDigestDecider, HELD_DIGEST_STREAM, command, meta);
-  if (done.kind === 'refused' || done.events.length === 0) return; // Another gateway sends it.
+  const result = await execute(deps.ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, meta);
+  if (result.kind === 'refused' || result.events.length === 0) return; // Another gateway sends it.
   for (const to of settings.to) {
-    const language = deps.models.people.domainOf(to)?.settings.language ?? 'en';
-    const subject = noticeTexts(language)('quarantineDigest.subject', { count: held.total });
-    await sendInternalNotice(deps, { to, subject, lines: digestLines(held, language, settings.zone) });
+    const language = deps.models.users.findDomain(to)?.settings.language ?? 'en';
+    const subject = noticeTexts(language)('quarantineDigest.subject', { count: quarantine.total });
+    await sendInternalNotice(deps, { to, subject, lines: digestLines(quarantine, language, settings.zone) });
   }
 }
 
 /** Lists addresses, rule and time of each message, but never a subject. */
-function digestLines(held: HeldEverywhere, language: Language, zone: string): string[] {
+function digestLines(quarantine: ClusterQuarantineList, language: Language, zone: string): string[] {
   const t = noticeTexts(language);
   const lines: string[] = [];
-  for (const { kind, mails } of held.kinds) {
-    const rows = held.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
+  for (const { kind, mails: count } of quarantine.kinds) {
+    const rows = quarantine.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
     lines.push(t(`quarantineDigest.kinds.${kind}`));
     for (const { heldAtMs, sender, recipients, rule, gateway } of rows) {
       const { day, time } = wallTime(heldAtMs, zone);
       const [first = '', ...others] = recipients;
       const to = others.length > 0 ? `${first} +${others.length}` : first;
-      const finding = overrideKindOf(rule);
+      const finding = getOverrideKind(rule);
       const cause = finding ? t(`quarantineDigest.findings.${finding}`) : (rule ?? '');
       const ruleAndGateway = [cause, gateway].filter((text) => text !== '').join(', ');
       lines.push(
         `  ${day} ${time}  ${sender || '<>'} → ${to}${ruleAndGateway === '' ? '' : ` (${ruleAndGateway})`}`,
       );
     }
-    if (mails > rows.length) lines.push(`  ${t('quarantineDigest.more', { count: mails - rows.length })}`);
+    if (count > rows.length) lines.push(`  ${t('quarantineDigest.more', { count: count - rows.length })}`);
     lines.push('');
   }
-  if (held.silent.length > 0)
-    lines.push(t('quarantineDigest.unreachable'), `  ${held.silent.join(', ')}`, '');
+  if (quarantine.silent.length > 0)
+    lines.push(t('quarantineDigest.unreachable'), `  ${quarantine.silent.join(', ')}`, '');
   return [...lines, t('quarantineDigest.action')];
 }

@@ -1,30 +1,30 @@
 /** Lists and filters quarantined messages for the admin server. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { heldFinding } from '#domain/mail/held-finding.ts';
-import { HELD_KINDS, heldKindOf } from '#domain/mail/held-kind.ts';
+import { describeQuarantineFinding } from '#domain/mail/held-finding.ts';
+import { getQuarantineKind, QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { matches } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { QUEUE_FILE_SUFFIX } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { heldMail, heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
-import { heldCursor, mergePages, type NamedList, pageAfterCursor } from './pagination.ts';
-import type { CursorRequest, HeldList, HeldQuery, HeldRow } from './queue-types.ts';
+import { findQuarantineEntry, isDamaged, listQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
+import { mergePages, type NamedList, pageAfterCursor, quarantineCursor } from './pagination.ts';
+import type { CursorRequest, QuarantineList, QuarantineQuery, QuarantineRow } from './queue-types.ts';
 import { pendingRecipients } from './queued-messages.ts';
 
-type QuarantineEntry = ReturnType<typeof heldMails>[number];
+type QuarantineEntry = ReturnType<typeof listQuarantineEntries>[number];
 
 /** Oldest first. */
-export function heldRows(layout: Layout): HeldRow[] {
-  return heldMails(layout)
-    .map(rowOf)
+export function listQuarantineRows(layout: Layout): QuarantineRow[] {
+  return listQuarantineEntries(layout)
+    .map(toQuarantineRow)
     .sort((a, b) => a.heldAtMs - b.heldAtMs);
 }
 
 /** Undeliverable messages that are quarantined instead of bounced. They stay in the outgoing queue and keep their queue ID. */
-export function undeliverableRows(layout: Layout): HeldRow[] {
+export function undeliverableRows(layout: Layout): QuarantineRow[] {
   return listQueue(layout)
     .deferred.filter(isQuarantined)
     .map((state) => ({
@@ -43,42 +43,46 @@ export function undeliverableRows(layout: Layout): HeldRow[] {
 }
 
 /** Looks a message up by its full ID. */
-export function heldRow(layout: Layout, holdId: string): HeldRow | null {
-  const entry = heldMail(layout, holdId);
-  return entry && rowOf(entry);
+export function findQuarantineRow(layout: Layout, holdId: string): QuarantineRow | null {
+  const entry = findQuarantineEntry(layout, holdId);
+  return entry && toQuarantineRow(entry);
 }
 
-function rowOf({ holdId, spoolId, held }: QuarantineEntry): HeldRow {
-  const findingCode = held && heldFinding(held);
+function toQuarantineRow({ holdId, spoolId, metadata }: QuarantineEntry): QuarantineRow {
+  const findingCode = metadata && describeQuarantineFinding(metadata);
   return {
     holdId,
     spoolId,
-    sender: held?.sender ?? '',
-    recipients: held?.recipients ?? [],
-    sizeBytes: held?.sizeBytes ?? 0,
-    reason: held?.reason ?? 'unknown',
-    heldAtMs: held?.heldAtMs ?? 0,
-    rule: held?.rule ?? null,
-    kind: heldKindOf({ ...held, isDamaged: isDamaged(holdId) }),
+    sender: metadata?.sender ?? '',
+    recipients: metadata?.recipients ?? [],
+    sizeBytes: metadata?.sizeBytes ?? 0,
+    reason: metadata?.reason ?? 'unknown',
+    heldAtMs: metadata?.heldAtMs ?? 0,
+    rule: metadata?.rule ?? null,
+    kind: getQuarantineKind({ ...metadata, isDamaged: isDamaged(holdId) }),
     ...(findingCode && { finding: formatReason(findingCode), findingCode }),
-    organisation: held?.organisation,
+    organisation: metadata?.organisation,
   };
 }
 
-export function filterHeldRows(all: readonly HeldRow[], query: HeldQuery): HeldList {
+export function filterQuarantineRows(
+  allRows: readonly QuarantineRow[],
+  query: QuarantineQuery,
+): QuarantineList {
   const { search, kind, rule, sender, recipient, beforeMs, organisation } = query;
-  const rows = organisation === undefined ? all : all.filter((row) => row.organisation === organisation);
+  const rows =
+    organisation === undefined ? allRows : allRows.filter((row) => row.organisation === organisation);
   const matching = rows.filter(
     (row) =>
       (kind === null || row.kind === kind) &&
       (beforeMs === null || row.heldAtMs <= beforeMs) &&
-      (rule === '' || matches(rule, row.rule ?? '')) &&
-      matches(sender, row.sender) &&
-      matches(recipient, ...row.recipients) &&
+      (rule === '' || matchesSearch(rule, row.rule ?? '')) &&
+      matchesSearch(sender, row.sender) &&
+      matchesSearch(recipient, ...row.recipients) &&
       search
         .split(/\s+/)
         .every((word) =>
-          matches(
+          matchesSearch(
             word,
             row.holdId,
             row.sender,
@@ -89,31 +93,29 @@ export function filterHeldRows(all: readonly HeldRow[], query: HeldQuery): HeldL
           ),
         ),
   );
-  const kinds = HELD_KINDS.flatMap((item) => {
-    const ofKind = rows.filter((row) => row.kind === item);
-    return ofKind.length === 0
-      ? []
-      : [{ kind: item, mails: ofKind.length, oldestMs: ofKind[0]?.heldAtMs ?? 0 }];
+  const kinds = QUARANTINE_KINDS.flatMap((item) => {
+    const group = rows.filter((row) => row.kind === item);
+    return group.length === 0 ? [] : [{ kind: item, mails: group.length, oldestMs: group[0]?.heldAtMs ?? 0 }];
   });
-  return { ...pageAfterCursor(matching, heldCursor, query), total: matching.length, kinds };
+  return { ...pageAfterCursor(matching, quarantineCursor, query), total: matching.length, kinds };
 }
 
 /** Merges the lists of several gateways. */
-export function mergeHeldLists(
-  lists: readonly NamedList<HeldList>[],
+export function mergeQuarantineLists(
+  lists: readonly NamedList<QuarantineList>[],
   request: CursorRequest,
-): HeldList<HeldRow & { readonly gateway: string }> {
+): QuarantineList<QuarantineRow & { readonly gateway: string }> {
   const kinds = Map.groupBy(
     lists.flatMap(({ list }) => list.kinds),
     ({ kind }) => kind,
   );
   return {
-    ...mergePages(lists, heldCursor, request),
+    ...mergePages(lists, quarantineCursor, request),
     total: lists.reduce((sum, { list }) => sum + list.total, 0),
-    kinds: [...kinds].map(([kind, ofKind]) => ({
+    kinds: [...kinds].map(([kind, group]) => ({
       kind,
-      mails: ofKind.reduce((sum, { mails }) => sum + mails, 0),
-      oldestMs: Math.min(...ofKind.map(({ oldestMs }) => oldestMs)),
+      mails: group.reduce((sum, { mails: count }) => sum + count, 0),
+      oldestMs: Math.min(...group.map(({ oldestMs }) => oldestMs)),
     })),
   };
 }

@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod';
-import { HELD_KINDS } from '#domain/mail/held-kind.ts';
+import { QUARANTINE_KINDS } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
@@ -16,9 +16,9 @@ import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 import { CURSOR_CHARS_MAX } from './pagination.ts';
 import {
   DOMAIN_ACTIONS,
-  HELD_ACTIONS,
-  type HeldList,
+  QUARANTINE_ACTIONS,
   QUEUED_ACTIONS,
+  type QuarantineList,
   type QueuedList,
   type ReleaseOutcome,
 } from './queue-types.ts';
@@ -26,7 +26,7 @@ import {
 const ID_CHARS_MAX = 200; // Allows for a long gateway name; file names are no longer than this.
 const TEXT_CHARS_MAX = 500;
 
-export const waitingId = z.string().min(1).max(ID_CHARS_MAX);
+export const messageIdInput = z.string().min(1).max(ID_CHARS_MAX);
 const text = z.string().max(TEXT_CHARS_MAX);
 
 const page = {
@@ -35,9 +35,9 @@ const page = {
   limit: z.number().int().min(1).max(PAGE_ROWS_MAX).default(100),
 };
 
-export const heldQuerySchema = z.strictObject({
+export const quarantineQuerySchema = z.strictObject({
   search: text.default(''),
-  kind: z.enum(HELD_KINDS).nullable().default(null),
+  kind: z.enum(QUARANTINE_KINDS).nullable().default(null),
   rule: text.default(''),
   sender: text.default(''),
   recipient: text.default(''),
@@ -66,7 +66,7 @@ const domainActSchema = z.strictObject({
   text: text.optional(),
 });
 
-const by = z.strictObject({
+const actorSchema = z.strictObject({
   actor: z.string().max(200),
   reason: text,
   requestId: z.string().min(1).max(300),
@@ -74,15 +74,15 @@ const by = z.strictObject({
 });
 
 const actSchema = z.strictObject({
-  act: z.enum([...HELD_ACTIONS, ...QUEUED_ACTIONS]),
-  id: waitingId,
+  act: z.enum([...QUARANTINE_ACTIONS, ...QUEUED_ACTIONS]),
+  id: messageIdInput,
   text: text.optional(),
 });
 
-const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).readonly() });
+const candidate = z.object({ id: messageIdInput, recipients: z.array(z.string()).readonly() });
 
 const refusalSchema = z.object({
-  refused: z.custom<RefusalCode>((word) => typeof word === 'string'),
+  refused: z.custom<RefusalCode>((code) => typeof code === 'string'),
   message: z.string(),
   messageCode: peerMessageCode,
 });
@@ -96,8 +96,8 @@ const havingArray = <Value>(property: keyof Value) =>
 
 export const LIST_HELD = definePeerRequest(
   'held',
-  z.strictObject({ question: heldQuerySchema }),
-  orRefusal({ held: havingArray<HeldList>('rows') }),
+  z.strictObject({ question: quarantineQuerySchema }),
+  orRefusal({ held: havingArray<QuarantineList>('rows') }),
 );
 
 export const LIST_QUEUED = definePeerRequest(
@@ -108,31 +108,31 @@ export const LIST_QUEUED = definePeerRequest(
 
 export const ACT_ON_DOMAIN = definePeerRequest(
   'domain-act',
-  z.strictObject({ request: domainActSchema, by }),
+  z.strictObject({ request: domainActSchema, by: actorSchema }),
   orRefusal({ done: z.literal(true), messages: z.custom<CommandResult>().nullish() }),
 );
 
 /** Lists the messages that an ID prefix matches. */
 export const FIND_CANDIDATES = definePeerRequest(
   'candidates',
-  z.strictObject({ where: z.enum(['queued', 'held']), typed: waitingId }),
+  z.strictObject({ where: z.enum(['queued', 'held']), typed: messageIdInput }),
   orRefusal({ candidates: z.array(candidate) }),
 );
 
 export const GET_OUTLINE = definePeerRequest(
   'outline',
-  z.strictObject({ holdId: waitingId }),
+  z.strictObject({ holdId: messageIdInput }),
   orRefusal({ outline: havingArray<MailOutline>('parts') }),
 );
 
 export const GET_PREVIEW = definePeerRequest(
   'preview',
-  z.strictObject({ holdId: waitingId, by }),
+  z.strictObject({ holdId: messageIdInput, by: actorSchema }),
   orRefusal({ preview: havingArray<MessagePreview>('parts') }),
 );
 
 export const ACT_ON_MESSAGE = definePeerRequest(
   'act',
-  z.strictObject({ request: actSchema, by }),
+  z.strictObject({ request: actSchema, by: actorSchema }),
   orRefusal({ done: z.literal(true), outcome: z.custom<ReleaseOutcome>().optional() }),
 );

@@ -11,7 +11,7 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { dataExport, listExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -20,8 +20,8 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
-import { DOMAIN_ACTIONS, HELD_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from './queue-types.ts';
+import { messageIdInput, quarantineQuerySchema, queuedQuerySchema } from './queue-protocol.ts';
+import { DOMAIN_ACTIONS, QUARANTINE_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from './queue-types.ts';
 
 const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
@@ -43,8 +43,8 @@ const digestSettings = z.strictObject({
 });
 
 /** A reason is required for skipping a rule, and for what cannot be undone. */
-const isExplained = ({ act, reason: why }: { act: string; reason: string }): boolean =>
-  ['release', 'retry', 'stop', 'resume'].includes(act) || reason.safeParse(why).success;
+const hasRequiredReason = ({ act, reason: auditReason }: { act: string; reason: string }): boolean =>
+  ['release', 'retry', 'stop', 'resume'].includes(act) || reason.safeParse(auditReason).success;
 const NEEDS_REASON = { path: ['reason'], message: FIELD_MESSAGES.reason };
 
 const domainCommand = z
@@ -54,10 +54,10 @@ const domainCommand = z
     reason: optionalReason,
     text: line(TEXT_CHARS_MAX).default(''),
   })
-  .refine(isExplained, NEEDS_REASON);
+  .refine(hasRequiredReason, NEEDS_REASON);
 
 /** The scope of an API token can include retries without including releases. */
-const releaseRight = ({ caller }: AdminContext) =>
+const retryRestriction = ({ caller }: AdminContext) =>
   caller?.procedures.has('queue.release') || caller?.procedures.has('queue.actOnHeld')
     ? {}
     : { keepsQuarantine: true };
@@ -69,9 +69,9 @@ const exportFlag = {
 
 const actOnQueued = (act: QueuedAction) =>
   change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: waitingId, reason: act === 'stop' ? optionalReason : reason }))
+    .input(z.strictObject({ queueId: messageIdInput, reason: act === 'stop' ? optionalReason : reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.services.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
+      await ctx.services.queue.act({ act, id: input.queueId }, actorFromContext(ctx, input.reason));
     });
 
 export const queueRouter = router({
@@ -79,11 +79,11 @@ export const queueRouter = router({
     ctx.services.queue.list(),
   ),
   retry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: waitingId, reason: optionalReason }))
+    .input(z.strictObject({ queueId: messageIdInput, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act(
-        { act: 'retry', id: input.queueId, ...releaseRight(ctx) },
-        actorOf(ctx, input.reason),
+        { act: 'retry', id: input.queueId, ...retryRestriction(ctx) },
+        actorFromContext(ctx, input.reason),
       );
     }),
   queuedEverywhere: read({
@@ -93,14 +93,17 @@ export const queueRouter = router({
     discloses: listExport('search', 'domain', 'sender', 'state'),
   })
     .input(queuedQuerySchema.extend(exportFlag))
-    .query(({ ctx, input: { isExport: _, ...input } }) => ctx.services.queue.queuedEverywhere(input)),
+    .query(({ ctx, input: { isExport: _, ...input } }) => ctx.services.queue.listQueuedEverywhere(input)),
   explainRoute: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(z.strictObject({ address: mailAddress, via: routeName.optional() }))
     .query(({ ctx, input }) => ctx.services.queue.explainRoute(input.address, input.via)),
   giveBack: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: waitingId, reason, text: line(TEXT_CHARS_MAX).default('') }))
-    .mutation(async ({ ctx, input: { queueId, reason: why, text } }) => {
-      await ctx.services.queue.act({ act: 'giveBack', id: queueId, text }, actorOf(ctx, why));
+    .input(z.strictObject({ queueId: messageIdInput, reason, text: line(TEXT_CHARS_MAX).default('') }))
+    .mutation(async ({ ctx, input: { queueId, reason: auditReason, text } }) => {
+      await ctx.services.queue.act(
+        { act: 'giveBack', id: queueId, text },
+        actorFromContext(ctx, auditReason),
+      );
     }),
   /** Runs a command for a domain on all gateways, and returns what it did. */
   applyToDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
@@ -109,8 +112,8 @@ export const queueRouter = router({
   /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
   actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-      const { silent } = await ctx.services.queue.actOnDomain(request, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
+      const { silent } = await ctx.services.queue.actOnDomain(request, actorFromContext(ctx, auditReason));
       return silent;
     }),
   stop: actOnQueued('stop'),
@@ -121,14 +124,17 @@ export const queueRouter = router({
       z
         .strictObject({
           act: z.enum(QUEUED_ACTIONS),
-          queueIds: z.array(waitingId).min(1).max(BULK_IDS_MAX),
+          queueIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
           text: line(TEXT_CHARS_MAX).default(''),
         })
-        .refine(isExplained, NEEDS_REASON),
+        .refine(hasRequiredReason, NEEDS_REASON),
     )
-    .mutation(({ ctx, input: { act, queueIds, reason: why, text } }) =>
-      ctx.services.queue.actOnMany({ act, ids: queueIds, text, ...releaseRight(ctx) }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { act, queueIds, reason: auditReason, text } }) =>
+      ctx.services.queue.actOnMany(
+        { act, ids: queueIds, text, ...retryRestriction(ctx) },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
   held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
     ctx.services.queue.held(),
@@ -139,8 +145,10 @@ export const queueRouter = router({
     past: false,
     discloses: listExport('search', 'kind', 'rule', 'sender', 'recipient', 'beforeMs', 'organisation'),
   })
-    .input(heldQuerySchema.extend(exportFlag))
-    .query(({ ctx, input: { isExport: _, ...input } }) => ctx.services.queue.heldEverywhere(input)),
+    .input(quarantineQuerySchema.extend(exportFlag))
+    .query(({ ctx, input: { isExport: _, ...input } }) =>
+      ctx.services.queue.listQuarantinedEverywhere(input),
+    ),
   outline: read({
     access: 'queue',
     scope: 'organisation',
@@ -148,7 +156,7 @@ export const queueRouter = router({
     discloses: dataExport('holdId'), // The subject and attachment names of a quarantined message.
     exposes: 'view-subject',
   })
-    .input(z.strictObject({ holdId: waitingId }))
+    .input(z.strictObject({ holdId: messageIdInput }))
     .query(({ ctx, input }) => ctx.services.queue.outline(input.holdId)),
   /** Returns the header, text and attachments of a quarantined message as plain text. `holdId` is the full ID. */
   preview: change({
@@ -159,12 +167,12 @@ export const queueRouter = router({
     costly: true,
     exposes: exposure<{ holdId: string }>('preview-message', {
       async shows({ holdId }, { preview }) {
-        const { sender, recipients, rule } = await preview.target({ holdId });
+        const { sender, recipients, rule } = await preview.resolveTarget({ holdId });
         return { message: holdId, sender, recipients, ...(rule !== null && { rule }) };
       },
     }),
   })
-    .input(z.strictObject({ holdId: waitingId, reason }))
+    .input(z.strictObject({ holdId: messageIdInput, reason }))
     .mutation(forwardTo((services) => services.preview.show)),
   release: change({
     access: 'queue',
@@ -174,26 +182,35 @@ export const queueRouter = router({
   })
     .input(
       z
-        .strictObject({ holdId: waitingId, reason: optionalReason, pastRule: z.boolean().default(false) })
+        .strictObject({
+          holdId: messageIdInput,
+          reason: optionalReason,
+          pastRule: z.boolean().default(false),
+        })
         .refine((input) => !input.pastRule || input.reason !== '', {
           path: ['reason'],
           message: FIELD_MESSAGES.reasonMissing,
         }),
     )
-    .mutation(async ({ ctx, input: { holdId, pastRule, reason: why } }) => {
-      await ctx.services.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { holdId, pastRule, reason: auditReason } }) => {
+      await ctx.services.queue.act(
+        { act: pastRule ? 'pastRule' : 'release', id: holdId },
+        actorFromContext(ctx, auditReason),
+      );
     }),
   drop: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ holdId: waitingId, reason }))
+    .input(z.strictObject({ holdId: messageIdInput, reason }))
     .mutation(async ({ ctx, input }) => {
-      await ctx.services.queue.act({ act: 'drop', id: input.holdId }, actorOf(ctx, input.reason));
+      await ctx.services.queue.act({ act: 'drop', id: input.holdId }, actorFromContext(ctx, input.reason));
     }),
   digest: read({ access: 'queue', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
     ctx.services.queue.digest(),
   ),
   setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.queue.setDigest(input.settings, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.queue.setDigest(input.settings, actorFromContext(ctx, input.reason)),
+    ),
   /** Applies an action to several quarantined messages and returns the result for each. */
   actOnHeld: change({
     access: 'queue',
@@ -207,17 +224,17 @@ export const queueRouter = router({
     .input(
       z
         .strictObject({
-          act: z.enum(HELD_ACTIONS),
-          holdIds: z.array(waitingId).min(1).max(BULK_IDS_MAX),
+          act: z.enum(QUARANTINE_ACTIONS),
+          holdIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
           text: line(TEXT_CHARS_MAX).default(''),
         })
-        .refine(({ act, reason: why }) => why !== '' || act === 'release', {
+        .refine(({ act, reason: auditReason }) => auditReason !== '' || act === 'release', {
           path: ['reason'],
           message: FIELD_MESSAGES.reasonMissing,
         }),
     )
-    .mutation(({ ctx, input: { act, holdIds, reason: why, text } }) =>
-      ctx.services.queue.actOnMany({ act, ids: holdIds, text }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { act, holdIds, reason: auditReason, text } }) =>
+      ctx.services.queue.actOnMany({ act, ids: holdIds, text }, actorFromContext(ctx, auditReason)),
     ),
 });

@@ -1,6 +1,6 @@
 /** Queued and quarantined messages in the admin API. */
 import type { DigestSettings } from '#domain/mail/held-digest.ts';
-import type { HeldKind } from '#domain/mail/held-kind.ts';
+import type { QuarantineKind } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
@@ -41,14 +41,14 @@ export interface CursorRequest {
   readonly limit: number;
 }
 
-export interface WaitingPage<Row> {
+export interface CursorPage<Row> {
   readonly rows: readonly Row[];
   /** The cursor for the next page; null on the last page. */
   readonly next: string | null;
 }
 
 /** Names of the gateways whose messages are missing from a cluster-wide list. */
-export interface Gaps {
+export interface MissingGateways {
   /** Gateways that did not respond. */
   readonly silent: readonly string[];
   /** Gateways running an earlier version, which list only their oldest 500 messages and have more. `total` counts all. */
@@ -79,7 +79,7 @@ export interface DomainQueue {
   readonly lastAnswer: string;
 }
 
-export interface QueuedList<Row = QueuedRow> extends WaitingPage<Row> {
+export interface QueuedList<Row = QueuedRow> extends CursorPage<Row> {
   /** Number of matching messages. */
   readonly total: number;
   /** The domains of all matching messages, those with the most messages first. */
@@ -91,10 +91,12 @@ export interface QueuedList<Row = QueuedRow> extends WaitingPage<Row> {
 }
 
 /** The queues of all gateways. */
-export interface QueuedEverywhere extends QueuedList<QueuedRow & { readonly gateway: string }>, Gaps {}
+export interface ClusterQueueList
+  extends QueuedList<QueuedRow & { readonly gateway: string }>,
+    MissingGateways {}
 
 /** A quarantined message, or its copy for some recipients, waiting for a key or an operator. */
-export interface HeldRow {
+export interface QuarantineRow {
   readonly holdId: string;
   readonly spoolId: string;
   readonly sender: string;
@@ -104,7 +106,7 @@ export interface HeldRow {
   readonly heldAtMs: number;
   /** The rule that quarantined it, which can be bypassed on release. Null if it was quarantined for another reason. */
   readonly rule: string | null;
-  readonly kind: HeldKind;
+  readonly kind: QuarantineKind;
   /** What a content rule or a virus scanner found, together with the reason, in English. Never the matched text. */
   readonly finding?: string;
   /** The same as a code with parameters, for translation. */
@@ -114,10 +116,10 @@ export interface HeldRow {
 }
 
 /** All filters must match. Text filters are case-insensitive substrings; empty or null matches anything. */
-export interface HeldQuery extends CursorRequest {
+export interface QuarantineQuery extends CursorRequest {
   /** Words, each of which must occur in the ID, an address, the rule, the reason or the finding. */
   readonly search: string;
-  readonly kind: HeldKind | null;
+  readonly kind: QuarantineKind | null;
   readonly rule: string;
   readonly sender: string;
   readonly recipient: string;
@@ -129,28 +131,34 @@ export interface HeldQuery extends CursorRequest {
   readonly isHereOnly?: boolean | undefined;
 }
 
-export interface HeldList<Row = HeldRow> extends WaitingPage<Row> {
+export interface QuarantineList<Row = QuarantineRow> extends CursorPage<Row> {
   /** Number of matching messages. */
   readonly total: number;
   /** Counts for the whole quarantine, regardless of the filters. */
-  readonly kinds: readonly { readonly kind: HeldKind; readonly mails: number; readonly oldestMs: number }[];
+  readonly kinds: readonly {
+    readonly kind: QuarantineKind;
+    readonly mails: number;
+    readonly oldestMs: number;
+  }[];
 }
 
 /** The quarantine of all gateways. */
-export interface HeldEverywhere extends HeldList<HeldRow & { readonly gateway: string }>, Gaps {}
+export interface ClusterQuarantineList
+  extends QuarantineList<QuarantineRow & { readonly gateway: string }>,
+    MissingGateways {}
 
 /**
  * `release` applies the rules again. `pastRule` does so without the rule that quarantined the message. `sendBack`
  * bounces it. `drop` deletes it permanently without notifying anyone.
  */
-export const HELD_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
-export type HeldAct = (typeof HELD_ACTIONS)[number];
+export const QUARANTINE_ACTIONS = ['release', 'pastRule', 'sendBack', 'drop'] as const;
+export type QuarantineAction = (typeof QUARANTINE_ACTIONS)[number];
 /** `giveBack` bounces the message immediately. */
 export const QUEUED_ACTIONS = ['retry', 'stop', 'remove', 'giveBack'] as const;
 export type QueuedAction = (typeof QUEUED_ACTIONS)[number];
 
 export interface ActionRequest {
-  readonly act: HeldAct | QueuedAction;
+  readonly act: QuarantineAction | QueuedAction;
   /** The ID of the quarantined part or the queued copy. */
   readonly id: string;
   /** For `sendBack` and `giveBack`, the bounce text. If empty, the default text is used. */
@@ -171,7 +179,7 @@ export interface DomainActionRequest {
 }
 
 /** The result of a command for a domain. */
-export interface DomainActResult {
+export interface DomainActionResult {
   /** The number of messages with each outcome. `in-progress`: the command applies unless the running delivery attempt succeeds. */
   readonly messages: CommandResult;
   /** Gateways that have accepted the command but not reported its result. */
@@ -190,7 +198,7 @@ export interface ReleaseOutcome {
   readonly why: string;
 }
 
-export interface ActEnd {
+export interface ActionResult {
   readonly id: string;
   /** Why the action failed; null on success. */
   readonly problem: string | null;
@@ -204,12 +212,12 @@ export interface ActEnd {
  */
 export interface QueueService {
   list(): Promise<readonly QueuedRow[]>;
-  queuedEverywhere(query: QueuedQuery): Promise<QueuedEverywhere>;
+  listQueuedEverywhere(query: QueuedQuery): Promise<ClusterQueueList>;
   /** Uses this gateway's settings. */
   explainRoute(address: string, via?: string): Promise<RouteExplanation>;
-  actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActResult>;
-  held(): Promise<readonly HeldRow[]>;
-  heldEverywhere(query: HeldQuery): Promise<HeldEverywhere>;
+  actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActionResult>;
+  held(): Promise<readonly QuarantineRow[]>;
+  listQuarantinedEverywhere(query: QuarantineQuery): Promise<ClusterQuarantineList>;
   outline(holdId: string): Promise<MailOutline>;
   /** Takes a full ID, and records the preview first. */
   preview(holdId: string, by: Actor): Promise<MessagePreview>;
@@ -222,5 +230,5 @@ export interface QueueService {
   actOnMany(
     request: Omit<ActionRequest, 'id'> & { readonly ids: readonly string[] },
     by: Actor,
-  ): Promise<ActEnd[]>;
+  ): Promise<ActionResult[]>;
 }

@@ -1,10 +1,10 @@
 /** Lists, filters and counts by domain the messages in the outgoing queue. */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { matches } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch } from '#node/admin/server/api/service-deps.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { mergePages, type NamedList, pageAfterCursor, queuedCursor } from './pagination.ts';
 import type {
   CursorRequest,
@@ -46,7 +46,7 @@ export const withSpooled = (
 ): readonly ListedMessage[] =>
   spooled.length === 0 ? queued : [...queued, ...spooled].sort((a, b) => a.queuedAtMs - b.queuedAtMs);
 
-export const queueRow = (state: ListedMessage): QueuedRow => ({
+export const toQueuedRow = (state: ListedMessage): QueuedRow => ({
   queueId: state.queueId,
   spoolId: state.spoolId,
   sender: state.sender ?? '',
@@ -64,7 +64,7 @@ export const queueRow = (state: ListedMessage): QueuedRow => ({
 /** For a message whose envelope is unknown, because only `send` can open it. */
 export const unreadRow = (queueId: string, nowMs: number): QueuedRow => ({
   queueId,
-  spoolId: spoolIdIn(queueId) ?? queueId,
+  spoolId: extractSpoolId(queueId) ?? queueId,
   sender: '?',
   recipients: [],
   waiting: [],
@@ -80,46 +80,46 @@ export const pendingRecipients = (state: ListedMessage): string[] =>
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** `example.org`, or `.example.org` to include subdomains. */
-function inDomain(pattern: string): (domain: string) => boolean {
-  const wanted = pattern.toLowerCase().replace(/^[.@]+/, '');
+function createDomainMatcher(pattern: string): (domain: string) => boolean {
+  const baseDomain = pattern.toLowerCase().replace(/^[.@]+/, '');
   const includesSubdomains = pattern.startsWith('.');
-  return (domain) => domain === wanted || (includesSubdomains && domain.endsWith(`.${wanted}`));
+  return (domain) => domain === baseDomain || (includesSubdomains && domain.endsWith(`.${baseDomain}`));
 }
 
-export function isAddressIn(pattern: string): (address: string) => boolean {
-  const isSelected = inDomain(pattern);
+export function createAddressMatcher(pattern: string): (address: string) => boolean {
+  const isSelected = createDomainMatcher(pattern);
   return (address) => isSelected(domainOf(address));
 }
 
-export function queuedList(
+export function buildQueuedList(
   { described, undescribed }: QueueListing,
   query: QueuedQuery,
   spooled: readonly ListedMessage[] = [],
 ): QueuedList {
-  const { search, domain, sender, state: wanted } = query;
-  const isSelected = domain === '' ? () => true : inDomain(domain);
+  const { search, domain, sender, state: stateFilter } = query;
+  const isSelected = domain === '' ? () => true : createDomainMatcher(domain);
   const words = search.split(/\s+/).filter(Boolean);
   const domains = new Map<string, DomainQueue>();
   const rows: QueuedRow[] = [];
   const nowMs = Date.now();
   for (const state of withSpooled(described, spooled)) {
-    if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
+    if (stateFilter !== null && state.held !== (stateFilter === 'stopped')) continue;
     const waiting = pendingRecipients(state);
     const selectedDomains = waiting.map(domainOf).filter(isSelected);
     if (domain !== '' && selectedDomains.length === 0) continue;
-    if (!matches(sender, state.sender ?? '')) continue;
+    if (!matchesSearch(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer, encryptedTo = [] } = state;
-    const isFound = (word: string): boolean =>
-      encryptedTo.includes(word) || matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting);
-    if (!words.every(isFound)) continue;
-    rows.push(queueRow(state));
+    const matchesWord = (word: string): boolean =>
+      encryptedTo.includes(word) || matchesSearch(word, queueId, state.sender ?? '', lastAnswer, ...waiting);
+    if (!words.every(matchesWord)) continue;
+    rows.push(toQueuedRow(state));
     const { queuedAtMs: oldestMs, held } = state;
     const age = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - oldestMs < hours * HOUR_MS);
     const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === age));
     for (const item of new Set(selectedDomains)) {
-      const one = { domain: item, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
-      const known = domains.get(item);
-      domains.set(item, known ? mergeDomains(one, known) : one); // Messages are sorted oldest first.
+      const entry = { domain: item, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
+      const existing = domains.get(item);
+      domains.set(item, existing ? mergeDomains(entry, existing) : entry); // Messages are sorted oldest first.
     }
   }
   return {
@@ -142,14 +142,14 @@ export function mergeQueueLists(
   lists: readonly NamedList<QueuedList>[],
   request: CursorRequest,
 ): QueuedList<RowWithGateway> {
-  const sum = (of: (list: QueuedList) => number): number =>
-    lists.reduce((all, { list }) => all + of(list), 0);
+  const sum = (getValue: (list: QueuedList) => number): number =>
+    lists.reduce((total, { list }) => total + getValue(list), 0);
   const byDomain = Map.groupBy(
     lists.flatMap(({ list }) => list.domains),
     ({ domain }) => domain,
   );
   const { domains, hasMoreDomains } = topDomains(
-    [...byDomain.values()].map((all) => all.reduce(mergeDomains)),
+    [...byDomain.values()].map((group) => group.reduce(mergeDomains)),
   );
   return {
     ...mergePages(lists, queuedCursor, request),

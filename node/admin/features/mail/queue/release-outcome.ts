@@ -1,11 +1,11 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { causeOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import { failureCause } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isBeingReleased } from '#node/storage/spool/hold-folder.ts';
-import { heldRow, heldRows } from './quarantined-messages.ts';
-import type { HeldRow, ReleaseOutcome } from './queue-types.ts';
+import { findQuarantineRow, listQuarantineRows } from './quarantined-messages.ts';
+import type { QuarantineRow, ReleaseOutcome } from './queue-types.ts';
 
 const TIMEOUT_MS = 7000; // Shorter than another gateway's timeout for this request.
 const POLL_MS = 100;
@@ -17,14 +17,14 @@ const OUTCOME_BY_RESULT = [
   ['delivered', 'queued'],
 ] as const;
 
-type Part = Pick<HeldRow, 'holdId' | 'spoolId' | 'recipients'>;
+type Part = Pick<QuarantineRow, 'holdId' | 'spoolId' | 'recipients'>;
 
 interface OutcomePorts {
   readonly layout: Layout;
-  readonly traces: Pick<LocalTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'handleQuery'>;
 }
 
-export async function releaseOutcome(
+export async function awaitReleaseOutcome(
   ports: OutcomePorts,
   part: Part,
   requestedAtMs: number,
@@ -47,28 +47,28 @@ async function findOutcome(
   requestedAtMs: number,
 ): Promise<ReleaseOutcome | null> {
   const addresses = new Set(recipients);
-  const quarantined = ({ rule, reason }: HeldRow): ReleaseOutcome => ({
+  const toQuarantinedOutcome = ({ rule, reason }: QuarantineRow): ReleaseOutcome => ({
     end: 'quarantined',
     rule,
     why: reason,
   });
-  const requarantined = heldRow(layout, holdId);
-  if (requarantined) return quarantined(requarantined);
+  const requarantined = findQuarantineRow(layout, holdId);
+  if (requarantined) return toQuarantinedOutcome(requarantined);
 
-  const { sources } = await traces.answer({ ask: 'parts', spoolIds: [spoolId] });
+  const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: [spoolId] });
   const decision = sources.find(({ of }) => of === null)?.mails[0]?.parts.decided;
   const results = decision?.recipients.filter(
     ({ recipient, atMs = decision.atMs }) => addresses.has(recipient) && atMs >= requestedAtMs,
   );
   if (results?.some(({ end }) => end === 'hold')) {
-    const quarantinedPart = heldRows(layout).find(
+    const quarantinedPart = listQuarantineRows(layout).find(
       (row) => row.spoolId === spoolId && row.recipients.some((to) => addresses.has(to)),
     );
-    return quarantinedPart ? quarantined(quarantinedPart) : null;
+    return quarantinedPart ? toQuarantinedOutcome(quarantinedPart) : null;
   }
   for (const [traced, end] of OUTCOME_BY_RESULT) {
     const result = results?.find((item) => item.end === traced);
-    if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : causeOf(result) };
+    if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : failureCause(result) };
   }
   return null;
 }

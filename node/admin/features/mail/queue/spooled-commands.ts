@@ -4,76 +4,86 @@
  * a message.
  */
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
-import { dropHeld, holdIdOf, isBeingReleased, requestRelease } from '#node/storage/spool/hold-folder.ts';
+import {
+  buildHoldId,
+  deleteQuarantineEntry,
+  isBeingReleased,
+  requestRelease,
+} from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { DomainActionRequest } from './queue-types.ts';
-import { isAddressIn, pendingRecipients } from './queued-messages.ts';
-import { releaseOutcome } from './release-outcome.ts';
+import { createAddressMatcher, pendingRecipients } from './queued-messages.ts';
+import { awaitReleaseOutcome } from './release-outcome.ts';
 import type { SpooledMessage } from './spooled-messages.ts';
 
 const WORKER_WAIT_MS = 4000; // Wait for a running attempt.
-const RESPONSE_MS = 8000; // Shorter than another gateway's timeout for this request.
-const DOMAIN_MS = 4000; // No batch starts after this.
+const RESPONSE_TIMEOUT_MS = 8000; // Shorter than another gateway's timeout for this request.
+const DOMAIN_TIMEOUT_MS = 4000; // No batch starts after this.
 const BATCH_SIZE = 50;
 
 export interface SpooledCommandPorts {
   readonly layout: Layout;
   readonly protect: Pick<SpoolCalls, 'retry' | 'withdraw'>;
-  readonly traces: Pick<LocalTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'handleQuery'>;
   readonly journal: Pick<Journal, 'write'>;
 }
 
 type Command = Omit<DomainActionRequest, 'domain'>;
 
 const orFailed = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
-  withTimeout(call, RESPONSE_MS, () => 'failed').catch(() => 'failed' as const);
+  withTimeout(call, RESPONSE_TIMEOUT_MS, () => 'failed').catch(() => 'failed' as const);
 
 export async function applyToSpooled(
   ports: SpooledCommandPorts,
-  mail: SpooledMessage,
+  message: SpooledMessage,
   { act, text = '' }: Command,
   by: Actor,
 ): Promise<CommandOutcome> {
   const { layout, protect } = ports;
-  const { spoolId } = mail;
+  const { spoolId } = message;
   const { actor, reason } = by;
-  const recipients = pendingRecipients(mail);
-  const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
+  const recipients = pendingRecipients(message);
+  const holdId = message.holdId ?? buildHoldId(spoolId, recipients);
   const atMs = Date.now(); // Earlier than the decision that the action causes.
-  const traceAction = (done: HeldActRecord['act']): CommandOutcome => {
-    const record = { act: done, atMs, spoolId, holdId, recipients, by: actor, reason };
-    ports.journal.write({ event: 'acted', ...record } satisfies HeldActRecord);
+  const traceAction = (tracedAction: QuarantineActionRecord['act']): CommandOutcome => {
+    const record = { act: tracedAction, atMs, spoolId, holdId, recipients, by: actor, reason };
+    ports.journal.write({ event: 'acted', ...record } satisfies QuarantineActionRecord);
     return 'done';
   };
-  const withdraw = (how: 'delete' | 'hold') =>
-    orFailed(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
+  const withdraw = (mode: 'delete' | 'hold') =>
+    orFailed(protect.withdraw({ spoolId, act: mode, untilMs: Date.now() + WORKER_WAIT_MS }));
 
   if (act === 'retry' || act === 'resume') {
-    if (mail.held)
+    if (message.held)
       return requestRelease(layout, holdId, { pastRule: null }) ? traceAction('released') : 'busy';
     return (await orFailed(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
   if (act === 'remove') {
-    const result = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');
+    const result = message.held ? deleteQuarantineEntry(layout, holdId) : await withdraw('delete');
     if (result === 'failed') return 'not-running';
     return result ? traceAction('dropped') : 'busy';
   }
-  if (act === 'giveBack' && !mail.mayBounce) return 'no-sender';
-  if (mail.held && isBeingReleased(layout, holdId)) return 'busy';
-  const result = mail.held || (await withdraw('hold'));
+  if (act === 'giveBack' && !message.mayBounce) return 'no-sender';
+  if (message.held && isBeingReleased(layout, holdId)) return 'busy';
+  const result = message.held || (await withdraw('hold'));
   if (result !== true) return result === false ? 'busy' : 'not-running';
   if (act === 'stop') return 'done';
 
   const requestedAtMs = Date.now();
   if (!requestRelease(layout, holdId, { pastRule: null, sendBack: { text } })) return 'unreadable';
   traceAction('returned');
-  const outcome = await releaseOutcome(ports, { holdId, spoolId, recipients }, requestedAtMs, DOMAIN_MS);
+  const outcome = await awaitReleaseOutcome(
+    ports,
+    { holdId, spoolId, recipients },
+    requestedAtMs,
+    DOMAIN_TIMEOUT_MS,
+  );
   if (outcome.end === 'pending') return 'saved';
   return outcome.end === 'bounced' ? 'done' : 'no-sender';
 }
@@ -81,26 +91,26 @@ export async function applyToSpooled(
 /** An unprocessed message cannot be split, so it is deleted or bounced only if all its recipients are in the domain. */
 export async function applyToSpooledDomain(
   ports: SpooledCommandPorts,
-  mails: readonly SpooledMessage[],
+  messages: readonly SpooledMessage[],
   { domain, ...command }: DomainActionRequest,
   by: Actor,
 ): Promise<CommandResult> {
   const { act } = command;
-  const isSelected = isAddressIn(domain);
+  const isSelected = createAddressMatcher(domain);
   const isIrreversible = act === 'remove' || act === 'giveBack';
-  const deadlineMs = performance.now() + DOMAIN_MS;
-  const applyTo = async (mail: SpooledMessage): Promise<CommandOutcome> => {
-    if (mail.recipients.length === 0) return 'unread';
-    if (isIrreversible && !pendingRecipients(mail).every(isSelected)) return 'mixed';
-    return performance.now() < deadlineMs ? applyToSpooled(ports, mail, command, by) : 'busy';
+  const deadlineMs = performance.now() + DOMAIN_TIMEOUT_MS;
+  const applyTo = async (message: SpooledMessage): Promise<CommandOutcome> => {
+    if (message.recipients.length === 0) return 'unread';
+    if (isIrreversible && !pendingRecipients(message).every(isSelected)) return 'mixed';
+    return performance.now() < deadlineMs ? applyToSpooled(ports, message, command, by) : 'busy';
   };
-  const selected = mails.filter((mail) => {
-    const isSkipped = (act === 'retry' && mail.held) || (act === 'resume' && !mail.held);
-    return !isSkipped && (mail.recipients.length === 0 || pendingRecipients(mail).some(isSelected));
+  const selected = messages.filter((message) => {
+    const isSkipped = (act === 'retry' && message.held) || (act === 'resume' && !message.held);
+    return !isSkipped && (message.recipients.length === 0 || pendingRecipients(message).some(isSelected));
   });
   const result: CommandResult = {};
-  for (let at = 0; at < selected.length; at += BATCH_SIZE)
-    for (const outcome of await Promise.all(selected.slice(at, at + BATCH_SIZE).map(applyTo)))
+  for (let offset = 0; offset < selected.length; offset += BATCH_SIZE)
+    for (const outcome of await Promise.all(selected.slice(offset, offset + BATCH_SIZE).map(applyTo)))
       result[outcome] = (result[outcome] ?? 0) + 1;
   return result;
 }

@@ -10,11 +10,16 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
-import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
+import { listQuarantineEntries, STOPPED } from '#node/storage/spool/hold-folder.ts';
+import {
+  parseSpoolFileName,
+  spooledAtMs,
+  spoolFilePath,
+  unprocessedQueueId,
+} from '#node/storage/spool/spool-id.ts';
 import type { ListedMessage } from './queued-messages.ts';
 
-const RESPONSE_MS = 700; // All steps of a listing together must be shorter than another gateway's timeout.
+const RESPONSE_TIMEOUT_MS = 700; // All steps of a listing together must be shorter than another gateway's timeout.
 const JUST_ARRIVED_MS = 5000;
 const POLL_MS = 50;
 const BATCH_SIZE = 100;
@@ -29,39 +34,42 @@ export interface SpooledMessage extends ListedMessage {
 interface SpoolPorts {
   readonly layout: Layout;
   readonly protect: Pick<SpoolCalls, 'waits' | 'envelopes'>;
-  readonly traces: Pick<LocalTraces, 'answer'>;
+  readonly traces: Pick<LocalTraces, 'handleQuery'>;
 }
 
 interface CachedEnvelope {
   /** The file's mtime: a part released from quarantine returns under the same ID as a new file. */
-  readonly stamp: number;
+  readonly mtimeMs: number;
   readonly envelope: SpooledEnvelope;
   readonly isFromTrace: boolean;
 }
 
-const orNull = <T>(call: Promise<T>): Promise<T | null> => withTimeout(call, RESPONSE_MS).catch(() => null);
+const orNull = <T>(call: Promise<T>): Promise<T | null> =>
+  withTimeout(call, RESPONSE_TIMEOUT_MS).catch(() => null);
 
-export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
+export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
   const cache = new Map<string, CachedEnvelope>();
-  const mtimeOf = (id: string): number | undefined =>
-    statSync(spooledFileOf(layout, id), { throwIfNoEntry: false })?.mtimeMs;
+  const readMtime = (id: string): number | undefined =>
+    statSync(spoolFilePath(layout, id), { throwIfNoEntry: false })?.mtimeMs;
   const spoolIds = (): string[] =>
     existsSync(layout.spoolReady)
-      ? readdirSync(layout.spoolReady).flatMap((name) => spoolIdOfFile(name) ?? [])
+      ? readdirSync(layout.spoolReady).flatMap((name) => parseSpoolFileName(name) ?? [])
       : [];
 
   /** Omits recipients that are quarantined or have a final decision, since they are no longer in the spool. */
   async function envelopesFromTrace(ids: string[]): Promise<Map<string, SpooledEnvelope>> {
     const envelopes = new Map<string, SpooledEnvelope>();
     if (ids.length === 0) return envelopes;
-    const { sources } = await traces.answer({ ask: 'parts', spoolIds: ids });
-    const holds = Map.groupBy(heldMails(layout), ({ spoolId }) => spoolId);
-    for (const { of, mails } of sources)
-      for (const { spoolId, parts } of mails) {
+    const { sources } = await traces.handleQuery({ ask: 'parts', spoolIds: ids });
+    const quarantinedBySpoolId = Map.groupBy(listQuarantineEntries(layout), ({ spoolId }) => spoolId);
+    for (const { of, mails: messages } of sources)
+      for (const { spoolId, parts } of messages) {
         const decided = of === null ? parts.decided : null;
         const { sender } = parts.received ?? decided ?? {};
         if (sender === undefined || envelopes.has(spoolId)) continue;
-        const quarantined = new Set(holds.get(spoolId)?.flatMap(({ held }) => held?.recipients ?? []));
+        const quarantined = new Set(
+          quarantinedBySpoolId.get(spoolId)?.flatMap(({ metadata }) => metadata?.recipients ?? []),
+        );
         const undecidedRecipients = decided?.recipients.flatMap(({ end, recipient }) =>
           end === 'hold' ? [recipient] : [],
         );
@@ -73,46 +81,49 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
     return envelopes;
   }
 
-  async function read(ids: readonly string[], isProtectUp: boolean): Promise<void> {
-    const mtimes = ids.map(mtimeOf);
+  async function loadEnvelopes(ids: readonly string[], isProtectUp: boolean): Promise<void> {
+    const mtimes = ids.map(readMtime);
     const decrypted = isProtectUp ? await orNull(protect.envelopes({ spoolIds: ids })) : null;
-    const fromTrace = await envelopesFromTrace(ids.filter((_, n) => !decrypted?.[n]));
-    for (const [n, id] of ids.entries()) {
-      const [stamp, envelope] = [mtimes[n], decrypted?.[n] ?? fromTrace.get(id)];
-      if (stamp !== undefined && envelope) cache.set(id, { stamp, envelope, isFromTrace: !decrypted?.[n] });
+    const fromTrace = await envelopesFromTrace(ids.filter((_, i) => !decrypted?.[i]));
+    for (const [i, id] of ids.entries()) {
+      const [mtimeMs, envelope] = [mtimes[i], decrypted?.[i] ?? fromTrace.get(id)];
+      if (mtimeMs !== undefined && envelope)
+        cache.set(id, { mtimeMs, envelope, isFromTrace: !decrypted?.[i] });
     }
   }
 
-  function entries(ids: readonly string[], reasonOf: (id: string) => string): SpooledMessage[] {
+  function buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledMessage[] {
     const listedIds = new Set(ids);
-    const stopped = heldMails(layout).flatMap(({ holdId, spoolId, held }): SpooledMessage[] => {
-      if (held?.reason !== STOPPED) return [];
-      const queueId = listedIds.has(spoolId) ? holdId : unprocessedIdOf(spoolId);
-      listedIds.add(spoolId);
-      const envelope = { ...held, mayBounce: held.sender !== null };
-      return [{ ...entry(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
-    });
+    const stopped = listQuarantineEntries(layout).flatMap(
+      ({ holdId, spoolId, metadata }): SpooledMessage[] => {
+        if (metadata?.reason !== STOPPED) return [];
+        const queueId = listedIds.has(spoolId) ? holdId : unprocessedQueueId(spoolId);
+        listedIds.add(spoolId);
+        const envelope = { ...metadata, mayBounce: metadata.sender !== null };
+        return [{ ...toSpooledMessage(spoolId, envelope, STOPPED), queueId, held: true, holdId }];
+      },
+    );
     return [
-      ...ids.map((id) => entry(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, reasonOf(id))),
+      ...ids.map((id) => toSpooledMessage(id, cache.get(id)?.envelope ?? UNKNOWN_ENVELOPE, getReason(id))),
       ...stopped,
     ];
   }
 
   /** Most messages leave the spool within milliseconds. Wait for that, so that they are listed in their next state. */
   async function idsAfterSettling(waits: ReadonlyMap<string, string>): Promise<string[]> {
-    const isStillHere = (id: string): boolean => mtimeOf(id) !== undefined;
+    const isStillSpooled = (id: string): boolean => readMtime(id) !== undefined;
     const ids = spoolIds();
     const arrived = ids.filter(
       (id) => !waits.has(id) && Date.now() - (spooledAtMs(id) ?? 0) < JUST_ARRIVED_MS,
     );
-    const deadlineMs = performance.now() + RESPONSE_MS;
-    while (arrived.some(isStillHere) && performance.now() < deadlineMs) await sleep(POLL_MS);
+    const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+    while (arrived.some(isStillSpooled) && performance.now() < deadlineMs) await sleep(POLL_MS);
     return ids;
   }
 
   return {
     /** Returns immediately; envelopes that have not been read yet are empty. */
-    known: (): SpooledMessage[] => entries(spoolIds(), () => ''),
+    listCached: (): SpooledMessage[] => buildEntries(spoolIds(), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
     async list(): Promise<SpooledMessage[]> {
       const state = spoolIds().length > 0 ? await orNull(protect.waits({})) : { isPaused: false, waits: [] };
@@ -121,38 +132,38 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
       );
       const mtimes = new Map<string, number>();
       for (const id of state?.isPaused === false ? await idsAfterSettling(waits) : spoolIds()) {
-        const stamp = mtimeOf(id);
-        if (stamp !== undefined) mtimes.set(id, stamp);
+        const mtimeMs = readMtime(id);
+        if (mtimeMs !== undefined) mtimes.set(id, mtimeMs);
       }
-      for (const [id, { stamp }] of cache) if (mtimes.get(id) !== stamp) cache.delete(id);
+      for (const [id, { mtimeMs }] of cache) if (mtimes.get(id) !== mtimeMs) cache.delete(id);
       const ids = [...mtimes.keys()].sort();
       const fromTraceOnly = state === null ? [] : ids.filter((id) => cache.get(id)?.isFromTrace);
       const unread = [...ids.filter((id) => !cache.has(id)), ...fromTraceOnly];
-      const deadlineMs = performance.now() + RESPONSE_MS;
-      for (let at = 0; at < unread.length && performance.now() < deadlineMs; at += BATCH_SIZE)
-        await read(unread.slice(at, at + BATCH_SIZE), state !== null);
+      const deadlineMs = performance.now() + RESPONSE_TIMEOUT_MS;
+      for (let offset = 0; offset < unread.length && performance.now() < deadlineMs; offset += BATCH_SIZE)
+        await loadEnvelopes(unread.slice(offset, offset + BATCH_SIZE), state !== null);
       const defaultReason = state?.isPaused ? 'mail processing is paused' : 'being processed';
-      return entries(ids, (id) =>
+      return buildEntries(ids, (id) =>
         state === null ? 'the protect process does not respond' : (waits.get(id) ?? defaultReason),
       );
     },
     /** Adds the envelope, if it can be read. */
-    async described(mail: SpooledMessage): Promise<SpooledMessage> {
-      if (mail.held) return mail;
-      cache.delete(mail.spoolId);
-      await read([mail.spoolId], true);
-      return entry(mail.spoolId, cache.get(mail.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
+    async withEnvelope(message: SpooledMessage): Promise<SpooledMessage> {
+      if (message.held) return message;
+      cache.delete(message.spoolId);
+      await loadEnvelopes([message.spoolId], true);
+      return toSpooledMessage(message.spoolId, cache.get(message.spoolId)?.envelope ?? UNKNOWN_ENVELOPE, '');
     },
   };
 }
 
-function entry(
+function toSpooledMessage(
   spoolId: string,
   { sender, recipients, mayBounce }: SpooledEnvelope,
-  why: string,
+  reason: string,
 ): SpooledMessage {
   return {
-    queueId: unprocessedIdOf(spoolId),
+    queueId: unprocessedQueueId(spoolId),
     spoolId,
     sender,
     recipients: recipients.map((address) => ({ address, state: 'waiting', answer: '' })),
@@ -160,7 +171,7 @@ function entry(
     attempts: 0,
     nextAtMs: Date.now(),
     held: false,
-    lastAnswer: `not processed yet: ${why}`,
+    lastAnswer: `not processed yet: ${reason}`,
     isUnprocessed: true,
     mayBounce,
   };

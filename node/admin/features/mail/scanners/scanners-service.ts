@@ -4,7 +4,7 @@ import { usesScan } from '#domain/policy/scan-coverage.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type ScanClient, scanClient } from '#node/platform/fetch/scanners/client.ts';
+import { createScanClient, type ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import type { ScannerStatus, ScannerTest } from '#node/platform/fetch/scanners/port.ts';
 
 type Deps = Pick<ServiceDeps, 'settings' | 'layout' | 'models'>;
@@ -16,12 +16,12 @@ export interface ScannersState {
   readonly isUsed: boolean;
 }
 
-export type ScannersService = ReturnType<typeof scannersService>;
+export type ScannersService = ReturnType<typeof createScannersService>;
 
-export function scannersService({ settings, layout, models }: Deps) {
+export function createScannersService({ settings, layout, models }: Deps) {
   async function call<Row>(request: (client: ScanClient) => Promise<Row[]>): Promise<Row[]> {
     if (settings.scan.scanners.length === 0) return [];
-    const client = scanClient(layout);
+    const client = createScanClient(layout);
     try {
       return await request(client);
     } catch {
@@ -33,7 +33,7 @@ export function scannersService({ settings, layout, models }: Deps) {
   return {
     state: async (): Promise<ScannersState> => ({
       scanners: await call((client) => client.status()),
-      isUsed: [...models.policy.allInForce()].some(({ book }) => usesScan(book.rules)),
+      isUsed: [...models.policy.allPublished()].some(({ book }) => usesScan(book.rules)),
     }),
     /** Sends each scanner a harmless message, three files that it cannot read, and the EICAR test file. */
     test: (): Promise<readonly ScannerTest[]> => call((client) => client.test()),
@@ -55,13 +55,13 @@ export const scannerAlerts =
         );
         const isBesideVirusScanner = isSpamFilter && scanners.some((other) => other.type !== type);
         const missesVirus = weaknesses.includes('eicar') && !isBesideVirusScanner;
-        const passesUnread =
+        const passesUnscannable =
           !isCovered && (weaknesses.includes('encrypted') || weaknesses.includes('limits'));
         return [
           ...(isUsed && missesVirus
             ? [createAlert(isSpamFilter ? 'amber' : 'red', 'scanner-misses-test-file', { name })]
             : []),
-          ...(isUsed && passesUnread ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
+          ...(isUsed && passesUnscannable ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
           ...(isUsed && weaknesses.includes('outdated')
             ? [createAlert('amber', 'scanner-outdated', { name })]
             : []),

@@ -1,6 +1,5 @@
 /**
- * Outbound TLS: checks a domain's policies, and reports the statistics that `send` has collected on this gateway. In
- * the API's type names, a "way" is the delivery path to a domain.
+ * Outbound TLS: checks a domain's policies, and reports the statistics that `send` has collected on this gateway.
  */
 
 import { domainToASCII } from 'node:url';
@@ -8,23 +7,23 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { storedTlsReports } from '#node/mail/protect/tls-received/store-report.ts';
-import { type ReportUri, reportUris } from '#node/mail/protect/tls-reports/send-reports.ts';
+import { listTlsReports } from '#node/mail/protect/tls-received/store-report.ts';
+import { parseReportUris, type ReportUri } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { createRouter, type DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import {
-  levelFor,
-  peerAuthenticationOf,
+  effectiveTlsLevel,
+  getPeerAuthentication,
   type TlsLevel,
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
-import { type DomainTls, lookUpDomainTls, resolverVia } from '#node/mail/tls-method/domain-tls.ts';
-import { tlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
+import { formatTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
+import { createFetchResolver, type DomainTls, lookUpDomainTls } from '#node/mail/tls-method/domain-tls.ts';
+import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { secureDnsOf } from '#node/platform/fetch/secure-dns.ts';
+import { secureDnsFromSettings } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import {
-  daysWithResults,
+  listResultDays,
   type PolicyResults,
   readTlsResults,
   type TlsFaultRow,
@@ -34,11 +33,11 @@ import {
  * `proven`: encrypted to an authenticated server. `named`: encrypted to a server with a valid certificate for a name
  * from unsigned DNS. `encrypted`: encrypted without authentication. `offered`: encrypted if the server offers TLS.
  */
-export type WaySafety = 'proven' | 'named' | 'encrypted' | 'offered' | 'clear' | 'closed';
+export type TransportSecurity = 'proven' | 'named' | 'encrypted' | 'offered' | 'clear' | 'closed';
 
-export interface HostWay {
+export interface HostTlsCheck {
   readonly host: string;
-  readonly safety: WaySafety;
+  readonly safety: TransportSecurity;
   /** The domain's authentication mechanism; empty if it has none. */
   readonly by: 'dane' | 'mta-sts' | '';
   /** TLSA records in zone file format. */
@@ -47,15 +46,15 @@ export interface HostWay {
   readonly problem: string;
 }
 
-export interface WayCheck {
+export interface DomainTlsCheck {
   readonly domain: string;
   /** The weakest level among the usable hosts. */
-  readonly safety: WaySafety;
+  readonly safety: TransportSecurity;
   /** Why there is no usable host; empty if there is one. */
   readonly problem: string;
   /** The route that overrides the domain's MX records; null if DNS is used. */
   readonly route: { readonly host: string; readonly port: number; readonly level: string } | null;
-  readonly hosts: readonly HostWay[];
+  readonly hosts: readonly HostTlsCheck[];
   readonly mtaSts: { readonly mode: string; readonly mx: readonly string[]; readonly days: number } | null;
   /** Whether the MX lookup is DNSSEC-signed. Null if there is no validating resolver, in which case DANE is off. */
   readonly isSigned: boolean | null;
@@ -74,7 +73,7 @@ interface TlsMethodCheck {
 }
 
 /** Results for one domain over the requested days. */
-export interface WayResults {
+export interface DomainTlsResults {
   readonly domain: string;
   readonly succeeded: number;
   readonly failed: number;
@@ -88,12 +87,12 @@ export interface WayResults {
   }[];
 }
 
-export interface WayStatistics {
+export interface TlsStatistics {
   readonly days: readonly string[];
   readonly succeeded: number;
   readonly failed: number;
   /** Domains with the most failures first, then those with the most connections. */
-  readonly domains: readonly WayResults[];
+  readonly domains: readonly DomainTlsResults[];
   /** Whether `domains` is truncated. */
   readonly isCut: boolean;
   /** Whether TLS reports are sent to domains that request them. */
@@ -101,7 +100,7 @@ export interface WayStatistics {
 }
 
 /** What other senders report about TLS connections to one of our domains. */
-export interface ReportedWay extends Omit<WayResults, 'policies'> {
+export interface ReportedTlsResults extends Omit<DomainTlsResults, 'policies'> {
   /** The reporting organisations. */
   readonly by: readonly string[];
   /** Whether some reports lacked a verified signature. */
@@ -109,145 +108,159 @@ export interface ReportedWay extends Omit<WayResults, 'policies'> {
 }
 
 const DAY_S = 86_400;
-const SAFETY_ORDER: readonly WaySafety[] = ['proven', 'named', 'encrypted', 'offered', 'clear', 'closed'];
-const SAFETY_BY_TLS_LEVEL = {
+const SECURITY_ORDER: readonly TransportSecurity[] = [
+  'proven',
+  'named',
+  'encrypted',
+  'offered',
+  'clear',
+  'closed',
+];
+const SECURITY_BY_TLS_LEVEL = {
   none: 'clear',
   opportunistic: 'offered',
   mandatory: 'encrypted',
   verified: 'proven',
-} as const satisfies Record<TlsLevel, WaySafety>;
+} as const satisfies Record<TlsLevel, TransportSecurity>;
 
 export type RouteDeps = Pick<ProcessContext, 'settings' | 'layout' | 'log'> & { readonly fetch: FetchPort };
 
 /** Determines how mail to a domain would be protected in transit, using the same logic as `send`. */
-async function checkRoute(domain: string, deps: RouteDeps): Promise<WayCheck> {
+async function checkRoute(domain: string, deps: RouteDeps): Promise<DomainTlsCheck> {
   const { settings, fetch } = deps;
   const address = `postmaster@${domain}`;
   const spec = createRouter(settings.send.routes)(address, false);
-  const methodOf = async (known?: DomainTls): Promise<TlsMethodCheck> => {
-    const { level, cause } = await tlsLookup(deps)(address, known && { known });
+  const checkTlsMethod = async (domainTls?: DomainTls): Promise<TlsMethodCheck> => {
+    const { level, cause } = await createTlsLookup(deps)(address, domainTls && { domainTls });
     return { level, cause: formatReason(cause), causeCode: cause };
   };
   if (spec.target.kind === 'host')
-    return { ...describeFixedRoute(domain, spec, spec.target.host), method: await methodOf() };
+    return { ...describeFixedRoute(domain, spec, spec.target.host), method: await checkTlsMethod() };
   const target = spec.target.domain;
-  const known = await lookUpDomainTls(target, spec.port, deps);
-  const { policy, mx } = known;
-  const reports = await resolverVia(fetch)(`_smtp._tls.${target}`, 'TXT').then(textsIn, () => []);
-  const hosts = known.hosts.map(({ host, requirement }) => describeHost(host, requirement, spec.tls));
+  const domainTls = await lookUpDomainTls(target, spec.port, deps);
+  const { policy, mx } = domainTls;
+  const reports = await createFetchResolver(fetch)(`_smtp._tls.${target}`, 'TXT').then(
+    joinTxtRecords,
+    () => [],
+  );
+  const hosts = domainTls.hosts.map(({ host, requirement }) => describeHost(host, requirement, spec.tls));
   const usableHosts = hosts.filter(({ safety }) => safety !== 'closed');
   const hostProblem = usableHosts.length > 0 ? '' : (hosts[0]?.problem ?? 'it accepts no mail');
   return {
     domain,
     route: null,
     mtaSts: policy && { mode: policy.mode, mx: policy.mx, days: Math.round(policy.maxAgeS / DAY_S) },
-    reports: reportUris(reports).map(uriText),
+    reports: parseReportUris(reports).map(formatUri),
     hosts,
-    isSigned: secureDnsOf(settings) === null ? null : !(mx instanceof Error) && mx.isSecure,
-    safety: worst(usableHosts.map(({ safety }) => safety)),
+    isSigned: secureDnsFromSettings(settings) === null ? null : !(mx instanceof Error) && mx.isSecure,
+    safety: weakestSecurity(usableHosts.map(({ safety }) => safety)),
     problem: mx instanceof Error ? mx.message : hostProblem,
-    method: await methodOf(known),
+    method: await checkTlsMethod(domainTls),
   };
 }
 
-function describeFixedRoute(domain: string, { port, tls }: DestinationSpec, host: string): WayCheck {
+function describeFixedRoute(domain: string, { port, tls }: DestinationSpec, host: string): DomainTlsCheck {
   const emptyFields = { hosts: [], mtaSts: null, isSigned: null, reports: [], problem: '' } as const;
-  return { domain, safety: SAFETY_BY_TLS_LEVEL[tls], route: { host, port, level: tls }, ...emptyFields };
+  return { domain, safety: SECURITY_BY_TLS_LEVEL[tls], route: { host, port, level: tls }, ...emptyFields };
 }
 
-const textsIn = ({ records }: { records: readonly unknown[] }): string[] =>
+const joinTxtRecords = ({ records }: { records: readonly unknown[] }): string[] =>
   (records as string[][]).map((strings) => strings.join(''));
 
-const uriText = (uri: ReportUri): string => (uri.kind === 'mail' ? uri.address : uri.url);
+const formatUri = (uri: ReportUri): string => (uri.kind === 'mail' ? uri.address : uri.url);
 
-function describeHost(host: string, requirement: TlsRequirement | Error | null, route: TlsLevel): HostWay {
+function describeHost(
+  host: string,
+  requirement: TlsRequirement | Error | null,
+  route: TlsLevel,
+): HostTlsCheck {
   if (requirement === null || requirement instanceof Error) {
     const problem = requirement?.message ?? "it is not listed in the domain's MTA-STS policy";
     return { host, safety: 'closed', by: '', tlsa: [], problem };
   }
-  const level = levelFor(requirement, route);
-  const authentication = peerAuthenticationOf(requirement, level);
+  const level = effectiveTlsLevel(requirement, route);
+  const authentication = getPeerAuthentication(requirement, level);
   return {
     host,
     safety:
       authentication === null
-        ? SAFETY_BY_TLS_LEVEL[level]
+        ? SECURITY_BY_TLS_LEVEL[level]
         : authentication === 'certificate'
           ? 'named'
           : 'proven',
     by: requirement.kind === 'dane' ? 'dane' : authentication === 'mta-sts' ? 'mta-sts' : '',
-    tlsa: requirement.kind === 'dane' ? requirement.records.map(textOf) : [],
+    tlsa: requirement.kind === 'dane' ? requirement.records.map(formatTlsa) : [],
     problem: '',
   };
 }
 
-const worst = (all: readonly WaySafety[]): WaySafety =>
-  SAFETY_ORDER.findLast((safety) => all.includes(safety)) ?? 'closed';
+const weakestSecurity = (levels: readonly TransportSecurity[]): TransportSecurity =>
+  SECURITY_ORDER.findLast((safety) => levels.includes(safety)) ?? 'closed';
 
 const DOMAINS_MAX = 5_000; // Enough for a large company's partners; half a megabyte.
 const FAULTS_MAX = 10;
 const REPORTERS_MAX = 20;
-const DOMAIN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
+const DOMAIN_PATTERN = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
-export type TlsOutService = ReturnType<typeof tlsOutService>;
+export type TlsOutService = ReturnType<typeof createTlsOutService>;
 
-export function tlsOutService(deps: RouteDeps) {
+export function createTlsOutService(deps: RouteDeps) {
   return {
     /** Queries DNS and the domain's web server, without connecting to a mail server. */
-    async check({ domain: input }: { domain: string }): Promise<WayCheck> {
+    async check({ domain: input }: { domain: string }): Promise<DomainTlsCheck> {
       // Accept a pasted address and use its domain.
       const domain = domainToASCII(input.slice(input.lastIndexOf('@') + 1).trim()).toLowerCase();
-      if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'input.notDomain');
+      if (!DOMAIN_PATTERN.test(domain)) throw new AdminRefusal('malformed', 'input.notDomain');
       return checkRoute(domain, deps);
     },
     /** Based on the TLS reports that passed through this gateway. */
-    async reported({ days }: { days: number }): Promise<readonly ReportedWay[]> {
-      const reports = storedTlsReports(deps.layout, Date.now() - days * DAY_MS);
+    async reported({ days }: { days: number }): Promise<readonly ReportedTlsResults[]> {
+      const reports = listTlsReports(deps.layout, Date.now() - days * DAY_MS);
       const byDomain = Map.groupBy(
         reports.flatMap((report) => report.policies.map((policy) => ({ report, policy }))),
         ({ policy }) => policy.domain,
       );
-      const all = [...byDomain].map(([domain, found]) => ({
+      const rows = [...byDomain].map(([domain, entries]) => ({
         ...sumResults(
           domain,
-          found.map(({ policy }) => policy),
+          entries.map(({ policy }) => policy),
         ),
-        by: [...new Set(found.map(({ report }) => report.organisation))].slice(0, REPORTERS_MAX),
-        isUnproven: found.some(({ report }) => !report.isProven),
+        by: [...new Set(entries.map(({ report }) => report.organisation))].slice(0, REPORTERS_MAX),
+        isUnproven: entries.some(({ report }) => !report.isProven),
       }));
-      return all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_MAX);
+      return rows.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded).slice(0, DOMAINS_MAX);
     },
     /** Covers this gateway only. */
-    async statistics({ days: dayCount }: { days: number }): Promise<WayStatistics> {
-      const days = daysWithResults(deps.layout).slice(-dayCount);
-      const found = new Map<string, PolicyResults[]>();
+    async statistics({ days: dayCount }: { days: number }): Promise<TlsStatistics> {
+      const days = listResultDays(deps.layout).slice(-dayCount);
+      const resultsByDomain = new Map<string, PolicyResults[]>();
       for (const day of days) {
         for (const [domain, results] of Object.entries(readTlsResults(deps.layout, day)))
-          found.set(domain, [...(found.get(domain) ?? []), ...results]);
+          resultsByDomain.set(domain, [...(resultsByDomain.get(domain) ?? []), ...results]);
       }
-      const all = [...found].map(([domain, results]) => sumResults(domain, results));
-      all.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded);
+      const rows = [...resultsByDomain].map(([domain, results]) => sumResults(domain, results));
+      rows.sort((a, b) => b.failed - a.failed || b.succeeded - a.succeeded);
       return {
         days,
-        succeeded: sum(all, 'succeeded'),
-        failed: sum(all, 'failed'),
-        domains: all.slice(0, DOMAINS_MAX),
-        isCut: all.length > DOMAINS_MAX,
+        succeeded: sum(rows, 'succeeded'),
+        failed: sum(rows, 'failed'),
+        domains: rows.slice(0, DOMAINS_MAX),
+        isCut: rows.length > DOMAINS_MAX,
         reports: deps.settings.send.tlsReports !== undefined,
       };
     },
   };
 }
 
-const sum = (rows: readonly { succeeded: number; failed: number }[], what: 'succeeded' | 'failed'): number =>
-  rows.reduce((count, row) => count + row[what], 0);
+const sum = (rows: readonly { succeeded: number; failed: number }[], field: 'succeeded' | 'failed'): number =>
+  rows.reduce((count, row) => count + row[field], 0);
 
-type Counted = Pick<PolicyResults, 'succeeded' | 'failed'> & {
+type PolicyCounts = Pick<PolicyResults, 'succeeded' | 'failed'> & {
   readonly type: string;
   readonly faults: readonly Omit<TlsFaultRow, 'address'>[];
 };
 
-function sumResults(domain: string, results: readonly Counted[]): WayResults {
+function sumResults(domain: string, results: readonly PolicyCounts[]): DomainTlsResults {
   const faults = new Map<string, { type: string; host: string; code: string; sessions: number }>();
   for (const { type, host, code, sessions } of results.flatMap((item) => item.faults)) {
     const key = `${type} ${host} ${code}`;

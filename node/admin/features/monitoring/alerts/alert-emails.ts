@@ -9,7 +9,7 @@ import {
 } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { type InternalNotice, sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
@@ -23,38 +23,39 @@ const ALERT_EMAIL = definePeerRequest(
 );
 
 export interface EmailDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'models'> {
-  readonly gateways: Pick<OtherGateways, 'ask'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly gateways: Pick<OtherGateways, 'queryAll'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
   readonly nowMs: () => number;
 }
 
 /** Rejects with a message for the operator if no gateway can send it. */
-export async function sendAlertEmail(deps: EmailDeps, mail: InternalNotice): Promise<void> {
-  const outage = await queueHere(deps, mail);
+export async function sendAlertEmail(deps: EmailDeps, email: InternalNotice): Promise<void> {
+  const outage = await queueLocally(deps, email);
   if (outage === null) return;
   // Sequentially, so that only one gateway sends it.
-  for (const { answer: node } of await deps.gateways.ask(async (alive) => alive)) {
-    const response = node === null ? null : await sendRequest(deps.others, node, ALERT_EMAIL, { mail });
+  for (const { response: node } of await deps.gateways.queryAll(async (liveNode) => liveNode)) {
+    const response =
+      node === null ? null : await sendRequest(deps.others, node, ALERT_EMAIL, { mail: email });
     if (response?.isQueued) return;
   }
   throw new Error(`${outage}, and no other gateway can send the email`);
 }
 
 export function alertEmailHandler(deps: EmailDeps): PeerHandler {
-  return peerHandler(ALERT_EMAIL, async ({ mail }) => {
-    const isChannel = deps.models.alarmChannels
+  return peerHandler(ALERT_EMAIL, async ({ mail: email }) => {
+    const isChannel = deps.models.alertChannels
       .all()
-      .some(({ kind, target }) => kind === 'mail' && target === mail.to);
-    return { isQueued: isChannel && (await queueHere(deps, mail)) === null };
+      .some(({ kind, target }) => kind === 'mail' && target === email.to);
+    return { isQueued: isChannel && (await queueLocally(deps, email)) === null };
   });
 }
 
 /** Returns why this gateway cannot deliver the email, or null once it is queued. */
-async function queueHere(deps: EmailDeps, mail: InternalNotice): Promise<string | null> {
+async function queueLocally(deps: EmailDeps, email: InternalNotice): Promise<string | null> {
   const { layout } = deps;
   if (readRunLevel(layout)?.level === 'stopped') return 'this gateway is stopped';
   if (!(await isAlive(layout.sendHeartbeatSocket))) return 'the send process is not running';
-  return sendInternalNotice(deps, mail).then(
+  return sendInternalNotice(deps, email).then(
     () => null,
     (error: Error) => `this gateway cannot queue mail (${error.message})`,
   );

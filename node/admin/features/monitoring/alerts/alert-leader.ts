@@ -1,17 +1,17 @@
 /** Chooses the gateway that sends the cluster-wide alerts. */
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 
 /**
  * With a majority, it is the holder of a lock. Without, it is the one with the lowest ID among the gateways that reach each other.
  * Rejects if that is unknown.
  */
-export async function leadsAlerts(
-  cluster: Pick<ClusterPort, 'view' | 'leads'>,
-  others: Pick<OthersClient, 'probes'>,
+export async function isAlertLeader(
+  cluster: Pick<ClusterPort, 'view' | 'isLeader'>,
+  others: Pick<PeerProxyClient, 'probes'>,
 ): Promise<boolean> {
   const { mode, self, quorum } = await cluster.view();
-  if (mode === 'single' || quorum) return cluster.leads('alarms');
+  if (mode === 'single' || quorum) return cluster.isLeader('alarms');
   const probes = await others.probes();
   if (probes === null) throw new Error('peer is not responding');
   return !probes.some(({ node, report }) => report?.hasQuorum === false && node < self);

@@ -6,33 +6,33 @@
  */
 
 import { join } from 'node:path';
-import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { collectAlerts } from '#node/admin/server/api/alert-source.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { type AlertMessage, alertMessage, testMessage } from './alert-messages.ts';
+import { type AlertMessage, createTestMessage, toAlertMessage } from './alert-messages.ts';
 import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
 import {
   type AlertNotice,
   type AlertRecord,
+  alertKey,
   createAlertState,
   dueNotices,
   expireHistory,
   forgetRemovedChannels,
-  keyOf,
   markNotified,
   markPending,
-  observe,
   recordsSchema,
+  updateAlertState,
 } from './alert-state.ts';
 
 const BATCH_SIZE = 12; // Fits the size limit of `fetch` even with the longest texts. The rest follows on the next poll.
@@ -40,7 +40,7 @@ const RETRY_MS_MAX = 15 * 60_000; // The retry delay equals the time since the f
 
 export interface MonitorDeps extends SenderDeps {
   readonly log: Log;
-  leads(): Promise<boolean>;
+  isLeader(): Promise<boolean>;
 }
 
 /** A channel's delivery state on this gateway since `web` started. */
@@ -53,20 +53,20 @@ export type AlertMonitor = ReturnType<typeof createAlertMonitor>;
 
 export function createAlertMonitor(deps: MonitorDeps) {
   const { settings, models, log, nowMs } = deps;
-  const file = historyFile(deps);
+  const file = openHistoryFile(deps);
   const state = createAlertState(file.read());
   const senders = createAlertSenders(deps);
-  const { health, note } = channelHealths(deps);
+  const { health, recordAttempt } = createHealthTracker(deps);
 
-  async function attempt(channel: AlarmChannel, messages: readonly AlertMessage[]): Promise<string | null> {
+  async function attempt(channel: AlertChannel, messages: readonly AlertMessage[]): Promise<string | null> {
     const configProblem = channelProblem(deps, channel);
     if (configProblem !== null) return configProblem;
-    const problem = await senders.send(channel, messages).then(() => null, problemOf);
-    note(channel, problem);
+    const problem = await senders.send(channel, messages).then(() => null, errorText);
+    recordAttempt(channel, problem);
     return problem;
   }
 
-  async function notify(channel: AlarmChannel, due: readonly AlertNotice[]): Promise<void> {
+  async function notify(channel: AlertChannel, due: readonly AlertNotice[]): Promise<void> {
     markPending(due, channel.name);
     const { failure } = health(channel);
     // Queueing an email puts no load on another server, so it is retried on every poll.
@@ -76,23 +76,23 @@ export function createAlertMonitor(deps: MonitorDeps) {
         : Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
     if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
     const notices = due.slice(0, BATCH_SIZE);
-    const messages = notices.map(({ event, record }) => alertMessage(event, record, settings));
+    const messages = notices.map(({ event, record }) => toAlertMessage(event, record, settings));
     if ((await attempt(channel, messages)) === null) markNotified(notices, channel.name, nowMs());
   }
 
   return {
     async update(alerts: readonly Alert[]): Promise<void> {
-      for (const { alarm, endedAtMs } of observe(state, alerts, nowMs(), settings.alarms)) {
-        const facts = { alarm: alarm.code, severity: alarm.severity };
+      for (const { alarm: alert, endedAtMs } of updateAlertState(state, alerts, nowMs(), settings.alarms)) {
+        const facts = { alarm: alert.code, severity: alert.severity };
         if (endedAtMs === null) log.warn(facts, 'alert raised');
         else log.info(facts, 'alert resolved');
       }
-      const channels = models.alarmChannels.all();
+      const channels = models.alertChannels.all();
       const due = channels.map((channel) => dueNotices(state, channel, nowMs(), settings.alarms));
       const isClusterWide = ({ event, record }: AlertNotice): boolean =>
         record.alarm.of === 'cluster' && event !== 'ended';
       // Null if the leader is unknown. Every gateway then sends critical alerts: twice is better than never.
-      const isLeader = due.flat().some(isClusterWide) && (await deps.leads().catch(() => null));
+      const isLeader = due.flat().some(isClusterWide) && (await deps.isLeader().catch(() => null));
       const shouldSend = (notice: AlertNotice): boolean =>
         !isClusterWide(notice) || (isLeader ?? notice.record.alarm.severity === 'red');
       await Promise.all(
@@ -103,13 +103,13 @@ export function createAlertMonitor(deps: MonitorDeps) {
       await senders.prepare(channels);
     },
     /** Returns the error, or null if the test was sent. */
-    test: (channel: AlarmChannel) => attempt(channel, [testMessage(channel.name, settings, nowMs())]),
+    test: (channel: AlertChannel) => attempt(channel, [createTestMessage(channel.name, settings, nowMs())]),
     health,
     /** Removes erased addresses from the history. */
     scrub(scrub: RecordScrubber): void {
       state.records = state.records.map((record) => {
-        const alarm = scrub(JSON.stringify(record.alarm), record.sinceMs);
-        return alarm === null ? record : { ...record, alarm: JSON.parse(alarm) as AlertRecord['alarm'] };
+        const alert = scrub(JSON.stringify(record.alarm), record.sinceMs);
+        return alert === null ? record : { ...record, alarm: JSON.parse(alert) as AlertRecord['alarm'] };
       });
       file.write(state.records, true);
     },
@@ -124,27 +124,27 @@ export function createAlertMonitor(deps: MonitorDeps) {
 }
 
 /** Keyed by the read model's channel object, so editing a channel resets its state. */
-function channelHealths(deps: MonitorDeps) {
+function createHealthTracker(deps: MonitorDeps) {
   const { log, nowMs } = deps;
-  const lastResults = new WeakMap<AlarmChannel, ChannelHealth>();
-  const blockedSince = new WeakMap<AlarmChannel, number>();
-  const lastOf = (channel: AlarmChannel): ChannelHealth =>
+  const lastResults = new WeakMap<AlertChannel, ChannelHealth>();
+  const blockedSince = new WeakMap<AlertChannel, number>();
+  const lastResult = (channel: AlertChannel): ChannelHealth =>
     lastResults.get(channel) ?? { sentAtMs: null, failure: null };
   return {
     /** A configuration problem counts from when it is first seen, not from the first alert that it blocks. */
-    health(channel: AlarmChannel): ChannelHealth {
+    health(channel: AlertChannel): ChannelHealth {
       const problem = channelProblem(deps, channel);
       if (problem === null) {
         blockedSince.delete(channel);
-        return lastOf(channel);
+        return lastResult(channel);
       }
       const sinceMs = blockedSince.get(channel) ?? nowMs();
       blockedSince.set(channel, sinceMs);
-      return { ...lastOf(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
+      return { ...lastResult(channel), failure: { sinceMs, lastMs: sinceMs, problem } };
     },
     /** Records the result of a delivery attempt. */
-    note(channel: AlarmChannel, problem: string | null): void {
-      const { sentAtMs, failure } = lastOf(channel);
+    recordAttempt(channel: AlertChannel, problem: string | null): void {
+      const { sentAtMs, failure } = lastResult(channel);
       const lastMs = nowMs();
       if (problem === null) return void lastResults.set(channel, { sentAtMs: lastMs, failure: null });
       lastResults.set(channel, {
@@ -156,22 +156,22 @@ function channelHealths(deps: MonitorDeps) {
   };
 }
 
-const problemOf = (error: Error & { code?: string }): string =>
+const errorText = (error: Error & { code?: string }): string =>
   error.message || (error.code ?? 'no connection');
 
-function historyFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
+function openHistoryFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
   const path = join(layout.web, 'alarms.json');
-  let written = '[]';
+  let lastWritten = '[]';
   return {
-    read: (): AlertRecord[] => readSaved(path, recordsSchema) ?? [],
-    write(records: readonly AlertRecord[], always = false): void {
+    read: (): AlertRecord[] => readJsonFile(path, recordsSchema) ?? [],
+    write(records: readonly AlertRecord[], force = false): void {
       // An active alert's parameters, such as free space, change on every poll. They are saved with its next state change.
       const states = JSON.stringify(
-        records.map(({ alarm, ...state }) => [keyOf(alarm), alarm.severity, state]),
+        records.map(({ alarm: alert, ...state }) => [alertKey(alert), alert.severity, state]),
       );
       try {
-        if (always || states !== written) writeDurable(path, JSON.stringify(records));
-        written = states;
+        if (force || states !== lastWritten) writeDurable(path, JSON.stringify(records));
+        lastWritten = states;
       } catch (error) {
         log.error({ error: (error as Error).message }, 'cannot save the alert history'); // Not fatal: a full disk must still be reported.
       }
@@ -183,17 +183,17 @@ const POLL_MS_MAX = 20_000; // The maximum delay of an urgent alert. Each poll l
 const POLL_MS_MIN = 250;
 
 /** Polls the gateway's status to feed the alert monitor and the queue chart, whether or not the admin UI is open. */
-export function alertsJob(
+export function createAlertsJob(
   { settings }: ProcessContext,
   monitor: AlertMonitor,
   service: StatusService,
-  flow: Pick<FlowTally, 'noteQueueAge'>,
+  flow: Pick<FlowTally, 'recordQueueAge'>,
 ): Job {
   const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   async function status(nowMs: number) {
-    const now = await service.status({ quietly: true });
-    flow.noteQueueAge(nowMs, Math.max(0, nowMs - (now.queue.oldestMs ?? nowMs)));
-    return allAlerts(now, nowMs).filter(({ isEcho }) => !isEcho);
+    const current = await service.status({ skipPortProbes: true });
+    flow.recordQueueAge(nowMs, Math.max(0, nowMs - (current.queue.oldestMs ?? nowMs)));
+    return allAlerts(current, nowMs).filter(({ isEcho }) => !isEcho);
   }
   async function run(signal: AbortSignal): Promise<void> {
     // The status is queried as an alert source, so that a failure to get it raises an alert too.

@@ -5,11 +5,11 @@
  * Notifications are derived from the state rather than queued, so a failed one is simply due again and a restart repeats none.
  */
 import { z } from 'zod';
-import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
+import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import type { Alert, AlertCode } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
-const HISTORY_KEPT_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
+const HISTORY_RETENTION_MS = 90 * 86_400_000; // Long enough to spot recurring problems.
 
 const RESOLVED_RECORDS_MAX = 500; // The admin UI loads the whole history at once.
 
@@ -28,7 +28,7 @@ const recordSchema = z.object({
   /** When it was first absent; null until it is resolved. */
   endedAtMs: z.number().nullable(),
   /** The last notification by channel name; null if one is pending. Deleted once the channel is notified of the resolution. */
-  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()), // legacy name
+  told: z.record(z.string(), z.object({ atMs: z.number(), severity }).nullable()),
 });
 export type AlertRecord = z.infer<typeof recordSchema>;
 
@@ -40,7 +40,7 @@ export interface AlertState {
   /** By key: when an alert that is not yet raised was first seen. */
   readonly seenSince: Map<string, number>;
   /** By key: when a raised alert was first absent. */
-  readonly goneSince: Map<string, number>;
+  readonly absentSince: Map<string, number>;
 }
 
 export interface AlertNotice {
@@ -53,12 +53,12 @@ type Timing = Settings['alarms'];
 export const createAlertState = (records: AlertRecord[]): AlertState => ({
   records,
   seenSince: new Map(),
-  goneSince: new Map(),
+  absentSince: new Map(),
 });
 
-const notifiedOf = (record: AlertRecord) => record.told; // legacy name
+const channelNotifications = (record: AlertRecord) => record.told;
 
-export const keyOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
+export const alertKey = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   `${code} ${facts.name ?? facts.place ?? ''}`.trimEnd();
 
 /** These hide other alerts, whose absence must not be taken for a resolution. */
@@ -78,88 +78,90 @@ const ESCALATION_ORDER: readonly string[] = [
   'log-damaged',
 ] satisfies AlertCode[];
 
-function isHidden({ code }: Pick<Alert, 'code'>, by: readonly Alert[]): boolean {
+function isHidden({ code }: Pick<Alert, 'code'>, activeAlerts: readonly Alert[]): boolean {
   const rank = ESCALATION_ORDER.indexOf(code);
-  return rank >= 0 && by.some((other) => ESCALATION_ORDER.indexOf(other.code) > rank);
+  return rank >= 0 && activeAlerts.some((other) => ESCALATION_ORDER.indexOf(other.code) > rank);
 }
 
 /** Applies the currently active alerts. Returns the records that were raised or resolved. */
-export function observe(
+export function updateAlertState(
   state: AlertState,
   alerts: readonly Alert[],
   nowMs: number,
   timing: Timing,
 ): AlertRecord[] {
-  const { seenSince, goneSince } = state;
+  const { seenSince, absentSince } = state;
   const active = new Map<string, Alert>();
-  for (const alarm of alerts) if (!active.has(keyOf(alarm))) active.set(keyOf(alarm), alarm); // The most severe comes first.
+  for (const alert of alerts) if (!active.has(alertKey(alert))) active.set(alertKey(alert), alert); // The most severe comes first.
   const isMasked = alerts.some(({ code }) => MASKING_CODES.includes(code));
   const changed: AlertRecord[] = [];
   for (const key of seenSince.keys()) if (!active.has(key)) seenSince.delete(key);
   for (const record of state.records.filter(({ endedAtMs }) => endedAtMs === null)) {
-    const key = keyOf(record.alarm);
-    const seen = active.get(key);
+    const key = alertKey(record.alarm);
+    const current = active.get(key);
     active.delete(key);
-    record.alarm = seen ?? record.alarm;
-    const absentSinceMs = goneSince.get(key) ?? nowMs;
-    if (seen || isMasked || isHidden(record.alarm, alerts)) goneSince.delete(key);
-    else if (nowMs - absentSinceMs < timing.endAfterMs) goneSince.set(key, absentSinceMs);
+    record.alarm = current ?? record.alarm;
+    const absentSinceMs = absentSince.get(key) ?? nowMs;
+    if (current || isMasked || isHidden(record.alarm, alerts)) absentSince.delete(key);
+    else if (nowMs - absentSinceMs < timing.endAfterMs) absentSince.set(key, absentSinceMs);
     else {
-      goneSince.delete(key);
+      absentSince.delete(key);
       record.endedAtMs = absentSinceMs;
       changed.push(record);
     }
   }
-  for (const [key, alarm] of active) {
+  for (const [key, alert] of active) {
     const sinceMs = seenSince.get(key) ?? nowMs;
     seenSince.set(key, sinceMs);
-    if (!alarm.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
+    if (!alert.isUrgent && nowMs - sinceMs < timing.raiseAfterMs) continue;
     seenSince.delete(key);
-    const record = { alarm, sinceMs, endedAtMs: null, told: {} }; // legacy name
+    const record = { alarm: alert, sinceMs, endedAtMs: null, told: {} };
     state.records.push(record);
     changed.push(record);
   }
-  const ended = state.records.filter(({ endedAtMs }) => endedAtMs !== null);
-  const retained = new Set(ended.slice(-RESOLVED_RECORDS_MAX));
+  const resolved = state.records.filter(({ endedAtMs }) => endedAtMs !== null);
+  const retained = new Set(resolved.slice(-RESOLVED_RECORDS_MAX));
   state.records = state.records.filter((record) => record.endedAtMs === null || retained.has(record));
   return changed;
 }
 
 /** Alert texts contain addresses, so resolved alerts also expire with the message traces, at `beforeMs`. */
 export function expireHistory(state: AlertState, nowMs: number, beforeMs: number): void {
-  const oldestMs = Math.max(beforeMs, nowMs - HISTORY_KEPT_MS);
+  const oldestMs = Math.max(beforeMs, nowMs - HISTORY_RETENTION_MS);
   state.records = state.records.filter(({ endedAtMs }) => endedAtMs === null || endedAtMs > oldestMs);
 }
 
 /** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */
 export function dueNotices(
   state: AlertState,
-  { name, least: minSeverity }: Pick<AlarmChannel, 'name' | 'least'>,
+  { name, least: minSeverity }: Pick<AlertChannel, 'name' | 'least'>,
   nowMs: number,
   { remindAfterMs }: Timing,
 ): AlertNotice[] {
   return state.records.flatMap((record): AlertNotice[] => {
-    const { alarm, endedAtMs } = record;
-    const last = Object.hasOwn(notifiedOf(record), name) ? notifiedOf(record)[name] : undefined;
+    const { alarm: alert, endedAtMs } = record;
+    const last = Object.hasOwn(channelNotifications(record), name)
+      ? channelNotifications(record)[name]
+      : undefined;
     if (endedAtMs !== null) return last === undefined ? [] : [{ event: 'ended', record }];
-    if (minSeverity === 'red' && alarm.severity !== 'red') return [];
-    if (!last || (last.severity === 'amber' && alarm.severity === 'red'))
+    if (minSeverity === 'red' && alert.severity !== 'red') return [];
+    if (!last || (last.severity === 'amber' && alert.severity === 'red'))
       return [{ event: 'raised', record }];
     const isReminderDue = remindAfterMs > 0 && nowMs - last.atMs >= remindAfterMs;
-    return isReminderDue && !state.goneSince.has(keyOf(alarm)) ? [{ event: 'reminder', record }] : [];
+    return isReminderDue && !state.absentSince.has(alertKey(alert)) ? [{ event: 'reminder', record }] : [];
   });
 }
 
-/** Call before sending, so that the channel still hears of an alert that is resolved while the channel is failing. */
+/** Call before sending, so that the channel is still notified of an alert that is resolved while the channel is failing. */
 export function markPending(notices: readonly AlertNotice[], channel: string): void {
   for (const { record } of notices)
-    if (!Object.hasOwn(notifiedOf(record), channel)) notifiedOf(record)[channel] = null;
+    if (!Object.hasOwn(channelNotifications(record), channel)) channelNotifications(record)[channel] = null;
 }
 
 export function markNotified(notices: readonly AlertNotice[], channel: string, atMs: number): void {
   for (const { event, record } of notices) {
-    if (event === 'ended') delete notifiedOf(record)[channel];
-    else notifiedOf(record)[channel] = { atMs, severity: record.alarm.severity };
+    if (event === 'ended') delete channelNotifications(record)[channel];
+    else channelNotifications(record)[channel] = { atMs, severity: record.alarm.severity };
   }
 }
 
@@ -167,7 +169,7 @@ export function forgetRemovedChannels(
   state: AlertState,
   channels: readonly { readonly name: string }[],
 ): void {
-  for (const notified of state.records.map(notifiedOf))
+  for (const notified of state.records.map(channelNotifications))
     for (const name of Object.keys(notified))
-      if (!channels.some((one) => one.name === name)) delete notified[name];
+      if (!channels.some((channel) => channel.name === name)) delete notified[name];
 }

@@ -17,7 +17,8 @@ const changeChannel = change({
   scope: 'gateway',
   discloses: 'nothing',
   exposes: exposure<{ name: string; kind?: string; target?: string; least?: string }>('change-system', {
-    when: async ({ name }, { alarms }) => (await alarms.channels()).some((channel) => channel.name === name),
+    when: async ({ name }, { alarms: alerts }) =>
+      (await alerts.channels()).some((channel) => channel.name === name),
     // The path of a webhook is a secret.
     shows: ({ name, kind, target, least }) => ({
       channel: name,

@@ -5,28 +5,28 @@
 
 import { X509Certificate } from 'node:crypto';
 import {
-  ALARM_CHANNELS_STREAM,
-  type AlarmChannel,
-  alarmChannelsDecider,
+  ALERT_CHANNELS_STREAM,
+  type AlertChannel,
+  alertChannelsDecider,
 } from '#domain/admin/operators/alert-channels.ts';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
-import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
+import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
 import { pageUrl } from './alert-messages.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
 import { openWebhook, type Webhook } from './alert-senders.ts';
 import type { AlertRecord } from './alert-state.ts';
 
-export type ChannelRow = Omit<AlarmChannel, 'sealed'> & ChannelHealth;
+export type ChannelRow = Omit<AlertChannel, 'sealed'> & ChannelHealth;
 
-export type PastAlarm = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
+export type PastAlert = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
 
-export interface ChannelRequest extends Pick<AlarmChannel, 'name' | 'kind' | 'least'> {
+export interface ChannelRequest extends Pick<AlertChannel, 'name' | 'kind' | 'least'> {
   /** For a webhook, the full URL. If absent, the current target is kept with its secret and CAs. */
   readonly target?: string | undefined;
   /** Signs webhook requests. It is never carried over to another URL. */
@@ -39,22 +39,22 @@ export interface AlertsDeps extends ServiceDeps {
   readonly alertMonitor: AlertMonitor;
 }
 
-type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;
+type Destination = Pick<AlertChannel, 'target' | 'sealed'>;
 
 const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed together with the URL.
 
-export type AlertsService = ReturnType<typeof alertsService>;
+export type AlertsService = ReturnType<typeof createAlertsService>;
 
-export function alertsService(deps: AlertsDeps) {
+export function createAlertsService(deps: AlertsDeps) {
   const { models, alertMonitor } = deps;
-  function requireChannel(name: string): AlarmChannel {
-    const channel = models.alarmChannels.all().find((item) => item.name === name);
+  function requireChannel(name: string): AlertChannel {
+    const channel = models.alertChannels.all().find((item) => item.name === name);
     if (channel) return channel;
     throw new AdminRefusal('unknown', 'alerts.noChannel');
   }
   return {
     channels: async (): Promise<readonly ChannelRow[]> =>
-      models.alarmChannels.all().map((channel) => {
+      models.alertChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
         // Delivery results are not in the event log.
         const health = deps.past ? { sentAtMs: null, failure: null } : alertMonitor.health(channel);
@@ -65,71 +65,71 @@ export function alertsService(deps: AlertsDeps) {
     /** Adds the channel, or updates the one with this name. */
     async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;
-      const destination = await destinationOf(deps, request).catch(throwRefusal);
+      const destination = await resolveDestination(deps, request).catch(throwRefusal);
       const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
       const command = { type: 'SetAlarmChannel', channel } as const;
-      await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
+      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, by);
     },
     async removeChannel(request: { name: string }, by: Actor) {
       const command = { type: 'RemoveAlarmChannel', name: requireChannel(request.name).name } as const;
-      await perform(deps, alarmChannelsDecider, ALARM_CHANNELS_STREAM, command, by);
+      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, by);
     },
     /** Sends from this gateway. `problem` is null on success. */
     test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
       problem: await alertMonitor.test(requireChannel(name)),
     }),
     /** Newest first. */
-    history: async (): Promise<readonly PastAlarm[]> =>
+    history: async (): Promise<readonly PastAlert[]> =>
       alertMonitor
         .history()
-        .map(({ alarm, sinceMs, endedAtMs }) => ({ ...alarm, sinceMs, endedAtMs }))
+        .map(({ alarm: alert, sinceMs, endedAtMs }) => ({ ...alert, sinceMs, endedAtMs }))
         .reverse(),
   };
 }
 
-async function destinationOf(
+async function resolveDestination(
   deps: ServiceDeps,
   { name, kind, target, secret, trusted }: ChannelRequest,
 ): Promise<Destination> {
-  const known = deps.models.alarmChannels.all().find((item) => item.name === name && item.kind === kind);
+  const existing = deps.models.alertChannels.all().find((item) => item.name === name && item.kind === kind);
   if (secret !== undefined && kind !== 'webhook')
     throw new AdminRefusal('malformed', 'alerts.secretOnlyForWebhook');
   if (trusted && kind !== 'webhook') throw new AdminRefusal('malformed', 'alerts.caOnlyForWebhook');
   const changes = {
     ...(secret !== undefined && { secret }),
-    ...(trusted !== undefined && { trust: trustIn(trusted) }),
+    ...(trusted !== undefined && { trust: readTrustedPem(trusted) }),
   };
   if (target === undefined) {
-    if (known === undefined) throw new AdminRefusal('malformed', 'alerts.addressMissing');
-    if (Object.keys(changes).length === 0 || known.sealed === null) return known;
-    return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...changes }, known);
+    if (existing === undefined) throw new AdminRefusal('malformed', 'alerts.addressMissing');
+    if (Object.keys(changes).length === 0 || existing.sealed === null) return existing;
+    return sealWebhook(deps, { ...(await openWebhook(deps, existing.sealed)), ...changes }, existing);
   }
-  if (kind === 'webhook') return sealedWebhook(deps, { url: target, secret: null, ...changes }, known);
+  if (kind === 'webhook') return sealWebhook(deps, { url: target, secret: null, ...changes }, existing);
   if (kind === 'syslog') {
     // Unix sockets can be configured only by someone who can edit the host's files.
-    if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
+    if ((parseSyslogAddress(target)?.transport ?? 'unix') !== 'unix') return { target, sealed: null };
     throw new AdminRefusal('malformed', 'alerts.invalidSyslogServer');
   }
   const parsed = parseMailbox(target);
   if (!parsed.ok) throw new AdminRefusal('malformed', 'input.notAddress');
-  if (deps.models.people.domainOf(parsed.address.text) !== null)
+  if (deps.models.users.findDomain(parsed.address.text) !== null)
     return { target: parsed.address.text, sealed: null };
   throw new AdminRefusal('not-allowed', 'alerts.externalAddress');
 }
 
-function trustIn(file: { readonly base64: string } | null): string | undefined {
+function readTrustedPem(file: { readonly base64: string } | null): string | undefined {
   if (file === null) return undefined;
-  const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
+  const certificates = readCertificateFile(Buffer.from(file.base64, 'base64'));
   if (certificates.length === 0) throw new AdminRefusal('malformed', 'input.noCertificate');
   const pem = certificates.map(({ der }) => new X509Certificate(der).toString()).join('');
   if (pem.length <= TRUST_CHARS_MAX) return pem;
   throw new AdminRefusal('malformed', 'alerts.tooManyCertificates');
 }
 
-async function sealedWebhook(
+async function sealWebhook(
   deps: ServiceDeps,
   webhook: Webhook,
-  known: AlarmChannel | undefined,
+  existing: AlertChannel | undefined,
 ): Promise<Destination> {
   const url = URL.parse(webhook.url);
   if (
@@ -141,15 +141,15 @@ async function sealedWebhook(
     throw new AdminRefusal('malformed', 'alerts.invalidWebhookUrl');
   const text = JSON.stringify(webhook);
   // Sealing the same value again would look like a change.
-  const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;
-  if (known && JSON.stringify(before) === text) return known;
+  const before = existing?.sealed ? await openWebhook(deps, existing.sealed).catch(() => null) : null;
+  if (existing && JSON.stringify(before) === text) return existing;
   return { target: url.origin, sealed: await sealPassword(deps.keys, text) };
 }
 
 /** Alerts about monitoring itself: a channel or the syslog server cannot be reached. */
 export function channelAlerts({ models, layout, alertMonitor }: AlertsDeps): AlertSource {
   return () => {
-    const alerts = models.alarmChannels.all().flatMap((channel): Alert[] => {
+    const alerts = models.alertChannels.all().flatMap((channel): Alert[] => {
       const { name } = channel;
       const problem = alertMonitor.health(channel).failure?.problem;
       return problem === undefined ? [] : [createAlert('amber', 'alarm-channel-failing', { name, problem })];

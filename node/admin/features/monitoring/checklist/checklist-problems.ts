@@ -1,10 +1,10 @@
 /** Determines what is left to do for each item of the go-live checklist. Pure. */
-import { policyInForce } from '#domain/admin/operators/sign-in-settings.ts';
+import { effectiveSignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
-import { checksAt } from '#domain/mail/dkim/mail-checks.ts';
+import { isListenerChecked } from '#domain/mail/dkim/mail-checks.ts';
 import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
-import { backupStatus } from '#node/admin/features/system/backup/backup-status.ts';
+import { getBackupStatus } from '#node/admin/features/system/backup/backup-status.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { gatewayApprovers, hasOwnCredentials } from '#node/admin/server/api/operator-rights.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -18,7 +18,7 @@ export interface ChecklistProblem {
   readonly findings?: readonly ConfigurationFinding[];
 }
 
-/** What only a gateway itself knows. */
+/** Facts that each gateway reports about itself. */
 export interface GatewayFacts {
   readonly withoutHttps: readonly string[];
   readonly failingChannels: readonly string[];
@@ -41,8 +41,8 @@ export function serversWithoutHttps(rows: readonly ServerRow[], settings: Settin
       ({ name, state }) => name === settings.node && state === 'installed',
     );
     // Operators can install the built-in CA in their browsers, but external users will not.
-    const own = source === 'own-ca' && server !== 'web' ? null : certificate;
-    const presented = isInstalled ? shared?.certificate : own;
+    const localCertificate = source === 'own-ca' && server !== 'web' ? null : certificate;
+    const presented = isInstalled ? shared?.certificate : localCertificate;
     return presented && presented.notAfterMs > nowMs ? [] : [server];
   });
 }
@@ -52,32 +52,34 @@ export const uncheckedListeners = ({
   settings,
 }: Pick<ServiceDeps, 'models' | 'settings'>): string[] =>
   settings.receive.listeners
-    .filter(({ zone, name }) => zone === 'outside' && !checksAt(models.dkim.checks, name))
+    .filter(({ zone, name }) => zone === 'outside' && !isListenerChecked(models.dkim.checks, name))
     .map(({ name }) => name);
 
-const problemIf = (isTrue: boolean, code: string): ChecklistProblem | null =>
-  isTrue ? { code, names: [] } : null;
+const problemIf = (condition: boolean, code: string): ChecklistProblem | null =>
+  condition ? { code, names: [] } : null;
 
 const problemWith = (names: readonly string[], code: string): ChecklistProblem | null =>
   names.length > 0 ? { code, names: [...new Set(names)].sort() } : null;
 
 /** These are listed under `configuration`, but links are not public either while they last. */
-const DEAD_LINKS = ['webmail-no-server', 'webmail-no-url', 'link-loopback', 'link-not-served'];
+const DEAD_LINK_CODES = ['webmail-no-server', 'webmail-no-url', 'link-loopback', 'link-not-served'];
 
 /** Null for an item that is done. */
-export function checklistProblems(all: ChecklistFacts): Record<ChecklistItem, ChecklistProblem | null> {
-  const { models, settings, nowMs, gateways, drill } = all;
+export function checklistProblems(
+  checklistFacts: ChecklistFacts,
+): Record<ChecklistItem, ChecklistProblem | null> {
+  const { models, settings, nowMs, gateways, drill } = checklistFacts;
   const names = gateways.map(({ name }) => name);
   const unreachable = gateways.filter(({ facts }) => facts === null).map(({ name }) => name);
-  const reported = (fact: keyof GatewayFacts, code: string): ChecklistProblem | null =>
+  const reportedProblem = (fact: keyof GatewayFacts, code: string): ChecklistProblem | null =>
     problemWith(
       gateways.flatMap(({ facts }) => facts?.[fact] ?? []),
       code,
     ) ?? problemWith(unreachable, 'unreachable');
-  const domains = [...models.people.domains()].map(({ domain }) => domain);
-  const unsigned = domains.filter((domain) => !models.dkim.signingOf(domain));
-  const backupsWhere = (matches: (status: ReturnType<typeof backupStatus>) => boolean): string[] =>
-    names.filter((node) => matches(backupStatus({ models, settings: { ...settings, node } }, nowMs)));
+  const domains = [...models.users.domains()].map(({ domain }) => domain);
+  const unsigned = domains.filter((domain) => !models.dkim.getSigningKeys(domain));
+  const backupsWhere = (matches: (status: ReturnType<typeof getBackupStatus>) => boolean): string[] =>
+    names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
   const failed = backupsWhere((status) => status.failed !== null);
   // A backup to an earlier target says nothing about the current one.
   const redirectedAt = models.backups.planned?.redirectedAt ?? 0;
@@ -88,29 +90,30 @@ export function checklistProblems(all: ChecklistFacts): Record<ChecklistItem, Ch
   const administrators = gatewayApprovers(models).filter(
     (operator) => operator.roles.includes('administrator') && hasOwnCredentials(models, operator),
   );
-  const hasDeadLinks = all.findings.some(({ code }) => DEAD_LINKS.includes(code));
+  const hasDeadLinks = checklistFacts.findings.some(({ code }) => DEAD_LINK_CODES.includes(code));
   return {
-    configuration: configurationProblem(all, 'configuration'),
-    'public-links': configurationProblem(all, 'public-links') ?? problemIf(hasDeadLinks, 'noWorkingLinks'),
-    signatures: configurationProblem(all, 'signatures'),
-    'trust-store': problemIf(!trustsExternalCas(all), 'noRoots'),
+    configuration: configurationProblem(checklistFacts, 'configuration'),
+    'public-links':
+      configurationProblem(checklistFacts, 'public-links') ?? problemIf(hasDeadLinks, 'noWorkingLinks'),
+    signatures: configurationProblem(checklistFacts, 'signatures'),
+    'trust-store': problemIf(!trustsExternalCas(checklistFacts), 'noRoots'),
     dkim: problemIf(domains.length === 0, 'noDomains') ?? problemWith(unsigned, 'unsigned'),
-    'inbound-checks': reported('uncheckedListeners', 'unchecked'),
+    'inbound-checks': reportedProblem('uncheckedListeners', 'unchecked'),
     backup:
       problemIf(!models.backups.planned?.plan.everyHours, 'noBackupSchedule') ??
       problemWith(failed, 'backupFailed') ??
       problemWith(notBackedUp, 'noRecentBackup'),
     alerts:
-      problemIf(models.alarmChannels.all().length === 0, 'noChannels') ??
-      reported('failingChannels', 'channelFailing'),
+      problemIf(models.alertChannels.all().length === 0, 'noChannels') ??
+      reportedProblem('failingChannels', 'channelFailing'),
     '2fa': problemIf(
-      !policyInForce(models.signIn.settings.policy, settings.tryOut).secondFactor,
+      !effectiveSignInPolicy(models.signIn.settings.policy, settings.tryOut).secondFactor,
       'factorOptional',
     ),
     'content-protection':
       problemIf(!models.approvals.protectsContent, 'contentUnprotected') ??
       problemIf(administrators.length < 2, 'oneAdministrator'),
-    https: reported('withoutHttps', 'noHttps'),
+    https: reportedProblem('withoutHttps', 'noHttps'),
     roles: problemIf(!models.roleSplit.isConfirmed, 'rolesNotReviewed'),
     isolation: problemWith(
       models.organisations
@@ -127,16 +130,18 @@ export function checklistProblems(all: ChecklistFacts): Record<ChecklistItem, Ch
 }
 
 /** Links, signatures and sample data are not checked in demo mode, so no item is done yet. */
-function configurationProblem(all: ChecklistFacts, item: ChecklistItem): ChecklistProblem | null {
-  const findings = all.findings.filter((finding) => finding.item === item);
+function configurationProblem(checklistFacts: ChecklistFacts, item: ChecklistItem): ChecklistProblem | null {
+  const findings = checklistFacts.findings.filter((finding) => finding.item === item);
   if (findings.length > 0) return { code: 'findings', names: [], findings };
-  return problemIf(all.settings.tryOut, 'demoMode');
+  return problemIf(checklistFacts.settings.tryOut, 'demoMode');
 }
 
 /** Our own CAs are trust anchors too, but they do not issue external users' certificates. */
 function trustsExternalCas({ models: { publicRoots, authorities }, nowMs }: ChecklistFacts): boolean {
   const { settings, roots } = publicRoots.store;
   if (settings.enabled && roots.length > 0) return true;
-  const own = new Set([...authorities.authorities()].map(({ facts }) => facts.der));
-  return [...authorities.anchors()].some(({ facts }) => facts.notAfter > nowMs && !own.has(facts.der));
+  const ownCaCertificates = new Set([...authorities.authorities()].map(({ facts }) => facts.der));
+  return [...authorities.anchors()].some(
+    ({ facts }) => facts.notAfter > nowMs && !ownCaCertificates.has(facts.der),
+  );
 }

@@ -15,7 +15,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import {
   type ChecklistProblem,
   checklistProblems,
@@ -33,8 +33,8 @@ export interface ChecklistRow {
 }
 
 export interface ChecklistDeps extends ServiceDeps {
-  readonly gateways: Pick<OtherGateways, 'ask'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly gateways: Pick<OtherGateways, 'queryAll'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
   readonly alertMonitor: Pick<AlertMonitor, 'health'>;
   servers(): Promise<ServerList>;
   latestDrill(): Promise<DrillReport | null>;
@@ -47,17 +47,17 @@ const CHECKLIST_FACTS = definePeerRequest(
   z.object({ withoutHttps: names, failingChannels: names, uncheckedListeners: names }),
 );
 
-export function goLiveChecklist(deps: ChecklistDeps) {
+export function createGoLiveChecklist(deps: ChecklistDeps) {
   const { models, settings, gateways, others, alertMonitor, nowMs } = deps;
 
-  const ownFacts = async (): Promise<GatewayFacts> => ({
+  const collectLocalFacts = async (): Promise<GatewayFacts> => ({
     withoutHttps: serversWithoutHttps((await deps.servers()).rows, settings, nowMs()),
-    failingChannels: models.alarmChannels
+    failingChannels: models.alertChannels
       .all()
       .filter(
         (channel) =>
           alertMonitor.health(channel).failure !== null ||
-          (channel.kind === 'mail' && models.people.domainOf(channel.target) === null),
+          (channel.kind === 'mail' && models.users.findDomain(channel.target) === null),
       )
       .map(({ name }) => name),
     uncheckedListeners: uncheckedListeners(deps),
@@ -77,21 +77,21 @@ export function goLiveChecklist(deps: ChecklistDeps) {
 
   const service = {
     async list(): Promise<readonly ChecklistRow[]> {
-      const [own, responses, drill] = await Promise.all([
-        ownFacts(),
-        gateways.ask((node) => sendRequest(others, node, CHECKLIST_FACTS, {}, PEER_ACTION_TIMEOUT_MS)),
+      const [localFacts, responses, drill] = await Promise.all([
+        collectLocalFacts(),
+        gateways.queryAll((node) => sendRequest(others, node, CHECKLIST_FACTS, {}, PEER_ACTION_TIMEOUT_MS)),
         deps.latestDrill(),
       ]);
-      const all = [
-        { name: settings.node, facts: own },
-        ...responses.map(({ name, answer }) => ({ name, facts: answer })),
+      const allGateways = [
+        { name: settings.node, facts: localFacts },
+        ...responses.map(({ name, response }) => ({ name, facts: response })),
       ];
       const findings = publishedFindings(deps);
       const problems = checklistProblems({
         models,
         settings,
         nowMs: nowMs(),
-        gateways: all,
+        gateways: allGateways,
         drill,
         findings,
       });
@@ -104,5 +104,5 @@ export function goLiveChecklist(deps: ChecklistDeps) {
     dismiss: setDismissed(true),
     restore: setDismissed(false),
   };
-  return { service, peerHandlers: [peerHandler(CHECKLIST_FACTS, ownFacts)] };
+  return { service, peerHandlers: [peerHandler(CHECKLIST_FACTS, collectLocalFacts)] };
 }

@@ -13,14 +13,14 @@ import {
 } from '#domain/admin/configuration-check/configuration-check.ts';
 import { hostKey } from '#domain/admin/system/shared-certificates.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
-import { issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
+import { findIssuerForAddress } from '#domain/pki/certificates/external-issuers.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
-import { templateOfDomain } from '#node/partners/page-kit/branding.ts';
-import { PUBLIC_PROTOCOLS, publicSigners } from '#node/pki/keyring/public-signers.ts';
+import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
+import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
@@ -62,26 +62,26 @@ const REMEDIES: Readonly<Record<NonNullable<Finding['source']>, { page: string; 
 const BUILT_IN_LISTENER = { page: '/system/settings', command: 'webmail enable --address 0.0.0.0' };
 
 /** Amber, because mail keeps flowing: a red alert would also block failover drills. */
-function describe({ code, facts, source }: Finding): ConfigurationFinding {
+function toConfigurationFinding({ code, facts, source }: Finding): ConfigurationFinding {
   const isBuiltInListener = source === 'listener' && facts.site === 'webmail';
   const remedy = isBuiltInListener ? BUILT_IN_LISTENER : source && REMEDIES[source];
   const alert = createAlert('amber', code, { ...facts, ...(remedy && { command: remedy.command }) });
   // Each gateway has its own listeners and certificates.
-  const of = source === 'listener' || source === 'certificate' ? 'gateway' : alert.of;
-  return { ...alert, page: remedy?.page ?? alert.page, of, item: FINDING_ITEMS[code] };
+  const scope = source === 'listener' || source === 'certificate' ? 'gateway' : alert.of;
+  return { ...alert, page: remedy?.page ?? alert.page, of: scope, item: FINDING_ITEMS[code] };
 }
 
 /** The findings for one rule set, without those whose checklist item mutes them. */
 export function plannedFindings(deps: Deps, planned: PlannedConfiguration): ConfigurationFinding[] {
-  return findingsFor(deps, planned).filter((finding) => !isAccepted(deps.models, finding));
+  return checkRuleSet(deps, planned).filter((finding) => !isDismissed(deps.models, finding));
 }
 
 /** The findings for every rule set that applies to an organisation. */
 export function publishedFindings(deps: Deps): ConfigurationFinding[] {
   const { organisations, policy } = deps.models;
-  const owners = new Set(organisations.names().map((name) => policy.inForce(name)?.owner ?? null));
-  const all = [...owners].flatMap((organisation) => findingsFor(deps, { organisation }));
-  return [...new Map(all.map((finding) => [`${finding.code} ${finding.facts.name}`, finding])).values()];
+  const owners = new Set(organisations.names().map((name) => policy.getEffective(name)?.owner ?? null));
+  const findings = [...owners].flatMap((organisation) => checkRuleSet(deps, { organisation }));
+  return [...new Map(findings.map((finding) => [`${finding.code} ${finding.facts.name}`, finding])).values()];
 }
 
 /** An untrusted signature does not keep anyone from reading a message, so it raises no alert. */
@@ -89,30 +89,30 @@ export const configurationAlerts =
   (deps: Deps): AlertSource =>
   () =>
     publishedFindings(deps)
-      .filter((finding) => finding.item !== 'signatures' && !isAccepted(deps.models, finding))
+      .filter((finding) => finding.item !== 'signatures' && !isDismissed(deps.models, finding))
       .map(({ item: _, ...alert }) => alert);
 
-/** An intranet-only site and a private CA can be deliberate. What works for nobody cannot be dismissed. */
-const isAccepted = ({ goLive }: ReadModels, { item }: ConfigurationFinding): boolean =>
+/** An intranet-only site and a private CA can be deliberate. A broken configuration cannot be dismissed. */
+const isDismissed = ({ goLive }: ReadModels, { item }: ConfigurationFinding): boolean =>
   item !== 'configuration' && goLive.dismissed.includes(item);
 
-function findingsFor(deps: Deps, planned: PlannedConfiguration): ConfigurationFinding[] {
+function checkRuleSet(deps: Deps, planned: PlannedConfiguration): ConfigurationFinding[] {
   const { policy } = deps.models;
-  const published = policy.of(planned.organisation ?? null).published ?? policy.published;
+  const published = policy.get(planned.organisation ?? null).published ?? policy.published;
   const ruleSet = planned.ruleSet ?? published?.book;
-  return ruleSet ? checkConfiguration(ruleSet, gatherFacts(deps, planned)).map(describe) : [];
+  return ruleSet ? checkConfiguration(ruleSet, gatherFacts(deps, planned)).map(toConfigurationFinding) : [];
 }
 
 function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFacts {
   const { models } = deps;
   const { organisation = null, settings = deps.settings, webmailUrl = models.webmail.policy.url } = planned;
-  const domains = planned.domains ?? domainsUnder(models, organisation);
+  const domains = planned.domains ?? domainsUsingRuleSet(models, organisation);
   const { mailboxes, uploadLinks } = models.contact.settings;
   return {
     isDemo: settings.tryOut,
     organisation,
     domains: domains.map((domain) => senderDomain(deps, domain)),
-    webmailServers: webmailServers(models, planned.settings),
+    webmailServers: countWebmailServers(models, planned.settings),
     webmailUrl,
     hasSmsProvider: planned.hasSmsProvider ?? Boolean(models.sms.configuration.settings.provider),
     pdf: planned.pdf ?? models.pdf.policy,
@@ -122,7 +122,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
       ...(planned.removesDemoData ? [] : samplePartners(models)),
     ],
     unroutedDomains: unroutedDomains(models, settings, domains),
-    serverProblem: (site, host) => serverProblem({ models, settings }, site, host),
+    serverProblem: (site, host) => findServerProblem({ models, settings }, site, host),
   };
 }
 
@@ -131,22 +131,22 @@ function unroutedDomains(models: ReadModels, { send }: Settings, domains: readon
   const findRow = rowFinder(send.routes);
   const defaultHost = send.routes.find(({ domain, name }) => domain === '*' && name === undefined)?.host;
   const rows = domains
-    .filter((domain) => models.cloudServers.mailboxesOf(`postmaster@${domain}`) === null)
+    .filter((domain) => models.cloudServers.findMailboxServer(`postmaster@${domain}`) === null)
     .map((domain) => ({ domain, row: findRow(`postmaster@${domain}`) }));
   const hasMailServer = rows.some(({ row }) => row !== null && row.host !== defaultHost);
   return hasMailServer ? rows.flatMap(({ domain, row }) => (row && row.domain !== '*' ? [] : domain)) : [];
 }
 
-function domainsUnder({ people, policy }: ReadModels, owner: string | null): string[] {
-  return [...people.domains()]
+function domainsUsingRuleSet({ users, policy }: ReadModels, owner: string | null): string[] {
+  return [...users.domains()]
     .filter(({ organisation }) =>
-      owner === null ? policy.of(organisation).published === null : organisation === owner,
+      owner === null ? policy.get(organisation).published === null : organisation === owner,
     )
     .map(({ domain }) => domain);
 }
 
 /** The gateway registers or removes its built-in server shortly after the settings change. */
-function webmailServers({ webmail }: ReadModels, planned: Settings | undefined): number {
+function countWebmailServers({ webmail }: ReadModels, planned: Settings | undefined): number {
   if (!planned) return webmail.servers().length;
   const others = webmail
     .servers()
@@ -157,28 +157,28 @@ function webmailServers({ webmail }: ReadModels, planned: Settings | undefined):
 }
 
 function senderDomain({ models, nowMs }: Deps, domain: string): SenderDomain {
-  const { webmailUrl, portalUrl } = templateOfDomain(models, domain);
+  const { webmailUrl, portalUrl } = getDomainTemplate(models, domain);
   const address = `postmaster@${domain}`;
-  const issuer = issuerOfAddress(models.externalIssuing.issuers, address);
+  const issuer = findIssuerForAddress(models.externalIssuing.issuers, address);
   const hasPublicCa = {
     author: issuer !== null && PUBLIC_PROTOCOLS.includes(issuer.protocol),
-    domain: publicSigners(models, address, nowMs()).includes('domain'),
+    domain: listPublicSigners(models, address, nowMs()).includes('domain'),
   };
   return { domain, webmailUrl, portalUrl, hasPublicCa };
 }
 
 /** A sample key that an operator has assigned to another address is in use, and a distrusted one has no effect. */
-function samplePartners({ certificates, partnerKeys, reach }: ReadModels): string[] {
+function samplePartners({ certificates, partnerKeys, keyAssignments }: ReadModels): string[] {
   const isSample = (importedBy: string, key: string): boolean =>
-    importedBy === 'system' && reach.targetsOf(key).length === 0;
+    importedBy === 'system' && keyAssignments.listTargets(key).length === 0;
   const hasCertificate = certificates
-    .withAddress(DEMO_PARTNER)
+    .listAllByAddress(DEMO_PARTNER)
     .some(
       ({ importedBy, trust, facts }) =>
         trust !== 'distrusted' && isSample(importedBy, `smime/${facts.sha256}`),
     );
   const hasKey = partnerKeys
-    .ofAddress(DEMO_PARTNER_PGP)
+    .listByAddress(DEMO_PARTNER_PGP)
     .some(
       ({ importedBy, status, fingerprint }) =>
         status !== 'distrusted' && isSample(importedBy, `openpgp/${fingerprint}`),
@@ -190,7 +190,7 @@ function samplePartners({ certificates, partnerKeys, reach }: ReadModels): strin
  * Checks whether the gateway's own portal or webmail server can answer a recipient's browser. Null if it can, or if
  * the site may be served by another machine or through a proxy.
  */
-function serverProblem(deps: ServerDeps, site: Site, host: string): ServerProblem | null {
+function findServerProblem(deps: ServerDeps, site: Site, host: string): ServerProblem | null {
   const { models, settings } = deps;
   const listener = settings[site];
   // In a cluster, another gateway may run the portal.
@@ -200,14 +200,14 @@ function serverProblem(deps: ServerDeps, site: Site, host: string): ServerProble
   const { address, behindTls, trustedProxies, proxyProtocol = [], tlsCertificate } = listener;
   if (behindTls || trustedProxies.length > 0) return null;
   if (isLoopback(address) && proxyProtocol.length === 0) return 'loopback';
-  const sharedChain = (server: string) => models.sharedCertificates.of(server).certificate?.chain;
+  const sharedChain = (server: string) => models.sharedCertificates.get(server).certificate?.chain;
   const shared = sharedChain(site);
   if (tlsCertificate === undefined && shared === undefined) return 'noCertificate';
   let presented: string | undefined;
   try {
     presented = [sharedChain(hostKey(site, host)), tlsCertificate && readPemFile(tlsCertificate), shared]
       .filter((pem) => pem !== undefined)
-      .find((pem) => covers(new X509Certificate(pem), host));
+      .find((pem) => coversHost(new X509Certificate(pem), host));
   } catch {
     return null; // An invalid file raises the alert `setting-ignored`.
   }
@@ -220,7 +220,7 @@ function hasSeparateWebmailServer({ models, settings }: ServerDeps): boolean {
   return models.webmail.servers().some(({ isBuiltIn, host }) => !isBuiltIn && host !== ownHost);
 }
 
-function covers(certificate: X509Certificate, host: string): boolean {
+function coversHost(certificate: X509Certificate, host: string): boolean {
   const address = host.replace(/^\[|\]$/g, '');
   const match = isIP(address)
     ? certificate.checkIP(address)

@@ -57,15 +57,15 @@ const COUNTERS: readonly Counter[] = [
 ];
 
 /** A word of a key may be percent-encoded. */
-const labelValue = (word = ''): string =>
+const escapeLabelValue = (word = ''): string =>
   decodeURIComponent(word).replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
-export function flowMetrics({ totals, transit }: FlowTotals): string {
+export function formatFlowMetrics({ totals, transit }: FlowTotals): string {
   const counters = COUNTERS.flatMap(({ name, help, keyPrefix, labels, initialKeys }) => {
     const countedKeys = Object.keys(totals).filter((key) => key.split(' ')[0] === keyPrefix);
     const keys = new Set([...initialKeys, ...countedKeys]);
     const samples = [...keys].map((key) => {
-      const pairs = labels.map((label, index) => `${label}="${labelValue(key.split(' ')[index + 1])}"`);
+      const pairs = labels.map((label, index) => `${label}="${escapeLabelValue(key.split(' ')[index + 1])}"`);
       return `${name}${pairs.length > 0 ? `{${pairs}}` : ''} ${totals[key] ?? 0}`;
     });
     return [`# HELP ${name} ${help}`, `# TYPE ${name} counter`, ...samples];

@@ -12,17 +12,17 @@ import {
   isEncryptedBySender,
   isSecondPass,
 } from '#node/admin/features/mail/messages/explain-outcome.ts';
-import type { IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
-import { arrivedAs } from '#node/admin/features/mail/messages/message-summary.ts';
+import type { IsInternalAddress } from '#node/admin/features/mail/messages/flow-counts.ts';
+import { arrivalEncryption } from '#node/admin/features/mail/messages/message-summary.ts';
 import type {
-  Decided,
+  DecisionRecord,
   MailboxRecord,
-  Sent,
+  SendRecord,
   TraceRecord,
 } from '#node/admin/features/mail/messages/trace-records.ts';
-import { protectionKindOf } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { classifyProtection } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { isEncrypted, type ReportDirection, type ReportMethod } from './report-methods.ts';
-import { monthOf } from './report-month.ts';
+import { toMonth } from './report-month.ts';
 
 export interface ReportEntry {
   readonly atMs: number;
@@ -41,7 +41,7 @@ type OutgoingCopy = Omit<ReportEntry, 'month' | 'direction'> & { readonly addres
 /** Null for a copy that was bounced, deleted or passed on to another method. */
 type Departure = (Pick<ReportEntry, 'atMs' | 'month'> & { readonly hasTls: boolean }) | null;
 
-/** Unencrypted mail has the method `tlsUnknown`, which `entriesOf` resolves. */
+/** Unencrypted mail has the method `tlsUnknown`, which `toReportEntries` resolves. */
 export interface CountedMessage {
   /** Keyed by a digest of the recipient. */
   readonly incoming: Readonly<Record<string, ReportEntry>>;
@@ -52,69 +52,76 @@ export interface CountedMessage {
   readonly zone?: string;
 }
 
-export const UNCOUNTED: CountedMessage = { incoming: {}, outgoing: {}, departures: {} };
+export const EMPTY_COUNTED_MESSAGE: CountedMessage = { incoming: {}, outgoing: {}, departures: {} };
 
-const keyOf = (...names: string[]): string =>
+const digestKey = (...names: string[]): string =>
   hash('sha256', names.join(' ').toLowerCase(), 'base64url').slice(0, 11);
 
 /** Later records win. The result has no prototype, which keeps V8 from creating a hidden class for every new digest. */
-const merged = <T>(...records: Readonly<Record<string, T>>[]): Record<string, T> =>
+const mergeRecords = <T>(...records: Readonly<Record<string, T>>[]): Record<string, T> =>
   Object.assign(Object.create(null), ...records);
 
 const domainOf = (address: string | null): string =>
   address?.includes('@') ? address.slice(address.lastIndexOf('@') + 1).toLowerCase() : '';
 
-export function withRecord(
+export function applyTraceRecord(
   message: CountedMessage,
   trace: TraceRecord,
-  isOurs: IsOurs,
+  isInternal: IsInternalAddress,
   timeZone: string,
 ): CountedMessage {
   if (trace.of === 'receive')
     return { ...message, zone: trace.record.zone, receivedWithTls: trace.record.tls !== null };
-  if (trace.of === 'send') return withDepartures(message, trace.record, timeZone);
-  if (trace.of === 'mailbox') return withReading(message, trace.record, timeZone);
+  if (trace.of === 'send') return applySendRecord(message, trace.record, timeZone);
+  if (trace.of === 'mailbox') return applyMailboxRecord(message, trace.record, timeZone);
   if (trace.of !== 'protect') return message;
-  const recipients = trace.record.recipients.filter((one) => !isDecryptRequest(one) && !isSecondPass(one));
+  const recipients = trace.record.recipients.filter(
+    (result) => !isDecryptRequest(result) && !isSecondPass(result),
+  );
   const decided = { ...trace.record, recipients };
   const isFromOutside = (trace.record.zone ?? message.zone) === 'outside';
   return {
     ...message,
     incoming: isFromOutside
-      ? merged(incomingOf(decided, isOurs, timeZone), message.incoming)
+      ? mergeRecords(collectIncoming(decided, isInternal, timeZone), message.incoming)
       : message.incoming,
-    outgoing: merged(outgoingOf(decided, isOurs, isFromOutside), message.outgoing),
+    outgoing: mergeRecords(collectOutgoing(decided, isInternal, isFromOutside), message.outgoing),
   };
 }
 
-function withDepartures(message: CountedMessage, record: Sent, timeZone: string): CountedMessage {
+function applySendRecord(message: CountedMessage, record: SendRecord, timeZone: string): CountedMessage {
   const { event, atMs, queueId, recipients, tls } = record;
   if (event !== 'delivered' && event !== 'bounced' && event !== 'removed' && event !== 'fallback')
     return message;
   const departure =
-    event === 'delivered' ? { atMs, month: monthOf(atMs, timeZone), hasTls: tls !== null } : null;
-  const departures = merged(message.departures);
-  for (const address of recipients) departures[keyOf(queueId, address)] ??= departure;
+    event === 'delivered' ? { atMs, month: toMonth(atMs, timeZone), hasTls: tls !== null } : null;
+  const departures = mergeRecords(message.departures);
+  for (const address of recipients) departures[digestKey(queueId, address)] ??= departure;
   return { ...message, departures };
 }
 
-function withReading(message: CountedMessage, record: MailboxRecord, timeZone: string): CountedMessage {
+function applyMailboxRecord(
+  message: CountedMessage,
+  record: MailboxRecord,
+  timeZone: string,
+): CountedMessage {
   const { act, atMs, recipient } = record;
   if (act !== 'read') return message;
-  const departures = merged(message.departures);
+  const departures = mergeRecords(message.departures);
   for (const [key, { address, method }] of Object.entries(message.outgoing))
-    if (method === 'webmail' && address === keyOf(recipient))
-      departures[key] ??= { atMs, month: monthOf(atMs, timeZone), hasTls: true };
+    if (method === 'webmail' && address === digestKey(recipient))
+      departures[key] ??= { atMs, month: toMonth(atMs, timeZone), hasTls: true };
   return { ...message, departures };
 }
 
 /** Whether a copy that was queued after `sinceMs` may still leave. */
-export const awaitsDelivery = ({ outgoing, departures }: CountedMessage, sinceMs: number): boolean =>
+export const isAwaitingDelivery = ({ outgoing, departures }: CountedMessage, sinceMs: number): boolean =>
   Object.entries(outgoing).some(([key, { atMs }]) => atMs > sinceMs && departures[key] === undefined);
 
-const exposureOf = ({ method }: ReportEntry): number => (isEncrypted(method) ? 0 : method === 'tls' ? 1 : 2);
+const exposureRank = ({ method }: ReportEntry): number =>
+  isEncrypted(method) ? 0 : method === 'tls' ? 1 : 2;
 
-export function entriesOf({
+export function toReportEntries({
   incoming,
   outgoing,
   departures,
@@ -127,8 +134,8 @@ export function entriesOf({
     const { atMs, month, hasTls } = departure;
     const entry = withTls({ ...copy, atMs, month, direction: 'outgoing' }, hasTls);
     // An encrypted copy must not hide an unencrypted one for the same address.
-    const other = byAddress.get(address);
-    if (!other || exposureOf(entry) > exposureOf(other)) byAddress.set(address, entry);
+    const existing = byAddress.get(address);
+    if (!existing || exposureRank(entry) > exposureRank(existing)) byAddress.set(address, entry);
   }
   return [...byAddress.values(), ...Object.values(incoming).map((entry) => withTls(entry, receivedWithTls))];
 }
@@ -138,28 +145,32 @@ const withTls = (entry: ReportEntry, hasTls: boolean | undefined): ReportEntry =
     ? entry
     : { ...entry, method: hasTls ? 'tls' : 'noTls' };
 
-const methodOf = (kind: string): ReportMethod =>
+const toReportMethod = (kind: string): ReportMethod =>
   kind === 'smime' || kind === 'openpgp' || kind === 'pdf' || kind === 'webmail' ? kind : 'tlsUnknown';
 
 /** Counts the addresses that copies go to, since a rule may redirect a message or add a recipient, even for incoming mail. */
-function outgoingOf({ atMs, sender, recipients, isDemo }: Decided, isOurs: IsOurs, isFromOutside: boolean) {
-  const copies = merged<OutgoingCopy>();
-  for (const one of recipients) {
-    if (isFromOutside && !isOurs(one.recipient)) continue;
-    const internal = domainOf(isFromOutside ? one.recipient : sender);
-    for (const { queueId, deliverTo, protection } of one.copies) {
-      const kind = protectionKindOf(protection);
+function collectOutgoing(
+  { atMs, sender, recipients, isDemo }: DecisionRecord,
+  isInternal: IsInternalAddress,
+  isFromOutside: boolean,
+) {
+  const copies = mergeRecords<OutgoingCopy>();
+  for (const result of recipients) {
+    if (isFromOutside && !isInternal(result.recipient)) continue;
+    const internal = domainOf(isFromOutside ? result.recipient : sender);
+    for (const { queueId, deliverTo, protection } of result.copies) {
+      const kind = classifyProtection(protection);
       const isOnlineCopy =
         kind === 'webmail' &&
-        one.copies.some((copy) => copy.deliverTo === deliverTo && copy.protection !== 'webmail');
-      if (isOurs(deliverTo) || isOnlineCopy) continue;
-      const notification = one.notices?.find(
+        result.copies.some((copy) => copy.deliverTo === deliverTo && copy.protection !== 'webmail');
+      if (isInternal(deliverTo) || isOnlineCopy) continue;
+      const notification = result.notices?.find(
         ({ purpose, to }) => purpose === 'notification' && to === deliverTo,
       );
-      const applied = kind === 'tls' ? 'verifiedTls' : methodOf(kind);
-      const method = applied === 'tlsUnknown' && isEncryptedBySender(one) ? 'sender' : applied;
-      const address = keyOf(deliverTo);
-      copies[keyOf(notification?.queueId ?? queueId, deliverTo)] = {
+      const applied = kind === 'tls' ? 'verifiedTls' : toReportMethod(kind);
+      const method = applied === 'tlsUnknown' && isEncryptedBySender(result) ? 'sender' : applied;
+      const address = digestKey(deliverTo);
+      copies[digestKey(notification?.queueId ?? queueId, deliverTo)] = {
         atMs,
         address,
         internal,
@@ -172,22 +183,22 @@ function outgoingOf({ atMs, sender, recipients, isDemo }: Decided, isOurs: IsOur
   return copies;
 }
 
-function incomingOf(
-  { atMs, sender, verdict, recipients, isDemo }: Decided,
-  isOurs: IsOurs,
+function collectIncoming(
+  { atMs, sender, verdict, recipients, isDemo }: DecisionRecord,
+  isInternal: IsInternalAddress,
   timeZone: string,
 ) {
   const common = {
     atMs,
-    month: monthOf(atMs, timeZone),
+    month: toMonth(atMs, timeZone),
     direction: 'incoming',
     external: domainOf(sender),
-    method: methodOf(arrivedAs(verdict)),
+    method: toReportMethod(arrivalEncryption(verdict)),
     ...(isDemo && { isDemo }),
   } as const;
-  const entries = merged<ReportEntry>();
+  const entries = mergeRecords<ReportEntry>();
   for (const { recipient, end } of recipients)
-    if (end === 'delivered' && isOurs(recipient))
-      entries[keyOf(recipient)] = { ...common, internal: domainOf(recipient) };
+    if (end === 'delivered' && isInternal(recipient))
+      entries[digestKey(recipient)] = { ...common, internal: domainOf(recipient) };
   return entries;
 }

@@ -11,11 +11,11 @@ import { addCounts, type Counts, emptyCounts, type ReportTally } from './report-
 const ROWS_MAX = 10_000;
 const UNENCRYPTED_DOMAINS_MAX = 500;
 
-export const reportMonth = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, FIELD_MESSAGES.month);
+export const reportMonthSchema = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, FIELD_MESSAGES.month);
 export const REPORT_GROUPS = ['external', 'internal'] as const;
 
 const monthQuerySchema = z.object({
-  month: reportMonth,
+  month: reportMonthSchema,
   by: z.enum(REPORT_GROUPS),
   organisation: z.string().nullable(),
 });
@@ -23,14 +23,16 @@ const stepsQuerySchema = flowQuerySchema.omit({ ask: true });
 type MonthQuery = z.infer<typeof monthQuerySchema>;
 type StepsQuery = z.infer<typeof stepsQuerySchema>;
 
-const counts = z.record(z.string(), z.number());
+const countsSchema = z.record(z.string(), z.number());
 
 const localReportSchema = z.object({
   gaps: z.array(z.object({ fromMs: z.number(), untilMs: z.number() })),
   /** For `report-month`. A null domain stands for all that are not listed. */
-  rows: z.array(z.object({ direction: z.enum(REPORT_DIRECTIONS), domain: z.string().nullable(), counts })),
+  rows: z.array(
+    z.object({ direction: z.enum(REPORT_DIRECTIONS), domain: z.string().nullable(), counts: countsSchema }),
+  ),
   /** For `report-steps`. */
-  steps: z.array(z.object({ outgoing: counts, incoming: counts })),
+  steps: z.array(z.object({ outgoing: countsSchema, incoming: countsSchema })),
   unencrypted: z.array(z.tuple([z.string(), z.number()])),
 });
 export type LocalReport = z.infer<typeof localReportSchema>;
@@ -49,27 +51,27 @@ export const reportHandlers = ({ month, steps }: LocalReports): PeerHandler[] =>
   peerHandler(STEPS_REPORT, steps),
 ];
 
-export function localReports(
+export function createLocalReports(
   tally: ReportTally,
-  organisationOf: (address: string) => string | null,
+  findOrganisation: (address: string) => string | null,
 ): LocalReports {
-  async function rowsOf({ month, by, organisation }: MonthQuery) {
+  async function loadRows({ month, by, organisation }: MonthQuery) {
     const rows = new Map<string, Row>();
-    await tally.month(month, ([direction, internal, external], more) => {
-      if (organisation !== null && organisationOf(`x@${internal}`) !== organisation) return;
-      addRow(rows, direction, by === 'internal' ? internal : external, more);
+    await tally.month(month, ([direction, internal, external], delta) => {
+      if (organisation !== null && findOrganisation(`x@${internal}`) !== organisation) return;
+      addRow(rows, direction, by === 'internal' ? internal : external, delta);
     });
     return REPORT_DIRECTIONS.flatMap((direction) =>
-      largest([...rows.values()].filter((row) => row.direction === direction)),
+      keepLargestRows([...rows.values()].filter((row) => row.direction === direction)),
     );
   }
 
-  async function stepsOf({ firstHour, stepHours, steps: length }: StepsQuery) {
+  async function loadSteps({ firstHour, stepHours, steps: length }: StepsQuery) {
     const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
     const domains = emptyCounts();
-    await tally.hours(firstHour, firstHour + length * stepHours, (hour, kind, more) => {
+    await tally.hours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
       const step = steps[Math.floor((hour - firstHour) / stepHours)]!;
-      addCounts(kind === 'unencrypted' ? domains : step[kind], more);
+      addCounts(kind === 'unencrypted' ? domains : step[kind], delta);
     });
     const unencrypted = Object.entries(domains).sort(([, a], [, b]) => b - a);
     return { steps, unencrypted: unencrypted.slice(0, UNENCRYPTED_DOMAINS_MAX) };
@@ -80,8 +82,8 @@ export function localReports(
   }
 
   return {
-    month: async (query) => withGaps({ rows: await rowsOf(query) }),
-    steps: async (query) => withGaps(await stepsOf(query)),
+    month: async (query) => withGaps({ rows: await loadRows(query) }),
+    steps: async (query) => withGaps(await loadSteps(query)),
   };
 }
 
@@ -89,15 +91,15 @@ export function addRow(
   rows: Map<string, Row>,
   direction: ReportDirection,
   domain: string | null,
-  more: Counts,
+  delta: Counts,
 ): void {
   const key = JSON.stringify([direction, domain]);
   const row = rows.get(key) ?? { direction, domain, counts: emptyCounts() };
   rows.set(key, row);
-  addCounts(row.counts, more);
+  addCounts(row.counts, delta);
 }
 
-function largest(rows: readonly Row[]): readonly Row[] {
+function keepLargestRows(rows: readonly Row[]): readonly Row[] {
   if (rows.length <= ROWS_MAX) return rows;
   const sorted = rows
     .map((row) => ({ row, total: sumCounts([row.counts]).total }))

@@ -4,11 +4,11 @@ import { MONTHLY_REPORT_STREAM, monthlyReportDecider } from '#domain/admin/syste
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { monthlyReport, type ReportDeps } from './cluster-reports.ts';
+import { buildMonthlyReport, type ReportDeps } from './cluster-reports.ts';
 import { addMonths, monthStartMs } from './report-month.ts';
-import { reportCsv, reportEmail, reportFileName } from './report-text.ts';
+import { formatReportCsv, formatReportEmail, reportFileName } from './report-text.ts';
 import type { MonthlyReport } from './reports-types.ts';
 
 /** How long into the new month the email waits for an unreachable gateway. */
@@ -30,28 +30,31 @@ export async function prepareReports(
   month: string,
   recipients: readonly string[],
 ): Promise<Delivery[]> {
-  const { people, organisations } = deps.models;
+  const { users, organisations } = deps.models;
   const deliveries: Delivery[] = [];
-  for (const [owner, addresses] of Map.groupBy(recipients, (to) => people.organisationOf(to))) {
+  for (const [owner, addresses] of Map.groupBy(recipients, (to) => users.findOrganisation(to))) {
     if (owner === null) continue;
     const organisation = organisations.names().length > 1 ? owner : undefined;
-    const report = await monthlyReport(deps, { month, by: 'external', organisation });
+    const report = await buildMonthlyReport(deps, { month, by: 'external', organisation });
     deliveries.push(...addresses.map((to) => ({ to, report })));
   }
   return deliveries;
 }
 
 export function queueReport(deps: EmailDeps, { to, report }: Delivery): Promise<void> {
-  const language = deps.models.people.domainOf(to)?.settings.language ?? 'en';
-  const csv = { name: reportFileName(report), text: reportCsv(report) };
-  return sendInternalNotice(deps, { to, ...reportEmail(report, language), csv });
+  const language = deps.models.users.findDomain(to)?.settings.language ?? 'en';
+  const csv = { name: reportFileName(report), text: formatReportCsv(report) };
+  return sendInternalNotice(deps, { to, ...formatReportEmail(report, language), csv });
 }
 
 /**
- * Only the gateway that `leads` sends. It records a month after queueing the emails, so a crash in between repeats a
+ * Only the leader sends. It records a month after queueing the emails, so a crash in between repeats a
  * report rather than losing it. Months that were missed are sent one per run.
  */
-export function monthlyReportJob(deps: EmailDeps, leads: () => Promise<boolean>): () => Promise<void> {
+export function createMonthlyReportJob(
+  deps: EmailDeps,
+  isLeader: () => Promise<boolean>,
+): () => Promise<void> {
   const { layout, ledger, settings, nowMs } = deps;
   const queued = new Set<string>();
   return async () => {
@@ -60,13 +63,13 @@ export function monthlyReportJob(deps: EmailDeps, leads: () => Promise<boolean>)
     const { to, lastMonth } = await loadState(ledger, monthlyReportDecider, MONTHLY_REPORT_STREAM);
     if (to.length === 0) return;
     const month = addMonths(lastMonth, 1);
-    const overdueMs = nowMs() - monthStartMs(addMonths(month, 1), timeZoneOf(deps.settings));
-    if (overdueMs < 0 || !(await leads())) return;
+    const overdueMs = nowMs() - monthStartMs(addMonths(month, 1), resolveTimeZone(deps.settings));
+    if (overdueMs < 0 || !(await isLeader())) return;
     const deliveries = await prepareReports(deps, month, to);
-    const lacksGateway = deliveries.some(({ report }) =>
+    const hasUnreachableGateway = deliveries.some(({ report }) =>
       report.gaps.some(({ kind }) => kind === 'unreachable'),
     );
-    if (deliveries.length === 0 || (lacksGateway && overdueMs < WAIT_MS_MAX)) return;
+    if (deliveries.length === 0 || (hasUnreachableGateway && overdueMs < WAIT_MS_MAX)) return;
     for (const delivery of deliveries) {
       const key = `${month} ${delivery.to}`;
       if (!queued.has(key)) await queueReport(deps, delivery);

@@ -21,12 +21,13 @@ export interface ReportCounts extends MethodCounts {
   readonly encrypted: number;
 }
 
-export const isEncrypted = (method: ReportMethod): boolean => ENCRYPTED_METHODS.some((one) => one === method);
+export const isEncrypted = (method: ReportMethod): boolean =>
+  ENCRYPTED_METHODS.some((candidate) => candidate === method);
 
-export function sumCounts(all: readonly Partial<MethodCounts>[]): ReportCounts {
+export function sumCounts(parts: readonly Partial<MethodCounts>[]): ReportCounts {
   const sums = { total: 0, encrypted: 0 } as Record<keyof ReportCounts, number>;
   for (const method of REPORT_METHODS) {
-    sums[method] = all.reduce((sum, counts) => sum + (counts[method] ?? 0), 0);
+    sums[method] = parts.reduce((sum, counts) => sum + (counts[method] ?? 0), 0);
     sums.total += sums[method];
     if (isEncrypted(method)) sums.encrypted += sums[method];
   }

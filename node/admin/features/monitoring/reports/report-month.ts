@@ -1,11 +1,11 @@
 /** Calendar months, written as `2026-12`, in a time zone. */
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { clockIn, dayOf, dayStartMs } from '#domain/policy/local-time.ts';
+import { dayStartMs, localDate, zonedClock } from '#domain/policy/local-time.ts';
 
-export const monthOf = (atMs: number, zone: string): string => dayOf(atMs, zone).slice(0, 7);
+export const toMonth = (atMs: number, zone: string): string => localDate(atMs, zone).slice(0, 7);
 
-export function aheadOfUtcMinutes(atMs: number, zone: string): number {
-  const { date, minuteOfDay } = clockIn(zone)(atMs);
+export function utcOffsetMinutes(atMs: number, zone: string): number {
+  const { date, minuteOfDay } = zonedClock(zone)(atMs);
   return Date.parse(date) / MINUTE_MS + minuteOfDay - Math.floor(atMs / MINUTE_MS);
 }
 

@@ -13,31 +13,31 @@
 import type { ClassicLevel } from 'classic-level';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { COUNTED_JOURNALS, type IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
+import { COUNTED_JOURNALS, type IsInternalAddress } from '#node/admin/features/mail/messages/flow-counts.ts';
 import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { noteDeletion, openHistoryDatabase } from '#node/storage/trace/history-database.ts';
+import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { isRotatedAway, newLinesInStep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { isNoticeTraceId } from '#node/storage/trace/notice-trace.ts';
 import {
-  awaitsDelivery,
+  applyTraceRecord,
   type CountedMessage,
-  entriesOf,
+  EMPTY_COUNTED_MESSAGE,
+  isAwaitingDelivery,
   type ReportEntry,
-  UNCOUNTED,
-  withRecord,
+  toReportEntries,
 } from './counted-message.ts';
 import { isEncrypted, type ReportDirection } from './report-methods.ts';
 
-const FOLLOW_MS = 5_000;
-const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
+const POLL_INTERVAL_MS = 5_000;
+const RETENTION_HOURS = 32 * 24; // Covers the longest chart in any time zone.
 const MESSAGE_DAYS_MAX = 14; // Longer than a message usually stays in the queue.
-const READ_ROWS = 1000;
-const DEMO = 'demo!';
+const READ_BATCH_SIZE = 1000;
+const DEMO_PREFIX = 'demo!';
 
 type Store = ClassicLevel<string, unknown>;
 
@@ -60,19 +60,20 @@ interface Progress {
 }
 
 interface TallyOptions {
-  readonly isOurs: IsOurs;
+  readonly isInternal: IsInternalAddress;
   /** After a change, messages that have been counted stay in their month. */
   readonly timeZone: string;
   readonly isDemo?: boolean;
 }
 
-const sortable = (value: number): string => String(Math.max(0, Math.floor(value))).padStart(15, '0');
-const messageKey = (spoolId: string): string => `message!${sortable(spooledAtMs(spoolId) ?? 0)}!${spoolId}`;
+const toSortableKey = (value: number): string => String(Math.max(0, Math.floor(value))).padStart(15, '0');
+const messageKey = (spoolId: string): string =>
+  `message!${toSortableKey(spooledAtMs(spoolId) ?? 0)}!${spoolId}`;
 
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
 export async function openReportTally(layout: Layout, log: Log, options: TallyOptions) {
-  const { isOurs, timeZone, isDemo } = options;
+  const { isInternal, timeZone, isDemo } = options;
   const database = await openHistoryDatabase<unknown>(layout.reportCounts, { valueEncoding: 'json' });
   const readProgress = async (store: Store) => (await store.get('progress')) as Progress;
   await database.use(async (store) => {
@@ -88,15 +89,22 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
   const lock = new Lock();
   let isClosing = false;
 
-  async function count(store: Store, records: readonly TraceRecord[], progress: Progress): Promise<void> {
+  async function countRecords(
+    store: Store,
+    records: readonly TraceRecord[],
+    progress: Progress,
+  ): Promise<void> {
     const messages = [...Map.groupBy(records, ({ spoolId }) => messageKey(spoolId))];
     const stored = (await store.getMany(messages.map(([key]) => key))) as (CountedMessage | undefined)[];
-    const changes = countChanges();
-    const writes = messages.map(([key, own], i): [string, unknown] => {
-      const before = { ...UNCOUNTED, ...stored[i] };
-      const after = own.reduce((message, record) => withRecord(message, record, isOurs, timeZone), before);
-      for (const entry of entriesOf(before)) changes.add(entry, -1);
-      for (const entry of entriesOf(after)) changes.add(entry, 1);
+    const changes = createChangeSet();
+    const writes = messages.map(([key, messageRecords], i): [string, unknown] => {
+      const before = { ...EMPTY_COUNTED_MESSAGE, ...stored[i] };
+      const after = messageRecords.reduce(
+        (message, record) => applyTraceRecord(message, record, isInternal, timeZone),
+        before,
+      );
+      for (const entry of toReportEntries(before)) changes.add(entry, -1);
+      for (const entry of toReportEntries(after)) changes.add(entry, 1);
       return [key, after];
     });
     const current = (await store.getMany([...changes.byKey.keys()])) as (Counts | undefined)[];
@@ -127,7 +135,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
         progress.newestMs = Math.max(progress.newestMs, record.atMs);
       }
       const recent = records.filter(({ record }) => record.atMs >= progress.prunedUntilMs);
-      await count(store, recent, progress);
+      await countRecords(store, recent, progress);
     }
   }
 
@@ -135,22 +143,25 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     const prunedUntilMs = Math.max(beforeMs, nowMs - MESSAGE_DAYS_MAX * DAY_MS);
     for (let gt = 'message!'; !isClosing; ) {
       const rows = await store
-        .iterator({ gt, lt: `message!${sortable(prunedUntilMs)}`, limit: READ_ROWS })
+        .iterator({ gt, lt: `message!${toSortableKey(prunedUntilMs)}`, limit: READ_BATCH_SIZE })
         .all();
       if (rows.length === 0) break;
       const settled = rows.filter(([key, message]) => {
         const isWaiting = waiting.has(key.slice(key.lastIndexOf('!') + 1));
-        return !isWaiting && !awaitsDelivery({ ...UNCOUNTED, ...(message as CountedMessage) }, beforeMs);
+        return (
+          !isWaiting &&
+          !isAwaitingDelivery({ ...EMPTY_COUNTED_MESSAGE, ...(message as CountedMessage) }, beforeMs)
+        );
       });
       if (settled[0]) {
         await store.put('progress', { ...(await readProgress(store)), prunedUntilMs });
-        await noteDeletion(store, Number(settled[0][0].split('!')[1]));
+        await recordDeletion(store, Number(settled[0][0].split('!')[1]));
       }
       await store.batch(settled.map(([key]) => ({ type: 'del', key })));
       gt = rows.at(-1)![0];
     }
-    for (const prefix of ['hour!', `${DEMO}hour!`])
-      await store.clear({ gt: prefix, lt: `${prefix}${sortable(nowMs / HOUR_MS - HOURS_KEPT)}` });
+    for (const prefix of ['hour!', `${DEMO_PREFIX}hour!`])
+      await store.clear({ gt: prefix, lt: `${prefix}${toSortableKey(nowMs / HOUR_MS - RETENTION_HOURS)}` });
   }
 
   const catchUp = (store: Store): Promise<void> => lock.run(() => ingest(store));
@@ -162,13 +173,13 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     visit: (key: string, counts: Counts) => void,
   ): Promise<void> {
     await catchUp(store);
-    for (const prefix of isDemo ? ['', DEMO] : ['']) {
+    for (const prefix of isDemo ? ['', DEMO_PREFIX] : ['']) {
       const iterator = store.iterator({ gte: prefix + gte, lt: prefix + lt });
       try {
         for (
-          let rows = await iterator.nextv(READ_ROWS);
+          let rows = await iterator.nextv(READ_BATCH_SIZE);
           rows.length > 0;
-          rows = await iterator.nextv(READ_ROWS)
+          rows = await iterator.nextv(READ_BATCH_SIZE)
         )
           for (const [key, counts] of rows) visit(key.slice(prefix.length), counts as Counts);
       } finally {
@@ -177,8 +188,8 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     }
   }
 
-  const follow = (): Promise<void> => database.use(catchUp);
-  const stop = poll(FOLLOW_MS, follow, ({ message }) =>
+  const pollJournals = (): Promise<void> => database.use(catchUp);
+  const stop = poll(POLL_INTERVAL_MS, pollJournals, ({ message }) =>
     log.error({ error: message }, 'cannot count messages for the reports'),
   );
 
@@ -198,7 +209,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       visit: (hour: number, kind: ReportDirection | 'unencrypted', counts: Counts) => void,
     ) {
       return database.use((store) =>
-        scan(store, `hour!${sortable(firstHour)}`, `hour!${sortable(untilHour)}`, (key, counts) => {
+        scan(store, `hour!${toSortableKey(firstHour)}`, `hour!${toSortableKey(untilHour)}`, (key, counts) => {
           const [, hour, kind] = key.split('!');
           visit(Number(hour), kind as ReportDirection | 'unencrypted', counts);
         }),
@@ -226,27 +237,27 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
 export const emptyCounts = (): Counts => Object.create(null);
 
 /** Adds to `counts` in place. */
-export function addCounts(counts: Counts, more: Readonly<Counts> = {}): Counts {
-  for (const [name, count] of Object.entries(more)) counts[name] = (counts[name] ?? 0) + count;
+export function addCounts(counts: Counts, delta: Readonly<Counts> = {}): Counts {
+  for (const [name, count] of Object.entries(delta)) counts[name] = (counts[name] ?? 0) + count;
   return counts;
 }
 
 /** Collects the changes to each stored row. */
-function countChanges() {
+function createChangeSet() {
   const byKey = new Map<string, Counts>();
-  function change(key: string, name: string, by: number): void {
+  function change(key: string, name: string, delta: number): void {
     const counts = byKey.get(key) ?? emptyCounts();
-    counts[name] = (counts[name] ?? 0) + by;
+    counts[name] = (counts[name] ?? 0) + delta;
     byKey.set(key, counts);
   }
   return {
     byKey,
-    add({ atMs, month, direction, internal, external, method, isDemo }: ReportEntry, by: number): void {
-      const prefix = isDemo ? DEMO : '';
-      const hour = `${prefix}hour!${sortable(atMs / HOUR_MS)}`;
-      change(`${prefix}month!${month}!${JSON.stringify([direction, internal, external])}`, method, by);
-      change(`${hour}!${direction}`, method, by);
-      if (direction === 'outgoing' && !isEncrypted(method)) change(`${hour}!unencrypted`, external, by);
+    add({ atMs, month, direction, internal, external, method, isDemo }: ReportEntry, delta: number): void {
+      const prefix = isDemo ? DEMO_PREFIX : '';
+      const hour = `${prefix}hour!${toSortableKey(atMs / HOUR_MS)}`;
+      change(`${prefix}month!${month}!${JSON.stringify([direction, internal, external])}`, method, delta);
+      change(`${hour}!${direction}`, method, delta);
+      if (direction === 'outgoing' && !isEncrypted(method)) change(`${hour}!unencrypted`, external, delta);
     },
   };
 }

@@ -10,7 +10,7 @@ import {
   read,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { REPORT_GROUPS, reportMonth } from './local-reports.ts';
+import { REPORT_GROUPS, reportMonthSchema } from './local-reports.ts';
 
 const RECIPIENTS_MAX = 20;
 
@@ -34,7 +34,7 @@ export const reportsRouter = router({
   monthly: readCounts('organisation')
     .input(
       z.strictObject({
-        month: reportMonth.optional(),
+        month: reportMonthSchema.optional(),
         by: z.enum(REPORT_GROUPS).default('external'),
         organisation: organisationName.optional(),
       }),
@@ -50,6 +50,6 @@ export const reportsRouter = router({
     .mutation(forwardTo((services) => services.reports.setRecipients)),
 
   send: changeEmail
-    .input(z.strictObject({ month: reportMonth.optional(), reason: optionalReason }))
+    .input(z.strictObject({ month: reportMonthSchema.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.reports.send)),
 });

@@ -1,10 +1,10 @@
-/** Derives the alerts about the cluster's members: who is down, which mail waits for them, and whose clock is off. Pure. */
+/** Derives the alerts about the cluster's members: outages, stranded messages and clock drift. Pure. */
 
-import { driftsOf } from '#domain/cluster/clock-drift.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { findClockDrifts } from '#domain/cluster/clock-drift.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
-import type { ClusterGlance, MemberGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { ClusterSummary, MemberSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 
@@ -25,34 +25,34 @@ const SEVERITY: Readonly<Record<ClusterAlert, Alert['severity']>> = {
   superseded: 'red',
 };
 
-const WITHOUT_MAJORITY: readonly ClusterCondition[] = ['pair-apart', 'no-majority', 'cut-off'];
+const NO_MAJORITY_CONDITIONS: readonly ClusterCondition[] = ['pair-apart', 'no-majority', 'cut-off'];
 
 const isAlert = (condition: ClusterCondition): condition is ClusterAlert =>
   Object.hasOwn(SEVERITY, condition);
 
-const namesOf = (members: readonly { readonly name: string }[], separator = ', '): string =>
+const joinNames = (members: readonly { readonly name: string }[], separator = ', '): string =>
   members.map(({ name }) => name).join(separator);
 
 /** Null if the condition needs no alert of its own. `reason`: why no changes can be made. */
-export function conditionAlert({ condition, members }: ClusterGlance, reason: string): Alert | null {
+export function conditionAlert({ condition, members }: ClusterSummary, reason: string): Alert | null {
   if (!isAlert(condition)) return null;
   const down = members.filter(({ alive }) => alive === false);
-  const lacksMajority = WITHOUT_MAJORITY.includes(condition);
+  const lacksMajority = NO_MAJORITY_CONDITIONS.includes(condition);
   // The member to start first.
-  const needed = lacksMajority ? down.filter(votes) : down;
+  const needed = lacksMajority ? down.filter(isVoting) : down;
   const first = needed.find(({ role }) => role !== 'witness') ?? needed[0];
-  const facts = { names: namesOf(down), first: first?.name ?? '', dead: namesOf(down, ','), reason };
+  const params = { names: joinNames(down), first: first?.name ?? '', dead: joinNames(down, ','), reason };
   if (lacksMajority && first?.role === 'witness')
-    return createAlert(SEVERITY[condition], condition, { ...facts, context: 'witness' });
-  if (!lacksMajority || first) return createAlert(SEVERITY[condition], condition, facts);
-  const voters = members.filter(votes);
+    return createAlert(SEVERITY[condition], condition, { ...params, context: 'witness' });
+  if (!lacksMajority || first) return createAlert(SEVERITY[condition], condition, params);
+  const voters = members.filter(isVoting);
   if (condition === 'no-majority' && voters.length === 1 && voters[0]?.isSelf)
-    return createAlert('red', condition, { ...facts, dead: facts.dead || 'none', context: 'alone' });
-  // No voting member is known to be down, so none must be declared dead.
-  return createAlert(SEVERITY[condition], condition, { ...facts, context: 'etcd' });
+    return createAlert('red', condition, { ...params, dead: params.dead || 'none', context: 'alone' });
+  // No voting member is known to be down, so none needs to be declared dead.
+  return createAlert(SEVERITY[condition], condition, { ...params, context: 'etcd' });
 }
 
-export function memberAlerts(cluster: ClusterGlance, copies: ShadowCounts | null): Alert[] {
+export function memberAlerts(cluster: ClusterSummary, copies: ShadowCounts | null): Alert[] {
   return [
     ...(copies ? takeoverAlerts(cluster, copies) : []),
     ...cluster.members.flatMap(refusalAlerts),
@@ -63,57 +63,59 @@ export function memberAlerts(cluster: ClusterGlance, copies: ShadowCounts | null
 const formatTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
 /** With a majority, the messages of a failed gateway are taken over within seconds. */
-function takeoverAlerts({ condition, members }: ClusterGlance, copies: ShadowCounts): Alert[] {
+function takeoverAlerts({ condition, members }: ClusterSummary, copies: ShadowCounts): Alert[] {
   const { heldFor, takeover, takenOver } = copies;
   const alerts: Alert[] = [];
   if (takenOver > 0) {
-    const names = namesOf(members.filter((member) => !member.isSelf && votes(member)));
+    const names = joinNames(members.filter((member) => !member.isSelf && isVoting(member)));
     alerts.push(createAlert('amber', 'mails-taken-over', { count: takenOver, names }));
   }
-  if (!WITHOUT_MAJORITY.includes(condition) || takeover?.outlook === 'done') return alerts;
+  if (!NO_MAJORITY_CONDITIONS.includes(condition) || takeover?.outlook === 'done') return alerts;
   // For the first seconds of the voter's silence, the standby does not know yet whether it will take over.
   if (condition === 'pair-apart' && takeover === null) return alerts;
   for (const { node, name, alive } of members) {
-    const count = heldFor.find((held) => held.node === node)?.messages ?? 0;
+    const count = heldFor.find((entry) => entry.node === node)?.messages ?? 0;
     if (alive !== false || count === 0) continue;
     const atMs = takeover?.node === node ? takeover.atMs : null;
-    const due = atMs !== null && {
+    const dueParams = atMs !== null && {
       context: 'due',
       time: formatTime(atMs),
     };
-    alerts.push(createAlert(due ? 'amber' : 'red', 'mails-stranded', { name, count, ...due }));
+    alerts.push(createAlert(dueParams ? 'amber' : 'red', 'mails-stranded', { name, count, ...dueParams }));
   }
   return alerts;
 }
 
-export function offlineAlerts({ condition, offline }: ClusterGlance, nowMs: number): Alert[] {
+export function offlineAlerts({ condition, offline }: ClusterSummary, nowMs: number): Alert[] {
   const { active, untilMs, changes: count, isStuck } = offline;
   const alerts: Alert[] = [];
-  if (untilMs !== null && WITHOUT_MAJORITY.includes(condition) && (active || nowMs >= untilMs)) {
-    const facts = { time: formatTime(untilMs), ...(!active && { context: 'ended' }) };
-    alerts.push(createAlert(untilMs - nowMs < OFFLINE_CRITICAL_MS ? 'red' : 'amber', 'offline-limit', facts));
+  if (untilMs !== null && NO_MAJORITY_CONDITIONS.includes(condition) && (active || nowMs >= untilMs)) {
+    const params = { time: formatTime(untilMs), ...(!active && { context: 'ended' }) };
+    alerts.push(
+      createAlert(untilMs - nowMs < OFFLINE_CRITICAL_MS ? 'red' : 'amber', 'offline-limit', params),
+    );
   }
   if (isStuck) alerts.push(createAlert('red', 'offline-changes', { count, context: 'stuck' }));
   else if (count > 0) alerts.push(createAlert('amber', 'offline-changes', { count }));
   return alerts;
 }
 
-function refusalAlerts({ name, isSelf, alive, refusal }: MemberGlance): Alert[] {
+function refusalAlerts({ name, isSelf, alive, refusal }: MemberSummary): Alert[] {
   if (isSelf || !alive || refusal === null) return [];
   if (refusal === 'disk-full') return [createAlert('amber', 'member-disk-full', { name })];
   return [createAlert('amber', refusal === 'drained' ? 'member-drained' : 'member-paused', { name })];
 }
 
-function clockAlerts(members: readonly MemberGlance[]): Alert[] {
+function clockAlerts(members: readonly MemberSummary[]): Alert[] {
   const clocks = members.flatMap(({ name, clockOffsetMs: offsetMs }) =>
     offsetMs === null ? [] : { name, offsetMs },
   );
-  return driftsOf(clocks).map(({ clock, aheadMs, reference, suspects }) =>
+  return findClockDrifts(clocks).map(({ clock, aheadMs, reference, suspects }) =>
     createAlert(Math.abs(aheadMs) < DRIFT_CRITICAL_MS ? 'amber' : 'red', 'clock-drift', {
       name: clock.name,
       difference: formatDifference(Math.abs(aheadMs)),
-      others: namesOf(reference),
-      suspects: namesOf(suspects),
+      others: joinNames(reference),
+      suspects: joinNames(suspects),
       ...(aheadMs < 0 && { context: 'behind' }),
     }),
   );
@@ -126,7 +128,7 @@ function formatDifference(ms: number): string {
 }
 
 /** The cluster's status reports these in more detail, or they are about the past. */
-const REPORTED_THERE = [
+const HIDDEN_ON_CLUSTER_PAGE = [
   'log-notice',
   'engine-down',
   'engine-large',
@@ -139,5 +141,5 @@ const REPORTED_THERE = [
 export function isClusterAlert({ code, page, severity }: Alert): boolean {
   if (code === 'spool-nearly-full') return severity === 'red';
   if (['mails-waiting', 'gateway-draining', 'gateway-stopped'].includes(code)) return true;
-  return page === '/cluster' && !REPORTED_THERE.includes(code);
+  return page === '/cluster' && !HIDDEN_ON_CLUSTER_PAGE.includes(code);
 }

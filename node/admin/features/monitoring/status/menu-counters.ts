@@ -1,8 +1,8 @@
 /** The numbers that the admin UI shows in its menu. */
-import { viewerOf } from '#node/admin/features/access/approvals/approvals-router.ts';
+import { toApprovalViewer } from '#node/admin/features/access/approvals/approvals-router.ts';
 import type { ApprovalRow } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
-import type { Gaps } from '#node/admin/features/mail/queue/queue-types.ts';
+import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { MissingGateways } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
@@ -29,37 +29,42 @@ export interface MenuCounters {
   readonly alerts: MenuCounter | null;
 }
 
-const exactly = (count: number): MenuCounter => ({ count, isPartial: false });
-const totalOf = ({ total, silent }: Gaps & { total: number }): MenuCounter => ({
+const exactCounter = (count: number): MenuCounter => ({ count, isPartial: false });
+const toCounter = ({ total, silent }: MissingGateways & { total: number }): MenuCounter => ({
   count: total,
   isPartial: silent.length > 0,
 });
 
-export async function menuCounters(ctx: AdminContext): Promise<MenuCounters> {
+export async function loadMenuCounters(ctx: AdminContext): Promise<MenuCounters> {
   const { services } = ctx;
-  let loading: Promise<GatewayStatus> | undefined;
-  const status = (): Promise<GatewayStatus> => {
-    loading ??= services.status.status({ quietly: true });
-    return loading;
+  let statusPromise: Promise<GatewayStatus> | undefined;
+  const loadStatus = (): Promise<GatewayStatus> => {
+    statusPromise ??= services.status.status({ skipPortProbes: true });
+    return statusPromise;
   };
   /** One source that fails must not hide the other counters. Its own page reports the failure. */
-  const counter = async (list: string, count: () => Promise<MenuCounter>): Promise<MenuCounter | null> =>
-    ctx.caller?.procedures.has(list) ? count().catch(() => null) : null;
-  const requests = (isCounted: (row: ApprovalRow) => boolean): Promise<MenuCounter | null> =>
-    counter('approvals.list', async () =>
-      exactly((await services.approvals.list(viewerOf(ctx))).filter(isCounted).length),
+  const loadCounter = async (
+    procedure: string,
+    count: () => Promise<MenuCounter>,
+  ): Promise<MenuCounter | null> =>
+    ctx.caller?.procedures.has(procedure) ? count().catch(() => null) : null;
+  const countApprovals = (isCounted: (row: ApprovalRow) => boolean): Promise<MenuCounter | null> =>
+    loadCounter('approvals.list', async () =>
+      exactCounter((await services.approvals.list(toApprovalViewer(ctx))).filter(isCounted).length),
     );
   const [quarantined, queued, approvals, approved, expiring, alerts] = await Promise.all([
-    counter('queue.heldEverywhere', async () =>
-      totalOf(await services.queue.heldEverywhere(heldQuerySchema.parse({ limit: 1 }))),
+    loadCounter('queue.heldEverywhere', async () =>
+      toCounter(await services.queue.listQuarantinedEverywhere(quarantineQuerySchema.parse({ limit: 1 }))),
     ),
-    counter('queue.queuedEverywhere', async () =>
-      totalOf(await services.queue.queuedEverywhere(queuedQuerySchema.parse({ limit: 1 }))),
+    loadCounter('queue.queuedEverywhere', async () =>
+      toCounter(await services.queue.listQueuedEverywhere(queuedQuerySchema.parse({ limit: 1 }))),
     ),
-    requests(({ state }) => state === 'waiting'),
-    requests(({ state, isOwn }) => state === 'approved' && isOwn),
-    counter('certificates.endings', async () => exactly((await status()).ending?.count ?? 0)),
-    counter('alarms.channels', async () => exactly(allAlerts(await status(), Date.now()).length)),
+    countApprovals(({ state }) => state === 'waiting'),
+    countApprovals(({ state, isOwn }) => state === 'approved' && isOwn),
+    loadCounter('certificates.endings', async () => exactCounter((await loadStatus()).ending?.count ?? 0)),
+    loadCounter('alarms.channels', async () =>
+      exactCounter(allAlerts(await loadStatus(), Date.now()).length),
+    ),
   ]);
   return { quarantined, queued, approvals, approved, expiring, alerts };
 }

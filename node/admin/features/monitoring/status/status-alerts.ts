@@ -4,10 +4,10 @@
  */
 
 import { formatReason, reason as reasonOf } from '#domain/policy/reasons.ts';
-import { seatsConcern } from '#domain/users/seats.ts';
+import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
-import { mailFlowRoleOf } from '#node/host/supervisor/process-table.ts';
+import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
 import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
@@ -26,7 +26,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   const raise = (...args: Parameters<typeof createAlert>): void => void alerts.push(createAlert(...args));
   for (const { name, state, detail } of status.processes) {
     if (state === 'down') {
-      raise(mailFlowRoleOf(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
+      raise(getMailFlowRole(name) === 'beside' ? 'amber' : 'red', 'process-down', { name, detail });
     } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
   if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });
@@ -51,7 +51,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   }
   if (spool.freeBytes < Math.max(FREE_BYTES_WARN, 2 * spool.freeBytesMin)) {
     const megabytes = Math.floor(spool.freeBytes / MEGABYTE);
-    if (isFull(status)) raise('red', 'spool-nearly-full', { megabytes, context: 'full' });
+    if (isSpoolFull(status)) raise('red', 'spool-nearly-full', { megabytes, context: 'full' });
     else raise('amber', 'spool-nearly-full', { megabytes });
   }
   if (spool.damaged > 0) raise('red', 'mails-damaged', { count: spool.damaged });
@@ -72,7 +72,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     );
   }
   if (status.approvalsWaiting > 0) raise('amber', 'approvals-waiting', { count: status.approvalsWaiting });
-  const seats = seatsConcern(status.seats);
+  const seats = seatUsageWarning(status.seats);
   if (seats !== null) {
     const { taken, limit } = status.seats;
     const code = seats === 'exceeded' ? 'seats-exceeded' : 'seats-nearly-taken';
@@ -115,17 +115,17 @@ const criticalFirst = (a: Alert, b: Alert): number =>
   Number(a.severity === 'amber') - Number(b.severity === 'amber');
 
 /** Senders get 452. */
-const isFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.freeBytesMin;
+const isSpoolFull = ({ spool }: GatewayStatus): boolean => spool.freeBytes < spool.freeBytesMin;
 
 /** Whether the gateway accepts and processes mail, for load balancers. It does so without a quorum too, using the last known policy. */
 export function isReady(status: GatewayStatus): boolean {
-  const up = status.processes
-    .filter(({ name }) => mailFlowRoleOf(name) === 'accept')
-    .every((p) => p.state === 'ready');
+  const isAccepting = status.processes
+    .filter(({ name }) => getMailFlowRole(name) === 'accept')
+    .every((entry) => entry.state === 'ready');
   const { cluster, copies } = status;
   if (cluster?.condition === 'no-second-copy' || cluster?.condition === 'cut-off') return false;
   if (status.topicAlarms.some(({ code }) => code === 'gateway-draining' || code === 'gateway-stopped'))
     return false;
-  if (copies?.leaving || copies?.refusing || isFull(status)) return false;
-  return up && status.log !== null && status.log.damagedAt === null;
+  if (copies?.leaving || copies?.refusing || isSpoolFull(status)) return false;
+  return isAccepting && status.log !== null && status.log.damagedAt === null;
 }

@@ -2,35 +2,35 @@
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { isClusterAlert } from './cluster-alerts.ts';
-import { menuCounters } from './menu-counters.ts';
+import { loadMenuCounters } from './menu-counters.ts';
 import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 
 /** Every operator sees the alerts, but not necessarily whose keys and certificates they concern. */
 function withoutOwners(status: GatewayStatus): GatewayStatus {
   const { undecidedKeys, ending } = status;
-  const hidden = (name: string): string => (name.includes('@') ? '…' : name);
+  const maskAddress = (name: string): string => (name.includes('@') ? '…' : name);
   return {
     ...status,
-    undecidedKeys: { ...undecidedKeys, address: hidden(undecidedKeys.address) },
-    ending: ending && { ...ending, name: hidden(ending.name) },
+    undecidedKeys: { ...undecidedKeys, address: maskAddress(undecidedKeys.address) },
+    ending: ending && { ...ending, name: maskAddress(ending.name) },
   };
 }
 
 export const statusRouter = router({
   /** How many items need attention, in the lists that the caller may see. */
   counters: read({ access: 'signed-in', scope: 'organisation', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => menuCounters(ctx),
+    ({ ctx }) => loadMenuCounters(ctx),
   ),
   overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
     async ({ ctx }) => {
-      const full = await ctx.services.status.status();
-      const status = ctx.caller?.procedures.has('certificates.list') ? full : withoutOwners(full);
-      const alarms = allAlerts(status, Date.now());
+      const fullStatus = await ctx.services.status.status();
+      const status = ctx.caller?.procedures.has('certificates.list') ? fullStatus : withoutOwners(fullStatus);
+      const alerts = allAlerts(status, Date.now());
       return {
         status,
-        alarms,
-        clusterAlarms: alarms.filter(isClusterAlert),
+        alarms: alerts,
+        clusterAlarms: alerts.filter(isClusterAlert),
         sessions: ctx.signIn.sessions.count(),
       };
     },

@@ -4,12 +4,12 @@ import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { limitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { clusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
+import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import {
@@ -19,36 +19,36 @@ import {
   type ProcessName,
 } from '#node/host/supervisor/process-table.ts';
 import { type PipelineState, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
-import { lastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
-import { expiringSoon, listExpiries } from '#node/pki/ca/expiries.ts';
-import { hsmConsole } from '#node/pki/hsm/client.ts';
-import { invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
+import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
+import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
+import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
+import { findInvalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import { currentlyIgnored } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { heldMails, isDamaged } from '#node/storage/spool/hold-folder.ts';
-import { authorityConcerns } from '#projections/authorities.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
+import { isDamaged, listQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
+import { listCaWarnings } from '#projections/authorities.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { GatewayStatus, ProcessStatus, StatusService } from './status-types.ts';
-import { webmailHealth } from './webmail-health.ts';
+import { readWebmailHealth } from './webmail-health.ts';
 
 const LISTENING_PROCESSES: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
 
 export function statusService(
   deps: ServiceDeps & {
     readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
-    readonly others: Pick<OthersClient, 'probes'>;
+    readonly others: Pick<PeerProxyClient, 'probes'>;
   },
   sources: AlertSources,
 ): StatusService {
   const { settings, layout, ledger } = deps;
-  const hsm = hsmConsole(layout);
-  const summary = clusterSummary(deps, deps.cluster, deps.others);
+  const hsm = createHsmConsoleClient(layout);
+  const summary = createClusterSummary(deps, deps.cluster, deps.others);
   const expiries = cached(() => listExpiries(deps, Date.now(), 0));
-  const invalidFiles = cached(() => invalidCertificateFiles(settings));
+  const invalidFiles = cached(() => findInvalidCertificateFiles(settings));
   const firstExpiries = cached(() =>
     Object.fromEntries(
       expiries()
@@ -61,7 +61,7 @@ export function statusService(
       const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
       const processes = await Promise.all(
         names.map(async (name): Promise<ProcessStatus> => {
-          const detail = await faultOf(name, options?.quietly ?? false);
+          const detail = await findProcessFault(name, options?.skipPortProbes ?? false);
           return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
         }),
       );
@@ -69,24 +69,25 @@ export function statusService(
       const hasLedger = processes.some(({ name, state }) => name === 'ledger' && state === 'ready');
       const disk = statfsSync(layout.root);
       const queue = listQueue(layout);
-      const held = heldMails(layout);
-      const quarantined = queue.deferred.filter(isQuarantined).length;
-      const undecided = undecidedKeys(deps.models, Date.now());
+      const quarantineEntries = listQuarantineEntries(layout);
+      const quarantinedInQueue = queue.deferred.filter(isQuarantined).length;
+      const undecided = listUndecidedKeys(deps.models, Date.now());
       return {
         node: settings.node,
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...currentlyIgnored(settings), ...unboundListeners(deps), ...invalidFiles()],
+        ignoredSettings: [...currentlyIgnored(settings), ...findUnboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
-        log: hasLedger ? await logStatus() : null,
+        log: hasLedger ? await readLogStatus() : null,
         spool: {
-          waiting: countOf(layout.spoolReady, '.sgf'),
-          held: held.length + quarantined,
-          damaged: held.filter(({ holdId }) => isDamaged(holdId)).length,
+          waiting: countFiles(layout.spoolReady, '.sgf'),
+          held: quarantineEntries.length + quarantinedInQueue,
+          damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
           undecided:
-            held.filter((item) => !isDamaged(item.holdId) && !item.held?.pdfWait).length + quarantined,
+            quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
+            quarantinedInQueue,
           freeBytes: disk.bavail * disk.bsize,
           freeBytesMin: settings.receive.freeBytesMin,
         },
@@ -95,18 +96,18 @@ export function statusService(
           deferred: queue.deferred.length,
           oldestMs: queue.deferred.find((state) => !isQuarantined(state))?.queuedAtMs ?? null,
         },
-        line: withPdfWaits(readPipelineState(layout), held),
+        line: withPdfWaits(readPipelineState(layout), quarantineEntries),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
-        ending: expiringSoon(expiries(), Date.now()),
+        ending: summarizeExpiring(expiries(), Date.now()),
         firstEndsMs: firstExpiries(),
         backupAtMs: deps.models.backups.lastTested(settings.node)?.begunAt ?? null,
-        hasMailDomain: [...deps.models.people.domains()].length > 0,
-        cloudDoubt: lastUnverified(layout, Date.now()),
-        webmail: webmailHealth(layout, queue),
-        approvalsWaiting: approvalsWaiting(deps.models.approvals),
-        seats: deps.models.people.seats(),
+        hasMailDomain: [...deps.models.users.domains()].length > 0,
+        cloudDoubt: readLastUnverified(layout, Date.now()),
+        webmail: readWebmailHealth(layout, queue),
+        approvalsWaiting: countPendingApprovals(deps.models.approvals),
+        seats: deps.models.users.seats(),
         directories: directoryProblems(deps.models.directories.all(), Date.now()),
-        authorities: authorityConcerns(deps.models.authorities, Date.now()),
+        authorities: listCaWarnings(deps.models.authorities, Date.now()),
         copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
         limits: limitRows(deps.models.connectionPolicy.limits, settings).filter(({ from }) => from === 'log'),
         listeners: settings.receive.listeners.map(({ name, address, port, zone }) => ({
@@ -121,16 +122,16 @@ export function statusService(
     },
   };
 
-  async function faultOf(name: ProcessName, quietly: boolean): Promise<string> {
+  async function findProcessFault(name: ProcessName, skipPortProbes: boolean): Promise<string> {
     const isRunning =
-      quietly && LISTENING_PROCESSES.includes(name)
+      skipPortProbes && LISTENING_PROCESSES.includes(name)
         ? isLocked(layout.root, name)
         : await isUp(name, settings, layout);
     if (!isRunning) return 'does not answer';
-    return name === 'receive' && spoolIsBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
+    return name === 'receive' && isSpoolBroken(layout) ? 'the disk failed a sync: no mail is accepted' : '';
   }
 
-  async function logStatus(): Promise<GatewayStatus['log']> {
+  async function readLogStatus(): Promise<GatewayStatus['log']> {
     try {
       const [status, head] = await Promise.all([ledger.status(), ledger.head()]);
       return {
@@ -151,36 +152,41 @@ export function statusService(
 const CACHE_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
 
 function cached<T>(compute: () => T): () => T {
-  let last: { readonly found: T; readonly atMs: number } | null = null;
+  let last: { readonly value: T; readonly atMs: number } | null = null;
   return () => {
     if (last === null || performance.now() - last.atMs > CACHE_MS)
-      last = { found: compute(), atMs: performance.now() };
-    return last.found;
+      last = { value: compute(), atMs: performance.now() };
+    return last.value;
   };
 }
 
 /** Why a message waits for the password of a PDF or webmail mailbox. The messenger is a service such as an SMS gateway. */
 const PDF_WAITS: Readonly<Record<PdfWait['why'], (what: string) => string>> = {
   registration: () => '', // Waiting for the recipient; there is nothing to fix.
-  quorum: (what) => `the password for ${what} cannot be generated while the event log is read-only`,
-  messenger: (what) => `the delivery service (messenger) has not accepted the password for ${what} yet`,
+  quorum: (subject) => `the password for ${subject} cannot be generated while the event log is read-only`,
+  messenger: (subject) => `the delivery service (messenger) has not accepted the password for ${subject} yet`,
 };
 
-const waitText = ({ why, isMailbox }: PdfWait): string =>
+const formatWaitReason = ({ why, isMailbox }: PdfWait): string =>
   PDF_WAITS[why](isMailbox ? 'a webmail mailbox' : 'a PDF');
 
 /** Quarantined messages that wait for the gateway rather than an operator are reported with those in the pipeline. */
-function withPdfWaits(pipeline: PipelineState, held: ReturnType<typeof heldMails>): PipelineState {
-  const reasons = held.flatMap(({ held: mail }) => (mail?.pdfWait ? [waitText(mail.pdfWait)] : []));
+function withPdfWaits(
+  pipeline: PipelineState,
+  quarantineEntries: ReturnType<typeof listQuarantineEntries>,
+): PipelineState {
+  const reasons = quarantineEntries.flatMap(({ metadata: details }) =>
+    details?.pdfWait ? [formatWaitReason(details.pdfWait)] : [],
+  );
   const counts = Object.entries(Object.groupBy(reasons, (reason) => reason));
-  const waits = counts.flatMap(([reason, all = []]) =>
-    reason === '' ? [] : [{ reason, mails: all.length }],
+  const waits = counts.flatMap(([reason, group = []]) =>
+    reason === '' ? [] : [{ reason, mails: group.length }],
   );
   return { ...pipeline, waits: [...pipeline.waits, ...waits] };
 }
 
 /** `receive` reports this through a file, its only channel to this process. */
-function spoolIsBroken(layout: Layout): boolean {
+function isSpoolBroken(layout: Layout): boolean {
   try {
     return JSON.parse(readFileSync(join(layout.trace, 'receive.state.json'), 'utf8')).state === 'broken';
   } catch {
@@ -188,24 +194,24 @@ function spoolIsBroken(layout: Layout): boolean {
   }
 }
 
-function countOf(folder: string, suffix: string): number {
+function countFiles(folder: string, suffix: string): number {
   return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(suffix)).length : 0;
 }
 
 /** Counts only requests whose action still requires approval. */
-const approvalsWaiting = (approvals: ReadModels['approvals']): number =>
+const countPendingApprovals = (approvals: ReadModels['approvals']): number =>
   approvals
     .open(Date.now())
-    .filter(({ status, facts }) => status === 'asked' && approvals.isDemandedFor(facts.act)).length;
+    .filter(({ status, facts }) => status === 'asked' && approvals.isRequiredFor(facts.act)).length;
 
 /**
  * Finds listeners bound to an unknown organisation, whose mail is not signed. Only the event log knows which
  * organisations exist.
  */
-function unboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ignoredSettings'] {
-  const known = models.organisations.names();
+function findUnboundListeners({ settings, models }: ServiceDeps): GatewayStatus['ignoredSettings'] {
+  const organisations = models.organisations.names();
   return settings.receive.listeners
-    .filter(({ organisation }) => organisation !== undefined && !known.includes(organisation))
+    .filter(({ organisation }) => organisation !== undefined && !organisations.includes(organisation))
     .map(({ organisation, name }) => ({
       place: `receive.listeners, ${name}: organisation`,
       problem: `there is no organisation '${organisation}'; mail received there is not signed`,

@@ -2,7 +2,7 @@
 
 import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryConcern } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
@@ -11,7 +11,7 @@ import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { ExpiryRow } from '#node/pki/ca/expiries.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';
-import type { AuthorityConcern } from '#projections/authorities.ts';
+import type { CaWarning } from '#projections/authorities.ts';
 import type { WebmailHealth } from './webmail-health.ts';
 
 export interface ProcessStatus {
@@ -81,19 +81,19 @@ export interface GatewayStatus {
   /** Directories that need attention. */
   readonly directories: readonly DirectoryConcern[];
   /** Our own CAs that need attention. */
-  readonly authorities: readonly AuthorityConcern[];
+  readonly authorities: readonly CaWarning[];
   /** Replication of accepted messages to other gateways; null outside a cluster. */
   readonly copies: ShadowCounts | null;
   /** Receive limits that are set in the event log and override `sealgate.yaml`. */
   readonly limits: readonly LimitRow[];
   readonly listeners: readonly { name: string; address: string; port: number; zone: 'inside' | 'outside' }[];
   /** Null on a standalone gateway, and while the ledger does not respond. */
-  readonly cluster: ClusterGlance | null;
+  readonly cluster: ClusterSummary | null;
   /** Alerts reported by other features. */
   readonly topicAlarms: readonly Alert[];
 }
 
 export interface StatusService {
-  /** With `quietly`, the gateway's own ports are not probed, since those connections would be counted and traced. */
-  status(options?: { readonly quietly: boolean }): Promise<GatewayStatus>;
+  /** `skipPortProbes` avoids connections to the gateway's own ports, which would be counted and traced. */
+  status(options?: { readonly skipPortProbes: boolean }): Promise<GatewayStatus>;
 }

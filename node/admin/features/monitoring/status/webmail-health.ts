@@ -21,7 +21,7 @@ export interface WebmailHealth {
 }
 
 /** Returns null if no webmail server is known. */
-export function webmailHealth(
+export function readWebmailHealth(
   layout: Pick<Layout, 'webmailState'>,
   { deferred }: Pick<QueueListing, 'deferred'>,
 ): WebmailHealth | null {
@@ -51,19 +51,23 @@ export function webmailAlerts(health: WebmailHealth, nowMs: number): Alert[] {
       if (nowMs - problem.sinceMs < GRACE_MS) return [];
       return [createAlert(severity, 'webmail-away', { name, minutes: minutesSince(problem.sinceMs), mails })];
     }
-    const found: Alert[] = [];
+    const serverAlerts: Alert[] = [];
     if (problem || (counts && counts.freeBytes < Math.max(FREE_BYTES_WARN, 2 * counts.freeBytesMin))) {
       const megabytes = Math.floor((counts?.freeBytes ?? 0) / MEGABYTE);
-      found.push(createAlert(severity, 'webmail-full', { name, megabytes }));
+      serverAlerts.push(createAlert(severity, 'webmail-full', { name, megabytes }));
     }
     const expiresAtMs = counts?.pageEndsAtMs ?? Number.POSITIVE_INFINITY;
     if (expiresAtMs - nowMs < EXPIRY_WARNING_MS) {
       const day = new Date(expiresAtMs).toISOString().slice(0, 10);
-      found.push(createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }));
+      serverAlerts.push(
+        createAlert(expiresAtMs < nowMs ? 'red' : 'amber', 'webmail-certificate', { name, day }),
+      );
     }
     if (behindSinceMs !== null && nowMs - behindSinceMs >= GRACE_MS)
-      found.push(createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }));
-    return found;
+      serverAlerts.push(
+        createAlert('amber', 'webmail-behind', { name, minutes: minutesSince(behindSinceMs) }),
+      );
+    return serverAlerts;
   });
   if (awaitingUpgrade > 0 || servers.some(({ isOutdated }) => isOutdated))
     alerts.push(createAlert('amber', 'webmail-outdated', { mails: awaitingUpgrade }));

@@ -10,7 +10,7 @@ import {
   uploadLinkState,
   uploadLinkStream,
 } from '#domain/partners/contact/upload-link.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -18,19 +18,19 @@ import {
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
 import {
-  clockOf,
-  matches,
+  effectiveNowMs,
+  matchesSearch,
   paginate,
   perform,
   recordSetting,
   type ServiceDeps,
 } from '#node/admin/server/api/service-deps.ts';
-import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import {
   contactUrl,
-  uploadIdOf,
-  uploadSecretOf,
-  uploadTokenOf,
+  deriveUploadId,
+  deriveUploadToken,
+  toUploadSecret,
   uploadUrl,
 } from '#node/partners/webmail/protocol/visitor-links.ts';
 
@@ -61,61 +61,64 @@ export type ContactService = ReturnType<typeof contactService>;
 
 export function contactService(deps: ServiceDeps) {
   const { models } = deps;
-  const { contact, people, webmail } = models;
-  const urlOf = (domain: string): string | null =>
-    (webmail.hasServers() && webmailUrlOf(models, domain)) || null;
-  function ownAddress(text: string): string {
-    const address = addressOf(text);
-    if (people.domainOf(address) === null)
+  const { contact, users, webmail } = models;
+  const findWebmailUrl = (domain: string): string | null =>
+    (webmail.hasServers() && getWebmailUrl(models, domain)) || null;
+  function parseInternalAddress(text: string): string {
+    const address = parseAddressInput(text);
+    if (users.findDomain(address) === null)
       throw new AdminRefusal('malformed', 'contact.notInternal', { address });
     return address;
   }
   return {
     async settings(): Promise<ContactOverview> {
-      const urls = [...people.domains()].flatMap(({ domain }) => {
-        const url = contact.mailboxesOf(domain).length > 0 ? urlOf(domain) : null;
+      const urls = [...users.domains()].flatMap(({ domain }) => {
+        const url = contact.listMailboxes(domain).length > 0 ? findWebmailUrl(domain) : null;
         return url === null ? [] : [contactUrl(url, domain)];
       });
       return { settings: contact.settings, urls };
     },
-    async setSettings({ settings }: { settings: ContactSettings }, by: Actor) {
+    async setSettings({ settings }: { settings: ContactSettings }, actor: Actor) {
       // A mailbox whose mail domain has been removed must not prevent other changes.
       const known = new Set(contact.settings.mailboxes.map(({ address }) => address));
       const mailboxes = settings.mailboxes.map(({ address, label }) => ({
-        address: known.has(address) ? address : ownAddress(address),
+        address: known.has(address) ? address : parseInternalAddress(address),
         label,
       }));
-      await recordSetting(deps, contactSetting, { ...settings, mailboxes }, by);
+      await recordSetting(deps, contactSetting, { ...settings, mailboxes }, actor);
     },
     /** Newest first. */
     async links(request: PageRequest): Promise<Page<UploadLinkRow>> {
-      const nowMs = clockOf(deps);
+      const nowMs = effectiveNowMs(deps);
       const rows = [...contact.links]
-        .filter(([id, { owner, issuedTo }]) => matches(request.search, id, owner, issuedTo))
+        .filter(([id, { owner, issuedTo }]) => matchesSearch(request.search, id, owner, issuedTo))
         .map(([id, link]) => ({
           ...{ id, owner: link.owner, issuedTo: link.issuedTo, state: uploadLinkState(link, nowMs) },
           ...{ createdAtMs: link.createdAt, expiresAtMs: link.expiresAt },
         }));
       return paginate(rows.reverse(), request);
     },
-    async createLink(request: NewLink, by: Actor): Promise<{ id: string; url: string; expiresAtMs: number }> {
-      const owner = ownAddress(request.owner);
-      const issuedTo = addressOf(request.issuedTo);
-      if (people.organisationOf(issuedTo) === people.organisationOf(owner))
+    async createLink(
+      request: NewLink,
+      actor: Actor,
+    ): Promise<{ id: string; url: string; expiresAtMs: number }> {
+      const owner = parseInternalAddress(request.owner);
+      const issuedTo = parseAddressInput(request.issuedTo);
+      if (users.findOrganisation(issuedTo) === users.findOrganisation(owner))
         throw new AdminRefusal('malformed', 'contact.notExternal', { address: issuedTo });
       if (!contact.settings.uploadLinks) throw new AdminRefusal('not-allowed', 'contact.uploadLinksOff');
-      const webmailUrl = urlOf(domainOf(owner));
+      const webmailUrl = findWebmailUrl(domainOf(owner));
       if (webmailUrl === null) throw new AdminRefusal('not-allowed', 'contact.needsWebmail');
-      const token = uploadTokenOf(uploadSecretOf(randomBytes(32)));
-      const id = uploadIdOf(token);
-      const expiresAt = by.atMs + (request.days ?? contact.settings.uploadDays) * DAY_MS;
+      const token = deriveUploadToken(toUploadSecret(randomBytes(32)));
+      const id = deriveUploadId(token);
+      const expiresAt = actor.atMs + (request.days ?? contact.settings.uploadDays) * DAY_MS;
       const command = { type: 'CreateUploadLink', owner, issuedTo, expiresAt } as const;
-      await perform(deps, uploadLinkDecider, uploadLinkStream(id), command, by);
+      await perform(deps, uploadLinkDecider, uploadLinkStream(id), command, actor);
       return { id, url: uploadUrl(webmailUrl, token), expiresAtMs: expiresAt };
     },
-    async revokeLink({ id }: { id: string }, by: Actor) {
+    async revokeLink({ id }: { id: string }, actor: Actor) {
       if (!contact.links.has(id)) throw new AdminRefusal('unknown', 'contact.noUploadLink');
-      await perform(deps, uploadLinkDecider, uploadLinkStream(id), { type: 'RevokeUploadLink' }, by);
+      await perform(deps, uploadLinkDecider, uploadLinkStream(id), { type: 'RevokeUploadLink' }, actor);
     },
   };
 }

@@ -22,7 +22,7 @@ const ADDRESS_CHARS_MAX = 320;
 const recipient = line(ADDRESS_CHARS_MAX).min(3);
 /** An address, or `*`. */
 const sender = line(ADDRESS_CHARS_MAX).min(1);
-const pair = z.strictObject({ sender, recipient });
+const pairSchema = z.strictObject({ sender, recipient });
 const domain = line(253).min(1);
 
 export const pdfRouter = router({
@@ -36,7 +36,7 @@ export const pdfRouter = router({
     .query(({ ctx, input }) => ctx.services.pdf.pairs(input)),
 
   pair: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
-    .input(pair)
+    .input(pairSchema)
     .query(({ ctx, input }) => ctx.services.pdf.pair(input)),
 
   /** Reveals the password after recording the access and its reason. */
@@ -45,26 +45,26 @@ export const pdfRouter = router({
     scope: 'organisation',
     discloses: { recordedAs: 'PdfPasswordShown' },
     dangerous: true,
-    exposes: exposure<z.infer<typeof pair>>('access-external-account', {
+    exposes: exposure<z.infer<typeof pairSchema>>('access-external-account', {
       notifies: ({ sender, recipient }) => [
         { to: sender === '*' ? recipient : sender, what: 'passwordShown', facts: { recipient } },
       ],
     }),
     costly: true,
   })
-    .input(pair.extend({ number: z.number().int().positive(), reason }))
+    .input(pairSchema.extend({ number: z.number().int().positive(), reason }))
     .mutation(forwardTo((services) => services.pdf.show)),
 
   reset: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
-    .input(pair.extend({ reason }))
+    .input(pairSchema.extend({ reason }))
     .mutation(forwardTo((services) => services.pdf.reset)),
 
   resendNotice: change({ access: 'partners', scope: 'organisation', discloses: 'nothing' })
-    .input(pair.extend({ reason: optionalReason }))
+    .input(pairSchema.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.pdf.resendNotice)),
 
   unlock: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
-    .input(pair.extend({ reason }))
+    .input(pairSchema.extend({ reason }))
     .mutation(forwardTo((services) => services.pdf.unlock)),
 
   statistics: read({

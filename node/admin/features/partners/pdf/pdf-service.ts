@@ -23,7 +23,7 @@ import {
   templateDecider,
   templateStream,
 } from '#domain/partners/pdf/template-record.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -31,7 +31,7 @@ import {
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
 import {
-  matches,
+  matchesSearch,
   paginate,
   perform,
   type ServiceDeps,
@@ -95,8 +95,8 @@ export type PdfService = ReturnType<typeof pdfService>;
 export function pdfService(deps: ServiceDeps) {
   const { pdf } = deps.models;
   const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
-    sender: isAnySender(sender) ? sender : addressKey(addressOf(sender)),
-    recipient: addressKey(addressOf(recipient)),
+    sender: isAnySender(sender) ? sender : addressKey(parseAddressInput(sender)),
+    recipient: addressKey(parseAddressInput(recipient)),
   });
   const requirePair = async (addresses: PairAddresses): Promise<PairAddresses> => {
     const { sender, recipient } = normalisePair(addresses);
@@ -106,50 +106,56 @@ export function pdfService(deps: ServiceDeps) {
     if (obstacle === 'no-quorum') throw toRefusal(new LogError(obstacle, reason));
     throw new AdminRefusal('unknown', 'pdf.noPairPassword');
   };
-  const rows = (): PdfPairRow[] => allPairs(deps).map((pair) => rowOf(deps, pair));
+  const listRows = (): PdfPairRow[] => listPairs(deps).map((pair) => toRow(deps, pair));
   return {
     /** With `address`, only the pairs in which it is the sender or the recipient. */
     async pairs(request: PageRequest & { address?: string | undefined }): Promise<Page<PdfPairRow>> {
-      const only = request.address === undefined ? null : addressKey(addressOf(request.address));
-      const found = rows()
-        .filter(({ sender, recipient }) => only === null || sender === only || recipient === only)
-        .filter((row) => matches(request.search, row.sender, row.recipient))
+      const addressFilter =
+        request.address === undefined ? null : addressKey(parseAddressInput(request.address));
+      const matchingRows = listRows()
+        .filter(
+          ({ sender, recipient }) =>
+            addressFilter === null || sender === addressFilter || recipient === addressFilter,
+        )
+        .filter((row) => matchesSearch(request.search, row.sender, row.recipient))
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
-      return paginate(found, request);
+      return paginate(matchingRows, request);
     },
     async pair(addresses: PairAddresses): Promise<PdfPairDetail | null> {
       const { sender, recipient } = normalisePair(addresses);
-      const pair = allPairs(deps).find((p) => p.sender === sender && p.recipient === recipient);
-      return pair ? detailOf(deps, pair) : null;
+      const pair = listPairs(deps).find(
+        (candidate) => candidate.sender === sender && candidate.recipient === recipient,
+      );
+      return pair ? toDetail(deps, pair) : null;
     },
     /** Reveals the password after recording the access and its reason. */
     async show(
       { number, ...addresses }: PairAddresses & { number: number },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly password: string }> {
       const { sender, recipient } = await requirePair(addresses);
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number } as const;
-      const { version: shownVersion } = await perform(deps, pdfPairDecider, stream, command, by);
+      const { version: shownVersion } = await perform(deps, pdfPairDecider, stream, command, actor);
       return { password: await deps.keys.showPdfPassword({ stream, shownVersion }).catch(throwRefusal) };
     },
     /** The next PDF creates a new password. */
-    async reset(addresses: PairAddresses, by: Actor) {
+    async reset(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
       const command = { type: 'VoidPdfPassword', by: 'operator' } as const;
-      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, by);
+      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, actor);
     },
     /** Sends the password to the sender again. */
-    async resendNotice(addresses: PairAddresses, by: Actor) {
+    async resendNotice(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
-      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), { type: 'AskPdfNotice' }, by);
+      await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), { type: 'AskPdfNotice' }, actor);
     },
-    async unlock(addresses: PairAddresses, by: Actor) {
+    async unlock(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
       const command = { type: 'UnlockPdfAccount' } as const;
-      await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, by);
+      await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
     },
-    statistics: async () => statisticsOf(rows(), allPairs(deps), deps.nowMs()),
+    statistics: async () => computeStatistics(listRows(), listPairs(deps), deps.nowMs()),
     /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
       if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
@@ -159,46 +165,46 @@ export function pdfService(deps: ServiceDeps) {
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },
     /** A client that does not know `singleSignIn` leaves it unchanged. */
-    async setPolicy(input: { policy: PdfPolicy }, by: Actor) {
+    async setPolicy(input: { policy: PdfPolicy }, actor: Actor) {
       const policy = { singleSignIn: pdf.policy.singleSignIn, ...input.policy };
       const hasWebmail = deps.models.webmail.policy.url !== null;
       const command = { value: policy, hasWebmail };
-      await perform(deps, pdfPolicySetting, pdfPolicySetting.stream, command, by);
+      await perform(deps, pdfPolicySetting, pdfPolicySetting.stream, command, actor);
     },
     /** By mail domain; `*` is the default. */
     templates: async (): Promise<readonly { readonly domain: string; readonly template: TemplateRecord }[]> =>
       [...pdf.templates()].map(([domain, template]) => ({ domain, template })),
     /** A client that does not know the contact details and URLs leaves them unchanged. */
-    async setTemplate(input: { domain: string; template: TemplateRecord }, by: Actor) {
-      const domain = templateDomain(deps, input.domain);
+    async setTemplate(input: { domain: string; template: TemplateRecord }, actor: Actor) {
+      const domain = parseTemplateDomain(deps, input.domain);
       const { contact, webmailUrl, portalUrl } = new Map(pdf.templates()).get(domain) ?? {};
       const template = { contact, webmailUrl, portalUrl, ...input.template };
       if (domain === DEFAULT_TEMPLATE && (template.webmailUrl || template.portalUrl))
         throw new AdminRefusal('malformed', 'pdf.urlsInPolicies');
       const command = { type: 'SetPdfTemplate', domain, template } as const;
-      await perform(deps, templateDecider, templateStream(domain), command, by);
+      await perform(deps, templateDecider, templateStream(domain), command, actor);
     },
     /** Renders a template, which need not be saved. */
     async preview(request: PreviewRequest): Promise<TemplatePreview> {
       // Load fonts and layout on demand, not at every start of `web`.
-      const { templatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
-      return templatePreview(request, deps.nowMs());
+      const { renderTemplatePreview } = await import('#node/formats/pdf/preview/template-preview.ts');
+      return renderTemplatePreview(request, deps.nowMs());
     },
-    async removeTemplate({ domain }: { domain: string }, by: Actor) {
-      await perform(deps, templateDecider, templateStream(domain), { type: 'RemovePdfTemplate' }, by);
+    async removeTemplate({ domain }: { domain: string }, actor: Actor) {
+      await perform(deps, templateDecider, templateStream(domain), { type: 'RemovePdfTemplate' }, actor);
     },
   };
 }
 
-function templateDomain({ models }: ServiceDeps, text: string): string {
+function parseTemplateDomain({ models }: ServiceDeps, text: string): string {
   if (text === DEFAULT_TEMPLATE) return text;
   const domain = canonicalDomain(text);
-  if (domain !== null && models.people.domainOf(`x@${domain}`)) return domain;
+  if (domain !== null && models.users.findDomain(`x@${domain}`)) return domain;
   throw new AdminRefusal('unknown', 'domains.unknown', { domain: text });
 }
 
 /** Includes pairs that have only an invitation so far. */
-function allPairs({ models }: ServiceDeps): PdfPair[] {
+function listPairs({ models }: ServiceDeps): PdfPair[] {
   const invited = [...models.pdf.openInvitations()].filter(
     ({ sender, recipient }) => models.pdf.pair(sender, recipient).passwords.length === 0,
   );
@@ -212,24 +218,24 @@ function allPairs({ models }: ServiceDeps): PdfPair[] {
   ];
 }
 
-function rowOf(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
+function toRow(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
   const { pdf } = deps.models;
   const { sender, recipient, passwords } = pair;
   const nowMs = deps.nowMs();
-  const last = passwords.at(-1);
+  const newest = passwords.at(-1);
   const access = pdf.access(sender, recipient);
   const invitation = pdf.invitation(sender, recipient);
   const invitedUntilMs = invitation.status === 'open' ? invitation.expiresAt : null;
-  const expired = last !== undefined && last.until === null;
-  const idle = expired ? 'expired' : 'none';
-  const waiting = invitedUntilMs === null ? idle : 'invited';
+  const isExpired = newest !== undefined && newest.until === null;
+  const stateWithoutInvitation = isExpired ? 'expired' : 'none';
+  const inactiveState = invitedUntilMs === null ? stateWithoutInvitation : 'invited';
   return {
     sender,
     recipient,
-    state: currentPassword(pair, nowMs) ? 'in-force' : waiting,
-    origin: last?.origin ?? null,
-    sinceMs: last?.since ?? null,
-    expiresAtMs: last?.expiresAt ?? null,
+    state: currentPassword(pair, nowMs) ? 'in-force' : inactiveState,
+    origin: newest?.origin ?? null,
+    sinceMs: newest?.since ?? null,
+    expiresAtMs: newest?.expiresAt ?? null,
     passwords: passwords.length,
     lockedUntilMs: access.lockedUntil > nowMs ? access.lockedUntil : null,
     lastLoginMs: access.lastLogin,
@@ -237,16 +243,20 @@ function rowOf(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
   };
 }
 
-function detailOf(deps: ServiceDeps, pair: PdfPair): PdfPairDetail {
+function toDetail(deps: ServiceDeps, pair: PdfPair): PdfPairDetail {
   const history = pair.passwords.map(({ version, origin, since, until, expiresAt, handedOver }) => {
     return { number: version, origin, sinceMs: since, untilMs: until, expiresAtMs: expiresAt, handedOver };
   });
-  return { ...rowOf(deps, pair), language: pair.language, history: history.reverse() };
+  return { ...toRow(deps, pair), language: pair.language, history: history.reverse() };
 }
 
-const DAYS = 30;
+const STATISTICS_DAYS = 30;
 
-function statisticsOf(rows: readonly PdfPairRow[], pairs: readonly PdfPair[], nowMs: number): PdfStatistics {
+function computeStatistics(
+  rows: readonly PdfPairRow[],
+  pairs: readonly PdfPair[],
+  nowMs: number,
+): PdfStatistics {
   const byState = { 'in-force': 0, expired: 0, none: 0, invited: 0 };
   const byOrigin = { made: 0, stated: 0, chosen: 0, imported: 0 };
   for (const { state, origin } of rows) {
@@ -254,12 +264,12 @@ function statisticsOf(rows: readonly PdfPairRow[], pairs: readonly PdfPair[], no
     if (origin) byOrigin[origin] += 1;
   }
   const today = Math.floor(nowMs / DAY_MS);
-  const perDay = Array.from({ length: DAYS }, (_, i) => {
-    return { dayMs: (today - DAYS + 1 + i) * DAY_MS, passwords: 0 };
+  const perDay = Array.from({ length: STATISTICS_DAYS }, (_, i) => {
+    return { dayMs: (today - STATISTICS_DAYS + 1 + i) * DAY_MS, passwords: 0 };
   });
   for (const { passwords } of pairs) {
     for (const { since } of passwords) {
-      const day = perDay[Math.floor(since / DAY_MS) - today + DAYS - 1];
+      const day = perDay[Math.floor(since / DAY_MS) - today + STATISTICS_DAYS - 1];
       if (day) day.passwords += 1;
     }
   }

@@ -8,7 +8,7 @@ import {
   phoneRecordDecider,
 } from '#domain/partners/sms/phone-record.ts';
 import { allowsCountry, type NumberRules } from '#domain/partners/sms/sms-settings.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -16,7 +16,7 @@ import {
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
 import {
-  matches,
+  matchesSearch,
   paginate,
   perform,
   type ServiceDeps,
@@ -25,7 +25,7 @@ import {
 import type { UserDirectory } from '#node/mail/protect/directory/user-directory.ts';
 import { lookUpNumber } from '#node/mail/protect/sms/phone-numbers.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { numberTable } from './number-table.ts';
+import { parseNumberTable } from './number-table.ts';
 
 export interface PhoneNumberRow {
   readonly address: string;
@@ -47,7 +47,7 @@ export interface NumberImport {
 }
 
 /** Converts a number as typed to the international form, or refuses it. */
-export function usableNumber(text: string, rules: NumberRules): string {
+export function parseAllowedNumber(text: string, rules: NumberRules): string {
   const number = parsePhoneNumber(text, rules.defaultCountry);
   if (number === null) throw new AdminRefusal('malformed', 'sms.invalidNumber');
   const country = countryCodeOf(number);
@@ -70,34 +70,34 @@ export function phoneNumbersService(deps: Deps) {
       address,
       ...request
     }: PageRequest & { address?: string | undefined }): Promise<Page<PhoneNumberRow>> {
-      if (address !== undefined) return paginate(await rowsOfAddress(deps, addressKey(address)), request);
-      const found = [...deps.models.phoneNumbers.byId]
-        .filter(([one]) => matches(request.search, one))
-        .map(([one, record]) => ({ address: one, record, sinceMs: record.at }))
+      if (address !== undefined) return paginate(await findRowsByAddress(deps, addressKey(address)), request);
+      const entries = [...deps.models.phoneNumbers.byId]
+        .filter(([candidate]) => matchesSearch(request.search, candidate))
+        .map(([candidate, record]) => ({ address: candidate, record, sinceMs: record.at }))
         .sort((a, b) => (a.address < b.address ? -1 : 1));
-      const { rows, total } = paginate(found, request);
-      return { rows: await Promise.all(rows.map((row) => rowOf(deps, row.address, row.record))), total };
+      const { rows, total } = paginate(entries, request);
+      return { rows: await Promise.all(rows.map((row) => toRow(deps, row.address, row.record))), total };
     },
-    async set(entry: Entry, by: Actor): Promise<Entry> {
-      const valid = validated(deps, entry);
-      await store(deps, valid, by);
+    async set(entry: Entry, actor: Actor): Promise<Entry> {
+      const valid = validateEntry(deps, entry);
+      await storeNumber(deps, valid, actor);
       return valid;
     },
-    async remove({ address }: { address: string }, by: Actor) {
+    async remove({ address }: { address: string }, actor: Actor) {
       await perform(
         deps,
         phoneRecordDecider,
-        phoneNumberStream(addressOf(address)),
+        phoneNumberStream(parseAddressInput(address)),
         { type: 'RemovePhoneNumber' },
-        by,
+        actor,
       );
     },
-    import: ({ base64, dryRun }: { base64: string; dryRun: boolean }, by: Actor): Promise<NumberImport> =>
-      importNumbers(deps, Buffer.from(base64, 'base64'), dryRun ? null : by),
+    import: ({ base64, dryRun }: { base64: string; dryRun: boolean }, actor: Actor): Promise<NumberImport> =>
+      importNumbers(deps, Buffer.from(base64, 'base64'), dryRun ? null : actor),
   };
 }
 
-async function rowOf(
+async function toRow(
   { keys }: Deps,
   address: string,
   { secret, givenBy, at }: PhoneRecord,
@@ -112,32 +112,32 @@ async function rowOf(
   };
 }
 
-async function rowsOfAddress(deps: Deps, address: string): Promise<PhoneNumberRow[]> {
+async function findRowsByAddress(deps: Deps, address: string): Promise<PhoneNumberRow[]> {
   const { source } = await lookUpNumber(deps, address).catch(throwRefusal);
-  if (source.kind === 'record') return [await rowOf(deps, address, source.record)];
+  if (source.kind === 'record') return [await toRow(deps, address, source.record)];
   if (source.kind !== 'directory') return [];
   return [{ address, number: source.number, source: 'directory', sender: null, sinceMs: null }];
 }
 
-function validated({ models }: Deps, entry: Entry): Entry {
-  const address = addressKey(addressOf(entry.address));
-  if (models.people.domainOf(address) !== null)
+function validateEntry({ models }: Deps, entry: Entry): Entry {
+  const address = addressKey(parseAddressInput(entry.address));
+  if (models.users.findDomain(address) !== null)
     throw new AdminRefusal('not-allowed', 'sms.externalUsersOnly');
-  return { address, number: usableNumber(entry.number, models.sms.configuration.settings) };
+  return { address, number: parseAllowedNumber(entry.number, models.sms.configuration.settings) };
 }
 
-async function store(deps: Deps, { address, number }: Entry, by: Actor): Promise<void> {
+async function storeNumber(deps: Deps, { address, number }: Entry, actor: Actor): Promise<void> {
   const secret = await deps.keys.sealPhoneNumber({ address, number }).catch(throwRefusal);
   const command = { type: 'SetPhoneNumber', secret, country: countryCodeOf(number), givenBy: null } as const;
-  await perform(deps, phoneRecordDecider, phoneNumberStream(address), command, by);
+  await perform(deps, phoneRecordDecider, phoneNumberStream(address), command, actor);
 }
 
-/** A null `by` is a dry run. Repeating an interrupted import completes it. */
-async function importNumbers(deps: Deps, file: Uint8Array, by: Actor | null): Promise<NumberImport> {
+/** A null `actor` means a dry run. Repeating an interrupted import completes it. */
+async function importNumbers(deps: Deps, file: Uint8Array, actor: Actor | null): Promise<NumberImport> {
   const rejected: { line: number; why: string }[] = [];
-  const entries = numberTable(file).flatMap(({ line, ...entry }) => {
+  const entries = parseNumberTable(file).flatMap(({ line, ...entry }) => {
     try {
-      return [{ line, ...validated(deps, entry) }];
+      return [{ line, ...validateEntry(deps, entry) }];
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
       rejected.push({ line, why: error.message });
@@ -147,14 +147,15 @@ async function importNumbers(deps: Deps, file: Uint8Array, by: Actor | null): Pr
   const counts = { imported: 0, known: 0 };
   for (const [address, rows] of Map.groupBy(entries, (entry) => entry.address)) {
     const entry = rows[0]!;
-    const reject = (why: string): number => rejected.push(...rows.map(({ line }) => ({ line, why })));
-    const record = deps.models.phoneNumbers.stateOf(address);
+    const reject = (reason: string): number =>
+      rejected.push(...rows.map(({ line }) => ({ line, why: reason })));
+    const record = deps.models.phoneNumbers.getState(address);
     if (rows.some(({ number }) => number !== entry.number))
       reject('The table has different numbers for this address.');
     else if (!record) {
-      if (by) await store(deps, entry, metaForStep(by, address));
+      if (actor) await storeNumber(deps, entry, metaForStep(actor, address));
       counts.imported += 1;
-    } else if ((await rowOf(deps, address, record)).number === entry.number) counts.known += 1;
+    } else if ((await toRow(deps, address, record)).number === entry.number) counts.known += 1;
     else reject('A different number is already stored for this address.');
   }
   return { ...counts, rejected: rejected.sort((a, b) => a.line - b.line) };

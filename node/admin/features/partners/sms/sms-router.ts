@@ -6,7 +6,7 @@ import { exposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { numberTable } from './number-table.ts';
+import { parseNumberTable } from './number-table.ts';
 
 const address = line(320).min(3);
 const number = line(60).min(1);
@@ -23,7 +23,7 @@ const changeNumber = change({
       when: ({ dryRun }) => !dryRun,
       // Numbers are stored only encrypted, and the request is not.
       shows: ({ base64, ...entry }) => ({
-        numbers: (base64 === undefined ? [entry] : numberTable(Buffer.from(base64, 'base64'))).map(
+        numbers: (base64 === undefined ? [entry] : parseNumberTable(Buffer.from(base64, 'base64'))).map(
           ({ address, number }) =>
             `${address} ${number ? `…${number.replace(/\D/g, '').slice(-4)}` : '(none)'}`,
         ),

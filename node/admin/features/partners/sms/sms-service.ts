@@ -1,17 +1,17 @@
 /** The SMS provider: its settings, a test message, and the alerts about it. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { keepsSecret, type SmsSettings, smsSetting } from '#domain/partners/sms/sms-settings.ts';
+import { canKeepSecret, type SmsSettings, smsSetting } from '#domain/partners/sms/sms-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { UserDirectory } from '#node/mail/protect/directory/user-directory.ts';
-import { systemMailSigner, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
-import { type Sms, smsSender } from '#node/mail/protect/sms/sms.ts';
+import { createSystemMailSigner, createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { createSmsSender, type Sms } from '#node/mail/protect/sms/sms.ts';
 import { readSmsUsage, usageAt } from '#node/mail/protect/sms/usage.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { usableNumber } from './phone-numbers-service.ts';
+import { parseAllowedNumber } from './phone-numbers-service.ts';
 
 export interface SmsState {
   readonly settings: SmsSettings;
@@ -20,7 +20,7 @@ export interface SmsState {
 }
 
 /** `accepted`: by the provider. `queued`: as a message to the provider. Neither proves that the SMS has arrived. */
-export type SmsTrial =
+export type SmsTestResult =
   | { readonly outcome: 'accepted' | 'queued' | 'limited' }
   | { readonly outcome: 'failed'; readonly why: string };
 
@@ -37,8 +37,8 @@ export function smsService(deps: Deps) {
 
   function createSender(): Sms {
     const { node, hostname } = deps.settings;
-    const finish = systemMailSigner(models, { keys, hostname, scratch: layout.scratch });
-    return smsSender({ ...deps, node, write: systemMailWriter({ ...deps, hostname, finish }) });
+    const finish = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
+    return createSmsSender({ ...deps, node, write: createSystemMailWriter({ ...deps, hostname, finish }) });
   }
 
   return {
@@ -47,18 +47,19 @@ export function smsService(deps: Deps) {
       return { settings, hasSecret: secret !== null };
     },
     async set(
-      { settings, secret: given }: { settings: SmsSettings; secret?: string | undefined },
-      by: Actor,
+      { settings, secret: newSecret }: { settings: SmsSettings; secret?: string | undefined },
+      actor: Actor,
     ) {
       const before = models.sms.configuration;
-      const kept = keepsSecret(before.settings.provider, settings.provider) ? before.secret : null;
-      const secret = given === undefined ? kept : await sealPassword(keys, given).catch(throwRefusal);
-      await recordSetting(deps, smsSetting, { settings, secret }, by);
+      const storedSecret = canKeepSecret(before.settings.provider, settings.provider) ? before.secret : null;
+      const secret =
+        newSecret === undefined ? storedSecret : await sealPassword(keys, newSecret).catch(throwRefusal);
+      await recordSetting(deps, smsSetting, { settings, secret }, actor);
     },
-    async test({ number }: { number: string }): Promise<SmsTrial> {
+    async test({ number }: { number: string }): Promise<SmsTestResult> {
       const { settings } = models.sms.configuration;
       if (!settings.provider) throw new AdminRefusal('not-allowed', 'sms.noProvider');
-      const to = usableNumber(number, settings);
+      const to = parseAllowedNumber(number, settings);
       sender ??= createSender();
       const result = await sender.sendSms({ to, text: `Test message from ${deps.settings.hostname}` });
       if (result.kind === 'failed') return { outcome: 'failed', why: result.detail };

@@ -13,7 +13,7 @@ export const isResponding = (state: WebmailServerState | undefined): state is We
   state !== undefined && (state.problem === null || ['full', 'damaged'].includes(state.problem.kind));
 
 /** Why the mailboxes of this server are not known to be on one of the `remaining` ones. Null if they are. Pure. */
-export function onlyCopyOn(
+export function findOnlyCopyProblem(
   name: string,
   remaining: readonly string[],
   states: readonly WebmailServerState[],
@@ -36,17 +36,17 @@ export function onlyCopyOn(
 export async function requireOtherCopy(
   { layout, models }: Pick<ServiceDeps, 'layout' | 'models'>,
   leaving: readonly string[],
-  override: string,
+  overrideCommand: string,
 ): Promise<void> {
   const remaining = models.webmail.servers().flatMap(({ name }) => (leaving.includes(name) ? [] : name));
   const deadlineMs = performance.now() + CATCH_UP_TIMEOUT_MS;
   for (; ; await sleep(POLL_MS)) {
     const states = readWebmailState(layout).servers;
-    const [problem] = leaving.flatMap((name) => onlyCopyOn(name, remaining, states) ?? []);
+    const [problem] = leaving.flatMap((name) => findOnlyCopyProblem(name, remaining, states) ?? []);
     if (problem === undefined) return;
     const isFinal =
       remaining.length === 0 && leaving.every((name) => states.some((row) => row.name === name));
     if (isFinal || performance.now() > deadlineMs)
-      throw new AdminRefusal('not-allowed', 'webmail.override', { problem, command: override });
+      throw new AdminRefusal('not-allowed', 'webmail.override', { problem, command: overrideCommand });
   }
 }

@@ -25,43 +25,43 @@ import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { type BuiltInOffer, loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { NamedWebmailServer } from '#projections/webmail.ts';
-import { isResponding, onlyCopyOn } from './only-copy.ts';
-import { newServerFacts } from './server-facts.ts';
+import { findOnlyCopyProblem, isResponding } from './only-copy.ts';
+import { createServerCredentials } from './server-facts.ts';
 
 type Deps = ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> };
 
-const savedSchema = z.object({
+const savedStateSchema = z.object({
   /** The URL that demo mode put into the policy. */
   demoUrl: z.string().optional(),
   /** How many gateways had been removed when the credentials were created. Those removed later know them. */
   removals: z.number().optional(),
 });
 
-type Saved = z.infer<typeof savedSchema>;
+type SavedState = z.infer<typeof savedStateSchema>;
 
-const savedPath = ({ layout }: Deps): string => join(layout.web, 'built-in-webmail.json');
-const readSavedState = (deps: Deps): Saved => readSaved(savedPath(deps), savedSchema) ?? {};
-const save = (deps: Deps, change: Saved): void =>
-  writeDurable(savedPath(deps), JSON.stringify({ ...readSavedState(deps), ...change }));
+const savedStatePath = ({ layout }: Deps): string => join(layout.web, 'built-in-webmail.json');
+const readSavedState = (deps: Deps): SavedState => readJsonFile(savedStatePath(deps), savedStateSchema) ?? {};
+const saveState = (deps: Deps, change: SavedState): void =>
+  writeDurable(savedStatePath(deps), JSON.stringify({ ...readSavedState(deps), ...change }));
 
-const system = ({ nowMs }: Deps, reason: string): Actor => ({
+const systemActor = ({ nowMs }: Deps, reason: string): Actor => ({
   actor: 'system',
   reason,
   requestId: randomUUID(),
   atMs: nowMs(),
 });
 
-export function builtInWebmailJob(deps: Deps): Job {
+export function createBuiltInWebmailJob(deps: Deps): Job {
   const { settings, models, ledger, cluster } = deps;
-  const isOn = settings.webmail?.builtIn === true || settings.hasDemoWebmail === true;
+  const isEnabled = settings.webmail?.builtIn === true || settings.hasDemoWebmail === true;
 
   async function run(): Promise<void> {
-    const isUsed = isOn || models.webmail.servers().some(({ isBuiltIn }) => isBuiltIn);
+    const isUsed = isEnabled || models.webmail.servers().some(({ isBuiltIn }) => isBuiltIn);
     if (!isUsed && readSavedState(deps).demoUrl === undefined) return;
     if (!(await ledger.status()).writable) return;
     await awaitReadModels(deps);
@@ -70,21 +70,21 @@ export function builtInWebmailJob(deps: Deps): Job {
     const isMember = models.gateways.members.length > 0;
     if (isMember && !member) return;
     const name = builtInServerName(member?.name || settings.node);
-    const known = models.webmail.servers().find((server) => server.name === name);
+    const registered = models.webmail.servers().find((server) => server.name === name);
     const offer = readOffer(deps.layout);
     if (!settings.tryOut) await endDemoUrl(deps);
-    if (known && !known.isBuiltIn) {
-      if (isOn) throw new Error(`another webmail server has the name ${name}`);
+    if (registered && !registered.isBuiltIn) {
+      if (isEnabled) throw new Error(`another webmail server has the name ${name}`);
       return;
     }
-    if (!isOn && known) await remove(deps, name, 'built-in webmail is off on this gateway');
+    if (!isEnabled && registered) await removeServer(deps, name, 'built-in webmail is off on this gateway');
     // A demo gateway that has joined a cluster must not receive that cluster's messages.
-    const mayRegister = settings.webmail?.builtIn || !isMember || known !== undefined;
-    if (isOn && offer && mayRegister) {
+    const mayRegister = settings.webmail?.builtIn || !isMember || registered !== undefined;
+    if (isEnabled && offer && mayRegister) {
       const host = member?.peerAddress
         ? splitAddress(member.peerAddress)[0]
         : withoutWildcard(settings.cluster.peer.address);
-      await register(deps, { name, host, offer }, known);
+      await registerServer(deps, { name, host, offer }, registered);
       if (settings.tryOut) await setDemoUrl(deps, offer);
     }
     const current = new Set([name, ...members.map((gateway) => builtInServerName(gateway.name))]);
@@ -94,25 +94,25 @@ export function builtInWebmailJob(deps: Deps): Job {
   return { name: 'register built-in webmail', intervalMs: SECOND_MS, runAtStart: true, detached: true, run };
 }
 
-async function register(
+async function registerServer(
   deps: Deps,
   { name, host, offer }: { name: string; host: string; offer: BuiltInOffer },
-  known: NamedWebmailServer | undefined,
+  registered: NamedWebmailServer | undefined,
 ): Promise<void> {
   const port = deps.settings.webmail?.linkPort ?? offer.linkPort;
   const removals = deps.models.gateways.signers.filter(({ to }) => to !== null).length;
   const isPaired =
-    known?.fingerprint === offer.fingerprint &&
+    registered?.fingerprint === offer.fingerprint &&
     (readSavedState(deps).removals ?? 0) >= removals &&
-    !hasForgottenGateways(deps, known);
-  if (isPaired && known.host === host && known.port === port) return;
-  const by = system(deps, 'built-in webmail is on');
+    !hasForgottenGateways(deps, registered);
+  if (isPaired && registered.host === host && registered.port === port) return;
+  const actor = systemActor(deps, 'built-in webmail is on');
   const server = isPaired
-    ? { ...known, host, port }
-    : await newServerFacts(deps, name, { ...offer, host, port }, by.atMs);
+    ? { ...registered, host, port }
+    : await createServerCredentials(deps, name, { ...offer, host, port }, actor.atMs);
   const command = { type: 'ReplaceWebmailServer', name, server } as const;
-  await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
-  save(deps, { removals });
+  await perform(deps, webmailServerDecider, webmailServerStream(name), command, actor);
+  saveState(deps, { removals });
 }
 
 /** As after the restore of a backup in which the server's folder and the event log disagree. */
@@ -129,17 +129,18 @@ function hasForgottenGateways({ layout, nowMs }: Deps, { name, since }: NamedWeb
  */
 async function removeObsolete(deps: Deps, ownName: string, current: ReadonlySet<string>): Promise<void> {
   const { webmail } = deps.models;
-  const own = webmail.servers().find(({ name }) => name === ownName);
+  const ownServer = webmail.servers().find(({ name }) => name === ownName);
   for (const { name, fingerprint, isBuiltIn } of webmail.servers()) {
     if (current.has(name) || webmail.servers().length === 1) continue;
-    if (fingerprint === own?.fingerprint) await remove(deps, name, `it is now the server ${ownName}`);
-    else if (isBuiltIn && isDispensable(deps, name, current))
-      await remove(deps, name, 'its gateway is no longer a member');
+    if (fingerprint === ownServer?.fingerprint)
+      await removeServer(deps, name, `it is now the server ${ownName}`);
+    else if (isBuiltIn && canRemoveServer(deps, name, current))
+      await removeServer(deps, name, 'its gateway is no longer a member');
   }
 }
 
 /** A former gateway's server stays until the others have its mailboxes, for as long as it runs. */
-function isDispensable({ layout, models }: Deps, name: string, current: ReadonlySet<string>): boolean {
+function canRemoveServer({ layout, models }: Deps, name: string, current: ReadonlySet<string>): boolean {
   const states = readWebmailState(layout).servers;
   const remaining = models.webmail
     .servers()
@@ -147,15 +148,15 @@ function isDispensable({ layout, models }: Deps, name: string, current: Readonly
     .map((server) => server.name);
   const state = states.find((server) => server.name === name);
   if (state === undefined) return false;
-  if (isResponding(state)) return onlyCopyOn(name, remaining, states) === null;
+  if (isResponding(state)) return findOnlyCopyProblem(name, remaining, states) === null;
   return states.some(
     (other) => remaining.includes(other.name) && isResponding(other) && other.behindSinceMs === null,
   );
 }
 
-async function remove(deps: Deps, name: string, reason: string): Promise<void> {
+async function removeServer(deps: Deps, name: string, reason: string): Promise<void> {
   const command = { type: 'RemoveWebmailServer' } as const;
-  await perform(deps, webmailServerDecider, webmailServerStream(name), command, system(deps, reason));
+  await perform(deps, webmailServerDecider, webmailServerStream(name), command, systemActor(deps, reason));
 }
 
 async function setUrl(deps: Deps, url: string | null, reason: string): Promise<void> {
@@ -163,7 +164,7 @@ async function setUrl(deps: Deps, url: string | null, reason: string): Promise<v
     deps,
     webmailPolicySetting,
     { ...deps.models.webmail.policy, url },
-    system(deps, reason),
+    systemActor(deps, reason),
   );
 }
 
@@ -175,7 +176,7 @@ async function setDemoUrl(deps: Deps, offer: BuiltInOffer): Promise<void> {
   const current = models.webmail.policy.url;
   if (settings.webmail && usesTls(settings, layout, 'webmail')) return;
   if (current === null || (current === demoUrl && current !== url)) await setUrl(deps, url, 'demo mode');
-  if (models.webmail.policy.url === url && demoUrl !== url) save(deps, { demoUrl: url });
+  if (models.webmail.policy.url === url && demoUrl !== url) saveState(deps, { demoUrl: url });
 }
 
 /** The URL stays only if the built-in server remains on and still answers there. */
@@ -186,5 +187,5 @@ async function endDemoUrl(deps: Deps): Promise<void> {
   const isServed = webmail !== undefined && loopbackUrl(webmail.port) === demoUrl;
   if (deps.models.webmail.policy.url === demoUrl && !isServed)
     await setUrl(deps, null, 'demo mode has ended');
-  save(deps, { demoUrl: undefined });
+  saveState(deps, { demoUrl: undefined });
 }

@@ -5,7 +5,7 @@ import { exposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -55,7 +55,7 @@ export const webmailRouter = router({
       }),
     )
     .mutation(({ ctx, input: { reason, ...request } }) =>
-      ctx.services.builtInWebmail.enable(request, actorOf(ctx, reason)),
+      ctx.services.builtInWebmail.enable(request, actorFromContext(ctx, reason)),
     ),
   /** Without `force`, it is refused unless another server has all mailboxes. */
   disable: changeBuiltIn
@@ -86,7 +86,9 @@ export const webmailRouter = router({
     .mutation(forwardTo((services) => services.webmail.addServer)),
   removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', weakens: true })
     .input(z.strictObject({ name, force: z.boolean().default(false), reason }))
-    .mutation(({ ctx, input }) => ctx.services.webmail.removeServer(input, actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.webmail.removeServer(input, actorFromContext(ctx, input.reason)),
+    ),
   policy: read({
     access: 'rules',
     roles: ['policy-operator', 'network-operator', 'user-operator'],

@@ -9,8 +9,8 @@ import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webma
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { emailUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { onlineCopiesOf } from '#node/admin/features/mail/messages/sent-messages.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { toOnlineCopies } from '#node/admin/features/mail/messages/sent-messages.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -20,7 +20,7 @@ import {
 import type { PlainTextCode } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
-  matches,
+  matchesSearch,
   paginate,
   perform,
   recordSetting,
@@ -28,7 +28,7 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { languageOf } from '#node/mail/protect/context/context.ts';
+import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
   accountHistory,
@@ -42,11 +42,11 @@ import {
   type WebmailAccountState,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { changeAccess, latestExpiry } from '#node/partners/webmail-accounts/recall-message.ts';
-import { passwordFormOf } from '#node/partners/webmail-accounts/server-features.ts';
+import { currentPasswordForm } from '#node/partners/webmail-accounts/server-features.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { currentAccounts } from '#projections/webmail-owners.ts';
 import { isResponding, requireOtherCopy } from './only-copy.ts';
-import { newServerFacts } from './server-facts.ts';
+import { createServerCredentials } from './server-facts.ts';
 
 export interface WebmailServerRow {
   readonly name: string;
@@ -68,8 +68,8 @@ export interface WebmailStatistics extends MessageStatistics {
   readonly refusedPosts: number;
 }
 
-const DAYS = 30;
-const ROWS = 100;
+const STATISTICS_DAYS = 30;
+const PAGE_SIZE = 100;
 const PAGES_MAX = 10; // A thousand messages are a sufficient sample and take about a second to read.
 
 export interface MessageStatistics {
@@ -80,7 +80,7 @@ export interface MessageStatistics {
 }
 
 /** How quickly recent webmail messages were read, and how many got a reply, according to their traces. */
-export async function messageStatistics(
+export async function loadMessageStatistics(
   traces: Pick<ClusterTraces, 'search'>,
   nowMs: number,
 ): Promise<MessageStatistics> {
@@ -89,8 +89,8 @@ export async function messageStatistics(
     search: '',
     state: null,
     left: 'webmail',
-    sinceMs: nowMs - DAYS * DAY_MS,
-    limit: ROWS,
+    sinceMs: nowMs - STATISTICS_DAYS * DAY_MS,
+    limit: PAGE_SIZE,
   } as const;
   let before: string | null = null;
   for (let page = 0; page < PAGES_MAX; page++) {
@@ -98,9 +98,9 @@ export async function messageStatistics(
     for (const { atMs, mailboxes = [] } of rows) {
       for (const mailboxEvents of mailboxes) {
         // A reply implies that the message was read, even if no server reported that.
-        const read = mailboxEvents.find(({ act }) => act === 'read' || act === 'answered');
+        const readEvent = mailboxEvents.find(({ act }) => act === 'read' || act === 'answered');
         statistics.letters += 1;
-        if (read && read.atMs - atMs <= DAY_MS) statistics.readWithinDay += 1;
+        if (readEvent && readEvent.atMs - atMs <= DAY_MS) statistics.readWithinDay += 1;
         if (mailboxEvents.some(({ act }) => act === 'answered')) statistics.answered += 1;
       }
     }
@@ -136,55 +136,66 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     );
   /** Resets or reopens an account, and returns its new password. */
   async function withNewPassword(
-    make: typeof resetAccount,
+    operation: typeof resetAccount,
     address: string,
-    by: Actor,
+    actor: Actor,
     sender?: string,
   ): Promise<{ password: string }> {
-    const done = await make(deps, addressOf(address), passwordFormOf(deps), by, sender).catch(throwRefusal);
-    if (done.kind === 'refused') throw refusal(done.refusal);
+    const result = await operation(
+      deps,
+      parseAddressInput(address),
+      currentPasswordForm(deps),
+      actor,
+      sender,
+    ).catch(throwRefusal);
+    if (result.kind === 'refused') throw refusal(result.refusal);
     await awaitReadModels(deps);
-    return { password: done.password };
+    return { password: result.password };
   }
   /** Resets the account of this sender's organisation, and emails the password to the sender. */
-  async function resetFor(sender: string, address: string, by: Actor): Promise<void> {
-    const { password } = await withNewPassword(resetAccount, address, by, sender);
-    const language = languageOf(models, sender);
+  async function resetAndNotifySender(sender: string, address: string, actor: Actor): Promise<void> {
+    const { password } = await withNewPassword(resetAccount, address, actor, sender);
+    const language = getAddressLanguage(models, sender);
     const content = passwordIssuedNotice(language, { address, password });
-    await emailUser(deps, { to: sender, kind: 'passwordIssued', language, content }, by).catch(
+    await emailUser(deps, { to: sender, kind: 'passwordIssued', language, content }, actor).catch(
       (error: Error) => {
         deps.log.error({ error: error.message }, 'cannot queue a new webmail password');
         throw new AdminRefusal('unavailable', 'webmail.resetNotSent');
       },
     );
   }
-  async function changeAccount(change: typeof closeAccount, address: string, by: Actor): Promise<void> {
-    const done = await change(deps, addressOf(address), by).catch(throwRefusal);
-    if (done.kind === 'refused') throw refusal(done.refusal);
+  async function changeAccount(change: typeof closeAccount, address: string, actor: Actor): Promise<void> {
+    const result = await change(deps, parseAddressInput(address), actor).catch(throwRefusal);
+    if (result.kind === 'refused') throw refusal(result.refusal);
     await awaitReadModels(deps);
   }
   async function changeCopies(
     { spoolId, recipient }: AddressedCopy,
-    wanted: AccessChange,
-    by: Actor,
+    requested: AccessChange,
+    actor: Actor,
   ): Promise<void> {
-    const recipientKey = addressKey(addressOf(recipient));
+    const recipientKey = addressKey(parseAddressInput(recipient));
     const { mail } = await traces.get(spoolId);
     const isRecipient = (address: string): boolean => addressKey(address) === recipientKey;
-    const found = onlineCopiesOf(
+    const onlineCopies = toOnlineCopies(
       (mail?.decision?.recipients ?? []).flatMap((item) =>
-        isRecipient(item.recipient) ? item.copies : item.copies.filter((c) => isRecipient(c.deliverTo)),
+        isRecipient(item.recipient) ? item.copies : item.copies.filter((copy) => isRecipient(copy.deliverTo)),
       ),
     );
-    const own = found.filter(({ address }) => isRecipient(address));
-    const copies = own.length > 0 ? own : found.filter(({ address }) => address === found[0]?.address);
+    const addressedCopies = onlineCopies.filter(({ address }) => isRecipient(address));
+    const copies =
+      addressedCopies.length > 0
+        ? addressedCopies
+        : onlineCopies.filter(({ address }) => address === onlineCopies[0]?.address);
     const sender = copies[0]?.author ?? mail?.sender;
     if (!mail || !sender || copies.length === 0) throw new AdminRefusal('unknown', REFUSALS.none);
     const ports = { ...deps, node: settings.node };
     const latestMs = latestExpiry(ports, mail.atMs, copies);
     const change =
-      wanted.action === 'expire' ? { ...wanted, untilMs: Math.min(wanted.untilMs, latestMs) } : wanted;
-    const result = await changeAccess(ports, copies, change, { sender, by: 'operator' }, by).catch(
+      requested.action === 'expire'
+        ? { ...requested, untilMs: Math.min(requested.untilMs, latestMs) }
+        : requested;
+    const result = await changeAccess(ports, copies, change, { sender, by: 'operator' }, actor).catch(
       throwRefusal,
     );
     if (result !== 'asked' && result !== 'expiry-set')
@@ -195,37 +206,39 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       request: PageRequest & { state: WebmailAccountState | null; address?: string | undefined },
     ): Promise<Page<WebmailAccountRow>> {
       const { search, state, address } = request;
-      const accounts = address === undefined ? webmail.accounts() : webmail.accountsOf(addressOf(address));
-      const found = listAccounts(models, accounts).filter(
-        (row) => (state === null || row.state === state) && matches(search, row.address),
+      const accounts =
+        address === undefined ? webmail.accounts() : webmail.listAccounts(parseAddressInput(address));
+      const matchingRows = listAccounts(models, accounts).filter(
+        (row) => (state === null || row.state === state) && matchesSearch(search, row.address),
       );
-      return paginate(found, request);
+      return paginate(matchingRows, request);
     },
     /** Newest first. */
     history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
-      (await accountHistory(deps, addressOf(address)).catch(throwRefusal)).reverse(),
+      (await accountHistory(deps, parseAddressInput(address)).catch(throwRefusal)).reverse(),
     /** Existing messages remain readable. */
-    resetPassword: ({ address }: { address: string }, by: Actor) =>
-      withNewPassword(resetAccount, address, by),
-    async resetForSender(request: { address: string }, by: Actor): Promise<{ sender: string }> {
-      const address = addressOf(request.address);
+    resetPassword: ({ address }: { address: string }, actor: Actor) =>
+      withNewPassword(resetAccount, address, actor),
+    async resetForSender(request: { address: string }, actor: Actor): Promise<{ sender: string }> {
+      const address = parseAddressInput(request.address);
       const senders = currentAccounts(models, address).map(({ sender }) => sender);
       if (senders.length === 0) throw new AdminRefusal('unknown', 'webmail.noAccount');
-      const known = senders.filter((sender) => models.people.domainOf(sender) !== null);
-      if (known.length === 0)
+      const internalSenders = senders.filter((sender) => models.users.findDomain(sender) !== null);
+      if (internalSenders.length === 0)
         throw new AdminRefusal('not-allowed', 'webmail.noSender', { command: webmail.policy.resetCommand });
-      for (const sender of known)
-        await resetFor(sender, address, { ...by, requestId: `${by.requestId}|${sender}` });
-      return { sender: known.join(', ') };
+      for (const sender of internalSenders)
+        await resetAndNotifySender(sender, address, { ...actor, requestId: `${actor.requestId}|${sender}` });
+      return { sender: internalSenders.join(', ') };
     },
     /** Reopens a closed account. Messages still in the mailbox become readable again. */
-    reopen: ({ address }: { address: string }, by: Actor) => withNewPassword(reopenAccount, address, by),
-    close: ({ address }: { address: string }, by: Actor) => changeAccount(closeAccount, address, by),
+    reopen: ({ address }: { address: string }, actor: Actor) =>
+      withNewPassword(reopenAccount, address, actor),
+    close: ({ address }: { address: string }, actor: Actor) => changeAccount(closeAccount, address, actor),
     /** Removes the external user's 2FA. The password is unchanged. */
-    removeSecondStep: ({ address }: { address: string }, by: Actor) =>
-      changeAccount(removeTwoFactor, address, by),
+    removeSecondStep: ({ address }: { address: string }, actor: Actor) =>
+      changeAccount(removeTwoFactor, address, actor),
     async statistics(): Promise<WebmailStatistics> {
-      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // legacy name
+      const byState = { invited: 0, told: 0, chosen: 0, closed: 0 }; // `told`: a password issued by the gateway is still valid.
       for (const { state } of listAccounts(models, webmail.accounts())) byState[state] += 1;
       const { servers, refusedPosts } = readWebmailState(deps.layout);
       // Every server holds every mailbox, so the highest count is the most accurate.
@@ -233,7 +246,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       const maxOrNull = (values: readonly number[]): number | null =>
         values.length === 0 ? null : Math.max(...values);
       return {
-        ...(await messageStatistics(deps.traces, Date.now())),
+        ...(await loadMessageStatistics(deps.traces, Date.now())),
         byState,
         items: maxOrNull(counts.map(({ items }) => items)),
         itemsBytes: maxOrNull(counts.map(({ itemsBytes }) => itemsBytes)),
@@ -241,12 +254,14 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       };
     },
     /** Recalls an unread message. Its sender is notified of the result once the servers have responded. */
-    recall: (copy: AddressedCopy, by: Actor) => changeCopies(copy, { action: 'recall' }, by),
-    withdraw: (copy: AddressedCopy, by: Actor) => changeCopies(copy, { action: 'withdraw' }, by),
-    setExpiry: ({ days, ...copy }: AddressedCopy & { days: number }, by: Actor) =>
-      changeCopies(copy, { action: 'expire', untilMs: by.atMs + days * DAY_MS }, by),
+    recall: (copy: AddressedCopy, actor: Actor) => changeCopies(copy, { action: 'recall' }, actor),
+    withdraw: (copy: AddressedCopy, actor: Actor) => changeCopies(copy, { action: 'withdraw' }, actor),
+    setExpiry: ({ days, ...copy }: AddressedCopy & { days: number }, actor: Actor) =>
+      changeCopies(copy, { action: 'expire', untilMs: actor.atMs + days * DAY_MS }, actor),
     async servers(): Promise<readonly WebmailServerRow[]> {
-      const found = new Map(readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]));
+      const healthByName = new Map(
+        readWebmailState(layout).servers.map(({ name, ...health }) => [name, health]),
+      );
       return models.webmail.servers().map(({ name, host, port, since, isBuiltIn }) => {
         return {
           name,
@@ -254,21 +269,21 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
           port,
           sinceMs: since,
           isBuiltIn,
-          health: found.get(name) ?? null,
+          health: healthByName.get(name) ?? null,
         };
       });
     },
     /** `token` is the pairing token that the server displayed. */
-    async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
+    async addServer({ name, token: text }: { name: string; token: string }, actor: Actor) {
       const token = parsePairingToken(text);
       if (!token) throw new AdminRefusal('malformed', 'webmail.incompleteToken');
       if (isGatewayName(name)) throw new AdminRefusal('not-allowed', 'webmail.builtInName');
-      const server = await newServerFacts(deps, name, token, by.atMs);
+      const server = await createServerCredentials(deps, name, token, actor.atMs);
       const command = { type: 'AddWebmailServer', name, server } as const;
-      await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
+      await perform(deps, webmailServerDecider, webmailServerStream(name), command, actor);
     },
     /** A server that does not respond can always be removed, and so can the last one. */
-    async removeServer({ name, force }: { name: string; force: boolean }, by: Actor) {
+    async removeServer({ name, force }: { name: string; force: boolean }, actor: Actor) {
       const isRunning = isResponding(readWebmailState(layout).servers.find((row) => row.name === name));
       const isBuiltIn = webmail.servers().some((server) => server.name === name && server.isBuiltIn);
       if (isRunning && isBuiltIn && isGatewayName(name))
@@ -276,14 +291,14 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       if (isRunning && !force && webmail.servers().length > 1)
         await requireOtherCopy(deps, [name], `sealgate webmail remove ${name} --force`);
       const command = { type: 'RemoveWebmailServer' } as const;
-      await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
+      await perform(deps, webmailServerDecider, webmailServerStream(name), command, actor);
     },
     policy: async (): Promise<WebmailPolicy> => models.webmail.policy,
-    async setPolicy(input: { policy: PolicyInput }, by: Actor) {
+    async setPolicy(input: { policy: PolicyInput }, actor: Actor) {
       const { senderControl = webmail.policy.senderControl, shortPasswords = webmail.policy.shortPasswords } =
         input.policy;
       const policy = { ...input.policy, senderControl, shortPasswords };
-      await recordSetting(deps, webmailPolicySetting, policy, by);
+      await recordSetting(deps, webmailPolicySetting, policy, actor);
     },
   };
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
 import { base64Input, MB } from '#node/admin/server/api/file-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -16,26 +16,26 @@ import {
 
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.
 
-const keyFile = z.strictObject({
+const keyFileSchema = z.strictObject({
   base64: base64Input(MB),
   password: z.string().min(1).max(1024),
   reason,
 });
 
-const fileOf = ({ base64, password }: z.infer<typeof keyFile>) => ({
+const toKeyFileRequest = ({ base64, password }: z.infer<typeof keyFileSchema>) => ({
   p12: Buffer.from(base64, 'base64'),
   password,
 });
 
 /** For procedures about CAs that the pages for users' certificates need too. */
-const ALSO_FOR_KEYS = {
+const SHARED_ACCESS = {
   access: 'authorities',
   roles: ['ca-operator', 'user-operator'],
   alsoIn: ['certificates', 'trust'],
 } as const;
 
 export const readAuthorities = read({
-  ...ALSO_FOR_KEYS,
+  ...SHARED_ACCESS,
   scope: 'gateway',
   past: true,
   discloses: 'nothing',
@@ -57,27 +57,30 @@ export const authoritiesRouter = router({
     exposes: 'take-root-key',
   })
     .input(z.strictObject({ password: z.string().min(KEY_PASSWORD_CHARS_MIN).max(1024), reason }))
-    .mutation(async ({ ctx, input: { password, reason: why } }) => {
-      const { bytes, ...file } = await ctx.services.authorities.saveKey({ password }, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { password, reason: auditReason } }) => {
+      const { bytes, ...file } = await ctx.services.authorities.saveKey(
+        { password },
+        actorFromContext(ctx, auditReason),
+      );
       return { ...file, base64: Buffer.from(bytes).toString('base64') };
     }),
 
   removeKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', dangerous: true })
-    .input(keyFile)
+    .input(keyFileSchema)
     .mutation(({ ctx, input }) =>
-      ctx.services.authorities.removeKey(fileOf(input), actorOf(ctx, input.reason)),
+      ctx.services.authorities.removeKey(toKeyFileRequest(input), actorFromContext(ctx, input.reason)),
     ),
 
   lendKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(keyFile)
+    .input(keyFileSchema)
     .mutation(({ ctx, input }) =>
-      ctx.services.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason)),
+      ctx.services.authorities.lendKey(toKeyFileRequest(input), actorFromContext(ctx, input.reason)),
     ),
 
   private: readAuthorities.query(({ ctx }) => ctx.services.authorities.private()),
 
   undecided: read({
-    ...ALSO_FOR_KEYS,
+    ...SHARED_ACCESS,
     scope: 'gateway',
     past: false,
     discloses: 'nothing',
@@ -94,7 +97,7 @@ export const authoritiesRouter = router({
     .mutation(forwardTo((services) => services.authorities.decide)),
 
   requestForPerson: change({
-    ...ALSO_FOR_KEYS,
+    ...SHARED_ACCESS,
     alsoIn: ['certificates'],
     scope: 'gateway',
     discloses: 'nothing',
@@ -106,7 +109,9 @@ export const authoritiesRouter = router({
 
   requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.authorities.requestAuthority(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.authorities.requestAuthority(actorFromContext(ctx, input.reason)),
+    ),
 
   dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason: optionalReason }))
@@ -121,6 +126,6 @@ export const authoritiesRouter = router({
     .input(z.strictObject({ base64: base64Input(MB), reason }))
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
-      return ctx.services.authorities.installAuthority({ bytes }, actorOf(ctx, input.reason));
+      return ctx.services.authorities.installAuthority({ bytes }, actorFromContext(ctx, input.reason));
     }),
 });

@@ -1,8 +1,8 @@
 /** Our own CAs, from the read models and the event log. In field names, `list` is the CRL, and a key that is `away` is kept offline. */
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type AuthorityPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
-import { type AuthorityRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { type CaPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
+import { type CaRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -10,12 +10,12 @@ import type { ExportedFile } from '#node/admin/features/pki/certificates/certifi
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
 import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PlainTextCode, quotedText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
-  clockOf,
+  effectiveNowMs,
   perform,
   refusal,
   type ServiceDeps,
@@ -24,15 +24,15 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
-import { publicStanding } from '#node/pki/validation/public-trust.ts';
+import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 
@@ -44,9 +44,9 @@ export interface AuthorityRow {
   readonly name: string;
   /** The issuer's common name; the CA's own for a root. */
   readonly issuer: string;
-  readonly purpose: AuthorityPurpose | 'root';
+  readonly purpose: CaPurpose | 'root';
   /** The purposes for which it is the current issuing CA. */
-  readonly issues: readonly AuthorityPurpose[];
+  readonly issues: readonly CaPurpose[];
   readonly notAfterMs: number;
   readonly revoked: boolean;
   /** `away`: the private key is kept offline. */
@@ -88,7 +88,7 @@ export interface KeyFileRequest {
   readonly password: string;
 }
 
-export interface WaitingRequest {
+export interface PendingAuthorityRequest {
   readonly authorityId: string;
   /** PKCS#10 in PEM. */
   readonly pem: string;
@@ -101,65 +101,68 @@ export interface AuthoritiesDeps extends ServiceDeps {
 }
 
 /** Methods for the CAs that any gateway has seen in signed mail and that await a trust decision. */
-export function undecidedMethods(deps: AuthoritiesDeps) {
+export function createTrustDecisionMethods(deps: AuthoritiesDeps) {
   return {
     /** Most recently seen first. */
-    undecided: async (): Promise<readonly UndecidedAuthority[]> => (await listUndecided(deps)).map(rowOf),
+    undecided: async (): Promise<readonly UndecidedAuthority[]> =>
+      (await listUndecided(deps)).map(toUndecidedRow),
     /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
-    async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
-      const all = await listUndecided(deps);
-      const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
+    async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, actor: Actor) {
+      const undecidedCas = await listUndecided(deps);
+      const candidates = undecidedCas.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
       const { item } = resolveShortId(id, candidates, 'ca.notUndecided');
-      const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
+      const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, actor, 0);
       if (entry.outcome === 'refused')
         throw new AdminRefusal(
           'not-allowed',
           quotedText({ message: entry.note, messageCode: entry.noteCode }),
         );
       await awaitReadModels(deps);
-      const known = deps.models.certificates.get(item.sha256);
-      if (!known) throw new Error('the imported CA is missing from the read model');
-      await trustCertificate(deps, known, trust, by);
+      const stored = deps.models.certificates.get(item.sha256);
+      if (!stored) throw new Error('the imported CA is missing from the read model');
+      await trustCertificate(deps, stored, trust, actor);
     },
   };
 }
 
 /** Omits our own CAs, public roots, and intermediate CAs that are trusted through their root. */
-function listPrivate(deps: ServiceDeps): PrivateAuthority[] {
+function listPrivateAuthorities(deps: ServiceDeps): PrivateAuthority[] {
   const { models } = deps;
-  const own = new Set([...models.authorities.authorities()].map(({ facts }) => facts.sha256));
-  return models.certificates.authorities().flatMap((known) => {
-    const { sha256, subject: name, notAfter: notAfterMs } = known.facts;
-    if (own.has(sha256) || known.origin === 'own-ca') return [];
-    const row = (state: PrivateAuthority['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
-    if (known.status === 'revoked') return row('revoked');
-    if (known.trust === 'distrusted') return row('distrusted');
+  const ownHashes = new Set([...models.authorities.authorities()].map(({ facts }) => facts.sha256));
+  return models.certificates.authorities().flatMap((stored) => {
+    const { sha256, subject: name, notAfter: notAfterMs } = stored.facts;
+    if (ownHashes.has(sha256) || stored.origin === 'own-ca') return [];
+    const toRows = (state: PrivateAuthority['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
+    if (stored.status === 'revoked') return toRows('revoked');
+    if (stored.trust === 'distrusted') return toRows('distrusted');
     const isAnchor = models.authorities.anchor(sha256)?.status === 'trusted';
-    if (!isAnchor && isDistrustedRoot(models.publicRoots.store, known.facts.publicKeySha256)) return [];
-    if (!isAnchor && (known.origin !== 'operator' || isTrustedAuthority(models, known))) return [];
-    return row(notAfterMs < clockOf(deps) ? 'expired' : isAnchor ? 'trusted' : 'untrusted');
+    if (!isAnchor && isDistrustedRoot(models.publicRoots.store, stored.facts.publicKeySha256)) return [];
+    if (!isAnchor && (stored.origin !== 'operator' || isTrustedAuthority(models, stored))) return [];
+    return toRows(notAfterMs < effectiveNowMs(deps) ? 'expired' : isAnchor ? 'trusted' : 'untrusted');
   });
 }
 
 async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
   const isDecided = ({ sha256, der }: SeenAuthority): boolean => {
-    const known = models.certificates.get(sha256);
+    const stored = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
-    if (isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked') return true;
+    if (isTrusted || stored?.trust === 'distrusted' || stored?.status === 'revoked') return true;
     const certificate = readCertificate(fromBase64Url(der));
-    const facts = factsOfCertificate(certificate, null);
+    const facts = toCertificateFacts(certificate, null);
     return (
       isTrustedAuthority(models, { facts, status: 'known', trust: 'by-path', origin: 'signed-mail' }) ||
-      publicStanding(models, [certificate]) !== null
+      publicTrustStatus(models, [certificate]) !== null
     );
   };
-  const seenBy = (await queryGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
-  const all = new Map<string, SeenAuthority>();
-  for (const item of seenBy.flatMap(({ authorities = [] }) => authorities)) {
-    const other = all.get(item.sha256);
-    all.set(item.sha256, other ? mergeSightings(other, item) : item);
+  const gatewaySources = (await queryGateways({ ask: 'authorities' })).flatMap(
+    ({ sources }) => sources ?? [],
+  );
+  const bySha256 = new Map<string, SeenAuthority>();
+  for (const item of gatewaySources.flatMap(({ authorities = [] }) => authorities)) {
+    const existing = bySha256.get(item.sha256);
+    bySha256.set(item.sha256, existing ? mergeSightings(existing, item) : item);
   }
-  return [...all.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+  return [...bySha256.values()].filter((item) => !isDecided(item)).sort((a, b) => b.lastAtMs - a.lastAtMs);
 }
 
 /** Merges what two gateways have seen of one CA. */
@@ -171,8 +174,15 @@ const mergeSightings = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
   lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
 });
 
-function rowOf({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenAuthority): UndecidedAuthority {
-  const facts = factsOfCertificate(readCertificate(fromBase64Url(der)), null);
+function toUndecidedRow({
+  sha256,
+  der,
+  addresses,
+  mails,
+  firstAtMs,
+  lastAtMs,
+}: SeenAuthority): UndecidedAuthority {
+  const facts = toCertificateFacts(readCertificate(fromBase64Url(der)), null);
   return {
     id: `smime/${sha256}`,
     name: facts.subject,
@@ -193,9 +203,9 @@ const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, PlainTextCode>> = {
   'another-key': 'ca.notRootKey',
 };
 
-const toPendingRequest = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
+const toPendingRequest = ({ authorityId, request }: CaRequest): PendingAuthorityRequest => ({
   authorityId,
-  pem: requestPem(fromBase64Url(request)),
+  pem: csrToPem(fromBase64Url(request)),
 });
 
 export type AuthoritiesService = ReturnType<typeof authoritiesService>;
@@ -204,8 +214,8 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   const { authority, ledger } = deps;
   const { rootKey } = authority;
 
-  async function done<T>(running: Promise<RootKeyResult<T>>): Promise<T> {
-    const result = await running.catch(throwRefusal);
+  async function unwrap<T>(pending: Promise<RootKeyResult<T>>): Promise<T> {
+    const result = await pending.catch(throwRefusal);
     if (result.kind === 'refused') throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS[result.refusal]);
     await awaitReadModels(deps);
     return result.value;
@@ -217,70 +227,76 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   return {
     /** The root comes first. */
     list: () => listAuthorities(deps),
-    private: async (): Promise<readonly PrivateAuthority[]> => listPrivate(deps),
+    private: async (): Promise<readonly PrivateAuthority[]> => listPrivateAuthorities(deps),
     /**
      * Creates the next issuing CA under the root and makes it current. The first call also creates one for the other
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
-    async createIssuing({ purpose }: { purpose: AuthorityPurpose }, by: Actor): Promise<readonly string[]> {
-      const ids = await deps.authority.createIssuing(purpose, by).catch((error: Error) => {
+    async createIssuing({ purpose }: { purpose: CaPurpose }, actor: Actor): Promise<readonly string[]> {
+      const ids = await deps.authority.createIssuing(purpose, actor).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyOfflineError() : toRefusal(error);
       });
       await awaitReadModels(deps);
       return ids;
     },
     /** Exports the root's private key as PKCS#12 without removing it. May require four-eyes approval. */
-    async saveKey({ password }: { password: string }, by: Actor): Promise<ExportedFile> {
+    async saveKey({ password }: { password: string }, actor: Actor): Promise<ExportedFile> {
       if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
       const action = { act: 'take-root-key', about: {} } as const;
-      return withApproval(deps, action, by, async () => {
-        const bytes = await done(rootKey.save(password, by));
+      return withApproval(deps, action, actor, async () => {
+        const bytes = await unwrap(rootKey.save(password, actor));
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
       });
     },
     /** Destroys the root's private key on all gateways. The given file must contain that key. */
-    async removeKey(file: KeyFileRequest, by: Actor) {
-      await done(rootKey.remove(file, by));
+    async removeKey(file: KeyFileRequest, actor: Actor) {
+      await unwrap(rootKey.remove(file, actor));
     },
     /** Loads the offline root key into this gateway's memory until the returned time. */
-    async lendKey(file: KeyFileRequest, by: Actor): Promise<{ readonly untilMs: number }> {
-      return { untilMs: await done(rootKey.lend(file, by)) };
+    async lendKey(file: KeyFileRequest, actor: Actor): Promise<{ readonly untilMs: number }> {
+      return { untilMs: await unwrap(rootKey.lend(file, actor)) };
     },
     /** Pending CSRs for issuing CAs under an external root. */
-    requests: async (): Promise<readonly WaitingRequest[]> =>
+    requests: async (): Promise<readonly PendingAuthorityRequest[]> =>
       (await readIssuingCas({ ledger })).state.requests.map(toPendingRequest),
     /** Creates a CSR (PKCS#10, PEM) for a user's certificate from another CA. The issued certificate is imported afterwards. */
-    async requestForPerson(request: { address: string }, by: Actor): Promise<{ readonly pem: string }> {
-      const address = addressOf(request.address);
-      const name = deps.models.people.person(address)?.name ?? '';
-      const done = await authority.requestForPerson({ address, name }, by).catch(throwRefusal);
-      if (done.kind === 'refused') {
-        throw refusal(done.refusal === 'not-our-domain' ? 'not-ours' : done.refusal);
+    async requestForPerson(request: { address: string }, actor: Actor): Promise<{ readonly pem: string }> {
+      const address = parseAddressInput(request.address);
+      const name = deps.models.users.findEnrolled(address)?.name ?? '';
+      const result = await authority.requestForUser({ address, name }, actor).catch(throwRefusal);
+      if (result.kind === 'refused') {
+        throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
       }
       await awaitReadModels(deps);
-      return { pem: requestPem(done.request) };
+      return { pem: csrToPem(result.request) };
     },
-    async requestAuthority(by: Actor): Promise<WaitingRequest> {
-      return toPendingRequest(await authority.requestAuthority(by).catch(throwRefusal));
+    async requestAuthority(actor: Actor): Promise<PendingAuthorityRequest> {
+      return toPendingRequest(await authority.requestCa(actor).catch(throwRefusal));
     },
-    async dropRequest({ authorityId }: { authorityId: string }, by: Actor) {
-      await perform(deps, issuingDecider, ISSUING_STREAM, { type: 'DropAuthorityRequest', authorityId }, by);
+    async dropRequest({ authorityId }: { authorityId: string }, actor: Actor) {
+      await perform(
+        deps,
+        issuingDecider,
+        ISSUING_STREAM,
+        { type: 'DropAuthorityRequest', authorityId },
+        actor,
+      );
     },
     /** Installs the externally signed certificate and its chain, from PEM, DER or P7B. */
     async installAuthority(
       { bytes }: { bytes: Uint8Array },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly authorityId: string }> {
-      const certificates = certificatesInFile(bytes);
+      const certificates = readCertificateFile(bytes);
       if (certificates.length === 0) {
         throw new AdminRefusal('malformed', 'ca.noCertificateInFile');
       }
-      const result = await authority.installAuthority(certificates, by).catch(throwRefusal);
-      if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.why));
+      const result = await authority.installCa(certificates, actor).catch(throwRefusal);
+      if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.reason));
       await awaitReadModels(deps);
       return { authorityId: result.authorityId };
     },
-    ...undecidedMethods(deps),
+    ...createTrustDecisionMethods(deps),
   };
 }
 
@@ -289,7 +305,7 @@ const rootKeyOfflineError = (): AdminRefusal => new AdminRefusal('not-allowed', 
 async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
   const { models, ledger } = deps;
   const { state } = await readIssuingCas({ ledger });
-  const nowMs = clockOf(deps);
+  const nowMs = effectiveNowMs(deps);
   const inUse = new Map<string, number>();
   for (const { authorityId, status, facts } of models.certificates.all()) {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;

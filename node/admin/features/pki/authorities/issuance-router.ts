@@ -3,13 +3,13 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
-  PERSON_KEYS,
   POST_QUANTUM_KEYS,
+  USER_KEY_TYPES,
   VALIDITY_DAYS_MAX,
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -25,7 +25,7 @@ const perMinute = z.number().int().min(1).max(10_000).nullable().default(null);
 
 const profile = z.strictObject({
   validityDays: z.number().int().min(VALIDITY_DAYS_MIN).max(VALIDITY_DAYS_MAX),
-  key: z.enum(PERSON_KEYS),
+  key: z.enum(USER_KEY_TYPES),
   certificates: z.enum(['one', 'two']),
   organization: z
     .strictObject({
@@ -37,14 +37,14 @@ const profile = z.strictObject({
   postQuantum: z.enum(POST_QUANTUM_KEYS).optional(),
 });
 
-export const scope = z.discriminatedUnion('kind', [
+export const reissueScopeSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('all') }),
   z.strictObject({ kind: z.literal('domain'), domain }),
   z.strictObject({ kind: z.literal('authority'), authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/) }),
 ]);
 
-const plan = z.strictObject({
-  scope,
+const planSchema = z.strictObject({
+  scope: reissueScopeSchema,
   keepKeys: z.boolean().default(false),
   revoke: z.enum(['at-once', 'at-end', 'never']).default('at-end'),
   why: z
@@ -69,7 +69,7 @@ export const issuanceRouter = router({
   reissue: readAuthorities.query(({ ctx }) => ctx.services.issuance.reissue()),
 
   countReissue: read({ access: 'authorities', scope: 'gateway', past: true, discloses: 'nothing' })
-    .input(z.strictObject({ scope }))
+    .input(z.strictObject({ scope: reissueScopeSchema }))
     .query(({ ctx, input }) => ctx.services.issuance.countReissue(input)),
 
   beginReissue: change({
@@ -78,14 +78,17 @@ export const issuanceRouter = router({
     discloses: 'nothing',
     approval: 'reissue-certificates',
   })
-    .input(plan)
-    .mutation(({ ctx, input: { reason: why, why: revocation, ...rest } }) =>
-      ctx.services.issuance.beginReissue({ ...rest, reason: revocation }, actorOf(ctx, why)),
+    .input(planSchema)
+    .mutation(({ ctx, input: { reason: auditReason, why: revocationReason, ...rest } }) =>
+      ctx.services.issuance.beginReissue(
+        { ...rest, reason: revocationReason },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
 
   pauseReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.issuance.pauseReissue(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.issuance.pauseReissue(actorFromContext(ctx, input.reason))),
 
   resumeReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ perMinute, reason: optionalReason }))
@@ -93,5 +96,5 @@ export const issuanceRouter = router({
 
   cancelReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.issuance.cancelReissue(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.issuance.cancelReissue(actorFromContext(ctx, input.reason))),
 });

@@ -19,7 +19,7 @@ import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-prof
 import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { peopleToReissue } from '#projections/reissue-work.ts';
+import { usersToReissue } from '#projections/reissue-work.ts';
 
 export interface ProfileRow {
   /** `*` for all domains without their own profile. */
@@ -45,16 +45,16 @@ export type IssuanceService = ReturnType<typeof issuanceService>;
 
 export function issuanceService(deps: ServiceDeps) {
   const { ledger, models } = deps;
-  const currentState = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
+  const loadReissue = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
   const countRemaining = (scope: ReissuePlan['scope'], before: number): number =>
-    [...peopleToReissue(models, scope, before, issuedAt)].length;
-  const runCommand = async (command: Undated<Parameters<typeof reissueDecider.decide>[0]>, by: Actor) => {
-    await perform(deps, reissueDecider, REISSUE_STREAM, command, by);
+    [...usersToReissue(models, scope, before, issuedAt)].length;
+  const runCommand = async (command: Undated<Parameters<typeof reissueDecider.decide>[0]>, actor: Actor) => {
+    await perform(deps, reissueDecider, REISSUE_STREAM, command, actor);
   };
 
   return {
     async profiles(): Promise<readonly ProfileRow[]> {
-      const domains = [ALL_DOMAINS, ...[...models.people.domains()].map(({ domain }) => domain)];
+      const domains = [ALL_DOMAINS, ...[...models.users.domains()].map(({ domain }) => domain)];
       const rows = await Promise.all(
         domains.map(async (domain): Promise<ProfileRow[]> => {
           const profile = await loadState(ledger, certificateProfileDecider, profileStream(domain));
@@ -63,54 +63,54 @@ export function issuanceService(deps: ServiceDeps) {
       );
       return rows.flat();
     },
-    async setProfile({ domain, profile }: ProfileRow, by: Actor) {
-      if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
+    async setProfile({ domain, profile }: ProfileRow, actor: Actor) {
+      if (domain !== ALL_DOMAINS && !models.users.findDomain(`x@${domain}`)) throw refusal('not-ours');
       const { organization } = profile;
       if (organization && !isOrganizationIdentifier(organization.identifier)) {
         throw new AdminRefusal('malformed', 'ca.invalidRegistrationNumber');
       }
       const command = { type: 'SetCertificateProfile', domain, profile } as const;
-      await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
+      await perform(deps, certificateProfileDecider, profileStream(domain), command, actor);
     },
-    async removeProfile({ domain }: { domain: string }, by: Actor) {
+    async removeProfile({ domain }: { domain: string }, actor: Actor) {
       const command = { type: 'RemoveCertificateProfile' } as const;
-      await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
+      await perform(deps, certificateProfileDecider, profileStream(domain), command, actor);
     },
     /** The running or most recent reissue; null if there has been none. */
     async reissue(): Promise<ReissueProgress | null> {
-      const state = await currentState();
-      return state.status === 'none' ? null : progressOf(state, countRemaining);
+      const state = await loadReissue();
+      return state.status === 'none' ? null : toProgress(state, countRemaining);
     },
     /** Number of users that a reissue would affect. */
     countReissue: async ({ scope }: Pick<ReissuePlan, 'scope'>) =>
       countRemaining(scope, Number.POSITIVE_INFINITY),
     /** May require four-eyes approval. */
-    async beginReissue(plan: ReissuePlan, by: Actor) {
+    async beginReissue(plan: ReissuePlan, actor: Actor) {
       const { scope } = plan;
       const { people: issuingCa } = (await readIssuingCas({ ledger })).state;
       if (scope.kind === 'authority' && scope.authorityId === issuingCa) {
         throw new AdminRefusal('not-allowed', 'ca.sameIssuer');
       }
-      const people = countRemaining(scope, by.atMs);
-      if (people === 0) throw refusal('nobody-to-do');
-      const about = { scope: scopeLabel(scope), people: String(people) };
-      await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, by, () =>
-        runCommand({ type: 'BeginReissue', plan, people }, by),
+      const userCount = countRemaining(scope, actor.atMs);
+      if (userCount === 0) throw refusal('nobody-to-do');
+      const about = { scope: scopeLabel(scope), people: String(userCount) };
+      await withApproval(deps, { act: 'reissue-certificates', about, exactly: plan }, actor, () =>
+        runCommand({ type: 'BeginReissue', plan, people: userCount }, actor),
       );
     },
-    pauseReissue: (by: Actor) => runCommand({ type: 'PauseReissue', after: 'operator' }, by),
-    resumeReissue: ({ perMinute }: { perMinute: number | null }, by: Actor) =>
-      runCommand({ type: 'ResumeReissue', perMinute }, by),
+    pauseReissue: (actor: Actor) => runCommand({ type: 'PauseReissue', after: 'operator' }, actor),
+    resumeReissue: ({ perMinute }: { perMinute: number | null }, actor: Actor) =>
+      runCommand({ type: 'ResumeReissue', perMinute }, actor),
     /** Certificates already issued are kept; nothing further is revoked. */
-    async cancelReissue(by: Actor) {
-      const state = await currentState();
-      const done = state.status === 'none' ? 0 : progressOf(state, countRemaining).done;
-      await runCommand({ type: 'EndReissue', done, failed: [], cancelled: true }, by);
+    async cancelReissue(actor: Actor) {
+      const state = await loadReissue();
+      const done = state.status === 'none' ? 0 : toProgress(state, countRemaining).done;
+      await runCommand({ type: 'EndReissue', done, failed: [], cancelled: true }, actor);
     },
   };
 }
 
-function progressOf(
+function toProgress(
   state: Exclude<Reissue, { status: 'none' }>,
   countRemaining: (scope: ReissuePlan['scope'], before: number) => number,
 ): ReissueProgress {

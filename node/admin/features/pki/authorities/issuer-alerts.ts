@@ -1,11 +1,11 @@
 /** Alerts about external CAs: a monthly limit that is reached, orders that fail, and revocations that have not happened. */
 
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { issuerId, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
+import { findIssuerForRequest, issuerId } from '#domain/pki/certificates/external-issuers.ts';
 import { isUnusable } from '#domain/pki/certificates/external-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { isAtLimit, isSuspended } from '#node/pki/ca/external-orders.ts';
-import { dueRevocations } from '#node/pki/ca/external-revocation.ts';
+import { listDueRevocations } from '#node/pki/ca/external-revocation.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const STALLED_MS = HOUR_MS; // A short outage needs no operator.
@@ -14,12 +14,12 @@ const REJECTED_MS = 2 * DAY_MS; // A request that is still needed is repeated da
 export const issuerAlerts =
   (models: ReadModels): AlertSource =>
   (nowMs) => [
-    ...stoppedOrders(models, nowMs),
-    ...failedOrders(models, nowMs),
-    ...failedRevocations(models, nowMs),
+    ...stoppedOrderAlerts(models, nowMs),
+    ...failedOrderAlerts(models, nowMs),
+    ...failedRevocationAlerts(models, nowMs),
   ];
 
-const stoppedOrders = (models: ReadModels, nowMs: number): Alert[] =>
+const stoppedOrderAlerts = (models: ReadModels, nowMs: number): Alert[] =>
   models.externalIssuing.issuers.flatMap((issuer) => {
     const name = issuerId(issuer);
     if (isSuspended(models, issuer, nowMs)) return [createAlert('amber', 'ca-orders-suspended', { name })];
@@ -27,22 +27,24 @@ const stoppedOrders = (models: ReadModels, nowMs: number): Alert[] =>
     return isAtLimit(models, issuer, nowMs) ? [createAlert('amber', 'ca-order-limit', { name, limit })] : [];
   });
 
-function failedOrders({ externalIssuing, people }: ReadModels, nowMs: number): Alert[] {
+function failedOrderAlerts({ externalIssuing, users }: ReadModels, nowMs: number): Alert[] {
   const failed: { address: string; problem: string }[] = [];
   for (const [address, request] of externalIssuing.requests) {
-    if (!('why' in request) || request.why === '' || !people.person(address)) continue;
+    if (!('why' in request) || request.why === '' || !users.findEnrolled(address)) continue;
     const needsOperator =
       request.status === 'waiting'
         ? nowMs > request.since + STALLED_MS
         : isUnusable(request) || nowMs < request.at + REJECTED_MS;
-    if (needsOperator && issuerOfRequest(externalIssuing.issuers, address, request))
+    if (needsOperator && findIssuerForRequest(externalIssuing.issuers, address, request))
       failed.push({ address, problem: request.why });
   }
   return failed[0] ? [createAlert('amber', 'ca-orders-failed', { number: failed.length, ...failed[0] })] : [];
 }
 
-function failedRevocations(models: ReadModels, nowMs: number): Alert[] {
-  const failed = dueRevocations(models, nowMs).filter(({ why }) => why !== '');
+function failedRevocationAlerts(models: ReadModels, nowMs: number): Alert[] {
+  const failed = listDueRevocations(models, nowMs).filter(({ problem }) => problem !== '');
   if (!failed[0]) return [];
-  return [createAlert('amber', 'ca-revocation-failed', { number: failed.length, problem: failed[0].why })];
+  return [
+    createAlert('amber', 'ca-revocation-failed', { number: failed.length, problem: failed[0].problem }),
+  ];
 }

@@ -1,4 +1,4 @@
-/** For whom and how often an external CA issues: the settings, and how many orders they lead to. */
+/** The order policy of an external CA, and a forecast of the orders that it causes. */
 
 import {
   type ExternalIssuer,
@@ -7,16 +7,16 @@ import {
 } from '#domain/pki/certificates/external-issuers.ts';
 import type { ReissueScope } from '#domain/pki/certificates/reissue.ts';
 import {
-  issuerOfUser,
-  lookUp,
+  findIssuerForUser,
+  isEligibleForOrder,
   needsOrder,
   type OrderDeps,
-  wantsCertificate,
+  prefetchDirectoryData,
 } from '#node/pki/ca/external-orders.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { peopleToReissue } from '#projections/reissue-work.ts';
+import { usersToReissue } from '#projections/reissue-work.ts';
 
-/** What is absent stays as it is or, for a new connection, gets the protocol's default. */
+/** An omitted field keeps its value or, for a new connection, gets the protocol's default. */
 export interface PolicyChange {
   /** Null for no limit. */
   readonly ordersPerMonth?: number | null | undefined;
@@ -27,7 +27,7 @@ export interface PolicyChange {
 
 type Connection = Pick<ExternalIssuer, 'domain' | 'group' | 'protocol' | 'url'>;
 
-/** EST and ACME have none, because gateways of an earlier release could then not read the connection. */
+/** EST and ACME have no defaults, because gateways of an earlier release could not read the extra fields. */
 const DEFAULTS: Readonly<Record<ExternalIssuer['protocol'], OrderPolicy>> = {
   est: {},
   acme: {},
@@ -36,13 +36,14 @@ const DEFAULTS: Readonly<Record<ExternalIssuer['protocol'], OrderPolicy>> = {
   digicert: { autoRevoke: true, ordersPerMonth: 100 },
 };
 
-/** Leaves out what needs no field, for the same reason. */
-export function policyFrom(
+/** Omits fields that have their default value, for the same reason. */
+export function resolveOrderPolicy(
   { externalIssuing }: OrderDeps['models'],
   change: PolicyChange & Connection,
 ): { [Field in keyof PolicyChange & string]: OrderPolicy[Field] } {
-  const known = externalIssuing.issuers.find((item) => isSameIssuer(item, change));
-  const before = known?.protocol === change.protocol ? known : { ...DEFAULTS[change.protocol], ...known };
+  const existing = externalIssuing.issuers.find((item) => isSameIssuer(item, change));
+  const before =
+    existing?.protocol === change.protocol ? existing : { ...DEFAULTS[change.protocol], ...existing };
   const { ordersPerMonth = before.ordersPerMonth, whilePending = before.whilePending } = change;
   const { orderFor = before.orderFor, autoRevoke = before.autoRevoke } = change;
   return {
@@ -69,7 +70,7 @@ export interface ForecastRequest {
 export async function forecastOrders(
   deps: OrderDeps,
   { reissue, connection }: ForecastRequest,
-  at: number,
+  atMs: number,
 ): Promise<OrderForecast> {
   const { models } = deps;
   const connected = models.externalIssuing.issuers;
@@ -77,27 +78,30 @@ export async function forecastOrders(
     ...connection,
     user: null,
     trust: null,
-    ...policyFrom(models, connection),
+    ...resolveOrderPolicy(models, connection),
   };
   const issuers = draft ? [...connected.filter((item) => !isSameIssuer(item, draft)), draft] : connected;
-  const people = reissue
-    ? [...peopleToReissue(models, reissue, Infinity, issuedAt)]
-    : [...models.people.people()].filter((person) => needsOrder(models, person, at, issuers));
-  await lookUp(
+  const users = reissue
+    ? [...usersToReissue(models, reissue, Infinity, issuedAt)]
+    : [...models.users.people()].filter((user) => needsOrder(models, user, atMs, issuers));
+  await prefetchDirectoryData(
     deps,
-    people.map(({ address }) => address),
+    users.map(({ address }) => address),
     issuers,
   );
-  const choices = people.flatMap((person) => {
-    const issuer = issuerOfUser(deps, person, issuers);
+  const chosenIssuers = users.flatMap((user) => {
+    const issuer = findIssuerForUser(deps, user, issuers);
     if (issuer === 'unknown') return [draft];
-    return issuer && wantsCertificate(issuer, person) && (!draft || issuer === draft) ? [issuer] : [];
+    return issuer && isEligibleForOrder(issuer, user) && (!draft || issuer === draft) ? [issuer] : [];
   });
   let overLimit = 0;
-  for (const [issuer, { length }] of Map.groupBy(choices, (item) => item)) {
+  for (const [issuer, { length }] of Map.groupBy(chosenIssuers, (item) => item)) {
     if (issuer?.ordersPerMonth === undefined) continue;
-    const left = Math.max(0, issuer.ordersPerMonth - models.externalIssuing.countsOf(issuer, at).orders);
-    overLimit += Math.max(0, length - left);
+    const remaining = Math.max(
+      0,
+      issuer.ordersPerMonth - models.externalIssuing.getOrderCounts(issuer, atMs).orders,
+    );
+    overLimit += Math.max(0, length - remaining);
   }
-  return { orders: choices.length, overLimit };
+  return { orders: chosenIssuers.length, overLimit };
 }

@@ -1,4 +1,4 @@
-/** Turns what an operator entered for an external CA into its stored form. Secrets are encrypted by `keys`. */
+/** Converts an operator's input for an external CA to its stored form. Secrets are encrypted by `keys`. */
 
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import {
@@ -12,7 +12,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { Connector } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 
@@ -43,30 +43,30 @@ const SETTINGS: readonly Setting[] = [
 
 export const settingLabel = (setting: Setting): RefusalText => refusalText(`issuers.setting.${setting}`);
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const CERTIFICATE_PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** `mayLack` names required settings that may be missing. */
-export async function issuerFrom(
+/** `optionalSettings` names required settings that may be missing. */
+export async function buildIssuer(
   { models, keys }: Pick<ServiceDeps, 'models' | 'keys'>,
   input: IssuerSettings,
-  mayLack: readonly Setting[] = [],
+  optionalSettings: readonly Setting[] = [],
 ): Promise<ExternalIssuer> {
   const { domain, group, protocol, trust, contact, password, product, organisationId, challengeUrl, caName } =
     input;
   const connector = CONNECTORS[protocol];
-  const url = connector.addressOf(input.url);
+  const url = connector.normalizeUrl(input.url);
   if (url === null)
     throw new AdminRefusal(
       'malformed',
       protocol === 'scep' ? 'issuers.invalidUrl' : 'issuers.invalidHttpsUrl',
     );
-  if (trust !== null && certificatesInFile(Buffer.from(trust)).length === 0)
+  if (trust !== null && readCertificateFile(Buffer.from(trust)).length === 0)
     throw new AdminRefusal('malformed', 'issuers.emptyCaFile');
   if (contact !== null && protocol !== 'acme')
     throw new AdminRefusal('malformed', 'issuers.contactOnlyForAcme');
 
   // Reuse a secret only for the servers it was entered for, so that it never leaks to another.
-  const known = models.externalIssuing.issuers.find(
+  const existing = models.externalIssuing.issuers.find(
     (item) =>
       isSameIssuer(item, input) &&
       item.protocol === protocol &&
@@ -78,62 +78,62 @@ export async function issuerFrom(
   const issuer: ExternalIssuer = {
     ...{ domain, group, protocol, url, trust, product, organisationId, challengeUrl, caName },
     fingerprint: input.fingerprint?.replace(/[\s:]/g, '').toLowerCase(),
-    user: await userOf(input, known, seal),
-    secret: hasSecret ? (password === undefined ? known?.secret : await seal(password)) : undefined,
-    account: protocol === 'acme' ? await accountOf(input, known, seal) : undefined,
-    identity: protocol === 'est' ? await identityOf(input, known, seal) : undefined,
+    user: await buildUser(input, existing, seal),
+    secret: hasSecret ? (password === undefined ? existing?.secret : await seal(password)) : undefined,
+    account: protocol === 'acme' ? await buildAcmeAccount(input, existing, seal) : undefined,
+    identity: protocol === 'est' ? await buildTlsIdentity(input, existing, seal) : undefined,
   };
-  checkSettings(issuer, mayLack);
+  checkSettings(issuer, optionalSettings);
   return issuer;
 }
 
-function checkSettings(issuer: ExternalIssuer, mayLack: readonly Setting[]): void {
+function checkSettings(issuer: ExternalIssuer, optionalSettings: readonly Setting[]): void {
   const { protocol } = issuer;
   const connector = CONNECTORS[protocol];
   for (const setting of SETTINGS) {
     const label = settingLabel(setting);
-    const use = connector.settings[setting];
-    if (issuer[setting] && !use)
+    const requirement = connector.settings[setting];
+    if (issuer[setting] && !requirement)
       throw new AdminRefusal('malformed', 'issuers.settingNotApplicable', { label, protocol });
-    if (!issuer[setting] && use === 'required' && !mayLack.includes(setting))
+    if (!issuer[setting] && requirement === 'required' && !optionalSettings.includes(setting))
       throw new AdminRefusal('malformed', 'issuers.settingRequired', { label, protocol });
   }
-  const problem = connector.problemWith?.(issuer);
+  const problem = connector.validateSettings?.(issuer);
   if (problem) throw new AdminRefusal('malformed', quotedText(problem));
 }
 
-async function userOf(
+async function buildUser(
   { user, password }: IssuerSettings,
-  known: ExternalIssuer | undefined,
+  existing: ExternalIssuer | undefined,
   seal: Seal,
 ): Promise<ExternalIssuer['user']> {
   if (user === null) return null;
   if (password !== undefined) return { name: user, password: await seal(password) };
-  if (known?.user?.name === user) return known.user;
+  if (existing?.user?.name === user) return existing.user;
   throw new AdminRefusal('not-allowed', 'input.passwordMissing');
 }
 
 /** Keeps the account key, because pending orders belong to it. */
-async function accountOf(
+async function buildAcmeAccount(
   { contact }: IssuerSettings,
-  known: ExternalIssuer | undefined,
+  existing: ExternalIssuer | undefined,
   seal: Seal,
 ): Promise<AcmeAccount> {
-  if (known?.account) return { ...known.account, contact };
+  if (existing?.account) return { ...existing.account, contact };
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return { contact, key: await seal(JSON.stringify(privateKey.export({ format: 'jwk' }))) };
 }
 
-async function identityOf(
+async function buildTlsIdentity(
   { identity }: IssuerSettings,
-  known: ExternalIssuer | undefined,
+  existing: ExternalIssuer | undefined,
   seal: Seal,
 ): Promise<TlsIdentity | undefined> {
-  if (identity === undefined) return known?.identity;
+  if (identity === undefined) return existing?.identity;
   if (identity === null) return undefined;
-  const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
+  const certificate = (identity.match(CERTIFICATE_PEM) ?? []).join('\n');
   if (!keyMatches(certificate, identity)) throw new AdminRefusal('malformed', 'input.certificateAndKey');
-  return { certificate, key: await seal(identity.replace(CERTIFICATE, '')) };
+  return { certificate, key: await seal(identity.replace(CERTIFICATE_PEM, '')) };
 }
 
 function keyMatches(certificate: string, key: string): boolean {

@@ -13,7 +13,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
-import { scope } from './issuance-router.ts';
+import { reissueScopeSchema } from './issuance-router.ts';
 
 const PEM_BYTES_MAX = 100 * 1024;
 
@@ -59,7 +59,7 @@ export const issuersRouter = router({
   forecast: read({ access: 'authorities', scope: 'gateway', past: false, discloses: 'nothing' })
     .input(
       z.strictObject({
-        reissue: scope.optional(),
+        reissue: reissueScopeSchema.optional(),
         connection: z.strictObject({ ...connection, ...policy }).optional(),
       }),
     )

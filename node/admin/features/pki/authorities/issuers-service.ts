@@ -6,8 +6,8 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   type ExternalIssuer,
   externalIssuersDecider,
-  issuerOfAddress,
-  issuerOfRequest,
+  findIssuerForAddress,
+  findIssuerForRequest,
   type OrderPolicy,
   type ProtocolSettings,
 } from '#domain/pki/certificates/external-issuers.ts';
@@ -16,8 +16,8 @@ import {
   externalRevocationDecider,
   externalRevocationStream,
 } from '#domain/pki/certificates/external-revocation.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -26,18 +26,28 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
-import { LISTED_SETTINGS, type ListedSetting, shortLine } from '#node/pki/ca/connectors/connector.ts';
+import { LISTED_SETTINGS, type ListedSetting, toShortLine } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
-import { issuerOfUser, lookUp, type OrderDeps, pendingAt } from '#node/pki/ca/external-orders.ts';
-import { dueRevocations, recordedCertificate } from '#node/pki/ca/external-revocation.ts';
+import {
+  findIssuerForUser,
+  findPendingIssuer,
+  type OrderDeps,
+  prefetchDirectoryData,
+} from '#node/pki/ca/external-orders.ts';
+import { listDueRevocations, loadRecordedCertificate } from '#node/pki/ca/external-revocation.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { type ForecastRequest, forecastOrders, type PolicyChange, policyFrom } from './issuer-policy.ts';
-import { type IssuerSettings, issuerFrom, settingLabel } from './issuer-settings.ts';
+import {
+  type ForecastRequest,
+  forecastOrders,
+  type PolicyChange,
+  resolveOrderPolicy,
+} from './issuer-policy.ts';
+import { buildIssuer, type IssuerSettings, settingLabel } from './issuer-settings.ts';
 
 export interface IssuerRow
   extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'>,
@@ -101,80 +111,86 @@ export function issuersService(deps: Deps) {
 
   return {
     list: async (): Promise<readonly IssuerRow[]> =>
-      externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
-    async set(change: IssuerSettings & PolicyChange, by: Actor) {
+      externalIssuing.issuers.map((issuer) => toRow(deps, issuer)),
+    async set(change: IssuerSettings & PolicyChange, actor: Actor) {
       const { domain } = change;
-      if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
+      if (domain !== ALL_DOMAINS && !models.users.findDomain(`x@${domain}`)) throw refusal('not-ours');
       const command = {
         type: 'SetExternalIssuer' as const,
-        ...(await issuerFrom(deps, change)),
-        ...policyFrom(models, change),
+        ...(await buildIssuer(deps, change)),
+        ...resolveOrderPolicy(models, change),
       };
-      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, actor);
     },
     /** Records and orders nothing. The issuer need not be saved yet. */
     test: (settings: IssuerSettings): Promise<IssuerTest> => testIssuer(deps, settings),
     /** Counts the orders that a bulk reissue or a connection would place. Changes nothing. */
     forecast(request: ForecastRequest) {
       const { connection } = request;
-      const url = connection && (CONNECTORS[connection.protocol].addressOf(connection.url) ?? connection.url);
+      const url =
+        connection && (CONNECTORS[connection.protocol].normalizeUrl(connection.url) ?? connection.url);
       const normalised = connection && url ? { ...request, connection: { ...connection, url } } : request;
       return forecastOrders(deps, normalised, deps.nowMs());
     },
     revocations: (): Promise<OutstandingRevocation[]> =>
       Promise.all(
-        dueRevocations(models, deps.nowMs()).map(
-          async ({ certificate: { sha256, address, issuer }, why }) => {
+        listDueRevocations(models, deps.nowMs()).map(
+          async ({ certificate: { sha256, address, issuer }, problem }) => {
             const { serial } =
-              models.certificates.get(sha256)?.facts ?? (await recordedCertificate(deps, sha256));
-            return { id: `smime/${sha256}`, address, serial, url: issuer, why };
+              models.certificates.get(sha256)?.facts ?? (await loadRecordedCertificate(deps, sha256));
+            return { id: `smime/${sha256}`, address, serial, url: issuer, why: problem };
           },
         ),
       ),
     /** Records that the operator has had these certificates revoked by other means. */
-    async confirmRevocations({ ids }: { ids: readonly string[] }, by: Actor) {
-      const known = new Set(
-        dueRevocations(models, deps.nowMs()).map(({ certificate }) => certificate.sha256),
+    async confirmRevocations({ ids }: { ids: readonly string[] }, actor: Actor) {
+      const outstanding = new Set(
+        listDueRevocations(models, deps.nowMs()).map(({ certificate }) => certificate.sha256),
       );
       const hashes = ids.map((id) => id.replace(/^smime\//, ''));
       if (
         hashes.some(
-          (sha256) => !known.has(sha256) && externalIssuing.revocationOf(sha256).status !== 'confirmed',
+          (sha256) =>
+            !outstanding.has(sha256) && externalIssuing.getRevocation(sha256).status !== 'confirmed',
         )
       )
         throw new AdminRefusal('unknown', 'issuers.noPendingRevocation');
       const command = { type: 'ConfirmExternalRevocation', by: 'operator' } as const;
       for (const sha256 of hashes) {
-        // The job revokes on the gateway only what is still outstanding.
-        const meta = metaForStep(by, sha256);
+        // Revoke it locally too, because the job handles only outstanding revocations.
+        const meta = metaForStep(actor, sha256);
         await revokeCertificate(deps, sha256, 'cessationOfOperation', metaForStep(meta, 'local')).catch(
           throwRefusal,
         );
         await perform(deps, externalRevocationDecider, externalRevocationStream(sha256), command, meta);
       }
     },
-    async remove({ domain, group }: Pick<ExternalIssuer, 'domain' | 'group'>, by: Actor) {
+    async remove({ domain, group }: Pick<ExternalIssuer, 'domain' | 'group'>, actor: Actor) {
       const command = { type: 'RemoveExternalIssuer', domain, group } as const;
-      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
+      await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, actor);
     },
     /** Requests a user's certificate now and activates it. */
-    async request(request: { address: string }, by: Actor): Promise<IssuerOutcome> {
-      const address = addressOf(request.address);
-      await lookUp(deps, [address]);
+    async request(request: { address: string }, actor: Actor): Promise<IssuerOutcome> {
+      const address = parseAddressInput(request.address);
+      await prefetchDirectoryData(deps, [address]);
       // Only automatic orders skip domain keys.
-      const ofDomain =
-        domainOfKeys(address) === null ? null : issuerOfAddress(externalIssuing.issuers, address);
-      if (!models.people.domainOf(address)) throw refusal('not-ours');
+      const domainIssuer =
+        parseDomainKeysAddress(address) === null
+          ? null
+          : findIssuerForAddress(externalIssuing.issuers, address);
+      if (!models.users.findDomain(address)) throw refusal('not-ours');
       const issuer =
-        pendingAt(models, address) ?? ofDomain ?? issuerOfUser(deps, { address, byOperator: true });
+        findPendingIssuer(models, address) ??
+        domainIssuer ??
+        findIssuerForUser(deps, { address, byOperator: true });
       if (issuer === 'unknown') throw new AdminRefusal('not-allowed', 'issuers.directoryUnavailable');
       if (!issuer) {
         throw new AdminRefusal('not-allowed', 'issuers.notConfigured');
       }
-      const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
-      const ports = { ...deps, seen: () => awaitReadModels(deps) };
-      const ca = caSettingsOf(deps.settings);
-      const result = await requestFromIssuer(ports, ca, issuer, person, by).catch(throwRefusal);
+      const user = { address, name: models.users.findEnrolled(address)?.name ?? '', keepsRefusedKey: false };
+      const ports = { ...deps, waitForModels: () => awaitReadModels(deps) };
+      const ca = toCaSettings(deps.settings);
+      const result = await requestFromIssuer(ports, ca, issuer, user, actor).catch(throwRefusal);
       await awaitReadModels(deps);
       if (result.kind !== 'not-possible') return result;
       if (result.refusal === 'order-limit')
@@ -187,7 +203,7 @@ export function issuersService(deps: Deps) {
 async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerTest> {
   // The test lists these settings, so they need not be valid yet.
   const { product, organisationId, ...account } = settings;
-  const issuer = await issuerFrom(deps, account, LISTED_SETTINGS);
+  const issuer = await buildIssuer(deps, account, LISTED_SETTINGS);
   const result = await CONNECTORS[issuer.protocol].test?.(deps, issuer).catch(throwRefusal);
   if (!result) {
     throw new AdminRefusal('not-allowed', 'issuers.noTest', { protocol: issuer.protocol });
@@ -196,33 +212,33 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
   const choices = LISTED_SETTINGS.flatMap((setting) =>
     (result.choices[setting] ?? []).map(({ id, name }) => ({
       setting,
-      id: shortLine(id),
-      name: shortLine(name),
+      id: toShortLine(id),
+      name: toShortLine(name),
     })),
   );
-  const chosen = { product, organisationId, fingerprint: issuer.fingerprint };
-  const unknown = LISTED_SETTINGS.find(
+  const selected = { product, organisationId, fingerprint: issuer.fingerprint };
+  const unofferedSetting = LISTED_SETTINGS.find(
     (setting) =>
-      chosen[setting] && !choices.some((item) => item.setting === setting && item.id === chosen[setting]),
+      selected[setting] && !choices.some((item) => item.setting === setting && item.id === selected[setting]),
   );
-  const problem = unknown
-    ? `the CA does not offer the ${settingLabel(unknown).message} ${chosen[unknown]}`
+  const problem = unofferedSetting
+    ? `the CA does not offer the ${settingLabel(unofferedSetting).message} ${selected[unofferedSetting]}`
     : null;
   return { problem, choices };
 }
 
-function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
+function toRow({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   const { domain, protocol, url, trust, user, account, identity } = issuer;
   const { product, organisationId, fingerprint, challengeUrl, caName } = issuer;
   const { group, ordersPerMonth, whilePending, orderFor, autoRevoke } = issuer;
   const { issuers, requests } = models.externalIssuing;
   const issuerRequests = [...requests].filter(
     ([address, request]) =>
-      request.status !== 'none' && issuerOfRequest(issuers, address, request) === issuer,
+      request.status !== 'none' && findIssuerForRequest(issuers, address, request) === issuer,
   );
   const problems = issuerRequests.flatMap(([address, request]) => {
-    const why = problemOf(request);
-    return why === '' ? [] : [{ address, why }];
+    const problem = describeProblem(request);
+    return problem === '' ? [] : [{ address, why: problem }];
   });
   const isValid = (item: (typeof issuerRequests)[number][1]): boolean =>
     item.status === 'answered' &&
@@ -235,7 +251,7 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     trust,
     ...{ product, organisationId, fingerprint, challengeUrl, caName },
     ...{ group, ordersPerMonth, whilePending, orderFor, autoRevoke },
-    ordersThisMonth: models.externalIssuing.countsOf(issuer, nowMs()).orders,
+    ordersThisMonth: models.externalIssuing.getOrderCounts(issuer, nowMs()).orders,
     user: user?.name ?? null,
     contact: account?.contact ?? null,
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,
@@ -247,7 +263,7 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
 }
 
 /** Empty if there is no problem. */
-function problemOf(request: ExternalRequest): string {
+function describeProblem(request: ExternalRequest): string {
   if (!('why' in request)) return '';
   if (request.why !== '' || request.status !== 'waiting') return request.why;
   const problem = readOrder(request.resume)?.problem;

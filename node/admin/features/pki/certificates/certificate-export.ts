@@ -8,16 +8,16 @@ import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts'
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import { kindOf } from './certificate-rows.ts';
+import { certificateKind } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
-import { findCertificate, fingerprintIn } from './known-certificates.ts';
-import { openPgpKeys } from './lazy-openpgp.ts';
-import { type NamedFile, zipOf } from './zip-file.ts';
+import { findCertificate, fingerprintFromId } from './known-certificates.ts';
+import { loadOpenPgpKeys } from './lazy-openpgp.ts';
+import { createZip, type NamedFile } from './zip-file.ts';
 
 const FINGERPRINT_CHARS = 16; // Enough to tell files apart when there is no address.
 
 /** The base name of an exported file: its owner, in characters that every file system accepts. */
-export function exportName(addresses: readonly string[], fingerprint: string): string {
+export function exportBaseName(addresses: readonly string[], fingerprint: string): string {
   return (addresses[0] ?? fingerprint.slice(0, FINGERPRINT_CHARS)).replace(/[^A-Za-z0-9@._-]/g, '_');
 }
 
@@ -36,14 +36,20 @@ export async function exportMany(
   const isSelected = (addresses: readonly string[]): boolean =>
     addresses.some((address) => address.toLowerCase().includes(searchText));
   const certificates: Uint8Array[] = [];
-  for (const known of models.certificates.all()) {
-    const { facts, status, trust } = known;
-    if (kindOf(known) !== kind || status === 'revoked' || trust === 'distrusted' || facts.notAfter < nowMs)
+  for (const stored of models.certificates.all()) {
+    const { facts, status, trust } = stored;
+    if (
+      certificateKind(stored) !== kind ||
+      status === 'revoked' ||
+      trust === 'distrusted' ||
+      facts.notAfter < nowMs
+    )
       continue;
-    if (isSelected(facts.addresses) && !isOnlyInDirectory(known)) certificates.push(fromBase64Url(facts.der));
+    if (isSelected(facts.addresses) && !isOnlyInDirectory(stored))
+      certificates.push(fromBase64Url(facts.der));
   }
   const keys = new Map<string, Uint8Array>();
-  const isUnexpired = (end: number | null): boolean => end === null || end > nowMs;
+  const isUnexpired = (expiresAt: number | null): boolean => expiresAt === null || expiresAt > nowMs;
   if (kind === 'partner') {
     for (const { facts, status, fingerprint } of models.partnerKeys.all())
       if (status === 'trusted' && isUnexpired(facts.expiresAt) && isSelected(facts.addresses))
@@ -61,56 +67,57 @@ export async function exportMany(
   if (certificates.length > 0)
     files.push({ name: 'certificates.p7b', bytes: certificatesOnly(certificates) });
   if (keys.size > 0)
-    files.push({ name: 'openpgp-keys.asc', bytes: (await openPgpKeys()).armourKeys([...keys.values()]) });
-  return { fileName: 'keys.zip', mediaType: 'application/zip', bytes: await zipOf(files) };
+    files.push({ name: 'openpgp-keys.asc', bytes: (await loadOpenPgpKeys()).armourKeys([...keys.values()]) });
+  return { fileName: 'keys.zip', mediaType: 'application/zip', bytes: await createZip(files) };
 }
 
 export async function exportFile(
   { models }: ServiceDeps,
   { id, format }: { id: string; format: ExportFormat },
 ): Promise<ExportedFile> {
-  const fingerprint = fingerprintIn(id);
-  const known = findCertificate(models, fingerprint);
-  if (known) {
-    const certificate = readCertificate(fromBase64Url(known.facts.der));
-    const chain = () => [certificate, ...knownIssuerChain(models, certificate)].map(({ der }) => der);
-    return certificateFile(known, format, chain);
+  const fingerprint = fingerprintFromId(id);
+  const stored = findCertificate(models, fingerprint);
+  if (stored) {
+    const certificate = readCertificate(fromBase64Url(stored.facts.der));
+    const getChain = () => [certificate, ...knownIssuerChain(models, certificate)].map(({ der }) => der);
+    return toCertificateFile(stored, format, getChain);
   }
-  const partner = models.partnerKeys.get(fingerprint);
-  const publicKey = partner?.facts.publicKey ?? models.ownKeys.ofFingerprint(fingerprint)?.facts.publicKey;
+  const partnerKey = models.partnerKeys.get(fingerprint);
+  const publicKey =
+    partnerKey?.facts.publicKey ?? models.ownKeys.findByFingerprint(fingerprint)?.facts.publicKey;
   if (!publicKey) throw new AdminRefusal('unknown', 'certificates.notFound');
   const bytes = fromBase64Url(publicKey);
   const [name, mediaType] = [fingerprint.slice(-16), 'application/pgp-keys'];
   if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
   if (format === 'openpgp-armored')
-    return { fileName: `${name}.asc`, mediaType, bytes: (await openPgpKeys()).armourKeys([bytes]) };
+    return { fileName: `${name}.asc`, mediaType, bytes: (await loadOpenPgpKeys()).armourKeys([bytes]) };
   throw new AdminRefusal('not-exportable', 'certificates.formatNotForOpenPgp');
 }
 
-function certificateFile(
+function toCertificateFile(
   { facts }: KnownCertificate,
   format: ExportFormat,
-  chain: () => Uint8Array[],
+  getChain: () => Uint8Array[],
 ): ExportedFile {
   const der = fromBase64Url(facts.der);
-  const name = exportName(facts.addresses, facts.sha256);
+  const name = exportBaseName(facts.addresses, facts.sha256);
   switch (format) {
     case 'der':
       return { fileName: `${name}.cer`, mediaType: 'application/pkix-cert', bytes: der };
     case 'pem':
-      return { fileName: `${name}.pem`, mediaType: 'application/x-pem-file', bytes: pemOf(der) };
+      return { fileName: `${name}.pem`, mediaType: 'application/x-pem-file', bytes: toPem(der) };
     case 'p7b':
       return {
         fileName: `${name}.p7b`,
         mediaType: 'application/pkcs7-mime',
-        bytes: certificatesOnly(chain()),
+        bytes: certificatesOnly(getChain()),
       };
     default:
       throw new AdminRefusal('not-exportable', 'certificates.formatNotForCertificates');
   }
 }
 
-function pemOf(der: Uint8Array): Buffer {
+function toPem(der: Uint8Array): Buffer {
   const base64 = Buffer.from(der).toString('base64');
   const lines = base64.match(/.{1,64}/g) ?? [];
   return Buffer.from(`-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`);

@@ -4,14 +4,20 @@
  */
 
 import type { Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
-import { matches, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
-import { certificateRow, kindOf, ownKeyRow, partnerKeyRow, type RowDeps } from './certificate-rows.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
+import {
+  certificateKind,
+  type RowDeps,
+  toCertificateRow,
+  toOwnKeyRow,
+  toPartnerKeyRow,
+} from './certificate-rows.ts';
 import type { CertificateRow, Conflict } from './certificates-types.ts';
-import { fingerprintIn, ownAuthorities } from './known-certificates.ts';
+import { fingerprintFromId, listOwnAuthorities } from './known-certificates.ts';
 
 /** A list entry with its sort fields. */
 type Entry = Pick<CertificateRow, 'kind' | 'technology' | 'notAfterMs'> & {
@@ -38,17 +44,17 @@ export async function listCertificates(
   // Names are sorted by the part that the list shows. Without an order, that work is saved.
   const commonName = (name: string): string =>
     (request.order && /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1]) || name;
-  const found = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
+  const newest = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
-    for (const all of [ownAuthorities(models), models.certificates.all()]) {
-      for (const certificate of all) {
-        if (kind !== null && kindOf(certificate) !== kind) continue;
+    for (const source of [listOwnAuthorities(models), models.certificates.all()]) {
+      for (const certificate of source) {
+        if (kind !== null && certificateKind(certificate) !== kind) continue;
         const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
         if (isMatch(subject, addresses, sha256, issuer))
-          found.push({
+          newest.push({
             certificate,
             address: addresses[0] ?? commonName(subject),
-            kind: kindOf(certificate),
+            kind: certificateKind(certificate),
             technology: 'smime',
             issuer: commonName(issuer),
             notAfterMs: notAfter,
@@ -60,7 +66,7 @@ export async function listCertificates(
     for (const partnerKey of models.partnerKeys.all()) {
       const { userIds, addresses, expiresAt } = partnerKey.facts;
       if (isMatch(userIds[0] ?? '', addresses, partnerKey.fingerprint))
-        found.push({
+        newest.push({
           partnerKey,
           address: addresses[0] ?? '',
           kind: 'partner',
@@ -73,21 +79,21 @@ export async function listCertificates(
     for (const ownKey of uniqueKeys(models.ownKeys.all())) {
       const { fingerprint = '', owner } = ownKey.facts;
       const address = owner.kind === 'person' ? owner.address : '';
-      const person = models.people.person(address);
+      const user = models.users.findEnrolled(address);
       // The expiry of a key that is no longer in use is known only after parsing it.
-      const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
-      if (isMatch(person?.name ?? '', [address], fingerprint))
-        found.push({ ownKey, address, kind: 'own', technology: 'openpgp', notAfterMs });
+      const notAfterMs = user?.openPgp?.fingerprint === fingerprint ? user.openPgp.notAfter : null;
+      if (isMatch(user?.name ?? '', [address], fingerprint))
+        newest.push({ ownKey, address, kind: 'own', technology: 'openpgp', notAfterMs });
     }
   }
-  const { rows } = paginate(found.newestFirst(), request);
-  return { rows: await Promise.all(rows.map((entry) => rowOf(entry, deps))), total: found.total };
+  const { rows } = paginate(newest.newestFirst(), request);
+  return { rows: await Promise.all(rows.map((entry) => toRow(entry, deps))), total: newest.total };
 }
 
 /** Keeps only the newest matches, as many as the requested page needs. */
 class NewestMatches {
   readonly #limit: number;
-  #last: Entry[] = [];
+  #entries: Entry[] = [];
   total = 0;
 
   constructor(limit: number) {
@@ -96,18 +102,18 @@ class NewestMatches {
 
   push(entry: Entry): void {
     this.total += 1;
-    this.#last.push(entry);
-    if (this.#last.length > 2 * this.#limit) this.#last = this.#last.slice(-this.#limit);
+    this.#entries.push(entry);
+    if (this.#entries.length > 2 * this.#limit) this.#entries = this.#entries.slice(-this.#limit);
   }
 
   newestFirst(): Entry[] {
-    return this.#last.toReversed();
+    return this.#entries.toReversed();
   }
 }
 
-function rowOf(entry: Entry, deps: RowDeps): Promise<CertificateRow> {
-  if ('certificate' in entry) return certificateRow(entry.certificate, deps);
-  return 'partnerKey' in entry ? partnerKeyRow(entry.partnerKey, deps) : ownKeyRow(entry.ownKey, deps);
+function toRow(entry: Entry, deps: RowDeps): Promise<CertificateRow> {
+  if ('certificate' in entry) return toCertificateRow(entry.certificate, deps);
+  return 'partnerKey' in entry ? toPartnerKeyRow(entry.partnerKey, deps) : toOwnKeyRow(entry.ownKey, deps);
 }
 
 type Matcher = (name: string, addresses: readonly string[], fingerprint: string, issuer?: string) => boolean;
@@ -122,52 +128,64 @@ function buildMatcher(search: string): Matcher {
     if (pattern.test(name) || addresses.some((address) => pattern.test(address))) return true;
     if (isHex && pattern.test(fingerprint)) return true;
     if (issuer === undefined) return false;
-    const known = issuers.get(issuer) ?? pattern.test(issuer);
-    issuers.set(issuer, known);
-    return known;
+    const isIssuerMatch = issuers.get(issuer) ?? pattern.test(issuer);
+    issuers.set(issuer, isIssuerMatch);
+    return isIssuerMatch;
   };
 }
 
 /** Deduplicates OpenPGP keys: a key has one record per user and per renewal. */
 function uniqueKeys(keys: Iterable<OwnKey>): Iterable<OwnKey> {
-  const shown = new Map<string, OwnKey>();
+  const byFingerprint = new Map<string, OwnKey>();
   for (const key of keys) {
     const id = key.facts.fingerprint;
     if (id === undefined) continue;
-    const before = shown.get(id);
-    if (!before || before.status === 'retired' || (before.status !== 'active' && key.status === 'active'))
-      shown.set(id, key);
+    const existing = byFingerprint.get(id);
+    if (
+      !existing ||
+      existing.status === 'retired' ||
+      (existing.status !== 'active' && key.status === 'active')
+    )
+      byFingerprint.set(id, key);
   }
-  return shown.values();
+  return byFingerprint.values();
 }
 
 /** Certificates and keys awaiting an operator's decision, each with the one in use meanwhile. */
 export async function listConflicts(
   deps: ServiceDeps,
   request: PageRequest,
-  rows: RowDeps,
+  rowDeps: RowDeps,
 ): Promise<Page<Conflict>> {
-  const all = undecidedKeys(deps.models, rows.nowMs).filter(({ address }) =>
-    matches(request.search, address),
+  const undecided = listUndecidedKeys(deps.models, rowDeps.nowMs).filter(({ address }) =>
+    matchesSearch(request.search, address),
   );
-  const shown = paginate(all.reverse(), request); // Newest first.
+  const page = paginate(undecided.reverse(), request); // Newest first.
   const conflicts = await Promise.all(
-    shown.rows.map(async ({ address, id, inUse }): Promise<Conflict[]> => {
-      const came = await rowById(deps, id, rows);
-      return came ? [{ address, came, inUse: inUse === null ? null : await rowById(deps, inUse, rows) }] : [];
+    page.rows.map(async ({ address, id, inUse }): Promise<Conflict[]> => {
+      const received = await findRowById(deps, id, rowDeps);
+      return received
+        ? [
+            {
+              address,
+              came: received,
+              inUse: inUse === null ? null : await findRowById(deps, inUse, rowDeps),
+            },
+          ]
+        : [];
     }),
   );
-  return { rows: conflicts.flat(), total: shown.total };
+  return { rows: conflicts.flat(), total: page.total };
 }
 
-export async function rowById(
+export async function findRowById(
   { models }: ServiceDeps,
   id: string,
-  rows: RowDeps,
+  rowDeps: RowDeps,
 ): Promise<CertificateRow | null> {
-  const fingerprint = fingerprintIn(id);
-  const certificate = models.certificates.withContents(fingerprint);
-  if (certificate) return certificateRow(certificate, rows);
-  const key = models.partnerKeys.withContents(fingerprint);
-  return key ? partnerKeyRow(key, rows) : null;
+  const fingerprint = fingerprintFromId(id);
+  const certificate = models.certificates.getWithContents(fingerprint);
+  if (certificate) return toCertificateRow(certificate, rowDeps);
+  const key = models.partnerKeys.getWithContents(fingerprint);
+  return key ? toPartnerKeyRow(key, rowDeps) : null;
 }

@@ -3,14 +3,14 @@
 import type { AsymmetricKeyDetails } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateValidator, EncryptionCandidate } from '#node/pki/validation/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { CertificateRow } from './certificates-types.ts';
-import { openPgpKeys } from './lazy-openpgp.ts';
+import { loadOpenPgpKeys } from './lazy-openpgp.ts';
 
 export interface RowDeps {
   readonly validator: CertificateValidator;
@@ -18,7 +18,7 @@ export interface RowDeps {
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
   /** Whether a directory lists it for an internal user's mail client. */
   readonly isListed: (certificate: KnownCertificate) => boolean;
-  readonly isPinned: (known: KnownCertificate | KnownPartnerKey) => boolean;
+  readonly isPinned: (stored: KnownCertificate | KnownPartnerKey) => boolean;
   /** IDs of those received by email that await an operator's decision while another is in use. */
   readonly undecided: ReadonlySet<string>;
   /** How long a row waits for its CA's servers before it is marked as being checked. */
@@ -27,40 +27,40 @@ export interface RowDeps {
   readonly isPast?: boolean;
 }
 
-export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kind'] {
+export function certificateKind({ facts, origin }: KnownCertificate): CertificateRow['kind'] {
   if (facts.usages.includes('ca')) return 'authority';
   return facts.keyId || origin === 'own-ca' ? 'own' : 'partner';
 }
 
-export async function certificateRow(
-  known: KnownCertificate,
+export async function toCertificateRow(
+  stored: KnownCertificate,
   { validator, nowMs, isTrustedAuthority, isListed, isPinned, undecided, timeoutMs, isPast }: RowDeps,
 ): Promise<CertificateRow> {
-  const { facts, status, trust, origin } = known;
+  const { facts, status, trust, origin } = stored;
   const isAuthority = facts.usages.includes('ca');
   const isInValidityPeriod = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
   const needsValidation =
     !isAuthority && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
-  const isFirstUse = trust === 'by-path' && isPinned(known);
+  const isFirstUse = trust === 'by-path' && isPinned(stored);
   const validity = needsValidation
-    ? await withOptionalTimeout(validate({ ...known, isPinned: isFirstUse }, validator), timeoutMs)
+    ? await withOptionalTimeout(validate({ ...stored, isPinned: isFirstUse }, validator), timeoutMs)
     : null;
   const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
-  const isGood = origin === 'directory' ? isListed(known) : validity === 'good';
-  const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(known) : isGood);
+  const isValid = origin === 'directory' ? isListed(stored) : validity === 'good';
+  const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(stored) : isValid);
   const isBeingChecked = needsValidation && trust === 'by-path' && validity === null;
   const { publicKey } = readCertificate(fromBase64Url(facts.der));
   const id = `smime/${facts.sha256}`;
   return {
     id,
     technology: 'smime',
-    kind: kindOf(known),
+    kind: certificateKind(stored),
     name: facts.subject,
     addresses: facts.addresses,
     issuer: facts.issuer,
     fingerprint: facts.sha256,
-    algorithm: algorithmText(publicKey?.asymmetricKeyType, publicKey?.asymmetricKeyDetails),
+    algorithm: formatAlgorithm(publicKey?.asymmetricKeyType, publicKey?.asymmetricKeyDetails),
     usage: facts.usages.map((usage) => (usage === 'ca' ? 'certify' : usage)),
     notBeforeMs: facts.notBefore,
     notAfterMs: facts.notAfter,
@@ -76,16 +76,17 @@ export async function certificateRow(
 
 /** Validates the certificate. It is not used while its revocation status is unknown. */
 async function validate(
-  known: EncryptionCandidate,
+  certificate: EncryptionCandidate,
   validator: CertificateValidator,
 ): Promise<'good' | 'revoked' | 'not-trusted'> {
-  if (known.trust === 'by-path' && (await validator.mayEncrypt(known).catch(() => false))) return 'good';
-  return (await validator.isRevoked(known)) ? 'revoked' : 'not-trusted';
+  if (certificate.trust === 'by-path' && (await validator.canEncrypt(certificate).catch(() => false)))
+    return 'good';
+  return (await validator.isRevoked(certificate)) ? 'revoked' : 'not-trusted';
 }
 
 /** Resolves to null on timeout. */
-const withOptionalTimeout = <T>(work: Promise<T>, timeoutMs: number | undefined): Promise<T | null> =>
-  timeoutMs === undefined ? work : withTimeout(work, timeoutMs);
+const withOptionalTimeout = <T>(operation: Promise<T>, timeoutMs: number | undefined): Promise<T | null> =>
+  timeoutMs === undefined ? operation : withTimeout(operation, timeoutMs);
 
 /** The curve names used by profiles and OpenPGP keys, by their OpenSSL name. */
 const NIST_NAMES: Readonly<Record<string, string>> = {
@@ -94,17 +95,17 @@ const NIST_NAMES: Readonly<Record<string, string>> = {
   secp521r1: 'P-521',
 };
 
-function algorithmText(type: string | undefined, details: AsymmetricKeyDetails | undefined): string {
+function formatAlgorithm(type: string | undefined, details: AsymmetricKeyDetails | undefined): string {
   if (type === 'rsa' || type === 'rsa-pss') return `RSA ${details?.modulusLength ?? ''}`.trim();
   if (type === 'ec') return NIST_NAMES[details?.namedCurve ?? ''] ?? details?.namedCurve ?? 'EC';
   return type?.replace(/^ml-.*/, (name) => name.toUpperCase()) ?? 'unknown';
 }
 
-export async function partnerKeyRow(
+export async function toPartnerKeyRow(
   key: KnownPartnerKey,
   { nowMs, isPinned }: RowDeps,
 ): Promise<CertificateRow> {
-  const { describeKey } = await openPgpKeys();
+  const { describeKey } = await loadOpenPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
   const revoked = key.status === 'revoked' || description.status === 'revoked';
   const isFirstUse = key.status === 'untrusted' && isPinned(key);
@@ -130,8 +131,8 @@ export async function partnerKeyRow(
 }
 
 /** A row for one of our OpenPGP keys. Our S/MIME keys are listed by their certificates. */
-export async function ownKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<CertificateRow> {
-  const { describeKey } = await openPgpKeys();
+export async function toOwnKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<CertificateRow> {
+  const { describeKey } = await loadOpenPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
   return {
     id: `openpgp/${description.fingerprint}`,
@@ -153,14 +154,14 @@ export async function ownKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<Certif
 }
 
 /** The issuer names from a certificate up to its root, as far as they are known. */
-export function chainOf(
+export function buildIssuerChain(
   leaf: KnownCertificate,
   authorities: readonly KnownCertificate[],
 ): { id: string | null; name: string }[] {
   const chain: { id: string | null; name: string }[] = [];
   let current = leaf;
   for (let depth = 0; depth < CHAIN_MAX && current.facts.issuer !== current.facts.subject; depth++) {
-    const issuer = authorities.find((a) => a.facts.subject === current.facts.issuer);
+    const issuer = authorities.find((authority) => authority.facts.subject === current.facts.issuer);
     chain.push({ id: issuer ? `smime/${issuer.facts.sha256}` : null, name: current.facts.issuer });
     if (!issuer) break;
     current = issuer;
@@ -169,7 +170,7 @@ export function chainOf(
 }
 const CHAIN_MAX = 10; // Longer than any real chain; guards against name loops.
 
-export function serialAndSubject(known: KnownCertificate): { serial: string; subject: string } {
-  const certificate = readCertificate(fromBase64Url(known.facts.der));
-  return { serial: certificate.serial, subject: nameText(certificate.subject) };
+export function readSerialAndSubject(stored: KnownCertificate): { serial: string; subject: string } {
+  const certificate = readCertificate(fromBase64Url(stored.facts.der));
+  return { serial: certificate.serial, subject: formatDn(certificate.subject) };
 }

@@ -16,7 +16,7 @@ import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -27,7 +27,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import { type ExportedFile, REVOCATION_REASONS } from './certificates-types.ts';
-import { KEYS_OR_TRUST, mayChange, requireAreaOf } from './key-access.ts';
+import { KEYS_OR_TRUST, mayChange, requireAreaForKey } from './key-access.ts';
 
 const FILE_NAME_CHARS_MAX = 255;
 const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
@@ -37,25 +37,25 @@ const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, FIELD_MESSAGE
 const password = z.string().max(PASSWORD_CHARS_MAX).default('');
 const address = line(320).min(3);
 
-const file = z.strictObject({
+const fileSchema = z.strictObject({
   fileName: line(FILE_NAME_CHARS_MAX),
   base64: base64Input(),
   password,
 });
 
-const asBase64 = (file: ExportedFile) => ({
+const toBase64File = (file: ExportedFile) => ({
   fileName: file.fileName,
   mediaType: file.mediaType,
   base64: Buffer.from(file.bytes).toString('base64'),
 });
 
-/** An ID alone tells the approver nothing. */
-async function withOwners(
+/** Adds the owners, because an ID alone means nothing to the approver. */
+async function describeWithOwners(
   { reason: _, ...input }: { id: string; reason?: string },
   { certificates }: AdminServices,
 ) {
-  const found = await certificates.get(input.id);
-  return { ...input, kind: found?.kind, issuer: found?.issuer, addresses: found?.addresses };
+  const detail = await certificates.get(input.id);
+  return { ...input, kind: detail?.kind, issuer: detail?.issuer, addresses: detail?.addresses };
 }
 
 const readCertificates = read({
@@ -83,19 +83,19 @@ export const certificatesRouter = router({
     .query(({ ctx, input }) => ctx.services.certificates.of(input)),
 
   get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
-    const found = await ctx.services.certificates.get(input.id);
-    if (!found)
+    const detail = await ctx.services.certificates.get(input.id);
+    if (!detail)
       throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('certificates.noDetails').message });
-    return found;
+    return detail;
   }),
 
   /** A mutation only because the file must be sent by POST. */
   look: change({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing', storesResponse: true })
-    .input(file)
+    .input(fileSchema)
     .mutation(({ ctx, input: { fileName, base64, password } }) => {
       const bytes = Buffer.from(base64, 'base64');
       const onlyAuthorities = !mayChange(ctx, 'certificates');
-      return ctx.services.certificates.look({ fileName, bytes, password, onlyAuthorities });
+      return ctx.services.certificates.preview({ fileName, bytes, password, onlyAuthorities });
     }),
 
   import: change({
@@ -103,10 +103,10 @@ export const certificatesRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     storesResponse: true,
-    exposes: exposure<z.infer<typeof file>>('change-keys', {
+    exposes: exposure<z.infer<typeof fileSchema>>('change-keys', {
       async shows({ fileName, base64, password }, { certificates }) {
         const bytes = Buffer.from(base64, 'base64');
-        const { entries } = await certificates.look({ fileName, bytes, password });
+        const { entries } = await certificates.preview({ fileName, bytes, password });
         const contents = entries.map(({ what, name, about }) => ({
           what,
           name,
@@ -117,14 +117,14 @@ export const certificatesRouter = router({
       },
     }),
   })
-    .input(file.extend({ reason: optionalReason }))
+    .input(fileSchema.extend({ reason: optionalReason }))
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
       const { fileName, password } = input;
       const onlyAuthorities = !mayChange(ctx, 'certificates');
       return ctx.services.certificates.import(
         { fileName, bytes, password, onlyAuthorities },
-        actorOf(ctx, input.reason),
+        actorFromContext(ctx, input.reason),
       );
     }),
 
@@ -137,7 +137,7 @@ export const certificatesRouter = router({
     discloses: dataExport('id', 'format'),
   })
     .input(z.strictObject({ id, format: z.enum(['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary']) }))
-    .query(async ({ ctx, input }) => asBase64(await ctx.services.certificates.export(input))),
+    .query(async ({ ctx, input }) => toBase64File(await ctx.services.certificates.export(input))),
 
   exportMany: read({
     ...KEYS_OR_TRUST,
@@ -149,7 +149,7 @@ export const certificatesRouter = router({
     .input(
       z.strictObject({ search: z.string().trim().max(320).default(''), kind: z.enum(['own', 'partner']) }),
     )
-    .query(async ({ ctx, input }) => asBase64(await ctx.services.certificates.exportMany(input))),
+    .query(async ({ ctx, input }) => toBase64File(await ctx.services.certificates.exportMany(input))),
 
   /** Exports a private key and records that with its reason. A call without a password requests approval, if needed. */
   exportPrivate: change({
@@ -165,8 +165,10 @@ export const certificatesRouter = router({
     costly: true,
   })
     .input(z.strictObject({ id, password, reason }))
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
-      asBase64(await ctx.services.certificates.exportPrivate(request, actorOf(ctx, why))),
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) =>
+      toBase64File(
+        await ctx.services.certificates.exportPrivate(request, actorFromContext(ctx, auditReason)),
+      ),
     ),
 
   conflicts: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' })
@@ -206,8 +208,8 @@ export const certificatesRouter = router({
         reason,
       }),
     )
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
-      asBase64(await ctx.services.certificates.recover(request, actorOf(ctx, why))),
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) =>
+      toBase64File(await ctx.services.certificates.recover(request, actorFromContext(ctx, auditReason))),
     ),
 
   setTrust: change({
@@ -216,11 +218,11 @@ export const certificatesRouter = router({
     discloses: 'nothing',
     exposes: exposure<{ id: string; trust: string }>('change-keys', {
       when: ({ trust }) => trust === 'trusted',
-      shows: withOwners,
+      shows: describeWithOwners,
     }),
     weakens: weakening<{ id: string; trust: string }>({
       when: ({ trust }) => trust === 'distrusted',
-      shows: withOwners,
+      shows: describeWithOwners,
     }),
   })
     .input(
@@ -231,9 +233,9 @@ export const certificatesRouter = router({
         reason,
       }),
     )
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-      await requireAreaOf(ctx, request.id);
-      return ctx.services.certificates.setTrust(request, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
+      await requireAreaForKey(ctx, request.id);
+      return ctx.services.certificates.setTrust(request, actorFromContext(ctx, auditReason));
     }),
 
   /** For an external recipient's key that is not merely superseded, also puts the queued messages encrypted to it on hold. */
@@ -241,7 +243,7 @@ export const certificatesRouter = router({
     ...KEYS_OR_TRUST,
     scope: 'organisation',
     discloses: 'nothing',
-    weakens: weakening({ shows: withOwners }),
+    weakens: weakening({ shows: describeWithOwners }),
   })
     .input(
       z.strictObject({
@@ -251,10 +253,10 @@ export const certificatesRouter = router({
       }),
     )
     .mutation(async ({ ctx, input }) => {
-      await requireAreaOf(ctx, input.id);
+      await requireAreaForKey(ctx, input.id);
       return ctx.services.certificates.revoke(
         { id: input.id, reason: input.why },
-        actorOf(ctx, input.reason),
+        actorFromContext(ctx, input.reason),
       );
     }),
 
@@ -270,8 +272,10 @@ export const certificatesRouter = router({
     dangerous: true,
   })
     .input(z.strictObject({ id, reason }))
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) =>
-      asBase64(await ctx.services.certificates.exportRevocation(request, actorOf(ctx, why))),
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) =>
+      toBase64File(
+        await ctx.services.certificates.exportRevocation(request, actorFromContext(ctx, auditReason)),
+      ),
     ),
 
   chooseProfile: change({
@@ -299,29 +303,29 @@ export const certificatesRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     exposes: exposure<{ id: string; to: string }>('change-keys', {
-      shows: withOwners,
-      notifies: async ({ to }, { people }) =>
-        (await people.domains()).some(({ domain }) => to.toLowerCase().endsWith(`@${domain}`))
+      shows: describeWithOwners,
+      notifies: async ({ to }, { people: users }) =>
+        (await users.domains()).some(({ domain }) => to.toLowerCase().endsWith(`@${domain}`))
           ? [{ to, what: 'keyAssigned' }]
           : [],
     }),
   })
     .input(z.strictObject({ id, to: address, reason }))
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-      await requireAreaOf(ctx, request.id);
-      await ctx.services.certificates.assign(request, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
+      await requireAreaForKey(ctx, request.id);
+      await ctx.services.certificates.assign(request, actorFromContext(ctx, auditReason));
     }),
 
   unassign: change({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ id: string }>('change-keys', { shows: withOwners }),
+    exposes: exposure<{ id: string }>('change-keys', { shows: describeWithOwners }),
   })
     .input(z.strictObject({ id, to: address, reason }))
-    .mutation(async ({ ctx, input: { reason: why, ...request } }) => {
-      await requireAreaOf(ctx, request.id);
-      await ctx.services.certificates.unassign(request, actorOf(ctx, why));
+    .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
+      await requireAreaForKey(ctx, request.id);
+      await ctx.services.certificates.unassign(request, actorFromContext(ctx, auditReason));
     }),
 
   chooseTagMark: change({

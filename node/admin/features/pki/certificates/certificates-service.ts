@@ -6,38 +6,38 @@ import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { KeyHolds, WithdrawnKey } from '#node/admin/features/mail/queue/key-holds.ts';
-import { activeOrder } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
+import { findActiveOrder } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
 import { SERVERS } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
-  clockOf,
-  matches,
+  effectiveNowMs,
+  matchesSearch,
   paginate,
   refusal,
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type ExpiryRow, isRoutine, listExpiries, renewsItself } from '#node/pki/ca/expiries.ts';
+import { type ExpiryRow, isAutoRenewed, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
-import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
+import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile, exportMany } from './certificate-export.ts';
 import { type ImportRequest, importFile, previewFile } from './certificate-import.ts';
 import { type CertificateListRequest, listCertificates, listConflicts } from './certificate-list.ts';
 import {
-  certificateRow,
-  chainOf,
-  kindOf,
-  ownKeyRow,
-  partnerKeyRow,
+  buildIssuerChain,
+  certificateKind,
   type RowDeps,
-  serialAndSubject,
+  readSerialAndSubject,
+  toCertificateRow,
+  toOwnKeyRow,
+  toPartnerKeyRow,
 } from './certificate-rows.ts';
 import type {
   CertificateDetail,
@@ -46,13 +46,18 @@ import type {
   RevocationReason,
 } from './certificates-types.ts';
 import { createKeys, renewOwnKey } from './create-keys.ts';
-import { chooseFirstUse, firstUseSettings, listFirstUseKeys } from './first-use.ts';
-import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
-import { recoverableKeys, recoverKeys } from './key-recovery.ts';
-import { keysOfOwner } from './keys-of-owner.ts';
-import { findCertificate, fingerprintIn, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
-import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
-import { exportPrivateKey, staysInHsm } from './private-export.ts';
+import { listFirstUseKeys, listFirstUseSettings, setFirstUse } from './first-use.ts';
+import { assignKey, getKeyReach, setSubaddressSeparator } from './key-assignments.ts';
+import { findRecoverableKeys, recoverKeys } from './key-recovery.ts';
+import { listOwnerKeys } from './keys-of-owner.ts';
+import {
+  findCertificate,
+  fingerprintFromId,
+  isTrustedAuthority,
+  listOwnAuthorities,
+} from './known-certificates.ts';
+import { chooseProfile, listPartnerCapabilities } from './partner-profiles.ts';
+import { exportPrivateKey, isHsmKey } from './private-export.ts';
 import { exportRevocation, revokeOpenPgp } from './revoke-openpgp.ts';
 import { trustCertificate, trustPartnerKey } from './trust-certificate.ts';
 
@@ -61,7 +66,7 @@ const LIST_TIMEOUT_MS = 400; // The operator is typing: slower results arrive wi
 export interface CertificatesDeps extends ServiceDeps {
   readonly validator: CertificateValidator;
   readonly authority: CertificateAuthority;
-  readonly holdForKey?: (key: WithdrawnKey, by: Actor) => Promise<KeyHolds>;
+  readonly holdForKey?: (key: WithdrawnKey, actor: Actor) => Promise<KeyHolds>;
 }
 
 type ExpiryRequest = PageRequest & {
@@ -75,31 +80,31 @@ export type CertificatesService = ReturnType<typeof certificatesService>;
 
 export function certificatesService(deps: CertificatesDeps) {
   const { models } = deps;
-  const rowDeps = (): RowDeps => {
-    const nowMs = clockOf(deps);
-    const undecided = new Set(undecidedKeys(models, nowMs).map(({ id }) => id));
+  const createRowDeps = (): RowDeps => {
+    const nowMs = effectiveNowMs(deps);
+    const undecided = new Set(listUndecidedKeys(models, nowMs).map(({ id }) => id));
     const isListed = ({ facts }: KnownCertificate): boolean =>
       facts.addresses.some((item) =>
-        models.clientCertificates.of(item, models.directory).includes(facts.sha256),
+        models.clientCertificates.listByAddress(item, models.directory).includes(facts.sha256),
       );
     return {
       validator: deps.validator,
       nowMs,
       isTrustedAuthority: (authority) => isTrustedAuthority(models, authority),
       isListed,
-      isPinned: (known) => models.partners.hasPinned(known),
+      isPinned: (stored) => models.partners.hasPinned(stored),
       undecided,
       isPast: deps.past !== undefined,
     };
   };
   return {
     list: (request: CertificateListRequest) =>
-      listCertificates(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+      listCertificates(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     of: ({ owner }: { owner: string }): Promise<readonly CertificateRow[]> =>
-      keysOfOwner(deps, owner, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
-    get: (id: string) => detailOf(deps, id, rowDeps()),
+      listOwnerKeys(deps, owner, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    get: (id: string) => loadDetail(deps, id, createRowDeps()),
     /** Previews an import without recording anything, so that fingerprints can be compared first. */
-    look: (request: ImportRequest) => previewFile(deps, request, clockOf(deps)),
+    preview: (request: ImportRequest) => previewFile(deps, request, effectiveNowMs(deps)),
     /**
      * Imports the file (PEM, DER, P7B, PKCS#12, armoured or binary OpenPGP), detecting the format by content. A
      * rejected entry does not stop the others. Rejects with `wrong-password` if the password is missing or wrong, and
@@ -109,11 +114,11 @@ export function certificatesService(deps: CertificatesDeps) {
     export: exportFile.bind(null, deps),
     /** Exports the usable certificates and public keys whose address contains the search text, such as a domain. */
     exportMany: (request: { search: string; kind: 'own' | 'partner' }) =>
-      exportMany(deps, request, clockOf(deps)),
+      exportMany(deps, request, effectiveNowMs(deps)),
     /** Exports a private key in its technology's format. The export is recorded and may require four-eyes approval. */
     exportPrivate: exportPrivateKey.bind(null, deps),
     conflicts: (request: PageRequest) =>
-      listConflicts(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+      listConflicts(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /**
      * Items that expire within `days` or expired recently, earliest first. `routine` includes CRLs that are not overdue.
      * `renewal` selects those that need an operator, or those that the gateway renews.
@@ -126,7 +131,7 @@ export function certificatesService(deps: CertificatesDeps) {
       search,
       ...request
     }: ExpiryRequest): Promise<Page<ExpiryRow>> {
-      const nowMs = clockOf(deps);
+      const nowMs = effectiveNowMs(deps);
       const untilMs = nowMs + days * DAY_MS;
       const rows = listExpiries(deps, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
@@ -134,9 +139,9 @@ export function certificatesService(deps: CertificatesDeps) {
           (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
           !(deps.past && what === 'server-file') && // Files on disk have no history.
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
-          matches(search, name),
+          matchesSearch(search, name),
       );
-      const isAutomatic = (row: ExpiryRow): boolean => renewsItself(row, nowMs, isOrderedByAcme(deps, row));
+      const isAutomatic = (row: ExpiryRow): boolean => isAutoRenewed(row, nowMs, isOrderedByAcme(deps, row));
       return paginate(
         renewal === 'all' ? rows : rows.filter((row) => isAutomatic(row) === (renewal === 'automatic')),
         request,
@@ -144,56 +149,57 @@ export function certificatesService(deps: CertificatesDeps) {
     },
     /** All keys that have ever been able to decrypt an address's mail, its own first. */
     async recoverable({ address }: { address: string }): Promise<readonly RecoverableKey[]> {
-      return (await recoverableKeys(deps, addressOf(address))).map(({ row }) => row);
+      return (await findRecoverableKeys(deps, parseAddressInput(address))).map(({ row }) => row);
     },
     /** Like `exportPrivate`, for several keys in one file. */
     recover: recoverKeys.bind(null, deps),
     /** With `publicly`, the company's certification of a trusted OpenPGP key is exportable; otherwise it is local. */
     async setTrust(
       { id, trust, publicly = false }: { id: string; trust: 'trusted' | 'distrusted'; publicly?: boolean },
-      by: Actor,
+      actor: Actor,
     ): Promise<KeyHolds | null> {
-      const known = models.certificates.withContents(fingerprintIn(id));
-      const key = models.partnerKeys.withContents(fingerprintIn(id));
-      if (known) await trustCertificate(deps, known, trust, by);
-      else if (key) await trustPartnerKey(deps, key, { trust, publicly }, by);
+      const stored = models.certificates.getWithContents(fingerprintFromId(id));
+      const key = models.partnerKeys.getWithContents(fingerprintFromId(id));
+      if (stored) await trustCertificate(deps, stored, trust, actor);
+      else if (key) await trustPartnerKey(deps, key, { trust, publicly }, actor);
       else throw new AdminRefusal('unknown', 'certificates.notFound');
-      return trust === 'distrusted' ? holdQueued(deps, fingerprintIn(id), by) : null;
+      return trust === 'distrusted' ? holdQueued(deps, fingerprintFromId(id), actor) : null;
     },
     async revoke(
       { id, reason }: { id: string; reason: RevocationReason },
-      by: Actor,
+      actor: Actor,
     ): Promise<KeyHolds | null> {
-      if (models.certificates.withContents(fingerprintIn(id))) {
-        await requireNotIssuing(deps, fingerprintIn(id));
-        const done = await deps.authority.revoke(fingerprintIn(id), reason, by).catch(throwRefusal);
-        if (done.kind === 'refused') throw refusal(done.refusal);
+      if (models.certificates.getWithContents(fingerprintFromId(id))) {
+        await requireNotIssuing(deps, fingerprintFromId(id));
+        const result = await deps.authority.revoke(fingerprintFromId(id), reason, actor).catch(throwRefusal);
+        if (result.kind === 'refused') throw refusal(result.refusal);
         await awaitReadModels(deps);
-      } else await revokeOpenPgp(deps, fingerprintIn(id), reason, by);
-      return reason === 'superseded' ? null : holdQueued(deps, fingerprintIn(id), by);
+      } else await revokeOpenPgp(deps, fingerprintFromId(id), reason, actor);
+      return reason === 'superseded' ? null : holdQueued(deps, fingerprintFromId(id), actor);
     },
     /**
      * Adds a new encryption subkey to one of our OpenPGP keys, and two more years if the gateway generated it. The
      * fingerprint is unchanged.
      */
-    renewKey: ({ id }: { id: string }, by: Actor) => renewOwnKey(deps, fingerprintIn(id), by),
+    renewKey: ({ id }: { id: string }, actor: Actor) => renewOwnKey(deps, fingerprintFromId(id), actor),
     /** Exports a revocation certificate for one of our OpenPGP keys, without revoking the key. */
-    exportRevocation: ({ id }: { id: string }, by: Actor) => exportRevocation(deps, fingerprintIn(id), by),
+    exportRevocation: ({ id }: { id: string }, actor: Actor) =>
+      exportRevocation(deps, fingerprintFromId(id), actor),
     /** Chooses the algorithms for a recipient: those announced, or a fixed profile that overrides them. */
     chooseProfile: chooseProfile.bind(null, deps),
     /** `to` is an address or a domain, which the certificate or key need not contain. */
-    assign: (request: { id: string; to: string }, by: Actor) =>
-      assignKey(deps, { ...request, type: 'AssignKey' }, by),
-    unassign: (request: { id: string; to: string }, by: Actor) =>
-      assignKey(deps, { ...request, type: 'UnassignKey' }, by),
+    assign: (request: { id: string; to: string }, actor: Actor) =>
+      assignKey(deps, { ...request, type: 'AssignKey' }, actor),
+    unassign: (request: { id: string; to: string }, actor: Actor) =>
+      assignKey(deps, { ...request, type: 'UnassignKey' }, actor),
     /** Sets whether `name+tag@domain` uses the keys of `name@domain`. */
-    chooseTagMark: chooseTagMark.bind(null, deps),
+    chooseTagMark: setSubaddressSeparator.bind(null, deps),
     /** The domains whose users' first keys are trusted for encryption. */
-    firstUse: async () => firstUseSettings(deps),
+    firstUse: async () => listFirstUseSettings(deps),
     /** Null removes a domain's own setting. Keys that were already accepted stay in use. */
-    chooseFirstUse: chooseFirstUse.bind(null, deps),
+    chooseFirstUse: setFirstUse.bind(null, deps),
     firstUseKeys: (request: PageRequest) =>
-      listFirstUseKeys(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+      listFirstUseKeys(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /** Creates a user's keys now rather than on first use. Returns the new IDs. */
     createKeys: createKeys.bind(null, deps),
   };
@@ -203,92 +209,99 @@ export function certificatesService(deps: CertificatesDeps) {
 async function holdQueued(
   { models, holdForKey }: CertificatesDeps,
   fingerprint: string,
-  by: Actor,
+  actor: Actor,
 ): Promise<KeyHolds | null> {
-  const certificate = models.certificates.withContents(fingerprint);
-  const key = certificate ?? models.partnerKeys.withContents(fingerprint);
-  if (!holdForKey || !key || (certificate && kindOf(certificate) !== 'partner')) return null;
+  const certificate = models.certificates.getWithContents(fingerprint);
+  const key = certificate ?? models.partnerKeys.getWithContents(fingerprint);
+  if (!holdForKey || !key || (certificate && certificateKind(certificate) !== 'partner')) return null;
   const id = `${certificate ? 'smime' : 'openpgp'}/${fingerprint}`;
-  return holdForKey({ id, owners: [...key.facts.addresses, ...models.reach.targetsOf(id)] }, by);
+  return holdForKey(
+    { id, owners: [...key.facts.addresses, ...models.keyAssignments.listTargets(id)] },
+    actor,
+  );
 }
 
 function isOrderedByAcme(deps: CertificatesDeps, { what, name }: ExpiryRow): boolean {
   if (what !== 'server-file') return false;
-  const shared = SHARING_SERVERS.find((server) => name === `${server}/shared`);
-  if (shared) return Boolean(deps.models.sharedCertificates.of(shared).order);
+  const shared = SHARED_CERTIFICATE_SERVERS.find((server) => name === `${server}/shared`);
+  if (shared) return Boolean(deps.models.sharedCertificates.get(shared).order);
   if (deps.models.sharedCertificates.hosts().some(({ key, order }) => key === name && order)) return true;
   const local = SERVERS.find((server) => name === `${server}.tlsCertificate`);
-  return local !== undefined && activeOrder(deps, local) !== null;
+  return local !== undefined && findActiveOrder(deps, local) !== null;
 }
 
 /** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */
 async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
   const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
-  const { people, servers } = (await readIssuingCas({ ledger })).state;
-  if (![people, servers].includes(authority.facts.authorityId)) return;
+  const { people: usersCa, servers: serversCa } = (await readIssuingCas({ ledger })).state;
+  if (![usersCa, serversCa].includes(authority.facts.authorityId)) return;
   throw new AdminRefusal('not-allowed', 'ca.currentIssuer');
 }
 
-async function detailOf(
+async function loadDetail(
   deps: CertificatesDeps,
   id: string,
   rowDeps: RowDeps,
 ): Promise<CertificateDetail | null> {
   const { models } = deps;
-  const known = findCertificate(models, fingerprintIn(id));
-  if (known) {
-    const row = await certificateRow(known, rowDeps);
-    const keyIds = known.facts.keyId === null ? [] : [known.facts.keyId];
-    const history = await historyOf(deps, [certificateStream(known.facts.sha256), ...streamsOfKeys(keyIds)]);
+  const stored = findCertificate(models, fingerprintFromId(id));
+  if (stored) {
+    const row = await toCertificateRow(stored, rowDeps);
+    const keyIds = stored.facts.keyId === null ? [] : [stored.facts.keyId];
+    const history = await loadHistory(deps, [certificateStream(stored.facts.sha256), ...keyStreams(keyIds)]);
     return {
       ...row,
-      ...serialAndSubject(known),
-      chain: chainOf(known, [...ownAuthorities(models), ...models.certificates.authorities()]),
-      problems: problemsOf(row, rowDeps),
-      revokedAtMs: known.revocation?.at ?? null,
-      revocationReason: known.revocation?.reason ?? '',
-      ...(known.revocation && revocationAtCa(models, known.facts.sha256)),
+      ...readSerialAndSubject(stored),
+      chain: buildIssuerChain(stored, [...listOwnAuthorities(models), ...models.certificates.authorities()]),
+      problems: listProblems(row, rowDeps),
+      revokedAtMs: stored.revocation?.at ?? null,
+      revocationReason: stored.revocation?.reason ?? '',
+      ...(stored.revocation && getCaRevocationStatus(models, stored.facts.sha256)),
       importedAtMs: history.at(-1)?.atMs ?? null,
-      importedBy: known.importedBy,
+      importedBy: stored.importedBy,
       exports:
-        row.kind === 'own' && keyIds.some((keyId) => !staysInHsm(models, keyId))
+        row.kind === 'own' && keyIds.some((keyId) => !isHsmKey(models, keyId))
           ? ['pem', 'der', 'p7b', 'p12']
           : ['pem', 'der', 'p7b'],
-      abilities: abilitiesOf(models, known),
-      reach: reachOf(models, row.id, row.addresses),
+      abilities: listPartnerCapabilities(models, stored),
+      reach: getKeyReach(models, row.id, row.addresses),
       history,
     };
   }
-  const partner = models.partnerKeys.withContents(fingerprintIn(id));
-  const own = models.ownKeys.ofFingerprint(fingerprintIn(id));
-  const row = partner ? await partnerKeyRow(partner, rowDeps) : own ? await ownKeyRow(own, rowDeps) : null;
+  const partnerKey = models.partnerKeys.getWithContents(fingerprintFromId(id));
+  const ownKey = models.ownKeys.findByFingerprint(fingerprintFromId(id));
+  const row = partnerKey
+    ? await toPartnerKeyRow(partnerKey, rowDeps)
+    : ownKey
+      ? await toOwnKeyRow(ownKey, rowDeps)
+      : null;
   if (!row) return null;
-  const keyIds = models.ownKeys.allOfFingerprint(fingerprintIn(id)).map(({ facts }) => facts.keyId);
-  const streams = partner ? [partnerKeyStream(partner.fingerprint)] : streamsOfKeys(keyIds);
+  const keyIds = models.ownKeys.listByFingerprint(fingerprintFromId(id)).map(({ facts }) => facts.keyId);
+  const streams = partnerKey ? [partnerKeyStream(partnerKey.fingerprint)] : keyStreams(keyIds);
   return {
     ...row,
     serial: '',
     subject: row.name,
     chain: [],
-    problems: problemsOf(row, rowDeps),
+    problems: listProblems(row, rowDeps),
     revokedAtMs: null,
     revocationReason: '',
-    importedAtMs: partner?.importedAtMs ?? own?.since ?? null,
-    importedBy: partner?.importedBy ?? '',
+    importedAtMs: partnerKey?.importedAtMs ?? ownKey?.since ?? null,
+    importedBy: partnerKey?.importedBy ?? '',
     exports: [
       'openpgp-armored',
       'openpgp-binary',
-      ...(own && !own.facts.resident ? (['openpgp-secret'] as const) : []),
-      ...(own ? (['openpgp-revocation'] as const) : []),
+      ...(ownKey && !ownKey.facts.resident ? (['openpgp-secret'] as const) : []),
+      ...(ownKey ? (['openpgp-revocation'] as const) : []),
     ],
     abilities: [],
-    reach: reachOf(models, row.id, row.addresses),
-    history: await historyOf(deps, streams),
+    reach: getKeyReach(models, row.id, row.addresses),
+    history: await loadHistory(deps, streams),
   };
 }
 
-function problemsOf(row: CertificateRow, { nowMs, undecided }: RowDeps): string[] {
+function listProblems(row: CertificateRow, { nowMs, undecided }: RowDeps): string[] {
   if (row.usable) return [];
   if (row.revoked) return ['revoked'];
   if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
@@ -298,10 +311,10 @@ function problemsOf(row: CertificateRow, { nowMs, undecided }: RowDeps): string[
 }
 
 /** The streams that record private keys' life cycle and exports. */
-const streamsOfKeys = (keyIds: readonly string[]): string[] =>
+const keyStreams = (keyIds: readonly string[]): string[] =>
   keyIds.flatMap((keyId) => [keyStream(keyId), exportStream(keyId)]);
 
-async function historyOf(
+async function loadHistory(
   deps: ServiceDeps,
   streams: readonly string[],
 ): Promise<CertificateDetail['history']> {
@@ -318,12 +331,12 @@ async function historyOf(
     .reverse();
 }
 
-function revocationAtCa(
+function getCaRevocationStatus(
   { externalIssuing }: CertificatesDeps['models'],
   sha256: string,
 ): Pick<CertificateDetail, 'revocationAtCa'> {
   const ordered = externalIssuing.ordered().find((item) => item.sha256 === sha256);
   if (!ordered) return {};
-  if (externalIssuing.revocationOf(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
+  if (externalIssuing.getRevocation(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
   return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };
 }

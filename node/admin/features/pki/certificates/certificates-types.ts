@@ -1,7 +1,7 @@
 /** Certificates and keys for the admin server: lists, import, export, trust, revocation. */
 
 import type { Message } from '#domain/kernel/text/message.ts';
-import type { TagMark } from '#domain/pki/partners/key-assignments.ts';
+import type { SubaddressSeparator } from '#domain/pki/partners/key-assignments.ts';
 import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
 
 export interface CertificateRow {
@@ -70,7 +70,7 @@ export interface CertificateReach {
   /** Addresses and domains that an operator assigned it to. */
   readonly assignedTo: readonly string[];
   /** For each domain that it is used for, whether `name+tag@` is treated as `name@`. */
-  readonly tags: readonly { readonly domain: string; readonly mark: TagMark }[];
+  readonly tags: readonly { readonly domain: string; readonly mark: SubaddressSeparator }[];
 }
 
 export interface CertificateDetail extends CertificateRow {

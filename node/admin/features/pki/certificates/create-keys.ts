@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -16,36 +16,36 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
-import { openPgpProvisioning } from './lazy-openpgp.ts';
+import { loadOpenPgpProvisioning } from './lazy-openpgp.ts';
 
-/** `address` may also be one of our domains. `isAnew` issues a certificate even if a valid one exists. */
+/** `address` may also be one of our domains. `force` issues a certificate even if a valid one exists. */
 export async function createKeys(
   deps: ServiceDeps & { readonly authority: CertificateAuthority },
   request: { address: string; technology: 'smime' | 'openpgp'; isAnew?: boolean },
-  by: Actor,
+  actor: Actor,
 ): Promise<string[]> {
   const wholeDomain = canonicalDomain(request.address.replace(/^@/, ''));
-  const address = wholeDomain === null ? addressOf(request.address) : domainKeysAddress(wholeDomain);
-  const domain = deps.models.people.domainOf(address);
+  const address = wholeDomain === null ? parseAddressInput(request.address) : domainKeysAddress(wholeDomain);
+  const domain = deps.models.users.findDomain(address);
   if (!domain) throw new AdminRefusal('not-allowed', 'certificates.ownerOutside');
-  const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
-  const meta = { ...by, requestId: randomUUID() };
-  const reissue = { before: by.atMs, keepKeys: false };
+  const name = deps.models.users.findEnrolled(address)?.name ?? wholeDomain ?? '';
+  const meta = { ...actor, requestId: randomUUID() };
+  const reissue = { before: actor.atMs, keepKeys: false };
   let ids: string[];
   try {
     if (request.technology === 'openpgp') {
-      const { provisionOpenPgpKey } = await openPgpProvisioning();
+      const { provisionOpenPgpKey } = await loadOpenPgpProvisioning();
       const { language } = domain.settings;
-      const done = await provisionOpenPgpKey(deps, { address, name, language }, meta);
-      if (done.kind === 'refused') throw refusal(done.refusal);
-      ids = [`openpgp/${done.fingerprint}`];
+      const result = await provisionOpenPgpKey(deps, { address, name, language }, meta);
+      if (result.kind === 'refused') throw refusal(result.refusal);
+      ids = [`openpgp/${result.fingerprint}`];
     } else {
-      const done = await deps.authority.enrol({ address, name, ...(request.isAnew && { reissue }) }, meta);
-      if (done.kind === 'refused') throw refusal(done.refusal);
-      const { signature, encryption } = done.smime;
+      const result = await deps.authority.enrol({ address, name, ...(request.isAnew && { reissue }) }, meta);
+      if (result.kind === 'refused') throw refusal(result.refusal);
+      const { signature, encryption } = result.smime;
       // Domain keys are mainly for decryption, so list that certificate first.
-      const both = wholeDomain === null ? [signature, encryption] : [encryption, signature];
-      ids = [...new Set(both.map(({ certificate }) => `smime/${certificate}`))];
+      const certificates = wholeDomain === null ? [signature, encryption] : [encryption, signature];
+      ids = [...new Set(certificates.map(({ certificate }) => `smime/${certificate}`))];
     }
     await awaitReadModels(deps);
   } catch (error) {
@@ -55,17 +55,17 @@ export async function createKeys(
 }
 
 /** Renews one of our OpenPGP keys on request. It gets a new encryption subkey and keeps its fingerprint. */
-export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Actor): Promise<void> {
-  const records = deps.models.ownKeys.allOfFingerprint(fingerprint);
+export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, actor: Actor): Promise<void> {
+  const records = deps.models.ownKeys.listByFingerprint(fingerprint);
   if (records.length === 0) throw refusal('unknown');
   if (records.some(({ facts }) => facts.owner.kind !== 'person'))
     throw new AdminRefusal('not-allowed', 'certificates.certifiesOnly');
-  const { renewOpenPgpKey } = await openPgpProvisioning();
+  const { renewOpenPgpKey } = await loadOpenPgpProvisioning();
   const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
-  const isDone = await renewOpenPgpKey(deps, keyIds, by).catch((error: Error) => {
+  const isRenewed = await renewOpenPgpKey(deps, keyIds, actor).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
     throw new AdminRefusal('not-allowed', 'certificates.addSubkeyElsewhere');
   });
-  if (!isDone) throw refusal('revoked');
+  if (!isRenewed) throw refusal('revoked');
   await awaitReadModels(deps);
 }

@@ -9,8 +9,8 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { rowById } from './certificate-list.ts';
+import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { findRowById } from './certificate-list.ts';
 import type { RowDeps } from './certificate-rows.ts';
 import type { CertificateRow } from './certificates-types.ts';
 
@@ -27,22 +27,22 @@ export interface FirstUseKey {
 }
 
 /** The default for all domains comes first, and is always present. */
-export function firstUseSettings({ models: { reach } }: ServiceDeps): FirstUseSetting[] {
-  const domains = [...reach.all()].flatMap(({ target: domain, firstUse: enabled = null }) =>
+export function listFirstUseSettings({ models: { keyAssignments } }: ServiceDeps): FirstUseSetting[] {
+  const domains = [...keyAssignments.all()].flatMap(({ target: domain, firstUse: enabled = null }) =>
     enabled === null || domain === EVERY_DOMAIN ? [] : [{ domain, enabled }],
   );
-  const all = { domain: EVERY_DOMAIN, enabled: reach.trustsFirstUse(EVERY_DOMAIN) };
-  return [all, ...domains.sort((a, b) => a.domain.localeCompare(b.domain))];
+  const defaultSetting = { domain: EVERY_DOMAIN, enabled: keyAssignments.trustsFirstUse(EVERY_DOMAIN) };
+  return [defaultSetting, ...domains.sort((a, b) => a.domain.localeCompare(b.domain))];
 }
 
-export async function chooseFirstUse(
+export async function setFirstUse(
   deps: ServiceDeps,
   { domain, enabled }: { domain: string; enabled: boolean | null },
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   const target = domain === EVERY_DOMAIN ? domain : canonicalDomain(domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: domain });
-  if (enabled && deps.models.people.domainOf(`@${target}`) !== null)
+  if (enabled && deps.models.users.findDomain(`@${target}`) !== null)
     throw new AdminRefusal('not-allowed', 'certificates.ownDomain', { domain: target });
   // The default is already off, so that needs no event.
   const command = {
@@ -50,28 +50,28 @@ export async function chooseFirstUse(
     target,
     enabled: target === EVERY_DOMAIN ? enabled || null : enabled,
   } as const;
-  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, by);
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, actor);
 }
 
 /** Newest first. */
 export async function listFirstUseKeys(
   deps: ServiceDeps,
   request: PageRequest,
-  rows: RowDeps,
+  rowDeps: RowDeps,
 ): Promise<Page<FirstUseKey>> {
-  const all: { address: string; sinceMs: number; id: string }[] = [];
+  const pinnedKeys: { address: string; sinceMs: number; id: string }[] = [];
   for (const { address, pinned } of deps.models.partners.all())
-    if (address !== null && pinned && matches(request.search, address))
-      all.push({ address, sinceMs: pinned.since, id: pinned.key });
-  const shown = paginate(
-    all.sort((a, b) => b.sinceMs - a.sinceMs),
+    if (address !== null && pinned && matchesSearch(request.search, address))
+      pinnedKeys.push({ address, sinceMs: pinned.since, id: pinned.key });
+  const page = paginate(
+    pinnedKeys.sort((a, b) => b.sinceMs - a.sinceMs),
     request,
   );
-  const found = await Promise.all(
-    shown.rows.map(async ({ id, ...row }) => {
-      const key = await rowById(deps, id, rows);
+  const keyRows = await Promise.all(
+    page.rows.map(async ({ id, ...row }) => {
+      const key = await findRowById(deps, id, rowDeps);
       return key ? [{ ...row, key }] : [];
     }),
   );
-  return { rows: found.flat(), total: shown.total };
+  return { rows: keyRows.flat(), total: page.total };
 }

@@ -1,7 +1,7 @@
 /** Imports one certificate: an external user's, our own or a CA's. */
 
 import {
-  type CertificateFacts,
+  type CertificateDetails,
   certificateDecider,
   certificateStream,
   isBlankCertificate,
@@ -9,7 +9,7 @@ import {
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ImportEntry } from './certificates-types.ts';
@@ -20,24 +20,31 @@ export async function importCertificate(
   deps: ServiceDeps,
   certificate: X509Certificate,
   keyId: string | null,
-  by: Actor,
+  actor: Actor,
   index: number,
 ): Promise<ImportEntry> {
-  const facts = factsOfCertificate(certificate, keyId);
-  const base = entryOf(facts);
-  const known = deps.models.certificates.get(facts.sha256);
-  if (known) return { ...base, ...(await trustKnown(deps, known, by, index)) };
+  const facts = toCertificateFacts(certificate, keyId);
+  const base = toImportEntry(facts);
+  const existing = deps.models.certificates.get(facts.sha256);
+  if (existing) return { ...base, ...(await trustExisting(deps, existing, actor, index)) };
   const command = {
     type: 'ImportCertificate' as const,
     ...facts,
     origin: 'operator' as const,
-    keyKnownFor: deps.models.certificates.addressesOfKey(facts.publicKeySha256),
-    at: by.atMs,
+    keyKnownFor: deps.models.certificates.listAddressesByKey(facts.publicKeySha256),
+    at: actor.atMs,
   };
-  const meta = metaForStep(by, index);
-  const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
-  if (done.kind === 'refused') return { ...base, outcome: 'refused', ...errorNote(refusal(done.refusal)) };
-  return { ...base, outcome: 'imported', ...noteOn(deps, facts, by.atMs) };
+  const meta = metaForStep(actor, index);
+  const result = await execute(
+    deps.ledger,
+    certificateDecider,
+    certificateStream(facts.sha256),
+    command,
+    meta,
+  );
+  if (result.kind === 'refused')
+    return { ...base, outcome: 'refused', ...errorNote(refusal(result.refusal)) };
+  return { ...base, outcome: 'imported', ...buildImportNote(deps, facts, actor.atMs) };
 }
 
 /** Describes a certificate without importing it. */
@@ -46,12 +53,12 @@ export function previewCertificate(
   certificate: X509Certificate,
   atMs: number,
 ): ImportEntry {
-  const facts = factsOfCertificate(certificate, null);
+  const facts = toCertificateFacts(certificate, null);
   const outcome = deps.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
-  return { ...entryOf(facts), outcome, ...noteOn(deps, facts, atMs) };
+  return { ...toImportEntry(facts), outcome, ...buildImportNote(deps, facts, atMs) };
 }
 
-function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | keyof Note> {
+function toImportEntry(facts: CertificateDetails): Omit<ImportEntry, 'outcome' | keyof Note> {
   const { addresses, subject, issuer, sha256, notBefore, notAfter } = facts;
   return {
     what: facts.usages.includes('ca') ? 'authority' : 'certificate',
@@ -62,29 +69,35 @@ function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | keyof N
 }
 
 /** Importing a known certificate trusts it, unless an operator has distrusted it. */
-async function trustKnown(
+async function trustExisting(
   deps: ServiceDeps,
   { facts, status, trust, origin }: KnownCertificate,
-  by: Actor,
+  actor: Actor,
   index: number,
 ): Promise<Pick<ImportEntry, 'outcome' | keyof Note>> {
   const outcome = 'already-known';
   if (status === 'revoked') return { outcome, ...keyNote('revoked') };
   if (isBlankCertificate(facts)) return { outcome, ...keyNote('distrustedBeforeErasure') };
   if (trust === 'distrusted') return { outcome, ...keyNote('distrusted') };
-  if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
-  if (facts.usages.includes('ca')) return { outcome, ...noteOn(deps, facts, by.atMs) };
-  const meta = metaForStep(by, index);
-  const command = { type: 'TrustCertificate' as const, at: by.atMs };
-  const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
-  if (done.kind === 'refused') return { outcome, ...errorNote(refusal(done.refusal)) };
+  if (trust === 'trusted' || actor.atMs > facts.notAfter) return { outcome, note: '' };
+  if (facts.usages.includes('ca')) return { outcome, ...buildImportNote(deps, facts, actor.atMs) };
+  const meta = metaForStep(actor, index);
+  const command = { type: 'TrustCertificate' as const, at: actor.atMs };
+  const result = await execute(
+    deps.ledger,
+    certificateDecider,
+    certificateStream(facts.sha256),
+    command,
+    meta,
+  );
+  if (result.kind === 'refused') return { outcome, ...errorNote(refusal(result.refusal)) };
   return {
     outcome: 'imported',
     ...keyNote(origin === 'directory' ? 'knownFromDirectory' : 'knownFromMessage'),
   };
 }
 
-function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): Note {
+function buildImportNote({ models }: ServiceDeps, facts: CertificateDetails, atMs: number): Note {
   const { notAfter, addresses, usages, keyId } = facts;
   if (keyId !== null) return NO_NOTE; // The note for one of our own is on its private key's entry.
   if (usages.includes('ca')) {

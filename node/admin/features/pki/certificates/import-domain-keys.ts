@@ -3,16 +3,16 @@
  * their addresses, and a public one to a partner's, to encrypt to all of them.
  */
 
-import { domainKeysAddress, domainOfKeys } from '#domain/users/domain-keys.ts';
+import { domainKeysAddress, parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { allowsMailUsage, domainsNamed, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { allowsMailUsage, certificateDomains, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { errorNote, keyNote, type Note } from './import-notes.ts';
 import { assignKey } from './key-assignments.ts';
-import { fingerprintIn } from './known-certificates.ts';
+import { fingerprintFromId } from './known-certificates.ts';
 
 export interface DomainKey {
   /** Describes the certificate or the public key. */
@@ -27,46 +27,52 @@ export interface DomainKey {
 }
 
 /**
- * `listed` are the domains that the operator gave for the file. Without any, a key gets the domains that it names. An
+ * `listedDomains` are the domains that the operator gave for the file. Without any, a key gets the domains that it names. An
  * ordinary address does not count, or one user's key could receive the mail of everyone at the same provider.
  */
-export function smimeDomainKey(
+export function toSmimeDomainKey(
   entry: ImportEntry,
   certificate: X509Certificate,
   isOwn: boolean,
-  listed: readonly string[],
+  listedDomains: readonly string[],
 ): DomainKey {
   const isUsable = allowsMailUsage(certificate, 'encrypt') || allowsMailUsage(certificate, 'sign');
-  const unusable = isUsable ? null : keyNote('notForEmail');
-  const problem = isCa(certificate) ? keyNote('isCa') : unusable;
+  const usageProblem = isUsable ? null : keyNote('notForEmail');
+  const problem = isCa(certificate) ? keyNote('isCa') : usageProblem;
   return {
     entry,
     keyPair: certificate.publicKeySha256,
     isOwn,
-    domains: listed.length > 0 ? listed : domainsNamed(certificate),
+    domains: listedDomains.length > 0 ? listedDomains : certificateDomains(certificate),
     problem,
   };
 }
 
-export function openPgpDomainKey(entry: ImportEntry, isOwn: boolean, listed: readonly string[]): DomainKey {
-  const named = (entry.about?.addresses ?? []).flatMap((address) => domainOfKeys(address) ?? []);
+export function toOpenPgpDomainKey(
+  entry: ImportEntry,
+  isOwn: boolean,
+  listedDomains: readonly string[],
+): DomainKey {
+  const namedDomains = (entry.about?.addresses ?? []).flatMap(
+    (address) => parseDomainKeysAddress(address) ?? [],
+  );
   const problem = entry.revoked ? keyNote('ownerRevoked') : null;
   return {
     entry,
-    keyPair: fingerprintIn(entry.id ?? ''),
+    keyPair: fingerprintFromId(entry.id ?? ''),
     isOwn,
-    domains: listed.length > 0 ? listed : [...new Set(named)],
+    domains: listedDomains.length > 0 ? listedDomains : [...new Set(namedDomains)],
     problem,
   };
 }
 
-const isOurDomain = ({ models }: ServiceDeps, domain: string): boolean =>
-  models.people.domainOf(domainKeysAddress(domain)) !== null;
+const isInternalDomain = ({ models }: ServiceDeps, domain: string): boolean =>
+  models.users.findDomain(domainKeysAddress(domain)) !== null;
 
 /** The addresses under which a private key is recorded, whichever addresses it contains. */
-export function holdersOf(deps: ServiceDeps, keys: readonly DomainKey[], keyPair: string): string[] {
+export function listOwnerAddresses(deps: ServiceDeps, keys: readonly DomainKey[], keyPair: string): string[] {
   const domains = new Set(keys.flatMap((key) => (key.keyPair === keyPair ? key.domains : [])));
-  return [...domains].filter((domain) => isOurDomain(deps, domain)).map(domainKeysAddress);
+  return [...domains].filter((domain) => isInternalDomain(deps, domain)).map(domainKeysAddress);
 }
 
 /** Returns one entry for each key and domain. `imported` are the other entries of the same file. */
@@ -74,7 +80,7 @@ export async function assignDomainKeys(
   deps: ServiceDeps,
   keys: readonly DomainKey[],
   imported: readonly ImportEntry[],
-  by: Actor,
+  actor: Actor,
   isPreview: boolean,
 ): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
@@ -83,41 +89,46 @@ export async function assignDomainKeys(
     const base = { ...key.entry, what: 'domain-key' } as const;
     if (key.domains.length === 0) entries.push({ ...base, outcome: 'refused', ...keyNote('noDomain') });
     for (const domain of key.domains) {
-      const problem = problemOf(deps, key, domain, by.atMs) ?? (hasFailed ? keyNote('keyRejected') : null);
+      const problem =
+        findProblem(deps, key, domain, actor.atMs) ?? (hasFailed ? keyNote('keyRejected') : null);
       const result = problem
         ? ({ outcome: 'refused', ...problem } as const)
-        : await assign(deps, key, domain, by, isPreview);
+        : await assignToDomain(deps, key, domain, actor, isPreview);
       entries.push({ ...base, name: domain, ...result });
     }
   }
   return entries;
 }
 
-function problemOf(deps: ServiceDeps, key: DomainKey, domain: string, atMs: number): Note | null {
-  if (key.isOwn) return isOurDomain(deps, domain) ? null : keyNote('foreignDomain');
-  if (isOurDomain(deps, domain)) return keyNote('ownDomain');
+function findProblem(deps: ServiceDeps, key: DomainKey, domain: string, atMs: number): Note | null {
+  if (key.isOwn) return isInternalDomain(deps, domain) ? null : keyNote('foreignDomain');
+  if (isInternalDomain(deps, domain)) return keyNote('ownDomain');
   if (key.problem) return key.problem;
   if ((key.entry.about?.notAfterMs ?? Infinity) <= atMs) return keyNote('expiredAskPartner');
-  const fingerprint = fingerprintIn(key.entry.id ?? '');
+  const fingerprint = fingerprintFromId(key.entry.id ?? '');
   const certificate = deps.models.certificates.get(fingerprint);
   const states = [certificate?.status, certificate?.trust, deps.models.partnerKeys.get(fingerprint)?.status];
   return states.includes('revoked') || states.includes('distrusted') ? keyNote('revokedOrDistrusted') : null;
 }
 
-async function assign(
+async function assignToDomain(
   deps: ServiceDeps,
   { entry, isOwn }: DomainKey,
   domain: string,
-  by: Actor,
+  actor: Actor,
   isPreview: boolean,
 ): Promise<Pick<ImportEntry, 'outcome' | keyof Note>> {
   const id = entry.id ?? '';
   const note = isOwn ? keyNote('ownDomainKey') : keyNote('partnerDomainKey');
-  if (deps.models.reach.of(domain).keys.some(({ key }) => key === id))
+  if (deps.models.keyAssignments.get(domain).keys.some(({ key }) => key === id))
     return { outcome: 'already-known', ...note };
   if (isPreview) return { outcome: 'new', ...note };
   try {
-    await assignKey(deps, { id, to: domain, type: 'AssignKey' }, metaForStep(by, `assign|${id}|${domain}`));
+    await assignKey(
+      deps,
+      { id, to: domain, type: 'AssignKey' },
+      metaForStep(actor, `assign|${id}|${domain}`),
+    );
     return { outcome: 'imported', ...note };
   } catch (error) {
     if (!(error instanceof AdminRefusal)) throw error;

@@ -3,7 +3,7 @@ import { createFormatter, type Message, type Params } from '#domain/kernel/text/
 import catalogue from '#locales/en/admin/key-notes.json' with { type: 'json' };
 import type { Cause } from '#node/admin/server/api/refusal-facts.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
+import type { KeyCapabilities, KeyCapability } from '#node/formats/crypto/openpgp/key-capabilities.ts';
 
 export interface Note {
   /** In English. */
@@ -46,7 +46,7 @@ export function joinNotes(...notes: readonly Note[]): Note {
 export const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 /** Describes the limitations of one of our OpenPGP keys, if any. */
-export function ownKeyNote({ sign, encrypt }: KeyAbilities): Note {
+export function ownKeyNote({ sign, encrypt }: KeyCapabilities): Note {
   if (!sign.can)
     return joinNotes(keyNote(encrypt.can ? 'cannotSign' : 'decryptsOnly'), explainInability('signing', sign));
   if (!encrypt.can) return joinNotes(keyNote('cannotEncrypt'), explainInability('encryption', encrypt));
@@ -54,15 +54,15 @@ export function ownKeyNote({ sign, encrypt }: KeyAbilities): Note {
 }
 
 /** Describes the limitations of an external user's key, and what to do about them. */
-export function partnerKeyNote({ sign, encrypt }: KeyAbilities): Note {
+export function partnerKeyNote({ sign, encrypt }: KeyCapabilities): Note {
   if (encrypt.can) return NO_NOTE;
-  const use = keyNote(sign.can ? 'verifies' : 'notForNewMail');
-  return joinNotes(use, explainInability('encryption', encrypt), keyNote('askOwner'));
+  const usageNote = keyNote(sign.can ? 'verifies' : 'notForNewMail');
+  return joinNotes(usageNote, explainInability('encryption', encrypt), keyNote('askOwner'));
 }
 
-function explainInability(usage: 'signing' | 'encryption', ability: Ability): Note {
+function explainInability(usage: 'signing' | 'encryption', ability: KeyCapability): Note {
   if (ability.can) return NO_NOTE;
-  switch (ability.why) {
+  switch (ability.reason) {
     case 'ended':
       return keyNote(`${usage}Expired`, { day: formatDate(ability.atMs) });
     case 'weak':

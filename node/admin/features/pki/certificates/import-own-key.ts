@@ -12,15 +12,15 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
   importSubject,
   type KeyCommand,
-  type KeyFacts,
+  type KeyDetails,
   keyRecordDecider,
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import { type SealedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { errorNote, keyNote, type Note } from './import-notes.ts';
@@ -50,7 +50,7 @@ interface RecordResult {
   readonly problem: Note | null;
 }
 
-export function newSealTarget(): SealTarget & { readonly keyId: string } {
+export function createSealTarget(): SealTarget & { readonly keyId: string } {
   const keyId = randomUUID();
   const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyImported' };
   return { keyId, subject: importSubject(keyId), eventRef };
@@ -60,27 +60,27 @@ export async function recordOwnKey(
   deps: ServiceDeps,
   source: OwnKeySource,
   address: string,
-  by: Actor,
+  actor: Actor,
 ): Promise<RecordResult> {
-  const problem = await ensureUser(deps, address, by);
+  const problem = await ensureUser(deps, address, actor);
   if (problem) return { keyId: null, isNew: false, problem };
   const publicKey = toBase64Url(source.publicKey);
-  const known = deps.models.ownKeys
-    .ofAddress(addressKey(address))
+  const existing = deps.models.ownKeys
+    .listByAddress(addressKey(address))
     // Compare OpenPGP keys by fingerprint, which survives extension and certification.
     .filter(({ facts }) =>
       source.fingerprint === undefined
         ? facts.publicKey === publicKey
         : facts.fingerprint === source.fingerprint,
     );
-  const active = known.find((key) => key.status === 'active');
-  const addedScope = active ? addedSecrets(source, active.facts) : 'all';
-  if (active && addedScope === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
-  if (addedScope === 'some') return { keyId: null, isNew: false, problem: keyNote('incomplete') };
-  if (!active && known.some((key) => key.status === 'revoked')) {
+  const active = existing.find((key) => key.status === 'active');
+  const coverage = active ? compareSecretParts(source, active.facts) : 'all';
+  if (active && coverage === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
+  if (coverage === 'some') return { keyId: null, isNew: false, problem: keyNote('incomplete') };
+  if (!active && existing.some((key) => key.status === 'revoked')) {
     return { keyId: null, isNew: false, problem: errorNote(refusal('revoked')) };
   }
-  const { keyId, ...destination } = newSealTarget();
+  const { keyId, ...destination } = createSealTarget();
   const { technology, usage, origin, fingerprint } = source;
   const { secret } = await source.seal(destination);
   const command: KeyCommand = {
@@ -91,43 +91,46 @@ export async function recordOwnKey(
     owner: { kind: 'person', address: addressKey(address) },
     publicKey,
     ...(fingerprint === undefined ? {} : { fingerprint }),
-    secret: recordSecret(secret),
+    secret: toRecordedSecret(secret),
     origin,
-    at: by.atMs,
+    at: actor.atMs,
   };
-  const meta = metaForStep(by, `key|${keyId}`);
-  const done = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
-  if (done.kind === 'refused') throw refusal(done.refusal);
+  const meta = metaForStep(actor, `key|${keyId}`);
+  const result = await execute(deps.ledger, keyRecordDecider, keyStream(keyId), command, meta);
+  if (result.kind === 'refused') throw refusal(result.refusal);
   if (active) {
-    const retire = { type: 'RetireKey', at: by.atMs } as const;
+    const retireCommand = { type: 'RetireKey', at: actor.atMs } as const;
     const retireMeta = metaForStep(meta, 'retire');
-    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retire, retireMeta);
+    await execute(deps.ledger, keyRecordDecider, keyStream(active.facts.keyId), retireCommand, retireMeta);
   }
   return { keyId, isNew: true, problem: null };
 }
 
 /** What a file adds to a known OpenPGP key, whose owner may have added a subkey since. */
-function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts): 'none' | 'some' | 'all' {
+function compareSecretParts(
+  { secretParts = [], usage }: OwnKeySource,
+  existing: KeyDetails,
+): 'none' | 'some' | 'all' {
   if (secretParts.length === 0) return 'none';
-  const knownFingerprints = fingerprintsOf(fromBase64Url(known.publicKey));
-  const addsUsage = usage === 'both' && known.usage !== 'both';
+  const knownFingerprints = listFingerprints(fromBase64Url(existing.publicKey));
+  const addsUsage = usage === 'both' && existing.usage !== 'both';
   if (!addsUsage && secretParts.every((part) => knownFingerprints.includes(part))) return 'none';
   return knownFingerprints.every((part) => secretParts.includes(part)) ? 'all' : 'some';
 }
 
 /** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */
-async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promise<Note | null> {
-  const domain = deps.models.people.domainOf(address);
-  if (!domain) return notInMailDomains([address]);
+async function ensureUser(deps: ServiceDeps, address: string, actor: Actor): Promise<Note | null> {
+  const domain = deps.models.users.findDomain(address);
+  if (!domain) return notInMailDomainsNote([address]);
   const key = addressKey(address);
   const { language } = domain.settings;
-  const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
-  const meta = metaForStep(by, `person|${key}`);
-  const done = await execute(deps.ledger, personDecider, personStream(key), command, meta);
-  return done.kind === 'refused' ? errorNote(refusal(done.refusal)) : null;
+  const command: UserCommand = { type: 'EnrolPerson', address: key, name: '', language, at: actor.atMs };
+  const meta = metaForStep(actor, `person|${key}`);
+  const result = await execute(deps.ledger, userDecider, userStream(key), command, meta);
+  return result.kind === 'refused' ? errorNote(refusal(result.refusal)) : null;
 }
 
-export const notInMailDomains = (addresses: readonly string[]): Note =>
+export const notInMailDomainsNote = (addresses: readonly string[]): Note =>
   addresses.length === 1
     ? keyNote('addressOutside', { address: addresses })
     : keyNote('addressesOutside', { addresses });

@@ -4,8 +4,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { fingerprintToKeyId } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -19,45 +19,46 @@ import {
   namedNote,
   partnerKeyNote,
 } from './import-notes.ts';
-import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
+import { loadOpenPgpCapabilities, loadOpenPgpKeys, loadOpenPgpMerging } from './lazy-openpgp.ts';
 
 /** `input` is one transferable public key or a revocation. */
 export async function importPartnerKey(
   deps: ServiceDeps,
   input: Uint8Array | StandaloneRevocation,
-  by: Actor,
+  actor: Actor,
   index: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(deps, input, by.atMs);
+  const key = await resolveKeyToImport(deps, input, actor.atMs);
   if (!('fingerprint' in key)) return key;
-  const base = entryOf(key);
-  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', ...keyNote('ownPublicKey') };
+  const base = toImportEntry(key);
+  if (isOwnKey(deps, key)) return { ...base, outcome: 'already-known', ...keyNote('ownPublicKey') };
   const command = {
     type: 'ImportPartnerKey' as const,
     fingerprint: key.fingerprint,
     origin: 'operator' as const,
-    ...factsOfPartnerKey(key),
+    ...toPartnerKeyFacts(key),
     revoked: key.status === 'revoked',
-    at: by.atMs,
+    at: actor.atMs,
   };
-  const meta = metaForStep(by, `openpgp|${index}`);
+  const meta = metaForStep(actor, `openpgp|${index}`);
   const stream = partnerKeyStream(key.fingerprint);
-  const done = await execute(deps.ledger, partnerKeyDecider, stream, command, meta);
-  if (done.kind === 'refused' && done.refusal === 'revoked' && key.status === 'revoked')
-    return { ...base, outcome: 'already-known', ...(await noteOn(key, by.atMs)) };
-  if (done.kind === 'refused') return { ...base, outcome: 'refused', ...errorNote(refusal(done.refusal)) };
-  const { status } = done.state;
+  const result = await execute(deps.ledger, partnerKeyDecider, stream, command, meta);
+  if (result.kind === 'refused' && result.refusal === 'revoked' && key.status === 'revoked')
+    return { ...base, outcome: 'already-known', ...(await buildImportNote(key, actor.atMs)) };
+  if (result.kind === 'refused')
+    return { ...base, outcome: 'refused', ...errorNote(refusal(result.refusal)) };
+  const { status } = result.state;
   if (status === 'untrusted' && key.status === 'valid') {
     // Importing a key that previously arrived by email trusts it.
-    const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
-    await execute(deps.ledger, partnerKeyDecider, stream, trust, metaForStep(meta, 'trust'));
+    const trustCommand = { type: 'TrustPartnerKey' as const, at: actor.atMs };
+    await execute(deps.ledger, partnerKeyDecider, stream, trustCommand, metaForStep(meta, 'trust'));
     return { ...base, outcome: 'imported', ...keyNote('knownFromMessage') };
   }
-  if (done.events.length === 0) {
+  if (result.events.length === 0) {
     const note = status === 'distrusted' ? keyNote('distrusted') : NO_NOTE;
     return { ...base, outcome: 'already-known', ...note };
   }
-  return { ...base, outcome: 'imported', ...(await noteOn(key, by.atMs)) };
+  return { ...base, outcome: 'imported', ...(await buildImportNote(key, actor.atMs)) };
 }
 
 /** Describes a key without importing it. */
@@ -66,50 +67,53 @@ export async function previewPartnerKey(
   input: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<ImportEntry> {
-  const key = await keyToImport(deps, input, atMs);
+  const key = await resolveKeyToImport(deps, input, atMs);
   if (!('fingerprint' in key)) return key;
-  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', ...keyNote('ownPublicKey') };
-  const known = deps.models.partnerKeys.get(key.fingerprint);
-  if (known && known.status !== 'revoked' && key.status === 'revoked')
+  if (isOwnKey(deps, key))
+    return { ...toImportEntry(key), outcome: 'already-known', ...keyNote('ownPublicKey') };
+  const existing = deps.models.partnerKeys.get(key.fingerprint);
+  if (existing && existing.status !== 'revoked' && key.status === 'revoked')
     return {
-      ...entryOf(key),
+      ...toImportEntry(key),
       outcome: 'new',
       ...joinNotes(keyNote('ownerRevoked'), keyNote('importRevocation')),
     };
-  const outcome = known ? 'already-known' : 'new';
-  return { ...entryOf(key), outcome, ...(await noteOn(key, atMs)) };
+  const outcome = existing ? 'already-known' : 'new';
+  return { ...toImportEntry(key), outcome, ...(await buildImportNote(key, atMs)) };
 }
 
-const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
-  models.ownKeys.ofFingerprint(fingerprint) !== null;
+const isOwnKey = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
+  models.ownKeys.findByFingerprint(fingerprint) !== null;
 
 /** A revocation, or a copy without user IDs as served by key servers, is merged into the known key. */
-async function keyToImport(
+async function resolveKeyToImport(
   deps: ServiceDeps,
   input: Uint8Array | StandaloneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
-  if (!(input instanceof Uint8Array)) return revokedKey(deps, input, atMs);
-  const key = await describedKey(input, atMs);
-  const known =
-    'fingerprint' in key && key.userIds.length === 0 && deps.models.partnerKeys.withContents(key.fingerprint);
-  if (!known) return key;
-  const { mergeKey } = await openPgpMerging();
-  const stored = fromBase64Url(known.facts.publicKey);
-  return describedKey((await mergeKey(stored, input, atMs)) ?? stored, atMs);
+  if (!(input instanceof Uint8Array)) return applyRevocation(deps, input, atMs);
+  const key = await describePublicKey(input, atMs);
+  const existing =
+    'fingerprint' in key &&
+    key.userIds.length === 0 &&
+    deps.models.partnerKeys.getWithContents(key.fingerprint);
+  if (!existing) return key;
+  const { mergeKey } = await loadOpenPgpMerging();
+  const stored = fromBase64Url(existing.facts.publicKey);
+  return describePublicKey((await mergeKey(stored, input, atMs)) ?? stored, atMs);
 }
 
-async function revokedKey(
+async function applyRevocation(
   { models }: ServiceDeps,
   { packet, keyId }: StandaloneRevocation,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
-  const { withRevocation } = await openPgpMerging();
+  const { withRevocation } = await loadOpenPgpMerging();
   let note = keyNote('unknownTarget');
   for (const { fingerprint, facts } of models.partnerKeys.all()) {
-    if (keyIdOf(fingerprint) !== keyId) continue;
+    if (fingerprintToKeyId(fingerprint) !== keyId) continue;
     const stored = fromBase64Url(facts.publicKey);
-    const key = await describedKey((await withRevocation(stored, packet, atMs)) ?? stored, atMs);
+    const key = await describePublicKey((await withRevocation(stored, packet, atMs)) ?? stored, atMs);
     if ('fingerprint' in key && key.status === 'revoked') return key;
     note = keyNote('badSignature');
   }
@@ -117,11 +121,11 @@ async function revokedKey(
 }
 
 /** Returns an error entry if the key is damaged. */
-async function describedKey(
+async function describePublicKey(
   publicKey: Uint8Array,
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
-  const { importPublicKeys } = await openPgpKeys();
+  const { importPublicKeys } = await loadOpenPgpKeys();
   const { keys, refused } = await importPublicKeys(publicKey, { atMs, selfSignaturesOnly: false });
   if (keys[0]) return keys[0];
   const note = refused[0]
@@ -130,7 +134,7 @@ async function describedKey(
   return { what: 'unreadable', name: 'OpenPGP key', outcome: 'refused', ...note, id: null };
 }
 
-function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | keyof Note> {
+function toImportEntry(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | keyof Note> {
   const { fingerprint, addresses, createdAtMs, expiresAtMs } = key;
   return {
     what: 'openpgp-key',
@@ -141,9 +145,9 @@ function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | keyo
   };
 }
 
-async function noteOn(key: OpenPgpKeyDescription, atMs: number): Promise<Note> {
+async function buildImportNote(key: OpenPgpKeyDescription, atMs: number): Promise<Note> {
   if (key.status === 'revoked') return joinNotes(keyNote('ownerRevoked'), keyNote('storedOnly'));
-  const { abilitiesOfKey } = await openPgpAbilities();
-  const use = partnerKeyNote(await abilitiesOfKey(key.publicKey, atMs));
-  return use.note === '' && key.addresses.length === 0 ? keyNote('noAddress') : use;
+  const { getKeyCapabilities } = await loadOpenPgpCapabilities();
+  const usageNote = partnerKeyNote(await getKeyCapabilities(key.publicKey, atMs));
+  return usageNote.note === '' && key.addresses.length === 0 ? keyNote('noAddress') : usageNote;
 }

@@ -3,7 +3,7 @@
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { keyNote, type Note } from './import-notes.ts';
@@ -15,27 +15,27 @@ export async function trustRoot(
   deps: ServiceDeps,
   entry: ImportEntry,
   certificate: X509Certificate,
-  by: Actor,
+  actor: Actor,
   isPreview: boolean,
 ): Promise<ImportEntry> {
-  const refused = (note: Note): ImportEntry => ({ ...entry, outcome: 'refused', ...note });
+  const refuse = (note: Note): ImportEntry => ({ ...entry, outcome: 'refused', ...note });
   if (entry.what !== 'authority' || entry.outcome === 'refused') return entry;
-  const facts = factsOfCertificate(certificate, null);
-  const known = deps.models.certificates.get(facts.sha256);
-  const authority = known ?? ({ status: 'known', trust: 'by-path', origin: 'operator', facts } as const);
-  if (authority.status === 'revoked') return refused(keyNote('revoked'));
+  const facts = toCertificateFacts(certificate, null);
+  const stored = deps.models.certificates.get(facts.sha256);
+  const authority = stored ?? ({ status: 'known', trust: 'by-path', origin: 'operator', facts } as const);
+  if (authority.status === 'revoked') return refuse(keyNote('revoked'));
   const { distrustedKeys } = deps.models.publicRoots.store;
   if (authority.trust === 'distrusted' || distrustedKeys.includes(facts.publicKeySha256))
-    return refused(keyNote('staysDistrusted'));
+    return refuse(keyNote('staysDistrusted'));
   if (!certificate.isSelfIssued) return { ...entry, ...keyNote('intermediate') };
   const name = facts.subject;
   if (isTrustedAuthority(deps.models, authority))
     return { ...entry, name, outcome: 'already-known', ...keyNote('alreadyTrusted') };
-  if (by.atMs >= facts.notAfter) return refused(keyNote('expiredRoot'));
+  if (actor.atMs >= facts.notAfter) return refuse(keyNote('expiredRoot'));
   // `openssl req -x509` marks a user's certificate as a CA. Trusting it would let that user sign as anyone.
-  if (facts.addresses.length > 0 && !certificate.extensions.keyUsage) return refused(keyNote('maybeUser'));
+  if (facts.addresses.length > 0 && !certificate.extensions.keyUsage) return refuse(keyNote('maybeUser'));
   if (isPreview) return { ...entry, name, outcome: 'new', ...keyNote('willBeRoot') };
-  if (!known) return refused(keyNote('notStored'));
-  await trustCertificate(deps, known, 'trusted', metaForStep(by, `trust|${facts.sha256}`));
+  if (!stored) return refuse(keyNote('notStored'));
+  await trustCertificate(deps, stored, 'trusted', metaForStep(actor, `trust|${facts.sha256}`));
   return { ...entry, name, outcome: 'imported', ...keyNote('isRoot') };
 }

@@ -6,10 +6,10 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { errorNote, formatDate, joinNotes, keyNote, type Note, namedNote } from './import-notes.ts';
-import { newSealTarget, notInMailDomains, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
+import { createSealTarget, notInMailDomainsNote, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
 export interface SmimeKey {
@@ -18,41 +18,42 @@ export interface SmimeKey {
   readonly source: Pick<OwnKeySource, 'origin' | 'publicKey' | 'seal'>;
 }
 
-export interface OpenedFile {
+export interface DecryptedKeyFile {
   readonly keys: readonly SmimeKey[];
   readonly certificates: readonly Uint8Array[];
   readonly refused: readonly ImportEntry[];
 }
 
-export async function openPkcs12(
+export async function decryptPkcs12File(
   { keys }: ServiceDeps,
   p12: Uint8Array,
   password: string,
-): Promise<OpenedFile> {
+): Promise<DecryptedKeyFile> {
   const listing = await keys.listPkcs12({ p12, password });
-  const opened: SmimeKey[] = [];
+  const smimeKeys: SmimeKey[] = [];
   const refused: ImportEntry[] = [];
   for (const [keyIndex, { friendlyName, publicKey, problem }] of listing.keys.entries()) {
     const name = friendlyName || `private key ${keyIndex + 1}`;
-    if (!publicKey) refused.push(refusedKey(name, joinNotes(keyNote('unusable'), errorNote(`${problem}.`))));
+    if (!publicKey)
+      refused.push(refusedKeyEntry(name, joinNotes(keyNote('unusable'), errorNote(`${problem}.`))));
     else {
       const seal: OwnKeySource['seal'] = (destination) =>
         keys.importPkcs12({ p12, password, keyIndex, ...destination });
-      opened.push({ name, source: { origin: 'pkcs12', publicKey, seal } });
+      smimeKeys.push({ name, source: { origin: 'pkcs12', publicKey, seal } });
     }
   }
-  return { keys: opened, certificates: listing.certificates, refused };
+  return { keys: smimeKeys, certificates: listing.certificates, refused };
 }
 
 /** PEM or DER. */
-export async function openPrivateKey(
+export async function decryptPrivateKeyFile(
   { keys }: ServiceDeps,
   pkcs8: Uint8Array,
   password: string,
-): Promise<OpenedFile> {
+): Promise<DecryptedKeyFile> {
   const seal: OwnKeySource['seal'] = ({ subject, eventRef }) =>
     keys.importPrivateKey({ pkcs8, password, subject, eventRef });
-  const { subject, eventRef } = newSealTarget();
+  const { subject, eventRef } = createSealTarget();
   const { publicKey } = await keys.importPrivateKey({ pkcs8, password, subject, eventRef });
   return {
     keys: [{ name: 'private key', source: { origin: 'pkcs8', publicKey, seal } }],
@@ -67,72 +68,79 @@ export interface ImportedSmimeKey {
   readonly publicKeySha256: string;
   readonly keyId: string | null;
   /** The users who have the key. */
-  readonly people: readonly string[];
+  readonly users: readonly string[];
 }
 
 /**
  * `certificates` are all those in the same file. A previously imported certificate is accepted too. A domain key is recorded
- * under `holders` instead of its own addresses.
+ * under `ownerAddresses` instead of its own addresses.
  */
 export async function importSmimeKey(
   deps: ServiceDeps,
   { name, source }: SmimeKey,
   certificates: readonly X509Certificate[],
-  by: Actor,
-  holders: readonly string[],
+  actor: Actor,
+  ownerAddresses: readonly string[],
 ): Promise<ImportedSmimeKey> {
   const publicKeySha256 = createHash('sha256').update(source.publicKey).digest('hex');
-  const known = deps.models.certificates
-    .ofKey(publicKeySha256)
+  const storedCertificates = deps.models.certificates
+    .listByKey(publicKeySha256)
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
-  const matching = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
-  const facts = matching.map((certificate) => factsOfCertificate(certificate, null));
-  const rejected = (label: string, note: Note): ImportedSmimeKey => ({
-    entry: refusedKey(label, note),
+  const matching = [...certificates, ...storedCertificates].filter(
+    (candidate) => candidate.publicKeySha256 === publicKeySha256,
+  );
+  const facts = matching.map((certificate) => toCertificateFacts(certificate, null));
+  const reject = (label: string, note: Note): ImportedSmimeKey => ({
+    entry: refusedKeyEntry(label, note),
     publicKeySha256,
     keyId: null,
-    people: [],
+    users: [],
   });
   if (facts.length === 0) {
-    return rejected(name, keyNote('certificateFirst'));
+    return reject(name, keyNote('certificateFirst'));
   }
-  const named = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
-  const addresses = holders.length > 0 ? holders : named;
-  if (addresses.length === 0) return rejected(name, keyNote('noCertificate'));
-  const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const externalAddresses = addresses.filter((address) => !internal.includes(address));
-  if (internal.length === 0) return rejected(addresses.join(', '), notInMailDomains(externalAddresses));
-  const usages = new Set(facts.flatMap((f) => f.usages));
+  const certificateAddresses = [
+    ...new Map(
+      facts.flatMap((details) => details.addresses).map((address) => [addressKey(address), address]),
+    ).values(),
+  ];
+  const addresses = ownerAddresses.length > 0 ? ownerAddresses : certificateAddresses;
+  if (addresses.length === 0) return reject(name, keyNote('noCertificate'));
+  const internalAddresses = addresses.filter((address) => deps.models.users.findDomain(address) !== null);
+  const externalAddresses = addresses.filter((address) => !internalAddresses.includes(address));
+  if (internalAddresses.length === 0)
+    return reject(addresses.join(', '), notInMailDomainsNote(externalAddresses));
+  const usages = new Set(facts.flatMap((details) => details.usages));
   const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
-  const people: string[] = [];
+  const users: string[] = [];
   const notes: Note[] = [];
   let keyId: string | null = null;
   let isNew = false;
-  for (const address of internal) {
-    const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, by);
+  for (const address of internalAddresses) {
+    const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, actor);
     if (recorded.problem) notes.push(namedNote(address, recorded.problem));
-    else people.push(address);
+    else users.push(address);
     keyId ??= recorded.keyId;
     isNew ||= recorded.isNew;
   }
-  if (people.length === 0) return rejected(internal.join(', '), joinNotes(...notes));
-  const expiresAtMs = Math.max(...facts.map((f) => f.notAfter));
-  if (expiresAtMs < by.atMs) notes.push(keyNote('certificateExpired', { day: formatDate(expiresAtMs) }));
+  if (users.length === 0) return reject(internalAddresses.join(', '), joinNotes(...notes));
+  const expiresAtMs = Math.max(...facts.map((details) => details.notAfter));
+  if (expiresAtMs < actor.atMs) notes.push(keyNote('certificateExpired', { day: formatDate(expiresAtMs) }));
   else if (usage === 'sign') {
     notes.push(keyNote('signsOnly'));
   } else if (usage === 'encrypt') notes.push(keyNote('otherSigns'));
   if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
   const entry: ImportEntry = {
     what: 'private-key',
-    name: people.join(', '),
+    name: users.join(', '),
     outcome: isNew ? 'imported' : 'already-known',
     ...joinNotes(...notes),
     id: null,
   };
-  return { entry, publicKeySha256, keyId, people };
+  return { entry, publicKeySha256, keyId, users };
 }
 
-export const refusedKey = (name: string, note: Note): ImportEntry => ({
+export const refusedKeyEntry = (name: string, note: Note): ImportEntry => ({
   what: 'private-key',
   name,
   outcome: 'refused',

@@ -29,10 +29,10 @@ export function requireArea(ctx: AdminContext, area: KeyArea): void {
 }
 
 /** Any certificate that may issue others counts as a CA, even if it names a user: trusting it creates a trust anchor. */
-export async function requireAreaOf(ctx: AdminContext, id: string): Promise<void> {
+export async function requireAreaForKey(ctx: AdminContext, id: string): Promise<void> {
   if (mayChange(ctx, 'certificates') && mayChange(ctx, 'trust')) return;
-  const found = await ctx.services.certificates.get(id);
-  if (!found)
+  const detail = await ctx.services.certificates.get(id);
+  if (!detail)
     throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('certificates.notFound').message });
-  requireArea(ctx, found.kind === 'authority' ? 'trust' : 'certificates');
+  requireArea(ctx, detail.kind === 'authority' ? 'trust' : 'certificates');
 }

@@ -6,57 +6,61 @@ import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.t
 import {
   keyAssignmentDecider,
   keyAssignmentStream,
-  type TagMark,
+  type SubaddressSeparator,
 } from '#domain/pki/partners/key-assignments.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { kindOf } from './certificate-rows.ts';
+import { certificateKind } from './certificate-rows.ts';
 import type { CertificateReach } from './certificates-types.ts';
-import { fingerprintIn } from './known-certificates.ts';
+import { fingerprintFromId } from './known-certificates.ts';
 
-export function reachOf({ reach }: ReadModels, id: string, addresses: readonly string[]): CertificateReach {
-  const assignedTo = reach.targetsOf(id);
+export function getKeyReach(
+  { keyAssignments }: ReadModels,
+  id: string,
+  addresses: readonly string[],
+): CertificateReach {
+  const assignedTo = keyAssignments.listTargets(id);
   const domains = [...addresses, ...assignedTo].map((item) => item.slice(item.lastIndexOf('@') + 1));
   return {
     assignedTo,
-    tags: [...new Set(domains)].map((domain) => ({ domain, mark: reach.of(domain).mark })),
+    tags: [...new Set(domains)].map((domain) => ({ domain, mark: keyAssignments.get(domain).mark })),
   };
 }
 
 export async function assignKey(
   deps: ServiceDeps,
   { id, to, type }: { id: string; to: string; type: 'AssignKey' | 'UnassignKey' },
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   const { models } = deps;
-  const fingerprint = fingerprintIn(id);
-  const certificate = models.certificates.withContents(fingerprint);
-  const ownOpenPgp = models.ownKeys.ofFingerprint(fingerprint);
-  if (!certificate && !ownOpenPgp && !models.partnerKeys.withContents(fingerprint))
+  const fingerprint = fingerprintFromId(id);
+  const certificate = models.certificates.getWithContents(fingerprint);
+  const ownOpenPgp = models.ownKeys.findByFingerprint(fingerprint);
+  if (!certificate && !ownOpenPgp && !models.partnerKeys.getWithContents(fingerprint))
     throw new AdminRefusal('unknown', 'certificates.notFound');
-  const target = targetOf(to);
+  const target = parseAddressOrDomain(to);
   if (certificate?.facts.usages.includes('ca') && target.includes('@'))
     throw new AdminRefusal('not-allowed', 'certificates.caCannotEncrypt');
-  const isOurs = ownOpenPgp !== null || (certificate !== null && kindOf(certificate) === 'own');
-  if (type === 'AssignKey' && isOurs && !models.people.domainOf(target))
+  const isOwnKey = ownOpenPgp !== null || (certificate !== null && certificateKind(certificate) === 'own');
+  if (type === 'AssignKey' && isOwnKey && !models.users.findDomain(target))
     throw new AdminRefusal('not-allowed', 'certificates.ownKeyForExternal', { target });
-  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), { type, target, key: id }, by);
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), { type, target, key: id }, actor);
 }
 
-export async function chooseTagMark(
+export async function setSubaddressSeparator(
   deps: ServiceDeps,
-  request: { domain: string; mark: TagMark },
-  by: Actor,
+  request: { domain: string; mark: SubaddressSeparator },
+  actor: Actor,
 ): Promise<void> {
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: request.domain });
   const command = { type: 'ChooseTagMark', target, mark: request.mark } as const;
-  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, by);
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, actor);
 }
 
 /** Parses an address, or a domain with or without a leading `@`. */
-export function targetOf(text: string): string {
+export function parseAddressOrDomain(text: string): string {
   const domain = canonicalDomain(text.replace(/^@/, ''));
   if (domain !== null) return domain;
   const parsed = parseMailbox(text);

@@ -1,36 +1,36 @@
 /** The certificates and keys of one address or domain. */
 
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput, parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { rowById } from './certificate-list.ts';
-import { ownKeyRow, type RowDeps } from './certificate-rows.ts';
+import { findRowById } from './certificate-list.ts';
+import { type RowDeps, toOwnKeyRow } from './certificate-rows.ts';
 import type { CertificateRow } from './certificates-types.ts';
-import { fingerprintIn } from './known-certificates.ts';
+import { fingerprintFromId } from './known-certificates.ts';
 
 /** Newest first. Includes those that an operator has assigned to it and, for an address, to its domain. */
-export async function keysOfOwner(
+export async function listOwnerKeys(
   deps: ServiceDeps,
   owner: string,
-  rows: RowDeps,
+  rowDeps: RowDeps,
 ): Promise<CertificateRow[]> {
-  const { certificates, partnerKeys, ownKeys, reach } = deps.models;
-  const address = owner.includes('@') ? addressOf(owner) : domainKeysAddress(domainOf(owner));
-  const ids = reach
-    .namesOf(address)
+  const { certificates, partnerKeys, ownKeys, keyAssignments } = deps.models;
+  const address = owner.includes('@') ? parseAddressInput(owner) : domainKeysAddress(parseDomainInput(owner));
+  const ids = keyAssignments
+    .listAddressVariants(address)
     .flatMap((name) => [
-      ...certificates.withAddress(name).map(({ facts }) => `smime/${facts.sha256}`),
-      ...partnerKeys.ofAddress(name).map(({ fingerprint }) => `openpgp/${fingerprint}`),
+      ...certificates.listAllByAddress(name).map(({ facts }) => `smime/${facts.sha256}`),
+      ...partnerKeys.listByAddress(name).map(({ fingerprint }) => `openpgp/${fingerprint}`),
       ...ownKeys
-        .ofAddress(name)
+        .listByAddress(name)
         .flatMap(({ facts }) => (facts.fingerprint ? `openpgp/${facts.fingerprint}` : [])),
-      ...reach.keysFor(name, true).map(({ key }) => key),
+      ...keyAssignments.listAssignedKeys(name, true).map(({ key }) => key),
     ]);
-  const found = await Promise.all(
+  const keyRows = await Promise.all(
     [...new Set(ids)].map((id) => {
-      const own = ownKeys.ofFingerprint(fingerprintIn(id));
-      return own ? ownKeyRow(own, rows) : rowById(deps, id, rows);
+      const ownKey = ownKeys.findByFingerprint(fingerprintFromId(id));
+      return ownKey ? toOwnKeyRow(ownKey, rowDeps) : findRowById(deps, id, rowDeps);
     }),
   );
-  return found.filter((row) => row !== null).sort((a, b) => b.notBeforeMs - a.notBeforeMs);
+  return keyRows.filter((row) => row !== null).sort((a, b) => b.notBeforeMs - a.notBeforeMs);
 }

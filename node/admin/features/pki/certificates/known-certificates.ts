@@ -5,22 +5,22 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
-import { publicStanding } from '#node/pki/validation/public-trust.ts';
+import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The fingerprint in `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
-export const fingerprintIn = (id: string): string => id.slice(id.indexOf('/') + 1);
+export const fingerprintFromId = (id: string): string => id.slice(id.indexOf('/') + 1);
 
-export function ownAuthorities(models: ReadModels): KnownCertificate[] {
+export function listOwnAuthorities(models: ReadModels): KnownCertificate[] {
   const rootAuthorities = [...models.authorities.authorities()].filter(
     ({ facts }) => !models.certificates.get(facts.sha256), // An issuing CA has its own certificate stream.
   );
   return rootAuthorities.map(({ facts }) => ({
     status: 'known',
-    facts: factsOfCertificate(readCertificate(fromBase64Url(facts.der)), facts.keyId),
+    facts: toCertificateFacts(readCertificate(fromBase64Url(facts.der)), facts.keyId),
     origin: 'own-ca',
     authorityId: facts.authorityId,
     trust: 'trusted',
@@ -33,8 +33,8 @@ export function ownAuthorities(models: ReadModels): KnownCertificate[] {
 
 export function findCertificate(models: ReadModels, sha256: string): KnownCertificate | null {
   return (
-    models.certificates.withContents(sha256) ??
-    ownAuthorities(models).find((a) => a.facts.sha256 === sha256) ??
+    models.certificates.getWithContents(sha256) ??
+    listOwnAuthorities(models).find((authority) => authority.facts.sha256 === sha256) ??
     null
   );
 }
@@ -51,5 +51,5 @@ export function isTrustedAuthority(
     if (item.status === 'revoked' || item.trust === 'distrusted') return false;
     if (item.trust === 'trusted' || item.origin === 'own-ca') return true;
   }
-  return publicStanding(models, [certificate, ...issuers]) === 'trusted';
+  return publicTrustStatus(models, [certificate, ...issuers]) === 'trusted';
 }

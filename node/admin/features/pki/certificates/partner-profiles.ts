@@ -13,37 +13,40 @@ import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { chooseEncryptionAlgorithms, signatureKind } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { contentCipherText } from '#node/formats/crypto/cms/content-cipher.ts';
-import { addedProfileNames } from '#node/formats/crypto/cms/extension-registry.ts';
-import { capabilitiesOfProfile, capabilityText } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { listExtensionProfileNames } from '#node/formats/crypto/cms/extension-registry.ts';
+import { capabilityText, findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { PartnerAbilities, ProfileChoice } from './certificates-types.ts';
-import { targetOf } from './key-assignments.ts';
+import { parseAddressOrDomain } from './key-assignments.ts';
 
-const identifierOf = ({ oid, parameters }: Capability): AlgorithmIdentifier => ({
+const toAlgorithmIdentifier = ({ oid, parameters }: Capability): AlgorithmIdentifier => ({
   oid,
   parameters: parameters === null ? null : fromBase64Url(parameters),
 });
 
 /** The capabilities for each address of an external certificate. */
-export function abilitiesOf(models: ReadModels, known: KnownCertificate): PartnerAbilities[] {
-  if (known.facts.usages.includes('ca') || known.facts.keyId !== null) return [];
-  return known.facts.addresses.map((address) => {
-    const partner = models.partners.inForce(address);
-    const inUse = capabilitiesInUse(partner)?.map(identifierOf) ?? null;
+export function listPartnerCapabilities(models: ReadModels, stored: KnownCertificate): PartnerAbilities[] {
+  if (stored.facts.usages.includes('ca') || stored.facts.keyId !== null) return [];
+  return stored.facts.addresses.map((address) => {
+    const partner = models.partners.getEffective(address);
+    const inUse = capabilitiesInUse(partner)?.map(toAlgorithmIdentifier) ?? null;
     return {
       address,
-      announced: partner.announced?.capabilities.map((c) => capabilityText(identifierOf(c))) ?? [],
+      announced:
+        partner.announced?.capabilities.map((capability) =>
+          capabilityText(toAlgorithmIdentifier(capability)),
+        ) ?? [],
       announcedAtMs: partner.announced?.signedAt ?? null,
       profile: partner.profile?.name ?? 'automatic',
       form: partner.form ?? {},
-      ...algorithmsFor(known, inUse),
+      ...selectAlgorithms(stored, inUse),
     };
   });
 }
 
-function algorithmsFor(
+function selectAlgorithms(
   { facts }: KnownCertificate,
   capabilities: readonly AlgorithmIdentifier[] | null,
 ): { content: string; keyTransport: string; signature: 'ml-dsa' | 'pss' | 'pkcs1' } {
@@ -60,33 +63,33 @@ function algorithmsFor(
 
 const resolveChoice = <V extends string>(
   requested: V | 'rules' | undefined,
-  before: V | undefined,
-): V | undefined => (requested === 'rules' ? undefined : (requested ?? before));
+  current: V | undefined,
+): V | undefined => (requested === 'rules' ? undefined : (requested ?? current));
 
-export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, by: Actor): Promise<void> {
-  const address = targetOf(request.address);
-  const known = capabilitiesOfProfile(request.profile);
-  if (known === null) {
-    const names = [...PROFILE_NAMES, ...addedProfileNames()].join(', ');
+export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, actor: Actor): Promise<void> {
+  const address = parseAddressOrDomain(request.address);
+  const profileCapabilities = findProfileCapabilities(request.profile);
+  if (profileCapabilities === null) {
+    const names = [...PROFILE_NAMES, ...listExtensionProfileNames()].join(', ');
     throw new AdminRefusal('malformed', 'certificates.unknownProfile', {
       profile: request.profile,
       available: names,
     });
   }
-  const capabilities = known.map(({ oid, parameters }) => ({
+  const capabilities = profileCapabilities.map(({ oid, parameters }) => ({
     oid,
     parameters: parameters === null ? null : toBase64Url(parameters),
   }));
-  const before = deps.models.partners.ofAddress(address).form;
+  const current = deps.models.partners.get(address).form;
   const command = {
     type: 'ChooseProfile',
     address,
     profile: request.profile,
     capabilities,
     form: {
-      signForm: resolveChoice(request.signForm, before?.signForm),
-      headers: resolveChoice(request.headers, before?.headers),
+      signForm: resolveChoice(request.signForm, current?.signForm),
+      headers: resolveChoice(request.headers, current?.headers),
     },
   } as const;
-  await perform(deps, partnerDecider, partnerStream(address), command, by);
+  await perform(deps, partnerDecider, partnerStream(address), command, actor);
 }

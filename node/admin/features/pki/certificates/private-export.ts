@@ -14,20 +14,20 @@ import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
-import { exportName } from './certificate-export.ts';
+import { exportBaseName } from './certificate-export.ts';
 import type { ExportedFile } from './certificates-types.ts';
-import { fingerprintIn } from './known-certificates.ts';
+import { fingerprintFromId } from './known-certificates.ts';
 
 const PASSWORD_CHARS_MIN = 8; // It protects private keys in transit to another program.
 
 /** Validates the export password. An empty one requests approval if that is needed, and exports nothing. */
-export async function passwordFor(
+export async function validateExportPassword(
   deps: ServiceDeps,
   action: GuardedAction,
   password: string,
-  by: Actor,
+  actor: Actor,
 ): Promise<string> {
-  if (password === '') await requestApproval(deps, action, by);
+  if (password === '') await requestApproval(deps, action, actor);
   if ([...password].length >= PASSWORD_CHARS_MIN) return password;
   throw new AdminRefusal('malformed', 'certificates.shortPassword', { min: PASSWORD_CHARS_MIN });
 }
@@ -35,36 +35,36 @@ export async function passwordFor(
 export async function exportPrivateKey(
   deps: ServiceDeps,
   { id, password }: { id: string; password: string },
-  by: Actor,
+  actor: Actor,
 ): Promise<ExportedFile> {
-  const { keyId, certificate, owner, file } = privateKeyOf(deps, id);
+  const { keyId, certificate, owner, exportFile } = findExportableKey(deps, id);
   const action = { act: 'export-private-key', about: { key: id, owner } } as const;
-  await passwordFor(deps, action, password, by);
-  return withApproval(deps, action, by, async () => {
+  await validateExportPassword(deps, action, password, actor);
+  return withApproval(deps, action, actor, async () => {
     const command = { type: 'RecordKeyExport', keyId, certificate } as const;
-    await perform(deps, exportDecider, exportStream(keyId), command, by);
-    return file(password).catch(throwRefusal);
+    await perform(deps, exportDecider, exportStream(keyId), command, actor);
+    return exportFile(password).catch(throwRefusal);
   });
 }
 
-export function staysInHsm({ ownKeys }: ServiceDeps['models'], keyId: string): boolean {
+export function isHsmKey({ ownKeys }: ServiceDeps['models'], keyId: string): boolean {
   return ownKeys.get(keyId)?.facts.resident !== undefined;
 }
 
 function refuseHsmKey(models: ServiceDeps['models'], keyId: string): void {
-  if (staysInHsm(models, keyId)) throw new AdminRefusal('not-exportable', 'certificates.keyInHsm');
+  if (isHsmKey(models, keyId)) throw new AdminRefusal('not-exportable', 'certificates.keyInHsm');
 }
 
-interface PrivateKey {
+interface ExportableKey {
   readonly keyId: string;
   /** The certificate's ID in the event log; empty for an OpenPGP key. */
   readonly certificate: string;
   readonly owner: string;
-  file(password: string): Promise<ExportedFile>;
+  exportFile(password: string): Promise<ExportedFile>;
 }
 
-function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
-  const fingerprint = fingerprintIn(id);
+function findExportableKey({ models, keys }: ServiceDeps, id: string): ExportableKey {
+  const fingerprint = fingerprintFromId(id);
   const certificate = models.certificates.get(fingerprint);
   if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
     const { keyId, addresses } = certificate.facts;
@@ -73,33 +73,33 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
       keyId,
       certificate: fingerprint,
       owner: addresses.join(', '),
-      async file(password) {
-        const own = readCertificate(fromBase64Url(certificate.facts.der));
-        const authorities = knownIssuerChain(models, own).map(({ der }) => der);
+      async exportFile(password) {
+        const leaf = readCertificate(fromBase64Url(certificate.facts.der));
+        const authorities = knownIssuerChain(models, leaf).map(({ der }) => der);
         const friendlyName = addresses[0] ?? certificate.facts.subject;
         const bytes = await keys.exportPkcs12({
-          keys: [{ keyId, certificates: [own.der], friendlyName }],
+          keys: [{ keyId, certificates: [leaf.der], friendlyName }],
           authorities,
           password,
         });
-        const fileName = `${exportName(addresses, fingerprint)}.p12`;
+        const fileName = `${exportBaseName(addresses, fingerprint)}.p12`;
         return { fileName, mediaType: 'application/x-pkcs12', bytes };
       },
     };
   }
-  const own = models.ownKeys.ofFingerprint(fingerprint);
-  if (own?.facts.owner.kind === 'person') {
-    const { keyId, owner } = own.facts;
+  const ownKey = models.ownKeys.findByFingerprint(fingerprint);
+  if (ownKey?.facts.owner.kind === 'person') {
+    const { keyId, owner } = ownKey.facts;
     refuseHsmKey(models, keyId);
-    const publicKey = Buffer.from(own.facts.publicKey, 'base64url');
+    const publicKey = Buffer.from(ownKey.facts.publicKey, 'base64url');
     return {
       keyId,
       certificate: '',
       owner: owner.address,
-      async file(passphrase) {
+      async exportFile(passphrase) {
         const secretKey = await keys.exportOpenPgp({ keyId, publicKey, passphrase });
         const bytes = writeArmour('PRIVATE KEY BLOCK', secretKey, true);
-        const fileName = `${exportName([owner.address], fingerprint)}.secret.asc`;
+        const fileName = `${exportBaseName([owner.address], fingerprint)}.secret.asc`;
         return { fileName, mediaType: 'application/pgp-keys', bytes };
       },
     };

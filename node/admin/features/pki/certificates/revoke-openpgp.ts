@@ -7,7 +7,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';
-import { openPgpKeys, openPgpRenewal } from './lazy-openpgp.ts';
+import { loadOpenPgpKeys, loadOpenPgpRenewal } from './lazy-openpgp.ts';
 
 const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
   unspecified: 'unspecified',
@@ -20,37 +20,45 @@ const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
 export async function revokeOpenPgp(
   deps: ServiceDeps,
   fingerprint: string,
-  why: RevocationReason,
-  by: Actor,
+  revocationReason: RevocationReason,
+  actor: Actor,
 ): Promise<void> {
-  const partner = deps.models.partnerKeys.get(fingerprint);
-  if (partner) {
-    await perform(deps, partnerKeyDecider, partnerKeyStream(fingerprint), { type: 'RevokePartnerKey' }, by);
+  const partnerKey = deps.models.partnerKeys.get(fingerprint);
+  if (partnerKey) {
+    await perform(
+      deps,
+      partnerKeyDecider,
+      partnerKeyStream(fingerprint),
+      { type: 'RevokePartnerKey' },
+      actor,
+    );
     return;
   }
   // A key has one record per user. Records retired by a renewal are ignored.
-  const own = deps.models.ownKeys.allOfFingerprint(fingerprint).filter(({ status }) => status !== 'retired');
-  const [first] = own;
+  const records = deps.models.ownKeys
+    .listByFingerprint(fingerprint)
+    .filter(({ status }) => status !== 'retired');
+  const [first] = records;
   if (!first) throw new AdminRefusal('unknown', 'certificates.notFound');
-  const reason = REASONS[why];
+  const reason = REASONS[revocationReason];
   const { keyId, publicKey } = first.facts;
-  const { revokedKey } = await openPgpRenewal();
+  const { revokeOpenPgpKey } = await loadOpenPgpRenewal();
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
-  const revoked = await revokedKey(signer, reason, by.atMs).catch((error: unknown) => {
+  const revoked = await revokeOpenPgpKey(signer, reason, actor.atMs).catch((error: unknown) => {
     if (errorCode(error) !== 'no-such-key') throw error;
     return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
   });
-  for (const { facts } of own) {
+  for (const { facts } of records) {
     const command = { type: 'RevokeKey', reason } as const;
-    const step = metaForStep(by, facts.keyId);
-    const record = (text: { readonly publicKey?: string }): Promise<unknown> =>
-      perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...text }, step);
-    if (revoked === null) await record({});
+    const meta = metaForStep(actor, facts.keyId);
+    const recordRevocation = (fields: { readonly publicKey?: string }): Promise<unknown> =>
+      perform(deps, keyRecordDecider, keyStream(facts.keyId), { ...command, ...fields }, meta);
+    if (revoked === null) await recordRevocation({});
     else
-      await record({ publicKey: toBase64Url(revoked) }).catch((error: unknown) => {
+      await recordRevocation({ publicKey: toBase64Url(revoked) }).catch((error: unknown) => {
         // A gateway that has not been upgraded cannot read that field. Revoke without it rather than wait.
         if (!(error instanceof AdminRefusal) || error.code !== 'not-writable') throw error;
-        return record({});
+        return recordRevocation({});
       });
   }
 }
@@ -62,19 +70,21 @@ export async function revokeOpenPgp(
 export async function exportRevocation(
   deps: ServiceDeps,
   fingerprint: string,
-  by: Actor,
+  actor: Actor,
 ): Promise<ExportedFile> {
-  const own = deps.models.ownKeys.ofFingerprint(fingerprint);
-  if (!own) throw refusal('unknown');
-  const { keyId, publicKey } = own.facts;
-  const { revocationOf } = await openPgpRenewal();
+  const ownKey = deps.models.ownKeys.findByFingerprint(fingerprint);
+  if (!ownKey) throw refusal('unknown');
+  const { keyId, publicKey } = ownKey.facts;
+  const { createRevocationSignature } = await loadOpenPgpRenewal();
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
-  const revocation = await revocationOf(signer, 'unspecified', by.atMs).catch((error: Error) => {
-    if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
-    throw new AdminRefusal('not-exportable', 'certificates.revokeElsewhere');
-  });
-  await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, by);
-  const { armourKeys } = await openPgpKeys();
+  const revocation = await createRevocationSignature(signer, 'unspecified', actor.atMs).catch(
+    (error: Error) => {
+      if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
+      throw new AdminRefusal('not-exportable', 'certificates.revokeElsewhere');
+    },
+  );
+  await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, actor);
+  const { armourKeys } = await loadOpenPgpKeys();
   return {
     fileName: `${fingerprint.slice(-16)}.revocation.asc`,
     mediaType: 'application/pgp-keys',

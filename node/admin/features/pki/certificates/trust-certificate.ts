@@ -7,21 +7,21 @@ import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import { isForeignUpload } from '#projections/upload-trust.ts';
-import { openPgpCertification } from './lazy-openpgp.ts';
+import { loadOpenPgpCertification } from './lazy-openpgp.ts';
 
 /** For a CA, this also adds or removes the trust anchor. */
 export async function trustCertificate(
   deps: ServiceDeps,
-  known: KnownCertificate,
+  certificate: KnownCertificate,
   trust: 'trusted' | 'distrusted',
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
-  const { sha256, der, subject, notAfter, usages, publicKeySha256 } = known.facts;
+  const { sha256, der, subject, notAfter, usages, publicKeySha256 } = certificate.facts;
   if (trust === 'trusted' && isDistrustedRoot(deps.models.publicRoots.store, publicKeySha256)) {
     throw new AdminRefusal('not-allowed', 'certificates.distrustedRoot');
   }
@@ -30,7 +30,7 @@ export async function trustCertificate(
       trust === 'trusted'
         ? ({ type: 'AddTrustAnchor', sha256, der, subject, notAfter, isCa: true } as const)
         : ({ type: 'RemoveTrustAnchor' } as const);
-    await perform(deps, trustAnchorDecider, anchorStream(sha256), command, metaForStep(by, 'anchor'));
+    await perform(deps, trustAnchorDecider, anchorStream(sha256), command, metaForStep(actor, 'anchor'));
   }
   const type = trust === 'trusted' ? 'TrustCertificate' : 'DistrustCertificate';
   const stream = certificateStream(sha256);
@@ -39,7 +39,7 @@ export async function trustCertificate(
     certificateDecider,
     stream,
     { type, again: isForeignUpload(deps.models, stream, null) },
-    by,
+    actor,
   );
 }
 
@@ -51,7 +51,7 @@ export async function trustPartnerKey(
   deps: ServiceDeps,
   { fingerprint, facts }: KnownPartnerKey,
   { trust, publicly }: { readonly trust: 'trusted' | 'distrusted'; readonly publicly: boolean },
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   const stream = partnerKeyStream(fingerprint);
   const type = trust === 'trusted' ? 'TrustPartnerKey' : 'DistrustPartnerKey';
@@ -60,17 +60,21 @@ export async function trustPartnerKey(
     partnerKeyDecider,
     stream,
     { type, again: isForeignUpload(deps.models, stream, null) },
-    by,
+    actor,
   );
-  const { certifiedKey, isCertifiedBy } = await openPgpCertification();
+  const { certifyKey, isCertifiedBy } = await loadOpenPgpCertification();
   const publicKey = fromBase64Url(facts.publicKey);
-  const company = deps.models.ownKeys.companyKey()?.facts.fingerprint;
-  if (trust === 'distrusted' && (company === undefined || !isCertifiedBy(publicKey, company))) return;
-  const certifier = await companyCertifier(deps, by);
+  const companyFingerprint = deps.models.ownKeys.companyKey()?.facts.fingerprint;
+  if (
+    trust === 'distrusted' &&
+    (companyFingerprint === undefined || !isCertifiedBy(publicKey, companyFingerprint))
+  )
+    return;
+  const certifier = await getCompanyCertifier(deps, actor);
   if (!certifier) return;
   const certification = trust === 'distrusted' ? 'withdrawn' : publicly ? 'public' : 'local';
-  const certified = await certifiedKey(publicKey, certifier, certification, by.atMs);
+  const certified = await certifyKey(publicKey, certifier, certification, actor.atMs);
   const key = { fingerprint, ...facts, publicKey: toBase64Url(certified) };
   const command = { type: 'ImportPartnerKey', origin: 'operator', ...key } as const;
-  await perform(deps, partnerKeyDecider, stream, command, metaForStep(by, 'word'));
+  await perform(deps, partnerKeyDecider, stream, command, metaForStep(actor, 'word'));
 }

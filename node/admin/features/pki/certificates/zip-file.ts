@@ -7,7 +7,7 @@ export interface NamedFile {
 }
 
 /** Names must be unique and contain no folders. */
-export async function zipOf(files: readonly NamedFile[]): Promise<Buffer> {
+export async function createZip(files: readonly NamedFile[]): Promise<Buffer> {
   const { ZipFile } = await import('yazl');
   const zip = new ZipFile();
   for (const { name, bytes } of files) zip.addBuffer(Buffer.from(bytes), name, { mode: 0o100600 });

@@ -5,23 +5,23 @@ import { isDiscoveryRecord, parseStatement } from '#domain/pki/discovery/stateme
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { recordName } from '#node/pki/discovery/locations.ts';
-import { isDiscoverable, keyProblem } from '#node/pki/keyring/discovered-keys.ts';
+import { checkDomainKey, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-const CHECK_MS = HOUR_MS / 6;
+const CHECK_INTERVAL_MS = HOUR_MS / 6;
 const DNS_TIMEOUT_MS = 10_000;
 
 export function discoveryAlerts({ models, fetch }: { models: ReadModels; fetch: FetchPort }): AlertSource {
   /** By domain: the statements that DNS had at the last check. */
-  const inDns = new Map<string, { texts: readonly string[]; readonly atMs: number }>();
+  const dnsCache = new Map<string, { texts: readonly string[]; readonly atMs: number }>();
 
   /** Returns the last result at once, and refreshes it in the background. */
-  function statementsInDns(domain: string, nowMs: number): readonly string[] {
-    const last = inDns.get(domain);
-    if (last && nowMs - last.atMs < CHECK_MS) return last.texts;
-    const entry = { texts: last?.texts ?? [], atMs: nowMs };
-    inDns.set(domain, entry);
+  function getDnsStatements(domain: string, nowMs: number): readonly string[] {
+    const cached = dnsCache.get(domain);
+    if (cached && nowMs - cached.atMs < CHECK_INTERVAL_MS) return cached.texts;
+    const entry = { texts: cached?.texts ?? [], atMs: nowMs };
+    dnsCache.set(domain, entry);
     fetch.dnsRecords({ name: recordName(domain), type: 'TXT', timeoutMs: DNS_TIMEOUT_MS }).then(
       (result) => {
         if (result.kind === 'none') entry.texts = [];
@@ -40,9 +40,9 @@ export function discoveryAlerts({ models, fetch }: { models: ReadModels; fetch: 
       if (pending && isDiscoverable(models, domainKeysAddress(name)))
         alerts.push(createAlert('amber', 'domain-key-changed', { name }));
     for (const [name, { text, keys }] of models.domainPublications.byId) {
-      if (keys.some((key) => keyProblem(models, key, nowMs) !== null))
+      if (keys.some((key) => checkDomainKey(models, key, nowMs) !== null))
         alerts.push(createAlert('amber', 'domain-key-unusable', { name }));
-      if (statementsInDns(name, nowMs).some((published) => published !== text))
+      if (getDnsStatements(name, nowMs).some((published) => published !== text))
         alerts.push(createAlert('amber', 'domain-key-dns-outdated', { name }));
     }
     return alerts;

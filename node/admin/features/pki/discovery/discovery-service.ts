@@ -1,4 +1,4 @@
-/** Domain key discovery: what our domains publish, and what has been discovered about others. */
+/** Domain key discovery: the keys that our domains publish, and those discovered for other domains. */
 import {
   type DomainKey,
   discoveredDomainDecider,
@@ -8,13 +8,13 @@ import {
 import type { DiscoverySettings } from '#domain/pki/discovery/discovery-settings.ts';
 import type { DomainPublication } from '#domain/pki/discovery/domain-publication.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { clockOf, perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { dnssecLines, documentOf, documentUrl, pointerLine } from '#node/pki/discovery/locations.ts';
+import { effectiveNowMs, perform, refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { dnssecLines, documentUrl, formatKeyDocument, pointerLine } from '#node/pki/discovery/locations.ts';
 import { type ChannelResult, type DomainLookup, lookUpDomain } from '#node/pki/discovery/look-up-domain.ts';
 import { recordLookup } from '#node/pki/discovery/record-lookup.ts';
-import { isDiscoverable, keyProblem } from '#node/pki/keyring/discovered-keys.ts';
+import { checkDomainKey, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { type PublishDeps, publishKeys, withdrawKeys } from './publish-statement.ts';
 
@@ -64,7 +64,7 @@ export interface DiscoveryState {
 
 export interface DiscoveryFinding {
   readonly via: 'https' | 'dnssec';
-  /** `current`: the statement in force. `different`: another valid one. `unvalidated`: in DNS, but without DNSSEC. */
+  /** `current`: the active statement. `different`: another valid one. `unvalidated`: in DNS, but without DNSSEC. */
   readonly status: 'current' | 'different' | 'none' | 'unvalidated' | 'failed';
   /** Why it failed; otherwise empty. */
   readonly detail: string;
@@ -74,9 +74,10 @@ export type DiscoveryService = ReturnType<typeof discoveryService>;
 
 export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort }) {
   const { models } = deps;
-  const isOurs = (domain: string): boolean => models.people.domainOf(domainKeysAddress(domain)) !== null;
+  const isInternalDomain = (domain: string): boolean =>
+    models.users.findDomain(domainKeysAddress(domain)) !== null;
 
-  const statementRow = (
+  const toStatementRow = (
     issued: number,
     signingKey: string,
     keys: readonly DomainKey[],
@@ -87,25 +88,25 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
       id: `${key.technology}/${key.fingerprint}`,
       technology: key.technology,
       expiresAtMs: key.expiresAt,
-      problem: keyProblem(models, key, clockOf(deps)),
+      problem: checkDomainKey(models, key, effectiveNowMs(deps)),
     })),
   });
-  const verifiedRow = ({ issued, signer, keys }: VerifiedStatement) => statementRow(issued, signer, keys);
+  const toVerifiedRow = ({ issued, signer, keys }: VerifiedStatement) => toStatementRow(issued, signer, keys);
 
-  function publicationOf(domain: string): DomainPublication {
-    const publication = models.domainPublications.stateOf(domain);
+  function requirePublication(domain: string): DomainPublication {
+    const publication = models.domainPublications.getState(domain);
     if (!publication) throw new AdminRefusal('unknown', 'discovery.notPublished');
     return publication;
   }
 
-  function publicationRow(domain: string): DomainPublicationRow {
-    const publication = publicationOf(domain);
+  function toPublicationRow(domain: string): DomainPublicationRow {
+    const publication = requirePublication(domain);
     const { issued, signers, keys } = publication;
     return {
       domain,
-      ...statementRow(issued, signers[0]?.publicKey ?? '', keys),
+      ...toStatementRow(issued, signers[0]?.publicKey ?? '', keys),
       url: documentUrl(domain),
-      document: documentOf(publication),
+      document: formatKeyDocument(publication),
       httpsRecord: pointerLine(domain),
       dnssecRecords: dnssecLines(domain, publication),
     };
@@ -114,76 +115,76 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
   return {
     async state(): Promise<DiscoveryState> {
       const published = models.domainPublications.byId;
-      const domains = [...models.people.domains()].map(({ domain }) => domain);
+      const domains = [...models.users.domains()].map(({ domain }) => domain);
       const discovered = [...models.discoveredDomains.byId].map(([domain, { accepted, pending }]) => ({
         domain,
-        ...verifiedRow(accepted),
+        ...toVerifiedRow(accepted),
         via: accepted.via,
         isCovered: isDiscoverable(models, domainKeysAddress(domain)),
-        pending: pending && verifiedRow(pending),
+        pending: pending && toVerifiedRow(pending),
       }));
       return {
         settings: models.discoverySettings.settings,
         hasKeyServer: Boolean(deps.settings.publish),
-        published: [...published.keys()].sort().map(publicationRow),
+        published: [...published.keys()].sort().map(toPublicationRow),
         unpublished: domains.filter((domain) => !published.has(domain)).sort(),
         discovered: discovered.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
       };
     },
     /** Creates the domain keys if there are none. */
-    async publish(request: { domain: string; newSigningKey: boolean }, by: Actor) {
-      const domain = domainOf(request.domain);
-      if (!isOurs(domain)) throw refusal('not-ours');
-      await publishKeys(deps, domain, request.newSigningKey, by).catch(throwRefusal);
-      return publicationRow(domain);
+    async publish(request: { domain: string; newSigningKey: boolean }, actor: Actor) {
+      const domain = parseDomainInput(request.domain);
+      if (!isInternalDomain(domain)) throw refusal('not-ours');
+      await publishKeys(deps, domain, request.newSigningKey, actor).catch(throwRefusal);
+      return toPublicationRow(domain);
     },
-    async withdraw(request: { domain: string }, by: Actor) {
-      const domain = domainOf(request.domain);
-      publicationOf(domain);
-      await withdrawKeys(deps, domain, by).catch(throwRefusal);
-      return publicationRow(domain);
+    async withdraw(request: { domain: string }, actor: Actor) {
+      const domain = parseDomainInput(request.domain);
+      requirePublication(domain);
+      await withdrawKeys(deps, domain, actor).catch(throwRefusal);
+      return toPublicationRow(domain);
     },
     /** Looks up one of our domains as a partner's gateway would. */
     async check(request: { domain: string }): Promise<DiscoveryFinding[]> {
-      const domain = domainOf(request.domain);
-      const { text } = publicationOf(domain);
-      return findingsOf(await lookUpDomain(deps, domain), (found) => found.text === text);
+      const domain = parseDomainInput(request.domain);
+      const { text } = requirePublication(domain);
+      return toFindings(await lookUpDomain(deps, domain), (result) => result.text === text);
     },
     /** Looks up another domain now, and records the result as a message would. */
-    async lookUp(request: { domain: string }, by: Actor): Promise<DiscoveryFinding[]> {
-      const domain = domainOf(request.domain);
-      if (isOurs(domain)) throw refusal('already-ours');
+    async lookUp(request: { domain: string }, actor: Actor): Promise<DiscoveryFinding[]> {
+      const domain = parseDomainInput(request.domain);
+      if (isInternalDomain(domain)) throw refusal('already-ours');
       if (!isDiscoverable(models, domainKeysAddress(domain)))
         throw new AdminRefusal('not-allowed', 'discovery.off');
       const lookup = await lookUpDomain(deps, domain);
-      await recordLookup(deps, domain, lookup, by).catch(throwRefusal);
-      const { issued, signer } = models.discoveredDomains.stateOf(domain)?.accepted ?? {};
-      return findingsOf(
+      await recordLookup(deps, domain, lookup, actor).catch(throwRefusal);
+      const { issued, signer } = models.discoveredDomains.getState(domain)?.accepted ?? {};
+      return toFindings(
         lookup,
         ({ statement }) => statement.issued === issued && statement.signer === signer,
       );
     },
     /** `signingKey` must be that of the pending statement, so that nobody approves a key that they have not seen. */
-    async review(request: { domain: string; signingKey: string; approve: boolean }, by: Actor) {
+    async review(request: { domain: string; signingKey: string; approve: boolean }, actor: Actor) {
       const type = request.approve ? 'ApproveSigner' : 'RejectSigner';
-      const stream = discoveredDomainStream(domainOf(request.domain));
-      await perform(deps, discoveredDomainDecider, stream, { type, signer: request.signingKey }, by);
+      const stream = discoveredDomainStream(parseDomainInput(request.domain));
+      await perform(deps, discoveredDomainDecider, stream, { type, signer: request.signingKey }, actor);
     },
-    async forget({ domain }: { domain: string }, by: Actor) {
-      const stream = discoveredDomainStream(domainOf(domain));
-      await perform(deps, discoveredDomainDecider, stream, { type: 'ForgetDomain' }, by);
+    async forget({ domain }: { domain: string }, actor: Actor) {
+      const stream = discoveredDomainStream(parseDomainInput(domain));
+      await perform(deps, discoveredDomainDecider, stream, { type: 'ForgetDomain' }, actor);
     },
   };
 }
 
-function findingsOf(
+function toFindings(
   lookup: DomainLookup,
-  isCurrent: (found: Extract<ChannelResult, { kind: 'found' }>) => boolean,
+  isCurrent: (result: Extract<ChannelResult, { kind: 'found' }>) => boolean,
 ): DiscoveryFinding[] {
   return (['https', 'dnssec'] as const).map((via) => {
     const result = lookup[via];
     if (result.kind === 'found')
       return { via, status: isCurrent(result) ? 'current' : 'different', detail: '' };
-    return { via, status: result.kind, detail: result.kind === 'failed' ? result.why : '' };
+    return { via, status: result.kind, detail: result.kind === 'failed' ? result.reason : '' };
   });
 }

@@ -15,13 +15,13 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { minimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
+import { getMinimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { generateKey } from '#node/pki/ca/generate-key.ts';
-import { digestOf } from '#node/pki/discovery/locations.ts';
-import { certificateKey, openPgpKey } from '#node/pki/discovery/verify-statement.ts';
-import { keyProblem } from '#node/pki/keyring/discovered-keys.ts';
+import { sha256Hex } from '#node/pki/discovery/locations.ts';
+import { toOpenPgpDomainKey, toSmimeDomainKey } from '#node/pki/discovery/verify-statement.ts';
+import { checkDomainKey } from '#node/pki/keyring/discovered-keys.ts';
 import { appendWithRetry, metaForStep } from '#node/storage/ledger/execute.ts';
 
 export interface PublishDeps extends ServiceDeps {
@@ -32,39 +32,39 @@ const ED25519_KEY_BYTES = 32;
 const RETRY_MS = 10 * MINUTE_MS;
 
 /** The keys that the domain would publish now. */
-async function currentKeys({ models, nowMs }: ServiceDeps, domain: string): Promise<DomainKey[]> {
+async function loadCurrentKeys({ models, nowMs }: ServiceDeps, domain: string): Promise<DomainKey[]> {
   const address = domainKeysAddress(domain);
   const smime = currentSmimeKeys(models, address, nowMs(), 0);
   const certificate = smime && models.certificates.get(smime.encryption.certificate);
-  const key = models.ownKeys.get(models.people.person(address)?.openPgp?.keyId ?? '');
+  const key = models.ownKeys.get(models.users.findEnrolled(address)?.openPgp?.keyId ?? '');
   const openPgp =
-    key?.status === 'active' && (await minimalKey(fromBase64Url(key.facts.publicKey), address, nowMs()));
+    key?.status === 'active' && (await getMinimalKey(fromBase64Url(key.facts.publicKey), address, nowMs()));
   return [
-    ...(certificate ? [certificateKey(fromBase64Url(certificate.facts.der))] : []),
-    ...(openPgp ? [await openPgpKey(openPgp, nowMs())] : []),
+    ...(certificate ? [toSmimeDomainKey(fromBase64Url(certificate.facts.der))] : []),
+    ...(openPgp ? [await toOpenPgpDomainKey(openPgp, nowMs())] : []),
   ];
 }
 
-/** Creates the missing keys. One technology is enough, since a CA may take its time. */
-async function ensureKeys(deps: PublishDeps, domain: string, by: Actor): Promise<DomainKey[]> {
-  const existing = await currentKeys(deps, domain);
+/** Creates the missing keys. One technology is enough, since a CA may be slow to issue. */
+async function ensureKeys(deps: PublishDeps, domain: string, actor: Actor): Promise<DomainKey[]> {
+  const existing = await loadCurrentKeys(deps, domain);
   const errors: unknown[] = [];
   for (const technology of ['smime', 'openpgp'] as const) {
     if (existing.some((key) => key.technology === technology)) continue;
-    await createKeys(deps, { address: domain, technology }, by).catch((error) => errors.push(error));
+    await createKeys(deps, { address: domain, technology }, actor).catch((error) => errors.push(error));
   }
-  const keys = await currentKeys(deps, domain);
+  const keys = await loadCurrentKeys(deps, domain);
   // Dropping an expired key would tell senders that they need not wait for its successor.
-  const isOverdue = (old: DomainKey): boolean =>
-    keyProblem(deps.models, old, deps.nowMs()) === 'expired' &&
-    !keys.some(({ technology }) => technology === old.technology);
-  if (keys.length > 0 && !deps.models.domainPublications.stateOf(domain)?.keys.some(isOverdue)) return keys;
+  const isOverdue = (published: DomainKey): boolean =>
+    checkDomainKey(deps.models, published, deps.nowMs()) === 'expired' &&
+    !keys.some(({ technology }) => technology === published.technology);
+  if (keys.length > 0 && !deps.models.domainPublications.getState(domain)?.keys.some(isOverdue)) return keys;
   throw errors[0] ?? new AdminRefusal('not-allowed', 'discovery.noNewKey');
 }
 
-async function createSigner(deps: ServiceDeps, domain: string, by: Actor): Promise<StatementSigner> {
+async function createSigner(deps: ServiceDeps, domain: string, actor: Actor): Promise<StatementSigner> {
   const owner = { kind: 'authority', id: `discovery-${domain}` } as const;
-  const meta = metaForStep(by, 'signing key');
+  const meta = metaForStep(actor, 'signing key');
   const { keyId, publicKey, draft } = await generateKey(deps, { type: 'ed25519' }, owner, 'sign', meta);
   const event = draft(0);
   await appendWithRetry(deps.ledger, [event], { stream: event.stream, version: 0 });
@@ -72,67 +72,71 @@ async function createSigner(deps: ServiceDeps, domain: string, by: Actor): Promi
   return { keyId, publicKey: Buffer.from(publicKey.subarray(-ED25519_KEY_BYTES)).toString('hex') };
 }
 
-/** Without keys, this is a withdrawal. Does nothing if the statement already says the same. */
+/** Without keys, this is a withdrawal. Does nothing if the statement would not change. */
 async function recordStatement(
   deps: ServiceDeps,
   domain: string,
   findKeys: () => Promise<readonly DomainKey[]>,
   newSigningKey: boolean,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
-  const current = deps.models.domainPublications.stateOf(domain);
+  const current = deps.models.domainPublications.getState(domain);
   const keys = await findKeys();
-  const digestsOf = (all: readonly DomainKey[]) => {
-    const digests = new Map(all.map((key) => [key.technology, digestOf(fromBase64Url(key.bytes))]));
+  const computeDigests = (domainKeys: readonly DomainKey[]) => {
+    const digests = new Map(domainKeys.map((key) => [key.technology, sha256Hex(fromBase64Url(key.bytes))]));
     return { smime: digests.get('smime') ?? null, openPgp: digests.get('openpgp') ?? null };
   };
-  if (current && !newSigningKey && isDeepStrictEqual(digestsOf(keys), digestsOf(current.keys))) return;
-  const added = !current || newSigningKey ? [await createSigner(deps, domain, by)] : [];
+  if (current && !newSigningKey && isDeepStrictEqual(computeDigests(keys), computeDigests(current.keys)))
+    return;
+  const added = !current || newSigningKey ? [await createSigner(deps, domain, actor)] : [];
   const signers = [...added, ...(current?.signers ?? [])].slice(0, SIGNATURES_MAX);
   const follows = current?.issued ?? 0;
-  const issued = Math.max(Math.floor(by.atMs / 1000), follows + 1);
-  const body = statementBody({ domain, issued, signer: signers[0]!.publicKey, ...digestsOf(keys) });
+  const issued = Math.max(Math.floor(actor.atMs / 1000), follows + 1);
+  const body = statementBody({ domain, issued, signer: signers[0]!.publicKey, ...computeDigests(keys) });
   const signatures = signers.map(async ({ keyId, publicKey: signer }) => {
     const value = await deps.keys.sign({ keyId, scheme: { scheme: 'ed25519' }, tbs: Buffer.from(body) });
     return { signer, value: Buffer.from(value).toString('base64') };
   });
   const publication = { text: withSignatures(body, await Promise.all(signatures)), issued, keys, signers };
   const command = { type: 'PublishStatement', publication, follows } as const;
-  await perform(deps, domainPublicationDecider, domainPublicationStream(domain), command, by);
+  await perform(deps, domainPublicationDecider, domainPublicationStream(domain), command, actor);
 }
 
-export const publishKeys = (deps: PublishDeps, domain: string, newSigningKey: boolean, by: Actor) =>
-  recordStatement(deps, domain, () => ensureKeys(deps, domain, by), newSigningKey, by);
+export const publishKeys = (deps: PublishDeps, domain: string, newSigningKey: boolean, actor: Actor) =>
+  recordStatement(deps, domain, () => ensureKeys(deps, domain, actor), newSigningKey, actor);
 
-export const withdrawKeys = (deps: ServiceDeps, domain: string, by: Actor) =>
-  recordStatement(deps, domain, async () => [], false, by);
+export const withdrawKeys = (deps: ServiceDeps, domain: string, actor: Actor) =>
+  recordStatement(deps, domain, async () => [], false, actor);
 
 /** Publishes renewed keys, replaces revoked ones, and withdraws the keys of a domain that is no longer ours. */
-export function publicationUpdater(deps: PublishDeps, leads: () => Promise<boolean>): () => Promise<void> {
+export function createPublicationUpdater(
+  deps: PublishDeps,
+  isLeader: () => Promise<boolean>,
+): () => Promise<void> {
   const { models, settings, log, nowMs } = deps;
   /** By domain: the state of its keys at the last attempt. */
   const attempts = new Map<string, { readonly state: string; readonly atMs: number }>();
   const isActive = (domain: string): boolean =>
-    (models.domainPublications.stateOf(domain)?.keys.length ?? 0) > 0;
+    (models.domainPublications.getState(domain)?.keys.length ?? 0) > 0;
 
-  function keyState(domain: string): string {
+  function describeKeyState(domain: string): string {
     const address = domainKeysAddress(domain);
-    const key = models.ownKeys.get(models.people.person(address)?.openPgp?.keyId ?? '');
+    const key = models.ownKeys.get(models.users.findEnrolled(address)?.openPgp?.keyId ?? '');
     const certificate = currentSmimeKeys(models, address, nowMs(), 0)?.encryption.certificate;
-    return [models.people.domainOf(address) !== null, certificate, key?.status, key?.facts.publicKey].join();
+    return [models.users.findDomain(address) !== null, certificate, key?.status, key?.facts.publicKey].join();
   }
 
   return async () => {
     const domains = [...models.domainPublications.byId.keys()].filter(isActive);
-    if (domains.length === 0 || !(await deps.ledger.status()).writable || !(await leads())) return;
+    if (domains.length === 0 || !(await deps.ledger.status()).writable || !(await isLeader())) return;
     for (const domain of domains) {
-      const [last, state, atMs] = [attempts.get(domain), keyState(domain), nowMs()];
-      if (!isActive(domain) || (last?.state === state && atMs - last.atMs < RETRY_MS)) continue;
+      const [lastAttempt, state, atMs] = [attempts.get(domain), describeKeyState(domain), nowMs()];
+      if (!isActive(domain) || (lastAttempt?.state === state && atMs - lastAttempt.atMs < RETRY_MS)) continue;
       attempts.set(domain, { state, atMs });
-      const isOurs = models.people.domainOf(domainKeysAddress(domain)) !== null;
-      const reason = isOurs ? 'the domain keys have changed' : 'the mail domain was removed';
-      const by = { requestId: randomUUID(), actor: `node/${settings.node}`, reason, atMs };
-      await (isOurs ? publishKeys(deps, domain, false, by) : withdrawKeys(deps, domain, by)).catch(
+      const isInternal = models.users.findDomain(domainKeysAddress(domain)) !== null;
+      const reason = isInternal ? 'the domain keys have changed' : 'the mail domain was removed';
+      const actor = { requestId: randomUUID(), actor: `node/${settings.node}`, reason, atMs };
+      await (isInternal ? publishKeys(deps, domain, false, actor) : withdrawKeys(deps, domain, actor)).catch(
         ({ message }: Error) =>
           log.warn({ domain, error: message }, 'cannot update the domain key statement'),
       );

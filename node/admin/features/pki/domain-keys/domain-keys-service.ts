@@ -1,15 +1,15 @@
 /** Domain keys, which are recorded like the keys of a user with the RFC 3183 name. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
-import { fingerprintIn } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { openPgpKeys } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
-import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { fingerprintFromId } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { loadOpenPgpKeys } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
+import { parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keysOfAssigned } from '#node/pki/ca/certified-keys.ts';
+import { findAssignedKeys } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface SharedKey {
@@ -38,16 +38,16 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
   const { models } = deps;
   return {
     async list(): Promise<SharedKeys> {
-      const company = models.ownKeys.companyKey();
+      const companyKey = models.ownKeys.companyKey();
       const domains: SharedKeys['domains'][number][] = [];
-      for (const { domain } of [...models.people.domains()]) {
-        const keys = keysOf(models, domain);
-        const all = await assignedKeysOf(deps, domain);
-        const assigned = all.filter(({ id }) => !keys.some((key) => key.id === id));
+      for (const { domain } of [...models.users.domains()]) {
+        const keys = listCurrentKeys(models, domain);
+        const assignedKeys = await listAssignedKeys(deps, domain);
+        const assigned = assignedKeys.filter(({ id }) => !keys.some((key) => key.id === id));
         domains.push({ domain, keys, ...(assigned.length > 0 && { assigned }) });
       }
       return {
-        company: company && openPgp(company.facts.fingerprint ?? '', null),
+        company: companyKey && toOpenPgpKey(companyKey.facts.fingerprint ?? '', null),
         domains: domains.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
       };
     },
@@ -57,54 +57,58 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
      */
     async renew(
       { domain, technology }: { domain: string; technology: 'smime' | 'openpgp' },
-      by: Actor,
+      actor: Actor,
     ): Promise<string[]> {
-      const address = domainOf(domain);
-      const current = models.people.person(domainKeysAddress(address))?.openPgp;
+      const address = parseDomainInput(domain);
+      const current = models.users.findEnrolled(domainKeysAddress(address))?.openPgp;
       if (technology === 'openpgp' && current && models.ownKeys.get(current.keyId)?.status === 'active') {
-        await renewOwnKey(deps, current.fingerprint, by);
+        await renewOwnKey(deps, current.fingerprint, actor);
         return [`openpgp/${current.fingerprint}`];
       }
-      return createKeys(deps, { address, technology, isAnew: true }, by);
+      return createKeys(deps, { address, technology, isAnew: true }, actor);
     },
     /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
-    async retire({ domain }: { domain: string }, by: Actor) {
-      if (models.domainPublications.stateOf(domainOf(domain))?.keys.length)
+    async retire({ domain }: { domain: string }, actor: Actor) {
+      if (models.domainPublications.getState(parseDomainInput(domain))?.keys.length)
         throw new AdminRefusal('not-allowed', 'discovery.withdrawFirst');
-      const stream = personStream(domainKeysAddress(domainOf(domain)));
-      await perform(deps, personDecider, stream, { type: 'RemovePerson' }, by);
+      const stream = userStream(domainKeysAddress(parseDomainInput(domain)));
+      await perform(deps, userDecider, stream, { type: 'RemovePerson' }, actor);
     },
   };
 }
 
-const openPgp = (fingerprint: string, endsAtMs: number | null): SharedKey => ({
+const toOpenPgpKey = (fingerprint: string, endsAtMs: number | null): SharedKey => ({
   id: `openpgp/${fingerprint}`,
   technology: 'openpgp',
   endsAtMs,
 });
 
-function keysOf({ people, certificates }: ReadModels, domain: string): SharedKey[] {
-  const own = people.person(domainKeysAddress(domain));
-  const ids = new Set([own?.smime?.signature.certificate, own?.smime?.encryption.certificate]);
+function listCurrentKeys({ users, certificates }: ReadModels, domain: string): SharedKey[] {
+  const domainUser = users.findEnrolled(domainKeysAddress(domain));
+  const ids = new Set([domainUser?.smime?.signature.certificate, domainUser?.smime?.encryption.certificate]);
   const smime = [...ids].flatMap((id): SharedKey[] => {
-    const known = id === undefined ? null : certificates.get(id);
-    return known ? [{ id: `smime/${id}`, technology: 'smime', endsAtMs: known.facts.notAfter }] : [];
+    const certificate = id === undefined ? null : certificates.get(id);
+    return certificate
+      ? [{ id: `smime/${id}`, technology: 'smime', endsAtMs: certificate.facts.notAfter }]
+      : [];
   });
-  return own?.openPgp ? [...smime, openPgp(own.openPgp.fingerprint, own.openPgp.notAfter)] : smime;
+  return domainUser?.openPgp
+    ? [...smime, toOpenPgpKey(domainUser.openPgp.fingerprint, domainUser.openPgp.notAfter)]
+    : smime;
 }
 
 /** Only those whose private key the gateway has. */
-async function assignedKeysOf({ models, nowMs }: ServiceDeps, domain: string): Promise<SharedKey[]> {
+async function listAssignedKeys({ models, nowMs }: ServiceDeps, domain: string): Promise<SharedKey[]> {
   const keys: SharedKey[] = [];
-  for (const { key: id } of models.reach.of(domain).keys) {
-    const fingerprint = fingerprintIn(id);
-    const [smime] = keysOfAssigned(models, fingerprint, domain);
-    const own = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
+  for (const { key: id } of models.keyAssignments.get(domain).keys) {
+    const fingerprint = fingerprintFromId(id);
+    const [smime] = findAssignedKeys(models, fingerprint, domain);
+    const ownKey = id.startsWith('openpgp/') ? models.ownKeys.findByFingerprint(fingerprint) : null;
     if (smime) keys.push({ id, technology: 'smime', endsAtMs: smime.certificate.facts.notAfter });
-    else if (own) {
-      const { describeKey } = await openPgpKeys();
-      const { expiresAtMs } = await describeKey(fromBase64Url(own.facts.publicKey), nowMs());
-      keys.push(openPgp(fingerprint, expiresAtMs));
+    else if (ownKey) {
+      const { describeKey } = await loadOpenPgpKeys();
+      const { expiresAtMs } = await describeKey(fromBase64Url(ownKey.facts.publicKey), nowMs());
+      keys.push(toOpenPgpKey(fingerprint, expiresAtMs));
     }
   }
   return keys;

@@ -37,7 +37,7 @@ interface HandleDeps {
   readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
 }
 
-export interface FoundHandles {
+export interface HandleCheckResult {
   /** Keys found for which this gateway had no handle, or a handle for another token. */
   readonly added: number;
   /** Keys for which it had no handle and which its token does not have. */
@@ -52,16 +52,16 @@ interface HsmKey {
   readonly isCopyable: boolean;
 }
 
-export type HandleReconciler = ReturnType<typeof handleSearch>;
+export type HandleReconciler = ReturnType<typeof createHandleReconciler>;
 
-type Outcome = 'kept' | keyof FoundHandles;
+type Outcome = 'kept' | keyof HandleCheckResult;
 
-export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
+export function createHandleReconciler({ ledger, keys, models }: HandleDeps, nowMs: () => number) {
   const backoffByKey = new Map<string, { readonly atMs: number; readonly waitMs: number }>();
-  let newestTriedMs = Number.NEGATIVE_INFINITY;
-  let allTriedMs = nowMs();
+  let newestCheckedAtMs = Number.NEGATIVE_INFINITY;
+  let allCheckedAtMs = nowMs();
 
-  async function record(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
+  async function recordCommand(keyId: string, command: KeyCommand & { gateway: string }, reason: string) {
     // A random request ID, because a handle may come and go many times. The decider ignores no-op commands.
     const meta = { requestId: randomUUID(), actor: `node/${command.gateway}`, reason, atMs: command.at };
     await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
@@ -82,33 +82,41 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
   async function reconcile(key: HsmKey, gateway: string): Promise<Outcome> {
     const { keyId, resident } = key;
     const result = await findOrCopy(key);
-    const [known, at] = [resident[gateway], nowMs()];
+    const [recordedUri, at] = [resident[gateway], nowMs()];
     if (result.kind === 'proved') {
       const { uri } = result;
-      if (uri !== known)
-        await record(keyId, { type: 'AddKeyHandle', gateway, uri, at }, 'its security module has this key');
+      if (uri !== recordedUri)
+        await recordCommand(
+          keyId,
+          { type: 'AddKeyHandle', gateway, uri, at },
+          'its security module has this key',
+        );
       backoffByKey.delete(keyId);
-      return uri === known ? 'kept' : 'added';
+      return uri === recordedUri ? 'kept' : 'added';
     }
-    if (known !== undefined && result.kind === 'unproved') return 'kept';
+    if (recordedUri !== undefined && result.kind === 'unproved') return 'kept';
     const waitMs = Math.min(2 * (backoffByKey.get(keyId)?.waitMs ?? RETRY_MS_MIN / 2), RETRY_MS_MAX);
     backoffByKey.set(keyId, { atMs: at, waitMs });
-    if (known === undefined) return 'lacking';
-    await record(keyId, { type: 'WithdrawKeyHandle', gateway, at }, 'it no longer has a token with this key');
+    if (recordedUri === undefined) return 'lacking';
+    await recordCommand(
+      keyId,
+      { type: 'WithdrawKeyHandle', gateway, at },
+      'it no longer has a token with this key',
+    );
     return 'withdrawn';
   }
 
   function isDue({ keyId, resident }: HsmKey): boolean {
-    const last = backoffByKey.get(keyId);
+    const backoff = backoffByKey.get(keyId);
     const waitMsMax = Object.keys(resident).length === 0 ? UNREACHABLE_RETRY_MS_MAX : RETRY_MS_MAX;
-    return !last || nowMs() >= last.atMs + Math.min(last.waitMs, waitMsMax);
+    return !backoff || nowMs() >= backoff.atMs + Math.min(backoff.waitMs, waitMsMax);
   }
 
   /** Records nothing. The newest handle is reconciled last, so that an interrupted round starts over. */
   async function needsFullCheck(newest: HsmKey | undefined, gateway: string): Promise<boolean> {
-    if (!newest || nowMs() < newestTriedMs + RETRY_MS_MIN) return false;
-    newestTriedMs = nowMs();
-    if (nowMs() >= allTriedMs + RETRY_MS_MAX) return true;
+    if (!newest || nowMs() < newestCheckedAtMs + RETRY_MS_MIN) return false;
+    newestCheckedAtMs = nowMs();
+    if (nowMs() >= allCheckedAtMs + RETRY_MS_MAX) return true;
     const result = await keys.testHsmKey({ keyId: newest.keyId });
     return result.kind === 'proved' ? result.uri !== newest.resident[gateway] : result.kind === 'lacking';
   }
@@ -118,47 +126,48 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
      * Checks the keys that are `due`, those that this gateway has a handle for (`own`), or `all` HSM keys. Rejects with
      * errors from the event log and `keys`.
      */
-    async check(which: 'due' | 'own' | 'all'): Promise<FoundHandles> {
+    async check(scope: 'due' | 'own' | 'all'): Promise<HandleCheckResult> {
       const { node } = await ledger.identity();
-      const all: HsmKey[] = [];
+      const hsmKeys: HsmKey[] = [];
       for (const { facts } of models.ownKeys.all())
         if (facts.resident)
-          all.push({ keyId: facts.keyId, resident: facts.resident, isCopyable: hasSealedCopy(facts) });
-      const isOwn = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
-      const checksOwn = which !== 'due' || (await needsFullCheck(all.findLast(isOwn), node));
-      const found = { added: 0, lacking: 0, withdrawn: 0 };
+          hsmKeys.push({ keyId: facts.keyId, resident: facts.resident, isCopyable: hasSealedCopy(facts) });
+      const hasLocalHandle = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
+      const shouldCheckOwn =
+        scope !== 'due' || (await needsFullCheck(hsmKeys.findLast(hasLocalHandle), node));
+      const counts = { added: 0, lacking: 0, withdrawn: 0 };
       const failures: unknown[] = [];
       let consecutiveFailures = 0;
-      for (const key of all) {
-        if (isOwn(key) && !checksOwn) continue;
-        if (!isOwn(key) && (which === 'own' || (which === 'due' && !isDue(key)))) {
-          found.lacking += 1;
+      for (const key of hsmKeys) {
+        if (hasLocalHandle(key) && !shouldCheckOwn) continue;
+        if (!hasLocalHandle(key) && (scope === 'own' || (scope === 'due' && !isDue(key)))) {
+          counts.lacking += 1;
           continue;
         }
         try {
           const outcome = await reconcile(key, node);
-          if (outcome !== 'kept') found[outcome] += 1;
+          if (outcome !== 'kept') counts[outcome] += 1;
           consecutiveFailures = 0;
         } catch (error) {
           failures.push(error);
           if (++consecutiveFailures === FAILURES_MAX) throw error;
         }
       }
-      if (checksOwn) allTriedMs = nowMs();
+      if (shouldCheckOwn) allCheckedAtMs = nowMs();
       if (failures.length > 0) throw failures[0];
-      return found;
+      return counts;
     },
   };
 }
 
 /** Keeps the recorded key handles in line with the HSM. Without an HSM, one successful run withdraws all of this gateway's handles. */
-export function hsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 'log'>): Job {
+export function createHsmHandlesJob(deps: HandleDeps & Pick<ServiceDeps, 'settings' | 'log'>): Job {
   const { log, settings } = deps;
-  const search = handleSearch(deps, Date.now);
+  const reconciler = createHandleReconciler(deps, Date.now);
   let isDone = false;
   async function run(): Promise<void> {
     if (isDone) return;
-    const { added, withdrawn } = await search.check(settings.hsm ? 'due' : 'own');
+    const { added, withdrawn } = await reconciler.check(settings.hsm ? 'due' : 'own');
     if (added > 0) log.info({ keys: added }, 'the HSM contains keys of other gateways');
     if (withdrawn > 0)
       log.warn({ keys: withdrawn }, 'this gateway no longer has a token with keys that it had');

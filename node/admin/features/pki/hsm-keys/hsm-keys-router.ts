@@ -4,7 +4,7 @@ import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
 import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const choice = z.strictObject({
+const storagePolicySchema = z.strictObject({
   authorities: z.boolean(),
   signing: z.boolean(),
   decryption: z.boolean(),
@@ -15,7 +15,7 @@ const choice = z.strictObject({
 
 const keyIds = z.array(z.string().max(128)).min(1).max(100);
 const force = z.boolean().default(false);
-const irreversible = change({
+const irreversibleChange = change({
   access: 'authorities',
   scope: 'gateway',
   discloses: 'nothing',
@@ -36,13 +36,13 @@ export const hsmKeysRouter = router({
       }),
     )
     .query(({ ctx, input }) => ctx.services.residentKeys.plan(input)),
-  importKeys: irreversible
+  importKeys: irreversibleChange
     .input(z.strictObject({ keyIds, reason }))
     .mutation(forwardTo((services) => services.residentKeys.importKeys)),
-  eraseCopies: irreversible
+  eraseCopies: irreversibleChange
     .input(z.strictObject({ keyIds, force, reason }))
     .mutation(forwardTo((services) => services.residentKeys.eraseCopies)),
   choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(choice)
+    .input(storagePolicySchema)
     .mutation(forwardTo((services) => services.residentKeys.choose)),
 });

@@ -1,5 +1,5 @@
 /**
- * Private keys in HSMs, from the read models and the storage choice in the event log. A "resident" key is one that
+ * Private keys in HSMs, from the read models and the storage choice in the event log. In field names, a "resident" key
  * never leaves its HSM, and the "residence" says which new keys are generated there.
  */
 
@@ -8,11 +8,11 @@ import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import {
   type HsmOpenPgpAlgorithm,
-  type KeyResidence,
+  type KeyStoragePolicy,
   keyStorageSetting,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
+import { listKeyHoldingGateways } from '#node/admin/server/api/other-gateways.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
@@ -21,26 +21,26 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
-import { profileFor } from '#node/pki/ca/effective-profile.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
+import { resolveProfile } from '#node/pki/ca/effective-profile.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
-import { hsmConsole } from '#node/pki/hsm/client.ts';
+import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { DECRYPTION_USES, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
-import type { KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
+import type { HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
-import { type FoundHandles, handleSearch } from './find-handles.ts';
+import { createHandleReconciler, type HandleCheckResult } from './find-handles.ts';
 import {
   eraseCopies,
+  findSealedCopies,
   importKeys,
   isSuperseded,
   ownerName,
   planErasure,
   planImport,
-  sealedCopies,
 } from './import-keys.ts';
 
-export interface ResidentKeyRow {
+export interface HsmKeyRow {
   readonly keyId: string;
   /** An email address or a CA's ID. */
   readonly owner: string;
@@ -55,14 +55,14 @@ export interface ResidentKeyRow {
   readonly sealedCopy: boolean;
 }
 
-export interface ResidentKeys {
+export interface HsmKeysOverview {
   /** Which kinds of new keys are generated in an HSM. */
-  readonly residence: KeyResidence;
+  readonly residence: KeyStoragePolicy;
   /** Whether this gateway has an HSM configured. */
   readonly hasHsm: boolean;
-  readonly keys: readonly ResidentKeyRow[];
+  readonly keys: readonly HsmKeyRow[];
   /** Usage statistics, with gateways by name. Null while the `keys` process does not respond. */
-  readonly use: ResidentUse | null;
+  readonly use: HsmKeyUsage | null;
 }
 
 /** The mechanisms for the primary key and the subkey. Without X25519, the subkey of a Curve25519 key is RSA. */
@@ -73,19 +73,19 @@ function openPgpUses(algorithm: HsmOpenPgpAlgorithm | undefined): HsmUse[] {
 
 export interface AlgorithmsInUse {
   readonly authorities: readonly KeyAlgorithm['type'][];
-  readonly people: readonly KeyAlgorithm['type'][];
+  readonly users: readonly KeyAlgorithm['type'][];
 }
 
 /** Describes the first mechanism that the token lacks for the chosen keys, or returns null. A key that the token can generate but not use would stop mail. */
-export function missingCapability(
+export function describeMissingCapability(
   missingMechanisms: HsmStatus['lacks'],
-  storageChoice: KeyResidence,
-  { authorities, people }: AlgorithmsInUse,
+  storageChoice: KeyStoragePolicy,
+  { authorities, users }: AlgorithmsInUse,
 ): RefusalText | null {
-  const needs = [
+  const requirements = [
     { kind: 'authorities', uses: authorities.map((type) => SIGNING_USES[type]), advice: 'hsm.keepInLog' },
-    { kind: 'signing', uses: people.map((type) => SIGNING_USES[type]), advice: 'hsm.changeKeyType' },
-    { kind: 'decryption', uses: people.map((type) => DECRYPTION_USES[type]), advice: 'hsm.changeKeyType' },
+    { kind: 'signing', uses: users.map((type) => SIGNING_USES[type]), advice: 'hsm.changeKeyType' },
+    { kind: 'decryption', uses: users.map((type) => DECRYPTION_USES[type]), advice: 'hsm.changeKeyType' },
     { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: 'hsm.keepInLog' },
     {
       kind: 'openpgp',
@@ -93,7 +93,7 @@ export function missingCapability(
       advice: 'hsm.changeAlgorithm',
     },
   ] as const;
-  for (const { kind, uses, advice } of needs) {
+  for (const { kind, uses, advice } of requirements) {
     const missing =
       storageChoice[kind] && missingMechanisms.find(({ use }) => uses.some((item) => item === use));
     if (missing)
@@ -110,47 +110,47 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
   const { models, keys, settings, layout } = deps;
   const hasHsm = settings.hsm !== undefined;
   return {
-    async read(): Promise<ResidentKeys> {
-      const names = new Map((await gatewaysOf(deps)).map(({ node, name }) => [node, name]));
-      const use = deps.past ? null : await keys.hsmKeyUsage({}).catch(() => null);
-      const requests = use?.asked.map((item) => ({
+    async read(): Promise<HsmKeysOverview> {
+      const names = new Map((await listKeyHoldingGateways(deps)).map(({ node, name }) => [node, name]));
+      const usage = deps.past ? null : await keys.hsmKeyUsage({}).catch(() => null);
+      const requests = usage?.asked.map((item) => ({
         ...item,
         gateway: names.get(item.gateway) ?? item.gateway,
       }));
-      const withCopy = new Set(sealedCopies(models).values());
+      const keysWithCopy = new Set(findSealedCopies(models).values());
       return {
         residence: await readKeyStoragePolicy(deps),
         hasHsm,
-        keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names, withCopy.has(key))),
-        use: use && { ...use, asked: requests ?? [] },
+        keys: [...models.ownKeys.all()].flatMap((key) => toRows(key, names, keysWithCopy.has(key))),
+        use: usage && { ...usage, asked: requests ?? [] },
       };
     },
     /** Searches this gateway's token for all HSM keys now, as the background job does periodically. */
-    async find(): Promise<FoundHandles> {
+    async find(): Promise<HandleCheckResult> {
       if (!hasHsm) throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
-      const found = await handleSearch(deps, Date.now).check('all').catch(throwRefusal);
+      const result = await createHandleReconciler(deps, Date.now).check('all').catch(throwRefusal);
       await awaitReadModels(deps);
-      return found;
+      return result;
     },
     /** What `importKeys` or `eraseCopies` would do with the selected keys. Changes nothing. */
     async plan({ step, select, force }: { step: 'import' | 'erase'; select: string[]; force: boolean }) {
-      const { lacks } = await readyToken(deps);
+      const { lacks } = await requireReadyToken(deps);
       if (step === 'import') return planImport(models, select, lacks);
-      return planErasure(deps, select, { force, gateways: await gatewaysOf(deps) });
+      return planErasure(deps, select, { force, gateways: await listKeyHoldingGateways(deps) });
     },
-    async importKeys({ keyIds }: { keyIds: string[] }, by: Actor) {
-      await readyToken(deps);
-      return importKeys(deps, keyIds, by);
+    async importKeys({ keyIds }: { keyIds: string[] }, actor: Actor) {
+      await requireReadyToken(deps);
+      return importKeys(deps, keyIds, actor);
     },
-    async eraseCopies({ keyIds, force }: { keyIds: string[]; force: boolean }, by: Actor) {
-      await readyToken(deps);
+    async eraseCopies({ keyIds, force }: { keyIds: string[]; force: boolean }, actor: Actor) {
+      await requireReadyToken(deps);
       await awaitReadModels(deps);
-      return eraseCopies(deps, keyIds, { force, gateways: await gatewaysOf(deps) }, by);
+      return eraseCopies(deps, keyIds, { force, gateways: await listKeyHoldingGateways(deps) }, actor);
     },
     /** Existing keys are not moved. If `openpgp` is omitted, that choice is unchanged. */
     async choose(
-      request: Omit<KeyResidence, 'openpgp'> & { openpgp?: HsmOpenPgpAlgorithm | null | undefined },
-      by: Actor,
+      request: Omit<KeyStoragePolicy, 'openpgp'> & { openpgp?: HsmOpenPgpAlgorithm | null | undefined },
+      actor: Actor,
     ) {
       const {
         authorities,
@@ -160,27 +160,27 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         openpgp = (await readKeyStoragePolicy(deps)).openpgp,
       } = request;
       const storageChoice = { authorities, signing, decryption, dkim, ...(openpgp && { openpgp }) };
-      const wantsAny = Object.values(storageChoice).some(Boolean);
-      if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
+      const usesHsm = Object.values(storageChoice).some(Boolean);
+      if (usesHsm && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
-      const missing = wantsAny && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
+      const missing = usesHsm && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
       if (missing !== null) throw new AdminRefusal('not-allowed', missing);
-      await recordSetting(deps, keyStorageSetting, storageChoice, by);
+      await recordSetting(deps, keyStorageSetting, storageChoice, actor);
     },
   };
 }
 
-function tokenStatus({ layout }: ServiceDeps): Promise<HsmStatus | null> {
-  const hsm = hsmConsole(layout);
+function readTokenStatus({ layout }: ServiceDeps): Promise<HsmStatus | null> {
+  const hsm = createHsmConsoleClient(layout);
   return hsm
     .status({})
     .catch(() => null)
     .finally(() => hsm.close());
 }
 
-async function readyToken(deps: ServiceDeps): Promise<HsmStatus> {
+async function requireReadyToken(deps: ServiceDeps): Promise<HsmStatus> {
   if (!deps.settings.hsm) throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
-  const status = await tokenStatus(deps);
+  const status = await readTokenStatus(deps);
   if (status?.state === 'ready') return status;
   throw new AdminRefusal('unavailable', 'hsm.tokenNotReady');
 }
@@ -188,23 +188,23 @@ async function readyToken(deps: ServiceDeps): Promise<HsmStatus> {
 /** A token that does not respond is assumed to lack nothing. */
 async function findMissingCapability(
   deps: ServiceDeps,
-  storageChoice: KeyResidence,
+  storageChoice: KeyStoragePolicy,
 ): Promise<RefusalText | null> {
-  const status = await tokenStatus(deps);
+  const status = await readTokenStatus(deps);
   if (!status || status.lacks.length === 0) return null;
-  const ca = caSettingsOf(deps.settings);
-  const people: KeyAlgorithm['type'][] = [];
-  const domains = [...deps.models.people.domains()].map(({ domain }) => domain);
+  const ca = toCaSettings(deps.settings);
+  const users: KeyAlgorithm['type'][] = [];
+  const domains = [...deps.models.users.domains()].map(({ domain }) => domain);
   for (const domain of domains.length > 0 ? domains : [ALL_DOMAINS])
-    people.push((await profileFor(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
-  return missingCapability(status.lacks, storageChoice, {
+    users.push((await resolveProfile(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
+  return describeMissingCapability(status.lacks, storageChoice, {
     authorities: [ca.issuingKey.type, ca.serversKey.type],
-    people,
+    users,
   });
 }
 
 /** `names` maps the current cluster members to their names. */
-function rowsOf(key: OwnKey, names: ReadonlyMap<string, string>, sealedCopy: boolean): ResidentKeyRow[] {
+function toRows(key: OwnKey, names: ReadonlyMap<string, string>, sealedCopy: boolean): HsmKeyRow[] {
   const { facts, status } = key;
   const { keyId, usage, resident } = facts;
   if (!resident || isSuperseded(key)) return [];

@@ -10,19 +10,19 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
 import {
   hasSealedCopy,
   isImported,
-  type KeyFacts,
+  type KeyDetails,
   type KeyUsage,
   keyRecordDecider,
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
-import { HSM_KEY_KINDS, kindOfKey } from '#domain/pki/keys/key-storage-policy.ts';
+import { HSM_KEY_KINDS, hsmKeyKind } from '#domain/pki/keys/key-storage-policy.ts';
 import { errorNote, keyNote, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import type { GatewayName } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { DECRYPTION_USES, hsmKeyType, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
@@ -48,10 +48,10 @@ type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'authorities'>;
 
 const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
 
-export const ownerName = ({ owner }: KeyFacts): string =>
+export const ownerName = ({ owner }: KeyDetails): string =>
   owner.kind === 'person' ? owner.address : owner.id;
 
-function rowOf({ facts }: OwnKey, problem: Note | null): HsmImportRow {
+function toRow({ facts }: OwnKey, problem: Note | null): HsmImportRow {
   const { keyId, technology, usage } = facts;
   return {
     keyId,
@@ -63,71 +63,74 @@ function rowOf({ facts }: OwnKey, problem: Note | null): HsmImportRow {
   };
 }
 
-const isNamed = (facts: KeyFacts, term: string): boolean =>
+const isNamed = (facts: KeyDetails, term: string): boolean =>
   [facts.keyId, ownerName(facts), facts.fingerprint && `openpgp/${facts.fingerprint}`].includes(term);
 
-function isInGroup(facts: KeyFacts, term: string): boolean {
+function isInGroup(facts: KeyDetails, term: string): boolean {
   if (term === 'imported') return isImported(facts);
-  return term === 'all' || term === (facts.technology === 'openpgp' ? 'openpgp' : kindOfKey(facts));
+  return term === 'all' || term === (facts.technology === 'openpgp' ? 'openpgp' : hsmKeyKind(facts));
 }
 
 /** A key with several addresses has a record for each, and they share this. */
-const identityOf = ({ facts }: OwnKey): string => facts.fingerprint ?? facts.publicKey;
+const keyIdentity = ({ facts }: OwnKey): string => facts.fingerprint ?? facts.publicKey;
 
 /** Each term is a kind of key, `imported`, `all`, an owner or a key's ID. Returns all the records of the matching keys. */
-function select({ ownKeys }: Models, typed: readonly string[]): OwnKey[] {
-  const terms = typed.map((term) => term.toLowerCase());
-  const all = [...ownKeys.all()];
+function selectKeys({ ownKeys }: Models, rawTerms: readonly string[]): OwnKey[] {
+  const terms = rawTerms.map((term) => term.toLowerCase());
+  const allKeys = [...ownKeys.all()];
   const unknown = terms.find(
-    (term) => !GROUPS.includes(term) && !all.some(({ facts }) => isNamed(facts, term)),
+    (term) => !GROUPS.includes(term) && !allKeys.some(({ facts }) => isNamed(facts, term)),
   );
   if (unknown !== undefined)
     throw new AdminRefusal('unknown', 'hsm.unknownSelection', { value: unknown, groups: GROUPS });
-  const matching = all.filter(({ facts }) =>
+  const matching = allKeys.filter(({ facts }) =>
     terms.some((term) => isNamed(facts, term) || isInGroup(facts, term)),
   );
-  const identities = new Set(matching.map(identityOf));
-  return all.filter((key) => identities.has(identityOf(key)));
+  const identities = new Set(matching.map(keyIdentity));
+  return allKeys.filter((key) => identities.has(keyIdentity(key)));
 }
 
 /** The record of a user's OpenPGP key from before a renewal. Its successor has all its parts. */
 export const isSuperseded = ({ facts, status }: OwnKey): boolean =>
   facts.technology === 'openpgp' && facts.owner.kind === 'person' && status === 'retired';
 
-const isRoot = ({ owner }: KeyFacts): boolean => owner.kind === 'authority' && owner.id === ROOT_AUTHORITY_ID;
+const isRoot = ({ owner }: KeyDetails): boolean => owner.kind === 'authority' && owner.id === ROOT_CA_ID;
 
 /** Taking the root key offline deletes its data key, which also sealed the keys of the roots that it replaced. */
-const isOffline = ({ authorities }: Models, key: KeyFacts): boolean =>
+const isOffline = ({ authorities }: Models, key: KeyDetails): boolean =>
   isRoot(key) &&
   [...authorities.authorities()].some(
-    ({ facts, keyIsAway }) => facts.authorityId === ROOT_AUTHORITY_ID && keyIsAway,
+    ({ facts, keyIsAway }) => facts.authorityId === ROOT_CA_ID && keyIsAway,
   );
 
 /** The selected keys that are not in an HSM yet. The root key is moved only if it is named. */
 export async function planImport(
   models: Models,
   terms: readonly string[],
-  lacks: HsmStatus['lacks'],
+  missingMechanisms: HsmStatus['lacks'],
 ): Promise<HsmImportRow[]> {
   const rows: HsmImportRow[] = [];
-  for (const key of select(models, terms)) {
+  for (const key of selectKeys(models, terms)) {
     const { facts } = key;
     if (facts.resident || isSuperseded(key) || isOffline(models, facts)) continue;
-    const isSpared = isRoot(facts) && !terms.some((term) => isNamed(facts, term.toLowerCase()));
-    const problem = isSpared
-      ? keyNote('rootOffline', { name: ROOT_AUTHORITY_ID })
-      : await unsuitability(facts, lacks);
-    rows.push({ ...rowOf(key, problem), ...(isSpared && { isExempt: true }) });
+    const isExemptRoot = isRoot(facts) && !terms.some((term) => isNamed(facts, term.toLowerCase()));
+    const problem = isExemptRoot
+      ? keyNote('rootOffline', { name: ROOT_CA_ID })
+      : await findImportProblem(facts, missingMechanisms);
+    rows.push({ ...toRow(key, problem), ...(isExemptRoot && { isExempt: true }) });
   }
   return rows;
 }
 
-async function unsuitability(facts: KeyFacts, lacks: HsmStatus['lacks']): Promise<Note | null> {
+async function findImportProblem(
+  facts: KeyDetails,
+  missingMechanisms: HsmStatus['lacks'],
+): Promise<Note | null> {
   const decrypts = facts.usage === 'encrypt' || facts.usage === 'both';
-  for (const publicKey of await publicKeysOf(facts)) {
+  for (const publicKey of await parsePublicKeys(facts)) {
     const type = publicKey && hsmKeyType(publicKey);
     if (!type) return keyNote('unsupportedType');
-    const missing = lacks.find(
+    const missing = missingMechanisms.find(
       ({ use }) => use === SIGNING_USES[type] || (decrypts && use === DECRYPTION_USES[type]),
     );
     if (missing) return keyNote('missingMechanism', { mechanism: missing.mechanism });
@@ -135,13 +138,13 @@ async function unsuitability(facts: KeyFacts, lacks: HsmStatus['lacks']): Promis
   return null;
 }
 
-async function publicKeysOf({ technology, publicKey }: KeyFacts): Promise<(KeyObject | null)[]> {
+async function parsePublicKeys({ technology, publicKey }: KeyDetails): Promise<(KeyObject | null)[]> {
   const key = Buffer.from(fromBase64Url(publicKey));
   if (technology === 'smime') return [createPublicKey({ key, format: 'der', type: 'spki' })];
-  return (await import('#node/formats/crypto/openpgp/public-key-object.ts')).publicKeyObjectsIn(key);
+  return (await import('#node/formats/crypto/openpgp/public-key-object.ts')).extractPublicKeyObjects(key);
 }
 
-function keyWith({ ownKeys }: Models, keyId: string): OwnKey {
+function requireKey({ ownKeys }: Models, keyId: string): OwnKey {
   const key = ownKeys.get(keyId);
   if (!key) throw new AdminRefusal('unknown', 'hsm.noKey', { id: keyId });
   return key;
@@ -151,18 +154,18 @@ function keyWith({ ownKeys }: Models, keyId: string): OwnKey {
 export async function importKeys(
   deps: ServiceDeps,
   keyIds: readonly string[],
-  by: Actor,
+  actor: Actor,
 ): Promise<HsmImportRow[]> {
   const rows: HsmImportRow[] = [];
-  for (const key of keyIds.map((keyId) => keyWith(deps.models, keyId)))
-    rows.push(rowOf(key, key.facts.resident ? null : await importKey(deps, key, by)));
+  for (const key of keyIds.map((keyId) => requireKey(deps.models, keyId)))
+    rows.push(toRow(key, key.facts.resident ? null : await importKey(deps, key, actor)));
   return rows;
 }
 
-async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<Note | null> {
+async function importKey(deps: ServiceDeps, key: OwnKey, actor: Actor): Promise<Note | null> {
   const { keyId } = key.facts;
   if (isSuperseded(key)) return keyNote('justRenewed');
-  willRecord(deps, 'KeyMovedToHsm');
+  checkLogFormatFor(deps, 'KeyMovedToHsm');
   const copy = await deps.keys.copyToHsm({ keyId }).catch((error: Error) => error);
   if (copy instanceof Error) {
     if (errorCode(copy) === 'no-such-key') return keyNote('keyUnavailable');
@@ -175,21 +178,21 @@ async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<Not
     keyRecordDecider,
     keyStream(keyId),
     { type: 'MoveKeyToHsm', ...copy },
-    metaForStep(by, keyId),
+    metaForStep(actor, keyId),
   );
   await deps.keys.testHsmKey({ keyId }).catch(() => {}); // Evicts the software key from memory.
   return null;
 }
 
 /** The records whose sealed secret is that of a key in an HSM, each with the record that the HSM serves. */
-export function sealedCopies(models: Models): Map<OwnKey, OwnKey> {
+export function findSealedCopies(models: Models): Map<OwnKey, OwnKey> {
   const { ownKeys } = models;
   const copies = new Map<OwnKey, OwnKey>();
   for (const key of ownKeys.all()) {
     if (!hasSealedCopy(key.facts) || isOffline(models, key.facts)) continue;
     const current = isSuperseded(key)
       ? ownKeys
-          .allOfFingerprint(key.facts.fingerprint ?? '')
+          .listByFingerprint(key.facts.fingerprint ?? '')
           .findLast(({ facts }) => ownerName(facts) === ownerName(key.facts))
       : key;
     if (current?.facts.resident) copies.set(key, current);
@@ -212,7 +215,7 @@ export interface ErasureRequest {
   readonly gateways: readonly GatewayName[];
 }
 
-async function dataKeysOf(
+async function findDataKeys(
   deps: ServiceDeps,
   selected: readonly OwnKey[],
   { force, gateways }: ErasureRequest,
@@ -222,27 +225,30 @@ async function dataKeysOf(
   const required = gateways.filter(
     ({ node }) => node === self || (!force && tokens.some((token) => token.node === node)),
   );
-  const copies = sealedCopies(deps.models);
-  const chosen = new Set(selected);
+  const copies = findSealedCopies(deps.models);
+  const selectedSet = new Set(selected);
   const subjects = new Set(
     [...copies]
-      .filter((pair) => pair.some((key) => chosen.has(key)))
+      .filter((pair) => pair.some((key) => selectedSet.has(key)))
       .map(([key]) => key.facts.secret!.subject),
   );
   const withSecret = [...deps.models.ownKeys.all()].filter(({ facts }) => hasSealedCopy(facts));
   const bySubject = Map.groupBy(withSecret, ({ facts }) => facts.secret!.subject);
   const inSoftware = Map.groupBy(
     withSecret.filter((key) => !copies.has(key)),
-    identityOf,
+    keyIdentity,
   );
   return [...subjects].map((subject) => {
     const sealed = bySubject.get(subject) ?? [];
     const inHsm = [...new Set(sealed.flatMap((key) => copies.get(key) ?? []))];
-    const staying = sealed.flatMap((key) => inSoftware.get(identityOf(key)) ?? [])[0];
-    const lacking = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
-    const problem = staying
-      ? keyNote('erasedTogether', { id: staying.facts.keyId })
-      : lacking && (lacking.name ? keyNote('missingThere', { name: lacking.name }) : keyNote('missingHere'));
+    const softwareKey = sealed.flatMap((key) => inSoftware.get(keyIdentity(key)) ?? [])[0];
+    const gatewayWithoutKey = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
+    const problem = softwareKey
+      ? keyNote('erasedTogether', { id: softwareKey.facts.keyId })
+      : gatewayWithoutKey &&
+        (gatewayWithoutKey.name
+          ? keyNote('missingThere', { name: gatewayWithoutKey.name })
+          : keyNote('missingHere'));
     return { subject, sealed, inHsm, problem: problem ?? null };
   });
 }
@@ -253,38 +259,38 @@ export async function planErasure(
   terms: readonly string[],
   request: ErasureRequest,
 ): Promise<HsmImportRow[]> {
-  const dataKeys = await dataKeysOf(deps, select(deps.models, terms), request);
-  return rowsOfKeys(dataKeys);
+  const dataKeys = await findDataKeys(deps, selectKeys(deps.models, terms), request);
+  return toRows(dataKeys);
 }
 
 export async function eraseCopies(
   deps: ServiceDeps,
   keyIds: readonly string[],
   request: ErasureRequest,
-  by: Actor,
+  actor: Actor,
 ): Promise<HsmImportRow[]> {
-  const selected = keyIds.map((keyId) => keyWith(deps.models, keyId));
+  const selected = keyIds.map((keyId) => requireKey(deps.models, keyId));
   const results: DataKey[] = [];
-  for (const dataKey of await dataKeysOf(deps, selected, request))
-    results.push({ ...dataKey, problem: dataKey.problem ?? (await erase(deps, dataKey, by)) });
-  const rows = new Map(rowsOfKeys(results).map((row) => [row.keyId, row]));
+  for (const dataKey of await findDataKeys(deps, selected, request))
+    results.push({ ...dataKey, problem: dataKey.problem ?? (await eraseSealedCopies(deps, dataKey, actor)) });
+  const rows = new Map(toRows(results).map((row) => [row.keyId, row]));
   return selected.map(
-    (key) => rows.get(key.facts.keyId) ?? rowOf(key, key.facts.resident ? null : keyNote('notInHsm')),
+    (key) => rows.get(key.facts.keyId) ?? toRow(key, key.facts.resident ? null : keyNote('notInHsm')),
   );
 }
 
 /** One row for each key. A renewed OpenPGP key can have copies under several data keys. */
-function rowsOfKeys(dataKeys: readonly DataKey[]): HsmImportRow[] {
+function toRows(dataKeys: readonly DataKey[]): HsmImportRow[] {
   const problems = new Map<OwnKey, Note | null>();
   for (const { inHsm, problem } of dataKeys)
     for (const key of inHsm) problems.set(key, problems.get(key) ?? problem);
-  return [...problems].map(([key, problem]) => rowOf(key, problem));
+  return [...problems].map(([key, problem]) => toRow(key, problem));
 }
 
-async function erase(
+async function eraseSealedCopies(
   deps: ServiceDeps,
   { subject, sealed, inHsm }: DataKey,
-  by: Actor,
+  actor: Actor,
 ): Promise<Note | null> {
   for (const { facts } of inHsm) {
     const { kind } = await deps.keys.testHsmKey({ keyId: facts.keyId }).catch((error: Error) => {
@@ -301,7 +307,7 @@ async function erase(
       keyRecordDecider,
       keyStream(keyId),
       { type: 'RecordSecretErasure' },
-      metaForStep(by, keyId),
+      metaForStep(actor, keyId),
     );
   return null;
 }

@@ -18,7 +18,7 @@ import type { JobEntry, UnfinishedImport } from './imports-types.ts';
 const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
 const RETENTION_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
 
-const headSchema = z.object({
+const headerSchema = z.object({
   fileName: z.string(),
   startedAtMs: z.number(),
   /** An import with other options starts again. */
@@ -62,21 +62,22 @@ export interface ImportJournal {
 export function openJournal(
   folder: string,
   bytes: Uint8Array,
-  head: z.infer<typeof headSchema>,
+  header: z.infer<typeof headerSchema>,
 ): ImportJournal {
   const file = createHash('sha256').update(bytes).digest('hex');
   const path = join(folder, `${file}.jsonl`);
-  const before = readJournal(path);
-  const isSame = (before?.head.options ?? '') === (head.options ?? '');
-  const files = new Map(isSame ? before?.files.map(({ at, entries }) => [at, entries]) : []);
+  const previous = readJournal(path);
+  const hasSameOptions = (previous?.head.options ?? '') === (header.options ?? '');
+  const files = new Map(hasSameOptions ? previous?.files.map(({ at, entries }) => [at, entries]) : []);
   const append = (line: object): void =>
     appendFileSync(path, `${JSON.stringify(line)}\n`, { mode: FILE_MODE });
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   if (files.size === 0) {
     rmSync(path, { force: true });
-    append(head);
+    append(header);
   } else append({}); // Terminates a truncated line.
-  for (const old of namesIn(folder).slice(JOURNALS_MAX)) rmSync(join(folder, old), { force: true });
+  for (const staleName of listJournals(folder).slice(JOURNALS_MAX))
+    rmSync(join(folder, staleName), { force: true });
   return {
     file,
     done(at, name) {
@@ -90,8 +91,8 @@ export function openJournal(
 }
 
 /** Unfinished imports, most recent first. */
-export function interruptedImports(folder: string, nowMs: number): InterruptedImport[] {
-  return namesIn(folder).flatMap((name) => {
+export function listInterruptedImports(folder: string, nowMs: number): InterruptedImport[] {
+  return listJournals(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
     if (!journal || journal.head.startedAtMs < nowMs - RETENTION_MS) return [];
     const { fileName, startedAtMs } = journal.head;
@@ -102,13 +103,13 @@ export function interruptedImports(folder: string, nowMs: number): InterruptedIm
 
 /** Deletes the reports of abandoned imports. */
 export function expireImports(folder: string, nowMs: number): void {
-  for (const path of namesIn(folder).map((name) => join(folder, name)))
+  for (const path of listJournals(folder).map((name) => join(folder, name)))
     if ((readJournal(path)?.head.startedAtMs ?? 0) < nowMs - RETENTION_MS) rmSync(path, { force: true });
 }
 
 /** Deletes the reports that name an erased address. Their imports start from the beginning if they are repeated. */
 export function forgetImports(folder: string, scrub: RecordScrubber): void {
-  for (const path of namesIn(folder).map((name) => join(folder, name))) {
+  for (const path of listJournals(folder).map((name) => join(folder, name))) {
     const journal = readJournal(path);
     if (journal && scrub(JSON.stringify(journal), journal.head.startedAtMs) !== null)
       rmSync(path, { force: true });
@@ -116,7 +117,7 @@ export function forgetImports(folder: string, scrub: RecordScrubber): void {
 }
 
 /** Most recent first. */
-function namesIn(folder: string): string[] {
+function listJournals(folder: string): string[] {
   if (!existsSync(folder)) return [];
   const changedAt = (name: string): number => statSync(join(folder, name)).mtimeMs;
   return readdirSync(folder)
@@ -127,6 +128,8 @@ function namesIn(folder: string): string[] {
 function readJournal(path: string) {
   if (!existsSync(path)) return null;
   const [first, ...rest] = readFileSync(path, 'utf8').split('\n').map(parseJsonOrNull);
-  const head = headSchema.safeParse(first).data;
-  return head ? { head, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) } : null;
+  const header = headerSchema.safeParse(first).data;
+  return header
+    ? { head: header, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) }
+    : null;
 }

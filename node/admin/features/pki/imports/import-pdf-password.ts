@@ -1,6 +1,6 @@
 /** Imports a PDF password that a recipient knows from another gateway. It never replaces one, and nobody is notified. */
 import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
-import { anySenderOf, currentPassword, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { currentPassword, pdfPairStream, wildcardSender } from '#domain/partners/pdf/pdf-pair.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -11,71 +11,87 @@ import type { PasswordRow } from './pdf-password-table.ts';
 
 type Result = Pick<JobEntry, 'outcome' | 'note'>;
 
-const refused = (note: string): Result => ({ outcome: 'refused', note });
-const KEPT = 'The recipient already has a password, which is kept. To replace it, reset it and import again.';
-const ASSUMED =
+const refuse = (note: string): Result => ({ outcome: 'refused', note });
+const EXISTING_PASSWORD_NOTE =
+  'The recipient already has a password, which is kept. To replace it, reset it and import again.';
+const ASSUMED_ENCODING_NOTE =
   'The password was read as Windows-1252 (Western European). If the file has another code page, save it as "CSV UTF-8".';
 
 /** Returns the function that imports one row. */
-export function pdfPasswordImporter(deps: ServiceDeps, fileName: string, by: Actor, isPreview: boolean) {
-  const { pdf, people } = deps.models;
+export function createPdfPasswordImporter(
+  deps: ServiceDeps,
+  fileName: string,
+  actor: Actor,
+  isPreview: boolean,
+) {
+  const { pdf, users } = deps.models;
   const organisations = new Set([
     FIRST_ORGANISATION,
-    ...[...people.domains()].map((item) => item.organisation),
+    ...[...users.domains()].map((item) => item.organisation),
   ]);
   const pairsByRecipient = Map.groupBy(pdf.pairs(), ({ recipient }) => recipient);
 
-  function problemOf({ problem, sender, recipient, organisation, password }: PasswordRow): string {
+  function findProblem({ problem, sender, recipient, organisation, password }: PasswordRow): string {
     if (problem !== '') return problem;
-    if (sender !== '' && people.domainOf(sender) === null)
+    if (sender !== '' && users.findDomain(sender) === null)
       return 'The sender is not in any of your mail domains.';
     if (sender !== '' && pdf.policy.passwordPer === 'recipient')
       return 'The PDF policy has one password per recipient, so the sender must be empty.';
     if (organisation !== '' && !organisations.has(organisation))
       return 'The organisation does not exist or has no mail domain.';
     const rules = { charactersMin: 1, encryption: pdf.policy.encryption };
-    const found = validateChosenPassword(password, rules, [recipient]);
-    if (found === 'too-long') return 'The password is too long for a PDF.';
-    return found === 'odd-character' || found === 'too-short'
+    const passwordProblem = validateChosenPassword(password, rules, [recipient]);
+    if (passwordProblem === 'too-long') return 'The password is too long for a PDF.';
+    return passwordProblem === 'odd-character' || passwordProblem === 'too-short'
       ? 'The password contains a character that PDF encryption does not support.'
       : '';
   }
 
-  function noteOn({ sender, recipient, password, isAssumed }: PasswordRow, pair: PairName): string {
+  function buildNote({ sender, recipient, password, isAssumed }: PasswordRow, pair: PairName): string {
     const { chosenCharactersMin: charactersMin, encryption, passwordPer } = pdf.policy;
     const isWeak = validateChosenPassword(password, { charactersMin, encryption }, [recipient]) !== null;
-    const others = (sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : [])
+    const otherSenders = (
+      sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : []
+    )
       .map((item) => item.sender)
       .filter(
-        (item) => people.domainOf(item) && anySenderOf(people.organisationOf(item) ?? '') === pair.sender,
+        (item) =>
+          users.findDomain(item) && wildcardSender(users.findOrganisation(item) ?? '') === pair.sender,
       );
     const notes = [
-      isAssumed && ASSUMED,
+      isAssumed && ASSUMED_ENCODING_NOTE,
       isWeak && 'The password is weaker than the PDF policy allows for new ones.',
-      others.length > 0 && `These senders keep their own password for this recipient: ${others.join(', ')}.`,
+      otherSenders.length > 0 &&
+        `These senders keep their own password for this recipient: ${otherSenders.join(', ')}.`,
     ];
     return notes.filter((note) => note !== false).join(' ');
   }
 
   async function importRow(row: PasswordRow): Promise<Result> {
-    const problem = problemOf(row);
-    if (problem !== '') return refused(problem);
+    const problem = findProblem(row);
+    if (problem !== '') return refuse(problem);
     const { recipient, password } = row;
-    const pair = { sender: row.sender || anySenderOf(row.organisation || FIRST_ORGANISATION), recipient };
+    const pair = { sender: row.sender || wildcardSender(row.organisation || FIRST_ORGANISATION), recipient };
     const state = await readPair(deps.ledger, pair);
-    const current = currentPassword(state, by.atMs);
+    const current = currentPassword(state, actor.atMs);
     // Only imported passwords are compared, so that a preview cannot be used to guess any other.
     for (const { version } of state.passwords.filter(({ origin }) => origin === 'imported')) {
       const stream = pdfPairStream(pair.sender, recipient);
       if (!(await deps.keys.checkPdfPassword({ stream, version, password }))) continue;
       if (version === current?.version) return { outcome: 'already-known', note: '' };
-      return refused('This password was imported before, and has since been reset, changed or has expired.');
+      return refuse('This password was imported before, and has since been reset, changed or has expired.');
     }
-    if (current) return refused(KEPT);
-    const note = noteOn(row, pair);
+    if (current) return refuse(EXISTING_PASSWORD_NOTE);
+    const note = buildNote(row, pair);
     if (isPreview) return { outcome: 'new', note };
-    const isSet = await importPassword(deps, pdf.policy, pair, password, metaForStep(by, `pdf|${row.line}`));
-    return isSet ? { outcome: 'imported', note } : refused(KEPT);
+    const isSet = await importPassword(
+      deps,
+      pdf.policy,
+      pair,
+      password,
+      metaForStep(actor, `pdf|${row.line}`),
+    );
+    return isSet ? { outcome: 'imported', note } : refuse(EXISTING_PASSWORD_NOTE);
   }
 
   return async (row: PasswordRow): Promise<JobEntry> => ({

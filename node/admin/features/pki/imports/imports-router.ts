@@ -8,13 +8,13 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
 const id = z.uuid();
 
 /** The procedure that the caller must also be allowed to call. Whoever sets a PDF password knows it. */
-const ALSO_NEEDS: Readonly<Record<ImportContent, string>> = {
+const REQUIRED_PROCEDURES: Readonly<Record<ImportContent, string>> = {
   keys: 'imports.start',
   'domain-keys': 'certificates.assign',
   'trusted-cas': 'certificates.setTrust',
@@ -24,30 +24,36 @@ const ALSO_NEEDS: Readonly<Record<ImportContent, string>> = {
 function requireAccess(ctx: AdminContext, content: ImportContent): void {
   const { caller } = ctx;
   if (content !== 'pdf-passwords') requireArea(ctx, content === 'trusted-cas' ? 'trust' : 'certificates');
-  const needed = ALSO_NEEDS[content];
-  if (!caller?.procedures.has(needed))
+  const requiredProcedure = REQUIRED_PROCEDURES[content];
+  if (!caller?.procedures.has(requiredProcedure))
     throw new TRPCError({
       code: 'FORBIDDEN',
-      message: `this import also needs the permission for ${needed}`,
+      message: `this import also needs the permission for ${requiredProcedure}`,
     });
   const { session } = caller;
   if (content === 'pdf-passwords' && session?.confirmsDangerous && !session.isRecent)
     throw needsConfirmation();
 }
 
-type Start = { id: string; look: boolean; fileName: string; content: ImportContent; domainsBase64: string };
+type StartInput = {
+  id: string;
+  look: boolean;
+  fileName: string;
+  content: ImportContent;
+  domainsBase64: string;
+};
 
 /** Each attempt uploads the file under a new ID, so the approval is for the file's content. */
-const importExposure = exposure<Start>('change-keys', {
+const importExposure = exposure<StartInput>('change-keys', {
   when: ({ look }) => !look,
-  binds: ({ id, fileName, content, domainsBase64 }, { imports }, by) => ({
+  binds: ({ id, fileName, content, domainsBase64 }, { imports }, actor) => ({
     fileName,
     content,
     domainsBase64,
-    ...imports.freeze({ id }, by),
+    ...imports.freeze({ id }, actor),
   }),
-  shows({ id, fileName, content, domainsBase64 }, { imports }, by) {
-    const { bytes, sha256 } = imports.freeze({ id }, by);
+  shows({ id, fileName, content, domainsBase64 }, { imports }, actor) {
+    const { bytes, sha256 } = imports.freeze({ id }, actor);
     const domains = Buffer.from(domainsBase64, 'base64').toString().split(/\r?\n/).filter(Boolean);
     // Passwords could be guessed from the digest of their table.
     return { fileName, content, bytes, ...(content !== 'pdf-passwords' && { sha256 }), domains };
@@ -59,7 +65,10 @@ export const importsRouter = router({
   upload: change({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, offset: z.number().int().min(0), base64: base64Input() }))
     .mutation(({ ctx, input: { base64, ...part } }) =>
-      ctx.services.imports.upload({ ...part, bytes: Buffer.from(base64, 'base64') }, actorOf(ctx, '')),
+      ctx.services.imports.upload(
+        { ...part, bytes: Buffer.from(base64, 'base64') },
+        actorFromContext(ctx, ''),
+      ),
     ),
 
   start: change({
@@ -95,7 +104,7 @@ export const importsRouter = router({
       const onlyAuthorities = !mayChange(ctx, 'certificates');
       return ctx.services.imports.start(
         { ...request, passwords, domains, onlyAuthorities },
-        actorOf(ctx, reason),
+        actorFromContext(ctx, reason),
       );
     }),
 

@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
-import { CSV_START, csvLine } from '#domain/kernel/text/csv.ts';
+import { CSV_BOM, csvLine } from '#domain/kernel/text/csv.ts';
 import {
   type ImportPurpose,
   importFile,
@@ -15,17 +15,17 @@ import {
 } from '#node/admin/features/pki/certificates/certificate-import.ts';
 import { errorNote } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import type { Cause } from '#node/admin/server/api/refusal-facts.ts';
 import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { domainTable, matchDomains, passwordTable } from './file-table.ts';
-import { interruptedImports, openJournal } from './import-journal.ts';
-import { pdfPasswordImporter } from './import-pdf-password.ts';
+import { matchDomains, parseDomainTable, parsePasswordTable } from './file-table.ts';
+import { listInterruptedImports, openJournal } from './import-journal.ts';
+import { createPdfPasswordImporter } from './import-pdf-password.ts';
 import type { ImportContent, ImportJob, JobEntry, UnfinishedImport } from './imports-types.ts';
-import { pdfPasswordTable } from './pdf-password-table.ts';
-import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
+import { parsePdfPasswordTable } from './pdf-password-table.ts';
+import { isZip, readZipFiles, type ZipFile } from './zip-entries.ts';
 
-function csvOf(entries: readonly JobEntry[]): Buffer {
+function toCsv(entries: readonly JobEntry[]): Buffer {
   const rows = entries.map(({ file, what, name, outcome, note, id, about }) => [
     file,
     what,
@@ -36,8 +36,8 @@ function csvOf(entries: readonly JobEntry[]): Buffer {
     about?.fingerprint ?? '',
     about?.addresses.join(' ') ?? '',
   ]);
-  const head = ['file', 'what', 'name', 'outcome', 'note', 'id', 'fingerprint', 'addresses'];
-  return Buffer.from(CSV_START + [head, ...rows].map(csvLine).join(''));
+  const header = ['file', 'what', 'name', 'outcome', 'note', 'id', 'fingerprint', 'addresses'];
+  return Buffer.from(CSV_BOM + [header, ...rows].map(csvLine).join(''));
 }
 
 const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
@@ -49,14 +49,14 @@ interface Job {
   state: 'receiving' | 'running' | 'done';
   readonly owner: string;
   doneAtMs?: number;
-  pieces: Uint8Array[];
+  chunks: Uint8Array[];
   receivedBytes: number;
   files: number;
   /** How many of these were completed before a restart. */
   filesBefore: number;
   readonly entries: JobEntry[];
   /** Discards a stalled upload. */
-  abandoned?: NodeJS.Timeout;
+  idleTimer?: NodeJS.Timeout;
 }
 
 interface StartRequest extends Pick<ImportPurpose, 'onlyAuthorities'> {
@@ -70,7 +70,7 @@ interface StartRequest extends Pick<ImportPurpose, 'onlyAuthorities'> {
   readonly passwords: Uint8Array;
   /** For domain keys, a table with a file name and its domain on each line. */
   readonly domains?: Uint8Array;
-  /** Nothing is recorded. */
+  /** Preview only: nothing is recorded. */
   readonly look: boolean;
 }
 
@@ -91,44 +91,53 @@ export function importsService(deps: ServiceDeps) {
     return jobs.get(id);
   };
 
-  const jobOf = (id: string): Job => {
+  const requireJob = (id: string): Job => {
     const job = findJob(id);
     if (job) return job;
     throw new AdminRefusal('unknown', 'imports.inactive');
   };
 
   /** Reads the tables at once, so that the caller gets their errors, and returns the rest of the work. */
-  function keyImport(job: Job, bytes: Buffer, request: StartRequest, by: Actor): () => Promise<void> {
+  function prepareKeyImport(
+    job: Job,
+    bytes: Buffer,
+    request: StartRequest,
+    actor: Actor,
+  ): () => Promise<void> {
     const { fileName, content = 'keys', password, zipPassword = '', look: isPreview } = request;
     const { domains: domainList = new Uint8Array(), onlyAuthorities = false } = request;
-    const [table, domains] = [passwordTable(request.passwords), domainTable(domainList)];
-    const zipPasswordsOf = (name: string, archive: string): string[] =>
-      [...new Set([zipPassword, ...table(archive || fileName), password, ...table(name)])].filter(Boolean);
+    const [findPasswords, domains] = [parsePasswordTable(request.passwords), parseDomainTable(domainList)];
+    const listZipPasswords = (name: string, archive: string): string[] =>
+      [
+        ...new Set([zipPassword, ...findPasswords(archive || fileName), password, ...findPasswords(name)]),
+      ].filter(Boolean);
     const options = content === 'keys' ? '' : `${content} ${sha256(domainList)}`;
-    const files = () => (isZip(bytes) ? filesInZip(bytes, zipPasswordsOf) : [single(fileName, bytes)]);
+    const iterateFiles = () =>
+      isZip(bytes) ? readZipFiles(bytes, listZipPasswords) : [toSingleFile(fileName, bytes)];
     return async () => {
       const names: string[] = [];
-      if (domains.size > 0) for await (const { name } of files()) names.push(name);
+      if (domains.size > 0) for await (const { name } of iterateFiles()) names.push(name);
       const { byFile, problems } = matchDomains(domains, names);
       const journal = isPreview
         ? null
-        : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs, options });
+        : openJournal(folder, bytes, { fileName, startedAtMs: actor.atMs, options });
       if (journal) running.add(journal.file);
       try {
-        for await (const file of files()) {
-          const passwords = [...new Set([...table(file.name), password, zipPassword, ''])];
+        for await (const file of iterateFiles()) {
+          const passwords = [...new Set([...findPasswords(file.name), password, zipPassword, ''])];
           const purpose =
             content === 'domain-keys'
               ? { domains: byFile.get(file.name) ?? [] }
               : { trustsRoots: content === 'trusted-cas', onlyAuthorities };
-          const before = journal?.done(job.files, file.name);
-          const entries = before ?? (await importOne(deps, file, passwords, purpose, by, isPreview));
-          if (before) job.filesBefore += 1;
+          const completed = journal?.done(job.files, file.name);
+          const entries =
+            completed ?? (await importWithPasswords(deps, file, passwords, purpose, actor, isPreview));
+          if (completed) job.filesBefore += 1;
           else journal?.add(job.files, entries);
           job.entries.push(...entries);
           job.files += 1;
         }
-        for (const { name, note } of problems) job.entries.push(refused(name, note));
+        for (const { name, note } of problems) job.entries.push(refusedEntry(name, note));
         journal?.remove();
       } finally {
         if (journal) running.delete(journal.file);
@@ -137,10 +146,15 @@ export function importsService(deps: ServiceDeps) {
   }
 
   /** Keeps no journal: a repeated import finds the passwords to be known, and the file's digest could reveal them. */
-  function pdfPasswordImport(job: Job, bytes: Buffer, request: StartRequest, by: Actor): () => Promise<void> {
-    const rows = pdfPasswordTable(bytes);
+  function preparePdfPasswordImport(
+    job: Job,
+    bytes: Buffer,
+    request: StartRequest,
+    actor: Actor,
+  ): () => Promise<void> {
+    const rows = parsePdfPasswordTable(bytes);
     return async () => {
-      const importRow = pdfPasswordImporter(deps, request.fileName, by, request.look);
+      const importRow = createPdfPasswordImporter(deps, request.fileName, actor, request.look);
       for (const row of rows) job.entries.push(await importRow(row));
       await awaitReadModels(deps);
       job.files = 1;
@@ -151,45 +165,45 @@ export function importsService(deps: ServiceDeps) {
     /** `offset` must equal the number of bytes received so far; 0 starts an upload. */
     async upload(
       { id, offset, bytes }: { id: string; offset: number; bytes: Uint8Array },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ receivedBytes: number }> {
       if (frozen.has(id)) throw new AdminRefusal('conflict', 'imports.uploadComplete');
       if (offset === 0 && !jobs.has(id)) {
         evictJobs(jobs);
         const counts = { receivedBytes: 0, files: 0, filesBefore: 0 };
-        jobs.set(id, { state: 'receiving', owner: by.actor, pieces: [], entries: [], ...counts });
+        jobs.set(id, { state: 'receiving', owner: actor.actor, chunks: [], entries: [], ...counts });
       }
-      const job = jobOf(id);
-      if (job.state !== 'receiving' || job.owner !== by.actor)
+      const job = requireJob(id);
+      if (job.state !== 'receiving' || job.owner !== actor.actor)
         throw new AdminRefusal('conflict', 'imports.alreadyStarted');
       if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // A duplicate or out-of-order chunk.
       if (offset + bytes.length > UPLOAD_BYTES_MAX) {
         jobs.delete(id);
         throw new AdminRefusal('malformed', 'imports.fileTooLarge');
       }
-      job.pieces.push(bytes);
-      clearTimeout(job.abandoned);
-      job.abandoned = setTimeout(() => jobs.delete(id), IDLE_MS).unref();
+      job.chunks.push(bytes);
+      clearTimeout(job.idleTimer);
+      job.idleTimer = setTimeout(() => jobs.delete(id), IDLE_MS).unref();
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
-    /** Ends an upload for good, so that the file that is imported is the one that was approved. */
-    freeze({ id }: { id: string }, by: Actor): { readonly bytes: number; readonly sha256: string } {
-      const { owner, pieces, receivedBytes } = jobOf(id);
-      if (owner !== by.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
-      const file = frozen.get(id) ?? { bytes: receivedBytes, sha256: sha256(Buffer.concat(pieces)) };
+    /** Finalises an upload, so that the file that is imported is the one that was approved. */
+    freeze({ id }: { id: string }, actor: Actor): { readonly bytes: number; readonly sha256: string } {
+      const { owner, chunks, receivedBytes } = requireJob(id);
+      if (owner !== actor.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
+      const file = frozen.get(id) ?? { bytes: receivedBytes, sha256: sha256(Buffer.concat(chunks)) };
       frozen.set(id, file);
       return file;
     },
-    async start(request: StartRequest, by: Actor) {
-      const job = jobOf(request.id);
-      if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
+    async start(request: StartRequest, actor: Actor) {
+      const job = requireJob(request.id);
+      if (job.owner !== actor.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
       if (job.state !== 'receiving') return; // A repeated request.
-      if (request.content === 'pdf-passwords' && !request.look) willRecord(deps, 'PdfPasswordSet', 3);
-      const prepare = request.content === 'pdf-passwords' ? pdfPasswordImport : keyImport;
-      const run = prepare(job, Buffer.concat(job.pieces), request, by);
-      job.pieces = [];
-      clearTimeout(job.abandoned);
+      if (request.content === 'pdf-passwords' && !request.look) checkLogFormatFor(deps, 'PdfPasswordSet', 3);
+      const prepare = request.content === 'pdf-passwords' ? preparePdfPasswordImport : prepareKeyImport;
+      const run = prepare(job, Buffer.concat(job.chunks), request, actor);
+      job.chunks = [];
+      clearTimeout(job.idleTimer);
       job.state = 'running';
       void importing.run(async () => {
         try {
@@ -199,7 +213,7 @@ export function importsService(deps: ServiceDeps) {
           const cause = toRefusal(error as Error);
           const advice = cause instanceof AdminRefusal ? cause.message : "Check the gateway's log.";
           const note = `The import was interrupted. ${advice} Upload the file again to continue.`;
-          job.entries.push(refused(request.fileName, note));
+          job.entries.push(refusedEntry(request.fileName, note));
         }
         job.state = 'done';
         job.doneAtMs = deps.nowMs();
@@ -216,9 +230,9 @@ export function importsService(deps: ServiceDeps) {
     },
     /** Most recent first. */
     unfinished: async (): Promise<readonly UnfinishedImport[]> =>
-      interruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
+      listInterruptedImports(folder, Date.now()).filter(({ file }) => !running.has(file)),
     /** All entries as CSV. */
-    report: async ({ id }: { id: string }) => csvOf(jobOf(id).entries),
+    report: async ({ id }: { id: string }) => toCsv(requireJob(id).entries),
   };
 }
 
@@ -233,14 +247,14 @@ function evictJobs(jobs: Map<string, Job>): void {
 
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes);
 
-const SEVEN_ZIP = Buffer.from('377abcaf271c', 'hex');
+const SEVEN_ZIP_MAGIC = Buffer.from('377abcaf271c', 'hex');
 
-const single = (name: string, bytes: Buffer): ZipFile =>
-  bytes.subarray(0, SEVEN_ZIP.length).equals(SEVEN_ZIP)
+const toSingleFile = (name: string, bytes: Buffer): ZipFile =>
+  bytes.subarray(0, SEVEN_ZIP_MAGIC.length).equals(SEVEN_ZIP_MAGIC)
     ? { name, bytes: null, problem: 'it is a 7z archive: extract it, or choose the ZIP format in 7-Zip' }
     : { name, bytes, problem: '' };
 
-const refused = (file: string, cause: Cause): JobEntry => ({
+const refusedEntry = (file: string, cause: Cause): JobEntry => ({
   file,
   what: 'unreadable',
   name: file,
@@ -250,29 +264,29 @@ const refused = (file: string, cause: Cause): JobEntry => ({
 });
 
 /** Imports a file with the first password that works. With `isPreview`, nothing is recorded. */
-async function importOne(
+async function importWithPasswords(
   deps: ServiceDeps,
   { name, bytes, problem }: ZipFile,
   passwords: readonly string[],
   purpose: ImportPurpose,
-  by: Actor,
+  actor: Actor,
   isPreview: boolean,
 ): Promise<JobEntry[]> {
-  if (bytes === null) return [refused(name, problem)];
-  const requestId = `${by.requestId}|${sha256(bytes)}`;
-  let why = '';
+  if (bytes === null) return [refusedEntry(name, problem)];
+  const requestId = `${actor.requestId}|${sha256(bytes)}`;
+  let firstError = '';
   for (const password of passwords) {
     try {
       const file = { fileName: name, bytes, password, ...purpose };
       const { entries } = await (isPreview
-        ? previewFile(deps, file, by.atMs)
-        : importFile(deps, file, { ...by, requestId }));
+        ? previewFile(deps, file, actor.atMs)
+        : importFile(deps, file, { ...actor, requestId }));
       return entries.map((entry) => ({ file: name, ...entry }));
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
-      if (error.code !== 'wrong-password') return [refused(name, error)];
-      why ||= error.message; // Keep the first error: the last attempt has no password and would report that instead.
+      if (error.code !== 'wrong-password') return [refusedEntry(name, error)];
+      firstError ||= error.message; // Keep the first error: the last attempt has no password and would report that instead.
     }
   }
-  return [refused(name, why)];
+  return [refusedEntry(name, firstError)];
 }

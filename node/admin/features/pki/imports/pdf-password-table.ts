@@ -1,8 +1,8 @@
 /** Reads a table of PDF passwords. No error repeats a cell, since any cell may hold a password. */
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { rowsOf, spreadsheetText, type TableRow } from '#node/admin/server/api/read-table.ts';
-import { PASSWORD_TITLE } from './file-table.ts';
+import { decodeSpreadsheet, parseCsvRows, type TableRow } from '#node/admin/server/api/read-table.ts';
+import { PASSWORD_HEADING } from './file-table.ts';
 
 export interface PasswordRow {
   readonly line: number;
@@ -19,62 +19,62 @@ export interface PasswordRow {
   readonly problem: string;
 }
 
-const TITLES = {
+const HEADINGS = {
   recipient:
     /^(?:recipient|empfänger|ontvanger|(?:e[ _-]?)?mail|(?:(?:e[ _-]?)?mail[ _-]?)?(?:address|adresse|adres))$/i,
-  password: PASSWORD_TITLE,
+  password: PASSWORD_HEADING,
   sender: /^(?:sender|absender|afzender)$/i,
   organisation: /^organi[sz]ati(?:on|e)$/i,
 };
-type Columns = Record<keyof typeof TITLES, number>;
+type Columns = Record<keyof typeof HEADINGS, number>;
 
 const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
 
-export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
+export function parsePdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
   if (bytes.length > TABLE_BYTES_MAX) throw new AdminRefusal('malformed', 'imports.tableTooLarge');
-  const { text, isAssumed } = spreadsheetText(bytes);
-  const all = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
-  const start = all.findIndex((row) => columnsOf(row) !== null);
-  const heading = all[start];
+  const { text, isAssumed } = decodeSpreadsheet(bytes);
+  const tableRows = parseCsvRows(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const start = tableRows.findIndex((row) => findColumns(row) !== null);
+  const heading = tableRows[start];
   // A title may precede the heading, but no data.
-  const skipsData = all
+  const skipsData = tableRows
     .slice(0, Math.max(start, 0))
-    .some(({ cells }) => cells.some((cell) => addressIn(cell)));
-  if (skipsData || (!heading && all.some(({ cells }) => cells.slice(2).join('') !== '')))
+    .some(({ cells }) => cells.some((cell) => parseAddressCell(cell)));
+  if (skipsData || (!heading && tableRows.some(({ cells }) => cells.slice(2).join('') !== '')))
     throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const columns = (heading && columnsOf(heading)) ?? {
+  const columns = (heading && findColumns(heading)) ?? {
     recipient: 0,
     password: 1,
     sender: -1,
     organisation: -1,
   };
-  const rows = all
+  const rows = tableRows
     .slice(start + 1)
     .map((row) => readRow(row, columns, heading?.cells.length ?? 2))
     .map((row) => ({ ...row, isAssumed: isAssumed && /[^ -~]/.test(row.password) }));
   if (rows.length === 0) throw new AdminRefusal('malformed', 'imports.noPasswords');
-  const pairOf = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
-  const byPair = Map.groupBy(rows, pairOf);
+  const pairKey = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
+  const byPair = Map.groupBy(rows, pairKey);
   return rows.map((row) => {
     if (row.problem !== '') return row;
-    const other = byPair.get(pairOf(row))?.find(({ password }) => password !== row.password);
-    if (!other) return row;
-    return { ...row, problem: `Line ${other.line} has a different password for this recipient.` };
+    const conflicting = byPair.get(pairKey(row))?.find(({ password }) => password !== row.password);
+    if (!conflicting) return row;
+    return { ...row, problem: `Line ${conflicting.line} has a different password for this recipient.` };
   });
 }
 
-function columnsOf({ cells }: TableRow): Columns | null {
-  const find = (title: RegExp): number[] =>
-    cells.flatMap((cell, index) => (title.test(cell.trim().normalize('NFC')) ? [index] : []));
-  const [recipient, password] = [find(TITLES.recipient), find(TITLES.password)];
+function findColumns({ cells }: TableRow): Columns | null {
+  const find = (pattern: RegExp): number[] =>
+    cells.flatMap((cell, index) => (pattern.test(cell.trim().normalize('NFC')) ? [index] : []));
+  const [recipient, password] = [find(HEADINGS.recipient), find(HEADINGS.password)];
   if (recipient.length === 0 || password.length === 0) return null;
   if (recipient.length + password.length > 2)
     throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
-  const [sender = -1, organisation = -1] = [find(TITLES.sender)[0], find(TITLES.organisation)[0]];
+  const [sender = -1, organisation = -1] = [find(HEADINGS.sender)[0], find(HEADINGS.organisation)[0]];
   return { recipient: recipient[0]!, password: password[0]!, sender, organisation };
 }
 
-function addressIn(cell: string): string {
+function parseAddressCell(cell: string): string {
   const parsed = parseMailbox(/<([^<>]+)>\s*$/.exec(cell)?.[1] ?? cell.trim());
   return parsed.ok ? addressKey(parsed.address.text) : '';
 }
@@ -83,8 +83,8 @@ function readRow({ line, cells }: TableRow, columns: Columns, width: number): Om
   const cell = (name: keyof Columns): string => cells[columns[name]] ?? '';
   const row = {
     line,
-    recipient: addressIn(cell('recipient')),
-    sender: addressIn(cell('sender')),
+    recipient: parseAddressCell(cell('recipient')),
+    sender: parseAddressCell(cell('sender')),
     organisation: cell('organisation').trim(),
     password: cell('password'),
   };
@@ -96,11 +96,11 @@ function readRow({ line, cells }: TableRow, columns: Columns, width: number): Om
       ...row,
       problem: 'It has too many columns. Put a password that contains the separator in quotes.',
     };
-  return { ...row, problem: DAMAGE.find(([pattern]) => pattern.test(row.password))?.[1] ?? '' };
+  return { ...row, problem: INVALID_PASSWORDS.find(([pattern]) => pattern.test(row.password))?.[1] ?? '' };
 }
 
 /** A recipient could not open a PDF with any of these. */
-const DAMAGE: readonly (readonly [RegExp, string])[] = [
+const INVALID_PASSWORDS: readonly (readonly [RegExp, string])[] = [
   [/^\s*$/, 'The password is empty.'],
   [/^\s|\s$/, 'The password begins or ends with a space.'],
   [

@@ -54,11 +54,12 @@ async function decryptAes(entry: Entry, raw: Buffer, password: Buffer): Promise<
   if (!mac.subarray(0, MAC_BYTES).equals(raw.subarray(-MAC_BYTES))) return null;
   // The counter is little-endian and starts at 1, which OpenSSL's CTR mode does not offer.
   const counters = Buffer.alloc(Math.ceil(encrypted.length / BLOCK_BYTES) * BLOCK_BYTES);
-  for (let at = 0; at < counters.length; at += BLOCK_BYTES) counters.writeUInt32LE(at / BLOCK_BYTES + 1, at);
+  for (let offset = 0; offset < counters.length; offset += BLOCK_BYTES)
+    counters.writeUInt32LE(offset / BLOCK_BYTES + 1, offset);
   const bytes = createCipheriv(`aes-${keyBytes * 8}-ecb`, keys.subarray(0, keyBytes), null)
     .update(counters)
     .subarray(0, encrypted.length);
-  for (let at = 0; at < bytes.length; at++) bytes[at]! ^= encrypted[at]!;
+  for (let offset = 0; offset < bytes.length; offset++) bytes[offset]! ^= encrypted[offset]!;
   const crc32 = field.readUInt16LE(0) === 1 ? entry.crc32 : null;
   return { bytes, compressionMethod: field.readUInt16LE(5), crc32 };
 }
@@ -88,8 +89,8 @@ function decryptZipCrypto(entry: Entry, raw: Buffer, password: Buffer): Decrypte
   const { crc32, compressionMethod, generalPurposeBitFlag, lastModFileTime } = entry;
   // A program that streams its output does not know the CRC yet, and uses the time instead.
   const isStreamed = (generalPurposeBitFlag & HAS_DATA_DESCRIPTOR) !== 0;
-  const check = header[HEADER_BYTES - 1];
-  if (check !== crc32 >>> 24 && !(isStreamed && check === lastModFileTime >>> 8)) return null;
+  const checkByte = header[HEADER_BYTES - 1];
+  if (checkByte !== crc32 >>> 24 && !(isStreamed && checkByte === lastModFileTime >>> 8)) return null;
   return { bytes: Buffer.from(raw.subarray(HEADER_BYTES).map(decrypt)), compressionMethod, crc32 };
 }
 
@@ -104,13 +105,13 @@ export function passwordEncodings(password: string): Buffer[] {
   if (/^[\x20-\x7e]*$/.test(password)) return [Buffer.from(password)];
   const composed = password.normalize('NFC');
   const legacy = CODE_PAGES.flatMap((upper) => {
-    const codeOf = (character: string): number =>
+    const encodeCharacter = (character: string): number =>
       character < '\x80'
         ? character.charCodeAt(0)
         : upper.includes(character)
           ? 128 + upper.indexOf(character)
           : -1;
-    const codes = [...composed].map(codeOf);
+    const codes = [...composed].map(encodeCharacter);
     return codes.includes(-1) ? [] : [Buffer.from(codes)];
   });
   return [...[...new Set([password, composed])].map((text) => Buffer.from(text)), ...legacy];

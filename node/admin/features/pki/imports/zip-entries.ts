@@ -17,7 +17,7 @@ import {
 import { type DecryptedEntry, decryptEntry, passwordEncodings } from './zip-cipher.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The same limit as for a single imported file.
-const ALL_BYTES_MAX = 256 * 1024 * 1024; // 50,000 PKCS#12 files.
+const TOTAL_BYTES_MAX = 256 * 1024 * 1024; // 50,000 PKCS#12 files.
 const FILES_MAX = 50_000;
 const DEPTH_MAX = 2; // Allows a ZIP that contains one ZIP per department.
 
@@ -38,54 +38,60 @@ export const isZip = (bytes: Uint8Array): boolean =>
   bytes[0] === 0x50 && bytes[1] === 0x4b && (bytes[2] === 3 || bytes[2] === 5);
 
 /** The passwords to try on an entry. `archive` is the name of the nested ZIP that contains it; otherwise empty. */
-type PasswordsOf = (name: string, archive: string) => readonly string[];
+type PasswordLookup = (name: string, archive: string) => readonly string[];
 
-export function filesInZip(zip: Uint8Array, passwordsOf: PasswordsOf = () => []): AsyncGenerator<ZipFile> {
-  return filesOf(zip, '', 1, { files: 0, bytes: 0 }, passwordsOf);
+export function readZipFiles(
+  zip: Uint8Array,
+  findPasswords: PasswordLookup = () => [],
+): AsyncGenerator<ZipFile> {
+  return walkArchive(zip, '', 1, { files: 0, bytes: 0 }, findPasswords);
 }
 
 const STRONG_ENCRYPTION =
   "it uses PKWARE's strong encryption, which is not supported: extract it with PKZIP or 7-Zip, and import the folder";
 
-const isSpent = ({ files, bytes }: Budget): boolean => files > FILES_MAX || bytes > ALL_BYTES_MAX;
+const isExhausted = ({ files, bytes }: Budget): boolean => files > FILES_MAX || bytes > TOTAL_BYTES_MAX;
 
-async function* filesOf(
+async function* walkArchive(
   zip: Uint8Array,
   folder: string,
   depth: number,
   budget: Budget,
-  passwordsOf: PasswordsOf,
+  findPasswords: PasswordLookup,
 ): AsyncGenerator<ZipFile> {
-  const refused = (name: string, problem: string): ZipFile => ({ name, bytes: null, problem });
+  const unreadable = (name: string, problem: string): ZipFile => ({ name, bytes: null, problem });
   try {
     const archive = await openZip(zip);
     for await (const entry of archive.eachEntry()) {
-      const own = entryName(entry);
-      if (IGNORED_ENTRY.test(own)) continue;
-      const name = folder + own;
+      const relativeName = entryName(entry);
+      if (IGNORED_ENTRY.test(relativeName)) continue;
+      const name = folder + relativeName;
       budget.files += 1;
-      const read = await contentOf(archive, entry, passwordsOf(name, folder.slice(0, -1)), budget);
-      if (isSpent(budget)) {
-        yield refused(name, `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`);
+      const content = await readEntry(archive, entry, findPasswords(name, folder.slice(0, -1)), budget);
+      if (isExhausted(budget)) {
+        yield unreadable(
+          name,
+          `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`,
+        );
         return;
       }
-      if (typeof read === 'string') yield refused(name, read);
-      else if (isZip(read) && depth < DEPTH_MAX)
-        yield* filesOf(read, `${name}/`, depth + 1, budget, passwordsOf);
-      else yield { name, bytes: read, problem: '' };
-      if (isSpent(budget)) return;
+      if (typeof content === 'string') yield unreadable(name, content);
+      else if (isZip(content) && depth < DEPTH_MAX)
+        yield* walkArchive(content, `${name}/`, depth + 1, budget, findPasswords);
+      else yield { name, bytes: content, problem: '' };
+      if (isExhausted(budget)) return;
     }
   } catch (error) {
     const { message } = error as Error;
     const problem = /^strong encryption/.test(message) ? STRONG_ENCRYPTION : `damaged: ${message}`;
-    yield refused(folder === '' ? 'ZIP' : folder.slice(0, -1), problem);
+    yield unreadable(folder === '' ? 'ZIP' : folder.slice(0, -1), problem);
   }
 }
 
 const UNSUPPORTED = 'its compression method is not supported: create the ZIP file again with Deflate';
 
 /** Returns the content, or an error text. */
-async function contentOf(
+async function readEntry(
   archive: Archive,
   entry: Entry,
   passwords: readonly string[],

@@ -4,19 +4,19 @@ import {
   type KeySearch,
   type KeySource,
   keySearchSetting,
-  sourcesFor,
+  selectKeySources,
 } from '#domain/pki/partners/key-search.ts';
 import { previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
-import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
-import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { findStandaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import type { FoundKeys } from '#node/pki/key-search/lookup-result.ts';
 import { isKeyServer, querySource } from '#node/pki/key-search/sources.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -42,52 +42,53 @@ export interface KeySearchState {
 }
 
 const KEYS_MAX = 50; // Per server; an operator reviews them.
-const KNOWN_MAX = 5; // Each costs a request.
+const KNOWN_KEYS_MAX = 5; // Each costs a request.
 
 export type KeySearchService = ReturnType<typeof keySearchService>;
 
 export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort }) {
   const { models, keys, settings } = deps;
-  const current = () => models.keySearch.search;
+  const currentSearch = () => models.keySearch.search;
 
   async function withSealedPassword(source: KeySource): Promise<KeySource> {
     if (source.kind !== 'ldap' || source.user === null) return source;
     const { dn, password } = source.user;
-    const token = password === '' ? passwordOf(source) : await sealPassword(keys, password);
+    const token = password === '' ? getStoredPassword(source) : await sealPassword(keys, password);
     return { ...source, user: { dn, password: token } };
   }
 
   /** A stored password is never sent to a server other than the one it was entered for. */
-  function passwordOf({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
-    const before = current().sources.find((item) => item.name === name);
-    if (before?.kind === 'ldap' && before.server === server && before.user) return before.user.password;
+  function getStoredPassword({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
+    const existing = currentSearch().sources.find((item) => item.name === name);
+    if (existing?.kind === 'ldap' && existing.server === server && existing.user)
+      return existing.user.password;
     throw new AdminRefusal('malformed', 'certificates.keyServerPasswordMissing', { server: name });
   }
 
   /** Key servers hide revoked keys from lookups by address, so the known keys are also looked up by fingerprint. */
-  async function allFindingsOf(source: KeySource, address: string): Promise<SourceFindings> {
-    const byAddress = await findingsOf(source, address);
-    const found = [...byAddress.keys];
+  async function searchSource(source: KeySource, address: string): Promise<SourceFindings> {
+    const byAddress = await queryKeys(source, address);
+    const foundKeys = [...byAddress.keys];
     let { problem } = byAddress;
-    const known = isKeyServer(source) ? models.partnerKeys.ofAddress(address) : [];
-    for (const { fingerprint } of known.slice(-KNOWN_MAX)) {
-      if (problem !== '' || found.some(({ entry }) => entry.about?.fingerprint === fingerprint)) continue;
-      const more = await findingsOf(source, address, fingerprint);
-      problem = more.problem;
-      found.push(...more.keys.filter(({ entry }) => entry.about?.fingerprint === fingerprint));
+    const knownKeys = isKeyServer(source) ? models.partnerKeys.listByAddress(address) : [];
+    for (const { fingerprint } of knownKeys.slice(-KNOWN_KEYS_MAX)) {
+      if (problem !== '' || foundKeys.some(({ entry }) => entry.about?.fingerprint === fingerprint)) continue;
+      const byFingerprint = await queryKeys(source, address, fingerprint);
+      problem = byFingerprint.problem;
+      foundKeys.push(...byFingerprint.keys.filter(({ entry }) => entry.about?.fingerprint === fingerprint));
     }
-    return { source: source.name, problem, keys: found };
+    return { source: source.name, problem, keys: foundKeys };
   }
 
-  async function findingsOf(
+  async function queryKeys(
     source: KeySource,
     address: string,
     fingerprint?: string,
   ): Promise<SourceFindings> {
-    const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: current().waitMs };
+    const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: currentSearch().waitMs };
     const response = await querySource(source, keys, options).catch(throwRefusal);
-    if (response.kind !== 'answered') return { source: source.name, problem: response.why, keys: [] };
-    const found: FoundKey[] = [];
+    if (response.kind !== 'answered') return { source: source.name, problem: response.reason, keys: [] };
+    const foundKeys: FoundKey[] = [];
     for (const bytes of splitFiles(response.found).slice(0, KEYS_MAX)) {
       const request = { fileName: source.name, bytes, password: '' };
       const report = await previewFile(deps, request, Date.now()).catch((error: Error) => {
@@ -95,14 +96,14 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
         throw error;
       });
       const [entry] = report.entries;
-      if (entry) found.push({ entry, base64: Buffer.from(bytes).toString('base64') });
+      if (entry) foundKeys.push({ entry, base64: Buffer.from(bytes).toString('base64') });
     }
-    return { source: source.name, problem: response.incomplete ?? '', keys: found };
+    return { source: source.name, problem: response.incomplete ?? '', keys: foundKeys };
   }
 
   return {
     async state(): Promise<KeySearchState> {
-      const search = current();
+      const search = currentSearch();
       const sources = search.sources.map((source) =>
         source.kind === 'ldap' && source.user
           ? { ...source, user: { dn: source.user.dn, password: '' } }
@@ -111,22 +112,22 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
       return { search: { ...search, sources }, hasResolver: settings.fetch.resolver !== undefined };
     },
     /** Passwords are in plaintext. An empty one keeps the password of the source with the same name and server. */
-    async set({ search }: { search: KeySearch }, by: Actor) {
+    async set({ search }: { search: KeySearch }, actor: Actor) {
       const sources = await Promise.all(search.sources.map(withSealedPassword)).catch(throwRefusal);
-      await recordSetting(deps, keySearchSetting, { ...search, sources }, by);
+      await recordSetting(deps, keySearchSetting, { ...search, sources }, actor);
     },
     /** Queries all sources that apply to the address. Nothing is recorded. */
     async find({ address: input }: { address: string }): Promise<readonly SourceFindings[]> {
-      const address = addressOf(input);
-      const sources = sourcesFor(current(), address, ['smime', 'openpgp']);
-      return Promise.all(sources.map((source) => allFindingsOf(source, address)));
+      const address = parseAddressInput(input);
+      const sources = selectKeySources(currentSearch(), address, ['smime', 'openpgp']);
+      return Promise.all(sources.map((source) => searchSource(source, address)));
     },
   };
 }
 
 /** Splits the results into one file per certificate, key and revocation, omitting unreadable ones. */
 function splitFiles({ certificates, openPgp }: FoundKeys): Uint8Array[] {
-  const ders = readableCertificates(certificates).map(({ der }) => der);
+  const ders = parseReadableCertificates(certificates).map(({ der }) => der);
   const keys = openPgp.flatMap((file) => {
     try {
       const binaries = isArmoured(file) ? [...readArmour(file)].map(({ binary }) => binary) : [file];
@@ -136,5 +137,5 @@ function splitFiles({ certificates, openPgp }: FoundKeys): Uint8Array[] {
       throw error;
     }
   });
-  return [...ders, ...keys, ...openPgp.flatMap(standaloneRevocations).map(({ packet }) => packet)];
+  return [...ders, ...keys, ...openPgp.flatMap(findStandaloneRevocations).map(({ packet }) => packet)];
 }

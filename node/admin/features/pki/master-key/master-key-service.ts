@@ -1,18 +1,18 @@
 /** Where the master key is stored. `keys` reports each gateway's token and carries out the move that is recorded here. */
 
 import {
+  findStaleTokenTrust,
+  findUnmetTokenPrerequisites,
   type GatewayToken,
   isProtectionAttribute,
   KEY_STORE_STREAM,
   type KeyStoreKind,
   keyStoreDecider,
-  missingForTokens,
-  surplusTrust,
 } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
+import { listKeyHoldingGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
@@ -58,20 +58,24 @@ export interface MasterKeyStatus {
   }[];
 }
 
-const sha256Of = ({ wrappingKey }: GatewayToken): string => keyFingerprint(fromBase64Url(wrappingKey));
+const wrappingKeyFingerprint = ({ wrappingKey }: GatewayToken): string =>
+  keyFingerprint(fromBase64Url(wrappingKey));
 
 export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { ledger, keys, past } = deps;
 
   return {
     async status(): Promise<MasterKeyStatus> {
-      const [gateways, stored] = await Promise.all([gatewaysOf(deps), ledger.readStream(KEY_STORE_STREAM)]);
+      const [gateways, stored] = await Promise.all([
+        listKeyHoldingGateways(deps),
+        ledger.readStream(KEY_STORE_STREAM),
+      ]);
       const state = foldStream(keyStoreDecider, stored);
       const moveEvent = stored.findLast(({ kind }) => kind === 'ClusterKeyMoveBegun');
-      const nameOf = (node: string): string => gateways.find((item) => item.node === node)?.name ?? node;
-      const tokenOf = (node: string) => state.tokens.find((item) => item.node === node);
+      const gatewayName = (node: string): string => gateways.find((item) => item.node === node)?.name ?? node;
+      const findToken = (node: string) => state.tokens.find((item) => item.node === node);
       const nodes = gateways.map(({ node }) => node);
-      const missing = missingForTokens(state, nodes);
+      const missing = findUnmetTokenPrerequisites(state, nodes);
       return {
         home: state.home,
         move: state.move && {
@@ -84,29 +88,34 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),
         },
         gateways: gateways.map(({ node, name }) => {
-          const reported = tokenOf(node);
-          return { node, name, token: reported?.token ?? null, sha256: reported ? sha256Of(reported) : null };
+          const reported = findToken(node);
+          return {
+            node,
+            name,
+            token: reported?.token ?? null,
+            sha256: reported ? wrappingKeyFingerprint(reported) : null,
+          };
         }),
-        surplus: surplusTrust(state, nodes).map(({ node, of }) => ({
-          gateway: nameOf(node),
-          sha256: sha256Of(of),
+        surplus: findStaleTokenTrust(state, nodes).map((trust) => ({
+          gateway: gatewayName(trust.node),
+          sha256: wrappingKeyFingerprint(trust.of),
         })),
         missing: missing.map((item) => ({
-          gateway: nameOf(item.node),
+          gateway: gatewayName(item.node),
           ...(item.missing === 'mechanism' && {
             lacks: item.mechanism,
             givesKeyAway: isProtectionAttribute(item.mechanism),
           }),
           trust:
             item.missing === 'trust'
-              ? { gateway: nameOf(item.of), key: tokenOf(item.of)?.wrappingKey ?? '' }
+              ? { gateway: gatewayName(item.of), key: findToken(item.of)?.wrappingKey ?? '' }
               : null,
         })),
       };
     },
-    async move({ to }: { to: KeyStoreKind }, by: Actor) {
-      const gateways = (await gatewaysOf(deps)).map(({ node }) => node);
-      await perform(deps, keyStoreDecider, KEY_STORE_STREAM, { type: 'BeginKeyMove', to, gateways }, by);
+    async move({ to }: { to: KeyStoreKind }, actor: Actor) {
+      const gateways = (await listKeyHoldingGateways(deps)).map(({ node }) => node);
+      await perform(deps, keyStoreDecider, KEY_STORE_STREAM, { type: 'BeginKeyMove', to, gateways }, actor);
     },
   };
 }

@@ -3,7 +3,7 @@
 import { DAY_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { RootPurpose } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { rowsOf } from '#node/admin/server/api/read-table.ts';
+import { parseCsvRows } from '#node/admin/server/api/read-table.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ListEntry, malformedAt } from './certdata.ts';
 
@@ -20,32 +20,36 @@ const REPORTS = {
  */
 export function readCcadbReport(text: string, purpose: RootPurpose): ListEntry[] {
   const report = REPORTS[purpose];
-  const rows = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
-  const columnsOf = (cells: readonly string[] = []): number[] =>
-    [/^PEM( Info)?$/i, report.dateColumn, /^Trust Bits$/i].map((name) =>
-      cells.findIndex((cell) => name.test(cell.trim())),
+  const rows = parseCsvRows(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const findColumns = (cells: readonly string[] = []): number[] =>
+    [/^PEM( Info)?$/i, report.dateColumn, /^Trust Bits$/i].map((pattern) =>
+      cells.findIndex((cell) => pattern.test(cell.trim())),
     );
-  const headerAt = rows.findIndex(({ cells }) => columnsOf(cells)[0] !== -1);
-  const [pemAt = -1, dateAt = -1, bitsAt = -1] = columnsOf(rows[headerAt]?.cells);
-  if (dateAt === -1) {
+  const headerRow = rows.findIndex(({ cells }) => findColumns(cells)[0] !== -1);
+  const [pemColumn = -1, dateColumn = -1, trustBitsColumn = -1] = findColumns(rows[headerRow]?.cells);
+  if (dateColumn === -1) {
     throw new AdminRefusal('malformed', 'roots.unknownFormat', { purpose: report.name });
   }
   // The CCADB quotes even empty cells, so here the last date has been cut off.
   if (text.includes('After Date"') && text.endsWith(','))
     throw malformedAt(rows.at(-1)!.line, refusalText('roots.incompleteRow'));
-  return rows.slice(headerAt + 1).flatMap(({ line, cells }) => {
-    if (cells.length <= Math.max(pemAt, dateAt, bitsAt))
+  return rows.slice(headerRow + 1).flatMap(({ line, cells }) => {
+    if (cells.length <= Math.max(pemColumn, dateColumn, trustBitsColumn))
       throw malformedAt(line, refusalText('roots.incompleteRow'));
-    if (bitsAt !== -1 && !report.trustBit.test(cells[bitsAt]!)) return [];
-    const [, base64] = PEM.exec(cells[pemAt]!) ?? [];
+    if (trustBitsColumn !== -1 && !report.trustBit.test(cells[trustBitsColumn]!)) return [];
+    const [, base64] = PEM.exec(cells[pemColumn]!) ?? [];
     if (!base64) throw malformedAt(line, refusalText('roots.pemExpected'));
     return [
-      { line, der: Buffer.from(base64, 'base64'), distrustAfter: endOfDay(cells[dateAt]!.trim(), line) },
+      {
+        line,
+        der: Buffer.from(base64, 'base64'),
+        distrustAfter: parseEndOfDay(cells[dateColumn]!.trim(), line),
+      },
     ];
   });
 }
 
-function endOfDay(text: string, line: number): number | null {
+function parseEndOfDay(text: string, line: number): number | null {
   if (text === '') return null;
   const day = text.replace(/[./]/g, '-');
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;

@@ -30,16 +30,16 @@ const ATTRIBUTES = {
 
 /** Throws AdminRefusal. */
 export function readCertdata(text: string, purpose: RootPurpose): ListEntry[] {
-  const objects = objectsOf(text);
-  const ofClass = (name: RegExp): NssObject[] =>
+  const objects = parseObjects(text);
+  const filterByClass = (name: RegExp): NssObject[] =>
     objects.filter(({ attributes }) => name.test(String(attributes.get('CKA_CLASS'))));
   const trustByHash = new Map(
-    ofClass(/^CKO_(NSS_)?TRUST$/).map(({ attributes }) => [
+    filterByClass(/^CKO_(NSS_)?TRUST$/).map(({ attributes }) => [
       attributes.get('CKA_CERT_SHA1_HASH')?.toString('hex'),
       attributes.get(ATTRIBUTES[purpose].trust),
     ]),
   );
-  return ofClass(/^CKO_CERTIFICATE$/).flatMap(({ line, attributes }) => {
+  return filterByClass(/^CKO_CERTIFICATE$/).flatMap(({ line, attributes }) => {
     const der = attributes.get('CKA_VALUE');
     if (!Buffer.isBuffer(der)) throw malformedAt(line, refusalText('roots.incompleteCertificate'));
     const trust = trustByHash.get(createHash('sha1').update(der).digest('hex'));
@@ -47,7 +47,7 @@ export function readCertdata(text: string, purpose: RootPurpose): ListEntry[] {
       throw malformedAt(line, refusalText('roots.noTrustRecord'));
     if (trust !== 'CKT_NSS_TRUSTED_DELEGATOR') return [];
     const date = attributes.get(ATTRIBUTES[purpose].distrustAfter);
-    return [{ line, der, distrustAfter: Buffer.isBuffer(date) ? utcTime(date, line) : null }];
+    return [{ line, der, distrustAfter: Buffer.isBuffer(date) ? parseUtcTime(date, line) : null }];
   });
 }
 
@@ -55,34 +55,34 @@ const TRUST_VALUES = 'TRUSTED TRUSTED_DELEGATOR VALID_DELEGATOR MUST_VERIFY_TRUS
   .split(' ')
   .map((name) => `CKT_NSS_${name}`);
 
-function objectsOf(text: string): NssObject[] {
+function parseObjects(text: string): NssObject[] {
   const objects: NssObject[] = [];
-  let open: { readonly name: string; readonly line: number; readonly bytes: number[] } | null = null;
+  let multiline: { readonly name: string; readonly line: number; readonly bytes: number[] } | null = null;
   for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
     const content = untrimmed.trim();
     if (content === '' || content.startsWith('#')) continue;
-    if (open && content === 'END') {
-      objects.at(-1)?.attributes.set(open.name, Buffer.from(open.bytes));
-      open = null;
-    } else if (open) {
+    if (multiline && content === 'END') {
+      objects.at(-1)?.attributes.set(multiline.name, Buffer.from(multiline.bytes));
+      multiline = null;
+    } else if (multiline) {
       if (content.replace(/\\[0-3][0-7]{2}/g, '') !== '')
         throw malformedAt(index + 1, refusalText('roots.octalExpected'));
-      for (const octal of content.split('\\').slice(1)) open.bytes.push(Number.parseInt(octal, 8));
+      for (const octal of content.split('\\').slice(1)) multiline.bytes.push(Number.parseInt(octal, 8));
     } else if (!/^(BEGINDATA$|CVS_ID\s)/.test(content)) {
       const [name = '', type, ...value] = content.split(/\s+/);
       if (!name.startsWith('CKA_') || !type)
         throw malformedAt(index + 1, refusalText('roots.attributeExpected'));
       if (name === 'CKA_CLASS') objects.push({ line: index + 1, attributes: new Map() });
-      if (type === 'MULTILINE_OCTAL') open = { name, line: index + 1, bytes: [] };
+      if (type === 'MULTILINE_OCTAL') multiline = { name, line: index + 1, bytes: [] };
       else objects.at(-1)?.attributes.set(name, value.join(' '));
     }
   }
-  if (open) throw malformedAt(open.line, refusalText('roots.truncated'));
+  if (multiline) throw malformedAt(multiline.line, refusalText('roots.truncated'));
   return objects;
 }
 
 /** The content of an ASN.1 UTCTime. */
-export function utcTime(bytes: Buffer, line: number): number {
+export function parseUtcTime(bytes: Buffer, line: number): number {
   const parts = /^(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(bytes.toString('latin1'));
   const [, year = '', month, day, hour, minute, second] = parts ?? [];
   const time = Date.parse(`${year < '50' ? 20 : 19}${year}-${month}-${day}T${hour}:${minute}:${second}Z`);

@@ -1,63 +1,68 @@
 /** Counts the external users' certificates that a new list of public roots leaves without a trusted root. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
-  changesTo,
+  diffRootList,
   type PublicRoots,
   publicRootsDecider,
   type RootList,
 } from '#domain/pki/certificates/public-roots.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
-import { publicStanding } from '#node/pki/validation/public-trust.ts';
+import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Call it before the list is applied. */
-export function countLosingTrust(models: ReadModels, list: RootList, at: number): number {
+export function countLosingTrust(models: ReadModels, list: RootList, atMs: number): number {
   const before = models.publicRoots.store;
-  const changes = changesTo(before, list);
+  const changes = diffRootList(before, list);
   if (changes.removed.length === 0) return 0;
   const { origin } = list;
-  const after = publicRootsDecider.evolve(before, { type: 'PublicRootsUpdated', origin, ...changes, at });
-  return countDifference(models, before, after, at);
+  const after = publicRootsDecider.evolve(before, {
+    type: 'PublicRootsUpdated',
+    origin,
+    ...changes,
+    at: atMs,
+  });
+  return countDifference(models, before, after, atMs);
 }
 
 /** Counts those that are still untrusted because of removals after `since`. */
-export function countLostTrust(models: ReadModels, since: number, at: number): number {
+export function countLostTrust(models: ReadModels, since: number, atMs: number): number {
   const { store } = models.publicRoots;
   const removed = store.removed.filter(({ removedAt }) => removedAt > since);
   if (removed.length === 0) return 0;
-  return countDifference(models, { ...store, roots: [...store.roots, ...removed] }, store, at);
+  return countDifference(models, { ...store, roots: [...store.roots, ...removed] }, store, atMs);
 }
 
 /** Checks one certificate of each issuer, and not for revocation at the CA. */
-function countDifference(models: ReadModels, before: PublicRoots, after: PublicRoots, at: number): number {
+function countDifference(models: ReadModels, before: PublicRoots, after: PublicRoots, atMs: number): number {
   const { certificates, authorities } = models;
 
   function losesTrust({ facts }: KnownCertificate): boolean {
-    const leaf = cachedCertificate(fromBase64Url(facts.der));
+    const leaf = readCertificateCached(fromBase64Url(facts.der));
     const chain = [leaf, ...knownIssuerChain(models, leaf)];
     if (chain.some(({ sha256 }) => authorities.anchor(sha256)?.status === 'trusted')) return false;
     const isTrustedIn = (store: PublicRoots): boolean =>
-      publicStanding({ certificates, publicRoots: { store } }, chain) === 'trusted';
+      publicTrustStatus({ certificates, publicRoots: { store } }, chain) === 'trusted';
     return isTrustedIn(before) && !isTrustedIn(after);
   }
 
   const byIssuer = new Map<string, boolean>();
   let count = 0;
-  for (const known of certificates.all()) {
-    if (!dependsOnRoot(known, at)) continue;
-    const loses = byIssuer.get(known.facts.issuer) ?? losesTrust(known);
-    byIssuer.set(known.facts.issuer, loses);
-    if (loses) count += 1;
+  for (const certificate of certificates.all()) {
+    if (!dependsOnRoot(certificate, atMs)) continue;
+    const isAffected = byIssuer.get(certificate.facts.issuer) ?? losesTrust(certificate);
+    byIssuer.set(certificate.facts.issuer, isAffected);
+    if (isAffected) count += 1;
   }
   return count;
 }
 
-const dependsOnRoot = ({ facts, status, trust, origin }: KnownCertificate, at: number): boolean =>
+const dependsOnRoot = ({ facts, status, trust, origin }: KnownCertificate, atMs: number): boolean =>
   status === 'known' &&
   trust === 'by-path' &&
   !['own-ca', 'first-use', 'directory'].includes(origin) &&
   !facts.keyId &&
   !facts.usages.includes('ca') &&
-  facts.notAfter > at;
+  facts.notAfter > atMs;

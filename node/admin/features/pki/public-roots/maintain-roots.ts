@@ -16,8 +16,8 @@ import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { countLosingTrust, countLostTrust } from './lost-trust.ts';
 import type { PublicRootsDeps } from './public-roots-service.ts';
-import { downloadList, shippedList, shippedSummary } from './root-lists.ts';
-import { distrustedIn, markForApproval, recordedStore, shippedUpdate } from './root-stores.ts';
+import { downloadList, loadShippedList, loadShippedSummary } from './root-lists.ts';
+import { findShippedUpdate, getDistrustedKeys, getRecordedStore, markForApproval } from './root-stores.ts';
 
 const PUBLIC_ROOTS_FORMAT = 4; // The first event log format that has them.
 const FIRST_DOWNLOAD_MS = 15 * MINUTE_MS; // A gateway that keeps restarting must not flood the server.
@@ -30,7 +30,7 @@ const GRACE_MS = 2 * DAY_MS; // Time for the first download to replace an old sn
 
 type Ledger = Pick<LedgerPort, 'append' | 'readStream'>;
 
-const record = (ledger: Ledger, purpose: RootPurpose, command: PublicRootsCommand, reason: string) =>
+const executeCommand = (ledger: Ledger, purpose: RootPurpose, command: PublicRootsCommand, reason: string) =>
   execute(ledger, publicRootsDecider, ROOT_STREAMS[purpose], command, {
     requestId: randomUUID(),
     actor: 'system',
@@ -41,9 +41,14 @@ const record = (ledger: Ledger, purpose: RootPurpose, command: PublicRootsComman
 /** For a new installation only. */
 export async function enablePublicRoots(ledger: Ledger, at: number): Promise<void> {
   if (maxReadableFormat() < PUBLIC_ROOTS_FORMAT) return;
-  const list = await shippedList('smime');
-  await record(ledger, 'smime', { type: 'UpdatePublicRoots', ...list, force: false, at }, 'first start');
-  await record(ledger, 'smime', { type: 'ConfigurePublicRoots', enabled: true, at }, 'first start');
+  const list = await loadShippedList('smime');
+  await executeCommand(
+    ledger,
+    'smime',
+    { type: 'UpdatePublicRoots', ...list, force: false, at },
+    'first start',
+  );
+  await executeCommand(ledger, 'smime', { type: 'ConfigurePublicRoots', enabled: true, at }, 'first start');
 }
 
 interface Deps extends Pick<PublicRootsDeps, 'models' | 'fetch' | 'nowMs'> {
@@ -51,31 +56,32 @@ interface Deps extends Pick<PublicRootsDeps, 'models' | 'fetch' | 'nowMs'> {
   readonly log: Pick<PublicRootsDeps['log'], 'warn'>;
   /** False in demo mode, where nothing leaves the machine. */
   readonly mayDownload: boolean;
-  readonly leads: () => Promise<boolean>;
+  readonly isLeader: () => Promise<boolean>;
   /** Resolves when the read models have all recorded events. */
-  readonly caughtUp: () => Promise<void>;
+  readonly waitForCatchUp: () => Promise<void>;
 }
 
-export function rootMaintenance(
+export function createRootMaintenance(
   deps: Deps,
   purpose: RootPurpose,
 ): { readonly job: Job; readonly alerts: AlertSource } {
   const { models, ledger, nowMs } = deps;
-  const store = () => recordedStore(models, purpose);
+  const currentStore = () => getRecordedStore(models, purpose);
   /** Turning off the S/MIME roots stops the scheduled downloads of both lists. */
   const scheduledUrl = (): string | null =>
-    models.publicRoots.store.settings.enabled ? store().settings.url : null;
+    models.publicRoots.store.settings.enabled ? currentStore().settings.url : null;
   let downloadAtMs: number | undefined;
   /** Applies only to the URL and list for which it occurred. */
-  let failure: { readonly of: string; readonly why: string; readonly alertAtMs: number } | null = null;
-  const situation = (): string => `${scheduledUrl()} ${store().origin?.asOf}`;
-  const currentFailure = () => (failure?.of === situation() ? failure : null);
+  let failure: { readonly sourceKey: string; readonly reason: string; readonly alertAtMs: number } | null =
+    null;
+  const currentSourceKey = (): string => `${scheduledUrl()} ${currentStore().origin?.asOf}`;
+  const currentFailure = () => (failure?.sourceKey === currentSourceKey() ? failure : null);
 
   let losses = { version: -1, untilMs: 0, number: 0 };
 
   /** The number of external users' certificates that recent updates have left untrusted. */
   function countLosses(atMs: number): number {
-    const { version } = store();
+    const { version } = currentStore();
     if (losses.version !== version || atMs >= losses.untilMs)
       losses = {
         version,
@@ -87,19 +93,27 @@ export function rootMaintenance(
 
   async function apply(list: RootList, force: boolean, reason: string) {
     const at = nowMs();
-    const number = purpose === 'smime' ? countLosingTrust(models, list, at) : 0;
-    const result = await record(ledger, purpose, { type: 'UpdatePublicRoots', ...list, force, at }, reason);
-    if (number > 0 && result.kind !== 'refused') {
-      deps.log.warn({ certificates: number }, 'removed public roots leave external certificates untrusted');
+    const lostCount = purpose === 'smime' ? countLosingTrust(models, list, at) : 0;
+    const result = await executeCommand(
+      ledger,
+      purpose,
+      { type: 'UpdatePublicRoots', ...list, force, at },
+      reason,
+    );
+    if (lostCount > 0 && result.kind !== 'refused') {
+      deps.log.warn(
+        { certificates: lostCount },
+        'removed public roots leave external certificates untrusted',
+      );
     }
     return result;
   }
 
-  function fail(why: string, alertAtMs: number): void {
-    deps.log.warn({ purpose, error: why }, 'cannot update the public roots');
+  function recordFailure(reason: string, alertAtMs: number): void {
+    deps.log.warn({ purpose, error: reason }, 'cannot update the public roots');
     failure = {
-      of: situation(),
-      why,
+      sourceKey: currentSourceKey(),
+      reason,
       alertAtMs: Math.min(alertAtMs, currentFailure()?.alertAtMs ?? Infinity),
     };
   }
@@ -110,50 +124,51 @@ export function rootMaintenance(
       const list = await downloadList(deps.fetch, url, purpose, nowMs());
       if (scheduledUrl() !== url) return; // Changed during the download.
       // The first download, too, is compared with a known list.
-      if (store().origin === null) {
-        await apply(await shippedList(purpose), false, 'first list');
-        await deps.caughtUp();
+      if (currentStore().origin === null) {
+        await apply(await loadShippedList(purpose), false, 'first list');
+        await deps.waitForCatchUp();
       }
       const result = await apply(await markForApproval(models, purpose, list), false, 'scheduled update');
       downloadAtMs = nowMs() + DAY_MS;
-      if (result.kind === 'refused') fail('The downloaded list looks truncated or outdated.', nowMs());
+      if (result.kind === 'refused')
+        recordFailure('The downloaded list looks truncated or outdated.', nowMs());
       else failure = null;
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
-      fail(error.message, nowMs() + FAILING_MS);
+      recordFailure(error.message, nowMs() + FAILING_MS);
     }
   }
 
   async function run(): Promise<void> {
     downloadAtMs ??= nowMs() + FIRST_DOWNLOAD_MS;
-    const { settings, origin } = store();
-    if (!settings.enabled || !(await deps.leads())) {
+    const { settings, origin } = currentStore();
+    if (!settings.enabled || !(await deps.isLeader())) {
       failure = null;
       return;
     }
-    const shipped = origin && (await shippedUpdate(models, purpose));
+    const shipped = origin && (await findShippedUpdate(models, purpose));
     if (shipped) await apply(shipped, true, 'software upgrade');
     const url = scheduledUrl();
     if (deps.mayDownload && url !== null && nowMs() >= downloadAtMs) await download(url);
   }
 
   const alerts: AlertSource = async (atMs) => {
-    const { settings, origin, roots } = store();
+    const { settings, origin, roots } = currentStore();
     if (!settings.enabled) return [];
-    const { asOf } = origin ?? (await shippedSummary(purpose));
+    const { asOf } = origin ?? (await loadShippedSummary(purpose));
     const enabledAt = models.publicRoots.store.enabledAt ?? 0;
     const prefix = purpose === 'tls' ? 'tls-roots' : 'public-roots';
     const unapproved = roots.filter(({ needsApproval, notAfter }) => needsApproval && notAfter >= atMs);
-    const distrusted = unapproved.length > 0 ? distrustedIn(models, purpose) : new Set();
+    const distrusted = unapproved.length > 0 ? getDistrustedKeys(models, purpose) : new Set();
     const count = unapproved.filter(({ publicKeySha256 }) => !distrusted.has(publicKeySha256)).length;
     const isStale = atMs > Math.max(asOf + STALE_MS, enabledAt + GRACE_MS);
     const days = Math.floor((atMs - asOf) / DAY_MS);
-    const { why = '', alertAtMs = Infinity } = currentFailure() ?? {};
-    const number = purpose === 'smime' ? countLosses(atMs) : 0;
+    const { reason = '', alertAtMs = Infinity } = currentFailure() ?? {};
+    const lostCount = purpose === 'smime' ? countLosses(atMs) : 0;
     return [
-      ...(number > 0 ? [createAlert('amber', 'public-roots-removed', { number })] : []),
+      ...(lostCount > 0 ? [createAlert('amber', 'public-roots-removed', { number: lostCount })] : []),
       ...(isStale ? [createAlert('amber', `${prefix}-stale`, { days })] : []),
-      ...(atMs >= alertAtMs ? [createAlert('amber', `${prefix}-not-updated`, { why })] : []),
+      ...(atMs >= alertAtMs ? [createAlert('amber', `${prefix}-not-updated`, { why: reason })] : []),
       ...(count > 0 ? [createAlert('amber', `${prefix}-pending`, { count })] : []),
     ];
   };

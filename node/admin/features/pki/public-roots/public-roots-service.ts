@@ -4,8 +4,8 @@ import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   CCADB_TLS_URL,
   CCADB_URL,
-  changesTo,
-  concernsAbout,
+  diffRootList,
+  findListConcerns,
   type ListChanges,
   type ListConcern,
   type ListedRoot,
@@ -32,9 +32,15 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { countLosingTrust } from './lost-trust.ts';
-import { tlsRootsPublisher } from './publish-tls-roots.ts';
+import { createTlsRootsPublisher } from './publish-tls-roots.ts';
 import { downloadList, readRoots } from './root-lists.ts';
-import { currentStore, distrustedIn, markForApproval, recordedStore, shippedUpdate } from './root-stores.ts';
+import {
+  findShippedUpdate,
+  getDistrustedKeys,
+  getRecordedStore,
+  loadEffectiveStore,
+  markForApproval,
+} from './root-stores.ts';
 
 export interface PublicRootRow {
   /** `smime/<sha256 hex>` or `tls/<sha256 hex>` of its certificate. */
@@ -121,47 +127,48 @@ export type PublicRootsService = ReturnType<typeof publicRootsService>;
 
 export function publicRootsService(deps: PublicRootsDeps) {
   const { models, nowMs } = deps;
-  const publishTlsRoots = tlsRootsPublisher(deps);
+  const publishTlsRoots = createTlsRootsPublisher(deps);
 
-  async function installShipped(purpose: RootPurpose, by: Actor): Promise<void> {
-    const shipped = await shippedUpdate(models, purpose);
-    if (!shipped) return;
-    const command = { type: 'UpdatePublicRoots', ...shipped, force: true } as const;
-    const meta = { ...metaForStep(by, 'snapshot'), reason: 'list included with Sealgate' };
+  async function installBundledList(purpose: RootPurpose, actor: Actor): Promise<void> {
+    const bundled = await findShippedUpdate(models, purpose);
+    if (!bundled) return;
+    const command = { type: 'UpdatePublicRoots', ...bundled, force: true } as const;
+    const meta = { ...metaForStep(actor, 'snapshot'), reason: 'list included with Sealgate' };
     await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, meta);
   }
 
   async function execute(
     purpose: RootPurpose,
     command: Undated<PublicRootsCommand>,
-    by: Actor,
+    actor: Actor,
   ): Promise<void> {
     const needsList = command.type !== 'ConfigurePublicRoots';
-    if (needsList && recordedStore(models, purpose).origin === null) await installShipped(purpose, by);
-    await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, by);
+    if (needsList && getRecordedStore(models, purpose).origin === null)
+      await installBundledList(purpose, actor);
+    await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, actor);
     if (purpose === 'tls') await publishTlsRoots();
   }
 
   /** The root with this ID, followed by the same CA in the other list if the decision applies there too. */
-  async function affectedRoots({ id, trust, only }: TrustRequest) {
+  async function findAffectedRoots({ id, trust, only }: TrustRequest) {
     const candidates = [];
     for (const purpose of ROOT_PURPOSES) {
-      const store = await currentStore(models, purpose);
+      const store = await loadEffectiveStore(models, purpose);
       for (const root of managedRoots(store)) {
         candidates.push({ ...root, id: `${purpose}/${root.sha256}`, recipients: [], purpose });
       }
     }
     const root = resolveShortId(id, candidates, 'roots.notListed');
-    const twin = candidates.find(
+    const counterpart = candidates.find(
       ({ purpose, publicKeySha256 }) => purpose !== root.purpose && publicKeySha256 === root.publicKeySha256,
     );
     // An approval is valid for one purpose.
-    const isApproval = trust === 'trusted' && (root.needsApproval || twin?.needsApproval);
-    return twin && !only && !isApproval ? [root, twin] : [root];
+    const isApproval = trust === 'trusted' && (root.needsApproval || counterpart?.needsApproval);
+    return counterpart && !only && !isApproval ? [root, counterpart] : [root];
   }
 
-  async function listFor({ file, purpose = 'smime' }: UpdateRequest): Promise<RootList> {
-    const { enabled, url } = recordedStore(models, purpose).settings;
+  async function loadList({ file, purpose = 'smime' }: UpdateRequest): Promise<RootList> {
+    const { enabled, url } = getRecordedStore(models, purpose).settings;
     if (!enabled) throw new AdminRefusal('not-allowed', 'roots.off');
     if (file) {
       const asOf = Math.min(Math.floor(file.modifiedAtMs ?? Infinity), nowMs());
@@ -174,9 +181,9 @@ export function publicRootsService(deps: PublicRootsDeps) {
 
   return {
     async list(purpose: RootPurpose = 'smime'): Promise<PublicRootStore> {
-      const store = await currentStore(models, purpose);
-      const distrusted = distrustedIn(models, purpose);
-      const stateOf = (root: ListedRoot): PublicRootRow['state'] => {
+      const store = await loadEffectiveStore(models, purpose);
+      const distrusted = getDistrustedKeys(models, purpose);
+      const rootState = (root: ListedRoot): PublicRootRow['state'] => {
         if (distrusted.has(root.publicKeySha256)) return 'distrusted';
         if (!store.settings.enabled) return 'off';
         return root.notAfter < nowMs() ? 'expired' : root.needsApproval ? 'pending' : 'trusted';
@@ -186,13 +193,13 @@ export function publicRootsService(deps: PublicRootsDeps) {
         subject: root.subject,
         notAfterMs: root.notAfter,
         distrustAfterMs: root.distrustAfter,
-        state: stateOf(root),
+        state: rootState(root),
       }));
       return {
         ...store.settings,
-        isSetUp: recordedStore(models, purpose).origin !== null,
+        isSetUp: getRecordedStore(models, purpose).origin !== null,
         defaultUrl: purpose === 'tls' ? CCADB_TLS_URL : CCADB_URL,
-        origin: originRow(store.origin!),
+        origin: toOriginRow(store.origin!),
         roots: rows,
       };
     },
@@ -204,52 +211,53 @@ export function publicRootsService(deps: PublicRootsDeps) {
         const event = decodeEvent<PublicRootsEvent>(publicRootsDecider, item);
         if (event.type !== 'PublicRootsUpdated') return [];
         const { position, atMs, actor, reason } = item;
-        const update = { origin: originRow(event.origin), changes: changeRows(purpose, event) };
+        const update = { origin: toOriginRow(event.origin), changes: toChangeRows(purpose, event) };
         return [{ position: String(position), atMs, actor, reason, ...update }];
       });
     },
 
     /** Absent fields are unchanged. Turning the store on also installs the shipped list, if that is newer. */
-    async configure({ enabled, additions, url }: SettingsChange, by: Actor): Promise<void> {
-      if (enabled) await installShipped('smime', by);
+    async configure({ enabled, additions, url }: SettingsChange, actor: Actor): Promise<void> {
+      if (enabled) await installBundledList('smime', actor);
       const settings = {
         ...(enabled !== undefined && { enabled }),
         ...(additions !== undefined && { additions }),
         ...(url !== undefined && { url }),
       };
-      await execute('smime', { type: 'ConfigurePublicRoots', ...settings }, by);
+      await execute('smime', { type: 'ConfigurePublicRoots', ...settings }, actor);
     },
 
     /** Replaces the list. A list with concerns is returned, but not applied, unless `force` is set. */
-    async update(request: UpdateRequest, by: Actor): Promise<RootListUpdate> {
+    async update(request: UpdateRequest, actor: Actor): Promise<RootListUpdate> {
       const { purpose = 'smime' } = request;
-      const list = await markForApproval(models, purpose, await listFor(request));
-      const store = await currentStore(models, purpose);
+      const list = await markForApproval(models, purpose, await loadList(request));
+      const store = await loadEffectiveStore(models, purpose);
       const content = list.roots.map(({ sha256, distrustAfter }) => `${sha256} ${distrustAfter}`).sort();
       const digest = createHash('sha256').update(content.join()).digest('hex');
       if ((request.expected ?? digest) !== digest)
         throw new AdminRefusal('conflict', 'roots.changedSincePreview');
-      const concerns = concernsAbout(store, list);
+      const concerns = findListConcerns(store, list);
       const losingTrust = purpose === 'smime' ? countLosingTrust(models, list, nowMs()) : 0;
       const applied = !request.dryRun && (request.force || concerns.length === 0);
-      if (applied) await execute(purpose, { type: 'UpdatePublicRoots', ...list, force: request.force }, by);
-      const changes = changeRows(purpose, changesTo(store, list));
-      return { origin: originRow(list.origin), changes, concerns, losingTrust, digest, applied };
+      if (applied)
+        await execute(purpose, { type: 'UpdatePublicRoots', ...list, force: request.force }, actor);
+      const changes = toChangeRows(purpose, diffRootList(store, list));
+      return { origin: toOriginRow(list.origin), changes, concerns, losingTrust, digest, applied };
     },
 
     /** Approves, distrusts or re-admits a root. */
-    async decide(request: TrustRequest, by: Actor): Promise<void> {
+    async decide(request: TrustRequest, actor: Actor): Promise<void> {
       const { trust } = request;
-      const roots = await affectedRoots(request);
+      const roots = await findAffectedRoots(request);
       const smimeKey = roots.find(({ purpose }) => purpose === 'smime')?.publicKeySha256;
       const imported = models.certificates
         .authorities()
         .filter(({ facts }) => facts.publicKeySha256 === smimeKey);
       if (trust === 'trusted') {
-        const refused = imported.find((item) => item.trust === 'distrusted' || item.status === 'revoked');
-        if (refused) {
+        const blocked = imported.find((item) => item.trust === 'distrusted' || item.status === 'revoked');
+        if (blocked) {
           throw new AdminRefusal('not-allowed', 'roots.distrustedInList', {
-            id: refused.facts.sha256.slice(0, 16),
+            id: blocked.facts.sha256.slice(0, 16),
           });
         }
       }
@@ -258,21 +266,27 @@ export function publicRootsService(deps: PublicRootsDeps) {
         await execute(
           purpose,
           { type, sha256 },
-          purpose === 'tls' ? { ...by, ...metaForStep(by, purpose) } : by,
+          purpose === 'tls' ? { ...actor, ...metaForStep(actor, purpose) } : actor,
         );
       // The same CA must not stay trusted as a private one.
-      for (const known of imported) {
-        if (trust === 'distrusted' && models.authorities.anchor(known.facts.sha256)?.status === 'trusted')
-          await trustCertificate(deps, known, trust, { ...by, ...metaForStep(by, known.facts.sha256) });
+      for (const certificate of imported) {
+        if (
+          trust === 'distrusted' &&
+          models.authorities.anchor(certificate.facts.sha256)?.status === 'trusted'
+        )
+          await trustCertificate(deps, certificate, trust, {
+            ...actor,
+            ...metaForStep(actor, certificate.facts.sha256),
+          });
       }
     },
   };
 }
 
-const originRow = ({ kind, name, asOf }: ListOrigin): RootListOrigin => ({ kind, name, asOfMs: asOf });
+const toOriginRow = ({ kind, name, asOf }: ListOrigin): RootListOrigin => ({ kind, name, asOfMs: asOf });
 
-function changeRows(purpose: RootPurpose, { added, removed, changed }: ListChanges): RootChange[] {
-  const row = (
+function toChangeRows(purpose: RootPurpose, { added, removed, changed }: ListChanges): RootChange[] {
+  const toRow = (
     change: RootChange['change'],
     root: { sha256: string; subject: string; distrustAfter?: number | null },
   ): RootChange => ({
@@ -282,8 +296,8 @@ function changeRows(purpose: RootPurpose, { added, removed, changed }: ListChang
     distrustAfterMs: root.distrustAfter ?? null,
   });
   return [
-    ...added.map((root) => row(root.needsApproval ? 'pending' : 'added', root)),
-    ...changed.map((root) => row('distrust-date', root)),
-    ...removed.map((root) => row('removed', root)),
+    ...added.map((root) => toRow(root.needsApproval ? 'pending' : 'added', root)),
+    ...changed.map((root) => toRow('distrust-date', root)),
+    ...removed.map((root) => toRow('removed', root)),
   ];
 }

@@ -4,7 +4,7 @@ import type { PublicRoots } from '#domain/pki/certificates/public-roots.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
-import { currentStore } from './root-stores.ts';
+import { loadEffectiveStore } from './root-stores.ts';
 
 /** A distrusted root stays in the file after its removal, because a cross-certificate could still vouch for it. */
 function toTlsRoots({ roots, removed, distrustedKeys }: PublicRoots): TlsRoot[] {
@@ -17,17 +17,17 @@ function toTlsRoots({ roots, removed, distrustedKeys }: PublicRoots): TlsRoot[] 
 }
 
 /** Returns a function that brings the file up to date, also if it was damaged or deleted. It is cheap if nothing has changed. */
-export function tlsRootsPublisher(deps: Pick<ServiceDeps, 'models' | 'layout'>): () => Promise<void> {
+export function createTlsRootsPublisher(deps: Pick<ServiceDeps, 'models' | 'layout'>): () => Promise<void> {
   let published: PublicRoots | undefined;
   let publishedAtMs: number | undefined;
   return async () => {
     const { models, layout } = deps;
     const { store } = models.tlsRoots;
-    const file = await stat(layout.tlsRoots).catch(() => null);
-    if (file && store === published && file.ctimeMs === publishedAtMs) return;
-    const found = await readFile(layout.tlsRoots, 'utf8').catch(() => null);
-    const text = JSON.stringify(toTlsRoots(await currentStore(models, 'tls')));
-    if (found !== text) writeDurable(layout.tlsRoots, text);
+    const stats = await stat(layout.tlsRoots).catch(() => null);
+    if (stats && store === published && stats.ctimeMs === publishedAtMs) return;
+    const existing = await readFile(layout.tlsRoots, 'utf8').catch(() => null);
+    const text = JSON.stringify(toTlsRoots(await loadEffectiveStore(models, 'tls')));
+    if (existing !== text) writeDurable(layout.tlsRoots, text);
     published = store;
     publishedAtMs = (await stat(layout.tlsRoots)).ctimeMs;
   };

@@ -4,10 +4,10 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { PublicRoot, RootList, RootPurpose } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { textOf } from '#node/admin/server/api/read-table.ts';
+import { decodeFileText } from '#node/admin/server/api/read-table.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -19,7 +19,7 @@ const ROOTS_CHARS_MAX = 800_000; // An update is one event. Mozilla's lists take
 
 /** Reads certdata.txt or a CCADB report. Throws AdminRefusal, also for an empty list. */
 export function readRoots(bytes: Uint8Array, purpose: RootPurpose = 'smime'): PublicRoot[] {
-  const text = textOf(bytes);
+  const text = decodeFileText(bytes);
   return parseRoots(isCertdata(text) ? readCertdata(text, purpose) : readCcadbReport(text, purpose), purpose);
 }
 
@@ -33,14 +33,15 @@ export function parseRoots(entries: readonly ListEntry[], purpose: RootPurpose):
     if (!isCa(certificate) && !isVersion1Root) throw malformedAt(line, refusalText('roots.notCa'));
     if (roots.has(sha256) && roots.get(sha256)?.distrustAfter !== distrustAfter)
       throw malformedAt(line, refusalText('roots.listedTwice'));
-    const names = { sha256, subject: nameText(certificate.subject), publicKeySha256 };
+    const names = { sha256, subject: formatDn(certificate.subject), publicKeySha256 };
     roots.set(sha256, { ...names, der: toBase64Url(der), notBefore, notAfter, distrustAfter });
   }
-  const all = [...roots.values()];
-  if (all.length === 0)
+  const uniqueRoots = [...roots.values()];
+  if (uniqueRoots.length === 0)
     throw new AdminRefusal('malformed', purpose === 'tls' ? 'roots.noTlsRoot' : 'roots.noEmailRoot');
-  if (JSON.stringify(all).length > ROOTS_CHARS_MAX) throw new AdminRefusal('malformed', 'roots.tooMany');
-  return all;
+  if (JSON.stringify(uniqueRoots).length > ROOTS_CHARS_MAX)
+    throw new AdminRefusal('malformed', 'roots.tooMany');
+  return uniqueRoots;
 }
 
 /** Regenerate them with deploy/public-roots.ts. */
@@ -50,14 +51,14 @@ const SNAPSHOTS = {
 };
 
 /** The date of the shipped list, and the fingerprints of roots that Mozilla has removed. Parses no certificate. */
-export async function shippedSummary(
+export async function loadShippedSummary(
   purpose: RootPurpose,
 ): Promise<{ asOf: number; removed: readonly string[] }> {
   const { default: snapshot } = await SNAPSHOTS[purpose]();
   return { asOf: Date.parse(snapshot.date), removed: Object.keys(snapshot.removed) };
 }
 
-export async function shippedList(purpose: RootPurpose = 'smime'): Promise<RootList> {
+export async function loadShippedList(purpose: RootPurpose = 'smime'): Promise<RootList> {
   const { default: snapshot } = await SNAPSHOTS[purpose]();
   const asOf = Date.parse(snapshot.date);
   const entries = snapshot.roots.map(({ der, distrustAfter }: SnapshotRoot, index) => ({

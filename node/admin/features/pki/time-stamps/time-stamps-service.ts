@@ -10,9 +10,9 @@ import {
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { requestTimeStamp } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -40,7 +40,7 @@ export interface TimeStampServerChange {
   readonly trusted?: { readonly base64: string } | null | undefined;
 }
 
-export type TimeStampTrial =
+export type TimeStampTestResult =
   | { readonly ok: true; readonly atMs: number; readonly authority: string; readonly tookMs: number }
   | { readonly ok: false; readonly why: string };
 
@@ -53,18 +53,18 @@ export type TimeStampsService = ReturnType<typeof timeStampsService>;
 
 export function timeStampsService(deps: Deps) {
   const { models, keys } = deps;
-  const serverOf = (url: string): TimeStampServer | null =>
+  const findServer = (url: string): TimeStampServer | null =>
     models.timeStamps.servers.find((server) => server.url === url) ?? null;
 
   /** Absent fields are unchanged. A user name requires a password. */
-  async function userOf(
+  async function buildUser(
     { user, password }: TimeStampServerChange,
-    known: TimeStampServer['user'],
+    existing: TimeStampServer['user'],
   ): Promise<TimeStampServer['user']> {
-    const name = user === undefined ? (known?.name ?? null) : user;
+    const name = user === undefined ? (existing?.name ?? null) : user;
     if (name === null) return null;
     if (password === undefined) {
-      if (known?.name === name) return known;
+      if (existing?.name === name) return existing;
       throw new AdminRefusal('not-allowed', 'input.passwordMissing');
     }
     return { name, password: await sealPassword(keys, password).catch(throwRefusal) };
@@ -72,29 +72,30 @@ export function timeStampsService(deps: Deps) {
 
   return {
     /** In the order in which they are tried. */
-    servers: async (): Promise<readonly TimeStampServerRow[]> => models.timeStamps.servers.map(rowOf),
-    async set(change: TimeStampServerChange, by: Actor) {
+    servers: async (): Promise<readonly TimeStampServerRow[]> => models.timeStamps.servers.map(toRow),
+    async set(change: TimeStampServerChange, actor: Actor) {
       const url = normaliseUrl(change.url);
-      const known = serverOf(url);
+      const existing = findServer(url);
       const command = {
         type: 'SetTimeStampServer',
         url,
-        user: await userOf(change, known?.user ?? null),
-        policy: change.policy === undefined ? (known?.policy ?? null) : change.policy,
-        trusted: change.trusted === undefined ? (known?.trusted ?? []) : certificatesIn(change.trusted),
+        user: await buildUser(change, existing?.user ?? null),
+        policy: change.policy === undefined ? (existing?.policy ?? null) : change.policy,
+        trusted:
+          change.trusted === undefined ? (existing?.trusted ?? []) : readTrustedCertificates(change.trusted),
       } as const;
-      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, by);
+      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, command, actor);
     },
-    async remove({ url }: { url: string }, by: Actor) {
-      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, { type: 'RemoveTimeStampServer', url }, by);
+    async remove({ url }: { url: string }, actor: Actor) {
+      await perform(deps, timeStampDecider, TIME_STAMP_STREAM, { type: 'RemoveTimeStampServer', url }, actor);
     },
     /** Requests a time stamp from a configured server, as for a message, and discards it. */
-    async try({ url }: { url: string }): Promise<TimeStampTrial> {
-      const server = serverOf(url);
+    async try({ url }: { url: string }): Promise<TimeStampTestResult> {
+      const server = findServer(url);
       if (!server) throw new AdminRefusal('unknown', 'timeStamps.noServer');
       const startedMs = performance.now();
       const result = await requestTimeStamp(deps, server, randomBytes(32)).catch(throwRefusal);
-      if (result.kind === 'failed') return { ok: false, why: result.why };
+      if (result.kind === 'failed') return { ok: false, why: result.reason };
       const { atMs, authority } = result;
       return { ok: true, atMs, authority, tookMs: Math.round(performance.now() - startedMs) };
     },
@@ -108,21 +109,21 @@ function normaliseUrl(text: string): string {
   throw new AdminRefusal('malformed', 'timeStamps.invalidUrl');
 }
 
-function certificatesIn(file: TimeStampServerChange['trusted']): string[] {
+function readTrustedCertificates(file: TimeStampServerChange['trusted']): string[] {
   if (!file) return [];
-  const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
+  const certificates = readCertificateFile(Buffer.from(file.base64, 'base64'));
   if (certificates.length > 0) return certificates.map(({ der }) => toBase64Url(der));
   throw new AdminRefusal('malformed', 'input.noCertificate');
 }
 
-function rowOf({ url, user, policy, trusted }: TimeStampServer): TimeStampServerRow {
+function toRow({ url, user, policy, trusted }: TimeStampServer): TimeStampServerRow {
   const certificates = trusted.map((der) => readCertificate(fromBase64Url(der)));
   return {
     url,
     user: user?.name ?? null,
     policy,
     trusted: certificates.map(({ subject, sha256, notAfterMs }) => {
-      return { name: nameText(subject), fingerprint: sha256, notAfterMs };
+      return { name: formatDn(subject), fingerprint: sha256, notAfterMs };
     }),
   };
 }

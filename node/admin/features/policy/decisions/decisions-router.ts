@@ -1,7 +1,7 @@
 /** Procedures for past decisions: replaying one, counting them by rule, and testing the draft rules against recent ones. */
 
 import { z } from 'zod';
-import { actorOf, organisationName, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, organisationName, read, router } from '#node/admin/server/api/trpc.ts';
 import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { comparisonExposure } from './comparison-exposure.ts';
 
@@ -19,7 +19,7 @@ export const decisionsRouter = router({
     exposes: 'view-subject',
   })
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
-    .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorOf(ctx, ''))),
+    .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorFromContext(ctx, ''))),
 
   /** How many messages each published rule decided in the last seven days, on all gateways. */
   hits: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })

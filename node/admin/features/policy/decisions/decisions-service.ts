@@ -7,7 +7,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { parseDecision } from '#domain/policy/decision-record.ts';
 import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/monitor-rules.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { isStandIn } from '#domain/users/erasure/scrub-record.ts';
+import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { type RuleHitCount, repeatedHits } from '#node/admin/features/mail/messages/rule-hits.ts';
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
@@ -17,16 +17,16 @@ import { normaliseValue } from '#node/admin/features/mail/messages/trace-terms.t
 import {
   type Change,
   EFFECTS,
+  getLosses,
   type Loss,
-  lossesOf,
 } from '#node/admin/features/policy/records/changed-decision.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import type { ReplayedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
-import { ruleSetAt } from '#node/admin/features/policy/rules/policy-service.ts';
+import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
+import { loadRuleSetAt } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 
 export interface Replay {
@@ -96,12 +96,12 @@ const EXAMPLES_MAX = 5;
 const GROUPS_MAX = 200; // More than anyone reads; the totals still cover all groups.
 
 /** Merges the gateways' results of testing a draft, keeping the newest messages overall. Pure. */
-export function mergeTrials(
-  trials: readonly TriedMails[],
+export function mergeDraftResults(
+  gatewayResults: readonly DraftTestResult[],
   mailsMax: number,
 ): Omit<DraftComparison, 'silent' | 'keptDays'> {
-  const tried = withoutRepeats(trials);
-  const mails = tried
+  const results = deduplicate(gatewayResults);
+  const mails = results
     .flatMap((item) => item.mails)
     .sort(([a], [b]) => b - a)
     .slice(0, mailsMax);
@@ -110,12 +110,12 @@ export function mergeTrials(
   const groups = new Map<string, ComparedGroup>();
   let changed = 0;
   const lost = { encryption: 0, signature: 0, scan: 0 };
-  for (const { changes, changed: found } of tried) {
-    for (const { change: index, looksForKey, ...example } of found.filter(isInRange)) {
+  for (const { changes, changed: changedRecipients } of results) {
+    for (const { change: index, looksForKey, ...example } of changedRecipients.filter(isInRange)) {
       const change = changes[index]!;
       // Without the codes, which gateways of earlier versions do not send.
       const { effect, from, to } = change;
-      const loses = lossesOf(change);
+      const loses = getLosses(change);
       for (const loss of loses) lost[loss] += 1;
       const key = JSON.stringify([effect, loses, from.rule, from.result, to.rule, to.result]);
       const group = groups.get(key) ?? { ...change, loses, recipients: 0, looksForKey: 0, examples: [] };
@@ -123,13 +123,13 @@ export function mergeTrials(
         ...group,
         recipients: group.recipients + 1,
         looksForKey: group.looksForKey + (looksForKey ? 1 : 0),
-        examples: newest([...group.examples, example]),
+        examples: newestExamples([...group.examples, example]),
       });
       changed += 1;
     }
   }
   const unknown = new Map<string, number>();
-  for (const { asked: fact } of tried.flatMap((item) => item.unknown).filter(isInRange))
+  for (const { asked: fact } of results.flatMap((item) => item.unknown).filter(isInRange))
     unknown.set(fact, (unknown.get(fact) ?? 0) + 1);
   return {
     mails: mails.length,
@@ -143,32 +143,32 @@ export function mergeTrials(
 }
 
 /** A message that was handed over has records on several gateways. The one with the first decision keeps it. */
-function withoutRepeats(trials: readonly TriedMails[]): TriedMails[] {
-  const first = new Map<string, { readonly atMs: number; readonly trial: TriedMails }>();
-  for (const trial of trials)
-    for (const [atMs, , spoolId] of trial.mails)
-      if (spoolId !== undefined && atMs < (first.get(spoolId)?.atMs ?? Number.POSITIVE_INFINITY))
-        first.set(spoolId, { atMs, trial });
-  return trials.map((trial) => {
-    const keeps = (spoolId = ''): boolean => (first.get(spoolId)?.trial ?? trial) === trial;
+function deduplicate(gatewayResults: readonly DraftTestResult[]): DraftTestResult[] {
+  const earliest = new Map<string, { readonly atMs: number; readonly result: DraftTestResult }>();
+  for (const result of gatewayResults)
+    for (const [atMs, , spoolId] of result.mails)
+      if (spoolId !== undefined && atMs < (earliest.get(spoolId)?.atMs ?? Number.POSITIVE_INFINITY))
+        earliest.set(spoolId, { atMs, result });
+  return gatewayResults.map((result) => {
+    const isOwner = (spoolId = ''): boolean => (earliest.get(spoolId)?.result ?? result) === result;
     return {
-      ...trial,
-      mails: trial.mails.filter(([, , spoolId]) => keeps(spoolId)),
-      changed: trial.changed.filter(({ spoolId }) => keeps(spoolId)),
-      unknown: trial.unknown.filter(({ spoolId }) => keeps(spoolId)),
+      ...result,
+      mails: result.mails.filter(([, , spoolId]) => isOwner(spoolId)),
+      changed: result.changed.filter(({ spoolId }) => isOwner(spoolId)),
+      unknown: result.unknown.filter(({ spoolId }) => isOwner(spoolId)),
     };
   });
 }
 
-const newest = (examples: ComparedGroup['examples']): ComparedGroup['examples'] =>
+const newestExamples = (examples: ComparedGroup['examples']): ComparedGroup['examples'] =>
   examples.toSorted((a, b) => b.atMs - a.atMs).slice(0, EXAMPLES_MAX);
 
 /** Lost protection ranks directly after unencrypted delivery. */
-const rankOf = ({ effect, loses = [] }: ComparedGroup): number =>
+const importanceRank = ({ effect, loses = [] }: ComparedGroup): number =>
   effect !== 'in-clear' && loses.length > 0 ? 0.5 : EFFECTS.indexOf(effect);
 
 const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
-  rankOf(a) - rankOf(b) || b.recipients - a.recipients;
+  importanceRank(a) - importanceRank(b) || b.recipients - a.recipients;
 
 const FIND_TIMEOUT_MS = 10_000; // Only a few files are opened.
 const COMPARE_TIMEOUT_MS = 60_000;
@@ -185,27 +185,31 @@ export type DecisionsService = ReturnType<typeof decisionsService>;
 
 export function decisionsService(deps: DecisionsDeps) {
   const { policy } = deps.models;
-  const ownerOf = ({ organisation }: RuleSetOwner): string | null =>
-    organisation === undefined ? null : knownOrganisation(deps.models, organisation);
+  const resolveOwner = ({ organisation }: RuleSetOwner): string | null =>
+    organisation === undefined ? null : requireKnownOrganisation(deps.models, organisation);
   return {
     /** The access is recorded in the message's trace. */
-    async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
+    async replay({ spoolId }: { spoolId: string }, actor: Actor): Promise<Replay> {
       const { mail } = await deps.traces.get(spoolId);
       if (!mail) throw new AdminRefusal('unknown', 'policy.noMessage');
       if (!mail.decision) throw new AdminRefusal('not-allowed', 'policy.notDecided');
-      if ([mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(isStandIn))
+      if (
+        [mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(
+          isErasedPlaceholder,
+        )
+      )
         throw new AdminRefusal('not-allowed', 'policy.recordErased');
-      const { found, silent } = await recordsOf(mail, deps.queryGateways);
-      const access = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
+      const { records, silent } = await findRecords(mail, deps.queryGateways);
+      const access = { event: 'replayed', atMs: actor.atMs, spoolId, by: actor.actor } satisfies AccessRecord;
       deps.journal.write(access);
       const ruleSets = new Map<string, RuleSet>();
       const decisions = [];
       const gateways = new Map<string, string>();
-      for (const { record, positions, gateway, recipients } of latest(found)) {
+      for (const { record, positions, gateway, recipients } of assignToLatest(records)) {
         const traced = mail.decision.recipients.filter(({ recipient }) => recipients.includes(recipient));
         if (traced.length === 0) continue;
         for (const position of positions)
-          if (!ruleSets.has(position)) ruleSets.set(position, await ruleSetAt(deps.ledger, position));
+          if (!ruleSets.has(position)) ruleSets.set(position, await loadRuleSetAt(deps.ledger, position));
         for (const { recipient } of traced) gateways.set(recipient, gateway);
         decisions.push({ record, traced });
       }
@@ -220,35 +224,35 @@ export function decisionsService(deps: DecisionsDeps) {
       };
     },
     async hits(request: RuleSetOwner): Promise<RuleHits> {
-      const owner = ownerOf(request);
+      const owner = resolveOwner(request);
       const sinceMs = deps.nowMs() - HITS_DAYS * DAY_MS;
-      const { hits, silent } = await clusterHits(deps.queryGateways, sinceMs);
+      const { hits, silent } = await loadClusterHits(deps.queryGateways, sinceMs);
       const counts = hits.filter(({ organisation }) =>
-        owner === null ? policy.of(organisation).published === null : organisation === owner,
+        owner === null ? policy.get(organisation).published === null : organisation === owner,
       );
       const byRule = Map.groupBy(counts, ({ rule }) => rule);
-      const rules = (policy.of(owner).published ?? policy.published)?.book.rules ?? [];
+      const rules = (policy.get(owner).published ?? policy.published)?.book.rules ?? [];
       return {
         sinceMs,
         rules: rules.map(({ name }) => {
-          const found = byRule.get(normaliseValue(name)) ?? [];
-          const countOf = (effect?: MonitorEffect): MessageCount => {
-            const own = found.filter((one) => one.effect === effect);
-            const messages = own.reduce((sum, one) => sum + one.messages, 0);
-            return { messages, isCapped: own.some(({ isCapped }) => isCapped) };
+          const ruleHits = byRule.get(normaliseValue(name)) ?? [];
+          const countHits = (effect?: MonitorEffect): MessageCount => {
+            const matching = ruleHits.filter((hit) => hit.effect === effect);
+            const messages = matching.reduce((sum, hit) => sum + hit.messages, 0);
+            return { messages, isCapped: matching.some(({ isCapped }) => isCapped) };
           };
-          const monitored = MONITOR_EFFECTS.map((effect) => ({ effect, ...countOf(effect) })).filter(
+          const monitored = MONITOR_EFFECTS.map((effect) => ({ effect, ...countHits(effect) })).filter(
             ({ messages }) => messages > 0,
           );
-          return { rule: name, ...countOf(), ...(monitored.length > 0 && { monitored }) };
+          return { rule: name, ...countHits(), ...(monitored.length > 0 && { monitored }) };
         }),
         silent,
       };
     },
     async compare(request: RuleSetOwner & { mailsMax: number; days: number }): Promise<DraftComparison> {
       const { mailsMax, days } = request;
-      const owner = ownerOf(request);
-      const { published, draft, version } = policy.of(owner);
+      const owner = resolveOwner(request);
+      const { published, draft, version } = policy.get(owner);
       if (!draft) throw new AdminRefusal('unknown', 'policy.noDraft');
       if (!published && !policy.published) throw new AdminRefusal('unknown', 'policy.notPublished');
       const sinceMs = deps.nowMs() - days * DAY_MS;
@@ -256,11 +260,11 @@ export function decisionsService(deps: DecisionsDeps) {
         { ask: 'try-draft', ...(owner !== null && { organisation: owner }), version, mailsMax, sinceMs },
         COMPARE_TIMEOUT_MS,
       );
-      const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
-      const trials = tried.flatMap(({ mails }) => mails ?? []);
+      const results = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));
+      const gatewayResults = results.flatMap(({ mails }) => mails ?? []);
       return {
-        ...mergeTrials(trials, mailsMax),
-        silent: tried.filter(({ mails }) => !mails).map(({ name }) => name),
+        ...mergeDraftResults(gatewayResults, mailsMax),
+        silent: results.filter(({ mails }) => !mails).map(({ name }) => name),
         keptDays: deps.settings.protect.decisionsKeptDays,
       };
     },
@@ -268,7 +272,7 @@ export function decisionsService(deps: DecisionsDeps) {
 }
 
 /** The counts of all gateways, with corrections for the messages that several of them have handled. */
-export async function clusterHits(
+export async function loadClusterHits(
   queryGateways: QueryGateways,
   sinceMs: number,
 ): Promise<{ hits: RuleHitCount[]; silent: string[] }> {
@@ -278,15 +282,15 @@ export async function clusterHits(
   if (responses.length - silent.length < 2) return { hits, silent };
   const adopted = [...new Set(responses.flatMap(({ sources }) => sources?.[0]?.adopted ?? []))];
   while (adopted.length > 0) {
-    const found = await queryGateways(
+    const partResponses = await queryGateways(
       { ask: 'parts', spoolIds: adopted.splice(0, ROWS_MAX) },
       FIND_TIMEOUT_MS,
     );
-    const mails = found.flatMap(({ name, sources }) =>
+    const mails = partResponses.flatMap(({ name, sources }) =>
       silent.includes(name) ? [] : (sources?.find(({ of }) => of === null)?.mails ?? []),
     );
-    for (const same of Map.groupBy(mails, ({ spoolId }) => spoolId).values())
-      hits.push(...repeatedHits(same.map(({ parts }) => parts)));
+    for (const duplicates of Map.groupBy(mails, ({ spoolId }) => spoolId).values())
+      hits.push(...repeatedHits(duplicates.map(({ parts }) => parts)));
   }
   return { hits, silent };
 }
@@ -300,33 +304,37 @@ interface FoundRecord {
   readonly recipients: readonly string[];
 }
 
-async function recordsOf(
+async function findRecords(
   { spoolId, atMs, decision }: MailTrace,
   queryGateways: QueryGateways,
-): Promise<{ found: FoundRecord[]; silent: string[] }> {
+): Promise<{ records: FoundRecord[]; silent: string[] }> {
   // A quarantined message is decided again on release.
-  const acts = decision?.recipients.flatMap((recipient) => recipient.acts.map((act) => act.atMs)) ?? [];
-  const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...acts])].slice(0, DECISION_TIMES_MAX);
+  const actionTimes =
+    decision?.recipients.flatMap((recipient) => recipient.acts.map((action) => action.atMs)) ?? [];
+  const aroundMs = [...new Set([atMs, decision?.atMs ?? atMs, ...actionTimes])].slice(0, DECISION_TIMES_MAX);
   const responses = await queryGateways({ ask: 'decisions', spoolId, aroundMs }, FIND_TIMEOUT_MS);
-  const isAlone = responses.length === 1;
-  const found = responses.flatMap(({ name, sources }) =>
+  const isStandalone = responses.length === 1;
+  const decisionRecords = responses.flatMap(({ name, sources }) =>
     (sources ?? []).flatMap(({ records = [] }) =>
       records.map((record): FoundRecord => {
         const { atMs: decidedMs, ruleBooks, view } = parseDecision(record);
         const recipients = view.recipients.map(({ address }) => address);
-        const gateway = isAlone ? '' : name;
+        const gateway = isStandalone ? '' : name;
         const positions = [...new Set(ruleBooks.map(({ position }) => position))];
         return { record, atMs: decidedMs, positions, gateway, recipients };
       }),
     ),
   );
-  return { found, silent: responses.filter(({ sources }) => sources === null).map(({ name }) => name) };
+  return {
+    records: decisionRecords,
+    silent: responses.filter(({ sources }) => sources === null).map(({ name }) => name),
+  };
 }
 
 /** Assigns each recipient to their newest decision, as the trace does. */
-function latest(found: readonly FoundRecord[]): FoundRecord[] {
+function assignToLatest(records: readonly FoundRecord[]): FoundRecord[] {
   const assigned = new Set<string>();
-  return found
+  return records
     .toSorted((a, b) => b.atMs - a.atMs)
     .map((item) => {
       const recipients = item.recipients.filter((recipient) => !assigned.has(recipient));

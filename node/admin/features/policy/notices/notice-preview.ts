@@ -9,7 +9,7 @@ import {
   type NoticeKind,
   type NoticeTemplate,
 } from '#domain/partners/notices/notice-template.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE, type TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import { withScreenLogo } from '#node/partners/page-kit/branding.ts';
 
@@ -30,33 +30,41 @@ export interface NoticePreview {
 }
 
 /** The URLs in the policies. */
-export interface CommonUrls {
+export interface DefaultUrls {
   readonly webmailUrl: string | null;
   readonly portalUrl: string | null;
 }
 
-export function sampleOf(
+export function buildSampleNotice(
   { domain: name, template, branding = EMPTY_TEMPLATE, language, kind }: NoticePreviewRequest,
   nowMs: number,
   timeZone: string,
-  common?: CommonUrls,
+  defaultUrls?: DefaultUrls,
 ): { readonly notice: Notice; readonly letterhead: Letterhead } {
   const domain = name === ALL_DOMAINS ? 'example.org' : name;
   const site = kind.startsWith('pdf') ? 'portalUrl' : 'webmailUrl';
-  const url = branding[site] ?? common?.[site] ?? `https://secure.${domain}/`;
+  const url = branding[site] ?? defaultUrls?.[site] ?? `https://secure.${domain}/`;
   return {
-    notice: sampleNotice({ kind, language, domain, url, nowMs, timeZone, own: template[language][kind] }),
-    letterhead: letterheadFrom(withScreenLogo(branding), template, domain, language),
+    notice: sampleNotice({
+      kind,
+      language,
+      domain,
+      url,
+      nowMs,
+      timeZone,
+      customText: template[language][kind],
+    }),
+    letterhead: buildLetterhead(withScreenLogo(branding), template, domain, language),
   };
 }
 
-export function noticePreview(
+export function renderNoticePreview(
   request: NoticePreviewRequest,
   nowMs: number,
   timeZone = 'UTC',
-  common?: CommonUrls,
+  defaultUrls?: DefaultUrls,
 ): NoticePreview {
-  const { notice, letterhead } = sampleOf(request, nowMs, timeZone, common);
+  const { notice, letterhead } = buildSampleNotice(request, nowMs, timeZone, defaultUrls);
   if (request.kind === 'body') return { subject: '', text: notice.content.text, html: null };
   return renderNotice(notice, letterhead, 'data');
 }

@@ -14,54 +14,65 @@ import {
   noticeTemplateStream,
 } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { noticeMail } from '#node/mail/protect/notices/send-notice.ts';
-import { systemMailCopy, systemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
-import { templateOfDomain } from '#node/partners/page-kit/branding.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
-import { queueWriter } from '#node/storage/queue/queue-writer.ts';
-import { type NoticePreview, type NoticePreviewRequest, noticePreview, sampleOf } from './notice-preview.ts';
+import { buildNoticeMessage } from '#node/mail/protect/notices/send-notice.ts';
+import { buildSystemMailCopy, createSystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
+import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
+import {
+  buildSampleNotice,
+  type NoticePreview,
+  type NoticePreviewRequest,
+  renderNoticePreview,
+} from './notice-preview.ts';
 
 function requireValid(template: NoticeTemplate): void {
   const [first] = noticeProblems(template);
   if (!first) return;
-  const { language, kind, field, word } = first;
+  const { language, kind, field, word: placeholder } = first;
   if (first.problem === 'missing')
-    throw new AdminRefusal('malformed', 'notices.placeholderMissing', { language, kind, word });
+    throw new AdminRefusal('malformed', 'notices.placeholderMissing', { language, kind, word: placeholder });
   const [required, ...others] = NOTICE_PLACEHOLDERS[kind].map((name) => `{${name}}`);
   const allowed =
     [...(field === 'text' ? [required] : []), ...others].join(', ') || refusalText('notices.noPlaceholders');
-  throw new AdminRefusal('malformed', 'notices.placeholderUnknown', { language, kind, word, field, allowed });
+  throw new AdminRefusal('malformed', 'notices.placeholderUnknown', {
+    language,
+    kind,
+    word: placeholder,
+    field,
+    allowed,
+  });
 }
 
 export type NoticesService = ReturnType<typeof noticesService>;
 
 export function noticesService(deps: ServiceDeps) {
   const { models, settings, layout } = deps;
-  const { notices, people } = models;
-  const commonUrls = () => ({
+  const { notices, users } = models;
+  const defaultUrls = () => ({
     webmailUrl: models.webmail.policy.url,
     portalUrl: models.pdf.policy.portalUrl,
   });
   const withBranding = (request: NoticePreviewRequest): NoticePreviewRequest => ({
     ...request,
-    branding: request.branding ?? templateOfDomain(models, request.domain),
+    branding: request.branding ?? getDomainTemplate(models, request.domain),
   });
 
-  function templateDomain(text: string): string {
+  function parseTemplateDomain(text: string): string {
     const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);
-    if (domain === null || (domain !== ALL_DOMAINS && !people.domainOf(`x@${domain}`)))
+    if (domain === null || (domain !== ALL_DOMAINS && !users.findDomain(`x@${domain}`)))
       throw new AdminRefusal('unknown', 'domains.unknown', { domain: text });
     return domain;
   }
 
   /** The default templates apply to the first organisation only. */
   function firstDomain(): string {
-    const first = [...people.domains()].find(
-      ({ domain }) => people.organisationOf(`@${domain}`) === FIRST_ORGANISATION,
+    const first = [...users.domains()].find(
+      ({ domain }) => users.findOrganisation(`@${domain}`) === FIRST_ORGANISATION,
     );
     if (!first) throw new AdminRefusal('unknown', 'notices.needsDomain');
     return first.domain;
@@ -81,32 +92,32 @@ export function noticesService(deps: ServiceDeps) {
       request: NoticePreviewRequest,
     ): Promise<NoticePreview & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {
       return {
-        ...noticePreview(withBranding(request), deps.nowMs(), timeZoneOf(settings), commonUrls()),
+        ...renderNoticePreview(withBranding(request), deps.nowMs(), resolveTimeZone(settings), defaultUrls()),
         problems: noticeProblems(request.template),
       };
     },
     /** Queues the preview as an email. It comes from postmaster, so that no user seems to have written it. */
     async sendTest(
-      { to: typed, ...request }: NoticePreviewRequest & { to: string },
-      by: Actor,
+      { to: rawRecipient, ...request }: NoticePreviewRequest & { to: string },
+      actor: Actor,
     ): Promise<void> {
       const { kind, language } = request;
       if (kind === 'body') throw new AdminRefusal('malformed', 'notices.bannerIsNoEmail');
       requireValid(request.template);
-      const to = addressOf(typed);
-      const chosen = templateDomain(request.domain);
-      const domain = chosen === ALL_DOMAINS ? firstDomain() : chosen;
-      const sample = sampleOf(
+      const to = parseAddressInput(rawRecipient);
+      const requestedDomain = parseTemplateDomain(request.domain);
+      const domain = requestedDomain === ALL_DOMAINS ? firstDomain() : requestedDomain;
+      const sample = buildSampleNotice(
         { ...withBranding(request), domain },
         deps.nowMs(),
-        timeZoneOf(settings),
-        commonUrls(),
+        resolveTimeZone(settings),
+        defaultUrls(),
       );
       const subject = `[Test] ${renderNotice(sample.notice, sample.letterhead, 'cid').subject}`;
       const { texts } = sample.letterhead;
       const id = `test-${randomBytes(8).toString('hex')}`;
       const ports = { ...deps, hostname: settings.hostname };
-      const mail = noticeMail(ports, {
+      const mail = buildNoticeMessage(ports, {
         ...{
           ...sample.notice,
           id,
@@ -121,24 +132,27 @@ export function noticesService(deps: ServiceDeps) {
           texts: texts && { ...texts, [kind]: { text: texts[kind]?.text ?? '', subject: '' } },
         },
       });
-      const finish = systemMailSigner(models, { ...ports, scratch: layout.scratch });
-      const copy = await systemMailCopy(
-        { ...mail, zone: people.domainOf(to) ? 'inside' : 'outside' },
+      const finish = createSystemMailSigner(models, { ...ports, scratch: layout.scratch });
+      const copy = await buildSystemMailCopy(
+        { ...mail, zone: users.findDomain(to) ? 'inside' : 'outside' },
         { ...ports, finish },
       );
-      const queue = queueWriter(layout);
+      const queue = createQueueWriter(layout);
       await queue.write([copy]).finally(() => queue.close());
-      deps.log.info({ by: by.actor, kind, spoolId: mail.spoolId }, 'test notification queued');
+      deps.log.info({ by: actor.actor, kind, spoolId: mail.spoolId }, 'test notification queued');
     },
-    async setTemplate({ domain: text, template }: { domain: string; template: NoticeTemplate }, by: Actor) {
-      const domain = templateDomain(text);
+    async setTemplate(
+      { domain: text, template }: { domain: string; template: NoticeTemplate },
+      actor: Actor,
+    ) {
+      const domain = parseTemplateDomain(text);
       requireValid(template);
       const command = { type: 'SetNoticeTemplate', domain, template } as const;
-      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
+      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, actor);
     },
-    async removeTemplate({ domain }: { domain: string }, by: Actor) {
+    async removeTemplate({ domain }: { domain: string }, actor: Actor) {
       const command = { type: 'RemoveNoticeTemplate' } as const;
-      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, by);
+      await perform(deps, noticeTemplateDecider, noticeTemplateStream(domain), command, actor);
     },
   };
 }

@@ -40,15 +40,15 @@ export interface Change {
 }
 
 /** Returns null if nothing changes. */
-export function changeBetween(
+export function compareDecisions(
   before: RecipientPlan,
   after: RecipientPlan,
   mail: MailFacts,
   recipient: RecipientFacts,
   others: OtherRecipients = [],
 ): Change | null {
-  const from = summaryOf(before);
-  const to = summaryOf(after);
+  const from = summarisePlan(before);
+  const to = summarisePlan(after);
   const isSame =
     !losesScan(before, after) &&
     serialiseFacts([before.copies, before.end, before.keysApart]) ===
@@ -56,35 +56,40 @@ export function changeBetween(
   if (isSame && from.rule === to.rule) return null;
   const effect = isSame
     ? 'rule'
-    : effectOf(before, after, mail, recipient, others, from.result === to.result);
-  return { effect, loses: lossesBetween(before, after, mail, effect), from, to };
+    : classifyEffect(before, after, mail, recipient, others, from.result === to.result);
+  return { effect, loses: findLosses(before, after, mail, effect), from, to };
 }
 
 /** Finding a virus ends the plan, so it is the rule's request that counts, and not whether a copy was made. */
 const losesScan = (before: RecipientPlan, after: RecipientPlan): boolean =>
   before.asks?.scan !== undefined && after.copies.length > 0 && !needsScan(after);
 
-function lossesBetween(before: RecipientPlan, after: RecipientPlan, mail: MailFacts, effect: Effect): Loss[] {
+function findLosses(before: RecipientPlan, after: RecipientPlan, mail: MailFacts, effect: Effect): Loss[] {
   /** Compares the copies for each address. A new copy, such as one for an archive, loses nothing. */
-  const drops = (has: (copy: Copy) => boolean, lacks: (copy: Copy) => boolean): boolean =>
+  const dropsProtection = (has: (copy: Copy) => boolean, lacks: (copy: Copy) => boolean): boolean =>
     after.copies.some(
-      (copy) => lacks(copy) && before.copies.some((old) => old.deliverTo === copy.deliverTo && has(old)),
+      (copy) =>
+        lacks(copy) &&
+        before.copies.some((previous) => previous.deliverTo === copy.deliverTo && has(previous)),
     );
   const isEncrypted = ({ protection }: Copy): boolean => protection.encrypt !== null;
   const isSigned = ({ protection }: Copy): boolean => protection.sign !== null;
   const losesEncryption =
     (effect === 'in-clear' && before.copies.some(isEncrypted)) ||
-    drops(
+    dropsProtection(
       isEncrypted,
       (copy) =>
         !isEncrypted(copy) && copy.protection.stripping !== 'all' && (!mail.isEncrypted || copy.decrypt),
     ) ||
-    drops(
+    dropsProtection(
       ({ protection }) => protectionLevel(protection) > PROTECTION_LEVEL.verifiedTls,
       ({ protection }) => protectionLevel(protection) === PROTECTION_LEVEL.verifiedTls,
     );
   // A webmail message never leaves the gateway, and is never signed.
-  const losesSignature = drops(isSigned, (copy) => !isSigned(copy) && copy.protection.encrypt !== 'webmail');
+  const losesSignature = dropsProtection(
+    isSigned,
+    (copy) => !isSigned(copy) && copy.protection.encrypt !== 'webmail',
+  );
   return [
     ...(losesEncryption ? ['encryption' as const] : []),
     ...(losesSignature ? ['signature' as const] : []),
@@ -93,7 +98,7 @@ function lossesBetween(before: RecipientPlan, after: RecipientPlan, mail: MailFa
 }
 
 /** For a change that a gateway of an earlier version reported, this relies on the fixed wording of the results. */
-export function lossesOf({ loses, effect, from, to }: Change): readonly Loss[] {
+export function getLosses({ loses, effect, from, to }: Change): readonly Loss[] {
   if (loses) return loses;
   const SIGNED = /(?:^|; )(?:signed by|encrypted [^;]*signed)/;
   const isDelivered = !/^(?:held|back to the sender|deleted|into the mailbox)/.test(to.result);
@@ -105,9 +110,9 @@ export function lossesOf({ loses, effect, from, to }: Change): readonly Loss[] {
   ];
 }
 
-const summaryOf = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });
+const summarisePlan = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });
 
-function effectOf(
+function classifyEffect(
   before: RecipientPlan,
   after: RecipientPlan,
   mail: MailFacts,
@@ -121,7 +126,7 @@ function effectOf(
       ({ deliverTo, protection }) =>
         protection.encrypt === null &&
         protection.stripping !== 'all' &&
-        !isInside(deliverTo, mail, recipient, others),
+        !isInternalAddress(deliverTo, mail, recipient, others),
     );
   const newlyEndsWith = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;
@@ -135,16 +140,16 @@ function effectOf(
 }
 
 /** An unencrypted copy to an internal address, such as an archive, is not a leak. */
-function isInside(
+function isInternalAddress(
   address: string,
   mail: MailFacts,
   recipient: RecipientFacts,
   others: OtherRecipients,
 ): boolean {
-  const known = [recipient, ...others].find((item) => item.address === address);
-  if (known) return known.isOurs;
+  const facts = [recipient, ...others].find((item) => item.address === address);
+  if (facts) return facts.isOurs;
   const internal = [mail.author, recipient.isOurs ? recipient.address : null];
-  return internal.some((item) => item !== null && domainIn(item) === domainIn(address));
+  return internal.some((item) => item !== null && domainOf(item) === domainOf(address));
 }
 
-const domainIn = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

@@ -5,19 +5,19 @@
 
 import { parseDecision } from '#domain/policy/decision-record.ts';
 import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
-import { recordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { webKeysClient } from '#node/pki/keys/client.ts';
+import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import { createWebKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Handlers, Method, Request } from '#node/platform/ipc/port.ts';
 import { eraseRecords } from '#node/storage/decisions/erase-records.ts';
-import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
+import { listRecordFiles, type RecordFile, readRecordLines } from '#node/storage/decisions/record-file.ts';
 import {
   type ReplayedDecision,
   type RuleSetsByPosition,
   replayDecision,
   type TracedDecision,
 } from './replay-decision.ts';
-import { type DraftTrial, draftEvaluator, type TriedMails } from './try-draft.ts';
+import { createDraftEvaluator, type DraftTestRequest, type DraftTestResult } from './try-draft.ts';
 
 /** A record is written shortly after its decision, and a busy disk may delay both. */
 const TIME_TOLERANCE_MS = 300_000;
@@ -28,7 +28,7 @@ export interface RecordJobs {
   /** Finds a message's records, as text. `aroundMs` lists the approximate decision times. */
   find(request: { readonly spoolId: string; readonly aroundMs: readonly number[] }): readonly string[];
   replay(request: ReplayRequest): readonly ReplayedDecision[];
-  try(trial: DraftTrial): TriedMails;
+  try(request: DraftTestRequest): DraftTestResult;
   erase(request: { readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }): null;
 }
 
@@ -50,22 +50,24 @@ type ReadLines = (file: RecordFile) => Promise<string[]>;
 
 export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
   async function withKeys<T>(work: (readLines: ReadLines) => Promise<T>): Promise<T> {
-    const keys = webKeysClient(layout);
+    const keys = createWebKeysClient(layout);
     try {
-      return await work(({ path }) => linesOfRecords(path, (box) => keys.openDecisionFileKey({ box })));
+      return await work(({ path }) => readRecordLines(path, (box) => keys.openDecisionFileKey({ box })));
     } finally {
       keys.close();
     }
   }
 
   return {
-    find: (request) => withKeys((readLines) => find(recordFilesIn(layout.decisions), request, readLines)),
+    find: (request) =>
+      withKeys((readLines) => findRecords(listRecordFiles(layout.decisions), request, readLines)),
     replay: ({ decisions, ruleSets }) =>
       decisions.flatMap(({ record, traced }) => replayDecision(parseDecision(record), ruleSets, traced)),
-    try: (trial) => withKeys((readLines) => tryDraft(recordFilesIn(layout.decisions), trial, readLines)),
+    try: (request) =>
+      withKeys((readLines) => testDraft(listRecordFiles(layout.decisions), request, readLines)),
     erase: ({ file, erased }) =>
       withKeys(async (readLines) => {
-        const scrub = recordScrubber(erased);
+        const scrub = createRecordScrubber(erased);
         await eraseRecords(file, layout.decisionsPublicKey, readLines, (line) => scrub(line) !== null);
         return null;
       }),
@@ -74,33 +76,33 @@ export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
 
 type LinesOf = (file: RecordFile) => Promise<string[]>;
 
-async function find(
+async function findRecords(
   files: readonly RecordFile[],
   { spoolId, aroundMs }: Request<RecordJobs['find']>,
-  linesOf: LinesOf,
+  readLines: LinesOf,
 ): Promise<string[]> {
-  const found: string[] = [];
+  const records: string[] = [];
   for (const [i, file] of files.entries()) {
-    const endsMs = files[i + 1]?.beginsMs ?? Number.POSITIVE_INFINITY;
+    const endsMs = files[i + 1]?.startMs ?? Number.POSITIVE_INFINITY;
     const isNear = aroundMs.some(
-      (ms) => file.beginsMs <= ms + TIME_TOLERANCE_MS && endsMs >= ms - TIME_TOLERANCE_MS,
+      (ms) => file.startMs <= ms + TIME_TOLERANCE_MS && endsMs >= ms - TIME_TOLERANCE_MS,
     );
     if (!isNear) continue;
-    for (const line of await linesOf(file))
-      if (line.includes(spoolId) && parseDecision(line).spoolId === spoolId) found.push(line);
+    for (const line of await readLines(file))
+      if (line.includes(spoolId) && parseDecision(line).spoolId === spoolId) records.push(line);
   }
-  return found;
+  return records;
 }
 
-async function tryDraft(
+async function testDraft(
   files: readonly RecordFile[],
-  trial: DraftTrial,
-  linesOf: LinesOf,
-): Promise<TriedMails> {
-  const evaluator = draftEvaluator(trial);
+  request: DraftTestRequest,
+  readLines: LinesOf,
+): Promise<DraftTestResult> {
+  const evaluator = createDraftEvaluator(request);
   for (const file of files.toReversed()) {
-    const lines = await linesOf(file);
-    if (!lines.reverse().every((line) => evaluator.take(line))) break;
+    const lines = await readLines(file);
+    if (!lines.reverse().every((line) => evaluator.add(line))) break;
   }
   return evaluator.result();
 }

@@ -3,27 +3,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
-import type { TriedMails } from './try-draft.ts';
+import type { DraftTestResult } from './try-draft.ts';
 
 const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
 const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
-export type RecordReader = ReturnType<typeof recordReader>;
+export type RecordReader = ReturnType<typeof createRecordReader>;
 
-export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocket }: Layout) {
-  const pool = workerPool<RecordJob, unknown>({
+export function createRecordReader({ decisions, decisionsPublicKey, keysDecisionsSocket }: Layout) {
+  const pool = createWorkerPool<RecordJob, unknown>({
     entry: new URL('./records-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: { decisions, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
-    answer: rejectUnknownMethod,
+    onRequest: rejectUnknownMethod,
   });
   const lock = new Lock(); // Each may need a lot of memory.
   return {
@@ -40,33 +40,38 @@ export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocke
 const DRAFT_WAIT_MS = 2000; // For a draft just saved on another gateway.
 const POLL_MS = 50;
 
-export type LocalRecords = ReturnType<typeof localRecords>;
+export type LocalRecords = ReturnType<typeof createLocalRecords>;
 
 /** The decision records stored on this gateway, for local operators and other gateways of the cluster. */
-export function localRecords(
+export function createLocalRecords(
   reader: RecordReader,
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
 ) {
   return {
-    of: async ({ spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
+    find: async ({ spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
       ...(await reader.run('find', { spoolId, aroundMs })),
     ],
     /** Resolves to undefined if this version of the draft has not arrived. */
-    async tryDraft(trial: {
+    async testDraft(request: {
       organisation?: string | undefined;
       version: number;
       mailsMax: number;
       sinceMs: number;
-    }): Promise<TriedMails | undefined> {
-      const { organisation, version, mailsMax, sinceMs } = trial;
-      const saved = () => policy.of(organisation ?? null);
+    }): Promise<DraftTestResult | undefined> {
+      const { organisation, version, mailsMax, sinceMs } = request;
+      const currentPolicy = () => policy.get(organisation ?? null);
       const untilMs = performance.now() + DRAFT_WAIT_MS;
-      while (saved().version < version && performance.now() < untilMs) await sleep(POLL_MS);
-      const { draft } = saved();
-      const published = saved().published ?? policy.published;
-      if (saved().version !== version || !published || !draft) return undefined;
-      const others = organisations.names().filter((name) => policy.of(name).published !== null);
-      const ruleSets = { published: published.book, draft: draft.book, others, organisation };
+      while (currentPolicy().version < version && performance.now() < untilMs) await sleep(POLL_MS);
+      const { draft } = currentPolicy();
+      const published = currentPolicy().published ?? policy.published;
+      if (currentPolicy().version !== version || !published || !draft) return undefined;
+      const otherOrganisations = organisations.names().filter((name) => policy.get(name).published !== null);
+      const ruleSets = {
+        published: published.book,
+        draft: draft.book,
+        others: otherOrganisations,
+        organisation,
+      };
       return reader.run('try', { ...ruleSets, mailsMax, sinceMs });
     },
   };

@@ -4,10 +4,10 @@
  */
 
 import { compileRuleSet } from '#domain/policy/compile.ts';
-import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
+import { type DecisionView, decide, singleRecipientView } from '#domain/policy/decide.ts';
 import type { DecisionRecord } from '#domain/policy/decision-record.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
-import { directionOf, PERSON_UNKNOWN, type RecipientFacts } from '#domain/policy/facts.ts';
+import { getDirection, type RecipientFacts, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
@@ -57,7 +57,9 @@ export function replayDecision(
   traced: readonly TracedDecision[],
 ): ReplayedDecision[] {
   const { view, plans, atMs, position, ruleBooks } = record;
-  const compiled = new Map([...ruleSets].map(([at, ruleSet]) => [at, compileRuleSet(ruleSet)]));
+  const compiled = new Map(
+    [...ruleSets].map(([ruleSetPosition, ruleSet]) => [ruleSetPosition, compileRuleSet(ruleSet)]),
+  );
   return traced.flatMap((trace) => {
     const index = view.recipients.findIndex(({ address }) => address === trace.recipient);
     const recipient = view.recipients[index];
@@ -66,16 +68,16 @@ export function replayDecision(
     const ruleSet = compiled.get(ruleBook?.position ?? '');
     const usedOtherRuleSet = trace.ruleBook !== undefined && trace.ruleBook.position !== ruleBook?.position;
     if (!recipient || !original || !ruleBook || !ruleSet || usedOtherRuleSet) return [];
-    const [now] = decide(() => ruleSet, viewOfOne(view, recipient));
-    const { rule, reasons } = now!;
+    const [replayedPlan] = decide(() => ruleSet, singleRecipientView(view, recipient));
+    const { rule, reasons } = replayedPlan!;
     return {
       ...{ recipient: trace.recipient, atMs, position, ruleBook, rule },
       ...describeReasons(reasons),
-      ...describePlan(now!),
-      differences: differencesOf(original, now!, trace),
-      asked: evaluatedRules(
+      ...describePlan(replayedPlan!),
+      differences: findDifferences(original, replayedPlan!, trace),
+      asked: listEvaluatedRules(
         ruleSet.book,
-        { ...view, mail: effectiveFacts(view.mail, now!) },
+        { ...view, mail: effectiveFacts(view.mail, replayedPlan!) },
         recipient,
         rule,
       ),
@@ -83,7 +85,7 @@ export function replayDecision(
   });
 }
 
-function evaluatedRules(
+function listEvaluatedRules(
   ruleSet: RuleSet,
   view: DecisionView,
   recipient: RecipientFacts,
@@ -91,46 +93,48 @@ function evaluatedRules(
 ): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
   // No rules are evaluated for either of these.
-  if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
+  if (isPortalCopy || getDirection(mail.zone, recipient.isOurs) === 'relay') return [];
   return explainRules(ruleSet, mail, recipient, past, decidedBy);
 }
 
 /** The plan without its explanatory texts, whose wording may change between versions. */
 function withoutWording({ reasons: _, awaitsLookup, inDoubt, end, ...plan }: RecipientPlan): RecipientPlan {
-  const isUnknown = end.kind === 'hold' && inDoubt && end.reason.startsWith(`${PERSON_UNKNOWN}:`);
+  const isUnknown = end.kind === 'hold' && inDoubt && end.reason.startsWith(`${USER_UNKNOWN}:`);
   return {
     ...plan,
-    end: isUnknown ? { ...end, reason: PERSON_UNKNOWN } : end,
+    end: isUnknown ? { ...end, reason: USER_UNKNOWN } : end,
     ...(inDoubt && { inDoubt: { ...inDoubt, why: '' } }),
     ...(awaitsLookup && { awaitsLookup: 'yes' }),
     reasons: [],
   };
 }
 
-const textOf = (reasons: readonly Reason[]): string => reasons.map(formatReason).join('; ');
+const formatReasons = (reasons: readonly Reason[]): string => reasons.map(formatReason).join('; ');
 
-function differencesOf(
+function findDifferences(
   original: RecipientPlan,
-  now: RecipientPlan,
+  replayedPlan: RecipientPlan,
   trace: TracedDecision,
 ): ReplayDifference[] {
-  const [recorded, replayed] = [withoutWording(original), withoutWording(now)];
+  const [recorded, replayed] = [withoutWording(original), withoutWording(replayedPlan)];
   // Earlier versions recorded English text instead of codes. Only their trace can be compared with it.
-  const expected = original.reasons.some((one) => typeof one === 'string') ? original.reasons : now.reasons;
+  const expected = original.reasons.some((reason) => typeof reason === 'string')
+    ? original.reasons
+    : replayedPlan.reasons;
   const pairs: [ReplayDifference['what'], string, string][] = [
-    ['rule', original.rule ?? '', now.rule ?? ''],
+    ['rule', original.rule ?? '', replayedPlan.rule ?? ''],
     ['result', describePlan(recorded).result, describePlan(replayed).result],
-    ['reasons', textOf(original.reasons), textOf(expected)],
+    ['reasons', formatReasons(original.reasons), formatReasons(expected)],
     ['details', serialiseFacts(recorded), serialiseFacts(replayed)],
   ];
   if (trace.ruleBook) {
     // Later stages append their own reasons to those of the decision.
     const traced = (trace.reasonCodes ?? trace.reasons).slice(0, expected.length);
-    pairs.push(['trace', trace.rule ?? '', now.rule ?? '']);
-    pairs.push(['trace', textOf(traced), textOf(expected)]);
+    pairs.push(['trace', trace.rule ?? '', replayedPlan.rule ?? '']);
+    pairs.push(['trace', formatReasons(traced), formatReasons(expected)]);
   }
   const differing = pairs.filter(([, before, after]) => before !== after);
   // If a part of the plan differs, so does the whole; report only the part.
-  const relevant = differing.length > 1 ? differing.filter(([what]) => what !== 'details') : differing;
-  return relevant.map(([what, before, after]) => ({ what, before, now: after }));
+  const relevant = differing.length > 1 ? differing.filter(([field]) => field !== 'details') : differing;
+  return relevant.map(([field, before, after]) => ({ what: field, before, now: after }));
 }

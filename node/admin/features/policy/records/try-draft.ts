@@ -5,7 +5,7 @@
  */
 
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/compile.ts';
-import { type DecisionView, decide, viewOfOne } from '#domain/policy/decide.ts';
+import { type DecisionView, decide, singleRecipientView } from '#domain/policy/decide.ts';
 import { type DecisionRecord, parseDecision } from '#domain/policy/decision-record.ts';
 import { needsDecryptedTypes, needsDetectedTypes } from '#domain/policy/detected-types.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
@@ -18,14 +18,14 @@ import { requiredSearches } from '#domain/policy/required-content.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import { isEnabled } from '#domain/policy/rule.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { schemaOfVocabulary } from '#domain/policy/rule-set-record.ts';
+import { vocabularySchemaVersion } from '#domain/policy/rule-set-record.ts';
 import { commandFacts } from '#domain/policy/subject-commands.ts';
 import { isTlsCause } from '#domain/policy/verified-tls.ts';
-import { type Change, changeBetween } from './changed-decision.ts';
+import { type Change, compareDecisions } from './changed-decision.ts';
 
 const RECIPIENTS_MAX = 200_000; // Bounds newsletters: the results must fit in memory and in one response.
 
-export interface DraftTrial {
+export interface DraftTestRequest {
   readonly published: RuleSet;
   readonly draft: RuleSet;
   /** Organisations with their own rules, to which the draft does not apply. */
@@ -36,8 +36,8 @@ export interface DraftTrial {
   readonly sinceMs: number;
 }
 
-/** One gateway's results, which `mergeTrials` merges by time. */
-export interface TriedMails {
+/** One gateway's results, which `mergeDraftResults` merges by time. */
+export interface DraftTestResult {
   /** Each examined message: when it was decided, for how many recipients, and its ID, which earlier versions omit. */
   readonly mails: readonly (readonly [atMs: number, recipients: number, spoolId?: string])[];
   readonly changes: readonly Change[];
@@ -78,10 +78,17 @@ const prepare = (ruleSet: RuleSet): PreparedRuleSet => ({
   commands: effectiveCommands(ruleSet.commands),
 });
 
-export function draftEvaluator({ published, draft, others, organisation, mailsMax, sinceMs }: DraftTrial) {
+export function createDraftEvaluator({
+  published,
+  draft,
+  others,
+  organisation,
+  mailsMax,
+  sinceMs,
+}: DraftTestRequest) {
   const current = prepare(published);
-  const drafted = prepare(draft);
-  const schema = schemaOfVocabulary({ ...draft, rules: draft.rules.filter(isEnabled) });
+  const preparedDraft = prepare(draft);
+  const schema = vocabularySchemaVersion({ ...draft, rules: draft.rules.filter(isEnabled) });
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
   /** Keyed by message and recipient. For a message released from quarantine, the first decision counts. */
@@ -89,69 +96,69 @@ export function draftEvaluator({ published, draft, others, organisation, mailsMa
   const unknown = new Map<string, UnknownRecipient>();
   let recipients = 0;
 
-  const indexOf = (change: Change): number => {
+  const internChange = (change: Change): number => {
     const key = JSON.stringify(change);
-    const known = changes.get(key) ?? { index: changes.size, change };
-    changes.set(key, known);
-    return known.index;
+    const existing = changes.get(key) ?? { index: changes.size, change };
+    changes.set(key, existing);
+    return existing.index;
   };
 
-  const applies = (owner = ''): boolean =>
+  const appliesTo = (owner = ''): boolean =>
     organisation === undefined ? !others.includes(owner) : owner === organisation;
 
   function compare(record: DecisionRecord): void {
     const { spoolId, atMs, view, ruleBooks } = record;
     for (const [index, recipient] of view.recipients.map(withDraftContent).entries()) {
-      if (!applies(ruleBooks[index]?.organisation)) continue;
+      if (!appliesTo(ruleBooks[index]?.organisation)) continue;
       const recipientRef = { atMs, spoolId, recipient: recipient.address };
       const key = `${spoolId} ${recipient.address}`;
       changed.delete(key);
       unknown.delete(key);
-      const recipientView = viewOfOne(view, recipient);
+      const recipientView = singleRecipientView(view, recipient);
       try {
         if (record.words < schema) throw new NotRecorded('*');
-        const before = planFor(current, viewFor(current, recipientView));
-        const view = viewFor(drafted, recipientView);
-        const forwardTargets = referencedAddresses(drafted.compiled, view.mail, recipient, view.past, [
+        const before = decidePlan(current, applyCommands(current, recipientView));
+        const view = applyCommands(preparedDraft, recipientView);
+        const forwardTargets = referencedAddresses(preparedDraft.compiled, view.mail, recipient, view.past, [
           'forward',
         ]);
         const unrecorded = forwardTargets.find(
           (address) => !recipientView.others?.some((item) => item.address === address),
         );
         if (unrecorded !== undefined) throw new NotRecorded(unrecorded);
-        const after = planFor(drafted, view);
-        const change = changeBetween(before, after, view.mail, recipient, recipientView.others);
+        const after = decidePlan(preparedDraft, view);
+        const change = compareDecisions(before, after, view.mail, recipient, recipientView.others);
         if (!change) continue;
         const looksForKey =
           recipient.keySearch === undefined &&
-          requiredKeys(drafted.compiled, view.mail, recipient, view.past).length > 0;
-        changed.set(key, { ...recipientRef, change: indexOf(change), looksForKey });
+          requiredKeys(preparedDraft.compiled, view.mail, recipient, view.past).length > 0;
+        changed.set(key, { ...recipientRef, change: internChange(change), looksForKey });
       } catch (error) {
         if (!(error instanceof NotRecorded)) throw error;
-        unknown.set(key, { ...recipientRef, asked: error.asked });
+        unknown.set(key, { ...recipientRef, asked: error.factName });
       }
     }
   }
 
   return {
-    /** Processes one record. Returns false once it has seen enough. */
-    take(line: string): boolean {
+    /** Processes one record. Returns false once a limit is reached. */
+    add(line: string): boolean {
       const record = parseDecision(line);
       if (record.atMs < sinceMs) return false;
-      const known = mails.get(record.spoolId);
-      if (!known && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
+      const existing = mails.get(record.spoolId);
+      if (!existing && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
       recipients += record.view.recipients.length;
       const count = record.view.recipients.filter((_, i) =>
-        applies(record.ruleBooks[i]?.organisation),
+        appliesTo(record.ruleBooks[i]?.organisation),
       ).length;
       if (count === 0) return true;
       // A quarantined part is decided again for its own recipients only.
-      mails.set(record.spoolId, [record.atMs, Math.max(count, known?.[1] ?? 0)]);
+      mails.set(record.spoolId, [record.atMs, Math.max(count, existing?.[1] ?? 0)]);
       if (!record.view.isPortalCopy) compare(record);
       return true;
     },
-    result: (): TriedMails => ({
-      mails: [...mails].map(([spoolId, counted]) => [...counted, spoolId]),
+    result: (): DraftTestResult => ({
+      mails: [...mails].map(([spoolId, counts]) => [...counts, spoolId]),
       changes: [...changes.values()].map(({ change }) => change),
       changed: [...changed.values()],
       unknown: [...unknown.values()],
@@ -160,7 +167,7 @@ export function draftEvaluator({ published, draft, others, organisation, mailsMa
 }
 
 /** Decides for the view's only recipient. Throws if the pipeline would have looked up a directory or searched the content first. */
-function planFor({ compiled }: PreparedRuleSet, view: DecisionView): RecipientPlan {
+function decidePlan({ compiled }: PreparedRuleSet, view: DecisionView): RecipientPlan {
   const [plan] = decide(() => compiled, view);
   const [recipient] = view.recipients;
   if (plan!.inDoubt && requiredDirectoryLookups(compiled, view.mail, recipient!, view.past).length > 0)
@@ -178,7 +185,7 @@ const withDraftContent = ({ draftContent, ...facts }: RecipientFacts): Recipient
   draftContent ? { ...facts, content: { ...draftContent, ...facts.content } } : facts;
 
 /** The view with the subject commands that this rule set defines, to be decided as new mail would be. */
-function viewFor({ commands }: PreparedRuleSet, view: DecisionView): DecisionView {
+function applyCommands({ commands }: PreparedRuleSet, view: DecisionView): DecisionView {
   return {
     ...view,
     mail: { ...view.mail, ...commandFacts(view.wordsGiven, commands), isFirstMatchOnly: false },

@@ -2,7 +2,7 @@
 
 import { lookup } from 'mrmime';
 import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
-import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
 import type { DryRunMail } from './policy-types.ts';
 
@@ -13,13 +13,15 @@ interface Entity {
 }
 
 export function composeMessage(mail: DryRunMail, hostname: string): Octets {
-  const { before, after } = mail.encrypted ? ENCRYPTED : signed(mail, withAttachments(mail, textOf(mail)));
-  const start = octetsOf(Buffer.from(headerOf(mail, hostname) + before));
-  const end = octetsOf(Buffer.from(after));
-  return joinOctets([start, filler(mail.sizeBytes - start.sizeBytes - end.sizeBytes), end]);
+  const { before, after } = mail.encrypted
+    ? ENCRYPTED
+    : withSignature(mail, withAttachments(mail, buildTextEntity(mail)));
+  const start = toOctets(Buffer.from(buildHeader(mail, hostname) + before));
+  const end = toOctets(Buffer.from(after));
+  return joinOctets([start, createFiller(mail.sizeBytes - start.sizeBytes - end.sizeBytes), end]);
 }
 
-function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname: string): string {
+function buildHeader({ sender, recipients, subject, headers }: DryRunMail, hostname: string): string {
   const defaults = [
     // A message with a null sender is a bounce.
     { name: 'From', value: sender === '' ? `MAILER-DAEMON@${hostname}` : sender },
@@ -29,11 +31,13 @@ function headerOf({ sender, recipients, subject, headers }: DryRunMail, hostname
   ];
   const overridden = new Set(headers.map(({ name }) => name.toLowerCase()));
   return [...defaults.filter(({ name }) => !overridden.has(name.toLowerCase())), ...headers]
-    .map(({ name, value }) => `${name}: ${name === 'From' || name === 'To' ? value : asciiText(value)}\r\n`)
+    .map(
+      ({ name, value }) => `${name}: ${name === 'From' || name === 'To' ? value : encodeIfNeeded(value)}\r\n`,
+    )
     .join('');
 }
 
-const asciiText = (text: string): string => (/^[\x20-\x7e]*$/.test(text) ? text : encodeWords(text));
+const encodeIfNeeded = (text: string): string => (/^[\x20-\x7e]*$/.test(text) ? text : encodeWords(text));
 
 const plainText = ({ text = '' }: DryRunMail): Entity => ({
   before: `Content-Type: text/plain; charset=utf-8\r\n\r\n${text.replace(/\r\n?|\n/g, '\r\n') || 'This is a test message.'}\r\n`,
@@ -54,7 +58,7 @@ const CALENDAR =
 const SIGNATURE =
   'Content-Type: application/pkcs7-signature; name=smime.p7s\r\nContent-Transfer-Encoding: base64\r\n\r\nMAA=';
 
-const textOf = (mail: DryRunMail): Entity =>
+const buildTextEntity = (mail: DryRunMail): Entity =>
   mail.calendar
     ? multipart('multipart/alternative', 'calendar', plainText(mail), [CALENDAR])
     : plainText(mail);
@@ -74,7 +78,7 @@ function withAttachments({ attachments }: DryRunMail, text: Entity): Entity {
   return multipart('multipart/mixed', 'attachments', { before, after: '' }, others);
 }
 
-function signed(mail: DryRunMail, content: Entity): Entity {
+function withSignature(mail: DryRunMail, content: Entity): Entity {
   if (!mail.signed) return content;
   const type = 'multipart/signed; protocol="application/pkcs7-signature"; micalg=sha-256';
   return multipart(type, 'signature', content, [SIGNATURE]);
@@ -89,11 +93,11 @@ function multipart(type: string, boundary: string, first: Entity, others: readon
 }
 
 const LINE = `${'A'.repeat(76)}\r\n`; // Valid both as text and as base64.
-const BLOCK = octetsOf(Buffer.from(LINE.repeat(10_000)));
+const BLOCK = toOctets(Buffer.from(LINE.repeat(10_000)));
 
 /** `sizeBytes` of filler lines; empty if the size is not positive. */
-function filler(sizeBytes: number): Octets {
-  if (sizeBytes <= 0) return octetsOf(new Uint8Array(0));
+function createFiller(sizeBytes: number): Octets {
+  if (sizeBytes <= 0) return toOctets(new Uint8Array(0));
   const blocks = Array.from({ length: Math.floor(sizeBytes / BLOCK.sizeBytes) }, () => BLOCK);
-  return joinOctets([...blocks, octetsOf(BLOCK.slice(0, sizeBytes % BLOCK.sizeBytes))]);
+  return joinOctets([...blocks, toOctets(BLOCK.slice(0, sizeBytes % BLOCK.sizeBytes))]);
 }

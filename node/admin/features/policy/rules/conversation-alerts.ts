@@ -16,11 +16,11 @@ const CATCH_UP_MS = 2 * MINUTE_MS; // The gateways of a cluster often start toge
 export function conversationAlerts({ policy }: Pick<ReadModels, 'policy'>): AlertSource {
   const cache = new WeakMap<RuleSet, boolean>();
   return () =>
-    [...policy.allInForce()].flatMap(({ book: ruleSet, owner }) => {
+    [...policy.allPublished()].flatMap(({ book: ruleSet, owner }) => {
       if (!cache.has(ruleSet)) cache.set(ruleSet, lacksConversationRule(ruleSet));
       if (!cache.get(ruleSet)) return [];
-      const facts = owner === null ? undefined : { context: 'organisation', name: owner };
-      return [createAlert('amber', 'conversations-unprotected', facts)];
+      const params = owner === null ? undefined : { context: 'organisation', name: owner };
+      return [createAlert('amber', 'conversations-unprotected', params)];
     });
 }
 

@@ -4,18 +4,18 @@ import { stringify } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import type { Action } from '#domain/policy/actions.ts';
 import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
-import { decides, type Rule } from '#domain/policy/rule.ts';
+import { isEnforced, type Rule } from '#domain/policy/rule.ts';
 import { actionsNamed } from '#domain/policy/rule-actions.ts';
 import { excludes } from '#domain/policy/rule-overlap.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { weakenedRules } from '#domain/policy/weakened-rules.ts';
+import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
 import { CHANGE_CHARS_MAX, markedField } from '#node/admin/server/api/change-text.ts';
 
 const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;
 
 export function describeRuleChange(before: RuleSet, after: RuleSet): string {
-  const known = new Set(findWarnings(before));
-  const warnings = findWarnings(after).filter((warning) => !known.has(warning));
+  const existingWarnings = new Set(findWarnings(before));
+  const warnings = findWarnings(after).filter((warning) => !existingWarnings.has(warning));
   const definitions = changedDefinitions(before, after);
   const lines = [
     ...recipientLines(before.rules, after.rules, definitions),
@@ -37,8 +37,8 @@ export function describeRuleChange(before: RuleSet, after: RuleSet): string {
 }
 
 function findWarnings(ruleSet: RuleSet): string[] {
-  const warnings = weakenedRules(ruleSet).map(({ message }) => message);
-  if (lacksConversationRule({ ...ruleSet, rules: ruleSet.rules.filter(decides) }))
+  const warnings = findWeakenedRules(ruleSet).map(({ message }) => message);
+  if (lacksConversationRule({ ...ruleSet, rules: ruleSet.rules.filter(isEnforced) }))
     warnings.push('Replies to protected messages can leave unencrypted');
   if (ruleSet.conversationExceptions?.length)
     warnings.push(
@@ -54,7 +54,7 @@ function findWarnings(ruleSet: RuleSet): string[] {
 const canonicalText = (value: object): string => Buffer.from(canonicalJson(value)).toString();
 
 /** As in a rule file, on one line. */
-const inline = (value: unknown): string =>
+const toInlineYaml = (value: unknown): string =>
   stringify(value, {
     collectionStyle: 'flow',
     flowCollectionPadding: false,
@@ -62,10 +62,10 @@ const inline = (value: unknown): string =>
     aliasDuplicateObjects: false,
   }).trim();
 
-const conditionText = ({ when }: Rule): string => inline(when).slice(1, -1);
+const formatCondition = ({ when }: Rule): string => toInlineYaml(when).slice(1, -1);
 
-/** Where the rule sends mail, or news of it, other than to the recipient. */
-const destinations = ({ passes }: Rule): string[] => [
+/** Where the rule sends messages or alerts, other than to the recipient. */
+const listDestinations = ({ passes }: Rule): string[] => [
   ...actionsNamed(passes, 'forward').flatMap(({ to }) =>
     to.map((address) => `${address} (forwarded messages)`),
   ),
@@ -80,8 +80,8 @@ function recipientLines(
   after: readonly Rule[],
   definitions: readonly ChangedDefinition[],
 ): string[] {
-  const oldRules = before.filter(decides);
-  const newRules = after.filter(decides);
+  const oldRules = before.filter(isEnforced);
+  const newRules = after.filter(isEnforced);
   const positions = new Map(newRules.map((rule, index) => [canonicalText(rule), index]));
   const usesChangedDefinition = ({ when }: Rule): boolean =>
     definitions.some(({ name }) => JSON.stringify(when).toLowerCase().includes(name.toLowerCase()));
@@ -92,15 +92,15 @@ function recipientLines(
   const added: string[] = [];
   const widened: string[] = [];
   for (const [position, rule] of newRules.entries())
-    for (const destination of new Set(destinations(rule))) {
-      const text = `${destination}, by the rule '${rule.name}', if ${conditionText(rule)}`;
+    for (const destination of new Set(listDestinations(rule))) {
+      const text = `${destination}, by the rule '${rule.name}', if ${formatCondition(rule)}`;
       const oldPosition = oldRules.findIndex(({ name }) => name === rule.name);
-      const old = oldRules[oldPosition];
-      const yieldsMail = (other: Rule, index: number): boolean =>
-        newPositions[index]! > position && (other === old || !excludes(other.when, rule.when));
-      if (!old || !destinations(old).includes(destination))
+      const previous = oldRules[oldPosition];
+      const noLongerTakesMail = (other: Rule, index: number): boolean =>
+        newPositions[index]! > position && (other === previous || !excludes(other.when, rule.when));
+      if (!previous || !listDestinations(previous).includes(destination))
         added.push(...markedField('+', 'New recipient of mail', text));
-      else if (oldRules.slice(0, oldPosition + 1).some(yieldsMail))
+      else if (oldRules.slice(0, oldPosition + 1).some(noLongerTakesMail))
         widened.push(...markedField(' ', 'May receive more mail', text));
     }
   return [...added, ...widened];
@@ -110,26 +110,26 @@ function recipientLines(
 function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
   const names = (rules: readonly Rule[]): string[] => rules.map(({ name }) => name);
   const order = diffArrays(names(before), names(after));
-  const inPlace = new Set(order.flatMap(({ added, removed, value }) => (added || removed ? [] : value)));
+  const unmoved = new Set(order.flatMap(({ added, removed, value }) => (added || removed ? [] : value)));
   const oldFields = ruleFields(before);
   const newFields = ruleFields(after);
   return [...new Set([...names(after), ...names(before)])].flatMap((name) => {
-    const old = oldFields.get(name);
+    const previous = oldFields.get(name);
     const current = newFields.get(name);
     if (
-      inPlace.has(name) &&
-      canonicalText({ ...old, position: 0 }) === canonicalText({ ...current, position: 0 })
+      unmoved.has(name) &&
+      canonicalText({ ...previous, position: 0 }) === canonicalText({ ...current, position: 0 })
     )
       return [];
-    const kind = old && current ? 'Rule' : old ? 'Deleted rule' : 'New rule';
+    const kind = previous && current ? 'Rule' : previous ? 'Deleted rule' : 'New rule';
     const label = `${kind} '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
-    return [...markedField('-', label, old), ...markedField('+', label, current)];
+    return [...markedField('-', label, previous), ...markedField('+', label, current)];
   });
 }
 
-function actionText({ do: name, ...options }: Action): string {
+function formatAction({ do: name, ...options }: Action): string {
   if (name === 'nothing') return 'deliver unchanged';
-  return Object.keys(options).length > 0 ? `${name} ${inline(options)}` : name;
+  return Object.keys(options).length > 0 ? `${name} ${toInlineYaml(options)}` : name;
 }
 
 function ruleFields(rules: readonly Rule[]): Map<string, object> {
@@ -137,9 +137,9 @@ function ruleFields(rules: readonly Rule[]): Map<string, object> {
     rules.map((rule, index) => [
       rule.name,
       {
-        condition: conditionText(rule),
+        condition: formatCondition(rule),
         pass: rule.passes.map(({ deliverTo, actions }) => {
-          const steps = actions.map(actionText);
+          const steps = actions.map(formatAction);
           return `${deliverTo === undefined ? '' : `to ${deliverTo}: `}${steps.join('; ')}`;
         }),
         position: index + 1,
@@ -154,12 +154,12 @@ function optionLines(before: RuleSet, after: RuleSet): string[] {
   return keys
     .filter((key) => key !== 'rules' && !(key in DEFINITION_LABELS))
     .flatMap((key) => {
-      const [old, current] = [before[key], after[key]].map((value) =>
-        value === undefined ? '(default)' : inline(value),
+      const [previous, current] = [before[key], after[key]].map((value) =>
+        value === undefined ? '(default)' : toInlineYaml(value),
       );
-      return old === current
+      return previous === current
         ? []
-        : [...markedField('-', `Option ${key}`, old), ...markedField('+', `Option ${key}`, current)];
+        : [...markedField('-', `Option ${key}`, previous), ...markedField('+', `Option ${key}`, current)];
     });
 }
 

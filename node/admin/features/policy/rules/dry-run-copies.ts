@@ -10,13 +10,13 @@ import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/plan.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import type { TriedCopy, TriedKey } from './policy-types.ts';
+import type { DryRunCopy, DryRunKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 
 export interface CopyDeps {
@@ -26,55 +26,55 @@ export interface CopyDeps {
   readonly callMain: CallMain;
 }
 
-export async function dryRunCopies(plan: RecipientPlan, deps: CopyDeps): Promise<TriedCopy[]> {
+export async function dryRunCopies(plan: RecipientPlan, deps: CopyDeps): Promise<DryRunCopy[]> {
   return Promise.all(
     plan.copies.map(async (copy) => ({
       deliverTo: copy.deliverTo,
       ...describeCopy(copy),
-      encryptsWith: recipientKey(copy.protectFor ?? plan.recipient, copy, deps.facts),
-      signsWith: await signerKey(copy, deps),
-      header: await outerHeader(copy, plan, deps),
+      encryptsWith: findRecipientKey(copy.protectFor ?? plan.recipient, copy, deps.facts),
+      signsWith: await findSignerKey(copy, deps),
+      header: await buildOuterHeader(copy, plan, deps),
     })),
   );
 }
 
-const smimeKey = (der: Uint8Array): TriedKey => {
+const describeSmimeKey = (der: Uint8Array): DryRunKey => {
   const { subject, issuer, sha256 } = readCertificate(der);
-  return { method: 'smime', name: nameText(subject), issuer: nameText(issuer), fingerprint: sha256 };
+  return { method: 'smime', name: formatDn(subject), issuer: formatDn(issuer), fingerprint: sha256 };
 };
 
-const openPgpKey = (owner: string, fingerprint = ''): TriedKey => ({
+const describeOpenPgpKey = (owner: string, fingerprint = ''): DryRunKey => ({
   method: 'openpgp',
   name: owner,
   issuer: '',
   fingerprint,
 });
 
-function recipientKey(address: string, { protection }: Copy, facts: FactsResponse): TriedKey | null {
-  const known = facts.recipients.find((item) => item.address === address);
-  const keys = protection.toClient ? known?.client : known;
-  if (protection.encrypt === 'smime' && keys?.certificate) return smimeKey(keys.certificate);
+function findRecipientKey(address: string, { protection }: Copy, facts: FactsResponse): DryRunKey | null {
+  const recipientFacts = facts.recipients.find((item) => item.address === address);
+  const keys = protection.toClient ? recipientFacts?.client : recipientFacts;
+  if (protection.encrypt === 'smime' && keys?.certificate) return describeSmimeKey(keys.certificate);
   if (protection.encrypt === 'openpgp' && keys?.openPgpKey)
-    return openPgpKey(address, fingerprintsOf(keys.openPgpKey)[0]);
+    return describeOpenPgpKey(address, listFingerprints(keys.openPgpKey)[0]);
   return null;
 }
 
 /** Also null for a key that would have to be created. */
-async function signerKey({ protection }: Copy, { mail, callMain }: CopyDeps): Promise<TriedKey | null> {
+async function findSignerKey({ protection }: Copy, { mail, callMain }: CopyDeps): Promise<DryRunKey | null> {
   const { sign: method, signAs } = protection;
   const { author: address } = mail.facts;
   if (method === null || address === null) return null;
   const keys = await callMain('signingKeys', { address, method, signAs });
-  if (method === 'smime') return keys.smime && smimeKey(keys.smime.certificate);
-  return keys.openpgp && openPgpKey(address, keys.openpgp.fingerprint);
+  if (method === 'smime') return keys.smime && describeSmimeKey(keys.smime.certificate);
+  return keys.openpgp && describeOpenPgpKey(address, keys.openpgp.fingerprint);
 }
 
 /** Null if the header is written only at send time: for PDF and webmail, and for the status of a decrypted message. */
-async function outerHeader(
+async function buildOuterHeader(
   copy: Copy,
   { recipient }: RecipientPlan,
   { mail, ruleSet, callMain }: CopyDeps,
-): Promise<TriedCopy['header']> {
+): Promise<DryRunCopy['header']> {
   const { sign, headers } = copy.protection;
   const encrypt = contentEncryption(copy.protection.encrypt);
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
@@ -92,17 +92,20 @@ async function outerHeader(
   const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
   const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
-  const stamped = await rewriteVersion(group, planned, settings, { callMain, keys: { mac: noStatus } });
+  const rewritten = await rewriteVersion(group, planned, settings, {
+    callMain,
+    keys: { mac: rejectStatusMac },
+  });
   const method = encrypt ?? sign;
-  if (method === null) return fieldsOf(stamped.entity.header);
-  const { outerFields } = innerEntity(stamped, method, encrypt !== null, headers);
+  if (method === null) return toHeaderFields(rewritten.entity.header);
+  const { outerFields } = buildInnerEntity(rewritten, method, encrypt !== null, headers);
   const header = parseHeader(outerFields, 0);
-  return header && fieldsOf(header);
+  return header && toHeaderFields(header);
 }
 
-const noStatus = async (): Promise<never> => {
+const rejectStatusMac = async (): Promise<never> => {
   throw new Error('the dry run writes no status');
 };
 
-const fieldsOf = ({ fields }: Header): TriedCopy['header'] =>
+const toHeaderFields = ({ fields }: Header): DryRunCopy['header'] =>
   fields.map(({ name, value }) => ({ name, value: decodeEncodedWords(value) }));

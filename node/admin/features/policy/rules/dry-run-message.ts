@@ -5,28 +5,28 @@
 
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import type { SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
-import { addressesIn } from '#domain/mail/author-claim.ts';
+import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
 import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/explain.ts';
-import { directionOf } from '#domain/policy/facts.ts';
+import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import { effectiveFacts } from '#domain/policy/plan-commands.ts';
-import { wantsKeys } from '#domain/policy/plan-keys.ts';
+import { attachesKeys } from '#domain/policy/plan-keys.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { claimedResults } from '#node/mail/dkim/foreign-results.ts';
+import { readClaimedResults } from '#node/mail/dkim/foreign-results.ts';
 import { classify, keysToFind } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/protect/pipeline/plan/tls-facts.ts';
-import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { composeMessage } from './compose-message.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
@@ -44,7 +44,7 @@ interface RawMessage {
 type MessageFile = Omit<RawMessage, 'sender'> & { readonly sender: string | null | undefined };
 
 /** The signature of Outlook .msg files (MS-CFB §2.2). */
-const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
+const OUTLOOK_MAGIC = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 
 const UTF8_BOM = Buffer.from('efbbbf', 'hex');
 
@@ -53,26 +53,26 @@ export function readMessageFile(input: Uint8Array): MessageFile | Message {
   // An editor may have added a BOM.
   const file = UTF8_BOM.equals(input.subarray(0, UTF8_BOM.length)) ? input.subarray(UTF8_BOM.length) : input;
   if (file.length === 0) return reason('testMessage.empty');
-  if (OUTLOOK.equals(file.subarray(0, OUTLOOK.length))) return reason('testMessage.outlook');
+  if (OUTLOOK_MAGIC.equals(file.subarray(0, OUTLOOK_MAGIC.length))) return reason('testMessage.outlook');
   const bytes = Buffer.concat([...lineEndsToCrlf([file])]);
-  const end = new HeaderEnd().find(bytes);
+  const end = new HeaderEndFinder().find(bytes);
   const head = end === -1 ? bytes : bytes.subarray(0, end);
   if (readHeader(head).startsWith === 'text') return reason('testMessage.noHeader');
   const header = parseHeader(head, 0);
   if (header === null) return reason('testMessage.longHeader');
-  const recipients = [...new Set(addressesIn(header, ['to', 'cc', 'bcc']))];
-  return { octets: octetsOf(bytes), sender: senderIn(header), recipients };
+  const recipients = [...new Set(getHeaderAddresses(header, ['to', 'cc', 'bcc']))];
+  return { octets: toOctets(bytes), sender: findSender(header), recipients };
 }
 
 /** The envelope sender from Return-Path (RFC 5321 §4.4), or else the author. */
-function senderIn(header: Header): MessageFile['sender'] {
+function findSender(header: Header): MessageFile['sender'] {
   if (firstValue(header, 'return-path')?.trim() === '<>') return null;
-  return addressesIn(header, ['return-path'])[0] ?? addressesIn(header, ['from'])[0];
+  return getHeaderAddresses(header, ['return-path'])[0] ?? getHeaderAddresses(header, ['from'])[0];
 }
 
 export interface DryRunRequest {
   readonly mail: DryRunMail | DryRunFile;
-  readonly tried: CandidateRuleSet;
+  readonly candidate: CandidateRuleSet;
   readonly hostname: string;
   readonly atMs: number;
 }
@@ -96,39 +96,42 @@ export type DryRunResult =
 
 /** `callMain` must not create or record anything. */
 export async function dryRunMessage(
-  { mail, tried, hostname, atMs }: DryRunRequest,
+  { mail, candidate, hostname, atMs }: DryRunRequest,
   callMain: CallMain,
 ): Promise<DryRunResult> {
   const input = 'bytes' in mail ? fileInput(mail) : composedInput(mail, hostname);
   if ('code' in input) return { kind: 'refused', reason: input };
-  const parsed = parseMail(asSpooled(input, mail, hostname, mail.receivedAtMs ?? atMs));
+  const parsed = parseMail(toSpooledMail(input, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
     return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
-  const found = await classify(
+  const classification = await classify(
     parsed.mail,
-    dryRunRuleSets(tried, callMain),
+    dryRunRuleSets(candidate, callMain),
     (addresses) => callMain('people', { addresses }),
     // The attachments of a described message have no content.
     'bytes' in mail ? (request) => callMain('readDocuments', request) : undefined,
   );
-  const results = mail.zone === 'outside' ? claimedResults(parsed.mail.entity.header, hostname) : null;
-  const ruleSetFor = (recipient: string): CompiledRuleSet => found.policyOf(recipient).book;
-  const checked = results ? withResults(found.mail, results) : found.mail;
-  const classified = { ...found, mail: await withContentFindings(checked, ruleSetFor, callMain) };
+  const results = mail.zone === 'outside' ? readClaimedResults(parsed.mail.entity.header, hostname) : null;
+  const ruleSetFor = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).book;
+  const authenticated = results ? withAuthentication(classification.mail, results) : classification.mail;
+  const classified = {
+    ...classification,
+    mail: await withContentFindings(authenticated, ruleSetFor, callMain),
+  };
   const { facts, recipientFacts } = classified.mail;
   const keySources = new Map<string, readonly string[]>();
   for (const [address, methods] of keysToFind(classified.mail, ruleSetFor))
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withTls = await withTlsFacts(classified.mail, classified, { callMain });
-  const recipients = planMail(withTls, ruleSetFor).map(async (plan) => {
+  const recipients = planMessage(withTls, ruleSetFor).map(async (plan) => {
     const { book: ruleSet } = ruleSetFor(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
-    const direction = directionOf(facts.zone, recipient.isOurs);
+    const direction = getDirection(facts.zone, recipient.isOurs);
     // The first two reasons, direction and rule, have fields of their own.
     const actionCodes = [
-      ...(tried.isRestricted && !recipient.isOurs ? [reason('step.ownKnowledgeOnly')] : []),
+      ...(candidate.isRestricted && !recipient.isOurs ? [reason('step.ownKnowledgeOnly')] : []),
       ...keyLookupSteps(keySources.get(plan.recipient) ?? []),
       ...plan.reasons.slice(2),
       ...(facts.isEncrypted && recipient.content ? [reason('content.notDecrypted')] : []),
@@ -143,23 +146,28 @@ export async function dryRunMessage(
       reasons:
         direction === 'relay'
           ? []
-          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(ruleResult),
+          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(toRuleResult),
       ...(plan.content && { content: plan.content.findings }),
       copies: await dryRunCopies(plan, { ...deps, ruleSet }),
       ...describePlan(plan),
     };
-    const signs = wantsKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
+    const signs = attachesKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
     return { organisation: recipient.organisation, signs, decision };
   });
   return { kind: 'decided', author: facts.author, recipients: await Promise.all(recipients) };
 }
 
-const withResults = (mail: ClassifiedMail, authentication: CheckResults): ClassifiedMail => ({
+const withAuthentication = (mail: ClassifiedMail, authentication: CheckResults): ClassifiedMail => ({
   ...mail,
   facts: { ...mail.facts, authentication },
 });
 
-const ruleResult = ({ rule, holds, when, isMonitor }: EvaluatedRule): DryRunDecision['reasons'][number] => ({
+const toRuleResult = ({
+  rule,
+  holds,
+  when,
+  isMonitor,
+}: EvaluatedRule): DryRunDecision['reasons'][number] => ({
   rule,
   matched: holds,
   why: `its condition ${holds ? 'holds' : 'does not hold'}`,
@@ -188,14 +196,14 @@ function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | Mess
 }
 
 /** Prepends the header fields that `receive` adds. */
-function asSpooled(
+function toSpooledMail(
   { octets: bytes, sender, recipients }: RawMessage,
   { zone, listener, tls, device }: DryRunMail | DryRunFile,
   hostname: string,
   receivedAtMs: number,
 ): ReceivedMail {
   const spoolId = 'dry-run';
-  const session: SessionFacts = {
+  const session: SessionInfo = {
     sessionId: spoolId,
     listener,
     zone,
@@ -218,10 +226,10 @@ function asSpooled(
     dsn: {},
   };
   const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEADER_BYTES_MAX)));
-  const end = new HeaderEnd().find(head);
+  const end = new HeaderEndFinder().find(head);
   const facts = readHeader(end === -1 ? head : head.subarray(0, end));
-  const addedFields = makeFields(facts, hostname, spoolId, envelope, session);
-  const message = joinOctets([octetsOf(addedFields.bytes), bytes]);
+  const addedFields = buildTraceFields(facts, hostname, spoolId, envelope, session);
+  const message = joinOctets([toOctets(addedFields.bytes), bytes]);
   const { messageIdMade } = addedFields;
   return {
     header: { v: 1, spoolId, envelope, session, sizeBytes: message.sizeBytes, messageIdMade },
@@ -242,18 +250,20 @@ function dryRunRuleSets(
   { owner, book: ruleSet, isRestricted }: CandidateRuleSet,
   callMain: CallMain,
 ): RequestFacts<{ readonly book: CompiledRuleSet }> {
-  const tried = { book: compileRuleSet(ruleSet) };
+  const compiled = { book: compileRuleSet(ruleSet) };
   return async (query) => {
     const restriction = isRestricted && owner !== null && { restrictedTo: owner };
-    const facts = await callMain('facts', { ...query, ...restriction, ruleBooks: [] });
+    const facts = await callMain('facts', { ...query, ...restriction, cachedRuleSets: [] });
     const policyFor = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
-      const published = facts.newRuleBooks.find((sent) => sent.position === position);
+      const published = facts.newRuleSets.find((entry) => entry.position === position);
       if (!published) throw new Error('facts without their rule set');
       const isCandidate = owner === null ? published.owner === null : organisation === owner;
-      return isCandidate ? tried : { book: compileRuleSet(published.book) };
+      return isCandidate ? compiled : { book: compileRuleSet(published.ruleSet) };
     };
-    const all = new Map(facts.recipients.map((r) => [r.address, policyFor(r.ruleBook)]));
-    const policy = policyFor(facts.ruleBook);
-    return { facts, policy, policyOf: (recipient) => all.get(recipient) ?? policy };
+    const policyByRecipient = new Map(
+      facts.recipients.map((recipientFacts) => [recipientFacts.address, policyFor(recipientFacts.ruleSet)]),
+    );
+    const policy = policyFor(facts.ruleSetRef);
+    return { facts, policy, getPolicy: (recipient) => policyByRecipient.get(recipient) ?? policy };
   };
 }

@@ -3,4 +3,4 @@ import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts
 import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
 import { type DryRunRequest, type DryRunResult, dryRunMessage } from './dry-run-message.ts';
 
-serveJobs<DryRunRequest, DryRunResult, MainPort>((ask) => (trial) => dryRunMessage(trial, ask));
+serveJobs<DryRunRequest, DryRunResult, MainPort>((callMain) => (request) => dryRunMessage(request, callMain));

@@ -1,6 +1,6 @@
 /** Runs each dry run in its own short-lived thread, so that a message that crashes the parser cannot affect the admin server. */
 
-import { sourcesFor } from '#domain/pki/partners/key-search.ts';
+import { selectKeySources } from '#domain/pki/partners/key-search.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
@@ -8,9 +8,9 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { MESSAGE_MS_MAX } from '#node/formats/inspection/limits.ts';
 import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { listenerOrganisationLookup } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
-import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { discoverySources } from '#node/pki/discovery/discovering-search.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
@@ -23,24 +23,24 @@ import { type HasMailWith, restrictFacts } from './restricted-facts.ts';
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
 const TIMEOUT_MS = 20_000 + MESSAGE_MS_MAX; // Longer than any message and its documents take; an operator is waiting.
 
-export type DryRuns = ReturnType<typeof dryRuns>;
+export type DryRuns = ReturnType<typeof createDryRuns>;
 
 /** `onLookup` supplies facts, and must not create or record anything. */
-export function dryRuns(onLookup: CallMain, hostname: string, nowMs: () => number) {
+export function createDryRuns(onLookup: CallMain, hostname: string, nowMs: () => number) {
   const documents = lazyDocumentProcesses();
-  const pool = workerPool<DryRunRequest, DryRunResult, MainPort>({
+  const pool = createWorkerPool<DryRunRequest, DryRunResult, MainPort>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
-    answer: withOverrides(onLookup, { readDocuments: (request) => documents.read(request) }),
+    onRequest: withOverrides(onLookup, { readDocuments: (request) => documents.read(request) }),
   });
   return {
     /** Rejects with `AdminRefusal` if the message cannot be tested. */
     async run(mail: DryRunMail | DryRunFile, candidate: CandidateRuleSet) {
-      const result = await pool.run({ mail, tried: candidate, hostname, atMs: nowMs() }, 'alone');
+      const result = await pool.run({ mail, candidate, hostname, atMs: nowMs() }, 'alone');
       if (result.kind === 'later') throw new AdminRefusal('unavailable', quotedText(result.reason));
       if (result.kind === 'crashed')
         throw new AdminRefusal('malformed', 'policy.processingFails', { detail: result.reason });
@@ -59,7 +59,7 @@ export function dryRuns(onLookup: CallMain, hostname: string, nowMs: () => numbe
 type HandlerDeps = Parameters<typeof createRequestHandler>[0];
 
 /** Serves the lookups of a dry run. Keys are looked up exactly as in the pipeline, but never created. */
-export function dryRunLookups(
+export function createDryRunLookups(
   {
     models,
     settings,
@@ -68,26 +68,26 @@ export function dryRunLookups(
     nowMs,
   }: Pick<ServiceDeps, 'models' | 'settings' | 'layout'> & Pick<HandlerDeps, 'keys' | 'nowMs'>,
   validator: HandlerDeps['validator'],
-  people: HandlerDeps['directory'],
+  directory: HandlerDeps['directory'],
   hasMailWith: HasMailWith,
   lookUpTls: TlsLookup,
 ) {
-  const unsupported = (what: string) => async (): Promise<never> => {
-    throw new Error(`the dry run ${what}`);
+  const unsupported = (limitation: string) => async (): Promise<never> => {
+    throw new Error(`the dry run ${limitation}`);
   };
   const handle = createRequestHandler({
     models,
     keys,
     validator,
-    directory: people,
+    directory,
     settings,
     conversations: {
       find: (threadKeys) => searchFiles(layout.conversations, threadKeys),
       add: unsupported('records nothing'),
       state: () => 'complete',
     },
-    learn: () => {},
-    keepOpenPgpKey: () => {},
+    handleAnnouncement: () => {},
+    importOpenPgpKey: () => {},
     areKept: async () => false,
     provision: async () => {},
     pdfPassword: unsupported('makes no PDF'),
@@ -95,12 +95,12 @@ export function dryRunLookups(
     recalledWhileWaiting: async () => [],
     mailbox: unsupported('fills no mailbox'),
     search: offlineKeySearch(models),
-    keepFound: async () => {},
+    importFoundKeys: async () => {},
     timeStamp: unsupported('signs nothing'),
     lookUpTls,
     challenges: { isExpected: async () => false, respond: async () => null },
     findDeliveries: unsupported('decrypts nothing'),
-    organisationOfListener: listenersOf(settings),
+    organisationOfListener: listenerOrganisationLookup(settings),
     nowMs,
   });
   return withOverrides<MainPort>(handle, {
@@ -115,12 +115,12 @@ export function dryRunLookups(
 /** A key search that names the sources it would query, without querying them. */
 export function offlineKeySearch(models: ReadModels): HandlerPorts['search'] {
   return {
-    sourcesFor: (address, methods) => [
-      ...sourcesFor(models.keySearch.search, address, methods).map(({ name }) => name),
+    listDueSources: (address, methods) => [
+      ...selectKeySources(models.keySearch.search, address, methods).map(({ name }) => name),
       ...discoverySources(models, address),
     ],
-    ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),
-    used: () => {},
-    summaryFor: () => '',
+    query: async () => ({ kind: 'refused', reason: 'a dry run asks nobody' }),
+    markUsed: () => {},
+    getSummary: () => '',
   };
 }

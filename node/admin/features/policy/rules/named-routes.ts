@@ -1,16 +1,16 @@
 /** Checks the routes that rules choose against this gateway's `send.routes`. */
 
-import { routesIn } from '#domain/policy/route.ts';
+import { referencedRoutes } from '#domain/policy/route.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { namedRoute } from '#node/mail/routing/mailer-table.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { routesInQueue } from '#node/storage/queue/queue-listing.ts';
+import { listQueuedRoutes } from '#node/storage/queue/queue-listing.ts';
 
 /** The names that a rule set may use. `owner` is its organisation, or null for the shared one. */
-export const routeNamesFor = ({ send }: Settings, owner: string | null): string[] =>
+export const listRouteNames = ({ send }: Settings, owner: string | null): string[] =>
   send.routes.flatMap((row) =>
     row.name !== undefined &&
     row === namedRoute(send.routes, row.name) &&
@@ -21,16 +21,21 @@ export const routeNamesFor = ({ send }: Settings, owner: string | null): string[
 
 /** The refusal does not reveal whether another organisation has a route of that name. */
 export function requireKnownRoutes(ruleSet: RuleSet, names: readonly string[]): void {
-  const unknown = routesIn(ruleSet).find(({ via }) => !names.includes(via));
-  if (unknown)
-    throw new AdminRefusal('not-allowed', 'policy.unknownRoute', { rule: unknown.rule, route: unknown.via });
+  const unknownRoute = referencedRoutes(ruleSet).find(({ via }) => !names.includes(via));
+  if (unknownRoute)
+    throw new AdminRefusal('not-allowed', 'policy.unknownRoute', {
+      rule: unknownRoute.rule,
+      route: unknownRoute.via,
+    });
 }
 
 export const routeAlerts =
   ({ models, settings, layout }: Pick<ServiceDeps, 'models' | 'settings' | 'layout'>): AlertSource =>
   () => {
-    const used = [...models.policy.allInForce()].flatMap(({ book }) => routesIn(book).map(({ via }) => via));
-    const waiting = routesInQueue(layout);
+    const used = [...models.policy.allPublished()].flatMap(({ book }) =>
+      referencedRoutes(book).map(({ via }) => via),
+    );
+    const waiting = listQueuedRoutes(layout);
     return [...new Set([...used, ...waiting])]
       .filter((name) => namedRoute(settings.send.routes, name) === null)
       .map((name) => createAlert(waiting.has(name) ? 'red' : 'amber', 'route-unknown', { name }));

@@ -11,14 +11,14 @@ import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
-import { weakenedRules } from '#domain/policy/weakened-rules.ts';
+import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -29,7 +29,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
-import { readRuleSource, ruleSourceOf } from './rule-source.ts';
+import { formatRuleSource, readRuleSource } from './rule-source.ts';
 import { requireValidRuleSet } from './valid-rule-set.ts';
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
@@ -46,7 +46,7 @@ const address = line(320);
 const ruleSet = z.enum(['published', 'draft']);
 
 /** How the test message arrives. */
-const arrival = z.strictObject({
+const arrivalSchema = z.strictObject({
   zone: z.enum(['inside', 'outside']),
   listener: line(100),
   tls: z.boolean().default(false),
@@ -54,7 +54,7 @@ const arrival = z.strictObject({
   receivedAtMs: z.number().int().nonnegative().optional(),
 });
 
-const dryRunMail = arrival.extend({
+const dryRunMail = arrivalSchema.extend({
   sender: address,
   recipients: z.array(address.min(3)).min(1).max(RECIPIENTS_MAX),
   subject: line(1000),
@@ -67,7 +67,7 @@ const dryRunMail = arrival.extend({
   attachments: z.array(z.strictObject({ name: line(255), type: line(127) })).max(50),
 });
 
-const dryRunFile = arrival.extend({
+const dryRunFile = arrivalSchema.extend({
   /** The envelope. If omitted, it is derived from the message. */
   sender: address.default(''),
   recipients: z.array(address.min(3)).max(RECIPIENTS_MAX).default([]),
@@ -91,26 +91,29 @@ interface RuleSetAnalysis {
   readonly lacksConversationRule: boolean;
 }
 /** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
-const analysed = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: RuleSetAnalysis }>();
+const analysisCache = new WeakMap<
+  RuleSet,
+  { readonly names: DirectoryNames; readonly analysis: RuleSetAnalysis }
+>();
 
 function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
-  const known = analysed.get(ruleSet);
-  if (known?.names === names) return known.made;
-  const read = parseRuleSet(ruleSet, names);
-  const problems = 'problems' in read ? read.problems : [...read.doubts, ...weakenedRules(ruleSet)];
-  const made = {
-    source: ruleSourceOf(ruleSet),
+  const cached = analysisCache.get(ruleSet);
+  if (cached?.names === names) return cached.analysis;
+  const parsed = parseRuleSet(ruleSet, names);
+  const problems = 'problems' in parsed ? parsed.problems : [...parsed.doubts, ...findWeakenedRules(ruleSet)];
+  const analysis = {
+    source: formatRuleSource(ruleSet),
     problems,
     gaps: coverageGaps(ruleSet),
     lacksConversationRule: lacksConversationRule(ruleSet),
   };
-  analysed.set(ruleSet, { names, made });
-  return made;
+  analysisCache.set(ruleSet, { names, analysis });
+  return analysis;
 }
 
 type ConditionKind = keyof typeof CONDITION_KINDS;
 
-interface KindOnPage extends Pick<ConditionDefinition<unknown>, 'field' | 'begin'> {
+interface UiConditionKind extends Pick<ConditionDefinition<unknown>, 'field' | 'begin'> {
   readonly texts: Readonly<
     Record<'en' | 'de' | 'nl', { readonly name: string; readonly [other: string]: unknown }>
   >;
@@ -118,11 +121,11 @@ interface KindOnPage extends Pick<ConditionDefinition<unknown>, 'field' | 'begin
 
 /** What the admin UI needs to show and edit conditions. */
 const UI_CONDITION_KINDS = Object.fromEntries(
-  (Object.keys(CONDITION_KINDS) as ConditionKind[]).map((kind): [ConditionKind, KindOnPage] => {
+  (Object.keys(CONDITION_KINDS) as ConditionKind[]).map((kind): [ConditionKind, UiConditionKind] => {
     const { field, begin } = CONDITION_KINDS[kind];
     return [kind, { field, begin, texts: { en: en[kind], de: de[kind], nl: nl[kind] } }];
   }),
-) as Readonly<Record<ConditionKind, KindOnPage>>;
+) as Readonly<Record<ConditionKind, UiConditionKind>>;
 
 export const policyRouter = router({
   conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
@@ -166,7 +169,7 @@ export const policyRouter = router({
   sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
     .mutation(async ({ ctx, input }) => {
-      const source = ruleSourceOf(input.book);
+      const source = formatRuleSource(input.book);
       const { problems, doubts } = readRuleSource(source, await ctx.services.directory.names());
       return { source, problems, doubts };
     }),
@@ -183,14 +186,14 @@ export const policyRouter = router({
       }),
     )
     .mutation(({ input }) => {
-      const book =
+      const updated =
         input.template === 'conversation'
           ? withConversationRule(input.book, input.ruleName)
           : withContentTemplate(input.book, input.template, {
               name: input.ruleName,
               encryptUnreadable: input.encryptUnreadable,
             });
-      if (book !== null) return { book };
+      if (updated !== null) return { book: updated };
       throw new UnprocessableError(refusalText('policy.ruleNameTaken'));
     }),
 
@@ -198,8 +201,8 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation, book: ruleSetSchema, version, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       requireValidRuleSet(input.book);
-      const { reason: why, ...draft } = input;
-      await ctx.services.policy.saveDraft(draft, actorOf(ctx, why));
+      const { reason: auditReason, ...draft } = input;
+      await ctx.services.policy.saveDraft(draft, actorFromContext(ctx, auditReason));
     }),
 
   discardDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
@@ -253,11 +256,11 @@ export const policyRouter = router({
     costly: true,
   })
     .input(z.strictObject({ organisation, file: dryRunFile, book: ruleSet }))
-    .mutation(({ ctx, input: { file, ...chosen } }) => {
+    .mutation(({ ctx, input: { file, ...selection } }) => {
       const { base64, ...connection } = file;
       return ctx.services.policy.explain({
         mail: { ...connection, bytes: Buffer.from(base64, 'base64') },
-        ...chosen,
+        ...selection,
       });
     }),
 });

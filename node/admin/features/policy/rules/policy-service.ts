@@ -5,7 +5,7 @@
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { directionOf } from '#domain/policy/facts.ts';
+import { getDirection } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import {
@@ -21,15 +21,15 @@ import {
   type PlannedConfiguration,
   plannedFindings,
 } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';
 import { describeRuleChange } from './describe-rule-change.ts';
 import type { DryRuns } from './dry-runs.ts';
-import { requireKnownRoutes, routeNamesFor } from './named-routes.ts';
+import { listRouteNames, requireKnownRoutes } from './named-routes.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail, RuleSetOwner, RuleSetState } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 
@@ -53,35 +53,35 @@ export type PolicyService = ReturnType<typeof policyService>;
 export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) {
   const { policy } = deps.models;
   const resolveOwner = (organisation: string | undefined): string | null =>
-    organisation === undefined ? null : knownOrganisation(deps.models, organisation);
+    organisation === undefined ? null : requireKnownOrganisation(deps.models, organisation);
   /** Returns the rule set's stream. Throws if it has changed since `version`. */
   const streamAtVersion = (organisation: string | undefined, version: number): string => {
     const owner = resolveOwner(organisation);
-    if (version !== policy.of(owner).version) {
+    if (version !== policy.get(owner).version) {
       throw new AdminRefusal('conflict', 'policy.rulesChanged');
     }
     return ruleSetStream(owner);
   };
   const routeNames = ({ organisation }: RuleSetOwner): string[] =>
-    routeNamesFor(deps.settings, resolveOwner(organisation));
-  const before = async ({ organisation }: RuleSetOwner): Promise<RuleSet | null> => {
-    const position = policy.of(resolveOwner(organisation)).before;
-    return position === null ? null : ruleSetAt(deps.ledger, position.toString());
+    listRouteNames(deps.settings, resolveOwner(organisation));
+  const loadPrevious = async ({ organisation }: RuleSetOwner): Promise<RuleSet | null> => {
+    const position = policy.get(resolveOwner(organisation)).before;
+    return position === null ? null : loadRuleSetAt(deps.ledger, position.toString());
   };
   const publishWithApproval = async (
     { organisation, version }: RuleSetOwner & { version: number },
     command: RuleSetCommand,
-    by: Actor,
+    actor: Actor,
   ): Promise<void> => {
     const stream = streamAtVersion(organisation, version);
-    const saved = policy.of(resolveOwner(organisation));
+    const saved = policy.get(resolveOwner(organisation));
     // Pin the draft: one saved while the approval is being looked up is not the approved one.
     const pinnedCommand = { ...command, seen: saved.draft?.savedAtMs };
-    const run = () => perform(deps, ruleSetDecider, stream, pinnedCommand, by);
+    const run = () => perform(deps, ruleSetDecider, stream, pinnedCommand, actor);
     const about = approvalDetails(command, saved);
     if (about === null) await run();
     else {
-      const next = command.type === 'UndoRuleBook' ? await before({ organisation }) : saved.draft?.book;
+      const next = command.type === 'UndoRuleBook' ? await loadPrevious({ organisation }) : saved.draft?.book;
       if (next) requireKnownRoutes(next, routeNames({ organisation }));
       const details = { ...about, ...(organisation && { organisation }) };
       const current = (saved.published ?? policy.published)?.book ?? DEFAULT_RULE_SET;
@@ -92,16 +92,16 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
         exactly: { stream, version },
         describeChange,
       } as const;
-      await withApproval(deps, action, by, run);
+      await withApproval(deps, action, actor, run);
     }
   };
   return {
     async state({ organisation }: RuleSetOwner = {}): Promise<RuleSetState> {
       const owner = resolveOwner(organisation);
-      const { published: own, draft, version, before: previous } = policy.of(owner);
-      const published = own ?? policy.published;
+      const { published: ownRules, draft, version, before: previous } = policy.get(owner);
+      const published = ownRules ?? policy.published;
       return {
-        ...(own === null && owner !== null && { isCommon: true }),
+        ...(ownRules === null && owner !== null && { isCommon: true }),
         published: published && { ...published, position: published.position.toString() },
         draft,
         version,
@@ -110,30 +110,30 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     },
     async saveDraft(
       { organisation, book, version }: RuleSetOwner & { book: RuleSet; version: number },
-      by: Actor,
+      actor: Actor,
     ) {
       const stream = streamAtVersion(organisation, version);
-      await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleBookDraft', book }, by);
+      await perform(deps, ruleSetDecider, stream, { type: 'SaveRuleBookDraft', book }, actor);
     },
-    async discardDraft({ organisation, version }: RuleSetOwner & { version: number }, by: Actor) {
+    async discardDraft({ organisation, version }: RuleSetOwner & { version: number }, actor: Actor) {
       const stream = streamAtVersion(organisation, version);
-      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft' }, by);
+      await perform(deps, ruleSetDecider, stream, { type: 'DiscardRuleBookDraft' }, actor);
     },
-    publish: (request: RuleSetOwner & { version: number }, by: Actor) =>
-      publishWithApproval(request, { type: 'PublishRuleBookDraft', at: by.atMs }, by),
+    publish: (request: RuleSetOwner & { version: number }, actor: Actor) =>
+      publishWithApproval(request, { type: 'PublishRuleBookDraft', at: actor.atMs }, actor),
     /** A null `fromMs` cancels the schedule. */
     schedule: (
       { fromMs, ...request }: RuleSetOwner & { version: number; fromMs: number | null },
-      by: Actor,
-    ) => publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: by.atMs }, by),
+      actor: Actor,
+    ) => publishWithApproval(request, { type: 'ScheduleRuleBookDraft', from: fromMs, at: actor.atMs }, actor),
     /** The previously published rule set, or null. */
-    before,
+    before: loadPrevious,
     /** The names that the rule set's `route` actions may use. */
     routes: async (request: RuleSetOwner): Promise<string[]> => routeNames(request),
     check: async ({ organisation, book, planned }: CheckRequest): Promise<ConfigurationFinding[]> =>
       plannedFindings(deps, { ...planned, ruleSet: book, organisation: resolveOwner(organisation) }),
-    undo: (request: RuleSetOwner & { version: number }, by: Actor) =>
-      publishWithApproval(request, { type: 'UndoRuleBook', at: by.atMs }, by),
+    undo: (request: RuleSetOwner & { version: number }, actor: Actor) =>
+      publishWithApproval(request, { type: 'UndoRuleBook', at: actor.atMs }, actor),
     /** Reports what the pipeline would decide. Nothing is sent, stored or learnt. */
     explain: (request: ExplainRequest) => explain(deps, dryRuns, resolveOwner(request.organisation), request),
   };
@@ -156,25 +156,25 @@ async function explain(
   deps: ServiceDeps,
   dryRuns: Pick<DryRuns, 'run'>,
   owner: string | null,
-  { isScoped = false, mail, book: which }: ExplainRequest,
+  { isScoped = false, mail, book: version }: ExplainRequest,
 ): Promise<readonly DryRunDecision[]> {
   const { policy } = deps.models;
-  const saved = policy.of(owner);
-  const ruleSet = (which === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
-  if (!ruleSet) throw new AdminRefusal('unknown', which === 'draft' ? 'policy.noDraft' : 'policy.noRules');
+  const saved = policy.get(owner);
+  const ruleSet = (version === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
+  if (!ruleSet) throw new AdminRefusal('unknown', version === 'draft' ? 'policy.noDraft' : 'policy.noRules');
   const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
     throw new AdminRefusal('not-allowed', 'policy.messageTooLarge', { max: sizeBytesMax });
   }
-  const sender = mail.sender === '' ? '' : addressOf(mail.sender);
-  const recipients = [...new Set(mail.recipients.map(addressOf))];
-  const isRestricted = isScoped && deps.models.organisations.areSeveral();
+  const sender = mail.sender === '' ? '' : parseAddressInput(mail.sender);
+  const recipients = [...new Set(mail.recipients.map(parseAddressInput))];
+  const isRestricted = isScoped && deps.models.organisations.hasMultiple();
   const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: ruleSet, isRestricted });
-  const { people } = deps.models;
+  const { users } = deps.models;
   if (outcome.kind === 'held') {
     return outcome.recipients.map((recipient) => ({
       recipient,
-      direction: directionOf(mail.zone, people.domainOf(recipient) !== null),
+      direction: getDirection(mail.zone, users.findDomain(recipient) !== null),
       ...{ rule: null, actions: [], reasons: [], copies: [] },
       ...describePlan({ end: { kind: 'hold', reason: outcome.reason }, copies: [] }),
     }));
@@ -184,7 +184,7 @@ async function explain(
   if (isScoped && outcome.recipients.some((item) => item.organisation !== owner))
     throw new AdminRefusal('unknown', 'policy.otherOrganisation');
   return outcome.recipients.map(({ signs, decision }) => {
-    if (!signs || author === null || people.mayHaveSeat(author)) return decision;
+    if (!signs || author === null || users.mayHaveSeat(author)) return decision;
     // The pipeline would discover this when it looks for signing keys.
     const step = reason('step.notSigned', { cause: reason('cause.noSeat', { address: author }) });
     const end = { kind: 'back-to-sender', failure: 'sender-key-missing', text: '' } as const;
@@ -199,7 +199,7 @@ type Deps = Pick<ServiceDeps, 'ledger' | 'models' | 'nowMs'>;
  * Publishes scheduled drafts that are due. Every gateway polls, and the first one records it. A draft that fell due
  * while the event log was not writable is published as soon as it is.
  */
-export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void> {
+export async function publishDueDrafts({ ledger, models, nowMs }: Deps): Promise<void> {
   for (const { owner, schedule, version } of [...models.policy.scheduled()]) {
     const atMs = nowMs();
     if (atMs < schedule.fromMs) continue;
@@ -210,10 +210,11 @@ export async function publishDue({ ledger, models, nowMs }: Deps): Promise<void>
 }
 
 /** The rule set that was published at a position in the event log. */
-export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleSet> {
+export async function loadRuleSetAt(ledger: Pick<LedgerPort, 'read'>, position: string): Promise<RuleSet> {
   const [event] = await ledger.read(BigInt(position), 1);
-  const isRules = event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);
-  const change = event && isRules ? decodeEvent<RuleSetEvent>(ruleSetDecider, event) : null;
+  const isRuleSetStream =
+    event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);
+  const change = event && isRuleSetStream ? decodeEvent<RuleSetEvent>(ruleSetDecider, event) : null;
   if (change?.type === 'RuleBookPublished') return change.book;
   throw new AdminRefusal('unavailable', 'policy.noneAtPosition', { position });
 }

@@ -31,7 +31,7 @@ export interface RuleSetState {
 }
 
 /** How the test message arrives. */
-interface DryRunWay {
+interface DryRunArrival {
   readonly zone: 'inside' | 'outside';
   readonly listener: string;
   /** Whether the connection uses TLS. */
@@ -43,7 +43,7 @@ interface DryRunWay {
 }
 
 /** The properties from which a test message is composed. */
-export interface DryRunMail extends DryRunWay {
+export interface DryRunMail extends DryRunArrival {
   /** Empty for the null sender. */
   readonly sender: string;
   readonly recipients: readonly string[];
@@ -60,14 +60,14 @@ export interface DryRunMail extends DryRunWay {
 }
 
 /** A message file (.eml). */
-export interface DryRunFile extends DryRunWay {
+export interface DryRunFile extends DryRunArrival {
   readonly bytes: Uint8Array;
   /** The envelope sender. If empty, it is taken from the header. */
   readonly sender: string;
   readonly recipients: readonly string[];
 }
 
-export interface TriedKey {
+export interface DryRunKey {
   readonly method: SignMethod;
   /** The key's owner. */
   readonly name: string;
@@ -76,12 +76,12 @@ export interface TriedKey {
   readonly fingerprint: string;
 }
 
-export interface TriedCopy extends PlanResult {
+export interface DryRunCopy extends PlanResult {
   readonly deliverTo: string;
   /** Null if unencrypted, or encrypted with a PDF password. */
-  readonly encryptsWith: TriedKey | null;
+  readonly encryptsWith: DryRunKey | null;
   /** Null if unsigned, or if the key would have to be created. */
-  readonly signsWith: TriedKey | null;
+  readonly signsWith: DryRunKey | null;
   /** The unencrypted header; null if it is written only at send time. */
   readonly header: readonly { readonly name: string; readonly value: string }[] | null;
 }
@@ -108,7 +108,7 @@ export interface DryRunDecision extends PlanResult {
   /** What the rules up to the deciding one found in the content. Absent if they found nothing. */
   readonly content?: readonly RuleFinding[];
   /** The copies that would be sent, one for each pass of the rule. */
-  readonly copies: readonly TriedCopy[];
+  readonly copies: readonly DryRunCopy[];
 }
 
 /** The rule set's owner. If absent, the shared rule set, which applies to organisations without their own. */

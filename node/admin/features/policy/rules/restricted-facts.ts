@@ -11,16 +11,16 @@ import type { ReadModels } from '#projections/read-models.ts';
 export type HasMailWith = (organisation: string, address: string) => Promise<boolean>;
 
 export async function restrictFacts(
-  { people }: Pick<ReadModels, 'people'>,
+  { users }: Pick<ReadModels, 'users'>,
   facts: FactsResponse,
   organisation: string,
   hasMailWith: HasMailWith,
 ): Promise<FactsResponse> {
   const restrict = async (recipient: RecipientKeys): Promise<RecipientKeys> => {
-    const owner = people.organisationOf(recipient.address);
+    const owner = users.findOrganisation(recipient.address);
     if (owner === organisation) return recipient;
     // On incoming mail, a rule can name another organisation's user, whose facts are then those of an internal one.
-    if (recipient.isOurs) return withoutKeys({ ...recipient, enrolled: false, person: UNLISTED });
+    if (recipient.isInternal) return withoutKeys({ ...recipient, enrolled: false, person: UNLISTED });
     return (await hasMailWith(organisation, recipient.address)) ? recipient : withoutKeys(recipient);
   };
   return { ...facts, recipients: await Promise.all(facts.recipients.map(restrict)) };
@@ -28,16 +28,16 @@ export async function restrictFacts(
 
 /** Lists the fields to keep, so that a new one is withheld by default. */
 function withoutKeys(recipient: RecipientKeys): RecipientKeys {
-  const { address, ruleBook, language, isOurs, enrolled, person, pdf, webmail, sms } = recipient;
+  const { address, ruleSet, language, isInternal, enrolled, person, pdf, webmail, sms } = recipient;
   const isListed = Object.keys(person.attributes).length > 0 || person.unknown !== undefined;
   return {
-    ...{ address, ruleBook, language, isOurs, enrolled, person, pdf, webmail },
-    senderIsOther: recipient.senderIsOther ?? false,
+    ...{ address, ruleSet, language, isInternal, enrolled, person, pdf, webmail },
+    isSenderInOtherOrganisation: recipient.isSenderInOtherOrganisation ?? false,
     comesBack: recipient.comesBack ?? false,
     certificate: null,
-    whyNoCertificate: reason('cause.noCertificate'),
+    noCertificateReason: reason('cause.noCertificate'),
     openPgpKey: null,
-    whyNoOpenPgpKey: reason('cause.noKey'),
+    noOpenPgpKeyReason: reason('cause.noKey'),
     capabilities: null,
     keySearch: '',
     decryptCertificates: [],

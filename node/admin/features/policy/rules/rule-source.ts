@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
-import { weakenedRules } from '#domain/policy/weakened-rules.ts';
+import { findWeakenedRules } from '#domain/policy/weakened-rules.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
 const PROBLEMS_MAX = 100; // Nobody fixes more at once.
@@ -25,7 +25,7 @@ export type RuleSource = {
 );
 
 /** Also accepts an incomplete rule set. */
-export function ruleSourceOf(ruleSet: RuleSet | Readonly<Record<string, unknown>>): string {
+export function formatRuleSource(ruleSet: RuleSet | Readonly<Record<string, unknown>>): string {
   return stringify(ruleSet, { lineWidth: LINE_CHARS, aliasDuplicateObjects: false });
 }
 
@@ -40,16 +40,16 @@ export function readRuleSource(source: string, names: DirectoryNames): RuleSourc
     problems
       .slice(0, PROBLEMS_MAX)
       .map((problem) => ({ line: yaml.lineOf(problem.path.split('.').filter(Boolean)), ...problem }));
-  const read = parseRuleSet(yaml.value, names);
-  if ('book' in read) {
-    const numbers = yaml.warnings
+  const parsed = parseRuleSet(yaml.value, names);
+  if ('book' in parsed) {
+    const yamlWarnings = yaml.warnings
       .slice(0, PROBLEMS_MAX)
       .map(({ line, key, message }) => ({ line, path: key, message }));
     return {
-      book: read.book,
+      book: parsed.book,
       problems: [],
-      doubts: [...withLines([...read.doubts, ...weakenedRules(read.book)]), ...numbers],
+      doubts: [...withLines([...parsed.doubts, ...findWeakenedRules(parsed.book)]), ...yamlWarnings],
     };
   }
-  return { book: null, problems: withLines(read.problems), doubts: [] };
+  return { book: null, problems: withLines(parsed.problems), doubts: [] };
 }

@@ -5,7 +5,7 @@ import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -14,7 +14,7 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
+import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 
 const KEYS_MAX = 5; // One per safe.
 const KEEP_DAYS_MAX = 3660;
@@ -27,7 +27,7 @@ const target = z.discriminatedUnion('kind', [
     region: z.string().regex(/^[\w-]{1,60}$/, FIELD_MESSAGES.region),
     accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, FIELD_MESSAGES.accessKeyId),
     secretKey: z.string().min(1).max(500).optional(),
-    trust: trustedAuthorities.optional(),
+    trust: trustedCasInput.optional(),
   }),
 ]);
 
@@ -67,7 +67,7 @@ export const backupRouter = router({
     costly: true,
   })
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.backups.start(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.backups.start(actorFromContext(ctx, input.reason))),
 
   supportBundle: read({
     access: 'backup',

@@ -6,7 +6,7 @@ import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
-import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
@@ -16,7 +16,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { backupStatus } from './backup-status.ts';
+import { getBackupStatus } from './backup-status.ts';
 import type { BackupProgress } from './backup-types.ts';
 import { makeBackup } from './make-backup.ts';
 
@@ -40,9 +40,9 @@ export class BackupRunner {
       .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'backup postponed'));
   }
 
-  async start(by: Actor): Promise<{ name: string }> {
+  async start(actor: Actor): Promise<{ name: string }> {
     if (this.#running) throw new AdminRefusal('conflict', 'backup.running');
-    const started = this.#begin(by);
+    const started = this.#begin(actor);
     this.#running = started
       .then(
         ({ finish }) => finish(),
@@ -64,18 +64,18 @@ export class BackupRunner {
     await this.#running;
   }
 
-  async #begin(by: Actor): Promise<{ name: string; finish(): Promise<void> }> {
+  async #begin(actor: Actor): Promise<{ name: string; finish(): Promise<void> }> {
     const deps = this.#deps;
     const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(throwRefusal);
     const { backups } = deps.models;
     const plan = backups.planned?.plan;
     if (!plan) throw new AdminRefusal('not-allowed', 'backup.notSetUp');
-    let madeAtMs = by.atMs; // Backup names have a resolution of one second.
-    while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
-    const name = backupName(node, madeAtMs);
+    let madeAtMs = actor.atMs; // Backup names have a resolution of one second.
+    while (backups.runs.some((run) => run.name === formatBackupName(node, madeAtMs))) madeAtMs += SECOND_MS;
+    const name = formatBackupName(node, madeAtMs);
     const place = targetLocation(plan.target);
     const command = { type: 'BeginBackup', gateway: deps.settings.node, keys: plan.keys, place } as const;
-    await perform(deps, backupDecider, backupStream(name), command, by);
+    await perform(deps, backupDecider, backupStream(name), command, actor);
     const onProgress = (progress: BackupProgress): void => {
       this.progress = progress;
     };
@@ -95,16 +95,17 @@ export class BackupRunner {
     const isIdle = (): boolean => !this.#running && !this.#stopping.signal.aborted;
     if (isIdle()) await this.#recordRestore();
     if (!isIdle()) return;
-    for (const { name, end } of models.backups.of(settings.node)) if (!end) await this.#recordEnd(name);
-    const { nextAtMs } = backupStatus(this.#deps, nowMs());
+    for (const { name, end } of models.backups.listByGateway(settings.node))
+      if (!end) await this.#recordEnd(name);
+    const { nextAtMs } = getBackupStatus(this.#deps, nowMs());
     if (isIdle() && nextAtMs !== null && nextAtMs <= nowMs())
       await this.start(this.#systemActor('scheduled backup'));
   }
 
   async #recordEnd(name: string): Promise<void> {
-    const by = this.#systemActor('');
+    const actor = this.#systemActor('');
     const end = this.#unrecorded.get(name) ?? { outcome: 'interrupted' };
-    await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end }, by);
+    await perform(this.#deps, backupDecider, backupStream(name), { type: 'EndBackup', end }, actor);
     this.#unrecorded.delete(name);
   }
 
@@ -113,9 +114,9 @@ export class BackupRunner {
     const text = readTextIfExists(restored);
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
-    const by = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
+    const actor = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
     const command = { type: 'NoteRestore', withMail, at: atMs } as const;
-    await perform(this.#deps, backupDecider, backupStream(name), command, by);
+    await perform(this.#deps, backupDecider, backupStream(name), command, actor);
     rmSync(restored);
   }
 

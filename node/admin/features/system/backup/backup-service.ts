@@ -13,7 +13,7 @@ import { isAgePublicKey } from '#node/admin/backup/format/age-file.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { signerFingerprint } from '#node/admin/backup/format/manifest.ts';
 import type { StoredBackup } from '#node/admin/backup/stores/backup-store.ts';
-import { s3Address } from '#node/admin/backup/stores/s3-store.ts';
+import { parseS3Url } from '#node/admin/backup/stores/s3-store.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -26,18 +26,18 @@ import {
   toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { BackupRunner } from './backup-runner.ts';
-import { backupStatus } from './backup-status.ts';
+import { getBackupStatus } from './backup-status.ts';
 import type { BackupPlanChange, BackupPlanRow, BackupState } from './backup-types.ts';
 import { openTargetStore } from './make-backup.ts';
-import { supportBundle } from './support-bundle.ts';
+import { createSupportBundle } from './support-bundle.ts';
 
-const LIST_MS = 30_000; // An operator is waiting.
+const LIST_TIMEOUT_MS = 30_000; // An operator is waiting.
 
 interface Deps extends ServiceDeps {
   readonly backups: BackupRunner;
 }
 
-function refuse(error: Error): never {
+function throwBackupRefusal(error: Error): never {
   throw error instanceof BackupError ? new AdminRefusal('not-allowed', quotedText(error)) : toRefusal(error);
 }
 
@@ -47,40 +47,40 @@ export function backupService(deps: Deps, status: () => Promise<GatewayStatus>) 
   const { models, settings, ledger, backups: runner } = deps;
   return {
     async state(): Promise<BackupState> {
-      const identity = deps.past ? null : await ledger.identity().catch(refuse);
+      const identity = deps.past ? null : await ledger.identity().catch(throwBackupRefusal);
       const { planned, runs } = models.backups;
       return {
         gateway: settings.node,
         signer: identity && signerFingerprint(identity.publicKey),
-        plan: planned && rowOf(planned.plan),
+        plan: planned && toRow(planned.plan),
         running: deps.past ? null : runner.progress,
-        ...backupStatus(deps, deps.nowMs()),
+        ...getBackupStatus(deps, deps.nowMs()),
         runs,
       };
     },
     /** Lists the backups at the destination. */
     async stored(): Promise<readonly StoredBackup[]> {
       const { planned } = models.backups;
-      return planned ? listOf(deps, planned.plan.target).catch(refuse) : [];
+      return planned ? listStored(deps, planned.plan.target).catch(throwBackupRefusal) : [];
     },
     /** Fails if the destination cannot be listed. A new key needs the same approval as a private key export. */
-    async set(change: BackupPlanChange, by: Actor) {
-      await setPlan(deps, change, by).catch(refuse);
+    async set(change: BackupPlanChange, actor: Actor) {
+      await setPlan(deps, change, actor).catch(throwBackupRefusal);
       runner.poll();
     },
     /** Resolves once the start is recorded; poll `state` for the result. */
-    start: (by: Actor): Promise<{ readonly name: string }> => runner.start(by),
+    start: (actor: Actor): Promise<{ readonly name: string }> => runner.start(actor),
     /** A ZIP file without secrets or users' names and addresses. */
     supportBundle: async (): Promise<{ fileName: string; mediaType: string; base64: string }> =>
-      supportBundle(deps, await status(), deps.nowMs()).catch(refuse),
+      createSupportBundle(deps, await status(), deps.nowMs()).catch(throwBackupRefusal),
   };
 }
 
-async function listOf(deps: Deps, target: BackupTarget): Promise<StoredBackup[]> {
-  return (await openTargetStore(deps, target, AbortSignal.timeout(LIST_MS))).list();
+async function listStored(deps: Deps, target: BackupTarget): Promise<StoredBackup[]> {
+  return (await openTargetStore(deps, target, AbortSignal.timeout(LIST_TIMEOUT_MS))).list();
 }
 
-async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise<void> {
+async function setPlan(deps: Deps, change: BackupPlanChange, actor: Actor): Promise<void> {
   const keys = [...new Set(change.keys)].sort();
   for (const key of keys) {
     // Do not quote the key in the error: it may be the private one.
@@ -90,32 +90,32 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
   }
   await awaitReadModels(deps);
   const current = deps.models.backups.planned?.plan;
-  const target = await targetOf(deps, change.target, current?.target);
+  const target = await resolveTarget(deps, change.target, current?.target);
   // Check only a changed destination, so that the schedule can be stopped while it is unreachable.
-  if (target !== current?.target) await listOf(deps, target);
+  if (target !== current?.target) await listStored(deps, target);
   const { everyHours, atHourUtc, keepDays } = change;
   const plan = { keys, target, everyHours, atHourUtc, keepDays };
-  const command = { type: 'SetBackupPlan', plan, at: by.atMs } as const;
-  const record = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, by);
+  const command = { type: 'SetBackupPlan', plan, at: actor.atMs } as const;
+  const recordPlan = () => perform(deps, backupPlanDecider, BACKUP_PLAN_STREAM, command, actor);
   // The holder of a new backup key gains access to every private key on the gateway.
   const about = { backupKeys: keys.join(', '), backupPlace: targetLocation(target) };
   // So does the holder of an existing key who gets the files.
   const isRedirected = deps.models.approvals.protectsContent && target !== current?.target;
-  if (!isRedirected && keys.every((key) => current?.keys.includes(key))) await record();
-  else await withApproval(deps, { act: 'export-private-key', about }, by, record);
+  if (!isRedirected && keys.every((key) => current?.keys.includes(key))) await recordPlan();
+  else await withApproval(deps, { act: 'export-private-key', about }, actor, recordPlan);
 }
 
 /** Returns `current` itself if nothing changes. */
-async function targetOf(
+async function resolveTarget(
   deps: Deps,
   input: BackupPlanChange['target'],
   current?: BackupTarget,
 ): Promise<BackupTarget> {
   if (input.kind === 'folder') {
-    const path = folderOf(input.path, deps.layout.root);
+    const path = validateFolder(input.path, deps.layout.root);
     return current?.kind === 'folder' && current.path === path ? current : { kind: 'folder', path };
   }
-  const { bucketUrl, prefix } = s3Address(input.url);
+  const { bucketUrl, prefix } = parseS3Url(input.url);
   const url = `${bucketUrl}/${prefix}`.slice(0, -1);
   const { region, accessKeyId, secretKey, trust } = input;
   const store = { kind: 's3', url, region, accessKeyId, ...(trust && { trust }) } as const;
@@ -130,17 +130,17 @@ async function targetOf(
   return isSame ? current : { ...store, secret: current.secret };
 }
 
-function folderOf(path: string, data: string): string {
+function validateFolder(path: string, dataFolder: string): string {
   if (!isAbsolute(path)) throw new BackupError("Enter the folder's absolute path, beginning with a slash.");
   const real = existsSync(path) ? realpathSync(path) : resolve(path);
-  if (`${real}/`.startsWith(`${realpathSync(data)}/`))
+  if (`${real}/`.startsWith(`${realpathSync(dataFolder)}/`))
     throw new BackupError(
       'This folder is inside the data folder and would be lost with it. Choose another disk.',
     );
   return resolve(path);
 }
 
-function rowOf({ target, ...plan }: BackupPlan): BackupPlanRow {
+function toRow({ target, ...plan }: BackupPlan): BackupPlanRow {
   if (target.kind === 'folder') return { ...plan, target };
   const { kind, url, region, accessKeyId, trust } = target;
   return { ...plan, target: { kind, url, region, accessKeyId, ...(trust && { trust }) } };

@@ -1,5 +1,5 @@
 /** This gateway's backup status and alerts, derived from the event log. */
-import { isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
+import { isBackupOverdue, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { BackupState } from './backup-types.ts';
@@ -7,12 +7,14 @@ import type { BackupState } from './backup-types.ts';
 /** A backup dated further ahead was made with a wrong clock, and must not suppress the ones due until then. */
 const CLOCK_SKEW_MS_MAX = 3_600_000;
 
-export function backupStatus(
+export function getBackupStatus(
   { models: { backups, erasures }, settings: { node } }: Pick<ServiceDeps, 'models' | 'settings'>,
   nowMs: number,
 ): Pick<BackupState, 'nextAtMs' | 'lastTested' | 'failed' | 'isOld'> {
   const { planned } = backups;
-  const ownBackups = backups.of(node).filter(({ begunAt }) => begunAt <= nowMs + CLOCK_SKEW_MS_MAX);
+  const ownBackups = backups
+    .listByGateway(node)
+    .filter(({ begunAt }) => begunAt <= nowMs + CLOCK_SKEW_MS_MAX);
   const lastTested = backups.lastTested(node);
   const testedAt = lastTested && ownBackups.includes(lastTested) ? lastTested.begunAt : null;
   const triedAt = ownBackups[0]?.begunAt ?? null;
@@ -20,18 +22,18 @@ export function backupStatus(
     ({ begunAt, end }) => end?.outcome === 'test-failed' && begunAt > (testedAt ?? 0),
   ).length;
   const ended = ownBackups.find(({ end }) => end !== null && end.outcome !== 'interrupted');
-  const erasedAt = erasures.all().reduce((last, { atMs }) => Math.max(last, atMs), 0);
+  const erasedAt = erasures.all().reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
   return {
     nextAtMs: planned && nextBackupAt(planned, { testedAt, triedAt, untested }, erasedAt),
     lastTested,
     failed: ended?.end && 'problem' in ended.end ? ended : null,
-    isOld: planned !== null && isBackupOld(planned, testedAt, nowMs),
+    isOld: planned !== null && isBackupOverdue(planned, testedAt, nowMs),
   };
 }
 
 export function backupAlerts(deps: Pick<ServiceDeps, 'models' | 'settings'>): AlertSource {
   return (nowMs) => {
-    const { failed, isOld } = backupStatus(deps, nowMs);
+    const { failed, isOld } = getBackupStatus(deps, nowMs);
     const alerts: Alert[] = [];
     const end = failed?.end;
     if (end?.outcome === 'failed' || end?.outcome === 'test-failed')

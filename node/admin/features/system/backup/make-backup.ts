@@ -8,8 +8,8 @@ import {
 import { type BackupEnd, backupDecider, backupStream, hasPassed } from '#domain/admin/backup/backup-run.ts';
 import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
@@ -31,7 +31,7 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
   const { plan, name, madeAtMs, signal, onProgress } = started;
   let sizeBytes: number | null = null;
   let doneBytes = 0;
-  async function* counted(step: BackupProgress['step'], bytes: AsyncIterable<Uint8Array>) {
+  async function* trackProgress(step: BackupProgress['step'], bytes: AsyncIterable<Uint8Array>) {
     doneBytes = 0;
     for await (const chunk of bytes) {
       doneBytes += chunk.length;
@@ -44,9 +44,9 @@ export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Pro
     const store = await openTargetStore(deps, plan.target, signal);
     const { data, file: settingsFile = null } = deps.settings;
     job = await startJob({ data, settingsFile, name, madeAtMs, publicKeys: plan.keys }, signal);
-    await store.put(name, counted('storing', job.written()));
+    await store.put(name, trackProgress('storing', job.written()));
     sizeBytes = doneBytes;
-    const testResult = await job.test(counted('testing', store.get(name)));
+    const testResult = await job.testRestore(trackProgress('testing', store.get(name)));
     await removeExpired(deps, store, { ...started, keepDays: plan.keepDays });
     return { outcome: 'tested', sizeBytes, ...testResult };
   } catch (error) {
@@ -94,8 +94,11 @@ export async function removeExpired(
 export async function openTargetStore(
   { keys, settings }: Pick<ServiceDeps, 'keys' | 'settings'>,
   target: BackupTarget,
-  stop: AbortSignal,
+  signal: AbortSignal,
 ): Promise<BackupStore> {
-  if (target.kind === 'folder') return folderStore(target.path);
-  return s3Store({ ...target, ...settings.fetch, secretKey: await openPassword(keys, target.secret) }, stop);
+  if (target.kind === 'folder') return createFolderStore(target.path);
+  return createS3Store(
+    { ...target, ...settings.fetch, secretKey: await openPassword(keys, target.secret) },
+    signal,
+  );
 }

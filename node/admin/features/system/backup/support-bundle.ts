@@ -9,7 +9,7 @@
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
+import { createZip } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
@@ -56,7 +56,7 @@ function redact(value: unknown, fields: string): unknown {
   return walk(value, '');
 }
 
-export async function supportBundle(
+export async function createSupportBundle(
   deps: ServiceDeps,
   status: GatewayStatus,
   nowMs: number,
@@ -72,18 +72,18 @@ export async function supportBundle(
     alarms: allAlerts(status, nowMs).map(({ code, severity }) => ({ code, severity })),
     settings: redact(deps.settings, SETTINGS_ALLOWLIST),
     // The bundle is needed most when something is broken.
-    events: status.log && (await newestEvents(deps, BigInt(status.log.head)).catch(() => null)),
+    events: status.log && (await readNewestEvents(deps, BigInt(status.log.head)).catch(() => null)),
     backups: redact(deps.models.backups.runs, '[].gateway [].end.outcome [].end.key [].end.position'),
   };
   const files = Object.entries(contents).map(([name, content]) => {
     return { name: `${name}.json`, bytes: Buffer.from(`${JSON.stringify(content, null, 2)}\n`) };
   });
-  const zip = await zipOf([{ name: 'README.txt', bytes: Buffer.from(README) }, ...files]);
+  const zip = await createZip([{ name: 'README.txt', bytes: Buffer.from(README) }, ...files]);
   const fileName = `sealgate-support-${deps.settings.node}-${madeAt.slice(0, 10)}.zip`;
   return { fileName, mediaType: 'application/zip', base64: zip.toString('base64') };
 }
 
-async function newestEvents({ ledger }: ServiceDeps, head: bigint): Promise<object[]> {
+async function readNewestEvents({ ledger }: ServiceDeps, head: bigint): Promise<object[]> {
   const summaries: object[] = [];
   for (let from = head > EVENTS_MAX ? head - EVENTS_MAX + 1n : 1n; from <= head; ) {
     const events = await ledger.read(from, Number(head - from) + 1);

@@ -5,7 +5,7 @@
 import { parse } from 'yaml';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import { withSettingsErrors } from '#node/admin/features/system/settings/guarded-draft.ts';
-import { writtenIn, yamlOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import { parseWrittenSettings, toYaml } from '#node/admin/features/system/settings/settings-entries.ts';
 import type { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import type { RequestedEntry, SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -34,38 +34,40 @@ export interface BuiltInStatus extends Listener {
 
 export type EnableRequest = { readonly [Key in keyof Listener]?: Listener[Key] | undefined };
 
-const NAME = 'webmail';
+const SECTION_NAME = 'webmail';
 const PUBLIC_LISTENER = { address: '0.0.0.0', port: 443 };
 
-const sectionIn = (value: unknown): Section => (isPlainObject(value) ? value : {});
+const toSection = (value: unknown): Section => (isPlainObject(value) ? value : {});
 
-const without = (section: Section, keys: readonly string[]): Section =>
+const omitKeys = (section: Section, keys: readonly string[]): Section =>
   Object.fromEntries(Object.entries(section).filter(([key]) => !keys.includes(key)));
 
-const entry = (scope: string, section: Section): RequestedEntry => ({
-  name: NAME,
+const toEntry = (scope: string, section: Section): RequestedEntry => ({
+  name: SECTION_NAME,
   scope,
-  value: Object.keys(section).length === 0 ? null : yamlOf(section),
+  value: Object.keys(section).length === 0 ? null : toYaml(section),
 });
 
 export type BuiltInWebmailService = ReturnType<typeof builtInWebmailService>;
 
 export function builtInWebmailService(
   { settings, layout }: ServiceDeps,
-  entries: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
+  settingsApi: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
 ) {
-  async function sources() {
-    const state = await entries.state();
-    const values = state.entries.find(({ name }) => name === NAME)?.shared ?? [];
+  async function loadSections() {
+    const state = await settingsApi.state();
+    const values = state.entries.find(({ name }) => name === SECTION_NAME)?.shared ?? [];
     return {
       isShared: state.isMember && !settings.tryOut,
-      own: sectionIn(valueAt(writtenIn(withSettingsErrors(() => settingsText(settings))), [NAME])),
-      shared: new Map(values.map(({ scope, value }) => [scope, sectionIn(parse(value))])),
+      local: toSection(
+        valueAt(parseWrittenSettings(withSettingsErrors(() => settingsText(settings))), [SECTION_NAME]),
+      ),
+      shared: new Map(values.map(({ scope, value }) => [scope, toSection(parse(value))])),
     };
   }
 
-  /** What a section that has never been on starts with. Demo mode stays on loopback. */
-  function firstListener(): Section {
+  /** The defaults for a section that has never been enabled. Demo mode stays on loopback. */
+  function initialListener(): Section {
     if (settings.webmail) return {};
     if (!settings.tryOut) return PUBLIC_LISTENER;
     const offer = readOffer(layout);
@@ -74,40 +76,40 @@ export function builtInWebmailService(
 
   return {
     async status(): Promise<BuiltInStatus> {
-      const { own, shared } = await sources();
-      const planned = { ...firstListener(), ...shared.get('cluster'), ...own };
+      const { local, shared } = await loadSections();
+      const planned = { ...initialListener(), ...shared.get('cluster'), ...local };
       const { address, port, behindTls } = settingsSchema.shape.webmail.unwrap().parse({
         address: settings.webmail?.address ?? planned.address,
         port: settings.webmail?.port ?? planned.port,
         behindTls: settings.webmail?.behindTls ?? planned.behindTls,
       });
       const state = settings.webmail?.builtIn ? 'on' : settings.hasDemoWebmail ? 'demo' : 'off';
-      return { state, address, port, behindTls, hasCertificate: usesTls(settings, layout, NAME) };
+      return { state, address, port, behindTls, hasCertificate: usesTls(settings, layout, SECTION_NAME) };
     },
     /** Values that are not given stay as they were. */
-    async enable(request: EnableRequest, by: Actor): Promise<SettingsOutcome> {
-      const { isShared, own, shared } = await sources();
-      const given = Object.entries(request).filter(([, value]) => value !== undefined);
-      const change = { builtIn: true, ...Object.fromEntries(given) };
+    async enable(request: EnableRequest, actor: Actor): Promise<SettingsOutcome> {
+      const { isShared, local, shared } = await loadSections();
+      const provided = Object.entries(request).filter(([, value]) => value !== undefined);
+      const change = { builtIn: true, ...Object.fromEntries(provided) };
       // The file keeps this host's certificate and address, but must not override the change.
       const changes = isShared
         ? [
-            entry('cluster', { ...firstListener(), ...shared.get('cluster'), ...change }),
-            entry('file', without(own, Object.keys(change))),
+            toEntry('cluster', { ...initialListener(), ...shared.get('cluster'), ...change }),
+            toEntry('file', omitKeys(local, Object.keys(change))),
           ]
-        : [entry('file', { ...firstListener(), ...own, ...change })];
-      return entries.change({ role: 'network', entries: changes }, by);
+        : [toEntry('file', { ...initialListener(), ...local, ...change })];
+      return settingsApi.change({ role: 'network', entries: changes }, actor);
     },
     /** Keeps the other values and the mailboxes on disk, so that turning it on again restores them. */
-    async disable({ force }: { force: boolean }, by: Actor): Promise<SettingsOutcome> {
-      const { own, shared } = await sources();
+    async disable({ force }: { force: boolean }, actor: Actor): Promise<SettingsOutcome> {
+      const { local, shared } = await loadSections();
       const changes = [...shared]
         .filter(([, section]) => section.builtIn === true)
-        .map(([scope, section]) => entry(scope, { ...section, builtIn: false }));
-      if (own.builtIn === true || settings.hasDemoWebmail)
-        changes.push(entry('file', { ...own, builtIn: false }));
+        .map(([scope, section]) => toEntry(scope, { ...section, builtIn: false }));
+      if (local.builtIn === true || settings.hasDemoWebmail)
+        changes.push(toEntry('file', { ...local, builtIn: false }));
       if (changes.length === 0) return { kind: 'unchanged', problem: '' };
-      return entries.change({ role: 'network', entries: changes, mayStrandMailboxes: force }, by);
+      return settingsApi.change({ role: 'network', entries: changes, mayStrandMailboxes: force }, actor);
     },
   };
 }

@@ -46,11 +46,11 @@ export interface ConditionFacts {
 
 export function clusterCondition(facts: ConditionFacts): ClusterCondition {
   const { self, members, obstacle, shadow, refusing } = facts;
-  const own = members.find(({ node }) => node === self);
+  const selfMember = members.find(({ node }) => node === self);
   switch (obstacle) {
     case 'no-quorum':
       if (refusing) return 'cut-off';
-      return own?.role === 'standby' ? 'pair-apart' : 'no-majority';
+      return selfMember?.role === 'standby' ? 'pair-apart' : 'no-majority';
     case 'fenced':
       return refusing ? 'superseded' : 'changes-stopped';
     case 'disk':

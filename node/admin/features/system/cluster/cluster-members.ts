@@ -6,15 +6,15 @@
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterDetails } from '#node/cluster/administration/port.ts';
-import { type ClusterFacts, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { type ClusterFacts, toObservedMembers } from '#node/cluster/membership/member/seen-members.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import type { Probe } from '#node/cluster/peer/probes.ts';
 import { readCounts, type ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
-import { shadowModeOf } from '#node/cluster/shadow/holder-choice.ts';
+import { resolveShadowMode } from '#node/cluster/shadow/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type ClusterCondition, clusterCondition } from './cluster-condition.ts';
-import type { ClusterGlance, ClusterMemberRow } from './cluster-types.ts';
+import type { ClusterMemberRow, ClusterSummary } from './cluster-types.ts';
 
 const NO_DETAILS = { engine: [], room: null, engineFault: '' } as const;
 const REFRESH_MS = 5_000; // The admin UI's poll interval.
@@ -25,11 +25,11 @@ const MERGE_MS_MAX = 60_000; // A merge normally takes seconds.
  * ledger's view is current, but etcd's member details are cached, because a dead member would make the status wait for
  * its timeout. Rejects with the ledger's errors.
  */
-export function clusterSummary(
+export function createClusterSummary(
   { ledger, settings, layout }: Pick<ServiceDeps, 'ledger' | 'settings' | 'layout'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
-  others: Pick<OthersClient, 'probes'>,
-): () => Promise<ClusterGlance | null> {
+  others: Pick<PeerProxyClient, 'probes'>,
+): () => Promise<ClusterSummary | null> {
   let cached: Pick<ClusterDetails, 'engine' | 'room' | 'engineFault'> = NO_DETAILS;
   let refreshedMs = Number.NEGATIVE_INFINITY;
   let mergingSinceMs: number | null = null;
@@ -54,8 +54,8 @@ export function clusterSummary(
     refreshDetails();
     const { engine, room, engineFault } = cached;
     const facts = { view, log, engine };
-    const rows = memberRows(facts, await others.probes());
-    const condition = conditionOf(facts, rows, settings, readCounts(layout.shadowCounts));
+    const rows = buildMemberRows(facts, await others.probes());
+    const condition = evaluateClusterCondition(facts, rows, settings, readCounts(layout.shadowCounts));
     if (condition === null) return null;
     const members = rows.map(
       ({ node, name, role, isSelf, alive, behind, twinHosts, clockOffsetMs, refusal }) => ({
@@ -77,27 +77,27 @@ export function clusterSummary(
 }
 
 /** `probes` is null while `peer` does not respond. */
-export function memberRows(facts: ClusterFacts, probes: readonly Probe[] | null): ClusterMemberRow[] {
+export function buildMemberRows(facts: ClusterFacts, probes: readonly Probe[] | null): ClusterMemberRow[] {
   const { view } = facts;
-  const seen = observedMembers(facts);
+  const observed = toObservedMembers(facts);
   return view.members.map((member, index) => {
     const { node, site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts } = member;
-    const { position, ...cached } = seen[index]!;
-    const probe = probes?.find((one) => one.node === node);
+    const { position, ...observation } = observed[index]!;
+    const probe = probes?.find((candidate) => candidate.node === node);
     const isSelf = node === view.self;
     return {
-      ...cached,
+      ...observation,
       ...{ site, peerAddress, version, spoolEpoch, spoolOwner, twinHosts },
       isSelf,
-      alive: cached.alive ?? probe?.responds ?? null,
+      alive: observation.alive ?? probe?.responds ?? null,
       clockOffsetMs: isSelf ? 0 : (probe?.clockOffsetMs ?? null),
-      refusal: refusalOf(view, node, probe?.report ?? null),
+      refusal: getRefusal(view, node, probe?.report ?? null),
       position: position === null ? null : String(position),
     };
   });
 }
 
-function refusalOf(
+function getRefusal(
   { departure }: ClusterView,
   node: string,
   report: Probe['report'],
@@ -108,14 +108,14 @@ function refusalOf(
 }
 
 /** Returns null on a standalone gateway. */
-export function conditionOf(
+export function evaluateClusterCondition(
   { view, log }: ClusterFacts,
   members: readonly ClusterMemberRow[],
   { spool }: Settings,
   copies: Pick<ShadowCounts, 'refusing'> | null,
 ): ClusterCondition | null {
   if (view.mode === 'single') return null;
-  const shadow = shadowModeOf(spool.shadow, view);
+  const shadow = resolveShadowMode(spool.shadow, view);
   const refusing = copies?.refusing ?? false;
   return clusterCondition({ self: view.self, members, obstacle: log.obstacle, shadow, refusing });
 }

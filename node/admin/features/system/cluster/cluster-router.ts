@@ -1,10 +1,17 @@
 /** Procedures for cluster membership and status. */
 
 import { z } from 'zod';
-import { approvedReason } from '#node/admin/features/access/approvals/require-approval.ts';
+import { requireInlineApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
-import { actorOf, change, forwardTo, optionalReason, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  change,
+  forwardTo,
+  optionalReason,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { changeCluster, readCluster, readClusterStatus } from './cluster-procedures.ts';
 
 const role = z.enum(['auto', 'voter', 'gateway', 'standby', 'witness']);
@@ -18,9 +25,9 @@ export const clusterRouter = router({
   init: changeCluster
     .input(z.strictObject({ keepSettings: z.boolean().default(false), reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
-      const by = actorOf(ctx, input.reason);
-      await ctx.services.cluster.init(by);
-      return ctx.services.settings.initCluster(input, by);
+      const actor = actorFromContext(ctx, input.reason);
+      await ctx.services.cluster.init(actor);
+      return ctx.services.settings.initCluster(input, actor);
     }),
   token: change({
     access: 'cluster',
@@ -73,7 +80,7 @@ export const clusterRouter = router({
     .mutation(forwardTo((services) => services.cluster.replace)),
   endReplacement: changeCluster
     .input(z.strictObject({ reason }))
-    .mutation(({ ctx, input }) => ctx.services.cluster.endReplacement(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.cluster.endReplacement(actorFromContext(ctx, input.reason))),
   switchoverPlan: readCluster
     .input(z.strictObject({ member: member.optional() }))
     .query(({ ctx, input }) => ctx.services.cluster.switchoverPlan(input)),
@@ -103,10 +110,12 @@ export const clusterRouter = router({
       }),
     )
     .mutation(async ({ ctx, input }) => {
-      const why = input.cancel ? input.reason : await approvedReason(ctx, 'recover-cluster', input);
+      const auditReason = input.cancel
+        ? input.reason
+        : await requireInlineApproval(ctx, 'recover-cluster', input);
       return ctx.services.cluster.recover(
         { dead: input.confirmDead, cancel: input.cancel },
-        actorOf(ctx, why),
+        actorFromContext(ctx, auditReason),
       );
     }),
 });

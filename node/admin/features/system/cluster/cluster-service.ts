@@ -4,34 +4,39 @@
  */
 
 import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
-import { hasSeveralSites } from '#domain/cluster/cut-off-site.ts';
+import { hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { etcdProgram } from '#node/cluster/membership/etcd/etcd-program.ts';
+import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-program.ts';
 import {
   describeExternalEtcd,
   type ExternalSettings,
 } from '#node/cluster/membership/etcd/external-settings.ts';
-import { endpointOf } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { shadowModeOf } from '#node/cluster/shadow/holder-choice.ts';
+import { resolveShadowMode } from '#node/cluster/shadow/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
-import { conditionOf, memberRows } from './cluster-members.ts';
+import { buildMemberRows, evaluateClusterCondition } from './cluster-members.ts';
 import type { ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
-import { departures } from './departures.ts';
-import { replacements } from './replacements.ts';
-import { switchovers } from './switchovers.ts';
-import { leftBehindText, queuedBeforeInit, uncopiedMessages, uncopiedText } from './uncopied-messages.ts';
+import { createDrainService } from './departures.ts';
+import { createReplacementService } from './replacements.ts';
+import { createSwitchoverService } from './switchovers.ts';
+import {
+  formatLeftBehindWarning,
+  formatUncopiedWarning,
+  listUncopiedMessages,
+  queuedMessageWarnings,
+} from './uncopied-messages.ts';
 
 /** The event log is reopened when the voters change. A token request at that moment waits instead of failing. */
 const TOKEN_TIMEOUT_MS = 15_000;
@@ -41,7 +46,7 @@ const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'unavailable
 const LOCAL_ONLY = /^(localhost|127(\.\d+){3}|0\.0\.0\.0|::1?)$/i;
 
 /** Maps ClusterError codes to the admin server's refusal codes. */
-const CODES: Readonly<Record<string, RefusalCode>> = {
+const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
   'already-member': 'already-known',
   'not-member': 'not-allowed',
   'no-engine': 'not-allowed',
@@ -57,33 +62,33 @@ const CODES: Readonly<Record<string, RefusalCode>> = {
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;
-    readonly others: Pick<OthersClient, 'drain' | 'uncopied' | 'probes'>;
+    readonly others: Pick<PeerProxyClient, 'drain' | 'uncopied' | 'probes'>;
   },
 ) {
   const { cluster, others, settings, layout, ledger, models } = deps;
 
-  const mapErrors = <T>(work: Promise<T>): Promise<T> =>
-    work.catch((error: Error & { code?: string }) => {
-      const code = CODES[error.code ?? ''];
+  const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
+    operation.catch((error: Error & { code?: string }) => {
+      const code = REFUSAL_CODES[error.code ?? ''];
       throw code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
     });
 
-  const { departureOf, ...leaving } = departures(deps, cluster, others);
-  const switching = switchovers(deps, cluster);
+  const { findDeparture, ...drainService } = createDrainService(deps, cluster, others);
+  const switchoverService = createSwitchoverService(deps, cluster);
 
-  const baseStatus = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
+  const loadBaseStatus = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
     const [view, details, log] = await mapErrors(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
     const facts = { view, log, engine: details.engine };
-    const members = memberRows(facts, view.mode === 'single' ? null : await others.probes());
+    const members = buildMemberRows(facts, view.mode === 'single' ? null : await others.probes());
     const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
     return {
       mode: view.mode,
       clusterId: view.clusterId,
       generation: view.generation,
       self: view.self,
-      condition: conditionOf(facts, members, settings, readCounts(layout.shadowCounts)),
+      condition: evaluateClusterCondition(facts, members, settings, readCounts(layout.shadowCounts)),
       writable: view.quorum,
       reason: view.reason,
       external: details.external,
@@ -97,64 +102,74 @@ export function clusterService(
       advice: [
         ...details.advice,
         ...pairAdvice(members, settings),
-        ...(isCutOffChoiceOpen && hasSeveralSites(members) ? [openChoiceText(members)] : []),
+        ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
       ],
       room: details.room,
       progress: details.progress,
       settling: details.settling,
-      departure: await mapErrors(departureOf(view)),
-      switchover: await mapErrors(switching.switchoverOf(view, details.hasFormerVoter)),
+      departure: await mapErrors(findDeparture(view)),
+      switchover: await mapErrors(switchoverService.findSwitchover(view, details.hasFormerVoter)),
       divergences: models.gateways.divergences.map((divergence) => ({ ...divergence })),
       mayCallOff: details.mayCallOff,
     };
   };
-  const { replacementOf, ...replacing } = replacements(deps, baseStatus);
+  const { findReplacement, ...replacementService } = createReplacementService(deps, loadBaseStatus);
 
   return {
     async status(): Promise<ClusterStatus> {
       const [status, uncopied] = await Promise.all([
-        baseStatus(),
-        mapErrors(cluster.view()).then((view) => uncopiedMessages(view, others)),
+        loadBaseStatus(),
+        mapErrors(cluster.view()).then((view) => listUncopiedMessages(view, others)),
       ]);
-      const describe = status.condition === 'superseded' ? leftBehindText : uncopiedText;
+      const describe = status.condition === 'superseded' ? formatLeftBehindWarning : formatUncopiedWarning;
       const uncopiedWarnings = settings.spool.shadow === 'off' ? [] : uncopied.map(describe);
       const warnings = [...status.warnings, ...uncopiedWarnings];
-      return { ...status, warnings, uncopied, replacement: await mapErrors(replacementOf(status)) };
+      return { ...status, warnings, uncopied, replacement: await mapErrors(findReplacement(status)) };
     },
-    ...replacing,
+    ...replacementService,
     /** The steps that `init` would take, one sentence each. Rejects if `init` would. */
     async plan(): Promise<readonly string[]> {
-      return [...(await mapErrors(planOf())), ...loopbackWarnings(settings), ...queuedBeforeInit(layout)];
+      return [
+        ...(await mapErrors(planInit())),
+        ...loopbackWarnings(settings),
+        ...queuedMessageWarnings(layout),
+      ];
     },
     /** Turns a standalone gateway into a cluster with one voter. */
-    async init(by: Actor) {
-      willRecord(deps, 'SharedSettingsChanged'); // The defaults of a new cluster.
-      return mapErrors(cluster.form(by));
+    async init(actor: Actor) {
+      checkLogFormatFor(deps, 'SharedSettingsChanged'); // The defaults of a new cluster.
+      return mapErrors(cluster.formCluster(actor));
     },
     /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
-    remove: (request: { member: string; toPair: boolean; force: boolean }, by: Actor) =>
-      mapErrors(cluster.remove(request, by)),
-    drain: (request: { member: string; on: boolean }, by: Actor) => mapErrors(leaving.drain(request, by)),
-    draining: (request: { member: string }) => mapErrors(leaving.draining(request)),
-    takeOut: (request: { member: string; toPair: boolean; withoutDrain: boolean }, by: Actor) =>
-      mapErrors(leaving.takeOut(request, by)),
+    remove: (request: { member: string; toPair: boolean; force: boolean }, actor: Actor) =>
+      mapErrors(cluster.remove(request, actor)),
+    drain: (request: { member: string; on: boolean }, actor: Actor) =>
+      mapErrors(drainService.drain(request, actor)),
+    draining: (request: { member: string }) => mapErrors(drainService.draining(request)),
+    takeOut: (request: { member: string; toPair: boolean; withoutDrain: boolean }, actor: Actor) =>
+      mapErrors(drainService.takeOut(request, actor)),
     /** Rejects if `switchover` would. */
-    switchoverPlan: (request: { member?: string | undefined }) => mapErrors(switching.plan(request)),
+    switchoverPlan: (request: { member?: string | undefined }) => mapErrors(switchoverService.plan(request)),
     /** Makes the standby of a pair the voter. Repeating the request with the same `member` changes nothing. */
-    switchover: (request: { member?: string | undefined }, by: Actor) =>
-      mapErrors(switching.begin(request, by)),
+    switchover: (request: { member?: string | undefined }, actor: Actor) =>
+      mapErrors(switchoverService.begin(request, actor)),
     /** Starts a new generation on this gateway. The `dead` members are permanently excluded. */
-    recover: (request: { dead: readonly string[]; cancel: boolean }, by: Actor) =>
-      mapErrors(cluster.recover(request, by)),
+    recover: (request: { dead: readonly string[]; cancel: boolean }, actor: Actor) =>
+      mapErrors(cluster.recover(request, actor)),
     /** A join token, valid once and for one hour. */
     async token(
       { role }: { role: GatewayRole | 'auto' },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ token: string; expiresAtMs: number; address: string }> {
       // A joining gateway receives every private key. A user of the local command line has access to them already.
-      if (role !== 'witness' && by.actor !== 'cli' && models.approvals.isDemandedFor('export-private-key'))
-        await withApproval(deps, { act: 'export-private-key', about: { joins: role } }, by, async () => {});
-      const issue = () => cluster.token(role, by);
+      if (role !== 'witness' && actor.actor !== 'cli' && models.approvals.isRequiredFor('export-private-key'))
+        await withApproval(
+          deps,
+          { act: 'export-private-key', about: { joins: role } },
+          actor,
+          async () => {},
+        );
+      const issue = () => cluster.createToken(role, actor);
       const { text, expiresAtMs } = await mapErrors(
         retryFor(issue, TOKEN_TIMEOUT_MS, ({ code }) => TRANSIENT_CODES.has(code)),
       );
@@ -164,20 +179,20 @@ export function clusterService(
 
   /** Only voters admit new members; with an external etcd, any gateway does. */
   async function joinAddress(): Promise<string> {
-    const own = ownAddresses(settings).peerAddress;
-    if (settings.cluster.external) return own;
+    const ownAddress = ownAddresses(settings).peerAddress;
+    if (settings.cluster.external) return ownAddress;
     const { members, self } = await cluster.view();
     const voters = members.filter(({ role }) => role === 'voter');
-    if (voters.length === 0 || voters.some(({ node }) => node === self)) return own;
+    if (voters.length === 0 || voters.some(({ node }) => node === self)) return ownAddress;
     return (voters.find(({ alive }) => alive) ?? voters[0]!).peerAddress;
   }
 
-  async function planOf(): Promise<string[]> {
+  async function planInit(): Promise<string[]> {
     if ((await cluster.view()).mode !== 'single') {
       throw new ClusterError('already-member', 'This gateway is already a member of a cluster.');
     }
     if (settings.cluster.external) return externalPlan(settings.cluster.external);
-    const { version, warning } = await etcdProgram(settings.cluster.etcd.binary);
+    const { version, warning } = await checkEtcdBinary(settings.cluster.etcd.binary);
     const { peerAddress, etcdClient, etcdPeer } = ownAddresses(settings);
     return [
       `etcd ${formatEtcdVersion(version)} is started on ${etcdClient} and ${etcdPeer}, detached from the gateway`,
@@ -202,7 +217,7 @@ export function clusterService(
 function loopbackWarnings(settings: Settings): string[] {
   const { peerAddress, etcdPeer } = ownAddresses(settings);
   const isLocal = (address: string): boolean => LOCAL_ONLY.test(splitAddress(address)[0]);
-  const etcd = endpointOf(etcdPeer);
+  const etcd = urlToEndpoint(etcdPeer);
   const warnings = [
     isLocal(peerAddress) &&
       `other machines cannot reach ${peerAddress}: set cluster.peer.address and cluster.peer.advertise in sealgate.yaml`,
@@ -213,27 +228,27 @@ function loopbackWarnings(settings: Settings): string[] {
   return warnings.flatMap((warning) => (warning ? `warning: ${warning}` : []));
 }
 
-/** What the standby of a pair does not do by itself when the voter fails. */
+/** Advice on the failover features that are turned off for the standby of a pair. */
 function pairAdvice(members: readonly ClusterMemberRow[], { cluster }: Settings): string[] {
   if (!members.some(({ role }) => role === 'standby')) return [];
-  const advice = (risk: string, setting: string): string =>
+  const formatAdvice = (risk: string, setting: string): string =>
     `if the voter fails, ${risk}; to change that: sealgate config set ${setting} --cluster --reason "failover"`;
   return [
     ...(cluster.takeoverAfterMs === 'never'
-      ? [advice('its messages wait for it', 'cluster.takeoverAfterMs 2m')]
+      ? [formatAdvice('its messages wait for it', 'cluster.takeoverAfterMs 2m')]
       : []),
     ...(cluster.offlineLimitMs === 'off'
-      ? [advice('messages that need a new key or password wait', 'cluster.offlineLimitMs 72h')]
+      ? [formatAdvice('messages that need a new key or password wait', 'cluster.offlineLimitMs 72h')]
       : []),
   ];
 }
 
-function openChoiceText(members: readonly ClusterMemberRow[]): string {
-  const now =
-    shadowModeOf('auto', { members }) === 'require'
+function cutOffChoiceAdvice(members: readonly ClusterMemberRow[]): string {
+  const currentBehaviour =
+    resolveShadowMode('auto', { members }) === 'require'
       ? 'defers mail'
       : 'accepts mail with one copy, but defers it once there are three gateways';
-  return `the gateways are at several sites, and you have not chosen what a cut-off site does. For now, a gateway that reaches no other ${now}. Set spool.shadow to prefer (accept) or require (defer): sealgate config set spool.shadow prefer --cluster --reason TEXT`;
+  return `the gateways are at several sites, and you have not chosen what a cut-off site does. For now, a gateway that reaches no other ${currentBehaviour}. Set spool.shadow to prefer (accept) or require (defer): sealgate config set spool.shadow prefer --cluster --reason TEXT`;
 }
 
 const duplicateHostWarnings = (members: readonly ClusterMemberRow[]): string[] =>

@@ -3,7 +3,7 @@
  * cluster; recovering from a lost majority starts a new one. A witness votes but processes no mail.
  */
 
-import type { DepartureAim } from '#domain/cluster/departure.ts';
+import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
@@ -12,10 +12,10 @@ import type { OfflineStatus } from '#node/storage/ledger/offline-port.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 
 /** A summary of the cluster for the status page. */
-export interface ClusterGlance {
+export interface ClusterSummary {
   readonly condition: ClusterCondition;
   readonly generation: number;
-  readonly members: readonly MemberGlance[];
+  readonly members: readonly MemberSummary[];
   /** The event log's storage use in etcd, if known on this gateway. */
   readonly room: EtcdStorage | null;
   /** Why the local etcd keeps failing; empty if it is healthy or none runs here. */
@@ -24,7 +24,7 @@ export interface ClusterGlance {
   readonly offline: OfflineStatus & { readonly isStuck: boolean };
 }
 
-export interface MemberGlance {
+export interface MemberSummary {
   readonly node: string;
   readonly name: string;
   readonly role: GatewayRole;
@@ -41,7 +41,7 @@ export interface MemberGlance {
   readonly refusal: 'disk-full' | 'drained' | 'run-level' | null;
 }
 
-export interface ClusterMemberRow extends MemberGlance {
+export interface ClusterMemberRow extends MemberSummary {
   readonly site: string;
   readonly peerAddress: string;
   readonly version: string;
@@ -91,7 +91,7 @@ export interface DepartureRow {
   readonly node: string;
   readonly name: string;
   /** `out`: it is removed once it has no messages left. `empty`: it remains a member. */
-  readonly aim: DepartureAim;
+  readonly aim: DepartureGoal;
   /** The reason given by the operator who requested the drain. */
   readonly reason: string;
   readonly sinceMs: number;

@@ -10,8 +10,8 @@ import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacem
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -22,38 +22,41 @@ const POLL_MS = 200;
 const NO_RESPONSE = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0 } as const;
 
 /** The methods may also reject with ClusterError, like the ledger's calls. */
-export function departures(
+export function createDrainService(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'remove'>,
-  others: Pick<OthersClient, 'drain'>,
+  others: Pick<PeerProxyClient, 'drain'>,
 ) {
-  async function record(command: ClusterCommand, by: Actor): Promise<void> {
-    const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, by);
-    if (done.kind === 'refused') throw refusedBecause(done.refusal);
+  async function executeCommand(command: ClusterCommand, actor: Actor): Promise<void> {
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, actor);
+    if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
   }
 
-  /** Otherwise the replacement would drain it again. */
-  async function endReplacement(node: string, by: Actor): Promise<void> {
-    const command = { type: 'EndReplacement', node, at: by.atMs } as const;
-    const stepActor = { ...by, requestId: `${by.requestId}/end` };
+  /** Ends a replacement of the node, which would otherwise drain it again. */
+  async function endReplacement(node: string, actor: Actor): Promise<void> {
+    const command = { type: 'EndReplacement', node, at: actor.atMs } as const;
+    const stepActor = { ...actor, requestId: `${actor.requestId}/end` };
     await execute(ledger, replacementDecider, REPLACEMENT_STREAM, command, stepActor);
   }
 
-  async function memberOf(request: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
+  async function requireMember(nameOrId: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
     const { members, self } = await cluster.view();
-    const member = members.find(({ node, name }) => node === request || name === request);
+    const member = members.find(({ node, name }) => node === nameOrId || name === nameOrId);
     if (!member) throw new AdminRefusal('unknown', 'cluster.noMember');
     return { ...member, isSelf: member.node === self };
   }
 
-  async function stateOf({ node, name }: Pick<ClusterMember, 'node' | 'name'>): Promise<DrainState> {
+  async function requireDrainState({
+    node,
+    name,
+  }: Pick<ClusterMember, 'node' | 'name'>): Promise<DrainState> {
     const state = await others.drain(node);
     if (state !== null) return state;
     throw new AdminRefusal('unavailable', 'cluster.cannotHandOver', { gateway: name });
   }
 
   return {
-    async departureOf({ departure, members }: ClusterView): Promise<DepartureRow | null> {
+    async findDeparture({ departure, members }: ClusterView): Promise<DepartureRow | null> {
       if (departure === null) return null;
       const { node, aim, at: sinceMs, givenUp } = departure;
       const started = (await ledger.readStream(CLUSTER_STREAM)).findLast(
@@ -63,29 +66,32 @@ export function departures(
       return { node, name, aim, reason: started?.reason ?? '', sinceMs, givenUp };
     },
     /** The drain's progress. */
-    draining: async ({ member }: { member: string }) => stateOf(await memberOf(member)),
+    draining: async ({ member }: { member: string }) => requireDrainState(await requireMember(member)),
     /**
      * With `on`, the gateway stops accepting mail, hands over its messages and stays drained. Without it, the gateway
      * resumes, even if it was about to leave the cluster. Starting a drain rejects with `unavailable` if the gateway
      * does not respond; a cancellation reaches it later.
      */
-    async drain({ member: request, on }: { member: string; on: boolean }, by: Actor): Promise<DrainState> {
-      const member = await memberOf(request);
+    async drain(
+      { member: nameOrId, on }: { member: string; on: boolean },
+      actor: Actor,
+    ): Promise<DrainState> {
+      const member = await requireMember(nameOrId);
       const { node, name } = member;
       if (on)
-        await stateOf(member); // Throws if the gateway does not respond.
-      else await endReplacement(node, by);
-      await record(
+        await requireDrainState(member); // Throws if the gateway does not respond.
+      else await endReplacement(node, actor);
+      await executeCommand(
         on
-          ? { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: by.atMs }
-          : { type: 'CallOffDeparture', node, at: by.atMs },
-        by,
+          ? { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: actor.atMs }
+          : { type: 'CallOffDeparture', node, at: actor.atMs },
+        actor,
       );
-      const endMs = performance.now() + APPLY_TIMEOUT_MS;
+      const deadlineMs = performance.now() + APPLY_TIMEOUT_MS;
       for (;;) {
         const state = await others.drain(node);
         if (state?.draining === on) return state;
-        if (performance.now() > endMs)
+        if (performance.now() > deadlineMs)
           return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };
         await sleep(POLL_MS);
       }
@@ -95,13 +101,14 @@ export function departures(
      * witness or any member `withoutDrain` is removed immediately.
      */
     async takeOut(
-      { member: request, toPair, withoutDrain }: { member: string; toPair: boolean; withoutDrain: boolean },
-      by: Actor,
+      { member: nameOrId, toPair, withoutDrain }: { member: string; toPair: boolean; withoutDrain: boolean },
+      actor: Actor,
     ): Promise<{ leaves: boolean }> {
-      const { node, role, alive, isSelf } = await memberOf(request);
+      const { node, role, alive, isSelf } = await requireMember(nameOrId);
       const leaves = role !== 'witness' && (alive || isSelf) && !withoutDrain;
-      if (leaves) await record({ type: 'BeginDeparture', node, aim: 'out', toPair, at: by.atMs }, by);
-      else await cluster.remove({ member: node, toPair, force: withoutDrain }, by);
+      if (leaves)
+        await executeCommand({ type: 'BeginDeparture', node, aim: 'out', toPair, at: actor.atMs }, actor);
+      else await cluster.remove({ member: node, toPair, force: withoutDrain }, actor);
       return { leaves };
     },
   };

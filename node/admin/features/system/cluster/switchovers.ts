@@ -8,15 +8,15 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
-import { switchoverIn } from '#node/cluster/membership/member/switchover-job.ts';
-import { pairOf } from '#node/cluster/shadow/holder-choice.ts';
+import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import { findSwitchover } from '#node/cluster/membership/member/switchover-job.ts';
+import { findPair } from '#node/cluster/shadow/holder-choice.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { SwitchoverPlan, SwitchoverRow } from './cluster-types.ts';
 
 /** The methods may also reject with ClusterError, like the ledger's calls. */
-export function switchovers(
+export function createSwitchoverService(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'details'>,
 ) {
@@ -26,8 +26,8 @@ export function switchovers(
     const stored = await ledger.readStream(CLUSTER_STREAM);
     const state = foldStream(clusterDecider, stored);
     if (state.status !== 'formed') return null;
-    const recorded = switchoverIn(stored, isSwitchingOver(state.members));
-    // The view may be older than the stream. A pair that a removal has left has a former voter too.
+    const recorded = findSwitchover(stored, isSwitchingOver(state.members));
+    // The view may be older than the stream. A pair that remains after a removal also has a former voter.
     const isLeaving =
       (hasFormerVoter || isSwitchingOver(members)) && stored.at(-1)?.kind === 'GatewayRoleChanged';
     const node =
@@ -44,13 +44,13 @@ export function switchovers(
     const { members } = view;
     const row = await switchoverOf(view, hasFormerVoter);
     const running = row?.stage === 'undone' ? null : row;
-    const fallback = running?.node ?? pairOf(view)?.standby;
-    if (fallback === undefined) throw refusedBecause('not-a-pair');
+    const fallback = running?.node ?? findPair(view)?.standby;
+    if (fallback === undefined) throw clusterRefusalError('not-a-pair');
     const to = members.find(({ node, name }) => [node, name].includes(member ?? fallback));
-    const from = members.find((one) => one !== to);
-    if (!to || !from) throw refusedBecause('unknown-member');
+    const from = members.find((candidate) => candidate !== to);
+    if (!to || !from) throw clusterRefusalError('unknown-member');
     const names = { node: to.node, name: to.name, from: from.name };
-    if (running && running.node !== to.node) throw refusedBecause('switchover-running');
+    if (running && running.node !== to.node) throw clusterRefusalError('switchover-running');
     if (running || to.role === 'voter') return { ...names, state: running ? 'running' : 'done' };
     if (!view.quorum) {
       throw new AdminRefusal('not-writable', 'cluster.switchoverNeedsBoth', {
@@ -64,19 +64,19 @@ export function switchovers(
       throw new AdminRefusal('not-allowed', 'cluster.mixedReleases');
     const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     const decision = clusterDecider.decide({ type: 'BeginSwitchover', to: to.node, at: 0 }, state);
-    if (decision.kind === 'refused') throw refusedBecause(decision.refusal);
+    if (decision.kind === 'refused') throw clusterRefusalError(decision.refusal);
     return { ...names, state: 'possible' };
   }
 
   return {
-    switchoverOf,
+    findSwitchover: switchoverOf,
     plan,
-    async begin(request: { member?: string | undefined }, by: Actor): Promise<SwitchoverPlan> {
+    async begin(request: { member?: string | undefined }, actor: Actor): Promise<SwitchoverPlan> {
       const planned = await plan(request);
       if (planned.state !== 'possible') return planned;
-      const command = { type: 'BeginSwitchover', to: planned.node, at: by.atMs } as const;
-      const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, by);
-      if (done.kind === 'refused') throw refusedBecause(done.refusal);
+      const command = { type: 'BeginSwitchover', to: planned.node, at: actor.atMs } as const;
+      const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, actor);
+      if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
       return { ...planned, state: 'running' };
     },
   };

@@ -1,15 +1,15 @@
 /** Queries all running gateways for accepted messages that have no second copy. */
 
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { cannotBeCopied } from '#node/cluster/shadow/uncopied.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { describeUncopyable } from '#node/cluster/shadow/uncopied.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { UncopiedRow } from './cluster-types.ts';
 
-export async function uncopiedMessages(
+export async function listUncopiedMessages(
   { mode, members, self, quorum }: ClusterView,
-  others: Pick<OthersClient, 'uncopied'>,
+  others: Pick<PeerProxyClient, 'uncopied'>,
 ): Promise<UncopiedRow[]> {
   if (mode === 'single') return [];
   const running = members.filter(
@@ -25,7 +25,7 @@ export async function uncopiedMessages(
 }
 
 /** For the plan of `cluster init`. */
-export function queuedBeforeInit(layout: Layout): string[] {
+export function queuedMessageWarnings(layout: Layout): string[] {
   const { length } = listQueue(layout).deferred;
   if (length === 0) return [];
   return [
@@ -34,12 +34,12 @@ export function queuedBeforeInit(layout: Layout): string[] {
 }
 
 /** For a removed gateway, which cannot know what the others have taken over. */
-export const leftBehindText = ({ name, count }: UncopiedRow): string =>
+export const formatLeftBehindWarning = ({ name, count }: UncopiedRow): string =>
   `${name} still has ${count === 1 ? '1 message' : `${count} messages`}, which the cluster may have delivered already: stop it and run sealgate cluster join in the same data folder to hand back any that are missing`;
 
-export function uncopiedText({ name, count, ids, withoutOriginal }: UncopiedRow): string {
+export function formatUncopiedWarning({ name, count, ids, withoutOriginal }: UncopiedRow): string {
   const messages = count === 1 ? '1 message is' : `${count} messages are`;
   const more = count > ids.length ? ` and ${count - ids.length} more` : '';
-  const stuck = withoutOriginal === 0 ? '' : `; ${cannotBeCopied(withoutOriginal)}`;
+  const stuck = withoutOriginal === 0 ? '' : `; ${describeUncopyable(withoutOriginal)}`;
   return `${messages} on ${name} only, without a second copy: ${ids.join(', ')}${more}${stuck}`;
 }

@@ -6,7 +6,11 @@ import type { ServerList } from '#node/admin/features/system/server-certificates
 import type { AlertCode } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { hostOf, localAddresses, presentAddresses } from '#node/platform/service-address/local-addresses.ts';
+import {
+  localAddresses,
+  presentAddresses,
+  stripCidrPrefix,
+} from '#node/platform/service-address/local-addresses.ts';
 import { addressesServedBy, serviceListeners } from '#node/platform/service-address/service-listeners.ts';
 import type { Endpoint } from './probe.ts';
 
@@ -36,9 +40,9 @@ export interface DrillFacts {
   readonly certificates: Readonly<Record<string, string>>;
 }
 
-export const note = (code: string, params: DrillNote['params'] = {}): DrillNote => ({ code, params });
+export const drillNote = (code: string, params: DrillNote['params'] = {}): DrillNote => ({ code, params });
 
-export function drillFacts(
+export function buildDrillFacts(
   settings: Settings,
   status: GatewayStatus,
   { rows }: ServerList,
@@ -53,7 +57,7 @@ export function drillFacts(
     status.cluster?.condition === 'well' &&
     status.processes.every(({ state }) => state === 'ready');
   const isStandby = status.cluster?.members.find(({ isSelf }) => isSelf)?.role === 'standby';
-  const lacks = {
+  const problems = {
     unhealthy: !isHealthy && alerts.length === 0,
     'no-copies': settings.spool.shadow === 'off',
     'no-takeover': isStandby && settings.cluster.takeoverAfterMs === 'never',
@@ -63,8 +67,10 @@ export function drillFacts(
     hostname,
     holdsAddress: presentAddresses(service.addresses, localAddresses()).length > 0,
     obstacles: [
-      ...[...new Set(alerts.map(({ code }) => code))].map((alert) => note('alert', { gateway, alert })),
-      ...Object.entries(lacks).flatMap(([code, applies]) => (applies ? [note(code, { gateway })] : [])),
+      ...[...new Set(alerts.map(({ code }) => code))].map((alert) => drillNote('alert', { gateway, alert })),
+      ...Object.entries(problems).flatMap(([code, applies]) =>
+        applies ? [drillNote(code, { gateway })] : [],
+      ),
     ],
     certificates: Object.fromEntries(
       rows
@@ -82,7 +88,7 @@ export function drillFacts(
 }
 
 /** Assumes that a load balancer uses the gateways' port numbers, except port 25 for the first outside listener. */
-export function drillEndpoints(
+export function listDrillEndpoints(
   settings: Settings,
   skipped: readonly DrillService[],
 ): { endpoints: Endpoint[]; untested: DrillNote[] } {
@@ -102,15 +108,18 @@ export function drillEndpoints(
   const mx = receive.listeners.find(({ zone }) => zone === 'outside');
   const isBalanced = addresses.length === 0;
   const endpoints: Endpoint[] = [];
-  const untested = skipped.map((service) => note('skipped', { service }));
+  const untested = skipped.map((service) => drillNote('skipped', { service }));
   for (const [service, listener] of listeners) {
     if (!listener || skipped.includes(service)) continue;
     const { address, port } = listener;
     const balancer = name === undefined || isLoopback(address) ? [] : [name];
     const hosts = isBalanced
       ? balancer
-      : addressesServedBy(listener, serviceListeners(settings), addresses, localAddresses()).map(hostOf);
-    if (hosts.length === 0) untested.push(note('other-address', { service, address, port: String(port) }));
+      : addressesServedBy(listener, serviceListeners(settings), addresses, localAddresses()).map(
+          stripCidrPrefix,
+        );
+    if (hosts.length === 0)
+      untested.push(drillNote('other-address', { service, address, port: String(port) }));
     endpoints.push(
       ...hosts.map((host) => ({ service, host, port: isBalanced && listener === mx ? SMTP_PORT : port })),
     );

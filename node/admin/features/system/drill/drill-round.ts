@@ -9,21 +9,21 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillMeasurement } from '#domain/admin/system/drill-report.ts';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
 
 export interface RoundTiming {
   readonly intervalMs: number;
-  /** Consecutive answers from other gateways that prove the failover. Their time span exceeds the run level's delay. */
-  readonly answers: number;
+  /** Consecutive responses from other gateways that prove the failover. Their time span exceeds the run level's delay. */
+  readonly requiredResponses: number;
   readonly limitMs: number;
 }
 
-export const ROUND_TIMING: RoundTiming = { intervalMs: 400, answers: 8, limitMs: 30_000 };
+export const ROUND_TIMING: RoundTiming = { intervalMs: 400, requiredResponses: 8, limitMs: 30_000 };
 const EXPIRY_MARGIN_MS = 5000;
 
-export const endpointText = ({ host, port }: Endpoint): string => `${bracketed(host)}:${port}`;
+export const formatEndpoint = ({ host, port }: Endpoint): string => `${bracketHost(host)}:${port}`;
 
 /** Returns null if an operator has changed the run level, before or during the round. */
 export async function runRound(
@@ -32,28 +32,28 @@ export async function runRound(
     endpoints,
     gateways,
   }: { readonly endpoints: readonly Endpoint[]; readonly gateways: readonly KnownGateway[] },
-  by: Actor,
+  actor: Actor,
   timing = ROUND_TIMING,
 ): Promise<DrillMeasurement[] | null> {
   const { layout, settings } = deps;
   if ((readRunLevel(layout)?.level ?? 'running') !== 'running') return null;
-  const [sinceMs, reason] = [Date.now(), `failover drill: ${by.reason}`];
-  const record = (level: 'draining' | 'running') =>
+  const [sinceMs, reason] = [Date.now(), `failover drill: ${actor.reason}`];
+  const recordLevel = (level: 'draining' | 'running') =>
     recordAction(
       deps,
       { type: 'RunLevelSet', level },
-      { ...by, reason, requestId: randomUUID(), atMs: Date.now() },
+      { ...actor, reason, requestId: randomUUID(), atMs: Date.now() },
     );
   const untilMs = sinceMs + timing.limitMs + EXPIRY_MARGIN_MS;
-  writeRunLevel(layout, { level: 'draining', sinceMs, untilMs, actor: by.actor, reason });
+  writeRunLevel(layout, { level: 'draining', sinceMs, untilMs, actor: actor.actor, reason });
   const [measurements] = await Promise.all([
     Promise.all(endpoints.map((endpoint) => measure(endpoint, settings.node, gateways, timing))),
-    record('draining'),
+    recordLevel('draining'),
   ]);
   const latest = readRunLevel(layout);
   if (latest !== null && latest.untilMs !== untilMs) return null;
-  writeRunLevel(layout, { level: 'running', sinceMs: Date.now(), actor: by.actor, reason });
-  await record('running');
+  writeRunLevel(layout, { level: 'running', sinceMs: Date.now(), actor: actor.actor, reason });
+  await recordLevel('running');
   return measurements;
 }
 
@@ -61,23 +61,23 @@ async function measure(
   endpoint: Endpoint,
   self: string,
   gateways: readonly KnownGateway[],
-  { intervalMs, answers, limitMs }: RoundTiming,
+  { intervalMs, requiredResponses, limitMs }: RoundTiming,
 ): Promise<DrillMeasurement> {
   const startMs = performance.now();
   const elapsedMs = (): number => Math.round(performance.now() - startMs);
   let streak: { atMs: number; gateway: string | null }[] = [];
-  let answersItself = false;
-  while (streak.length < answers && elapsedMs() < limitMs) {
-    const answer = await probe(endpoint, gateways);
-    answersItself = answer.kind === 'served' && answer.gateway === self;
-    if (answer.kind !== 'served' || answersItself) streak = [];
-    else streak.push({ atMs: elapsedMs(), gateway: answer.gateway });
+  let isServedBySelf = false;
+  while (streak.length < requiredResponses && elapsedMs() < limitMs) {
+    const response = await probe(endpoint, gateways);
+    isServedBySelf = response.kind === 'served' && response.gateway === self;
+    if (response.kind !== 'served' || isServedBySelf) streak = [];
+    else streak.push({ atMs: elapsedMs(), gateway: response.gateway });
     await sleep(intervalMs);
   }
   return {
     service: endpoint.service,
-    endpoint: endpointText(endpoint),
-    failoverMs: streak.length < answers ? null : streak[0]!.atMs,
-    answeredBy: answersItself ? [self] : [...new Set(streak.flatMap(({ gateway }) => gateway ?? []))],
+    endpoint: formatEndpoint(endpoint),
+    failoverMs: streak.length < requiredResponses ? null : streak[0]!.atMs,
+    answeredBy: isServedBySelf ? [self] : [...new Set(streak.flatMap(({ gateway }) => gateway ?? []))],
   };
 }

@@ -23,12 +23,12 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
-import { type DrillFacts, drillEndpoints, drillFacts, note } from './drill-facts.ts';
-import { endpointText, ROUND_TIMING, runRound } from './drill-round.ts';
+import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { buildDrillFacts, type DrillFacts, drillNote, listDrillEndpoints } from './drill-facts.ts';
+import { formatEndpoint, ROUND_TIMING, runRound } from './drill-round.ts';
 import { obstacleText } from './drill-texts.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
 
@@ -61,7 +61,7 @@ export interface DrillPlan {
 
 interface DrillDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
 interface Member {
@@ -70,9 +70,9 @@ interface Member {
   readonly isSelf: boolean;
 }
 
-export type DrillOperations = ReturnType<typeof failoverDrill>['service'];
+export type DrillOperations = ReturnType<typeof createFailoverDrill>['service'];
 
-export function failoverDrill(
+export function createFailoverDrill(
   deps: DrillDeps,
   status: StatusService,
   certificates: () => Promise<ServerList>,
@@ -81,7 +81,7 @@ export function failoverDrill(
   /** The latest drill that this process has started. */
   let current: DrillReport | null = null;
 
-  async function recordedReport(gateway: string): Promise<DrillReport | null> {
+  async function loadRecordedReport(gateway: string): Promise<DrillReport | null> {
     const events = await ledger.readStream(machineStream(gateway));
     const last = events.findLast(({ kind }) => kind === 'FailoverDrillFinished');
     const event = last && decodeEvent<MachineAction>(machineEventsDecider, last);
@@ -89,28 +89,28 @@ export function failoverDrill(
   }
 
   async function ownFacts(): Promise<DrillFacts> {
-    const [now, list, offline] = await Promise.all([
-      status.status({ quietly: true }),
+    const [gatewayStatus, list, offline] = await Promise.all([
+      status.status({ skipPortProbes: true }),
       certificates(),
       ledger.offline.status(),
     ]);
-    return drillFacts(settings, now, list, offline.untilMs !== null);
+    return buildDrillFacts(settings, gatewayStatus, list, offline.untilMs !== null);
   }
 
   async function runOwnRound(round: z.infer<typeof roundSchema>): Promise<DrillMeasurement[] | null> {
-    const hosts = drillEndpoints(settings, []).endpoints.map(({ host }) => host);
+    const hosts = listDrillEndpoints(settings, []).endpoints.map(({ host }) => host);
     return round.endpoints.every(({ host }) => hosts.includes(host)) ? runRound(deps, round, round.by) : null;
   }
 
-  async function members(): Promise<Member[]> {
+  async function listMembers(): Promise<Member[]> {
     const view = await cluster.view();
     return view.members
       .filter(({ role }) => role !== 'witness')
       .map(({ node, name }) => ({ node, name, isSelf: node === view.self }));
   }
 
-  async function survey() {
-    const asked = (await members()).map(async (member) => {
+  async function collectFacts() {
+    const requests = (await listMembers()).map(async (member) => {
       const facts = member.isSelf
         ? await ownFacts()
         : await sendRequest(others, member.node, DRILL_FACTS, {}, PEER_ACTION_TIMEOUT_MS);
@@ -118,107 +118,113 @@ export function failoverDrill(
     });
     // The holder of the address goes first, so that the address moves in both directions and ends where it was.
     const rank = ({ facts }: { facts: DrillFacts | null }): number => (facts?.holdsAddress ? 0 : 1);
-    const gateways = (await Promise.all(asked)).sort(
+    const gateways = (await Promise.all(requests)).sort(
       (a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name),
     );
     const obstacles = gateways.flatMap(
-      ({ name, facts }) => facts?.obstacles ?? [note('silent', { gateway: name })],
+      ({ name, facts }) => facts?.obstacles ?? [drillNote('silent', { gateway: name })],
     );
     return { gateways, obstacles };
   }
 
   /** The newest drill that any gateway knows of. */
-  async function latest(): Promise<DrillReport | null> {
-    const asked = (await members()).map(async ({ node, name, isSelf }) => {
+  async function findLatestReport(): Promise<DrillReport | null> {
+    const requests = (await listMembers()).map(async ({ node, name, isSelf }) => {
       const report = isSelf ? current : await sendRequest(others, node, DRILL_REPORT, {});
-      return report ?? recordedReport(name);
+      return report ?? loadRecordedReport(name);
     });
-    const reports = (await Promise.all(asked)).filter((report) => report !== null);
+    const reports = (await Promise.all(requests)).filter((report) => report !== null);
     return reports.sort((a, b) => b.startedAtMs - a.startedAtMs)[0] ?? null;
   }
 
   async function plan({ skip }: { readonly skip: readonly DrillService[] }): Promise<DrillPlan> {
-    const refused = (code: string): DrillPlan => ({
+    const blockedPlan = (code: string): DrillPlan => ({
       gateways: [],
       endpoints: [],
       untested: [],
-      obstacles: [note(code)],
+      obstacles: [drillNote(code)],
     });
-    if ((await members()).length < 2) return refused('no-cluster');
-    if ((await latest())?.state === 'running') return refused('running');
-    const { gateways, obstacles } = await survey();
-    const known = gateways.flatMap(({ facts }) => (facts ? [facts.certificates] : []));
-    for (const server of new Set(known.flatMap(Object.keys)))
-      if (new Set(known.map((byServer) => byServer[server])).size > 1)
-        obstacles.push(note('certificates', { server }));
+    if ((await listMembers()).length < 2) return blockedPlan('no-cluster');
+    if ((await findLatestReport())?.state === 'running') return blockedPlan('running');
+    const { gateways, obstacles } = await collectFacts();
+    const certificateSets = gateways.flatMap(({ facts }) => (facts ? [facts.certificates] : []));
+    for (const server of new Set(certificateSets.flatMap(Object.keys)))
+      if (new Set(certificateSets.map((byServer) => byServer[server])).size > 1)
+        obstacles.push(drillNote('certificates', { server }));
     const names = gateways.map(({ name }) => name);
     if (settings.service.name === undefined && settings.service.addresses.length === 0)
-      return { gateways: names, endpoints: [], untested: [], obstacles: [...obstacles, note('no-address')] };
+      return {
+        gateways: names,
+        endpoints: [],
+        untested: [],
+        obstacles: [...obstacles, drillNote('no-address')],
+      };
     const reachable = await reachableEndpoints(gateways, skip);
     return { ...reachable, gateways: names, obstacles: [...obstacles, ...reachable.obstacles] };
   }
 
   async function reachableEndpoints(gateways: readonly KnownGateway[], skip: readonly DrillService[]) {
-    const { endpoints: candidates, untested } = drillEndpoints(settings, skip);
-    const answers = await Promise.all(candidates.map((endpoint) => probe(endpoint, gateways)));
-    const withAnswer = (kind: string) => candidates.filter((_, i) => answers[i]?.kind === kind);
-    const about = (code: string) => (endpoint: Endpoint) =>
-      note(code, { service: endpoint.service, endpoint: endpointText(endpoint) });
-    const endpoints = withAnswer('served');
-    const obstacles = withAnswer('none').map(about('unanswered'));
+    const { endpoints: candidates, untested } = listDrillEndpoints(settings, skip);
+    const responses = await Promise.all(candidates.map((endpoint) => probe(endpoint, gateways)));
+    const withResponse = (kind: string) => candidates.filter((_, i) => responses[i]?.kind === kind);
+    const toNote = (code: string) => (endpoint: Endpoint) =>
+      drillNote(code, { service: endpoint.service, endpoint: formatEndpoint(endpoint) });
+    const endpoints = withResponse('served');
+    const obstacles = withResponse('none').map(toNote('unanswered'));
     const testsMail = skip.includes('smtp') || endpoints.some(({ service }) => service === 'smtp');
     if (obstacles.length === 0 && (endpoints.length === 0 || !testsMail))
-      obstacles.push(note(testsMail ? 'nothing' : 'no-smtp'));
+      obstacles.push(drillNote(testsMail ? 'nothing' : 'no-smtp'));
     return {
       endpoints,
       obstacles,
-      untested: [...untested, ...withAnswer('rejected').map(about('rejected'))],
+      untested: [...untested, ...withResponse('rejected').map(toNote('rejected'))],
     };
   }
 
-  /** Returns what is still wrong after the timeout. */
+  /** Returns the obstacles that remain after the timeout. */
   async function awaitHealth(): Promise<DrillNote[]> {
-    const endMs = performance.now() + RETURN_TIMEOUT_MS;
-    while ((await survey()).obstacles.length > 0 && performance.now() < endMs) await sleep(POLL_MS);
+    const deadlineMs = performance.now() + RETURN_TIMEOUT_MS;
+    while ((await collectFacts()).obstacles.length > 0 && performance.now() < deadlineMs)
+      await sleep(POLL_MS);
     await sleep(SETTLE_MS);
-    return (await survey()).obstacles;
+    return (await collectFacts()).obstacles;
   }
 
   /** Stops at the first failure, and returns the reasons. */
   async function runRounds(
     drill: DrillReport,
     endpoints: readonly Endpoint[],
-    by: Actor,
+    actor: Actor,
   ): Promise<DrillNote[]> {
-    const all = (await survey()).gateways;
-    const gateways = all.map(({ name, hostname }) => ({ name, hostname }));
+    const surveyed = (await collectFacts()).gateways;
+    const gateways = surveyed.map(({ name, hostname }) => ({ name, hostname }));
     for (const gateway of drill.gateways) {
-      const member = all.find(({ name }) => name === gateway);
-      const round = { endpoints: [...endpoints], gateways, by };
+      const member = surveyed.find(({ name }) => name === gateway);
+      const round = { endpoints: [...endpoints], gateways, by: actor };
       const measurements = member?.isSelf
         ? await runOwnRound(round)
         : member && (await sendRequest(others, member.node, DRILL_ROUND, round, ROUND_TIMEOUT_MS));
-      if (!measurements) return [note('interrupted', { gateway })];
+      if (!measurements) return [drillNote('interrupted', { gateway })];
       current = { ...drill, rounds: [...(current?.rounds ?? []), { gateway, measurements }] };
       const problems = measurements
         .filter(({ failoverMs }) => failoverMs === null)
-        .map(({ service, endpoint }) => note('no-failover', { gateway, service, endpoint }));
+        .map(({ service, endpoint }) => drillNote('no-failover', { gateway, service, endpoint }));
       problems.push(...(await awaitHealth()));
       if (problems.length > 0) return problems;
     }
     return [];
   }
 
-  async function run(drill: DrillReport, endpoints: readonly Endpoint[], by: Actor): Promise<void> {
-    const problems = await runRounds(drill, endpoints, by).catch((error: Error) => [
-      note('error', { error: error.message }),
+  async function run(drill: DrillReport, endpoints: readonly Endpoint[], actor: Actor): Promise<void> {
+    const problems = await runRounds(drill, endpoints, actor).catch((error: Error) => [
+      drillNote('error', { error: error.message }),
     ]);
     const report: DrillReport = {
       ...(current ?? drill),
       state: problems.length === 0 ? 'passed' : 'failed',
       problems,
     };
-    await recordAction(deps, { type: 'FailoverDrillFinished', report }, { ...by, atMs: Date.now() }).catch(
+    await recordAction(deps, { type: 'FailoverDrillFinished', report }, { ...actor, atMs: Date.now() }).catch(
       (error: Error) => log.error({ error: error.message }, 'cannot record the failover drill'),
     );
     current = report;
@@ -227,12 +233,12 @@ export function failoverDrill(
   const service = {
     plan,
     /** The running or most recent drill. */
-    status: latest,
+    status: findLatestReport,
     /** Returns at once. The drill continues without the caller. */
-    async start(request: { readonly skip: readonly DrillService[] }, by: Actor): Promise<DrillReport> {
-      willRecord(deps, 'FailoverDrillFinished');
+    async start(request: { readonly skip: readonly DrillService[] }, actor: Actor): Promise<DrillReport> {
+      checkLogFormatFor(deps, 'FailoverDrillFinished');
       const { gateways, endpoints, untested, obstacles } = await plan(request);
-      const [obstacle] = current?.state === 'running' ? [note('running')] : obstacles;
+      const [obstacle] = current?.state === 'running' ? [drillNote('running')] : obstacles;
       if (obstacle) throw new AdminRefusal('not-allowed', obstacleText(obstacle));
       current = {
         id: randomUUID(),
@@ -243,7 +249,7 @@ export function failoverDrill(
         problems: [],
         untested,
       };
-      void run(current, endpoints, by);
+      void run(current, endpoints, actor);
       return current;
     },
   };

@@ -21,23 +21,25 @@ export interface KnownGateway {
 }
 
 /** `rejected`: an SMTP listener does not allow this client. `gateway` is null if several have the host name in the greeting. */
-export type Answer =
+export type ProbeResult =
   { readonly kind: 'served'; readonly gateway: string | null } | { readonly kind: 'rejected' | 'none' };
 
-const NONE: Answer = { kind: 'none' };
+const NO_RESPONSE: ProbeResult = { kind: 'none' };
 
-/** Never rejects. An answer from a server that is none of the gateways does not count. */
-export function probe(endpoint: Endpoint, gateways: readonly KnownGateway[]): Promise<Answer> {
+/** Never rejects. A response from a server other than a gateway does not count. */
+export function probe(endpoint: Endpoint, gateways: readonly KnownGateway[]): Promise<ProbeResult> {
   if (endpoint.service === 'smtp') return probeSmtp(endpoint, gateways);
-  // A load balancer may terminate TLS, so the gateway's own settings do not tell the protocol.
-  return Promise.any([https, http].map((client) => probeHttp(client, endpoint, gateways))).catch(() => NONE);
+  // A load balancer may terminate TLS, so the gateway's own settings do not determine the protocol.
+  return Promise.any([https, http].map((client) => probeHttp(client, endpoint, gateways))).catch(
+    () => NO_RESPONSE,
+  );
 }
 
-function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]): Promise<Answer> {
+function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]): Promise<ProbeResult> {
   return new Promise((resolve) => {
     let text = '';
     const socket = connect({ host, port, signal: AbortSignal.timeout(TIMEOUT_MS) }).setEncoding('latin1');
-    socket.on('error', () => {}).on('close', () => resolve(NONE));
+    socket.on('error', () => {}).on('close', () => resolve(NO_RESPONSE));
     socket.on('data', (chunk: string) => {
       text += chunk;
       if (text.length > GREETING_CHARS_MAX) return void socket.destroy();
@@ -46,7 +48,7 @@ function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]):
       socket.end('QUIT\r\n');
       const [first, second] = gateways.filter((gateway) => gateway.hostname === hostname);
       if (code === '220' && first) resolve({ kind: 'served', gateway: second ? null : first.name });
-      else resolve(code === '554' ? { kind: 'rejected' } : NONE);
+      else resolve(code === '554' ? { kind: 'rejected' } : NO_RESPONSE);
     });
   });
 }
@@ -55,7 +57,7 @@ function probeHttp(
   client: Pick<typeof https, 'get'>,
   { host, port }: Endpoint,
   gateways: readonly KnownGateway[],
-): Promise<Answer> {
+): Promise<ProbeResult> {
   const challenge = randomUUID();
   const options = {
     host,
@@ -70,10 +72,10 @@ function probeHttp(
     client
       .get(options, (response) => {
         response.destroy();
-        const found = gateways.find(
+        const gateway = gateways.find(
           ({ name }) => gatewayTag(name, challenge) === response.headers[DRILL_HEADER],
         );
-        if (found) resolve({ kind: 'served', gateway: found.name });
+        if (gateway) resolve({ kind: 'served', gateway: gateway.name });
         else reject(new Error('not a gateway'));
       })
       .on('error', reject);

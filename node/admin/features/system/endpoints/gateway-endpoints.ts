@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { z } from 'zod';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { listenersForDevices } from '#node/mail/receive/device-listeners.ts';
-import { type SharingServer, usesTls } from '#node/pki/tls/shared-certificate-file.ts';
+import { type SharedCertificateServer, usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const endpointSchema = z.object({
@@ -36,9 +36,12 @@ interface Section {
   readonly proxyProtocol?: readonly string[] | undefined;
 }
 
-export function ownEndpoints({ settings, layout }: Pick<ProcessContext, 'settings' | 'layout'>): Endpoints {
+export function describeOwnEndpoints({
+  settings,
+  layout,
+}: Pick<ProcessContext, 'settings' | 'layout'>): Endpoints {
   const { hostname, receive, web, portal, publish, webmail, health } = settings;
-  const of = (
+  const toEndpoints = (
     service: string,
     name: string,
     section: Section | undefined,
@@ -57,21 +60,21 @@ export function ownEndpoints({ settings, layout }: Pick<ProcessContext, 'setting
           },
         ]
       : [];
-  const hasTls = (server: SharingServer): boolean => usesTls(settings, layout, server);
+  const hasTls = (server: SharedCertificateServer): boolean => usesTls(settings, layout, server);
   const listeners = [
-    ...receive.listeners.flatMap((item) => of(item.zone, item.name, item, item.port)),
+    ...receive.listeners.flatMap((item) => toEndpoints(item.zone, item.name, item, item.port)),
     ...listenersForDevices(settings).flatMap((item) =>
-      of('submission', item.name, item, item.port, item.isTls),
+      toEndpoints('submission', item.name, item, item.port, item.isTls),
     ),
-    ...of('web', 'admin', web, web.port, hasTls('web')),
-    ...of('crl', 'crl', web.crl, web.crl?.port),
-    ...of('portal', 'portal', portal, portal?.port, hasTls('portal')),
-    ...of('webmail', 'webmail', webmail, webmail?.port, hasTls('webmail')),
-    ...of('publish', 'key-server', publish, publish?.port, hasTls('publish')),
-    ...of('publish', 'key-server-http', publish, publish?.httpPort),
-    ...of('ldap', 'ldap', publish, publish?.ldapPort),
-    ...of('ldap', 'ldaps', publish, publish?.ldapsPort, true),
-    ...of('health', 'health', health, health?.port),
+    ...toEndpoints('web', 'admin', web, web.port, hasTls('web')),
+    ...toEndpoints('crl', 'crl', web.crl, web.crl?.port),
+    ...toEndpoints('portal', 'portal', portal, portal?.port, hasTls('portal')),
+    ...toEndpoints('webmail', 'webmail', webmail, webmail?.port, hasTls('webmail')),
+    ...toEndpoints('publish', 'key-server', publish, publish?.port, hasTls('publish')),
+    ...toEndpoints('publish', 'key-server-http', publish, publish?.httpPort),
+    ...toEndpoints('ldap', 'ldap', publish, publish?.ldapPort),
+    ...toEndpoints('ldap', 'ldaps', publish, publish?.ldapsPort, true),
+    ...toEndpoints('health', 'health', health, health?.port),
   ];
   return { hostname, listeners };
 }
@@ -82,11 +85,11 @@ export const isHost = (text: string): boolean =>
   isHostName(text) || (isIP(text) !== 0 && !text.includes('%'));
 
 /** The gateways' names in DNS, each once. */
-export const hostnamesOf = (gateways: readonly Gateway[]): string[] => [
+export const uniqueHostnames = (gateways: readonly Gateway[]): string[] => [
   ...new Set(gateways.map(({ hostname }) => hostname.toLowerCase()).filter(isDnsName)),
 ];
 
-export const assumptionsAbout = (gateways: readonly Gateway[]): string[] =>
+export const assumedListenerWarnings = (gateways: readonly Gateway[]): string[] =>
   gateways
     .filter(({ isAssumed }) => isAssumed)
     .map(

@@ -5,10 +5,10 @@
  * header too, so a listener that does not expect it counts as down.
  */
 
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { assumptionsAbout, type Endpoint, type Gateway, isHost } from './gateway-endpoints.ts';
+import { assumedListenerWarnings, type Endpoint, type Gateway, isHost } from './gateway-endpoints.ts';
 
 export interface HaproxyConfig {
   readonly text: string;
@@ -20,11 +20,11 @@ interface Server extends Endpoint {
   readonly gateway: Gateway;
 }
 
-const SMTP = ['balance roundrobin', 'option smtpchk EHLO haproxy.invalid'];
+const SMTP_OPTIONS = ['balance roundrobin', 'option smtpchk EHLO haproxy.invalid'];
 /** A gateway that has lost power closes nothing. SMTP is left out, because one that drains completes its transfers. */
 const CLOSE_WHEN_DOWN = 'default-server on-marked-down shutdown-sessions';
 /** A browser stays with one gateway, because some sessions exist only there. */
-const http = (status: string): string[] => [
+const httpOptions = (status: string): string[] => [
   'balance source',
   'hash-type consistent',
   CLOSE_WHEN_DOWN,
@@ -36,14 +36,14 @@ const http = (status: string): string[] => [
 
 /** By service: its section in the settings, and how it is balanced and checked. */
 const SERVICES: Readonly<Record<string, readonly [section: string, lines: readonly string[]]>> = {
-  outside: ['receive.listeners', SMTP],
-  inside: ['receive.listeners', SMTP],
-  submission: ['receive.submission', SMTP],
-  web: ['web', http('200')],
-  crl: ['web.crl', http('404')],
-  portal: ['portal', http('200')],
-  webmail: ['webmail', http('200')],
-  publish: ['publish', http('200')],
+  outside: ['receive.listeners', SMTP_OPTIONS],
+  inside: ['receive.listeners', SMTP_OPTIONS],
+  submission: ['receive.submission', SMTP_OPTIONS],
+  web: ['web', httpOptions('200')],
+  crl: ['web.crl', httpOptions('404')],
+  portal: ['portal', httpOptions('200')],
+  webmail: ['webmail', httpOptions('200')],
+  publish: ['publish', httpOptions('200')],
   ldap: ['publish', ['balance roundrobin', CLOSE_WHEN_DOWN, 'option ldap-check']],
 };
 
@@ -66,18 +66,18 @@ defaults
     # Names are resolved only at start-up. List them in /etc/hosts, in case DNS is down then.
     default-server send-proxy-v2 check check-send-proxy inter 2s fastinter 500ms fall 2 rise 2 init-addr libc,none`;
 
-const identifier = (text: string): string => text.replace(/[^\w.-]/g, '_');
-const hostOf = ({ address, gateway }: Server): string => (isWildcard(address) ? gateway.host : address);
+const toIdentifier = (text: string): string => text.replace(/[^\w.-]/g, '_');
+const serverHost = ({ address, gateway }: Server): string => (isWildcard(address) ? gateway.host : address);
 
 const ACME_PORT = 80;
-const answersChallenges = ({ service, name }: Endpoint): boolean =>
+const servesAcmeChallenges = ({ service, name }: Endpoint): boolean =>
   service === 'crl' || (service === 'publish' && name === 'key-server-http');
 
 interface Section {
   readonly label: string;
-  readonly fronts: number[];
+  readonly frontendPorts: number[];
   readonly lines: readonly string[];
-  readonly answersChallenges: boolean;
+  readonly servesAcmeChallenges: boolean;
 }
 
 /** For gateways without a plain HTTP listener. They open the port only during an order, and take no PROXY header on it. */
@@ -86,39 +86,41 @@ function challengeSection(gateways: readonly Gateway[]): Section {
     .filter(({ host }) => isHost(host))
     .map(
       ({ name, host }) =>
-        `server ${identifier(name)} ${bracketed(host)}:${ACME_PORT} no-check no-send-proxy-v2`,
+        `server ${toIdentifier(name)} ${bracketHost(host)}:${ACME_PORT} no-check no-send-proxy-v2`,
     );
   return {
     label: 'acme',
-    fronts: [ACME_PORT],
+    frontendPorts: [ACME_PORT],
     lines: ['balance roundrobin', ...servers],
-    answersChallenges: true,
+    servesAcmeChallenges: true,
   };
 }
 
 /** Forwards port 80 to whatever answers ACME challenges. Returns false if another service has that port. */
 function forwardChallenges(sections: Section[], gateways: readonly Gateway[]): boolean {
-  const holder = sections.find(({ fronts }) => fronts.includes(ACME_PORT));
-  if (holder) return holder.answersChallenges;
-  const plain = sections.find((section) => section.answersChallenges);
-  if (plain) plain.fronts.push(ACME_PORT);
+  const portOwner = sections.find(({ frontendPorts }) => frontendPorts.includes(ACME_PORT));
+  if (portOwner) return portOwner.servesAcmeChallenges;
+  const plain = sections.find((section) => section.servesAcmeChallenges);
+  if (plain) plain.frontendPorts.push(ACME_PORT);
   else sections.push(challengeSection(gateways));
   return true;
 }
 
 /** `bind` has the balancer's IP addresses. If it is empty, HAProxy listens on all IPv4 addresses. */
-export function haproxyConfig(gateways: readonly Gateway[], bind: readonly string[]): HaproxyConfig {
-  const warnings = new Set(assumptionsAbout(gateways));
-  const all = gateways.flatMap((gateway) => gateway.listeners.map((item): Server => ({ ...item, gateway })));
+export function generateHaproxyConfig(gateways: readonly Gateway[], bind: readonly string[]): HaproxyConfig {
+  const warnings = new Set(assumedListenerWarnings(gateways));
+  const allServers = gateways.flatMap((gateway) =>
+    gateway.listeners.map((item): Server => ({ ...item, gateway })),
+  );
 
   function isUsable(server: Server): boolean {
     const { service, name, address, gateway, hasProxyProtocol } = server;
     const [section] = SERVICES[service] ?? [];
-    const place = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${identifier(name)})` : ''}`;
+    const place = `${gateway.name}: ${section}${section === 'receive.listeners' ? ` (${toIdentifier(name)})` : ''}`;
     // With `proxyProtocol`, a loopback listener is meant for a balancer on the same machine.
     const isLocal =
       isLoopback(address) && !isLoopback(gateway.host) && (gateways.length > 1 || !hasProxyProtocol);
-    const problem = !isHost(hostOf(server))
+    const problem = !isHost(serverHost(server))
       ? 'has no valid host name or address'
       : isLocal
         ? `listens only on ${address}`
@@ -130,7 +132,7 @@ export function haproxyConfig(gateways: readonly Gateway[], bind: readonly strin
   }
 
   const usable = Object.keys(SERVICES)
-    .flatMap((service) => all.filter((item) => item.service === service))
+    .flatMap((service) => allServers.filter((item) => item.service === service))
     .filter(isUsable);
   const names = new Set<string>();
   const ports = new Set<number>();
@@ -138,39 +140,50 @@ export function haproxyConfig(gateways: readonly Gateway[], bind: readonly strin
     (servers): Section => {
       const [first] = servers as [Server];
       const { service, name, port } = first;
-      let label = identifier(service === 'inside' || service === 'outside' ? `smtp-${name}` : name);
+      let label = toIdentifier(service === 'inside' || service === 'outside' ? `smtp-${name}` : name);
       while (names.has(label)) label += '_';
       // Other mail servers connect to port 25, whatever port the first outside listener has.
-      let front = service === 'outside' && !ports.has(25) ? 25 : port;
-      if (ports.has(front)) {
-        for (front = 2525; ports.has(front) || all.some((item) => item.port === front); ) front++;
-        warnings.add(`${label} is on port ${front} of the load balancer, because port ${port} is taken.`);
+      let frontendPort = service === 'outside' && !ports.has(25) ? 25 : port;
+      if (ports.has(frontendPort)) {
+        for (
+          frontendPort = 2525;
+          ports.has(frontendPort) || allServers.some((item) => item.port === frontendPort);
+        )
+          frontendPort++;
+        warnings.add(
+          `${label} is on port ${frontendPort} of the load balancer, because port ${port} is taken.`,
+        );
       }
       names.add(label);
-      ports.add(front);
+      ports.add(frontendPort);
       const lines = [
         ...(SERVICES[service]?.[1] ?? []),
         ...(service === 'portal' ? readinessCheck(servers) : []),
         ...servers.map((server) => {
           const tls = server.isTls ? ' check-ssl verify none' : '';
-          return `server ${identifier(server.gateway.name)} ${bracketed(hostOf(server))}:${server.port}${tls}`;
+          return `server ${toIdentifier(server.gateway.name)} ${bracketHost(serverHost(server))}:${server.port}${tls}`;
         }),
       ];
-      return { label, fronts: [front], lines, answersChallenges: answersChallenges(first) };
+      return {
+        label,
+        frontendPorts: [frontendPort],
+        lines,
+        servesAcmeChallenges: servesAcmeChallenges(first),
+      };
     },
   );
   if (sections.length === 0)
     warnings.add('No listener can be reached from another machine, so HAProxy will not start.');
   else if (!forwardChallenges(sections, gateways))
     warnings.add('ACME challenges do not reach the gateways, because another service has port 80.');
-  const addresses = (bind.length > 0 ? bind : ['*']).map(bracketed);
-  const blocks = sections.map(({ label, fronts, lines }) => {
-    const binds = fronts.flatMap((port) => addresses.map((address) => `bind ${address}:${port}`));
+  const addresses = (bind.length > 0 ? bind : ['*']).map(bracketHost);
+  const blocks = sections.map(({ label, frontendPorts, lines }) => {
+    const binds = frontendPorts.flatMap((port) => addresses.map((address) => `bind ${address}:${port}`));
     return [`listen ${label}`, ...binds, ...lines].join('\n    ');
   });
   const comments = ['Generated by sealgate cluster haproxy, for HAProxy 2.4 or later.', ...warnings];
-  const head = comments.map((line) => `# ${line.replace(/[^ -~]/g, '?')}`).join('\n');
-  return { text: `${[head, PREAMBLE, ...blocks].join('\n\n')}\n`, warnings: [...warnings] };
+  const header = comments.map((line) => `# ${line.replace(/[^ -~]/g, '?')}`).join('\n');
+  return { text: `${[header, PREAMBLE, ...blocks].join('\n\n')}\n`, warnings: [...warnings] };
 }
 
 /** Replies are accepted mail, so the portal also follows readiness if all its gateways report that on one port. */
@@ -178,7 +191,7 @@ function readinessCheck(servers: readonly Server[]): string[] {
   const ports = new Set(
     servers.map((server) => {
       const health = server.gateway.listeners.find(({ service }) => service === 'health');
-      const isReachable = health && (isWildcard(health.address) || health.address === hostOf(server));
+      const isReachable = health && (isWildcard(health.address) || health.address === serverHost(server));
       return isReachable && !server.gateway.isAssumed ? health.port : null;
     }),
   );

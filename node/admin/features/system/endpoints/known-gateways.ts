@@ -6,12 +6,12 @@ import { HOST_STATE } from '#node/admin/features/system/host/system-service.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
-import { readSaved } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { endpointsSchema, type Gateway, ownEndpoints } from './gateway-endpoints.ts';
+import { describeOwnEndpoints, endpointsSchema, type Gateway } from './gateway-endpoints.ts';
 
 const ENDPOINTS = definePeerRequest('endpoints', z.object({}), endpointsSchema);
 /** By node ID. An older version reports only its host name. */
@@ -22,35 +22,35 @@ type Reports = z.infer<typeof reportsSchema>;
 
 export interface GatewaysDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
-const fileOf = ({ layout }: GatewaysDeps): string => join(layout.web, 'endpoints.json');
+const reportsPath = ({ layout }: GatewaysDeps): string => join(layout.web, 'endpoints.json');
 
-const readReports = (deps: GatewaysDeps): Reports => readSaved(fileOf(deps), reportsSchema) ?? {};
+const readReports = (deps: GatewaysDeps): Reports => readJsonFile(reportsPath(deps), reportsSchema) ?? {};
 
 const isMember = ({ settings, layout }: GatewaysDeps): boolean => isProcessEnabled('peer', settings, layout);
 
 /** Empty for a standalone gateway. */
-async function membersOf(deps: GatewaysDeps) {
+async function listMembers(deps: GatewaysDeps) {
   if (!isMember(deps)) return [];
   const { members, self } = await deps.cluster.view();
   return members
     .filter(({ role }) => role !== 'witness')
-    .map((member) => ({ ...member, isThis: member.node === self }));
+    .map((member) => ({ ...member, isSelf: member.node === self }));
 }
 
 /** Sorted by name, so that every gateway generates the same settings. Without `reports`, uses those on disk. */
-export async function knownGateways(deps: GatewaysDeps, reports = readReports(deps)): Promise<Gateway[]> {
-  const own = ownEndpoints(deps);
-  const members = await membersOf(deps);
+export async function listKnownGateways(deps: GatewaysDeps, reports = readReports(deps)): Promise<Gateway[]> {
+  const local = describeOwnEndpoints(deps);
+  const members = await listMembers(deps);
   if (members.length === 0)
-    return [{ ...own, name: deps.settings.node, host: own.hostname, isAssumed: false }];
+    return [{ ...local, name: deps.settings.node, host: local.hostname, isAssumed: false }];
   return members
-    .map(({ node, name, peerAddress, isThis }) => {
+    .map(({ node, name, peerAddress, isSelf }) => {
       const [host] = splitAddress(peerAddress);
-      const { hostname = host, listeners } = isThis ? own : (reports[node] ?? {});
-      const assumed = own.listeners.map((item) => ({ ...item, address: '' }));
+      const { hostname = host, listeners } = isSelf ? local : (reports[node] ?? {});
+      const assumed = local.listeners.map((item) => ({ ...item, address: '' }));
       return { name, host, hostname, listeners: listeners ?? assumed, isAssumed: !listeners };
     })
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
@@ -58,13 +58,13 @@ export async function knownGateways(deps: GatewaysDeps, reports = readReports(de
 
 /** Queries the other gateways. One that does not respond keeps its last report. */
 export async function queryEndpoints(deps: GatewaysDeps): Promise<Reports> {
-  const before = readReports(deps);
-  const queries = (await membersOf(deps))
-    .filter(({ isThis }) => !isThis)
+  const previous = readReports(deps);
+  const queries = (await listMembers(deps))
+    .filter(({ isSelf }) => !isSelf)
     .map(async ({ node, alive }) => {
       const report =
         (await sendRequest(deps.others, node, ENDPOINTS, {})) ??
-        before[node] ??
+        previous[node] ??
         (alive
           ? machineSchema.safeParse(await sendRequest(deps.others, node, HOST_STATE, {})).data?.state
           : undefined);
@@ -74,11 +74,11 @@ export async function queryEndpoints(deps: GatewaysDeps): Promise<Reports> {
 }
 
 /** The background job. */
-export async function rememberEndpoints(deps: GatewaysDeps): Promise<void> {
+export async function refreshEndpoints(deps: GatewaysDeps): Promise<void> {
   if (!isMember(deps)) return;
   const text = JSON.stringify(await queryEndpoints(deps));
-  if (text !== JSON.stringify(readReports(deps))) writeDurable(fileOf(deps), text);
+  if (text !== JSON.stringify(readReports(deps))) writeDurable(reportsPath(deps), text);
 }
 
 export const endpointsHandler = (context: Pick<GatewaysDeps, 'settings' | 'layout'>) =>
-  peerHandler(ENDPOINTS, () => ownEndpoints(context));
+  peerHandler(ENDPOINTS, () => describeOwnEndpoints(context));

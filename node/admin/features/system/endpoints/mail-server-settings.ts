@@ -5,7 +5,13 @@ import { googleHostFields } from '#domain/mail/cloud-setup/google-steps.ts';
 import { powerShellValue } from '#domain/mail/cloud-setup/powershell-value.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { assumptionsAbout, type Gateway, hostnamesOf, isDnsName, isHost } from './gateway-endpoints.ts';
+import {
+  assumedListenerWarnings,
+  type Gateway,
+  isDnsName,
+  isHost,
+  uniqueHostnames,
+} from './gateway-endpoints.ts';
 
 export interface Hop {
   readonly host: string;
@@ -34,21 +40,21 @@ export function insideHops(gateways: readonly Gateway[]): Hop[] {
 
 /**
  * postconf(5): relayhost, smtp_fallback_relay. As in Postfix's TUNING_README, the short timeouts are on a transport of
- * their own, since they are too short for other servers. `more` are further parameters.
+ * their own, since they are too short for other servers. `extraParameters` are set as well.
  */
-export function postfixCommands(hops: readonly Hop[], ...more: string[]): string {
+export function postfixCommands(hops: readonly Hop[], ...extraParameters: string[]): string {
   const hosts = hops.map(({ host, port }) => `[${isIPv6(host) ? 'ipv6:' : ''}${host}]:${port}`);
-  const set = (parameter: string): string => `postconf -e '${parameter}'`;
+  const toPostconf = (parameter: string): string => `postconf -e '${parameter}'`;
   const failover = [
     '# Before Postfix 3.5, relayhost takes one host. Put the others in smtp_fallback_relay.',
     '# A transport for the gateways, which tries the next one after seconds if one is down or hangs:',
     "postconf -M 'sealgate/unix = sealgate unix - - n - - smtp -o smtp_connect_timeout=5s -o smtp_helo_timeout=10s'",
-    set('default_transport = sealgate'),
+    toPostconf('default_transport = sealgate'),
   ];
   return [
-    set(`relayhost = ${hosts.join(', ')}`),
+    toPostconf(`relayhost = ${hosts.join(', ')}`),
     ...(hosts.length > 1 ? failover : []),
-    ...more.map(set),
+    ...extraParameters.map(toPostconf),
     'postfix reload',
   ].join('\n');
 }
@@ -96,16 +102,19 @@ function dnsRecords(hosts: readonly string[], domains: readonly string[]): strin
   ].join('\n');
 }
 
-function warningsAbout({ name, hostname, host, listeners }: Gateway, all: readonly Gateway[]): string[] {
-  const twin = all.find((other) => other.hostname === hostname);
+function gatewayWarnings(
+  { name, hostname, host, listeners }: Gateway,
+  gateways: readonly Gateway[],
+): string[] {
+  const firstWithHostname = gateways.find((other) => other.hostname === hostname);
   return [
     ...(isDnsName(hostname)
       ? []
       : [`The host name of ${name} is unknown or invalid, so the DNS and cloud settings leave it out.`]),
-    ...(twin?.name === name
+    ...(firstWithHostname?.name === name
       ? []
       : [
-          `${name} has the same hostname as ${twin?.name}. Give each its own, or add both addresses to that name in DNS.`,
+          `${name} has the same hostname as ${firstWithHostname?.name}. Give each its own, or add both addresses to that name in DNS.`,
         ]),
     ...['inside', 'outside'].flatMap((zone) => {
       const listener = listeners.find(({ service }) => service === zone);
@@ -118,13 +127,13 @@ function warningsAbout({ name, hostname, host, listeners }: Gateway, all: readon
   ];
 }
 
-export function mailServerSettings(
+export function buildMailServerSettings(
   gateways: readonly Gateway[],
   domains: readonly string[],
   serviceName: string | undefined,
 ): MailServerSettings {
   const hops = insideHops(gateways);
-  const hosts = hostnamesOf(gateways);
+  const hosts = uniqueHostnames(gateways);
   const tlsName = sharedTlsName(hosts, serviceName);
   const texts = {
     postfix: hops[0] && postfixCommands(hops),
@@ -149,8 +158,8 @@ export function mailServerSettings(
   return {
     products: MAIL_PRODUCTS.flatMap((product) => (texts[product] ? [{ product, text: texts[product] }] : [])),
     warnings: [
-      ...assumptionsAbout(gateways),
-      ...gateways.flatMap((gateway) => warningsAbout(gateway, gateways)),
+      ...assumedListenerWarnings(gateways),
+      ...gateways.flatMap((gateway) => gatewayWarnings(gateway, gateways)),
     ],
   };
 }

@@ -12,7 +12,7 @@ import {
   machineStream,
 } from '#domain/admin/system/machine-events.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { hasTakenEffect } from '#node/admin/server/api/downgrade-guard.ts';
+import { markTakenEffect } from '#node/admin/server/api/downgrade-guard.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -28,17 +28,20 @@ interface PendingAction {
   readonly by: Actor;
 }
 
-const fileOf = ({ layout }: RecordDeps): string => join(layout.web, 'machine-acts.json');
+const pendingActionsPath = ({ layout }: RecordDeps): string => join(layout.web, 'machine-acts.json');
 
 /** Oldest first. */
-export const unrecordedActions = (deps: RecordDeps): PendingAction[] =>
-  JSON.parse(readTextIfExists(fileOf(deps)) ?? '[]') as PendingAction[];
+export const readPendingActions = (deps: RecordDeps): PendingAction[] =>
+  JSON.parse(readTextIfExists(pendingActionsPath(deps)) ?? '[]') as PendingAction[];
 
 /** Resolves once the action is recorded, or after a timeout. */
-export async function recordAction(deps: RecordDeps, act: MachineAction, by: Actor): Promise<void> {
-  hasTakenEffect();
-  writeDurable(fileOf(deps), JSON.stringify([...unrecordedActions(deps), { act, by }]));
-  deps.log.warn({ act: act.type, actor: by.actor }, 'system action performed');
+export async function recordAction(deps: RecordDeps, action: MachineAction, actor: Actor): Promise<void> {
+  markTakenEffect();
+  writeDurable(
+    pendingActionsPath(deps),
+    JSON.stringify([...readPendingActions(deps), { act: action, by: actor }]),
+  );
+  deps.log.warn({ act: action.type, actor: actor.actor }, 'system action performed');
   const recorded = recordPendingActions(deps).catch((error: Error) =>
     deps.log.warn({ error: error.message }, 'the action will be recorded when the event log is writable'),
   );
@@ -48,9 +51,9 @@ export async function recordAction(deps: RecordDeps, act: MachineAction, by: Act
 /** Rejects with the event log's errors. */
 export async function recordPendingActions(deps: RecordDeps): Promise<void> {
   const stream = machineStream(deps.settings.node);
-  for (const { act, by } of unrecordedActions(deps)) {
-    await execute(deps.ledger, machineEventsDecider, stream, { ...act, at: by.atMs }, by);
-    const remaining = unrecordedActions(deps).filter((pending) => pending.by.requestId !== by.requestId);
-    writeDurable(fileOf(deps), JSON.stringify(remaining));
+  for (const { act: action, by: actor } of readPendingActions(deps)) {
+    await execute(deps.ledger, machineEventsDecider, stream, { ...action, at: actor.atMs }, actor);
+    const remaining = readPendingActions(deps).filter((pending) => pending.by.requestId !== actor.requestId);
+    writeDurable(pendingActionsPath(deps), JSON.stringify(remaining));
   }
 }

@@ -1,7 +1,7 @@
 /** Reboots or shuts down an appliance through its privileged service, after draining the gateway. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PowerAction } from '#domain/admin/system/machine-events.ts';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
@@ -25,12 +25,12 @@ export interface PowerDeps extends RecordDeps {
 
 export function isNeededForMajority(view: Membership | 'unknown' | null): boolean {
   if (view === null || view === 'unknown') return view === 'unknown';
-  const voters = view.members.filter(votes);
+  const voters = view.members.filter(isVoting);
   if (view.members.length < 2 || !voters.some(({ node }) => node === view.self)) return false;
   return voters.filter(({ node, alive }) => alive && node !== view.self).length <= voters.length / 2;
 }
 
-export async function powerState(
+export async function readPowerState(
   deps: PowerDeps,
 ): Promise<Pick<MachineState, 'power' | 'isNeededForMajority'>> {
   if (deps.daemon === null) return {};
@@ -38,12 +38,12 @@ export async function powerState(
   return { power: trials ? 'available' : 'disabled', isNeededForMajority: isNeededForMajority(view) };
 }
 
-/** Resolves once systemd has accepted the request. `inProgress` counts the messages that draining waits for. */
+/** Resolves once systemd has accepted the request. `countInProgress` counts the messages that draining waits for. */
 export async function changePower(
   deps: PowerDeps,
   { action, force }: { action: PowerAction; force: boolean },
-  by: Actor,
-  inProgress: () => Promise<number>,
+  actor: Actor,
+  countInProgress: () => Promise<number>,
 ): Promise<void> {
   const { daemon, layout } = deps;
   if (daemon === null) throw new AdminRefusal('not-allowed', 'host.powerUnsupported');
@@ -52,27 +52,27 @@ export async function changePower(
   if (trials.trial) throw new AdminRefusal('not-allowed', 'host.networkChangePending');
   if (!force && isNeededForMajority(await deps.membership()))
     throw new AdminRefusal('not-allowed', 'host.neededForMajority');
-  const before = readRunLevel(layout);
-  if (before?.untilMs !== undefined) throw new AdminRefusal('not-allowed', 'host.drillRunning');
-  if (before?.power) throw new AdminRefusal('not-allowed', 'host.powerPending');
-  const origin = { sinceMs: Date.now(), actor: by.actor, reason: by.reason };
+  const previous = readRunLevel(layout);
+  if (previous?.untilMs !== undefined) throw new AdminRefusal('not-allowed', 'host.drillRunning');
+  if (previous?.power) throw new AdminRefusal('not-allowed', 'host.powerPending');
+  const origin = { sinceMs: Date.now(), actor: actor.actor, reason: actor.reason };
   // A level that an operator has set stays, also after the reboot.
-  const drains = (before?.level ?? 'running') === 'running';
-  if (drains) writeRunLevel(layout, { level: 'draining', power: action, ...origin });
-  const sinceMs = drains ? origin.sinceMs : before?.sinceMs;
+  const shouldDrain = (previous?.level ?? 'running') === 'running';
+  if (shouldDrain) writeRunLevel(layout, { level: 'draining', power: action, ...origin });
+  const sinceMs = shouldDrain ? origin.sinceMs : previous?.sinceMs;
   const isCancelled = (): boolean => readRunLevel(layout)?.sinceMs !== sinceMs;
   try {
-    await recordAction(deps, { type: 'HostPowerRequested', action }, by);
-    const endMs = performance.now() + (before?.level === 'stopped' ? 0 : DRAIN_MS);
+    await recordAction(deps, { type: 'HostPowerRequested', action }, actor);
+    const deadlineMs = performance.now() + (previous?.level === 'stopped' ? 0 : DRAIN_MS);
     do await sleep(POLL_MS);
-    while (performance.now() < endMs && !isCancelled() && (await inProgress().catch(() => 0)) > 0);
+    while (performance.now() < deadlineMs && !isCancelled() && (await countInProgress().catch(() => 0)) > 0);
     if (isCancelled()) throw new Error('an operator changed the run level');
     // Another member may have left during the drain, for example because it was shut down too.
     if (!force && isNeededForMajority(await deps.membership()))
       throw new Error('without this gateway the cluster may now have no majority');
     await daemon.power({ action });
   } catch (error) {
-    if (drains && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });
+    if (shouldDrain && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });
     throw new AdminRefusal('not-allowed', 'host.powerCancelled', { action, cause: error as Error });
   }
 }

@@ -9,21 +9,24 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
 import { parseHost } from '#node/platform/config/written-settings.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
-import { type RecordDeps, recordAction, unrecordedActions } from './action-record.ts';
+import { type RecordDeps, readPendingActions, recordAction } from './action-record.ts';
 import type { MachineRequest, MachineState, RoutePassword } from './system-types.ts';
 
-const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
+const countFiles = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
 
-export async function machineState({ layout }: RecordDeps, service: StatusService): Promise<MachineState> {
+export async function readMachineState(
+  { layout }: RecordDeps,
+  service: StatusService,
+): Promise<MachineState> {
   const { hostname, version, spool, queue, processes } = await service.status();
   const nowMs = Date.now();
   return {
@@ -32,7 +35,7 @@ export async function machineState({ layout }: RecordDeps, service: StatusServic
     runLevel: readRunLevel(layout),
     logLevel: readLogLevel(layout, nowMs),
     mails: {
-      inLine: spool.waiting + countIn(layout.spoolIncoming) + countIn(layout.queueReports),
+      inLine: spool.waiting + countFiles(layout.spoolIncoming) + countFiles(layout.queueReports),
       fresh: queue.waiting - queue.deferred,
       deferred: queue.deferred,
       held: spool.held,
@@ -40,9 +43,9 @@ export async function machineState({ layout }: RecordDeps, service: StatusServic
     processes: processes.map(({ name, state }) => ({
       name,
       isUp: state === 'ready',
-      sinceMs: state === 'ready' ? (lastHolder(layout.root, name)?.sinceMs ?? null) : null,
+      sinceMs: state === 'ready' ? (readLockHolder(layout.root, name)?.sinceMs ?? null) : null,
     })),
-    isSupervised: supervisorClient(layout).isAvailable(),
+    isSupervised: createSupervisorClient(layout).isAvailable(),
     bootedAtMs: Math.round(nowMs - uptime() * 1000),
     load: loadavg()[1] ?? 0,
     processors: availableParallelism(),
@@ -56,65 +59,67 @@ export async function machineState({ layout }: RecordDeps, service: StatusServic
 export function runHostAction(
   deps: RecordDeps,
   request: Exclude<MachineRequest, { act: 'power' }>,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   switch (request.act) {
     case 'run-level':
-      return setRunLevel(deps, request.level, by);
+      return setRunLevel(deps, request.level, actor);
     case 'route-password':
-      return storeRoutePassword(deps, request, by);
+      return storeRoutePassword(deps, request, actor);
     case 'restart':
-      return restart(deps, request.process, by);
+      return restart(deps, request.process, actor);
     case 'log-level': {
       const { level, minutes } = request;
       writeLogLevel(deps.layout, level && { level, untilMs: Date.now() + minutes * 60_000 });
-      return recordAction(deps, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, by);
+      return recordAction(deps, { type: 'LogLevelSet', level, minutes: level ? minutes : 0 }, actor);
     }
   }
 }
 
-async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promise<void> {
+async function setRunLevel(deps: RecordDeps, level: RunLevel, actor: Actor): Promise<void> {
   const { layout } = deps;
-  const before = readRunLevel(layout);
-  if ((before?.level ?? 'running') === level && before?.untilMs === undefined && !before?.power) return;
+  const previous = readRunLevel(layout);
+  if ((previous?.level ?? 'running') === level && previous?.untilMs === undefined && !previous?.power) return;
   if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
     throw new AdminRefusal('not-allowed', 'host.draining');
-  writeRunLevel(layout, { level, sinceMs: Date.now(), actor: by.actor, reason: by.reason });
-  await recordAction(deps, { type: 'RunLevelSet', level }, by);
+  writeRunLevel(layout, { level, sinceMs: Date.now(), actor: actor.actor, reason: actor.reason });
+  await recordAction(deps, { type: 'RunLevelSet', level }, actor);
 }
 
-async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<void> {
-  const result = await supervisorClient(deps.layout).restart(name);
+async function restart(deps: RecordDeps, name: ProcessName, actor: Actor): Promise<void> {
+  const result = await createSupervisorClient(deps.layout).restart(name);
   if (result.kind !== 'done') throw new AdminRefusal('not-allowed', quotedText(result.problem));
-  await recordAction(deps, { type: 'ProcessRestarted', process: name }, by);
+  await recordAction(deps, { type: 'ProcessRestarted', process: name }, actor);
   const [failed] = result.failed;
   if (failed)
     throw new AdminRefusal('not-allowed', 'host.restartFailed', { process: name, detail: failed.problem });
 }
 
-const UNRECORDED_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.
+const UNRECORDED_ALERT_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.
 
 /** Alerts about this host: it is stopped or draining, or actions on it are not yet in the event log. */
 export const systemAlerts =
   (deps: RecordDeps): AlertSource =>
   (nowMs) => {
     const alerts: Alert[] = [];
-    const set = readRunLevel(deps.layout);
-    if (set && set.level !== 'running') {
-      const { level, actor, reason } = set;
+    const runLevel = readRunLevel(deps.layout);
+    if (runLevel && runLevel.level !== 'running') {
+      const { level, actor, reason } = runLevel;
       alerts.push(
         level === 'stopped'
           ? createAlert('red', 'gateway-stopped', { actor, reason })
           : createAlert('amber', 'gateway-draining', { actor, reason }),
       );
     }
-    const count = unrecordedActions(deps).filter(({ by }) => nowMs - by.atMs > UNRECORDED_MS).length;
+    const count = readPendingActions(deps).filter(
+      ({ by: actor }) => nowMs - actor.atMs > UNRECORDED_ALERT_MS,
+    ).length;
     if (count > 0) alerts.push(createAlert('amber', 'acts-unrecorded', { number: count }));
     return alerts;
   };
 
 /** Stores the password of a route on this host. */
-function storeRoutePassword(deps: RecordDeps, request: RoutePassword, by: Actor): Promise<void> {
+function storeRoutePassword(deps: RecordDeps, request: RoutePassword, actor: Actor): Promise<void> {
   const { host, otherHosts = [], port, tls, user, password } = request;
   const { data, send } = deps.settings;
   if ([host, ...otherHosts].some((name) => /^\s*mx:/i.test(name) || parseHost(name) === null))
@@ -123,5 +128,5 @@ function storeRoutePassword(deps: RecordDeps, request: RoutePassword, by: Actor)
   if (send.credentials?.some((row) => isDeepStrictEqual(passwordTarget(row), passwordTarget(route))))
     throw new AdminRefusal('not-allowed', 'host.passwordInFile');
   writeDurable(storedPasswordFile(data, route), password);
-  return recordAction(deps, { type: 'RoutePasswordSet', host, user }, by);
+  return recordAction(deps, { type: 'RoutePasswordSet', host, user }, actor);
 }

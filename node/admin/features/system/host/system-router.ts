@@ -1,5 +1,13 @@
 /** Procedures for hosts: state, run level, process restarts, reboots and log level. */
-import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  change,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { logLevelRequest, powerRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
 /** The gateway's name in the cluster; defaults to the one that receives the request. */
@@ -12,25 +20,25 @@ export const systemRouter = router({
 
   setRunLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(runLevelRequest.extend({ gateway, reason }))
-    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.services.system.act(where, { act: 'run-level', ...request }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
+      ctx.services.system.act(target, { act: 'run-level', ...request }, actorFromContext(ctx, auditReason)),
     ),
 
   restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(restartRequest.extend({ gateway, reason: optionalReason }))
-    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.services.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
+      ctx.services.system.act(target, { act: 'restart', ...request }, actorFromContext(ctx, auditReason)),
     ),
 
   power: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(powerRequest.extend({ gateway, reason }))
-    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.services.system.act(where, { act: 'power', ...request }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
+      ctx.services.system.act(target, { act: 'power', ...request }, actorFromContext(ctx, auditReason)),
     ),
 
   setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(logLevelRequest.extend({ gateway, reason: optionalReason }))
-    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
-      ctx.services.system.act(where, { act: 'log-level', ...request }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
+      ctx.services.system.act(target, { act: 'log-level', ...request }, actorFromContext(ctx, auditReason)),
     ),
 });

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import {
   definePeerRequest,
   peerHandler,
@@ -14,13 +14,13 @@ import {
 } from '#node/admin/server/api/gateway-requests.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { RecordDeps } from './action-record.ts';
-import { changePower, type PowerDeps, powerState } from './host-power.ts';
-import { machineState, runHostAction } from './local-host.ts';
+import { changePower, type PowerDeps, readPowerState } from './host-power.ts';
+import { readMachineState, runHostAction } from './local-host.ts';
 import {
   type MachineRequest,
   type MachineRow,
@@ -34,7 +34,12 @@ const PASSWORD_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
 
-const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
+const actorSchema = z.object({
+  actor: z.string(),
+  reason: z.string(),
+  requestId: z.string(),
+  atMs: z.number(),
+});
 
 interface HostResponse {
   readonly state?: MachineState;
@@ -45,13 +50,13 @@ interface HostResponse {
 export const HOST_STATE = definePeerRequest('machine', z.object({}), z.custom<HostResponse>());
 const HOST_ACTION = definePeerRequest(
   'machine-act',
-  z.object({ request: machineRequest, by: actor }),
+  z.object({ request: machineRequest, by: actorSchema }),
   z.custom<HostResponse>(),
 );
 
 interface SystemDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
 const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {
@@ -78,18 +83,18 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
     const view = await membership();
-    return view === null || view === 'unknown' ? [] : otherGatewaysIn(view);
+    return view === null || view === 'unknown' ? [] : listOtherGateways(view);
   }
 
-  async function localState(): Promise<MachineState> {
-    const [state, power] = await Promise.all([machineState(deps, status), powerState(host)]);
+  async function readLocalState(): Promise<MachineState> {
+    const [state, power] = await Promise.all([readMachineState(deps, status), readPowerState(host)]);
     return { ...state, ...power };
   }
 
-  function runLocally(request: MachineRequest, by: Actor): Promise<void> {
-    if (request.act !== 'power') return runHostAction(deps, request, by);
-    return changePower(host, request, by, async () => {
-      const { mails } = await machineState(deps, status);
+  function runLocally(request: MachineRequest, actor: Actor): Promise<void> {
+    if (request.act !== 'power') return runHostAction(deps, request, actor);
+    return changePower(host, request, actor, async () => {
+      const { mails } = await readMachineState(deps, status);
       return mails.inLine + mails.fresh;
     });
   }
@@ -100,13 +105,23 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
   }
 
   /** A restarting `peer` cannot return the response, so a new start time serves as confirmation. */
-  async function runRemotely(node: string, request: MachineRequest, by: Actor): Promise<HostResponse | null> {
+  async function runRemotely(
+    node: string,
+    request: MachineRequest,
+    actor: Actor,
+  ): Promise<HostResponse | null> {
     const sinceMs =
       request.act === 'restart' && request.process === 'peer' ? await peerStartTime(node) : null;
-    const endMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
-    const response = await sendRequest(others, node, HOST_ACTION, { request, by }, REMOTE_ACTION_TIMEOUT_MS);
+    const deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
+    const response = await sendRequest(
+      others,
+      node,
+      HOST_ACTION,
+      { request, by: actor },
+      REMOTE_ACTION_TIMEOUT_MS,
+    );
     if (response !== null || sinceMs === null) return response;
-    for (; performance.now() < endMs; await sleep(POLL_MS)) {
+    for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
       if (((await peerStartTime(node)) ?? sinceMs) !== sinceMs) return {};
     }
     return null;
@@ -119,7 +134,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
         const response = await sendRequest(others, node, HOST_STATE, {});
         return { name, isThis: false, state: response?.state ?? null };
       });
-      const local = localState().then((state) => ({
+      const local = readLocalState().then((state) => ({
         name: settings.node,
         isThis: true,
         state,
@@ -127,12 +142,12 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       return Promise.all([local, ...rows]);
     },
     /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
-    async act(gateway: string | undefined, request: MachineRequest, by: Actor) {
-      willRecord(deps, EVENTS[request.act]);
-      if (gateway === undefined || gateway === settings.node) return runLocally(request, by);
-      const found = (await otherGateways()).find(({ name }) => name === gateway);
-      if (!found) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway });
-      const response = await runRemotely(found.node, request, by);
+    async act(gateway: string | undefined, request: MachineRequest, actor: Actor) {
+      checkLogFormatFor(deps, EVENTS[request.act]);
+      if (gateway === undefined || gateway === settings.node) return runLocally(request, actor);
+      const target = (await otherGateways()).find(({ name }) => name === gateway);
+      if (!target) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway });
+      const response = await runRemotely(target.node, request, actor);
       if (response === null) throw new AdminRefusal('not-allowed', 'host.gatewayNotResponding', { gateway });
       if (response.refused === undefined) return;
       const messageCode = peerMessageCode.parse(response.messageCode);
@@ -141,25 +156,25 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     /** Stores it on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
     async setRoutePassword(
       password: RoutePassword,
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly missingOn: readonly string[] }> {
       const view = await membership();
       if (view === 'unknown') throw new AdminRefusal('unavailable', 'cluster.membersUnknown');
-      willRecord(deps, EVENTS['route-password']);
+      checkLogFormatFor(deps, EVENTS['route-password']);
       const request = { act: 'route-password', ...password } as const;
-      await runLocally(request, by);
-      const missing = (view ? otherGatewaysIn(view) : []).map(async ({ node, name }) => {
-        const query = { request, by: { ...by, requestId: randomUUID() } };
+      await runLocally(request, actor);
+      const missing = (view ? listOtherGateways(view) : []).map(async ({ node, name }) => {
+        const query = { request, by: { ...actor, requestId: randomUUID() } };
         const response = await sendRequest(others, node, HOST_ACTION, query, PASSWORD_TIMEOUT_MS);
         return response === null || response.refused !== undefined ? [name] : [];
       });
       return { missingOn: (await Promise.all(missing)).flat() };
     },
     peerHandlers: [
-      peerHandler(HOST_STATE, () => localState().then((state) => ({ state }), toRefusal)),
-      peerHandler(HOST_ACTION, async ({ request, by }) => {
+      peerHandler(HOST_STATE, () => readLocalState().then((state) => ({ state }), toRefusal)),
+      peerHandler(HOST_ACTION, async ({ request, by: actor }) => {
         try {
-          await runLocally(request, by);
+          await runLocally(request, actor);
           return {};
         } catch (error) {
           return toRefusal(error);

@@ -5,8 +5,8 @@ import { POWER_ACTIONS, RUN_LEVELS } from '#domain/admin/system/machine-events.t
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { routeSettings } from '#node/platform/config/send-settings.ts';
-import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';
-import type { SetRunLevel } from '#node/platform/levels/run-level.ts';
+import { LOG_LEVELS, type LogLevelOverride } from '#node/platform/levels/log-level.ts';
+import type { RunLevelState } from '#node/platform/levels/run-level.ts';
 
 const MINUTES_MAX = 24 * 60; // A forgotten log level must not fill the disk or hide warnings forever.
 
@@ -47,9 +47,9 @@ export interface MachineState {
   readonly hostname: string;
   readonly version: string;
   /** Null if the run level has never been changed. */
-  readonly runLevel: SetRunLevel | null;
+  readonly runLevel: RunLevelState | null;
   /** Null for the default level. */
-  readonly logLevel: SetLogLevel | null;
+  readonly logLevel: LogLevelOverride | null;
   /** Messages on this host: being received or processed, not yet attempted, deferred, and quarantined. */
   readonly mails: {
     readonly inLine: number;

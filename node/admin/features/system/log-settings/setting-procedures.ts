@@ -7,7 +7,7 @@ import type {
   TRPCQueryProcedure,
 } from '@trpc/server';
 import { z } from 'zod';
-import type { ApprovableAct } from '#domain/admin/approvals/approval-policy.ts';
+import type { ApprovableAction } from '#domain/admin/approvals/approval-policy.ts';
 import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import {
   type ChangeProcedure,
@@ -21,11 +21,11 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
 import type { DeciderRefusal } from '#node/admin/server/api/service-deps.ts';
-import { actorOf, change, optionalReason, read, reason } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, change, optionalReason, read, reason } from '#node/admin/server/api/trpc.ts';
 
 type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'alsoIn'>;
 type Read = ReadProcedure & Access;
-type Change = ChangeProcedure & Access & { readonly exposes?: ApprovableAct };
+type Change = ChangeProcedure & Access & { readonly exposes?: ApprovableAction };
 
 /** `domain/` does not know the names of areas and roles. Assigning the list to this type checks them. */
 type CheckedSetting = Setting<unknown, DeciderRefusal> & {
@@ -46,7 +46,7 @@ type Handler<Request> = (services: AdminServices) => (request: Request, by: Acto
 
 /** The changes that depend on other state. Their feature's service checks or completes the value, and records it. */
 const OWN_HANDLERS: Readonly<Record<string, Handler<never>>> = {
-  checkpointStamps: (services) => services.checkpointStamps.choose,
+  checkpointStamps: (services) => services.checkpointStamps.configure,
   contact: (services) => services.contact.setSettings,
   pdfPolicy: (services) => services.pdf.setPolicy,
   webmailPolicy: (services) => services.webmail.setPolicy,
@@ -63,9 +63,9 @@ function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Re
 function guard(
   setting: Setting<unknown, DeciderRefusal>,
   field: string,
-  act: ApprovableAct,
+  act: ApprovableAction,
   harmless: Change['harmless'],
-): ApprovableAct | Exposure {
+): ApprovableAction | Exposure {
   if (harmless === undefined) return act;
   if (harmless === 'unless-turned-on')
     return exposure<Record<string, unknown>>(act, {
@@ -90,7 +90,7 @@ function changeProcedure(setting: Setting<unknown, DeciderRefusal>, declared: Ch
   })
     .input(z.strictObject(shape))
     .mutation(({ ctx, input }) => {
-      const by = actorOf(ctx, String(input.reason));
+      const by = actorFromContext(ctx, String(input.reason));
       const handler = OWN_HANDLERS[setting.name];
       // The cast is safe: the type of OWN_HANDLERS matches each handler with its setting's input.
       return handler

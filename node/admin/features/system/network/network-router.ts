@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { change, forwardTo, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
-import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
+import { networkChangeSchema, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
 
@@ -23,7 +23,7 @@ export const networkRouter = router({
   })
     .input(
       z.strictObject({
-        change: networkChange,
+        change: networkChangeSchema,
         seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX).default(TRIAL_SECONDS),
         reason: optionalReason,
       }),

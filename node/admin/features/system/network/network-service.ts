@@ -7,12 +7,12 @@ import { randomUUID } from 'node:crypto';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
-import { type NetworkDaemon, networkClient, type Trials } from '#node/host/network/network-port.ts';
+import { createNetworkClient, type NetworkDaemon, type Trials } from '#node/host/network/network-port.ts';
 import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 
@@ -30,20 +30,26 @@ const NO_TRIALS: Trials = { trial: null, last: null };
 const DNS_CLIENT_PROCESSES = ['fetch', 'send', 'receive'] as const;
 
 /** Returns null if this is not an appliance. */
-export function applianceDaemon(): NetworkDaemon | null {
+export function connectApplianceDaemon(): NetworkDaemon | null {
   const socket = process.env.SEALGATE_NETWORK_SOCKET;
-  return socket ? networkClient(socket) : null;
+  return socket ? createNetworkClient(socket) : null;
 }
 
-const trialsOf = async (daemon: NetworkDaemon | null): Promise<Trials> =>
+const loadTrials = async (daemon: NetworkDaemon | null): Promise<Trials> =>
   (await daemon?.trials().catch(() => null)) ?? NO_TRIALS;
 
 /** The first setting that listens on or advertises this address. */
-function settingWith(value: unknown, address: string, path: readonly string[] = []): string | null {
+function findSettingWithAddress(
+  value: unknown,
+  address: string,
+  path: readonly string[] = [],
+): string | null {
   if (value === address && /address$|^advertise$/i.test(path.at(-1) ?? '')) return path.join('.');
   if (typeof value !== 'object' || value === null) return null;
-  const found = Object.entries(value).map(([key, part]) => settingWith(part, address, [...path, key]));
-  return found.find((item) => item !== null) ?? null;
+  const paths = Object.entries(value).map(([key, part]) =>
+    findSettingWithAddress(part, address, [...path, key]),
+  );
+  return paths.find((item) => item !== null) ?? null;
 }
 
 /** Rejects removing an address in use: the admin UI might still work, so the operator would keep a change that stops mail. */
@@ -52,13 +58,13 @@ function checkListenerAddresses(
   state: NetworkState,
   { interfaces = [] }: NetworkChange,
 ): void {
-  const hostOf = (range: string): string => range.split('/')[0] ?? '';
-  const newAddresses = interfaces.flatMap(({ addresses }) => addresses.map(hostOf));
+  const stripPrefixLength = (range: string): string => range.split('/')[0] ?? '';
+  const newAddresses = interfaces.flatMap(({ addresses }) => addresses.map(stripPrefixLength));
   for (const { name, dhcp } of interfaces) {
     const { addresses = [], given: dhcpAddresses = [] } =
       state.interfaces.find((link) => link.name === name) ?? {};
-    for (const address of [...addresses, ...(dhcp ? [] : dhcpAddresses)].map(hostOf)) {
-      const setting = newAddresses.includes(address) ? null : settingWith(settings, address);
+    for (const address of [...addresses, ...(dhcp ? [] : dhcpAddresses)].map(stripPrefixLength)) {
+      const setting = newAddresses.includes(address) ? null : findSettingWithAddress(settings, address);
       if (setting === null) continue;
       throw new AdminRefusal('not-allowed', 'network.addressInUse', { setting, address });
     }
@@ -79,56 +85,60 @@ export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
   return {
     async view(): Promise<NetworkView> {
       const state = await daemon?.state().catch(() => null);
-      if (state) return { state, readOnly: null, ...(await trialsOf(daemon)) };
+      if (state) return { state, readOnly: null, ...(await loadTrials(daemon)) };
       const readOnly = daemon ? 'not-running' : 'no-appliance';
       return { state: await readNetwork('/'), readOnly, ...NO_TRIALS };
     },
     /** Resolves before the change is applied. It is reverted after `seconds` unless it is kept. */
     async try(
       { change, seconds }: { change: NetworkChange; seconds: number },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly id: string }> {
       checkListenerAddresses(deps.settings, await callDaemon((client) => client.state()), change);
-      willRecord(deps, 'NetworkChangeTried');
+      checkLogFormatFor(deps, 'NetworkChangeTried');
       const id = randomUUID();
       await callDaemon((client) => client.begin({ id, change, seconds }));
-      await recordAction(deps, { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) }, by);
+      await recordAction(
+        deps,
+        { type: 'NetworkChangeTried', trial: id, change: JSON.stringify(change) },
+        actor,
+      );
       return { id };
     },
-    async keep({ id }: { id: string }, by: Actor) {
+    async keep({ id }: { id: string }, actor: Actor) {
       const { trial } = await callDaemon((client) => client.trials());
       await callDaemon((client) => client.keep({ id }));
-      await recordAction(deps, { type: 'NetworkChangeKept', trial: id }, by);
+      await recordAction(deps, { type: 'NetworkChangeKept', trial: id }, actor);
       if (trial?.change.dns)
-        for (const name of DNS_CLIENT_PROCESSES) void supervisorClient(deps.layout).restart(name);
+        for (const name of DNS_CLIENT_PROCESSES) void createSupervisorClient(deps.layout).restart(name);
     },
-    async undo({ id }: { id: string }, by: Actor) {
+    async undo({ id }: { id: string }, actor: Actor) {
       await callDaemon((client) => client.undo({ id }));
-      await recordAction(deps, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, by);
+      await recordAction(deps, { type: 'NetworkChangeUndone', trial: id, cause: 'asked' }, actor);
     },
   };
 }
 
 /** Returns a function to poll that records automatic rollbacks. The trial's ID makes that idempotent. */
-export function rollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon | null): () => Promise<void> {
-  let recorded = '';
+export function createRollbackRecorder(deps: RecordDeps, daemon: NetworkDaemon | null): () => Promise<void> {
+  let lastRecordedId = '';
   return async () => {
-    const { last } = await trialsOf(daemon);
-    if (!last || last.id === recorded || last.end === 'kept' || last.end === 'asked') return;
-    const by = {
+    const { last } = await loadTrials(daemon);
+    if (!last || last.id === lastRecordedId || last.end === 'kept' || last.end === 'asked') return;
+    const actor = {
       actor: 'system',
       reason: last.problem || last.end,
       requestId: `undone/${last.id}`,
       atMs: last.atMs,
     };
-    await recordAction(deps, { type: 'NetworkChangeUndone', trial: last.id, cause: last.end }, by);
-    recorded = last.id;
+    await recordAction(deps, { type: 'NetworkChangeUndone', trial: last.id, cause: last.end }, actor);
+    lastRecordedId = last.id;
   };
 }
 
 export const networkAlerts =
   (daemon: NetworkDaemon | null): AlertSource =>
   async () => {
-    if ((await trialsOf(daemon)).trial === null) return [];
+    if ((await loadTrials(daemon)).trial === null) return [];
     return [createAlert('amber', 'network-trial')];
   };

@@ -11,16 +11,16 @@ import type { ReportTally } from '#node/admin/features/monitoring/reports/report
 import { expireImports } from '#node/admin/features/pki/imports/import-journal.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { localMessages } from '#node/cluster/shadow/local-messages.ts';
+import { listLocalMessages } from '#node/cluster/shadow/local-messages.ts';
 import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
-import { retentionClock } from '#node/platform/clock/retention-clock.ts';
+import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { expireRecords } from '#node/storage/decisions/record-writer.ts';
 import { expireQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 
 interface RetentionDeps extends Pick<ServiceDeps, 'layout' | 'settings' | 'nowMs'> {
-  readonly clock: Pick<ClockWatch, 'doubt'>;
+  readonly clock: Pick<ClockWatch, 'uncertainty'>;
   readonly traces: Pick<LocalTraces, 'expire'>;
   readonly tally: Pick<ReportTally, 'expire'>;
   readonly alertMonitor: Pick<AlertMonitor, 'expire'>;
@@ -36,7 +36,7 @@ export interface Retention {
 
 export function createRetention(deps: RetentionDeps): Retention {
   const { layout, settings, traces, tally, alertMonitor } = deps;
-  const clock = retentionClock(join(layout.web, 'retention-clock.json'));
+  const clock = createRetentionClock(join(layout.web, 'retention-clock.json'));
   let lastPassMs = Number.NEGATIVE_INFINITY;
   let problem: string | null = null;
 
@@ -45,7 +45,7 @@ export function createRetention(deps: RetentionDeps): Retention {
     const expiry: TraceExpiry = {
       nowMs,
       beforeMs: Math.max(0, nowMs - tracesKeptDays * DAY_MS),
-      waiting: await waitingMessages(layout),
+      waiting: await listWaitingMessages(layout),
       freeBytesMin: 2 * settings.receive.freeBytesMin,
     };
     const steps = [
@@ -72,7 +72,7 @@ export function createRetention(deps: RetentionDeps): Retention {
     async poll(signal) {
       try {
         const clockMs = deps.nowMs();
-        const earliestMs = Math.floor(clockMs - (deps.clock.doubt()?.earlierMs ?? 0));
+        const earliestMs = Math.floor(clockMs - (deps.clock.uncertainty()?.earlierMs ?? 0));
         if (!clock.accepts(clockMs) || Math.abs(earliestMs - lastPassMs) < HOUR_MS) return;
         lastPassMs = earliestMs;
         await deps.removalLock.run(() => expire(earliestMs, signal));
@@ -94,8 +94,8 @@ export function createRetention(deps: RetentionDeps): Retention {
 }
 
 /** Lists them twice, because one listing can miss a message that is moving. */
-async function waitingMessages(layout: Layout): Promise<Set<string>> {
-  const first = await localMessages(layout);
-  const second = await localMessages(layout);
+async function listWaitingMessages(layout: Layout): Promise<Set<string>> {
+  const first = await listLocalMessages(layout);
+  const second = await listLocalMessages(layout);
   return first.live.union(second.live);
 }

@@ -12,7 +12,7 @@ import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { CHALLENGE_PATH } from '#node/partners/key-server/serve-challenges.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
@@ -37,8 +37,8 @@ const ACME_CHALLENGES = definePeerRequest(
 
 export interface ChallengeDeps {
   readonly settings: Settings;
-  readonly gateways: Pick<OtherGateways, 'ask'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly gateways: Pick<OtherGateways, 'queryAll'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
 /** The challenges of one order. */
@@ -57,33 +57,37 @@ export type OpenChallenges = (
 ) => Promise<Challenges>;
 
 /** Whether a listener of ours that answers challenges has this port. A null `host` stands for all addresses. */
-function isHeld({ web, publish }: Settings, port: number, host: string | null): boolean {
+function isPortServed({ web, publish }: Settings, port: number, host: string | null): boolean {
   return [web.crl, publish && { address: publish.address, port: publish.httpPort }].some(
-    (own) => own?.port === port && (own.address === host || [own.address, host ?? ''].some(isWildcard)),
+    (listener) =>
+      listener?.port === port &&
+      (listener.address === host || [listener.address, host ?? ''].some(isWildcard)),
   );
 }
 
 /** This gateway's ports. Orders that run at the same time share them. */
-function localChallenges(settings: Settings) {
+function createLocalChallenges(settings: Settings) {
   const orders = new Map<string, { endpoint: string; answers: readonly string[]; timer: NodeJS.Timeout }>();
   const servers = new Map<string, Promise<Server>>();
 
-  const answerTo = (token: string): string | undefined =>
+  const findKeyAuthorization = (token: string): string | undefined =>
     [...orders.values()].flatMap(({ answers }) => answers).find((item) => item.split('.')[0] === token);
 
   async function listen(port: number, host: string | null): Promise<Server> {
     const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url }, response) => {
-      const answer = url?.startsWith(CHALLENGE_PATH) ? answerTo(url.slice(CHALLENGE_PATH.length)) : undefined;
+      const keyAuthorization = url?.startsWith(CHALLENGE_PATH)
+        ? findKeyAuthorization(url.slice(CHALLENGE_PATH.length))
+        : undefined;
       response
-        .writeHead(answer ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
-        .end(answer);
+        .writeHead(keyAuthorization ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
+        .end(keyAuthorization);
     });
     server.maxConnections = CONNECTIONS_MAX;
     await once(server.listen({ port, ...(host !== null && { host }) }), 'listening');
     return server;
   }
 
-  async function end(id: string): Promise<void> {
+  async function endOrder(id: string): Promise<void> {
     const order = orders.get(id);
     if (!order) return;
     clearTimeout(order.timer);
@@ -96,39 +100,42 @@ function localChallenges(settings: Settings) {
 
   /** Returns the problem, or an empty text. */
   async function serve({ id, answers, ...request }: ChallengeRequest): Promise<string> {
-    if (answers === null) return end(id).then(() => '');
+    if (answers === null) return endOrder(id).then(() => '');
     const [port, host] = [request.port, settings.acme?.address ?? request.address];
     const endpoint = `${host} ${port}`;
     clearTimeout(orders.get(id)?.timer);
-    orders.set(id, { endpoint, answers, timer: setTimeout(end, ABANDONED_AFTER_MS, id).unref() });
-    if (isHeld(settings, port, host)) return '';
+    orders.set(id, { endpoint, answers, timer: setTimeout(endOrder, ABANDONED_AFTER_MS, id).unref() });
+    if (isPortServed(settings, port, host)) return '';
     if (!servers.has(endpoint)) servers.set(endpoint, listen(port, host));
     try {
       await servers.get(endpoint);
       return '';
     } catch (error) {
-      await end(id);
+      await endOrder(id);
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'EADDRNOTAVAIL') return `the challenge address ${host} is not on this machine`;
       return `port ${port} cannot be opened for the challenge (${code}): free it, or forward port 80 to another one`;
     }
   }
 
-  return { serve, answerTo, stop: () => Promise.all([...orders.keys()].map(end)) };
+  return { serve, findKeyAuthorization, stop: () => Promise.all([...orders.keys()].map(endOrder)) };
 }
 
-export function challengeServer({ settings, gateways, others }: ChallengeDeps) {
-  const local = localChallenges(settings);
+export function createChallengeServer({ settings, gateways, others }: ChallengeDeps) {
+  const local = createLocalChallenges(settings);
 
   /** One entry for each gateway: its problem, or an empty text. */
   async function broadcast(request: ChallengeRequest): Promise<string[]> {
-    const own = await local.serve(request);
-    const replies = await gateways.ask((node) => sendRequest(others, node, ACME_CHALLENGES, request));
-    const remote = replies.map(({ name, answer }) => {
-      const problem = answer?.problem ?? 'no response';
+    const localProblem = await local.serve(request);
+    const responses = await gateways.queryAll((node) => sendRequest(others, node, ACME_CHALLENGES, request));
+    const remote = responses.map(({ name, response }) => {
+      const problem = response?.problem ?? 'no response';
       return problem && `${name}: ${problem}`;
     });
-    return [own && replies.length > 0 ? `${settings.node}: ${own}` : own, ...remote];
+    return [
+      localProblem && responses.length > 0 ? `${settings.node}: ${localProblem}` : localProblem,
+      ...remote,
+    ];
   }
 
   /** A gateway that cannot serve them does not stop the order, since the name may not lead to it. Rejects if none can. */
@@ -150,7 +157,7 @@ export function challengeServer({ settings, gateways, others }: ChallengeDeps) {
   return {
     open,
     peerHandler: peerHandler(ACME_CHALLENGES, async (request) => ({ problem: await local.serve(request) })),
-    keyAuthorization: async ({ token }: { token: string }) => local.answerTo(token) ?? null,
+    keyAuthorization: async ({ token }: { token: string }) => local.findKeyAuthorization(token) ?? null,
     stop: local.stop,
   };
 }

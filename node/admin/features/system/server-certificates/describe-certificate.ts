@@ -1,31 +1,31 @@
-/** What operators are shown of a server certificate. */
+/** Summarises a server certificate for operators. */
 import { X509Certificate } from 'node:crypto';
-import { certificatesIn } from '#node/pki/tls/certificate-folder.ts';
+import { parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import type { ServerName, ShownCertificate } from './server-certificates-types.ts';
-import { fingerprintOf } from './uploaded-files.ts';
+import type { ServerCertificateSummary, ServerName } from './server-certificates-types.ts';
+import { sha256Fingerprint } from './uploaded-files.ts';
 
-export const namesOf = ({ subjectAltName = '' }: X509Certificate): string[] =>
+export const subjectAltNames = ({ subjectAltName = '' }: X509Certificate): string[] =>
   [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,"]+)/g)].map(([, name = '']) => name);
 
 /** `pattern` is a name in a certificate, which may be a wildcard. */
-export const covers = (pattern: string, name: string): boolean =>
+export const coversName = (pattern: string, name: string): boolean =>
   pattern === name || pattern === name.replace(/^[^.]+/, '*');
 
-export function describeCertificate(pem: string): ShownCertificate {
+export function describeCertificate(pem: string): ServerCertificateSummary {
   const certificate = new X509Certificate(pem);
   return {
-    names: namesOf(certificate),
+    names: subjectAltNames(certificate),
     issuer: certificate.issuer.replaceAll('\n', ', '),
     notAfterMs: certificate.validToDate.getTime(),
-    sha256: fingerprintOf(certificate),
-    intermediates: Math.max(0, certificatesIn(Buffer.from(pem)).length - 1),
+    sha256: sha256Fingerprint(certificate),
+    intermediates: Math.max(0, parsePemCertificates(Buffer.from(pem)).length - 1),
   };
 }
 
 /** Null if the file cannot be read, which its server has already reported. */
-export function describeFile(path: string | undefined): ShownCertificate | null {
+export function describeFile(path: string | undefined): ServerCertificateSummary | null {
   try {
     return path ? describeCertificate(readPemFile(path)) : null;
   } catch {
@@ -33,6 +33,6 @@ export function describeFile(path: string | undefined): ShownCertificate | null 
   }
 }
 
-export const ownFileNames = (settings: Settings, server: ServerName): string[] => [
+export const ownCertificateNames = (settings: Settings, server: ServerName): string[] => [
   ...(describeFile(settings[server]?.tlsCertificate)?.names ?? []),
 ];

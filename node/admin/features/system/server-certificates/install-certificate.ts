@@ -8,23 +8,23 @@ import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { draftSettings, settingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import type { Installed, ServerName } from './server-certificates-types.ts';
-import { fingerprintOf, type ServerIdentity } from './uploaded-files.ts';
+import type { InstallResult, ServerName } from './server-certificates-types.ts';
+import { type ServerIdentity, sha256Fingerprint } from './uploaded-files.ts';
 
 /** The second path applies if each server runs as its own user, which must not read the others' keys. */
-const managedFiles = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
+const managedFilePaths = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
   join(serverCertificates, `${server}.pem`),
   join(serverCertificates, server, `${server}.pem`),
 ];
 
 export const usesManagedFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
-  managedFiles(layout, server).includes(settings[server]?.tlsCertificate ?? '');
+  managedFilePaths(layout, server).includes(settings[server]?.tlsCertificate ?? '');
 
 type Entries = Readonly<Record<string, string | undefined>>;
 
@@ -34,7 +34,7 @@ async function changeSettings(
   server: ServerName,
   entries: Entries,
   record: () => Promise<void>,
-): Promise<Installed> {
+): Promise<InstallResult> {
   const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
   let rollback: { path: string; text: string };
   try {
@@ -51,7 +51,7 @@ async function changeSettings(
       settings: lines,
     });
   }
-  const result = await supervisorClient(layout).reload(rollback);
+  const result = await createSupervisorClient(layout).reload(rollback);
   if (result.kind === 'done' && result.undone)
     throw new AdminRefusal('not-allowed', 'serverCertificates.restored', {
       detail: result.failed[0]?.problem,
@@ -66,29 +66,38 @@ export async function installCertificate(
   deps: RecordDeps,
   { server, source }: { readonly server: ServerName; readonly source: 'uploaded' | 'acme' },
   { certificate, pem }: ServerIdentity,
-  by: Actor,
-): Promise<Installed> {
-  const [shared, separate] = managedFiles(deps.layout, server);
+  actor: Actor,
+): Promise<InstallResult> {
+  const [shared, separate] = managedFilePaths(deps.layout, server);
   const file = existsSync(dirname(separate)) ? separate : shared;
   writeDurable(file, pem);
-  const sha256 = fingerprintOf(certificate);
+  const sha256 = sha256Fingerprint(certificate);
   const record = (): Promise<void> =>
-    recordAction(deps, { type: 'ServerCertificateSet', server, source, sha256 }, by);
+    recordAction(deps, { type: 'ServerCertificateSet', server, source, sha256 }, actor);
   if (deps.settings[server]?.tlsCertificate !== file)
     return changeSettings(deps, server, { tlsCertificate: file, tlsKey: file }, record);
   await record();
   return { restarts: false };
 }
 
-export const installOwnAuthority = (deps: RecordDeps, server: ServerName, by: Actor): Promise<Installed> =>
+export const installOwnAuthority = (
+  deps: RecordDeps,
+  server: ServerName,
+  actor: Actor,
+): Promise<InstallResult> =>
   changeSettings(deps, server, { tls: 'own-ca', tlsCertificate: undefined, tlsKey: undefined }, () =>
-    recordAction(deps, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, by),
+    recordAction(deps, { type: 'ServerCertificateSet', server, source: 'own-ca', sha256: '' }, actor),
   );
 
 /** Files that the operator has named in the settings are left on disk. */
-export const removeOwnCertificate = (deps: RecordDeps, server: ServerName, by: Actor): Promise<Installed> =>
+export const removeOwnCertificate = (
+  deps: RecordDeps,
+  server: ServerName,
+  actor: Actor,
+): Promise<InstallResult> =>
   changeSettings(deps, server, { tlsCertificate: undefined, tlsKey: undefined }, () => {
     // `web` restarts last, and needs its file if the previous settings have to be restored.
-    if (server !== 'web') for (const file of managedFiles(deps.layout, server)) rmSync(file, { force: true });
-    return recordAction(deps, { type: 'ServerCertificateRemoved', server }, by);
+    if (server !== 'web')
+      for (const file of managedFilePaths(deps.layout, server)) rmSync(file, { force: true });
+    return recordAction(deps, { type: 'ServerCertificateRemoved', server }, actor);
   });

@@ -1,5 +1,5 @@
 /**
- * Keeps this gateway's files of the host certificates equal to the event log, and follows their way to the webmail
+ * Keeps this gateway's files of the host certificates in sync with the event log, and tracks their delivery to the webmail
  * servers.
  */
 import { mkdirSync } from 'node:fs';
@@ -7,10 +7,10 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HOST_SERVERS, type HostServer } from '#domain/admin/system/shared-certificates.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { accountKey } from '#node/pki/ca/connectors/acme-client.ts';
+import { loadAccountKey } from '#node/pki/ca/connectors/acme-client.ts';
 import {
-  digestOfHosts,
   type HostCertificates,
+  hostCertificatesDigest,
   hostCertificatesPath,
   parseHostCertificates,
 } from '#node/pki/tls/host-certificates.ts';
@@ -20,58 +20,59 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { OpenChallenges } from './challenge-server.ts';
-import type { SharedOnGateway } from './server-certificates-types.ts';
+import type { SharedCertificateState } from './server-certificates-types.ts';
 import type { SharedKeys } from './shared-keys.ts';
 
 const NO_TLS = 'the server has no default certificate, so it does not use TLS';
 const ARRIVAL_TIMEOUT_MS = 30_000;
 const ARRIVAL_POLL_MS = 500;
 
-export type HostInstaller = ReturnType<typeof hostInstaller>;
+export type HostInstaller = ReturnType<typeof createHostInstaller>;
 
-export function hostInstaller(deps: ServiceDeps, keys: SharedKeys) {
+export function createHostInstaller(deps: ServiceDeps, keys: SharedKeys) {
   const { settings, layout, models, ledger, log } = deps;
   /** `version` is what the file was written for. */
   const installed = new Map<HostServer, { readonly version: string; readonly digest: string }>();
   const problems = new Map<HostServer, string>();
-  const rowsOf = (server: HostServer) =>
+  const listHosts = (server: HostServer) =>
     models.sharedCertificates.hosts().filter((row) => row.server === server);
-  const versionOf = (server: HostServer): string =>
+  const currentVersion = (server: HostServer): string =>
     JSON.stringify(
-      rowsOf(server).map(({ host, certificate, order }) => [host, certificate?.sha256, order?.id]),
+      listHosts(server).map(({ host, certificate, order }) => [host, certificate?.sha256, order?.id]),
     );
-  const isCurrent = (server: HostServer): boolean => installed.get(server)?.version === versionOf(server);
+  const isCurrent = (server: HostServer): boolean =>
+    installed.get(server)?.version === currentVersion(server);
   /** A webmail server on a gateway's machine must leave port 80 to the gateway's own orders. */
-  const answersChallenges = (server: HostServer): boolean => server === 'webmail' && !settings.webmail;
+  const servesChallenges = (server: HostServer): boolean => server === 'webmail' && !settings.webmail;
 
-  async function entriesOf(server: HostServer): Promise<HostCertificates> {
+  async function buildEntries(server: HostServer): Promise<HostCertificates> {
     return Promise.all(
-      rowsOf(server).map(async ({ host, certificate, order }) => {
+      listHosts(server).map(async ({ host, certificate, order }) => {
         const key = certificate && (await keys.open(certificate)).export({ type: 'pkcs8', format: 'pem' });
         const pem = certificate && `${certificate.chain}${key}`;
-        if (!order || !answersChallenges(server)) return { host, pem };
-        const { thumbprint } = await accountKey(deps, order);
+        if (!order || !servesChallenges(server)) return { host, pem };
+        const { thumbprint } = await loadAccountKey(deps, order);
         return { host, pem, challenge: { port: order.challengePort, thumbprint } };
       }),
     );
   }
 
   async function install(server: HostServer): Promise<void> {
-    const version = versionOf(server);
+    const version = currentVersion(server);
     const path = hostCertificatesPath(layout, server);
-    const entries = await entriesOf(server);
-    const [before, text] = [readTextIfExists(path), JSON.stringify(entries)];
-    if (text !== (before ?? '[]')) {
+    const entries = await buildEntries(server);
+    const [existing, text] = [readTextIfExists(path), JSON.stringify(entries)];
+    if (text !== (existing ?? '[]')) {
       // A damaged log is served only as far as it is intact, which is no reason to withdraw certificates.
-      if (before !== null && (await ledger.status()).damagedAt !== null) return;
+      if (existing !== null && (await ledger.status()).damagedAt !== null) return;
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
       writeDurable(path, text);
     }
-    installed.set(server, { version, digest: digestOfHosts(parseHostCertificates(text)) });
+    installed.set(server, { version, digest: hostCertificatesDigest(parseHostCertificates(text)) });
   }
 
   /** `needsTls` is false for challenges, which a server answers without a certificate too. */
-  function onWebmailServers(needsTls = true): SharedOnGateway[] {
+  function webmailServerStates(needsTls = true): SharedCertificateState[] {
     const states = readWebmailState(layout).servers;
     return models.webmail.servers().map(({ name }) => {
       const { counts, features, problem: fault } = states.find((state) => state.name === name) ?? {};
@@ -91,9 +92,12 @@ export function hostInstaller(deps: ServiceDeps, keys: SharedKeys) {
   /** The webmail servers answer every challenge of an account once they know it. */
   const openChallenges: OpenChallenges = async () => {
     const deadlineMs = performance.now() + ARRIVAL_TIMEOUT_MS;
-    while (onWebmailServers(false).some(({ state }) => state === 'pending') && performance.now() < deadlineMs)
+    while (
+      webmailServerStates(false).some(({ state }) => state === 'pending') &&
+      performance.now() < deadlineMs
+    )
       await sleep(ARRIVAL_POLL_MS);
-    const servers = onWebmailServers(false);
+    const servers = webmailServerStates(false);
     const missing = servers
       .filter(({ state }) => state !== 'installed')
       .map(({ name, problem }) => `${name}: ${problem || 'no response'}`);
@@ -108,11 +112,11 @@ export function hostInstaller(deps: ServiceDeps, keys: SharedKeys) {
   };
 
   return {
-    onWebmailServers,
+    webmailServerStates,
     openChallenges,
-    answersChallenges,
+    servesChallenges,
     /** The state of a host's certificate on this gateway. */
-    stateOf(server: HostServer, sha256: string | null): { sha256: string | null; problem: string } {
+    getState(server: HostServer, sha256: string | null): { sha256: string | null; problem: string } {
       const hasNoTls = server === 'portal' && settings.portal && !usesTls(settings, layout, server);
       return {
         sha256: isCurrent(server) ? sha256 : null,

@@ -1,17 +1,17 @@
 /**
- * Keeps this gateway's files of the shared certificates equal to the event log. The servers reload them by themselves;
+ * Keeps this gateway's files of the shared certificates in sync with the event log. The servers reload them by themselves;
  * one is restarted only to turn TLS on or off, and then on one gateway at a time, in the order of their names.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { SharedCertificate } from '#domain/admin/system/shared-certificates.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import {
   hasOwnCertificate,
-  SHARING_SERVERS,
-  type SharingServer,
+  SHARED_CERTIFICATE_SERVERS,
+  type SharedCertificateServer,
   sharedCertificatePath,
 } from '#node/pki/tls/shared-certificate-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -19,9 +19,9 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { SharedKeys } from './shared-keys.ts';
 
-const WHOLE_KEY = /^-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n$/;
+const COMPLETE_KEY_PEM = /^-----BEGIN PRIVATE KEY-----[^-]+-----END PRIVATE KEY-----\n$/;
 /** How long a gateway waits for each earlier one, in case that one is down. */
-const TURN_MS = 30_000;
+const TURN_TIMEOUT_MS = 30_000;
 
 type InstallerDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'log' | 'models' | 'ledger' | 'nowMs'>;
 
@@ -38,22 +38,23 @@ type QueryGateways = () => Promise<
 
 export interface SharedInstaller {
   poll(): Promise<void>;
-  stateOf(server: SharingServer): InstallState;
+  getState(server: SharedCertificateServer): InstallState;
 }
 
-export function sharedInstaller(
+export function createSharedInstaller(
   deps: InstallerDeps,
   keys: SharedKeys,
   queryGateways: QueryGateways,
 ): SharedInstaller {
   const { settings, layout, log, models, ledger, nowMs } = deps;
-  const states = new Map<SharingServer, InstallState>();
-  const waitingSinceMs = new Map<SharingServer, number>();
-  const restarts = new Map<SharingServer, { readonly sinceMs: number; problem?: string }>();
-  const stateOf: SharedInstaller['stateOf'] = (server) => states.get(server) ?? { sha256: null, problem: '' };
+  const states = new Map<SharedCertificateServer, InstallState>();
+  const waitingSinceMs = new Map<SharedCertificateServer, number>();
+  const restarts = new Map<SharedCertificateServer, { readonly sinceMs: number; problem?: string }>();
+  const getState: SharedInstaller['getState'] = (server) =>
+    states.get(server) ?? { sha256: null, problem: '' };
 
   /** A gateway whose admin server is restarting does not respond, so it is waited for too. */
-  async function isOwnTurn(server: SharingServer, sha256: string | null): Promise<boolean> {
+  async function isOwnTurn(server: SharedCertificateServer, sha256: string | null): Promise<boolean> {
     const earlier = (await queryGateways()).filter(({ name }) => name < settings.node);
     const mustWait = earlier.some(({ report }) => {
       const state = report?.[server];
@@ -61,16 +62,19 @@ export function sharedInstaller(
     });
     const sinceMs = waitingSinceMs.get(server) ?? nowMs();
     waitingSinceMs.set(server, sinceMs);
-    return !mustWait || Math.abs(nowMs() - sinceMs) > TURN_MS * earlier.length;
+    return !mustWait || Math.abs(nowMs() - sinceMs) > TURN_TIMEOUT_MS * earlier.length;
   }
 
   /** Returns false if it has to wait for another gateway. */
-  async function write(server: SharingServer, certificate: SharedCertificate | null): Promise<boolean> {
+  async function write(
+    server: SharedCertificateServer,
+    certificate: SharedCertificate | null,
+  ): Promise<boolean> {
     const path = sharedCertificatePath(layout, server);
     const text = readTextIfExists(path);
     if (certificate) {
       const { chain } = certificate;
-      if (text?.startsWith(chain) && WHOLE_KEY.test(text.slice(chain.length))) return true;
+      if (text?.startsWith(chain) && COMPLETE_KEY_PEM.test(text.slice(chain.length))) return true;
     } else if (text === null || (await ledger.status()).damagedAt !== null) {
       return true; // A damaged log is served only as far as it is intact, which is no reason to turn TLS off.
     }
@@ -92,14 +96,14 @@ export function sharedInstaller(
    * Asks the supervisor once. Rejects until the process has restarted, if it could not do that. Returns false if this
    * process is about to restart, so that only its successor reports the certificate as installed.
    */
-  async function restart(server: SharingServer): Promise<boolean> {
+  async function restart(server: SharedCertificateServer): Promise<boolean> {
     const pending = restarts.get(server);
     if (!pending) return true;
     if (pending.problem === undefined) {
-      const result = await supervisorClient(layout).restart(server);
+      const result = await createSupervisorClient(layout).restart(server);
       pending.problem = result.kind === 'done' ? (result.failed[0]?.problem ?? '') : result.problem;
     }
-    const hasRestarted = (lastHolder(layout.root, server)?.sinceMs ?? 0) > pending.sinceMs;
+    const hasRestarted = (readLockHolder(layout.root, server)?.sinceMs ?? 0) > pending.sinceMs;
     if (pending.problem !== '' && !hasRestarted) throw new Error(pending.problem);
     if (server === 'web' && !hasRestarted) return false;
     restarts.delete(server);
@@ -107,10 +111,10 @@ export function sharedInstaller(
   }
 
   return {
-    stateOf,
+    getState,
     async poll() {
-      for (const server of SHARING_SERVERS) {
-        const certificate = settings[server] ? models.sharedCertificates.of(server).certificate : null;
+      for (const server of SHARED_CERTIFICATE_SERVERS) {
+        const certificate = settings[server] ? models.sharedCertificates.get(server).certificate : null;
         try {
           if (!(await write(server, certificate))) continue;
           waitingSinceMs.delete(server);
@@ -118,9 +122,9 @@ export function sharedInstaller(
           states.set(server, { sha256: certificate?.sha256 ?? null, problem: '' });
         } catch (error) {
           const { message: problem } = error as Error;
-          if (problem !== stateOf(server).problem)
+          if (problem !== getState(server).problem)
             log.error({ server, problem }, 'cannot install the shared certificate');
-          states.set(server, { ...stateOf(server), problem });
+          states.set(server, { ...getState(server), problem });
         }
       }
     },

@@ -19,16 +19,16 @@ import {
   AcmeError,
   type AcmeSession,
   httpsUrl,
-  jsonOf,
   openSession,
+  parseJsonBody,
   problemSchema,
   toAcmeError,
 } from '#node/pki/ca/connectors/acme-client.ts';
 import {
   type ConnectorPorts,
   type HttpResponse,
-  retryAfter,
-  shortLine,
+  readRetryAfter,
+  toShortLine,
 } from '#node/pki/ca/connectors/connector.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -36,7 +36,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Challenges, OpenChallenges } from './challenge-server.ts';
 import { certificateId } from './renewal-advice.ts';
 import type { ServerName } from './server-certificates-types.ts';
-import { identityIn, type ServerIdentity } from './uploaded-files.ts';
+import { readServerIdentity, type ServerIdentity } from './uploaded-files.ts';
 
 /** A recurring ACME order for this gateway's own certificate, stored in a local file with its secrets sealed. */
 export interface AcmeOrder extends AcmeTerms {
@@ -48,21 +48,21 @@ export interface AcmeOrder extends AcmeTerms {
   readonly problem: string;
 }
 
-const fileOf = (layout: Layout, server: ServerName): string =>
+const orderPath = (layout: Layout, server: ServerName): string =>
   join(layout.serverCertificates, `${server}.acme.json`);
 
 export const readAcmeOrder = (layout: Layout, server: ServerName): AcmeOrder | null =>
-  JSON.parse(readTextIfExists(fileOf(layout, server)) ?? 'null') as AcmeOrder | null;
+  JSON.parse(readTextIfExists(orderPath(layout, server)) ?? 'null') as AcmeOrder | null;
 
 /** Null deletes the order. */
 export function saveAcmeOrder(layout: Layout, server: ServerName, order: AcmeOrder | null): void {
-  if (order === null) rmSync(fileOf(layout, server), { force: true });
-  else writeDurable(fileOf(layout, server), JSON.stringify(order));
+  if (order === null) rmSync(orderPath(layout, server), { force: true });
+  else writeDurable(orderPath(layout, server), JSON.stringify(order));
 }
 
 const POLL_MS_MIN = 1000;
 const POLL_MS_MAX = 30_000;
-const ATTEMPT_MS = 8 * 60_000; // Less than the ten minutes that a gateway has for a shared certificate.
+const ATTEMPT_TIMEOUT_MS = 8 * 60_000; // Less than the ten minutes that a gateway has for a shared certificate.
 const CLOCK_SKEW_MS = 5 * 60_000;
 
 const orderSchema = z.object({
@@ -86,24 +86,24 @@ const authorizationSchema = z.object({
 
 interface OrderContext {
   readonly session: AcmeSession;
-  readonly stopped: AbortSignal;
+  readonly signal: AbortSignal;
   readonly nowMs: () => number;
   readonly deadlineMs: number;
 }
 
 async function post({ session }: OrderContext, url: string, payload: object | null): Promise<HttpResponse> {
-  const reply = await session.post(url, payload);
-  if (!reply.ok) throw toAcmeError(reply.problem);
-  return reply.answer;
+  const result = await session.post(url, payload);
+  if (!result.ok) throw toAcmeError(result.problem);
+  return result.response;
 }
 
 function parseResponse<T>(schema: z.ZodType<T>, value: unknown): T {
-  const read = schema.safeParse(value);
-  if (!read.success) throw new Error("the CA's response is not valid ACME (RFC 8555)");
-  return read.data;
+  const parsed = schema.safeParse(value);
+  if (!parsed.success) throw new Error("the CA's response is not valid ACME (RFC 8555)");
+  return parsed.data;
 }
 
-class StillPending extends AcmeError {}
+class OrderPendingError extends AcmeError {}
 
 /** Polls until the resource is no longer pending, at the intervals that the CA asks for (RFC 8555 §7.5.1). */
 async function pollUntilSettled<T extends { status: string }>(
@@ -111,30 +111,40 @@ async function pollUntilSettled<T extends { status: string }>(
   url: string,
   schema: z.ZodType<T>,
 ): Promise<T> {
-  const { nowMs, deadlineMs, stopped } = context;
+  const { nowMs, deadlineMs, signal } = context;
   for (let backoffMs = POLL_MS_MIN; ; backoffMs = Math.min(backoffMs * 1.5, POLL_MS_MAX)) {
     const response = await post(context, url, null);
-    const found = parseResponse(schema, jsonOf(response));
-    if (found.status !== 'pending' && found.status !== 'processing') return found;
-    const askAtMs = Math.max(retryAfter(response, nowMs()) ?? nowMs() + backoffMs, nowMs() + POLL_MS_MIN);
-    if (askAtMs > deadlineMs)
-      throw new StillPending({ kind: 'failed', why: 'the CA has not completed the order yet', askAtMs });
-    await sleep(askAtMs - nowMs(), null, { signal: stopped });
+    const resource = parseResponse(schema, parseJsonBody(response));
+    if (resource.status !== 'pending' && resource.status !== 'processing') return resource;
+    const retryAtMs = Math.max(
+      readRetryAfter(response, nowMs()) ?? nowMs() + backoffMs,
+      nowMs() + POLL_MS_MIN,
+    );
+    if (retryAtMs > deadlineMs)
+      throw new OrderPendingError({
+        kind: 'failed',
+        why: 'the CA has not completed the order yet',
+        askAtMs: retryAtMs,
+      });
+    await sleep(retryAtMs - nowMs(), null, { signal });
   }
 }
 
-async function authorise(context: OrderContext, url: string, served: Challenges): Promise<void> {
-  const { status, challenges } = parseResponse(authorizationSchema, jsonOf(await post(context, url, null)));
+async function authorise(context: OrderContext, url: string, challengeServer: Challenges): Promise<void> {
+  const { status, challenges } = parseResponse(
+    authorizationSchema,
+    parseJsonBody(await post(context, url, null)),
+  );
   if (status === 'valid') return;
   const challenge = challenges.find(({ type }) => type === 'http-01');
   if (!challenge?.token) throw new Error('the CA does not offer an HTTP challenge (http-01)');
-  await served.add(`${challenge.token}.${context.session.thumbprint}`);
+  await challengeServer.add(`${challenge.token}.${context.session.thumbprint}`);
   await post(context, challenge.url, {});
   const result = await pollUntilSettled(context, url, authorizationSchema);
   if (result.status === 'valid') return;
-  const why = result.challenges.find(({ error }) => error)?.error?.detail ?? result.status;
-  const problem = `the CA could not reach ${served.responder ?? 'this gateway'} by name on port 80: ${shortLine(why)}`;
-  throw new Error([problem, ...served.problems()].join('; '));
+  const detail = result.challenges.find(({ error }) => error)?.error?.detail ?? result.status;
+  const problem = `the CA could not reach ${challengeServer.responder ?? 'this gateway'} by name on port 80: ${toShortLine(detail)}`;
+  throw new Error([problem, ...challengeServer.problems()].join('; '));
 }
 
 function buildCsr(
@@ -156,7 +166,7 @@ function buildCsr(
 /** `current` is the certificate (PEM) to be replaced, if this CA issued it. */
 export type OrderByAcme = (
   terms: AcmeTerms,
-  stopped: AbortSignal,
+  signal: AbortSignal,
   current: string | null,
 ) => Promise<ServerIdentity>;
 
@@ -166,28 +176,28 @@ interface FinalisedOrder {
   readonly privateKey: KeyObject;
 }
 
-export function acmeOrderer(ports: ConnectorPorts, openChallenges: OpenChallenges): OrderByAcme {
+export function createAcmeOrderer(ports: ConnectorPorts, openChallenges: OpenChallenges): OrderByAcme {
   const { nowMs } = ports;
   /** By the ID of the terms. The next attempt collects the certificate of a slow CA instead of ordering another. */
   const processing = new Map<string, FinalisedOrder>();
 
-  return async (terms, stopped, current) => {
-    const deadlineMs = nowMs() + ATTEMPT_MS;
+  return async (terms, signal, current) => {
+    const deadlineMs = nowMs() + ATTEMPT_TIMEOUT_MS;
     const session = await openSession(ports, { ...terms, url: terms.directory }, terms);
-    const context = { session, stopped, nowMs, deadlineMs };
+    const context = { session, signal, nowMs, deadlineMs };
     const order = processing.get(terms.id) ?? (await finaliseOrder(context, openChallenges, terms, current));
     processing.delete(terms.id);
     const { certificate, error } = await pollUntilSettled(context, order.url, orderSchema).catch((thrown) => {
-      if (thrown instanceof StillPending) processing.set(terms.id, order);
+      if (thrown instanceof OrderPendingError) processing.set(terms.id, order);
       throw thrown;
     });
     if (!certificate)
       throw new Error(
-        `the CA did not issue a certificate: ${shortLine(error?.detail ?? 'no reason was given')}`,
+        `the CA did not issue a certificate: ${toShortLine(error?.detail ?? 'no reason was given')}`,
       );
     const { bytes } = await post(context, certificate, null);
     // The CA's clock may be slightly ahead of ours.
-    const identity = identityIn([bytes], '', [order.privateKey], nowMs() + CLOCK_SKEW_MS);
+    const identity = readServerIdentity([bytes], '', [order.privateKey], nowMs() + CLOCK_SKEW_MS);
     const missing = terms.names.find((name) => identity.certificate.checkHost(name) === undefined);
     if (missing) throw new Error(`the issued certificate does not cover ${missing}`);
     return identity;
@@ -204,7 +214,7 @@ async function finaliseOrder(
   try {
     const response = await placeOrder(context, terms.names, current);
     const url = parseResponse(httpsUrl, response.headers.location?.[0]);
-    const { authorizations, finalize } = parseResponse(orderSchema, jsonOf(response));
+    const { authorizations, finalize } = parseResponse(orderSchema, parseJsonBody(response));
     for (const authorization of authorizations) await authorise(context, authorization, challenges);
     await pollUntilSettled(context, url, orderSchema);
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -226,13 +236,13 @@ async function placeOrder(
   const replaces = session.renewalInfo && current && certificateId(current);
   if (replaces) {
     // RFC 9773 §5. The CA rejects this if an earlier attempt, another account or other names are involved.
-    const reply = await session.post(session.newOrder, { identifiers, replaces });
-    if (reply.ok) return reply.answer;
-    if (reply.problem.askAtMs !== null) throw toAcmeError(reply.problem);
+    const result = await session.post(session.newOrder, { identifiers, replaces });
+    if (result.ok) return result.response;
+    if (result.problem.retryAtMs !== null) throw toAcmeError(result.problem);
   }
   return post(context, session.newOrder, { identifiers });
 }
 
 /** The time before which the CA does not want another attempt, or 0. */
-export const retryAskedAt = (error: unknown): number =>
-  error instanceof AcmeError && 'askAtMs' in error.answer ? (error.answer.askAtMs ?? 0) : 0;
+export const requestedRetryTime = (error: unknown): number =>
+  error instanceof AcmeError && 'askAtMs' in error.response ? (error.response.askAtMs ?? 0) : 0;

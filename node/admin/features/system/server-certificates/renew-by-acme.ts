@@ -1,7 +1,7 @@
 /** Runs the ACME orders for this gateway's own certificates, and raises alerts for those that fail. */
 
 import { randomUUID } from 'node:crypto';
-import { renewalTime, retryTime } from '#domain/admin/system/shared-certificates.ts';
+import { nextRetryTime, renewalTime } from '#domain/admin/system/shared-certificates.ts';
 import type { RecordDeps } from '#node/admin/features/system/host/action-record.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -10,7 +10,7 @@ import {
   type AcmeOrder,
   type OrderByAcme,
   readAcmeOrder,
-  retryAskedAt,
+  requestedRetryTime,
   saveAcmeOrder,
 } from './order-by-acme.ts';
 import type { RenewalAdvice } from './renewal-advice.ts';
@@ -19,11 +19,11 @@ import { SERVERS, type ServerName } from './server-certificates-types.ts';
 export interface RenewalDeps extends RecordDeps {
   readonly nowMs: () => number;
   readonly order: OrderByAcme;
-  readonly isAdvised: RenewalAdvice;
+  readonly isRenewalAdvised: RenewalAdvice;
 }
 
 /** Also null if the operator has since configured other files in `sealgate.yaml`, or removed the server. */
-export function activeOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
+export function findActiveOrder({ settings, layout }: RecordDeps, server: ServerName): AcmeOrder | null {
   const order = settings[server] ? readAcmeOrder(layout, server) : null;
   return order?.hasIssued && order.problem === '' && !usesManagedFile(settings, layout, server)
     ? null
@@ -31,58 +31,63 @@ export function activeOrder({ settings, layout }: RecordDeps, server: ServerName
 }
 
 /** The certificate (PEM) that this order last obtained, if it is in use. */
-function issuedFor({ settings, layout }: RecordDeps, server: ServerName, order: AcmeOrder): string | null {
+function readIssuedCertificate(
+  { settings, layout }: RecordDeps,
+  server: ServerName,
+  order: AcmeOrder,
+): string | null {
   if (!order.hasIssued || !usesManagedFile(settings, layout, server)) return null;
   return readTextIfExists(settings[server]?.tlsCertificate ?? '');
 }
 
 async function isDue(deps: RenewalDeps, server: ServerName, order: AcmeOrder): Promise<boolean> {
   if (order.dueAtMs <= deps.nowMs()) return true;
-  const current = order.failures === 0 ? issuedFor(deps, server, order) : null;
-  return current !== null && deps.isAdvised(order, current);
+  const current = order.failures === 0 ? readIssuedCertificate(deps, server, order) : null;
+  return current !== null && deps.isRenewalAdvised(order, current);
 }
 
-async function run(
+async function runOrder(
   deps: RenewalDeps,
   server: ServerName,
   order: AcmeOrder,
-  stopped: AbortSignal,
+  signal: AbortSignal,
 ): Promise<void> {
   const { layout, log, nowMs } = deps;
   // An operator may change the order while the CA is processing it.
   const isCurrent = (): boolean => readAcmeOrder(layout, server)?.id === order.id;
   let saved = order;
   try {
-    const identity = await deps.order(order, stopped, issuedFor(deps, server, order));
+    const identity = await deps.order(order, signal, readIssuedCertificate(deps, server, order));
     if (!isCurrent()) return;
     const { validFromDate, validToDate } = identity.certificate;
     const dueAtMs = renewalTime(validFromDate.getTime(), validToDate.getTime(), nowMs());
     const reason = `ordered from ${order.directory}`;
-    const by = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
+    const actor = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
     // Save before installing, which may restart this process.
     saved = { ...order, dueAtMs, hasIssued: true, failures: 0, problem: '' };
     saveAcmeOrder(layout, server, saved);
-    await installCertificate(deps, { server, source: 'acme' }, identity, by);
+    await installCertificate(deps, { server, source: 'acme' }, identity, actor);
   } catch (error) {
-    if (!isCurrent() || (stopped.aborted && saved === order)) return;
+    if (!isCurrent() || (signal.aborted && saved === order)) return;
     const { message: problem } = error as Error;
     log.error({ server, problem }, 'ACME certificate order failed');
     // If the certificate was issued but could not be installed, do not keep reordering it.
-    const dueAtMs = saved === order ? retryTime(order.failures, nowMs(), retryAskedAt(error)) : saved.dueAtMs;
+    const dueAtMs =
+      saved === order ? nextRetryTime(order.failures, nowMs(), requestedRetryTime(error)) : saved.dueAtMs;
     saveAcmeOrder(layout, server, { ...saved, dueAtMs, failures: order.failures + 1, problem });
   }
 }
 
-export async function renewDue(deps: RenewalDeps, stopped: AbortSignal): Promise<void> {
+export async function renewDueCertificates(deps: RenewalDeps, signal: AbortSignal): Promise<void> {
   for (const server of SERVERS) {
-    const order = activeOrder(deps, server);
-    if (order && !stopped.aborted && (await isDue(deps, server, order)))
-      await run(deps, server, order, stopped);
+    const order = findActiveOrder(deps, server);
+    if (order && !signal.aborted && (await isDue(deps, server, order)))
+      await runOrder(deps, server, order, signal);
   }
 }
 
 export const renewalAlerts = (deps: RecordDeps): Alert[] =>
   SERVERS.flatMap((name) => {
-    const problem = activeOrder(deps, name)?.problem;
+    const problem = findActiveOrder(deps, name)?.problem;
     return problem ? [createAlert('amber', 'acme-failed', { name, problem })] : [];
   });

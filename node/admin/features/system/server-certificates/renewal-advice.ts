@@ -7,10 +7,10 @@ import { randomInt } from 'node:crypto';
 import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { httpExchange, jsonOf, readDirectory } from '#node/pki/ca/connectors/acme-client.ts';
-import { type ConnectorPorts, retryAfter } from '#node/pki/ca/connectors/connector.ts';
+import { createHttpExchange, parseJsonBody, readDirectory } from '#node/pki/ca/connectors/acme-client.ts';
+import { type ConnectorPorts, readRetryAfter } from '#node/pki/ca/connectors/connector.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const POLL_MS = 6 * HOUR_MS; // §4.3.3: also after an error.
@@ -25,7 +25,7 @@ const infoSchema = z.object({
 
 /** §4.1. Null if the first certificate in `pem` has no authority key identifier. */
 export function certificateId(pem: string): string | null {
-  const [first] = certificatesInFile(Buffer.from(pem));
+  const [first] = readCertificateFile(Buffer.from(pem));
   if (!first) return null;
   const { extensions, serialOctets } = readCertificate(first.der);
   if (!extensions.authorityKeyId) return null;
@@ -38,46 +38,46 @@ export type RenewalAdvice = (terms: AcmeTerms, pem: string) => Promise<boolean>;
 
 interface Advice {
   readonly pem: string;
-  readonly askAtMs: number;
+  readonly nextCheckAtMs: number;
   readonly renewAtMs: number;
 }
 
-export function renewalAdvice(ports: ConnectorPorts & { readonly log: Log }): RenewalAdvice {
+export function createRenewalAdvice(ports: ConnectorPorts & { readonly log: Log }): RenewalAdvice {
   const { nowMs, log } = ports;
   /** By order ID. */
-  const advices = new Map<string, Advice>();
-  const followedAtMs = new Map<string, number>();
-  const share = randomInt(1000) / 1000; // §4.2: a random time in the window, which stays the same while the window does.
+  const adviceByOrder = new Map<string, Advice>();
+  const lastRenewedAtMs = new Map<string, number>();
+  const windowFraction = randomInt(1000) / 1000; // §4.2: a random time in the window, which stays the same while the window does.
 
-  async function ask({ directory: url, trust }: AcmeTerms, pem: string): Promise<Partial<Advice>> {
-    const exchange = httpExchange(ports, { trust });
+  async function fetchAdvice({ directory: url, trust }: AcmeTerms, pem: string): Promise<Partial<Advice>> {
+    const exchange = createHttpExchange(ports, { trust });
     const { renewalInfo } = await readDirectory(exchange, url);
     const id = certificateId(pem);
     if (renewalInfo === undefined || id === null) return {};
     const response = await exchange('GET', `${renewalInfo.replace(/\/$/, '')}/${id}`);
-    const window = infoSchema.safeParse(jsonOf(response)).data?.suggestedWindow;
+    const window = infoSchema.safeParse(parseJsonBody(response)).data?.suggestedWindow;
     if (response.status !== 200 || !window)
       throw new Error(`invalid response (HTTP status ${response.status})`);
-    const waitMs = (retryAfter(response, nowMs()) ?? nowMs() + POLL_MS) - nowMs();
+    const waitMs = (readRetryAfter(response, nowMs()) ?? nowMs() + POLL_MS) - nowMs();
     return {
-      askAtMs: nowMs() + Math.min(Math.max(waitMs, POLL_MS_MIN), POLL_MS_MAX),
-      renewAtMs: window.start + share * (window.end - window.start),
+      nextCheckAtMs: nowMs() + Math.min(Math.max(waitMs, POLL_MS_MIN), POLL_MS_MAX),
+      renewAtMs: window.start + windowFraction * (window.end - window.start),
     };
   }
 
   return async (terms, pem) => {
-    const known = advices.get(terms.id);
-    let advice = known?.pem === pem ? known : { pem, askAtMs: 0, renewAtMs: Infinity };
-    if (advice.askAtMs <= nowMs()) {
-      const fresh = await ask(terms, pem).catch((error: Error) => {
+    const cached = adviceByOrder.get(terms.id);
+    let advice = cached?.pem === pem ? cached : { pem, nextCheckAtMs: 0, renewAtMs: Infinity };
+    if (advice.nextCheckAtMs <= nowMs()) {
+      const fresh = await fetchAdvice(terms, pem).catch((error: Error) => {
         log.warn({ url: terms.directory, error: error.message }, 'ACME renewal information is unavailable');
         return {};
       });
-      advice = { ...advice, askAtMs: nowMs() + POLL_MS, ...fresh };
-      advices.set(terms.id, advice);
+      advice = { ...advice, nextCheckAtMs: nowMs() + POLL_MS, ...fresh };
+      adviceByOrder.set(terms.id, advice);
     }
-    if (nowMs() < Math.max(advice.renewAtMs, (followedAtMs.get(terms.id) ?? 0) + PAUSE_MS)) return false;
-    followedAtMs.set(terms.id, nowMs());
+    if (nowMs() < Math.max(advice.renewAtMs, (lastRenewedAtMs.get(terms.id) ?? 0) + PAUSE_MS)) return false;
+    lastRenewedAtMs.set(terms.id, nowMs());
     return true;
   };
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -73,8 +73,8 @@ export const serverCertificatesRouter = router({
         reason: optionalReason,
       }),
     )
-    .mutation(({ ctx, input: { reason: why, agreesToTerms: _, ...request } }) =>
-      ctx.services.serverCertificates.order(request, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { reason: auditReason, agreesToTerms: _, ...request } }) =>
+      ctx.services.serverCertificates.order(request, actorFromContext(ctx, auditReason)),
     ),
 
   stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })

@@ -9,10 +9,10 @@ import {
   SHARED_CERTIFICATES_STREAM,
   sharedCertificatesDecider,
 } from '#domain/admin/system/shared-certificates.ts';
-import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
@@ -21,13 +21,17 @@ import {
   throwRefusal,
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
-import { certificatePath, certificatesIn } from '#node/pki/tls/certificate-folder.ts';
-import { hasOwnCertificate, type SharingServer, usesTls } from '#node/pki/tls/shared-certificate-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
+import { certificatePath, parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
+import {
+  hasOwnCertificate,
+  type SharedCertificateServer,
+  usesTls,
+} from '#node/pki/tls/shared-certificate-file.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { covers, describeCertificate, describeFile, namesOf } from './describe-certificate.ts';
+import { coversName, describeCertificate, describeFile, subjectAltNames } from './describe-certificate.ts';
 import {
   installCertificate,
   installOwnAuthority,
@@ -36,13 +40,13 @@ import {
 } from './install-certificate.ts';
 import type { HostInstaller } from './install-hosts.ts';
 import { readAcmeOrder, saveAcmeOrder } from './order-by-acme.ts';
-import { activeOrder } from './renew-by-acme.ts';
-import { isDue, isRunning, problemOf } from './renew-shared.ts';
+import { findActiveOrder } from './renew-by-acme.ts';
+import { isAttemptRunning, isRenewalDue, lastOrderProblem } from './renew-shared.ts';
 import {
   type AcmeRequest,
   type AcmeRow,
   type HostRow,
-  type Installed,
+  type InstallResult,
   SERVERS,
   type ServerList,
   type ServerName,
@@ -52,8 +56,8 @@ import {
   type UploadRequest,
 } from './server-certificates-types.ts';
 import { isKeyExposed, type SharedKeys } from './shared-keys.ts';
-import { type GatewayReports, statesOf } from './shared-status.ts';
-import { identityIn } from './uploaded-files.ts';
+import { type GatewayReports, toGatewayStates } from './shared-status.ts';
+import { readServerIdentity } from './uploaded-files.ts';
 
 /** The portal and webmail are not listed, because external users' browsers do not trust our CA. */
 const OWN_CA_FOLDERS = { web: 'webTls', publish: 'publishTls', receive: 'receiveTls' } as const;
@@ -64,7 +68,7 @@ const isInCluster = ({ models }: ServiceDeps): boolean => models.gateways.member
 const canShare = ({ settings }: ServiceDeps, server: ServerName): boolean =>
   server !== 'webmail' || settings.webmail?.builtIn === true;
 
-const termsShown = ({
+const toAcmeSummary = ({
   directory,
   names,
   contact,
@@ -72,36 +76,36 @@ const termsShown = ({
   dueAtMs,
 }: AcmeTerms & Pick<AcmeRow, 'dueAtMs'>) => ({ directory, names, contact, challengePort, dueAtMs });
 
-function sharedRowOf(
+function toSharedRow(
   { models, nowMs }: ServiceDeps,
   server: string,
   reports: GatewayReports,
 ): SharedRow | null {
-  const { certificate, order } = models.sharedCertificates.of(server);
+  const { certificate, order } = models.sharedCertificates.get(server);
   if (!certificate && !order) return null;
-  const shown = certificate && describeCertificate(certificate.chain);
+  const summary = certificate && describeCertificate(certificate.chain);
   const storedSource = order && certificate?.source === 'acme' ? 'acme' : 'uploaded';
   return {
     source: certificate ? storedSource : 'none',
-    certificate: shown,
+    certificate: summary,
     acme: order && {
-      ...termsShown(order),
-      isUnderWay: isRunning(order, nowMs()) || isDue(models, server, nowMs()),
-      problem: problemOf(order, nowMs()),
+      ...toAcmeSummary(order),
+      isUnderWay: isAttemptRunning(order, nowMs()) || isRenewalDue(models, server, nowMs()),
+      problem: lastOrderProblem(order, nowMs()),
     },
     isKeyExposed: isKeyExposed(models, certificate),
-    gateways: shown ? statesOf(reports, server, shown) : [],
+    gateways: summary ? toGatewayStates(reports, server, summary) : [],
   };
 }
 
-function rowOf(deps: ServiceDeps, server: ServerName, reports: GatewayReports = []): ServerRow {
+function toServerRow(deps: ServiceDeps, server: ServerName, reports: GatewayReports = []): ServerRow {
   const { settings, layout } = deps;
   const file = settings[server]?.tlsCertificate;
   const ownCaPath =
     supportsOwnCa(server) && settings[server]?.tls === 'own-ca'
       ? certificatePath(layout[OWN_CA_FOLDERS[server]])
       : undefined;
-  const order = activeOrder(deps, server);
+  const order = findActiveOrder(deps, server);
   const managedSource = order?.hasIssued ? 'acme' : 'uploaded';
   const fileSource = usesManagedFile(settings, layout, server) ? managedSource : 'files';
   return {
@@ -110,16 +114,16 @@ function rowOf(deps: ServiceDeps, server: ServerName, reports: GatewayReports = 
     certificate: describeFile(file ?? ownCaPath),
     mayUseOwnAuthority: supportsOwnCa(server),
     acme: order && {
-      ...termsShown(order),
+      ...toAcmeSummary(order),
       isUnderWay: order.dueAtMs <= deps.nowMs(),
       problem: order.problem,
     },
     mayShare: canShare(deps, server) && isInCluster(deps),
-    shared: canShare(deps, server) ? sharedRowOf(deps, server, reports) : null,
+    shared: canShare(deps, server) ? toSharedRow(deps, server, reports) : null,
   };
 }
 
-function hostRowsOf(deps: ServiceDeps, reports: GatewayReports, installer: HostInstaller): HostRow[] {
+function toHostRows(deps: ServiceDeps, reports: GatewayReports, installer: HostInstaller): HostRow[] {
   const { pdf, sharedCertificates } = deps.models;
   return HOST_SERVERS.flatMap((server) => {
     const used = [...pdf.templates()].flatMap(([domain, template]) => {
@@ -129,26 +133,26 @@ function hostRowsOf(deps: ServiceDeps, reports: GatewayReports, installer: HostI
     const stored = sharedCertificates.hosts().filter((row) => row.server === server);
     return [...new Set([...used, ...stored].map(({ host }) => host))].sort().map((host) => {
       const domains = used.filter((row) => row.host === host).map(({ domain }) => domain);
-      const shared = sharedRowOf(deps, hostKey(server, host), reports);
+      const shared = toSharedRow(deps, hostKey(server, host), reports);
       const isRemote = server === 'webmail' && shared?.certificate;
       return {
         server,
         host,
         domains,
-        shared: isRemote ? { ...shared, gateways: installer.onWebmailServers() } : shared,
+        shared: isRemote ? { ...shared, gateways: installer.webmailServerStates() } : shared,
       };
     });
   });
 }
 
-function keyOfHost({ server, shared }: ServerRequest, host: string): string {
+function requireHostKey({ server, shared }: ServerRequest, host: string): string {
   if (server !== 'portal' && server !== 'webmail')
     throw new AdminRefusal('not-allowed', 'serverCertificates.noHostCertificates');
   if (shared === false) throw new AdminRefusal('not-allowed', 'serverCertificates.alwaysShared');
   return hostKey(server, host);
 }
 
-function sharing(deps: ServiceDeps, server: ServerName): SharingServer {
+function requireSharingServer(deps: ServiceDeps, server: ServerName): SharedCertificateServer {
   if (canShare(deps, server)) return server;
   throw new AdminRefusal('not-allowed', 'serverCertificates.externalWebmail');
 }
@@ -158,15 +162,16 @@ function sharing(deps: ServiceDeps, server: ServerName): SharingServer {
  * shared if it is for the service name. One for other names than this gateway's is shared too, unless that would end the
  * option to downgrade.
  */
-async function isForAll(
+async function shouldShare(
   deps: ServiceDeps,
   { server, shared }: ServerRequest,
   names: readonly string[],
 ): Promise<boolean> {
   const { settings, ledger } = deps;
   if (shared !== undefined) return shared;
-  if (!canShare(deps, server) || settings[server]?.tlsCertificate || activeOrder(deps, server)) return false;
-  const current = sharedRowOf(deps, server, []);
+  if (!canShare(deps, server) || settings[server]?.tlsCertificate || findActiveOrder(deps, server))
+    return false;
+  const current = toSharedRow(deps, server, []);
   const sharedNames = [
     settings.service.name,
     ...(current?.certificate?.names ?? []),
@@ -175,53 +180,55 @@ async function isForAll(
   if (names.every((name) => name === settings.hostname && !sharedNames.includes(name))) return false;
   if (current) return true;
   if (!isInCluster(deps)) return false;
-  if (names.some((name) => covers(name, settings.service.name ?? ''))) return true;
+  if (names.some((name) => coversName(name, settings.service.name ?? ''))) return true;
   const format = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM).catch(throwRefusal);
-  return format >= (formatOf({ kind: 'SharedCertificateUploaded', schema: 1 }) ?? Infinity);
+  return format >= (findLogFormat({ kind: 'SharedCertificateUploaded', schema: 1 }) ?? Infinity);
 }
 
 /** With HSTS, a browser that knows this server allows no exception for a name mismatch (RFC 6797 §12.1). */
 function checkNames(deps: ServiceDeps, server: ServerName, certificate: X509Certificate): void {
   const { hostname, service } = deps.settings;
-  const { certificate: own, shared } = rowOf(deps, server);
+  const { certificate: ownCertificate, shared } = toServerRow(deps, server);
   const isOwnName = server === 'web' || server === 'receive';
-  const before = [
-    ...(own?.names ?? []),
+  const previousNames = [
+    ...(ownCertificate?.names ?? []),
     ...(shared?.certificate?.names ?? []),
     ...(isOwnName ? [hostname] : []),
   ];
-  const known = [...new Set([...before, ...(service.name && before.length > 0 ? [service.name] : [])])];
-  const names = namesOf(certificate);
+  const knownNames = [
+    ...new Set([...previousNames, ...(service.name && previousNames.length > 0 ? [service.name] : [])]),
+  ];
+  const names = subjectAltNames(certificate);
   const matches = (name: string): boolean =>
     names.includes(name) ||
     (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' })) !==
       undefined;
-  if (known.length === 0 || known.some(matches)) return;
+  if (knownNames.length === 0 || knownNames.some(matches)) return;
   throw new AdminRefusal('not-allowed', 'serverCertificates.nameMismatch', {
     names: names.join(', ') || refusalText('serverCertificates.noHostName'),
-    expected: known,
+    expected: knownNames,
   });
 }
 
-async function termsOf(
+async function buildAcmeTerms(
   { keys }: ServiceDeps,
   request: AcmeRequest,
-  before: AcmeTerms | null,
+  previous: AcmeTerms | null,
   id: string,
 ): Promise<AcmeTerms> {
   const { trusted, account, directory, names, contact, challengePort, challengeAddress } = request;
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
-  const trustedCas = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
+  const trustedCas = trusted && readCertificateFile(Buffer.from(trusted.base64, 'base64'));
   if (trustedCas?.length === 0) throw new AdminRefusal('malformed', 'serverCertificates.emptyCaFile');
   // Keep the account and its settings if the CA is unchanged.
-  const previousOrder = before?.directory === directory ? before : null;
-  const newKey = (): object =>
+  const previousOrder = previous?.directory === directory ? previous : null;
+  const generateAccountKey = (): object =>
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ format: 'jwk' });
   const trust = trustedCas?.map(({ der }) => new X509Certificate(der).toString()).join('');
   return {
     ...{ id, directory, names, contact, challengePort, challengeAddress },
     trust: trust ?? previousOrder?.trust ?? null,
-    key: previousOrder?.key ?? (await sealSecret(JSON.stringify(newKey()))),
+    key: previousOrder?.key ?? (await sealSecret(JSON.stringify(generateAccountKey()))),
     user: account
       ? { name: account.id, password: await sealSecret(account.key) }
       : (previousOrder?.user ?? null),
@@ -229,7 +236,7 @@ async function termsOf(
 }
 
 /** Null if there is none or it cannot be read. */
-function ownKey({ settings }: ServiceDeps, server: ServerName): KeyObject | null {
+function readOwnKey({ settings }: ServiceDeps, server: ServerName): KeyObject | null {
   try {
     return createPrivateKey(readPemFile(settings[server]?.tlsKey ?? ''));
   } catch {
@@ -237,13 +244,13 @@ function ownKey({ settings }: ServiceDeps, server: ServerName): KeyObject | null
   }
 }
 
-const chainIn = (pem: string): X509Certificate[] =>
-  certificatesIn(Buffer.from(pem)).map((der) => new X509Certificate(der));
+const parseChain = (pem: string): X509Certificate[] =>
+  parsePemCertificates(Buffer.from(pem)).map((der) => new X509Certificate(der));
 
 /** Empty if there is none or it cannot be read. */
-function ownChain({ settings }: ServiceDeps, server: ServerName): X509Certificate[] {
+function readOwnChain({ settings }: ServiceDeps, server: ServerName): X509Certificate[] {
   try {
-    return chainIn(readPemFile(settings[server]?.tlsCertificate ?? ''));
+    return parseChain(readPemFile(settings[server]?.tlsCertificate ?? ''));
   } catch {
     return [];
   }
@@ -252,105 +259,119 @@ function ownChain({ settings }: ServiceDeps, server: ServerName): X509Certificat
 export function serverCertificatesService(
   deps: ServiceDeps,
   keys: SharedKeys,
-  reports: () => Promise<GatewayReports>,
+  loadReports: () => Promise<GatewayReports>,
   hosts: HostInstaller,
 ) {
   const { settings, layout, models, nowMs } = deps;
-  const record = (command: Undated<Parameters<typeof sharedCertificatesDecider.decide>[0]>, by: Actor) =>
-    perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, by);
-  const sharedOf = (server: string) => models.sharedCertificates.of(server);
-  function requireServer(server: ServerName, among: Settings = settings): void {
-    if (!among[server]) throw new AdminRefusal('unknown', 'serverCertificates.noServer', { server });
+  const executeCommand = (
+    command: Undated<Parameters<typeof sharedCertificatesDecider.decide>[0]>,
+    actor: Actor,
+  ) => perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, actor);
+  const getShared = (server: string) => models.sharedCertificates.get(server);
+  function requireServer(server: ServerName, source: Settings = settings): void {
+    if (!source[server]) throw new AdminRefusal('unknown', 'serverCertificates.noServer', { server });
   }
-  async function uploadForHost(request: UploadRequest, host: string, by: Actor): Promise<Installed> {
-    const server = keyOfHost(request, host);
-    const stored = sharedOf(server).certificate;
+  async function uploadForHost(request: UploadRequest, host: string, actor: Actor): Promise<InstallResult> {
+    const server = requireHostKey(request, host);
+    const stored = getShared(server).certificate;
     const storedKey = stored && (await keys.open(stored).catch(() => null));
     const bytes = request.files.map(({ base64 }) => Buffer.from(base64, 'base64'));
-    const chain = chainIn(stored?.chain ?? '');
-    const identity = identityIn(bytes, request.password, storedKey ? [storedKey] : [], nowMs(), chain);
+    const chain = parseChain(stored?.chain ?? '');
+    const identity = readServerIdentity(
+      bytes,
+      request.password,
+      storedKey ? [storedKey] : [],
+      nowMs(),
+      chain,
+    );
     if (identity.certificate.checkHost(host, { subject: 'never' }) === undefined) {
-      const names = namesOf(identity.certificate).join(', ') || refusalText('serverCertificates.noHostName');
+      const names =
+        subjectAltNames(identity.certificate).join(', ') || refusalText('serverCertificates.noHostName');
       throw new AdminRefusal('not-allowed', 'serverCertificates.wrongHost', { names, host });
     }
     const certificate = await keys.seal(identity, 'uploaded').catch(throwRefusal);
-    await record({ type: 'Upload', server, certificate }, by);
+    await executeCommand({ type: 'Upload', server, certificate }, actor);
     return { restarts: false, gateways: [] };
   }
-  async function orderForHost(request: AcmeRequest, host: string, by: Actor): Promise<void> {
-    const server = keyOfHost(request, host);
+  async function orderForHost(request: AcmeRequest, host: string, actor: Actor): Promise<void> {
+    const server = requireHostKey(request, host);
     if (request.names.some((name) => name !== host))
       throw new AdminRefusal('malformed', 'serverCertificates.singleHostOnly', { host });
-    const terms = await termsOf(deps, request, sharedOf(server).order, by.requestId);
-    await record({ type: 'Order', server, terms }, by);
+    const terms = await buildAcmeTerms(deps, request, getShared(server).order, actor.requestId);
+    await executeCommand({ type: 'Order', server, terms }, actor);
   }
   return {
     async list(): Promise<ServerList> {
       const hasShared =
-        SERVERS.some((server) => sharedOf(server).certificate) ||
+        SERVERS.some((server) => getShared(server).certificate) ||
         models.sharedCertificates.hosts().length > 0;
-      const all = hasShared ? await reports() : [];
+      const gatewayReports = hasShared ? await loadReports() : [];
       return {
         hostname: settings.hostname,
         serviceName: settings.service.name ?? null,
-        rows: SERVERS.filter((server) => settings[server]).map((server) => rowOf(deps, server, all)),
-        hosts: hostRowsOf(deps, all, hosts),
+        rows: SERVERS.filter((server) => settings[server]).map((server) =>
+          toServerRow(deps, server, gatewayReports),
+        ),
+        hosts: toHostRows(deps, gatewayReports, hosts),
       };
     },
-    async upload(request: UploadRequest, by: Actor): Promise<Installed> {
+    async upload(request: UploadRequest, actor: Actor): Promise<InstallResult> {
       const { server, host, files, password, otherName } = request;
-      if (host !== undefined) return uploadForHost(request, host, by);
+      if (host !== undefined) return uploadForHost(request, host, actor);
       requireServer(server);
       const bytes = files.map(({ base64 }) => Buffer.from(base64, 'base64'));
-      const stored = sharedOf(server).certificate;
-      // Without the stored key, files that bring their own can still be installed.
+      const stored = getShared(server).certificate;
+      // Without the stored key, files that include their own key can still be installed.
       const sharedKey = stored && request.shared !== false ? await keys.open(stored).catch(() => null) : null;
-      const inUse = [ownKey(deps, server), sharedKey].filter((key) => key !== null);
-      const chains = [...ownChain(deps, server), ...chainIn(stored?.chain ?? '')];
-      const identity = identityIn(bytes, password, inUse, nowMs(), chains);
+      const inUse = [readOwnKey(deps, server), sharedKey].filter((key) => key !== null);
+      const chains = [...readOwnChain(deps, server), ...parseChain(stored?.chain ?? '')];
+      const identity = readServerIdentity(bytes, password, inUse, nowMs(), chains);
       if (!otherName) checkNames(deps, server, identity.certificate);
-      const names = namesOf(identity.certificate);
-      if (!(await isForAll(deps, request, names))) {
-        willRecord(deps, 'ServerCertificateSet');
+      const names = subjectAltNames(identity.certificate);
+      if (!(await shouldShare(deps, request, names))) {
+        checkLogFormatFor(deps, 'ServerCertificateSet');
         saveAcmeOrder(layout, server, null);
-        const installed = await installCertificate(deps, { server, source: 'uploaded' }, identity, by);
-        return request.shared === undefined && rowOf(deps, server).mayShare
+        const installed = await installCertificate(deps, { server, source: 'uploaded' }, identity, actor);
+        return request.shared === undefined && toServerRow(deps, server).mayShare
           ? { ...installed, mayShare: true }
           : installed;
       }
-      const restarts = sharing(deps, server) === 'web' && !usesTls(settings, layout, 'web');
+      const restarts = requireSharingServer(deps, server) === 'web' && !usesTls(settings, layout, 'web');
       const certificate = await keys.seal(identity, 'uploaded').catch(throwRefusal);
-      // Asked first, because this process may be restarted once the certificate is recorded.
-      const gateways = statesOf(await reports(), sharing(deps, server), { ...certificate, names });
-      await record({ type: 'Upload', server, certificate }, by);
+      // Query the gateways first, because this process may be restarted once the certificate is recorded.
+      const gateways = toGatewayStates(await loadReports(), requireSharingServer(deps, server), {
+        ...certificate,
+        names,
+      });
+      await executeCommand({ type: 'Upload', server, certificate }, actor);
       return { restarts, gateways };
     },
-    async useOwnAuthority({ server }: { server: ServerName }, by: Actor): Promise<Installed> {
+    async useOwnAuthority({ server }: { server: ServerName }, actor: Actor): Promise<InstallResult> {
       requireServer(server);
       if (!supportsOwnCa(server)) throw new AdminRefusal('not-allowed', 'serverCertificates.ownCaUntrusted');
-      willRecord(deps, 'ServerCertificateSet');
-      const installed = await installOwnAuthority(deps, server, by);
+      checkLogFormatFor(deps, 'ServerCertificateSet');
+      const installed = await installOwnAuthority(deps, server, actor);
       saveAcmeOrder(layout, server, null);
-      return sharedOf(server).certificate ? { ...installed, yieldsToShared: true } : installed;
+      return getShared(server).certificate ? { ...installed, yieldsToShared: true } : installed;
     },
     /**
      * Resolves once the order is saved; poll `list` for progress. The current certificate stays until the new one is issued.
      * `planned` are settings that are about to enable the server.
      */
-    async order(request: AcmeRequest, by: Actor, planned?: Settings): Promise<void> {
+    async order(request: AcmeRequest, actor: Actor, planned?: Settings): Promise<void> {
       const { server, host, directory, names } = request;
-      if (host !== undefined) return orderForHost(request, host, by);
+      if (host !== undefined) return orderForHost(request, host, actor);
       requireServer(server, planned);
-      if (await isForAll(deps, request, names)) {
-        const before = sharedOf(sharing(deps, server)).order ?? readAcmeOrder(layout, server);
-        await record(
-          { type: 'Order', server, terms: await termsOf(deps, request, before, by.requestId) },
-          by,
+      if (await shouldShare(deps, request, names)) {
+        const previous = getShared(requireSharingServer(deps, server)).order ?? readAcmeOrder(layout, server);
+        await executeCommand(
+          { type: 'Order', server, terms: await buildAcmeTerms(deps, request, previous, actor.requestId) },
+          actor,
         );
         return;
       }
-      const terms = await termsOf(deps, request, readAcmeOrder(layout, server), by.requestId);
-      willRecord(deps, 'ServerCertificateOrdered');
+      const terms = await buildAcmeTerms(deps, request, readAcmeOrder(layout, server), actor.requestId);
+      checkLogFormatFor(deps, 'ServerCertificateOrdered');
       saveAcmeOrder(layout, server, {
         ...terms,
         dueAtMs: nowMs(),
@@ -358,37 +379,40 @@ export function serverCertificatesService(
         failures: 0,
         problem: '',
       });
-      await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, by);
+      await recordAction(deps, { type: 'ServerCertificateOrdered', server, directory, names }, actor);
     },
     /** Stops renewing. The current certificate stays in use. */
-    async stopOrdering({ server, shared, host }: ServerRequest, by: Actor) {
+    async stopOrdering({ server, shared, host }: ServerRequest, actor: Actor) {
       if (host !== undefined) {
-        await record({ type: 'StopOrdering', server: keyOfHost({ server, shared }, host) }, by);
+        await executeCommand(
+          { type: 'StopOrdering', server: requireHostKey({ server, shared }, host) },
+          actor,
+        );
         return;
       }
       const hasOwn = readAcmeOrder(layout, server) !== null;
-      if (shared === undefined && hasOwn && sharedOf(server).order)
+      if (shared === undefined && hasOwn && getShared(server).order)
         throw new AdminRefusal('not-allowed', 'serverCertificates.sharedOrLocal');
       if (shared ?? !hasOwn) {
-        if (sharedOf(server).order) await record({ type: 'StopOrdering', server }, by);
+        if (getShared(server).order) await executeCommand({ type: 'StopOrdering', server }, actor);
       } else if (hasOwn) {
         saveAcmeOrder(layout, server, null);
-        await recordAction(deps, { type: 'ServerCertificateOrderEnded', server }, by);
+        await recordAction(deps, { type: 'ServerCertificateOrderEnded', server }, actor);
       }
     },
     /** Removes the shared certificate from all gateways, or this gateway's override of it. Either ends its ACME order. */
     async remove(
       { server, shared, host }: ServerRequest & { shared: boolean },
-      by: Actor,
-    ): Promise<Installed> {
+      actor: Actor,
+    ): Promise<InstallResult> {
       if (host !== undefined) {
-        const key = keyOfHost({ server, shared }, host);
-        if (!sharedOf(key).certificate && !sharedOf(key).order)
+        const key = requireHostKey({ server, shared }, host);
+        if (!getShared(key).certificate && !getShared(key).order)
           throw new AdminRefusal('unknown', 'serverCertificates.noneForHost', { host });
-        await record({ type: 'Remove', server: key }, by);
+        await executeCommand({ type: 'Remove', server: key }, actor);
         return { restarts: false };
       }
-      const { certificate, order } = sharedOf(sharing(deps, server));
+      const { certificate, order } = getShared(requireSharingServer(deps, server));
       if (!certificate && !(shared && order))
         throw new AdminRefusal(
           'unknown',
@@ -396,12 +420,12 @@ export function serverCertificatesService(
           { server },
         );
       if (shared) {
-        await record({ type: 'Remove', server }, by);
+        await executeCommand({ type: 'Remove', server }, actor);
         return { restarts: server === 'web' && certificate !== null && !hasOwnCertificate(settings, server) };
       }
       if (!settings[server]?.tlsCertificate)
         throw new AdminRefusal('unknown', 'serverCertificates.noFile', { server });
-      const installed = await removeOwnCertificate(deps, server, by);
+      const installed = await removeOwnCertificate(deps, server, actor);
       saveAcmeOrder(layout, server, null);
       return installed;
     },

@@ -4,7 +4,7 @@
 export const SERVERS = ['web', 'portal', 'webmail', 'publish', 'receive'] as const;
 export type ServerName = (typeof SERVERS)[number];
 
-export interface ShownCertificate {
+export interface ServerCertificateSummary {
   readonly names: readonly string[];
   readonly issuer: string;
   readonly notAfterMs: number;
@@ -25,7 +25,7 @@ export interface AcmeRow {
   readonly problem: string;
 }
 
-export interface SharedOnGateway {
+export interface SharedCertificateState {
   readonly name: string;
   /** `overridden`: the gateway's own certificate covers one of the names. `unknown`: the gateway did not respond. */
   readonly state: 'installed' | 'overridden' | 'pending' | 'failed' | 'unknown';
@@ -38,11 +38,11 @@ export interface SharedRow {
   /** `acme` only while it is renewed automatically. */
   readonly source: 'none' | 'uploaded' | 'acme';
   /** Null until the first order is complete. */
-  readonly certificate: ShownCertificate | null;
+  readonly certificate: ServerCertificateSummary | null;
   readonly acme: AcmeRow | null;
   /** A gateway that was removed from the cluster knows the private key. */
   readonly isKeyExposed: boolean;
-  readonly gateways: readonly SharedOnGateway[];
+  readonly gateways: readonly SharedCertificateState[];
 }
 
 /** Apart from `shared`, it describes this gateway's own certificate. */
@@ -51,7 +51,7 @@ export interface ServerRow {
   /** `files`: files configured in `sealgate.yaml` and renewed externally. */
   readonly source: 'none' | 'own-ca' | 'files' | 'uploaded' | 'acme';
   /** Null if there is none or it cannot be read. */
-  readonly certificate: ShownCertificate | null;
+  readonly certificate: ServerCertificateSummary | null;
   readonly mayUseOwnAuthority: boolean;
   readonly acme: AcmeRow | null;
   /** Whether a shared certificate is possible: in a cluster, for every server but a webmail server that is not built in. */
@@ -107,10 +107,10 @@ export interface AcmeRequest extends ServerRequest {
 }
 
 /** `restarts`: the admin server restarts shortly, and then uses HTTPS if the certificate is its own. */
-export interface Installed {
+export interface InstallResult {
   readonly restarts: boolean;
   /** Present if the certificate was stored for all gateways: their states at that moment. */
-  readonly gateways?: readonly SharedOnGateway[];
+  readonly gateways?: readonly SharedCertificateState[];
   /** It was installed on this gateway only, without that being requested, and could be shared instead. */
   readonly mayShare?: boolean;
   /** The shared certificate still takes precedence for its names. */

@@ -4,13 +4,13 @@ import { z } from 'zod';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
+import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { ChallengeDeps } from './challenge-server.ts';
-import { covers, ownFileNames } from './describe-certificate.ts';
+import { coversName, ownCertificateNames } from './describe-certificate.ts';
 import type { HostInstaller } from './install-hosts.ts';
 import type { SharedInstaller } from './install-shared.ts';
-import { isDue, problemOf } from './renew-shared.ts';
-import type { SharedOnGateway } from './server-certificates-types.ts';
+import { isRenewalDue, lastOrderProblem } from './renew-shared.ts';
+import type { SharedCertificateState } from './server-certificates-types.ts';
 import { isKeyExposed } from './shared-keys.ts';
 
 /** By server, for those that the gateway runs. `ownNames` are the names of its own certificate file. */
@@ -26,34 +26,34 @@ const SHARED_CERTIFICATES = definePeerRequest('shared-certificates', z.object({}
 export type GatewayReports = readonly { readonly name: string; readonly report: Report | null }[];
 
 /** The state of this certificate on each gateway that runs the server. */
-export function statesOf(
+export function toGatewayStates(
   reports: GatewayReports,
   server: string,
   { sha256, names }: { readonly sha256: string; readonly names: readonly string[] },
-): SharedOnGateway[] {
-  return reports.flatMap(({ name, report }): SharedOnGateway[] => {
+): SharedCertificateState[] {
+  return reports.flatMap(({ name, report }): SharedCertificateState[] => {
     if (report === null) return [{ name, state: 'unknown', problem: '' }];
-    const found = report[server];
-    if (!found) return [];
-    const { problem, ownNames } = found;
+    const serverReport = report[server];
+    if (!serverReport) return [];
+    const { problem, ownNames } = serverReport;
     if (problem !== '') return [{ name, state: 'failed', problem }];
-    if (ownNames.some((own) => names.some((item) => covers(own, item))))
+    if (ownNames.some((ownName) => names.some((item) => coversName(ownName, item))))
       return [{ name, state: 'overridden', problem }];
-    return [{ name, state: found.sha256 === sha256 ? 'installed' : 'pending', problem }];
+    return [{ name, state: serverReport.sha256 === sha256 ? 'installed' : 'pending', problem }];
   });
 }
 
-export function sharedStatus(
+export function createSharedStatus(
   deps: ServiceDeps & ChallengeDeps,
   installer: SharedInstaller,
-  hosts: Pick<HostInstaller, 'stateOf'>,
+  hosts: Pick<HostInstaller, 'getState'>,
 ) {
   const { settings, models, ledger, gateways, others } = deps;
   const ownReport = (): Report =>
     Object.fromEntries([
-      ...SHARING_SERVERS.filter((server) => settings[server]).map((server) => [
+      ...SHARED_CERTIFICATE_SERVERS.filter((server) => settings[server]).map((server) => [
         server,
-        { ...installer.stateOf(server), ownNames: ownFileNames(settings, server) },
+        { ...installer.getState(server), ownNames: ownCertificateNames(settings, server) },
       ]),
       ...hostStates()
         .filter(({ server }) => server === 'portal' && settings.portal)
@@ -63,11 +63,11 @@ export function sharedStatus(
     models.sharedCertificates.hosts().map(({ key, server, certificate }) => ({
       key,
       server,
-      state: hosts.stateOf(server, certificate?.sha256 ?? null),
+      state: hosts.getState(server, certificate?.sha256 ?? null),
     }));
 
-  async function alertsOf(name: string, problem: string, nowMs: number): Promise<Alert[]> {
-    const { certificate, order } = models.sharedCertificates.of(name);
+  async function collectAlerts(name: string, problem: string, nowMs: number): Promise<Alert[]> {
+    const { certificate, order } = models.sharedCertificates.get(name);
     const alerts: Alert[] = [];
     if (problem !== '')
       alerts.push(
@@ -77,7 +77,7 @@ export function sharedStatus(
       alerts.push(
         createAlert('amber', order ? 'certificate-key-renewing' : 'certificate-key-exposed', { name }),
       );
-    const failure = order ? problemOf(order, nowMs) : '';
+    const failure = order ? lastOrderProblem(order, nowMs) : '';
     if (failure !== '')
       alerts.push({
         ...createAlert('amber', 'acme-failed', {
@@ -86,7 +86,7 @@ export function sharedStatus(
         }),
         of: 'cluster',
       });
-    if (isDue(models, name, nowMs) && !(await ledger.status()).writable)
+    if (isRenewalDue(models, name, nowMs) && !(await ledger.status()).writable)
       alerts.push(createAlert('amber', 'acme-waiting', { name }));
     return alerts;
   }
@@ -94,16 +94,18 @@ export function sharedStatus(
   return {
     /** This gateway first. */
     async reports(): Promise<GatewayReports> {
-      const replies = await gateways.ask((node) => sendRequest(others, node, SHARED_CERTIFICATES, {}));
-      const remote = replies.map(({ name, answer }) => ({ name, report: answer }));
+      const responses = await gateways.queryAll((node) => sendRequest(others, node, SHARED_CERTIFICATES, {}));
+      const remote = responses.map(({ name, response }) => ({ name, report: response }));
       return [{ name: settings.node, report: ownReport() }, ...remote];
     },
     peerHandler: peerHandler(SHARED_CERTIFICATES, ownReport),
     alerts: async (nowMs: number): Promise<Alert[]> =>
       (
         await Promise.all([
-          ...SHARING_SERVERS.map((server) => alertsOf(server, installer.stateOf(server).problem, nowMs)),
-          ...hostStates().map(({ key, state }) => alertsOf(key, state.problem, nowMs)),
+          ...SHARED_CERTIFICATE_SERVERS.map((server) =>
+            collectAlerts(server, installer.getState(server).problem, nowMs),
+          ),
+          ...hostStates().map(({ key, state }) => collectAlerts(key, state.problem, nowMs)),
         ])
       ).flat(),
   };

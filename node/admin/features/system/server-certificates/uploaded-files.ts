@@ -10,7 +10,7 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { Pkcs12Error } from '#node/formats/crypto/pkcs12/pkcs12-error.ts';
 import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
-import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 
 const RSA_BITS_MIN = 2048; // Browsers reject shorter keys.
 
@@ -20,7 +20,7 @@ export interface ServerIdentity {
   readonly pem: string;
 }
 
-export const fingerprintOf = ({ fingerprint256 }: X509Certificate): string =>
+export const sha256Fingerprint = ({ fingerprint256 }: X509Certificate): string =>
   fingerprint256.replaceAll(':', '').toLowerCase();
 
 interface Contents {
@@ -31,7 +31,7 @@ interface Contents {
 const wrongPassword = (): AdminRefusal =>
   new AdminRefusal('wrong-password', 'serverCertificates.wrongPassword');
 
-function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
+function parsePrivateKey(bytes: Uint8Array, passphrase: string): KeyObject {
   const key = Buffer.from(bytes);
   const derTypes = ['pkcs8', 'pkcs1', 'sec1'] as const;
   const derForms = derTypes.map((type) => ({ key, passphrase, type, format: 'der' as const }));
@@ -47,25 +47,26 @@ function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
     : new AdminRefusal('malformed', 'serverCertificates.unreadableKey');
 }
 
-function contentsOf(files: readonly Uint8Array[], password: string): Contents {
-  const found: Contents = { certificates: [], keys: [] };
-  const add = (der: Uint8Array): number => found.certificates.push(new X509Certificate(der));
+function readContents(files: readonly Uint8Array[], password: string): Contents {
+  const contents: Contents = { certificates: [], keys: [] };
+  const add = (der: Uint8Array): number => contents.certificates.push(new X509Certificate(der));
   for (const part of files.flatMap(readKeyFile)) {
     if (part.kind === 'unreadable')
       throw new AdminRefusal('malformed', 'general.named', { name: part.name, problem: `${part.reason}.` });
-    if (part.kind === 'private-key') found.keys.push(keyOf(part.octets, password));
-    if (part.kind === 'certificates') for (const { der } of readableCertificates([part.octets])) add(der);
+    if (part.kind === 'private-key') contents.keys.push(parsePrivateKey(part.octets, password));
+    if (part.kind === 'certificates')
+      for (const { der } of parseReadableCertificates([part.octets])) add(der);
     if (part.kind !== 'pkcs12') continue;
     const { keys, certificates } = readPkcs12(part.octets, password);
-    found.keys.push(...keys.map(({ pkcs8 }) => keyOf(pkcs8, '')));
+    contents.keys.push(...keys.map(({ pkcs8 }) => parsePrivateKey(pkcs8, '')));
     for (const der of certificates) add(der);
   }
-  return found;
+  return contents;
 }
 
 function parseFiles(files: readonly Uint8Array[], password: string): Contents {
   try {
-    return contentsOf(files, password);
+    return readContents(files, password);
   } catch (error) {
     if (error instanceof AdminRefusal) throw error;
     if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPassword();
@@ -79,11 +80,15 @@ const isIssuerOf = (issuer: X509Certificate, certificate: X509Certificate): bool
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
 /** RFC 8446 §4.4.2: each certificate certifies the previous one. The root is omitted, since clients that trust it have it. */
-function chainOf(first: X509Certificate, all: readonly X509Certificate[], nowMs: number): X509Certificate[] {
+function buildChain(
+  first: X509Certificate,
+  candidates: readonly X509Certificate[],
+  nowMs: number,
+): X509Certificate[] {
   const chain = [first];
   for (let last = first; !isIssuerOf(last, last); ) {
     const subject = last;
-    const next = all.find(
+    const next = candidates.find(
       (item) => !chain.includes(item) && isIssuerOf(item, subject) && item.validToDate.getTime() > nowMs,
     );
     if (!next || isIssuerOf(next, next)) break;
@@ -97,11 +102,11 @@ function checkUsable(
   { validFromDate, validToDate, keyUsage, publicKey }: X509Certificate,
   nowMs: number,
 ): void {
-  const day = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
+  const formatTime = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
   if (validToDate.getTime() <= nowMs)
-    throw new AdminRefusal('malformed', 'serverCertificates.expired', { day: day(validToDate) });
+    throw new AdminRefusal('malformed', 'serverCertificates.expired', { day: formatTime(validToDate) });
   if (validFromDate.getTime() > nowMs)
-    throw new AdminRefusal('malformed', 'serverCertificates.notYetValid', { day: day(validFromDate) });
+    throw new AdminRefusal('malformed', 'serverCertificates.notYetValid', { day: formatTime(validFromDate) });
   // Node exposes the extended key usage under this name.
   if (keyUsage && !keyUsage.includes(OID.serverAuth))
     throw new AdminRefusal('malformed', 'serverCertificates.notForServers');
@@ -110,10 +115,10 @@ function checkUsable(
 }
 
 /**
- * A renewal often brings nothing but the new certificate. `keysInUse` are tried if the files contain no key, and
+ * A renewal often contains only the new certificate. `keysInUse` are tried if the files contain no key, and
  * `chainsInUse` if they contain no other certificate.
  */
-export function identityIn(
+export function readServerIdentity(
   files: readonly Uint8Array[],
   password: string,
   keysInUse: readonly KeyObject[],
@@ -135,7 +140,7 @@ export function identityIn(
     );
   const { certificate, key } = pair;
   checkUsable(certificate, nowMs);
-  const chain = chainOf(certificate, certificates.length > 1 ? certificates : chainsInUse, nowMs);
+  const chain = buildChain(certificate, certificates.length > 1 ? certificates : chainsInUse, nowMs);
   const pem = [...chain, key.export({ type: 'pkcs8', format: 'pem' })].join('');
   try {
     createSecureContext({ cert: pem, key: pem });

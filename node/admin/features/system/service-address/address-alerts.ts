@@ -2,8 +2,8 @@
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
-import type { AddressKeeper } from './address-keeper.ts';
-import { describeListener, type ReportRow, stateOf } from './address-report.ts';
+import type { AddressMonitor } from './address-keeper.ts';
+import { describeListener, type ReportRow, toAddressState } from './address-report.ts';
 import type { AddressProblem } from './address-types.ts';
 
 const PROBLEM_ALERTS = {
@@ -15,23 +15,24 @@ const PROBLEM_ALERTS = {
 } as const satisfies Record<AddressProblem['code'], string>;
 
 function holderAlerts(rows: readonly ReportRow[]): Alert[] {
-  const own = rows[0]?.report;
-  if (!own) return [];
+  const localReport = rows[0]?.report;
+  if (!localReport) return [];
   // If keepalived here could take the addresses and does not, it receives advertisements from their holder.
-  const isHeldElsewhere = rows.some(({ report }) => report === null) && own.standing !== null && !own.problem;
-  const found = own.service.addresses.flatMap((address) => {
+  const isHeldElsewhere =
+    rows.some(({ report }) => report === null) && localReport.standing !== null && !localReport.problem;
+  const alerts = localReport.service.addresses.flatMap((address) => {
     const names = rows.flatMap(({ name, report }) =>
       report && presentAddresses([address], report.local).length > 0 ? [name] : [],
     );
     if (names.length > 1) return [createAlert('red', 'address-twice', { address, names: names.join(', ') })];
     return names.length === 0 && !isHeldElsewhere ? [createAlert('red', 'address-unheld', { address })] : [];
   });
-  return found.slice(0, 1); // The addresses move together.
+  return alerts.slice(0, 1); // The addresses move together.
 }
 
 function localAlerts({ report }: ReportRow): Alert[] {
   if (!report) return [];
-  const { problem, unreachable, withoutSmtp } = stateOf(report);
+  const { problem, unreachable, withoutSmtp } = toAddressState(report);
   // A listener on loopback is meant for this machine only.
   const listeners = unreachable.filter(({ address }) => !isLoopback(address)).map(describeListener);
   return [
@@ -46,13 +47,13 @@ function localAlerts({ report }: ReportRow): Alert[] {
 }
 
 export const addressAlerts =
-  (keeper: Pick<AddressKeeper, 'recentSurveys'>): AlertSource =>
+  (monitor: Pick<AddressMonitor, 'recentPolls'>): AlertSource =>
   () => {
-    const [now = [], before = []] = keeper.recentSurveys();
+    const [latest = [], previous = []] = monitor.recentPolls();
     // The gateways respond at slightly different times, so a single poll can see a move as no holder or two.
-    const earlier = holderAlerts(before).map(({ code }) => code);
+    const previousCodes = holderAlerts(previous).map(({ code }) => code);
     return [
-      ...holderAlerts(now).filter(({ code }) => earlier.includes(code)),
-      ...now.slice(0, 1).flatMap(localAlerts),
+      ...holderAlerts(latest).filter(({ code }) => previousCodes.includes(code)),
+      ...latest.slice(0, 1).flatMap(localAlerts),
     ];
   };

@@ -1,9 +1,9 @@
 /** A gateway's report to the others on the service address, and the state that is derived from it. */
 
 import { z } from 'zod';
-import { STANDINGS } from '#node/host/address/address-port.ts';
-import { place } from '#node/host/address/placement.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { HEALTH_LEVELS } from '#node/host/address/address-port.ts';
+import { placeAddresses } from '#node/host/address/placement.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
 import { addressesServedBy, type ServiceListener } from '#node/platform/service-address/service-listeners.ts';
 import type { GatewayAddressState } from './address-types.ts';
@@ -16,7 +16,7 @@ const PROBLEMS = [
   'helper-down',
 ] as const;
 
-export const addressReport = z.object({
+export const addressReportSchema = z.object({
   service: z.object({
     addresses: z.array(z.string()),
     interface: z.string().optional(),
@@ -27,11 +27,11 @@ export const addressReport = z.object({
   /** Whether it has a helper that runs keepalived. */
   isManaged: z.boolean(),
   hasKeepalived: z.boolean(),
-  standing: z.enum(STANDINGS).nullable(),
+  standing: z.enum(HEALTH_LEVELS).nullable(),
   problem: z.object({ code: z.enum(PROBLEMS), detail: z.string() }).nullable(),
 });
 
-export type AddressReport = z.infer<typeof addressReport>;
+export type AddressReport = z.infer<typeof addressReportSchema>;
 
 export interface ReportRow {
   readonly name: string;
@@ -39,7 +39,7 @@ export interface ReportRow {
   readonly report: AddressReport | null;
 }
 
-export function stateOf({
+export function toAddressState({
   service,
   local,
   listeners,
@@ -48,10 +48,10 @@ export function stateOf({
   problem,
 }: AddressReport): GatewayAddressState {
   const { addresses, priority } = service;
-  const placement = addresses.length > 0 ? place(service, local) : null;
+  const placement = addresses.length > 0 ? placeAddresses(service, local) : null;
   const unplaced = placement && 'unplaced' in placement ? placement.unplaced : null;
   const served = listeners.map((listener) => addressesServedBy(listener, listeners, addresses, local));
-  const bySmtp = served.filter((_, index) => listeners[index]?.setting.startsWith('receive.')).flat();
+  const smtpAddresses = served.filter((_, index) => listeners[index]?.setting.startsWith('receive.')).flat();
   const isPlaced = placement !== null && 'addresses' in placement;
   return {
     addresses,
@@ -63,9 +63,9 @@ export function stateOf({
     standing,
     problem: unplaced === null ? problem : { code: 'no-interface', detail: unplaced },
     unreachable: isPlaced ? listeners.filter((_, index) => served[index]?.length === 0) : [],
-    withoutSmtp: isPlaced ? addresses.filter((address) => !bySmtp.includes(address)) : [],
+    withoutSmtp: isPlaced ? addresses.filter((address) => !smtpAddresses.includes(address)) : [],
   };
 }
 
 export const describeListener = ({ setting, address, port }: ServiceListener): string =>
-  `${setting} ${bracketed(address)}:${port}`;
+  `${setting} ${bracketHost(address)}:${port}`;

@@ -1,7 +1,7 @@
 /** Procedures for the service address. */
 import { z } from 'zod';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -11,7 +11,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 /** An omitted value stays as it is, and null restores the default. The settings' schema validates the values. */
-const request = z.strictObject({
+const requestSchema = z.strictObject({
   name: line(253).nullish(),
   addresses: z.array(line(50)).max(100).optional(),
   interface: line(50).nullish(),
@@ -21,9 +21,9 @@ const request = z.strictObject({
   gateway: line(63).optional(),
 });
 
-export type AddressRequest = z.infer<typeof request>;
+export type AddressRequest = z.infer<typeof requestSchema>;
 
-const reading = read({
+const readAddress = read({
   access: 'cluster',
   roles: ['system-operator', 'network-operator'],
   alsoIn: ['network'],
@@ -31,7 +31,7 @@ const reading = read({
   past: false,
   discloses: 'nothing',
 });
-const changing = change({
+const changeAddress = change({
   access: 'network',
   scope: 'gateway',
   discloses: 'nothing',
@@ -40,13 +40,15 @@ const changing = change({
 });
 
 export const serviceAddressRouter = router({
-  status: reading.query(({ ctx }) => ctx.services.serviceAddress.status()),
-  keepalived: reading.query(({ ctx }) => ctx.services.serviceAddress.keepalived()),
-  check: reading.input(request).mutation(({ ctx, input }) => ctx.services.serviceAddress.check(input)),
-  set: changing
-    .input(request.extend({ reason: optionalReason }))
+  status: readAddress.query(({ ctx }) => ctx.services.serviceAddress.status()),
+  keepalived: readAddress.query(({ ctx }) => ctx.services.serviceAddress.keepalived()),
+  check: readAddress
+    .input(requestSchema)
+    .mutation(({ ctx, input }) => ctx.services.serviceAddress.check(input)),
+  set: changeAddress
+    .input(requestSchema.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.serviceAddress.set)),
-  remove: changing
+  remove: changeAddress
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.serviceAddress.remove(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.serviceAddress.remove(actorFromContext(ctx, input.reason))),
 });

@@ -6,28 +6,30 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { standaloneConfig } from '#node/host/address/keepalived-config.ts';
-import { place } from '#node/host/address/placement.ts';
+import { placeAddresses } from '#node/host/address/placement.ts';
 import { serviceSettings } from '#node/platform/config/service-settings.ts';
 import { localAddresses } from '#node/platform/service-address/local-addresses.ts';
-import type { AddressKeeper } from './address-keeper.ts';
-import { stateOf } from './address-report.ts';
+import type { AddressMonitor } from './address-keeper.ts';
+import { toAddressState } from './address-report.ts';
 import type { AddressRequest } from './address-router.ts';
 import type { AddressWarning, ServiceAddressStatus } from './address-types.ts';
 import { gatewayWarnings, nameWarnings } from './address-warnings.ts';
 
 const PER_GATEWAY = ['interface', 'priority'];
 
-const givenIn = ({ gateway: _, ...values }: AddressRequest): [string, unknown][] =>
+const providedEntries = ({ gateway: _, ...values }: AddressRequest): [string, unknown][] =>
   Object.entries(values).filter(([, value]) => value !== undefined);
 
 export function serviceAddressService(
-  { settings, models, address: keeper }: ServiceDeps & { readonly address: AddressKeeper },
-  entries: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
+  { settings, models, address: monitor }: ServiceDeps & { readonly address: AddressMonitor },
+  settingsApi: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
 ) {
   /** Rejects a request that cannot work. */
   async function check(request: AddressRequest): Promise<readonly AddressWarning[]> {
-    const given = givenIn(request);
-    const parsed = serviceSettings.safeParse(Object.fromEntries(given.filter(([, value]) => value !== null)));
+    const provided = providedEntries(request);
+    const parsed = serviceSettings.safeParse(
+      Object.fromEntries(provided.filter(([, value]) => value !== null)),
+    );
     if (!parsed.success) {
       const problems = parsed.error.issues.map(
         ({ path, message }) => `service.${String(path[0])}: ${message}`,
@@ -35,9 +37,9 @@ export function serviceAddressService(
       throw new AdminRefusal('malformed', quotedText([...new Set(problems)].join('\n')));
     }
     const { gateway } = request;
-    if (gateway !== undefined && given.some(([key]) => !PER_GATEWAY.includes(key)))
+    if (gateway !== undefined && provided.some(([key]) => !PER_GATEWAY.includes(key)))
       throw new AdminRefusal('not-allowed', 'virtualAddress.notPerGateway');
-    const rows = (await keeper.survey()).filter(({ name }) => name === (gateway ?? name));
+    const rows = (await monitor.pollGateways()).filter(({ name }) => name === (gateway ?? name));
     if (rows.length === 0) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway: gateway ?? '' });
     const { name, addresses, interface: device } = parsed.data;
     const proposal = {
@@ -53,41 +55,41 @@ export function serviceAddressService(
   return {
     async status(): Promise<ServiceAddressStatus> {
       const { name = null, addresses, routerId = null } = settings.service;
-      const gateways = (await keeper.survey()).map(({ name, isThis, report }) => {
-        return { name, isThis, state: report && stateOf(report) };
+      const gateways = (await monitor.pollGateways()).map(({ name, isThis, report }) => {
+        return { name, isThis, state: report && toAddressState(report) };
       });
       return { name, addresses, routerId, gateways };
     },
     check,
     /** This gateway's keepalived.conf, for an administrator who runs keepalived. */
     async keepalived(): Promise<{ readonly config: string }> {
-      const plan = keeper.plan();
+      const plan = monitor.plan();
       if (plan === null) throw new AdminRefusal('not-allowed', 'virtualAddress.notSet');
-      const placement = place(plan, localAddresses());
+      const placement = placeAddresses(plan, localAddresses());
       if ('unplaced' in placement)
         throw new AdminRefusal('not-allowed', 'virtualAddress.noInterface', { address: placement.unplaced });
       return { config: standaloneConfig(plan, placement) };
     },
-    async set(request: AddressRequest, by: Actor): Promise<SettingsOutcome> {
+    async set(request: AddressRequest, actor: Actor): Promise<SettingsOutcome> {
       await check(request);
-      const state = await entries.state();
+      const state = await settingsApi.state();
       const { gateway } = request;
       const scope = !state.isMember ? 'file' : gateway === undefined ? 'cluster' : `gateway:${gateway}`;
-      const changes = givenIn(request).flatMap(([key, value]): RequestedEntry[] => {
+      const changes = providedEntries(request).flatMap(([key, value]): RequestedEntry[] => {
         const name = `service.${key}`;
-        const isOwn = gateway === undefined ? !PER_GATEWAY.includes(key) : gateway === settings.node;
+        const appliesHere = gateway === undefined ? !PER_GATEWAY.includes(key) : gateway === settings.node;
         // An entry from before the cluster was created would override the shared one.
         const isInFile = state.entries.some((entry) => entry.name === name && entry.source === 'file');
         return [
           { name, scope, value: value === null ? null : JSON.stringify(value) },
-          ...(scope !== 'file' && isOwn && isInFile ? [{ name, scope: 'file', value: null }] : []),
+          ...(scope !== 'file' && appliesHere && isInFile ? [{ name, scope: 'file', value: null }] : []),
         ];
       });
-      return entries.change({ role: 'network', entries: changes }, by);
+      return settingsApi.change({ role: 'network', entries: changes }, actor);
     },
     /** Also removes the overrides for sites and gateways. */
-    async remove(by: Actor): Promise<SettingsOutcome> {
-      const changes = (await entries.state()).entries
+    async remove(actor: Actor): Promise<SettingsOutcome> {
+      const changes = (await settingsApi.state()).entries
         .filter(({ name }) => name.startsWith('service.'))
         .flatMap(({ name, source, shared }) =>
           [...shared, ...(source === 'file' ? [{ scope: 'file' }] : [])].map(({ scope }) => ({
@@ -96,7 +98,7 @@ export function serviceAddressService(
             value: null,
           })),
         );
-      return entries.change({ role: 'network', entries: changes }, by);
+      return settingsApi.change({ role: 'network', entries: changes }, actor);
     },
   };
 }

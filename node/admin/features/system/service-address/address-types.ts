@@ -1,5 +1,5 @@
 /** The service address in the admin API. */
-import type { HelperState, Standing } from '#node/host/address/address-port.ts';
+import type { HealthLevel, HelperState } from '#node/host/address/address-port.ts';
 import type { ServiceListener } from '#node/platform/service-address/service-listeners.ts';
 
 /** `helper-down`: the service that runs keepalived does not respond. */
@@ -19,7 +19,7 @@ export interface GatewayAddressState {
   /** Whether Sealgate runs keepalived there. */
   readonly isManaged: boolean;
   /** Null unless its keepalived takes part in the election. */
-  readonly standing: Standing | null;
+  readonly standing: HealthLevel | null;
   /** Why it cannot hold the addresses. */
   readonly problem: AddressProblem | null;
   /** Its listeners that answer on none of the virtual addresses. */

@@ -3,7 +3,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceSettings } from '#node/platform/config/service-settings.ts';
 import { presentAddresses } from '#node/platform/service-address/local-addresses.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { describeListener, type ReportRow, stateOf } from './address-report.ts';
+import { describeListener, type ReportRow, toAddressState } from './address-report.ts';
 import type { AddressWarning } from './address-types.ts';
 
 type Proposal = Partial<Pick<ServiceSettings, 'addresses' | 'interface'>>;
@@ -19,12 +19,12 @@ export function gatewayWarnings({ name, report }: ReportRow, proposal: Proposal)
   const service = { ...report.service, ...proposal };
   if (service.addresses.length === 0) return [];
   const virtual = report.problem?.code === 'own-address' ? [] : report.service.addresses;
-  const local = report.local.filter((one) => presentAddresses(virtual, [one]).length === 0);
+  const local = report.local.filter((address) => presentAddresses(virtual, [address]).length === 0);
   const [taken] = presentAddresses(service.addresses, local);
   // Where the administrator runs keepalived, it may have assigned the address already.
   if (taken !== undefined && report.isManaged)
     throw new AdminRefusal('not-allowed', 'virtualAddress.taken', { address: taken, gateway: name });
-  const { problem, unreachable, withoutSmtp } = stateOf({ ...report, service, local, problem: null });
+  const { problem, unreachable, withoutSmtp } = toAddressState({ ...report, service, local, problem: null });
   if (problem) return [warning('no-interface', problem.detail)];
   return [
     ...(report.isManaged ? [] : [warning('unmanaged')]),
@@ -40,15 +40,15 @@ export function nameWarnings(
   name: string,
   hostname: string,
 ): AddressWarning[] {
-  const hostIn = (url: string): string | undefined => URL.parse(url)?.hostname;
-  const isServiceName = (url: string): boolean => hostIn(url) === name;
+  const urlHostname = (url: string): string | undefined => URL.parse(url)?.hostname;
+  const isServiceName = (url: string): boolean => urlHostname(url) === name;
   const pages = signIn.settings.provider?.pages;
   const lacksPasskey = signIn.findOperator(
     ({ passkeys }) => passkeys.length > 0 && !passkeys.some(({ origin }) => isServiceName(origin)),
   );
   const crlUrl = [...authorities.authorities()]
     .map(({ facts }) => facts.crlUrl)
-    .find((url) => hostIn(url) === hostname.toLowerCase() && !isServiceName(url));
+    .find((url) => urlHostname(url) === hostname.toLowerCase() && !isServiceName(url));
   const warning = (code: AddressWarning['code'], detail: string): AddressWarning => ({
     code,
     gateway: '',

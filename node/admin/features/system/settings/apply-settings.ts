@@ -12,7 +12,7 @@ import {
 } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type RestartReport, supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
   restorePreviousSettings,
@@ -24,38 +24,38 @@ import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
 import type { ChangePlan } from './plan-change.ts';
-import { differenceOf, entriesOf, withoutPasswords } from './settings-entries.ts';
+import { diffDraft, listSettingsEntries, withoutPasswords } from './settings-entries.ts';
 import type { SettingsOutcome } from './settings-types.ts';
 
 const POLL_MS = 250;
 
-export const versionOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+export const hashVersion = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 export interface SettingsApplier {
   /** Applies one plan at a time. `beforeWrite` runs after validation, before anything is changed. */
-  apply(plan: ChangePlan, by: Actor, beforeWrite?: () => Promise<void>): Promise<SettingsOutcome>;
+  apply(plan: ChangePlan, actor: Actor, beforeWrite?: () => Promise<void>): Promise<SettingsOutcome>;
   /** Runs `work` while no other change is being applied. Rejects if one is. */
-  exclusively<T>(work: () => Promise<T>): Promise<T>;
-  /** Within `exclusively`: writes a draft that is already recorded, and restarts the processes that it affects. */
+  runExclusive<T>(work: () => Promise<T>): Promise<T>;
+  /** Within `runExclusive`: writes a draft that is already recorded, and restarts the processes that it affects. */
   writeFile(draft: SettingsDraft): Promise<SettingsOutcome>;
   isBusy(): boolean;
 }
 
-export const problemIn = ({ failed }: RestartReport): string =>
+export const formatRestartProblem = ({ failed }: RestartReport): string =>
   withoutPasswords(failed.map(({ name, problem }) => `${name}: ${problem}`).join('\n'));
 
 export function recordShared(
   deps: ServiceDeps,
   change: Pick<ChangePlan, 'values' | 'revision'> & { readonly makesDefault: boolean },
-  by: Actor,
+  actor: Actor,
 ): Promise<SharedSettings> {
   const command = { type: 'ChangeSharedSettings', gateway: deps.settings.node, ...change } as const;
-  return perform(deps, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, by);
+  return perform(deps, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, actor);
 }
 
-export function settingsApplier(deps: ServiceDeps): SettingsApplier {
+export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
   const { settings, layout, ledger, log } = deps;
-  const supervisor = supervisorClient(layout);
+  const supervisor = createSupervisorClient(layout);
   const stream = settingsStream(settings.node);
   let isBusy = true;
 
@@ -69,29 +69,28 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   }
 
   /** If this process was restarted, only its successor can learn the result. */
-  async function followRestart(): Promise<void> {
-    let last = await supervisor.lastRestart();
-    for (; last?.webFollows; last = await supervisor.lastRestart())
+  async function awaitRestart(): Promise<void> {
+    let lastRestart = await supervisor.lastRestart();
+    for (; lastRestart?.webFollows; lastRestart = await supervisor.lastRestart())
       await sleep(POLL_MS, null, { ref: false });
-    if (!last?.undone) return;
+    if (!lastRestart?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = await loadState(ledger, settingsDecider, stream);
-    const now = new Map(
-      entriesOf(settingsText(settings), readSharedFile(settings.data).values).map(({ name, value }) => [
-        name,
-        value,
-      ]),
+    const currentValues = new Map(
+      listSettingsEntries(settingsText(settings), readSharedFile(settings.data).values).map(
+        ({ name, value }) => [name, value],
+      ),
     );
-    const isUndone = change?.entries.every(({ name, before }) => now.get(name) === before);
-    if (isUndone && change?.problem === null) await recordRollback(problemIn(last));
+    const isUndone = change?.entries.every(({ name, before }) => currentValues.get(name) === before);
+    if (isUndone && change?.problem === null) await recordRollback(formatRestartProblem(lastRestart));
   }
-  const follow = (): void =>
-    void followRestart()
+  const watchRestart = (): void =>
+    void awaitRestart()
       .catch((error: Error) => log.error({ error: error.message }, 'the result of the restart is unknown'))
       .finally(() => {
         isBusy = false;
       });
-  follow();
+  watchRestart();
 
   async function writeFile(draft: SettingsDraft): Promise<SettingsOutcome> {
     withSettingsErrors(() => writeSettings(draft));
@@ -101,14 +100,14 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
       withSettingsErrors(() => restorePreviousSettings(settings));
       return { kind: 'put-back', problem: result.problem };
     }
-    if (result.undone) return { kind: 'put-back', problem: problemIn(result) };
+    if (result.undone) return { kind: 'put-back', problem: formatRestartProblem(result) };
     return { kind: result.webFollows ? 'restarting' : 'in-force', problem: '' };
   }
 
-  async function changeFile(draft: SettingsDraft, by: Actor): Promise<SettingsOutcome> {
-    const entries = differenceOf(draft);
+  async function changeFile(draft: SettingsDraft, actor: Actor): Promise<SettingsOutcome> {
+    const entries = diffDraft(draft);
     if (entries.length === 0) return { kind: 'unchanged', problem: '' };
-    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, by);
+    await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, actor);
     const outcome = await writeFile(draft).catch(async (error: Error) => {
       await recordRollback(error.message);
       throw error;
@@ -116,32 +115,32 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     return outcome.kind === 'put-back' ? recordRollback(outcome.problem) : outcome;
   }
 
-  async function exclusively<T>(work: () => Promise<T>): Promise<T> {
+  async function runExclusive<T>(work: () => Promise<T>): Promise<T> {
     if (isBusy) throw new AdminRefusal('not-allowed', 'settings.changeRunning');
     isBusy = true;
     try {
       return await work();
     } finally {
-      follow();
+      watchRestart();
     }
   }
 
   return {
     isBusy: () => isBusy,
-    exclusively,
+    runExclusive,
     writeFile,
-    apply: ({ draft, values, revision }, by, beforeWrite = async () => {}) =>
-      exclusively(async () => {
-        if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
+    apply: ({ draft, values, revision }, actor, beforeWrite = async () => {}) =>
+      runExclusive(async () => {
+        if (diffDraft(draft).length > 0 && !canWriteSettings(settings))
           throw new AdminRefusal('not-allowed', 'settings.fileNotWritable', { file: draft.file });
         await beforeWrite();
-        if (values.length === 0) return changeFile(draft, by);
+        if (values.length === 0) return changeFile(draft, actor);
         await recordShared(
           deps,
           { values, revision, makesDefault: false },
-          { ...by, ...metaForStep(by, 'shared') },
+          { ...actor, ...metaForStep(actor, 'shared') },
         );
-        const outcome = await changeFile(draft, by);
+        const outcome = await changeFile(draft, actor);
         return ['unchanged', 'in-force'].includes(outcome.kind)
           ? { kind: 'restarting', problem: '' }
           : outcome;

@@ -1,34 +1,40 @@
 /** The settings of the whole cluster as seen from this gateway: its background jobs, its peers' reports and its alerts. */
 
 import { z } from 'zod';
-import { formatOf } from '#domain/kernel/log-format.ts';
+import { findLogFormat } from '#domain/kernel/log-format.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { SettingsApplier } from './apply-settings.ts';
-import { differencesIn, type GatewayReport, reportOf, reportSchema, rowOf } from './compare-gateways.ts';
-import { sharedFollower } from './follow-shared.ts';
+import {
+  buildSettingsReport,
+  findDifferences,
+  type GatewayReport,
+  reportSchema,
+  toGatewaySettings,
+} from './compare-gateways.ts';
+import { createSharedFollower } from './follow-shared.ts';
 import { isMember } from './plan-change.ts';
 import type { GatewayDifference, SettingsComparison } from './settings-types.ts';
 
 /** Gateways that cannot read it neither share nor report settings. */
-export const SHARING_FORMAT = formatOf({ kind: 'SharedSettingsChanged', schema: 1 }) ?? 1;
+export const SHARING_FORMAT = findLogFormat({ kind: 'SharedSettingsChanged', schema: 1 }) ?? 1;
 
 /** A gateway can lose its lease while it restarts, so it counts as down only after this long. */
-const RESTART_MS = 20 * SECOND_MS;
+const RESTART_GRACE_MS = 20 * SECOND_MS;
 
 const SETTINGS_REPORT = definePeerRequest('settings', z.object({}), reportSchema);
 
 interface ClusterSettingsDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
 function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
@@ -38,7 +44,7 @@ function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
   return [createAlert('amber', 'settings-differ', { keys, gateways: [...gateways].sort().join(', ') })];
 }
 
-export function clusterSettings(deps: ClusterSettingsDeps, applier: SettingsApplier) {
+export function createClusterSettings(deps: ClusterSettingsDeps, applier: SettingsApplier) {
   const { settings, layout, cluster, others } = deps;
   let differences: readonly GatewayDifference[] = [];
   const absentSinceMs = new Map<string, number>();
@@ -46,51 +52,51 @@ export function clusterSettings(deps: ClusterSettingsDeps, applier: SettingsAppl
   function isLongAbsent(node: string, isAbsent: boolean): boolean {
     if (!isAbsent) absentSinceMs.delete(node);
     else if (!absentSinceMs.has(node)) absentSinceMs.set(node, performance.now());
-    return performance.now() - (absentSinceMs.get(node) ?? Number.POSITIVE_INFINITY) > RESTART_MS;
+    return performance.now() - (absentSinceMs.get(node) ?? Number.POSITIVE_INFINITY) > RESTART_GRACE_MS;
   }
 
-  async function otherReports(): Promise<GatewayReport[]> {
+  async function loadOtherReports(): Promise<GatewayReport[]> {
     const view = await cluster.view();
     return Promise.all(
-      otherGatewaysIn(view).map(async ({ node, name, site, alive, reads }) => {
+      listOtherGateways(view).map(async ({ node, name, site, alive, reads }) => {
         const isDown = isLongAbsent(node, view.quorum && !alive);
-        const isAsked = !isDown && reads >= SHARING_FORMAT;
-        const report = isAsked ? await sendRequest(others, node, SETTINGS_REPORT, {}) : null;
+        const shouldQuery = !isDown && reads >= SHARING_FORMAT;
+        const report = shouldQuery ? await sendRequest(others, node, SETTINGS_REPORT, {}) : null;
         return { name, site, isDown, report };
       }),
     );
   }
 
-  const follower = sharedFollower({
+  const follower = createSharedFollower({
     ...deps,
     applier,
-    supervisor: supervisorClient(layout),
-    askOthers: async () =>
-      (await otherReports())
+    supervisor: createSupervisorClient(layout),
+    queryOthers: async () =>
+      (await loadOtherReports())
         .filter(({ isDown }) => !isDown)
         .map(({ name, report }) => ({ name, progress: report })),
   });
 
   const ownReport = async () =>
-    reportOf(settings, readSharedFile(settings.data).values, await follower.progress());
+    buildSettingsReport(settings, readSharedFile(settings.data).values, await follower.progress());
 
   /** This gateway first. */
   async function reports(): Promise<GatewayReport[]> {
-    const remote = isMember(settings) ? await otherReports() : [];
-    const own = {
+    const remote = isMember(settings) ? await loadOtherReports() : [];
+    const local = {
       name: settings.node,
       site: settings.cluster.site,
       isDown: false,
       report: await ownReport(),
     };
-    return [own, ...remote];
+    return [local, ...remote];
   }
 
   async function compare(): Promise<SettingsComparison> {
-    const all = await reports();
+    const gatewayReports = await reports();
     const { revision } = await follower.current();
-    differences = differencesIn(all, revision);
-    return { gateways: all.map((gateway) => rowOf(gateway, revision)), differences };
+    differences = findDifferences(gatewayReports, revision);
+    return { gateways: gatewayReports.map((gateway) => toGatewaySettings(gateway, revision)), differences };
   }
 
   const background = { runAtStart: true, detached: true };
@@ -120,4 +126,4 @@ export function clusterSettings(deps: ClusterSettingsDeps, applier: SettingsAppl
   };
 }
 
-export type ClusterSettings = ReturnType<typeof clusterSettings>;
+export type ClusterSettings = ReturnType<typeof createClusterSettings>;

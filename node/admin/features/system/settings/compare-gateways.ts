@@ -1,7 +1,7 @@
 /** Compares the settings that the gateways run with. They exchange digests, never values. */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { type SharedValue, scopesOf } from '#domain/admin/setup/shared-settings.ts';
+import { applicableScopes, type SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { ENTRY_NAMES, isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { settingsText } from '#node/platform/config/edit-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
@@ -9,8 +9,8 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import type { Progress } from './follow-shared.ts';
 import { comparableValue } from './host-parts.ts';
-import { valuesOf } from './settings-entries.ts';
-import type { GatewayDifference, GatewaySettings, Overridden } from './settings-types.ts';
+import { createValueLookup } from './settings-entries.ts';
+import type { GatewayDifference, GatewaySettings, OverriddenSetting } from './settings-types.ts';
 
 export const reportSchema = z.object({
   revision: z.number(),
@@ -26,14 +26,15 @@ type Report = z.infer<typeof reportSchema>;
 export interface GatewayReport {
   readonly name: string;
   readonly site: string;
-  /** Known to be down, and therefore not asked. */
+  /** Known to be down, and therefore not queried. */
   readonly isDown: boolean;
   readonly report: Report | null;
 }
 
-const digestOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
+const hashValue = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
-function trustedCas(path: string | undefined): string | null {
+function readTrustedCas(path: string | undefined): string | null {
   try {
     return path === undefined ? null : readCaFile(path).replace(/\s+/g, '');
   } catch {
@@ -41,9 +42,9 @@ function trustedCas(path: string | undefined): string | null {
   }
 }
 
-function sourcesOf(running: Settings, values: readonly SharedValue[]): (name: string) => string {
+function createSourceLookup(running: Settings, values: readonly SharedValue[]): (name: string) => string {
   try {
-    const lookup = valuesOf(settingsText(running), values);
+    const lookup = createValueLookup(settingsText(running), values);
     return (name) => lookup(name).source;
   } catch (error) {
     if (error instanceof SettingsError) return () => 'file';
@@ -51,23 +52,27 @@ function sourcesOf(running: Settings, values: readonly SharedValue[]): (name: st
   }
 }
 
-export function reportOf(running: Settings, values: readonly SharedValue[], progress: Progress): Report {
-  const sourceOf = sourcesOf(running, values);
+export function buildSettingsReport(
+  running: Settings,
+  values: readonly SharedValue[],
+  progress: Progress,
+): Report {
+  const getSource = createSourceLookup(running, values);
   const entries = ENTRY_NAMES.filter(isShareable).map((name) => {
-    const digest = isCommon(name) ? digestOf(comparableValue(running, name)) : undefined;
-    return [name, { source: sourceOf(name), digest }];
+    const digest = isCommon(name) ? hashValue(comparableValue(running, name)) : undefined;
+    return [name, { source: getSource(name), digest }];
   });
   // These cannot be shared, but decide whether a gateway can deliver.
   const inFile = Object.entries({
     tryOut: running.tryOut,
-    'send.tlsCaFile': trustedCas(running.send.tlsCaFile),
-    'fetch.tlsCaFile': trustedCas(running.fetch.tlsCaFile),
-  }).map(([name, value]) => [name, { source: 'file', digest: digestOf(value) }]);
+    'send.tlsCaFile': readTrustedCas(running.send.tlsCaFile),
+    'fetch.tlsCaFile': readTrustedCas(running.fetch.tlsCaFile),
+  }).map(([name, value]) => [name, { source: 'file', digest: hashValue(value) }]);
   return { ...progress, site: running.cluster.site, entries: Object.fromEntries([...entries, ...inFile]) };
 }
 
 /** Leaves out overrides for a site or gateway, and gateways that are about to restart with the current settings. */
-export function differencesIn(gateways: readonly GatewayReport[], revision: number): GatewayDifference[] {
+export function findDifferences(gateways: readonly GatewayReport[], revision: number): GatewayDifference[] {
   const settled = gateways.flatMap(({ name, report }) =>
     report?.revision === revision && !['waiting', 'restarting'].includes(report.state)
       ? [{ name, report }]
@@ -86,21 +91,24 @@ export function differencesIn(gateways: readonly GatewayReport[], revision: numb
 }
 
 /** The gateways in a value's scope on which their file or a narrower scope takes precedence. */
-export function overriddenIn(
+export function findOverrides(
   gateways: readonly GatewayReport[],
   values: readonly Omit<SharedValue, 'value'>[],
-): Overridden[] {
+): OverriddenSetting[] {
   return values.flatMap(({ scope, name }) =>
     gateways.flatMap(({ name: gateway, site, report }) => {
-      const scopes = ['file', ...scopesOf({ node: gateway, site: report?.site ?? site })];
-      const by = report?.entries[name]?.source ?? 'default';
+      const scopes = ['file', ...applicableScopes({ node: gateway, site: report?.site ?? site })];
+      const source = report?.entries[name]?.source ?? 'default';
       const narrower = scopes.slice(0, Math.max(0, scopes.indexOf(scope)));
-      return narrower.includes(by) ? [{ gateway, name, by }] : [];
+      return narrower.includes(source) ? [{ gateway, name, by: source }] : [];
     }),
   );
 }
 
-export function rowOf({ name, site, isDown, report }: GatewayReport, revision: number): GatewaySettings {
+export function toGatewaySettings(
+  { name, site, isDown, report }: GatewayReport,
+  revision: number,
+): GatewaySettings {
   if (report === null) return { name, site, state: isDown ? 'down' : 'no-response', problem: '' };
   const state = report.revision === revision ? report.state : 'waiting';
   return { name, site: report.site, state, problem: report.problem };

@@ -17,20 +17,20 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { ENTRY_NAMES, isShareable } from '#node/platform/config/declared-settings.ts';
-import { settingsFileOf, settingsText } from '#node/platform/config/edit-settings.ts';
-import { settingsOfText } from '#node/platform/config/load-settings.ts';
+import { settingsFilePath, settingsText } from '#node/platform/config/edit-settings.ts';
+import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { readSharedFile, type SharedFile, sharedFileText } from '#node/platform/config/shared-file.ts';
+import { formatSharedFile, readSharedFile, type SharedFile } from '#node/platform/config/shared-file.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
-import { problemIn, type SettingsApplier, versionOf } from './apply-settings.ts';
-import { effectiveValue, unshareableBecause } from './host-parts.ts';
+import { formatRestartProblem, hashVersion, type SettingsApplier } from './apply-settings.ts';
+import { effectiveValue, findSharingProblem } from './host-parts.ts';
 import { isMember } from './plan-change.ts';
 import { withoutPasswords } from './settings-entries.ts';
 import type { ApplyState } from './settings-types.ts';
 
 /** How long a gateway waits for each other one, in case that one's admin server stays down. */
-const TURN_MS = MINUTE_MS;
+const TURN_TIMEOUT_MS = MINUTE_MS;
 const UNKNOWN_PROBLEM = 'A process did not start. The log says why.';
 
 export interface Progress {
@@ -43,43 +43,43 @@ export interface Progress {
 export interface FollowDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'log' | 'ledger'> {
   readonly models: Pick<ServiceDeps['models'], 'position'>;
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly applier: Pick<SettingsApplier, 'isBusy' | 'exclusively'>;
+  readonly applier: Pick<SettingsApplier, 'isBusy' | 'runExclusive'>;
   readonly supervisor: Pick<SupervisorClient, 'reload' | 'lastRestart'>;
   /** The other gateways that may be running. `progress` is null if one does not respond. */
-  askOthers(): Promise<readonly { readonly name: string; readonly progress: Progress | null }[]>;
+  queryOthers(): Promise<readonly { readonly name: string; readonly progress: Progress | null }[]>;
 }
 
 export const isApplied = (file: SharedFile, { revision, values }: SharedSettings): boolean =>
   file.revision === revision && isDeepStrictEqual(file.values, values);
 
-export function sharedFollower(deps: FollowDeps) {
+export function createSharedFollower(deps: FollowDeps) {
   const { settings, layout, log, ledger, models, applier, supervisor } = deps;
-  let known: { position: bigint; shared: SharedSettings } | null = null;
+  let cached: { position: bigint; shared: SharedSettings } | null = null;
   let failure: { revision: number; problem: string } | null = null;
   let waitingSinceMs: number | null = null;
   let hasTried = false;
   /** Set if the settings are written, but there is no supervisor to restart the processes. */
   let restartAdvice = '';
 
-  const save = (file: SharedFile): void => writeDurable(layout.sharedSettings, sharedFileText(file));
+  const save = (file: SharedFile): void => writeDurable(layout.sharedSettings, formatSharedFile(file));
 
   async function current(): Promise<SharedSettings> {
     const { position } = models;
-    if (known?.position !== position)
-      known = { position, shared: await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM) };
-    return known.shared;
+    if (cached?.position !== position)
+      cached = { position, shared: await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM) };
+    return cached.shared;
   }
 
-  /** Throws if this gateway cannot run with them. */
-  function settingsWith({ values }: SharedSettings): { next: Settings; version: string } {
-    const [forbidden] = values.flatMap((value) => unshareableBecause(value) ?? []);
+  /** Throws if this gateway cannot run with these shared settings. */
+  function resolveSettings({ values }: SharedSettings): { next: Settings; version: string } {
+    const [forbidden] = values.flatMap((value) => findSharingProblem(value) ?? []);
     if (forbidden) throw new Error(forbidden);
-    const [file, text] = [settingsFileOf(settings), settingsText(settings)];
-    const next = settingsOfText({ text, lossIn: () => null }, file, file, settings.data, values);
-    return { next, version: versionOf(text + JSON.stringify(values)) };
+    const [file, text] = [settingsFilePath(settings), settingsText(settings)];
+    const next = parseSettingsText({ text, findEncodingLoss: () => null }, file, file, settings.data, values);
+    return { next, version: hashVersion(text + JSON.stringify(values)) };
   }
 
-  async function fail(shared: SharedSettings, file: SharedFile, problem: string): Promise<void> {
+  async function handleFailure(shared: SharedSettings, file: SharedFile, problem: string): Promise<void> {
     const { revision, last } = shared;
     // If this gateway was already behind, the cause may be an earlier change.
     if (last?.gateway === settings.node && last.problem === null && file.revision === revision - 1) {
@@ -99,34 +99,37 @@ export function sharedFollower(deps: FollowDeps) {
   }
 
   async function isOwnTurn({ revision, last }: SharedSettings): Promise<boolean> {
-    const order = (name: string): string => (name === last?.gateway ? '' : name);
-    const others = await deps.askOthers();
-    const earlier = others.filter(({ name }) => order(name) < order(settings.node));
+    const sortKey = (name: string): string => (name === last?.gateway ? '' : name);
+    const others = await deps.queryOthers();
+    const earlier = others.filter(({ name }) => sortKey(name) < sortKey(settings.node));
     const mustWait =
       others.some(({ progress }) => progress === null || progress.state === 'restarting') ||
       earlier.some(({ progress }) => progress?.revision !== revision || progress.state === 'waiting');
     waitingSinceMs ??= performance.now();
-    return !mustWait || performance.now() - waitingSinceMs > TURN_MS * (earlier.length + 1);
+    return !mustWait || performance.now() - waitingSinceMs > TURN_TIMEOUT_MS * (earlier.length + 1);
   }
 
   async function restartWith(next: SharedFile, previous: SharedFile, version: string): Promise<void> {
     hasTried = true;
     failure = null;
     // The marker tells this process's successor not to try the same settings again.
-    const failed = (problem: string): SharedFile => ({ ...previous, failed: { version, problem } });
+    const markFailed = (problem: string): SharedFile => ({ ...previous, failed: { version, problem } });
     save(next);
-    const result = await supervisor.reload({ path: layout.sharedSettings, text: sharedFileText(failed('')) });
+    const result = await supervisor.reload({
+      path: layout.sharedSettings,
+      text: formatSharedFile(markFailed('')),
+    });
     if (result.kind === 'units') restartAdvice = result.problem;
-    else if (result.kind === 'refused') save(failed(result.problem));
+    else if (result.kind === 'refused') save(markFailed(result.problem));
   }
 
   /** The problem of an earlier attempt with this version. A restart of the whole gateway allows another attempt. */
-  async function earlierProblem(file: SharedFile, version: string): Promise<string | null> {
+  async function findEarlierProblem(file: SharedFile, version: string): Promise<string | null> {
     if (file.failed?.version !== version) return null;
     const report = await supervisor.lastRestart();
     if (report === null && !hasTried) return null;
     if (file.failed.problem !== '') return file.failed.problem;
-    const problem = (report && problemIn(report)) || UNKNOWN_PROBLEM;
+    const problem = (report && formatRestartProblem(report)) || UNKNOWN_PROBLEM;
     save({ ...file, failed: { version, problem } });
     return problem;
   }
@@ -138,23 +141,23 @@ export function sharedFollower(deps: FollowDeps) {
   }
 
   async function apply(shared: SharedSettings, file: SharedFile): Promise<void> {
-    let checked: ReturnType<typeof settingsWith>;
+    let resolved: ReturnType<typeof resolveSettings>;
     try {
-      checked = settingsWith(shared);
+      resolved = resolveSettings(shared);
     } catch (error) {
-      return fail(shared, file, withoutPasswords((error as Error).message));
+      return handleFailure(shared, file, withoutPasswords((error as Error).message));
     }
-    const { next, version } = checked;
+    const { next, version } = resolved;
     const nextFile = { revision: shared.revision, values: shared.values };
     const needsRestart = ENTRY_NAMES.filter(isShareable).some(
       (name) => !isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(next, name)),
     );
     if (!needsRestart) return save(nextFile);
-    const problem = await earlierProblem(file, version);
-    if (problem !== null) return fail(shared, file, problem);
+    const problem = await findEarlierProblem(file, version);
+    if (problem !== null) return handleFailure(shared, file, problem);
     if (!(await isOwnTurn(shared)) || applier.isBusy()) return;
     waitingSinceMs = null;
-    await applier.exclusively(() => restartWith(nextFile, file, version));
+    await applier.runExclusive(() => restartWith(nextFile, file, version));
   }
 
   return {
@@ -167,7 +170,8 @@ export function sharedFollower(deps: FollowDeps) {
       const shared = await current();
       const file = readSharedFile(settings.data);
       if (isApplied(file, shared)) {
-        [failure, waitingSinceMs] = [null, null];
+        failure = null;
+        waitingSinceMs = null;
         return;
       }
       // Right after `cluster init`, the ledger must first reopen as a member.
@@ -177,15 +181,17 @@ export function sharedFollower(deps: FollowDeps) {
     },
     async progress(): Promise<Progress> {
       const shared = await current();
-      const at = (state: ApplyState, problem = ''): Progress => ({
+      const withState = (state: ApplyState, problem = ''): Progress => ({
         revision: shared.revision,
         state,
         problem,
       });
-      if (applier.isBusy()) return at('restarting');
+      if (applier.isBusy()) return withState('restarting');
       if (isApplied(readSharedFile(settings.data), shared))
-        return restartAdvice === '' ? at('applied') : at('restart-needed', restartAdvice);
-      return failure?.revision === shared.revision ? at('failed', failure.problem) : at('waiting');
+        return restartAdvice === '' ? withState('applied') : withState('restart-needed', restartAdvice);
+      return failure?.revision === shared.revision
+        ? withState('failed', failure.problem)
+        : withState('waiting');
     },
   };
 }

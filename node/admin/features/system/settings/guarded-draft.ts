@@ -6,23 +6,23 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { configuredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import {
   draftSettings,
   rejectNewFindings,
   type SettingsDraft,
-  settingsFileOf,
+  settingsFilePath,
 } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
-import { settingsOfText } from '#node/platform/config/load-settings.ts';
+import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { mergeShared, passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { listPaths } from '#node/platform/config/settings-files.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { withoutPasswords, yamlOf } from './settings-entries.ts';
+import { toYaml, withoutPasswords } from './settings-entries.ts';
 
 /** Converts a SettingsError to an AdminRefusal. */
 export function withSettingsErrors<T>(work: () => T): T {
@@ -36,7 +36,7 @@ export function withSettingsErrors<T>(work: () => T): T {
 }
 
 const addedItems = <T>(before: readonly T[], after: readonly T[]): T[] =>
-  after.filter((item) => !before.some((known) => isDeepStrictEqual(known, item)));
+  after.filter((item) => !before.some((existing) => isDeepStrictEqual(existing, item)));
 
 /** The settings as written. Demo mode ignores the routes, but they apply once it ends. */
 function parseWritten(text: string, shared: readonly SharedValue[]): Settings {
@@ -45,8 +45,8 @@ function parseWritten(text: string, shared: readonly SharedValue[]): Settings {
 }
 
 /** List indexes are dropped from the name, so that rows can be reordered. */
-const filesIn = (settings: Settings) =>
-  pathsIn(settingsSchema, settings).map(({ entry, path }) => ({
+const listFilePaths = (settings: Settings) =>
+  listPaths(settingsSchema, settings).map(({ entry, path }) => ({
     name: entry.filter((step) => typeof step === 'string').join('.'),
     path,
   }));
@@ -67,23 +67,24 @@ const isReachable = (listener?: { address: string; proxyProtocol?: string[] | un
 function listenerProblem(before: Settings, after: Settings): string | null {
   const { listeners, submission } = after.receive;
   const reachable = addedItems(before.receive.listeners, listeners).filter(isReachable);
-  const opened = addedItems([before.receive.submission], [submission]).filter(isReachable);
-  if (after.tryOut && reachable.length + opened.length > 0)
+  const openedSubmission = addedItems([before.receive.submission], [submission]).filter(isReachable);
+  if (after.tryOut && reachable.length + openedSubmission.length > 0)
     return 'receive: demo mode delivers nothing, so mail from other hosts would be lost. End demo mode first, under Setup';
-  const open = reachable.find(
-    ({ zone, peers }) => zone === 'inside' && (peers.length === 0 || peers.some((p) => /\/0+$/.test(p))),
+  const openRelay = reachable.find(
+    ({ zone, peers }) =>
+      zone === 'inside' && (peers.length === 0 || peers.some((peer) => /\/0+$/.test(peer))),
   );
-  return open
-    ? `receive.listeners: anyone could send mail in your name through "${open.name}". List your mail servers in its peers`
+  return openRelay
+    ? `receive.listeners: anyone could send mail in your name through "${openRelay.name}". List your mail servers in its peers`
     : null;
 }
 
-function problemOf(draft: SettingsDraft): string | null {
+function findDraftProblem(draft: SettingsDraft): string | null {
   const [before, after] = [
     parseWritten(draft.before, draft.shared.before),
     parseWritten(draft.after, draft.shared.after),
   ];
-  const [file] = addedItems(filesIn(before), filesIn(after));
+  const [file] = addedItems(listFilePaths(before), listFilePaths(after));
   if (file) return `${file.name}: files and programs can be set only on the host, in ${draft.file}`;
   if (addedItems(passwordRoutes(before), passwordRoutes(after)).length > 0)
     return `send.routes: the file, server, user and TLS mode of a route with a password can be set only on the host, in ${draft.file}`;
@@ -101,39 +102,47 @@ function problemOf(draft: SettingsDraft): string | null {
 }
 
 /** Throws AdminRefusal. Never opens a file that the settings did not already name. */
-export function guardedDraft(
+export function createGuardedDraft(
   running: Settings,
   changes: readonly EntryChange[],
   shared?: SettingsDraft['shared'],
 ): SettingsDraft {
   return withSettingsErrors(() => {
     const draft = draftSettings(running, changes, shared);
-    const problem = problemOf(draft);
+    const problem = findDraftProblem(draft);
     if (problem !== null) throw new SettingsError(`${problem}.`);
-    for (const part of TLS_SECTIONS) configuredCertificate(draft.settings, part);
+    for (const part of TLS_SECTIONS) loadConfiguredCertificate(draft.settings, part);
     return draft;
   });
 }
 
 /** A gateway may give a shared listener without an address any address of its own. */
-const onAnyAddress = (row: unknown): unknown => (isPlainObject(row) ? { address: '0.0.0.0', ...row } : row);
+const withDefaultAddress = (row: unknown): unknown =>
+  isPlainObject(row) ? { address: '0.0.0.0', ...row } : row;
 
 /**
  * Validates a shared value (YAML) on its own, because this gateway may override it or be outside its scope.
- * `furtherProblem` is called once the value is known to match the schema. Throws AdminRefusal.
+ * `extraCheck` is called once the value is known to match the schema. Throws AdminRefusal.
  */
 export function guardSharedValue(
   running: Settings,
   name: string,
   oldValue: string,
   newValue: string,
-  furtherProblem: () => string | null,
+  extraCheck: () => string | null,
 ): void {
   const read = (yaml: string): Settings => {
     const value: unknown = parse(yaml) ?? undefined;
-    const exposed = name === 'receive.listeners' && Array.isArray(value) ? value.map(onAnyAddress) : value;
-    const text = yamlOf(withEntry({}, name.split('.'), exposed));
-    return settingsOfText({ text, lossIn: () => null }, settingsFileOf(running), 'value', running.data, []);
+    const exposed =
+      name === 'receive.listeners' && Array.isArray(value) ? value.map(withDefaultAddress) : value;
+    const text = toYaml(withEntry({}, name.split('.'), exposed));
+    return parseSettingsText(
+      { text, findEncodingLoss: () => null },
+      settingsFilePath(running),
+      'value',
+      running.data,
+      [],
+    );
   };
   const readOld = (): Settings => {
     try {
@@ -144,7 +153,7 @@ export function guardSharedValue(
   };
   try {
     const [before, after] = [readOld(), read(newValue)];
-    const problem = furtherProblem() ?? listenerProblem(before, after);
+    const problem = extraCheck() ?? listenerProblem(before, after);
     if (problem !== null) throw new SettingsError(`${problem}.`);
     rejectNewFindings(before, after);
   } catch (error) {

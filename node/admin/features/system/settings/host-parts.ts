@@ -8,30 +8,30 @@ import { isShareable } from '#node/platform/config/declared-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import { mergeShared, passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
-import { pathsIn } from '#node/platform/config/settings-files.ts';
+import { listPaths } from '#node/platform/config/settings-files.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withoutPasswords } from './settings-entries.ts';
-import type { KeptBecause } from './settings-types.ts';
+import type { KeepReason } from './settings-types.ts';
 
 type Row = Record<string, unknown>;
 
 /** Whether only one machine can listen on it. That includes a virtual address, which only its holder can bind. */
-const isOwnAddress = (address: unknown): address is string =>
+const isHostAddress = (address: unknown): address is string =>
   typeof address === 'string' && !isLoopback(address) && !isWildcard(address);
 
-export function ownAddressIn(name: string, value: unknown): string | undefined {
+export function findHostAddress(name: string, value: unknown): string | undefined {
   const addresses = name === 'web.address' ? [value] : [value].flat().map((row) => valueAt(row, ['address']));
-  return addresses.find(isOwnAddress);
+  return addresses.find(isHostAddress);
 }
 
 /** Why no gateway may take this value from the event log, or null. */
-export function unshareableBecause({ name, value }: Omit<SharedValue, 'scope'>): string | null {
+export function findSharingProblem({ name, value }: Omit<SharedValue, 'scope'>): string | null {
   if (!isShareable(name)) return `${name} cannot be shared: each gateway sets it in its sealgate.yaml`;
   if (withoutPasswords(value) !== value) return `${name}: a shared setting cannot contain a password`;
   // It must be read exactly as a gateway reads it: another parser can see other keys.
   const { merged } = mergeShared({}, [{ scope: 'cluster', name, value }]);
-  const [file] = pathsIn(settingsSchema, merged as Settings);
+  const [file] = listPaths(settingsSchema, merged as Settings);
   if (!file) return null;
   const advice =
     name === 'send.routes'
@@ -47,12 +47,15 @@ interface SplitEntry {
 }
 
 function splitListeners(rows: readonly Row[]): SplitEntry {
-  const own = rows.filter(({ address }) => isOwnAddress(address));
+  const hostRows = rows.filter(({ address }) => isHostAddress(address));
   return {
-    shared: rows.map((row) => (own.includes(row) ? withEntry(row, ['address'], undefined) : row)),
+    shared: rows.map((row) => (hostRows.includes(row) ? withEntry(row, ['address'], undefined) : row)),
     changes: [
       { path: ['receive', 'listeners'], value: undefined },
-      ...own.map(({ name, address }) => ({ path: ['receive', 'addresses', String(name)], value: address })),
+      ...hostRows.map(({ name, address }) => ({
+        path: ['receive', 'addresses', String(name)],
+        value: address,
+      })),
     ],
   };
 }
@@ -62,8 +65,10 @@ function splitRoutes(rows: readonly Row[], written: unknown): SplitEntry {
   const added = send.routes
     .filter(({ passwordFile }) => passwordFile !== undefined)
     .map((route) => ({ ...passwordTarget(route), passwordFile: route.passwordFile }));
-  const all = [...((valueAt(written, ['send', 'credentials']) ?? []) as Row[]), ...added];
-  const distinct = all.filter((row, at) => all.findIndex((other) => isDeepStrictEqual(row, other)) === at);
+  const credentials = [...((valueAt(written, ['send', 'credentials']) ?? []) as Row[]), ...added];
+  const distinct = credentials.filter(
+    (row, index) => credentials.findIndex((other) => isDeepStrictEqual(row, other)) === index,
+  );
   return {
     shared: rows.map((row) => withEntry(row, ['passwordFile'], undefined)),
     changes: [
@@ -73,17 +78,17 @@ function splitRoutes(rows: readonly Row[], written: unknown): SplitEntry {
   };
 }
 
-/** They still have their units, which the schema does not know. */
+/** Omits durations, which still have units that the schema does not accept. */
 const withoutDurations = ({ retryAfterMs, lifetimeMs, ...others }: Row): Row => others;
 
 function splitSection(name: string, section: Row): SplitEntry {
-  const isOwn = ([key, value]: [string, unknown]): boolean =>
-    key === 'address' ? isOwnAddress(value) : ['tlsCertificate', 'tlsKey'].includes(key);
-  const own = Object.entries(section).filter(isOwn);
-  const shared = Object.fromEntries(Object.entries(section).filter((pair) => !isOwn(pair)));
+  const isHostEntry = ([key, value]: [string, unknown]): boolean =>
+    key === 'address' ? isHostAddress(value) : ['tlsCertificate', 'tlsKey'].includes(key);
+  const hostEntries = Object.entries(section).filter(isHostEntry);
+  const shared = Object.fromEntries(Object.entries(section).filter((pair) => !isHostEntry(pair)));
   // A gateway that lacks the certificate must not fall back to plain HTTP.
   if (name === 'publish' && section.tlsCertificate !== undefined) shared.tls = 'own-ca';
-  const remainder = own.length > 0 ? Object.fromEntries(own) : undefined;
+  const remainder = hostEntries.length > 0 ? Object.fromEntries(hostEntries) : undefined;
   return { shared, changes: [{ path: name.split('.'), value: remainder }] };
 }
 
@@ -92,7 +97,7 @@ export function splitEntry(
   name: string,
   written: unknown,
   settings: Settings,
-): SplitEntry | KeptBecause | null {
+): SplitEntry | KeepReason | null {
   const path = name.split('.');
   const value = valueAt(written, path);
   const changes = [{ path, value: undefined }];
@@ -110,7 +115,7 @@ export function splitEntry(
   if (name === 'fetch.proxy')
     return valueAt(value, ['passwordFile']) ? 'password' : { shared: value, changes };
   if (isPlainObject(value)) return splitSection(name, value);
-  return ownAddressIn(name, value) ? 'own-address' : { shared: value, changes };
+  return findHostAddress(name, value) ? 'own-address' : { shared: value, changes };
 }
 
 /** The value that the gateway runs with. A certificate file takes precedence over `tls`, whichever value that has. */
@@ -121,7 +126,7 @@ export function effectiveValue(settings: Settings, name: string): unknown {
   return valueAt(settings, name.split('.'));
 }
 
-const reachOf = (address: string): string => (isLoopback(address) ? 'loopback' : 'network');
+const addressScope = (address: string): string => (isLoopback(address) ? 'loopback' : 'network');
 
 function withoutHostParts(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutHostParts);
@@ -131,15 +136,15 @@ function withoutHostParts(value: unknown): unknown {
     if (part === undefined || key === 'tlsKey' || (isLocal && /port$/i.test(key))) return [];
     if (key === 'tlsCertificate' && 'tls' in value) return [];
     if (key === 'tlsCertificate' || key === 'passwordFile') return [[key, true]];
-    return [[key, key === 'address' ? reachOf(String(part)) : withoutHostParts(part)]];
+    return [[key, key === 'address' ? addressScope(String(part)) : withoutHostParts(part)]];
   });
   return Object.fromEntries(parts.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The effective value without what naturally differs between hosts: paths, own addresses and loopback ports. */
+/** The effective value without host-specific parts: paths, own addresses and loopback ports. */
 export function comparableValue(settings: Settings, name: string): unknown {
   if (name === 'webmail' && !settings.webmail?.builtIn) return null;
-  if (name === 'web.address') return reachOf(settings.web.address);
+  if (name === 'web.address') return addressScope(settings.web.address);
   if (name === 'web.port' && isLoopback(settings.web.address)) return null;
   return withoutHostParts(effectiveValue(settings, name)) ?? null;
 }

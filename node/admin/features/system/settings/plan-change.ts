@@ -2,25 +2,25 @@
 
 import { existsSync } from 'node:fs';
 import {
+  applySharedValues,
+  diffSharedValues,
+  resolveSharedValues,
   type SharedSettings,
   type SharedValue,
-  sharedChanges,
-  valuesFor,
-  withValues,
 } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { isOffInDemoMode } from '#node/platform/config/merge-shared.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
-import { guardedDraft, guardSharedValue, withSettingsErrors } from './guarded-draft.ts';
-import { ownAddressIn, unshareableBecause } from './host-parts.ts';
-import { differenceOf, formatValue, valuesOf, yamlOf } from './settings-entries.ts';
+import { createGuardedDraft, guardSharedValue, withSettingsErrors } from './guarded-draft.ts';
+import { findHostAddress, findSharingProblem } from './host-parts.ts';
+import { createValueLookup, diffDraft, formatValue, toYaml } from './settings-entries.ts';
 import type { ScopedChange } from './settings-types.ts';
 
 export interface RequestedChange extends EntryChange {
@@ -38,10 +38,10 @@ export interface ChangePlan {
   readonly difference: readonly ScopedChange[];
 }
 
-export const isMember = ({ data }: Settings): boolean => existsSync(layoutOf(data).clusterFile);
+export const isMember = ({ data }: Settings): boolean => existsSync(dataLayout(data).clusterFile);
 
-export const notMember = (): AdminRefusal =>
-  new AdminRefusal('not-allowed', quotedText(refusedBecause('not-formed')));
+export const notMemberError = (): AdminRefusal =>
+  new AdminRefusal('not-allowed', quotedText(clusterRefusalError('not-formed')));
 
 /** Where a change goes if it names no scope. `source` is where the value comes from now. */
 export function defaultScope(
@@ -57,16 +57,16 @@ export function defaultScope(
 }
 
 /** For the setup wizard, whose answers must take effect on this gateway: each value is changed where it comes from. */
-export function inPlace(
+export function scopeToSource(
   changes: readonly EntryChange[],
-  lookup: ReturnType<typeof valuesOf>,
+  lookup: ReturnType<typeof createValueLookup>,
   shared: SharedSettings,
   running: Settings,
 ): RequestedChange[] {
   return changes.map((change) => {
     const name = change.path.join('.');
     const { source } = lookup(name);
-    if (running.tryOut || ownAddressIn(name, change.value)) return { ...change, scope: 'file' };
+    if (running.tryOut || findHostAddress(name, change.value)) return { ...change, scope: 'file' };
     return { ...change, scope: source === 'default' ? defaultScope(name, source, shared, running) : source };
   });
 }
@@ -75,20 +75,20 @@ export function inPlace(
 function valueInScope(values: readonly SharedValue[], { scope, name }: Omit<SharedValue, 'value'>): string {
   const [, kind, target = ''] = /^(\w+):?(.*)$/.exec(scope) ?? [];
   const place = { node: kind === 'gateway' ? target : '', site: kind === 'site' ? target : '' };
-  return valuesFor(values, place).find((value) => value.name === name)?.value ?? '';
+  return resolveSharedValues(values, place).find((value) => value.name === name)?.value ?? '';
 }
 
-function sharedValueOf(change: RequestedChange, scope: string, shared: SharedSettings, running: Settings) {
+function toSharedValue(change: RequestedChange, scope: string, shared: SharedSettings, running: Settings) {
   const name = change.path.join('.');
-  const value = { scope, name, value: yamlOf(change.value) };
-  if (!isMember(running)) throw notMember();
+  const value = { scope, name, value: toYaml(change.value) };
+  if (!isMember(running)) throw notMemberError();
   if (change.value === undefined) return value;
   guardSharedValue(running, name, valueInScope(shared.values, value), value.value, () => {
-    const address = scope.startsWith('gateway:') ? undefined : ownAddressIn(name, change.value);
+    const address = scope.startsWith('gateway:') ? undefined : findHostAddress(name, change.value);
     const addressProblem =
       address &&
       `${name}: only one gateway can listen on ${address}. Use 0.0.0.0, or set the value for that gateway alone`;
-    return unshareableBecause(value) ?? addressProblem ?? null;
+    return findSharingProblem(value) ?? addressProblem ?? null;
   });
   return value;
 }
@@ -100,7 +100,7 @@ export function planChange(
   changes: readonly RequestedChange[],
 ): ChangePlan {
   const applied = withSettingsErrors(() => readSharedFile(running.data)).values;
-  const lookup = valuesOf(
+  const lookup = createValueLookup(
     withSettingsErrors(() => settingsText(running)),
     shared.values,
   );
@@ -111,21 +111,24 @@ export function planChange(
   const local = scoped.filter(({ scope }) => scope === 'file').map(({ change }) => change);
   const requested = scoped
     .filter(({ scope }) => scope !== 'file')
-    .map(({ change, scope }) => sharedValueOf(change, scope, shared, running));
-  const next = withValues(shared.values, requested);
-  const draft = guardedDraft(running, local, { before: applied, after: withValues(applied, requested) });
-  const defaults = valuesOf('');
-  const changed = sharedChanges(shared.values, next);
+    .map(({ change, scope }) => toSharedValue(change, scope, shared, running));
+  const next = applySharedValues(shared.values, requested);
+  const draft = createGuardedDraft(running, local, {
+    before: applied,
+    after: applySharedValues(applied, requested),
+  });
+  const defaults = createValueLookup('');
+  const changed = diffSharedValues(shared.values, next);
   const sharedDifference = changed.map(({ scope, name }) => {
-    const shown = (values: readonly SharedValue[]): string =>
+    const formatInScope = (values: readonly SharedValue[]): string =>
       valueInScope(values, { scope, name }) || formatValue(defaults(name).value);
-    return { name, before: shown(shared.values), after: shown(next), scope };
+    return { name, before: formatInScope(shared.values), after: formatInScope(next), scope };
   });
   return {
     draft,
     requested,
     values: changed.map(({ scope, name, after }) => ({ scope, name, value: after })),
     revision: shared.revision,
-    difference: [...differenceOf(draft), ...sharedDifference],
+    difference: [...diffDraft(draft), ...sharedDifference],
   };
 }

@@ -1,10 +1,10 @@
 /** Plans the move of this gateway's settings from `sealgate.yaml` into the event log. Its own behaviour never changes. */
 import { isDeepStrictEqual } from 'node:util';
 import {
+  applySharedValues,
+  diffSharedValues,
   type SharedSettings,
   type SharedValue,
-  sharedChanges,
-  withValues,
 } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
@@ -13,8 +13,8 @@ import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-se
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
-import { effectiveValue, splitEntry, unshareableBecause } from './host-parts.ts';
-import { formatValue, valuesOf, writtenIn, yamlOf } from './settings-entries.ts';
+import { effectiveValue, findSharingProblem, splitEntry } from './host-parts.ts';
+import { createValueLookup, formatValue, parseWrittenSettings, toYaml } from './settings-entries.ts';
 import type { ShareRow, ShareTarget } from './settings-types.ts';
 
 interface ShareDraft {
@@ -33,7 +33,7 @@ interface ShareOptions {
 
 /** Also removes the sections that the changes leave empty. */
 function withoutEmptySections(written: unknown, changes: readonly EntryChange[]): EntryChange[] {
-  const after = changes.reduce((whole, { path, value }) => withEntry(whole, path, value), written);
+  const after = changes.reduce((document, { path, value }) => withEntry(document, path, value), written);
   const sections = new Set(changes.filter(({ path }) => path.length > 1).map(({ path }) => path[0] ?? ''));
   const empty = [...sections].filter((key) => isDeepStrictEqual(valueAt(after, [key]), {}));
   return [...changes, ...empty.map((key) => ({ path: [key], value: undefined }))];
@@ -42,13 +42,13 @@ function withoutEmptySections(written: unknown, changes: readonly EntryChange[])
 /** Throws SettingsError. This gateway must be running with `shared`. */
 export function planShare(running: Settings, shared: SharedSettings, options: ShareOptions): ShareDraft {
   const { before: text, settings: current } = draftSettings(running, []);
-  const written = writtenIn(text);
-  const own = `gateway:${current.node}`;
-  const scopes = { cluster: 'cluster', site: `site:${current.cluster.site}`, gateway: own };
+  const written = parseWrittenSettings(text);
+  const ownScope = `gateway:${current.node}`;
+  const scopes = { cluster: 'cluster', site: `site:${current.cluster.site}`, gateway: ownScope };
   if (options.differing === 'site' && current.cluster.site === '')
     throw new SettingsError('This gateway has no site: set cluster.site in sealgate.yaml.');
-  const inherited = valuesOf(
-    yamlOf({ node: current.node, cluster: { site: current.cluster.site } }),
+  const inherited = createValueLookup(
+    toYaml({ node: current.node, cluster: { site: current.cluster.site } }),
     shared.values,
   );
   let changes: readonly EntryChange[] = [];
@@ -56,7 +56,7 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
 
   /** Adopts the step if the gateway would behave as before. */
   function tryStep(name: string, step: readonly EntryChange[], added: readonly SharedValue[]): boolean {
-    const after = withValues(values, added);
+    const after = applySharedValues(values, added);
     try {
       const { settings } = draftSettings(running, [...changes, ...step], { before: shared.values, after });
       if (!isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(current, name))) return false;
@@ -69,13 +69,13 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
     return true;
   }
 
-  function rowOf(name: string): ShareRow | null {
+  function planEntry(name: string): ShareRow | null {
     const split = splitEntry(name, written, current);
     if (split === null) return null;
     const row = { name, value: formatValue(valueAt(written, name.split('.'))), scope: null, because: null };
     if (typeof split === 'string') return { ...row, action: 'kept', because: split };
-    const value = yamlOf(split.shared);
-    if (unshareableBecause({ name, value }) !== null) return { ...row, action: 'kept', because: 'password' };
+    const value = toYaml(split.shared);
+    if (findSharingProblem({ name, value }) !== null) return { ...row, action: 'kept', because: 'password' };
     const isUnchanged = split.changes.every((change) =>
       isDeepStrictEqual(valueAt(written, change.path), change.value),
     );
@@ -89,24 +89,24 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
     if (!isMissing && tryStep(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
     const target = source === 'default' && options.isFirst ? 'cluster' : options.differing;
-    const shown = { ...row, value: formatValue(split.shared) };
+    const sharedRow = { ...row, value: formatValue(split.shared) };
     if (target === undefined)
-      return { ...shown, action: 'differs', clusterValue: formatValue(inherited(name).value) };
+      return { ...sharedRow, action: 'differs', clusterValue: formatValue(inherited(name).value) };
     const scope = scopes[target];
     const added = [
-      { scope: own, name, value: '' },
+      { scope: ownScope, name, value: '' },
       { scope, name, value },
     ];
     return tryStep(name, split.changes, added)
-      ? { ...shown, action: 'shared', scope }
+      ? { ...sharedRow, action: 'shared', scope }
       : { ...row, action: 'kept', because: 'would-change' };
   }
 
-  const rows = ENTRY_NAMES.filter(isCommon).flatMap((name) => rowOf(name) ?? []);
+  const rows = ENTRY_NAMES.filter(isCommon).flatMap((name) => planEntry(name) ?? []);
   const draft = draftSettings(running, withoutEmptySections(written, changes), {
     before: shared.values,
     after: values,
   });
-  const changed = sharedChanges(shared.values, values);
+  const changed = diffSharedValues(shared.values, values);
   return { rows, draft, values: changed.map(({ scope, name, after }) => ({ scope, name, value: after })) };
 }

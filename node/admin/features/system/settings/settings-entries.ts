@@ -18,30 +18,34 @@ export const withoutPasswords = (text: string): string =>
   text.replace(/(?<=\/\/)[^\s/]+@|[^\s/:@'"]+:[^\s/@]+@/g, '***@');
 
 /** Empty for undefined. */
-export const yamlOf = (value: unknown): string =>
+export const toYaml = (value: unknown): string =>
   value === undefined ? '' : stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd();
 
-export const formatValue = (value: unknown): string => withoutPasswords(yamlOf(value));
+export const formatValue = (value: unknown): string => withoutPasswords(toYaml(value));
 
-function jsonOf(name: string, value: unknown): string {
+function toJson(name: string, value: unknown): string {
   const key = name.split('.').at(-1) ?? '';
-  const plain = (part: unknown): unknown => (typeof part === 'string' ? withoutPasswords(part) : part);
-  const numeric = (part: unknown): unknown => (typeof part === 'string' && parseQuantity(key, part)) || part;
+  const maskPasswords = (part: unknown): unknown =>
+    typeof part === 'string' ? withoutPasswords(part) : part;
+  const toNumeric = (part: unknown): unknown =>
+    (typeof part === 'string' && parseQuantity(key, part)) || part;
   return (
-    JSON.stringify(Array.isArray(value) ? value.map(numeric) : numeric(value), (_, part) => plain(part)) ?? ''
+    JSON.stringify(Array.isArray(value) ? value.map(toNumeric) : toNumeric(value), (_, part) =>
+      maskPasswords(part),
+    ) ?? ''
   );
 }
 
 /** Parses a valid settings file. Quantities keep their units. */
-export function writtenIn(text: string): unknown {
-  const yaml = readYaml(text, { isLenient: true, keepsUnits: true });
+export function parseWrittenSettings(text: string): unknown {
+  const yaml = readYaml(text, { isLenient: true, keepUnits: true });
   return ('value' in yaml && yaml.value) || {};
 }
 
 /** The file can add this host's certificate and address to a shared section without overriding it. */
-function overrides(own: unknown, shared: unknown): boolean {
-  if (!isPlainObject(own) || !isPlainObject(shared)) return own !== undefined;
-  return Object.keys(own).some(
+function overrides(fileValue: unknown, shared: unknown): boolean {
+  if (!isPlainObject(fileValue) || !isPlainObject(shared)) return fileValue !== undefined;
+  return Object.keys(fileValue).some(
     (key) => key in shared || !['tlsCertificate', 'tlsKey', 'address'].includes(key),
   );
 }
@@ -56,14 +60,17 @@ interface EntryValue {
 }
 
 /** Returns a lookup of each entry's value in a valid settings file, falling back to the shared value and the default. */
-export function valuesOf(text: string, values: readonly SharedValue[] = []): (name: string) => EntryValue {
-  const written = writtenIn(text);
-  const whole = mergeShared(written, values, { keepsUnits: true }).merged;
+export function createValueLookup(
+  text: string,
+  values: readonly SharedValue[] = [],
+): (name: string) => EntryValue {
+  const written = parseWrittenSettings(text);
+  const combined = mergeShared(written, values, { keepsUnits: true }).merged;
   const applicable = applicableValues(written, values);
   const defaults = settingsSchema.parse({});
   return (name) => {
     const path = name.split('.');
-    const merged = valueAt(whole, path) ?? valueAt(defaults, path);
+    const merged = valueAt(combined, path) ?? valueAt(defaults, path);
     const shared = applicable.find((value) => value.name === name);
     const value: unknown = shared && parse(shared.value);
     if (overrides(valueAt(written, path), value))
@@ -78,16 +85,16 @@ export function valuesOf(text: string, values: readonly SharedValue[] = []): (na
 }
 
 /** Returns values rather than the file's text, whose comments may be confidential. */
-export function entriesOf(
+export function listSettingsEntries(
   text: string,
   values: readonly SharedValue[] = [],
   defaultScope: (name: string, source: string) => string = () => 'file',
 ): SettingsEntry[] {
-  const lookup = valuesOf(text, values);
+  const lookup = createValueLookup(text, values);
   return ENTRY_NAMES.map((name) => {
     const { value, isWritten, source } = lookup(name);
     return {
-      ...{ name, value: formatValue(value), json: jsonOf(name, value) },
+      ...{ name, value: formatValue(value), json: toJson(name, value) },
       ...{ isWritten, keeper: managingRole(name) },
       ...{ source, isShareable: isShareable(name), defaultScope: defaultScope(name, source) },
       shared: values.filter((shared) => shared.name === name).map(({ scope, value }) => ({ scope, value })),
@@ -96,13 +103,18 @@ export function entriesOf(
 }
 
 /** The changes that a draft makes to the file. Adding or removing an override counts even if the value stays the same. */
-export function differenceOf({ before, after, shared }: SettingsDraft): ChangedEntry[] {
-  const [oldValue, newValue] = [valuesOf(before, shared.before), valuesOf(after, shared.before)];
-  const stateOf = ({ merged, source }: EntryValue): string =>
+export function diffDraft({ before, after, shared }: SettingsDraft): ChangedEntry[] {
+  const [oldValue, newValue] = [
+    createValueLookup(before, shared.before),
+    createValueLookup(after, shared.before),
+  ];
+  const comparisonKey = ({ merged, source }: EntryValue): string =>
     JSON.stringify([merged, ['file', 'default'].includes(source)]);
-  return ENTRY_NAMES.filter((name) => stateOf(oldValue(name)) !== stateOf(newValue(name))).map((name) => ({
-    name,
-    before: formatValue(oldValue(name).merged),
-    after: formatValue(newValue(name).merged),
-  }));
+  return ENTRY_NAMES.filter((name) => comparisonKey(oldValue(name)) !== comparisonKey(newValue(name))).map(
+    (name) => ({
+      name,
+      before: formatValue(oldValue(name).merged),
+      after: formatValue(newValue(name).merged),
+    }),
+  );
 }

@@ -1,7 +1,7 @@
 /** Which changes of settings can expose messages or passwords, and how they are shown to the approver. */
 
 import { parse } from 'yaml';
-import type { ApprovableAct } from '#domain/admin/approvals/approval-policy.ts';
+import type { ApprovableAction } from '#domain/admin/approvals/approval-policy.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { isHarmless } from '#node/platform/config/declared-settings.ts';
@@ -9,15 +9,18 @@ import type { RequestedEntry } from './settings-types.ts';
 
 type Change = { readonly entries: readonly RequestedEntry[] };
 
-async function valuesOf({ entries }: Change, { settings }: AdminServices, side: 'before' | 'after') {
+async function previewValues({ entries }: Change, { settings }: AdminServices, side: 'before' | 'after') {
   const { difference } = await settings.preview(entries);
   return Object.fromEntries(
-    difference.map((row) => [row.scope ? `${row.name} (${row.scope})` : row.name, structureOf(row[side])]),
+    difference.map((row) => [
+      row.scope ? `${row.name} (${row.scope})` : row.name,
+      parseYamlOrText(row[side]),
+    ]),
   );
 }
 
 /** A masked password can make the text invalid YAML. */
-function structureOf(yaml: string): unknown {
+function parseYamlOrText(yaml: string): unknown {
   try {
     return parse(yaml) ?? undefined;
   } catch {
@@ -25,12 +28,12 @@ function structureOf(yaml: string): unknown {
   }
 }
 
-export const settingsExposure = (act: ApprovableAct) =>
-  exposure<Change>(act, {
+export const settingsExposure = (action: ApprovableAction) =>
+  exposure<Change>(action, {
     when: ({ entries }) => entries.some(({ name }) => !isHarmless(name)),
-    before: (change, services) => valuesOf(change, services, 'before'),
+    before: (change, services) => previewValues(change, services, 'before'),
     shows: async (change, services) => ({
       settings: change.entries.map(({ name }) => name).join(', '),
-      ...(await valuesOf(change, services, 'after')),
+      ...(await previewValues(change, services, 'after')),
     }),
   });

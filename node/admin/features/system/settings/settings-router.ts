@@ -8,7 +8,7 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { routePasswordRequest } from '#node/admin/features/system/host/system-types.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -44,7 +44,7 @@ const entries = z
   .min(1)
   .max(ENTRIES_MAX);
 
-const changeBy = (role: ManagingRole) =>
+const changeForRole = (role: ManagingRole) =>
   change({
     access: role,
     scope: 'gateway',
@@ -53,8 +53,8 @@ const changeBy = (role: ManagingRole) =>
     exposes: settingsExposure(role === 'network' ? 'change-mail-flow' : 'change-system'),
   })
     .input(z.strictObject({ entries, version: line(64).optional(), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.services.settings.change({ role, ...request }, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { reason: auditReason, ...request } }) =>
+      ctx.services.settings.change({ role, ...request }, actorFromContext(ctx, auditReason)),
     );
 
 const readSettings = read({
@@ -91,8 +91,8 @@ export const settingsRouter = router({
   })
     .input(z.strictObject({ differing, reason: optionalReason }))
     .mutation(forwardTo((services) => services.settings.share)),
-  changeNetwork: changeBy('network'),
-  changeSystem: changeBy('system'),
+  changeNetwork: changeForRole('network'),
+  changeSystem: changeForRole('system'),
   setRoutePassword: change({
     access: 'network',
     scope: 'gateway',
@@ -101,7 +101,7 @@ export const settingsRouter = router({
     exposes: 'change-mail-flow',
   })
     .input(routePasswordRequest.extend({ reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, ...request } }) =>
-      ctx.services.system.setRoutePassword(request, actorOf(ctx, why)),
+    .mutation(({ ctx, input: { reason: auditReason, ...request } }) =>
+      ctx.services.system.setRoutePassword(request, actorFromContext(ctx, auditReason)),
     ),
 });

@@ -12,34 +12,34 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
-import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import { canWriteSettings, draftSettings, settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { type SettingsApplier, versionOf } from './apply-settings.ts';
+import { hashVersion, type SettingsApplier } from './apply-settings.ts';
 import type { ClusterSettings } from './cluster-settings.ts';
-import { overriddenIn } from './compare-gateways.ts';
+import { findOverrides } from './compare-gateways.ts';
 import { effectiveValue } from './host-parts.ts';
 import { type ChangePlan, defaultScope, isMember, planChange, type RequestedChange } from './plan-change.ts';
-import { entriesOf, withoutPasswords } from './settings-entries.ts';
+import { listSettingsEntries, withoutPasswords } from './settings-entries.ts';
 import type {
-  Overridden,
+  OverriddenSetting,
   RequestedEntry,
   SettingsOutcome,
   SettingsPreview,
   SettingsState,
 } from './settings-types.ts';
-import { settingsSharing } from './share-settings.ts';
+import { createSettingsSharing } from './share-settings.ts';
 
-function changeOf({ name, value, scope }: RequestedEntry): RequestedChange {
+function parseChange({ name, value, scope }: RequestedEntry): RequestedChange {
   if (!ENTRY_NAMES.includes(name)) throw new AdminRefusal('unknown', 'settings.unknown', { setting: name });
   if (managingRole(name) === null)
     throw new AdminRefusal('not-allowed', 'settings.hostOnly', { setting: name });
   if (value?.includes('***@'))
     throw new AdminRefusal('malformed', 'settings.hiddenPassword', { setting: name });
-  const yaml = readYaml(value ?? '', { keepsUnits: true });
+  const yaml = readYaml(value ?? '', { keepUnits: true });
   if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined, scope };
   const problems = yaml.problems.map(({ line, message }) => `${name}, line ${line}: ${message}`);
   throw new AdminRefusal('malformed', quotedText(problems.join('\n')));
@@ -54,7 +54,7 @@ function readFileState(
     const pending = ENTRY_NAMES.filter(
       (name) => !isDeepStrictEqual(effectiveValue(running, name), effectiveValue(settings, name)),
     );
-    const entries = entriesOf(before, shared.values, (name, source) =>
+    const entries = listSettingsEntries(before, shared.values, (name, source) =>
       defaultScope(name, source, shared, running),
     );
     return { entries, pending, problem: null, version: settingsVersion(before, shared.revision) };
@@ -65,9 +65,9 @@ function readFileState(
 }
 
 const settingsVersion = (text: string, revision: number): string =>
-  versionOf(revision === 0 ? text : `${revision}\n${text}`);
+  hashVersion(revision === 0 ? text : `${revision}\n${text}`);
 
-const versionOfPlan = ({ draft, revision }: ChangePlan): string => settingsVersion(draft.before, revision);
+const planVersion = ({ draft, revision }: ChangePlan): string => settingsVersion(draft.before, revision);
 
 export function settingsService(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
@@ -77,15 +77,17 @@ export function settingsService(
   const { settings, ledger } = deps;
   const { follower } = cluster;
 
-  const planOf = async (changes: readonly RequestedChange[]): Promise<ChangePlan> =>
+  const buildPlan = async (changes: readonly RequestedChange[]): Promise<ChangePlan> =>
     planChange(settings, await follower.current().catch(throwRefusal), changes);
 
-  async function overriddenBy({ requested }: ChangePlan): Promise<Overridden[]> {
-    return requested.length === 0 ? [] : overriddenIn(await cluster.reports().catch(throwRefusal), requested);
+  async function loadOverrides({ requested }: ChangePlan): Promise<OverriddenSetting[]> {
+    return requested.length === 0
+      ? []
+      : findOverrides(await cluster.reports().catch(throwRefusal), requested);
   }
 
   return {
-    ...settingsSharing(deps, applier, cluster),
+    ...createSettingsSharing(deps, applier, cluster),
     async state(): Promise<SettingsState> {
       // Read this first: the records are written before the gateway stops reporting a restart.
       const progress = await follower.progress().catch(throwRefusal);
@@ -93,27 +95,28 @@ export function settingsService(
         loadState(ledger, settingsDecider, settingsStream(settings.node)),
         follower.current(),
       ]).catch(throwRefusal);
-      const own = shared.last?.gateway === settings.node ? shared.last : null;
-      const problem = own?.problem ?? (progress.state === 'failed' ? progress.problem : null);
+      const ownChange = shared.last?.gateway === settings.node ? shared.last : null;
+      const problem = ownChange?.problem ?? (progress.state === 'failed' ? progress.problem : null);
       const isNewer =
-        own !== null && (local === null || own.atMs > local.atMs || (own.atMs === local.atMs && !!problem));
+        ownChange !== null &&
+        (local === null || ownChange.atMs > local.atMs || (ownChange.atMs === local.atMs && !!problem));
       return {
         node: settings.node,
-        file: settingsFileOf(settings),
+        file: settingsFilePath(settings),
         isWritable: canWriteSettings(settings),
         ...readFileState(settings, shared),
-        last: isNewer ? { atMs: own.atMs, entries: own.entries, problem } : local,
-        isRestarting: progress.state === 'restarting' || (progress.state === 'waiting' && own !== null),
+        last: isNewer ? { atMs: ownChange.atMs, entries: ownChange.entries, problem } : local,
+        isRestarting: progress.state === 'restarting' || (progress.state === 'waiting' && ownChange !== null),
         isMember: isMember(settings),
       };
     },
     compare: () => cluster.compare().catch(throwRefusal),
     async preview(entries: readonly RequestedEntry[]): Promise<SettingsPreview> {
-      const plan = await planOf(entries.map(changeOf));
+      const plan = await buildPlan(entries.map(parseChange));
       return {
         difference: plan.difference,
-        overridden: await overriddenBy(plan),
-        version: versionOfPlan(plan),
+        overridden: await loadOverrides(plan),
+        version: planVersion(plan),
       };
     },
     /** Rejects entries that belong to the other role, and fails if the settings no longer match `version`. */
@@ -125,22 +128,22 @@ export function settingsService(
         /** Turns built-in webmail off even if no other server has its mailboxes. */
         mayStrandMailboxes?: boolean;
       },
-      by: Actor,
+      actor: Actor,
     ): Promise<SettingsOutcome> {
       const { role, entries, version } = request;
-      const changes = entries.map(changeOf);
+      const changes = entries.map(parseChange);
       const forbidden = entries.find(({ name }) => managingRole(name) !== role);
       if (forbidden)
         throw new AdminRefusal('not-allowed', 'settings.otherRole', {
           setting: forbidden.name,
           role: managingRole(forbidden.name) ?? '',
         });
-      const plan = await planOf(changes);
-      if (version !== undefined && version !== versionOfPlan(plan))
+      const plan = await buildPlan(changes);
+      if (version !== undefined && version !== planVersion(plan))
         throw new AdminRefusal('conflict', 'settings.changed');
       if (!request.mayStrandMailboxes) await guardMailboxes(deps, plan);
-      const overridden = await overriddenBy(plan);
-      const outcome = await applier.apply(plan, by);
+      const overridden = await loadOverrides(plan);
+      const outcome = await applier.apply(plan, actor);
       return plan.requested.length > 0 ? { ...outcome, overridden } : outcome;
     },
   };
@@ -156,11 +159,11 @@ async function guardMailboxes(deps: ServiceDeps, { draft, values }: ChangePlan):
     .filter(({ name, value }) => name === 'webmail' && valueAt(parse(value), ['builtIn']) !== true)
     .map(({ scope }) => scope);
   if (settings.webmail?.builtIn && !draft.settings.webmail?.builtIn) scopes.push(`gateway:${settings.node}`);
-  const covers = (scope: string, server: string): boolean =>
+  const coversServer = (scope: string, server: string): boolean =>
     !scope.startsWith('gateway:') || builtInServerName(scope.slice('gateway:'.length)) === server;
   const leaving = models.webmail
     .servers()
-    .filter(({ name, isBuiltIn }) => isBuiltIn && scopes.some((scope) => covers(scope, name)))
+    .filter(({ name, isBuiltIn }) => isBuiltIn && scopes.some((scope) => coversServer(scope, name)))
     .map(({ name }) => name);
   if (leaving.length > 0) await requireOtherCopy(deps, leaving, 'sealgate webmail disable --force');
 }

@@ -56,7 +56,7 @@ export interface ScopedChange extends ChangedEntry {
 }
 
 /** A gateway on which a shared value has no effect. */
-export interface Overridden {
+export interface OverriddenSetting {
   readonly gateway: string;
   readonly name: string;
   /** `file`, or the narrower scope that takes precedence. */
@@ -65,7 +65,7 @@ export interface Overridden {
 
 export interface SettingsPreview {
   readonly difference: readonly ScopedChange[];
-  readonly overridden: readonly Overridden[];
+  readonly overridden: readonly OverriddenSetting[];
   /** The version of the settings that the difference is based on. */
   readonly version: string;
 }
@@ -78,7 +78,7 @@ export interface SettingsOutcome {
   readonly kind: 'unchanged' | 'in-force' | 'restarting' | 'written' | 'put-back';
   readonly problem: string;
   /** Present for shared settings. The gateways apply them one at a time: poll `compare` for the result. */
-  readonly overridden?: readonly Overridden[];
+  readonly overridden?: readonly OverriddenSetting[];
 }
 
 /** `waiting`: for its turn to restart. `failed`: it keeps its previous settings. */
@@ -108,7 +108,7 @@ export interface SettingsComparison {
 export type ShareTarget = 'cluster' | 'site' | 'gateway';
 
 /** `would-change`: the gateway would behave differently without the entry in its file. */
-export type KeptBecause = 'password' | 'own-address' | 'would-change';
+export type KeepReason = 'password' | 'own-address' | 'would-change';
 
 export interface ShareRow {
   readonly name: string;
@@ -117,7 +117,7 @@ export interface ShareRow {
   /** `dropped`: the cluster already has this value. With `differs` and `kept`, the entry stays in the file. */
   readonly action: 'shared' | 'dropped' | 'differs' | 'kept';
   readonly scope: string | null;
-  readonly because: KeptBecause | null;
+  readonly because: KeepReason | null;
   /** For `differs`: the value that would apply without the file's. */
   readonly clusterValue?: string;
 }

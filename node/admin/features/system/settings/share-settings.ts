@@ -9,7 +9,7 @@ import { isShareable } from '#node/platform/config/declared-settings.ts';
 import {
   canWriteSettings,
   type SettingsDraft,
-  settingsFileOf,
+  settingsFilePath,
   settingsText,
 } from '#node/platform/config/edit-settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
@@ -20,7 +20,7 @@ import { recordShared, type SettingsApplier } from './apply-settings.ts';
 import { type ClusterSettings, SHARING_FORMAT } from './cluster-settings.ts';
 import { isApplied } from './follow-shared.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
-import { isMember, notMember } from './plan-change.ts';
+import { isMember, notMemberError } from './plan-change.ts';
 import { planShare } from './plan-share.ts';
 import type { SettingsOutcome, SharePlan, ShareResult, ShareTarget } from './settings-types.ts';
 
@@ -31,11 +31,15 @@ const NEW_CLUSTER_VALUES: readonly SharedValue[] = [
 ];
 
 const REOPEN_TIMEOUT_MS = 60_000; // The ledger of a new cluster first copies the head of its log into etcd.
-const POLL_CODES: readonly unknown[] = ['unavailable', 'not-writable'];
+const RETRYABLE_CODES: readonly unknown[] = ['unavailable', 'not-writable'];
 
 type ShareDeps = ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> };
 
-export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { follower }: ClusterSettings) {
+export function createSettingsSharing(
+  deps: ShareDeps,
+  applier: SettingsApplier,
+  { follower }: ClusterSettings,
+) {
   const { settings, cluster } = deps;
 
   async function prepare(differing: ShareTarget | undefined) {
@@ -46,7 +50,7 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
     const isFirst = !shared.isDefault || members.filter(({ role }) => role !== 'witness').length === 1;
     const planned = withSettingsErrors(() => planShare(settings, shared, { differing, isFirst }));
     const plan = {
-      file: settingsFileOf(settings),
+      file: settingsFilePath(settings),
       isWritable: canWriteSettings(settings),
       rows: planned.rows,
     };
@@ -66,12 +70,12 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
   /** `onShared` runs once the values are in the event log, before the file is rewritten. */
   async function share(
     differing: ShareTarget | undefined,
-    by: Actor,
+    actor: Actor,
     onShared: () => Promise<void> = async () => {},
   ): Promise<ShareResult> {
     const { plan, draft, values, revision } = await prepare(differing);
-    const outcome = await applier.exclusively(async () => {
-      const shared = await recordShared(deps, { values, revision, makesDefault: true }, by);
+    const outcome = await applier.runExclusive(async () => {
+      const shared = await recordShared(deps, { values, revision, makesDefault: true }, actor);
       // The file still overrides these values, so no process needs a restart yet.
       follower.save({ revision: shared.revision, values: shared.values });
       await onShared();
@@ -82,14 +86,14 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
   }
 
   /** Records the values of a new cluster for the entries that have none. */
-  async function recordDefaults(by: Actor): Promise<void> {
-    const { values: known, revision } = await follower.current();
+  async function recordDefaults(actor: Actor): Promise<void> {
+    const { values: existing, revision } = await follower.current();
     const values = NEW_CLUSTER_VALUES.filter(
       ({ scope, name }) =>
-        isShareable(name) && !known.some((value) => value.scope === scope && value.name === name),
+        isShareable(name) && !existing.some((value) => value.scope === scope && value.name === name),
     );
-    const step = { ...by, ...metaForStep(by, 'defaults') };
-    await recordShared(deps, { values, revision, makesDefault: false }, step);
+    const stepActor = { ...actor, ...metaForStep(actor, 'defaults') };
+    await recordShared(deps, { values, revision, makesDefault: false }, stepActor);
   }
 
   /** Rejects until the ledger has reopened as a member that can make changes. */
@@ -102,22 +106,27 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
   return {
     sharePlan: async ({ differing }: { differing?: ShareTarget | undefined }): Promise<SharePlan> =>
       (await prepare(differing)).plan,
-    async share({ differing }: { differing?: ShareTarget | undefined }, by: Actor): Promise<ShareResult> {
-      if (!isMember(settings)) throw notMember();
-      return share(differing, by);
+    async share({ differing }: { differing?: ShareTarget | undefined }, actor: Actor): Promise<ShareResult> {
+      if (!isMember(settings)) throw notMemberError();
+      return share(differing, actor);
     },
     /** Follows `cluster init`. Returns null if the settings stay in the file. */
-    async initCluster({ keepSettings }: { keepSettings: boolean }, by: Actor): Promise<ShareResult | null> {
+    async initCluster(
+      { keepSettings }: { keepSettings: boolean },
+      actor: Actor,
+    ): Promise<ShareResult | null> {
       if (maxReadableFormat() < SHARING_FORMAT) return null;
-      const step = { ...by, ...metaForStep(by, 'settings') };
-      const shares = !keepSettings && !settings.tryOut;
+      const stepActor = { ...actor, ...metaForStep(actor, 'settings') };
+      const shouldShare = !keepSettings && !settings.tryOut;
       let [isShared, hasDefaults] = [false, false];
       try {
-        await retryFor(requireWritableMember, REOPEN_TIMEOUT_MS, ({ code }) => POLL_CODES.includes(code));
-        if (!shares) return await recordDefaults(step).then(() => null);
-        return await share(undefined, step, async () => {
+        await retryFor(requireWritableMember, REOPEN_TIMEOUT_MS, ({ code }) =>
+          RETRYABLE_CODES.includes(code),
+        );
+        if (!shouldShare) return await recordDefaults(stepActor).then(() => null);
+        return await share(undefined, stepActor, async () => {
           isShared = true;
-          await recordDefaults(step);
+          await recordDefaults(stepActor);
           hasDefaults = true;
         });
       } catch (error) {
@@ -125,18 +134,18 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
         if (hasDefaults) throw new AdminRefusal(error.code, 'cluster.created', { cause: error });
 
         const commands = [
-          ...(shares ? ['config share'] : []),
+          ...(shouldShare ? ['config share'] : []),
           ...NEW_CLUSTER_VALUES.map(({ name, value }) => `config set ${name} ${value} --cluster`),
         ];
         const facts = { cause: error, commands: commands.join('; ') };
         if (isShared)
           throw new AdminRefusal(error.code, 'cluster.createdFileOverrides', {
             ...facts,
-            file: settingsFileOf(settings),
+            file: settingsFilePath(settings),
           });
         throw new AdminRefusal(
           error.code,
-          shares ? 'cluster.createdNotShared' : 'cluster.createdWithoutDefaults',
+          shouldShare ? 'cluster.createdNotShared' : 'cluster.createdWithoutDefaults',
           facts,
         );
       }

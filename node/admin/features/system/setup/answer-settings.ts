@@ -2,9 +2,9 @@
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
-import { valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
-import { routeDomain } from '#node/platform/config/written-settings.ts';
+import { parseRouteDomain } from '#node/platform/config/written-settings.ts';
 import { crlListener } from './check-answers.ts';
 import type { WebmailListener } from './plan-webmail.ts';
 import type { Server } from './probe-server.ts';
@@ -13,7 +13,7 @@ type Row = Readonly<Record<string, unknown>>;
 
 export const authorityName = (organization: string): string => `${organization} Mail CA`;
 
-function listeners(rows: readonly Row[], { mailServer, inbound, listen }: Answers): Row[] {
+function buildListeners(rows: readonly Row[], { mailServer, inbound, listen }: Answers): Row[] {
   const peers = mailServer && 'peers' in mailServer ? mailServer.peers : null;
   const desired = {
     // Only the mail server may count as internal. Without one, the listener keeps its address.
@@ -25,32 +25,37 @@ function listeners(rows: readonly Row[], { mailServer, inbound, listen }: Answer
     },
   };
   if (listen && peers) Object.assign(desired.inside, { address: listen.address });
-  const all = [...rows];
+  const result = [...rows];
   for (const zone of ['inside', 'outside'] as const) {
-    const first = all.findIndex((row) => row.zone === zone);
-    if (first >= 0) all[first] = { ...all[first], ...desired[zone] };
-    else if (listen) all.push({ name: zone, zone, ...desired[zone] });
+    const index = result.findIndex((row) => row.zone === zone);
+    if (index >= 0) result[index] = { ...result[index], ...desired[zone] };
+    else if (listen) result.push({ name: zone, zone, ...desired[zone] });
   }
-  return all;
+  return result;
 }
 
-function routes(rows: readonly Row[], { mailServer, nextHop }: Answers, domains: readonly string[]): Row[] {
-  const isFor = (domain: string) => (row: Row) => routeDomain(String(row.domain)) === domain;
+function buildRoutes(
+  rows: readonly Row[],
+  { mailServer, nextHop }: Answers,
+  domains: readonly string[],
+): Row[] {
+  const matchesDomain = (domain: string) => (row: Row) => parseRouteDomain(String(row.domain)) === domain;
   // A route to the same server keeps its other fields, such as its password.
-  const to = (domain: string, { host, port, tls }: Server): Row => {
-    const existingRoute = rows.find((row) => isFor(domain)(row) && row.host === host);
+  const routeTo = (domain: string, { host, port, tls }: Server): Row => {
+    const existingRoute = rows.find((row) => matchesDomain(domain)(row) && row.host === host);
     return { ...existingRoute, domain, host, port, tls };
   };
-  const own = mailServer && 'host' in mailServer ? domains.map((domain) => to(domain, mailServer)) : [];
-  const replaced = [...own.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
-  const others = rows.filter((row) => !replaced.some((domain) => isFor(domain)(row)));
+  const domainRoutes =
+    mailServer && 'host' in mailServer ? domains.map((domain) => routeTo(domain, mailServer)) : [];
+  const replaced = [...domainRoutes.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
+  const others = rows.filter((row) => !replaced.some((domain) => matchesDomain(domain)(row)));
   // The first matching route wins, so routes for single addresses stay ahead of their domain's.
-  const isAddress = (row: Row): boolean => routeDomain(String(row.domain))?.includes('@') === true;
+  const isAddress = (row: Row): boolean => parseRouteDomain(String(row.domain))?.includes('@') === true;
   return [
-    ...(own.length > 0
-      ? [...others.filter(isAddress), ...own, ...others.filter((r) => !isAddress(r))]
+    ...(domainRoutes.length > 0
+      ? [...others.filter(isAddress), ...domainRoutes, ...others.filter((row) => !isAddress(row))]
       : others),
-    ...(nextHop?.kind === 'relay' ? [to('*', nextHop)] : []),
+    ...(nextHop?.kind === 'relay' ? [routeTo('*', nextHop)] : []),
   ];
 }
 
@@ -61,8 +66,8 @@ interface SetupContext {
   /** The domains that the gateway will have. */
   readonly domains: readonly string[];
   /** Demo mode opens no port to other hosts, because their mail would be lost. */
-  readonly staysTryOut: boolean;
-  readonly namesAuthority: boolean;
+  readonly staysInDemo: boolean;
+  readonly renamesCa: boolean;
   /** The local port for a URL without a port. */
   readonly httpPort: number;
   /** Null leaves the built-in webmail as it is. */
@@ -72,22 +77,26 @@ interface SetupContext {
 /** The changes to `sealgate.yaml`. Listeners and routes that the answers do not mention are kept. */
 export function settingsFromAnswers(answers: Answers, context: SetupContext): EntryChange[] {
   const { hostname, timeZone, authority } = answers;
-  const currentEntry = valuesOf(context.text, context.shared);
+  const currentEntry = createValueLookup(context.text, context.shared);
   const desired: Record<string, unknown> = { ...(hostname && { hostname }), ...(timeZone && { timeZone }) };
-  if (authority?.kind === 'own' && context.namesAuthority) {
+  if (authority?.kind === 'own' && context.renamesCa) {
     desired['ca.commonName'] = authorityName(authority.organization);
     for (const key of ['organization', 'country', 'crlUrl'] as const) desired[`ca.${key}`] = authority[key];
   }
-  if (!context.staysTryOut) {
+  if (!context.staysInDemo) {
     const crlEndpoint = crlListener(
       answers,
       hostname ?? String(currentEntry('hostname').value),
       context.httpPort,
     );
-    if (crlEndpoint && context.namesAuthority && !currentEntry('web.crl').isWritten)
+    if (crlEndpoint && context.renamesCa && !currentEntry('web.crl').isWritten)
       desired['web.crl'] = crlEndpoint;
-    desired['receive.listeners'] = listeners(currentEntry('receive.listeners').value as Row[], answers);
-    desired['send.routes'] = routes(currentEntry('send.routes').value as Row[], answers, context.domains);
+    desired['receive.listeners'] = buildListeners(currentEntry('receive.listeners').value as Row[], answers);
+    desired['send.routes'] = buildRoutes(
+      currentEntry('send.routes').value as Row[],
+      answers,
+      context.domains,
+    );
     if (context.webmail)
       desired.webmail = { ...(currentEntry('webmail').value as Row | undefined), ...context.webmail };
     desired.tryOut = false;

@@ -6,7 +6,7 @@ import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
-import type { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import type { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import type { WebmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
@@ -22,100 +22,114 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { eraseAccounts, removeSampleData } from './sample-data.ts';
-import type { Planned } from './setup-plan.ts';
+import type { PreparedSetup } from './setup-plan.ts';
 
 export interface ApplyDeps extends ServiceDeps {
   readonly applier: SettingsApplier;
   readonly authority: Pick<CertificateAuthority, 'revoke'>;
-  readonly people: Pick<UsersService, 'addDomain' | 'removeDomain' | 'setDomainLanguage'>;
+  readonly users: Pick<UsersService, 'addDomain' | 'removeDomain' | 'setDomainLanguage'>;
   readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
   readonly branding: Pick<ReturnType<typeof pdfService>, 'setTemplate'>;
-  readonly dkim: Pick<ReturnType<typeof dkimService>, 'chooseChecks'>;
+  readonly dkim: Pick<ReturnType<typeof createDkimService>, 'setChecks'>;
   readonly webmail: Pick<WebmailService, 'setPolicy' | 'removeServer'>;
   readonly tls: Pick<ServerCertificates['service'], 'order' | 'stopOrdering'>;
 }
 
 /** Each command needs its own request ID. */
-const withNewRequestId = (by: Actor): Actor => ({ ...by, requestId: randomUUID(), atMs: Date.now() });
+const withNewRequestId = (actor: Actor): Actor => ({ ...actor, requestId: randomUUID(), atMs: Date.now() });
 
-async function publish({ policy }: ApplyDeps, ruleSet: RuleSet, by: Actor): Promise<void> {
+async function publishRuleSet({ policy }: ApplyDeps, ruleSet: RuleSet, actor: Actor): Promise<void> {
   const { draft, version } = await policy.state();
-  if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(by));
+  if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(actor));
   else if (!isDeepStrictEqual(draft.book, ruleSet))
     throw new AdminRefusal('not-allowed', 'setup.draftExists');
-  await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(by));
+  await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(actor));
 }
 
-async function applyOrganisation(deps: ApplyDeps, { plan, brandings }: Planned, by: Actor): Promise<void> {
+async function applyOrganisation(
+  deps: ApplyDeps,
+  { plan, brandings }: PreparedSetup,
+  actor: Actor,
+): Promise<void> {
   const { company, language } = plan;
   if (language)
     for (const domain of language.domains)
-      await deps.people.setDomainLanguage({ domain, language: language.language }, withNewRequestId(by));
+      await deps.users.setDomainLanguage({ domain, language: language.language }, withNewRequestId(actor));
   if (company === null) return;
   const templates = new Map(deps.models.pdf.templates());
   for (const domain of brandings) {
     const template = { ...(templates.get(domain) ?? EMPTY_TEMPLATE), company };
-    await deps.branding.setTemplate({ domain, template }, withNewRequestId(by));
+    await deps.branding.setTemplate({ domain, template }, withNewRequestId(actor));
   }
 }
 
 /** The URL changes after the removals, because the demo's URL is what marks the accounts as samples. */
-async function applyWebmail(deps: ApplyDeps, { plan, change, accounts }: Planned, by: Actor): Promise<void> {
-  await eraseAccounts(deps, accounts, withNewRequestId(by));
+async function applyWebmail(
+  deps: ApplyDeps,
+  { plan, change, accounts }: PreparedSetup,
+  actor: Actor,
+): Promise<void> {
+  await eraseAccounts(deps, accounts, withNewRequestId(actor));
   for (const name of plan.removedServers)
-    await deps.webmail.removeServer({ name, force: true }, withNewRequestId(by));
+    await deps.webmail.removeServer({ name, force: true }, withNewRequestId(actor));
   if (plan.webmailUrl) {
     const policy = { ...deps.models.webmail.policy, url: plan.webmailUrl.after };
-    await deps.webmail.setPolicy({ policy }, withNewRequestId(by));
+    await deps.webmail.setPolicy({ policy }, withNewRequestId(actor));
   }
   if (plan.webmailCertificate) {
     const { directory, name, challengePort } = plan.webmailCertificate;
     const terms = { directory, names: [name], challengePort, challengeAddress: null };
     const request = { server: 'webmail', ...terms, contact: null, trusted: null, account: null } as const;
-    await deps.tls.order(request, withNewRequestId(by), change.draft.settings);
+    await deps.tls.order(request, withNewRequestId(actor), change.draft.settings);
   }
 }
 
 /** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
-async function applyLogChanges(deps: ApplyDeps, planned: Planned, by: Actor): Promise<void> {
+async function applyLogChanges(deps: ApplyDeps, planned: PreparedSetup, actor: Actor): Promise<void> {
   const { plan, change, ruleSet } = planned;
-  if (ruleSet) await publish(deps, ruleSet, by);
+  if (ruleSet) await publishRuleSet(deps, ruleSet, actor);
   if (plan.authority !== null) {
     const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
     const fingerprints = issued.map(({ facts }) => facts.sha256);
-    const ca = caSettingsOf(change.draft.settings);
-    await replaceRoot(deps, ca, fingerprints, withNewRequestId(by)).catch(throwRefusal);
+    const ca = toCaSettings(change.draft.settings);
+    await replaceRoot(deps, ca, fingerprints, withNewRequestId(actor)).catch(throwRefusal);
     await awaitReadModels(deps);
   }
-  for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, withNewRequestId(by));
-  await applyOrganisation(deps, planned, by);
+  for (const domain of plan.addedDomains) await deps.users.addDomain({ domain }, withNewRequestId(actor));
+  await applyOrganisation(deps, planned, actor);
   if (plan.inboundChecks !== null) {
     const listeners = plan.inboundChecks ? 'all' : [];
-    await deps.dkim.chooseChecks({ ...deps.models.dkim.checks, listeners }, withNewRequestId(by));
+    await deps.dkim.setChecks({ ...deps.models.dkim.checks, listeners }, withNewRequestId(actor));
   }
-  await applyWebmail(deps, planned, by);
-  for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, withNewRequestId(by));
-  if (plan.leavesTryOut) await removeSampleData(deps, plan.removedUsers, withNewRequestId(by));
+  await applyWebmail(deps, planned, actor);
+  for (const domain of plan.removedDomains)
+    await deps.users.removeDomain({ domain }, withNewRequestId(actor));
+  if (plan.leavesTryOut) await removeSampleData(deps, plan.removedUsers, withNewRequestId(actor));
 }
 
 /** A live gateway must not keep rules or links that depend on settings which were rolled back. This needs no approval. */
-async function rollBack(deps: ApplyDeps, { plan, ruleSet }: Planned, by: Actor): Promise<void> {
-  if (plan.webmailCertificate) await deps.tls.stopOrdering({ server: 'webmail' }, withNewRequestId(by));
+async function rollBack(deps: ApplyDeps, { plan, ruleSet }: PreparedSetup, actor: Actor): Promise<void> {
+  if (plan.webmailCertificate) await deps.tls.stopOrdering({ server: 'webmail' }, withNewRequestId(actor));
   if (deps.settings.tryOut) return;
-  const system = () => withNewRequestId({ ...by, actor: 'system', reason: 'the settings change failed' });
-  if (ruleSet) await perform(deps, ruleSetDecider, RULE_SET_STREAM, { type: 'UndoRuleBook' }, system());
+  const systemActor = () =>
+    withNewRequestId({ ...actor, actor: 'system', reason: 'the settings change failed' });
+  if (ruleSet) await perform(deps, ruleSetDecider, RULE_SET_STREAM, { type: 'UndoRuleBook' }, systemActor());
   if (plan.webmailUrl) {
     const policy = { ...deps.models.webmail.policy, url: plan.webmailUrl.before };
-    await recordSetting(deps, webmailPolicySetting, policy, system());
+    await recordSetting(deps, webmailPolicySetting, policy, systemActor());
   }
 }
 
 /** The settings change last. After a failure, applying a new plan completes the rest. */
-export async function applyPlan(deps: ApplyDeps, planned: Planned, by: Actor): Promise<SettingsOutcome> {
+export async function applyPlan(
+  deps: ApplyDeps,
+  planned: PreparedSetup,
+  actor: Actor,
+): Promise<SettingsOutcome> {
   const { plan, change } = planned;
   const blocking = plan.findings.find(({ tone }) => tone === 'bad');
   if (blocking) {
@@ -123,7 +137,7 @@ export async function applyPlan(deps: ApplyDeps, planned: Planned, by: Actor): P
     const messageCode = { code: `setup.finding.${code}`, params: { name, detail } };
     throw new AdminRefusal('not-allowed', { message: text, messageCode });
   }
-  const outcome = await deps.applier.apply(change, by, () => applyLogChanges(deps, planned, by));
-  if (outcome.kind === 'put-back') await rollBack(deps, planned, by);
+  const outcome = await deps.applier.apply(change, actor, () => applyLogChanges(deps, planned, actor));
+  if (outcome.kind === 'put-back') await rollBack(deps, planned, actor);
   return outcome;
 }

@@ -13,7 +13,7 @@ import { SMTP_PORT, WEBMAIL_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { probeServer, type Server, serverName } from './probe-server.ts';
 
-const DNS_MS = 10_000; // A user is waiting.
+const DNS_TIMEOUT_MS = 10_000; // A user is waiting.
 
 export interface CheckDeps {
   readonly settings: Settings;
@@ -21,35 +21,44 @@ export interface CheckDeps {
 }
 
 const ownAddresses = (): string[] =>
-  Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address));
+  Object.values(networkInterfaces()).flatMap((interfaceAddresses) =>
+    (interfaceAddresses ?? []).map(({ address }) => address),
+  );
 
 /** Returns a finding if DNS does not respond. */
-async function records<T>({ fetch }: CheckDeps, name: string, type: RecordType): Promise<T[] | Finding> {
-  const result = await fetch.dnsRecords({ name, type, timeoutMs: DNS_MS, fresh: true });
+async function lookUpRecords<T>(
+  { fetch }: CheckDeps,
+  name: string,
+  type: RecordType,
+): Promise<T[] | Finding> {
+  const result = await fetch.dnsRecords({ name, type, timeoutMs: DNS_TIMEOUT_MS, fresh: true });
   if (result.kind === 'ok') return result.records as T[];
   return result.kind === 'none' ? [] : createFinding('dns-silent', name, result.detail);
 }
 
 async function checkName(deps: CheckDeps, name: string): Promise<Finding> {
-  const both = await Promise.all([records<string>(deps, name, 'A'), records<string>(deps, name, 'AAAA')]);
-  const addresses = both.filter((item) => Array.isArray(item)).flat();
+  const results = await Promise.all([
+    lookUpRecords<string>(deps, name, 'A'),
+    lookUpRecords<string>(deps, name, 'AAAA'),
+  ]);
+  const addresses = results.filter((item) => Array.isArray(item)).flat();
   if (addresses.length === 0)
-    return both.find((item) => 'code' in item) ?? createFinding('name-unknown', name);
+    return results.find((item) => 'code' in item) ?? createFinding('name-unknown', name);
   const isThisHost = addresses.every((address) => ownAddresses().includes(address));
   return createFinding(isThisHost ? 'name-here' : 'name-elsewhere', name, addresses.join(', '));
 }
 
 /** In order of preference. */
-async function mxHosts(deps: CheckDeps, domain: string): Promise<[string, ...string[]] | Finding> {
-  const all = await records<{ exchange: string; priority: number }>(deps, domain, 'MX');
-  if ('code' in all) return all;
-  const [first, ...others] = all.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
+async function resolveMxHosts(deps: CheckDeps, domain: string): Promise<[string, ...string[]] | Finding> {
+  const mxRecords = await lookUpRecords<{ exchange: string; priority: number }>(deps, domain, 'MX');
+  if ('code' in mxRecords) return mxRecords;
+  const [first, ...others] = mxRecords.toSorted((a, b) => a.priority - b.priority).map((mx) => mx.exchange);
   return first ? [first, ...others] : createFinding('mx-none', domain);
 }
 
 /** `gateways` are the host names of all gateways. The service name stands for them all. */
 async function checkDomain(deps: CheckDeps, domain: string, gateways: readonly string[]): Promise<Finding> {
-  const hosts = await mxHosts(deps, domain);
+  const hosts = await resolveMxHosts(deps, domain);
   if ('code' in hosts) return hosts;
   const listed = hosts.map((host) => host.toLowerCase());
   const { name: serviceName = '' } = deps.settings.service;
@@ -62,9 +71,9 @@ async function checkDomain(deps: CheckDeps, domain: string, gateways: readonly s
 }
 
 /** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
-function openBriefly(settings: Settings, host: string, port: number): Promise<Finding> {
+function probePort(settings: Settings, host: string, port: number): Promise<Finding> {
   const name = serverName({ host, port });
-  const isOurs =
+  const isOwnPort =
     [...settings.receive.listeners, settings.web.crl, settings.webmail].some(
       (listener) => listener?.port === port,
     ) ||
@@ -72,7 +81,7 @@ function openBriefly(settings: Settings, host: string, port: number): Promise<Fi
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', ({ code = '' }: NodeJS.ErrnoException) => {
-      if (code === 'EADDRINUSE') resolve(createFinding(isOurs ? 'port-free' : 'port-taken', name));
+      if (code === 'EADDRINUSE') resolve(createFinding(isOwnPort ? 'port-free' : 'port-taken', name));
       else if (code === 'EACCES') resolve(createFinding('port-denied', name));
       else resolve(createFinding('address-foreign', host, code));
     });
@@ -84,7 +93,7 @@ const portCheck = new Lock();
 
 /** Checks run one at a time, because two checks of the same port would each find it taken. */
 export function checkPort(settings: Settings, host: string, port: number): Promise<Finding> {
-  return portCheck.run(() => openBriefly(settings, host, port));
+  return portCheck.run(() => probePort(settings, host, port));
 }
 
 /** Where the gateway serves its own CRL; null if the CRL URL names another server. */
@@ -96,13 +105,13 @@ export function crlListener({ authority, listen }: Answers, hostname: string, ht
 }
 
 /** Detects mail loops by name and address only; aliases of this host are missed. */
-export function loopsIn(answers: Answers, settings: Settings): Finding[] {
+export function findLoops(answers: Answers, settings: Settings): Finding[] {
   const { mailServer, nextHop, listen } = answers;
   const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
   const relay = nextHop?.kind === 'relay' ? nextHop : null;
   const ports = listen
     ? [listen.insidePort, listen.outsidePort]
-    : settings.receive.listeners.map((l) => l.port);
+    : settings.receive.listeners.map((listener) => listener.port);
   const isThisHost = (host: string): boolean =>
     isGatewayName({ ...settings, hostname: answers.hostname ?? settings.hostname }, host) ||
     (listen && !isWildcard(listen.address)
@@ -116,25 +125,31 @@ export function loopsIn(answers: Answers, settings: Settings): Finding[] {
   return loopingServers.map((item) => createFinding('loop', serverName(item)));
 }
 
-/** Tests the given answers; `all` also includes the earlier ones. `others` are the other gateways' host names. */
+/** Tests the given answers; `allAnswers` includes earlier ones. `others` are the other gateways' host names. */
 export async function checkAnswers(
   deps: CheckDeps,
   {
     current: request,
-    all,
+    allAnswers,
     partner,
     others,
     httpPort,
-  }: { current: Answers; all: Answers; partner: string | null; others: readonly string[]; httpPort: number },
+  }: {
+    current: Answers;
+    allAnswers: Answers;
+    partner: string | null;
+    others: readonly string[];
+    httpPort: number;
+  },
 ): Promise<Finding[]> {
   const { settings } = deps;
-  const hostname = all.hostname ?? settings.hostname;
+  const hostname = allAnswers.hostname ?? settings.hostname;
   const options = { hostname, send: settings.send };
-  const postmasters = (all.domains ?? []).map((domain) => `postmaster@${domain}`);
+  const postmasters = (allAnswers.domains ?? []).map((domain) => `postmaster@${domain}`);
 
   async function checkServers(): Promise<Finding[]> {
     const { mailServer, nextHop, listen } = request;
-    const loops = mailServer || nextHop || listen ? loopsIn(all, settings) : [];
+    const loops = mailServer || nextHop || listen ? findLoops(allAnswers, settings) : [];
     if (loops.length > 0) return loops;
     const internalServer = mailServer && 'host' in mailServer ? mailServer : null;
     const internalFindings = internalServer
@@ -148,20 +163,20 @@ export async function checkAnswers(
     const hint = partner === null ? [createFinding('no-partner')] : [];
     if (hop.kind === 'relay') return [...(await probeServer(hop, options, mail)), ...hint];
     if (partner === null) return hint;
-    const hosts = await mxHosts(deps, partner.slice(partner.lastIndexOf('@') + 1));
+    const hosts = await resolveMxHosts(deps, partner.slice(partner.lastIndexOf('@') + 1));
     if ('code' in hosts) return [hosts];
     return probeServer({ host: hosts[0], port: SMTP_PORT, tls: 'opportunistic' }, options, mail);
   }
 
-  const listen = request.listen ?? (request.inbound ? all.listen : null);
-  const crlEndpoint = request.authority ? crlListener(all, hostname, httpPort) : null;
+  const listen = request.listen ?? (request.inbound ? allAnswers.listen : null);
+  const crlEndpoint = request.authority ? crlListener(allAnswers, hostname, httpPort) : null;
   const findings = await Promise.all([
     ...(request.hostname ? [checkName(deps, request.hostname)] : []),
-    ...(all.inbound?.kind === 'filter' ? [] : (request.domains ?? [])).map((domain) =>
+    ...(allAnswers.inbound?.kind === 'filter' ? [] : (request.domains ?? [])).map((domain) =>
       checkDomain(deps, domain, [hostname.toLowerCase(), ...others]),
     ),
     ...(listen
-      ? [listen.insidePort, listen.outsidePort].map((p) => checkPort(settings, listen.address, p))
+      ? [listen.insidePort, listen.outsidePort].map((port) => checkPort(settings, listen.address, port))
       : []),
     ...(request.authority?.kind === 'own'
       ? [checkName(deps, new URL(request.authority.crlUrl).hostname)]

@@ -1,4 +1,4 @@
-/** Fills in what an administrator need not decide: the ports, the CA's name and the CRL URL. */
+/** Fills in the defaults for optional answers: the ports, the CA's name and the CRL URL. */
 
 import { createSocket } from 'node:dgram';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
@@ -36,9 +36,12 @@ export async function defaultPorts({ webmail }: Answers): Promise<Ports> {
 }
 
 /** A production gateway keeps its listeners. */
-export function defaultListen({ tryOut, receive }: Settings, ports: Ports): NonNullable<Answers['listen']> {
+export function defaultListen(
+  { tryOut: isDemo, receive }: Settings,
+  ports: Ports,
+): NonNullable<Answers['listen']> {
   const inside = receive.listeners.find(({ zone }) => zone === 'inside');
-  const outside = tryOut ? undefined : receive.listeners.find(({ zone }) => zone === 'outside');
+  const outside = isDemo ? undefined : receive.listeners.find(({ zone }) => zone === 'outside');
   return {
     address: outside?.address ?? '0.0.0.0',
     insidePort: inside?.port ?? INSIDE_PORT,

@@ -8,14 +8,16 @@ import { checkPort } from './check-answers.ts';
 import { HTTP_PORT, HTTPS_PORT, type Ports, SMTP_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 
-export async function blockedPorts(running: Settings, next: Settings): Promise<Finding[]> {
+export async function findBlockedPorts(running: Settings, next: Settings): Promise<Finding[]> {
   const listeners = [
     ...next.receive.listeners,
     next.web.crl,
     next.webmail?.builtIn ? next.webmail : undefined,
   ].filter((listener) => listener !== undefined);
-  const all = [...listeners, next.web];
-  const clash = all.find((listener, i) => all.slice(0, i).some((other) => overlap(listener, other)));
+  const allListeners = [...listeners, next.web];
+  const clash = allListeners.find((listener, i) =>
+    allListeners.slice(0, i).some((other) => overlaps(listener, other)),
+  );
   if (clash) return [createFinding('port-twice', String(clash.port))];
   const findings = await Promise.all(listeners.map(({ address, port }) => checkPort(running, address, port)));
   return findings.filter(({ tone }) => tone === 'bad');
@@ -27,31 +29,33 @@ interface Listener {
 }
 
 /** An IPv4 and an IPv6 listener may share a port. */
-const overlap = (a: Listener, b: Listener): boolean =>
+const overlaps = (a: Listener, b: Listener): boolean =>
   a.port === b.port &&
   isIP(a.address) === isIP(b.address) &&
   (a.address === b.address || isWildcard(a.address) || isWildcard(b.address));
 
-export function forwardedPorts(
+export function findForwardedPorts(
   next: Settings,
   answers: Answers,
   webmailUrl: string | null,
   ports: Ports,
 ): Finding[] {
   const isProxied = answers.webmail?.kind === 'proxy';
-  const forward = (publicPort: number, port: number): Finding[] =>
+  const checkForwarding = (publicPort: number, port: number): Finding[] =>
     publicPort === port ? [] : [createFinding('forward-port', String(publicPort), String(port))];
-  const serve = (url: string, standardPort: number, port: number): Finding[] =>
+  const checkPublicUrl = (url: string, standardPort: number, port: number): Finding[] =>
     isProxied
       ? [createFinding('proxy-target', url, String(port))]
-      : forward(Number(new URL(url).port || standardPort), port);
+      : checkForwarding(Number(new URL(url).port || standardPort), port);
 
   const findings: Finding[] = [];
   const outside = next.receive.listeners.find(({ zone }) => zone === 'outside');
-  if (outside && answers.inbound?.kind === 'internet') findings.push(...forward(SMTP_PORT, outside.port));
+  if (outside && answers.inbound?.kind === 'internet')
+    findings.push(...checkForwarding(SMTP_PORT, outside.port));
   if (next.webmail?.builtIn && webmailUrl !== null)
-    findings.push(...serve(webmailUrl, HTTPS_PORT, next.webmail.port));
-  if (next.web.crl && next.ca.crlUrl) findings.push(...serve(next.ca.crlUrl, HTTP_PORT, next.web.crl.port));
-  if (answers.webmail?.kind === 'acme') findings.push(...forward(HTTP_PORT, ports.http));
+    findings.push(...checkPublicUrl(webmailUrl, HTTPS_PORT, next.webmail.port));
+  if (next.web.crl && next.ca.crlUrl)
+    findings.push(...checkPublicUrl(next.ca.crlUrl, HTTP_PORT, next.web.crl.port));
+  if (answers.webmail?.kind === 'acme') findings.push(...checkForwarding(HTTP_PORT, ports.http));
   return [...new Map(findings.map((finding) => [finding.text, finding])).values()];
 }

@@ -15,14 +15,14 @@ import { createFinding, type Finding } from './findings.ts';
 export function ruleSetFromAnswers({ encryption, rules }: Answers): RuleSet | null {
   if (rules?.book === 'board-and-hr' && rules.always.length === 0)
     throw new AdminRefusal('malformed', 'setup.sendersMissing');
-  const written = encryption
+  const source = encryption
     ? ruleSetFromChoices(encryption)
     : rules && ruleSetTemplate(rules.book, rules.always);
-  if (!written) return null;
-  const read = parseRuleSet(written);
-  const [problem] = 'problems' in read ? read.problems : read.doubts;
-  if (problem || !('book' in read)) throw new AdminRefusal('malformed', quotedText(problem ?? ''));
-  return read.book;
+  if (!source) return null;
+  const parsed = parseRuleSet(source);
+  const [problem] = 'problems' in parsed ? parsed.problems : parsed.doubts;
+  if (problem || !('book' in parsed)) throw new AdminRefusal('malformed', quotedText(problem ?? ''));
+  return parsed.book;
 }
 
 interface RulesPlan {
@@ -38,12 +38,12 @@ const UNCHANGED: RulesPlan = { ruleSet: null, removesDemoRules: false, findings:
 export function planRules(
   { settings, models }: ServiceDeps,
   { answers, rulesAnsweredAt }: FirstRun,
-  leavesTryOut: boolean,
+  leavesDemo: boolean,
 ): RulesPlan {
-  const { published, before } = models.policy.of(null);
+  const { published, before } = models.policy.get(null);
   const chosen = ruleSetFromAnswers(answers);
   if (!chosen) {
-    const ruleSet = leavesTryOut && published ? withoutDemoRules(published.book) : null;
+    const ruleSet = leavesDemo && published ? withoutDemoRules(published.book) : null;
     return { ...UNCHANGED, ruleSet, removesDemoRules: ruleSet !== null };
   }
   if (isDeepStrictEqual(chosen, published?.book)) return UNCHANGED;

@@ -1,4 +1,4 @@
-/** Plans what happens to webmail: the demo's goes, and the built-in one starts if the rules need a server and have none. */
+/** Plans the webmail changes: removes the demo server, and enables the built-in one if the rules need a server. */
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { readAcmeOrder } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
@@ -54,7 +54,7 @@ function publicUrl(answer: WebmailAnswer, hostname: string): URL {
   return new URL(answer.url ?? `https://${hostname}:${port}/`);
 }
 
-function listenerFor(answer: WebmailAnswer, url: URL, address: string, ports: Ports): WebmailListener {
+function buildListener(answer: WebmailAnswer, url: URL, address: string, ports: Ports): WebmailListener {
   if (answer.kind !== 'proxy') {
     const port = answer.port ?? Number(url.port || ports.https);
     return { builtIn: true, address, port, behindTls: false, trustedProxies: [] };
@@ -73,28 +73,28 @@ function listenerFor(answer: WebmailAnswer, url: URL, address: string, ports: Po
 export function planWebmail(
   deps: ServiceDeps,
   answers: Answers,
-  { leavesTryOut, staysTryOut, ports }: { leavesTryOut: boolean; staysTryOut: boolean; ports: Ports },
+  { leavesDemo, staysInDemo, ports }: { leavesDemo: boolean; staysInDemo: boolean; ports: Ports },
 ): WebmailPlan {
   const { settings, layout, models } = deps;
   const { demo } = pairedServers(deps);
   const unchanged: WebmailPlan = {
     listener: null,
-    url: leavesTryOut && hasDemoWebmailUrl(models) ? null : models.webmail.policy.url,
+    url: leavesDemo && hasDemoWebmailUrl(models) ? null : models.webmail.policy.url,
     certificate: null,
-    removedServers: leavesTryOut ? demo : [],
+    removedServers: leavesDemo ? demo : [],
   };
   const isNeeded = answers.encryption?.withoutKey.startsWith('webmail') === true;
   const isSetUp = settings.webmail !== undefined && unchanged.url !== null;
-  if (staysTryOut || !isNeeded || hasWorkingWebmail(deps) || (isSetUp && !answers.webmail)) return unchanged;
+  if (staysInDemo || !isNeeded || hasWorkingWebmail(deps) || (isSetUp && !answers.webmail)) return unchanged;
 
   const answer = answers.webmail ?? { kind: 'upload' };
   const url = publicUrl(answer, publicName({ ...settings, hostname: answers.hostname ?? settings.hostname }));
   const address = answers.listen?.address ?? (isSetUp ? settings.webmail?.address : undefined) ?? '0.0.0.0';
-  const order = readAcmeOrder(layout, 'webmail') ?? models.sharedCertificates.of('webmail').order;
+  const order = readAcmeOrder(layout, 'webmail') ?? models.sharedCertificates.get('webmail').order;
   const needsOrder = answer.kind === 'acme' && !order?.names.includes(url.hostname);
   return {
     ...unchanged,
-    listener: listenerFor(answer, url, address, ports),
+    listener: buildListener(answer, url, address, ports),
     url: url.href,
     certificate: needsOrder
       ? { directory: answer.directory ?? LETS_ENCRYPT, name: url.hostname, challengePort: ports.http }

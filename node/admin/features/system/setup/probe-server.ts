@@ -2,7 +2,7 @@
 
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { bracketed } from '#node/platform/config/bracketed.ts';
+import { bracketHost } from '#node/platform/config/bracketed.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { createFinding, type Finding } from './findings.ts';
 
@@ -17,19 +17,26 @@ export interface Server {
 /** `hostname` is the name that the gateway will have. */
 export type ProbeOptions = Pick<Settings, 'hostname' | 'send'>;
 
-export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketed(host)}:${port}`;
+export const serverName = ({ host, port }: Omit<Server, 'tls'>): string => `${bracketHost(host)}:${port}`;
 
-async function open({ host, port, tls }: Server, { hostname, send }: ProbeOptions): Promise<ProbeSession> {
+async function openSession(
+  { host, port, tls }: Server,
+  { hostname, send }: ProbeOptions,
+): Promise<ProbeSession> {
   const { openProbeSession } = await import('#node/mail/smtp-client/probe-session.ts');
   const target = { kind: 'host', host } as const;
   const spec = { key: host, target, port, tls, user: null, passwordFile: null };
   return openProbeSession(spec, hostname, send, RESPONSE_TIMEOUT_MS);
 }
 
-const causeOf = (error: unknown): string => (error as { reply?: string }).reply ?? (error as Error).message;
+const errorCause = (error: unknown): string =>
+  (error as { reply?: string }).reply ?? (error as Error).message;
 
 function connectionFinding(server: Server, error: unknown): Finding {
-  const [name, cause] = [serverName(server), causeOf(error).replace(`${server.host}:${server.port}: `, '')];
+  const [name, cause] = [
+    serverName(server),
+    errorCause(error).replace(`${server.host}:${server.port}: `, ''),
+  ];
   if (cause === 'ECONNREFUSED') return createFinding('server-closed', name);
   if (cause === 'ENOTFOUND') return createFinding('name-unknown', server.host);
   if (cause === 'EAI_AGAIN') return createFinding('dns-silent', server.host, cause);
@@ -39,7 +46,7 @@ function connectionFinding(server: Server, error: unknown): Finding {
 
 /** Resolves to null if a session can be opened at this TLS level. */
 const tryConnect = (server: Server, tls: TlsLevel, options: ProbeOptions): Promise<unknown> =>
-  open({ ...server, tls }, options).then(
+  openSession({ ...server, tls }, options).then(
     (session) => {
       session.quit();
       return null;
@@ -47,17 +54,18 @@ const tryConnect = (server: Server, tls: TlsLevel, options: ProbeOptions): Promi
     (error: unknown) => error,
   );
 
-async function tlsOf(server: Server, options: ProbeOptions): Promise<Finding[]> {
+async function checkTls(server: Server, options: ProbeOptions): Promise<Finding[]> {
   const name = serverName(server);
-  const unverified = await tryConnect(server, 'verified', options);
-  if (unverified === null) return [createFinding('tls-verified', name)];
-  const unusable = await tryConnect(server, 'mandatory', options);
+  const verifiedError = await tryConnect(server, 'verified', options);
+  if (verifiedError === null) return [createFinding('tls-verified', name)];
+  const mandatoryError = await tryConnect(server, 'mandatory', options);
   const finding =
-    unusable === null
-      ? createFinding('tls-unverified', name, causeOf(unverified))
-      : createFinding('tls-none', name, causeOf(unusable));
-  const isEnough = server.tls !== 'verified' && (server.tls !== 'mandatory' || unusable === null);
-  return isEnough ? [finding] : [finding, createFinding('tls-too-weak', name)];
+    mandatoryError === null
+      ? createFinding('tls-unverified', name, errorCause(verifiedError))
+      : createFinding('tls-none', name, errorCause(mandatoryError));
+  const meetsRequiredLevel =
+    server.tls !== 'verified' && (server.tls !== 'mandatory' || mandatoryError === null);
+  return meetsRequiredLevel ? [finding] : [finding, createFinding('tls-too-weak', name)];
 }
 
 async function checkRecipients(
@@ -66,17 +74,19 @@ async function checkRecipients(
   sender: string,
   to: readonly string[],
 ): Promise<Finding[]> {
-  const session = await open(server, options);
+  const session = await openSession(server, options);
   try {
-    const senderReply = await session.ask(`MAIL FROM:<${sender}>`);
-    const all: Finding[] = [];
+    const senderReply = await session.sendCommand(`MAIL FROM:<${sender}>`);
+    const findings: Finding[] = [];
     for (const address of to) {
-      const reply = senderReply.startsWith('2') ? await session.ask(`RCPT TO:<${address}>`) : senderReply;
-      all.push(
+      const reply = senderReply.startsWith('2')
+        ? await session.sendCommand(`RCPT TO:<${address}>`)
+        : senderReply;
+      findings.push(
         reply.startsWith('2') ? createFinding('takes', address) : createFinding('takes-not', address, reply),
       );
     }
-    return all;
+    return findings;
   } finally {
     session.quit();
   }
@@ -88,9 +98,12 @@ export async function probeServer(
   options: ProbeOptions,
   { sender, recipients }: { readonly sender: string; readonly recipients: readonly string[] },
 ): Promise<Finding[]> {
-  const fault = await tryConnect(server, 'none', options);
-  if (fault !== null) return [connectionFinding(server, fault)];
-  const findings = [createFinding('server-answers', serverName(server)), ...(await tlsOf(server, options))];
+  const error = await tryConnect(server, 'none', options);
+  if (error !== null) return [connectionFinding(server, error)];
+  const findings = [
+    createFinding('server-answers', serverName(server)),
+    ...(await checkTls(server, options)),
+  ];
   if (recipients.length === 0 || findings.some(({ tone }) => tone === 'bad')) return findings;
   const recipientFindings = await checkRecipients(server, options, sender, recipients).catch((error) => [
     connectionFinding(server, error),
@@ -106,15 +119,15 @@ export async function submitMessage(
 ): Promise<string | null> {
   let session: ProbeSession | null = null;
   try {
-    session = await open(server, options);
+    session = await openSession(server, options);
     const envelope = [`MAIL FROM:<${mail.sender}>`, `RCPT TO:<${mail.recipient}>`];
     for (const text of [...envelope, 'DATA', [...mail.lines, '.'].join('\r\n')]) {
-      const reply = await session.ask(text);
+      const reply = await session.sendCommand(text);
       if (!reply.startsWith(text === 'DATA' ? '3' : '2')) return reply;
     }
     return null;
   } catch (error) {
-    return causeOf(error);
+    return errorCause(error);
   } finally {
     session?.quit();
   }

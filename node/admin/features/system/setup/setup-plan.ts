@@ -13,60 +13,67 @@ import {
   plannedFindings,
 } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { withSettingsErrors } from '#node/admin/features/system/settings/guarded-draft.ts';
-import { type ChangePlan, inPlace, planChange } from '#node/admin/features/system/settings/plan-change.ts';
-import { valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import {
+  type ChangePlan,
+  planChange,
+  scopeToSource,
+} from '#node/admin/features/system/settings/plan-change.ts';
+import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
-import { readAuthority } from '#node/pki/ca/own-authority.ts';
-import { mayRootBeReplaced } from '#node/pki/ca/replace-root.ts';
-import { changedYaml } from '#node/platform/config/changed-yaml.ts';
+import { readCa } from '#node/pki/ca/own-authority.ts';
+import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
+import { applyYamlChanges } from '#node/platform/config/changed-yaml.ts';
 import { settingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { authorityName, settingsFromAnswers } from './answer-settings.ts';
-import { loopsIn } from './check-answers.ts';
+import { findLoops } from './check-answers.ts';
 import { defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
-import { blockedPorts, forwardedPorts } from './plan-ports.ts';
+import { findBlockedPorts, findForwardedPorts } from './plan-ports.ts';
 import { planRules } from './plan-rules.ts';
 import { planWebmail } from './plan-webmail.ts';
-import { sampleAccounts, samplePartners, sampleUsers } from './sample-data.ts';
+import { findSampleAccounts, findSamplePartners, findSampleUsers } from './sample-data.ts';
 import type { SetupPlan } from './setup-types.ts';
 
 export const DEFAULT_SETTINGS = settingsSchema.parse({});
 
-export const domainsOf = ({ models }: ServiceDeps): string[] =>
-  [...models.people.domains()].map(({ domain }) => domain);
+export const listMailDomains = ({ models }: ServiceDeps): string[] =>
+  [...models.users.domains()].map(({ domain }) => domain);
 
-export async function currentAuthority(deps: ServiceDeps) {
+export async function readCurrentAuthority(deps: ServiceDeps) {
   const { settings, layout } = deps;
-  const root = await readAuthority(deps);
-  const value = (type: string): string => (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
+  const root = await readCa(deps);
+  const subjectValue = (type: string): string =>
+    (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
   // In a cluster, other gateways may already have sent mail.
   const isUnknownOutside = settings.tryOut && !isProcessEnabled('peer', settings, layout);
   return {
-    name: value(OID.commonName),
-    organization: value(OID.organizationName),
-    country: value(OID.countryName),
+    name: subjectValue(OID.commonName),
+    organization: subjectValue(OID.organizationName),
+    country: subjectValue(OID.countryName),
     crlUrl: root?.facts.crlUrl ?? '',
-    mayBeNamed: isUnknownOutside && (await mayRootBeReplaced(deps)),
+    mayBeNamed: isUnknownOutside && (await canReplaceRoot(deps)),
   };
 }
 
 function configurationWarnings(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
-  const rowOf = rowFinder(next.send.routes);
+  const findRoute = rowFinder(next.send.routes);
   const isCloud = answers.mailServer && !('host' in answers.mailServer);
-  const unrouted = isCloud ? [] : domains.filter((d) => (rowOf(`postmaster@${d}`)?.domain ?? '*') === '*');
+  const unrouted = isCloud
+    ? []
+    : domains.filter((domain) => (findRoute(`postmaster@${domain}`)?.domain ?? '*') === '*');
   const peers = answers.mailServer && 'peers' in answers.mailServer ? answers.mailServer.peers : [];
   const openRanges = peers.filter((range) => range.endsWith('/0'));
   return [
-    ...loopsIn(answers, next),
+    ...findLoops(answers, next),
     ...(next.hostname === DEFAULT_SETTINGS.hostname ? [createFinding('example-name', next.hostname)] : []),
     ...(domains.length === 0 ? [createFinding('no-domain')] : []),
     ...(unrouted.length > 0 ? [createFinding('no-mail-server', unrouted.join(', '))] : []),
@@ -79,20 +86,20 @@ function configurationWarnings(next: Settings, answers: Answers, domains: readon
 }
 
 /** The brandings that get the organisation's name: the default one, and those of its domains that have no name yet. */
-function brandingsToName({ pdf }: ReadModels, name: string, domains: readonly string[]): string[] {
+function findUnnamedBrandings({ pdf }: ReadModels, name: string, domains: readonly string[]): string[] {
   const templates = new Map(pdf.templates());
   const unnamed = domains.filter((domain) => templates.get(domain)?.company === '');
   return templates.get(DEFAULT_TEMPLATE)?.company === name ? unnamed : [DEFAULT_TEMPLATE, ...unnamed];
 }
 
 function languageChange(
-  { people }: ReadModels,
+  { users }: ReadModels,
   { organisation }: Answers,
   domains: readonly string[],
 ): SetupPlan['language'] {
   if (!organisation) return null;
   const { language } = organisation;
-  const changing = domains.filter((domain) => people.domainOf(`@${domain}`)?.settings.language !== language);
+  const changing = domains.filter((domain) => users.findDomain(`@${domain}`)?.settings.language !== language);
   return changing.length > 0 ? { language, domains: changing } : null;
 }
 
@@ -106,7 +113,7 @@ function inboundChecksChange({ dkim }: ReadModels, { inbound }: Answers): boolea
 const isAboutCertificate = ({ page, facts }: ConfigurationFinding, host: string): boolean =>
   page === '/system/certificates' && String(facts.name).includes(host);
 
-export interface Planned {
+export interface PreparedSetup {
   readonly plan: SetupPlan;
   readonly change: ChangePlan;
   readonly ruleSet: RuleSet | null;
@@ -117,60 +124,65 @@ export interface Planned {
 export async function planSetup(
   deps: ServiceDeps,
   firstRun: FirstRun,
-  leaveTryOut: boolean,
-): Promise<Planned> {
-  const { answers: given } = firstRun;
+  leaveDemo: boolean,
+): Promise<PreparedSetup> {
+  const { answers: savedAnswers } = firstRun;
   const { settings, models } = deps;
-  const leavesTryOut = settings.tryOut && leaveTryOut;
-  const staysTryOut = settings.tryOut && !leaveTryOut;
-  const ports = await defaultPorts(given);
-  const answers = withDefaults(given, settings, ports);
-  const current = domainsOf(deps);
+  const leavesDemo = settings.tryOut && leaveDemo;
+  const staysInDemo = settings.tryOut && !leaveDemo;
+  const ports = await defaultPorts(savedAnswers);
+  const answers = withDefaults(savedAnswers, settings, ports);
+  const current = listMailDomains(deps);
   const desired = answers.domains ?? [];
-  const removedDomains = current.filter((d) => leavesTryOut && d === DEMO_DOMAIN && !desired.includes(d));
+  const removedDomains = current.filter(
+    (domain) => leavesDemo && domain === DEMO_DOMAIN && !desired.includes(domain),
+  );
   const addedDomains = desired.filter((domain) => !current.includes(domain));
   const domains = [...current, ...addedDomains].filter((domain) => !removedDomains.includes(domain));
   // A production gateway's other domains may have other servers, names and languages.
   const answeredDomains = answers.domains ?? domains;
 
-  const root = await currentAuthority(deps);
-  const own = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
-  const isNew = own && (['organization', 'country', 'crlUrl'] as const).some((key) => own[key] !== root[key]);
-  const isExample = leavesTryOut && !own && root.organization === DEFAULT_SETTINGS.ca.organization;
-  const webmail = planWebmail(deps, answers, { leavesTryOut, staysTryOut, ports });
+  const root = await readCurrentAuthority(deps);
+  const newCa = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
+  const isNew =
+    newCa && (['organization', 'country', 'crlUrl'] as const).some((key) => newCa[key] !== root[key]);
+  const isExample = leavesDemo && !newCa && root.organization === DEFAULT_SETTINGS.ca.organization;
+  const webmail = planWebmail(deps, answers, { leavesDemo, staysInDemo, ports });
 
   const text = withSettingsErrors(() => settingsText(settings));
   const shared = await loadState(deps.ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM).catch(
     throwRefusal,
   );
   // Demo mode ignores the cluster's listeners, which apply once it ends.
-  const applicable = leavesTryOut ? (changedYaml(text, [{ path: ['tryOut'], value: false }]) ?? text) : text;
+  const applicable = leavesDemo
+    ? (applyYamlChanges(text, [{ path: ['tryOut'], value: false }]) ?? text)
+    : text;
   const changes = settingsFromAnswers(answers, {
     text: applicable,
     shared: shared.values,
     domains: answeredDomains,
-    staysTryOut,
-    namesAuthority: own !== null,
+    staysInDemo,
+    renamesCa: newCa !== null,
     httpPort: ports.http,
     webmail: webmail.listener,
   });
-  if (leavesTryOut) changes.push({ path: ['tryOut'], value: false });
+  if (leavesDemo) changes.push({ path: ['tryOut'], value: false });
   const change = planChange(
     settings,
     shared,
-    inPlace(changes, valuesOf(text, shared.values), shared, settings),
+    scopeToSource(changes, createValueLookup(text, shared.values), shared, settings),
   );
   const next = change.draft.settings;
 
-  const rules = planRules(deps, firstRun, leavesTryOut);
+  const rules = planRules(deps, firstRun, leavesDemo);
   const { ruleSet } = rules;
   const company = answers.organisation?.name ?? null;
-  const brandings = company === null ? [] : brandingsToName(models, company, answeredDomains);
-  const accounts = leavesTryOut ? sampleAccounts(models, removedDomains) : [];
+  const brandings = company === null ? [] : findUnnamedBrandings(models, company, answeredDomains);
+  const accounts = leavesDemo ? findSampleAccounts(models, removedDomains) : [];
   const findings = [
-    ...(leavesTryOut || webmail.listener ? await blockedPorts(settings, next) : []),
-    ...(staysTryOut ? [] : configurationWarnings(next, answers, domains)),
-    ...(staysTryOut ? [] : forwardedPorts(next, answers, webmail.url, ports)),
+    ...(leavesDemo || webmail.listener ? await findBlockedPorts(settings, next) : []),
+    ...(staysInDemo ? [] : configurationWarnings(next, answers, domains)),
+    ...(staysInDemo ? [] : findForwardedPorts(next, answers, webmail.url, ports)),
     ...rules.findings,
     ...(isExample ? [createFinding('example-authority', root.name)] : []),
   ];
@@ -179,28 +191,28 @@ export async function planSetup(
     settings: next,
     webmailUrl: webmail.url,
     domains,
-    removesDemoData: leavesTryOut,
+    removesDemoData: leavesDemo,
   })
     .filter(({ code }) => code !== 'domain-no-route') // Already among the findings.
     .filter((problem) => !(webmail.certificate && isAboutCertificate(problem, webmail.certificate.name)));
   const { url } = models.webmail.policy;
   const plan: SetupPlan = {
-    leavesTryOut,
+    leavesTryOut: leavesDemo,
     settings: change.difference,
     addedDomains,
     removedDomains,
-    removedUsers: leavesTryOut && !domains.includes(DEMO_DOMAIN) ? sampleUsers(models) : [],
-    removedPartners: leavesTryOut ? samplePartners(models) : [],
+    removedUsers: leavesDemo && !domains.includes(DEMO_DOMAIN) ? findSampleUsers(models) : [],
+    removedPartners: leavesDemo ? findSamplePartners(models) : [],
     removedAccounts: [...new Set(accounts.map(({ address }) => address))],
     removesDemoRules: rules.removesDemoRules,
     removedServers: webmail.removedServers,
     company: brandings.length > 0 ? company : null,
     language: languageChange(models, answers, answeredDomains),
-    inboundChecks: staysTryOut ? null : inboundChecksChange(models, answers),
+    inboundChecks: staysInDemo ? null : inboundChecksChange(models, answers),
     webmailUrl: webmail.url === url ? null : { before: url, after: webmail.url },
     webmailCertificate: webmail.certificate,
-    authority: isNew ? authorityName(own.organization) : null,
-    crlUrl: isNew ? own.crlUrl : null,
+    authority: isNew ? authorityName(newCa.organization) : null,
+    crlUrl: isNew ? newCa.crlUrl : null,
     book: (ruleSet && answers.rules?.book) ?? null,
     encryption: (ruleSet && answers.encryption) ?? null,
     findings,

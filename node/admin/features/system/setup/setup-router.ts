@@ -8,7 +8,7 @@ import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -26,10 +26,12 @@ export const setupRouter = router({
   ),
   answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema }))
-    .mutation(({ ctx, input }) => ctx.services.setup.answer(input.answers, actorOf(ctx, 'first run'))),
+    .mutation(({ ctx, input }) =>
+      ctx.services.setup.answer(input.answers, actorFromContext(ctx, 'first run')),
+    ),
   decline: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({}))
-    .mutation(({ ctx }) => ctx.services.setup.decline(actorOf(ctx, 'first run'))),
+    .mutation(({ ctx }) => ctx.services.setup.decline(actorFromContext(ctx, 'first run'))),
   check: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
     .mutation(({ ctx, input }) => ctx.services.setup.check(input)),

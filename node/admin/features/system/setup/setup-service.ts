@@ -3,10 +3,13 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
-import { savedChoices } from '#domain/admin/setup/saved-choices.ts';
+import { toRuleChoices } from '#domain/admin/setup/saved-choices.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import { hostnamesOf } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
-import { type GatewaysDeps, knownGateways } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
+import {
+  type GatewaysDeps,
+  listKnownGateways,
+} from '#node/admin/features/system/endpoints/known-gateways.ts';
 import {
   exchangeCommands,
   type Hop,
@@ -14,7 +17,7 @@ import {
   postfixCommands,
 } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
 import type { SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
-import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput, parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
@@ -31,7 +34,7 @@ import { createFinding, type Finding } from './findings.ts';
 import { ruleSetFromAnswers } from './plan-rules.ts';
 import { hasWorkingWebmail } from './plan-webmail.ts';
 import { type Server, serverName, submitMessage } from './probe-server.ts';
-import { currentAuthority, DEFAULT_SETTINGS, domainsOf, planSetup } from './setup-plan.ts';
+import { DEFAULT_SETTINGS, listMailDomains, planSetup, readCurrentAuthority } from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 type SetupDeps = ApplyDeps & CheckDeps & GatewaysDeps;
@@ -58,7 +61,7 @@ function validateAnswers(answers: Answers): Answers {
   if (invalidUrl) throw new AdminRefusal('malformed', 'input.invalidUrl', { value: invalidUrl });
   if (answers.rules && answers.encryption) throw new AdminRefusal('malformed', 'setup.encryptionOrRules');
   ruleSetFromAnswers(answers);
-  return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
+  return { ...answers, ...(domains && { domains: [...new Set(domains.map(parseDomainInput))] }) };
 }
 
 export function setupService(deps: SetupDeps) {
@@ -69,20 +72,21 @@ export function setupService(deps: SetupDeps) {
     async state(): Promise<SetupState> {
       const { answers, isDeclined } = await readFirstRun();
       const { tryOut, hostname } = settings;
-      const domains = domainsOf(deps);
-      const isUntouched = hostname === DEFAULT_SETTINGS.hostname && domains.every((d) => d === DEMO_DOMAIN);
-      const { name, mayBeNamed } = await currentAuthority(deps);
-      const gateways = await knownGateways(deps).catch(throwRefusal);
+      const domains = listMailDomains(deps);
+      const isUntouched =
+        hostname === DEFAULT_SETTINGS.hostname && domains.every((domain) => domain === DEMO_DOMAIN);
+      const { name, mayBeNamed } = await readCurrentAuthority(deps);
+      const gateways = await listKnownGateways(deps).catch(throwRefusal);
       const hops = tryOut ? [] : insideHops(gateways);
-      const [firstDomain] = models.people.domains();
+      const [firstDomain] = models.users.domains();
       return {
         answers,
-        encryption: savedChoices(answers),
+        encryption: toRuleChoices(answers),
         tryOut,
         hostname,
         domains,
         organisation: {
-          name: models.pdf.templateOf(DEFAULT_TEMPLATE, null).company,
+          name: models.pdf.getTemplate(DEFAULT_TEMPLATE, null).company,
           language: firstDomain?.settings.language ?? 'en',
         },
         listen: defaultListen(settings, await defaultPorts(answers)),
@@ -91,15 +95,15 @@ export function setupService(deps: SetupDeps) {
         isOffered: tryOut && !isDeclined && (isUntouched || Object.keys(answers).length > 0),
         lines: hops.length > 0 ? mailServerConfig(answers, hops) : null,
         inside: hops.map(serverName).join(', ') || null,
-        mxHosts: hostnamesOf(gateways),
+        mxHosts: uniqueHostnames(gateways),
       };
     },
-    async answer(answers: Answers, by: Actor) {
+    async answer(answers: Answers, actor: Actor) {
       const command = { type: 'AnswerFirstRun', answers: validateAnswers(answers) } as const;
-      await perform(deps, firstRunDecider, stream, command, by);
+      await perform(deps, firstRunDecider, stream, command, actor);
     },
-    async decline(by: Actor) {
-      await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun' }, by);
+    async decline(actor: Actor) {
+      await perform(deps, firstRunDecider, stream, { type: 'DeclineFirstRun' }, actor);
     },
     /**
      * Queries DNS and the servers named in `answers`, without sending mail. `partner` is an external address for
@@ -108,22 +112,22 @@ export function setupService(deps: SetupDeps) {
     async check(input: { answers: Answers; partner?: string | undefined }): Promise<readonly Finding[]> {
       const { answers, partner } = input;
       const request = validateAnswers(answers);
-      const given = { ...(await readFirstRun()).answers, ...request };
-      const ports = await defaultPorts(given);
-      const gateways = await knownGateways(deps).catch(throwRefusal);
-      const others = hostnamesOf(gateways.filter(({ name }) => name !== settings.node));
+      const mergedAnswers = { ...(await readFirstRun()).answers, ...request };
+      const ports = await defaultPorts(mergedAnswers);
+      const gateways = await listKnownGateways(deps).catch(throwRefusal);
+      const others = uniqueHostnames(gateways.filter(({ name }) => name !== settings.node));
       return checkAnswers(deps, {
         current: request,
-        all: withDefaults(given, settings, ports),
+        allAnswers: withDefaults(mergedAnswers, settings, ports),
         httpPort: ports.http,
         others,
-        partner: partner ? addressOf(partner) : null,
+        partner: partner ? parseAddressInput(partner) : null,
       });
     },
     plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
       (await planSetup(deps, await readFirstRun(), leaveTryOut)).plan,
-    apply: async ({ leaveTryOut }: { leaveTryOut: boolean }, by: Actor): Promise<SettingsOutcome> =>
-      applyPlan(deps, await planSetup(deps, await readFirstRun(), leaveTryOut), by),
+    apply: async ({ leaveTryOut }: { leaveTryOut: boolean }, actor: Actor): Promise<SettingsOutcome> =>
+      applyPlan(deps, await planSetup(deps, await readFirstRun(), leaveTryOut), actor),
     /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
     async sendTestMail(input: { sender: string; recipient: string }): Promise<SentTestMail> {
       const { encryption } = (await readFirstRun()).answers;
@@ -132,7 +136,7 @@ export function setupService(deps: SetupDeps) {
   };
 }
 
-function firstServer(settings: Settings, sender: string): Server | null {
+function findSubmissionServer(settings: Settings, sender: string): Server | null {
   if (settings.tryOut) {
     const listener = settings.receive.listeners.find(({ zone }) => zone === 'inside');
     if (!listener) return null;
@@ -153,8 +157,8 @@ async function sendTestMail(
   input: { readonly sender: string; readonly recipient: string },
   hasKeyword: boolean,
 ): Promise<SentTestMail> {
-  const [sender, recipient] = [addressOf(input.sender), addressOf(input.recipient)];
-  if (models.people.domainOf(sender) === null || models.people.domainOf(recipient) !== null)
+  const [sender, recipient] = [parseAddressInput(input.sender), parseAddressInput(input.recipient)];
+  if (models.users.findDomain(sender) === null || models.users.findDomain(recipient) !== null)
     throw new AdminRefusal('not-allowed', 'setup.testDirection');
   const sinceMs = Date.now();
   const lines = [
@@ -168,7 +172,7 @@ async function sendTestMail(
     '',
     'This message tests a new mail gateway. No action is needed.',
   ];
-  const server = firstServer(settings, sender);
+  const server = findSubmissionServer(settings, sender);
   if (!server) return { sinceMs, finding: createFinding('send-yourself', sender, 'no route matches it') };
   const refusal = await submitMessage(server, settings, { sender, recipient, lines });
   const finding =

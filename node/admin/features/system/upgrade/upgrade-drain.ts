@@ -8,19 +8,19 @@
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { type DrainMode, keepsDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
+import { type DrainMode, shouldStayDrained, type Upgrade } from '#domain/cluster/upgrade.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { machineState, runHostAction } from '#node/admin/features/system/host/local-host.ts';
+import { readMachineState, runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import { isDrained } from '#node/cluster/shadow/drain-protocol.ts';
 import { DONE, type StepOutcome } from '#node/host/upgrade/upgrade-steps.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const RUN_LEVEL_DELAY_MS = 2000; // A run level takes effect within a second.
 
-export type DrainDeps = ServiceDeps & { readonly others: Pick<OthersClient, 'drain'> };
+export type DrainDeps = ServiceDeps & { readonly others: Pick<PeerProxyClient, 'drain'> };
 
 /** The actor for a gateway's upgrade steps, which are recorded with the operator's reason. */
 export function gatewayActor({ models }: ServiceDeps, node: string): Actor {
@@ -34,7 +34,7 @@ export function gatewayActor({ models }: ServiceDeps, node: string): Actor {
 }
 
 /** The current departure, keyed by who requested it. */
-export async function departureBy({
+export async function loadDepartureByOrigin({
   models,
   ledger,
 }: ServiceDeps): Promise<Partial<Record<'upgrade' | 'operator', Departure>>> {
@@ -46,43 +46,45 @@ export async function departureBy({
 }
 
 /** Who set a run level at which no mail is accepted; null if the gateway is running. */
-function pausedBy({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
-  const set = readRunLevel(layout);
-  if (set === null || set.level === 'running') return null;
-  return set.actor.startsWith('node/') ? 'upgrade' : 'operator';
+function pauseOrigin({ layout }: ServiceDeps): 'upgrade' | 'operator' | null {
+  const runLevel = readRunLevel(layout);
+  if (runLevel === null || runLevel.level === 'running') return null;
+  return runLevel.actor.startsWith('node/') ? 'upgrade' : 'operator';
 }
 
 export async function isDrainedByOperator(deps: ServiceDeps, node: string): Promise<boolean> {
-  const { operator } = await departureBy(deps);
-  return (operator?.node === node && operator.givenUp === '') || pausedBy(deps) === 'operator';
+  const { operator } = await loadDepartureByOrigin(deps);
+  return (operator?.node === node && operator.givenUp === '') || pauseOrigin(deps) === 'operator';
 }
 
-export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
+export function createDrainStep(deps: DrainDeps, status: StatusService, node: string) {
   async function drainToPeers({ revision }: Upgrade): Promise<StepOutcome> {
     const isLeaving = (): boolean => deps.models.gateways.departure?.node === node;
     if (!isLeaving()) {
       // One request ID per step, so that an operator's cancellation is not overridden.
-      const by = { ...gatewayActor(deps, node), requestId: `upgrade/${node}/${revision}` };
+      const actor = { ...gatewayActor(deps, node), requestId: `upgrade/${node}/${revision}` };
       const command = { type: 'BeginDeparture', node, aim: 'empty', toPair: false } as const;
-      await perform(deps, clusterDecider, CLUSTER_STREAM, command, by);
+      await perform(deps, clusterDecider, CLUSTER_STREAM, command, actor);
     }
-    if (!isLeaving()) return { kind: 'fault', why: 'an operator has cancelled its drain' };
+    if (!isLeaving()) return { kind: 'fault', reason: 'an operator has cancelled its drain' };
     const givenUp = deps.models.gateways.departure?.givenUp;
-    if (givenUp) return { kind: 'fault', why: givenUp };
+    if (givenUp) return { kind: 'fault', reason: givenUp };
     const state = await deps.others.drain(node);
-    if (!state?.draining) return { kind: 'waits', why: 'it has not begun to hand over its messages' };
-    return isDrained(state) ? DONE : { kind: 'goes-on', why: `${state.left} messages are left` };
+    if (!state?.draining) return { kind: 'waits', reason: 'it has not begun to hand over its messages' };
+    return isDrained(state) ? DONE : { kind: 'goes-on', reason: `${state.left} messages are left` };
   }
 
   async function pause(): Promise<StepOutcome> {
-    if (pausedBy(deps) === null)
+    if (pauseOrigin(deps) === null)
       await runHostAction(deps, { act: 'run-level', level: 'draining' }, gatewayActor(deps, node));
-    const { mails, runLevel } = await machineState(deps, { status: () => status.status({ quietly: true }) });
+    const { mails, runLevel } = await readMachineState(deps, {
+      status: () => status.status({ skipPortProbes: true }),
+    });
     const remaining = mails.inLine + mails.fresh;
-    if (remaining > 0) return { kind: 'waits', why: `${remaining} messages are being processed` };
+    if (remaining > 0) return { kind: 'waits', reason: `${remaining} messages are being processed` };
     return Date.now() - (runLevel?.sinceMs ?? 0) > RUN_LEVEL_DELAY_MS
       ? DONE
-      : { kind: 'waits', why: 'waiting for it to stop accepting mail' };
+      : { kind: 'waits', reason: 'waiting for it to stop accepting mail' };
   }
 
   return async (mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome> => {
@@ -92,15 +94,16 @@ export function drainFor(deps: DrainDeps, status: StatusService, node: string) {
 }
 
 /** Cancels the departure of `node` if an upgrade started it and no longer needs it. */
-export async function cancelUpgradeDeparture(deps: ServiceDeps, node: string, by: Actor): Promise<void> {
-  if (deps.models.gateways.departure?.node !== node || keepsDrained(deps.models.upgrade.last, node)) return;
-  if (!(await departureBy(deps)).upgrade) return;
-  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node }, by);
+export async function cancelUpgradeDeparture(deps: ServiceDeps, node: string, actor: Actor): Promise<void> {
+  if (deps.models.gateways.departure?.node !== node || shouldStayDrained(deps.models.upgrade.last, node))
+    return;
+  if (!(await loadDepartureByOrigin(deps)).upgrade) return;
+  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node }, actor);
 }
 
 /** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */
 export async function endOwnDrain(deps: ServiceDeps, node: string): Promise<void> {
   await cancelUpgradeDeparture(deps, node, gatewayActor(deps, node));
-  if (pausedBy(deps) === 'upgrade' && !keepsDrained(deps.models.upgrade.last, node))
+  if (pauseOrigin(deps) === 'upgrade' && !shouldStayDrained(deps.models.upgrade.last, node))
     await runHostAction(deps, { act: 'run-level', level: 'running' }, gatewayActor(deps, node));
 }

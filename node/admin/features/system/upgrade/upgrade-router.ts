@@ -7,7 +7,7 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import { actorOf, change, forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, change, forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, FIELD_MESSAGES.version);
@@ -31,8 +31,8 @@ export const upgradeRouter = router({
     .mutation(forwardTo((services) => services.upgrade.begin)),
   goOn: changeCluster
     .input(z.strictObject({ withoutDrain, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.upgrade.goOn)),
+    .mutation(forwardTo((services) => services.upgrade.resume)),
   cancel: changeCluster
     .input(z.strictObject({ reason: optionalReason }))
-    .mutation(({ ctx, input }) => ctx.services.upgrade.cancel(actorOf(ctx, input.reason))),
+    .mutation(({ ctx, input }) => ctx.services.upgrade.cancel(actorFromContext(ctx, input.reason))),
 });

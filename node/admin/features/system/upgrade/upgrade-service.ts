@@ -4,10 +4,10 @@
  */
 
 import { z } from 'zod';
-import { votes } from '#domain/cluster/gateway-role.ts';
+import { isVoting } from '#domain/cluster/gateway-role.ts';
 import {
-  currentGatewayOf,
   type DrainMode,
+  getUpgradingGateway,
   UPGRADE_STREAM,
   type Upgrade,
   type UpgradeCommand,
@@ -21,12 +21,12 @@ import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/
 import { joinTexts, quotedText, type RefusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
+  checkVersionAvailable,
+  chooseDrainMode,
   commonVersions,
   describeObstacle,
-  drainModeOf,
-  lacksVersion,
+  findUpgradeObstacles,
   type Obstacle,
-  obstaclesIn,
   outdatedGateways,
   type Survey,
   upgradeOrder,
@@ -38,12 +38,12 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { RequestedUpgrade } from '#projections/upgrade.ts';
 import {
   cancelUpgradeDeparture,
+  createDrainStep,
   type DrainDeps,
-  drainFor,
   endOwnDrain,
   gatewayActor,
 } from './upgrade-drain.ts';
-import { type SurveyDeps, surveyor, UPGRADE_FACTS } from './upgrade-survey.ts';
+import { createSurveyor, type SurveyDeps, UPGRADE_FACTS } from './upgrade-survey.ts';
 
 export interface UpgradePlan {
   /** The requested version, or else the newest available; empty if there is none. */
@@ -102,27 +102,27 @@ const PROGRESS_TIMEOUT_MS = 3000; // The other gateway responds from memory.
 
 const UPGRADE_PROGRESS = definePeerRequest('upgrade-turn', z.object({}), z.object({ waitsFor: z.string() }));
 
-export type Upgrades = ReturnType<typeof upgrades>;
+export type Upgrades = ReturnType<typeof createUpgrades>;
 
 type UpgradeDeps = SurveyDeps & DrainDeps;
 
-export function upgrades(deps: UpgradeDeps, status: StatusService, installer: Installer) {
+export function createUpgrades(deps: UpgradeDeps, status: StatusService, installer: Installer) {
   const { models, cluster, others, settings } = deps;
-  const { ownFacts, ...checks } = surveyor(deps, status, installer);
+  const { loadOwnFacts, ...checks } = createSurveyor(deps, status, installer);
   const job = new UpgradeJob();
   let self: string | undefined;
 
   /** Resolves to null if the gateway does not respond. */
-  async function waitReasonOf(node: string): Promise<string | null> {
+  async function fetchWaitReason(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
     const response = await sendRequest(others, node, UPGRADE_PROGRESS, {}, PROGRESS_TIMEOUT_MS);
     return response?.waitsFor ?? null;
   }
 
   return {
-    service: upgradeService(deps, checks.survey, waitReasonOf),
+    service: upgradeService(deps, checks.survey, fetchWaitReason),
     peerHandlers: [
-      peerHandler(UPGRADE_FACTS, ownFacts),
+      peerHandler(UPGRADE_FACTS, loadOwnFacts),
       peerHandler(UPGRADE_PROGRESS, () => ({ waitsFor: job.waitsFor })),
     ],
     /** Call every few seconds. Rejects with the event log's errors. */
@@ -134,18 +134,22 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
       await endOwnDrain(deps, node);
       await job.poll(upgrade, {
         ...{ ...checks, node, name: settings.node, version: VERSION, installer },
-        drain: drainFor(deps, status, node),
-        answers: async (other) =>
-          (await cluster.view()).quorum ? (await waitReasonOf(other)) !== null : null,
-        record: (command) => record(deps, command, gatewayActor(deps, node)),
+        drain: createDrainStep(deps, status, node),
+        isResponding: async (other) =>
+          (await cluster.view()).quorum ? (await fetchWaitReason(other)) !== null : null,
+        record: (command) => executeCommand(deps, command, gatewayActor(deps, node)),
         nowMs: () => performance.now(),
       });
     },
   };
 }
 
-async function record(deps: UpgradeDeps, command: Undated<UpgradeCommand>, by: Actor): Promise<void> {
-  await perform(deps, upgradeDecider, UPGRADE_STREAM, command, by);
+async function executeCommand(
+  deps: UpgradeDeps,
+  command: Undated<UpgradeCommand>,
+  actor: Actor,
+): Promise<void> {
+  await perform(deps, upgradeDecider, UPGRADE_STREAM, command, actor);
 }
 
 export type UpgradeService = ReturnType<typeof upgradeService>;
@@ -153,14 +157,14 @@ export type UpgradeService = ReturnType<typeof upgradeService>;
 function upgradeService(
   deps: UpgradeDeps,
   survey: () => Promise<Survey>,
-  waitReasonOf: (node: string) => Promise<string | null>,
+  fetchWaitReason: (node: string) => Promise<string | null>,
 ) {
   const { models, cluster } = deps;
 
-  async function rowOf(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
+  async function toRow(upgrade: RequestedUpgrade): Promise<UpgradeRow> {
     const { version, state, actor, reason, begunAtMs, at: changedAtMs, done, step, way, cause } = upgrade;
-    const current = state === 'running' ? currentGatewayOf(upgrade) : null;
-    const detail = current ? ((await waitReasonOf(current.node)) ?? 'it is not responding') : cause;
+    const current = state === 'running' ? getUpgradingGateway(upgrade) : null;
+    const detail = current ? ((await fetchWaitReason(current.node)) ?? 'it is not responding') : cause;
     const gateways = upgrade.gateways.map(({ name }) => name);
     const byHand = way?.byHand ?? false;
     return { version, state, actor, reason, begunAtMs, changedAtMs, gateways, done, step, byHand, detail };
@@ -177,68 +181,73 @@ function upgradeService(
         gateways,
         leftOut: last?.state === 'complete' ? outdatedGateways(gateways, last.version) : [],
         witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-        upgrade: last && (await rowOf(last).catch(throwRefusal)),
+        upgrade: last && (await toRow(last).catch(throwRefusal)),
       };
     },
     /** Queries every gateway and changes nothing. */
     plan: async ({ version, withoutDrain }: { version?: string | undefined; withoutDrain: boolean }) =>
-      planOf(await survey().catch(throwRefusal), version, withoutDrain),
+      buildPlan(await survey().catch(throwRefusal), version, withoutDrain),
     /** Records the request; the gateways perform the steps. Rejects with the plan's obstacles, if any. */
     async begin(
       { version, withoutDrain, minutes }: { version: string; withoutDrain: boolean; minutes: number },
-      by: Actor,
+      actor: Actor,
     ) {
       const { last } = models.upgrade;
       if (last?.state === 'running' && last.version === version) return;
-      if (currentGatewayOf(last) !== null) throw refusal('another-upgrade');
-      const found = await survey().catch(throwRefusal);
-      const obstacles = planOf(found, version, withoutDrain).obstacleCodes.map(obstacleText);
+      if (getUpgradingGateway(last) !== null) throw refusal('another-upgrade');
+      const surveyResult = await survey().catch(throwRefusal);
+      const obstacles = buildPlan(surveyResult, version, withoutDrain).obstacleCodes.map(obstacleText);
       if (obstacles.length > 0)
         throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
-      const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
-      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
-      await record(deps, { type: 'BeginUpgrade', ...request }, by);
+      const gateways = upgradeOrder(surveyResult, version).map(({ node, name }) => ({ node, name }));
+      const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // `patienceMs` is the timeout for each step.
+      await executeCommand(deps, { type: 'BeginUpgrade', ...request }, actor);
     },
     /** Resumes after a failure, at the gateway where the upgrade stopped. */
-    async goOn({ withoutDrain }: { withoutDrain: boolean }, by: Actor) {
+    async resume({ withoutDrain }: { withoutDrain: boolean }, actor: Actor) {
       const members = (await cluster.view().catch(throwRefusal)).members.map(({ node }) => node);
-      await record(deps, { type: 'ResumeUpgrade', members, withoutDrain }, by);
+      await executeCommand(deps, { type: 'ResumeUpgrade', members, withoutDrain }, actor);
     },
     /**
      * Installed versions stay, and a running installation finishes. A gateway that was drained for the upgrade accepts
      * mail again.
      */
-    async cancel(by: Actor) {
-      await record(deps, { type: 'CallOffUpgrade' }, by);
+    async cancel(actor: Actor) {
+      await executeCommand(deps, { type: 'CallOffUpgrade' }, actor);
       // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
-      const stepActor = { ...by, requestId: `${by.requestId}/stay` };
+      const stepActor = { ...actor, requestId: `${actor.requestId}/stay` };
       if (departure) await cancelUpgradeDeparture(deps, departure.node, stepActor).catch(throwRefusal);
     },
   };
 }
 
-const obstacleText = (found: Obstacle): RefusalText =>
-  typeof found === 'string' ? quotedText(found) : { message: describeObstacle(found), messageCode: found };
+const obstacleText = (surveyResult: Obstacle): RefusalText =>
+  typeof surveyResult === 'string'
+    ? quotedText(surveyResult)
+    : { message: describeObstacle(surveyResult), messageCode: surveyResult };
 
-function planOf(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
+function buildPlan(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;
   const offers = commonVersions(survey);
   const version = requestedVersion ?? offers.at(-1) ?? '';
   const pendingGateways = upgradeOrder(survey, version);
   const missingVersionProblems =
-    version === '' ? [] : pendingGateways.map((member) => lacksVersion(member, version));
-  const obstacles = [...obstaclesIn(survey), ...missingVersionProblems.filter((problem) => problem !== '')];
-  const hasOneVoter = members.length > 1 && members.filter(votes).length === 1;
+    version === '' ? [] : pendingGateways.map((member) => checkVersionAvailable(member, version));
+  const obstacles = [
+    ...findUpgradeObstacles(survey),
+    ...missingVersionProblems.filter((problem) => problem !== ''),
+  ];
+  const hasOneVoter = members.length > 1 && members.filter(isVoting).length === 1;
   return {
     version,
     offers,
     turns: pendingGateways.map((member) => ({
       name: member.name,
       runs: member.facts?.version ?? '',
-      drain: drainModeOf(member, survey, withoutDrain),
+      drain: chooseDrainMode(member, survey, withoutDrain),
       byHand: member.facts?.offers === null,
-      pausesChanges: hasOneVoter && votes(member),
+      pausesChanges: hasOneVoter && isVoting(member),
     })),
     witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
     obstacles: obstacles.map(describeObstacle),
@@ -251,7 +260,7 @@ export const upgradeAlerts =
   (models: Pick<ReadModels, 'upgrade'>): AlertSource =>
   () => {
     const { last } = models.upgrade;
-    const name = currentGatewayOf(last)?.name;
+    const name = getUpgradingGateway(last)?.name;
     if (last?.state !== 'stopped' || name === undefined) return [];
     const { version, step, cause } = last;
     return [createAlert('amber', 'upgrade-stopped', { version, name, step, cause })];

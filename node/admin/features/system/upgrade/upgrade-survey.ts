@@ -10,25 +10,30 @@ import type { GatewayStatus, StatusService } from '#node/admin/features/monitori
 import { definePeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { type ObservedMember, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { type GatewayFacts, gatewayFacts, obstacle, type Survey } from '#node/host/upgrade/gateway-facts.ts';
+import { type ObservedMember, toObservedMembers } from '#node/cluster/membership/member/seen-members.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
+import {
+  type GatewayFacts,
+  gatewayFactsSchema,
+  obstacle,
+  type Survey,
+} from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
-import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
+import { isDrainedByOperator, loadDepartureByOrigin } from './upgrade-drain.ts';
 
 const FACTS_TIMEOUT_MS = 30_000; // The other gateway has to query apt.
 
-export const UPGRADE_FACTS = definePeerRequest('upgrade-facts', z.object({}), gatewayFacts);
+export const UPGRADE_FACTS = definePeerRequest('upgrade-facts', z.object({}), gatewayFactsSchema);
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
-  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly others: Pick<PeerProxyClient, 'waiting'>;
 }
 
 /** Its methods reject with the ledger's errors. */
-export function surveyor(deps: SurveyDeps, service: StatusService, installer: Installer) {
+export function createSurveyor(deps: SurveyDeps, service: StatusService, installer: Installer) {
   const { cluster, ledger, others, settings } = deps;
 
   async function readCluster() {
@@ -37,10 +42,10 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
       cluster.details(),
       ledger.status(),
     ]);
-    return { view, settling, members: observedMembers({ view, log, engine }) };
+    return { view, settling, members: toObservedMembers({ view, log, engine }) };
   }
 
-  async function unwell(status: GatewayStatus): Promise<string> {
+  async function findHealthProblem(status: GatewayStatus): Promise<string> {
     const down = status.processes.filter(({ state }) => state !== 'ready');
     if (down.length > 0) return down.map(({ name, detail }) => `process ${name}: ${detail}`).join(', ');
     if (status.hsm !== null && status.hsm !== 'ready')
@@ -51,29 +56,29 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
     const reported = view.members.find(({ node }) => node === view.self)?.version;
     if (reported !== VERSION) return `its processes run two versions, ${reported} and ${VERSION}`;
     const ownMember = members.find(({ node }) => node === view.self);
-    return view.mode === 'single' || !ownMember ? '' : lagOf(ownMember);
+    return view.mode === 'single' || !ownMember ? '' : describeLag(ownMember);
   }
 
-  async function ownFacts(): Promise<GatewayFacts> {
-    const [status, { self }] = await Promise.all([service.status({ quietly: true }), cluster.view()]);
-    const installing = await installerFacts(installer);
+  async function loadOwnFacts(): Promise<GatewayFacts> {
+    const [status, { self }] = await Promise.all([service.status({ skipPortProbes: true }), cluster.view()]);
+    const installerState = await loadInstallerFacts(installer);
     return {
-      ...installing,
+      ...installerState,
       version: VERSION,
-      unwell: (await unwell(status)) || installing.unwell,
+      unwell: (await findHealthProblem(status)) || installerState.unwell,
       acceptsMail: isReady(status),
       isDrained: await isDrainedByOperator(deps, self),
       makesCopies: settings.spool.shadow !== 'off',
     };
   }
 
-  const factsOf = (node: string): Promise<GatewayFacts | null> =>
+  const fetchFacts = (node: string): Promise<GatewayFacts | null> =>
     sendRequest(others, node, UPGRADE_FACTS, {}, FACTS_TIMEOUT_MS);
 
   return {
-    ownFacts,
-    unwell: async () => unwell(await service.status({ quietly: true })),
-    async refusesMail(): Promise<string> {
+    loadOwnFacts,
+    healthProblem: async () => findHealthProblem(await service.status({ skipPortProbes: true })),
+    async mailRefusalReason(): Promise<string> {
       if (await isDrainedByOperator(deps, (await cluster.view()).self)) return '';
       const status = await service.status();
       if (isReady(status)) return '';
@@ -83,26 +88,26 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
       const { view, settling, members } = await readCluster();
       const surveyed = members.map(async ({ node, name, role, alive }) => {
         const isQueried = role !== 'witness' && alive !== false;
-        const facts = isQueried ? await (node === view.self ? ownFacts() : factsOf(node)) : null;
+        const facts = isQueried ? await (node === view.self ? loadOwnFacts() : fetchFacts(node)) : null;
         return { node, name, role, alive, facts };
       });
-      const all = await Promise.all(surveyed);
+      const surveyedMembers = await Promise.all(surveyed);
       const replaced = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
-      const { operator } = await departureBy(deps);
+      const { operator } = await loadDepartureByOrigin(deps);
       const departure = operator?.givenUp === '' ? operator : null;
       const leaving = departure?.aim === 'out' ? obstacle('leaving') : '';
       const busy = replaced ? obstacle('replacing', { name: replaced.name }) : leaving || settling;
-      return { members: all, busy, hasDeparture: departure !== null };
+      return { members: surveyedMembers, busy, hasDeparture: departure !== null };
     },
   };
 }
 
-function lagOf({ role, behind, engine }: ObservedMember): string {
+function describeLag({ role, behind, engine }: ObservedMember): string {
   if (behind !== 0) return `its event log is ${behind} events behind`;
   return role !== 'voter' || (engine?.answers && engine.state === 'voter') ? '' : 'its etcd does not vote';
 }
 
-async function installerFacts(
+async function loadInstallerFacts(
   installer: Installer,
 ): Promise<Pick<GatewayFacts, 'offers' | 'isInstalling' | 'unwell'>> {
   if (!installer.isAvailable()) return { offers: null, isInstalling: false, unwell: '' };

@@ -2,7 +2,7 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { idKey } from '#domain/users/aliases.ts';
-import { addressesIn, oneLine } from '#domain/users/cell-values.ts';
+import { parseCellAddresses, toSingleLine } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { accountKind } from '#node/admin/features/users/directory/account-kind.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
@@ -28,15 +28,15 @@ const WINDOWS_EPOCH_MS = Date.UTC(1601, 0, 1);
 const WINDOWS_TICKS_PER_MS = 10_000;
 const NAME_CHARACTERS_MAX = 64; // The limit of domain/users/person.ts, since the name goes into certificates.
 
-const firstOf = ({ attributes }: DirectoryEntry, name: string): Buffer =>
+const firstValue = ({ attributes }: DirectoryEntry, name: string): Buffer =>
   Buffer.from(attributes[name]?.[0] ?? []);
-const textOf = (entry: DirectoryEntry, name: string): string =>
-  oneLine(firstOf(entry, name).toString('utf8'));
+const firstText = (entry: DirectoryEntry, name: string): string =>
+  toSingleLine(firstValue(entry, name).toString('utf8'));
 
-export function accountOf(entry: DirectoryEntry): Account {
-  const text = (name: string): string => textOf(entry, name);
+export function toAccount(entry: DirectoryEntry): Account {
+  const text = (name: string): string => firstText(entry, name);
   return {
-    id: firstOf(entry, 'objectguid').toString('hex') || text('entryuuid') || entryKey(entry.dn),
+    id: firstValue(entry, 'objectguid').toString('hex') || text('entryuuid') || entryKey(entry.dn),
     name: [...(text('displayname') || text('cn'))].slice(0, NAME_CHARACTERS_MAX).join(''),
   };
 }
@@ -44,7 +44,7 @@ export function accountOf(entry: DirectoryEntry): Account {
 /** Whether the account is disabled, locked by an administrator or expired. */
 export function isDisabled(entry: DirectoryEntry, atMs: number): boolean {
   if (accountKind(entry) === 'shared') return false;
-  const text = (name: string): string => textOf(entry, name);
+  const text = (name: string): string => firstText(entry, name);
   // "Never" is 0 or 2^63-1 for accountExpires ([MS-ADA1] 2.1), and 0 or -1 for shadowExpire (shadow(5)).
   const [ticks, days] = [Number(text('accountexpires')), Number(text('shadowexpire'))];
   return (
@@ -60,30 +60,30 @@ export type EntriesByName = ReadonlyMap<string, DirectoryEntry>;
 
 /** Indexes entries by the key that lists use for them (a user's `also`). */
 export const entriesByName = (entries: readonly DirectoryEntry[]): EntriesByName =>
-  new Map(entries.map((entry) => [entryKey(oneLine(entry.dn)), entry]));
+  new Map(entries.map((entry) => [entryKey(toSingleLine(entry.dn)), entry]));
 
 /** The entries that make up a user. Users can choose their display name, so matching another entry's name is not enough. */
-export function entriesOf({ name, also: aliases }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
+export function findUserEntries({ name, also: aliases }: ListEntry, byName: EntriesByName): DirectoryEntry[] {
   const candidates = aliases.flatMap((item) => byName.get(item) ?? []);
   return candidates.length < 2
     ? candidates
-    : candidates.filter((entry) => addressesOf(entry).includes(entryKey(name)));
+    : candidates.filter((entry) => entryAddresses(entry).includes(entryKey(name)));
 }
 
 /** Adds the account IDs by which lists recognise a user after an address change. A DN is not used, since it may be reassigned. */
-export function withIds(person: ListEntry, byName: EntriesByName): ListEntry {
-  const ids = entriesOf(person, byName).flatMap((entry) => {
-    const { id } = accountOf(entry);
+export function withIds(user: ListEntry, byName: EntriesByName): ListEntry {
+  const ids = findUserEntries(user, byName).flatMap((entry) => {
+    const { id } = toAccount(entry);
     return id === entryKey(entry.dn) ? [] : [idKey(id)];
   });
-  return { ...person, also: person.also.concat([...new Set(ids)]) };
+  return { ...user, also: user.also.concat([...new Set(ids)]) };
 }
 
 /** As in lists, the userPrincipalName counts as an address only if there is no other. */
-export function addressesOf({ attributes }: DirectoryEntry): readonly string[] {
+export function entryAddresses({ attributes }: DirectoryEntry): readonly string[] {
   const { mail = [], proxyaddresses = [], userprincipalname = [] } = attributes;
-  const read = (values: readonly Uint8Array[]): readonly string[] =>
-    values.flatMap((value) => addressesIn(Buffer.from(value).toString('utf8')).addresses);
-  const mailAddresses = read([...mail, ...proxyaddresses]);
-  return mailAddresses.length > 0 ? mailAddresses : read(userprincipalname);
+  const parseAddresses = (values: readonly Uint8Array[]): readonly string[] =>
+    values.flatMap((value) => parseCellAddresses(Buffer.from(value).toString('utf8')).addresses);
+  const mailAddresses = parseAddresses([...mail, ...proxyaddresses]);
+  return mailAddresses.length > 0 ? mailAddresses : parseAddresses(userprincipalname);
 }

@@ -4,9 +4,9 @@
  */
 
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type CloudDirectory, endpointsOf } from '#domain/users/cloud-directory.ts';
+import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-directory.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
-import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
+import { describeDirectoryFailure } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
@@ -16,13 +16,19 @@ import { CloudFailure } from './cloud/cloud-api.ts';
 import { checkSecret } from './cloud/credentials.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
 import { isStale } from './directory-problems.ts';
-import { conditionAfter, type PublishingDeps } from './publishing.ts';
-import type { Readings } from './synchronise.ts';
-import { haltRefusal, planned, recordCondition, sendDirectoryCommand, synchronise } from './synchronise.ts';
+import { conditionAfterSync, type PublishingDeps } from './publishing.ts';
+import type { ReadScheduler } from './synchronise.ts';
+import {
+  haltRefusal,
+  loadSyncPlan,
+  recordCondition,
+  sendDirectoryCommand,
+  synchronise,
+} from './synchronise.ts';
 import { testServers } from './test-servers.ts';
 
 interface Deps extends PublishingDeps {
-  readonly readings: Readings;
+  readonly readings: ReadScheduler;
 }
 
 export type DirectoriesService = ReturnType<typeof directoriesService>;
@@ -35,54 +41,58 @@ export function directoriesService(deps: Deps) {
     if (settings.user === null) return settings;
     const { dn, password } = settings.user;
     const token =
-      password === '' ? knownPassword(settings) : await sealPassword(keys, password).catch(throwRefusal);
+      password === '' ? getStoredPassword(settings) : await sealPassword(keys, password).catch(throwRefusal);
     return { ...settings, user: { dn, password: token } };
   }
 
   /** A stored secret is reused only for the endpoints that it was entered for. */
   async function withSealedSecret(cloud: CloudDirectory, { name, authority }: DirectorySettings) {
     if (cloud.secret !== '') {
-      const expiresOn = expiryOf(cloud);
+      const expiresOn = secretExpiry(cloud);
       return { ...cloud, expiresOn, secret: await sealPassword(keys, cloud.secret).catch(throwRefusal) };
     }
-    const known = models.directories.named(name)?.settings;
-    const target = (one: CloudDirectory): string => JSON.stringify([one.provider, endpointsOf(one)]);
-    if (known?.cloud && known.authority === authority && target(known.cloud) === target(cloud))
-      return { ...cloud, secret: known.cloud.secret };
+    const stored = models.directories.find(name)?.settings;
+    const endpointKey = (directory: CloudDirectory): string =>
+      JSON.stringify([directory.provider, resolveEndpoints(directory)]);
+    if (stored?.cloud && stored.authority === authority && endpointKey(stored.cloud) === endpointKey(cloud))
+      return { ...cloud, secret: stored.cloud.secret };
     throw new AdminRefusal('malformed', 'directories.secretMissing');
   }
 
   /** A stored password is reused only for the servers and connection settings that it was entered for. */
-  function knownPassword({ name, servers, follow, startTls, authority }: DirectorySettings): string {
-    const known = models.directories.named(name)?.settings;
-    const isSame = known?.startTls === startTls && known.authority === authority;
-    const isWithin = (some: readonly string[], all: readonly string[]) =>
-      some.every((item) => all.includes(item));
-    if (known?.user && isSame && isWithin(servers, known.servers) && isWithin(follow, known.follow))
-      return known.user.password;
+  function getStoredPassword({ name, servers, follow, startTls, authority }: DirectorySettings): string {
+    const stored = models.directories.find(name)?.settings;
+    const isSame = stored?.startTls === startTls && stored.authority === authority;
+    const isSubset = (subset: readonly string[], superset: readonly string[]) =>
+      subset.every((item) => superset.includes(item));
+    if (stored?.user && isSame && isSubset(servers, stored.servers) && isSubset(follow, stored.follow))
+      return stored.user.password;
     throw new AdminRefusal('malformed', 'directories.passwordMissing');
   }
 
   /** A cloud directory usually does respond, with a refusal. */
-  function unreachable(name: string, failure: FetchFailure): AdminRefusal {
-    const isCloud = models.directories.named(name)?.settings.cloud !== undefined;
+  function unreachableError(name: string, failure: FetchFailure): AdminRefusal {
+    const isCloud = models.directories.find(name)?.settings.cloud !== undefined;
     return new AdminRefusal('unavailable', isCloud ? 'directories.unreadable' : 'directories.notResponding', {
-      cause: causeOf(failure),
+      cause: describeDirectoryFailure(failure),
     });
   }
 
-  async function recordUnreachable(name: string, detail: string, by: Actor): Promise<void> {
-    const known = models.directories.named(name);
-    if (!known?.isStarted) return;
+  async function recordUnreachable(name: string, detail: string, actor: Actor): Promise<void> {
+    const stored = models.directories.find(name);
+    if (!stored?.isStarted) return;
     // Another gateway may have synchronised it more recently than this one.
-    const since = Math.max(readings.lastMs(name) ?? 0, nowMs() - known.settings.everyMinutes * MINUTE_MS);
-    await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, by);
+    const since = Math.max(
+      readings.lastReadAtMs(name) ?? 0,
+      nowMs() - stored.settings.everyMinutes * MINUTE_MS,
+    );
+    await recordCondition(deps, name, { kind: 'silent', since, why: detail.slice(0, 500) }, actor);
   }
 
   return {
     async list(): Promise<readonly DirectoryRow[]> {
       const seats = new Map<string, number>();
-      for (const { link } of models.people.people())
+      for (const { link } of models.users.people())
         if (link) seats.set(link.directory, (seats.get(link.directory) ?? 0) + 1);
       return models.directories.all().map((directory) => {
         const { settings, isStarted, condition } = directory;
@@ -95,52 +105,52 @@ export function directoriesService(deps: Deps) {
           },
           ...{ isStarted, condition, isStale: isStale(directory, nowMs()) },
           seats: seats.get(directoryKey(name)) ?? 0,
-          readAtMs: deps.past ? null : readings.lastMs(name),
+          readAtMs: deps.past ? null : readings.lastReadAtMs(name),
         };
       });
     },
     /** The password or secret is in plaintext. An empty one keeps this directory's stored one, for the same servers. */
-    async set({ settings }: { settings: DirectorySettings }, by: Actor) {
+    async set({ settings }: { settings: DirectorySettings }, actor: Actor) {
       const usesTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && usesTls))
         throw new AdminRefusal('malformed', 'directories.publishingNeedsTls');
       const sealed = await withSealedPassword(settings);
-      await sendDirectoryCommand(deps, { type: 'SetDirectory', settings: sealed }, by);
+      await sendDirectoryCommand(deps, { type: 'SetDirectory', settings: sealed }, actor);
     },
     /** Its lists, users and seats are kept. */
-    async remove({ name }: { name: string }, by: Actor) {
-      if (models.directories.named(name) === null) throw refusal('no-such-directory');
-      await sendDirectoryCommand(deps, { type: 'RemoveDirectory', name }, by);
+    async remove({ name }: { name: string }, actor: Actor) {
+      if (models.directories.find(name) === null) throw refusal('no-such-directory');
+      await sendDirectoryCommand(deps, { type: 'RemoveDirectory', name }, actor);
     },
     /** Records nothing. The directory need not be saved yet. */
     test: async ({ settings }: { settings: DirectorySettings }) =>
       testServers(deps, await withSealedPassword(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
-      const plan = await readings.enqueue(() => planned(deps, name));
-      if ('failure' in plan) throw unreachable(name, plan.failure);
+      const plan = await readings.enqueue(() => loadSyncPlan(deps, name));
+      if ('failure' in plan) throw unreachableError(name, plan.failure);
       return plan.preview;
     },
     /** `confirmed` means that the operator has reviewed the preview. It is required for the first sync and after a halt. */
-    sync: ({ name, confirmed }: { name: string; confirmed: boolean }, by: Actor): Promise<SyncPreview> =>
+    sync: ({ name, confirmed }: { name: string; confirmed: boolean }, actor: Actor): Promise<SyncPreview> =>
       readings.enqueue(async () => {
-        const result = await synchronise(deps, name, confirmed, by);
+        const result = await synchronise(deps, name, confirmed, actor);
         if (result.kind === 'silent') {
-          await recordUnreachable(name, causeOf(result.failure).message, by);
-          throw unreachable(name, result.failure);
+          await recordUnreachable(name, describeDirectoryFailure(result.failure).message, actor);
+          throw unreachableError(name, result.failure);
         }
         if (result.kind === 'halted') {
           const { isStarted, halts: reasons } = result.preview;
-          if (isStarted) await recordCondition(deps, name, { kind: 'halted', reasons }, by);
+          if (isStarted) await recordCondition(deps, name, { kind: 'halted', reasons }, actor);
           throw haltRefusal(result.preview);
         }
-        readings.note(name, nowMs());
-        await recordCondition(deps, name, conditionAfter(result.preview), by);
+        readings.recordRead(name, nowMs());
+        await recordCondition(deps, name, conditionAfterSync(result.preview), actor);
         return result.preview;
       }),
   };
 }
 
-function expiryOf(cloud: CloudDirectory): string | null {
+function secretExpiry(cloud: CloudDirectory): string | null {
   try {
     return checkSecret(cloud);
   } catch (error) {

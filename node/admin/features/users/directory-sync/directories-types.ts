@@ -3,7 +3,7 @@ import type { DirectoryCondition, DirectorySettings, HaltReason } from '#domain/
 import type {
   CertificatesPreview,
   ImportPreview,
-  Some,
+  Sampled,
 } from '#node/admin/features/users/directory/directory-types.ts';
 
 export interface DirectoryRow {
@@ -56,12 +56,12 @@ export interface DirectoryTest {
 export interface SeatsPreview {
   /** Number of users who have or will get a seat from this directory. */
   readonly size: number;
-  readonly given: Some<string>;
+  readonly given: Sampled<string>;
   /** Users who have left the directory or their groups, or whose accounts are disabled. */
-  readonly retired: Some<string>;
-  readonly renamed: Some<{ readonly from: string; readonly to: string }>;
+  readonly retired: Sampled<string>;
+  readonly renamed: Sampled<{ readonly from: string; readonly to: string }>;
   /** Users in a seat group whom an operator added or removed manually, which takes precedence. */
-  readonly operators: Some<string>;
+  readonly operators: Sampled<string>;
   /** Number of users outside our mail domains. */
   readonly strangers: number;
   /** Seat groups without members, whose names may be misspelt. */
@@ -69,7 +69,7 @@ export interface SeatsPreview {
 }
 
 /** `other-address`: it contains none of the user's addresses, or its key is known to belong to someone else. */
-export type WhyPassedOver =
+export type CertificateSkipReason =
   | 'other-address'
   | 'shared-address' // Another entry has the same primary address and one that this entry lacks.
   | 'no-encryption'
@@ -79,9 +79,9 @@ export type WhyPassedOver =
   | 'unreadable';
 
 /** A certificate in a user's entry that is not used. */
-export interface PassedOver {
+export interface SkippedCertificate {
   readonly address: string;
-  readonly why: WhyPassedOver;
+  readonly why: CertificateSkipReason;
 }
 
 /** Certificates of users' own mail clients. The gateway's certificates are not counted. */
@@ -89,10 +89,10 @@ export interface ClientCertificatesPreview {
   /** Number of users who have one after the sync. */
   readonly size: number;
   /** Users whose certificates are new or changed. */
-  readonly taken: Some<string>;
+  readonly taken: Sampled<string>;
   /** Users who no longer have one. */
-  readonly gone: Some<string>;
-  readonly passedOver: Some<PassedOver>;
+  readonly gone: Sampled<string>;
+  readonly passedOver: Sampled<SkippedCertificate>;
 }
 
 /** Something in the directory that rules or seats cannot follow. */
@@ -103,7 +103,7 @@ export interface SyncWarning {
    * `other-domains`: groups with members in a domain that was not read.
    */
   readonly kind: 'dynamic-groups' | 'hidden-groups' | 'other-domains' | 'same-name' | 'unknown-mailboxes';
-  readonly names: Some<string>;
+  readonly names: Sampled<string>;
 }
 
 /** What a sync would change, or has changed. */

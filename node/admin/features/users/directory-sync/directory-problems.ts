@@ -1,7 +1,7 @@
 /** Finds directories that need attention. Pure. */
 
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { type Directory, endsRule, onlyNamesakes } from '#domain/users/directories.ts';
+import { breaksRule, type Directory, hasOnlyNameClashes } from '#domain/users/directories.ts';
 
 export interface DirectoryConcern {
   readonly code:
@@ -24,7 +24,7 @@ export interface DirectoryConcern {
 
 /** Nothing is removed when a directory is stale: users keep their last known state. */
 export const isStale = ({ condition, settings }: Directory, nowMs: number): boolean =>
-  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // legacy name
+  condition.kind === 'silent' && nowMs - condition.since > settings.patienceHours * HOUR_MS; // The limit on unreachability.
 
 const SECRET_NOTICE_MS = 30 * DAY_MS;
 
@@ -56,14 +56,14 @@ function syncProblems(directories: readonly Directory[], nowMs: number): Directo
       return condition.unwritten === undefined
         ? []
         : [{ code: 'directory-unwritten', name, why: condition.unwritten, hours: 0 }];
-    if (onlyNamesakes(condition.reasons)) {
-      const why = condition.reasons.map((item) => item.name).join('; ');
-      return [{ code: 'directory-namesake', name, why, hours: 0 }];
+    if (hasOnlyNameClashes(condition.reasons)) {
+      const groupNames = condition.reasons.map((item) => item.name).join('; ');
+      return [{ code: 'directory-namesake', name, why: groupNames, hours: 0 }];
     }
-    const why = condition.reasons
+    const details = condition.reasons
       .map((item) => (item.what === 'rule' ? item.name : `${item.name}: ${item.before} → ${item.after}`))
       .join('; ');
-    const code = endsRule(condition.reasons) ? 'directory-ends-rule' : 'directory-halted';
-    return [{ code, name, why, hours: 0 }];
+    const code = breaksRule(condition.reasons) ? 'directory-ends-rule' : 'directory-halted';
+    return [{ code, name, why: details, hours: 0 }];
   });
 }

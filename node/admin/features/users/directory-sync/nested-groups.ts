@@ -9,11 +9,11 @@ import type { DirectoryEntry, DirectoryResult } from '#node/platform/fetch/port.
 const TERMS_CHARS_MAX = 3500; // `fetch` accepts filters of up to 4,000 characters.
 
 const dnKey = (dn: string): string => entryKey(normaliseDn(dn));
-const texts = (values: readonly Uint8Array[] = []): string[] =>
+const toStrings = (values: readonly Uint8Array[] = []): string[] =>
   values.map((value) => Buffer.from(value).toString('utf8'));
 const memberDns = ({ attributes }: DirectoryEntry): string[] => [
-  ...texts(attributes.member),
-  ...texts(attributes.uniquemember),
+  ...toStrings(attributes.member),
+  ...toStrings(attributes.uniquemember),
 ];
 
 /** Searches by name, because servers differ in how a filter can match a DN. */
@@ -39,20 +39,20 @@ export async function withNestedMembers(
   const omitted = new Map<string, DirectoryEntry>();
   for (let level = groups; level.length > 0; ) {
     const unknown = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
-    const wanted = new Set(unknown.map(dnKey));
-    for (const key of wanted) seen.add(key);
-    const found: DirectoryEntry[] = [];
+    const pendingKeys = new Set(unknown.map(dnKey));
+    for (const key of pendingKeys) seen.add(key);
+    const nestedGroups: DirectoryEntry[] = [];
     for (const filter of groupFilters(unknown)) {
       const result = await search(filter);
       if (result.kind !== 'ok') return result;
-      found.push(...result.entries.filter(({ dn }) => wanted.has(dnKey(dn))));
+      nestedGroups.push(...result.entries.filter(({ dn }) => pendingKeys.has(dnKey(dn))));
     }
-    for (const group of found) omitted.set(dnKey(group.dn), group);
-    level = found;
+    for (const group of nestedGroups) omitted.set(dnKey(group.dn), group);
+    level = nestedGroups;
   }
   // A primary group does not list its members.
   const links = users.flatMap(({ dn, attributes }) =>
-    texts(attributes.memberof).map((group) => ({ dn, group })),
+    toStrings(attributes.memberof).map((group) => ({ dn, group })),
   );
   const linksByGroup = Map.groupBy(links, ({ group }) => dnKey(group));
 

@@ -6,27 +6,27 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { CertificateFacts } from '#domain/pki/certificates/certificate.ts';
+import type { CertificateDetails } from '#domain/pki/certificates/certificate.ts';
 import { CERTIFICATES_MAX, type Holder } from '#domain/users/client-certificates.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { addressesOf, type EntriesByName, entriesOf, isDisabled } from './accounts.ts';
-import type { PassedOver, WhyPassedOver } from './directories-types.ts';
+import { type EntriesByName, entryAddresses, findUserEntries, isDisabled } from './accounts.ts';
+import type { CertificateSkipReason, SkippedCertificate } from './directories-types.ts';
 
 const VALUE_BYTES_MAX = 64 * 1024; // A signed message with a chain of post-quantum certificates.
 const CERTIFICATE_BYTES_MAX = 16 * 1024; // The event log keeps it forever.
 const VALUES_MAX = 50; // Per attribute; one certificate a year for a whole career.
 
-type Models = Pick<ReadModels, 'authorities' | 'certificates' | 'ownKeys' | 'people'>;
+type Models = Pick<ReadModels, 'authorities' | 'certificates' | 'ownKeys' | 'users'>;
 
 export interface CertificateSources {
   readonly models: Models;
@@ -35,50 +35,50 @@ export interface CertificateSources {
   /** All entries, without their certificates. */
   readonly accounts: EntriesByName;
   /** The user list after this sync; `lists` covers all lists. */
-  readonly people: ReadonlyMap<string, ListEntry>;
-  readonly lists: Pick<DirectoryProjection, 'personOf'>;
+  readonly users: ReadonlyMap<string, ListEntry>;
+  readonly lists: Pick<DirectoryProjection, 'findPrimaryAddress'>;
   readonly before: ReadonlyMap<string, readonly string[]>;
   readonly atMs: number;
 }
 
 export interface ClientCertificatesPlan {
   /** Certificates that are not stored yet. */
-  readonly unknown: readonly CertificateFacts[];
+  readonly unknown: readonly CertificateDetails[];
   readonly changes: readonly Holder[];
   /** Number of users with a certificate before the sync; `size` is the number after it. */
   readonly sizeBefore: number;
   readonly size: number;
   /** Number of users who lose all certificates although one was still valid. */
   readonly vanished: number;
-  readonly passedOver: readonly PassedOver[];
+  readonly passedOver: readonly SkippedCertificate[];
 }
 
 interface FoundCertificate {
-  readonly facts: CertificateFacts;
+  readonly facts: CertificateDetails;
   /** Null if it was accepted earlier and is not parsed again. */
-  readonly read: X509Certificate | null;
+  readonly parsed: X509Certificate | null;
 }
 
 export function planClientCertificates(sources: CertificateSources): ClientCertificatesPlan {
   const { models, before, atMs } = sources;
   const after = new Map<string, readonly string[]>();
-  const unknown = new Map<string, CertificateFacts>();
-  const passedOver: PassedOver[] = [];
+  const unknown = new Map<string, CertificateDetails>();
+  const skipped: SkippedCertificate[] = [];
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
-  const checked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
-  for (const [address, { own: entries, shared }] of entriesByPerson(sources)) {
+  const alreadyChecked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
+  for (const [address, { own: entries, shared }] of entriesByUser(sources)) {
     for (const { name, entry } of shared) {
-      const listed = certificatesIn(models, [entry], []);
-      if (listed.some((found) => found === null || isClientCertificate(models, found)))
-        passedOver.push({ address: name, why: 'shared-address' });
+      const listed = extractCertificates(models, [entry], []);
+      if (listed.some((candidate) => candidate === null || isClientCertificate(models, candidate)))
+        skipped.push({ address: name, why: 'shared-address' });
     }
-    const usable: CertificateFacts[] = [];
-    for (const found of certificatesIn(models, entries, checked?.get(address) ?? [])) {
-      if (found === null) passedOver.push({ address, why: 'unreadable' });
-      else if (isClientCertificate(models, found)) {
-        const why = rejectionReason(sources, address, found);
-        if (why === null) usable.push(found.facts);
-        else passedOver.push({ address, why });
+    const usable: CertificateDetails[] = [];
+    for (const candidate of extractCertificates(models, entries, alreadyChecked?.get(address) ?? [])) {
+      if (candidate === null) skipped.push({ address, why: 'unreadable' });
+      else if (isClientCertificate(models, candidate)) {
+        const reason = rejectionReason(sources, address, candidate);
+        if (reason === null) usable.push(candidate.facts);
+        else skipped.push({ address, why: reason });
       }
     }
     const accepted = usable.sort(latestExpiryFirst).slice(0, CERTIFICATES_MAX);
@@ -96,42 +96,48 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
     ([address, previous]) => !after.has(address) && previous.some(isUnexpired),
   ).length;
   const sizes = { sizeBefore: before.size, size: after.size };
-  return { unknown: [...unknown.values()], changes, ...sizes, vanished, passedOver };
+  return { unknown: [...unknown.values()], changes, ...sizes, vanished, passedOver: skipped };
 }
 
-const latestExpiryFirst = (a: CertificateFacts, b: CertificateFacts): number =>
+const latestExpiryFirst = (a: CertificateDetails, b: CertificateDetails): number =>
   b.notAfter - a.notAfter || (a.sha256 < b.sha256 ? -1 : 1);
 
 const isClientCertificate = (models: Models, { facts }: FoundCertificate): boolean =>
-  !facts.usages.includes('ca') && !isOurs(models, facts);
+  !facts.usages.includes('ca') && !isGatewayCertificate(models, facts);
 
-interface PersonEntries {
+interface UserEntries {
   readonly own: readonly DirectoryEntry[];
   /** Entries that are ignored. `name` is an address unique to the entry, or else the primary one. */
   readonly shared: readonly { readonly name: string; readonly entry: DirectoryEntry }[];
 }
 
 /** The entries of active users in our mail domains, by primary address. */
-function entriesByPerson(sources: CertificateSources): Map<string, PersonEntries> {
-  const { models, entries, accounts, people, atMs } = sources;
+function entriesByUser(sources: CertificateSources): Map<string, UserEntries> {
+  const { models, entries, accounts, users, atMs } = sources;
   const withCertificates = new Map(entries.map((entry) => [entry.dn, entry]));
-  const found = new Map<string, PersonEntries>();
-  if (withCertificates.size === 0) return found;
-  const isInternal = (item: string): boolean => item.includes('@') && models.people.domainOf(item) !== null;
-  for (const [address, person] of people) {
-    const enabledEntries = entriesOf(person, accounts).filter((entry) => !isDisabled(entry, atMs));
+  const byAddress = new Map<string, UserEntries>();
+  if (withCertificates.size === 0) return byAddress;
+  const isInternal = (item: string): boolean => item.includes('@') && models.users.findDomain(item) !== null;
+  for (const [address, user] of users) {
+    const enabledEntries = findUserEntries(user, accounts).filter((entry) => !isDisabled(entry, atMs));
     if (!enabledEntries.some(({ dn }) => withCertificates.has(dn))) continue;
-    if (![address, ...person.also].some(isInternal)) continue;
+    if (![address, ...user.also].some(isInternal)) continue;
     const eligible = withAllAddresses(enabledEntries);
     const shared = enabledEntries.flatMap((item) => {
       const entry = withCertificates.get(item.dn);
       if (!entry || eligible.includes(item)) return [];
-      const others = enabledEntries.filter((other) => other !== item).flatMap(addressesOf);
-      return [{ name: addressesOf(item).find((its) => !others.includes(its)) ?? address, entry }];
+      const others = enabledEntries.filter((other) => other !== item).flatMap(entryAddresses);
+      return [
+        {
+          name:
+            entryAddresses(item).find((candidateAddress) => !others.includes(candidateAddress)) ?? address,
+          entry,
+        },
+      ];
     });
-    found.set(address, { own: eligible.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
+    byAddress.set(address, { own: eligible.flatMap(({ dn }) => withCertificates.get(dn) ?? []), shared });
   }
-  return found;
+  return byAddress;
 }
 
 /**
@@ -140,70 +146,71 @@ function entriesByPerson(sources: CertificateSources): Map<string, PersonEntries
  */
 function withAllAddresses(entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
   if (entries.length < 2) return entries;
-  const { size } = new Set(entries.flatMap(addressesOf));
-  return entries.filter((entry) => new Set(addressesOf(entry)).size === size);
+  const { size } = new Set(entries.flatMap(entryAddresses));
+  return entries.filter((entry) => new Set(entryAddresses(entry)).size === size);
 }
 
 /**
  * The distinct certificates, with null for an unreadable value. `userSMIMECertificate` holds a signed message with a
  * chain (RFC 2798 §2.8).
  */
-function certificatesIn(
+function extractCertificates(
   { certificates }: Models,
   entries: readonly DirectoryEntry[],
   accepted: readonly string[],
 ): (FoundCertificate | null)[] {
-  const found = new Map<string, FoundCertificate | null>();
+  const byFingerprint = new Map<string, FoundCertificate | null>();
   const values = entries.flatMap(({ attributes: { usercertificate = [], usersmimecertificate = [] } }) => [
     ...usercertificate.slice(-VALUES_MAX),
     ...usersmimecertificate.slice(-VALUES_MAX),
   ]);
   for (const value of values) {
     const id = createHash('sha256').update(value).digest('hex');
-    const known = certificates.get(id);
-    if (known && (accepted.includes(id) || known.facts.keyId !== null)) {
-      found.set(id, { facts: known.facts, read: null });
+    const stored = certificates.get(id);
+    if (stored && (accepted.includes(id) || stored.facts.keyId !== null)) {
+      byFingerprint.set(id, { facts: stored.facts, parsed: null });
       continue;
     }
-    const all = readable(value);
-    if (all.length === 0) found.set(id, null);
-    for (const read of all) found.set(read.sha256, { facts: factsOfCertificate(read, null), read });
+    const parsedCertificates = parseCertificates(value);
+    if (parsedCertificates.length === 0) byFingerprint.set(id, null);
+    for (const parsed of parsedCertificates)
+      byFingerprint.set(parsed.sha256, { facts: toCertificateFacts(parsed, null), parsed });
   }
-  return [...found.values()];
+  return [...byFingerprint.values()];
 }
 
-function readable(value: Uint8Array): X509Certificate[] {
+function parseCertificates(value: Uint8Array): X509Certificate[] {
   if (value.length > VALUE_BYTES_MAX) return [];
   try {
-    return certificatesInFile(value).filter(({ der }) => der.length <= CERTIFICATE_BYTES_MAX);
+    return readCertificateFile(value).filter(({ der }) => der.length <= CERTIFICATE_BYTES_MAX);
   } catch {
     return []; // One bad entry must not stop the sync.
   }
 }
 
 /** Whether the gateway holds its private key, because it published the certificate or someone had that key recertified. */
-const isOurs = (models: Models, facts: CertificateFacts): boolean =>
-  ownKeyFor(models, facts) !== null ||
-  models.certificates.ofKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);
+const isGatewayCertificate = (models: Models, facts: CertificateDetails): boolean =>
+  findOwnKey(models, facts) !== null ||
+  models.certificates.listByKey(facts.publicKeySha256).some((item) => item.facts.keyId !== null);
 
 function rejectionReason(
   { models, lists, atMs }: CertificateSources,
   address: string,
-  { facts, read }: FoundCertificate,
-): WhyPassedOver | null {
-  const belongsToUser = (item: string): boolean => lists.personOf(item) === address;
+  { facts, parsed }: FoundCertificate,
+): CertificateSkipReason | null {
+  const belongsToUser = (item: string): boolean => lists.findPrimaryAddress(item) === address;
   if (!facts.addresses.some(belongsToUser)) return 'other-address';
   if (!facts.usages.includes('encrypt')) return 'no-encryption';
   if (facts.notAfter < atMs) return 'expired';
   if (isDistrustedOrRevoked(models.certificates.get(facts.sha256))) return 'distrusted';
-  if (read === null) return null;
-  if (read.publicKey === null || keyStrength(read.publicKey).strength !== 'fine') return 'weak-key';
-  const issuers = knownIssuerChain(models, read);
+  if (parsed === null) return null;
+  if (parsed.publicKey === null || keyStrength(parsed.publicKey).strength !== 'fine') return 'weak-key';
+  const issuers = knownIssuerChain(models, parsed);
   if (issuers.some(({ sha256 }) => isDistrustedOrRevoked(models.certificates.get(sha256))))
     return 'distrusted';
-  const owners = models.certificates.addressesOfKey(facts.publicKeySha256);
+  const owners = models.certificates.listAddressesByKey(facts.publicKeySha256);
   return owners.every((item) => facts.addresses.includes(item)) ? null : 'other-address';
 }
 
-const isDistrustedOrRevoked = (known: KnownCertificate | null): boolean =>
-  known?.trust === 'distrusted' || known?.status === 'revoked';
+const isDistrustedOrRevoked = (stored: KnownCertificate | null): boolean =>
+  stored?.trust === 'distrusted' || stored?.status === 'revoked';

@@ -5,9 +5,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import type { ListEntry } from '#domain/users/list-entry.ts';
-import type { EnrolledPerson } from '#projections/people.ts';
+import type { EnrolledUser } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type Account, accountOf, type EntriesByName, entriesOf, isDisabled } from './accounts.ts';
+import { type Account, type EntriesByName, findUserEntries, isDisabled, toAccount } from './accounts.ts';
 
 export type SeatChange =
   | { readonly kind: 'give' | 'link'; readonly address: string; readonly account: Account }
@@ -17,7 +17,7 @@ export type SeatChange =
       readonly before: string;
       readonly account: Account;
       /** The seat at the new address is managed by operators or another directory, and is left unchanged. */
-      readonly isOthers: boolean;
+      readonly isManagedElsewhere: boolean;
     }
   | { readonly kind: 'retire'; readonly address: string };
 
@@ -37,100 +37,102 @@ interface EligibleUser {
 }
 
 export interface SeatSources {
-  readonly models: Pick<ReadModels, 'people' | 'directories'>;
+  readonly models: Pick<ReadModels, 'users' | 'directories'>;
   readonly settings: DirectorySettings;
-  readonly people: ReadonlyMap<string, ListEntry>;
+  readonly users: ReadonlyMap<string, ListEntry>;
   readonly accounts: EntriesByName;
   readonly atMs: number;
   /** The IDs of disabled accounts that may be shared mailboxes. They neither gain nor lose a seat. */
   readonly undecided?: ReadonlySet<string> | undefined;
-  /** Whether an entry of `people` is in a seat group. */
-  readonly isChosen: (key: string) => boolean;
+  /** Whether an entry of `users` is in a seat group. */
+  readonly isInSeatGroup: (key: string) => boolean;
 }
 
 export function planSeats(sources: SeatSources): SeatsPlan {
   const { models, settings } = sources;
   const directory = directoryKey(settings.name);
-  const currentSeat = new Map<string, EnrolledPerson>();
-  for (const person of models.people.people())
-    if (person.link?.directory === directory) currentSeat.set(person.link.id, person);
-  const keepsSeat = (id: string): boolean => sources.undecided?.has(id) === true && currentSeat.has(id);
-  const { eligible, strangers } = eligibleUsers(sources, keepsSeat);
+  const seatsByAccount = new Map<string, EnrolledUser>();
+  for (const user of models.users.people())
+    if (user.link?.directory === directory) seatsByAccount.set(user.link.id, user);
+  const keepsSeat = (id: string): boolean => sources.undecided?.has(id) === true && seatsByAccount.has(id);
+  const { eligible, strangers: externalCount } = findEligibleUsers(sources, keepsSeat);
   const addresses = new Set([...eligible.values()].map(({ address }) => addressKey(address)));
   const changes: SeatChange[] = [];
   const operators: string[] = [];
   let size = 0;
   for (const [id, item] of eligible) {
-    const found = changeFor(sources, item, currentSeat.get(id));
-    if (found === 'operators') operators.push(item.address);
+    const change = planSeatChange(sources, item, seatsByAccount.get(id));
+    if (change === 'operators') operators.push(item.address);
     else {
       size += 1;
-      if (found) changes.push(found);
+      if (change) changes.push(change);
     }
   }
-  for (const [id, { address }] of currentSeat) {
+  for (const [id, { address }] of seatsByAccount) {
     // An account that was deleted and recreated has a new ID.
     if (!eligible.has(id) && !addresses.has(addressKey(address))) changes.push({ kind: 'retire', address });
   }
-  return { changes, sizeBefore: currentSeat.size, size, operators, strangers };
+  return { changes, sizeBefore: seatsByAccount.size, size, operators, strangers: externalCount };
 }
 
-function eligibleUsers(
-  { models, people, accounts, atMs, isChosen }: SeatSources,
+function findEligibleUsers(
+  { models, users, accounts, atMs, isInSeatGroup }: SeatSources,
   keepsSeat: (id: string) => boolean,
 ): {
   eligible: ReadonlyMap<string, EligibleUser>;
   strangers: number;
 } {
-  const byAddress = new Map<string, EligibleUser & { readonly isMain: boolean }>();
-  let strangers = 0;
-  for (const [key, person] of people) {
-    const { name, also: aliases } = person;
-    const known = entriesOf(person, accounts)
-      .filter((entry) => !isDisabled(entry, atMs) || keepsSeat(accountOf(entry).id))
-      .map(accountOf);
-    if (known.length === 0 || !isChosen(key)) continue;
-    const address = [name, ...aliases].find((item) => item.includes('@') && models.people.domainOf(item));
+  const byAddress = new Map<string, EligibleUser & { readonly isPrimary: boolean }>();
+  let externalCount = 0;
+  for (const [key, user] of users) {
+    const { name, also: aliases } = user;
+    const activeAccounts = findUserEntries(user, accounts)
+      .filter((entry) => !isDisabled(entry, atMs) || keepsSeat(toAccount(entry).id))
+      .map(toAccount);
+    if (activeAccounts.length === 0 || !isInSeatGroup(key)) continue;
+    const address = [name, ...aliases].find((item) => item.includes('@') && models.users.findDomain(item));
     if (address === undefined) {
-      strangers += 1;
+      externalCount += 1;
       continue;
     }
     // Several accounts may share an address, in any order. It stays with the one that has the seat.
-    const state = models.people.stateOf(addressKey(address));
-    const holder = known.find(({ id }) => state.status === 'enrolled' && state.link?.id === id);
+    const state = models.users.getState(addressKey(address));
+    const holder = activeAccounts.find(({ id }) => state.status === 'enrolled' && state.link?.id === id);
     const isPrimary = address === name;
-    const other = byAddress.get(addressKey(address));
-    if (!other || (isPrimary && !other.isMain) || (isPrimary === other.isMain && holder))
-      byAddress.set(addressKey(address), { address, account: holder ?? known[0]!, isMain: isPrimary });
+    const existing = byAddress.get(addressKey(address));
+    if (!existing || (isPrimary && !existing.isPrimary) || (isPrimary === existing.isPrimary && holder))
+      byAddress.set(addressKey(address), { address, account: holder ?? activeAccounts[0]!, isPrimary });
   }
-  return { eligible: new Map([...byAddress.values()].map((item) => [item.account.id, item])), strangers };
+  return {
+    eligible: new Map([...byAddress.values()].map((item) => [item.account.id, item])),
+    strangers: externalCount,
+  };
 }
 
 /** Returns null if nothing needs to change. */
-function changeFor(
+function planSeatChange(
   sources: SeatSources,
   eligible: EligibleUser,
-  currentSeat: EnrolledPerson | undefined,
+  currentSeat: EnrolledUser | undefined,
 ): SeatChange | null | 'operators' {
   const { models, settings } = sources;
   const { address, account } = eligible;
   if (currentSeat && addressKey(currentSeat.address) !== addressKey(address)) {
-    const isOthers = changeFor(sources, eligible, undefined) === 'operators';
-    return { kind: 'rename', address, before: currentSeat.address, account, isOthers };
+    const isManagedElsewhere = planSeatChange(sources, eligible, undefined) === 'operators';
+    return { kind: 'rename', address, before: currentSeat.address, account, isManagedElsewhere };
   }
-  const state = models.people.stateOf(addressKey(address));
+  const state = models.users.getState(addressKey(address));
   if (state.status === 'removed' && !state.retired) return 'operators';
   if (state.status !== 'enrolled') return { kind: 'give', address, account };
   if (currentSeat) return hasSameName(currentSeat, account) ? null : { kind: 'link', address, account };
   const { link } = state;
-  const isManuallyEnrolled = link === undefined && models.people.person(addressKey(address))?.byOperator;
+  const isManuallyEnrolled = link === undefined && models.users.findEnrolled(addressKey(address))?.byOperator;
   if (link === null || (isManuallyEnrolled && !settings.seats?.takesOver)) return 'operators';
   // Another directory manages this user for as long as that directory exists.
   const isElsewhere = link && link.directory !== directoryKey(settings.name);
-  return isElsewhere && models.directories.named(link.directory)
+  return isElsewhere && models.directories.find(link.directory)
     ? 'operators'
     : { kind: 'link', address, account };
 }
 
-const hasSameName = (person: EnrolledPerson, { name }: Account): boolean =>
-  name === '' || person.name === name;
+const hasSameName = (user: EnrolledUser, { name }: Account): boolean => name === '' || user.name === name;

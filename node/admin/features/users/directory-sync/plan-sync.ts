@@ -16,42 +16,48 @@ import {
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { sample } from '#node/admin/features/users/directory/directory-types.ts';
-import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import { entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
 import { type PlannedImport, planList } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import { publishingPreview } from '#node/admin/features/users/directory/write-certificates.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { accountOf, type EntriesByName, entriesByName, entriesOf, withIds } from './accounts.ts';
+import { type EntriesByName, entriesByName, findUserEntries, toAccount, withIds } from './accounts.ts';
 import type { ClientCertificatesPreview, SeatsPreview, SyncPreview } from './directories-types.ts';
 import { type ClientCertificatesPlan, planClientCertificates } from './plan-client-certificates.ts';
 import { planSeats, type SeatsPlan } from './plan-seats.ts';
 import { type PublishingPlan, planPublishing } from './publishing.ts';
-import type { FoundEntries } from './read-entries.ts';
+import type { DirectoryContents } from './read-entries.ts';
 
 interface LostGroupsInput {
   /** Seat groups that have no members after the sync. */
   readonly empty: readonly string[];
-  readonly found: readonly DirectoryEntry[];
+  readonly groupEntries: readonly DirectoryEntry[];
   /** The keys of the users before the sync; `before` gives each one's groups. */
   readonly people: readonly string[];
   readonly before: (key: string) => ReadonlySet<string>;
   /** Number of users who lose their seats through a groups file, whose earlier contents are unknown. */
-  readonly unfiled: number;
+  readonly lostViaGroupsFile: number;
 }
 
 /**
  * Seat groups that can no longer be found. These halt the sync however small they are, because the group was probably
  * renamed or moved. Pure.
  */
-function lostGroups({ empty, found, people, before, unfiled }: LostGroupsInput): HaltReason[] {
+function lostGroups({
+  empty,
+  groupEntries,
+  people: users,
+  before,
+  lostViaGroupsFile,
+}: LostGroupsInput): HaltReason[] {
   return empty.map(entryKey).flatMap((name): HaltReason[] => {
-    const named = found.filter(({ dn }) => entryKey(commonName(dn)) === name);
+    const named = groupEntries.filter(({ dn }) => entryKey(commonName(dn)) === name);
     // The group exists and its last member has left. A group with unknown members may merely share the name.
     if (named.length > 0 && named.every(hasNoMember)) return [];
-    const had = people.filter((key) => before(key).has(name)).length || unfiled;
-    return had === 0 ? [] : [{ what: 'group', name, before: had, after: 0 }];
+    const memberCount = users.filter((key) => before(key).has(name)).length || lostViaGroupsFile;
+    return memberCount === 0 ? [] : [{ what: 'group', name, before: memberCount, after: 0 }];
   });
 }
 
@@ -86,108 +92,114 @@ const NO_GROUPS = {
 export function planSync(
   models: ReadModels,
   { settings, isStarted }: Directory,
-  found: FoundEntries,
+  contents: DirectoryContents,
   atMs: number,
 ): SyncPlan {
   const { groupsList } = settings;
-  const accounts = entriesByName(found.people);
-  const people = planPeople(models, settings, found, accounts);
+  const accounts = entriesByName(contents.users);
+  const users = planUsers(models, settings, contents, accounts);
   // Group members are resolved against the users from this same sync.
-  const directory = people.later;
-  const groups = planGroups({ directory, policy: models.policy }, settings, found);
+  const directory = users.directoryAfter;
+  const groups = planGroups({ directory, policy: models.policy }, settings, contents);
   const groupsBefore = models.directory.list(groupsList)?.entries ?? NO_ENTRIES;
-  const before = membershipOf(people.before, groupsBefore, models.directory);
-  const after = membershipOf(people.after, groups?.after ?? groupsBefore, directory);
+  const before = createMembershipLookup(users.before, groupsBefore, models.directory);
+  const after = createMembershipLookup(users.after, groups?.after ?? groupsBefore, directory);
   const seatGroups = settings.seats?.groups.map(entryKey) ?? [];
-  const hasSeat = (groupsOf: ReadonlySet<string>): boolean =>
-    seatGroups.length === 0 || seatGroups.some((group) => groupsOf.has(group));
+  const hasSeat = (userGroups: ReadonlySet<string>): boolean =>
+    seatGroups.length === 0 || seatGroups.some((group) => userGroups.has(group));
   const seats =
     settings.seats &&
     planSeats({
-      ...{ models, settings, people: people.after, accounts, atMs },
-      undecided: found.undecided,
-      isChosen: (key) => hasSeat(after(key)),
+      ...{ models, settings, users: users.after, accounts, atMs },
+      undecided: contents.undecided,
+      isInSeatGroup: (key) => hasSeat(after(key)),
     });
   const certificates = planClientCertificates({
-    ...{ models, people: people.after, accounts, lists: directory, atMs },
-    entries: settings.readsCertificates ? found.certificates : [],
+    ...{ models, users: users.after, accounts, lists: directory, atMs },
+    entries: settings.readsCertificates ? contents.certificates : [],
     before: models.clientCertificates.holders(directoryKey(settings.name)),
   });
-  const publishing = planPublishing(models, settings, found, atMs);
-  const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], people.after, after);
-  const shrunk = shrunkGroups(models, settings, people.before, before, after);
+  const publishing = planPublishing(models, settings, contents, atMs);
+  const emptyGroups = groupsWithoutMembers(settings.seats?.groups ?? [], users.after, after);
+  const shrunk = shrunkGroups(models, settings, users.before, before, after);
   const lost = lostGroups({
-    ...{ empty: emptyGroups, found: found.groups, people: [...people.before.keys()], before },
-    unfiled: (groups === null ? (seats?.changes ?? []) : []).filter(
-      ({ kind, address }) => kind === 'retire' && !hasSeat(before(models.directory.personOf(address) ?? '')),
+    ...{ empty: emptyGroups, groupEntries: contents.groups, people: [...users.before.keys()], before },
+    lostViaGroupsFile: (groups === null ? (seats?.changes ?? []) : []).filter(
+      ({ kind, address }) =>
+        kind === 'retire' && !hasSeat(before(models.directory.findPrimaryAddress(address) ?? '')),
     ).length,
   });
   const halts = [
-    ...lostUsers(settings, people),
+    ...lostUsers(settings, users),
     ...[...shrunk, ...lost.filter(({ name }) => !shrunk.some((item) => item.name === name))].map((halt) => {
       const knownSpellings = [...models.directory.names().groups, ...(settings.seats?.groups ?? [])];
       return { ...halt, name: knownSpellings.find((group) => entryKey(group) === halt.name) ?? halt.name };
     }),
-    ...(isStarted && groups && found.sameNames
-      ? namesakeGroups(models, settings, groups, found.sameNames)
+    ...(isStarted && groups && contents.sameNames
+      ? ambiguousGroups(models, settings, groups, contents.sameNames)
       : []),
     ...(seats ? lostSeats(settings, seats) : []),
     ...lostCertificates(settings, certificates),
-    ...[...new Set([people, groups].flatMap((item) => item?.preview.idleRules ?? []))].map(
+    ...[...new Set([users, groups].flatMap((item) => item?.preview.idleRules ?? []))].map(
       (name): HaltReason => ({ what: 'rule', name, before: 1, after: 0 }),
     ),
   ];
   const preview: SyncPreview = {
-    ...{ name: settings.name, isStarted, halts, notAsked: found.notAsked, warnings: found.warnings },
-    people: people.preview,
+    ...{ name: settings.name, isStarted, halts, notAsked: contents.notAsked, warnings: contents.warnings },
+    people: users.preview,
     groups: groups?.preview ?? null,
     certificates:
       settings.readsCertificates || certificates.sizeBefore > 0 ? certificatesPreview(certificates) : null,
     published: publishing && publishingPreview(publishing, []),
     seats: seats && { ...seatsPreview(seats), emptyGroups },
   };
-  return { people, groups, seats, certificates, publishing, preview };
+  return { people: users, groups, seats, certificates, publishing, preview };
 }
 
-function planPeople(
+function planUsers(
   models: ReadModels,
   settings: DirectorySettings,
-  found: FoundEntries,
+  contents: DirectoryContents,
   accounts: EntriesByName,
 ): PlannedImport {
   const { directory } = models;
   const columns = [...settings.columns, ...Object.keys(directory.names().attributes)];
-  const read = readRows(tableOf(found.people, 'people', columns, directory), columns, directory);
-  const known = read.entries.map((person) => withIds(person, accounts));
-  const entries = withGroupsOfFormerAddresses(models, settings, known, accounts);
-  return planList(models, { ...read, ...ENCODING, entries }, { list: settings.peopleList, isPartial: false });
+  const parsed = readRows(entriesToTable(contents.users, 'people', columns, directory), columns, directory);
+  const entriesWithIds = parsed.entries.map((user) => withIds(user, accounts));
+  const entries = withGroupsOfFormerAddresses(models, settings, entriesWithIds, accounts);
+  return planList(
+    models,
+    { ...parsed, ...ENCODING, entries },
+    { list: settings.peopleList, isPartial: false },
+  );
 }
 
 /** Returns null if the directory has no groups and does not own the list, so that an imported file stays in effect. */
 function planGroups(
   models: Pick<ReadModels, 'directory' | 'policy'>,
   { name, groupsList: list }: DirectorySettings,
-  found: FoundEntries,
+  contents: DirectoryContents,
 ): PlannedImport | null {
   const { directory } = models;
-  const rows = tableOf(found.groups, 'groups', [], directory);
+  const rows = entriesToTable(contents.groups, 'groups', [], directory);
   // Groups without a known member carry no information.
   const hasGroups = rows[0]?.cells.includes('member');
-  const known = directory.list(list);
-  if (!hasGroups && (known?.directory !== directoryKey(name) || known.entries.size === 0)) return null;
-  const read = hasGroups ? readRows(rows, [], directory) : NO_GROUPS;
-  return planList(models, { ...read, ...ENCODING }, { list, isPartial: false });
+  const storedList = directory.list(list);
+  if (!hasGroups && (storedList?.directory !== directoryKey(name) || storedList.entries.size === 0))
+    return null;
+  const parsed = hasGroups ? readRows(rows, [], directory) : NO_GROUPS;
+  return planList(models, { ...parsed, ...ENCODING }, { list, isPartial: false });
 }
 
 function groupsWithoutMembers(
   seatGroups: readonly string[],
-  people: Entries,
-  groupsOf: (key: string) => ReadonlySet<string>,
+  users: Entries,
+  getGroups: (key: string) => ReadonlySet<string>,
 ): string[] {
   const empty = new Map(seatGroups.map((group) => [entryKey(group), group]));
-  for (const key of people.keys()) {
+  for (const key of users.keys()) {
     if (empty.size === 0) break;
-    for (const group of groupsOf(key)) empty.delete(group);
+    for (const group of getGroups(key)) empty.delete(group);
   }
   return [...empty.values()];
 }
@@ -209,8 +221,11 @@ function lostUsers(settings: DirectorySettings, { before, after, change }: Plann
 }
 
 /** Returns a test for whether a rule uses a group, or it grants seats. */
-function groupsInUse({ policy }: ReadModels, { seats }: DirectorySettings): (key: string) => boolean {
-  const referenced = [...policy.allInForce()].map(({ book }) => referencedGroups(book));
+function createGroupUsageCheck(
+  { policy }: ReadModels,
+  { seats }: DirectorySettings,
+): (key: string) => boolean {
+  const referenced = [...policy.allPublished()].map(({ book }) => referencedGroups(book));
   const seatGroups = new Set(seats?.groups.map(entryKey));
   return (key) => seatGroups.has(key) || referenced.some((isReferenced) => isReferenced(key));
 }
@@ -219,7 +234,7 @@ function groupsInUse({ policy }: ReadModels, { seats }: DirectorySettings): (key
  * Halts if a name in use gains members, and is new to this directory or belongs to several of its groups. Rules know a
  * group only by its name, and any user may be able to create a group with that name.
  */
-function namesakeGroups(
+function ambiguousGroups(
   models: ReadModels,
   settings: DirectorySettings,
   { before, after }: PlannedImport,
@@ -230,11 +245,11 @@ function namesakeGroups(
   for (const { groups } of before.values()) for (const group of groups) sizeOf(entryKey(group)).before += 1;
   const names = new Map<string, string>();
   for (const [key, { groups }] of after) {
-    const had = before.get(key)?.groups.map(entryKey) ?? [];
+    const previousGroups = before.get(key)?.groups.map(entryKey) ?? [];
     for (const group of groups) {
       const groupKey = entryKey(group);
       sizeOf(groupKey).after += 1;
-      if (!had.includes(groupKey) && (sizeOf(groupKey).before === 0 || sameNames.has(groupKey)))
+      if (!previousGroups.includes(groupKey) && (sizeOf(groupKey).before === 0 || sameNames.has(groupKey)))
         names.set(groupKey, group);
     }
   }
@@ -242,10 +257,10 @@ function namesakeGroups(
   const others = models.directory
     .lists()
     .filter(({ name }) => entryKey(name) !== entryKey(settings.groupsList));
-  const parentsOf = (key: string) => others.flatMap(({ entries }) => entries.get(key)?.groups ?? []);
-  const isInUse = groupsInUse(models, settings);
+  const getParents = (key: string) => others.flatMap(({ entries }) => entries.get(key)?.groups ?? []);
+  const isInUse = createGroupUsageCheck(models, settings);
   return [...names]
-    .filter(([, name]) => withAncestorGroups([name], parentsOf).map(entryKey).some(isInUse))
+    .filter(([, name]) => withAncestorGroups([name], getParents).map(entryKey).some(isInUse))
     .map(([key, name]) => ({ what: 'namesake', name, ...sizeOf(key) }));
 }
 
@@ -253,18 +268,18 @@ function namesakeGroups(
 function shrunkGroups(
   models: ReadModels,
   settings: DirectorySettings,
-  people: Entries,
+  users: Entries,
   before: (key: string) => ReadonlySet<string>,
   after: (key: string) => ReadonlySet<string>,
 ): HaltReason[] {
-  const isInUse = groupsInUse(models, settings);
+  const isInUse = createGroupUsageCheck(models, settings);
   const sizes = new Map<string, { before: number; lost: number }>();
-  for (const key of people.keys()) {
-    const [had, has] = [before(key), after(key)];
-    for (const group of had) {
+  for (const key of users.keys()) {
+    const [previousGroups, currentGroups] = [before(key), after(key)];
+    for (const group of previousGroups) {
       const size = sizes.get(group) ?? { before: 0, lost: 0 };
       size.before += 1;
-      if (!has.has(group)) size.lost += 1;
+      if (!currentGroups.has(group)) size.lost += 1;
       sizes.set(group, size);
     }
   }
@@ -308,8 +323,10 @@ function seatsPreview({ changes, size, operators, strangers }: SeatsPlan): Omit<
 
 function certificatesPreview(plan: ClientCertificatesPlan): ClientCertificatesPreview {
   const { size, changes, passedOver } = plan;
-  const addresses = (hasSome: boolean): string[] =>
-    changes.flatMap(({ address, certificates }) => (certificates.length > 0 === hasSome ? [address] : []));
+  const addresses = (hasCertificates: boolean): string[] =>
+    changes.flatMap(({ address, certificates }) =>
+      certificates.length > 0 === hasCertificates ? [address] : [],
+    );
   return {
     size,
     taken: sample(addresses(true)),
@@ -324,31 +341,31 @@ function certificatesPreview(plan: ClientCertificatesPlan): ClientCertificatesPr
  * require.
  */
 function withGroupsOfFormerAddresses(
-  models: Pick<ReadModels, 'directory' | 'people'>,
+  models: Pick<ReadModels, 'directory' | 'users'>,
   { name, groupsList }: DirectorySettings,
-  people: readonly ListEntry[],
+  users: readonly ListEntry[],
   accounts: EntriesByName,
 ): readonly ListEntry[] {
   const file = models.directory.list(groupsList);
-  if (file === null || file.directory !== null) return people;
-  const inUse = new Set(people.flatMap((person) => [person.name, ...person.also]).map(entryKey));
+  if (file === null || file.directory !== null) return users;
+  const inUse = new Set(users.flatMap((user) => [user.name, ...user.also]).map(entryKey));
   const byAccount = new Map<string, readonly string[]>();
   for (const [address, { groups }] of file.entries) {
     if (inUse.has(address) || !address.includes('@')) continue;
-    const state = models.people.stateOf(addressKey(address));
+    const state = models.users.getState(addressKey(address));
     const seat = state.status === 'removed' ? state.retired : state;
     const link = seat && 'link' in seat ? seat.link : null;
     if (link?.directory === directoryKey(name))
       byAccount.set(link.id, [...(byAccount.get(link.id) ?? []), ...groups]);
   }
-  if (byAccount.size === 0) return people;
-  return people.map((person) => {
-    const inheritedGroups = entriesOf(person, accounts).flatMap(
-      (entry) => byAccount.get(accountOf(entry).id) ?? [],
+  if (byAccount.size === 0) return users;
+  return users.map((user) => {
+    const inheritedGroups = findUserEntries(user, accounts).flatMap(
+      (entry) => byAccount.get(toAccount(entry).id) ?? [],
     );
-    if (inheritedGroups.length === 0) return person;
-    const groups = new Map([...inheritedGroups, ...person.groups].map((group) => [entryKey(group), group]));
-    return { ...person, groups: [...groups.values()] };
+    if (inheritedGroups.length === 0) return user;
+    const groups = new Map([...inheritedGroups, ...user.groups].map((group) => [entryKey(group), group]));
+    return { ...user, groups: [...groups.values()] };
   });
 }
 
@@ -356,30 +373,30 @@ function withGroupsOfFormerAddresses(
  * Returns a lookup of all of a user's groups, including nested ones. Each group is followed upwards only once. `groups`
  * maps members to their direct groups. Pure.
  */
-function membershipOf(
-  people: Entries,
+function createMembershipLookup(
+  users: Entries,
   groups: Entries,
-  lists: Pick<DirectoryProjection, 'personOf'>,
+  lists: Pick<DirectoryProjection, 'findPrimaryAddress'>,
 ): (key: string) => ReadonlySet<string> {
   const ancestorCache = new Map<string, readonly string[]>();
-  const ancestorsOf = (group: string): readonly string[] => {
+  const getAncestors = (group: string): readonly string[] => {
     const key = entryKey(group);
-    const known = ancestorCache.get(key);
-    if (known) return known;
-    const found = withAncestorGroups([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
-    ancestorCache.set(key, found);
-    return found;
+    const cached = ancestorCache.get(key);
+    if (cached) return cached;
+    const ancestors = withAncestorGroups([group], (item) => groups.get(item)?.groups ?? []).map(entryKey);
+    ancestorCache.set(key, ancestors);
+    return ancestors;
   };
   return (key) => {
-    const person = people.get(key);
+    const user = users.get(key);
     // As in rules, a file may name the user by an address that is no longer the primary one.
-    const others = (person?.also ?? [])
+    const others = (user?.also ?? [])
       .map(entryKey)
-      .filter((item) => item.includes('@') && groups.has(item) && lists.personOf(item) === key);
+      .filter((item) => item.includes('@') && groups.has(item) && lists.findPrimaryAddress(item) === key);
     const directGroups = [
-      ...(person?.groups ?? []),
+      ...(user?.groups ?? []),
       ...[key, ...others].flatMap((item) => groups.get(item)?.groups ?? []),
     ];
-    return new Set(directGroups.flatMap(ancestorsOf));
+    return new Set(directGroups.flatMap(getAncestors));
   };
 }

@@ -12,10 +12,15 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { SyncPreview } from './directories-types.ts';
-import { type FoundEntries, type ReadingPorts, requestTo, userOf } from './read-entries.ts';
+import {
+  buildServerRequest,
+  type DirectoryContents,
+  type DirectoryReadPorts,
+  resolveBindUser,
+} from './read-entries.ts';
 
 export type PublishingDeps = ServiceDeps &
-  ReadingPorts & { readonly fetch: Pick<FetchPort, 'changeDirectory'> };
+  DirectoryReadPorts & { readonly fetch: Pick<FetchPort, 'changeDirectory'> };
 
 export interface PublishingPlan extends CertificatesPlan {
   readonly settings: DirectorySettings;
@@ -27,12 +32,12 @@ export interface PublishingPlan extends CertificatesPlan {
 export function planPublishing(
   models: ReadModels,
   settings: DirectorySettings,
-  { server, people, certificates }: FoundEntries,
+  { server, users, certificates }: DirectoryContents,
   atMs: number,
 ): PublishingPlan | null {
   if (settings.publishes === 'no') return null;
   const certificatesByDn = new Map(certificates.map(({ dn, attributes }) => [dn, attributes]));
-  const entries = people.map((entry) => {
+  const entries = users.map((entry) => {
     const certificateAttributes = certificatesByDn.get(entry.dn);
     return certificateAttributes
       ? { ...entry, attributes: { ...entry.attributes, ...certificateAttributes } }
@@ -42,27 +47,27 @@ export function planPublishing(
 }
 
 /** Never rejects, because users and seats are already up to date whatever happens here. */
-export async function publish(
+export async function publishCertificates(
   deps: PublishingDeps,
   plan: PublishingPlan,
-  by: Actor,
+  actor: Actor,
 ): Promise<CertificatesPreview> {
   const { settings, server } = plan;
   try {
-    const request = requestTo(server, settings, await userOf(deps, settings));
-    return await writePlanned(deps, request, plan, metaForStep(by, 'published'));
+    const request = buildServerRequest(server, settings, await resolveBindUser(deps, settings));
+    return await writePlanned(deps, request, plan, metaForStep(actor, 'published'));
   } catch (error) {
     return publishingPreview(plan, [(error as Error).message]);
   }
 }
 
 /** The condition of a directory after a sync that was not halted. */
-export function conditionAfter({ published, groups }: SyncPreview): DirectoryCondition {
+export function conditionAfterSync({ published, groups }: SyncPreview): DirectoryCondition {
   const [first] = published?.refused.first ?? [];
-  const doubts = groups?.problems.count ?? 0;
+  const problemCount = groups?.problems.count ?? 0;
   return {
     kind: 'well',
     ...(first !== undefined && { unwritten: first.slice(0, 500) }),
-    ...(doubts > 0 && { doubts }),
+    ...(problemCount > 0 && { doubts: problemCount }),
   };
 }

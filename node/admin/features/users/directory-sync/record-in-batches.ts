@@ -12,19 +12,19 @@ const ATTEMPTS_MAX = 100; // Per batch; every message that needs a new key moves
 
 export type BatchDeps = Pick<ServiceDeps, 'ledger' | 'feed' | 'models'>;
 
-/** Decides from the current read models. `first` is the index of the change's first event in the batch. */
-type DraftsOf<T> = (change: T, meta: CommandMeta, first: number) => NewEvent[];
+/** Decides from the current read models. `firstIndex` is the index of the change's first event in the batch. */
+type DraftBuilder<T> = (change: T, meta: CommandMeta, firstIndex: number) => NewEvent[];
 
 /** Resolves once the read models reflect all changes. */
 export async function recordInBatches<T>(
   deps: BatchDeps,
   changes: readonly T[],
   meta: CommandMeta,
-  draftsOf: DraftsOf<T>,
+  buildDrafts: DraftBuilder<T>,
 ): Promise<void> {
   for (let from = 0; from < changes.length; ) {
     const requestId = `${meta.requestId}|${from}`;
-    from += await recordBatch(deps, draftsOf, changes, from, { ...meta, requestId });
+    from += await recordBatch(deps, buildDrafts, changes, from, { ...meta, requestId });
   }
   await awaitReadModels(deps);
 }
@@ -32,7 +32,7 @@ export async function recordInBatches<T>(
 /** Returns the number of changes in the batch. */
 async function recordBatch<T>(
   deps: BatchDeps,
-  draftsOf: DraftsOf<T>,
+  buildDrafts: DraftBuilder<T>,
   changes: readonly T[],
   from: number,
   meta: CommandMeta,
@@ -44,7 +44,7 @@ async function recordBatch<T>(
     const touched = new Set<string>();
     let count = 0;
     for (; from + count < changes.length; count++) {
-      const changeDrafts = draftsOf(changes[from + count]!, meta, drafts.length);
+      const changeDrafts = buildDrafts(changes[from + count]!, meta, drafts.length);
       if (count > 0 && drafts.length + changeDrafts.length > BATCH_EVENTS_MAX) break;
       if (changeDrafts.some(({ stream }) => touched.has(stream))) break; // It was decided on that stream's previous state.
       for (const { stream } of changeDrafts) touched.add(stream);

@@ -4,8 +4,8 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Decider, Instant } from '#domain/kernel/decider.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
+import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -18,12 +18,15 @@ export const recordSeats = (
   changes: readonly SeatChange[],
   meta: CommandMeta,
 ): Promise<void> =>
-  recordInBatches(deps, inOrder(changes), metaForStep(meta, 'seats'), (change, changeMeta, first) =>
-    draftsOf(deps.models, directory, change, changeMeta, first),
+  recordInBatches(
+    deps,
+    sortByDependency(changes),
+    metaForStep(meta, 'seats'),
+    (change, changeMeta, firstIndex) => buildDrafts(deps.models, directory, change, changeMeta, firstIndex),
   );
 
 /** Orders the changes so that an address is released before someone else takes it. */
-function inOrder(changes: readonly SeatChange[]): SeatChange[] {
+function sortByDependency(changes: readonly SeatChange[]): SeatChange[] {
   const leaving = new Map<string, SeatChange>();
   for (const change of changes) {
     if (change.kind === 'rename') leaving.set(addressKey(change.before), change);
@@ -43,14 +46,14 @@ function inOrder(changes: readonly SeatChange[]): SeatChange[] {
   return [...sorted];
 }
 
-function draftsOf(
+function buildDrafts(
   models: ReadModels,
   directory: string,
   change: SeatChange,
   meta: CommandMeta,
-  first: number,
+  firstIndex: number,
 ): NewEvent[] {
-  const { people } = models;
+  const { users } = models;
   const at = meta.atMs;
   const drafts: NewEvent[] = [];
   const decide = <C, E extends { readonly type: string }, S, R extends string>(
@@ -63,13 +66,13 @@ function draftsOf(
       const decision = decider.decide(command, state);
       if (decision.kind === 'refused') continue; // A concurrent change; the next sync will see it.
       for (const event of decision.events) {
-        drafts.push(toNewEvent(decider, stream, event, meta, first + drafts.length));
+        drafts.push(toNewEvent(decider, stream, event, meta, firstIndex + drafts.length));
         state = decider.evolve(state, event);
       }
     }
   };
-  const decideForUser = (address: string, ...commands: readonly PersonCommand[]): void =>
-    decide(personDecider, personStream(address), people.stateOf(addressKey(address)), ...commands);
+  const decideForUser = (address: string, ...commands: readonly UserCommand[]): void =>
+    decide(userDecider, userStream(address), users.getState(addressKey(address)), ...commands);
   const { address } = change;
   if (change.kind === 'retire') {
     decideForUser(address, { type: 'RetirePerson', directory, now: null, at });
@@ -77,14 +80,14 @@ function draftsOf(
   }
   const { id, name } = change.account;
   const link = { directory, id };
-  const language = people.domainOf(address)?.settings.language ?? 'en';
-  const idAt = (item: string): string | null => {
-    const state = people.stateOf(addressKey(item));
+  const language = users.findDomain(address)?.settings.language ?? 'en';
+  const linkedAccountId = (item: string): string | null => {
+    const state = users.getState(addressKey(item));
     return state.status === 'enrolled' && state.link?.directory === directory ? state.link.id : null;
   };
   // A user renamed to this address is not its previous holder, and must not inherit that holder's keys.
-  const isHeldByOther = change.kind === 'rename' && ![null, id].includes(idAt(address));
-  if (change.kind !== 'rename' || !change.isOthers)
+  const isHeldByOther = change.kind === 'rename' && ![null, id].includes(linkedAccountId(address));
+  if (change.kind !== 'rename' || !change.isManagedElsewhere)
     decideForUser(
       address,
       ...(isHeldByOther ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
@@ -94,11 +97,11 @@ function draftsOf(
     );
   if (change.kind === 'rename') {
     // Someone else may have the address by now.
-    if (idAt(change.before) === id)
+    if (linkedAccountId(change.before) === id)
       decideForUser(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
     const target = addressKey(address);
-    const assigned = keysOf(models, change.before).map((key) => assignKeyCommand(target, key, at));
-    decide(keyAssignmentDecider, keyAssignmentStream(target), models.reach.of(target), ...assigned);
+    const assigned = listInheritedKeys(models, change.before).map((key) => assignKeyCommand(target, key, at));
+    decide(keyAssignmentDecider, keyAssignmentStream(target), models.keyAssignments.get(target), ...assigned);
   }
   return drafts;
 }
@@ -107,11 +110,11 @@ const assignKeyCommand = (target: string, key: string, at: Instant) =>
   ({ type: 'AssignKey', target, key, at }) as const;
 
 /** The keys of the old address, which external senders keep using. */
-function keysOf(models: ReadModels, address: string): string[] {
-  const certificates = certifiedKeys(models, address).map(({ certificate }) => certificate.facts);
+function listInheritedKeys(models: ReadModels, address: string): string[] {
+  const certificates = listCertifiedKeys(models, address).map(({ certificate }) => certificate.facts);
   return [
     ...certificates.filter(({ usages }) => usages.includes('encrypt')).map(({ sha256 }) => `smime/${sha256}`),
     ...ownOpenPgpKeys(models, address).map(({ fingerprint }) => `openpgp/${fingerprint}`),
-    ...models.reach.keysFor(address, false).map(({ key }) => key),
+    ...models.keyAssignments.listAssignedKeys(address, false).map(({ key }) => key),
   ];
 }

@@ -5,19 +5,19 @@
 import { randomUUID } from 'node:crypto';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Directory, DirectoryCondition, DirectorySettings } from '#domain/users/directories.ts';
-import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
+import { describeDirectoryFailure } from '#node/admin/features/users/directory/read-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import { conditionAfter, type PublishingDeps } from './publishing.ts';
-import type { Readings } from './synchronise.ts';
+import { conditionAfterSync, type PublishingDeps } from './publishing.ts';
+import type { ReadScheduler } from './synchronise.ts';
 import { recordCondition, type SyncResult, synchronise } from './synchronise.ts';
 
 const FAILURES_BEFORE_REPORT = 2; // A restarting domain controller is not worth an alert.
 
 export interface SyncJobDeps extends PublishingDeps {
-  readonly readings: Readings;
+  readonly readings: ReadScheduler;
   /** Whether this gateway is the one that runs the job. */
-  readonly leads: () => Promise<boolean>;
+  readonly isLeader: () => Promise<boolean>;
 }
 
 interface Schedule {
@@ -25,65 +25,66 @@ interface Schedule {
   readonly settings: DirectorySettings;
   readonly dueMs: number;
   readonly failures: number;
-  readonly answeredMs: number;
+  readonly lastSuccessMs: number;
 }
 
 /** Synchronises the directories that are due. */
-export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
+export function createDirectorySyncJob(deps: SyncJobDeps): () => Promise<void> {
   const { models, ledger, readings, nowMs, log } = deps;
   const schedules = new Map<string, Schedule>();
 
-  async function read({ settings }: Directory, before: Schedule): Promise<Schedule> {
+  async function syncDirectory({ settings }: Directory, previous: Schedule): Promise<Schedule> {
     const { name, everyMinutes } = settings;
-    const by: Actor = {
+    const actor: Actor = {
       actor: `node/${deps.settings.node}`,
       reason: `directory ${name}`,
       requestId: randomUUID(),
       atMs: nowMs(),
     };
     const report = (condition: DirectoryCondition): Promise<void> =>
-      recordCondition(deps, name, condition, by);
+      recordCondition(deps, name, condition, actor);
     // Any error counts as unreachable, because users and lists go stale whatever the cause.
     const result = await readings
-      .enqueue(() => synchronise(deps, name, false, by))
+      .enqueue(() => synchronise(deps, name, false, actor))
       .catch((error: Error): SyncResult => {
         return { kind: 'silent', failure: { kind: 'failed', detail: error.message } };
       });
-    const everyMs = everyMinutes * MINUTE_MS;
+    const intervalMs = everyMinutes * MINUTE_MS;
     if (result.kind === 'silent') {
-      const failures = before.failures + 1;
-      const why = causeOf(result.failure).message.slice(0, 500);
-      log.warn({ directory: name, why }, 'directory is not responding');
-      if (failures >= FAILURES_BEFORE_REPORT) await report({ kind: 'silent', since: before.answeredMs, why });
-      const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));
+      const failures = previous.failures + 1;
+      const reason = describeDirectoryFailure(result.failure).message.slice(0, 500);
+      log.warn({ directory: name, why: reason }, 'directory is not responding');
+      if (failures >= FAILURES_BEFORE_REPORT)
+        await report({ kind: 'silent', since: previous.lastSuccessMs, why: reason });
+      const pauseMs = Math.min(intervalMs, MINUTE_MS * 2 ** (failures - 1));
       const dueMs = Math.max(nowMs() + pauseMs, retryTime(nowMs(), result.failure.retryAtMs));
-      return { ...before, failures, dueMs };
+      return { ...previous, failures, dueMs };
     }
-    readings.note(name, by.atMs);
+    readings.recordRead(name, actor.atMs);
     await report(
       result.kind === 'done'
-        ? conditionAfter(result.preview)
+        ? conditionAfterSync(result.preview)
         : { kind: 'halted', reasons: result.preview.halts },
     );
-    return { settings, dueMs: by.atMs + everyMs, failures: 0, answeredMs: by.atMs };
+    return { settings, dueMs: actor.atMs + intervalMs, failures: 0, lastSuccessMs: actor.atMs };
   }
 
   return async () => {
     const started = models.directories.all().filter(({ isStarted }) => isStarted);
-    if (started.length === 0 || !(await deps.leads()) || !(await ledger.status()).writable) return;
+    if (started.length === 0 || !(await deps.isLeader()) || !(await ledger.status()).writable) return;
     for (const directory of started) {
       const { settings } = directory;
       const { name } = settings;
-      const last = schedules.get(name) ?? { settings, dueMs: 0, failures: 0, answeredMs: nowMs() };
+      const last = schedules.get(name) ?? { settings, dueMs: 0, failures: 0, lastSuccessMs: nowMs() };
       const schedule = last.settings === settings ? last : { ...last, settings, dueMs: 0, failures: 0 };
       // A manual sync found it unreachable. Retry early, so that the warning does not linger after it recovers.
       const shouldRecheck = directory.condition.kind === 'silent' && schedule.failures === 0;
       const dueMs = shouldRecheck
-        ? Math.min(schedule.dueMs, schedule.answeredMs + MINUTE_MS)
+        ? Math.min(schedule.dueMs, schedule.lastSuccessMs + MINUTE_MS)
         : schedule.dueMs;
       if (nowMs() < dueMs) continue;
       schedules.set(name, { ...schedule, dueMs: nowMs() + MINUTE_MS }); // Delays the retry if recording fails.
-      schedules.set(name, await read(directory, schedule));
+      schedules.set(name, await syncDirectory(directory, schedule));
     }
   };
 }

@@ -12,17 +12,17 @@ import {
   HOLDERS_MAX,
 } from '#domain/users/client-certificates.ts';
 import {
+  breaksRule,
   DIRECTORIES_STREAM,
   type DirectoriesCommand,
   type DirectoryCondition,
   describeHalt,
   directoriesDecider,
   directoryKey,
-  endsRule,
+  hasOnlyNameClashes,
   isSameCondition,
-  onlyNamesakes,
 } from '#domain/users/directories.ts';
-import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/people-list.ts';
 import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
@@ -40,7 +40,7 @@ import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#nod
 import type { SyncPreview } from './directories-types.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
 import { planSync, type SyncPlan } from './plan-sync.ts';
-import { type PublishingDeps, publish } from './publishing.ts';
+import { type PublishingDeps, publishCertificates } from './publishing.ts';
 import { readEntries } from './read-entries.ts';
 import { type BatchDeps, recordInBatches } from './record-in-batches.ts';
 import { recordSeats } from './record-seats.ts';
@@ -49,17 +49,17 @@ export type SyncResult =
   | { readonly kind: 'done' | 'halted'; readonly preview: SyncPreview }
   | { readonly kind: 'silent'; readonly failure: FetchFailure };
 
-export async function planned(
+export async function loadSyncPlan(
   deps: PublishingDeps,
   name: string,
 ): Promise<SyncPlan | { readonly failure: FetchFailure }> {
   const { directories } = deps.models;
-  const directory = directories.named(name);
+  const directory = directories.find(name);
   if (directory === null) throw refusal('no-such-directory');
-  const found = await readEntries(deps, directory.settings).catch(throwRefusal);
-  if (found.kind !== 'ok') return { failure: found };
+  const contents = await readEntries(deps, directory.settings).catch(throwRefusal);
+  if (contents.kind !== 'ok') return { failure: contents };
   await awaitReadModels(deps);
-  return planSync(deps.models, directories.named(name) ?? directory, found, deps.nowMs());
+  return planSync(deps.models, directories.find(name) ?? directory, contents, deps.nowMs());
 }
 
 /** `confirmed` means that an operator has reviewed the preview. */
@@ -67,31 +67,31 @@ export async function synchronise(
   deps: PublishingDeps,
   name: string,
   confirmed: boolean,
-  by: Actor,
+  actor: Actor,
 ): Promise<SyncResult> {
-  const plan = await planned(deps, name);
+  const plan = await loadSyncPlan(deps, name);
   if ('failure' in plan) return { kind: 'silent', failure: plan.failure };
-  const { preview, people, groups, seats, certificates, publishing } = plan;
+  const { preview, people: users, groups, seats, certificates, publishing } = plan;
   if (!confirmed && !(preview.isStarted && preview.halts.length === 0)) return { kind: 'halted', preview };
-  if (people.change.added.length > PART_ENTRIES) shrinkHeap(); // Frees the directory's entries before the lists grow.
-  if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name }, by);
+  if (users.change.added.length > PART_ENTRIES) shrinkHeap(); // Frees the directory's entries before the lists grow.
+  if (!preview.isStarted) await sendDirectoryCommand(deps, { type: 'StartDirectory', name }, actor);
   const directory = directoryKey(name);
   const listed = new Set(
-    certificates.changes.map(({ address }) => address).filter((item) => people.before.has(item)),
+    certificates.changes.map(({ address }) => address).filter((item) => users.before.has(item)),
   );
   const recordHolders = (areListed: boolean): Promise<void> => {
     const changes = certificates.changes.filter(({ address }) => listed.has(address) === areListed);
-    const meta = metaForStep(by, areListed ? 'listed' : 'new');
+    const meta = metaForStep(actor, areListed ? 'listed' : 'new');
     const unknown = areListed ? [] : certificates.unknown;
     return recordClientCertificates(deps, directory, { unknown, changes }, meta).catch(throwRefusal);
   };
   // Record certificates at a new primary address before the list points there, so that no message finds the user
   // without them.
   await recordHolders(false);
-  for (const list of groups ? [people, groups] : [people]) await importList(deps, directory, list, by);
+  for (const list of groups ? [users, groups] : [users]) await importList(deps, directory, list, actor);
   await recordHolders(true);
-  if (seats) await recordSeats(deps, directory, seats.changes, by).catch(throwRefusal);
-  const published = publishing && (await publish(deps, publishing, by));
+  if (seats) await recordSeats(deps, directory, seats.changes, actor).catch(throwRefusal);
+  const published = publishing && (await publishCertificates(deps, publishing, actor));
   return { kind: 'done', preview: { ...preview, published } };
 }
 
@@ -104,28 +104,30 @@ const PART_ENTRIES = 10_000; // The event log accepts 7.5 MB per append, which a
 async function importList(
   deps: ServiceDeps,
   directory: string,
-  planned: PlannedImport,
-  by: Actor,
+  plannedImport: PlannedImport,
+  actor: Actor,
 ): Promise<void> {
-  const { change, preview } = planned;
+  const { change, preview } = plannedImport;
   const { list, kind, size } = preview;
-  const stream = peopleListStream(list);
-  const all = [...change.added, ...change.changed];
-  let state = deps.models.directory.list(list)?.state ?? peopleListDecider.zero;
-  let { version } = planned;
-  for (let from = 0; from < all.length || (from === 0 && change.gone.length > 0); from += PART_ENTRIES) {
-    const isLast = from + PART_ENTRIES >= all.length;
+  const stream = userListStream(list);
+  const upserts = [...change.added, ...change.changed];
+  let state = deps.models.directory.list(list)?.state ?? userListDecider.zero;
+  let { version } = plannedImport;
+  for (let from = 0; from < upserts.length || (from === 0 && change.gone.length > 0); from += PART_ENTRIES) {
+    const isLast = from + PART_ENTRIES >= upserts.length;
     const command = {
       type: 'ImportPeopleList' as const,
-      ...{ list, kind, version, size, directory, set: all.slice(from, from + PART_ENTRIES) },
-      ...{ gone: isLast ? change.gone : [], losing: change.losing.length, confirmed: true, at: by.atMs },
+      ...{ list, kind, version, size, directory, set: upserts.slice(from, from + PART_ENTRIES) },
+      ...{ gone: isLast ? change.gone : [], losing: change.losing.length, confirmed: true, at: actor.atMs },
     };
-    const decision = peopleListDecider.decide(command, state);
+    const decision = userListDecider.decide(command, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
-    const meta = metaForStep(by, `${kind}|${from}`);
-    const drafts = decision.events.map((event, n) => toNewEvent(peopleListDecider, stream, event, meta, n));
+    const meta = metaForStep(actor, `${kind}|${from}`);
+    const drafts = decision.events.map((event, index) =>
+      toNewEvent(userListDecider, stream, event, meta, index),
+    );
     await appendWithRetry(deps.ledger, drafts, { stream, version }).catch(throwRefusal);
-    state = decision.events.reduce(peopleListDecider.evolve, state);
+    state = decision.events.reduce(userListDecider.evolve, state);
     version = state.version;
   }
   await awaitReadModels(deps);
@@ -135,30 +137,30 @@ export async function recordCondition(
   deps: ServiceDeps,
   name: string,
   condition: DirectoryCondition,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
-  const known = deps.models.directories.named(name)?.condition;
-  if (known && isSameCondition(known, condition)) return;
-  await sendDirectoryCommand(deps, { type: 'TellDirectoryCondition', name, condition }, by);
+  const current = deps.models.directories.find(name)?.condition;
+  if (current && isSameCondition(current, condition)) return;
+  await sendDirectoryCommand(deps, { type: 'TellDirectoryCondition', name, condition }, actor);
 }
 
 /** Each command of a request needs its own request ID. */
 export async function sendDirectoryCommand(
   deps: ServiceDeps,
   command: Undated<DirectoriesCommand>,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
-  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, metaForStep(by, command.type));
+  await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, metaForStep(actor, command.type));
 }
 
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
-  if (!isStarted && !endsRule(halts)) return new AdminRefusal('not-allowed', 'directories.firstSync');
+  if (!isStarted && !breaksRule(halts)) return new AdminRefusal('not-allowed', 'directories.firstSync');
   return new AdminRefusal(
     'not-allowed',
-    onlyNamesakes(halts) ? 'directories.halted' : 'directories.removesTooMuch',
+    hasOnlyNameClashes(halts) ? 'directories.halted' : 'directories.removesTooMuch',
     {
       detail: halts.map(describeHalt).join('; '),
-      advice: refusalText(endsRule(halts) ? 'directories.changeRuleFirst' : 'directories.confirmPreview'),
+      advice: refusalText(breaksRule(halts) ? 'directories.changeRuleFirst' : 'directories.confirmPreview'),
     },
   );
 }
@@ -172,47 +174,47 @@ async function recordClientCertificates(
 ): Promise<void> {
   const { certificates, directories } = deps.models;
   const at = meta.atMs;
-  const metaFor = (what: string): CommandMeta => metaForStep(meta, what);
-  await recordInBatches(deps, unknown, metaFor('certificates'), (facts, changeMeta, first) => {
-    const keyKnownFor = certificates.addressesOfKey(facts.publicKeySha256);
+  const stepMeta = (step: string): CommandMeta => metaForStep(meta, step);
+  await recordInBatches(deps, unknown, stepMeta('certificates'), (facts, changeMeta, firstIndex) => {
+    const keyKnownFor = certificates.listAddressesByKey(facts.publicKeySha256);
     const decision = certificateDecider.decide(
       { type: 'ImportCertificate', ...facts, origin: 'directory', keyKnownFor, at },
       certificates.get(facts.sha256) ?? certificateDecider.zero,
     );
     if (decision.kind === 'refused') return []; // A concurrent change; the next sync will see it.
     const stream = certificateStream(facts.sha256);
-    return decision.events.map((event, n) =>
-      toNewEvent(certificateDecider, stream, event, changeMeta, first + n),
+    return decision.events.map((event, index) =>
+      toNewEvent(certificateDecider, stream, event, changeMeta, firstIndex + index),
     );
   });
-  const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, n) =>
-    changes.slice(n * HOLDERS_MAX, (n + 1) * HOLDERS_MAX),
+  const batches = Array.from({ length: Math.ceil(changes.length / HOLDERS_MAX) }, (_, index) =>
+    changes.slice(index * HOLDERS_MAX, (index + 1) * HOLDERS_MAX),
   );
-  await recordInBatches(deps, batches, metaFor('holders'), (holders, changeMeta, first) => {
+  await recordInBatches(deps, batches, stepMeta('holders'), (holders, changeMeta, firstIndex) => {
     const command = { type: 'RecordClientCertificates', holders, at } as const;
     const decision = clientCertificatesDecider.decide(command, null);
-    if (decision.kind === 'refused' || directories.named(directory) === null) return [];
+    if (decision.kind === 'refused' || directories.find(directory) === null) return [];
     const stream = clientCertificatesStream(directory);
-    return decision.events.map((event, n) =>
-      toNewEvent(clientCertificatesDecider, stream, event, changeMeta, first + n),
+    return decision.events.map((event, index) =>
+      toNewEvent(clientCertificatesDecider, stream, event, changeMeta, firstIndex + index),
     );
   });
 }
 
 /** Tracks when this gateway last read each directory, and serialises reads because a large one uses a lot of memory. */
-export interface Readings {
+export interface ReadScheduler {
   enqueue<T>(read: () => Promise<T>): Promise<T>;
-  note(name: string, atMs: number): void;
+  recordRead(name: string, atMs: number): void;
   /** Null if it has not been read since the process started. */
-  lastMs(name: string): number | null;
+  lastReadAtMs(name: string): number | null;
 }
 
-export function readings(): Readings {
-  const last = new Map<string, number>();
+export function createReadScheduler(): ReadScheduler {
+  const lastRead = new Map<string, number>();
   const lock = new Lock();
   return {
     enqueue: (read) => lock.run(read),
-    note: (name, atMs) => void last.set(name.toLowerCase(), atMs),
-    lastMs: (name) => last.get(name.toLowerCase()) ?? null,
+    recordRead: (name, atMs) => void lastRead.set(name.toLowerCase(), atMs),
+    lastReadAtMs: (name) => lastRead.get(name.toLowerCase()) ?? null,
   };
 }

@@ -1,6 +1,6 @@
 /** Tests each server of a directory and reports the step that failed, so that an operator knows what to fix. */
 
-import { addressesIn, commonName } from '#domain/users/cell-values.ts';
+import { commonName, parseCellAddresses } from '#domain/users/cell-values.ts';
 import { type CloudDirectory, cloudLabel } from '#domain/users/cloud-directory.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { isCertificateFailure, searchServer } from '#node/admin/features/users/directory/read-server.ts';
@@ -10,7 +10,13 @@ import { isDisabled, STATE_ATTRIBUTES } from './accounts.ts';
 import { CloudFailure } from './cloud/cloud-api.ts';
 import { readCloud } from './cloud/read-cloud.ts';
 import type { DirectoryTest, ServerFinding, ServerTest } from './directories-types.ts';
-import { checkBind, type ReadingPorts, requestTo, searchGroups, userOf } from './read-entries.ts';
+import {
+  buildServerRequest,
+  checkBind,
+  type DirectoryReadPorts,
+  resolveBindUser,
+  searchGroups,
+} from './read-entries.ts';
 
 const SAMPLE_SIZE = 20;
 
@@ -31,7 +37,7 @@ const FINDINGS: Readonly<Record<string, ServerFinding>> = {
   ...{ 10: 'base', 32: 'base' },
 };
 
-function findingOf(failure: FetchFailure): ServerFinding {
+function classifyFailure(failure: FetchFailure): ServerFinding {
   const { kind, code = '' } = failure;
   if (kind === 'refused') return 'not-allowed';
   if (kind === 'timeout') return 'no-connection';
@@ -39,70 +45,78 @@ function findingOf(failure: FetchFailure): ServerFinding {
   return FINDINGS[code] ?? 'other';
 }
 
-export async function testServers(ports: ReadingPorts, settings: DirectorySettings): Promise<DirectoryTest> {
+export async function testServers(
+  ports: DirectoryReadPorts,
+  settings: DirectorySettings,
+): Promise<DirectoryTest> {
   if (settings.cloud) return testCloud(ports, settings.cloud, settings);
-  const user = await userOf(ports, settings);
+  const user = await resolveBindUser(ports, settings);
   const tests = await Promise.all(
-    settings.servers.map((server) => testServer(ports, settings, requestTo(server, settings, user))),
+    settings.servers.map((server) => testServer(ports, settings, buildServerRequest(server, settings, user))),
   );
-  const { people = [], groups = [], notAsked = [] } = tests.find(({ finding }) => finding === 'well') ?? {};
+  const {
+    people: users = [],
+    groups = [],
+    notAsked = [],
+  } = tests.find(({ finding }) => finding === 'well') ?? {};
   const servers = tests.map(({ server, finding, detail }) => ({ server, finding, detail }));
-  return { servers, people, groups, notAsked };
+  return { servers, people: users, groups, notAsked };
 }
 
 async function testCloud(
-  ports: ReadingPorts,
+  ports: DirectoryReadPorts,
   cloud: CloudDirectory,
   settings: DirectorySettings,
 ): Promise<DirectoryTest> {
   const secret = await openPassword(ports.keys, cloud.secret);
-  const found = await readCloud(ports, { ...cloud, secret }, { ...settings, sampleSize: SAMPLE_SIZE });
+  const contents = await readCloud(ports, { ...cloud, secret }, { ...settings, sampleSize: SAMPLE_SIZE });
   const server = cloudLabel(cloud);
-  if (found instanceof CloudFailure) {
-    const finding = typeof found.why === 'string' ? found.why : findingOf(found.why);
-    return { servers: [{ server, finding, detail: found.message }], people: [], groups: [], notAsked: [] };
+  if (contents instanceof CloudFailure) {
+    const finding = typeof contents.reason === 'string' ? contents.reason : classifyFailure(contents.reason);
+    return { servers: [{ server, finding, detail: contents.message }], people: [], groups: [], notAsked: [] };
   }
-  const people = found.users
+  const users = contents.users
     .filter(({ state }) => state !== 'external')
     .map(({ addresses, state }) => ({ address: addresses[0]!, isDisabled: state === 'disabled' }));
   return {
-    servers: [{ server, finding: people.length === 0 ? 'nobody' : 'well', detail: '' }],
-    ...{ people, groups: found.groups.flatMap(({ name }) => name ?? []), notAsked: [] },
+    servers: [{ server, finding: users.length === 0 ? 'nobody' : 'well', detail: '' }],
+    ...{ people: users, groups: contents.groups.flatMap(({ name }) => name ?? []), notAsked: [] },
   };
 }
 
 type ServerResult = ServerTest & Pick<DirectoryTest, 'people' | 'groups' | 'notAsked'>;
 
 async function testServer(
-  ports: ReadingPorts,
+  ports: DirectoryReadPorts,
   { peopleFilter, groupsFilter }: DirectorySettings,
-  request: ReturnType<typeof requestTo>,
+  request: ReturnType<typeof buildServerRequest>,
 ): Promise<ServerResult> {
   const { server } = request;
   const failure = (finding: ServerFinding, detail: string): ServerResult => {
     return { server, finding, detail, people: [], groups: [], notAsked: [] };
   };
   const bindResult = await checkBind(ports, request);
-  if (bindResult.kind !== 'ok') return failure(findingOf(bindResult), bindResult.detail);
+  if (bindResult.kind !== 'ok') return failure(classifyFailure(bindResult), bindResult.detail);
   const limited = { ...request, entriesMax: SAMPLE_SIZE };
-  const peopleRequest = { ...limited, what: 'people', filter: peopleFilter } as const;
-  const people = await searchServer(ports.fetch, peopleRequest, STATE_ATTRIBUTES);
+  const usersRequest = { ...limited, what: 'people', filter: peopleFilter } as const;
+  const users = await searchServer(ports.fetch, usersRequest, STATE_ATTRIBUTES);
   // The bind has succeeded, so invalidDNSyntax (34) refers to the base DN.
-  if (people.kind !== 'ok') return failure(people.code === '34' ? 'base' : findingOf(people), people.detail);
-  if (people.entries.length === 0) return failure('nobody', '');
-  const groups = await searchGroups(ports, limited, groupsFilter, people.entries);
-  if (groups.kind !== 'ok') return failure(findingOf(groups), groups.detail);
+  if (users.kind !== 'ok')
+    return failure(users.code === '34' ? 'base' : classifyFailure(users), users.detail);
+  if (users.entries.length === 0) return failure('nobody', '');
+  const groups = await searchGroups(ports, limited, groupsFilter, users.entries);
+  if (groups.kind !== 'ok') return failure(classifyFailure(groups), groups.detail);
   // Referrals are returned regardless of the filter, but after the last entry, so a size-limited search for users
   // misses them.
   const referralRequest = { ...limited, what: 'groups', filter: '(objectClass=referral)' } as const;
   const referrals = await searchServer(ports.fetch, referralRequest);
-  if (referrals.kind !== 'ok') return failure(findingOf(referrals), referrals.detail);
+  if (referrals.kind !== 'ok') return failure(classifyFailure(referrals), referrals.detail);
   return {
     ...{ server, finding: 'well', detail: '' },
-    people: people.entries.map((entry) => {
+    people: users.entries.map((entry) => {
       const { mail = [], proxyaddresses = [] } = entry.attributes;
-      const written = [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8'));
-      const [address = ''] = addressesIn(written.join(';')).addresses;
+      const values = [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8'));
+      const [address = ''] = parseCellAddresses(values.join(';')).addresses;
       return { address, isDisabled: isDisabled(entry, ports.nowMs()) };
     }),
     groups: groups.entries.map(({ dn }) => commonName(dn)),

@@ -7,7 +7,7 @@ export type AccountKind = 'person' | 'shared' | 'room' | 'machine';
 export const KIND_ATTRIBUTES = ['sAMAccountName', 'msExchRecipientTypeDetails'];
 
 /** Values of `msExchRecipientTypeDetails`, for on-premises Exchange and Exchange Online. */
-const MAILBOXES: Readonly<Record<string, AccountKind>> = {
+const MAILBOX_KINDS: Readonly<Record<string, AccountKind>> = {
   ...{ 2: 'shared', 4: 'shared', 34359738368: 'shared' },
   ...{ 16: 'room', 8589934592: 'room', 32: 'room', 17179869184: 'room', 2199023255552: 'room' }, // Rooms and equipment.
   // Exchange system mailboxes: attendant, database, arbitration, discovery and monitoring.
@@ -25,5 +25,5 @@ export function accountKind({ attributes }: DirectoryEntry): AccountKind {
   const text = (name: string): string => Buffer.from(attributes[name]?.[0] ?? []).toString('utf8');
   // Computers and managed service accounts.
   if (text('samaccountname').endsWith('$')) return 'machine';
-  return MAILBOXES[text('msexchrecipienttypedetails')] ?? 'person';
+  return MAILBOX_KINDS[text('msexchrecipienttypedetails')] ?? 'person';
 }

@@ -89,10 +89,10 @@ export interface ColumnMeaning {
 }
 
 /** `isSelected`: an operator wants the column as an attribute, or rules can already use it under its own name. */
-export function meaningOf(title: string, isSelected: boolean): ColumnMeaning {
+export function detectColumnMeaning(title: string, isSelected: boolean): ColumnMeaning {
   const key = normaliseHeader(title);
-  const role = [...FIXED_HEADERS, ...(isSelected ? [] : OTHER_HEADERS)].find(([, keys]) =>
-    keys.test(key),
+  const role = [...FIXED_HEADERS, ...(isSelected ? [] : OTHER_HEADERS)].find(([, pattern]) =>
+    pattern.test(key),
   )?.[0];
   if (role || key === '') return { role: role ?? 'ignore', attribute: null };
   const attribute = isSelected ? attributeName(title) : (standardAttribute(title) ?? headerAttribute(key));
@@ -100,9 +100,9 @@ export function meaningOf(title: string, isSelected: boolean): ColumnMeaning {
 }
 
 /** Parses an operator's choice: a role, or `attribute:NAME`. Null if it is neither. */
-export function chosenMeaning(choice: string, title: string): ColumnMeaning | null {
-  const [, word, name = ''] = /^([^:]*)(?::(.*))?$/.exec(choice) ?? [];
-  const role = COLUMN_ROLES.find((known) => known === word);
+export function parseColumnChoice(choice: string, title: string): ColumnMeaning | null {
+  const [, roleName, name = ''] = /^([^:]*)(?::(.*))?$/.exec(choice) ?? [];
+  const role = COLUMN_ROLES.find((candidate) => candidate === roleName);
   if (role !== 'attribute') return role && name === '' ? { role, attribute: null } : null;
   return { role, attribute: attributeName(name.trim() || title) };
 }

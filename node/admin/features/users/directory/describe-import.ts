@@ -1,8 +1,8 @@
 /** Describes the import of a file for its approver. */
-import type { Some } from './directory-types.ts';
+import type { Sampled } from './directory-types.ts';
 import type { FileImport } from './import-types.ts';
 
-const listed = ({ count, first }: Some<string>): string[] =>
+const formatSample = ({ count, first }: Sampled<string>): string[] =>
   count > first.length ? [...first, `and ${count - first.length} more`] : [...first];
 
 /** With the digest, the approver can check a copy of the file, and preview that in full. */
@@ -16,12 +16,12 @@ export function describeImport(preview: FileImport, digest: string): object {
       .filter(({ role }) => role !== 'ignore')
       .map(({ header, role, attribute }) => `${header}=${attribute ?? role}`)
       .join(', '),
-    new: listed(added),
-    changed: listed({
+    new: formatSample(added),
+    changed: formatSample({
       ...changed,
       first: changed.first.map(({ name, what }) => (what ? `${name} (${what})` : name)),
     }),
-    removed: listed(gone),
+    removed: formatSample(gone),
     'rule without a match': preview.idleRules,
     'SHA-256 of the file': digest,
   };

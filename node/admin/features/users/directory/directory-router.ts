@@ -3,12 +3,12 @@
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { followedServersSchema } from '#domain/users/directories.ts';
+import { referralServersSchema } from '#domain/users/directories.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -25,7 +25,7 @@ const VALUES_MAX = 500; // Suggested while typing.
 
 const listName = line(60).regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash);
 
-const file = z.strictObject({
+const fileInput = z.strictObject({
   /** CSV, xlsx or LDIF, optionally gzipped. */
   base64: listFileInput().min(1), // About 200 MB of text when compressed.
   list: listName.default(''),
@@ -55,9 +55,9 @@ const directoryServer = z.strictObject({
   filter: line(1000).default(''),
 });
 
-const certificatesOf = directoryServer.extend({ alsoSmime: z.boolean().default(false) });
+const certificatesInput = directoryServer.extend({ alsoSmime: z.boolean().default(false) });
 
-const requestOf = ({ base64, ...rest }: z.infer<typeof file>) => ({
+const toImportRequest = ({ base64, ...rest }: z.infer<typeof fileInput>) => ({
   ...rest,
   bytes: Buffer.from(base64, 'base64'),
 });
@@ -107,7 +107,7 @@ export const directoryRouter = router({
       directoryServer.extend({
         what: z.enum(['people', 'groups']).default('people'),
         columns: z.array(line(100)).max(100).default([]),
-        follow: followedServersSchema,
+        follow: referralServersSchema,
       }),
     )
     .mutation(async ({ ctx, input }) => {
@@ -117,15 +117,15 @@ export const directoryRouter = router({
 
   /** Changes nothing. */
   preview: read({ access: 'people', scope: 'organisation', past: false, discloses: 'nothing', costly: true })
-    .input(file)
-    .mutation(({ ctx, input }) => ctx.services.directory.preview(requestOf(input))),
+    .input(fileInput)
+    .mutation(({ ctx, input }) => ctx.services.directory.preview(toImportRequest(input))),
 
   import: change({
     access: 'people',
     scope: 'organisation',
     discloses: 'nothing',
     costly: true,
-    exposes: exposure<z.infer<typeof file> & { confirmed: boolean }>('change-directory', {
+    exposes: exposure<z.infer<typeof fileInput> & { confirmed: boolean }>('change-directory', {
       when: ({ forRules }) => forRules,
       // The admin UI and the CLI compress differently, and ask for different rows in the result.
       binds: async ({ base64, list, isPartial, encoding, columns, mapping, sheet, seats }) => ({
@@ -133,19 +133,22 @@ export const directoryRouter = router({
         file: await fileDigest(Buffer.from(base64, 'base64')),
       }),
       async shows({ confirmed, ...input }, { directory }) {
-        const request = requestOf({ ...input, allRows: false });
+        const request = toImportRequest({ ...input, allRows: false });
         const preview = await directory.preview(request);
         if (preview.mustConfirm && !confirmed) throw new AdminRefusal('not-allowed', 'lists.largeChange');
         return describeImport(preview, await fileDigest(request.bytes));
       },
     }),
   })
-    .input(file.extend({ confirmed: z.boolean().default(false), reason: optionalReason }))
-    .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) => {
+    .input(fileInput.extend({ confirmed: z.boolean().default(false), reason: optionalReason }))
+    .mutation(({ ctx, input: { reason: auditReason, confirmed, ...upload } }) => {
       // A token may be limited to the lists.
-      if (given.seats && !ctx.caller?.procedures.has('people.enrollList'))
+      if (upload.seats && !ctx.caller?.procedures.has('people.enrollList'))
         throw new AdminRefusal('not-allowed', 'lists.seatsNeedAccess');
-      return ctx.services.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why));
+      return ctx.services.directory.import(
+        { ...toImportRequest(upload), confirmed },
+        actorFromContext(ctx, auditReason),
+      );
     }),
 
   remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing', exposes: 'change-directory' })
@@ -154,7 +157,7 @@ export const directoryRouter = router({
 
   /** Changes nothing. */
   certificates: change({ access: 'people', scope: 'gateway', discloses: 'nothing', costly: true })
-    .input(certificatesOf)
+    .input(certificatesInput)
     .mutation(({ ctx, input }) => ctx.services.directory.certificates(input)),
 
   writeCertificates: change({
@@ -163,7 +166,7 @@ export const directoryRouter = router({
     discloses: { recordedAs: 'DirectoryCertificatesWritten' },
     costly: true,
   })
-    .input(certificatesOf.extend({ reason: optionalReason }))
+    .input(certificatesInput.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.directory.writeCertificates)),
 
   seats: read({

@@ -1,11 +1,11 @@
 /** Reads the user directory and seat count from the read models, and changes them through their deciders. */
 
-import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
-import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
+import type { DirectoryNames, UserFacts } from '#domain/policy/facts.ts';
+import { evaluateUserConditions, type UserCondition } from '#domain/policy/user-conditions.ts';
 import type { GroupPath } from '#domain/users/nested-groups.ts';
-import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/people-list.ts';
 import type { Seats } from '#domain/users/seats.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { DirectoryCache, DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
@@ -14,7 +14,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { CertificatesRequest, ImportedListRow } from './directory-types.ts';
 import { importFile, type ScopedImportRequest } from './import-file.ts';
 import type { FileImport } from './import-types.ts';
-import { type ReadFile, readServer, type ServerRequest } from './read-server.ts';
+import { type DirectoryExport, readServer, type ServerRequest } from './read-server.ts';
 import { previewCertificates, writeCertificates } from './write-certificates.ts';
 
 export type DirectoryService = ReturnType<typeof directoryService>;
@@ -22,18 +22,18 @@ export type DirectoryService = ReturnType<typeof directoryService>;
 export function directoryService(
   deps: ServiceDeps & {
     readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'>;
-    readonly people: DirectoryCache;
+    readonly directoryCache: DirectoryCache;
   },
 ) {
-  const { directory, people, reach } = deps.models;
+  const { directory, users, keyAssignments } = deps.models;
   // Live directory lookups are not in the event log, so a past view has only the imported lists.
-  const query: DirectoryCache = deps.past
+  const cache: DirectoryCache = deps.past
     ? {
-        ask: async () => {},
+        prefetch: async () => {},
         factsByDirectory: () => [],
-        about: (address) => directory.about(reach.namesOf(address)),
+        getUserFacts: (address) => directory.getUserFacts(keyAssignments.listAddressVariants(address)),
       }
-    : deps.people;
+    : deps.directoryCache;
   return {
     async lists(): Promise<{
       readonly lists: readonly ImportedListRow[];
@@ -46,16 +46,17 @@ export function directoryService(
     },
     names: async (): Promise<DirectoryNames> => directory.names(),
     /** The user's groups and attributes, as the rules see them. */
-    about: async ({ address }: { address: string }): Promise<PersonFacts> => query.about(addressOf(address)),
+    about: async ({ address }: { address: string }): Promise<UserFacts> =>
+      cache.getUserFacts(parseAddressInput(address)),
     /** Like `about`, with the source of each fact. On-demand directories are queried now. */
-    async person({ address: input }: { address: string }): Promise<PersonView> {
-      const address = addressOf(input);
-      await query.ask([address]);
-      const names = reach.namesOf(address);
-      return userView(deps.models, names, query.about(address), query.factsByDirectory(address));
+    async person({ address: input }: { address: string }): Promise<UserView> {
+      const address = parseAddressInput(input);
+      await cache.prefetch([address]);
+      const names = keyAssignments.listAddressVariants(address);
+      return buildUserView(deps.models, names, cache.getUserFacts(address), cache.factsByDirectory(address));
     },
     /** Exports a directory server's current contents as a file to preview and import. Changes nothing. */
-    read(request: ServerRequest): Promise<ReadFile> {
+    read(request: ServerRequest): Promise<DirectoryExport> {
       // As for a file, attributes that are already in use are selected automatically.
       const columns = [...request.columns, ...Object.keys(directory.names().attributes)];
       return readServer(deps.fetch, { ...request, columns }, directory);
@@ -64,35 +65,35 @@ export function directoryService(
     /** `confirmed` means that the operator has reviewed the preview's warnings. */
     import: (
       { confirmed, ...request }: ScopedImportRequest & { confirmed: boolean },
-      by: Actor,
-    ): Promise<FileImport> => importFile(deps, request, { by, confirmed }),
-    async remove({ list }: { list: string }, by: Actor) {
-      await perform(deps, peopleListDecider, peopleListStream(list), { type: 'RemovePeopleList' }, by);
+      actor: Actor,
+    ): Promise<FileImport> => importFile(deps, request, { by: actor, confirmed }),
+    async remove({ list }: { list: string }, actor: Actor) {
+      await perform(deps, userListDecider, userListStream(list), { type: 'RemovePeopleList' }, actor);
     },
     /** Previews which of our users' certificates the directory lacks. Changes nothing. */
     certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),
     writeCertificates: writeCertificates.bind(null, deps),
-    seats: async (): Promise<Seats> => people.seats(),
+    seats: async (): Promise<Seats> => users.seats(),
   };
 }
 
 /** An imported list, or a directory that was just queried. */
-export interface PersonSource {
+export interface UserFactSource {
   readonly kind: 'list' | 'directory';
   readonly name: string;
   /** When the list last changed or the directory responded; null if it has not. */
   readonly atMs: number | null;
-  readonly attributes: PersonFacts['attributes'];
+  readonly attributes: UserFacts['attributes'];
   /** For a list, only the user's direct groups. */
   readonly groups: readonly string[];
   /** Why the directory is not responding; empty if it is, and for a list. */
   readonly silence: string;
 }
 
-export interface PersonView extends PersonFacts {
+export interface UserView extends UserFacts {
   /** How the user belongs to each group. `through` is also null for a membership reported by a directory. */
   readonly ways: readonly GroupPath[];
-  readonly sources: readonly PersonSource[];
+  readonly sources: readonly UserFactSource[];
   /** The published rules' conditions on groups and attributes. */
   readonly rules: readonly UserCondition[];
 }
@@ -101,26 +102,26 @@ export interface PersonView extends PersonFacts {
  * What the rules see of a user: each attribute and group, its source and age, and the rules that use it. `addresses`
  * are all addresses that resolve to the user.
  */
-export function userView(
+export function buildUserView(
   { directory, policy }: Pick<ReadModels, 'directory' | 'policy'>,
   addresses: readonly string[],
-  facts: PersonFacts,
+  facts: UserFacts,
   lookups: readonly DirectoryFacts[],
-): PersonView {
+): UserView {
   const groupPaths = new Map(directory.groupPaths(addresses).map((path) => [path.name, path]));
-  const sources: PersonSource[] = [
-    ...directory.listsWith(addresses).map(({ list, person }) => {
+  const sources: UserFactSource[] = [
+    ...directory.findListsContaining(addresses).map(({ list, person }) => {
       return { kind: 'list' as const, name: list.name, atMs: list.atMs, ...person, silence: '' };
     }),
-    ...lookups.map(({ directory: name, person, atMs, silence }) => {
-      const { attributes, groups } = person;
-      return { kind: 'directory' as const, name, atMs, attributes, groups, silence };
+    ...lookups.map(({ directory: name, facts, atMs, outage }) => {
+      const { attributes, groups } = facts;
+      return { kind: 'directory' as const, name, atMs, attributes, groups, silence: outage };
     }),
   ];
   return {
     ...facts,
     ways: facts.groups.map((name) => groupPaths.get(name) ?? { name, through: null }),
     sources,
-    rules: [...policy.allInForce()].flatMap(({ book }) => userConditions(book, facts)),
+    rules: [...policy.allPublished()].flatMap(({ book }) => evaluateUserConditions(book, facts)),
   };
 }

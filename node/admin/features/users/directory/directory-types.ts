@@ -15,16 +15,16 @@ export interface ImportedListRow {
 }
 
 /** A count, with the first few items as a sample. */
-export interface Some<T> {
+export interface Sampled<T> {
   readonly count: number;
   readonly first: readonly T[];
 }
 
 export const PREVIEW_ROWS = 20; // Enough for a preview.
 
-export const sample = <T>(all: readonly T[]): Some<T> => ({
-  count: all.length,
-  first: all.slice(0, PREVIEW_ROWS),
+export const sample = <T>(items: readonly T[]): Sampled<T> => ({
+  count: items.length,
+  first: items.slice(0, PREVIEW_ROWS),
 });
 
 /** What an import would change, or has changed. */
@@ -34,12 +34,12 @@ export interface ImportPreview {
   /** The size of the whole list before the import; `size` is the size after it. */
   readonly sizeBefore: number;
   readonly size: number;
-  readonly added: Some<string>;
+  readonly added: Sampled<string>;
   /** `what` describes the change, such as `department: HR → Sales`. */
-  readonly changed: Some<{ readonly name: string; readonly what: string }>;
-  readonly gone: Some<string>;
+  readonly changed: Sampled<{ readonly name: string; readonly what: string }>;
+  readonly gone: Sampled<string>;
   /** Entries that are removed, or lose a group or attribute without a replacement. */
-  readonly losing: Some<string>;
+  readonly losing: Sampled<string>;
   /**
    * Whether an operator must confirm: more than 10% of entries lose something, or a published rule (possibly one that
    * encrypts) would no longer match anyone.
@@ -50,7 +50,7 @@ export interface ImportPreview {
   readonly encoding: string;
   /** Non-ASCII text from the file, for checking the assumed encoding. Null if the encoding is known or there is no such text. */
   readonly sample: string | null;
-  readonly problems: Some<LineProblem>;
+  readonly problems: Sampled<LineProblem>;
   readonly withoutAddress: number;
   /** Conditions of published rules that match someone now but nobody after the import. */
   readonly idleRules: readonly string[];
@@ -67,13 +67,13 @@ export interface CertificatesRequest
 
 /** The users whose entries would be or were changed. */
 export interface CertificatesPreview {
-  readonly added: Some<string>;
+  readonly added: Sampled<string>;
   /** Entries from which our expired or revoked certificates are removed. */
-  readonly removed: Some<string>;
+  readonly removed: Sampled<string>;
   /** Users who have a certificate but no directory entry. */
-  readonly absent: Some<string>;
+  readonly absent: Sampled<string>;
   /** Users for whom Outlook prefers another certificate in `userSMIMECertificate`. */
-  readonly hidden: Some<string>;
+  readonly hidden: Sampled<string>;
   /** Changes that the server rejected, with the reason. */
-  readonly refused: Some<string>;
+  readonly refused: Sampled<string>;
 }

@@ -9,7 +9,7 @@ import { commonName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
-import { foreignId, securityId } from '#node/platform/fetch/security-id.ts';
+import { parseForeignSid, parseSid } from '#node/platform/fetch/security-id.ts';
 import { findByAccount, findByDn, findGroupByName, type KnownNames, type ListGroups } from './known-names.ts';
 
 type EntryKind = 'people' | 'groups';
@@ -38,19 +38,19 @@ const HEADER_ALIASES: Readonly<Record<string, string>> = { uniquemember: 'member
 const VALUE_BYTES_MAX = 1500; // No department or group name is longer.
 
 /** The first row holds the headers. The others end with their last value. */
-export function tableOf(
-  found: readonly DirectoryEntry[],
-  what: EntryKind,
+export function entriesToTable(
+  entries: readonly DirectoryEntry[],
+  kind: EntryKind,
   columns: readonly string[],
-  known: KnownNames,
+  knownNames: KnownNames,
 ): TableRow[] {
   const columnIndexes = new Map([['dn', 0]]);
-  const rows = Array.from(exported(found, what, columns, known), ({ dn, values }, index) => {
+  const rows = Array.from(exportEntries(entries, kind, columns, knownNames), ({ dn, values }, index) => {
     const cells = [dn];
     for (const [title, value] of values) {
       const column = columnIndexes.get(title) ?? columnIndexes.size;
       columnIndexes.set(title, column);
-      const text = textOf(value);
+      const text = toText(value);
       cells[column] = cells[column] ? `${cells[column]}\n${text}` : text;
     }
     return { line: index + 2, cells: [...cells].map((cell = '') => cell) };
@@ -59,15 +59,15 @@ export function tableOf(
 }
 
 /** RFC 2849, with every value in base64 so that any content is safe. */
-export function fileOf(
-  found: readonly DirectoryEntry[],
-  what: EntryKind,
+export function entriesToLdif(
+  entries: readonly DirectoryEntry[],
+  kind: EntryKind,
   columns: readonly string[],
-  known: KnownNames,
+  knownNames: KnownNames,
 ): Uint8Array {
   const line = (name: string, value: Uint8Array): string =>
     `${name}:: ${Buffer.from(value).toString('base64')}\n`;
-  const texts = Array.from(exported(found, what, columns, known), ({ dn, values }) =>
+  const texts = Array.from(exportEntries(entries, kind, columns, knownNames), ({ dn, values }) =>
     [line('dn', Buffer.from(dn)), ...values.map(([title, value]) => line(title, value))].join(''),
   );
   return Buffer.from(texts.join('\n'));
@@ -80,17 +80,18 @@ interface ExportedEntry {
 }
 
 /** Converts one entry at a time, because all of them together would take hundreds of megabytes. */
-function* exported(
-  found: readonly DirectoryEntry[],
-  what: EntryKind,
+function* exportEntries(
+  sourceEntries: readonly DirectoryEntry[],
+  kind: EntryKind,
   columns: readonly string[],
-  known: KnownNames,
+  knownNames: KnownNames,
 ): Iterable<ExportedEntry> {
   const titles = new Map(
-    [...EXPORTED_ATTRIBUTES[what], ...columns].map((name) => [name.toLowerCase(), name]),
+    [...EXPORTED_ATTRIBUTES[kind], ...columns].map((name) => [name.toLowerCase(), name]),
   );
   for (const [name, title] of Object.entries(HEADER_ALIASES)) titles.set(name, title);
-  const entries = what === 'groups' ? withKnownMembers(found, known) : withMainAddresses(found);
+  const entries =
+    kind === 'groups' ? withKnownMembers(sourceEntries, knownNames) : withPrimaryAddresses(sourceEntries);
   for (const { dn, attributes } of entries) {
     const pairs = Object.entries(attributes).flatMap(([name, values]) => {
       const title = titles.get(name);
@@ -101,12 +102,12 @@ function* exported(
   }
 }
 
-function* withMainAddresses(entries: readonly DirectoryEntry[]): Iterable<DirectoryEntry> {
+function* withPrimaryAddresses(entries: readonly DirectoryEntry[]): Iterable<DirectoryEntry> {
   const sharedAddresses = teamAddresses(entries);
-  for (const entry of entries) yield withMainAddress(entry, sharedAddresses);
+  for (const entry of entries) yield withPrimaryAddress(entry, sharedAddresses);
 }
 
-const textOf = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
+const toText = (value: Uint8Array): string => Buffer.from(value).toString('utf8');
 
 /** Addresses such as `info@` that several users have in addition to their own. */
 function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> {
@@ -115,62 +116,68 @@ function teamAddresses(entries: readonly DirectoryEntry[]): ReadonlySet<string> 
   for (const { attributes } of entries) {
     const { mail = [] } = attributes;
     if (mail.length < 2) continue;
-    for (const address of mail.map((value) => textOf(value).toLowerCase()))
+    for (const address of mail.map((value) => toText(value).toLowerCase()))
       (seen.has(address) ? shared : seen).add(address);
   }
   return shared;
 }
 
 /** In proxyAddresses, `SMTP:` marks the primary address and `smtp:` the others. Other prefixes are not email addresses. */
-function withMainAddress(
+function withPrimaryAddress(
   { dn, attributes }: DirectoryEntry,
   sharedAddresses: ReadonlySet<string>,
 ): DirectoryEntry {
   const { mail: mailValues = [], proxyaddresses = [], objectsid = [], ...others } = attributes;
-  const sharedRank = (value: Uint8Array): number => Number(sharedAddresses.has(textOf(value).toLowerCase()));
+  const sharedRank = (value: Uint8Array): number => Number(sharedAddresses.has(toText(value).toLowerCase()));
   // Attribute values are unordered (RFC 4511 §4.1.7). Sort team addresses last, so that they do not merge several users
   // into one.
   const mail =
     mailValues.length < 2 ? mailValues : mailValues.toSorted((a, b) => sharedRank(a) - sharedRank(b));
-  const proxyAddresses = proxyaddresses.map(textOf);
-  const main = proxyAddresses.filter((value) => value.startsWith('SMTP:'));
+  const proxyAddresses = proxyaddresses.map(toText);
+  const primary = proxyAddresses.filter((value) => value.startsWith('SMTP:'));
   const aliases = proxyAddresses.filter((value) => value.startsWith('smtp:'));
-  const addresses = [...main, ...mail.map((value) => `smtp:${textOf(value)}`), ...aliases];
+  const addresses = [...primary, ...mail.map((value) => `smtp:${toText(value)}`), ...aliases];
   return {
     dn,
     attributes: {
-      ...(main.length === 0 ? { mail } : {}),
+      ...(primary.length === 0 ? { mail } : {}),
       proxyaddresses: addresses.map((value) => Buffer.from(value)),
-      objectsid: objectsid.flatMap((value) => Buffer.from(securityId(value) ?? [])),
+      objectsid: objectsid.flatMap((value) => Buffer.from(parseSid(value) ?? [])),
       ...others,
     },
   };
 }
 
-const MEMBERS = ['member', 'uniquemember'];
+const MEMBER_ATTRIBUTES = ['member', 'uniquemember'];
 
 /**
  * Drops members that no rule can refer to, such as service accounts and users without an email address. Unknown members
  * from another forest and ambiguous ones are kept and reported, because rules may refer to them.
  */
-function* withKnownMembers(entries: readonly DirectoryEntry[], known: KnownNames): Iterable<DirectoryEntry> {
+function* withKnownMembers(
+  entries: readonly DirectoryEntry[],
+  knownNames: KnownNames,
+): Iterable<DirectoryEntry> {
   const listGroups: ListGroups = {
     byName: new Map(),
     byDn: new Map(entries.map(({ dn }) => [distinguishedKey(dn), dn])),
     withDn: new Set(entries.map(({ dn }) => entryKey(commonName(dn)))),
   };
   const isKnown = (value: Uint8Array): boolean => {
-    const name = textOf(value);
+    const name = toText(value);
     return (
-      (foreignId(name) ?? findByDn(name, listGroups, known) ?? findGroupByName(name, listGroups, known)) !==
-      null
+      (parseForeignSid(name) ??
+        findByDn(name, listGroups, knownNames) ??
+        findGroupByName(name, listGroups, knownNames)) !== null
     );
   };
   for (const { dn, attributes } of entries) {
-    const members = MEMBERS.map((name) => [name, (attributes[name] ?? []).filter(isKnown)] as const);
+    const members = MEMBER_ATTRIBUTES.map(
+      (name) => [name, (attributes[name] ?? []).filter(isKnown)] as const,
+    );
     const memberuid = (attributes.memberuid ?? [])
-      .map((uid) => accountKey(textOf(uid)))
-      .flatMap((key) => (findByAccount(key, known) ? [Buffer.from(key)] : []));
+      .map((uid) => accountKey(toText(uid)))
+      .flatMap((key) => (findByAccount(key, knownNames) ? [Buffer.from(key)] : []));
     yield { dn, attributes: { ...attributes, ...Object.fromEntries(members), memberuid } };
   }
 }

@@ -1,24 +1,24 @@
 /** Reduces groups' DNs to the common names that rules use, and reports groups that share one. */
 
 import { memoised } from '#domain/kernel/memoised.ts';
-import { commonName, namesIn } from '#domain/users/cell-values.ts';
+import { commonName, parseCellNames } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { LineProblem } from './table-layout.ts';
 
 /** Each group has one spelling and one string, which all of its members share. */
-export function groupNames() {
+export function createGroupNames() {
   const spellings = new Map<string, string>();
   const byFullName = new Map<string, string>();
   const fullNames = new Map<string, string>();
   const problems: LineProblem[] = [];
   const spelling = (name: string): string => memoised(spellings, entryKey(name), () => name);
-  function nameOf(fullName: string, line: number): string {
+  function toShortName(fullName: string, line: number): string {
     const name = commonName(fullName);
     if (name === fullName) return spelling(name);
     const key = entryKey(name);
-    const known = fullNames.get(key);
-    if (known === undefined) fullNames.set(key, entryKey(fullName));
-    else if (known !== entryKey(fullName) && known !== '') {
+    const firstFullName = fullNames.get(key);
+    if (firstFullName === undefined) fullNames.set(key, entryKey(fullName));
+    else if (firstFullName !== entryKey(fullName) && firstFullName !== '') {
       problems.push({ line, message: `several groups are named ${name}; they are treated as one` });
       fullNames.set(key, ''); // Reported once.
     }
@@ -27,11 +27,13 @@ export function groupNames() {
   return {
     problems,
     spelling,
-    in(cell: string, line: number): string[] {
+    parseCell(cell: string, line: number): string[] {
       // Splitting DNs is slow, and most cells list only groups that have occurred before.
-      const known = cell.split(/[;|\n]/).map((part) => byFullName.get(part));
-      if (known.length > 1 && known.every((name) => name !== undefined)) return known;
-      return namesIn(cell).map((fullName) => memoised(byFullName, fullName, () => nameOf(fullName, line)));
+      const cachedNames = cell.split(/[;|\n]/).map((part) => byFullName.get(part));
+      if (cachedNames.length > 1 && cachedNames.every((name) => name !== undefined)) return cachedNames;
+      return parseCellNames(cell).map((fullName) =>
+        memoised(byFullName, fullName, () => toShortName(fullName, line)),
+      );
     },
   };
 }

@@ -3,15 +3,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inflateRawSync } from 'node:zlib';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
-import { peopleListStream } from '#domain/users/people-list.ts';
+import { userListStream } from '#domain/users/people-list.ts';
+import { NAME_CHARACTERS_MAX, type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
 import {
-  NAME_CHARACTERS_MAX,
-  type PersonCommand,
-  personDecider,
-  personStream,
-} from '#domain/users/person.ts';
-import {
-  attentionOf,
+  describeRowProblem,
   type ImportRow,
   SEAT_OUTCOMES,
   type SeatOutcome,
@@ -31,10 +26,10 @@ import { type ListModels, planInWorker } from './plan-in-worker.ts';
 
 const FIRST_ROWS = 5; // Enough to see whether the columns are right.
 const CONCURRENCY = 50; // Concurrent commands share disk writes.
-const LISTED_AGAIN = 'The import records this erased address in the list for rules again.';
+const RELISTED_NOTE = 'The import records this erased address in the list for rules again.';
 
 type ImportDeps = Pick<ServiceDeps, 'ledger' | 'feed'> & {
-  readonly models: ListModels & Pick<ServiceDeps['models'], 'people' | 'erasures'>;
+  readonly models: ListModels & Pick<ServiceDeps['models'], 'users' | 'erasures'>;
 };
 
 export interface ScopedImportRequest extends ImportRequest {
@@ -55,25 +50,25 @@ export async function importFile(
   try {
     await recordList(deps, plan, progress);
     const hasSeats = request.seats && plan.preview.kind === 'people';
-    const giveSeat = hasSeats ? seatGiver(deps, isInScope, commit?.by ?? null) : null;
+    const assignSeat = hasSeats ? createSeatAssigner(deps, isInScope, commit?.by ?? null) : null;
     const seats = Object.fromEntries(SEAT_OUTCOMES.map((seat) => [seat, 0])) as Record<SeatOutcome, number>;
     const rows: ImportRow[] = [];
     let rowCount = 0;
-    const resultOf = async (planned: PlannedRow): Promise<ImportRow> => {
+    const processRow = async (planned: PlannedRow): Promise<ImportRow> => {
       const { line, address, name, outcome } = planned;
       const isListedAgain = outcome === 'new' && isErased(deps.models, address);
-      const { seat = null, note: refused } = (await giveSeat?.(planned)) ?? {};
+      const { seat = null, note: seatNote } = (await assignSeat?.(planned)) ?? {};
       if (seat) seats[seat] += 1;
       if (commit && seat === 'added') progress.hasBegun = true;
-      const note = [refused, isListedAgain && LISTED_AGAIN, planned.note].filter(Boolean).join(' ');
+      const note = [seatNote, isListedAgain && RELISTED_NOTE, planned.note].filter(Boolean).join(' ');
       return { line, address, name, outcome, seat, note };
     };
     for (const page of plan.pages) {
       const planned = JSON.parse(inflateRawSync(page).toString()) as PlannedRow[];
-      for (let at = 0; at < planned.length; at += CONCURRENCY) {
-        for (const row of await Promise.all(planned.slice(at, at + CONCURRENCY).map(resultOf))) {
+      for (let offset = 0; offset < planned.length; offset += CONCURRENCY) {
+        for (const row of await Promise.all(planned.slice(offset, offset + CONCURRENCY).map(processRow))) {
           rowCount += 1;
-          if (request.allRows || rowCount <= FIRST_ROWS || attentionOf(row) !== '') rows.push(row);
+          if (request.allRows || rowCount <= FIRST_ROWS || describeRowProblem(row) !== '') rows.push(row);
         }
       }
       await nextTurn();
@@ -95,7 +90,7 @@ async function recordList(
 ) {
   const bytes = events.reduce((sum, event) => sum + event.size, 0);
   const size = bytes <= BATCH_BYTES_MAX && events.length <= BATCH_EVENTS_MAX ? events.length : 1;
-  const stream = peopleListStream(preview.list);
+  const stream = userListStream(preview.list);
   for (let from = 0; from < events.length; from += size) {
     const batch = events.slice(from, from + size).map(({ size: _, ...event }) => {
       return { ...event, payload: inflateRawSync(event.payload) };
@@ -108,49 +103,49 @@ async function recordList(
 
 type SeatResult = Pick<ImportRow, 'seat'> & { readonly note?: string };
 
-const ERASED =
+const ERASED_NOTE =
   'This address was erased, so it gets no seat. Remove it from the file, or add the user individually.';
 
-type SeatModels = Pick<ReadModels, 'people' | 'erasures'>;
+type SeatModels = Pick<ReadModels, 'users' | 'erasures'>;
 
 /** False once an operator has added the user again. */
-const isErased = ({ people, erasures }: SeatModels, address: string): boolean =>
-  erasures.lastOf(address) !== null && people.stateOf(address).status !== 'enrolled';
+const isErased = ({ users, erasures }: SeatModels, address: string): boolean =>
+  erasures.findLatest(address) !== null && users.getState(address).status !== 'enrolled';
 
 /**
  * Gives the users of an imported file their seats, or predicts the outcome. Returns a function to be called for each
- * row, in order. `by` is null for a preview.
+ * row, in order. `actor` is null for a preview.
  */
-function seatGiver(
+function createSeatAssigner(
   { models, ledger }: Pick<ServiceDeps, 'ledger'> & { readonly models: SeatModels },
   isInScope: (address: string) => boolean,
-  by: Actor | null,
+  actor: Actor | null,
 ): (row: PlannedRow) => Promise<SeatResult> {
-  const { people } = models;
+  const { users } = models;
   const seen = new Set<string>();
   return async ({ kind, address, name }) => {
     if (kind !== 'user' && kind !== 'disabled' && kind !== 'sign-in-name') return { seat: null };
-    const domain = isInScope(address) ? people.domainOf(address) : null;
+    const domain = isInScope(address) ? users.findDomain(address) : null;
     if (!domain) return { seat: 'external' };
     if (seen.has(address)) return { seat: 'repeated' };
-    const person = people.stateOf(address);
-    if (kind !== 'user' && person.status !== 'enrolled') return { seat: kind };
-    if (isErased(models, address)) return { seat: 'refused', note: ERASED };
-    const at = by?.atMs ?? 0;
-    const isRename = person.status === 'enrolled' && !person.link && isDamaged(person.name) && isUsable(name);
-    const command: PersonCommand = isRename
-      ? { type: 'ChangePerson', name, language: person.language, at }
-      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at };
-    const predicted = personDecider.decide(command, person);
+    const user = users.getState(address);
+    if (kind !== 'user' && user.status !== 'enrolled') return { seat: kind };
+    if (isErased(models, address)) return { seat: 'refused', note: ERASED_NOTE };
+    const offset = actor?.atMs ?? 0;
+    const isRename = user.status === 'enrolled' && !user.link && isDamaged(user.name) && isUsable(name);
+    const command: UserCommand = isRename
+      ? { type: 'ChangePerson', name, language: user.language, at: offset }
+      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: offset };
+    const predicted = userDecider.decide(command, user);
     if (predicted.kind !== 'refused') seen.add(address);
-    const done =
-      by && predicted.kind !== 'refused' && predicted.events.length > 0
-        ? await execute(ledger, personDecider, personStream(address), command, metaForStep(by, address))
+    const result =
+      actor && predicted.kind !== 'refused' && predicted.events.length > 0
+        ? await execute(ledger, userDecider, userStream(address), command, metaForStep(actor, address))
         : predicted;
-    if (done.kind === 'refused') return { seat: 'refused', note: refusal(done.refusal).message };
-    if (done.events.length === 0) return { seat: 'present' };
+    if (result.kind === 'refused') return { seat: 'refused', note: refusal(result.refusal).message };
+    if (result.events.length === 0) return { seat: 'present' };
     if (isRename) return { seat: 'renamed' };
-    return { seat: person.status === 'removed' ? 'restored' : 'added' };
+    return { seat: user.status === 'removed' ? 'restored' : 'added' };
   };
 }
 

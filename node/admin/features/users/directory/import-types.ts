@@ -57,7 +57,7 @@ export interface FileDescription {
   readonly sheets: readonly string[];
   readonly sheet: string | null;
   readonly columns: readonly ImportColumn[];
-  /** Guesses and doubts, none of which prevents the import. */
+  /** Assumptions and possible mistakes. They do not prevent the import. */
   readonly warnings: readonly ImportWarning[];
 }
 

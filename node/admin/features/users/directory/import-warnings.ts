@@ -14,16 +14,16 @@ export interface ImportWarning {
 export type Warn = (code: WarningCode, params?: Params) => void;
 
 /** Keeps the first warning of each kind. Its text can use the number of occurrences, as `times`. */
-export function importWarnings(): { readonly warn: Warn; all(): ImportWarning[] } {
-  const found = new Map<WarningCode, { params: Params; times: number }>();
+export function createWarningCollector(): { readonly warn: Warn; all(): ImportWarning[] } {
+  const byCode = new Map<WarningCode, { params: Params; times: number }>();
   return {
     warn(code, params = {}) {
-      const known = found.get(code);
-      if (known) known.times += 1;
-      else found.set(code, { params, times: 1 });
+      const existing = byCode.get(code);
+      if (existing) existing.times += 1;
+      else byCode.set(code, { params, times: 1 });
     },
     all: () =>
-      [...found].map(([code, { params, times }]) => {
+      [...byCode].map(([code, { params, times }]) => {
         const messageCode = reason(`importWarning.${code}`, { ...params, times });
         return { message: formatReason(messageCode), messageCode };
       }),

@@ -3,12 +3,12 @@
 import { accountKey, displayNameKey, distinguishedKey } from '#domain/users/aliases.ts';
 import { commonName, isDistinguishedName } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { foreignId } from '#node/platform/fetch/security-id.ts';
+import { parseForeignSid } from '#node/platform/fetch/security-id.ts';
 
 /** The names known from previously imported lists. */
 export interface KnownNames {
   /** The primary addresses of all users who have this as an alternative name. */
-  peopleNamed(key: string): readonly string[];
+  findUsersByName(key: string): readonly string[];
   isGroup(name: string): boolean;
 }
 
@@ -36,40 +36,47 @@ export const unknownMember = (name: string): ResolvedMembers => ({
   problem: `${UNKNOWN_MEMBER} ${name}; import the user list first`,
 });
 
-const formatSample = (people: readonly string[]): string =>
-  people.slice(0, 3).join(', ') + (people.length > 3 ? ', …' : '');
+const formatSample = (users: readonly string[]): string =>
+  users.slice(0, 3).join(', ') + (users.length > 3 ? ', …' : '');
 
 /** For names that only the directory assigns: as on the server, everyone who has the name is a member. Null if nobody has it. */
-function resolveToAll(name: string, people: readonly string[]): ResolvedMembers | null {
-  if (people.length < 2) return people.length === 0 ? null : { members: people };
+function resolveToAll(name: string, users: readonly string[]): ResolvedMembers | null {
+  if (users.length < 2) return users.length === 0 ? null : { members: users };
   return {
-    members: people,
-    problem: `several users match ${name} (${formatSample(people)}); all of them are included`,
+    members: users,
+    problem: `several users match ${name} (${formatSample(users)}); all of them are included`,
   };
 }
 
 /** For names that anyone may have: an ambiguous one matches nobody. */
-function resolveIfUnique(name: string, people: readonly string[]): ResolvedMembers | null {
-  if (people.length < 2) return resolveToAll(name, people);
+function resolveIfUnique(name: string, users: readonly string[]): ResolvedMembers | null {
+  if (users.length < 2) return resolveToAll(name, users);
   return {
     members: [],
-    problem: `several users are named ${name} (${formatSample(people)}); none is included: identify the member by email address`,
+    problem: `several users are named ${name} (${formatSample(users)}); none is included: identify the member by email address`,
   };
 }
 
 /** `key` is an `accountKey`, which never denotes a group (RFC 2307). Windows accounts are stored by their bare name. */
-export function findByAccount(key: string, known: KnownNames): ResolvedMembers | null {
+export function findByAccount(key: string, knownNames: KnownNames): ResolvedMembers | null {
   const bare = key.slice('uid='.length);
-  return resolveToAll(key, known.peopleNamed(key)) ?? resolveIfUnique(bare, known.peopleNamed(bare));
+  return (
+    resolveToAll(key, knownNames.findUsersByName(key)) ??
+    resolveIfUnique(bare, knownNames.findUsersByName(bare))
+  );
 }
 
 /** The group or user with exactly this DN, in any spelling. */
-export function findByDn(name: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers | null {
+export function findByDn(
+  name: string,
+  listGroups: ListGroups,
+  knownNames: KnownNames,
+): ResolvedMembers | null {
   const key = distinguishedKey(name);
   const group = listGroups.byDn.get(key);
   if (group !== undefined) return { members: [group] };
-  const people = known.peopleNamed(foreignId(name) ?? key);
-  return resolveToAll(name, people.length > 0 ? people : known.peopleNamed(name));
+  const users = knownNames.findUsersByName(parseForeignSid(name) ?? key);
+  return resolveToAll(name, users.length > 0 ? users : knownNames.findUsersByName(name));
 }
 
 /**
@@ -79,26 +86,31 @@ export function findByDn(name: string, listGroups: ListGroups, known: KnownNames
 export function findGroupByName(
   name: string,
   listGroups: ListGroups,
-  known: KnownNames,
+  knownNames: KnownNames,
 ): ResolvedMembers | null {
-  const common = commonName(name);
+  const shortName = commonName(name);
   if (!isDistinguishedName(name)) return null;
-  if (listGroups.withDn.has(entryKey(common)))
-    return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${common} is a different entry` };
-  if (!listGroups.byName.has(entryKey(common)) && !known.isGroup(common)) return null;
-  const group = listGroups.byName.get(entryKey(common)) ?? common;
+  if (listGroups.withDn.has(entryKey(shortName)))
+    return { members: [], problem: `${UNKNOWN_MEMBER} ${name}; the group ${shortName} is a different entry` };
+  if (!listGroups.byName.has(entryKey(shortName)) && !knownNames.isGroup(shortName)) return null;
+  const group = listGroups.byName.get(entryKey(shortName)) ?? shortName;
   return { members: [group], problem: `${name} was matched to the group ${group} by name only` };
 }
 
 /** Resolves a bare name, preferring a group, then an account, then a display name, which users may have chosen themselves. */
-export function findByName(name: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers | null {
-  const person =
-    findByAccount(accountKey(name), known) ?? resolveIfUnique(name, known.peopleNamed(displayNameKey(name)));
-  const group = listGroups.byName.get(entryKey(name)) ?? (known.isGroup(name) ? name : null);
-  if (group === null) return person;
+export function findByName(
+  name: string,
+  listGroups: ListGroups,
+  knownNames: KnownNames,
+): ResolvedMembers | null {
+  const user =
+    findByAccount(accountKey(name), knownNames) ??
+    resolveIfUnique(name, knownNames.findUsersByName(displayNameKey(name)));
+  const group = listGroups.byName.get(entryKey(name)) ?? (knownNames.isGroup(name) ? name : null);
+  if (group === null) return user;
   return {
     members: [group],
-    ...(person && {
+    ...(user && {
       problem: `${name} is both a group and a user; the group is used: identify a user by email address`,
     }),
   };

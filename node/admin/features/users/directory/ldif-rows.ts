@@ -12,7 +12,10 @@ export const isLdif = (text: string): boolean =>
  * Returns a function that parses the consecutive blocks of one file, each ending at a line end. Attribute names are
  * appended to `titles` as they occur, and a row's cells are in that order.
  */
-export function ldifReader(titles: string[], warn: Warn): (block: string, isLast: boolean) => TableRow[] {
+export function createLdifReader(
+  titles: string[],
+  warn: Warn,
+): (block: string, isLast: boolean) => TableRow[] {
   const columnIndexes = new Map(titles.map((title, index) => [title.toLowerCase(), index]));
   const rows: TableRow[] = [];
   let entry: { line: number; cells: string[] } | null = null;
@@ -27,7 +30,7 @@ export function ldifReader(titles: string[], warn: Warn): (block: string, isLast
   }
 
   function readLine({ line, text }: typeof folded): void {
-    const [, name, sign, value = ''] = /^([\w.;=*-]+)(:[:<]?) *(.*)$/s.exec(text) ?? [];
+    const [, name, separator, value = ''] = /^([\w.;=*-]+)(:[:<]?) *(.*)$/s.exec(text) ?? [];
     if (name === undefined) {
       if (text.trim() === '') endEntry();
       else if (!text.startsWith('#')) warn('notLdif', { line });
@@ -35,14 +38,14 @@ export function ldifReader(titles: string[], warn: Warn): (block: string, isLast
     }
     const key = name.toLowerCase();
     checkExportLine(line, key, value, entry === null);
-    if (sign === ':<' || (entry === null && BETWEEN_ENTRIES.includes(key))) return;
+    if (separator === ':<' || (entry === null && BETWEEN_ENTRIES.includes(key))) return;
     if (key === 'dn') endEntry();
     entry ??= { line, cells: [] };
     const column = columnIndexes.get(key) ?? titles.push(name) - 1;
     columnIndexes.set(key, column);
-    const before = entry.cells[column];
-    const read = sign === '::' ? decoded(value) : value;
-    entry.cells[column] = before ? `${before}\n${read}` : read;
+    const existing = entry.cells[column];
+    const decodedValue = separator === '::' ? decodeBase64(value) : value;
+    entry.cells[column] = existing ? `${existing}\n${decodedValue}` : decodedValue;
   }
 
   return (block, isLast) => {
@@ -83,5 +86,5 @@ function checkExportLine(line: number, key: string, value: string, isBetween: bo
     throw new AdminRefusal('malformed', 'lists.ldifChanges', { line, value });
 }
 
-const decoded = (base64: string): string =>
+const decodeBase64 = (base64: string): string =>
   base64.length > BASE64_CHARS_MAX ? '' : Buffer.from(base64, 'base64').toString('utf8');

@@ -2,11 +2,15 @@
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
-import { encodingOf } from '#domain/kernel/text/decode-text.ts';
+import { detectTextEncoding } from '#domain/kernel/text/decode-text.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { csvReader, spreadsheetDecoder, type TableRow } from '#node/admin/server/api/read-table.ts';
+import {
+  createCsvReader,
+  createSpreadsheetDecoder,
+  type TableRow,
+} from '#node/admin/server/api/read-table.ts';
 import type { Warn } from './import-warnings.ts';
-import { isLdif, ldifReader } from './ldif-rows.ts';
+import { createLdifReader, isLdif } from './ldif-rows.ts';
 import { openWorkbook, type SheetTest } from './workbook-rows.ts';
 
 const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
@@ -28,35 +32,35 @@ export async function openTable(
   isList: SheetTest,
   warn: Warn,
 ): Promise<OpenTable> {
-  const start = await firstOf(chunksOf(bytes), new Uint8Array());
+  const start = await firstItem(readChunks(bytes), new Uint8Array());
   if (start[0] === 0x50 && start[1] === 0x4b && start[2] === 3) {
-    const workbook = await openWorkbook(await buffer(chunksOf(bytes)), sheet, isList, warn);
+    const workbook = await openWorkbook(await buffer(readChunks(bytes)), sheet, isList, warn);
     return { ...workbook, format: 'xlsx', encoding: () => ({ encoding: 'utf-8', isAssumed: false }) };
   }
   if (start[0] === 0xd0 && start[1] === 0xcf && start[2] === 0x11)
     throw new AdminRefusal('malformed', 'tables.oldWorkbook');
   let decoded = { encoding: 'utf-8', isAssumed: false };
-  async function* texts(): AsyncGenerator<string> {
-    const decode = spreadsheetDecoder(encoding);
-    for await (const block of wholeLines(chunksOf(bytes), encodingOf(start))) {
-      const { text, ...how } = decode(block);
-      decoded = how;
+  async function* decodeBlocks(): AsyncGenerator<string> {
+    const decode = createSpreadsheetDecoder(encoding);
+    for await (const block of wholeLines(readChunks(bytes), detectTextEncoding(start))) {
+      const { text, ...detected } = decode(block);
+      decoded = detected;
       yield text;
     }
   }
-  async function* parsed(read: (text: string, isLast: boolean) => TableRow[]): AsyncGenerator<TableRow[]> {
-    for await (const text of texts()) yield read(text, false);
+  async function* parseRows(read: (text: string, isLast: boolean) => TableRow[]): AsyncGenerator<TableRow[]> {
+    for await (const text of decodeBlocks()) yield read(text, false);
     yield read('', true);
   }
   const common = { sheets: [], sheet: null, encoding: () => decoded };
-  if (!isLdif(await firstOf(texts(), '')))
-    return { ...common, format: 'csv', rows: () => parsed(csvReader({ skipsSpaces: true })) };
+  if (!isLdif(await firstItem(decodeBlocks(), '')))
+    return { ...common, format: 'csv', rows: () => parseRows(createCsvReader({ skipsSpaces: true })) };
   // The columns are known only after the last entry.
   const titles: string[] = [];
-  for await (const _ of parsed(ldifReader(titles, warn)));
+  for await (const _ of parseRows(createLdifReader(titles, warn)));
   async function* rows(): AsyncGenerator<TableRow[]> {
     yield [{ line: 0, cells: titles }];
-    yield* parsed(ldifReader(titles, () => {}));
+    yield* parseRows(createLdifReader(titles, () => {}));
   }
   return { ...common, format: 'ldif', rows };
 }
@@ -64,19 +68,20 @@ export async function openTable(
 /** The SHA-256 digest of the file as it was before the upload compressed it. */
 export async function fileDigest(bytes: Uint8Array): Promise<string> {
   const digest = createHash('sha256');
-  for await (const chunk of chunksOf(bytes)) digest.update(chunk);
+  for await (const chunk of readChunks(bytes)) digest.update(chunk);
   return digest.digest('hex');
 }
 
-async function firstOf<T>(items: AsyncIterable<T>, fallback: T): Promise<T> {
+async function firstItem<T>(items: AsyncIterable<T>, fallback: T): Promise<T> {
   for await (const item of items) return item;
   return fallback;
 }
 
 /** The UI and the command line compress uploads, which makes a user list twenty times smaller. */
-async function* chunksOf(input: Uint8Array): AsyncGenerator<Uint8Array> {
+async function* readChunks(input: Uint8Array): AsyncGenerator<Uint8Array> {
   if (input[0] !== 0x1f || input[1] !== 0x8b) {
-    for (let at = 0; at < input.length; at += BLOCK_BYTES) yield input.subarray(at, at + BLOCK_BYTES);
+    for (let offset = 0; offset < input.length; offset += BLOCK_BYTES)
+      yield input.subarray(offset, offset + BLOCK_BYTES);
     return;
   }
   let size = 0;
@@ -103,11 +108,12 @@ async function* wholeLines(
   let pending: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of chunks) {
-    const found = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).lastIndexOf(lineFeed);
-    const end = found + lineFeed.length;
-    if (found >= 0 && (size + end) % lineFeed.length === 0) {
+    const lineFeedIndex = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).lastIndexOf(lineFeed);
+    const end = lineFeedIndex + lineFeed.length;
+    if (lineFeedIndex >= 0 && (size + end) % lineFeed.length === 0) {
       yield Buffer.concat([...pending, chunk.subarray(0, end)]);
-      [pending, size] = [[chunk.subarray(end)], chunk.length - end];
+      pending = [chunk.subarray(end)];
+      size = chunk.length - end;
     } else {
       pending.push(chunk);
       size += chunk.length;

@@ -6,11 +6,11 @@
  */
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { addressesIn } from '#domain/users/cell-values.ts';
+import { parseCellAddresses } from '#domain/users/cell-values.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
-import { currentSmimeKeys, ownKeyFor } from '#node/pki/ca/certified-keys.ts';
-import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
+import { currentSmimeKeys, findOwnKey } from '#node/pki/ca/certified-keys.ts';
+import { toOwnCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { DirectoryChange, DirectoryEntry } from '#node/platform/fetch/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -37,26 +37,26 @@ export interface CertificatesPlan {
 /** With `alsoSmime`, ours are also written to `userSMIMECertificate`. */
 export function planCertificates(
   models: ReadModels,
-  found: readonly DirectoryEntry[],
+  directoryEntries: readonly DirectoryEntry[],
   alsoSmime: boolean,
   atMs: number,
 ): CertificatesPlan {
   const entries: PlannedEntry[] = [];
   const hidden: string[] = [];
   const matched = new Set<string>();
-  for (const entry of found) {
-    const people = addressesOf(entry).flatMap((address) => models.people.person(address) ?? []);
-    for (const { address } of people) matched.add(address.toLowerCase());
-    const current = people.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
+  for (const entry of directoryEntries) {
+    const users = entryAddresses(entry).flatMap((address) => models.users.findEnrolled(address) ?? []);
+    for (const { address } of users) matched.add(address.toLowerCase());
+    const current = users.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
     const planned = planEntry(models, entry, current, alsoSmime, atMs);
-    const name = people[0]?.address ?? entry.dn;
+    const name = users[0]?.address ?? entry.dn;
     if (planned) entries.push({ name, ...planned });
     const others = (entry.attributes.usersmimecertificate ?? []).filter(
-      (file) => !isOurs(models, leafOf(file), null),
+      (file) => !isGatewayCertificate(models, leafFingerprint(file), null),
     );
     if (current.length > 0 && others.length > 0) hidden.push(name);
   }
-  const absent = [...models.people.people()].flatMap(({ address }) =>
+  const absent = [...models.users.people()].flatMap(({ address }) =>
     !matched.has(address.toLowerCase()) && encryptionCertificate(models, address, atMs) ? [address] : [],
   );
   return { entries, absent, hidden };
@@ -74,49 +74,50 @@ function planEntry(
   const publishedHashes = new Set(publishedCertificates.map(sha256));
   const added = [...currentByHash].filter(([id]) => !publishedHashes.has(id));
   const removed = publishedCertificates.filter(
-    (der) => isOurs(models, sha256(der), atMs) && !currentByHash.has(sha256(der)),
+    (der) => isGatewayCertificate(models, sha256(der), atMs) && !currentByHash.has(sha256(der)),
   );
   const publishedBundles = attributes.usersmimecertificate ?? [];
-  const leaves = new Set(publishedBundles.map(leafOf));
+  const leaves = new Set(publishedBundles.map(leafFingerprint));
   const newBundles = alsoSmime ? current.filter(({ facts }) => !leaves.has(facts.sha256)) : [];
   const obsoleteBundles = publishedBundles.filter(
-    (file) => isOurs(models, leafOf(file), atMs) && !currentByHash.has(leafOf(file)),
+    (file) =>
+      isGatewayCertificate(models, leafFingerprint(file), atMs) && !currentByHash.has(leafFingerprint(file)),
   );
   if (added.length + removed.length + newBundles.length + obsoleteBundles.length === 0) return null;
   // Active Directory stores it as an octet string. Other servers use the certificate syntax, which requires `;binary`
   // (RFC 4523 §2.1).
   const attribute = attributes.objectsid ? 'userCertificate' : 'userCertificate;binary';
-  const asBundle = (item: KnownCertificate): Uint8Array => {
-    const { certificate, chain } = ownCertificate(models, item, '');
+  const toBundle = (item: KnownCertificate): Uint8Array => {
+    const { certificate, chain } = toOwnCertificate(models, item, '');
     return certificatesOnly([certificate, ...chain]);
   };
   const values = [
     { attribute, add: added.map(([, der]) => der), remove: removed },
     // An octet string on all servers; OpenLDAP rejects `;binary` here.
-    { attribute: 'userSMIMECertificate', add: newBundles.map(asBundle), remove: obsoleteBundles },
+    { attribute: 'userSMIMECertificate', add: newBundles.map(toBundle), remove: obsoleteBundles },
   ].filter(({ add, remove }) => add.length + remove.length > 0);
   return {
     change: { dn, values },
     added: [...new Set([...added.map(([id]) => id), ...newBundles.map(({ facts }) => facts.sha256)])],
-    removed: [...new Set([...removed.map(sha256), ...obsoleteBundles.map(leafOf)])],
+    removed: [...new Set([...removed.map(sha256), ...obsoleteBundles.map(leafFingerprint)])],
   };
 }
 
 const sha256 = (der: Uint8Array): string => createHash('sha256').update(der).digest('hex');
 
 /** The SHA-256 of the first certificate in a P7B; empty if there is none. */
-function leafOf(file: Uint8Array): string {
+function leafFingerprint(file: Uint8Array): string {
   try {
-    const [first] = certificatesInFile(file);
+    const [first] = readCertificateFile(file);
     return first ? sha256(first.der) : '';
   } catch {
     return '';
   }
 }
 
-const addressesOf = ({ attributes }: DirectoryEntry): readonly string[] => {
+const entryAddresses = ({ attributes }: DirectoryEntry): readonly string[] => {
   const { mail = [], proxyaddresses = [] } = attributes;
-  return addressesIn(
+  return parseCellAddresses(
     [...mail, ...proxyaddresses].map((value) => Buffer.from(value).toString('utf8')).join('\n'),
   ).addresses;
 };
@@ -127,8 +128,9 @@ function encryptionCertificate(models: ReadModels, address: string, atMs: number
 }
 
 /** With `obsoleteAtMs`, matches only certificates that are revoked or expired at that time. */
-function isOurs(models: ReadModels, id: string, obsoleteAtMs: number | null): boolean {
-  const known = models.certificates.get(id);
-  if (known === null || (known.facts.keyId === null && ownKeyFor(models, known.facts) === null)) return false;
-  return obsoleteAtMs === null || known.status === 'revoked' || known.facts.notAfter <= obsoleteAtMs;
+function isGatewayCertificate(models: ReadModels, id: string, obsoleteAtMs: number | null): boolean {
+  const stored = models.certificates.get(id);
+  if (stored === null || (stored.facts.keyId === null && findOwnKey(models, stored.facts) === null))
+    return false;
+  return obsoleteAtMs === null || stored.status === 'revoked' || stored.facts.notAfter <= obsoleteAtMs;
 }

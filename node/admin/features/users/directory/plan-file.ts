@@ -2,9 +2,9 @@
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { NewEvent } from '#consensus/event-log.ts';
-import { symbolTable } from '#domain/kernel/text/symbol-table.ts';
+import { createSymbolTable } from '#domain/kernel/text/symbol-table.ts';
 import { entryKey, isSameEntry, type ListEntry } from '#domain/users/list-entry.ts';
-import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/people-list.ts';
 import type { ImportRow } from '#node/admin/features/users/users/import-rows.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
@@ -13,15 +13,15 @@ import { DirectoryProjection, type ImportedList } from '#projections/directory.t
 import type { ImportPreview } from './directory-types.ts';
 import type { FileDescription, ImportRequest } from './import-types.ts';
 import {
-  listOfFile,
+  chooseListName,
   type Maintainer,
   type PlannedImport,
+  type PublishedRules,
   planList,
   previewWithoutList,
-  type RuleBook,
 } from './plan-import.ts';
-import { type ReadFile, readFile } from './read-file.ts';
-import type { ReadRow } from './read-users.ts';
+import { type ParsedFile, parseListFile } from './read-file.ts';
+import type { ParsedRow } from './read-users.ts';
 
 export interface FileJob {
   readonly request: ImportRequest;
@@ -29,14 +29,14 @@ export interface FileJob {
   readonly commit: { readonly by: Actor; readonly confirmed: boolean } | null;
   /** By key, without their entries. */
   readonly lists: readonly (readonly [string, Omit<ImportedList, 'entries' | 'holders'>])[];
-  readonly books: readonly RuleBook[];
+  readonly ruleSets: readonly PublishedRules[];
   readonly maintainers: readonly Maintainer[];
 }
 
 /** Returns the next entries of a list, starting at `from`, as a JSON array. It is empty after the last. */
 export type FetchEntries = (request: { list: string; from: number }) => Promise<string>;
 
-export type PlannedRow = Omit<ImportRow, 'seat'> & Pick<ReadRow, 'kind'>;
+export type PlannedRow = Omit<ImportRow, 'seat'> & Pick<ParsedRow, 'kind'>;
 
 /** Pages and payloads are deflated, because passing them to the main thread copies them twice. */
 export interface FilePlan {
@@ -55,29 +55,30 @@ const NOTES_MAX = 5; // Per row; a group may have thousands of unknown members.
 export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promise<FilePlan> {
   const { request, commit } = job;
   let copy: DirectoryProjection | undefined;
-  const compact = entryCompactor();
-  const copyOf = (ofFile: readonly ListEntry[]) => copyLists(job, fetchEntries, ofFile, compact);
-  const read = await readFile(request, async () => (copy ??= await copyOf([])), compact).then(
+  const compact = createEntryCompactor();
+  const copyDirectory = (fileEntries: readonly ListEntry[]) =>
+    copyLists(job, fetchEntries, fileEntries, compact);
+  const parsed = await parseListFile(request, async () => (copy ??= await copyDirectory([])), compact).then(
     withDeflatedRows,
   );
   if (request.forRules === false)
     return {
-      preview: { ...previewWithoutList(read), ...read.file },
-      pages: pagesOf(read, null),
+      preview: { ...previewWithoutList(parsed), ...parsed.file },
+      pages: buildPages(parsed, null),
       version: 0,
       events: [],
     };
-  const directory = copy ?? (await copyOf(read.entries));
-  const list = listOfFile(directory, job.maintainers, request.list, read.kind);
-  const planned = planList({ directory, policy: { allInForce: () => job.books } }, read, {
+  const directory = copy ?? (await copyDirectory(parsed.entries));
+  const list = chooseListName(directory, job.maintainers, request.list, parsed.kind);
+  const planned = planList({ directory, policy: { allPublished: () => job.ruleSets } }, parsed, {
     ...request,
     list,
   });
   return {
-    preview: { ...planned.preview, ...read.file },
-    pages: pagesOf(read, planned),
+    preview: { ...planned.preview, ...parsed.file },
+    pages: buildPages(parsed, planned),
     version: planned.version,
-    events: commit ? eventsOf(planned, directory, commit) : [],
+    events: commit ? buildEvents(planned, directory, commit) : [],
   };
 }
 
@@ -85,12 +86,12 @@ export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promis
 async function copyLists(
   { lists }: FileJob,
   fetchEntries: FetchEntries,
-  ofFile: readonly ListEntry[],
+  fileEntries: readonly ListEntry[],
   compact: (entry: ListEntry) => ListEntry,
 ): Promise<DirectoryProjection> {
-  const sorted = lists.length > 0 ? ofFile.toSorted((a, b) => (a.name < b.name ? -1 : 1)) : [];
+  const sorted = lists.length > 0 ? fileEntries.toSorted((a, b) => (a.name < b.name ? -1 : 1)) : [];
   const copies = new Map<string, ImportedList>();
-  for (const [list, facts] of lists) {
+  for (const [list, listInfo] of lists) {
     const entries = new Map<string, ListEntry>();
     for (let from = 0; ; ) {
       const slice = JSON.parse(await fetchEntries({ list, from })) as ListEntry[];
@@ -102,7 +103,7 @@ async function copyLists(
         entries.set(entryKey(entry.name), entry);
       }
     }
-    copies.set(list, { ...facts, entries, holders: new Map() });
+    copies.set(list, { ...listInfo, entries, holders: new Map() });
   }
   const directory = new DirectoryProjection();
   directory.restore(copies);
@@ -121,65 +122,62 @@ function findByName(sorted: readonly ListEntry[], name: string): ListEntry | und
 }
 
 /** Copied, because the result is a view of a larger buffer. */
-const deflated = (data: string | Uint8Array): Uint8Array =>
-  new Uint8Array(deflateRawSync(data, { level: 1 }));
+const deflate = (data: string | Uint8Array): Uint8Array => new Uint8Array(deflateRawSync(data, { level: 1 }));
 
-function* slicesOf<T>(items: readonly T[]): Generator<T[]> {
+function* toSlices<T>(items: readonly T[]): Generator<T[]> {
   for (let from = 0; from < items.length; from += SLICE_ENTRIES)
     yield items.slice(from, from + SLICE_ENTRIES);
 }
 
 /** The rows are not needed while the lists are compared, which is when memory peaks. */
-const withDeflatedRows = ({ rows, ...read }: ReadFile) => ({
-  ...read,
-  rowPages: Array.from(slicesOf(rows), (slice) => deflated(JSON.stringify(slice))),
+const withDeflatedRows = ({ rows, ...parsed }: ParsedFile) => ({
+  ...parsed,
+  rowPages: Array.from(toSlices(rows), (slice) => deflate(JSON.stringify(slice))),
 });
 
-function pagesOf(
+function buildPages(
   { rowPages, problems }: ReturnType<typeof withDeflatedRows>,
   planned: PlannedImport | null,
 ): Uint8Array[] {
   const notes = Map.groupBy(problems, ({ line }) => line);
   const changed = new Set(planned?.change.changed.map(({ name }) => name));
-  const outcomeOf = ({ kind, address }: ReadRow): ImportRow['outcome'] => {
+  const rowOutcome = ({ kind, address }: ParsedRow): ImportRow['outcome'] => {
     if (kind === 'unreadable') return 'skipped';
     if (kind === 'no-address') return kind;
     if (kind === 'group' || !planned) return 'read';
     if (!planned.before.has(entryKey(address))) return 'new';
     return changed.has(address) ? 'changed' : 'unchanged';
   };
-  const noteOf = ({ line }: ReadRow): string => {
+  const rowNote = ({ line }: ParsedRow): string => {
     const messages = notes.get(line)?.map(({ message }) => message) ?? [];
     const more = messages.length - NOTES_MAX;
     return [...messages.slice(0, NOTES_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
   };
-  const pageOf = (slice: readonly ReadRow[]): PlannedRow[] =>
-    slice.map((row) => ({ ...row, outcome: outcomeOf(row), note: noteOf(row) }));
-  return rowPages.map((page) =>
-    deflated(JSON.stringify(pageOf(JSON.parse(inflateRawSync(page).toString())))),
-  );
+  const toPage = (slice: readonly ParsedRow[]): PlannedRow[] =>
+    slice.map((row) => ({ ...row, outcome: rowOutcome(row), note: rowNote(row) }));
+  return rowPages.map((page) => deflate(JSON.stringify(toPage(JSON.parse(inflateRawSync(page).toString())))));
 }
 
 /** Removals come last, so that an interrupted import has taken nobody out of the list. */
-function eventsOf(
+function buildEvents(
   { change, preview }: PlannedImport,
   directory: DirectoryProjection,
-  { by, confirmed }: NonNullable<FileJob['commit']>,
+  { by: actor, confirmed }: NonNullable<FileJob['commit']>,
 ): FilePlan['events'] {
   const { list, kind, size, idleRules } = preview;
   if (idleRules.length > 0 && !confirmed)
     throw new AdminRefusal('not-allowed', 'lists.rulesMatchNobody', { rules: idleRules.join('; ') });
-  const steps = Array.from(slicesOf([...change.added, ...change.changed]), (set) => ({
+  const steps = Array.from(toSlices([...change.added, ...change.changed]), (set) => ({
     set,
     gone: [] as string[],
   }));
-  const [firstGone = [], ...moreGone] = slicesOf(change.gone);
+  const [firstGone = [], ...moreGone] = toSlices(change.gone);
   steps.push(
     { set: steps.pop()?.set ?? [], gone: firstGone },
     ...moreGone.map((gone) => ({ set: [], gone })),
   );
-  const [stream, meta] = [peopleListStream(list), metaForStep(by, 'list')];
-  const state = directory.list(list)?.state ?? peopleListDecider.zero;
+  const [stream, meta] = [userListStream(list), metaForStep(actor, 'list')];
+  const state = directory.list(list)?.state ?? userListDecider.zero;
   const common = {
     list,
     kind,
@@ -187,15 +185,15 @@ function eventsOf(
     version: state.version,
     losing: change.losing.length,
     confirmed,
-    at: by.atMs,
+    at: actor.atMs,
   };
   const events: FilePlan['events'][number][] = [];
   for (const step of steps) {
-    const decision = peopleListDecider.decide({ type: 'ImportPeopleList', ...common, ...step }, state);
+    const decision = userListDecider.decide({ type: 'ImportPeopleList', ...common, ...step }, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     for (const event of decision.events) {
-      const { payload, ...header } = toNewEvent(peopleListDecider, stream, event, meta, events.length);
-      events.push({ ...header, payload: deflated(payload), size: payload.length });
+      const { payload, ...header } = toNewEvent(userListDecider, stream, event, meta, events.length);
+      events.push({ ...header, payload: deflate(payload), size: payload.length });
     }
   }
   return events;
@@ -205,23 +203,23 @@ function eventsOf(
  * Keeps list entries in a third of their usual memory, while a large file is compared with the lists. Returns a
  * function that converts an entry. The result's fields are getters, so it cannot be spread or cloned.
  */
-function entryCompactor(): (entry: ListEntry) => ListEntry {
-  const { encode, decode } = symbolTable();
+function createEntryCompactor(): (entry: ListEntry) => ListEntry {
+  const { encode, decode } = createSymbolTable();
 
   class CompactEntry implements ListEntry {
     readonly name: string;
-    readonly #also: string;
+    readonly #aliases: string;
     readonly #attributes: string;
     readonly #groups: string;
 
     constructor({ name, also, attributes, groups }: ListEntry) {
       this.name = name;
-      this.#also = JSON.stringify(also);
+      this.#aliases = JSON.stringify(also);
       this.#attributes = encode(Object.entries(attributes).map((pair) => JSON.stringify(pair)));
       this.#groups = encode(groups);
     }
     get also(): string[] {
-      return JSON.parse(this.#also);
+      return JSON.parse(this.#aliases);
     }
     get attributes(): ListEntry['attributes'] {
       return Object.fromEntries(decode(this.#attributes).map((pair) => JSON.parse(pair)));

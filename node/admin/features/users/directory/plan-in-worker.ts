@@ -3,14 +3,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import { callHandlers } from '#node/platform/ipc/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportRequest } from './import-types.ts';
 import type { ImportPort, ImportReply } from './import-worker.ts';
 import type { FetchEntries, FileJob, FilePlan } from './plan-file.ts';
-import { maintainersOf } from './plan-import.ts';
+import { listMaintainers } from './plan-import.ts';
 
 const MEMORY_MB = 256; // 200,000 users in the file, and as many others in the lists. V8 collects less often with more.
 const YOUNG_MB = 6;
@@ -20,7 +20,7 @@ const FILES_MAX = 5; // Each waiting file holds its upload in memory.
 const SLICE_ENTRIES = 200; // Small enough to be freed by the next minor collection.
 
 const lock = new Lock();
-let files = 0;
+let pendingFiles = 0;
 
 export type ListModels = Pick<ReadModels, 'directory' | 'directories' | 'policy'>;
 
@@ -30,12 +30,12 @@ export async function planInWorker(
   request: ImportRequest,
   commit: FileJob['commit'],
 ): Promise<FilePlan> {
-  if (files >= FILES_MAX) throw new AdminRefusal('unavailable', 'lists.busy');
-  files += 1;
+  if (pendingFiles >= FILES_MAX) throw new AdminRefusal('unavailable', 'lists.busy');
+  pendingFiles += 1;
   try {
     return await lock.run(() => run(models, request, commit));
   } finally {
-    files -= 1;
+    pendingFiles -= 1;
   }
 }
 
@@ -55,11 +55,11 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     // Attributes that are already in use are selected automatically.
     request: { ...request, columns: [...request.columns, ...inUse] },
     commit,
-    lists: lists.map(([key, { entries: _, holders: __, ...facts }]) => [key, facts]),
-    books: [...models.policy.allInForce()].map(({ book }) => ({ book })),
-    maintainers: maintainersOf(models),
+    lists: lists.map(([key, { entries: _, holders: __, ...listInfo }]) => [key, listInfo]),
+    ruleSets: [...models.policy.allPublished()].map(({ book }) => ({ book })),
+    maintainers: listMaintainers(models),
   };
-  const pool = workerPool<FileJob, ImportReply, ImportPort>({
+  const pool = createWorkerPool<FileJob, ImportReply, ImportPort>({
     entry: new URL('./import-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
@@ -67,7 +67,7 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     youngMb: YOUNG_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
-    answer: callHandlers<ImportPort>({ entries: fetchEntries }),
+    onRequest: callHandlers<ImportPort>({ entries: fetchEntries }),
   });
   const result = await pool.run(job, 'alone');
   await pool.stop(); // Its memory is free before the lists grow.

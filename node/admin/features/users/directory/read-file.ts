@@ -5,12 +5,12 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import type { ColumnRole } from './column-headers.ts';
 import type { FileDescription, ListFile } from './import-types.ts';
-import { importWarnings, type Warn } from './import-warnings.ts';
+import { createWarningCollector, type Warn } from './import-warnings.ts';
 import type { KnownNames } from './known-names.ts';
 import { openTable } from './open-table.ts';
-import { kindOf, type ReadList, readTable } from './read-list.ts';
-import type { ReadOptions, ReadRow } from './read-users.ts';
-import { type Column, HEAD_ROWS, hasRole, isList, layoutOf, type TableLayout } from './table-layout.ts';
+import { detectListKind, type ParsedList, readTable } from './read-list.ts';
+import type { ParsedRow, ReadOptions } from './read-users.ts';
+import { type Column, detectLayout, HEAD_ROWS, hasRole, isList, type TableLayout } from './table-layout.ts';
 
 const ADDRESS_ROLES: readonly ColumnRole[] = ['address', 'aliases', 'sign-in-name'];
 
@@ -22,36 +22,41 @@ const HEX_VALUE = /(?<=X')(?:[0-9a-f]{2})+(?=')/g;
 /** Excel's prefix for text. It does not match `o'brien@example.org` or `'jo@example.org'`. */
 const TEXT_PREFIX = /^\s*'(?=[^\s@]+@[^\s;|,']+(?:$|[\s;|,]))/;
 
-export interface ReadFile extends ReadList {
-  readonly rows: readonly ReadRow[];
+export interface ParsedFile extends ParsedList {
+  readonly rows: readonly ParsedRow[];
   readonly file: FileDescription;
 }
 
-const NOBODY: KnownNames = { peopleNamed: () => [], isGroup: () => false };
+const NO_KNOWN_NAMES: KnownNames = { findUsersByName: () => [], isGroup: () => false };
 const RULES_ONLY: readonly ColumnRole[] = ['groups', 'group', 'attribute'];
 const SAMPLE_CHARS = 80;
 
 /** `knownNames` is called only for a group list, whose members may be users of other lists. */
-export async function readFile(
+export async function parseListFile(
   request: ListFile,
   knownNames: () => Promise<KnownNames>,
   store?: ReadOptions['store'],
-): Promise<ReadFile> {
+): Promise<ParsedFile> {
   const { seats = false, forRules = true } = request;
-  const warnings = importWarnings();
+  const warnings = createWarningCollector();
   // An account's state matters only for its seat.
   const warn: Warn = (code, params) => {
     if (seats || code !== 'unknownState') warnings.warn(code, params);
   };
-  const table = await openTable(request, async (rows) => isList(await headOf(rows), request), warn);
-  const head = await headOf(table.rows(() => {}));
-  const whole = layoutOf(head, request, warn);
-  const layout = forRules ? whole : withoutRuleData(whole, head);
-  const kind = seats && !hasRole(layout, 'members') ? 'people' : kindOf(layout);
-  const passes = readTable(layout, kind, kind === 'groups' && forRules ? await knownNames() : NOBODY, {
-    warn,
-    store,
-  });
+  const table = await openTable(request, async (rows) => isList(await readHead(rows), request), warn);
+  const head = await readHead(table.rows(() => {}));
+  const fullLayout = detectLayout(head, request, warn);
+  const layout = forRules ? fullLayout : withoutRuleData(fullLayout, head);
+  const kind = seats && !hasRole(layout, 'members') ? 'people' : detectListKind(layout);
+  const passes = readTable(
+    layout,
+    kind,
+    kind === 'groups' && forRules ? await knownNames() : NO_KNOWN_NAMES,
+    {
+      warn,
+      store,
+    },
+  );
   let pass = passes.next();
   for (let warnOnce = warn; !pass.done; warnOnce = () => {}, pass = passes.next()) {
     for await (const rows of table.rows(warnOnce)) {
@@ -60,21 +65,22 @@ export async function readFile(
       for (const row of rows) pass.value(cleanCells(row, layout, warnOnce));
     }
   }
-  const read = pass.value;
-  if (read.kind === 'groups' && !forRules) throw new AdminRefusal('malformed', 'lists.groupsOnly');
-  if (seats && read.kind === 'people' && !hasRole(layout, 'name', 'first-name', 'last-name')) warn('noNames');
+  const parsed = pass.value;
+  if (parsed.kind === 'groups' && !forRules) throw new AdminRefusal('malformed', 'lists.groupsOnly');
+  if (seats && parsed.kind === 'people' && !hasRole(layout, 'name', 'first-name', 'last-name'))
+    warn('noNames');
   const { encoding, isAssumed } = table.encoding();
   const data = head.filter(({ line }) => line > layout.headerLine);
-  const columns = whole.columns.map(({ index, title, role, attribute }) => {
+  const columns = fullLayout.columns.map(({ index, title, role, attribute }) => {
     const sample = data.map(({ cells }) => cells[index]?.trim()).find(Boolean) ?? '';
     return { position: index + 1, header: title, role, attribute, sample: sample.slice(0, SAMPLE_CHARS) };
   });
   const { format, sheets, sheet } = table;
   const file = { format, sheets, sheet, columns, warnings: warnings.all() };
-  return { ...read, encoding, isEncodingAssumed: isAssumed, file };
+  return { ...parsed, encoding, isEncodingAssumed: isAssumed, file };
 }
 
-async function headOf(batches: AsyncIterable<readonly TableRow[]>): Promise<TableRow[]> {
+async function readHead(batches: AsyncIterable<readonly TableRow[]>): Promise<TableRow[]> {
   const head: TableRow[] = [];
   for await (const rows of batches) {
     head.push(...rows.slice(0, HEAD_ROWS));
@@ -83,10 +89,10 @@ async function headOf(batches: AsyncIterable<readonly TableRow[]>): Promise<Tabl
   return head;
 }
 
-/** Seats do not depend on these columns, so their faults must not get in the way. */
+/** Seats do not depend on these columns, so errors in them must not block the import. */
 function withoutRuleData({ columns, headerLine }: TableLayout, head: readonly TableRow[]): TableLayout {
   const isUnjoined = (index: number): boolean => head.some(({ cells }) => isTypeName(cells[index] ?? ''));
-  const roleOf = ({ role, usualRole, index }: Column): ColumnRole => {
+  const effectiveRole = ({ role, usualRole, index }: Column): ColumnRole => {
     if (role === 'attribute' && (usualRole === 'enabled' || usualRole === 'disabled')) return usualRole;
     return RULES_ONLY.includes(role) ||
       (role === 'aliases' && isUnjoined(index) && hasRole({ columns }, 'address'))
@@ -95,7 +101,7 @@ function withoutRuleData({ columns, headerLine }: TableLayout, head: readonly Ta
   };
   return {
     headerLine,
-    columns: columns.map((column) => ({ ...column, role: roleOf(column), attribute: null })),
+    columns: columns.map((column) => ({ ...column, role: effectiveRole(column), attribute: null })),
   };
 }
 

@@ -3,16 +3,16 @@
 import { memoised } from '#domain/kernel/memoised.ts';
 import { accountKey, distinguishedKey, groupAddressKey } from '#domain/users/aliases.ts';
 import {
-  addressesIn,
   commonName,
   isDirectoryName,
   isDistinguishedName,
-  namesIn,
-  oneLine,
+  parseCellAddresses,
+  parseCellNames,
+  toSingleLine,
 } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { isDnHeader } from './column-headers.ts';
-import { groupNames } from './group-names.ts';
+import { createGroupNames } from './group-names.ts';
 import {
   findByAccount,
   findByDn,
@@ -23,7 +23,7 @@ import {
   type ResolvedMembers,
   unknownMember,
 } from './known-names.ts';
-import { type Passes, type ReadEntries, type ReadRow, ROWS_MAX } from './read-users.ts';
+import { type ParsedEntries, type ParsedRow, type Passes, ROWS_MAX } from './read-users.ts';
 import { hasRole, type LineProblem, type Row, type TableLayout } from './table-layout.ts';
 
 /** The columns that may name a group, in order of preference: users know `Board`, not `CN=Board,OU=Groups`. */
@@ -34,44 +34,49 @@ const NO_ATTRIBUTES = {};
 
 export function* readGroups(
   layout: TableLayout,
-  known: KnownNames,
-  isWanted: (row: Row) => boolean = () => true,
-): Passes<ReadEntries> {
+  knownNames: KnownNames,
+  shouldInclude: (row: Row) => boolean = () => true,
+): Passes<ParsedEntries> {
   const hasMembers = hasRole(layout, 'members');
   // If there is a members column, the address belongs to the group.
-  const addressesOf = (row: Row): string[] =>
-    hasMembers ? row.cells('address', 'aliases').flatMap(({ text }) => addressesIn(text).addresses) : [];
-  const listGroups = yield* indexGroups(isWanted, addressesOf);
-  const rows: ReadRow[] = [];
+  const getAddresses = (row: Row): string[] =>
+    hasMembers
+      ? row.cells('address', 'aliases').flatMap(({ text }) => parseCellAddresses(text).addresses)
+      : [];
+  const listGroups = yield* indexGroups(shouldInclude, getAddresses);
+  const rows: ParsedRow[] = [];
   const problems: LineProblem[] = [];
-  const names = groupNames();
+  const names = createGroupNames();
   const groupAddressAliases = new Map<string, string[]>();
-  const found = new Map<string, { name: string; groups: string[] }>();
+  const memberships = new Map<string, { name: string; groups: string[] }>();
   const addMembership = (name: string, group: string): void => {
-    const { groups } = memoised(found, entryKey(name), () => ({ name, groups: [group] }));
+    const { groups } = memoised(memberships, entryKey(name), () => ({ name, groups: [group] }));
     if (!groups.includes(group)) groups.push(group);
   };
   yield (row) => {
-    if (!isWanted(row)) return;
+    if (!shouldInclude(row)) return;
     const { line } = row;
-    const written = groupOf(row);
-    if (written === null) {
+    const groupName = readGroupName(row);
+    if (groupName === null) {
       problems.push({ line, message: 'names no group' });
       rows.push({ line, kind: 'unreadable', address: '', name: '' });
       return;
     }
-    const group = names.spelling(written);
+    const group = names.spelling(groupName);
     const problemsBefore = problems.length;
-    for (const address of addressesOf(row).filter((item) => item !== entryKey(group))) {
+    for (const address of getAddresses(row).filter((item) => item !== entryKey(group))) {
       addMembership(address, group);
       groupAddressAliases.set(address, [groupAddressKey(group)]);
     }
     for (const { text } of row.cells('groups'))
-      for (const parent of names.in(text, line)) addMembership(group, parent);
+      for (const parent of names.parseCell(text, line)) addMembership(group, parent);
     for (const { title, key, text } of row.cells(hasMembers ? 'members' : 'address')) {
       if (/;range=\d+-\d+$/i.test(title))
         problems.push({ line, message: `contains only some of the members of ${group} (${title})` });
-      const resolved = key === 'memberuid' ? accountsIn(text, known) : membersIn(text, listGroups, known);
+      const resolved =
+        key === 'memberuid'
+          ? resolveAccounts(text, knownNames)
+          : resolveMembers(text, listGroups, knownNames);
       for (const { members, problem } of resolved) {
         for (const member of members) addMembership(member, group);
         if (problem !== undefined) problems.push({ line, message: problem });
@@ -81,15 +86,15 @@ export function* readGroups(
       rows.push({ line, kind: 'group', address: group, name: '' });
   };
   // `also` holds an entry's aliases.
-  const entries = [...found.values()].map(({ name, groups }) => {
+  const entries = [...memberships.values()].map(({ name, groups }) => {
     return { name, also: groupAddressAliases.get(name) ?? NO_ALIASES, attributes: NO_ATTRIBUTES, groups };
   });
   return { entries, rows, problems: [...problems, ...names.problems], withoutAddress: 0 };
 }
 
 function* indexGroups(
-  isWanted: (row: Row) => boolean,
-  addressesOf: (row: Row) => string[],
+  shouldInclude: (row: Row) => boolean,
+  getAddresses: (row: Row) => string[],
 ): Passes<ListGroups> {
   const listGroups = {
     byName: new Map<string, string>(),
@@ -98,18 +103,20 @@ function* indexGroups(
   };
   const groups = new Set<string>();
   yield (row) => {
-    const group = isWanted(row) ? groupOf(row) : null;
+    const group = shouldInclude(row) ? readGroupName(row) : null;
     if (group === null) return;
     groups.add(group);
-    for (const address of addressesOf(row)) listGroups.byName.set(address, group);
+    for (const address of getAddresses(row)) listGroups.byName.set(address, group);
     for (const { key, text } of row.cells('name', 'account'))
       if (!isDnHeader(key)) listGroups.byName.set(entryKey(text), group);
-    const parents = row.cells('groups').flatMap(({ text }) => namesIn(text).filter(isDistinguishedName));
+    const parents = row
+      .cells('groups')
+      .flatMap(({ text }) => parseCellNames(text).filter(isDistinguishedName));
     for (const parent of parents)
       if (!listGroups.byDn.has(distinguishedKey(parent)))
         listGroups.byDn.set(distinguishedKey(parent), commonName(parent));
     const dnCells = [...row.cells('group'), ...row.cells('account').filter(({ key }) => isDnHeader(key))];
-    for (const dn of dnCells.map(({ text }) => oneLine(text)).filter(isDirectoryName)) {
+    for (const dn of dnCells.map(({ text }) => toSingleLine(text)).filter(isDirectoryName)) {
       listGroups.byDn.set(distinguishedKey(dn), group);
       listGroups.withDn.add(entryKey(group));
     }
@@ -119,47 +126,50 @@ function* indexGroups(
   return listGroups;
 }
 
-function groupOf(row: Row): string | null {
-  const [given] = row.cells('group');
-  if (given) return commonName(oneLine(given.text));
+function readGroupName(row: Row): string | null {
+  const [groupCell] = row.cells('group');
+  if (groupCell) return commonName(toSingleLine(groupCell.text));
   const names = row.cells('name', 'account');
   const texts = NAME_HEADERS.flatMap((header) => names.find(({ key }) => key === header)?.text ?? []);
   const [best = row.cells('name')[0]?.text] = texts;
   if (best === undefined) return null;
   // A renamed group may keep its old `cn` alongside the new one. The DN has the current one.
-  return commonName(oneLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
+  return commonName(toSingleLine((best.includes('\n') && texts.find(isDistinguishedName)) || best));
 }
 
-const accountsIn = (cell: string, known: KnownNames): ResolvedMembers[] =>
-  namesIn(cell).map((uid) => findByAccount(accountKey(uid), known) ?? unknownMember(uid));
+const resolveAccounts = (cell: string, knownNames: KnownNames): ResolvedMembers[] =>
+  parseCellNames(cell).map((uid) => findByAccount(accountKey(uid), knownNames) ?? unknownMember(uid));
 
-function membersIn(cell: string, listGroups: ListGroups, known: KnownNames): ResolvedMembers[] {
+function resolveMembers(cell: string, listGroups: ListGroups, knownNames: KnownNames): ResolvedMembers[] {
   const resolved: ResolvedMembers[] = [];
   // A line that is a known DN is not split, whatever separators it contains.
   const rest = cell.split('\n').map((line) => {
-    const whole = line.includes('=') ? findByDn(oneLine(line), listGroups, known) : null;
-    if (whole) resolved.push(whole);
-    return whole ? '' : line;
+    const exactMatch = line.includes('=') ? findByDn(toSingleLine(line), listGroups, knownNames) : null;
+    if (exactMatch) resolved.push(exactMatch);
+    return exactMatch ? '' : line;
   });
-  return [...resolved, ...namesIn(rest.join('\n')).flatMap((name) => resolveMember(name, listGroups, known))];
+  return [
+    ...resolved,
+    ...parseCellNames(rest.join('\n')).flatMap((name) => resolveMember(name, listGroups, knownNames)),
+  ];
 }
 
 function resolveMember(
   name: string,
   listGroups: ListGroups,
-  known: KnownNames,
+  knownNames: KnownNames,
 ): ResolvedMembers | ResolvedMembers[] {
   if (/^uid=[^,]*$/i.test(name))
-    return findByAccount(accountKey(name.slice('uid='.length)), known) ?? unknownMember(name);
+    return findByAccount(accountKey(name.slice('uid='.length)), knownNames) ?? unknownMember(name);
   if (isDirectoryName(name))
     return (
-      findByDn(name, listGroups, known) ??
-      findGroupByName(name, listGroups, known) ??
+      findByDn(name, listGroups, knownNames) ??
+      findGroupByName(name, listGroups, knownNames) ??
       unknownMember(commonName(name))
     );
-  if (!name.includes('@')) return findByName(name, listGroups, known) ?? unknownMember(name);
+  if (!name.includes('@')) return findByName(name, listGroups, knownNames) ?? unknownMember(name);
   const group = listGroups.byName.get(entryKey(name));
   if (group !== undefined) return { members: [group] };
-  const { addresses, wrong } = addressesIn(name);
-  return [{ members: addresses }, ...wrong.map(unknownMember)];
+  const { addresses, invalid } = parseCellAddresses(name);
+  return [{ members: addresses }, ...invalid.map(unknownMember)];
 }

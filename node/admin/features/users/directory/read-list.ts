@@ -10,15 +10,28 @@ import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { Warn } from './import-warnings.ts';
 import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
 import { readGroups } from './read-groups.ts';
-import { type Passes, type ReadEntries, type ReadOptions, type ReadRow, readUsers } from './read-users.ts';
-import { hasRole, type LineProblem, layoutOf, type Row, rowOf, type TableLayout } from './table-layout.ts';
+import {
+  type ParsedEntries,
+  type ParsedRow,
+  type Passes,
+  type ReadOptions,
+  readUsers,
+} from './read-users.ts';
+import {
+  detectLayout,
+  hasRole,
+  type LineProblem,
+  parseRow,
+  type Row,
+  type TableLayout,
+} from './table-layout.ts';
 
-export interface ReadList extends ListContent {
+export interface ParsedList extends ListContent {
   readonly encoding: string;
   readonly isEncodingAssumed: boolean;
 }
 
-interface ListContent extends Omit<ReadEntries, 'rows'> {
+interface ListContent extends Omit<ParsedEntries, 'rows'> {
   readonly kind: ListKind;
   /** The attributes available to rules. */
   readonly attributes: readonly string[];
@@ -30,11 +43,11 @@ interface ListContent extends Omit<ReadEntries, 'rows'> {
 export function readRows(
   rows: readonly TableRow[],
   columns: readonly string[],
-  known: KnownNames,
+  knownNames: KnownNames,
 ): ListContent {
   const warn = (): void => {};
-  const layout = layoutOf(rows, { columns }, warn);
-  const passes = readTable(layout, kindOf(layout), known, { warn });
+  const layout = detectLayout(rows, { columns }, warn);
+  const passes = readTable(layout, detectListKind(layout), knownNames, { warn });
   for (let pass = passes.next(); ; pass = passes.next()) {
     if (pass.done) {
       const { rows: _, ...content } = pass.value;
@@ -45,7 +58,7 @@ export function readRows(
 }
 
 /** A group list has a members column, or one group per row and nothing else about the user. */
-export function kindOf(layout: TableLayout): ListKind {
+export function detectListKind(layout: TableLayout): ListKind {
   if (hasRole(layout, 'members')) return 'groups';
   return hasRole(layout, 'group') && !hasRole(layout, 'attribute', 'groups') ? 'groups' : 'people';
 }
@@ -57,16 +70,16 @@ export function kindOf(layout: TableLayout): ListKind {
 export function* readTable(
   layout: TableLayout,
   expected: ListKind,
-  known: KnownNames,
+  knownNames: KnownNames,
   options: ReadOptions,
-): Generator<(row: TableRow) => void, ListContent & Pick<ReadEntries, 'rows'>, void> {
+): Generator<(row: TableRow) => void, ListContent & Pick<ParsedEntries, 'rows'>, void> {
   const unreadable = new Map<number, LineProblem>();
-  const passes = readEntries(layout, expected, known, options);
+  const passes = readEntries(layout, expected, knownNames, options);
   let pass = passes.next();
   for (let isFirst = true; !pass.done; isFirst = false, pass = passes.next()) {
     const visit = pass.value;
     yield (tableRow) => {
-      const row = rowOf(layout, tableRow);
+      const row = parseRow(layout, tableRow);
       if (row === null) return;
       if ('message' in row) unreadable.set(row.line, row);
       else {
@@ -79,7 +92,7 @@ export function* readTable(
   const byLine = (a: { line: number }, b: { line: number }): number => a.line - b.line;
   const problems = [...unreadable.values(), ...pass.value.problems].sort(byLine);
   const skipped = [...unreadable.keys()].map(
-    (line): ReadRow => ({ line, kind: 'unreadable', address: '', name: '' }),
+    (line): ParsedRow => ({ line, kind: 'unreadable', address: '', name: '' }),
   );
   if (entries.length === 0)
     throw new AdminRefusal(
@@ -134,62 +147,67 @@ function checkTexts(row: Row, warn: Warn): void {
 function* readEntries(
   layout: TableLayout,
   kind: ListKind,
-  known: KnownNames,
+  knownNames: KnownNames,
   options: ReadOptions,
-): Passes<ReadEntries & { readonly kind: ListKind }> {
+): Passes<ParsedEntries & { readonly kind: ListKind }> {
   const mayHaveBoth = hasRole(layout, 'members') && layout.columns.some(({ key }) => key === 'objectclass');
-  const whole = mayHaveBoth ? yield* readWholeDirectory(layout, options) : null;
-  if (whole) return { ...whole, kind: 'people' };
-  return { ...(yield* kind === 'people' ? readUsers(layout, options) : readGroups(layout, known)), kind };
+  const fullExport = mayHaveBoth ? yield* readWholeDirectory(layout, options) : null;
+  if (fullExport) return { ...fullExport, kind: 'people' };
+  return {
+    ...(yield* kind === 'people' ? readUsers(layout, options) : readGroups(layout, knownNames)),
+    kind,
+  };
 }
 
 /** Identifies the users in a full directory export (`slapcat`, `ldifde`, `csvde`). */
-const PERSON_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
+const USER_CLASS = /(?:^|[;\n])\s*(?:\w*person|user|contact)\s*(?:$|[;\n])/i;
 
-const isPerson = (row: Row): boolean =>
-  row.cells('ignore', 'attribute').some(({ key, text }) => key === 'objectclass' && PERSON_CLASS.test(text));
+const isUserRow = (row: Row): boolean =>
+  row.cells('ignore', 'attribute').some(({ key, text }) => key === 'objectclass' && USER_CLASS.test(text));
 
-const isGroup = (row: Row): boolean => !isPerson(row) && row.cells('members', 'groups').length > 0;
+const isGroup = (row: Row): boolean => !isUserRow(row) && row.cells('members', 'groups').length > 0;
 
 /**
  * Reads an export with both users and groups as a user list that includes all memberships. Returns null if it has no
  * users with an address.
  */
-function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<ReadEntries | null> {
-  const others: ReadRow[] = [];
-  const people = yield* readUsers(layout, options, (row) => {
-    if (isPerson(row)) return true;
+function* readWholeDirectory(layout: TableLayout, options: ReadOptions): Passes<ParsedEntries | null> {
+  const others: ParsedRow[] = [];
+  const users = yield* readUsers(layout, options, (row) => {
+    if (isUserRow(row)) return true;
     const name = row.cells('account', 'name')[0]?.text ?? '';
     if (!isGroup(row)) others.push({ line: row.line, kind: 'no-address', address: '', name });
     return false;
   });
-  if (people.entries.length === 0) return null;
+  if (users.entries.length === 0) return null;
   // A member that is not in the file has no email address, so no rule can refer to it.
-  const members = yield* readGroups(layout, namesOf(people.entries), isGroup);
+  const members = yield* readGroups(layout, indexNames(users.entries), isGroup);
   const groups = new Map(members.entries.map((member) => [entryKey(member.name), member.groups]));
-  const groupsOf = (key: string): readonly string[] => groups.get(key) ?? [];
-  const userAddresses = new Set(people.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
+  const getGroups = (key: string): readonly string[] => groups.get(key) ?? [];
+  const userAddresses = new Set(users.entries.flatMap(({ name, also: aliases }) => [name, ...aliases]));
   const groupAddresses = members.entries.filter(
     (item) => isGroupAddress(item) && !userAddresses.has(item.name),
   );
-  const entries = [...people.entries, ...groupAddresses].map(({ name, also, attributes, groups: own }) => {
-    const entry = {
-      name,
-      also,
-      attributes,
-      groups: withAncestorGroups([...own, ...groupsOf(entryKey(name))], groupsOf),
-    };
-    return options.store?.(entry) ?? entry;
-  });
+  const entries = [...users.entries, ...groupAddresses].map(
+    ({ name, also, attributes, groups: directGroups }) => {
+      const entry = {
+        name,
+        also,
+        attributes,
+        groups: withAncestorGroups([...directGroups, ...getGroups(entryKey(name))], getGroups),
+      };
+      return options.store?.(entry) ?? entry;
+    },
+  );
   const groupProblems = members.problems.filter(({ message }) => !message.startsWith(UNKNOWN_MEMBER));
-  const rows = [...people.rows, ...members.rows, ...others];
-  return { ...people, entries, rows, problems: [...people.problems, ...groupProblems] };
+  const rows = [...users.rows, ...members.rows, ...others];
+  return { ...users, entries, rows, problems: [...users.problems, ...groupProblems] };
 }
 
-function namesOf(people: readonly ListEntry[]): KnownNames {
+function indexNames(users: readonly ListEntry[]): KnownNames {
   const names = new Map<string, string[]>();
-  for (const { name, also: aliases } of people)
-    for (const other of new Set(aliases.map(entryKey)))
-      names.set(other, (names.get(other) ?? []).concat(name));
-  return { peopleNamed: (key) => names.get(entryKey(key)) ?? [], isGroup: () => false };
+  for (const { name, also: aliases } of users)
+    for (const alias of new Set(aliases.map(entryKey)))
+      names.set(alias, (names.get(alias) ?? []).concat(name));
+  return { findUsersByName: (key) => names.get(entryKey(key)) ?? [], isGroup: () => false };
 }

@@ -2,7 +2,7 @@
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { baseOf, domainDnOf } from '#node/platform/fetch/directory-base.ts';
+import { extractDomainDn, resolveSearchBase } from '#node/platform/fetch/directory-base.ts';
 import type {
   DirectoryEntry,
   DirectoryResult,
@@ -12,7 +12,7 @@ import type {
 } from '#node/platform/fetch/port.ts';
 import { PRIMARY_GROUP_ATTRIBUTES, withPrimaryGroups } from '#node/platform/fetch/primary-groups.ts';
 import { accountKind, KIND_ATTRIBUTES } from './account-kind.ts';
-import { EXPORTED_ATTRIBUTES, fileOf } from './exported-entries.ts';
+import { EXPORTED_ATTRIBUTES, entriesToLdif } from './exported-entries.ts';
 import type { KnownNames } from './known-names.ts';
 
 export interface ServerRequest {
@@ -49,7 +49,7 @@ export const FILTERS = {
 /** Attributes that are read but not exported. */
 const INTERNAL_ATTRIBUTES = { people: [...KIND_ATTRIBUTES, ...PRIMARY_GROUP_ATTRIBUTES], groups: [] };
 
-export interface ReadFile {
+export interface DirectoryExport {
   readonly file: Uint8Array;
   /** Referrals to servers that `follow` does not list. */
   readonly notAsked: readonly string[];
@@ -58,8 +58,8 @@ export interface ReadFile {
 export async function readServer(
   fetch: Pick<FetchPort, 'searchDirectory'>,
   request: ServerRequest,
-  known: KnownNames,
-): Promise<ReadFile> {
+  knownNames: KnownNames,
+): Promise<DirectoryExport> {
   const { what, base, columns } = request;
   const result = await searchServer(fetch, request);
   if (result.kind !== 'ok') throw directoryRefusal(result);
@@ -68,12 +68,17 @@ export async function readServer(
       kind: what,
       base: base || refusalText('directories.root'),
     });
-  return { file: fileOf(result.entries, what, columns, known), notAsked: result.notAsked ?? [] };
+  return { file: entriesToLdif(result.entries, what, columns, knownNames), notAsked: result.notAsked ?? [] };
 }
 
 type ServerConnection = Pick<ServerRequest, 'server' | 'startTls' | 'authority' | 'user'>;
 
-export const serverOf = ({ server, startTls, authority, user }: ServerConnection): DirectoryServer => ({
+export const toDirectoryServer = ({
+  server,
+  startTls,
+  authority,
+  user,
+}: ServerConnection): DirectoryServer => ({
   server: server.replace(/\/$/, ''),
   startTls,
   ...(authority !== null && { trust: authority }),
@@ -89,8 +94,8 @@ export async function searchServer(
   extraAttributes: readonly string[] = [],
 ): Promise<DirectoryResult> {
   const { what, columns, entriesMax, follow } = request;
-  const common = { ...serverOf(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
-  const base = await baseOf(request.base, common, fetch);
+  const common = { ...toDirectoryServer(request), follow, entriesMax: entriesMax ?? ENTRIES_MAX };
+  const base = await resolveSearchBase(request.base, common, fetch);
   if (typeof base !== 'string') return base;
   const hasLogins = what === 'people' && columns.some((name) => name.toLowerCase() === 'userprincipalname');
   const attributes = [
@@ -107,12 +112,12 @@ export async function searchServer(
     inPages,
   });
   if (result.kind !== 'ok' || what === 'groups') return result;
-  const people = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
-  const groups = { ...common, base: domainDnOf(base), scope: 'sub', inPages } as const;
-  const read = await withPrimaryGroups(people, (filter, requestedAttributes) =>
+  const users = result.entries.filter((entry) => ['person', 'shared'].includes(accountKind(entry)));
+  const groups = { ...common, base: extractDomainDn(base), scope: 'sub', inPages } as const;
+  const resolved = await withPrimaryGroups(users, (filter, requestedAttributes) =>
     fetch.searchDirectory({ ...groups, filter, attributes: requestedAttributes }),
   );
-  return read.kind === 'ok' ? { ...result, entries: read.entries } : read;
+  return resolved.kind === 'ok' ? { ...result, entries: resolved.entries } : resolved;
 }
 
 const FIRST_CHARACTERS = [...'abcdefghijklmnopqrstuvwxyz0123456789'];
@@ -126,14 +131,14 @@ export async function searchCertificates(
   request: Omit<ServerRequest, 'what'>,
   extraAttributes: readonly string[],
 ): Promise<DirectoryResult> {
-  const common = { ...serverOf(request), follow: request.follow, entriesMax: ENTRIES_MAX };
-  const base = await baseOf(request.base, common, fetch);
+  const common = { ...toDirectoryServer(request), follow: request.follow, entriesMax: ENTRIES_MAX };
+  const base = await resolveSearchBase(request.base, common, fetch);
   if (typeof base !== 'string') return base;
-  const people = request.filter.replace(/^(?!\().+/, '($&)');
+  const userFilter = request.filter.replace(/^(?!\().+/, '($&)');
   const search = (part: string): Promise<DirectoryResult> =>
     fetch.searchDirectory({
       ...{ ...common, base, scope: 'sub', inPages: true },
-      filter: `(&${people}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
+      filter: `(&${userFilter}(|(userCertificate=*)(userSMIMECertificate=*))${part})`,
       attributes: ['userCertificate', 'userSMIMECertificate', ...KIND_ATTRIBUTES, ...extraAttributes],
     });
   const unsplitResult = await search('');
@@ -154,7 +159,7 @@ const isAttribute = (name: string): boolean => /^[a-z][a-z0-9-]{0,99}$/i.test(na
 export const isCertificateFailure = ({ code = '' }: FetchFailure): boolean =>
   /CERT|ISSUER|SIGNATURE|ALTNAME/.test(code);
 
-export const causeOf = (failure: FetchFailure): RefusalText =>
+export const describeDirectoryFailure = (failure: FetchFailure): RefusalText =>
   isCertificateFailure(failure)
     ? refusalText('directories.untrustedCertificate', { detail: failure.detail })
     : quotedText(failure.detail);
@@ -163,5 +168,5 @@ export const directoryRefusal = (failure: FetchFailure): AdminRefusal =>
   new AdminRefusal(
     failure.kind === 'refused' || failure.kind === 'too-large' ? 'not-allowed' : 'unavailable',
     'directories.searchFailed',
-    { cause: causeOf(failure) },
+    { cause: describeDirectoryFailure(failure) },
   );

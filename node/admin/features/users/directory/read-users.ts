@@ -5,17 +5,22 @@
 
 import { memoised } from '#domain/kernel/memoised.ts';
 import { accountKey, displayNameAlias, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
-import { addressesIn, type FoundAddresses, oneLine, valuesIn } from '#domain/users/cell-values.ts';
+import {
+  type FoundAddresses,
+  parseCellAddresses,
+  parseCellValues,
+  toSingleLine,
+} from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { isDnHeader } from './column-headers.ts';
-import { groupNames } from './group-names.ts';
+import { createGroupNames } from './group-names.ts';
 import type { Warn } from './import-warnings.ts';
 import { fullName, isDisabled, joinedName } from './row-account.ts';
 import { type Cell, hasRole, type LineProblem, type Row, type TableLayout } from './table-layout.ts';
 
 /** What one row of a file describes. `sign-in-name`: a user whose address column is empty. */
-export interface ReadRow {
+export interface ParsedRow {
   readonly line: number;
   readonly kind: 'user' | 'disabled' | 'sign-in-name' | 'group' | 'no-address' | 'unreadable';
   /** For a group, its name. */
@@ -23,10 +28,10 @@ export interface ReadRow {
   readonly name: string;
 }
 
-export interface ReadEntries {
+export interface ParsedEntries {
   readonly entries: readonly ListEntry[];
   /** Beyond `ROWS_MAX`, rows that only add a membership are omitted. */
-  readonly rows: readonly ReadRow[];
+  readonly rows: readonly ParsedRow[];
   readonly problems: readonly LineProblem[];
   /** Number of rows without an email address, such as service accounts. */
   readonly withoutAddress: number;
@@ -51,79 +56,89 @@ export interface ReadOptions {
 export function* readUsers(
   layout: TableLayout,
   { warn, store = (entry) => entry }: ReadOptions,
-  isWanted: (row: Row) => boolean = () => true,
-): Passes<ReadEntries> {
-  const found = new Map<string, ListEntry>();
-  const rows: ReadRow[] = [];
+  shouldInclude: (row: Row) => boolean = () => true,
+): Passes<ParsedEntries> {
+  const entriesByAddress = new Map<string, ListEntry>();
+  const rows: ParsedRow[] = [];
   const problems: LineProblem[] = [];
-  const groups = groupNames();
+  const groups = createGroupNames();
   const sharedValues = new Map<string, readonly string[]>();
   const hasAddresses = hasRole(layout, 'address', 'aliases');
   let withoutAddress = 0;
 
-  function attributesOf(row: Row, known: ListEntry['attributes'] = {}): ListEntry['attributes'] {
-    const attributes = new Map(Object.entries(known));
+  function mergeAttributes(row: Row, existing: ListEntry['attributes'] = {}): ListEntry['attributes'] {
+    const attributes = new Map(Object.entries(existing));
     for (const { attribute, text } of row.cells('attribute')) {
       if (sharedValues.size > SHARED_VALUES_MAX) sharedValues.clear();
-      const values = memoised(sharedValues, text, () => union(valuesIn(text)));
-      const before = attributes.get(attribute!);
-      if (values.length > 0) attributes.set(attribute!, before ? union(before, values) : values);
+      const values = memoised(sharedValues, text, () => union(parseCellValues(text)));
+      const previous = attributes.get(attribute!);
+      if (values.length > 0) attributes.set(attribute!, previous ? union(previous, values) : values);
     }
     return Object.fromEntries(attributes);
   }
 
   yield (row) => {
-    if (!isWanted(row)) return;
+    if (!shouldInclude(row)) return;
     const { line } = row;
-    const { addresses, wrong, signInColumn } = addressesOf(row, warn);
-    for (const text of wrong) problems.push({ line, message: `${text} is not an email address` });
+    const { addresses, invalid, signInColumn } = readAddresses(row, warn);
+    for (const text of invalid) problems.push({ line, message: `${text} is not an email address` });
     const [address, ...others] = addresses;
     const name = fullName(row);
     if (address === undefined) {
-      if (wrong.length === 0) withoutAddress += 1;
+      if (invalid.length === 0) withoutAddress += 1;
       rows.push({
         line,
-        kind: wrong.length > 0 ? 'unreadable' : 'no-address',
-        address: wrong[0] ?? '',
+        kind: invalid.length > 0 ? 'unreadable' : 'no-address',
+        address: invalid[0] ?? '',
         name,
       });
       return;
     }
     if (signInColumn) warn('signInName', { line, column: signInColumn });
-    const known = found.get(address);
-    if (known && !hasRole(layout, 'group')) warn('repeated', { line, address });
-    if (!known && found.size === ROWS_MAX) throw new AdminRefusal('malformed', 'lists.tooManyUsers');
-    found.set(
+    const existing = entriesByAddress.get(address);
+    if (existing && !hasRole(layout, 'group')) warn('repeated', { line, address });
+    if (!existing && entriesByAddress.size === ROWS_MAX)
+      throw new AdminRefusal('malformed', 'lists.tooManyUsers');
+    entriesByAddress.set(
       address,
       store({
         name: address,
-        also: union(known?.also, [...others, ...otherNamesOf(row)]),
-        attributes: attributesOf(row, known?.attributes),
+        also: union(existing?.also, [...others, ...readOtherNames(row)]),
+        attributes: mergeAttributes(row, existing?.attributes),
         groups: union(
-          known?.groups,
-          ([] as string[]).concat(...row.cells('groups', 'group').map(({ text }) => groups.in(text, line))),
+          existing?.groups,
+          ([] as string[]).concat(
+            ...row.cells('groups', 'group').map(({ text }) => groups.parseCell(text, line)),
+          ),
         ),
       }),
     );
     const active = signInColumn && hasAddresses ? 'sign-in-name' : 'user';
     const kind = isDisabled(row, warn) ? 'disabled' : active;
-    if (!known || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
+    if (!existing || rows.length < ROWS_MAX) rows.push({ line, kind, address, name });
   };
   for (const { line, address } of rows) {
-    const alias = found.get(address)?.also.find((other) => other !== address && found.has(other));
+    const alias = entriesByAddress
+      .get(address)
+      ?.also.find((other) => other !== address && entriesByAddress.has(other));
     if (alias) warn('aliasOfOther', { line, alias });
   }
-  return { entries: [...found.values()], rows, problems: [...problems, ...groups.problems], withoutAddress };
+  return {
+    entries: [...entriesByAddress.values()],
+    rows,
+    problems: [...problems, ...groups.problems],
+    withoutAddress,
+  };
 }
 
 /** The other names by which group lists may refer to the user. None of them may look like an email address. */
-function otherNamesOf(row: Row): string[] {
+function readOtherNames(row: Row): string[] {
   const accounts = row.cells('attribute').filter(({ key }) => key === 'uid');
   const names = [...row.cells('account', 'name'), ...accounts].flatMap((cell) =>
     cell.text
       .split('\n')
-      .map(oneLine)
-      .flatMap((name) => (name === '' ? [] : keysOf(cell, name))),
+      .map(toSingleLine)
+      .flatMap((name) => (name === '' ? [] : toNameKeys(cell, name))),
   );
   // A name column without a space may hold only the last name.
   const hasFullName = row
@@ -134,33 +149,34 @@ function otherNamesOf(row: Row): string[] {
 }
 
 /** The kind of name is determined by the column, never by the text. */
-function keysOf({ key, role }: Cell, name: string): string[] {
+function toNameKeys({ key, role }: Cell, name: string): string[] {
   if (role === 'name') return name.includes('@') ? [] : [displayNameAlias(name)];
   // Seats find their account by the DN as the server spells it.
   if (isDnHeader(key)) return [...(isAddress(name) ? [] : [entryKey(name)]), distinguishedKey(name)];
   if (key === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
   if (key === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
-  return valuesIn(name).map(accountKey);
+  return parseCellValues(name).map(accountKey);
 }
 
 /** The primary address comes first. The sign-in name is used only if there is no other, since it may merely look like one. */
-function addressesOf(row: Row, warn: Warn): FoundAddresses & { readonly signInColumn?: string } {
+function readAddresses(row: Row, warn: Warn): FoundAddresses & { readonly signInColumn?: string } {
   const hasOnlyAliases = ({ role, text }: Cell): number =>
     Number(role === 'aliases' && !text.includes('SMTP:'));
-  const found = row
+  const parsedCells = row
     .cells('address', 'aliases')
     .toSorted((a, b) => hasOnlyAliases(a) - hasOnlyAliases(b))
-    .map((cell) => ({ cell, ...addressesIn(cell.text) }));
-  const addresses = [...new Set(found.flatMap((item) => item.addresses))];
-  const wrong = [...new Set(found.flatMap((item) => item.wrong))];
-  const rival = found.find(
+    .map((cell) => ({ cell, ...parseCellAddresses(cell.text) }));
+  const addresses = [...new Set(parsedCells.flatMap((item) => item.addresses))];
+  const invalid = [...new Set(parsedCells.flatMap((item) => item.invalid))];
+  const conflicting = parsedCells.find(
     ({ cell, addresses: [first] }) =>
       cell.role === 'address' && first !== undefined && first !== addresses[0],
   );
-  if (rival) warn('severalAddresses', { line: row.line, column: rival.cell.title, address: addresses[0]! });
-  if (addresses.length > 0 || wrong.length > 0) return { addresses, wrong };
+  if (conflicting)
+    warn('severalAddresses', { line: row.line, column: conflicting.cell.title, address: addresses[0]! });
+  if (addresses.length > 0 || invalid.length > 0) return { addresses, invalid };
   // Entra ID gives each guest a sign-in name that no mailbox has.
   const [signIn] = row.cells('sign-in-name').filter(({ text }) => !/#EXT#@/i.test(text));
-  if (!signIn) return { addresses, wrong };
-  return { addresses: addressesIn(signIn.text).addresses, wrong, signInColumn: signIn.title };
+  if (!signIn) return { addresses, invalid };
+  return { addresses: parseCellAddresses(signIn.text).addresses, invalid, signInColumn: signIn.title };
 }

@@ -1,9 +1,9 @@
 /** Reads the full name and the state of the account that a row describes. Pure. */
-import { oneLine } from '#domain/users/cell-values.ts';
+import { toSingleLine } from '#domain/users/cell-values.ts';
 import type { Warn } from './import-warnings.ts';
 import type { Cell, Row } from './table-layout.ts';
 
-const firstLine = (cell: Cell | undefined): string => oneLine(cell?.text.split('\n')[0] ?? '');
+const firstLine = (cell: Cell | undefined): string => toSingleLine(cell?.text.split('\n')[0] ?? '');
 
 /** In a staff list with a column for the first name, these hold the last name. */
 const PLAIN_NAME_HEADERS = ['name', 'naam', 'nom'];
@@ -13,11 +13,11 @@ export function joinedName(row: Row): string {
   const isPrefix = ({ key }: Cell): number => Number(key.startsWith('tussenvoegsel'));
   const first = row.cells('first-name').toSorted((a, b) => isPrefix(a) - isPrefix(b));
   const last = row.cells('last-name');
-  const [name, another] = row.cells('name');
+  const [name, secondName] = row.cells('name');
   if (last.length > 0 || !name) return [...first, ...last].map(firstLine).join(' ').trim();
   const isLastName =
     first[0] !== undefined &&
-    !another &&
+    !secondName &&
     PLAIN_NAME_HEADERS.includes(name.key) &&
     !name.text
       .toLowerCase()

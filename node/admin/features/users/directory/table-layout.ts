@@ -1,15 +1,15 @@
 /** Finds a table's header and the meaning of its columns, and reads rows accordingly. Every guess causes a warning. */
 
-import { addressesIn, isTypeName } from '#domain/users/cell-values.ts';
+import { isTypeName, parseCellAddresses } from '#domain/users/cell-values.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import {
   COLUMN_ROLES,
   type ColumnMeaning,
   type ColumnRole,
-  chosenMeaning,
-  meaningOf,
+  detectColumnMeaning,
   normaliseHeader,
+  parseColumnChoice,
 } from './column-headers.ts';
 import type { Warn } from './import-warnings.ts';
 
@@ -63,33 +63,33 @@ export const hasRole = (
 const identifiesUsers = (columns: readonly Column[]): boolean =>
   hasRole({ columns }, 'address', 'aliases', 'sign-in-name', 'members');
 const hasAddress = (cell = ''): boolean => /[^\s@]@[^\s@]/.test(cell);
-const filled = ({ cells }: TableRow): number => cells.filter((cell) => cell.trim() !== '').length;
+const countFilled = ({ cells }: TableRow): number => cells.filter((cell) => cell.trim() !== '').length;
 /** Windows PowerShell writes its object type first. */
 const isTypeLine = ({ cells }: TableRow): boolean => cells[0]?.startsWith('#TYPE ') ?? false;
 
 /** False for an empty sheet or a cover sheet, which has neither a known header nor a cell with an address. */
 export const isList = (head: readonly TableRow[], { columns, mapping = {} }: ColumnChoices): boolean =>
-  head.some(({ cells }) => cells.some((cell) => addressesIn(cell).addresses.length > 0)) ||
+  head.some(({ cells }) => cells.some((cell) => parseCellAddresses(cell).addresses.length > 0)) ||
   findHeader(head.slice(0, HEAD_ROWS), columns, Object.entries(mapping)) !== undefined;
 
 /** `head` holds the first rows of the table. */
-export function layoutOf(head: readonly TableRow[], choices: ColumnChoices, warn: Warn): TableLayout {
+export function detectLayout(head: readonly TableRow[], choices: ColumnChoices, warn: Warn): TableLayout {
   const rows = head.slice(0, HEAD_ROWS).filter((row) => !isTypeLine(row));
   if (rows.some(({ cells }) => cells.length > COLUMNS_MAX))
     throw new AdminRefusal('malformed', 'tables.tooManyColumns', { max: COLUMNS_MAX });
   const mapping = Object.entries(choices.mapping ?? {});
-  const known = findHeader(rows, choices.columns, mapping);
+  const knownHeader = findHeader(rows, choices.columns, mapping);
   const firstData = rows.find(({ cells }) => cells.some(hasAddress));
-  const addressAt = firstData?.cells.findIndex(hasAddress) ?? -1;
+  const addressColumn = firstData?.cells.findIndex(hasAddress) ?? -1;
   const isHeaderLike = (row: TableRow): boolean =>
     firstData !== undefined &&
     row.line < firstData.line &&
-    filled(row) >= filled(firstData) &&
-    Boolean(row.cells[addressAt]?.trim());
-  const header = known ?? rows.find(isHeaderLike);
+    countFilled(row) >= countFilled(firstData) &&
+    Boolean(row.cells[addressColumn]?.trim());
+  const header = knownHeader ?? rows.find(isHeaderLike);
   const titles =
     header?.cells ?? Array<string>(Math.max(0, ...rows.map(({ cells }) => cells.length))).fill('');
-  const columns = columnsOf(titles, choices.columns, mapping);
+  const columns = parseColumns(titles, choices.columns, mapping);
   const unknown = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
   if (unknown)
     throw new AdminRefusal('malformed', 'tables.noColumn', {
@@ -102,8 +102,9 @@ export function layoutOf(head: readonly TableRow[], choices: ColumnChoices, warn
     columns[index] = { ...column, role, attribute: null };
     warn(role === 'address' ? 'guessedAddress' : 'guessedName', { column: column.title });
   };
-  if (!known && !identifiesUsers(columns)) guess(addressAt, 'address');
-  if (!header && columns.length === 2 && columns[addressAt]?.role === 'address') guess(1 - addressAt, 'name');
+  if (!knownHeader && !identifiesUsers(columns)) guess(addressColumn, 'address');
+  if (!header && columns.length === 2 && columns[addressColumn]?.role === 'address')
+    guess(1 - addressColumn, 'name');
   if (!identifiesUsers(columns)) throw new AdminRefusal('malformed', 'tables.noAddressColumn');
   if (header && firstData && firstData.line < header.line) warn('aboveHeader', { line: firstData.line });
   return { columns, headerLine: header?.line ?? -1 };
@@ -118,27 +119,33 @@ const isNamed = ({ key, index }: Pick<Column, 'key' | 'index'>, name: string): b
 function findHeader(rows: readonly TableRow[], selected: readonly string[], mapping: Mapping) {
   const byHeader = mapping.filter(([name]) => !/^#\d+$/.test(name));
   let best: TableRow | undefined;
-  let most = 0;
+  let bestCount = 0;
   for (const row of rows) {
     if (best && row.cells.some(hasAddress)) break;
     if (row.cells.some(hasAddress)) continue;
-    const [usual, mapped] = [columnsOf(row.cells, selected, []), columnsOf(row.cells, selected, byHeader)];
+    const [usual, mapped] = [
+      parseColumns(row.cells, selected, []),
+      parseColumns(row.cells, selected, byHeader),
+    ];
     if (!identifiesUsers(usual) && !identifiesUsers(mapped)) continue;
     const count = mapped.filter(({ role, usualRole }) => role !== 'ignore' || usualRole !== 'ignore').length;
-    if (count > most) [best, most] = [row, count];
+    if (count > bestCount) {
+      best = row;
+      bestCount = count;
+    }
   }
   return best;
 }
 
-function columnsOf(headers: readonly string[], selected: readonly string[], mapping: Mapping): Column[] {
+function parseColumns(headers: readonly string[], selected: readonly string[], mapping: Mapping): Column[] {
   const selectedKeys = new Set(selected.map(normaliseHeader));
   const usual = headers.map((header, index): Column => {
     const key = normaliseHeader(header);
     const title = header.trim() || `#${index + 1}`;
-    const usualRole = meaningOf(header, false).role;
-    return { title, key, index, usualRole, ...meaningOf(header, selectedKeys.has(key)) };
+    const usualRole = detectColumnMeaning(header, false).role;
+    return { title, key, index, usualRole, ...detectColumnMeaning(header, selectedKeys.has(key)) };
   });
-  // Beside the group's name, its address is only an address.
+  // If another column names the group, `groupemail` holds its address rather than its name.
   const hasGroupName = usual.some(({ role, key }) => role === 'group' && key !== 'groupemail');
   const groupAddress = hasRole({ columns: usual }, 'members') ? 'address' : 'ignore';
   return usual.map((column) => {
@@ -147,26 +154,26 @@ function columnsOf(headers: readonly string[], selected: readonly string[], mapp
       return hasGroupName && column.role === 'group' && column.key === 'groupemail'
         ? { ...column, role: groupAddress }
         : column;
-    const chosen = chosenMeaning(choice, column.title);
+    const chosen = parseColumnChoice(choice, column.title);
     if (chosen) return { ...column, ...chosen };
     throw new AdminRefusal('malformed', 'tables.unknownColumnRole', { value: choice, roles: COLUMN_ROLES });
   });
 }
 
 /** Null for a row that has no data. */
-export function rowOf({ columns, headerLine }: TableLayout, row: TableRow): Row | LineProblem | null {
+export function parseRow({ columns, headerLine }: TableLayout, row: TableRow): Row | LineProblem | null {
   const { line, cells } = row;
-  if (line <= headerLine || filled(row) === 0 || isTypeLine(row)) return null;
+  if (line <= headerLine || countFilled(row) === 0 || isTypeLine(row)) return null;
   if (cells.slice(columns.length).some((cell) => cell.trim() !== ''))
     return { line, message: 'has more cells than the header; text that contains a separator must be quoted' };
-  const found: Cell[] = [];
+  const nonEmptyCells: Cell[] = [];
   for (const { title, key, role, attribute, usualRole, index } of columns) {
     const text = cells[index]?.trim() ?? '';
     if (text === '') continue;
     if (role !== 'ignore' && isTypeName(text)) throw typeNameError(line, title, text);
-    found.push({ title, key, role, attribute, usualRole, text });
+    nonEmptyCells.push({ title, key, role, attribute, usualRole, text });
   }
-  return { line, cells: (...roles) => found.filter(({ role }) => roles.includes(role)) };
+  return { line, cells: (...roles) => nonEmptyCells.filter(({ role }) => roles.includes(role)) };
 }
 
 const typeNameError = (line: number, title: string, cell: string): AdminRefusal =>

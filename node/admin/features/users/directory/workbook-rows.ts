@@ -6,8 +6,12 @@ import { type Entry, fromBufferPromise } from 'yauzl';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { cellText, columnOf, numberText } from '#node/formats/documents/sheet-cells.ts';
-import { type Attributes, type XmlHandler, xmlParser } from '#node/formats/documents/xml-parser.ts';
+import {
+  createCellTextCollector,
+  normalizeCellNumber,
+  parseColumnIndex,
+} from '#node/formats/documents/sheet-cells.ts';
+import { type Attributes, createXmlParser, type XmlHandler } from '#node/formats/documents/xml-parser.ts';
 import type { Warn } from './import-warnings.ts';
 
 const PART_BYTES_MAX = 200 * 1024 * 1024; // Unpacked. A sheet of 100,000 rows and 40 columns has about 150 MB.
@@ -42,38 +46,41 @@ export async function openWorkbook(
   warn: Warn,
 ): Promise<Workbook> {
   const parsePart = await openArchive(bytes).catch(throwUnreadable);
-  const elementsOf = async (path: string, wanted: string): Promise<Attributes[]> => {
-    const found: Attributes[] = [];
-    for await (const _ of parsePart(path, { open: (name, given) => name === wanted && found.push(given) }));
-    return found;
+  const readElements = async (path: string, elementName: string): Promise<Attributes[]> => {
+    const elements: Attributes[] = [];
+    for await (const _ of parsePart(path, {
+      open: (name, attributes) => name === elementName && elements.push(attributes),
+    }));
+    return elements;
   };
-  const relations = await elementsOf('xl/_rels/workbook.xml.rels', 'Relationship');
-  const pathOf = ({ Target = '' }: Attributes = {}): string => posix.resolve('/xl', Target).slice(1);
-  const all = (await elementsOf('xl/workbook.xml', 'sheet')).flatMap((attributes) => {
+  const relations = await readElements('xl/_rels/workbook.xml.rels', 'Relationship');
+  const resolvePath = ({ Target = '' }: Attributes = {}): string => posix.resolve('/xl', Target).slice(1);
+  const allSheets = (await readElements('xl/workbook.xml', 'sheet')).flatMap((attributes) => {
     const { name = '', state = 'visible' } = attributes;
     const id = Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1];
     const relation = relations.find(({ Id }) => Id === id);
-    return relation?.Type?.endsWith('/chartsheet') ? [] : [{ name, state, path: pathOf(relation) }];
+    return relation?.Type?.endsWith('/chartsheet') ? [] : [{ name, state, path: resolvePath(relation) }];
   });
-  const visible = all.filter(({ state }) => state === 'visible');
+  const visible = allSheets.filter(({ state }) => state === 'visible');
   const sheets = visible.map(({ name }) => name);
-  const [calculation] = await elementsOf('xl/workbook.xml', 'calcPr');
+  const [calculation] = await readElements('xl/workbook.xml', 'calcPr');
   const isStale = /1|true/.test(calculation?.fullCalcOnLoad ?? '');
   const shared = relations.find(({ Type }) => Type?.endsWith('/sharedStrings'));
-  const strings = shared ? await sharedStrings(parsePart, pathOf(shared)) : () => '';
-  const rowsOf = (path: string, warnOfRow: Warn) => sheetRows(parsePart, path, strings, isStale, warnOfRow);
-  const firstList = async () => {
-    for (const sheet of visible) if (await isList(rowsOf(sheet.path, () => {}))) return sheet;
+  const strings = shared ? await readSharedStrings(parsePart, resolvePath(shared)) : () => '';
+  const readRows = (path: string, warnForRow: Warn) =>
+    sheetRows(parsePart, path, strings, isStale, warnForRow);
+  const findFirstList = async () => {
+    for (const sheet of visible) if (await isList(readRows(sheet.path, () => {}))) return sheet;
     return visible[0];
   };
   const chosen =
     requested === null
-      ? await firstList()
-      : all.find(({ name }) => name.toLowerCase() === requested.toLowerCase());
+      ? await findFirstList()
+      : allSheets.find(({ name }) => name.toLowerCase() === requested.toLowerCase());
   if (!chosen) throw new AdminRefusal('malformed', 'tables.noSheet', { sheets });
   const others = sheets.filter((name) => name !== chosen.name);
   if (requested === null && others.length > 0) warn('otherSheets', { sheet: chosen.name, others });
-  return { sheets, sheet: chosen.name, rows: (warnOfRow) => rowsOf(chosen.path, warnOfRow) };
+  return { sheets, sheet: chosen.name, rows: (warnForRow) => readRows(chosen.path, warnForRow) };
 }
 
 async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
@@ -89,7 +96,7 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
     if (!entry) throw unreadable(refusalText('tables.workbook.partMissing'));
     // Unpacking stops at the declared size, so a part gains nothing by understating it.
     if (entry.uncompressedSize > PART_BYTES_MAX) throw unreadable(refusalText('tables.workbook.tooLarge'));
-    const [parser, decoder] = [xmlParser(handler), new TextDecoder()];
+    const [parser, decoder] = [createXmlParser(handler), new TextDecoder()];
     let checksum = 0;
     try {
       for await (const chunk of await archive.openReadStreamPromise(entry)) {
@@ -107,23 +114,23 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
 type SharedStrings = (index: number) => string;
 
 /** Long strings are kept deflated, since each user's list of groups is one. */
-async function sharedStrings(parsePart: ParsePart, path: string): Promise<SharedStrings> {
+async function readSharedStrings(parsePart: ParsePart, path: string): Promise<SharedStrings> {
   const strings: (string | { readonly deflated: string })[] = [];
-  const stored = (whole: string) =>
-    whole.length < LONG_STRING_CHARS
-      ? whole
+  const compress = (value: string) =>
+    value.length < LONG_STRING_CHARS
+      ? value
       : {
-          deflated: deflateRawSync(whole, { windowBits: 10, memLevel: 2, chunkSize: 512 }).toString('latin1'),
+          deflated: deflateRawSync(value, { windowBits: 10, memLevel: 2, chunkSize: 512 }).toString('latin1'),
         };
-  const text = cellText();
+  const text = createCellTextCollector();
   const close = (name: string, content: string): unknown =>
-    name === 'si' ? strings.push(stored(text.take())) : text.close(name, content);
+    name === 'si' ? strings.push(compress(text.take())) : text.close(name, content);
   for await (const _ of parsePart(path, { close }));
   return (index) => {
-    const found = strings[index] ?? '';
-    return typeof found === 'string'
-      ? found
-      : inflateRawSync(Buffer.from(found.deflated, 'latin1'), { windowBits: 10, chunkSize: 2048 }).toString();
+    const entry = strings[index] ?? '';
+    return typeof entry === 'string'
+      ? entry
+      : inflateRawSync(Buffer.from(entry.deflated, 'latin1'), { windowBits: 10, chunkSize: 2048 }).toString();
   };
 }
 
@@ -136,13 +143,21 @@ async function* sheetRows(
   warn: Warn,
 ): AsyncGenerator<TableRow[]> {
   const rows: TableRow[] = [];
-  const text = cellText();
+  const text = createCellTextCollector();
   let cells: string[] = [];
   let [line, column, type, isHidden, isFormula] = [0, 0, '', false, false];
-  function open(name: string, { r, t = 'n', hidden = '', ref = '' }: Attributes): void {
-    if (name === 'row')
-      [line, column, cells, isHidden] = [Number(r) || line + 1, -1, [], /1|true/.test(hidden)];
-    if (name === 'c') [column, type, isFormula] = [r ? columnOf(r) : column + 1, t, false];
+  function open(name: string, { r: reference, t: cellType = 'n', hidden = '', ref = '' }: Attributes): void {
+    if (name === 'row') {
+      line = Number(reference) || line + 1;
+      column = -1;
+      cells = [];
+      isHidden = /1|true/.test(hidden);
+    }
+    if (name === 'c') {
+      column = reference ? parseColumnIndex(reference) : column + 1;
+      type = cellType;
+      isFormula = false;
+    }
     if (name === 'f') isFormula = true;
     if (name === 'mergeCell' && new Set(ref.match(/\d+/g)).size > 1) warn('mergedCells', { range: ref });
   }
@@ -157,7 +172,7 @@ async function* sheetRows(
       if (!(column >= 0 && column < COLUMNS_MAX))
         throw unreadable(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
       if (type === 'b') cells[column] = value === '1' ? 'TRUE' : 'FALSE';
-      else if (type === 'n') cells[column] = numberText(value);
+      else if (type === 'n') cells[column] = normalizeCellNumber(value);
       else cells[column] = type === 's' ? strings(Number(value)) : value;
     } else if (name === 'row' && cells.length > 0) {
       if (isHidden) warn('hiddenRows', { line });

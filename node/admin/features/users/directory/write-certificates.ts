@@ -9,7 +9,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { type CertificatesPreview, type CertificatesRequest, sample } from './directory-types.ts';
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
-import { directoryRefusal, searchServer, serverOf } from './read-server.ts';
+import { directoryRefusal, searchServer, toDirectoryServer } from './read-server.ts';
 
 type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
 
@@ -20,28 +20,28 @@ export async function previewCertificates(
   request: CertificatesRequest,
   atMs: number,
 ): Promise<CertificatesPreview> {
-  return publishingPreview(await planned(deps, request, atMs), []);
+  return publishingPreview(await loadPlan(deps, request, atMs), []);
 }
 
 export async function writeCertificates(
   deps: Deps,
   request: CertificatesRequest,
-  by: Actor,
+  actor: Actor,
 ): Promise<CertificatesPreview> {
-  return writePlanned(deps, request, await planned(deps, request, by.atMs), by);
+  return writePlanned(deps, request, await loadPlan(deps, request, actor.atMs), actor);
 }
 
 export async function writePlanned(
   deps: Deps,
-  request: Parameters<typeof serverOf>[0],
+  request: Parameters<typeof toDirectoryServer>[0],
   plan: CertificatesPlan,
-  by: Actor,
+  actor: Actor,
 ): Promise<CertificatesPreview> {
   const refused: string[] = [];
-  for (let at = 0; at < plan.entries.length; at += ENTRIES_PER_BATCH) {
-    const batch = plan.entries.slice(at, at + ENTRIES_PER_BATCH);
+  for (let offset = 0; offset < plan.entries.length; offset += ENTRIES_PER_BATCH) {
+    const batch = plan.entries.slice(offset, offset + ENTRIES_PER_BATCH);
     const result = await deps.fetch.changeDirectory({
-      ...serverOf(request),
+      ...toDirectoryServer(request),
       changes: batch.map(({ change }) => change),
     });
     if (result.kind !== 'ok') throw directoryRefusal(result);
@@ -52,13 +52,13 @@ export async function writePlanned(
       .filter(({ change }) => !rejected.has(change.dn))
       .map(({ name, added, removed }) => ({ name, added, removed }));
     const command = { type: 'RecordWrittenCertificates', server: request.server, entries } as const;
-    const meta = metaForStep(by, at);
+    const meta = metaForStep(actor, offset);
     await perform(deps, directoryCertificatesDecider, DIRECTORY_CERTIFICATES_STREAM, command, meta);
   }
   return publishingPreview(plan, refused);
 }
 
-async function planned(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
+async function loadPlan(deps: Deps, request: CertificatesRequest, atMs: number): Promise<CertificatesPlan> {
   const searchRequest = { ...request, what: 'people', columns: [], follow: [] } as const;
   const result = await searchServer(deps.fetch, searchRequest, CERTIFICATE_ATTRIBUTES);
   if (result.kind !== 'ok') throw directoryRefusal(result);

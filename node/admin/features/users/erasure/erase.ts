@@ -22,10 +22,10 @@ import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { deputyDecider, deputyStream } from '#domain/users/deputy.ts';
+import { delegationDecider, delegationStream } from '#domain/users/deputy.ts';
 import type { Identity } from '#domain/users/erasure/data-subject.ts';
 import {
-  countsOf,
+  countErasable,
   ERASED_KINDS,
   type Erasable,
   type ErasedKind,
@@ -42,10 +42,10 @@ import {
   newPseudonym,
   type Pseudonym,
 } from '#domain/users/erasure/pseudonym.ts';
-import { statementOf } from '#domain/users/erasure/statement.ts';
-import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
-import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
+import { buildErasureStatement } from '#domain/users/erasure/statement.ts';
+import { userListDecider, userListStream } from '#domain/users/people-list.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
+import { flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { closePdfMailbox, unusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
@@ -53,7 +53,7 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type FindDeps, findPersonalData } from './find-personal-data.ts';
-import { identify } from './identify.ts';
+import { identifySubject } from './identify.ts';
 import type { EraseLocally } from './local-erasure.ts';
 import { applyRedaction, planRedaction } from './redact-log.ts';
 
@@ -70,71 +70,77 @@ const running = new WeakMap<ReadModels, Map<string, Promise<void>>>();
 
 export const isErasing = (models: ReadModels): boolean => (running.get(models)?.size ?? 0) > 0;
 
-/** `known` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
+/** `extraRemains` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
 export function executeErasure(
   deps: EraseDeps,
   address: string,
-  known: readonly Remaining[] | null,
-  by: Actor,
+  extraRemains: readonly Remaining[] | null,
+  actor: Actor,
 ): Promise<void> {
-  const all = memoised(running, deps.models, () => new Map<string, Promise<void>>());
-  return memoised(all, address, () =>
+  const inProgress = memoised(running, deps.models, () => new Map<string, Promise<void>>());
+  return memoised(inProgress, address, () =>
     (isPseudonym(address)
-      ? conclude(deps, address, [], by)
-      : eraseInRounds(deps, address, known, by)
-    ).finally(() => all.delete(address)),
+      ? finishErasure(deps, address, [], actor)
+      : eraseInRounds(deps, address, extraRemains, actor)
+    ).finally(() => inProgress.delete(address)),
   );
 }
 
 async function eraseInRounds(
   deps: EraseDeps,
   address: string,
-  known: readonly Remaining[] | null,
-  by: Actor,
+  extraRemains: readonly Remaining[] | null,
+  actor: Actor,
 ): Promise<void> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     await awaitReadModels(deps);
-    const mayBegin = round === 0 && known !== null;
-    const last = deps.models.erasures.lastOf(address);
-    // Another gateway has got to the end, so any data found now is newer.
+    const mayBegin = round === 0 && extraRemains !== null;
+    const last = deps.models.erasures.findLatest(address);
+    // Another gateway has finished the erasure, so any data found now is newer.
     if (!mayBegin && !(last?.underWay && last.address === address)) return;
     const data = await findPersonalData(deps, address);
-    const { goes } = data;
-    const identity = await identify(deps, address, data);
-    const roundActor = { ...by, requestId: `${by.requestId}|${round}`, atMs: deps.nowMs() };
-    const found = { address, goes, remains: [...data.remains, ...(known ?? [])], at: roundActor.atMs };
+    const { erasable } = data;
+    const identity = await identifySubject(deps, address, data);
+    const roundActor = { ...actor, requestId: `${actor.requestId}|${round}`, atMs: deps.nowMs() };
+    const findings = {
+      address,
+      goes: erasable,
+      remains: [...data.remains, ...(extraRemains ?? [])],
+      at: roundActor.atMs,
+    };
     const begin = {
       type: 'BeginErasure',
-      ...found,
+      ...findings,
       pseudonym: choosePseudonym(deps.models, identity),
     } as const;
     const recorded = await perform(deps, erasureDecider, erasureStream(address), begin, roundActor);
     if (!recorded?.pseudonym) return;
-    if (round > 0 && countsOf(goes).length === 0) {
+    if (round > 0 && countErasable(erasable).length === 0) {
       const ports = { ...deps, node: deps.settings.node };
       for (const [password, sender] of (recorded.goes['pdf-password'] ?? []).map(splitId))
         await closePdfMailbox(ports, { sender, recipient: address }, Number(password));
-      await recordWaitingDisclosures(deps);
+      await flushPendingDisclosures(deps);
       const redaction = await planRedaction(deps, identity, recorded.pseudonym, data);
       // Searching a large log takes long enough for a message to bring a new key or password.
       await awaitReadModels(deps);
-      if (countsOf((await findPersonalData(deps, address)).goes).length > 0) continue;
+      if (countErasable((await findPersonalData(deps, address)).erasable).length > 0) continue;
       if (!(await applyRedaction(deps, redaction, roundActor))) continue;
-      return conclude(deps, recorded.pseudonym.pseudonym, redaction.remains, roundActor);
+      return finishErasure(deps, recorded.pseudonym.pseudonym, redaction.remains, roundActor);
     }
     // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
-    const toErase = { ...goes, 'data-key': recorded.goes['data-key'] ?? [] };
-    const step = steps(deps, address, recorded.goes);
+    const toErase = { ...erasable, 'data-key': recorded.goes['data-key'] ?? [] };
+    const stepsByKind = createSteps(deps, address, recorded.goes);
     for (const kind of ERASED_KINDS)
-      for (const id of toErase[kind] ?? []) await step[kind](id, metaForStep(roundActor, `${kind}|${id}`));
+      for (const id of toErase[kind] ?? [])
+        await stepsByKind[kind](id, metaForStep(roundActor, `${kind}|${id}`));
     await sleep(SETTLE_MS);
   }
   throw new AdminRefusal('conflict', 'erasure.mailKeepsArriving');
 }
 
-export function choosePseudonym({ erasures, people }: ReadModels, { address, aliases }: Identity): Pseudonym {
+export function choosePseudonym({ erasures, users }: ReadModels, { address, aliases }: Identity): Pseudonym {
   const salt = erasures.all().find(({ erased }) => erased)?.erased?.salt ?? randomBytes(16).toString('hex');
-  const ourDomain = people.domainOf(address) === null ? null : domainOf(address);
+  const ourDomain = users.findDomain(address) === null ? null : domainOf(address);
   return {
     pseudonym: newPseudonym(randomBytes(16).toString('hex'), ourDomain),
     salt,
@@ -143,78 +149,86 @@ export function choosePseudonym({ erasures, people }: ReadModels, { address, ali
 }
 
 /** The steps after the redaction, which need only the pseudonym. */
-async function conclude(
+async function finishErasure(
   deps: EraseDeps,
   pseudonym: string,
   remains: readonly Remaining[],
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   await awaitReadModels(deps);
-  const record = deps.models.erasures.lastOf(pseudonym);
+  const record = deps.models.erasures.findLatest(pseudonym);
   if (!record?.underWay) return;
   await deps.eraseLocally(pseudonym);
   await deps.ledger.purge();
   // No later erasure can redact the statement, so it must not name anybody else either.
-  const anonymous = (text: string): string =>
+  const anonymise = (text: string): string =>
     replaceAddresses(text, (address, written) => (isPseudonym(address) ? written : ERASED_ADDRESS));
-  const { goes, remains: recorded } = record.underWay;
-  const statement = statementOf(countsOf(goes), mergeRemaining(recorded, remains)).map(anonymous);
-  const meta = { ...metaForStep(by, 'end'), reason: anonymous(record.reason), atMs: deps.nowMs() };
+  const { goes: erasable, remains: recorded } = record.underWay;
+  const statement = buildErasureStatement(countErasable(erasable), mergeRemaining(recorded, remains)).map(
+    anonymise,
+  );
+  const meta = { ...metaForStep(actor, 'end'), reason: anonymise(record.reason), atMs: deps.nowMs() };
   await perform(deps, erasureDecider, erasureStream(pseudonym), { type: 'EndErasure', statement }, meta);
 }
 
-type Step = (id: string, by: Actor) => Promise<unknown>;
+type Step = (id: string, actor: Actor) => Promise<unknown>;
 
 /** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
-function steps(deps: EraseDeps, address: string, recorded: Erasable): Record<ErasedKind, Step> {
+function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Record<ErasedKind, Step> {
   const { ledger, models, keys } = deps;
   const at = deps.nowMs();
   const run = <C, E extends { readonly type: string }, S, R extends string>(
     decider: Decider<C, E, S, R>,
     stream: string,
     command: NoInfer<C>,
-    by: Actor,
-  ) => execute(ledger, decider, stream, command, by);
-  const certificate: Step = (id, by) =>
-    run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, by);
+    actor: Actor,
+  ) => execute(ledger, decider, stream, command, actor);
+  const eraseCertificate: Step = (id, actor) =>
+    run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, actor);
   return {
-    seat: (_, by) => run(personDecider, personStream(address), { type: 'RemovePerson', at }, by),
-    request: (_, by) =>
-      run(externalRequestDecider, externalRequestStream(address), { type: 'EraseExternalRequest', at }, by),
-    deputy: (absent, by) => run(deputyDecider, deputyStream(absent), { type: 'DismissDeputy', at }, by),
-    'upload-link': (id, by) =>
-      run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, by),
-    assignment(id, by) {
+    seat: (_, actor) => run(userDecider, userStream(address), { type: 'RemovePerson', at }, actor),
+    request: (_, actor) =>
+      run(
+        externalRequestDecider,
+        externalRequestStream(address),
+        { type: 'EraseExternalRequest', at },
+        actor,
+      ),
+    deputy: (absentUser, actor) =>
+      run(delegationDecider, delegationStream(absentUser), { type: 'DismissDeputy', at }, actor),
+    'upload-link': (id, actor) =>
+      run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, actor),
+    assignment(id, actor) {
       const [key, target] = splitId(id);
       const command = { type: 'UnassignKey', target, key, at } as const;
-      return run(keyAssignmentDecider, keyAssignmentStream(target), command, by);
+      return run(keyAssignmentDecider, keyAssignmentStream(target), command, actor);
     },
-    async 'own-certificate'(id, by) {
+    async 'own-certificate'(id, actor) {
       // External senders must stop encrypting to a key that no longer exists.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await deps.authority.revoke(id, 'cessationOfOperation', metaForStep(by, 'revoke'));
-      await certificate(id, by);
+        await deps.authority.revoke(id, 'cessationOfOperation', metaForStep(actor, 'revoke'));
+      await eraseCertificate(id, actor);
     },
-    certificate,
-    'openpgp-key': (id, by) =>
-      run(partnerKeyDecider, partnerKeyStream(id), { type: 'ErasePartnerKey', at }, by),
-    'private-key': (id, by) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, by),
-    profile: (_, by) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, by),
-    'pdf-password': (id, by) =>
-      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, by),
-    async mailbox(_, by) {
+    certificate: eraseCertificate,
+    'openpgp-key': (id, actor) =>
+      run(partnerKeyDecider, partnerKeyStream(id), { type: 'ErasePartnerKey', at }, actor),
+    'private-key': (id, actor) => run(keyRecordDecider, keyStream(id), { type: 'EraseKey', at }, actor),
+    profile: (_, actor) => run(partnerDecider, partnerStream(address), { type: 'ErasePartner', at }, actor),
+    'pdf-password': (id, actor) =>
+      run(pdfPairDecider, pdfPairStream(splitId(id)[1], address), { type: 'ErasePdfPasswords', at }, actor),
+    async mailbox(_, actor) {
       const command = { type: 'EraseWebmailAccount', publicKey: unusableKey(), at } as const;
-      for (const { suffix } of models.webmail.accountsOf(address))
+      for (const { suffix } of models.webmail.listAccounts(address))
         await run(
           webmailAccountDecider,
           webmailAccountStream(address, suffix),
           command,
-          metaForStep(by, suffix),
+          metaForStep(actor, suffix),
         );
     },
-    'phone-number': (_, by) =>
-      run(phoneRecordDecider, phoneNumberStream(address), { type: 'RemovePhoneNumber', at }, by),
-    async 'list-row'(list, by) {
+    'phone-number': (_, actor) =>
+      run(phoneRecordDecider, phoneNumberStream(address), { type: 'RemovePhoneNumber', at }, actor),
+    async 'list-row'(list, actor) {
       const { kind = null, size = 0, version = 0 } = models.directory.list(list)?.state ?? {};
       if (kind === null) return;
       const change = {
@@ -227,7 +241,7 @@ function steps(deps: EraseDeps, address: string, recorded: Erasable): Record<Era
         losing: 1,
         confirmed: true,
       };
-      await run(peopleListDecider, peopleListStream(list), { type: 'ImportPeopleList', ...change, at }, by);
+      await run(userListDecider, userListStream(list), { type: 'ImportPeopleList', ...change, at }, actor);
     },
     'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: recorded['private-key'] ?? [] }),
   };

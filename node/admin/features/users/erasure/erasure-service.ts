@@ -5,30 +5,30 @@
 
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { Identity } from '#domain/users/erasure/data-subject.ts';
 import {
-  countsOf,
+  countErasable,
   type Erasable,
   type ErasedKind,
   mergeRemaining,
   type Remaining,
 } from '#domain/users/erasure/erasure.ts';
-import { wordsOf } from '#domain/users/erasure/mentions.ts';
+import { splitNameWords } from '#domain/users/erasure/mentions.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import type { Consequence } from '#domain/users/erasure/statement.ts';
-import { erasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { createErasureProof } from '#node/admin/audit/erasure-proof.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { QueueRow, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
 import { choosePseudonym, type EraseDeps, executeErasure, isErasing } from './erase.ts';
 import { findPersonalData } from './find-personal-data.ts';
-import { identify } from './identify.ts';
+import { identifySubject } from './identify.ts';
 import { planRedaction } from './redact-log.ts';
 
 export interface ErasurePreview {
@@ -68,7 +68,7 @@ export interface ErasureRow {
 const INTERRUPTED_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
 interface ErasureDeps extends EraseDeps {
-  readonly queue: Pick<QueueService, 'heldEverywhere' | 'queuedEverywhere'>;
+  readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'listQueuedEverywhere'>;
 }
 
 export type ErasureService = ReturnType<typeof erasureService>;
@@ -77,40 +77,40 @@ export function erasureService(deps: ErasureDeps) {
   const { erasures } = deps.models;
   return {
     preview: ({ address }: { address: string }): Promise<ErasurePreview> =>
-      previewOf(deps, address).then(({ preview }) => preview, throwRefusal),
+      buildPreview(deps, address).then(({ preview }) => preview, throwRefusal),
     /** `confirm` must repeat the address. Fails while messages are pending, unless `despiteWaiting` is set. */
     async erase(
       request: { address: string; confirm: string; despiteWaiting: boolean },
-      by: Actor,
+      actor: Actor,
     ): Promise<ErasureRow> {
-      const { preview, identity } = await previewOf(deps, request.address).catch(throwRefusal);
+      const { preview, identity } = await buildPreview(deps, request.address).catch(throwRefusal);
       const { address, isPossible, waiting, remains } = preview;
       if (addressKey(request.confirm) !== address)
         throw new AdminRefusal('not-allowed', 'erasure.notConfirmed', { address });
       if (!isPossible) throw new AdminRefusal('unknown', 'erasure.noData');
       if (!request.despiteWaiting) requireNoPendingMail(waiting);
-      willRecord(deps, 'PseudonymChosen');
-      await withApproval(deps, { act: 'erase-person', about: requestFor(identity) }, by, () =>
-        executeErasure(deps, address, remains, by).catch(throwRefusal),
+      checkLogFormatFor(deps, 'PseudonymChosen');
+      await withApproval(deps, { act: 'erase-person', about: approvalDetails(identity) }, actor, () =>
+        executeErasure(deps, address, remains, actor).catch(throwRefusal),
       );
-      return { ...rowOf(erasures.lastOf(address)!), address };
+      return { ...toRow(erasures.findLatest(address)!), address };
     },
     /** Newest first. */
     list: async (): Promise<readonly ErasureRow[]> =>
       erasures
         .all()
         .sort((a, b) => Number(b.position - a.position))
-        .map(rowOf),
+        .map(toRow),
     /**
      * The signed statement of the latest erasure of an address or pseudonym, or of the one at `position`, as a text file.
      * It shows the address only if the caller gave it.
      */
     async proof({ address: input, position }: { address: string; position: string | null }): Promise<string> {
-      const address = addressKey(addressOf(input));
-      const ended = erasures.of(address).filter((item) => item.underWay === null);
-      const found = ended.findLast((item) => position === null || String(item.position) === position);
-      if (!found) throw new AdminRefusal('unknown', 'erasure.noStatement');
-      const proof = await erasureProof(deps.ledger, found.position, address).catch(throwRefusal);
+      const address = addressKey(parseAddressInput(input));
+      const ended = erasures.listByAddress(address).filter((item) => item.underWay === null);
+      const erasure = ended.findLast((item) => position === null || String(item.position) === position);
+      if (!erasure) throw new AdminRefusal('unknown', 'erasure.noStatement');
+      const proof = await createErasureProof(deps.ledger, erasure.position, address).catch(throwRefusal);
       if (proof === null) throw new AdminRefusal('not-allowed', 'erasure.statementRedacted');
       return proof;
     },
@@ -118,10 +118,10 @@ export function erasureService(deps: ErasureDeps) {
 }
 
 const distinctNames = (names: readonly string[]): string[] =>
-  [...new Set(names.map((name) => wordsOf(name).join(' ')))].sort();
+  [...new Set(names.map((name) => splitNameWords(name).join(' ')))].sort();
 
 /** The requester may have chosen the aliases and names, which are removed from the whole log, so the approval covers them. */
-function requestFor({ address, aliases, uniqueNames }: Identity): Record<string, string> {
+function approvalDetails({ address, aliases, uniqueNames }: Identity): Record<string, string> {
   const names = distinctNames(uniqueNames);
   return {
     address,
@@ -130,44 +130,45 @@ function requestFor({ address, aliases, uniqueNames }: Identity): Record<string,
   };
 }
 
-const rowOf = ({ address, atMs, actor, reason, underWay, position }: ErasureRecord): ErasureRow => ({
+const toRow = ({ address, atMs, actor, reason, underWay, position }: ErasureRecord): ErasureRow => ({
   ...{ address, atMs, actor, reason },
   position: underWay ? null : String(position),
 });
 
-async function previewOf(
+async function buildPreview(
   deps: ErasureDeps,
   input: string,
 ): Promise<{ preview: ErasurePreview; identity: Identity }> {
-  const address = addressKey(addressOf(input));
-  if (domainOfKeys(address) !== null) throw new AdminRefusal('not-allowed', 'erasure.domainAddress');
+  const address = addressKey(parseAddressInput(input));
+  if (parseDomainKeysAddress(address) !== null)
+    throw new AdminRefusal('not-allowed', 'erasure.domainAddress');
   if (isPseudonym(address)) throw new AdminRefusal('not-allowed', 'erasure.pseudonym');
   await awaitReadModels(deps);
   const [data, waiting, hasTraces] = await Promise.all([
     findPersonalData(deps, address),
-    pendingMailOf(deps, address),
+    countPendingMessages(deps, address),
     isInTraces(deps, address),
   ]);
   const { models } = deps;
-  const identity = await identify(deps, address, data);
+  const identity = await identifySubject(deps, address, data);
   const redaction = await planRedaction(deps, identity, choosePseudonym(models, identity), data);
-  const isUnderWay = Boolean(models.erasures.lastOf(address)?.underWay);
+  const isUnderWay = Boolean(models.erasures.findLatest(address)?.underWay);
   if (redaction.tooLong && !isUnderWay) {
     const { category, events } = redaction.tooLong;
     throw new AdminRefusal('not-allowed', 'erasure.tooManyEvents', { category, count: events });
   }
-  const goes = countsOf(data.goes);
+  const goes = countErasable(data.erasable);
   const events = redaction.changes.length;
   const remains = mergeRemaining(data.remains, redaction.remains);
   if (waiting.mails + waiting.silent.length > 0)
     remains.push({ kind: 'waiting-mail', count: waiting.mails, names: [] });
-  const isOrderPending = models.externalIssuing.requestOf(address).status === 'waiting';
+  const isOrderPending = models.externalIssuing.getRequest(address).status === 'waiting';
   // A key shared by two addresses is erased with the second, so the first must be erasable even if it has nothing else.
   const sharesKey = data.remains.some(({ kind }) => kind === 'shared-key');
   const preview = {
     ...{ address, waiting, goes, events, hasTraces, remains },
-    follows: consequencesOf(data.goes, isOrderPending),
-    hasStatement: models.erasures.of(address).some(({ underWay }) => underWay === null),
+    follows: listConsequences(data.erasable, isOrderPending),
+    hasStatement: models.erasures.listByAddress(address).some(({ underWay }) => underWay === null),
     aliases: identity.aliases,
     names: distinctNames(identity.names.filter((name) => /\p{L}/u.test(name))), // Without phone numbers.
     otherAddresses: redaction.otherAddresses,
@@ -190,29 +191,33 @@ async function isInTraces({ queryGateways }: ErasureDeps, address: string): Prom
   return sources.some(({ moments, rejections = [] }) => moments.length + rejections.length > 0);
 }
 
-function consequencesOf(goes: Erasable, isOrderPending: boolean): Consequence[] {
-  const follows: [Consequence, unknown][] = [
-    ['old-mail', goes['private-key']],
-    ['no-seat', goes.seat],
-    ['no-key', goes.certificate ?? goes['openpgp-key'] ?? goes.assignment],
-    ['old-letters', goes['pdf-password'] ?? goes.mailbox],
+function listConsequences(erasable: Erasable, isOrderPending: boolean): Consequence[] {
+  const candidates: [Consequence, unknown][] = [
+    ['old-mail', erasable['private-key']],
+    ['no-seat', erasable.seat],
+    ['no-key', erasable.certificate ?? erasable['openpgp-key'] ?? erasable.assignment],
+    ['old-letters', erasable['pdf-password'] ?? erasable.mailbox],
     ['pending-order', isOrderPending],
   ];
-  return follows.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
+  return candidates.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
 }
 
-async function pendingMailOf({ queue }: ErasureDeps, address: string): Promise<ErasurePreview['waiting']> {
+async function countPendingMessages(
+  { queue }: ErasureDeps,
+  address: string,
+): Promise<ErasurePreview['waiting']> {
   const lists = await Promise.all([
-    queue.heldEverywhere(heldQuerySchema.parse({ search: address })),
-    queue.queuedEverywhere(queuedQuerySchema.parse({ search: address })),
+    queue.listQuarantinedEverywhere(quarantineQuerySchema.parse({ search: address })),
+    queue.listQueuedEverywhere(queuedQuerySchema.parse({ search: address })),
   ]);
   const involvesAddress = ({ sender, recipients }: Pick<QueueRow, 'sender' | 'recipients'>): boolean =>
     [sender, ...recipients].map(addressKey).includes(address);
   // The queue lists some quarantined messages too.
-  const heldIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
+  const quarantinedIds = new Set(lists[0].rows.map(({ holdId }) => holdId));
   let mails = -lists[1].rows.filter(
     (row) =>
-      involvesAddress(row) && (heldIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
+      involvesAddress(row) &&
+      (quarantinedIds.has(row.queueId) || (row.isUnprocessed && row.nextAttemptMs === null)),
   ).length;
   // The search also matches longer addresses. Matches beyond the first page are counted regardless.
   for (const { rows, total } of lists) mails += total - rows.filter((row) => !involvesAddress(row)).length;
@@ -238,7 +243,10 @@ export async function finishErasures(deps: EraseDeps, isLeader: () => Promise<bo
  * What new records of searches and exports show instead of an erased address; null for any other. An external user may
  * get mail again, and an auditor must still be able to tell who searched for it.
  */
-export function erasedAs({ erasures, people }: EraseDeps['models'], address: string): string | null {
-  if (people.person(address) !== null || isPseudonym(address)) return null;
-  return erasures.pseudonymsOf(address).at(-1) ?? (erasures.lastOf(address) && '(erased address)');
+export function findErasedPlaceholder(
+  { erasures, users }: EraseDeps['models'],
+  address: string,
+): string | null {
+  if (users.findEnrolled(address) !== null || isPseudonym(address)) return null;
+  return erasures.listPseudonyms(address).at(-1) ?? (erasures.findLatest(address) && '(erased address)');
 }

@@ -9,11 +9,11 @@ import { offlineSubject } from '#domain/pki/keys/sealed-secret.ts';
 import { clientCertificatesStream } from '#domain/users/client-certificates.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import { peopleListStream } from '#domain/users/people-list.ts';
+import { userListStream } from '#domain/users/people-list.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
+import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -38,62 +38,64 @@ interface PersonalKeys {
 }
 
 /** `address` must be an `addressKey`. */
-function personalKeys(models: ReadModels, address: string): PersonalKeys {
+function findPersonalKeys(models: ReadModels, address: string): PersonalKeys {
   const isOwned = ({ facts: { owner } }: OwnKey): boolean =>
     owner.kind === 'person' && addressKey(owner.address) === address;
   const privateKeys = [...models.ownKeys.all()].filter(isOwned);
   const imported = privateKeys.filter(({ facts }) => isImported(facts)).length;
-  const found: PersonalKeys = {
+  const result: PersonalKeys = {
     ...{ privateKeys, ownCertificates: [], certificates: [], openPgpKeys: [], blocked: [] },
-    assignments: models.reach.of(address).keys.map(({ key }) => `${key} ${address}`),
+    assignments: models.keyAssignments.get(address).keys.map(({ key }) => `${key} ${address}`),
     counts: { shared: 0, foreign: 0, imported },
   };
   for (const fingerprint of new Set(privateKeys.flatMap(({ facts }) => facts.fingerprint ?? []))) {
-    const records = models.ownKeys.allOfFingerprint(fingerprint);
-    if (!records.every(isOwned)) found.counts.shared += 1;
+    const records = models.ownKeys.listByFingerprint(fingerprint);
+    if (!records.every(isOwned)) result.counts.shared += 1;
     else {
-      if (models.ownKeys.ofFingerprint(fingerprint)?.status === 'active') found.counts.foreign += 1;
-      found.assignments.push(...assignedElsewhere(models, `openpgp/${fingerprint}`, address));
+      if (models.ownKeys.findByFingerprint(fingerprint)?.status === 'active') result.counts.foreign += 1;
+      result.assignments.push(...assignedElsewhere(models, `openpgp/${fingerprint}`, address));
     }
   }
-  addCertificates(models, address, found);
-  for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.ofAddress(address)) {
-    const others = otherAddressesIn(models, facts.addresses, address, firstPosition);
+  addCertificates(models, address, result);
+  for (const { fingerprint, status, facts, firstPosition } of models.partnerKeys.listByAddress(address)) {
+    const others = listOtherAddresses(models, facts.addresses, address, firstPosition);
     const assigned = assignedElsewhere(models, `openpgp/${fingerprint}`, address);
-    if (others.length + assigned.length > 0) found.counts.shared += 1;
+    if (others.length + assigned.length > 0) result.counts.shared += 1;
     else if (status === 'revoked' || status === 'distrusted')
-      found.blocked.push(partnerKeyStream(fingerprint));
-    else found.openPgpKeys.push(fingerprint);
+      result.blocked.push(partnerKeyStream(fingerprint));
+    else result.openPgpKeys.push(fingerprint);
   }
-  return found;
+  return result;
 }
 
-function addCertificates(models: ReadModels, address: string, found: PersonalKeys): void {
-  const inDirectory = models.clientCertificates.of(address, models.directory);
-  for (const { facts, status, trust, origin, firstPosition } of models.certificates.withAddress(address)) {
+function addCertificates(models: ReadModels, address: string, result: PersonalKeys): void {
+  const inDirectory = models.clientCertificates.listByAddress(address, models.directory);
+  for (const { facts, status, trust, origin, firstPosition } of models.certificates.listAllByAddress(
+    address,
+  )) {
     const { sha256, addresses, usages } = facts;
     if (usages.includes('ca') || inDirectory.includes(sha256)) continue;
-    const others = otherAddressesIn(models, addresses, address, firstPosition);
+    const others = listOtherAddresses(models, addresses, address, firstPosition);
     const assigned = assignedElsewhere(models, `smime/${sha256}`, address);
     const hasKey = (owners: readonly string[]): boolean =>
-      ownKeyFor(models, { ...facts, addresses: owners }) !== null;
+      findOwnKey(models, { ...facts, addresses: owners }) !== null;
     // Once its only private key is erased, the certificate is useless, whatever other addresses it contains.
     const losesOnlyKey = hasKey([address]) && !hasKey(others);
-    if (!losesOnlyKey && others.length + assigned.length > 0) found.counts.shared += 1;
-    else if (origin === 'own-ca') found.ownCertificates.push(sha256);
-    else if (status === 'revoked' || trust === 'distrusted') found.blocked.push(certificateStream(sha256));
-    else found.certificates.push(sha256);
-    if (losesOnlyKey) found.assignments.push(...assigned);
+    if (!losesOnlyKey && others.length + assigned.length > 0) result.counts.shared += 1;
+    else if (origin === 'own-ca') result.ownCertificates.push(sha256);
+    else if (status === 'revoked' || trust === 'distrusted') result.blocked.push(certificateStream(sha256));
+    else result.certificates.push(sha256);
+    if (losesOnlyKey) result.assignments.push(...assigned);
     const isRevokedByCa = models.externalIssuing
-      .heldBy(address)
+      .listByHolder(address)
       .some((item) => item.sha256 === sha256 && item.autoRevoke);
     if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked' && !isRevokedByCa)
-      found.counts.foreign += 1;
+      result.counts.foreign += 1;
   }
 }
 
 /** Ignores addresses erased since the key arrived; otherwise a key with two addresses could never be erased. */
-function otherAddressesIn(
+function listOtherAddresses(
   models: ReadModels,
   addresses: readonly string[],
   address: string,
@@ -101,11 +103,13 @@ function otherAddressesIn(
 ): string[] {
   return addresses
     .map(addressKey)
-    .filter((item) => item !== address && (models.erasures.lastOf(item)?.position ?? 0n) < since);
+    .filter((item) => item !== address && (models.erasures.findLatest(item)?.position ?? 0n) < since);
 }
 
-const assignedElsewhere = ({ reach }: ReadModels, key: string, address: string): string[] =>
-  reach.targetsOf(key).flatMap((target) => (addressKey(target) === address ? [] : [`${key} ${target}`]));
+const assignedElsewhere = ({ keyAssignments }: ReadModels, key: string, address: string): string[] =>
+  keyAssignments
+    .listTargets(key)
+    .flatMap((target) => (addressKey(target) === address ? [] : [`${key} ${target}`]));
 
 export interface FindDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
@@ -113,17 +117,20 @@ export interface FindDeps extends ServiceDeps {
 }
 
 /** Certificates from untrusted CAs are not in the log. Each gateway deletes its own when it learns of the erasure. */
-async function inactiveCertificates({ queryGateways, models }: FindDeps, address: string): Promise<string[]> {
-  const erasedAtMs = models.erasures.lastOf(address)?.atMs ?? 0;
-  const found = (await queryGateways({ ask: 'inactive', address }))
+async function findInactiveCertificates(
+  { queryGateways, models }: FindDeps,
+  address: string,
+): Promise<string[]> {
+  const erasedAtMs = models.erasures.findLatest(address)?.atMs ?? 0;
+  const certificates = (await queryGateways({ ask: 'inactive', address }))
     .flatMap(({ sources }) => sources ?? [])
     .flatMap(({ inactive = [] }) => inactive)
     .filter(({ sha256, lastAtMs }) => lastAtMs > erasedAtMs && models.certificates.get(sha256) === null);
-  return [...new Set(found.map(({ sha256 }) => sha256))];
+  return [...new Set(certificates.map(({ sha256 }) => sha256))];
 }
 
 export interface PersonalData {
-  readonly goes: Erasable;
+  readonly erasable: Erasable;
   readonly remains: readonly Remaining[];
   /** The streams of revoked and distrusted certificates and keys, which keep their status but lose their contents. */
   readonly blockedStreams: readonly string[];
@@ -136,62 +143,64 @@ export interface PersonalData {
 /** `address` must be an `addressKey`. */
 export async function findPersonalData(deps: FindDeps, address: string): Promise<PersonalData> {
   const { models } = deps;
-  const keys = personalKeys(models, address);
-  const known = erasableIn(models, address, keys, deps.nowMs());
-  const isPartner = [known['pdf-password'], known.mailbox, known['phone-number']].flat().length > 0;
-  const all = {
-    ...known,
-    certificate: [...known.certificate, ...(await inactiveCertificates(deps, address))],
-    'data-key': await dataKeySubjects(deps, address, keys, isPartner),
+  const keys = findPersonalKeys(models, address);
+  const fromModels = findErasable(models, address, keys, deps.nowMs());
+  const isExternalUser =
+    [fromModels['pdf-password'], fromModels.mailbox, fromModels['phone-number']].flat().length > 0;
+  const byKind = {
+    ...fromModels,
+    certificate: [...fromModels.certificate, ...(await findInactiveCertificates(deps, address))],
+    'data-key': await dataKeySubjects(deps, address, keys, isExternalUser),
   };
-  const goes = Object.fromEntries(Object.entries(all).filter(([, ids]) => ids.length > 0));
+  const erasable = Object.fromEntries(Object.entries(byKind).filter(([, ids]) => ids.length > 0));
   const directories = [...models.clientCertificates.all()].filter(([, holders]) =>
     holders.has(entryKey(address)),
   );
   const keptStreams = new Set([
-    ...retainedLists(models, address).map(peopleListStream),
+    ...retainedLists(models, address).map(userListStream),
     ...directories.map(([directory]) => clientCertificatesStream(directory)),
   ]);
-  const remains = await findRetainedData(deps, address, keys, goes);
+  const remains = await findRetainedData(deps, address, keys, erasable);
   const toRevoke = new Set(awaitingRevocation(deps, models.externalIssuing.ordered()).map(certificateStream));
-  return { goes, remains, blockedStreams: keys.blocked, keptStreams, toRevoke };
+  return { erasable, remains, blockedStreams: keys.blocked, keptStreams, toRevoke };
 }
 
 /** Whether an alias or subaddress has more than entries in lists, and so needs an erasure of its own. */
 export function hasOwnData(models: ReadModels, address: string, nowMs: number): boolean {
-  const keys = personalKeys(models, address);
-  const { 'list-row': _, ...erasable } = erasableIn(models, address, keys, nowMs);
+  const keys = findPersonalKeys(models, address);
+  const { 'list-row': _, ...erasable } = findErasable(models, address, keys, nowMs);
   return Object.values(erasable).flat().length + keys.counts.shared + keys.blocked.length > 0;
 }
 
-function erasableIn(
+function findErasable(
   models: ReadModels,
   address: string,
   keys: PersonalKeys,
   nowMs: number,
 ): Record<Exclude<ErasedKind, 'data-key'>, readonly string[]> {
-  const person = models.people.stateOf(address);
-  const hasSeat =
-    person.status === 'enrolled' || (person.status === 'removed' && person.retired !== undefined);
+  const user = models.users.getState(address);
+  const hasSeat = user.status === 'enrolled' || (user.status === 'removed' && user.retired !== undefined);
   const passwords = [...models.pdf.pairs()]
     .filter(({ recipient }) => recipient === address)
-    .flatMap(({ sender, passwords: all }) => all.map(({ version }) => `${version} ${sender}`));
-  const hasMailbox = models.webmail.accountsOf(address).some(({ opened }) => opened > 0);
-  const hasNumber = models.phoneNumbers.stateOf(address) !== null;
+    .flatMap(({ sender, passwords: pairPasswords }) =>
+      pairPasswords.map(({ version }) => `${version} ${sender}`),
+    );
+  const hasMailbox = models.webmail.listAccounts(address).some(({ opened }) => opened > 0);
+  const hasNumber = models.phoneNumbers.getState(address) !== null;
   const addressIf = (applies: boolean): string[] => (applies ? [address] : []);
   return {
     seat: addressIf(hasSeat),
-    request: addressIf(models.externalIssuing.requestOf(address).status !== 'none'),
-    deputy: [...models.deputies.all()]
+    request: addressIf(models.externalIssuing.getRequest(address).status !== 'none'),
+    deputy: [...models.delegations.all()]
       .filter((item) => item.until > nowMs && [item.address, item.deputy].map(addressKey).includes(address))
       .map((item) => addressKey(item.address)),
-    'upload-link': models.contact.linksOf(address),
+    'upload-link': models.contact.listLinkIds(address),
     assignment: keys.assignments,
     'own-certificate': keys.ownCertificates,
     certificate: keys.certificates,
     'openpgp-key': keys.openPgpKeys,
     'private-key': keys.privateKeys.map(({ facts }) => facts.keyId),
-    profile: addressIf(models.partners.ofAddress(address).address !== null),
+    profile: addressIf(models.partners.get(address).address !== null),
     'pdf-password': passwords,
     mailbox: addressIf(hasMailbox),
     'phone-number': addressIf(hasNumber),
@@ -207,10 +216,10 @@ async function dataKeySubjects(
   { ledger }: ServiceDeps,
   address: string,
   { privateKeys }: PersonalKeys,
-  isPartner: boolean,
+  isExternalUser: boolean,
 ): Promise<string[]> {
   const subjects = new Set(privateKeys.flatMap(({ facts }) => facts.secret?.subject ?? []));
-  if (isPartner) subjects.add(`partner/${address}`);
+  if (isExternalUser) subjects.add(`partner/${address}`);
   for (const subject of [`person/${address}`, `partner/${address}`]) {
     if (await ledger.vault.get(`data-key/${subject}`)) subjects.add(subject);
     for (const name of await ledger.vault.names(`data-key/${offlineSubject(subject, '')}`))
@@ -223,7 +232,7 @@ async function findRetainedData(
   deps: FindDeps,
   address: string,
   keys: PersonalKeys,
-  goes: Erasable,
+  erasable: Erasable,
 ): Promise<Remaining[]> {
   const { models, ledger } = deps;
   const remains: Remaining[] = [];
@@ -232,14 +241,14 @@ async function findRetainedData(
   const addCounted = (kind: RemainingKind, count: number, names: readonly string[] = []): void =>
     void (count > 0 && remains.push({ kind, count, names }));
   const isCluster = (await deps.cluster.view()).mode !== 'single';
-  const hasSecrets = goes['data-key'] !== undefined;
+  const hasSecrets = erasable['data-key'] !== undefined;
   addRemaining('log', true);
   addRemaining('backups', true);
   addRemaining('traces', true);
   addRemaining('memory', hasSecrets);
   addRemaining('cluster', isCluster);
-  const mayHavePdfCopies = models.webmail.hasServers() && 'pdf-password' in goes;
-  addRemaining('webmail-servers', goes.mailbox !== undefined || mayHavePdfCopies);
+  const mayHavePdfCopies = models.webmail.hasServers() && 'pdf-password' in erasable;
+  addRemaining('webmail-servers', erasable.mailbox !== undefined || mayHavePdfCopies);
   const hsmKeys = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
   const hsmLocations = hsmKeys.flatMap(({ facts }) => {
     const uris = Object.values(facts.resident ?? {});
@@ -257,7 +266,10 @@ async function findRetainedData(
   addCounted('shared-key', keys.counts.shared);
   addCounted('blocked-key', keys.blocked.length);
   addCounted('foreign-certificate', keys.counts.foreign);
-  addCounted('external-revocation', awaitingRevocation(deps, models.externalIssuing.heldBy(address)).length);
+  addCounted(
+    'external-revocation',
+    awaitingRevocation(deps, models.externalIssuing.listByHolder(address)).length,
+  );
   addCounted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
   const directories = retainedLists(models, address);
   addCounted('directory', directories.length, directories);
@@ -269,15 +281,17 @@ function awaitingRevocation(deps: FindDeps, ordered: readonly OrderedCertificate
   const { externalIssuing } = deps.models;
   return ordered
     .filter(({ autoRevoke, notAfter }) => autoRevoke && notAfter > deps.nowMs())
-    .filter(({ sha256 }) => externalIssuing.revocationOf(sha256).status !== 'confirmed')
+    .filter(({ sha256 }) => externalIssuing.getRevocation(sha256).status !== 'confirmed')
     .map(({ sha256 }) => sha256);
 }
 
 /** The lists of synchronised directories, and those in which the address is another entry's alias. */
 function retainedLists({ directory }: ReadModels, address: string): string[] {
-  const others = directory.peopleNamed(address).filter((name) => name !== entryKey(address));
-  const stays = directory.lists().filter(({ directory: from, entries }) => {
-    return others.some((name) => entries.has(name)) || (from !== null && entries.has(entryKey(address)));
+  const others = directory.findUsersByName(address).filter((name) => name !== entryKey(address));
+  const retained = directory.lists().filter(({ directory: directoryKey, entries }) => {
+    return (
+      others.some((name) => entries.has(name)) || (directoryKey !== null && entries.has(entryKey(address)))
+    );
   });
-  return stays.map(({ name }) => name);
+  return retained.map(({ name }) => name);
 }

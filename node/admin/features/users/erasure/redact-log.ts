@@ -6,22 +6,22 @@ import { redactionBytes } from '#consensus/redact-events.ts';
 import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { OFFLINE_NUMBER_MIN, PDF_PASSWORD_EVENT } from '#domain/partners/pdf/pdf-pair.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { singleConditionsIn } from '#domain/policy/condition.ts';
+import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { flattenConditions } from '#domain/policy/condition.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import type { Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { mapStrings, someString } from '#domain/users/erasure/mentions.ts';
 import type { Pseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { type ImportedPart, redactList } from '#domain/users/erasure/redact-list.ts';
-import { categoryOf, isRecord, type Payload, redactRecord } from '#domain/users/erasure/redact-record.ts';
+import { isRecord, type Payload, redactRecord, streamCategory } from '#domain/users/erasure/redact-record.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
 import type { FoundIdentity } from './identify.ts';
-import { isInForce } from './settings-in-force.ts';
+import { settingStillMentions } from './settings-in-force.ts';
 
 const PAGE_EVENTS = 500;
 const SLICE_MS = 15;
@@ -32,9 +32,9 @@ const FIXED_STREAMS = new Set(['redactions', 'cluster', 'log-format']);
 /** Each stream of these categories is about one key, link, message or request. */
 const SINGLE_TOPIC = new Set(['certificate', 'openpgp', 'key', 'upload-link', 'webmail-letter', 'approval']);
 /** An interrupted erasure finds the person's names in these again, and the address in its own stream. */
-const SOURCES = new Set(['certificate', 'openpgp', 'person', 'people-list']);
+const IDENTITY_SOURCES = new Set(['certificate', 'openpgp', 'person', 'people-list']);
 /** The ledger applies this much in one append. */
-const ATOMIC = { events: 100, bytes: 1024 * 1024 };
+const ATOMIC_MAX = { events: 100, bytes: 1024 * 1024 };
 /** A stream is renamed in one call and one append. These limits leave room for the events that the erasure adds. */
 const RENAMED_MAX = { events: 20_000, callBytes: 2 * CALL_BYTES_MAX, appendBytes: (7 / 8) * BATCH_BYTES_MAX };
 
@@ -60,7 +60,7 @@ interface Search {
   readonly data: PersonalData;
   readonly testedAttributes: ReadonlySet<string>;
   /** The streams that have turned out to concern the person. */
-  readonly theirs: Set<string>;
+  readonly subjectStreams: Set<string>;
   readonly keptKeys: Set<string>;
   readonly keptLists: Set<string>;
 }
@@ -74,16 +74,16 @@ export async function planRedaction(
 ): Promise<Redaction> {
   const { models } = deps;
   const inUse = new Map<string, boolean>();
-  const isListedApart = (address: string): boolean =>
-    [models.directory.personOf(address) ?? [], models.directory.peopleNamed(address)]
+  const belongsToOther = (address: string): boolean =>
+    [models.directory.findPrimaryAddress(address) ?? [], models.directory.findUsersByName(address)]
       .flat()
       .some((holder) => holder !== identity.address);
   const isInUse = (address: string): boolean =>
-    memoised(inUse, address, () => isListedApart(address) || hasOwnData(models, address, deps.nowMs()));
+    memoised(inUse, address, () => belongsToOther(address) || hasOwnData(models, address, deps.nowMs()));
   const subject = new DataSubject(identity, pseudonym, isInUse);
   const search: Search = {
     ...{ models, subject, data, testedAttributes: testedAttributes(models) },
-    ...{ theirs: new Set(), keptKeys: new Set(), keptLists: new Set() },
+    ...{ subjectStreams: new Set(), keptKeys: new Set(), keptLists: new Set() },
   };
   const redactedStreams = new Set<string>();
   let hasNewerData = false;
@@ -101,12 +101,12 @@ export async function planRedaction(
       hasNewerData = true;
       continue;
     }
-    const isSetting = !isRecord(stream) && categoryOf(stream) !== 'people-list';
+    const isSetting = !isRecord(stream) && streamCategory(stream) !== 'people-list';
     const isNamed =
       content.payload !== event.payload ||
-      (categoryOf(stream) === 'operator' && subject.isMentionedIn(stream));
+      (streamCategory(stream) === 'operator' && subject.isMentionedIn(stream));
     if (isSetting && isNamed && !settings.has(stream))
-      settings.set(stream, await isInForce(deps, stream, subject));
+      settings.set(stream, await settingStillMentions(deps, stream, subject));
     const allowed = settings.get(stream) ? { ...content, payload: event.payload } : content;
     const isSame = (['stream', 'actor', 'reason', 'payload'] as const).every(
       (name) => allowed[name] === event[name],
@@ -114,40 +114,41 @@ export async function planRedaction(
     if (!isSame) changes.push({ event, content: allowed });
   }
   const otherAddresses = [...identity.otherAddresses, ...[...inUse.keys()].filter(isInUse)];
-  const inForce = [...settings.keys()].filter((stream) => settings.get(stream));
+  const activeStreams = [...settings.keys()].filter((stream) => settings.get(stream));
   const isRules = (stream: string): boolean => stream.startsWith('policy/rule-book');
-  const listed = (kind: RemainingKind, names: readonly string[], count = names.length): Remaining[] =>
-    count === 0 ? [] : [{ kind, count, names: names.map((name) => subject.withoutMentions(name, true)) }];
+  const toRemaining = (kind: RemainingKind, names: readonly string[], count = names.length): Remaining[] =>
+    count === 0 ? [] : [{ kind, count, names: names.map((name) => subject.redactMentions(name, true)) }];
   const remains = [
-    ...listed('shared-key', [], search.keptKeys.difference(data.toRevoke).size),
-    ...listed('external-revocation', [], search.keptKeys.intersection(data.toRevoke).size),
-    ...listed('directory', [...search.keptLists]),
-    ...listed('rules', [], inForce.filter(isRules).length),
-    ...listed(
+    ...toRemaining('shared-key', [], search.keptKeys.difference(data.toRevoke).size),
+    ...toRemaining('external-revocation', [], search.keptKeys.intersection(data.toRevoke).size),
+    ...toRemaining('directory', [...search.keptLists]),
+    ...toRemaining('rules', [], activeStreams.filter(isRules).length),
+    ...toRemaining(
       'settings',
-      inForce.filter((stream) => !isRules(stream)),
+      activeStreams.filter((stream) => !isRules(stream)),
     ),
-    ...listed('other-address', [], otherAddresses.length),
-    ...listed('namesake', [], Number(identity.hasNamesake)),
-    ...listed('newer-data', [], Number(hasNewerData)),
+    ...toRemaining('other-address', [], otherAddresses.length),
+    ...toRemaining('namesake', [], Number(identity.hasNamesake)),
+    ...toRemaining('newer-data', [], Number(hasNewerData)),
   ];
-  return { subject, changes, remains, otherAddresses, tooLong: await tooLongStream(changes) };
+  return { subject, changes, remains, otherAddresses, tooLong: await findOversizedStream(changes) };
 }
 
 const sizeOf = (changes: readonly Change[]): number =>
   changes.reduce((sum, { event }) => sum + event.payload.length + 1024, 0);
 
-async function tooLongStream(changes: readonly Change[]): Promise<Redaction['tooLong']> {
+async function findOversizedStream(changes: readonly Change[]): Promise<Redaction['tooLong']> {
   const renamed = changes.filter(({ event, content }) => content.stream !== event.stream);
-  for (const [stream, all] of Map.groupBy(renamed, ({ event }) => event.stream)) {
-    const found = { category: categoryOf(stream), events: all.length };
-    if (all.length > RENAMED_MAX.events || sizeOf(all) > RENAMED_MAX.callBytes) return found;
+  for (const [stream, streamChanges] of Map.groupBy(renamed, ({ event }) => event.stream)) {
+    const oversized = { category: streamCategory(stream), events: streamChanges.length };
+    if (streamChanges.length > RENAMED_MAX.events || sizeOf(streamChanges) > RENAMED_MAX.callBytes)
+      return oversized;
     let bytes = 0;
-    for (const [index, { event, content }] of all.entries()) {
+    for (const [index, { event, content }] of streamChanges.entries()) {
       bytes += redactionBytes(event, content);
-      if (index % ATOMIC.events === 0) await yieldToOthers();
+      if (index % ATOMIC_MAX.events === 0) await yieldToOthers();
     }
-    if (bytes > RENAMED_MAX.appendBytes) return found;
+    if (bytes > RENAMED_MAX.appendBytes) return oversized;
   }
   return null;
 }
@@ -168,43 +169,45 @@ async function* allEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> 
 }
 
 function testedAttributes({ policy, organisations }: ReadModels): Set<string> {
-  const records = [policy, ...organisations.names().map((name) => policy.of(name))];
+  const records = [policy, ...organisations.names().map((name) => policy.get(name))];
   const rules = records.flatMap(({ published, draft }) => [
     ...(published?.book.rules ?? []),
     ...(draft?.book.rules ?? []),
   ]);
-  const conditions = rules.flatMap(({ when }) => singleConditionsIn(when));
+  const conditions = rules.flatMap(({ when }) => flattenConditions(when));
   return new Set(
-    conditions.flatMap((c) => ('attribute' in c ? [attributeName(c.attribute.name).toLowerCase()] : [])),
+    conditions.flatMap((condition) =>
+      'attribute' in condition ? [attributeName(condition.attribute.name).toLowerCase()] : [],
+    ),
   );
 }
 
 /** Null if the event cannot concern the person. An unchanged payload is the same object. */
 function redactedContent(event: StoredEvent, search: Search): RedactedContent | null {
-  const { subject, theirs } = search;
+  const { subject, subjectStreams } = search;
   const { position, redacted, stream, actor, reason } = event;
   const json = Buffer.from(
     event.payload.buffer,
     event.payload.byteOffset,
     event.payload.byteLength,
   ).toString();
-  const isKnown = theirs.has(stream.replace(/^key-export\//, 'key/'));
-  if (!isKnown && !subject.mayBeIn(`${stream} ${actor} ${reason} ${json}`)) return null;
-  const category = categoryOf(stream);
+  const isKnown = subjectStreams.has(stream.replace(/^key-export\//, 'key/'));
+  if (!isKnown && !subject.mayAppearIn(`${stream} ${actor} ${reason} ${json}`)) return null;
+  const category = streamCategory(stream);
   const payload = JSON.parse(json) as Payload;
   const hasAddress = (value: unknown): boolean => someString(value, (text) => subject.hasAddressIn(text));
   // The reason for importing a list is about all of its entries.
   const isInPayload = category !== 'people-list' && hasAddress(payload);
-  if (isInPayload && SINGLE_TOPIC.has(category)) theirs.add(stream);
-  const isAboutThem = isKnown || isInPayload || hasAddress([stream, actor, reason]);
-  const after = redactedPayload(event, payload, search, { isInPayload, isAboutThem });
+  if (isInPayload && SINGLE_TOPIC.has(category)) subjectStreams.add(stream);
+  const isAboutSubject = isKnown || isInPayload || hasAddress([stream, actor, reason]);
+  const after = redactedPayload(event, payload, search, { isInPayload, isAboutSubject });
   const bytes = after === payload ? event.payload : canonicalJson(after);
   return {
     position,
     ...(redacted !== undefined && { redacted }),
-    stream: isRecord(stream) ? subject.withoutAddresses(stream) : stream,
-    actor: /^(?:partner|sender)\//.test(actor) ? subject.withoutAddresses(actor) : actor,
-    reason: subject.withoutMentions(reason, isAboutThem),
+    stream: isRecord(stream) ? subject.redactAddresses(stream) : stream,
+    actor: /^(?:partner|sender)\//.test(actor) ? subject.redactAddresses(actor) : actor,
+    reason: subject.redactMentions(reason, isAboutSubject),
     payload: Buffer.compare(bytes, event.payload) === 0 ? event.payload : bytes,
   };
 }
@@ -213,10 +216,10 @@ function redactedPayload(
   { stream, kind }: StoredEvent,
   payload: Payload,
   search: Search,
-  { isInPayload, isAboutThem }: { readonly isInPayload: boolean; readonly isAboutThem: boolean },
+  { isInPayload, isAboutSubject }: { readonly isInPayload: boolean; readonly isAboutSubject: boolean },
 ): object {
   const { subject, data, models } = search;
-  const category = categoryOf(stream);
+  const category = streamCategory(stream);
   const id = stream.slice(category.length + 1);
   if (data.keptStreams.has(stream)) return payload;
   if (category === 'people-list') {
@@ -229,24 +232,24 @@ function redactedPayload(
     if (!isComplete) search.keptLists.add(models.directory.list(id)?.name ?? id);
     return part;
   }
-  if (!isRecord(stream)) return mapStrings(payload, (text) => subject.withoutClearMentions(text));
+  if (!isRecord(stream)) return mapStrings(payload, (text) => subject.redactUnambiguousMentions(text));
   const isLiveKey =
-    category === 'key' && models.ownKeys.get(id) !== null && !data.goes['private-key']?.includes(id);
+    category === 'key' && models.ownKeys.get(id) !== null && !data.erasable['private-key']?.includes(id);
   if (isLiveKey) return payload;
   const isKey = category === 'certificate' || category === 'openpgp';
   if (isKey && isInPayload && (data.toRevoke.has(stream) || staysInUse(category, id, search))) {
     search.keptKeys.add(stream);
     return payload;
   }
-  const isOwn = isKey ? isInPayload : search.theirs.has(stream) || subject.hasAddressIn(stream);
-  return redactRecord(stream, payload, subject, { isOwn, isAboutThem });
+  const isOwn = isKey ? isInPayload : search.subjectStreams.has(stream) || subject.hasAddressIn(stream);
+  return redactRecord(stream, payload, subject, { isOwn, isAboutSubject });
 }
 
 /** Whether a certificate or key that names the person is still needed with its contents. */
 function staysInUse(category: string, id: string, { models, data, subject }: Search): boolean {
-  const { goes, blockedStreams } = data;
-  const going = [goes.certificate, goes['own-certificate'], goes['openpgp-key']].flat();
-  if (going.includes(id) || blockedStreams.includes(`${category}/${id}`)) return false;
+  const { erasable, blockedStreams } = data;
+  const erasedIds = [erasable.certificate, erasable['own-certificate'], erasable['openpgp-key']].flat();
+  if (erasedIds.includes(id) || blockedStreams.includes(`${category}/${id}`)) return false;
   if (category === 'certificate')
     return models.certificates.get(id) !== null && !models.certificates.isErased(id);
   // An update may have dropped the person from a key that someone else still uses.
@@ -258,15 +261,15 @@ function staysInUse(category: string, id: string, { models, data, subject }: Sea
 export async function applyRedaction(
   deps: ServiceDeps,
   { changes, subject }: Redaction,
-  by: Actor,
+  actor: Actor,
 ): Promise<boolean> {
   const { ledger, feed } = deps;
   try {
     let last: bigint | null = null;
-    for (const call of callsOf(changes)) {
+    for (const call of splitIntoCalls(changes)) {
       const contents: RedactedContent[] = [];
       for (const change of call) contents.push(await withMovedPassword(deps, change, subject));
-      last = (await ledger.redact(contents, { actor: by.actor, atMs: deps.nowMs() })) ?? last;
+      last = (await ledger.redact(contents, { actor: actor.actor, atMs: deps.nowMs() })) ?? last;
     }
     if (last !== null) await feed.reached(last);
     return true;
@@ -277,14 +280,14 @@ export async function applyRedaction(
 }
 
 /** Each call makes every process rebuild its read models, so there are as few as an interruption allows. */
-function callsOf(changes: readonly Change[]): Change[][] {
-  if (changes.length <= ATOMIC.events && sizeOf(changes) <= ATOMIC.bytes) return [[...changes]];
-  const phaseOf = ({ event: { stream } }: Change): number =>
-    categoryOf(stream) === 'erasure' ? 2 : Number(SOURCES.has(categoryOf(stream)));
+function splitIntoCalls(changes: readonly Change[]): Change[][] {
+  if (changes.length <= ATOMIC_MAX.events && sizeOf(changes) <= ATOMIC_MAX.bytes) return [[...changes]];
+  const redactionPhase = ({ event: { stream } }: Change): number =>
+    streamCategory(stream) === 'erasure' ? 2 : Number(IDENTITY_SOURCES.has(streamCategory(stream)));
   return [0, 1, 2].flatMap((phase) => {
     // A stream is renamed in one call.
     const units = Map.groupBy(
-      changes.filter((change) => phaseOf(change) === phase),
+      changes.filter((change) => redactionPhase(change) === phase),
       ({ event, content }) => (content.stream === event.stream ? event.position : event.stream),
     );
     const calls: Change[][] = [];
@@ -318,7 +321,7 @@ async function withMovedPassword(
   if (subject.hasAddressIn(recipient)) return content;
   const version = number >= OFFLINE_NUMBER_MIN ? number : event.version;
   try {
-    const secret = recordSecret(
+    const secret = toRecordedSecret(
       await keys.movePdfPassword({ stream: event.stream, version, to: content.stream }),
     );
     const mailbox = await keys.pdfMailboxName({ stream: event.stream, version });

@@ -1,4 +1,4 @@
-/** Tells a setting that still names a person from one that only used to. */
+/** Determines whether a setting's current value, rather than only its history, mentions the data subject. */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
@@ -9,8 +9,8 @@ import { someString } from '#domain/users/erasure/mentions.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
-/** When in doubt, the answer is yes, and the stream is left unchanged. */
-export async function isInForce(
+/** Returns true when in doubt, so that the stream is left unchanged. */
+export async function settingStillMentions(
   { ledger, settings }: Pick<ServiceDeps, 'ledger' | 'settings'>,
   stream: string,
   subject: DataSubject,

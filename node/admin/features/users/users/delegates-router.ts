@@ -18,7 +18,7 @@ export const delegatesRouter = router({
     scope: 'organisation',
     discloses: 'nothing',
     exposes: exposure<AppointRequest>('appoint-delegate', {
-      shows: (request, { deputies }, by) => deputies.describe(request, by),
+      shows: (request, { deputies: delegates }, actor) => delegates.describe(request, actor),
     }),
   })
     .input(

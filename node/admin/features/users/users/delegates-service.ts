@@ -4,15 +4,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { formatDay } from '#domain/partners/notices/date-format.ts';
-import { type Delegation, deputyDecider, deputyStream, formsCycle } from '#domain/users/deputy.ts';
+import { type Delegation, delegationDecider, delegationStream, formsCycle } from '#domain/users/deputy.ts';
 import { notifyUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { languageOf } from '#node/mail/protect/context/context.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
-import { addressOf } from './parse-address.ts';
+import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { parseAddressInput } from './parse-address.ts';
 
-export interface DeputyRow {
+export interface DelegateRow {
   /** The absent user's address. */
   readonly address: string;
   readonly deputy: string;
@@ -26,52 +26,52 @@ export interface DeputyRow {
   readonly isActive: boolean;
 }
 
-export type AppointRequest = Omit<DeputyRow, 'isActive'>;
+export type AppointRequest = Omit<DelegateRow, 'isActive'>;
 
 export type DelegatesService = ReturnType<typeof delegatesService>;
 
 export function delegatesService(deps: ServiceDeps) {
   const { models, nowMs } = deps;
-  const internalAddress = (text: string): string => {
-    const address = addressOf(text);
-    if (models.people.domainOf(address)) return address;
+  const parseInternalAddress = (text: string): string => {
+    const address = parseAddressInput(text);
+    if (models.users.findDomain(address)) return address;
     throw new AdminRefusal('not-allowed', 'users.addressOutside', { address });
   };
   /** Operators have no address, so this goes by their sign-in name and full name. */
-  function isOperatorsOwn(address: string, by: Actor): boolean {
-    const operator = models.operators.get(accountableActor(by.actor).replace(/^operator\//, ''));
-    if (!operator || accountableActor(by.actor) === 'cli') return false;
+  function isOperatorsAddress(address: string, actor: Actor): boolean {
+    const operator = models.operators.get(accountableActor(actor.actor).replace(/^operator\//, ''));
+    if (!operator || accountableActor(actor.actor) === 'cli') return false;
     const key = addressKey(address);
     const names = [
       key,
       key.slice(0, key.lastIndexOf('@')),
-      models.people.person(address)?.name.toLowerCase(),
+      models.users.findEnrolled(address)?.name.toLowerCase(),
     ];
     return [operator.operatorId, operator.name].some(
       (name) => name !== '' && names.includes(name.toLowerCase()),
     );
   }
-  function delegationOf(
+  function validateDelegation(
     { fromMs, untilMs, keepsMail, withPrivate, ...names }: AppointRequest,
-    by: Actor,
+    actor: Actor,
   ): Delegation {
-    const [address, deputy] = [internalAddress(names.address), internalAddress(names.deputy)];
-    if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
+    const [address, delegate] = [parseInternalAddress(names.address), parseInternalAddress(names.deputy)];
+    if (models.users.findOrganisation(address) !== models.users.findOrganisation(delegate))
       throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
-    if (isOperatorsOwn(deputy, by))
-      throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: deputy });
-    const delegation = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
-    if (formsCycle(delegation, (absent) => models.deputies.of(absent)))
-      throw new AdminRefusal('not-allowed', 'delegates.loop', { address: deputy });
-    const decision = deputyDecider.decide({ type: 'AppointDeputy', ...delegation, at: by.atMs }, null);
+    if (isOperatorsAddress(delegate, actor))
+      throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: delegate });
+    const delegation = { address, deputy: delegate, from: fromMs, until: untilMs, keepsMail, withPrivate };
+    if (formsCycle(delegation, (absentUser) => models.delegations.get(absentUser)))
+      throw new AdminRefusal('not-allowed', 'delegates.loop', { address: delegate });
+    const decision = delegationDecider.decide({ type: 'AppointDeputy', ...delegation, at: actor.atMs }, null);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     return delegation;
   }
   return {
     /** Current and future delegations, sorted by the absent user's address. */
-    async list(): Promise<readonly DeputyRow[]> {
+    async list(): Promise<readonly DelegateRow[]> {
       const now = nowMs();
-      return [...models.deputies.all()]
+      return [...models.delegations.all()]
         .filter(({ until }) => until > now)
         .sort((a, b) => (a.address < b.address ? -1 : 1))
         .map(({ from, until, ...rest }) => ({
@@ -82,11 +82,18 @@ export function delegatesService(deps: ServiceDeps) {
         }));
     },
     /** What an approver sees. Rejects if `appoint` would. */
-    async describe(request: AppointRequest, by: Actor): Promise<object> {
-      const { address, deputy, from, until, keepsMail, withPrivate } = delegationOf(request, by);
+    async describe(request: AppointRequest, actor: Actor): Promise<object> {
+      const {
+        address,
+        deputy: delegate,
+        from,
+        until,
+        keepsMail,
+        withPrivate,
+      } = validateDelegation(request, actor);
       return {
         'absent user': address,
-        delegate: deputy,
+        delegate,
         fromMs: from,
         untilMs: until - 1,
         'private mail': withPrivate ? 'included' : 'not included',
@@ -94,19 +101,35 @@ export function delegatesService(deps: ServiceDeps) {
       };
     },
     /** Replaces any earlier delegation for the same user, who is notified. */
-    async appoint(request: AppointRequest, by: Actor) {
-      const delegation = delegationOf(request, by);
-      const { address, deputy, from, until, withPrivate } = delegation;
-      const isKnown = isDeepStrictEqual(models.deputies.of(address), delegation);
-      await perform(deps, deputyDecider, deputyStream(address), { type: 'AppointDeputy', ...delegation }, by);
-      if (isKnown) return;
-      const dayOf = (ms: number): string =>
-        formatDay(ms, languageOf(models, address), timeZoneOf(deps.settings));
-      const facts = { delegate: deputy, from: dayOf(from), until: dayOf(until - 1) };
-      await notifyUser(deps, { to: address, what: withPrivate ? 'privateDelegate' : 'delegate', facts }, by);
+    async appoint(request: AppointRequest, actor: Actor) {
+      const delegation = validateDelegation(request, actor);
+      const { address, deputy: delegate, from, until, withPrivate } = delegation;
+      const isUnchanged = isDeepStrictEqual(models.delegations.get(address), delegation);
+      await perform(
+        deps,
+        delegationDecider,
+        delegationStream(address),
+        { type: 'AppointDeputy', ...delegation },
+        actor,
+      );
+      if (isUnchanged) return;
+      const formatLocalDay = (ms: number): string =>
+        formatDay(ms, getAddressLanguage(models, address), resolveTimeZone(deps.settings));
+      const facts = { delegate, from: formatLocalDay(from), until: formatLocalDay(until - 1) };
+      await notifyUser(
+        deps,
+        { to: address, what: withPrivate ? 'privateDelegate' : 'delegate', facts },
+        actor,
+      );
     },
-    async dismiss({ address }: { address: string }, by: Actor) {
-      await perform(deps, deputyDecider, deputyStream(addressOf(address)), { type: 'DismissDeputy' }, by);
+    async dismiss({ address }: { address: string }, actor: Actor) {
+      await perform(
+        deps,
+        delegationDecider,
+        delegationStream(parseAddressInput(address)),
+        { type: 'DismissDeputy' },
+        actor,
+      );
     },
   };
 }

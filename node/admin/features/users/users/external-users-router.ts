@@ -6,7 +6,7 @@ import { change, forwardTo, line, optionalReason, read, router } from '#node/adm
 import { EXTERNAL_SOURCES, type ExternalSource } from './external-users-service.ts';
 
 /** The procedure that a caller needs in order to see each kind of data. */
-const NEEDS: Readonly<Record<ExternalSource, string>> = {
+const REQUIRED_PROCEDURES: Readonly<Record<ExternalSource, string>> = {
   smime: 'certificates.list',
   openpgp: 'certificates.list',
   pdf: 'pdf.pairs',
@@ -29,7 +29,9 @@ export const externalUsersRouter = router({
       }),
     )
     .query(({ ctx, input }) => {
-      const sources = EXTERNAL_SOURCES.filter((source) => ctx.caller?.procedures.has(NEEDS[source]));
+      const sources = EXTERNAL_SOURCES.filter((source) =>
+        ctx.caller?.procedures.has(REQUIRED_PROCEDURES[source]),
+      );
       return ctx.services.externalUsers.list({ ...input, sources });
     }),
   setLanguage: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })

@@ -4,19 +4,19 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { streamOfAccount, webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { accountStream, webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import {
   type Actor,
   AdminRefusal,
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
-import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listAccounts, type WebmailAccountState } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { addressOf } from './parse-address.ts';
+import { parseAddressInput } from './parse-address.ts';
 
 export const EXTERNAL_SOURCES = ['smime', 'openpgp', 'pdf', 'webmail'] as const;
 export type ExternalSource = (typeof EXTERNAL_SOURCES)[number];
@@ -42,21 +42,22 @@ interface ExternalUsersRequest extends PageRequest {
   readonly having: ExternalSource | null;
 }
 
-/** An address once for each item that it has. */
-function* holders(models: ReadModels, source: Exclude<ExternalSource, 'webmail'>): Iterable<string> {
-  const { certificates, partnerKeys, reach, pdf } = models;
+/** Yields an address once for each certificate, key or PDF password that it has. */
+function* holderAddresses(models: ReadModels, source: Exclude<ExternalSource, 'webmail'>): Iterable<string> {
+  const { certificates, partnerKeys, keyAssignments, pdf } = models;
   if (source === 'pdf') {
     for (const { recipient } of pdf.pairs()) yield recipient;
     for (const { sender, recipient } of pdf.openInvitations())
       if (pdf.pair(sender, recipient).passwords.length === 0) yield recipient;
     return;
   }
-  for (const known of source === 'smime' ? certificates.all() : partnerKeys.all()) {
-    const isOurs = 'keyId' in known.facts && (known.facts.keyId !== null || known.origin === 'own-ca');
-    const usages: readonly string[] = known.facts.usages;
-    if (!isOurs && !usages.includes('ca')) yield* known.facts.addresses;
+  for (const record of source === 'smime' ? certificates.all() : partnerKeys.all()) {
+    const isOwnCertificate =
+      'keyId' in record.facts && (record.facts.keyId !== null || record.origin === 'own-ca');
+    const usages: readonly string[] = record.facts.usages;
+    if (!isOwnCertificate && !usages.includes('ca')) yield* record.facts.addresses;
   }
-  for (const { target, keys } of reach.all())
+  for (const { target, keys } of keyAssignments.all())
     for (const { key } of keys) if (target.includes('@') && key.startsWith(`${source}/`)) yield target;
 }
 
@@ -65,44 +66,49 @@ export function externalUsersService(deps: ServiceDeps) {
   return {
     /** Sorted by address unless the request says otherwise. */
     async list({ sources, having, ...request }: ExternalUsersRequest): Promise<Page<ExternalUserRow>> {
-      const zero = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
-      const empty = { smime: zero('smime'), openpgp: zero('openpgp'), pdf: zero('pdf'), webmail: null };
+      const initialCount = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
+      const empty = {
+        smime: initialCount('smime'),
+        openpgp: initialCount('openpgp'),
+        pdf: initialCount('pdf'),
+        webmail: null,
+      };
       const rows = new Map<string, { -readonly [Field in keyof ExternalUserRow]: ExternalUserRow[Field] }>();
-      const rowOf = (text: string) => {
+      const getOrCreateRow = (text: string) => {
         const address = addressKey(text);
         return memoised(rows, address, () => ({ address, ...empty }));
       };
       for (const source of sources) {
         if (source === 'webmail') {
           for (const { address, state, isSuperseded } of listAccounts(models, models.webmail.accounts()))
-            if (!isSuperseded) rowOf(address).webmail = state;
+            if (!isSuperseded) getOrCreateRow(address).webmail = state;
         } else {
-          for (const address of holders(models, source)) rowOf(address)[source]! += 1;
+          for (const address of holderAddresses(models, source)) getOrCreateRow(address)[source]! += 1;
         }
       }
-      const chosen = [
+      const languageSources = [
         ...(sources.includes('pdf') ? models.pdf.pairs() : []),
         ...(sources.includes('webmail') ? models.webmail.accounts() : []),
       ];
-      for (const holder of chosen) {
+      for (const holder of languageSources) {
         const row = rows.get(addressKey('recipient' in holder ? holder.recipient : holder.address));
         if (row && holder.language) row.language = holder.language;
       }
-      const found = [...rows.values()]
-        .filter((row) => matches(request.search, row.address) && (having === null || row[having]))
-        .filter(({ address }) => !models.people.organisationOf(address) && !domainOfKeys(address))
+      const matchingRows = [...rows.values()]
+        .filter((row) => matchesSearch(request.search, row.address) && (having === null || row[having]))
+        .filter(({ address }) => !models.users.findOrganisation(address) && !parseDomainKeysAddress(address))
         .sort((a, b) => (a.address < b.address ? -1 : 1));
-      return paginate(found, request);
+      return paginate(matchingRows, request);
     },
     /** The language is stored with the user's webmail accounts and PDF passwords, as when the user chooses it. */
-    async setLanguage({ address, language }: { address: string; language: Language }, by: Actor) {
-      const key = addressKey(addressOf(address));
-      const accounts = models.webmail.accountsOf(key).filter(({ status }) => status === 'open');
+    async setLanguage({ address, language }: { address: string; language: Language }, actor: Actor) {
+      const key = addressKey(parseAddressInput(address));
+      const accounts = models.webmail.listAccounts(key).filter(({ status }) => status === 'open');
       const pairs = [...models.pdf.pairs()].filter(({ recipient }) => addressKey(recipient) === key);
       if (accounts.length + pairs.length === 0) throw new AdminRefusal('unknown', 'users.noExternalAccount');
-      for (const stream of accounts.map(streamOfAccount)) {
+      for (const stream of accounts.map(accountStream)) {
         const command = { type: 'SetWebmailLanguage', language } as const;
-        await perform(deps, webmailAccountDecider, stream, command, metaForStep(by, stream));
+        await perform(deps, webmailAccountDecider, stream, command, metaForStep(actor, stream));
       }
       for (const { sender, recipient } of pairs) {
         const stream = pdfPairStream(sender, recipient);
@@ -111,7 +117,7 @@ export function externalUsersService(deps: ServiceDeps) {
           pdfPairDecider,
           stream,
           { type: 'SetPdfLanguage', language },
-          metaForStep(by, stream),
+          metaForStep(actor, stream),
         );
       }
     },

@@ -31,16 +31,16 @@ export interface ImportRow {
   readonly note: string;
 }
 
-const NO_SEAT: Partial<Record<SeatOutcome, string>> = {
+const NO_SEAT_NOTES: Partial<Record<SeatOutcome, string>> = {
   disabled: 'The account is disabled.',
   'sign-in-name': 'The row has only a sign-in name, which may not be an email address.',
   external: 'This address is not in any of your mail domains.',
 };
 
 /** Why a row was not imported in full, in English. Empty if it was. */
-export function attentionOf({ outcome, seat, note }: ImportRow): string {
+export function describeRowProblem({ outcome, seat, note }: ImportRow): string {
   if (outcome === 'no-address') return 'The row has no email address.';
-  return [seat && NO_SEAT[seat], note].filter(Boolean).join(' ');
+  return [seat && NO_SEAT_NOTES[seat], note].filter(Boolean).join(' ');
 }
 
 export const hasSeat = ({ seat }: ImportRow): boolean =>
@@ -56,21 +56,21 @@ export interface EnrolledEntry {
 }
 
 /** The result of importing seats, in the form of `people.enrollList`. */
-export function enrolledEntries({
+export function toEnrolledEntries({
   rows,
   warnings,
 }: {
   readonly rows: readonly ImportRow[];
   readonly warnings: readonly { readonly message: string }[];
 }): EnrolledEntry[] {
-  const outcomeOf = (row: ImportRow): EnrolledEntry['outcome'] => {
+  const toOutcome = (row: ImportRow): EnrolledEntry['outcome'] => {
     if (row.seat === 'added' || row.seat === 'restored') return 'enrolled';
     return hasSeat(row) || row.seat === 'repeated' ? 'already-known' : 'refused';
   };
   return rows
     .filter(({ outcome, seat }) => outcome !== 'read' || seat !== null)
     .map((row, index) => {
-      const notes = [attentionOf(row), ...(index === 0 ? warnings.map(({ message }) => message) : [])];
-      return { address: row.address, outcome: outcomeOf(row), note: notes.join(' ').trim(), line: row.line };
+      const notes = [describeRowProblem(row), ...(index === 0 ? warnings.map(({ message }) => message) : [])];
+      return { address: row.address, outcome: toOutcome(row), note: notes.join(' ').trim(), line: row.line };
     });
 }

@@ -1,12 +1,12 @@
-/** One row for each person in our mail domains, whether known from a seat, from a directory or from both. */
+/** One row for each user in our mail domains, whether known from a seat, from a directory or from both. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { type SymbolTable, symbolTable } from '#domain/kernel/text/symbol-table.ts';
+import { createSymbolTable, type SymbolTable } from '#domain/kernel/text/symbol-table.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { isAddress, isGroupAddress } from '#domain/users/aliases.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
-import { inSlices } from '#node/platform/runtime/in-slices.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
+import { forEachYielding } from '#node/platform/runtime/in-slices.ts';
 import { type VisibilityModels, visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -18,7 +18,7 @@ export const USER_STATES = ['active', 'on-demand', 'inactive', 'removed'] as con
 
 export interface UserSummary {
   readonly address: string;
-  /** The person's other addresses in the same organisation. */
+  /** The user's other addresses in the same organisation. */
   readonly aliases: readonly string[];
   readonly name: string | null;
   readonly department: string | null;
@@ -52,25 +52,25 @@ const NO_ADDRESSES: readonly string[] = [];
 /** Every search needs the groups of all users. The key is replaced whenever a list changes. */
 const listings = new WeakMap<DirectoryNames, Listings>();
 
-function listingsOf({ directory, listOrganisations: { version } }: UserModels): Listings {
+function getListings({ directory, listOrganisations: { version } }: UserModels): Listings {
   const names = directory.names();
   if (listings.get(names)?.visibilityVersion !== version)
-    listings.set(names, { visibilityVersion: version, symbols: symbolTable(), byAddress: new Map() });
+    listings.set(names, { visibilityVersion: version, symbols: createSymbolTable(), byAddress: new Map() });
   return listings.get(names)!;
 }
 
-function listingOf(models: UserModels, { symbols, byAddress }: Listings, address: string): Listing {
-  const { directory, people } = models;
-  const organisation = people.organisationOf(address);
-  const known = byAddress.get(address);
-  if (known && known.organisation === organisation) return known;
+function getListing(models: UserModels, { symbols, byAddress }: Listings, address: string): Listing {
+  const { directory, users } = models;
+  const organisation = users.findOrganisation(address);
+  const cached = byAddress.get(address);
+  if (cached && cached.organisation === organisation) return cached;
   const isVisible = organisation === null ? undefined : visibleLists(models, organisation, address);
-  const { attributes, groups } = directory.about([address], isVisible);
-  const others = new Set(directory.addressesOf(address).map(addressKey));
+  const { attributes, groups } = directory.getUserFacts([address], isVisible);
+  const others = new Set(directory.listAddresses(address).map(addressKey));
   others.delete(address);
   const listing = {
     organisation,
-    name: directory.displayNameOf(address),
+    name: directory.getDisplayName(address),
     department: attributes.department?.join(', ') || null,
     otherAddresses: others.size > 0 ? [...others] : NO_ADDRESSES,
     groups: symbols.encode(groups),
@@ -79,63 +79,61 @@ function listingOf(models: UserModels, { symbols, byAddress }: Listings, address
   return listing;
 }
 
-function stateOf({ people }: UserModels, address: string): UserSummary['state'] {
-  const { status } = people.stateOf(address);
+function userState({ users }: UserModels, address: string): UserSummary['state'] {
+  const { status } = users.getState(address);
   if (status !== 'absent') return status === 'enrolled' ? 'active' : 'removed';
-  return people.mayHaveSeat(address) ? 'on-demand' : 'inactive';
+  return users.mayHaveSeat(address) ? 'on-demand' : 'inactive';
 }
 
-export function userSummary(models: UserModels, address: string): UserSummary {
-  const { people } = models;
+export function buildUserSummary(models: UserModels, address: string): UserSummary {
+  const { users } = models;
   const key = addressKey(address);
-  const person = people.person(key);
-  const all = listingsOf(models);
-  const { organisation, name, department, otherAddresses, groups } = listingOf(models, all, key);
+  const user = users.findEnrolled(key);
+  const cache = getListings(models);
+  const { organisation, name, department, otherAddresses, groups } = getListing(models, cache, key);
   return {
-    address: person?.address ?? address,
-    aliases: otherAddresses.filter((other) => people.organisationOf(other) === organisation),
-    name: person?.name || name,
+    address: user?.address ?? address,
+    aliases: otherAddresses.filter((other) => users.findOrganisation(other) === organisation),
+    name: user?.name || name,
     department,
-    groups: all.symbols.decode(groups),
-    state: stateOf(models, key),
-    keys: [
-      ...(person?.smime ? (['smime'] as const) : []),
-      ...(person?.openPgp ? (['openpgp'] as const) : []),
-    ],
+    groups: cache.symbols.decode(groups),
+    state: userState(models, key),
+    keys: [...(user?.smime ? (['smime'] as const) : []), ...(user?.openPgp ? (['openpgp'] as const) : [])],
   };
 }
 
-/** Listing 100,000 users takes seconds, and a search asks again for every few letters typed. */
-const latest = new WeakMap<UserModels, { revision: bigint; addresses: Promise<readonly string[]> }>();
+/** Listing 100,000 users takes seconds, and a search repeats the request after every few keystrokes. */
+const addressCache = new WeakMap<UserModels, { revision: bigint; addresses: Promise<readonly string[]> }>();
 
 /** The address under which each user is shown, sorted. */
 export function userAddresses(models: UserModels & Pick<ReadModels, 'revision'>): Promise<readonly string[]> {
-  const known = latest.get(models);
-  if (known && known.revision === models.revision) return known.addresses;
+  const cached = addressCache.get(models);
+  if (cached && cached.revision === models.revision) return cached.addresses;
   const addresses = listUsers(models);
-  latest.set(models, { revision: models.revision, addresses });
+  addressCache.set(models, { revision: models.revision, addresses });
   return addresses;
 }
 
-/** A person is shown under the primary address, unless only another one has a seat. */
+/** A user is shown under the primary address, unless only another one has a seat. */
 async function listUsers(models: UserModels): Promise<string[]> {
-  const { people, directory } = models;
+  const { users, directory } = models;
   const byOrganisation = new Map<string | null, Map<string, string>>();
-  const shownWith = (address: string): Map<string, string> =>
-    memoised(byOrganisation, people.organisationOf(address), () => new Map());
-  const personOf = (address: string): string => directory.personOf(address) ?? addressKey(address);
-  const seatHolders = Array.from(people.people(), ({ address }) => address);
-  await inSlices(seatHolders, (address) => {
-    if (domainOfKeys(address) !== null) return;
-    const [shown, person] = [shownWith(address), personOf(address)];
-    if (!shown.has(person) || directory.personOf(address) === addressKey(address)) shown.set(person, address);
+  const addressesByUser = (address: string): Map<string, string> =>
+    memoised(byOrganisation, users.findOrganisation(address), () => new Map());
+  const toUserKey = (address: string): string => directory.findPrimaryAddress(address) ?? addressKey(address);
+  const seatHolders = Array.from(users.people(), ({ address }) => address);
+  await forEachYielding(seatHolders, (address) => {
+    if (parseDomainKeysAddress(address) !== null) return;
+    const [displayed, userKey] = [addressesByUser(address), toUserKey(address)];
+    if (!displayed.has(userKey) || directory.findPrimaryAddress(address) === addressKey(address))
+      displayed.set(userKey, address);
   });
   for (const { entries } of directory.lists()) {
-    await inSlices([...entries.values()], (entry) => {
+    await forEachYielding([...entries.values()], (entry) => {
       const { name } = entry;
-      if (!isAddress(name) || isGroupAddress(entry) || people.organisationOf(name) === null) return;
-      if (!directory.isGroup(name)) memoised(shownWith(name), personOf(name), () => name);
+      if (!isAddress(name) || isGroupAddress(entry) || users.findOrganisation(name) === null) return;
+      if (!directory.isGroup(name)) memoised(addressesByUser(name), toUserKey(name), () => name);
     });
   }
-  return [...byOrganisation.values()].flatMap((shown) => [...shown.values()]).sort();
+  return [...byOrganisation.values()].flatMap((displayed) => [...displayed.values()]).sort();
 }

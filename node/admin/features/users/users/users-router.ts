@@ -8,7 +8,7 @@ import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import { nameLength } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
-  actorOf,
+  actorFromContext,
   change,
   forwardTo,
   line,
@@ -18,7 +18,7 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
-import { enrolledEntries } from './import-rows.ts';
+import { toEnrolledEntries } from './import-rows.ts';
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
@@ -71,7 +71,9 @@ export const usersRouter = router({
       const file = { bytes: Buffer.from(input.base64, 'base64'), encoding: null, columns: [] };
       const choices = { list: '', isPartial: false, seats: true, forRules: false, allRows: true };
       const request = { ...file, ...choices, confirmed: false };
-      return enrolledEntries(await ctx.services.directory.import(request, actorOf(ctx, input.reason)));
+      return toEnrolledEntries(
+        await ctx.services.directory.import(request, actorFromContext(ctx, input.reason)),
+      );
     }),
 
   withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })

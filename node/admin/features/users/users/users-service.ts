@@ -1,7 +1,7 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
 import { canonicalDomain, domainOf as domainPart, parseMailbox } from '#domain/formats/address/address.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import {
   type MailDomainCommand,
   mailDomainDecider,
@@ -9,23 +9,23 @@ import {
   type RecipientCheck,
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
-  knownOrganisation,
-  matches,
+  matchesSearch,
   paginate,
   perform,
+  requireKnownOrganisation,
   type ServiceDeps,
   type Undated,
 } from '#node/admin/server/api/service-deps.ts';
-import { inSlices } from '#node/platform/runtime/in-slices.ts';
+import { forEachYielding } from '#node/platform/runtime/in-slices.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { addressOf, domainOf } from './parse-address.ts';
-import { type UserSummary, userAddresses, userSummary } from './user-summaries.ts';
+import { parseAddressInput, parseDomainInput } from './parse-address.ts';
+import { buildUserSummary, type UserSummary, userAddresses } from './user-summaries.ts';
 
-export interface PersonRow {
+export interface UserRow {
   readonly address: string;
   readonly name: string;
   readonly enrolled: boolean;
@@ -67,7 +67,7 @@ export interface UserSearch extends PageRequest {
   readonly isInScope?: (address: string) => boolean;
 }
 
-/** Returns a page of addresses. Of each match, only the value to sort by is kept meanwhile. */
+/** Returns a page of addresses. Only the sort value of each match is kept in memory. */
 async function searchUsers(
   models: ServiceDeps['models'],
   addresses: readonly string[],
@@ -75,14 +75,14 @@ async function searchUsers(
 ): Promise<Page<string>> {
   const { search, state, order } = request;
   const field = order?.replace(/^-/, '') as keyof UserSummary | undefined;
-  const found: { address: string; value: string | null }[] = [];
-  await inSlices(addresses, (address) => {
-    const row = userSummary(models, address);
+  const matched: { address: string; value: string | null }[] = [];
+  await forEachYielding(addresses, (address) => {
+    const row = buildUserSummary(models, address);
     if (state !== null && row.state !== state) return;
-    if (matches(search, address, row.name ?? '', row.department ?? '', ...row.aliases, ...row.groups))
-      found.push({ address, value: (field && row[field]?.toString()) ?? null });
+    if (matchesSearch(search, address, row.name ?? '', row.department ?? '', ...row.aliases, ...row.groups))
+      matched.push({ address, value: (field && row[field]?.toString()) ?? null });
   });
-  const { rows, total } = paginate(found, { ...request, order: order?.replace(/\w+/, 'value') });
+  const { rows, total } = paginate(matched, { ...request, order: order?.replace(/\w+/, 'value') });
   return { rows: rows.map(({ address }) => address), total };
 }
 
@@ -90,68 +90,76 @@ export type UsersService = ReturnType<typeof usersService>;
 
 export function usersService(deps: ServiceDeps) {
   const { models } = deps;
-  async function changeDomain(domain: string, command: Undated<MailDomainCommand>, by: Actor): Promise<void> {
-    await perform(deps, mailDomainDecider, mailDomainStream(domainOf(domain)), command, by);
+  async function changeDomain(
+    domain: string,
+    command: Undated<MailDomainCommand>,
+    actor: Actor,
+  ): Promise<void> {
+    await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, actor);
   }
   return {
-    async list(request: PageRequest): Promise<Page<PersonRow>> {
-      const rows = [...models.people.people()]
-        .filter((person) => matches(request.search, person.address, person.name))
+    async list(request: PageRequest): Promise<Page<UserRow>> {
+      const rows = [...models.users.people()]
+        .filter((user) => matchesSearch(request.search, user.address, user.name))
         .sort((a, b) => (a.address < b.address ? -1 : 1))
-        .map((person) => ({
-          address: person.address,
-          name: person.name,
+        .map((user) => ({
+          address: user.address,
+          name: user.name,
           enrolled: true,
-          smime: person.smime ? 1 : 0,
-          openpgp: person.openPgp ? 1 : 0,
-          sinceMs: person.sinceMs,
+          smime: user.smime ? 1 : 0,
+          openpgp: user.openPgp ? 1 : 0,
+          sinceMs: user.sinceMs,
         }));
       return paginate(rows, request);
     },
-    /** Unlike `list`, has one row for each person, and includes those whom only a directory knows. */
+    /** Unlike `list`, merges a user's addresses into one row, and includes users known only from a directory. */
     async search(request: UserSearch): Promise<Page<UserSummary>> {
       const { search, state, order, isInScope = () => true } = request;
       const addresses = (await userAddresses(models)).filter(isInScope);
       // Opening the page must not wait for the groups of every user.
-      const isPlain = search === '' && state === null && order === undefined;
-      const page = isPlain ? paginate(addresses, request) : await searchUsers(models, addresses, request);
+      const isUnfiltered = search === '' && state === null && order === undefined;
+      const page = isUnfiltered
+        ? paginate(addresses, request)
+        : await searchUsers(models, addresses, request);
       const rows: UserSummary[] = [];
-      await inSlices(page.rows, (address) => rows.push(userSummary(models, address)));
+      await forEachYielding(page.rows, (address) => rows.push(buildUserSummary(models, address)));
       return { rows, total: page.total };
     },
     /** Also describes an address that the gateway has never seen. */
     get: async ({ address }: { address: string }): Promise<UserSummary> =>
-      userSummary(models, addressOf(address)),
+      buildUserSummary(models, parseAddressInput(address)),
     /** Null if `name` is neither an address nor a domain. */
     async locate({ name }: { name: string }): Promise<LocatedName | null> {
       const parsed = parseMailbox(name);
       const domain = parsed.ok ? domainPart(parsed.address.text) : canonicalDomain(name);
       if (domain === null) return null;
-      const isOurs = models.people.organisationOf(`x@${domain}`) !== null;
-      return { name: parsed.ok ? parsed.address.text : domain, domain, isOurs };
+      const isInternal = models.users.findOrganisation(`x@${domain}`) !== null;
+      return { name: parsed.ok ? parsed.address.text : domain, domain, isOurs: isInternal };
     },
-    async enroll({ address, name }: { address: string; name: string }, by: Actor) {
-      const canonical = addressOf(address);
-      const domain = models.people.domainOf(canonical);
+    async enroll({ address, name }: { address: string; name: string }, actor: Actor) {
+      const canonical = parseAddressInput(address);
+      const domain = models.users.findDomain(canonical);
       if (!domain) throw new AdminRefusal('not-allowed', 'users.notInternal');
       const { language } = domain.settings;
-      const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
-      const stream = personStream(canonical);
-      const person = await perform(deps, personDecider, stream, command, by);
+      const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: actor.atMs };
+      const stream = userStream(canonical);
+      const user = await perform(deps, userDecider, stream, command, actor);
       // From now on, the seat is managed by operators rather than a directory.
-      if (person.status === 'enrolled' && person.link) {
+      if (user.status === 'enrolled' && user.link) {
         const unlink = { type: 'LinkPerson', link: null } as const;
-        await perform(deps, personDecider, stream, unlink, metaForStep(by, 'link'));
+        await perform(deps, userDecider, stream, unlink, metaForStep(actor, 'link'));
       }
     },
     /** Removes the seat. The keys are kept for decrypting old mail. */
-    async withdraw({ address }: { address: string }, by: Actor) {
-      const canonical = addressOf(address);
-      await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson' }, by);
+    async withdraw({ address }: { address: string }, actor: Actor) {
+      const canonical = parseAddressInput(address);
+      await perform(deps, userDecider, userStream(canonical), { type: 'RemovePerson' }, actor);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
-      const people = Map.groupBy(models.people.people(), ({ address }) => domainPart(address).toLowerCase());
-      return [...models.people.domains()].map(
+      const usersByDomain = Map.groupBy(models.users.people(), ({ address }) =>
+        domainPart(address).toLowerCase(),
+      );
+      return [...models.users.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
           domain,
           organisation,
@@ -159,33 +167,39 @@ export function usersService(deps: ServiceDeps) {
           recipientCheck,
           published: deps.settings.publish ? published : null,
           sinceMs,
-          users: people.get(domain)?.filter(({ address }) => domainOfKeys(address) === null).length ?? 0,
-          people: people.get(domain)?.length ?? 0,
+          users:
+            usersByDomain.get(domain)?.filter(({ address }) => parseDomainKeysAddress(address) === null)
+              .length ?? 0,
+          people: usersByDomain.get(domain)?.length ?? 0,
         }),
       );
     },
     /** `organisation` defaults to the first one. */
     async addDomain(
       { domain, organisation }: { domain: string; organisation?: string | undefined },
-      by: Actor,
+      actor: Actor,
     ) {
-      const canonical = domainOf(domain);
-      const owner = knownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
+      const canonical = parseDomainInput(domain);
+      const owner = requireKnownOrganisation(deps.models, organisation ?? FIRST_ORGANISATION);
       const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
       const command = { type: 'AddMailDomain', domain: canonical, settings, organisation: owner } as const;
-      await changeDomain(domain, command, by);
+      await changeDomain(domain, command, actor);
     },
-    async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
-      const canonical = domainOf(domain);
-      const known = [...models.people.domains()].find((row) => row.domain === canonical);
-      if (!known) throw new AdminRefusal('unknown', 'domains.notFound');
-      await changeDomain(domain, { type: 'ChangeMailDomain', settings: { ...known.settings, language } }, by);
+    async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, actor: Actor) {
+      const canonical = parseDomainInput(domain);
+      const mailDomain = [...models.users.domains()].find((row) => row.domain === canonical);
+      if (!mailDomain) throw new AdminRefusal('unknown', 'domains.notFound');
+      await changeDomain(
+        domain,
+        { type: 'ChangeMailDomain', settings: { ...mailDomain.settings, language } },
+        actor,
+      );
     },
-    setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, by: Actor) =>
-      changeDomain(domain, { type: 'ChooseRecipientCheck', check }, by),
-    setPublished: ({ domain, published }: { domain: string; published: boolean }, by: Actor) =>
-      changeDomain(domain, { type: 'ChoosePublication', published }, by),
-    removeDomain: ({ domain }: { domain: string }, by: Actor) =>
-      changeDomain(domain, { type: 'RemoveMailDomain' }, by),
+    setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, actor: Actor) =>
+      changeDomain(domain, { type: 'ChooseRecipientCheck', check }, actor),
+    setPublished: ({ domain, published }: { domain: string; published: boolean }, actor: Actor) =>
+      changeDomain(domain, { type: 'ChoosePublication', published }, actor),
+    removeDomain: ({ domain }: { domain: string }, actor: Actor) =>
+      changeDomain(domain, { type: 'RemoveMailDomain' }, actor),
   };
 }

@@ -8,7 +8,7 @@ import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
-import { planMail } from '../plan/decide.ts';
+import { planMessage } from '../plan/decide.ts';
 import { waitForDirectory, withFailedLookups } from '../plan/pending-lookups.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
 import { findKeys } from './find-keys.ts';
@@ -24,16 +24,16 @@ export async function classifyWithKeys(
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
   const requestInOrder: typeof requestFacts = (request) =>
     requestFacts({ ...request, spoolId: parsed.header.spoolId });
-  const first = await classify(parsed, requestInOrder, lookUpUsers, documents);
-  const ruleSetFor = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
+  const initial = await classify(parsed, requestInOrder, lookUpUsers, documents);
+  const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
-  if (hasUnknownUser(first.mail))
-    waitForDirectory(planMail(first.mail, ruleSetFor), parsed.header.session.receivedAtMs, Date.now());
-  let neededKeys = keysToFind(first.mail, ruleSetFor);
+  if (hasUnknownUser(initial.mail))
+    waitForDirectory(planMessage(initial.mail, getRuleSet), parsed.header.session.receivedAtMs, Date.now());
+  let neededKeys = keysToFind(initial.mail, getRuleSet);
   // No key server is queried for a rule that the content rules out. The stage `plan` reuses the result of the search.
-  if (neededKeys.size > 0 && !first.mail.facts.isEncrypted) {
-    const searched = await withRequiredContent(first.mail, ruleSetFor, callMain);
-    if (searched !== first.mail) neededKeys = keysToFind(searched, ruleSetFor);
+  if (neededKeys.size > 0 && !initial.mail.facts.isEncrypted) {
+    const searched = await withRequiredContent(initial.mail, getRuleSet, callMain);
+    if (searched !== initial.mail) neededKeys = keysToFind(searched, getRuleSet);
   }
   const messageId = firstValue(parsed.entity.header, 'message-id');
   const name = { spoolId: parsed.header.spoolId, messageId };
@@ -42,9 +42,9 @@ export async function classifyWithKeys(
     name,
     Date.now(),
     callMain,
-    first.facts.clockDoubt !== undefined,
+    initial.facts.clockDoubt !== undefined,
   );
-  const current = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers, documents) : first;
+  const current = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers, documents) : initial;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
   return { ...current, mail: withFailedLookups(current.mail, failed, allowsUnencrypted) };
 }
@@ -55,13 +55,13 @@ const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
 
 /** Adds the SPF, DKIM, DMARC and ARC results, if there are any. Stores the message's content if it is a TLS report. */
 export function withAuthentication(
-  mail: ClassifiedMail,
+  message: ClassifiedMail,
   checked: CheckedMail | null,
   { settings }: PipelinePorts,
 ): ClassifiedMail {
   const result = checked
-    ? { ...mail, checked, facts: { ...mail.facts, authentication: checked.words } }
-    : mail;
+    ? { ...message, checked, facts: { ...message.facts, authentication: checked.words } }
+    : message;
   storeTlsReport(result, settings.layout, Date.now());
   return result;
 }

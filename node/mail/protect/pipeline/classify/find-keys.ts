@@ -7,19 +7,19 @@
  */
 
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
-import { keyOfAddress } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
+import { filterUserIds } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
 import { mergeKey, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
-import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
-import { standaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
-import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
+import { findStandaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { CLOCK_IN_DOUBT } from '#node/platform/clock/clock-watch.ts';
-import type { DescribedKey, KeyUpdateJob, MailName } from '../contracts/discovered-keys.ts';
+import { CLOCK_UNCERTAIN } from '#node/platform/clock/clock-watch.ts';
+import type { DescribedKey, KeyUpdateJob, MessageRef } from '../contracts/discovered-keys.ts';
 import type { CallMain } from '../contracts/requests.ts';
 
 const KEYS_MAX = 10; // Per user and server: the current key and older ones.
@@ -34,7 +34,7 @@ interface SearchResult {
 /** `neededKeys` maps each address to the methods for which a key would help. */
 export async function findKeys(
   neededKeys: ReadonlyMap<string, readonly SignMethod[]>,
-  mail: MailName,
+  messageRef: MessageRef,
   atMs: number,
   callMain: CallMain,
   isClockInDoubt = false,
@@ -45,24 +45,25 @@ export async function findKeys(
     const deadlineMs = performance.now() + waitMs;
     const errors: string[] = [];
     for (const source of sources) {
-      const withinMs = Math.ceil(deadlineMs - performance.now());
-      const response = withinMs > 0 ? await callMain('askKeySource', { source, address, withinMs }) : null;
+      const remainingMs = Math.ceil(deadlineMs - performance.now());
+      const response =
+        remainingMs > 0 ? await callMain('askKeySource', { source, address, withinMs: remainingMs }) : null;
       if (response?.kind !== 'answered') {
-        errors.push(`${source}: ${response?.why ?? 'not queried in time'}`);
+        errors.push(`${source}: ${response?.reason ?? 'not queried in time'}`);
         continue;
       }
       const { certificates, openPgp } = response.found;
       const { keys, isDamaged } = await readOpenPgp(openPgp, address, atMs, callMain);
-      const readable = certificatesIn(certificates);
+      const readable = parseCertificates(certificates);
       const isUnreadable =
         (methods.includes('openpgp') && isDamaged) ||
         (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
       const problem =
         response.incomplete ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
-      const found = { address, source, mail, certificates: readable, openPgp: keys, problem };
-      const { possible } = await callMain('foundKeys', found);
+      const foundKeys = { address, source, mail: messageRef, certificates: readable, openPgp: keys, problem };
+      const { possible } = await callMain('foundKeys', foundKeys);
       if (possible.some((method) => methods.includes(method))) return true;
-      if (isClockInDoubt && certificates.length + openPgp.length > 0) errors.push(CLOCK_IN_DOUBT);
+      if (isClockInDoubt && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
       if (problem) errors.push(`${source}: ${problem}`);
     }
     if (errors.length > 0)
@@ -74,28 +75,28 @@ export async function findKeys(
 
 /** Records what the owner has added to a known OpenPGP key. Other keys in the files are ignored: nothing replaces a key in use. */
 export async function importKeyUpdates(
-  { newsOf: fingerprint, address, source, files }: KeyUpdateJob,
+  { fingerprint, address, source, files }: KeyUpdateJob,
   atMs: number,
   callMain: CallMain,
 ): Promise<void> {
-  const known = await callMain('partnerKey', { fingerprint });
-  if (!known) return;
-  let merged = known;
+  const storedKey = await callMain('partnerKey', { fingerprint });
+  if (!storedKey) return;
+  let merged = storedKey;
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
     for (const { publicKey } of keys.filter((key) => key.fingerprint === fingerprint).slice(0, KEYS_MAX))
       merged = (await mergeKey(merged, publicKey, atMs)) ?? merged;
-    for (const { packet } of standaloneRevocations(file).slice(0, KEYS_MAX))
+    for (const { packet } of findStandaloneRevocations(file).slice(0, KEYS_MAX))
       merged = (await withRevocation(merged, packet, atMs)) ?? merged;
   }
-  if (merged === known) return;
-  const openPgp = [foundKeyOf(await describeKey(merged, atMs))];
+  if (merged === storedKey) return;
+  const openPgp = [toDescribedKey(await describeKey(merged, atMs))];
   await callMain('foundKeys', { address, source, mail: null, certificates: [], openPgp });
 }
 
-const foundKeyOf = (key: OpenPgpKeyDescription): DescribedKey => ({
+const toDescribedKey = (key: OpenPgpKeyDescription): DescribedKey => ({
   fingerprint: key.fingerprint,
-  facts: factsOfPartnerKey(key),
+  facts: toPartnerKeyFacts(key),
   revoked: key.status === 'revoked',
 });
 
@@ -106,31 +107,32 @@ async function readOpenPgp(
   callMain: CallMain,
 ): Promise<{ keys: DescribedKey[]; isDamaged: boolean }> {
   let isDamaged = false;
-  const found: DescribedKey[] = [];
-  const known = files.length === 0 ? [] : (await callMain('openPgpSigners', { addresses: [address] })).keys;
+  const described: DescribedKey[] = [];
+  const storedKeys =
+    files.length === 0 ? [] : (await callMain('openPgpSigners', { addresses: [address] })).keys;
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
-    isDamaged ||= keys.length === 0 && standaloneRevocations(file).length === 0;
+    isDamaged ||= keys.length === 0 && findStandaloneRevocations(file).length === 0;
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
-      const storedKey = known.find((item) => item.fingerprint === fingerprint);
+      const storedKey = storedKeys.find((item) => item.fingerprint === fingerprint);
       // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
       // only.
       const accepted = storedKey
         ? await mergeKey(storedKey.publicKey, publicKey, atMs)
-        : keyOfAddress(publicKey, address);
+        : filterUserIds(publicKey, address);
       const key = accepted && (await describeKey(accepted, atMs));
-      if (key && (storedKey || isUsable(key))) found.push(foundKeyOf(key));
+      if (key && (storedKey || isUsable(key))) described.push(toDescribedKey(key));
     }
   }
-  return { keys: found, isDamaged };
+  return { keys: described, isDamaged };
 }
 
 const isUsable = ({ status, usages, addresses }: OpenPgpKeyDescription): boolean =>
   status === 'valid' && usages.includes('encrypt') && addresses.length > 0;
 
-function certificatesIn(files: readonly Uint8Array[]): Uint8Array[] {
+function parseCertificates(files: readonly Uint8Array[]): Uint8Array[] {
   try {
-    return readableCertificates(files.slice(0, KEYS_MAX))
+    return parseReadableCertificates(files.slice(0, KEYS_MAX))
       .map(({ der }) => der)
       .slice(0, KEYS_MAX * 2); // Including their issuers.
   } catch (error) {

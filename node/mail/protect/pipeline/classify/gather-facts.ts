@@ -3,14 +3,14 @@
  * disagree. It has no side effects.
  */
 
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { claimOf } from '#domain/mail/author-claim.ts';
-import { answeredKeys, automaticMessageOf } from '#domain/mail/automatic-message.ts';
-import { classifyMail } from '#domain/mail/classify.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
+import { originalMessageKeys, parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
+import { classifyMessage } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import { messageIdKeys, referencedKeys, tagKeys } from '#domain/mail/thread-keys.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import type { RuleSetFor } from '#domain/policy/decide.ts';
+import type { RuleSetLookup } from '#domain/policy/decide.ts';
 import { needsDetectedTypes } from '#domain/policy/detected-types.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import type { AttachmentFacts, DetectedFile, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
@@ -18,11 +18,11 @@ import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { conversationVariants } from '#domain/policy/plan-conversation.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
-import { outlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
+import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
-import { wellFormed } from '../content/content.ts';
-import { filesAndContainers, hasWinmail, unpacked } from '../content/winmail.ts';
+import { repairMime } from '../content/content.ts';
+import { hasWinmail, listFilesAndContainers, unpackWinmailCached } from '../content/winmail.ts';
 import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 import { withSubjectNumber } from '../plan/number-command.ts';
 
@@ -43,20 +43,20 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
   documents?: DocumentPort,
 ): Promise<Classified<Policy>> {
   const { header, octets, entity } = parsed;
-  const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
+  const repaired = header.session.zone === 'inside' ? repairMime(parsed, true) : parsed;
   // Rules see the contents of a `winmail.dat`.
-  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpacked(repaired).mail } : repaired;
+  const inspected = hasWinmail(repaired) ? { ...repaired, ...unpackWinmailCached(repaired).mail } : repaired;
   const attachedKeys =
     documents && header.session.zone === 'inside'
-      ? await outlookThreadKeys(inspected.octets, inspected.entity, documents)
+      ? await readOutlookThreadKeys(inspected.octets, inspected.entity, documents)
       : [];
   const automatic =
     header.session.zone === 'inside'
-      ? automaticMessageOf(inspected.octets, inspected.entity, header.envelope.sender)
+      ? parseAutomaticMessage(inspected.octets, inspected.entity, header.envelope.sender)
       : null;
   const request = {
     sender: header.envelope.sender,
-    claim: claimOf(inspected.entity, header.envelope),
+    claim: parseAuthorClaim(inspected.entity, header.envelope),
     zone: header.session.zone,
     listener: header.session.listener,
     ...(header.session.cloud && { cloud: header.session.cloud }),
@@ -65,13 +65,13 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
       referenced: [
         ...referencedKeys(inspected.octets, inspected.entity),
         ...attachedKeys,
-        ...(automatic ? answeredKeys(automatic) : []),
+        ...(automatic ? originalMessageKeys(automatic) : []),
         ...(header.session.zone === 'inside' ? tagKeys(entity.header) : []),
       ],
       own: messageIdKeys(entity.header),
     },
   };
-  const envelopeRecipients = header.envelope.recipients.map((r) => r.address);
+  const envelopeRecipients = header.envelope.recipients.map((recipient) => recipient.address);
   let ruleAddresses: readonly string[] = [];
   const lookedUp = new Set<string>();
   const allowedMethods = new Map<string, readonly SignMethod[]>();
@@ -85,27 +85,27 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     });
     const commands = effectiveCommands(policyContext.policy.book.book.commands);
     let classified = withSubjectNumber(
-      classifyMail(inspected, policyContext.facts, commands),
+      classifyMessage(inspected, policyContext.facts, commands),
       policyContext.facts,
     );
     if (automatic)
       classified = { ...classified, automatic, facts: { ...classified.facts, automatic: automatic.kind } };
     const { recipientFacts } = classified;
-    const ruleSetFor: RuleSetFor = (address) => policyContext.policyOf(address).book;
+    const getRuleSet: RuleSetLookup = (address) => policyContext.getPolicy(address).book;
     const isDetectionNeeded = ([address, recipient]: [string, RecipientFacts]): boolean =>
-      needsDetectedTypes(ruleSetFor(address).book, classified.facts, recipient);
+      needsDetectedTypes(getRuleSet(address).book, classified.facts, recipient);
     if (documents && classified.facts.attachments.length > 0 && [...recipientFacts].some(isDetectionNeeded)) {
       detectedFiles ??= await detectFiles(repaired.octets, repaired.entity, documents);
       classified = { ...classified, facts: { ...classified.facts, detectedFiles } };
     }
-    const required = collectAddresses(classified, ruleSetFor, requiredDirectoryLookups);
+    const required = collectAddresses(classified, getRuleSet, requiredDirectoryLookups);
     const toLookUp = required.filter((address) => !lookedUp.has(address));
     if (toLookUp.length > 0) {
       for (const address of toLookUp) lookedUp.add(address);
       await lookUpUsers(toLookUp);
       continue;
     }
-    const referenced = collectAddresses(classified, ruleSetFor, referencedAddresses);
+    const referenced = collectAddresses(classified, getRuleSet, referencedAddresses);
     const missing = referenced.filter((address) => !recipientFacts.has(address));
     if (missing.length > 0) {
       ruleAddresses = [...ruleAddresses, ...missing];
@@ -113,59 +113,67 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     }
     const mayUseDomainKey = (address: string): boolean =>
       recipientFacts.get(address)?.mayUseDomainKey === true && !allowedMethods.has(address);
-    const needed = [...recipientFacts.keys()].some(mayUseDomainKey) ? keysToFind(classified, ruleSetFor) : [];
-    const withWrongKind = [...needed].filter(([address]) => mayUseDomainKey(address));
-    if (withWrongKind.length > 0) {
-      for (const [address, methods] of withWrongKind) allowedMethods.set(address, methods);
+    const needed = [...recipientFacts.keys()].some(mayUseDomainKey) ? keysToFind(classified, getRuleSet) : [];
+    const needingDomainKey = [...needed].filter(([address]) => mayUseDomainKey(address));
+    if (needingDomainKey.length > 0) {
+      for (const [address, methods] of needingDomainKey) allowedMethods.set(address, methods);
       continue;
     }
-    const files = inspected === repaired ? classified.facts.attachments : filesAndContainers(repaired);
+    const files = inspected === repaired ? classified.facts.attachments : listFilesAndContainers(repaired);
     const hidden = repaired === parsed ? [] : encodedMultiparts(entity);
     const attachments = [...files, ...hidden];
     const isCalendar = classified.facts.isCalendar && hidden.length === 0;
     // Keep the original bytes, so that an untouched message leaves unmodified.
-    const mail = { ...classified, facts: { ...classified.facts, attachments, isCalendar }, octets, entity };
-    return { ...policyContext, mail };
+    const message = {
+      ...classified,
+      facts: { ...classified.facts, attachments, isCalendar },
+      octets,
+      entity,
+    };
+    return { ...policyContext, mail: message };
   }
 }
 
 /** MIME repair turns these into text, but some clients decode them and show their files. */
 const encodedMultiparts = (root: MimeEntity): AttachmentFacts[] =>
-  [...entitiesOf(root)]
+  [...walkEntities(root)]
     .filter(({ defects }) => defects.includes('encoded-composite') && defects.includes('no-parts'))
     .map(({ contentType }) => ({ name: '', type: contentType.value, isOpaque: true }));
 
 /** The distinct addresses that `find` returns for the envelope recipients, each under its own rule set. */
 function collectAddresses(
   { header, facts, recipientFacts }: ClassifiedMail,
-  ruleSetFor: RuleSetFor,
+  getRuleSet: RuleSetLookup,
   find: (...input: Parameters<typeof requiredDirectoryLookups>) => readonly string[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
   const variants = conversationVariants(facts);
-  const found = recipients.flatMap(({ address }) => {
+  const addresses = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
     if (!recipient) return [];
     return variants.flatMap((variant) =>
-      find(ruleSetFor(address), variant, recipient, header.pastRules ?? []),
+      find(getRuleSet(address), variant, recipient, header.pastRules ?? []),
     );
   });
-  return [...new Set(found)];
+  return [...new Set(addresses)];
 }
 
 /** The recipients whose missing keys would affect the decision, with the relevant methods. */
-export function keysToFind(mail: ClassifiedMail, ruleSetFor: RuleSetFor): Map<string, readonly SignMethod[]> {
-  const { header, facts, recipientFacts } = mail;
+export function keysToFind(
+  message: ClassifiedMail,
+  getRuleSet: RuleSetLookup,
+): Map<string, readonly SignMethod[]> {
+  const { header, facts, recipientFacts } = message;
   const neededKeys = new Map<string, readonly SignMethod[]>();
   if (header.portalCopy) return neededKeys;
   const envelopeRecipients = header.envelope.recipients.map(({ address }) => address);
-  const forwarded = collectAddresses(mail, ruleSetFor, (book, mailFacts, recipient, pastRules) =>
-    referencedAddresses(book, mailFacts, recipient, pastRules, ['forward']),
+  const forwarded = collectAddresses(message, getRuleSet, (ruleSet, mailFacts, recipient, pastRules) =>
+    referencedAddresses(ruleSet, mailFacts, recipient, pastRules, ['forward']),
   );
   for (const address of new Set([...envelopeRecipients, ...forwarded])) {
     const recipient = recipientFacts.get(address);
     if (!recipient) throw new Error('no facts for a recipient');
-    const methods = requiredKeys(ruleSetFor(address), facts, recipient, header.pastRules ?? []);
+    const methods = requiredKeys(getRuleSet(address), facts, recipient, header.pastRules ?? []);
     if (methods.length > 0) neededKeys.set(address, methods);
   }
   return neededKeys;

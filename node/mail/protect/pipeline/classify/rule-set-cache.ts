@@ -16,41 +16,53 @@ import type {
 
 type RuleSetsByPosition = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
 
-export function ruleSetCache(
+export function createRuleSetCache(
   callMain: (name: 'facts', request: FactsRequest) => Promise<FactsResponse>,
 ): RequestFacts<PolicySnapshot> {
   let latest: RuleSetsByPosition = new Map();
-  let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
+  let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersVersion'> = { domainOwners: {} };
   return async (request) => {
     // Take a snapshot: another message may update the cache while this request is in flight.
     const cached = latest;
-    const { domainOwners, ownersEdition } = latestOwners;
-    const response = await callMain('facts', { ...request, ruleBooks: [...cached.keys()], ownersEdition });
-    const facts = response.ownersEdition === ownersEdition ? { ...response, domainOwners } : response;
-    latestOwners = { domainOwners: facts.domainOwners, ownersEdition: facts.ownersEdition };
-    const sent = new Map(facts.newRuleBooks.map((book) => [book.position, snapshotOf(book)]));
-    if (sent.size > 0) latest = withNewer(latest, sent);
+    const { domainOwners, ownersVersion } = latestOwners;
+    const response = await callMain('facts', {
+      ...request,
+      cachedRuleSets: [...cached.keys()],
+      ownersVersion,
+    });
+    const facts = response.ownersVersion === ownersVersion ? { ...response, domainOwners } : response;
+    latestOwners = { domainOwners: facts.domainOwners, ownersVersion: facts.ownersVersion };
+    const sent = new Map(
+      facts.newRuleSets.map((sentRuleSet) => [sentRuleSet.position, toPolicySnapshot(sentRuleSet)]),
+    );
+    if (sent.size > 0) latest = mergeNewer(latest, sent);
     const policyAt = (position: string): PolicySnapshot => {
-      const found = sent.get(position) ?? cached.get(position);
-      if (!found) throw new Error('facts and rule set are from different log positions');
-      return found;
+      const snapshot = sent.get(position) ?? cached.get(position);
+      if (!snapshot) throw new Error('facts and rule set are from different log positions');
+      return snapshot;
     };
-    const positions = new Map(facts.recipients.map((r) => [r.address, r.ruleBook.position]));
+    const positions = new Map(
+      facts.recipients.map((recipient) => [recipient.address, recipient.ruleSet.position]),
+    );
     return {
       facts,
-      policy: policyAt(facts.ruleBook.position),
-      policyOf: (recipient) => policyAt(positions.get(recipient) ?? facts.ruleBook.position),
+      policy: policyAt(facts.ruleSetRef.position),
+      getPolicy: (recipient) => policyAt(positions.get(recipient) ?? facts.ruleSetRef.position),
     };
   };
 }
 
 /** Keeps only the newest rule set of each owner. */
-function withNewer(cached: RuleSetsByPosition, sent: RuleSetsByPosition): RuleSetsByPosition {
+function mergeNewer(cached: RuleSetsByPosition, sent: RuleSetsByPosition): RuleSetsByPosition {
   const replaced = new Set([...sent.values()].map(({ owner }) => owner));
   return new Map([...[...cached].filter(([, { owner }]) => !replaced.has(owner)), ...sent]);
 }
 
-function snapshotOf({ owner, position, book }: SentRuleSet): PolicySnapshot & Pick<SentRuleSet, 'owner'> {
-  const commands = new Set(Object.values(effectiveCommands(book.commands)).flat());
-  return { owner, book: compileRuleSet(book), position, commands, fields: referencedFields(book) };
+function toPolicySnapshot({
+  owner,
+  position,
+  ruleSet,
+}: SentRuleSet): PolicySnapshot & Pick<SentRuleSet, 'owner'> {
+  const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
+  return { owner, book: compileRuleSet(ruleSet), position, commands, fields: referencedFields(ruleSet) };
 }

@@ -5,11 +5,11 @@
 
 import { parseWithKnownBody } from '#domain/formats/mime/known-body.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { repairMail, withHeaderEnded } from '#domain/formats/mime/repair.ts';
+import { repairMessage, terminateHeader } from '#domain/formats/mime/repair.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { Conversions } from '#domain/mail/conversions.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 export interface MailContent extends Conversions {
   readonly octets: Octets;
@@ -20,7 +20,7 @@ export interface MailContent extends Conversions {
  * Parses a decrypted or unwrapped entity. Returns null if it exceeds the MIME limits. If it has the body of an entity
  * that is already parsed, `sameBody` saves reading that again.
  */
-export function entityOf(octets: Octets, sameBody?: MimeEntity): MailContent | null {
+export function parseContent(octets: Octets, sameBody?: MimeEntity): MailContent | null {
   const parsed = sameBody ? parseWithKnownBody(octets, sameBody) : parseMime(octets);
   return parsed.kind === 'continue' ? { octets, entity: parsed.mail } : null;
 }
@@ -32,27 +32,29 @@ const REPAIRS_MAX = 4;
  * Repairs malformed MIME from internal senders, so that the recipient sees all of it. In other messages, only a missing
  * end of header is repaired.
  */
-export function wellFormed<M extends MailContent>(mail: M, isOurs: boolean): M {
-  let current = mail;
+export function repairMime<M extends MailContent>(message: M, isInternal: boolean): M {
+  let current = message;
   for (let pass = 0; pass < REPAIRS_MAX; pass += 1) {
     const { octets, entity } = current;
-    const repaired = isOurs ? repairMail(octets, entity, newBoundary) : withHeaderEnded(octets, entity);
-    const result = repaired && entityOf(repaired);
+    const repaired = isInternal
+      ? repairMessage(octets, entity, newBoundary)
+      : terminateHeader(octets, entity);
+    const result = repaired && parseContent(repaired);
     if (!result) return current;
     current = { ...current, ...result };
   }
   return current;
 }
 
-/** Writes `pieces` to encrypted scratch space and parses the result. Returns null if it exceeds the MIME limits. */
-export function entityOfPieces(pieces: Iterable<Uint8Array>, scratchFolder: string): MailContent | null {
-  const scratch = sealedScratch(scratchFolder);
-  for (const piece of pieces) scratch.write(piece);
-  return entityOf(scratch.octets());
+/** Writes `chunks` to encrypted scratch space and parses the result. Returns null if it exceeds the MIME limits. */
+export function parseContentChunks(chunks: Iterable<Uint8Array>, scratchFolder: string): MailContent | null {
+  const scratch = createSealedScratch(scratchFolder);
+  for (const chunk of chunks) scratch.write(chunk);
+  return parseContent(scratch.octets());
 }
 
 /** Replaces the content of a message with an edited form of it. Throws if that could not be parsed. */
-export function withContent<M extends MailContent>(mail: M, edited: MailContent | null): M {
+export function withContent<M extends MailContent>(message: M, edited: MailContent | null): M {
   if (!edited) throw new Error('the message cannot be parsed after editing');
-  return { ...mail, ...edited };
+  return { ...message, ...edited };
 }

@@ -1,7 +1,7 @@
 /** The entity that is signed or encrypted: content fields, protected copies of the header (RFC 9788), 7-bit body. */
 
 import { prepareForSigning, type SigningPurpose } from '#domain/formats/mime/canonical.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/header-protection.ts';
 import type { Version } from '#domain/mail/stages.ts';
@@ -16,7 +16,7 @@ export interface InnerEntity {
   sizeBytes(): number;
 }
 
-export function innerEntity(
+export function buildInnerEntity(
   version: Version,
   purpose: SigningPurpose,
   encrypts: boolean,
@@ -29,7 +29,7 @@ export function innerEntity(
   return {
     outerFields: header.outer,
     sevenBit: prepared.sevenBit && header.sevenBit,
-    pieces: () => entityPieces(header.inner, prepared.body()),
-    sizeBytes: () => sizeOf(entityPieces(header.inner, [])) + prepared.sizeBytes(),
+    pieces: () => entityChunks(header.inner, prepared.body()),
+    sizeBytes: () => sizeOf(entityChunks(header.inner, [])) + prepared.sizeBytes(),
   };
 }

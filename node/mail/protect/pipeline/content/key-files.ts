@@ -9,41 +9,41 @@
 import type { SmallFile } from '#domain/formats/mime/attach-files.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
-import { keyKindsOf } from '#domain/policy/plan-keys.ts';
+import { requiredKeyKinds } from '#domain/policy/plan-keys.ts';
 import { certificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { KeyFiles } from '../contracts/rewritten-mail.ts';
 
-const NONE: KeyFiles = { smime: [], openpgp: [] };
+const NO_KEY_FILES: KeyFiles = { smime: [], openpgp: [] };
 
 /** The key files that the plans require. */
-export async function keyFilesFor(
+export async function buildKeyFiles(
   { facts, plans, header }: PlannedMail,
   ports: Pick<PipelinePorts, 'callMain'>,
 ): Promise<KeyFiles> {
-  const kinds = keyKindsOf(plans);
+  const kinds = requiredKeyKinds(plans);
   const { author } = facts;
-  if (kinds.length === 0 || author === null) return NONE;
+  if (kinds.length === 0 || author === null) return NO_KEY_FILES;
   const request = { address: author, kinds, receivedAtMs: header.session.receivedAtMs };
   const { certificates, openPgp } = await ports.callMain('keysToSend', request);
   const bundle = (): SmallFile => ({
-    name: `SMIME_${asName(author)}.p7b`,
+    name: `SMIME_${toFileName(author)}.p7b`,
     mediaType: 'application/x-pkcs7-certificates',
     octets: certificatesOnly(certificates),
   });
   return {
     smime: certificates.length === 0 ? [] : [bundle()],
     openpgp: openPgp.map(({ owner, publicKey }) => ({
-      name: `OpenPGP_${asName(owner)}.asc`,
+      name: `OpenPGP_${toFileName(owner)}.asc`,
       mediaType: 'application/pgp-keys',
       octets: armourKeys([publicKey]),
     })),
   };
 }
 
-export const filesOfKinds = (files: KeyFiles, kinds: readonly SignMethod[] = []): SmallFile[] =>
+export const selectKeyFiles = (files: KeyFiles, kinds: readonly SignMethod[] = []): SmallFile[] =>
   kinds.flatMap((kind) => files[kind]);
 
 /** An address can contain characters that some systems do not allow in file names. */
-const asName = (address: string): string => address.replace(/[^\p{L}\p{N}@.+_-]/gu, '_');
+const toFileName = (address: string): string => address.replace(/[^\p{L}\p{N}@.+_-]/gu, '_');

@@ -1,37 +1,42 @@
 /** Signs an email that the gateway writes in a user's name. The signature is detached, so any client can read it. */
 import { multipartSigned, pgpSignaturePart, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { chooseScheme } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { micalgOf, signDetached } from '#node/formats/crypto/cms/sign.ts';
+import { micalgParameter, signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { OwnCertificate, OwnOpenPgpKey } from '#node/pki/keyring/own-keys.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { entityOf } from './content.ts';
-import { innerEntity } from './inner-entity.ts';
+import { parseContent } from './content.ts';
+import { buildInnerEntity } from './inner-entity.ts';
 
 /** Returns null if there is no usable key. The email is then sent unsigned, because the recipient depends on it. */
 export async function signNotice(
-  pieces: Iterable<Uint8Array>,
+  chunks: Iterable<Uint8Array>,
   method: SignMethod,
   { smime, openpgp }: SigningKeys,
   keys: KeysPort,
 ): Promise<Uint8Array[] | null> {
-  const parsed = entityOf(octetsOf(gather(pieces)));
+  const parsed = parseContent(toOctets(concatChunks(chunks)));
   if (!parsed) return null;
-  const inner = innerEntity({ ...parsed, verdict: NO_PROTECTION, opened: false }, method, false, 'copied');
-  const content = gather(inner.pieces());
+  const inner = buildInnerEntity(
+    { ...parsed, verdict: NO_PROTECTION, opened: false },
+    method,
+    false,
+    'copied',
+  );
+  const content = concatChunks(inner.pieces());
   const signature = await (method === 'smime'
-    ? smime && smimeSignature(content, smime, keys)
-    : openpgp && openPgpSignature(content, openpgp, keys));
+    ? smime && signWithSmime(content, smime, keys)
+    : openpgp && signWithOpenPgp(content, openpgp, keys));
   if (!signature) return null;
   const parameters = { ...signature, boundary: newBoundary() };
-  return [gather(multipartSigned(inner.outerFields, parameters, [content], signature.part))];
+  return [concatChunks(multipartSigned(inner.outerFields, parameters, [content], signature.part))];
 }
 
 interface Signature {
@@ -40,13 +45,13 @@ interface Signature {
   readonly part: Iterable<Uint8Array>;
 }
 
-async function smimeSignature(
+async function signWithSmime(
   content: Uint8Array,
-  own: OwnCertificate,
+  ownCertificate: OwnCertificate,
   keys: KeysPort,
 ): Promise<Signature | null> {
-  const { keyId, chain, encryptionCertificate } = own;
-  const certificate = cachedCertificate(own.certificate);
+  const { keyId, chain, encryptionCertificate } = ownCertificate;
+  const certificate = readCertificateCached(ownCertificate.certificate);
   const scheme = chooseScheme(certificate, [null]); // The recipient's client is unknown.
   if (!scheme) return null;
   const signature = await signDetached([content], {
@@ -55,16 +60,16 @@ async function smimeSignature(
     sign: (chosen, tbs) => keys.sign({ keyId, scheme: chosen, tbs }),
     signingTimeMs: Date.now(),
     otherCertificates: [...chain, ...(encryptionCertificate ? [encryptionCertificate] : [])],
-    encryptionCertificate: encryptionCertificate ? cachedCertificate(encryptionCertificate) : null,
+    encryptionCertificate: encryptionCertificate ? readCertificateCached(encryptionCertificate) : null,
   });
   return {
     protocol: 'application/pkcs7-signature',
-    micalg: micalgOf(scheme),
+    micalg: micalgParameter(scheme),
     part: pkcs7SignaturePart([signature]),
   };
 }
 
-async function openPgpSignature(
+async function signWithOpenPgp(
   content: Uint8Array,
   { keyId, publicKey }: OwnOpenPgpKey,
   keys: KeysPort,

@@ -2,42 +2,43 @@
 
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import { writtenIn } from '#domain/mail/verdict.ts';
-import { forgedSender } from '#domain/policy/mail-authentication.ts';
+import { findBrowserOrigin } from '#domain/mail/verdict.ts';
+import { findSenderForgery } from '#domain/policy/mail-authentication.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 
-type Outcomes = Pick<ProtectedMail, 'returned' | 'held'>;
+type Outcomes = Pick<ProtectedMail, 'bounced' | 'quarantined'>;
 
 /** Quarantines what would be bounced to a forged sender (RFC 5321 §6.2). */
 export function withoutBackscatter(
   { checked }: Pick<ProtectedMail, 'checked'>,
-  { returned, held }: Outcomes,
+  { bounced, quarantined: held }: Outcomes,
 ): Outcomes {
-  const checks = forgedSender(checked);
-  if (checks === null) return { returned, held };
-  const quarantined = returned.map(({ recipient, failure, text }) => ({
+  const failedChecks = findSenderForgery(checked);
+  if (failedChecks === null) return { bounced, quarantined: held };
+  const quarantined = bounced.map(({ recipient, failure, text }) => ({
     recipient,
-    reason: `not bounced, because the sender is forged (${checks}): ${text || failure}`,
+    reason: `not bounced, because the sender is forged (${failedChecks}): ${text || failure}`,
     waitsFor: [],
   }));
-  return { returned: [], held: [...held, ...quarantined] };
+  return { bounced: [], quarantined: [...held, ...quarantined] };
 }
 
 /** The header of a queued copy, with what `send` needs to know for a bounce. */
 export function withBounceOptions(
   header: QueueHeader,
-  mail: ProtectedMail,
+  message: ProtectedMail,
   outgoing: OutgoingMail,
 ): QueueHeader {
-  const checks = forgedSender(mail.checked);
-  if (checks === null && isUnverified(mail)) return { ...header, unverifiedSender: true };
-  if (checks === null) return mayReturnContent(mail, outgoing) ? { ...header, returnsContent: true } : header;
+  const failedChecks = findSenderForgery(message.checked);
+  if (failedChecks === null && isUnverified(message)) return { ...header, unverifiedSender: true };
+  if (failedChecks === null)
+    return canReturnContent(message, outgoing) ? { ...header, returnsContent: true } : header;
   const envelope = { ...header.envelope, recipients: header.envelope.recipients.map(withoutNotices) };
-  return { ...header, envelope, forgedSender: checks };
+  return { ...header, envelope, forgedSender: failedChecks };
 }
 
 const isUnverified = ({ facts, header, checked }: ProtectedMail): boolean =>
-  facts.zone === 'outside' && writtenIn(header.session) === null && checked?.words.spf !== 'pass';
+  facts.zone === 'outside' && findBrowserOrigin(header.session) === null && checked?.words.spf !== 'pass';
 
 /** Later servers are not asked for delay or success notices either. Failures are left to them: NEVER would lose the message. */
 function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
@@ -50,13 +51,17 @@ function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
  * Only to one of our users, and only a message that was never encrypted and was not to be, for any recipient. The copy of a
  * message from outside carries this gateway's status, which its sender must not get.
  */
-function mayReturnContent(mail: ProtectedMail, { copy, plannedFor }: OutgoingMail): boolean {
-  const { envelope, session } = mail.header;
-  if (envelope.dsn.ret !== 'FULL' || envelope.requireTls || writtenIn(session) !== null) return false;
-  if (mail.facts.zone !== 'inside' || mail.facts.author === null || !plannedFor.includes(copy.deliverTo))
+function canReturnContent(message: ProtectedMail, { copy, plannedFor }: OutgoingMail): boolean {
+  const { envelope, session } = message.header;
+  if (envelope.dsn.ret !== 'FULL' || envelope.requireTls || findBrowserOrigin(session) !== null) return false;
+  if (
+    message.facts.zone !== 'inside' ||
+    message.facts.author === null ||
+    !plannedFor.includes(copy.deliverTo)
+  )
     return false;
-  const wasDecrypted = [...mail.versions.values()].some(({ opened }) => opened);
-  const isProtected = mail.plans.some(
+  const wasDecrypted = [...message.versions.values()].some(({ opened }) => opened);
+  const isProtected = message.plans.some(
     ({ copies, end }) =>
       end.kind === 'hold' ||
       end.kind === 'back-to-sender' ||

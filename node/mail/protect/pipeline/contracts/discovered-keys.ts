@@ -1,9 +1,9 @@
 /** Keys and certificates found in a message or on a key server, as the pipeline passes them on for recording. */
-import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
+import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 
 /** Identifies the source message in the event log. */
-export interface MailName {
+export interface MessageRef {
   readonly spoolId: string;
   /** As written by the sender; null if absent. */
   readonly messageId: string | null;
@@ -19,17 +19,20 @@ export interface SignerAnnouncement {
   readonly certificate: string;
   readonly signedAtMs: number | null;
   /** The certificate to encrypt replies to and all others in the message, DER; null if none is suitable. */
-  readonly forAnswers: { readonly certificate: Uint8Array; readonly others: readonly Uint8Array[] } | null;
+  readonly replyCertificate: {
+    readonly certificate: Uint8Array;
+    readonly others: readonly Uint8Array[];
+  } | null;
   /** The signer's certificate, if the signature is intact but its CA is not trusted. */
   readonly untrustedSigner?: Uint8Array;
   /** It came as an attachment, possibly of an unsigned message. */
   readonly isAttached?: boolean;
-  readonly mail: MailName;
+  readonly mail: MessageRef;
 }
 
 export interface DescribedKey {
   readonly fingerprint: string;
-  readonly facts: PartnerKeyFacts;
+  readonly facts: PartnerKeyDetails;
   /** Revoked by its owner. */
   readonly revoked: boolean;
 }
@@ -43,7 +46,7 @@ export interface SentKey extends DescribedKey {
   readonly signed: boolean;
   /** From the message's Date field. */
   readonly sentAtMs: number;
-  readonly mail: MailName;
+  readonly mail: MessageRef;
 }
 
 /** An untrusted key in a message. `sent` is null for an OpenPGP key that is already stored. */
@@ -57,13 +60,13 @@ export interface FirstUseOffer {
   readonly address: string;
   readonly key: OfferedKey;
   readonly signingDomain: string;
-  readonly mail: MailName;
+  readonly mail: MessageRef;
 }
 
 /** A worker job: parse what a key source returned for an OpenPGP key in use. */
 export interface KeyUpdateJob {
   /** The key's fingerprint. */
-  readonly newsOf: string;
+  readonly fingerprint: string;
   /** One of the key's addresses. */
   readonly address: string;
   readonly source: string;
@@ -82,5 +85,5 @@ export interface FoundKeys {
   /** Why the response may have had more keys. */
   readonly problem?: string | undefined;
   /** The message that triggered the lookup; null for a periodic refresh. */
-  readonly mail: MailName | null;
+  readonly mail: MessageRef | null;
 }

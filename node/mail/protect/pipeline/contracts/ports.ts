@@ -19,7 +19,7 @@ export interface SpooledJob {
   /** The file size, if known. */
   readonly sizeBytes?: number;
   /** An earlier attempt, possibly before a restart, may have left partial results. */
-  readonly again?: boolean;
+  readonly isRetry?: boolean;
   /** Another gateway may have to finish the message, and needs its outcome. */
   readonly isReplicated?: boolean;
 }
@@ -66,7 +66,7 @@ export interface PipelinePorts {
   readonly makePdf: MakePdf;
   readonly queue: OutgoingQueue;
   /** Queue ids of the copies that a failed gateway has already sent. Almost always empty. */
-  readonly left: ReadonlySet<string>;
+  readonly progressEntries: ReadonlySet<string>;
   /** Set while finishing another gateway's run, which has already carried out the subject commands and written the notices. */
   readonly resumed?: { pdfPassword(recipient: string): number | undefined };
   /** Collects scratch storage that is closed when the message is done. */
@@ -74,7 +74,7 @@ export interface PipelinePorts {
 }
 
 /** Distinguishes the runs that replace a queued copy, after failed TLS or a takeover. Empty for any other run. */
-export function runName({
+export function runIdParts({
   tlsFailure,
   tlsRetries = 0,
   redecisions,
@@ -93,6 +93,6 @@ export function noticeId(
   keys: readonly string[],
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {
-  const digest = hash('sha256', [header.spoolId, ...keys, ...runName(header)].join('|'));
+  const digest = hash('sha256', [header.spoolId, ...keys, ...runIdParts(header)].join('|'));
   return `<${digest.slice(0, 32)}@${settings.hostname}>`;
 }

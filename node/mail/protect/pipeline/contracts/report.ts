@@ -6,11 +6,11 @@
 
 import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
 import type {
+  BouncedRecipient,
   EarlierNotice,
-  HeldRecipient,
   OutgoingMail,
   ProtectedMail,
-  ReturnedRecipient,
+  QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import type { FirstUseReport } from '#domain/pki/partners/first-use.ts';
@@ -77,7 +77,7 @@ export interface MailReport {
   readonly ciphertexts?: readonly string[];
   /** The SPF, DKIM, DMARC and ARC results, if checked. */
   readonly checks?: CheckResults;
-  /** What trust on first use made of the sender's key; absent if it did not apply. */
+  /** The result of trust on first use for the sender's key; absent if it did not apply. */
   readonly firstUse?: FirstUseReport;
   readonly recipients: readonly RecipientReport[];
   /** Queue ids of any reports to the sender. */
@@ -113,20 +113,20 @@ export const emptyReport = (spoolId: string, sender: string | null, sizeBytes: n
 });
 
 export interface RecipientResult {
-  readonly held: HeldRecipient | undefined;
-  readonly returned: ReturnedRecipient | undefined;
+  readonly held: QuarantinedRecipient | undefined;
+  readonly returned: BouncedRecipient | undefined;
   /** The copies planned for this recipient, in order. */
   readonly copies: readonly OutgoingMail[];
 }
 
 /** Indexes the outcomes of a message by recipient, in one pass over its copies. */
-export function recipientResults(
-  mail: Pick<ProtectedMail, 'outgoing' | 'held' | 'returned'>,
+export function indexRecipientResults(
+  message: Pick<ProtectedMail, 'outgoing' | 'quarantined' | 'bounced'>,
 ): (address: string) => RecipientResult {
-  const held = Map.groupBy(mail.held, ({ recipient }) => recipient.address);
-  const returned = Map.groupBy(mail.returned, ({ recipient }) => recipient.address);
+  const held = Map.groupBy(message.quarantined, ({ recipient }) => recipient.address);
+  const returned = Map.groupBy(message.bounced, ({ recipient }) => recipient.address);
   const copies = new Map<string, OutgoingMail[]>();
-  for (const copy of mail.outgoing)
+  for (const copy of message.outgoing)
     for (const address of new Set(copy.plannedFor))
       copies.set(address, [...(copies.get(address) ?? []), copy]);
   return (address) => ({

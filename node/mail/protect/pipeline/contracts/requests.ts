@@ -5,7 +5,7 @@
  * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
  */
 
-import { withAddress } from '#domain/formats/address/address.ts';
+import { findByAddress } from '#domain/formats/address/address.ts';
 import type { CloudOrigin, LogHead, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Author, AuthorClaim, ExternalSender } from '#domain/mail/author.ts';
@@ -31,17 +31,17 @@ import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { Marks } from '#domain/policy/conversation-marks.ts';
 import type {
   FailedLookup,
-  PersonFacts,
   PublicSigners,
   RecipientFacts,
   SignMethod,
   TlsFacts,
+  UserFacts,
 } from '#domain/policy/facts.ts';
 import type { NoticeSigning } from '#domain/policy/notice-signing.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import type { Reader } from '#domain/users/deputy.ts';
+import type { ActiveDelegate } from '#domain/users/deputy.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import type { DocumentRequest, DocumentResponse } from '#node/formats/inspection/port.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
@@ -55,7 +55,7 @@ import type { SigningKeys, SigningKeysRequest } from '#node/pki/keyring/signing-
 import type { CodeKeys } from '#node/pki/keys/restricted-ports.ts';
 import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
-import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
+import type { ClockUncertainty } from '#node/platform/clock/clock-watch.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import type { TopicQuery } from '#node/storage/trace/sent-messages.ts';
 import type { FirstUseOffer, FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
@@ -68,7 +68,7 @@ export type AlertQuota =
 /** Whether the sender is one of our users, and enrolled. */
 export interface SenderFacts {
   readonly address: string;
-  readonly isOurs: boolean;
+  readonly isInternal: boolean;
   readonly enrolled: boolean;
 }
 
@@ -86,7 +86,7 @@ export interface SentRuleSet {
   readonly owner: string | null;
   readonly position: string;
   /** The rule set itself. */
-  readonly book: RuleSet;
+  readonly ruleSet: RuleSet;
 }
 
 interface DraftVersion {
@@ -98,25 +98,25 @@ interface DraftVersion {
 export interface RecipientKeys {
   readonly address: string;
   /** The rule set that applies to this recipient. */
-  readonly ruleBook: RuleSetRef;
+  readonly ruleSet: RuleSetRef;
   /** The language of the status and of notices. It is not known for external recipients. */
   readonly language: Language;
   /** Custom notice texts of the recipient's mail domain, if any. */
   readonly notices?: NoticeTexts | undefined;
   /** The address is in a mail domain of the organisation whose rules apply. */
-  readonly isOurs: boolean;
+  readonly isInternal: boolean;
   readonly enrolled: boolean;
   /** The sender belongs to another organisation in this cluster, and so is external to this recipient. */
-  readonly senderIsOther?: boolean;
+  readonly isSenderInOtherOrganisation?: boolean;
   /** Replaces the message's `senderPerson`, which is that of another recipient's organisation. */
-  readonly senderPerson?: PersonFacts;
+  readonly senderPerson?: UserFacts;
   /** Attributes and groups from the user directory. */
-  readonly person: PersonFacts;
+  readonly person: UserFacts;
   /** The address belongs to an organisation in this cluster other than the one whose rules apply. */
   readonly comesBack?: boolean;
   /** The certificate to encrypt to. Its path, validity period, usage and revocation status have been checked. */
   readonly certificate: Uint8Array | null;
-  readonly whyNoCertificate: Reason;
+  readonly noCertificateReason: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
   /** The keys that the rule can use are discovered domain keys. */
@@ -130,12 +130,12 @@ export interface RecipientKeys {
   /** The algorithm profile that an operator set, if no other algorithms are allowed. */
   readonly exactProfile?: string | undefined;
   readonly openPgpKey: Uint8Array | null;
-  readonly whyNoOpenPgpKey: Reason;
+  readonly noOpenPgpKeyReason: Reason;
   /** The keys in an internal user's own mail client; absent for external recipients. */
   readonly client?: ClientKeys | undefined;
   /** Set while the recipient's mail goes to delegates. */
   readonly absent?:
-    | { readonly readers: readonly (RecipientKeys & Reader)[]; readonly alone: boolean }
+    | { readonly readers: readonly (RecipientKeys & ActiveDelegate)[]; readonly alone: boolean }
     | undefined;
   /** Recent key server results, with the servers' names; empty if none was queried. */
   readonly keySearch: Reason;
@@ -145,7 +145,7 @@ export interface RecipientKeys {
   readonly pdf: PdfFacts;
   readonly sms?: RecipientFacts['sms'];
   /** The mobile number that other senders have given. This sender can use it by giving the same one. */
-  readonly numberOfOthers?: string;
+  readonly numberFromOtherSenders?: string;
   /** Absent if there is no webmail server. */
   readonly webmail?: WebmailFacts | undefined;
 }
@@ -171,27 +171,27 @@ export interface FactsRequest {
   /** In a dry run by an operator of one organisation: that organisation. */
   readonly restrictedTo?: string;
   /** The positions of the rule sets that the worker has cached, which are not sent again. */
-  readonly ruleBooks: readonly string[];
+  readonly cachedRuleSets: readonly string[];
   /** The version of the worker's cached `domainOwners`. If it is current, the response has an empty map. */
-  readonly ownersEdition?: number | undefined;
+  readonly ownersVersion?: number | undefined;
 }
 
 export interface FactsResponse {
   /** The log position at which these facts were read. */
   readonly position: string;
   /** Changes whenever cached certificate validation results may have become stale. */
-  readonly knowledge: string;
+  readonly validationRevision: string;
   /** Absent while the gateway's clock is trusted. */
-  readonly clockDoubt?: ClockDoubt;
+  readonly clockDoubt?: ClockUncertainty;
   /** How much of the time since the message arrived may be due to a wrong clock; absent if none. */
   readonly clockSlackMs?: number;
-  /** The rule set for message-level settings, such as commands. Each recipient has its own `ruleBook`. */
-  readonly ruleBook: RuleSetRef;
-  readonly newRuleBooks: readonly SentRuleSet[];
+  /** The rule set for message-level settings, such as commands. Each recipient has its own. */
+  readonly ruleSetRef: RuleSetRef;
+  readonly newRuleSets: readonly SentRuleSet[];
   /** The organisation of each mail domain; empty if there is only one organisation. */
   readonly domainOwners: Readonly<Record<string, string>>;
   /** Changes with `domainOwners`; absent if there is only one organisation. */
-  readonly ownersEdition?: number | undefined;
+  readonly ownersVersion?: number | undefined;
   /** The header fields that draft rules test, in lower case. They are recorded so that drafts can be tried on this message. */
   readonly draftFields: readonly string[];
   /** Some draft has a condition on content. */
@@ -214,7 +214,7 @@ export interface FactsResponse {
   /** Absent if the author can sign with no publicly trusted certificate. */
   readonly publicSigners?: PublicSigners;
   /** The merged directory facts of the sender and the author. */
-  readonly senderPerson: PersonFacts;
+  readonly senderPerson: UserFacts;
   /** The author's binary transferable public key, for the Autocrypt field; null if there is none. */
   readonly authorKey: Uint8Array | null;
   /** The author's language, or else the sender's; null if external. */
@@ -222,7 +222,7 @@ export interface FactsResponse {
   /** Custom notice texts of that user's mail domain, if any. */
   readonly senderNotices?: NoticeTemplate | undefined;
   /** The original external sender, if one of our users is forwarding the message. */
-  readonly stranger: ExternalSender | null;
+  readonly externalSender: ExternalSender | null;
   /** Absent if no cloud mail server is involved. */
   readonly cloud?: CloudRouting | undefined;
   readonly recipients: readonly RecipientKeys[];
@@ -237,7 +237,7 @@ export interface PhoneNumberRequest {
 }
 
 /** An ACME challenge message, with which a CA validates an address (RFC 8823 §3.1). */
-export interface ChallengeMail {
+export interface ChallengeMessage {
   /** The canonical recipient address. */
   readonly address: string;
   readonly from: string;
@@ -262,13 +262,13 @@ export interface UploadLinksRequest {
 
 export interface MainPort {
   /** Whether an order is waiting for this message. */
-  challengeExpected(request: ChallengeMail): boolean;
+  challengeExpected(request: ChallengeMessage): boolean;
   /**
    * `token` is the token part in the message; `problem` tells operators why the message is invalid. The response is
    * null if it is invalid, already answered or no longer expected.
    */
   challengeResponse(
-    request: ChallengeMail & {
+    request: ChallengeMessage & {
       readonly token: string;
       readonly spoolId: string;
       readonly problem: string | null;
@@ -334,7 +334,7 @@ export interface MainPort {
   contentDrafts(request: {
     organisation: string;
     known: readonly DraftVersion[];
-  }): readonly (DraftVersion & { readonly book?: RuleSet })[];
+  }): readonly (DraftVersion & { readonly ruleSet?: RuleSet })[];
   /** Whether an alert may be sent. `rules` is the rule names, joined. */
   alertTurn(request: { to: string; rules: string }): AlertQuota;
   /** The keys that may decrypt an old message for a user. `isUnconfirmed`: the traces that decide on domain keys were unavailable. */
@@ -349,8 +349,8 @@ export interface MainPort {
 
 export type CallMain = Call<MainPort>;
 
-export const ruleSetRefOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): RuleSetRef =>
-  withAddress(recipients, recipient)?.ruleBook ?? ruleBook;
+export const findRuleSetRef = ({ recipients, ruleSetRef }: FactsResponse, recipient: string): RuleSetRef =>
+  findByAddress(recipients, recipient)?.ruleSet ?? ruleSetRef;
 
 /** Everyone who gets a copy of a message: its recipients, and the delegates of absent ones. */
 export function keysByAddress({ recipients }: Pick<FactsResponse, 'recipients'>): Map<string, RecipientKeys> {
@@ -522,12 +522,12 @@ export interface PolicyContext<Policy> {
   /** The policy of the organisation that owns the message. Its message-level settings apply. */
   readonly policy: Policy;
   /** The policy that applies to a recipient. */
-  policyOf(recipient: string): Policy;
+  getPolicy(recipient: string): Policy;
 }
 
 /** Gets the policy and keys for everyone in the envelope, all from the same log position. */
 export type RequestFacts<Policy> = (
-  request: Omit<FactsRequest, 'ruleBooks'>,
+  request: Omit<FactsRequest, 'cachedRuleSets'>,
 ) => Promise<PolicyContext<Policy>>;
 
 export interface PolicySnapshot {

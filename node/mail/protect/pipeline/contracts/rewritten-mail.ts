@@ -39,7 +39,7 @@ export interface RewrittenMail extends PlannedMail {
   readonly groupCount: number;
   /** The author's keys, for plans that attach them. */
   readonly keyFiles: KeyFiles;
-  /** What became of a mobile number in the subject. */
+  /** The result of processing a mobile number in the subject. */
   readonly numberOutcome?: NumberOutcome | null;
 }
 
@@ -53,7 +53,7 @@ export interface OnlineCopy {
 }
 
 /** The bytes of one outgoing message, or the reason why it could not be protected. */
-export type Protected =
+export type ProtectionResult =
   | {
       readonly pieces: Iterable<Uint8Array>;
       readonly sevenBit: boolean;
@@ -69,4 +69,4 @@ export type Protector = (
   version: Version,
   group: CopyGroup,
   recipients: readonly RecipientKeys[],
-) => Promise<Protected>;
+) => Promise<ProtectionResult>;

@@ -5,10 +5,10 @@
  * Anyone can attach anything, so a certificate counts only if it contains the From address. The main thread imports it
  * only if it chains to a trusted CA, and it never replaces a certificate in use.
  */
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
@@ -16,48 +16,54 @@ import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/m
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { MailContent } from '../content/content.ts';
 import type { UnwrapContext } from './layer.ts';
-import { announce } from './report-signer.ts';
+import { announceSigner } from './report-signer.ts';
 
 const FILES_MAX = 8; // The sender's certificate and its issuers, each in a separate file.
 const FILE_BYTES_MAX = 64 * 1024; // A chain of four with long keys takes 10 KB.
 
-const TYPES = /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
-const NAMES = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
+const CERTIFICATE_MEDIA_TYPES =
+  /^application\/(?:pkix-cert|x-x509-\w+-cert|x-pkcs7-certificates|x-pem-file)$/;
+const CERTIFICATE_EXTENSIONS = /\.(?:cer|crt|der|pem|p7b|p7c)$/i;
 
-export async function reportAttachedCertificates(mail: MailContent, context: UnwrapContext): Promise<void> {
+export async function reportAttachedCertificates(
+  message: MailContent,
+  context: UnwrapContext,
+): Promise<void> {
   const { from } = context;
   if (from === null) return;
-  const certificates = [...entitiesOf(mail.entity)]
+  const certificates = [...walkEntities(message.entity)]
     .filter(isCertificateFile)
     .slice(0, FILES_MAX)
-    .flatMap((part) => certificateFile(gather(decodedBody(mail.octets, part))).certificates);
+    .flatMap((part) => parseCertificateFile(concatChunks(decodedBody(message.octets, part))).certificates);
   const senderCertificate = certificates.find(
-    (item) => !isCa(item) && bindsAddress(item, from) && allowsMailUsage(item, 'encrypt'),
+    (certificate) =>
+      !isCa(certificate) && bindsAddress(certificate, from) && allowsMailUsage(certificate, 'encrypt'),
   );
   if (!senderCertificate) return;
-  await announce(context.ports.callMain, {
+  await announceSigner(context.ports.callMain, {
     address: from,
     capabilities: null,
     certificate: senderCertificate.sha256,
     signedAtMs: null,
-    forAnswers: { certificate: senderCertificate.der, others: certificates.map(({ der }) => der) },
+    replyCertificate: { certificate: senderCertificate.der, others: certificates.map(({ der }) => der) },
     isAttached: true,
     mail: context.mail,
   });
 }
 
 export const isCertificateFile = (part: MimeEntity): boolean =>
-  part.children.length === 0 && (TYPES.test(part.contentType.value) || NAMES.test(fileNameOf(part)));
+  part.children.length === 0 &&
+  (CERTIFICATE_MEDIA_TYPES.test(part.contentType.value) || CERTIFICATE_EXTENSIONS.test(getFileName(part)));
 
 interface CertificateFile {
   readonly certificates: readonly X509Certificate[];
   /** The file also has other or unreadable content. */
-  readonly hasMore: boolean;
+  readonly hasOtherContent: boolean;
 }
 
 /** Returns no certificates if the content is something else, whatever the file name suggests. */
-export function certificateFile(file: Uint8Array): CertificateFile {
-  const unreadable = { certificates: [], hasMore: true };
+export function parseCertificateFile(file: Uint8Array): CertificateFile {
+  const unreadable = { certificates: [], hasOtherContent: true };
   if (file.length > FILE_BYTES_MAX) return unreadable;
   try {
     const parts = readKeyFile(file);
@@ -65,7 +71,7 @@ export function certificateFile(file: Uint8Array): CertificateFile {
     const entries = readCertificateBundle(bundles);
     return {
       certificates: entries.flatMap((entry) => (entry.ok ? [entry.certificate] : [])),
-      hasMore: bundles.length < parts.length || entries.some((entry) => !entry.ok),
+      hasOtherContent: bundles.length < parts.length || entries.some((entry) => !entry.ok),
     };
   } catch (error) {
     if (error instanceof X509Error) return unreadable;

@@ -6,58 +6,58 @@
  */
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
-import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
+import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
 import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
-import { asUndecrypted, type LayerReport, verdictOf } from '#domain/mail/verdict.ts';
-import { entityOf, type MailContent } from '../content/content.ts';
-import { stillProtectedParts } from '../content/protected-part.ts';
+import { asUndecrypted, computeVerdict, type LayerReport } from '#domain/mail/verdict.ts';
+import { type MailContent, parseContent } from '../content/content.ts';
+import { findProtectedParts } from '../content/protected-part.ts';
 import { disarmIfUnauthenticated, lacksIntegrityProtection } from './disarm.ts';
 import type { UnwrapContext, UnwrapLayers, UnwrapResult } from './layer.ts';
 import { asPartialLayer } from './openpgp.ts';
-import { senderOf } from './signer-validation.ts';
+import { readSenderField } from './signer-validation.ts';
 
 /** Wrapped by the sender's server, by a relay, and forwarded. Each level multiplies the private key operations. */
 const DEPTH_MAX = 3;
 
-const CRLF = octetsOf(asciiBytes('\r\n'));
+const CRLF = toOctets(asciiBytes('\r\n'));
 
 export const isEncryptedMessage = (part: MailContent): boolean =>
   part.entity.contentType.value.startsWith('message/') &&
-  stillProtectedParts(part).some(({ what }) => what === 'encrypted');
+  findProtectedParts(part).some((inner) => inner.what === 'encrypted');
 
 /** The part stays byte for byte unless something in it is decrypted. */
 export async function decryptAttachedMessage(
   part: MailContent,
   context: UnwrapContext,
-  open: UnwrapLayers,
+  unwrap: UnwrapLayers,
 ): Promise<UnwrapResult> {
   const [entity] = part.entity.children;
   const { attachedDepth = 0 } = context;
   if (!entity || attachedDepth >= DEPTH_MAX)
-    return { layers: [], content: null, left: stillProtectedParts(part) };
+    return { layers: [], content: null, left: findProtectedParts(part) };
   const from = parseFrom(entity.header.fields);
   const innerContext = {
     ...context,
     from: from.ok ? from.address.text : null,
-    sender: senderOf(entity.header),
+    sender: readSenderField(entity.header),
     attachedDepth: attachedDepth + 1,
   };
-  const { layers, content, left } = await open({ octets: part.octets, entity }, innerContext);
+  const { layers, content, left } = await unwrap({ octets: part.octets, entity }, innerContext);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const isDecrypted = content !== null && encrypted.some(({ outcome }) => outcome === 'opened');
   const { scratch } = context.ports.settings.layout;
-  const restored = isDecrypted ? withHeaderOf({ ...part, entity }, content, layers) : null;
+  const restored = isDecrypted ? restoreAttachedHeader({ ...part, entity }, content, layers) : null;
   const safe = restored && disarmIfUnauthenticated(restored, layers, scratch);
-  const rebuilt = safe && entityOf(joinOctets([octetsOf(forwardedFields(part)), CRLF, safe.octets]));
+  const rebuilt = safe && parseContent(joinOctets([toOctets(forwardedFields(part)), CRLF, safe.octets]));
   if (!safe || !rebuilt) {
     const undecrypted = encrypted.map((layer) => asPartialLayer(asUndecrypted(layer)));
-    const stillProtected = undecrypted.length > 0 ? left : stillProtectedParts(part);
+    const stillProtected = undecrypted.length > 0 ? left : findProtectedParts(part);
     return { layers: undecrypted, content: null, left: stillProtected };
   }
   const isAuthenticated = !lacksIntegrityProtection(layers);
@@ -79,16 +79,18 @@ function forwardedFields({ entity: { contentType, header } }: MailContent): Uint
 }
 
 /** The decrypted content under the attached message's header, without any status that the header claims. */
-function withHeaderOf(
+function restoreAttachedHeader(
   message: MailContent,
   content: MailContent,
   layers: readonly LayerReport[],
 ): MailContent | null {
-  const { signature, signer } = verdictOf(layers);
+  const { signature, signer } = computeVerdict(layers);
   const signers = signature === 'valid' ? (signer?.addresses ?? []) : [];
   const { fields, payload } = restoreHeader(message.entity.header, content.entity, signers);
-  const header = entityOf(joinOctets([octetsOf(fields), CRLF]));
+  const header = parseContent(joinOctets([toOctets(fields), CRLF]));
   if (!header) return null;
-  const cleaned = gather(applyEdits(header.octets, header.entity.header, stripForged(header.entity)));
-  return entityOf(joinOctets([octetsOf(cleaned), windowOf(content.octets, payload.bodyStart, payload.end)]));
+  const cleaned = concatChunks(applyEdits(header.octets, header.entity.header, stripForged(header.entity)));
+  return parseContent(
+    joinOctets([toOctets(cleaned), sliceOctets(content.octets, payload.bodyStart, payload.end)]),
+  );
 }

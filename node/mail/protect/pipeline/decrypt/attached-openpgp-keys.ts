@@ -7,15 +7,15 @@
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { autocryptKey } from '#domain/mail/autocrypt.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { readAutocryptKey } from '#domain/mail/autocrypt.ts';
 import type { LayerReport, SignatureProblem } from '#domain/mail/verdict.ts';
 import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
-import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
@@ -49,54 +49,55 @@ type MergedKey = ReceivedKey & Pick<VerificationKey, 'trusted' | 'blocked'>;
 
 /** Like `unwrapLayers`, but also uses and reports the keys in the message. */
 export async function unwrapWithIncludedKeys(
-  mail: MailContent,
+  message: MailContent,
   context: UnwrapContext,
 ): Promise<UnwrapResult> {
-  const opened = await unwrapLayers(mail, context);
+  const unwrapped = await unwrapLayers(message, context);
   const { from } = context;
-  const sent = from === null ? [] : await keysIn(mail, opened.content ?? mail, from, context.atMs);
-  if (from === null || sent.length === 0) return opened;
-  const updates = await updatesIn(sent, from, context);
-  if (updates.length === 0) return opened;
-  const result = FIXABLE_BY_KEY.includes(signatureOf(opened)?.problem)
-    ? await reopenWithKeys(updates, opened, mail, context)
-    : opened;
-  const signature = signatureOf(result);
+  const includedKeys =
+    from === null ? [] : await extractKeys(message, unwrapped.content ?? message, from, context.atMs);
+  if (from === null || includedKeys.length === 0) return unwrapped;
+  const updates = await findKeyUpdates(includedKeys, from, context);
+  if (updates.length === 0) return unwrapped;
+  const result = FIXABLE_BY_KEY.includes(findSignatureLayer(unwrapped)?.problem)
+    ? await reopenWithKeys(updates, unwrapped, message, context)
+    : unwrapped;
+  const signature = findSignatureLayer(result);
   // Keys from a message that was altered in transit are ignored.
   if (signature && signature.outcome === 'not-verified' && !CORRECTLY_SIGNED.includes(signature.problem))
     return result;
   for (const key of updates) {
     const { fingerprint, origin, status } = key;
-    const sent: SentKey = {
+    const sentKey: SentKey = {
       address: from,
       fingerprint,
       origin,
       signed: signature?.whole === true && signature.signer?.fingerprint === fingerprint,
-      sentAtMs: sentAt(mail, context.atMs),
-      facts: factsOfPartnerKey(key),
+      sentAtMs: readSentTime(message, context.atMs),
+      facts: toPartnerKeyFacts(key),
       revoked: status === 'revoked',
       mail: context.mail,
     };
-    context.offered?.push({ technology: 'openpgp', fingerprint, sent });
-    await context.ports.callMain('sentKey', sent);
+    context.offered?.push({ technology: 'openpgp', fingerprint, sent: sentKey });
+    await context.ports.callMain('sentKey', sentKey);
   }
   return result;
 }
 
 async function reopenWithKeys(
   updates: readonly MergedKey[],
-  before: UnwrapResult,
-  mail: MailContent,
+  previous: UnwrapResult,
+  message: MailContent,
   context: UnwrapContext,
 ): Promise<UnwrapResult> {
   const ports = { ...context.ports, callMain: withExtraKeys(context.ports.callMain, updates) };
-  const retried = await unwrapLayers(mail, { ...context, ports });
-  return retried.content === null && before.content !== null ? before : retried;
+  const retried = await unwrapLayers(message, { ...context, ports });
+  return retried.content === null && previous.content !== null ? previous : retried;
 }
 
 type Signature = Extract<LayerReport, { kind: 'signed' }>;
 
-const signatureOf = ({ layers }: UnwrapResult): Signature | undefined =>
+const findSignatureLayer = ({ layers }: UnwrapResult): Signature | undefined =>
   layers.findLast((layer): layer is Signature => layer.kind === 'signed' && layer.technology === 'openpgp');
 
 /** Adds the message's keys after the known ones, so that an operator's trust decision takes precedence. */
@@ -113,14 +114,14 @@ function withExtraKeys(callMain: CallMain, updates: readonly MergedKey[]): CallM
 }
 
 /** Returns the unknown keys, and known keys merged with their updates. */
-export async function updatesIn(
-  sent: readonly ReceivedKey[],
+export async function findKeyUpdates(
+  includedKeys: readonly ReceivedKey[],
   from: string,
   { ports, atMs }: { readonly ports: { readonly callMain: CallMain }; readonly atMs: number },
 ): Promise<MergedKey[]> {
   const { keys } = await ports.callMain('openPgpSigners', { addresses: [from] });
   const updates: MergedKey[] = [];
-  for (const key of sent) {
+  for (const key of includedKeys) {
     const known = keys.find(({ fingerprint }) => fingerprint === key.fingerprint);
     if (!known) updates.push({ ...key, trusted: false });
     else {
@@ -138,30 +139,31 @@ const KEY_FILE_NAME = /\.(?:asc|gpg|pgp)$/i;
 
 export const isOpenPgpKeyFile = (part: MimeEntity): boolean =>
   part.contentType.value === 'application/pgp-keys' ||
-  (part.children.length === 0 && KEY_FILE_NAME.test(fileNameOf(part)));
+  (part.children.length === 0 && KEY_FILE_NAME.test(getFileName(part)));
 
-async function keysIn(
+async function extractKeys(
   outer: MailContent,
   inner: MailContent,
   from: string,
   atMs: number,
 ): Promise<ReceivedKey[]> {
-  const attached = [...entitiesOf(inner.entity)]
+  const attached = [...walkEntities(inner.entity)]
     .filter(isOpenPgpKeyFile)
     .slice(0, ATTACHED_MAX)
-    .map((part) => ({ origin: 'mail' as const, bytes: gather(decodedBody(inner.octets, part)) }));
-  const inHeader = isAutoReply(outer) ? null : autocryptKey(outer.entity.header, from);
+    .map((part) => ({ origin: 'mail' as const, bytes: concatChunks(decodedBody(inner.octets, part)) }));
+  const inHeader = isAutoReply(outer) ? null : readAutocryptKey(outer.entity.header, from);
   const files = [...attached, ...(inHeader ? [{ origin: 'autocrypt' as const, bytes: inHeader }] : [])];
-  const found = new Map<string, ReceivedKey>();
+  const keysByFingerprint = new Map<string, ReceivedKey>();
   for (const { origin, bytes } of files.filter((file) => file.bytes.length <= KEY_BYTES_MAX)) {
     const { keys } = await importPublicKeys(bytes, { atMs, selfSignaturesOnly: true });
     for (const key of keys) {
       const hasAddress = key.addresses.some((item) => addressKey(item) === addressKey(from));
       // An attached key takes precedence: it is complete, whereas Autocrypt has a minimal form.
-      if (hasAddress && !found.has(key.fingerprint)) found.set(key.fingerprint, { ...key, origin });
+      if (hasAddress && !keysByFingerprint.has(key.fingerprint))
+        keysByFingerprint.set(key.fingerprint, { ...key, origin });
     }
   }
-  return [...found.values()];
+  return [...keysByFingerprint.values()];
 }
 
 /** Automatic replies say nothing about the user's own mail client (Autocrypt Level 1 §2.3). */
@@ -171,7 +173,7 @@ function isAutoReply({ entity }: MailContent): boolean {
 }
 
 /** The time in the Date field, but no later than the time of arrival. */
-function sentAt({ entity }: MailContent, receivedAtMs: number): number {
+function readSentTime({ entity }: MailContent, receivedAtMs: number): number {
   const claimed = Date.parse(firstValue(entity.header, 'date') ?? '');
   return Number.isNaN(claimed) ? receivedAtMs : Math.min(claimed, receivedAtMs);
 }

@@ -9,69 +9,75 @@ import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isWinmail } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
+import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
-import { transportForm } from '#domain/formats/mime/transport-form.ts';
+import { toTransportForm } from '#domain/formats/mime/transport-form.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Conversions } from '#domain/mail/conversions.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import { asksForRetry } from '#domain/mail/retry-decryption.ts';
-import type { ClassifiedMail, OpenedMail, Version } from '#domain/mail/stages.ts';
+import { isDecryptionRetryRequest } from '#domain/mail/retry-decryption.ts';
+import type { ClassifiedMail, DecryptedMail, Version } from '#domain/mail/stages.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
-import { asUndecrypted, NO_PROTECTION, type Verdict, verdictOf, writtenIn } from '#domain/mail/verdict.ts';
+import {
+  asUndecrypted,
+  computeVerdict,
+  findBrowserOrigin,
+  NO_PROTECTION,
+  type Verdict,
+} from '#domain/mail/verdict.ts';
 import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-set.ts';
-import { clockInDoubt } from '#node/platform/clock/clock-watch.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
+import { clockUncertainError } from '#node/platform/clock/clock-watch.ts';
+import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
+import { unpackForDelivery, unwrapWinmail } from '../content/winmail.ts';
 import type { OfferedKey } from '../contracts/discovered-keys.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
 import { reportAttachedCertificates } from './attached-certificates.ts';
 import { unwrapWithIncludedKeys } from './attached-openpgp-keys.ts';
-import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
-import type { KeysFor, UnwrapContext, UnwrapPorts, UnwrapResult } from './layer.ts';
+import { disarmContent, disarmIfUnauthenticated } from './disarm.ts';
+import type { KeyResolver, UnwrapContext, UnwrapPorts, UnwrapResult } from './layer.ts';
 import { asPartialLayer } from './openpgp.ts';
 import { withOutsideText } from './outside-text.ts';
 import { withSignedOriginals } from './payload.ts';
-import { senderOf } from './signer-validation.ts';
+import { readSenderField } from './signer-validation.ts';
 import { newDecompressionBudget, unwrapLayers } from './unwrap-layers.ts';
 
 /** The message-level settings of the rule set. */
-export interface OpenPolicy {
+export interface DecryptPolicy {
   readonly weakCiphers?: readonly WeakCipher[] | undefined;
   readonly unpackWinmail?: UnpackWinmail | undefined;
 }
 
 /** Uses the keys of envelope recipients only, never those of users whom a rule merely names. */
-export function decryptMail(
-  mail: ClassifiedMail,
-  { facts, policyOf }: PolicyContext<PolicySnapshot>,
+export function decryptStage(
+  message: ClassifiedMail,
+  { facts, getPolicy }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
   offered: OfferedKey[] = [],
-): Promise<OpenedMail> {
-  const addresses = new Set(mail.header.envelope.recipients.map(({ address }) => address));
+): Promise<DecryptedMail> {
+  const addresses = new Set(message.header.envelope.recipients.map(({ address }) => address));
   const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
-  return openMail(
-    mail,
+  return decryptMessage(
+    message,
     { ...facts, recipients },
-    (recipient) => policyOf(recipient).book.book,
+    (recipient) => getPolicy(recipient).book.book,
     ports,
     undefined,
     offered,
   );
 }
 
-/** With `keysFor`, the message is an old one, from which no keys are learned. */
-export async function openMail(
+/** With `resolveKeys`, the message is an old one, from which no keys are learned. */
+export async function decryptMessage(
   received: ClassifiedMail,
   facts: FactsResponse,
-  policyFor: (recipient: string) => OpenPolicy,
+  getRecipientPolicy: (recipient: string) => DecryptPolicy,
   ports: UnwrapPorts,
-  keysFor?: KeysFor,
+  resolveKeys?: KeyResolver,
   offered: OfferedKey[] = [],
-): Promise<OpenedMail> {
-  const mail = received.facts.zone === 'outside' ? withoutWrapping(received) : received;
+): Promise<DecryptedMail> {
+  const message = received.facts.zone === 'outside' ? unwrapWinmail(received) : received;
   const versions = new Map<string, Version>();
   const asReceived: Version = {
     octets: received.octets,
@@ -86,8 +92,11 @@ export async function openMail(
   let commonVersion: Version | null = null;
   for (const recipient of facts.recipients) {
     // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
-    const isRetry = mail.facts.zone === 'inside' && recipient.isOurs && asksForRetry(mail, recipient.address);
-    if ((mail.facts.zone === 'inside' && !isRetry) || !recipient.isOurs) {
+    const isRetry =
+      message.facts.zone === 'inside' &&
+      recipient.isInternal &&
+      isDecryptionRetryRequest(message, recipient.address);
+    if ((message.facts.zone === 'inside' && !isRetry) || !recipient.isInternal) {
       versions.set(recipient.address, asReceived);
       continue;
     }
@@ -95,8 +104,9 @@ export async function openMail(
       versions.set(recipient.address, commonVersion);
       continue;
     }
-    const { weakCiphers = [], unpackWinmail } = policyFor(recipient.address);
-    const cacheKey = facts.recipients.length > 1 ? cacheKeyOf(recipient, { weakCiphers, unpackWinmail }) : '';
+    const { weakCiphers = [], unpackWinmail } = getRecipientPolicy(recipient.address);
+    const cacheKey =
+      facts.recipients.length > 1 ? recipientCacheKey(recipient, { weakCiphers, unpackWinmail }) : '';
     const cached = byCacheKey.get(cacheKey);
     if (cached) {
       versions.set(recipient.address, cached);
@@ -104,28 +114,28 @@ export async function openMail(
     }
     const context: UnwrapContext = {
       recipient,
-      keysFor: isRetry
+      resolveKeys: isRetry
         ? (ciphertext) => ports.callMain('entitledKeys', { address: recipient.address, ciphertext })
-        : keysFor,
+        : resolveKeys,
       ports,
-      from: mail.from,
-      mail: { spoolId: mail.header.spoolId, messageId: firstValue(mail.entity.header, 'message-id') },
-      sender: senderOf(mail.entity.header),
-      atMs: verificationTime(mail.header.session.receivedAtMs, facts),
-      knowledge: facts.clockDoubt ? null : facts.knowledge,
+      from: message.from,
+      mail: { spoolId: message.header.spoolId, messageId: firstValue(message.entity.header, 'message-id') },
+      sender: readSenderField(message.entity.header),
+      atMs: verificationTime(message.header.session.receivedAtMs, facts),
+      validationRevision: facts.clockDoubt ? null : facts.validationRevision,
       budget,
       offered,
       outsideTexts: new Set(),
       weakCiphers,
     };
-    const opened = await (context.keysFor ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
-    if (facts.clockDoubt && opened.layers.some(isExpiredOpenPgp))
-      throw clockInDoubt('the validity of the signature');
-    if (!context.keysFor) await reportAttachedCertificates(opened.content ?? mail, context);
-    const unpacks = unpackWinmail !== 'never';
-    const version = versionOf(mail, opened, unprotectedVersion, { ...context, unpacks });
-    if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
-    const key = facts.recipients.length > 1 ? contentHashOf(version) : ''; // Reads the whole message.
+    const unwrapped = await (context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys)(message, context);
+    if (facts.clockDoubt && unwrapped.layers.some(isExpiredOpenPgp))
+      throw clockUncertainError('the validity of the signature');
+    if (!context.resolveKeys) await reportAttachedCertificates(unwrapped.content ?? message, context);
+    const shouldUnpack = unpackWinmail !== 'never';
+    const version = buildVersion(message, unwrapped, unprotectedVersion, { ...context, shouldUnpack });
+    if (!unwrapped.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
+    const key = facts.recipients.length > 1 ? hashVersion(version) : ''; // Reads the whole message.
     const deduplicated = byContentHash.get(key) ?? version;
     byContentHash.set(key, deduplicated);
     byCacheKey.set(cacheKey, deduplicated);
@@ -135,7 +145,10 @@ export async function openMail(
 }
 
 /** Hashes everything about a recipient that affects decryption. Recipients with only domain keys, or none, share a key. */
-function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, policy: OpenPolicy): string {
+function recipientCacheKey(
+  { decryptCertificates, decryptOpenPgp }: RecipientKeys,
+  policy: DecryptPolicy,
+): string {
   const hash = createHash('sha256').update(JSON.stringify(policy));
   for (const { keyId, certificate } of decryptCertificates)
     hash.update(`smime ${keyId} `).update(certificate);
@@ -145,79 +158,82 @@ function cacheKeyOf({ decryptCertificates, decryptOpenPgp }: RecipientKeys, poli
 
 /** Reports a message as written in the portal or webmail only if From matches the signed-in user. */
 function portalAuthorVerdict({ from, header: { session } }: ClassifiedMail): Verdict {
-  const written = writtenIn(session);
-  const isOwn = written !== null && from !== null && addressKey(from) === addressKey(written.address);
-  return isOwn ? { ...NO_PROTECTION, writtenIn: written } : NO_PROTECTION;
+  const origin = findBrowserOrigin(session);
+  const isAuthor = origin !== null && from !== null && addressKey(from) === addressKey(origin.address);
+  return isAuthor ? { ...NO_PROTECTION, writtenIn: origin } : NO_PROTECTION;
 }
 
-function versionOf(
-  mail: ClassifiedMail,
-  opened: UnwrapResult,
+function buildVersion(
+  message: ClassifiedMail,
+  unwrapped: UnwrapResult,
   asReceived: Version,
-  { ports, outsideTexts, unpacks }: UnwrapContext & { readonly unpacks: boolean },
+  { ports, outsideTexts, shouldUnpack }: UnwrapContext & { readonly shouldUnpack: boolean },
 ): Version {
-  const { layers, left } = opened;
+  const { layers, left } = unwrapped;
   if (layers.length === 0 && left.length === 0) return asReceived;
-  const layerVerdict = verdictOf(layers, left);
+  const layerVerdict = computeVerdict(layers, left);
   const { scratch } = ports.settings.layout;
-  if (!opened.content) {
+  if (!unwrapped.content) {
     // A next hop without BINARYMIME could not accept a signed binary part.
-    const isBinary = mail.header.envelope.body === 'BINARYMIME';
-    const encoded = isBinary ? forTransport(mail, scratch, false) : null;
+    const isBinary = message.header.envelope.body === 'BINARYMIME';
+    const encoded = isBinary ? normaliseLineEndings(message, scratch, false) : null;
     return {
       ...asReceived,
       ...(encoded?.signatureRemoved && { ...encoded, opened: true }),
       verdict: layerVerdict,
     };
   }
-  const { octets, entity } = opened.content;
+  const { octets, entity } = unwrapped.content;
   // Inner fields replace outer ones only as RFC 9788 specifies.
   const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
-  const restored = restoreHeader(mail.entity.header, entity, signers);
+  const restored = restoreHeader(message.entity.header, entity, signers);
   // Anyone could have added the text that is attached below, as with a footer in a part of its own.
   const delivered =
     outsideTexts.size === 0
       ? layerVerdict
-      : verdictOf(
+      : computeVerdict(
           layers.map((layer) => (layer.kind === 'signed' ? asPartialLayer(layer) : layer)),
           left,
         );
   const verdict = withFromMismatch(delivered, restored.fromMismatch?.inner ?? null, signers);
   const { fields, payload } = restored;
   const header = Buffer.concat([fields, asciiBytes('\r\n')]);
-  const whole = joinOctets([octetsOf(header), windowOf(octets, payload.bodyStart, payload.end)]);
-  const reassembled = entityOf(whole, payload);
+  const whole = joinOctets([toOctets(header), sliceOctets(octets, payload.bodyStart, payload.end)]);
+  const reassembled = parseContent(whole, payload);
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const hasUntrustedParts = encrypted.length > 1 || encrypted.some(({ whole }) => whole === false);
-  const restoredMail = reassembled && forTransport(reassembled, scratch, hasUntrustedParts);
+  const restoredMail = reassembled && normaliseLineEndings(reassembled, scratch, hasUntrustedParts);
   // Unpack before disarming, because `winmail.dat` may contain HTML.
-  const readable = restoredMail && unpacks ? unpackedOnce(restoredMail) : { mail: restoredMail, notes: [] };
+  const readable =
+    restoredMail && shouldUnpack ? unpackForDelivery(restoredMail) : { mail: restoredMail, notes: [] };
   // One of several ciphertexts may be an attacker's, whose HTML must not exfiltrate the plaintext of another. An
   // OpenPGP file is decrypted even next to HTML, and may turn out to be a `winmail.dat`.
   const isMixed = encrypted.length > 1 || (hasUntrustedParts && encrypted[0]?.technology === 'openpgp');
   const wasUnpacked = readable.mail !== null && readable.notes.length > 0;
   const sanitised =
-    readable.mail && wasUnpacked && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
+    readable.mail && wasUnpacked && isMixed
+      ? disarmContent(readable.mail, scratch, isWinmail)
+      : readable.mail;
   const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
   const parsed = safe && withOutsideText(safe, outsideTexts);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
-  const hidesSubject = parsed !== null && wasSubjectHidden(mail.entity, parsed.entity, layers);
+  const hidesSubject = parsed !== null && wasSubjectHidden(message.entity, parsed.entity, layers);
   const flags = { ...(coversHeader && { coversHeader }), ...(hidesSubject && { hidesSubject }), ...notes };
   const isUnsigned =
     restoredMail?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
   const conversions: Conversions = {
-    ...(opened.content.disarmed && { disarmed: true }),
+    ...(unwrapped.content.disarmed && { disarmed: true }),
     ...(isUnsigned && { signatureRemoved: true }),
   };
   if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...flags };
-  return { ...asReceived, verdict: verdictOf(layers.map(asUndecrypted), left) };
+  return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), left) };
 }
 
 /** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */
 const wasSubjectHidden = (outer: MimeEntity, inner: MimeEntity, layers: Verdict['layers']): boolean =>
   layers.some(({ kind }) => kind === 'encrypted') &&
-  !subjectOf(outer.header).includes(subjectOf(inner.header));
+  !decodeSubject(outer.header).includes(decodeSubject(inner.header));
 
 /** Reports an inner From (`''` if not exactly one) that differs from the outer, unless it is the signer's address. */
 function withFromMismatch(verdict: Verdict, inner: string | null, signers: readonly string[]): Verdict {
@@ -234,24 +250,24 @@ function withFromMismatch(verdict: Verdict, inner: string | null, signers: reado
  * Removes bare CR and LF for all later stages. Returns null if the result exceeds the MIME limits, or if decrypted
  * parts are mixed with untrusted ones and the new line endings could reveal HTML that was hidden during decryption.
  */
-function forTransport(
-  mail: MailContent,
+function normaliseLineEndings(
+  message: MailContent,
   scratchFolder: string,
   hasUntrustedParts: boolean,
 ): MailContent | null {
-  const form = transportForm(mail.octets, mail.entity);
-  if (form === null) return mail;
+  const form = toTransportForm(message.octets, message.entity);
+  if (form === null) return message;
   if (hasUntrustedParts && form.mayChangeStructure) return null;
-  const encoded = entityOfPieces(form.pieces, scratchFolder);
-  const originals = form.unsigned.map((entity) => ({ octets: mail.octets, entity }));
+  const encoded = parseContentChunks(form.pieces, scratchFolder);
+  const originals = form.unsigned.map((entity) => ({ octets: message.octets, entity }));
   const whole = encoded && withSignedOriginals(encoded, originals);
   return whole && { ...whole, ...(originals.length > 0 && { signatureRemoved: true }) };
 }
 
 /** A hash for deduplicating versions with the same bytes and verdict. */
-function contentHashOf(version: Version): string {
+function hashVersion(version: Version): string {
   const hash = createHash('sha256').update(JSON.stringify(version.verdict));
-  if (version.opened) for (const piece of version.octets.chunks()) hash.update(piece);
+  if (version.opened) for (const chunk of version.octets.chunks()) hash.update(chunk);
   return hash.digest('base64');
 }
 

@@ -6,40 +6,40 @@
  * To disarm is to remove whatever could load or send data, and so leak the plaintext (EFAIL).
  */
 
-import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import { attachFiles } from '#domain/formats/mime/attach-files.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { holdsRichText, isKeptWinmail } from '#domain/formats/tnef/unpack-mail.ts';
-import { disarmMail } from '#domain/mail/disarm-mail.ts';
+import { containsRichText, isRetainedWinmail } from '#domain/formats/tnef/unpack-mail.ts';
+import { disarmMessage } from '#domain/mail/disarm-mail.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
+import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 
 /** Returns the message unchanged if there is nothing to disarm, and null if the result cannot be parsed. */
 export function disarmIfUnauthenticated(
-  mail: MailContent,
+  message: MailContent,
   layers: readonly LayerReport[],
   scratchFolder: string,
-  staysPacked = isKeptWinmail,
+  staysPacked = isRetainedWinmail,
 ): MailContent | null {
-  return lacksIntegrityProtection(layers) ? disarmed(mail, scratchFolder, staysPacked) : mail;
+  return lacksIntegrityProtection(layers) ? disarmContent(message, scratchFolder, staysPacked) : message;
 }
 
 /**
  * Removes everything from the HTML that could load or send data, and attaches the original HTML as plain text.
  * `staysPacked` tells whether a part is a `winmail.dat` that no later step unpacks; Outlook would show its HTML.
  */
-export function disarmed(
-  mail: MailContent,
+export function disarmContent(
+  message: MailContent,
   scratchFolder: string,
-  staysPacked = isKeptWinmail,
+  staysPacked = isRetainedWinmail,
 ): MailContent | null {
-  const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && holdsRichText(mail.octets, part);
-  const result = disarmMail(mail.octets, mail.entity, isOpaque);
-  if (result === null) return mail;
-  let parsed = entityOfPieces(result.pieces, scratchFolder);
+  const isOpaque = (part: MimeEntity): boolean => staysPacked(part) && containsRichText(message.octets, part);
+  const result = disarmMessage(message.octets, message.entity, isOpaque);
+  if (result === null) return message;
+  let parsed = parseContentChunks(result.pieces, scratchFolder);
   if (parsed && result.originals.length > 0)
-    parsed = entityOf(withFiles(parsed.octets, parsed.entity, result.originals, newBoundary));
-  return parsed && { ...mail, ...parsed, ...(result.isAltered && { disarmed: true }) };
+    parsed = parseContent(attachFiles(parsed.octets, parsed.entity, result.originals, newBoundary));
+  return parsed && { ...message, ...parsed, ...(result.isAltered && { disarmed: true }) };
 }
 
 export function lacksIntegrityProtection(layers: readonly LayerReport[]): boolean {

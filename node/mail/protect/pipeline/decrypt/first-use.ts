@@ -2,7 +2,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import type { OpenedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail } from '#domain/mail/stages.ts';
 import type { LayerReport, Verdict } from '#domain/mail/verdict.ts';
 import type { FirstUseOutcome, FirstUseReport } from '#domain/pki/partners/first-use.ts';
 import type { MailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
@@ -11,16 +11,16 @@ import type { CallMain } from '../contracts/requests.ts';
 
 /** `offered` are the untrusted keys in the message. Returns null if there is no key, or the setting is off for the sender. */
 export async function offerForFirstUse(
-  mail: OpenedMail,
+  message: DecryptedMail,
   offered: readonly OfferedKey[],
   callMain: CallMain,
-  { alignedSignature }: Pick<MailAuthentication, 'alignedSignature'>,
+  { findAlignedSignature }: Pick<MailAuthentication, 'findAlignedSignature'>,
 ): Promise<FirstUseReport | null> {
-  const { from } = mail;
-  if (from === null || mail.facts.zone !== 'outside') return null;
-  const verdicts = new Set([...mail.versions.values()].map(({ verdict }) => verdict));
-  const signature = [...verdicts].map((verdict) => senderSignature(verdict, from)).find(Boolean);
-  const signingKey = signature && signingKeyIn(offered, signature);
+  const { from } = message;
+  if (from === null || message.facts.zone !== 'outside') return null;
+  const verdicts = new Set([...message.versions.values()].map(({ verdict }) => verdict));
+  const signature = [...verdicts].map((verdict) => findSenderSignature(verdict, from)).find(Boolean);
+  const signingKey = signature && findSigningKey(offered, signature);
   const key = signingKey ?? offered.find(({ technology }) => technology === 'openpgp') ?? offered[0];
   if (!key) return null;
   const id = `${key.technology}/${key.fingerprint}`;
@@ -28,16 +28,19 @@ export async function offerForFirstUse(
   const report = (outcome: FirstUseOutcome): FirstUseReport => ({ key: id, outcome });
   if (!signature || !signingKey) return report('not-signed');
   if (signature.weak.length > 0) return report('unusable');
-  const dkim = await alignedSignature(mail, from);
+  const dkim = await findAlignedSignature(message, from);
   if ('fault' in dkim) return report(dkim.fault);
-  const name = { spoolId: mail.header.spoolId, messageId: firstValue(mail.entity.header, 'message-id') };
-  return report(await callMain('firstUse', { address: from, key, ...dkim, mail: name }));
+  const messageRef = {
+    spoolId: message.header.spoolId,
+    messageId: firstValue(message.entity.header, 'message-id'),
+  };
+  return report(await callMain('firstUse', { address: from, key, ...dkim, mail: messageRef }));
 }
 
 type Signature = Extract<LayerReport, { kind: 'signed' }>;
 
 /** The deciding signature, if it lacks only trust, names the From address and covers the whole plaintext. */
-function senderSignature(
+function findSenderSignature(
   { layers, signer, unconfirmed, problem }: Verdict,
   from: string,
 ): Signature | undefined {
@@ -50,7 +53,7 @@ function senderSignature(
 }
 
 /** An OpenPGP key may have come with an earlier message. */
-function signingKeyIn(
+function findSigningKey(
   offered: readonly OfferedKey[],
   { technology, signer }: Signature,
 ): OfferedKey | undefined {

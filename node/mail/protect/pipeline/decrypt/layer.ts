@@ -1,17 +1,17 @@
 /** The input and output of unwrapping one layer of protection. */
 
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import type { LayerReport, LeftClosed } from '#domain/mail/verdict.ts';
+import type { LayerReport, UnprocessedContent } from '#domain/mail/verdict.ts';
 import type { WeakCipher } from '#domain/policy/rule-set.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type SealedScratch, sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch, type SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import type { MailContent } from '../content/content.ts';
-import type { MailName, OfferedKey } from '../contracts/discovered-keys.ts';
+import type { MessageRef, OfferedKey } from '../contracts/discovered-keys.ts';
 import type { CallMain, DecryptKeys, RecipientKeys } from '../contracts/requests.ts';
 
 /** The encoded size. In a larger message, the entries of a thousand recipients make up a fifth at most. */
@@ -21,11 +21,11 @@ const CACHED_BYTES_MAX = 4 * 1024 * 1024;
 export interface LayerResult {
   readonly layers: readonly LayerReport[];
   /** The inner entity; null if there is nothing more to inspect. */
-  readonly inside: MailContent | null;
-  /** True if `inside` replaces the delivered content; false if it is only inspected. */
-  readonly unwraps: boolean;
+  readonly inner: MailContent | null;
+  /** True if `inner` replaces the delivered content; false if it is only inspected. */
+  readonly replacesContent: boolean;
   /** If set, the content has been fully inspected and these parts remain protected. */
-  readonly left?: readonly LeftClosed[];
+  readonly left?: readonly UnprocessedContent[];
 }
 
 export interface UnwrapResult {
@@ -33,11 +33,11 @@ export interface UnwrapResult {
   /** The content to deliver instead of the original; null if it is unchanged. */
   readonly content: MailContent | null;
   /** The parts that remain encrypted or unverified. */
-  readonly left: readonly LeftClosed[];
+  readonly left: readonly UnprocessedContent[];
 }
 
 /** Unwraps all layers of an entity, outermost first. */
-export type UnwrapLayers = (mail: MailContent, context: UnwrapContext) => Promise<UnwrapResult>;
+export type UnwrapLayers = (message: MailContent, context: UnwrapContext) => Promise<UnwrapResult>;
 
 /** The pipeline ports that decryption needs. */
 export interface UnwrapPorts {
@@ -48,22 +48,22 @@ export interface UnwrapPorts {
 }
 
 /** The keys that may be tried on the encrypted data with this digest (`ciphertextDigest`). */
-export type KeysFor = (ciphertext: string) => Promise<DecryptKeys>;
+export type KeyResolver = (ciphertext: string) => Promise<DecryptKeys>;
 
 export interface UnwrapContext {
   readonly recipient: RecipientKeys;
   /** Replaces the recipient's keys for a message that is decrypted after its delivery. */
-  readonly keysFor?: KeysFor | undefined;
+  readonly resolveKeys?: KeyResolver | undefined;
   readonly ports: UnwrapPorts;
   /** The canonical From address; null unless there is exactly one. */
   readonly from: string | null;
   /** Recorded as the origin of imported certificates and keys. */
-  readonly mail: MailName;
+  readonly mail: MessageRef;
   /** The Sender address (RFC 5322 §3.6.2); null if absent or the same as From. */
   readonly sender: string | null;
   readonly atMs: number;
-  /** The state version for cached signer validations (`FactsResponse.knowledge`); null disables caching. */
-  readonly knowledge: string | null;
+  /** The state version for cached signer validations (from `FactsResponse`); null disables caching. */
+  readonly validationRevision: string | null;
   readonly budget: DecompressionBudget;
   /** Collects the untrusted keys in the message, for trust on first use. */
   readonly offered?: OfferedKey[];
@@ -72,20 +72,21 @@ export interface UnwrapContext {
   /** The weak S/MIME ciphers that the rule set allows for decryption. */
   readonly weakCiphers: readonly WeakCipher[];
   /** Verify signatures but decrypt nothing. Set for a part next to untrusted HTML. */
-  readonly onlyVerifies?: boolean;
+  readonly verifyOnly?: boolean;
   /** The number of attached messages that enclose the entity; 0 if absent. */
   readonly attachedDepth?: number;
 }
 
 /** Enough for the layers of an ordinary message. With many recipients or parts, storage must not pile up until the end. */
-const CLOSED_AT_END_MAX = 3;
-/** For each of those. It covers most messages. */
+const TRACKED_SCRATCHES_MAX = 3;
+/** Per tracked scratch. It covers most messages. */
 const MEMORY_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Storage for the content of a layer. Closing it with the message saves a full garbage collection every few messages. */
-export function layerScratch({ ports: { settings, scratches } }: UnwrapContext): SealedScratch {
-  if (!scratches || scratches.length >= CLOSED_AT_END_MAX) return sealedScratch(settings.layout.scratch);
-  const scratch = sealedScratch(settings.layout.scratch, MEMORY_BYTES_MAX);
+export function createLayerScratch({ ports: { settings, scratches } }: UnwrapContext): SealedScratch {
+  if (!scratches || scratches.length >= TRACKED_SCRATCHES_MAX)
+    return createSealedScratch(settings.layout.scratch);
+  const scratch = createSealedScratch(settings.layout.scratch, MEMORY_BYTES_MAX);
   scratches.push(scratch);
   return scratch;
 }
@@ -102,7 +103,7 @@ const bodies = new WeakMap<MimeEntity, Uint8Array | null>();
  */
 export function cachedBody({ octets, entity }: MailContent): Uint8Array | null {
   if (entity.end - entity.bodyStart > CACHED_BYTES_MAX) return null;
-  const body = bodies.has(entity) ? (bodies.get(entity) ?? gather(decodedBody(octets, entity))) : null;
+  const body = bodies.has(entity) ? (bodies.get(entity) ?? concatChunks(decodedBody(octets, entity))) : null;
   bodies.set(entity, body);
   return body;
 }

@@ -2,15 +2,15 @@
 
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
-import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf, replayed, windowOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, replayableOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { hasArmourMark } from '#domain/mail/armour-mark.ts';
-import { charsetOf } from '#domain/mail/bare-text.ts';
+import { detectTextCharset } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
@@ -21,16 +21,23 @@ import {
   type OpenRequest,
   openToScratch,
 } from '#node/formats/crypto/openpgp/open.ts';
-import { piecesOf, type Source } from '#node/formats/crypto/openpgp/pieces.ts';
+import { type Source, toChunks } from '#node/formats/crypto/openpgp/pieces.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { cachedBody, type LayerResult, layerScratch, type UnwrapContext } from './layer.ts';
-import { fileEntity, hasExtension, payloadOf, payloadSettingsOf, signedPart, textEntity } from './payload.ts';
-import { markedUnchecked, signedBySender } from './signer-validation.ts';
+import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
+import { cachedBody, createLayerScratch, type LayerResult, type UnwrapContext } from './layer.ts';
+import {
+  fileEntity,
+  getPayloadSettings,
+  hasExtension,
+  textEntity,
+  toPayload,
+  unwrapSignedPart,
+} from './payload.ts';
+import { bindSignatureToSender, markRevocationUnchecked } from './signer-validation.ts';
 
 /** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
-function signersOf(context: UnwrapContext): FindSigners {
+function createSignerLookup(context: UnwrapContext): FindSigners {
   return async () => {
     const { from, sender } = context;
     if (from === null) return [];
@@ -39,68 +46,79 @@ function signersOf(context: UnwrapContext): FindSigners {
   };
 }
 
-function requestOf(message: Source, context: UnwrapContext): OpenRequest {
-  const { keysFor } = context;
+function buildDecryptRequest(message: Source, context: UnwrapContext): OpenRequest {
+  const { resolveKeys } = context;
   return {
     message,
-    ownKeys: keysFor
-      ? async (binary) => (await keysFor(ciphertextDigest(binary))).decryptOpenPgp
+    ownKeys: resolveKeys
+      ? async (binary) => (await resolveKeys(ciphertextDigest(binary))).decryptOpenPgp
       : context.recipient.decryptOpenPgp,
     keys: context.ports.keys,
-    findSigners: signersOf(context),
+    findSigners: createSignerLookup(context),
     budget: context.budget,
     atMs: context.atMs,
   };
 }
 
-const messageIn = (part: MailContent): Source =>
+const bodySource = (part: MailContent): Source =>
   cachedBody(part) ?? (() => decodedBody(part.octets, part.entity));
 
-const opened = (message: Source, context: UnwrapContext): Promise<DecryptionResult<Octets>> =>
-  openToScratch(requestOf(message, context), () => layerScratch(context));
+const decryptToScratch = (message: Source, context: UnwrapContext): Promise<DecryptionResult<Octets>> =>
+  openToScratch(buildDecryptRequest(message, context), () => createLayerScratch(context));
 
 /** The first part holds the version, the second the message (RFC 3156 §4). */
-export async function openPgpEncrypted(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
-  const part = mail.entity.children[1];
-  if (!part || mail.entity.children.length !== 2) {
-    return { layers: [failedReport('structure of multipart/encrypted')], inside: null, unwraps: false };
+export async function decryptPgpMime(
+  multipartEntity: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const part = multipartEntity.entity.children[1];
+  if (!part || multipartEntity.entity.children.length !== 2) {
+    return {
+      layers: [failedReport('structure of multipart/encrypted')],
+      inner: null,
+      replacesContent: false,
+    };
   }
-  return openPgpMessage({ ...mail, entity: part }, context);
+  return decryptPgpMessage({ ...multipartEntity, entity: part }, context);
 }
 
 /** Decrypts a part whose body is an OpenPGP message containing an entity or a file. */
-export async function openPgpMessage(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
-  const result = await opened(messageIn(part), context);
-  const layers = result.layers.map((layer) => boundToSender(layer, context));
-  if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
-  const payload = payloadOf(result.content, payloadSettingsOf(part, context));
+export async function decryptPgpMessage(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const result = await decryptToScratch(bodySource(part), context);
+  const layers = result.layers.map((layer) => bindToSender(layer, context));
+  if (result.kind === 'not-opened') return { layers, inner: null, replacesContent: false };
+  const payload = toPayload(result.content, getPayloadSettings(part, context));
   if (!payload)
-    return { layers: [failedReport('structure beyond the limits')], inside: null, unwraps: false };
-  return { layers, inside: payload.mail, unwraps: true };
+    return { layers: [failedReport('structure beyond the limits')], inner: null, replacesContent: false };
+  return { layers, inner: payload.mail, replacesContent: true };
 }
 
 /** Decrypts a file such as `offer.pdf.pgp`. The result is always an attachment, so it never mixes with surrounding text. */
-export async function openPgpFile(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
-  const message = messageIn(part);
+export async function decryptPgpFile(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const message = bodySource(part);
   if (hasTextAroundArmour(message))
-    return { layers: [], inside: null, unwraps: false, left: [{ what: 'encrypted', why: 'form' }] };
-  const result = await opened(message, context);
-  const layers = result.layers.map((layer) => boundToSender(layer, context));
-  if (result.kind === 'not-opened') return { layers, inside: null, unwraps: false };
+    return { layers: [], inner: null, replacesContent: false, left: [{ what: 'encrypted', why: 'form' }] };
+  const result = await decryptToScratch(message, context);
+  const layers = result.layers.map((layer) => bindToSender(layer, context));
+  if (result.kind === 'not-opened') return { layers, inner: null, replacesContent: false };
   const file = fileEntity(decryptedName(part, result.fileName, context), result.content.chunks());
-  return { layers, inside: entityOfPieces(file, context.ports.settings.layout.scratch), unwraps: true };
+  return {
+    layers,
+    inner: parseContentChunks(file, context.ports.settings.layout.scratch),
+    replacesContent: true,
+  };
 }
 
-const END_BYTES = 4096;
+const EDGE_BYTES = 4096;
 
 /** Decrypting such a file would drop that text. */
 function hasTextAroundArmour(file: Source): boolean {
   let [head, tail] = [Buffer.alloc(0), Buffer.alloc(0)];
   const isBinary = (): boolean => (head[0] ?? 0) >= 0x80 && !isArmoured(head);
-  for (const piece of piecesOf(file)) {
-    head = Buffer.concat([head, piece.subarray(0, END_BYTES - head.length)]);
-    tail = Buffer.concat([tail, piece.subarray(-END_BYTES)]).subarray(-END_BYTES);
-    if (head.length === END_BYTES && isBinary()) break;
+  for (const piece of toChunks(file)) {
+    head = Buffer.concat([head, piece.subarray(0, EDGE_BYTES - head.length)]);
+    tail = Buffer.concat([tail, piece.subarray(-EDGE_BYTES)]).subarray(-EDGE_BYTES);
+    if (head.length === EDGE_BYTES && isBinary()) break;
   }
   const isOnlyArmour =
     head.toString().trim().startsWith('-----BEGIN PGP MESSAGE-----') &&
@@ -113,7 +131,7 @@ function hasTextAroundArmour(file: Source): boolean {
  * data packet, or in a field that Symantec's gateway saves.
  */
 function decryptedName(part: MailContent, literalName: string, context: UnwrapContext): string {
-  const { fileName: outer = '' } = payloadSettingsOf(part, context);
+  const { fileName: outer = '' } = getPayloadSettings(part, context);
   const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
   const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
   const isPlaceholder = /^(?:attachment\d*)?$/i.test(outer);
@@ -129,55 +147,63 @@ const baseName = (name: string): string =>
     .replace(/^(?:_CONSOLE|[-.]*)$/, '');
 
 /** RFC 3156 §5. The part is verified as is, then in canonical form, because some clients use bare LF inside encryption. */
-export async function verifyPgpSigned(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
-  const [content, signature] = mail.entity.children;
+export async function verifyPgpSigned(
+  multipartEntity: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const [content, signature] = multipartEntity.entity.children;
   if (!content || !signature) throw new Error('multipart/signed must have two parts');
-  const octets = windowOf(mail.octets, content.start, content.end);
-  const verified = (signed: Octets): ReturnType<typeof verifyDetached> =>
+  const octets = sliceOctets(multipartEntity.octets, content.start, content.end);
+  const verify = (signed: Octets): ReturnType<typeof verifyDetached> =>
     verifyDetached({
       content: signed,
-      signature: gather(decodedBody(mail.octets, signature)),
-      findSigners: signersOf(context),
+      signature: concatChunks(decodedBody(multipartEntity.octets, signature)),
+      findSigners: createSignerLookup(context),
       atMs: context.atMs,
       whole: true,
     });
-  let layer = await verified(octets);
-  if (layer.problem === 'bytes-altered' && inspect(octets.chunks()).hasBareLineEnd) {
-    layer = await verified(replayed(() => lineEndsToCrlf(octets.chunks())));
+  let layer = await verify(octets);
+  if (layer.problem === 'bytes-altered' && inspectForTransport(octets.chunks()).hasBareLineEnd) {
+    layer = await verify(replayableOctets(() => lineEndsToCrlf(octets.chunks())));
   }
-  return signedPart(mail, boundToSender(layer, context), octets, context);
+  return unwrapSignedPart(multipartEntity, bindToSender(layer, context), octets, context);
 }
 
 /** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
-export async function openInlinePgp(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
-  if (!hasArmourMark(mail.octets, mail.entity)) return null;
-  const text = gather(decodedBody(mail.octets, mail.entity));
-  const { message: _, ...request } = requestOf(text, context);
-  const found = await openInline({ ...request, text });
-  if (!found) return null;
+export async function unwrapInlinePgp(
+  part: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult | null> {
+  if (!hasArmourMark(part.octets, part.entity)) return null;
+  const text = concatChunks(decodedBody(part.octets, part.entity));
+  const { message: _, ...request } = buildDecryptRequest(text, context);
+  const inline = await openInline({ ...request, text });
+  if (!inline) return null;
   const layers: LayerReport[] = [];
   // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
-  const protectedPieces = found.pieces.filter((piece) => piece.kind !== 'text');
-  if (!found.whole && protectedPieces.every(isOfUnknownSigner))
-    return { layers, inside: null, unwraps: false, left: [{ what: 'signed', why: 'quoted' }] };
+  const protectedPieces = inline.pieces.filter((piece) => piece.kind !== 'text');
+  if (!inline.whole && protectedPieces.every(hasUnknownSigner))
+    return { layers, inner: null, replacesContent: false, left: [{ what: 'signed', why: 'quoted' }] };
   for (const piece of protectedPieces) {
     for (const layer of piece.layers) {
-      const checked = boundToSender(layer, context);
-      layers.push(found.whole ? checked : asPartialLayer(checked));
+      const checked = bindToSender(layer, context);
+      layers.push(inline.whole ? checked : asPartialLayer(checked));
     }
   }
-  if (!found.pieces.some((piece) => piece.kind === 'opened')) return { layers, inside: null, unwraps: false };
-  const declared = mail.entity.contentType.parameters.get('charset') ?? null;
-  const entities = found.pieces.map((piece) =>
+  if (!inline.pieces.some((piece) => piece.kind === 'opened'))
+    return { layers, inner: null, replacesContent: false };
+  const declared = part.entity.contentType.parameters.get('charset') ?? null;
+  const entities = inline.pieces.map((piece) =>
     piece.kind === 'opened'
-      ? inlineEntity(piece, piece.charset ?? declared, found.whole)
-      : textEntity(charsetFor(piece.text, declared), [piece.text]),
+      ? inlineEntity(piece, piece.charset ?? declared, inline.whole)
+      : textEntity(chooseCharset(piece.text, declared), [piece.text]),
   );
   // Decrypted content becomes a separate entity and is never joined with the surrounding text.
   const [only] = entities;
-  if (found.whole && only) return { layers, inside: entityOf(octetsOf(gather(only))), unwraps: true };
+  if (inline.whole && only)
+    return { layers, inner: parseContent(toOctets(concatChunks(only))), replacesContent: true };
   const inside = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
-  return { layers, inside: entityOf(octetsOf(gather(inside))), unwraps: true, left: [] };
+  return { layers, inner: parseContent(toOctets(concatChunks(inside))), replacesContent: true, left: [] };
 }
 
 /** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
@@ -191,12 +217,12 @@ function inlineEntity(
   const isBinary = content.includes(0) && !/^utf-?16/i.test(charset ?? '');
   if (isBinary || latin1Text(content.subarray(0, 5)) === '%PDF-')
     return fileEntity(baseName(fileName), [content]);
-  return textEntity(charsetFor(content, charset), [content]);
+  return textEntity(chooseCharset(content, charset), [content]);
 }
 
 /** The pasted source of a message stays text, because its other header fields would be lost. */
 function isBareEntity(content: Uint8Array): boolean {
-  const entity = entityOf(octetsOf(content))?.entity;
+  const entity = parseContent(toOctets(content))?.entity;
   return (
     entity?.defects.length === 0 &&
     firstValue(entity.header, 'content-type') !== null &&
@@ -204,7 +230,7 @@ function isBareEntity(content: Uint8Array): boolean {
   );
 }
 
-const isOfUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): boolean =>
+const hasUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): boolean =>
   layers.length > 0 &&
   layers.every((layer) => layer.kind === 'signed' && layer.problem === 'signer-key-unknown');
 
@@ -212,25 +238,25 @@ const isOfUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): bool
  * Armour is ASCII, so the declared charset says little about the text inside. Valid UTF-8 is taken as UTF-8; other
  * 8-bit text is neither ASCII nor UTF-8, whatever is declared.
  */
-function charsetFor(text: Uint8Array, declared: string | null): string {
-  const found = charsetOf([text]);
-  if (found === 'utf-8') return found;
+function chooseCharset(text: Uint8Array, declared: string | null): string {
+  const detected = detectTextCharset([text]);
+  if (detected === 'utf-8') return detected;
   const isUninformative = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
-  if (found === 'us-ascii') return declared ?? 'utf-8';
+  if (detected === 'us-ascii') return declared ?? 'utf-8';
   return isUninformative ? 'windows-1252' : declared;
 }
 
 const NO_FIELDS = new Uint8Array(0);
 
-const boundToSender = (layer: LayerReport, context: UnwrapContext): LayerReport =>
-  layer.kind === 'signed' ? signedBySender(layer, context) : layer;
+const bindToSender = (layer: LayerReport, context: UnwrapContext): LayerReport =>
+  layer.kind === 'signed' ? bindSignatureToSender(layer, context) : layer;
 
 /** Marks a layer as covering only one of several parts, so that its signature does not count for the whole message. */
 export function asPartialLayer(layer: LayerReport): LayerReport {
   if (layer.kind === 'compressed') return layer;
   if (layer.kind === 'encrypted') return { ...layer, whole: false };
   if (layer.problem === 'revocation-unknown')
-    return { ...markedUnchecked(layer), whole: false, problem: 'part-only' };
+    return { ...markRevocationUnchecked(layer), whole: false, problem: 'part-only' };
   const problem = layer.outcome === 'not-verified' ? layer.problem : 'part-only';
   return { ...layer, whole: false, outcome: 'not-verified', ...(problem ? { problem } : {}) };
 }

@@ -3,58 +3,58 @@
  * MIME put their disclaimers there. Texts have one character per byte.
  */
 
-import { withFiles } from '#domain/formats/mime/attach-files.ts';
-import { gather, latin1Text, linesOf } from '#domain/formats/mime/text.ts';
+import { attachFiles } from '#domain/formats/mime/attach-files.ts';
+import { concatChunks, latin1Text, readBodyLines } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, type MailContent } from '../content/content.ts';
-import { headOf } from '../content/protected-part.ts';
+import { type MailContent, parseContent } from '../content/content.ts';
+import { readDecodedHead } from '../content/protected-part.ts';
 import type { UnwrapContext } from './layer.ts';
 
 /** The ends of a body show whether all of it has to be read. */
-const END_BYTES = 128;
+const EDGE_BYTES = 128;
 const BASE64_LINE = /^[A-Za-z0-9+/]*={0,2}$/;
 
 /** Call it for each entity that is replaced by its content. The preamble is not kept: it only announces the format. */
-export function keepOutsideText(wrapper: MailContent, { outsideTexts }: UnwrapContext): void {
-  for (const text of outsideTextsIn(wrapper)) if (/[^\0- .]/.test(text)) outsideTexts.add(text);
+export function collectOutsideText(wrapper: MailContent, { outsideTexts }: UnwrapContext): void {
+  for (const text of findOutsideTexts(wrapper)) if (/[^\0- .]/.test(text)) outsideTexts.add(text);
 }
 
-function outsideTextsIn(wrapper: MailContent): string[] {
+function findOutsideTexts(wrapper: MailContent): string[] {
   const { octets, entity } = wrapper;
   const { contentType, children, epilogueStart, end } = entity;
   const [first, second] = children;
-  if (!first) return besideData(wrapper);
+  if (!first) return textBesideData(wrapper);
   const closing = `--${contentType.parameters.get('boundary')}--`;
   const texts = [latin1Text(octets.slice(epilogueStart, end)).replaceAll(closing, '')];
   if (second && /^multipart\/(?:signed|encrypted)$/.test(contentType.value))
-    texts.unshift(...besideData({ octets, entity: second }));
+    texts.unshift(...textBesideData({ octets, entity: second }));
   if (contentType.value === 'multipart/encrypted')
-    texts.unshift(wholeText({ octets, entity: first }).replace(/^[ \t]*(?:Version|Comment):.*/gim, ''));
+    texts.unshift(decodeText({ octets, entity: first }).replace(/^[ \t]*(?:Version|Comment):.*/gim, ''));
   return texts;
 }
 
-const wholeText = ({ octets, entity }: MailContent): string =>
-  latin1Text(gather(decodedBody(octets, entity)));
+const decodeText = ({ octets, entity }: MailContent): string =>
+  latin1Text(concatChunks(decodedBody(octets, entity)));
 
-function besideData(part: MailContent): string[] {
+function textBesideData(part: MailContent): string[] {
   const { octets, entity } = part;
   const { bodyStart, end, encoding } = entity;
-  const tail = latin1Text(octets.slice(Math.max(bodyStart, end - END_BYTES), end)).trimEnd();
+  const tail = latin1Text(octets.slice(Math.max(bodyStart, end - EDGE_BYTES), end)).trimEnd();
   if (encoding === 'base64' && !/^[A-Za-z0-9+/\r\n]+[=\r\n]*$/.test(tail)) {
-    const appended = afterBase64(part);
+    const appended = textAfterBase64(part);
     if (appended !== '') return [appended];
   }
-  const head = headOf(part, END_BYTES);
+  const head = readDecodedHead(part, EDGE_BYTES);
   const isBinary = /[\0-\x08]/.test(head);
   const isOnlyArmour = head.trimStart().startsWith('-----BEGIN PGP ') && /-----END PGP \w+-----$/.test(tail);
-  return isBinary || isOnlyArmour ? [] : aroundArmour(wholeText(part));
+  return isBinary || isOnlyArmour ? [] : textAroundArmour(decodeText(part));
 }
 
-function afterBase64({ octets, entity }: MailContent): string {
+function textAfterBase64({ octets, entity }: MailContent): string {
   const lines: string[] = [];
   let isEnded = false;
-  for (const line of linesOf(octets.chunks(entity.bodyStart, entity.end))) {
+  for (const line of readBodyLines(octets.chunks(entity.bodyStart, entity.end))) {
     const isText = isEnded ? /[^=\s]/.test(line) : !BASE64_LINE.test(line.trim());
     if (isText || lines.length > 0) lines.push(line);
     isEnded ||= line.includes('=');
@@ -62,17 +62,17 @@ function afterBase64({ octets, entity }: MailContent): string {
   return lines.join('\r\n');
 }
 
-function aroundArmour(text: string): string[] {
+function textAroundArmour(text: string): string[] {
   const start = text.search(/^-----BEGIN PGP \w+-----/m);
   const end = start < 0 ? null : /-----END PGP \w+-----/.exec(text.slice(start));
   return end ? [text.slice(0, start), text.slice(start + end.index + end[0].length)] : [];
 }
 
-/** Under a type that no mail client shows as part of the message. Returns null if the result exceeds the MIME limits. */
-export function withOutsideText(mail: MailContent, texts: ReadonlySet<string>): MailContent | null {
-  if (texts.size === 0) return mail;
+/** Attaches the texts as a file that no client shows inline. Returns null if the result exceeds the MIME limits. */
+export function withOutsideText(message: MailContent, texts: ReadonlySet<string>): MailContent | null {
+  if (texts.size === 0) return message;
   const octets = Buffer.from([...texts].join('\r\n'), 'latin1');
   const file = { name: 'unprotected-text.txt', mediaType: 'application/octet-stream', octets };
-  const result = entityOf(withFiles(mail.octets, mail.entity, [file], newBoundary));
-  return result && { ...mail, ...result, outsideText: true };
+  const result = parseContent(attachFiles(message.octets, message.entity, [file], newBoundary));
+  return result && { ...message, ...result, outsideText: true };
 }

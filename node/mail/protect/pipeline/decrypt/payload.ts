@@ -6,29 +6,29 @@
  */
 
 import { lookup } from 'mrmime';
-import { withFiles } from '#domain/formats/mime/attach-files.ts';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { attachFiles } from '#domain/formats/mime/attach-files.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameter, formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
-import { entityPieces } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
+import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes, concatChunks, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { charsetOf, textOfUtf16 } from '#domain/mail/bare-text.ts';
+import { decodeUtf16Text, detectTextCharset } from '#domain/mail/bare-text.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
+import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 import type { LayerResult, UnwrapContext } from './layer.ts';
 
 export interface Payload {
   readonly mail: MailContent;
   /** The content was not a MIME entity, so a header was generated for it. */
-  readonly made: boolean;
+  readonly isSynthesised: boolean;
 }
 
 interface PayloadSettings {
@@ -37,7 +37,7 @@ interface PayloadSettings {
    * The content may have been altered (CBC without a signature). It is then accepted only if it is a well-formed entity
    * or plain text, which altered content hardly ever is (EFAIL).
    */
-  readonly unproven?: boolean;
+  readonly mayBeAltered?: boolean;
   /** The name to use if the content is neither an entity nor text. */
   readonly fileName?: string;
   /** The wrapper was named after a file, like `report.csv.p7m`: text in it is that file, not the message body. */
@@ -47,37 +47,38 @@ interface PayloadSettings {
 }
 
 /** Returns null if the content is not accepted or exceeds the MIME limits. */
-export function payloadOf(octets: Octets, settings: PayloadSettings): Payload | null {
-  const { scratch, unproven, fileName = '', isFile } = settings;
-  const parsed = entityOf(octets, settings.part);
+export function toPayload(octets: Octets, settings: PayloadSettings): Payload | null {
+  const { scratch, mayBeAltered, fileName = '', isFile } = settings;
+  const parsed = parseContent(octets, settings.part);
   const { fields } = parsed?.entity.header ?? { fields: [] };
   const hasMimeFields = fields.some(isMimeField);
   if (parsed !== null && hasMimeFields && !parsed.entity.defects.includes('header-malformed'))
-    return { mail: parsed, made: false };
+    return { mail: parsed, isSynthesised: false };
   // Otherwise, content beyond the header limits is just text, such as a long table without an empty line.
   if (parsed === null && beginsWithMimeField(octets)) return null;
-  const result = (pieces: Iterable<Uint8Array>): Payload | null => {
-    const mail = entityOfPieces(pieces, scratch);
-    return mail && { mail, made: true };
+  const synthesise = (pieces: Iterable<Uint8Array>): Payload | null => {
+    const mail = parseContentChunks(pieces, scratch);
+    return mail && { mail, isSynthesised: true };
   };
-  if (parsed !== null && hasMimeFields && !unproven) {
+  if (parsed !== null && hasMimeFields && !mayBeAltered) {
     const split = splitAtMalformedLine(octets, parsed);
-    if (split !== null) return result(split.chunks());
+    if (split !== null) return synthesise(split.chunks());
   }
-  const charset = charsetOf(octets.chunks());
-  if (isFile && (charset !== null || !unproven)) {
+  const charset = detectTextCharset(octets.chunks());
+  if (isFile && (charset !== null || !mayBeAltered)) {
     // Text that may have been altered must not open in a browser.
-    const name = unproven && !PLAIN_DATA.test(fileName) ? `${fileName}.txt` : fileName;
-    return result(fileEntity(name, octets.chunks()));
+    const name = mayBeAltered && !PLAIN_DATA.test(fileName) ? `${fileName}.txt` : fileName;
+    return synthesise(fileEntity(name, octets.chunks()));
   }
   // A part that starts with an empty line is plain text (RFC 2046 §5.1).
   if (parsed !== null && charset === 'us-ascii' && fields.length === 0 && beginsWithEmptyLine(octets)) {
-    return { mail: parsed, made: false };
+    return { mail: parsed, isSynthesised: false };
   }
-  if (charset !== null) return result(textEntity(charset, octets.chunks()));
-  const utf16 = octets.sizeBytes <= UTF16_BYTES_MAX ? textOfUtf16(octets.slice(0, octets.sizeBytes)) : null;
-  if (utf16 !== null) return result(textEntity('utf-8', [utf8Bytes(utf16)]));
-  return unproven ? null : result(fileEntity(fileName, octets.chunks()));
+  if (charset !== null) return synthesise(textEntity(charset, octets.chunks()));
+  const utf16 =
+    octets.sizeBytes <= UTF16_BYTES_MAX ? decodeUtf16Text(octets.slice(0, octets.sizeBytes)) : null;
+  if (utf16 !== null) return synthesise(textEntity('utf-8', [utf8Bytes(utf16)]));
+  return mayBeAltered ? null : synthesise(fileEntity(fileName, octets.chunks()));
 }
 
 const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
@@ -85,10 +86,10 @@ const PLAIN_DATA = /\.(?:txt|csv|tsv|edi|hl7|json|dat|log)$/i;
 export const hasExtension = (name: string): boolean => /.\.(?:[a-z][a-z\d]{0,4}|7z)$/i.test(name);
 
 /** The settings for the content of a CMS or OpenPGP message. A file takes the message's name without the wrapper's extension. */
-export function payloadSettingsOf(mail: MailContent, { ports }: UnwrapContext): PayloadSettings {
-  const name = fileNameOf(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
+export function getPayloadSettings(mail: MailContent, { ports }: UnwrapContext): PayloadSettings {
+  const name = getFileName(mail.entity).replace(/\.(?:p7[mz]|pgp|gpg|asc)$/i, '');
   const fileName = /^(?:smime|encrypted|msg|)$/i.test(name) ? '' : name;
-  const isFile = hasExtension(fileName) && fileName !== fileNameOf(mail.entity);
+  const isFile = hasExtension(fileName) && fileName !== getFileName(mail.entity);
   return { scratch: ports.settings.layout.scratch, fileName, isFile };
 }
 
@@ -96,28 +97,28 @@ export function payloadSettingsOf(mail: MailContent, { ports }: UnwrapContext): 
  * Handles the first part of a multipart/signed. The signature is kept for the recipient's client, unless that client
  * would drop lines of the content.
  */
-export function signedPart(
+export function unwrapSignedPart(
   signed: MailContent,
   layer: LayerReport,
   content: Octets,
   { ports }: UnwrapContext,
 ): LayerResult {
-  const payload = payloadOf(content, {
+  const payload = toPayload(content, {
     scratch: ports.settings.layout.scratch,
     part: signed.entity.children[0],
   });
-  return { ...unwrapped(signed, layer, payload), unwraps: payload?.made ?? false };
+  return { ...toLayerResult(signed, layer, payload), replacesContent: payload?.isSynthesised ?? false };
 }
 
 /** The payload of a signature. If it was converted, it may be a signed document, so the signed object is attached. */
-export function unwrapped(signed: MailContent, layer: LayerReport, payload: Payload | null): LayerResult {
-  if (!payload?.made || layer.kind !== 'signed')
-    return { layers: [layer], inside: payload?.mail ?? null, unwraps: true };
-  const inside = withSignedOriginals(payload.mail, [signed]);
-  return { layers: [inside ? { ...layer, converted: true } : layer], inside, unwraps: true };
+export function toLayerResult(signed: MailContent, layer: LayerReport, payload: Payload | null): LayerResult {
+  if (!payload?.isSynthesised || layer.kind !== 'signed')
+    return { layers: [layer], inner: payload?.mail ?? null, replacesContent: true };
+  const inner = withSignedOriginals(payload.mail, [signed]);
+  return { layers: [inner ? { ...layer, converted: true } : layer], inner, replacesContent: true };
 }
 
-const UTF16_BYTES_MAX = 4 * 1024 * 1024; // Decoded in one piece. A long letter is a few hundred KiB.
+const UTF16_BYTES_MAX = 4 * 1024 * 1024; // Decoded in one piece. A long message is a few hundred KiB.
 
 /** The fields that indicate a MIME header (RFC 2045 §3, plus common ones). `Note: do not pay` does not. */
 const isMimeField = ({ key }: HeaderField): boolean =>
@@ -132,10 +133,10 @@ const beginsWithMimeField = (octets: Octets): boolean =>
 function splitAtMalformedLine(octets: Octets, { entity }: MailContent): Octets | null {
   // The line is either among the fields, or follows them without an empty line.
   const start = entity.header.malformed[0]?.start ?? entity.headerEnd;
-  const before = entity.header.fields.filter((field) => field.start < start);
-  if (!before.some(isMimeField)) return null;
-  const header = Buffer.concat([...before.map(terminatedField), asciiBytes('\r\n')]);
-  return joinOctets([octetsOf(header), windowOf(octets, start, octets.sizeBytes)]);
+  const precedingFields = entity.header.fields.filter((field) => field.start < start);
+  if (!precedingFields.some(isMimeField)) return null;
+  const header = Buffer.concat([...precedingFields.map(terminatedField), asciiBytes('\r\n')]);
+  return joinOctets([toOctets(header), sliceOctets(octets, start, octets.sizeBytes)]);
 }
 
 function beginsWithEmptyLine(octets: Octets): boolean {
@@ -149,7 +150,7 @@ export function textEntity(charset: string, text: Iterable<Uint8Array>): Iterabl
     structuredField('Content-Type', `text/plain; ${formatParameter('charset', charset)}`),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
-  return entityPieces(fields, encodeQuotedPrintable(lineEndsToCrlf(text)));
+  return entityChunks(fields, encodeQuotedPrintable(lineEndsToCrlf(text)));
 }
 
 const OFFICE_TYPES = new Map([
@@ -158,8 +159,8 @@ const OFFICE_TYPES = new Map([
   ['pptx', 'application/vnd.openxmlformats-officedocument.presentationml.presentation'],
 ]);
 
-/** By its extension, but never a type that a mail client shows as part of the message. */
-function fileTypeOf(name: string): string {
+/** The media type for the extension, but never a type that a mail client shows as part of the message. */
+function safeMediaType(name: string): string {
   const type = lookup(name) ?? OFFICE_TYPES.get(name.slice(name.lastIndexOf('.') + 1).toLowerCase()) ?? '';
   const isInert =
     /^(?:application\/(?:pdf|zip|gzip|msword|vnd\.openxml.*)|image\/(?:png|jpeg|gif|tiff))$/.test(type);
@@ -170,11 +171,11 @@ function fileTypeOf(name: string): string {
 export function fileEntity(name: string, content: Iterable<Uint8Array>): Iterable<Uint8Array> {
   const disposition = formatParameterised('attachment', [['filename', name || 'content.bin']]);
   const fields = Buffer.concat([
-    structuredField('Content-Type', fileTypeOf(name)),
+    structuredField('Content-Type', safeMediaType(name)),
     structuredField('Content-Disposition', disposition),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  return entityPieces(fields, encodeBase64(content));
+  return entityChunks(fields, encodeBase64(content));
 }
 
 /**
@@ -192,8 +193,8 @@ export function withSignedOriginals(
     return {
       name: `signed-original${i === 0 ? '' : `-${i + 1}`}.${isCms ? 'p7m' : 'eml'}.bin`,
       mediaType: 'application/octet-stream',
-      octets: gather(isCms ? decodedBody(octets, entity) : octets.chunks(entity.start, entity.end)),
+      octets: concatChunks(isCms ? decodedBody(octets, entity) : octets.chunks(entity.start, entity.end)),
     };
   });
-  return entityOf(withFiles(mail.octets, mail.entity, files, newBoundary));
+  return parseContent(attachFiles(mail.octets, mail.entity, files, newBoundary));
 }

@@ -7,25 +7,35 @@
  * message, that HTML is disarmed instead.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { structuredField } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
+import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
 import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
-import { sameText } from '#domain/mail/alternative-text.ts';
-import { asUndecrypted, type LayerReport, type LeftClosed, verdictOf } from '#domain/mail/verdict.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { isHtmlSameAsText } from '#domain/mail/alternative-text.ts';
+import {
+  asUndecrypted,
+  computeVerdict,
+  type LayerReport,
+  type UnprocessedContent,
+} from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
-import { containsMarkup, isTextFile, protectedPart, stillProtectedParts } from '../content/protected-part.ts';
+import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
+import {
+  containsMarkup,
+  detectPartProtection,
+  findProtectedParts,
+  isTextFile,
+} from '../content/protected-part.ts';
 import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.ts';
-import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
+import { disarmContent, disarmIfUnauthenticated } from './disarm.ts';
 import type { LayerResult, UnwrapContext, UnwrapLayers, UnwrapResult } from './layer.ts';
-import { asPartialLayer, openPgpFile, openPgpMessage } from './openpgp.ts';
-import { keepOutsideText } from './outside-text.ts';
+import { asPartialLayer, decryptPgpFile, decryptPgpMessage } from './openpgp.ts';
+import { collectOutsideText } from './outside-text.ts';
 
 /** Each part costs private key operations. Enough for a message with several files. */
 const UNWRAPPED_PARTS_MAX = 20;
@@ -38,55 +48,60 @@ interface Part {
   readonly kind: 'blank' | 'ordinary' | 'left' | 'signed' | 'message' | 'pgp-mime' | 'file' | 'attached';
 }
 
-/** Returns null if no part is protected. `open` unwraps all layers of one part. */
-export async function openParts(
+/** Returns null if no part is protected. `unwrap` removes all layers of one part. */
+export async function unwrapParts(
   mail: MailContent,
   context: UnwrapContext,
-  open: UnwrapLayers,
+  unwrap: UnwrapLayers,
 ): Promise<LayerResult | null> {
-  const parts = partsOf(mail);
-  const found = parts.filter(({ kind }) => kind !== 'blank' && kind !== 'ordinary');
-  const [first] = found;
+  const parts = listParts(mail);
+  const protectedParts = parts.filter(({ kind }) => kind !== 'blank' && kind !== 'ordinary');
+  const [first] = protectedParts;
   if (first === undefined) return null;
-  const rest = parts.filter(({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached');
-  const untrusted = [...rest, ...parts.filter(({ kind }) => kind === 'signed')];
+  const unencryptedParts = parts.filter(
+    ({ kind }) => kind === 'ordinary' || kind === 'left' || kind === 'attached',
+  );
+  const untrusted = [...unencryptedParts, ...parts.filter(({ kind }) => kind === 'signed')];
   const wrapping = parts.filter((part) => part.kind === 'ordinary' && containsWrapper(mail, part));
-  const marked = new Set([...untrusted.filter(({ entity }) => containsMarkup(entity)), ...wrapping]);
+  const partsWithMarkup = new Set([...untrusted.filter(({ entity }) => containsMarkup(entity)), ...wrapping]);
   // These are not unwrapped next to an attached message, so their HTML cannot be disarmed.
   const hasWrappers =
-    wrapping.length > 0 || found.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
-  const partsContext: PartsContext = { mail, context, open, marked, hasWrappers };
-  if (found.length === 1 && rest.length === 0 && first.kind !== 'file') {
-    const { layers, content, left } = await openPart(first, partsContext);
-    if (content) keepOutsideText(mail, context);
-    return { layers, inside: content, unwraps: content !== null, left };
+    wrapping.length > 0 || protectedParts.some(({ kind }) => kind === 'message' || kind === 'pgp-mime');
+  const partsContext: PartsContext = { mail, context, unwrap, partsWithMarkup, hasWrappers };
+  if (protectedParts.length === 1 && unencryptedParts.length === 0 && first.kind !== 'file') {
+    const { layers, content, left } = await unwrapPart(first, partsContext);
+    if (content) collectOutsideText(mail, context);
+    return { layers, inner: content, replacesContent: content !== null, left };
   }
   let layers: LayerReport[] = [];
-  const left: LeftClosed[] = [];
+  const left: UnprocessedContent[] = [];
   const signers = new Set<string>();
   const contents = new Map<Part, MailContent>();
-  for (const [i, part] of found.entries()) {
+  for (const [i, part] of protectedParts.entries()) {
     const result =
-      i < UNWRAPPED_PARTS_MAX ? await openPart(part, partsContext) : leaveProtected(part, partsContext);
+      i < UNWRAPPED_PARTS_MAX ? await unwrapPart(part, partsContext) : leaveProtected(part, partsContext);
     // Unencrypted siblings make the encryption partial. Signatures on parts never count for the whole message.
-    signers.add(signerOf(result.layers));
+    signers.add(signerFingerprint(result.layers));
     for (const layer of result.layers)
-      layers.push(layer.kind === 'encrypted' && rest.length === 0 ? layer : asPartialLayer(layer));
+      layers.push(
+        layer.kind === 'encrypted' && unencryptedParts.length === 0 ? layer : asPartialLayer(layer),
+      );
     left.push(...result.left);
     if (result.content) contents.set(part, result.content);
   }
-  if (rest.length === 0 && signers.size === 1 && !signers.has('')) layers = layers.map(markSeparatelySigned);
+  if (unencryptedParts.length === 0 && signers.size === 1 && !signers.has(''))
+    layers = layers.map(markSeparatelySigned);
   for (const part of parts) {
-    if (part.kind === 'ordinary') left.push(...stillProtectedParts({ ...mail, entity: part.entity }));
+    if (part.kind === 'ordinary') left.push(...findProtectedParts({ ...mail, entity: part.entity }));
   }
-  if (contents.size === 0) return { layers, inside: null, unwraps: false, left };
-  const inside = reassemble(parts, contents, partsContext);
-  return { layers: inside ? layers : layers.map(asUndecrypted), inside, unwraps: inside !== null, left };
+  if (contents.size === 0) return { layers, inner: null, replacesContent: false, left };
+  const inner = reassemble(parts, contents, partsContext);
+  return { layers: inner ? layers : layers.map(asUndecrypted), inner, replacesContent: inner !== null, left };
 }
 
 /** The fingerprint of a part's valid signer; `''` if there is none. */
-function signerOf(layers: readonly LayerReport[]): string {
-  const { signature, signer } = verdictOf(layers);
+function signerFingerprint(layers: readonly LayerReport[]): string {
+  const { signature, signer } = computeVerdict(layers);
   return signature === 'valid' ? (signer?.fingerprint ?? '') : '';
 }
 
@@ -96,24 +111,25 @@ const markSeparatelySigned = (layer: LayerReport): LayerReport =>
 interface PartsContext {
   readonly mail: MailContent;
   readonly context: UnwrapContext;
-  readonly open: UnwrapLayers;
+  readonly unwrap: UnwrapLayers;
   /** The parts with HTML that did not come from decryption. */
-  readonly marked: ReadonlySet<Part>;
+  readonly partsWithMarkup: ReadonlySet<Part>;
   /** A part is opaque-signed, compressed or encrypted, or contains such a part. */
   readonly hasWrappers: boolean;
 }
 
 /** A mail client may unwrap such a part and show the HTML in it. */
 const containsWrapper = ({ octets }: MailContent, part: Part): boolean =>
-  [...entitiesOf(part.entity)].some(
+  [...walkEntities(part.entity)].some(
     (entity) =>
-      entity.contentType.value === 'multipart/encrypted' || protectedPart({ octets, entity })?.form === 'cms',
+      entity.contentType.value === 'multipart/encrypted' ||
+      detectPartProtection({ octets, entity })?.form === 'cms',
   );
 
-const isBesideMarkup = (part: Part, { marked }: PartsContext): boolean =>
-  marked.size > (marked.has(part) ? 1 : 0);
+const isBesideMarkup = (part: Part, { partsWithMarkup }: PartsContext): boolean =>
+  partsWithMarkup.size > (partsWithMarkup.has(part) ? 1 : 0);
 
-function partsOf(mail: MailContent): Part[] {
+function listParts(mail: MailContent): Part[] {
   const { children } = mail.entity;
   const parts: Part[] = [];
   for (let i = 0; i < children.length; i++) {
@@ -123,8 +139,8 @@ function partsOf(mail: MailContent): Part[] {
       parts.push({ start: entity.start, end: next.end, entity: next, kind: 'pgp-mime' });
       i += 1;
     } else {
-      const text = armouredAlternative({ ...mail, entity });
-      const kind = kindOf({ ...mail, entity: text ?? entity });
+      const text = findArmouredAlternative({ ...mail, entity });
+      const kind = classifyPart({ ...mail, entity: text ?? entity });
       parts.push({ start: entity.start, end: entity.end, entity: text ?? entity, kind });
     }
   }
@@ -135,82 +151,90 @@ function partsOf(mail: MailContent): Part[] {
 function isPgpVersion({ octets, entity }: MailContent): boolean {
   if (entity.contentType.value !== 'application/pgp-encrypted' || entity.end - entity.bodyStart > 200)
     return false;
-  return /^\s*Version:\s*1\s*$/i.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
+  return /^\s*Version:\s*1\s*$/i.test(
+    Buffer.from(concatChunks(decodedBody(octets, entity))).toString('latin1'),
+  );
 }
 
-function kindOf(mail: MailContent): Part['kind'] {
-  const found = protectedPart(mail);
-  if (found === null) return isEncryptedMessage(mail) ? 'attached' : isBlank(mail) ? 'blank' : 'ordinary';
-  if (found.form === 'file') return found.what === 'encrypted' ? 'file' : 'left';
-  if (found.form === 'html') return 'left';
-  return found.form === 'multipart' && found.what === 'signed' ? 'signed' : 'message';
+function classifyPart(mail: MailContent): Part['kind'] {
+  const protection = detectPartProtection(mail);
+  if (protection === null)
+    return isEncryptedMessage(mail) ? 'attached' : isBlank(mail) ? 'blank' : 'ordinary';
+  if (protection.form === 'file') return protection.kind === 'encrypted' ? 'file' : 'left';
+  if (protection.form === 'html') return 'left';
+  return protection.form === 'multipart' && protection.kind === 'signed' ? 'signed' : 'message';
 }
 
 function isBlank({ octets, entity }: MailContent): boolean {
   if (entity.contentType.value !== 'text/plain' || entity.end - entity.bodyStart > 1000 || isTextFile(entity))
     return false;
-  return /^[ \t\r\n]*$/.test(Buffer.from(gather(decodedBody(octets, entity))).toString('latin1'));
+  return /^[ \t\r\n]*$/.test(Buffer.from(concatChunks(decodedBody(octets, entity))).toString('latin1'));
 }
 
 /** Returns the armoured text of a `multipart/alternative` whose HTML has the same content and can be dropped; otherwise null. */
-export function armouredAlternative({ octets, entity }: MailContent): MimeEntity | null {
+export function findArmouredAlternative({ octets, entity }: MailContent): MimeEntity | null {
   const [text, html] = entity.children;
   if (entity.contentType.value !== 'multipart/alternative') return null;
   if (!text || !html || entity.children.length !== 2) return null;
-  const found = protectedPart({ octets, entity: text });
+  const protection = detectPartProtection({ octets, entity: text });
   const hasHtmlAlternative =
-    html.contentType.value === 'text/html' && found?.form === 'inline' && found.what === 'encrypted';
-  return hasHtmlAlternative && sameText(octets, text, html) ? text : null;
+    html.contentType.value === 'text/html' &&
+    protection?.form === 'inline' &&
+    protection.kind === 'encrypted';
+  return hasHtmlAlternative && isHtmlSameAsText(octets, text, html) ? text : null;
 }
 
-async function openPart(part: Part, partsContext: PartsContext): Promise<UnwrapResult> {
-  const { mail, context, open } = partsContext;
+async function unwrapPart(part: Part, partsContext: PartsContext): Promise<UnwrapResult> {
+  const { mail, context, unwrap } = partsContext;
   const partContent: MailContent = { ...mail, entity: part.entity };
   const besideMarkup = isBesideMarkup(part, partsContext);
-  if (part.kind === 'file') return toUnwrapResult(await openPgpFile(partContent, context));
-  if (part.kind === 'signed') return open(partContent, { ...context, onlyVerifies: besideMarkup });
+  if (part.kind === 'file') return toUnwrapResult(await decryptPgpFile(partContent, context));
+  if (part.kind === 'signed') return unwrap(partContent, { ...context, verifyOnly: besideMarkup });
   if (part.kind === 'attached') {
     const isSafe =
       !partsContext.hasWrappers &&
-      [...partsContext.marked].every((other) => other === part || canDisarm(other));
-    return isSafe ? decryptAttachedMessage(partContent, context, open) : leaveProtected(part, partsContext);
+      [...partsContext.partsWithMarkup].every((other) => other === part || canDisarm(other));
+    return isSafe ? decryptAttachedMessage(partContent, context, unwrap) : leaveProtected(part, partsContext);
   }
   if (part.kind === 'left' || besideMarkup) return leaveProtected(part, partsContext);
-  const opened =
+  const unwrapped =
     part.kind === 'pgp-mime'
-      ? await openPgpMime(partContent, partsContext)
-      : await open(partContent, context);
+      ? await unwrapPgpMime(partContent, partsContext)
+      : await unwrap(partContent, context);
   const { scratch } = context.ports.settings.layout;
-  const content = opened.content && disarmIfUnauthenticated(opened.content, opened.layers, scratch);
-  return { ...opened, content };
+  const content = unwrapped.content && disarmIfUnauthenticated(unwrapped.content, unwrapped.layers, scratch);
+  return { ...unwrapped, content };
 }
 
 /** All of its markup is HTML, and no signature covers it. */
 const canDisarm = ({ kind, entity }: Part): boolean =>
   kind === 'ordinary' &&
-  [...entitiesOf(entity)].every((part) =>
+  [...walkEntities(entity)].every((part) =>
     part.children.length > 0
       ? part.contentType.value !== 'multipart/signed'
       : part.contentType.value === 'text/html' || !containsMarkup(part),
   );
 
-async function openPgpMime(partContent: MailContent, { context, open }: PartsContext): Promise<UnwrapResult> {
-  const outer = toUnwrapResult(await openPgpMessage(partContent, context));
+async function unwrapPgpMime(
+  partContent: MailContent,
+  { context, unwrap }: PartsContext,
+): Promise<UnwrapResult> {
+  const outer = toUnwrapResult(await decryptPgpMessage(partContent, context));
   if (!outer.content) return outer;
-  keepOutsideText(partContent, context);
-  const inner = await open(outer.content, context);
+  collectOutsideText(partContent, context);
+  const inner = await unwrap(outer.content, context);
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
 }
 
-const toUnwrapResult = ({ layers, inside, left = [] }: LayerResult): UnwrapResult => ({
+const toUnwrapResult = ({ layers, inner, left = [] }: LayerResult): UnwrapResult => ({
   layers,
-  content: inside,
+  content: inner,
   left,
 });
 
 function leaveProtected(part: Part, partsContext: PartsContext): UnwrapResult {
-  const why = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
-  const left = stillProtectedParts({ ...partsContext.mail, entity: part.entity }, why);
+  const reason = part.kind !== 'left' && isBesideMarkup(part, partsContext) ? 'beside-html' : undefined;
+  const left = findProtectedParts({ ...partsContext.mail, entity: part.entity }, reason);
   return { layers: [], content: null, left };
 }
 
@@ -218,35 +242,43 @@ function leaveProtected(part: Part, partsContext: PartsContext): UnwrapResult {
 function reassemble(
   parts: readonly Part[],
   contents: ReadonlyMap<Part, MailContent>,
-  { mail, context, marked }: PartsContext,
+  { mail, context, partsWithMarkup }: PartsContext,
 ): MailContent | null {
   const folder = context.ports.settings.layout.scratch;
   const texts = [...contents.keys()].filter(({ kind }) => kind !== 'file');
   const hasAttached = texts.some(({ kind }) => kind === 'attached');
-  const signatures = parts.map(({ entity }) => fileNameOf(entity)).filter((name) => DETACHED.test(name));
+  const signatures = parts
+    .map(({ entity }) => getFileName(entity))
+    .filter((name) => DETACHED_SIGNATURE_EXTENSION.test(name));
   const written: Octets[] = [];
   let isDisarmed = false;
   for (const part of parts) {
-    const original = windowOf(mail.octets, part.start, part.end);
-    const opened = contents.get(part);
-    const isUnsafe = opened ? texts.length > 1 && part.kind !== 'file' : hasAttached && marked.has(part);
+    const original = sliceOctets(mail.octets, part.start, part.end);
+    const unwrapped = contents.get(part);
+    const isUnsafe = unwrapped
+      ? texts.length > 1 && part.kind !== 'file'
+      : hasAttached && partsWithMarkup.has(part);
     // A detached signature covers the file as it was sent.
-    const name = fileNameOf(part.entity);
-    if (opened && signatures.some((item) => item.replace(DETACHED, '') === name)) written.push(original);
-    const content = opened ?? (isUnsafe ? entityOf(original) : undefined);
-    const safe = content && isUnsafe ? disarmed(content, folder) : content;
+    const name = getFileName(part.entity);
+    if (unwrapped && signatures.some((item) => item.replace(DETACHED_SIGNATURE_EXTENSION, '') === name))
+      written.push(original);
+    const content = unwrapped ?? (isUnsafe ? parseContent(original) : undefined);
+    const safe = content && isUnsafe ? disarmContent(content, folder) : content;
     if (safe === null) return null;
     isDisarmed ||= safe?.disarmed === true;
     written.push(safe ? partOctets(safe) : original);
   }
-  const result = entityOfPieces(withParts(mail, written), folder);
+  const result = parseContentChunks(serialiseMultipart(mail, written), folder);
   return result && isDisarmed ? { ...result, disarmed: true } : result;
 }
 
-const DETACHED = /\.(?:sig|sign|asc|p7s)$/i;
+const DETACHED_SIGNATURE_EXTENSION = /\.(?:sig|sign|asc|p7s)$/i;
 
 /** Header, preamble and epilogue stay. The boundary is new, because the sender's one may occur in what was decrypted. */
-function* withParts({ octets, entity }: MailContent, parts: readonly Octets[]): Generator<Uint8Array> {
+function* serialiseMultipart(
+  { octets, entity }: MailContent,
+  parts: readonly Octets[],
+): Generator<Uint8Array> {
   const boundary = newBoundary();
   const { value, parameters } = entity.contentType;
   yield* entity.header.fields.filter(({ key }) => key !== 'content-type').map(terminatedField);
@@ -269,5 +301,5 @@ function* withParts({ octets, entity }: MailContent, parts: readonly Octets[]): 
 /** Keeps only the content fields, since a part has no sender or subject. */
 function partOctets({ octets, entity }: MailContent): Octets {
   const header = Buffer.concat([contentFields(entity, null), asciiBytes('\r\n')]);
-  return joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)]);
+  return joinOctets([toOctets(header), sliceOctets(octets, entity.bodyStart, entity.end)]);
 }

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { SignerAnnouncement } from '../contracts/discovered-keys.ts';
@@ -19,20 +19,27 @@ const CACHE_ENTRIES_MAX = 1000; // Frequent senders, per thread.
 /** The last announcement for each address. */
 const lastAnnounced = new LRUCache<string, string>({ max: CACHE_ENTRIES_MAX, ttl: CACHE_TTL_MS });
 
-export async function announce(callMain: CallMain, announced: SignerAnnouncement): Promise<void> {
+export async function announceSigner(callMain: CallMain, announced: SignerAnnouncement): Promise<void> {
   const { address } = announced;
-  const summary = summaryOf(announced);
+  const summary = summariseAnnouncement(announced);
   if (lastAnnounced.get(address) === summary) return;
   lastAnnounced.set(address, summary);
   await callMain('announced', announced);
 }
 
-function summaryOf({ capabilities, certificate, forAnswers, untrustedSigner }: SignerAnnouncement): string {
-  const octets = (parameters: Uint8Array | null): string =>
+function summariseAnnouncement({
+  capabilities,
+  certificate,
+  replyCertificate,
+  untrustedSigner,
+}: SignerAnnouncement): string {
+  const toHex = (parameters: Uint8Array | null): string =>
     parameters === null ? '' : Buffer.from(parameters).toString('hex');
-  const algorithms = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
-  const replyCertificate = forAnswers ? hash('sha256', forAnswers.certificate) : 'no certificate';
-  return `${certificate} ${replyCertificate} ${algorithms} ${untrustedSigner ? `untrusted ${forAnswers?.others.length}` : ''}`;
+  const algorithms = capabilities?.map(({ oid, parameters }) => `${oid}=${toHex(parameters)}`) ?? [];
+  const replyCertificateHash = replyCertificate
+    ? hash('sha256', replyCertificate.certificate)
+    : 'no certificate';
+  return `${certificate} ${replyCertificateHash} ${algorithms} ${untrustedSigner ? `untrusted ${replyCertificate?.others.length}` : ''}`;
 }
 
 /**
@@ -42,28 +49,32 @@ function summaryOf({ capabilities, certificate, forAnswers, untrustedSigner }: S
  * The preference is the one that the signer names, then the signer's own, then another with the same subject: some
  * clients do not name a separate encryption certificate. `includedCertificates` is DER.
  */
-export function certificateForReplies(
+export function pickReplyCertificate(
   signer: Pick<SignerReport, 'certificate' | 'encryptionCertificate'>,
   includedCertificates: readonly Uint8Array[],
   address: string,
-): SignerAnnouncement['forAnswers'] {
+): SignerAnnouncement['replyCertificate'] {
   const { certificate: signingCertificate, encryptionCertificate: preferredCertificate } = signer;
   if (signingCertificate === null) return null;
   const isSuitable = (certificate: X509Certificate): boolean =>
     !isCa(certificate) && allowsMailUsage(certificate, 'encrypt') && bindsAddress(certificate, address);
-  const chosen = [preferredCertificate, signingCertificate].find((item) => item !== null && isSuitable(item));
-  const found =
+  const chosen = [preferredCertificate, signingCertificate].find(
+    (candidate) => candidate !== null && isSuitable(candidate),
+  );
+  const match =
     chosen ??
     includedCertificates
       .flatMap(tryParse)
-      .filter((item) => item.subject.key === signingCertificate.subject.key && isSuitable(item))
+      .filter(
+        (candidate) => candidate.subject.key === signingCertificate.subject.key && isSuitable(candidate),
+      )
       .reduce<X509Certificate | null>((a, b) => (a !== null && a.notAfterMs >= b.notAfterMs ? a : b), null);
-  return found ? { certificate: found.der, others: includedCertificates } : null;
+  return match ? { certificate: match.der, others: includedCertificates } : null;
 }
 
 function tryParse(der: Uint8Array): X509Certificate[] {
   try {
-    return [cachedCertificate(der)];
+    return [readCertificateCached(der)];
   } catch (error) {
     if (error instanceof X509Error) return [];
     throw error;

@@ -1,7 +1,7 @@
 /**
  * Validates signer certificates through the main thread, with a short per-thread cache for frequent senders.
  *
- * Entries are keyed by the state version (`knowledge`), so an operator's distrust or revocation applies to the next
+ * Entries are keyed by the state version, so an operator's distrust or revocation applies to the next
  * message. A revocation by an external CA is seen at most CACHE_TTL_MS later.
  */
 
@@ -11,7 +11,7 @@ import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { LayerReport, TimeStampReport } from '#domain/mail/verdict.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
@@ -38,8 +38,8 @@ export async function validateSigner(
   // A proven signing time is compared with revocation times, so it is not rounded.
   const time = request.isProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
   const key = `${stateVersion} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
-  const known = cache.get(key);
-  if (known) return known;
+  const cached = cache.get(key);
+  if (cached) return cached;
   const response = await callMain('signer', request);
   cache.set(key, response);
   return response;
@@ -51,9 +51,13 @@ export async function validateSigner(
  *
  * Time stamps are unsigned attributes that anyone can add, so an invalid one does not invalidate the signature.
  */
-export async function timeStampOf(
+export async function verifyTimeStamps(
   { signature, timeStamps }: Pick<SignerReport, 'signature' | 'timeStamps'>,
-  { ports, atMs, knowledge: stateVersion }: Pick<UnwrapContext, 'ports' | 'atMs' | 'knowledge'>,
+  {
+    ports,
+    atMs,
+    validationRevision: stateVersion,
+  }: Pick<UnwrapContext, 'ports' | 'atMs' | 'validationRevision'>,
 ): Promise<TimeStampReport | null> {
   let report: TimeStampReport | null = null;
   for (const token of timeStamps) {
@@ -80,12 +84,12 @@ type SignedLayer = Extract<LayerReport, { kind: 'signed' }>;
  *
  * Returns the layer with the matching address first. Without a match, it is no longer valid.
  */
-export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapContext): SignedLayer {
-  if (layer.signer === null) return from === null ? withoutDoubt(layer) : layer;
+export function bindSignatureToSender(layer: SignedLayer, { from, sender }: UnwrapContext): SignedLayer {
+  if (layer.signer === null) return from === null ? withoutUnconfirmed(layer) : layer;
   const { addresses, gatewayOf } = layer.signer;
   if (gatewayOf !== undefined && layer.outcome === 'valid') {
-    const isItsDomain = from !== null && domainOf(from) === gatewayOf;
-    return isItsDomain
+    const isGatewayDomain = from !== null && domainOf(from) === gatewayOf;
+    return isGatewayDomain
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
   }
@@ -96,36 +100,38 @@ export function signedBySender(layer: SignedLayer, { from, sender }: UnwrapConte
   const first = addresses[matchIndex];
   const orderedAddresses =
     first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== matchIndex)];
-  const known = {
-    ...(matchIndex < 0 || from === null ? withoutDoubt(layer) : layer),
+  const boundLayer = {
+    ...(matchIndex < 0 || from === null ? withoutUnconfirmed(layer) : layer),
     signer: { ...layer.signer, addresses: orderedAddresses },
   };
   // Even with the missing CA certificate, this would not be the sender's signature.
-  if (layer.problem === 'issuer-unavailable' && fromIndex < 0) return { ...known, problem: 'not-trusted' };
-  if (layer.outcome !== 'valid' || fromIndex >= 0) return known;
-  const isNamedGateway = from !== null && addresses.some((item) => domainOfKeys(item) === domainOf(from));
+  if (layer.problem === 'issuer-unavailable' && fromIndex < 0)
+    return { ...boundLayer, problem: 'not-trusted' };
+  if (layer.outcome !== 'valid' || fromIndex >= 0) return boundLayer;
+  const isNamedGateway =
+    from !== null && addresses.some((item) => parseDomainKeysAddress(item) === domainOf(from));
   const problem =
     from === null ? 'from-ambiguous' : isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
   const onBehalf = from !== null && matchIndex >= 0;
-  return { ...known, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
+  return { ...boundLayer, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
 }
 
 /** For a signature that would not be the sender's even if its key were trusted. */
-const withoutDoubt = ({ unconfirmed: _, ...layer }: SignedLayer): SignedLayer => layer;
+const withoutUnconfirmed = ({ unconfirmed: _, ...layer }: SignedLayer): SignedLayer => layer;
 
 /** For a signer whose revocation status could not be checked: never valid, and any other problem comes first. */
 export function withoutRevocationCheck(layer: SignedLayer): SignedLayer {
   if (layer.outcome !== 'not-verified')
     return { ...layer, outcome: 'not-verified', problem: 'revocation-unknown' };
-  return layer.onBehalf ? markedUnchecked(layer) : layer;
+  return layer.onBehalf ? markRevocationUnchecked(layer) : layer;
 }
 
-/** For a report that names the signer under another problem than `revocation-unknown`. */
-export const markedUnchecked = (layer: SignedLayer): SignedLayer =>
+/** For a report that names the signer with a problem other than `revocation-unknown`. */
+export const markRevocationUnchecked = (layer: SignedLayer): SignedLayer =>
   layer.signer ? { ...layer, signer: { ...layer.signer, revocationUnchecked: true } } : layer;
 
 /** The address in Sender; null when there is not exactly one. */
-export function senderOf(header: Header): string | null {
+export function readSenderField(header: Header): string | null {
   const [field, second] = fieldsNamed(header, 'sender');
   if (field === undefined || second !== undefined) return null;
   const list = parseAddressList(field.value);

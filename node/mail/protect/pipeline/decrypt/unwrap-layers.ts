@@ -3,20 +3,26 @@
  * This also covers nested and triple-wrapped messages.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { signatureTechnology } from '#domain/mail/protection-kind.ts';
 import type { LayerReport, Technology } from '#domain/mail/verdict.ts';
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { MailContent } from '../content/content.ts';
-import { isTextFile, protectedPart, stillProtectedParts } from '../content/protected-part.ts';
+import { detectPartProtection, findProtectedParts, isTextFile } from '../content/protected-part.ts';
 import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.ts';
 import type { LayerResult, UnwrapContext, UnwrapResult } from './layer.ts';
-import { asPartialLayer, openInlinePgp, openPgpEncrypted, openPgpFile, verifyPgpSigned } from './openpgp.ts';
-import { keepOutsideText } from './outside-text.ts';
-import { armouredAlternative, openParts } from './protected-parts.ts';
-import { markedUnchecked } from './signer-validation.ts';
-import { openCms, verifyCmsSigned } from './smime.ts';
+import {
+  asPartialLayer,
+  decryptPgpFile,
+  decryptPgpMime,
+  unwrapInlinePgp,
+  verifyPgpSigned,
+} from './openpgp.ts';
+import { collectOutsideText } from './outside-text.ts';
+import { findArmouredAlternative, unwrapParts } from './protected-parts.ts';
+import { markRevocationUnchecked } from './signer-validation.ts';
+import { unwrapCms, verifyCmsSigned } from './smime.ts';
 
 /** Triple wrapping takes three and a mailing list's signature a fourth. Far more is a denial-of-service attempt. */
 const LAYERS_MAX = 8;
@@ -27,25 +33,25 @@ export function newDecompressionBudget(): DecompressionBudget {
   return { remainingBytes: DECOMPRESSED_BYTES_MAX };
 }
 
-export async function unwrapLayers(mail: MailContent, context: UnwrapContext): Promise<UnwrapResult> {
+export async function unwrapLayers(message: MailContent, context: UnwrapContext): Promise<UnwrapResult> {
   let layers: LayerReport[] = [];
-  let current: MailContent = mail;
+  let current: MailContent = message;
   let content: MailContent | null = null;
   const wrappers: MailContent[] = [];
   for (let pass = 0; pass < LAYERS_MAX; pass++) {
     // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
     const keepsSignature = content === null && layers.length > 0;
-    if ((pass > 0 && context.onlyVerifies) || (keepsSignature && !needsUnwrapping(current))) break;
+    if ((pass > 0 && context.verifyOnly) || (keepsSignature && !needsUnwrapping(current))) break;
     const result = await unwrapOneLayer(current, context);
     if (!result) break;
     layers = [...layers.map((outer) => downgradeOuterSignature(outer, result.layers)), ...result.layers];
-    if (result.inside && (result.unwraps || content !== null)) content = result.inside;
-    if (result.inside && !keepsOwnText(current)) wrappers.push(current);
-    if (content !== null) for (const wrapper of wrappers.splice(0)) keepOutsideText(wrapper, context);
-    if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
-    current = result.inside;
+    if (result.inner && (result.replacesContent || content !== null)) content = result.inner;
+    if (result.inner && !keepsOwnText(current)) wrappers.push(current);
+    if (content !== null) for (const wrapper of wrappers.splice(0)) collectOutsideText(wrapper, context);
+    if (!result.inner || result.left) return { layers, content, left: result.left ?? [] };
+    current = result.inner;
   }
-  const left = stillProtectedParts(current, context.onlyVerifies ? 'beside-html' : undefined);
+  const left = findProtectedParts(current, context.verifyOnly ? 'beside-html' : undefined);
   return { layers, content, left };
 }
 
@@ -53,10 +59,10 @@ export async function unwrapLayers(mail: MailContent, context: UnwrapContext): P
 const keepsOwnText = ({ entity }: MailContent): boolean =>
   /^(?:text\/plain|application\/pgp|multipart\/mixed|message\/.*)$/.test(entity.contentType.value);
 
-function needsUnwrapping(mail: MailContent): boolean {
-  const root = protectedPart(mail);
-  if (root !== null) return root.what !== 'signed' || root.form !== 'inline';
-  return stillProtectedParts(mail).some(({ what }) => what === 'encrypted');
+function needsUnwrapping(message: MailContent): boolean {
+  const root = detectPartProtection(message);
+  if (root !== null) return root.kind !== 'signed' || root.form !== 'inline';
+  return findProtectedParts(message).some((part) => part.what === 'encrypted');
 }
 
 /**
@@ -71,7 +77,7 @@ function downgradeOuterSignature(outer: LayerReport, inner: readonly LayerReport
   if (encrypted.some((layer) => layer.whole !== false)) {
     const { onBehalf: _, ...rest } = outer;
     return {
-      ...(outer.problem === 'revocation-unknown' ? markedUnchecked(rest) : rest),
+      ...(outer.problem === 'revocation-unknown' ? markRevocationUnchecked(rest) : rest),
       outcome: 'not-verified',
       problem: 'around-encryption',
     };
@@ -80,11 +86,11 @@ function downgradeOuterSignature(outer: LayerReport, inner: readonly LayerReport
 }
 
 /** Returns null if the entity is not protected. */
-async function unwrapOneLayer(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
+async function unwrapOneLayer(message: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
   // Some filters replace the whole body with armour and leave the multipart header in place.
-  const { contentType, children } = mail.entity;
+  const { contentType, children } = message.entity;
   if (children.length === 0 && /^multipart\/(?:mixed|alternative|related)$/.test(contentType.value)) {
-    const result = await openInlinePgp(mail, context);
+    const result = await unwrapInlinePgp(message, context);
     // Text around the armour may be parts under another boundary, which must not become plain text.
     const isWhole = result?.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
     return isWhole ? result : null;
@@ -92,51 +98,56 @@ async function unwrapOneLayer(mail: MailContent, context: UnwrapContext): Promis
   switch (contentType.value) {
     case 'application/pkcs7-mime':
     case 'application/x-pkcs7-mime':
-      return isSignedDocument(mail) ? null : openCms(mail, context);
+      return isSignedDocument(message) ? null : unwrapCms(message, context);
     case 'multipart/signed':
-      return verifySigned(mail, context);
+      return verifySigned(message, context);
     case 'multipart/encrypted':
-      return openPgpEncrypted(mail, context);
+      return decryptPgpMime(message, context);
     case 'text/plain':
     case 'application/pgp':
-      return isTextFile(mail.entity) ? openFile(mail, context) : openInlinePgp(mail, context);
+      return isTextFile(message.entity) ? unwrapFile(message, context) : unwrapInlinePgp(message, context);
     case 'message/rfc822':
     case 'message/global': {
-      if (!isEncryptedMessage(mail)) return null;
-      const { layers, content, left } = await decryptAttachedMessage(mail, context, unwrapLayers);
-      return { layers, inside: content, unwraps: content !== null, left };
+      if (!isEncryptedMessage(message)) return null;
+      const { layers, content, left } = await decryptAttachedMessage(message, context, unwrapLayers);
+      return { layers, inner: content, replacesContent: content !== null, left };
     }
     case 'multipart/mixed':
-      return openParts(mail, context, unwrapLayers);
+      return unwrapParts(message, context, unwrapLayers);
     case 'multipart/alternative': {
-      const text = armouredAlternative(mail);
-      return text && openInlinePgp({ ...mail, entity: text }, context);
+      const text = findArmouredAlternative(message);
+      return text && unwrapInlinePgp({ ...message, entity: text }, context);
     }
     default:
-      return openFile(mail, context);
+      return unwrapFile(message, context);
   }
 }
 
 /** Named after the file in it, like `invoice.xml.p7m`. The signature belongs to that file and stays with it. */
-function isSignedDocument(mail: MailContent): boolean {
-  if (/^(?:[^.]*|[^.]*\.p7[mz]|smime\.\w+)$/i.test(fileNameOf(mail.entity))) return false;
-  return (protectedPart(mail)?.what ?? 'signed') === 'signed';
+function isSignedDocument(message: MailContent): boolean {
+  if (/^(?:[^.]*|[^.]*\.p7[mz]|smime\.\w+)$/i.test(getFileName(message.entity))) return false;
+  return (detectPartProtection(message)?.kind ?? 'signed') === 'signed';
 }
 
 /** Some gateways lose the media type but keep the file name (RFC 8551 §3.2.1). */
-async function openFile(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
-  if (mail.entity.children.length > 0 || isSignedDocument(mail)) return null;
-  const found = protectedPart(mail);
-  if (found?.form === 'cms' || (found?.form === 'file' && /\.p7m$/i.test(fileNameOf(mail.entity))))
-    return openCms(mail, context);
-  return found?.form === 'file' && found.what === 'encrypted' ? openPgpFile(mail, context) : null;
+async function unwrapFile(message: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
+  if (message.entity.children.length > 0 || isSignedDocument(message)) return null;
+  const protection = detectPartProtection(message);
+  if (
+    protection?.form === 'cms' ||
+    (protection?.form === 'file' && /\.p7m$/i.test(getFileName(message.entity)))
+  )
+    return unwrapCms(message, context);
+  return protection?.form === 'file' && protection.kind === 'encrypted'
+    ? decryptPgpFile(message, context)
+    : null;
 }
 
-async function verifySigned(mail: MailContent, context: UnwrapContext): Promise<LayerResult> {
-  const technology = signatureTechnology(mail.entity) ?? 'smime';
-  if (mail.entity.children.length !== 2 || hasPartInEpilogue(mail.octets, mail.entity))
+async function verifySigned(message: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const technology = signatureTechnology(message.entity) ?? 'smime';
+  if (message.entity.children.length !== 2 || hasPartInEpilogue(message.octets, message.entity))
     return malformedSignature(technology);
-  return technology === 'openpgp' ? verifyPgpSigned(mail, context) : verifyCmsSigned(mail, context);
+  return technology === 'openpgp' ? verifyPgpSigned(message, context) : verifyCmsSigned(message, context);
 }
 
 function malformedSignature(technology: Technology): LayerResult {
@@ -150,5 +161,5 @@ function malformedSignature(technology: Technology): LayerResult {
     signer: null,
     whole: true,
   };
-  return { layers: [layer], inside: null, unwraps: false };
+  return { layers: [layer], inner: null, replacesContent: false };
 }

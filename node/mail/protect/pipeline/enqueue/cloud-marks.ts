@@ -4,8 +4,8 @@
  */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { type CloudRouting, cloudDestinationOf } from '#domain/mail/cloud/cloud-routes.ts';
-import { makeLoopMark } from '#domain/mail/cloud/loop-mark.ts';
+import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
+import { createLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
@@ -34,14 +34,14 @@ async function withLoopMarks(
   const { recipients } = copy.header.envelope;
   const destinations = new Set(
     recipients.flatMap(({ address, comesBack }) =>
-      comesBack ? [] : (cloudDestinationOf(address, routing) ?? []),
+      comesBack ? [] : (findCloudDestination(address, routing) ?? []),
     ),
   );
   if (destinations.size === 0) return copy;
   const { header, pieces } = peekHeader(copy.pieces);
   const marks: Record<string, string> = {};
   for (const destination of header === null ? [] : destinations) {
-    marks[destination] = await makeLoopMark(destination, header!, Date.now(), (data) =>
+    marks[destination] = await createLoopMark(destination, header!, Date.now(), (data) =>
       keys.mac({ purpose: 'status-header', data }),
     );
   }
@@ -51,24 +51,24 @@ async function withLoopMarks(
 /** Reads the header from a lazily generated message, and returns it with an iterable over the whole message. */
 function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
   const rest = pieces[Symbol.iterator]();
-  let start = Buffer.alloc(0);
-  while (start.length < HEADER_BYTES_MAX && !start.includes(HEADER_END)) {
+  let head = Buffer.alloc(0);
+  while (head.length < HEADER_BYTES_MAX && !head.includes(HEADER_END)) {
     const next = rest.next();
     if (next.done) break;
-    start = Buffer.concat([start, next.value]);
+    head = Buffer.concat([head, next.value]);
   }
-  const end = start.indexOf(HEADER_END);
+  const end = head.indexOf(HEADER_END);
   return {
-    header: end < 0 ? null : parseHeader(start.subarray(0, end + 2), 0),
-    pieces: concatPieces([start], rest),
+    header: end < 0 ? null : parseHeader(head.subarray(0, end + 2), 0),
+    pieces: concatChunks([head], rest),
   };
 }
 
-/** The pieces already read from a message, followed by the rest. */
-export function* concatPieces(
-  read: readonly Uint8Array[],
+/** The chunks already read from a message, followed by the rest. */
+export function* concatChunks(
+  alreadyRead: readonly Uint8Array[],
   rest: Iterator<Uint8Array>,
 ): Generator<Uint8Array> {
-  yield* read;
+  yield* alreadyRead;
   for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
 }

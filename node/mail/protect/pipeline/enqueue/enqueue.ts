@@ -1,44 +1,44 @@
-/** Stage `enqueue`: queues outgoing copies, bounces what cannot be protected and holds what must wait. Durable once it resolves. */
+/** Stage `enqueue`: queues outgoing copies, bounces what cannot be protected and quarantines what must wait. Durable once it resolves. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { findingsBehind } from '#domain/mail/held-finding.ts';
-import { reportedOriginal } from '#domain/mail/reported-original.ts';
+import { relevantFindings } from '#domain/mail/held-finding.ts';
+import { encodeReportedFields } from '#domain/mail/reported-original.ts';
 import type {
-  HeldRecipient,
   MailboxCopy,
   OutgoingMail,
   OutgoingNotice,
   ProtectedMail,
+  QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { missingKeyNotes } from '#domain/policy/plan-first-decision.ts';
 import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
-import { onHoldIn } from '#node/cluster/shadow/progress.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { boundToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
+import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { removeStaleQuarantineEntries } from '#node/storage/spool/hold-folder.ts';
 import { withBounceOptions } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import {
+  indexRecipientResults,
   type RecipientReport,
   type RecipientResult,
-  recipientResults,
   TLS_LABEL,
 } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { addLoopMarks, concatPieces } from './cloud-marks.ts';
+import { addLoopMarks, concatChunks } from './cloud-marks.ts';
 import { NeededNotices } from './needed-notices.ts';
-import { type HoldReason, holdMail } from './quarantine.ts';
-import { entryIdOf, queueHeader, withReentry, withReportedAddress } from './queue-header.ts';
+import { type QuarantineReason, writeToQuarantine } from './quarantine.ts';
+import { buildQueueHeader, deriveEntryId, withReentry, withReportedAddress } from './queue-header.ts';
 import { keepOriginals } from './tls-originals.ts';
-import { webmailTracer } from './webmail-copies.ts';
+import { createWebmailTracer } from './webmail-copies.ts';
 
 const FOLLOW_UP_BYTES_MAX = 1024 * 1024; // A follow-up is stored in another copy's queue header, which every delivery attempt reads.
 
-export interface Enqueued {
+export interface EnqueueResult {
   readonly recipients: readonly RecipientReport[];
   /** The queue ids of reports and notices. */
   readonly reports: readonly string[];
@@ -54,77 +54,83 @@ interface CopyEntries {
 }
 
 /** `isRetry`: an earlier attempt may have left holds that no longer apply. */
-export async function enqueueMail(
-  mail: ProtectedMail,
+export async function enqueueMessage(
+  message: ProtectedMail,
   isRetry: boolean,
   ports: PipelinePorts,
-): Promise<Enqueued> {
-  const { header } = mail;
+): Promise<EnqueueResult> {
+  const { header } = message;
   const copies: OutgoingCopy[] = [];
   const followUps = new Map<number, OutgoingCopy>();
   const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
-  const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
+  const plans = new Map(message.plans.map((plan) => [plan.recipient, plan]));
   const boundEntries = new Map<string, readonly EnvelopeRecipient[]>();
   const entries = new Map<OutgoingMail, CopyEntries>();
-  const neededNotices = new NeededNotices(mail.earlierNotices);
-  const onHold = onHoldIn(ports.left);
-  const webmailTraceOf = await webmailTracer(mail, ports);
-  for (const outgoing of mail.outgoing) {
-    const addresses = outgoing.recipients.map((r) => r.address);
+  const neededNotices = new NeededNotices(message.earlierNotices);
+  const onHold = extractOnHoldParts(ports.progressEntries);
+  const traceWebmailCopy = await createWebmailTracer(message, ports);
+  for (const outgoing of message.outgoing) {
+    const addresses = outgoing.recipients.map((recipient) => recipient.address);
     const { tlsLevel } = outgoing.copy.protection;
-    const queueId = entryIdOf(mail, outgoing.index, addresses, tlsLevel);
+    const queueId = deriveEntryId(message, outgoing.index, addresses, tlsLevel);
     if (tlsLevel) boundEntries.set(queueId, outgoing.recipients);
     const envelope = {
       ...header.envelope,
       recipients: outgoing.recipients.map((recipient) => ({
-        ...withReentry(withReportedAddress(recipient, mail, ports), mail, outgoing.plannedFor[0]),
+        ...withReentry(withReportedAddress(recipient, message, ports), message, outgoing.plannedFor[0]),
         // The sender is unaware of this copy, and a later server's DSN would reveal it (RFC 3461 §4.1).
-        ...(outgoing.beside && { notify: ['NEVER'] as const }),
+        ...(outgoing.isExtraCopy && { notify: ['NEVER'] as const }),
       })),
       body: outgoing.sevenBit ? ('7BIT' as const) : header.envelope.body,
       // A later server's bounce must not quote content that was decrypted here (RFC 3461 §4.3).
       dsn:
-        mail.facts.zone === 'outside'
+        message.facts.zone === 'outside'
           ? { ...header.envelope.dsn, ret: 'HDRS' as const }
           : header.envelope.dsn,
     };
-    const queued = queueHeader(mail, queueId, envelope, outgoing.zone, outgoing.beside ? 'copy' : 'mail');
+    const queued = buildQueueHeader(
+      message,
+      queueId,
+      envelope,
+      outgoing.zone,
+      outgoing.isExtraCopy ? 'copy' : 'mail',
+    );
     const unbound: QueueHeader = {
-      ...withBounceOptions(queued, mail, outgoing),
-      ...(!outgoing.mailbox && routeOf(outgoing.copy)),
+      ...withBounceOptions(queued, message, outgoing),
+      ...(!outgoing.mailbox && routeOption(outgoing.copy)),
       ...(outgoing.encryptedTo && { encryptedTo: outgoing.encryptedTo }),
-      ...(ignoresTlsPolicy(mail, ports) && { ignoresTlsDemands: true }),
-      ...(distrustsServer(mail, ports) && { verifiesApprovedRoute: true }),
+      ...(ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
+      ...(distrustsServer(message, ports) && { verifiesApprovedRoute: true }),
       ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
     };
     const copy: OutgoingCopy = {
-      header: tlsLevel ? boundToTls(unbound, tlsLevel) : unbound,
+      header: tlsLevel ? bindToTls(unbound, tlsLevel) : unbound,
       pieces: outgoing.pieces,
       untouched: outgoing.copy.untouched,
-      ...(mail.facts.zone === 'inside'
-        ? { writtenBy: authorDomainOf(mail) }
-        : { checked: mail.checked ?? null }),
+      ...(message.facts.zone === 'inside'
+        ? { writtenBy: findAuthorDomain(message) }
+        : { checked: message.checked ?? null }),
     };
-    const next = outgoing.follows === undefined ? null : smallCopy(copy);
-    const forServers = outgoing.mailbox
-      ? mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index), ports)
+    const next = outgoing.follows === undefined ? null : bufferIfSmall(copy);
+    const serverCopies = outgoing.mailbox
+      ? buildMailboxCopies(copy, outgoing.mailbox, message, followUps.get(outgoing.index), ports)
       : [];
-    if (outgoing.mailbox) copies.push(...forServers);
+    if (outgoing.mailbox) copies.push(...serverCopies);
     else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
     else copies.push(next?.copy ?? copy);
-    const replicaIds = queueIdsOf(forServers.slice(1));
+    const replicaIds = toQueueIds(serverCopies.slice(1));
     entries.set(outgoing, {
-      queueIds: [queueId, ...queueIdsOf(forServers[0]?.followedBy ?? [])],
+      queueIds: [queueId, ...toQueueIds(serverCopies[0]?.followedBy ?? [])],
       replicaIds,
     });
-    if (outgoing.mailbox) neededNotices.addNotification(outgoing, forServers[0]?.followedBy?.[0]);
+    if (outgoing.mailbox) neededNotices.addNotification(outgoing, serverCopies[0]?.followedBy?.[0]);
     const deliveredTo = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
       // `outgoing.copy` belongs to the group's first recipient.
       const plannedCopy = plans
         .get(planned)
         ?.copies.find(
-          ({ deliverTo }) => deliveredTo.has(deliverTo) && !(outgoing.beside && deliverTo === planned),
+          ({ deliverTo }) => deliveredTo.has(deliverTo) && !(outgoing.isExtraCopy && deliverTo === planned),
         );
       const { deliverTo } = plannedCopy ?? outgoing.copy;
       const list = byRecipient.get(planned) ?? [];
@@ -133,77 +139,80 @@ export async function enqueueMail(
         queueId,
         deliverTo,
         protection: protectionLabel(outgoing.copy),
-        ...webmailTraceOf(outgoing, plans.get(planned)),
+        ...traceWebmailCopy(outgoing, plans.get(planned)),
         ...(replicaIds.length > 0 && { replicaIds }),
       });
     }
   }
   // A subject that the rule hides is also left out of notices. The bounce of a redirected message leaves unencrypted.
-  const { conversation, isVisitorReply, senderIsOurs } = mail.facts;
+  const { conversation, isVisitorReply, senderIsOurs } = message.facts;
   const isSecret =
-    mail.plans.some(({ asks }) => asks?.hidesSubject) ||
+    message.plans.some(({ asks }) => asks?.hidesSubject) ||
     (!senderIsOurs && (conversation !== undefined || isVisitorReply === true));
-  const report = await buildBounce({ ...mail, isSecret }, ports);
-  const notices = mail.notices.map((notice, i) =>
-    noticeCopy(mail, notice, mail.outgoing.length + 1 + i, ports),
+  const report = await buildBounce({ ...message, isSecret }, ports);
+  const notices = message.notices.map((notice, i) =>
+    buildNoticeCopy(message, notice, message.outgoing.length + 1 + i, ports),
   );
-  neededNotices.addPasswords(mail.notices, notices);
+  neededNotices.addPasswords(message.notices, notices);
   if (report) notices.push({ ...report, pieces: [...report.pieces] });
   copies.push(...notices);
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
   const holdIds = new Set<string>();
-  for (const { recipients, decideAgain, ...why } of heldByReason(mail)) {
-    const held = withRedecision(withTlsRetry(withNotified(mail), why), decideAgain);
-    holdIds.add((await holdMail(layout, held, mail.octets, recipients, why)).holdId);
+  for (const { recipients, decideAgain, ...holdReason } of groupByQuarantineReason(message)) {
+    const held = withRedecision(withTlsRetry(withNotified(message), holdReason), decideAgain);
+    holdIds.add((await writeToQuarantine(layout, held, message.octets, recipients, holdReason)).holdId);
   }
-  if (boundEntries.size > 0) await keepOriginals(layout, withNotified(mail), mail.octets, boundEntries);
+  if (boundEntries.size > 0) await keepOriginals(layout, withNotified(message), message.octets, boundEntries);
   if (isRetry) {
-    const all = header.envelope.recipients.map((r) => r.address);
-    dropStaleHolds(layout, header.spoolId, all, holdIds);
+    const addresses = header.envelope.recipients.map((recipient) => recipient.address);
+    removeStaleQuarantineEntries(layout, header.spoolId, addresses, holdIds);
   }
   // For an adopted message, the failed gateway may already have sent some copies.
-  const unsent = unsentCopies(copies, ports.resumed ? ports.left : withoutOnlineCopies(ports.left, entries));
-  await ports.queue.write(await addLoopMarks(unsent, mail.cloud, ports.keys));
-  const resultOf = recipientResults(mail);
+  const unsent = unsentCopies(
+    copies,
+    ports.resumed ? ports.progressEntries : withoutOnlineCopies(ports.progressEntries, entries),
+  );
+  await ports.queue.write(await addLoopMarks(unsent, message.cloud, ports.keys));
+  const getResult = indexRecipientResults(message);
   return {
-    recipients: mail.plans.map((plan) => ({
-      ...recipientReport(
+    recipients: message.plans.map((plan) => ({
+      ...buildRecipientReport(
         plan,
-        resultOf(plan.recipient),
+        getResult(plan.recipient),
         byRecipient.get(plan.recipient) ?? [],
-        mail.recipientFacts.get(plan.recipient),
+        message.recipientFacts.get(plan.recipient),
       ),
-      ...neededNotices.of(plan.recipient),
+      ...neededNotices.forRecipient(plan.recipient),
     })),
-    reports: queueIdsOf(notices),
+    reports: toQueueIds(notices),
     notices,
     entries,
   };
 }
 
-const queueIdsOf = (copies: readonly OutgoingCopy[]): string[] => copies.map(({ header }) => header.queueId);
+const toQueueIds = (copies: readonly OutgoingCopy[]): string[] => copies.map(({ header }) => header.queueId);
 
 /**
  * Makes one copy per webmail server, each followed by the notification to the mailbox owner, which is sent only once.
  * Only the first copy can bounce to the sender; a failure on another server alerts an administrator.
  */
-function mailboxCopies(
+function buildMailboxCopies(
   { header, pieces }: OutgoingCopy,
   { servers, delivery, headerBytes, announcement }: MailboxCopy,
-  mail: ProtectedMail,
+  message: ProtectedMail,
   next: OutgoingCopy | undefined,
   ports: PipelinePorts,
 ): OutgoingCopy[] {
   // Its number is fixed, so that a gateway that makes only some of the copies again knows whether it has been sent.
   const notified = announcement
-    ? [noticeCopy(mail, { ...announcement, standsForMessage: true }, 0, ports)]
+    ? [buildNoticeCopy(message, { ...announcement, standsForMessage: true }, 0, ports)]
     : [];
   const followedBy = next ? [...notified, next] : notified;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
   // `send` does the same when one server accepts the message, but it knows only its own deliveries.
   const expiresAtMs = (delivery as Delivery).item?.expiresAtMs;
-  const isRedundant = ports.resumed && expiresAtMs && ids.some((id) => ports.left.has(id));
+  const isRedundant = ports.resumed && expiresAtMs && ids.some((id) => ports.progressEntries.has(id));
   return servers.map((server, i) => ({
     header: {
       ...header,
@@ -220,7 +229,7 @@ function mailboxCopies(
  * The mail domain that may sign the message: the From domain, if one of our users wrote it. A forwarded external
  * message has no author here, whatever its From says (domain/mail/author.ts).
  */
-function authorDomainOf({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
+function findAuthorDomain({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
   if (!from || !author) return null;
   const domain = domainOf(from);
   return domain === domainOf(author) ? { domain } : null;
@@ -230,18 +239,21 @@ const domainOf = (address: string): string => address.slice(address.lastIndexOf(
 
 /** Records the notices sent now, so that they are not repeated when the message is released. */
 export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
-  const notified = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]); // legacy name
-  return notified.size === 0 ? header : { ...header, told: [...notified] }; // legacy name
+  const notified = new Set([
+    ...(header.told ?? []),
+    ...notices.flatMap((notice) => notice.ruleNotices ?? []),
+  ]);
+  return notified.size === 0 ? header : { ...header, told: [...notified] }; // `told` is the stored field name.
 }
 
 /** If TLS has failed and no method is left, a release tries it again: the recipient's server may have been repaired. */
-function withTlsRetry(header: SpoolHeader, { reason }: HoldReason): SpoolHeader {
+function withTlsRetry(header: SpoolHeader, { reason }: QuarantineReason): SpoolHeader {
   const { tlsFailure, tlsRetries = 0, ...rest } = header;
   const lacksMethod = tlsFailure !== undefined && reason.startsWith('recipient-key-missing');
   return lacksMethod ? { ...rest, tlsRetries: tlsRetries + 1 } : header;
 }
 
-function withRedecision(header: SpoolHeader, decideAgain: HeldRecipient['decideAgain']): SpoolHeader {
+function withRedecision(header: SpoolHeader, decideAgain: QuarantinedRecipient['decideAgain']): SpoolHeader {
   if (!decideAgain) return header;
   const { pastRules = [], redecisions = 0 } = header;
   const { pastRule } = decideAgain;
@@ -250,19 +262,22 @@ function withRedecision(header: SpoolHeader, decideAgain: HeldRecipient['decideA
   return { ...header, ...change, releasedAtMs: Date.now() };
 }
 
-type HeldPart = HoldReason & Pick<HeldRecipient, 'decideAgain'> & { recipients: EnvelopeRecipient[] };
+type QuarantineGroup = QuarantineReason &
+  Pick<QuarantinedRecipient, 'decideAgain'> & { recipients: EnvelopeRecipient[] };
 
 /** Recipients who wait for the same thing share one file, so that a large message is not stored once for each. */
-function heldByReason(mail: ProtectedMail): HeldPart[] {
-  const groups = new Map<string, HeldPart>();
-  const plans = new Map(mail.held.length > 0 ? mail.plans.map((plan) => [plan.recipient, plan]) : []);
-  for (const { recipient, ...held } of mail.held) {
+function groupByQuarantineReason(message: ProtectedMail): QuarantineGroup[] {
+  const groups = new Map<string, QuarantineGroup>();
+  const plans = new Map(
+    message.quarantined.length > 0 ? message.plans.map((plan) => [plan.recipient, plan]) : [],
+  );
+  for (const { recipient, ...held } of message.quarantined) {
     const plan = plans.get(recipient.address);
-    const why = { ...held, findings: plan ? findingsBehind(plan) : [] };
+    const holdReason = { ...held, findings: plan ? relevantFindings(plan) : [] };
     // Each organisation manages its own part separately.
-    const organisation = mail.recipientFacts.get(recipient.address)?.organisation;
-    const key = JSON.stringify([why, organisation]);
-    const group = groups.get(key) ?? { ...why, organisation, recipients: [] as EnvelopeRecipient[] };
+    const organisation = message.recipientFacts.get(recipient.address)?.organisation;
+    const key = JSON.stringify([holdReason, organisation]);
+    const group = groups.get(key) ?? { ...holdReason, organisation, recipients: [] as EnvelopeRecipient[] };
     groups.set(key, group);
     group.recipients.push(recipient);
   }
@@ -279,57 +294,63 @@ function protectionLabel(copy: ProtectedMail['outgoing'][number]['copy']): strin
   return sign ? `${sign} signed` : 'clear';
 }
 
-const routeOf = (copy: Copy | undefined): { route?: string } =>
+const routeOption = (copy: Copy | undefined): { route?: string } =>
   copy?.route === undefined ? {} : { route: copy.route };
 
 /** Its queue id also covers the notice's key, so it cannot collide with that of a copy. */
-function noticeCopy(
-  mail: ProtectedMail,
+function buildNoticeCopy(
+  message: ProtectedMail,
   notice: OutgoingNotice,
   index: number,
   ports: PipelinePorts,
 ): OutgoingCopy {
   const { key, kind, sender, to, zone, pieces } = notice;
-  const queueId = entryIdOf(mail, index, [to, key]);
+  const queueId = deriveEntryId(message, index, [to, key]);
   const recipient: EnvelopeRecipient =
-    kind === 'notice' ? { address: to, notify: ['NEVER'] } : withReentry({ address: to }, mail, to);
+    kind === 'notice' ? { address: to, notify: ['NEVER'] } : withReentry({ address: to }, message, to);
   const recipients = [recipient];
-  const envelope = { ...mail.header.envelope, sender, recipients, body: '7BIT' as const, dsn: {} };
-  const isOurs = kind === 'notice' || mail.facts.zone === 'inside';
-  const header = queueHeader(mail, queueId, envelope, zone, kind);
+  const envelope = { ...message.header.envelope, sender, recipients, body: '7BIT' as const, dsn: {} };
+  const isWrittenByGateway = kind === 'notice' || message.facts.zone === 'inside';
+  const header = buildQueueHeader(message, queueId, envelope, zone, kind);
   const reported = kind === 'mail' &&
     notice.standsForMessage && {
-      reportsOn: reportedOriginal(mail),
-      ...(mail.header.tlsFailure !== undefined &&
-        ignoresTlsPolicy(mail, ports) && { ignoresTlsDemands: true }),
+      reportsOn: encodeReportedFields(message),
+      ...(message.header.tlsFailure !== undefined &&
+        ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
     };
   // What the recipient gets in place of the message, or besides it, leaves by the same route.
-  const own = mail.plans.find((plan) => plan.recipient === to)?.copies.find((copy) => copy.deliverTo === to);
+  const ownCopy = message.plans
+    .find((plan) => plan.recipient === to)
+    ?.copies.find((copy) => copy.deliverTo === to);
   return {
     header: {
       ...header,
       ...reported,
-      ...routeOf(own),
-      ...(own && distrustsServer(mail, ports) && { verifiesApprovedRoute: true }),
+      ...routeOption(ownCopy),
+      ...(ownCopy && distrustsServer(message, ports) && { verifiesApprovedRoute: true }),
     },
     pieces,
-    ...(isOurs && { writtenBy: 'gateway' }),
+    ...(isWrittenByGateway && { writtenBy: 'gateway' }),
   };
 }
 
 /** The distinct notes on how the copies differ from what was requested. */
-function notesOn(copies: RecipientResult['copies']): Reason[] {
+function collectNotes(copies: RecipientResult['copies']): Reason[] {
   return uniqueReasons(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
 }
 
-function recipientReport(
+function buildRecipientReport(
   plan: RecipientPlan,
   { held, returned, copies: planned }: RecipientResult,
   copies: RecipientReport['copies'],
   facts: RecipientFacts | undefined,
 ): RecipientReport {
   const { recipient, rule } = plan;
-  const reasons = describeReasons([...plan.reasons, ...missingKeyNotes(plan, facts), ...notesOn(planned)]);
+  const reasons = describeReasons([
+    ...plan.reasons,
+    ...missingKeyNotes(plan, facts),
+    ...collectNotes(planned),
+  ]);
   if (held) return { recipient, rule, ...reasons, end: 'hold', why: held.reason, copies };
   const bounce = returned ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);
   if (bounce) return { recipient, rule, ...reasons, end: 'back-to-sender', why: bounce.failure, copies };
@@ -348,11 +369,11 @@ function ignoresTlsPolicy({ header, entity }: ProtectedMail, { settings }: Pipel
   return firstValue(entity.header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
 
-const distrustsServer = (mail: ProtectedMail, ports: PipelinePorts): boolean =>
-  mail.header.tlsFailure !== undefined && !ignoresTlsPolicy(mail, ports);
+const distrustsServer = (message: ProtectedMail, ports: PipelinePorts): boolean =>
+  message.header.tlsFailure !== undefined && !ignoresTlsPolicy(message, ports);
 
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
-function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
+function bufferIfSmall(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const pieces = copy.pieces[Symbol.iterator]();
   const buffered: Uint8Array[] = [];
   for (let bytes = 0; bytes <= FOLLOW_UP_BYTES_MAX; ) {
@@ -361,13 +382,16 @@ function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly co
     buffered.push(Uint8Array.prototype.slice.call(next.value));
     bytes += next.value.length;
   }
-  return { isSmall: false, copy: { ...copy, pieces: concatPieces(buffered, pieces) } };
+  return { isSmall: false, copy: { ...copy, pieces: concatChunks(buffered, pieces) } };
 }
 
 /** Without the first outcome, a PDF may have another password, and so links to another mailbox than before. */
-function withoutOnlineCopies(left: ReadonlySet<string>, entries: Enqueued['entries']): ReadonlySet<string> {
-  if (left.size === 0) return left;
-  const remaining = new Set(left);
+function withoutOnlineCopies(
+  progressEntries: ReadonlySet<string>,
+  entries: EnqueueResult['entries'],
+): ReadonlySet<string> {
+  if (progressEntries.size === 0) return progressEntries;
+  const remaining = new Set(progressEntries);
   for (const [{ mailbox }, { queueIds, replicaIds }] of entries) {
     if (!mailbox || !(mailbox.delivery as Delivery).record.ofPdf) continue;
     for (const queueId of [queueIds[0]!, ...replicaIds]) remaining.delete(queueId);
@@ -389,7 +413,7 @@ export function unsentCopies(
   const unsent = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
     const { followedBy, ...withoutFollowUps } = copy;
-    const next = (followedBy ?? []).filter((one) => !isSent(one));
+    const next = (followedBy ?? []).filter((followUp) => !isSent(followUp));
     const remaining = next.length > 0 ? { ...withoutFollowUps, followedBy: next } : withoutFollowUps;
     if (isSent(copy))
       for (const item of next)

@@ -7,38 +7,38 @@
  */
 
 import { firstValue, HEADER_BYTES_MAX } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { claimOf } from '#domain/mail/author-claim.ts';
+import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
 import { visibleRecipients } from '#domain/mail/classify.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport, RecipientReport } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { holdMail } from './quarantine.ts';
+import { writeToQuarantine } from './quarantine.ts';
 
 const FAILURE = 'returned-by-hand';
 const NO_SENDER = 'it cannot be bounced: it has no sender';
 const NOTIFY_NEVER = 'it cannot be bounced: its sender wants no reports';
 
-export async function bounceMail(
+export async function bounceManually(
   { header, octets }: ReceivedMail,
   { text }: NonNullable<SpoolHeader['sendBack']>,
-  ports: Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'left'>,
+  ports: Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'progressEntries'>,
 ): Promise<MailReport> {
   const { envelope, session, spoolId } = header;
   const started = performance.now();
-  const entity = headerOf(octets);
+  const entity = parseHeaderOnly(octets);
   const { sender, recipients } = envelope;
   const facts = await ports.callMain('facts', {
     sender,
-    claim: claimOf(entity, envelope),
+    claim: parseAuthorClaim(entity, envelope),
     zone: session.zone,
     receivedAtMs: session.receivedAtMs,
     recipients: [],
-    ruleBooks: [],
+    cachedRuleSets: [],
   });
   const bounced = sender === null ? [] : recipients.filter(({ notify }) => !notify?.includes('NEVER'));
   const report = await buildBounce(
@@ -46,10 +46,10 @@ export async function bounceMail(
       header,
       entity,
       facts: { author: null },
-      returned: bounced.map((recipient) => ({ recipient, failure: FAILURE, text })),
+      bounced: bounced.map((recipient) => ({ recipient, failure: FAILURE, text })),
       senderLanguage: facts.senderLanguage ?? undefined,
       senderNotices: facts.senderNotices,
-      stranger: facts.stranger,
+      externalSender: facts.externalSender,
       visible: visibleRecipients(entity.header),
       outgoing: [],
       domainOwners: facts.domainOwners,
@@ -59,42 +59,46 @@ export async function bounceMail(
   );
   const bouncedSet = new Set(bounced);
   const others = recipients.filter((recipient) => !bouncedSet.has(recipient));
-  const why = sender === null ? NO_SENDER : NOTIFY_NEVER;
+  const reason = sender === null ? NO_SENDER : NOTIFY_NEVER;
   // The idempotent step comes first.
   if (others.length > 0) {
     const { sendBack: _, ...rest } = header;
-    await holdMail(ports.settings.layout, rest, octets, others, { reason: why, waitsFor: [] });
+    await writeToQuarantine(ports.settings.layout, rest, octets, others, { reason, waitsFor: [] });
   }
-  if (report && !ports.left.has(report.header.queueId)) await ports.queue.write([report]);
+  if (report && !ports.progressEntries.has(report.header.queueId)) await ports.queue.write([report]);
   return {
     spoolId,
     messageId: firstValue(entity.header, 'message-id') ?? '',
     sender,
     sizeBytes: octets.sizeBytes,
     position: facts.position,
-    ruleBookPosition: facts.ruleBook.position,
+    ruleBookPosition: facts.ruleSetRef.position,
     verdict: NO_PROTECTION,
     recipients: recipients.map((recipient) =>
-      recipientReport(recipient, bouncedSet.has(recipient) ? null : why),
+      buildRecipientReport(recipient, bouncedSet.has(recipient) ? null : reason),
     ),
     ...(report && { reports: [report.header.queueId] }),
     stages: [{ stage: 'relay', us: Math.round((performance.now() - started) * 1000) }],
   };
 }
 
-function recipientReport({ address }: EnvelopeRecipient, heldBecause: string | null): RecipientReport {
+function buildRecipientReport(
+  { address }: EnvelopeRecipient,
+  quarantineReason: string | null,
+): RecipientReport {
   const common = { recipient: address, rule: null, copies: [] };
-  if (heldBecause !== null) return { ...common, reasons: [heldBecause], end: 'hold', why: heldBecause };
+  if (quarantineReason !== null)
+    return { ...common, reasons: [quarantineReason], end: 'hold', why: quarantineReason };
   return { ...common, reasons: ['bounced by an operator'], end: 'back-to-sender', why: FAILURE };
 }
 
 /** Parses the header alone. The result has no fields if the header exceeds the limits. */
-function headerOf(octets: Octets): MimeEntity {
-  const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
-  const ends = ['\r\n\r\n', '\n\n'].map((end) => start.indexOf(end)).filter((at) => at !== -1);
-  const header = start.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : start.length);
+function parseHeaderOnly(octets: Octets): MimeEntity {
+  const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
+  const ends = ['\r\n\r\n', '\n\n'].map((end) => head.indexOf(end)).filter((index) => index !== -1);
+  const header = head.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : head.length);
   for (const bytes of [header, Buffer.alloc(0)]) {
-    const parsing = parseMime(octetsOf(bytes));
+    const parsing = parseMime(toOctets(bytes));
     if (parsing.kind === 'continue') return parsing.mail;
   }
   throw new Error('cannot parse an empty header');

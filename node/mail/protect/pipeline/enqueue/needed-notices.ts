@@ -22,11 +22,11 @@ export class NeededNotices {
 
   /** `entries` are the queue entries of `notices`, in the same order. */
   addPasswords(notices: readonly OutgoingNotice[], entries: readonly OutgoingCopy[]): void {
-    for (const [i, { to, passwordsOf = [] }] of notices.entries())
-      this.#add(passwordsOf, [{ purpose: 'password', queueId: entries[i]!.header.queueId, to }]);
+    for (const [i, { to, passwordRecipients = [] }] of notices.entries())
+      this.#add(passwordRecipients, [{ purpose: 'password', queueId: entries[i]!.header.queueId, to }]);
   }
 
-  of(recipient: string): Pick<RecipientReport, 'notices' | 'earlierNotices'> {
+  forRecipient(recipient: string): Pick<RecipientReport, 'notices' | 'earlierNotices'> {
     const notices = this.#byRecipient.get(recipient);
     const earlierNotices = this.#earlier?.get(recipient);
     return { ...(notices && { notices }), ...(earlierNotices && { earlierNotices }) };

@@ -11,7 +11,7 @@ import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import {
   type CloudDestination,
   type CloudRouting,
-  cloudDestinationOf,
+  findCloudDestination,
 } from '#domain/mail/cloud/cloud-routes.ts';
 import { isValidLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
@@ -20,8 +20,8 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { hasOurStatus } from '#domain/mail/status.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { ALREADY_PROCESSED, type MailReport } from '../contracts/report.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
@@ -31,18 +31,18 @@ const NO_ROUTING: CloudRouting = { in: {}, out: null };
 
 /** Returns null if the message must go through the rules. */
 export async function passUnchanged(
-  mail: ClassifiedMail,
+  message: ClassifiedMail,
   { facts, policy }: PolicyContext<PolicySnapshot>,
-  ports: Pick<PipelinePorts, 'keys' | 'queue' | 'left'>,
+  ports: Pick<PipelinePorts, 'keys' | 'queue' | 'progressEntries'>,
 ): Promise<MailReport | null> {
-  const { header, octets } = mail;
-  const reason = await passThroughReason(mail, facts.cloud ?? NO_ROUTING, policy.book.book, ports);
+  const { header, octets } = message;
+  const reason = await passThroughReason(message, facts.cloud ?? NO_ROUTING, policy.book.book, ports);
   if (reason === null) return null;
   const { spoolId, session, envelope } = header;
   const { recipients, sender } = envelope;
   const addresses = recipients.map(({ address }) => address);
-  const queueId = queueIdOf(spoolId, 0, addresses);
-  const onHold = onHoldIn(ports.left);
+  const queueId = buildQueueId(spoolId, 0, addresses);
+  const onHold = extractOnHoldParts(ports.progressEntries);
   const queued = {
     v: 1,
     queueId,
@@ -55,14 +55,14 @@ export async function passUnchanged(
     ...(addresses.some((address) => onHold.has(address)) && { onHold: true as const }),
   } as const;
   const copies = await addLoopMarks([{ header: queued, pieces: octets.chunks() }], facts.cloud, ports.keys);
-  if (!ports.left.has(queueId)) await ports.queue.write(copies);
+  if (!ports.progressEntries.has(queueId)) await ports.queue.write(copies);
   return {
     spoolId,
-    messageId: firstValue(mail.entity.header, 'message-id') ?? '',
+    messageId: firstValue(message.entity.header, 'message-id') ?? '',
     sender,
     sizeBytes: octets.sizeBytes,
     position: facts.position,
-    ruleBookPosition: facts.ruleBook.position,
+    ruleBookPosition: facts.ruleSetRef.position,
     verdict: NO_PROTECTION,
     recipients: addresses.map((address) => ({
       recipient: address,
@@ -97,14 +97,14 @@ async function passThroughReason(
     if (isExempt && isAutomatic(fields)) return 'an automatic reply';
   }
   const mac = (data: Uint8Array): Promise<Uint8Array> => keys.mac({ purpose: 'status-header', data });
-  const loopMarkFor = (destination: CloudDestination): string | undefined =>
+  const getLoopMark = (destination: CloudDestination): string | undefined =>
     destination.startsWith('in/') ? cloud.inMark : cloud.outMark;
   const hasValidLoopMark = async ({ address }: EnvelopeRecipient): Promise<boolean> => {
-    const destination = cloudDestinationOf(address, routing);
+    const destination = findCloudDestination(address, routing);
     // Mail from one cloud server to another is a separate pass.
     if (destination === null || destination.slice(destination.indexOf('/') + 1) !== cloud.server)
       return false;
-    return isValidLoopMark(loopMarkFor(destination), destination, fields, Date.now(), mac);
+    return isValidLoopMark(getLoopMark(destination), destination, fields, Date.now(), mac);
   };
   for (const recipient of envelope.recipients) if (!(await hasValidLoopMark(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)

@@ -1,5 +1,5 @@
 /**
- * Holds a message for some or all of its recipients until a key arrives or someone releases it
+ * Quarantines a message for some or all of its recipients until a key arrives or someone releases it
  * (node/storage/spool/hold-folder.ts).
  *
  * Idempotent. Rejects with a file system error or `SealedFileError`, in which case the message stays in the spool.
@@ -14,11 +14,16 @@ import type { Method } from '#domain/policy/facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { type HeldMail, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import {
+  buildHoldId,
+  type QuarantineMetadata,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/hold-folder.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 
-/** Why a message is held, and the methods for which a key would release it. With none, release is manual. */
-export interface HoldReason {
+/** Why a message is quarantined, and the methods for which a key would release it. With none, release is manual. */
+export interface QuarantineReason {
   readonly reason: string;
   readonly waitsFor: readonly Method[];
   readonly pdfWait?: PdfWait | undefined;
@@ -28,17 +33,17 @@ export interface HoldReason {
 }
 
 /** Durable once it resolves. `octets` is the message as received. */
-export async function holdMail(
+export async function writeToQuarantine(
   layout: Layout,
   header: SpoolHeader,
   octets: Octets,
   recipients: readonly EnvelopeRecipient[],
-  { reason, waitsFor, pdfWait, rule, findings = [], organisation }: HoldReason,
-): Promise<HeldMail> {
-  mkdirSync(layout.spoolHold, { recursive: true, mode: FOLDER_MODE });
-  const addresses = recipients.map((r) => r.address);
-  const holdId = holdIdOf(header.spoolId, addresses);
-  const path = heldFileOf(layout, holdId);
+  { reason, waitsFor, pdfWait, rule, findings = [], organisation }: QuarantineReason,
+): Promise<QuarantineMetadata> {
+  mkdirSync(layout.spoolQuarantine, { recursive: true, mode: FOLDER_MODE });
+  const addresses = recipients.map((recipient) => recipient.address);
+  const holdId = buildHoldId(header.spoolId, addresses);
+  const path = quarantineFilePath(layout, holdId);
   const envelope = { ...header.envelope, recipients };
   await writeSealed(
     layout,
@@ -46,7 +51,7 @@ export async function holdMail(
     { ...header, ...(pdfWait && { pdfWaited: true }), envelope },
     octets,
   );
-  const held: HeldMail = {
+  const sidecar: QuarantineMetadata = {
     v: 1,
     holdId,
     spoolId: header.spoolId,
@@ -61,8 +66,8 @@ export async function holdMail(
     ...(findings.length > 0 && { findings }),
     ...(organisation !== undefined && { organisation }),
   };
-  writeSidecar(layout, held);
+  writeSidecar(layout, sidecar);
   renameSync(`${path}.tmp`, path);
-  syncFolder(layout.spoolHold);
-  return held;
+  syncFolder(layout.spoolQuarantine);
+  return sidecar;
 }

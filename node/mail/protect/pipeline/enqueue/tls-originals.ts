@@ -6,7 +6,7 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelo
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { originalFileOf } from '#node/storage/queue/tls-fallback.ts';
+import { originalFilePath } from '#node/storage/queue/tls-fallback.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 
 /** `entries` has the recipients of each queue entry, in its order. Idempotent, and durable once it resolves. */
@@ -18,7 +18,7 @@ export async function keepOriginals(
 ): Promise<void> {
   mkdirSync(layout.spoolTls, { recursive: true, mode: FOLDER_MODE });
   for (const [queueId, recipients] of entries) {
-    const path = originalFileOf(layout, queueId);
+    const path = originalFilePath(layout, queueId);
     await writeSealed(
       layout,
       `${path}.tmp`,

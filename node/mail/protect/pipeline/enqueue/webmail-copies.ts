@@ -6,22 +6,22 @@ import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { topicDigest } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import { onlinePartOf } from '../notify/offer-recall.ts';
+import { getOnlinePart } from '../notify/offer-recall.ts';
 
 type Tracer = (outgoing: OutgoingMail, plan: RecipientPlan | undefined) => { webmail?: WebmailCopyTrace };
 
 /** Returns a function that gives the trace's details of a copy. */
-export async function webmailTracer(
-  mail: ProtectedMail,
+export async function createWebmailTracer(
+  message: ProtectedMail,
   { keys }: Pick<PipelinePorts, 'keys'>,
 ): Promise<Tracer> {
-  const author = responsibleSender(mail);
-  if (author === null || !mail.outgoing.some(({ mailbox }) => mailbox)) return () => ({});
-  const topic = await topicDigest(keys, author, mail.facts.subject);
+  const author = responsibleSender(message);
+  if (author === null || !message.outgoing.some(({ mailbox }) => mailbox)) return () => ({});
+  const topic = await topicDigest(keys, author, message.facts.subject);
   return ({ mailbox, copy }, plan) => {
     if (!mailbox) return {};
     const { record, item } = mailbox.delivery as Delivery;
-    const part = onlinePartOf(copy, plan);
+    const part = getOnlinePart(copy, plan);
     return {
       webmail: { mailbox: record.mailbox, part, expiresAtMs: item?.expiresAtMs ?? null, author, topic },
     };

@@ -3,25 +3,25 @@
 import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { OpenedMail, ParsedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail, ParsedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
-import { PERSON_UNKNOWN } from '#domain/policy/facts.ts';
+import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { encryptActions, isStopped } from '#domain/policy/plan-first-decision.ts';
 import { PROTECTION_LEVEL, planLevel } from '#domain/policy/protection-order.ts';
 import { classify } from '../classify/gather-facts.ts';
-import { ruleSetCache } from '../classify/rule-set-cache.ts';
+import { createRuleSetCache } from '../classify/rule-set-cache.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { CallMain, FactsRequest } from '../contracts/requests.ts';
-import { planMail } from '../plan/decide.ts';
-import { decisionBehind, type FirstDecisions } from '../plan/first-decisions.ts';
+import { planMessage } from '../plan/decide.ts';
+import { type FirstDecisions, toFirstDecision } from '../plan/first-decisions.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
 import { withTlsFacts } from '../plan/tls-facts.ts';
 
-const UNKNOWN: FirstDecision = { rule: null, passes: [], encrypted: [], obstacle: 'unknown' };
+const UNKNOWN_DECISION: FirstDecision = { rule: null, passes: [], encrypted: [], obstacle: 'unknown' };
 
-class NoRulesAtAcceptance extends Error {}
+class NoRulesAtAcceptanceError extends Error {}
 
 /** A deferred message is retried often, and each reconstruction may replay the event log. */
 const reconstructed = new LRUCache<string, FirstDecisions>({
@@ -30,57 +30,59 @@ const reconstructed = new LRUCache<string, FirstDecisions>({
   ttl: HOUR_MS,
 });
 
-/** `isAdopted`: another gateway accepted the message, and may have seen other answers from outside servers. */
-export async function decisionsAtAcceptance(
+/** `isAdopted`: another gateway accepted the message, and may have seen other responses from external servers. */
+export async function reconstructDecisions(
   parsed: ParsedMail,
-  mail: OpenedMail,
+  message: DecryptedMail,
   isAdopted: boolean,
   ports: PipelinePorts,
 ): Promise<FirstDecisions> {
-  const { spoolId, pastRules, envelope } = mail.header;
+  const { spoolId, pastRules, envelope } = message.header;
   const key = hash('sha256', JSON.stringify([spoolId, pastRules, envelope.recipients, isAdopted]));
-  const known = reconstructed.get(key);
-  if (known) return known;
+  const cached = reconstructed.get(key);
+  if (cached) return cached;
   const decisions = new Map<string, FirstDecision>();
-  if (mail.header.portalCopy) return decisions;
+  if (message.header.portalCopy) return decisions;
   const context = await classifyAtAcceptance(parsed, isAdopted, ports.callMain);
   if (context === null) {
-    if (isAdopted) for (const { address } of mail.header.envelope.recipients) decisions.set(address, UNKNOWN);
+    if (isAdopted)
+      for (const { address } of message.header.envelope.recipients) decisions.set(address, UNKNOWN_DECISION);
     return decisions;
   }
-  const ruleSetFor = (recipient: string): CompiledRuleSet => context.policyOf(recipient).book;
-  const accepted = { ...mail, ...context.mail, facts: { ...mail.facts, ...context.mail.facts } };
-  const searched = await withRequiredContent(accepted, ruleSetFor, ports.callMain);
-  const plans = planMail(await withTlsFacts(searched, context, ports), ruleSetFor);
+  const getRuleSet = (recipient: string): CompiledRuleSet => context.getPolicy(recipient).book;
+  const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
+  const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
+  const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);
   for (const plan of plans) {
-    if (!isAdopted && awaitsAnswer(plan)) continue; // It has been waiting for that answer.
-    const decision = decisionBehind(searched, plan, ruleSetFor(plan.recipient));
+    if (!isAdopted && awaitsResponse(plan)) continue; // It has been waiting for that response.
+    const decision = toFirstDecision(searched, plan, getRuleSet(plan.recipient));
     const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
     // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
     const mayHaveUsedTls =
       isAdopted &&
-      ports.left.size === 0 &&
+      ports.progressEntries.size === 0 &&
       methods.includes('tls') &&
-      !mail.facts.isEncrypted &&
+      !message.facts.isEncrypted &&
       planLevel(plan) === PROTECTION_LEVEL.unencrypted;
     if (isStopped(plan) && endsByRule(plan))
       decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
     else if (mayHaveUsedTls) decisions.set(plan.recipient, { ...decision, obstacle: 'unknown' });
     else if (methods.length + decision.encrypted.length > 0) decisions.set(plan.recipient, decision);
   }
-  if (!plans.some(awaitsAnswer)) reconstructed.set(key, decisions);
+  if (!plans.some(awaitsResponse)) reconstructed.set(key, decisions);
   return decisions;
 }
 
-const awaitsAnswer = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean => Boolean(inDoubt ?? awaitsLookup);
+const awaitsResponse = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean =>
+  Boolean(inDoubt ?? awaitsLookup);
 
 /** Null if no rule set had been published by then, or if it is unknown which. */
 async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, callMain: CallMain) {
   const { logHead } = parsed.header;
   const users: string[] = [];
-  const requestFacts = ruleSetCache(async (_, request: FactsRequest) => {
+  const requestFacts = createRuleSetCache(async (_, request: FactsRequest) => {
     const facts = await callMain('factsAtAcceptance', { request, users, isAdopted, logHead });
-    if (facts === null) throw new NoRulesAtAcceptance();
+    if (facts === null) throw new NoRulesAtAcceptanceError();
     return facts;
   });
   try {
@@ -91,14 +93,14 @@ async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, call
       (request) => callMain('readDocuments', request),
     );
   } catch (error) {
-    if (error instanceof NoRulesAtAcceptance) return null;
+    if (error instanceof NoRulesAtAcceptanceError) return null;
     throw error;
   }
 }
 
 /** Whether the rules stop the message, whatever keys the recipient has. */
 function endsByRule({ end }: RecipientPlan): boolean {
-  if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(PERSON_UNKNOWN);
+  if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(USER_UNKNOWN);
   if (end.kind === 'back-to-sender')
     return end.failure === 'no-rule-matches' || end.failure === 'mistyped-command';
   return end.kind === 'deleted';

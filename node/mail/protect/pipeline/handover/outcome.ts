@@ -4,13 +4,13 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { HeldRecipient, ProtectedMail } from '#domain/mail/stages.ts';
+import type { ProtectedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { recipientResults } from '../contracts/report.ts';
+import { indexRecipientResults } from '../contracts/report.ts';
 import type { RuleSetRef } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { type Enqueued, withNotified } from '../enqueue/enqueue.ts';
+import { type EnqueueResult, withNotified } from '../enqueue/enqueue.ts';
 import type { FirstDecisions } from '../plan/first-decisions.ts';
 
 /** The positions in the event log of the facts and the rules behind a decision. */
@@ -34,7 +34,7 @@ export interface RecipientOutcome {
   readonly ruleSet: RuleSetRef;
   readonly decision: FirstDecision | undefined;
   readonly queued: readonly QueuedCopy[];
-  readonly held: Omit<HeldRecipient, 'recipient'> | undefined;
+  readonly held: Omit<QuarantinedRecipient, 'recipient'> | undefined;
   readonly isDecrypted: boolean;
   readonly access: Access;
 }
@@ -68,14 +68,14 @@ export interface Run {
 
 export function describeOutcome(
   { rewritten, mail, decisions, ruleSetRef, record, positions }: Run,
-  { entries }: Enqueued,
+  { entries }: EnqueueResult,
 ): Outcome {
   const { groupCount } = rewritten;
-  const resultOf = recipientResults(mail);
+  const getResult = indexRecipientResults(mail);
   const queued = new Map<string, QueuedCopy[]>();
   for (const { pass, index: group, plannedFor } of rewritten.groups) {
     for (const address of new Set(plannedFor)) {
-      const copies = resultOf(address).copies.filter(({ index }) => index % groupCount === group);
+      const copies = getResult(address).copies.filter(({ index }) => index % groupCount === group);
       const queueIds = copies.flatMap((copy) => entries.get(copy)?.queueIds ?? []);
       if (queueIds.length === 0) continue;
       const replicaIds = copies.flatMap((copy) => entries.get(copy)?.replicaIds ?? []);
@@ -83,7 +83,9 @@ export function describeOutcome(
       queued.set(address, [...(queued.get(address) ?? []), queuedCopy]);
     }
   }
-  const held = new Map(mail.held.map(({ recipient, ...why }) => [recipient.address, why]));
+  const held = new Map(
+    mail.quarantined.map(({ recipient, ...quarantine }) => [recipient.address, quarantine]),
+  );
   const { envelope: _envelope, session: _session, ...header } = withNotified(mail);
   const recipients = mail.plans.map((plan) => ({
     plan,
@@ -109,13 +111,13 @@ function describeAccess({ passwords, mailboxes }: RewrittenMail, recipient: stri
 }
 
 /**
- * Reduces the outcomes, oldest first, to what remains to be done for the `open` recipients. `left` has the queue entries
+ * Reduces the outcomes, oldest first, to what remains for `pendingRecipients`. `progressEntries` has the queue entries
  * that have left. A later run replaces an earlier one, except for the copies that it did not make again.
  */
 export function unfinishedOutcomes(
   outcomes: readonly Outcome[],
-  open: ReadonlySet<string>,
-  left: ReadonlySet<string>,
+  pendingRecipients: ReadonlySet<string>,
+  progressEntries: ReadonlySet<string>,
 ): Outcome[] {
   const laterRuns = new Map<string, ((address: string) => boolean)[]>();
   const unfinished: Outcome[] = [];
@@ -125,20 +127,22 @@ export function unfinishedOutcomes(
     const recipients: RecipientOutcome[] = [];
     for (const recipient of new Map(outcome.recipients.map((item) => [item.plan.recipient, item])).values()) {
       const { plan, decision } = recipient;
-      if (!open.has(plan.recipient)) continue;
+      if (!pendingRecipients.has(plan.recipient)) continue;
       const later = laterRuns.get(plan.recipient) ?? [];
       const queued = recipient.queued.filter(({ pass, queueIds, replicaIds = [] }) => {
         const { deliverTo, protection } = plan.copies[pass]!;
         // A copy that is bound to TLS also leaves the queue when the connection fails.
         const isSent =
-          protection.encrypt !== 'tls' && [...queueIds, ...replicaIds].every((queueId) => left.has(queueId));
+          protection.encrypt !== 'tls' &&
+          [...queueIds, ...replicaIds].every((queueId) => progressEntries.has(queueId));
         return !isSent && !later.some((replaces) => replaces(deliverTo));
       });
       const held = later.length > 0 ? undefined : recipient.held;
       if (queued.length > 0 || held) recipients.push({ ...recipient, queued, held });
-      const own = new Set(plan.copies.map(({ deliverTo }) => deliverTo));
+      const ownAddresses = new Set(plan.copies.map(({ deliverTo }) => deliverTo));
       const replaces = (address: string): boolean =>
-        own.has(address) || (isAfterTls ? address === plan.recipient : !decision?.served?.includes(address));
+        ownAddresses.has(address) ||
+        (isAfterTls ? address === plan.recipient : !decision?.served?.includes(address));
       laterRuns.set(plan.recipient, [...later, replaces]);
     }
     if (recipients.length > 0) unfinished.unshift({ ...outcome, recipients });

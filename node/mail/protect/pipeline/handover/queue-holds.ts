@@ -1,32 +1,34 @@
 /** Puts the queue entries of an adopted message on hold if an operator had done so on the previous gateway. */
 
-import { bouncedEntryOf, onHoldIn } from '#node/cluster/shadow/progress.ts';
+import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { OutgoingQueue } from '../contracts/ports.ts';
 
 /** The part of a queue id that stays the same when some of the entry's recipients are finished. */
-const groupOf = (queueId: string): string => queueId.slice(0, queueId.lastIndexOf('.'));
+const queueIdGroup = (queueId: string): string => queueId.slice(0, queueId.lastIndexOf('.'));
 
 /**
  * A bounce that `send` wrote is not handed over. It is written again under another id: by the pipeline if an operator
  * ordered it, and otherwise when the delivery fails again.
  */
-export function holdRestorer(onHold: ReadonlySet<string>): (header: QueueHeader) => QueueHeader {
-  const bouncedGroups = new Set([...onHold].flatMap((part) => bouncedEntryOf(part) ?? []).map(groupOf));
+export function createHoldRestorer(onHold: ReadonlySet<string>): (header: QueueHeader) => QueueHeader {
+  const bouncedGroups = new Set(
+    [...onHold].flatMap((part) => parseBouncedQueueId(part) ?? []).map(queueIdGroup),
+  );
   return (header) => ({
     ...header,
     ...((onHold.has(header.queueId) || (header.kind === 'dsn' && bouncedGroups.size > 0)) && {
       onHold: true,
     }),
-    ...(bouncedGroups.has(groupOf(header.queueId)) && { holdsBounce: true }),
+    ...(bouncedGroups.has(queueIdGroup(header.queueId)) && { holdsBounce: true }),
   });
 }
 
-export function holdingQueue(queue: OutgoingQueue, left: ReadonlySet<string>): OutgoingQueue {
-  const onHold = onHoldIn(left);
+export function withRestoredHolds(queue: OutgoingQueue, progressEntries: ReadonlySet<string>): OutgoingQueue {
+  const onHold = extractOnHoldParts(progressEntries);
   if (onHold.size === 0) return queue;
-  const restoreHold = holdRestorer(onHold);
+  const restoreHold = createHoldRestorer(onHold);
   const withHolds = (copy: OutgoingCopy): OutgoingCopy => ({
     ...copy,
     header: restoreHold(copy.header),

@@ -1,25 +1,25 @@
 /** Queues the notices, alerts and bounces that the previous gateway wrote but did not deliver, unchanged. */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { plainClaim } from '#domain/mail/author.ts';
+import { directClaim } from '#domain/mail/author.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { addLoopMarks } from '../enqueue/cloud-marks.ts';
 import { unsentNotices } from './sealed-outcome.ts';
 
 /** Returns their queue ids. */
 export async function queueUnsentNotices(header: SpoolHeader, ports: PipelinePorts): Promise<string[]> {
-  const notices = unsentNotices(header, ports.left);
+  const notices = unsentNotices(header, ports.progressEntries);
   if (notices.length === 0) return [];
   const { zone, listener, cloud, receivedAtMs } = header.session;
   const facts = await ports.callMain('facts', {
     sender: header.envelope.sender,
-    claim: plainClaim(null),
+    claim: directClaim(null),
     zone,
     listener,
     ...(cloud && { cloud }),
     receivedAtMs,
     recipients: [],
-    ruleBooks: [],
+    cachedRuleSets: [],
   });
   await ports.queue.write(await addLoopMarks(notices, facts.cloud, ports.keys));
   return notices.map((notice) => notice.header.queueId);

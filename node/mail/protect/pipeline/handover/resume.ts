@@ -3,90 +3,97 @@
  * quarantined parts. A copy whose key or password is no longer usable returns to the spool to be decided again.
  */
 
-import { withAddress } from '#domain/formats/address/address.ts';
-import { type CopyGroup, readerOf } from '#domain/mail/groups.ts';
-import type { HeldRecipient, OpenedMail } from '#domain/mail/stages.ts';
+import { findByAddress } from '#domain/formats/address/address.ts';
+import { type CopyGroup, keyOwner } from '#domain/mail/groups.ts';
+import type { DecryptedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import { onHoldIn, releasedMarker } from '#node/cluster/shadow/progress.ts';
+import { extractOnHoldParts, releasedMarker } from '#node/cluster/shadow/progress.ts';
 import { STOPPED } from '#node/storage/spool/hold-folder.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { withFirstDecisions } from '../plan/first-decisions.ts';
 import { LOOKUP_PENDING } from '../plan/pending-lookups.ts';
-import { protectMail } from '../protect/protect.ts';
-import { rewriteMail, subjectCommands } from '../rewrite/rewrite.ts';
+import { protectMessage } from '../protect/protect.ts';
+import { rewriteMessage, subjectCommands } from '../rewrite/rewrite.ts';
 import type { Outcome, QueuedCopy, RecipientOutcome, Run } from './outcome.ts';
 
 const RESUMED = 'step.firstDecision.resumed';
 const DELIVERED = { kind: 'delivered' } as const;
 
 /** The unsent copies of one recipient that can still be made. */
-interface Resumed {
-  readonly first: RecipientOutcome;
+interface ResumedRecipient {
+  readonly original: RecipientOutcome;
   readonly copies: readonly QueuedCopy[];
 }
 
 /** The addresses whose keys the copies need. */
-export const readersIn = ({ recipients }: Outcome): string[] =>
-  recipients.flatMap(({ plan }) => plan.copies.map((copy) => readerOf(copy, plan.recipient)));
+export const listReaderAddresses = ({ recipients }: Outcome): string[] =>
+  recipients.flatMap(({ plan }) => plan.copies.map((copy) => keyOwner(copy, plan.recipient)));
 
-export function resumingPorts(ports: PipelinePorts, { recipients }: Outcome): PipelinePorts {
+export function createResumePorts(ports: PipelinePorts, { recipients }: Outcome): PipelinePorts {
   const versions = new Map(recipients.map(({ plan, access }) => [plan.recipient, access.pdf?.version]));
   return { ...ports, resumed: { pdfPassword: (recipient) => versions.get(recipient) } };
 }
 
 export async function resumeRun(
-  mail: OpenedMail,
+  mail: DecryptedMail,
   outcome: Outcome,
   context: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<Run> {
-  const byRecipient = new Map(outcome.recipients.map((first) => [first.plan.recipient, first]));
+  const byRecipient = new Map(outcome.recipients.map((original) => [original.plan.recipient, original]));
   const firstDecisions = new Map<string, FirstDecision>();
   for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
-  const rewrite = (recipients: readonly Resumed[]): Promise<RewrittenMail> => {
+  const rewrite = (recipients: readonly ResumedRecipient[]): Promise<RewrittenMail> => {
     const plans = recipients.map((recipient) => ({ ...resumedPlan(recipient), end: DELIVERED }));
-    return rewriteMail({ ...withFirstDecisions(mail, firstDecisions), plans }, context, ports);
+    return rewriteMessage({ ...withFirstDecisions(mail, firstDecisions), plans }, context, ports);
   };
 
-  let recipients = outcome.recipients.map((first) =>
-    withoutCopies({ first, copies: first.queued }, (copy) => !canBeMade(copy, first, mail), ports.left),
+  let recipients = outcome.recipients.map((original) =>
+    withoutCopies(
+      { original, copies: original.queued },
+      (copy) => !canRebuild(copy, original, mail),
+      ports.progressEntries,
+    ),
   );
   let rewritten = await rewrite(recipients);
-  const lockedOut = new Set(recipients.filter(({ first }) => !hasSameAccess(first, rewritten)));
+  const lockedOut = new Set(recipients.filter(({ original }) => !hasSameAccess(original, rewritten)));
   if (lockedOut.size > 0) {
     recipients = recipients.map((recipient) =>
-      lockedOut.has(recipient) ? withoutCopies(recipient, needsPassword, ports.left) : recipient,
+      lockedOut.has(recipient) ? withoutCopies(recipient, needsPassword, ports.progressEntries) : recipient,
     );
     rewritten = await rewrite(recipients);
   }
-  rewritten = withFirstNumbers(rewritten, recipients, outcome.groupCount);
+  rewritten = withOriginalIndexes(rewritten, recipients, outcome.groupCount);
 
-  const result = await protectMail(
+  const result = await protectMessage(
     rewritten,
     context.facts,
     subjectCommands(context.policy, context.facts),
     ports,
   );
-  const held = [...result.held];
-  const failed = new Set(held.map(({ recipient }) => recipient.address));
+  const quarantined = [...result.quarantined];
+  const failed = new Set(quarantined.map(({ recipient }) => recipient.address));
   const decisions = new Map<string, FirstDecision>();
-  const onHold = onHoldIn(ports.left);
+  const onHold = extractOnHoldParts(ports.progressEntries);
   for (const recipient of recipients) {
-    const address = recipient.first.plan.recipient;
-    const why = holdFor(recipient, onHold, ports.left);
-    if (why && !failed.has(address))
-      held.push({ ...why, recipient: withAddress(mail.header.envelope.recipients, address)! });
+    const address = recipient.original.plan.recipient;
+    const quarantine = resolveQuarantine(recipient, onHold, ports.progressEntries);
+    if (quarantine && !failed.has(address))
+      quarantined.push({
+        ...quarantine,
+        recipient: findByAddress(mail.header.envelope.recipients, address)!,
+      });
     const decision = remainingDecision(failed.has(address) ? { ...recipient, copies: [] } : recipient);
     if (decision) decisions.set(address, decision);
   }
   return {
     rewritten,
-    mail: { ...result, plans: recipients.map(resumedPlan), held },
+    mail: { ...result, plans: recipients.map(resumedPlan), quarantined },
     decisions,
     ruleSetRef: (address) => byRecipient.get(address)!.ruleSet,
     record: outcome.record,
@@ -101,48 +108,48 @@ const plannedCopy = ({ plan }: RecipientOutcome, { pass }: QueuedCopy): Copy => 
  * webmail servers still lack needs no new decision: its recipient has it, and the servers replicate their mailboxes.
  */
 function withoutCopies(
-  { first, copies }: Resumed,
+  { original, copies }: ResumedRecipient,
   isUnusable: (copy: Copy) => boolean,
-  left: ReadonlySet<string>,
-): Resumed {
-  const unusable = copies.filter((copy) => isUnusable(plannedCopy(first, copy)));
+  progressEntries: ReadonlySet<string>,
+): ResumedRecipient {
+  const unusable = copies.filter((copy) => isUnusable(plannedCopy(original, copy)));
   const { delivered = [], lost = [] } = Object.groupBy(unusable, (copy) =>
-    isOnOneServer(copy, left) ? 'delivered' : 'lost',
+    isOnOneServer(copy, progressEntries) ? 'delivered' : 'lost',
   );
-  const addresses = new Set(lost.map((copy) => plannedCopy(first, copy).deliverTo));
-  const queued = first.queued.filter((copy) => !delivered.includes(copy));
+  const addresses = new Set(lost.map((copy) => plannedCopy(original, copy).deliverTo));
+  const queued = original.queued.filter((copy) => !delivered.includes(copy));
   return {
-    first: { ...first, queued },
+    original: { ...original, queued },
     copies: copies.filter(
-      (copy) => queued.includes(copy) && !addresses.has(plannedCopy(first, copy).deliverTo),
+      (copy) => queued.includes(copy) && !addresses.has(plannedCopy(original, copy).deliverTo),
     ),
   };
 }
 
-function isOnOneServer({ queueIds, replicaIds }: QueuedCopy, left: ReadonlySet<string>): boolean {
-  const sentReplicas = replicaIds?.filter((replicaId) => left.has(replicaId));
+function isOnOneServer({ queueIds, replicaIds }: QueuedCopy, progressEntries: ReadonlySet<string>): boolean {
+  const sentReplicas = replicaIds?.filter((replicaId) => progressEntries.has(replicaId));
   if (!sentReplicas) return false;
   return queueIds.every(
-    (id) => left.has(id) || sentReplicas.some((replicaId) => replicaId.startsWith(`${id}.`)),
+    (id) => progressEntries.has(id) || sentReplicas.some((replicaId) => replicaId.startsWith(`${id}.`)),
   );
 }
 
-function resumedPlan({ first, copies }: Resumed): RecipientPlan {
-  const { keysApart: _, ...plan } = first.plan;
+function resumedPlan({ original, copies }: ResumedRecipient): RecipientPlan {
+  const { keysApart: _, ...plan } = original.plan;
   const steps = plan.reasons.filter((step) => typeof step === 'string' || step.code !== RESUMED);
-  const lost = copies.length < first.queued.length ? [reason('step.firstDecision.unusable')] : [];
+  const lost = copies.length < original.queued.length ? [reason('step.firstDecision.unusable')] : [];
   return {
     ...plan,
-    copies: copies.map((copy) => plannedCopy(first, copy)),
+    copies: copies.map((copy) => plannedCopy(original, copy)),
     reasons: [...steps, reason(RESUMED), ...lost],
   };
 }
 
-function canBeMade(copy: Copy, { plan, isDecrypted }: RecipientOutcome, mail: OpenedMail): boolean {
+function canRebuild(copy: Copy, { plan, isDecrypted }: RecipientOutcome, mail: DecryptedMail): boolean {
   // Content that could not be decrypted at first has been neither searched nor scanned.
   if (copy.decrypt && !isDecrypted && mail.versions.get(plan.recipient)?.opened) return false;
   const { encrypt, toClient } = copy.protection;
-  const reader = mail.recipientFacts.get(readerOf(copy, plan.recipient));
+  const reader = mail.recipientFacts.get(keyOwner(copy, plan.recipient));
   if (copy.linksFiles && !reader?.possible.webmail) return false;
   if (encrypt === null || encrypt === 'tls' || mail.header.portalCopy) return true;
   if (toClient && isSignMethod(encrypt)) return reader?.client?.possible[encrypt] === true;
@@ -167,12 +174,14 @@ function hasSameAccess({ plan, access }: RecipientOutcome, { passwords, mailboxe
  * Gives each group its number from the first run, on which links and queue ids depend. Recipients who can no longer share
  * a copy keep the same number, and their queue ids still differ.
  */
-function withFirstNumbers(
+function withOriginalIndexes(
   mail: RewrittenMail,
-  recipients: readonly Resumed[],
+  recipients: readonly ResumedRecipient[],
   groupCount: number,
 ): RewrittenMail {
-  const copies = new Map(recipients.map((recipient) => [recipient.first.plan.recipient, recipient.copies]));
+  const copies = new Map(
+    recipients.map((recipient) => [recipient.original.plan.recipient, recipient.copies]),
+  );
   const renumber = (group: CopyGroup): CopyGroup => ({
     ...group,
     index: copies.get(group.plannedFor[0]!)![group.pass]!.group,
@@ -180,16 +189,16 @@ function withFirstNumbers(
   return { ...mail, groups: mail.groups.map(renumber), groupCount };
 }
 
-function holdFor(
-  { first, copies }: Resumed,
+function resolveQuarantine(
+  { original, copies }: ResumedRecipient,
   onHold: ReadonlySet<string>,
-  left: ReadonlySet<string>,
-): Omit<HeldRecipient, 'recipient'> | undefined {
-  const { held, plan } = first;
-  if (held?.rule !== undefined && left.has(releasedMarker(plan.recipient, held.rule)))
+  progressEntries: ReadonlySet<string>,
+): Omit<QuarantinedRecipient, 'recipient'> | undefined {
+  const { held, plan } = original;
+  if (held?.rule !== undefined && progressEntries.has(releasedMarker(plan.recipient, held.rule)))
     return { reason: LOOKUP_PENDING, waitsFor: [], decideAgain: { pastRule: held.rule } };
-  if (held || copies.length === first.queued.length) return held;
-  const lostIds = first.queued
+  if (held || copies.length === original.queued.length) return held;
+  const lostIds = original.queued
     .filter((copy) => !copies.includes(copy))
     .flatMap(({ queueIds, replicaIds = [] }) => [...queueIds, ...replicaIds]);
   const isOnHold = [plan.recipient, ...lostIds].some((part) => onHold.has(part));
@@ -197,11 +206,11 @@ function holdFor(
 }
 
 /** A new decision makes only the copies that could not be made here. */
-function remainingDecision({ first, copies }: Resumed): FirstDecision | undefined {
-  const { decision, plan, queued, held } = first;
+function remainingDecision({ original, copies }: ResumedRecipient): FirstDecision | undefined {
+  const { decision, plan, queued, held } = original;
   if (!decision || held) return decision;
   const lost = new Set(
-    queued.filter((copy) => !copies.includes(copy)).map((copy) => plannedCopy(first, copy).deliverTo),
+    queued.filter((copy) => !copies.includes(copy)).map((copy) => plannedCopy(original, copy).deliverTo),
   );
   const addresses = new Set([...(decision.served ?? []), ...plan.copies.map(({ deliverTo }) => deliverTo)]);
   return {

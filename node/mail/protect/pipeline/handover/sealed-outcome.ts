@@ -9,11 +9,11 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { PROTECTION_LEVEL, planLevel } from '#domain/policy/protection-order.ts';
 import {
-  boundMarker,
-  noticesIn,
+  extractNotices,
+  extractOutcomes,
   noticesMarker,
   outcomeMarker,
-  outcomesIn,
+  tlsBoundMarker,
 } from '#node/cluster/shadow/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
@@ -33,7 +33,7 @@ type Purpose = 'outcome' | 'notices';
 type StoredNotice = Pick<OutgoingCopy, 'header' | 'writtenBy'> & { readonly text: string };
 
 /** Opens a spool file, and makes sure that its header has an `outcomeKey`. */
-export async function openSpooled(
+export async function openSpoolFile(
   path: string,
   decryptFileKey: Parameters<typeof openSealedFile>[1],
 ): Promise<OpenedFile<SpoolHeader>> {
@@ -49,7 +49,7 @@ export async function openSpooled(
 /** Release 0.3.0 ignores the outcome, but sends nothing unencrypted to a recipient who is marked as bound to TLS. */
 export function sealOutcome(header: SpoolHeader, outcome: Outcome): string[] {
   const bound = outcome.recipients.flatMap(({ plan }) =>
-    isEncrypted(plan) ? [boundMarker(plan.recipient)] : [],
+    isEncrypted(plan) ? [tlsBoundMarker(plan.recipient)] : [],
   );
   return [outcomeMarker(seal(header, 'outcome', outcome)), ...bound];
 }
@@ -79,15 +79,18 @@ export function sealNotices(header: SpoolHeader, notices: readonly OutgoingCopy[
 }
 
 /** Oldest first. An outcome that cannot be decrypted counts as unknown. */
-export const openOutcomes = (header: SpoolHeader, left: ReadonlySet<string>): Outcome[] =>
-  outcomesIn(left).flatMap((sealed) => open<Outcome>(header, 'outcome', sealed) ?? []);
+export const openOutcomes = (header: SpoolHeader, progressEntries: ReadonlySet<string>): Outcome[] =>
+  extractOutcomes(progressEntries).flatMap((sealed) => unseal<Outcome>(header, 'outcome', sealed) ?? []);
 
-export function unsentNotices(header: SpoolHeader, left: ReadonlySet<string>): OutgoingCopy[] {
-  const stored = noticesIn(left).flatMap((sealed) => open<StoredNotice[]>(header, 'notices', sealed) ?? []);
+export function unsentNotices(header: SpoolHeader, progressEntries: ReadonlySet<string>): OutgoingCopy[] {
+  const stored = extractNotices(progressEntries).flatMap(
+    (sealed) => unseal<StoredNotice[]>(header, 'notices', sealed) ?? [],
+  );
   const notices = new Map<string, OutgoingCopy>();
   for (const { text, ...notice } of stored) {
     const { queueId } = notice.header;
-    if (!left.has(queueId)) notices.set(queueId, { ...notice, pieces: [Buffer.from(text, 'latin1')] });
+    if (!progressEntries.has(queueId))
+      notices.set(queueId, { ...notice, pieces: [Buffer.from(text, 'latin1')] });
   }
   return [...notices.values()];
 }
@@ -108,7 +111,7 @@ function seal({ outcomeKey = '' }: SpoolHeader, purpose: Purpose, value: object)
   ]).toString('base64');
 }
 
-function open<Value>({ outcomeKey = '' }: SpoolHeader, purpose: Purpose, sealed: string): Value | null {
+function unseal<Value>({ outcomeKey = '' }: SpoolHeader, purpose: Purpose, sealed: string): Value | null {
   try {
     const bytes = Buffer.from(sealed, 'base64');
     const key = Buffer.from(outcomeKey, 'base64');

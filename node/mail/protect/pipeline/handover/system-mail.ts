@@ -6,11 +6,11 @@
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
 import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { onHoldIn } from '#node/cluster/shadow/progress.ts';
-import { type FollowingMail, type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
+import { buildQueueId, type FollowUpMessage, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { derivedId, spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { holdRestorer } from './queue-holds.ts';
+import { deriveId, extractSpoolId } from '#node/storage/spool/spool-id.ts';
+import { createHoldRestorer } from './queue-holds.ts';
 
 const TIMELESS_ULID = '0'.repeat(26);
 
@@ -27,7 +27,7 @@ interface SystemMailFile {
  */
 export function systemMailId(entries: readonly QueueCopy[]): string {
   const queueIds = entries.map(({ header }) => (header.then?.[0]?.header ?? header).queueId);
-  return derivedId(TIMELESS_ULID, queueIds.join(' '));
+  return deriveId(TIMELESS_ULID, queueIds.join(' '));
 }
 
 /** A cluster tracks queue entries by their names, so they are renamed after the spool file. Their trace stays the same. */
@@ -37,7 +37,7 @@ export function packSystemMail(
   nowMs: number,
 ): SystemMailFile {
   const stored = unnamed.map(({ header, pieces }) => ({
-    header: renamed(header, spoolId),
+    header: renameHeader(header, spoolId),
     mail: Buffer.concat([...pieces]).toString('base64'),
   }));
   const content = Buffer.from(JSON.stringify(stored));
@@ -66,19 +66,19 @@ export function packSystemMail(
 }
 
 /** For entries that get no spool file. */
-export const namedAfter = (spoolId: string, entries: readonly QueueCopy[]): QueueCopy[] =>
-  entries.map((entry) => ({ ...entry, header: renamed(entry.header, spoolId) }));
+export const renameEntries = (spoolId: string, entries: readonly QueueCopy[]): QueueCopy[] =>
+  entries.map((entry) => ({ ...entry, header: renameHeader(entry.header, spoolId) }));
 
 /** Whether the entry, or one that follows it, would pass for a part of the message that it is about. */
 export const isNamedAfterMessage = ({ header }: Pick<QueueCopy, 'header'>): boolean =>
-  spoolIdIn(header.queueId) !== null || (header.then ?? []).some(isNamedAfterMessage);
+  extractSpoolId(header.queueId) !== null || (header.then ?? []).some(isNamedAfterMessage);
 
-function renamed(header: QueueHeader, spoolId: string): QueueHeader {
-  const then = header.then?.map((next) => ({ ...next, header: renamed(next.header, spoolId) }));
-  return { ...header, queueId: queueIdOf(spoolId, 0, [header.queueId]), ...(then && { then }) };
+function renameHeader(header: QueueHeader, spoolId: string): QueueHeader {
+  const then = header.then?.map((next) => ({ ...next, header: renameHeader(next.header, spoolId) }));
+  return { ...header, queueId: buildQueueId(spoolId, 0, [header.queueId]), ...(then && { then }) };
 }
 
-const toQueueCopy = ({ header, mail }: FollowingMail): QueueCopy => ({
+const toQueueCopy = ({ header, mail }: FollowUpMessage): QueueCopy => ({
   header,
   pieces: [Buffer.from(mail, 'base64')],
 });
@@ -90,36 +90,43 @@ interface UnsentSystemMail {
 }
 
 /** A follow-up is queued on its own if the entry before it has left, and its lifetime starts then. */
-export function unsentSystemMail(
+export function listUnsentSystemMail(
   { octets }: ReceivedMail,
   progress: PriorProgress | null,
   nowMs: number,
 ): UnsentSystemMail {
-  const stored = JSON.parse(Buffer.concat([...octets.chunks()]).toString('utf8')) as FollowingMail[];
+  const stored = JSON.parse(Buffer.concat([...octets.chunks()]).toString('utf8')) as FollowUpMessage[];
   const { left = new Set<string>(), bounced = new Set<string>() } = progress ?? {};
-  const onHold = onHoldIn(left);
-  const restoreHold = holdRestorer(onHold);
+  const onHold = extractOnHoldParts(left);
+  const restoreHold = createHoldRestorer(onHold);
   const stopped = onHold.union(bounced);
-  const isFor = (addresses: ReadonlySet<string>, { kind, envelope }: QueueHeader): boolean =>
+  const isAddressedTo = (addresses: ReadonlySet<string>, { kind, envelope }: QueueHeader): boolean =>
     kind === 'mail' && envelope.recipients.some(({ address }) => addresses.has(address));
 
-  function unsent({ header: { then: followUps = [], ...header }, mail }: FollowingMail): FollowingMail[] {
-    const then = followUps.flatMap(unsent);
+  function filterUnsent({
+    header: { then: followUps = [], ...header },
+    mail,
+  }: FollowUpMessage): FollowUpMessage[] {
+    const then = followUps.flatMap(filterUnsent);
     if (left.has(header.queueId))
       return then.map((next) => ({ ...next, header: { ...next.header, createdAtMs: nowMs } }));
     if ((header.expiresAtMs ?? Infinity) < nowMs) return []; // Such as a sign-in code.
     const remaining: QueueHeader = {
       ...restoreHold(header),
       ...(then.length > 0 && { then }),
-      ...(isFor(stopped, header) && { onHold: true }),
+      ...(isAddressedTo(stopped, header) && { onHold: true }),
     };
     return [{ header: remaining, mail }];
   }
 
   // The entries for several webmail servers share one follow-up.
-  const entries = [...new Map(stored.flatMap(unsent).map((entry) => [entry.header.queueId, entry])).values()];
+  const entries = [
+    ...new Map(stored.flatMap(filterUnsent).map((entry) => [entry.header.queueId, entry])).values(),
+  ];
   return {
     entries: entries.map(toQueueCopy),
-    toBounce: entries.filter(({ header }) => isFor(bounced, header)).map(({ header }) => header.queueId),
+    toBounce: entries
+      .filter(({ header }) => isAddressedTo(bounced, header))
+      .map(({ header }) => header.queueId),
   };
 }

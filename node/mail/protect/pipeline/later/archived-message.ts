@@ -1,18 +1,18 @@
 /** The worker's job for `sealgate decrypt`: decrypts one archived message. No rule applies, and nothing is sent or traced. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { SignatureProblem, Verdict } from '#domain/mail/verdict.ts';
 import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
-import { entityOf, type MailContent } from '../content/content.ts';
-import { protectedPart } from '../content/protected-part.ts';
+import { type MailContent, parseContent } from '../content/content.ts';
+import { detectPartProtection } from '../content/protected-part.ts';
 import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import type { UnwrapPorts } from '../decrypt/layer.ts';
 import { type DecryptionOutcome, decryptOldMessage, hasPlaintext } from './decrypt-old-message.ts';
-import { forwardedItems } from './forwarded-items.ts';
-import { savedMessage } from './saved-message.ts';
+import { findForwardedItems } from './forwarded-items.ts';
+import { normaliseSavedMessage } from './saved-message.ts';
 
 const FIELD_CHARS_MAX = 300;
 const DEPTH_MAX = 10;
@@ -51,7 +51,7 @@ export async function decryptArchived(
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: UnwrapPorts,
 ): Promise<ArchiveResult> {
-  const content = entityOf(savedMessage(archived));
+  const content = parseContent(normaliseSavedMessage(archived));
   if (!content?.entity.header.fields.some(({ key }) => MESSAGE_FIELD.test(key))) {
     const note = content ? 'not an email message' : 'its MIME structure exceeds the limits';
     return { facts: { outcome: 'unreadable', notes: [note] }, decrypted: null };
@@ -60,8 +60,8 @@ export async function decryptArchived(
     {
       content,
       recipient,
-      header: spoolHeaderOf(content.octets.sizeBytes),
-      keysFor: async () => keys,
+      header: placeholderSpoolHeader(content.octets.sizeBytes),
+      resolveKeys: async () => keys,
       // Old mail uses old ciphers, and evidence is converted as little as possible.
       policy: { weakCiphers: WEAK_CIPHERS, unpackWinmail: 'never' },
     },
@@ -70,21 +70,21 @@ export async function decryptArchived(
   );
   const { signature, problem, signer, layers, left = [] } = version.verdict;
   const field = (key: string): string =>
-    cleanLine(firstValue(content.entity.header, key) ?? '').slice(0, FIELD_CHARS_MAX);
+    sanitizeLine(firstValue(content.entity.header, key) ?? '').slice(0, FIELD_CHARS_MAX);
   const isDecrypted = hasPlaintext(outcome);
-  const hasOverlooked =
+  const hasRemainingCiphertext =
     (outcome === 'decrypted' || outcome === 'not-encrypted') && enclosesCiphertext(version, 0);
   const notes = [
-    hasOverlooked && 'quoted text, an attached file or winmail.dat is still encrypted',
+    hasRemainingCiphertext && 'quoted text, an attached file or winmail.dat is still encrypted',
     ...layers.flatMap((layer) => (layer.kind === 'encrypted' ? [layer.reason, layer.unknownMethod] : [])),
-    ...left.map(({ what, why }) => `a part is still ${what} (${why})`),
+    ...left.map((part) => `a part is still ${part.what} (${part.why})`),
     isDecrypted && version.disarmed && 'HTML disarmed; the original HTML is attached',
     isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
     isDecrypted && version.outsideText && 'text outside the protected content is attached',
   ].filter((note) => typeof note === 'string');
   return {
     facts: {
-      outcome: hasOverlooked ? (isDecrypted ? 'partly-decrypted' : 'failed') : outcome,
+      outcome: hasRemainingCiphertext ? (isDecrypted ? 'partly-decrypted' : 'failed') : outcome,
       messageId: field('message-id'),
       from: field('from'),
       date: field('date'),
@@ -93,21 +93,21 @@ export async function decryptArchived(
       ...(signer && { signer: signer.addresses[0] ?? signer.name }),
       notes: [...new Set(notes)],
     },
-    decrypted: isDecrypted ? gather(version.octets.chunks()) : null,
+    decrypted: isDecrypted ? concatChunks(version.octets.chunks()) : null,
   };
 }
 
 /** Finds what is not decrypted in place and so has no verdict, such as quoted armour or an encoded eml file. */
 const enclosesCiphertext = (content: MailContent, depth: number): boolean =>
-  forwardedItems(content).some(({ kind, octets }) => {
-    const item = entityOf(octets);
+  findForwardedItems(content).some(({ kind, octets }) => {
+    const item = parseContent(octets);
     if (item === null) return false;
     return kind === 'part'
-      ? protectedPart(item)?.what === 'encrypted'
+      ? detectPartProtection(item)?.kind === 'encrypted'
       : depth < DEPTH_MAX && enclosesCiphertext(item, depth + 1);
   });
 
-const spoolHeaderOf = (sizeBytes: number): SpoolHeader => ({
+const placeholderSpoolHeader = (sizeBytes: number): SpoolHeader => ({
   v: 1,
   spoolId: 'archive',
   envelope: { sender: null, recipients: [], body: '8BITMIME', smtpUtf8: false, requireTls: false, dsn: {} },

@@ -2,14 +2,14 @@
 
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { OpenedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import { classify } from '../classify/gather-facts.ts';
 import type { MailContent } from '../content/content.ts';
 import type { CallMain, PolicyContext, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
-import { type OpenPolicy, openMail } from '../decrypt/decrypt.ts';
-import type { KeysFor, UnwrapPorts } from '../decrypt/layer.ts';
+import { type DecryptPolicy, decryptMessage } from '../decrypt/decrypt.ts';
+import type { KeyResolver, UnwrapPorts } from '../decrypt/layer.ts';
 
 export interface OldMessage {
   readonly content: MailContent;
@@ -18,9 +18,9 @@ export interface OldMessage {
   /** The request's spool header. The envelope is replaced, and the session counts as external. */
   readonly header: SpoolHeader;
   /** Defaults to the keys with which the recipient's incoming mail is decrypted. */
-  readonly keysFor?: KeysFor;
+  readonly resolveKeys?: KeyResolver;
   /** Defaults to the recipient's rule set. */
-  readonly policy?: OpenPolicy;
+  readonly policy?: DecryptPolicy;
 }
 
 export type DecryptionOutcome =
@@ -33,13 +33,13 @@ export type DecryptionOutcome =
   | 'failed';
 
 export interface DecryptedMessage extends PolicyContext<PolicySnapshot> {
-  readonly mail: OpenedMail;
+  readonly mail: DecryptedMail;
   readonly version: Version;
   readonly outcome: DecryptionOutcome;
 }
 
 export async function decryptOldMessage(
-  { content, recipient, header, keysFor, policy }: OldMessage,
+  { content, recipient, header, resolveKeys, policy }: OldMessage,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: UnwrapPorts,
 ): Promise<DecryptedMessage> {
@@ -60,25 +60,25 @@ export async function decryptOldMessage(
   );
   // The keys of a mail domain that has since been removed still decrypt.
   const recipients = context.facts.recipients.flatMap((item) =>
-    item.address === recipient ? { ...item, isOurs: true } : [],
+    item.address === recipient ? { ...item, isInternal: true } : [],
   );
-  const mail = await openMail(
+  const mail = await decryptMessage(
     context.mail,
     { ...context.facts, recipients },
-    () => policy ?? context.policyOf(recipient).book.book,
+    () => policy ?? context.getPolicy(recipient).book.book,
     { ...ports, callMain: withoutLearning(ports.callMain) },
-    keysFor ?? (async () => recipients[0]!),
+    resolveKeys ?? (async () => recipients[0]!),
   );
   const version = mail.versions.get(recipient);
   if (!version) throw new Error('no facts for a recipient');
-  return { ...context, mail, version, outcome: outcomeOf(version.verdict) };
+  return { ...context, mail, version, outcome: toOutcome(version.verdict) };
 }
 
 /** An old message must not bring back a sender's old keys or algorithms. */
 const withoutLearning = (callMain: CallMain): CallMain =>
   withOverrides(callMain, { announced: () => null, sentKey: () => null });
 
-function outcomeOf({ layers, encryption }: Verdict): DecryptionOutcome {
+function toOutcome({ layers, encryption }: Verdict): DecryptionOutcome {
   if (encryption === 'none') return 'not-encrypted';
   if (encryption === 'opened') return 'decrypted';
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');

@@ -1,5 +1,5 @@
 /**
- * Answers a message to the decrypt address (docs/guides/decrypt-later.md).
+ * Handles a message to the decrypt address (docs/guides/decrypt-later.md).
  *
  * An internal sender can be forged, so the sender only selects a user: that user's keys are tried, and that user's mailbox gets
  * the results and the reply. A forger learns nothing, not even whether decryption succeeded.
@@ -7,25 +7,25 @@
 
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
-import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import { addressesIn } from '#domain/mail/author-claim.ts';
-import { isAutomatic, NOTICE_HEADER, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
+import { findOwningOrganisation, isAutomatic, NOTICE_HEADER, reportDomain } from '#domain/mail/notice.ts';
 import type { OutgoingNotice, ParsedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
-import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Classified, classify } from '../classify/gather-facts.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { MailReport, RecipientReport } from '../contracts/report.ts';
 import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
-import { enqueueMail } from '../enqueue/enqueue.ts';
+import { enqueueMessage } from '../enqueue/enqueue.ts';
 import { composeNotice } from '../notify/compose-notice.ts';
 import { type DecryptedItem, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
 import { hasPlaintext } from './decrypt-old-message.ts';
-import { DECRYPT_MARK, type OwnerCopy, ownerCopy } from './owner-copy.ts';
+import { buildOwnerCopy, DECRYPT_MARK, type OwnerCopy } from './owner-copy.ts';
 
 const LABEL_CHARS_MAX = 100;
 
@@ -37,57 +37,57 @@ interface ItemResult extends Omit<DecryptedItem, 'outcome'> {
 }
 
 /** What happens to the request. */
-interface Answer extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
+interface RequestOutcome extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
   readonly results: readonly ItemResult[];
   readonly notices: readonly OutgoingNotice[];
 }
 
 /**
- * Decrypts, and returns the function that queues the answer. Nothing has been sent if this throws because it has to wait.
+ * Decrypts, and returns the function that queues the reply. Nothing has been sent if this throws because it has to wait.
  * The envelope of `parsed` has the decrypt address as its only recipient.
  */
-export async function prepareAnswer(
+export async function prepareDecryptReply(
   parsed: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<(isRetry: boolean) => Promise<MailReport>> {
   const { request, owner } = await identifyOwner(parsed, requestFacts, ports);
-  const answer = await answerOf(parsed, request, owner, requestFacts, ports);
-  return (isRetry) => enqueueAnswer(parsed, request, answer, isRetry, ports);
+  const result = await processRequest(parsed, request, owner, requestFacts, ports);
+  return (isRetry) => enqueueReply(parsed, request, result, isRetry, ports);
 }
 
-async function enqueueAnswer(
+async function enqueueReply(
   { header, entity, octets }: ParsedMail,
   request: Request,
-  answer: Answer,
+  result: RequestOutcome,
   isRetry: boolean,
   ports: PipelinePorts,
 ): Promise<MailReport> {
   const { facts, policy } = request;
-  const { end, rule, reasons, results, notices } = answer;
+  const { end, rule, reasons, results, notices } = result;
   const copies: RecipientReport['copies'][number][] = [];
   for (const { copy } of end.kind === 'delivered' ? results : []) {
     if (copy?.kind !== 'ready') continue;
-    const { recipients } = await enqueueMail(copy.mail, false, ports);
+    const { recipients } = await enqueueMessage(copy.mail, false, ports);
     copies.push(...recipients.flatMap((recipient) => recipient.copies));
   }
   const { recipients } = header.envelope;
-  const why = end.kind === 'hold' && {
+  const quarantine = end.kind === 'hold' && {
     reason: end.reason,
     waitsFor: [],
     ...(end.byRule && rule && { rule }),
   };
-  const queued = await enqueueMail(
+  const queued = await enqueueMessage(
     {
       ...request.mail,
       header,
       versions: new Map(),
       plans: recipients.map(({ address }) => ({ recipient: address, rule, copies: [], end, reasons })),
       outgoing: [],
-      returned: [],
-      held: why ? recipients.map((recipient) => ({ recipient, ...why })) : [],
+      bounced: [],
+      quarantined: quarantine ? recipients.map((recipient) => ({ recipient, ...quarantine })) : [],
       notices,
-      stranger: null,
+      externalSender: null,
       domainOwners: facts.domainOwners,
       cloud: facts.cloud,
     },
@@ -121,15 +121,15 @@ async function identifyOwner(
       requestFacts,
       (addresses) => callMain('people', { addresses }),
     );
-  const [resentFrom = null] = addressesIn(parsed.entity.header, ['resent-from']);
+  const [resentFrom = null] = getHeaderAddresses(parsed.entity.header, ['resent-from']);
   const isInternal = session.zone === 'inside' && session.cloud?.by !== 'stranger';
   for (const owner of isInternal ? [envelope.sender, resentFrom] : []) {
-    if (owner === null || isRewrittenSender(owner) || domainOfKeys(owner) !== null) continue;
+    if (owner === null || isRewrittenSender(owner) || parseDomainKeysAddress(owner) !== null) continue;
     // An envelope sender may contain a route: a mail server relays `user+x%elsewhere@domain` to another domain.
     if (!parseMailbox(owner).ok) continue;
     if (envelope.recipients.some(({ address }) => addressKey(address) === addressKey(owner))) continue;
     const request = await classifyAs(owner);
-    if (request.facts.sender?.isOurs) return { request, owner };
+    if (request.facts.sender?.isInternal) return { request, owner };
   }
   return { request: await classifyAs(envelope.sender), owner: null };
 }
@@ -140,42 +140,46 @@ const isAutomaticRequest = (sender: string | null, header: Header): boolean =>
   firstValue(header, NOTICE_HEADER.toLowerCase()) !== null ||
   (isAutomatic(header) && firstValue(header, 'resent-from') === null);
 
-async function answerOf(
+async function processRequest(
   { header, entity }: ParsedMail,
   request: Request,
   owner: string | null,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: PipelinePorts,
-): Promise<Answer> {
-  const unanswered = { rule: null, results: [], notices: [] };
+): Promise<RequestOutcome> {
+  const noReply = { rule: null, results: [], notices: [] };
   if (header.session.zone === 'inside' && isAutomaticRequest(header.envelope.sender, entity.header))
-    return { ...unanswered, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
+    return { ...noReply, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
   if (owner === null) {
-    const why = reason('decrypt.notFromUser');
-    return { ...unanswered, end: { kind: 'hold', reason: formatReason(why) }, reasons: [why] };
+    const holdReason = reason('decrypt.notFromUser');
+    return { ...noReply, end: { kind: 'hold', reason: formatReason(holdReason) }, reasons: [holdReason] };
   }
   const address = ports.settings.decryptAddress ?? '';
-  const { items, isCut } = await decryptItems({ mail: request.mail, owner, address }, requestFacts, ports);
+  const { items, isTruncated } = await decryptItems(
+    { mail: request.mail, owner, address },
+    requestFacts,
+    ports,
+  );
   const results: ItemResult[] = [];
-  for (const [number, item] of items.entries()) {
+  for (const [index, item] of items.entries()) {
     const { message } = item;
     const copy =
-      message && hasPlaintext(message.outcome) ? await ownerCopy(message, owner, number, ports) : null;
+      message && hasPlaintext(message.outcome) ? await buildOwnerCopy(message, owner, index, ports) : null;
     results.push({ ...item, copy, outcome: copy?.kind === 'refused' ? 'refused' : item.outcome });
   }
   const reasons: Reason[] = [reason('decrypt.requested', { owner })];
   const t = noticeTexts(request.facts.senderLanguage ?? 'en');
 
   // The request is quarantined as a whole, so that releasing it delivers nothing twice.
-  const held = results.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
-  if (held) {
-    const { rule } = held;
+  const quarantined = results.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
+  if (quarantined) {
+    const { rule } = quarantined;
     return {
-      end: { kind: 'hold', reason: held.reason, ...(held.byRule && { byRule: true }) },
+      end: { kind: 'hold', reason: quarantined.reason, ...(quarantined.byRule && { byRule: true }) },
       rule,
       reasons: rule === null ? reasons : [...reasons, reason('step.rule', { rule })],
       results,
-      notices: await replyTo(owner, 'held', [t('decrypt.held')], request, ports),
+      notices: await buildReply(owner, 'held', [t('decrypt.held')], request, ports),
     };
   }
 
@@ -184,27 +188,28 @@ async function answerOf(
     if (copy?.rule) reasons.push(reason('step.rule', { rule: copy.rule }));
   }
   if (results.length === 0) reasons.push(reason('decrypt.nothingFound'));
-  if (isCut) reasons.push(reason('decrypt.tooMany', { limit: ITEMS_MAX }));
+  if (isTruncated) reasons.push(reason('decrypt.tooMany', { limit: ITEMS_MAX }));
   const lines = results.map(({ label, outcome }, i) => {
-    const name = cleanLine(label).slice(0, LABEL_CHARS_MAX) || t('decrypt.unnamed');
+    const name = sanitizeLine(label).slice(0, LABEL_CHARS_MAX) || t('decrypt.unnamed');
     return `${i + 1}. ${name}\n${t(`decrypt.outcome.${outcome}`)}`;
   });
   const paragraphs = [
     ...(lines.length > 0 ? [t('decrypt.intro'), ...lines] : [t('decrypt.nothingFound')]),
-    ...(isCut ? [t('decrypt.tooMany', { limit: ITEMS_MAX })] : []),
+    ...(isTruncated ? [t('decrypt.tooMany', { limit: ITEMS_MAX })] : []),
   ];
-  const isComplete = !isCut && results.length > 0 && results.every(({ outcome }) => outcome === 'decrypted');
+  const isComplete =
+    !isTruncated && results.length > 0 && results.every(({ outcome }) => outcome === 'decrypted');
   return {
     end: { kind: results.some(({ copy }) => copy?.kind === 'ready') ? 'delivered' : 'deleted' },
     rule: null,
     reasons,
     results,
-    notices: isComplete ? [] : await replyTo(owner, 'results', paragraphs, request, ports),
+    notices: isComplete ? [] : await buildReply(owner, 'results', paragraphs, request, ports),
   };
 }
 
 /** Limited like the alerts of a rule, which also ends a loop through a mailbox that forwards everything. */
-async function replyTo(
+async function buildReply(
   to: string,
   kind: 'held' | 'results',
   paragraphs: readonly string[],
@@ -220,7 +225,7 @@ async function replyTo(
   const pieces = await composeNotice(mail, ports, {
     kind: 'decrypt',
     language,
-    from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, ownerOf(to, facts.domainOwners))}`,
+    from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, findOwningOrganisation(to, facts.domainOwners))}`,
     fromName: t('sender.fromName'),
     to,
     content: {

@@ -3,20 +3,20 @@
  * that the request contains ends up next to the plaintext.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { multipart } from '#domain/formats/mime/compose.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { contentFields } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, gather } from '#domain/formats/mime/text.ts';
+import { asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { quotedArmour, quotedAuthor } from '#domain/mail/quoted-armour.ts';
+import { extractQuotedArmour, findQuotedAuthor } from '#domain/mail/quoted-armour.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { linesOfPart } from '../content/ciphertexts.ts';
+import { extractPartText } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';
-import { protectedPart } from '../content/protected-part.ts';
-import { unpacked } from '../content/winmail.ts';
-import { savedMessage } from './saved-message.ts';
+import { detectPartProtection } from '../content/protected-part.ts';
+import { unpackWinmailCached } from '../content/winmail.ts';
+import { normaliseSavedMessage } from './saved-message.ts';
 
 export interface ForwardedItem {
   /** A `message` has its own header. A `part` has only Content fields, so its sender is unknown. */
@@ -35,33 +35,33 @@ const PGP_VERSION = asciiBytes('Content-Type: application/pgp-encrypted\r\n\r\nV
 const PGP_MIME_TYPE = 'multipart/encrypted; protocol="application/pgp-encrypted"';
 
 /** The attached messages, encrypted files and quoted OpenPGP messages, in order. Attached messages are not searched. */
-export function forwardedItems(request: MailContent): ForwardedItem[] {
-  const { octets, entity: root } = unpacked(request).mail;
+export function findForwardedItems(request: MailContent): ForwardedItem[] {
+  const { octets, entity: root } = unpackWinmailCached(request).mail;
   const items: ForwardedItem[] = [];
   const quoted = new Set<string>(); // The plain text and its HTML alternative have the same armour.
   let authorHint: string | null = null;
 
   function visit(entity: MimeEntity): void {
     const type = entity.contentType.value;
-    const name = fileNameOf(entity);
+    const name = getFileName(entity);
     const add = (kind: ForwardedItem['kind'], content: Octets): void => {
       items.push({ kind, octets: content, name });
     };
-    const found = protectedPart({ octets, entity });
+    const protection = detectPartProtection({ octets, entity });
     if (/^message\/(?:rfc822|global)$/.test(type) || /\.eml$/i.test(name)) {
-      add('message', savedMessage(gather(decodedBody(octets, entity))));
-    } else if (found?.form === 'cms' || type === 'multipart/encrypted') {
+      add('message', normaliseSavedMessage(concatChunks(decodedBody(octets, entity))));
+    } else if (protection?.form === 'cms' || type === 'multipart/encrypted') {
       add('part', partOctets({ octets, entity }));
-    } else if (found?.form === 'file' && found.what === 'encrypted') {
+    } else if (protection?.form === 'file' && protection.kind === 'encrypted') {
       const part = partOctets({ octets, entity });
       add('part', PGP_MIME_NAME.test(name) ? asPgpMime(part) : part);
     } else if (entity.children.length > 0) {
       entity.children.forEach(visit);
     } else {
-      const text = linesOfPart({ octets, entity });
-      authorHint ??= quotedAuthor(text);
-      for (const armour of quotedArmour(text)) {
-        if (!quoted.has(armour)) add('part', octetsOf(asciiBytes(PLAIN_TEXT + armour)));
+      const text = extractPartText({ octets, entity });
+      authorHint ??= findQuotedAuthor(text);
+      for (const armour of extractQuotedArmour(text)) {
+        if (!quoted.has(armour)) add('part', toOctets(asciiBytes(PLAIN_TEXT + armour)));
         quoted.add(armour);
       }
     }
@@ -73,10 +73,10 @@ export function forwardedItems(request: MailContent): ForwardedItem[] {
 
 function partOctets({ octets, entity }: MailContent): Octets {
   const header = Buffer.concat([contentFields(entity, null), asciiBytes('\r\n')]);
-  return joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)]);
+  return joinOctets([toOctets(header), sliceOctets(octets, entity.bodyStart, entity.end)]);
 }
 
 const asPgpMime = (part: Octets): Octets =>
-  octetsOf(
-    gather(multipart(new Uint8Array(0), PGP_MIME_TYPE, newBoundary(), [[PGP_VERSION], part.chunks()])),
+  toOctets(
+    concatChunks(multipart(new Uint8Array(0), PGP_MIME_TYPE, newBoundary(), [[PGP_VERSION], part.chunks()])),
   );

@@ -5,22 +5,22 @@
  * the null sender, so no server can return it.
  */
 
-import { addressField, dateText, firstValue, structuredField } from '#domain/formats/mime/header.ts';
-import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { addressField, firstValue, formatHeaderDate, structuredField } from '#domain/formats/mime/header.ts';
+import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import { NOTICE_HEADER } from '#domain/mail/notice.ts';
-import type { OpenedMail, ProtectedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, ProtectedMail, Version } from '#domain/mail/stages.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
-import { entityOf, withContent } from '../content/content.ts';
+import { parseContent, withContent } from '../content/content.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
-import { planMail } from '../plan/decide.ts';
+import { planMessage } from '../plan/decide.ts';
 import { waitForDirectory } from '../plan/pending-lookups.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
-import { protectMail } from '../protect/protect.ts';
-import { rewriteMail } from '../rewrite/rewrite.ts';
+import { protectMessage } from '../protect/protect.ts';
+import { rewriteMessage } from '../rewrite/rewrite.ts';
 import { decideWithScan } from '../scan/scan.ts';
 import type { DecryptedMessage } from './decrypt-old-message.ts';
 
@@ -43,50 +43,52 @@ export type OwnerCopy = { readonly rule: string | null } & (
   | { readonly kind: 'hold'; readonly reason: string; readonly byRule: boolean }
 );
 
-/** `number` is the item's position in the request. Throws if the rules must wait for a directory. */
-export async function ownerCopy(
+/** `itemIndex` is the item's position in the request. Throws if the rules must wait for a directory. */
+export async function buildOwnerCopy(
   decrypted: DecryptedMessage,
   owner: string,
-  number: number,
+  itemIndex: number,
   ports: PipelinePorts,
 ): Promise<OwnerCopy> {
-  const ruleSetFor = (recipient: string) => decrypted.policyOf(recipient).book;
-  const mail = await withRequiredContent(decrypted.mail, ruleSetFor, ports.callMain);
+  const getRuleSet = (recipient: string) => decrypted.getPolicy(recipient).book;
+  const message = await withRequiredContent(decrypted.mail, getRuleSet, ports.callMain);
   const { plans } = await decideWithScan(
-    withoutDelegates(mail),
-    (known) => ({ plans: planMail(known, ruleSetFor) }),
+    withoutDelegates(message),
+    (scanned) => ({ plans: planMessage(scanned, getRuleSet) }),
     ports,
   );
-  waitForDirectory(plans, mail.header.session.receivedAtMs, Date.now());
+  waitForDirectory(plans, message.header.session.receivedAtMs, Date.now());
   const { rule, end, copies, reasons } = plans[0] as RecipientPlan;
   if (end.kind === 'hold')
     return { kind: 'hold', rule: end.override ?? rule, reason: end.reason, byRule: end.byRule === true };
-  const own = end.kind === 'delivered' && copies.find((copy) => isReadableBy(owner, copy));
-  if (!own) return { kind: 'refused', rule };
+  const plannedCopy = end.kind === 'delivered' && copies.find((copy) => isReadableBy(owner, copy));
+  if (!plannedCopy) return { kind: 'refused', rule };
 
-  const version = asNewMessage(decrypted.version, mail, number, ports);
+  const version = asNewMessage(decrypted.version, message, itemIndex, ports);
   const copy: Copy = {
-    ...own,
-    verify: { ...own.verify, tagSubject: own.verify?.tagSubject || 'problems' },
-    headerEdits: [...own.headerEdits, { kind: 'add', name: NOTICE_HEADER, value: DECRYPT_MARK }],
+    ...plannedCopy,
+    verify: { ...plannedCopy.verify, tagSubject: plannedCopy.verify?.tagSubject || 'problems' },
+    headerEdits: [...plannedCopy.headerEdits, { kind: 'add', name: NOTICE_HEADER, value: DECRYPT_MARK }],
   };
   const planned = {
-    ...mail,
-    header: { ...mail.header, envelope: { ...mail.header.envelope, sender: null } },
+    ...message,
+    header: { ...message.header, envelope: { ...message.header.envelope, sender: null } },
     versions: new Map([[owner, version]]),
     plans: [{ recipient: owner, rule, end, reasons, copies: [copy] }],
   };
-  const rewritten = await rewriteMail(planned, decrypted, ports);
-  const done = await protectMail(rewritten, decrypted.facts, new Set(), ports);
-  const [held] = done.held;
-  if (held) return { kind: 'hold', rule, reason: held.reason, byRule: false };
-  const outgoing = done.outgoing.map((item) => ({ ...item, index: FIRST_INDEX + number }));
-  return { kind: 'ready', rule, mail: { ...done, outgoing, notices: [] } };
+  const rewritten = await rewriteMessage(planned, decrypted, ports);
+  const result = await protectMessage(rewritten, decrypted.facts, new Set(), ports);
+  const [quarantined] = result.quarantined;
+  if (quarantined) return { kind: 'hold', rule, reason: quarantined.reason, byRule: false };
+  const outgoing = result.outgoing.map((item) => ({ ...item, index: FIRST_INDEX + itemIndex }));
+  return { kind: 'ready', rule, mail: { ...result, outgoing, notices: [] } };
 }
 
-function withoutDelegates(mail: OpenedMail): OpenedMail {
-  const facts = [...mail.recipientFacts].map(([address, { absent: _, ...rest }]) => [address, rest] as const);
-  return { ...mail, recipientFacts: new Map(facts) };
+function withoutDelegates(message: DecryptedMail): DecryptedMail {
+  const facts = [...message.recipientFacts].map(
+    ([address, { absent: _, ...rest }]) => [address, rest] as const,
+  );
+  return { ...message, recipientFacts: new Map(facts) };
 }
 
 /** The rule decrypts for the owner's mailbox. It may encrypt again, to the owner's mail client. */
@@ -102,18 +104,23 @@ const isReadableBy = (owner: string, { protection: { encrypt }, ...copy }: Copy)
  * Mail servers discard a message whose Message-ID the mailbox already has, so the copy gets a new one. Without an author, it is
  * shown as from the decrypt address.
  */
-function asNewMessage(version: Version, mail: OpenedMail, number: number, ports: PipelinePorts): Version {
+function asNewMessage(
+  version: Version,
+  message: DecryptedMail,
+  itemIndex: number,
+  ports: PipelinePorts,
+): Version {
   const { octets, entity } = version;
-  const { spoolId, session } = mail.header;
+  const { spoolId, session } = message.header;
   const [original] = /<[!-;=?-~]{1,250}>/.exec(firstValue(entity.header, 'message-id') ?? '') ?? [];
   const isInThread = firstValue(entity.header, 'references') !== null;
   const hasAuthor = Boolean(firstValue(entity.header, 'from')?.trim());
   const header = Buffer.concat([
     structuredField(
       'Received',
-      `by ${ports.settings.hostname} id ${spoolId} ${FROM_OUTSIDE}; ${dateText(session.receivedAtMs)}`,
+      `by ${ports.settings.hostname} id ${spoolId} ${FROM_OUTSIDE}; ${formatHeaderDate(session.receivedAtMs)}`,
     ),
-    structuredField('Message-ID', noticeId(mail, ['decrypted', String(number)], ports)),
+    structuredField('Message-ID', noticeId(message, ['decrypted', String(itemIndex)], ports)),
     ...(original && !isInThread ? [structuredField('References', original)] : []),
     structuredField('Auto-Submitted', 'auto-replied'),
     ...(hasAuthor ? [] : [addressField('From', ports.settings.decryptAddress ?? '')]),
@@ -125,6 +132,6 @@ function asNewMessage(version: Version, mail: OpenedMail, number: number, ports:
   ]);
   return withContent(
     version,
-    entityOf(joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)])),
+    parseContent(joinOctets([toOctets(header), sliceOctets(octets, entity.bodyStart, entity.end)])),
   );
 }

@@ -1,17 +1,21 @@
 /** Recognises the bounce of a notice that a smart host had accepted. A server with the DSN extension bounces no codes. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { automaticMessageOf } from '#domain/mail/automatic-message.ts';
+import { parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
-import { noticeOfMessageId } from '#node/storage/trace/notice-trace.ts';
+import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { MailReport } from '../contracts/report.ts';
 
-export function bouncedNotice({ header, octets, entity }: ClassifiedMail): Pick<MailReport, 'bouncedNotice'> {
+export function detectBouncedNotice({
+  header,
+  octets,
+  entity,
+}: ClassifiedMail): Pick<MailReport, 'bouncedNotice'> {
   const { sender, recipients } = header.envelope;
-  const bounce = sender === null ? automaticMessageOf(octets, entity, sender) : null;
+  const bounce = sender === null ? parseAutomaticMessage(octets, entity, sender) : null;
   if (bounce?.kind !== 'bounce') return {};
-  const notice = noticeOfMessageId(bounce.originalId ?? '');
+  const notice = parseNoticeMessageId(bounce.originalId ?? '');
   const failed = bounce.recipients.find(({ action }) => action === 'failed');
   if (!notice || !failed) return {};
   // The trace of an invented message from the future would never expire.

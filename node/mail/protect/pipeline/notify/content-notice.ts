@@ -7,7 +7,7 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { AlertQuota } from '../contracts/requests.ts';
 
-const findingsToTell = ({ content }: RecipientPlan): readonly RuleFinding[] =>
+const reportableFindings = ({ content }: RecipientPlan): readonly RuleFinding[] =>
   content?.notifiesSender ? content.findings : [];
 
 const isEncrypted = ({ copies }: RecipientPlan): boolean =>
@@ -15,16 +15,16 @@ const isEncrypted = ({ copies }: RecipientPlan): boolean =>
 
 /** For a notice that is sent for any reason. */
 export const explainedFindings = ({ plans }: Pick<PlannedMail, 'plans'>): RuleFinding[] =>
-  plans.filter((plan) => plan.end.kind !== 'delivered' || isEncrypted(plan)).flatMap(findingsToTell);
+  plans.filter((plan) => plan.end.kind !== 'delivered' || isEncrypted(plan)).flatMap(reportableFindings);
 
 /** Whether the content alone causes a notice. A bounce needs none, because it carries the explanation itself. */
-export async function contentNoticeTurn(
+export async function takeContentNoticeQuota(
   { plans, header }: Pick<PlannedMail, 'plans' | 'header'>,
   to: string,
   { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<AlertQuota> {
-  const explained = plans.filter((plan) => findingsToTell(plan).length > 0);
-  const wasNotified = header.told?.includes('acknowledge'); // legacy name
+  const explained = plans.filter((plan) => reportableFindings(plan).length > 0);
+  const wasNotified = header.told?.includes('acknowledge'); // `told` lists the notices already sent.
   const isStopped = explained.some(
     ({ end }) => end.kind === 'deleted' || (end.kind === 'hold' && !wasNotified),
   );
@@ -38,7 +38,7 @@ export function bounceExplanation(
   { facts }: Pick<ClassifiedMail, 'facts'>,
   plan: RecipientPlan,
 ): { readonly explanation?: Record<Language, string> } {
-  const findings = findingsToTell(plan);
+  const findings = reportableFindings(plan);
   if (findings.length === 0 || facts.author === null || !facts.senderIsOurs) return {};
   const text = (language: Language): string => contentExplanation(language, findings);
   return { explanation: { en: text('en'), de: text('de'), nl: text('nl'), fr: text('fr') } };

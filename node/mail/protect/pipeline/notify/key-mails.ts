@@ -3,9 +3,9 @@
  * signed, because most clients store a signer's certificate automatically and can then encrypt replies.
  */
 
-import { withFiles } from '#domain/formats/mime/attach-files.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { attachFiles } from '#domain/formats/mime/attach-files.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { reportLanguages } from '#domain/mail/report-texts.ts';
 import type { OutgoingNotice } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
@@ -14,47 +14,53 @@ import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { entityOf } from '../content/content.ts';
-import { filesOfKinds } from '../content/key-files.ts';
+import { parseContent } from '../content/content.ts';
+import { selectKeyFiles } from '../content/key-files.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { composeNotice, namesOf } from './compose-notice.ts';
+import { composeNotice, findDisplayNames } from './compose-notice.ts';
 
-export async function keyMails(
-  mail: RewrittenMail,
+export async function buildKeyMessages(
+  message: RewrittenMail,
   { senderLanguage }: FactsResponse,
   signers: Readonly<Record<SignMethod, Protector>>,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const owner = mail.facts.author;
+  const owner = message.facts.author;
   const messages: OutgoingNotice[] = [];
-  for (const { recipient, keysApart } of mail.plans) {
-    const files = filesOfKinds(mail.keyFiles, keysApart);
+  for (const { recipient, keysApart } of message.plans) {
+    const files = selectKeyFiles(message.keyFiles, keysApart);
     if (owner === null || files.length === 0) continue;
     const key = `keys ${recipient}`;
     const language = senderLanguage ?? 'en';
-    const text = await composeNotice(mail, ports, {
-      ...{ kind: 'publicKeys', language, from: owner, to: recipient, ...namesOf(mail, owner, recipient) },
+    const text = await composeNotice(message, ports, {
+      ...{
+        kind: 'publicKeys',
+        language,
+        from: owner,
+        to: recipient,
+        ...findDisplayNames(message, owner, recipient),
+      },
       content: {
         subject: noticeTexts(language)('publicKeys.subject', { owner }),
         text: reportLanguages(language)
-          .map((each) => noticeTexts(each)('publicKeys.text', { owner }))
+          .map((textLanguage) => noticeTexts(textLanguage)('publicKeys.text', { owner }))
           .join('\n\n--\n\n'),
       },
-      messageId: noticeId(mail, [key], ports),
+      messageId: noticeId(message, [key], ports),
     });
-    const written = entityOf(octetsOf(gather(text)));
-    const whole = written && entityOf(withFiles(written.octets, written.entity, files, newBoundary));
-    if (!whole) throw new Error('cannot parse the generated key message');
-    const sign = mail.keyFiles.smime.length > 0 && keysApart?.includes('smime') ? 'smime' : 'openpgp';
-    const version = { ...whole, verdict: NO_PROTECTION, opened: false };
+    const body = parseContent(toOctets(concatChunks(text)));
+    const withKeys = body && parseContent(attachFiles(body.octets, body.entity, files, newBoundary));
+    if (!withKeys) throw new Error('cannot parse the generated key message');
+    const sign = message.keyFiles.smime.length > 0 && keysApart?.includes('smime') ? 'smime' : 'openpgp';
+    const version = { ...withKeys, verdict: NO_PROTECTION, opened: false };
     const copy = signedCopy(recipient, sign);
     const to = [recipient];
     const recipients = [{ address: recipient }];
     const group = { index: 0, pass: 0, copy, version, recipients, encryptTo: to, plannedFor: to };
     const signed = await signers[sign](version, group, []);
-    const pieces = [gather('pieces' in signed ? signed.pieces : whole.octets.chunks())];
+    const pieces = [concatChunks('pieces' in signed ? signed.pieces : withKeys.octets.chunks())];
     messages.push({ key, kind: 'mail', sender: owner, to: recipient, zone: 'outside', pieces });
   }
   return messages;

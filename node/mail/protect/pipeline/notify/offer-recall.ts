@@ -3,38 +3,39 @@
 import type { Language } from '#domain/kernel/language.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { expiryDaysIn } from '#domain/partners/webmail/expiry-command.ts';
+import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import type { OnlinePart } from '#domain/partners/webmail/message-status.ts';
-import type { RecallFacts, SenderNotice } from '#domain/partners/webmail/sender-notice.ts';
+import type { RecallOffer, SenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { recallOffer } from '#node/partners/webmail-accounts/recall-offer.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 
-type Mail = Omit<ProtectedMail, 'notices'>;
+type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
 
 /** What a webmail copy is, if the recipient also gets an email. */
-export function onlinePartOf(copy: Copy, plan: RecipientPlan | undefined): OnlinePart | undefined {
+export function getOnlinePart(copy: Copy, plan: RecipientPlan | undefined): OnlinePart | undefined {
   const isPdf = plan?.copies.some(
-    (one) => one.deliverTo === copy.deliverTo && one.protection.encrypt === 'pdf',
+    (planned) => planned.deliverTo === copy.deliverTo && planned.protection.encrypt === 'pdf',
   );
   return isPdf ? 'pdf' : copy.linksFiles ? 'files' : undefined;
 }
 
-const waitsForMailbox = ({ held }: Mail): boolean => held.some(({ pdfWait }) => pdfWait?.isMailbox);
+const waitsForMailbox = ({ quarantined }: MessageWithoutNotices): boolean =>
+  quarantined.some(({ pdfWait }) => pdfWait?.isMailbox);
 
-export const isRecallable = (mail: Mail): boolean =>
-  mail.outgoing.some(({ mailbox }) => mailbox) || waitsForMailbox(mail);
+export const isRecallable = (message: MessageWithoutNotices): boolean =>
+  message.outgoing.some(({ mailbox }) => mailbox) || waitsForMailbox(message);
 
-export function expiryProblemOf({ facts, outgoing }: Mail): SenderNotice['expiryProblem'] {
-  const days = expiryDaysIn(facts.subject);
+export function findExpiryProblem({ facts, outgoing }: MessageWithoutNotices): SenderNotice['expiryProblem'] {
+  const days = parseExpiryDays(facts.subject);
   if (days === null) return undefined;
   if (days === 'invalid') return days;
-  return outgoing.some(({ mailbox, beside }) => !mailbox && !beside) ? 'onlyWebmail' : undefined;
+  return outgoing.some(({ mailbox, isExtraCopy }) => !mailbox && !isExtraCopy) ? 'onlyWebmail' : undefined;
 }
 
-interface Addressed {
+interface NoticeAddressing {
   readonly to: string;
   readonly subject: string;
   readonly gateway: string;
@@ -46,25 +47,29 @@ interface Addressed {
 
 /** Returns null if nothing can be recalled. A reply to a notice with the returned `messageId` can recall the message. */
 export async function offerRecall(
-  mail: Mail,
-  { language, messageId, ...notice }: Addressed,
+  message: MessageWithoutNotices,
+  { language, messageId, ...notice }: NoticeAddressing,
   { keys, settings }: Pick<PipelinePorts, 'keys' | 'settings'>,
-): Promise<{ readonly messageId: string; readonly facts: RecallFacts } | null> {
-  if (!isRecallable(mail)) return null;
-  const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
-  const online = mail.outgoing.flatMap(({ mailbox, copy, plannedFor: [recipient = ''] }) => {
+): Promise<{ readonly messageId: string; readonly facts: RecallOffer } | null> {
+  if (!isRecallable(message)) return null;
+  const plans = new Map(message.plans.map((plan) => [plan.recipient, plan]));
+  const online = message.outgoing.flatMap(({ mailbox, copy, plannedFor: [recipient = ''] }) => {
     const { item, record } = (mailbox?.delivery ?? {}) as Partial<Delivery>;
-    const part = onlinePartOf(copy, plans.get(recipient));
+    const part = getOnlinePart(copy, plans.get(recipient));
     return item && record
       ? [{ item: item.name, mailbox: record.mailbox, part, untilMs: item.expiresAtMs }]
       : [];
   });
   // Only the trace knows which recipients are waiting, or also got an email.
-  const copies = mail.held.length > 0 || online.some(({ part }) => part) ? null : online;
-  const { reference, links } = await recallOffer(keys, { ...notice, spoolId: mail.header.spoolId, copies });
+  const copies = message.quarantined.length > 0 || online.some(({ part }) => part) ? null : online;
+  const { reference, links } = await recallOffer(keys, {
+    ...notice,
+    spoolId: message.header.spoolId,
+    copies,
+  });
   const [untilMs, other] = new Set(online.map((copy) => copy.untilMs));
   const expiresAt =
-    untilMs && other === undefined ? formatZonedTime(untilMs, language, timeZoneOf(settings)) : null;
+    untilMs && other === undefined ? formatZonedTime(untilMs, language, resolveTimeZone(settings)) : null;
   // A message that is released in parts causes several notices, and `all` does not tell them apart.
   const suffix = reference.includes('.all.') ? `.${messageId.slice(1, 9)}` : '';
   return {

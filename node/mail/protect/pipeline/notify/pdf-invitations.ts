@@ -2,34 +2,34 @@
 
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-mail.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';
-import { composeNotice, namesOf, signingFor } from './compose-notice.ts';
+import { composeNotice, findDisplayNames, getNoticeSigning } from './compose-notice.ts';
 
 /** Sent in the sender's name, the only one that the recipient knows. A bounce goes to the sender too. */
-export async function pdfInvitations(
-  mail: Omit<ProtectedMail, 'notices'>,
+export async function buildPdfInvitations(
+  message: Omit<ProtectedMail, 'notices'>,
   access: ReadonlyMap<string, PdfAccess>,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const sender = responsibleSender(mail);
+  const sender = responsibleSender(message);
   if (sender === null) return [];
   const invitations: OutgoingNotice[] = [];
   for (const [to, { answer }] of access) {
     if (answer.kind !== 'waits' || answer.invitationLink === null) continue;
     const { partnerLanguage: language, invitationLink: link, untilMs } = answer;
     const key = `pdf-invitation ${to}`;
-    const names = namesOf(mail, sender, to);
-    const pieces = await composeNotice(mail, ports, {
+    const names = findDisplayNames(message, sender, to);
+    const pieces = await composeNotice(message, ports, {
       ...{ kind: 'pdfInvitation', language, from: sender, to, ...names },
       content: pdfInvitationNotice(language, {
         ...{ sender: names.fromName ?? sender, link, untilMs, isReminder: false },
-        timeZone: timeZoneOf(ports.settings),
+        timeZone: resolveTimeZone(ports.settings),
       }),
-      messageId: noticeId(mail, [key, to], ports),
-      original: mail.entity.header,
-      sign: signingFor(mail, to),
+      messageId: noticeId(message, [key, to], ports),
+      original: message.entity.header,
+      sign: getNoticeSigning(message, to),
     });
     invitations.push({ key, kind: 'mail', sender, to, zone: 'outside', pieces, standsForMessage: true });
   }

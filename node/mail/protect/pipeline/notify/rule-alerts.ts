@@ -11,81 +11,83 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { RuleNotice } from '#domain/formats/smtp/envelope.ts';
-import { isAutomatic, NOTICE_HEADER, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { findOwningOrganisation, isAutomatic, NOTICE_HEADER, reportDomain } from '#domain/mail/notice.ts';
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import { composeNotice } from './compose-notice.ts';
 
-type Planned = ClassifiedMail & { readonly plans: readonly RecipientPlan[] };
+type PlannedMessage = ClassifiedMail & { readonly plans: readonly RecipientPlan[] };
 
-export async function ruleAlerts(
-  mail: Planned,
+export async function buildRuleAlerts(
+  message: PlannedMessage,
   facts: FactsResponse,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const { envelope, session, spoolId, told: notified = [] } = mail.header; // legacy name
+  const { envelope, session, spoolId, told: notified = [] } = message.header;
   // A released message may now match another rule, whose contacts have not been alerted yet.
-  const pending = mail.plans.filter((plan) => !notified.includes(noticeOf(plan)));
+  const pending = message.plans.filter((plan) => !notified.includes(toNoticeKey(plan)));
   const alertAddresses = new Set(pending.flatMap(({ asks }) => asks?.alertTo ?? []));
-  if (alertAddresses.size === 0 || (await isOwnAlert(mail, ports))) return [];
-  const isAutomated = envelope.sender === null || isAutomatic(mail.entity.header);
+  if (alertAddresses.size === 0 || (await isOwnAlert(message, ports))) return [];
+  const isAutomated = envelope.sender === null || isAutomatic(message.entity.header);
   const factsByAddress = new Map(facts.recipients.map((item) => [item.address, item]));
   const notices: OutgoingNotice[] = [];
   for (const to of alertAddresses) {
-    const { isOurs = false, language = 'en', notices: customTexts } = factsByAddress.get(to) ?? {};
-    if (isAutomated && (!isOurs || isFrom(mail, to))) continue;
+    const { isInternal = false, language = 'en', notices: customTexts } = factsByAddress.get(to) ?? {};
+    if (isAutomated && (!isInternal || isFrom(message, to))) continue;
     const matchingPlans = pending.filter(({ asks }) => asks?.alertTo.includes(to));
-    const tells = [...new Set(matchingPlans.map(noticeOf))];
-    const quota = await ports.callMain('alertTurn', { to, rules: tells.join('\n') });
+    const ruleNotices = [...new Set(matchingPlans.map(toNoticeKey))];
+    const quota = await ports.callMain('alertTurn', { to, rules: ruleNotices.join('\n') });
     if (quota.kind === 'silent') continue;
-    const key = notified.length === 0 ? 'alert' : tells.join(' ');
+    const key = notified.length === 0 ? 'alert' : ruleNotices.join(' ');
     const content = alertText({
       language,
       sender: envelope.sender,
       recipients: matchingPlans.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
       receivedAtMs: session.receivedAtMs,
-      timeZone: timeZoneOf(ports.settings),
+      timeZone: resolveTimeZone(ports.settings),
       traceId: spoolId,
-      findings: isOurs ? matchingPlans.flatMap((plan) => plan.content?.findings ?? []) : [],
-      own: customTexts?.alert,
+      findings: isInternal ? matchingPlans.flatMap((plan) => plan.content?.findings ?? []) : [],
+      customText: customTexts?.alert,
       pause: quota.kind === 'pause' ? quota : null,
     });
-    const messageId = noticeId(mail, [key, to], ports);
-    const pieces = await composeNotice(mail, ports, {
+    const messageId = noticeId(message, [key, to], ports);
+    const pieces = await composeNotice(message, ports, {
       kind: 'alert',
       language,
-      from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, ownerOf(to, facts.domainOwners))}`,
+      from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, findOwningOrganisation(to, facts.domainOwners))}`,
       to,
       content,
       messageId,
-      mark: await alertMacOf(messageId, ports),
+      mark: await computeAlertMac(messageId, ports),
     });
-    const zone = isOurs ? 'inside' : 'outside';
-    notices.push({ key, kind: 'notice', sender: null, to, zone, pieces, tells });
+    const zone = isInternal ? 'inside' : 'outside';
+    notices.push({ key, kind: 'notice', sender: null, to, zone, pieces, ruleNotices });
   }
   return notices;
 }
 
-const noticeOf = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''}`;
+const toNoticeKey = ({ rule }: RecipientPlan): RuleNotice => `alert ${rule ?? ''}`;
 
 /** A mailbox may resubmit a forwarded message under its own address. */
-const isFrom = ({ facts, from }: Planned, address: string): boolean =>
+const isFrom = ({ facts, from }: PlannedMessage, address: string): boolean =>
   [facts.author, facts.sender, from].some(
     (item) => item !== null && addressKey(item) === addressKey(address),
   );
 
-async function isOwnAlert({ entity: { header } }: Planned, ports: PipelinePorts): Promise<boolean> {
+async function isOwnAlert({ entity: { header } }: PlannedMessage, ports: PipelinePorts): Promise<boolean> {
   const claimedMac = firstValue(header, NOTICE_HEADER.toLowerCase());
   const messageId = firstValue(header, 'message-id');
-  return claimedMac !== null && messageId !== null && claimedMac === (await alertMacOf(messageId, ports));
+  return (
+    claimedMac !== null && messageId !== null && claimedMac === (await computeAlertMac(messageId, ports))
+  );
 }
 
 /** Uses the same key as the status MAC, with a different prefix. */
-async function alertMacOf(messageId: string, { keys }: PipelinePorts): Promise<string> {
+async function computeAlertMac(messageId: string, { keys }: PipelinePorts): Promise<string> {
   const data = utf8Bytes(`sealgate-notice 1\n${messageId}\n`);
   return Buffer.from(await keys.mac({ purpose: 'status-header', data })).toString('base64');
 }

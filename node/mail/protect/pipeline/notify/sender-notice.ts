@@ -8,12 +8,12 @@
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { withoutCommands } from '#domain/formats/mime/subject.ts';
-import { assistantOf } from '#domain/mail/assistant.ts';
-import { mayAutoReply, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import { removeCommands } from '#domain/formats/mime/subject.ts';
+import { findAssistant } from '#domain/mail/assistant.ts';
+import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notice.ts';
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
-import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { formatZonedTime, timeOfDateField } from '#domain/partners/notices/date-format.ts';
+import { detectWholeEncryption } from '#domain/mail/whole-encryption.ts';
+import { formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
 import {
   type NoticePassword,
   type RecipientOutcome,
@@ -21,78 +21,78 @@ import {
   senderNotice,
 } from '#domain/partners/webmail/sender-notice.ts';
 import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/sign-in.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
-import { type RecipientResult, recipientResults } from '../contracts/report.ts';
+import { indexRecipientResults, type RecipientResult } from '../contracts/report.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { composeNotice } from './compose-notice.ts';
-import { contentNoticeTurn, explainedFindings } from './content-notice.ts';
-import { expiryProblemOf, isRecallable, offerRecall } from './offer-recall.ts';
+import { explainedFindings, takeContentNoticeQuota } from './content-notice.ts';
+import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
 
-type MailWithoutNotices = Omit<ProtectedMail, 'notices'>;
+type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
 type Access = Pick<RewrittenMail, 'passwords' | 'mailboxes' | 'numberOutcome'>;
 
-export async function senderNotices(
-  mail: MailWithoutNotices,
+export async function buildSenderNotices(
+  message: MessageWithoutNotices,
   access: Access,
   commandWords: ReadonlySet<string>,
   { senderControlUrl }: Pick<FactsResponse, 'senderControlUrl'>,
   ports: PipelinePorts,
 ): Promise<OutgoingNotice[]> {
-  const sender = responsibleSender(mail);
+  const sender = responsibleSender(message);
   if (sender === null) return [];
   const hasPasswordUpdate =
     [...access.passwords.values()].some(
       ({ answer }) => answer.kind === 'waits' || answer.isNew || answer.stated !== null,
     ) || [...access.mailboxes.values()].some(({ answer }) => answer.kind === 'waits' || answer.isNew);
-  const { pdfWaited = false } = mail.header;
-  const wasReleased = pdfWaited && mail.outgoing.length > 0;
-  const quota = mayNotify(mail) ? await contentNoticeTurn(mail, sender, ports) : null;
-  const acknowledges = isAcknowledged(mail) || (quota !== null && quota.kind !== 'silent');
+  const { pdfWaited = false } = message.header;
+  const wasReleased = pdfWaited && message.outgoing.length > 0;
+  const quota = canNotify(message) ? await takeContentNoticeQuota(message, sender, ports) : null;
+  const acknowledges = shouldAcknowledge(message) || (quota !== null && quota.kind !== 'silent');
   const pausedUntilMs = quota?.kind === 'pause' ? quota.untilMs : undefined;
   const offersControl =
     senderControlUrl !== undefined &&
-    mayNotify(mail) &&
-    (isRecallable(mail) || expiryProblemOf(mail) !== undefined);
+    canNotify(message) &&
+    (isRecallable(message) || findExpiryProblem(message) !== undefined);
   if (!hasPasswordUpdate && !access.numberOutcome && !wasReleased && !acknowledges && !offersControl)
     return [];
   // A notice about a copy that is bound to TLS promises another one if the connection fails.
-  const isFollowedUp = acknowledges || mail.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
+  const isFollowedUp = acknowledges || message.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
   const notices: OutgoingNotice[] = [];
-  for (const to of [sender, assistantOf(mail)].filter((address) => address !== null)) {
-    const notice = await noticeTo(
+  for (const to of [sender, findAssistant(message)].filter((address) => address !== null)) {
+    const notice = await buildSenderNotice(
       to,
-      mail,
+      message,
       { ...access, pausedUntilMs },
       commandWords,
       senderControlUrl ?? null,
       ports,
     );
-    notices.push(isFollowedUp ? { ...notice, tells: ['acknowledge'] } : notice);
+    notices.push(isFollowedUp ? { ...notice, ruleNotices: ['acknowledge'] } : notice);
   }
   return notices;
 }
 
-function mayNotify({ header, facts, entity }: MailWithoutNotices): boolean {
+function canNotify({ header, facts, entity }: MessageWithoutNotices): boolean {
   const { sender, recipients } = header.envelope;
-  if (facts.author === null || !mayAutoReply(sender, entity.header)) return false;
+  if (facts.author === null || !canAutoReply(sender, entity.header)) return false;
   return !recipients.every(({ notify }) => notify?.includes('NEVER'));
 }
 
 /** Once, and again when a waiting message is released, because its sender still believes it is waiting. */
-function isAcknowledged(mail: MailWithoutNotices): boolean {
-  const { header, plans, outgoing } = mail;
-  if (!mayNotify(mail)) return false;
+function shouldAcknowledge(message: MessageWithoutNotices): boolean {
+  const { header, plans, outgoing } = message;
+  if (!canNotify(message)) return false;
   const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
-  const isNowHeld = wasQueued && mail.held.length > 0;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowHeld; // legacy name
+  const isNowQuarantined = wasQueued && message.quarantined.length > 0;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined;
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
-async function noticeTo(
+async function buildSenderNotice(
   sender: string,
-  mail: MailWithoutNotices,
+  message: MessageWithoutNotices,
   access: Access & Pick<SenderNotice, 'pausedUntilMs'>,
   commandWords: ReadonlySet<string>,
   /** Null if the policy does not offer the recall page. */
@@ -100,46 +100,46 @@ async function noticeTo(
   ports: PipelinePorts,
 ): Promise<OutgoingNotice> {
   const responses = [...access.passwords.values()].map(({ answer }) => answer);
-  const language = responses[0]?.senderLanguage ?? mail.senderLanguage ?? 'en';
+  const language = responses[0]?.senderLanguage ?? message.senderLanguage ?? 'en';
   // Distinct from the earlier notices that the message was waiting, or it would be dropped as a duplicate.
-  const { envelope, pdfWaited, told: notified } = mail.header; // legacy name
+  const { envelope, pdfWaited, told: notified } = message.header;
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
-  const key = `pdf-notice${keySuffix}${mail.outgoing.length === 0 ? ' waiting' : ''}${newPasswordNames(access)}`;
+  const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${newPasswordNames(access)}`;
   const writtenAtMs =
-    timeOfDateField(firstValue(mail.entity.header, 'date') ?? '') ?? mail.header.session.receivedAtMs;
-  const resultOf = recipientResults(mail);
-  const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
-  const fullSubject = withoutCommands(mail.facts.subject, commandWords);
+    parseDateFieldMs(firstValue(message.entity.header, 'date') ?? '') ?? message.header.session.receivedAtMs;
+  const getResult = indexRecipientResults(message);
+  const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
+  const fullSubject = removeCommands(message.facts.subject, commandWords);
   const subject = isHidden ? '' : fullSubject;
-  const findings = mail.facts.author === null ? [] : explainedFindings(mail);
-  const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, ownerOf(sender, mail.domainOwners))}`;
-  const messageId = noticeId(mail, [key, sender], ports);
+  const findings = message.facts.author === null ? [] : explainedFindings(message);
+  const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, findOwningOrganisation(sender, message.domainOwners))}`;
+  const messageId = noticeId(message, [key, sender], ports);
   const offer = await offerRecall(
-    mail,
+    message,
     { to: sender, subject, gateway, webmailUrl, language, messageId },
     ports,
   );
-  const recipients = mail.plans.map(({ recipient }) => ({
+  const recipients = message.plans.map(({ recipient }) => ({
     address: recipient,
-    outcome: outcomeOf(recipient, resultOf(recipient), mail, access),
+    outcome: toRecipientOutcome(recipient, getResult(recipient), message, access),
   }));
   const { fromName, ...content } = senderNotice({
     language,
     // The author did not ask for the encryption, and must be able to tell which message is meant.
     subject: findings.length > 0 ? fullSubject : subject,
-    timeZone: timeZoneOf(ports.settings),
-    writtenAt: formatZonedTime(writtenAtMs, language, timeZoneOf(ports.settings)),
+    timeZone: resolveTimeZone(ports.settings),
+    writtenAt: formatZonedTime(writtenAtMs, language, resolveTimeZone(ports.settings)),
     recipients,
-    own: mail.senderNotices?.[language].acknowledge,
+    customText: message.senderNotices?.[language].acknowledge,
     recall: offer?.facts,
     findings,
     pausedUntilMs: access.pausedUntilMs,
-    expiryProblem: webmailUrl === null ? undefined : expiryProblemOf(mail),
+    expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),
     numberOutcome: access.numberOutcome ?? null,
     stated: responses.find(({ stated }) => stated !== null)?.stated ?? null,
   });
-  const pieces = await composeNotice(mail, ports, {
+  const pieces = await composeNotice(message, ports, {
     kind: 'acknowledge',
     language,
     from: gateway,
@@ -148,12 +148,12 @@ async function noticeTo(
     content,
     messageId: offer?.messageId ?? messageId,
     isReply: true,
-    original: mail.entity.header,
+    original: message.entity.header,
   });
-  const passwordsOf = recipients
+  const passwordRecipients = recipients
     .filter(({ outcome }) => needsPassword(outcome))
     .map(({ address }) => address);
-  return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', pieces, passwordsOf };
+  return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', pieces, passwordRecipients };
 }
 
 /** Whether the recipient depends on a password that the sender is given now. */
@@ -174,17 +174,17 @@ function newPasswordNames({ passwords, mailboxes }: Access): string {
 }
 
 /** The outcome for a recipient, from their own copy or else the last redirected one. */
-function outcomeOf(
+function toRecipientOutcome(
   recipient: string,
   { held, returned, copies }: RecipientResult,
-  mail: MailWithoutNotices,
+  message: MessageWithoutNotices,
   { passwords, mailboxes }: Access,
 ): RecipientOutcome {
   const mailbox = mailboxes.get(recipient);
   const pdf = passwords.get(recipient);
-  const waits = [mailbox, pdf].find((entry) => entry?.answer.kind === 'waits')?.answer;
-  if (waits?.kind === 'waits') {
-    const { why, untilMs } = waits;
+  const deferral = [mailbox, pdf].find((entry) => entry?.answer.kind === 'waits')?.answer;
+  if (deferral?.kind === 'waits') {
+    const { why, untilMs } = deferral;
     return why === 'registration' ? { kind: 'registration', until: untilMs } : { kind: 'waiting' };
   }
   if (held) return { kind: 'held' };
@@ -197,7 +197,7 @@ function outcomeOf(
     last.copy.linksFiles || last.copy.protection.encrypt === 'webmail' ? mailboxSignIn(last.copy) : [];
   const codes = signIn.includes('password') ? signIn.filter((method) => method !== 'password') : [];
   return {
-    ...deliveryOutcome(last, mail, pdf, mailbox),
+    ...deliveryOutcome(last, message, pdf, mailbox),
     ...(mailbox && { codes }),
     ...(isWithPdf && { files: { kind: 'pdf' } }),
     ...files,
@@ -205,21 +205,21 @@ function outcomeOf(
 }
 
 function deliveryOutcome(
-  last: MailWithoutNotices['outgoing'][number],
-  mail: MailWithoutNotices,
+  last: MessageWithoutNotices['outgoing'][number],
+  message: MessageWithoutNotices,
   pdf: PdfAccess | undefined,
   mailbox: MailboxAccess | undefined,
 ): RecipientOutcome {
   const { encrypt, sign } = last.copy.protection;
-  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: passwordOf(pdf) };
+  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: pdfPassword(pdf) };
   if (encrypt === 'webmail' && mailbox) return { kind: 'webmail', password: mailboxPassword(mailbox) };
   if (last.zone === 'inside') return { kind: 'inside' };
   const kind =
-    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls' ? encrypt : senderEncryption(mail);
-  return { kind, isSigned: sign !== null || mail.facts.isSigned };
+    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls' ? encrypt : senderEncryption(message);
+  return { kind, isSigned: sign !== null || message.facts.isSigned };
 }
 
-function passwordOf({ answer, password }: PdfAccess): NoticePassword {
+function pdfPassword({ answer, password }: PdfAccess): NoticePassword {
   if (answer.kind !== 'ready' || answer.origin === 'chosen') return { kind: 'chosen' };
   if (password === null || !answer.isNew) return { kind: 'known' };
   if (answer.origin === 'stated') return { kind: 'stated' };
@@ -236,5 +236,5 @@ function mailboxPassword({ answer, password }: MailboxAccess): NoticePassword {
 }
 
 /** A message that the author's client encrypted is not encrypted again. */
-const senderEncryption = ({ octets, entity }: MailWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
-  wholeEncryptionOf(octets, entity) ?? 'clear';
+const senderEncryption = ({ octets, entity }: MessageWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
+  detectWholeEncryption(octets, entity) ?? 'clear';

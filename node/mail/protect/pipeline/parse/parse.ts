@@ -3,22 +3,22 @@
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { type Outcome, proceed } from '#domain/kernel/outcome.ts';
-import { type MailOutline, outlineOf } from '#domain/mail/mail-outline.ts';
+import { buildOutline, type MailOutline } from '#domain/mail/mail-outline.ts';
 import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../../context/context.ts';
 
-export function parseMail(mail: ReceivedMail): Outcome<ParsedMail> {
-  const parsing = parseMime(mail.octets);
-  return parsing.kind === 'failed' ? parsing : proceed({ ...mail, entity: parsing.mail });
+export function parseMail(message: ReceivedMail): Outcome<ParsedMail> {
+  const result = parseMime(message.octets);
+  return result.kind === 'failed' ? result : proceed({ ...message, entity: result.mail });
 }
 
 /** Opens a quarantined message to read only its outline. */
 export async function readOutline(path: string, keys: Pick<KeysPort, 'openSealedKey'>): Promise<MailOutline> {
   return withSealedFile(path, keys, (file: OpenedFile<SpoolHeader>) => {
-    const parsing = parseMime(file.octets);
-    if (parsing.kind === 'failed') throw new Error(parsing.detail);
-    return outlineOf(file.octets, parsing.mail);
+    const result = parseMime(file.octets);
+    if (result.kind === 'failed') throw new Error(result.detail);
+    return buildOutline(file.octets, result.mail);
   });
 }

@@ -10,24 +10,24 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { challengeResponse, challengeToken } from '#domain/mail/acme-challenge.ts';
+import { buildChallengeResponse, parseChallengeToken } from '#domain/mail/acme-challenge.ts';
 import { restoreHeader } from '#domain/mail/header-restoration.ts';
-import type { OpenedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, OutgoingNotice, Version } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { noticeId } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { fetchClient } from '#node/platform/fetch/client.ts';
+import { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 
-const TXT = 16;
-const DNS_MS = 10_000;
+const DNS_TYPE_TXT = 16;
+const DNS_TIMEOUT_MS = 10_000;
 
 const REQUIRED_FIELDS = new Set(
   `from sender reply-to to cc subject date in-reply-to references message-id auto-submitted content-type
   content-transfer-encoding`.split(/\s+/),
 );
 
-const SIZE_MAX = 256 * 1024; // A challenge has only a short explanatory text.
+const SIZE_BYTES_MAX = 256 * 1024; // A challenge has only a short explanatory text.
 
 interface ChallengeOutcome {
   readonly plans: readonly RecipientPlan[];
@@ -35,83 +35,93 @@ interface ChallengeOutcome {
 }
 
 export async function answerChallenge(
-  mail: OpenedMail,
+  message: DecryptedMail,
   plans: readonly RecipientPlan[],
   ports: PipelinePorts,
 ): Promise<ChallengeOutcome> {
   const unchanged = { plans, notices: [] };
-  if (mail.facts.zone !== 'outside' || mail.from === null || mail.octets.sizeBytes > SIZE_MAX)
+  if (message.facts.zone !== 'outside' || message.from === null || message.octets.sizeBytes > SIZE_BYTES_MAX)
     return unchanged;
-  const plan = planOfSoleAddressee(mail, plans);
-  const token = plan ? challengeToken(headerFor(mail, plan.recipient)) : null;
+  const plan = findSoleAddresseePlan(message, plans);
+  const token = plan ? parseChallengeToken(effectiveHeader(message, plan.recipient)) : null;
   if (!plan || token === null) return unchanged;
-  const challenge = { address: plan.recipient, from: mail.from };
+  const challenge = { address: plan.recipient, from: message.from };
   if (!(await ports.callMain('challengeExpected', challenge))) return unchanged;
-  const problem = signedHeader(mail, plan.recipient) ? null : await dkimProblemOf(mail, mail.from, ports);
-  const { spoolId } = mail.header;
+  const problem = signedHeader(message, plan.recipient)
+    ? null
+    : await checkDkim(message, message.from, ports);
+  const { spoolId } = message.header;
   const { response } = await ports.callMain('challengeResponse', { ...challenge, token, spoolId, problem });
   const updatePlan = (change: Partial<RecipientPlan>, reason: string): readonly RecipientPlan[] =>
     plans.map((item) => (item === plan ? { ...item, ...change, reasons: [...item.reasons, reason] } : item));
   if (problem !== null) {
     return { ...unchanged, plans: updatePlan({}, `ACME challenge from a CA, not answered: ${problem}`) };
   }
-  const notices = response === null ? [] : [responseTo(mail, plan.recipient, response, ports)];
+  const notices = response === null ? [] : [buildResponse(message, plan.recipient, response, ports)];
   const reason =
     response === null ? 'ACME challenge from a CA, already answered' : 'ACME challenge from a CA';
   return { plans: updatePlan({ copies: [], end: { kind: 'deleted' } }, reason), notices };
 }
 
 /** The plan of the only address in To. Recipients share versions, so each header is parsed once. */
-function planOfSoleAddressee(mail: OpenedMail, plans: readonly RecipientPlan[]): RecipientPlan | undefined {
+function findSoleAddresseePlan(
+  message: DecryptedMail,
+  plans: readonly RecipientPlan[],
+): RecipientPlan | undefined {
   const soleAddressees = new Map<Version | undefined, string | null>();
   return plans.find(({ recipient }) => {
-    const version = mail.versions.get(recipient);
+    const version = message.versions.get(recipient);
     if (!soleAddressees.has(version))
-      soleAddressees.set(version, onlyAddress(firstValue(headerFor(mail, recipient), 'to')));
+      soleAddressees.set(version, onlyAddress(firstValue(effectiveHeader(message, recipient), 'to')));
     return addressKey(recipient) === soleAddressees.get(version);
   });
 }
 
 /** The header, if an S/MIME signature protects it; otherwise null. */
-function signedHeader(mail: OpenedMail, recipient: string): Header | null {
-  const version = mail.versions.get(recipient);
+function signedHeader(message: DecryptedMail, recipient: string): Header | null {
+  const version = message.versions.get(recipient);
   if (version?.verdict.signature !== 'valid') return null;
   const { entity, verdict } = version;
   if (version.opened) return version.coversHeader ? entity.header : null;
   const [content] = entity.children; // A clear signature stays in the message.
   if (entity.contentType.value !== 'multipart/signed' || !content) return null;
-  const { scheme, fields } = restoreHeader(mail.entity.header, content, verdict.signer?.addresses ?? []);
+  const { scheme, fields } = restoreHeader(message.entity.header, content, verdict.signer?.addresses ?? []);
   return scheme === 'hp' || scheme === 'wrapped' ? parseHeader(fields, 0) : null;
 }
 
-const headerFor = (mail: OpenedMail, recipient: string): Header =>
-  signedHeader(mail, recipient) ?? mail.entity.header;
+const effectiveHeader = (message: DecryptedMail, recipient: string): Header =>
+  signedHeader(message, recipient) ?? message.entity.header;
 
 function onlyAddress(value: string | null): string | null {
   const list = parseAddressList(value ?? '');
   return list.ok && list.mailboxes.length === 1 ? addressKey(list.mailboxes[0]!.address.text) : null;
 }
 
-async function dkimProblemOf(mail: OpenedMail, from: string, ports: PipelinePorts): Promise<string | null> {
-  const fetch = fetchClient(ports.settings.layout);
+async function checkDkim(message: DecryptedMail, from: string, ports: PipelinePorts): Promise<string | null> {
+  const fetch = createFetchClient(ports.settings.layout);
   try {
-    return await dkimProblem(Buffer.concat([...mail.octets.chunks()]), mail.entity, from, fetch);
+    return await findDkimProblem(Buffer.concat([...message.octets.chunks()]), message.entity, from, fetch);
   } finally {
     fetch.close();
   }
 }
 
 /** RFC 8823 §3.2 */
-function responseTo(mail: OpenedMail, user: string, response: string, ports: PipelinePorts): OutgoingNotice {
-  const header = headerFor(mail, user);
-  const to = onlyAddress(firstValue(header, 'reply-to')) ?? mail.from!;
-  const pieces = challengeResponse({
+function buildResponse(
+  message: DecryptedMail,
+  user: string,
+  response: string,
+  ports: PipelinePorts,
+): OutgoingNotice {
+  const header = effectiveHeader(message, user);
+  const to = onlyAddress(firstValue(header, 'reply-to')) ?? message.from!;
+  const pieces = buildChallengeResponse({
     original: header,
     from: user,
     to,
     response,
-    nowMs: mail.header.session.receivedAtMs,
-    messageId: noticeId(mail, [response], ports),
+    nowMs: message.header.session.receivedAtMs,
+    messageId: noticeId(message, [response], ports),
   });
   return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', pieces };
 }
@@ -120,8 +130,8 @@ function responseTo(mail: OpenedMail, user: string, response: string, ports: Pip
  * Checks the DKIM signature (RFC 6376) as RFC 8823 §3.1, item 6, requires: made by exactly the From domain, and
  * covering every relevant field. Returns null if it passes, otherwise the reason for operators.
  */
-async function dkimProblem(
-  mail: Uint8Array,
+async function findDkimProblem(
+  message: Uint8Array,
   { header }: MimeEntity,
   from: string,
   fetch: Pick<FetchPort, 'askDns'>,
@@ -130,10 +140,10 @@ async function dkimProblem(
   const fieldsToCover = header.fields.map(({ key }) => key).filter((key) => REQUIRED_FIELDS.has(key));
   if (new Set(fieldsToCover).size !== fieldsToCover.length) return 'it has a duplicate header field';
   const { dkimVerify } = await import('mailauth/lib/dkim/verify.js'); // Large, and rarely needed.
-  const { results } = await dkimVerify(Buffer.from(mail), {
+  const { results } = await dkimVerify(Buffer.from(message), {
     strict: true,
     resolver: async (name) => {
-      const result = await fetch.askDns({ name, type: TXT, timeoutMs: DNS_MS });
+      const result = await fetch.askDns({ name, type: DNS_TYPE_TXT, timeoutMs: DNS_TIMEOUT_MS });
       if (result.kind === 'ok') return result.records.map((text) => [Buffer.from(text).toString('latin1')]);
       throw new Error(result.detail);
     },

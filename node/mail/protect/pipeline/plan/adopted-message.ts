@@ -7,37 +7,37 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { PriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { quarantinedIn, skippedRules } from '#node/cluster/shadow/progress.ts';
+import { extractQuarantinedParts, skippedRules } from '#node/cluster/shadow/progress.ts';
 
 export function remainingRecipients(
   header: SpoolHeader,
   priorProgress: PriorProgress,
 ): { open: SpoolHeader; bounced: SpoolHeader } {
-  const all = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
+  const envelopeAddresses = new Set(header.envelope.recipients.map(({ address }) => address.toLowerCase()));
   const waiting = new Set(priorProgress.waiting.map((address) => address.toLowerCase()));
   // When a rule has redirected the message, the waiting addresses do not identify the pending recipients.
-  const isExact = waiting.size > 0 && waiting.isSubsetOf(all);
-  const left = header.envelope.recipients.filter(
+  const isExact = waiting.size > 0 && waiting.isSubsetOf(envelopeAddresses);
+  const remaining = header.envelope.recipients.filter(
     ({ address }) =>
       !priorProgress.recipients.has(address) && (!isExact || waiting.has(address.toLowerCase())),
   );
-  const part = (isBounced: boolean): SpoolHeader => {
-    const recipients = left.filter(({ address }) => priorProgress.bounced.has(address) === isBounced);
+  const headerFor = (isBounced: boolean): SpoolHeader => {
+    const recipients = remaining.filter(({ address }) => priorProgress.bounced.has(address) === isBounced);
     const addresses = recipients.map(({ address }) => address);
     const skipped = skippedRules(priorProgress.left, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
     const envelope = { ...header.envelope, recipients };
     return { ...header, ...(skipped.length > 0 && { pastRules }), envelope };
   };
-  return { open: part(false), bounced: part(true) };
+  return { open: headerFor(false), bounced: headerFor(true) };
 }
 
 /** Release 0.3.0 reports no outcome. The recipients that a rule quarantined there stay quarantined, whatever the current rules. */
 export function keepQuarantined(
   plans: readonly RecipientPlan[],
-  left: ReadonlySet<string>,
+  progressEntries: ReadonlySet<string>,
 ): readonly RecipientPlan[] {
-  const parts = quarantinedIn(left);
+  const parts = extractQuarantinedParts(progressEntries);
   return plans.map((plan) => {
     const { recipient } = plan;
     const part = parts.find(({ recipients }) => recipients.includes(recipient));

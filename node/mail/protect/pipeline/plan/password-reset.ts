@@ -6,27 +6,27 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { wordsInBraces } from '#domain/formats/mime/subject.ts';
-import type { OpenedMail } from '#domain/mail/stages.ts';
-import { pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
+import type { DecryptedMail } from '#domain/mail/stages.ts';
+import { parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 
-type Addressed = Pick<OpenedMail, 'entity' | 'facts'>;
+type AddressedMessage = Pick<DecryptedMail, 'entity' | 'facts'>;
 
 /** The header counts, not the envelope: a mail server may submit one message in several transactions. */
-export function onlyAddressee({ entity }: Addressed): string | null {
+export function onlyAddressee({ entity }: AddressedMessage): string | null {
   const to = entity.header.fields.flatMap(({ key, value }) => (key === 'to' ? [value] : []));
   const list = parseAddressList(to.join(', '));
   const [only, other] = list.ok ? new Set(list.mailboxes.map(({ address }) => addressKey(address.text))) : [];
   return only !== undefined && other === undefined ? only : null;
 }
 
-export const isOnlyAddressee = (mail: Addressed, recipient: string): boolean =>
-  onlyAddressee(mail) === addressKey(recipient);
+export const isOnlyAddressee = (message: AddressedMessage, recipient: string): boolean =>
+  onlyAddressee(message) === addressKey(recipient);
 
 /** Only internal senders can give commands. */
-export const requestsWebmailReset = ({ facts }: Addressed, command: string | undefined): boolean =>
+export const requestsWebmailReset = ({ facts }: AddressedMessage, command: string | undefined): boolean =>
   command !== undefined && facts.author !== null && wordsInBraces(facts.subject).includes(command);
 
 /**
@@ -35,16 +35,18 @@ export const requestsWebmailReset = ({ facts }: Addressed, command: string | und
  * would open other senders' messages.
  */
 export function bounceRejectedReset(
-  mail: Addressed,
+  message: AddressedMessage,
   plans: readonly RecipientPlan[],
   { webmailReset, pdfPolicy, recipients }: Pick<FactsResponse, 'webmailReset' | 'pdfPolicy' | 'recipients'>,
 ): readonly RecipientPlan[] {
-  const webmail = requestsWebmailReset(mail, webmailReset);
-  const pdf = mail.facts.author !== null && pdfCommandsOf(mail.facts.subject, pdfPolicy.commands).reset;
+  const webmail = requestsWebmailReset(message, webmailReset);
+  const pdf =
+    message.facts.author !== null && parsePdfCommands(message.facts.subject, pdfPolicy.commands).reset;
   if (!webmail && !pdf) return plans;
-  const addressee = onlyAddressee(mail);
+  const addressee = onlyAddressee(message);
   const account = recipients.find((item) => addressKey(item.address) === addressee)?.webmail;
-  if (addressee !== null && !account?.isOthers && !account?.resetNeedsApproval) return plans;
+  if (addressee !== null && !account?.belongsToOtherOrganisation && !account?.resetNeedsApproval)
+    return plans;
   const failure = addressee === null ? 'reset-ambiguous' : 'reset-not-allowed';
   return plans.map((plan) => {
     const isAffected = plan.copies.some(

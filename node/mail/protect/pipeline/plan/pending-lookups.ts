@@ -11,7 +11,7 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
-class DirectoryPending extends Error {
+class DirectoryPendingError extends Error {
   readonly code = 'person-unknown-yet';
 }
 
@@ -19,25 +19,25 @@ class DirectoryPending extends Error {
 export const LOOKUP_PENDING = 'lookup-pending';
 
 /** The message is retried (node/mail/protect/workers/fault.ts). */
-class LookupPending extends Error {
+class LookupPendingError extends Error {
   readonly code = LOOKUP_PENDING;
 }
 
 /** Adds failed key searches (by address) and the administrator's choice to what the rules see. */
 export function withFailedLookups(
-  mail: ClassifiedMail,
+  message: ClassifiedMail,
   searches: ReadonlyMap<string, FailedLookup>,
   allowsUnencrypted: boolean,
 ): ClassifiedMail {
-  if (searches.size === 0 && !allowsUnencrypted) return mail;
-  const recipientFacts = new Map(mail.recipientFacts);
-  for (const [address, facts] of mail.recipientFacts) {
+  if (searches.size === 0 && !allowsUnencrypted) return message;
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [address, facts] of message.recipientFacts) {
     const search = searches.get(address);
     const failed = [...(facts.failedLookups ?? []), ...(search ? [search] : [])];
     const failedLookups = failed.map((item) => (allowsUnencrypted ? { ...item, allowsUnencrypted } : item));
     if (failed.length > 0) recipientFacts.set(address, { ...facts, failedLookups });
   }
-  return { ...mail, recipientFacts };
+  return { ...message, recipientFacts };
 }
 
 /** Returns the plans to carry out now. Throws if every recipient has to wait. */
@@ -49,7 +49,7 @@ export function waitForLookups(
   // A clock that was set back must not extend the wait.
   if (Math.abs(waitedMs) >= waitMs) return plans;
   if (plans.length > 0 && plans.every(({ awaitsLookup }) => awaitsLookup))
-    throw new LookupPending(formatReason(plans[0]?.awaitsLookup ?? ''));
+    throw new LookupPendingError(formatReason(plans[0]?.awaitsLookup ?? ''));
   return plans.map((plan) => {
     const { recipient, rule, awaitsLookup } = plan;
     if (!awaitsLookup) return plan;
@@ -68,5 +68,5 @@ export function waitForDirectory(
   // A clock that was set back must not extend the wait.
   const waitedMs = Math.abs(nowMs - receivedAtMs);
   for (const { inDoubt } of plans)
-    if (inDoubt && waitedMs < inDoubt.waitMs + slackMs) throw new DirectoryPending(inDoubt.why);
+    if (inDoubt && waitedMs < inDoubt.waitMs + slackMs) throw new DirectoryPendingError(inDoubt.why);
 }

@@ -1,7 +1,7 @@
 /** Stage `plan`: applies the rules, then handles messages that must wait or that the gateway answers itself. */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
-import type { OpenedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
 import type { DecisionRecord } from '#domain/policy/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
@@ -10,13 +10,13 @@ import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { decideWithScan } from '../scan/scan.ts';
 import { answerChallenge } from './acme-challenge.ts';
 import { keepQuarantined } from './adopted-message.ts';
-import { decideMail } from './decide.ts';
+import { decideMessage } from './decide.ts';
 import { bounceRejectedReset } from './password-reset.ts';
 import { waitForDirectory, waitForLookups } from './pending-lookups.ts';
 import { handleRecall } from './recall.ts';
 import { withTlsFacts } from './tls-facts.ts';
 
-interface Planning {
+interface PlanResult {
   readonly mail: PlannedMail;
   /** Replies to ACME challenges. */
   readonly notices: readonly OutgoingNotice[];
@@ -26,17 +26,17 @@ interface Planning {
 
 /** Throws if the message has to wait in the spool for a directory, a key lookup or a virus scanner. */
 export async function planDelivery(
-  mail: OpenedMail,
+  mail: DecryptedMail,
   policyContext: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
-): Promise<Planning> {
+): Promise<PlanResult> {
   const { session, releasedAtMs } = mail.header;
   const decided = await decideWithScan(
     await withTlsFacts(mail, policyContext, ports),
-    (known) => decideMail(known, policyContext, ports.settings.recordsDecisions),
+    (scanned) => decideMessage(scanned, policyContext, ports.settings.recordsDecisions),
     ports,
   );
-  let plans = keepQuarantined(decided.plans, ports.left);
+  let plans = keepQuarantined(decided.plans, ports.progressEntries);
   const { clockDoubt, clockSlackMs = 0 } = policyContext.facts;
   const slackMs = clockDoubt ? Infinity : clockSlackMs; // A wrong clock may be the very cause of a failed lookup.
   waitForDirectory(plans, session.receivedAtMs, Date.now(), slackMs);
@@ -50,25 +50,25 @@ export async function planDelivery(
       ...plan,
       reasons: [...plan.reasons, reason('step.conversationPresumed')],
     }));
-  plans = await makeKeys(plans, session.zone, ports);
+  plans = await generateMissingKeys(plans, session.zone, ports);
   return { mail: { ...mail, plans }, notices: challenge.notices, record: decided.record };
 }
 
 /**
- * Generates missing keys that rules request (`makeKeys`). The message does not need them, so a failure only adds a
+ * Generates missing keys that rules request. The message does not need them, so a failure only adds a
  * reason to its plan. `zone` is the message's zone.
  */
-async function makeKeys(
+async function generateMissingKeys(
   plans: readonly RecipientPlan[],
   zone: Zone,
   { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<RecipientPlan[]> {
-  const result = new Map<string, Promise<Reason | null>>();
-  const make = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
+  const generations = new Map<string, Promise<Reason | null>>();
+  const generate = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
     const failed = (cause: Reason): Reason =>
       reason('step.keyNotGenerated', { method: methodName(method), address, cause });
     try {
-      const keys = await callMain('signingKeys', { address, method, byStranger: zone === 'outside' });
+      const keys = await callMain('signingKeys', { address, method, isExternalSender: zone === 'outside' });
       return keys[method] ? null : failed(reason('cause.notEnrolled'));
     } catch (error) {
       return failed((error as Error).message);
@@ -79,8 +79,8 @@ async function makeKeys(
       const keyRequests = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
         kinds.map((kind) => {
           const key = `${kind} ${address}`;
-          const pending = result.get(key) ?? make(address, kind);
-          result.set(key, pending);
+          const pending = generations.get(key) ?? generate(address, kind);
+          generations.set(key, pending);
           return pending;
         }),
       );

@@ -1,20 +1,20 @@
 /**
- * Makes the searches of a message's content that rules depend on, once per version, and adds the counts to the recipients'
+ * Runs the searches of a message's content that rules depend on, once per version, and adds the counts to the recipients'
  * facts. Without such rules it does nothing, and loads no reader.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { Inspection } from '#domain/policy/content/inspection.ts';
 import type { ContentSearch } from '#domain/policy/content-condition.ts';
-import { type ContentFacts, type ContentFinding, findingOf } from '#domain/policy/content-facts.ts';
-import type { RuleSetFor } from '#domain/policy/decide.ts';
+import { type ContentFacts, type ContentFinding, toContentFinding } from '#domain/policy/content-facts.ts';
+import type { RuleSetLookup } from '#domain/policy/decide.ts';
 import { needsDecryptedTypes } from '#domain/policy/detected-types.ts';
 import { effectiveFacts } from '#domain/policy/plan-commands.ts';
 import { monitorSearches, requiredSearches } from '#domain/policy/required-content.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { type MailContent, wellFormed } from '../content/content.ts';
+import { type MailContent, repairMime } from '../content/content.ts';
 import type { CallMain } from '../contracts/requests.ts';
-import { type MaybeOpened, planMail, viewOf } from './decide.ts';
+import { buildDecisionView, type MaybeDecrypted, planMessage } from './decide.ts';
 import { trySearch } from './try-search.ts';
 
 /** What remains of `protect.mailTimeoutMs` after the searches that decide must cover this and the later stages. */
@@ -24,91 +24,97 @@ const MONITOR_TIMEOUT_MS = 20_000;
 type Searches = ReadonlyMap<string, readonly ContentSearch[]>;
 
 /** By version and key, because a message may be searched both before and after the decrypt stage. */
-const findings = new WeakMap<MimeEntity, Map<string, ContentFinding>>();
+const findingsCache = new WeakMap<MimeEntity, Map<string, ContentFinding>>();
 
 /** Rejects if a document that a decision depends on cannot be read right now. The message then waits. */
-export async function withRequiredContent<Mail extends MaybeOpened>(
+export async function withRequiredContent<Mail extends MaybeDecrypted>(
   input: Mail,
-  ruleSetFor: RuleSetFor,
+  getRuleSet: RuleSetLookup,
   callMain: CallMain,
 ): Promise<Mail> {
-  const mail = input.facts.isEncrypted
-    ? await withDecryptedFiles(input, ruleSetFor, documentsOf(callMain))
+  const message = input.facts.isEncrypted
+    ? await withDecryptedFiles(input, getRuleSet, createDocumentPort(callMain))
     : input;
-  if (!anyRuleSet(mail, ruleSetFor, ({ testsContent }) => testsContent)) return mail;
-  const { mail: facts, recipients, past } = viewOf(mail);
+  if (!anyRuleSet(message, getRuleSet, ({ testsContent }) => testsContent)) return message;
+  const { mail: facts, recipients, past } = buildDecisionView(message);
   const searches = recipients.map(
-    (one) => [one.address, requiredSearches(ruleSetFor(one.address), facts, one, past)] as const,
+    (recipient) =>
+      [recipient.address, requiredSearches(getRuleSet(recipient.address), facts, recipient, past)] as const,
   );
-  return withFindings(mail, await searchVersions(mail, new Map(searches), documentsOf(callMain)));
+  return withFindings(
+    message,
+    await searchVersions(message, new Map(searches), createDocumentPort(callMain)),
+  );
 }
 
 /** The stage `classify` has seen only the ciphertext. */
-async function withDecryptedFiles<Mail extends MaybeOpened>(
-  mail: Mail,
-  ruleSetFor: RuleSetFor,
+async function withDecryptedFiles<Mail extends MaybeDecrypted>(
+  message: Mail,
+  getRuleSet: RuleSetLookup,
   documents: DocumentPort,
 ): Promise<Mail> {
-  const recipients = (mail.header.portalCopy ? [] : mail.header.envelope.recipients)
-    .map(({ address }) => mail.recipientFacts.get(address)!)
-    .filter((one) => needsDecryptedTypes(ruleSetFor(one.address).book, mail.facts, one));
-  if (recipients.length === 0) return mail;
+  const recipients = (message.header.portalCopy ? [] : message.header.envelope.recipients)
+    .map(({ address }) => message.recipientFacts.get(address)!)
+    .filter((recipient) => needsDecryptedTypes(getRuleSet(recipient.address).book, message.facts, recipient));
+  if (recipients.length === 0) return message;
   const { detectFiles } = await import('#node/formats/inspection/detect-files.ts');
-  const recipientFacts = new Map(mail.recipientFacts);
-  for (const [version, group] of Map.groupBy(recipients, ({ address }) => mail.versions?.get(address))) {
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [version, group] of Map.groupBy(recipients, ({ address }) => message.versions?.get(address))) {
     const detectedFiles = version?.opened ? await detectFiles(version.octets, version.entity, documents) : [];
-    for (const one of group) recipientFacts.set(one.address, { ...one, detectedFiles });
+    for (const recipient of group) recipientFacts.set(recipient.address, { ...recipient, detectedFiles });
   }
-  return { ...mail, recipientFacts };
+  return { ...message, recipientFacts };
 }
 
-/** Also makes the searches of monitor rules. They are separate, so that neither their failure nor their cost can change a decision. */
-export async function withContentFindings<Mail extends MaybeOpened>(
+/** Also runs the searches of monitor rules. They are separate, so that neither their failure nor their cost can change a decision. */
+export async function withContentFindings<Mail extends MaybeDecrypted>(
   input: Mail,
-  ruleSetFor: RuleSetFor,
+  getRuleSet: RuleSetLookup,
   callMain: CallMain,
 ): Promise<Mail> {
-  const mail = await withRequiredContent(input, ruleSetFor, callMain);
-  if (!anyRuleSet(mail, ruleSetFor, ({ monitors }) => monitors.some(({ searches }) => searches.length > 0)))
-    return mail;
-  const { recipients } = viewOf(mail);
-  const searches = planMail(mail, ruleSetFor).map((plan, i) => {
-    const ruleSet = ruleSetFor(plan.recipient);
-    const facts = effectiveFacts(mail.facts, plan);
+  const message = await withRequiredContent(input, getRuleSet, callMain);
+  if (
+    !anyRuleSet(message, getRuleSet, ({ monitors }) => monitors.some(({ searches }) => searches.length > 0))
+  )
+    return message;
+  const { recipients } = buildDecisionView(message);
+  const searches = planMessage(message, getRuleSet).map((plan, i) => {
+    const ruleSet = getRuleSet(plan.recipient);
+    const facts = effectiveFacts(message.facts, plan);
     return [plan.recipient, monitorSearches(ruleSet, facts, recipients[i]!, plan.rule)] as const;
   });
-  const found = await trySearch(MONITOR_TIMEOUT_MS, documentsOf(callMain), (documents) =>
-    searchVersions(mail, new Map(searches), documents),
+  const results = await trySearch(MONITOR_TIMEOUT_MS, createDocumentPort(callMain), (documents) =>
+    searchVersions(message, new Map(searches), documents),
   );
-  return found ? withFindings(mail, found) : mail; // The trace says that the rule could not be evaluated.
+  return results ? withFindings(message, results) : message; // The trace says that the rule could not be evaluated.
 }
 
-const documentsOf =
+const createDocumentPort =
   (callMain: CallMain): DocumentPort =>
   (request) =>
     callMain('readDocuments', request);
 
 const anyRuleSet = (
-  { header }: MaybeOpened,
-  ruleSetFor: RuleSetFor,
+  { header }: MaybeDecrypted,
+  getRuleSet: RuleSetLookup,
   test: (ruleSet: CompiledRuleSet) => boolean,
 ): boolean =>
-  !header.portalCopy && header.envelope.recipients.some(({ address }) => test(ruleSetFor(address)));
+  !header.portalCopy && header.envelope.recipients.some(({ address }) => test(getRuleSet(address)));
 
 /** A recipient gets only the findings that were requested for it, and none if there are no such searches. */
 export async function searchVersions(
-  mail: MaybeOpened,
+  message: MaybeDecrypted,
   searches: Searches,
   documents: DocumentPort,
 ): Promise<Map<string, ContentFacts>> {
-  const versionOf = (address: string): MailContent => mail.versions?.get(address) ?? mail;
-  const requested = [...searches].filter(([, own]) => own.length > 0);
+  const getVersion = (address: string): MailContent => message.versions?.get(address) ?? message;
+  const requested = [...searches].filter(([, recipientSearches]) => recipientSearches.length > 0);
   const result = new Map<string, ContentFacts>();
-  for (const [version, recipients] of Map.groupBy(requested, ([address]) => versionOf(address))) {
-    const all = recipients.flatMap(([, own]) => own);
-    const found = await search(version, mail.facts.zone === 'inside', all, documents);
-    for (const [address, own] of recipients)
-      result.set(address, Object.fromEntries(own.map(({ key }) => [key, found.get(key)!])));
+  for (const [version, recipients] of Map.groupBy(requested, ([address]) => getVersion(address))) {
+    const allSearches = recipients.flatMap(([, recipientSearches]) => recipientSearches);
+    const results = await search(version, message.facts.zone === 'inside', allSearches, documents);
+    for (const [address, recipientSearches] of recipients)
+      result.set(address, Object.fromEntries(recipientSearches.map(({ key }) => [key, results.get(key)!])));
   }
   return result;
 }
@@ -119,27 +125,31 @@ async function search(
   searches: readonly ContentSearch[],
   documents: DocumentPort,
 ): Promise<ReadonlyMap<string, ContentFinding>> {
-  const known = findings.get(version.entity) ?? new Map<string, ContentFinding>();
-  findings.set(version.entity, known);
-  const missing = [...new Map(searches.map((one) => [one.key, one])).values()].filter(
-    ({ key }) => !known.has(key),
-  );
-  if (missing.length === 0) return known;
+  const cached = findingsCache.get(version.entity) ?? new Map<string, ContentFinding>();
+  findingsCache.set(version.entity, cached);
+  const missing = [
+    ...new Map(searches.map((contentSearch) => [contentSearch.key, contentSearch])).values(),
+  ].filter(({ key }) => !cached.has(key));
+  if (missing.length === 0) return cached;
   const { inspectMessage } = await import('#node/formats/inspection/inspect-message.ts');
   // A malformed message leaves either as it is or repaired, and each form may show what the other hides.
   const forms: Inspection[][] = [];
-  for (const { octets, entity } of new Set([version, wellFormed(version, isFromInside)]))
+  for (const { octets, entity } of new Set([version, repairMime(version, isFromInside)]))
     forms.push(await inspectMessage(octets, entity, missing, { documents }));
-  for (const [i, { key }] of missing.entries()) known.set(key, findingOf(forms.map((form) => form[i]!)));
-  return known;
+  for (const [i, { key }] of missing.entries())
+    cached.set(key, toContentFinding(forms.map((form) => form[i]!)));
+  return cached;
 }
 
-function withFindings<Mail extends MaybeOpened>(mail: Mail, found: ReadonlyMap<string, ContentFacts>): Mail {
-  if (found.size === 0) return mail;
-  const recipientFacts = new Map(mail.recipientFacts);
-  for (const [address, content] of found) {
+function withFindings<Mail extends MaybeDecrypted>(
+  message: Mail,
+  results: ReadonlyMap<string, ContentFacts>,
+): Mail {
+  if (results.size === 0) return message;
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [address, content] of results) {
     const facts = recipientFacts.get(address)!;
     recipientFacts.set(address, { ...facts, content: { ...facts.content, ...content } });
   }
-  return { ...mail, recipientFacts };
+  return { ...message, recipientFacts };
 }

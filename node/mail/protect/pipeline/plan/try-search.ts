@@ -8,17 +8,17 @@ export async function trySearch<Result>(
   documents: DocumentPort,
   search: (documents: DocumentPort) => Promise<Result>,
 ): Promise<Result | undefined> {
-  const done = new AbortController();
-  const untilDone: DocumentPort = async (request) => {
+  const controller = new AbortController();
+  const abortableDocuments: DocumentPort = async (request) => {
     const response = await documents(request);
-    done.signal.throwIfAborted(); // After the timeout, the message's file may be closed.
+    controller.signal.throwIfAborted(); // After the timeout, the message's file may be closed.
     return response;
   };
   try {
-    return await withTimeout(search(untilDone), timeoutMs, () => undefined);
+    return await withTimeout(search(abortableDocuments), timeoutMs, () => undefined);
   } catch {
     return undefined;
   } finally {
-    done.abort();
+    controller.abort();
   }
 }

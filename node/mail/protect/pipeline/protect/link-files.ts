@@ -3,72 +3,78 @@
  * that nothing exists in only one place.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
-import { fileBytes, replaceFilesWithLink, separateFiles } from '#domain/mail/separate-files.ts';
+import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
+import { messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
-import { timeZoneOf } from '#node/platform/config/time-zone.ts';
-import { entityOfPieces, withContent } from '../content/content.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { parseContentChunks, withContent } from '../content/content.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { onlinePlaceOf } from './pdf-online.ts';
+import { getOnlineLocation } from './pdf-online.ts';
 
-interface Separated {
+interface SeparatedCopies {
   /** The copy to send, without the files. */
-  readonly rest: CopyGroup;
+  readonly withoutFiles: CopyGroup;
   /** The complete message for the account's mailbox. Null if the online copy of a PDF holds it (pdf-online.ts). */
-  readonly letter: CopyGroup | null;
+  readonly mailboxCopy: CopyGroup | null;
 }
 
 /** Returns null if the copy is sent unchanged. */
-export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: PipelinePorts): Separated | null {
+export function linkFiles(
+  message: RewrittenMail,
+  group: CopyGroup,
+  ports: PipelinePorts,
+): SeparatedCopies | null {
   const { copy, version } = group;
   const { octets, entity } = version;
-  const target = copy.linksFiles && (filesOpenLikePdf(copy) ? pdfTarget : accountTarget)(mail, group);
+  const target = copy.linksFiles && (filesOpenLikePdf(copy) ? pdfTarget : accountTarget)(message, group);
   if (!target) return null;
   // Key files stay attached, because the recipient's mail client imports them from the message.
-  const ownKeys = new Set(Object.values(mail.keyFiles).flatMap((files) => files.map(({ name }) => name)));
-  const files = separateFiles(entity).filter((file) => !ownKeys.has(fileNameOf(file)));
+  const keyFileNames = new Set(
+    Object.values(message.keyFiles).flatMap((files) => files.map(({ name }) => name)),
+  );
+  const files = findSeparableFiles(entity).filter((file) => !keyFileNames.has(getFileName(file)));
   if (files.length === 0) return null;
-  const { language, letter, ...facts } = target;
+  const { language, mailboxCopy, ...facts } = target;
   const text = linkedFilesText(language, {
     ...facts,
-    files: files.map((file) => ({ name: fileNameOf(file), sizeBytes: fileBytes(file) })),
-    timeZone: timeZoneOf(ports.settings),
+    files: files.map((file) => ({ name: getFileName(file), sizeBytes: estimateFileBytes(file) })),
+    timeZone: resolveTimeZone(ports.settings),
     address: group.encryptTo[0] ?? '',
   });
   const { link } = facts;
   const pieces = replaceFilesWithLink(octets, entity, new Set(files), { text, link }, newBoundary);
-  const withLink = withContent(version, entityOfPieces(pieces, ports.settings.layout.scratch));
-  return { rest: { ...group, version: withLink, filesLink: link }, letter };
+  const withLink = withContent(version, parseContentChunks(pieces, ports.settings.layout.scratch));
+  return { withoutFiles: { ...group, version: withLink, filesLink: link }, mailboxCopy };
 }
 
-function accountTarget(mail: RewrittenMail, group: CopyGroup) {
-  const answer = mail.mailboxes.get(group.encryptTo[0] ?? '')?.answer;
-  if (answer?.kind !== 'ready') return null;
-  const index = mail.groupCount + group.index;
+function accountTarget(message: RewrittenMail, group: CopyGroup) {
+  const response = message.mailboxes.get(group.encryptTo[0] ?? '')?.answer;
+  if (response?.kind !== 'ready') return null;
+  const index = message.groupCount + group.index;
   return {
-    language: answer.partnerLanguage,
-    letter: { ...group, index },
-    link: messageLink(answer, itemOfMail(mail.header.spoolId, index)),
-    untilMs: mail.header.session.receivedAtMs + answer.keepDays * DAY_MS,
+    language: response.partnerLanguage,
+    mailboxCopy: { ...group, index },
+    link: messageLink(response, messageItemName(message.header.spoolId, index)),
+    untilMs: message.header.session.receivedAtMs + response.keepDays * DAY_MS,
     signIn: mailboxSignIn(group.copy),
-    sender: answer.isChosen ? null : answer.sharedBy,
+    sender: response.isChosen ? null : response.sharedBy,
   };
 }
 
-function pdfTarget(mail: RewrittenMail, group: CopyGroup) {
-  const place = onlinePlaceOf(mail, group);
+function pdfTarget(message: RewrittenMail, group: CopyGroup) {
+  const place = getOnlineLocation(message, group);
   if (!place) return null;
   const { answer, link, online } = place;
   return {
     language: answer.partnerLanguage,
-    letter: null,
+    mailboxCopy: null,
     link,
     untilMs: online.untilMs,
     sender: null,

@@ -25,7 +25,7 @@ interface AddressedMessage {
   readonly senderName: string;
 }
 
-export function messageAccess(
+export function buildMessageAccess(
   { record, linkKey, opened, numericPassword, codes }: Extract<MailboxResponse, { kind: 'ready' }>,
   { item, signIn: methods, address, sender, senderName }: AddressedMessage,
 ): MessageAccess {

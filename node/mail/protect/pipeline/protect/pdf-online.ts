@@ -8,69 +8,73 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import { responsibleSender } from '#domain/mail/stages.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { type Delivery, itemOfMail, type MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
+import {
+  type Delivery,
+  type MailboxRecord,
+  messageItemName,
+} from '#node/partners/webmail/protocol/delivery.ts';
 import { linkDigest, linkToken, sealCard } from '#node/partners/webmail/protocol/message-link.ts';
 import { sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { PDF_LINK_PATH, type PdfCard } from '#node/partners/webmail/protocol/pdf-link.ts';
-import { unpackedForPdf } from '../content/winmail.ts';
+import { unpackForPdf } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { OnlineCopy, RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { namesOf } from '../notify/compose-notice.ts';
-import { metadataOf, sealForMailbox, webmailHeader, webmailProtector } from './webmail.ts';
+import { findDisplayNames } from '../notify/compose-notice.ts';
+import { buildMessageMetadata, createWebmailProtector, sealForMailbox, webmailHeader } from './webmail.ts';
 
 /** Where the copy for the PDF's password will be. Returns null if there is none. */
-export function onlinePlaceOf(mail: RewrittenMail, group: CopyGroup) {
-  const access = mail.passwords.get(group.encryptTo[0] ?? '');
+export function getOnlineLocation(message: RewrittenMail, group: CopyGroup) {
+  const access = message.passwords.get(group.encryptTo[0] ?? '');
   if (group.copy.protection.encrypt !== 'pdf' || access?.answer.kind !== 'ready') return null;
   const { answer, mailbox } = access;
   if (!answer.online || !mailbox) return null;
   const { online } = answer;
-  const index = 2 * mail.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
-  const name = itemOfMail(mail.header.spoolId, index);
+  const index = 2 * message.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
+  const name = messageItemName(message.header.spoolId, index);
   const token = online.linkKey && linkToken(online.linkKey, mailbox.name, name);
   const path = token ? `${PDF_LINK_PATH}/${token}` : `pdf/${mailbox.name}/${name}`;
   const link = `${online.url.replace(/\/+$/, '')}/${path}`;
   return { ...access, answer, mailbox, online, index, name, token, link: URL.parse(link)?.href ?? link };
 }
 
-type OnlinePlace = NonNullable<ReturnType<typeof onlinePlaceOf>> & {
+type OnlineLocation = NonNullable<ReturnType<typeof getOnlineLocation>> & {
   readonly header: MessageHeader;
-  metadataFor(item: string): string;
+  sealItemMetadata(item: string): string;
 };
 
 /** The copy for the PDF's password comes first. */
-export async function onlineCopies(
-  mail: RewrittenMail,
+export async function buildOnlineCopies(
+  message: RewrittenMail,
   packed: CopyGroup,
   /** The PDF lacks the attachments. */
   holdsFiles: boolean,
   ports: PipelinePorts,
 ): Promise<OnlineCopy[]> {
-  const place = onlinePlaceOf(mail, packed);
-  if (!place) return [];
-  const group = { ...packed, version: { ...packed.version, ...unpackedForPdf(packed.version) } };
+  const location = getOnlineLocation(message, packed);
+  if (!location) return [];
+  const group = { ...packed, version: { ...packed.version, ...unpackForPdf(packed.version) } };
   const recipient = group.encryptTo[0] ?? '';
   const header = webmailHeader(
     group.version,
-    responsibleSender(mail) ?? '',
-    mail.header.session.receivedAtMs,
+    responsibleSender(message) ?? '',
+    message.header.session.receivedAtMs,
   );
-  const pdf = { recipient, item: place.name, holdsFiles };
+  const pdf = { recipient, item: location.name, holdsFiles };
   const publicKey = readFileSync(ports.settings.layout.spoolPublicKey);
-  const metadataFor = (item: string): string =>
-    sealMetadata({ ...metadataOf(mail, header, item, recipient), pdf }, publicKey);
-  const described = { ...place, header, metadataFor };
-  const inAccount = await accountCopy(mail, group, described, ports);
+  const sealItemMetadata = (item: string): string =>
+    sealMetadata({ ...buildMessageMetadata(message, header, item, recipient), pdf }, publicKey);
+  const fullLocation = { ...location, header, sealItemMetadata };
+  const inAccount = await buildAccountCopy(message, group, fullLocation, ports);
   return [
-    passwordCopy(mail, group, described, inAccount?.token, ports),
+    buildPasswordCopy(message, group, fullLocation, inAccount?.token, ports),
     ...(inAccount ? [inAccount.copy] : []),
   ];
 }
 
-function passwordCopy(
-  mail: RewrittenMail,
+function buildPasswordCopy(
+  message: RewrittenMail,
   { version, encryptTo: [address = ''] }: CopyGroup,
-  { answer, password, mailbox, online, index, name, token, header: common, metadataFor }: OnlinePlace,
+  { answer, password, mailbox, online, index, name, token, header: common, sealItemMetadata }: OnlineLocation,
   accountLink: string | undefined,
   { settings }: PipelinePorts,
 ): OnlineCopy {
@@ -87,32 +91,32 @@ function passwordCopy(
   };
   const card: PdfCard = {
     ...{ mailbox: mailbox.name, sender, username, proof, accountLink },
-    senderName: namesOf(mail, sender, address).fromName ?? '',
+    senderName: findDisplayNames(message, sender, address).fromName ?? '',
     isNumeric: answer.origin === 'made' && /^\d+$/.test(password ?? ''),
   };
   const link = token ? { link: { digest: linkDigest(token), card: sealCard(card, token) } } : {};
-  const item = { name, about: metadataFor(name), atMs, expiresAtMs: untilMs, ...link };
+  const item = { name, about: sealItemMetadata(name), atMs, expiresAtMs: untilMs, ...link };
   const sealed = sealForMailbox(version, header, { record, item }, settings.layout.scratch);
   return { index, ...sealed, mailbox: { ...sealed.mailbox, servers, announcement: null } };
 }
 
-async function accountCopy(
-  mail: RewrittenMail,
+async function buildAccountCopy(
+  message: RewrittenMail,
   group: CopyGroup,
-  { account, online, index: firstIndex, metadataFor }: OnlinePlace,
+  { account, online, index: firstIndex, sealItemMetadata }: OnlineLocation,
   ports: PipelinePorts,
 ): Promise<{ readonly copy: OnlineCopy; readonly token: string | undefined } | null> {
   if (!account || !online.accountSignIn) return null;
-  const index = firstIndex + mail.groupCount;
+  const index = firstIndex + message.groupCount;
   const mailboxes = new Map([[group.encryptTo[0] ?? '', { answer: account, password: null }]]);
   // Like linked files, it needs no notification.
   const copy = { ...group.copy, linksFiles: true, filesSignIn: online.accountSignIn } as const;
-  const protect = webmailProtector({ ...mail, mailboxes }, ports);
+  const protect = createWebmailProtector({ ...message, mailboxes }, ports);
   const result = await protect(group.version, { ...group, index, copy }, []);
   if (!('pieces' in result) || !result.mailbox) return null;
   const delivery = result.mailbox.delivery as Delivery;
   if (!delivery.item) return null;
-  const item = { ...delivery.item, about: metadataFor(delivery.item.name), expiresAtMs: online.untilMs };
+  const item = { ...delivery.item, about: sealItemMetadata(delivery.item.name), expiresAtMs: online.untilMs };
   const mailbox = { ...result.mailbox, delivery: { ...delivery, item } };
   return {
     copy: { index, pieces: result.pieces, sevenBit: result.sevenBit, mailbox },

@@ -2,21 +2,21 @@
  * Stage `protect`: signs and encrypts one message per group of recipients with the same outcome.
  *
  * Groups that sign the same bytes with the same key share a signature. If protection turns out to be impossible, for
- * example because a key was withdrawn, the message is bounced or held; it is never sent unprotected.
+ * example because a key was withdrawn, the message is bounced or quarantined; it is never sent unprotected.
  */
 
-import { withAddress } from '#domain/formats/address/address.ts';
+import { findByAddress } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
-import { type CloudRouting, cloudDestinationOf } from '#domain/mail/cloud/cloud-routes.ts';
+import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import {
+  type BouncedRecipient,
   type EarlierNotice,
-  type HeldRecipient,
   type OutgoingMail,
   type PdfWait,
   type PlannedMail,
   type ProtectedMail,
-  type ReturnedRecipient,
+  type QuarantinedRecipient,
   responsibleSender,
   type Version,
 } from '#domain/mail/stages.ts';
@@ -26,18 +26,18 @@ import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type FactsResponse, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
-import type { Protected, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
+import type { ProtectionResult, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { bounceExplanation } from '../notify/content-notice.ts';
-import { keyMails } from '../notify/key-mails.ts';
-import { pdfInvitations } from '../notify/pdf-invitations.ts';
-import { ruleAlerts } from '../notify/rule-alerts.ts';
-import { senderNotices } from '../notify/sender-notice.ts';
+import { buildKeyMessages } from '../notify/key-mails.ts';
+import { buildPdfInvitations } from '../notify/pdf-invitations.ts';
+import { buildRuleAlerts } from '../notify/rule-alerts.ts';
+import { buildSenderNotices } from '../notify/sender-notice.ts';
 import { linkFiles } from './link-files.ts';
-import { openPgpProtector } from './openpgp.ts';
-import { pdfProtector } from './pdf.ts';
-import { onlineCopies } from './pdf-online.ts';
-import { smimeProtector } from './smime.ts';
-import { webmailProtector } from './webmail.ts';
+import { createOpenPgpProtector } from './openpgp.ts';
+import { createPdfProtector } from './pdf.ts';
+import { buildOnlineCopies } from './pdf-online.ts';
+import { createSmimeProtector } from './smime.ts';
+import { createWebmailProtector } from './webmail.ts';
 
 const CLOUD_SIZE_BYTES_MAX = 112 * 1024 * 1024; // Exchange Online's limit for external mail. Other providers allow less.
 const BASE64_EXPANSION = 1.37; // Base64 including line endings (RFC 2045 §6.8).
@@ -48,61 +48,70 @@ const WAIT_TEXTS = {
   messenger: 'the password delivery service (messenger) has not accepted the password yet',
 } as const;
 
-export async function protectMail(
-  mail: RewrittenMail,
+export async function protectMessage(
+  message: RewrittenMail,
   facts: FactsResponse,
   commands: ReadonlySet<string>,
   ports: PipelinePorts,
 ): Promise<ProtectedMail> {
-  const keysOf = keysByAddress(facts);
-  const signers = { smime: smimeProtector(mail, ports), openpgp: openPgpProtector(mail, ports) };
+  const recipientKeys = keysByAddress(facts);
+  const signers = {
+    smime: createSmimeProtector(message, ports),
+    openpgp: createOpenPgpProtector(message, ports),
+  };
   const protectors = {
     smime: withCloudSizeLimit(signers.smime, facts.cloud),
     openpgp: withCloudSizeLimit(signers.openpgp, facts.cloud),
-    pdf: withCloudSizeLimit(pdfProtector(mail, facts, ports, signers), facts.cloud),
-    webmail: webmailProtector(mail, ports),
+    pdf: withCloudSizeLimit(createPdfProtector(message, facts, ports, signers), facts.cloud),
+    webmail: createWebmailProtector(message, ports),
   };
-  const { outgoing, returned, held } = await protectCopies(mail, protectors, keysOf, ports);
-  for (const [recipient, { answer }] of mail.passwords) {
-    if (answer.kind === 'waits') held.push(heldForPassword(mail, recipient, 'PDF', answer.why));
+  const {
+    outgoing,
+    returned: bounced,
+    held: quarantined,
+  } = await protectCopies(message, protectors, recipientKeys, ports);
+  for (const [recipient, { answer }] of message.passwords) {
+    if (answer.kind === 'waits')
+      quarantined.push(quarantineForPassword(message, recipient, 'PDF', answer.why));
   }
-  for (const [recipient, { answer }] of mail.mailboxes) {
-    if (answer.kind === 'waits') held.push(heldForPassword(mail, recipient, 'mailbox', answer.why));
+  for (const [recipient, { answer }] of message.mailboxes) {
+    if (answer.kind === 'waits')
+      quarantined.push(quarantineForPassword(message, recipient, 'mailbox', answer.why));
   }
-  for (const plan of mail.plans) {
-    const recipient = recipientOf(mail, plan.recipient);
+  for (const plan of message.plans) {
+    const recipient = findEnvelopeRecipient(message, plan.recipient);
     if (plan.end.kind === 'hold') {
       const { reason, waitsFor = [], byRule, override } = plan.end;
       const rule = override ?? (byRule ? plan.rule : null);
-      held.push({ recipient, reason, waitsFor, ...(rule !== null && { rule }) });
+      quarantined.push({ recipient, reason, waitsFor, ...(rule !== null && { rule }) });
     }
     if (plan.end.kind === 'back-to-sender') {
       const { failure, text } = plan.end;
-      returned.push({ recipient, failure, text, ...bounceExplanation(mail, plan) });
+      bounced.push({ recipient, failure, text, ...bounceExplanation(message, plan) });
     }
   }
-  const done = {
-    ...mail,
+  const result = {
+    ...message,
     outgoing,
-    ...withoutBackscatter(mail, { returned, held }),
+    ...withoutBackscatter(message, { bounced, quarantined }),
     senderLanguage: facts.senderLanguage ?? undefined,
     senderNotices: facts.senderNotices,
-    stranger: facts.stranger,
+    externalSender: facts.externalSender,
     domainOwners: facts.domainOwners,
     cloud: facts.cloud,
-    earlierNotices: earlierNoticesOf(mail),
+    earlierNotices: collectEarlierNotices(message),
   };
-  if (ports.resumed) return { ...done, notices: [] };
+  if (ports.resumed) return { ...result, notices: [] };
   const notices = [
-    ...(await pdfInvitations(done, mail.passwords, ports)),
-    ...(await senderNotices(done, mail, commands, facts, ports)),
-    ...(await ruleAlerts(mail, facts, ports)),
-    ...(await keyMails(mail, facts, signers, ports)),
+    ...(await buildPdfInvitations(result, message.passwords, ports)),
+    ...(await buildSenderNotices(result, message, commands, facts, ports)),
+    ...(await buildRuleAlerts(message, facts, ports)),
+    ...(await buildKeyMessages(message, facts, signers, ports)),
   ];
-  return { ...done, notices };
+  return { ...result, notices };
 }
 
-function earlierNoticesOf({ passwords, mailboxes }: RewrittenMail): Map<string, EarlierNotice[]> {
+function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<string, EarlierNotice[]> {
   const byRecipient = new Map<string, EarlierNotice[]>();
   for (const [recipient, { answer }] of [...passwords, ...mailboxes]) {
     if (answer.kind !== 'ready' || !answer.earlierNotices?.length) continue;
@@ -113,69 +122,73 @@ function earlierNoticesOf({ passwords, mailboxes }: RewrittenMail): Map<string, 
 
 interface Copies {
   readonly outgoing: OutgoingMail[];
-  readonly returned: ReturnedRecipient[];
-  readonly held: HeldRecipient[];
+  readonly returned: BouncedRecipient[];
+  readonly held: QuarantinedRecipient[];
 }
 
 /** `blocked` maps the recipients for whom nothing may be sent to the reason. */
 async function protectCopies(
-  mail: RewrittenMail,
+  message: RewrittenMail,
   protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>,
-  keysOf: ReadonlyMap<string, RecipientKeys>,
+  recipientKeys: ReadonlyMap<string, RecipientKeys>,
   ports: PipelinePorts,
   blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
   const outgoing: OutgoingMail[] = [];
-  const returned: ReturnedRecipient[] = [];
-  const held: HeldRecipient[] = [];
+  const returned: BouncedRecipient[] = [];
+  const held: QuarantinedRecipient[] = [];
   for (const [address, reason] of blocked)
-    held.push({ recipient: recipientOf(mail, address), reason, waitsFor: [] });
+    held.push({ recipient: findEnvelopeRecipient(message, address), reason, waitsFor: [] });
   // As in planning, the first step that fails ends the rule for its recipient.
   const ended = new Set(blocked.keys());
-  for (const planned of mail.groups) {
+  for (const planned of message.groups) {
     const whole = withoutEnded(planned, ended);
     if (whole === null) continue;
-    const files = linkFiles(mail, whole, ports);
-    const group = files?.rest ?? whole;
-    const recipients = group.encryptTo.map((address) => keysOf.get(address)).filter((k) => k !== undefined);
+    const files = linkFiles(message, whole, ports);
+    const group = files?.withoutFiles ?? whole;
+    const recipients = group.encryptTo
+      .map((address) => recipientKeys.get(address))
+      .filter((keys) => keys !== undefined);
     const { sign, encrypt, toClient } = group.copy.protection;
     const method = contentEncryption(encrypt) ?? sign;
-    const done: Protected = method
+    const result: ProtectionResult = method
       ? await protectors[method](
           group.version,
           withoutTls(group),
           toClient ? recipients.map(withClientKeys) : recipients,
         )
       : { pieces: group.version.octets.chunks(), sevenBit: false };
-    if ('pieces' in done) {
-      const zone = recipients.every((r) => r.isOurs) ? 'inside' : 'outside';
-      const note = noteOf(group.version, method === null, done.note);
-      const holdsFiles = files?.letter === null;
-      const online = await onlineCopies(mail, holdsFiles ? whole : group, holdsFiles, ports);
-      const linked = holdsFiles ? online[0] : files?.letter;
+    if ('pieces' in result) {
+      const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
+      const note = buildNote(group.version, method === null, result.note);
+      const holdsFiles = files?.mailboxCopy === null;
+      const online = await buildOnlineCopies(message, holdsFiles ? whole : group, holdsFiles, ports);
+      const linked = holdsFiles ? online[0] : files?.mailboxCopy;
       const follows = linked && { follows: linked.index };
-      outgoing.push({ ...outgoingOf(group), zone, ...done, ...note, ...follows });
+      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...follows });
       // The sender must learn if the only copy of the files cannot be delivered.
-      for (const one of online)
+      for (const onlineCopy of online)
         outgoing.push({
-          ...outgoingOf(group),
-          ...one,
-          copy: inMailbox(group.copy),
+          ...toOutgoing(group),
+          ...onlineCopy,
+          copy: asMailboxCopy(group.copy),
           zone,
-          ...(one !== linked && { beside: true }),
+          ...(onlineCopy !== linked && { isExtraCopy: true }),
         });
-      if (files?.letter) outgoing.push(await linkedFilesCopy(files.letter, protectors.webmail));
+      if (files?.mailboxCopy)
+        outgoing.push(await buildLinkedFilesCopy(files.mailboxCopy, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
-      // Start over and hold the recipient's own copy too; otherwise the sender would get a bounce for it.
-      const why = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${done.detail}`;
-      const newlyBlocked = group.plannedFor.map((address) => [address, why] as const);
-      return protectCopies(mail, protectors, keysOf, ports, new Map([...blocked, ...newlyBlocked]));
-    } else if (!isExtraDelegateCopy(mail, group)) {
+      // Start over and quarantine the recipient's own copy too; otherwise the sender would get a bounce for it.
+      const reason = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${result.detail}`;
+      const newlyBlocked = group.plannedFor.map((address) => [address, reason] as const);
+      return protectCopies(message, protectors, recipientKeys, ports, new Map([...blocked, ...newlyBlocked]));
+    } else if (!isExtraDelegateCopy(message, group)) {
       for (const address of group.plannedFor) {
         ended.add(address);
-        const recipient = recipientOf(mail, address);
-        if (responsibleSender(mail) !== null) returned.push({ recipient, failure: done.failure, text: '' });
-        else held.push({ recipient, reason: `${done.failure}: ${done.detail}`, waitsFor: [] });
+        const recipient = findEnvelopeRecipient(message, address);
+        if (responsibleSender(message) !== null)
+          returned.push({ recipient, failure: result.failure, text: '' });
+        else held.push({ recipient, reason: `${result.failure}: ${result.detail}`, waitsFor: [] });
       }
     }
   }
@@ -188,21 +201,21 @@ const withoutTls = (group: CopyGroup): CopyGroup =>
     ? { ...group, copy: { ...group.copy, protection: { ...group.copy.protection, encrypt: null } } }
     : group;
 
-const outgoingOf = ({ index, recipients, plannedFor, beside, copy }: CopyGroup) => ({
+const toOutgoing = ({ index, recipients, plannedFor, isExtraCopy, copy }: CopyGroup) => ({
   ...{ index, recipients, plannedFor, copy },
-  ...(beside && { beside }),
+  ...(isExtraCopy && { isExtraCopy }),
 });
 
-const inMailbox = (copy: Copy): Copy => ({
+const asMailboxCopy = (copy: Copy): Copy => ({
   ...copy,
   protection: { sign: null, signForm: 'clear', encrypt: 'webmail', headers: 'copied' },
 });
 
 /** The mailbox copy for linked files. It needs no notification, because the message itself has the link. */
-async function linkedFilesCopy(webmailCopy: CopyGroup, protect: Protector): Promise<OutgoingMail> {
+async function buildLinkedFilesCopy(webmailCopy: CopyGroup, protect: Protector): Promise<OutgoingMail> {
   const result = await protect(webmailCopy.version, webmailCopy, []);
   if (!('mailbox' in result) || !result.mailbox) throw new Error('no mailbox for the webmail copy');
-  return { ...outgoingOf(webmailCopy), copy: inMailbox(webmailCopy.copy), zone: 'outside', ...result };
+  return { ...toOutgoing(webmailCopy), copy: asMailboxCopy(webmailCopy.copy), zone: 'outside', ...result };
 }
 
 /** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */
@@ -212,29 +225,35 @@ function withoutEnded(group: CopyGroup, ended: ReadonlySet<string>): CopyGroup |
   if (plannedFor.length === group.plannedFor.length) return group;
   if (plannedFor.length === 0) return null;
   const planned = new Set(group.plannedFor);
-  const isOwn = group.recipients.every(({ address }) => planned.has(address));
-  const recipients = isOwn ? group.recipients.filter(({ address }) => continues(address)) : group.recipients;
+  const isDirect = group.recipients.every(({ address }) => planned.has(address));
+  const recipients = isDirect
+    ? group.recipients.filter(({ address }) => continues(address))
+    : group.recipients;
   const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(continues) : group.encryptTo;
   return { ...group, plannedFor, recipients, encryptTo };
 }
 
-function noteOf(version: Version, isClear: boolean, result: Reason = ''): { readonly note?: Reason } {
+function buildNote(
+  version: Version,
+  isUnprotected: boolean,
+  result: Reason = '',
+): { readonly note?: Reason } {
   const { takenOut, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed ? ['HTML disarmed: the message may have been altered in transit'] : []),
     ...(signatureRemoved ? ['signed content converted: the original is attached'] : []),
   ];
   const removedKeyNotes =
-    takenOut && isClear ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
-  const all = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
-  return all.length === 0 ? {} : { note: joinReasons(all) };
+    takenOut && isUnprotected ? [`imported and removed from the message: ${takenOut.join(', ')}`] : [];
+  const allNotes = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
+  return allNotes.length === 0 ? {} : { note: joinReasons(allNotes) };
 }
 
 /** A delegate's copy may fail silently if the absent user also receives the message. */
 const isExtraDelegateCopy = ({ plans }: PlannedMail, { copy: { deputyFor } }: CopyGroup): boolean =>
   deputyFor !== undefined &&
   plans.some(
-    ({ recipient, copies }) => recipient === deputyFor && copies.some((c) => c.deliverTo === recipient),
+    ({ recipient, copies }) => recipient === deputyFor && copies.some((copy) => copy.deliverTo === recipient),
   );
 
 /** Substitutes the keys of the recipient's own mail client for those held by the gateway. */
@@ -244,29 +263,29 @@ const withClientKeys = (recipient: RecipientKeys): RecipientKeys => ({
   openPgpKey: recipient.client?.openPgpKey ?? null,
 });
 
-/** The reason names the recipient, so that each is held and released separately. */
-function heldForPassword(
-  mail: PlannedMail,
+/** The reason names the recipient, so that each is quarantined and released separately. */
+function quarantineForPassword(
+  message: PlannedMail,
   recipient: string,
-  what: 'PDF' | 'mailbox',
-  why: PdfWait['why'],
-): HeldRecipient {
-  const plan = mail.plans.find((item) => item.recipient === recipient);
+  target: 'PDF' | 'mailbox',
+  waitReason: PdfWait['why'],
+): QuarantinedRecipient {
+  const plan = message.plans.find((item) => item.recipient === recipient);
   return {
-    recipient: recipientOf(mail, recipient),
-    reason: `${what} for ${recipient} waits: ${WAIT_TEXTS[why]}`,
+    recipient: findEnvelopeRecipient(message, recipient),
+    reason: `${target} for ${recipient} waits: ${WAIT_TEXTS[waitReason]}`,
     waitsFor: [...new Set(plan?.copies.flatMap((copy) => copy.protection.preferred ?? []))],
     pdfWait: {
-      why,
-      sender: responsibleSender(mail) ?? '',
+      why: waitReason,
+      sender: responsibleSender(message) ?? '',
       recipient,
-      ...(what === 'mailbox' && { isMailbox: true }),
+      ...(target === 'mailbox' && { isMailbox: true }),
     },
   };
 }
 
-function recipientOf(mail: PlannedMail, address: string): EnvelopeRecipient {
-  return withAddress(mail.header.envelope.recipients, address) ?? { address };
+function findEnvelopeRecipient(message: PlannedMail, address: string): EnvelopeRecipient {
+  return findByAddress(message.header.envelope.recipients, address) ?? { address };
 }
 
 /**
@@ -278,7 +297,7 @@ export function withCloudSizeLimit(protector: Protector, routing: CloudRouting |
   return async (version, group, recipients) => {
     const passesCloud =
       group.copy.route === undefined &&
-      group.recipients.some(({ address }) => cloudDestinationOf(address, routing) !== null);
+      group.recipients.some(({ address }) => findCloudDestination(address, routing) !== null);
     const sizeBytes = version.octets.sizeBytes * (group.copy.protection.encrypt ? BASE64_EXPANSION : 1);
     if (passesCloud && sizeBytes > CLOUD_SIZE_BYTES_MAX)
       return {

@@ -4,7 +4,7 @@ import { base64Size } from '#domain/formats/mime/base64.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
 import { sizeOf } from '#domain/formats/mime/text.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import type { DomainSigningMode, TimeStampDemand } from '#domain/policy/plan.ts';
+import type { DomainSigningMode, TimeStampRequirement } from '#domain/policy/plan.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import {
@@ -16,61 +16,66 @@ import { type Content, sizedContent } from '#node/formats/crypto/cms/content.ts'
 import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
-import { micalgOf, type SignRequest, signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import {
+  micalgParameter,
+  type SignRequest,
+  signDetached,
+  signOpaque,
+} from '#node/formats/crypto/cms/sign.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
-import { type InnerEntity, innerEntity } from '../content/inner-entity.ts';
+import { buildInnerEntity, type InnerEntity } from '../content/inner-entity.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RecipientKeys } from '../contracts/requests.ts';
-import type { Protected, Protector } from '../contracts/rewritten-mail.ts';
+import type { ProtectionResult, Protector } from '../contracts/rewritten-mail.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
-class TimeStampPending extends Error {
+class TimeStampPendingError extends Error {
   readonly code = 'no-time-stamp-yet';
 }
 
 /** A required time stamp was not obtained within the waiting period, so the message bounces. */
-class NoTimeStamp extends Error {}
+class NoTimeStampError extends Error {}
 
 const NO_FIELDS = new Uint8Array(0);
 /** Stands for the signed content, so that everything around it is built and measured once. */
-const PLACE = new Uint8Array(0);
+const CONTENT_PLACEHOLDER = new Uint8Array(0);
 
 /** Omits the scheme, which depends on the recipients. */
 type Signer = Omit<SignRequest, 'scheme'>;
 
-export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protector {
-  const keysOf = new Map<DomainSigningMode | undefined, Promise<SigningKeys>>();
+export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts): Protector {
+  const signingKeysByMode = new Map<DomainSigningMode | undefined, Promise<SigningKeys>>();
   const signed = new Map<string, Promise<Content>>();
   const versions: Version[] = [];
-  const stampers = new Map<TimeStampDemand | undefined, SignatureStamper | null>();
+  const stampers = new Map<TimeStampRequirement | undefined, SignatureStamper | null>();
 
   async function findSigner(
     signAs: DomainSigningMode | undefined,
     recipients: readonly RecipientKeys[],
   ): Promise<Signer | null> {
-    const { author } = mail.facts;
+    const { author } = message.facts;
     if (author === null) return null;
-    const { receivedAtMs } = mail.header.session;
+    const { receivedAtMs } = message.header.session;
     const requested =
-      keysOf.get(signAs) ??
+      signingKeysByMode.get(signAs) ??
       ports.callMain('signingKeys', { address: author, method: 'smime', signAs, receivedAtMs });
-    keysOf.set(signAs, requested);
+    signingKeysByMode.set(signAs, requested);
     const keys = await requested;
-    const smime = (allSupportPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;
+    const smime = (allSupportPostQuantum(listCapabilities(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     const { keyId, certificate, chain, encryptionCertificate } = smime;
     return {
-      certificate: cachedCertificate(certificate),
+      certificate: readCertificateCached(certificate),
       sign: (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
-      signingTimeMs: mail.header.session.receivedAtMs,
+      signingTimeMs: message.header.session.receivedAtMs,
       otherCertificates: [...chain, ...(encryptionCertificate ? [encryptionCertificate] : [])],
-      encryptionCertificate: encryptionCertificate ? cachedCertificate(encryptionCertificate) : null,
+      encryptionCertificate: encryptionCertificate ? readCertificateCached(encryptionCertificate) : null,
     };
   }
 
   /** The signed entity without outer fields, shared by all groups that sign the same bytes. */
-  function signedOnce(
+  function signOnce(
     version: Version,
     inner: InnerEntity,
     opaque: boolean,
@@ -80,26 +85,27 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
     if (!versions.includes(version)) versions.push(version);
     const signerId = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
     const key = `${versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
-    const result = signed.get(key) ?? (opaque ? signedOpaque(inner, request) : signedClear(inner, request));
+    const result =
+      signed.get(key) ?? (opaque ? buildOpaqueSigned(inner, request) : buildClearSigned(inner, request));
     signed.set(key, result);
     return result;
   }
 
   /** One per demand is enough: a message has few signatures, and they would fail for the same reason. */
-  function stamperFor(demand: TimeStampDemand | undefined): SignatureStamper | null {
-    const known = stampers.get(demand) ?? (demand ? signatureStamper(mail, demand, ports) : null);
-    stampers.set(demand, known);
-    return known;
+  function getStamper(demand: TimeStampRequirement | undefined): SignatureStamper | null {
+    const stamper = stampers.get(demand) ?? (demand ? createSignatureStamper(message, demand, ports) : null);
+    stampers.set(demand, stamper);
+    return stamper;
   }
 
-  return async (version, group, recipients): Promise<Protected> => {
+  return async (version, group, recipients): Promise<ProtectionResult> => {
     const { protection } = group.copy;
-    const stamper = protection.sign ? stamperFor(protection.timeStamp) : null;
-    const inner = innerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
+    const stamper = protection.sign ? getStamper(protection.timeStamp) : null;
+    const inner = buildInnerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
     let content: Content | null = null;
     if (protection.sign) {
       const signer = await findSigner(protection.signAs, recipients);
-      const scheme = signer && chooseScheme(signer.certificate, capabilitiesOf(recipients));
+      const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
       if (!scheme) return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
       const strictProfile = recipients.find((item) => item.exactProfile)?.exactProfile;
       if (strictProfile && scheme.scheme !== 'rsa-pss')
@@ -110,9 +116,9 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       const request: SignRequest = { ...signer, scheme, ...(stamper && { stamp: stamper.stamp }) };
       const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
       try {
-        content = await signedOnce(version, inner, protection.signForm === 'opaque', request, variant);
+        content = await signOnce(version, inner, protection.signForm === 'opaque', request, variant);
       } catch (error) {
-        if (!(error instanceof NoTimeStamp)) throw error;
+        if (!(error instanceof NoTimeStampError)) throw error;
         return { failure: 'time-stamp-missing', detail: error.message };
       }
     }
@@ -123,14 +129,14 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
       return { pieces, sevenBit: inner.sevenBit, ...note };
     }
     const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
-      certificate ? [{ certificate: cachedCertificate(certificate), capabilities }] : [],
+      certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
     );
     if (recipientCapabilities.length !== recipients.length) {
       return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
     }
     try {
       const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
-      const enveloped = envelop(content ?? contentOf(inner), algorithms);
+      const enveloped = envelop(content ?? toContent(inner), algorithms);
       const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       const pieces = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
       const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
@@ -142,27 +148,30 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
   };
 }
 
-const capabilitiesOf = (recipients: readonly RecipientKeys[]) => recipients.map((r) => r.capabilities);
+const listCapabilities = (recipients: readonly RecipientKeys[]) =>
+  recipients.map((recipient) => recipient.capabilities);
 
-const contentOf = (inner: InnerEntity): Content => sizedContent(inner.pieces, inner.sizeBytes());
+const toContent = (inner: InnerEntity): Content => sizedContent(inner.pieces, inner.sizeBytes());
 
-async function signedClear(inner: InnerEntity, request: SignRequest): Promise<Content> {
-  const content = contentOf(inner);
+async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const content = toContent(inner);
   const signature = await signDetached(content.chunks(), request);
   const parameters = {
     protocol: 'application/pkcs7-signature',
-    micalg: micalgOf(request.scheme),
+    micalg: micalgParameter(request.scheme),
     boundary: newBoundary(),
   };
-  const frame = [...multipartSigned(NO_FIELDS, parameters, [PLACE], pkcs7SignaturePart([signature]))];
+  const frame = [
+    ...multipartSigned(NO_FIELDS, parameters, [CONTENT_PLACEHOLDER], pkcs7SignaturePart([signature])),
+  ];
   function* chunks(): Generator<Uint8Array> {
-    for (const piece of frame) yield* piece === PLACE ? content.chunks() : [piece];
+    for (const chunk of frame) yield* chunk === CONTENT_PLACEHOLDER ? content.chunks() : [chunk];
   }
   return sizedContent(chunks, sizeOf(frame) + content.sizeBytes);
 }
 
-async function signedOpaque(inner: InnerEntity, request: SignRequest): Promise<Content> {
-  const der = await signOpaque(contentOf(inner), request);
+async function buildOpaqueSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const der = await signOpaque(toContent(inner), request);
   const entity = (pieces: Iterable<Uint8Array>) => pkcs7Mime(NO_FIELDS, 'signed-data', pieces);
   return sizedContent(() => entity(der.chunks()), sizeOf(entity([])) + base64Size(der.sizeBytes));
 }
@@ -178,21 +187,23 @@ interface SignatureStamper {
   readonly note: () => { readonly note?: Reason };
 }
 
-function signatureStamper(
-  mail: PlannedMail,
-  demand: TimeStampDemand,
+function createSignatureStamper(
+  message: PlannedMail,
+  demand: TimeStampRequirement,
   ports: Pick<PipelinePorts, 'callMain'>,
 ): SignatureStamper {
   let missingReason: string | null = null;
   return {
     async stamp(signature) {
-      const { receivedAtMs } = mail.header.session;
+      const { receivedAtMs } = message.header.session;
       const response = await ports.callMain('timeStamp', { signature, receivedAtMs });
       if (response.token !== null) return response.token;
       if (demand === 'required') {
-        throw new (response.isLate ? NoTimeStamp : TimeStampPending)(`no time stamp yet: ${response.why}`);
+        throw new (response.isLate ? NoTimeStampError : TimeStampPendingError)(
+          `no time stamp yet: ${response.reason}`,
+        );
       }
-      missingReason = response.why;
+      missingReason = response.reason;
       return null;
     },
     note: () =>

@@ -4,30 +4,30 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { addressKey, withAddress } from '#domain/formats/address/address.ts';
+import { addressKey, findByAddress } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { assistantOf } from '#domain/mail/assistant.ts';
-import { mayAutoReply } from '#domain/mail/notice.ts';
+import { findAssistant } from '#domain/mail/assistant.ts';
+import { canAutoReply } from '#domain/mail/notice.ts';
 import { type OutgoingNotice, responsibleSender, type Version } from '#domain/mail/stages.ts';
-import { mailContent } from '#domain/partners/pdf/mail-content.ts';
+import { extractMessageContent } from '#domain/partners/pdf/mail-content.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { newMessageNotice } from '#domain/partners/webmail/notices.ts';
 import { mailboxSignIn } from '#domain/policy/sign-in.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { type Delivery, itemOfMail } from '#node/partners/webmail/protocol/delivery.ts';
+import { type Delivery, messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { traceableMessageId } from '#node/storage/trace/notice-trace.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { MailboxResponse } from '../contracts/requests.ts';
 import type { Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { composeNotice, namesOf, signingFor } from '../notify/compose-notice.ts';
-import { messageAccess } from './mailbox-access.ts';
+import { composeNotice, findDisplayNames, getNoticeSigning } from '../notify/compose-notice.ts';
+import { buildMessageAccess } from './mailbox-access.ts';
 
 /** Searchable attachment names. A message list holds all of them in memory. */
 const FILE_NAMES_MAX = 50;
@@ -37,25 +37,25 @@ const IDENTIFYING_FIELDS = ['from', 'to', 'date', 'message-id'];
 
 type ReadyMailbox = Extract<MailboxResponse, { kind: 'ready' }>;
 
-export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Protector {
-  const { spoolId, session } = mail.header;
-  const writer = responsibleSender(mail) ?? ''; // The plan never chooses webmail for a message without a sender.
+export function createWebmailProtector(message: RewrittenMail, ports: PipelinePorts): Protector {
+  const { spoolId, session } = message.header;
+  const writer = responsibleSender(message) ?? ''; // The plan never chooses webmail for a message without a sender.
 
   return async (version, { encryptTo, index, copy }) => {
     const [recipient = ''] = encryptTo;
-    const access = mail.mailboxes.get(recipient);
+    const access = message.mailboxes.get(recipient);
     if (access?.answer.kind !== 'ready') throw new Error('no mailbox for the recipient');
     const { record, servers, keepDays, announceAtMs } = access.answer;
     const { spoolPublicKey, scratch } = ports.settings.layout;
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
     const header = webmailHeader(version, writer, atMs);
-    const name = itemOfMail(spoolId, index);
-    const metadata = metadataOf(mail, header, name, recipient);
+    const name = messageItemName(spoolId, index);
+    const metadata = buildMessageMetadata(message, header, name, recipient);
     const signIn = mailboxSignIn(copy);
-    const senderName = namesOf(mail, writer, recipient).fromName ?? '';
+    const senderName = findDisplayNames(message, writer, recipient).fromName ?? '';
     const addressed = { item: name, signIn, address: recipient, sender: writer, senderName };
-    const { publicKey, token, fields } = messageAccess(access.answer, addressed);
+    const { publicKey, token, fields } = buildMessageAccess(access.answer, addressed);
     const sealedMetadata = sealMetadata({ ...metadata, link: token }, readFileSync(spoolPublicKey));
     const item = {
       ...fields,
@@ -71,24 +71,24 @@ export function webmailProtector(mail: RewrittenMail, ports: PipelinePorts): Pro
   /** Sent in the sender's name, the only one that the recipient knows. A reply to it continues the conversation. */
   async function buildAnnouncement(
     recipient: string,
-    answer: ReadyMailbox,
+    response: ReadyMailbox,
     name: string,
     signIn: readonly SignInMethod[],
   ): Promise<OutgoingNotice> {
-    const { partnerLanguage, isChosen, sharedBy } = answer;
+    const { partnerLanguage, isChosen, sharedBy } = response;
     const key = `webmail ${addressKey(recipient)}`;
-    const link = messageLink(answer, name);
-    const names = namesOf(mail, writer, recipient);
+    const link = messageLink(response, name);
+    const names = findDisplayNames(message, writer, recipient);
     const sender = names.fromName ?? writer;
     const passwordSource =
       sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
-    const password = isChosen ? 'own' : answer.delivery === 'sms' ? 'sms' : passwordSource;
-    const pieces = await composeNotice(mail, ports, {
+    const password = isChosen ? 'own' : response.delivery === 'sms' ? 'sms' : passwordSource;
+    const pieces = await composeNotice(message, ports, {
       ...{ kind: 'newMessage', language: partnerLanguage, from: writer, to: recipient, ...names },
       content: newMessageNotice(partnerLanguage, { sender, link, address: recipient, password, signIn }),
-      messageId: traceableMessageId(noticeId(mail, [key, recipient], ports), 'notification', spoolId),
-      original: mail.entity.header,
-      sign: signingFor(mail, recipient),
+      messageId: traceableMessageId(noticeId(message, [key, recipient], ports), 'notification', spoolId),
+      original: message.entity.header,
+      sign: getNoticeSigning(message, recipient),
     });
     return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', pieces };
   }
@@ -103,14 +103,14 @@ export function sealForMailbox(
   publicKey: Uint8Array = fromBase64Url(record.publicKey),
 ) {
   const plainHeader = identifyingFields(version);
-  const output = sealedScratch(scratch);
+  const output = createSealedScratch(scratch);
   const write = (pieces: Iterable<Uint8Array>): void => {
-    for (const piece of pieces) output.write(piece);
+    for (const chunk of pieces) output.write(chunk);
   };
   const sealer = new Sealer(publicKey);
   write([plainHeader]);
   write(sealer.begin(header));
-  for (const piece of version.octets.chunks()) write(sealer.push(piece));
+  for (const chunk of version.octets.chunks()) write(sealer.push(chunk));
   write(sealer.end());
   const sealed = output.octets();
   const delivery: Delivery = { v: 1, record, item };
@@ -127,7 +127,7 @@ function identifyingFields({ entity: { header } }: Version): Buffer {
 }
 
 export function webmailHeader({ entity, octets }: Version, writer: string, atMs: number): MessageHeader {
-  const { heading, attachments } = mailContent(entity);
+  const { heading, attachments } = extractMessageContent(entity);
   const { from, to, cc, subject } = heading;
   const messageId = firstValue(entity.header, 'message-id') ?? '';
   const { sizeBytes } = octets;
@@ -137,33 +137,36 @@ export function webmailHeader({ entity, octets }: Version, writer: string, atMs:
 }
 
 /** The metadata that gateways need when the webmail server reports on a message: its sender, and whether they want a receipt. */
-export function metadataOf(
-  mail: RewrittenMail,
+export function buildMessageMetadata(
+  message: RewrittenMail,
   { writer, subject, messageId, atMs }: MessageHeader,
   item: string,
   recipient: string,
 ): MessageMetadata {
-  const isHidden = mail.plans.some(({ asks }) => asks?.hidesSubject);
-  const receipt = receiptFor(mail, writer, recipient);
-  const later = { senderName: namesOf(mail, writer, recipient).fromName, sign: signingFor(mail, recipient) };
+  const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
+  const receipt = receiptPolicy(message, writer, recipient);
+  const noticeOptions = {
+    senderName: findDisplayNames(message, writer, recipient).fromName,
+    sign: getNoticeSigning(message, recipient),
+  };
   return {
     v: 1,
     item,
     sender: writer,
-    sentBy: assistantOf(mail) ?? undefined,
+    sentBy: findAssistant(message) ?? undefined,
     subject: isHidden ? '' : subject,
     messageId,
     atMs,
     receipt,
-    ...later,
+    ...noticeOptions,
   };
 }
 
-function receiptFor(mail: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
-  const { header } = mail.entity;
-  const recipient = withAddress(mail.header.envelope.recipients, reader);
+function receiptPolicy(message: RewrittenMail, writer: string, reader: string): MessageMetadata['receipt'] {
+  const { header } = message.entity;
+  const recipient = findByAddress(message.header.envelope.recipients, reader);
   // No receipts for automatic messages and lists (RFC 3834 §2), or with NOTIFY=NEVER (RFC 3461 §4.1).
-  if (!mayAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
+  if (!canAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
   // A receipt goes only to the author (RFC 8098 §2.1).
   const requested = parseAddressList(firstValue(header, 'disposition-notification-to') ?? '');
   const isRequested =

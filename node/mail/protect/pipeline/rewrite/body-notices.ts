@@ -1,25 +1,25 @@
 /** Adds the protection status to a message's body, after removing any imitations of it. */
 
-import { withFiles } from '#domain/formats/mime/attach-files.ts';
+import { attachFiles } from '#domain/formats/mime/attach-files.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { bodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import { conversionNotices } from '#domain/mail/conversions.ts';
-import { noticePhrases, withoutForgedNotice } from '#domain/mail/forged-notice.ts';
-import { protectionOf } from '#domain/mail/protection-kind.ts';
+import { noticePhrases, removeForgedNotice } from '#domain/mail/forged-notice.ts';
+import { detectProtection } from '#domain/mail/protection-kind.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import { hasInvalidSignature, statusReport } from '#domain/mail/status.ts';
-import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
+import { octetsWithReplacements } from '#domain/mail/text-parts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import { entityOf, entityOfPieces, withContent } from '../content/content.ts';
+import { parseContent, parseContentChunks, withContent } from '../content/content.ts';
 
 interface BodyStatus {
   /** Where in the body the status goes. */
-  readonly place: 'top' | 'bottom';
+  readonly position: 'top' | 'bottom';
   readonly language: Language;
   /** The custom text of the recipient's mail domain, if any. */
-  readonly own?: NoticeText | undefined;
+  readonly customText?: NoticeText | undefined;
   readonly isFromOutside: boolean;
   /** The folder for temporary data. */
   readonly scratch: string;
@@ -30,14 +30,14 @@ const ROUNDS_MAX = 20;
 
 export function withStatusInBody(
   version: Version,
-  { place: position, language, own: customText, isFromOutside, scratch }: BodyStatus,
+  { position, language, customText, isFromOutside, scratch }: BodyStatus,
 ): Version {
   const reparse = (pieces: Iterable<Uint8Array>): Version =>
-    withContent(version, entityOfPieces(pieces, scratch));
+    withContent(version, parseContentChunks(pieces, scratch));
   const phrases = noticePhrases(customText ? [customText.text] : []);
   let clean = version;
   for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
-    const pieces = withoutForgedNotice(clean.octets, clean.entity, phrases);
+    const pieces = removeForgedNotice(clean.octets, clean.entity, phrases);
     if (pieces === null) break;
     clean = reparse(pieces);
   }
@@ -47,22 +47,22 @@ export function withStatusInBody(
   const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
   if (pieces !== null) return reparse(pieces);
   const needsWarning =
-    hasInvalidSignature(clean.verdict) && protectionOf(clean.octets, clean.entity) === null;
+    hasInvalidSignature(clean.verdict) && detectProtection(clean.octets, clean.entity) === null;
   return needsWarning ? withNoticeFile(clean, notice.text) : clean;
 }
 
-/** Tells the reader, in the text of the message, what a conversion could not carry over. */
+/** Adds a notice to the text of the message about what a conversion could not carry over. */
 export function withConversionNotice(version: Version, language: Language): Version {
   const text = conversionNotices(version, language).join('\n');
   if (text === '') return version;
   const { octets, entity } = version;
   const texts = textsWithNotice(octets, entity, { text }, 'top');
   if (texts.length === 0) return withNoticeFile(version, text);
-  return { ...version, ...entityOf(octetsWithReplaced(octets, entity, texts)) };
+  return { ...version, ...parseContent(octetsWithReplacements(octets, entity, texts)) };
 }
 
 /** For a message without an editable text. */
 function withNoticeFile(version: Version, text: string): Version {
   const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
-  return { ...version, ...entityOf(withFiles(version.octets, version.entity, [file], newBoundary)) };
+  return { ...version, ...parseContent(attachFiles(version.octets, version.entity, [file], newBoundary)) };
 }

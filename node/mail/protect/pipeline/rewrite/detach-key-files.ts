@@ -5,18 +5,18 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileLabel } from '#domain/formats/mime/attachment.ts';
-import { detachableFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { detachFiles, findDetachableFiles } from '#domain/formats/mime/loose-files.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { entityOf, withContent } from '../content/content.ts';
+import { parseContent, withContent } from '../content/content.ts';
 import type { CallMain } from '../contracts/requests.ts';
-import { certificateFile, isCertificateFile } from '../decrypt/attached-certificates.ts';
-import { isOpenPgpKeyFile, updatesIn } from '../decrypt/attached-openpgp-keys.ts';
+import { isCertificateFile, parseCertificateFile } from '../decrypt/attached-certificates.ts';
+import { findKeyUpdates, isOpenPgpKeyFile } from '../decrypt/attached-openpgp-keys.ts';
 
 const FILES_MAX = 8; // The same limit as for importing them.
 const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never imported.
@@ -24,34 +24,34 @@ const PART_BYTES_MAX = 512 * 1024; // The encoded size. Larger files are never i
 /** `from` is the From address. Returns the same version if nothing is removed. */
 export async function detachKeyFiles(version: Version, from: string, callMain: CallMain): Promise<Version> {
   const files = new Set<MimeEntity>();
-  const candidates = detachableFiles(version.entity)
+  const candidates = findDetachableFiles(version.entity)
     .filter((part) => isOpenPgpKeyFile(part) || isCertificateFile(part))
     .filter((part) => part.end - part.bodyStart <= PART_BYTES_MAX);
   for (const part of candidates.slice(0, FILES_MAX)) {
-    const file = gather(decodedBody(version.octets, part));
+    const file = concatChunks(decodedBody(version.octets, part));
     const isStored = isOpenPgpKeyFile(part) ? areOpenPgpKeysStored : areCertificatesStored;
     if (containsOnlyKeys(file) && (await isStored(file, from, callMain))) files.add(part);
   }
   if (files.size === 0) return version;
-  const { octets, taken } = withoutFiles(version.octets, version.entity, files);
-  return { ...withContent(version, entityOf(octets)), takenOut: taken.map(fileLabel) };
+  const { octets, removed } = detachFiles(version.octets, version.entity, files);
+  return { ...withContent(version, parseContent(octets)), takenOut: removed.map(fileLabel) };
 }
 
-const BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
+const PEM_BLOCKS = /-----BEGIN (CERTIFICATE|PKCS7|PGP PUBLIC KEY BLOCK)-----[\s\S]*?-----END \1-----/g;
 
 /** Key parsers skip surrounding text, which would be lost with the file. */
 function containsOnlyKeys(file: Uint8Array): boolean {
   const text = Buffer.from(file).toString('latin1');
-  if (text.includes('-----BEGIN ')) return text.replace(BLOCKS, '').trim() === '';
+  if (text.includes('-----BEGIN ')) return text.replace(PEM_BLOCKS, '').trim() === '';
   const sizes = readKeyFile(file).map((part) => ('octets' in part ? part.octets.length : 0));
   return sizes.reduce((sum, size) => sum + size, 0) === file.length;
 }
 
 /** Whether the file contains only the sender's certificates and CA certificates, all of them stored. */
 async function areCertificatesStored(file: Uint8Array, from: string, callMain: CallMain): Promise<boolean> {
-  const { certificates, hasMore } = certificateFile(file);
+  const { certificates, hasOtherContent } = parseCertificateFile(file);
   const belongToSender = certificates.every((item) => isCa(item) || bindsAddress(item, from));
-  if (hasMore || certificates.length === 0 || !belongToSender) return false;
+  if (hasOtherContent || certificates.length === 0 || !belongToSender) return false;
   return callMain('areKept', { ids: certificates.map(({ sha256 }) => sha256) });
 }
 
@@ -64,6 +64,6 @@ async function areOpenPgpKeysStored(file: Uint8Array, from: string, callMain: Ca
   if (refused.length > 0 || keys.length === 0 || !belongToSender) return false;
   if (!(await callMain('areKept', { ids: keys.map(({ fingerprint }) => fingerprint) }))) return false;
   // Keep a file that contains more than the stored copy.
-  const sent = keys.map((key) => ({ ...key, origin: 'mail' as const }));
-  return (await updatesIn(sent, from, { ports: { callMain }, atMs })).length === 0;
+  const includedKeys = keys.map((key) => ({ ...key, origin: 'mail' as const }));
+  return (await findKeyUpdates(includedKeys, from, { ports: { callMain }, atMs })).length === 0;
 }

@@ -1,8 +1,8 @@
 /** Records that a message starts or continues a protected conversation, before anyone can receive it and reply. */
 import type { MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
-import { messageIdKeys, ownKeys, presumedKey } from '#domain/mail/thread-keys.ts';
-import { writtenIn } from '#domain/mail/verdict.ts';
+import { messageIdKeys, ownThreadKeys, presumedKey } from '#domain/mail/thread-keys.ts';
+import { findBrowserOrigin } from '#domain/mail/verdict.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import { isConfidential, MARK, type Marks } from '#domain/policy/conversation-marks.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
@@ -10,28 +10,28 @@ import type { CallMain, PolicyContext } from '../contracts/requests.ts';
 
 /** Returns undefined if the conversation is not protected. */
 export async function markConversation(
-  mail: PlannedMail,
-  { facts, policyOf }: PolicyContext<{ readonly book: CompiledRuleSet }>,
+  message: PlannedMail,
+  { facts, getPolicy }: PolicyContext<{ readonly book: CompiledRuleSet }>,
   callMain: CallMain,
 ): Promise<MarkedConversation | undefined> {
   const inherited = facts.areMarksPresumed ? 0 : (facts.conversationMarks ?? 0);
-  const isEncrypted = mail.plans.some((plan) =>
-    startsConversation(mail, plan, policyOf(plan.recipient).book),
+  const isEncrypted = message.plans.some((plan) =>
+    startsConversation(message, plan, getPolicy(plan.recipient).book),
   );
   const marks =
-    inherited | browserMark(mail, inherited) | (isEncrypted ? MARK.encrypted | subjectMark(mail) : 0);
-  const presumed = facts.areMarksPresumed ? messageIdKeys(mail.entity.header).map(presumedKey) : [];
+    inherited | browserMark(message, inherited) | (isEncrypted ? MARK.encrypted | subjectMark(message) : 0);
+  const presumed = facts.areMarksPresumed ? messageIdKeys(message.entity.header).map(presumedKey) : [];
   if (presumed.length > 0) await callMain('markConversation', { keys: presumed, marks: MARK.encrypted });
   if (marks === 0) return undefined;
   // The header inside the encryption may differ from the outer one.
-  const headers = new Set([mail, ...mail.versions.values()].map(({ entity }) => entity.header));
-  const keys = [...new Set([...headers].flatMap(ownKeys))];
+  const headers = new Set([message, ...message.versions.values()].map(({ entity }) => entity.header));
+  const keys = [...new Set([...headers].flatMap(ownThreadKeys))];
   const { hasOtherGateways } = await callMain('markConversation', { keys, marks });
   return { marks, hasOtherGateways };
 }
 
 function browserMark({ header }: PlannedMail, inherited: Marks): Marks {
-  const place = writtenIn(header.session)?.place;
+  const place = findBrowserOrigin(header.session)?.place;
   if (place === undefined) return 0;
   if (place === 'portal') return MARK.portal;
   // A visitor who continues the conversation in webmail still has no password.
@@ -45,8 +45,8 @@ function subjectMark({ plans, versions }: PlannedMail): Marks {
   return isHidden ? MARK.subjectHidden : 0;
 }
 
-function startsConversation(mail: PlannedMail, plan: RecipientPlan, ruleSet: CompiledRuleSet): boolean {
-  const { facts, from, versions, recipientFacts } = mail;
+function startsConversation(message: PlannedMail, plan: RecipientPlan, ruleSet: CompiledRuleSet): boolean {
+  const { facts, from, versions, recipientFacts } = message;
   const encryption = versions.get(plan.recipient)?.verdict.encryption ?? 'none';
   if (facts.isEncrypted || encryption !== 'none') return from === null || !ruleSet.encryptsEverything(from);
   const recipient = recipientFacts.get(plan.recipient);

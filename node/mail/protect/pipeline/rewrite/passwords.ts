@@ -1,52 +1,54 @@
 /** Obtains the PDF password or webmail mailbox for each recipient who needs one. */
 
-import { addressListIn } from '#domain/formats/address/address-list.ts';
+import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { withoutCommands } from '#domain/formats/mime/subject.ts';
+import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type PlannedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { contentLanguage } from '#domain/partners/notices/content-language.ts';
-import { NO_PDF_COMMANDS, pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
-import { expiryDaysIn } from '#domain/partners/webmail/expiry-command.ts';
+import { NO_PDF_COMMANDS, parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
+import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import { filesOpenLikePdf, mailboxSignIn } from '#domain/policy/sign-in.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse, MailboxResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess } from '../contracts/rewritten-mail.ts';
-import { namesOf } from '../notify/compose-notice.ts';
+import { findDisplayNames } from '../notify/compose-notice.ts';
 import { isOnlyAddressee, requestsWebmailReset } from '../plan/password-reset.ts';
 
 const ADDRESSES_MAX = 100;
 
-const addressesIn = ({ entity }: PlannedMail, keys: readonly string[]): string[] =>
+const headerAddresses = ({ entity }: PlannedMail, keys: readonly string[]): string[] =>
   entity.header.fields
     .filter(({ key }) => keys.includes(key))
-    .map(addressListIn)
+    .map(parseAddressField)
     .flatMap((list) => (list.ok ? list.mailboxes.map(({ address }) => address.text) : []))
     .slice(0, ADDRESSES_MAX);
 
 /** Runs before any copy is built, so that a recipient who must wait gets no copy now and none twice later. */
 export async function requestPdfPasswords(
-  mail: PlannedMail,
+  message: PlannedMail,
   { pdfPolicy, senderControlUrl }: FactsResponse,
   commandWords: ReadonlySet<string>,
   ports: PipelinePorts,
 ): Promise<Map<string, PdfAccess>> {
-  const { spoolId, session } = mail.header;
-  const sender = responsibleSender(mail);
+  const { spoolId, session } = message.header;
+  const sender = responsibleSender(message);
   const access = new Map<string, PdfAccess>();
   if (sender === null) return access;
   const isResumed = ports.resumed !== undefined;
   // Only internal senders can give commands.
-  const obeysCommands = mail.facts.author !== null && !isResumed;
-  const commands = obeysCommands ? pdfCommandsOf(mail.facts.subject, pdfPolicy.commands) : NO_PDF_COMMANDS;
-  if (!mail.plans.some(({ copies }) => copies.some(({ protection }) => protection.encrypt === 'pdf')))
+  const obeysCommands = message.facts.author !== null && !isResumed;
+  const commands = obeysCommands
+    ? parsePdfCommands(message.facts.subject, pdfPolicy.commands)
+    : NO_PDF_COMMANDS;
+  if (!message.plans.some(({ copies }) => copies.some(({ protection }) => protection.encrypt === 'pdf')))
     return access;
-  const days = senderControlUrl === undefined ? null : expiryDaysIn(mail.facts.subject);
+  const days = senderControlUrl === undefined ? null : parseExpiryDays(message.facts.subject);
   const latestMs = typeof days === 'number' ? session.receivedAtMs + days * DAY_MS : Number.POSITIVE_INFINITY;
-  const language = contentLanguage(mail.entity.header);
-  const [replyTo, others] = [addressesIn(mail, ['reply-to']), addressesIn(mail, ['to', 'cc'])];
-  for (const { recipient, copies } of mail.plans) {
+  const language = contentLanguage(message.entity.header);
+  const [replyTo, others] = [headerAddresses(message, ['reply-to']), headerAddresses(message, ['to', 'cc'])];
+  for (const { recipient, copies } of message.plans) {
     const copy = copies.find(({ protection }) => protection.encrypt === 'pdf');
     if (!copy) continue;
     const response = await ports.callMain('pdfPassword', {
@@ -54,13 +56,13 @@ export async function requestPdfPasswords(
       sender,
       recipient,
       language,
-      pairSender: mail.header.portalCopy?.sender ?? null,
+      pairSender: message.header.portalCopy?.sender ?? null,
       receivedAtMs: session.receivedAtMs,
-      messageId: firstValue(mail.entity.header, 'message-id') ?? '',
-      subject: withoutCommands(mail.facts.subject, commandWords),
-      commands: { ...commands, reset: commands.reset && isOnlyAddressee(mail, recipient) },
+      messageId: firstValue(message.entity.header, 'message-id') ?? '',
+      subject: removeCommands(message.facts.subject, commandWords),
+      commands: { ...commands, reset: commands.reset && isOnlyAddressee(message, recipient) },
       version: ports.resumed?.pdfPassword(recipient),
-      addresses: { name: namesOf(mail, sender, recipient).toName, replyTo, others },
+      addresses: { name: findDisplayNames(message, sender, recipient).toName, replyTo, others },
       signIn: copy.protection.signIn ?? DEFAULT_SIGN_IN,
       filesSignIn: filesOpenLikePdf(copy) ? mailboxSignIn(copy) : undefined,
     });
@@ -100,27 +102,27 @@ export async function requestPdfPasswords(
 
 /** Obtains the webmail mailboxes before any copy is built, so that a recipient who must wait gets nothing yet. */
 export async function requestMailboxes(
-  mail: PlannedMail,
+  message: PlannedMail,
   { webmailReset, senderControlUrl }: Pick<FactsResponse, 'webmailReset' | 'senderControlUrl'>,
   ports: Pick<PipelinePorts, 'callMain' | 'pdfKeys' | 'resumed'>,
 ): Promise<ReadonlyMap<string, MailboxAccess>> {
   const access = new Map<string, MailboxAccess>();
-  const sender = responsibleSender(mail);
+  const sender = responsibleSender(message);
   if (sender === null) return access;
-  const { spoolId } = mail.header;
-  const days = senderControlUrl === undefined ? null : expiryDaysIn(mail.facts.subject);
+  const { spoolId } = message.header;
+  const days = senderControlUrl === undefined ? null : parseExpiryDays(message.facts.subject);
   const isResumed = ports.resumed !== undefined;
-  const wantsReset = !isResumed && requestsWebmailReset(mail, webmailReset);
-  for (const { recipient, copies } of mail.plans) {
-    const inMailbox = copies.filter((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles);
-    const signIn = [...new Set(inMailbox.flatMap(mailboxSignIn))];
-    const reset = wantsReset && isOnlyAddressee(mail, recipient);
-    if (inMailbox.length === 0 || (!reset && inMailbox.every(filesOpenLikePdf))) continue;
+  const wantsReset = !isResumed && requestsWebmailReset(message, webmailReset);
+  for (const { recipient, copies } of message.plans) {
+    const mailboxCopies = copies.filter((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles);
+    const signIn = [...new Set(mailboxCopies.flatMap(mailboxSignIn))];
+    const reset = wantsReset && isOnlyAddressee(message, recipient);
+    if (mailboxCopies.length === 0 || (!reset && mailboxCopies.every(filesOpenLikePdf))) continue;
     const response = await ports.callMain('mailbox', {
       spoolId,
       sender,
       recipient,
-      language: contentLanguage(mail.entity.header),
+      language: contentLanguage(message.entity.header),
       reset,
       signIn,
       isResumed,
@@ -132,7 +134,7 @@ export async function requestMailboxes(
       : null;
     const lifetime =
       typeof days === 'number' ? days : copies.find((copy) => copy.expiresAfterDays)?.expiresAfterDays;
-    access.set(recipient, { answer: withLifetime(mail, response, lifetime), password });
+    access.set(recipient, { answer: withLifetime(message, response, lifetime), password });
   }
   return access;
 }

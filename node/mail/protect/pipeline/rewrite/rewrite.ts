@@ -7,23 +7,23 @@
  */
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
-import { type SmallFile, withFiles } from '#domain/formats/mime/attach-files.ts';
+import { attachFiles, type SmallFile } from '#domain/formats/mime/attach-files.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, textField } from '#domain/formats/mime/header.ts';
-import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
-import { cleanLine, withoutCommands } from '#domain/formats/mime/subject.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import { removeCommands, sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { autocryptField } from '#domain/mail/autocrypt.ts';
+import { buildAutocryptField } from '#domain/mail/autocrypt.ts';
 import { addConversationReference, type MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import { delegateHeaderEdits } from '#domain/mail/delegate-mark.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/groups.ts';
-import { applyEdits, deleteNamed, type HeaderEdit, replaceNamed } from '#domain/mail/rewrite.ts';
+import { applyEdits, deleteFields, type HeaderEdit, replaceField } from '#domain/mail/rewrite.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { hasOurStatus, statusEdits } from '#domain/mail/status.ts';
-import { strippedMessage } from '#domain/mail/stripped-message.ts';
-import { withoutOwnTags } from '#domain/mail/subject-tags.ts';
+import { buildStrippedMessage } from '#domain/mail/stripped-message.ts';
+import { removeGatewayTags } from '#domain/mail/subject-tags.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
 import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
 import { SMS_COMMAND_WORDS } from '#domain/partners/sms/subject-command.ts';
@@ -35,10 +35,10 @@ import { planWithoutKeys } from '#domain/policy/plan-keys.ts';
 import type { UnpackWinmail } from '#domain/policy/rule-set.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { compatibilityClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
-import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
-import { entityOf, wellFormed, withContent } from '../content/content.ts';
-import { filesOfKinds, keyFilesFor } from '../content/key-files.ts';
-import { unpackedCopy } from '../content/winmail.ts';
+import { getMinimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+import { parseContent, repairMime, withContent } from '../content/content.ts';
+import { buildKeyFiles, selectKeyFiles } from '../content/key-files.ts';
+import { unpackCopy } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import {
   type FactsResponse,
@@ -73,25 +73,25 @@ export interface RewritePolicy {
 }
 
 /** Obtains the PDF passwords and mailboxes that the plans need, then rewrites the message for each group of recipients. */
-export async function rewriteMail(
-  mail: PlannedMail,
-  { facts, policy, policyOf }: PolicyContext<PolicySnapshot>,
+export async function rewriteMessage(
+  message: PlannedMail,
+  { facts, policy, getPolicy }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
-  const conversation = await markConversation(mail, { facts, policy, policyOf }, ports.callMain);
-  await prepareLaterNotices(mail, ports);
+  const conversation = await markConversation(message, { facts, policy, getPolicy }, ports.callMain);
+  await prepareLaterNotices(message, ports);
   // First, because a password may go by SMS.
-  const numberOutcome = ports.resumed ? null : await storeSubjectNumber(mail, facts, ports.callMain);
-  const passwords = await requestPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
-  const mailboxes = await requestMailboxes(mail, facts, ports);
+  const numberOutcome = ports.resumed ? null : await storeSubjectNumber(message, facts, ports.callMain);
+  const passwords = await requestPdfPasswords(message, facts, subjectCommands(policy, facts), ports);
+  const mailboxes = await requestMailboxes(message, facts, ports);
   const rewritePolicy: RewritePolicy = {
-    commands: (recipient) => subjectCommands(policyOf(recipient), facts),
+    commands: (recipient) => subjectCommands(getPolicy(recipient), facts),
     autocrypt: policy.book.book.autocrypt ?? true,
-    detachKeys: (recipient) => policyOf(recipient).book.book.detachKeys ?? false,
-    unpackWinmail: (recipient) => policyOf(recipient).book.book.unpackWinmail,
-    conversation: (recipient) => (policyOf(recipient).book.testsConversation ? conversation : undefined),
+    detachKeys: (recipient) => getPolicy(recipient).book.book.detachKeys ?? false,
+    unpackWinmail: (recipient) => getPolicy(recipient).book.book.unpackWinmail,
+    conversation: (recipient) => (getPolicy(recipient).book.testsConversation ? conversation : undefined),
   };
-  const rewritten = await rewriteGroups(mail, { passwords, mailboxes }, facts, rewritePolicy, ports);
+  const rewritten = await rewriteGroups(message, { passwords, mailboxes }, facts, rewritePolicy, ports);
   return { ...rewritten, numberOutcome };
 }
 
@@ -117,61 +117,63 @@ export async function rewriteGroups(
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
   const recipientKeys = keysByAddress(facts);
-  const languageOf = (address = ''): Language => recipientKeys.get(address)?.language ?? 'en';
+  const recipientLanguage = (address = ''): Language => recipientKeys.get(address)?.language ?? 'en';
   const traits: RecipientTraits = {
-    abilities: (address) => {
+    algorithms: (address) => {
       const { capabilities = null, exactProfile = '' } = recipientKeys.get(address) ?? {};
       return `${compatibilityClass(capabilities)} ${exactProfile}`;
     },
     // A mail domain may have custom status texts.
     language: (address) =>
       recipientKeys.get(address)?.notices
-        ? `${languageOf(address)} ${address.split('@').at(-1)}`
-        : languageOf(address),
-    organisation: (address) => recipientKeys.get(address)?.ruleBook.organisation ?? '',
+        ? `${recipientLanguage(address)} ${address.split('@').at(-1)}`
+        : recipientLanguage(address),
+    organisation: (address) => recipientKeys.get(address)?.ruleSet.organisation ?? '',
   };
-  const keyFiles = await keyFilesFor(planned, ports);
+  const keyFiles = await buildKeyFiles(planned, ports);
   const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
-  const mail = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
-  const plans = mail.plans.map((plan) =>
+  const message = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
+  const plans = message.plans.map((plan) =>
     [passwords, mailboxes].some((entries) => entries.get(plan.recipient)?.answer.kind === 'waits')
       ? { ...plan, copies: [] }
       : plan,
   );
-  const autocrypt = policy.autocrypt ? await ownAutocrypt(mail, facts) : null;
-  const uploadLinks = await requestUploadLinks({ ...mail, plans }, facts, policy.commands, ports);
+  const autocrypt = policy.autocrypt ? await ownAutocrypt(message, facts) : null;
+  const uploadLinks = await requestUploadLinks({ ...message, plans }, facts, policy.commands, ports);
   const groups: CopyGroup[] = [];
-  for (const group of groupCopies({ ...mail, plans }, traits, new Set(uploadLinks.keys()))) {
+  for (const group of groupCopies({ ...message, plans }, traits, new Set(uploadLinks.keys()))) {
     // With a PDF, the keys are attached to the carrier, where the recipient's client can find them.
     const isPdf = group.copy.protection.encrypt === 'pdf';
-    const files = isPdf ? [] : filesOfKinds(keyFiles, group.copy.keys);
-    const toOurs = group.encryptTo.every((address) => recipientKeys.get(address)?.isOurs);
-    const detachKeys = toOurs && group.plannedFor.every((address) => policy.detachKeys(address));
+    const files = isPdf ? [] : selectKeyFiles(keyFiles, group.copy.keys);
+    const allRecipientsInternal = group.encryptTo.every((address) => recipientKeys.get(address)?.isInternal);
+    const detachKeys =
+      allRecipientsInternal && group.plannedFor.every((address) => policy.detachKeys(address));
     const [first = ''] = group.plannedFor; // All members of a group belong to the same organisation.
     const [firstRecipient = ''] = group.encryptTo;
     const commands = policy.commands(first);
     const unpackWinmail = policy.unpackWinmail(first);
-    const isForOwnProgram = group.encryptTo.every((address) => hasOwnKey(recipientKeys.get(address)));
-    const common = { commands, autocrypt, detachKeys, toOurs, isForOwnProgram, unpackWinmail };
+    const clientHasKey = group.encryptTo.every((address) => hasOwnKey(recipientKeys.get(address)));
+    const common = { commands, autocrypt, detachKeys, allRecipientsInternal, clientHasKey, unpackWinmail };
     const language =
-      (recipientKeys.get(firstRecipient)?.isOurs ? null : facts.senderLanguage) ?? languageOf(firstRecipient);
+      (recipientKeys.get(firstRecipient)?.isInternal ? null : facts.senderLanguage) ??
+      recipientLanguage(firstRecipient);
     const settings = { ...common, language, files, conversation: policy.conversation?.(first) };
-    const rewritten = await rewriteVersion(group, mail, settings, ports);
+    const rewritten = await rewriteVersion(group, message, settings, ports);
     const uploadLink = group.copy.deliverTo === first ? uploadLinks.get(first) : undefined;
     const version = uploadLink
       ? withUploadLink(rewritten, uploadLink, ports.settings.layout.scratch)
       : rewritten;
-    const place = group.copy.verify?.inBody;
-    const bodyStatus = place && {
-      place,
+    const position = group.copy.verify?.inBody;
+    const bodyStatus = position && {
+      position,
       language,
-      own: recipientKeys.get(firstRecipient)?.notices?.body,
-      isFromOutside: mail.facts.zone === 'outside' || isResent(mail, group),
+      customText: recipientKeys.get(firstRecipient)?.notices?.body,
+      isFromOutside: message.facts.zone === 'outside' || isResent(message, group),
       scratch: ports.settings.layout.scratch,
     };
     groups.push({ ...group, version: bodyStatus ? withStatusInBody(version, bodyStatus) : version });
   }
-  return { ...mail, passwords, mailboxes, groups, groupCount: groups.length, keyFiles };
+  return { ...message, passwords, mailboxes, groups, groupCount: groups.length, keyFiles };
 }
 
 type RewritePorts = Pick<PipelinePorts, 'callMain'> & {
@@ -188,9 +190,9 @@ interface RewriteSettings {
   /** Applies only if a status is added, because the recipient must be informed. */
   readonly detachKeys: boolean;
   /** The recipient's mail client has its own key, so content that the gateway cannot decrypt is not a problem. */
-  readonly isForOwnProgram?: boolean;
+  readonly clientHasKey?: boolean;
   /** All recipients are our own users. */
-  readonly toOurs?: boolean;
+  readonly allRecipientsInternal?: boolean;
   readonly unpackWinmail?: UnpackWinmail | undefined;
   readonly conversation?: MarkedConversation | undefined;
   /** The language of the status. */
@@ -201,35 +203,42 @@ interface RewriteSettings {
 
 export async function rewriteVersion(
   group: CopyGroup,
-  mail: PlannedMail,
+  message: PlannedMail,
   settings: RewriteSettings,
   ports: RewritePorts,
 ): Promise<Version> {
-  const { commands, autocrypt, detachKeys, isForOwnProgram, unpackWinmail, language, files } = settings;
-  const { toOurs = false, conversation } = settings;
+  const { commands, autocrypt, detachKeys, clientHasKey, unpackWinmail, language, files } = settings;
+  const { allRecipientsInternal = false, conversation } = settings;
   const { copy } = group;
-  const outside = mail.facts.zone === 'outside';
-  const isRetry = isResent(mail, group);
-  const source = withStripping(group, mail, language, ports);
+  const isIncoming = message.facts.zone === 'outside';
+  const isRetry = isResent(message, group);
+  const source = withStripping(group, message, language, ports);
   // Repairing decrypted content could reveal HTML that was not disarmed.
-  const repaired = wellFormed(source, !outside && !isRetry && !copy.untouched);
-  const converted = unpackedCopy(repaired, { copy, outside, toOurs, setting: unpackWinmail });
+  const repaired = repairMime(source, !isIncoming && !isRetry && !copy.untouched);
+  const converted = unpackCopy(repaired, {
+    copy,
+    outside: isIncoming,
+    allRecipientsInternal,
+    setting: unpackWinmail,
+  });
   const version = withConversionNotice(withVisibleStatus(converted, copy.verify), language);
   const { header } = version.entity;
   // Bcc is always removed, whatever the rules say, as Postfix does (RFC 5322 §3.6.3, §3.6.6).
-  const hasStatus = outside && (await hasUpstreamStatus(version, mail, ports));
-  const cleaned = outside
+  const hasStatus = isIncoming && (await hasUpstreamStatus(version, message, ports));
+  const cleaned = isIncoming
     ? stripForged(version.entity, hasStatus)
-    : BCC_FIELDS.flatMap((name) => deleteNamed(header, name));
+    : BCC_FIELDS.flatMap((name) => deleteFields(header, name));
   let rewritten = withEdits(version, cleaned);
   // It still has the status of the first attempt.
   if (isRetry) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
-  const sendsKeys = !outside && requestedKeyKinds(mail.facts.commands).length > 0;
+  const sendsKeys = !isIncoming && requestedKeyKinds(message.facts.commands).length > 0;
   // Commands stay in internal mail, so that they still apply if a colleague forwards it. External senders' commands do
   // not.
-  const keepsCommands = copy.isJournal || (copy.untouched && !outside && toOurs && !sendsKeys);
-  if (!outside && !toOurs && !copy.isJournal) rewritten = withSubject(rewritten, withoutOwnTags);
-  if (!keepsCommands) rewritten = withSubject(rewritten, (subject) => withoutCommands(subject, commands));
+  const keepsCommands =
+    copy.isJournal || (copy.untouched && !isIncoming && allRecipientsInternal && !sendsKeys);
+  if (!isIncoming && !allRecipientsInternal && !copy.isJournal)
+    rewritten = withSubject(rewritten, removeGatewayTags);
+  if (!keepsCommands) rewritten = withSubject(rewritten, (subject) => removeCommands(subject, commands));
   // Keep a field from the author's own client: there must not be two.
   if (autocrypt && !copy.untouched && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
@@ -237,27 +246,27 @@ export async function rewriteVersion(
   // Keep the upstream gateway's status, unless this gateway has decrypted more.
   if (copy.verify && !(hasStatus && !version.opened)) {
     if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
-    if (detachKeys && outside && mail.from !== null)
-      rewritten = await detachKeyFiles(rewritten, mail.from, ports.callMain);
+    if (detachKeys && isIncoming && message.from !== null)
+      rewritten = await detachKeyFiles(rewritten, message.from, ports.callMain);
     const edits = await statusEdits({
       entity: rewritten.entity,
       verdict: version.verdict,
-      takenOut: rewritten.takenOut ?? [],
+      removedKeyFiles: rewritten.takenOut ?? [],
       conversions: version,
-      tagSubject: isForOwnProgram ? tagForOwnClient(copy.verify, version.verdict) : copy.verify.tagSubject,
-      spoolId: mail.header.spoolId,
+      tagSubject: clientHasKey ? tagForOwnClient(copy.verify, version.verdict) : copy.verify.tagSubject,
+      spoolId: message.header.spoolId,
       language,
       mac: (data) => ports.keys.mac({ purpose: 'status-header', data }),
     });
     rewritten = withEdits(rewritten, edits);
   }
-  if (toOurs && version.opened && conversation && conversation.marks & MARK.encrypted) {
+  if (allRecipientsInternal && version.opened && conversation && conversation.marks & MARK.encrypted) {
     const domain = domainOf(copy.deliverTo);
     const edits = addConversationReference(
       rewritten.entity.header,
       conversation,
       domain,
-      mail.header.spoolId,
+      message.header.spoolId,
     );
     rewritten = withEdits(rewritten, edits);
   }
@@ -266,15 +275,18 @@ export async function rewriteVersion(
   for (const edit of copy.headerEdits) {
     const edits: readonly HeaderEdit[] =
       edit.kind === 'delete'
-        ? deleteNamed(rewritten.entity.header, edit.name.toLowerCase())
+        ? deleteFields(rewritten.entity.header, edit.name.toLowerCase())
         : [{ kind: 'append', bytes: textField(edit.name, edit.value) }];
     rewritten = withEdits(rewritten, edits);
   }
   // It would let an approved relay ignore the recipient domain's TLS policy (RFC 8689 §4.2.2).
   if (copy.protection.encrypt === 'tls')
-    rewritten = withEdits(rewritten, deleteNamed(rewritten.entity.header, 'tls-required'));
+    rewritten = withEdits(rewritten, deleteFields(rewritten.entity.header, 'tls-required'));
   if (files.length === 0) return rewritten;
-  return withContent(rewritten, entityOf(withFiles(rewritten.octets, rewritten.entity, files, newBoundary)));
+  return withContent(
+    rewritten,
+    parseContent(attachFiles(rewritten.octets, rewritten.entity, files, newBoundary)),
+  );
 }
 
 /** Throws rather than let the original leave, if a plan from another gateway is for a message that this one reads differently. */
@@ -293,7 +305,10 @@ function withStripping(
     reportingMta: settings?.hostname ?? 'localhost',
     boundary: newBoundary(),
   };
-  return withContent(version, entityOf(octetsOf(strippedMessage(automatic, version.entity.header, options))));
+  return withContent(
+    version,
+    parseContent(toOctets(buildStrippedMessage(automatic, version.entity.header, options))),
+  );
 }
 
 /** The recipient resubmitted the message for decryption: it comes from inside, but its content is untrusted. */
@@ -309,9 +324,9 @@ function tagForOwnClient(
   { layers, left }: Verdict,
 ): boolean | 'problems' {
   const undecrypted = layers.filter((layer) => layer.kind === 'encrypted' && layer.outcome !== 'opened');
-  const isForOthers =
+  const lacksOnlyKey =
     undecrypted.length > 0 && undecrypted.every((layer) => 'outcome' in layer && layer.outcome === 'no-key');
-  return tagSubject === 'problems' && !left && isForOthers ? false : tagSubject;
+  return tagSubject === 'problems' && !left && lacksOnlyKey ? false : tagSubject;
 }
 
 /** Whether the message has a status from our upstream gateway (docs/guides/hybrid.md). On other listeners, any status is forged. */
@@ -331,8 +346,8 @@ async function ownAutocrypt(
 ): Promise<Uint8Array | null> {
   if (author === null || from === null || facts.authorKey === null) return null;
   if (addressKey(from) !== addressKey(author)) return null;
-  const key = await minimalKey(facts.authorKey, from, Date.now());
-  return key && autocryptField(from, key);
+  const key = await getMinimalKey(facts.authorKey, from, Date.now());
+  return key && buildAutocryptField(from, key);
 }
 
 /** Outlook repeats the subject in Thread-Topic. */
@@ -343,10 +358,10 @@ function withSubject(version: Version, edit: (subject: string) => string): Versi
   const { header } = version.entity;
   const edits = SUBJECT_FIELDS.flatMap((name) => {
     const key = name.toLowerCase();
-    const texts = fieldsNamed(header, key).map(({ value }) => cleanLine(decodeEncodedWords(value)));
+    const texts = fieldsNamed(header, key).map(({ value }) => sanitizeLine(decodeEncodedWords(value)));
     const [first = ''] = texts;
     if (texts.every((text) => edit(text) === text)) return [];
-    return replaceNamed(header, key, textField(name, edit(first)));
+    return replaceField(header, key, textField(name, edit(first)));
   });
   return withEdits(version, edits);
 }
@@ -355,7 +370,7 @@ function withSubject(version: Version, edit: (subject: string) => string): Versi
 function withEdits(version: Version, edits: readonly HeaderEdit[]): Version {
   if (edits.length === 0) return version;
   const { octets, entity } = version;
-  const header = gather(applyEdits(windowOf(octets, 0, entity.header.end), entity.header, edits));
-  const rest = windowOf(octets, entity.header.end, octets.sizeBytes);
-  return withContent(version, entityOf(joinOctets([octetsOf(header), rest]), entity));
+  const header = concatChunks(applyEdits(sliceOctets(octets, 0, entity.header.end), entity.header, edits));
+  const rest = sliceOctets(octets, entity.header.end, octets.sizeBytes);
+  return withContent(version, parseContent(joinOctets([toOctets(header), rest]), entity));
 }

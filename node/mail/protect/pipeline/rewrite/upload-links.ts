@@ -1,10 +1,10 @@
 /** Adds an upload link to each external recipient's copy, if the subject has the command for it. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { withoutCommands } from '#domain/formats/mime/subject.ts';
+import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { type BodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
-import { entityOfPieces, withContent } from '../content/content.ts';
+import { parseContentChunks, withContent } from '../content/content.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type FactsResponse, keysByAddress } from '../contracts/requests.ts';
 
@@ -12,24 +12,24 @@ import { type FactsResponse, keysByAddress } from '../contracts/requests.ts';
 export async function requestUploadLinks(
   mail: PlannedMail,
   facts: FactsResponse,
-  commandsOf: (recipient: string) => ReadonlySet<string>,
+  getCommands: (recipient: string) => ReadonlySet<string>,
   { callMain }: Pick<PipelinePorts, 'callMain'>,
 ): Promise<ReadonlyMap<string, BodyNotice>> {
   const { author: sender, subject, isSealed, isEncrypted, isSigned, isCalendar } = mail.facts;
   if (sender === null || !mail.wordsGiven.some((word) => word === facts.uploadCommand)) return new Map();
-  const known = keysByAddress(facts);
+  const recipientKeys = keysByAddress(facts);
   const recipients = mail.plans
     .filter(({ recipient, copies }) => copies.some(({ deliverTo }) => deliverTo === recipient))
     .map(({ recipient }) => recipient)
-    .filter((recipient) => known.get(recipient)?.isOurs === false);
+    .filter((recipient) => recipientKeys.get(recipient)?.isInternal === false);
   const [first] = recipients;
   if (first === undefined) return new Map();
   const { octets, entity } = mail;
-  const isFixed = isSealed || isEncrypted || isSigned || isCalendar;
-  const areAdded = !isFixed && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
+  const isUnmodifiable = isSealed || isEncrypted || isSigned || isCalendar;
+  const areAdded = !isUnmodifiable && textsWithNotice(octets, entity, { text: '' }, 'top').length > 0;
   const notices = await callMain('uploadLinks', {
     ...{ spoolId: mail.header.spoolId, sender, recipients, areAdded },
-    subject: withoutCommands(subject, commandsOf(first)),
+    subject: removeCommands(subject, getCommands(first)),
     messageId: firstValue(entity.header, 'message-id') ?? '',
   });
   return areAdded ? notices : new Map();
@@ -37,5 +37,5 @@ export async function requestUploadLinks(
 
 export function withUploadLink(version: Version, notice: BodyNotice, scratch: string): Version {
   const pieces = withBodyNotice(version.octets, version.entity, notice, 'top');
-  return pieces ? withContent(version, entityOfPieces(pieces, scratch)) : version;
+  return pieces ? withContent(version, parseContentChunks(pieces, scratch)) : version;
 }

@@ -5,7 +5,7 @@
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -14,7 +14,7 @@ import { contentFieldsWithoutHp } from '#domain/mail/header-restoration.ts';
 import type { Version } from '#domain/mail/stages.ts';
 import { hasInvalidSignature } from '#domain/mail/status.ts';
 import type { Copy } from '#domain/policy/plan.ts';
-import { entityOf, withContent } from '../content/content.ts';
+import { parseContent, withContent } from '../content/content.ts';
 import { withSignedOriginals } from '../decrypt/payload.ts';
 
 /** Removes the signature, and attaches the original, if it would hide a warning or show a forged tag. */
@@ -37,7 +37,9 @@ export function withVisibleStatus(version: Version, verify: Copy['verify']): Ver
     ...contentFieldsWithoutHp(content),
     asciiBytes('\r\n'),
   ]);
-  const unsigned = entityOf(joinOctets([octetsOf(header), windowOf(octets, content.bodyStart, content.end)]));
+  const unsigned = parseContent(
+    joinOctets([toOctets(header), sliceOctets(octets, content.bodyStart, content.end)]),
+  );
   const replaced = withContent(version, unsigned && withSignedOriginals(unsigned, [version]));
   return { ...replaced, signatureRemoved: true };
 }

@@ -1,9 +1,9 @@
 /** Packs files into messages of a form that every scanner parses in the same way: one multipart, with each file in base64. */
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { asciiBytes, bufferOver, gather } from '#domain/formats/mime/text.ts';
-import { type SealedScratch, sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { asBuffer, asciiBytes, concatChunks } from '#domain/formats/mime/text.ts';
+import { createSealedScratch, type SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 /** Below the size limits of scanners, even after encoding. A larger file travels alone. */
 const BATCH_BYTES = 2 * 1024 * 1024;
@@ -16,7 +16,7 @@ const DELIMITER = '--file\r\n';
 /** Divides the files of a batch between two batches. Returns none if it has only one file, or is not a batch. */
 export function splitBatch(batch: Octets): Octets[] {
   if (batch.sizeBytes > 2 * BATCH_BYTES) return [];
-  const bytes = bufferOver(gather(batch.chunks(0, batch.sizeBytes)));
+  const bytes = asBuffer(concatChunks(batch.chunks(0, batch.sizeBytes)));
   if (!bytes.subarray(0, HEADER.length).equals(HEADER)) return [];
   const files = bytes
     .toString('latin1', HEADER.length, bytes.length - END.length)
@@ -25,7 +25,7 @@ export function splitBatch(batch: Octets): Octets[] {
   if (files.length < 2) return [];
   const middle = Math.floor(files.length / 2);
   return [files.slice(0, middle), files.slice(middle)].map((half) =>
-    octetsOf(gather([HEADER, asciiBytes(DELIMITER + half.join(DELIMITER)), END])),
+    toOctets(concatChunks([HEADER, asciiBytes(DELIMITER + half.join(DELIMITER)), END])),
   );
 }
 
@@ -46,7 +46,7 @@ export class FileBatches {
         'Content-Disposition: attachment; filename=file\r\nContent-Transfer-Encoding: base64\r\n\r\n',
     );
     if (sizeBytes > this.#bytesLeft) {
-      this.#batches.push(sealedScratch(this.#scratchFolder));
+      this.#batches.push(createSealedScratch(this.#scratchFolder));
       this.#batches.at(-1)!.write(HEADER);
       this.#bytesLeft = BATCH_BYTES;
     }

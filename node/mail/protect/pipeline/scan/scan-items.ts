@@ -2,54 +2,54 @@
  * What the scanners get of a message: the message itself, and every file in it as the gateway decodes it.
  *
  * A scanner's own MIME parser misses what mail clients show. ClamAV, for example, ignores the second part of a multipart/signed, and
- * an attached message that begins with a field it does not know. It also calls many files clean that it could not open, so the
+ * an attached message that begins with a field it does not know. It also reports many files that it could not open as clean, so the
  * document reader checks archives and documents.
  */
 
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { joinOctets, type Octets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
-import { asciiBytes, bufferOver, findLine, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { asBuffer, asciiBytes, concatChunks, findLine, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
-import { newTnefBudget, readTnef } from '#domain/formats/tnef/read-tnef.ts';
+import { createTnefBudget, readTnef } from '#domain/formats/tnef/read-tnef.ts';
 import { signedCmsContent } from '#domain/mail/cms-structure.ts';
-import { cmsKindOf, cmsKindOfStart } from '#domain/mail/protection-kind.ts';
+import { cmsKindFromPrefix, detectCmsKind } from '#domain/mail/protection-kind.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import type { UnscannableCause } from '#domain/policy/scan-result.ts';
-import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
+import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import {
   isArchive,
   isCiphertext,
   SIGNATURE_BYTES,
-  signatureType,
+  sniffMediaType,
 } from '#node/formats/documents/file-type.ts';
-import { budgetedReader, type ReadDocument } from '#node/formats/inspection/document-budget.ts';
+import { createBudgetedReader, type ReadDocument } from '#node/formats/inspection/document-budget.ts';
 import {
-  calendarContent,
+  extractCalendarContent,
+  extractEncodedFiles,
   isCalendarOrCard,
   MAY_EMBED,
   type SeparatedText,
-  unfolded,
-  withoutEncodedFiles,
+  unfoldLines,
 } from '#node/formats/inspection/embedded-files.ts';
-import { CHECKED_FILE_BYTES_MAX, checkLimits } from '#node/formats/inspection/limits.ts';
+import { CHECKED_FILE_BYTES_MAX, createScanCheckLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { memberSizeLimit, type Scanner, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { entityOf, type MailContent, wellFormed } from '../content/content.ts';
-import { headOf, protectedPart } from '../content/protected-part.ts';
+import { memberSizeLimit, type Scanner, scannerSizeLimit } from '#node/platform/config/scan-settings.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { type MailContent, parseContent, repairMime } from '../content/content.ts';
+import { detectPartProtection, readDecodedHead } from '../content/protected-part.ts';
 import { FileBatches } from './file-batches.ts';
 
 const PARTS_MAX = 5000;
 /** Each level of wrapping is read again. The budget is a multiple of the message's size, and room for decompression. */
-const READINGS_MAX = 8;
+const READ_PASSES_MAX = 8;
 const DECOMPRESSED_BYTES_MAX = 100 * 1024 * 1024;
 /** The types, besides archives, that can be encrypted or contain files. */
 const DOCUMENT = /^application\/(?:pdf|rtf|mbox|x-ole-storage|vnd\.oasis\..*)$|[/+]xml$/;
@@ -70,7 +70,7 @@ const CAUSES: Readonly<Record<UnreadableCause, UnscannableCause>> = {
 export interface ScanItems {
   /** Each is a message. The first is the original. */
   readonly messages: readonly Octets[];
-  /** Set if there is content that none of them shows. */
+  /** Set if some content cannot be scanned. */
   readonly unscannable: UnscannableCause | null;
 }
 
@@ -82,16 +82,16 @@ interface UnpackPorts {
 }
 
 /** Rejects with the code `unavailable` if a file has to be opened and no process can read it. */
-export async function scanItemsOf(mail: MailContent, ports: UnpackPorts): Promise<ScanItems> {
+export async function collectScanItems(mail: MailContent, ports: UnpackPorts): Promise<ScanItems> {
   const unpacker = new Unpacker(mail, ports);
   await unpacker.run();
-  const isPlain = !unpacker.hasInnerFiles && [...entitiesOf(mail.entity)].every(isPlainBody);
+  const isPlain = !unpacker.hasInnerFiles && [...walkEntities(mail.entity)].every(isPlainBody);
   const files = isPlain ? [] : unpacker.files.messages();
-  return { messages: [recognisable(mail.octets), ...files], unscannable: unpacker.unscannable };
+  return { messages: [withRecognisableHeader(mail.octets), ...files], unscannable: unpacker.unscannable };
 }
 
 /** Every type of scanner gets the message, but it may be any one of that type. */
-function largestMemberRead(scanners: readonly Scanner[]): number {
+function maxScannedMemberBytes(scanners: readonly Scanner[]): number {
   const types = [...Map.groupBy(scanners, ({ type }) => type).values()];
   return Math.max(0, ...types.map((fallbacks) => Math.min(...fallbacks.map(memberSizeLimit))));
 }
@@ -101,7 +101,7 @@ const isPlainBody = (entity: MimeEntity): boolean =>
   /^(?:multipart\/alternative|text\/plain|text\/html)$/.test(entity.contentType.value) &&
   entity.defects.length === 0 &&
   entity.end - entity.epilogueStart <= 2 &&
-  fileNameOf(entity) === '';
+  getFileName(entity) === '';
 
 class Unpacker {
   readonly files: FileBatches;
@@ -112,21 +112,21 @@ class Unpacker {
   readonly #memberBytesMax: number;
   readonly #readDocument: ReadDocument;
   readonly #signal: AbortSignal | undefined;
-  /** Grows while it is read. */
+  /** A work queue: nested messages are appended during iteration. */
   readonly #messages: MailContent[];
-  readonly #tnef = newTnefBudget();
+  readonly #tnef = createTnefBudget();
   #partsLeft = PARTS_MAX;
   #bytesLeft: number;
 
   constructor(mail: MailContent, { scratchFolder, scanners, documents, signal }: UnpackPorts) {
     this.files = new FileBatches(scratchFolder);
     this.#scratchFolder = scratchFolder;
-    this.#partBytesMax = Math.max(0, ...scanners.map(sizeLimitOf));
-    this.#memberBytesMax = largestMemberRead(scanners);
-    this.#readDocument = budgetedReader(documents, checkLimits());
+    this.#partBytesMax = Math.max(0, ...scanners.map(scannerSizeLimit));
+    this.#memberBytesMax = maxScannedMemberBytes(scanners);
+    this.#readDocument = createBudgetedReader(documents, createScanCheckLimits());
     this.#signal = signal;
     this.#messages = [mail];
-    this.#bytesLeft = READINGS_MAX * mail.octets.sizeBytes + DECOMPRESSED_BYTES_MAX;
+    this.#bytesLeft = READ_PASSES_MAX * mail.octets.sizeBytes + DECOMPRESSED_BYTES_MAX;
   }
 
   get hasInnerFiles(): boolean {
@@ -135,113 +135,116 @@ class Unpacker {
 
   async run(): Promise<void> {
     // The repair reveals the parts of a malformed message that lenient clients show.
-    for (const message of this.#messages) await this.#readPart(wellFormed(message, true));
+    for (const message of this.#messages) await this.#readPart(repairMime(message, true));
   }
 
   async #readPart(part: MailContent): Promise<void> {
     const { octets, entity } = part;
     const type = entity.contentType.value;
-    if (this.#partsLeft-- <= 0) return this.#cannotRead('too-large');
+    if (this.#partsLeft-- <= 0) return this.#markUnscannable('too-large');
     // A bounce may quote only the header of an encrypted message.
     if (entity.end - entity.bodyStart <= 2) return;
-    const protection = protectedPart(part);
-    if (protection?.what === 'encrypted') this.#cannotRead('encrypted');
+    const protection = detectPartProtection(part);
+    if (protection?.kind === 'encrypted') this.#markUnscannable('encrypted');
     if (entity.children.length === 0) {
-      if (entity.end - entity.bodyStart > this.#partBytesMax) return this.#cannotRead('too-large');
-      if (hasUnknownEncoding(entity)) this.#cannotRead('unsupported');
+      if (entity.end - entity.bodyStart > this.#partBytesMax) return this.#markUnscannable('too-large');
+      if (hasUnknownEncoding(entity)) this.#markUnscannable('unsupported');
       this.files.add(decodedBody(octets, entity), entity.end - entity.bodyStart, type === 'text/html');
       const isWrapper =
         /^(?:cms|file)$/.test(protection?.form ?? '') &&
-        /^(?:signed|compressed)$/.test(cmsKindOf(octets, entity));
+        /^(?:signed|compressed)$/.test(detectCmsKind(octets, entity));
       return isWrapper ? this.#unwrap(part) : this.#readContainer(part);
     }
-    if (type.startsWith('multipart/') && hasPartInEpilogue(octets, entity)) this.#cannotRead('unsupported');
+    if (type.startsWith('multipart/') && hasPartInEpilogue(octets, entity))
+      this.#markUnscannable('unsupported');
     // The repair does not reach into signed parts, so they are read as messages of their own.
     for (const child of entity.children)
       if (/^message\/|^multipart\/signed$/.test(type))
-        this.#addMessage(windowOf(octets, child.start, child.end));
+        this.#addMessage(sliceOctets(octets, child.start, child.end));
       else await this.#readPart({ octets, entity: child });
   }
 
   async #readContainer(part: MailContent): Promise<void> {
     const { octets, entity } = part;
-    const label = entity.contentType.value;
-    const name = fileNameOf(entity);
-    const head = Buffer.from(headOf(part, SIGNATURE_BYTES), 'latin1');
-    const type = signatureType(head);
-    const cms = cmsKindOfStart(head);
-    const whole = (): Buffer => bufferOver(gather(decodedBody(octets, entity)));
+    const declaredType = entity.contentType.value;
+    const name = getFileName(entity);
+    const head = Buffer.from(readDecodedHead(part, SIGNATURE_BYTES), 'latin1');
+    const type = sniffMediaType(head);
+    const cms = cmsKindFromPrefix(head);
+    const readBody = (): Buffer => asBuffer(concatChunks(decodedBody(octets, entity)));
     const mayEndInZip =
       type === 'application/octet-stream' || /\.(?:zip|(?:doc|xls|ppt)[xm]|od[tsp])$/i.test(name);
-    const isMessage = /^message\/(?:rfc822|global)$/.test(label) || /\.eml$/i.test(name);
-    const isEncodedMultipart = label.startsWith('multipart/') && entity.defects.includes('encoded-composite');
+    const isMessage = /^message\/(?:rfc822|global)$/.test(declaredType) || /\.eml$/i.test(name);
+    const isEncodedMultipart =
+      declaredType.startsWith('multipart/') && entity.defects.includes('encoded-composite');
     const isCompressedOpenPgp = /\.(?:pgp|gpg)$/i.test(name) && COMPRESSED_PACKET.includes(head[0] ?? 0);
-    if (label === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp)
-      this.#cannotRead('unsupported');
-    else if (isCiphertext(type)) this.#cannotRead('encrypted');
-    else if (type === 'application/vnd.ms-tnef') this.#readWinmail(whole());
-    else if (cms === 'compressed' || (cms === 'signed' && signedCmsContent([whole()])))
+    if (declaredType === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp)
+      this.#markUnscannable('unsupported');
+    else if (isCiphertext(type)) this.#markUnscannable('encrypted');
+    else if (type === 'application/vnd.ms-tnef') this.#readWinmail(readBody());
+    else if (cms === 'compressed' || (cms === 'signed' && signedCmsContent([readBody()])))
       await this.#unwrap(part);
-    else if (isCalendarOrCard(head)) this.#addEmbedded(calendarContent(latin1Text(unfolded(whole()))));
-    else if (isArchive(type) || DOCUMENT.test(type)) await this.#check(whole());
-    else if (mayEndInZip && isArchive(signatureType(whole()))) await this.#check(whole());
+    else if (isCalendarOrCard(head))
+      this.#addEmbedded(extractCalendarContent(latin1Text(unfoldLines(readBody()))));
+    else if (isArchive(type) || DOCUMENT.test(type)) await this.#checkDocument(readBody());
+    else if (mayEndInZip && isArchive(sniffMediaType(readBody()))) await this.#checkDocument(readBody());
     else if (isMessage || (type === 'message/rfc822' && !isPlainBody(entity)))
-      this.#addMessage(this.#stored(decodedBody(octets, entity)));
-    else if (type === 'text/html' || label === 'text/html') {
+      this.#addMessage(this.#writeToScratch(decodedBody(octets, entity)));
+    else if (type === 'text/html' || declaredType === 'text/html') {
       if (findLine(decodedBody(octets, entity), FILE_IN_HTML))
-        await this.#check(Buffer.concat([HTML_START, whole()]));
+        await this.#checkDocument(Buffer.concat([HTML_START, readBody()]));
     } else if (type.startsWith('text/') && findLine(decodedBody(octets, entity), MAY_EMBED))
-      this.#addEmbedded(withoutEncodedFiles(latin1Text(whole())));
+      this.#addEmbedded(extractEncodedFiles(latin1Text(readBody())));
   }
 
-  async #check(bytes: Buffer): Promise<void> {
-    if (bytes.length > CHECKED_FILE_BYTES_MAX) return this.#cannotRead('too-large');
+  async #checkDocument(bytes: Buffer): Promise<void> {
+    if (bytes.length > CHECKED_FILE_BYTES_MAX) return this.#markUnscannable('too-large');
     const { unreadable, files = [] } = await this.#readDocument(
       { bytes, isText: false, depth: 0 },
       { do: 'check', memberBytesMax: this.#memberBytesMax },
     );
     this.#signal?.throwIfAborted();
-    for (const cause of unreadable) this.#cannotRead(CAUSES[cause]);
+    for (const cause of unreadable) this.#markUnscannable(CAUSES[cause]);
     for (const file of files) this.#addFile('', [file]);
   }
 
   #addEmbedded({ files, unreadable }: SeparatedText): void {
-    if (unreadable) this.#cannotRead(CAUSES[unreadable]);
+    if (unreadable) this.#markUnscannable(CAUSES[unreadable]);
     for (const { name, bytes } of files) this.#addFile(name, [bytes]);
   }
 
   #readWinmail(bytes: Buffer): void {
-    const read = ({ text, html, files, objects }: OutlookMessage): void => {
-      this.#addEmbedded(withoutEncodedFiles(text));
+    const addContents = ({ text, html, files, objects }: OutlookMessage): void => {
+      this.#addEmbedded(extractEncodedFiles(text));
       if (html) this.#addFile('', [html.octets], 'text/html');
       for (const object of objects) this.#addFile('', [object]);
       for (const file of files)
-        if (file.kind === 'message') read(file.message);
+        if (file.kind === 'message') addContents(file.message);
         else this.#addFile(file.name, [file.octets]);
     };
     try {
-      read(readTnef(bytes, this.#tnef));
+      addContents(readTnef(bytes, this.#tnef));
     } catch (error) {
       if (!(error instanceof TnefError)) throw error;
-      this.#cannotRead('unsupported');
+      this.#markUnscannable('unsupported');
     }
   }
 
   /** Takes the content out of an opaque signature or S/MIME compression. */
   async #unwrap(part: MailContent): Promise<void> {
-    const type = cmsTypeOf(decodedPrefix(part.octets, part.entity));
-    if (type !== 'signed' && type !== 'compressed') return this.#cannotRead('unsupported');
-    const scratch = sealedScratch(this.#scratchFolder);
+    const type = detectCmsType(decodedPrefix(part.octets, part.entity));
+    if (type !== 'signed' && type !== 'compressed') return this.#markUnscannable('unsupported');
+    const scratch = createSealedScratch(this.#scratchFolder);
     const source = { cms: decodedBody(part.octets, part.entity), onContent: scratch.write };
     const bytesMax = Math.min(DECOMPRESSED_BYTES_MAX, Math.max(0, this.#bytesLeft));
-    const isRead =
+    const isUnwrapped =
       type === 'signed'
         ? readSigned(source).complete
         : (await readCompressed({ ...source, bytesMax })).outcome === 'opened';
     const content = scratch.octets();
-    if (isRead && content.sizeBytes > 0) {
+    if (isUnwrapped && content.sizeBytes > 0) {
       // A signed document has no header. Signed MIME that exceeds the parser's limits is reported as such.
-      const header = entityOf(content)?.entity.header;
+      const header = parseContent(content)?.entity.header;
       const isDocument = header !== undefined && firstValue(header, 'content-type') === null;
       return isDocument ? this.#addFile('', content.chunks()) : this.#addMessage(content);
     }
@@ -249,37 +252,37 @@ class Unpacker {
     this.#bytesLeft -= content.sizeBytes;
     const isDetachedSignature =
       part.entity.contentType.value.endsWith('-signature') && content.sizeBytes === 0;
-    if (!isRead && !isDetachedSignature) this.#cannotRead('unsupported');
+    if (!isUnwrapped && !isDetachedSignature) this.#markUnscannable('unsupported');
   }
 
   /** The file may be a container too, so it becomes a message with one part. Only its extension matters. */
   #addFile(name: string, pieces: Iterable<Uint8Array>, type = 'application/octet-stream'): void {
     const header = `Content-Type: ${type}; name=file${/\.\w{1,9}$/.exec(name) ?? ''}\r\nContent-Transfer-Encoding: base64\r\n\r\n`;
-    this.#addMessage(joinOctets([octetsOf(asciiBytes(header)), this.#stored(encodeBase64(pieces))]));
+    this.#addMessage(joinOctets([toOctets(asciiBytes(header)), this.#writeToScratch(encodeBase64(pieces))]));
   }
 
   #addMessage(octets: Octets): void {
     this.#bytesLeft -= octets.sizeBytes;
-    const message = this.#bytesLeft >= 0 && this.#messages.length < PARTS_MAX ? entityOf(octets) : null;
+    const message = this.#bytesLeft >= 0 && this.#messages.length < PARTS_MAX ? parseContent(octets) : null;
     if (message) this.#messages.push(message);
-    else this.#cannotRead('too-large');
+    else this.#markUnscannable('too-large');
   }
 
-  #stored(pieces: Iterable<Uint8Array>): Octets {
-    const scratch = sealedScratch(this.#scratchFolder);
+  #writeToScratch(pieces: Iterable<Uint8Array>): Octets {
+    const scratch = createSealedScratch(this.#scratchFolder);
     for (const piece of pieces) scratch.write(piece);
     return scratch.octets();
   }
 
-  #cannotRead(cause: UnscannableCause): void {
+  #markUnscannable(cause: UnscannableCause): void {
     this.unscannable ??= cause;
   }
 }
 
 /** ClamAV decodes MIME only if it recognises a message by its first field. */
-function recognisable(message: Octets): Octets {
+function withRecognisableHeader(message: Octets): Octets {
   const start = latin1Text(message.slice(0, Math.min(message.sizeBytes, 10)));
   return start === 'Received: '
     ? message
-    : joinOctets([octetsOf(asciiBytes('Return-Path: <>\r\n')), message]);
+    : joinOctets([toOctets(asciiBytes('Return-Path: <>\r\n')), message]);
 }

@@ -1,8 +1,8 @@
-/** Has one version of a message checked by one scanner of each configured type. */
+/** Scans one version of a message with one scanner of each configured type. */
 
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { ScanResult } from '#domain/policy/scan-result.ts';
-import { type Scanner, scannerName, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
+import { type Scanner, scannerName, scannerSizeLimit } from '#node/platform/config/scan-settings.ts';
 import type { ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { SCAN_PENDING, type ScanEnvelope, type ScanResponse } from '#node/platform/fetch/scanners/port.ts';
 import { splitBatch } from './file-batches.ts';
@@ -38,7 +38,7 @@ export async function scanMessage(
     for (const message of messages) {
       // The batches of files have no header, so their spam score means nothing, and must not cause greylisting.
       const isOriginal = message === messages[0];
-      const { name, response } = await firstResult(
+      const { name, response } = await scanWithFallback(
         fallbacks,
         message,
         isOriginal ? envelope : undefined,
@@ -66,14 +66,14 @@ export async function scanMessage(
 }
 
 /** The name is empty if the message is too large for every scanner. */
-async function firstResult(
+async function scanWithFallback(
   fallbacks: readonly Scanner[],
   message: Octets,
   envelope: ScanEnvelope | undefined,
   ports: Omit<ScanPorts, 'scanners'>,
 ): Promise<{ name: string; response: ScanResponse }> {
   let failed: { name: string; response: ScanResponse } | null = null;
-  for (const scanner of fallbacks.filter((item) => message.sizeBytes <= sizeLimitOf(item))) {
+  for (const scanner of fallbacks.filter((item) => message.sizeBytes <= scannerSizeLimit(item))) {
     const name = scannerName(scanner);
     const response = await scanWith(name, message, envelope, ports);
     if (response.kind !== 'failed') return { name, response };
@@ -82,7 +82,7 @@ async function firstResult(
   return failed ?? { name: '', response: { kind: 'unscannable', cause: 'too-large' } };
 }
 
-/** Separates the files of a batch for as long as an unscannable one may hide the finding in another. */
+/** Splits a batch recursively while an unscannable file may mask a virus in another. */
 async function scanWith(
   name: string,
   message: Octets,

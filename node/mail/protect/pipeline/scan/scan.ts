@@ -1,60 +1,60 @@
 /** Part of the stage `plan`: scans the versions of a message that the rules ask for, and adds the results to the facts. */
 
-import type { OpenedMail, Version } from '#domain/mail/stages.ts';
+import type { DecryptedMail, Version } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { needsScan } from '#domain/policy/plan-scan.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
-import { type ScanClient, scanClient } from '#node/platform/fetch/scanners/client.ts';
+import { createScanClient, type ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { ScanPending, scanMessage } from './scan-message.ts';
 
 /** Half of the large messages that a worker takes, so that a silent scanner leaves room for mail that needs no scan. */
 const SCANS_MAX = 4;
-/** If none of the running scans ends within this time, the messages behind them go back to the spool. */
+/** If no running scan finishes within this time, the waiting messages return to the spool. */
 const STALLED_MS = 2000;
 const DEFAULT_TIMEOUT_MS = 90_000;
 
 type ScanStagePorts = Pick<PipelinePorts, 'settings' | 'callMain'>;
 
 let client: ScanClient | null = null;
-const running = new Set<Promise<unknown>>();
+const runningScans = new Set<Promise<unknown>>();
 
 /** Decides, and if a plan needs a scan, decides again with its result. Throws if the message has to wait in the spool. */
 export async function decideWithScan<Decided extends { readonly plans: readonly RecipientPlan[] }>(
-  mail: OpenedMail,
-  decide: (mail: OpenedMail) => Decided,
+  mail: DecryptedMail,
+  decide: (mail: DecryptedMail) => Decided,
   ports: ScanStagePorts,
 ): Promise<Decided> {
   const decided = decide(mail);
-  const wanted = decided.plans.filter(needsScan);
-  if (wanted.length === 0) return decided;
-  const abandoned = new AbortController();
-  const scanning = whenFree(() => scanVersions(mail, wanted, ports, abandoned.signal));
+  const plansToScan = decided.plans.filter(needsScan);
+  if (plansToScan.length === 0) return decided;
+  const abortController = new AbortController();
+  const scanning = withScanSlot(() => scanVersions(mail, plansToScan, ports, abortController.signal));
   try {
     const timeoutMs = ports.settings.scanning?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     return decide(await withTimeout(scanning, timeoutMs, deferBecause('the scan takes too long')));
   } finally {
-    abandoned.abort(); // The spooled file is about to be closed.
+    abortController.abort(); // The spooled file is about to be closed.
   }
 }
 
-async function whenFree<T>(scan: () => Promise<T>): Promise<T> {
-  while (running.size >= SCANS_MAX)
-    await withTimeout(Promise.race(running), STALLED_MS, deferBecause('the scanners are busy'));
+async function withScanSlot<T>(scan: () => Promise<T>): Promise<T> {
+  while (runningScans.size >= SCANS_MAX)
+    await withTimeout(Promise.race(runningScans), STALLED_MS, deferBecause('the scanners are busy'));
   const result = scan();
-  const turn: Promise<unknown> = result.catch(() => {}).finally(() => running.delete(turn));
-  running.add(turn);
+  const slot: Promise<unknown> = result.catch(() => {}).finally(() => runningScans.delete(slot));
+  runningScans.add(slot);
   return result;
 }
 
 async function scanVersions(
-  mail: OpenedMail,
+  mail: DecryptedMail,
   plans: readonly RecipientPlan[],
   { settings: { layout, scanning }, callMain }: ScanStagePorts,
   signal: AbortSignal,
-): Promise<OpenedMail> {
-  client ??= scanClient(layout);
+): Promise<DecryptedMail> {
+  client ??= createScanClient(layout);
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
   const ports = {
     client,
@@ -63,18 +63,18 @@ async function scanVersions(
     scratchFolder: layout.scratch,
     scanners: scanning?.scanners ?? [],
   };
-  const { scanItemsOf } = await import('./scan-items.ts');
+  const { collectScanItems } = await import('./scan-items.ts');
   const { envelope, session } = mail.header;
   const recipientFacts = new Map(mail.recipientFacts);
-  const versionOf = ({ recipient }: RecipientPlan): Version | undefined => mail.versions.get(recipient);
-  for (const [version, group] of Map.groupBy(plans, versionOf)) {
+  const getVersion = ({ recipient }: RecipientPlan): Version | undefined => mail.versions.get(recipient);
+  for (const [version, group] of Map.groupBy(plans, getVersion)) {
     signal.throwIfAborted();
     const recipients = group.map(({ recipient }) => recipient);
-    const items = await scanItemsOf(version ?? mail, ports);
+    const items = await collectScanItems(version ?? mail, ports);
     // A copy that is not decrypted also has what decryption leaves out, such as unsigned parts.
     const keepsOriginal =
       version?.opened && group.some(({ copies }) => copies.some(({ decrypt }) => !decrypt));
-    const original = keepsOriginal ? (await scanItemsOf(mail, ports)).messages : [];
+    const original = keepsOriginal ? (await collectScanItems(mail, ports)).messages : [];
     const { peerAddress, helo, zone } = session;
     const scan = await scanMessage(
       { ...items, messages: [...items.messages, ...original] },

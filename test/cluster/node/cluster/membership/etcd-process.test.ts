@@ -13,8 +13,8 @@ import { after, before, describe, it } from 'node:test';
 import {
   type EtcdCommand,
   ensureEtcd,
-  lastLogLines,
-  runningEtcd,
+  findEtcdPid,
+  lastEtcdLogLine,
   stopEtcd,
 } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { ETCD } from '../../../../support/consensus/etcd/etcd-members.ts';
@@ -33,7 +33,7 @@ describe("an etcd member's process", () => {
     ) as [string, string];
     command = {
       binary: ETCD,
-      line: [
+      args: [
         ...['--data-dir', join(folder, 'data'), '--logger', 'zap', '--log-outputs', 'stderr'],
         ...['--listen-client-urls', client, '--advertise-client-urls', client],
         ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
@@ -60,20 +60,20 @@ describe("an etcd member's process", () => {
     );
     const died = new Promise((resolve) => gateway.once('exit', resolve));
     await until(
-      () => runningEtcd(command.folder) !== null,
+      () => findEtcdPid(command.folder) !== null,
       60_000,
       () => 'not started',
     );
     gateway.kill('SIGKILL');
     await died;
-    const pid = runningEtcd(command.folder);
+    const pid = findEtcdPid(command.folder);
     await leads();
     assert.deepEqual(await ensureEtcd(command), { pid, adopted: true });
     assert.equal(statSync(command.folder).mode & 0o777, 0o700);
   });
 
   it('inherits no process group, environment or open files from the gateway', () => {
-    const pid = runningEtcd(command.folder)!;
+    const pid = findEtcdPid(command.folder)!;
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const [, , group, session] = stat
       .slice(stat.lastIndexOf(')') + 2)
@@ -85,21 +85,21 @@ describe("an etcd member's process", () => {
 
   it('reports the cause when it exits immediately', async () => {
     const folder2 = join(folder, 'second');
-    const line = command.line.map((word) => (word === join(folder, 'data') ? join(folder, 'data2') : word));
-    await ensureEtcd({ ...command, line, folder: folder2 });
+    const args = command.args.map((word) => (word === join(folder, 'data') ? join(folder, 'data2') : word));
+    await ensureEtcd({ ...command, args, folder: folder2 });
     await until(
-      () => runningEtcd(folder2) === null,
+      () => findEtcdPid(folder2) === null,
       60_000,
-      () => lastLogLines(folder2),
+      () => lastEtcdLogLine(folder2),
     );
-    assert.match(lastLogLines(folder2), /address already in use/);
-    assert.ok(!lastLogLines(folder2).includes('{'));
+    assert.match(lastEtcdLogLine(folder2), /address already in use/);
+    assert.ok(!lastEtcdLogLine(folder2).includes('{'));
   });
 
   it('stops on request, and can be started again', async () => {
-    const before = runningEtcd(command.folder);
+    const before = findEtcdPid(command.folder);
     assert.equal(await stopEtcd(command.folder, GRACE_MS), true);
-    assert.equal(runningEtcd(command.folder), null);
+    assert.equal(findEtcdPid(command.folder), null);
     assert.equal(await stopEtcd(command.folder, GRACE_MS), false);
     const { pid, adopted } = await ensureEtcd(command);
     assert.equal(adopted, false);
@@ -107,18 +107,18 @@ describe("an etcd member's process", () => {
   });
 
   it('is not confused with another process that has reused its PID', async () => {
-    const pid = runningEtcd(command.folder)!;
+    const pid = findEtcdPid(command.folder)!;
     const file = join(command.folder, 'etcd.pid');
-    const held = readFileSync(file, 'utf8');
+    const original = readFileSync(file, 'utf8');
     writeFileSync(file, `${pid} 1\n`);
-    assert.equal(runningEtcd(command.folder), null);
-    writeFileSync(file, held);
-    assert.equal(runningEtcd(command.folder), pid);
+    assert.equal(findEtcdPid(command.folder), null);
+    writeFileSync(file, original);
+    assert.equal(findEtcdPid(command.folder), pid);
   });
 
   it('fails with the reason when the program does not exist', async () => {
     const none = { ...command, binary: '/nonexistent/etcd', folder: join(folder, 'none') };
     await assert.rejects(ensureEtcd(none), { code: 'ENOENT' });
-    assert.equal(runningEtcd(none.folder), null);
+    assert.equal(findEtcdPid(none.folder), null);
   });
 });

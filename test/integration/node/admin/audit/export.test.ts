@@ -4,12 +4,18 @@ import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
+import { encodeCanonical, sha256Digest } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { LevelEventLog } from '#consensus/level-event-log.ts';
 import { signHead } from '#consensus/signed-head.ts';
-import { rawEd25519, signerOf } from '#consensus/signing.ts';
-import { eventLine, headerLine, headLine, parseHeader, parseLine } from '#node/admin/audit/export-format.ts';
+import { createSigner, rawEd25519 } from '#consensus/signing.ts';
+import {
+  formatEventLine,
+  formatHeaderLine,
+  formatHeadLine,
+  parseHeader,
+  parseLine,
+} from '#node/admin/audit/export-format.ts';
 import { type ExportSource, exportLog } from '#node/admin/audit/export-log.ts';
 import { readUntil } from '#node/admin/audit/read-until.ts';
 import { type AuditReport, verifyExport } from '#node/admin/audit/verify-export.ts';
@@ -17,7 +23,7 @@ import {
   all,
   CLUSTER,
   draft,
-  handClock,
+  manualClock,
   openLog,
   removeFolder,
   scratchFolder,
@@ -132,7 +138,7 @@ describe('an exported log', () => {
     assert.ok(read.kind === 'event');
     const altered: StoredEvent = { ...read.event, actor: 'operator/mallory' };
     const changed = [...lines];
-    changed[lineOf(EVENTS)] = eventLine({ ...altered, hash: hashOf(encodeCanonical(altered)) });
+    changed[lineOf(EVENTS)] = formatEventLine({ ...altered, hash: sha256Digest(encodeCanonical(altered)) });
     const report = await verifyAs(changed.join(''));
     assert.equal(wrongAt(report), String(EVENTS));
     assert.match(report.firstWrong!.problem, /not signed/);
@@ -142,11 +148,11 @@ describe('an exported log', () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     const header = parseHeader(Buffer.from(lines[0]!));
     const [node] = Object.keys(header.keys);
-    const signer = signerOf(node!, privateKey);
+    const signer = createSigner(node!, privateKey);
     const head = { position: 0n, hash: new Uint8Array(32), generation: 1 };
     const end = signHead('export', head, { clusterId: header.clusterId, atMs: 1, signer });
-    const mine = { [node!]: rawEd25519(privateKey).toString('base64url') };
-    const forged = headerLine(header.clusterId, mine) + headLine('end', end);
+    const ownKeys = { [node!]: rawEd25519(privateKey).toString('base64url') };
+    const forged = formatHeaderLine(header.clusterId, ownKeys) + formatHeadLine('end', end);
     const honest = await verifyExport(path);
     const report = await verifyAs(forged);
     assert.equal(report.ok, true); // Only the key reveals it.
@@ -183,7 +189,7 @@ describe('an exported log', () => {
 describe('a flipped byte in an exported log', () => {
   it('is detected anywhere, and attributed to its event', async () => {
     const folder = await scratchFolder();
-    const clock = handClock();
+    const clock = manualClock();
     const log = await openLog(folder, { clock });
     try {
       await log.append(

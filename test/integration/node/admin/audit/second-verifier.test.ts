@@ -51,11 +51,11 @@ describe('a second verifier', () => {
       writeFileSync(fileOf(`changed-${n}`), content);
       return fileOf(`changed-${n}`);
     });
-    const theirs = secondVerdicts(files);
+    const pythonVerdicts = secondVerdicts(files);
     for (const [n, file] of files.entries()) {
       const { firstWrong } = await verifyExport(file);
       assert.ok(firstWrong, `change ${n} is not noticed`);
-      assert.equal(theirs[n], firstWrong.line, `change ${n}: ${firstWrong.problem}`);
+      assert.equal(pythonVerdicts[n], firstWrong.line, `change ${n}: ${firstWrong.problem}`);
     }
   }
 
@@ -69,14 +69,14 @@ describe('a second verifier', () => {
   });
 
   it('rejects dropped, swapped, added and re-encoded lines', async () => {
-    const [header = '', one = '', two = '', three = '', end = ''] = short;
+    const [header = '', first = '', second = '', third = '', end = ''] = short;
     const at = long.findIndex((line) => line.startsWith('{"checkpoint"'));
     const whole = short.join('');
     await bothRefuse([
-      header + one + three + end,
-      header + two + one + three + end,
-      header + one + two + end,
-      header + one + two + three,
+      header + first + third + end,
+      header + second + first + third + end,
+      header + first + second + end,
+      header + first + second + third,
       whole + end,
       whole.slice(0, -1),
       whole.replace('"position":"1"', '"position":"01"'),

@@ -21,19 +21,19 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { decryptBackup, encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { decryptBackup, encryptBackup, generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { tarHeader } from '#node/admin/backup/format/tar.ts';
 import { startJob } from '#node/admin/backup/job-process.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
-const key = await newAgeKey();
+const key = await generateAgeKey();
 const LONG_NAME = join('web', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
 let stage: RealParts;
 let good: Buffer;
@@ -67,7 +67,7 @@ function restore(
   file: Buffer,
   { privateKey = key.privateKey, signer = null as string | null, withMail = true } = {},
 ) {
-  const layout = layoutOf(mkdtempSync(join(folder, 'data-')));
+  const layout = dataLayout(mkdtempSync(join(folder, 'data-')));
   const order = { source: Readable.from([file]), privateKeys: [privateKey], signer };
   return {
     layout,
@@ -88,7 +88,7 @@ before(async () => {
     stage.by('cli'),
   );
   put(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
-  put(join(stage.parts.layout.spoolHold, 'held.sgf'), randomBytes(300_000));
+  put(join(stage.parts.layout.spoolQuarantine, 'held.sgf'), randomBytes(300_000));
   good = await backup();
 });
 after(async () => {
@@ -175,7 +175,7 @@ describe('a restore', () => {
   it('omits undelivered messages on request', async () => {
     const { layout, done } = restore(good, { withMail: false });
     assert.equal((await done).proof.mails, 1);
-    assert.ok(!existsSync(layout.spoolHold) && existsSync(layout.keys));
+    assert.ok(!existsSync(layout.spoolQuarantine) && existsSync(layout.keys));
   });
 
   it('refers to a certificate in the data folder at the path where it is renewed, not to a copy', async () => {
@@ -191,7 +191,7 @@ describe('a restore', () => {
 
   it('rejects a wrong key', async () => {
     await refused(/This key does not decrypt the backup/, good, {
-      privateKey: (await newAgeKey()).privateKey,
+      privateKey: (await generateAgeKey()).privateKey,
     });
   });
 
@@ -211,7 +211,7 @@ describe('a restore', () => {
   });
 
   it('writes nothing outside its folder', async () => {
-    const head = tarHeader({ name: 'data/../../../outside', sizeBytes: 0, changedAtMs: 0 });
+    const head = tarHeader({ name: 'data/../../../outside', sizeBytes: 0, modifiedAtMs: 0 });
     await refused(/an entry has an invalid name/, await sealedOf(head));
     assert.ok(!existsSync(join(folder, 'outside')));
   });
@@ -241,7 +241,7 @@ describe('the backup process', () => {
     const job = await start(null);
     try {
       const file = await buffer(job.written());
-      await assert.rejects(job.test(Readable.from([file.subarray(0, -1)])), /truncated or damaged/);
+      await assert.rejects(job.testRestore(Readable.from([file.subarray(0, -1)])), /truncated or damaged/);
     } finally {
       await job.end();
     }

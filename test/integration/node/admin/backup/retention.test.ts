@@ -20,18 +20,18 @@ import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { encryptBackup, generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
 import { spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
-import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { pruneConversationsJob } from '#node/mail/protect/requests/conversations.ts';
-import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import type { ClockUncertainty } from '#node/platform/clock/clock-watch.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { newRecordFileName } from '#node/storage/decisions/record-file.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
@@ -44,7 +44,7 @@ const NOW = Date.now();
 /** Shares no text with anything else, so that compression cannot hide it. */
 const MARKER = 'qzjxkvwq';
 const log = pino({ level: 'silent' });
-const isOurs = (address: string): boolean => address.endsWith('@example.org');
+const isInternal = (address: string): boolean => address.endsWith('@example.org');
 const daysAgo = (days: number): number => NOW - days * DAY_MS;
 
 let stage: RealParts;
@@ -83,14 +83,17 @@ const filesWith = (text: string, root = layout.root): string[] =>
     .map((path) => relative(root, path));
 
 async function openGateway(folders = layout) {
-  const traces = await localTraces(folders, log, {} as never, isOurs);
-  const tally = await openReportTally(folders, log, { isOurs, timeZone: 'UTC' });
+  const traces = await openLocalTraces(folders, log, {} as never, isInternal);
+  const tally = await openReportTally(folders, log, { isInternal, timeZone: 'UTC' });
   const alertMonitor = createAlertMonitor({ ...stage.parts, layout: folders, log } as never);
   cleanups.push(traces.close, tally.close);
   return {
     traces,
     /** One pass, as after a start. Returns the alerts. */
-    async expire(days: number, { nowMs = NOW, doubt = null as ClockDoubt | null, freeBytesMin = 0 } = {}) {
+    async expire(
+      days: number,
+      { nowMs = NOW, doubt = null as ClockUncertainty | null, freeBytesMin = 0 } = {},
+    ) {
       const retention = createRetention({
         layout: folders,
         settings: {
@@ -98,7 +101,7 @@ async function openGateway(folders = layout) {
           receive: { freeBytesMin },
         } as never,
         nowMs: () => nowMs,
-        clock: { doubt: () => doubt },
+        clock: { uncertainty: () => doubt },
         traces,
         tally,
         alertMonitor,
@@ -110,7 +113,7 @@ async function openGateway(folders = layout) {
       return retention.alerts().map(({ code }) => code);
     },
     async found(search = ''): Promise<string[]> {
-      const { sources } = await traces.answer({
+      const { sources } = await traces.handleQuery({
         ask: 'find',
         matchesAnyPart: true,
         search,
@@ -150,8 +153,8 @@ describe('retention', () => {
     appendFileSync(join(layout.trace, 'send.jsonl'), `{"atMs":${atMs},"recipients":["${address}`);
     append(journalPath(layout), { queueId: 'q', queuedAtMs: atMs, recipients: [{ address }] }, { gone: 'q' });
     append(join(layout.decisions, newRecordFileName(atMs)), { address });
-    const alarm = createAlert('amber', 'retention-failed', { reason: address });
-    append(join(layout.web, 'alarms.json'), [{ alarm, sinceMs: atMs, endedAtMs: atMs, told: {} }]);
+    const alert = createAlert('amber', 'retention-failed', { reason: address });
+    append(join(layout.web, 'alarms.json'), [{ alarm: alert, sinceMs: atMs, endedAtMs: atMs, told: {} }]);
     const gateway = await openGateway();
     await gateway.expire(400);
     assert.equal(filesWith(MARKER).length, 11, filesWith(MARKER).join());
@@ -165,7 +168,7 @@ describe('retention', () => {
   it('keeps the records of a waiting message until the period after it has left', async () => {
     const quarantined = traceMessage(layout.trace, MARKER, daysAgo(20));
     const deliveredLate = traceMessage(layout.trace, 'late', daysAgo(21), daysAgo(1));
-    const file = join(layout.spoolHold, `${quarantined}.0.sgf`);
+    const file = join(layout.spoolQuarantine, `${quarantined}.0.sgf`);
     append(file);
     append(journalPath(layout), {
       queueId: 'q',
@@ -194,7 +197,7 @@ describe('retention', () => {
     });
     const gateway = await openGateway();
     await gateway.expire(7);
-    const { sources } = await gateway.traces.answer({ ask: 'parts', spoolIds: [spoolId] });
+    const { sources } = await gateway.traces.handleQuery({ ask: 'parts', spoolIds: [spoolId] });
     assert.equal(sources[0]?.mails.length, 1);
   });
 
@@ -242,14 +245,14 @@ describe('retention', () => {
 
 /** `meanwhile` sees the start of each piece of the tar stream. */
 async function backUpAndRestore(meanwhile: (start: string) => unknown = () => {}): Promise<Layout> {
-  const key = await newAgeKey();
+  const key = await generateAgeKey();
   const source = encryptBackup([key.publicKey], async (write) => {
     await writeBackup({ settings: stage.parts.settings, name: 'test', madeAtMs: NOW }, async (piece) => {
       await meanwhile(Buffer.from(piece).toString('latin1', 0, 100));
       await write(piece);
     });
   });
-  const restored = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-restored-')));
+  const restored = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-restored-')));
   cleanups.push(() => rmSync(restored.root, { recursive: true }));
   await restoreBackup(
     { source, privateKeys: [key.privateKey], signer: null },

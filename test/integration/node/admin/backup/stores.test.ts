@@ -14,15 +14,15 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { backupName } from '#node/admin/backup/format/backup-name.ts';
+import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
-import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { isAllowedStoreAddress, s3Address, s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { createS3Store, isAllowedStoreAddress, parseS3Url } from '#node/admin/backup/stores/s3-store.ts';
 import { NO_S3_SERVER, type S3Server, s3Server } from '../../../../support/node/admin/backup/s3-server.ts';
 
 const MEGABYTE = 1024 * 1024;
 const NEVER = new AbortController().signal;
-const nameAt = (second: number): string => backupName('gateway-1-5f3a09c2', second * 1000);
+const nameAt = (second: number): string => formatBackupName('gateway-1-5f3a09c2', second * 1000);
 
 async function* pieces(octets: Buffer, fault?: Error): AsyncGenerator<Buffer> {
   for (let at = 0; at < octets.length; at += 70_000) yield octets.subarray(at, at + 70_000);
@@ -66,10 +66,10 @@ function contract(given: () => { store: BackupStore; folder: string }): void {
 describe('a folder', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
   after(() => rmSync(folder, { recursive: true }));
-  contract(() => ({ store: folderStore(folder), folder }));
+  contract(() => ({ store: createFolderStore(folder), folder }));
 
   it('is not created if it is missing, because it may be a mount point', async () => {
-    const put = folderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
+    const put = createFolderStore(join(folder, 'missing')).put(nameAt(3), pieces(randomBytes(10)));
     await assert.rejects(put, /Create the folder, or mount it/);
   });
 });
@@ -80,15 +80,15 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
     server = await s3Server();
   });
   after(() => server?.stop());
-  contract(() => ({ store: s3Store(server.access, NEVER), folder: server.folder }));
+  contract(() => ({ store: createS3Store(server.access, NEVER), folder: server.folder }));
 
   it('rejects a wrong secret, and says what to check', async () => {
-    const store = s3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
+    const store = createS3Store({ ...server.access, secretKey: 'wrong' }, NEVER);
     await assert.rejects(store.list(), /403 SignatureDoesNotMatch\)\. Check the secret key/);
   });
 
   it('is trusted through its root or issuing CA only, and only under its own name', async () => {
-    const list = (change: object) => s3Store({ ...server.access, ...change }, NEVER).list();
+    const list = (change: object) => createS3Store({ ...server.access, ...change }, NEVER).list();
     assert.equal((await list({ trust: readFileSync(server.tls.issuing, 'utf8') })).length, 1);
     await assert.rejects(list({ trust: undefined }), /specify that CA/);
     await assert.rejects(
@@ -99,14 +99,14 @@ describe('an S3 store', { skip: NO_S3_SERVER }, () => {
 
   it('reports a missing bucket', async () => {
     const url = server.access.url.replace('bucket', 'other');
-    await assert.rejects(s3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
+    await assert.rejects(createS3Store({ ...server.access, url }, NEVER).list(), /NoSuchBucket/);
   });
 });
 
 describe('the address of an S3 store', () => {
   it('must be public or in an allowed range, and never link-local or a metadata address', () => {
     const among = (ranges: string[], addresses: string) =>
-      addresses.split(' ').filter((one) => isAllowedStoreAddress(one, ranges));
+      addresses.split(' ').filter((address) => isAllowedStoreAddress(address, ranges));
     const usual = '52.216.1.1 10.1.2.3 192.168.1.1 fd12::1';
     assert.deepEqual(among([], usual), ['52.216.1.1']);
     assert.deepEqual(among(['10.0.0.0/8', 'fd12::/16'], usual), ['52.216.1.1', '10.1.2.3', 'fd12::1']);
@@ -124,7 +124,10 @@ describe('the address of an S3 store', () => {
     t.after(() => own.close());
     const list = (host: string, ...allowPrivate: string[]) => {
       const url = `http://${host}:${(own.address() as AddressInfo).port}/bucket`;
-      return s3Store({ url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate }, NEVER).list();
+      return createS3Store(
+        { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate },
+        NEVER,
+      ).list();
     };
     for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
     assert.equal(asked, 0);
@@ -143,16 +146,16 @@ describe('the address of an S3 store', () => {
     const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
     const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
     retryAfter = '3600';
-    await assert.rejects(s3Store(access, NEVER).list(), /503/);
+    await assert.rejects(createS3Store(access, NEVER).list(), /503/);
     assert.equal(askedAtMs.splice(0).length, 1);
     retryAfter = '1';
-    assert.deepEqual(await s3Store(access, NEVER).list(), []);
+    assert.deepEqual(await createS3Store(access, NEVER).list(), []);
     const [first = 0, second = 0] = askedAtMs;
     assert.ok(second - first >= 900, 'a lower bound, which a slow machine cannot break');
   });
 
   it('may name the bucket in the host, as Amazon recommends', () => {
-    const read = (text: string) => Object.values(s3Address(text)).join(' ');
+    const read = (text: string) => Object.values(parseS3Url(text)).join(' ');
     const amazon = 's3.eu-central-1.amazonaws.com';
     assert.equal(read(`https://mail.${amazon}/sealgate`), `https://mail.${amazon} sealgate/`);
     assert.equal(read('https://mail.s3.amazonaws.com'), 'https://mail.s3.amazonaws.com ');
@@ -169,7 +172,7 @@ describe('the address of an S3 store', () => {
       'https://s3.example/bucket?x',
       's3://bucket/one',
     ];
-    for (const text of wrong) assert.throws(() => s3Address(text), /Write the address as/, text);
+    for (const text of wrong) assert.throws(() => parseS3Url(text), /Write the address as/, text);
   });
 });
 
@@ -195,6 +198,6 @@ it('an upload carries Content-MD5, and survives a broken connection and a failed
   t.after(() => own.close());
   const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
   const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
-  await s3Store(access, NEVER).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
+  await createS3Store(access, NEVER).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
   assert.deepEqual(steps, ['create', '1', '2', '2', 'complete', 'complete']);
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { until } from '#test/support/gateway/until.ts';
-import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
 import { type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 
 const WAIT_MS = 60_000;
@@ -18,7 +18,7 @@ after(() => web?.dispose());
 
 it('sends, lists, shows, replies to and clears demo messages', async () => {
   const mails = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
-  await good(run('try-out', 'send', 'openpgp'));
+  await expectSuccess(run('try-out', 'send', 'openpgp'));
   await until(
     async () => (await mails()).length === 1,
     WAIT_MS,
@@ -26,14 +26,14 @@ it('sends, lists, shows, replies to and clears demo messages', async () => {
   );
   const [{ id = '', protection = '' } = {}] = await mails();
   assert.equal(protection, 'openpgp-encrypted');
-  assert.match(await good(run('try-out', 'show', id)), /encryption: \S+, signature: /);
-  await good(run('try-out', 'answer', id));
+  assert.match(await expectSuccess(run('try-out', 'show', id)), /encryption: \S+, signature: /);
+  await expectSuccess(run('try-out', 'answer', id));
   await until(
     async () => (await mails()).length === 2,
     WAIT_MS,
     () => 'no reply',
   );
-  await good(run('try-out', 'clear'));
+  await expectSuccess(run('try-out', 'clear'));
   assert.deepEqual(await mails(), []);
   assert.equal((await run('try-out', 'answer', id)).code, 1);
 });
@@ -45,6 +45,6 @@ it('shows the secrets of a cloud mail server', async () => {
     host: '127.0.0.1',
     relayHost: '127.0.0.1',
   };
-  await web.admin.change('cloud.add', { name: 'school', settings });
-  assert.match(await good(run('cloud', 'words', 'school')), /outgoing +\S+/);
+  await web.admin.mutate('cloud.add', { name: 'school', settings });
+  assert.match(await expectSuccess(run('cloud', 'words', 'school')), /outgoing +\S+/);
 });

@@ -13,8 +13,8 @@ import { z } from 'zod';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { invalidField } from '#node/admin/server/api/invalid-field.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-values-'));
@@ -25,13 +25,13 @@ const server = createServer(async (request, response) => {
   const input = JSON.parse(url.searchParams.get('input') ?? ((await text(request)) || '{}'));
   const schema = ADMIN_PROCEDURES.find(({ name }) => url.pathname === `/trpc/${name}`)?.input;
   const issues = schema instanceof z.ZodType ? schema.safeParse(input).error?.issues : undefined;
-  const invalid = issues?.map(invalidField);
+  const invalid = issues?.map(toInvalidField);
   const result = { data: { search: keySearchSchema.parse({ sources: [] }) } };
   response.end(JSON.stringify(invalid ? { error: { data: { invalid } } } : { result }));
 });
 
 before(async () => {
-  const { webSocket } = layoutOf(folder);
+  const { webSocket } = dataLayout(folder);
   mkdirSync(dirname(webSocket), { recursive: true });
   await once(server.listen(webSocket), 'listening');
 });
@@ -63,7 +63,7 @@ for (const [command, sentence] of [
 
 it('keeps the message of a schema that explains its own limit', () => {
   const [issue] = z.object({ file: z.string().max(1, 'too large') }).safeParse({ file: 'ab' }).error!.issues;
-  assert.equal(describeInvalid(invalidField(issue!)), 'file: too large');
+  assert.equal(describeInvalid(toInvalidField(issue!)), 'file: too large');
 });
 
 for (const [command, megabytes, sentence] of [

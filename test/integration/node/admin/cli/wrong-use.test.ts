@@ -5,8 +5,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { noGateway } from '#node/admin/client/admin-client.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { noGatewayError } from '#node/admin/client/admin-client.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { cli } from '../../../../support/node/admin/cli/cli-run.ts';
 import { PROGRAM } from '../../../../support/program.ts';
 
@@ -123,7 +123,7 @@ describe('without a running gateway', () => {
   }, () => {
     process.seteuid?.('nobody');
     try {
-      assert.match(noGateway(layoutOf(folder)).message, /Permission denied: .*sudo sealgate/);
+      assert.match(noGatewayError(dataLayout(folder)).message, /Permission denied: .*sudo sealgate/);
     } finally {
       process.seteuid?.(0);
     }

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { ROOT_PURPOSES, type RootPurpose } from '#domain/pki/certificates/public-roots.ts';
-import { readRoots, shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { loadShippedList, readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 
 interface Builtin {
   /** For TLS, email and code signing, such as `C,C,`. */
@@ -73,7 +73,7 @@ if (module) {
   it('ships exactly the roots that this NSS module trusts', async () => {
     const builtins = builtinsOf(module);
     for (const purpose of ROOT_PURPOSES) {
-      const shipped = (await shippedList(purpose)).roots.map(({ der }) => der);
+      const shipped = (await loadShippedList(purpose)).roots.map(({ der }) => der);
       assert.deepEqual(shipped.sort(), trustedFor(purpose, builtins));
     }
   });

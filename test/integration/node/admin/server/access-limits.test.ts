@@ -7,8 +7,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it, mock } from 'node:test';
-import { bind } from '#node/admin/features/access/operators/bind-operator.ts';
-import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { bindIdentity } from '#node/admin/features/access/operators/bind-operator.ts';
+import { RECENT_AUTH_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { selfActor } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
@@ -24,7 +24,7 @@ const recovered: string[] = [];
 before(async () => {
   web = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
   web.stopClock();
-  await web.admin.change('signIn.setPolicy', { initialPasswordHours: 0, reason: 'the clock moves by years' });
+  await web.admin.mutate('signIn.setPolicy', { initialPasswordHours: 0, reason: 'the clock moves by years' });
   mock.method(
     web.services.cluster,
     'recover',
@@ -95,7 +95,7 @@ describe('a lost majority', () => {
   const asked = { confirmDead: [], reason: 'fire' };
 
   it('needs two operators to recover, and a token counts as its creator', async () => {
-    await web.admin.change('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
+    await web.admin.mutate('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     const status = async (maker: string, name: string) =>
       (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
     assert.deepEqual(
@@ -111,7 +111,7 @@ describe('a lost majority', () => {
     await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
     const [tina, theo] = [await withApp('tina'), await withApp('theo')];
     t.mock.method(web.deps.ledger, 'status', async () => ({ writable: false }));
-    web.advance(RECENT_MS + 1);
+    web.advance(RECENT_AUTH_MS + 1);
     const recover = async (code?: string) => {
       const second = { name: 'theo', password: PASSWORD, code };
       return (await tina.client.mutate('cluster.recover', { ...asked, second })).error?.data.refusal;
@@ -154,16 +154,16 @@ describe('the break-glass account', () => {
     const parts = web.deps;
     await web.addOperator('break-glass', ['auditor']);
     await withApp('break-glass');
-    await bind(
+    await bindIdentity(
       parts,
       'break-glass',
       { issuer: 'https://id.example.org', subject: 'u' },
       selfActor('anna', 0),
     );
-    await web.admin.change('operators.setEnabled', { id: 'break-glass', enabled: false, reason: 'left' });
+    await web.admin.mutate('operators.setEnabled', { id: 'break-glass', enabled: false, reason: 'left' });
     const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
     ({ password } = made.data as { password: string });
-    const { app, identity, recovery } = parts.models.signIn.credentialsOf('break-glass');
+    const { app, identity, recovery } = parts.models.signIn.getCredentials('break-glass');
     assert.deepEqual([app, identity, recovery], [null, null, []]);
   });
 
@@ -179,7 +179,7 @@ describe('the break-glass account', () => {
 
 describe('the gateway as a whole', () => {
   it("has metrics that neither an organisation's operator nor a partly signed-in operator can read", async () => {
-    await web.admin.change('organisations.add', { name: 'town' });
+    await web.admin.mutate('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
     const status = async (name: string) =>

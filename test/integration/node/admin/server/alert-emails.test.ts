@@ -14,12 +14,12 @@ import {
   createAlertMonitor,
   type MonitorDeps,
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
@@ -36,17 +36,17 @@ after(() => real?.stop());
 
 /** This gateway is responsible for cluster alerts, and an email channel is configured. */
 async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) {
-  const layout = layoutOf(join(real.parts.layout.root, randomUUID().slice(0, 8)));
+  const layout = dataLayout(join(real.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
   const { close: endSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
   t.after(endSend);
   const parts: MonitorDeps = {
-    ...{ ...real.parts, layout, leads: async () => true },
+    ...{ ...real.parts, layout, isLeader: async () => true },
     fetch: { post: () => assert.fail('there is no webhook') },
     gateways: {
-      ask: (ask) =>
-        Promise.all(others.map(async (_, at) => ({ node: `${at}`, name: '', answer: await ask(`${at}`) }))),
+      queryAll: (ask) =>
+        Promise.all(others.map(async (_, at) => ({ node: `${at}`, name: '', response: await ask(`${at}`) }))),
     },
     others: {
       waiting: async (node, question) =>
@@ -57,7 +57,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
   };
   const watching = { ...real.parts, alertMonitor: createAlertMonitor(parts) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
-  await alertsService(watching).setChannel(channel, real.by('cli'));
+  await createAlertsService(watching).setChannel(channel, real.by('cli'));
   return {
     parts,
     endSend,
@@ -71,13 +71,13 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
 it('are sent once, by a gateway that is running and has its send process', async (t) => {
   const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
   const stopped = await gatewayWith(t, ...others);
-  for (const one of [stopped, others[0]]) one?.setLevel('stopped');
+  for (const member of [stopped, others[0]]) member?.setLevel('stopped');
   await others[1]?.endSend();
   others[2]?.setLevel('draining');
   await stopped.look();
   await stopped.look();
   assert.deepEqual(
-    [stopped, ...others].map((one) => one.queued()),
+    [stopped, ...others].map((member) => member.queued()),
     [0, 0, 0, 1, 0],
   );
   assert.equal(await stopped.problems(), '');
@@ -115,11 +115,11 @@ it("are accepted from another gateway only for a channel's address", async (t) =
 
 it('mark the channel as failing from when their mail domain is removed until it is added again', async (t) => {
   const { look, problems, queued } = await gatewayWith(t);
-  const [people, ours] = [usersService(real.parts), { domain: 'example.org' }];
-  await people.removeDomain(ours, real.by('cli'));
+  const [users, ours] = [usersService(real.parts), { domain: 'example.org' }];
+  await users.removeDomain(ours, real.by('cli'));
   assert.match(await problems(), /the mail domain of it@example.org was removed/);
   await look();
-  await people.addDomain(ours, real.by('cli'));
+  await users.addDomain(ours, real.by('cli'));
   assert.deepEqual([queued(), await problems()], [0, '']);
   await look();
   assert.equal(queued(), 1);
@@ -128,8 +128,8 @@ it('mark the channel as failing from when their mail domain is removed until it 
 it('are not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
   const watch = createAlertMonitor(parts);
-  const saved = async (alarm: Alert): Promise<string> => {
-    await watch.update([alarm]);
+  const saved = async (alert: Alert): Promise<string> => {
+    await watch.update([alert]);
     return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
   };
   const first = await saved({ ...gone, facts: { minutes: 1 } });

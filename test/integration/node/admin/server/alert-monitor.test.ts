@@ -7,14 +7,14 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, beforeEach, it } from 'node:test';
-import { ALARM_CHANNELS_STREAM } from '#domain/admin/operators/alert-channels.ts';
+import { ALERT_CHANNELS_STREAM } from '#domain/admin/operators/alert-channels.ts';
 import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import {
   type AlertMonitor,
   createAlertMonitor,
   type MonitorDeps,
 } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
@@ -54,20 +54,20 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     ...parts,
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
     fetch: { post: (request) => guardedPost(request, allowedRanges(['127.0.0.1/32'])) },
-    leads: async () => true,
+    isLeader: async () => true,
     gateways: { ask: async () => [] },
     others: { waiting: async () => null },
     ...more,
   });
 }
-const portOf = (watch: AlertMonitor) => alertsService({ ...real.parts, alertMonitor: watch });
+const portOf = (watch: AlertMonitor) => createAlertsService({ ...real.parts, alertMonitor: watch });
 const channel = { name: 'hook', kind: 'webhook', least: 'amber' } as const;
 
 /** What the webhook receives from a poll after this many minutes. */
-async function look(watch: AlertMonitor, minutes: number, ...alarms: Alert[]): Promise<string[]> {
+async function poll(watch: AlertMonitor, minutes: number, ...alerts: Alert[]): Promise<string[]> {
   real.advance(minutes * MINUTE_MS);
   got = [];
-  await watch.update(alarms);
+  await watch.update(alerts);
   return got;
 }
 
@@ -88,18 +88,18 @@ after(async () => {
 it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
   const watch = watchOf();
   assert.deepEqual(
-    [await look(watch, 0, stuck), await look(watch, 1), await look(watch, 2, stuck)],
+    [await poll(watch, 0, stuck), await poll(watch, 1), await poll(watch, 2, stuck)],
     [[], [], []],
   );
-  assert.deepEqual(await look(watch, 2, stuck), ['raised queue-stuck']);
+  assert.deepEqual(await poll(watch, 2, stuck), ['raised queue-stuck']);
   assert.deepEqual(
-    [await look(watch, 1), await look(watch, 3, stuck), await look(watch, 600, stuck)],
+    [await poll(watch, 1), await poll(watch, 3, stuck), await poll(watch, 600, stuck)],
     [[], [], []],
   );
-  assert.deepEqual(await look(watch, 24 * 60, stuck), ['reminder queue-stuck']);
-  assert.deepEqual(await look(watch, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
+  assert.deepEqual(await poll(watch, 24 * 60, stuck), ['reminder queue-stuck']);
+  assert.deepEqual(await poll(watch, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
   assert.deepEqual(
-    [await look(watch, 1), await look(watch, 5), await look(watch, 9)],
+    [await poll(watch, 1), await poll(watch, 5), await poll(watch, 9)],
     [[], ['ended queue-stuck'], []],
   );
   assert.deepEqual(
@@ -109,11 +109,11 @@ it('sends an alert once it has persisted, sends reminders, and resolves it once 
 });
 
 it('sends urgent alerts at once and together, and does not repeat them after a restart', async () => {
-  const urgent = [stuck, shared].map((alarm) => ({ ...alarm, isUrgent: true }));
-  assert.deepEqual(await look(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
+  const urgent = [stuck, shared].map((alert) => ({ ...alert, isUrgent: true }));
+  assert.deepEqual(await poll(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
   const again = watchOf('a');
   assert.deepEqual(
-    [await look(again, 30), await look(again, 1, ...urgent), await look(again, 5, ...urgent)],
+    [await poll(again, 30), await poll(again, 1, ...urgent), await poll(again, 5, ...urgent)],
     [[], [], []],
   );
 });
@@ -121,9 +121,9 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
 it('resolves nothing while its source is unavailable', async () => {
   const watch = watchOf();
   const blind = { ...stuck, code: 'log-unreachable' };
-  await look(watch, 0, { ...shared, isUrgent: true });
+  await poll(watch, 0, { ...shared, isUrgent: true });
   assert.deepEqual(
-    [await look(watch, 1, blind), await look(watch, 9, blind)],
+    [await poll(watch, 1, blind), await poll(watch, 9, blind)],
     [[], ['raised log-unreachable']],
   );
 });
@@ -131,21 +131,24 @@ it('resolves nothing while its source is unavailable', async () => {
 it('does not resolve an alert that has only escalated', async () => {
   const watch = watchOf();
   const [bad, worse] = ['one-copy', 'no-majority'].map((code) => ({ ...stuck, code, isUrgent: true }));
-  const told = [];
-  for (const alarm of [bad!, worse!, worse!, bad!, bad!]) told.push(...(await look(watch, 9, alarm)));
-  assert.deepEqual(told, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
+  const notifications = [];
+  for (const alert of [bad!, worse!, worse!, bad!, bad!])
+    notifications.push(...(await poll(watch, 9, alert)));
+  assert.deepEqual(notifications, ['raised one-copy', 'raised no-majority', 'ended no-majority']);
 });
 
 it('sends a cluster alert from one gateway, and from the next when that one is down', async () => {
   let leader = 'one';
-  const [one, two] = ['one', 'two'].map((name) => watchOf(name, { leads: async () => leader === name }));
-  for (const watch of [one!, two!]) await look(watch, 0, shared, stuck);
-  assert.deepEqual(await look(one!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
-  assert.deepEqual(await look(two!, 0, shared, stuck), ['raised queue-stuck']);
+  const [first, second] = ['one', 'two'].map((name) =>
+    watchOf(name, { isLeader: async () => leader === name }),
+  );
+  for (const watch of [first!, second!]) await poll(watch, 0, shared, stuck);
+  assert.deepEqual(await poll(first!, 2, shared, stuck), ['raised gateway-gone, raised queue-stuck']);
+  assert.deepEqual(await poll(second!, 0, shared, stuck), ['raised queue-stuck']);
   leader = 'two';
-  assert.deepEqual(await look(two!, 1, shared, stuck), ['raised gateway-gone']);
-  const cutOff = watchOf('three', { leads: () => Promise.reject(new Error('no quorum')) });
-  assert.deepEqual(await look(cutOff, 0, { ...shared, severity: 'red', isUrgent: true }), [
+  assert.deepEqual(await poll(second!, 1, shared, stuck), ['raised gateway-gone']);
+  const cutOff = watchOf('three', { isLeader: () => Promise.reject(new Error('no quorum')) });
+  assert.deepEqual(await poll(cutOff, 0, { ...shared, severity: 'red', isUrgent: true }), [
     'raised gateway-gone',
   ]);
 });
@@ -154,28 +157,28 @@ it('reports a failing channel, and later sends it what it missed', async () => {
   const watch = watchOf();
   const failing = async () => channelAlerts({ ...real.parts, alertMonitor: watch })(0);
   status = 503;
-  await look(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
+  await poll(watch, 0, { ...stuck, isUrgent: true }, { ...shared, isUrgent: true });
   assert.deepEqual(
     (await failing()).map(({ facts }) => facts),
     [{ name: 'hook', problem: 'status 503' }],
   );
-  await look(watch, 1, stuck);
-  await look(watch, 5, stuck);
+  await poll(watch, 1, stuck);
+  await poll(watch, 5, stuck);
   status = 200;
-  assert.deepEqual(await look(watch, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
+  assert.deepEqual(await poll(watch, 15, stuck), ['raised queue-stuck, ended gateway-gone']);
   assert.deepEqual(await failing(), []);
 });
 
 it('stores the address and secret encrypted, and never sends the secret to another address', async () => {
   const watch = watchOf();
   const port = portOf(watch);
-  const events = await real.parts.ledger.readStream(ALARM_CHANNELS_STREAM);
+  const events = await real.parts.ledger.readStream(ALERT_CHANNELS_STREAM);
   assert.equal(events.length, 1, 'the same again records nothing');
   assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
   await port.setChannel({ ...channel, least: 'red' }, real.by('cli'));
   const urgent = { ...stuck, isUrgent: true };
   assert.deepEqual(
-    [await look(watch, 0, urgent), await look(watch, 0, { ...urgent, severity: 'red' })],
+    [await poll(watch, 0, urgent), await poll(watch, 0, { ...urgent, severity: 'red' })],
     [[], ['raised queue-stuck']],
   );
   await port.setChannel({ ...channel, target: `${url}/other` }, real.by('cli'));

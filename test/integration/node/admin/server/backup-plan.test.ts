@@ -11,10 +11,10 @@ import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { BACKUP_PLAN_STREAM } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
-import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
-import { backupName } from '#node/admin/backup/format/backup-name.ts';
-import { folderStore } from '#node/admin/backup/stores/folder-store.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
+import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
+import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { type BackupService, backupService } from '#node/admin/features/system/backup/backup-service.ts';
 import { backupAlerts } from '#node/admin/features/system/backup/backup-status.ts';
@@ -26,7 +26,7 @@ import { NO_S3_SERVER, s3Server } from '../../../../support/node/admin/backup/s3
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
-const [first, second] = [await newAgeKey(), await newAgeKey()];
+const [first, second] = [await generateAgeKey(), await generateAgeKey()];
 const plan: BackupPlanChange = {
   ...{ keys: [first.publicKey], target: { kind: 'folder', path: folder } },
   ...{ everyHours: 0, atHourUtc: 2, keepDays: 30 },
@@ -102,14 +102,14 @@ describe('the backup plan', () => {
     await set({ target: store, keepDays: 7 });
     await assert.rejects(set({ target: { ...store, trust: '' } }), /specify that CA/);
     assert.deepEqual(await backups.stored(), []);
-    const told = JSON.stringify(await backups.state());
+    const stateJson = JSON.stringify(await backups.state());
     const recorded = (await events()).map(({ payload }) => Buffer.from(payload).toString()).join();
-    assert.ok(recorded.includes(store.url) && !recorded.includes(secretKey) && !told.includes('secret'));
+    assert.ok(recorded.includes(store.url) && !recorded.includes(secretKey) && !stateJson.includes('secret'));
     await assert.rejects(set({ target: { ...store, accessKeyId: 'OTHER' } }), /Enter the secret key/);
   });
 
   it('needs four-eyes approval for a new key whenever a private key export does', async () => {
-    const approvals = approvalsService(stage.parts, ACCESS_RULES);
+    const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
     const acts = ['export-private-key'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await set({ keepDays: 14 });
@@ -117,7 +117,7 @@ describe('the backup plan', () => {
     await assert.rejects(set({ keys }), { code: 'needs-consent' });
     const [asked] = stage.parts.models.approvals.open(stage.parts.nowMs());
     await approvals.decide({ id: asked!.facts.approvalId, decision: 'approve', acts }, stage.by('anna'));
-    await assert.rejects(set({ keys: [(await newAgeKey()).publicKey] }), { code: 'needs-consent' });
+    await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
     await set({ keys });
     assert.deepEqual((await backups.state()).plan?.keys, keys);
   });
@@ -133,8 +133,8 @@ describe('the backup plan', () => {
 
 describe('old backups', () => {
   it('are kept if they are the last good ones, however many have failed their test since', async () => {
-    const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, folderStore(folder)];
-    const nameOn = (day: number): string => backupName(node, day * dayMs);
+    const [node, dayMs, store] = ['gateway-9-5f3a09c2', 86_400_000, createFolderStore(folder)];
+    const nameOn = (day: number): string => formatBackupName(node, day * dayMs);
     const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
     const bad: BackupEnd = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };
     const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;

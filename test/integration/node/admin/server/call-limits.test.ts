@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { callLimits } from '#node/admin/server/api/call-limits.ts';
+import { createCallLimits } from '#node/admin/server/api/call-limits.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
@@ -12,7 +12,7 @@ async function limited(t: TestContext, callsPerMinute = 600) {
   const web = await runningWeb();
   t.after(() => web.dispose());
   web.stopClock();
-  await web.admin.change('signIn.setPolicy', { callsPerMinute, reason: 'a test' });
+  await web.admin.mutate('signIn.setPolicy', { callsPerMinute, reason: 'a test' });
   return { web, local: web.admin };
 }
 
@@ -43,7 +43,7 @@ describe('the rate limit', () => {
   it('counts each token separately, and never the local command line', async (t) => {
     const { web, local } = await limited(t);
     const newToken = async (name: string) =>
-      (await local.change<{ token: string }>('tokens.make', { name, scope: ['mails.list'] })).token;
+      (await local.mutate<{ token: string }>('tokens.make', { name, scope: ['mails.list'] })).token;
     const one = await newToken('one');
     const search = (token: string) =>
       fetch(`${web.url}/api/v1/mails/list`, {
@@ -60,7 +60,7 @@ describe('the rate limit', () => {
 
   it('covers all calls except those of the session, survives a clock that is set back, and can be off', () => {
     const state = { limit: 600, nowMs: 1e12 };
-    const limits = callLimits(
+    const limits = createCallLimits(
       () => state.limit,
       () => state.nowMs,
       () => {},

@@ -7,13 +7,13 @@ import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-s
 import { CHECKLIST_STREAM, type ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import {
   type GatewayFacts,
   serversWithoutHttps,
 } from '#node/admin/features/monitoring/checklist/checklist-problems.ts';
-import { goLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
+import { createGoLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
 import { publicRootsService } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
@@ -41,11 +41,11 @@ async function stage(t: TestContext) {
     web: server('web', 'none'),
     drill: null as DrillReport | null,
   };
-  const { service } = goLiveChecklist({
+  const { service } = createGoLiveChecklist({
     ...real.parts,
     gateways: {
-      ask: async (query) =>
-        world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', answer: await query('n2') }],
+      queryAll: async (query) =>
+        world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
     others: { waiting: async () => JSON.stringify(world.peer) },
     alertMonitor: { health: () => ({ sentAtMs: null, failure: null }) },
@@ -115,15 +115,15 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
 
 it('ticks DKIM only while every mail domain signs', async (t) => {
   const { parts, by, stateOf } = await stage(t);
-  const dkim = dkimService({ ...parts, fetch: { dnsRecords: async () => assert.fail('no DNS') } });
-  const { name } = await dkim.make({ domain: 'example.org' }, by());
+  const dkim = createDkimService({ ...parts, fetch: { dnsRecords: async () => assert.fail('no DNS') } });
+  const { name } = await dkim.create({ domain: 'example.org' }, by());
   assert.equal(await stateOf('dkim'), 'unsigned example.org');
-  await dkim.use({ domain: 'example.org', name, unchecked: true }, by());
+  await dkim.activate({ domain: 'example.org', name, unchecked: true }, by());
   assert.equal(await stateOf('dkim'), 'done');
   await usersService(parts).addDomain({ domain: 'clinic.example' }, by());
   assert.equal(await stateOf('dkim'), 'unsigned clinic.example');
   assert.equal(await stateOf('inbound-checks'), 'unchecked outside');
-  await dkim.chooseChecks({ listeners: 'all', seals: false, sealer: null }, by());
+  await dkim.setChecks({ listeners: 'all', seals: false, sealer: null }, by());
   assert.equal(await stateOf('inbound-checks'), 'done');
 });
 
@@ -142,7 +142,7 @@ it('ticks the trust store and 2FA by their settings, and does not count our own 
 
 it('does not tick what another gateway lacks or cannot confirm', async (t) => {
   const { parts, by, world, stateOf } = await stage(t);
-  const alerts = alertsService({ ...parts, alertMonitor: null as never });
+  const alerts = createAlertsService({ ...parts, alertMonitor: null as never });
   await alerts.setChannel({ name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' }, by());
   world.web = server('web', 'uploaded');
   const states = async () => [await stateOf('alerts'), await stateOf('https')];

@@ -12,33 +12,33 @@ import { exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import {
   checkpointStampAlerts,
-  checkpointStampsService,
+  createCheckpointStampsService,
 } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-service.ts';
-import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
+import { createCheckpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
 import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { draft } from '../../../../support/consensus/scratch-log.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import {
-  type Clock,
-  opensslClock,
+  opensslTsa,
+  type TestTsa,
 } from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
 const LATER_MS = 61_000; // Three of these stay within the allowed clock skew.
 let stage: RealParts;
-let clock: Clock;
-let parts: RealParts['parts'] & Parameters<typeof checkpointStampJob>[0];
+let clock: TestTsa;
+let parts: RealParts['parts'] & Parameters<typeof createCheckpointStampJob>[0];
 let look: () => Promise<void>;
 let isAway = false;
 let asked = 0;
 
 before(async () => {
   stage = await realParts();
-  clock = opensslClock();
+  clock = opensslTsa();
   // No HTTP here; test/cluster/gateway/erasure-story.test.ts covers that.
   const exchange = async ({ body }: { body: Uint8Array }) => {
     asked += 1;
@@ -47,7 +47,7 @@ before(async () => {
       : { kind: 'ok', status: 200, bytes: clock.answer(body) };
   };
   parts = { ...stage.parts, fetch: { exchange } as Pick<FetchPort, 'exchange'> };
-  look = checkpointStampJob(parts, async () => true);
+  look = createCheckpointStampJob(parts, async () => true);
 });
 after(async () => {
   await stage?.stop();
@@ -56,7 +56,7 @@ after(async () => {
 
 const kinds = async (): Promise<string[]> =>
   (await parts.ledger.readStream(STAMPS_STREAM)).map(({ kind }) => kind.replace('Checkpoint', ''));
-const alarms = async (): Promise<string[]> =>
+const listAlerts = async (): Promise<string[]> =>
   (await checkpointStampAlerts(parts.models)(0)).map(({ sentence }) => sentence);
 async function exported(): Promise<string> {
   const file = join(clock.folder, 'log.jsonl');
@@ -66,15 +66,15 @@ async function exported(): Promise<string> {
 
 describe('time stamps of the log', () => {
   it('need a server, and are made once even if two gateways try', async () => {
-    const choose = () => checkpointStampsService(parts).choose({ everyMinutes: 1 }, stage.by('cli'));
+    const choose = () => createCheckpointStampsService(parts).configure({ everyMinutes: 1 }, stage.by('cli'));
     await assert.rejects(choose(), /no time stamp server/);
     const server = { url: 'https://clock.example/', trusted: { base64: clock.root.toString('base64') } };
     await timeStampsService(parts).set(server, stage.by('cli'));
     await look();
     await choose();
-    await checkpointStampJob(parts, async () => false)();
+    await createCheckpointStampJob(parts, async () => false)();
     assert.equal(asked, 0);
-    await Promise.all([look(), checkpointStampJob(parts, async () => true)()]);
+    await Promise.all([look(), createCheckpointStampJob(parts, async () => true)()]);
     assert.deepEqual(await kinds(), ['Stamped']);
   });
 
@@ -92,19 +92,19 @@ describe('time stamps of the log', () => {
       await look();
       stage.advance(LATER_MS);
     }
-    assert.match((await alarms()).join(), /clock\.example: no route/);
+    assert.match((await listAlerts()).join(), /clock\.example: no route/);
     isAway = false;
     await look();
-    assert.deepEqual([await kinds(), await alarms()], [['Stamped', 'StampFailed', 'Stamped'], []]);
+    assert.deepEqual([await kinds(), await listAlerts()], [['Stamped', 'StampFailed', 'Stamped'], []]);
   });
 
   it('are trusted only under the roots that the auditor supplies', async () => {
     const file = await exported();
-    const { ok, stamps } = await verifyExport(file, { roots: certificatesInFile(clock.root) });
+    const { ok, stamps } = await verifyExport(file, { roots: readCertificateFile(clock.root) });
     assert.deepEqual([ok, stamps.count, stamps.areTrusted], [true, 2, true]);
     const stranger = opensslPartner('clock@stranger.example');
     stranger.remove();
-    const report = await verifyExport(file, { roots: certificatesInFile(stranger.certificate) });
+    const report = await verifyExport(file, { roots: readCertificateFile(stranger.certificate) });
     assert.match(report.firstWrong?.problem ?? '', /does not chain to the given CAs/);
     writeFileSync(join(clock.folder, 'stranger.pem'), stranger.certificate);
     assert.match(

@@ -15,7 +15,7 @@ import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import {
   type ConfigurationFinding,
   plannedFindings,
@@ -24,7 +24,7 @@ import {
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
-import { existingSigningKeys } from '#node/pki/keyring/signing-keys.ts';
+import { findExistingSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
@@ -145,12 +145,18 @@ it('reports a mail domain that is left to the smart host', async (t) => {
 
 it("checks each organisation's own rules", async (t) => {
   const { parts, by } = await stage(t);
-  await organisationsService(parts).add({ name: 'lab' }, by());
-  for (const [owner, book] of [
+  await createOrganisationsService(parts).add({ name: 'lab' }, by());
+  for (const [owner, ruleSet] of [
     [null, DEFAULT_RULE_SET],
     ['lab', rulesWith('webmail')],
   ] as const) {
-    await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'SaveRuleBookDraft', book }, by());
+    await perform(
+      parts,
+      ruleSetDecider,
+      ruleSetStream(owner),
+      { type: 'SaveRuleBookDraft', book: ruleSet },
+      by(),
+    );
     await perform(parts, ruleSetDecider, ruleSetStream(owner), { type: 'PublishRuleBookDraft' }, by());
   }
   assert.deepEqual(
@@ -204,7 +210,7 @@ it('reports signatures with an imported domain certificate that no public CA has
   );
   await awaitReadModels(parts);
   const signer = { address: 'anna@example.org', method: 'smime', signAs: 'domain' } as const;
-  assert.ok(existingSigningKeys(parts.models, signer, parts.nowMs()).smime, 'the domain signs with it');
+  assert.ok(findExistingSigningKeys(parts.models, signer, parts.nowMs()).smime, 'the domain signs with it');
   assert.deepEqual(
     plannedFindings(parts, { ruleSet: signingRules({ as: 'domain' }) }).map(({ code }) => code),
     ['signature-untrusted'],

@@ -7,11 +7,11 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import { formatOf, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { findLogFormat, LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import {
   type DisclosurePorts,
+  flushPendingDisclosures,
   recordDisclosure,
-  recordWaitingDisclosures,
 } from '#node/admin/audit/record-disclosure.ts';
 import { ADMIN_PROCEDURES, adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
@@ -28,7 +28,7 @@ describe('declared disclosures', () => {
   it('name existing event types', () => {
     for (const { name, discloses } of ADMIN_PROCEDURES)
       if (typeof discloses === 'object' && 'recordedAs' in discloses)
-        assert.ok(formatOf({ kind: discloses.recordedAs, schema: 1 }), name);
+        assert.ok(findLogFormat({ kind: discloses.recordedAs, schema: 1 }), name);
   });
 });
 
@@ -65,19 +65,19 @@ describe('a disclosure', () => {
   }
   const into =
     (log: DisclosurePorts['ledger']): AdminServices['disclose'] =>
-    (said, by) =>
-      recordDisclosure({ ledger: log, layout: running.layout }, said, by);
+    (disclosure, by) =>
+      recordDisclosure({ ledger: log, layout: running.layout }, disclosure, by);
 
   it('does not raise the log format, and is recorded once another change has raised it', async () => {
     const ports = { ledger, layout: running.layout };
     const meta = () => ({ requestId: randomUUID(), actor: 'cli', reason: '', atMs: Date.now() });
     const before = await ledger.head();
     await recordDisclosure(ports, { type: 'SecretShown', what: 'cluster.token', about: '' }, meta());
-    await recordWaitingDisclosures(ports);
+    await flushPendingDisclosures(ports);
     assert.deepEqual(await ledger.head(), before);
     const raise = { type: 'RaiseLogFormat', format: LOG_FORMAT, at: Date.now() } as const;
     await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, meta());
-    await recordWaitingDisclosures(ports);
+    await flushPendingDisclosures(ports);
     assert.equal((await ledger.readStream('disclosure/cluster.token')).length, 1);
   });
 
@@ -89,8 +89,8 @@ describe('a disclosure', () => {
       events.map(({ kind, actor }) => [kind, actor]),
       [['SecretShown', 'operator/ada']],
     );
-    const { at: _, ...said } = JSON.parse(Buffer.from(events[0]!.payload).toString());
-    assert.deepEqual(said, { about: 'tenant', what: 'cloud.words' });
+    const { at: _, ...disclosure } = JSON.parse(Buffer.from(events[0]!.payload).toString());
+    assert.deepEqual(disclosure, { about: 'tenant', what: 'cloud.words' });
   });
 
   it('is refused if it cannot be recorded anywhere', async () => {
@@ -114,9 +114,9 @@ describe('a disclosure', () => {
       path: '/somewhere',
     });
     await operator(into(answerLost)).logExport.begin({ reason: first });
-    await recordWaitingDisclosures({ ledger: stopped, layout: running.layout });
+    await flushPendingDisclosures({ ledger: stopped, layout: running.layout });
     assert.deepEqual(await reasons(), [first]);
-    for (let n = 0; n < 2; n++) await recordWaitingDisclosures({ ledger, layout: running.layout });
+    for (let n = 0; n < 2; n++) await flushPendingDisclosures({ ledger, layout: running.layout });
     assert.deepEqual(await reasons(), [first, second]);
   });
 });

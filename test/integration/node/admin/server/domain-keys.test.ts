@@ -11,11 +11,11 @@ import type { DomainKeysService } from '#node/admin/features/pki/domain-keys/dom
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
-import { renewPeople } from '#node/pki/ca/renewal.ts';
-import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
-import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
+import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
+import { collectKeysToSend } from '#node/pki/keyring/keys-to-send.ts';
+import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { resolveSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;
@@ -36,7 +36,7 @@ const inUse = async (): Promise<string[]> =>
 /** How many certificates and OpenPGP keys decrypt her mail. */
 const opening = (): [number, number] => {
   const { models } = stage.parts;
-  return [decryptCertificates(models, CAROL).length, decryptOpenPgpKeys(models, CAROL).length];
+  return [listDecryptionCertificates(models, CAROL).length, listDecryptionOpenPgpKeys(models, CAROL).length];
 };
 
 describe('the keys of a mail domain', () => {
@@ -65,7 +65,8 @@ describe('the keys of a mail domain', () => {
 
   it('are renewed automatically in the last month before the certificate expires', async () => {
     const { parts } = stage;
-    const renew = () => renewPeople(parts, parts.authority, parts.models, stage.by('cli'), assert.fail);
+    const renew = () =>
+      renewUserCertificates(parts, parts.authority, parts.models, stage.by('cli'), assert.fail);
     assert.equal(await renew(), 0);
     stage.advance(710 * DAY_MS);
     const before = await inUse();
@@ -85,8 +86,8 @@ describe('the keys of a mail domain', () => {
     for (const technology of ['smime', 'openpgp'] as const)
       await certificates.createKeys({ address: dora, technology }, stage.by('cli'));
     const sent = async (): Promise<number[]> => {
-      const keys = await keysToSend(signing, dora, ['smime', 'openpgp']);
-      const names = keys.certificates.map((der) => readCertificate(der)).flatMap(addressesOf);
+      const keys = await collectKeysToSend(signing, dora, ['smime', 'openpgp']);
+      const names = keys.certificates.map((der) => readCertificate(der)).flatMap(certificateAddresses);
       const ofDomain = names.filter((name) => name === domainKeysAddress(domain));
       return [ofDomain.length, keys.openPgp.filter(({ owner }) => owner === domain).length];
     };
@@ -99,7 +100,7 @@ describe('the keys of a mail domain', () => {
     assert.deepEqual(await sent(), [0, 0]);
     assert.deepEqual(await inUse(), []);
     for (const method of ['smime', 'openpgp'] as const) {
-      const keys = await signingKeysOf(signing, { address: CAROL, method, signAs: 'domain' });
+      const keys = await resolveSigningKeys(signing, { address: CAROL, method, signAs: 'domain' });
       assert.equal(keys[method], null);
     }
     assert.deepEqual(opening(), [3, 1]);

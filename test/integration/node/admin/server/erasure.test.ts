@@ -12,19 +12,19 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
 import { ruleSetDecider, ruleSetStream } from '#domain/policy/rule-set-record.ts';
 import { erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import { readErasureProof } from '#node/admin/audit/erasure-proof.ts';
 import { commands } from '#node/admin/cli/commands/users.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { requestApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { ErasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
 import {
-  erasedAs,
   erasureService,
+  findErasedPlaceholder,
   finishErasures,
 } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
@@ -42,14 +42,19 @@ let parts: Parameters<typeof erasureService>[0];
 let erasure: ErasureService;
 let certificates: CertificatesService;
 /** Stands in for the queues; no mail flows here. */
-let held: { sender: string; recipients: string[] }[] = [];
+let quarantined: { sender: string; recipients: string[] }[] = [];
 
 before(async () => {
   stage = await realParts();
   const queue = {
-    heldEverywhere: async () =>
-      ({ rows: held, total: held.length, kinds: [], silent: [] }) as unknown as HeldEverywhere,
-    queuedEverywhere: async () => ({
+    listQuarantinedEverywhere: async () =>
+      ({
+        rows: quarantined,
+        total: quarantined.length,
+        kinds: [],
+        silent: [],
+      }) as unknown as ClusterQuarantineList,
+    listQueuedEverywhere: async () => ({
       rows: [],
       total: 0,
       next: null,
@@ -102,12 +107,12 @@ async function share(scope: string, name: string, value: string): Promise<void> 
 }
 
 async function publish(sender: string): Promise<void> {
-  const book = {
+  const ruleSet = {
     version: 1,
     commands: {},
     rules: [{ name: 'a', when: { sender: [sender] }, passes: [] }],
   };
-  const event = { type: 'RuleBookPublished', book, at: parts.nowMs() } as never;
+  const event = { type: 'RuleBookPublished', book: ruleSet, at: parts.nowMs() } as never;
   await parts.ledger.append(
     [toNewEvent(ruleSetDecider, ruleSetStream(null), event, stage.by('cli'), 0)],
     'any',
@@ -125,7 +130,7 @@ async function partnerCertificate(address: string, names = ''): Promise<string> 
   const partner = opensslPartner(address + names);
   await bring(partner.certificate);
   partner.remove();
-  return `smime/${parts.models.certificates.ofAddress(address).at(-1)?.facts.sha256}`;
+  return `smime/${parts.models.certificates.listByAddress(address).at(-1)?.facts.sha256}`;
 }
 
 describe('an erasure', () => {
@@ -144,7 +149,7 @@ describe('an erasure', () => {
       rows.map(({ seat }) => seat),
       ['refused', 'external', 'present'],
     );
-    assert.equal(parts.models.people.person(ines), null);
+    assert.equal(parts.models.users.findEnrolled(ines), null);
     assert.match(rows[0]!.note, /was erased, so it gets no seat.*in the list for rules again/);
     assert.match(rows[1]!.note, /erased address in the list for rules again/);
     assert.equal(rows[2]!.note, '');
@@ -166,7 +171,7 @@ describe('an erasure', () => {
     const bytes = Buffer.from(`mail,department\n${olga},HR\notto@example.org,Sales\n`);
     const file = { bytes, encoding: null, columns: [], list: '', isPartial: false, confirmed: true };
     await directoryService(parts as never).import(file, stage.by('cli'));
-    const { keyId, publicKey } = models.ownKeys.ofAddress(olga)[0]!.facts;
+    const { keyId, publicKey } = models.ownKeys.listByAddress(olga)[0]!.facts;
     const take = () =>
       keys.exportOpenPgp({
         keyId,
@@ -177,13 +182,13 @@ describe('an erasure', () => {
 
     await erase(olga);
     await assert.rejects(take(), { code: 'no-such-key' });
-    assert.deepEqual([models.ownKeys.ofAddress(olga), [...models.deputies.all()]], [[], []]);
+    assert.deepEqual([models.ownKeys.listByAddress(olga), [...models.delegations.all()]], [[], []]);
     assert.deepEqual(
       models.directory.lists().flatMap(({ entries }) => [...entries.keys()]),
       ['otto@example.org'],
     );
-    assert.equal(models.ownKeys.ofAddress('otto@example.org').length, 1);
-    assert.equal(models.people.mayHaveSeat(olga), false, 'no mail brings her back');
+    assert.equal(models.ownKeys.listByAddress('otto@example.org').length, 1);
+    assert.equal(models.users.mayHaveSeat(olga), false, 'no mail brings her back');
   });
 
   it('tells the operator to cancel an order that is pending at an external CA', async () => {
@@ -204,7 +209,7 @@ describe('an erasure', () => {
     const input = { address, confirm: address, reason: 'test' };
     await commands['users erase']!.run!({ api, print } as never, input as never);
     assert.match(output, /^erased.*cancel it at the CA/s);
-    assert.equal(parts.models.externalIssuing.requestOf(address).status, 'none');
+    assert.equal(parts.models.externalIssuing.getRequest(address).status, 'none');
   });
 
   it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
@@ -216,10 +221,10 @@ describe('an erasure', () => {
     await bring(gnupg.run(['--export']));
     gnupg.remove();
     const ids = (): string[] =>
-      parts.models.certificates.ofAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
+      parts.models.certificates.listByAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
 
     await erase(pia);
-    assert.deepEqual([ids(), parts.models.partnerKeys.ofAddress(pia)], [[shared], []]);
+    assert.deepEqual([ids(), parts.models.partnerKeys.listByAddress(pia)], [[shared], []]);
     const proof = await erasure.proof({ address: pia, position: null });
     assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
     assert.doesNotMatch(proof, /Deleted from the disk/, 'there was no secret');
@@ -238,24 +243,24 @@ describe('an erasure', () => {
   });
 
   it('can remove a certificate for two addresses when nothing else is held about them', async () => {
-    const [one, two] = ['one@partner.example', 'two@partner.example'];
-    await partnerCertificate(one, `,email:${two}`);
-    await erase(one);
-    assert.equal(parts.models.certificates.ofAddress(two).length, 1);
-    await erase(two);
-    assert.equal(parts.models.certificates.ofAddress(one).length, 0);
+    const [first, second] = ['one@partner.example', 'two@partner.example'];
+    await partnerCertificate(first, `,email:${second}`);
+    await erase(first);
+    assert.equal(parts.models.certificates.listByAddress(second).length, 1);
+    await erase(second);
+    assert.equal(parts.models.certificates.listByAddress(first).length, 0);
   });
 
   it('waits for undelivered messages, unless that is overridden', async () => {
     const wim = 'wim@partner.example';
     await partnerCertificate(wim);
-    held = [
+    quarantined = [
       { sender: 'a@example.org', recipients: [wim] },
       { sender: `s${wim}`, recipients: [] },
     ];
     await assert.rejects(erase(wim), /still pending \(1\)/);
     await erase(wim, 'cli', true);
-    held = [];
+    quarantined = [];
     assert.match(await erasure.proof({ address: wim, position: null }), /are not deleted \(1 found\)/);
   });
 
@@ -264,7 +269,7 @@ describe('an erasure', () => {
     const gnupg = gnupgPartner(ida);
     await bring(gnupg.run(['--export-secret-keys']));
     gnupg.remove();
-    const subject = parts.models.ownKeys.ofAddress(ida)[0]?.facts.secret?.subject ?? '';
+    const subject = parts.models.ownKeys.listByAddress(ida)[0]?.facts.secret?.subject ?? '';
     assert.match(subject, /^import\//);
     const imported = () => parts.ledger.vault.names(`data-key/${subject}`);
     const away = Object.assign(new Error('gone'), { code: 'disconnected' });
@@ -302,12 +307,12 @@ describe('an erasure', () => {
       [await eventsWith(`"${nina}`), await eventsWith('Nina Berg')],
       [['RuleBookPublished'], ['PersonEnrolled']],
     );
-    assert.equal(parts.models.people.person(namesake)?.name, 'Nina Berg');
+    assert.equal(parts.models.users.findEnrolled(namesake)?.name, 'Nina Berg');
 
     await publish(namesake);
     await erase(nina);
     assert.deepEqual(await eventsWith(`"${nina}`), []);
-    assert.equal(parts.models.people.mayHaveSeat(nina), false);
+    assert.equal(parts.models.users.mayHaveSeat(nina), false);
     await assert.rejects(erase(nina), /no erasable data/);
   });
 
@@ -367,7 +372,7 @@ describe('an erasure', () => {
     await share('cluster', 'send.routes', '');
     await erase(address);
     assert.equal((await eventsWith('mx.outside-relay.example')).length, 2);
-    assert.match(erasedAs(parts.models, address)!, /^erased-/);
+    assert.match(findErasedPlaceholder(parts.models, address)!, /^erased-/);
 
     await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
     await share('site:north', 'protect.postmaster', address);
@@ -382,7 +387,9 @@ describe('an erasure', () => {
     await importList('staff', `mail,department\n${lab},Human Resources\n`);
     assert.ok((await remainsOf(address)).includes('namesake'));
     await erase(address);
-    assert.deepEqual(parts.models.directory.about([lab]).attributes, { department: ['Human Resources'] });
+    assert.deepEqual(parts.models.directory.getUserFacts([lab]).attributes, {
+      department: ['Human Resources'],
+    });
   });
 
   it('ends, and says so, if a stream that it has renamed begins again during an interruption', async () => {
@@ -439,20 +446,20 @@ describe('an erasure', () => {
     await partnerCertificate(zoe);
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
     await stage.addOperator('root', 'administrator');
-    const approvals = approvalsService(parts, ACCESS_RULES);
+    const approvals = createApprovalsService(parts, ACCESS_RULES);
     const acts = ['erase-person'] as const;
     await approvals.setPolicy({ acts }, stage.by('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });
-    assert.equal(parts.models.certificates.ofAddress(zoe).length, 1);
+    assert.equal(parts.models.certificates.listByAddress(zoe).length, 1);
     const id = parts.models.approvals.open(parts.nowMs())[0]!.facts.approvalId;
     await approvals.decide({ id, decision: 'approve', acts }, stage.by('ben'));
     await erase(zoe, 'anna');
-    assert.deepEqual([parts.models.certificates.ofAddress(zoe), await eventsWith(zoe)], [[], []]);
+    assert.deepEqual([parts.models.certificates.listByAddress(zoe), await eventsWith(zoe)], [[], []]);
   });
 
   it('is approved with the names that it removes, and ends the open requests that it changes', async () => {
     const address = 'yara@example.org';
-    const approvals = approvalsService(parts, ACCESS_RULES);
+    const approvals = createApprovalsService(parts, ACCESS_RULES);
     const open = () => parts.models.approvals.open(parts.nowMs()).map(({ facts }) => facts);
     const approve = (id: string) =>
       approvals.decide({ id, decision: 'approve', acts: ['erase-person'] }, stage.by('ben'));
@@ -482,7 +489,7 @@ describe('an erasure', () => {
     const padding = ' '.repeat(1_000_000);
     const event = { type: 'PersonChanged', name: '', language: 'en', padding, at: parts.nowMs() } as const;
     for (let n = 0; n < 34; n++) {
-      const draft = toNewEvent(personDecider, personStream(address), event, stage.by('cli'), 0);
+      const draft = toNewEvent(userDecider, userStream(address), event, stage.by('cli'), 0);
       await parts.ledger.append([draft], 'any');
     }
     const { position } = await parts.ledger.head();

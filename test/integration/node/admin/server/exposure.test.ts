@@ -13,7 +13,7 @@ function approveEverything(
   web: RunningWeb,
   onRequest: (action: GuardedAction) => void,
 ): void {
-  t.mock.method(web.services.guard, 'covers', () => true);
+  t.mock.method(web.services.guard, 'isGuarded', () => true);
   t.mock.method(
     web.services.guard,
     'withApproval',

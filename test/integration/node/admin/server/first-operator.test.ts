@@ -13,7 +13,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { passwordMatches } from '#node/admin/features/access/operators/password.ts';
-import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
@@ -61,7 +61,7 @@ describe('a new gateway', () => {
       payload: canonicalJson({ at: 1_000 + i, blob: 'A'.repeat(5_000) }),
     }));
     await ledger.append(drafts, 'any');
-    const audit = auditService(ledger, new ReadModels());
+    const audit = createAuditService(ledger, new ReadModels());
     const ask = { before: null, limit: 10, search: '', actor: '', fromMs: null, toMs: null };
     const newest = await audit.events(ask);
     assert.equal(newest.rows[0]?.stream, 'person/p29@example.org');

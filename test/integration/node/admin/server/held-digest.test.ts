@@ -8,12 +8,12 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import {
+  createDigestJob,
+  createDigestService,
   type DigestDeps,
-  digestJob,
-  digestService,
 } from '#node/admin/features/mail/queue/quarantine-digest.ts';
-import { filterHeldRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { filterQuarantineRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   boxPrivateKey,
@@ -22,7 +22,7 @@ import {
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { unquoted } from '../../../../support/gateway/mail-catcher.ts';
+import { decodeQuotedPrintable } from '../../../../support/gateway/mail-catcher.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const DAY_MS = 86_400_000;
@@ -31,13 +31,13 @@ const settings = { time: '00:00', zone: 'UTC', to: ['olga@example.org'] };
 describe('the daily quarantine digest', () => {
   let real: RealParts;
   let key: KeyObject;
-  let rows: HeldRow[] = [];
+  let rows: QuarantineRow[] = [];
   const parts = (node: string): DigestDeps => ({
     ...real.parts,
     settings: { ...real.parts.settings, node },
     queue: {
-      heldEverywhere: async (question) => {
-        const list = filterHeldRows(rows, question);
+      listQuarantinedEverywhere: async (question) => {
+        const list = filterQuarantineRows(rows, question);
         return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), partial: [], silent: [] };
       },
     },
@@ -66,16 +66,22 @@ describe('the daily quarantine digest', () => {
 
   it('cannot be sent to an external address', async () => {
     const strangers = { ...settings, to: ['eve@partner.example'] };
-    await assert.rejects(digestService(real.parts).setDigest(strangers, real.by('cli')), /mail domains/);
+    await assert.rejects(
+      createDigestService(real.parts).setDigest(strangers, real.by('cli')),
+      /mail domains/,
+    );
   });
 
   it('is sent by one of two gateways, once a day, and not if the quarantine is empty', async () => {
-    const gateways = ['gateway-1', 'gateway-2'].map((node) => digestJob(parts(node)));
+    const gateways = ['gateway-1', 'gateway-2'].map((node) => createDigestJob(parts(node)));
     const bothLook = (): Promise<unknown> => Promise.all(gateways.map((look) => look()));
-    rows = [heldRow('anna@example.org'), { ...heldRow('eve@partner.example'), rule: '(virus found)' }];
+    rows = [
+      quarantineRow('anna@example.org'),
+      { ...quarantineRow('eve@partner.example'), rule: '(virus found)' },
+    ];
     await bothLook();
     assert.equal((await mails()).length, 0, 'off until it is set');
-    await digestService(real.parts).setDigest(settings, real.by('cli'));
+    await createDigestService(real.parts).setDigest(settings, real.by('cli'));
     await bothLook();
     assert.equal((await mails()).length, 0, 'its time was over when it was set');
     real.advance(DAY_MS);
@@ -85,7 +91,7 @@ describe('the daily quarantine digest', () => {
     assert.equal(others.length, 0);
     assert.match(text, /To: <?olga@example\.org/);
     assert.match(text, /anna@example\.org/);
-    assert.match(unquoted(text), /example \(virus found\)/);
+    assert.match(decodeQuotedPrintable(text), /example \(virus found\)/);
     real.advance(DAY_MS);
     rows = [];
     await bothLook();
@@ -93,7 +99,7 @@ describe('the daily quarantine digest', () => {
   });
 });
 
-const heldRow = (sender: string): HeldRow => ({
+const quarantineRow = (sender: string): QuarantineRow => ({
   holdId: 'gateway-1.1.01JDC0A0000000000000000002.0123456789ab',
   spoolId: 'gateway-1.1.01JDC0A0000000000000000002',
   sender,

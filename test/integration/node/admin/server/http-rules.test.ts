@@ -79,7 +79,7 @@ describe('a request', () => {
     const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
     for (const more of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
       assert.equal((await anna.mutate('people.enroll', { ...eve, ...more })).status, 400);
-    assert.ok(!web.deps.models.people.person(eve.address));
+    assert.ok(!web.deps.models.users.findEnrolled(eve.address));
     await anna.mutate('people.enroll', { ...eve, ...prototype });
     assert.ok(!('isPolluted' in {}));
   });
@@ -91,8 +91,8 @@ describe('a request', () => {
       headers: { cookie: anna.cookie, 'x-sealgate-request': 'test', 'content-type': 'application/json' },
       body: input('body@example.org'),
     });
-    assert.equal(web.deps.models.people.person('body@example.org')?.name, '%41&amp;\\u0041');
-    assert.ok(!web.deps.models.people.person('url@example.org'));
+    assert.equal(web.deps.models.users.findEnrolled('body@example.org')?.name, '%41&amp;\\u0041');
+    assert.ok(!web.deps.models.users.findEnrolled('url@example.org'));
   });
 
   it('can be a query by POST, which needs the same header as a change', async () => {

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { SIGN_IN_STREAM } from '#domain/admin/operators/sign-in-settings.ts';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
-import { twoManagements } from './two-managements.ts';
+import { twoAdminServers } from './two-managements.ts';
 
 const HOUR_MS = 3_600_000;
 const OWN = 'plum kettle orbit sandal';
 
 async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
-  const two = await twoManagements();
+  const two = await twoAdminServers();
   t.after(() => two.stop());
   const { web, parts, port } = two.all.a;
   const setDemoMode = (tryOut: boolean) => Object.assign(parts.settings, { tryOut });
@@ -23,7 +23,7 @@ async function gateway(t: TestContext, isDemo: boolean | 'upgraded') {
   const browser = webClient(web.url);
   return {
     ...{ two, web, port, browser, setDemoMode },
-    local: adminClient(web.layout),
+    local: createAdminClient(web.layout),
     password: first?.password ?? '',
     signIn: async (password: string, name = 'admin') =>
       ((await browser.signIn(name, password)).data as { kind: string }).kind,
@@ -44,12 +44,12 @@ describe('a new gateway', () => {
     two.clock.nowMs += HOUR_MS;
     assert.deepEqual([await signIn('a guess'), await signIn(password)], ['wrong', 'password-expired']);
     await assert.rejects(
-      adminClient(web.layout, { name: 'admin', password }).query('session.current'),
+      createAdminClient(web.layout, { name: 'admin', password }).query('session.current'),
       /has expired. Run: sealgate operators reset-password admin/,
     );
     two.clock.nowMs = Date.now();
     const request = { id: 'admin', reason: 'expired' };
-    const { password: current } = await local.change<{ password: string }>(
+    const { password: current } = await local.mutate<{ password: string }>(
       'operators.resetPassword',
       request,
     );
@@ -63,7 +63,7 @@ describe('a new gateway', () => {
 
   it('requires neither a new password nor 2FA in demo mode, and both once it has left', async (t) => {
     const { two, local, browser, password, signIn, nextStep, setDemoMode } = await gateway(t, true);
-    await local.change('signIn.setPolicy', { callsPerMinute: 900, reason: 'another setting' });
+    await local.mutate('signIn.setPolicy', { callsPerMinute: 900, reason: 'another setting' });
     two.clock.nowMs += 100 * HOUR_MS;
     await signIn(password);
     assert.equal(await nextStep(), 'none');
@@ -72,7 +72,7 @@ describe('a new gateway', () => {
     await browser.mutate('session.changePassword', { current: password, next: OWN });
     await signIn(OWN);
     assert.equal(await nextStep(), '2fa');
-    await local.change('signIn.setPolicy', { secondFactor: false, reason: 'our choice' });
+    await local.mutate('signIn.setPolicy', { secondFactor: false, reason: 'our choice' });
     assert.equal(await nextStep(), 'none');
   });
 });
@@ -81,13 +81,13 @@ describe('an upgraded gateway', () => {
   it('keeps initial passwords valid, and writes the old event, until an operator chooses otherwise', async (t) => {
     const { two, local, port, signIn } = await gateway(t, 'upgraded');
     const otto = { id: 'otto', name: '', roles: ['auditor'] };
-    const { password } = await local.change<{ password: string }>('operators.create', otto);
+    const { password } = await local.mutate<{ password: string }>('operators.create', otto);
     two.clock.nowMs += 1_000 * HOUR_MS;
     const unchanged = { secondFactor: false, initialPasswordHours: 0, callsPerMinute: 0 };
-    await local.change('signIn.setPolicy', { ...unchanged, confirmDangerous: true, reason: 'a test' });
+    await local.mutate('signIn.setPolicy', { ...unchanged, confirmDangerous: true, reason: 'a test' });
     assert.deepEqual((await port.state()).policy, { ...unchanged, confirmDangerous: true });
     assert.equal(await signIn(password, 'otto'), 'signed-in');
-    await local.change('signIn.setPolicy', { initialPasswordHours: 72, reason: 'a test' });
+    await local.mutate('signIn.setPolicy', { initialPasswordHours: 72, reason: 'a test' });
     assert.equal(await signIn(password, 'otto'), 'password-expired');
     const events = await two.real.parts.ledger.readStream(SIGN_IN_STREAM);
     assert.deepEqual(

@@ -6,26 +6,29 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { pino } from 'pino';
-import { sharedInstaller } from '#node/admin/features/system/server-certificates/install-shared.ts';
+import { createSharedInstaller } from '#node/admin/features/system/server-certificates/install-shared.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
-import { type SharingServer, sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import {
+  type SharedCertificateServer,
+  sharedCertificatePath,
+} from '#node/pki/tls/shared-certificate-file.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 
 const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 
-async function pair(t: TestContext, server: SharingServer) {
+async function pair(t: TestContext, server: SharedCertificateServer) {
   const state = { sha256: 'first' as string | null, nowMs: 0, responds: true, restarts: [] as string[] };
   const of = () => ({ certificate: state.sha256 && { sha256: state.sha256, chain: `${state.sha256}\n` } });
 
   async function gateway(node: string) {
-    const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-install-')));
+    const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-install-')));
     takeLock(layout.root, 'start', false);
     const restart = () => {
       state.restarts.push(node);
       return { kind: 'done', failed: [] };
     };
-    const supervisor = await ipcServer(layout.supervisorSocket, { calls: { restart }, onFault() {} });
+    const supervisor = await startIpcServer(layout.supervisorSocket, { calls: { restart }, onFault() {} });
     t.after(async () => {
       await supervisor.close();
       rmSync(layout.root, { recursive: true });
@@ -39,14 +42,15 @@ async function pair(t: TestContext, server: SharingServer) {
       },
       ...{ models: { sharedCertificates: { of } }, ledger: { status: async () => ({ damagedAt: null }) } },
     };
-    const start = () => sharedInstaller(deps as never, { open: async () => privateKey } as never, reports);
+    const start = () =>
+      createSharedInstaller(deps as never, { open: async () => privateKey } as never, reports);
     return { node, start, installer: start(), path: sharedCertificatePath(layout, server) };
   }
 
-  async function reports(): ReturnType<Parameters<typeof sharedInstaller>[2]> {
+  async function reports(): ReturnType<Parameters<typeof createSharedInstaller>[2]> {
     return [first, second].map(({ node, installer }) => ({
       name: node,
-      report: state.responds ? { [server]: installer.stateOf(server) } : null,
+      report: state.responds ? { [server]: installer.getState(server) } : null,
     }));
   }
 
@@ -88,8 +92,8 @@ it('does not wait for long for a gateway that is down', async (t) => {
   const { state, second } = await pair(t, 'portal');
   state.responds = false;
   await second.installer.poll();
-  assert.deepEqual([state.restarts, second.installer.stateOf('portal').sha256], [[], null]);
+  assert.deepEqual([state.restarts, second.installer.getState('portal').sha256], [[], null]);
   state.nowMs += 31_000;
   await second.installer.poll();
-  assert.deepEqual([state.restarts, second.installer.stateOf('portal').sha256], [['gw-2'], 'first']);
+  assert.deepEqual([state.restarts, second.installer.getState('portal').sha256], [['gw-2'], 'first']);
 });

@@ -11,10 +11,10 @@ import { recordPendingActions } from '#node/admin/features/system/host/action-re
 import { runHostAction, systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
-import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
+import { readServerIdentity } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/route-passwords.ts';
 import { followLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
@@ -33,7 +33,7 @@ describe('uploaded server certificate files', () => {
   });
   after(() => files.remove());
   const pemOf = (names: string, password = '', atMs = Date.now()): string =>
-    identityIn(names.split(' ').map(files.read), password, [], atMs).pem;
+    readServerIdentity(names.split(' ').map(files.read), password, [], atMs).pem;
 
   it('yield the certificate, the chain without the root, and the key, in any format and order', () => {
     const wanted = ['server.pem', 'middle.pem', 'server.key'].map(files.read).join('');
@@ -42,7 +42,7 @@ describe('uploaded server certificate files', () => {
     assert.equal(pemOf('server.p12', 'geheim'), wanted);
     const inUse = createPrivateKey(files.read('server.key'));
     assert.equal(
-      identityIn(['server.pem', 'middle.pem'].map(files.read), '', [inUse], Date.now()).pem,
+      readServerIdentity(['server.pem', 'middle.pem'].map(files.read), '', [inUse], Date.now()).pem,
       wanted,
     );
   });
@@ -75,16 +75,16 @@ describe('a machine', () => {
       real.by('sam', 'wrong rule'),
     );
     assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
-    const alarms = async (): Promise<string[]> =>
+    const alertCodes = async (): Promise<string[]> =>
       (await systemAlerts(parts)(Date.now() + DAY_MS)).map(({ code }) => code);
-    assert.deepEqual(await alarms(), ['gateway-stopped', 'acts-unrecorded']);
+    assert.deepEqual(await alertCodes(), ['gateway-stopped', 'acts-unrecorded']);
     await Promise.all([recordPendingActions(parts), recordPendingActions(parts)]);
     const events = await parts.ledger.readStream(machineStream(parts.settings.node));
     assert.deepEqual(
       events.map(({ kind, actor, reason }) => [kind, actor, reason]),
       [['RunLevelSet', 'operator/sam', 'wrong rule']],
     );
-    assert.deepEqual(await alarms(), ['gateway-stopped']);
+    assert.deepEqual(await alertCodes(), ['gateway-stopped']);
   });
 
   it('says what to do if each process is a separate service', async () => {
@@ -98,7 +98,7 @@ describe('a machine', () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
     // Two services on one log; `peer` only relays their calls.
     const gateway = (node: string): ReturnType<typeof systemService> => {
-      const layout = layoutOf(join(real.parts.layout.root, node));
+      const layout = dataLayout(join(real.parts.layout.root, node));
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
@@ -166,7 +166,10 @@ describe('a machine', () => {
     const keeper = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
     } as unknown as NetworkDaemon;
-    const listeners = parts.settings.receive.listeners.map((one) => ({ ...one, address: '192.0.2.10' }));
+    const listeners = parts.settings.receive.listeners.map((listener) => ({
+      ...listener,
+      address: '192.0.2.10',
+    }));
     const port = networkService(
       { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },
       keeper,

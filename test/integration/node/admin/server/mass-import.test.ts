@@ -10,10 +10,10 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { type ImportsService, importsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import type { ImportJob } from '#node/admin/features/pki/imports/imports-types.ts';
-import { filesInZip } from '#node/admin/features/pki/imports/zip-entries.ts';
+import { readZipFiles } from '#node/admin/features/pki/imports/zip-entries.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;
 let stage: RealParts;
@@ -33,7 +33,7 @@ function zip(files: Record<string, Uint8Array>): Promise<Buffer> {
 
 const partner = (address: string): Uint8Array => {
   const [notBefore, notAfter] = [Date.now() - DAY, Date.now() + 90 * DAY];
-  return make({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
+  return makeCertificate({ name: address, mail: [address], notBefore, notAfter }).certificate.der;
 };
 
 async function run(bytes: Buffer, passwords = '', port = imports, look = false): Promise<ImportJob> {
@@ -105,7 +105,7 @@ describe('a bulk import', () => {
     appendFileSync(join(folder, `${journal.file}.jsonl`), '{"at":1,"entr'); // Truncated by a crash.
     const restarted = importsService(stage.parts);
     assert.deepEqual(
-      (await restarted.unfinished()).map((one) => [one.fileName, one.files]),
+      (await restarted.unfinished()).map((job) => [job.fileName, job.files]),
       [['all.zip', 2]],
     );
     const job = await run(bytes, '', restarted);
@@ -148,7 +148,7 @@ describe('a bulk import', () => {
     assert.ok(bomb.length < 100_000);
     const problems = async (bytes: Uint8Array): Promise<string[]> => {
       const found: string[] = [];
-      for await (const { problem } of filesInZip(bytes)) found.push(problem);
+      for await (const { problem } of readZipFiles(bytes)) found.push(problem);
       return found;
     };
     assert.match((await problems(bomb))[0] ?? '', /larger than 10 MB/);

@@ -12,7 +12,7 @@ async function countersFor(t: TestContext, role: Role, queue: object): Promise<M
   Object.assign(web.services.queue, queue);
   overrideStatus(t, web, { ending: { count: 4, name: 'anna@example.org', endsAtMs: Date.now() } });
   await web.addOperator('carl', ['administrator']);
-  await web.admin.change('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
+  await web.admin.mutate('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
   await assert.rejects(web.services.authorities.saveKey({ password: PASSWORD }, web.by('operator/carl')));
   await web.addOperator(role, [role]);
   const client = webClient(web.url);
@@ -44,7 +44,10 @@ it('counts only the lists that the role may see', async (t) => {
 });
 
 it('reports a count that failed as unknown, and keeps the others', async (t) => {
-  const heldEverywhere = () => Promise.reject(new Error('no disk'));
-  const { quarantined, queued } = await countersFor(t, 'administrator', { ...QUEUE, heldEverywhere });
+  const listQuarantinedEverywhere = () => Promise.reject(new Error('no disk'));
+  const { quarantined, queued } = await countersFor(t, 'administrator', {
+    ...QUEUE,
+    heldEverywhere: listQuarantinedEverywhere,
+  });
   assert.deepEqual([quarantined, queued?.count], [null, 7]);
 });

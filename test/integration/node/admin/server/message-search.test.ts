@@ -10,15 +10,18 @@ import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import { scopedTraces } from '#node/admin/features/access/organisations/scoped-mail.ts';
-import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { type LocalTraces, localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import {
+  createClusterTraces,
+  type QueryGateways,
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { type LocalTraces, openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { type ListRequest, listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
-import { gatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
+import { createGatewayQuerier } from '#node/admin/features/mail/messages/query-gateways.ts';
 import { pruneRejections } from '#node/admin/features/mail/messages/rejection-index.ts';
 import { traceQuerySchema, traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
-import { clusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import {
   append,
@@ -29,7 +32,7 @@ import {
 
 const NOW = Date.now();
 const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
-const RECORDS = { of: async () => [], tryDraft: async () => undefined };
+const RECORDS = { find: async () => [], testDraft: async () => undefined };
 
 describe('the message search', () => {
   let root: string;
@@ -39,13 +42,13 @@ describe('the message search', () => {
   let there: string;
   const open = async (): Promise<void> => {
     gateways = await Promise.all(
-      layouts.map((one) => localTraces(one, pino({ level: 'silent' }), RECORDS, isOurs)),
+      layouts.map((layout) => openLocalTraces(layout, pino({ level: 'silent' }), RECORDS, isOurs)),
     );
   };
   const close = () => Promise.all(gateways.map((gateway) => gateway.close()));
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), 'sealgate-search-'));
-    layouts = [layoutOf(join(root, 'a')), layoutOf(join(root, 'b'))];
+    layouts = [dataLayout(join(root, 'a')), dataLayout(join(root, 'b'))];
     for (const { trace, web } of layouts)
       for (const folder of [trace, web]) mkdirSync(folder, { recursive: true });
     [here, there] = [layouts[0].trace, layouts[1].trace];
@@ -60,7 +63,7 @@ describe('the message search', () => {
   const queryGateways: QueryGateways = (query) =>
     Promise.all(
       gateways.map(async (gateway, n) => {
-        const response = await gateway.answer(traceQuerySchema.parse(JSON.parse(JSON.stringify(query))));
+        const response = await gateway.handleQuery(traceQuerySchema.parse(JSON.parse(JSON.stringify(query))));
         return {
           node: `n${n}`,
           name: `gw-${n}`,
@@ -68,7 +71,7 @@ describe('the message search', () => {
         };
       }),
     );
-  const traces = clusterTraces(queryGateways);
+  const traces = createClusterTraces(queryGateways);
   /** As seen by the operators of the organisation that owns these domains. */
   const tracesOf = (...domains: string[]) => scopedTo(domains, queryGateways);
   function scopedTo(domains: string[], query: QueryGateways) {
@@ -77,7 +80,7 @@ describe('the message search', () => {
       organisation: 'town',
       domains: () => domains,
       has,
-      hasTyped: has,
+      hasRawAddress: has,
       hasDomain: () => false,
     };
     return scopedTraces(query, scope);
@@ -167,10 +170,10 @@ describe('the message search', () => {
 
   it('says where it stopped if it could not cover everything', async () => {
     for (let n = 0; n < 1_100; n++) send(here, `m${n}`, { 'bob@p.example': 'clear' });
-    const nothingVisible = clusterTraces(queryGateways, {
-      of: () => null,
-      isFoundBy: () => false,
-      ofRejection: () => null,
+    const nothingVisible = createClusterTraces(queryGateways, {
+      visibleParts: () => null,
+      matchesVisible: () => false,
+      visibleRejection: () => null,
     });
     const { rows, stoppedAtMs = 0 } = await listMessages(nothingVisible, ALL);
     assert.deepEqual(rows, []);
@@ -216,7 +219,7 @@ describe('the message search', () => {
   it('still counts and finds the rule from whose quarantine a message was released', async () => {
     send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
     send(here, 'released', { 'bob@p.example': 'clear' });
-    const { sources } = await gateways[0]!.answer({ ask: 'rule-hits', sinceMs: 0 });
+    const { sources } = await gateways[0]!.handleQuery({ ask: 'rule-hits', sinceMs: 0 });
     assert.deepEqual(
       sources[0]?.hits?.map(({ rule, messages }) => `${rule} ${messages}`),
       ['executables 1', 'outgoing 1'],
@@ -230,7 +233,7 @@ describe('the message search', () => {
     send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
     for (const spoolId of ['handed-over', 'released', 'undecided']) send(there, spoolId, to);
     rmSync(join(there, 'receive.jsonl'));
-    const { hits } = await clusterHits(queryGateways, 0);
+    const { hits } = await loadClusterHits(queryGateways, 0);
     const total = (name: string): number =>
       hits.reduce((sum, { rule, messages }) => sum + (rule === name ? messages : 0), 0);
     assert.deepEqual([total('outgoing'), total('executables')], [4, 1]);
@@ -291,7 +294,7 @@ describe('the message search', () => {
     const released = ['ask', 'search', 'state', 'before', 'limit', 'spoolIds'];
     const trace = async (_: string, text: string): Promise<string | null> =>
       Object.keys(JSON.parse(text)).every((key) => released.includes(key))
-        ? JSON.stringify(await gateways[1]!.answer(JSON.parse(text)))
+        ? JSON.stringify(await gateways[1]!.handleQuery(JSON.parse(text)))
         : null;
     const members = [LOG_FORMAT, LOG_FORMAT - 1].map((reads, n) => ({
       node: `n${n}`,
@@ -300,13 +303,13 @@ describe('the message search', () => {
       alive: true,
       reads,
     }));
-    const cluster = otherGateways({
+    const cluster = createOtherGateways({
       follow(onView) {
         onView({ mode: 'voter', self: 'n0', quorum: true, members } as unknown as ClusterView);
         return { stop() {} } as never;
       },
     });
-    const town = scopedTo(['town.example'], gatewayQuerier(gateways[0]!, { trace }, cluster));
+    const town = scopedTo(['town.example'], createGatewayQuerier(gateways[0]!, { trace }, cluster));
     const plain = { search: '', state: null, before: null, limit: 5 };
     const { rows, next, silent } = await listMessages(town, plain);
     assert.deepEqual([rows.map(({ spoolId }) => spoolId), next, silent], [['own'], null, []]);

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
+import { createZip } from '#node/admin/features/pki/certificates/zip-file.ts';
 import { importsRouter } from '#node/admin/features/pki/imports/imports-router.ts';
 import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import type { ImportContent } from '#node/admin/features/pki/imports/imports-types.ts';
@@ -12,7 +12,11 @@ import { listProcedures } from '#node/admin/server/api/access-rules.ts';
 import { ensurePassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { DAY, make, type Shape } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  type CertificateShape,
+  DAY,
+  makeCertificate,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 let stage: RealParts;
 before(async () => {
@@ -20,10 +24,10 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-const current = (shape: Shape) =>
-  make({ notBefore: Date.now() - 9 * DAY, notAfter: Date.now() + 90 * DAY, ...shape });
-const zip = (files: Record<string, ReturnType<typeof make>>): Promise<Buffer> =>
-  zipOf(Object.entries(files).map(([name, { certificate }]) => ({ name, bytes: certificate.der })));
+const current = (shape: CertificateShape) =>
+  makeCertificate({ notBefore: Date.now() - 9 * DAY, notAfter: Date.now() + 90 * DAY, ...shape });
+const zip = (files: Record<string, ReturnType<typeof makeCertificate>>): Promise<Buffer> =>
+  createZip(Object.entries(files).map(([name, { certificate }]) => ({ name, bytes: certificate.der })));
 
 async function run(content: ImportContent, bytes: Buffer, look = false, domains = '') {
   const imports = importsService(stage.parts);
@@ -41,7 +45,7 @@ async function run(content: ImportContent, bytes: Buffer, look = false, domains 
 }
 
 it('trusts only current roots that are not distrusted, and only when asked', async () => {
-  const ca = (name: string, shape: Shape = {}) =>
+  const ca = (name: string, shape: CertificateShape = {}) =>
     current({ name, ca: true, usage: ['keyCertSign'], ...shape });
   const root = ca('Root');
   const files = {
@@ -80,7 +84,7 @@ it('assigns a certificate to a domain only if it names it or is listed, and can 
     const entries = await run('domain-keys', bytes, look, list);
     const refused = entries.filter(({ outcome }) => outcome === 'refused').map(({ file }) => file);
     assert.deepEqual(refused, ['personal', 'ours', 'expired', 'authority', 'typo']);
-    const assigned = [...stage.parts.models.reach.all()].map(({ target }) => target);
+    const assigned = [...stage.parts.models.keyAssignments.all()].map(({ target }) => target);
     assert.deepEqual(assigned, look ? [] : ['named.example']);
   }
 });
@@ -109,9 +113,9 @@ it('never replaces a PDF password, and does not restore one that was reset', asy
   assert.match(await result('old one', true), /^new: .*weaker.*keep their own.*alice@example.org/);
   assert.equal(pdf.pair('*', recipient).version, 0);
   assert.match(await result('old one'), /^imported/);
-  assert.equal(pdf.senderOfPair('carol@example.org', recipient, null), '*');
-  assert.equal(pdf.senderOfPair('alice@example.org', recipient, null), 'alice@example.org');
-  assert.equal(pdf.senderOfPair('dan@tenant.example', recipient, 'tenant'), 'dan@tenant.example');
+  assert.equal(pdf.resolvePairSender('carol@example.org', recipient, null), '*');
+  assert.equal(pdf.resolvePairSender('alice@example.org', recipient, null), 'alice@example.org');
+  assert.equal(pdf.resolvePairSender('dan@tenant.example', recipient, 'tenant'), 'dan@tenant.example');
   assert.match(await result('old one'), /^already-known/);
   assert.match(await result('another one'), /^refused: .*is kept/);
   await pdfService(parts).reset({ sender: '*', recipient }, stage.by('anna'));

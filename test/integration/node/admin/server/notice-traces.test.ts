@@ -8,11 +8,14 @@ import pino from 'pino';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import { scopedTraces } from '#node/admin/features/access/organisations/scoped-mail.ts';
-import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { sentMessages } from '#node/admin/features/mail/messages/sent-messages.ts';
+import {
+  createClusterTraces,
+  type QueryGateways,
+} from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { createSentMessageFinder } from '#node/admin/features/mail/messages/sent-messages.ts';
 import { traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { noticeTraceId, traceNotice } from '#node/storage/trace/notice-trace.ts';
 import { journals } from '../../../../support/node/admin/server/trace-fixture.ts';
@@ -31,9 +34,9 @@ async function cluster(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-notices-'));
   let atMs = START_MS;
   async function gateway(name: string) {
-    const layout = layoutOf(join(root, name));
+    const layout = dataLayout(join(root, name));
     mkdirSync(layout.trace, { recursive: true });
-    const local = await localTraces(layout, pino({ level: 'silent' }), {} as never, isOurs);
+    const local = await openLocalTraces(layout, pino({ level: 'silent' }), {} as never, isOurs);
     function write(journal: string, record: object): void {
       atMs += 1000;
       append(layout.trace, journal, { ...record, atMs });
@@ -97,10 +100,10 @@ async function cluster(t: TestContext) {
       [first, second].map(async ({ name, local }) => ({
         node: name,
         name,
-        ...traceResponseSchema.parse(await local.answer(query)),
+        ...traceResponseSchema.parse(await local.handleQuery(query)),
       })),
     );
-  const traces = clusterTraces(queryGateways);
+  const traces = createClusterTraces(queryGateways);
   const search = async (filter = {}, from = traces) =>
     (await from.search({ search: '', state: null, before: null, limit: 10, ...filter })).rows;
   return {
@@ -138,7 +141,7 @@ it('keeps a message with a bounced notification recallable, and delivered once a
   first.send(NOTIFICATION, 'bounced');
   assert.equal(await status(), 'bounced: notification bounced');
   assert.deepEqual(await search({ status: 'delivered' }), []);
-  assert.equal((await sentMessages(traces).byId(ID))?.recipients[0]?.status, 'sent');
+  assert.equal((await createSentMessageFinder(traces).byId(ID))?.recipients[0]?.status, 'sent');
   second.read();
   assert.equal(await status(), 'delivered');
   assert.deepEqual(await search({ status: 'bounced' }), []);
@@ -151,7 +154,7 @@ it('does not call a message delivered that has expired unread', async (t) => {
   first.send(NOTIFICATION, 'delivered');
   second.expire();
   assert.equal(await status(), 'deleted');
-  assert.equal((await sentMessages(traces).byId(ID))?.recipients[0]?.status, 'sent');
+  assert.equal((await createSentMessageFinder(traces).byId(ID))?.recipients[0]?.status, 'sent');
 });
 
 it('is not misled by the notification of a copy for somebody else', async (t) => {

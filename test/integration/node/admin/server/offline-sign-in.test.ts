@@ -10,9 +10,9 @@ import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { twoManagements } from './two-managements.ts';
+import { twoAdminServers } from './two-managements.ts';
 
-let two: Awaited<ReturnType<typeof twoManagements>>;
+let two: Awaited<ReturnType<typeof twoAdminServers>>;
 let secret: string;
 let recoveryCodes: string[];
 
@@ -27,13 +27,13 @@ const signIn = (at: 'a' | 'b', code: string | undefined) => two.browser().signIn
 const events = () => two.real.parts.ledger.read(1n, 10_000);
 const merged = () =>
   until(
-    () => two.all.b.parts.outbox.waiting().length === 0,
+    () => two.all.b.parts.outbox.pendingSessionEvents().length === 0,
     60_000,
     () => 'the outbox is not empty',
   );
 
 before(async () => {
-  two = await twoManagements();
+  two = await twoAdminServers();
   for (const id of ['tina', 'otto']) await two.add(id);
   await two.all.a.port.setPolicy({ confirmDangerous: true }, two.real.by('cli'));
   const tina = two.browser();

@@ -4,17 +4,17 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createRolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { PERMISSIONS, rolesOf } from '#node/admin/server/api/access-rules.ts';
+import { allowedRoles, PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { approvedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const names = procedureNames(() => true);
 const permitted = (permissions: readonly string[], organisation: string | null = null) =>
-  ACCESS_RULES.allowedFor({ roles: [], permissions, organisation });
+  ACCESS_RULES.allowedProcedures({ roles: [], permissions, organisation });
 const changes = (procedures: Iterable<string>): string[] =>
   [...procedures].filter((name) => !mayCall(name, ['auditor'])).sort();
 
@@ -36,11 +36,11 @@ describe('permissions', () => {
   });
 
   it('cover the changes that each of the five built-in operator roles can make', () => {
-    for (const role of ROLES.filter((one) => one.endsWith('-operator'))) {
-      const own = PERMISSIONS.filter((one) => one.role === role).map(({ name }) => name);
+    for (const role of ROLES.filter((name) => name.endsWith('-operator'))) {
+      const own = PERMISSIONS.filter((permission) => permission.role === role).map(({ name }) => name);
       assert.deepEqual(
         changes(permitted(own)),
-        changes(ACCESS_RULES.allowedFor({ roles: [role], organisation: null })),
+        changes(ACCESS_RULES.allowedProcedures({ roles: [role], organisation: null })),
         role,
       );
     }
@@ -48,7 +48,9 @@ describe('permissions', () => {
 
   it('never add up to an administrator', () => {
     const all = changes(permitted(PERMISSIONS.map(({ name }) => name)));
-    const reserved = procedureNames((one) => one.access === 'operators' || rolesOf(one).length === 0);
+    const reserved = procedureNames(
+      (procedure) => procedure.access === 'operators' || allowedRoles(procedure).length === 0,
+    );
     assert.deepEqual(
       all.filter((name) => reserved.includes(name)),
       [],
@@ -64,11 +66,11 @@ describe('a custom role', () => {
   after(() => stage?.stop());
 
   it('grants and withdraws access with its permissions, within the organisation, and cannot be removed while assigned', async () => {
-    const [roles, operators] = [rolesService(stage.parts), operatorsService(stage.parts)];
+    const [roles, operators] = [createRolesService(stage.parts), createOperatorsService(stage.parts)];
     const by = () => stage.by('cli');
     const give = (ownRoles: string[]) => operators.setRoles({ id: 'hanna', roles: [], ownRoles }, by());
     const may = async (...asked: string[]) => {
-      const all = ACCESS_RULES.allowedFor((await operators.credential('hanna'))!);
+      const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
       return asked.map((name) => all.has(name));
     };
     await stage.addOperator('hanna', 'auditor');
@@ -89,7 +91,7 @@ describe('a custom role', () => {
     await roles.set({ name: 'desk', permissions: ['see-partners'] }, by());
     assert.deepEqual(await may('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
     assert.deepEqual(
-      [null, 'town'].map((one) => permitted(['change-partners'], one).has('webmail.close')),
+      [null, 'town'].map((organisation) => permitted(['change-partners'], organisation).has('webmail.close')),
       [true, false],
     );
     await assert.rejects(roles.remove({ name: 'desk' }, by()), /assigned to operators/);

@@ -58,20 +58,20 @@ describe('the services for a past time', () => {
   before(async () => {
     web = await runningWeb();
     ({ past } = web.services);
-    for (const name of ['town', 'county']) await web.admin.change('organisations.add', { name });
+    for (const name of ['town', 'county']) await web.admin.mutate('organisations.add', { name });
     await giveDomainTo('town');
-    await web.admin.change('people.enroll', { address: 'dora@example.org', name: 'Dora' });
+    await web.admin.mutate('people.enroll', { address: 'dora@example.org', name: 'Dora' });
     await addSmimeKeys(web, 'dora@example.org');
     position = String(web.deps.models.position);
   });
   after(() => web.dispose());
   const giveDomainTo = (organisation: string) =>
-    web.admin.change('organisations.giveDomain', { domain: 'example.org', organisation, reason: 'test' });
+    web.admin.mutate('organisations.giveDomain', { domain: 'example.org', organisation, reason: 'test' });
 
   it('validate certificates as of that time', async () => {
     web.advance(40 * YEAR_MS);
     const usable = (at: string) =>
-      past.visit(at, null, async ({ services: ports }) => {
+      past.withView(at, null, async ({ services: ports }) => {
         const { rows } = await ports.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
         return [...new Set(rows.map((row) => row.usable))];
       });
@@ -82,7 +82,7 @@ describe('the services for a past time', () => {
 
   it('can never write or use a key', async () => {
     const changes = await web.changes('cli');
-    await past.visit(position, null, async ({ services: ports }) => {
+    await past.withView(position, null, async ({ services: ports }) => {
       await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, web.by()), {
         code: 'only-now',
       });
@@ -96,7 +96,7 @@ describe('the services for a past time', () => {
 
   it('show an organisation only what it owned then and still owns', async () => {
     const seenBy = (name: string) =>
-      past.visit(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
+      past.withView(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
     await giveDomainTo('county');
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [0, 0]);
@@ -108,11 +108,11 @@ describe('cached folds', () => {
     const happened: string[] = [];
     const fold =
       (name: string, end?: Promise<void>): FoldTask<string> =>
-      async (tell) => {
+      async (reportProgress) => {
         happened.push(`fold ${name}`);
-        tell({ done: 1, total: 2 });
+        reportProgress({ done: 1, total: 2 });
         await end;
-        return { value: name, drop: async () => void happened.push(`drop ${name}`) };
+        return { value: name, dispose: async () => void happened.push(`drop ${name}`) };
       };
     return { happened, fold };
   }
@@ -120,14 +120,14 @@ describe('cached folds', () => {
   it('are limited: the least recently used is evicted, but never one that is in use', async () => {
     const { happened, fold } = counted();
     const folds = new FoldCache<string>(2);
-    const held = Promise.withResolvers<void>();
-    const first = folds.use('a', fold('a'), () => held.promise);
+    const gate = Promise.withResolvers<void>();
+    const first = folds.use('a', fold('a'), () => gate.promise);
     for (const name of ['b', 'b', 'c']) await folds.use(name, fold(name), async () => {});
-    const third = folds.use('c', fold('c'), () => held.promise);
+    const third = folds.use('c', fold('c'), () => gate.promise);
     const fourth = folds.use('d', fold('d'), async (value) => value);
     await turn();
     assert.deepEqual(happened, ['fold a', 'fold b', 'drop b', 'fold c']);
-    held.resolve();
+    gate.resolve();
     await Promise.all([first, third, fourth]);
     await folds.stop();
     assert.deepEqual(happened.slice(4), ['drop a', 'fold d', 'drop c', 'drop d']);

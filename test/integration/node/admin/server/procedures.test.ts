@@ -94,7 +94,7 @@ describe('the running admin API', () => {
   });
 
   it("denies an organisation's operators every procedure that is not scoped by organisation", async () => {
-    await web.admin.change('organisations.add', { name: 'town' });
+    await web.admin.mutate('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     const client = webClient(web.url);
     await client.signIn('town', PASSWORD);
@@ -194,7 +194,7 @@ describe('the running admin API', () => {
       headers: { origin: 'https://evil.example', 'access-control-request-headers': 'x-sealgate-request' },
     });
     assert.equal(preflight.headers.get('access-control-allow-origin'), null);
-    assert.ok(!web.deps.models.people.person('eve@example.org'));
+    assert.ok(!web.deps.models.users.findEnrolled('eve@example.org'));
   });
 
   it('reads no large body before a sign-in', async () => {
@@ -235,13 +235,13 @@ describe('the running admin API', () => {
   it('saves and publishes, and rejects a concurrent change', async () => {
     const { data } = await admin.query('policy.state');
     const { published, version } = data as { published: { book: { rules: unknown[] } }; version: number };
-    const book = { ...published.book, rules: published.book.rules.slice(1) };
-    assert.equal((await admin.mutate('policy.saveDraft', { book, version })).status, 200);
+    const ruleSet = { ...published.book, rules: published.book.rules.slice(1) };
+    assert.equal((await admin.mutate('policy.saveDraft', { book: ruleSet, version })).status, 200);
     const late = await admin.mutate('policy.publish', { version, reason: 'simpler' });
     assert.equal(late.error?.data.refusal, 'conflict');
     const now = await admin.mutate('policy.publish', { version: version + 1, reason: 'simpler' });
     assert.equal(now.status, 200);
-    assert.equal((await policyState(web)).published?.book.rules.length, book.rules.length);
+    assert.equal((await policyState(web)).published?.book.rules.length, ruleSet.rules.length);
   });
 
   it('shows a new operator’s password once, and requires it to be changed', async () => {

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { filesInZip, type ZipFile } from '#node/admin/features/pki/imports/zip-entries.ts';
+import { readZipFiles, type ZipFile } from '#node/admin/features/pki/imports/zip-entries.ts';
 import { seededRandom } from '../../../../support/fault/seeded-random.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-zip-'));
@@ -25,7 +25,7 @@ function made(command: string, names = Object.keys(FILES).join(' ')): Buffer {
   return readFileSync(join(folder, 'out.zip'));
 }
 const read = (zip: Buffer, ...passwords: string[]): Promise<ZipFile[]> =>
-  Array.fromAsync(filesInZip(zip, () => passwords));
+  Array.fromAsync(readZipFiles(zip, () => passwords));
 const contents = (files: ZipFile[]) => Object.fromEntries(files.map(({ name, bytes }) => [name, bytes]));
 
 const COMMANDS = [
@@ -53,7 +53,7 @@ it('accepts a password in UTF-8 and in the code pages of Windows', async () => {
 it('opens a nested ZIP file with its own password', async () => {
   writeFileSync(join(folder, 'inner.zip'), made('zip -P inner', 'text.pem'));
   const zip = made('7z a -tzip -mem=AES256 -pouter', 'inner.zip');
-  const files = filesInZip(zip, (_, archive) => [archive === 'inner.zip' ? 'inner' : 'outer']);
+  const files = readZipFiles(zip, (_, archive) => [archive === 'inner.zip' ? 'inner' : 'outer']);
   assert.deepEqual(contents(await Array.fromAsync(files)), { 'inner.zip/text.pem': FILES['text.pem'] });
 });
 
@@ -80,7 +80,7 @@ it('stops at 256 MB in total, and says so', async () => {
   writeFileSync(join(folder, 'large'), Buffer.alloc(10 * 1024 * 1024));
   const zip = made('for i in $(seq 30); do ln -f large large$i; done; zip -1 -P secret', 'large[0-9]*');
   const problems: string[] = [];
-  for await (const { problem } of filesInZip(zip, () => ['secret'])) problems.push(problem);
+  for await (const { problem } of readZipFiles(zip, () => ['secret'])) problems.push(problem);
   assert.equal(problems.length, 26);
   assert.match(problems.at(-1) ?? '', /256 MB unpacked/);
 });

@@ -5,20 +5,25 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
-import { mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
-import { clusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
-import { type LocalQueue, localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
-import { previewService } from '#node/admin/features/mail/queue/preview-service.ts';
+import { mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
+import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createLocalQueue, type LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
-import { scopesFor } from '#node/admin/server/rest/token-scope.ts';
-import { previewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
+import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
+import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
 import { quarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
-import { damagedHoldId, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import {
+  buildHoldId,
+  damagedHoldId,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
@@ -35,9 +40,9 @@ async function twoGateways(t: TestContext) {
   const { parts, by, advance, stop } = await realParts();
   const { layout, ledger, nowMs, log } = parts;
   const spoolId = newSpoolId('two', 1, Date.now());
-  mkdirSync(layout.spoolHold, { recursive: true });
+  mkdirSync(layout.spoolQuarantine, { recursive: true });
   function hold(holdId: string): string {
-    writeFileSync(heldFileOf(layout, holdId), '');
+    writeFileSync(quarantineFilePath(layout, holdId), '');
     const envelope = { sender: 'anna@example.org', recipients: ['otto@old.example'], organisation: 'town' };
     writeSidecar(layout, { v: 1, holdId, spoolId, ...envelope, sizeBytes: 0, reason: 'test', heldAtMs: 1 });
     return holdId;
@@ -46,7 +51,7 @@ async function twoGateways(t: TestContext) {
   const server = await serveQuarantine(
     layout,
     { run: read } as never,
-    previewGate(ledger, nowMs),
+    createPreviewGate(ledger, nowMs),
     {} as never,
     log,
   );
@@ -56,7 +61,7 @@ async function twoGateways(t: TestContext) {
     await server.close();
     await stop();
   });
-  const there = localQueue({ ...parts, quarantine, journal: { write() {} }, traces: {} as never });
+  const there = createLocalQueue({ ...parts, quarantine, journal: { write() {} }, traces: {} as never });
   const gateways = {
     isAlone: false,
     self: () => ({ node: 'one', name: 'gw-1' }),
@@ -65,14 +70,14 @@ async function twoGateways(t: TestContext) {
     ],
   } as unknown as OtherGateways;
   const empty = { held: () => [], candidates: () => [] } as unknown as LocalQueue;
-  const queue = clusterQueue(empty, gateways, async (_, query) =>
+  const queue = createClusterQueue(empty, gateways, async (_, query) =>
     JSON.stringify(await peerRequestTable(queueHandlers(there))(JSON.parse(query))),
   );
   return {
     ...{ by, advance, quarantine, parts },
-    service: previewService({ ...parts, queue }),
-    holdId: hold(holdIdOf(spoolId, ['a'])),
-    otherId: hold(holdIdOf(spoolId, ['b'])),
+    service: createPreviewService({ ...parts, queue }),
+    holdId: hold(buildHoldId(spoolId, ['a'])),
+    otherId: hold(buildHoldId(spoolId, ['b'])),
     damagedId: hold(damagedHoldId(layout, spoolId)),
     recorded: async () =>
       (await ledger.readStream(mailStream(spoolId))).map(({ kind, actor, reason }) => [kind, actor, reason]),
@@ -84,7 +89,7 @@ async function twoGateways(t: TestContext) {
     ) {
       const actor = by('anna', reason);
       const act = { type, part, sender: null, recipients: [], at: actor.atMs };
-      await perform(parts, mailActsDecider, mailStream(spoolId), { type: 'RecordAct', act }, actor);
+      await perform(parts, messageActionsDecider, mailStream(spoolId), { type: 'RecordAct', act }, actor);
       return actor.requestId;
     },
   };
@@ -93,7 +98,7 @@ async function twoGateways(t: TestContext) {
 describe('the preview of a quarantined message', () => {
   it('is open to administrators and to one permission, and to a token only by name', () => {
     const may = (rights: object, name = 'queue.preview'): boolean =>
-      ACCESS_RULES.allowedFor({ roles: [], organisation: null, ...rights }).has(name);
+      ACCESS_RULES.allowedProcedures({ roles: [], organisation: null, ...rights }).has(name);
     assert.deepEqual(
       ROLES.filter((role) => may({ roles: [role] })),
       ['administrator'],
@@ -105,7 +110,7 @@ describe('the preview of a quarantined message', () => {
       [true, false, false],
     );
     const procedure = ACCESS_RULES.procedures.find(({ name }) => name === 'queue.preview')!;
-    assert.deepEqual(scopesFor(procedure), ['queue.preview']);
+    assert.deepEqual(scopesAllowing(procedure), ['queue.preview']);
   });
 
   it('is off until it is turned on, and recorded only if the message can be opened', async (t) => {
@@ -133,7 +138,7 @@ describe('the preview of a quarantined message', () => {
     const results = await Promise.allSettled([open(first), open(first)]);
     assert.deepEqual(results.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
     advance(1000);
-    const restarted = previewGate(parts.ledger, parts.nowMs);
+    const restarted = createPreviewGate(parts.ledger, parts.nowMs);
     await assert.rejects(restarted({ holdId, requestId: first }), REFUSED);
     advance(60_000);
     await assert.rejects(open(second), REFUSED);

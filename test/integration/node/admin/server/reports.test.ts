@@ -16,19 +16,22 @@ import { it, type TestContext } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { localReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
-import { type EmailDeps, monthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
+import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import {
+  createMonthlyReportJob,
+  type EmailDeps,
+} from '#node/admin/features/monitoring/reports/report-email.ts';
 import { REPORT_METHODS } from '#node/admin/features/monitoring/reports/report-methods.ts';
-import { addMonths, monthOf, monthStartMs } from '#node/admin/features/monitoring/reports/report-month.ts';
+import { addMonths, monthStartMs, toMonth } from '#node/admin/features/monitoring/reports/report-month.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   boxPrivateKey,
@@ -43,7 +46,7 @@ import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 const ZONE = 'Europe/Berlin';
 const TLS = 'TLSv1.3 TLS_AES_256_GCM_SHA384';
 /** The month after the installation. */
-const MONTH = addMonths(monthOf(Date.now(), ZONE), 1);
+const MONTH = addMonths(toMonth(Date.now(), ZONE), 1);
 const START_MS = monthStartMs(MONTH, ZONE);
 const END_MS = monthStartMs(addMonths(MONTH, 1), ZONE);
 
@@ -83,10 +86,10 @@ async function stage(t: TestContext) {
     mkdirSync(folder, { recursive: true });
   writeFileSync(layout.queuePublicKey, rawPublicKey(key));
   async function gateway(name: string) {
-    const own = layoutOf(join(layout.root, name));
+    const own = dataLayout(join(layout.root, name));
     mkdirSync(own.trace, { recursive: true });
-    const isOurs = (address: string): boolean => models.people.domainOf(address) !== null;
-    const open = (isDemo = false) => openReportTally(own, log, { isOurs, timeZone: ZONE, isDemo });
+    const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
+    const open = (isDemo = false) => openReportTally(own, log, { isInternal, timeZone: ZONE, isDemo });
     let tally = await open();
     const file = (journal: string): string => join(own.trace, `${journal}.jsonl`);
     return {
@@ -103,7 +106,7 @@ async function stage(t: TestContext) {
         this.write('protect', ...decisions);
         this.write('send', ...deliveries);
       },
-      reports: () => localReports(tally, (address) => models.people.organisationOf(address)),
+      reports: () => createLocalReports(tally, (address) => models.users.findOrganisation(address)),
       async restart(meanwhile: () => void, { isDemo = false } = {}) {
         await tally.close();
         meanwhile();
@@ -124,7 +127,7 @@ async function stage(t: TestContext) {
     },
     gateways: {
       self: () => ({ node: 'n1', name: 'gw-1' }),
-      ask: async (query) => [{ node: 'n2', name: 'gw-2', answer: await query('n2') }],
+      queryAll: async (query) => [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
     others: {
       waiting: async (_node, text) =>
@@ -170,7 +173,10 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   first.write('protect', message, message);
   first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
   assert.deepEqual(brief(await report()), ['outgoing b.example tls 1']);
-  first.write('send', ...['x@a.example', 'y@A.example', 'own@a.example'].map((one) => sent('m1', one, null)));
+  first.write(
+    'send',
+    ...['x@a.example', 'y@A.example', 'own@a.example'].map((address) => sent('m1', address, null)),
+  );
   second.write('send', sent('m4', 'x@a.example', TLS));
   first.write('send', sent('m1', 'late@b.example', null));
   first.deliver(decided('m1', [to('held@c.example', 'webmail')]));
@@ -368,9 +374,9 @@ it('names the time before an older gateway began to count, and a gateway that wa
 it('shows and sends each organisation only its own mail', async (t) => {
   const { real, first, service, emails, advanceTo } = await stage(t);
   await usersService(real.parts).addDomain({ domain: 'clinic.example' }, real.by('cli'));
-  const organisations = organisationsService(real.parts);
+  const organisations = createOrganisationsService(real.parts);
   await organisations.add({ name: 'clinic' }, real.by('cli'));
-  await organisations.giveDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
+  await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
   first.deliver(
     decided('m1', [to('x@secret.example', 'pdf')]),
     decided('m2', [to('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
@@ -400,7 +406,7 @@ it('emails each month once, late if need be, and waits a while for a missing gat
   first.deliver(decided('m1', [to('x@a.example', 'clear')]));
   /** Each run is a newly started leader, and a gateway that does not lead. */
   async function run() {
-    await Promise.all([true, false].map((leads) => monthlyReportJob(deps, async () => leads)()));
+    await Promise.all([true, false].map((leads) => createMonthlyReportJob(deps, async () => leads)()));
     return emails();
   }
   advanceTo(START_MS + DAY_MS);

@@ -8,17 +8,22 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
-import { guardService } from '#node/admin/features/access/approvals/guard-service.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
+import { createGuardService } from '#node/admin/features/access/approvals/guard-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createRolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { Problem } from '#node/admin/server/rest/problem.ts';
-import { tokenCaller } from '#node/admin/server/rest/token-caller.ts';
+import { resolveTokenCaller } from '#node/admin/server/rest/token-caller.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { DAY, type Made, make, pem } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  makeCertificate,
+  pem,
+  type TestCertificate,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 /** What the permission `change-certificates` allowed before the split. */
 const BEFORE =
@@ -47,9 +52,9 @@ before(async () => {
     pki: 'change-certificates',
     viewer: 'see-certificates',
   })) {
-    await rolesService(parts).set({ name, permissions: [permission] }, by());
+    await createRolesService(parts).set({ name, permissions: [permission] }, by());
     await stage.addOperator(name, 'auditor');
-    await operatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, by());
+    await createOperatorsService(parts).setRoles({ id: name, roles: [], ownRoles: [name] }, by());
   }
   const request = { days: 1, organisation: null };
   token = await tokensService(parts).make({ ...request, name: 'keys', scope: ['all'] }, stage.by('carl'));
@@ -74,16 +79,19 @@ after(() => stage?.stop());
 async function rightsOf(id: string) {
   const services = {
     tokens: tokensService(stage.parts),
-    operators: operatorsService(stage.parts),
-    guard: guardService(stage.parts),
+    operators: createOperatorsService(stage.parts),
+    guard: createGuardService(stage.parts),
   };
   if (id === 'token') {
-    const found = await tokenCaller(services, ACCESS_RULES, `Bearer ${token.token}`);
+    const found = await resolveTokenCaller(services, ACCESS_RULES, `Bearer ${token.token}`);
     assert.ok(!(found instanceof Problem));
     return found.caller;
   }
-  const operator = (await services.operators.credential(id))!;
-  return { procedures: ACCESS_RULES.allowedFor(operator), areas: ACCESS_RULES.areasOf(operator) };
+  const operator = (await services.operators.findAccount(id))!;
+  return {
+    procedures: ACCESS_RULES.allowedProcedures(operator),
+    areas: ACCESS_RULES.changeableAreas(operator),
+  };
 }
 
 async function keyAreasOf(id: string): Promise<string> {
@@ -109,7 +117,7 @@ it('takes nothing away before it is confirmed', async () => {
 });
 
 it('lists every operator, token, custom role and mapping that keeps or gains a permission', async () => {
-  const { rows } = await rolesService(stage.parts).review((scope) => scope.includes('all'));
+  const { rows } = await createRolesService(stage.parts).review((scope) => scope.includes('all'));
   assert.deepEqual(
     rows.map(({ kind, name, change, permission }) => `${kind} ${name} ${change} ${permission}`),
     [
@@ -126,7 +134,7 @@ it('lists every operator, token, custom role and mapping that keeps or gains a p
 });
 
 it('ends the kept permissions when it is confirmed, for tokens too', async () => {
-  const roles = rolesService(stage.parts);
+  const roles = createRolesService(stage.parts);
   await roles.confirmSplit({}, stage.by('cli'));
   assert.deepEqual(await roles.review(() => true), { isConfirmed: true, rows: [] });
   assert.deepEqual(await Promise.all(['carl', 'token', 'pki', 'ulla', 'both'].map(keyAreasOf)), [
@@ -148,7 +156,7 @@ it('ends the kept permissions when it is confirmed, for tokens too', async () =>
 
 it('lets each role change only its own kind of certificate, so that an import gives no trust', async () => {
   const { parts } = stage;
-  const services = { certificates: certificatesService(parts), guard: guardService(parts) };
+  const services = { certificates: certificatesService(parts), guard: createGuardService(parts) };
   async function call(id: string, name: string, input: object): Promise<unknown> {
     const caller = { ...(await rightsOf(id)), actor: `operator/${id}`, organisation: null };
     const procedure = ACCESS_RULES.procedures.find((item) => item.name === name)!;
@@ -158,15 +166,15 @@ it('lets each role change only its own kind of certificate, so that an import gi
     );
   }
   const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
-  const root = make({ name: 'Root', ca: true, usage: ['keyCertSign'], ...validity });
-  const bob = make({ issuer: root, mail: ['bob@partner.example'], ...validity });
+  const root = makeCertificate({ name: 'Root', ca: true, usage: ['keyCertSign'], ...validity });
+  const bob = makeCertificate({ issuer: root, mail: ['bob@partner.example'], ...validity });
   // As `openssl req -x509` makes it.
-  const eve = make({ name: 'Eve', ca: true, mail: ['eve@partner.example'], ...validity });
-  const file = (...all: Made[]) => ({
+  const eve = makeCertificate({ name: 'Eve', ca: true, mail: ['eve@partner.example'], ...validity });
+  const file = (...all: TestCertificate[]) => ({
     fileName: 'a.pem',
     base64: btoa(all.map(({ certificate }) => pem(certificate.der)).join('')),
   });
-  const idOf = ({ certificate }: Made) => ({ id: `smime/${certificate.sha256}` });
+  const idOf = ({ certificate }: TestCertificate) => ({ id: `smime/${certificate.sha256}` });
   const anchors = () => [...parts.models.authorities.anchors()].length;
 
   await assert.rejects(call('carl', 'certificates.import', file(root, bob)), /only a user operator/);

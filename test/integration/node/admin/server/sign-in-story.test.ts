@@ -7,20 +7,20 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SESSION_IDLE_MS } from '#domain/admin/operators/session.ts';
 import { breakGlassAlerts } from '#node/admin/features/access/operators/break-glass.ts';
-import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { RECENT_AUTH_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
 import { softwarePasskey } from '../../../../support/node/admin/server/software-passkey.ts';
-import { twoManagements } from './two-managements.ts';
+import { twoAdminServers } from './two-managements.ts';
 
 const PAGE = 'https://gateway.example.org';
 const STEP_MS = 30_000;
-let two: Awaited<ReturnType<typeof twoManagements>>;
+let two: Awaited<ReturnType<typeof twoAdminServers>>;
 type Browser = ReturnType<typeof two.browser>;
 
 before(async () => {
-  two = await twoManagements();
+  two = await twoAdminServers();
   for (const id of ['otto', 'tina', 'paul']) await two.add(id);
   await two.add('anna', 'administrator');
 });
@@ -56,7 +56,7 @@ describe('a session', () => {
       two.clock.nowMs += SESSION_IDLE_MS - 1;
       assert.ok(await otto.isIn('a'));
       await until(
-        () => two.all.a.parts.outbox.waiting().length === 0,
+        () => two.all.a.parts.outbox.pendingSessionEvents().length === 0,
         60_000,
         () => 'its use is not recorded',
       );
@@ -91,7 +91,7 @@ describe('a session', () => {
     const anna = await signedIn('anna');
     const enable = () =>
       anna.call('b', 'operators.setEnabled', { id: 'otto', enabled: true, reason: 'back' });
-    two.clock.nowMs += RECENT_MS + 1;
+    two.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await enable(), 'needs-confirmation');
     await two.all.a.port.setPolicy({ confirmDangerous: false }, cli());
     assert.equal(await enable(), undefined);
@@ -152,23 +152,23 @@ describe('an authenticator app', () => {
   });
 
   it('is not accepted while its use cannot be recorded, but the break-glass account signs in and raises an alert', async () => {
-    const { id, password } = await two.all.a.port.makeBreakGlass(cli());
-    const alarms = async (at: 'a' | 'b') => (await breakGlassAlerts(two.all[at].parts)(0)).length;
+    const { id, password } = await two.all.a.port.createBreakGlassAccount(cli());
+    const countAlerts = async (at: 'a' | 'b') => (await breakGlassAlerts(two.all[at].parts)(0)).length;
     two.log.isWritable = false;
     assert.equal(await two.browser().signIn('b', 'tina', { code: nextCode() }), 'no-codes-now');
     const rescuer = two.browser();
     assert.equal(await rescuer.signIn('a', id, { password }), 'signed-in');
     await two.restart('a');
-    assert.deepEqual([await rescuer.isIn('a'), await alarms('a'), await alarms('b')], [true, 1, 0]);
+    assert.deepEqual([await rescuer.isIn('a'), await countAlerts('a'), await countAlerts('b')], [true, 1, 0]);
     two.log.isWritable = true;
     await rescuer.call('a', 'session.confirm', { password });
     assert.equal(
       await rescuer.call('b', 'signIn.acknowledgeBreakGlass', { reason: 'it was me' }),
       'not-allowed',
     );
-    assert.equal(await alarms('b'), 1);
+    assert.equal(await countAlerts('b'), 1);
     await two.all.b.port.acknowledge(undefined, cli());
-    assert.equal(await alarms('b'), 0);
+    assert.equal(await countAlerts('b'), 0);
   });
 
   it('is removed by an administrator when it is lost, which ends all sessions', async () => {

@@ -29,7 +29,7 @@ describe('signing in', () => {
 
   it('responds identically to an unknown name, a wrong password and a disabled account', async () => {
     await web.addOperator('gone', ['auditor']);
-    await web.admin.change('operators.setEnabled', { id: 'gone', enabled: false, reason: 'left' });
+    await web.admin.mutate('operators.setEnabled', { id: 'gone', enabled: false, reason: 'left' });
     const answers: string[] = [];
     for (const [name, password] of [
       ['nobody', PASSWORD],

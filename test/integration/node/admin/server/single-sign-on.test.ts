@@ -4,10 +4,13 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { SESSION_GRACE_MS } from '#domain/admin/operators/provider-grant.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { CHECK_EVERY_MS, providerChecksJob } from '#node/admin/features/access/operators/provider-checks.ts';
+import {
+  CHECK_INTERVAL_MS,
+  createProviderChecksJob,
+} from '#node/admin/features/access/operators/provider-checks.ts';
 import { providerAlerts } from '#node/admin/features/access/operators/provider-status.ts';
 import { TOKEN_OVERLAP_MS } from '#node/admin/features/access/operators/sessions.ts';
-import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
+import { RECENT_AUTH_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { catchUp } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import {
@@ -17,7 +20,7 @@ import {
   type Vendor,
 } from '../../../../support/node/admin/server/provider-stand-in.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
-import { twoManagements } from './two-managements.ts';
+import { twoAdminServers } from './two-managements.ts';
 
 const PAGE = 'https://gateway.example.org';
 const ROLES = [
@@ -25,21 +28,21 @@ const ROLES = [
   { value: 'audit', role: 'auditor' },
 ];
 
-let two: Awaited<ReturnType<typeof twoManagements>>;
+let two: Awaited<ReturnType<typeof twoAdminServers>>;
 let provider: ProviderStandIn;
 let leader: 'a' | 'b' = 'a';
-let jobs: ReturnType<typeof providerChecksJob>[];
+let jobs: ReturnType<typeof createProviderChecksJob>[];
 
 const by = (who: string) => ({ ...two.real.by(who), atMs: two.clock.nowMs });
 const events = (kind: string) =>
   two.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
 
 before(async () => {
-  two = await twoManagements({ exchange: (request) => provider.exchange(request) });
+  two = await twoAdminServers({ exchange: (request) => provider.exchange(request) });
   await two.add('anna', 'administrator');
   await two.all.a.port.setPolicy({ confirmDangerous: true }, by('cli'));
   jobs = (['a', 'b'] as const).map((name) =>
-    providerChecksJob(two.all[name].parts, two.all[name].operators, async () => leader === name),
+    createProviderChecksJob(two.all[name].parts, two.all[name].operators, async () => leader === name),
   );
 });
 after(() => two.stop());
@@ -107,9 +110,9 @@ function user(claims: object = { groups: ['it'] }) {
 }
 
 async function signedIn() {
-  const person = user();
-  assert.equal(await person.visit(), 'signed-in');
-  return { ...person, token: await tokenOf(person.id) };
+  const account = user();
+  assert.equal(await account.visit(), 'signed-in');
+  return { ...account, token: await tokenOf(account.id) };
 }
 
 const alerts = async () => await providerAlerts(two.all.a.parts.models)(two.clock.nowMs);
@@ -120,12 +123,12 @@ describe('an operator who is disabled at the provider', () => {
     it(`loses sessions and tokens on every gateway within 15 minutes (${vendor})`, async () => {
       await use(vendor);
       const [nora, colleague] = [await signedIn(), await signedIn()];
-      await pass(CHECK_EVERY_MS);
+      await pass(CHECK_INTERVAL_MS);
       assert.equal(provider.refreshes, 2, 'once per cluster');
       assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [true, 200]);
       leader = leader === 'a' ? 'b' : 'a';
       provider.users.delete(nora.id);
-      await pass(CHECK_EVERY_MS);
+      await pass(CHECK_INTERVAL_MS);
       assert.deepEqual(
         [await nora.browser.isIn('a'), await nora.browser.isIn('b'), await nora.token.status()],
         [false, false, 401],
@@ -145,7 +148,7 @@ describe('an operator who is disabled at the provider', () => {
     const old = Object.assign(two.browser(), { cookie: nora.browser.cookie });
     nora.browser.cookie = '';
     provider.users.delete(nora.id);
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     await configure({ checkAccounts: false });
     assert.equal(await nora.token.status(), 401, 'turning the checks off does not lift a refusal');
     nora.setClaims({ groups: ['it'] });
@@ -163,10 +166,10 @@ describe('account checks', () => {
     const [nora, otto] = [await signedIn(), await signedIn()];
     assert.equal(provider.lastRequest.get('prompt'), null, 'Entra ID is not asked for consent');
     nora.setClaims({ groups: ['audit'] });
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual((await nora.browser.call('b', 'session.current')).roles, ['auditor']);
     nora.setClaims({});
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [false, 401]);
     otto.setClaims({});
     assert.deepEqual(
@@ -180,7 +183,7 @@ describe('account checks', () => {
     await use('okta');
     const nora = await signedIn();
     nora.setClaims({});
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [false, 401]);
   });
 
@@ -204,7 +207,7 @@ describe('account checks', () => {
       await pass(20 * HOUR_MS);
       assert.equal(await nora.token.status(), 401);
       provider[fault] = false;
-      await pass(CHECK_EVERY_MS);
+      await pass(CHECK_INTERVAL_MS);
       assert.deepEqual([await nora.token.status(), await alertCodes()], [200, []]);
     });
   }
@@ -222,11 +225,11 @@ describe('account checks', () => {
     await use('okta');
     const nora = await signedIn();
     two.log.isWritable = false;
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual([await nora.visit(), provider.refreshes], ['signed-in', 0]);
     two.log.isWritable = true;
     await nora.visit();
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual([provider.refreshes, await nora.browser.isIn('b')], [1, true]);
   });
 
@@ -234,7 +237,7 @@ describe('account checks', () => {
     await use('entra');
     const nora = await signedIn();
     const before = (await events('ProviderAccountConfirmed')).length;
-    for (let round = 0; round < 5; round++) await pass(CHECK_EVERY_MS);
+    for (let round = 0; round < 5; round++) await pass(CHECK_INTERVAL_MS);
     assert.deepEqual(
       [provider.refreshes, (await events('ProviderAccountConfirmed')).length - before],
       [5, 1],
@@ -243,7 +246,7 @@ describe('account checks', () => {
     assert.doesNotMatch(stored.join() + JSON.stringify(await two.all.a.port.state()), /refresh-[0-9a-f]{8}/);
     provider = providerStandIn('okta', () => two.clock.nowMs);
     await configure();
-    await pass(CHECK_EVERY_MS);
+    await pass(CHECK_INTERVAL_MS);
     assert.deepEqual([provider.refreshes, await nora.check()], [0, null]);
   });
 
@@ -290,7 +293,7 @@ describe('re-authentication', () => {
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
     const beginApp = () => browser.call('a', 'session.beginApp', { host: 'x' });
     assert.deepEqual([await confirm({}), await dangerous(browser)], ['use-provider', 'needs-confirmation']);
-    two.clock.nowMs += RECENT_MS + 1;
+    two.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await beginApp(), 'needs-confirmation');
     assert.equal(await visit(true), 'needs-factor');
     const { secret, ticket } = await beginApp();
@@ -319,7 +322,7 @@ describe('re-authentication', () => {
     const anna = two.browser();
     await anna.signIn('a', 'anna');
     const script = Object.assign(two.browser(), { cookie: anna.cookie });
-    two.clock.nowMs += RECENT_MS + 1;
+    two.clock.nowMs += RECENT_AUTH_MS + 1;
     await anna.call('a', 'session.confirm', { password: PASSWORD });
     two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
     assert.equal(await dangerous(script), undefined);
@@ -331,7 +334,7 @@ describe('re-authentication', () => {
     const [{ id }] = (await other.call('a', 'session.list')).filter((row: { isThis: boolean }) => row.isThis);
     await anna.signIn('a', 'anna');
     for (const round of [1, 2]) {
-      two.clock.nowMs += RECENT_MS + 1;
+      two.clock.nowMs += RECENT_AUTH_MS + 1;
       const stolen = Object.assign(two.browser(), { cookie: anna.cookie });
       assert.equal(await anna.call('a', 'session.end', { id }), 'needs-confirmation');
       await anna.call('a', 'session.confirm', { password: PASSWORD, replaceCookie: true });

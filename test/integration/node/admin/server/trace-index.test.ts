@@ -18,13 +18,13 @@ import {
 import {
   PROTECTION_KINDS,
   type ProtectionKind,
-  termOf,
+  toTerm,
 } from '#node/admin/features/mail/messages/trace-terms.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import {
-  HELD_ID,
   journals,
   MAIL_ID,
+  QUARANTINED_ID,
   WAITING_ID,
   writeJournals,
 } from '../../../../support/node/admin/server/trace-fixture.ts';
@@ -38,7 +38,7 @@ describe('the trace index', () => {
   const open = (): Promise<TraceIndex> =>
     openTraceIndex({ journals: layout.trace, index: join(layout.web, 'trace-index') }, silent);
   beforeEach(async () => {
-    layout = layoutOf(await mkdtemp(join(tmpdir(), 'sealgate-trace-')));
+    layout = dataLayout(await mkdtemp(join(tmpdir(), 'sealgate-trace-')));
     writeJournals(layout);
     index = await open();
   });
@@ -78,7 +78,7 @@ describe('the trace index', () => {
   });
 
   it('lists messages newest first, a page at a time', async () => {
-    assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
+    assert.deepEqual(await found({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
     const first = await index.find({ ...ALL, limit: 2 });
     assert.deepEqual(await found({ before: first.next as never, limit: 2 }), [MAIL_ID]);
   });
@@ -86,8 +86,8 @@ describe('the trace index', () => {
   it("lists no row for the gateway's own notifications, which share one ID", async () => {
     const record = { ...journals.send[0], traceId: 'gateway-1.0.webmail-account' };
     const cloudTest = { ...record, traceId: 'gateway-1.0.cloud-test-abc' };
-    for (const one of [record, cloudTest])
-      appendFileSync(join(layout.trace, 'send.jsonl'), `${JSON.stringify(one)}\n`);
+    for (const entry of [record, cloudTest])
+      appendFileSync(join(layout.trace, 'send.jsonl'), `${JSON.stringify(entry)}\n`);
     assert.deepEqual(
       (await found({})).filter((id) => id.includes('.0.')),
       [cloudTest.traceId],
@@ -96,10 +96,10 @@ describe('the trace index', () => {
 
   it('lists them oldest first, within the requested period', async () => {
     const isOldestFirst = true;
-    assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, HELD_ID, WAITING_ID]);
+    assert.deepEqual(await found({ isOldestFirst }), [MAIL_ID, QUARANTINED_ID, WAITING_ID]);
     const second = journals.receive[1]?.atMs ?? 0;
-    assert.deepEqual(await found({ isOldestFirst, sinceMs: second }), [HELD_ID, WAITING_ID]);
-    assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, HELD_ID]);
+    assert.deepEqual(await found({ isOldestFirst, sinceMs: second }), [QUARANTINED_ID, WAITING_ID]);
+    assert.deepEqual(await found({ isOldestFirst, untilMs: second }), [MAIL_ID, QUARANTINED_ID]);
   });
 
   it('finds all messages with an ID prefix, however many there are', async () => {
@@ -117,11 +117,11 @@ describe('the trace index', () => {
 
   it('finds by address prefix, domain, ID and state', async () => {
     assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
-    assert.deepEqual(await found({ search: 'ANNA@Example.org' }), [WAITING_ID, HELD_ID, MAIL_ID]);
-    assert.deepEqual(await found({ search: '@old.example' }), [HELD_ID]);
-    assert.deepEqual(await found({ search: HELD_ID }), [HELD_ID]);
+    assert.deepEqual(await found({ search: 'ANNA@Example.org' }), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
+    assert.deepEqual(await found({ search: '@old.example' }), [QUARANTINED_ID]);
+    assert.deepEqual(await found({ search: QUARANTINED_ID }), [QUARANTINED_ID]);
     assert.deepEqual(await found({ search: 'nobody@' }), []);
-    assert.deepEqual(await found({ state: 'held' }), [HELD_ID]);
+    assert.deepEqual(await found({ state: 'held' }), [QUARANTINED_ID]);
     assert.deepEqual(await found({ state: 'in-line' }), [WAITING_ID]);
   });
 
@@ -130,23 +130,23 @@ describe('the trace index', () => {
     assert.deepEqual(await found({ search: 'anna@example.org nobody@liberty.example' }), []);
     assert.deepEqual(await found({ from: 'petra@' }), [WAITING_ID]);
     assert.deepEqual(await found({ to: 'petra@partner.example', left: 'smime' }), [MAIL_ID]);
-    assert.deepEqual(await found({ rule: 'outgo', state: 'held' }), [HELD_ID]);
+    assert.deepEqual(await found({ rule: 'outgo', state: 'held' }), [QUARANTINED_ID]);
     assert.deepEqual(await found({ server: 'mx.liberty.example' }), [MAIL_ID]);
     assert.deepEqual(await found({ search: '192.0.2.7 @example.org' }), [MAIL_ID]);
     const [first, second] = [journals.receive[0]?.atMs ?? 0, journals.receive[1]?.atMs ?? 0];
-    assert.deepEqual(await found({ sinceMs: second, search: '@example.org' }), [WAITING_ID, HELD_ID]);
+    assert.deepEqual(await found({ sinceMs: second, search: '@example.org' }), [WAITING_ID, QUARANTINED_ID]);
     assert.deepEqual(await found({ sinceMs: first, untilMs: first }), [MAIL_ID]);
   });
 
   it('finds every message of which a copy was sent unencrypted, for any reason', () => {
-    const isFound = (...ways: ProtectionKind[]): boolean =>
+    const isFound = (...kinds: ProtectionKind[]): boolean =>
       matchesSearch(
         { ...ALL, left: 'unencrypted' },
         MAIL_ID,
-        new Set(ways.map((way) => termOf('left', way))),
+        new Set(kinds.map((kind) => toTerm('left', kind))),
       );
     assert.deepEqual(
-      PROTECTION_KINDS.filter((way) => isFound(way)),
+      PROTECTION_KINDS.filter((kind) => isFound(kind)),
       ['signed', 'clear', 'untouched'],
     );
     assert.ok(isFound('smime', 'signed'));
@@ -248,6 +248,6 @@ describe('the trace index', () => {
     await index.close();
     await rm(layout.web, { recursive: true });
     index = await open();
-    assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
+    assert.deepEqual(await found({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
   });
 });

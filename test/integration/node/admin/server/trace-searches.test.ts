@@ -7,8 +7,8 @@ import { describe, it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { LOG_FORMAT, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
-import { disclosureRecorder, recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
-import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { createDisclosureRecorder, flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
+import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import type { AdminContext, AdminServices } from '#node/admin/server/api/context.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -24,7 +24,7 @@ async function stage(t: TestContext, format = LOG_FORMAT) {
   const state = { writable: true, aheadMs: 0 };
   const ledger = { ...real, status: async () => ({ ...(await real.status()), writable: state.writable }) };
   const ports = { ledger, layout: running.layout };
-  const record = disclosureRecorder(ports, (address) =>
+  const record = createDisclosureRecorder(ports, (address) =>
     address === 'gone@example.org' ? '(erased address)' : null,
   );
   const disclose: AdminServices['disclose'] = (what, by) =>
@@ -79,7 +79,7 @@ describe('a search of traces', () => {
     await mailsOf('anna').list({ address: 'eva@example.org' });
     await mailsOf('ben').list({ address: 'tom@example.org' });
     const request = { before: null, limit: 10, actor: '', fromMs: null, toMs: null, search: 'EVA@example' };
-    const audit = auditService(ports.ledger, new ReadModels());
+    const audit = createAuditService(ports.ledger, new ReadModels());
     const { rows } = await audit.events({ ...request, category: 'searches' });
     assert.deepEqual(
       rows.map(({ actor, name }) => [actor, name]),
@@ -101,7 +101,7 @@ describe('a search of traces', () => {
     const [file = ''] = readdirSync(ports.layout.web).filter((name) => name.startsWith('unrecorded'));
     assert.doesNotMatch(readFileSync(join(ports.layout.web, file), 'utf8'), /TracesSearched/);
     state.writable = true;
-    await recordWaitingDisclosures(ports);
+    await flushPendingDisclosures(ports);
     assert.deepEqual(await recorded(), ['TracesSearched anna all messages']);
   });
 

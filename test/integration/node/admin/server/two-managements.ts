@@ -2,16 +2,16 @@
 
 import { join } from 'node:path';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { type CodeClaims, codeClaims } from '#node/admin/features/access/operators/code-claims.ts';
-import { localStore } from '#node/admin/features/access/operators/local-store.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { type CodeClaims, createCodeClaims } from '#node/admin/features/access/operators/code-claims.ts';
+import { openLocalStore } from '#node/admin/features/access/operators/local-store.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { hashPassword } from '#node/admin/features/access/operators/password.ts';
-import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { catchUp, type SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
-import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
+import { createSignInService } from '#node/admin/features/access/operators/sign-in-service.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -20,7 +20,7 @@ import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
-export async function twoManagements(
+export async function twoAdminServers(
   fetch: SignInDeps['fetch'] = { exchange: () => Promise.reject(new Error('no provider here')) },
 ) {
   const real = await realParts();
@@ -84,15 +84,19 @@ export async function twoManagements(
       link.cutAt === null
         ? JSON.stringify(await peerRequestTable(claims.get(node)?.peerHandlers ?? [])(JSON.parse(request)))
         : null;
-    const layout = layoutOf(join(own.layout.root, name));
-    const codes = codeClaims(
+    const layout = dataLayout(join(own.layout.root, name));
+    const codes = createCodeClaims(
       { ...own, cluster: { view }, others: { waiting } },
-      localStore(layout, 'used-codes', own.log),
+      openLocalStore(layout, 'used-codes', own.log),
     );
     claims.set(name, codes);
-    const parts = { ...own, codes, outbox: sessionOutbox(own, localStore(layout, 'sessions', own.log)) };
-    const operators = operatorsService({ ...real.parts, models, feed });
-    const port = signInService(parts, operators);
+    const parts = {
+      ...own,
+      codes,
+      outbox: createSessionOutbox(own, openLocalStore(layout, 'sessions', own.log)),
+    };
+    const operators = createOperatorsService({ ...real.parts, models, feed });
+    const port = createSignInService(parts, operators);
     const tokens = tokensService({ ...real.parts, models, feed, nowMs: own.nowMs });
     const web = await serveServices(real.parts, { operators, signIn: port, tokens }, parts);
     async function stop(): Promise<void> {

@@ -13,35 +13,35 @@ import { type RunningWeb, runningWeb } from '../../../../support/node/admin/serv
 
 describe('the web process', () => {
   let web: RunningWeb;
-  let pageRoot: string;
+  let uiRoot: string;
   before(async () => {
-    pageRoot = await mkdtemp(join(tmpdir(), 'sealgate-built-'));
-    mkdirSync(join(pageRoot, 'assets'));
+    uiRoot = await mkdtemp(join(tmpdir(), 'sealgate-built-'));
+    mkdirSync(join(uiRoot, 'assets'));
     const html = '<!doctype html><meta name="style-nonce" content="__STYLE_NONCE__"><p>start page';
-    writeFileSync(join(pageRoot, 'index.html'), html);
-    writeFileSync(join(pageRoot, 'assets', 'app-1a2b.js'), 'export {};');
-    writeFileSync(join(pageRoot, '..', 'beside.txt'), 'not for you');
-    web = await runningWeb({ pageRoot });
+    writeFileSync(join(uiRoot, 'index.html'), html);
+    writeFileSync(join(uiRoot, 'assets', 'app-1a2b.js'), 'export {};');
+    writeFileSync(join(uiRoot, '..', 'beside.txt'), 'not for you');
+    web = await runningWeb({ uiRoot });
   });
   after(async () => {
     await web.dispose();
-    await rm(pageRoot, { recursive: true, force: true });
-    await rm(join(pageRoot, '..', 'beside.txt'), { force: true });
+    await rm(uiRoot, { recursive: true, force: true });
+    await rm(join(uiRoot, '..', 'beside.txt'), { force: true });
   });
 
   it('sends the start page with a policy that blocks third-party and inline code', async () => {
-    const [one, two] = await Promise.all([fetch(`${web.url}/`), fetch(`${web.url}/certificates`)]);
-    const policy = one.headers.get('content-security-policy') ?? '';
+    const [first, second] = await Promise.all([fetch(`${web.url}/`), fetch(`${web.url}/certificates`)]);
+    const policy = first.headers.get('content-security-policy') ?? '';
     assert.match(policy, /default-src 'none'/);
     assert.match(policy, /script-src 'self';/);
     assert.match(policy, /frame-ancestors 'none'/);
     assert.doesNotMatch(policy, /unsafe/);
     const nonce = /'nonce-([\w-]+)'/.exec(policy)?.[1];
-    assert.ok(nonce && (await one.text()).includes(`content="${nonce}"`));
-    assert.ok(!(await two.text()).includes(nonce), 'another one each time');
-    assert.equal(one.headers.get('x-content-type-options'), 'nosniff');
-    assert.equal(one.headers.get('referrer-policy'), 'no-referrer');
-    assert.equal(one.headers.get('cache-control'), 'no-store');
+    assert.ok(nonce && (await first.text()).includes(`content="${nonce}"`));
+    assert.ok(!(await second.text()).includes(nonce), 'another one each time');
+    assert.equal(first.headers.get('x-content-type-options'), 'nosniff');
+    assert.equal(first.headers.get('referrer-policy'), 'no-referrer');
+    assert.equal(first.headers.get('cache-control'), 'no-store');
   });
 
   it('serves the page of an address or a domain, although its path ends like a file name', async () => {

@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;
 const PASSWORD = 'a password for the safe';
@@ -27,8 +27,8 @@ const times = { notBefore: Date.now() - DAY, notAfter: Date.now() + 90 * DAY };
 const by = () => stage.by('anna');
 
 describe('an external CA', () => {
-  const root = make({ name: 'Partner Root', ca: true, ...times });
-  const below = make({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
+  const root = makeCertificate({ name: 'Partner Root', ca: true, ...times });
+  const below = makeCertificate({ name: 'Partner Issuing', ca: true, issuer: root, ...times });
   const take = async (bytes: Uint8Array) => {
     const { entries } = await certificates.import({ fileName: 'ca.cer', bytes, password: '' }, by());
     return entries[0]!;
@@ -47,10 +47,10 @@ describe('an external CA', () => {
 
 describe('a CA that names a trusted CA as its issuer', () => {
   it('is trusted only if that CA signed it', async () => {
-    const root = make({ name: 'Trusted Root', ca: true, ...times });
-    const same = make({ name: 'Trusted Root', ca: true, ...times });
-    const claims = make({ name: 'Claims', ca: true, issuer: same, ...times });
-    const take = async ({ certificate }: ReturnType<typeof make>) => {
+    const root = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
+    const same = makeCertificate({ name: 'Trusted Root', ca: true, ...times });
+    const claims = makeCertificate({ name: 'Claims', ca: true, issuer: same, ...times });
+    const take = async ({ certificate }: ReturnType<typeof makeCertificate>) => {
       const file = { fileName: 'ca.cer', bytes: certificate.der, password: '' };
       return (await certificates.import(file, by())).entries[0]!.id!;
     };

@@ -28,7 +28,7 @@ describe('a standalone gateway', () => {
       view.members.map((m) => m.node),
       [view.self],
     );
-    assert.equal(await cluster.leads('crl'), true);
+    assert.equal(await cluster.isLeader('crl'), true);
     assert.deepEqual(await cluster.claimSpool('gw-9', 1), { claimed: false, epoch: 1, owner: 'gw-9' });
   });
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import { checkedEvent } from '#consensus/event-codec.ts';
-import { segmentsFrom, segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
-import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
+import { decodeVerifiedEvent } from '#consensus/event-codec.ts';
+import { fetchLogRecords, segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
+import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
 import { scratchAuthority } from '../peer/scratch-authority.ts';
@@ -36,16 +36,16 @@ before(async () => {
   const tls = await (await scratchAuthority()).tlsOf(node);
   const routes = [segmentsRoute(ledger)];
   const log = pino({ level: 'silent' });
-  server = await peerServer({
+  server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
     tls: () => tls,
-    former: () => new Map(),
+    formerCertificates: () => new Map(),
     routes,
     isMember: () => true,
     log,
   });
-  client = peerClient({ tls: () => tls, addressOf: () => `127.0.0.1:${server.port}` });
+  client = createPeerClient({ tls: () => tls, resolveAddress: () => `127.0.0.1:${server.port}` });
 });
 after(async () => {
   client.close();
@@ -57,8 +57,8 @@ describe('log segments', () => {
   it('contain every event from a position on, byte for byte', async () => {
     let next = 3n;
     let prev: Uint8Array | null = null;
-    for await (const record of segmentsFrom(client, node, next)) {
-      const event = checkedEvent(record, next, prev);
+    for await (const record of fetchLogRecords(client, node, next)) {
+      const event = decodeVerifiedEvent(record, next, prev);
       prev = event.hash;
       next += 1n;
     }
@@ -66,7 +66,7 @@ describe('log segments', () => {
   });
 
   it('are empty beyond the end of the log', async () => {
-    for await (const _ of segmentsFrom(client, node, BigInt(EVENTS) + 1n)) assert.fail('an event');
+    for await (const _ of fetchLogRecords(client, node, BigInt(EVENTS) + 1n)) assert.fail('an event');
     const wrong = await client.request(node, { method: 'GET', path: '/log/segments/x', timeoutMs: 10_000 });
     assert.equal(wrong.status, 404);
   });

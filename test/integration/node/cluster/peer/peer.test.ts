@@ -7,9 +7,9 @@ import { type AddressInfo, connect as connectPlain, createServer, type Socket } 
 import { Readable } from 'node:stream';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import pino from 'pino';
-import { type PeerClient, type PeerError, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { jsonReply, type PeerRoute, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
-import { type PeerServer, type PeerTls, peerServer } from '#node/cluster/peer/link/peer-server.ts';
+import { createPeerClient, type PeerClient, type PeerError } from '#node/cluster/peer/link/peer-client.ts';
+import { jsonReply, type PeerRoute, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
 
 const SECOND = 'gw-2-00000002';
@@ -35,7 +35,7 @@ const open: PeerRoute = {
   prefix: 'join',
   open: true,
   async handle({ from, body }) {
-    const got = await wholeBody(body, BODY_BYTES_MAX);
+    const got = await readWholeBody(body, BODY_BYTES_MAX);
     return got ? jsonReply({ from, got: got.length }) : jsonReply({}, 413);
   },
 };
@@ -52,7 +52,7 @@ function clientOf(
   tls: PeerTls,
   node = 'gw-1-00000001',
 ): (options: object) => ReturnType<PeerClient['request']> {
-  const client = peerClient({ tls: () => tls, addressOf: () => `127.0.0.1:${server.port}` });
+  const client = createPeerClient({ tls: () => tls, resolveAddress: () => `127.0.0.1:${server.port}` });
   clients.push(client);
   return (options) => client.request(node, { method: 'PUT', path: '/echo', timeoutMs: 20_000, ...options });
 }
@@ -60,11 +60,11 @@ function clientOf(
 before(async () => {
   authority = await scratchAuthority();
   serverTls = await authority.tlsOf('gw-1-00000001', ['127.0.0.1', '::1', 'gw.example.org']);
-  server = await peerServer({
+  server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
     tls: () => serverTls,
-    former: () => former,
+    formerCertificates: () => former,
     routes: [echo, open, broken, endless],
     isMember: (node) => members.has(node),
     log: pino({ level: 'silent' }),
@@ -174,8 +174,8 @@ describe('closing while the line is cut', () => {
 
   /** A server, and a client whose connections to it go silent at `cut`, like a pulled cable. */
   async function line(t: TestContext) {
-    const target = await peerServer({
-      ...{ address: '127.0.0.1', port: 0, tls: () => serverTls, former: () => former },
+    const target = await startPeerServer({
+      ...{ address: '127.0.0.1', port: 0, tls: () => serverTls, formerCertificates: () => former },
       ...{ routes: [echo], isMember: () => true, log: pino({ level: 'silent' }) },
     });
     const sockets: Socket[] = [];
@@ -188,7 +188,7 @@ describe('closing while the line is cut', () => {
     await once(wire.listen(0, '127.0.0.1'), 'listening');
     const tls = await authority.tlsOf(SECOND);
     const address = `127.0.0.1:${(wire.address() as AddressInfo).port}`;
-    const client = peerClient({ tls: () => tls, addressOf: () => address });
+    const client = createPeerClient({ tls: () => tls, resolveAddress: () => address });
     t.after(() => {
       client.close();
       for (const socket of sockets) socket.destroy();
@@ -210,18 +210,18 @@ describe('closing while the line is cut', () => {
     await request();
     cut();
     const requests = [request()];
-    client.redial();
+    client.reconnect();
     requests.push(request());
     client.close();
     requests.push(request());
-    await Promise.all(requests.map((one) => assert.rejects(one, { code: 'unreachable' })));
+    await Promise.all(requests.map((request) => assert.rejects(request, { code: 'unreachable' })));
   });
 
   it('does not wait for clients, whether connected or in the handshake', PROMPTLY, async (t) => {
     const { target, client, request, cut } = await line(t);
     await request();
     cut();
-    client.redial();
+    client.reconnect();
     const accepted = Promise.withResolvers<void>();
     const onSocket = (message: unknown) =>
       (message as { socket: Socket }).socket.localPort === target.port && accepted.resolve();

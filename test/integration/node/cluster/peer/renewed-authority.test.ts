@@ -10,10 +10,10 @@ import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import pino from 'pino';
-import { type PeerClient, type PeerError, peerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { nameOfAuthority } from '#node/cluster/peer/link/peer-identity.ts';
+import { createPeerClient, type PeerClient, type PeerError } from '#node/cluster/peer/link/peer-client.ts';
+import { caServerName } from '#node/cluster/peer/link/peer-identity.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import { type PeerServer, type PeerTls, peerServer } from '#node/cluster/peer/link/peer-server.ts';
+import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-authority.ts';
 
 const FIRST = 'gw-1-00000001';
@@ -32,7 +32,7 @@ const whoAmI: PeerRoute = { method: 'GET', prefix: 'me', handle: async ({ from }
 const open: PeerRoute = { method: 'GET', prefix: 'open', open: true, handle: async () => jsonReply({}) };
 
 function clientWith(tls: () => PeerTls): PeerClient {
-  const client = peerClient({ tls, addressOf: () => `127.0.0.1:${server.port}` });
+  const client = createPeerClient({ tls, resolveAddress: () => `127.0.0.1:${server.port}` });
   clients.push(client);
   return client;
 }
@@ -48,10 +48,10 @@ before(async () => {
   firsts = { old: shown, next: await next.tlsOf(FIRST, ['127.0.0.1'], shown.key) }; // A gateway keeps its key.
   seconds = { old: await old.tlsOf(SECOND), next: await next.tlsOf(SECOND) };
   serverTls = firsts.old;
-  server = await peerServer({
+  server = await startPeerServer({
     ...{ address: '127.0.0.1', port: 0, routes: [whoAmI, open], log: pino({ level: 'silent' }) },
     tls: () => serverTls,
-    former: () => former,
+    formerCertificates: () => former,
     isMember: (node) => node === SECOND,
   });
 });
@@ -77,14 +77,14 @@ describe('a gateway whose CA is renewed', () => {
     const client = clientWith(() => tls);
     assert.equal(await asked(client), 200);
     serverTls = firsts.next;
-    server.endDistrusted();
+    server.closeUntrustedSessions();
     // A request on the closing connection may fail with it; the next one is rejected.
     await asked(client).catch(() => {});
     assert.equal(await asked(client), 401);
     tls = seconds.next;
-    client.redial();
+    client.reconnect();
     assert.equal(await asked(client), 200);
-    server.endDistrusted();
+    server.closeUntrustedSessions();
     assert.equal(await asked(client), 200);
   });
 
@@ -120,7 +120,7 @@ describe('a gateway whose CA is renewed', () => {
     serverTls = firsts.next;
     const away = () => clientWith(() => seconds.old);
     await assert.rejects(asked(away(), '/open'), (error: PeerError) => error.code === 'unreachable');
-    const name = nameOfAuthority(new X509Certificate(old.pem));
+    const name = caServerName(new X509Certificate(old.pem));
     former.set(name, firsts.old.cert + old.pem);
     assert.equal(await asked(away(), '/open'), 200);
     assert.equal(await asked(away()), 401);

@@ -10,10 +10,7 @@ import { nodeUri } from '#node/cluster/peer/link/peer-identity.ts';
 import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import {
-  issueNodeAuthority,
-  issueNodeCertificate,
-} from '#node/formats/crypto/x509/issue-node-certificate.ts';
+import { issueNodeCa, issueNodeCertificate } from '#node/formats/crypto/x509/issue-node-certificate.ts';
 
 export interface ScratchAuthority {
   readonly certificate: X509Certificate;
@@ -34,7 +31,7 @@ export async function scratchAuthority(): Promise<ScratchAuthority> {
   const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signer: Signer = async (_scheme, tbs) => sign('sha256', tbs, own.privateKey);
   const atMs = Date.now();
-  const certificate = await issueNodeAuthority(
+  const certificate = await issueNodeCa(
     { commonName: 'test', publicKey: spki(own.publicKey), validityDays: 10, atMs },
     signer,
   );

@@ -52,7 +52,9 @@ describe('a message with a copy', () => {
     for (const size of [10, 3_000_000]) {
       const [id, octets] = [mailOf('a'), randomBytes(size)];
       assert.equal(await a.accept(id, octets), true);
-      const holder = [cluster.at('b'), cluster.at('c')].filter((one) => copies(one).includes(sgf(id)));
+      const holder = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
+        copies(gateway).includes(sgf(id)),
+      );
       assert.equal(holder.length, 1);
       assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', sgf(id))), octets);
     }

@@ -12,12 +12,12 @@ import {
 import { dirname, join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
-import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
-import { systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
+import { createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { openSystemQueue } from '#node/mail/protect/spool/system-queue.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
@@ -34,9 +34,9 @@ const mailOf = (node: string): string => newSpoolId(node, 1, Date.now());
 const sgf = (id: string): string => `${id}.sgf`;
 
 /** The pipeline has quarantined the whole message, and keeps the original. */
-async function held(gateway: FakeGateway, id: string): Promise<void> {
-  const { spoolReady, spoolKept, spoolHold } = gateway.layout;
-  writeFileSync(join(spoolHold, `${id}.0123456789ab.sgf`), 'held');
+async function quarantine(gateway: FakeGateway, id: string): Promise<void> {
+  const { spoolReady, spoolKept, spoolQuarantine } = gateway.layout;
+  writeFileSync(join(spoolQuarantine, `${id}.0123456789ab.sgf`), 'held');
   renameSync(join(spoolReady, sgf(id)), join(spoolKept, sgf(id)));
   await gateway.tell({
     type: 'decided',
@@ -47,17 +47,17 @@ async function held(gateway: FakeGateway, id: string): Promise<void> {
   });
 }
 
-const queueIdFor = (id: string): string => queueIdOf(id, 0, ['x@example.com']);
+const queueIdFor = (id: string): string => buildQueueId(id, 0, ['x@example.com']);
 
 /** `send` has tried it once. */
-function queued({ layout }: FakeGateway, id: string, isHeld: boolean): void {
+function queued({ layout }: FakeGateway, id: string, isOnHold: boolean): void {
   mkdirSync(layout.queueState, { recursive: true });
   const state = {
     queueId: queueIdFor(id),
     spoolId: id,
     recipients: [],
     queuedAtMs: 1,
-    held: isHeld,
+    held: isOnHold,
     lastAnswer: '',
   };
   appendFileSync(journalPath(layout), `${JSON.stringify(state)}\n`);
@@ -76,7 +76,7 @@ async function reached(of: string, holds: (now: DrainState) => boolean): Promise
 }
 
 const accepting = ({ layout }: FakeGateway): boolean | undefined =>
-  spoolPolicyFrom(layout.spoolPolicy, assert.fail).current()?.accepting;
+  watchSpoolPolicy(layout.spoolPolicy, assert.fail).current()?.accepting;
 
 describe('a draining gateway', () => {
   it('accepts no mail, hands over its messages, and resumes normal operation if the drain is cancelled', async () => {
@@ -84,14 +84,14 @@ describe('a draining gateway', () => {
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');
     assert.ok(await a.accept(id, Buffer.from('sealed')));
-    await held(a, id);
+    await quarantine(a, id);
     assert.equal(accepting(a), true);
     cluster.depart('a');
     assert.equal(accepting(a), false);
     await reached('a', ({ left, handedOver }) => left === 0 && handedOver === 1);
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(id)]);
     assert.equal(readFileSync(join(b.layout.spoolReady, sgf(id)), 'utf8'), 'sealed');
-    assert.deepEqual([...a.names(a.layout.spoolHold), ...a.names(a.layout.spoolKept)], []);
+    assert.deepEqual([...a.names(a.layout.spoolQuarantine), ...a.names(a.layout.spoolKept)], []);
     assert.deepEqual(await a.verdicts(id), ['drop']);
     cluster.depart(null);
     assert.equal(accepting(a), true);
@@ -102,7 +102,7 @@ describe('a draining gateway', () => {
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const [delivered, waits] = [mailOf('a'), mailOf('a')];
     for (const id of [delivered, waits]) await a.accept(id, Buffer.from('sealed'));
-    await held(a, waits);
+    await quarantine(a, waits);
     // `send` has recorded the delivery, but the file still exists and `peer` has not been notified.
     const { spoolReady, spoolKept, queueReady, queueState } = a.layout;
     const file = join(queueReady, sgf(queueIdFor(delivered)));
@@ -130,14 +130,14 @@ describe('a draining gateway', () => {
     const { layout } = a;
     const spoolId = mailOf('a');
     await a.accept(spoolId, Buffer.from('sealed'));
-    await held(a, spoolId);
+    await quarantine(a, spoolId);
     for (const path of [layout.spoolPublicKey, layout.queuePublicKey]) {
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, newBoxKey().publicKey);
     }
     const context = { layout, settings: settingsSchema.parse({}) } as ProcessContext;
     const systemQueue = await openSystemQueue(context, () => [{ reads: 4 }]);
-    const write = systemMailWriter({ layout, systemQueue, hostname: 'a.example', nowMs: Date.now });
+    const write = createSystemMailWriter({ layout, systemQueue, hostname: 'a.example', nowMs: Date.now });
     const to = 'later@example.com';
     await write({
       id: 'invitation',
@@ -181,7 +181,7 @@ describe('a draining gateway', () => {
     await cluster.end('a', { keepsLease: true });
     const again = await cluster.start('a');
     assert.equal(accepting(again), false);
-    await held(again, id);
+    await quarantine(again, id);
     await reached('a', ({ draining, left }) => draining && left === 0);
     assert.deepEqual(cluster.at('b').names(cluster.at('b').layout.spoolReady), [sgf(id)]);
   });
@@ -191,7 +191,7 @@ describe('a draining gateway', () => {
     const [a, b] = [cluster.at('a'), cluster.at('b')];
     const id = mailOf('a');
     await a.accept(id, Buffer.from('sealed'));
-    await held(a, id);
+    await quarantine(a, id);
     cluster.loseAnswers('/shadow/take');
     cluster.depart('a');
     await until(
@@ -248,7 +248,7 @@ describe('a draining gateway', () => {
     const a = cluster.at('a');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('sealed'));
-    await held(a, id);
+    await quarantine(a, id);
     cluster.loseAnswers('/shadow/take');
     cluster.depart('a');
     const asked = (): string[] =>
@@ -274,14 +274,14 @@ describe('a draining gateway', () => {
     cluster.cutLink('a', 'b');
     const id = mailOf('a');
     await a.accept(id, Buffer.from('sealed'));
-    await held(a, id);
+    await quarantine(a, id);
     cluster.depart('a');
     let last: DrainState | null = null;
-    const told = async (): Promise<boolean> => {
+    const reportsWaiting = async (): Promise<boolean> => {
       last = (await cluster.ask('a', 'a', 'GET', '/drain')) as DrainState;
       return last.waitsFor !== '';
     };
-    await until(told, WITHIN_MS, () => JSON.stringify(last));
+    await until(reportsWaiting, WITHIN_MS, () => JSON.stringify(last));
     assert.match(
       last!.waitsFor as string,
       /no other gateway can accept 1 messages|have to be copied to another gateway first/,

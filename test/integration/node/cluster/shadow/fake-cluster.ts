@@ -11,7 +11,7 @@ import { Readable } from 'node:stream';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
+import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/mail-acts.ts';
 import {
   PeerError,
   type PeerRequestOptions,
@@ -20,10 +20,10 @@ import {
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { CopyReply, ProgressNotification, Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { type Shadow, startShadow } from '#node/cluster/shadow/start-shadow.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createIpcClient, type IpcClient } from '#node/platform/ipc/client.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const LEASE_MS = 3000;
@@ -39,7 +39,7 @@ export interface FakeGateway {
   readonly shadow: Shadow;
   /** Like `receive` and other entry points: writes the sealed message, requests the copy, and moves it into `ready`. */
   accept(spoolId: string, octets: Uint8Array, incoming?: string): Promise<boolean>;
-  tell(...news: ProgressNotification[]): Promise<void>;
+  tell(...notifications: ProgressNotification[]): Promise<void>;
   verdicts(...ids: string[]): Promise<Verdict[]>;
   /** The file names in a folder of the layout, without the spare files that await reuse. */
   names(folder: string): string[];
@@ -95,16 +95,16 @@ export class FakeCluster {
   }
 
   async start(node: string): Promise<FakeGateway> {
-    const layout = layoutOf(join(this.folder, this.#folders.get(node) ?? node));
-    const { spoolIncoming, spoolReady, spoolKept, spoolHold, queueReady } = layout;
-    for (const folder of [spoolIncoming, spoolReady, spoolKept, spoolHold, queueReady]) {
+    const layout = dataLayout(join(this.folder, this.#folders.get(node) ?? node));
+    const { spoolIncoming, spoolReady, spoolKept, spoolQuarantine, queueReady } = layout;
+    for (const folder of [spoolIncoming, spoolReady, spoolKept, spoolQuarantine, queueReady]) {
       mkdirSync(folder, { recursive: true });
     }
     if (this.#names.includes(node) && !(this.voter !== null && this.#cutOff.has(node))) this.#alive.add(node);
     const shadow = await startShadow({
       settings: { ...settingsSchema.parse({ cluster: { leaseTtlMs: LEASE_MS }, ...this.#settings }) },
       layout,
-      log: processLog(node),
+      log: createProcessLog(node),
       cluster: {
         follow: (on) => {
           this.#followers.set(node, on);
@@ -129,11 +129,12 @@ export class FakeCluster {
       },
       ledger: { readStream: async (stream) => this.#streams.get(stream) ?? [] },
       client: { request: (to, options) => this.#request(node, to, options) },
-      isSilent: (other) => !this.#routes.has(other) || this.#cutLinks.has([node, other].sort().join(' ')),
+      isUnresponsive: (other) =>
+        !this.#routes.has(other) || this.#cutLinks.has([node, other].sort().join(' ')),
     });
     this.#routes.set(node, shadow.routes);
-    const put = ipcClient(layout.shadowSocket);
-    const progress = ipcClient(layout.progressSocket);
+    const put = createIpcClient(layout.shadowSocket);
+    const progress = createIpcClient(layout.progressSocket);
     const gateway = fakeGateway(node, layout, shadow, put, progress);
     this.gateways.set(node, gateway);
     this.#ends.set(node, async () => {
@@ -170,11 +171,11 @@ export class FakeCluster {
   }
 
   /** Records an operator's action in the event log. */
-  record(spoolId: string, act: MailAct): void {
+  record(spoolId: string, act: MessageAction): void {
     const stream = mailStream(spoolId);
     this.#streams.set(stream, [
       ...(this.#streams.get(stream) ?? []),
-      encodeEvent(mailActsDecider, act) as StoredEvent,
+      encodeEvent(messageActionsDecider, act) as StoredEvent,
     ]);
   }
 
@@ -236,11 +237,11 @@ export class FakeCluster {
   /** The view of a gateway that has started without etcd. */
   #blindView(self: string): ClusterView {
     const view = this.#view(self);
-    const members = view.members.map((one) => ({
-      ...one,
+    const members = view.members.map((member) => ({
+      ...member,
       alive: false,
       spoolEpoch: 1,
-      spoolOwner: one.node,
+      spoolOwner: member.node,
     }));
     return { ...view, members, quorum: false, spoolEpoch: 1, leaseUntilNs: 0n };
   }
@@ -288,7 +289,9 @@ export class FakeCluster {
     const [prefix, ...path] = options.path.slice(1).split('/');
     if (options.path === '/shadow/unclaimed' && this.earlierReleases.has(from))
       throw new PeerError('unreachable', 'an earlier release does not ask');
-    const route = routes.find((one) => one.prefix === prefix && one.method === options.method);
+    const route = routes.find(
+      (candidate) => candidate.prefix === prefix && candidate.method === options.method,
+    );
     if (!route) return { status: 404, headers: {}, body: Buffer.alloc(0) };
     const { body } = options;
     const answer = await route.handle({
@@ -337,7 +340,7 @@ function fakeGateway(
       rmSync(draft);
       return answer.outcome === 'copied';
     },
-    tell: (...news) => progress.call('news', { news }),
+    tell: (...notifications) => progress.call('news', { news: notifications }),
     verdicts: async (...ids) => (await progress.call<{ verdicts: Verdict[] }>('verdicts', { ids })).verdicts,
     names: (folder) => namesBelow(folder),
   };

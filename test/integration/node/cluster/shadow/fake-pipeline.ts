@@ -15,16 +15,16 @@ import {
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
-import { namesIn } from '#node/cluster/shadow/local-messages.ts';
-import { onHoldIn } from '#node/cluster/shadow/progress.ts';
+import { listFileNames } from '#node/cluster/shadow/local-messages.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/progress.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { goneFromQueue, listQueue } from '#node/storage/queue/queue-listing.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
+import { departedQueueIds, listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { buildHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { FakeGateway } from './fake-cluster.ts';
 
 const POLL_MS = 30;
@@ -49,7 +49,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
 
   function route(spoolId: string, address: string, index: number): string | null {
     if (address.startsWith('held')) {
-      const holdId = holdIdOf(spoolId, [address]);
+      const holdId = buildHoldId(spoolId, [address]);
       writeSidecar(layout, {
         v: 1,
         holdId,
@@ -60,16 +60,25 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
         reason: 'test',
         heldAtMs: 1,
       });
-      writeFileSync(heldFileOf(layout, holdId), address);
+      writeFileSync(quarantineFilePath(layout, holdId), address);
       return null;
     }
-    const queueId = queueIdOf(spoolId, index, [address]);
-    if (goneFromQueue(layout).has(queueId)) return queueId; // `send` drops such a file.
+    const queueId = buildQueueId(spoolId, index, [address]);
+    if (departedQueueIds(layout).has(queueId)) return queueId; // `send` drops such a file.
     writeFileSync(queueFile(queueId), address);
     const recipients = [{ address, state: 'waiting' }];
-    const held = onHoldIn(readPriorProgress(layout, spoolId)?.left ?? []).has(address);
+    const isOnHold = extractOnHoldParts(readPriorProgress(layout, spoolId)?.left ?? []).has(address);
     const kind = address.includes('-copy@') ? 'copy' : 'mail';
-    journal({ queueId, spoolId, kind, recipients, attempts: 1, queuedAtMs: 1, held, lastAnswer: '' });
+    journal({
+      queueId,
+      spoolId,
+      kind,
+      recipients,
+      attempts: 1,
+      queuedAtMs: 1,
+      held: isOnHold,
+      lastAnswer: '',
+    });
     return queueId;
   }
 
@@ -101,7 +110,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   async function leave(queueId: string): Promise<void> {
     journal({ gone: queueId });
     rmSync(queueFile(queueId), { force: true });
-    await gateway.tell({ type: 'gone', spoolId: spoolIdIn(queueId)!, queueId });
+    await gateway.tell({ type: 'gone', spoolId: extractSpoolId(queueId)!, queueId });
   }
 
   async function obey(command: QueueCommand): Promise<void> {
@@ -113,14 +122,14 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   }
 
   async function pollOnce(): Promise<void> {
-    for (const name of namesIn(layout.queueCommands).sort()) {
+    for (const name of listFileNames(layout.queueCommands).sort()) {
       const path = join(layout.queueCommands, name);
       await obey(queueCommandSchema.parse(JSON.parse(readFileSync(path, 'utf8'))));
       rmSync(path);
     }
-    for (const name of namesIn(layout.spoolReady)) await decide(spoolIdIn(name)!);
+    for (const name of listFileNames(layout.spoolReady)) await decide(extractSpoolId(name)!);
     for (const { queueId, recipients, held } of listQueue(layout).deferred) {
-      const spoolId = spoolIdIn(queueId)!;
+      const spoolId = extractSpoolId(queueId)!;
       const { address } = recipients[0]!;
       const [verdict] = await gateway.verdicts(spoolId);
       if (verdict === 'drop') await leave(queueId);

@@ -71,7 +71,7 @@ interface Notes {
   ownerChecks: boolean;
 }
 
-class Engine {
+class FakeEtcd {
   readonly leaseEndMs = new Map<string, number>();
   readonly spools: Map<string, { epoch: number; owner: string }>;
   readonly #time: VirtualTime;
@@ -122,7 +122,7 @@ class Gateway {
     if (this.togetherMs > 0) this.togetherMs = Number.POSITIVE_INFINITY;
     [this.registry, this.ownSpool, this.takeover] = this.#begin();
     this.complete = false;
-    for (const id of this.mails) this.registry.note(id, null);
+    for (const id of this.mails) this.registry.register(id, null);
   }
 
   /** Asks all the others what they hold, as reconciliation does at its start. */
@@ -134,13 +134,14 @@ class Gateway {
         .filter((other) => other !== node)
         .map((other) =>
           world.ask(node, other, (holder) => {
-            if (holder.takeover.refusalOf(node, state.epoch)) return null;
-            const isHeld = (id: string): boolean =>
-              [...(holder.copies.get(node)?.values() ?? [])].some((held) => held.has(id));
-            holder.note(node, [...(this.granted.get(other) ?? [])].filter(isHeld), state.epoch, other);
-            for (const [epoch, held] of holder.copies.get(node) ?? []) {
+            if (holder.takeover.findNewerClaim(node, state.epoch)) return null;
+            const hasCopy = (id: string): boolean =>
+              [...(holder.copies.get(node)?.values() ?? [])].some((copyIds) => copyIds.has(id));
+            holder.note(node, [...(this.granted.get(other) ?? [])].filter(hasCopy), state.epoch, other);
+            for (const [epoch, copyIds] of holder.copies.get(node) ?? []) {
               if (epoch < state.epoch)
-                for (const id of [...held]) if (!holder.notesOf(node).adopted.has(id)) held.delete(id);
+                for (const id of [...copyIds])
+                  if (!holder.getOwnerNotes(node).adopted.has(id)) copyIds.delete(id);
             }
             return { other, ids: [...holder.idsHeld(node, state.epoch)] };
           }),
@@ -149,7 +150,7 @@ class Gateway {
     if (life !== this.life) return;
     for (const answer of answers) {
       for (const id of answer?.ids ?? [])
-        if (this.registry.get(id)) this.registry.note(id, answer?.other ?? null);
+        if (this.registry.get(id)) this.registry.register(id, answer?.other ?? null);
     }
     this.complete ||= answers.every((answer) => answer !== null);
   }
@@ -169,7 +170,7 @@ class Gateway {
       cluster: { renewSpool: (epoch) => world.renewSpool(node, epoch) },
       registry,
       pendingHolders: () => [],
-      mayBeHeld: () => false,
+      mayHaveUnknownCopy: () => false,
       registryComplete: () => this.complete,
       nowNs: () => time.nowNs,
       nowMs: () => time.nowMs,
@@ -185,7 +186,7 @@ class Gateway {
       },
       requestPromise: (to, epoch, forMs) =>
         world.ask(node, to, (holder) => {
-          if (holder.takeover.refusalOf(node, epoch) || holder.takeover.isClaiming(node)) return false;
+          if (holder.takeover.findNewerClaim(node, epoch) || holder.takeover.isClaiming(node)) return false;
           holder.promises.set(node, time.nowNs + BigInt(forMs) * 1_000_000n);
           world.promised += 1;
           return true;
@@ -193,11 +194,11 @@ class Gateway {
       queryAdopted: async (to, since, epoch, ids) => {
         const answer = await world.ask(node, to, (holder) => {
           holder.askedUnder.set(node, epoch);
-          const notes = holder.notesOf(node);
-          const held = [...(holder.copies.get(node) ?? [])].flatMap(([at, set]) =>
+          const notes = holder.getOwnerNotes(node);
+          const copyIds = [...(holder.copies.get(node) ?? [])].flatMap(([at, set]) =>
             at < epoch ? [...set] : [],
           );
-          for (const id of ids) if (held.includes(id)) holder.note(node, [id], epoch, to);
+          for (const id of ids) if (copyIds.includes(id)) holder.note(node, [id], epoch, to);
           const adopted = ids.filter((id) => (notes.adopted.get(id)?.epoch ?? 0) > since);
           return {
             ids: adopted,
@@ -216,49 +217,50 @@ class Gateway {
         for (const id of ids) this.mails.delete(id);
       },
       takeOver: (of) => this.takeover.takeOver(of),
-      keepFrom: async (of, ids) => {
-        const stand = this.takeover.stateOf(of);
+      retainMessages: async (of, ids) => {
+        const stand = this.takeover.getSpoolState(of);
         if (stand?.owner === node) this.note(of, ids, stand.epoch, node);
         for (const id of ids) world.keep(node, id);
       },
-      onDoubtful: () => {},
+      onPossibleDuplicates: () => {},
       onReturned: () => {
         this.complete = false;
       },
-      copiesOff: () => false,
-      onEpoch: () => {},
+      isCopyingDisabled: () => false,
+      onEpochChanged: () => {},
       log: silent,
     });
     const takeover = new Takeover({
       cluster: { claimSpool: (of, epoch) => world.claimSpool(node, of, epoch) },
       store: {
         owners: () => [...this.copies.keys()],
-        epochsOf: (owner) => [...(this.copies.get(owner) ?? [])].map(([epoch, ids]) => ({ epoch, ids })),
+        listEpochs: (owner) => [...(this.copies.get(owner) ?? [])].map(([epoch, ids]) => ({ epoch, ids })),
       },
       promises: {
-        give: () => {},
-        mayClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
+        grant: () => {},
+        canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
       },
       adopt: async (owner, epoch, stand) => {
-        const notes = this.notesOf(owner);
-        const held = this.idsHeld(owner, epoch);
-        const own = [...held].filter((id) => notes.adopted.get(id)?.to === node);
-        const open = [...held].filter((id) => !notes.adopted.has(id));
+        const notes = this.getOwnerNotes(owner);
+        const copyIds = this.idsHeld(owner, epoch);
+        const own = [...copyIds].filter((id) => notes.adopted.get(id)?.to === node);
+        const open = [...copyIds].filter((id) => !notes.adopted.has(id));
         if (stand.owner === node) own.push(...open);
         else if (stand.owner !== owner && open.length > 0) {
           const grant = await world.ask(node, stand.owner, (claimant) =>
             claimant.grant(owner, stand.epoch, node, open),
           );
           if (life !== this.life) return;
-          for (const id of grant?.taken ?? []) held.delete(id);
+          for (const id of grant?.taken ?? []) copyIds.delete(id);
           own.push(...(grant?.granted ?? []));
         }
-        for (const id of own.filter((one) => held.delete(one))) {
+        for (const id of own.filter((candidate) => copyIds.delete(candidate))) {
           this.note(owner, [id], stand.epoch, node);
           world.adopt(this, id);
         }
       },
-      onFollowed: async (owner, epoch, before) => void this.notesOf(owner).before.set(epoch, before),
+      recordPreviousClaimant: async (owner, epoch, before) =>
+        void this.getOwnerNotes(owner).before.set(epoch, before),
       log: silent,
     });
     return [registry, ownSpool, takeover];
@@ -271,29 +273,30 @@ class Gateway {
     const shared = {
       view: () => (life === this.life ? this.view : null),
       nowNs: () => time.nowNs,
-      statesOf: async (ids: readonly string[]) =>
+      getMessageStates: async (ids: readonly string[]) =>
         ids.map((id) => (this.mails.has(id) ? ('unknown' as const) : ('finished' as const))),
       log: silent,
     };
     const removeCopy = (owner: string, id: string): boolean =>
-      [...(this.copies.get(owner)?.values() ?? [])].filter((held) => held.delete(id)).length > 0;
+      [...(this.copies.get(owner)?.values() ?? [])].filter((copyIds) => copyIds.delete(id)).length > 0;
     this.standby = new StandbyTakeover({
       ...shared,
       afterMs: () => TAKEOVER_MS,
       nowMs: () => time.nowMs,
-      notesOf: (owner) => this.#unclaimedNotesOf(owner),
-      copiesOf: (owner) => [...(this.copies.get(owner)?.values() ?? [])].flatMap((held) => [...held]),
-      mayClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
+      getOwnerNotes: (owner) => this.#unclaimedNotesOf(owner),
+      listCopyIds: (owner) =>
+        [...(this.copies.get(owner)?.values() ?? [])].flatMap((copyIds) => [...copyIds]),
+      canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
       take: async (owner, ids) => {
-        for (const id of ids.filter((one) => removeCopy(owner, one))) world.adopt(this, id);
+        for (const id of ids.filter((candidate) => removeCopy(owner, candidate))) world.adopt(this, id);
       },
-      giveBack: async (owner, ids) => {
+      returnToOwner: async (owner, ids) => {
         for (const id of ids) removeCopy(owner, id);
         for (const id of ids) world.keep(owner, id);
         await this.ownSpool.relinquish(ids);
       },
       settledEpoch: () => (this.ownSpool.isReturning ? null : this.ownSpool.epoch()),
-      isOutdated: (owner, epoch) => this.takeover.refusalOf(owner, epoch) !== null,
+      isOutdated: (owner, epoch) => this.takeover.findNewerClaim(owner, epoch) !== null,
       newRound: () => String(world.random.next(2 ** 30)),
     });
     this.check = new StandbyCheck({
@@ -304,49 +307,49 @@ class Gateway {
         const response = await world.ask(node, to, (holder) => holder.standby.respond(node, request));
         return life === this.life ? response : null;
       },
-      mayDecide: () =>
+      canDecide: () =>
         !world.controls.blindToStandby && this.ownSpool.epoch() !== null && !this.ownSpool.isReturning,
-      mayLack: (_, id) => !world.controls.forgetsDropped && this.ownSpool.isDropped(id),
+      mayBeMissing: (_, id) => !world.controls.forgetsDropped && this.ownSpool.isDropped(id),
       partsOnHold: () => new Map(),
-      wasActedOn: async () => world.random.chance(0.3),
+      hasOperatorActions: async () => world.random.chance(0.3),
       relinquish: async (ids) => {
         await this.ownSpool.relinquish(ids);
         if (world.isFaulty && world.random.chance(0.3)) this.restart(); // Before the standby is informed.
       },
-      onDoubtful: () => {},
+      onPossibleDuplicates: () => {},
       onSettled: () => {},
     });
   }
 
   #unclaimedNotesOf(owner: string): UnclaimedNotes {
-    const notes = this.notesOf(owner);
+    const notes = this.getOwnerNotes(owner);
     return {
       unclaimed: notes.unclaimed,
       ownerChecks: notes.ownerChecks,
-      progressOf: () => null,
+      getProgress: () => null,
       forgetProgress: () => {},
-      noteOwnerChecks: async () => {
+      recordOwnerChecks: async () => {
         notes.ownerChecks = true;
       },
-      noteUnclaimed: async (ids, to) => {
-        for (const id of ids.filter((one) => !notes.adopted.has(one))) {
+      recordUnclaimed: async (ids, to) => {
+        for (const id of ids.filter((candidate) => !notes.adopted.has(candidate))) {
           notes.adopted.set(id, { epoch: 0, to });
           notes.unclaimed.add(id);
           this.world.unclaimedCount += 1;
         }
       },
-      noteKept: async (ids, epoch, to) => {
+      recordKept: async (ids, epoch, to) => {
         for (const id of ids) notes.adopted.set(id, { epoch, to });
         for (const id of ids) notes.unclaimed.delete(id);
       },
-      noteBack: async (id) => {
+      recordReturned: async (id) => {
         notes.adopted.delete(id);
         notes.unclaimed.delete(id);
       },
     };
   }
 
-  notesOf(owner: string): Notes {
+  getOwnerNotes(owner: string): Notes {
     const notes = this.notes.get(owner) ?? {
       adopted: new Map(),
       before: new Map(),
@@ -358,7 +361,7 @@ class Gateway {
   }
 
   note(owner: string, ids: readonly string[], epoch: number, to: string): void {
-    const { adopted } = this.notesOf(owner);
+    const { adopted } = this.getOwnerNotes(owner);
     for (const id of ids) if (!adopted.has(id)) adopted.set(id, { epoch, to });
   }
 
@@ -369,12 +372,12 @@ class Gateway {
     holder: string,
     ids: readonly string[],
   ): { granted: string[]; taken: string[] } | null {
-    const stand = this.takeover.stateOf(of);
+    const stand = this.takeover.getSpoolState(of);
     if (stand?.owner !== this.node || stand.epoch !== epoch || (this.askedUnder.get(of) ?? 0) > epoch)
       return null;
-    const { adopted } = this.notesOf(of);
-    const held = new Set([...(this.copies.get(of)?.values() ?? [])].flatMap((set) => [...set]));
-    const granted = ids.filter((id) => !held.has(id) && (adopted.get(id)?.to ?? holder) === holder);
+    const { adopted } = this.getOwnerNotes(of);
+    const copyIds = new Set([...(this.copies.get(of)?.values() ?? [])].flatMap((set) => [...set]));
+    const granted = ids.filter((id) => !copyIds.has(id) && (adopted.get(id)?.to ?? holder) === holder);
     this.note(of, granted, epoch, holder);
     return { granted, taken: ids.filter((id) => !granted.includes(id)) };
   }
@@ -392,7 +395,7 @@ export class FencingWorld {
   readonly time = new VirtualTime();
   readonly random: Random;
   readonly nodes: readonly string[];
-  readonly engine: Engine;
+  readonly engine: FakeEtcd;
   readonly gateways = new Map<string, Gateway>();
   readonly mails = new Map<string, Mail>();
   readonly violations: string[] = [];
@@ -408,7 +411,7 @@ export class FencingWorld {
     this.random = randomOf(seed);
     this.controls = controls;
     this.nodes = controls.pair ? ['a', 'b'] : ['a', 'b', 'c'];
-    this.engine = new Engine(this.time, this.nodes);
+    this.engine = new FakeEtcd(this.time, this.nodes);
     for (const node of this.nodes) this.gateways.set(node, new Gateway(node, this));
     for (const gateway of this.gateways.values()) this.#live(gateway);
   }
@@ -565,27 +568,27 @@ export class FencingWorld {
     const holders = this.nodes.filter(
       (other) =>
         other !== node &&
-        gateway.ownSpool.mayHold(other) &&
+        gateway.ownSpool.canHold(other) &&
         gateway.view?.members.some((m) => m.node === other && m.alive),
     );
     const holder = holders[this.random.next(Math.max(1, holders.length))];
     if (!this.isFaulty || epoch === null || holder === undefined) return;
     const id = `${node}.${gateway.ownSpool.epochForNewIds()}.${String(this.#serial++).padStart(6, '0')}`;
     const answer = await this.ask(node, holder, (other) => {
-      const refused = other.takeover.refusalOf(node, epoch);
+      const refused = other.takeover.findNewerClaim(node, epoch);
       if (!refused) other.idsHeld(node, epoch).add(id);
       return { refused };
     });
     if (life !== gateway.life) return;
     if (answer?.refused) gateway.ownSpool.onDeposed(answer.refused.epoch, answer.refused.owner);
     const isOver = gateway.ownSpool.epoch() !== epoch;
-    if (answer === null || answer.refused || isOver || !gateway.ownSpool.mayHold(holder)) {
+    if (answer === null || answer.refused || isOver || !gateway.ownSpool.canHold(holder)) {
       // 451: the sender retries. A copy that was made anyway carries no guarantee.
       this.gateways.get(holder)!.copies.get(node)?.get(epoch)?.delete(id);
       return;
     }
     gateway.mails.add(id);
-    gateway.registry.note(id, holder);
+    gateway.registry.register(id, holder);
     // If it was taken over between the copy and our reply, it belongs to the adopter from the start.
     const rightful = this.mails.get(id)?.rightful ?? node;
     this.mails.set(id, { id, rightful, delivered: this.mails.get(id)?.delivered ?? 0, accepted: true });
@@ -593,7 +596,7 @@ export class FencingWorld {
 
   adopt(gateway: Gateway, id: string): void {
     gateway.mails.add(id);
-    gateway.registry.note(id, null);
+    gateway.registry.register(id, null);
     const mail = this.mails.get(id) ?? { id, rightful: gateway.node, delivered: 0, accepted: false };
     mail.rightful = gateway.node;
     this.mails.set(id, mail);
@@ -632,8 +635,8 @@ export class FencingWorld {
     gateway.registry.forget(id);
     if (!holder || epoch === null) return;
     void this.ask(gateway.node, holder, (other) => {
-      if (other.takeover.refusalOf(gateway.node, epoch)) return;
-      if (other.notesOf(gateway.node).unclaimed.has(id)) return;
+      if (other.takeover.findNewerClaim(gateway.node, epoch)) return;
+      if (other.getOwnerNotes(gateway.node).unclaimed.has(id)) return;
       for (const ids of other.copies.get(gateway.node)?.values() ?? []) ids.delete(id);
     });
   }
@@ -651,7 +654,7 @@ export class FencingWorld {
       if (dice < 4 && node !== other) this.cut.add(link);
       else if (dice < 6) this.cut.clear();
       else if (dice < 8) this.time.pause(node);
-      else if (dice < 9) for (const one of nodes) this.time.resume(one);
+      else if (dice < 9) for (const gateway of nodes) this.time.resume(gateway);
       else this.gateways.get(node)!.restart();
     }
     this.isFaulty = false;

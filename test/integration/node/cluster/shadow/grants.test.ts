@@ -30,7 +30,7 @@ function claimant(t: TestContext): {
 } {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
   const store = new CopyStore(folder, 0);
-  const notes = new OwnerNotes(store.folderOf('a'));
+  const notes = new OwnerNotes(store.ownerFolder('a'));
   t.after(async () => {
     await Promise.all([notes.close(), store.close()]);
     rmSync(folder, { recursive: true });
@@ -38,8 +38,8 @@ function claimant(t: TestContext): {
   const routes = copyRoutes({
     self: () => 'c',
     store,
-    notesOf: () => notes,
-    standby: { heardFrom: () => {} },
+    getOwnerNotes: () => notes,
+    standby: { recordContact: () => {} },
     takeover: { stateOf: () => ({ epoch: 2, owner: 'c' }), refusalOf: () => null },
   } as unknown as Parameters<typeof copyRoutes>[0]);
   const post = routes.find(({ method }) => method === 'POST')!;
@@ -66,16 +66,17 @@ describe('a gateway that has taken over another one', () => {
   it('keeps a copy that it has recorded as adopted, although the owner asked to discard it', async (t) => {
     const { store, notes, ask } = claimant(t);
     const [id, other] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date.now())];
-    for (const one of [id, other]) await store.put('a', 1, one, Readable.from([Buffer.from('mail')]), 4);
-    await notes.noteAdopted([id], 2, 'c');
+    for (const spoolId of [id, other])
+      await store.put('a', 1, spoolId, Readable.from([Buffer.from('mail')]), 4);
+    await notes.recordAdopted([id], 2, 'c');
     assert.equal(await ask('a', 'discard', { epoch: 3, ids: [id, other] }), 204);
-    assert.deepEqual([...store.epochsOf('a')[0]!.ids], [id]);
+    assert.deepEqual([...store.listEpochs('a')[0]!.ids], [id]);
   });
 
   it('grants a message that the owner has got back since an earlier adoption', async (t) => {
     const { notes, ask } = claimant(t);
     const ids = [newSpoolId('a', 1, Date.now())];
-    await notes.noteAdopted(ids, 1, 'c');
+    await notes.recordAdopted(ids, 1, 'c');
     assert.deepEqual(await ask('b', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: ids, taken: [] });
     assert.deepEqual(await ask('d', 'grant/1', { of: 'a', epoch: 2, ids }), { granted: [], taken: ids });
   });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
@@ -32,10 +32,10 @@ async function setHold(
 ): Promise<void> {
   const command = {
     command: isOn ? 'hold' : 'release',
-    queueId: queueIdOf(id, 0, [address]),
+    queueId: buildQueueId(id, 0, [address]),
     by: 'test',
   } as const;
-  dropQueueCommand(world.cluster.at(node).layout, command, Date.now());
+  submitQueueCommand(world.cluster.at(node).layout, command, Date.now());
   await world.until(() => isOnHold(world, node, id) === isOn, 'hold not changed');
 }
 

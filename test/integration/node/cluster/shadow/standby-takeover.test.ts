@@ -2,16 +2,20 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { dropHeld, heldMails, holdIdOf } from '#node/storage/spool/hold-folder.ts';
+import {
+  buildHoldId,
+  deleteQuarantineEntry,
+  listQuarantineEntries,
+} from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { ownersOf } from '../../../../support/cluster/two-copies.ts';
+import { findOwners } from '../../../../support/cluster/two-copies.ts';
 import { WaitingWorld } from './waiting-world.ts';
 
 const AFTER_MS = 4000;
-const [HELD, LATER, LATER_TOO] = ['held@a.example', 'later@a.example', 'later@b.example'];
+const [QUARANTINED, LATER, LATER_TOO] = ['held@a.example', 'later@a.example', 'later@b.example'];
 
 async function pairOf(
   t: TestContext,
@@ -46,7 +50,10 @@ function healLine({ cluster }: WaitingWorld): void {
 }
 
 const untilOn = (world: WaitingWorld, node: string, ids: readonly string[]): Promise<void> =>
-  world.until(() => ids.every((id) => ownersOf([world.cluster.at(node)], id).length === 1), `not on ${node}`);
+  world.until(
+    () => ids.every((id) => findOwners([world.cluster.at(node)], id).length === 1),
+    `not on ${node}`,
+  );
 
 /** Ends a deferred recipient, as a delivery or an operator's deletion does. */
 async function finish(
@@ -57,16 +64,19 @@ async function finish(
   address: string,
 ): Promise<void> {
   const { layout } = world.cluster.at(node);
-  const queueId = queueIdOf(id, index, [address]);
-  dropQueueCommand(layout, { command: 'delete', queueId, by: 'test' }, Date.now());
-  await world.until(() => !listQueue(layout).deferred.some((one) => one.queueId === queueId), 'still queued');
+  const queueId = buildQueueId(id, index, [address]);
+  submitQueueCommand(layout, { command: 'delete', queueId, by: 'test' }, Date.now());
+  await world.until(
+    () => !listQueue(layout).deferred.some((entry) => entry.queueId === queueId),
+    'still queued',
+  );
 }
 
 describe('the standby of a pair', { concurrency: true }, () => {
   it('takes over after the stated time, also across its own restart, and the voter learns of it first', async (t) => {
     const world = await pairOf(t, AFTER_MS);
-    const [held, later, sent] = [
-      await world.accept('a', HELD),
+    const [quarantined, later, sent] = [
+      await world.accept('a', QUARANTINED),
       await world.accept('a', LATER),
       await world.accept('a', LATER),
     ] as const;
@@ -75,7 +85,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.until(() => standbyOf(world).takeover?.outlook === 'due', 'no outlook');
     assert.deepEqual(standbyOf(world).heldFor, [{ node: 'a', messages: 3 }]);
     assert.ok(standbyOf(world).takeover!.atMs! > diedMs + AFTER_MS - 2500);
-    await untilOn(world, 'b', [held, later, sent]);
+    await untilOn(world, 'b', [quarantined, later, sent]);
     await finish(world, 'b', sent, 0, LATER);
     world.waiting.delete(sent);
     await world.stop('b');
@@ -87,7 +97,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['wait', 'wait']);
     healLine(world);
     await world.check('the voter returns');
-    assert.deepEqual([world.ownerOf(held).node, world.ownerOf(later).node], ['b', 'b']);
+    assert.deepEqual([world.ownerOf(quarantined).node, world.ownerOf(later).node], ['b', 'b']);
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['drop', 'drop']);
     assert.deepEqual([standbyOf(world).takenOver, standbyOf(world).takeover], [0, null]);
   });
@@ -122,19 +132,19 @@ describe('the standby of a pair', { concurrency: true }, () => {
   it('settles with the voter after a cut in which each took over the other, and undoes nothing done there', async (t) => {
     const world = await pairOf(t, AFTER_MS);
     const untouched = await world.accept('a', LATER);
-    const deleted = await world.accept('a', HELD);
+    const deleted = await world.accept('a', QUARANTINED);
     const partly = await world.accept('a', LATER, LATER_TOO);
     const stopped = await world.accept('a', LATER);
     const twice = await world.accept('a', LATER);
-    const ofStandby = await world.accept('b', HELD, LATER);
+    const ofStandby = await world.accept('b', QUARANTINED, LATER);
     cutLine(world);
     await untilOn(world, 'b', [untouched, deleted, partly, stopped, twice]);
     await untilOn(world, 'a', [ofStandby]);
     const { layout } = world.cluster.at('a');
-    dropHeld(layout, holdIdOf(deleted, [HELD]));
-    dropQueueCommand(
+    deleteQuarantineEntry(layout, buildHoldId(deleted, [QUARANTINED]));
+    submitQueueCommand(
       layout,
-      { command: 'hold', queueId: queueIdOf(stopped, 0, [LATER]), by: 'test' },
+      { command: 'hold', queueId: buildQueueId(stopped, 0, [LATER]), by: 'test' },
       Date.now(),
     );
     await finish(world, 'a', partly, 0, LATER);
@@ -147,7 +157,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.check('heal');
     const owners = [untouched, partly, stopped, ofStandby].map((id) => world.ownerOf(id).node);
     assert.deepEqual(owners, ['b', 'a', 'a', 'a']);
-    assert.deepEqual(heldMails(world.cluster.at('b').layout), []);
+    assert.deepEqual(listQuarantineEntries(world.cluster.at('b').layout), []);
     assert.equal(world.cluster.at('a').shadow.counts().possibleDoubles, 1);
     await world.drain('b');
     await world.drain('a');
@@ -190,7 +200,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
 
   it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {
     const world = await pairOf(t, AFTER_MS);
-    const [kept, sent] = [await world.accept('a', HELD), await world.accept('a', LATER)];
+    const [kept, sent] = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
     const { layout } = world.cluster.at('a');
     await voterDies(world);
     await untilOn(world, 'b', [kept, sent]);
@@ -204,6 +214,6 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.start('c');
     await world.check('rejoin');
     assert.equal(world.ownerOf(kept).node, 'b');
-    await world.until(() => ownersOf(world.running, sent).length === 0, 'delivered again');
+    await world.until(() => findOwners(world.running, sent).length === 0, 'delivered again');
   });
 });

@@ -6,18 +6,22 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { queuedBeforeInit } from '#node/admin/features/system/cluster/uncopied-messages.ts';
+import { queuedMessageWarnings } from '#node/admin/features/system/cluster/uncopied-messages.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
-import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
+import { watchSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
 import type { Uncopied } from '#node/cluster/shadow/uncopied.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { dropHeld, heldMails, holdIdOf } from '#node/storage/spool/hold-folder.ts';
+import {
+  buildHoldId,
+  deleteQuarantineEntry,
+  listQuarantineEntries,
+} from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { copiesOf } from '../../../../support/cluster/two-copies.ts';
+import { findCopies } from '../../../../support/cluster/two-copies.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { randomOf } from './virtual-time.ts';
@@ -25,7 +29,12 @@ import { WaitingWorld } from './waiting-world.ts';
 
 const { SEALGATE_SEED, SEALGATE_STEPS = '10' } = process.env;
 const SEEDS = SEALGATE_SEED ? [Number(SEALGATE_SEED)] : [1, 2, 3, 4];
-const [HELD, HELD_TOO, LATER, NOW] = ['held@a.example', 'held@b.example', 'later@a.example', 'now@a.example'];
+const [QUARANTINED, QUARANTINED_TOO, LATER, NOW] = [
+  'held@a.example',
+  'held@b.example',
+  'later@a.example',
+  'now@a.example',
+];
 
 async function worldOf(t: TestContext, ...names: string[]): Promise<WaitingWorld> {
   const world = await WaitingWorld.of(names);
@@ -33,9 +42,9 @@ async function worldOf(t: TestContext, ...names: string[]): Promise<WaitingWorld
   return world;
 }
 
-const heldFor = (world: WaitingWorld, id: string): string[] =>
-  heldMails(world.ownerOf(id).layout).flatMap(({ spoolId, held }) =>
-    spoolId === id ? (held?.recipients ?? []) : [],
+const quarantinedRecipients = (world: WaitingWorld, id: string): string[] =>
+  listQuarantineEntries(world.ownerOf(id).layout).flatMap(({ spoolId, metadata }) =>
+    spoolId === id ? (metadata?.recipients ?? []) : [],
   );
 
 describe('waiting messages', { concurrency: true }, () => {
@@ -44,9 +53,9 @@ describe('waiting messages', { concurrency: true }, () => {
       const world = await worldOf(t, ...['a', 'b', 'c'].slice(0, 2 + (seed % 2)));
       const random = randomOf(seed);
       const ids = [
-        await world.accept('a', HELD),
+        await world.accept('a', QUARANTINED),
         await world.accept('a', LATER),
-        await world.accept('b', NOW, HELD, LATER),
+        await world.accept('b', NOW, QUARANTINED, LATER),
       ];
       const steps = [
         (node: string) => world.drain(node),
@@ -59,30 +68,31 @@ describe('waiting messages', { concurrency: true }, () => {
       for (let n = 0; n < Number(SEALGATE_STEPS); n++)
         await steps[random.next(steps.length)]!(world.ownerOf(ids[random.next(ids.length)]!).node);
       assert.deepEqual(world.delivered, [`${ids[2]} ${NOW}`], world.steps.join(', '));
-      assert.deepEqual(heldFor(world, ids[2]!), [HELD]);
+      assert.deepEqual(quarantinedRecipients(world, ids[2]!), [QUARANTINED]);
     });
   }
 
   it('survive two drains and a failure', async (t) => {
     const world = await worldOf(t, 'a', 'b', 'c');
-    const ids = [await world.accept('a', HELD), await world.accept('a', LATER)];
+    const ids = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
     for (const _ of [1, 2]) await world.drain(world.ownerOf(ids[0]!).node);
     await world.fail(world.ownerOf(ids[0]!).node);
-    assert.deepEqual(heldFor(world, ids[0]!), [HELD]);
+    assert.deepEqual(quarantinedRecipients(world, ids[0]!), [QUARANTINED]);
   });
 
   it('are copied from the quarantined file if they predate the cluster, or else are reported', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     await world.stop('b');
-    const [held, deferred] = [await world.accept('a', HELD), await world.accept('a', LATER)];
-    for (const id of [held, deferred]) rmSync(join(world.cluster.at('a').layout.spoolKept, `${id}.sgf`));
+    const [quarantined, deferred] = [await world.accept('a', QUARANTINED), await world.accept('a', LATER)];
+    for (const id of [quarantined, deferred])
+      rmSync(join(world.cluster.at('a').layout.spoolKept, `${id}.sgf`));
     await world.restart('a');
     await world.start('b');
     const uncopied = async (): Promise<Uncopied> =>
       (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as Uncopied;
     const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
     await world.until(async () => JSON.stringify(await uncopied()) === expected, 'not named');
-    await world.until(() => copiesOf(world.cluster.at('b'), held).length === 1, 'not copied');
+    await world.until(() => findCopies(world.cluster.at('b'), quarantined).length === 1, 'not copied');
     world.cluster.depart('a');
     await world.until(async () => {
       const { left, handedOver, waitsFor } = (await world.cluster.ask(
@@ -94,15 +104,15 @@ describe('waiting messages', { concurrency: true }, () => {
       return left === 1 && handedOver === 1 && waitsFor.startsWith('1 message cannot be copied');
     }, 'the drain does not say why it waits');
     const { layout } = world.cluster.at('a');
-    assert.match(queuedBeforeInit(layout).join(), /deferred now \(1\) get no second copy/);
+    assert.match(queuedMessageWarnings(layout).join(), /deferred now \(1\) get no second copy/);
     await world.until(() => listQueue(layout).deferred[0]?.held === false, 'it cannot leave');
   });
 
   it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     const [stopped, other] = [await world.accept('a', LATER), await world.accept('a', LATER)];
-    const queueId = queueIdOf(stopped, 0, [LATER]);
-    dropQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
+    const queueId = buildQueueId(stopped, 0, [LATER]);
+    submitQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
     const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     await world.until(
       () => existsSync(notes) && readFileSync(notes, 'utf8').includes(onHoldMarker([LATER])),
@@ -121,17 +131,17 @@ describe('waiting messages', { concurrency: true }, () => {
 describe('what an operator has deleted', { concurrency: true }, () => {
   it('loses its copy', async (t) => {
     const world = await worldOf(t, 'a', 'b');
-    const id = await world.accept('a', HELD);
-    assert.ok(dropHeld(world.cluster.at('a').layout, holdIdOf(id, [HELD])));
-    await world.until(() => copiesOf(world.cluster.at('b'), id).length === 0, 'the copy is still there');
+    const id = await world.accept('a', QUARANTINED);
+    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildHoldId(id, [QUARANTINED])));
+    await world.until(() => findCopies(world.cluster.at('b'), id).length === 0, 'the copy is still there');
   });
 
   it('does not come back with the rest of the message in a drain', async (t) => {
     const world = await worldOf(t, 'a', 'b');
-    const id = await world.accept('a', HELD, HELD_TOO);
-    assert.ok(dropHeld(world.cluster.at('a').layout, holdIdOf(id, [HELD])));
+    const id = await world.accept('a', QUARANTINED, QUARANTINED_TOO);
+    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildHoldId(id, [QUARANTINED])));
     await world.drain('a');
-    assert.deepEqual(heldFor(world, id), [HELD_TOO]);
+    assert.deepEqual(quarantinedRecipients(world, id), [QUARANTINED_TOO]);
   });
 
   it('or bounced is learnt from the event log if the holder was not notified', async (t) => {
@@ -139,11 +149,11 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     t.after(() => cluster.remove());
     const id = newSpoolId('a', 1, Date.now());
     await cluster.at('a').accept(id, Buffer.from('sealed'));
-    const notice = queueIdOf(id, 2, [NOW, 'password']);
+    const notice = buildQueueId(id, 2, [NOW, 'password']);
     const acts = [
-      ['HeldMailDropped', holdIdOf(id, [HELD]), HELD],
-      ['HeldMailReturned', holdIdOf(id, [HELD_TOO]), HELD_TOO],
-      ['QueuedMailDeleted', queueIdOf(id, 0, [LATER]), LATER],
+      ['HeldMailDropped', buildHoldId(id, [QUARANTINED]), QUARANTINED],
+      ['HeldMailReturned', buildHoldId(id, [QUARANTINED_TOO]), QUARANTINED_TOO],
+      ['QueuedMailDeleted', buildQueueId(id, 0, [LATER]), LATER],
       ['QueuedMailDeleted', notice, NOW],
     ] as const;
     for (const [type, part, address] of acts)
@@ -156,16 +166,19 @@ describe('what an operator has deleted', { concurrency: true }, () => {
       () => 'not adopted',
     );
     const { recipients, bounced, left } = readPriorProgress(layout, id)!;
-    assert.deepEqual([[...recipients], [...bounced], left.has(notice)], [[HELD, LATER], [HELD_TOO], true]);
+    assert.deepEqual(
+      [[...recipients], [...bounced], left.has(notice)],
+      [[QUARANTINED, LATER], [QUARANTINED_TOO], true],
+    );
   });
 });
 
 describe('a gateway that is restored from a backup', { concurrency: true }, () => {
   it('loses no message that it accepted after the backup, and repeats no delivery of one', async (t) => {
     const world = await worldOf(t, 'a', 'b');
-    const before = await world.accept('a', HELD, LATER);
+    const before = await world.accept('a', QUARANTINED, LATER);
     const restore = await world.backUp('a');
-    const after = await world.accept('a', NOW, HELD, LATER);
+    const after = await world.accept('a', NOW, QUARANTINED, LATER);
     const notes = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     await world.until(
       () => existsSync(notes) && readFileSync(notes, 'utf8').includes(`["${NOW}"]`),
@@ -173,33 +186,36 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
     );
     await restore();
     assert.deepEqual([world.ownerOf(before).node, world.ownerOf(after).node], ['a', 'b']);
-    assert.deepEqual([heldFor(world, after), world.delivered], [[HELD], [`${after} ${NOW}`]]);
+    assert.deepEqual(
+      [quarantinedRecipients(world, after), world.delivered],
+      [[QUARANTINED], [`${after} ${NOW}`]],
+    );
     await world.accept('a', LATER);
   });
 
   it('loses none if its epoch has advanced either', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     const restore = await world.backUp('a');
-    const id = await world.accept('a', HELD);
+    const id = await world.accept('a', QUARANTINED);
     await world.fail('a');
     await world.drain('b');
     await restore();
-    assert.deepEqual(heldFor(world, id), [HELD]);
+    assert.deepEqual(quarantinedRecipients(world, id), [QUARANTINED]);
   });
 });
 
 describe('a removed gateway', () => {
   it('accepts and delivers nothing, and hands back what only it has when it joins again', async (t) => {
     const world = await worldOf(t, 'a', 'b');
-    const copied = await world.accept('a', HELD, LATER);
+    const copied = await world.accept('a', QUARANTINED, LATER);
     await world.stop('b');
-    const alone = await world.accept('a', HELD, LATER);
+    const alone = await world.accept('a', QUARANTINED, LATER);
     await world.stop('a');
     await world.cluster.takeOut('a');
     await world.start('b');
     await world.start('a');
     const removed = world.cluster.at('a');
-    assert.equal(spoolPolicyFrom(removed.layout.spoolPolicy, assert.fail).current()?.accepting, false);
+    assert.equal(watchSpoolPolicy(removed.layout.spoolPolicy, assert.fail).current()?.accepting, false);
     assert.deepEqual(await removed.verdicts(copied, alone), ['wait', 'wait']);
     assert.equal(removed.shadow.counts().refusing, true);
     const joined = await world.replace('a', 'same');

@@ -6,7 +6,7 @@ import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
 import { markRestored } from '#node/cluster/shadow/restored-spool.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { ownersOf, untilTwoCopies } from '../../../../support/cluster/two-copies.ts';
+import { findOwners, untilTwoCopies } from '../../../../support/cluster/two-copies.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 import { fakePipeline } from './fake-pipeline.ts';
@@ -55,7 +55,7 @@ export class WaitingWorld {
   }
 
   ownerOf(spoolId: string): FakeGateway {
-    const owners = ownersOf(this.running, spoolId);
+    const owners = findOwners(this.running, spoolId);
     assert.equal(owners.length, 1);
     return owners[0]!;
   }

@@ -45,7 +45,7 @@ async function unpack(packed: Buffer, unpackedBytes: number): Promise<{ content:
     {
       text() {},
       message() {},
-      unreadable: (cause) => causes.push(cause),
+      reportUnreadable: (cause) => causes.push(cause),
       file(_type, depth, bytes) {
         if (depth > 0) files.push(bytes);
         return depth === 0;

@@ -11,11 +11,11 @@ import { chooseEncryptionAlgorithms } from '#node/formats/crypto/cms/choose-algo
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
-import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { checkExtensions } from '#node/formats/extensions/check-extensions.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { People } from '../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../support/node/formats/crypto/cms/people.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../../../docs/examples/more-ciphers.mjs', import.meta.url));
 const CONTENT = Buffer.from(`Content-Type: text/plain\r\n\r\n${'hello '.repeat(500)}\r\n`);
@@ -25,15 +25,15 @@ const extension = (file: string) => ({
 });
 
 describe('the extension that the documentation shows', () => {
-  const people = new People();
+  const users = new CmsUsers();
   before(() => loadExtensions([extension(EXAMPLE)]));
 
   const openssl = (args: readonly string[], input: Buffer): Buffer =>
-    execFileSync('openssl', ['cms', '-binary', ...args], { cwd: people.folder, input });
+    execFileSync('openssl', ['cms', '-binary', ...args], { cwd: users.folder, input });
   const envelopeFor = (profile: 'own-camellia' | 'own-chacha'): Buffer => {
-    const { certificate } = people.person('rsa-2048');
+    const { certificate } = users.person('rsa-2048');
     const sending = chooseEncryptionAlgorithms([
-      { certificate, capabilities: capabilitiesOfProfile(profile) },
+      { certificate, capabilities: findProfileCapabilities(profile) },
     ]);
     const made = envelop({ sizeBytes: CONTENT.length, chunks: () => [CONTENT] }, sending);
     return Buffer.concat([...made.chunks()]);
@@ -41,8 +41,8 @@ describe('the extension that the documentation shows', () => {
   const opened = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
     const { algorithms, outcome, content } = await openEnvelope({
       cms: () => [cms],
-      keys: [{ keyId: 'rsa-2048', certificate: people.person('rsa-2048').certificate }],
-      port: people.port,
+      keys: [{ keyId: 'rsa-2048', certificate: users.person('rsa-2048').certificate }],
+      port: users.port,
       weakCiphers: [],
     });
     assert.equal(outcome, 'opened');
@@ -57,8 +57,11 @@ describe('the extension that the documentation shows', () => {
       openssl(['-cmsout', '-print', '-noout', '-inform', 'DER'], cms).toString(),
       /camellia-256-cbc/,
     );
-    const theirs = openssl(['-encrypt', '-outform', 'DER', '-camellia256', 'rsa-2048.pem'], CONTENT);
-    assert.deepEqual(await opened(theirs), { algorithms: ['Camellia-256-CBC', 'RSA'], content: CONTENT });
+    const fromOpenssl = openssl(['-encrypt', '-outform', 'DER', '-camellia256', 'rsa-2048.pem'], CONTENT);
+    assert.deepEqual(await opened(fromOpenssl), {
+      algorithms: ['Camellia-256-CBC', 'RSA'],
+      content: CONTENT,
+    });
   });
 
   it('encrypts with ChaCha20-Poly1305 (RFC 8103), and detects a changed byte', async () => {
@@ -77,7 +80,7 @@ describe('an unusable extension prevents start-up, and the error gives the line'
   });
   after(() => rmSync(folder, { recursive: true }));
 
-  const tried = (source: string, change: object = {}): void => {
+  const loadSource = (source: string, change: object = {}): void => {
     const file = join(folder, 'mine.mjs');
     writeFileSync(file, source);
     const extensions = [{ ...extension(file), ...change }];
@@ -87,7 +90,7 @@ describe('an unusable extension prevents start-up, and the error gives the line'
   };
   const example = readFileSync(EXAMPLE, 'utf8');
 
-  it('unless it is valid', () => tried(example));
+  it('unless it is valid', () => loadSource(example));
   for (const [what, source, message] of [
     ['a fault in its text', 'export default {', /sealgate\.yaml:2: extensions\.0: .*mine\.mjs: Unexpected/],
     ['no description', 'export const version = 1;', /its default export is wrong/],
@@ -108,10 +111,10 @@ describe('an unusable extension prevents start-up, and the error gives the line'
       /.* is already built in/,
     ],
   ] as const)
-    it(`for ${what}`, () => assert.throws(() => tried(source), message));
+    it(`for ${what}`, () => assert.throws(() => loadSource(source), message));
   it('for a checksum that differs from the settings', () =>
     assert.throws(
-      () => tried(example, { sha256: '0'.repeat(64) }),
+      () => loadSource(example, { sha256: '0'.repeat(64) }),
       /its SHA-256 is [0-9a-f]{64}, which does not match/,
     ));
 });

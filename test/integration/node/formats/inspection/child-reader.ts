@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 
 function outcome(attempt: () => unknown): string {
   try {
@@ -53,6 +53,6 @@ async function respond({ bytes, limits }: DocumentRequest): Promise<void> {
 }
 process.stdin.on(
   'data',
-  frameReader((request) => void respond(request as DocumentRequest)),
+  createFrameReader((request) => void respond(request as DocumentRequest)),
 );
 writeFileSync(3, encodeFrame('ready'));

@@ -10,13 +10,16 @@ import { after, describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { ZipFile } from 'yazl';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
-import { type DocumentProcesses, documentProcesses } from '#node/formats/inspection/document-processes.ts';
-import { documentText } from '#node/formats/inspection/document-text.ts';
-import { messageLimits } from '#node/formats/inspection/limits.ts';
+import {
+  createDocumentProcesses,
+  type DocumentProcesses,
+} from '#node/formats/inspection/document-processes.ts';
+import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
+import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
-import { faultOf, mayBePermanent } from '#node/mail/protect/workers/fault.ts';
+import { classifyFault, mayBePermanent } from '#node/mail/protect/workers/fault.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { parsed } from '../../../../support/domain/formats/mime/fixture.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -37,7 +40,7 @@ function zip(entries: Record<string, Buffer | string>): Promise<Buffer> {
 }
 
 describe('the document reader', () => {
-  const { read, stop } = documentProcesses();
+  const { read, stop } = createDocumentProcesses();
   after(stop);
 
   it('counts a value once across the text and all documents', async () => {
@@ -121,8 +124,12 @@ describe('the document reader', () => {
 
   it('returns the start of a text for a preview', async () => {
     const bytes = gzipSync('Discharge letter');
-    assert.deepEqual(await documentText(bytes, 9, read), { text: 'Discharge', isCut: true, unreadable: [] });
-    assert.equal((await documentText(bytes, 100, read)).isCut, false);
+    assert.deepEqual(await extractDocumentText(bytes, 9, read), {
+      text: 'Discharge',
+      isCut: true,
+      unreadable: [],
+    });
+    assert.equal((await extractDocumentText(bytes, 100, read)).isCut, false);
   });
 
   it('tells an OpenDocument file from an archive, and lists the types in an archive', async () => {
@@ -132,7 +139,7 @@ describe('the document reader', () => {
       file('b.odt', await zip({ a: 'a', b: gzipSync('\x7fELF') })),
       file('c.7z', Buffer.from('7z\xbc\xaf\x27\x1c', 'latin1')),
     );
-    const octets = octetsOf(Buffer.from(message));
+    const octets = toOctets(Buffer.from(message));
     const files = await detectFiles(octets, parsed(octets), read);
     assert.deepEqual(
       files.map(({ detectedType }) => detectedType),
@@ -151,14 +158,17 @@ describe('the document reader', () => {
 
 describe('a document process', () => {
   const program = fileURLToPath(new URL('./child-reader.ts', import.meta.url));
-  function started(t: TestContext, options: Parameters<typeof documentProcesses>[0] = {}): DocumentProcesses {
-    const processes = documentProcesses({ program, ...options });
+  function started(
+    t: TestContext,
+    options: Parameters<typeof createDocumentProcesses>[0] = {},
+  ): DocumentProcesses {
+    const processes = createDocumentProcesses({ program, ...options });
     t.after(processes.stop);
     return processes;
   }
   const request = (act: string, more: Partial<DocumentRequest> = {}): DocumentRequest => ({
     ...{ task: { do: 'text', charactersMax: 1000 }, bytes: Buffer.from(act), isText: false, depth: 0 },
-    ...{ limits: messageLimits(), timeoutMs: 60_000, waitMs: 60_000, ...more },
+    ...{ limits: createMessageLimits(), timeoutMs: 60_000, waitMs: 60_000, ...more },
   });
 
   it('has no files, environment, child processes or threads', async (t) => {
@@ -220,8 +230,8 @@ describe('a document process', () => {
   it('makes mail wait if it is busy or stopped', async (t) => {
     const { read, stop } = started(t);
     const unavailable = { code: 'unavailable' };
-    const slow = [read(request('hang')), read(request('hang'))].map((one) =>
-      assert.rejects(one, unavailable),
+    const slow = [read(request('hang')), read(request('hang'))].map((pending) =>
+      assert.rejects(pending, unavailable),
     );
     await assert.rejects(read(request('pid', { waitMs: 1 })), { ...unavailable, message: /busy/ });
     await stop();
@@ -231,7 +241,7 @@ describe('a document process', () => {
   it('makes mail wait if the host denies it processor time or memory', async (t) => {
     const { read } = started(t);
     const isDeferred = (error: NodeJS.ErrnoException): boolean =>
-      faultOf(error.code) === 'elsewhere' && mayBePermanent(error);
+      classifyFault(error.code) === 'elsewhere' && mayBePermanent(error);
     const pid = Number((await read(request('pid'))).text);
     process.kill(pid, 'SIGSTOP');
     await assert.rejects(read(request('pid', { timeoutMs: 500, waitMs: 0 })), isDeferred);
@@ -256,7 +266,7 @@ describe('a document process', () => {
       findings(withFiles(file('a.pdf', '%PDF-1.7')), read),
       (error: NodeJS.ErrnoException) => {
         assert.match(error.message, /^the document reader cannot be started: .*Cannot find module/);
-        return faultOf(error.code) === 'elsewhere';
+        return classifyFault(error.code) === 'elsewhere';
       },
     );
   });

@@ -12,10 +12,10 @@ import { readImage } from '#node/formats/pdf/image/read-image.ts';
 import { fuzzCases, fuzzSeed } from '../../../../support/fault/mutation.ts';
 import {
   htmlMail,
-  mailOf,
+  multipartMail,
   part,
   pdfFixture,
-  pdfOf,
+  renderPdf,
   textMail,
   withPdf,
 } from '../../../../support/node/formats/pdf/pdf-tools.ts';
@@ -28,7 +28,7 @@ const says = (text: string, words: RegExp) =>
   assert.ok(words.test(text), `${words} is not in ${text.slice(-300)}`);
 
 function looked(mail: Buffer, draw = true): { text: string; attachments: string[]; pages: number } {
-  return withPdf(pdfOf(mail), (disk) => {
+  return withPdf(renderPdf(mail), (disk) => {
     disk.check(draw);
     const pages = Number(/Pages: +(\d+)/.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
     return { text: disk.text(), attachments: disk.attachments(), pages };
@@ -157,7 +157,7 @@ describe('malformed images', () => {
   });
 
   it('are attached if they cannot be shown', () => {
-    const mail = mailOf('Pictures', 'multipart/related', [
+    const mail = multipartMail('Pictures', 'multipart/related', [
       part(['Content-Type: text/html'], '<p>See <img src="cid:a" alt="the fracture"></p>'),
       part(['Content-Type: image/webp; name="x.webp"', 'Content-ID: <a>'], Buffer.from('RIFF....WEBPVP8 ')),
     ]);
@@ -176,7 +176,9 @@ describe('attachments', () => {
       ),
     );
     withPdf(
-      pdfOf(mailOf('Many', 'multipart/mixed', [part(['Content-Type: text/plain'], 'text'), ...parts])),
+      renderPdf(
+        multipartMail('Many', 'multipart/mixed', [part(['Content-Type: text/plain'], 'text'), ...parts]),
+      ),
       (disk) => {
         disk.check();
         const names = disk.attachments();
@@ -205,7 +207,7 @@ describe('attachments', () => {
         Buffer.from('x'),
       ),
     );
-    const { attachments } = looked(mailOf('Names', 'multipart/mixed', parts));
+    const { attachments } = looked(multipartMail('Names', 'multipart/mixed', parts));
     assert.equal(attachments.length, names.length);
     for (const name of attachments) assert.doesNotMatch(name, /[/\\\u0000-\u001f\u202e]|^\./, name);
   });
@@ -214,7 +216,7 @@ describe('attachments', () => {
 describe('texts', () => {
   it('with an unknown, wrong or missing charset', () => {
     const mail = (charset: string, octets: Buffer, type = 'text/plain') =>
-      mailOf('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], octets)]);
+      multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], octets)]);
     const utf8 = Buffer.from('Grüße aus Köln');
     const latin1 = Buffer.from('Grüße aus Köln', 'latin1');
     says(looked(mail('; charset=x-unknown', utf8)).text, /Grüße aus Köln/);
@@ -284,7 +286,7 @@ describe('mutated HTML', () => {
           const start = at % (html.length + 1);
           html = html.slice(0, start) + bit + html.slice(start + length);
         }
-        withPdf(pdfOf(htmlMail('Mutated', html)), (disk) => {
+        withPdf(renderPdf(htmlMail('Mutated', html)), (disk) => {
           const { status, out, err } = disk.run('qpdf', ['--check', disk.path]);
           assert.equal(status, 0, `${out}${err}`);
         });

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
-import { requestFor, textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { pdfRequest, textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const sizeBytes = Number(process.argv[2]);
 const LINE = Buffer.from(`${Buffer.alloc(57, 0xa5).toString('base64')}\r\n`);
@@ -47,21 +47,21 @@ const octets: Octets = {
 function run(): number {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
-  const made = makePdf({ ...requestFor(textMail('x', 'x')), octets, entity: parsed.mail });
+  const made = makePdf({ ...pdfRequest(textMail('x', 'x')), octets, entity: parsed.mail });
   if ('refused' in made) throw new Error(made.refused);
   const hash = createHash('sha256');
   let written = 0;
-  for (const one of made.pieces) {
-    hash.update(one);
-    written += one.length;
+  for (const chunk of made.chunks) {
+    hash.update(chunk);
+    written += chunk.length;
     if (written % 64 === 0) peak = Math.max(peak, process.memoryUsage().rss);
   }
   peak = Math.max(peak, process.memoryUsage().rss);
   return written;
 }
 
-const warm = makePdf(requestFor(textMail('x', 'x')));
-if ('pieces' in warm) for (const _ of warm.pieces);
+const warm = makePdf(pdfRequest(textMail('x', 'x')));
+if ('chunks' in warm) for (const _ of warm.chunks);
 let peak = process.memoryUsage().rss;
 const before = peak;
 const written = run();

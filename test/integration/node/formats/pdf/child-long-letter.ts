@@ -1,6 +1,6 @@
 /** Child process of long-letters.test.ts: converts a message of a million characters to a PDF, and prints its page count. */
 import type { Buffer } from 'node:buffer';
-import { htmlMail, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { htmlMail, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const CHARS = 1_000_000;
 const LINES: Readonly<Record<string, (i: number) => string>> = {
@@ -14,7 +14,7 @@ const kind = process.argv[2]!;
 let html = '';
 for (let i = 0; html.length < CHARS; i += 1) html += LINES[kind]!(i);
 if (kind === 'table') html = `<table><tr><td>${html}</td></tr></table>`;
-const pdf: Buffer = pdfOf(htmlMail('Long', html));
+const pdf: Buffer = renderPdf(htmlMail('Long', html));
 withPdf(pdf, (disk) => {
   const pages = Number(/^Pages:\s+(\d+)/m.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
   console.log(JSON.stringify({ pages }));

@@ -1,7 +1,7 @@
 /** HTML messages in a PDF: what is shown, in which order, and what never is. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { htmlMail, pdfFixture, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { htmlMail, pdfFixture, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 interface Seen {
   readonly text: string;
@@ -12,7 +12,7 @@ interface Seen {
 }
 
 function seen(html: string): Seen {
-  return withPdf(pdfOf(htmlMail('Subject', html)), (disk) => {
+  return withPdf(renderPdf(htmlMail('Subject', html)), (disk) => {
     disk.check();
     const clear = disk.opened();
     return {

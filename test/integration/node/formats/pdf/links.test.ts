@@ -5,16 +5,16 @@ import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import type { PdfRequest } from '#node/formats/pdf/port.ts';
 import {
   htmlMail,
-  mailOf,
+  multipartMail,
   part,
   pdfFixture,
-  pdfOf,
+  renderPdf,
   textMail,
   withPdf,
 } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const seen = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
-  withPdf(pdfOf(mail, { reply: null, ...changes }), (disk) => {
+  withPdf(renderPdf(mail, { reply: null, ...changes }), (disk) => {
     disk.check(false);
     const links = disk.links().map(({ text, url }) => `${text.replace(/\[\d\]/, '')} > ${url}`.trim());
     return {
@@ -112,7 +112,7 @@ describe('a photo', () => {
       photo.writeUInt16BE(height, frame + 5);
       photo.writeUInt16BE(width, frame + 7);
       const parts = [part(['Content-Type: text/plain'], 'Look'), inline('jpeg', 'IMG_1.jpg', photo)];
-      return withPdf(pdfOf(mailOf('Photo', 'multipart/mixed', parts)), (disk) => disk.text());
+      return withPdf(renderPdf(multipartMail('Photo', 'multipart/mixed', parts)), (disk) => disk.text());
     };
     assert.doesNotMatch(textWith(6000, 4000), /not shown/);
     assert.match(textWith(16_000, 12_000), /IMG_1\.jpg: image attached, not shown here/);
@@ -120,7 +120,10 @@ describe('a photo', () => {
 
   it('in HEIC format is mentioned in the text, and attached under its name', () => {
     const html = part(['Content-Type: text/html'], '<p>Look</p><img src="cid:p@x">');
-    const mail = mailOf('Photo', 'multipart/related', [html, inline('heic', 'IMG_2.HEIC', Buffer.alloc(99))]);
+    const mail = multipartMail('Photo', 'multipart/related', [
+      html,
+      inline('heic', 'IMG_2.HEIC', Buffer.alloc(99)),
+    ]);
     const { pages, attachments } = seen(mail);
     assert.match(pages[1] ?? '', /IMG_2\.HEIC: image attached/);
     assert.deepEqual(attachments, ['IMG_2.HEIC']);

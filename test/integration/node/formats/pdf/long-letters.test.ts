@@ -6,14 +6,14 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { PageFlow } from '#node/formats/pdf/layout/page-flow.ts';
-import { portionsOf } from '#node/formats/pdf/layout/portions.ts';
+import { splitIntoBatches } from '#node/formats/pdf/layout/portions.ts';
 import { BODY, paragraph, textRun } from '#node/formats/pdf/layout/styles.ts';
 import { placeBlocks } from '#node/formats/pdf/make-pdf.ts';
 import type { Block } from '#node/formats/pdf/text/model.ts';
-import { ALL_SIDES, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
+import { allSides, PLAIN_BOX } from '#node/formats/pdf/text/model.ts';
 import { StructureNode } from '#node/formats/pdf/write/structure.ts';
 import { textMail } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
@@ -37,7 +37,7 @@ describe('a message of hundreds of pages', () => {
   }
 
   it("is truncated when time runs out, and the next recipient's PDF still has its beginning", () => {
-    const parsed = parseMime(octetsOf(textMail('x', 'x')));
+    const parsed = parseMime(toOctets(textMail('x', 'x')));
     assert.ok(parsed.kind === 'continue');
     const entity = parsed.mail;
     const line = 'a line of this letter '.repeat(50);
@@ -75,7 +75,7 @@ describe('chunks of a message', () => {
   const text = (chars: number): Block => paragraph([textRun('word '.repeat(chars / 5), BODY)]);
   const textIn = (block: Block): string => {
     if (block.kind === 'paragraph')
-      return block.inlines.map((one) => (one.kind === 'text' ? one.text : '')).join('');
+      return block.inlines.map((inline) => (inline.kind === 'text' ? inline.text : '')).join('');
     if (block.kind === 'box') return block.children.map(textIn).join('');
     if (block.kind === 'list') return block.items.flatMap(({ children }) => children.map(textIn)).join('');
     if (block.kind === 'table')
@@ -85,7 +85,7 @@ describe('chunks of a message', () => {
     return '';
   };
   const cell = (children: Block[]) => ({
-    ...{ children, style: PLAIN_BOX, columns: 1, rows: 1, isHead: false, align: 'top' as const },
+    ...{ children, style: PLAIN_BOX, columns: 1, rows: 1, isHeader: false, align: 'top' as const },
   });
   const table = (rows: Block[][]): Block => ({
     ...{
@@ -102,7 +102,7 @@ describe('chunks of a message', () => {
     const quoted: Block = {
       kind: 'box',
       tag: 'BlockQuote',
-      style: { ...PLAIN_BOX, padding: ALL_SIDES(3) },
+      style: { ...PLAIN_BOX, padding: allSides(3) },
       children: [text(90_000)],
     };
     const list: Block = {
@@ -118,20 +118,20 @@ describe('chunks of a message', () => {
       table([[text(150_000)]]),
       table([[text(40_000)], [text(40_000)]]),
     ]) {
-      const portions = [...portionsOf([block])];
+      const portions = [...splitIntoBatches([block])];
       assert.ok(portions.length > 1, block.kind);
       assert.equal(portions.flat().map(textIn).join(''), textIn(block));
     }
   });
 
   it('keep the background of a table that is split', () => {
-    const [first] = [...portionsOf([table([[text(150_000)]])])][0]!;
+    const [first] = [...splitIntoBatches([table([[text(150_000)]])])][0]!;
     assert.ok(first?.kind === 'box');
     assert.deepEqual(first.style.background, [0, 0, 0]);
   });
 
   it('leave a table of thirty pages unchanged', () => {
     const whole = table(Array.from({ length: 50 }, () => [text(1_000)]));
-    assert.deepEqual([...portionsOf([whole])], [[whole]]);
+    assert.deepEqual([...splitIntoBatches([whole])], [[whole]]);
   });
 });

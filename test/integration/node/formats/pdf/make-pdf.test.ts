@@ -6,19 +6,19 @@ import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { readByPdfJs } from '../../../../support/node/formats/pdf/pdf-reader.ts';
 import {
-  mailOf,
+  multipartMail,
   PASSWORD,
   PdfOnDisk,
   part,
   pdfFixture,
-  pdfOf,
-  requestFor,
+  pdfRequest,
+  renderPdf,
   textMail,
   withPdf,
 } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const REPORT = Buffer.from('%PDF-1.4 the report itself, with the word Zanzibar in it');
-const MAIL = mailOf('Your results, Kilimanjaro', 'multipart/mixed', [
+const MAIL = multipartMail('Your results, Kilimanjaro', 'multipart/mixed', [
   part(
     ['Content-Type: text/plain; charset=utf-8', 'Content-Transfer-Encoding: 8bit'],
     'Dear Bo,\r\n\r\nthe laboratory found Samarkand in your blood. 👍\r\n',
@@ -34,7 +34,7 @@ describe('the PDF of a message', () => {
   for (const algorithm of ['aes-256', 'aes-128'] as const) {
     it(`is read by every program with the password, and is ${algorithm}`, async () => {
       const password = 'Wolke-Anker-7';
-      const pdf = pdfOf(MAIL, { algorithm, password, attachOriginal: true });
+      const pdf = renderPdf(MAIL, { algorithm, password, attachOriginal: true });
       withPdf(
         pdf,
         (disk) => {
@@ -72,7 +72,7 @@ describe('the PDF of a message', () => {
   }
 
   it('does not open with a wrong password, with none, or with the password of another PDF', async () => {
-    const pdf = pdfOf(MAIL);
+    const pdf = renderPdf(MAIL);
     withPdf(pdf, (disk) => {
       for (const wrong of ['', 'wrong', PASSWORD.toLowerCase(), `${PASSWORD} `]) {
         assert.notEqual(disk.run('qpdf', ['--check', disk.path], wrong).status, 0);
@@ -94,7 +94,7 @@ describe('the PDF of a message', () => {
       '🔑🔑🔑',
       'x'.repeat(127),
     ]) {
-      const pdf = pdfOf(textMail('Any', 'The word is Samarkand.'), { password });
+      const pdf = renderPdf(textMail('Any', 'The word is Samarkand.'), { password });
       const look = (disk: PdfOnDisk) => {
         assert.equal(disk.run('qpdf', ['--check', disk.path]).status, 0, password);
         // Poppler's tools accept only 32 bytes on the command line.
@@ -106,13 +106,15 @@ describe('the PDF of a message', () => {
   });
 
   it('opens with the normalised password, however it was typed (SASLprep, RFC 4013)', () => {
-    const pdf = pdfOf(textMail('Any', 'The word is Samarkand.'), { password: 'ﬁle\u00a0cafe\u0301\u00ad' });
+    const pdf = renderPdf(textMail('Any', 'The word is Samarkand.'), {
+      password: 'ﬁle\u00a0cafe\u0301\u00ad',
+    });
     withPdf(pdf, (disk) => assert.ok(disk.text().includes('Samarkand')), 'file café');
   });
 
   it('rejects an invalid password', () => {
     const refusal = (password: string, algorithm: 'aes-256' | 'aes-128' = 'aes-256') => {
-      const made = makePdf(requestFor(MAIL, { password, algorithm }));
+      const made = makePdf(pdfRequest(MAIL, { password, algorithm }));
       return 'refused' in made ? made.refused : null;
     };
     assert.equal(refusal(''), 'empty');
@@ -125,7 +127,7 @@ describe('the PDF of a message', () => {
 
   it('reveals nothing outside the encryption: no text, name, type or structure', () => {
     for (const algorithm of ['aes-256', 'aes-128'] as const) {
-      const pdf = pdfOf(MAIL, { algorithm, password: 'Wolke-Anker-7', attachOriginal: true });
+      const pdf = renderPdf(MAIL, { algorithm, password: 'Wolke-Anker-7', attachOriginal: true });
       const octets = pdf.toString('latin1');
       const words = [
         ...[
@@ -165,15 +167,15 @@ describe('the PDF of a message', () => {
   });
 
   it('differs each time: no key, IV or identifier is reused', () => {
-    const [one, two] = [pdfOf(MAIL), pdfOf(MAIL)];
+    const [first, second] = [renderPdf(MAIL), renderPdf(MAIL)];
     const entries = (pdf: Buffer) =>
       [...pdf.toString('latin1').matchAll(/\/(?:O|U|OE|UE|Perms) (<[0-9a-f]+>)/g)].map((m) => m[1]);
-    assert.equal(entries(one).length, 5);
-    for (const entry of entries(one)) assert.ok(!entries(two).includes(entry));
+    assert.equal(entries(first).length, 5);
+    for (const entry of entries(first)) assert.ok(!entries(second).includes(entry));
   });
 
   it('has one link, the button, and no other active content', () => {
-    withPdf(pdfOf(MAIL), (disk) => {
+    withPdf(renderPdf(MAIL), (disk) => {
       const clear = disk.opened();
       assert.equal(clear.match(/\/S \/URI/g)?.length, 1);
       assert.equal(clear.match(/\/Subtype \/Link/g)?.length, 1);
@@ -183,15 +185,15 @@ describe('the PDF of a message', () => {
         /\/(?:JavaScript|JS|AcroForm|OpenAction|AA|Launch|SubmitForm|GoToR|RichMedia|XFA)\b/,
       );
     });
-    withPdf(pdfOf(MAIL, { reply: null }), (disk) => assert.doesNotMatch(disk.opened(), /\/URI/));
+    withPdf(renderPdf(MAIL, { reply: null }), (disk) => assert.doesNotMatch(disk.opened(), /\/URI/));
     assert.throws(() =>
-      makePdf(requestFor(MAIL, { reply: { address: 'http://plain.example/', untilMs: 0 } })),
+      makePdf(pdfRequest(MAIL, { reply: { address: 'http://plain.example/', untilMs: 0 } })),
     );
   });
 
   it('is tagged, has bookmarks, a title and its language', () => {
     const template = standardTemplate('Klinik am See', 'de');
-    withPdf(pdfOf(MAIL, { template, language: 'de' }), (disk) => {
+    withPdf(renderPdf(MAIL, { template, language: 'de' }), (disk) => {
       const clear = disk.opened();
       assert.match(clear, /\/Marked true/);
       assert.match(clear, /\/Lang \(de\)/);
@@ -222,7 +224,7 @@ describe('the PDF of a message', () => {
         page: 'a4' as const,
         logo: pdfFixture('logo.png'),
       };
-      withPdf(pdfOf(MAIL, { language, template }), (disk) => {
+      withPdf(renderPdf(MAIL, { language, template }), (disk) => {
         disk.check();
         assert.ok(disk.text().includes(buttons[language]));
       });
@@ -230,8 +232,8 @@ describe('the PDF of a message', () => {
   });
 
   it('links to the message itself, with different wording, if it is read online', () => {
-    const reply = { address: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensLetter: true as const };
-    withPdf(pdfOf(MAIL, { reply }), (disk) => {
+    const reply = { address: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensMessage: true as const };
+    withPdf(renderPdf(MAIL, { reply }), (disk) => {
       const text = disk.text();
       assert.ok(text.includes('Open in browser') && !text.includes('Reply securely'), text);
     });
@@ -241,15 +243,15 @@ describe('the PDF of a message', () => {
     const mail = textMail('{company} {{7*7}} {constructor}', 'Hello.');
     const standard = standardTemplate('Lake Clinic', 'en');
     const texts = { ...standard.texts, cover: 'About {subject}, {nothing}, {__proto__}.' };
-    withPdf(pdfOf(mail, { template: { ...standard, texts } }), (disk) => {
+    withPdf(renderPdf(mail, { template: { ...standard, texts } }), (disk) => {
       const text = disk.text().replace(/\s+/g, ' ');
       assert.ok(text.includes('About {company} {{7*7}} {constructor}, {nothing}, {__proto__}.'), text);
     });
   });
 
   it('is complete for a message without text: the message itself is attached', () => {
-    const mail = mailOf('Sealed', 'application/pkcs7-mime', ['']);
-    withPdf(pdfOf(mail), (disk) => {
+    const mail = multipartMail('Sealed', 'application/pkcs7-mime', ['']);
+    withPdf(renderPdf(mail), (disk) => {
       disk.check();
       assert.deepEqual(disk.attachments(), ['original message.eml']);
       assert.ok(disk.text().includes('This message has no text.'));
@@ -259,7 +261,7 @@ describe('the PDF of a message', () => {
 
 describe('a PDF on disk', () => {
   it('is found damaged by the check that the tests rely on', () => {
-    const pdf = pdfOf(MAIL);
+    const pdf = renderPdf(MAIL);
     pdf.fill(0, pdf.length >> 1, (pdf.length >> 1) + 2_000);
     const disk = new PdfOnDisk(pdf);
     assert.throws(() => disk.check());

@@ -6,16 +6,16 @@ import { describe, it } from 'node:test';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import {
   htmlMail,
-  mailOf,
+  multipartMail,
   part,
-  pdfOf,
+  renderPdf,
   textMail,
   withPdf,
 } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 /** The words on the message's first page, with their positions in points from the top. */
 function wordsOf(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
-  return withPdf(pdfOf(mail), (disk) => {
+  return withPdf(renderPdf(mail), (disk) => {
     const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
     return [...out.matchAll(/<word xMin="([\d.]+)" yMin="([\d.]+)"[^>]*>([^<]*)</g)].map(
       ([, x, y, word]) => ({
@@ -31,7 +31,7 @@ const distance = (html: string): number => {
 };
 
 describe('an empty line in an HTML message', () => {
-  const one = distance('<div>above</div><div>below</div>');
+  const singleLine = distance('<div>above</div><div>below</div>');
   for (const [name, html, lines] of [
     ['of Apple Mail and Gmail', '<div>above</div><div><br></div><div>below</div>', 2],
     ['two of them', '<div>above</div><div><br></div><div><br></div><div>below</div>', 3],
@@ -46,8 +46,8 @@ describe('an empty line in an HTML message', () => {
   ] as const) {
     it(`is kept: ${name}`, () => {
       assert.ok(
-        Math.abs(distance(html) - lines * one) < 1,
-        `${distance(html)} points, not ${lines} × ${one}`,
+        Math.abs(distance(html) - lines * singleLine) < 1,
+        `${distance(html)} points, not ${lines} × ${singleLine}`,
       );
     });
   }
@@ -56,7 +56,7 @@ describe('an empty line in an HTML message', () => {
 describe('empty lines at the end of a message', () => {
   it('do not create an extra page', () => {
     for (const end of ['<div><br></div>'.repeat(60), '<br>'.repeat(60), `<p>${'<br>'.repeat(60)}</p>`])
-      withPdf(pdfOf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
+      withPdf(renderPdf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
         assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
       );
   });
@@ -65,7 +65,7 @@ describe('empty lines at the end of a message', () => {
 /** An image with a red bar at the top, as stored by a camera that was rotated. */
 function photo(orientation: number): Buffer {
   const template = { ...standardTemplate('', 'en'), accent: '#ff0000' };
-  const plain = withPdf(pdfOf(textMail('x', 'x'), { template }), (disk) => {
+  const plain = withPdf(renderPdf(textMail('x', 'x'), { template }), (disk) => {
     disk.run('pdftoppm', ['-jpeg', '-r', '40', '-singlefile', disk.path, join(disk.folder, 'photo')]);
     return readFileSync(join(disk.folder, 'photo.jpg'));
   });
@@ -78,7 +78,7 @@ function photo(orientation: number): Buffer {
 
 /** The side of the image on which the bar appears. */
 function barOf(mail: Buffer): string {
-  return withPdf(pdfOf(mail), (disk) => {
+  return withPdf(renderPdf(mail), (disk) => {
     disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
     const ppm = readFileSync(join(disk.folder, 'seen.ppm'));
     const [head, width] = /^P6\s+(\d+)\s+\d+\s+255\s/.exec(ppm.toString('latin1', 0, 40))!;
@@ -90,7 +90,7 @@ function barOf(mail: Buffer): string {
     const xs = red.map(([x]) => x).sort((a, b) => a - b);
     const ys = red.map(([, y]) => y).sort((a, b) => a - b);
     const near = (all: readonly number[], edge: number) =>
-      all.filter((one) => Math.abs(one - edge) <= 1).length;
+      all.filter((position) => Math.abs(position - edge) <= 1).length;
     const sides = {
       left: near(xs, xs[0]!),
       right: near(xs, xs.at(-1)!),
@@ -105,7 +105,7 @@ describe('a photograph', () => {
   const sides = ['top', 'top', 'bottom', 'bottom', 'left', 'right', 'right', 'left'];
   for (const [i, side] of sides.entries()) {
     it(`is rotated according to its Exif orientation ${i + 1} (its first row appears at the ${side})`, () => {
-      const mail = mailOf('Photo', 'multipart/related', [
+      const mail = multipartMail('Photo', 'multipart/related', [
         part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
         part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
       ]);
@@ -120,7 +120,7 @@ describe('a photograph', () => {
       `<table><tr><td>${flyer}</td></tr></table>`,
       `<div style="padding:8px">${flyer}</div>`,
     ]) {
-      withPdf(pdfOf(htmlMail('Flyer', html)), (disk) =>
+      withPdf(renderPdf(htmlMail('Flyer', html)), (disk) =>
         assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
       );
     }
@@ -140,7 +140,7 @@ describe('right-to-left names', () => {
     );
     const name = found.find(({ word }) => /[א-ת]/.test(word))!;
     const [leila, yamada] = ['leila@', 'yamada@'].map(
-      (word) => found.find((one) => one.word.includes(word))!,
+      (word) => found.find((box) => box.word.includes(word))!,
     );
     assert.ok(leila!.x > name.x, JSON.stringify(found));
     assert.ok(yamada!.y > leila!.y || yamada!.x > leila!.x);

@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Language } from '#domain/kernel/language.ts';
-import { mailOf, part, pdfFixture, pdfOf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import {
+  multipartMail,
+  part,
+  pdfFixture,
+  renderPdf,
+  withPdf,
+} from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 interface Seen {
   readonly text: string;
@@ -11,7 +17,7 @@ interface Seen {
 }
 
 function seen(mail: Buffer, language: Language = 'en'): Seen {
-  return withPdf(pdfOf(mail, { language }), (disk) => {
+  return withPdf(renderPdf(mail, { language }), (disk) => {
     disk.check();
     const pictures = disk.opened().match(/\/Subtype \/Image/g)?.length ?? 0;
     return { text: disk.text().replace(/\s+/g, ' '), attachments: disk.attachments(), pictures };
@@ -32,17 +38,24 @@ const photo = (disposition: string) =>
 describe('an image in a message without HTML', () => {
   it('appears at its place in the text, and is also attached', () => {
     for (const disposition of ['inline', '']) {
-      const mail = mailOf('Photo', 'multipart/mixed', [text('before'), photo(disposition), text('behind')]);
+      const mail = multipartMail('Photo', 'multipart/mixed', [
+        text('before'),
+        photo(disposition),
+        text('behind'),
+      ]);
       const { pictures, attachments } = seen(mail);
       assert.equal(pictures, 1);
       assert.deepEqual(attachments, ['IMG_1.jpg']);
-      const tags = withPdf(pdfOf(mail), (disk) => disk.run('pdfinfo', ['-struct-text', disk.path]).out);
+      const tags = withPdf(renderPdf(mail), (disk) => disk.run('pdfinfo', ['-struct-text', disk.path]).out);
       assert.match(tags, /before[\s\S]*Figure[\s\S]*behind/);
     }
   });
 
   it('that is sent as an attachment stays one', () => {
-    assert.equal(seen(mailOf('Photo', 'multipart/mixed', [text('before'), photo('attachment')])).pictures, 0);
+    assert.equal(
+      seen(multipartMail('Photo', 'multipart/mixed', [text('before'), photo('attachment')])).pictures,
+      0,
+    );
   });
 });
 
@@ -64,7 +77,10 @@ const calendar = (lines: readonly string[], method = 'REQUEST') =>
   );
 const invited = (lines: readonly string[], language: Language = 'en', method?: string) =>
   seen(
-    mailOf('Talk', 'multipart/alternative', [text('Please bring the papers.'), calendar(lines, method)]),
+    multipartMail('Talk', 'multipart/alternative', [
+      text('Please bring the papers.'),
+      calendar(lines, method),
+    ]),
     language,
   );
 
@@ -104,7 +120,7 @@ describe('a forwarded message', () => {
   const forwarded = (subject: string, parts: readonly string[], fileName = '; filename="mail.eml"') =>
     part(
       ['Content-Type: message/rfc822', `Content-Disposition: attachment${fileName}`],
-      mailOf(subject, 'multipart/mixed', parts)
+      multipartMail(subject, 'multipart/mixed', parts)
         .toString()
         .replace('boundary=bound', `boundary=${subject}`)
         .replaceAll('--bound', `--${subject}`),
@@ -117,7 +133,7 @@ describe('a forwarded message', () => {
 
   it('appears below the text with its header, and its attachments are attached to the PDF', () => {
     const { text: words, attachments } = seen(
-      mailOf('Fwd', 'multipart/mixed', [
+      multipartMail('Fwd', 'multipart/mixed', [
         text('For your information.'),
         forwarded('Decision', [html, decision]),
       ]),
@@ -130,14 +146,17 @@ describe('a forwarded message', () => {
   });
 
   it('without a file name is named after its subject', () => {
-    const mail = mailOf('Fwd', 'multipart/mixed', [text('See below.'), forwarded('Decision', [html], '')]);
+    const mail = multipartMail('Fwd', 'multipart/mixed', [
+      text('See below.'),
+      forwarded('Decision', [html], ''),
+    ]);
     assert.deepEqual(seen(mail).attachments, ['Decision.eml']);
   });
 
   it('is also shown if it forwards another one', () => {
     const inner = forwarded('Inner', [text('the oldest words')]);
     assert.match(
-      seen(mailOf('Fwd', 'multipart/mixed', [forwarded('Outer', [text('older words'), inner])])).text,
+      seen(multipartMail('Fwd', 'multipart/mixed', [forwarded('Outer', [text('older words'), inner])])).text,
       /older words.*the oldest words/,
     );
   });
@@ -146,16 +165,16 @@ describe('a forwarded message', () => {
 describe('messages from Word', () => {
   const htmlOf = (body: string) =>
     seen(
-      mailOf('Word', 'multipart/mixed', [
+      multipartMail('Word', 'multipart/mixed', [
         part(['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'], body),
       ]),
     ).text;
 
   it('have the intended bullets', () => {
-    const bullet = (font: string, letter: string) =>
-      `<p><span style='font-family:${font}'><span style='mso-list:Ignore'>${letter}<span style='font:7.0pt "Times New Roman"'>&nbsp; </span></span></span>item</p>`;
+    const bullet = (font: string, glyph: string) =>
+      `<p><span style='font-family:${font}'><span style='mso-list:Ignore'>${glyph}<span style='font:7.0pt "Times New Roman"'>&nbsp; </span></span></span>item</p>`;
     const words = htmlOf(
-      ['§', 'Ø', 'ü', 'q', '&#61656;'].map((letter) => bullet('Wingdings', letter)).join('') +
+      ['§', 'Ø', 'ü', 'q', '&#61656;'].map((glyph) => bullet('Wingdings', glyph)).join('') +
         bullet('Symbol', '·') +
         bullet('Symbol', '&#61623;'),
     );
@@ -179,8 +198,8 @@ describe('messages from Word', () => {
   it('keep an amount and its currency on one line', () => {
     const lines = (style: string) =>
       withPdf(
-        pdfOf(
-          mailOf('Sum', 'multipart/mixed', [
+        renderPdf(
+          multipartMail('Sum', 'multipart/mixed', [
             part(
               ['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'],
               `<table><tr><td width="95%">${'word '.repeat(60)}</td><td ${style}><b>2.431,17 €</b></td></tr></table>`,

@@ -1,24 +1,30 @@
 /** A PDF shows the text of Outlook's `winmail.dat` and contains its files. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
-import { tnefOf } from '../../../../support/domain/formats/tnef/tnef-file.ts';
-import { mailOf, part, pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
+import { simpleTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import {
+  multipartMail,
+  part,
+  pdfRequest,
+  renderPdf,
+  withPdf,
+} from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
 const FILES = [
   { title: 'PREISL~1.PDF', longName: LONG_NAME, content: Buffer.from('%PDF the list') },
   { title: 'photo.jpg', content: Buffer.from('a photo') },
 ];
-const WINMAIL = tnefOf('Grüße aus Outlook', FILES);
+const WINMAIL = simpleTnef('Grüße aus Outlook', FILES);
 const NAMED = [
   'Content-Type: application/ms-tnef; name=winmail.dat',
   'Content-Disposition: attachment; filename=winmail.dat',
 ];
 const mail = (parts: string[], file = WINMAIL): Buffer =>
-  mailOf('Prices', 'multipart/mixed', [...parts, part(NAMED, file)]);
+  multipartMail('Prices', 'multipart/mixed', [...parts, part(NAMED, file)]);
 /** As the pipeline requests it. */
-const pdfOfOutlook = (given: Buffer): Buffer => pdfOf(given, unpackedForPdf(requestFor(given)));
+const pdfOfOutlook = (given: Buffer): Buffer => renderPdf(given, unpackForPdf(pdfRequest(given)));
 
 describe('winmail.dat in a PDF', () => {
   it('is replaced by the files that it contains', () => {

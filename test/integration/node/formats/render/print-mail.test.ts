@@ -7,22 +7,22 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import type { PdfRequest } from '#node/formats/pdf/port.ts';
-import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
+import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
 import type { PrintPages } from '#node/formats/render/port.ts';
-import { htmlMail, requestFor, textMail, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
-import { browserHere } from '../../../../support/node/formats/render/browser-here.ts';
+import { htmlMail, pdfRequest, textMail, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { localBrowser } from '../../../../support/node/formats/render/browser-here.ts';
 
 const HTML = 'text/html; charset=utf-8';
 
 async function printed(
   mail: Buffer,
-  print: PrintPages = browserHere(),
+  print: PrintPages = localBrowser(),
   changes: Partial<PdfRequest> = {},
 ): Promise<{ pdf: Buffer; why: string | null }> {
-  const made = await mailPrinter(print)(requestFor(mail, changes));
-  if (!('pieces' in made)) return assert.fail('refused');
-  const pdf = Buffer.concat([...made.pieces].map((piece) => Uint8Array.from(piece)));
-  return { pdf, why: made.notRendered };
+  const made = await createMailPrinter(print)(pdfRequest(mail, changes));
+  if (!('chunks' in made)) return assert.fail('refused');
+  const pdf = Buffer.concat([...made.chunks].map((piece) => Uint8Array.from(piece)));
+  return { pdf, why: made.fallbackReason };
 }
 
 describe('a message that Chromium prints', () => {
@@ -135,17 +135,17 @@ describe('a message that Chromium prints', () => {
 describe('the built-in renderer takes over', () => {
   const MAIL = textMail('Letter', '<p>The text of the letter</p>', HTML);
   const endless: PrintPages = () =>
-    Promise.resolve({ kind: 'failed', why: 'too many messages waiting for the browser' });
-  for (const [name, print, why] of [
-    ['there is no Chromium', browserHere({ program: '/nowhere/chromium' }), /browser/],
-    ['it takes too long', browserHere({ timeoutMs: 1 }), /longer than 1 ms/],
-    ['it needs too much memory', browserHere({ memoryMb: 1 }), /more than 1 MB/],
-    ['it ends at once', browserHere({ program: '/bin/false' }), /browser/],
+    Promise.resolve({ kind: 'failed', reason: 'too many messages waiting for the browser' });
+  for (const [name, print, problem] of [
+    ['there is no Chromium', localBrowser({ program: '/nowhere/chromium' }), /browser/],
+    ['it takes too long', localBrowser({ timeoutMs: 1 }), /longer than 1 ms/],
+    ['it needs too much memory', localBrowser({ memoryMb: 1 }), /more than 1 MB/],
+    ['it ends at once', localBrowser({ program: '/bin/false' }), /browser/],
     ['the process says no', endless, /too many/],
   ] as const) {
     it(`when ${name}, and the trace says so`, async () => {
       const made = await printed(MAIL, print);
-      assert.match(made.why ?? '', why);
+      assert.match(made.why ?? '', problem);
       withPdf(made.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
     });
   }

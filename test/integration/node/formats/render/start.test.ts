@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { start } from '#node/formats/render/start.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 it("keeps Chromium's sandbox if the first print only takes too long", async (t) => {
@@ -16,7 +16,7 @@ it("keeps Chromium's sandbox if the first print only takes too long", async (t) 
   const record = (_: object, message: string): void => logged.resolve(message);
   const render = await start({
     settings: { render: { program, timeoutMs: 100, memoryMb: 1000 } },
-    layout: layoutOf(folder),
+    layout: dataLayout(folder),
     log: { info: record, warn: record, error: record },
   } as unknown as ProcessContext);
   t.after(() => render.stop().finally(() => rmSync(folder, { recursive: true })));

@@ -78,14 +78,14 @@ function gateway(name: string, number: number, priority: number, asUser: readonl
   return self;
 }
 
-const one = gateway('one', 1, 150);
+const first = gateway('one', 1, 150);
 /** Without root, as in the Debian package. Reading any file lets it load the sources, wherever they are. */
 const CAPABILITIES = '+net_admin,+net_raw,+dac_read_search';
-const two = gateway('two', 2, 100, [
+const second = gateway('two', 2, 100, [
   ...['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'],
   ...[`--inh-caps=${CAPABILITIES}`, `--ambient-caps=${CAPABILITIES}`],
 ]);
-type Gateway = typeof one;
+type Gateway = typeof first;
 
 const fetchFrom = (host: string): Promise<string> =>
   promisify(execFile)(...client.command('curl', '-sg', '--noproxy', '*', '-m1', `http://${host}:8081/`)).then(
@@ -93,7 +93,7 @@ const fetchFrom = (host: string): Promise<string> =>
     () => '',
   );
 const holders = (cidr = V4): string =>
-  [one, two].flatMap((g) => (g.machine.has(cidr) ? [g.name] : [])).join();
+  [first, second].flatMap((g) => (g.machine.has(cidr) ? [g.name] : [])).join();
 const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, WAIT_MS, () => `held by "${holders()}"\n${log.slice(-6000)}`);
 
@@ -122,7 +122,7 @@ async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   await once(child, 'exit');
 }
 
-before(() => two.setReady(false));
+before(() => second.setReady(false));
 after(async () => {
   await Promise.all(children.map((child) => end(child, 'SIGTERM')));
   network.remove();
@@ -130,15 +130,15 @@ after(async () => {
 });
 
 test('the ready gateway takes the IPv4 and IPv6 addresses', async () => {
-  await servedBy(one);
-  assert.deepEqual(one.state, { standing: 'ready', problem: null });
-  assert.match(one.machine.ip('-6', 'address'), /2001:db8::10\/64 .*deprecated/);
+  await servedBy(first);
+  assert.deepEqual(first.state, { standing: 'ready', problem: null });
+  assert.match(first.machine.ip('-6', 'address'), /2001:db8::10\/64 .*deprecated/);
 });
 
 test('they return when a network manager removes them', async () => {
   for (const address of ['192.0.2.10/32', V6]) {
-    one.machine.ip('address', 'delete', address, 'dev', 'eth0');
-    await servedBy(one);
+    first.machine.ip('address', 'delete', address, 'dev', 'eth0');
+    await servedBy(first);
   }
 });
 
@@ -146,133 +146,133 @@ test('another cluster with the same router ID takes nothing away, and keeps its 
   const file = join(root, 'neighbour.conf');
   const addresses = [{ cidr: '192.0.2.77/32', device: 'eth0' }] as const;
   writeFileSync(`${file}.priority`, '253\n');
-  const plan = { ...one.plan!, routerId: 10 };
+  const plan = { ...first.plan!, routerId: 10 };
   writeFileSync(file, managedConfig(plan, { addresses, source: '192.0.2.99/24' }, `${file}.priority`));
   const options = ['-nlGP', '-f', file, '-p', `${file}.pid`, '-r', `${file}.vrrp.pid`];
   const neighbour = spawn(...client.command('keepalived', ...options), { stdio: 'ignore' });
   children.push(neighbour);
   await eventually(() => client.has(addresses[0].cidr));
-  await staysWith(one).finally(() => end(neighbour, 'SIGTERM'));
+  await staysWith(first).finally(() => end(neighbour, 'SIGTERM'));
 });
 
 test('they use unicast once they know each other, and a further gateway does not interrupt the holder', async () => {
-  let logged = one.watch();
-  one.change({ peers: ['192.0.2.2', '198.51.100.7'] });
-  two.change({ peers: ['192.0.2.1'] });
+  let logged = first.watch();
+  first.change({ peers: ['192.0.2.2', '198.51.100.7'] });
+  second.change({ peers: ['192.0.2.1'] });
   await eventually(() => /Reload complete/.test(logged()));
-  await servedBy(one);
+  await servedBy(first);
   assert.match(
-    readFileSync(join(one.folder, 'keepalived.conf'), 'utf8'),
+    readFileSync(join(first.folder, 'keepalived.conf'), 'utf8'),
     /unicast_peer \{\s+192\.0\.2\.2\s+\}/,
   );
-  two.setReady(true);
-  logged = one.watch();
-  one.change({ peers: ['192.0.2.2', '192.0.2.3'] });
-  await staysWith(one);
+  second.setReady(true);
+  logged = first.watch();
+  first.change({ peers: ['192.0.2.2', '192.0.2.3'] });
+  await staysWith(first);
   assert.match(logged(), /Reload complete/);
 });
 
 test("outgoing connections use the machine's own address, also after DHCP has assigned it again", async () => {
-  const sourceOf = (host: string) => /src (\S+)/.exec(one.machine.ip('route', 'get', host))?.[1];
+  const sourceOf = (host: string) => /src (\S+)/.exec(first.machine.ip('route', 'get', host))?.[1];
   const batch = join(root, 'renewal');
   writeFileSync(batch, 'address delete 192.0.2.1/24 dev eth0\naddress add 192.0.2.1/24 dev eth0\n');
   // As systemd sets it.
-  await once(one.run('sh', '-c', 'echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries'), 'exit');
-  two.setReady(false);
-  one.machine.ip('-batch', batch);
-  await servedBy(one);
+  await once(first.run('sh', '-c', 'echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries'), 'exit');
+  second.setReady(false);
+  first.machine.ip('-batch', batch);
+  await servedBy(first);
   assert.deepEqual([sourceOf('192.0.2.99'), sourceOf('2001:db8::99')], ['192.0.2.1', '2001:db8::1']);
-  two.setReady(true);
+  second.setReady(true);
 });
 
 test('the election goes on after an interface has been reconfigured', async () => {
-  one.machine.ip('address', 'flush', 'dev', 'eth0', 'scope', 'global');
-  one.machine.ip('address', 'add', '192.0.2.1/24', 'dev', 'eth0');
-  one.machine.ip('address', 'add', '2001:db8::1/64', 'dev', 'eth0', 'nodad');
+  first.machine.ip('address', 'flush', 'dev', 'eth0', 'scope', 'global');
+  first.machine.ip('address', 'add', '192.0.2.1/24', 'dev', 'eth0');
+  first.machine.ip('address', 'add', '2001:db8::1/64', 'dev', 'eth0', 'nodad');
   await eventually(() => holders().length === 3);
-  two.setReady(false);
-  await servedBy(one);
-  two.setReady(true);
-  await staysWith(one);
+  second.setReady(false);
+  await servedBy(first);
+  second.setReady(true);
+  await staysWith(first);
 });
 
 test('a backup still takes over after its interface has been deleted and created again', async () => {
-  const logged = two.watch();
-  two.helper.kill('SIGSTOP'); // As if it happened between two polls.
-  two.machine.recreateInterface();
-  await eventually(() => /state UP/.test(two.machine.ip('link', 'show', 'eth0')));
-  two.helper.kill('SIGCONT');
+  const logged = second.watch();
+  second.helper.kill('SIGSTOP'); // As if it happened between two polls.
+  second.machine.recreateInterface();
+  await eventually(() => /state UP/.test(second.machine.ip('link', 'show', 'eth0')));
+  second.helper.kill('SIGCONT');
   await eventually(() => /Interface eth0 deleted/.test(logged()));
-  one.setReady(false);
-  await servedBy(two);
-  one.setReady(true);
-  two.setReady(false);
-  await servedBy(one);
-  two.setReady(true);
+  first.setReady(false);
+  await servedBy(second);
+  first.setReady(true);
+  second.setReady(false);
+  await servedBy(first);
+  second.setReady(true);
 });
 
 test('they move when the holder accepts no mail, and do not move back to the higher priority', async () => {
-  one.setReady(false);
-  await servedBy(two);
-  one.setReady(true);
-  await eventually(() => one.state?.standing === 'ready');
-  await staysWith(two);
+  first.setReady(false);
+  await servedBy(second);
+  first.setReady(true);
+  await eventually(() => first.state?.standing === 'ready');
+  await staysWith(second);
 });
 
 test('they move when the SMTP server hangs', async () => {
-  two.server.kill('SIGSTOP');
-  await servedBy(one);
-  two.server.kill('SIGCONT');
+  second.server.kill('SIGSTOP');
+  await servedBy(first);
+  second.server.kill('SIGCONT');
 });
 
 test('they move when only the admin UI is down', async () => {
-  one.isBeating = false;
-  await servedBy(two);
+  first.isBeating = false;
+  await servedBy(second);
 });
 
 test('a gateway that accepts mail outranks one that only has its admin UI', async () => {
-  two.setReady(false);
-  await servedBy(one);
+  second.setReady(false);
+  await servedBy(first);
 });
 
 test('if no gateway accepts mail, they go to one whose admin UI works', async () => {
-  one.setReady(false);
-  await servedBy(two);
+  first.setReady(false);
+  await servedBy(second);
 });
 
 test('a gateway that is down releases them even if no other takes them', async () => {
-  two.isBeating = false;
+  second.isBeating = false;
   await eventually(() => holders() === '');
-  for (const each of [one, two]) each.isBeating = true;
-  one.setReady(true);
-  await servedBy(one);
-  two.setReady(true);
+  for (const member of [first, second]) member.isBeating = true;
+  first.setReady(true);
+  await servedBy(first);
+  second.setReady(true);
 });
 
 test('they move when the machine is cut off, and only one gateway keeps them afterwards', async () => {
-  one.machine.setConnected(false);
+  first.machine.setConnected(false);
   await eventually(async () => (await fetchFrom('192.0.2.10')) === 'two');
   assert.equal(holders(), 'one,two');
-  one.machine.setConnected(true);
-  await servedBy(two); // Between equals, the higher address wins.
+  first.machine.setConnected(true);
+  await servedBy(second); // Between equals, the higher address wins.
 });
 
 test('a killed keepalived leaves no address behind, is reported, and is restarted', async () => {
-  process.kill(Number(readFileSync(join(two.folder, 'vrrp.pid'), 'utf8')), 'SIGKILL');
-  await eventually(() => two.state?.problem?.code === 'keepalived-failed');
-  await eventually(() => two.state?.problem === null && holders().length === 3);
-  await servedBy(holders() === 'one' ? one : two);
-  two.setReady(false);
-  await servedBy(one);
-  two.setReady(true);
+  process.kill(Number(readFileSync(join(second.folder, 'vrrp.pid'), 'utf8')), 'SIGKILL');
+  await eventually(() => second.state?.problem?.code === 'keepalived-failed');
+  await eventually(() => second.state?.problem === null && holders().length === 3);
+  await servedBy(holders() === 'one' ? first : second);
+  second.setReady(false);
+  await servedBy(first);
+  second.setReady(true);
 });
 
 test('they move when the helper is killed', async () => {
-  await end(one.helper, 'SIGKILL');
-  await servedBy(two);
-  await eventually(() => !existsSync(join(one.folder, 'keepalived.pid')));
-  one.helper = one.startHelper();
-  await eventually(() => existsSync(join(one.folder, 'keepalived.pid')));
+  await end(first.helper, 'SIGKILL');
+  await servedBy(second);
+  await eventually(() => !existsSync(join(first.folder, 'keepalived.pid')));
+  first.helper = first.startHelper();
+  await eventually(() => existsSync(join(first.folder, 'keepalived.pid')));
 });
 
 test('a heartbeat cannot add a directive', async () => {
@@ -284,42 +284,42 @@ test('a heartbeat cannot add a directive', async () => {
     { health: { address: 'example.org', port: 80 } },
   ])
     await assert.rejects(
-      sendHeartbeat(one.socket, { plan: { ...one.plan!, ...change }, isComplete: true }),
+      sendHeartbeat(first.socket, { plan: { ...first.plan!, ...change }, isComplete: true }),
       /refused/,
     );
 });
 
 test("an address of another subnet, or the machine's own, is reported and not assigned", async () => {
-  two.change({ addresses: ['198.51.100.10/24'] });
-  await eventually(() => two.state?.problem?.code === 'no-interface');
-  two.machine.ip('address', 'add', '192.0.2.20/24', 'dev', 'eth0');
-  two.change({ addresses: ['192.0.2.20/24'] });
-  await eventually(() => two.state?.problem?.code === 'own-address');
-  assert.ok(two.machine.has('192.0.2.20/24'));
+  second.change({ addresses: ['198.51.100.10/24'] });
+  await eventually(() => second.state?.problem?.code === 'no-interface');
+  second.machine.ip('address', 'add', '192.0.2.20/24', 'dev', 'eth0');
+  second.change({ addresses: ['192.0.2.20/24'] });
+  await eventually(() => second.state?.problem?.code === 'own-address');
+  assert.ok(second.machine.has('192.0.2.20/24'));
 });
 
 test('IPv6 alone works by unicast', async () => {
   const cidr = '2001:db8::20/64';
-  two.setReady(false);
-  one.change({ addresses: [cidr], peers: ['2001:db8::2'] });
-  two.change({ addresses: [cidr], peers: ['2001:db8::1'] });
+  second.setReady(false);
+  first.change({ addresses: [cidr], peers: ['2001:db8::2'] });
+  second.change({ addresses: [cidr], peers: ['2001:db8::1'] });
   await eventually(() => holders(cidr) === 'one' && holders() === '');
-  one.setReady(false);
-  two.setReady(true);
+  first.setReady(false);
+  second.setReady(true);
   await eventually(async () => holders(cidr) === 'two' && (await fetchFrom('[2001:db8::20]')) === 'two');
 });
 
 test("the printed configuration makes an administrator's keepalived follow readiness", async () => {
-  const plan = { ...two.plan!, addresses: [V4], peers: [] };
-  for (const each of [one, two]) each.plan = null;
+  const plan = { ...second.plan!, addresses: [V4], peers: [] };
+  for (const member of [first, second]) member.plan = null;
   await eventually(() => holders('2001:db8::20/64') === '');
   const file = join(root, 'own.conf');
   writeFileSync(
     file,
     standaloneConfig(plan, { addresses: [{ cidr: V4, device: 'eth0' }], source: '192.0.2.2/24' }),
   );
-  two.run('keepalived', '-nlGP', '-f', file, '-p', `${file}.pid`, '-r', `${file}.vrrp.pid`);
+  second.run('keepalived', '-nlGP', '-f', file, '-p', `${file}.pid`, '-r', `${file}.vrrp.pid`);
   await eventually(() => holders() === 'two');
-  two.setReady(false);
+  second.setReady(false);
   await eventually(() => holders() === '');
 });

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { claimDataFolder } from '#node/host/supervisor/claim-data-folder.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'sealgate-owner-'));
@@ -28,6 +28,6 @@ it('refuses the copy while the original runs, and the original while its copy ru
   cpSync(original, copy, { recursive: true });
   assert.equal(owned(copy), '');
   assert.equal(owned(original), '');
-  await claimDataFolder({ layout: layoutOf(copy) } as ProcessContext, []);
+  await claimDataFolder({ layout: dataLayout(copy) } as ProcessContext, []);
   assert.match(owned(original), new RegExp(`is a copy of the other, .*process ${process.pid}`));
 });

@@ -9,7 +9,7 @@ import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
 import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { discardDemoMailboxes } from '#node/partners/webmail/store/demo-mailboxes.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { webmailServer } from '../../../../support/gateway/webmail-server.ts';
 
@@ -22,7 +22,7 @@ async function stage(t: TestContext) {
   const demoFile = join(server.folder, 'demo.yaml');
   writeFileSync(demoFile, 'tryOut: true\n');
   const demo = loadSettings(demoFile, undefined);
-  const layout = layoutOf(demo.data);
+  const layout = dataLayout(demo.data);
   for (const folder of [layout.webmail, dirname(layout.webmailOffer)]) mkdirSync(folder, { recursive: true });
   return { server, layout, demoStartsWebmail: () => isProcessEnabled('webmail', demo, layout) };
 }

@@ -8,12 +8,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
-import { lastHolder } from '#node/host/supervisor/process-lock.ts';
-import { supervisedProcess } from '#node/host/supervisor/supervised-process.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { createSupervisedProcess } from '#node/host/supervisor/supervised-process.ts';
 import type { UnitMessage, UnitRequest } from '#node/host/supervisor/supervisor-link.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PROGRAM } from '../../../../support/program.ts';
 
@@ -26,14 +26,14 @@ describe('the settings that the supervisor has just read', () => {
   it('are passed to the first run of a child, and the next run reads the file', async (t) => {
     const ends: { code: number | null }[] = [];
     const log = pino({}, { write: (line) => ends.push(JSON.parse(line)) });
-    const kept = supervisedProcess('fetch', { main: PROGRAM, args }, () => ({
+    const kept = createSupervisedProcess('fetch', { main: PROGRAM, args }, () => ({
       settings,
-      layout: layoutOf(folder),
+      layout: dataLayout(folder),
       log,
     }));
     t.after(() => kept.stop());
     assert.equal(await kept.start(false, settings), null);
-    process.kill(lastHolder(folder, 'fetch')!.pid, 'SIGKILL');
+    process.kill(readLockHolder(folder, 'fetch')!.pid, 'SIGKILL');
     await until(
       () => ends.length > 1,
       30_000,
@@ -63,15 +63,15 @@ describe('the settings that the supervisor has just read', () => {
       return ended;
     });
     socket.write(encodeFrame({ forwards: false, settings } satisfies UnitRequest));
-    const news = await new Promise((resolve) => {
-      const take = (told: UnitMessage): void => {
-        if ('news' in told) resolve(told.news);
+    const state = await new Promise((resolve) => {
+      const take = (message: UnitMessage): void => {
+        if ('news' in message) resolve(message.news);
       };
       socket.on(
         'data',
-        frameReader((told) => take(told as UnitMessage)),
+        createFrameReader((message) => take(message as UnitMessage)),
       );
     });
-    assert.equal(news, 'ready');
+    assert.equal(state, 'ready');
   });
 });

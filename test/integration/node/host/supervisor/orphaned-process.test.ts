@@ -7,7 +7,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { isLocked, lastHolder } from '#node/host/supervisor/process-lock.ts';
+import { isLocked, readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PROGRAM } from '../../../../support/program.ts';
@@ -34,9 +34,9 @@ it('a process whose supervisor dies during start-up exits, and does not block th
   await settings.close();
 
   await until(
-    () => lastHolder(data, 'fetch') !== null && !isLocked(data, 'fetch'),
+    () => readLockHolder(data, 'fetch') !== null && !isLocked(data, 'fetch'),
     60_000,
     () => 'the process is still running',
   );
-  assert.equal(lastHolder(data, 'fetch')?.supervised, true);
+  assert.equal(readLockHolder(data, 'fetch')?.supervised, true);
 });

@@ -8,13 +8,13 @@ import { pino } from 'pino';
 import { serveRestarts } from '#node/host/supervisor/serve-restarts.ts';
 import type { SupervisedProcess } from '#node/host/supervisor/supervised-process.ts';
 import type { RestartReport } from '#node/host/supervisor/supervisor-client.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 
 it('restores the shared settings without following a symbolic link', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'sealgate-rollback-'));
-  const [layout, settings] = [layoutOf(data), settingsSchema.parse({ data })];
+  const [layout, settings] = [dataLayout(data), settingsSchema.parse({ data })];
   for (const folder of [layout.levels, dirname(layout.supervisorSocket)])
     mkdirSync(folder, { recursive: true });
   const other = join(data, 'other');
@@ -30,14 +30,14 @@ it('restores the shared settings without following a symbolic link', async (t) =
       useSettings: () => {},
     },
   );
-  const client = ipcClient(layout.supervisorSocket);
+  const client = createIpcClient(layout.supervisorSocket);
   t.after(async () => {
     client.close();
     await server.close();
     rmSync(data, { recursive: true });
   });
-  const wayBack = { path: layout.sharedSettings, text: 'previous' };
-  assert.equal((await client.call<RestartReport>('reload', { wayBack })).undone, true);
+  const previous = { path: layout.sharedSettings, text: 'previous' };
+  assert.equal((await client.call<RestartReport>('reload', { wayBack: previous })).undone, true);
   assert.deepEqual(
     [layout.sharedSettings, other].map((path) => readFileSync(path, 'utf8')),
     ['previous', 'untouched'],

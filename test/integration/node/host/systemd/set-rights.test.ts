@@ -22,15 +22,15 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { asOwnerOf, refuseForeignProgram } from '#node/admin/cli/core/guard-root.ts';
+import { assertRootOwnedProgram, runAsFolderOwner } from '#node/admin/cli/core/guard-root.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
-import { PROCESS_NAMES, permissionsOf } from '#node/host/supervisor/process-table.ts';
+import { buildPermissionArgs, PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { syncedFolders } from '#node/host/supervisor/sync-service.ts';
 import type { Users } from '#node/host/systemd/acl-text.ts';
-import { ALL_PROCESSES, folderRights, type Principal } from '#node/host/systemd/rights-table.ts';
-import { setRights } from '#node/host/systemd/set-rights.ts';
-import { setSettingsRights } from '#node/host/systemd/settings-rights.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { ALL_PROCESSES, folderPermissions, type Principal } from '#node/host/systemd/rights-table.ts';
+import { applyPermissions } from '#node/host/systemd/set-rights.ts';
+import { applySettingsPermissions } from '#node/host/systemd/settings-rights.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { webmailOnlyMarker } from '#node/platform/config/webmail-only.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
@@ -39,7 +39,7 @@ const users = Object.fromEntries(
   ALL_PROCESSES.map((who, at) => [who, { uid: 61_000 + at, gid: 61_000 + at }]),
 ) as Users;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-rights-'));
-const layout = layoutOf(join(folder, 'the data'));
+const layout = dataLayout(join(folder, 'the data'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** As in the package, all users are in the supervisor's group. */
@@ -58,10 +58,10 @@ function put(path: string): string {
 }
 
 it('the rights table covers every folder that the supervisor would create for a process', () => {
-  const other = layoutOf(join(folder, 'other'));
-  const known = new Set(folderRights(other).map(({ path }) => path));
+  const other = dataLayout(join(folder, 'other'));
+  const known = new Set(folderPermissions(other).map(({ path }) => path));
   const settings = { ...settingsSchema.parse({}), data: other.root, publish: { tls: 'own-ca' } } as Settings;
-  const written = PROCESS_NAMES.flatMap((name) => permissionsOf(name, settings, other)).flatMap(
+  const written = PROCESS_NAMES.flatMap((name) => buildPermissionArgs(name, settings, other)).flatMap(
     (word) => /^--allow-fs-write=(.*)\/\*$/.exec(word)?.[1] ?? [],
   );
   assert.ok(written.length > 10);
@@ -80,7 +80,7 @@ describe('the data folder of a single-user version', {
     for (const path of [
       join(layout.keys, 'node.key'),
       join(layout.ledger, 'log', '000003.ldb'),
-      join(layout.spoolHold, 'one.sgf'),
+      join(layout.spoolQuarantine, 'one.sgf'),
       join(layout.trace, 'receive.jsonl'),
       join(layout.serverCertificates, 'portal.pem'),
       layout.spoolPublicKey,
@@ -88,14 +88,14 @@ describe('the data folder of a single-user version', {
       outside,
     ])
       put(path);
-    symlinkSync(outside, join(layout.spoolHold, 'link'));
-    setRights(layout, users);
+    symlinkSync(outside, join(layout.spoolQuarantine, 'link'));
+    applyPermissions(layout, users);
   });
 
   it('is made accessible to the processes that need each part', () => {
     assert.deepEqual(readers(join(layout.keys, 'node.key')), ['keys', 'backup']);
     assert.deepEqual(readers(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
-    assert.deepEqual(readers(join(layout.spoolHold, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
+    assert.deepEqual(readers(join(layout.spoolQuarantine, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
     assert.deepEqual(readers(join(layout.trace, 'receive.jsonl')), ['peer', 'web', 'receive', 'backup']);
     assert.deepEqual(readers(join(layout.serverCertificates, 'portal.pem')), [
       'protect',
@@ -167,7 +167,7 @@ describe('the data folder of a single-user version', {
 
   it('adopts files that root has added since', () => {
     const restored = put(join(layout.keys, 'restored', 'key'));
-    setRights(layout, users);
+    applyPermissions(layout, users);
     assert.deepEqual(readers(restored), ['keys', 'backup']);
   });
 
@@ -179,7 +179,7 @@ describe('the data folder of a single-user version', {
       ['chown', '-R', String(users.start.uid)],
     ]) {
       assert.equal(spawnSync(change[0], [...change.slice(1), layout.root]).status, 0);
-      setRights(layout, users);
+      applyPermissions(layout, users);
       assert.ok(
         may('portal', ': <"$0"', layout.spoolPublicKey) && may('web', ': <"$0"', lock),
         change.join(' '),
@@ -191,7 +191,7 @@ describe('the data folder of a single-user version', {
   it('returns a lock to its process, and removes links in its place', () => {
     const [lock, link] = ['keys.lock', 'keys.json.tmp'].map((name) => join(layout.processLocks, name));
     assert.ok(makes('render', lock) && may('render', 'ln -s "$0" "$1"', outside, link));
-    setRights(layout, users);
+    applyPermissions(layout, users);
     assert.deepEqual([statSync(lock).uid, existsSync(link)], [users.keys.uid, false]);
   });
 
@@ -205,9 +205,9 @@ describe('the data folder of a single-user version', {
     const [planted, link] = ['planted', 'link'].map((name) => join(layout.webmail, name));
     assert.ok(makes('webmail', planted) && may('webmail', 'ln -s "$0" "$1"', outside, link));
     const settings = { file: PACKAGE_SETTINGS };
-    assert.throws(() => refuseForeignProgram(settings, planted), /another user can modify/);
-    refuseForeignProgram(settings, '/usr/bin/env');
-    assert.throws(() => asOwnerOf(layout.webmail, () => writeFileSync(link, 'y')), { code: 'EACCES' });
+    assert.throws(() => assertRootOwnedProgram(settings, planted), /another user can modify/);
+    assertRootOwnedProgram(settings, '/usr/bin/env');
+    assert.throws(() => runAsFolderOwner(layout.webmail, () => writeFileSync(link, 'y')), { code: 'EACCES' });
     assert.equal(process.geteuid?.(), 0);
   });
 
@@ -215,7 +215,7 @@ describe('the data folder of a single-user version', {
     rmSync(layout.scratch, { recursive: true });
     symlinkSync(folder, layout.scratch);
     lchownSync(layout.scratch, users.protect.uid, users.protect.gid);
-    assert.throws(() => setRights(layout, users), /scratch has to be a folder/);
+    assert.throws(() => applyPermissions(layout, users), /scratch has to be a folder/);
     assert.deepEqual([statSync(outside).uid, statSync(folder).uid, readers(outside)], [0, 0, []]);
   });
 
@@ -228,7 +228,7 @@ describe('the data folder of a single-user version', {
       file,
       `hsm: {module: /lib/none.so, token: t, pin: {file: secrets/pin}}\nstatusKeyFile: ${outside}\n`,
     );
-    setSettingsRights(file, users);
+    applySettingsPermissions(file, users);
     assert.deepEqual(readers(file), ALL_PROCESSES);
     assert.deepEqual(
       ALL_PROCESSES.filter((who) => may(who, ': >>"$0"', file)),
@@ -238,7 +238,7 @@ describe('the data folder of a single-user version', {
     assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'not sticky');
     writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);
-    setSettingsRights(file, users);
+    applySettingsPermissions(file, users);
     assert.ok(!may('hsm', ': <"$0"', pin));
     assert.ok(!may('web', 'chmod u+w "$0" || rm -f "$0"', file));
   });

@@ -10,7 +10,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { installerAt } from '#node/host/upgrade/installer.ts';
+import { createInstaller } from '#node/host/upgrade/installer.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-installer-'));
@@ -21,7 +21,7 @@ const [folder, state, socket] = ['packages', 'state', 'socket'].map((name) => jo
 ];
 const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', APT_CONFIG: join(root, 'apt.conf'), DPKG_ROOT: root };
 const DPKG = [`--root=${root}`, `--log=${root}/dpkg.log`, '--force-not-root', '--force-unsafe-io'];
-const installer = installerAt(socket);
+const installer = createInstaller(socket);
 const server = createServer({ pauseOnConnect: true }, (connection) => {
   const words = ['deploy/debian/upgrade/install-newer.sh', folder, state];
   spawn('sh', words, { env, stdio: [connection, connection, 'ignore'] }).on('exit', () =>
@@ -106,5 +106,5 @@ describe('the installer', { skip: !existsSync('/usr/bin/apt-get') && 'this is no
   });
 
   it('reports when it cannot be reached', () =>
-    assert.rejects(installerAt(join(root, 'none')).last(), /cannot be reached/));
+    assert.rejects(createInstaller(join(root, 'none')).last(), /cannot be reached/));
 });

@@ -11,17 +11,17 @@ import {
   demoCertificateFile,
   demoOpenPgpFile,
 } from '#node/mail/demo/demo-material.ts';
-import { type DemoPartner, demoPartner } from '#node/mail/demo/demo-partner.ts';
-import { type KnownToPartner, readAsPartner } from '#node/mail/demo/read-as-partner.ts';
+import { type DemoPartner, loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
+import { type PartnerTrustStore, readAsPartner } from '#node/mail/demo/read-as-partner.ts';
 import { replyAsPartner } from '#node/mail/demo/reply-as-partner.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
-const layout = layoutOf(root);
+const layout = dataLayout(root);
 const now = Date.now();
-const NOBODY: KnownToPartner = { authorities: [], openPgpKeys: [] };
+const NOBODY: PartnerTrustStore = { authorities: [], openPgpKeys: [] };
 const CONTENT = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, the plans\r\n';
 const YEARS_3_MS = 3 * 365 * 86_400_000;
 
@@ -30,7 +30,7 @@ let partner: DemoPartner;
 let alice: OpensslPartner;
 
 before(async () => {
-  partner = await demoPartner(layout, now);
+  partner = await loadDemoPartner(layout, now);
   alice = opensslPartner(DEMO_USER);
   certifyAlice();
   const pem = alice.run(['x509', '-inform', 'der', '-in', demoCertificateFile(layout)]);
@@ -50,7 +50,7 @@ function certifyAlice(): void {
 }
 
 /** A partner that has been given the CA's certificate. */
-const toldOfAuthority = () => ({
+const knownCa = () => ({
   authorities: [alice.run(['x509', '-in', 'ca.pem', '-outform', 'der'])],
   openPgpKeys: [],
 });
@@ -85,16 +85,16 @@ describe('the partner', () => {
     for (const name of ['smime-private.pem', 'openpgp-private.pgp']) {
       assert.equal(statSync(join(layout.mailbox, name)).mode & 0o777, 0o600, name);
     }
-    const again = await demoPartner(layout, now + 60_000);
+    const again = await loadDemoPartner(layout, now + 60_000);
     assert.equal(again.smime.certificate.sha256, partner.smime.certificate.sha256);
     assert.deepEqual(again.openPgp.publicKey, partner.openPgp.publicKey);
   });
 
   it('gets new keys when the certificate has expired', async () => {
-    const other = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-mailbox-')));
+    const other = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-mailbox-')));
     try {
-      const old = await demoPartner(other, now - YEARS_3_MS);
-      const renewed = await demoPartner(other, now);
+      const old = await loadDemoPartner(other, now - YEARS_3_MS);
+      const renewed = await loadDemoPartner(other, now);
       assert.notEqual(renewed.smime.certificate.sha256, old.smime.certificate.sha256);
     } finally {
       rmSync(other.root, { recursive: true, force: true });
@@ -105,35 +105,35 @@ describe('the partner', () => {
 describe('the partner reads', () => {
   it('what OpenSSL signed and encrypted, and trusts the configured CA', async () => {
     const raw = mailFromAlice(signedByAlice());
-    const { reading } = await read(raw, toldOfAuthority());
-    assert.equal(reading.subject, 'Plans');
-    assert.equal(reading.text, 'Grüße, the plans\n');
-    assert.deepEqual([reading.encryption, reading.signature, reading.problem], ['opened', 'valid', null]);
-    assert.equal(reading.signerAddress, DEMO_USER);
+    const { view } = await read(raw, knownCa());
+    assert.equal(view.subject, 'Plans');
+    assert.equal(view.text, 'Grüße, the plans\n');
+    assert.deepEqual([view.encryption, view.signature, view.problem], ['opened', 'valid', null]);
+    assert.equal(view.signerAddress, DEMO_USER);
   });
 
   it('a signature by an unknown signer, by another sender or over altered text, and reports it as such', async () => {
     const stranger = await read(mailFromAlice(signedByAlice()));
-    assert.deepEqual([stranger.reading.signature, stranger.reading.problem], ['not-verified', 'not-trusted']);
-    const known = toldOfAuthority();
+    assert.deepEqual([stranger.view.signature, stranger.view.problem], ['not-verified', 'not-trusted']);
+    const known = knownCa();
     const forged = await read(mailFromAlice(signedByAlice(), 'carol@example.org'), known);
-    assert.equal(forged.reading.problem, 'address-mismatch');
+    assert.equal(forged.view.problem, 'address-mismatch');
     const altered = signedByAlice().toString('latin1').replace('the plans', 'the plots');
     const changed = await read(mailFromAlice(Buffer.from(altered, 'latin1')), known);
-    assert.equal(changed.reading.problem, 'bytes-altered');
+    assert.equal(changed.view.problem, 'bytes-altered');
   });
 
   it('nothing that is for someone else', async () => {
-    const { reading } = await read(mailFromAlice(signedByAlice()), NOBODY, ['carol@elsewhere.example']);
-    assert.deepEqual([reading.encryption, reading.text], ['not-opened', '']);
+    const { view } = await read(mailFromAlice(signedByAlice()), NOBODY, ['carol@elsewhere.example']);
+    assert.deepEqual([view.encryption, view.text], ['not-opened', '']);
   });
 
   it('an unencrypted message, and input that is not a message', async () => {
     const clear = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
-    assert.deepEqual([clear.reading.encryption, clear.reading.signature], ['none', 'none']);
-    assert.equal(clear.reading.subject, 'Hi');
+    assert.deepEqual([clear.view.encryption, clear.view.signature], ['none', 'none']);
+    assert.equal(clear.view.subject, 'Hi');
     const broken = await read(Buffer.from([0, 255, 13, 10]));
-    assert.equal(broken.reading.encryption, 'none');
+    assert.equal(broken.view.encryption, 'none');
   });
 });
 
@@ -180,9 +180,9 @@ describe('the partner replies', () => {
       );
       const known = { authorities: [], openPgpKeys: [key] };
       const request = { raw, recipients: [DEMO_PARTNER_PGP], known, atMs: now };
-      const { reading } = await readAsPartner(layout, partner, request);
-      assert.deepEqual([reading.encryption, reading.signature], ['opened', 'valid']);
-      assert.equal(reading.text, 'Grüße, the plans\n');
+      const { view } = await readAsPartner(layout, partner, request);
+      assert.deepEqual([view.encryption, view.signature], ['opened', 'valid']);
+      assert.equal(view.text, 'Grüße, the plans\n');
       const answer = Buffer.from((await replyAsPartner(layout, partner, DEMO_USER, request)).raw);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(answer.toString('latin1'))?.[0];
       const { status, stdout, stderr } = gpg.run(['--decrypt'], armour ?? '');

@@ -10,10 +10,10 @@ import type { MessageFile } from '#node/mail/demo/message-content.ts';
 import { createMessageStore, type StoredMessage } from '#node/mail/demo/message-store.ts';
 import type { MailboxPort } from '#node/mail/demo/port.ts';
 import { start } from '#node/mail/demo/start.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { submit } from '../../../../support/gateway/submit.ts';
@@ -22,16 +22,16 @@ const MAIL = 'From: a@example.org\r\nSubject: folded\r\n subject\r\n\r\nhello\r\
 
 describe('the mailbox', () => {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
-  const layout = layoutOf(root);
+  const layout = dataLayout(root);
   let port = 0;
   let running: RunningProcess;
-  let ipc: ReturnType<typeof ipcClient>;
+  let ipc: ReturnType<typeof createIpcClient>;
 
   before(async () => {
     port = await freePort();
     const settings = settingsSchema.parse({ tryOut: true, mailboxPort: port });
-    running = await start({ settings, layout, log: processLog('mailbox') });
-    ipc = ipcClient<MailboxPort>(layout.mailboxSocket);
+    running = await start({ settings, layout, log: createProcessLog('mailbox') });
+    ipc = createIpcClient<MailboxPort>(layout.mailboxSocket);
   });
   after(async () => {
     ipc?.close();

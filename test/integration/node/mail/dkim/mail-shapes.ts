@@ -41,13 +41,13 @@ const LINES = ['', ' ', '\t', 'text', 'text  ', ' text\t text ', '.', '-- ', 'Fr
 
 export function mailPartsIn(seed: number, domain: string): { pieces: Uint8Array[]; text: string } {
   const below = randomFrom(seed);
-  const one = (from: readonly string[]): string => from[below(from.length)] ?? '';
+  const pick = (from: readonly string[]): string => from[below(from.length)] ?? '';
   const some = (count: number, make: () => string): string =>
     Array.from({ length: below(count) }, make).join('');
   const field = (): string =>
-    `${one(NAMES)}${one(['', '', ' '])}:${some(6, () => one(WORDS))}x${one(['', ' ', '\t'])}\r\n`;
-  const from = `${one(['From', 'from', 'FROM '])}: ${one(['', 'A ', '"x, y"\r\n '])}<a@${domain}>\r\n`;
-  const body = some(12, () => `${one(LINES)}\r\n`) + one(['', 'end', ' ']);
+    `${pick(NAMES)}${pick(['', '', ' '])}:${some(6, () => pick(WORDS))}x${pick(['', ' ', '\t'])}\r\n`;
+  const from = `${pick(['From', 'from', 'FROM '])}: ${pick(['', 'A ', '"x, y"\r\n '])}<a@${domain}>\r\n`;
+  const body = some(12, () => `${pick(LINES)}\r\n`) + pick(['', 'end', ' ']);
   const text = `${some(8, field)}${from}${some(8, field)}\r\n${body}`;
   const octets = Buffer.from(text);
   const pieces: Uint8Array[] = [];

@@ -22,7 +22,7 @@ before(async () => {
   slapd = await startSlapd();
   const group = (name: string, member: string): string =>
     `dn: cn=${name},${LDAP_BASE}\nobjectClass: groupOfNames\ncn: ${name}\nmember: ${member},${LDAP_BASE}\n\n`;
-  const person = [
+  const userLines = [
     'objectClass: inetOrgPerson',
     'cn: Zoe (HR)',
     'sn: Zoe',
@@ -30,7 +30,7 @@ before(async () => {
     'title: Nurse',
     'roomNumber: 7',
   ];
-  slapd.add(`dn: cn=Zoe (HR),${LDAP_BASE}\n${person.join('\n')}\n\n`);
+  slapd.add(`dn: cn=Zoe (HR),${LDAP_BASE}\n${userLines.join('\n')}\n\n`);
   slapd.add(
     [group('Nurses', 'cn=Zoe (HR)'), group('Clinic', 'cn=Nurses'), group('Other', 'cn=none')].join(''),
   );
@@ -51,10 +51,10 @@ interface Stage {
   withinMs: number;
 }
 
-function stage(servers: readonly string[], lookup: object = {}, base = '', peopleFilter = ''): Stage {
+function stage(servers: readonly string[], lookup: object = {}, base = '', userFilter = ''): Stage {
   const settings = directorySchema.parse({
     name: 'office',
-    ...{ servers, base, peopleFilter },
+    ...{ servers, base, peopleFilter: userFilter },
     user: { dn: LDAP_ADMIN.dn, password: 'sealed' },
     columns: ['roomNumber'],
     lookup: { partners: ['partner.example'], ...lookup },
@@ -63,8 +63,8 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', peopl
   const models = {
     directory: new DirectoryProjection(),
     directories: { all: () => [directory] },
-    people: { domainOf: (address: string) => (address.endsWith('@example.org') ? {} : null) },
-    reach: { namesOf: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
+    people: { findDomain: (address: string) => (address.endsWith('@example.org') ? {} : null) },
+    reach: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
   } as unknown as ReadModels;
   const made: Omit<Stage, 'people'> = { searches: [], nowMs: Date.now(), withinMs: 5000 };
   const fetch = {
@@ -83,25 +83,25 @@ function stage(servers: readonly string[], lookup: object = {}, base = '', peopl
 describe('an on-demand directory lookup', () => {
   it('returns attributes and groups, including parent groups, in one query for several users', async () => {
     const { people, searches } = stage([slapd.url]);
-    assert.equal(people.about(zoe).unknown?.because, 'not-asked');
-    await people.ask([
+    assert.equal(people.getUserFacts(zoe).unknown?.because, 'not-asked');
+    await people.prefetch([
       'Zoe+tag@example.org',
       'nobody@example.org',
       'bob@partner.example',
       'x)(cn=*@example.org',
     ]);
     const known = { attributes: { title: ['Nurse'], roomNumber: ['7'] }, groups: ['Clinic', 'Nurses'] };
-    assert.deepEqual(people.about(zoe), known);
-    assert.deepEqual(people.about('nobody@example.org'), { attributes: {}, groups: [] });
-    assert.deepEqual(people.about('x)(cn=*@example.org'), { attributes: {}, groups: [] });
+    assert.deepEqual(people.getUserFacts(zoe), known);
+    assert.deepEqual(people.getUserFacts('nobody@example.org'), { attributes: {}, groups: [] });
+    assert.deepEqual(people.getUserFacts('x)(cn=*@example.org'), { attributes: {}, groups: [] });
     const asked = searches.filter(({ filter }) => filter.includes('(mail='));
     assert.equal(asked.length, 1);
   });
 
   it('accepts a filter without parentheses, as a synchronisation does', async () => {
     const { people } = stage([slapd.url], {}, '', 'title=Nurse');
-    await people.ask([zoe]);
-    assert.deepEqual(people.about(zoe).groups, ['Clinic', 'Nurses']);
+    await people.prefetch([zoe]);
+    assert.deepEqual(people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
   });
 
   it('finds groups outside the user search base', async () => {
@@ -114,53 +114,53 @@ describe('an on-demand directory lookup', () => {
       ].join(''),
     );
     const { people } = stage([slapd.url], {}, place);
-    await people.ask(['kim@example.org']);
-    assert.deepEqual(people.about('kim@example.org'), { attributes: {}, groups: ['Board'] });
+    await people.prefetch(['kim@example.org']);
+    assert.deepEqual(people.getUserFacts('kim@example.org'), { attributes: {}, groups: ['Board'] });
   });
 
   it('is repeated only when the cached result is old, and never made for external addresses', async () => {
-    const one = stage([slapd.url], { answerMinutes: 10 });
-    await one.people.ask([zoe, 'nobody@example.org', 'eve@stranger.example']);
-    const { length } = one.searches;
+    const fixture = stage([slapd.url], { answerMinutes: 10 });
+    await fixture.people.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
+    const { length } = fixture.searches;
     assert.equal(
-      one.searches.some(({ filter }) => filter.includes('stranger')),
+      fixture.searches.some(({ filter }) => filter.includes('stranger')),
       false,
     );
-    assert.equal(one.people.about('eve@stranger.example').unknown, undefined);
-    await one.people.ask([zoe, 'nobody@example.org', 'eve@stranger.example']);
-    assert.equal(one.searches.length, length);
-    one.nowMs += 11 * MINUTE;
-    assert.equal(one.people.about(zoe).unknown?.because, 'not-asked');
-    await one.people.ask([zoe]);
-    assert.ok(one.searches.length > length);
+    assert.equal(fixture.people.getUserFacts('eve@stranger.example').unknown, undefined);
+    await fixture.people.prefetch([zoe, 'nobody@example.org', 'eve@stranger.example']);
+    assert.equal(fixture.searches.length, length);
+    fixture.nowMs += 11 * MINUTE;
+    assert.equal(fixture.people.getUserFacts(zoe).unknown?.because, 'not-asked');
+    await fixture.people.prefetch([zoe]);
+    assert.ok(fixture.searches.length > length);
   });
 
   it('leaves a user unknown while the directory is not responding, and backs off', async () => {
-    const one = stage([silentUrl]);
-    one.withinMs = 200;
-    await one.people.ask([zoe]);
-    const { unknown } = one.people.about(zoe);
+    const fixture = stage([silentUrl]);
+    fixture.withinMs = 200;
+    await fixture.people.prefetch([zoe]);
+    const { unknown } = fixture.people.getUserFacts(zoe);
     assert.deepEqual(
       [unknown?.because, unknown?.otherwise, unknown?.waitMs],
       ['silent', 'hold', 10 * MINUTE],
     );
-    assert.match(one.people.factsByDirectory(zoe)[0]?.silence ?? '', /no answer within 200 ms/);
-    const { length } = one.searches;
-    await one.people.ask([zoe, 'another@example.org']);
-    assert.equal(one.searches.length, length);
+    assert.match(fixture.people.factsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
+    const { length } = fixture.searches;
+    await fixture.people.prefetch([zoe, 'another@example.org']);
+    assert.equal(fixture.searches.length, length);
   });
 
   it('tries the next server, and uses the last known result until that is too old', async () => {
-    const one = stage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
-    one.withinMs = 2000;
-    await one.people.ask([zoe]);
-    assert.deepEqual(one.people.about(zoe).groups, ['Clinic', 'Nurses']);
-    one.nowMs += 60 * MINUTE;
-    one.withinMs = 1;
-    await one.people.ask([zoe]);
-    assert.deepEqual(one.people.about(zoe).groups, ['Clinic', 'Nurses']);
-    one.nowMs += 61 * MINUTE;
-    await one.people.ask([zoe]);
-    assert.equal(one.people.about(zoe).unknown?.because, 'silent');
+    const fixture = stage([silentUrl, slapd.url], { answerMinutes: 10, lastKnownHours: 2 });
+    fixture.withinMs = 2000;
+    await fixture.people.prefetch([zoe]);
+    assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
+    fixture.nowMs += 60 * MINUTE;
+    fixture.withinMs = 1;
+    await fixture.people.prefetch([zoe]);
+    assert.deepEqual(fixture.people.getUserFacts(zoe).groups, ['Clinic', 'Nurses']);
+    fixture.nowMs += 61 * MINUTE;
+    await fixture.people.prefetch([zoe]);
+    assert.equal(fixture.people.getUserFacts(zoe).unknown?.because, 'silent');
   });
 });

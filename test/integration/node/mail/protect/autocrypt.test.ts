@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { ownOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
@@ -12,7 +12,7 @@ import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 const bob = 'bob@partner.example';
 const mailOf = (from = alice, fields = ''): string =>
   `From: Alice <${from}>\nTo: ${bob}\nSubject: plans\n${fields}MIME-Version: 1.0\nContent-Type: text/plain\n\nhello\n`;
-const book = (...actions: object[]): object => ({
+const createRuleSet = (...actions: object[]): object => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
 
@@ -21,7 +21,7 @@ let gpg: Gnupg;
 before(async () => {
   stage = await sendingStage();
   gpg = new Gnupg('gpg');
-  await stage.publish(book({ do: 'sign', method: 'openpgp' }));
+  await stage.publish(createRuleSet({ do: 'sign', method: 'openpgp' }));
   await stage.send(mailOf(), [bob]); // Creates the key.
 });
 after(async () => {
@@ -34,7 +34,7 @@ async function left(mail: string): Promise<Buffer> {
   return mails[0]?.octets ?? assert.fail('nothing left');
 }
 const fieldOf = (mail: Buffer): string | null => {
-  const parsed = parseMime(octetsOf(mail));
+  const parsed = parseMime(toOctets(mail));
   assert.ok(parsed.kind === 'continue');
   return firstValue(parsed.mail.header, 'autocrypt');
 };
@@ -76,14 +76,14 @@ describe('the Autocrypt field', () => {
 
   it('is not added if the rule set disables it, a rule deletes it, or the message passes unchanged', async () => {
     for (const other of [
-      { ...book({ do: 'sign' }), autocrypt: false },
-      book({ do: 'sign' }, { do: 'deleteHeader', name: 'Autocrypt' }),
-      book({ do: 'nothing' }),
+      { ...createRuleSet({ do: 'sign' }), autocrypt: false },
+      createRuleSet({ do: 'sign' }, { do: 'deleteHeader', name: 'Autocrypt' }),
+      createRuleSet({ do: 'nothing' }),
     ]) {
       await stage.publish(other);
       assert.equal(fieldOf(await left(mailOf())), null);
     }
-    await stage.publish(book({ do: 'sign' }));
+    await stage.publish(createRuleSet({ do: 'sign' }));
   });
 
   it("from the user's mail client is kept as the only one", async () => {

@@ -1,12 +1,12 @@
 /** Inline images, meetings and forwarded messages survive every kind of protection unchanged. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { gather } from '#domain/formats/mime/text.ts';
-import { unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
-import { PROGRAM_MAILS } from '../../../../support/client-messages.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
+import { unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
+import { CLIENT_MESSAGES } from '../../../../support/client-messages.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
-import { pdfOf, requestFor, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
+import { pdfRequest, renderPdf, withPdf } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 import { partsByPython } from '../../../../support/part-list.ts';
 import { type OpeningStage, openingStage } from './opening-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
@@ -51,7 +51,7 @@ const octetsFor = async (content: string, to: string): Promise<Buffer> => {
   return mails[0]?.octets ?? assert.fail('nothing left');
 };
 
-for (const [name, content] of Object.entries(PROGRAM_MAILS))
+for (const [name, content] of Object.entries(CLIENT_MESSAGES))
   describe(name, () => {
     const expected = partsByPython(asSent(mailFrom(alice, bob, content)));
 
@@ -83,12 +83,12 @@ for (const [name, content] of Object.entries(PROGRAM_MAILS))
         mailFrom(bob, alice, `Content-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${der}\n`),
       );
       assert.equal(read.version.verdict.encryption, 'opened');
-      assert.deepEqual(partsByPython(gather(read.version.octets.chunks())), expected);
+      assert.deepEqual(partsByPython(concatChunks(read.version.octets.chunks())), expected);
     });
 
     it('shows its text, its meeting and its forwarded message in a PDF', () => {
       const mail = asSent(mailFrom(alice, bob, content));
-      withPdf(pdfOf(mail, unpackedForPdf(requestFor(mail))), (disk) => {
+      withPdf(renderPdf(mail, unpackForPdf(pdfRequest(mail))), (disk) => {
         disk.check();
         assert.match(disk.text(), /Hello Bob/);
         if (content.includes('calendar')) assert.match(disk.text(), /Plan für 2027/);

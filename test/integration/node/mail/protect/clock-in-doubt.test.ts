@@ -4,17 +4,17 @@ import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
+  type CertificateShape,
   DAY,
-  person,
   root,
-  type Shape,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { distributionPoints } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 
 const now = Date.now();
@@ -28,12 +28,16 @@ for (const event of recorded({ anchor: sha256, event: { type: 'TrustAnchorAdded'
 
 const nowMs = (): number => now;
 const handle = createRequestHandler({
-  ...{ models, nowMs, validator: certificateValidator(models, validationHere(nowMs, new Map()), nowMs) },
+  ...{
+    models,
+    nowMs,
+    validator: createCertificateValidator(models, localValidation(nowMs, new Map()), nowMs),
+  },
   clock: { doubt: () => ({ earlierMs: 0, laterMs: 2 * HOUR_MS }), slackMs: () => 2 * HOUR_MS },
 } as unknown as HandlerPorts);
 
-async function problemOf(shape: Shape): Promise<SignerResult['problem']> {
-  const { certificate } = person(top, { ...years, ...shape });
+async function problemOf(shape: CertificateShape): Promise<SignerResult['problem']> {
+  const { certificate } = userCertificate(top, { ...years, ...shape });
   const query = { certificate: certificate.der, others: [], atMs: now + 2 * HOUR_MS };
   return ((await handle('signer', query)) as SignerResult).problem;
 }

@@ -11,7 +11,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
-import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { userListDecider, userListStream } from '#domain/users/people-list.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { readByPython } from '../../../../support/mail-reader.ts';
@@ -31,7 +31,7 @@ before(async () => {
   stage = await sendingStage();
   partner = opensslPartner(bob);
   client = opensslPartner(dora);
-  await stage.publish(book());
+  await stage.publish(createRuleSet());
   // Her first signed message creates the certificates that the gateway holds for her.
   await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: first\n\nhello\n`, [bob]);
 });
@@ -41,7 +41,7 @@ after(async () => {
   await stage?.stop();
 });
 
-const book = (...more: object[]) => ({
+const createRuleSet = (...more: object[]) => ({
   rules: [
     {
       name: 'in',
@@ -54,7 +54,7 @@ const book = (...more: object[]) => ({
 
 /** Encrypted to the certificate that the gateway holds for Alice. */
 function forAlice(subject: string, headers = ''): string {
-  const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+  const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
   partner.file(
     'alice.der',
     Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der)),
@@ -73,7 +73,7 @@ const receivers = ({ mails }: Left): string[] => mails.map(({ to }) => to);
 
 describe('a delegate', () => {
   it('can read mail that was encrypted to the absent user and sees whom it was for, and the sender is not told', async () => {
-    await stage.publish(book());
+    await stage.publish(createRuleSet());
     assert.deepEqual(receivers(await arrive(forAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
     const left = await arrive(forAlice('plan'));
@@ -107,11 +107,11 @@ describe('a delegate', () => {
   });
 
   it('receives mail to any address of the absent user, including tagged and former ones', async () => {
-    const people = [
+    const users = [
       [alice, 'alice.born@example.org'],
       ['fay@example.org', 'fay.born@example.org'],
     ] as const;
-    const set = people.map(([name, before]) => ({
+    const set = users.map(([name, before]) => ({
       name,
       also: [before, 'CN=X,DC=example'],
       attributes: {},
@@ -120,10 +120,10 @@ describe('a delegate', () => {
     const list = { list: 'people', kind: 'people', version: 0, set, gone: [], size: 2 } as const;
     const rest = { losing: 0, confirmed: false, at: Date.now() };
     const command = { type: 'ImportPeopleList', ...list, ...rest } as const;
-    await execute(stage.gateway.ports.ledger, peopleListDecider, peopleListStream('people'), command, meta());
+    await execute(stage.gateway.ports.ledger, userListDecider, userListStream('people'), command, meta());
     const clear = `From: ${bob}\nSubject: hello\n\nhello\n`;
     for (const [absent, address] of [
-      people[0],
+      users[0],
       [alice, 'alice+news@example.org'],
       ['fay.born@example.org', 'fay@example.org'],
     ] as const) {
@@ -153,13 +153,15 @@ describe('a delegate', () => {
   it('receives it encrypted to their own mail client if the rule says so', async () => {
     await stage.importCertificate(client.certificate);
     await stage.publish(
-      book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'back-to-sender' }),
+      createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'back-to-sender' }),
     );
     await stage.appointDeputy({ address: alice, deputy: dora });
     const { mails, mail } = await arrive(forAlice('closed'));
     // Alice's mail client has no key, so her copy is bounced and nobody gets one.
-    assert.deepEqual([mails.length, mail.returned.length], [0, 1]);
-    await stage.publish(book({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }));
+    assert.deepEqual([mails.length, mail.bounced.length], [0, 1]);
+    await stage.publish(
+      createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }),
+    );
     const left = await arrive(forAlice('closed'));
     assert.deepEqual(receivers(left), [alice, dora]);
     client.file('in.eml', left.mails[1]!.octets);
@@ -177,7 +179,7 @@ describe('a delegate', () => {
   });
 
   it('who is also absent has a delegate in turn, and cycles and periods end', async () => {
-    await stage.publish(book());
+    await stage.publish(createRuleSet());
     await stage.appointDeputy({ address: dora, deputy: emil });
     await stage.appointDeputy({ address: emil, deputy: alice });
     assert.deepEqual(receivers(await arrive(forAlice('chain'))), [alice, dora, emil]);

@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type ProfileName, partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { capabilitiesOfProfile } from '#node/formats/crypto/cms/sending-profiles.ts';
+import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -45,7 +45,7 @@ describe('the energy market profile', () => {
   });
 
   async function choose(target: string, profile: ProfileName): Promise<void> {
-    const capabilities = (capabilitiesOfProfile(profile) ?? assert.fail(profile)).map(
+    const capabilities = (findProfileCapabilities(profile) ?? assert.fail(profile)).map(
       ({ oid, parameters }) => ({
         oid,
         parameters: parameters && toBase64Url(parameters),
@@ -65,7 +65,7 @@ describe('the energy market profile', () => {
   /** Every algorithm and parameter that `openssl cms -cmsout -print` shows in the envelope and the inner signature. */
   function algorithmsOf(left: Left): string[] {
     const [mail] = left.mails;
-    assert.ok(mail, JSON.stringify(left.mail.returned));
+    assert.ok(mail, JSON.stringify(left.mail.bounced));
     const print = (message: Buffer): string =>
       partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
     const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.octets);
@@ -75,7 +75,7 @@ describe('the energy market profile', () => {
       .replace(/signedAttrs[\s\S]*(?=signatureAlgorithm)/, '');
     const named = (text: string): string[] =>
       [...text.matchAll(/lgorithm: *([\w-]+) \(|OBJECT +:([a-z][\w-]+)/g)].map(
-        ([, one, other]) => one ?? other!,
+        ([, first, second]) => first ?? second!,
       );
     return [...named(print(mail.octets)), 'signed', ...named(signer)].filter(
       (name) => !name.endsWith('Name'),
@@ -96,11 +96,11 @@ describe('the energy market profile', () => {
   });
 
   it('bounces a message that cannot comply, whatever the rule says', async () => {
-    const other = 'other@stadtwerk.example';
+    const second = 'other@stadtwerk.example';
     const gpg = new Gnupg('gpg');
     try {
       await stage.trust(
-        gpg.makeKey(other, [
+        gpg.makeKey(second, [
           'Key-Type: EDDSA',
           'Key-Curve: ed25519',
           'Subkey-Type: ECDH',
@@ -111,9 +111,9 @@ describe('the energy market profile', () => {
       gpg.close();
     }
     const returned = async (): Promise<string> => {
-      const { mails, mail } = await stage.send(MAIL.replaceAll(market, other), [other]);
+      const { mails, mail } = await stage.send(MAIL.replaceAll(market, second), [second]);
       assert.deepEqual(mails, []);
-      assert.equal(mail.returned[0]?.failure, 'recipient-key-missing');
+      assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
       return mail.plans[0]!.reasons.map(formatReason).join('\n');
     };
     assert.match(
@@ -121,7 +121,7 @@ describe('the energy market profile', () => {
       /OpenPGP not possible: the profile energy-market allows S\/MIME only[\s\S]*not sent unencrypted/,
     );
     const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ec.key'];
-    partner.file('ec', readFileSync(join(partner.folder, 'config'), 'utf8').replace(market, other));
+    partner.file('ec', readFileSync(join(partner.folder, 'config'), 'utf8').replace(market, second));
     partner.run(['req', '-x509', ...key, '-out', 'ec.pem', '-config', 'ec']);
     await stage.importCertificate(readFileSync(join(partner.folder, 'ec.pem')));
     assert.match(

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { joinParts, keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { joinParts, splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { findKeys, importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -35,14 +35,14 @@ after(() => partner?.remove());
 
 /** What is reported to the main thread if the server has `there` and `here` is already known. */
 async function found(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
-  const told: FoundKeys[] = [];
+  const reported: FoundKeys[] = [];
   const answers: Record<string, (params: never) => unknown> = {
     keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
     askKeySource: () => ({ kind: 'answered', found: { certificates: [], openPgp: [there] } }),
     openPgpSigners: () => ({ keys: [] }),
     partnerKey: () => here,
     foundKeys: (keys: FoundKeys) => {
-      told.push(keys);
+      reported.push(keys);
       return { possible: [] };
     },
   };
@@ -50,7 +50,7 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
   const mail = { spoolId: 'x', messageId: null };
   if (here)
     await importKeyUpdates(
-      { newsOf: fingerprintOf(), address, source: 'Server', files: [there] },
+      { fingerprint: fingerprintOf(), address, source: 'Server', files: [there] },
       Date.now(),
       ask,
     );
@@ -59,7 +59,7 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
       (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), ask)).mayHaveChanged,
       true,
     );
-  return told.flatMap(({ openPgp }) => openPgp);
+  return reported.flatMap(({ openPgp }) => openPgp);
 }
 const fingerprintOf = (): string =>
   (readdirSync(join(partner.folder, 'openpgp-revocs.d'))[0] ?? '').replace('.rev', '').toLowerCase();
@@ -104,14 +104,14 @@ describe('a key on a server', () => {
   });
 
   it('revokes the known key even without user IDs, or as a bare signature', async () => {
-    for (const there of [joinParts(keyParts(revoked).slice(0, 1)), revocation]) {
+    for (const there of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
       const [key] = await found(there, first);
       assert.deepEqual([key?.revoked, key?.facts.addresses], [true, [bob]]);
     }
   });
 
   it('does not revoke the known key with a signature that the key did not make', async () => {
-    const forged = Buffer.from(keyParts(revoked)[0]?.signatures[0] ?? []);
+    const forged = Buffer.from(splitKeyParts(revoked)[0]?.signatures[0] ?? []);
     forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
     assert.deepEqual(await found(forged, first), []);
   });

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
-import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
+import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
@@ -34,7 +34,7 @@ describe('a forwarded message', () => {
     await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
     const sent = async (entity: string): Promise<string> => {
       const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
-      return (mails.find((one) => one.to === far) ?? assert.fail()).octets.toString();
+      return (mails.find((copy) => copy.to === far) ?? assert.fail()).octets.toString();
     };
     const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
     const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;
@@ -63,17 +63,17 @@ describe('a forwarded message', () => {
       recipients: [keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw), keys(far, null)],
     };
     const ports = { settings: { hostname: 'gw.example' } };
-    const late = await protectMail(
+    const late = await protectMessage(
       mail as unknown as RewrittenMail,
       facts as unknown as FactsResponse,
       new Set(),
       ports as unknown as PipelinePorts,
     );
-    assert.deepEqual([late.outgoing, late.returned], [[], []]);
+    assert.deepEqual([late.outgoing, late.bounced], [[], []]);
     assert.deepEqual(
-      late.held.map(({ recipient }) => recipient.address),
+      late.quarantined.map(({ recipient }) => recipient.address),
       [bob],
     );
-    assert.match(late.held[0]!.reason, /far@partner\.example/);
+    assert.match(late.quarantined[0]!.reason, /far@partner\.example/);
   });
 });

@@ -15,52 +15,55 @@ import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../../../support/gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-authority.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
 const DOMAIN = 'example.org';
 let ours: SendingStage;
-let theirs: SendingStage;
-let openssl: OpensslAuthority;
+let partnerStage: SendingStage;
+let openssl: OpensslCa;
 let gnupg: GnupgPartner;
 
 before(async () => {
-  [ours, theirs] = await Promise.all([sendingStage(), sendingStage()]);
-  openssl = opensslAuthority('Other CA');
+  [ours, partnerStage] = await Promise.all([sendingStage(), sendingStage()]);
+  openssl = opensslCa('Other CA');
   gnupg = gnupgPartner(bob);
-  const { ledger } = theirs.gateway.ports;
-  await theirs.gateway.removeDomain(DOMAIN);
+  const { ledger } = partnerStage.gateway.ports;
+  await partnerStage.gateway.removeDomain(DOMAIN);
   const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   const domain = 'partner.example';
   const add = { type: 'AddMailDomain', domain, settings, at: Date.now() } as const;
   await execute(ledger, mailDomainDecider, mailDomainStream(domain), add, meta());
-  await theirs.refresh();
+  await partnerStage.refresh();
 });
 after(async () => {
   openssl?.remove();
   gnupg?.remove();
-  await Promise.all([ours?.stop(), theirs?.stop()]);
+  await Promise.all([ours?.stop(), partnerStage?.stop()]);
 });
 
-const letter = (from = alice): string =>
+const messageFrom = (from = alice): string =>
   `From: ${from}\nTo: ${bob}\nSubject: plans\nContent-Type: text/plain\n\nour plans\n`;
 
 async function signed(sign: object, from = alice): Promise<Buffer> {
   await ours.publish({
     rules: [{ name: 'out', when: { always: true }, passes: [{ actions: [{ do: 'sign', ...sign }] }] }],
   });
-  const { mails, mail } = await ours.send(letter(from), [bob], from);
-  return mails[0]?.octets ?? assert.fail(JSON.stringify(mail.returned));
+  const { mails, mail } = await ours.send(messageFrom(from), [bob], from);
+  return mails[0]?.octets ?? assert.fail(JSON.stringify(mail.bounced));
 }
 
 /** The verdict of Bob's gateway on a message to him. */
-async function said(mail: Buffer | string, from = alice): Promise<{ status: string; report: string }> {
-  const { mails } = await theirs.send(mail.toString('latin1'), [bob], from, 'outside');
+async function verifyAtPartner(
+  mail: Buffer | string,
+  from = alice,
+): Promise<{ status: string; report: string }> {
+  const { mails } = await partnerStage.send(mail.toString('latin1'), [bob], from, 'outside');
   const text = (mails[0]?.octets.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
   const field = (name: string): string =>
     decodeEncodedWords(new RegExp(`^${name}: (.*)\r$`, 'm').exec(text)?.[1] ?? '');
@@ -70,33 +73,33 @@ async function said(mail: Buffer | string, from = alice): Promise<{ status: stri
 async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'UnassignKey' = 'AssignKey') {
   const command = { type, target, key, at: Date.now() } as const;
   await execute(
-    theirs.gateway.ports.ledger,
+    partnerStage.gateway.ports.ledger,
     keyAssignmentDecider,
     keyAssignmentStream(target),
     command,
     meta(),
   );
-  await theirs.refresh();
+  await partnerStage.refresh();
 }
 
 /** Imports it as an operator, and returns its ID. */
 async function imported(der: Uint8Array): Promise<string> {
   const certificate = readCertificate(der);
   const { sha256 } = certificate;
-  const facts = factsOfCertificate(certificate, null);
+  const facts = toCertificateFacts(certificate, null);
   const at = Date.now();
   const command = { type: 'ImportCertificate', origin: 'operator', ...facts, keyKnownFor: [], at } as const;
-  const { ledger } = theirs.gateway.ports;
+  const { ledger } = partnerStage.gateway.ports;
   await execute(ledger, certificateDecider, certificateStream(sha256), command, meta());
-  await theirs.refresh();
+  await partnerStage.refresh();
   return `smime/${sha256}`;
 }
 
 const ofOpenssl = (who: string): Promise<string> =>
   imported(openssl.run(['x509', '-in', `${who}.pem`, '-outform', 'DER']));
 
-const domainPerson = () =>
-  ours.models.people.person(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
+const domainUser = () =>
+  ours.models.users.findEnrolled(domainKeysAddress(DOMAIN)) ?? assert.fail('the domain has no keys');
 
 describe('a message with a domain signature', () => {
   it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
@@ -117,16 +120,16 @@ describe('a message with a domain signature', () => {
       'domain-confidentiality-authority@example.org',
       'domain-signing-authority@example.org',
     ]);
-    assert.equal(ours.models.people.person(alice), null, 'alice needs no keys of her own');
+    assert.equal(ours.models.users.findEnrolled(alice), null, 'alice needs no keys of her own');
   });
 
   it('is valid for the partner once an operator there has assigned the certificate', async () => {
     const mail = await signed({ as: 'domain' });
-    assert.match((await said(mail)).report, /NOT valid/);
-    const { certificate } = domainPerson().smime!.signature;
+    assert.match((await verifyAtPartner(mail)).report, /NOT valid/);
+    const { certificate } = domainUser().smime!.signature;
     const id = await imported(fromBase64Url(ours.models.certificates.get(certificate)!.facts.der));
     await assign(id);
-    const { status, report } = await said(mail);
+    const { status, report } = await verifyAtPartner(mail);
     assert.match(report, /^Signed by the gateway of example\.org, not by the sender in person\./);
     assert.match(status, /status=by-gateway; signature=gateway; .*gateway=example\.org;/);
     assert.doesNotMatch(`${status} ${report}`, /valid|verified/i);
@@ -135,14 +138,17 @@ describe('a message with a domain signature', () => {
   it('is not valid for a sender in another domain or a subdomain, or for two senders', async () => {
     const mail = (await signed({ as: 'domain' })).toString('latin1');
     for (const from of ['boss@partner.example', 'x@sub.example.org', `${alice}, boss@example.org`]) {
-      const { report } = await said(mail.replace(`From: ${alice}`, `From: ${from}`), 'x@example.org');
+      const { report } = await verifyAtPartner(
+        mail.replace(`From: ${alice}`, `From: ${from}`),
+        'x@example.org',
+      );
       assert.match(report, /The signature is NOT valid/, from);
     }
   });
 
   it('in OpenPGP verifies with GnuPG, and is valid for the partner once the key is assigned', async () => {
     const mail = await signed({ as: 'domain', method: 'openpgp' });
-    const { keyId, fingerprint } = domainPerson().openPgp!;
+    const { keyId, fingerprint } = domainUser().openPgp!;
     const publicKey = fromBase64Url(ours.models.ownKeys.get(keyId)!.facts.publicKey);
     gnupg.run(['--import'], Buffer.from(publicKey));
     const text = mail.toString('latin1');
@@ -153,11 +159,14 @@ describe('a message with a domain signature', () => {
     const files = ['signature', 'content'].map((name) => join(gnupg.folder, name));
     assert.match(gnupg.run(['--status-fd', '1', '--verify', ...files]).toString(), /VALIDSIG/);
 
-    assert.match((await said(mail)).report, /not confirmed: the signer's key is not known/);
-    await theirs.trust(publicKey);
-    assert.match((await said(mail)).report, /NOT valid: it names the gateway of the sender.s domain/);
+    assert.match((await verifyAtPartner(mail)).report, /not confirmed: the signer's key is not known/);
+    await partnerStage.trust(publicKey);
+    assert.match(
+      (await verifyAtPartner(mail)).report,
+      /NOT valid: it names the gateway of the sender.s domain/,
+    );
     await assign(`openpgp/${fingerprint}`);
-    assert.match((await said(mail)).report, /^Signed by the gateway of example\.org/);
+    assert.match((await verifyAtPartner(mail)).report, /^Signed by the gateway of example\.org/);
   });
 });
 
@@ -187,7 +196,7 @@ describe('a certificate for mail of the domain example.org', () => {
   it("does not count as a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
     await assign(await ofOpenssl('office'));
-    assert.match((await said(mailBy('office'))).report, /NOT valid/);
+    assert.match((await verifyAtPartner(mailBy('office'))).report, /NOT valid/);
   });
 
   it('is not one that a trusted CA issued to whoever owns the mailbox of that name', async () => {
@@ -195,14 +204,17 @@ describe('a certificate for mail of the domain example.org', () => {
     const root = await ofOpenssl('root');
     const anchor = { type: 'TrustCertificate', at: Date.now() } as const;
     const stream = certificateStream(root.slice('smime/'.length));
-    await execute(theirs.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
-    await theirs.refresh();
-    assert.match((await said(mailBy('mailbox'))).report, /NOT valid/);
+    await execute(partnerStage.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
+    await partnerStage.refresh();
+    assert.match((await verifyAtPartner(mailBy('mailbox'))).report, /NOT valid/);
     // The operator declares that this CA certifies the gateway of this domain.
     await assign(root);
-    assert.match((await said(mailBy('mailbox'))).report, /^Signed by the gateway of example\.org/);
+    assert.match((await verifyAtPartner(mailBy('mailbox'))).report, /^Signed by the gateway of example\.org/);
     openssl.issue('other', 'domain-signing-authority@third.example');
-    assert.match((await said(mailBy('other', 'x@third.example'), 'x@third.example')).report, /NOT valid/);
+    assert.match(
+      (await verifyAtPartner(mailBy('other', 'x@third.example'), 'x@third.example')).report,
+      /NOT valid/,
+    );
     await assign(root, DOMAIN, 'UnassignKey');
   });
 
@@ -212,9 +224,9 @@ describe('a certificate for mail of the domain example.org', () => {
     selfSigned('any', 'subjectAltName=DNS:example.org');
     selfSigned('wild', 'subjectAltName=DNS:*.example.org', 'extendedKeyUsage=emailProtection');
     for (const who of ['host', 'web', 'any', 'wild']) await assign(await ofOpenssl(who));
-    assert.match((await said(mailBy('host'))).report, /^Signed by the gateway of example\.org/);
+    assert.match((await verifyAtPartner(mailBy('host'))).report, /^Signed by the gateway of example\.org/);
     for (const who of ['web', 'any', 'wild'])
-      assert.match((await said(mailBy(who))).report, /NOT valid/, who);
-    assert.match((await said(mailBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
+      assert.match((await verifyAtPartner(mailBy(who))).report, /NOT valid/, who);
+    assert.match((await verifyAtPartner(mailBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
   });
 });

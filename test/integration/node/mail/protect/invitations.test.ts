@@ -37,7 +37,7 @@ const part = (type: string, body: string, ...fields: string[]): string =>
 const several = (kind: string, boundary: string, ...parts: string[]): string =>
   part(
     `multipart/${kind}; boundary="${boundary}"`,
-    `${parts.map((one) => `--${boundary}\r\n${one}\r\n`).join('')}--${boundary}--\r\n`,
+    `${parts.map((entity) => `--${boundary}\r\n${entity}\r\n`).join('')}--${boundary}--\r\n`,
   );
 const BASE64 = 'Content-Transfer-Encoding: base64';
 const html = part('text/html; charset="utf-8"', '<p>A meeting</p>');
@@ -165,8 +165,8 @@ describe('meeting requests', () => {
     }
     await publish('untouched');
     assert.match(await arrived(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
-    const letter = await arrived(invitation(plain));
-    assert.match(letter, /smime-type=enveloped-data/, 'other mail has nothing to do with it');
+    const message = await arrived(invitation(plain));
+    assert.match(message, /smime-type=enveloped-data/, 'other mail has nothing to do with it');
   });
 
   it('are signed as the attendee who forwards them, not as their organiser', async () => {
@@ -197,7 +197,7 @@ describe('meeting requests', () => {
         protects,
       ],
     });
-    const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+    const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
     const der = Buffer.from(stage.models.certificates.get(encryption.certificate)!.facts.der, 'base64url');
     partner.file('alice.der', der);
     partner.run(['x509', '-inform', 'DER', '-in', 'alice.der', '-out', 'alice.pem']);

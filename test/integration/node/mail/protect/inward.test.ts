@@ -63,7 +63,7 @@ after(async () => {
 
 /** The certificate that external users encrypt to, as DER. */
 function gatewayCertificate(): Buffer {
-  const { encryption } = stage.models.people.person(alice)?.smime ?? assert.fail('not equipped');
+  const { encryption } = stage.models.users.findEnrolled(alice)?.smime ?? assert.fail('not equipped');
   return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
 }
 
@@ -153,13 +153,13 @@ describe('incoming mail', () => {
     const dora = 'dora@example.org';
     const { mails, mail } = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
     assert.equal(mails.length, 0);
-    assert.equal(mail.returned[0]?.failure, 'recipient-key-missing');
+    assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
     await stage.publish(inward('clear'));
     assert.match(await only(mailOf(dora, 'to dora'), dora), /the secret plan/);
     await stage.publish(inward('hold'));
-    const held = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
+    const quarantined = await stage.send(mailOf(dora, 'to dora'), [dora], bob, 'outside');
     assert.deepEqual(
-      held.mail.held.map(({ reason }) => reason),
+      quarantined.mail.quarantined.map(({ reason }) => reason),
       ['client-key-missing'],
     );
   });

@@ -9,30 +9,30 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
-import { documentProcesses } from '#node/formats/inspection/document-processes.ts';
+import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
-import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
-import { enqueueMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
+import { enqueueMessage } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/protect/pipeline/plan/tls-facts.ts';
-import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
+import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import { queueIdOf } from '#node/storage/queue/queue-header.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
-import { originalFileOf } from '#node/storage/queue/tls-fallback.ts';
+import { originalFilePath } from '#node/storage/queue/tls-fallback.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { fuzzSeed } from '../../../../support/fault/mutation.ts';
 import {
@@ -134,7 +134,7 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
     },
     timeStamp: () =>
       stamp === 'fails' ? failing() : { token: null, why: 'refused', isLate: stamp === 'late' },
-    letterhead: () => letterheadFrom(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
+    letterhead: () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
     alertTurn: () => ({ kind: 'tell' }),
     tlsMethod: () => ({
       level: tls === 'dane' ? tls : null,
@@ -152,11 +152,15 @@ function answerer({ signingKeys, stamp, tls, readerFails }: Random & { readerFai
 function later(facts: FactsResponse, keysThen: Random['keysThen']): FactsResponse {
   if (keysThen === 'there') return facts;
   const key = { gone: null, wrong: Buffer.from('no key at all'), 'for signatures': ED25519 }[keysThen];
-  const recipients = facts.recipients.map((one) => ({ ...one, certificate: key, openPgpKey: key }));
+  const recipients = facts.recipients.map((recipient) => ({
+    ...recipient,
+    certificate: key,
+    openPgpKey: key,
+  }));
   return { ...facts, recipients };
 }
 
-function bookOf({ when, isMonitored, methods, otherwise, sign, form, timeStamp, attachKeys }: Random) {
+function createRuleSet({ when, isMonitored, methods, otherwise, sign, form, timeStamp, attachKeys }: Random) {
   const signs = { do: 'sign', ...(form && { form }), ...(timeStamp && { timeStamp }) };
   const encrypt = { do: 'encrypt', methods, otherwise };
   const unchanged = [{ actions: [{ do: 'nothing' }] }];
@@ -177,7 +181,7 @@ async function queuedOf(
   given: Random,
   layout: PipelinePorts['settings']['layout'],
   message = MAIL,
-  book = bookOf(given),
+  ruleSet = createRuleSet(given),
 ): Promise<QueueCopy[]> {
   const queued: QueueCopy[] = [];
   const ports = {
@@ -197,21 +201,21 @@ async function queuedOf(
     session: { zone: 'inside', listener: 'inside', receivedAtMs: 0, tls: null },
     ...(given.tls === 'failed' && { tlsFailure: 'expired' }),
   } as unknown as SpoolHeader;
-  const parsed = parseMail({ header, octets: octetsOf(Buffer.from(message)) });
+  const parsed = parseMail({ header, octets: toOctets(Buffer.from(message)) });
   assert.ok(parsed.kind === 'continue');
-  const policy = { book: compileRuleSet(book) };
+  const policy = { book: compileRuleSet(ruleSet) };
   const askFacts = async (question: object) => ({
     facts: factsAbout(question as FactsRequest),
     policy,
-    policyOf: () => policy,
+    getPolicy: () => policy,
   });
   const { mail, facts } = await classify(parsed.mail, askFacts, () => assert.fail('no directory here'));
-  const opened = await openMail(mail, facts, () => book, ports);
+  const opened = await decryptMessage(mail, facts, () => ruleSet, ports);
   const searched = await withContentFindings(opened, () => policy.book, ports.callMain);
   const planned = {
     ...searched,
-    plans: planMail(
-      await withTlsFacts(searched, { facts, policyOf: () => policy }, ports),
+    plans: planMessage(
+      await withTlsFacts(searched, { facts, getPolicy: () => policy }, ports),
       () => policy.book,
     ),
   };
@@ -230,8 +234,8 @@ async function queuedOf(
       settings,
       ports,
     );
-    const done = await protectMail(stamped, later(facts, given.keysThen), commands, ports);
-    await enqueueMail(done, false, ports);
+    const done = await protectMessage(stamped, later(facts, given.keysThen), commands, ports);
+    await enqueueMessage(done, false, ports);
   } catch (error) {
     // It stays in the spool and is retried.
     assert.ok(error instanceof Error);
@@ -240,7 +244,7 @@ async function queuedOf(
 }
 
 const folder = sendFolder();
-const documents = documentProcesses();
+const documents = createDocumentProcesses();
 before(() => {
   mkdirSync(dirname(folder.layout.spoolPublicKey), { recursive: true });
   writeFileSync(folder.layout.spoolPublicKey, newBoxKey().publicKey);
@@ -264,10 +268,10 @@ describe('a message whose rule requires encryption', () => {
             [given.tls, header.tls.level, header.ignoresTlsDemands, header.envelope.dsn.ret],
             ['dane', 'dane', undefined, 'HDRS'],
           );
-          assert.ok(existsSync(originalFileOf(folder.layout, header.queueId)));
+          assert.ok(existsSync(originalFilePath(folder.layout, header.queueId)));
           continue;
         }
-        const text = Buffer.from(gather(pieces)).toString('latin1');
+        const text = Buffer.from(concatChunks(pieces)).toString('latin1');
         assert.ok(
           !text.includes(SECRET) && !text.includes(Buffer.from(SECRET).toString('base64').slice(4, 16)),
         );
@@ -320,7 +324,7 @@ describe('a message that has come back after TLS failed', () => {
     assert.notEqual(second[0]?.header.queueId, unbound[0]?.header.queueId);
     // A gateway that takes the message over recognises a deleted copy by the end of its id.
     for (const { queueId, spoolId, envelope } of [first[0]!.header, second[0]!.header]) {
-      const usual = queueIdOf(
+      const usual = buildQueueId(
         spoolId,
         0,
         envelope.recipients.map(({ address }) => address),
@@ -356,15 +360,15 @@ describe('a message that looks exempt from encryption', () => {
   }
 
   /** What each external recipient gets. Only Bob has a certificate. */
-  async function delivered(entity: string, book: RuleSet): Promise<string[]> {
+  async function delivered(entity: string, ruleSet: RuleSet): Promise<string[]> {
     const copies = await queuedOf(
       working,
       folder.layout,
       `${HEADER}MIME-Version: 1.0\r\n${entity}\r\n`,
-      book,
+      ruleSet,
     );
     return copies.flatMap(({ header, pieces }) => {
-      const text = Buffer.from(gather(pieces)).toString('latin1');
+      const text = Buffer.from(concatChunks(pieces)).toString('latin1');
       const isEnveloped = /smime-type=enveloped-data/.test(text) && !text.includes(entity.slice(-60));
       const form = text.includes(entity) ? 'unchanged' : isEnveloped ? 'encrypted' : 'changed';
       const external = header.envelope.recipients.filter(({ address }) => TO.includes(address));
@@ -372,54 +376,59 @@ describe('a message that looks exempt from encryption', () => {
     });
   }
 
-  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, books: readonly RuleSet[]): Promise<void> =>
+  const isNeverUnencrypted = (messages: fc.Arbitrary<string>, ruleSets: readonly RuleSet[]): Promise<void> =>
     fc.assert(
-      fc.property(messages, fc.constantFrom(...books), async (entity, book) => {
-        assert.deepEqual(await delivered(entity, book), ['bob encrypted']);
+      fc.property(messages, fc.constantFrom(...ruleSets), async (entity, ruleSet) => {
+        assert.deepEqual(await delivered(entity, ruleSet), ['bob encrypted']);
       }),
       { seed: SEED, numRuns: RUNS },
     );
   const UNCHANGED = ['bob unchanged', 'pat unchanged', 'nobody unchanged'];
 
   it('counts as already encrypted only if all of it is', async () => {
-    const books = [rules({ always: true }, ENCRYPT, ENCRYPT), rules({ isEncrypted: true }, NOTHING, ENCRYPT)];
-    await isNeverUnencrypted(made.falselyEncrypted, books);
-    for (const entity of made.encrypted) assert.deepEqual(await delivered(entity, books[0]!), UNCHANGED);
+    const ruleSets = [
+      rules({ always: true }, ENCRYPT, ENCRYPT),
+      rules({ isEncrypted: true }, NOTHING, ENCRYPT),
+    ];
+    await isNeverUnencrypted(made.falselyEncrypted, ruleSets);
+    for (const entity of made.encrypted) assert.deepEqual(await delivered(entity, ruleSets[0]!), UNCHANGED);
   });
 
   it('counts as a meeting request only if it is nothing else', async () => {
-    const books = [
+    const ruleSets = [
       rules({ always: true }, ENCRYPT, ENCRYPT, { meetingRequests: 'untouched' }),
       rules({ isCalendar: true }, NOTHING, ENCRYPT),
     ];
-    await isNeverUnencrypted(made.falseMeeting, books);
-    for (const book of books)
-      assert.deepEqual(await delivered(part('text/calendar', calendar('REQUEST')), book), UNCHANGED);
+    await isNeverUnencrypted(made.falseMeeting, ruleSets);
+    for (const ruleSet of ruleSets)
+      assert.deepEqual(await delivered(part('text/calendar', calendar('REQUEST')), ruleSet), UNCHANGED);
   });
 
   it('counts as free of a phrase only if all of it has been read', async () => {
     const phrase = { content: { words: [SECRET], unreadable: 'match' } };
-    const books = [rules(phrase, ENCRYPT, NOTHING), rules({ not: phrase }, NOTHING, ENCRYPT)];
-    await isNeverUnencrypted(fc.oneof(made.falselyEncrypted, made.falseMeeting, made.wrappedPdf), books);
-    for (const book of books) assert.deepEqual(await delivered(part('text/plain', 'Hello'), book), UNCHANGED);
+    const ruleSets = [rules(phrase, ENCRYPT, NOTHING), rules({ not: phrase }, NOTHING, ENCRYPT)];
+    await isNeverUnencrypted(fc.oneof(made.falselyEncrypted, made.falseMeeting, made.wrappedPdf), ruleSets);
+    for (const ruleSet of ruleSets)
+      assert.deepEqual(await delivered(part('text/plain', 'Hello'), ruleSet), UNCHANGED);
   });
 
   it('waits for the document reader, unless only a monitor rule needs it', async () => {
     const given = { ...working, readerFails: true };
     const message = `${HEADER}${part('application/pdf', '%PDF-1.4')}\r\n`;
-    const book = rules({ content: { words: [SECRET], unreadable: 'no-match' } }, ENCRYPT, NOTHING);
-    await assert.rejects(queuedOf(given, folder.layout, message, book), /does not answer/);
-    const monitored = { ...book, rules: book.rules.with(0, { ...book.rules[0]!, monitor: true }) };
+    const ruleSet = rules({ content: { words: [SECRET], unreadable: 'no-match' } }, ENCRYPT, NOTHING);
+    await assert.rejects(queuedOf(given, folder.layout, message, ruleSet), /does not answer/);
+    const monitored = { ...ruleSet, rules: ruleSet.rules.with(0, { ...ruleSet.rules[0]!, monitor: true }) };
     assert.notDeepEqual(await queuedOf(given, folder.layout, message, monitored), []);
   });
 
   it('counts as having no attachment only if no wrapper can hold one', async () => {
-    const books = [
+    const ruleSets = [
       rules(pdf, ENCRYPT, NOTHING),
       rules({ not: pdf }, NOTHING, ENCRYPT),
       rules({ attachment: { any: false } }, NOTHING, ENCRYPT),
     ];
-    await isNeverUnencrypted(made.wrappedPdf, books);
-    for (const book of books) assert.deepEqual(await delivered(part('text/plain', SECRET), book), UNCHANGED);
+    await isNeverUnencrypted(made.wrappedPdf, ruleSets);
+    for (const ruleSet of ruleSets)
+      assert.deepEqual(await delivered(part('text/plain', SECRET), ruleSet), UNCHANGED);
   });
 });

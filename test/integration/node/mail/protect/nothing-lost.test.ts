@@ -5,17 +5,17 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { sevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { getDisposition, getFileName } from '#domain/formats/mime/attachment.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { UNPROTECTED } from '#domain/policy/plan.ts';
 import status from '#locales/en/status.json' with { type: 'json' };
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { votingButtons, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
@@ -103,7 +103,7 @@ interface Part {
 /** `check` asserts that the entity has arrived. */
 interface Built {
   readonly entity: string;
-  check(parts: readonly Part[], told: string): void;
+  check(parts: readonly Part[], report: string): void;
 }
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -126,9 +126,10 @@ function file(name: string, type: string, encoding: string, content: string): Bu
 /** Ciphertext arrives either decrypted, or as it was sent and with a report that says so. */
 const decryptedOrKept = (entity: string, ciphertext: Buffer, inner: Built['check']): Built => ({
   entity,
-  check(parts, told) {
-    if (has(parts, { content: latin1(ciphertext) })) assert.match(told, /was not decrypted|was not checked/);
-    else inner(parts, told);
+  check(parts, report) {
+    if (has(parts, { content: latin1(ciphertext) }))
+      assert.match(report, /was not decrypted|was not checked/);
+    else inner(parts, report);
   },
 });
 
@@ -171,11 +172,11 @@ function html(id: string): Built {
   const content = `<p>page ${id}</p><img src="https://partner.example/${id}.png">\r\n`;
   return {
     entity: `Content-Type: text/html\r\n\r\n${content}`,
-    check(parts, told) {
+    check(parts, report) {
       const shown = parts.find((part) => part.type === 'text/html' && part.content.includes(`page ${id}<`));
       assert.ok(shown, `page ${id}`);
       if (shown.content.endsWith(content)) return;
-      assert.ok(told.includes(converted.disarmed), `notice for page ${id}`);
+      assert.ok(report.includes(converted.disarmed), `notice for page ${id}`);
       assert.ok(has(parts, { type: 'text/plain', content, isAttachment: true }), `original of page ${id}`);
     },
   };
@@ -186,11 +187,11 @@ function winmail(id: string): Built {
   const content = latin1(writeTnef({ files: [inside], properties: [votingButtons(['Yes'])] }));
   return {
     entity: file('winmail.dat', 'application/ms-tnef', 'binary', content).entity,
-    check(parts, told) {
+    check(parts, report) {
       assert.ok(has(parts, { content }), `winmail.dat ${id} is still there`);
       if (!has(parts, { name: inside.title })) return;
       assert.ok(has(parts, { name: inside.title, content: latin1(inside.content) }), inside.title);
-      assert.ok(told.includes(converted.outlookOnly), `notice for winmail.dat ${id}`);
+      assert.ok(report.includes(converted.outlookOnly), `notice for winmail.dat ${id}`);
     },
   };
 }
@@ -202,9 +203,9 @@ function multipart(node: Extract<Tree, { kind: 'multipart' }>, id: string): Buil
   const type = `multipart/${node.type}`;
   return {
     entity: `Content-Type: ${type}; boundary="b${id}."\r\n\r\n${preamble}${body}--b${id}.--\r\n${epilogue}`,
-    check(parts, told) {
+    check(parts, report) {
       assert.ok(has(parts, { type, content: `${preamble.trim()}|${epilogue.trim()}` }), `${type} ${id}`);
-      for (const child of children) child.check(parts, told);
+      for (const child of children) child.check(parts, report);
     },
   };
 }
@@ -221,12 +222,12 @@ function wrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built,
   const entity = clearSigned(inner.entity, signature);
   return {
     entity,
-    check(parts, told) {
-      inner.check(parts, told);
+    check(parts, report) {
+      inner.check(parts, report);
       // A signature that the gateway verified and reported is a protection layer; any other one must survive.
       if (
         has(parts, { content: latin1(signature) }) ||
-        /Valid signature|is signed,? by|outside the enc/.test(told)
+        /Valid signature|is signed,? by|outside the enc/.test(report)
       )
         return;
       const body = entity.slice(entity.indexOf('\r\n\r\n')).trimEnd();
@@ -234,7 +235,7 @@ function wrapper(kind: 'message' | 'signed' | 'encrypted-message', inner: Built,
         parts.some((part) => part.type === 'application/octet-stream' && part.content.includes(body)),
         `original of signed ${id}`,
       );
-      assert.ok(told.includes(converted.signatureRemoved), `notice for signed ${id}`);
+      assert.ok(report.includes(converted.signatureRemoved), `notice for signed ${id}`);
     },
   };
 }
@@ -257,23 +258,32 @@ async function delivered(version: Version, isBinary: boolean): Promise<Buffer> {
   const { octets } = await rewriteVersion(
     { version, copy } as unknown as CopyGroup,
     mail as unknown as PlannedMail,
-    { commands: new Set(), language: 'en', files: [], autocrypt: null, detachKeys: false, toOurs: true },
+    {
+      commands: new Set(),
+      language: 'en',
+      files: [],
+      autocrypt: null,
+      detachKeys: false,
+      allRecipientsInternal: true,
+    },
     { keys: { mac: async () => bytes('mac') } } as unknown as PipelinePorts,
   );
-  return Buffer.from(gather(isBinary ? (sevenBitForm(octets)?.pieces() ?? assert.fail()) : octets.chunks()));
+  return Buffer.from(
+    concatChunks(isBinary ? (toSevenBitForm(octets)?.pieces() ?? assert.fail()) : octets.chunks()),
+  );
 }
 
 function partsOf(wire: Buffer): Part[] {
-  const { octets, entity } = entityOf(octetsOf(wire)) ?? assert.fail();
+  const { octets, entity } = parseContent(toOctets(wire)) ?? assert.fail();
   const between = (start: number, end: number): string => latin1(octets.slice(start, end)).trim();
-  return [...entitiesOf(entity)].map((part) => ({
+  return [...walkEntities(entity)].map((part) => ({
     type: part.contentType.value,
-    name: fileNameOf(part),
+    name: getFileName(part),
     content:
       part.children.length === 0
-        ? latin1(gather(decodedBody(octets, part)))
+        ? latin1(concatChunks(decodedBody(octets, part)))
         : `${between(part.bodyStart, part.preambleEnd)}|${between(part.epilogueStart, part.end)}`,
-    isAttachment: dispositionOf(part) === 'attachment',
+    isAttachment: getDisposition(part) === 'attachment',
   }));
 }
 
@@ -305,9 +315,9 @@ describe('an incoming message', () => {
           const parts = partsOf(
             wire.subarray(-2).equals(bytes('\r\n')) ? wire : Buffer.concat([wire, bytes('\r\n')]),
           );
-          const told =
+          const report =
             /^X-Sealgate-Report: (.*)/m.exec(latin1(wire).replace(/\r\n(?=[ \t])/g, ''))?.[1] ?? '';
-          built.check(parts, told);
+          built.check(parts, report);
           // With no conversion and no protected part inside, the tree is the same, part for part.
           if (
             /^ ?converted=|; converted=/m.test(latin1(wire)) ||

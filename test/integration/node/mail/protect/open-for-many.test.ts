@@ -2,26 +2,26 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { packetsOf } from '#node/formats/crypto/openpgp/packets.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { scanPackets } from '#node/formats/crypto/openpgp/packets.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
+import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
-import { contentOf, MAIL } from '../../../../support/node/formats/crypto/cms/messages.ts';
-import { People, type Person } from '../../../../support/node/formats/crypto/cms/people.ts';
+import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
+import { chunkedContent, MAIL } from '../../../../support/node/formats/crypto/cms/messages.ts';
+import { type CmsUser, CmsUsers } from '../../../../support/node/formats/crypto/cms/people.ts';
 import { mailOf, pgpEncrypted, pkcs7 } from './opening-stage.ts';
 
-const people = new People();
+const users = new CmsUsers();
 
-const withCertificates = (own: readonly Person[]): object => ({
+const withCertificates = (own: readonly CmsUser[]): object => ({
   decryptOpenPgp: [],
   decryptCertificates: own.map(({ name, certificate }) => ({ keyId: name, certificate: certificate.der })),
 });
@@ -32,7 +32,7 @@ async function openedFor(
   keysOfEach: readonly object[],
   keys: Partial<KeysPort>,
 ): Promise<{ opened: boolean[]; readings: number }> {
-  const whole = octetsOf(Buffer.from(mailOf(part)));
+  const whole = toOctets(Buffer.from(mailOf(part)));
   const place = whole.sizeBytes - 20;
   let readings = 0;
   const octets: Octets = {
@@ -44,7 +44,7 @@ async function openedFor(
     },
   };
   const mail = {
-    ...entityOf(octets),
+    ...parseContent(octets),
     header: { session: { receivedAtMs: 0 }, envelope: { body: '7BIT' } },
     facts: { zone: 'outside' },
     from: null,
@@ -54,29 +54,31 @@ async function openedFor(
     isOurs: true,
     ...own,
   }));
-  const { versions } = await openMail(
+  const { versions } = await decryptMessage(
     mail as unknown as ClassifiedMail,
     { recipients } as unknown as FactsResponse,
     () => ({}),
-    { settings: { layout: { scratch: people.folder } }, keys } as unknown as PipelinePorts,
+    { settings: { layout: { scratch: users.folder } }, keys } as unknown as PipelinePorts,
   );
   return { opened: [...versions.values()].map(({ opened }) => opened), readings };
 }
 
 describe('a message that is encrypted to a domain key', () => {
   it('is decrypted once for all who have that key, and stays encrypted for the others', async () => {
-    const [domain, other] = [people.person('p-256'), people.person('x25519')];
+    const [domain, other] = [users.person('p-256'), users.person('x25519')];
     const recipient = {
       certificate: domain.certificate,
       transport: 'rsa-pkcs1',
       namedBy: 'issuer-and-serial',
     } as const;
-    const cms = toBuffer(envelop(contentOf(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }));
+    const cms = toBuffer(
+      envelop(chunkedContent(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }),
+    );
     const recipients = [[domain], [], [other], [domain], [], [domain]].map(withCertificates);
     let uses = 0;
     const deriveSharedSecret: UnwrapPort['deriveSharedSecret'] = (asked) => {
       uses += 1;
-      return people.port.deriveSharedSecret(asked);
+      return users.port.deriveSharedSecret(asked);
     };
     const { opened } = await openedFor(pkcs7(cms), recipients, { deriveSharedSecret });
     assert.deepEqual(opened, [true, false, false, true, false, true]);
@@ -86,14 +88,16 @@ describe('a message that is encrypted to a domain key', () => {
 
 describe('a message that is encrypted to each user', () => {
   it('in S/MIME is decoded no more often for four than for two, and stays encrypted for a user whose key yields another content key', async () => {
-    const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => people.person(kind));
+    const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => users.person(kind));
     const entries = named.map(
       ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,
     );
-    const part = pkcs7(toBuffer(envelop(contentOf(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })));
-    const recipients = named.map((one) => withCertificates([one]));
+    const part = pkcs7(
+      toBuffer(envelop(chunkedContent(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })),
+    );
+    const recipients = named.map((user) => withCertificates([user]));
     const keys: UnwrapPort = {
-      ...people.port,
+      ...users.port,
       unwrapRsa: async ({ lengthBytes }) => Buffer.alloc(lengthBytes),
     };
     const all = await openedFor(part, recipients, keys);
@@ -117,8 +121,8 @@ describe('a message that is encrypted to each user', () => {
     const recipients = own.map((key) => ({ decryptCertificates: [], decryptOpenPgp: [key] }));
     const entries: number[] = [];
     const openPgpSessionKey: KeysPort['openPgpSessionKey'] = ({ keyId, pkesk }) => {
-      entries.push([...packetsOf(pkesk)].length);
-      return sessionKeyOf(made[Number(keyId)]!.privateKey, pkesk);
+      entries.push([...scanPackets(pkesk)].length);
+      return decryptSessionKey(made[Number(keyId)]!.privateKey, pkesk);
     };
     const all = await openedFor(part, recipients, { openPgpSessionKey });
     assert.deepEqual(all.opened, [true, true, true, false]);

@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
+import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 
 const alice = 'alice@example.org';
 const bob = 'bob@partner.example';
@@ -42,7 +42,7 @@ async function opened(entity: string): Promise<Version> {
   const der = openssl('cms', '-sign', '-in', 'entity', '-signer', 'cert.pem', '-inkey', 'key.pem', ...form);
   const base64 = der.toString('base64').replace(/.{76}/g, '$&\r\n');
   const fields = `From: ${bob}\r\nSubject: outer\r\nContent-Type: application/pkcs7-mime; smime-type=signed-data\r\nContent-Transfer-Encoding: base64\r\n`;
-  const octets = octetsOf(Buffer.from(`${fields}\r\n${base64}\r\n`));
+  const octets = toOctets(Buffer.from(`${fields}\r\n${base64}\r\n`));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const session = { receivedAtMs: 0 };
@@ -55,9 +55,9 @@ async function opened(entity: string): Promise<Version> {
     callMain: async () => ({ problem: null, identity }),
   };
   const facts = { recipients: [recipient] } as unknown as FactsResponse;
-  const version = (await openMail(mail, facts, () => ({}), ports as unknown as PipelinePorts)).versions.get(
-    alice,
-  );
+  const version = (
+    await decryptMessage(mail, facts, () => ({}), ports as unknown as PipelinePorts)
+  ).versions.get(alice);
   assert.ok(version);
   return version;
 }

@@ -7,14 +7,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
+import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { applyEdits } from '#domain/mail/rewrite.ts';
 import type { ClassifiedMail, Version } from '#domain/mail/stages.ts';
@@ -22,14 +22,14 @@ import { statusEdits } from '#domain/mail/status.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
-import { demoPartner, partnerPort } from '#node/mail/demo/demo-partner.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
+import { createPartnerPort, loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
+import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import type { CertificateValidator, SignerQuery } from '#node/pki/validation/port.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 
@@ -79,10 +79,12 @@ export async function openingStage(
   validator?: CertificateValidator['validateSigner'],
 ): Promise<OpeningStage> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
-  const layout = layoutOf(root);
-  const keys = await demoPartner(layout, Date.now());
-  const people = new Map<string, OpensslPartner>([bob, dora].map((one) => [one, opensslPartner(one)]));
-  const partner = (address: string): OpensslPartner => people.get(address) ?? assert.fail(address);
+  const layout = dataLayout(root);
+  const keys = await loadDemoPartner(layout, Date.now());
+  const partners = new Map<string, OpensslPartner>(
+    [bob, dora].map((address) => [address, opensslPartner(address)]),
+  );
+  const partner = (address: string): OpensslPartner => partners.get(address) ?? assert.fail(address);
   const der = Buffer.from(keys.smime.certificate.der).toString('base64');
   partner(bob).file(
     'alice.pem',
@@ -109,7 +111,7 @@ export async function openingStage(
   async function callMain(question: string, params: unknown): Promise<unknown> {
     if (question === 'openPgpSigners') {
       const { addresses } = params as { addresses: string[] };
-      const found = addresses.flatMap((one) => openPgpKeys.get(one) ?? []);
+      const found = addresses.flatMap((address) => openPgpKeys.get(address) ?? []);
       const keys = found.map(async (publicKey) => {
         const { fingerprint } = await describeKey(publicKey, Date.now());
         return { publicKey, fingerprint, trusted: true, ...standing.get(addresses[0] ?? '') };
@@ -120,17 +122,17 @@ export async function openingStage(
     if (question !== 'signer') return null;
     if (validator) return validator(params as SignerQuery);
     const leaf = readCertificate((params as SignerQuery).certificate);
-    const identity = { name: 'CN=Partner', addresses: addressesOf(leaf), fingerprint: leaf.sha256 };
+    const identity = { name: 'CN=Partner', addresses: certificateAddresses(leaf), fingerprint: leaf.sha256 };
     return { problem: null, identity: { ...identity, issuer: null, claimedAtMs: null } };
   }
   const ports = {
     settings: { layout, afterGateway: [] },
     callMain,
-    keys: partnerPort(keys),
+    keys: createPartnerPort(keys),
   } as unknown as PipelinePorts;
 
   async function read(bytes: Buffer, body: string, language: Language): Promise<ReadMail> {
-    const octets = octetsOf(bytes);
+    const octets = toOctets(bytes);
     const parsed = parseMime(octets);
     assert.ok(parsed.kind === 'continue');
     const from = parseFrom(parsed.mail.header.fields);
@@ -142,7 +144,7 @@ export async function openingStage(
       from: from.ok ? from.address.text : null,
     } as unknown as ClassifiedMail;
     const facts = { recipients: [recipient], knowledge: null } as unknown as FactsResponse;
-    const version = (await openMail(mail, facts, () => ({}), ports)).versions.get(alice);
+    const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);
     assert.ok(version);
     return readingOf(version, language);
   }
@@ -173,7 +175,7 @@ export async function openingStage(
     standing,
     sentKeys,
     remove() {
-      for (const one of people.values()) one.remove();
+      for (const partner of partners.values()) partner.remove();
       gnupg.close();
       rmSync(root, { recursive: true, force: true });
     },
@@ -182,17 +184,17 @@ export async function openingStage(
 
 async function readingOf(version: Version, language: Language): Promise<ReadMail> {
   const { octets, entity, verdict } = version;
-  const parts = [...entitiesOf(entity)]
+  const parts = [...walkEntities(entity)]
     .filter((part) => part.children.length === 0)
     .map((part) => {
-      const bytes = gather(decodedBody(octets, part));
+      const bytes = concatChunks(decodedBody(octets, part));
       const charset = part.contentType.parameters.get('charset') ?? 'utf-8';
       const text = decodeCharset(charset, bytes) ?? Buffer.from(bytes).toString('latin1');
-      return { type: part.contentType.value, name: fileNameOf(part), text };
+      return { type: part.contentType.value, name: getFileName(part), text };
     });
   const mac = async (): Promise<Uint8Array> => Buffer.from('mac');
   const stamped = await statusEdits({ entity, verdict, tagSubject: 'problems', spoolId: 'x', language, mac });
-  const header = parseMime(octetsOf(gather(applyEdits(octets, entity.header, stamped))));
+  const header = parseMime(toOctets(concatChunks(applyEdits(octets, entity.header, stamped))));
   assert.ok(header.kind === 'continue');
   const fields = header.mail.header;
   return {
@@ -203,16 +205,16 @@ async function readingOf(version: Version, language: Language): Promise<ReadMail
     report: firstValue(fields, 'x-sealgate-report') ?? '',
     statusLine: firstValue(fields, 'x-sealgate-status') ?? '',
     status: /status=([a-z-]+)/.exec(firstValue(fields, 'x-sealgate-status') ?? '')?.[1] ?? '',
-    subject: subjectOf(fields),
+    subject: decodeSubject(fields),
   };
 }
 
 function filesIn({ octets, entity }: Pick<Version, 'octets' | 'entity'>): Record<string, Buffer> {
-  const named = [...entitiesOf(entity)].filter(
-    (part) => part.children.length === 0 && fileNameOf(part) !== '',
+  const named = [...walkEntities(entity)].filter(
+    (part) => part.children.length === 0 && getFileName(part) !== '',
   );
   return Object.fromEntries(
-    named.map((part) => [fileNameOf(part), Buffer.from(gather(decodedBody(octets, part)))]),
+    named.map((part) => [getFileName(part), Buffer.from(concatChunks(decodedBody(octets, part)))]),
   );
 }
 

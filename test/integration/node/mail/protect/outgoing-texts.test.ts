@@ -7,17 +7,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail, Version } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { innerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
+import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
-import { HeaderEnd, makeFields, readHeader } from '#node/mail/receive/trace-fields.ts';
+import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '../../../../support/mail-reader.ts';
 
 const MAILS = 400;
@@ -28,20 +28,20 @@ const SESSION = {
   peerAddress: '127.0.0.1',
   esmtp: true,
   tls: null,
-} as unknown as SessionFacts;
+} as unknown as SessionInfo;
 
 /** As `receive` spools it. */
 function received(mail: Buffer): Buffer {
-  const end = new HeaderEnd().find(mail);
+  const end = new HeaderEndFinder().find(mail);
   const facts = readHeader(mail.subarray(0, end === -1 ? mail.length : end));
   return Buffer.concat([
-    makeFields(facts, 'gw.example.org', 'id', { smtpUtf8: false, sender: null }, SESSION).bytes,
+    buildTraceFields(facts, 'gw.example.org', 'id', { smtpUtf8: false, sender: null }, SESSION).bytes,
     mail,
   ]);
 }
 
 async function stamped(mail: Buffer): Promise<Version> {
-  const octets = octetsOf(received(mail));
+  const octets = toOctets(received(mail));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'held');
   const version = { octets, entity: tree.mail, verdict: NO_PROTECTION, opened: false };
@@ -62,7 +62,9 @@ async function stamped(mail: Buffer): Promise<Version> {
 async function outgoing(mail: Buffer): Promise<Record<string, Buffer>> {
   const version = await stamped(mail);
   const inner = (purpose: 'smime' | 'openpgp', encrypts: boolean): Buffer =>
-    Buffer.concat([...innerEntity(version, purpose, encrypts, 'hidden').pieces()].map((p) => Buffer.from(p)));
+    Buffer.concat(
+      [...buildInnerEntity(version, purpose, encrypts, 'hidden').pieces()].map((p) => Buffer.from(p)),
+    );
   return {
     clear: Buffer.concat([...version.octets.chunks()].map((piece) => Buffer.from(piece))),
     'signed by S/MIME': inner('smime', false),
@@ -186,13 +188,14 @@ describe('a message from inside', () => {
     made.forEach(({ sample, form, octets }, i) => {
       const seen = shown[i]!;
       const all = normal(seen.texts.join('\n'));
-      const told = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(seen)}`;
-      for (const wanted of sample.texts) assert.ok(all.includes(normal(wanted).trim()), `${wanted}: ${told}`);
+      const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(seen)}`;
+      for (const wanted of sample.texts)
+        assert.ok(all.includes(normal(wanted).trim()), `${wanted}: ${diagnostic}`);
       for (const { name, content } of sample.files) {
         const found = seen.files.find((file) => file.name === name);
-        assert.equal(found?.content, content.toString('base64'), told);
+        assert.equal(found?.content, content.toString('base64'), diagnostic);
       }
-      if (form !== 'clear') assert.ok(isSevenBit(inspect([octets])), told);
+      if (form !== 'clear') assert.ok(isSevenBit(inspectForTransport([octets])), diagnostic);
     });
   });
 });

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { pastStates } from '#node/mail/protect/requests/past-state.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createPastStates } from '#node/mail/protect/requests/past-state.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
 const ACCEPTED_MS = Date.parse('2026-03-14T09:00:00Z');
@@ -28,11 +28,11 @@ async function changesApplied(
   }));
   const models = new ReadModels();
   for (const event of events) models.apply(event);
-  const stateAt = pastStates({
+  const stateAt = createPastStates({
     models,
-    layout: layoutOf(folder),
+    layout: dataLayout(folder),
     nowMs: () => ACCEPTED_MS + 60 * MINUTE_MS,
-    clock: { doubt: () => null, slackMs: () => slackMinutes * MINUTE_MS },
+    clock: { uncertainty: () => null, slackMs: () => slackMinutes * MINUTE_MS },
     ledger: {
       async head(level) {
         if (level === 'quorum' && quorumHead instanceof Error) throw quorumHead;
@@ -42,7 +42,7 @@ async function changesApplied(
       read: async (from, limit) => events.filter(({ position }) => position >= from).slice(0, limit),
     },
     validate: {},
-    directoryFor: () => ({}),
+    createDirectory: () => ({}),
   });
   const state = await stateAt(ACCEPTED_MS, isAdopted, logHead);
   return state && Number(state.models.position);

@@ -18,7 +18,7 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const LETTER = 'Please do NOT pay the invoice 4711.\r\n\r\nThe other invoices can be paid today.\r\n';
+const BODY = 'Please do NOT pay the invoice 4711.\r\n\r\nThe other invoices can be paid today.\r\n';
 
 /** One DER element. */
 function element(tag: number, ...content: Buffer[]): Buffer {
@@ -39,7 +39,7 @@ function compressed(content: string): Buffer {
 }
 
 /** Each form in which a payload can arrive. */
-const WAYS: Readonly<Record<string, (payload: string) => string>> = {
+const WRAPPERS: Readonly<Record<string, (payload: string) => string>> = {
   'S/MIME, opaque-signed': (payload) => pkcs7(stage.cmsSign(payload)),
   'S/MIME, clear-signed': (payload) => clearSigned(payload, stage.cmsSign(payload, [])),
   'S/MIME, encrypted with AES-CBC': (payload) => pkcs7(stage.cmsEncrypt(payload)),
@@ -51,7 +51,7 @@ const WAYS: Readonly<Record<string, (payload: string) => string>> = {
 };
 
 const PAYLOADS: Readonly<Record<string, string>> = {
-  'a letter with an empty line': LETTER,
+  'a letter with an empty line': BODY,
   'a letter whose first line looks like a field': `Note: do NOT pay the invoice 4711.\r\n\r\nThe others today.\r\n`,
   'a letter that begins with a subject': `Subject: invoice 4711\r\nDo NOT pay it.\r\n\r\nThe others today.\r\n`,
   'one line': 'Do NOT pay the invoice 4711.',
@@ -61,9 +61,9 @@ const PAYLOADS: Readonly<Record<string, string>> = {
 const words = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
 describe('text that was signed or encrypted without a MIME header', () => {
-  for (const [way, entityOf] of Object.entries(WAYS)) {
+  for (const [wrapper, entityOf] of Object.entries(WRAPPERS)) {
     for (const [name, payload] of Object.entries(PAYLOADS)) {
-      it(`${way}: ${name} is read in full`, async () => {
+      it(`${wrapper}: ${name} is read in full`, async () => {
         const read = await stage.read(mailOf(entityOf(payload)));
         assert.ok(words(read.text).includes(words(payload)), `${read.report}\n${read.text}`);
         assert.doesNotMatch(read.status, /not-opened|not-verified/, read.report);

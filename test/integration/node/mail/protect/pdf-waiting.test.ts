@@ -15,11 +15,11 @@ import { LogError, type LogStatus } from '#consensus/event-log.ts';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
-import { type PdfPasswordPorts, pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
-import { pdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
+import { createPdfPasswordHandler, type PdfPasswordPorts } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { createPdfMailings } from '#node/mail/protect/pdf/pdf-reminders.ts';
 import type { PdfWaitPorts } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { PdfPasswordRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
@@ -45,7 +45,7 @@ const DAY = 86_400_000;
 const alice = 'alice@example.org';
 
 let gateway: ScratchGateway;
-let pdfKeys: ReturnType<typeof pdfKeysClient>;
+let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
@@ -71,7 +71,7 @@ async function feed(): Promise<void> {
 
 before(async () => {
   gateway = await scratchGateway();
-  pdfKeys = pdfKeysClient(gateway.layout);
+  pdfKeys = createPdfKeysClient(gateway.layout);
   messenger = createServer((request, response) => {
     const pieces: Buffer[] = [];
     request.on('data', (piece: Buffer) => pieces.push(piece));
@@ -101,7 +101,7 @@ before(async () => {
     keys,
     pdfKeys,
     fetch: { post: (request) => guardedPost(request, also) },
-    outbox: { record: (fact) => outbox.record(fact), holds: (id) => outbox.holds(id) },
+    outbox: { record: (fact) => outbox.record(fact), has: (id) => outbox.has(id) },
     node: 'gateway-1',
     nowMs: () => nowMs,
     log: pino({ level: 'silent' }),
@@ -176,17 +176,17 @@ describe('an open invitation', () => {
   const bob = 'bob@partner.example';
   it('is repeated once on each reminder day, whichever gateway polls', async () => {
     await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
-    const answer = await pdfPasswordHandler(ports)(question(bob));
+    const answer = await createPdfPasswordHandler(ports)(question(bob));
     assert.ok(answer.kind === 'waits' && answer.why === 'registration');
     assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
-    const second = await pdfPasswordHandler(ports)(question(bob));
+    const second = await createPdfPasswordHandler(ports)(question(bob));
     assert.ok(second.kind === 'waits' && second.invitationLink === null, 'one invitation for all');
-    const other = pdfMailings({ ...ports, node: 'gateway-2' });
-    const mine = pdfMailings(ports);
+    const other = createPdfMailings({ ...ports, node: 'gateway-2' });
+    const mailings = createPdfMailings(ports);
     mkdirSync(gateway.layout.queueReady, { recursive: true });
     for (const day of [1, 3.1, 4, 10.1, 11]) {
       nowMs = AT + day * DAY;
-      await Promise.all([mine(), other()]);
+      await Promise.all([mailings(), other()]);
     }
     const reminders = await queued();
     assert.equal(reminders.length, 2);
@@ -198,7 +198,7 @@ describe('an open invitation', () => {
   });
   it('expires on time', async () => {
     nowMs = AT + 14.1 * DAY;
-    await pdfMailings(ports)();
+    await createPdfMailings(ports)();
     assert.equal(models.pdf.invitation(alice, bob).status, 'expired');
     await setPolicy({});
   });
@@ -209,10 +209,10 @@ describe('a password that is delivered by the messenger', () => {
     await setPolicy({ delivery: 'messenger', messengerUrl });
     messengerStatus = 503;
     const ask = question('carol@partner.example');
-    const first = await pdfPasswordHandler(ports)(ask);
+    const first = await createPdfPasswordHandler(ports)(ask);
     assert.ok(first.kind === 'waits' && first.why === 'messenger');
     messengerStatus = 204;
-    const second = await pdfPasswordHandler(ports)(ask);
+    const second = await createPdfPasswordHandler(ports)(ask);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
     assert.equal(orders.length, 2);
     const [refused, taken] = orders;
@@ -237,7 +237,7 @@ describe('a password that is delivered by the messenger', () => {
     const { stream, version } = second;
     assert.equal(body.password, await pdfKeys.pdfPassword({ stream, version }));
     assert.equal(body.recipient, 'carol@partner.example');
-    const third = await pdfPasswordHandler(ports)(question('carol@partner.example'));
+    const third = await createPdfPasswordHandler(ports)(question('carol@partner.example'));
     assert.equal(third.kind, 'ready');
     assert.equal(orders.length, 2, 'ordered once');
     await setPolicy({});
@@ -250,13 +250,13 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     const before = orders.length;
     messengerStatus = 503;
     const ask = question('greta@partner.example');
-    const first = await pdfPasswordHandler(ports)(ask);
+    const first = await createPdfPasswordHandler(ports)(ask);
     assert.ok(first.kind === 'waits' && first.why === 'messenger', 'made, and not taken yet');
     cutOff = true;
     messengerStatus = 204;
-    const second = await pdfPasswordHandler(ports)(ask);
+    const second = await createPdfPasswordHandler(ports)(ask);
     assert.equal(second.kind, 'ready');
-    assert.equal((await pdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
+    assert.equal((await createPdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
     assert.equal(orders.length, before + 2, 'refused once, taken once');
     assert.equal(facts, 1);
     const handedOver = (): boolean =>
@@ -271,23 +271,23 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       60_000,
       () => `${facts} facts`,
     );
-    const told = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
-    assert.equal(told.length, 2, 'this one, and the one of the test before');
+    const handovers = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
+    assert.equal(handovers.length, 2, 'this one, and the one of the test before');
     await setPolicy({});
   });
 });
 
 describe('without a quorum', () => {
   it('the first PDF waits, and a known pair continues', async () => {
-    const known = await pdfPasswordHandler(ports)(question('dora@partner.example'));
+    const known = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.equal(known.kind, 'ready');
     cutOff = true;
-    const again = await pdfPasswordHandler(ports)(question('dora@partner.example'));
+    const again = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
     assert.ok(again.kind === 'ready' && !again.isNew);
-    const fresh = await pdfPasswordHandler(ports)(question('erik@partner.example'));
+    const fresh = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
     assert.ok(fresh.kind === 'waits' && fresh.why === 'quorum');
     cutOff = false;
-    const later = await pdfPasswordHandler(ports)(question('erik@partner.example'));
+    const later = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
     assert.ok(later.kind === 'ready' && later.isNew);
   });
 });
@@ -296,7 +296,7 @@ describe('two gateways', () => {
   it('that send to the same new recipient at the same time create one password', async () => {
     const asked = await Promise.all(
       [1, 2, 3].map((n) =>
-        pdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
+        createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
       ),
     );
     const ready = asked.filter((a) => a.kind === 'ready');

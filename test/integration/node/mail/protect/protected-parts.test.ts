@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { subjectOf } from '#domain/formats/mime/subject.ts';
-import { entitiesOf } from '#domain/formats/mime/tree.ts';
+import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { walkEntities } from '#domain/formats/mime/tree.ts';
 import de from '#locales/de/status.json' with { type: 'json' };
 import en from '#locales/en/status.json' with { type: 'json' };
 import fr from '#locales/fr/status.json' with { type: 'json' };
@@ -206,10 +206,10 @@ describe('an encrypted message that is attached', () => {
       ]) {
         assert.match(read.text, /secret plans, Grüße/);
         assert.deepEqual([read.status, read.subject], ['decrypted', 'plans']);
-        const message = [...entitiesOf(read.version.entity)].find(
+        const message = [...walkEntities(read.version.entity)].find(
           (part) => part.contentType.value === 'message/rfc822',
         );
-        assert.equal(subjectOf(message?.children[0]?.header ?? assert.fail()), 'offer');
+        assert.equal(decodeSubject(message?.children[0]?.header ?? assert.fail()), 'offer');
       }
     }
   });
@@ -302,13 +302,13 @@ describe('parts that are each signed', () => {
     stage.gpg(['--sign', '--encrypt', '--local-user', bob, ...args], word);
 
   it('by the sender are reported as such, without a warning, and never as one signed message', async () => {
-    const letter = text(crlf(signed('see the file', '--armor')));
+    const signedText = text(crlf(signed('see the file', '--armor')));
     const offer = file('offer.pdf.pgp', signed('%PDF offer'));
-    const read = await stage.read(mailOf(multipart('multipart/mixed', letter, offer)));
+    const read = await stage.read(mailOf(multipart('multipart/mixed', signedText, offer)));
     assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
     assert.deepEqual([read.status, read.subject], ['decrypted-not-verified', 'plans']);
     const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
-    const half = await stage.read(mailOf(multipart('multipart/mixed', letter, plain)));
+    const half = await stage.read(mailOf(multipart('multipart/mixed', signedText, plain)));
     assert.match(half.report, /Only part of the message is signed/);
   });
 });
@@ -504,9 +504,9 @@ describe('whatever an incoming protected message contains', () => {
         const read = await stage.read(mailOf(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
         const shown = read.text + read.parts.map((part) => part.name).join();
         const missing = words.filter((word) => !shown.includes(word));
-        const told = /was not decrypted|could not be decrypted|was not checked/.test(read.report);
+        const isReported = /was not decrypted|could not be decrypted|was not checked/.test(read.report);
         assert.ok(
-          missing.length === 0 || told,
+          missing.length === 0 || isReported,
           `${parts} in ${inner} in ${outer}: ${missing}\n${read.report}`,
         );
       }),

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { after, before, describe, it } from 'node:test';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
+import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { conversionNotices } from '#domain/mail/conversions.ts';
 import en from '#locales/en/status.json' with { type: 'json' };
@@ -81,9 +81,11 @@ describe('a clear signature', () => {
   for (const [technology, sign] of Object.entries(SIGN)) {
     it(`is removed if it would hide the warning: ${technology}`, async () => {
       const { octets, entity } = await delivered(altered(sign(withSubject('Invoice'))));
-      const [text, original] = entity.children.map((part) => latin1Text(gather(decodedBody(octets, part))));
-      assert.doesNotMatch(latin1Text(gather(octets.chunks())), /Invoice|protected-headers/);
-      assert.deepEqual(entity.children.map(fileNameOf), ['', 'signed-original.eml.bin']);
+      const [text, original] = entity.children.map((part) =>
+        latin1Text(concatChunks(decodedBody(octets, part))),
+      );
+      assert.doesNotMatch(latin1Text(concatChunks(octets.chunks())), /Invoice|protected-headers/);
+      assert.deepEqual(entity.children.map(getFileName), ['', 'signed-original.eml.bin']);
       assert.equal(text, 'Pay 9711 euros.\r\n');
       assert.match(original ?? '', /multipart\/signed.*Subject: Invoice/s);
       const onlyInBody = await delivered(altered(sign(ENTITY)), { tagSubject: false, inBody: 'top' });
@@ -110,7 +112,7 @@ describe('the status in a text of an unknown charset', () => {
   const unknown = ENTITY.replace('plain', 'plain; charset=x-unknown');
   const delivered = async (mail: string) =>
     withStatusInBody((await stage.read(mail)).version, {
-      place: 'top',
+      position: 'top',
       language: 'en',
       isFromOutside: true,
       scratch: tmpdir(),
@@ -120,11 +122,11 @@ describe('the status in a text of an unknown charset', () => {
     const { octets, entity } = await delivered(
       mailOf(pkcs7(stage.cmsSign(unknown)), 'From: eve@partner.example'),
     );
-    assert.match(latin1Text(gather(decodedBody(octets, entity.children[1]!))), /NOT valid/);
+    assert.match(latin1Text(concatChunks(decodedBody(octets, entity.children[1]!))), /NOT valid/);
   });
 
   it('cannot be imitated', async () => {
     const { octets, entity } = await delivered(mailOf(`${unknown}${en.report.valid} ${bob}\r\n`));
-    assert.match(Buffer.from(gather(decodedBody(octets, entity))).toString(), /euros\.\s+\[…\]/);
+    assert.match(Buffer.from(concatChunks(decodedBody(octets, entity))).toString(), /euros\.\s+\[…\]/);
   });
 });

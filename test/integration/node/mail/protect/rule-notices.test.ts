@@ -7,11 +7,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { ruleAlerts } from '#node/mail/protect/pipeline/notify/rule-alerts.ts';
+import { buildRuleAlerts } from '#node/mail/protect/pipeline/notify/rule-alerts.ts';
 import { readByPython, type ShownMail } from '../../../../support/mail-reader.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
@@ -30,13 +30,18 @@ before(async () => {
 });
 after(() => stage?.stop());
 
-interface Told {
+interface SentNotice {
   readonly to: string;
   readonly shown: ShownMail;
   readonly octets: Buffer;
 }
 
-async function toldOf(mail: string, to = [bob], from?: string | null, zone?: 'outside'): Promise<Told[]> {
+async function collectNotices(
+  mail: string,
+  to = [bob],
+  from?: string | null,
+  zone?: 'outside',
+): Promise<SentNotice[]> {
   const { mails } = await stage.send(mail, to, from, zone);
   const notices = mails.filter(({ kind }) => kind === 'notice');
   return notices.map(({ octets, to }) => ({ to, octets, shown: readByPython([octets])[0]! }));
@@ -45,7 +50,7 @@ async function toldOf(mail: string, to = [bob], from?: string | null, zone?: 'ou
 describe('an acknowledgement', () => {
   it('tells the sender the result for each recipient, in one notice', async () => {
     await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
-    const [notice, ...others] = await toldOf(mailOf(), [bob, 'carol@partner.example']);
+    const [notice, ...others] = await collectNotices(mailOf(), [bob, 'carol@partner.example']);
     assert.deepEqual(others, []);
     assert.equal(notice?.to, alice);
     const text = notice.shown.texts.join();
@@ -59,30 +64,30 @@ describe('an acknowledgement', () => {
   it('does not name a subject that the rule hides', async () => {
     const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'hidden' };
     await stage.publish(rules(encrypt, { do: 'acknowledge' }));
-    const [notice] = await toldOf(mailOf());
+    const [notice] = await collectNotices(mailOf());
     assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
     assert.ok(!notice?.octets.includes('Acme'));
   });
 
   it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
     await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
-    assert.equal((await toldOf(mailOf())).length, 1);
+    assert.equal((await collectNotices(mailOf())).length, 1);
     for (const fields of [
       'Auto-Submitted: auto-replied\n',
       'List-Id: <x.example>\n',
       'Precedence: bulk\n',
       'X-Auto-Response-Suppress: All\n',
     ])
-      assert.deepEqual(await toldOf(mailOf(fields)), [], fields);
-    assert.deepEqual(await toldOf(mailOf(), [bob], null), []);
-    assert.deepEqual(await toldOf(mailOf('', bob), [alice], bob, 'outside'), []);
+      assert.deepEqual(await collectNotices(mailOf(fields)), [], fields);
+    assert.deepEqual(await collectNotices(mailOf(), [bob], null), []);
+    assert.deepEqual(await collectNotices(mailOf('', bob), [alice], bob, 'outside'), []);
   });
 });
 
 describe('an alert', () => {
   it('names the rule, addresses, time and trace ID, and none of the content', async () => {
     await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
-    const alerts = await toldOf(mailOf());
+    const alerts = await collectNotices(mailOf());
     assert.deepEqual(
       alerts.map(({ to }) => to),
       [soc, far],
@@ -101,7 +106,7 @@ describe('an alert', () => {
       ['Auto-Submitted: auto-generated\n', alice],
       ['', null],
     ] as const) {
-      const alerts = await toldOf(mailOf(fields), [bob], from);
+      const alerts = await collectNotices(mailOf(fields), [bob], from);
       assert.deepEqual(
         alerts.map(({ to }) => to),
         [soc],
@@ -119,11 +124,11 @@ describe('an alert', () => {
       rules: [alerting('first', { do: 'hold' }, soc), alerting('second', { do: 'nothing' }, alice)],
     });
     const { mail } = await stage.send(mailOf(), [bob]);
-    const told = mail.notices.flatMap(({ tells }) => tells ?? []);
+    const notified = mail.notices.flatMap(({ ruleNotices }) => ruleNotices ?? []);
     const alerted = async (spooled: object): Promise<string[]> =>
       (await stage.send(mailOf(), [bob], alice, 'inside', spooled)).mail.notices.map(({ to }) => to);
-    assert.deepEqual(await alerted({ told }), []);
-    assert.deepEqual(await alerted({ told, pastRules: ['first'] }), [alice]);
+    assert.deepEqual(await alerted({ told: notified }), []);
+    assert.deepEqual(await alerted({ told: notified, pastRules: ['first'] }), [alice]);
   });
 
   it('reaches users of another organisation from their own mail domain', async () => {
@@ -135,10 +140,10 @@ describe('an alert', () => {
       keys: stage.gateway.ports.keys,
       callMain: async (request: string) =>
         request === 'letterhead'
-          ? letterheadFrom(EMPTY_TEMPLATE, undefined, 'example.org', 'en')
+          ? buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en')
           : { kind: 'tell' },
     };
-    const alerts = await ruleAlerts(
+    const alerts = await buildRuleAlerts(
       { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },
       facts as unknown as FactsResponse,
       ports as unknown as PipelinePorts,
@@ -148,14 +153,14 @@ describe('an alert', () => {
   });
 
   it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
-    const [own] = await toldOf(mailOf());
+    const [own] = await collectNotices(mailOf());
     assert.ok(own);
     const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
-    assert.deepEqual(await toldOf(text, [bob], null), []);
+    assert.deepEqual(await collectNotices(text, [bob], null), []);
     const [mark] = parseHeader(own.octets, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
     assert.ok(mark);
     const faked = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
-    assert.equal((await toldOf(faked, [bob], null)).length, 1);
+    assert.equal((await collectNotices(faked, [bob], null)).length, 1);
   });
 
   it('for one rule is sent at most 20 times an hour, and the last one says how long the pause lasts', async () => {
@@ -163,7 +168,7 @@ describe('an alert', () => {
     await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
     const texts: string[] = [];
     for (let mail = 0; mail < 22; mail += 1)
-      texts.push(...(await toldOf(mailOf())).map(({ shown }) => shown.texts.join()));
+      texts.push(...(await collectNotices(mailOf())).map(({ shown }) => shown.texts.join()));
     assert.equal(texts.length, 20);
     assert.deepEqual(
       texts.flatMap((text, at) =>

@@ -188,7 +188,7 @@ describe('keys that cannot be attached to the message', () => {
     );
     const { mail } = await stage.send(mailOf('{send_keys} secret plans'), [other]);
     assert.deepEqual(
-      mail.returned.map(({ failure }) => failure),
+      mail.bounced.map(({ failure }) => failure),
       ['only-keys-sent'],
     );
   });
@@ -250,7 +250,7 @@ describe('the sender of the command', () => {
     await stage.withdraw('eve@example.org');
     const mail = mailOf('{send_keys} plans').replace(alice, 'eve@example.org');
     const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
-    assert.deepEqual([mails, done.returned.map(({ failure }) => failure)], [[], ['own-keys-missing']]);
+    assert.deepEqual([mails, done.bounced.map(({ failure }) => failure)], [[], ['own-keys-missing']]);
   });
 });
 

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { X509Certificate as NodeCertificate } from 'node:crypto';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { ProtectedMail } from '#domain/mail/stages.ts';
@@ -17,26 +17,26 @@ import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { parseRuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
-import { type Delegation, deputyDecider, deputyStream } from '#domain/users/deputy.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { type Delegation, delegationDecider, delegationStream } from '#domain/users/deputy.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-runs.ts';
-import { factsOfPartnerKey } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { openMail } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
+import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
-import { protectMail } from '#node/mail/protect/pipeline/protect/protect.ts';
+import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -46,7 +46,7 @@ import {
   scratchGateway,
   meta as scratchMeta,
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 export const alice = 'alice@example.org';
 
@@ -67,7 +67,7 @@ export interface SendingStage {
   readonly models: ReadModels;
   /** Brings the read models up to date with the log. */
   refresh(): Promise<void>;
-  publish(book: object): Promise<void>;
+  publish(ruleSet: object): Promise<void>;
   /** `mail` is the whole message; line endings may be LF. */
   send(
     mail: string,
@@ -91,12 +91,12 @@ export async function sendingStage(): Promise<SendingStage> {
   const gateway = await scratchGateway();
   const { ledger, keys } = gateway.ports;
   const models = new ReadModels();
-  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
   const refresh = async (): Promise<void> => {
     for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   };
-  const publish: SendingStage['publish'] = async (book) => {
-    const read = parseRuleSet({ version: 1, ...book });
+  const publish: SendingStage['publish'] = async (ruleSet) => {
+    const read = parseRuleSet({ version: 1, ...ruleSet });
     assert.ok('book' in read, JSON.stringify(read));
     const at = Date.now();
     const save = { type: 'SaveRuleBookDraft', book: read.book, at } as const;
@@ -111,18 +111,18 @@ export async function sendingStage(): Promise<SendingStage> {
   const answer = createRequestHandler({
     models,
     keys,
-    validator: certificateValidator(models, validationHere(nowMs), nowMs),
+    validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
     directory: createDirectoryCache({ models, fetch, keys, nowMs }),
     settings: { hostname: 'gw.example.org' },
     conversations: openMarkStore(gateway.layout.conversations, nowMs),
-    learn: () => {},
-    keepOpenPgpKey: () => {},
+    handleAnnouncement: () => {},
+    importOpenPgpKey: () => {},
     areKept: async () => false,
     async provision(address, method) {
-      if (!models.people.mayHaveSeat(address)) return;
-      const person = { address, name: 'Alice', atFirstNeed: true };
-      if (method === 'smime') await authority.enrol(person, meta());
-      else await provisionOpenPgpKey(gateway.ports, { ...person, language: 'en' }, meta());
+      if (!models.users.mayHaveSeat(address)) return;
+      const user = { address, name: 'Alice', atFirstNeed: true };
+      if (method === 'smime') await authority.enrol(user, meta());
+      else await provisionOpenPgpKey(gateway.ports, { ...user, language: 'en' }, meta());
       await refresh();
     },
     pdfPassword: () => assert.fail('no PDF here'),
@@ -131,7 +131,7 @@ export async function sendingStage(): Promise<SendingStage> {
     takeBack: async () => 'message',
     recalledWhileWaiting: async () => [],
     search: offlineKeySearch(models),
-    keepFound: async () => {},
+    importFoundKeys: async () => {},
     timeStamp: () => assert.fail('no time stamp here'),
     organisationOfListener: () => null,
     challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
@@ -155,7 +155,7 @@ export async function sendingStage(): Promise<SendingStage> {
     publish,
     async send(text, to, from = alice, zone = 'inside', spooled = {}) {
       mails += 1;
-      const octets = octetsOf(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'));
+      const octets = toOctets(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'));
       const header = {
         v: 1,
         spoolId: `mail-${mails}`,
@@ -171,14 +171,14 @@ export async function sendingStage(): Promise<SendingStage> {
       const { mail, facts } = await classify(
         parsed.mail,
         async (question) => ({
-          facts: await callMain('facts', { ...question, ruleBooks: [] }),
+          facts: await callMain('facts', { ...question, cachedRuleSets: [] }),
           policy,
-          policyOf: () => policy,
+          getPolicy: () => policy,
         }),
         (addresses) => callMain('people', { addresses }),
       );
-      const opened = await openMail(mail, facts, () => published.book, ports);
-      const planned = { ...opened, plans: planMail(opened, () => policy.book) };
+      const opened = await decryptMessage(mail, facts, () => published.book, ports);
+      const planned = { ...opened, plans: planMessage(opened, () => policy.book) };
       const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
       const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
       const stampPolicy = {
@@ -194,24 +194,24 @@ export async function sendingStage(): Promise<SendingStage> {
         stampPolicy,
         ports,
       );
-      const done = await protectMail(stamped, facts, commands, ports);
+      const done = await protectMessage(stamped, facts, commands, ports);
       const copies = done.outgoing.flatMap(({ recipients, pieces }) => {
-        const whole = Buffer.from(gather(pieces));
+        const whole = Buffer.from(concatChunks(pieces));
         return recipients.map(({ address }) => ({ to: address, octets: whole, kind: 'copy' as const }));
       });
       const notices = done.notices.map((notice) => ({
         to: notice.to,
-        octets: Buffer.from(gather(notice.pieces)),
+        octets: Buffer.from(concatChunks(notice.pieces)),
         kind: 'notice' as const,
       }));
-      for (const one of [...copies, ...notices])
-        assert.equal(parseMime(octetsOf(one.octets)).kind, 'continue');
+      for (const queued of [...copies, ...notices])
+        assert.equal(parseMime(toOctets(queued.octets)).kind, 'continue');
       return { mails: [...copies, ...notices], mail: done };
     },
     async trust(publicKey) {
       const key = await describeKey(publicKey, Date.now());
       const { fingerprint } = key;
-      const facts = factsOfPartnerKey(key);
+      const facts = toPartnerKeyFacts(key);
       const command = {
         type: 'ImportPartnerKey',
         origin: 'operator',
@@ -224,7 +224,7 @@ export async function sendingStage(): Promise<SendingStage> {
     },
     async importCertificate(pem) {
       const certificate = readCertificate(new NodeCertificate(pem).raw);
-      const facts = factsOfCertificate(certificate, null);
+      const facts = toCertificateFacts(certificate, null);
       const command = {
         type: 'ImportCertificate',
         ...facts,
@@ -246,14 +246,14 @@ export async function sendingStage(): Promise<SendingStage> {
         ...ship,
         at,
       } as const;
-      await execute(ledger, deputyDecider, deputyStream(ship.address), command, meta());
+      await execute(ledger, delegationDecider, delegationStream(ship.address), command, meta());
       await refresh();
     },
     async withdraw(address) {
       const at = Date.now();
       const enrol = { type: 'EnrolPerson', address, name: '', language: 'en', at } as const;
-      await execute(ledger, personDecider, personStream(address), enrol, meta());
-      await execute(ledger, personDecider, personStream(address), { type: 'RemovePerson', at }, meta());
+      await execute(ledger, userDecider, userStream(address), enrol, meta());
+      await execute(ledger, userDecider, userStream(address), { type: 'RemovePerson', at }, meta());
       await refresh();
     },
     stop: () => gateway.stop(),

@@ -48,8 +48,8 @@ describe('a key in an unsigned message', () => {
   it('is stored for review, from the header or from an attachment', async () => {
     await stage.read(mailOf(PART, fields()));
     await stage.read(mailOf(withKey(dora), `From: ${dora}`));
-    const told = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
-    assert.deepEqual(told, [
+    const reported = stage.sentKeys.map(({ address, origin, signed: by }) => [address, origin, by]);
+    assert.deepEqual(reported, [
       [dora, 'autocrypt', false],
       [dora, 'mail', false],
     ]);
@@ -93,8 +93,8 @@ describe('a newer copy of a known key', () => {
     assert.equal(old.version.verdict.problem, 'expired');
     const read = await stage.read(mailOf(signed(withKey(greta), greta), from));
     assert.equal(read.status, 'verified', read.report);
-    const [told] = stage.sentKeys;
-    assert.ok(told?.signed && (told.facts.expiresAt ?? 0) > Date.now());
+    const [sentKey] = stage.sentKeys;
+    assert.ok(sentKey?.signed && (sentKey.facts.expiresAt ?? 0) > Date.now());
   });
 
   it('is ignored if the message was altered', async () => {

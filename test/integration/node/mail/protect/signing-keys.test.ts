@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LogError } from '#consensus/event-log.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type ProvisionKeys, signingKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { ensureSigningKeys, type ProvisionKeys, resolveSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,
@@ -20,11 +20,11 @@ let endsMs: number;
 
 before(async () => {
   gateway = await scratchGateway();
-  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
   await authority.ensure(meta());
   await authority.enrol({ address: ALICE, name: 'Alice', atFirstNeed: false }, meta());
   for (const event of await gateway.events()) models.apply(event);
-  endsMs = models.people.person(ALICE)?.smime?.notAfter ?? 0;
+  endsMs = models.users.findEnrolled(ALICE)?.smime?.notAfter ?? 0;
 });
 after(() => gateway.stop());
 
@@ -37,17 +37,17 @@ const failing =
 describe('a certificate that is due for renewal', () => {
   const noQuorum = failing(new LogError('no-quorum', 'cut off'));
 
-  for (const [why, provision] of [
+  for (const [problem, provision] of [
     ['no changes can be made', noQuorum],
     ['its renewal fails', failing(new Error('a fault'))],
   ] as const) {
-    it(`is used until it expires while ${why}`, async () => {
+    it(`is used until it expires while ${problem}`, async () => {
       const ending = (): number => endsMs - 10 * DAY_MS;
       const ended = (): number => endsMs + DAY_MS;
-      const { smime } = await signingKeys({ models, provision, nowMs: ending }, ALICE, 'smime');
+      const { smime } = await ensureSigningKeys({ models, provision, nowMs: ending }, ALICE, 'smime');
       assert.ok(smime);
       await assert.rejects(
-        signingKeys({ models, provision, nowMs: ended }, ALICE, 'smime'),
+        ensureSigningKeys({ models, provision, nowMs: ended }, ALICE, 'smime'),
         /cut off|a fault/,
       );
     });
@@ -55,7 +55,7 @@ describe('a certificate that is due for renewal', () => {
 
   it('that was never issued makes the message wait', async () => {
     const nowMs = (): number => endsMs - 10 * DAY_MS;
-    const asked = signingKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
+    const asked = ensureSigningKeys({ models, provision: noQuorum, nowMs }, 'bert@example.org', 'smime');
     await assert.rejects(asked, { code: 'no-quorum' });
   });
 });
@@ -66,10 +66,10 @@ describe('keys that a rule requests because of an incoming message', () => {
     const provision: ProvisionKeys = async (address) => void asked.push(address);
     const domainOf = (recipientCheck: string) => () => ({ recipientCheck }) as never;
     for (const recipientCheck of ['none', 'mail-server']) {
-      const people = { person: () => null, domainOf: domainOf(recipientCheck) };
-      const ports = { models: { ...models, people } as never, provision, nowMs: () => endsMs };
+      const users = { person: () => null, findDomain: domainOf(recipientCheck) };
+      const ports = { models: { ...models, users } as never, provision, nowMs: () => endsMs };
       const address = `${recipientCheck}@example.org`;
-      await signingKeysOf(ports, { address, method: 'smime', byStranger: true });
+      await resolveSigningKeys(ports, { address, method: 'smime', isExternalSender: true });
     }
     assert.deepEqual(asked, ['mail-server@example.org']);
   });

@@ -5,23 +5,23 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { generalizedTime } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,
   extension,
-  type Made,
-  person,
   root,
   softwareSigner,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
 } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import { clockOf, madeStamp } from '../../formats/crypto/time-stamp/made-stamp.ts';
 import { bob, clearSigned, mailOf, type OpeningStage, openingStage, type ReadMail } from './opening-stage.ts';
@@ -33,14 +33,18 @@ const top = root({ name: 'Root', ...years });
 const stranger = root({ name: 'Stranger', ...years });
 const clock = clockOf(top, years);
 /** Expired yesterday. */
-const ended = person(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
-const current = person(top, { mail: [bob], ...years });
+const ended = userCertificate(top, { mail: [bob], notBefore: now - 400 * DAY, notAfter: now - DAY });
+const current = userCertificate(top, { mail: [bob], ...years });
 
 /** Revoked yesterday, each for a different reason. */
 const LISTS = 'http://ca.example/';
 const lists = new Map<string, Uint8Array>();
-function revoked(name: string, list: CrlShape): Made {
-  const made = person(top, { mail: [bob], more: [distributionPoints({ at: LISTS + name })], ...years });
+function revoked(name: string, list: CrlShape): TestCertificate {
+  const made = userCertificate(top, {
+    mail: [bob],
+    more: [distributionPoints({ at: LISTS + name })],
+    ...years,
+  });
   const at = { thisUpdateMs: Math.floor(now / 1000) * 1000 - DAY };
   lists.set(LISTS + name, makeCrl(top, { revoked: [made.certificate], ...at, ...list }));
   return made;
@@ -53,9 +57,9 @@ const invalid = revoked('invalid', {
 });
 
 /** Revoked yesterday by a local operator; its CA does not list it. */
-const withdrawn = person(top, { mail: [bob], ...years });
+const withdrawn = userCertificate(top, { mail: [bob], ...years });
 
-function trusting({ certificate }: Made): ReadModels {
+function trusting({ certificate }: TestCertificate): ReadModels {
   const { sha256, der, notAfterMs: notAfter } = certificate;
   const facts = { sha256, der: toBase64Url(der), subject: '', notAfter, at: now };
   const models = new ReadModels();
@@ -67,7 +71,7 @@ function trusting({ certificate }: Made): ReadModels {
       event: {
         type: 'CertificateImported',
         origin: 'operator',
-        ...factsOfCertificate(gone, null),
+        ...toCertificateFacts(gone, null),
         at: now - 9 * DAY,
       },
     },
@@ -82,9 +86,9 @@ function trusting({ certificate }: Made): ReadModels {
 
 let stage: OpeningStage;
 before(async () => {
-  const validator = certificateValidator(
+  const validator = createCertificateValidator(
     trusting(top),
-    validationHere(() => now, lists),
+    localValidation(() => now, lists),
     () => now,
   );
   stage = await openingStage((question) => validator.validateSigner(question));
@@ -93,7 +97,7 @@ after(() => stage?.remove());
 
 type Stamp = (signature: Uint8Array) => Promise<Uint8Array>;
 
-async function arrival(signer: Made, stamp?: Stamp): Promise<ReadMail> {
+async function arrival(signer: TestCertificate, stamp?: Stamp): Promise<ReadMail> {
   const signature = await signDetached([Buffer.from(PART)], {
     certificate: signer.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
@@ -158,7 +162,7 @@ describe('a signature whose certificate was revoked', () => {
     }
   });
 
-  const others: Readonly<Record<string, [Made, Stamp?]>> = {
+  const others: Readonly<Record<string, [TestCertificate, Stamp?]>> = {
     'without a time stamp': [left],
     'with one of after': [left, stampedAt(now - DAY / 2)],
     'with one of before, by a key that was stolen': [stolen, stampedAt(now - 2 * DAY)],

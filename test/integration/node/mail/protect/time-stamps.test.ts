@@ -8,28 +8,28 @@ import pino from 'pino';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { TimeStampEvent } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
-import { type TimeStampResponse, timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createTimeStampProvider, type TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
-  type Clock,
-  type ClockServer,
-  opensslClock,
-  serveClock,
+  opensslTsa,
+  serveTsa,
+  type TestTsa,
+  type TsaServer,
 } from '../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 
 const HOUR = 3_600_000;
 const signature = Buffer.from('the value of a signature');
-let clock: Clock;
-let server: ClockServer;
+let clock: TestTsa;
+let server: TsaServer;
 let root: string;
 before(async () => {
-  clock = opensslClock();
-  server = await serveClock(clock);
+  clock = opensslTsa();
+  server = await serveTsa(clock);
   root = toBase64Url(clock.run(['x509', '-in', 'root.pem', '-outform', 'DER']));
 });
 after(async () => {
@@ -45,18 +45,18 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
   const events = servers.map(
     (fields): ServerSet => ({ ...facts, url: server.url, trusted: [root], ...fields }),
   );
-  for (const event of recorded(...events.map((one) => ({ timeStamps: true, event: one }) as const))) {
+  for (const event of recorded(...events.map((payload) => ({ timeStamps: true, event: payload }) as const))) {
     models.apply(event);
   }
   let nowMs = Date.now();
-  const answer = timeStamps({
+  const answer = createTimeStampProvider({
     models,
     log: pino({ enabled: false }),
     fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.0/8'])) },
     keys: { openToken: async ({ purpose, token }) => Buffer.from(`${purpose} ${token}`) },
-    validator: certificateValidator(
+    validator: createCertificateValidator(
       models,
-      validationHere(() => nowMs),
+      localValidation(() => nowMs),
       () => nowMs,
     ),
     nowMs: () => nowMs,
@@ -69,7 +69,8 @@ function asking(...servers: readonly Partial<ServerSet>[]) {
   };
 }
 
-const whyNot = (answer: TimeStampResponse): string => (answer.token === null ? answer.why : 'it was given');
+const failureReason = (answer: TimeStampResponse): string =>
+  answer.token === null ? answer.reason : 'it was given';
 
 describe('a time stamp for a signature', () => {
   it('comes from the configured server', async () => {
@@ -88,17 +89,23 @@ describe('a time stamp for a signature', () => {
   it('comes from the next server if the first is down', async () => {
     const away = { url: 'http://127.0.0.1:9/' };
     assert.ok((await asking(away, {}).ask()).token);
-    assert.match(whyNot(await asking(away).ask()), /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/);
-    assert.equal(whyNot(await asking().ask()), 'no time stamp server is set');
+    assert.match(failureReason(await asking(away).ask()), /^http:\/\/127\.0\.0\.1:9\/: connect ECONNREFUSED/);
+    assert.equal(failureReason(await asking().ask()), 'no time stamp server is set');
   });
 });
 
 describe('a time stamp that must not be relied on', () => {
   it('comes from a CA that is not trusted for time stamps', async () => {
-    assert.match(whyNot(await asking({ trusted: [] }).ask()), /CN=Clock.*not issued by a CA that is trusted/);
+    assert.match(
+      failureReason(await asking({ trusted: [] }).ask()),
+      /CN=Clock.*not issued by a CA that is trusted/,
+    );
   });
   it('uses a policy other than the requested one', async () => {
-    assert.match(whyNot(await asking({ policy: '1.9.9' }).ask()), /does not support the requested policy/);
+    assert.match(
+      failureReason(await asking({ policy: '1.9.9' }).ask()),
+      /does not support the requested policy/,
+    );
   });
   it('answers another request, has the wrong time, or is not a time stamp', async () => {
     let old: Buffer | null = null;
@@ -107,13 +114,13 @@ describe('a time stamp that must not be relied on', () => {
       return old;
     });
     assert.ok((await asking({}).ask()).token);
-    assert.match(whyNot(await asking({}).ask()), /does not match this signature/);
+    assert.match(failureReason(await asking({}).ask()), /does not match this signature/);
     server.answerWith(() => Buffer.from('<html>Sign in</html>'));
-    assert.match(whyNot(await asking({}).ask()), /not a time stamp response/);
+    assert.match(failureReason(await asking({}).ask()), /not a time stamp response/);
     server.answerWith(null);
     const early = asking({});
     early.passes(-HOUR);
-    assert.match(whyNot(await early.ask()), /its clock says .*, ours /);
+    assert.match(failureReason(await early.ask()), /its clock says .*, ours /);
   });
 });
 
@@ -122,8 +129,8 @@ describe('a failing server', () => {
     server.answerWith(() => null);
     const { ask, passes } = asking({});
     const before = server.asked.length;
-    assert.match(whyNot(await ask()), /HTTP status 503/);
-    assert.match(whyNot(await ask()), /HTTP status 503/);
+    assert.match(failureReason(await ask()), /HTTP status 503/);
+    assert.match(failureReason(await ask()), /HTTP status 503/);
     assert.equal(server.asked.length, before + 1);
     server.answerWith(null);
     passes(5_000);
@@ -132,8 +139,11 @@ describe('a failing server', () => {
   it('delays a message for an hour at most', async () => {
     const { ask, passes } = asking();
     const receivedAtMs = Date.now();
-    assert.deepEqual({ ...(await ask(receivedAtMs)), why: '' }, { token: null, why: '', isLate: false });
+    assert.deepEqual(
+      { ...(await ask(receivedAtMs)), reason: '' },
+      { token: null, reason: '', isLate: false },
+    );
     passes(HOUR + 1000);
-    assert.deepEqual({ ...(await ask(receivedAtMs)), why: '' }, { token: null, why: '', isLate: true });
+    assert.deepEqual({ ...(await ask(receivedAtMs)), reason: '' }, { token: null, reason: '', isLate: true });
   });
 });

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { stripForged } from '#domain/mail/forged-status.ts';
-import { withoutOwnTags } from '#domain/mail/subject-tags.ts';
+import { removeGatewayTags } from '#domain/mail/subject-tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type OpensslAuthority, opensslAuthority } from '../../../../support/gateway/openssl-authority.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { type OpensslCa, opensslCa } from '../../../../support/gateway/openssl-authority.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import {
   bob,
@@ -23,14 +23,14 @@ import {
 
 const TEXT = 'Content-Type: text/plain\r\n\r\npay 100\r\n';
 let stage: OpeningStage;
-let authority: OpensslAuthority;
+let authority: OpensslCa;
 let models = new ReadModels();
 
 before(async () => {
-  authority = opensslAuthority('Unknown');
+  authority = opensslCa('Unknown');
   authority.issue('bob', bob);
   stage = await openingStage((query) =>
-    certificateValidator(models, validationHere(Date.now), Date.now).validateSigner(query),
+    createCertificateValidator(models, localValidation(Date.now), Date.now).validateSigner(query),
   );
 });
 afterEach(() => {
@@ -77,7 +77,7 @@ describe('an S/MIME signature from an unknown CA', () => {
   for (const name of ['bob', 'issuing', 'root']) {
     it(`is NOT valid once the certificate "${name}" is distrusted`, async () => {
       const der = authority.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
-      const facts = factsOfCertificate(readCertificate(der), null);
+      const facts = toCertificateFacts(readCertificate(der), null);
       const [certificate, at] = [facts.sha256, Date.now()];
       const history = recorded(
         { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at } },
@@ -118,7 +118,7 @@ it('removes the tags from replies and from incoming mail, in every language', as
     for (const language of LANGUAGES) {
       const { subject } = await stage.read(mailOf(entity), language);
       assert.match(subject, /^\[.+, .+\] plans$/);
-      assert.equal(withoutOwnTags(`Re: ${subject}`), 'Re: plans');
+      assert.equal(removeGatewayTags(`Re: ${subject}`), 'Re: plans');
       const forged = await stage.read(mailOf(TEXT).replace('Subject: plans', `Subject: ${subject}`));
       assert.equal(stripForged(forged.version.entity).length, 1, subject);
     }

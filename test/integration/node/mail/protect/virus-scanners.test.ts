@@ -7,17 +7,17 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { scannerAlerts } from '#node/admin/features/mail/scanners/scanners-service.ts';
-import { documentProcesses } from '#node/formats/inspection/document-processes.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
-import { scanItemsOf } from '#node/mail/protect/pipeline/scan/scan-items.ts';
+import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
+import { collectScanItems } from '#node/mail/protect/pipeline/scan/scan-items.ts';
 import { scanMessage } from '#node/mail/protect/pipeline/scan/scan-message.ts';
 import { scanSettings } from '#node/platform/config/scan-settings.ts';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
-import { scanClient } from '#node/platform/fetch/scanners/client.ts';
+import { createScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { serveScanners } from '#node/platform/fetch/scanners/scanners.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -32,7 +32,7 @@ import {
   VIRUS_NAME,
 } from '../../../../support/gateway/virus-scanners.ts';
 
-const readers = documentProcesses();
+const readers = createDocumentProcesses();
 let clamd: ScannerProgram;
 let icap: ScannerProgram;
 let rspamd: ScannerProgram;
@@ -74,8 +74,8 @@ async function connectTo(t: TestContext, ...rows: object[]) {
   const { scanners } = scanSettings.parse({ scanners: rows });
   const { calls, check } = serveScanners(scanners, (host, port) => connectTls({ host, port }));
   const fetchSocket = `${clamd.folder}/${randomBytes(4).toString('hex')}`;
-  const server = await ipcServer(fetchSocket, { calls: { ...calls }, onFault: assert.ifError });
-  const client = scanClient({ fetchSocket });
+  const server = await startIpcServer(fetchSocket, { calls: { ...calls }, onFault: assert.ifError });
+  const client = createScanClient({ fetchSocket });
   t.after(() => {
     client.close();
     return server.close();
@@ -85,9 +85,13 @@ async function connectTo(t: TestContext, ...rows: object[]) {
     ...{ peerAddress: '192.0.2.1', helo: 'mx.partner.example', isInside: false },
   };
   async function scan(entity: string) {
-    const mail = entityOf(octetsOf(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));
+    const mail = parseContent(toOctets(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));
     assert.ok(mail);
-    const items = await scanItemsOf(mail, { scratchFolder: clamd.folder, scanners, documents: readers.read });
+    const items = await collectScanItems(mail, {
+      scratchFolder: clamd.folder,
+      scanners,
+      documents: readers.read,
+    });
     const { scanners: _, ...findings } = await scanMessage(items, envelope, { scanners, client });
     return findings;
   }

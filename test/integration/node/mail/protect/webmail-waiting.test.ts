@@ -21,7 +21,7 @@ import { organisationDecider, organisationStream } from '#domain/users/organisat
 import { type ChangePorts, publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
 import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { closeAccount, listAccounts } from '#node/partners/webmail-accounts/manage-accounts.ts';
-import { pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -33,7 +33,7 @@ import {
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { currentAccountFor } from '#projections/webmail-owners.ts';
+import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';
 import {
   AT,
   meta,
@@ -44,7 +44,7 @@ import {
 const DAY = 86_400_000;
 const alice = 'alice@example.org';
 let gateway: ScratchGateway;
-let pdfKeys: ReturnType<typeof pdfKeysClient>;
+let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 let queueKey: KeyObject;
 const models = new ReadModels();
 let nowMs = AT;
@@ -75,7 +75,7 @@ async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
 
 before(async () => {
   gateway = await scratchGateway();
-  pdfKeys = pdfKeysClient(gateway.layout);
+  pdfKeys = createPdfKeysClient(gateway.layout);
   queueKey = boxPrivateKey(newBoxKey().privateKey);
   mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
   mkdirSync(gateway.layout.queueReady, { recursive: true });
@@ -101,7 +101,7 @@ before(async () => {
       offline: { status: async () => ({ active: false, untilMs: null, changes: 0 }) },
     },
     outbox: {
-      holds: () => false,
+      has: () => false,
       async record(fact) {
         const { recordFact } = await import('#node/mail/protect/outbox/outbox.ts');
         await recordFact(ledger, fact);
@@ -109,7 +109,7 @@ before(async () => {
       },
     },
     finish: async (copy) => copy,
-    leads: async () => true,
+    isLeader: async () => true,
     gateways: { mayHaveUnmergedChanges: async () => false },
   };
   const server = { host: 'dmz', port: 8446, fingerprint: 'f', secret: 's', certificate: 'c', key: 'k' };
@@ -132,7 +132,7 @@ const ask = (recipient: string, reset = false, sender = alice) => {
 };
 
 /** What was queued for a mailbox since the last call, each with its follow-up message. */
-async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
+async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]> {
   await publishAccountChanges(ports);
   const found: { isClosed: boolean; mail: string }[] = [];
   const folder = gateway.layout.queueReady;
@@ -145,7 +145,7 @@ async function told(): Promise<{ isClosed: boolean; mail: string }[]> {
     const { webmail, then = [], expiresAtMs = 0 } = file.header;
     assert.ok(webmail && expiresAtMs >= nowMs + 90 * DAY, 'a server that was away for weeks learns it');
     const { record } = webmail.delivery as { record: { isClosed: boolean } };
-    const mail = then.map((one) => Buffer.from(one.mail, 'base64').toString('latin1')).join('');
+    const mail = then.map((notice) => Buffer.from(notice.mail, 'base64').toString('latin1')).join('');
     found.push({ isClosed: record.isClosed, mail });
   }
   return found;
@@ -158,20 +158,20 @@ describe('an external user who is to choose a password', () => {
     const first = await ask(mia);
     assert.ok(first.kind === 'waits' && first.why === 'registration' && first.untilMs === nowMs + 14 * DAY);
     assert.equal((await ask(mia)).kind, 'waits');
-    const [invitation, ...more] = await told();
+    const [invitation, ...more] = await publishedNotices();
     assert.ok(invitation?.mail.includes('/welcome/') && more.length === 0);
-    assert.deepEqual(await told(), []);
+    assert.deepEqual(await publishedNotices(), []);
     nowMs += 3 * DAY;
-    assert.match((await told())[0]?.mail ?? '', /Subject: Reminder/);
-    assert.deepEqual(await told(), []);
+    assert.match((await publishedNotices())[0]?.mail ?? '', /Subject: Reminder/);
+    assert.deepEqual(await publishedNotices(), []);
     nowMs += 11 * DAY;
-    await told();
-    assert.equal(currentAccount(models.webmail.accountsOf(mia)).closed?.by, 'gateway');
+    await publishedNotices();
+    assert.equal(currentAccount(models.webmail.listAccounts(mia)).closed?.by, 'gateway');
     // The servers are notified, but the external user gets no email about it.
-    assert.deepEqual(await told(), [{ isClosed: true, mail: '' }]);
+    assert.deepEqual(await publishedNotices(), [{ isClosed: true, mail: '' }]);
     nowMs += 1;
     assert.equal((await ask(mia)).kind, 'waits', 'a later mail invites anew');
-    await told();
+    await publishedNotices();
   });
 
   it('gets one from the sender once self-registration is turned off', async () => {
@@ -235,7 +235,8 @@ describe('while the log is read-only', () => {
 
 describe('an external user to whom two organisations write', () => {
   const clerk = 'clerk@town.example';
-  const accountOf = (recipient: string, sender: string) => currentAccountFor(models, recipient, sender);
+  const accountOf = (recipient: string, sender: string) =>
+    getCurrentAccountForSender(models, recipient, sender);
   const changeDomain = async (domain: string, command: MailDomainCommand): Promise<void> => {
     await execute(gateway.ports.ledger, mailDomainDecider, mailDomainStream(domain), command, meta());
     await feed();
@@ -252,16 +253,16 @@ describe('an external user to whom two organisations write', () => {
 
   it('has an account for each, also if their first messages arrive at the same time', async () => {
     const ida = 'ida.both@client.example';
-    const [one, other] = await Promise.all([ask(ida), ask(ida, false, clerk)]);
-    assert.ok(one.kind === 'ready' && other.kind === 'ready' && one.isNew && other.isNew);
-    assert.notEqual(one.record.publicKey, other.record.publicKey);
-    await told();
+    const [first, second] = await Promise.all([ask(ida), ask(ida, false, clerk)]);
+    assert.ok(first.kind === 'ready' && second.kind === 'ready' && first.isNew && second.isNew);
+    assert.notEqual(first.record.publicKey, second.record.publicKey);
+    await publishedNotices();
     await feed();
     assert.deepEqual(
-      listAccounts(models, models.webmail.accountsOf(ida)).map(({ isSuperseded }) => isSuperseded),
+      listAccounts(models, models.webmail.listAccounts(ida)).map(({ isSuperseded }) => isSuperseded),
       [false, false],
     );
-    assert.ok(models.webmail.accountsOf(ida).every(({ isSuperseded }) => !isSuperseded));
+    assert.ok(models.webmail.listAccounts(ida).every(({ isSuperseded }) => !isSuperseded));
   });
 
   it("keeps one's password when the other resets its own, and one's closed account when the other writes", async () => {

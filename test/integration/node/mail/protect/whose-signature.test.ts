@@ -35,14 +35,14 @@ const pgp = (entity: string): string => pgpEncrypted(stage.gpg(['--armor', '--en
 
 describe('a signature around an encryption', () => {
   const closed = (): string => pkcs7(stage.cmsEncrypt(PART, ['-aes-256-gcm']));
-  const ways: Readonly<Record<string, () => string>> = {
+  const variants: Readonly<Record<string, () => string>> = {
     'S/MIME, opaque': () => pkcs7(stage.cmsSign(closed())),
     'S/MIME, clear': () => signedBy(bob, closed()),
     'S/MIME around OpenPGP': () => signedBy(bob, pgp(PART)),
     'OpenPGP around OpenPGP': () => pgpSigned(pgp(PART)),
     'between two encryptions': () => pkcs7(stage.cmsEncrypt(signedBy(bob, closed()))),
   };
-  for (const [name, entity] of Object.entries(ways)) {
+  for (const [name, entity] of Object.entries(variants)) {
     it(`is not the author's: ${name}`, async () => {
       const read = await stage.read(mailOf(entity()));
       assert.match(read.text, /hello alice/);

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { Copy } from '#domain/policy/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { unpackedCopy, unpackedForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
+import { unpackCopy, unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
 import {
   commonText,
-  tnefOf,
+  simpleTnef,
   votingButtons,
   writeTnef,
 } from '../../../../support/domain/formats/tnef/tnef-file.ts';
@@ -19,7 +19,7 @@ import { alice, type Left, type SendingStage, sendingStage } from './sending-sta
 
 const bob = 'bob@partner.example';
 const FILE = { title: 'LIST~1.PDF', longName: 'The list.pdf', content: Buffer.from('%PDF the list') };
-const WINMAIL = tnefOf('See the list.', [FILE]);
+const WINMAIL = simpleTnef('See the list.', [FILE]);
 const rules = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
@@ -82,7 +82,7 @@ describe('winmail.dat in an outgoing message', () => {
       [{ properties: [commonText(0x8530, 'Call back')] }, ''],
       [{ messageClass: 'IPM.Note.LeaveRequest' }, ''],
     ] as const;
-    for (const [draft, told] of cases) {
+    for (const [draft, expected] of cases) {
       const file = writeTnef({ ...draft, text: Buffer.from('See the list.'), files: [FILE] });
       const left = await stage.send(mailOf(alice, bob, file), [bob]);
       assert.deepEqual(filesOf(left), ['The list.pdf', 'winmail.dat']);
@@ -90,7 +90,7 @@ describe('winmail.dat in an outgoing message', () => {
       assert.equal(files[1]?.content, file.toString('base64'));
       assert.equal(
         texts.join().replace(/\s+/g, ' ').trim(),
-        `This message uses features that only Outlook can display. The original is attached as winmail.dat. ${told} See the list.`.replace(
+        `This message uses features that only Outlook can display. The original is attached as winmail.dat. ${expected} See the list.`.replace(
           '  ',
           ' ',
         ),
@@ -118,7 +118,7 @@ describe('winmail.dat in an outgoing message', () => {
     };
     await stage.publish({ rules: [back, ...header.rules] });
     const disguised = once.replaceAll('The list.pdf', 'other.txt');
-    assert.equal((await stage.send(disguised, [bob])).mail.returned.length, 1);
+    assert.equal((await stage.send(disguised, [bob])).mail.bounced.length, 1);
   });
 
   it('passes byte for byte if the message needs no processing', async () => {
@@ -138,7 +138,7 @@ describe('winmail.dat in an outgoing message', () => {
       const rest = rules({ do: 'nothing' }).rules;
       await stage.publish({ rules: [{ name: 'no lists', when: { attachment }, passes: back }, ...rest] });
       const { mail } = await stage.send(mailOf(alice, bob, WINMAIL), [bob]);
-      assert.equal(mail.returned.length, isSeen ? 1 : 0, JSON.stringify(attachment));
+      assert.equal(mail.bounced.length, isSeen ? 1 : 0, JSON.stringify(attachment));
     }
   });
 });
@@ -182,7 +182,7 @@ describe('winmail.dat in an incoming message', () => {
       properties: [votingButtons(['Yes'])],
     });
     const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file))));
-    const octets = Buffer.from(gather(version.octets.chunks()));
+    const octets = Buffer.from(concatChunks(version.octets.chunks()));
     assert.doesNotMatch(octets.toString(), /ms-tnef/);
     const kept = readByPython([octets])[0]!.files.find(({ name }) => name === 'winmail.dat.txt');
     assert.equal(kept?.content, file.toString('base64'));
@@ -193,7 +193,7 @@ describe('winmail.dat in an incoming message', () => {
     const file = writeTnef({ html: Buffer.from('<img src="https://evil.example/?">') }).subarray(0, -10);
     const namesAfter = async (cipher: string): Promise<string[]> => {
       const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file), [cipher])));
-      const { files } = readByPython([gather(version.octets.chunks())])[0]!;
+      const { files } = readByPython([concatChunks(version.octets.chunks())])[0]!;
       assert.equal(files[0]?.content, file.toString('base64'));
       assert.equal(version.disarmed === true, cipher === '-aes256');
       return files.map(({ name }) => name);
@@ -206,9 +206,14 @@ describe('winmail.dat in an incoming message', () => {
     const file = writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it'), files: [FILE] });
     const { version } = await stage.read(enveloped(stage.cmsEncrypt(mailOf(bob, alice, file))));
     const copy = { untouched: false, protection: { sign: 'smime', encrypt: null } } as unknown as Copy;
-    const again = unpackedCopy(version, { copy, outside: true, toOurs: true, setting: 'always' });
-    for (const { octets } of [version, again, unpackedForPdf(again)]) {
-      const { files } = readByPython([gather(octets.chunks())])[0]!;
+    const again = unpackCopy(version, {
+      copy,
+      outside: true,
+      allRecipientsInternal: true,
+      setting: 'always',
+    });
+    for (const { octets } of [version, again, unpackForPdf(again)]) {
+      const { files } = readByPython([concatChunks(octets.chunks())])[0]!;
       assert.deepEqual(
         files.map(({ name }) => name),
         ['The list.pdf', 'winmail.dat'],
@@ -249,7 +254,7 @@ describe('winmail.dat in an incoming message', () => {
     const mail = Buffer.from([...head, ...part, '--s--', ''].join('\r\n'));
     const read = await stage.read(mail);
     assert.equal(read.version.verdict.signature, 'valid');
-    assert.deepEqual(Buffer.from(gather(read.version.octets.chunks())), mail);
+    assert.deepEqual(Buffer.from(concatChunks(read.version.octets.chunks())), mail);
   });
 
   it('may contain an encrypted message, which is decrypted', async () => {

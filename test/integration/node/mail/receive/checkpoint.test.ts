@@ -13,7 +13,7 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const WAIT_MS = 20_000;
 const MB = 1024 * 1024;
@@ -37,23 +37,23 @@ function largeMail(sizeBytes: number): Buffer {
   );
 }
 
-async function begun(id: string): Promise<SmtpTalk> {
-  const talk = await SmtpTalk.greeted(gateway.inside);
-  await talk.says(MAIL + id, '250 2.1.0');
-  await talk.says('RCPT TO:<b@ours.example>', 250);
-  await talk.says('DATA', 354);
-  return talk;
+async function begun(id: string): Promise<RawSmtpClient> {
+  const smtp = await RawSmtpClient.greeted(gateway.inside);
+  await smtp.says(MAIL + id, '250 2.1.0');
+  await smtp.says('RCPT TO:<b@ours.example>', 250);
+  await smtp.says('DATA', 354);
+  return smtp;
 }
 
 /** Reconnects with the same transaction, and returns the offset that the server reports. */
-async function back(id: string): Promise<{ talk: SmtpTalk; offset: number }> {
-  const talk = await SmtpTalk.greeted(gateway.inside);
-  const reply = await talk.says(MAIL + id, 355);
-  return { talk, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
+async function back(id: string): Promise<{ talk: RawSmtpClient; offset: number }> {
+  const smtp = await RawSmtpClient.greeted(gateway.inside);
+  const reply = await smtp.says(MAIL + id, 355);
+  return { talk: smtp, offset: Number(/^355 (\d+) /.exec(reply)?.[1]) };
 }
 
-const written = (talk: SmtpTalk, octets: string): Promise<void> =>
-  new Promise((resolve) => talk.socket.write(octets, 'latin1', () => resolve()));
+const written = (smtp: RawSmtpClient, octets: string): Promise<void> =>
+  new Promise((resolve) => smtp.socket.write(octets, 'latin1', () => resolve()));
 
 const drafts = (): number => readdirSync(gateway.layout.spoolIncoming).length;
 
@@ -70,38 +70,38 @@ async function spooled(subject: string): Promise<Buffer[]> {
 describe('a transaction with TRANSID', () => {
   it('resumes from the last offset when a 40 MB transfer is interrupted repeatedly', async () => {
     const mail = largeMail(40 * MB);
-    let talk = await begun('<large@client.example>');
+    let smtp = await begun('<large@client.example>');
     let offset = 0;
     for (const to of [11 * MB + 17, 25 * MB + 3]) {
-      await written(talk, stuffed(mail.toString('latin1', offset, to)));
+      await written(smtp, stuffed(mail.toString('latin1', offset, to)));
       await until(
         () => draftBytes() > to - 3 * MB,
         WAIT_MS,
         () => `${draftBytes()} of ${to}`,
       );
-      talk.socket.destroy();
+      smtp.socket.destroy();
       const next = await back('<large@client.example>');
       assert.ok(next.offset > offset && next.offset <= to, `${next.offset} of ${to}`);
       assert.ok(to - next.offset < 3 * MB, 'hardly anything has to be sent twice');
-      ({ talk, offset } = next);
-      await talk.says('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
-      await talk.says('RCPT TO:<c@ours.example>', 503);
-      await talk.says('DATA', `354 `);
+      ({ talk: smtp, offset } = next);
+      await smtp.says('RCPT TO:<b@ours.example>', 250); // Some clients repeat it.
+      await smtp.says('RCPT TO:<c@ours.example>', 503);
+      await smtp.says('DATA', `354 `);
     }
-    await written(talk, `${stuffed(mail.toString('latin1', offset))}.\r\n`);
-    await talk.expect('250 2.0.0 Ok', WAIT_MS);
+    await written(smtp, `${stuffed(mail.toString('latin1', offset))}.\r\n`);
+    await smtp.expect('250 2.0.0 Ok', WAIT_MS);
     const [octets, ...others] = await spooled('large');
     assert.equal(others.length, 0);
     assert.ok(octets!.subarray(-mail.length).equals(mail));
-    talk.close();
+    smtp.close();
   });
 
   it('that was already accepted gets the same reply, and is not accepted twice', async () => {
-    const talk = await begun('<taken@client.example>');
+    const smtp = await begun('<taken@client.example>');
     const mail = 'Subject: taken\r\n\r\nx\r\n';
-    talk.raw(`${mail}.\r\n`);
-    const answer = await talk.expect('250 2.0.0 Ok');
-    talk.close();
+    smtp.raw(`${mail}.\r\n`);
+    const answer = await smtp.expect('250 2.0.0 Ok');
+    smtp.close();
     const again = await back('<taken@client.example>');
     assert.equal(again.offset, mail.length);
     await again.talk.says('DATA', 354);
@@ -136,40 +136,40 @@ describe('a transaction with TRANSID', () => {
   });
 
   it('is not available to a client with another name, sender or listener', async () => {
-    const talk = await begun('<mine@client.example>');
-    await written(talk, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
-    talk.socket.destroy();
-    const stranger = await SmtpTalk.to(gateway.inside);
+    const smtp = await begun('<mine@client.example>');
+    await written(smtp, `Subject: mine\r\n\r\n${'x\r\n'.repeat(200_000)}`);
+    smtp.socket.destroy();
+    const stranger = await RawSmtpClient.to(gateway.inside);
     await stranger.expect(220);
     await stranger.says('EHLO other.example', 250);
     await stranger.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
     stranger.close();
-    const sender = await SmtpTalk.greeted(gateway.inside);
+    const sender = await RawSmtpClient.greeted(gateway.inside);
     await sender.says('MAIL FROM:<other@sender.example> TRANSID=<mine@client.example>', '250 2.1.0');
     sender.close();
-    const outside = await SmtpTalk.greeted(gateway.outside);
+    const outside = await RawSmtpClient.greeted(gateway.outside);
     await outside.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
     outside.close();
-    const mine = await back('<mine@client.example>');
-    assert.ok(mine.offset > 0);
-    await mine.talk.says('RSET', 250); // It is abandoned, and nothing is kept.
+    const own = await back('<mine@client.example>');
+    assert.ok(own.offset > 0);
+    await own.talk.says('RSET', 250); // It is abandoned, and nothing is kept.
     await until(
       () => drafts() === 0,
       WAIT_MS,
       () => 'the draft stays',
     );
-    await mine.talk.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
-    mine.talk.close();
+    await own.talk.says(`${MAIL}<mine@client.example>`, '250 2.1.0');
+    own.talk.close();
   });
 
   it('is kept only a few times per peer, and never without an ID', async () => {
     const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
     for (let n = 0; n < 7; n += 1) {
-      const talk = await begun(`<many${n}@client.example>`);
-      await written(talk, mail);
-      talk.socket.destroy();
+      const smtp = await begun(`<many${n}@client.example>`);
+      await written(smtp, mail);
+      smtp.socket.destroy();
     }
-    const plain = await SmtpTalk.greeted(gateway.inside);
+    const plain = await RawSmtpClient.greeted(gateway.inside);
     await plain.envelope();
     await written(plain, mail);
     plain.socket.destroy();
@@ -178,9 +178,9 @@ describe('a transaction with TRANSID', () => {
       WAIT_MS,
       () => `${drafts()} drafts`,
     );
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
-    await talk.says(`${MAIL}<many0@client.example>`, '250 2.1.0');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<> TRANSID=no-id', '501 5.5.4');
+    await smtp.says(`${MAIL}<many0@client.example>`, '250 2.1.0');
+    smtp.close();
   });
 });

@@ -11,21 +11,17 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import {
-  type TlsAuthority,
-  type TlsIdentity,
-  tlsAuthority,
-} from '../../../../support/node/mail/receive/tls-authority.ts';
-import { listed, publishTlsRoots } from '../../../../support/node/pki/tls-roots.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, type TlsIdentity, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { publishTlsRoots, toTlsRoot } from '../../../../support/node/pki/tls-roots.ts';
 
 describe('a client certificate', () => {
-  let world: TlsAuthority;
-  let stranger: TlsAuthority;
+  let world: TlsCa;
+  let stranger: TlsCa;
   let receive: RunningReceive;
   before(async () => {
-    world = tlsAuthority('World');
-    stranger = tlsAuthority('Stranger');
+    world = tlsCa('World');
+    stranger = tlsCa('Stranger');
     setDefaultCACertificates([...getCACertificates('default'), world.root]); // Treated as publicly trusted.
     const own = world.issue(['gateway.test.example'], { use: 'serverAuth' });
     receive = await runningReceive({
@@ -44,13 +40,13 @@ describe('a client certificate', () => {
     identity: TlsIdentity | null,
     tls: ConnectionOptions = {},
   ): Promise<ClientCertificate | undefined> {
-    const talk = await SmtpTalk.greeted(receive.outside);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls({ ...identity, ...tls, ciphers: 'DEFAULT:@SECLEVEL=0' }); // Even with a key that is too short.
-    await talk.says('EHLO client.example', 250);
-    await talk.envelope();
-    await talk.says('Subject: x\r\n\r\ny\r\n.', 250);
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(receive.outside);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls({ ...identity, ...tls, ciphers: 'DEFAULT:@SECLEVEL=0' }); // Even with a key that is too short.
+    await smtp.says('EHLO client.example', 250);
+    await smtp.envelope();
+    await smtp.says('Subject: x\r\n\r\ny\r\n.', 250);
+    smtp.close();
     return (await receive.mails()).at(-1)!.header.session.clientCertificate;
   }
 
@@ -65,11 +61,15 @@ describe('a client certificate', () => {
   });
 
   it('counts as public only while its root is listed and trusted', async (t) => {
-    const ca = tlsAuthority('Listed');
+    const ca = tlsCa('Listed');
     t.after(() => ca.remove());
     const identity = ca.issue(['client.example']);
-    for (const roots of [[listed(ca, { isDistrusted: true })], [listed(ca, { distrustAfter: 0 })], []]) {
-      publishTlsRoots(receive.root, [listed(ca)]);
+    for (const roots of [
+      [toTlsRoot(ca, { isDistrusted: true })],
+      [toTlsRoot(ca, { distrustAfter: 0 })],
+      [],
+    ]) {
+      publishTlsRoots(receive.root, [toTlsRoot(ca)]);
       assert.equal((await shown(identity))?.authority, 'public');
       publishTlsRoots(receive.root, roots);
       assert.equal((await shown(identity))?.authority, null);
@@ -78,7 +78,7 @@ describe('a client certificate', () => {
 
   it('proves nothing if it is invalid, but the message is still accepted', async () => {
     const names = ['mail.protection.outlook.example'];
-    const ones = {
+    const identities = {
       'of another authority': stranger.issue(names),
       'self-signed': world.issue(names, { selfSigned: true }),
       expired: world.issue(names, { days: -1 }),
@@ -87,7 +87,7 @@ describe('a client certificate', () => {
       'issued for a short key': world.issue(names, { newKey: ['rsa:1024'] }),
       'signed with SHA-1': world.issue(names, { digest: 'sha1' }),
     };
-    for (const [which, identity] of Object.entries(ones)) {
+    for (const [which, identity] of Object.entries(identities)) {
       const certificate = await shown(identity);
       assert.deepEqual(certificate?.names, names, which);
       assert.equal(certificate.authority, null, which);

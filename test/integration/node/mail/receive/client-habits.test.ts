@@ -6,17 +6,17 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsAuthority, tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
 import { testDevice } from './test-device.ts';
 
 const MESSAGE = 'Subject: x\r\n\r\nHello\r\n';
 const ENVELOPE = 'MAIL FROM:<a@ours.example>\r\nRCPT TO:<b@ours.example>\r\n';
 
-let authority: TlsAuthority;
+let authority: TlsCa;
 let gateway: RunningReceive;
 before(async () => {
-  authority = tlsAuthority('Company');
+  authority = tlsCa('Company');
   const own = authority.issue(['gateway.test.example'], { use: 'serverAuth', newKey: ['rsa:2048'] });
   const devices = { v: 1 as const, devices: [], authorities: [] };
   gateway = await runningReceive({ tlsCertificate: own.certFile, tlsKey: own.keyFile, devices });
@@ -29,10 +29,10 @@ after(() => {
 const lastMail = async () => (await gateway.mails()).at(-1)!;
 
 /** The codes of all replies until the server closes. */
-async function halfClose(talk: SmtpTalk, text: string): Promise<number[]> {
-  talk.socket.end(text);
+async function halfClose(smtp: RawSmtpClient, text: string): Promise<number[]> {
+  smtp.socket.end(text);
   const codes: number[] = [];
-  for (let answer = await talk.answer(); answer; answer = await talk.answer()) codes.push(answer.code);
+  for (let answer = await smtp.answer(); answer; answer = await smtp.answer()) codes.push(answer.code);
   return codes;
 }
 
@@ -40,14 +40,14 @@ describe('envelopes of real relays', () => {
   it('are accepted on both sides', async () => {
     const forwarded = `user+caf_=${'x'.repeat(60)}=ours.example@sender.example`;
     for (const zone of ['inside', 'outside'] as const) {
-      const talk = await SmtpTalk.to(gateway[zone]);
-      await talk.expect(220);
-      await talk.says('EHLO app_1.stack_default', 250);
-      await talk.says(`MAIL FROM:<${forwarded}> SIZE=100 AUTH=<> ENVID=X400:+20[/C+3dGB/;1]`, 250);
-      await talk.says('RCPT TO:<b@ours.example> ORCPT=rfc822;root', 250);
-      await talk.says('DATA', 354);
-      await talk.says(`${MESSAGE}.`, 250);
-      talk.close();
+      const smtp = await RawSmtpClient.to(gateway[zone]);
+      await smtp.expect(220);
+      await smtp.says('EHLO app_1.stack_default', 250);
+      await smtp.says(`MAIL FROM:<${forwarded}> SIZE=100 AUTH=<> ENVID=X400:+20[/C+3dGB/;1]`, 250);
+      await smtp.says('RCPT TO:<b@ours.example> ORCPT=rfc822;root', 250);
+      await smtp.says('DATA', 354);
+      await smtp.says(`${MESSAGE}.`, 250);
+      smtp.close();
       const { envelope } = (await lastMail()).header;
       assert.deepEqual(
         [envelope.sender, envelope.dsn.envid, envelope.recipients[0]?.orcpt],
@@ -61,20 +61,20 @@ describe('a client that closes its side after its last command', () => {
   for (const zone of ['inside', 'outside'] as const) {
     for (const hasTls of [false, true]) {
       it(`gets every reply: ${zone}, ${hasTls ? 'with' : 'without'} TLS`, async () => {
-        const connect = async (): Promise<SmtpTalk> => {
-          const talk = await SmtpTalk.greeted(gateway[zone]);
-          if (!hasTls) return talk;
-          await talk.says('STARTTLS', 220);
-          await talk.startTls();
-          await talk.says('EHLO client.example', 250);
-          return talk;
+        const connect = async (): Promise<RawSmtpClient> => {
+          const smtp = await RawSmtpClient.greeted(gateway[zone]);
+          if (!hasTls) return smtp;
+          await smtp.says('STARTTLS', 220);
+          await smtp.startTls();
+          await smtp.says('EHLO client.example', 250);
+          return smtp;
         };
         const count = (await gateway.mails()).length;
         for (const quit of ['QUIT\r\n', '']) {
           const bye = quit === '' ? [] : [221];
-          const talk = await connect();
-          await talk.envelope();
-          assert.deepEqual(await halfClose(talk, `${MESSAGE}.\r\n${quit}`), [250, ...bye]);
+          const smtp = await connect();
+          await smtp.envelope();
+          assert.deepEqual(await halfClose(smtp, `${MESSAGE}.\r\n${quit}`), [250, ...bye]);
           const chunked = `${ENVELOPE}BDAT ${MESSAGE.length} LAST\r\n${MESSAGE}`;
           assert.deepEqual(await halfClose(await connect(), chunked + chunked + quit), [
             ...Array(6).fill(250),
@@ -90,20 +90,20 @@ describe('a client that closes its side after its last command', () => {
   }
 
   it('gets every reply with implicit TLS', async () => {
-    const talk = await SmtpTalk.to(gateway.submissionTls);
-    await talk.startTls();
-    await talk.expect(220);
-    await talk.says('EHLO client.example', 250);
+    const smtp = await RawSmtpClient.to(gateway.submissionTls);
+    await smtp.startTls();
+    await smtp.expect(220);
+    await smtp.says('EHLO client.example', 250);
     // The password check answers later.
     const password = Buffer.from('\0nobody\0wrong').toString('base64');
-    assert.deepEqual(await halfClose(talk, `AUTH PLAIN ${password}\r\nQUIT\r\n`), [535, 221]);
+    assert.deepEqual(await halfClose(smtp, `AUTH PLAIN ${password}\r\nQUIT\r\n`), [535, 221]);
   });
 
   it('is disconnected at once if a TLS handshake was to follow', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     const chunked = `${ENVELOPE}BDAT ${MESSAGE.length} LAST\r\n${MESSAGE}`;
-    assert.deepEqual((await halfClose(talk, `${chunked}STARTTLS\r\n`)).slice(0, 3), [250, 250, 250]);
-    const agreed = await SmtpTalk.greeted(gateway.inside);
+    assert.deepEqual((await halfClose(smtp, `${chunked}STARTTLS\r\n`)).slice(0, 3), [250, 250, 250]);
+    const agreed = await RawSmtpClient.greeted(gateway.inside);
     await agreed.says('STARTTLS', 220);
     assert.deepEqual(await halfClose(agreed, ''), []);
   });
@@ -122,31 +122,31 @@ describe('the syntax of old devices', () => {
   };
 
   it('is accepted from inside', async () => {
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect(220);
-    for (const verb of ['HELO', 'EHLO']) await talk.says(`${verb} HP LaserJet`, 250);
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect(220);
+    for (const verb of ['HELO', 'EHLO']) await smtp.says(`${verb} HP LaserJet`, 250);
     for (const [path, address] of Object.entries({
       ...PATHS,
       '<"a b"@ours.example>': '"a b"@ours.example',
     })) {
-      await talk.says(`MAIL FROM:${path} ENVID=kept`, 250);
-      await talk.says(`RCPT TO:${path}`, 250);
-      await talk.says('DATA', 354);
-      await talk.says(`${MESSAGE}.`, 250);
+      await smtp.says(`MAIL FROM:${path} ENVID=kept`, 250);
+      await smtp.says(`RCPT TO:${path}`, 250);
+      await smtp.says('DATA', 354);
+      await smtp.says(`${MESSAGE}.`, 250);
       const { sender, recipients, dsn } = (await lastMail()).header.envelope;
       assert.deepEqual([sender, recipients, dsn], [address, [{ address }], { envid: 'kept' }], path);
     }
-    talk.close();
+    smtp.close();
   });
 
   it('is rejected from outside', async () => {
-    const talk = await SmtpTalk.to(gateway.outside);
-    await talk.expect(220);
-    await talk.says('MAIL FROM:<a@sender.example>', 503);
-    await talk.says('EHLO HP LaserJet', 501);
-    await talk.says('EHLO client.example', 250);
-    for (const path of Object.keys(PATHS)) await talk.says(`MAIL FROM:${path}`, 50);
-    talk.close();
+    const smtp = await RawSmtpClient.to(gateway.outside);
+    await smtp.expect(220);
+    await smtp.says('MAIL FROM:<a@sender.example>', 503);
+    await smtp.says('EHLO HP LaserJet', 501);
+    await smtp.says('EHLO client.example', 250);
+    for (const path of Object.keys(PATHS)) await smtp.says(`MAIL FROM:${path}`, 50);
+    smtp.close();
   });
 
   it('does not get a device past its list of senders', async () => {
@@ -154,24 +154,24 @@ describe('the syntax of old devices', () => {
     const limited = await runningReceive();
     try {
       writeFileSync(limited.layout.receiveDevices, JSON.stringify({ v: 1, devices, authorities: [] }));
-      const talk = await SmtpTalk.to(limited.inside, '127.0.0.1', '127.0.0.9');
-      await talk.expect(220);
-      for (const path of ['boss@ours.example', '<boss>']) await talk.says(`MAIL FROM:${path}`, '550 5.7.1');
-      await talk.says('MAIL FROM : scan', 250);
-      talk.close();
+      const smtp = await RawSmtpClient.to(limited.inside, '127.0.0.1', '127.0.0.9');
+      await smtp.expect(220);
+      for (const path of ['boss@ours.example', '<boss>']) await smtp.says(`MAIL FROM:${path}`, '550 5.7.1');
+      await smtp.says('MAIL FROM : scan', 250);
+      smtp.close();
     } finally {
       limited.remove();
     }
   });
 
   it('may end every line with LF and omit HELO, for one message per connection', async () => {
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect(220);
-    talk.raw('MAIL FROM:<a@ours.example>\nRCPT TO:<b@ours.example>\nDATA\n');
-    for (const code of [250, 250, 354]) await talk.expect(code);
-    talk.raw(`Subject: x\n\n..dot\n.\n${ENVELOPE}BDAT 0 LAST\r\n`);
-    for (const code of [250, 421]) await talk.expect(code);
-    await talk.expectClosed();
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect(220);
+    smtp.raw('MAIL FROM:<a@ours.example>\nRCPT TO:<b@ours.example>\nDATA\n');
+    for (const code of [250, 250, 354]) await smtp.expect(code);
+    smtp.raw(`Subject: x\n\n..dot\n.\n${ENVELOPE}BDAT 0 LAST\r\n`);
+    for (const code of [250, 421]) await smtp.expect(code);
+    await smtp.expectClosed();
     assert.ok((await lastMail()).octets.toString().endsWith('\r\nSubject: x\r\n\r\n.dot\r\n'));
   });
 });
@@ -182,17 +182,17 @@ describe('bare line endings', () => {
 
   it('are repaired in BDAT from anyone, and in DATA from inside', async () => {
     for (const port of [gateway.outside, gateway.inside]) {
-      const talk = await SmtpTalk.greeted(port);
+      const smtp = await RawSmtpClient.greeted(port);
       assert.deepEqual(
-        await halfClose(talk, `${ENVELOPE}BDAT ${text.length} LAST\r\n${text}`),
+        await halfClose(smtp, `${ENVELOPE}BDAT ${text.length} LAST\r\n${text}`),
         [250, 250, 250],
       );
       assert.ok((await lastMail()).octets.toString().endsWith(repaired));
     }
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.envelope('data@ours.example');
-    await talk.says(`${text}.`, 250);
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.envelope('data@ours.example');
+    await smtp.says(`${text}.`, 250);
+    smtp.close();
     assert.ok((await lastMail()).octets.toString().endsWith(repaired));
   });
 });
@@ -206,20 +206,20 @@ describe('old TLS', () => {
     offering('TLSv1.1', 'DHE-RSA-AES256-SHA'),
     offering('TLSv1', 'ECDHE-RSA-AES128-SHA'),
   ];
-  const startingTls = async (port: number): Promise<SmtpTalk> => {
-    const talk = await SmtpTalk.greeted(port);
-    await talk.says('STARTTLS', 220);
-    return talk;
+  const startingTls = async (port: number): Promise<RawSmtpClient> => {
+    const smtp = await RawSmtpClient.greeted(port);
+    await smtp.says('STARTTLS', 220);
+    return smtp;
   };
 
   it('is accepted from mail servers, and recorded with its real version', async () => {
     for (const options of [...OLD, offering('TLSv1.2', 'DHE-RSA-AES256-GCM-SHA384')]) {
-      const talk = await startingTls(gateway.outside);
-      await talk.startTls(options);
-      await talk.says('EHLO client.example', 250);
-      await talk.envelope();
-      await talk.says(`${MESSAGE}.`, 250);
-      talk.close();
+      const smtp = await startingTls(gateway.outside);
+      await smtp.startTls(options);
+      await smtp.says('EHLO client.example', 250);
+      await smtp.envelope();
+      await smtp.says(`${MESSAGE}.`, 250);
+      smtp.close();
       const cipher = options.ciphers.split(':')[0];
       assert.deepEqual((await lastMail()).header.session.tls, { protocol: options.maxVersion, cipher });
     }
@@ -227,11 +227,11 @@ describe('old TLS', () => {
 
   it('gets no REQUIRETLS below version 1.2', async () => {
     for (const options of OLD) {
-      const talk = await startingTls(gateway.inside);
-      await talk.startTls(options);
-      await talk.says('EHLO client.example', 250);
-      await talk.says('MAIL FROM:<> REQUIRETLS', options.maxVersion === 'TLSv1.2' ? 250 : 555);
-      talk.close();
+      const smtp = await startingTls(gateway.inside);
+      await smtp.startTls(options);
+      await smtp.says('EHLO client.example', 250);
+      await smtp.says('MAIL FROM:<> REQUIRETLS', options.maxVersion === 'TLSv1.2' ? 250 : 555);
+      smtp.close();
     }
   });
 
@@ -241,9 +241,9 @@ describe('old TLS', () => {
       [gateway.outside, offering('TLSv1.2', 'eNULL:aNULL')] as const,
     ];
     for (const [port, options] of attempts) {
-      const talk = await startingTls(port);
-      await assert.rejects(talk.startTls(options));
-      talk.close();
+      const smtp = await startingTls(port);
+      await assert.rejects(smtp.startTls(options));
+      smtp.close();
     }
   });
 });

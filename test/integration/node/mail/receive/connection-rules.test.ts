@@ -10,7 +10,7 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { testDevice } from './test-device.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
@@ -18,35 +18,35 @@ const WAIT_MS = 5000;
 
 describe('connection rules', () => {
   let gateway: RunningReceive;
-  let told = 0;
+  let revision = 0;
   before(async () => {
     gateway = await runningReceive();
   });
   after(() => gateway.remove());
-  beforeEach(() => tell([]));
+  beforeEach(() => publishRules([]));
 
   /** Publishes the rules as `protect` does, and waits until they apply. */
-  async function tell(rules: readonly object[], limits: ReceiveLimits = {}): Promise<void> {
-    told += 1;
+  async function publishRules(rules: readonly object[], limits: ReceiveLimits = {}): Promise<void> {
+    revision += 1;
     const read = readConnectionRules(rules);
     assert.ok('rules' in read, JSON.stringify(read));
     const path = gateway.layout.receiveConnectionRules;
-    const all = { ...limits, sizeBytesMax: 5_000_000 + told };
+    const all = { ...limits, sizeBytesMax: 5_000_000 + revision };
     writeFileSync(`${path}.tmp`, JSON.stringify({ v: 1, rules: read.rules, limits: all }));
     renameSync(`${path}.tmp`, path);
     // A listener that no rule here covers shows which file is in effect.
     await until(
-      async () => (await sizeOffered()) === 5_000_000 + told,
+      async () => (await sizeOffered()) === 5_000_000 + revision,
       WAIT_MS,
       () => 'not told',
     );
   }
   async function sizeOffered(): Promise<number> {
-    const talk = await SmtpTalk.to(gateway.outside);
-    await talk.expect(220);
-    talk.raw('EHLO probe.example\r\n');
-    const answer = await talk.answer();
-    talk.close();
+    const smtp = await RawSmtpClient.to(gateway.outside);
+    await smtp.expect(220);
+    smtp.raw('EHLO probe.example\r\n');
+    const answer = await smtp.answer();
+    smtp.close();
     return Number(/SIZE (\d+)/.exec(answer?.lines.join('\n') ?? '')?.[1]);
   }
   const refusals = (): { rule?: string; reply: string; peer: string }[] => {
@@ -54,16 +54,16 @@ describe('connection rules', () => {
     const lines = existsSync(journal) ? readFileSync(journal, 'utf8').trimEnd().split('\n') : [];
     return lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'refused');
   };
-  const keywords = async (talk: SmtpTalk): Promise<string[]> => {
-    talk.raw('EHLO client.example\r\n');
-    return (await talk.answer())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
+  const keywords = async (smtp: RawSmtpClient): Promise<string[]> => {
+    smtp.raw('EHLO client.example\r\n');
+    return (await smtp.answer())?.lines.map((line) => line.slice(4).split(' ')[0] ?? '') ?? [];
   };
 
   it('reject a client by its address, and the journal names the rule', async () => {
-    await tell([{ name: 'Away', peers: '127.0.0.0/8', listeners: 'inside', connect: 'refuse' }]);
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect('554 5.7.1 Access denied');
-    await talk.expectClosed();
+    await publishRules([{ name: 'Away', peers: '127.0.0.0/8', listeners: 'inside', connect: 'refuse' }]);
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect('554 5.7.1 Access denied');
+    await smtp.expectClosed();
     await until(
       () => refusals().some(({ rule }) => rule === 'Away'),
       WAIT_MS,
@@ -72,25 +72,27 @@ describe('connection rules', () => {
   });
 
   it('disable commands and extensions', async () => {
-    await tell([{ name: 'Plain', listeners: 'inside', without: ['DSN', 'BDAT', 'VRFY', '8BITMIME'] }]);
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect(220);
-    const offered = await keywords(talk);
+    await publishRules([
+      { name: 'Plain', listeners: 'inside', without: ['DSN', 'BDAT', 'VRFY', '8BITMIME'] },
+    ]);
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect(220);
+    const offered = await keywords(smtp);
     assert.ok(offered.includes('PIPELINING'));
     for (const gone of ['DSN', 'CHUNKING', '8BITMIME']) assert.ok(!offered.includes(gone), gone);
-    await talk.says('VRFY somebody', '502 5.5.1');
-    await talk.says('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    talk.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Message data is never treated as commands.
-    await talk.expect('502 5.5.1');
-    await talk.expectClosed();
+    await smtp.says('VRFY somebody', '502 5.5.1');
+    await smtp.says('MAIL FROM:<a@sender.example> RET=HDRS', '555 5.5.4');
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example> NOTIFY=NEVER', '555 5.5.4');
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    smtp.raw('BDAT 14 LAST\r\nQUIT\r\nQUIT\r\n\r\n'); // Message data is never treated as commands.
+    await smtp.expect('502 5.5.1');
+    await smtp.expectClosed();
   });
 
   it('check senders, recipients and the relay path, even on a connection that is already open', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await tell([
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await publishRules([
       {
         name: 'Scanner',
         listeners: 'inside',
@@ -99,68 +101,68 @@ describe('connection rules', () => {
         received: { forbidden: 'relay.bad.example' },
       },
     ]);
-    await talk.says('MAIL FROM:<eve@ours.example>', '550 5.7.1');
-    await talk.says('RCPT TO:<b@ours.example>', '503');
-    await talk.says('MAIL FROM:<scan@ours.example>', 250);
-    await talk.says('RCPT TO:<all@ours.example>', '550 5.7.1');
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('DATA', 354);
-    talk.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MAIL}`);
-    await talk.expect('554 5.7.1');
-    await talk.envelope('scan@ours.example');
-    talk.raw(MAIL);
-    await talk.expect('250 2.0.0 Ok');
+    await smtp.says('MAIL FROM:<eve@ours.example>', '550 5.7.1');
+    await smtp.says('RCPT TO:<b@ours.example>', '503');
+    await smtp.says('MAIL FROM:<scan@ours.example>', 250);
+    await smtp.says('RCPT TO:<all@ours.example>', '550 5.7.1');
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.says('DATA', 354);
+    smtp.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MAIL}`);
+    await smtp.expect('554 5.7.1');
+    await smtp.envelope('scan@ours.example');
+    smtp.raw(MAIL);
+    await smtp.expect('250 2.0.0 Ok');
     await until(
       () => refusals().filter(({ rule }) => rule === 'Scanner').length >= 2,
       WAIT_MS,
       () => '',
     );
-    await tell([]);
-    await talk.says('MAIL FROM:<eve@ours.example>', 250);
-    talk.close();
+    await publishRules([]);
+    await smtp.says('MAIL FROM:<eve@ours.example>', 250);
+    smtp.close();
   });
 
   it('require encryption before a message', async () => {
-    await tell([{ name: 'TLS', listeners: 'inside', tls: 'required' }]);
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example>', '530 5.7.0');
-    talk.close();
+    await publishRules([{ name: 'TLS', listeners: 'inside', tls: 'required' }]);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example>', '530 5.7.0');
+    smtp.close();
   });
 
   it('rate-limit a client per minute', async () => {
-    await tell([
+    await publishRules([
       { name: 'Slow', listeners: 'inside', perMinute: { connections: 2, mails: 2, recipients: 3 } },
     ]);
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    for (const start of [250, 250, 250, '450 4.7.0']) await talk.says('RCPT TO:<b@ours.example>', start);
-    await talk.says('RSET', 250);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RSET', 250);
-    await talk.says('MAIL FROM:<a@sender.example>', '450 4.7.0');
-    (await SmtpTalk.greeted(gateway.inside)).close();
-    const third = await SmtpTalk.to(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    for (const start of [250, 250, 250, '450 4.7.0']) await smtp.says('RCPT TO:<b@ours.example>', start);
+    await smtp.says('RSET', 250);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RSET', 250);
+    await smtp.says('MAIL FROM:<a@sender.example>', '450 4.7.0');
+    (await RawSmtpClient.greeted(gateway.inside)).close();
+    const third = await RawSmtpClient.to(gateway.inside);
     await third.expect('421 4.7.0');
-    talk.close();
+    smtp.close();
   });
 
   it('trust no client behind a proxy if the rule identifies proxies only by their listener', async () => {
-    await tell([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('XCLIENT ADDR=198.51.100.7', 220);
-    assert.ok(!(await keywords(talk)).includes('XCLIENT'));
-    await talk.says('XCLIENT LOGIN=alice', 500);
-    await talk.says('XCLIENT ADDR=127.0.0.1', 500);
-    talk.close();
+    await publishRules([{ name: 'Proxied', listeners: 'inside', xclient: 'login' }]);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('XCLIENT ADDR=198.51.100.7', 220);
+    assert.ok(!(await keywords(smtp)).includes('XCLIENT'));
+    await smtp.says('XCLIENT LOGIN=alice', 500);
+    await smtp.says('XCLIENT ADDR=127.0.0.1', 500);
+    smtp.close();
   });
 
   it('pick up the global limits from the log at run time', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await tell([], { recipientsMax: 1 });
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('RCPT TO:<c@ours.example>', '452 4.5.3');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await publishRules([], { recipientsMax: 1 });
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.says('RCPT TO:<c@ours.example>', '452 4.5.3');
+    smtp.close();
   });
 });
 
@@ -179,40 +181,40 @@ describe('XCLIENT', () => {
       { name: 'IPv6', peers: ['2001:db8::/32'], senders: { refused: ['a@sender.example'] } },
     ];
     writeFileSync(gateway.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules, limits: {} }));
-    const isTold = async (): Promise<boolean> => {
-      const talk = await SmtpTalk.to(gateway.outside);
-      await talk.expect(220);
-      talk.raw('EHLO probe.example\r\n');
-      const answer = await talk.answer();
-      talk.close();
+    const isApplied = async (): Promise<boolean> => {
+      const smtp = await RawSmtpClient.to(gateway.outside);
+      await smtp.expect(220);
+      smtp.raw('EHLO probe.example\r\n');
+      const answer = await smtp.answer();
+      smtp.close();
       return answer?.lines.some((line) => line.includes('XCLIENT')) === true;
     };
-    await until(isTold, WAIT_MS, () => 'not told');
+    await until(isApplied, WAIT_MS, () => 'not told');
   });
   after(() => gateway.remove());
-  const factsOf = async (talk: SmtpTalk) => {
-    await talk.envelope();
-    talk.raw(MAIL);
-    await talk.expect('250 2.0.0 Ok');
+  const factsOf = async (smtp: RawSmtpClient) => {
+    await smtp.envelope();
+    smtp.raw(MAIL);
+    await smtp.expect('250 2.0.0 Ok');
     return (await gateway.mails()).at(-1)!.header.session;
   };
 
   it('is accepted from a listed proxy, and restarts the session', async () => {
-    const talk = await SmtpTalk.to(gateway.outside);
-    await talk.expect(220);
-    talk.raw('EHLO proxy.example\r\n');
+    const smtp = await RawSmtpClient.to(gateway.outside);
+    await smtp.expect(220);
+    smtp.raw('EHLO proxy.example\r\n');
     assert.match(
-      (await talk.answer())?.lines.join('\n') ?? '',
+      (await smtp.answer())?.lines.join('\n') ?? '',
       /XCLIENT NAME ADDR PORT PROTO HELO LOGIN DESTADDR DESTPORT/,
     );
-    await talk.says(
+    await smtp.says(
       'XCLIENT ADDR=198.51.100.7 PORT=4711 NAME=[UNAVAILABLE] HELO=mx+2Ea.example LOGIN=eve',
       '220 gateway',
     );
-    await talk.says('MAIL FROM:<a@sender.example>', 503);
-    await talk.says('EHLO proxy.example', 250);
-    await talk.says('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
-    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await factsOf(talk);
+    await smtp.says('MAIL FROM:<a@sender.example>', 503);
+    await smtp.says('EHLO proxy.example', 250);
+    await smtp.says('XCLIENT ADDR=127.0.0.1', 500); // Sent by the client, through a proxy that only passes it on.
+    const { peerAddress, peerPort, helo, zone, authenticatedAs } = await factsOf(smtp);
     assert.deepEqual(
       { peerAddress, peerPort, helo, zone, authenticatedAs },
       {
@@ -223,14 +225,14 @@ describe('XCLIENT', () => {
         authenticatedAs: null,
       },
     );
-    talk.close();
+    smtp.close();
   });
 
   it('applies the rules for the new address', async () => {
-    const blocked = await SmtpTalk.greeted(gateway.outside);
+    const blocked = await RawSmtpClient.greeted(gateway.outside);
     await blocked.says('XCLIENT ADDR=203.0.113.5', '554 5.7.1');
     await blocked.expectClosed();
-    const sixth = await SmtpTalk.greeted(gateway.outside);
+    const sixth = await RawSmtpClient.greeted(gateway.outside);
     await sixth.says('XCLIENT ADDR=IPV6:2001:db8::7', 220);
     await sixth.says('EHLO x.example', 250);
     await sixth.says('MAIL FROM:<a@sender.example>', '550 5.7.1');
@@ -238,12 +240,12 @@ describe('XCLIENT', () => {
   });
 
   it('makes a client internal only through the listener, or through a login if the rule allows it', async () => {
-    const zoneAfter = async (said: string): Promise<string> => {
-      const talk = await SmtpTalk.greeted(gateway.inside);
-      await talk.says(`XCLIENT ${said}`, 220);
-      await talk.says('EHLO x.example', 250);
-      const { zone, authenticatedAs } = await factsOf(talk);
-      talk.close();
+    const zoneAfter = async (attributes: string): Promise<string> => {
+      const smtp = await RawSmtpClient.greeted(gateway.inside);
+      await smtp.says(`XCLIENT ${attributes}`, 220);
+      await smtp.says('EHLO x.example', 250);
+      const { zone, authenticatedAs } = await factsOf(smtp);
+      smtp.close();
       return `${zone} ${authenticatedAs}`;
     };
     assert.equal(await zoneAfter('ADDR=198.51.100.7'), 'outside null');
@@ -254,7 +256,7 @@ describe('XCLIENT', () => {
   });
 
   it('is rejected if any part is invalid, and is unknown to all other clients', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
     for (const wrong of [
       '',
       ' ADDR=300.1.1.1',
@@ -263,11 +265,11 @@ describe('XCLIENT', () => {
       ' ADDR=192.0.2.1 ADDR=192.0.2.2',
       ' HELO=a+0D+0Ab',
     ]) {
-      await talk.says(`XCLIENT${wrong}`, '501');
+      await smtp.says(`XCLIENT${wrong}`, '501');
     }
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('XCLIENT ADDR=192.0.2.1', 503);
-    talk.close();
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('XCLIENT ADDR=192.0.2.1', 503);
+    smtp.close();
   });
 });
 
@@ -277,9 +279,9 @@ describe('unreadable rules', () => {
     try {
       writeFileSync(gateway.layout.receiveConnectionRules, '{ "v": 1, "rules": [');
       const greeting = async (): Promise<number | undefined> => {
-        const talk = await SmtpTalk.to(gateway.inside);
-        const answer = await talk.answer();
-        talk.close();
+        const smtp = await RawSmtpClient.to(gateway.inside);
+        const answer = await smtp.answer();
+        smtp.close();
         return answer?.code;
       };
       await until(

@@ -8,7 +8,7 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n';
 
@@ -20,10 +20,10 @@ describe('receive', () => {
   after(() => gateway.remove());
 
   it('greets and advertises its extensions', async () => {
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect('220 gateway.test.example ESMTP');
-    talk.raw('EHLO client.example\r\n');
-    const answer = await talk.answer();
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect('220 gateway.test.example ESMTP');
+    smtp.raw('EHLO client.example\r\n');
+    const answer = await smtp.answer();
     assert.deepEqual(
       answer?.lines.map((line) => line.slice(4)),
       [
@@ -41,21 +41,21 @@ describe('receive', () => {
         'LIMITS RCPTMAX=3',
       ],
     );
-    await talk.says('QUIT', '221 2.0.0');
+    await smtp.says('QUIT', '221 2.0.0');
   });
 
   it('spools a message sealed, byte for byte, with its envelope, its session and a Received field', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME RET=HDRS ENVID=a+2Bb', '250 2.1.0');
-    await talk.says(
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example> SIZE=100 BODY=8BITMIME RET=HDRS ENVID=a+2Bb', '250 2.1.0');
+    await smtp.says(
       'RCPT TO:<b@OURS.example> NOTIFY=SUCCESS,DELAY ORCPT=rfc822;b+2Bx@ours.example',
       '250 2.1.5',
     );
-    await talk.says('RCPT TO:<c@ours.example> NOTIFY=NEVER', '250 2.1.5');
-    await talk.says('DATA', 354);
+    await smtp.says('RCPT TO:<c@ours.example> NOTIFY=NEVER', '250 2.1.5');
+    await smtp.says('DATA', 354);
     const fields = 'Message-ID: <1@x>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0100\r\nFrom: a@sender.example\r\n';
-    talk.raw(`${fields}\r\n..dot\r\nä\r\n.\r\n`);
-    const queued = await talk.expect('250 2.0.0 Ok: queued as gateway-1.1.');
+    smtp.raw(`${fields}\r\n..dot\r\nä\r\n.\r\n`);
+    const queued = await smtp.expect('250 2.0.0 Ok: queued as gateway-1.1.');
     const mail = (await gateway.mails()).at(-1)!;
     const { header } = mail;
     assert.equal(queued.split(' ').at(-1), header.spoolId);
@@ -80,19 +80,19 @@ describe('receive', () => {
       /^Received: from client\.example \(\[127\.0\.0\.1\]\)\r\n\tby gateway\.test\.example with ESMTP id gateway-1\.1\.[0-9A-Z]{26};\r\n\t\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d \+0000\r\n$/,
     );
     assert.equal(rest, `${fields}\r\n.dot\r\nä\r\n`);
-    talk.close();
+    smtp.close();
   });
 
   it('adds Message-ID and Date if they are missing', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.envelope();
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.envelope();
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
     const { header, octets } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, `<${header.spoolId}@gateway.test.example>`);
     assert.ok(octets.includes(`\r\nMessage-ID: ${header.messageIdMade}\r\nDate: `));
     assert.ok(octets.toString().endsWith(`\r\n${MAIL}`));
-    talk.close();
+    smtp.close();
   });
 
   it('derives a missing From from the sender for devices, but not for external clients', async () => {
@@ -101,58 +101,58 @@ describe('receive', () => {
       [gateway.inside, '', false],
       [gateway.outside, 'a@sender.example', false],
     ] as const) {
-      const talk = await SmtpTalk.greeted(port);
-      await talk.envelope(from);
-      await talk.says('Subject: Scan\r\n\r\nHello\r\n.', 250);
+      const smtp = await RawSmtpClient.greeted(port);
+      await smtp.envelope(from);
+      await smtp.says('Subject: Scan\r\n\r\nHello\r\n.', 250);
       const text = (await gateway.mails()).at(-1)!.octets.toString();
       assert.equal(/\r\nFrom: <a@sender\.example>\r\nSubject: Scan\r\n\r\nHello/.test(text), made, text);
-      talk.close();
+      smtp.close();
     }
   });
 
   it('accepts a message without a header, without a body, or without either', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     for (const text of ['just text\r\n', 'Subject: only\r\n', '', '\r\nbody\r\n']) {
-      await talk.envelope();
-      talk.raw(`${text}.\r\n`);
-      await talk.expect(250);
+      await smtp.envelope();
+      smtp.raw(`${text}.\r\n`);
+      await smtp.expect(250);
       const { octets } = (await gateway.mails()).at(-1)!;
       const separated = text.startsWith('just') ? `\r\n\r\n${text}` : `\r\n${text}`;
       assert.ok(octets.toString().endsWith(separated), JSON.stringify(octets.toString()));
     }
-    talk.close();
+    smtp.close();
   });
 
   it('accepts pipelined groups and several messages in one session', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     for (let i = 0; i < 3; i += 1) {
-      talk.raw('MAIL FROM:<>\r\nRCPT TO:<b@ours.example>\r\nRCPT TO:<b@>\r\nDATA\r\n');
-      await talk.expect('250 2.1.0');
-      await talk.expect('250 2.1.5');
-      await talk.expect('501 5.1.3');
-      await talk.expect(354);
-      talk.raw(`${MAIL}.\r\nRSET\r\n`);
-      await talk.expect('250 2.0.0 Ok');
-      await talk.expect('250 2.0.0');
+      smtp.raw('MAIL FROM:<>\r\nRCPT TO:<b@ours.example>\r\nRCPT TO:<b@>\r\nDATA\r\n');
+      await smtp.expect('250 2.1.0');
+      await smtp.expect('250 2.1.5');
+      await smtp.expect('501 5.1.3');
+      await smtp.expect(354);
+      smtp.raw(`${MAIL}.\r\nRSET\r\n`);
+      await smtp.expect('250 2.0.0 Ok');
+      await smtp.expect('250 2.0.0');
     }
     assert.equal((await gateway.mails()).at(-1)!.header.envelope.sender, null);
-    talk.close();
+    smtp.close();
   });
 
   it('accepts a message in BDAT chunks (RFC 3030)', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    talk.raw(
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    smtp.raw(
       'MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nBDAT 9\r\nSubject: BDAT 11\r\n1\r\n\r\n.\r\n\r\nB',
     );
-    for (const start of ['250 2.1.0', '250 2.1.5', '250 2.0.0 9', '250 2.0.0 11']) await talk.expect(start);
-    await talk.says('DATA', '503 5.5.1');
-    await talk.says('BDAT 0 LAST', '250 2.0.0 Ok');
+    for (const start of ['250 2.1.0', '250 2.1.5', '250 2.0.0 9', '250 2.0.0 11']) await smtp.expect(start);
+    await smtp.says('DATA', '503 5.5.1');
+    await smtp.says('BDAT 0 LAST', '250 2.0.0 Ok');
     assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith('\r\nSubject: 1\r\n\r\n.\r\n\r\nB'));
-    talk.raw('BDAT 4 LAST\r\nQUIT'); // Discarded with the chunk, not executed.
-    await talk.expect('503 5.5.1');
-    await talk.says('NOOP', 250);
-    await talk.says('BDAT x', '501 5.5.4');
-    await talk.expectClosed();
+    smtp.raw('BDAT 4 LAST\r\nQUIT'); // Discarded with the chunk, not executed.
+    await smtp.expect('503 5.5.1');
+    await smtp.says('NOOP', 250);
+    await smtp.says('BDAT x', '501 5.5.4');
+    await smtp.expectClosed();
   });
 
   it('executes nothing after a rejected BDAT, where another server may have read a message', async () => {
@@ -162,149 +162,149 @@ describe('receive', () => {
       `BDAT ${'0'.repeat(3000)}6`,
       `bdat ${' '.repeat(3000)}6`,
     ]) {
-      const talk = await SmtpTalk.greeted(gateway.inside);
-      talk.raw(`${command} LAST\r\nNOOP\r\n`);
-      assert.ok(((await talk.answer())?.code ?? 0) >= 500);
-      await talk.expectClosed();
+      const smtp = await RawSmtpClient.greeted(gateway.inside);
+      smtp.raw(`${command} LAST\r\nNOOP\r\n`);
+      assert.ok(((await smtp.answer())?.code ?? 0) >= 500);
+      await smtp.expectClosed();
     }
   });
 
   it('gives an enhanced status code for every rejected command', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('RCPT TO:<b@ours.example>', '503 5.5.1');
-    await talk.says('DATA', '503 5.5.1');
-    await talk.says('MAIL FROM:a@x.example', '501 5.1.7');
-    await talk.says('MAIL FROM:<a@x.example> FOO=1', '555 5.5.4');
-    await talk.says('MAIL FROM:<a@x.example> BODY=BINARY', '501 5.5.4');
-    await talk.says('MAIL FROM:<a@x.example> ENVID=a+0D+0Ab', '501 5.5.4');
-    await talk.says('MAIL FROM:<ä@x.example>', '553 5.6.7');
-    await talk.says('MAIL FROM:<a@x.example> SIZE=1000001', '552 5.3.4');
-    await talk.says('AUTH PLAIN AGEAYg==', '500 5.5.2');
-    await talk.says('STARTTLS', '500 5.5.2');
-    await talk.says('EXPN x', '500 5.5.2');
-    talk.raw(Buffer.from('MAIL FROM:<\xe4@x.example> SMTPUTF8\r\n', 'latin1'));
-    await talk.expect('501 5.1.7');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('RCPT TO:<b@ours.example>', '503 5.5.1');
+    await smtp.says('DATA', '503 5.5.1');
+    await smtp.says('MAIL FROM:a@x.example', '501 5.1.7');
+    await smtp.says('MAIL FROM:<a@x.example> FOO=1', '555 5.5.4');
+    await smtp.says('MAIL FROM:<a@x.example> BODY=BINARY', '501 5.5.4');
+    await smtp.says('MAIL FROM:<a@x.example> ENVID=a+0D+0Ab', '501 5.5.4');
+    await smtp.says('MAIL FROM:<ä@x.example>', '553 5.6.7');
+    await smtp.says('MAIL FROM:<a@x.example> SIZE=1000001', '552 5.3.4');
+    await smtp.says('AUTH PLAIN AGEAYg==', '500 5.5.2');
+    await smtp.says('STARTTLS', '500 5.5.2');
+    await smtp.says('EXPN x', '500 5.5.2');
+    smtp.raw(Buffer.from('MAIL FROM:<\xe4@x.example> SMTPUTF8\r\n', 'latin1'));
+    await smtp.expect('501 5.1.7');
+    smtp.close();
   });
 
   it('accepts UTF-8 addresses with SMTPUTF8', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    talk.raw(
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    smtp.raw(
       Buffer.from('MAIL FROM:<bärbel@sender.example> SMTPUTF8\r\nRCPT TO:<ü@bücher.example>\r\nDATA\r\n'),
     );
-    for (const start of [250, 250, 354]) await talk.expect(start);
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
+    for (const start of [250, 250, 354]) await smtp.expect(start);
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
     const { header, octets } = (await gateway.mails()).at(-1)!;
     assert.equal(header.envelope.sender, 'bärbel@sender.example');
     assert.equal(header.envelope.recipients[0]?.address, 'ü@xn--bcher-kva.example');
     assert.ok(octets.includes(' with UTF8SMTP id '));
-    talk.close();
+    smtp.close();
   });
 
   it('accepts recipients from outside only for our domains', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example>', '250 2.1.5');
-    await talk.says('RCPT TO:<b@other.example>', '550 5.7.1');
-    await talk.says('RCPT TO:<postmaster>', '250 2.1.5');
-    await talk.says('RCPT TO:<info@gateway.test.example>', '550 5.1.1');
-    await talk.says('DATA', 354);
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example>', '250 2.1.5');
+    await smtp.says('RCPT TO:<b@other.example>', '550 5.7.1');
+    await smtp.says('RCPT TO:<postmaster>', '250 2.1.5');
+    await smtp.says('RCPT TO:<info@gateway.test.example>', '550 5.1.1');
+    await smtp.says('DATA', 354);
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
     const { header } = (await gateway.mails()).at(-1)!;
     const addresses = header.envelope.recipients.map(({ address }) => address);
     assert.deepEqual(addresses, ['b@ours.example', 'postmaster@ours.example']);
-    talk.close();
+    smtp.close();
   });
 
   it('adds no Message-ID or Date to a message from outside', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.envelope();
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.envelope();
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
     const { header, octets } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, null);
     assert.match(octets.toString(), /^Received: [^\r]*\r\n(?:\t[^\r]*\r\n)+From: a@sender\.example\r\n/);
-    talk.close();
+    smtp.close();
   });
 
   it('accepts white space after a command', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example> ', 250);
-    await talk.says('RCPT TO:<b@ours.example>  ', 250);
-    await talk.says('DATA \t', 354);
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    talk.raw(`BDAT ${MAIL.length} LAST \r\n${MAIL}`);
-    await talk.expect('250 2.0.0 Ok');
-    await talk.says('RSET ', 250);
-    await talk.says('QUIT ', 221);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example> ', 250);
+    await smtp.says('RCPT TO:<b@ours.example>  ', 250);
+    await smtp.says('DATA \t', 354);
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    smtp.raw(`BDAT ${MAIL.length} LAST \r\n${MAIL}`);
+    await smtp.expect('250 2.0.0 Ok');
+    await smtp.says('RSET ', 250);
+    await smtp.says('QUIT ', 221);
   });
 
   it('says which header limit was exceeded', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.envelope();
-    talk.raw(`${'X-Spam: 1\r\n'.repeat(1000)}\r\ntext\r\n.\r\n`);
-    await talk.expect('550 5.6.0 More than 1000 header fields');
-    await talk.envelope();
-    talk.raw(`Subject: x\r\n${'a line of text without a colon\r\n'.repeat(1100)}.\r\n`);
-    await talk.expect(250);
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.envelope();
+    smtp.raw(`${'X-Spam: 1\r\n'.repeat(1000)}\r\ntext\r\n.\r\n`);
+    await smtp.expect('550 5.6.0 More than 1000 header fields');
+    await smtp.envelope();
+    smtp.raw(`Subject: x\r\n${'a line of text without a colon\r\n'.repeat(1100)}.\r\n`);
+    await smtp.expect(250);
+    smtp.close();
   });
 
   it('limits recipients, size, hops and the length of a command', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    for (const to of ['1', '2', '3', '3']) await talk.says(`RCPT TO:<${to}@ours.example>`, 250);
-    await talk.says('RCPT TO:<4@ours.example>', '452 4.5.3');
-    await talk.says('RSET', 250);
-    await talk.envelope();
-    talk.raw(`Subject: x\r\n\r\n${'x'.repeat(998)}\r\n${`${'y'.repeat(98)}\r\n`.repeat(10_000)}.\r\n`);
-    await talk.expect('552 5.3.4');
-    await talk.envelope();
-    talk.raw(`${'Received: from x\r\n\tby y;\r\n'.repeat(6)}\r\nloop\r\n.\r\n`);
-    await talk.expect('554 5.4.6');
-    talk.raw(`NOOP ${'x'.repeat(3000)}\r\n`);
-    await talk.expect('500 5.5.2');
-    talk.raw('y'.repeat(5000));
-    await talk.expect('500 5.5.2');
-    talk.raw('\r\n');
-    await talk.says('NOOP', '250 2.0.0');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    for (const to of ['1', '2', '3', '3']) await smtp.says(`RCPT TO:<${to}@ours.example>`, 250);
+    await smtp.says('RCPT TO:<4@ours.example>', '452 4.5.3');
+    await smtp.says('RSET', 250);
+    await smtp.envelope();
+    smtp.raw(`Subject: x\r\n\r\n${'x'.repeat(998)}\r\n${`${'y'.repeat(98)}\r\n`.repeat(10_000)}.\r\n`);
+    await smtp.expect('552 5.3.4');
+    await smtp.envelope();
+    smtp.raw(`${'Received: from x\r\n\tby y;\r\n'.repeat(6)}\r\nloop\r\n.\r\n`);
+    await smtp.expect('554 5.4.6');
+    smtp.raw(`NOOP ${'x'.repeat(3000)}\r\n`);
+    await smtp.expect('500 5.5.2');
+    smtp.raw('y'.repeat(5000));
+    await smtp.expect('500 5.5.2');
+    smtp.raw('\r\n');
+    await smtp.says('NOOP', '250 2.0.0');
+    smtp.close();
   });
 
   it('ends a session with too many errors', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    for (let i = 0; i < 9; i += 1) await talk.says('FOO', 500);
-    for (let i = 0; i < 10; i += 1) await talk.says('MAIL FROM:<', 501);
-    await talk.says('MAIL FROM:<', 501);
-    await talk.expect('421 4.7.0');
-    await talk.expectClosed();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    for (let i = 0; i < 9; i += 1) await smtp.says('FOO', 500);
+    for (let i = 0; i < 10; i += 1) await smtp.says('MAIL FROM:<', 501);
+    await smtp.says('MAIL FROM:<', 501);
+    await smtp.expect('421 4.7.0');
+    await smtp.expectClosed();
   });
 
   it('counts errors only since the last accepted message', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     for (let mail = 0; mail < 3; mail += 1) {
-      for (let i = 0; i < 15; i += 1) await talk.says('RCPT TO:<b>', 503);
-      await talk.envelope();
-      talk.raw(`${MAIL}.\r\n`);
-      await talk.expect(250);
+      for (let i = 0; i < 15; i += 1) await smtp.says('RCPT TO:<b>', 503);
+      await smtp.envelope();
+      smtp.raw(`${MAIL}.\r\n`);
+      await smtp.expect(250);
     }
-    talk.close();
+    smtp.close();
   });
 
   it('traces what it accepted and what it rejected', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('MAIL FROM:<traced@sender.example>', 250);
-    await talk.says('RCPT TO:<b@elsewhere.example>', 550);
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('DATA', 354);
-    talk.raw(`${MAIL}.\r\n`);
-    await talk.expect(250);
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('MAIL FROM:<traced@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@elsewhere.example>', 550);
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.says('DATA', 354);
+    smtp.raw(`${MAIL}.\r\n`);
+    await smtp.expect(250);
+    smtp.close();
     const wanted = (): object[] =>
       readFileSync(join(gateway.layout.trace, 'receive.jsonl'), 'utf8')
         .trimEnd()
@@ -327,21 +327,21 @@ describe('receive', () => {
   });
 
   it('keeps a complete message even if the peer does not wait for the reply', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     const before = readdirSync(gateway.layout.spoolReady).length;
-    await talk.envelope();
-    talk.socket.end(`${MAIL}.\r\n`);
+    await smtp.envelope();
+    smtp.socket.end(`${MAIL}.\r\n`);
     while (readdirSync(gateway.layout.spoolReady).length === before) await new Promise(setImmediate);
     assert.ok((await gateway.mails()).at(-1)!.octets.toString().endsWith(MAIL));
   });
 
   it('leaves nothing behind if the peer disconnects in the middle of a message', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.envelope();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.envelope();
     const before = readdirSync(gateway.layout.spoolReady).length;
-    talk.raw(`Subject: x\r\n\r\n${`${'z'.repeat(98)}\r\n`.repeat(6000)}`);
+    smtp.raw(`Subject: x\r\n\r\n${`${'z'.repeat(98)}\r\n`.repeat(6000)}`);
     while (readdirSync(gateway.layout.spoolIncoming).length === 0) await new Promise(setImmediate);
-    talk.close();
+    smtp.close();
     while (readdirSync(gateway.layout.spoolIncoming).length > 0) await new Promise(setImmediate);
     assert.equal(readdirSync(gateway.layout.spoolReady).length, before);
   });
@@ -351,10 +351,10 @@ describe('receive, before it knows our domains', () => {
   it('defers the sender', async () => {
     const gateway = await runningReceive();
     rmSync(gateway.layout.receivePolicy);
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example>', '451 4.3.0');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example>', '451 4.3.0');
+    smtp.close();
     await gateway.stop();
     gateway.remove();
   });

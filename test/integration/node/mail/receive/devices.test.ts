@@ -12,30 +12,30 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
-import { sha256, verifierText } from '#node/platform/auth/scram.ts';
+import { createVerifier, sha256 } from '#node/platform/auth/scram.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { type TlsAuthority, tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
 import { type TestDevice, testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const OLD_PASSWORD = 'oldp-oldp-oldp-oldp-oldp';
 
 describe('an authenticated device', () => {
-  let authority: TlsAuthority;
+  let authority: TlsCa;
   let receive: RunningReceive;
   const write = (...devices: TestDevice[]): void =>
     writeFileSync(receive.layout.receiveDevices, JSON.stringify({ v: 1, devices, authorities: [] }));
   before(async () => {
-    authority = tlsAuthority('Company');
+    authority = tlsCa('Company');
     const own = authority.issue(['gateway.test.example'], { use: 'serverAuth' });
-    const verifier = await verifierText(PASSWORD, null);
-    const old = await verifierText(OLD_PASSWORD, verifier);
+    const verifier = await createVerifier(PASSWORD, null);
+    const old = await createVerifier(OLD_PASSWORD, verifier);
     const passwords = [
       { verifier, untilMs: null },
       { verifier: old, untilMs: Date.now() + 60_000 },
@@ -65,25 +65,27 @@ describe('an authenticated device', () => {
     authority?.remove();
   });
 
-  async function encrypted(): Promise<SmtpTalk> {
-    const talk = await SmtpTalk.greeted(receive.submission);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls();
-    await talk.says('EHLO scanner.example', 250);
-    return talk;
+  async function encrypted(): Promise<RawSmtpClient> {
+    const smtp = await RawSmtpClient.greeted(receive.submission);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls();
+    await smtp.says('EHLO scanner.example', 250);
+    return smtp;
   }
   const token = (name: string, password = PASSWORD): string =>
     Buffer.from(`\0${name}\0${password}`).toString('base64');
-  async function signedIn(name: string, password?: string): Promise<SmtpTalk> {
-    const talk = await encrypted();
-    await talk.says(`AUTH PLAIN ${token(name, password)}`, 235);
-    return talk;
+  async function signedIn(name: string, password?: string): Promise<RawSmtpClient> {
+    const smtp = await encrypted();
+    await smtp.says(`AUTH PLAIN ${token(name, password)}`, 235);
+    return smtp;
   }
 
-  const told = (which: (refused: DeviceActivity['refused'][number]) => boolean): Promise<void> => {
+  const waitForRefusal = (
+    matches: (refused: DeviceActivity['refused'][number]) => boolean,
+  ): Promise<void> => {
     const text = (): string | null => readTextIfExists(deviceActivityPath(receive.layout));
     return until(
-      () => parseDeviceActivity(text())?.refused.some(which) ?? false,
+      () => parseDeviceActivity(text())?.refused.some(matches) ?? false,
       10_000,
       () => text() ?? 'nothing is told',
     );
@@ -113,32 +115,32 @@ describe('an authenticated device', () => {
   });
 
   it('may end lines with a bare LF or CR, but only CRLF.CRLF ends its message', async () => {
-    const talk = await signedIn('scanner');
+    const smtp = await signedIn('scanner');
     const lines = ['Subject: scan', '', 'page 1', '.', 'MAIL FROM:<x@y.example>', 'more', '.', '.end', ''];
     const text =
       'From: scanner@ours.example\nSubject: scan\n\npage 1\n.\nMAIL FROM:<x@y.example>\rmore\n.\r\n..end\r\n';
     for (const size of [1, 1000]) {
-      await talk.envelope('scanner@ours.example', 'x@partner.example');
+      await smtp.envelope('scanner@ours.example', 'x@partner.example');
       for (let at = 0; at < text.length; at += size) {
-        talk.raw(text.slice(at, at + size));
+        smtp.raw(text.slice(at, at + size));
         await new Promise((resolve) => setImmediate(resolve));
       }
-      await talk.says('.', 250);
+      await smtp.says('.', 250);
       const mail = (await receive.mails()).at(-1)?.octets.toString() ?? '';
       assert.deepEqual(mail.slice(mail.indexOf('Subject: ')).split('\r\n'), lines);
     }
-    talk.close();
+    smtp.close();
   });
 
   it('can authenticate without sending its password (SCRAM-SHA-256), and verifies the gateway', async () => {
     for (const password of [PASSWORD, OLD_PASSWORD]) {
-      const talk = await encrypted();
+      const smtp = await encrypted();
       const first = 'n=scanner,r=clientnonce';
       const say = async (text: string, code: number): Promise<string> => {
-        const line = await talk.says(Buffer.from(text).toString('base64'), code);
+        const line = await smtp.says(Buffer.from(text).toString('base64'), code);
         return Buffer.from(line.slice(4), 'base64').toString();
       };
-      await talk.says('AUTH SCRAM-SHA-256', 334);
+      await smtp.says('AUTH SCRAM-SHA-256', 334);
       const challenge = await say(`n,,${first}`, 334);
       const [, nonce, salt = '', rounds] = /^r=(clientnonce[^,]+),s=([^,]+),i=(\d+)$/.exec(challenge) ?? [];
       const salted = pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), 32, 'sha256');
@@ -149,30 +151,30 @@ describe('an authenticated device', () => {
       const proof = clientKey.map((octet, i) => octet ^ signature[i]!);
       const answer = await say(`c=biws,r=${nonce},p=${Buffer.from(proof).toString('base64')}`, 334);
       assert.equal(answer, `v=${mac(mac(salted, 'Server Key'), both).toString('base64')}`);
-      await talk.says('', 235);
-      await talk.says('MAIL FROM:<scanner@ours.example>', 250);
-      talk.close();
+      await smtp.says('', 235);
+      await smtp.says('MAIL FROM:<scanner@ours.example>', 250);
+      smtp.close();
     }
   });
 
   it('cannot use another sender, in the envelope or in From', async () => {
-    const talk = await signedIn('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
-    await talk.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    const smtp = await signedIn('scanner', OLD_PASSWORD); // It stays valid alongside the new one for a while.
+    await smtp.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     for (const from of [
       'boss@ours.example',
       'scanner@ours.example, boss@ours.example',
       '"scanner@ours.example" <boss@ours.example>',
     ]) {
-      await talk.envelope('scanner@ours.example', 'x@partner.example');
-      await talk.says(`From: ${from}\r\nSubject: x\r\n\r\ny\r\n.`, '550 5.7.1');
+      await smtp.envelope('scanner@ours.example', 'x@partner.example');
+      await smtp.says(`From: ${from}\r\nSubject: x\r\n\r\ny\r\n.`, '550 5.7.1');
     }
-    await talk.envelope('scanner@ours.example', 'x@partner.example');
-    await talk.says('From: boss@ours.example\r\nFrom: scanner@ours.example\r\n\r\ny\r\n.', '550 5.7.1');
-    await talk.says('MAIL FROM:<scanner@ours.example> AUTH=<> SIZE=100', 250);
-    await talk.says('RCPT TO:<x@partner.example>', 250);
-    await talk.says('DATA', 354);
-    await talk.says('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
-    talk.close();
+    await smtp.envelope('scanner@ours.example', 'x@partner.example');
+    await smtp.says('From: boss@ours.example\r\nFrom: scanner@ours.example\r\n\r\ny\r\n.', '550 5.7.1');
+    await smtp.says('MAIL FROM:<scanner@ours.example> AUTH=<> SIZE=100', 250);
+    await smtp.says('RCPT TO:<x@partner.example>', 250);
+    await smtp.says('DATA', 354);
+    await smtp.says('From: Scanner <scanner@ours.example>\r\n\r\ny\r\n.', 250);
+    smtp.close();
     const relay = await signedIn('relay');
     await relay.envelope('anybody@elsewhere.example', 'x@partner.example');
     await relay.says('From: a@one.example, b@two.example\r\n\r\ny\r\n.', 250);
@@ -180,11 +182,11 @@ describe('an authenticated device', () => {
   });
 
   it('cannot hide an author behind a header that is too long to parse', async () => {
-    const talk = await signedIn('scanner');
-    await talk.envelope('scanner@ours.example', 'x@partner.example');
+    const smtp = await signedIn('scanner');
+    await smtp.envelope('scanner@ours.example', 'x@partner.example');
     const fields = 'X: y\r\n'.repeat(1100);
-    await talk.says(`Subject: x\r\nno field\r\n${fields}From: boss@ours.example\r\n\r\ny\r\n.`, '550 5.7.1');
-    talk.close();
+    await smtp.says(`Subject: x\r\nno field\r\n${fields}From: boss@ours.example\r\n\r\ny\r\n.`, '550 5.7.1');
+    smtp.close();
   });
 
   it('is also subject to the connection rules when it names the submitter (RFC 4954 §5)', async () => {
@@ -194,11 +196,11 @@ describe('an authenticated device', () => {
       senders: { refused: ['relay@ours.example'] },
     };
     writeFileSync(receive.layout.receiveConnectionRules, JSON.stringify({ v: 1, rules: [rule], limits: {} }));
-    const talk = await signedIn('relay');
+    const smtp = await signedIn('relay');
     const isRefused = async (more: string): Promise<boolean> => {
-      talk.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
-      const answer = await talk.answer();
-      if (answer?.code === 250) await talk.says('RSET', 250);
+      smtp.raw(`MAIL FROM:<relay@ours.example>${more}\r\n`);
+      const answer = await smtp.answer();
+      if (answer?.code === 250) await smtp.says('RSET', 250);
       return answer?.code === 550;
     };
     await until(
@@ -213,56 +215,61 @@ describe('an authenticated device', () => {
       5000,
       () => 'the rule still counts',
     );
-    talk.close();
+    smtp.close();
     assert.ok(isFound);
   });
 
   it('is rejected without its password, after it expires, from another address, or without TLS', async () => {
-    const plain = await SmtpTalk.greeted(receive.submission);
+    const plain = await RawSmtpClient.greeted(receive.submission);
     await plain.says(`AUTH PLAIN ${token('scanner')}`, '538 5.7.11');
     await plain.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
     plain.close();
-    const ones = [token('ended'), token('elsewhere'), token('nobody'), token('changed', OLD_PASSWORD)];
-    for (const one of ones) {
-      const talk = await encrypted();
-      await talk.says(`AUTH PLAIN ${one}`, '535 5.7.8');
-      await talk.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
-      talk.close();
+    const invalidTokens = [
+      token('ended'),
+      token('elsewhere'),
+      token('nobody'),
+      token('changed', OLD_PASSWORD),
+    ];
+    for (const credentials of invalidTokens) {
+      const smtp = await encrypted();
+      await smtp.says(`AUTH PLAIN ${credentials}`, '535 5.7.8');
+      await smtp.says('MAIL FROM:<scanner@ours.example>', '530 5.7.0');
+      smtp.close();
     }
-    const other = await SmtpTalk.greeted(receive.outside);
+    const other = await RawSmtpClient.greeted(receive.outside);
     await other.says('AUTH PLAIN', 500);
     other.close();
     // The operator is told what to change.
     for (const name of ['ended', 'elsewhere'])
-      await told(({ device, why }) => device === name && why === name);
-    for (const way of ['no-tls', 'no-sign-in']) await told(({ why }) => why === way);
+      await waitForRefusal(({ device, why }) => device === name && why === name);
+    for (const reason of ['no-tls', 'no-sign-in']) await waitForRefusal(({ why }) => why === reason);
   });
 
   it('may authenticate on many connections at once', async () => {
     const talks = await Promise.all(Array.from({ length: 12 }, () => signedIn('many')));
-    for (const talk of talks) talk.close();
+    for (const smtp of talks) smtp.close();
   });
 
   it('is limited to its messages per hour', async () => {
-    const talk = await signedIn('busy');
+    const smtp = await signedIn('busy');
     for (let i = 0; i < 2; i += 1) {
-      await talk.envelope('busy@ours.example', 'x@partner.example');
-      await talk.says('From: busy@ours.example\r\n\r\ny\r\n.', 250);
+      await smtp.envelope('busy@ours.example', 'x@partner.example');
+      await smtp.says('From: busy@ours.example\r\n\r\ny\r\n.', 250);
     }
-    await talk.says('MAIL FROM:<busy@ours.example>', '450 4.7.1');
-    talk.close();
+    await smtp.says('MAIL FROM:<busy@ours.example>', '450 4.7.1');
+    smtp.close();
   });
 
   it('is locked out only by its own wrong passwords, and a known correct one still works', async () => {
     const guess = async (password: string, code: number): Promise<void> => {
-      const talk = await encrypted();
-      await talk.says(`AUTH PLAIN ${token('scanner', password)}`, code);
-      talk.close();
+      const smtp = await encrypted();
+      await smtp.says(`AUTH PLAIN ${token('scanner', password)}`, code);
+      smtp.close();
     };
     for (let i = 0; i < 5; i += 1) await guess(`wrong ${i}`, 535);
     await guess('wrong', 454);
     await guess(PASSWORD, 235);
-    await told(({ why }) => why === 'locked');
+    await waitForRefusal(({ why }) => why === 'locked');
     const marks = parseDeviceActivity(readTextIfExists(deviceActivityPath(receive.layout)))!;
     assert.ok(
       marks.refused.some(
@@ -284,26 +291,26 @@ describe('an authenticated device', () => {
     const running = promisify(execFile)('openssl', args, { timeout: 10_000 });
     running.child.stdin!.end();
     await assert.rejects(running);
-    await told(({ why }) => why === 'old-tls');
+    await waitForRefusal(({ why }) => why === 'old-tls');
   });
 
   it('cannot submit once its password is invalid, even in an open session', async () => {
     const relayWith = async (password: string): Promise<TestDevice> => {
-      const verifier = await verifierText(password, null);
+      const verifier = await createVerifier(password, null);
       return testDevice('relay', { passwords: [{ verifier, untilMs: null }], senders: ['*'] });
     };
-    const talk = await signedIn('relay');
-    await talk.says('MAIL FROM:<relay@ours.example>', 250);
-    await talk.says('RSET', 250);
+    const smtp = await signedIn('relay');
+    await smtp.says('MAIL FROM:<relay@ours.example>', 250);
+    await smtp.says('RSET', 250);
     write(await relayWith('newp-newp-newp-newp-newp'));
     const isRefused = async (): Promise<boolean> => {
-      talk.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const answer = await talk.answer();
-      if (answer?.code === 250) await talk.says('RSET', 250);
+      smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
+      const answer = await smtp.answer();
+      if (answer?.code === 250) await smtp.says('RSET', 250);
       return answer?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken').finally(async () => write(await relayWith(PASSWORD)));
-    talk.close();
+    smtp.close();
     const again = async (): Promise<boolean> => {
       const next = await encrypted();
       next.raw(`AUTH PLAIN ${token('relay')}\r\n`);
@@ -315,17 +322,17 @@ describe('an authenticated device', () => {
   });
 
   it('cannot submit once it is disabled, even in an open session', async () => {
-    const talk = await signedIn('relay');
-    await talk.says('MAIL FROM:<relay@ours.example>', 250);
-    await talk.says('RSET', 250);
+    const smtp = await signedIn('relay');
+    await smtp.says('MAIL FROM:<relay@ours.example>', 250);
+    await smtp.says('RSET', 250);
     write();
     const isRefused = async (): Promise<boolean> => {
-      talk.raw('MAIL FROM:<relay@ours.example>\r\n');
-      const answer = await talk.answer();
-      if (answer?.code === 250) await talk.says('RSET', 250);
+      smtp.raw('MAIL FROM:<relay@ours.example>\r\n');
+      const answer = await smtp.answer();
+      if (answer?.code === 250) await smtp.says('RSET', 250);
       return answer?.code === 530;
     };
     await until(isRefused, 5000, () => 'still taken');
-    talk.close();
+    smtp.close();
   });
 });

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { createDnsChecker } from '#node/mail/receive/connection-policy/dns-checks.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const A = 1;
 const MX = 15;
@@ -51,17 +51,17 @@ describe('DNS checks', () => {
   after(() => resolver?.stop());
 
   it('distinguish passes from failures', async () => {
-    const { ask } = createDnsChecker(resolver.server);
-    assert.equal(await ask('peerName', '192.0.2.7'), 'yes');
-    assert.equal(await ask('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
-    assert.equal(await ask('peerName', '192.0.2.9'), 'no');
-    assert.equal(await ask('heloName', 'mail.sender.example'), 'yes');
-    assert.equal(await ask('heloName', 'scanner.sender.example'), 'no');
-    assert.equal(await ask('heloName', '[192.0.2.9]'), 'yes');
-    assert.equal(await ask('senderDomain', 'with-mx.sender.example'), 'yes');
-    assert.equal(await ask('senderDomain', 'mail.sender.example'), 'yes', 'an address is enough');
-    assert.equal(await ask('senderDomain', 'no-mail.sender.example'), 'no', 'null MX');
-    assert.equal(await ask('recipientDomain', 'slip.sender.example'), 'no');
+    const { check } = createDnsChecker(resolver.server);
+    assert.equal(await check('peerName', '192.0.2.7'), 'yes');
+    assert.equal(await check('peerName', '192.0.2.8'), 'no', 'the name leads elsewhere');
+    assert.equal(await check('peerName', '192.0.2.9'), 'no');
+    assert.equal(await check('heloName', 'mail.sender.example'), 'yes');
+    assert.equal(await check('heloName', 'scanner.sender.example'), 'no');
+    assert.equal(await check('heloName', '[192.0.2.9]'), 'yes');
+    assert.equal(await check('senderDomain', 'with-mx.sender.example'), 'yes');
+    assert.equal(await check('senderDomain', 'mail.sender.example'), 'yes', 'an address is enough');
+    assert.equal(await check('senderDomain', 'no-mail.sender.example'), 'no', 'null MX');
+    assert.equal(await check('recipientDomain', 'slip.sender.example'), 'no');
   });
 
   it('give the Received field the name of a client, if the name resolves to its address', async () => {
@@ -71,12 +71,12 @@ describe('DNS checks', () => {
         ['127.0.0.7', 'client.example (local.sender.example [127.0.0.7])'],
         ['127.0.0.8', 'client.example ([127.0.0.8])'],
       ]) {
-        const talk = await SmtpTalk.to(gateway.outside, '127.0.0.1', localAddress);
-        await talk.expect(220);
-        await talk.says('EHLO client.example', 250);
-        await talk.envelope();
-        await talk.says('Subject: x\r\n\r\n.', 250);
-        talk.close();
+        const smtp = await RawSmtpClient.to(gateway.outside, '127.0.0.1', localAddress);
+        await smtp.expect(220);
+        await smtp.says('EHLO client.example', 250);
+        await smtp.envelope();
+        await smtp.says('Subject: x\r\n\r\n.', 250);
+        smtp.close();
         assert.equal(
           (await gateway.mails()).at(-1)?.octets.toString().split('\r\n')[0],
           `Received: from ${from}`,
@@ -92,11 +92,11 @@ describe('DNS checks', () => {
     await new Promise<void>((resolve) => silent.bind(0, '127.0.0.1', resolve));
     const { port } = silent.address();
     try {
-      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).ask('senderDomain', 'x.example'), 'unsure');
-      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).nameOf('192.0.2.7'), null);
+      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).check('senderDomain', 'x.example'), 'unsure');
+      assert.equal(await createDnsChecker(`127.0.0.1:${port}`).resolvePeerName('192.0.2.7'), null);
     } finally {
       silent.close();
     }
-    assert.equal(await createDnsChecker(`127.0.0.1:${port}`).ask('peerName', '192.0.2.7'), 'unsure');
+    assert.equal(await createDnsChecker(`127.0.0.1:${port}`).check('peerName', '192.0.2.7'), 'unsure');
   });
 });

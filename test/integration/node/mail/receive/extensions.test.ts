@@ -12,7 +12,7 @@ import {
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-extensions-'));
 let gateway: RunningReceive;
@@ -24,13 +24,13 @@ after(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function secured(port: number): Promise<{ talk: SmtpTalk; offered: readonly string[] }> {
-  const talk = await SmtpTalk.greeted(port);
-  await talk.says('STARTTLS', 220);
-  await talk.startTls();
-  talk.raw('EHLO client.example\r\n');
-  const answer = await talk.answer();
-  return { talk, offered: answer!.lines.map((line) => line.slice(4)) };
+async function secured(port: number): Promise<{ talk: RawSmtpClient; offered: readonly string[] }> {
+  const smtp = await RawSmtpClient.greeted(port);
+  await smtp.says('STARTTLS', 220);
+  await smtp.startTls();
+  smtp.raw('EHLO client.example\r\n');
+  const answer = await smtp.answer();
+  return { talk: smtp, offered: answer!.lines.map((line) => line.slice(4)) };
 }
 
 describe('BINARYMIME', () => {
@@ -42,44 +42,44 @@ describe('BINARYMIME', () => {
   );
 
   it('treats every byte as content, with any chunk boundaries', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    await talk.says('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('DATA', '503 5.5.1');
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    await smtp.says('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.says('DATA', '503 5.5.1');
     const mail = Buffer.concat([Buffer.from(HEAD), CONTENT]);
     for (let at = 0; at < mail.length; at += 7) {
       const chunk = mail.subarray(at, at + 7);
-      talk.raw(`BDAT ${chunk.length}\r\n`);
-      talk.raw(chunk);
-      await talk.expect(250);
+      smtp.raw(`BDAT ${chunk.length}\r\n`);
+      smtp.raw(chunk);
+      await smtp.expect(250);
     }
-    await talk.says('BDAT 0 LAST', '250 2.0.0 Ok');
+    await smtp.says('BDAT 0 LAST', '250 2.0.0 Ok');
     const [spooled, ...others] = await gateway.mails();
     assert.equal(others.length, 0);
     assert.equal(spooled!.header.envelope.body, 'BINARYMIME');
     assert.ok(spooled!.octets.subarray(-mail.length).equals(mail));
-    talk.close();
+    smtp.close();
   });
 
   it('allows no bare line ending in the header, or in a message that is not declared binary', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     for (const [body, text] of [
       ['BINARYMIME', 'Subject: x\nBcc: y\r\n\r\nz'],
       ['BINARYMIME', 'Subject: x\n\nz'],
       ['8BITMIME', `${HEAD}a\nb`],
     ]) {
-      await talk.says(`MAIL FROM:<a@sender.example> BODY=${body}`, 250);
-      await talk.says('RCPT TO:<b@ours.example>', 250);
-      talk.raw(`BDAT ${text!.length} LAST\r\n${text}`);
-      await talk.expect('550 5.6.0');
+      await smtp.says(`MAIL FROM:<a@sender.example> BODY=${body}`, 250);
+      await smtp.says('RCPT TO:<b@ours.example>', 250);
+      smtp.raw(`BDAT ${text!.length} LAST\r\n${text}`);
+      await smtp.expect('550 5.6.0');
     }
-    talk.close();
+    smtp.close();
   });
 });
 
 describe('REQUIRETLS', () => {
   it('is offered and accepted only over TLS, and stays with the message', async () => {
-    const clear = await SmtpTalk.greeted(gateway.inside);
+    const clear = await RawSmtpClient.greeted(gateway.inside);
     await clear.says('MAIL FROM:<a@sender.example> REQUIRETLS', '555 5.5.4');
     clear.close();
     const { talk, offered } = await secured(gateway.inside);

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { describe, it } from 'node:test';
 import { fuzz, fuzzSeed } from '../../../../support/fault/mutation.ts';
 import { runningReceive } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5321);
@@ -59,11 +59,11 @@ describe('the listener', () => {
         await converse(port, input, random(input.length + 1));
       };
       await fuzz({ cases: CASES, seed: SEED, corpus, tokens, feed });
-      const talk = await SmtpTalk.greeted(gateway.outside);
-      await talk.envelope();
-      talk.raw('Subject: after all that\r\n\r\n.\r\n');
-      await talk.expect(250);
-      talk.close();
+      const smtp = await RawSmtpClient.greeted(gateway.outside);
+      await smtp.envelope();
+      smtp.raw('Subject: after all that\r\n\r\n.\r\n');
+      await smtp.expect(250);
+      smtp.close();
       const mails = await gateway.mails();
       assert.ok(mails.length > 0);
       for (const { octets } of mails) {

@@ -10,7 +10,7 @@ import {
   spoolFolder,
 } from '../../../../support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const WAIT_MS = 30_000;
 
@@ -36,19 +36,19 @@ describe('only CRLF.CRLF ends a message', () => {
     for (const zone of ['outside', 'inside'] as const) {
       for (const cut of [false, true]) {
         it(`${JSON.stringify(end)} from ${zone}, ${cut ? 'octet by octet' : 'in one piece'}`, async () => {
-          const talk = await SmtpTalk.greeted(gateway[zone]);
-          await talk.envelope();
+          const smtp = await RawSmtpClient.greeted(gateway[zone]);
+          await smtp.envelope();
           const text = `Subject: x\r\n\r\nfirst${end}${smuggled}\r\n.\r\n`;
           if (cut) {
             for (const octet of Buffer.from(text, 'latin1')) {
-              talk.raw(Uint8Array.of(octet));
+              smtp.raw(Uint8Array.of(octet));
               await new Promise(setImmediate);
             }
-          } else talk.raw(text);
+          } else smtp.raw(text);
           const isAccepted = zone === 'inside' || end.includes('\x00');
-          await talk.expect(isAccepted ? 250 : '550 5.6.0');
-          await talk.says('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
-          talk.close();
+          await smtp.expect(isAccepted ? 250 : '550 5.6.0');
+          await smtp.says('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
+          smtp.close();
           const mails = await gateway.mails();
           for (const { header } of mails) assert.equal(header.envelope.sender, 'a@sender.example');
           if (isAccepted) assert.ok(mails.at(-1)?.octets.includes(smuggled));
@@ -58,40 +58,40 @@ describe('only CRLF.CRLF ends a message', () => {
   }
 
   it('a bare CR or LF anywhere in DATA from outside is rejected', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
     for (const text of ['a\nb\r\n', 'a\rb\r\n', 'Subject: x\n\r\n']) {
-      await talk.envelope();
-      talk.raw(`${text}.\r\n`);
-      await talk.expect('550 5.6.0');
+      await smtp.envelope();
+      smtp.raw(`${text}.\r\n`);
+      await smtp.expect('550 5.6.0');
     }
-    talk.close();
+    smtp.close();
   });
 
   it('a command from outside ends with CRLF; a bare LF ends the session', async () => {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    talk.raw('NOOP\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\n');
-    await talk.expect('521 5.5.2');
-    await talk.expectClosed();
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    smtp.raw('NOOP\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\n');
+    await smtp.expect('521 5.5.2');
+    await smtp.expectClosed();
   });
 
   it('NUL and other control characters in a command are rejected', async () => {
     for (const port of [gateway.inside, gateway.outside]) {
-      const talk = await SmtpTalk.greeted(port);
-      await talk.says('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
-      if (port === gateway.outside) await talk.says('MAIL\tFROM:<a@sender.example>', '500 5.5.2');
-      await talk.says('NOOP\rQUIT', '500 5.5.2');
-      await talk.says('NOOP', 250);
-      talk.close();
+      const smtp = await RawSmtpClient.greeted(port);
+      await smtp.says('MAIL FROM:<a\x00@sender.example>', '500 5.5.2');
+      if (port === gateway.outside) await smtp.says('MAIL\tFROM:<a@sender.example>', '500 5.5.2');
+      await smtp.says('NOOP\rQUIT', '500 5.5.2');
+      await smtp.says('NOOP', 250);
+      smtp.close();
     }
   });
 
   it('data sent after DATA or EHLO without waiting is rejected', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
     const count = readdirSync(gateway.layout.spoolReady).length;
-    talk.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
-    for (const start of [250, 250, '554 5.5.0']) await talk.expect(start);
-    await talk.expectClosed();
-    const early = await SmtpTalk.to(gateway.inside);
+    smtp.raw('MAIL FROM:<a@sender.example>\r\nRCPT TO:<b@ours.example>\r\nDATA\r\nSubject: x\r\n\r\n.\r\n');
+    for (const start of [250, 250, '554 5.5.0']) await smtp.expect(start);
+    await smtp.expectClosed();
+    const early = await RawSmtpClient.to(gateway.inside);
     early.raw('EHLO x\r\nMAIL FROM:<a@sender.example>\r\n');
     for (const start of [220, '554 5.5.0']) await early.expect(start);
     await early.expectClosed();
@@ -102,19 +102,19 @@ describe('only CRLF.CRLF ends a message', () => {
 describe('a peer cannot inject a line break into our output', () => {
   it('through HELO or xtext', async () => {
     const gateway = await runningReceive();
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect(220);
-    await talk.says('EHLO x)(evil;', 250);
-    await talk.says('MAIL FROM:<a@sender.example> ENVID=x+0D+0AX', '501 5.5.4');
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<b@ours.example> ORCPT=rfc822;b+0D+0ARCPT', '501 5.5.4');
-    await talk.says('RCPT TO:<b@ours.example>', 250);
-    await talk.says('DATA', 354);
-    talk.raw('Subject: x\r\n\r\n.\r\n');
-    await talk.expect(250);
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect(220);
+    await smtp.says('EHLO x)(evil;', 250);
+    await smtp.says('MAIL FROM:<a@sender.example> ENVID=x+0D+0AX', '501 5.5.4');
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<b@ours.example> ORCPT=rfc822;b+0D+0ARCPT', '501 5.5.4');
+    await smtp.says('RCPT TO:<b@ours.example>', 250);
+    await smtp.says('DATA', 354);
+    smtp.raw('Subject: x\r\n\r\n.\r\n');
+    await smtp.expect(250);
     const [mail] = await gateway.mails();
     assert.ok(mail?.octets.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
-    talk.close();
+    smtp.close();
     await gateway.stop();
     gateway.remove();
   });
@@ -131,45 +131,45 @@ describe('STARTTLS', () => {
   after(() => gateway.remove());
 
   it('upgrades the connection, restarts the session, and is recorded in Received', async () => {
-    const talk = await SmtpTalk.to(gateway.inside);
-    await talk.expect(220);
-    talk.raw('EHLO client.example\r\n');
-    assert.ok((await talk.answer())?.lines.includes('250 STARTTLS'));
-    await talk.says('MAIL FROM:<before@sender.example>', 250);
-    await talk.says('STARTTLS', '220 2.0.0');
-    await talk.startTls();
-    await talk.says('RCPT TO:<b@ours.example>', '503 5.5.1');
-    await talk.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
-    talk.raw('EHLO tls.example\r\n');
-    assert.ok(!(await talk.answer())?.lines.some((line) => line.includes('STARTTLS')));
-    await talk.envelope();
-    talk.raw('Subject: x\r\n\r\n.\r\n');
-    await talk.expect(250);
+    const smtp = await RawSmtpClient.to(gateway.inside);
+    await smtp.expect(220);
+    smtp.raw('EHLO client.example\r\n');
+    assert.ok((await smtp.answer())?.lines.includes('250 STARTTLS'));
+    await smtp.says('MAIL FROM:<before@sender.example>', 250);
+    await smtp.says('STARTTLS', '220 2.0.0');
+    await smtp.startTls();
+    await smtp.says('RCPT TO:<b@ours.example>', '503 5.5.1');
+    await smtp.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    smtp.raw('EHLO tls.example\r\n');
+    assert.ok(!(await smtp.answer())?.lines.some((line) => line.includes('STARTTLS')));
+    await smtp.envelope();
+    smtp.raw('Subject: x\r\n\r\n.\r\n');
+    await smtp.expect(250);
     const mail = (await gateway.mails()).at(-1)!;
     assert.deepEqual(mail.header.session.tls, { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' });
     assert.match(
       mail.octets.toString(),
       /^Received: from tls\.example \S+\r\n\tby \S+ with ESMTPS id \S+\r\n\t\(version=TLSv1\.3 cipher=TLS_AES_256_GCM_SHA384\);/,
     );
-    await talk.says('STARTTLS', '503 5.5.1');
-    talk.close();
+    await smtp.says('STARTTLS', '503 5.5.1');
+    smtp.close();
   });
 
   it('drops what was sent before the handshake', async () => {
-    const talk = await SmtpTalk.greeted(gateway.inside);
-    talk.raw('STARTTLS\r\nEHLO evil\r\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nNOOP');
-    await talk.expect('220 2.0.0');
-    await talk.startTls();
-    await talk.says('RSET', '250 2.0.0'); // The first reply over TLS; the partial NOOP is gone too.
-    await talk.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.inside);
+    smtp.raw('STARTTLS\r\nEHLO evil\r\nMAIL FROM:<evil@sender.example>\r\nRCPT TO:<b@ours.example>\r\nNOOP');
+    await smtp.expect('220 2.0.0');
+    await smtp.startTls();
+    await smtp.says('RSET', '250 2.0.0'); // The first reply over TLS; the partial NOOP is gone too.
+    await smtp.says('MAIL FROM:<a@sender.example>', '503 5.5.1');
+    smtp.close();
   });
 
   it('is not offered without a certificate of our own', async () => {
     const plain = await runningReceive();
-    const talk = await SmtpTalk.greeted(plain.inside);
-    await talk.says('STARTTLS', '500 5.5.2');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(plain.inside);
+    await smtp.says('STARTTLS', '500 5.5.2');
+    smtp.close();
     await plain.stop();
     plain.remove();
   });
@@ -178,7 +178,7 @@ describe('STARTTLS', () => {
 describe('connection limits', () => {
   it('closes an idle connection', async () => {
     const gateway = await runningReceive({ idleTimeoutMs: 300 });
-    const idle = await SmtpTalk.greeted(gateway.inside);
+    const idle = await RawSmtpClient.greeted(gateway.inside);
     await idle.expect('421 4.4.2');
     await idle.expectClosed();
     await gateway.stop();
@@ -187,15 +187,15 @@ describe('connection limits', () => {
 
   it('rejects a client that has too many connections, until it closes one', async () => {
     const gateway = await runningReceive({ connectionsMax: 3, connectionsPerPeerMax: 2 });
-    const first = await SmtpTalk.greeted(gateway.inside);
-    const second = await SmtpTalk.greeted(gateway.outside);
-    const third = await SmtpTalk.to(gateway.inside);
+    const first = await RawSmtpClient.greeted(gateway.inside);
+    const second = await RawSmtpClient.greeted(gateway.outside);
+    const third = await RawSmtpClient.to(gateway.inside);
     await third.expect('421 4.7.0');
     await third.expectClosed();
     second.close();
     let answer = '421';
     while (answer.startsWith('421')) {
-      const again = await SmtpTalk.to(gateway.inside);
+      const again = await RawSmtpClient.to(gateway.inside);
       answer = (await again.answer())!.lines[0]!;
       again.close();
     }
@@ -208,20 +208,20 @@ describe('connection limits', () => {
   it('stops counting a closed connection, with or without TLS, or cut off during the handshake', async () => {
     const files = spoolFolder();
     const gateway = await runningReceive({ ...selfSigned(files.root), connectionsPerPeerMax: 1 });
-    const greeted = async (): Promise<SmtpTalk> => {
+    const greeted = async (): Promise<RawSmtpClient> => {
       const until = performance.now() + WAIT_MS;
       while (performance.now() < until) {
-        const talk = await SmtpTalk.to(gateway.outside);
-        if ((await talk.answer())?.code === 220) return talk;
-        talk.close();
+        const smtp = await RawSmtpClient.to(gateway.outside);
+        if ((await smtp.answer())?.code === 220) return smtp;
+        smtp.close();
       }
       throw new Error('a connection that has ended still counts');
     };
     for (const end of ['tls', 'plain', 'handshake', 'tls', 'tls']) {
-      const talk = await greeted();
-      if (end !== 'plain') await talk.says('STARTTLS', 220);
-      if (end === 'tls') await talk.startTls();
-      talk.close();
+      const smtp = await greeted();
+      if (end !== 'plain') await smtp.says('STARTTLS', 220);
+      if (end === 'tls') await smtp.startTls();
+      smtp.close();
     }
     (await greeted()).close();
     await gateway.stop();
@@ -231,9 +231,9 @@ describe('connection limits', () => {
 
   it('rejects peers that are not on the list', async () => {
     const gateway = await runningReceive({ peers: ['192.0.2.0/24', '::1'] });
-    const talk = await SmtpTalk.to(gateway.inside, '127.0.0.1', '127.0.0.9');
-    await talk.expect('554 5.7.1');
-    await talk.expectClosed();
+    const smtp = await RawSmtpClient.to(gateway.inside, '127.0.0.1', '127.0.0.9');
+    await smtp.expect('554 5.7.1');
+    await smtp.expectClosed();
     await until(
       () =>
         recentRejections(gateway.layout.trace).some(({ rule }) => rule?.includes('peers of this listener')),
@@ -248,8 +248,8 @@ describe('connection limits', () => {
 describe('a clean shutdown', () => {
   it('ends sessions between messages, finishes the message in progress, and accepts no new one', async () => {
     const gateway = await runningReceive();
-    const idle = await SmtpTalk.greeted(gateway.inside);
-    const busy = await SmtpTalk.greeted(gateway.inside);
+    const idle = await RawSmtpClient.greeted(gateway.inside);
+    const busy = await RawSmtpClient.greeted(gateway.inside);
     await busy.envelope();
     // Large enough to be written before it ends, so a file shows that the server has read it.
     busy.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(20_000)}half`);
@@ -261,7 +261,7 @@ describe('a clean shutdown', () => {
     const stopped = gateway.stop();
     await idle.expect('421 4.3.2');
     await idle.expectClosed();
-    await assert.rejects(SmtpTalk.to(gateway.inside));
+    await assert.rejects(RawSmtpClient.to(gateway.inside));
     busy.raw(' and whole\r\n.\r\n');
     await busy.expect('250 2.0.0');
     await busy.expect('421 4.3.2');

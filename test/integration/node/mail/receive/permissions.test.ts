@@ -14,7 +14,7 @@ import {
   receiveArguments,
 } from '../../../../support/node/mail/receive/child-receive.ts';
 import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { PROGRAM } from '../../../../support/program.ts';
 
 after(endAllChildren);
@@ -28,15 +28,15 @@ describe('what receive may access', () => {
 
   it('is enough for its work', async () => {
     const receive = await childReceive(folder);
-    const talk = await SmtpTalk.greeted(receive.port);
+    const smtp = await RawSmtpClient.greeted(receive.port);
     for (const size of [100, 2_000_000]) {
-      await talk.envelope();
-      talk.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(size / 100)}.\r\n`);
-      await talk.expect(250);
+      await smtp.envelope();
+      smtp.raw(`Subject: x\r\n\r\n${`${'x'.repeat(98)}\r\n`.repeat(size / 100)}.\r\n`);
+      await smtp.expect(250);
     }
     assert.equal((await folder.mails()).length, 2);
     await receive.end('SIGTERM');
-    await talk.expect('421 4.3.2');
+    await smtp.expect('421 4.3.2');
     assert.deepEqual(
       receive.log.filter((line) => !line.includes('"level":30')),
       [],
@@ -53,7 +53,7 @@ describe('what receive may access', () => {
       join(layout.ledger, 'CURRENT'),
       join(layout.send, 'queue.key'),
       join(layout.queueReady, 'a.sgf'),
-      join(layout.spoolHold, 'a.sgf'),
+      join(layout.spoolQuarantine, 'a.sgf'),
       join(layout.web, 'session'),
       join(layout.trace, 'protect.jsonl'),
       join(root, 'other'),

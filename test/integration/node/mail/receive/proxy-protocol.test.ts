@@ -11,7 +11,7 @@ import { until } from '../../../../support/gateway/until.ts';
 import { runHaproxy } from '../../../../support/haproxy.ts';
 import { spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 import { PROXY_LOCAL, proxyV1, proxyV2 } from '../../../../support/proxy-header.ts';
 
 const [BALANCER, MAIL_SERVER, STRANGER] = ['127.0.0.2', '127.0.0.3', '127.0.1.9'];
@@ -47,26 +47,26 @@ async function started(t: TestContext, rules: object[] = []) {
       .filter((name) => !name.endsWith('state.json'))
       .map((name) => readFileSync(join(layout.trace, name), 'utf8'))
       .join('');
-  async function send(talk: SmtpTalk) {
-    await talk.envelope();
-    await talk.says('Subject: a\r\n\r\nb\r\n.', 250);
+  async function send(client: RawSmtpClient) {
+    await client.envelope();
+    await client.says('Subject: a\r\n\r\nb\r\n.', 250);
     const { header, octets } = (await folder.mails()).at(-1)!;
     return { ...header.session, text: octets.toString() };
   }
   return { inside, outside, plain, tls, logged, traced, send, stop: running.stop };
 }
 
-async function open(port: number, from: string, header: string | Buffer = ''): Promise<SmtpTalk> {
-  const talk = await SmtpTalk.to(port, '127.0.0.1', from);
-  talk.raw(header);
-  return talk;
+async function open(port: number, from: string, header: string | Buffer = ''): Promise<RawSmtpClient> {
+  const client = await RawSmtpClient.to(port, '127.0.0.1', from);
+  client.raw(header);
+  return client;
 }
 
-async function greeted(port: number, from: string, header?: string | Buffer): Promise<SmtpTalk> {
-  const talk = await open(port, from, header);
-  await talk.expect(220);
-  await talk.says('EHLO client.example', 250);
-  return talk;
+async function greeted(port: number, from: string, header?: string | Buffer): Promise<RawSmtpClient> {
+  const client = await open(port, from, header);
+  await client.expect(220);
+  await client.says('EHLO client.example', 250);
+  return client;
 }
 
 it('applies peers, rules and limits to the conveyed address, and records it', async (t) => {
@@ -94,9 +94,9 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
   await (await greeted(outside, MAIL_SERVER)).says('XCLIENT LOGIN=boss', 220);
   for (const header of WITHOUT_CLIENT) {
     await (await greeted(inside, BALANCER, header)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
-    const talk = await greeted(outside, BALANCER, header);
-    await talk.says('XCLIENT LOGIN=boss', 5);
-    const { zone, peerAddress } = await send(talk);
+    const client = await greeted(outside, BALANCER, header);
+    await client.says('XCLIENT LOGIN=boss', 5);
+    const { zone, peerAddress } = await send(client);
     assert.deepEqual([zone, peerAddress], ['outside', BALANCER]);
   }
   await (await greeted(plain, BALANCER)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
@@ -107,9 +107,9 @@ it('requires the header from the balancer, and refuses it from others', async (t
   await (await open(inside, BALANCER, 'EHLO client.example\r\n')).expectClosed();
   assert.equal((await send(await greeted(inside, MAIL_SERVER))).zone, 'inside');
   for (const header of [proxyV1(MAIL_SERVER), proxyV2(0x21, 0x11, Buffer.alloc(12, 1))]) {
-    const talk = await open(outside, STRANGER, header);
+    const client = await open(outside, STRANGER, header);
     let last = '';
-    for (let reply = await talk.answer(); reply !== null; reply = await talk.answer())
+    for (let reply = await client.answer(); reply !== null; reply = await client.answer())
       last = reply.lines.join();
     assert.match(last, /^421 4.7.0 PROXY protocol not accepted/);
   }
@@ -145,11 +145,11 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
     );
     assert.deepEqual([gateway.logged.slice(linesAtStart), gateway.traced()], [[], '']);
 
-    const talk = await greeted(smtp, MAIL_SERVER);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls();
-    await talk.says('EHLO client.example', 250);
-    const { zone, peerAddress } = await gateway.send(talk);
+    const client = await greeted(smtp, MAIL_SERVER);
+    await client.says('STARTTLS', 220);
+    await client.startTls();
+    await client.says('EHLO client.example', 250);
+    const { zone, peerAddress } = await gateway.send(client);
     assert.deepEqual([zone, peerAddress], ['inside', MAIL_SERVER]);
     await (await open(smtp, STRANGER)).expect('554 5.7.1');
 

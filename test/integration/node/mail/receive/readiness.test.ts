@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { writeSpoolPolicy } from '#node/cluster/shadow/spool-policy.ts';
 import { isListening, respondsToHttp } from '#node/platform/ipc/is-listening.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -15,7 +15,7 @@ import {
   type ReceiveSettings,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const MEMBER = { v: 1, node: 'a', epoch: 1, shadow: 'prefer', accepting: true } as const;
 
@@ -33,9 +33,9 @@ async function started(t: TestContext, settings: ReceiveSettings = {}) {
     );
     assert.equal((await get('/readyz')).status, reason === null ? 200 : 503);
     assert.equal((await get('/healthz')).status, 200);
-    const talk = await SmtpTalk.to(receive.outside);
-    await talk.expect(greeting);
-    talk.close();
+    const smtp = await RawSmtpClient.to(receive.outside);
+    await smtp.expect(greeting);
+    smtp.close();
   }
   return { port, receive, layout: receive.layout, get, reports };
 }
@@ -62,12 +62,12 @@ it('follows the run level', async (t) => {
 
 it('follows a drain, also in a session that is already open', async (t) => {
   const { receive, layout, reports } = await started(t);
-  const talk = await SmtpTalk.greeted(receive.inside);
-  await talk.says('MAIL FROM:<a@ours.example>', 250);
-  await talk.says('RCPT TO:<b@ours.example>', 250);
+  const smtp = await RawSmtpClient.greeted(receive.inside);
+  await smtp.says('MAIL FROM:<a@ours.example>', 250);
+  await smtp.says('RCPT TO:<b@ours.example>', 250);
   writeSpoolPolicy(layout.spoolPolicy, { ...MEMBER, accepting: false });
   await reports('drained', '421 4.3.2');
-  await talk.says('DATA', '421 4.3.2');
+  await smtp.says('DATA', '421 4.3.2');
   writeSpoolPolicy(layout.spoolPolicy, MEMBER);
   await reports(null, '220');
 });
@@ -78,7 +78,7 @@ it('needs another gateway only while copies are required', async (t) => {
   await reports('no-second-copy', '421 4.3.2'); // `peer` is down.
   let isAlone = false;
   mkdirSync(dirname(layout.shadowSocket), { recursive: true });
-  const peer = await ipcServer(layout.shadowSocket, {
+  const peer = await startIpcServer(layout.shadowSocket, {
     calls: { lacksHolder: () => isAlone },
     onFault: () => {},
   });

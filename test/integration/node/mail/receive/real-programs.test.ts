@@ -16,7 +16,7 @@ import {
   endAllChildren,
 } from '../../../../support/node/mail/receive/child-receive.ts';
 import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
 
 const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` }; // Where Debian keeps smtp-source.
 const run = (program: string, ...args: string[]): Promise<{ stdout: string }> => {
@@ -74,16 +74,16 @@ describe('real senders', () => {
     const wanted = digest.digest('hex');
     await Promise.all(
       Array.from({ length: 8 }, async () => {
-        const talk = await SmtpTalk.greeted(receive.port);
-        await talk.envelope('large@sender.example');
-        talk.raw('Subject: large\r\n\r\n');
+        const smtp = await RawSmtpClient.greeted(receive.port);
+        await smtp.envelope('large@sender.example');
+        smtp.raw('Subject: large\r\n\r\n');
         for (let i = 0; i < blocks; i += 64) {
           const part = Buffer.concat(Array.from({ length: Math.min(64, blocks - i) }, () => block));
-          if (!talk.socket.write(part)) await new Promise((resolve) => talk.socket.once('drain', resolve));
+          if (!smtp.socket.write(part)) await new Promise((resolve) => smtp.socket.once('drain', resolve));
         }
-        talk.raw('.\r\n');
-        await talk.expect(250, 120_000);
-        talk.close();
+        smtp.raw('.\r\n');
+        await smtp.expect(250, 120_000);
+        smtp.close();
       }),
     );
     assert.ok(memoryMb('VmHWM') - before < 150, `${before} MB, at most ${memoryMb('VmHWM')} MB`);

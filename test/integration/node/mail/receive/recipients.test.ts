@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { pino } from 'pino';
-import { recipientVerifier, resultOf } from '#node/mail/receive/recipient-verification.ts';
+import { classifyProbeReply, createRecipientVerifier } from '#node/mail/receive/recipient-verification.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import { freePort } from '../../../../support/free-port.ts';
@@ -19,8 +19,8 @@ import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import { tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 
 const asked = (hop: NextHop, address: string): number =>
@@ -41,7 +41,7 @@ for (const [what, reply] of Object.entries({
       data: '/unused',
       send,
     });
-    const verifier = recipientVerifier(settings, () => [], pino({ enabled: false }));
+    const verifier = createRecipientVerifier(settings, () => [], pino({ enabled: false }));
     t.after(() => {
       verifier.close();
       return hop.close();
@@ -53,7 +53,7 @@ for (const [what, reply] of Object.entries({
 describe('a recipient from outside', () => {
   let mailServer: NextHop;
   let gateway: RunningReceive;
-  let talk: SmtpTalk;
+  let smtp: RawSmtpClient;
   const policy = (more: object): void =>
     writeFileSync(
       gateway.layout.receivePolicy,
@@ -74,20 +74,20 @@ describe('a recipient from outside', () => {
       people: ['anna@listed.example'],
       ruled: ['tenders@ours.example', 'nobody-*@ours.example'],
     });
-    talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
+    smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
   });
   after(async () => {
-    talk.close();
+    smtp.close();
     gateway.remove();
     await mailServer.close();
   });
 
   it('is rejected if the mail server does not know it, with one probe for many attempts', async () => {
-    await talk.says('RCPT TO:<anna@ours.example>', 250);
-    await talk.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
-    await talk.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
-    await talk.says('RCPT TO:<anna@ours.example>', 250);
+    await smtp.says('RCPT TO:<anna@ours.example>', 250);
+    await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    await smtp.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
+    await smtp.says('RCPT TO:<anna@ours.example>', 250);
     assert.deepEqual(
       [asked(mailServer, 'anna@ours.example'), asked(mailServer, 'nobody@ours.example')],
       [1, 1],
@@ -99,24 +99,28 @@ describe('a recipient from outside', () => {
   it('is deferred while other gateways may know it and this one is out of date', async () => {
     const until = gateway.layout.receivePolicyUntil;
     writeFileSync(until, '0');
-    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
-    await talk.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
-    await talk.says('RCPT TO:<anna@listed.example>', 250);
+    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await smtp.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
+    await smtp.says('RCPT TO:<anna@listed.example>', 250);
     let untilMs = Date.now() - 1;
-    const told = await serveValue(gateway.layout.policyUntilSocket, () => String(untilMs), assert.ifError);
-    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    const leaseServer = await serveValue(
+      gateway.layout.policyUntilSocket,
+      () => String(untilMs),
+      assert.ifError,
+    );
+    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
     untilMs += 60_000;
-    await talk.says('RCPT TO:<somebody@new.example>', 550);
-    await talk.says('RCPT TO:<bert@listed.example>', '550 5.1.1');
-    await told.close();
-    await talk.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
+    await smtp.says('RCPT TO:<somebody@new.example>', 550);
+    await smtp.says('RCPT TO:<bert@listed.example>', '550 5.1.1');
+    await leaseServer.close();
+    await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
     rmSync(until);
-    await talk.says('RCPT TO:<somebody@new.example>', 550);
+    await smtp.says('RCPT TO:<somebody@new.example>', 550);
   });
 
   it('is accepted if the rejection is not about the address, a rule handles it, or it is postmaster', async () => {
     for (const name of ['full', 'inner', 'tenders', 'nobody-1', 'postmaster'])
-      await talk.says(`RCPT TO:<${name}@ours.example>`, 250);
+      await smtp.says(`RCPT TO:<${name}@ours.example>`, 250);
     assert.equal(asked(mailServer, 'tenders@ours.example') + asked(mailServer, 'nobody-1@ours.example'), 0);
   });
 
@@ -133,11 +137,11 @@ describe('a recipient from outside', () => {
       };
     };
     refuses(() => true);
-    await talk.says('RCPT TO:<relayed@ours.example>', 250);
+    await smtp.says('RCPT TO:<relayed@ours.example>', 250);
     refuses(() => sender === '');
-    await talk.says('RCPT TO:<newsletter@ours.example>', 250);
+    await smtp.says('RCPT TO:<newsletter@ours.example>', 250);
     refuses((address) => !address.startsWith('postmaster@'));
-    await talk.says('RCPT TO:<stranger@ours.example>', '550 5.1.1');
+    await smtp.says('RCPT TO:<stranger@ours.example>', '550 5.1.1');
     mailServer.script = usual;
   });
 
@@ -150,24 +154,24 @@ describe('a recipient from outside', () => {
         return '550 5.1.10 RESOLVER.ADR.RecipientNotFound\r\n';
       },
     };
-    await talk.says('RCPT TO:<late@ours.example>', '550 5.1.1');
+    await smtp.says('RCPT TO:<late@ours.example>', '550 5.1.1');
     mailServer.script = usual;
   });
 
   it('is checked against known users, or not at all, as the domain specifies', async () => {
-    await talk.says('RCPT TO:<Anna@listed.example>', 250);
-    await talk.says('RCPT TO:<anna+shop@listed.example>', 250);
-    await talk.says('RCPT TO:<ben@listed.example>', '550 5.1.1');
-    await talk.says('RCPT TO:<whoever@open.example>', 250);
+    await smtp.says('RCPT TO:<Anna@listed.example>', 250);
+    await smtp.says('RCPT TO:<anna+shop@listed.example>', 250);
+    await smtp.says('RCPT TO:<ben@listed.example>', '550 5.1.1');
+    await smtp.says('RCPT TO:<whoever@open.example>', 250);
   });
 
   it('may be a signed return address (BATV) of a user', async () => {
-    await talk.says('DATA', 354);
-    await talk.says('Subject: resets the count of errors\r\n\r\n.', 250);
-    await talk.says('MAIL FROM:<>', 250);
+    await smtp.says('DATA', 354);
+    await smtp.says('Subject: resets the count of errors\r\n\r\n.', 250);
+    await smtp.says('MAIL FROM:<>', 250);
     for (const form of ['prvs=0123abcdef=%', 'prvs=%/0123abcdef', 'btv1==123abc==%', 'msprvs1=19000abc=%']) {
-      await talk.says(`RCPT TO:<${form.replace('%', 'anna')}@listed.example>`, 250);
-      await talk.says(`RCPT TO:<${form.replace('%', 'ben')}@listed.example>`, '550 5.1.1');
+      await smtp.says(`RCPT TO:<${form.replace('%', 'anna')}@listed.example>`, 250);
+      await smtp.says(`RCPT TO:<${form.replace('%', 'ben')}@listed.example>`, '550 5.1.1');
     }
   });
 
@@ -178,14 +182,14 @@ describe('a recipient from outside', () => {
       'SRS1=ab=b.example==cd=XY=a.example=jo',
       'bounces+SRS=ab=XY',
     ])
-      await talk.says(`RCPT TO:<${local}@listed.example>`, 250);
+      await smtp.says(`RCPT TO:<${local}@listed.example>`, 250);
   });
 
   it('is accepted if the mail server cannot be reached', async () => {
     mailServer.script = { greeting: () => 'drop', on: () => 'drop' };
-    await talk.says('RCPT TO:<nobody.else@ours.example>', 250);
+    await smtp.says('RCPT TO:<nobody.else@ours.example>', 250);
     const before = mailServer.sessions;
-    await talk.says('RCPT TO:<nobody.either@ours.example>', 250);
+    await smtp.says('RCPT TO:<nobody.either@ours.example>', 250);
     assert.equal(mailServer.sessions, before, 'and nobody waits for it again at once');
   });
 });
@@ -195,11 +199,11 @@ describe('the host that verifies a recipient', () => {
     on: (line) => (line.startsWith('RCPT TO:<nobody') ? `${reply}\r\n` : undefined),
   });
   async function rejectsUnknown(gateway: RunningReceive): Promise<void> {
-    const talk = await SmtpTalk.greeted(gateway.outside);
-    await talk.says('MAIL FROM:<a@sender.example>', 250);
-    await talk.says('RCPT TO:<anna@ours.example>', 250);
-    await talk.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(gateway.outside);
+    await smtp.says('MAIL FROM:<a@sender.example>', 250);
+    await smtp.says('RCPT TO:<anna@ours.example>', 250);
+    await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
+    smtp.close();
   }
 
   it('is the next one of the route when the first is down', async (t) => {
@@ -212,7 +216,7 @@ describe('the host that verifies a recipient', () => {
   });
 
   it('is the cloud service that hosts the mailboxes, whatever the mailer table says', async (t) => {
-    const authority = tlsAuthority('Cloud');
+    const authority = tlsCa('Cloud');
     const tlsCaFile = join(authority.folder, 'root.pem');
     writeFileSync(tlsCaFile, authority.root);
     const cloud = await nextHop({
@@ -243,7 +247,7 @@ describe("a mail server's reply", () => {
       '553 x',
       '550 5.2.1 x',
     ])
-      assert.equal(resultOf(reply), 'refused', reply);
+      assert.equal(classifyProbeReply(reply), 'refused', reply);
     for (const reply of [
       '451 4.7.1 Greylisted',
       '550 5.7.133 x',
@@ -256,7 +260,7 @@ describe("a mail server's reply", () => {
       '550 5.1.8 Sender address rejected: Domain not found',
       '553 5.1.7 x',
     ])
-      assert.equal(resultOf(reply), 'unsure', reply);
-    assert.equal(resultOf('251 will forward'), 'taken');
+      assert.equal(classifyProbeReply(reply), 'unsure', reply);
+    assert.equal(classifyProbeReply('251 will forward'), 'taken');
   });
 });

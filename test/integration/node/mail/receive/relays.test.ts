@@ -8,19 +8,15 @@ import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { SessionFacts } from '#domain/formats/smtp/envelope.ts';
-import { verifierText } from '#node/platform/auth/scram.ts';
+import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
+import { createVerifier } from '#node/platform/auth/scram.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
   type RunningReceive,
   runningReceive,
 } from '../../../../support/node/mail/receive/running-receive.ts';
-import { SmtpTalk } from '../../../../support/node/mail/receive/smtp-talk.ts';
-import {
-  type TlsAuthority,
-  type TlsIdentity,
-  tlsAuthority,
-} from '../../../../support/node/mail/receive/tls-authority.ts';
+import { RawSmtpClient } from '../../../../support/node/mail/receive/smtp-talk.ts';
+import { type TlsCa, type TlsIdentity, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
 import { type Postfix, postfix } from '../../../../support/node/mail/send/real-servers.ts';
 import { testDevice } from './test-device.ts';
 
@@ -30,17 +26,17 @@ const hex = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
 
 describe('a relay', () => {
-  let company: TlsAuthority;
-  let stranger: TlsAuthority;
+  let company: TlsCa;
+  let stranger: TlsCa;
   let pinned: TlsIdentity;
   let receive: RunningReceive;
   let relay: Postfix;
   before(async () => {
-    company = tlsAuthority('Company');
-    stranger = tlsAuthority('Stranger');
+    company = tlsCa('Company');
+    stranger = tlsCa('Stranger');
     const own = company.issue(['gateway.test.example'], { use: 'serverAuth' });
     pinned = stranger.issue(['pinned.example'], { selfSigned: true });
-    const verifier = await verifierText(PASSWORD, null);
+    const verifier = await createVerifier(PASSWORD, null);
     const devices = [
       testDevice('branch', {
         senders: ['*'],
@@ -65,13 +61,13 @@ describe('a relay', () => {
   });
 
   /** What `receive` records about a message that Postfix delivers to it. */
-  async function brought(port: number, to: string, ...settings: string[]): Promise<SessionFacts> {
+  async function brought(port: number, to: string, ...settings: string[]): Promise<SessionInfo> {
     relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
     const before = (await receive.mails()).length;
-    const talk = await SmtpTalk.greeted(relay.port);
-    await talk.envelope('anna@ours.example', to);
-    await talk.says('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
-    talk.close();
+    const smtp = await RawSmtpClient.greeted(relay.port);
+    await smtp.envelope('anna@ours.example', to);
+    await smtp.says('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
+    smtp.close();
     const arrived = async (): Promise<boolean> => (await receive.mails()).length > before;
     await until(arrived, 15_000, () => 'the mail of Postfix is not there');
     return (await receive.mails()).at(-1)!.header.session;
@@ -80,7 +76,7 @@ describe('a relay', () => {
     `smtp_tls_cert_file = ${certFile}`,
     `smtp_tls_key_file = ${keyFile}`,
   ];
-  const proof = ({ zone, authenticatedAs, provenBy }: SessionFacts): unknown[] => [
+  const proof = ({ zone, authenticatedAs, provenBy }: SessionInfo): unknown[] => [
     zone,
     authenticatedAs,
     provenBy,
@@ -118,19 +114,19 @@ describe('a relay', () => {
   });
 
   it('is restricted to its senders when identified by a pinned certificate, or by its address on an inside listener', async () => {
-    const talk = await SmtpTalk.greeted(receive.outside);
-    await talk.says('STARTTLS', 220);
-    await talk.startTls({ cert: pinned.cert, key: pinned.key });
-    await talk.says('EHLO pinned.example', 250);
-    await talk.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
-    await talk.says('MAIL FROM:<pinned@ours.example>', 250);
-    await talk.says('RCPT TO:<x@partner.example>', 250);
-    talk.close();
-    const cellar = await SmtpTalk.greeted(receive.inside);
+    const smtp = await RawSmtpClient.greeted(receive.outside);
+    await smtp.says('STARTTLS', 220);
+    await smtp.startTls({ cert: pinned.cert, key: pinned.key });
+    await smtp.says('EHLO pinned.example', 250);
+    await smtp.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
+    await smtp.says('MAIL FROM:<pinned@ours.example>', 250);
+    await smtp.says('RCPT TO:<x@partner.example>', 250);
+    smtp.close();
+    const cellar = await RawSmtpClient.greeted(receive.inside);
     await cellar.says('MAIL FROM:<boss@ours.example>', '550 5.7.1');
     await cellar.says('MAIL FROM:<cellar@ours.example>', 250);
     cellar.close();
-    const outside = await SmtpTalk.greeted(receive.outside);
+    const outside = await RawSmtpClient.greeted(receive.outside);
     await outside.says('MAIL FROM:<cellar@ours.example>', 250);
     await outside.says('RCPT TO:<x@partner.example>', '550 5.7.1');
     outside.close();

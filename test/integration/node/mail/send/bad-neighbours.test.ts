@@ -10,7 +10,7 @@ import {
   soon,
 } from '../../../../support/node/mail/send/running-send.ts';
 
-const EACH = 60;
+const MESSAGES_PER_HOP = 60;
 let send: RunningSend;
 let hops: Record<'good' | 'down' | 'silent' | 'trickle' | 'later', NextHop>;
 
@@ -35,10 +35,10 @@ after(async () => {
 });
 
 it('failing next hops delay nobody else, and get their messages once they recover', async () => {
-  for (let n = 0; n < EACH; n++)
+  for (let n = 0; n < MESSAGES_PER_HOP; n++)
     for (const name of ['down', 'silent', 'trickle', 'later', 'good'])
       await send.queue({ recipients: [`${n}@${name}.example`] });
-  await soon(() => hops.good.mails.length === EACH, 'the good server has its mails');
+  await soon(() => hops.good.mails.length === MESSAGES_PER_HOP, 'the good server has its mails');
   assert.equal(hops.trickle.mails.length + hops.silent.mails.length + hops.later.mails.length, 0);
   await soon(() => listQueue(send.layout).deferred.length > 0, 'some are deferred');
 
@@ -50,5 +50,5 @@ it('failing next hops delay nobody else, and get their messages once they recove
     return send.queued().length === 0;
   }, 'it drains');
   for (const [name, hop] of Object.entries(hops))
-    assert.equal(new Set(hop.mails.map(({ to }) => to[0])).size, EACH, name);
+    assert.equal(new Set(hop.mails.map(({ to }) => to[0])).size, MESSAGES_PER_HOP, name);
 });

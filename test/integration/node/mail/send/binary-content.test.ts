@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, parseMime } from '#domain/formats/mime/tree.ts';
+import { parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
@@ -51,12 +51,12 @@ async function arrived(
 }
 
 function contentOf(raw: Buffer): Buffer {
-  const parsed = parseMime(octetsOf(raw));
+  const parsed = parseMime(toOctets(raw));
   assert.ok(parsed.kind === 'continue');
-  const part = [...entitiesOf(parsed.mail)].find(
-    (one) => one.contentType.value === 'application/octet-stream',
+  const part = [...walkEntities(parsed.mail)].find(
+    (entity) => entity.contentType.value === 'application/octet-stream',
   );
-  return Buffer.concat([...decodedBody(octetsOf(raw), part!)]);
+  return Buffer.concat([...decodedBody(toOctets(raw), part!)]);
 }
 
 afterEach(async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { createDial } from '#node/mail/send/connections/dial.ts';
-import { dropQueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
@@ -51,7 +51,7 @@ describe('a message with a forged sender', () => {
     assert.match(state()?.lastAnswer ?? '', /^quarantined.*SPF fail.*554 5\.7\.1 Spam/);
     assert.deepEqual(send.queued(), [queueId]);
     hop.script = {};
-    dropQueueCommand(send.layout, { command: 'release', queueId, by: 'cli' }, send.clock.nowMs);
+    submitQueueCommand(send.layout, { command: 'release', queueId, by: 'cli' }, send.clock.nowMs);
     await empty(send);
     assert.deepEqual(
       hop.mails.map(({ to }) => to),
@@ -129,17 +129,17 @@ describe('a message from outside with an unverified sender', () => {
       '554 5.7.0 Reject, id=1234-01 - INFECTED: Eicar-Signature',
       '550 This message contains a virus (Eicar-Signature)',
     ];
-    const held = () => listQueue(send.layout).deferred.filter((one) => one.held);
+    const listOnHold = () => listQueue(send.layout).deferred.filter((entry) => entry.held);
     for (const [n, reply] of replies.entries()) {
       rejectWith(reply);
       await send.queue({ ...stranger, sender: n === 0 ? null : stranger.sender });
-      await soon(() => held().length === n + 1, reply);
+      await soon(() => listOnHold().length === n + 1, reply);
     }
     assert.match(state()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
     await send.stop();
     assert.deepEqual(bounces(), []);
     assert.deepEqual(
-      held().map(({ heldUntilMs }) => heldUntilMs),
+      listOnHold().map(({ heldUntilMs }) => heldUntilMs),
       replies.map(() => undefined),
     );
   });

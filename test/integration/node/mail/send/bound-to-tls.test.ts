@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { after, afterEach, before, describe, it } from 'node:test';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
-import { addressesBoundToTls } from '#node/cluster/shadow/waiting-messages.ts';
+import { listTlsBoundAddresses } from '#node/cluster/shadow/waiting-messages.ts';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import { boundToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { fallbackRequestFiles, readFallbackRequest } from '#node/storage/queue/tls-fallback.ts';
+import { listFallbackRequestFiles, readFallbackRequest } from '#node/storage/queue/tls-fallback.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
@@ -49,7 +49,7 @@ async function start(script: HopScript, routes: (port: number) => Route[] = () =
     resolveRecords: async (_name, type) =>
       type === 'MX' ? [{ exchange: 'mx.o.example', priority: 1 }] : type === 'A' ? ['127.0.0.1'] : [],
     blockLocalAddresses: false,
-    policies: { policyOf: async (domain) => (domain === 'o.example' ? POLICY : null) },
+    policies: { getPolicy: async (domain) => (domain === 'o.example' ? POLICY : null) },
     dns: null,
   });
   const { port } = hop;
@@ -63,11 +63,11 @@ async function start(script: HopScript, routes: (port: number) => Route[] = () =
 
 async function queue(level: VerifiedTlsLevel, ...recipients: string[]): Promise<string> {
   const { header, pieces } = newCopy({ recipients, header: { ignoresTlsDemands: true } }, send.clock.nowMs);
-  await send.writer.write([{ header: boundToTls(header, level), pieces }]);
+  await send.writer.write([{ header: bindToTls(header, level), pieces }]);
   return header.queueId;
 }
 
-const requests = () => fallbackRequestFiles(send.layout).map(readFallbackRequest);
+const requests = () => listFallbackRequestFiles(send.layout).map(readFallbackRequest);
 
 async function fallsBack(error: RegExp): Promise<void> {
   await empty(send);
@@ -131,7 +131,7 @@ describe('a message that is bound to verified TLS', () => {
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
     await send.stop();
     assert.deepEqual(requests(), []);
-    assert.deepEqual(addressesBoundToTls(send.layout)[0]?.[1], ['bob@o.example']);
+    assert.deepEqual(listTlsBoundAddresses(send.layout)[0]?.[1], ['bob@o.example']);
     const stored = await openSealedFile<QueueHeader>(
       `${send.layout.queueReady}/${queueId}.sgf`,
       openQueueKey(send.layout),

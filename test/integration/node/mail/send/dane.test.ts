@@ -8,7 +8,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import { secureDns } from '#node/platform/fetch/secure-dns.ts';
+import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
@@ -108,8 +108,8 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
   const dial = createDial({
     resolveRecords: async () => assert.fail('asked past the resolver that validates'),
     blockLocalAddresses: false,
-    policies: policy && { policyOf: async () => policy },
-    dns: secureDns({ host, port: Number(dnsPort) }),
+    policies: policy && { getPolicy: async () => policy },
+    dns: createSecureDns({ host, port: Number(dnsPort) }),
   });
   // The clock runs ahead while a server changes its certificate, which must not cause a report to the sender.
   send = await runningSend(
@@ -126,9 +126,9 @@ async function toHop(address: string, script: HopScript, policy?: StsPolicy): Pr
   return hop;
 }
 
-async function waits(why: RegExp): Promise<void> {
+async function waits(reason: RegExp): Promise<void> {
   await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
-  assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', why);
+  assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', reason);
   assert.equal(hop?.mails.length ?? 0, 0);
 }
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import {
-  type GotMail,
   type HopScript,
   type NextHop,
   nextHop,
+  type ReceivedMail,
 } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,
@@ -30,7 +30,7 @@ afterEach(async () => {
   send.remove();
 });
 
-const idOf = (mail: GotMail): string => /^X-Id: (.*)$/m.exec(mail.raw.toString())?.[1]?.trim() ?? '';
+const idOf = (mail: ReceivedMail): string => /^X-Id: (.*)$/m.exec(mail.raw.toString())?.[1]?.trim() ?? '';
 
 function numbered(id: number | string): string {
   return `Subject: n\r\nX-Id: ${id}\r\n\r\nbody\r\n`;

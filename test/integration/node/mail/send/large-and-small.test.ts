@@ -4,7 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { openQueuedMessage } from '#node/mail/send/queue/queued-message.ts';
-import { queueFileOf } from '#node/storage/queue/queue-header.ts';
+import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   MAIL,
@@ -70,7 +70,7 @@ it('searches a large message for 8-bit bytes in turns, and finds one at any boun
   for (const at of [null, MB - 1, MB, 2 * MB, 3 * MB - 1]) {
     const raw = Buffer.alloc(3 * MB, LARGE);
     if (at !== null) raw[at] = 0xe4;
-    const path = `${folder.layout.queueReady}/${queueFileOf(await folder.queue({ raw }))}`;
+    const path = `${folder.layout.queueReady}/${queueFileName(await folder.queue({ raw }))}`;
     const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
     const otherWork = nextTurn('other work');
     const scan = mail.scan();

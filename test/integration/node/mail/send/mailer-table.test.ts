@@ -41,8 +41,8 @@ async function start(routes: Route[], more: Partial<Settings['send']> = {}): Pro
 describe('a row of the mailer table', () => {
   const hostOf = (rows: Partial<Route>[], address: string): string => {
     const route = createRouter(rows.map((row) => ({ ...routeTo(25), ...row })));
-    const { target: way } = route(address, false);
-    return way.kind === 'host' ? way.host : `mx:${way.domain}`;
+    const { target: destination } = route(address, false);
+    return destination.kind === 'host' ? destination.host : `mx:${destination.domain}`;
   };
 
   it('matches a domain, its subdomains, an address or a pattern with *, and the first match wins', () => {
@@ -79,8 +79,13 @@ describe('a row of the mailer table', () => {
   it('shares the load among them', async () => {
     const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
     const [first, second] = [await hopWith(busy), await hopWith(busy)];
-    const [one, two] = [first.port, second.port];
-    const row = { ...routeTo(one), otherHosts: [`127.0.0.1:${two}`], spread: true, connectionsMax: 2 };
+    const [firstPort, secondPort] = [first.port, second.port];
+    const row = {
+      ...routeTo(firstPort),
+      otherHosts: [`127.0.0.1:${secondPort}`],
+      spread: true,
+      connectionsMax: 2,
+    };
     const running = await start([row]);
     for (let n = 0; n < 40; n++) await running.queue();
     await empty(running);
@@ -106,7 +111,7 @@ describe('a row of the mailer table', () => {
     assert.doesNotMatch(report, /b@long\.example/);
     await soon(() => state()?.recipients[0]?.state !== 'waiting', 'the journal');
     assert.deepEqual(
-      state()?.recipients.map((one) => one.state),
+      state()?.recipients.map((recipient) => recipient.state),
       ['failed', 'waiting'],
     );
   });

@@ -6,11 +6,11 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import type { SecureContext } from 'node:tls';
 import pino from 'pino';
 import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
-import { type StsPolicies, stsPolicies } from '#node/mail/send/tls/sts-policies.ts';
-import { isAllowedMx, parseStsPolicy, stsIdIn } from '#node/mail/smtp-client/tls/sts-policy.ts';
+import { createStsPolicies, type StsPolicies } from '#node/mail/send/tls/sts-policies.ts';
+import { isAllowedMx, parseStsId, parseStsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
-import { dayOf, readTlsResults } from '#node/storage/queue/tls-results.ts';
+import { formatUtcDay, readTlsResults } from '#node/storage/queue/tls-results.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
   empty,
@@ -25,10 +25,10 @@ const HOUR_MS = 3_600_000;
 
 describe('a policy (RFC 8461 §3)', () => {
   it('is announced by exactly one record', () => {
-    assert.equal(stsIdIn([['v=STSv1; id=2026', '1218T1;']]), '20261218T1');
-    assert.equal(stsIdIn([['v=spf1 -all'], ['v=STSv1;id=a']]), 'a');
+    assert.equal(parseStsId([['v=STSv1; id=2026', '1218T1;']]), '20261218T1');
+    assert.equal(parseStsId([['v=spf1 -all'], ['v=STSv1;id=a']]), 'a');
     for (const texts of [['v=STSv1; id=a;', 'v=STSv1; id=b;'], ['v=STSv1;'], ['v=STSv2; id=a;'], []]) {
-      assert.equal(stsIdIn(texts.map((text) => [text])), null, texts.join());
+      assert.equal(parseStsId(texts.map((text) => [text])), null, texts.join());
     }
   });
 
@@ -133,7 +133,7 @@ describe('mail to a domain with a policy', () => {
     published = { id: 'first', mode };
     hop = await nextHop(script);
     send = await runningSend([], { tlsCaFile: ca.caFile }, (folder, now) => {
-      policies = stsPolicies({
+      policies = createStsPolicies({
         txt: async () => (published ? [[`v=STSv1; id=${published.id};`]] : []),
         get,
         path: `${folder.root}/mta-sts.json`,
@@ -151,9 +151,9 @@ describe('mail to a domain with a policy', () => {
     await send.queue({ recipients: ['bob@o.example'] });
   }
 
-  async function waits(why: RegExp): Promise<void> {
+  async function waits(reason: RegExp): Promise<void> {
     await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
-    assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', why);
+    assert.match(listQueue(send.layout).deferred[0]?.lastAnswer ?? '', reason);
     assert.equal(hop.mails.length, 0);
   }
 
@@ -191,7 +191,7 @@ describe('mail to a domain with a policy', () => {
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
     await send.stop();
-    const [results] = readTlsResults(send.layout, dayOf(send.clock.nowMs))['o.example'] ?? [];
+    const [results] = readTlsResults(send.layout, formatUtcDay(send.clock.nowMs))['o.example'] ?? [];
     assert.deepEqual(results?.lines, [
       'version: STSv1',
       'mode: testing',

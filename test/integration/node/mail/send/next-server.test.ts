@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import { isThrottling } from '#node/mail/send/destinations/throttle.ts';
-import { type DeliveryResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { type DeliveryResult, parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
@@ -38,7 +38,7 @@ const both = (first: NextHop, second: NextHop): Route => ({
   ...routeTo(first.port),
   otherHosts: [`127.0.0.1:${second.port}`],
 });
-const tried = (count: number): Promise<void> =>
+const waitForDeferred = (count: number): Promise<void> =>
   soon(
     () => listQueue(send.layout).deferred.filter(({ attempts }) => attempts > 0).length === count,
     'deferred',
@@ -85,7 +85,7 @@ describe('a server that defers', () => {
     const otherHosts = hops.slice(1).map(({ port }) => `127.0.0.1:${port}`);
     send = await runningSend([{ ...routeTo(hops[0]!.port), otherHosts }]);
     await send.queue();
-    await tried(1);
+    await waitForDeferred(1);
     assert.deepEqual(
       hops.map(({ sessions }) => sessions),
       [1, 1, 0, 0],
@@ -103,7 +103,7 @@ describe('a server that defers', () => {
       ['waiting', 'delivered'],
     );
     // A command does not wait for the silent server.
-    dropQueueCommand(send.layout, { command: 'return', queueId, by: 'cli' }, send.clock.nowMs);
+    submitQueueCommand(send.layout, { command: 'return', queueId, by: 'cli' }, send.clock.nowMs);
     await soon(() => first.mails.some(({ from }) => from === ''), 'the bounce');
   });
 
@@ -112,7 +112,7 @@ describe('a server that defers', () => {
     await second.close();
     send = await runningSend([both(first, second)]);
     await send.queue({ recipients: ['full@o.example'] });
-    await tried(1);
+    await waitForDeferred(1);
     assert.equal(listQueue(send.layout).deferred[0]?.lastAnswer, '452 4.2.2 Mailbox full');
     await send.queue();
     await soon(() => first.mails.length === 1, 'the next message');
@@ -138,28 +138,28 @@ describe('a server that defers', () => {
     const hop = await hopWith(at('RCPT TO:<full@', reply));
     send = await runningSend([routeTo(hop.port)]);
     for (let n = 0; n < 8; n++) await send.queue({ recipients: ['full@o.example'] });
-    await tried(8); // The test's clock stands still, so a pause would never end.
+    await waitForDeferred(8); // The test's clock stands still, so a pause would never end.
     await send.queue();
     await soon(() => hop.mails.length === 1, 'delivered');
   });
 
   it('is named beside its own reply in a delay notice and in the trace, also after a restart', async () => {
-    const one = await hopWith(at('RCPT', '451 4.3.0 first reply'));
-    const two = await hopWith({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
+    const first = await hopWith(at('RCPT', '451 4.3.0 first reply'));
+    const second = await hopWith({ greeting: () => '421 4.3.2 second reply' }, 0, '127.0.0.2');
     const inside = await hopWith();
     send = await runningSend([
-      routeTo(one.port, 'one.example'),
-      { ...routeTo(two.port, 'two.example'), host: '127.0.0.2' },
+      routeTo(first.port, 'one.example'),
+      { ...routeTo(second.port, 'two.example'), host: '127.0.0.2' },
       routeTo(inside.port),
     ]);
     await send.queue({ recipients: ['a@one.example', 'b@two.example'] });
-    await tried(1);
+    await waitForDeferred(1);
     await send.stop();
     assert.deepEqual(
       send.trace().map(({ recipients, nextHop, reply }) => [recipients.join(), nextHop, reply]),
       [
-        ['a@one.example', `[127.0.0.1]:${one.port}`, '451 4.3.0 first reply'],
-        ['b@two.example', `[127.0.0.2]:${two.port}`, '421 4.3.2 second reply'],
+        ['a@one.example', `[127.0.0.1]:${first.port}`, '451 4.3.0 first reply'],
+        ['b@two.example', `[127.0.0.2]:${second.port}`, '421 4.3.2 second reply'],
       ],
     );
     send.clock.nowMs += send.settings.send.delayNoticeAfterMs;
@@ -187,7 +187,7 @@ describe('a request to slow down', () => {
   ];
   for (const [reply, stage, expected] of replies) {
     it(`is ${expected ? '' : 'not '}${reply}`, () => {
-      assert.equal(isThrottling({ ...resultOfReply(reply, false), ...(stage && { stage }) }), expected);
+      assert.equal(isThrottling({ ...parseReplyResult(reply, false), ...(stage && { stage }) }), expected);
     });
   }
 });

@@ -1,8 +1,8 @@
 /** Queue commands for messages that have not had a first attempt, or are in the middle of one. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { partsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
-import { dropQueueCommand, type QueueCommand, runQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { listPartsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import { type QueueCommand, runQueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type HopScript, type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
@@ -119,7 +119,7 @@ describe('messages that wait at a silent server', () => {
       recipients: ['a@slow.example'],
     });
     await listed(1);
-    const onHold = () => partsOnHold(send.layout, () => true).get(spoolId);
+    const onHold = () => listPartsOnHold(send.layout, () => true).get(spoolId);
     await run({ command: 'hold', queueId, by: 'cluster' });
     assert.deepEqual(onHold(), []);
     await run({ command: 'hold', queueId, ...BY });
@@ -145,7 +145,10 @@ describe('messages that wait at a silent server', () => {
     assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
     assert.deepEqual(await forDomain('delete'), { done: 1 });
     const [state] = listQueue(send.layout).described;
-    assert.deepEqual([state?.held, state?.recipients.map((one) => one.state)], [true, ['failed', 'waiting']]);
+    assert.deepEqual(
+      [state?.held, state?.recipients.map((recipient) => recipient.state)],
+      [true, ['failed', 'waiting']],
+    );
   });
 });
 
@@ -199,7 +202,8 @@ describe('commands that were given while the process was down', () => {
     await send.stop();
     await queueSome(20);
     const resumed = await send.queue({ recipients: ['resumed@other.example'] });
-    const give = (command: QueueCommand): void => dropQueueCommand(send.layout, command, send.clock.nowMs++);
+    const give = (command: QueueCommand): void =>
+      submitQueueCommand(send.layout, command, send.clock.nowMs++);
     give({ command: 'hold', queueId: resumed, ...BY });
     give({ command: 'release', queueId: resumed, ...BY });
     give({ command: 'each', act: 'delete', domain: 'slow.example', ...BY });

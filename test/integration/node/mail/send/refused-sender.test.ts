@@ -1,7 +1,7 @@
 /** Next hops that reject MAIL FROM, each with its own wording: a full disk, back pressure, or an unwanted sender. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import {
   EXCHANGE,
@@ -121,7 +121,7 @@ describe('a report that is rejected', () => {
     assert.equal(send.queued().length, 1);
 
     hop.script = {};
-    dropQueueCommand(send.layout, { command: 'retry', queueId: state?.queueId ?? '', by: 'cli' }, 1);
+    submitQueueCommand(send.layout, { command: 'retry', queueId: state?.queueId ?? '', by: 'cli' }, 1);
     await empty(send);
     assert.match(reportText(), /550 5\.7\.1 no sender, no mail/);
     await send.stop();

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import { afterDeferral } from '#node/mail/send/attempts/retry-schedule.ts';
 import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
-import { dropQueueCommand, type QueueCommand } from '#node/storage/queue/queue-command.ts';
+import { type QueueCommand, submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { type NextHop, nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import {
@@ -37,7 +37,7 @@ function attempts(): number {
 }
 
 function obey(command: QueueCommand): void {
-  dropQueueCommand(send.layout, command, send.clock.nowMs);
+  submitQueueCommand(send.layout, command, send.clock.nowMs);
 }
 
 describe('a deferred message', () => {
@@ -144,7 +144,7 @@ describe('operators', () => {
   it('retry, flush a domain, hold, release and delete', async () => {
     hop = await nextHop(greylisting);
     send = await runningSend([routeTo(hop.port)]);
-    const [one, two, three] = [
+    const [first, second, third] = [
       await send.queue({ recipients: ['a@one.example'] }),
       await send.queue({ recipients: ['a@two.example'] }),
       await send.queue({ recipients: ['a@three.example'] }),
@@ -156,15 +156,15 @@ describe('operators', () => {
         .deferred.map((state) => state.queueId)
         .sort();
 
-    obey({ command: 'retry', queueId: one, by: 'cli' });
+    obey({ command: 'retry', queueId: first, by: 'cli' });
     await soon(() => left().length === 2, 'retried');
-    obey({ command: 'hold', queueId: two, by: 'cli' });
+    obey({ command: 'hold', queueId: second, by: 'cli' });
     await soon(() => listQueue(send.layout).deferred.some((state) => state.held), 'held');
     obey({ command: 'flush', domain: 'THREE.example', by: 'cli' });
     await soon(() => left().length === 1, 'flushed');
     send.clock.nowMs += HOUR_MS;
     obey({ command: 'flush', domain: 'two.example', by: 'cli' });
-    obey({ command: 'release', queueId: two, by: 'cli' });
+    obey({ command: 'release', queueId: second, by: 'cli' });
     await empty(send);
     assert.deepEqual(
       hop.mails.map((mail) => mail.to[0]),
@@ -178,7 +178,7 @@ describe('operators', () => {
     await empty(send);
     assert.equal(hop.mails.length, 3);
     await soon(() => send.trace().some((r) => r.event === 'removed' && r.by === 'operator/root'), 'traced');
-    assert.ok(three);
+    assert.ok(third);
   });
 });
 

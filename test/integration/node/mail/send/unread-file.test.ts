@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { queueFileOf } from '#node/storage/queue/queue-header.ts';
+import { queueFileName } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { nextHop } from '../../../../support/node/mail/send/next-hop.ts';
 import { routeTo, runningSend, soon } from '../../../../support/node/mail/send/running-send.ts';
@@ -22,7 +22,7 @@ it('a message that is temporarily unreadable is deferred, not put on hold as dam
   try {
     await send.stop();
     const queueId = await send.queue({ recipients: ['x@a.example', 'y@b.example'] });
-    path = join(send.layout.queueReady, queueFileOf(queueId));
+    path = join(send.layout.queueReady, queueFileName(queueId));
     await send.start();
     await soon(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
     const [state] = listQueue(send.layout).deferred;

@@ -4,19 +4,19 @@ import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
 import { after, it } from 'node:test';
 import { connect, TLSSocket } from 'node:tls';
-import { daneChecks } from '#node/mail/send/tls/dane-check.ts';
-import { tlsLevels } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { createDaneChecks } from '#node/mail/send/tls/dane-check.ts';
+import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { testCa } from '../../../../support/node/mail/send/test-ca.ts';
 
 const SEGMENT_BYTES = 1220; // With the smallest MTU of IPv6.
 const ca = testCa();
 after(() => ca.remove());
 
-const levels = tlsLevels(ca.caFile);
+const levels = createTlsOptionsProvider(ca.caFile);
 const OPTIONS = {
   opportunistic: levels('opportunistic'),
   verified: levels('verified'),
-  dane: daneChecks()({ kind: 'dane', records: [], usable: [], host: 'mx.example', names: [] }).options,
+  dane: createDaneChecks()({ kind: 'dane', records: [], usable: [], host: 'mx.example', names: [] }).options,
 };
 
 for (const [name, options] of Object.entries(OPTIONS)) {

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { afterEach, describe, it } from 'node:test';
-import { resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
-import { commandLimits, openSession, type SmtpSession, tlsOf } from '#node/mail/smtp-client/session.ts';
+import { parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
+import { commandLimits, describeTls, openSession, type SmtpSession } from '#node/mail/smtp-client/session.ts';
 import { type Delivered, transact } from '#node/mail/smtp-client/transaction.ts';
 import {
   EXCHANGE,
@@ -52,7 +52,7 @@ function sent(mail = '', recipients: readonly string[] = [], content = CONTENT):
   return transact(session, transmission, content, content.length, limits);
 }
 
-const said = ({ results: answers }: Delivered): string[] =>
+const formatResults = ({ results: answers }: Delivered): string[] =>
   answers.map(({ outcome, text }) => `${outcome}: ${text}`);
 
 for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
@@ -93,11 +93,11 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       for (const [disorder, refusal, outcome] of refusals) {
         hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
         const delivered = await sent();
-        assert.deepEqual(said(delivered), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
+        assert.deepEqual(formatResults(delivered), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
         assert.equal(delivered.end, 'replied');
       }
       hop.script = { ehlo };
-      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.equal(hop.sessions, 1);
     });
 
@@ -109,7 +109,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           return line.startsWith('RCPT') ? 'drop' : undefined;
         },
       });
-      assert.deepEqual(said(await sent()), Array(2).fill('later: 451 4.7.1 Service unavailable'));
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('later: 451 4.7.1 Service unavailable'));
       await hop.close();
       session.socket.destroy();
       await connected({
@@ -119,7 +119,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           return line === 'DATA' ? '354 go on' : undefined;
         },
       });
-      assert.deepEqual(said(await sent()), Array(2).fill('refused: 550 5.7.1 no'));
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('refused: 550 5.7.1 no'));
       assert.equal(hop.mails.length, 0);
     });
 
@@ -130,7 +130,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
         body: () => '451 4.3.0 not now',
       });
       const delivered = await sent();
-      assert.deepEqual(said(delivered), [
+      assert.deepEqual(formatResults(delivered), [
         'refused: 550-5.1.1 no b 550 5.1.1 here',
         'later: 451 4.3.0 not now',
       ]);
@@ -144,9 +144,9 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
             line.startsWith('RCPT') ? '451 4.7.1 Greylisted' : line === 'DATA' ? data : undefined,
           body: () => '554 5.5.1 no valid recipients',
         });
-        assert.deepEqual(said(await sent()), Array(2).fill('later: 451 4.7.1 Greylisted'));
+        assert.deepEqual(formatResults(await sent()), Array(2).fill('later: 451 4.7.1 Greylisted'));
         hop.script = { ehlo };
-        assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+        assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
         if (data === undefined) await hop.close();
       }
     });
@@ -170,7 +170,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           body: () => (verb === 'body' ? closing : undefined),
         });
         const delivered = await sent();
-        assert.deepEqual(said(delivered), Array(2).fill(`later: ${closing}`), verb);
+        assert.deepEqual(formatResults(delivered), Array(2).fill(`later: ${closing}`), verb);
         assert.equal(delivered.end, verb === 'body' ? 'lost' : 'lost-unused', verb);
         assert.ok(session.socket.destroyed);
         if (verb !== 'body') await hop.close();
@@ -180,7 +180,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     it('stops sending a message that is rejected midway, and never sends its final dot', async () => {
       await connected({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
       const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
-      assert.deepEqual(said(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
+      assert.deepEqual(formatResults(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
       assert.equal(delivered.end, 'lost');
       assert.equal(hop.mails.length, 0);
     });
@@ -201,8 +201,8 @@ describe('a server on port 465', () => {
         tlsOptions: { ca: ca.pem },
         limits,
       });
-      assert.match(tlsOf(session) ?? '', /^TLSv1/);
-      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.match(describeTls(session) ?? '', /^TLSv1/);
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       session.socket.destroy();
     }
     ca.remove();
@@ -214,7 +214,7 @@ describe('a server that does not support EHLO', () => {
     for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
       await connected({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
       assert.equal(session.offered('PIPELINING'), null);
-      assert.deepEqual(said(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.deepEqual(hop.lines.slice(0, 3), [
         'EHLO me.example',
         'HELO me.example',
@@ -239,7 +239,7 @@ describe('a reply', () => {
   ];
   for (const [reply, toRcpt, outcome, status] of cases) {
     it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {
-      const answer = resultOfReply(reply, toRcpt);
+      const answer = parseReplyResult(reply, toRcpt);
       assert.deepEqual([answer.outcome, answer.status], [outcome, status]);
       assert.doesNotMatch(answer.text, /[\r\n]/);
     });

@@ -13,7 +13,7 @@ import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts'
 import {
   ALICE,
   BERT,
-  publishedPeople,
+  publishedUsers,
 } from '../../../../support/node/partners/key-server/published-people.ts';
 import { runningKeyServer } from '../../../../support/node/partners/key-server/running-key-server.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
@@ -22,10 +22,10 @@ import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 const HOSTS = ['openpgpkey.example.org', 'one.example.org'];
 
 const CAROL = 'carol@one.example.org';
-const people = await publishedPeople();
+const users = await publishedUsers();
 const carol = { address: CAROL, name: 'Carol', language: 'en' } as const;
-await provisionOpenPgpKey(people.gateway.ports, carol, meta({ atMs: Date.now() }));
-await people.update();
+await provisionOpenPgpKey(users.gateway.ports, carol, meta({ atMs: Date.now() }));
+await users.update();
 const gnupg = new Gnupg('gpg');
 const at = (name: string): string => join(gnupg.home, name);
 
@@ -63,7 +63,7 @@ const resolver = createSocket('udp4', (question, { port, address }) => {
 resolver.bind(53, '127.0.0.1');
 
 const certificate = { cert: readFileSync(at('tls.pem')), key: readFileSync(at('tls.key')) };
-const server = await runningKeyServer(people.keys, { port: 443, certificate });
+const server = await runningKeyServer(users.keys, { port: 443, certificate });
 
 async function locate(address: string): Promise<string> {
   const words = ['--auto-key-locate', 'clear,nodefault,wkd', '--locate-external-keys', address];
@@ -82,5 +82,5 @@ try {
   gnupg.close();
   resolver.close();
   await server.stop();
-  await people.gateway.stop();
+  await users.gateway.stop();
 }

@@ -6,26 +6,26 @@ import { Gnupg } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts'
 import {
   ALICE,
   BERT,
-  type PublishedPeople,
-  publishedPeople,
+  type PublishedUsers,
+  publishedUsers,
 } from '../../../../support/node/partners/key-server/published-people.ts';
 import {
   type RunningKeyServer,
   runningKeyServer,
 } from '../../../../support/node/partners/key-server/running-key-server.ts';
 
-let people: PublishedPeople;
+let users: PublishedUsers;
 let server: RunningKeyServer;
 let gnupg: Gnupg;
 before(async () => {
-  people = await publishedPeople();
-  server = await runningKeyServer(people.keys);
+  users = await publishedUsers();
+  server = await runningKeyServer(users.keys);
   gnupg = new Gnupg('gpg');
 });
 after(async () => {
   gnupg?.close();
   await server?.stop();
-  await people?.gateway.stop();
+  await users?.gateway.stop();
 });
 
 /** Asynchronous, because the server runs in this process and must keep responding. */
@@ -47,7 +47,7 @@ function gpg(...args: string[]): Promise<{ code: number; output: string }> {
 }
 
 const fingerprint = (): string => {
-  const { openPgp } = people.models.people.person(ALICE) ?? assert.fail();
+  const { openPgp } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
   return openPgp?.fingerprint.toUpperCase() ?? assert.fail();
 };
 

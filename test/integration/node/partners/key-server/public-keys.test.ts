@@ -9,36 +9,36 @@ import { generateKey, revokeKey } from 'openpgp';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { excerptOf } from '#node/partners/key-server/backend/key-excerpt.ts';
+import { toPublishedKey } from '#node/partners/key-server/backend/key-excerpt.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
   ALICE,
   BERT,
-  type PublishedPeople,
-  publishedPeople,
+  type PublishedUsers,
+  publishedUsers,
 } from '../../../../support/node/partners/key-server/published-people.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 
 const YEAR_MS = 365 * 86_400_000;
-let people: PublishedPeople;
+let users: PublishedUsers;
 let nowMs = Date.now();
 before(async () => {
-  people = await publishedPeople(() => nowMs);
+  users = await publishedUsers(() => nowMs);
 });
-after(() => people?.gateway.stop());
+after(() => users?.gateway.stop());
 
-const get = (address: string) => people.keys.ofAddress({ address });
+const get = (address: string) => users.keys.ofAddress({ address });
 const now = () => meta({ atMs: nowMs });
 
 describe('published keys', () => {
   it('are those that external users encrypt to, and those that the user signs with', async () => {
     const alice = (await get('Alice@Example.org')) ?? assert.fail();
     assert.deepEqual([alice.address, alice.name], [ALICE, 'Alice Adams']);
-    const { smime } = people.models.people.person(ALICE) ?? assert.fail();
+    const { smime } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
     const sha256 = alice.certificates.map(({ der }) => readCertificate(der).sha256);
     assert.deepEqual(sha256, [smime?.encryption.certificate, smime?.signature.certificate]);
     assert.deepEqual(alice.openPgp?.userIds, ['Alice Adams <alice@example.org>']);
@@ -48,15 +48,15 @@ describe('published keys', () => {
 
   it('are found by the name in a Web Key Directory, and by each fingerprint and key id', async () => {
     const alice = (await get(ALICE))?.openPgp ?? assert.fail();
-    const named = await people.keys.ofWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
+    const named = await users.keys.ofWebKeyName({ domain: 'Example.org', name: wkdName('alice') });
     assert.deepEqual(named?.openPgp, alice);
-    assert.equal(await people.keys.ofWebKeyName({ domain: 'other.example', name: wkdName('alice') }), null);
+    assert.equal(await users.keys.ofWebKeyName({ domain: 'other.example', name: wkdName('alice') }), null);
     assert.equal(alice.fingerprints.length, 2);
     for (const id of alice.fingerprints.flatMap((whole) => [whole, whole.slice(-16)]))
-      assert.deepEqual(await people.keys.ofKey({ id }), alice);
+      assert.deepEqual(await users.keys.ofKey({ id }), alice);
     const other = `0${alice.fingerprints[0]?.slice(1)}`;
     assert.equal(
-      await people.keys.ofKey({ id: other === alice.fingerprints[0] ? `1${other.slice(1)}` : other }),
+      await users.keys.ofKey({ id: other === alice.fingerprints[0] ? `1${other.slice(1)}` : other }),
       null,
     );
   });
@@ -74,14 +74,14 @@ describe('published keys', () => {
       assert.equal(await get(address), null, address);
     assert.deepEqual(
       await Promise.all(
-        ['example.org', 'other.example', ''].map((domain) => people.keys.isPublished({ domain })),
+        ['example.org', 'other.example', ''].map((domain) => users.keys.isPublished({ domain })),
       ),
       [true, false, false],
     );
   });
 
   it('appear on a page with the branding of the company whose host name it has', async () => {
-    const lookAt = (host: string) => people.keys.branding({ host, language: 'de' });
+    const lookAt = (host: string) => users.keys.branding({ host, language: 'de' });
     assert.equal((await lookAt('Keys.Example.org'))?.organisation, 'example.org');
     for (const host of ['127.0.0.1', 'example.net', 'org', '']) assert.equal(await lookAt(host), null, host);
   });
@@ -90,12 +90,12 @@ describe('published keys', () => {
     const userIDs = [{ name: 'Alice', email: ALICE }, { email: 'alice@home.example' }, { name: 'Alice' }];
     const { publicKey } = await generateKey({ userIDs, format: 'object' });
     const whole = publicKey.write();
-    const excerpt = excerptOf(whole, null, (address) => address === ALICE) ?? assert.fail();
+    const excerpt = toPublishedKey(whole, null, (address) => address === ALICE) ?? assert.fail();
     assert.deepEqual(excerpt.userIds, ['Alice <alice@example.org>']);
     assert.ok(!Buffer.from(excerpt.publicKey).includes('home.example'));
     assert.deepEqual(excerpt.fingerprints[0], publicKey.getFingerprint());
     assert.equal(
-      excerptOf(whole, null, () => false),
+      toPublishedKey(whole, null, () => false),
       null,
     );
   });
@@ -118,7 +118,7 @@ describe('published keys', () => {
       const owner = { kind: 'person', address: 'dora@example.org' } as const;
       const facts = { keyId, technology: 'openpgp', usage: 'both', owner, fingerprint, secret } as const;
       const publicKey = toBase64Url(key.write());
-      const { ledger } = people.gateway.ports;
+      const { ledger } = users.gateway.ports;
       const record = {
         type: 'RecordImportedKey',
         ...facts,
@@ -129,9 +129,9 @@ describe('published keys', () => {
       await execute(ledger, keyRecordDecider, keyStream(keyId), record, now());
       const revoke = { type: 'RevokeKey', reason: 'compromised', at: nowMs } as const;
       await execute(ledger, keyRecordDecider, keyStream(keyId), revoke, now());
-      await people.update();
+      await users.update();
       assert.equal(
-        (await people.keys.ofKey({ id: fingerprint }))?.revoked,
+        (await users.keys.ofKey({ id: fingerprint }))?.revoked,
         keyId === 'told' ? true : undefined,
       );
     }
@@ -139,15 +139,15 @@ describe('published keys', () => {
   });
 
   it('exclude domains whose keys an operator has not published', async () => {
-    const { ledger } = people.gateway.ports;
+    const { ledger } = users.gateway.ports;
     const { fingerprints } = (await get(ALICE))?.openPgp ?? assert.fail();
     for (const published of [false, true]) {
       const command = { type: 'ChoosePublication', published, at: nowMs } as const;
       await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), command, now());
-      await people.update();
-      const found = [await get(ALICE), await people.keys.ofKey({ id: fingerprints[0] ?? '' })];
+      await users.update();
+      const found = [await get(ALICE), await users.keys.ofKey({ id: fingerprints[0] ?? '' })];
       assert.deepEqual(found.map(Boolean), [published, published]);
-      assert.equal(await people.keys.isPublished({ domain: 'example.org' }), published);
+      assert.equal(await users.keys.isPublished({ domain: 'example.org' }), published);
     }
   });
 
@@ -158,19 +158,14 @@ describe('published keys', () => {
   });
 
   it('disappear when a certificate is revoked or a user has left', async () => {
-    const { smime } = people.models.people.person(BERT) ?? assert.fail();
-    await revokeCertificate(
-      people.gateway.ports,
-      smime?.encryption.certificate ?? '',
-      'keyCompromise',
-      now(),
-    );
-    const { ledger } = people.gateway.ports;
+    const { smime } = users.models.users.findEnrolled(BERT) ?? assert.fail();
+    await revokeCertificate(users.gateway.ports, smime?.encryption.certificate ?? '', 'keyCompromise', now());
+    const { ledger } = users.gateway.ports;
     const leave = { type: 'RemovePerson', at: nowMs } as const;
-    await execute(ledger, personDecider, personStream(ALICE), leave, now());
+    await execute(ledger, userDecider, userStream(ALICE), leave, now());
     const { fingerprints = [] } = (await get(ALICE))?.openPgp ?? {};
-    await people.update();
+    await users.update();
     assert.deepEqual([await get(BERT), await get(ALICE)], [null, null]);
-    assert.equal(await people.keys.ofKey({ id: fingerprints[0] ?? '' }), null);
+    assert.equal(await users.keys.ofKey({ id: fingerprints[0] ?? '' }), null);
   });
 });

@@ -5,8 +5,8 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
-import { joinOctets, windowOf } from '#domain/formats/mime/octets.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
+import { joinOctets, sliceOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { PortalBackend, Submission } from '#node/partners/portal/backend/port.ts';
@@ -15,8 +15,8 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {
   type DemoPortal,
   demoPortal,
-  LETTER,
   look,
+  MESSAGE_KEY,
   valid,
 } from '../../../../support/node/partners/portal/demo-portal.ts';
 
@@ -24,7 +24,7 @@ const FILES_MAX = 12;
 const BYTES_MAX = 3_000_000;
 
 let submissions: Submission[] = [];
-const desk: PortalBackend = {
+const backend: PortalBackend = {
   open: async () => ({
     kind: 'reply',
     branding: look,
@@ -49,7 +49,7 @@ const desk: PortalBackend = {
 
 let portal: DemoPortal;
 before(async () => {
-  portal = await demoPortal(desk, { filesMax: FILES_MAX, attachmentsBytesMax: BYTES_MAX });
+  portal = await demoPortal(backend, { filesMax: FILES_MAX, attachmentsBytesMax: BYTES_MAX });
 });
 after(() => portal.dispose());
 
@@ -80,17 +80,21 @@ function formOf(parts: readonly Part[]): Buffer {
 function post(body: Buffer, pieceBytes: readonly number[]): Promise<{ status: number; page: string }> {
   return new Promise((resolve, reject) => {
     const headers = {
-      cookie: `sealgate-portal-${LETTER}=good`,
+      cookie: `sealgate-portal-${MESSAGE_KEY}=good`,
       'content-type': 'multipart/form-data; boundary=edge',
       'content-length': body.length,
     };
-    const sending = request(`${portal.url}/letter/${LETTER}/reply`, { method: 'POST', headers }, (answer) => {
-      const chunks: Buffer[] = [];
-      answer.on('data', (chunk: Buffer) => chunks.push(chunk));
-      answer.on('end', () =>
-        resolve({ status: answer.statusCode ?? 0, page: Buffer.concat(chunks).toString() }),
-      );
-    });
+    const sending = request(
+      `${portal.url}/letter/${MESSAGE_KEY}/reply`,
+      { method: 'POST', headers },
+      (answer) => {
+        const chunks: Buffer[] = [];
+        answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+        answer.on('end', () =>
+          resolve({ status: answer.statusCode ?? 0, page: Buffer.concat(chunks).toString() }),
+        );
+      },
+    );
     sending.on('error', reject);
     sending.setNoDelay(true);
     const next = (at: number, turn: number): void => {
@@ -110,11 +114,14 @@ async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
   try {
     const { octets } = upload;
     const { beginsAt } = submission;
-    const mail = joinOctets([windowOf(octets, beginsAt, octets.sizeBytes), windowOf(octets, 0, beginsAt)]);
+    const mail = joinOctets([
+      sliceOctets(octets, beginsAt, octets.sizeBytes),
+      sliceOctets(octets, 0, beginsAt),
+    ]);
     const parsed = parseMime(mail);
     if (parsed.kind !== 'continue') return assert.fail('no mail');
     const [text, ...files] = parsed.mail.children.map((part) => Buffer.concat([...decodedBody(mail, part)]));
-    const names = attachmentsOf(parsed.mail).map(({ name }) => name ?? '');
+    const names = listAttachments(parsed.mail).map(({ name }) => name ?? '');
     assert.equal(files.length, names.length);
     assert.equal(submission.attachments, names.length);
     return { text: text!.toString(), files: files.map((bytes, i) => [names[i]!, bytes]) };

@@ -12,7 +12,7 @@ import {
   readPair,
   setPassword,
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
   AT,
@@ -22,10 +22,10 @@ import {
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 
 let gateway: ScratchGateway;
-let pdfKeys: ReturnType<typeof pdfKeysClient>;
+let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 before(async () => {
   gateway = await scratchGateway();
-  pdfKeys = pdfKeysClient(gateway.layout);
+  pdfKeys = createPdfKeysClient(gateway.layout);
 });
 after(async () => {
   pdfKeys.close();
@@ -162,18 +162,18 @@ describe('the keys process', () => {
   });
 
   it('decrypts a secret only in its own event', async () => {
-    const [one, two] = [newPair(), newPair()];
-    await made(one, 'gw.1.one');
-    await assert.rejects(clear(two, 1), { code: 'no-such-key' });
-    const events = await gateway.ports.ledger.readStream(pdfPairStream(one.sender, one.recipient));
+    const [pairA, pairB] = [newPair(), newPair()];
+    await made(pairA, 'gw.1.one');
+    await assert.rejects(clear(pairB, 1), { code: 'no-such-key' });
+    const events = await gateway.ports.ledger.readStream(pdfPairStream(pairA.sender, pairA.recipient));
     const [first] = events;
     if (!first) assert.fail();
     const { id: _id, stream: _stream, position: _position, ...rest } = first;
-    const stream = pdfPairStream(two.sender, two.recipient);
+    const stream = pdfPairStream(pairB.sender, pairB.recipient);
     const { kind, schema, atMs, actor, reason, payload } = rest;
     const moved = { id: 'moved', stream, kind, schema, atMs, actor, reason, payload };
     await gateway.ports.ledger.append([moved], { stream, version: 0 });
-    await assert.rejects(clear(two, 1), { code: 'malformed' });
+    await assert.rejects(clear(pairB, 1), { code: 'malformed' });
   });
 });
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type {
   LinkState,
@@ -20,8 +20,8 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import {
   type DemoPortal,
   demoPortal,
-  LETTER,
   look,
+  MESSAGE_KEY,
   valid,
 } from '../../../../support/node/partners/portal/demo-portal.ts';
 
@@ -41,7 +41,7 @@ let signedIn: SignInResult = { kind: 'wrong' };
 let view: SessionView = valid;
 let submissions: Submission[] = [];
 
-const desk: PortalBackend = {
+const backend: PortalBackend = {
   open: async () => opened,
   signIn: async () => signedIn,
   resume: async () => null,
@@ -65,7 +65,7 @@ const desk: PortalBackend = {
 let portal: DemoPortal;
 
 before(async () => {
-  portal = await demoPortal(desk);
+  portal = await demoPortal(backend);
 });
 after(() => portal.dispose());
 
@@ -84,7 +84,7 @@ const post = (
   headers: Record<string, string> = {},
 ): Promise<Response> => fetch(`${portal.url}/${path}`, { method: 'POST', redirect: 'manual', body, headers });
 
-const session = { cookie: `sealgate-portal-${LETTER}=good` };
+const session = { cookie: `sealgate-portal-${MESSAGE_KEY}=good` };
 
 function answerForm(message: string, files: readonly [string, Uint8Array][] = []): FormData {
   const form = new FormData();
@@ -117,10 +117,10 @@ describe('the portal', () => {
     const locked = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(locked.status, 429);
     assert.match(await locked.text(), /5 Stunden/);
-    signedIn = { kind: 'signed-in', session: 'good', messageKey: LETTER };
+    signedIn = { kind: 'signed-in', session: 'good', messageKey: MESSAGE_KEY };
     const right = await post('answer/link', new URLSearchParams({ password: 'x' }));
     assert.equal(right.status, 303);
-    assert.equal(right.headers.get('location'), `../letter/${LETTER}/reply`);
+    assert.equal(right.headers.get('location'), `../letter/${MESSAGE_KEY}/reply`);
     assert.match(
       right.headers.get('set-cookie') ?? '',
       /^sealgate-portal-letter-of-doctor=good; Path=\/; SameSite=Strict; HttpOnly$/,
@@ -137,7 +137,7 @@ describe('the portal', () => {
       ['POST', 'password'],
       ['POST', 'sign-out'],
     ];
-    for (const cookie of ['', `sealgate-portal-${LETTER}=ended`, `sealgate-portal-${LETTER}=`]) {
+    for (const cookie of ['', `sealgate-portal-${MESSAGE_KEY}=ended`, `sealgate-portal-${MESSAGE_KEY}=`]) {
       for (const [method, path] of routes) {
         const body =
           method === 'GET' ? {} : { body: path === 'reply' ? answerForm('x') : new URLSearchParams() };
@@ -189,7 +189,7 @@ describe('the portal', () => {
     const file = await openSealedFile(path, async (box) => openWithPrivateKey(portal.privateKey, box));
     const parsed = parseMime(file.octets);
     assert.equal(parsed.kind, 'continue');
-    if (parsed.kind === 'continue') assert.equal(attachmentsOf(parsed.mail)[0]?.name, 'Foto.jpg');
+    if (parsed.kind === 'continue') assert.equal(listAttachments(parsed.mail)[0]?.name, 'Foto.jpg');
     assert.equal(
       Buffer.from(file.octets.slice(0, file.octets.sizeBytes)).includes('Hier ist das Foto.'),
       true,

@@ -20,7 +20,7 @@ import {
   resetAccount,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
-import { pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   meta,
@@ -30,10 +30,10 @@ import {
 
 const FORM = { form: 'digits', bits: 80 } as const;
 let gateway: ScratchGateway;
-let pdfKeys: ReturnType<typeof pdfKeysClient>;
+let pdfKeys: ReturnType<typeof createPdfKeysClient>;
 before(async () => {
   gateway = await scratchGateway();
-  pdfKeys = pdfKeysClient(gateway.layout);
+  pdfKeys = createPdfKeysClient(gateway.layout);
 });
 after(async () => {
   pdfKeys.close();
@@ -86,8 +86,8 @@ describe('a webmail account', () => {
     const address = 'once@client.example';
     await opened(address);
     const request = by();
-    const one = await resetAccount(ports(), address, FORM, request);
-    assert.deepEqual(await resetAccount(ports(), address, FORM, request), one);
+    const first = await resetAccount(ports(), address, FORM, request);
+    assert.deepEqual(await resetAccount(ports(), address, FORM, request), first);
     assert.equal((await now(address)).version, 2);
   });
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -27,7 +27,8 @@ afterEach(() => Promise.all([gateway.remove(), server.remove()]));
 
 const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
-const problem = (name: string) => gateway.state().servers.find((one) => one.name === name)?.problem ?? null;
+const problem = (name: string) =>
+  gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
 
 describe('the courier', () => {
   it('pairs, sends the settings, and fetches a post, which the author hears of before the pipeline has it', async () => {
@@ -35,7 +36,7 @@ describe('the courier', () => {
     await soon(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
     server.write('a.1', 'an answer');
-    assert.ok(await server.posts.whenTaken('a.1', SOON_MS));
+    assert.ok(await server.posts.waitUntilCollected('a.1', SOON_MS));
     assert.deepEqual(gateway.posts(), ['a.1.sgf']);
     assert.equal(server.posts.list().length, 1, 'it stays there until the mail line has it');
     gateway.mark('a.1', 'taken');
@@ -75,13 +76,13 @@ describe('the courier', () => {
   });
 
   it('of one gateway leaves alone what another has fetched', async () => {
-    const identity = await makeTlsIdentity('both', Date.now());
-    const way = await server.wayAs('dmz', identity);
+    const identity = await createTlsIdentity('both', Date.now());
+    const route = await server.wayAs('dmz', identity);
     const other = await testCourier(undefined, 'two');
     try {
-      gateway.follow(way);
+      gateway.follow(route);
       await soon(() => server.settings() !== null);
-      other.follow(way);
+      other.follow(route);
       await soon(() => other.state().servers[0]?.problem === null);
       for (let i = 0; i < 10; i++) server.write(`a.${i}`, 'an answer');
       await soon(() => gateway.posts().length + other.posts().length >= 10);
@@ -93,15 +94,15 @@ describe('the courier', () => {
   });
 
   it('gives back a post for an unknown mailbox, but only if another gateway can fetch it', async () => {
-    const way = await server.wayAs('dmz', await makeTlsIdentity('both', Date.now()));
-    gateway.follow(way);
+    const route = await server.wayAs('dmz', await createTlsIdentity('both', Date.now()));
+    gateway.follow(route);
     server.write('a.1', 'an answer');
     await soon(() => gateway.posts().includes('a.1.sgf'));
     gateway.mark('a.1', 'unknown');
     await soon(() => gateway.posts().includes('a.1.sgf'));
     const other = await testCourier(undefined, 'two');
     try {
-      other.follow(way);
+      other.follow(route);
       await soon(() => other.state().servers[0]?.problem === null);
       assert.deepEqual(other.posts(), []);
       gateway.mark('a.1', 'unknown');
@@ -126,9 +127,9 @@ describe('a failing webmail server', () => {
   afterEach(() => void mute.close());
 
   it('blocks no other server, whether it is silent or an impostor', async () => {
-    const way = await server.wayAs('well');
-    const stranger = { ...way, name: 'stranger', fingerprint: '0'.repeat(64) };
-    gateway.follow(way, { ...way, name: 'mute', port: mutePort }, stranger);
+    const route = await server.wayAs('well');
+    const stranger = { ...route, name: 'stranger', fingerprint: '0'.repeat(64) };
+    gateway.follow(route, { ...route, name: 'mute', port: mutePort }, stranger);
     server.write('a.1', 'an answer');
     await soon(() => gateway.posts().length === 1);
     await soon(() => problem('stranger')?.kind === 'another');
@@ -137,10 +138,10 @@ describe('a failing webmail server', () => {
   });
 
   it('is reported when it has forgotten the gateways, and when it recovers', async () => {
-    const way = await server.wayAs('dmz');
-    gateway.follow({ ...way, secret: 'x'.repeat(43) });
+    const route = await server.wayAs('dmz');
+    gateway.follow({ ...route, secret: 'x'.repeat(43) });
     await soon(() => problem('dmz')?.kind === 'unknown');
-    gateway.follow(way);
+    gateway.follow(route);
     await soon(() => problem('dmz') === null && gateway.back.includes('dmz'));
     const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
     assert.ok(seenAtMs !== null && counts?.mailboxes === 0);

@@ -11,7 +11,7 @@ import { openWebmailConnection } from '#node/mail/send/connections/webmail-conne
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readDelivery } from '#node/partners/webmail/link/link-server.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -21,20 +21,20 @@ import {
   testCourier,
   testServer,
 } from '../../../../support/node/partners/webmail/link-stage.ts';
-import { MAILBOX, recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+import { MAILBOX, mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
 
 const SOON_MS = 60_000;
 const TO_MIA = { addresses: ['mia@client.example'] } as never;
 const LARGE_BYTES = 50 * 1024 * 1024;
 let server: TestServer;
 let gateway: TestCourier;
-let way: WebmailRoute;
+let route: WebmailRoute;
 const links: Connection[] = [];
 
 beforeEach(async () => {
   [server, gateway] = await Promise.all([testServer(), testCourier()]);
-  way = await server.wayAs('dmz');
-  gateway.follow(way);
+  route = await server.wayAs('dmz');
+  gateway.follow(route);
   await paired();
 });
 afterEach(async () => {
@@ -49,7 +49,7 @@ const paired = (): Promise<void> =>
     () => JSON.stringify(gateway.state()),
   );
 
-async function link(to: WebmailRoute = way): Promise<Connection> {
+async function link(to: WebmailRoute = route): Promise<Connection> {
   const socket = connect({ host: to.host, port: to.port });
   const dialled = { socket, hostname: to.host, address: to.host, port: to.port, requirement: NO_REQUIREMENT };
   const opened = await openWebmailConnection(dialled, to, { idleTimeoutMs: 10_000 });
@@ -59,12 +59,12 @@ async function link(to: WebmailRoute = way): Promise<Connection> {
 
 const deliveryOf = (name: string): Delivery => ({
   v: 1,
-  record: recordOf(),
+  record: mailboxRecord(),
   item: { name, atMs: 1000, expiresAtMs: null },
 });
 
-function framed(told: object, sealed: Uint8Array): Buffer {
-  const text = Buffer.from(JSON.stringify(told));
+function framed(header: object, sealed: Uint8Array): Buffer {
+  const text = Buffer.from(JSON.stringify(header));
   const front = Buffer.alloc(4);
   front.writeUInt32BE(text.length);
   return Buffer.concat([front, text, sealed]);
@@ -77,7 +77,7 @@ async function deliver(to: Connection, content: Buffer | Readable, sizeBytes: nu
 
 async function sizeOf(name: string): Promise<number | null> {
   const row = await server.store.item(MAILBOX, name);
-  return row && statSync(server.store.fileOf(MAILBOX, row)).size;
+  return row && statSync(server.store.filePath(MAILBOX, row)).size;
 }
 
 describe('a message for a mailbox', () => {
@@ -127,10 +127,10 @@ describe('a message for a mailbox', () => {
   it('waits while the disk is full', async () => {
     await server.stop();
     const { folder, port } = server;
-    const identity = await makeTlsIdentity('full', Date.now());
+    const identity = await createTlsIdentity('full', Date.now());
     server = await testServer(folder, { port, identity, freeBytesMin: Number.MAX_SAFE_INTEGER });
-    way = await server.wayAs('dmz');
-    gateway.follow(way);
+    route = await server.wayAs('dmz');
+    gateway.follow(route);
     await paired();
     const mail = framed(deliveryOf('m.1'), randomBytes(5 * 1024 * 1024));
     const stream = Readable.from([mail], { objectMode: false });
@@ -145,7 +145,7 @@ describe('a message for a mailbox', () => {
   it('is reported as unread if its recipient has a new key by then, and no message under that key is removed', async () => {
     const unreadable: string[] = [];
     server.store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
-    const anew = recordOf(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
+    const anew = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
     const to = await link();
     for (const delivery of [{ ...deliveryOf('m.new'), record: anew }, deliveryOf('m.old')]) {
       const mail = framed(delivery, Buffer.from('sealed'));
@@ -160,12 +160,12 @@ describe('a message for a mailbox', () => {
 
   it('is sent to no other server, and accepted from no other gateway', async () => {
     await assert.rejects(
-      link({ ...way, fingerprint: '0'.repeat(64) }),
+      link({ ...route, fingerprint: '0'.repeat(64) }),
       /a different server answers at this address/,
     );
-    const { certificate, key } = await makeTlsIdentity('stranger', Date.now());
+    const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     const mail = framed(deliveryOf('m.1'), Buffer.from('x'));
-    const stranger = await link({ ...way, identity: { certificate, key } });
+    const stranger = await link({ ...route, identity: { certificate, key } });
     assert.equal(await deliver(stranger, mail, mail.length), 'later 4.7.0');
   });
 
@@ -175,7 +175,7 @@ describe('a message for a mailbox', () => {
     const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
     const row = (await server.store.item(MAILBOX, 'm.1')) ?? assert.fail();
-    assert.equal(readFileSync(server.store.fileOf(MAILBOX, row), 'utf8'), 'sealed');
+    assert.equal(readFileSync(server.store.filePath(MAILBOX, row), 'utf8'), 'sealed');
   });
 });
 

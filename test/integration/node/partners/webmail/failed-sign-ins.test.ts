@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import type { SessionDeps } from '#node/partners/webmail/session-state.ts';
 import { startSessions } from '#node/partners/webmail/sessions.ts';
-import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { openFailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 
 const NOW = 1_770_000_000_000;
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-failed-'));
@@ -19,7 +19,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('failed sign-ins', () => {
   it('delay an account after five, by at most five minutes, from any network', () => {
-    const failed = failedSignIns(path());
+    const failed = openFailedSignIns(path());
     const waits = Array.from({ length: 6 }, (_, i) => failed.attempt('mia', `net${i}`, NOW + i));
     assert.deepEqual(waits.slice(0, 5), [0, 0, 0, 0, 0]);
     assert.ok((waits[5] ?? 0) > 0);
@@ -33,7 +33,7 @@ describe('failed sign-ins', () => {
   });
 
   it('delay a network that tries many accounts, even if it owns one of them', () => {
-    const failed = failedSignIns(path());
+    const failed = openFailedSignIns(path());
     for (let i = 0; i < 20; i++) {
       assert.equal(failed.attempt(`account${i}`, 'net', NOW + i), 0);
       failed.attempt('own', 'other', NOW + i);
@@ -46,11 +46,11 @@ describe('failed sign-ins', () => {
 
   it('are remembered after a restart and shared with another server, until the right password is given', () => {
     const file = path();
-    const one = failedSignIns(file);
-    for (let i = 0; i < 3; i++) one.attempt('mia', 'net', NOW + i);
-    one.close();
-    const again = failedSignIns(file);
-    const other = failedSignIns(path());
+    const counterA = openFailedSignIns(file);
+    for (let i = 0; i < 3; i++) counterA.attempt('mia', 'net', NOW + i);
+    counterA.close();
+    const again = openFailedSignIns(file);
+    const other = openFailedSignIns(path());
     for (let i = 0; i < 2; i++) other.attempt('mia', 'net', NOW + 10 + i);
     const first = again.since('');
     other.merge(first, NOW + 20);
@@ -65,10 +65,10 @@ describe('failed sign-ins', () => {
   });
 
   it('are not counted if no password was checked because too many users were signing in', async () => {
-    const failed = failedSignIns(path());
+    const failed = openFailedSignIns(path());
     const settings = { ...settingsSchema.parse({}), data: folder }; // No session slot is available.
     const sessions = startSessions({
-      ...{ context: { settings, layout: layoutOf(folder), log: processLog('test') }, failed },
+      ...{ context: { settings, layout: dataLayout(folder), log: createProcessLog('test') }, failed },
       shared: () => ({}),
     } as unknown as SessionDeps);
     const account = { mailbox: 'mia', network: 'net', item: '' };

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { z } from 'zod';
-import { handleRequest, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
+import { defineHandler, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
 import { callGateway, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -20,8 +20,8 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
   const [server, gateway] = await Promise.all([testServer(), testCourier()]);
   const { privateKey, publicKey } = newBoxKey();
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(boxPrivateKey(privateKey), box) };
-  const stop = serveRequests({ layout: gateway.layout, keys, log: processLog('test') }, [
-    handleRequest(SHOUT, async (text) => text.toUpperCase()),
+  const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
+    defineHandler(SHOUT, async (text) => text.toUpperCase()),
   ]);
   t.after(() => Promise.all([stop(), gateway.remove(), server.remove()]));
   gateway.follow(await server.wayAs('dmz'));
@@ -54,8 +54,8 @@ async function serverForGateways(t: TestContext) {
     (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, WHO, unknownTo))?.name;
   async function connect(name: string, isStandby: boolean) {
     const gateway = await testCourier(undefined, name, isStandby);
-    const stop = serveRequests({ layout: gateway.layout, keys, log: processLog('test') }, [
-      handleRequest(WHO, async (unknownTo) => ({ name, ...(unknownTo === name && UNKNOWN_ACCOUNT) })),
+    const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
+      defineHandler(WHO, async (unknownTo) => ({ name, ...(unknownTo === name && UNKNOWN_ACCOUNT) })),
     ]);
     t.after(() => Promise.all([stop(), gateway.remove()]));
     gateway.follow(route);

@@ -26,7 +26,7 @@ for (const [setting, line] of [
     );
     const words = [PROGRAM, 'webmail', '--config', file, '--data', join(folder, 'data')];
     const { code, said } = await new Promise<{ code: unknown; said: string }>((resolve) =>
-      execFile(process.execPath, words, (error, _, said) => resolve({ code: error?.code, said })),
+      execFile(process.execPath, words, (error, _, stderr) => resolve({ code: error?.code, said: stderr })),
     );
     other.close();
     rmSync(folder, { recursive: true, force: true });

@@ -14,22 +14,23 @@ import {
 import {
   chosenLock,
   MAILBOX,
+  mailboxRecord,
   mailNamed,
   octets,
-  recordOf,
 } from '../../../../support/node/partners/webmail/store-folder.ts';
 
 const SOON_MS = 60_000;
-let one: TestServer;
-let two: TestServer;
+let first: TestServer;
+let second: TestServer;
 let gateway: TestCourier;
 
 beforeEach(async () => {
-  [one, two, gateway] = await Promise.all([testServer(), testServer(), testCourier()]);
+  [first, second, gateway] = await Promise.all([testServer(), testServer(), testCourier()]);
 });
-afterEach(() => Promise.all([gateway.remove(), one.remove(), two.remove()]));
+afterEach(() => Promise.all([gateway.remove(), first.remove(), second.remove()]));
 
-const followBoth = async (): Promise<void> => gateway.follow(await one.wayAs('one'), await two.wayAs('two'));
+const followBoth = async (): Promise<void> =>
+  gateway.follow(await first.wayAs('one'), await second.wayAs('two'));
 const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
 
@@ -38,115 +39,115 @@ async function stand(store: MailboxStore): Promise<object> {
   const items = await store.items(MAILBOX);
   const texts = items.map((row) => [
     row.name,
-    { row, text: readFileSync(store.fileOf(MAILBOX, row), 'utf8') },
+    { row, text: readFileSync(store.filePath(MAILBOX, row), 'utf8') },
   ]);
   return { mailbox: await store.mailbox(MAILBOX), items: Object.fromEntries(texts) };
 }
 
 async function areSame(): Promise<boolean> {
-  const [a, b] = await Promise.all([stand(one.store), stand(two.store)]).catch(() => [1, 2]);
+  const [a, b] = await Promise.all([stand(first.store), stand(second.store)]).catch(() => [1, 2]);
   return isDeepStrictEqual(a, b);
 }
 
 describe('two webmail servers', () => {
   it('converge after a partition: messages, flags, drafts, deletions and passwords', async () => {
-    for (const { store } of [one, two]) {
-      await store.putMailbox(recordOf());
+    for (const { store } of [first, second]) {
+      await store.putMailbox(mailboxRecord());
       for (const name of ['m.both', 'm.removed']) await store.putItem(MAILBOX, mailNamed(name), octets(name));
     }
-    await one.store.putItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
-    await one.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
-    await two.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
-    await two.store.putItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
-    await two.store.choose(MAILBOX, chosenLock, 50);
-    const read = (await one.store.item(MAILBOX, 'm.both')) ?? assert.fail();
-    await one.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
-    await two.store.mergeItem(MAILBOX, { ...read, readAtMs: 10, answeredAtMs: 30 });
-    const removed = (await two.store.item(MAILBOX, 'm.removed')) ?? assert.fail();
-    await two.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
+    await first.store.putItem(MAILBOX, mailNamed('m.one'), octets('only one had it'));
+    await first.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at one'));
+    await second.store.putItem(MAILBOX, mailNamed('d.text', { version: 2 }), octets('written at two'));
+    await second.store.putItem(MAILBOX, mailNamed('s.sent'), octets('sent'));
+    await second.store.setChosenPassword(MAILBOX, chosenLock, 50);
+    const read = (await first.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    await first.store.mergeItem(MAILBOX, { ...read, readAtMs: 20 });
+    await second.store.mergeItem(MAILBOX, { ...read, readAtMs: 10, answeredAtMs: 30 });
+    const removed = (await second.store.item(MAILBOX, 'm.removed')) ?? assert.fail();
+    await second.store.mergeItem(MAILBOX, { ...removed, goneAtMs: 40 });
     await followBoth();
     await soon(areSame);
-    assert.deepEqual((await one.store.items(MAILBOX)).map(({ name }) => name).sort(), [
+    assert.deepEqual((await first.store.items(MAILBOX)).map(({ name }) => name).sort(), [
       'd.text',
       'm.both',
       'm.one',
       's.sent',
     ]);
-    const { readAtMs, answeredAtMs } = (await one.store.item(MAILBOX, 'm.both')) ?? assert.fail();
+    const { readAtMs, answeredAtMs } = (await first.store.item(MAILBOX, 'm.both')) ?? assert.fail();
     assert.deepEqual([readAtMs, answeredAtMs], [10, 30]);
-    assert.deepEqual((await one.store.mailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
+    assert.deepEqual((await first.store.mailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
   });
 
   it('are reported in sync only while each has everything', async () => {
     const copies = (): unknown => gateway.state().servers.map(({ hasAllOf = [] }) => hasAllOf);
-    const { putItem } = two.store;
-    two.store.putItem = () => assert.fail('not taken');
-    await one.store.putMailbox(recordOf());
-    await one.store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
+    const { putItem } = second.store;
+    second.store.putItem = () => assert.fail('not taken');
+    await first.store.putMailbox(mailboxRecord());
+    await first.store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     await followBoth();
     await soon(() => gateway.state().servers.some(({ behindSinceMs }) => behindSinceMs !== null));
     assert.deepEqual(gateway.state().servers[1]?.hasAllOf, undefined);
-    two.store.putItem = putItem;
+    second.store.putItem = putItem;
     await soon(() => isDeepStrictEqual(copies(), [['two'], ['one']]));
     assert.ok(await areSame());
   });
 
   it('transfer nothing when they are in sync', async () => {
-    await one.store.putMailbox(recordOf());
+    await first.store.putMailbox(mailboxRecord());
     await followBoth();
     await soon(areSame);
-    const before = [one.store.last, two.store.last];
-    await one.store.choose(MAILBOX, chosenLock, 50);
+    const before = [first.store.lastChangeNumber, second.store.lastChangeNumber];
+    await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
     await soon(areSame);
-    assert.ok(one.store.last > (before[0] ?? 0));
-    const after = [one.store.last, two.store.last];
-    await two.store.putMailbox(recordOf('b'.repeat(32)));
-    await soon(async () => (await one.store.mailbox('b'.repeat(32))) !== null);
+    assert.ok(first.store.lastChangeNumber > (before[0] ?? 0));
+    const after = [first.store.lastChangeNumber, second.store.lastChangeNumber];
+    await second.store.putMailbox(mailboxRecord('b'.repeat(32)));
+    await soon(async () => (await first.store.mailbox('b'.repeat(32))) !== null);
     assert.equal(
-      (await one.store.changes(after[0] ?? 0, 10)).length,
+      (await first.store.changes(after[0] ?? 0, 10)).length,
       1,
       'what came from here does not come back',
     );
   });
 
   it('are two again after one is lost, with all passwords', async () => {
-    await one.store.putMailbox(recordOf());
-    await one.store.choose(MAILBOX, chosenLock, 50);
-    for (let i = 0; i < 30; i++) await one.store.putItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
+    await first.store.putMailbox(mailboxRecord());
+    await first.store.setChosenPassword(MAILBOX, chosenLock, 50);
+    for (let i = 0; i < 30; i++) await first.store.putItem(MAILBOX, mailNamed(`m.${i}`), octets(`mail ${i}`));
     await followBoth();
     await soon(areSame);
-    await one.remove();
+    await first.remove();
     await soon(() =>
       gateway.state().servers.some(({ name, problem }) => name === 'one' && problem?.kind === 'away'),
     );
-    one = await testServer();
-    gateway.follow(await one.wayAs('new'), await two.wayAs('two'));
+    first = await testServer();
+    gateway.follow(await first.wayAs('new'), await second.wayAs('two'));
     await soon(areSame);
-    assert.equal((await one.store.items(MAILBOX)).length, 30);
-    assert.deepEqual((await one.store.mailbox(MAILBOX))?.chosen?.lock, chosenLock);
+    assert.equal((await first.store.items(MAILBOX)).length, 30);
+    assert.deepEqual((await first.store.mailbox(MAILBOX))?.chosen?.lock, chosenLock);
     await soon(() => gateway.state().servers.every(({ problem }) => problem === null));
   });
 
   it('count failed sign-ins together, and have the same messages even if one does not accept the counts', async () => {
-    const { merge } = two.failed;
-    two.failed.merge = () => assert.fail('not taken');
-    one.failed.attempt('mia', 'net', Date.now());
-    await one.store.putMailbox(recordOf());
+    const { merge } = second.failed;
+    second.failed.merge = () => assert.fail('not taken');
+    first.failed.attempt('mia', 'net', Date.now());
+    await first.store.putMailbox(mailboxRecord());
     await followBoth();
     await soon(areSame);
-    two.failed.merge = merge;
-    await one.store.putMailbox(recordOf('b'.repeat(32)));
-    await soon(() => two.failed.since('').failures.some(([, account]) => account === 'mia'));
+    second.failed.merge = merge;
+    await first.store.putMailbox(mailboxRecord('b'.repeat(32)));
+    await soon(() => second.failed.since('').failures.some(([, account]) => account === 'mia'));
   });
 
   it("restore files that the other's disk has lost", async () => {
-    for (const { store } of [one, two]) {
-      await store.putMailbox(recordOf());
+    for (const { store } of [first, second]) {
+      await store.putMailbox(mailboxRecord());
       await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     }
-    const row = (await one.store.item(MAILBOX, 'm.1')) ?? assert.fail();
-    rmSync(one.store.fileOf(MAILBOX, row));
-    one.lost.push({ mailbox: MAILBOX, row });
+    const row = (await first.store.item(MAILBOX, 'm.1')) ?? assert.fail();
+    rmSync(first.store.filePath(MAILBOX, row));
+    first.lost.push({ mailbox: MAILBOX, row });
     await followBoth();
     await soon(areSame);
   });

@@ -17,7 +17,7 @@ import {
   type IssuerPorts,
   requestFromIssuer,
 } from '#node/pki/ca/external-enrolment.ts';
-import { recordedCertificate } from '#node/pki/ca/external-revocation.ts';
+import { loadRecordedCertificate } from '#node/pki/ca/external-revocation.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -46,7 +46,7 @@ let nowMs = Date.now() + MINUTE;
 const models = new ReadModels();
 const sent: ChallengeMail[] = [];
 
-async function seen(): Promise<void> {
+async function waitForModels(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
 
@@ -96,21 +96,28 @@ function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
     exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
   };
-  return { ...gateway.ports, fetch, models, directory: listedUsers(models), seen, nowMs: () => nowMs };
+  return {
+    ...gateway.ports,
+    fetch,
+    models,
+    directory: listedUsers(models),
+    waitForModels,
+    nowMs: () => nowMs,
+  };
 }
 
 function ask(address: string, by = issuer): Promise<EnrolmentResult> {
-  const person = { address, name: '', keepsRefusedKey: true };
-  return requestFromIssuer(ports(), SETTINGS, by, person, meta({ atMs: nowMs }));
+  const user = { address, name: '', keepsRefusedKey: true };
+  return requestFromIssuer(ports(), SETTINGS, by, user, meta({ atMs: nowMs }));
 }
 
 /** What the pipeline does with the newest challenge. */
 async function answerMail(spoolId = `mail-${sent.length}`): Promise<string | null> {
   const { from, to, subject } = sent.at(-1)!;
   const { ledger } = gateway.ports;
-  const answers = challengeHandler({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+  const answers = challengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
   const mail = { address: to, from };
-  await seen();
+  await waitForModels();
   assert.ok(await answers.isExpected(mail));
   const response = await answers.respond({
     ...mail,
@@ -151,9 +158,9 @@ describe('an ACME CA', () => {
     assert.equal((await ask(ann)).kind, 'waits');
     await answerMail();
     const first = await until(ann, 'issued');
-    await seen();
+    await waitForModels();
     assert.equal(
-      models.people.person(ann)?.smime?.signature.certificate,
+      models.users.findEnrolled(ann)?.smime?.signature.certificate,
       first.kind === 'issued' && first.certificate,
     );
     await ask(ann);
@@ -192,9 +199,9 @@ describe('an ACME CA', () => {
   it('cannot be used to flood the log: repeated forgeries of its emails add one event', async () => {
     const iris = 'iris@example.org';
     await ask(iris);
-    await seen();
+    await waitForModels();
     const { ledger } = gateway.ports;
-    const answers = challengeHandler({ models, seen, ledger, node: 'two', nowMs: () => nowMs });
+    const answers = challengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
     const before = (await gateway.events()).length;
     const mail = { address: iris, from: sent.at(-1)!.from, token: 'x'.repeat(22) };
     for (const [at, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
@@ -217,7 +224,7 @@ describe('an ACME CA', () => {
 
 describe('a failing ACME CA', () => {
   const eve = 'eve@example.org';
-  const why = async (): Promise<[string, string, number]> => {
+  const lastFailure = async (): Promise<[string, string, number]> => {
     const end = await ask(eve);
     return [end.kind, 'why' in end ? end.why : '', end.kind === 'waits' ? end.askAtMs - nowMs : 0];
   };
@@ -230,9 +237,9 @@ describe('a failing ACME CA', () => {
       headers: { 'retry-after': '7200' },
     };
     server.answerWith((resource) => (resource === 'order' ? limited : null));
-    assert.deepEqual(await why(), ['waits', 'Too many orders', 7_200_000]);
+    assert.deepEqual(await lastFailure(), ['waits', 'Too many orders', 7_200_000]);
     server.answerWith(() => ({ status: 502 }));
-    assert.match((await why())[1], /no ACME directory found .*502/);
+    assert.match((await lastFailure())[1], /no ACME directory found .*502/);
   });
 
   it('keeps the order, whatever fails along the way', async () => {
@@ -240,7 +247,7 @@ describe('a failing ACME CA', () => {
     await ask(eve);
     server.answerWith((resource) => (resource === 'order' ? { status: 500, detail: 'Database away' } : null));
     nowMs += 20 * MINUTE;
-    assert.deepEqual((await why()).slice(0, 2), ['waits', 'Database away']);
+    assert.deepEqual((await lastFailure()).slice(0, 2), ['waits', 'Database away']);
     server.answerWith(null);
     await answerMail();
     await until(eve, 'issued');
@@ -290,9 +297,9 @@ describe('a failing ACME CA', () => {
 });
 
 it('the directory URL is used as given', () => {
-  assert.equal(acme.addressOf(' https://ca.example/acme/directory'), 'https://ca.example/acme/directory');
+  assert.equal(acme.normalizeUrl(' https://ca.example/acme/directory'), 'https://ca.example/acme/directory');
   for (const written of ['ca.example', 'http://ca.example/directory', 'https://a:b@ca.example/']) {
-    assert.equal(acme.addressOf(written), null);
+    assert.equal(acme.normalizeUrl(written), null);
   }
 });
 
@@ -303,7 +310,7 @@ describe('revocation by ACME', () => {
     await answerMail();
     const issued = await until(rita, 'issued');
     assert.ok(issued.kind === 'issued');
-    const certificate = await recordedCertificate(ports(), issued.certificate);
+    const certificate = await loadRecordedCertificate(ports(), issued.certificate);
     const revoke = async (): Promise<string | undefined> =>
       (await acme.revoke?.(ports(), issuer, { certificate, reason: 'keyCompromise' }))?.kind;
     for (const [status, kind] of [

@@ -14,16 +14,16 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
-import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool, type SessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken, type Token } from '#node/pki/hsm/process/token.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -45,10 +45,10 @@ let gateway: ScratchGateway;
 before(async () => {
   soft = softHsm();
   const { settings } = soft.makeToken('gateway-1');
-  pool = sessionPool(settings, SESSIONS);
-  const refused = refusedPins(join(soft.folder, 'refused'));
-  const limits = { timeoutMs: 20_000, sessionsMax: SESSIONS, log: processLog('test') };
-  token = hsmToken(pool, { pin: settings.pin, refused, ...limits });
+  pool = createSessionPool(settings, SESSIONS);
+  const refused = createRejectedPinStore(join(soft.folder, 'refused'));
+  const limits = { timeoutMs: 20_000, sessionsMax: SESSIONS, log: createProcessLog('test') };
+  token = createHsmToken(pool, { pin: settings.pin, refused, ...limits });
   gateway = await scratchGateway(token);
   const choice = { authorities: true, signing: true, decryption: true, dkim: false };
   const command = { value: choice, at: AT };
@@ -70,16 +70,16 @@ async function certificateOf(sha256: string): Promise<X509Certificate> {
 
 describe('a CA in an HSM', () => {
   it('issues certificates and CRLs that OpenSSL accepts, and its keys exist nowhere else', async () => {
-    const ca = certificateAuthority(gateway.ports, SETTINGS);
+    const ca = createCertificateAuthority(gateway.ports, SETTINGS);
     await ca.ensure(meta());
-    const person = await ca.enrol({ address: 'alice@example.org', name: 'Alice' }, meta());
-    assert.equal(person.kind, 'done');
-    if (person.kind !== 'done') return;
-    const { smime } = person;
+    const user = await ca.enrol({ address: 'alice@example.org', name: 'Alice' }, meta());
+    assert.equal(user.kind, 'done');
+    if (user.kind !== 'done') return;
+    const { smime } = user;
     const revoked = await ca.revoke(smime.signature.certificate, 'superseded', meta());
     assert.equal(revoked.kind, 'done');
-    const root = (await readAuthority(gateway.ports)) ?? assert.fail();
-    const issuer = (await issuerFor(gateway.ports, 'people')) ?? assert.fail();
+    const root = (await readCa(gateway.ports)) ?? assert.fail();
+    const issuer = (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail();
     const chain = { roots: [root.certificate], others: [issuer.certificate] };
     const crl = latestCrl(issuer.state) ?? assert.fail('no list');
     const verdict = async (sha256: string) =>
@@ -96,10 +96,10 @@ describe('a CA in an HSM', () => {
   });
 
   it('decrypts what OpenSSL encrypts to a user', async () => {
-    const ca = certificateAuthority(gateway.ports, SETTINGS);
-    const person = await ca.enrol({ address: 'bob@example.org', name: 'Bob' }, meta());
-    if (person.kind !== 'done') return assert.fail();
-    const { keyId, certificate: sha256 } = person.smime.encryption;
+    const ca = createCertificateAuthority(gateway.ports, SETTINGS);
+    const user = await ca.enrol({ address: 'bob@example.org', name: 'Bob' }, meta());
+    if (user.kind !== 'done') return assert.fail();
+    const { keyId, certificate: sha256 } = user.smime.encryption;
     assert.equal(keyStream(keyId).startsWith('key/'), true);
     const certificate = await certificateOf(sha256);
     const [pem, plain, encrypted] = ['to.pem', 'plain', 'cms'].map((name) => join(soft.folder, name));
@@ -162,7 +162,7 @@ describe('keys that another gateway has generated', () => {
       keys: { testHsmKey, copyToHsm: gateway.ports.keys.copyToHsm },
       models: { ownKeys },
     };
-    const search = handleSearch(parts, () => nowMs);
+    const search = createHandleReconciler(parts, () => nowMs);
     await follow();
     assert.deepEqual(await search.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
     await follow();

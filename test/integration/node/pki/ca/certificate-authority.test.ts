@@ -10,15 +10,15 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { personDecider, personStream, type SmimeKeys } from '#domain/users/person.ts';
+import { type SmimeKeys, userDecider, userStream } from '#domain/users/person.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,
@@ -36,7 +36,7 @@ before(async () => {
 });
 after(() => gateway.stop());
 
-const authority = () => certificateAuthority(gateway.ports, SETTINGS);
+const authority = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 async function equipped(address: string, atMs = AT): Promise<SmimeKeys> {
   const result = await authority().enrol({ address, name: 'Someone' }, meta({ atMs }));
@@ -52,8 +52,8 @@ async function certificateOf(sha256: string): Promise<X509Certificate> {
     : readCertificate(fromBase64Url(state.facts.der));
 }
 
-const rootOf = async () => (await readAuthority(gateway.ports)) ?? assert.fail('no root');
-const issuer = async () => (await issuerFor(gateway.ports, 'people')) ?? assert.fail('no authority');
+const rootOf = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
+const issuer = async () => (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
 
 describe('the built-in CA', () => {
   it('is created once, however many start at the same time: a root and two issuing CAs, with their first CRLs', async () => {
@@ -74,18 +74,18 @@ describe('the built-in CA', () => {
     assert.notEqual(smime.signature.keyId, smime.encryption.keyId);
     const { certificate: root } = await rootOf();
     const { certificate: between, state } = await issuer();
-    const list = verifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
+    const list = toVerifiedCrl(readCrl(latestCrl(state)!), between) ?? assert.fail('not by the authority');
     for (const usage of ['sign', 'encrypt'] as const) {
       const which = usage === 'sign' ? smime.signature : smime.encryption;
       const leaf = await certificateOf(which.certificate);
-      assert.deepEqual(addressesOf(leaf), ['alice@example.org']);
+      assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
       const purpose = usage === 'sign' ? 'smimesign' : 'smimeencrypt';
       const path = { leaf, roots: [root], others: [between] };
       const question = { ...path, purpose, crl: latestCrl(state)!, strict: true } as const;
       assert.equal(opensslVerdict(question), 'OK');
       const pools = { anchors: new CertificatePool([root]), intermediates: new CertificatePool([between]) };
       assert.equal(findPath(leaf, { ...pools, usage, atMs: AT }).ok, true);
-      assert.equal(crlVerdict([list], leaf, AT).kind, 'good');
+      assert.equal(checkCrlStatus([list], leaf, AT).kind, 'good');
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(which.keyId)));
       assert.equal(key.status === 'active' && key.facts.usage, usage);
     }
@@ -111,7 +111,7 @@ describe('the built-in CA', () => {
     const results = await Promise.all([ask(here), ask(here), ask(there), ask(there), ask(here)]);
     const certificates = results.map((r) => (r.kind === 'done' ? r.smime.signature.certificate : r.refusal));
     assert.equal(new Set(certificates).size, 1);
-    const stored = await gateway.ports.ledger.readStream(personStream('bob@EXAMPLE.org'));
+    const stored = await gateway.ports.ledger.readStream(userStream('bob@EXAMPLE.org'));
     assert.deepEqual(
       stored.map((event) => event.kind),
       ['PersonEnrolled', 'PersonEquippedWithSmime'],
@@ -134,11 +134,11 @@ describe('the built-in CA', () => {
       const key = foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
       assert.equal(key.status, 'retired');
     }
-    const person = foldStream(
-      personDecider,
-      await gateway.ports.ledger.readStream(personStream('dora@example.org')),
+    const user = foldStream(
+      userDecider,
+      await gateway.ports.ledger.readStream(userStream('dora@example.org')),
     );
-    assert.deepEqual(person.status === 'enrolled' && person.smime, second);
+    assert.deepEqual(user.status === 'enrolled' && user.smime, second);
   });
 
   it('revokes permanently: the CRL lists it at once, and the user gets new keys', async () => {
@@ -203,11 +203,11 @@ describe('a log whose response is unclear', () => {
         return done;
       },
     };
-    const ca = certificateAuthority({ ledger: forgetful, keys }, SETTINGS);
+    const ca = createCertificateAuthority({ ledger: forgetful, keys }, SETTINGS);
     const result = await ca.enrol({ address: 'gina@example.org', name: 'Gina' }, meta());
     assert.equal(result.kind, 'done');
     assert.ok(lost >= 2);
-    const stored = await ledger.readStream(personStream('gina@example.org'));
+    const stored = await ledger.readStream(userStream('gina@example.org'));
     assert.equal(stored.length, 2);
   });
   it('and that rejects changes: the caller gets the error, and nothing is half done', async () => {
@@ -218,9 +218,9 @@ describe('a log whose response is unclear', () => {
         throw new LogError('no-quorum', 'cut off');
       },
     };
-    const ca = certificateAuthority({ ledger: cut, keys }, SETTINGS);
+    const ca = createCertificateAuthority({ ledger: cut, keys }, SETTINGS);
     await assert.rejects(ca.enrol({ address: 'hugo@example.org', name: '' }, meta()), { code: 'no-quorum' });
-    assert.equal((await ledger.readStream(personStream('hugo@example.org'))).length, 0);
+    assert.equal((await ledger.readStream(userStream('hugo@example.org'))).length, 0);
     assert.equal((await equipped('hugo@example.org')).signature.keyId.length, 36);
   });
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import type { EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
 import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
@@ -23,7 +23,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-const whyOf = (result: EnrolmentResult): string => `${result.kind}: ${'why' in result ? result.why : ''}`;
+const formatResult = (result: EnrolmentResult): string =>
+  `${result.kind}: ${'why' in result ? result.why : ''}`;
 
 const VENDORS = [
   {
@@ -68,7 +69,7 @@ for (const vendor of VENDORS) {
     const ordersOf = (user: string) => server.orders.filter(({ address }) => address === addressOf(user));
     const revoke = (user: string) =>
       connector.revoke!(gateway.ports, issuer, {
-        certificate: certificatesInFile(Buffer.from(ordersOf(user)[0]!.certificate!.pem))[0]!,
+        certificate: readCertificateFile(Buffer.from(ordersOf(user)[0]!.certificate!.pem))[0]!,
         reason: 'affiliationChanged',
       });
 
@@ -78,7 +79,7 @@ for (const vendor of VENDORS) {
       issuer = {
         domain: '*',
         protocol,
-        url: connector.addressOf(server.url)!,
+        url: connector.normalizeUrl(server.url)!,
         trust: server.trust,
         ...account,
       };
@@ -88,12 +89,12 @@ for (const vendor of VENDORS) {
 
     it('issues a certificate with its chain, and renews it with a new key', async () => {
       const first = await ask('ann');
-      assert.ok(first.kind === 'issued', whyOf(first));
+      assert.ok(first.kind === 'issued', formatResult(first));
       assert.equal(
-        gateway.models.people.person(addressOf('ann'))?.smime?.signature.certificate,
+        gateway.models.users.findEnrolled(addressOf('ann'))?.smime?.signature.certificate,
         first.certificate,
       );
-      for (const { sha256 } of certificatesInFile(Buffer.from(server.chain.join(''))))
+      for (const { sha256 } of readCertificateFile(Buffer.from(server.chain.join(''))))
         assert.ok(gateway.models.certificates.get(sha256));
       assert.equal((await ask('ann')).kind, 'issued');
       assert.equal(new Set(ordersOf('ann').map(({ csr }) => csr)).size, 2);
@@ -101,8 +102,8 @@ for (const vendor of VENDORS) {
 
     it('polls a pending order', async () => {
       server.needsApproval = true;
-      assert.equal(whyOf(await ask('bea')), 'waits: ');
-      assert.equal(whyOf(await ask('bea')), 'waits: ');
+      assert.equal(formatResult(await ask('bea')), 'waits: ');
+      assert.equal(formatResult(await ask('bea')), 'waits: ');
       server.issue(ordersOf('bea')[0]!);
       assert.equal((await ask('bea')).kind, 'issued');
       assert.equal(ordersOf('bea').length, 1);
@@ -110,10 +111,10 @@ for (const vendor of VENDORS) {
 
     it('does not order again after a lost response, even if the search fails at first', async () => {
       server.intercept = (request) => (vendor.isOrder(request) ? 'lost' : null);
-      assert.match(whyOf(await ask('cid')), /^waits: .+/);
+      assert.match(formatResult(await ask('cid')), /^waits: .+/);
       for (const reply of [vendor.error('search is down'), { status: 200, body: {} }]) {
         server.intercept = (request) => (vendor.isSearch(request) ? reply : null);
-        assert.match(whyOf(await ask('cid')), /^waits: .+/);
+        assert.match(formatResult(await ask('cid')), /^waits: .+/);
       }
       server.intercept = null;
       assert.equal((await ask('cid')).kind, 'issued');
@@ -124,7 +125,7 @@ for (const vendor of VENDORS) {
       server.needsApproval = true;
       await ask('dan');
       ordersOf('dan')[0]!.state = 'rejected';
-      assert.match(whyOf(await ask('dan')), vendor.rejected);
+      assert.match(formatResult(await ask('dan')), vendor.rejected);
       server.needsApproval = false;
       assert.equal((await ask('dan')).kind, 'issued');
     });
@@ -132,25 +133,25 @@ for (const vendor of VENDORS) {
     it("passes on the CA's reason for not accepting an order", async () => {
       server.intercept = (request) =>
         vendor.isOrder(request) ? vendor.error('Domain\nnot validated') : null;
-      assert.match(whyOf(await ask('eli')), /^refused: Domain not validated/);
+      assert.match(formatResult(await ask('eli')), /^refused: Domain not validated/);
     });
 
     it('waits as long as the rate limit demands', async () => {
       server.intercept = () => ({ status: 429, headers: { 'retry-after': '7200' } });
       const result = await ask('fay');
-      assert.equal(whyOf(result), "waits: the CA's rate limit was reached (HTTP status 429)");
+      assert.equal(formatResult(result), "waits: the CA's rate limit was reached (HTTP status 429)");
       assert.ok(result.kind === 'waits' && result.askAtMs > gateway.ports.nowMs() + 7_000_000);
     });
 
     it('names a wrong API key', async () => {
       const wrong = { ...issuer, ...vendor.account(await gateway.seal('wrong')) };
-      assert.match(whyOf(await ask('gus', wrong)), /^waits: \w+ rejected the .*API key$/);
+      assert.match(formatResult(await ask('gus', wrong)), /^waits: \w+ rejected the .*API key$/);
     });
 
     it('certifies a person only with an unambiguous name', async () => {
       const personal = { ...issuer, ...vendor.personal };
       assert.match(
-        whyOf(await ask('jan', personal, 'Jan Peter van der Berg')),
+        formatResult(await ask('jan', personal, 'Jan Peter van der Berg')),
         /^refused: .*Surname, Given names/,
       );
       assert.equal(ordersOf('jan').length, 0);
@@ -192,7 +193,7 @@ it('digicert recognises its own order by the key if orders do not show their CSR
   const server = await digicertServer('127.0.0.1', false);
   t.after(() => server.close());
   const account = VENDORS[1].account(await gateway.seal(DIGICERT.apiKey));
-  const url = CONNECTORS.digicert.addressOf(server.url)!;
+  const url = CONNECTORS.digicert.normalizeUrl(server.url)!;
   const ask = () =>
     gateway.ask(
       { domain: '*', protocol: 'digicert', url, trust: server.trust, ...account },

@@ -8,8 +8,8 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { personDecider } from '#domain/users/person.ts';
-import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { userDecider } from '#domain/users/person.ts';
+import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { renewOpenPgpKeys } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -55,13 +55,13 @@ async function equip(address: string): Promise<Uint8Array> {
 
 describe('the company key', () => {
   it('is created once, despite concurrent requests', async () => {
-    const certifiers = await Promise.all([1, 2, 3].map(() => companyCertifier(gateway.ports, now())));
-    assert.equal(new Set(certifiers.map((one) => one?.keyId)).size, 1);
+    const certifiers = await Promise.all([1, 2, 3].map(() => getCompanyCertifier(gateway.ports, now())));
+    assert.equal(new Set(certifiers.map((certifier) => certifier?.keyId)).size, 1);
     assert.equal(certifiers[0]?.keyId, await companyKeyId());
   });
 
   it("certifies users' keys when they are created", async () => {
-    gpg.mustRun(['--import'], (await companyCertifier(gateway.ports, now()))!.publicKey);
+    gpg.mustRun(['--import'], (await getCompanyCertifier(gateway.ports, now()))!.publicKey);
     gpg.mustRun(['--import'], await equip('alice@example.org'));
     const seen = gpg.mustRun(['--check-sigs', 'alice@example.org']).toString();
     assert.match(seen, /sig!\s+[0-9A-F]{16}\s+\S+\s+\S+ \(certifies keys\)/);
@@ -93,7 +93,7 @@ describe('the company key', () => {
     assert.equal(await renewOpenPgpKeys(models, gateway.ports, now(), assert.fail), 0);
     assert.equal(await renewOpenPgpKeys(models, gateway.ports, meta({ atMs }), assert.fail), 1);
     const events = await gateway.ports.ledger.readStream('person/alice@example.org');
-    const state = foldStream(personDecider, events);
+    const state = foldStream(userDecider, events);
     assert.ok(state.status === 'enrolled' && (state.openPgp?.notAfter ?? 0) > atMs + 700 * 86_400_000);
   });
 
@@ -102,7 +102,7 @@ describe('the company key', () => {
     const models = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     const { ports } = gateway;
-    const broken = models.people.person('xena@example.org')?.openPgp?.keyId;
+    const broken = models.users.findEnrolled('xena@example.org')?.openPgp?.keyId;
     const extendOpenPgp: typeof ports.keys.extendOpenPgp = async (request) => {
       if (request.keyId === broken) throw new Error('its secret is damaged');
       return ports.keys.extendOpenPgp(request);
@@ -112,14 +112,14 @@ describe('the company key', () => {
       models,
       { ...ports, keys: { ...ports.keys, extendOpenPgp } },
       meta({ atMs: Date.now() + 400 * 86_400_000 }),
-      (address, why) => failures.push(`${address}: ${why}`),
+      (address, reason) => failures.push(`${address}: ${reason}`),
     );
     assert.deepEqual(failures, ['xena@example.org: its secret is damaged']);
     assert.ok(renewed > 0);
-    const yves = foldStream(personDecider, await ports.ledger.readStream('person/yves@example.org'));
+    const yves = foldStream(userDecider, await ports.ledger.readStream('person/yves@example.org'));
     assert.notEqual(
       yves.status === 'enrolled' && yves.openPgp?.keyId,
-      models.people.person('yves@example.org')?.openPgp?.keyId,
+      models.users.findEnrolled('yves@example.org')?.openPgp?.keyId,
     );
   });
 

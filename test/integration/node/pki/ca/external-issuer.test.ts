@@ -12,14 +12,14 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { est } from '#node/pki/ca/connectors/est.ts';
 import {
   type EnrolmentResult,
   type IssuerPorts,
   requestFromIssuer,
 } from '#node/pki/ca/external-enrolment.ts';
-import { enrolDuePeople } from '#node/pki/ca/external-enrolment-job.ts';
+import { enrolDueUsers } from '#node/pki/ca/external-enrolment-job.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -43,7 +43,7 @@ const clock = (): number => Date.now() + 60_000;
 let nowMs = clock();
 const models = new ReadModels();
 
-async function seen(): Promise<void> {
+async function waitForModels(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
 
@@ -67,7 +67,14 @@ function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
     exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
   };
-  return { ...gateway.ports, fetch, models, directory: listedUsers(models), seen, nowMs: () => nowMs };
+  return {
+    ...gateway.ports,
+    fetch,
+    models,
+    directory: listedUsers(models),
+    waitForModels,
+    nowMs: () => nowMs,
+  };
 }
 function ask(
   address: string,
@@ -93,12 +100,12 @@ describe('a certificate from EST', () => {
     assert.equal(last().operation, 'simpleenroll');
     assert.equal(last().contentType, 'application/pkcs10');
     assert.match(textOf(last().request), /email:alice@example\.org/);
-    await seen();
-    const smime = models.people.person('alice@example.org')?.smime;
+    await waitForModels();
+    const smime = models.users.findEnrolled('alice@example.org')?.smime;
     assert.equal(smime?.signature.certificate, end.certificate);
     const { facts } = models.certificates.get(end.certificate)!;
     assert.equal(facts.keyId, smime?.signature.keyId);
-    const above = models.certificates.authorities().map((one) => one.facts.subject);
+    const above = models.certificates.authorities().map((certificate) => certificate.facts.subject);
     assert.deepEqual(above.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
   });
 
@@ -157,7 +164,7 @@ describe('a CA that needs more time', () => {
     nowMs += HOUR;
     assert.equal((await ask(bert)).kind, 'waits');
     assert.equal(server.asked.length, count);
-    assert.equal(models.people.person(bert)?.smime ?? null, null);
+    assert.equal(models.users.findEnrolled(bert)?.smime ?? null, null);
 
     server.answerWith(null);
     const { request } = last();
@@ -177,8 +184,11 @@ describe('a CA that needs more time', () => {
 });
 
 describe('a CA that is not issuing', () => {
-  const why = async (by: Partial<ExternalIssuer>, whom = 'carl@example.org'): Promise<string> => {
-    const end = await ask(whom, { ...issuer, ...by });
+  const refusalReason = async (
+    by: Partial<ExternalIssuer>,
+    address = 'carl@example.org',
+  ): Promise<string> => {
+    const end = await ask(address, { ...issuer, ...by });
     assert.ok(end.kind === 'waits' && end.askAtMs > nowMs, JSON.stringify(end));
     return end.why;
   };
@@ -186,19 +196,19 @@ describe('a CA that is not issuing', () => {
   it('is reported with the reason', async () => {
     const data = Buffer.from('wrong');
     const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
-    assert.match(await why({ user: { name: EST_USER.name, password } }), /user name or password/);
-    assert.match(await why({ trust: null }), /self-signed certificate/);
+    assert.match(await refusalReason({ user: { name: EST_USER.name, password } }), /user name or password/);
+    assert.match(await refusalReason({ trust: null }), /self-signed certificate/);
     assert.match(
-      await why({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
+      await refusalReason({ url: issuer.url.replace('mail', 'nobody') }, 'cleo@example.org'),
       /no EST server/,
     );
     server.answerWith(() => ({ status: 503 }));
-    assert.match(await why({}), /HTTP status 503/);
+    assert.match(await refusalReason({}), /HTTP status 503/);
   });
 
   it('can be asked again at once, with the existing key', async () => {
-    const keys = () => models.ownKeys.ofAddress('carl@example.org').length;
-    await seen();
+    const keys = () => models.ownKeys.listByAddress('carl@example.org').length;
+    await waitForModels();
     assert.equal(keys(), 1);
     assert.equal((await ask('carl@example.org')).kind, 'issued');
     assert.equal(keys(), 1);
@@ -215,8 +225,8 @@ describe('an unusable response', () => {
     server.answerWith(() => ({ status, body, headers: { ...(type && { 'content-type': type }) } }));
     const end = await ask(dora, issuer, true);
     assert.ok(end.kind === 'refused', JSON.stringify(end));
-    await seen();
-    assert.equal(models.people.person(dora)?.smime ?? null, null);
+    await waitForModels();
+    assert.equal(models.users.findEnrolled(dora)?.smime ?? null, null);
     return end.why;
   };
 
@@ -234,8 +244,8 @@ describe('an unusable response', () => {
   });
 
   it('costs one key, however often the request is repeated', () => {
-    assert.equal(models.ownKeys.ofAddress(dora).length, 1);
-    const [key] = models.ownKeys.ofAddress(dora);
+    assert.equal(models.ownKeys.listByAddress(dora).length, 1);
+    const [key] = models.ownKeys.listByAddress(dora);
     assert.ok(last().request.includes(Buffer.from(fromBase64Url(key!.facts.publicKey))));
   });
 });
@@ -247,15 +257,15 @@ describe('in the background', () => {
     const from = server.asked.length;
     const log = pino({ level: 'silent' });
     const options = { ports: ports(), settings: SETTINGS, node: 'one', log, isActive: async () => true };
-    await enrolDuePeople(options, new AbortController().signal);
-    await seen();
+    await enrolDueUsers(options, new AbortController().signal);
+    await waitForModels();
     return server.asked.slice(from).map(({ operation, request }) => {
       return `${operation} ${/email:(\w+)/.exec(textOf(request))?.[1]}`;
     });
   }
 
   before(async () => {
-    const ca = certificateAuthority(gateway.ports, SETTINGS);
+    const ca = createCertificateAuthority(gateway.ports, SETTINGS);
     // Domain keys are kept, because partners have assigned their certificate.
     for (const name of ['domain-confidentiality-authority', 'fred', 'gina']) {
       await ca.enrol({ address: `${name}@one.example.org`, name: '' }, meta({ atMs: clock() }));
@@ -263,7 +273,7 @@ describe('in the background', () => {
     const set = { type: 'SetExternalIssuer', ...issuer, domain: 'one.example.org', at: 1 } as const;
     const { ledger } = gateway.ports;
     await execute(ledger, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, set, meta());
-    await seen();
+    await waitForModels();
   });
 
   it('a failing issuer is asked about only one user until it responds', async () => {
@@ -275,7 +285,7 @@ describe('in the background', () => {
   it('users who sign get certificates, once', async () => {
     assert.deepEqual(await round(1), ['simpleenroll fred', 'simpleenroll gina']);
     assert.deepEqual(await round(1), []);
-    const { signature } = models.people.person('gina@one.example.org')!.smime!;
+    const { signature } = models.users.findEnrolled('gina@one.example.org')!.smime!;
     assert.match(models.certificates.get(signature.certificate)!.facts.issuer, /Est Ltd/);
   });
 
@@ -294,11 +304,11 @@ describe('the URL of an EST server', () => {
   it('is accepted in its common forms', () => {
     const whole = 'https://ca.example/.well-known/est';
     for (const written of ['https://ca.example', `${whole}/`, ` ${whole}/simpleenroll`]) {
-      assert.equal(est.addressOf(written), whole);
+      assert.equal(est.normalizeUrl(written), whole);
     }
-    assert.equal(est.addressOf(`${whole}/mail`), `${whole}/mail`);
+    assert.equal(est.normalizeUrl(`${whole}/mail`), `${whole}/mail`);
     for (const written of ['ca.example', 'http://ca.example', 'https://a:b@ca.example', `${whole}?a=b`]) {
-      assert.equal(est.addressOf(written), null);
+      assert.equal(est.normalizeUrl(written), null);
     }
   });
 });

@@ -13,27 +13,27 @@ import {
 import {
   externalRequestDecider,
   externalRequestStream,
-  unusableBecause,
+  formatUnusableReason,
 } from '#domain/pki/certificates/external-request.ts';
 import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
-import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import type { UserFacts } from '#domain/policy/facts.ts';
+import { type UserCommand, userDecider, userStream } from '#domain/users/person.ts';
 import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
 import { forecastOrders } from '#node/admin/features/pki/authorities/issuer-policy.ts';
 import type { Undated } from '#node/admin/server/api/service-deps.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
-import { certificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { createCertificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
-import { enrolDuePeople } from '#node/pki/ca/external-enrolment-job.ts';
+import { enrolDueUsers } from '#node/pki/ca/external-enrolment-job.ts';
 import { needsOrder } from '#node/pki/ca/external-orders.ts';
-import { dueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
-import { requestForPerson } from '#node/pki/ca/person-csr.ts';
-import { reissueStep } from '#node/pki/ca/reissue-job.ts';
+import { listDueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
+import { requestForUser } from '#node/pki/ca/person-csr.ts';
+import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
@@ -44,13 +44,13 @@ import {
 import { meta, SETTINGS } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import type { VendorServer } from '../../../../support/node/pki/ca/vendor-server.ts';
 
-const settings = { ...SETTINGS, rootKey: SETTINGS.issuingKey, personKey: SETTINGS.issuingKey };
+const settings = { ...SETTINGS, rootKey: SETTINGS.issuingKey, userKey: SETTINGS.issuingKey };
 const RUNNING = new AbortController().signal;
 let server: VendorServer;
 let gateway: EnrollingGateway;
 let ports: IssuerPorts;
 let issuer: ExternalIssuer;
-let listed: Record<string, Partial<PersonFacts>>;
+let listed: Record<string, Partial<UserFacts>>;
 let aheadMs: number;
 let firstOrder: number;
 
@@ -61,12 +61,16 @@ after(() => server?.close());
 beforeEach(async () => {
   gateway = await enrollingGateway();
   [listed, aheadMs, firstOrder] = [{}, 10 * MINUTE_MS, server.orders.length];
-  const about = (address: string): PersonFacts => ({
+  const getUserFacts = (address: string): UserFacts => ({
     groups: [],
     attributes: {},
     ...listed[nameOf(address)],
   });
-  ports = { ...gateway.ports, directory: { about, ask: async () => {} }, nowMs: () => Date.now() + aheadMs };
+  ports = {
+    ...gateway.ports,
+    directory: { getUserFacts, prefetch: async () => {} },
+    nowMs: () => Date.now() + aheadMs,
+  };
   const account = {
     user: null,
     secret: await gateway.seal(DIGICERT.apiKey),
@@ -75,7 +79,7 @@ beforeEach(async () => {
   issuer = {
     domain: '*',
     protocol: 'digicert',
-    url: CONNECTORS.digicert.addressOf(server.url)!,
+    url: CONNECTORS.digicert.normalizeUrl(server.url)!,
     trust: server.trust,
     ...account,
     autoRevoke: true,
@@ -103,12 +107,12 @@ async function run<C, E extends { type: string }, S>(
 ) {
   const result = await execute(ports.ledger, decider, stream, { ...command, at: ports.nowMs() } as C, now());
   assert.equal(result.kind, 'done');
-  await ports.seen();
+  await ports.waitForModels();
 }
 const connect = (change: Partial<ExternalIssuer> = {}) =>
   run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'SetExternalIssuer', ...issuer, ...change });
-const change = (name: string, command: Undated<PersonCommand>) =>
-  run(personDecider, personStream(at(name)), command);
+const change = (name: string, command: Undated<UserCommand>) =>
+  run(userDecider, userStream(at(name)), command);
 const synchronise = (name: string, id = name) =>
   change(name, {
     type: 'EnrolPerson',
@@ -122,13 +126,13 @@ const retire = (name: string, to: string | null = null) =>
 
 /** As the first signed message does. */
 async function send(...names: string[]): Promise<void> {
-  const authority = certificateAuthority(ports, settings);
+  const authority = createCertificateAuthority(ports, settings);
   for (const name of names)
     await authority.enrol(
       { address: at(name), name: '', atFirstNeed: true },
       { ...now(), actor: 'node/one' },
     );
-  await ports.seen();
+  await ports.waitForModels();
 }
 
 /** As `keys request --send` does. */
@@ -155,8 +159,8 @@ async function round(afterMs = 0): Promise<string[]> {
   const { length } = server.orders;
   const options = jobOptions();
   await revokeDue(options, RUNNING);
-  await ports.seen();
-  await enrolDuePeople(options, RUNNING);
+  await ports.waitForModels();
+  await enrolDueUsers(options, RUNNING);
   return server.orders.slice(length).map(({ address }) => nameOf(address));
 }
 
@@ -178,7 +182,7 @@ describe('orders', () => {
   });
 
   it('wait for a directory that has not responded', async () => {
-    listed = { jan: { unknown: {} as NonNullable<PersonFacts['unknown']> } };
+    listed = { jan: { unknown: {} as NonNullable<UserFacts['unknown']> } };
     await send('jan');
     await connect();
     assert.deepEqual(await round(), []);
@@ -208,7 +212,7 @@ describe('orders', () => {
     const subject = { address: at('d'), name: '', keepsRefusedKey: false };
     const result = await requestFromIssuer(ports, settings, connection, subject, now());
     assert.deepEqual(result, { kind: 'not-possible', refusal: 'order-limit' });
-    assert.equal(ports.models.externalIssuing.countsOf(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
+    assert.equal(ports.models.externalIssuing.getOrderCounts(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
     await connect({ ordersPerMonth: 3 });
     assert.deepEqual(await round(), ['d']);
   });
@@ -250,18 +254,18 @@ describe('orders', () => {
     server.needsApproval = true;
     await round();
     server.issue(orders()[0]!);
-    const ask = async (addresses: readonly string[]) => {
+    const prefetch = async (addresses: readonly string[]) => {
       if (addresses.length > 0) await request('ann');
     };
-    ports = { ...ports, directory: { ...ports.directory, ask } };
+    ports = { ...ports, directory: { ...ports.directory, prefetch } };
     assert.deepEqual([await round(HOUR_MS), states()], [[], ['ann issued']]);
   });
 
   it('are not repeated by a gateway whose read models are behind', async () => {
     await send('ann');
     await connect();
-    await request('ann', { ...ports, seen: async () => {} });
-    await enrolDuePeople(jobOptions(), RUNNING);
+    await request('ann', { ...ports, waitForModels: async () => {} });
+    await enrolDueUsers(jobOptions(), RUNNING);
     assert.deepEqual(states(), ['ann issued']);
   });
 
@@ -285,7 +289,7 @@ describe('orders', () => {
 describe('an EST connection without options', () => {
   const plain = { protocol: 'est', secret: undefined, product: undefined, autoRevoke: undefined } as const;
   const isDue = (name: string, afterMs = 0): boolean =>
-    needsOrder(ports.models, ports.models.people.person(at(name))!, ports.nowMs() + afterMs);
+    needsOrder(ports.models, ports.models.users.findEnrolled(at(name))!, ports.nowMs() + afterMs);
 
   it('is not stopped by unusable certificates', async () => {
     await connect(plain);
@@ -300,7 +304,7 @@ describe('an EST connection without options', () => {
       });
       await run(externalRequestDecider, stream, {
         type: 'RefuseExternalRequest',
-        why: unusableBecause('no'),
+        why: formatUnusableReason('no'),
       });
     }
     assert.deepEqual(
@@ -322,16 +326,16 @@ describe('an EST connection without options', () => {
   it('does not wait for an imported certificate to expire', async () => {
     aheadMs = -HOUR_MS;
     await send('ann');
-    const csr = await requestForPerson(ports, settings, { address: at('ann'), name: '' }, now());
+    const csr = await requestForUser(ports, settings, { address: at('ann'), name: '' }, now());
     assert.ok(csr.kind === 'done');
-    const order = server.order(requestPem(csr.request), {});
+    const order = server.order(csrToPem(csr.request), {});
     const by = ['-CA', 'issuing.pem', '-CAkey', 'issuing.key', '-extfile', 'extensions', '-days', '365'];
-    const [leaf] = certificatesInFile(server.authority.run(['x509', '-req', ...by], order.csr));
+    const [leaf] = readCertificateFile(server.authority.run(['x509', '-req', ...by], order.csr));
     await run(certificateDecider, certificateStream(leaf!.sha256), {
       type: 'ImportCertificate',
       origin: 'operator',
       keyKnownFor: [],
-      ...factsOfCertificate(leaf!, null),
+      ...toCertificateFacts(leaf!, null),
     });
     aheadMs = HOUR_MS;
     await connect();
@@ -404,7 +408,7 @@ describe('revocation at the CA', () => {
 
   it("follows an operator's revocation, with its reason; the user gets a new certificate", async () => {
     await revokeCertificate(ports, signingKey('ann').certificate, 'keyCompromise', now());
-    await ports.seen();
+    await ports.waitForModels();
     await round();
     assert.deepEqual(
       [states(), orders()[0]?.revocationReason],
@@ -464,7 +468,7 @@ describe('revocation at the CA', () => {
   });
 
   it('is left to the operator if the protocol has none, and is not due if it is switched off', async () => {
-    const reasons = () => dueRevocations(ports.models, ports.nowMs()).map(({ why }) => why);
+    const reasons = () => listDueRevocations(ports.models, ports.nowMs()).map(({ problem }) => problem);
     await connect({ protocol: 'est' });
     await change('ann', { type: 'RemovePerson' });
     await round();
@@ -486,19 +490,19 @@ describe('a bulk reissue', () => {
   /** Starts like a gateway without local state, and runs until there is nothing to do. */
   async function work(): Promise<string> {
     const ledger = { ...ports.ledger, head: async () => ({ position: 0n, hash: new Uint8Array(32) }) };
-    const step = reissueStep({
+    const step = createReissueStep({
       ...{ ca: ports, models: ports.models, nowMs: ports.nowMs, node: 'one', wait: async () => {} },
-      ledger: ledger as Parameters<typeof reissueStep>[0]['ledger'],
-      authority: certificateAuthority(ports, settings),
-      feed: { reached: ports.seen },
+      ledger: ledger as Parameters<typeof createReissueStep>[0]['ledger'],
+      certificateAuthority: createCertificateAuthority(ports, settings),
+      feed: { reached: ports.waitForModels },
       external: { ports, settings },
     });
     for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'it does not end');
-    await ports.seen();
+    await ports.waitForModels();
     return (await state()).status;
   }
 
-  async function begin(people: number, fields: Partial<ReissuePlan>): Promise<void> {
+  async function begin(userCount: number, fields: Partial<ReissuePlan>): Promise<void> {
     aheadMs += DAY_MS; // So the new certificates are backdated to before the start.
     const plan = {
       scope: { kind: 'all' },
@@ -509,7 +513,7 @@ describe('a bulk reissue', () => {
       first: null,
       ...fields,
     } as const;
-    await run(reissueDecider, REISSUE_STREAM, { type: 'BeginReissue', plan, people });
+    await run(reissueDecider, REISSUE_STREAM, { type: 'BeginReissue', plan, people: userCount });
   }
 
   it('orders once for each user, in stages and within the limit, and revokes only what is replaced', async () => {
@@ -528,7 +532,7 @@ describe('a bulk reissue', () => {
     server.issue(orders()[2]!);
     await round(HOUR_MS);
     assert.equal(await work(), 'paused');
-    const { orders: used } = ports.models.externalIssuing.countsOf(
+    const { orders: used } = ports.models.externalIssuing.getOrderCounts(
       { domain: '*', group: 'public' },
       ports.nowMs(),
     );
@@ -566,7 +570,7 @@ describe('a bulk reissue', () => {
 describe('a message whose sender has no certificate from the external CA yet', () => {
   it('waits only for a limited time, and only for an order that can succeed', async () => {
     let isWritable = true;
-    const waits = certificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => isWritable });
+    const waits = createCertificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => isWritable });
     const mustWait = (name: string, waitedMs = 0): Promise<boolean> =>
       waits.check(at(name), signingKey(name).keyId, ports.nowMs() - waitedMs).then(
         () => false,

@@ -9,14 +9,8 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import {
-  issuerFor,
-  latestCrl,
-  type OwnAuthority,
-  readAuthority,
-  readIssuingCas,
-} from '#node/pki/ca/own-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { findIssuingCa, latestCrl, type OwnCa, readCa, readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   meta,
@@ -28,10 +22,10 @@ import { gpgsmVerdicts } from '../../formats/crypto/x509/gpgsm-verdicts.ts';
 
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // GnuPG can only use the real clock.
 let gateway: ScratchGateway;
-let root: OwnAuthority;
+let root: OwnCa;
 let oldLeaf: X509Certificate;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 const now = () => meta({ atMs: nowMs });
 
 async function certificateFor(address: string): Promise<X509Certificate> {
@@ -53,9 +47,9 @@ after(() => gateway?.stop());
 
 describe('an issuing CA under a root that used to issue directly', () => {
   it('issues from now on, and trusting the root covers both its certificates and the old ones', async () => {
-    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'internal');
+    assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'internal');
     assert.deepEqual(await ca().createIssuing('people', now()), ['people-1', 'servers-1']);
-    const between = (await issuerFor(gateway.ports, 'people'))!;
+    const between = (await findIssuingCa(gateway.ports, 'people'))!;
     const leaf = await certificateFor('new@example.org');
     assert.equal(leaf.issuer.key, between.certificate.subject.key);
     const path = { roots: [root.certificate], others: [between.certificate], atMs: nowMs } as const;
@@ -67,29 +61,29 @@ describe('an issuing CA under a root that used to issue directly', () => {
   });
 
   it("is referenced in its certificates: its CRL, its own certificate, and the root's CRL", async () => {
-    const people = (await readAuthority(gateway.ports, 'people-1'))!;
+    const usersCa = (await readCa(gateway.ports, 'people-1'))!;
     const leaf = await certificateFor('new@example.org');
     assert.deepEqual(leaf.extensions.crlUrls, ['http://gateway.example.org/people-1.crl']);
     assert.deepEqual(leaf.extensions.issuerUrls, ['http://gateway.example.org/people-1.cer']);
-    assert.deepEqual(people.certificate.extensions.crlUrls, [SETTINGS.crlUrl]);
-    assert.deepEqual(people.certificate.extensions.issuerUrls, ['http://gateway.example.org/ca.cer']);
-    assert.match(people.facts.subject, /CN=Example Mail CA Issuing 1, O=Example Ltd, C=NL/);
+    assert.deepEqual(usersCa.certificate.extensions.crlUrls, [SETTINGS.crlUrl]);
+    assert.deepEqual(usersCa.certificate.extensions.issuerUrls, ['http://gateway.example.org/ca.cer']);
+    assert.match(usersCa.facts.subject, /CN=Example Mail CA Issuing 1, O=Example Ltd, C=NL/);
   });
 
   it('is created once if two gateways do it at the same time', async () => {
     const tries = await Promise.allSettled([1, 2].map(() => ca().createIssuing('people', now())));
     assert.deepEqual(tries.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
-    const refused = tries.find((one) => one.status === 'rejected');
+    const refused = tries.find((result) => result.status === 'rejected');
     assert.equal(refused?.reason.code, 'version-conflict');
     const { state } = await readIssuingCas(gateway.ports);
     assert.deepEqual(state.known, ['internal', 'people-1', 'servers-1', 'people-2']);
   });
 
   it('can be revoked by the root', async () => {
-    const people = (await readAuthority(gateway.ports, 'people-1'))!;
-    assert.deepEqual(await ca().revoke(people.facts.sha256, 'cACompromise', now()), { kind: 'done' });
-    const { state } = (await readAuthority(gateway.ports))!;
-    const question = { leaf: people.certificate, roots: [root.certificate], atMs: nowMs };
+    const usersCa = (await readCa(gateway.ports, 'people-1'))!;
+    assert.deepEqual(await ca().revoke(usersCa.facts.sha256, 'cACompromise', now()), { kind: 'done' });
+    const { state } = (await readCa(gateway.ports))!;
+    const question = { leaf: usersCa.certificate, roots: [root.certificate], atMs: nowMs };
     assert.match(opensslVerdict({ ...question, crl: latestCrl(state)! }), /certificate revoked/);
   });
 });

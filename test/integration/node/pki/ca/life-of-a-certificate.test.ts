@@ -15,10 +15,10 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
-import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { decryptCertificates } from '#node/pki/keyring/own-keys.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
+import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { opensslVerdict, pem } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
@@ -47,7 +47,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 /** As each signed message requests it; she signs with the one that is recorded. */
 async function certificateAt(atMs: number): Promise<X509Certificate> {
@@ -74,7 +74,7 @@ function encrypted(to: X509Certificate, text: string): Buffer {
 async function read(cms: Buffer): Promise<string> {
   const report = await openEnvelope({
     cms: () => [cms],
-    keys: decryptCertificates(models, alice).map(({ keyId, certificate }) => {
+    keys: listDecryptionCertificates(models, alice).map(({ keyId, certificate }) => {
       return { keyId, certificate: readCertificate(certificate) };
     }),
     port: gateway.ports.keys,
@@ -86,8 +86,8 @@ async function read(cms: Buffer): Promise<string> {
 
 /** The verdict of an external user who trusts the root and has the issuer's CRL. */
 async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
-  const issuer = (await issuerFor(gateway.ports, 'people'))!;
-  const root = (await readAuthority(gateway.ports))!;
+  const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
+  const root = (await readCa(gateway.ports))!;
   return opensslVerdict({
     leaf,
     roots: [root.certificate],
@@ -130,7 +130,7 @@ describe('the life cycle of a certificate', () => {
   it('ends when its CA is revoked, and the next message has a certificate from the next CA', async () => {
     const atMs = second.notBeforeMs + 200 * DAY;
     const old = await certificateAt(atMs);
-    const issuer = (await issuerFor(gateway.ports, 'people'))!;
+    const issuer = (await findIssuingCa(gateway.ports, 'people'))!;
     await ca().createIssuing('people', meta({ atMs }));
     assert.equal((await certificateAt(atMs)).sha256, old.sha256);
     await ca().revoke(issuer.facts.sha256, 'cACompromise', meta({ atMs }));

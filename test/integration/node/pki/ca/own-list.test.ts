@@ -1,14 +1,10 @@
 /** A CRL that is too long for an event is rebuilt from the log byte for byte, and OpenSSL verifies it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import {
-  authorityDecider,
-  authorityStream,
-  type SerialWithExpiry,
-} from '#domain/pki/certificates/authority.ts';
+import { caDecider, caStream, type SerialWithExpiry } from '#domain/pki/certificates/authority.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -24,8 +20,8 @@ const SERIALS = 20_000; // Ten thousand users with two certificates each.
 const PART = 5_000;
 let gateway: ScratchGateway;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
-const own = async () => (await readAuthority(gateway.ports, 'people-1'))!;
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
+const own = async () => (await readCa(gateway.ports, 'people-1'))!;
 const serials = (from: number): SerialWithExpiry[] =>
   Array.from({ length: PART }, (_, i) => ({
     serial: (0x40000000000000000000000000000000n + BigInt(from + i)).toString(16),
@@ -34,8 +30,8 @@ const serials = (from: number): SerialWithExpiry[] =>
 
 async function revoke(from: number): Promise<void> {
   const command = { type: 'RevokeSerials', serials: serials(from), reason: 'superseded', at: AT } as const;
-  const stream = authorityStream('people-1');
-  await execute(gateway.ports.ledger, authorityDecider, stream, command, meta());
+  const stream = caStream('people-1');
+  await execute(gateway.ports.ledger, caDecider, stream, command, meta());
 }
 
 before(async () => {

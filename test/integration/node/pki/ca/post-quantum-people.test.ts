@@ -13,10 +13,10 @@ import {
   profileStream,
 } from '#domain/pki/certificates/certificate-profile.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
-import { issuerFor } from '#node/pki/ca/own-authority.ts';
-import { renewPeople } from '#node/pki/ca/renewal.ts';
+import { findIssuingCa } from '#node/pki/ca/own-authority.ts';
+import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -32,7 +32,7 @@ const alice = 'alice@example.org';
 const models = new ReadModels();
 let gateway: ScratchGateway;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 async function catchUp(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
@@ -48,10 +48,11 @@ async function setProfile(postQuantum: CertificateProfile['postQuantum']): Promi
   await execute(gateway.ports.ledger, certificateProfileDecider, stream, command, meta());
 }
 const renew = (day: number) =>
-  renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, why) =>
-    assert.fail(address + why),
+  renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
+    assert.fail(address + reason),
   );
-const smimeOf = (address: string) => models.people.person(address)?.smime ?? assert.fail('no certificates');
+const smimeOf = (address: string) =>
+  models.users.findEnrolled(address)?.smime ?? assert.fail('no certificates');
 const certificateOf = (sha256: string): X509Certificate =>
   readCertificate(fromBase64Url(models.certificates.get(sha256)!.facts.der));
 const typesOf = (address: string) =>
@@ -104,7 +105,7 @@ describe('post-quantum certificates', () => {
     const { certificate } = postQuantum![0]!;
     const done = await ca().revoke(certificate, 'keyCompromise', meta({ atMs: AT + 711 * DAY }));
     assert.equal(done.kind, 'done');
-    const { state } = (await issuerFor(gateway.ports, 'people'))!;
+    const { state } = (await findIssuingCa(gateway.ports, 'people'))!;
     assert.equal(state.revoked?.line.serial, certificateOf(certificate).serial);
     await catchUp();
     assert.equal(await renew(712), 1);

@@ -8,13 +8,13 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
-import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { reissueStep } from '#node/pki/ca/reissue-job.ts';
+import { latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
+import { createReissueStep } from '#node/pki/ca/reissue-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { peopleToReissue } from '#projections/reissue-work.ts';
+import { usersToReissue } from '#projections/reissue-work.ts';
 import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
 import {
   AT,
@@ -25,12 +25,12 @@ import {
 } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 
 const HOUR = 3_600_000;
-const PEOPLE = 12;
+const USER_COUNT = 12;
 const models = new ReadModels();
 let gateway: ScratchGateway;
 let nowMs = AT;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 async function catchUp(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
@@ -40,17 +40,17 @@ async function catchUp(): Promise<void> {
 function freshStep() {
   const { ledger } = gateway.ports;
   const head = async () => ({ position: BigInt((await gateway.events()).length), hash: new Uint8Array(32) });
-  return reissueStep({
+  return createReissueStep({
     ca: gateway.ports,
-    ledger: { ...ledger, head } as Parameters<typeof reissueStep>[0]['ledger'],
-    authority: ca(),
+    ledger: { ...ledger, head } as Parameters<typeof createReissueStep>[0]['ledger'],
+    certificateAuthority: ca(),
     models,
     external: {
       ports: {
         ...gateway.ports,
         models,
         directory: listedUsers(models),
-        seen: catchUp,
+        waitForModels: catchUp,
         nowMs: () => nowMs,
         fetch: { exchange: () => assert.fail('no external CA is connected') },
       },
@@ -64,7 +64,7 @@ function freshStep() {
 }
 
 const state = async () => foldStream(reissueDecider, await gateway.ports.ledger.readStream(REISSUE_STREAM));
-const tell = (command: Parameters<typeof reissueDecider.decide>[0]) =>
+const runCommand = (command: Parameters<typeof reissueDecider.decide>[0]) =>
   execute(gateway.ports.ledger, reissueDecider, REISSUE_STREAM, command, meta({ atMs: nowMs }));
 
 async function begin(change: Partial<ReissuePlan>): Promise<void> {
@@ -78,15 +78,15 @@ async function begin(change: Partial<ReissuePlan>): Promise<void> {
     first: null,
     ...change,
   };
-  const people = [...peopleToReissue(models, plan.scope, nowMs, issuedAt)].length;
-  const begun = await tell({ type: 'BeginReissue', plan, people, at: nowMs });
+  const userCount = [...usersToReissue(models, plan.scope, nowMs, issuedAt)].length;
+  const begun = await runCommand({ type: 'BeginReissue', plan, people: userCount, at: nowMs });
   assert.equal(begun.kind, 'done');
 }
 
 before(async () => {
   gateway = await scratchGateway();
   await ca().ensure(meta());
-  for (let i = 0; i < PEOPLE; i++) {
+  for (let i = 0; i < USER_COUNT; i++) {
     const domain = i % 3 === 0 ? 'one.example.org' : 'example.org';
     await ca().enrol({ address: `person${i}@${domain}`, name: '' }, meta());
   }
@@ -103,22 +103,22 @@ describe('reissued certificates', () => {
     assert.equal((await state()).status, 'paused');
     await catchUp();
     const renewed = () =>
-      [...models.people.people()].filter(({ smime }) => {
+      [...models.users.people()].filter(({ smime }) => {
         return models.certificates.get(smime!.signature.certificate)?.authorityId === 'people-2';
       });
     assert.equal(renewed().length, 3);
-    await tell({ type: 'ResumeReissue', perMinute: null, at: nowMs });
+    await runCommand({ type: 'ResumeReissue', perMinute: null, at: nowMs });
     assert.equal(await step(), true); // Now its gateway is gone.
     const other = freshStep();
     while (await other());
     await catchUp();
-    assert.equal(renewed().length, PEOPLE);
+    assert.equal(renewed().length, USER_COUNT);
     const ended = await state();
-    assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [PEOPLE, []]);
+    assert.deepEqual(ended.status === 'ended' && [ended.done, ended.failed], [USER_COUNT, []]);
   });
 
   it('have their predecessors revoked with the reason, on one CRL', async () => {
-    const old = (await readAuthority(gateway.ports, 'people-1'))!;
+    const old = (await readCa(gateway.ports, 'people-1'))!;
     const list = readCrl(latestCrl(old.state)!);
     const certificates = [...models.certificates.all()].filter(
       ({ authorityId }) => authorityId === 'people-1',
@@ -131,18 +131,18 @@ describe('reissued certificates', () => {
 
   it("can be limited to one domain, keep the users' keys, and have each predecessor revoked at once", async () => {
     nowMs = AT + 2 * HOUR;
-    const person = () => models.people.person('person0@one.example.org')!.smime!.signature;
-    const first = person();
+    const firstUserSignature = () => models.users.findEnrolled('person0@one.example.org')!.smime!.signature;
+    const first = firstUserSignature();
     const scope = { kind: 'domain', domain: 'one.example.org' } as const;
     await begin({ scope, keepKeys: true, revoke: 'at-once', reason: 'superseded' });
     const step = freshStep();
     while (await step());
     await catchUp();
-    assert.equal(person().keyId, first.keyId);
-    assert.notEqual(person().certificate, first.certificate);
+    assert.equal(firstUserSignature().keyId, first.keyId);
+    assert.notEqual(firstUserSignature().certificate, first.certificate);
     assert.equal(models.certificates.get(first.certificate)?.status, 'revoked');
     assert.equal(models.ownKeys.get(first.keyId)?.status, 'active');
-    const other = models.people.person('person1@example.org')!.smime!.signature.certificate;
+    const other = models.users.findEnrolled('person1@example.org')!.smime!.signature.certificate;
     assert.equal(models.certificates.get(other)?.status, 'known');
     const ended = await state();
     assert.equal(ended.status === 'ended' && ended.done, 4);
@@ -159,7 +159,7 @@ describe('reissued certificates', () => {
     assert.ok(ended.status === 'ended');
     assert.equal(ended.done, 8);
     assert.deepEqual([...new Set(ended.failed.map(({ why }) => why))], ['not-our-domain']);
-    const left = models.people.person('person0@one.example.org')!.smime!.signature.certificate;
+    const left = models.users.findEnrolled('person0@one.example.org')!.smime!.signature.certificate;
     assert.equal(models.certificates.get(left)?.status, 'known');
   });
 });

@@ -8,11 +8,11 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type KeyRecord, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
-import { personDecider, personStream } from '#domain/users/person.ts';
-import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
+import { fingerprintToKeyId, listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
-import { companyCertifier } from '#node/pki/ca/company-key.ts';
+import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { Gnupg, mustRun } from '../../../../support/node/formats/crypto/openpgp/gnupg.ts';
@@ -44,9 +44,9 @@ interface Own {
 
 /** The key that the user signs with and external users encrypt to. */
 async function inUse(address: string): Promise<Own> {
-  const person = foldStream(personDecider, await gateway.ports.ledger.readStream(personStream(address)));
-  assert.ok(person.status === 'enrolled' && person.openPgp);
-  const { keyId } = person.openPgp;
+  const user = foldStream(userDecider, await gateway.ports.ledger.readStream(userStream(address)));
+  assert.ok(user.status === 'enrolled' && user.openPgp);
+  const { keyId } = user.openPgp;
   const key = await recordOf(keyId);
   assert.ok(key.status === 'active');
   return { keyId, publicKey: Buffer.from(key.facts.publicKey, 'base64url') };
@@ -127,8 +127,8 @@ describe('a renewed OpenPGP key', () => {
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
     assert.equal(await opened(bySq, [renewed]), 'by sq');
 
-    const company = await companyCertifier(gateway.ports, now());
-    const companyId = keyIdOf(fingerprintsOf(company?.publicKey ?? new Uint8Array())[0] ?? '');
+    const company = await getCompanyCertifier(gateway.ports, now());
+    const companyId = fingerprintToKeyId(listFingerprints(company?.publicKey ?? new Uint8Array())[0] ?? '');
     assert.match(seen, new RegExp(`certifier: .*${companyId}`, 'i'));
 
     const signer = { ...renewed, keys: gateway.ports.keys };

@@ -6,10 +6,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { personDecider, personStream } from '#domain/users/person.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, readAuthority } from '#node/pki/ca/own-authority.ts';
-import { renewAuthorities, renewPeople } from '#node/pki/ca/renewal.ts';
+import { userDecider, userStream } from '#domain/users/person.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { findIssuingCa, readCa } from '#node/pki/ca/own-authority.ts';
+import { renewIntermediateCas, renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -24,7 +24,7 @@ const DAY = 86_400_000;
 const models = new ReadModels();
 let gateway: ScratchGateway;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 async function catchUp(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
 }
@@ -34,8 +34,8 @@ before(async () => {
   await ca().ensure(meta());
   for (const name of ['reader', 'left']) await ca().enrol({ address: `${name}@example.org`, name }, meta());
   await ca().enrol({ address: 'new@example.org', name: '' }, meta({ atMs: AT + 600 * DAY }));
-  const stream = personStream('left@example.org');
-  await execute(gateway.ports.ledger, personDecider, stream, { type: 'RemovePerson', at: AT }, meta());
+  const stream = userStream('left@example.org');
+  await execute(gateway.ports.ledger, userDecider, stream, { type: 'RemovePerson', at: AT }, meta());
   await catchUp();
 });
 after(() => gateway?.stop());
@@ -43,24 +43,24 @@ after(() => gateway?.stop());
 describe('background renewal', () => {
   it('issues a new certificate a month before expiry, and keeps the old key for decryption', async () => {
     const renew = (day: number) =>
-      renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, why) =>
-        assert.fail(address + why),
+      renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + day * DAY }), (address, reason) =>
+        assert.fail(address + reason),
       );
-    const old = models.people.person('reader@example.org')!.smime!;
+    const old = models.users.findEnrolled('reader@example.org')!.smime!;
     assert.equal(await renew(690), 0);
     assert.equal(await renew(710), 1);
     await catchUp();
     assert.equal(await renew(710), 0);
-    const next = models.people.person('reader@example.org')!.smime!;
+    const next = models.users.findEnrolled('reader@example.org')!.smime!;
     assert.ok(next.notAfter > AT + 1400 * DAY);
     assert.equal(models.ownKeys.get(old.encryption.keyId)?.status, 'retired');
   });
 
   it('creates the next CA before certificate lifetimes would be shortened', async () => {
-    const renew = (day: number) => renewAuthorities(gateway.ports, ca(), meta({ atMs: AT + day * DAY }));
+    const renew = (day: number) => renewIntermediateCas(gateway.ports, ca(), meta({ atMs: AT + day * DAY }));
     assert.deepEqual(await renew(2_700), []);
     assert.deepEqual(await renew(2_900), ['people', 'servers']);
-    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'people-2');
+    assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'people-2');
     assert.deepEqual(await renew(2_900), []);
   });
 
@@ -69,11 +69,11 @@ describe('background renewal', () => {
     await ca().enrol({ address: 'reader@example.org', name: '' }, later());
     await ca().createIssuing('people', later());
     const renew = () =>
-      renewPeople(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
+      renewUserCertificates(gateway.ports, ca(), models, meta({ atMs: AT + 2_901 * DAY }), assert.fail);
     await catchUp();
     const before = await renew(); // Users whose certificates have expired meanwhile.
     await catchUp();
-    const revoked = (await readAuthority(gateway.ports, 'people-2'))!.facts.sha256;
+    const revoked = (await readCa(gateway.ports, 'people-2'))!.facts.sha256;
     await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY }));
     await catchUp();
     assert.deepEqual([before, await renew()], [1, 1]);

@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { issuerFor, latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   AT,
@@ -29,8 +29,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
-const root = async () => (await readAuthority(gateway.ports)) ?? assert.fail('no root');
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
+const root = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
 
 describe("the root's private key", () => {
   it('is exported to a file, and stays here until the file is proven good', async () => {
@@ -61,7 +61,7 @@ describe("the root's private key", () => {
       tbs: Buffer.from('a certificate'),
     });
     await assert.rejects(signing, { code: 'no-such-key' });
-    assert.equal((await issuerFor(gateway.ports, 'people'))?.facts.authorityId, 'people-1');
+    assert.equal((await findIssuingCa(gateway.ports, 'people'))?.facts.authorityId, 'people-1');
     const enrolled = await ca().enrol({ address: 'alice@example.org', name: '' }, meta());
     assert.equal(enrolled.kind, 'done');
     // The other CRLs are still renewed automatically.
@@ -74,7 +74,7 @@ describe("the root's private key", () => {
     const lent = await ca().rootKey.lend({ p12: saved, password }, meta());
     assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });
     assert.deepEqual(await ca().createIssuing('people', meta()), ['people-2']);
-    const old = (await readAuthority(gateway.ports, 'people-1'))!;
+    const old = (await readCa(gateway.ports, 'people-1'))!;
     assert.deepEqual(await ca().revoke(old.facts.sha256, 'superseded', meta()), { kind: 'done' });
     const { certificate, state } = await root();
     assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);

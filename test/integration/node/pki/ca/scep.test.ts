@@ -9,16 +9,16 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { scep } from '#node/pki/ca/connectors/scep.ts';
 import { matchesCsr } from '#node/pki/ca/csr-response.ts';
 import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken } from '#node/pki/hsm/process/token.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken } from '#node/pki/hsm/process/token.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -36,7 +36,8 @@ before(async () => {
 });
 after(() => gateway?.stop());
 
-const whyOf = (result: EnrolmentResult): string => `${result.kind}: ${'why' in result ? result.why : ''}`;
+const formatResult = (result: EnrolmentResult): string =>
+  `${result.kind}: ${'why' in result ? result.why : ''}`;
 
 describe('scepserver', () => {
   let depot: string;
@@ -49,7 +50,7 @@ describe('scepserver', () => {
     const port = String(await freePort());
     const options = ['-depot', depot, '-port', port, '-challenge', 'sesame 7', '-allowrenew', '0'];
     server = spawn('scepserver', options, { stdio: 'ignore' });
-    const fingerprint = certificatesInFile(readFileSync(join(depot, 'ca.pem')))[0]?.sha256;
+    const fingerprint = readCertificateFile(readFileSync(join(depot, 'ca.pem')))[0]?.sha256;
     const url = `http://127.0.0.1:${port}/scep`;
     issuer = {
       domain: '*',
@@ -71,10 +72,10 @@ describe('scepserver', () => {
   /** The stored request of a user for whom this server issued a certificate. It issues only for TLS clients. */
   async function requestOf(address: string) {
     assert.equal(
-      whyOf(await gateway.ask(issuer, address)),
+      formatResult(await gateway.ask(issuer, address)),
       'refused: the CA issued an unusable certificate: it is not valid for signing email',
     );
-    const stored = gateway.models.externalIssuing.requestOf(address);
+    const stored = gateway.models.externalIssuing.getRequest(address);
     assert.ok(stored.status === 'refused');
     return {
       address,
@@ -87,11 +88,11 @@ describe('scepserver', () => {
 
   it('issues a certificate, and renews it in a request signed with the old one', async () => {
     const first = await requestOf('ann@example.org');
-    const issued = await scep.ask(gateway.ports, issuer, { ...first, previous: null });
+    const issued = await scep.enrol(gateway.ports, issuer, { ...first, previous: null });
     assert.ok(issued.kind === 'issued', JSON.stringify(issued));
     const certificate = readCertificate(issued.certificates[0]!);
     assert.ok(matchesCsr(first.stored, certificate));
-    assert.deepEqual(addressesOf(certificate), ['ann@example.org']);
+    assert.deepEqual(certificateAddresses(certificate), ['ann@example.org']);
 
     const next = await requestOf('ann.new@example.org');
     const unwrapped: string[] = [];
@@ -107,7 +108,7 @@ describe('scepserver', () => {
       },
     });
     const previous = { keyId: first.keyId, certificate };
-    const renewed = await scep.ask({ ...gateway.ports, keys: spy }, issuer, { ...next, previous });
+    const renewed = await scep.enrol({ ...gateway.ports, keys: spy }, issuer, { ...next, previous });
     assert.ok(renewed.kind === 'issued', JSON.stringify(renewed));
     assert.ok(matchesCsr(next.stored, readCertificate(renewed.certificates[0]!)));
     assert.deepEqual(unwrapped, [first.keyId]);
@@ -116,14 +117,14 @@ describe('scepserver', () => {
   it('rejects a wrong challenge password', async () => {
     const wrong = { ...issuer, secret: await gateway.seal('wrong') };
     assert.match(
-      whyOf(await gateway.ask(wrong, 'bea@example.org')),
+      formatResult(await gateway.ask(wrong, 'bea@example.org')),
       /^refused: .*check the challenge password/,
     );
   });
 
   it('gets no request unless its CA has the pinned fingerprint', async () => {
     const result = await gateway.ask({ ...issuer, fingerprint: '0'.repeat(64) }, 'cid@example.org');
-    assert.match(whyOf(result), /^waits: .*does not have the configured fingerprint/);
+    assert.match(formatResult(result), /^waits: .*does not have the configured fingerprint/);
     assert.deepEqual(
       readdirSync(depot).filter((name) => name.startsWith('cid')),
       [],
@@ -159,9 +160,9 @@ describe('NDES', () => {
 
   it('issues through its RA with a one-time password, and renews without one', async () => {
     const first = await ask('dan');
-    assert.ok(first.kind === 'issued', whyOf(first));
+    assert.ok(first.kind === 'issued', formatResult(first));
     assert.equal(
-      gateway.models.people.person('dan@example.org')?.smime?.signature.certificate,
+      gateway.models.users.findEnrolled('dan@example.org')?.smime?.signature.certificate,
       first.certificate,
     );
     assert.match(server.messages[0]!.csr, /Digital Signature, Key Encipherment/);
@@ -181,8 +182,8 @@ describe('NDES', () => {
   it('is polled in the same transaction until the request is approved', async () => {
     for (const _ of ['enrolment', 'renewal']) {
       server.behaviour.needsApproval = true;
-      assert.equal(whyOf(await ask('fay')), 'waits: ');
-      assert.equal(whyOf(await ask('fay')), 'waits: ');
+      assert.equal(formatResult(await ask('fay')), 'waits: ');
+      assert.equal(formatResult(await ask('fay')), 'waits: ');
       server.behaviour.needsApproval = false;
       assert.equal((await ask('fay')).kind, 'issued');
     }
@@ -198,9 +199,12 @@ describe('NDES', () => {
 
   it('is not believed if the response has another signer or nonce', async () => {
     server.behaviour.signer = 'tls';
-    assert.equal(whyOf(await ask('hal')), "waits: the server's response is not signed by the CA or its RA");
+    assert.equal(
+      formatResult(await ask('hal')),
+      "waits: the server's response is not signed by the CA or its RA",
+    );
     Object.assign(server.behaviour, { signer: 'ra-sign', echoesNonce: false });
-    assert.equal(whyOf(await ask('hal')), "waits: the server's response belongs to another request");
+    assert.equal(formatResult(await ask('hal')), "waits: the server's response belongs to another request");
   });
 
   it('is not encrypted to with a certificate from outside the pinned CA', async () => {
@@ -212,10 +216,10 @@ describe('NDES', () => {
   it('issues and renews for keys in an HSM', async (t) => {
     const soft = softHsm();
     const { settings } = soft.makeToken('gateway-1');
-    const pool = sessionPool(settings, 1);
-    const limits = { timeoutMs: 20_000, sessionsMax: 1, log: processLog('test') };
-    const refused = refusedPins(join(soft.folder, 'refused'));
-    const withHsm = await enrollingGateway(hsmToken(pool, { pin: settings.pin, refused, ...limits }));
+    const pool = createSessionPool(settings, 1);
+    const limits = { timeoutMs: 20_000, sessionsMax: 1, log: createProcessLog('test') };
+    const refused = createRejectedPinStore(join(soft.folder, 'refused'));
+    const withHsm = await enrollingGateway(createHsmToken(pool, { pin: settings.pin, refused, ...limits }));
     t.after(async () => {
       await withHsm.stop();
       await pool.stop();
@@ -227,7 +231,7 @@ describe('NDES', () => {
     const user = { name: NDES_USER.name, password: await withHsm.seal(NDES_USER.password) };
     for (const _ of ['enrolment', 'renewal']) {
       const result = await withHsm.ask({ ...issuer, user }, 'kim@example.org');
-      assert.ok(result.kind === 'issued', whyOf(result));
+      assert.ok(result.kind === 'issued', formatResult(result));
       const keyId = withHsm.models.certificates.get(result.certificate)?.facts.keyId ?? '';
       const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
       assert.ok(key.status !== 'absent' && key.facts.resident);
@@ -236,22 +240,25 @@ describe('NDES', () => {
   });
 
   it('gets an RSA key even if users have elliptic-curve keys', async () => {
-    const settings = { ...SETTINGS, personKey: { type: 'ec', curve: 'P-256' } } as const;
-    const person = { address: 'lou@example.org', name: '', keepsRefusedKey: false };
+    const settings = { ...SETTINGS, userKey: { type: 'ec', curve: 'P-256' } } as const;
+    const user = { address: 'lou@example.org', name: '', keepsRefusedKey: false };
     const result = await requestFromIssuer(
       gateway.ports,
       settings,
       issuer,
-      person,
+      user,
       meta({ atMs: gateway.ports.nowMs() }),
     );
-    assert.equal(whyOf(result), 'issued: ');
+    assert.equal(formatResult(result), 'issued: ');
   });
 
   it('explains why there is no one-time password', async () => {
     const user = { name: NDES_USER.name, password: await gateway.seal('wrong') };
-    assert.match(whyOf(await ask('jan', { ...issuer, user })), /^waits: .*wrong user name or password$/);
+    assert.match(
+      formatResult(await ask('jan', { ...issuer, user })),
+      /^waits: .*wrong user name or password$/,
+    );
     server.behaviour.allowsBasic = false;
-    assert.match(whyOf(await ask('jan')), /^waits: .*enable Basic authentication/);
+    assert.match(formatResult(await ask('jan')), /^waits: .*enable Basic authentication/);
   });
 });

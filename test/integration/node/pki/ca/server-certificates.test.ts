@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { authoritySigner, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCaSigner, readCa } from '#node/pki/ca/own-authority.ts';
 import { startServerCertificates } from '#node/pki/ca/process-certificates.ts';
-import { followCertificate, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
+import { publicKeyPath, watchCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -37,7 +37,7 @@ const stops: (() => void)[] = [];
 
 before(async () => {
   gateway = await scratchGateway();
-  await certificateAuthority(gateway.ports, SETTINGS).ensure(meta());
+  await createCertificateAuthority(gateway.ports, SETTINGS).ensure(meta());
   others = await issued();
 });
 after(async () => {
@@ -55,18 +55,18 @@ const issued = async (): Promise<number> =>
   (await gateway.kinds()).filter((kind) => kind === 'CertificateIssued').length;
 
 describe('a server of the gateway', () => {
-  const told: X509Certificate[] = [];
+  const reported: X509Certificate[] = [];
 
   it("gets a certificate for the gateway's name", async () => {
     keep('mx.example.org', [folder, second]);
-    stops.push(followCertificate(folder, log, ({ cert }) => void told.push(new X509Certificate(cert))));
+    stops.push(watchCertificate(folder, log, ({ cert }) => void reported.push(new X509Certificate(cert))));
     await until(
-      () => told.length === 1,
+      () => reported.length === 1,
       WAIT_MS,
       () => 'no certificate',
     );
-    assert.equal(told[0]?.subjectAltName, 'DNS:mx.example.org');
-    assert.deepEqual(told[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1']);
+    assert.equal(reported[0]?.subjectAltName, 'DNS:mx.example.org');
+    assert.deepEqual(reported[0]?.keyUsage, ['1.3.6.1.5.5.7.3.1']);
     assert.equal(await issued(), others + 1);
   });
 
@@ -75,28 +75,28 @@ describe('a server of the gateway', () => {
     const first = readFileSync(publicKeyPath(folder), 'utf8');
     nowMs = AT + 61 * DAY;
     await until(
-      () => told.length === 2,
+      () => reported.length === 2,
       WAIT_MS,
       () => 'not renewed',
     );
     assert.notEqual(readFileSync(publicKeyPath(folder), 'utf8'), first);
-    assert.ok((told[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY);
+    assert.ok((reported[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY);
   });
 
   it('gets only a limited number per day, however often it asks', async () => {
     const before = await issued();
     nowMs = AT + 70 * DAY;
     for (let round = 0; round < 5; round++) {
-      const seen = told.length;
+      const seen = reported.length;
       rmSync(publicKeyPath(folder));
       await until(
-        () => told.length > seen,
+        () => reported.length > seen,
         WAIT_MS,
         () => `round ${round}`,
       );
     }
     assert.equal(await issued(), before + 5);
-    const most = told.length;
+    const most = reported.length;
     rmSync(publicKeyPath(folder));
     await until(
       () => existsSync(publicKeyPath(folder)),
@@ -106,7 +106,7 @@ describe('a server of the gateway', () => {
     // Folders are handled in order, so once the second is served, the first has been checked.
     let served = false;
     stops.push(
-      followCertificate(second, log, () => {
+      watchCertificate(second, log, () => {
         served = true;
       }),
     );
@@ -115,17 +115,17 @@ describe('a server of the gateway', () => {
       WAIT_MS,
       () => 'the second folder has no certificate',
     );
-    assert.equal(told.length, most);
+    assert.equal(reported.length, most);
     nowMs += DAY + 1;
     await until(
-      () => told.length === most + 1,
+      () => reported.length === most + 1,
       WAIT_MS,
       () => 'the next day it gets one again',
     );
   });
 
   it('can only have a host name', async () => {
-    const own = (await readAuthority(gateway.ports)) ?? assert.fail('no authority');
+    const own = (await readCa(gateway.ports)) ?? assert.fail('no authority');
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const request = {
       issuer: own.certificate,
@@ -135,7 +135,7 @@ describe('a server of the gateway', () => {
       crlUrl: SETTINGS.crlUrl,
     };
     for (const hostname of ['not a name', '*.example.org', '192.0.2.1', 'a..b', '']) {
-      const issuing = issueServerCertificate({ ...request, hostname }, authoritySigner(gateway.ports, own));
+      const issuing = issueServerCertificate({ ...request, hostname }, createCaSigner(gateway.ports, own));
       await assert.rejects(issuing, { code: 'profile-violation' }, hostname);
     }
   });

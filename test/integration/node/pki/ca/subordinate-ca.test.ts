@@ -13,9 +13,9 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { latestCrl, readAuthority } from '#node/pki/ca/own-authority.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { latestCrl, readCa } from '#node/pki/ca/own-authority.ts';
 import { opensslVerdict } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   meta,
@@ -28,7 +28,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-company-'));
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
 let gateway: ScratchGateway;
 
-const ca = () => certificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 const now = () => meta({ atMs: nowMs });
 const openssl = (...args: string[]): string =>
   execFileSync('openssl', args, { cwd: folder, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
@@ -87,9 +87,9 @@ function signed(as: 'issuing' | 'person'): X509Certificate {
 
 describe("a CA under the company's root", () => {
   it('creates a CSR that OpenSSL reads and verifies', async () => {
-    const { request, authorityId } = await ca().requestAuthority(now());
+    const { request, authorityId } = await ca().requestCa(now());
     assert.equal(authorityId, 'people-2');
-    writeFileSync(join(folder, 'request.pem'), requestPem(fromBase64Url(request)));
+    writeFileSync(join(folder, 'request.pem'), csrToPem(fromBase64Url(request)));
     const shown = openssl('req', '-in', 'request.pem', '-verify', '-noout', '-text');
     assert.match(shown, /CN = Example Mail CA Issuing 2/);
     assert.match(shown, /CA:TRUE, pathlen:0/);
@@ -97,8 +97,8 @@ describe("a CA under the company's root", () => {
 
   it('is rejected with the reason if the certificate is not a CA certificate, or lacks its chain', async () => {
     const refusal = async (...certificates: X509Certificate[]): Promise<string> => {
-      const result = await ca().installAuthority(certificates, now());
-      return result.kind === 'refused' ? result.why : assert.fail('installed');
+      const result = await ca().installCa(certificates, now());
+      return result.kind === 'refused' ? result.reason : assert.fail('installed');
     };
     const root = certificate('root.pem');
     assert.match(await refusal(signed('person'), root), /not marked as a CA/);
@@ -111,14 +111,14 @@ describe("a CA under the company's root", () => {
 
   it('issues from then on, and trusting the company root covers it', async () => {
     const [root, own] = [certificate('root.pem'), certificate('issuing.pem')];
-    const installed = await ca().installAuthority([root, own], now());
+    const installed = await ca().installCa([root, own], now());
     assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });
     const done = await ca().enrol({ address: 'alice@example.org', name: '' }, now());
     const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
     const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
     const state = foldStream(certificateDecider, stored);
     const leaf = readCertificate(fromBase64Url(state.status === 'absent' ? assert.fail() : state.facts.der));
-    const crl = latestCrl((await readAuthority(gateway.ports, 'people-2'))!.state)!;
+    const crl = latestCrl((await readCa(gateway.ports, 'people-2'))!.state)!;
     const question = {
       leaf,
       roots: [root],

@@ -18,19 +18,19 @@ import {
   type DiscoveryService,
   discoveryService,
 } from '#node/admin/features/pki/discovery/discovery-service.ts';
-import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
+import { createPublicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
-import { firstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
+import { createFirstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
 import { domainKeyMergeRule } from '#node/mail/protect/offline/merge-domain-keys.ts';
 import type { Change, MergeLog } from '#node/mail/protect/offline/merge-rule.ts';
-import { renewPeople } from '#node/pki/ca/renewal.ts';
+import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
-import { digestOf } from '#node/pki/discovery/locations.ts';
-import { type PartnerKeySearch, partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { discoveredKeysFor } from '#node/pki/keyring/discovered-keys.ts';
-import { decryptCertificates } from '#node/pki/keyring/own-keys.ts';
+import { sha256Hex } from '#node/pki/discovery/locations.ts';
+import { createPartnerKeySearch, type PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { findDiscoveredKeys } from '#node/pki/keyring/discovered-keys.ts';
+import { listDecryptionCertificates } from '#node/pki/keyring/own-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -67,7 +67,7 @@ before(async () => {
   publisher = discoveryService({ ...clinic.parts, fetch });
   discovery = discoveryService({ ...sender.parts, fetch });
   const ports = { ...sender.parts, fetch, node: 'sender' };
-  search = withDomainKeyDiscovery(partnerKeySearch(ports), ports);
+  search = withDomainKeyDiscovery(createPartnerKeySearch(ports), ports);
 });
 after(() => Promise.all([clinic?.stop(), sender?.stop()]));
 
@@ -76,19 +76,19 @@ const advance = (ms: number): void => {
   sender.advance(ms);
 };
 const publication = async () => (await publisher.state()).published[0] ?? assert.fail('not published');
-const keys = () => discoveredKeysFor(sender.parts.models, BOB, sender.parts.nowMs());
-const certificateId = (): string => `smime/${digestOf(keys()?.smime ?? Buffer.of())}`;
+const keys = () => findDiscoveredKeys(sender.parts.models, BOB, sender.parts.nowMs());
+const certificateId = (): string => `smime/${sha256Hex(keys()?.smime ?? Buffer.of())}`;
 const events = async (): Promise<string[]> =>
   (await sender.parts.ledger.readStream(STREAM)).map(({ kind }) => kind);
 const alertsOf = async ({ parts }: RealParts, source = discoveryAlerts({ ...parts, fetch })) =>
   (await source(parts.nowMs())).map(({ code }) => code);
-const update = (): Promise<void> => publicationUpdater(clinic.parts, async () => true)();
+const update = (): Promise<void> => createPublicationUpdater(clinic.parts, async () => true)();
 
 /** The lookups for one message. Returns their errors. */
 async function lookUp(address = BOB): Promise<string> {
-  const sources = search.sourcesFor(address, ['smime', 'openpgp']);
-  const results = await Promise.all(sources.map((source) => search.ask(source, address, 30_000)));
-  return results.map((result) => (result.kind === 'answered' ? '' : result.why)).join('');
+  const sources = search.listDueSources(address, ['smime', 'openpgp']);
+  const results = await Promise.all(sources.map((source) => search.query(source, address, 30_000)));
+  return results.map((result) => (result.kind === 'answered' ? '' : result.reason)).join('');
 }
 
 /** A message after the cache has expired, while the web server has this document. */
@@ -113,7 +113,7 @@ describe('domain key discovery', () => {
     assert.deepEqual(await Promise.all([lookUp(), lookUp(`carol@${domain}`)]), ['', '']);
     await lookUp(`dora@${domain}`);
     assert.deepEqual(outside.requests, [`_mail-domain-key.${domain}`]);
-    assert.equal(formatReason(search.summaryFor(BOB)), `${domain} publishes no domain key`);
+    assert.equal(formatReason(search.getSummary(BOB)), `${domain} publishes no domain key`);
   });
 
   it('ignores a statement in DNS that DNSSEC does not protect', async () => {
@@ -161,9 +161,9 @@ describe('domain key discovery', () => {
     const bob = opensslPartner(BOB);
     t.after(() => bob.remove());
     const { raw: certificate } = new X509Certificate(bob.certificate);
-    const key = { technology: 'smime', fingerprint: digestOf(certificate), certificate } as const;
+    const key = { technology: 'smime', fingerprint: sha256Hex(certificate), certificate } as const;
     const offer = { address: BOB, key, signingDomain: domain, mail: { spoolId: 'a', messageId: null } };
-    assert.equal(await firstUseHandler({ ...sender.parts, node: 'sender' })(offer), 'has-key');
+    assert.equal(await createFirstUseHandler({ ...sender.parts, node: 'sender' })(offer), 'has-key');
   });
 
   it('keeps using the keys when the record disappears or the lookup fails', async () => {
@@ -186,8 +186,8 @@ describe('domain key discovery', () => {
     assert.equal(certificateId(), (await publication()).keys[0]?.id);
     assert.notEqual(certificateId(), old);
     assert.deepEqual(await events(), ['DomainKeyDiscovered', 'DomainKeyUpdated']);
-    const decrypting = decryptCertificates(clinic.parts.models, BOB);
-    assert.ok(decrypting.some(({ certificate }) => `smime/${digestOf(certificate)}` === old));
+    const decrypting = listDecryptionCertificates(clinic.parts.models, BOB);
+    assert.ok(decrypting.some(({ certificate }) => `smime/${sha256Hex(certificate)}` === old));
   });
 
   it('does not pin a signing key that was added to or removed from a genuine statement', async () => {
@@ -231,7 +231,9 @@ describe('domain key discovery', () => {
     const withoutCa = discoveryService({ ...parts, authority, fetch });
     await assert.rejects(withoutCa.publish({ domain, newSigningKey: false }, clinic.by('cli')), /CA is down/);
     clinic.advance(-21 * DAY_MS);
-    await renewPeople(parts, parts.authority, parts.models, clinic.by('cli'), (_, why) => assert.fail(why));
+    await renewUserCertificates(parts, parts.authority, parts.models, clinic.by('cli'), (_, reason) =>
+      assert.fail(reason),
+    );
     await awaitReadModels(parts);
     await update();
     advance(21 * DAY_MS);

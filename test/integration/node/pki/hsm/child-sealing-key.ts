@@ -4,16 +4,20 @@
  */
 import { writeSync } from 'node:fs';
 import pino from 'pino';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import type { SoftToken } from '../../../../support/node/pki/hsm/softhsm.ts';
 
 const [given = '', scratch = ''] = process.argv.slice(2);
 const settings = JSON.parse(given) as SoftToken['settings'];
-const pool = sessionPool(settings, 1);
+const pool = createSessionPool(settings, 1);
 const limits = { timeoutMs: 60_000, sessionsMax: 1, log: pino({ level: 'silent' }) };
-const token = hsmToken(pool, { pin: settings.pin, refused: refusedPins(scratch), ...limits });
+const token = createHsmToken(pool, {
+  pin: settings.pin,
+  refused: createRejectedPinStore(scratch),
+  ...limits,
+});
 await token.makeSealingKey({ id: 'cluster' });
 writeSync(1, 'made');
 await pool.stop();

@@ -12,11 +12,11 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import pkcs11 from 'pkcs11js';
 import type { HsmKey } from '#node/pki/hsm/port.ts';
 import { checkToken } from '#node/pki/hsm/process/check-token.ts';
-import { readPin, refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
+import { createRejectedPinStore, readPin } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool, type SessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken, type Token } from '#node/pki/hsm/process/token.ts';
 import { findObjects, loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { type FaultyModule, faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
 import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
@@ -31,14 +31,14 @@ let faulty: FaultyModule;
 const refuses = (code: string) => (error: Error & { code?: string }) => error.code === code;
 
 function open(made: SoftToken, timeoutMs = TIMEOUT_MS, module = faulty.module): Token {
-  const pool = sessionPool({ module, token: made.label }, SESSIONS);
+  const pool = createSessionPool({ module, token: made.label }, SESSIONS);
   pools.push(pool);
-  return hsmToken(pool, {
+  return createHsmToken(pool, {
     pin: made.settings.pin,
-    refused: refusedPins(join(soft.folder, `${made.label}.refused`)),
+    refused: createRejectedPinStore(join(soft.folder, `${made.label}.refused`)),
     timeoutMs,
     sessionsMax: SESSIONS,
-    log: processLog('test'),
+    log: createProcessLog('test'),
   });
 }
 
@@ -81,7 +81,7 @@ describe('a faulty token', () => {
   });
 
   it('is reinitialised safely when all sessions reopen at once', async () => {
-    const pool = sessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
+    const pool = createSessionPool({ module: soft.module, token: soft.makeToken('busy').label }, SESSIONS);
     pools.push(pool);
     const look = async () => (await pool.run({ operation: 'tokenInfo', request: {} }, 20_000)).kind;
     for (let round = 0; round < 400; round++) {
@@ -229,9 +229,12 @@ describe('a faulty token', () => {
   it('that cannot be used gives the reason in its status', async () => {
     const made = soft.makeToken('twin');
     soft.makeToken('twin');
-    const why = async (token: Token) => (await token.status({})).missing ?? '';
-    assert.match(await why(open(made, 20_000)), /two tokens .* serial number \([0-9a-f]{16}, [0-9a-f]{16}\)/);
-    assert.match(await why(open(made, 20_000, made.pinFile)), /hsm\.module cannot be loaded/);
+    const missingReason = async (token: Token) => (await token.status({})).missing ?? '';
+    assert.match(
+      await missingReason(open(made, 20_000)),
+      /two tokens .* serial number \([0-9a-f]{16}, [0-9a-f]{16}\)/,
+    );
+    assert.match(await missingReason(open(made, 20_000, made.pinFile)), /hsm\.module cannot be loaded/);
   });
 
   it("never uses the wrong key after a vendor's tool has deleted half of a key pair", async () => {
@@ -265,9 +268,9 @@ describe('a faulty token', () => {
 
   it('leaves one marker for a rejected PIN, however often it was entered', () => {
     const path = join(soft.folder, 'marks');
-    for (let time = 0; time < 3; time++) refusedPins(path).add('999999');
+    for (let time = 0; time < 3; time++) createRejectedPinStore(path).add('999999');
     assert.equal(readFileSync(path, 'utf8').split('\n').length, 1);
-    assert.equal(refusedPins(path).has('999999'), true);
+    assert.equal(createRejectedPinStore(path).has('999999'), true);
   });
 
   it('accepts a PIN that was corrected in its file', async () => {

@@ -8,13 +8,13 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { hsmClient, hsmConsole } from '#node/pki/hsm/client.ts';
+import { createHsmClient, createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 import { distrustKey, trustKey } from '#node/pki/hsm/thread/trust-key.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
 import { until } from '../../../../support/gateway/until.ts';
-import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
 import { type SoftHsm, type SoftToken, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
 
 const MAIN = join(import.meta.dirname, '../../../../../node/main.ts');
@@ -61,7 +61,7 @@ async function gateway(name: string, settings: (made: SoftToken) => object): Pro
   });
   return {
     made,
-    layout: layoutOf(data),
+    layout: dataLayout(data),
     config,
     command: (words, typed = '') =>
       new Promise((resolve) => {
@@ -113,13 +113,13 @@ describe('the hsm process', () => {
 
   it('shares a sealing key with another token only while the security officer trusts that token', async () => {
     const library = join(soft.folder, 'installed-later.so');
-    const [one, two] = await Promise.all([
+    const [gatewayA, gatewayB] = await Promise.all([
       gateway('one', ({ settings }) => settings),
       gateway('two', ({ settings: { token } }) => ({ module: library, token })),
     ]);
-    const first = hsmClient(one.layout, 60_000);
-    const second = hsmClient(two.layout, 60_000);
-    const admin = hsmConsole(two.layout);
+    const first = createHsmClient(gatewayA.layout, 60_000);
+    const second = createHsmClient(gatewayB.layout, 60_000);
+    const admin = createHsmConsoleClient(gatewayB.layout);
     try {
       await first.makeSealingKey({ id: 'cluster' });
       const sealed = await first.seal({ id: 'cluster', name: 'a', secret: Buffer.from('a secret') });
@@ -128,7 +128,7 @@ describe('the hsm process', () => {
         code: 'unavailable',
         message: /install the vendor's library/,
       });
-      const lacking = await cli('--config', two.config)('hsm', 'status');
+      const lacking = await cli('--config', gatewayB.config)('hsm', 'status');
       assert.equal(lacking.code, 1);
       assert.match(lacking.out, /installed-later\.so does not exist/);
       symlinkSync(soft.module, library);
@@ -141,18 +141,21 @@ describe('the hsm process', () => {
       await assert.rejects(second.wrappingKey({}), { code: 'unavailable' });
       assert.equal((await admin.unlock({ pin: '111111' })).state, 'wrong-pin');
       const [unlocked, check] = await Promise.all([
-        two.command(['unlock'], `${two.made.pin}\n`),
-        good(cli('--config', one.config)('hsm', 'check')),
+        gatewayB.command(['unlock'], `${gatewayB.made.pin}\n`),
+        expectSuccess(cli('--config', gatewayA.config)('hsm', 'check')),
       ]);
       assert.equal(check.match(/ works /g)?.length, 10, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
       const forKey = await second.wrappingKey({});
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
-      const user = one.made.pin; // Not the security officer's PIN.
-      assert.throws(() => trustKey(one.made.settings, user, forKey), /rejected the security officer PIN/);
+      const user = gatewayA.made.pin; // Not the security officer's PIN.
+      assert.throws(
+        () => trustKey(gatewayA.made.settings, user, forKey),
+        /rejected the security officer PIN/,
+      );
       const key = Buffer.from(forKey).toString('base64');
-      const trusted = await one.command(['trust', key], `${one.made.soPin}\n`);
+      const trusted = await gatewayA.command(['trust', key], `${gatewayA.made.soPin}\n`);
       assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
 
       const wrapped = await first.wrapSealingKey({ id: 'cluster', forKey });
@@ -161,15 +164,21 @@ describe('the hsm process', () => {
       const opened = await second.open({ id: 'cluster', name: 'a', sealed });
       assert.equal(Buffer.from(opened).toString(), 'a secret');
 
-      const listed = await good(cli('--config', one.config)('hsm', 'trusted'));
+      const listed = await expectSuccess(cli('--config', gatewayA.config)('hsm', 'trusted'));
       const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
       assert.ok(trusted.includes(sha256));
-      assert.throws(() => distrustKey(one.made.settings, user, sha256), /rejected the security officer PIN/);
-      assert.equal(distrustKey(one.made.settings, one.made.soPin, keyFingerprint(sealed)), false);
+      assert.throws(
+        () => distrustKey(gatewayA.made.settings, user, sha256),
+        /rejected the security officer PIN/,
+      );
+      assert.equal(distrustKey(gatewayA.made.settings, gatewayA.made.soPin, keyFingerprint(sealed)), false);
       assert.equal(await first.isTrusted({ publicKey: forKey }), true);
-      assert.match(await one.command(['distrust', sha256], `${one.made.soPin}\n`), /no longer trusts/);
+      assert.match(
+        await gatewayA.command(['distrust', sha256], `${gatewayA.made.soPin}\n`),
+        /no longer trusts/,
+      );
       await assert.rejects(first.wrapSealingKey({ id: 'cluster', forKey }), { code: 'not-trusted' });
-      assert.match(await good(cli('--config', one.config)('hsm', 'trusted')), /trusts no key/);
+      assert.match(await expectSuccess(cli('--config', gatewayA.config)('hsm', 'trusted')), /trusts no key/);
     } finally {
       admin.close();
       first.close();

@@ -13,13 +13,13 @@ import {
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pkcs11 from 'pkcs11js';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { type SessionPool, sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken, type Token } from '#node/pki/hsm/process/token.ts';
-import { guard } from '#node/pki/hsm/thread/key-protection.ts';
-import { sealingKey } from '#node/pki/hsm/thread/sealing-keys.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool, type SessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken, type Token } from '#node/pki/hsm/process/token.ts';
+import { checkKeyProtection } from '#node/pki/hsm/thread/key-protection.ts';
+import { sealingKeyTemplate } from '#node/pki/hsm/thread/sealing-keys.ts';
 import { loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { type SoftHsm, softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 2;
@@ -33,13 +33,13 @@ const refuses = (code: string) => (error: Error & { code?: string }) => error.co
 before(() => {
   soft = softHsm();
   const { settings } = soft.makeToken('gateway-1');
-  pool = sessionPool(settings, SESSIONS);
-  token = hsmToken(pool, {
+  pool = createSessionPool(settings, SESSIONS);
+  token = createHsmToken(pool, {
     pin: settings.pin,
-    refused: refusedPins(join(soft.folder, 'refused')),
+    refused: createRejectedPinStore(join(soft.folder, 'refused')),
     timeoutMs: 20_000,
     sessionsMax: SESSIONS,
-    log: processLog('test'),
+    log: createProcessLog('test'),
   });
 });
 after(async () => {
@@ -90,13 +90,13 @@ describe('a token', () => {
     );
     const session = openSession(loadModule(soft.module), { module: soft.module, token: 'gateway-1' });
     session.p11.C_GenerateKey(session.handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
-      ...sealingKey('loose'),
+      ...sealingKeyTemplate('loose'),
       { type: pkcs11.CKA_TOKEN, value: false },
       { type: pkcs11.CKA_SENSITIVE, value: true },
       { type: pkcs11.CKA_EXTRACTABLE, value: true },
       { type: pkcs11.CKA_VALUE_LEN, value: 32 },
     ]);
-    assert.match(guard(session, { id: 'loose' }) ?? '', /wraps the key for any other/);
+    assert.match(checkKeyProtection(session, { id: 'loose' }) ?? '', /wraps the key for any other/);
     session.p11.C_CloseSession(session.handle);
     await token.removeSealingKey({ id: 'guarded' });
   });
@@ -157,8 +157,8 @@ describe('a token', () => {
       const other = generateKeyPairSync('ec', { namedCurve: curve });
       const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
       const shared = await token.deriveSharedSecret({ uri, peerPublicKey });
-      const theirs = diffieHellman({ privateKey: other.privateKey, publicKey: spki(publicKey) });
-      assert.deepEqual(Buffer.from(shared), theirs);
+      const peerSecret = diffieHellman({ privateKey: other.privateKey, publicKey: spki(publicKey) });
+      assert.deepEqual(Buffer.from(shared), peerSecret);
     }
     const { publicKey, uri } = await token.generate({ id: 'ed', algorithm: { type: 'ed25519' } });
     const signature = await token.sign({ uri, scheme: { scheme: 'ed25519' }, tbs });

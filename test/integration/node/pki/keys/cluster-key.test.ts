@@ -10,14 +10,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
-import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   type MemoryLedger,
   memoryLedger,
   type RunningKeys,
@@ -42,7 +42,7 @@ after(() => first.stop());
 /** The data folder of a second cluster member, on the same vault. */
 function secondGateway() {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-keys-'));
-  const layout = layoutOf(root);
+  const layout = dataLayout(root);
   mkdirSync(layout.cluster);
   writeFileSync(layout.clusterFile, '{}'); // Only its existence matters.
   const identity = async () => ({ node: SECOND, publicKey: new Uint8Array(32), clusterId: 'test' });
@@ -61,16 +61,16 @@ describe('a gateway that has joined', () => {
     const made = await first.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
-      eventRef: eventRefOf('k1'),
+      eventRef: keyEventRef('k1'),
     });
-    recordKey(ledger, eventRefOf('k1'), made.secret);
+    recordKey(ledger, keyEventRef('k1'), made.secret);
     const { layout, ledger: own, remove } = secondGateway();
     // It generates its node key on the first attempt, and the joining gateway sends the public half.
     await runKeys(layout, own, log).catch(() => {});
     const nodeKey = rawPublicKey(loadNodeKey(layout.keys));
     await first.keys.giveClusterKey({ node: SECOND, nodeKey });
     const running = await runKeys(layout, own, log);
-    const keys = keysClient(layout);
+    const keys = createKeysClient(layout);
     const signature = await keys.sign({ keyId: 'k1', scheme: ed25519, tbs });
     const publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
     assert.ok(verify(null, tbs, publicKey, signature));
@@ -110,13 +110,13 @@ describe('a replaced cluster key', () => {
     const made = await keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/a@x',
-      eventRef: eventRefOf('k1'),
+      eventRef: keyEventRef('k1'),
     });
-    recordKey(own, eventRefOf('k1'), made.secret);
+    recordKey(own, keyEventRef('k1'), made.secret);
     await keys.nodeAuthorityKey({ authority: 'peer', series: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
     await keys.signMessengerOrder({ data: tbs });
-    const protect = pdfKeysClient(running.layout);
+    const protect = createPdfKeysClient(running.layout);
     await protect.webmailNameKey({});
     protect.close();
     const before = new Map(own.values);
@@ -196,7 +196,7 @@ describe('a replaced cluster key', () => {
       const running = await runningKeys(own);
       const { keys } = running;
       for (const name of ['a@x', 'b@x']) {
-        const eventRef = eventRefOf(`key-of-${name.replace('@', '-')}`);
+        const eventRef = keyEventRef(`key-of-${name.replace('@', '-')}`);
         const subject = `person/${name}`;
         recordKey(
           own,

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import pino from 'pino';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
 
 const SESSIONS = 1;
@@ -26,11 +26,11 @@ export function gatewayTokens<Label extends string>(
   const pools: { stop(): Promise<void> }[] = [];
   const made = labels.map((label): [Label, GatewayToken] => {
     const { settings, soPin } = soft.makeToken(label);
-    const pool = sessionPool(settings, SESSIONS);
+    const pool = createSessionPool(settings, SESSIONS);
     pools.push(pool);
-    const refused = refusedPins(join(soft.folder, `${label}.refused`));
+    const refused = createRejectedPinStore(join(soft.folder, `${label}.refused`));
     const log = pino({ level: 'silent' });
-    const hsm = hsmToken(pool, {
+    const hsm = createHsmToken(pool, {
       ...{ pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: SESSIONS, log },
     });
     const trust = (publicKey: Uint8Array): void => {

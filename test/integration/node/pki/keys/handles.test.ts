@@ -9,7 +9,10 @@ import { renameSync } from 'node:fs';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type HsmKeyUris, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { type HandleReconciler, handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import {
+  createHandleReconciler,
+  type HandleReconciler,
+} from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { HsmError, type HsmPort } from '#node/pki/hsm/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { OwnKeysProjection } from '#projections/own-keys.ts';
@@ -84,7 +87,7 @@ beforeEach(async () => {
       return ownKeys();
     },
   };
-  search = handleSearch({ ledger, keys: running.keys, models }, () => nowMs);
+  search = createHandleReconciler({ ledger, keys: running.keys, models }, () => nowMs);
 });
 after(async () => {
   await running.stop();
@@ -119,7 +122,7 @@ describe("a gateway's key handles", () => {
   it('are removed when the settings no longer name a module', async () => {
     const without = await runningKeys({ ...memoryLedger(), readStream: ledger.readStream });
     const parts = { ledger, keys: without.keys, models: { ownKeys: ownKeys() } };
-    await handleSearch(parts, () => nowMs)
+    await createHandleReconciler(parts, () => nowMs)
       .check('own')
       .finally(without.stop);
     assert.deepEqual(reached(), []);

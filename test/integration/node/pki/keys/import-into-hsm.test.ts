@@ -11,9 +11,9 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
-import { formatOf } from '#domain/kernel/log-format.ts';
-import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
-import { isImported, type KeyFacts, keyStream } from '#domain/pki/keys/key-record.ts';
+import { findLogFormat } from '#domain/kernel/log-format.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/authority.ts';
+import { isImported, type KeyDetails, keyStream } from '#domain/pki/keys/key-record.ts';
 import {
   HSM_OPENPGP_ALGORITHMS,
   type HsmOpenPgpAlgorithm,
@@ -26,7 +26,7 @@ import {
 } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
-import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import {
   eraseCopies,
   importKeys,
@@ -34,15 +34,15 @@ import {
   planImport,
 } from '#node/admin/features/pki/hsm-keys/import-keys.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
-import { parsedKey } from '#node/formats/crypto/openpgp/key-cache.ts';
-import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { hashFor, makeSignature } from '#node/formats/crypto/openpgp/signature-packet.ts';
-import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { parseKeyCached } from '#node/formats/crypto/openpgp/key-cache.ts';
+import { scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { makeSignature, selectSigningHash } from '#node/formats/crypto/openpgp/signature-packet.ts';
+import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { removeRootKey, saveRootKey } from '#node/pki/ca/root-key.ts';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
@@ -51,9 +51,9 @@ import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
 const soft = softHsm();
 const faulty = faultyModule(soft);
 const { settings } = soft.makeToken('gateway-1');
-const pool = sessionPool({ ...settings, module: faulty.module }, 1);
-const hsm = hsmToken(pool, {
-  ...{ pin: settings.pin, refused: refusedPins(join(soft.folder, 'refused')) },
+const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
+const hsm = createHsmToken(pool, {
+  ...{ pin: settings.pin, refused: createRejectedPinStore(join(soft.folder, 'refused')) },
   ...{ timeoutMs: 20_000, sessionsMax: 1, log: pino({ level: 'silent' }) },
 });
 const gnupg = gnupgPartner('bob@partner.example');
@@ -77,9 +77,9 @@ after(async () => {
 });
 
 const by = () => stage.by('cli');
-const keysOf = (address: string): KeyFacts[] =>
-  parts.models.ownKeys.ofAddress(address).map(({ facts }) => facts);
-const keyOf = (address: string): KeyFacts => keysOf(address).findLast(({ fingerprint }) => fingerprint)!;
+const keysOf = (address: string): KeyDetails[] =>
+  parts.models.ownKeys.listByAddress(address).map(({ facts }) => facts);
+const keyOf = (address: string): KeyDetails => keysOf(address).findLast(({ fingerprint }) => fingerprint)!;
 const gateways = () => [{ node, name: 'gw-1' }];
 
 async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
@@ -128,7 +128,7 @@ function encryptTo(address: string, ...options: string[]): Buffer {
 }
 
 const pkeskOf = (message: Buffer): Buffer =>
-  message.subarray(0, [...packetsOf(message)].find(({ tag }) => tag === TAG.pkesk)!.end);
+  message.subarray(0, [...scanPackets(message)].find(({ tag }) => tag === TAG.pkesk)!.end);
 
 /** GnuPG confirms the session key. */
 async function assertDecrypts(address: string, message: Buffer): Promise<void> {
@@ -146,10 +146,10 @@ async function assertWorks(address: string): Promise<void> {
   await assertDecrypts(address, encryptTo(address, '--cipher-algo', 'AES128', '--throw-keyids'));
   const { keyId, publicKey } = keyOf(address);
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: parts.keys };
-  const { keyPacket: packet } = await parsedKey(signer.publicKey);
+  const { keyPacket: packet } = await parseKeyCached(signer.publicKey);
   for (const data of [randomBytes(10), randomBytes(300_000)]) {
     const signature = await makeSignature(
-      { signer, packet, hash: hashFor(packet), atMs: Date.now() },
+      { signer, packet, hash: selectSigningHash(packet), atMs: Date.now() },
       0,
       data,
     );
@@ -178,7 +178,7 @@ describe('a policy from before OpenPGP keys could be in an HSM', () => {
     const { keyId, resident } = keyOf('olga@example.org');
     assert.equal(resident, undefined);
     for (const stream of [keyStorageSetting.stream, keyStream(keyId)])
-      for (const event of await parts.ledger.readStream(stream)) assert.ok(formatOf(event)! < 4);
+      for (const event of await parts.ledger.readStream(stream)) assert.ok(findLogFormat(event)! < 4);
     await choose();
   });
 });
@@ -207,7 +207,7 @@ describe('an existing key', () => {
       return importCommand.run!(context as never, { select: [term], dryRun: true, reason: '' } as never);
     };
     assert.deepEqual([await exitsWithZero('authorities'), await exitsWithZero(olga)], [true, false]);
-    assert.deepEqual(await problems(ROOT_AUTHORITY_ID), [null]);
+    assert.deepEqual(await problems(ROOT_CA_ID), [null]);
     await assert.rejects(problems('nobody@example.org'), /is not a key/);
   });
 
@@ -249,7 +249,7 @@ describe('an existing key', () => {
   it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
     for (const id of Object.values(keyOf(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
     assert.match((await erase(olga)).join(), /does not work in this gateway's token/);
-    await handleSearch(parts, Date.now).check('all');
+    await createHandleReconciler(parts, Date.now).check('all');
     await assertWorks(olga);
   });
 
@@ -266,7 +266,7 @@ describe('an existing key', () => {
     } as const;
     const models = {
       ...parts.models,
-      ownKeys: { all: () => [...ownKeys, sibling], allOfFingerprint: () => [] },
+      ownKeys: { all: () => [...ownKeys, sibling], listByFingerprint: () => [] },
     };
     const [row] = await planErasure({ ...parts, models } as never, [olga], {
       force: true,
@@ -360,14 +360,14 @@ describe('an OpenPGP key generated in the token', () => {
 
 describe('a root key that is offline', () => {
   it('is not offered for import, and leaves no sealed copy of the root that it replaced', async () => {
-    assert.deepEqual(await moveIn(ROOT_AUTHORITY_ID), [null]);
-    const settings = caSettingsOf(parts.settings);
+    assert.deepEqual(await moveIn(ROOT_CA_ID), [null]);
+    const settings = toCaSettings(parts.settings);
     await replaceRoot(parts, settings, [], by());
     const saved = await saveRootKey(parts, 'secret', by());
     assert.ok(saved.kind === 'done');
     const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, by());
     assert.equal(removed.kind, 'done');
     await awaitReadModels(parts);
-    assert.deepEqual([await erase(ROOT_AUTHORITY_ID), await moveIn(ROOT_AUTHORITY_ID)], [[], []]);
+    assert.deepEqual([await erase(ROOT_CA_ID), await moveIn(ROOT_CA_ID)], [[], []]);
   });
 });

@@ -13,14 +13,14 @@ import pino from 'pino';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import {
+  findUnmetTokenPrerequisites,
   KEY_STORE_STREAM,
   type KeyStoreKind,
   keyStoreDecider,
-  missingForTokens,
 } from '#domain/cluster/master-key-store.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import { hsmClient } from '#node/pki/hsm/client.ts';
+import { createHsmClient } from '#node/pki/hsm/client.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { openClusterKeys } from '#node/pki/keys/process/cluster-key-box.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
@@ -31,7 +31,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import { rawPublicKey, sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   type MemoryLedger,
   memoryLedger,
   type RunningKeys,
@@ -51,9 +51,14 @@ const stateOf = async (ledger: MemoryLedger) =>
   foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM));
 
 async function begin(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
-  const { tokens: told } = await stateOf(ledger);
+  const { tokens: published } = await stateOf(ledger);
   const atMs = Date.now();
-  const command = { type: 'BeginKeyMove', to, gateways: told.map(({ node }) => node), at: atMs } as const;
+  const command = {
+    type: 'BeginKeyMove',
+    to,
+    gateways: published.map(({ node }) => node),
+    at: atMs,
+  } as const;
   const meta = { requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs };
   const done = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
   assert.equal(done.kind, 'done', JSON.stringify(done));
@@ -69,7 +74,7 @@ async function move(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
 }
 
 async function addKey(ledger: MemoryLedger, { keys }: RunningKeys, keyId: string) {
-  const eventRef = eventRefOf(keyId);
+  const eventRef = keyEventRef(keyId);
   const subject = `person/${keyId}@x`;
   const key = await keys.generate({ algorithm: { type: 'ed25519' }, subject, eventRef });
   recordKey(ledger, eventRef, key.secret);
@@ -79,7 +84,7 @@ async function addKey(ledger: MemoryLedger, { keys }: RunningKeys, keyId: string
 const withToken = (ledger: MemoryLedger, { hsm }: Pick<GatewayToken, 'hsm'>) => ({
   hsm,
   append: ledger.append,
-  leads: async () => true,
+  isLeader: async () => true,
 });
 
 describe('a standalone gateway', () => {
@@ -112,7 +117,7 @@ describe('a standalone gateway', () => {
     await assert.rejects(running.restart(null), /has none configured/);
 
     const { hsm: there } = made.of['gateway-1'];
-    const away = hsmClient(running.layout, 0); // Nothing responds.
+    const away = createHsmClient(running.layout, 0); // Nothing responds.
     let isAway = true;
     const hsm = new Proxy(there, { get: (_, call) => Reflect.get(isAway ? away : there, call) });
     await running.restart(withToken(ledger, { hsm }));
@@ -127,8 +132,8 @@ describe('a standalone gateway', () => {
     assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
     assert.equal((await running.keys.mac(status)).length, 32);
     away.close();
-    const said = running.logged.filter((line) => line.includes('waiting for the HSM'));
-    assert.equal(said.length, 1);
+    const waitingLines = running.logged.filter((line) => line.includes('waiting for the HSM'));
+    assert.equal(waitingLines.length, 1);
 
     await move(ledger, 'software');
     await running.restart(null);
@@ -178,7 +183,7 @@ describe('a standalone gateway', () => {
     const lacks = [{ use: 'seal', mechanism: 'CKM_AES_CBC' }] as const;
     const hsm = { ...there, status: async () => ({ ...(await there.status({})), lacks }) };
     const running = await runningKeys(ledger, null, withToken(ledger, { hsm }));
-    assert.deepEqual(missingForTokens(await stateOf(ledger), ['gateway-1']), [
+    assert.deepEqual(findUnmetTokenPrerequisites(await stateOf(ledger), ['gateway-1']), [
       { node: 'gateway-1', missing: 'mechanism', mechanism: 'CKM_AES_CBC' },
     ]);
     await assert.rejects(begin(ledger, 'token'), /not-ready/);
@@ -250,7 +255,7 @@ describe('gateways with a token each', () => {
   let leader: Name = 'gateway-1';
   const running: Partial<Record<Name, RunningKeys>> = {};
   after(async () => {
-    for (const one of Object.values(running)) await one.stop();
+    for (const instance of Object.values(running)) await instance.stop();
   });
 
   const ledgerOf = (node: Name) => ({
@@ -259,7 +264,7 @@ describe('gateways with a token each', () => {
   });
   const tokenOf = (node: Name) => ({
     ...withToken(ledger, made.of[node]),
-    leads: async () => leader === node,
+    isLeader: async () => leader === node,
   });
   const change = (command: ClusterCommand) =>
     execute(ledger, clusterDecider, CLUSTER_STREAM, command, {
@@ -269,7 +274,7 @@ describe('gateways with a token each', () => {
     ...{ node, name: node, publicKey: node, nodeKey: toBase64Url(nodeKey), site: '' },
     ...{ peerAddress: `${node}:1`, etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
   });
-  const missing = async () => missingForTokens(await stateOf(ledger), Object.keys(running));
+  const missing = async () => findUnmetTokenPrerequisites(await stateOf(ledger), Object.keys(running));
   const trust = async (on: Name, of: Name) => made.of[on].trust(await made.of[of].hsm.wrappingKey({}));
 
   /** A member whose keys process has generated its node key; `welcome` is what the others then do. */
@@ -384,11 +389,11 @@ describe('gateways with a token each', () => {
 
   it('wrap it for a copy of their own token, which lacks newer keys, once that is trusted', async () => {
     const { hsm, trust: mark } = made.of['gateway-3'];
-    const [key, own] = [await new TokenKeys(hsm).make(), await hsm.wrappingKey({})];
-    assert.equal((await key.wrappedFor(own, false)).length, 0);
+    const [key, own] = [await new TokenKeys(hsm).generate(), await hsm.wrappingKey({})];
+    assert.equal((await key.wrapFor(own, false)).length, 0);
     mark(own);
-    assert.equal((await key.wrappedFor(own, true)).length, 0);
-    await hsm.takeSealingKey({ id: 'in-the-copy', wrapped: await key.wrappedFor(own, false) });
+    assert.equal((await key.wrapFor(own, true)).length, 0);
+    await hsm.takeSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(own, false) });
     const sealed = await hsm.seal({ id: key.id, name: 'a', secret: tbs });
     assert.deepEqual(Buffer.from(await hsm.open({ id: 'in-the-copy', name: 'a', sealed })), tbs);
   });

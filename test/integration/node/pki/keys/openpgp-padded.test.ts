@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import { packet, packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { importOpenPgpKey } from '#node/pki/keys/process/openpgp-keys.ts';
 import { type GnupgPartner, gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 
@@ -23,7 +23,7 @@ after(() => gnupg?.remove());
 
 /** `lock` turns the padded number into the data that follows the public part. */
 function padded(lock: (secret: Buffer) => Buffer): Buffer {
-  const pieces = [...packetsOf(exported)].map(({ tag, start, body, end }) => {
+  const pieces = [...scanPackets(exported)].map(({ tag, start, body, end }) => {
     if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
     const content = exported.subarray(body, end);
     let at = 7 + content[6]!;

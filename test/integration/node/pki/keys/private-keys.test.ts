@@ -18,7 +18,7 @@ import { after, before, describe, it } from 'node:test';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   type MemoryLedger,
   memoryLedger,
   type RunningKeys,
@@ -40,8 +40,8 @@ describe('the keys process', () => {
   after(() => gateway.stop());
 
   async function make(keyId: string, algorithm: KeyAlgorithm) {
-    const made = await gateway.keys.generate({ algorithm, subject: SUBJECT, eventRef: eventRefOf(keyId) });
-    recordKey(ledger, eventRefOf(keyId), made.secret);
+    const made = await gateway.keys.generate({ algorithm, subject: SUBJECT, eventRef: keyEventRef(keyId) });
+    recordKey(ledger, keyEventRef(keyId), made.secret);
     return made;
   }
 
@@ -132,7 +132,7 @@ describe('the keys process', () => {
 
   it('imports a PKCS#8 key, and rejects one that is invalid, too short or inconsistent', async () => {
     const importKey = (keyId: string, pkcs8: Uint8Array) =>
-      gateway.keys.importPrivateKey({ pkcs8, subject: SUBJECT, eventRef: eventRefOf(keyId) });
+      gateway.keys.importPrivateKey({ pkcs8, subject: SUBJECT, eventRef: keyEventRef(keyId) });
     const good = generateKeyPairSync('rsa', { modulusLength: 2048 });
     const pkcs8 = good.privateKey.export({ format: 'der', type: 'pkcs8' });
     const made = await importKey('imported', pkcs8);
@@ -159,7 +159,7 @@ describe('the keys process', () => {
       const input = ['-in', at('cert.pem'), '-inkey', at('key.pem')];
       openssl('pkcs12', '-export', ...input, '-passout', 'pass:one', '-out', at('in.p12'));
       const p12 = readFileSync(at('in.p12'));
-      const request = { p12, subject: SUBJECT, eventRef: eventRefOf('from-p12') };
+      const request = { p12, subject: SUBJECT, eventRef: keyEventRef('from-p12') };
       await assert.rejects(gateway.keys.importPkcs12({ ...request, password: 'two' }), {
         code: 'wrong-password',
       });

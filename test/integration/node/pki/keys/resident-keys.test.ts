@@ -9,17 +9,17 @@ import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import type { HsmKeyUris } from '#domain/pki/keys/key-record.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from '#node/cluster/peer/hsm-key-route.ts';
-import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
+import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
-import { type PeerServer, peerServer } from '#node/cluster/peer/link/peer-server.ts';
+import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 import type { GeneratedHsmKey } from '#node/pki/keys/port.ts';
-import { HsmKeys, hsmKeyRef } from '#node/pki/keys/process/hsm-keys.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   memoryLedger,
   type RunningKeys,
   recordResidentKey,
@@ -43,7 +43,7 @@ const ends: (() => unknown)[] = [];
 before(async () => {
   here = await runningKeys(ledger, module);
   there = await runningKeys(otherLedger);
-  const eventRef = eventRefOf('resident');
+  const eventRef = keyEventRef('resident');
   made = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
   publicKey = createPublicKey({ key: Buffer.from(made.publicKey), format: 'der', type: 'spki' });
   // Even before it is recorded, because its certificate is created first.
@@ -91,21 +91,21 @@ describe('a key in an HSM', () => {
   });
 
   it('is waited for while the module is unavailable, and no other key signs instead', async () => {
-    module.isAway = true;
+    module.isDelayed = true;
     await assert.rejects(signedBy(here), { code: 'unavailable' });
-    const eventRef = eventRefOf('another');
+    const eventRef = keyEventRef('another');
     const { secret } = await here.keys.generate({
       algorithm: { type: 'ed25519' },
       subject: 'person/b@example.org',
       eventRef,
     });
     assert.ok(secret); // Operations that need no module continue.
-    module.isAway = false;
+    module.isDelayed = false;
     assert.equal(await signedBy(here), true);
   });
 
   it('signs nothing with another key that the module has under its name', async () => {
-    const eventRef = eventRefOf('restored');
+    const eventRef = keyEventRef('restored');
     const other = await here.keys.generateInHsm({ algorithm: { type: 'rsa', bits: 2048 }, eventRef });
     recordResidentKey(ledger, eventRef, { ...other, uri: made.uri });
     await here.restart();
@@ -114,7 +114,7 @@ describe('a key in an HSM', () => {
   });
 
   it('is found when the token of a lost gateway is moved to this one', async () => {
-    const eventRef = eventRefOf('moved');
+    const eventRef = keyEventRef('moved');
     const moved = await here.keys.generateInHsm({ algorithm: { type: 'ed25519' }, eventRef });
     recordResidentKey(ledger, eventRef, { ...moved, gateway: 'gateway-gone' });
     await here.restart();
@@ -131,7 +131,7 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
   it('asks another gateway that has the key', async () => {
     const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
     const opened = randomBytes(32);
-    const resident = new HsmKeys({ node: 'gateway-1', hsm, ask: async () => opened });
+    const resident = new HsmKeys({ node: 'gateway-1', hsm, forward: async () => opened });
     const transport = { scheme: 'rsa-pkcs1' } as const;
     const operation = {
       do: 'unwrapRsa',
@@ -141,7 +141,7 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       lengthBytes: 32,
     } as const;
     const use = (residence: HsmKeyUris) =>
-      resident.use(hsmKeyRef('resident', made.publicKey, residence), operation);
+      resident.use(createHsmKeyRef('resident', made.publicKey, residence), operation);
     assert.equal(await use({ 'gateway-1': made.uri, 'gateway-2': made.uri }), opened);
     await assert.rejects(use({ 'gateway-1': made.uri }), { code: 'wrong-key-type' });
   });
@@ -156,19 +156,19 @@ describe('a cluster gateway that cannot reach the key', () => {
     const authority = await scratchAuthority();
     const tls = await authority.tlsOf('gateway-1', ['127.0.0.1']);
     route = hsmKeyRoute(here.layout);
-    server = await peerServer({
+    server = await startPeerServer({
       address: '127.0.0.1',
       port: 0,
       tls: () => tls,
-      former: () => new Map(),
+      formerCertificates: () => new Map(),
       routes: [route.route],
       isMember: (node) => node === 'gateway-2',
       log: pino({ level: 'silent' }),
     });
     const own = await authority.tlsOf('gateway-2');
-    client = peerClient({ tls: () => own, addressOf: () => `127.0.0.1:${server.port}` });
+    client = createPeerClient({ tls: () => own, resolveAddress: () => `127.0.0.1:${server.port}` });
     there.joinCluster();
-    const others = await ipcServer(there.layout.othersSocket, {
+    const others = await startIpcServer(there.layout.peerRequestSocket, {
       calls: { residentKey: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked) },
       onFault: assert.fail,
     });
@@ -190,7 +190,7 @@ describe('a cluster gateway that cannot reach the key', () => {
   });
 
   it('also has keys generated there', async () => {
-    const eventRef = eventRefOf('made-there');
+    const eventRef = keyEventRef('made-there');
     const { gateway, uri } = await there.keys.generateInHsm({
       algorithm: { type: 'ec', curve: 'P-256' },
       eventRef,
@@ -199,7 +199,7 @@ describe('a cluster gateway that cannot reach the key', () => {
   });
 
   it('cannot forward an operation with a key that is sealed in the log', async () => {
-    const eventRef = eventRefOf('sealed');
+    const eventRef = keyEventRef('sealed');
     await here.keys.generate({
       algorithm: { type: 'rsa', bits: 2048 },
       subject: 'person/c@example.org',
@@ -234,15 +234,15 @@ describe('a cluster gateway that cannot reach the key', () => {
       requestHsmOperation({ request }, members, { gateways: null, operation });
     await assert.doesNotReject(ask('lacking', 'gateway-1'));
     await assert.rejects(ask('lacking'), { code: 'wrong-key-type' });
-    module.isAway = true;
+    module.isDelayed = true;
     await assert.rejects(ask('lacking', 'gateway-1'), { code: 'unavailable' });
-    module.isAway = false;
+    module.isDelayed = false;
   });
 
   it('waits while the remote module is unavailable', async () => {
-    module.isAway = true;
+    module.isDelayed = true;
     await assert.rejects(signedBy(there), { code: 'unavailable' });
-    module.isAway = false;
+    module.isDelayed = false;
     assert.equal(await signedBy(there), true);
   });
 });

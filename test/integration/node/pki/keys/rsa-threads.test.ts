@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { constants, generateKeyPairSync, publicEncrypt, randomBytes } from 'node:crypto';
 import { it } from 'node:test';
-import { rsaDecrypter } from '#node/pki/keys/process/rsa-threads.ts';
+import { createRsaDecrypter } from '#node/pki/keys/process/rsa-threads.ts';
 
 const PAIRS = [1024, 2048].map((modulusLength) => ({
   bytes: modulusLength / 8,
   ...generateKeyPairSync('rsa', { modulusLength }),
 }));
 
-async function decryptsConcurrently(decrypt: ReturnType<typeof rsaDecrypter>): Promise<void> {
+async function decryptsConcurrently(decrypt: ReturnType<typeof createRsaDecrypter>): Promise<void> {
   const requests = Array.from({ length: 30 }, (_, n) => {
     const { bytes, publicKey, privateKey } = PAIRS[n % 2]!;
     if (n % 5 === 0) return { privateKey, block: null, ciphertext: Buffer.alloc(bytes + (n % 3), 0xff) };
@@ -32,14 +32,14 @@ for (const [cores, threads] of [
     const onWorker = (worker: NodeJS.EventEmitter) => started(worker.on('error', failed));
     process.on('worker', onWorker);
     t.after(() => process.off('worker', onWorker));
-    const decrypt = rsaDecrypter(cores);
+    const decrypt = createRsaDecrypter(cores);
     await decryptsConcurrently(decrypt);
     await decryptsConcurrently(decrypt);
     assert.deepEqual([started.mock.callCount(), failed.mock.callCount()], [threads, 0]);
   });
 
 it('decrypts without threads if they cannot be started', async () => {
-  const decrypt = rsaDecrypter(4, new URL('./removed-by-an-upgrade.js', import.meta.url));
+  const decrypt = createRsaDecrypter(4, new URL('./removed-by-an-upgrade.js', import.meta.url));
   await decryptsConcurrently(decrypt);
   await decryptsConcurrently(decrypt);
 });

@@ -4,11 +4,11 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readPrivateKey } from 'openpgp';
-import { keysClient } from '#node/pki/keys/client.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   type MemoryLedger,
   memoryLedger,
   type RunningKeys,
@@ -40,9 +40,9 @@ describe('secrets of the keys process', () => {
     const made = await gateway.keys.importPrivateKey({
       pkcs8: privateKey.export({ format: 'der', type: 'pkcs8' }),
       subject: SUBJECT,
-      eventRef: eventRefOf(keyId),
+      eventRef: keyEventRef(keyId),
     });
-    recordKey(ledger, eventRefOf(keyId), made.secret);
+    recordKey(ledger, keyEventRef(keyId), made.secret);
     return { privateKey, made };
   }
 
@@ -52,10 +52,10 @@ describe('secrets of the keys process', () => {
       userId: { name: 'Alice', address: 'alice@example.org' },
       algorithm: 'curve25519',
       subject: SUBJECT,
-      eventRef: eventRefOf('canary-pgp'),
+      eventRef: keyEventRef('canary-pgp'),
       expiresInSeconds: 0,
     });
-    recordKey(ledger, eventRefOf('canary-pgp'), openPgp.secret);
+    recordKey(ledger, keyEventRef('canary-pgp'), openPgp.secret);
     const { d, p, q } = privateKey.export({ format: 'jwk' });
     const canaries = [d, p, q].map((part) => Buffer.from(part as string, 'base64url'));
     const node = createPrivateKey(readFileSync(join(gateway.layout.keys, 'node.key')));
@@ -102,17 +102,17 @@ describe('secrets of the keys process', () => {
 
   it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
     const { made } = await imported('original');
-    recordKey(ledger, eventRefOf('moved'), made.secret);
-    recordKey(ledger, { ...eventRefOf('original'), kind: 'KeyImported' }, made.secret);
+    recordKey(ledger, keyEventRef('moved'), made.secret);
+    recordKey(ledger, { ...keyEventRef('original'), kind: 'KeyImported' }, made.secret);
     await gateway.restart();
     for (const keyId of ['moved', 'original']) {
       await assert.rejects(gateway.keys.sign({ keyId, scheme, tbs }), { code: 'malformed' });
     }
-    recordKey(ledger, eventRefOf('original'), made.secret);
+    recordKey(ledger, keyEventRef('original'), made.secret);
     await gateway.keys.sign({ keyId: 'original', scheme, tbs });
     const dataKey = ledger.values.get(`data-key/${SUBJECT}`) as Uint8Array;
     ledger.values.set('data-key/person/bob@example.org', dataKey);
-    recordKey(ledger, eventRefOf('original'), { ...made.secret, subject: 'person/bob@example.org' });
+    recordKey(ledger, keyEventRef('original'), { ...made.secret, subject: 'person/bob@example.org' });
     await gateway.restart();
     await assert.rejects(gateway.keys.sign({ keyId: 'original', scheme, tbs }), { code: 'unavailable' });
   });
@@ -120,7 +120,7 @@ describe('secrets of the keys process', () => {
   it('are served to nobody without the right token', async () => {
     const wrong = join(gateway.layout.root, 'wrong.token');
     writeFileSync(wrong, randomBytes(32).toString('base64url'));
-    const stranger = ipcClient(gateway.layout.keysSocket, wrong);
+    const stranger = createIpcClient(gateway.layout.keysSocket, wrong);
     await assert.rejects(stranger.call('mac', { purpose: 'status-header', data: tbs }), {
       code: 'disconnected',
     });
@@ -146,7 +146,7 @@ describe('secrets of the keys process', () => {
   });
 
   it('are waited for while the process restarts, but not forever', async () => {
-    const impatient = keysClient(
+    const impatient = createKeysClient(
       { ...gateway.layout, keysSocket: join(gateway.layout.root, 'none.sock') },
       1,
     );

@@ -7,8 +7,8 @@ import pino from 'pino';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
+import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { createKeysClient, type KeysClient } from '#node/pki/keys/client.ts';
 import type { GeneratedKey, SecretEventRef } from '#node/pki/keys/port.ts';
 import { start } from '#node/pki/keys/process/start.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -30,7 +30,7 @@ describe('keys and ledger together', () => {
   before(async () => {
     ledger = await runningLedger();
     running = await start(context());
-    keys = keysClient(ledger.layout);
+    keys = createKeysClient(ledger.layout);
   });
   after(async () => {
     keys.close();
@@ -46,7 +46,7 @@ describe('keys and ledger together', () => {
       usage: 'sign',
       owner: { kind: 'person', address: 'alice@example.org' },
       publicKey: toBase64Url(made.publicKey),
-      secret: recordSecret(made.secret),
+      secret: toRecordedSecret(made.secret),
       origin: 'pkcs8',
       at: 1,
     });

@@ -5,13 +5,17 @@ import { join } from 'node:path';
 import { after, afterEach, describe, it } from 'node:test';
 import pino from 'pino';
 import pkcs11 from 'pkcs11js';
-import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/master-key-store.ts';
-import { missingSteps } from '#node/admin/cli/commands/master-key.ts';
+import {
+  findUnmetTokenPrerequisites,
+  KEY_STORE_STREAM,
+  keyStoreDecider,
+} from '#domain/cluster/master-key-store.ts';
+import { listPrerequisites } from '#node/admin/cli/commands/master-key.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { checkToken } from '#node/pki/hsm/process/check-token.ts';
-import { refusedPins } from '#node/pki/hsm/process/pin.ts';
-import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
-import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
+import { createSessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { createHsmToken } from '#node/pki/hsm/process/token.ts';
 import { MasterKeyJob, type MasterKeyJobPorts, OwnToken } from '#node/pki/keys/process/master-key-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
@@ -24,10 +28,10 @@ const faulty = faultyModule(soft);
 const tokens = join(soft.folder, 'tokens');
 const { settings } = soft.makeToken(node);
 const folder = join(tokens, readdirSync(tokens)[0]!);
-const pool = sessionPool({ ...settings, module: faulty.module }, 1);
+const pool = createSessionPool({ ...settings, module: faulty.module }, 1);
 const log = pino({ level: 'silent' });
-const refused = refusedPins(join(soft.folder, 'refused'));
-const hsm = hsmToken(pool, { pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: 1, log });
+const refused = createRejectedPinStore(join(soft.folder, 'refused'));
+const hsm = createHsmToken(pool, { pin: settings.pin, refused, timeoutMs: 20_000, sessionsMax: 1, log });
 const meta = { requestId: 'a', actor: 'operator/admin', reason: 'a test', atMs: 1 };
 
 afterEach(() => faulty.be());
@@ -36,7 +40,7 @@ after(async () => {
   soft.remove();
 });
 
-const tell = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
+const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
 describe("a token that ignores a key's protection attributes", () => {
   const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
@@ -48,39 +52,39 @@ describe("a token that ignores a key's protection attributes", () => {
   it('is rejected for the cluster key, with the reason', async () => {
     faulty.be(IGNORES);
     const ledger = memoryLedger();
-    await tell(ledger);
+    await publishToken(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
     const status = await masterKeyService({ ledger, cluster } as never).status();
-    assert.match(missingSteps(status).join(), /CKA_WRAP_WITH_TRUSTED/);
+    assert.match(listPrerequisites(status).join(), /CKA_WRAP_WITH_TRUSTED/);
     assert.equal(status.missing[0]?.givesKeyAway, true);
     assert.match(JSON.stringify(await begin(ledger)), /not-ready/);
   });
 
   it('gets no key from a move that was started for its predecessor', async () => {
     const ledger = memoryLedger();
-    await tell(ledger);
+    await publishToken(ledger);
     assert.equal((await begin(ledger)).kind, 'done');
     faulty.be(IGNORES);
-    const chore = new MasterKeyJob({
+    const job = new MasterKeyJob({
       ...{ node, ledger, log, leads: async () => true },
       token: new OwnToken({ node, ledger, hsm }),
       clusterKey: { settle: async () => true },
     } as unknown as MasterKeyJobPorts);
-    await chore.poll();
-    assert.match(chore.problem, /lacks CKA_WRAP_WITH_TRUSTED/);
+    await job.poll();
+    assert.match(job.problem, /lacks CKA_WRAP_WITH_TRUSTED/);
   });
 
   it('is acceptable if it wraps no key at all, and keeps nothing from the test', async () => {
-    await tell(memoryLedger());
+    await publishToken(memoryLedger());
     const before = readdirSync(folder);
     faulty.be(IGNORES, 'stored 1', `wrap ${pkcs11.CKR_MECHANISM_INVALID}`);
-    assert.deepEqual(missingForTokens(await tell(memoryLedger()), [node]), []);
+    assert.deepEqual(findUnmetTokenPrerequisites(await publishToken(memoryLedger()), [node]), []);
     assert.deepEqual(readdirSync(folder), before);
   });
 
   it('is not considered sound if it disappears during the test', async () => {
     faulty.be(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
-    await assert.rejects(tell(memoryLedger()), { code: 'unavailable' });
+    await assert.rejects(publishToken(memoryLedger()), { code: 'unavailable' });
   });
 });
 
@@ -89,10 +93,10 @@ describe('a token that rejects an attribute of sealing keys', () => {
 
   it('holds the cluster key alone if that is CKA_WRAP_WITH_TRUSTED, and never gives it out', async () => {
     faulty.be(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
-    const state = await tell(memoryLedger());
-    assert.deepEqual(missingForTokens(state, [node]), []);
+    const state = await publishToken(memoryLedger());
+    assert.deepEqual(findUnmetTokenPrerequisites(state, [node]), []);
     const other = { node: 'gateway-2', token: 'another', wrappingKey: 'AA', trusts: [node] };
-    assert.deepEqual(missingForTokens({ tokens: [...state.tokens, other] }, [node, other.node]), [
+    assert.deepEqual(findUnmetTokenPrerequisites({ tokens: [...state.tokens, other] }, [node, other.node]), [
       { node, missing: 'mechanism', mechanism: 'support for CKA_WRAP_WITH_TRUSTED' },
     ]);
     const rows = await rowsOf();
@@ -103,10 +107,10 @@ describe('a token that rejects an attribute of sealing keys', () => {
   it('is otherwise reported with that attribute, and its guard as not tried', async () => {
     faulty.be(`rejects ${pkcs11.CKA_UNWRAP}`);
     const ledger = memoryLedger();
-    await tell(ledger);
+    await publishToken(ledger);
     const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
     const status = await masterKeyService({ ledger, cluster } as never).status();
-    assert.match(missingSteps(status).join(), /its token lacks support for CKA_UNWRAP/);
+    assert.match(listPrerequisites(status).join(), /its token lacks support for CKA_UNWRAP/);
     const rows = await rowsOf();
     assert.equal(rows.get('seal')?.problem, 'the token rejects CKA_UNWRAP');
     assert.equal(rows.get('guard')?.notTried, true);
@@ -142,8 +146,14 @@ describe('SoftHSM whose folder is briefly absent', () => {
 
   it('has withdrawn no trust', async () => {
     const ledger = memoryLedger();
-    const told = { type: 'TellToken', token: 'pkcs11:', wrappingKey: 'a2V5', trusts: [], at: 1 } as const;
-    await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { ...told, node: 'other' }, meta);
+    const publishCommand = {
+      type: 'TellToken',
+      token: 'pkcs11:',
+      wrappingKey: 'a2V5',
+      trusts: [],
+      at: 1,
+    } as const;
+    await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, { ...publishCommand, node: 'other' }, meta);
     let isTrusted: typeof hsm.isTrusted = async () => true;
     const own = new OwnToken({ node, ledger, hsm: { ...hsm, isTrusted: (asked) => isTrusted(asked) } });
     const before = await own.publish();

@@ -1,14 +1,14 @@
 /** CRLs that certificates locate in a directory: partitioned, delta and indirect. The process queries OpenLDAP. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { type ValidateClient, validateClient } from '#node/pki/revocation/client.ts';
+import { createValidateClient, type ValidateClient } from '#node/pki/revocation/client.ts';
 import { LDAP_BASE, type Slapd, startSlapd } from '../../../../support/gateway/slapd.ts';
 import {
   DAY,
-  type Made,
-  make,
-  person,
+  makeCertificate,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
@@ -21,14 +21,14 @@ import { type ValidateStage, validateStage } from './validate-stage.ts';
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
 const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
 const ca = root({ name: 'Directory CA', ...valid });
-const signer = make({ name: 'Lists', issuer: ca, usage: ['cRLSign'], ...valid });
+const signer = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'], ...valid });
 let stage: ValidateStage;
 let slapd: Slapd;
 let client: ValidateClient;
 
 before(async () => {
   [slapd, stage] = await Promise.all([startSlapd(), validateStage()]);
-  client = validateClient(stage.layout);
+  client = createValidateClient(stage.layout);
 });
 after(async () => {
   client?.close();
@@ -45,9 +45,10 @@ function publish(name: string, shape: CrlShape, by = ca, attribute = 'certificat
   slapd.add([`dn: cn=${name},${LDAP_BASE}`, ...entry, ''].join('\n'));
 }
 
-const naming = (point: PointShape): Made => person(ca, { more: [distributionPoints(point)], ...valid });
+const naming = (point: PointShape): TestCertificate =>
+  userCertificate(ca, { more: [distributionPoints(point)], ...valid });
 
-async function statusOf({ certificate }: Made): Promise<string | undefined> {
+async function statusOf({ certificate }: TestCertificate): Promise<string | undefined> {
   const path = [certificate.der, ca.certificate.der];
   const question = { path, others: [signer.certificate.der], timeoutMs: 10_000 };
   return (await client.statusOf(question))[0]?.kind;

@@ -5,48 +5,49 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
+import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {
   DAY,
-  type Made,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { accessTo, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 
 const nowMs = Date.now();
 const valid = { notBefore: nowMs - DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
 const own = allowedRanges(['127.0.0.0/8']);
-const asked = ocspClient({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
+const asked = createOcspClient({ exchange: (request) => guardedExchange(request, own) }, () => Date.now());
 const stops: (() => Promise<void>)[] = [];
 after(() => Promise.all(stops.map((stop) => stop())));
 
 /** Users with certificates from `ca`, whose responder signs as `signer`. */
-async function served(signer: Made, options: readonly string[] = []) {
+async function served(signer: TestCertificate, options: readonly string[] = []) {
   const port = await freePort();
   const issue = () =>
-    person(ca, { more: [accessTo({ ocsp: `http://127.0.0.1:${port}/` })], ...valid }).certificate;
+    userCertificate(ca, { more: [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })], ...valid })
+      .certificate;
   const [good, revoked, unknown] = [issue(), issue(), issue()];
   stops.push(await opensslResponder({ port, ca, signer, good: [good], revoked: [revoked], options }));
   return { good, revoked, unknown };
 }
-const say = (certificate: Made['certificate']) => asked.ask(certificate, ca.certificate);
+const say = (certificate: TestCertificate['certificate']) => asked.query(certificate, ca.certificate);
 
 describe('the CA itself as responder', () => {
-  let people: Awaited<ReturnType<typeof served>>;
+  let certificates: Awaited<ReturnType<typeof served>>;
   before(async () => {
-    people = await served(ca, ['-ndays', '1']);
+    certificates = await served(ca, ['-ndays', '1']);
   });
   it('says good', async () => {
-    const answer = await say(people.good);
+    const answer = await say(certificates.good);
     assert.equal(answer.kind, 'good');
   });
   it('says revoked, when and why', async () => {
-    const answer = await say(people.revoked);
+    const answer = await say(certificates.revoked);
     assert.deepEqual(answer.kind === 'revoked' && [answer.reason, answer.atMs], [
       'keyCompromise',
       Date.UTC(2024, 0, 2, 3, 4, 5),
@@ -61,7 +62,7 @@ describe('the CA itself as responder', () => {
       await once(moved.listen(0, '127.0.0.1'), 'listening');
       stops.push(async () => void moved.close());
       const ocsp = `http://127.0.0.1:${(moved.address() as AddressInfo).port}/`;
-      const { certificate } = person(ca, { more: [accessTo({ ocsp })], ...valid });
+      const { certificate } = userCertificate(ca, { more: [aiaExtension({ ocsp })], ...valid });
       stops.push(
         await opensslResponder({ port, ca, signer: ca, good: [], revoked: [certificate], options: [] }),
       );
@@ -69,13 +70,13 @@ describe('the CA itself as responder', () => {
     }
   });
   it('does not know a certificate, which does not count as an answer', async () => {
-    const answer = await say(people.unknown);
+    const answer = await say(certificates.unknown);
     assert.match(answer.kind === 'none' ? answer.why : '', /says that the certificate is unknown/);
   });
 });
 
 describe('a responder that the CA has certified', () => {
-  const certified = person(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
+  const certified = userCertificate(ca, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid });
   it('is accepted, identified by name or by key', async () => {
     for (const options of [[], ['-resp_key_id']]) {
       const { good, revoked } = await served(certified, options);
@@ -86,7 +87,7 @@ describe('a responder that the CA has certified', () => {
 });
 
 describe('another party as responder', () => {
-  const someone = person(ca, { name: 'Someone', ...valid });
+  const someone = userCertificate(ca, { name: 'Someone', ...valid });
   it('is not accepted, even with a certificate from the same CA', async () => {
     const { good } = await served(someone);
     const answer = await say(good);

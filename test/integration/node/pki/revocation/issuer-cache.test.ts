@@ -9,26 +9,26 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
+import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import {
-  authority,
   inFolder,
+  intermediateCa,
   openssl,
   pem,
-  person,
   root,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 
 const top = root();
-const low = authority(top, 'Low').certificate;
-const cross = authority(root({ name: 'Other' }), 'Low').certificate;
+const low = intermediateCa(top, 'Low').certificate;
+const cross = intermediateCa(root({ name: 'Other' }), 'Low').certificate;
 const files = new Map<string, Uint8Array | string>();
 const asked: string[] = [];
 const own = allowedRanges(['127.0.0.0/8']);
-const issuersOf = issuerCache({ get: (request) => guardedGet(request, own) }, () => Date.now());
+const issuersOf = createIssuerCache({ get: (request) => guardedGet(request, own) }, () => Date.now());
 let server: Server;
 
 before(async () => {
@@ -42,7 +42,7 @@ after(() => server?.close());
 
 async function issuersAt(path: string): Promise<string[]> {
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
-  const found = await issuersOf(person(top, { more: [accessTo({ issuer })] }).certificate.der);
+  const found = await issuersOf(userCertificate(top, { more: [aiaExtension({ issuer })] }).certificate.der);
   return found.map((der) => Buffer.from(der).toString('hex'));
 }
 const hex = (...certificates: { readonly der: Uint8Array }[]): string[] =>
@@ -79,7 +79,7 @@ describe('the certificate of an issuer', () => {
     assert.equal(asked.filter((path) => path === '/shared').length, 1);
   });
   it('is not found if the URL has a user certificate, a web page or nothing', async () => {
-    files.set('/person', person(top).certificate.der);
+    files.set('/person', userCertificate(top).certificate.der);
     files.set('/page', '<html>moved</html>');
     for (const path of ['/person', '/page', '/gone']) assert.deepEqual(await issuersAt(path), [], path);
   });

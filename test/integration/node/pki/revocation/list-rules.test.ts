@@ -12,17 +12,17 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
 import {
-  authority,
   DAY,
   extension,
-  type Made,
-  make,
+  intermediateCa,
+  makeCertificate,
   NOW,
   opensslVerdict,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
@@ -30,7 +30,7 @@ import {
   makeCrl,
   type PointShape,
 } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localStatusPorts } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const [ONE, TWO, CHANGES, OF_SIGNER] = ['one', 'two', 'changes', 'signer'].map(
   (name) => `http://ca.example/${name}.crl`,
@@ -38,39 +38,45 @@ const [ONE, TWO, CHANGES, OF_SIGNER] = ['one', 'two', 'changes', 'signer'].map(
 
 const ca = root();
 const renewed = root(); // The same name, a new key, certified by the old one:
-const newKey = authority(ca, 'Test Root', { key: renewed.key });
-const signer = make({
+const newKey = intermediateCa(ca, 'Test Root', { key: renewed.key });
+const signer = makeCertificate({
   name: 'Lists',
   issuer: ca,
   usage: ['cRLSign'],
   more: [distributionPoints({ at: OF_SIGNER })],
 });
-const plainSigner = make({ name: 'Lists', issuer: ca, usage: ['cRLSign'] });
-const noSigner = make({ name: 'Lists', issuer: ca, usage: ['digitalSignature'] });
+const plainSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['cRLSign'] });
+const noSigner = makeCertificate({ name: 'Lists', issuer: ca, usage: ['digitalSignature'] });
 const stranger = root({ name: 'Lists' });
 
-const naming = (...points: readonly PointShape[]): Made =>
-  person(ca, { more: [distributionPoints(...points)] });
+const naming = (...points: readonly PointShape[]): TestCertificate =>
+  userCertificate(ca, { more: [distributionPoints(...points)] });
 const ann = naming({ at: ONE });
 const both = naming({ at: ONE }, { at: TWO });
 const served = naming({ at: ONE, crlIssuer: signer.certificate });
-const sub = authority(ca, 'Sub', { more: [distributionPoints({ at: ONE })] });
+const sub = intermediateCa(ca, 'Sub', { more: [distributionPoints({ at: ONE })] });
 const odd = (critical: boolean): DerNode => extension('1.3.6.1.4.1.99999.1', integer(1), critical);
 
 const broken = (type: string): DerNode => extension(type, integer(1));
 
 /** What is served at a URL, and who signs it. */
-type Served = readonly [url: string, shape: CrlShape, by?: Made];
+type Served = readonly [url: string, shape: CrlShape, by?: TestCertificate];
 type Row = readonly [
   rule: string,
   status: 'good' | 'revoked' | 'unknown',
-  who: Made,
+  who: TestCertificate,
   lists: readonly Served[],
   openssl?: string,
 ];
 
-const revokes = (who: Made, more: CrlShape = {}): CrlShape => ({ revoked: [who.certificate], ...more });
-const releases = (who: Made, more: CrlShape = {}): CrlShape => ({ released: [who.certificate], ...more });
+const revokes = (leaf: TestCertificate, more: CrlShape = {}): CrlShape => ({
+  revoked: [leaf.certificate],
+  ...more,
+});
+const releases = (leaf: TestCertificate, more: CrlShape = {}): CrlShape => ({
+  released: [leaf.certificate],
+  ...more,
+});
 const KEYS = { reasons: [1, 2] };
 const OTHER_REASONS = { reasons: [3, 4, 5, 6, 7, 8] };
 const ABOUT_SIGNER = { at: OF_SIGNER };
@@ -124,7 +130,7 @@ const WHOLE: readonly Row[] = [
 const SCOPES: readonly Row[] = [
   ['b.2 i its own part', 'good', ann, [[ONE, { at: ONE }]]],
   ['b.2 i another part', 'unknown', ann, [[ONE, { at: TWO }]]],
-  ['b.2 i a part, where it names none', 'unknown', person(ca), [[ONE, { at: ONE }]]],
+  ['b.2 i a part, where it names none', 'unknown', userCertificate(ca), [[ONE, { at: ONE }]]],
   ['b.2 ii a list for users', 'good', ann, [[ONE, { only: 'users' }]]],
   ['b.2 ii about a CA', 'unknown', sub, [[ONE, { only: 'users' }]]],
   ['b.2 iii a list for authorities', 'good', sub, [[ONE, { only: 'authorities' }]]],
@@ -156,13 +162,13 @@ const changed = (complete: CrlShape, changes: CrlShape): readonly Served[] => [
   [ONE, { number: 5, deltaAt: CHANGES, ...complete }],
   [CHANGES, { ...since5, ...changes }],
 ];
-const held = revokes(ann, { reason: 6 });
+const onHold = revokes(ann, { reason: 6 });
 
 const DELTAS: readonly Row[] = [
   ['c, i changes that revoke', 'revoked', ann, changed({}, revokes(ann))],
   ['j changes without it', 'good', ann, changed({}, {})],
-  ['k changes that lift a hold', 'good', ann, changed(held, releases(ann))],
-  ['k outdated ones that do', 'revoked', ann, changed(held, releases(ann, OUTDATED)), 'believes them'],
+  ['k changes that lift a hold', 'good', ann, changed(onHold, releases(ann))],
+  ['k outdated ones that do', 'revoked', ann, changed(onHold, releases(ann, OUTDATED)), 'believes them'],
   ['a.1 changes of today to an outdated list', 'good', ann, changed(OUTDATED, {})],
   ['§5.2.4 changes to a later list', 'unknown', ann, changed({ ...OUTDATED, number: 4 }, {})],
   ['c.2 changes of another part', 'unknown', ann, changed(OUTDATED, { at: CHANGES })],
@@ -171,7 +177,7 @@ const DELTAS: readonly Row[] = [
 ];
 
 /** The AuthorityKeyIdentifier by which OpenSSL finds the signer. */
-const byKeyOf = ({ certificate }: Made): DerNode =>
+const byKeyOf = ({ certificate }: TestCertificate): DerNode =>
   extension(
     OID.authorityKeyIdentifier,
     sequence(implicit(0, octetString(certificate.extensions.subjectKeyId ?? new Uint8Array()))),
@@ -232,34 +238,34 @@ const SIGNERS: readonly Row[] = [
   ['by the new key of its CA', 'good', ann, [[ONE, { more: [byKeyOf(newKey)] }, newKey]]],
 ];
 
-async function ours(who: Made, lists: readonly Served[]): Promise<string> {
+async function ours(leaf: TestCertificate, lists: readonly Served[]): Promise<string> {
   const served = new Map(lists.map(([url, shape, by = ca]) => [url, makeCrl(by, shape)]));
   const others = [signer, plainSigner, noSigner, stranger, newKey].map(({ certificate }) => certificate);
   const signers = lists.flatMap(([, , by]) => by?.certificate ?? []);
-  const known = others.filter((one) => signers.includes(one));
+  const known = others.filter((certificate) => signers.includes(certificate));
   const question = {
-    certificate: who.certificate,
+    certificate: leaf.certificate,
     issuer: ca.certificate,
     anchor: ca.certificate,
     others: known,
   };
   return (
-    await certificateStatus(
-      statusPortsHere(served, () => NOW),
+    await checkCertificateStatus(
+      localStatusPorts(served, () => NOW),
       question,
       1000,
     )
   ).kind;
 }
 
-function openssl(who: Made, lists: readonly Served[]): string {
-  const said = opensslVerdict({
-    leaf: who.certificate,
+function openssl(leaf: TestCertificate, lists: readonly Served[]): string {
+  const opensslResult = opensslVerdict({
+    leaf: leaf.certificate,
     roots: [ca.certificate],
     others: lists.flatMap(([, , by]) => by?.certificate ?? []),
     crl: lists.map(([, shape, by = ca]) => makeCrl(by, shape)),
   });
-  return said === 'OK' ? 'good' : /certificate revoked/.test(said) ? 'revoked' : 'unknown';
+  return opensslResult === 'OK' ? 'good' : /certificate revoked/.test(opensslResult) ? 'revoked' : 'unknown';
 }
 
 const TABLES = {
@@ -270,11 +276,11 @@ const TABLES = {
 };
 for (const [what, rows] of Object.entries(TABLES)) {
   describe(what, () => {
-    for (const [rule, status, who, lists, otherwise] of rows) {
+    for (const [rule, status, leaf, lists, otherwise] of rows) {
       it(`${status}: ${rule}`, async () => {
-        assert.equal(await ours(who, lists), status);
-        const said = openssl(who, lists);
-        assert.equal(said !== status, otherwise !== undefined, `openssl: ${said}`);
+        assert.equal(await ours(leaf, lists), status);
+        const opensslResult = openssl(leaf, lists);
+        assert.equal(opensslResult !== status, otherwise !== undefined, `openssl: ${opensslResult}`);
       });
     }
   });

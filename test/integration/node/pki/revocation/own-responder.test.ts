@@ -12,23 +12,23 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
-import { certificateIdOf, isSameId } from '#node/formats/crypto/x509/ocsp-request.ts';
+import { createCertificateId, isSameId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
-import { authoritySigner, issuerFor } from '#node/pki/ca/own-authority.ts';
+import { createCaSigner, findIssuingCa } from '#node/pki/ca/own-authority.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {
   DAY,
   pem,
-  person,
   publicDer,
   root as strangeRoot,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { accessTo, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { aiaExtension, opensslResponder } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 import { meta, type ValidateStage, validateStage } from './validate-stage.ts';
 
 const run = promisify(execFile);
@@ -40,8 +40,8 @@ let root: X509Certificate;
 before(async () => {
   stage = await validateStage();
   alice = await stage.enrolled('alice');
-  issuing = stage.issuerOf(alice);
-  root = stage.issuerOf(issuing);
+  issuing = stage.findIssuer(alice);
+  root = stage.findIssuer(issuing);
 });
 after(() => stage?.stop());
 
@@ -75,10 +75,10 @@ async function questionAbout(certificate: X509Certificate, issuer: X509Certifica
 
 describe('a response about one of our certificates', () => {
   it('is good, and verified by the root', async () => {
-    const said = await ask(alice, issuing);
-    assert.match(said, /Response verify OK/);
-    assert.match(said, /leaf\.pem: good/);
-    assert.doesNotMatch(said, /WARNING/);
+    const output = await ask(alice, issuing);
+    assert.match(output, /Response verify OK/);
+    assert.match(output, /leaf\.pem: good/);
+    assert.doesNotMatch(output, /WARNING/);
   });
   it('identifies the certificate as the request did', async () => {
     assert.match(await ask(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
@@ -94,13 +94,13 @@ describe('a response about one of our certificates', () => {
   });
   it('does not vouch for what was never issued, whoever signed it', async () => {
     const ports = { ledger: stage.ledger, keys: stage.keys };
-    const authority = (await issuerFor(ports, 'servers')) ?? assert.fail('no authority');
+    const authority = (await findIssuingCa(ports, 'servers')) ?? assert.fail('no authority');
     const { certificate: issuer, facts } = authority;
     const publicKey = publicDer(strangeRoot().key);
     const request = { issuer, hostname: 'stolen.example.org', publicKey, validityDays: 90, atMs: Date.now() };
     const forged = await issueServerCertificate(
       { ...request, crlUrl: facts.crlUrl },
-      authoritySigner(ports, authority),
+      createCaSigner(ports, authority),
     );
     assert.match(await ask(forged, issuer), /leaf\.pem: unknown/);
   });
@@ -110,19 +110,20 @@ describe('a response about an external certificate', () => {
   const [from, to] = [Date.now() - DAY, Date.now() + 10 * DAY];
   const valid = { notBefore: from, notAfter: to };
   const partners = strangeRoot({ name: 'Partners', ...valid });
-  let people: X509Certificate[] = [];
+  let certificates: X509Certificate[] = [];
   let stop: () => Promise<void>;
 
   before(async () => {
     const port = await freePort();
-    const more = [accessTo({ ocsp: `http://127.0.0.1:${port}/` })];
-    people = ['good', 'revoked', 'unknown'].map(
-      (name) => person(partners, { name, mail: [`${name}@partner.example`], more, ...valid }).certificate,
+    const more = [aiaExtension({ ocsp: `http://127.0.0.1:${port}/` })];
+    certificates = ['good', 'revoked', 'unknown'].map(
+      (name) =>
+        userCertificate(partners, { name, mail: [`${name}@partner.example`], more, ...valid }).certificate,
     );
-    const [good, revoked] = people as [X509Certificate, X509Certificate];
+    const [good, revoked] = certificates as [X509Certificate, X509Certificate];
     stop = await opensslResponder({ port, ca: partners, signer: partners, good: [good], revoked: [revoked] });
-    for (const certificate of [partners.certificate, ...people.slice(0, 2)]) {
-      const facts = factsOfCertificate(certificate, null);
+    for (const certificate of [partners.certificate, ...certificates.slice(0, 2)]) {
+      const facts = toCertificateFacts(certificate, null);
       const command = {
         type: 'ImportCertificate',
         ...facts,
@@ -141,14 +142,14 @@ describe('a response about an external certificate', () => {
     ask(certificate, partners.certificate, '-VAfile', certificatePath(stage.layout.responder));
 
   it('repeats what its CA says', async () => {
-    const [good, revoked, unknown] = people as [X509Certificate, X509Certificate, X509Certificate];
+    const [good, revoked, unknown] = certificates as [X509Certificate, X509Certificate, X509Certificate];
     assert.match(await askGateway(good), /Response verify OK .*leaf\.pem: good/);
     assert.match(await askGateway(revoked), /leaf\.pem: revoked .*Reason: keyCompromise/);
     assert.match(await askGateway(unknown), /leaf\.pem: unknown/);
   });
   it('is given only to the internal network', async () => {
-    const client = ipcClient(stage.layout.ocspSocket);
-    const request = await questionAbout(people[0]!, partners.certificate);
+    const client = createIpcClient(stage.layout.ocspSocket);
+    const request = await questionAbout(certificates[0]!, partners.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
     client.close();
     assert.equal(readOcspResponse(response), 'unauthorized');
@@ -163,7 +164,7 @@ describe('over HTTP', () => {
       assert.equal(answer.headers.get('content-type'), 'application/ocsp-response');
       assert.match(answer.headers.get('cache-control') ?? '', /^max-age=3[56]\d\d, public/);
       const response = readOcspResponse(Buffer.from(await answer.arrayBuffer()));
-      assert.equal(typeof response === 'string' ? response : response.answers[0]?.status.kind, 'good');
+      assert.equal(typeof response === 'string' ? response : response.responses[0]?.status.kind, 'good');
     }
   });
   it('an invalid request is rejected quickly', async () => {
@@ -173,24 +174,24 @@ describe('over HTTP', () => {
     assert.equal(await status(''), 400);
     assert.equal(await status('%zz'), 400);
     assert.equal(await status('', { method: 'POST', body: Buffer.alloc(100_000) }), 413);
-    const said = await fetch(stage.url, { method: 'POST', body: 'hello' });
-    assert.equal(readOcspResponse(Buffer.from(await said.arrayBuffer())), 'malformed request');
+    const response = await fetch(stage.url, { method: 'POST', body: 'hello' });
+    assert.equal(readOcspResponse(Buffer.from(await response.arrayBuffer())), 'malformed request');
   });
   it('a request about an unknown CA is rejected', async () => {
     const stranger = strangeRoot({ name: 'Nobody' });
-    assert.match(await ask(person(stranger).certificate, stranger.certificate), /unauthorized/);
+    assert.match(await ask(userCertificate(stranger).certificate, stranger.certificate), /unauthorized/);
   });
 });
 
 describe('the socket for public requests', () => {
   it('answers, and does nothing else', async () => {
-    const client = ipcClient(stage.layout.ocspSocket);
+    const client = createIpcClient(stage.layout.ocspSocket);
     try {
       const request = await questionAbout(alice, issuing);
       const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
       const read = readOcspResponse(response);
       assert.ok(typeof read !== 'string');
-      assert.ok(isSameId(read.answers[0]!.id, certificateIdOf(alice, issuing)));
+      assert.ok(isSameId(read.responses[0]!.id, createCertificateId(alice, issuing)));
       await assert.rejects(client.call('statusOf', { path: [], others: [], timeoutMs: 0 }), {
         code: 'no-such-method',
       });

@@ -11,44 +11,44 @@ import { describe, it } from 'node:test';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import {
   type CertificateId,
-  certificateIdOf,
+  createCertificateId,
   type OcspRequest,
   readOcspRequest,
   writeOcspRequest,
 } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
-import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
+import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
+  type CertificateShape,
   DAY,
   inFolder,
-  type Made,
   pem,
-  person,
   root,
-  type Shape,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { distributionPoints, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { localStatusPorts } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const OF_RESPONDER = 'http://ca.example/responder.crl';
 const nowMs = Math.floor(Date.now() / 1000) * 1000; // `openssl ocsp` can only use the real time.
 const valid = { notBefore: nowMs - 10 * DAY, notAfter: nowMs + 10 * DAY };
 const ca = root(valid);
 const other = root({ name: 'Other CA', ...valid });
-const ann = person(ca, { ...valid, more: [accessTo({ ocsp: 'http://ca.example/ocsp' })] });
-const ben = person(ca, valid);
+const ann = userCertificate(ca, { ...valid, more: [aiaExtension({ ocsp: 'http://ca.example/ocsp' })] });
+const ben = userCertificate(ca, valid);
 
-const certified = (shape: Shape = {}, by = ca): Made =>
-  person(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
+const certified = (shape: CertificateShape = {}, by = ca): TestCertificate =>
+  userCertificate(by, { name: 'Responder', extendedUsage: [OID.ocspSigning], ...valid, ...shape });
 const listed = certified({ more: [distributionPoints({ at: OF_RESPONDER })] });
 
 interface Answer {
   readonly status?: OcspCertStatus;
   readonly id?: CertificateId;
-  readonly by?: Made;
+  readonly by?: TestCertificate;
   readonly nonce?: Uint8Array | null;
   readonly fromMs?: number;
   readonly untilMs?: number;
@@ -88,12 +88,12 @@ const ANSWERS: readonly Row[] = [
   [
     '§3.2 about another certificate',
     'unknown',
-    answer({ id: certificateIdOf(ben.certificate, ca.certificate) }),
+    answer({ id: createCertificateId(ben.certificate, ca.certificate) }),
   ],
   [
     '§3.2 about the number at another CA',
     'unknown',
-    answer({ id: certificateIdOf(ann.certificate, other.certificate) }),
+    answer({ id: createCertificateId(ann.certificate, other.certificate) }),
   ],
   ['§3.2 of tomorrow', 'unknown', answer({ fromMs: nowMs + DAY, untilMs: nowMs + 2 * DAY })],
   ['§3.2 outdated', 'unknown', answer({ fromMs: nowMs - 2 * DAY, untilMs: nowMs - DAY })],
@@ -125,10 +125,10 @@ async function ours(respond: Respond, lists: ReadonlyMap<string, Uint8Array> = n
     return { kind: 'ok', status: 200, headers: {}, bytes } as const;
   };
   const clock = (): number => nowMs;
-  const ports = { ...statusPortsHere(lists, clock), responders: ocspClient({ exchange }, clock) };
+  const ports = { ...localStatusPorts(lists, clock), responders: createOcspClient({ exchange }, clock) };
   const { certificate: issuer } = ca;
   const question = { certificate: ann.certificate, issuer, anchor: issuer, others: [] };
-  return (await certificateStatus(ports, question, 1000)).kind;
+  return (await checkCertificateStatus(ports, question, 1000)).kind;
 }
 
 function openssl(respond: Respond): string {
@@ -137,7 +137,7 @@ function openssl(respond: Respond): string {
       writeFileSync(join(folder, name), octets);
       return join(folder, name);
     };
-    const request = writeOcspRequest(certificateIdOf(ann.certificate, ca.certificate), randomBytes(16));
+    const request = writeOcspRequest(createCertificateId(ann.certificate, ca.certificate), randomBytes(16));
     const answered = [
       '-reqin',
       file('request', request),
@@ -152,8 +152,14 @@ function openssl(respond: Respond): string {
     };
     // Given a certificate, it puts its own nonce into the request, so the comparison is made without one.
     if (!/Response verify OK/.test(run())) return 'unknown';
-    const said = run('-no_nonce', '-issuer', authority, '-cert', file('leaf.pem', pem(ann.certificate.der)));
-    return (!/times invalid/i.test(said) && /leaf\.pem: (good|revoked)/.exec(said)?.[1]) || 'unknown';
+    const output = run(
+      '-no_nonce',
+      '-issuer',
+      authority,
+      '-cert',
+      file('leaf.pem', pem(ann.certificate.der)),
+    );
+    return (!/times invalid/i.test(output) && /leaf\.pem: (good|revoked)/.exec(output)?.[1]) || 'unknown';
   });
 }
 
@@ -162,15 +168,15 @@ for (const [what, rows] of Object.entries({ 'an answer': ANSWERS, 'an answer by 
     for (const [rule, status, respond, otherwise] of rows) {
       it(`${status}: ${rule}`, async () => {
         assert.equal(await ours(respond), status);
-        const said = openssl(respond);
-        assert.equal(said !== status, otherwise !== undefined, `openssl: ${said}`);
+        const output = openssl(respond);
+        assert.equal(output !== status, otherwise !== undefined, `openssl: ${output}`);
       });
     }
   });
 }
 
 it('a response counts while its responder is not revoked', async () => {
-  const listOf = (revoked: readonly Made['certificate'][]) =>
+  const listOf = (revoked: readonly TestCertificate['certificate'][]) =>
     new Map([[OF_RESPONDER, makeCrl(ca, { revoked, thisUpdateMs: nowMs - DAY })]]);
   assert.equal(await ours(answer({ by: listed }), listOf([])), 'good');
   assert.equal(await ours(answer({ by: listed }), listOf([listed.certificate])), 'unknown');

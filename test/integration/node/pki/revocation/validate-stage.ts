@@ -3,9 +3,9 @@ import pino from 'pino';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { type CertificateAuthority, certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { type CertificateAuthority, createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { startResponderCertificates } from '#node/pki/ca/process-certificates.ts';
-import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
+import { createKeysClient, type KeysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { start as startValidate } from '#node/pki/revocation/start.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -34,7 +34,7 @@ export interface ValidateStage {
   /** A user's signing certificate. */
   enrolled(name: string): Promise<X509Certificate>;
   /** The certificate of the CA that issued this one. */
-  issuerOf(certificate: X509Certificate): X509Certificate;
+  findIssuer(certificate: X509Certificate): X509Certificate;
   stop(): Promise<void>;
 }
 
@@ -44,11 +44,16 @@ export async function validateStage(): Promise<ValidateStage> {
   const ledger = running.client();
   const log = pino({ level: 'silent' });
   const keysProcess = await runKeys(layout, ledger, log);
-  const keys = keysClient(layout);
-  const authority = certificateAuthority({ ledger, keys }, SETTINGS);
+  const keys = createKeysClient(layout);
+  const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
   await authority.ensure(meta());
-  const person = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-  const add = { type: 'AddMailDomain', domain: 'example.org', settings: person, at: Date.now() } as const;
+  const domainSettings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+  const add = {
+    type: 'AddMailDomain',
+    domain: 'example.org',
+    settings: domainSettings,
+    at: Date.now(),
+  } as const;
   await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), add, meta());
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);
@@ -79,17 +84,17 @@ export async function validateStage(): Promise<ValidateStage> {
       const known = models.certificates.get(result.smime.signature.certificate);
       return readCertificate(fromBase64Url(known?.facts.der ?? ''));
     },
-    issuerOf(certificate) {
+    findIssuer(certificate) {
       const own = [...models.authorities.authorities()];
       const issuer = own
         .map(({ facts }) => readCertificate(fromBase64Url(facts.der)))
-        .find((one) => certificate.isSignedBy(one));
+        .find((candidate) => certificate.isSignedBy(candidate));
       if (!issuer) throw new Error('no authority of ours');
       return issuer;
     },
     async stop() {
       stopResponder();
-      for (const one of processes) await one.stop();
+      for (const instance of processes) await instance.stop();
       await feed.stop();
       keys.close();
       await keysProcess.stop();

@@ -7,8 +7,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { configuredCertificate, invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
-import { healthEndpointOf } from '#node/platform/config/listening-ports.ts';
+import {
+  findInvalidCertificateFiles,
+  loadConfiguredCertificate,
+} from '#node/pki/tls/listener-certificate.ts';
+import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { portProblem } from '#node/platform/config/start-problem.ts';
@@ -29,7 +32,7 @@ const key = made.key.export({ type: 'pkcs8', format: 'pem' }).toString();
 function given(cert: string | Uint8Array, keyText: string) {
   writeFileSync(join(folder, 'a.pem'), cert);
   writeFileSync(join(folder, 'a.key'), keyText);
-  return configuredCertificate(settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'), 'web');
+  return loadConfiguredCertificate(settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n'), 'web');
 }
 
 describe('the files of a TLS server', () => {
@@ -47,22 +50,23 @@ describe('the files of a TLS server', () => {
       [certificate, other, /yaml:3: web\.tlsKey: .*a\.key is not the key of .*a\.pem/],
       [made.certificate.der, key, /yaml:2: web\.tlsCertificate: .*a\.pem is not PEM/],
     ] as const) {
-      const isTold = (error: Error): boolean => error instanceof SettingsError && message.test(error.message);
-      assert.throws(() => given(cert, keyText), isTold, String(message));
+      const isExpectedError = (error: Error): boolean =>
+        error instanceof SettingsError && message.test(error.message);
+      assert.throws(() => given(cert, keyText), isExpectedError, String(message));
     }
   });
 
   it('that a renewal has broken are named for the alert, even while the settings are being replaced', () => {
     given(certificate, key);
     const settings = settingsOf('web:\n  tlsCertificate: a.pem\n  tlsKey: a.key\n');
-    assert.deepEqual(invalidCertificateFiles(settings), []);
+    assert.deepEqual(findInvalidCertificateFiles(settings), []);
     rmSync(join(folder, 'a.key'));
     const problem = `${join(folder, 'a.key')} does not exist`;
-    assert.deepEqual(invalidCertificateFiles(settings), [
+    assert.deepEqual(findInvalidCertificateFiles(settings), [
       { place: `${settings.file}:3: web.tlsKey`, problem },
     ]);
     rmSync(join(folder, 'sealgate.yaml'));
-    assert.deepEqual(invalidCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
+    assert.deepEqual(findInvalidCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
   });
 });
 
@@ -87,7 +91,7 @@ describe('the health endpoint that virtual addresses turn on', () => {
   const service = 'service:\n  addresses: [192.0.2.10/24]\n';
 
   it('leaves the ports of other listeners alone', () => {
-    const portOf = (text: string) => healthEndpointOf(settingsOf(text))?.port;
+    const portOf = (text: string) => resolveHealthEndpoint(settingsOf(text))?.port;
     const others = 'publish: {address: 0.0.0.0, httpPort: 8081}\nweb: {crl: {port: 8082}}\n';
     assert.equal(portOf(others), undefined);
     assert.equal(portOf(service), 8081);

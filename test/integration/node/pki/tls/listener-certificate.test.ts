@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { pino } from 'pino';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
-import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
@@ -33,13 +33,13 @@ function issue(): void {
 it('a renewed certificate is used once both of its files are there', async () => {
   issue();
   const settings = settingsSchema.parse({ publish: { tlsCertificate, tlsKey } });
-  const context = { settings, layout: layoutOf(folder), log: pino({ level: 'silent' }) };
-  const certificate = await listenerCertificate(context, 'publish', 10);
+  const context = { settings, layout: dataLayout(folder), log: pino({ level: 'silent' }) };
+  const certificate = await loadListenerCertificate(context, 'publish', 10);
   const renewed: ServerCertificate[] = [];
-  certificate.onNew((one) => renewed.push(one));
+  certificate.onChange((next) => renewed.push(next));
   try {
     const first = readFileSync(tlsCertificate);
-    assert.deepEqual(certificate.first?.cert, first);
+    assert.deepEqual(certificate.initial?.cert, first);
     issue();
     const second = readFileSync(tlsCertificate);
     writeFileSync(tlsCertificate, first); // Only the key is new, so the two do not match.

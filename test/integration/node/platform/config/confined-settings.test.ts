@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { stringify } from 'yaml';
-import { permissionsOf } from '#node/host/supervisor/process-table.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { buildPermissionArgs } from '#node/host/supervisor/process-table.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-confined-'));
@@ -49,9 +49,9 @@ for (const [what, portalKey, program] of [
     };
     writeFileSync(file, stringify(values));
     const settings = loadSettings(file, undefined);
-    const layout = layoutOf(settings.data);
+    const layout = dataLayout(settings.data);
     for (const name of ['receive', 'send', 'portal', 'publish'] as const) {
-      const options = permissionsOf(name, settings, layout);
+      const options = buildPermissionArgs(name, settings, layout);
       assert.ok(options.includes('--permission'));
       const words = [...options, '--input-type=module', '-e', SOURCE, file];
       const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });

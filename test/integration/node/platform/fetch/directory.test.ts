@@ -7,11 +7,11 @@ import { getFromDirectory, readDirectoryUrl, searchDirectory } from '#node/platf
 import {
   LDAP_ADMIN,
   LDAP_BASE,
-  ldifOfPerson,
   type Slapd,
   startSlapd,
+  userLdif,
 } from '../../../../support/gateway/slapd.ts';
-import { DAY, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { DAY, root, userCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
 
 const loopback = allowedRanges(['127.0.0.0/8']);
@@ -21,13 +21,13 @@ const valid = { notBefore: nowMs - DAY, notAfter: nowMs + DAY };
 const ca = root({ name: 'My CA', ...valid });
 const list = Buffer.from(makeCrl(ca, { thisUpdateMs: nowMs - DAY }));
 const certificates = ['one', 'two'].map((name) => {
-  return Buffer.from(person(ca, { name, mail: ['bob@partner.example'], ...valid }).certificate.der);
+  return Buffer.from(userCertificate(ca, { name, mail: ['bob@partner.example'], ...valid }).certificate.der);
 });
 let slapd: Slapd;
 
 before(async () => {
   slapd = await startSlapd();
-  slapd.add(ldifOfPerson('Bob', 'bob@partner.example', certificates));
+  slapd.add(userLdif('Bob', 'bob@partner.example', certificates));
   const crl = `certificateRevocationList;binary:: ${list.toString('base64')}`;
   slapd.add(`dn: cn=My CA,${LDAP_BASE}\nobjectClass: cRLDistributionPoint\ncn: My CA\n${crl}\n`);
 });
@@ -44,7 +44,7 @@ const bob = {
 describe('a directory search', () => {
   it('returns all values as bytes', async () => {
     const hex = (all: readonly Uint8Array[]): string[] =>
-      all.map((one) => Buffer.from(one).toString('hex')).sort();
+      all.map((value) => Buffer.from(value).toString('hex')).sort();
     for (const name of ['userCertificate;binary', 'userCertificate']) {
       const asked = { server: slapd.url, ...bob, ...limits, attributes: [name, 'mail'] };
       const end = await searchDirectory(asked, loopback);
@@ -56,7 +56,7 @@ describe('a directory search', () => {
   });
 
   it('accepts filter characters both literally and as escaped bytes', async () => {
-    slapd.add(ldifOfPerson('Zürich', 'zurich@partner.example', []));
+    slapd.add(userLdif('Zürich', 'zurich@partner.example', []));
     for (const filter of ['(cn=Zürich)', '(cn=Z\\c3\\bcrich)', '(cn=Z\\C3\\BCr*)']) {
       const end = await searchDirectory({ server: slapd.url, ...bob, ...limits, filter }, loopback);
       assert.equal(end.kind === 'ok' && end.entries.length, 1, filter);
@@ -73,8 +73,8 @@ describe('a directory search', () => {
 
   it('uses implicit TLS or StartTLS with a server whose certificate is trusted', async () => {
     const { url, secureUrl, certificate } = slapd;
-    for (const way of [{ server: secureUrl }, { server: url, startTls: true }]) {
-      const asked = { ...bob, ...limits, ...way };
+    for (const connection of [{ server: secureUrl }, { server: url, startTls: true }]) {
+      const asked = { ...bob, ...limits, ...connection };
       const end = await searchDirectory({ ...asked, trust: certificate }, loopback);
       assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));
       assert.equal((await searchDirectory(asked, loopback)).kind, 'failed');
@@ -88,7 +88,7 @@ describe('a directory search', () => {
   });
 
   it('returns the first entries if there are more', async () => {
-    for (const name of ['Ann', 'Ben']) slapd.add(ldifOfPerson(name, 'team@partner.example', []));
+    for (const name of ['Ann', 'Ben']) slapd.add(userLdif(name, 'team@partner.example', []));
     const asked = { server: slapd.url, ...bob, ...limits, filter: '(mail=team@*)', entriesMax: 1 };
     const end = await searchDirectory(asked, loopback);
     assert.equal(end.kind === 'ok' && end.entries.length, 1, JSON.stringify(end));

@@ -28,7 +28,7 @@ describe('a query to a validating resolver', () => {
     const end = await ask('abc._openpgpkey.signed.example');
     assert.ok(end.kind === 'ok' && end.validated, JSON.stringify(end));
     assert.deepEqual(
-      end.records.map((one) => Buffer.from(one)),
+      end.records.map((record) => Buffer.from(record)),
       [key],
     );
   });

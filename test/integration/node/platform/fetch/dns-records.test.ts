@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createSocket, type Socket } from 'node:dgram';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { dnsRecords } from '#node/platform/fetch/dns-records.ts';
+import { createDnsRecordLookup } from '#node/platform/fetch/dns-records.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 
 describe('records of other domains', () => {
@@ -21,7 +21,7 @@ describe('records of other domains', () => {
 
   it("have Node's format, and are cached until a caller asks for fresh ones", async () => {
     const [host = '', port] = resolver.server.split(':');
-    const ask = dnsRecords({ host, port: Number(port) });
+    const ask = createDnsRecordLookup({ host, port: Number(port) });
     const question = { name: 'a.example', type: 'TXT', timeoutMs: 5000 } as const;
     assert.deepEqual(await ask(question), { kind: 'none', code: 'ENOTFOUND' });
     resolver.add('a.example. 60 IN TXT "one" "two"');
@@ -32,7 +32,7 @@ describe('records of other domains', () => {
   });
 
   it('are not waited for repeatedly', async () => {
-    const ask = dnsRecords({ host: '127.0.0.1', port: silent.address().port });
+    const ask = createDnsRecordLookup({ host: '127.0.0.1', port: silent.address().port });
     const question = (n: number) => ask({ name: `n${n}.example`, type: 'A', timeoutMs: 100 });
     for (let n = 0; n < 8; n += 1) assert.equal((await question(n)).kind, 'timeout');
     for (let n = 10; n < 30; n += 1) {

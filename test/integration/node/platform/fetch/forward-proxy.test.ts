@@ -12,7 +12,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as wait } from 'node:timers/promises';
 import { createServer as createTlsServer } from 'node:tls';
 import { decode, encode } from 'dns-packet';
-import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
+import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -94,13 +94,13 @@ after(async () => {
 function through(change: Partial<ProxySettings> = {}, known: Record<string, string[]> = {}): HttpSettings {
   const find = async (name: string): Promise<string[]> =>
     known[name] ?? Promise.reject(Object.assign(new Error(name), { code: 'ENOTFOUND' }));
-  const names = { addressesOf: find, nameServersOf: find };
+  const names = { resolveAddresses: find, resolveNameServers: find };
   return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, names };
 }
 
 const get = (url: string, settings = through()): Promise<FetchResult> =>
   guardedGet({ ...limits, url }, own, settings);
-const said = (end: FetchResult): string =>
+const formatResult = (end: FetchResult): string =>
   end.kind === 'ok' ? Buffer.from(end.bytes).toString() : `${end.kind}: ${end.detail}`;
 const bothUrls = (host: string): string[] => [`http://${host}:${plain}/`, `https://${host}:${secure}/`];
 
@@ -135,18 +135,21 @@ describe('a request through the proxy', () => {
       code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
       isProxied: true,
     });
-    assert.match(said(await get(`https://www.other.test:${secure}/`)), /^failed: Hostname.* does not match/);
+    assert.match(
+      formatResult(await get(`https://www.other.test:${secure}/`)),
+      /^failed: Hostname.* does not match/,
+    );
   });
 
   it('gets no stale copy from the cache', async () => {
     const url = `http://www.partner.test:${plain}/crl`;
-    assert.deepEqual([said(await get(url)), said(await get(url))], ['1', '2']);
+    assert.deepEqual([formatResult(await get(url)), formatResult(await get(url))], ['1', '2']);
   });
 
   it('reaches a proxy that uses TLS', async () => {
     const port = await tlsProxy();
     for (const url of bothUrls('www.partner.test'))
-      assert.equal(said(await get(url, through({ url: `https://127.0.0.1:${port}` }))), 'GET');
+      assert.equal(formatResult(await get(url, through({ url: `https://127.0.0.1:${port}` }))), 'GET');
   });
 
   it('delivers a whole download to a slow reader through a proxy that uses TLS', async () => {
@@ -160,7 +163,7 @@ describe('a request through the proxy', () => {
     } as const;
     const settings = through({ url: `https://127.0.0.1:${await tlsProxy()}` });
     let size = 0;
-    for await (const chunk of await sendHttp(request, { ...settings, may: () => true })) {
+    for await (const chunk of await sendHttp(request, { ...settings, isAllowed: () => true })) {
       size += chunk.length;
       await wait(10);
     }
@@ -170,7 +173,7 @@ describe('a request through the proxy', () => {
   it('lists an S3 store', async () => {
     const access = { region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: [], ...through() };
     const url = `http://www.store.test:${plain}/bucket`;
-    assert.deepEqual(await s3Store({ ...access, url }, new AbortController().signal).list(), []);
+    assert.deepEqual(await createS3Store({ ...access, url }, new AbortController().signal).list(), []);
     await proxy.logged(`GET ${url}?`);
   });
 
@@ -183,11 +186,11 @@ describe('a request through the proxy', () => {
       ['127.0.0.1', '127.0.0.1'],
     ] as const)
       assert.equal(
-        said(await get(`http://${host}:${plain}/`, through({ url: away, except: [except] }, known))),
+        formatResult(await get(`http://${host}:${plain}/`, through({ url: away, except: [except] }, known))),
         'GET',
       );
     const other = await get(`http://localhost:${plain}/`, through({ url: away, except: ['host'] }, known));
-    assert.match(said(other), /^failed: the proxy 127.0.0.1:\d+ cannot be reached \(ECONNREFUSED\)/);
+    assert.match(formatResult(other), /^failed: the proxy 127.0.0.1:\d+ cannot be reached \(ECONNREFUSED\)/);
   });
 });
 
@@ -210,9 +213,9 @@ describe('the address guard with a proxy', () => {
   it('checks names with DNS over HTTPS if the machine cannot resolve them', async () => {
     const settings = through({ dnsOverHttps: `https://www.partner.test:${secure}/dns-query` });
     const ask = (host: string): Promise<FetchResult> => get(`http://${host}:${plain}/`, settings);
-    assert.equal(said(await ask('www.good.test')), 'GET');
+    assert.equal(formatResult(await ask('www.good.test')), 'GET');
     assert.equal(
-      said(await ask('www.hidden.test')),
+      formatResult(await ask('www.hidden.test')),
       'refused: www.hidden.test resolves to a private address',
     );
     assert.deepEqual(await ask('www.none.test'), {
@@ -269,7 +272,7 @@ describe('a response from the proxy itself', () => {
     const url = `http://127.0.0.1:${await listen(createTcpServer((client) => client.resume()))}`;
     for (const target of bothUrls('www.partner.test')) {
       const end = await guardedGet({ ...limits, url: target, silenceMs: 300 }, own, through({ url }));
-      assert.equal(said(end), 'timeout: no data for 300 ms');
+      assert.equal(formatResult(end), 'timeout: no data for 300 ms');
     }
   });
 });

@@ -9,7 +9,7 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import { nextHop } from '#node/platform/fetch/http-client.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { parseRetryAfter, retryAfterGate } from '#node/platform/fetch/retry-after.ts';
+import { createRetryAfterGate, parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
 interface Seen {
@@ -31,9 +31,9 @@ async function serve(
   const seen: Seen[] = [];
   const server = createServer(async (request, response) => {
     const { method = '', url: path = '', headers } = request;
-    const one = { method, path, headers, body: await text(request) };
-    seen.push(one);
-    answer(response, one);
+    const received = { method, path, headers, body: await text(request) };
+    seen.push(received);
+    answer(response, received);
   }).listen(0, address);
   servers.push(server);
   await once(server, 'listening');
@@ -201,13 +201,16 @@ describe('a download', () => {
 
 it('holds a URL off until Retry-After, for an hour at most', async () => {
   let nowMs = Date.now();
-  const heldOff = retryAfterGate(() => nowMs);
+  const gate = createRetryAfterGate(() => nowMs);
   const { url, seen } = await serve((response) => response.writeHead(429, { 'retry-after': '86400' }).end());
-  const post = (to: string) => heldOff(to, () => guardedPost({ ...posted, url: to }, own));
+  const post = (to: string) => gate(to, () => guardedPost({ ...posted, url: to }, own));
   await post(url);
   nowMs += 3_590_000;
-  const held = await post(url);
-  assert.equal(held.kind === 'failed' && held.detail, 'status 429; the server asked to wait 10 s more');
+  const throttled = await post(url);
+  assert.equal(
+    throttled.kind === 'failed' && throttled.detail,
+    'status 429; the server asked to wait 10 s more',
+  );
   await post(`${url}/other`);
   nowMs += 10_000;
   await post(url);

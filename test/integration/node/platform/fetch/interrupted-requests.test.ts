@@ -24,7 +24,7 @@ async function post(t: TestContext, reply: string, body?: Buffer) {
     silenceMs: 60_000,
     signal: deadline.signal,
   } as const;
-  const response = await sendHttp(request, { may: () => true });
+  const response = await sendHttp(request, { isAllowed: () => true });
   const [peer] = await accepted;
   return { response, peer, deadline };
 }

@@ -5,11 +5,11 @@ import {
   type Entry,
   entryMessage,
   PAGED_RESULTS,
+  peekMessageSize,
   RESULT,
   readMessage,
   resultMessage,
   type SearchRequest,
-  sizeOfMessage,
 } from '#node/partners/key-server/ldap/message.ts';
 
 export interface Page {
@@ -40,9 +40,9 @@ export async function scriptedDirectory(
     socket.on('data', (piece) => {
       waiting = Buffer.concat([waiting, piece]);
       for (
-        let size = sizeOfMessage(waiting);
+        let size = peekMessageSize(waiting);
         size !== null && size <= waiting.length;
-        size = sizeOfMessage(waiting)
+        size = peekMessageSize(waiting)
       ) {
         const { id, request, responseTag: tag } = readMessage(waiting.subarray(0, size));
         waiting = waiting.subarray(size);

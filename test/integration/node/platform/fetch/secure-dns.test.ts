@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Socket } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { secureDns } from '#node/platform/fetch/secure-dns.ts';
+import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
 import { type Resolver, startResolver } from '../../../../support/gateway/validating-resolver.ts';
 import { dnsRecord } from '../../../../support/node/mail/send/dns-records.ts';
 
@@ -17,7 +17,7 @@ after(() => resolver?.stop());
 
 const dnsAt = (server: string) => {
   const [host = '', port] = server.split(':');
-  return secureDns({ host, port: Number(port) });
+  return createSecureDns({ host, port: Number(port) });
 };
 
 describe('a validating resolver', () => {

@@ -9,7 +9,7 @@ import { BlockList } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { type ConnectionOptions, getCACertificates } from 'node:tls';
-import { tlsLevels } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withDirectory } from '#node/platform/fetch/directory-connection.ts';
@@ -18,18 +18,18 @@ import { publicCas } from '#node/platform/fetch/public-cas.ts';
 import { tlsOptions } from '#node/platform/fetch/trust-options.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
-import { type TlsAuthority, tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
-import { listed, publishTlsRoots } from '../../../../support/node/pki/tls-roots.ts';
+import { type TlsCa, tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { publishTlsRoots, toTlsRoot } from '../../../../support/node/pki/tls-roots.ts';
 
 const host = 'localhost';
-let ca: TlsAuthority;
-let crossSigner: TlsAuthority;
+let ca: TlsCa;
+let crossSigner: TlsCa;
 let server: Server;
 let port: number;
 
 before(async () => {
-  ca = tlsAuthority('Public');
-  crossSigner = tlsAuthority('Older');
+  ca = tlsCa('Public');
+  crossSigner = tlsCa('Older');
   const cross = execFileSync('openssl', ['x509', '-CA', 'c1.pem', '-CAkey', 'c1.key', '-set_serial', '7'], {
     cwd: crossSigner.folder,
     input: ca.root,
@@ -62,7 +62,7 @@ async function handshake(options: ConnectionOptions): Promise<void> {
   socket.destroy();
 }
 
-const smtpLevels = tlsLevels(null);
+const smtpLevels = createTlsOptionsProvider(null);
 const CLIENTS: Record<string, () => Promise<unknown>> = {
   SMTP: () => handshake(smtpLevels('verified')),
   async HTTPS() {
@@ -73,11 +73,11 @@ const CLIENTS: Record<string, () => Promise<unknown>> = {
       silenceMs: 30_000,
       signal: AbortSignal.timeout(30_000),
     };
-    (await sendHttp(request, { may: () => true })).resume();
+    (await sendHttp(request, { isAllowed: () => true })).resume();
   },
   'HTTPS with a client certificate'() {
     const { cert, key } = ca.issue(['client.example']);
-    return handshake(tlsOptions(host, { also: [], identity: { certificate: cert, key } }));
+    return handshake(tlsOptions(host, { extraCas: [], identity: { certificate: cert, key } }));
   },
   LDAP() {
     const loopback = new BlockList();
@@ -89,22 +89,23 @@ const CLIENTS: Record<string, () => Promise<unknown>> = {
     };
     return withDirectory(directory, loopback, AbortSignal.timeout(30_000), async () => {});
   },
-  syslog: async () => (await openSyslog({ way: 'tls', host, port }, settingsSchema.parse({}))).destroy(),
+  syslog: async () =>
+    (await openSyslog({ transport: 'tls', host, port }, settingsSchema.parse({}))).destroy(),
 };
 
 for (const [name, open] of Object.entries(CLIENTS)) {
   it(`${name} follows additions, removals, distrust and distrust dates`, async () => {
-    publish([listed(ca)]);
+    publish([toTlsRoot(ca)]);
     await open();
     publish([]);
     await assert.rejects(open, /issuer certificate/);
-    publish([listed(crossSigner)]);
+    publish([toTlsRoot(crossSigner)]);
     await open();
-    publish([listed(crossSigner), listed(ca, { isDistrusted: true })]);
+    publish([toTlsRoot(crossSigner), toTlsRoot(ca, { isDistrusted: true })]);
     await assert.rejects(open, /unsuitable certificate purpose/);
-    publish([listed(crossSigner, { distrustAfter: 0 })]);
+    publish([toTlsRoot(crossSigner, { distrustAfter: 0 })]);
     await assert.rejects(open, /distrusted for this certificate/);
-    publish([listed(crossSigner, { isDistrusted: true }), listed(ca, { distrustAfter: Date.now() })]);
+    publish([toTlsRoot(crossSigner, { isDistrusted: true }), toTlsRoot(ca, { distrustAfter: Date.now() })]);
     await open();
   });
 }
@@ -112,22 +113,22 @@ for (const [name, open] of Object.entries(CLIENTS)) {
 it('adds the CAs of a CA file, except a distrusted root', async () => {
   const file = join(ca.folder, 'bundle.pem');
   writeFileSync(file, ca.root);
-  const levels = tlsLevels(file);
+  const levels = createTlsOptionsProvider(file);
   publish([]);
   await handshake(levels('verified'));
   await assert.rejects(handshake({ ...levels('verified'), servername: 'other.example' }), /altnames/);
-  publish([listed(ca, { isDistrusted: true })]);
+  publish([toTlsRoot(ca, { isDistrusted: true })]);
   await assert.rejects(handshake(levels('verified')), /unsuitable certificate purpose/);
   await handshake(levels('opportunistic'));
-  await handshake(tlsOptions(host, { only: ca.root, also: [] }));
+  await handshake(tlsOptions(host, { exclusiveCas: ca.root, extraCas: [] }));
 });
 
 /** Connects to a server that sends exactly these certificates. */
-async function presentChain(key: string, chain: string[], also: string[] = []): Promise<void> {
+async function presentChain(key: string, chain: string[], extraCas: string[] = []): Promise<void> {
   const peer = createServer({ cert: chain.join(''), key }).listen(0, '127.0.0.1');
   await once(peer, 'listening');
   try {
-    await handshake({ ...tlsOptions(host, { also }), port: (peer.address() as AddressInfo).port });
+    await handshake({ ...tlsOptions(host, { extraCas }), port: (peer.address() as AddressInfo).port });
   } finally {
     peer.close().closeAllConnections();
   }
@@ -156,7 +157,7 @@ it('applies a distrust date despite misleading certificates in the chain', async
     join(crossSigner.folder, 'no-ids'),
     'basicConstraints=CA:TRUE\nsubjectKeyIdentifier=none\nauthorityKeyIdentifier=none\n',
   );
-  publish([listed(ca, { distrustAfter: 0 }), listed(crossSigner)]);
+  publish([toTlsRoot(ca, { distrustAfter: 0 }), toTlsRoot(crossSigner)]);
   for (const chain of [
     [cert, reissue(ca.root, '-key c1.key -clrext -extfile no-ids')], // The key of another listed root.
     [cert, reissue(ca.root, '-key c2.key -clrext -extfile no-ids')], // An unknown key.
@@ -168,10 +169,10 @@ it('applies a distrust date despite misleading certificates in the chain', async
 it('accepts ordinary chains while another root has a distrust date', async () => {
   const { cert, key } = ca.issue([host], { use: 'serverAuth' });
   const [leaf = '', issuing = ''] = cert.split(/(?=-----BEGIN)/);
-  const dated = listed({ root: getCACertificates('bundled')[0]! }, { distrustAfter: 0 });
+  const dated = toTlsRoot({ root: getCACertificates('bundled')[0]! }, { distrustAfter: 0 });
   const cross = reissue(ca.root, '-CA c1.pem -CAkey c1.key');
   for (const root of [ca, crossSigner]) {
-    publish([dated, listed(root)]);
+    publish([dated, toTlsRoot(root)]);
     await presentChain(key, [leaf, issuing, cross]);
     await presentChain(key, [leaf, cross, issuing]);
     await presentChain(key, [leaf, expiredCopy(issuing), issuing, cross]);

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Entry } from '#node/partners/key-server/ldap/message.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
-import { referredServers, searchDirectory } from '#node/platform/fetch/directory.ts';
+import { searchDirectory, selectReferrals } from '#node/platform/fetch/directory.ts';
 import type { DirectoryResult, DirectorySearch } from '#node/platform/fetch/port.ts';
-import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, startSlapd } from '../../../../support/gateway/slapd.ts';
+import { LDAP_ADMIN, LDAP_BASE, startSlapd, userLdif } from '../../../../support/gateway/slapd.ts';
 import { type Page, scriptedDirectory } from './scripted-directory.ts';
 
 const loopback = allowedRanges(['127.0.0.0/8']);
-const people = {
+const userSearch = {
   base: 'DC=ad',
   scope: 'sub',
   filter: '(mail=*)',
@@ -22,9 +22,9 @@ const people = {
 const limits = { timeoutMs: 5000, bytesMax: 10_000_000, entriesMax: 10_000 };
 
 const ask = (server: string, over: Partial<DirectorySearch> = {}): Promise<DirectoryResult> =>
-  searchDirectory({ server, ...people, ...limits, ...over }, loopback);
+  searchDirectory({ server, ...userSearch, ...limits, ...over }, loopback);
 
-const person = (name: string, members: Entry['attributes'] = []): Entry => {
+const userEntry = (name: string, members: Entry['attributes'] = []): Entry => {
   return { dn: `CN=${name},DC=ad`, attributes: members };
 };
 const namesOf = (end: DirectoryResult): unknown =>
@@ -45,15 +45,15 @@ async function answered(
 describe('a long result', () => {
   it('continues after an empty page', async () => {
     const pages = [
-      { entries: [person('a')], isMore: true },
+      { entries: [userEntry('a')], isMore: true },
       { entries: [], isMore: true },
-      { entries: [person('b')] },
+      { entries: [userEntry('b')] },
     ];
     assert.equal(namesOf(await answered(pages)), 'ab');
   });
 
   it('is truncated if the server ignores the size limit, as Samba does', async () => {
-    const pages = [{ entries: ['a', 'b', 'c'].map((name) => person(name)) }];
+    const pages = [{ entries: ['a', 'b', 'c'].map((name) => userEntry(name)) }];
     assert.equal(namesOf(await answered(pages, { entriesMax: 2, inPages: false })), 'ab');
     assert.equal((await answered(pages, { entriesMax: 2 })).kind, 'too-large');
   });
@@ -61,8 +61,8 @@ describe('a long result', () => {
   it('fails as a whole if the connection drops midway, and the next search works', async () => {
     const directory = await scriptedDirectory((_, count) =>
       directory.connections() === 1 && count === 1
-        ? { entries: [person('b')], isCut: true }
-        : { entries: [person('a')], isMore: count === 0 },
+        ? { entries: [userEntry('b')], isCut: true }
+        : { entries: [userEntry('a')], isMore: count === 0 },
     );
     const end = await ask(directory.url);
     assert.equal(end.kind, 'failed', JSON.stringify(end));
@@ -79,7 +79,7 @@ describe('a long result', () => {
       const some = all.slice(from, from + 1500);
       return {
         entries: [
-          person('Staff', [
+          userEntry('Staff', [
             ['member', []],
             [`member;range=${from}-${last}`, some],
           ]),
@@ -89,15 +89,15 @@ describe('a long result', () => {
     const end = await ask(directory.url);
     const members = end.kind === 'ok' ? (end.entries[0]?.attributes.member ?? []) : [];
     assert.deepEqual(
-      members.map((one) => Buffer.from(one).toString()),
+      members.map((member) => Buffer.from(member).toString()),
       all,
     );
     directory.stop();
   });
 
   it('fails if the rest of a group is not returned', async () => {
-    const first = person('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
-    const end = await answered([{ entries: [first] }, { entries: [person('Staff')] }]);
+    const first = userEntry('Staff', [['member;range=0-1', ['CN=a', 'CN=b']]]);
+    const end = await answered([{ entries: [first] }, { entries: [userEntry('Staff')] }]);
     assert.match(JSON.stringify(end), /only a part of member of CN=Staff/);
   });
 });
@@ -115,13 +115,13 @@ describe('a referral to another server', () => {
       'nothing',
     ];
     assert.deepEqual(
-      referredServers({ server: 'ldaps://rome.example', follow, base: 'DC=own' }, references),
+      selectReferrals({ server: 'ldaps://rome.example', follow, base: 'DC=own' }, references),
       {
         follow: [
           { server: 'ldaps://berlin.example', base: 'DC=berlin,DC=example' },
           { server: 'ldaps://paris.example:1636', base: 'DC=own' },
         ],
-        leave: ['paris.example', 'berlin.example.evil.example'],
+        skipped: ['paris.example', 'berlin.example.evil.example'],
       },
     );
   });
@@ -129,8 +129,8 @@ describe('a referral to another server', () => {
   it('leads to the entries there, and the password is never sent unencrypted or to an unlisted host', async () => {
     const [here, there] = await Promise.all([startSlapd(), startSlapd()]);
     try {
-      here.add(ldifOfPerson('Here', 'here@partner.example', []));
-      there.add(ldifOfPerson('There', 'there@partner.example', []));
+      here.add(userLdif('Here', 'here@partner.example', []));
+      there.add(userLdif('There', 'there@partner.example', []));
       const { host } = new URL(there.url);
       const reference = `ref: ${there.url}/${LDAP_BASE}??sub`;
       here.add(

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { syncHandler } from '#node/platform/files/delegated-sync.ts';
+import { createSyncHandler } from '#node/platform/files/delegated-sync.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-sync-'));
 const spool = join(root, 'spool');
@@ -13,7 +13,7 @@ mkdirSync(spool);
 after(() => rmSync(root, { recursive: true }));
 
 async function sync(path: string): Promise<string> {
-  const result = await syncHandler([spool])({ path, syscall: 'fsync' });
+  const result = await createSyncHandler([spool])({ path, syscall: 'fsync' });
   return result === 'synced' ? result : `${result.syscall ?? 'refused'} ${result.code}`;
 }
 

@@ -11,7 +11,7 @@ import { setImmediate } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { tlsAuthority } from '../../../../support/node/mail/receive/tls-authority.ts';
+import { tlsCa } from '../../../../support/node/mail/receive/tls-authority.ts';
 
 const SERVER = `
   const { parentPort, workerData: { cert, key, ticketsSent } } = require('node:worker_threads');
@@ -22,7 +22,7 @@ const SERVER = `
   }));
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));`;
 
-const ca = tlsAuthority('Test');
+const ca = tlsCa('Test');
 const { cert, key } = ca.issue(['localhost'], { use: 'serverAuth' });
 after(() => ca.remove());
 

@@ -9,9 +9,9 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { SocketInUse } from '#node/platform/ipc/own-socket.ts';
-import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import { SocketInUseError } from '#node/platform/ipc/own-socket.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ipc-'));
@@ -20,7 +20,7 @@ let server: IpcServer;
 const faults: string[] = [];
 
 before(async () => {
-  server = await ipcServer(path, {
+  server = await startIpcServer(path, {
     calls: {
       echo: (params: unknown) => params,
       refuse: () => {
@@ -45,7 +45,7 @@ after(async () => {
 
 describe('processes of one gateway', () => {
   it('exchange bytes and big integers unchanged', async () => {
-    const client = ipcClient(path);
+    const client = createIpcClient(path);
     const value = {
       bytes: new Uint8Array([1, 2, 255]),
       big: 12345678901234567890n,
@@ -61,7 +61,7 @@ describe('processes of one gateway', () => {
   });
 
   it('get errors by code, and the text of an unexpected error is not passed on', async () => {
-    const client = ipcClient(path);
+    const client = createIpcClient(path);
     await assert.rejects(client.call('refuse', {}), { code: 'no-such-key', message: 'not today' });
     await assert.rejects(client.call('crash', {}), (error: Error & { code: string }) => {
       return error.code === 'internal' && !error.message.includes('42');
@@ -72,7 +72,7 @@ describe('processes of one gateway', () => {
   });
 
   it('stream in order, one item at a time', async () => {
-    const client = ipcClient(path);
+    const client = createIpcClient(path);
     const got: number[] = [];
     let inside = 0;
     const stream = client.stream<number>('count', { to: 50 }, async (n) => {
@@ -102,16 +102,16 @@ describe('processes of one gateway', () => {
 
   it('take over a stale socket, but never one that is in use', async () => {
     const service = { calls: { who: () => 'second' }, onFault: () => {} };
-    await assert.rejects(ipcServer(path, service), SocketInUse);
-    const client = ipcClient(path);
+    await assert.rejects(startIpcServer(path, service), SocketInUseError);
+    const client = createIpcClient(path);
     assert.equal(await client.call('echo', 1), 1);
     client.close();
     const stale = join(folder, 'stale.sock');
     const killed = `require('net').createServer().listen(${JSON.stringify(stale)}, () => process.kill(process.pid, 'SIGKILL'))`;
     spawnSync(process.execPath, ['-e', killed]);
     assert.ok(existsSync(stale));
-    const next = await ipcServer(stale, service);
-    const asking = ipcClient(stale);
+    const next = await startIpcServer(stale, service);
+    const asking = createIpcClient(stale);
     assert.equal(await asking.call('who', {}), 'second');
     asking.close();
     await next.close();
@@ -121,8 +121,8 @@ describe('processes of one gateway', () => {
   it("recreate their socket if it is lost, and leave another process's socket alone", async () => {
     const lost = join(folder, 'lost.sock');
     const service = { calls: { who: () => 'first' }, onFault: () => {} };
-    const first = await ipcServer(lost, service);
-    const under = ipcClient(lost);
+    const first = await startIpcServer(lost, service);
+    const under = createIpcClient(lost);
     assert.equal(await under.call('who', {}), 'first');
     // Like a program that takes the path without checking, and removes it on exit.
     rmSync(lost);
@@ -131,7 +131,7 @@ describe('processes of one gateway', () => {
     await new Promise((resolve) => intruder.close(resolve));
     assert.equal(await under.call('who', {}), 'first');
     const anew = async (): Promise<boolean> => {
-      const client = ipcClient(lost);
+      const client = createIpcClient(lost);
       return client.call('who', {}).then(
         (who) => {
           client.close();
@@ -153,9 +153,9 @@ describe('processes of one gateway', () => {
   it('have no access without the token', async () => {
     const wrong = join(folder, 'wrong');
     writeFileSync(wrong, 'x'.repeat(43));
-    const client = ipcClient(path, wrong);
+    const client = createIpcClient(path, wrong);
     await assert.rejects(client.call('echo', 1), { code: 'disconnected' });
-    const none = ipcClient(path, join(folder, 'absent'));
+    const none = createIpcClient(path, join(folder, 'absent'));
     await assert.rejects(none.call('echo', 1), { code: 'disconnected' });
   });
 });

@@ -3,20 +3,20 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { createRetryingClient } from '#node/platform/ipc/retrying-client.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 
 it('rejects pending and later calls once it is closed', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-ipc-'));
   const path = join(folder, 'test.sock');
   const slow = Promise.withResolvers();
-  const server = await ipcServer(path, { calls: { quick: () => 'done', slow: () => slow.promise } });
+  const server = await startIpcServer(path, { calls: { quick: () => 'done', slow: () => slow.promise } });
   t.after(async () => {
     slow.resolve(null);
     await server.close();
     rmSync(folder, { recursive: true });
   });
-  const client = retryingClient(path, 60_000, (problem) => new Error(problem));
+  const client = createRetryingClient(path, 60_000, (problem) => new Error(problem));
   const pending = client.call('slow', null);
   assert.equal(await client.call('quick', null), 'done');
   client.close();

@@ -12,7 +12,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { pino } from 'pino';
 import { createPublicApp } from '#node/partners/page-kit/app.ts';
-import { ocspListener } from '#node/pki/revocation/ocsp-listener.ts';
+import { startOcspListener } from '#node/pki/revocation/ocsp-listener.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { runHaproxy } from '../../../../support/haproxy.ts';
 import { selfSigned } from '../../../../support/node/mail/receive/self-signed.ts';
@@ -33,7 +33,7 @@ async function site(t: TestContext, isTls: boolean) {
     certificate: files && { cert: readFileSync(files.tlsCertificate), key: readFileSync(files.tlsKey) },
     isTls,
     proxy: { behindTls: false, trustedProxies: [BALANCER], proxyProtocol: [BALANCER] },
-    connections: { most: 100, perNetwork: 100 },
+    connections: { total: 100, perNetwork: 100 },
     limits: { bodyLimit: 10_000_000 },
     log: pino({}, { write: (line) => void logged.push(line) }),
   });
@@ -89,7 +89,7 @@ it('closes a connection without a header, and logs that once; a TCP check is not
 
 it('is required by the OCSP responder too', async (t) => {
   const settings = { address: '127.0.0.1', port: await freePort(), proxyProtocol: [BALANCER] };
-  const listener = await ocspListener(settings, () => assert.fail(), pino({ level: 'silent' }));
+  const listener = await startOcspListener(settings, () => assert.fail(), pino({ level: 'silent' }));
   t.after(listener.close);
   const replyTo = (header: string): Promise<string> => {
     const socket = connect({ host: settings.address, port: settings.port, localAddress: BALANCER });

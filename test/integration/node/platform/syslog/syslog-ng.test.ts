@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { after, before, it } from 'node:test';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
@@ -59,7 +59,7 @@ after(async () => {
 });
 
 async function send(address: string, text: string, logs: object): Promise<void> {
-  const link = await openSyslog(syslogAddress(address)!, settingsSchema.parse({ logs }));
+  const link = await openSyslog(parseSyslogAddress(address)!, settingsSchema.parse({ logs }));
   try {
     await link.send([{ severity: 2, atMs: Date.now(), kind: 'alarm', text }]);
     await link.end();
@@ -68,14 +68,14 @@ async function send(address: string, text: string, logs: object): Promise<void> 
   }
 }
 
-const heard = (): string => readTextIfExists(at('heard')) ?? '';
+const received = (): string => readTextIfExists(at('heard')) ?? '';
 
 it('is read by a syslog() source over TCP, and over TLS with a client certificate', async () => {
   await send(`tcp://127.0.0.1:${tcp}`, 'plain', {});
   const logs = { tlsCaFile: files.root, tlsCertificate: files.chain, tlsKey: files.key };
   await send(`tls://127.0.0.1:${tls}`, 'secured', logs);
   for (const text of ['plain', 'secured'])
-    await until(() => heard().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, heard);
+    await until(() => received().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, received);
 });
 
 it('does not claim to have sent what the server rejected for lack of a client certificate', async () => {

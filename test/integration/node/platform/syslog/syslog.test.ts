@@ -6,9 +6,9 @@ import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, it } from 'node:test';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { openSyslog, type SyslogMessage } from '#node/platform/syslog/syslog-link.ts';
-import { syslogSender } from '#node/platform/syslog/syslog-sender.ts';
+import { createSyslogSender } from '#node/platform/syslog/syslog-sender.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { type Rsyslog, rsyslog } from '../../../../support/gateway/rsyslog.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -25,21 +25,21 @@ const line = (text: string): SyslogMessage => ({ severity: 4, atMs: Date.now(), 
 
 function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, facility: 'local3' }) {
   const states: (string | null)[] = [];
-  const open = () => openSyslog(syslogAddress(address)!, settingsSchema.parse({ logs }));
-  return { states, ...syslogSender(open, (problem) => states.push(problem)) };
+  const open = () => openSyslog(parseSyslogAddress(address)!, settingsSchema.parse({ logs }));
+  return { states, ...createSyslogSender(open, (problem) => states.push(problem)) };
 }
 
-for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
-  it(`is read by rsyslog with its default parsers, over ${way}`, async (t) => {
-    const sender = senderTo(server.addresses[way]);
+for (const transport of ['udp', 'tcp', 'tls', 'unix'] as const) {
+  it(`is read by rsyslog with its default parsers, over ${transport}`, async (t) => {
+    const sender = senderTo(server.addresses[transport]);
     t.after(sender.close);
-    const text = `{"msg":"Grüße by ${way}"}`;
-    sender.push(line(`${way} long ${'ü'.repeat(9000)}`));
+    const text = `{"msg":"Grüße by ${transport}"}`;
+    sender.push(line(`${transport} long ${'ü'.repeat(9000)}`));
     sender.push(line(text));
-    const format = way === 'unix' ? { version: '0', id: '-' } : { version: '1', id: 'log' };
+    const format = transport === 'unix' ? { version: '0', id: '-' } : { version: '1', id: 'log' };
     const expected = { priority: 'local3.warning', app: 'sealgate', text, ...format };
     assert.deepEqual(await server.message(text), expected);
-    assert.match((await server.message(`${way} long`)).text, /long ü{3000,4000}$/);
+    assert.match((await server.message(`${transport} long`)).text, /long ü{3000,4000}$/);
     assert.deepEqual(sender.states, []);
   });
 }
@@ -55,11 +55,11 @@ it('reports a server that is unreachable or not trusted', async (t) => {
   for (const [address, problem] of cases) {
     const sender = senderTo(address, {});
     t.after(sender.close);
-    const isTold = (): boolean => {
+    const hasReported = (): boolean => {
       sender.push(line('for a stranger'));
       return sender.states.length > 0;
     };
-    await until(isTold, WAIT_MS, () => address);
+    await until(hasReported, WAIT_MS, () => address);
     assert.match(sender.states[0] ?? '', problem);
   }
   assert.ok(!server.heard().some(({ text }) => text.includes('for a stranger')));

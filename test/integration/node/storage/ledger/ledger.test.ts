@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
+import { encodeCanonical, sha256Digest } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { ed25519PublicKey, verifySignature } from '#consensus/signing.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createIpcClient } from '#node/platform/ipc/client.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { SNAPSHOT_BYTES_MAX } from '#node/storage/ledger/port.ts';
 import { draft } from '../../../../support/consensus/scratch-log.ts';
@@ -26,7 +26,7 @@ describe('the ledger over its socket', () => {
     const given = draft('thing/1', { reason: 'Grüße', payload: Buffer.from([0, 1, 255]) });
     const answer = await client.append([given], { stream: 'thing/1', version: 0 });
     const [stored] = await client.read(answer.first, 1);
-    assert.deepEqual(Buffer.from(stored!.hash), hashOf(encodeCanonical(stored!)));
+    assert.deepEqual(Buffer.from(stored!.hash), sha256Digest(encodeCanonical(stored!)));
     assert.deepEqual(Buffer.from(stored!.payload), given.payload);
     const { node, publicKey } = await client.identity();
     const key = ed25519PublicKey(publicKey);
@@ -42,18 +42,18 @@ describe('the ledger over its socket', () => {
   it('is understood by a process of an earlier version, and understands its ledger', async () => {
     const { first } = await ledger.client().append([draft('thing/9')], { stream: 'thing/9', version: 0 });
     const { ledgerSocket, root } = ledger.layout;
-    const earlier = ipcClient(ledgerSocket);
+    const earlier = createIpcClient(ledgerSocket);
     const events = await earlier.call<StoredEvent[]>('read', { from: first, limit: 1 });
     const pieces: unknown[] = [];
     await earlier.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;
     earlier.close();
     assert.deepEqual([events[0]?.stream, pieces], ['thing/9', [{ events, caughtUp: true }]]);
-    const old = await ipcServer(join(root, 'earlier.sock'), {
+    const old = await startIpcServer(join(root, 'earlier.sock'), {
       calls: { read: () => events },
       streams: { readStream: (_, push) => push(pieces[0]) },
       onFault: assert.fail,
     });
-    const client = ledgerClient(old.socketPath, 1000);
+    const client = createLedgerClient(old.socketPath, 1000);
     try {
       assert.deepEqual([await client.read(first, 1), await client.readStream('thing/9')], [events, events]);
     } finally {

@@ -12,7 +12,7 @@ import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 let running: RunningLedger;
 let ledger: LedgerClient;
@@ -23,7 +23,7 @@ before(async () => {
 after(() => running.dispose());
 
 async function record(...ids: string[]): Promise<void> {
-  const events = recorded(...ids.map((sha256) => certificateArrives(sha256)));
+  const events = recorded(...ids.map((sha256) => certificateImported(sha256)));
   const drafts = events.map(({ stream, kind, schema, atMs, actor, reason, payload }) => {
     return { id: randomUUID(), stream, kind, schema, atMs, actor, reason, payload };
   });
@@ -51,7 +51,7 @@ const NAME = `read-models-${READ_MODELS_FORMAT}`;
 describe('the feed of the read models', () => {
   it('saves a snapshot on stop, and the next start replays only later events', async () => {
     await record('a', 'b');
-    const feed = await feedModels(ledger, new ReadModels(), { saves: true });
+    const feed = await feedModels(ledger, new ReadModels(), { savesSnapshots: true });
     await feed.stop();
     await record('c');
     const { from, models } = await startedFrom();
@@ -63,7 +63,7 @@ describe('the feed of the read models', () => {
   });
 
   it('saves a snapshot after a set number of events while it runs', async () => {
-    const feed = await feedModels(ledger, new ReadModels(), { saves: true, saveEveryEvents: 2n });
+    const feed = await feedModels(ledger, new ReadModels(), { savesSnapshots: true, saveEveryEvents: 2n });
     await record('d', 'e');
     const { position } = await ledger.head();
     await feed.reached(position);

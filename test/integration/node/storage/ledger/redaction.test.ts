@@ -8,25 +8,25 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { eventLine } from '#node/admin/audit/export-format.ts';
+import { formatEventLine } from '#node/admin/audit/export-format.ts';
 import { exportChunks, exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
-import { textFile } from '#node/storage/ledger/text-file.ts';
+import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   ANNA,
   BRAM,
   filesContaining,
-  listOf,
+  listEvent,
   META,
-  replacing,
+  pseudonymise,
 } from '../../../../support/consensus/redactions.ts';
 import { all, draft } from '../../../../support/consensus/scratch-log.ts';
 import { secondVerdicts, secondVerifier } from '../../../../support/node/admin/audit/second-verifier.ts';
 import { type RunningLedger, runningLedger } from '../../../../support/node/storage/ledger/running-ledger.ts';
-import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 const GONE = 'erased-1@erased.invalid';
 const derOf = (address: string): string => Buffer.from(address).toString('base64url');
@@ -40,7 +40,7 @@ before(async () => {
   running = await runningLedger();
   ledger = running.client();
   const certificates = [ANNA, BRAM].map((address, n) => {
-    const { stream, kind, schema, payload } = recorded(certificateArrives(`c${n}`))[0]!;
+    const { stream, kind, schema, payload } = recorded(certificateImported(`c${n}`))[0]!;
     const facts = {
       ...JSON.parse(Buffer.from(payload).toString()),
       addresses: [address],
@@ -48,7 +48,7 @@ before(async () => {
     };
     return draft(stream, { kind, schema, payload: Buffer.from(JSON.stringify(facts)) });
   });
-  await ledger.append([...certificates, listOf(ANNA, BRAM)], 'any');
+  await ledger.append([...certificates, listEvent(ANNA, BRAM)], 'any');
   originals = await ledger.read(1n, 10);
 });
 after(() => running.dispose());
@@ -59,7 +59,7 @@ describe('redaction through the ledger', () => {
     process.env.SEALGATE_TEST_READS_FORMAT = '3';
     await running.start();
     delete process.env.SEALGATE_TEST_READS_FORMAT;
-    const refused = ledger.redact(replacing(originals, ANNA, GONE), META);
+    const refused = ledger.redact(pseudonymise(originals, ANNA, GONE), META);
     await assert.rejects(refused, { code: 'no-quorum', message: /upgrade all gateways first/ });
     await running.stop();
     await running.start();
@@ -79,20 +79,20 @@ describe('redaction through the ledger', () => {
 
   it('rebuilds the read models, and removes the old snapshot and texts', async () => {
     const start = async () => {
-      const models = new ReadModels(textFile(running.layout.modelTexts, { keeps: true }));
-      return { models, feed: await feedModels(ledger, models, { saves: true }) };
+      const models = new ReadModels(openTextFile(running.layout.modelTexts, { isPersistent: true }));
+      return { models, feed: await feedModels(ledger, models, { savesSnapshots: true }) };
     };
     await (await start()).feed.stop();
     assert.ok((await filesContaining(running.layout.root, 'quixberg')).includes(running.layout.modelTexts));
     const { models, feed } = await start();
     const inUse = models.certificates.get('c1')!.facts;
-    const changes = replacing(originals, ANNA, GONE).map((change) => ({
+    const changes = pseudonymise(originals, ANNA, GONE).map((change) => ({
       ...change,
       payload: Buffer.from(Buffer.from(change.payload).toString().replace(derOf(ANNA), '')),
     }));
     await feed.reached((await ledger.redact(changes, META))!);
-    assert.deepEqual(models.certificates.ofAddress(ANNA), []);
-    assert.equal(models.certificates.ofAddress(GONE).length, 1);
+    assert.deepEqual(models.certificates.listByAddress(ANNA), []);
+    assert.equal(models.certificates.listByAddress(GONE).length, 1);
     assert.deepEqual([inUse.der, models.certificates.get('c1')!.facts.der], [derOf(BRAM), derOf(BRAM)]);
     await feed.stop();
     await ledger.purge();
@@ -103,7 +103,7 @@ describe('redaction through the ledger', () => {
   });
 
   it('fails an export that it interrupts', async () => {
-    const changes = replacing(await ledger.read(3n, 1), BRAM, 'erased-2@erased.invalid');
+    const changes = pseudonymise(await ledger.read(3n, 1), BRAM, 'erased-2@erased.invalid');
     const signExport = async () => {
       const head = await ledger.signExport();
       await ledger.redact(changes, META);
@@ -121,10 +121,10 @@ describe('redaction through the ledger', () => {
     const [first, second] = await ledger.read(1n, 2);
     const forgeries = [
       lines.with(0, lines[0]!.replace('"version":2', '"version":1')),
-      lines.with(1, eventLine(originals[0]!)),
-      lines.with(1, eventLine({ ...first!, actor: 'operator/eve' })),
+      lines.with(1, formatEventLine(originals[0]!)),
+      lines.with(1, formatEventLine({ ...first!, actor: 'operator/eve' })),
       ...[1n, 2n, 3n, 5n, 99n].map((redacted) =>
-        lines.with(2, eventLine({ ...second!, reason: 'forged', redacted })),
+        lines.with(2, formatEventLine({ ...second!, reason: 'forged', redacted })),
       ),
     ];
     const files = forgeries.map((forgery, n) => {

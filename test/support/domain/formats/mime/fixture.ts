@@ -1,7 +1,7 @@
 /** The corpus of realistic messages, and chunked bytes as a sealed file yields them. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 
 const folder = new URL('../../../fixtures/mime/', import.meta.url);
@@ -13,7 +13,7 @@ export function fixture(name: string): Buffer {
 }
 
 export function parsed(octets: Octets | Uint8Array): MimeEntity {
-  const result = parseMime('chunks' in octets ? octets : octetsOf(octets));
+  const result = parseMime('chunks' in octets ? octets : toOctets(octets));
   assert.equal(result.kind, 'continue');
   return result.kind === 'continue' ? result.mail : assert.fail();
 }
@@ -24,7 +24,7 @@ export function mail(text: string): Buffer {
 }
 
 /** The same bytes in chunks whose memory is reused, as the contract of `Octets` allows. */
-export function inPieces(bytes: Uint8Array, pieceBytes: number): Octets {
+export function inChunks(bytes: Uint8Array, pieceBytes: number): Octets {
   return {
     sizeBytes: bytes.length,
     slice: (start, end) => bytes.subarray(start, end),
@@ -40,11 +40,11 @@ export function inPieces(bytes: Uint8Array, pieceBytes: number): Octets {
   };
 }
 
-export function textOf(pieces: Iterable<Uint8Array>): string {
-  return bytesOf(pieces).toString('utf8');
+export function joinText(pieces: Iterable<Uint8Array>): string {
+  return joinBytes(pieces).toString('utf8');
 }
 
-export function bytesOf(pieces: Iterable<Uint8Array>): Buffer {
+export function joinBytes(pieces: Iterable<Uint8Array>): Buffer {
   const list: Buffer[] = [];
   for (const piece of pieces) list.push(Buffer.from(piece));
   return Buffer.concat(list);

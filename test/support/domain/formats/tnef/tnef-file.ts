@@ -43,20 +43,20 @@ const named = (set: string, id: number, type: number, value: Buffer): Buffer =>
 const APPOINTMENT = '0220060000000000c000000000000046';
 const MEETING = '90dad86e0b451b1098da00aa003f1305';
 
-const listOf = (properties: readonly Buffer[]): Buffer =>
+const propertyList = (properties: readonly Buffer[]): Buffer =>
   Buffer.concat([u32(properties.length), ...properties]);
 
 /** The properties of an appointment. */
-export const appointment = (one: {
+export const appointment = (fields: {
   readonly startMs: number;
   readonly endMs: number;
   readonly location: string;
   readonly isSeries?: boolean;
 }): Buffer[] => [
-  named(APPOINTMENT, 0x820d, 0x40, fileTime(one.startMs)),
-  named(APPOINTMENT, 0x820e, 0x40, fileTime(one.endMs)),
-  named(APPOINTMENT, 0x8208, 0x1f, variable(Buffer.from(`${one.location}\0`, 'utf16le'))),
-  named(APPOINTMENT, 0x8223, 0x0b, u32(one.isSeries ? 1 : 0)),
+  named(APPOINTMENT, 0x820d, 0x40, fileTime(fields.startMs)),
+  named(APPOINTMENT, 0x820e, 0x40, fileTime(fields.endMs)),
+  named(APPOINTMENT, 0x8208, 0x1f, variable(Buffer.from(`${fields.location}\0`, 'utf16le'))),
+  named(APPOINTMENT, 0x8223, 0x0b, u32(fields.isSeries ? 1 : 0)),
   named(
     MEETING,
     0x0003,
@@ -136,8 +136,8 @@ export function writeTnef(draft: TnefDraft): Buffer {
     ...(draft.text === undefined
       ? []
       : [attribute(1, 0x800c, 2, Buffer.concat([draft.text, Buffer.alloc(1)]))]),
-    ...(properties.length === 0 ? [] : [attribute(1, 0x9003, 6, listOf(properties))]),
-    ...(draft.people === undefined ? [] : [attribute(1, 0x9004, 6, peopleTable(draft.people))]),
+    ...(properties.length === 0 ? [] : [attribute(1, 0x9003, 6, propertyList(properties))]),
+    ...(draft.people === undefined ? [] : [attribute(1, 0x9004, 6, recipientTable(draft.people))]),
     ...(draft.files ?? []).flatMap(filePieces),
     ...(draft.messages ?? []).flatMap(({ name, message }) => [
       attribute(2, 0x9002, 6, RENDER_DATA),
@@ -146,7 +146,10 @@ export function writeTnef(draft: TnefDraft): Buffer {
         2,
         0x9005,
         6,
-        listOf([long(0x3705, 5), object(0x3701, '0703020000000000c000000000000046', writeTnef(message))]),
+        propertyList([
+          long(0x3705, 5),
+          object(0x3701, '0703020000000000c000000000000046', writeTnef(message)),
+        ]),
       ),
     ]),
     ...Array.from({ length: draft.objects ?? 0 }, () => [
@@ -155,7 +158,7 @@ export function writeTnef(draft: TnefDraft): Buffer {
         2,
         0x9005,
         6,
-        listOf([long(0x3705, 6), object(0x3701, '0b00000000000000c000000000000046', Buffer.alloc(40))]),
+        propertyList([long(0x3705, 6), object(0x3701, '0b00000000000000c000000000000046', Buffer.alloc(40))]),
       ),
     ]).flat(),
   ]);
@@ -172,18 +175,18 @@ function filePieces({ title, longName, content, contentId, mediaType }: TnefFile
     attribute(2, 0x9002, 6, RENDER_DATA),
     attribute(2, 0x8010, 1, cString(title)),
     attribute(2, 0x800f, 6, content),
-    attribute(2, 0x9005, 6, listOf(properties)),
+    attribute(2, 0x9005, 6, propertyList(properties)),
   ];
 }
 
-const peopleTable = (people: NonNullable<TnefDraft['people']>): Buffer =>
+const recipientTable = (recipients: NonNullable<TnefDraft['people']>): Buffer =>
   Buffer.concat([
-    u32(people.length),
-    ...people.map(({ name, address, type }) =>
-      listOf([long(0x0c15, type), unicode(0x3001, name), unicode(0x39fe, address)]),
+    u32(recipients.length),
+    ...recipients.map(({ name, address, type }) =>
+      propertyList([long(0x0c15, type), unicode(0x3001, name), unicode(0x39fe, address)]),
     ),
   ]);
 
 /** The common case: a text and some files. */
-export const tnefOf = (text: string, files: readonly TnefFileDraft[]): Buffer =>
+export const simpleTnef = (text: string, files: readonly TnefFileDraft[]): Buffer =>
   writeTnef({ text: Buffer.from(text, 'latin1'), files });

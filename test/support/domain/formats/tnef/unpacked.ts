@@ -1,12 +1,12 @@
 /** A message with a `winmail.dat`, and a readable summary of the result of unpacking it. */
 import assert from 'node:assert/strict';
-import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
-import { unpackMail } from '#domain/formats/tnef/unpack-mail.ts';
+import { unpackWinmail } from '#domain/formats/tnef/unpack-mail.ts';
 
 const HEAD = [
   'From: Jo Doe <jo@example.com>',
@@ -38,49 +38,51 @@ export function outlookMail(file: Buffer, text: string | null): Buffer {
   );
 }
 
-function rootOf(octets: Octets): MimeEntity {
+function parseRoot(octets: Octets): MimeEntity {
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   return parsed.mail;
 }
 
-export interface Seen {
+export interface UnpackedSummary {
   readonly notes: readonly string[];
   readonly octets: Octets;
   /** Types, nested as the parts are: `multipart/mixed(text/plain, image/png p.png)`. */
   readonly shape: string;
   /** The content of the part with this type or name. */
-  readonly content: (what: string) => Buffer;
-  readonly field: (what: string, name: string) => string | null;
+  readonly content: (typeOrName: string) => Buffer;
+  readonly field: (typeOrName: string, name: string) => string | null;
 }
 
-export function unpackedOf(mail: Buffer): Seen {
+export function unpackAndSummarise(mail: Buffer): UnpackedSummary {
   const boundaries = Array.from({ length: 100 }, (_, i) => `new-${i}`).values();
-  const given = octetsOf(mail);
-  const made = unpackMail(given, rootOf(given), {
+  const input = toOctets(mail);
+  const result = unpackWinmail(input, parseRoot(input), {
     newBoundary: () => boundaries.next().value ?? assert.fail('too many multiparts'),
-    mediaTypeOf: (name) => (name.endsWith('.pdf') ? 'application/pdf' : ''),
+    lookupMediaType: (name) => (name.endsWith('.pdf') ? 'application/pdf' : ''),
   });
-  assert.ok(made);
-  const octets = made.octets ?? given;
-  const root = rootOf(octets);
+  assert.ok(result);
+  const octets = result.octets ?? input;
+  const root = parseRoot(octets);
   const all: MimeEntity[] = [];
-  const shapeOf = (entity: MimeEntity): string => {
+  const formatShape = (entity: MimeEntity): string => {
     all.push(entity);
-    const self = `${entity.contentType.value}${fileNameOf(entity) && ` ${fileNameOf(entity)}`}`;
-    return entity.children.length === 0 ? self : `${self}(${entity.children.map(shapeOf).join(', ')})`;
+    const self = `${entity.contentType.value}${getFileName(entity) && ` ${getFileName(entity)}`}`;
+    return entity.children.length === 0 ? self : `${self}(${entity.children.map(formatShape).join(', ')})`;
   };
-  const shape = shapeOf(root);
-  const find = (what: string): MimeEntity => {
-    const found = all.findLast((one) => one.contentType.value === what || fileNameOf(one) === what);
-    assert.ok(found, `no ${what} in ${shape}`);
+  const shape = formatShape(root);
+  const find = (typeOrName: string): MimeEntity => {
+    const found = all.findLast(
+      (entity) => entity.contentType.value === typeOrName || getFileName(entity) === typeOrName,
+    );
+    assert.ok(found, `no ${typeOrName} in ${shape}`);
     return found;
   };
   return {
-    notes: made.notes,
+    notes: result.notes,
     octets,
     shape,
-    content: (what) => Buffer.from(gather(decodedBody(octets, find(what)))),
-    field: (what, name) => firstValue(find(what).header, name),
+    content: (typeOrName) => Buffer.from(concatChunks(decodedBody(octets, find(typeOrName)))),
+    field: (typeOrName, name) => firstValue(find(typeOrName).header, name),
   };
 }

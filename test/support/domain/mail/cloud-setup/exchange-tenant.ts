@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import type { Value } from './powershell.ts';
 
-type Kept = { [name: string]: Value };
+type TenantObject = { [name: string]: Value };
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
@@ -57,11 +57,11 @@ const VALUES: Readonly<Record<string, readonly Value[]>> = {
 const NAME_CHARS_MAX = 64;
 
 export interface Tenant {
-  readonly outbound: Kept[];
-  readonly inbound: Kept[];
+  readonly outbound: TenantObject[];
+  readonly inbound: TenantObject[];
   /** In processing order. */
-  readonly rules: Kept[];
-  readonly remoteDomain: Kept;
+  readonly rules: TenantObject[];
+  readonly remoteDomain: TenantObject;
   sealers: string[];
   readonly acceptedDomains: string[];
   readonly changes: string[];
@@ -82,17 +82,17 @@ export function exchangeTenant(
     changes: [],
     call,
   };
-  const listOf = (kind: string): Kept[] =>
+  const listByKind = (kind: string): TenantObject[] =>
     kind === 'OutboundConnector'
       ? tenant.outbound
       : kind === 'InboundConnector'
         ? tenant.inbound
         : tenant.rules;
 
-  function call(command: string, given: Readonly<Record<string, Value>>): Value[] {
+  function call(command: string, input: Readonly<Record<string, Value>>): Value[] {
     const known = PARAMETERS[command];
     assert.ok(known, `unknown command ${command}`);
-    const { ErrorAction, ...parameters } = given;
+    const { ErrorAction, ...parameters } = input;
     assert.equal(ErrorAction, 'Stop', `${command} would go on after an error`);
     for (const [name, value] of Object.entries(parameters)) {
       assert.ok(known.includes(name), `${command} has no -${name}`);
@@ -108,68 +108,73 @@ export function exchangeTenant(
       if (verb === 'Set') tenant.remoteDomain.TNEFEnabled = parameters.TNEFEnabled ?? null;
       return [{ ...tenant.remoteDomain }];
     }
-    return verb === 'Get' ? found(kind, parameters) : changed(verb, kind, parameters);
+    return verb === 'Get' ? getObjects(kind, parameters) : changeObject(verb, kind, parameters);
   }
 
-  function arc(verb: string, { ArcTrustedSealers: wanted }: Readonly<Record<string, Value>>): Value[] {
+  function arc(verb: string, { ArcTrustedSealers: sealers }: Readonly<Record<string, Value>>): Value[] {
     if (verb === 'Get') return [{ ArcTrustedSealers: tenant.sealers.join(',') }];
-    assert.ok(!Array.isArray(wanted) || wanted.length > 0, 'an empty list cannot be bound');
-    tenant.sealers = [wanted ?? []]
+    assert.ok(!Array.isArray(sealers) || sealers.length > 0, 'an empty list cannot be bound');
+    tenant.sealers = [sealers ?? []]
       .flat()
       .map(String)
-      .filter((one) => one !== ' ');
+      .filter((sealer) => sealer !== ' ');
     return [];
   }
 
-  function found(kind: string, { Identity, IsTransportRuleScoped = false }: Readonly<Record<string, Value>>) {
-    const all = listOf(kind);
+  function getObjects(
+    kind: string,
+    { Identity, IsTransportRuleScoped = false }: Readonly<Record<string, Value>>,
+  ) {
+    const all = listByKind(kind);
     const shown =
       kind === 'OutboundConnector'
-        ? all.filter((one) => one.IsTransportRuleScoped === IsTransportRuleScoped)
+        ? all.filter((item) => item.IsTransportRuleScoped === IsTransportRuleScoped)
         : all;
-    const meant = shown.filter(({ Name }) => Name === Identity);
-    return (meant.length > 0 ? meant : shown).map((one) => ({ ...one }));
+    const matching = shown.filter(({ Name }) => Name === Identity);
+    return (matching.length > 0 ? matching : shown).map((item) => ({ ...item }));
   }
 
-  function changed(verb: string, kind: string, parameters: Readonly<Record<string, Value>>): Value[] {
-    const list = listOf(kind);
+  function changeObject(verb: string, kind: string, parameters: Readonly<Record<string, Value>>): Value[] {
+    const list = listByKind(kind);
     const { Name, Identity, Enabled, Priority, Confirm: _, ...settings } = parameters;
     if (verb === 'New') {
       assert.ok(String(Name).length <= NAME_CHARS_MAX, `too long: ${Name}`);
-      assert.ok(!list.some((one) => one.Name === Name), `${Name} is there already`);
+      assert.ok(!list.some((item) => item.Name === Name), `${Name} is there already`);
       const isOn = Enabled !== false && !(newConnectorsAreOff && kind === 'InboundConnector');
-      const made: Kept = { Name: Name!, ...settings };
-      if (kind === 'TransportRule') made.State = isOn ? 'Enabled' : 'Disabled';
-      else made.Enabled = isOn;
+      const created: TenantObject = { Name: Name!, ...settings };
+      if (kind === 'TransportRule') created.State = isOn ? 'Enabled' : 'Disabled';
+      else created.Enabled = isOn;
       const place = Priority === undefined ? list.length : Number(Priority);
       assert.ok(place <= list.length, `no place ${place}`);
-      routed(settings);
-      list.splice(place, 0, made);
-      return [made];
+      assertConnectorExists(settings);
+      list.splice(place, 0, created);
+      return [created];
     }
-    const at = list.findIndex((one) => one.Name === Identity);
+    const at = list.findIndex((item) => item.Name === Identity);
     assert.notEqual(at, -1, `${verb}-${kind}: there is no ${Identity}`);
-    const one = list[at]!;
+    const item = list[at]!;
     if (verb === 'Remove') {
       const isUsed = tenant.rules.some((rule) => rule.RouteMessageOutboundConnector === Identity);
       assert.ok(!isUsed, `a rule still sends mail to ${Identity}`);
       list.splice(at, 1);
     } else if (verb === 'Set') {
-      routed(settings);
-      Object.assign(one, settings, Enabled === undefined ? {} : { Enabled });
+      assertConnectorExists(settings);
+      Object.assign(item, settings, Enabled === undefined ? {} : { Enabled });
       if (Priority !== undefined) {
         assert.ok(Number(Priority) < list.length, `no place ${Priority}`);
         list.splice(at, 1);
-        list.splice(Number(Priority), 0, one);
+        list.splice(Number(Priority), 0, item);
       }
-    } else one.State = `${verb}d`;
+    } else item.State = `${verb}d`;
     return [];
   }
 
-  const routed = ({ RouteMessageOutboundConnector: name }: Readonly<Record<string, Value>>): void => {
+  const assertConnectorExists = ({
+    RouteMessageOutboundConnector: name,
+  }: Readonly<Record<string, Value>>): void => {
     if (name !== undefined)
       assert.ok(
-        tenant.outbound.some((one) => one.Name === name),
+        tenant.outbound.some((item) => item.Name === name),
         `no connector ${name}`,
       );
   };

@@ -18,7 +18,7 @@ export interface Session {
   call(command: string, parameters: Readonly<Record<string, Value>>): Value[];
 }
 
-export interface Ran {
+export interface ScriptResult {
   readonly output: Value[];
   readonly warnings: string[];
   /** What `ShouldProcess` was asked about. */
@@ -49,10 +49,10 @@ function parsed(source: string): Node {
 }
 
 /** The value of an expression without commands. */
-export const valueIn = (source: string): Value =>
+export const evaluateExpression = (source: string): Value =>
   new Runner({ switches: [], call: () => assert.fail() }).value(inner(parsed(source)));
 
-export function runPowerShell(source: string, session: Session): Ran {
+export function runPowerShell(source: string, session: Session): ScriptResult {
   const runner = new Runner(session);
   let error: string | null = null;
   const root = parsed(source);
@@ -68,13 +68,13 @@ export function runPowerShell(source: string, session: Session): Ran {
   return { output: runner.output, warnings: runner.warnings, acts: runner.acts, error };
 }
 
-const many = (value: Value): Value[] => (Array.isArray(value) ? value : value === null ? [] : [value]);
+const toArray = (value: Value): Value[] => (Array.isArray(value) ? value : value === null ? [] : [value]);
 /** The value that an assignment takes from a pipeline's output. */
-const one = (values: Value[]): Value => (values.length > 1 ? values : (values[0] ?? null));
+const unwrap = (values: Value[]): Value => (values.length > 1 ? values : (values[0] ?? null));
 const isTrue = (value: Value): boolean =>
   Array.isArray(value) ? value.length > 1 || isTrue(value[0] ?? null) : Boolean(value);
 const text = (value: Value): string =>
-  value === true ? 'True' : value === false ? 'False' : value === null ? '' : many(value).join(' ');
+  value === true ? 'True' : value === false ? 'False' : value === null ? '' : toArray(value).join(' ');
 const equal = (a: Value, b: Value): boolean =>
   a === null || b === null ? a === b : text(a).toLowerCase() === text(b).toLowerCase();
 
@@ -111,7 +111,7 @@ class Runner {
         for (const part of parts) this.statement(part);
         return;
       case 'assignment_expression':
-        this.variables.set(nameOf(parts[0]!), this.value(parts[2]!));
+        this.variables.set(variableName(parts[0]!), this.value(parts[2]!));
         return;
       case 'if_statement': {
         const chosen = this.branch(parts);
@@ -119,8 +119,8 @@ class Runner {
         return;
       }
       case 'foreach_statement':
-        for (const each of many(this.value(parts[1]!))) {
-          this.variables.set(nameOf(parts[0]!), each);
+        for (const item of toArray(this.value(parts[1]!))) {
+          this.variables.set(variableName(parts[0]!), item);
           this.statement(parts[2]!);
         }
         return;
@@ -146,49 +146,49 @@ class Runner {
   /** The objects that the pipeline outputs. */
   private pipeline(node: Node): Value[] {
     if (node.type === 'pipeline_chain') {
-      return named(node).reduce<Value[]>((flowing, part) => this.stage(part, flowing), []);
+      return named(node).reduce<Value[]>((input, part) => this.stage(part, input), []);
     }
     return this.stage(node, []);
   }
 
-  private stage(node: Node, flowing: Value[]): Value[] {
-    if (node.type !== 'command' && node.type !== 'command_name') return many(this.value(node));
+  private stage(node: Node, input: Value[]): Value[] {
+    if (node.type !== 'command' && node.type !== 'command_name') return toArray(this.value(node));
     const [name, elements] = node.type === 'command' ? named(node) : [node];
     const command = name!.text;
     const words = elements ? (elements.type === 'command_elements' ? named(elements) : [elements]) : [];
-    const given = words.filter(({ type }) => type !== 'command_argument_sep');
+    const args = words.filter(({ type }) => type !== 'command_argument_sep');
     switch (command) {
       case 'Out-Null':
         return [];
       case 'Where-Object':
-        return flowing.filter((each) => {
-          this.variables.set('_', each);
-          return isTrue(this.value(inner(given[0]!.namedChildren[0]!)));
+        return input.filter((item) => {
+          this.variables.set('_', item);
+          return isTrue(this.value(inner(args[0]!.namedChildren[0]!)));
         });
       case 'Select-Object':
-        assert.equal(given[0]!.text, '-ExpandProperty');
-        return flowing.flatMap((each) => many(member(each, given[1]!.text)));
+        assert.equal(args[0]!.text, '-ExpandProperty');
+        return input.flatMap((item) => toArray(member(item, args[1]!.text)));
       case 'Write-Output':
-        return [this.value(given[0]!)];
+        return [this.value(args[0]!)];
       case 'Write-Warning':
-        this.warnings.push(text(this.value(given[0]!)));
+        this.warnings.push(text(this.value(args[0]!)));
         return [];
       default:
-        return this.session.call(command, this.parameters(given));
+        return this.session.call(command, this.parameters(args));
     }
   }
 
-  private parameters(given: readonly Node[]): Record<string, Value> {
+  private parameters(args: readonly Node[]): Record<string, Value> {
     const parameters: Record<string, Value> = {};
-    for (let at = 0; at < given.length; at++) {
-      const word = given[at]!;
+    for (let at = 0; at < args.length; at++) {
+      const word = args[at]!;
       if (word.text.startsWith('@') && word.type === 'variable') {
         Object.assign(parameters, this.variables.get(word.text.slice(1).toLowerCase()));
         continue;
       }
       assert.equal(word.type, 'command_parameter', `a value without a name: ${word.text}`);
       at++;
-      parameters[word.text.slice(1)] = this.value(given[at]!);
+      parameters[word.text.slice(1)] = this.value(args[at]!);
     }
     return parameters;
   }
@@ -204,12 +204,12 @@ class Runner {
       case 'decimal_integer_literal':
         return Number(node.text);
       case 'variable': {
-        const name = nameOf(node);
+        const name = variableName(node);
         assert.ok(this.variables.has(name), `$${name} is not set`);
         return this.variables.get(name)!;
       }
       case 'parenthesized_expression':
-        return one(this.pipeline(first!));
+        return unwrap(this.pipeline(first!));
       case 'array_expression':
         return parts.flatMap((part) => this.pipeline(part));
       case 'array_literal_expression':
@@ -228,7 +228,7 @@ class Runner {
       case 'member_access':
         return member(this.value(first!), second!.text);
       case 'element_access':
-        return many(this.value(first!))[Number(this.value(second!))] ?? null;
+        return toArray(this.value(first!))[Number(this.value(second!))] ?? null;
       case 'invokation_expression':
         return this.invoked(first!, second!.text, third!);
       case 'expression_with_unary_operator':
@@ -241,9 +241,9 @@ class Runner {
       case 'additive_expression':
         return sum(this.value(first!), node.children[1]!.text, this.value(second!));
       case 'comparison_expression':
-        return compared(this.value(first!), second!.text, this.value(third!));
+        return compare(this.value(first!), second!.text, this.value(third!));
       default:
-        return one(this.pipelineOnly(node));
+        return unwrap(this.pipelineOnly(node));
     }
   }
 
@@ -253,10 +253,10 @@ class Runner {
   }
 
   private invoked(target: Node, method: string, list: Node): Value {
-    const given = named(list).flatMap((part) =>
+    const args = named(list).flatMap((part) =>
       part.type === 'argument_expression_list' ? named(part) : [part],
     );
-    const values = given.map((part) => this.value(part));
+    const values = args.map((part) => this.value(part));
     if (target.text === '$PSCmdlet') {
       assert.equal(method, 'ShouldProcess');
       this.acts.push(values.map(text).join(': '));
@@ -269,10 +269,10 @@ class Runner {
   }
 }
 
-const nameOf = (variable: Node): string => variable.text.replace(/^[$@]/, '').toLowerCase();
+const variableName = (variable: Node): string => variable.text.replace(/^[$@]/, '').toLowerCase();
 
 function member(value: Value, name: string): Value {
-  if (name === 'Count') return many(value).length;
+  if (name === 'Count') return toArray(value).length;
   if (name === 'Length') return text(value).length;
   assert.ok(value !== null && typeof value === 'object' && !Array.isArray(value), `${name} of nothing`);
   return value[name] ?? null;
@@ -280,11 +280,11 @@ function member(value: Value, name: string): Value {
 
 function sum(a: Value, sign: string, b: Value): Value {
   if (sign === '-') return Number(a) - Number(b);
-  if (Array.isArray(a)) return [...a, ...many(b)];
+  if (Array.isArray(a)) return [...a, ...toArray(b)];
   return typeof a === 'number' ? a + Number(b) : text(a) + text(b);
 }
 
-function compared(a: Value, operator: string, b: Value): Value {
+function compare(a: Value, operator: string, b: Value): Value {
   switch (operator) {
     case '-eq':
       return equal(a, b);
@@ -295,11 +295,11 @@ function compared(a: Value, operator: string, b: Value): Value {
     case '-lt':
       return Number(a) < Number(b);
     case '-contains':
-      return many(a).some((each) => equal(each, b));
+      return toArray(a).some((item) => equal(item, b));
     case '-notcontains':
-      return !many(a).some((each) => equal(each, b));
+      return !toArray(a).some((item) => equal(item, b));
     case '-join':
-      return many(a).map(text).join(text(b));
+      return toArray(a).map(text).join(text(b));
     case '-split':
       return text(a).split(new RegExp(text(b)));
     default:

@@ -13,8 +13,8 @@ import { type TlsServerFiles, tlsServerFiles } from '../../../tls-server-files.t
 const START_MS = 60_000;
 
 /** Where the test runner installs it, or the machine's own. */
-const program = [resolve('.build/rclone/bin/rclone'), 'rclone'].find((one) =>
-  String(spawnSync(one, ['serve', 's3', '--help']).stdout).includes('--auth-key'),
+const program = [resolve('.build/rclone/bin/rclone'), 'rclone'].find((candidate) =>
+  String(spawnSync(candidate, ['serve', 's3', '--help']).stdout).includes('--auth-key'),
 );
 
 /** For `skip`. */

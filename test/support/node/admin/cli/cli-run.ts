@@ -1,18 +1,18 @@
 /** Runs the command line inside the test's process, and captures its output and exit code. */
 import assert from 'node:assert/strict';
 import { format } from 'node:util';
-import { commandLine } from '#node/admin/cli/command-line.ts';
+import { runCommandLine } from '#node/admin/cli/command-line.ts';
 
-export interface CliEnd {
+export interface CliRunResult {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-export type Cli = (...words: readonly string[]) => Promise<CliEnd>;
+export type Cli = (...words: readonly string[]) => Promise<CliRunResult>;
 
-/** `everywhere` are options for every call. Only one call may run at a time, because it takes over the console. */
-export function cli(...everywhere: readonly string[]): Cli {
+/** `commonOptions` are options for every call. Only one call may run at a time, because it takes over the console. */
+export function cli(...commonOptions: readonly string[]): Cli {
   return async (...words) => {
     const { log, error } = console;
     let out = '';
@@ -24,7 +24,7 @@ export function cli(...everywhere: readonly string[]): Cli {
       err += `${format(...args)}\n`;
     };
     try {
-      const code = await commandLine([...words, ...everywhere]);
+      const code = await runCommandLine([...words, ...commonOptions]);
       return { code, out, err };
     } finally {
       Object.assign(console, { log, error });
@@ -33,13 +33,13 @@ export function cli(...everywhere: readonly string[]): Cli {
 }
 
 /** The output of a call that must succeed. */
-export async function good(end: Promise<CliEnd>): Promise<string> {
-  const { code, out, err } = await end;
+export async function expectSuccess(result: Promise<CliRunResult>): Promise<string> {
+  const { code, out, err } = await result;
   assert.equal(code, 0, `${err}\n${out}`);
   return out;
 }
 
 /** What a call with `--json` printed. */
-export async function json<T>(end: Promise<CliEnd>): Promise<T> {
-  return JSON.parse(await good(end)) as T;
+export async function json<T>(result: Promise<CliRunResult>): Promise<T> {
+  return JSON.parse(await expectSuccess(result)) as T;
 }

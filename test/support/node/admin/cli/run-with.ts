@@ -20,7 +20,7 @@ export async function runWith(
   const call = async (procedure: string, input: unknown) => respond(procedure, input as never);
   const printed: Lines[] = [];
   const context = {
-    api: createApi({ query: call, change: call } as AdminClient),
+    api: createApi({ query: call, mutate: call } as AdminClient),
     settings: settingsSchema.parse({}),
     print: (_: unknown, ...lines: Lines[]) => void printed.push(lines),
   };

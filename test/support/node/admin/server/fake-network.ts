@@ -4,7 +4,7 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 
 const HOST = '127.0.0.1';
 const ALLOWED = allowedRanges([HOST]);
@@ -25,7 +25,7 @@ export const localNetwork = (): FetchPort => ({
 });
 
 export const serveNetwork = (layout: Layout, network: FetchPort) =>
-  ipcServer<FetchPort>(layout.fetchSocket, {
+  startIpcServer<FetchPort>(layout.fetchSocket, {
     calls: network,
     onFault(error) {
       throw error;

@@ -3,7 +3,7 @@
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { RestartReport, SupervisorPort } from '#node/host/supervisor/supervisor-client.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 export function serveSupervisor({ settings, layout }: ProcessContext) {
@@ -23,7 +23,7 @@ export function serveSupervisor({ settings, layout }: ProcessContext) {
     Object.assign(settings, changed);
     return report();
   }
-  return ipcServer<SupervisorPort>(layout.supervisorSocket, {
+  return startIpcServer<SupervisorPort>(layout.supervisorSocket, {
     calls: { restart: report, reload, last: () => null },
     onFault(error) {
       throw error;

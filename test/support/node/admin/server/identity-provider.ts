@@ -43,7 +43,7 @@ export async function identityProvider(
     : createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const issuer = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const people = new Map<string, object>();
+  const users = new Map<string, object>();
   const disabled = new Set<string>();
   const key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' });
   const redirects = pages.map((page) => `${page}/sign-in/return`);
@@ -68,14 +68,17 @@ export async function identityProvider(
     features: { devInteractions: { enabled: false } },
     claims: { openid: ['sub'], profile: ['name', 'preferred_username', 'groups'] },
     ttl: Object.fromEntries(
-      ['AccessToken', 'Grant', 'IdToken', 'Interaction', 'RefreshToken', 'Session'].map((one) => [one, 3600]),
+      ['AccessToken', 'Grant', 'IdToken', 'Interaction', 'RefreshToken', 'Session'].map((kind) => [
+        kind,
+        3600,
+      ]),
     ),
     findAccount: (_: unknown, sub: string) =>
       disabled.has(sub)
         ? undefined
         : {
             accountId: sub,
-            claims: () => ({ sub, ...people.get(sub) }),
+            claims: () => ({ sub, ...users.get(sub) }),
           },
   });
   provider.use(async (context, next) => {
@@ -83,11 +86,11 @@ export async function identityProvider(
     if (!result.reauthenticates && context.path.startsWith('/.well-known/'))
       context.body = { ...context.body, claims_supported: ['sub'] };
   });
-  const answer = provider.callback();
+  const handler = provider.callback();
   server.on('request', async (request, response) => {
     if (!result.reauthenticates)
       request.url = request.url?.replace('&max_age=0', '').replace('prompt=login+', 'prompt=');
-    if (!request.url?.startsWith('/interaction/')) return answer(request, response);
+    if (!request.url?.startsWith('/interaction/')) return handler(request, response);
     if (request.method === 'GET') return response.setHeader('content-type', 'text/html').end(FORM);
     const accountId = new URLSearchParams(await text(request)).get('who');
     const grant = new provider.Grant({ accountId, clientId: CLIENT.clientId });
@@ -96,18 +99,18 @@ export async function identityProvider(
     return provider.interactionFinished(request, response, { login: { accountId }, consent });
   });
   const stop = () => new Promise<void>((resolve) => server.close(() => resolve()).closeAllConnections());
-  const result: IdentityProvider = { issuer, people, disabled, reauthenticates: true, stop };
+  const result: IdentityProvider = { issuer, people: users, disabled, reauthenticates: true, stop };
   return result;
 }
 
 /** Performs the browser's part between the two steps, and returns what the UI sends to `session.finishAtProvider`. */
-export async function visitProvider(client: WebClient, page: string, who: string, confirms = false) {
+export async function visitProvider(client: WebClient, page: string, accountId: string, confirms = false) {
   const begun = (await client.mutate('session.beginAtProvider', { page, confirms })).data;
   const { ticket, url: first } = begun as { ticket: string; url: string };
   const cookies = new Map<string, string>();
   let url = new URL(first);
   while (url.origin !== page) {
-    const form = url.pathname.startsWith('/interaction/') && { method: 'POST', body: `who=${who}` };
+    const form = url.pathname.startsWith('/interaction/') && { method: 'POST', body: `who=${accountId}` };
     const headers = { cookie: [...cookies.values()].join('; ') };
     const response = await fetch(url, { ...form, headers, redirect: 'manual' });
     for (const set of response.headers.getSetCookie()) cookies.set(set.split('=')[0]!, set.split(';')[0]!);

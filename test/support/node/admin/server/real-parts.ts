@@ -5,20 +5,20 @@
 import { randomUUID } from 'node:crypto';
 import pino from 'pino';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import type { CertificatesDeps } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { SETTINGS } from '../../pki/ca/scratch-gateway.ts';
-import { validationHere } from '../../pki/revocation/validation-here.ts';
+import { localValidation } from '../../pki/revocation/validation-here.ts';
 import { runningLedger } from '../../storage/ledger/running-ledger.ts';
 
 const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2hoYXNoaGFzaA';
@@ -26,7 +26,7 @@ const NO_PASSWORD = '$argon2id$v=19$m=19456,t=2,p=1$c2FsdHNhbHRzYWx0$aGFzaGhhc2h
 export interface RealParts {
   readonly parts: CertificatesDeps;
   /** A request by this operator, or by `cli`, at the current time. */
-  by(who: string, reason?: string): Actor;
+  by(operator: string, reason?: string): Actor;
   addOperator(id: string, ...roles: Role[]): Promise<void>;
   /** Moves the clock of `by` and `nowMs`. */
   advance(ms: number): void;
@@ -40,14 +40,14 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
   const ledger = running.client();
   const log = pino({ level: 'silent' });
   const keysProcess = await runKeys(layout, ledger, log, undefined, hsm);
-  const keys = keysClient(layout);
+  const keys = createKeysClient(layout);
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);
   let aheadMs = 0;
   const nowMs = (): number => Date.now() + aheadMs;
   const settings = settingsSchema.parse({ data: layout.root });
-  const validator = certificateValidator(models, validationHere(nowMs), nowMs);
-  const authority = certificateAuthority({ ledger, keys }, SETTINGS);
+  const validator = createCertificateValidator(models, localValidation(nowMs), nowMs);
+  const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
   const parts = {
     settings,
     layout,
@@ -60,8 +60,8 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
     authority,
     nowMs,
   };
-  const by = (who: string, reason = 'test'): Actor => ({
-    actor: who === 'cli' ? who : `operator/${who}`,
+  const by = (operator: string, reason = 'test'): Actor => ({
+    actor: operator === 'cli' ? operator : `operator/${operator}`,
     reason,
     requestId: randomUUID(),
     atMs: nowMs(),
@@ -72,7 +72,7 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
     by,
     async addOperator(id, ...roles) {
       const account = { id, name: '', roles, passwordHash: NO_PASSWORD, mustChange: false };
-      await operatorsService(parts).create(account, by('cli'));
+      await createOperatorsService(parts).create(account, by('cli'));
     },
     advance(ms) {
       aheadMs += ms;

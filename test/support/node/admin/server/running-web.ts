@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { stringify } from 'yaml';
 import type { Role } from '#domain/admin/operators/role.ts';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { startAdminServer } from '#node/admin/server/start.ts';
@@ -22,16 +22,16 @@ import { start as startLedger } from '#node/cluster/ledger-process/start.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import { isProcessEnabled, PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keysClient } from '#node/pki/keys/client.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createKeysClient } from '#node/pki/keys/client.ts';
 import { start as startKeys } from '#node/pki/keys/process/start.ts';
 import { start as startValidate } from '#node/pki/revocation/start.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
-import { ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { mailCatcher } from '#test/support/gateway/mail-catcher.ts';
 import { SETTINGS as SMALL_KEYS } from '#test/support/node/pki/ca/scratch-gateway.ts';
@@ -45,19 +45,19 @@ export interface RunningWebOptions {
   readonly settings?: Readonly<Record<string, object | string | boolean>>;
   /** Also runs `receive`, `protect` and `send`. Otherwise they only appear to be up, which takes seconds less. */
   readonly withMail?: boolean;
-  readonly pageRoot?: string;
+  readonly uiRoot?: string;
 }
 
 export type RunningWeb = Awaited<ReturnType<typeof runningWeb>>;
 
-export async function runningWeb({ settings: sections = {}, withMail, pageRoot }: RunningWebOptions = {}) {
+export async function runningWeb({ settings: sections = {}, withMail, uiRoot }: RunningWebOptions = {}) {
   const shutdown = new ShutdownStack();
   const folder = await mkdtemp(join(tmpdir(), 'sealgate-web-'));
   shutdown.add(() => rm(folder, { recursive: true, force: true }));
   const replyCodes = new Map<string, number>();
   const nextHop = shutdown.add(await mailCatcher('127.0.0.1', 0, (recipient) => replyCodes.get(recipient)));
   const settings = loadSettings(await writeSettings(folder, nextHop.port, sections), undefined);
-  const layout = layoutOf(settings.data);
+  const layout = dataLayout(settings.data);
   const lines: Record<string, unknown>[] = [];
   const log = pino({}, { write: (line) => lines.push(JSON.parse(line)) });
   const context = { settings, layout, log };
@@ -77,8 +77,8 @@ export async function runningWeb({ settings: sections = {}, withMail, pageRoot }
   let stoppedAtMs: number | null = null;
   let aheadMs = 0;
   const nowMs = (): number => (stoppedAtMs ?? Date.now()) + aheadMs;
-  const { url, deps, services } = shutdown.add(await startAdminServer(context, nowMs, pageRoot));
-  const admin = adminClient(layout);
+  const { url, deps, services } = shutdown.add(await startAdminServer(context, nowMs, uiRoot));
+  const admin = createAdminClient(layout);
   const by = (actor = 'cli', reason = 'test'): Actor => ({
     actor,
     reason,
@@ -88,8 +88,8 @@ export async function runningWeb({ settings: sections = {}, withMail, pageRoot }
   const passwordHash = cheapHash(PASSWORD);
   await services.operators.setPassword({ id: 'admin', passwordHash, mustChange: false }, by());
   const passwordOnly = { secondFactor: false, confirmDangerous: false, callsPerMinute: 0 };
-  await admin.change('signIn.setPolicy', { ...passwordOnly, reason: 'test' });
-  if (!settings.tryOut) await admin.change('people.addDomain', { domain: 'example.org' });
+  await admin.mutate('signIn.setPolicy', { ...passwordOnly, reason: 'test' });
+  if (!settings.tryOut) await admin.mutate('people.addDomain', { domain: 'example.org' });
 
   /** The events that an operator or the CLI has caused, oldest first, apart from sessions and searches. */
   async function changes(actor = 'operator/admin') {
@@ -172,10 +172,15 @@ async function writeSettings(
 
 /** Records what the processes would at their first start, but with keys that are quick to generate. */
 async function initialise({ settings, layout }: ProcessContext): Promise<void> {
-  const ledger = ledgerClient(layout.ledgerSocket);
-  const keys = keysClient(layout);
+  const ledger = createLedgerClient(layout.ledgerSocket);
+  const keys = createKeysClient(layout);
   await ensureFirstOperator(ledger, { isDemo: true });
-  await ensureInitialState(ledger, certificateAuthority({ ledger, keys }, SMALL_KEYS), settings, Date.now());
+  await ensureInitialState(
+    ledger,
+    createCertificateAuthority({ ledger, keys }, SMALL_KEYS),
+    settings,
+    Date.now(),
+  );
   keys.close();
   ledger.close();
 }

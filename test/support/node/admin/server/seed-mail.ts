@@ -1,8 +1,8 @@
 /** Sample messages for a `runningWeb` with mail flow, sent through its listeners. */
 import { randomUUID } from 'node:crypto';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { OpensslAuthority } from '#test/support/gateway/openssl-authority.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { OpensslCa } from '#test/support/gateway/openssl-authority.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import type { RunningWeb } from './running-web.ts';
@@ -67,11 +67,7 @@ export async function sendFromAnna(
 }
 
 /** Sends Anna a message that is signed with a new certificate from this CA. */
-export async function sendSignedToAnna(
-  web: RunningWeb,
-  authority: OpensslAuthority,
-  from: string,
-): Promise<void> {
+export async function sendSignedToAnna(web: RunningWeb, authority: OpensslCa, from: string): Promise<void> {
   authority.issue('sender', from);
   const mail = authority.signedMail({ by: 'sender', along: ['root'], from, to: ANNA, subject: randomUUID() });
   await eventually('the mail domain is not accepted yet', () =>
@@ -79,7 +75,7 @@ export async function sendSignedToAnna(
   );
 }
 
-export const heldMessages = ({ admin }: RunningWeb): Promise<HeldRow[]> => admin.query('queue.held');
+export const heldMessages = ({ admin }: RunningWeb): Promise<QuarantineRow[]> => admin.query('queue.held');
 
 export const queuedMessages = ({ admin }: RunningWeb): Promise<QueueRow[]> => admin.query('queue.list');
 
@@ -95,7 +91,7 @@ async function addMessage<Row extends { spoolId: string }>(
 }
 
 /** A published rule must quarantine it. */
-export const addHeldMessage = (web: RunningWeb, to = [OTTO], content?: string): Promise<HeldRow> =>
+export const addHeldMessage = (web: RunningWeb, to = [OTTO], content?: string): Promise<QuarantineRow> =>
   addMessage(
     () => heldMessages(web),
     () => sendFromAnna(web, to, content),

@@ -9,13 +9,13 @@ import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { ensurePassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import {
-  type Made,
+  type CertificateShape,
   pem,
-  person,
   root,
-  type Shape,
+  type TestCertificate,
+  userCertificate,
 } from '#test/support/node/formats/crypto/x509/made-certificate.ts';
 import { SETTINGS as SMALL_KEYS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import type { RunningWeb } from './running-web.ts';
@@ -26,30 +26,30 @@ export const LEA = 'lea@liberty.example';
 
 /** Adds Anna Muster and Ben Beispiel, without keys. */
 export async function addUsers({ admin }: RunningWeb): Promise<void> {
-  await admin.change('people.enroll', { address: ANNA, name: 'Anna Muster' });
-  await admin.change('people.enroll', { address: 'ben@example.org', name: 'Ben Beispiel' });
+  await admin.mutate('people.enroll', { address: ANNA, name: 'Anna Muster' });
+  await admin.mutate('people.enroll', { address: 'ben@example.org', name: 'Ben Beispiel' });
 }
 
 /** Returns the IDs. A user gets a signing and an encryption certificate; `address` may also be a mail domain. */
 export function addSmimeKeys({ deps, by }: RunningWeb, address = ANNA, isAnew = false): Promise<string[]> {
-  const authority = certificateAuthority(deps, SMALL_KEYS);
+  const authority = createCertificateAuthority(deps, SMALL_KEYS);
   return createKeys({ ...deps, authority }, { address, technology: 'smime', isAnew }, by());
 }
 
 /** Imports a list of users in CSV format. */
 export async function importUsers({ admin }: RunningWeb, csv: string, more: object = {}): Promise<void> {
-  await admin.change('directory.import', { base64: Buffer.from(csv).toString('base64'), ...more });
+  await admin.mutate('directory.import', { base64: Buffer.from(csv).toString('base64'), ...more });
 }
 
-export const validFor = (days: number): Shape => ({
+export const validFor = (days: number): CertificateShape => ({
   notBefore: Date.now() - 100 * DAY_MS,
   notAfter: Date.now() + days * DAY_MS,
 });
 
 export const PARTNER_CA = root({ name: 'Partner Mail CA', ...validFor(900) });
 
-export const partnerCertificate = (address: string, shape: Shape = {}): Made =>
-  person(PARTNER_CA, {
+export const partnerCertificate = (address: string, shape: CertificateShape = {}): TestCertificate =>
+  userCertificate(PARTNER_CA, {
     name: address,
     mail: [address],
     usage: ['digitalSignature', 'keyAgreement'],
@@ -57,19 +57,19 @@ export const partnerCertificate = (address: string, shape: Shape = {}): Made =>
     ...shape,
   });
 
-export const pemOf = ({ certificate }: Made): string => pem(certificate.der);
+export const pemOf = ({ certificate }: TestCertificate): string => pem(certificate.der);
 
 /** Imports a file with one certificate or key, and returns its ID. */
 export async function importKeyFile({ admin }: RunningWeb, text: string): Promise<string> {
   const file = { fileName: 'key.pem', base64: btoa(text), reason: 'compared by telephone' };
-  const { entries } = await admin.change<ImportReport>('certificates.import', file);
+  const { entries } = await admin.mutate<ImportReport>('certificates.import', file);
   return entries[0]!.id!;
 }
 
 /** Imports the trusted partner CA and a certificate of Petra Partner, whose ID it returns. */
 export async function addPetrasCertificate(web: RunningWeb): Promise<string> {
   const id = await importKeyFile(web, pemOf(PARTNER_CA));
-  await web.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'compared' });
+  await web.admin.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'compared' });
   return importKeyFile(web, pemOf(partnerCertificate(PETRA, { name: 'Petra Partner' })));
 }
 
@@ -98,12 +98,12 @@ export const webmailToken = (port: number): string =>
 export const policyState = ({ admin }: RunningWeb): Promise<RuleSetState> => admin.query('policy.state');
 
 export async function saveDraft(web: RunningWeb, book: RuleSet): Promise<void> {
-  await web.admin.change('policy.saveDraft', { book, version: (await policyState(web)).version });
+  await web.admin.mutate('policy.saveDraft', { book, version: (await policyState(web)).version });
 }
 
 /** Publishes the rules in force with these before them. */
 export async function publishRules(web: RunningWeb, ...rules: RuleSet['rules']): Promise<void> {
   const { book } = (await policyState(web)).published!;
   await saveDraft(web, { ...book, rules: [...rules, ...book.rules] });
-  await web.admin.change('policy.publish', { version: (await policyState(web)).version, reason: 'test' });
+  await web.admin.mutate('policy.publish', { version: (await policyState(web)).version, reason: 'test' });
 }

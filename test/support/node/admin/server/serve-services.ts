@@ -2,15 +2,15 @@
 
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { disclosureRecorder } from '#node/admin/audit/record-disclosure.ts';
-import { guardService } from '#node/admin/features/access/approvals/guard-service.ts';
+import { createDisclosureRecorder } from '#node/admin/audit/record-disclosure.ts';
+import { createGuardService } from '#node/admin/features/access/approvals/guard-service.ts';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
+import { createRolesService } from '#node/admin/features/access/roles/roles-service.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { startWebServer, type WebDeps, type WebServer } from '#node/admin/server/web-server.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 export async function serveServices(
@@ -21,16 +21,17 @@ export async function serveServices(
   const data = await mkdtemp(join(parts.layout.root, 'web-'));
   const settings = settingsSchema.parse({ data, web: { port: 0 } });
   const services = {
-    guard: guardService(parts),
-    roles: rolesService(parts),
-    disclose: disclosureRecorder(parts, () => null),
+    guard: createGuardService(parts),
+    roles: createRolesService(parts),
+    disclose: createDisclosureRecorder(parts, () => null),
     mailbox: null,
     ...given,
   } as AdminServices;
-  const within: WebDeps['within'] = (name) => scopedServices(services, parts, async () => [])(name);
-  return startWebServer({ settings, layout: layoutOf(data), log: parts.log }, {
+  const forOrganisation: WebDeps['forOrganisation'] = (name) =>
+    scopedServices(services, parts, async () => [])(name);
+  return startWebServer({ settings, layout: dataLayout(data), log: parts.log }, {
     services,
     signIn,
-    within,
+    forOrganisation,
   } as WebDeps);
 }

@@ -7,7 +7,7 @@ import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 
 export const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000001';
-export const HELD_ID = 'gateway-1.1.01JDC0A0000000000000000002';
+export const QUARANTINED_ID = 'gateway-1.1.01JDC0A0000000000000000002';
 export const WAITING_ID = 'gateway-1.1.01JDC0A0000000000000000003';
 
 const START = Date.UTC(2026, 10, 23, 9, 0);
@@ -36,7 +36,7 @@ const stages = ['parse', 'classify', 'open', 'plan', 'stamp', 'protect', 'relay'
 export const journals = {
   receive: [
     received(MAIL_ID, START, 'anna@example.org', ['petra@partner.example', 'lea@liberty.example']),
-    received(HELD_ID, START + 60_000, 'anna@example.org', ['otto@old.example']),
+    received(QUARANTINED_ID, START + 60_000, 'anna@example.org', ['otto@old.example']),
     received(WAITING_ID, START + 120_000, 'petra@partner.example', ['anna@example.org'], 'outside'),
   ],
   protect: [
@@ -112,7 +112,7 @@ export const journals = {
     {
       atMs: START + 60_050,
       event: 'decided',
-      spoolId: HELD_ID,
+      spoolId: QUARANTINED_ID,
       messageId: '<held@example.org>',
       sender: 'anna@example.org',
       sizeBytes: 900,

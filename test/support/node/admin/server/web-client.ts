@@ -1,5 +1,5 @@
 /** The browser's side of the admin API, as far as tests need it: calls, cookie and headers. */
-export interface WebAnswer {
+export interface WebResponse {
   readonly status: number;
   readonly data: unknown;
   readonly error: { message: string; data: { code: string; refusal: string | null } } | null;
@@ -7,15 +7,15 @@ export interface WebAnswer {
 }
 
 export interface WebClient {
-  query(procedure: string, input?: unknown): Promise<WebAnswer>;
-  mutate(procedure: string, input?: unknown, headers?: Record<string, string>): Promise<WebAnswer>;
-  signIn(name: string, password: string): Promise<WebAnswer>;
+  query(procedure: string, input?: unknown): Promise<WebResponse>;
+  mutate(procedure: string, input?: unknown, headers?: Record<string, string>): Promise<WebResponse>;
+  signIn(name: string, password: string): Promise<WebResponse>;
   cookie: string;
 }
 
 export function webClient(url: string): WebClient {
   const own = { 'x-sealgate-request': 'test' };
-  const read = async (response: Response): Promise<WebAnswer> => {
+  const read = async (response: Response): Promise<WebResponse> => {
     const text = await response.text();
     const body = text.startsWith('{') ? JSON.parse(text) : {};
     return {
@@ -42,10 +42,10 @@ export function webClient(url: string): WebClient {
       return read(response);
     },
     async signIn(name, password) {
-      const answer = await client.mutate('session.signIn', { name, password });
-      const cookie = answer.headers.get('set-cookie')?.split(';')[0];
+      const response = await client.mutate('session.signIn', { name, password });
+      const cookie = response.headers.get('set-cookie')?.split(';')[0];
       if (cookie !== undefined) client.cookie = cookie;
-      return answer;
+      return response;
     },
   };
   return client;

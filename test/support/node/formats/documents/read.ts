@@ -13,7 +13,7 @@ export async function read(content: Uint8Array | string, limits: Partial<Documen
       text(chunk) {
         text += chunk;
       },
-      unreadable: (cause) => causes.push(cause),
+      reportUnreadable: (cause) => causes.push(cause),
       message: (_, depth) => void messageDepths.push(depth),
     },
   );

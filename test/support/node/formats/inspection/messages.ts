@@ -1,5 +1,5 @@
 /** Builds messages for the tests of content inspection. */
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { Place } from '#domain/policy/content/inspection.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
@@ -27,7 +27,7 @@ export const text = (body: string): string => part('Content-Type: text/plain; ch
 
 export function multipart(subtype: string, ...parts: string[]): string {
   const boundary = `part-${parts.join('').length}-`;
-  const body = `${parts.map((one) => `--${boundary}\r\n${one}\r\n`).join('')}--${boundary}--\r\n`;
+  const body = `${parts.map((entity) => `--${boundary}\r\n${entity}\r\n`).join('')}--${boundary}--\r\n`;
   return part(`Content-Type: multipart/${subtype}; boundary="${boundary}"`, body);
 }
 
@@ -39,7 +39,7 @@ export async function findings(
   documents: DocumentPort,
   places: Place[] = ['subject', 'body', 'attachments'],
 ): Promise<string[]> {
-  const octets = octetsOf(Buffer.from(message));
+  const octets = toOctets(Buffer.from(message));
   const [result] = await inspectMessage(octets, parsed(octets), [{ query: QUERY, in: places }], {
     documents,
   });

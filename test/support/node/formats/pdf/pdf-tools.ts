@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { standardTemplate } from '#domain/partners/pdf/standard-texts.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import type { PdfRequest } from '#node/formats/pdf/port.ts';
@@ -29,10 +29,10 @@ const HEAD = [
   'MIME-Version: 1.0',
 ];
 
-export function mailOf(subject: string, type: string, parts: readonly string[]): Buffer {
+export function multipartMail(subject: string, type: string, parts: readonly string[]): Buffer {
   const head = [...HEAD, `Subject: ${subject}`, `Content-Type: ${type}; boundary=bound`];
   return Buffer.from(
-    `${head.join('\r\n')}\r\n\r\n${parts.map((one) => `--bound\r\n${one}`).join('')}--bound--\r\n`,
+    `${head.join('\r\n')}\r\n\r\n${parts.map((entity) => `--bound\r\n${entity}`).join('')}--bound--\r\n`,
   );
 }
 
@@ -45,7 +45,7 @@ export function textMail(subject: string, text: string, type = 'text/plain; char
 export function htmlMail(subject: string, html: string): Buffer {
   const picture = (name: string, type: string) =>
     part([`Content-Type: image/${type}`, `Content-ID: <${name.split('.')[0]}@klinik>`], pdfFixture(name));
-  return mailOf(subject, 'multipart/related', [
+  return multipartMail(subject, 'multipart/related', [
     part(['Content-Type: text/html; charset=utf-8', 'Content-Transfer-Encoding: 8bit'], html),
     picture('logo.png', 'png'),
     picture('photo.jpg', 'jpeg'),
@@ -53,8 +53,8 @@ export function htmlMail(subject: string, html: string): Buffer {
   ]);
 }
 
-export function requestFor(mail: Buffer, changes: Partial<PdfRequest> = {}): PdfRequest {
-  const octets = octetsOf(mail);
+export function pdfRequest(mail: Buffer, changes: Partial<PdfRequest> = {}): PdfRequest {
+  const octets = toOctets(mail);
   return {
     octets,
     entity: parsed(octets),
@@ -70,10 +70,10 @@ export function requestFor(mail: Buffer, changes: Partial<PdfRequest> = {}): Pdf
   };
 }
 
-export function pdfOf(mail: Buffer, changes: Partial<PdfRequest> = {}): Buffer {
-  const made = makePdf(requestFor(mail, changes));
-  assert.ok('pieces' in made, 'refused');
-  return Buffer.concat([...made.pieces].map((piece) => Uint8Array.from(piece)));
+export function renderPdf(mail: Buffer, changes: Partial<PdfRequest> = {}): Buffer {
+  const result = makePdf(pdfRequest(mail, changes));
+  assert.ok('chunks' in result, 'refused');
+  return Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece)));
 }
 
 /** A PDF as a file, for external programs. `close` removes it with its folder. */
@@ -157,11 +157,11 @@ export class PdfOnDisk {
   }
 }
 
-/** Runs `look` on the PDF of a message. */
-export function withPdf<T>(pdf: Buffer, look: (disk: PdfOnDisk) => T, password = PASSWORD): T {
+/** Runs `inspect` on the PDF of a message. */
+export function withPdf<T>(pdf: Buffer, inspect: (disk: PdfOnDisk) => T, password = PASSWORD): T {
   const disk = new PdfOnDisk(pdf, password);
   try {
-    return look(disk);
+    return inspect(disk);
   } finally {
     disk.close();
   }

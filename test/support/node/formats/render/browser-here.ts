@@ -8,7 +8,7 @@ export const CHROMIUM = process.env.SEALGATE_TEST_CHROMIUM ?? '/usr/bin/chromium
 /** Allows for slow machines that run several tests at once. */
 const BUDGET = { program: CHROMIUM, timeoutMs: 100_000, memoryMb: 4000 };
 
-export function browserHere(budget: Partial<typeof BUDGET> = {}): PrintPages {
+export function localBrowser(budget: Partial<typeof BUDGET> = {}): PrintPages {
   const confinement = detectConfinement();
   return (request) => printOnce(request, { ...BUDGET, ...budget }, confinement, false);
 }

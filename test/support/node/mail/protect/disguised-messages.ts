@@ -3,7 +3,7 @@
  * OpenSSL and GnuPG make the cryptographic structures.
  */
 import * as fc from 'fast-check';
-import { tnefOf } from '../../../domain/formats/tnef/tnef-file.ts';
+import { simpleTnef } from '../../../domain/formats/tnef/tnef-file.ts';
 import { opensslPartner } from '../../../gateway/openssl.ts';
 import { Gnupg } from '../../formats/crypto/openpgp/gnupg.ts';
 
@@ -18,7 +18,7 @@ export const binaryPart = (type: string, bytes: Buffer | string, ...fields: stri
 
 export function multipart(type: string, parts: readonly string[], preamble = '', epilogue = ''): string {
   const boundary = `b${parts.join('').length}x`; // Unique, because an outer multipart is longer than its parts.
-  const body = parts.map((one) => `--${boundary}\r\n${one}\r\n`).join('');
+  const body = parts.map((entity) => `--${boundary}\r\n${entity}\r\n`).join('');
   return part(
     `multipart/${type}; boundary=${boundary}`,
     `${preamble}\r\n${body}--${boundary}--\r\n${epilogue}`,
@@ -44,7 +44,7 @@ const ENVELOPED = 'application/pkcs7-mime; smime-type=enveloped-data; name=smime
 const TEXT = part('text/plain', 'See the attachment.');
 const PDF = '%PDF-1.4 findings';
 const PDF_PART = binaryPart('application/pdf', PDF, 'Content-Disposition: attachment; filename=findings.pdf');
-const LETTER = multipart('mixed', [TEXT, PDF_PART]);
+const MESSAGE_WITH_PDF = multipart('mixed', [TEXT, PDF_PART]);
 
 export interface Disguises {
   /** MIME entities that really are encrypted as a whole. */
@@ -55,7 +55,7 @@ export interface Disguises {
 }
 
 export function disguises(secret: string): Disguises {
-  const { cms, pgp } = structuresAround(secret);
+  const { cms, pgp } = buildStructures(secret);
   const readable = part('text/plain', secret);
   const data = (armour: string): string => part('application/octet-stream', armour);
   const ciphertext = data(pgp.encrypted);
@@ -74,13 +74,13 @@ export function disguises(secret: string): Disguises {
     readableArmour.map((text) => part('text/plain', text)),
     readableArmour.map((text) => binaryPart('text/plain', text)),
     readableArmour.map((text) => multipart(PGP_MIME, [CONTROL, data(text)])),
-    extra.chain((one) =>
+    extra.chain((entity) =>
       fc.constantFrom(
-        multipart(PGP_MIME, [CONTROL, ciphertext, one]),
-        multipart(PGP_MIME, [one, ciphertext]),
-        multipart(PGP_MIME, [CONTROL, one]),
-        multipart('mixed', [part('text/plain', pgp.encrypted), one]),
-        multipart('mixed', [binaryPart(ENVELOPED, cms.enveloped), one]),
+        multipart(PGP_MIME, [CONTROL, ciphertext, entity]),
+        multipart(PGP_MIME, [entity, ciphertext]),
+        multipart(PGP_MIME, [CONTROL, entity]),
+        multipart('mixed', [part('text/plain', pgp.encrypted), entity]),
+        multipart('mixed', [binaryPart(ENVELOPED, cms.enveloped), entity]),
       ),
     ),
     fc.constantFrom(
@@ -140,12 +140,12 @@ function falseMeetings(text: string, file: fc.Arbitrary<string>): fc.Arbitrary<s
         multipart('mixed', [inline(calendar('REQUEST')), attached(method)]),
       ]),
     ),
-    file.map((one) => multipart('mixed', [inline(calendar('REQUEST')), one])),
+    file.map((entity) => multipart('mixed', [inline(calendar('REQUEST')), entity])),
   );
 }
 
-function pdfWrappers(signedLetter: Buffer, armours: readonly string[]): fc.Arbitrary<string> {
-  const tnef = tnefOf('Hello', [{ title: 'findings.pdf', content: Buffer.from(PDF) }]);
+function pdfWrappers(signedMessage: Buffer, armours: readonly string[]): fc.Arbitrary<string> {
+  const tnef = simpleTnef('Hello', [{ title: 'findings.pdf', content: Buffer.from(PDF) }]);
   const leaf = fc.constantFrom(
     PDF_PART,
     binaryPart('application/pdf', PDF),
@@ -160,8 +160,8 @@ function pdfWrappers(signedLetter: Buffer, armours: readonly string[]): fc.Arbit
       part('text/html', '<object data="cid:1">'),
       binaryPart('application/pdf; name=findings.pdf', PDF, 'Content-ID: <1>'),
     ]),
-    part('message/partial; id=1; number=1; total=2', LETTER.slice(0, 100)),
-    part('message/partial; id=1; number=2; total=2', LETTER.slice(100)),
+    part('message/partial; id=1; number=1; total=2', MESSAGE_WITH_PDF.slice(0, 100)),
+    part('message/partial; id=1; number=2; total=2', MESSAGE_WITH_PDF.slice(100)),
     binaryPart('multipart/mixed; boundary=inner', `--inner\r\n${PDF_PART}\r\n--inner--`),
     part('text/plain', 'Hello\r\n\r\nbegin 644 findings.pdf\r\n()5!$1BTQ+C0`\r\n`\r\nend'),
     part('text/plain', `begin-base64 644 findings.pdf\r\n${base64(PDF)}\r\n====`),
@@ -171,8 +171,8 @@ function pdfWrappers(signedLetter: Buffer, armours: readonly string[]): fc.Arbit
     multipart('appledouble', [binaryPart('application/applefile', 'header'), PDF_PART]),
     binaryPart('application/ms-tnef; name=winmail.dat', tnef),
     binaryPart('application/ms-tnef; name=winmail.dat', tnef.subarray(0, 20)),
-    binaryPart('application/pkcs7-mime; smime-type=signed-data; name=smime.p7m', signedLetter),
-    binaryPart(ENVELOPED, signedLetter),
+    binaryPart('application/pkcs7-mime; smime-type=signed-data; name=smime.p7m', signedMessage),
+    binaryPart(ENVELOPED, signedMessage),
     part(
       'text/calendar',
       calendar('PUBLISH', `ATTACH;ENCODING=BASE64;X-FILENAME=findings.pdf:${base64(PDF)}`),
@@ -196,7 +196,7 @@ function pdfWrappers(signedLetter: Buffer, armours: readonly string[]): fc.Arbit
 const armoured = (bytes: Buffer | string): string =>
   `-----BEGIN PGP MESSAGE-----\r\n\r\n${base64(bytes)}\r\n-----END PGP MESSAGE-----\r\n`;
 
-function structuresAround(secret: string) {
+function buildStructures(secret: string) {
   const client = opensslPartner('alice@example.org');
   const gnupg = new Gnupg('gpg');
   try {
@@ -222,7 +222,7 @@ function structuresAround(secret: string) {
           cms(entity, '-encrypt', '-aes-256-gcm', 'cert.pem'),
         ],
         readable: [cms(entity, ...sign), cms(entity, '-stream', ...sign), cms(entity, '-data_create')],
-        signedLetter: cms(LETTER, '-stream', ...sign),
+        signedLetter: cms(MESSAGE_WITH_PDF, '-stream', ...sign),
       },
       pgp: {
         encrypted: armour(secret, ...encrypt),

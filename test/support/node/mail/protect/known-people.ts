@@ -3,7 +3,7 @@
  * OpenPGP key, and nobody else has either.
  */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
-import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
+import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import type {
   FactsRequest,
   FactsResponse,
@@ -13,7 +13,7 @@ import type {
 const OURS = 'example.org';
 const isOurs = (address: string): boolean => address.endsWith(`@${OURS}`);
 const COMMON = { organisation: 'first', position: '1' };
-const IN_FORCE = { owner: null, position: '1', book: { version: 1 as const, commands: {}, rules: [] } };
+const PUBLISHED = { owner: null, position: '1', ruleSet: { version: 1 as const, commands: {}, rules: [] } };
 /** Bob's, valid for a hundred years. Nobody has its private key. */
 export const CERTIFICATE = Buffer.from(
   [
@@ -27,26 +27,26 @@ export const CERTIFICATE = Buffer.from(
 );
 const OPENPGP_KEY = new Uint8Array(0); // Only its existence is checked.
 
-const BOARD: PersonFacts = { attributes: { department: ['Management'] }, groups: ['Board'] };
-const personOf = (address: string | null): PersonFacts => (address === `ceo@${OURS}` ? BOARD : UNLISTED);
+const BOARD: UserFacts = { attributes: { department: ['Management'] }, groups: ['Board'] };
+const userFacts = (address: string | null): UserFacts => (address === `ceo@${OURS}` ? BOARD : UNLISTED);
 
 const recipientFacts = (address: string): RecipientKeys => ({
   address,
-  ruleBook: COMMON,
+  ruleSet: COMMON,
   language: 'en',
-  isOurs: isOurs(address),
+  isInternal: isOurs(address),
   enrolled: isOurs(address),
-  person: personOf(address),
+  person: userFacts(address),
   certificate: address.startsWith('bob@') ? CERTIFICATE : null,
-  whyNoCertificate: 'no certificate is known',
+  noCertificateReason: 'no certificate is known',
   capabilities: null,
   openPgpKey: address.startsWith('pat@') ? OPENPGP_KEY : null,
-  whyNoOpenPgpKey: 'no key is known',
+  noOpenPgpKeyReason: 'no key is known',
   keySearch: '',
   decryptCertificates: [],
   decryptOpenPgp: [],
-  pdf: { hasPassword: false, whyNot: '' },
-  webmail: { hasAccount: false, whyNot: '' },
+  pdf: { hasPassword: false, unavailableReason: '' },
+  webmail: { hasAccount: false, unavailableReason: '' },
 });
 
 /** What the gateway knows about everyone in the examples. */
@@ -54,18 +54,20 @@ export function factsAbout({ sender, zone, recipients }: FactsRequest): FactsRes
   const ours = sender !== null && isOurs(sender) && zone === 'inside';
   return {
     position: '1',
-    knowledge: '1',
-    ruleBook: COMMON,
-    newRuleBooks: [IN_FORCE],
+    validationRevision: '1',
+    ruleSetRef: COMMON,
+    newRuleSets: [PUBLISHED],
     draftFields: [],
     domainOwners: {},
     pdfPolicy: DEFAULT_PDF_POLICY,
-    sender: sender === null ? null : { address: sender, isOurs: isOurs(sender), enrolled: ours },
-    author: ours ? { address: sender, whyNot: '' } : { address: null, whyNot: 'not one of ours' },
-    senderPerson: personOf(sender),
+    sender: sender === null ? null : { address: sender, isInternal: isOurs(sender), enrolled: ours },
+    author: ours
+      ? { address: sender, missingReason: '' }
+      : { address: null, missingReason: 'not one of ours' },
+    senderPerson: userFacts(sender),
     authorKey: null,
     senderLanguage: null,
-    stranger: null,
+    externalSender: null,
     recipients: recipients.map(recipientFacts),
   };
 }

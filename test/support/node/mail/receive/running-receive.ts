@@ -7,7 +7,7 @@ import pino from 'pino';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import { start } from '#node/mail/receive/start.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
@@ -30,7 +30,7 @@ export interface SpoolFolder {
 /** A data folder with a spool key, as `keys` would have made it. */
 export function spoolFolder(parent: string = tmpdir()): SpoolFolder {
   const root = mkdtempSync(join(parent, 'sealgate-receive-'));
-  const layout = layoutOf(root);
+  const layout = dataLayout(root);
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare, layout.trace]) {
     mkdirSync(folder, { recursive: true });
   }

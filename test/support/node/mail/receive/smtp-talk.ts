@@ -5,12 +5,12 @@ import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'n
 
 const WAIT_MS = 10_000;
 
-export interface Answer {
+export interface RawReply {
   readonly code: number;
   readonly lines: readonly string[];
 }
 
-export class SmtpTalk {
+export class RawSmtpClient {
   socket: Socket | TLSSocket;
   #buffer = '';
   #closed = false;
@@ -21,22 +21,22 @@ export class SmtpTalk {
     this.#listen();
   }
 
-  static async to(port: number, host = '127.0.0.1', localAddress?: string): Promise<SmtpTalk> {
+  static async to(port: number, host = '127.0.0.1', localAddress?: string): Promise<RawSmtpClient> {
     const socket = connect({ port, host, noDelay: true, ...(localAddress && { localAddress }) });
-    const talk = new SmtpTalk(socket);
+    const smtp = new RawSmtpClient(socket);
     await new Promise<void>((resolve, reject) => {
       socket.once('connect', resolve);
       socket.once('error', reject);
     });
-    return talk;
+    return smtp;
   }
 
   /** Connects, reads the greeting, and sends EHLO. */
-  static async greeted(port: number): Promise<SmtpTalk> {
-    const talk = await SmtpTalk.to(port);
-    await talk.expect(220);
-    await talk.says('EHLO client.example', 250);
-    return talk;
+  static async greeted(port: number): Promise<RawSmtpClient> {
+    const smtp = await RawSmtpClient.to(port);
+    await smtp.expect(220);
+    await smtp.says('EHLO client.example', 250);
+    return smtp;
   }
 
   #listen(): void {
@@ -56,7 +56,7 @@ export class SmtpTalk {
   }
 
   /** The next complete reply; null if the server has closed the connection. */
-  async answer(waitMs = WAIT_MS): Promise<Answer | null> {
+  async answer(waitMs = WAIT_MS): Promise<RawReply | null> {
     const untilMs = performance.now() + waitMs;
     for (;;) {
       const end = /^\d{3}(?: .*)?\r\n/m.exec(this.#buffer);
@@ -81,8 +81,8 @@ export class SmtpTalk {
 
   /** `start`: `250` or `250 2.1.0`. Returns the last line. */
   async expect(start: number | string, waitMs = WAIT_MS): Promise<string> {
-    const answer = await this.answer(waitMs);
-    const line = answer?.lines.at(-1) ?? 'connection closed';
+    const reply = await this.answer(waitMs);
+    const line = reply?.lines.at(-1) ?? 'connection closed';
     assert.ok(line.startsWith(String(start)), `wanted ${start}, got: ${line}`);
     return line;
   }

@@ -22,7 +22,7 @@ export interface IdentityOptions {
   readonly selfSigned?: boolean;
 }
 
-export interface TlsAuthority {
+export interface TlsCa {
   readonly folder: string;
   /** The root certificate, as PEM. */
   readonly root: string;
@@ -34,7 +34,7 @@ export interface TlsAuthority {
 const P256 = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
 const CA = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'];
 
-export function tlsAuthority(name: string): TlsAuthority {
+export function tlsCa(name: string): TlsCa {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-tls-'));
   const at = (file: string): string => join(folder, file);
   const openssl = (...args: string[]): Buffer =>
@@ -47,7 +47,7 @@ export function tlsAuthority(name: string): TlsAuthority {
     issuer: string | null,
     { newKey = P256, days = 30, digest = 'sha256' }: IdentityOptions = {},
   ): string {
-    const who = `c${++count}`;
+    const fileName = `c${++count}`;
     openssl(
       'req',
       '-new',
@@ -55,17 +55,17 @@ export function tlsAuthority(name: string): TlsAuthority {
       ...newKey,
       '-nodes',
       '-keyout',
-      `${who}.key`,
+      `${fileName}.key`,
       '-out',
       'csr',
       '-subj',
       subject,
     );
     writeFileSync(at('extensions'), `${extensions.join('\n')}\n`);
-    const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${who}.key`];
+    const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${fileName}.key`];
     const rest = ['-extfile', 'extensions', '-days', String(days), '-set_serial', String(1000 + count)];
-    openssl('x509', '-req', '-in', 'csr', '-out', `${who}.pem`, `-${digest}`, ...by, ...rest);
-    return who;
+    openssl('x509', '-req', '-in', 'csr', '-out', `${fileName}.pem`, `-${digest}`, ...by, ...rest);
+    return fileName;
   }
 
   const root = certify(`/O=${name}/CN=Root`, CA, null);
@@ -77,14 +77,14 @@ export function tlsAuthority(name: string): TlsAuthority {
       const extensions = [
         'basicConstraints=critical,CA:FALSE',
         `extendedKeyUsage=${options.use ?? 'clientAuth'}`,
-        `subjectAltName=${names.map((one) => `DNS:${one}`).join(',')}`,
+        `subjectAltName=${names.map((dnsName) => `DNS:${dnsName}`).join(',')}`,
       ];
-      const who = certify(`/CN=${names[0]}`, extensions, options.selfSigned ? null : issuing, options);
+      const fileName = certify(`/CN=${names[0]}`, extensions, options.selfSigned ? null : issuing, options);
       const chain = options.selfSigned ? '' : readFileSync(at(`${issuing}.pem`), 'utf8');
-      const cert = readFileSync(at(`${who}.pem`), 'utf8') + chain;
-      writeFileSync(at(`${who}.chain.pem`), cert);
-      const key = readFileSync(at(`${who}.key`), 'utf8');
-      return { certFile: at(`${who}.chain.pem`), keyFile: at(`${who}.key`), cert, key };
+      const cert = readFileSync(at(`${fileName}.pem`), 'utf8') + chain;
+      writeFileSync(at(`${fileName}.chain.pem`), cert);
+      const key = readFileSync(at(`${fileName}.key`), 'utf8');
+      return { certFile: at(`${fileName}.chain.pem`), keyFile: at(`${fileName}.key`), cert, key };
     },
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };

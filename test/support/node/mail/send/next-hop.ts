@@ -2,7 +2,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { type SecureContext, TLSSocket } from 'node:tls';
 
-export interface GotMail {
+export interface ReceivedMail {
   readonly from: string;
   readonly to: readonly string[];
   /** As on the wire, dot-stuffing removed, without the final dot. */
@@ -15,20 +15,20 @@ export interface GotMail {
 /** Bytes to write, or what to do instead of replying. */
 export type Reply = string | 'drop' | 'silent';
 
-type Later<T> = T | Promise<T>;
+type MaybePromise<T> = T | Promise<T>;
 
 export interface HopScript {
   readonly ehlo?: readonly string[];
-  readonly greeting?: (session: number) => Later<Reply>;
+  readonly greeting?: (session: number) => MaybePromise<Reply>;
   /** The reply to a command line; undefined for the default. `body` stands for the final dot. */
-  readonly on?: (line: string, session: number) => Later<Reply | undefined>;
-  readonly body?: (mail: GotMail) => Later<Reply | undefined>;
+  readonly on?: (line: string, session: number) => MaybePromise<Reply | undefined>;
+  readonly body?: (mail: ReceivedMail) => MaybePromise<Reply | undefined>;
   /** A second reply to each message, which is delayed until the next MAIL command has arrived. */
   readonly surplus?: string;
   /** Sent once in the middle of a message, after this many bytes of it have arrived. */
   readonly midway?: { readonly afterBytes: number; readonly reply: Reply };
   /** How out-of-order commands are rejected; as Postfix does by default. */
-  readonly disorder?: Disorder;
+  readonly disorder?: OutOfOrderReplies;
   readonly tls?: SecureContext;
   /** TLS begins before the greeting, as on port 465. */
   readonly tlsAtOnce?: SecureContext;
@@ -40,24 +40,24 @@ export interface HopScript {
   readonly trickleMs?: number;
 }
 
-export interface Disorder {
+export interface OutOfOrderReplies {
   readonly rcptWithoutMail: string;
   readonly dataWithoutRcpt: string;
   readonly dataWithAllRefused: string;
 }
 
 /** The wording of the real servers. */
-export const POSTFIX: Disorder = {
+export const POSTFIX: OutOfOrderReplies = {
   rcptWithoutMail: '503 5.5.1 Error: need MAIL command',
   dataWithoutRcpt: '503 5.5.1 Error: need RCPT command',
   dataWithAllRefused: '554 5.5.1 Error: no valid recipients',
 };
-export const EXCHANGE: Disorder = {
+export const EXCHANGE: OutOfOrderReplies = {
   rcptWithoutMail: '503 5.5.2 Need mail command',
   dataWithoutRcpt: '503 5.5.2 Need rcpt command',
   dataWithAllRefused: '503 5.5.2 Need rcpt command',
 };
-export const EXIM: Disorder = {
+export const EXIM: OutOfOrderReplies = {
   rcptWithoutMail: '503 sender not yet given',
   dataWithoutRcpt: '503 valid RCPT command must precede DATA',
   dataWithAllRefused:
@@ -66,7 +66,7 @@ export const EXIM: Disorder = {
 
 export interface NextHop {
   readonly port: number;
-  readonly mails: GotMail[];
+  readonly mails: ReceivedMail[];
   /** Every command line, of all sessions. */
   readonly lines: string[];
   /** The client's address in each session. */
@@ -78,7 +78,7 @@ export interface NextHop {
   close(): Promise<void>;
 }
 
-const USUAL_EHLO = ['PIPELINING', 'SIZE 104857600', '8BITMIME', 'DSN', 'ENHANCEDSTATUSCODES'];
+const DEFAULT_EHLO = ['PIPELINING', 'SIZE 104857600', '8BITMIME', 'DSN', 'ENHANCEDSTATUSCODES'];
 
 export async function nextHop(script: HopScript = {}, port = 0, address = '127.0.0.1'): Promise<NextHop> {
   const sockets = new Set<Socket>();
@@ -91,10 +91,10 @@ export async function nextHop(script: HopScript = {}, port = 0, address = '127.0
     socket.on('close', () => sockets.delete(socket));
     socket.on('error', () => {});
     const { tlsAtOnce } = hop.script;
-    const spoken = tlsAtOnce
+    const connection = tlsAtOnce
       ? new TLSSocket(socket, { isServer: true, secureContext: tlsAtOnce }).on('error', () => {})
       : socket;
-    serve(hop, spoken, hop.sessions, true);
+    serve(hop, connection, hop.sessions, true);
   });
   await new Promise<void>((resolve) => server.listen(port, address, resolve));
   const hop: NextHop = {
@@ -130,7 +130,7 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
   /** Null until a MAIL command is accepted. */
   let mail: Transaction | null = null;
 
-  function say(reply: Reply): void {
+  function sendReply(reply: Reply): void {
     if (reply === 'drop') socket.destroy();
     else if (reply !== 'silent') write(`${reply}\r\n`);
   }
@@ -148,11 +148,11 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     }, pause);
   }
 
-  function usual(line: string): Reply {
+  function defaultReply(line: string): Reply {
     const verb = line.slice(0, 4).toUpperCase();
     const disorder = hop.script.disorder ?? POSTFIX;
     if (verb === 'EHLO') {
-      const extensions = hop.script.ehlo ?? USUAL_EHLO;
+      const extensions = hop.script.ehlo ?? DEFAULT_EHLO;
       const offersTls = hop.script.tls !== undefined || hop.script.handshake !== undefined;
       const offered = offersTls && !(socket instanceof TLSSocket) ? [...extensions, 'STARTTLS'] : extensions;
       const lines = ['hop.example', ...offered];
@@ -169,11 +169,12 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     return '250 2.0.0 Ok';
   }
 
-  async function take(line: string): Promise<void> {
+  async function handleCommand(line: string): Promise<void> {
     hop.lines.push(line);
     const { surplus } = hop.script;
-    if (surplus && line.startsWith('MAIL') && hop.mails.some((got) => got.session === session)) say(surplus);
-    const reply = (await hop.script.on?.(line, session)) ?? usual(line);
+    if (surplus && line.startsWith('MAIL') && hop.mails.some((received) => received.session === session))
+      sendReply(surplus);
+    const reply = (await hop.script.on?.(line, session)) ?? defaultReply(line);
     const verb = line.slice(0, 4).toUpperCase();
     const address = /<(.*)>/.exec(line)?.[1] ?? '';
     if (verb === 'MAIL' && reply.startsWith('2')) mail = { from: address, to: [], refused: 0 };
@@ -190,7 +191,7 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
       socket.write(`${reply}\r\n${hop.script.injected ?? ''}`, () => upgrade());
       return;
     }
-    say(reply);
+    sendReply(reply);
     if (verb === 'QUIT') socket.end();
   }
 
@@ -209,11 +210,11 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
   }
 
   /** False if the message has not arrived completely. */
-  async function takeBody(): Promise<boolean> {
+  async function readBody(): Promise<boolean> {
     const { midway } = hop.script;
     if (midway && !isMidway && pending.length >= midway.afterBytes) {
       isMidway = true;
-      say(midway.reply);
+      sendReply(midway.reply);
     }
     const isEmpty = pending.subarray(0, 3).equals(Buffer.from('.\r\n'));
     const end = isEmpty ? -2 : pending.indexOf('\r\n.\r\n');
@@ -225,26 +226,26 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     pending = pending.subarray(end + 5);
     inBody = false;
     const { from = '', to = [] } = mail ?? {};
-    const got: GotMail = { from, to, raw: Buffer.from(raw, 'latin1'), session };
+    const received: ReceivedMail = { from, to, raw: Buffer.from(raw, 'latin1'), session };
     mail = null;
-    const reply = (await hop.script.body?.(got)) ?? '250 2.0.0 Ok';
-    if (reply.startsWith('2')) hop.mails.push(got);
-    say(reply);
+    const reply = (await hop.script.body?.(received)) ?? '250 2.0.0 Ok';
+    if (reply.startsWith('2')) hop.mails.push(received);
+    sendReply(reply);
     return true;
   }
 
-  async function takeChunk(): Promise<boolean> {
+  async function readChunk(): Promise<boolean> {
     if (pending.length < chunkBytes) return false;
     const raw = Buffer.from(pending.subarray(0, chunkBytes));
     pending = pending.subarray(chunkBytes);
     chunkBytes = -1;
     const { from = '', to = [] } = mail ?? {};
-    const got: GotMail = { from, to, raw, session, chunked: true };
+    const received: ReceivedMail = { from, to, raw, session, chunked: true };
     mail = null;
     const reply =
-      to.length === 0 ? '503 5.5.1 no recipients' : ((await hop.script.body?.(got)) ?? '250 2.0.0 Ok');
-    if (reply.startsWith('2')) hop.mails.push(got);
-    say(reply);
+      to.length === 0 ? '503 5.5.1 no recipients' : ((await hop.script.body?.(received)) ?? '250 2.0.0 Ok');
+    if (reply.startsWith('2')) hop.mails.push(received);
+    sendReply(reply);
     return true;
   }
 
@@ -255,18 +256,18 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     isBusy = true;
     while (!upgraded && !socket.destroyed) {
       if (chunkBytes >= 0) {
-        if (!(await takeChunk())) break;
+        if (!(await readChunk())) break;
         continue;
       }
       if (inBody) {
-        if (!(await takeBody())) break;
+        if (!(await readBody())) break;
         continue;
       }
       const end = pending.indexOf('\r\n');
       if (end < 0) break;
       const line = pending.toString('latin1', 0, end);
       pending = pending.subarray(end + 2);
-      await take(line);
+      await handleCommand(line);
     }
     isBusy = false;
   }
@@ -276,6 +277,6 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
     void work();
   });
   if (greets) {
-    void Promise.resolve(hop.script.greeting?.(session) ?? '220 hop.example ESMTP').then(say);
+    void Promise.resolve(hop.script.greeting?.(session) ?? '220 hop.example ESMTP').then(sendReply);
   }
 }

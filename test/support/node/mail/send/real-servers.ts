@@ -11,7 +11,7 @@ import { soon } from './running-send.ts';
 const ENV = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
 const GREETING_MS = 5_000;
 
-async function answering(port: number, what: string): Promise<void> {
+async function waitForGreeting(port: number, name: string): Promise<void> {
   await soon(
     () =>
       new Promise((resolve) => {
@@ -20,7 +20,7 @@ async function answering(port: number, what: string): Promise<void> {
         socket.once('close', () => resolve(false));
         for (const event of ['data', 'timeout', 'error']) socket.once(event, () => socket.destroy());
       }),
-    what,
+    name,
   );
 }
 
@@ -38,7 +38,7 @@ export async function smtpSink(): Promise<RealServer> {
     stdio: 'ignore',
   });
   const ended = new Promise((resolve) => child.once('exit', resolve));
-  await answering(port, 'smtp-sink');
+  await waitForGreeting(port, 'smtp-sink');
   return {
     port,
     async stop() {
@@ -96,9 +96,9 @@ export async function postfix(
     string,
   ];
   for (const folder of [config, queue, data, mail]) mkdirSync(folder);
-  const idOf = (flag: string, user: string): number =>
+  const lookUpId = (flag: string, user: string): number =>
     Number(execFileSync('id', [flag, user], { encoding: 'utf8' }));
-  const [uid, gid] = [idOf('-u', 'postfix'), idOf('-g', 'postfix')];
+  const [uid, gid] = [lookUpId('-u', 'postfix'), lookUpId('-g', 'postfix')];
   chownSync(data, uid, gid);
   chownSync(mail, uid, gid);
   const port = await freePort();
@@ -153,7 +153,7 @@ export async function postfix(
     ].join('\n'),
   );
   execFileSync('postfix', ['-c', config, 'start'], { env: ENV, stdio: 'ignore' });
-  await answering(port, 'postfix');
+  await waitForGreeting(port, 'postfix');
   const box = join(mail, 'box', 'new');
   return {
     port,

@@ -8,11 +8,11 @@ import type { Dial } from '#node/mail/send/connections/dial.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { startSending } from '#node/mail/send/start.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { type QueueHeader, queueIdOf } from '#node/storage/queue/queue-header.ts';
-import { type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { buildQueueId, type QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { until } from '../../../gateway/until.ts';
 
 export interface NewMail {
@@ -47,7 +47,7 @@ export function newCopy(mail: NewMail, nowMs: number): { header: QueueHeader; pi
   const spoolId = `gateway-1.1.${String(++serial).padStart(8, '0')}`;
   const header: QueueHeader = {
     v: 1,
-    queueId: queueIdOf(
+    queueId: buildQueueId(
       spoolId,
       0,
       recipients.map((r) => r.address),
@@ -74,9 +74,9 @@ export function newCopy(mail: NewMail, nowMs: number): { header: QueueHeader; pi
 /** `now`: the test's clock. */
 export function sendFolder(now: () => number = Date.now): SendFolder {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-send-'));
-  const layout = layoutOf(root);
+  const layout = dataLayout(root);
   openQueueKey(layout);
-  const writer = queueWriter(layout);
+  const writer = createQueueWriter(layout);
   return {
     root,
     layout,
@@ -109,11 +109,11 @@ export interface RunningSend extends SendFolder {
   start(): Promise<void>;
 }
 
-/** `dialOf` replaces DNS and the Internet for destinations that `routes` does not cover. */
+/** `createDial` replaces DNS and the Internet for destinations that `routes` does not cover. */
 export async function runningSend(
   routes: readonly Route[],
   send: Partial<Settings['send']> = {},
-  dialOf?: (folder: SendFolder, now: () => number) => Dial,
+  createDial?: (folder: SendFolder, now: () => number) => Dial,
 ): Promise<RunningSend> {
   const clock = { nowMs: Date.now() };
   const now = (): number => clock.nowMs;
@@ -125,7 +125,7 @@ export async function runningSend(
   let running: RunningProcess | null = null;
   const begin = async (): Promise<void> => {
     const context = { settings, layout: folder.layout, log: pino({ level: 'silent' }) };
-    running = await startSending(context, now, dialOf?.(folder, now));
+    running = await startSending(context, now, createDial?.(folder, now));
   };
   const stop = async (): Promise<void> => {
     await running?.stop();

@@ -40,7 +40,7 @@ export async function sendChild(folder: SendFolder, settingsFile: string): Promi
   const ready = new Promise<void>((resolve) => child.once('message', () => resolve()));
   await Promise.race([
     ready,
-    ended.then((how) => Promise.reject(new Error(`ended before it was ready: ${how}`))),
+    ended.then((status) => Promise.reject(new Error(`ended before it was ready: ${status}`))),
   ]);
   const pid = child.pid as number;
   return {

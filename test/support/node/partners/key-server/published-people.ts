@@ -1,8 +1,8 @@
 /** Users with real keys in a scratch log, as the key server sees them. */
 
-import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
+import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { meta, type ScratchGateway, SETTINGS, scratchGateway } from '../../pki/ca/scratch-gateway.ts';
@@ -11,7 +11,7 @@ export const ALICE = 'alice@example.org';
 /** Has certificates only. */
 export const BERT = 'bert@example.org';
 
-export interface PublishedPeople {
+export interface PublishedUsers {
   readonly gateway: ScratchGateway;
   readonly models: ReadModels;
   readonly keys: PublicKeysPort;
@@ -20,11 +20,11 @@ export interface PublishedPeople {
 }
 
 /** `nowMs`: the time of the lookups. */
-export async function publishedPeople(nowMs: () => number = Date.now): Promise<PublishedPeople> {
+export async function publishedUsers(nowMs: () => number = Date.now): Promise<PublishedUsers> {
   const gateway = await scratchGateway();
   const models = new ReadModels();
   const now = () => meta({ atMs: Date.now() });
-  const authority = certificateAuthority(gateway.ports, SETTINGS);
+  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
   await authority.ensure(now());
   await authority.enrol({ address: ALICE, name: 'Alice Adams' }, now());
   await authority.enrol({ address: BERT, name: 'Bert' }, now());
@@ -33,5 +33,5 @@ export async function publishedPeople(nowMs: () => number = Date.now): Promise<P
     for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   };
   await update();
-  return { gateway, models, keys: publicKeys(models, nowMs), update };
+  return { gateway, models, keys: createPublicKeysBackend(models, nowMs), update };
 }

@@ -22,7 +22,7 @@ export async function runningKeyServer(
   const { url, stop } = await startServer(
     {
       ...{ settings: settings!, keys, lookUp, log: pino({ level: 'silent' }) },
-      answerOcsp: () => Promise.reject(new Error('no responder in this test')),
+      handleOcsp: () => Promise.reject(new Error('no responder in this test')),
       lookUpStatus: lookUp,
       findChallenge: async () => ({ kind: 'nothing' }),
     },

@@ -12,11 +12,11 @@ import { rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 
 export const look = { organisation: 'Klinik <Süd>', colour: '#ffcc00', logo: null, footer: 'Impressum' };
-export const LETTER = 'letter-of-doctor';
+export const MESSAGE_KEY = 'letter-of-doctor';
 export const valid: Extract<SessionView, { kind: 'valid' }> = {
   kind: 'valid',
   session: 'renewed',
-  messageKey: LETTER,
+  messageKey: MESSAGE_KEY,
   name: 'session-name',
   formToken: 'form-token',
   to: ['doctor@clinic.example'],
@@ -44,7 +44,7 @@ export interface DemoPortal {
 }
 
 export async function demoPortal(
-  desk: PortalBackend,
+  backend: PortalBackend,
   limits = { filesMax: 2, attachmentsBytesMax: 100_000 },
 ): Promise<DemoPortal> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-portal-'));
@@ -61,7 +61,7 @@ export async function demoPortal(
   const settings = settingsSchema.parse({ portal: { port: 0, ...limits } });
   const server = await startPortalServer({
     settings: settings.portal!,
-    backend: desk,
+    backend,
     spool,
     log: pino({ level: 'silent' }),
   });

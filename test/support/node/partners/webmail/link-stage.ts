@@ -9,25 +9,25 @@ import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { type HostStore, openHostStore } from '#node/partners/webmail/link/host-store.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
 import { newToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
-import { type RequestRelay, requestRelay } from '#node/partners/webmail/link/request-relay.ts';
-import { gatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { createRequestRelay, type RequestRelay } from '#node/partners/webmail/link/request-relay.ts';
+import { createGatewayTime } from '#node/partners/webmail/protocol/gateway-time.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
-import { type FailedSignIns, failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { type FailedSignIns, openFailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { type MailboxItem, MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
-import { makeTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createTlsIdentity, type TlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { readWebmailState, type WebmailState } from '#node/storage/queue/webmail-state.ts';
 import { freePort } from '../../../free-port.ts';
 
-const log = processLog('test');
-const look = { organisation: 'Example', colour: '#123456', logo: null, footer: '' };
+const log = createProcessLog('test');
+const branding = { organisation: 'Example', colour: '#123456', logo: null, footer: '' };
 
 export const settingsNamed = (nameKey = 'n'): SharedSettings => ({
   ...{ v: 1, url: 'https://mail.example.org/', nameKey: nameKey.repeat(43), spoolKey: 's'.repeat(43) },
-  looks: { en: look, de: look, nl: look, fr: look },
+  looks: { en: branding, de: branding, nl: branding, fr: branding },
   ...{ charactersMin: 12, secondFactor: 'none', keepDays: 90, filesMax: 20, attachmentsBytesMax: 25e6 },
   domains: ['example.org'],
 });
@@ -58,13 +58,13 @@ export async function testServer(
 ): Promise<TestServer> {
   const { freeBytesMin = 0, address = '127.0.0.1' } = known;
   const port = known.port ?? (await freePort());
-  const identity = known.identity ?? (await makeTlsIdentity('dmz', Date.now()));
+  const identity = known.identity ?? (await createTlsIdentity('dmz', Date.now()));
   const store = await MailboxStore.open(folder, freeBytesMin);
   const posts = openOutbox(join(folder, 'posts'));
-  const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
+  const failed = openFailedSignIns(join(folder, 'failed-sign-ins.json'));
   const lost: MailboxItem[] = [];
   let settings: SharedSettings | null = null;
-  const requests = requestRelay(() => true);
+  const requests = createRequestRelay(() => true);
   const hosts = openHostStore(folder);
   const server = await startLinkServer({
     pageEndsAtMs: () => null,
@@ -72,10 +72,10 @@ export async function testServer(
     ...{ address, port, identity, failed, store, outbox: posts, requests, log, freeBytesMin },
     pairing: openPairing(folder, Date.now),
     sweep: { lost: () => lost.filter(({ mailbox, row }) => !store.files.exists(mailbox, row)) },
-    time: gatewayTime(),
+    time: createGatewayTime(),
     changeAccess: async () => {},
-    onSettings: (told) => {
-      settings = told;
+    onSettings: (received) => {
+      settings = received;
     },
   });
   let isStopped = false;
@@ -93,7 +93,7 @@ export async function testServer(
       const place = { host: address, port, fingerprint: identity.fingerprint };
       const token = parsePairingToken(newToken(folder, place, { nowMs: Date.now() }));
       if (!token) throw new Error('no token');
-      const { certificate, key } = gateway ?? (await makeTlsIdentity(name, Date.now()));
+      const { certificate, key } = gateway ?? (await createTlsIdentity(name, Date.now()));
       return { name, ...token, identity: { certificate, key } };
     },
     write(name, text) {
@@ -117,7 +117,7 @@ export interface TestCourier {
   readonly layout: { readonly webmailSubmissions: string };
   /** Names of the servers that came back. */
   readonly back: string[];
-  follow(...ways: readonly WebmailRoute[]): void;
+  follow(...routes: readonly WebmailRoute[]): void;
   state(): WebmailState;
   /** The post files on the gateway. */
   posts(): string[];
@@ -143,9 +143,9 @@ export async function testCourier(
   let servers: readonly WebmailRoute[] = [];
   return {
     ...{ courier, layout, back },
-    follow(...ways) {
-      servers = ways;
-      const file: WebmailFile = { v: 1, servers: ways, settings: settingsNamed(), isStandby };
+    follow(...routes) {
+      servers = routes;
+      const file: WebmailFile = { v: 1, servers: routes, settings: settingsNamed(), isStandby };
       courier.update(file);
     },
     state: () => readWebmailState(layout),

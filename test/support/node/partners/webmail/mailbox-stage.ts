@@ -4,26 +4,26 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { mailContent } from '#domain/partners/pdf/mail-content.ts';
+import { extractMessageContent } from '#domain/partners/pdf/mail-content.ts';
 import { mailboxName } from '#domain/partners/webmail/mailbox-name.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
-import { submissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
+import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { createSubmissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
 import { FRONT_END_METHODS, type FrontEndPort } from '#node/partners/webmail/front-end/front-end-calls.ts';
 import { startFrontEnd } from '#node/partners/webmail/front-end/server.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
-import { brandingFor } from '#node/partners/webmail/protocol/site-branding.ts';
+import { selectBranding } from '#node/partners/webmail/protocol/site-branding.ts';
 import { startSessions } from '#node/partners/webmail/sessions.ts';
-import { failedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
+import { openFailedSignIns } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { openOutbox } from '#node/partners/webmail/store/outbox.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { freePort } from '../../../free-port.ts';
@@ -33,7 +33,7 @@ export const ADDRESS = 'mia@client.example';
 export const PASSWORD = 'green piano over seven hills';
 /** This server's clock is wrong on purpose. */
 export const CLOCK_LATE_MS = 3_600_000;
-const look = {
+const branding = {
   organisation: 'Kanzlei Berg',
   colour: '#1f4e79',
   logo: null,
@@ -67,10 +67,10 @@ export interface MailboxStage {
 
 export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promise<MailboxStage> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
-  const layout = layoutOf(folder);
+  const layout = dataLayout(folder);
   const port = await freePort();
   const settings = { ...settingsSchema.parse({ webmail: { port, freeBytesMin: 0 } }), data: folder };
-  const log = processLog('test');
+  const log = createProcessLog('test');
   const nameKey = randomBytes(32).toString('base64url');
   const shared: SharedSettings = {
     ...{
@@ -79,7 +79,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
       nameKey,
       spoolKey: newBoxKey().publicKey.toString('base64url'),
     },
-    looks: { en: look, de: look, nl: look, fr: look },
+    looks: { en: branding, de: branding, nl: branding, fr: branding },
     ...{
       charactersMin: 12,
       secondFactor: 'none',
@@ -99,7 +99,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
       .digest('hex')
       .slice(0, 32);
     const mailbox = mailboxName(digest, suffix);
-    const lock = await lockWithPassword(password, privateKey, false);
+    const lock = await encryptWithPassword(password, privateKey, false);
     const record = {
       v: 1,
       mailbox,
@@ -118,21 +118,21 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
   const sessions = startSessions({
     context: { settings, layout, log },
     store,
-    failed: failedSignIns(join(folder, 'failed.json')),
+    failedSignIns: openFailedSignIns(join(folder, 'failed.json')),
     shared: () => shared,
     writeNote: (note) => void notes.push(note),
-    receiver: submissionReceiver({
+    receiver: createSubmissionReceiver({
       ...{ store, outbox: posts, scratch: join(layout.webmail, 'incoming'), freeBytesMin: 0, log },
     }),
     isGatewayConnected: () => true,
     relay: async () => null,
-    clockLateMs: () => CLOCK_LATE_MS,
+    clockLagMs: () => CLOCK_LATE_MS,
   });
   const calls: Readonly<Record<string, (params: never) => unknown>> = {
     ...sessions,
     relay: () => null,
     shared: () => shared,
-    branding: (request) => brandingFor(shared, request),
+    branding: (request) => selectBranding(shared, request),
   };
   const start = { address: '127.0.0.1', port, certificate: null, behindTls: false, trustedProxies: [] };
   await startFrontEnd(
@@ -158,7 +158,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
       count += 1;
       const item = { name: `${kind}.${count}`, version: 1, atMs, expiresAtMs };
       const sealer = new Sealer(into.publicKey);
-      const sealed = [...sealer.begin(headerOf(bytes, atMs)), ...sealer.push(bytes), ...sealer.end()];
+      const sealed = [...sealer.begin(buildHeader(bytes, atMs)), ...sealer.push(bytes), ...sealer.end()];
       await store.putItem(
         into.mailbox,
         item,
@@ -177,9 +177,9 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
 }
 
 /** As the pipeline writes it. */
-function headerOf(bytes: Uint8Array, atMs: number): MessageHeader {
-  const parsed = parseMime(octetsOf(bytes));
-  const content = parsed.kind === 'failed' ? null : mailContent(parsed.mail);
+function buildHeader(bytes: Uint8Array, atMs: number): MessageHeader {
+  const parsed = parseMime(toOctets(bytes));
+  const content = parsed.kind === 'failed' ? null : extractMessageContent(parsed.mail);
   const { from = '', to = '', cc = '', subject = '' } = content?.heading ?? {};
   const fileNames = content?.attachments.map(({ name }) => name) ?? [];
   return {

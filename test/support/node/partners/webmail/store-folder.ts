@@ -13,7 +13,7 @@ const lock: PasswordLock = {
   box: 'x'.repeat(40),
 };
 
-export const recordOf = (mailbox = MAILBOX, change: Partial<MailboxRecord> = {}): MailboxRecord => ({
+export const mailboxRecord = (mailbox = MAILBOX, change: Partial<MailboxRecord> = {}): MailboxRecord => ({
   ...{
     v: 1,
     mailbox,

@@ -28,9 +28,9 @@ export function newOrder({ account, payload }: Signed): Order | null {
   return { address: identifier.value, account, parts, status: 'pending', ...open };
 }
 
-export function validator(order: Order, joined: 'octets' | 'text'): void {
+export function validateOrder(order: Order, joined: 'octets' | 'text'): void {
   if (order.status !== 'pending' || !order.told || order.response === null) return;
-  const octets = Buffer.concat(order.parts.map((one) => Buffer.from(one, 'base64url')));
+  const octets = Buffer.concat(order.parts.map((encoded) => Buffer.from(encoded, 'base64url')));
   const token = joined === 'text' ? order.parts.join('') : octets.toString('base64url');
   const expected = createHash('sha256').update(`${token}.${order.account}`).digest('base64url');
   order.status = order.response === expected ? 'ready' : 'invalid';
@@ -55,7 +55,7 @@ export function authorizationBody(order: Order, origin: string, id: string, from
 }
 
 /** RFC 8823 §3.2: the challenge token, and the response in the message. */
-export function responseIn(mail: string): { readonly token: string; readonly response: string } {
+export function parseChallengeResponse(mail: string): { readonly token: string; readonly response: string } {
   const token = /^Subject: Re: ACME:\s+(\S+)\r$/m.exec(mail)?.[1];
   const block = /^-----BEGIN ACME RESPONSE-----\r\n([\s\S]*?)-----END ACME RESPONSE-----\r$/m;
   const response = block.exec(mail)?.[1]?.replace(/\s/g, '');

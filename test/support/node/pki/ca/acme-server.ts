@@ -8,7 +8,14 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { AcmeAccounts, type Payload, problem } from './acme-accounts.ts';
-import { authorizationBody, newOrder, type Order, orderBody, responseIn, validator } from './acme-orders.ts';
+import {
+  authorizationBody,
+  newOrder,
+  type Order,
+  orderBody,
+  parseChallengeResponse,
+  validateOrder,
+} from './acme-orders.ts';
 import { issuingServer } from './issuing-server.ts';
 
 const FROM = 'acme-challenge-2i211oi@ca.example';
@@ -38,13 +45,13 @@ export interface AcmeServer {
   /** Overrides the responses to the next requests for a resource; null restores normal behaviour. */
   answerWith(reply: ((resource: string) => AcmeReply | null) | null): void;
   /** How it joins the parts of the token: RFC 8823 leaves that open. */
-  join(how: 'octets' | 'text'): void;
+  join(encoding: 'octets' | 'text'): void;
   /** Receives a reply to a challenge (RFC 8823 §3.2). Its DKIM signature is not checked here. */
   receive(mail: string): void;
   close(): Promise<void>;
 }
 
-type Answer = readonly [
+type AcmeResponse = readonly [
   status: number,
   body: Payload | string,
   headers?: Readonly<Record<string, string>> | undefined,
@@ -52,15 +59,15 @@ type Answer = readonly [
 
 /** `send` delivers the challenge email to the user. */
 export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<AcmeServer> {
-  const authority = issuingServer('Acme Ltd');
-  const { file } = authority;
+  const ca = issuingServer('Acme Ltd');
+  const { file } = ca;
   const accounts = new AcmeAccounts();
   const orders: Order[] = [];
   let replyTo: (resource: string) => AcmeReply | null = () => null;
   let joined: 'octets' | 'text' = 'octets';
   let origin = '';
 
-  async function answerTo(request: IncomingMessage): Promise<Answer> {
+  async function handleRequest(request: IncomingMessage): Promise<AcmeResponse> {
     const [resource = '', id = ''] = (request.url ?? '').slice(1).split('/');
     const reply = replyTo(resource);
     if (reply) {
@@ -99,10 +106,10 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
     }
     const order = orders[Number(id)];
     if (order?.account !== signed.account) return [404, problem('malformed', 'No such order')];
-    return bringOn(order, resource, id, signed.payload);
+    return advanceOrder(order, resource, id, signed.payload);
   }
 
-  function bringOn(order: Order, resource: string, id: string, payload: Payload): Answer {
+  function advanceOrder(order: Order, resource: string, id: string, payload: Payload): AcmeResponse {
     switch (resource) {
       case 'authorization':
         if (order.status === 'pending') {
@@ -112,13 +119,13 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
         return [200, authorizationBody(order, origin, id, FROM)];
       case 'challenge':
         order.told = true;
-        validator(order, joined);
+        validateOrder(order, joined);
         return [200, { status: 'processing' }];
       case 'certificate':
         return [200, order.certificate, { 'content-type': 'application/pem-certificate-chain' }];
       case 'finalize':
         if (order.status !== 'ready') return [403, problem('orderNotReady', '')];
-        authority.answer(Buffer.from(String(payload.csr), 'base64url'));
+        ca.answer(Buffer.from(String(payload.csr), 'base64url'));
         order.certificate = `${file('issued.pem')}${file('issuing.pem')}`;
         order.status = 'valid';
     }
@@ -127,7 +134,7 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
 
   const tls = { key: file('tls.key'), cert: file('tls.pem') };
   const server = createServer(tls, async (request, response) => {
-    const [status, body, headers] = await answerTo(request);
+    const [status, body, headers] = await handleRequest(request);
     response.writeHead(status, { 'replay-nonce': accounts.nonce(), ...headers });
     response.end(typeof body === 'string' ? body : JSON.stringify(body));
   });
@@ -137,25 +144,25 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
     url: `${origin}/directory`,
     from: FROM,
     trust: file('tls.pem').toString(),
-    root: authority.root,
+    root: ca.root,
     orders,
     contacts: accounts.contacts,
     answerWith(reply) {
       replyTo = reply ?? (() => null);
     },
-    join(how) {
-      joined = how;
+    join(encoding) {
+      joined = encoding;
     },
     receive(mail) {
-      const { token, response } = responseIn(mail);
+      const { token, response } = parseChallengeResponse(mail);
       const order = orders.find(({ parts }) => parts[0] === token);
       if (!order || order.response !== null) throw new Error(`not asked for, or answered before: ${mail}`);
       order.response = response;
-      validator(order, joined);
+      validateOrder(order, joined);
     },
     async close() {
       await new Promise((resolve) => server.close(resolve));
-      authority.remove();
+      ca.remove();
     },
   };
 }

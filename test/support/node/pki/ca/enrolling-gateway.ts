@@ -10,8 +10,8 @@ export type EnrollingGateway = Awaited<ReturnType<typeof enrollingGateway>>;
 
 /** The users' groups and attributes, from imported lists only. */
 export const listedUsers = (models: ReadModels): IssuerPorts['directory'] => ({
-  about: (address) => models.directory.about([address]),
-  ask: async () => {},
+  getUserFacts: (address) => models.directory.getUserFacts([address]),
+  prefetch: async () => {},
 });
 
 export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0] = null) {
@@ -24,7 +24,7 @@ export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0]
     directory: listedUsers(models),
     fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])) },
     nowMs: () => Date.now() + aheadMs,
-    async seen() {
+    async waitForModels() {
       for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
     },
   };
@@ -37,9 +37,9 @@ export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0]
     /** Each attempt is an hour after the last, so that none is skipped as too early. */
     async ask(issuer: ExternalIssuer, address: string, name = '') {
       aheadMs += 3_600_000;
-      const person = { address, name, keepsRefusedKey: true };
-      const result = await requestFromIssuer(ports, SETTINGS, issuer, person, meta({ atMs: ports.nowMs() }));
-      await ports.seen();
+      const user = { address, name, keepsRefusedKey: true };
+      const result = await requestFromIssuer(ports, SETTINGS, issuer, user, meta({ atMs: ports.nowMs() }));
+      await ports.waitForModels();
       return result;
     },
   };

@@ -10,7 +10,7 @@ import { issuingServer } from './issuing-server.ts';
 
 export const EST_USER = { name: 'gateway', password: 'correct horse' };
 
-interface Asked {
+interface EstRequest {
   readonly operation: string;
   readonly contentType: string | undefined;
   /** The subject of the TLS client certificate. */
@@ -32,7 +32,7 @@ export interface EstServer {
   /** The root of the certificates that it issues, as PEM. */
   readonly root: Buffer;
   /** The certificate requests so far. */
-  readonly asked: readonly Asked[];
+  readonly asked: readonly EstRequest[];
   /** A client certificate and key for this server, as PEM. */
   readonly client: string;
   /** Sets the required CSR attributes (§4.5.2), in base64. */
@@ -46,9 +46,9 @@ export interface EstServer {
 }
 
 export async function estServer(): Promise<EstServer> {
-  const authority = issuingServer('Est Ltd');
-  const { run, file } = authority;
-  authority.issue('client', null);
+  const ca = issuingServer('Est Ltd');
+  const { run, file } = ca;
+  ca.issue('client', null);
   /** §4.2.3: a certs-only message, in base64. */
   const wrapped = (...names: readonly string[]): string => {
     const files = names.flatMap((name) => ['-certfile', name]);
@@ -57,11 +57,11 @@ export async function estServer(): Promise<EstServer> {
       .replace(/.{76}/g, '$&\r\n');
   };
   const certificateFor = (request: Buffer, names = true): string => {
-    authority.answer(request, names);
+    ca.answer(request, names);
     return wrapped('issued.pem');
   };
 
-  const asked: Asked[] = [];
+  const asked: EstRequest[] = [];
   let attributes = '';
   let replyTo: (operation: string) => EstReply | null = () => null;
   const basic = `Basic ${Buffer.from(`${EST_USER.name}:${EST_USER.password}`).toString('base64')}`;
@@ -71,16 +71,16 @@ export async function estServer(): Promise<EstServer> {
     async (request, response) => {
       const body = (await buffer(request)).toString('latin1');
       const operation = /^\/\.well-known\/est\/(?:mail|second)\/(\w+)$/.exec(request.url ?? '')?.[1] ?? '';
-      const answer = (status: number, headers: Readonly<Record<string, string>>, text: string): void => {
+      const respond = (status: number, headers: Readonly<Record<string, string>>, text: string): void => {
         response.writeHead(status, headers);
         response.end(text);
       };
       const certificates = { 'content-type': 'application/pkcs7-mime; smime-type=certs-only' };
-      if (operation === 'csrattrs') return answer(attributes ? 200 : 204, {}, attributes);
-      if (operation === 'cacerts') return answer(200, certificates, wrapped('root.pem', 'issuing.pem'));
-      if (!/^simple(re)?enroll$/.test(operation) || request.method !== 'POST') return answer(404, {}, '');
+      if (operation === 'csrattrs') return respond(attributes ? 200 : 204, {}, attributes);
+      if (operation === 'cacerts') return respond(200, certificates, wrapped('root.pem', 'issuing.pem'));
+      if (!/^simple(re)?enroll$/.test(operation) || request.method !== 'POST') return respond(404, {}, '');
       if (request.headers.authorization !== basic) {
-        return answer(401, { 'www-authenticate': 'Basic realm="est"' }, '');
+        return respond(401, { 'www-authenticate': 'Basic realm="est"' }, '');
       }
       const der = run(['base64', '-d'], body);
       const peer = (request.socket as TLSSocket).getPeerCertificate().subject?.CN;
@@ -91,19 +91,19 @@ export async function estServer(): Promise<EstServer> {
         peer: String(peer),
       });
       const reply = replyTo(operation);
-      if (reply) return answer(reply.status, reply.headers ?? {}, reply.body ?? '');
-      return answer(200, certificates, certificateFor(der));
+      if (reply) return respond(reply.status, reply.headers ?? {}, reply.body ?? '');
+      return respond(200, certificates, certificateFor(der));
     },
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     url: `https://127.0.0.1:${(server.address() as AddressInfo).port}/.well-known/est/mail`,
     trust: file('tls.pem').toString(),
-    root: authority.root,
+    root: ca.root,
     asked,
     client: `${file('client.pem')}${file('client.key')}`,
-    wants(wanted) {
-      attributes = wanted;
+    wants(required) {
+      attributes = required;
     },
     answerWith(reply) {
       replyTo = reply ?? (() => null);
@@ -112,7 +112,7 @@ export async function estServer(): Promise<EstServer> {
     run,
     async close() {
       await new Promise((resolve) => server.close(resolve));
-      authority.remove();
+      ca.remove();
     },
   };
 }

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type OpensslAuthority, opensslAuthority } from '../../../gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../../gateway/openssl-authority.ts';
 
-export interface IssuingServer extends OpensslAuthority {
+export interface IssuingServer extends OpensslCa {
   file(name: string): Buffer;
   /**
    * Creates `issued.pem` from a request (PKCS#10, DER). `names`: whether the certificate has the requested names. The
@@ -15,15 +15,15 @@ export interface IssuingServer extends OpensslAuthority {
 
 /** Makes `tls.pem` and `tls.key` for 127.0.0.1. */
 export function issuingServer(organization: string): IssuingServer {
-  const authority = opensslAuthority(organization);
-  const { folder, run } = authority;
+  const ca = opensslCa(organization);
+  const { folder, run } = ca;
   const newKey = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', 'tls.key', '-out', 'tls.pem'];
   const server = ['-subj', '/CN=ca.example', '-addext', 'subjectAltName=IP:127.0.0.1'];
   run([...newKey, '-days', '2', ...server]);
   const usage = 'keyUsage=critical,digitalSignature,keyEncipherment\nextendedKeyUsage=emailProtection\n';
   writeFileSync(join(folder, 'person'), usage);
   return {
-    ...authority,
+    ...ca,
     file: (name) => readFileSync(join(folder, name)),
     answer(request, names = true) {
       writeFileSync(join(folder, 'asked.csr'), request);

@@ -9,14 +9,14 @@ import { createServer as createHttpServer, type IncomingMessage, type ServerResp
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { readBer } from '#node/formats/crypto/asn1/ber-reader.ts';
 import { octetString, oid, printableString, sequence, set } from '#node/formats/crypto/asn1/der-writer.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { attributeValues } from '#node/formats/crypto/cms/signer-info.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { SCEP_OID, SCEP_SCHEME } from '#node/formats/crypto/scep/pki-message.ts';
 import { issuingServer } from './issuing-server.ts';
 
@@ -25,11 +25,11 @@ export const NDES_USER = { name: 'EXAMPLE\\scep', password: 'correct horse' };
 export type NdesServer = Awaited<ReturnType<typeof ndesServer>>;
 
 export async function ndesServer() {
-  const authority = issuingServer('Ndes Ltd');
-  const { run, file } = authority;
-  authority.issue('ra-sign', null, 'sign');
-  authority.issue('ra-encrypt', null, 'encrypt');
-  const certificateOf = (name: string) => certificatesInFile(file(`${name}.pem`))[0]!;
+  const ca = issuingServer('Ndes Ltd');
+  const { run, file } = ca;
+  ca.issue('ra-sign', null, 'sign');
+  ca.issue('ra-encrypt', null, 'encrypt');
+  const readCertificate = (name: string) => readCertificateFile(file(`${name}.pem`))[0]!;
   const bundle = (...names: string[]): Buffer =>
     run(['crl2pkcs7', '-nocrl', '-outform', 'DER', ...names.flatMap((name) => ['-certfile', `${name}.pem`])]);
   const passwords = new Set<string>();
@@ -49,7 +49,7 @@ export async function ndesServer() {
 
   function isAuthorised(type: string, csr: string): boolean {
     if (type !== '17') return passwords.delete(/challengePassword\s*:(\S+)/.exec(csr)?.[1] ?? '');
-    return behaviour.allowsRenewal && certificateOf('client').isSignedBy(certificateOf('issuing'));
+    return behaviour.allowsRenewal && readCertificate('client').isSignedBy(readCertificate('issuing'));
   }
 
   async function certRep(method: string, message: Buffer): Promise<Buffer> {
@@ -77,19 +77,19 @@ export async function ndesServer() {
       ...(request ? [] : [sequence(oid(SCEP_OID.failInfo), set(printableString('2')))]),
     ];
     const signer = {
-      certificate: certificateOf(behaviour.signer),
+      certificate: readCertificate(behaviour.signer),
       sign: async (_: unknown, tbs: Uint8Array) =>
         sign('sha256', tbs, createPrivateKey(file(`${behaviour.signer}.key`))),
       ...{ scheme: SCEP_SCHEME, signingTimeMs: Date.now(), attributes },
       ...{ otherCertificates: [], encryptionCertificate: null },
     };
     if (!request || status !== '0') return signDetached([], signer);
-    authority.answer(request);
+    ca.answer(request);
     const encrypted = run(
       ['cms', '-encrypt', '-binary', '-des3', '-outform', 'DER', 'client.pem'],
       bundle('issued'),
     );
-    return toBuffer(await signOpaque(octetsOf(encrypted), signer));
+    return toBuffer(await signOpaque(toOctets(encrypted), signer));
   }
 
   function passwordPage(request: IncomingMessage, response: ServerResponse): void {
@@ -121,12 +121,12 @@ export async function ndesServer() {
     url: `http://127.0.0.1:${(scep.address() as AddressInfo).port}/certsrv/mscep/mscep.dll`,
     challengeUrl: `https://127.0.0.1:${(admin.address() as AddressInfo).port}/certsrv/mscep_admin/`,
     trust: file('tls.pem').toString(),
-    fingerprintOf: (name: string): string => certificateOf(name).sha256,
+    fingerprintOf: (name: string): string => readCertificate(name).sha256,
     ...{ behaviour, messages, passwords, run },
     reset: () => void Object.assign(behaviour, defaults()),
     async close(): Promise<void> {
       await Promise.all([scep, admin].map((item) => once(item.close(), 'close')));
-      authority.remove();
+      ca.remove();
     },
   };
 }

@@ -6,10 +6,10 @@ import pino from 'pino';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import type { CaPorts, CaSettings } from '#node/pki/ca/ca-ports.ts';
-import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
+import { createKeysClient, type KeysClient } from '#node/pki/keys/client.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { all, openLog } from '../../../consensus/scratch-log.ts';
@@ -25,7 +25,7 @@ export const SETTINGS: CaSettings = {
   rootKey: { type: 'ec', curve: 'P-384' },
   issuingKey: { type: 'ec', curve: 'P-256' },
   serversKey: { type: 'ec', curve: 'P-256' },
-  personKey: { type: 'rsa', bits: 2048 },
+  userKey: { type: 'rsa', bits: 2048 },
 };
 
 let requests = 0;
@@ -45,7 +45,7 @@ export interface ScratchGateway {
 }
 
 export async function scratchGateway(hsm: HsmKeysDeps['hsm'] = null): Promise<ScratchGateway> {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-ca-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-ca-')));
   const log = await openLog(join(layout.root, 'log'));
   const ledger = {
     readStream: (stream: string) => all(log.readStream(stream)),
@@ -54,7 +54,7 @@ export async function scratchGateway(hsm: HsmKeysDeps['hsm'] = null): Promise<Sc
     vault: log.vault,
   };
   const running = await runKeys(layout, ledger, pino({ level: 'silent' }), undefined, hsm);
-  const keys = keysClient(layout);
+  const keys = createKeysClient(layout);
   const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   for (const [domain, certificatesPerPerson] of [
     ['example.org', 'two'],

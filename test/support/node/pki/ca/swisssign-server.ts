@@ -62,7 +62,7 @@ export const swisssignError = (status: number, message: string): VendorReply => 
   status,
   body: { uuid: uuid('err', 0).slice(4), errorCode: '<011.351.0001>', errorMessages: [message] },
 });
-const base64Of = (pem: string): string => pem.replace(/-----[^-]+-----|\s/g, '');
+const pemToBase64 = (pem: string): string => pem.replace(/-----[^-]+-----|\s/g, '');
 
 export const swisssignServer = (host = '127.0.0.1'): Promise<VendorServer> =>
   vendorServer('SwissSign stand-in', host, (request, server) => {
@@ -123,6 +123,6 @@ function respond({ method, url, headers, body }: VendorRequest, server: VendorSe
   if (order && part === '') return ok(view(order));
   if (order && part === 'tasks') return ok([{ error: null }, { error: 'Rejected by the RA operator' }]);
   if (order?.certificate && part === 'certificate/chain')
-    return ok([order.certificate.pem, ...server.chain].map(base64Of));
+    return ok([order.certificate.pem, ...server.chain].map(pemToBase64));
   return swisssignError(404, 'Not found');
 }

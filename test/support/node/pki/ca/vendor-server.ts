@@ -7,7 +7,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type OpensslAuthority, opensslAuthority } from '../../../gateway/openssl-authority.ts';
+import { type OpensslCa, opensslCa } from '../../../gateway/openssl-authority.ts';
 
 export interface VendorRequest {
   readonly method: string;
@@ -40,7 +40,7 @@ export interface VendorServer {
   /** The server's TLS certificate, as PEM. */
   readonly trust: string;
   /** Its `root` is the root of the issued certificates. */
-  readonly authority: OpensslAuthority;
+  readonly authority: OpensslCa;
   /** The issuing CA and the root, as PEM. */
   readonly chain: readonly string[];
   readonly requests: readonly VendorRequest[];
@@ -65,7 +65,7 @@ export async function vendorServer(
   host: string,
   respond: (request: VendorRequest, server: VendorServer) => VendorReply,
 ): Promise<VendorServer> {
-  const authority = opensslAuthority(name);
+  const authority = opensslCa(name);
   const { run, folder } = authority;
   const read = (file: string): string => readFileSync(join(folder, file), 'latin1');
   const write = (file: string, content: string): void => writeFileSync(join(folder, file), content);

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import pino from 'pino';
 import type { NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { canonicalJson, toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { recordSecret, type SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import { type KeysClient, keysClient } from '#node/pki/keys/client.ts';
+import { type SealedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import { createKeysClient, type KeysClient } from '#node/pki/keys/client.ts';
 import type { GeneratedHsmKey, SecretEventRef } from '#node/pki/keys/port.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { type KeysLedger, type KeysToken, runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface MemoryLedger extends KeysLedger {
@@ -52,14 +52,14 @@ export function memoryLedger(node = 'gateway-1', events: MemoryLedger['events'] 
     vault: {
       get: async (name) => values.get(name) ?? null,
       async put(name, value, options) {
-        const standing = values.get(name);
-        if (options?.onlyIfAbsent && standing) return standing;
+        const existing = values.get(name);
+        if (options?.onlyIfAbsent && existing) return existing;
         values.set(name, Uint8Array.from(value));
         return value;
       },
       async replace(name, from, to) {
-        const standing = values.get(name);
-        if (!standing || Buffer.compare(standing, from) !== 0) return false;
+        const existing = values.get(name);
+        if (!existing || Buffer.compare(existing, from) !== 0) return false;
         values.set(name, Uint8Array.from(to));
         return true;
       },
@@ -73,16 +73,16 @@ export function memoryLedger(node = 'gateway-1', events: MemoryLedger['events'] 
 
 /** Records the first event of a key's stream, as the domain does. */
 export const recordKey = (ledger: MemoryLedger, eventRef: SecretEventRef, secret: SealedSecret): void =>
-  recordFirst(ledger, eventRef, { secret: recordSecret(secret) });
+  recordFirst(ledger, eventRef, { secret: toRecordedSecret(secret) });
 
 export const recordResidentKey = (
   ledger: MemoryLedger,
   eventRef: SecretEventRef,
-  made: GeneratedHsmKey,
+  key: GeneratedHsmKey,
 ): void =>
   recordFirst(ledger, eventRef, {
-    publicKey: toBase64Url(made.publicKey),
-    resident: { [made.gateway]: made.uri },
+    publicKey: toBase64Url(key.publicKey),
+    resident: { [key.gateway]: key.uri },
   });
 
 function recordFirst(ledger: MemoryLedger, eventRef: SecretEventRef, facts: object): void {
@@ -102,7 +102,7 @@ function recordFirst(ledger: MemoryLedger, eventRef: SecretEventRef, facts: obje
   ledger.events.set(eventRef.stream, [event]);
 }
 
-export const eventRefOf = (keyId: string): SecretEventRef => ({
+export const keyEventRef = (keyId: string): SecretEventRef => ({
   stream: `key/${keyId}`,
   version: 1,
   kind: 'KeyGenerated',
@@ -126,7 +126,7 @@ export async function runningKeys(
   prepare: (layout: Layout) => Promise<void> = async () => {},
 ): Promise<RunningKeys> {
   let token = withToken;
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-keys-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-keys-')));
   const logged: string[] = [];
   const log = pino({ level: 'trace' }, { write: (line: string) => void logged.push(line) });
   await prepare(layout);
@@ -134,7 +134,7 @@ export async function runningKeys(
     rmSync(layout.root, { recursive: true });
     throw error;
   });
-  const keys = keysClient(layout);
+  const keys = createKeysClient(layout);
   return {
     keys,
     layout,

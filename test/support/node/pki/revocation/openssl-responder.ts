@@ -7,10 +7,10 @@ import { ia5String, implicit, oid, sequence } from '#node/formats/crypto/asn1/de
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { until } from '../../../gateway/until.ts';
-import { extension, type Made, pem } from '../../formats/crypto/x509/made-certificate.ts';
+import { extension, pem, type TestCertificate } from '../../formats/crypto/x509/made-certificate.ts';
 
 /** For a certificate's `more`: where its responder and its issuer's certificate are. */
-export const accessTo = (places: { readonly ocsp?: string; readonly issuer?: string }) => {
+export const aiaExtension = (places: { readonly ocsp?: string; readonly issuer?: string }) => {
   const place = (method: string, url: string) => sequence(oid(method), implicit(6, ia5String(url)));
   const { ocsp, issuer } = places;
   return extension(
@@ -24,9 +24,9 @@ export const accessTo = (places: { readonly ocsp?: string; readonly issuer?: str
 
 export interface ResponderShape {
   readonly port: number;
-  readonly ca: Made;
+  readonly ca: TestCertificate;
   /** The CA itself, or a responder that it has certified. */
-  readonly signer: Made;
+  readonly signer: TestCertificate;
   readonly good?: readonly X509Certificate[];
   readonly revoked?: readonly X509Certificate[];
   /** More options of `openssl ocsp`. */
@@ -44,8 +44,8 @@ export async function opensslResponder(shape: ResponderShape): Promise<() => Pro
   const line = (state: string, { serial }: X509Certificate): string =>
     `${state}\t${serial.toUpperCase()}\tunknown\t/CN=somebody\n`;
   const index = [
-    ...good.map((one) => line('V\t491231235959Z\t', one)),
-    ...revoked.map((one) => line('R\t491231235959Z\t240102030405Z,keyCompromise', one)),
+    ...good.map((certificate) => line('V\t491231235959Z\t', certificate)),
+    ...revoked.map((certificate) => line('R\t491231235959Z\t240102030405Z,keyCompromise', certificate)),
   ];
   const child = spawn(
     'openssl',
@@ -59,14 +59,14 @@ export async function opensslResponder(shape: ResponderShape): Promise<() => Pro
     ],
     { stdio: ['ignore', 'ignore', 'pipe'] },
   );
-  let said = '';
+  let output = '';
   child.stderr.on('data', (piece: Buffer) => {
-    said += piece.toString();
+    output += piece.toString();
   });
   await until(
-    () => said.includes('waiting for OCSP client'), // A connection without a request would block it.
+    () => output.includes('waiting for OCSP client'), // A connection without a request would block it.
     30_000,
-    () => `openssl ocsp does not listen: ${said}`,
+    () => `openssl ocsp does not listen: ${output}`,
   );
   return async () => {
     const gone = new Promise((resolve) => child.once('exit', resolve));

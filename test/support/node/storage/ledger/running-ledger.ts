@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { start } from '#node/cluster/ledger-process/start.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
-import { type LedgerClient, ledgerClient } from '#node/storage/ledger/client.ts';
+import { createLedgerClient, type LedgerClient } from '#node/storage/ledger/client.ts';
 
 export interface RunningLedger {
   readonly layout: Layout;
@@ -20,7 +20,7 @@ export interface RunningLedger {
 
 export async function runningLedger(): Promise<RunningLedger> {
   const root = await mkdtemp(join(tmpdir(), 'sealgate-ledger-'));
-  const layout = layoutOf(root);
+  const layout = dataLayout(root);
   const settings = settingsSchema.parse({ data: root });
   const log = pino({ level: 'silent' });
   const clients: LedgerClient[] = [];
@@ -35,7 +35,7 @@ export async function runningLedger(): Promise<RunningLedger> {
       running = null;
     },
     client(waitMs) {
-      const client = ledgerClient(layout.ledgerSocket, waitMs);
+      const client = createLedgerClient(layout.ledgerSocket, waitMs);
       clients.push(client);
       return client;
     },

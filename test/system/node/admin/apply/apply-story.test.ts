@@ -14,10 +14,10 @@ import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
-import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
 import {
+  CONDITIONAL_PROCEDURES,
   describedClient,
-  NOT_OF_EVERY_GATEWAY,
 } from '../../../../support/node/admin/server/rest/described-client.ts';
 
 const EXAMPLE = 'docs/examples/apply.yaml';
@@ -43,7 +43,7 @@ function saved(content: string | Buffer | object, name = 'wanted.yaml'): string 
 }
 const apply = (content: string | Buffer | object, ...options: string[]) =>
   run('apply', '-f', saved(content), ...options);
-const present = async () => parse(await good(run('apply', 'export')));
+const present = async () => parse(await expectSuccess(run('apply', 'export')));
 /** The newest event by this actor. The gateway also records events of its own. */
 const newestOf = async (actor: string): Promise<AuditRow | undefined> =>
   (await gateway.admin.query<{ rows: AuditRow[] }>('audit.events', { actor })).rows[0];
@@ -62,18 +62,18 @@ async function refused(content: string | Buffer | object, ...options: string[]):
 }
 
 const hold = { name: 'Hold', when: { subjectContains: 'stop' }, passes: [{ actions: [{ do: 'hold' }] }] };
-const ruleBook = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] };
+const ruleSet = { ...DEFAULT_RULE_SET, rules: [hold, ...DEFAULT_RULE_SET.rules] };
 
 describe('sealgate apply', () => {
   it('shows the diff, applies it, and has nothing to do the second time', async () => {
-    const shown = await withoutEvent(() => good(run('apply', '-f', EXAMPLE, '--dry-run')));
+    const shown = await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE, '--dry-run')));
     assert.match(shown, /\+ domains town\.example\n {4}\+ organisation: "town"/);
     assert.match(shown, /~ pdfPolicy\n {4}~ expiresAfterDays: null → 365/);
-    assert.match(await good(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
+    assert.match(await expectSuccess(run('apply', '-f', EXAMPLE)), /password of tom, shown only now: \w{4}-/);
     assert.equal((await newestOf('cli'))?.reason, 'apply apply.yaml');
-    assert.match(await good(run('domains')), /town\.example +0 +de +users/);
+    assert.match(await expectSuccess(run('domains')), /town\.example +0 +de +users/);
     assert.deepEqual((await present()).operators.tom.roles, ['help-desk', 'user-operator']);
-    assert.match(await withoutEvent(() => good(run('apply', '-f', EXAMPLE))), NO_CHANGE);
+    assert.match(await withoutEvent(() => expectSuccess(run('apply', '-f', EXAMPLE))), NO_CHANGE);
   });
 
   it('sets every other section, and accepts its own export', async () => {
@@ -114,16 +114,16 @@ describe('sealgate apply', () => {
       ownerNotices: !(await present()).ownerNotices,
       trustOnFirstUse: { '*': true, 'Bank.example': false },
       seatLimit: 50,
-      ruleBook,
-      organisationRuleBooks: { town: ruleBook, first: DEFAULT_RULE_SET },
+      ruleBook: ruleSet,
+      organisationRuleBooks: { town: ruleSet, first: DEFAULT_RULE_SET },
     };
     const { changes } = await json<{ changes: { path: string[] }[] }>(apply(wanted, '--json'));
     assert.deepEqual([...new Set(changes.map(({ path }) => path[0]))], Object.keys(wanted));
-    assert.match(await withoutEvent(() => good(apply(wanted))), NO_CHANGE);
-    assert.match(await good(run('policy', '--organisation', 'town')), /name: Hold/);
-    const exported = await good(run('apply', 'export'));
+    assert.match(await withoutEvent(() => expectSuccess(apply(wanted))), NO_CHANGE);
+    assert.match(await expectSuccess(run('policy', '--organisation', 'town')), /name: Hold/);
+    const exported = await expectSuccess(run('apply', 'export'));
     assert.doesNotMatch(exported, /very secret/);
-    assert.match(await withoutEvent(() => good(apply(exported, '--prune'))), NO_CHANGE);
+    assert.match(await withoutEvent(() => expectSuccess(apply(exported, '--prune'))), NO_CHANGE);
   });
 
   it('reports each error with its line, and changes nothing', async () => {
@@ -160,7 +160,9 @@ describe('sealgate apply', () => {
       .replace(/keyServers:[\s\S]*/, '')
       .replaceAll('\n', '\r\n');
     for (const encoding of ['utf8', 'utf16le'] as const) {
-      const out = await good(apply(Buffer.from(`\ufeff${text.replaceAll(': {', ':\t{')}`, encoding)));
+      const out = await expectSuccess(
+        apply(Buffer.from(`\ufeff${text.replaceAll(': {', ':\t{')}`, encoding)),
+      );
       assert.match(out, NO_CHANGE);
       assert.doesNotMatch(out, /name cannot be changed/);
     }
@@ -171,10 +173,10 @@ describe('sealgate apply', () => {
 
   it('stops where four-eyes approval is needed, and resumes from there', async () => {
     const demand = (...acts: string[]) =>
-      gateway.admin.change('approvals.setPolicy', { acts, reason: 'test' });
+      gateway.admin.mutate('approvals.setPolicy', { acts, reason: 'test' });
     const wanted = {
       ownerNotices: !(await present()).ownerNotices,
-      ruleBook: { ...ruleBook, detachKeys: true },
+      ruleBook: { ...ruleSet, detachKeys: true },
     };
     await demand('publish-rules');
     const { code, out } = await apply(wanted);
@@ -184,13 +186,13 @@ describe('sealgate apply', () => {
       /wanted\.yaml:2: ruleBook: This action requires four-eyes approval[^\n]*\n1 of 2 changes made/,
     );
     await demand();
-    assert.match(await good(apply(wanted)), /^1 change made/m);
+    assert.match(await expectSuccess(apply(wanted)), /^1 change made/m);
   });
 
   it("leaves another administrator's draft alone", async () => {
-    await good(run('policy', 'draft', saved({ ...ruleBook, rules: [hold] }, 'draft.yaml')));
+    await expectSuccess(run('policy', 'draft', saved({ ...ruleSet, rules: [hold] }, 'draft.yaml')));
     assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }, '--prune'), /cli has saved another draft/);
-    await good(run('policy', 'discard'));
+    await expectSuccess(run('policy', 'discard'));
   });
 });
 
@@ -210,15 +212,15 @@ describe('the API of this gateway', () => {
       headers: { authorization: `Bearer ${token}` },
     });
     assert.deepEqual(await served.json(), await json(run('api', 'describe')));
-    await good(run('tokens', 'revoke', id, '--reason', 'done'));
+    await expectSuccess(run('tokens', 'revoke', id, '--reason', 'done'));
     await assert.rejects(client(token, 'al@example.org', 'Al'), /This token is revoked\. Create a token/);
-    assert.match(await good(run('tokens')), /staff-\w+ +cli +people .* revoked/);
+    assert.match(await expectSuccess(run('tokens')), /staff-\w+ +cli +people .* revoked/);
     assert.ok(!gateway.output().includes(token));
   });
 
   it('returns everything that the file set, as the OpenAPI document describes it', async () => {
     const { token } = await make('reader', '--scope', 'read');
-    await (await describedClient(gateway.webUrl, token)).readAll(NOT_OF_EVERY_GATEWAY);
+    await (await describedClient(gateway.webUrl, token)).readAll(CONDITIONAL_PROCEDURES);
   });
 
   it('limits a token to its organisation and its scopes', async () => {
@@ -242,27 +244,27 @@ describe('commands about what the file has set', () => {
       '--domain',
       'town.example',
     ];
-    assert.match(await good(run(...preview)), /^Zugestellt/);
-    await good(
+    assert.match(await expectSuccess(run(...preview)), /^Zugestellt/);
+    await expectSuccess(
       run('notices', 'set', saved({ de: { acknowledge: { subject: 'Angekommen' } } }), '--domain', '*'),
     );
-    await good(run('notices', 'remove', 'town.example'));
-    assert.match(await good(run(...preview)), /^Angekommen/);
-    assert.match(await good(run('notices')), /subject: Angekommen/);
-    await good(run('pdf', 'preview', '--sheet', 'cover', '--out', saved('', 'cover.svg')));
+    await expectSuccess(run('notices', 'remove', 'town.example'));
+    assert.match(await expectSuccess(run(...preview)), /^Angekommen/);
+    assert.match(await expectSuccess(run('notices')), /subject: Angekommen/);
+    await expectSuccess(run('pdf', 'preview', '--sheet', 'cover', '--out', saved('', 'cover.svg')));
     assert.match(readFileSync(join(gateway.folder, 'cover.svg'), 'utf8'), /<svg/);
   });
 
   it('show what rules can refer to, and what is pending', async () => {
-    assert.match(await good(run('policy', 'conditions')), /subjectContains +Subject contains/);
-    assert.match(await good(run('policy', 'names')), /^groups: -/);
-    assert.match(await good(run('reissue', 'count', '--domain', 'town.example')), /^0 users/);
-    assert.match(await good(run('certs', 'conflicts')), /0 of 0/);
+    assert.match(await expectSuccess(run('policy', 'conditions')), /subjectContains +Subject contains/);
+    assert.match(await expectSuccess(run('policy', 'names')), /^groups: -/);
+    assert.match(await expectSuccess(run('reissue', 'count', '--domain', 'town.example')), /^0 users/);
+    assert.match(await expectSuccess(run('certs', 'conflicts')), /0 of 0/);
     assert.deepEqual(await json(run('certs', 'unfinished', '--json')), []);
-    await gateway.admin.change('authorities.requestAuthority', { reason: 'below the root of the group' });
-    const [id = ''] = (await good(run('authorities', 'requests'))).split('\n');
-    await good(run('authorities', 'drop-request', id, '--reason', 'not needed'));
-    assert.match(await good(run('authorities', 'requests')), /no pending requests/);
+    await gateway.admin.mutate('authorities.requestAuthority', { reason: 'below the root of the group' });
+    const [id = ''] = (await expectSuccess(run('authorities', 'requests'))).split('\n');
+    await expectSuccess(run('authorities', 'drop-request', id, '--reason', 'not needed'));
+    assert.match(await expectSuccess(run('authorities', 'requests')), /no pending requests/);
   });
 });
 
@@ -274,7 +276,7 @@ describe('sealgate apply --prune', () => {
       timeStampServers: {},
       connectionLimits: {},
     };
-    assert.match(await withoutEvent(() => good(apply(less))), /kept without --prune: town\.example/);
+    assert.match(await withoutEvent(() => expectSuccess(apply(less))), /kept without --prune: town\.example/);
     assert.match(await refused({ ruleBook: DEFAULT_RULE_SET }), /would remove 'Hold'/);
     assert.match(await refused({ operators: {} }, '--prune'), /no administrator/);
     assert.match(
@@ -283,7 +285,7 @@ describe('sealgate apply --prune', () => {
     );
 
     const all = { ...less, ruleBook: DEFAULT_RULE_SET, noticeTemplates: {} };
-    await good(apply(all, '--prune'));
+    await expectSuccess(apply(all, '--prune'));
     const now = await present();
     assert.deepEqual(Object.keys(now.domains), ['example.org']);
     assert.deepEqual(
@@ -291,6 +293,6 @@ describe('sealgate apply --prune', () => {
       [false, {}, {}, 50],
     );
     assert.deepEqual(now.ruleBook, DEFAULT_RULE_SET);
-    assert.match(await withoutEvent(() => good(apply(all, '--prune'))), NO_CHANGE);
+    assert.match(await withoutEvent(() => expectSuccess(apply(all, '--prune'))), NO_CHANGE);
   });
 });

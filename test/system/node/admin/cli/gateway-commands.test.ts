@@ -10,9 +10,9 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { adminClient } from '#node/admin/client/admin-client.ts';
+import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
-import type { HeldRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type {
   CertificateRow,
   ImportReport,
@@ -26,7 +26,7 @@ import { allowPasswordOnly } from '../../../../support/gateway/password-only.ts'
 import { type Gateway, runGateway } from '../../../../support/gateway/run-gateway.ts';
 import { submit } from '../../../../support/gateway/submit.ts';
 import { until } from '../../../../support/gateway/until.ts';
-import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
+import { type Cli, cli, expectSuccess, json } from '../../../../support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const alice = 'alice@example.org';
@@ -69,7 +69,7 @@ async function refused(words: readonly string[], text: RegExp): Promise<void> {
 
 describe('status', () => {
   it('shows the processes and exits with 0 when all is well', async () => {
-    const out = await good(run('status'));
+    const out = await expectSuccess(run('status'));
     for (const name of ['ledger', 'keys', 'receive', 'protect', 'send', 'web'])
       assert.match(out, new RegExp(`^${name} +ready`, 'm'));
     assert.match(out, /^log +position \d+, accepts changes$/m);
@@ -80,29 +80,29 @@ describe('status', () => {
 
 describe('domains, users and administrators', () => {
   it('a mail domain is added, listed, not added twice, and removed', async () => {
-    await good(run('domains', 'add', 'example.org', '--reason', 'first day'));
-    await good(run('domains', 'add', 'other.example'));
-    assert.match(await good(run('domains')), /^example\.org +0 /m);
+    await expectSuccess(run('domains', 'add', 'example.org', '--reason', 'first day'));
+    await expectSuccess(run('domains', 'add', 'other.example'));
+    assert.match(await expectSuccess(run('domains')), /^example\.org +0 /m);
     await refused(['domains', 'add', 'example.org'], /already one of your mail domains/);
     await refused(['domains', 'add', 'not a domain'], /domain/);
-    await good(run('domains', 'language', 'other.example', 'nl'));
-    assert.match(await good(run('domains')), /^other\.example +0 +nl /m);
-    await good(run('domains', 'remove', 'other.example', '--reason', 'a mistake'));
+    await expectSuccess(run('domains', 'language', 'other.example', 'nl'));
+    assert.match(await expectSuccess(run('domains')), /^other\.example +0 +nl /m);
+    await expectSuccess(run('domains', 'remove', 'other.example', '--reason', 'a mistake'));
     assert.deepEqual(
       (await json<{ domain: string }[]>(run('domains', '--json'))).map((d) => d.domain),
       ['example.org'],
     );
   });
   it('a user is enrolled, found and withdrawn', async () => {
-    await good(run('people', 'enroll', alice, '--name', 'Alice'));
-    await good(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
+    await expectSuccess(run('people', 'enroll', alice, '--name', 'Alice'));
+    await expectSuccess(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
     const again = await run('users', 'add', 'Zoe@example.org', '--name', 'Other');
     assert.deepEqual([again.code, again.out.trim()], [0, 'already a user, with the name "Zoë"']);
     assert.doesNotMatch((await run('users', 'list')).out, /Other/);
-    assert.match(await good(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
+    assert.match(await expectSuccess(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
     await refused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);
-    await good(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
-    assert.doesNotMatch(await good(run('people')), /zoe/);
+    await expectSuccess(run('people', 'withdraw', 'zoe@example.org', '--reason', 'left'));
+    assert.doesNotMatch(await expectSuccess(run('people')), /zoe/);
   });
   it('an administrator is added with an initial password, reset, disabled and enabled', async () => {
     const added = await json<{ password: string }>(
@@ -110,15 +110,15 @@ describe('domains, users and administrators', () => {
     );
     assert.ok(added.password.length >= 12);
     assert.match(
-      await good(run('operators')),
+      await expectSuccess(run('operators')),
       /^otto +Otto +auditor ca-operator +must set a password by 20\d\d-/m,
     );
-    const out = await good(run('operators', 'reset-password', 'otto', '--reason', 'forgotten'));
+    const out = await expectSuccess(run('operators', 'reset-password', 'otto', '--reason', 'forgotten'));
     assert.match(out, /password, shown only now: \S+/);
     assert.ok(!out.includes(added.password));
-    await good(run('operators', 'disable', 'otto', '--reason', 'holiday'));
-    assert.match(await good(run('operators')), /^otto .* disabled$/m);
-    await good(run('operators', 'enable', 'otto', '--reason', 'back'));
+    await expectSuccess(run('operators', 'disable', 'otto', '--reason', 'holiday'));
+    assert.match(await expectSuccess(run('operators')), /^otto .* disabled$/m);
+    await expectSuccess(run('operators', 'enable', 'otto', '--reason', 'back'));
     await refused(['operators', 'reset-password', 'nobody', '--reason', 'by mistake'], /No such entry/);
     await refused(['operators', 'add', 'eve', '--name', 'Eve', '--roles', 'queen'], /role/);
   });
@@ -128,19 +128,21 @@ describe('keys and certificates', () => {
   it("a user's keys are generated immediately", async () => {
     const ids = await json<string[]>(run('keys', 'create', alice, '--json'));
     assert.equal(ids.length, 2);
-    const [openpgp] = (await good(run('keys', 'create', alice, '--technology', 'openpgp'))).split('\n');
+    const [openpgp] = (await expectSuccess(run('keys', 'create', alice, '--technology', 'openpgp'))).split(
+      '\n',
+    );
     assert.match(openpgp ?? '', /^openpgp\/[0-9a-f]{40}/);
-    const out = await good(run('keys', '--search', alice));
+    const out = await expectSuccess(run('keys', '--search', alice));
     assert.match(out, /3 of 3/);
     await refused(['keys', 'create', 'not-an-address'], /address/);
   });
 
   it('a certificate is imported with a report, and not twice', async () => {
     const file = partner.file('cert.pem');
-    assert.match(await good(run('certs', 'import', file)), /^imported +certificate/m);
+    assert.match(await expectSuccess(run('certs', 'import', file)), /^imported +certificate/m);
     const again = await json<ImportReport>(run('certs', 'import', file, '--json')).catch(() => null);
     assert.equal(again?.entries[0]?.outcome ?? 'already-known', 'already-known');
-    await good(run('certs', 'import', away.file('cert.pem')));
+    await expectSuccess(run('certs', 'import', away.file('cert.pem')));
   });
 
   it('an empty import exits with 1', async () => {
@@ -154,11 +156,11 @@ describe('keys and certificates', () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
     const short = id.slice(0, 24);
-    assert.match(await good(run('certs', '--search', bob)), new RegExp(`^${short} +partner`, 'm'));
-    const shown = await good(run('certs', 'show', short));
+    assert.match(await expectSuccess(run('certs', '--search', bob)), new RegExp(`^${short} +partner`, 'm'));
+    const shown = await expectSuccess(run('certs', 'show', short));
     assert.match(shown, /CertificateImported/);
     assert.match(shown, new RegExp(`fingerprint +${id.slice(6)}`));
-    await good(run('certs', 'export', short, '--out', path('bob.der'), '--format', 'der'));
+    await expectSuccess(run('certs', 'export', short, '--out', path('bob.der'), '--format', 'der'));
     const email = execFileSync('openssl', [
       'x509',
       '-inform',
@@ -182,7 +184,7 @@ describe('keys and certificates', () => {
     const words = ['certs', 'export', id, '--format', 'p12', '--out', path('alice.p12')];
     const without = await run(...words, '--password-file', path('password'));
     assert.equal(without.code, 2);
-    await good(run(...words, '--password-file', path('password'), '--reason', 'new mail client'));
+    await expectSuccess(run(...words, '--password-file', path('password'), '--reason', 'new mail client'));
     const pem = execFileSync('openssl', [
       'pkcs12',
       '-in',
@@ -195,9 +197,11 @@ describe('keys and certificates', () => {
     const wrong = await run('certs', 'import', path('alice.p12'));
     assert.equal(wrong.code, 1);
     assert.match(wrong.err, /password/i);
-    const known = await good(run('certs', 'import', path('alice.p12'), '--password-file', path('password')));
+    const known = await expectSuccess(
+      run('certs', 'import', path('alice.p12'), '--password-file', path('password')),
+    );
     assert.match(known, /already known/);
-    assert.match(await good(run('audit', '--search', 'PrivateKeyExported')), /cli +new mail client/);
+    assert.match(await expectSuccess(run('audit', '--search', 'PrivateKeyExported')), /cli +new mail client/);
   });
 
   it('an export under four-eyes approval is requested by one administrator, approved by another, and runs once', async () => {
@@ -206,14 +210,14 @@ describe('keys and certificates', () => {
       const words = ['operators', 'add', name, '--name', name, '--roles', 'ca-operator', '--json'];
       const { password } = await json<{ password: string }>(run(...words));
       const next = `${name} has a sentence of her own`;
-      await adminClient(gateway.layout, { name, password }).change('session.changePassword', {
+      await createAdminClient(gateway.layout, { name, password }).mutate('session.changePassword', {
         current: password,
         next,
       });
       writeFileSync(path(`${name}.password`), next);
     }
     const as = (name: string) => ['--operator', name, '--operator-password-file', path(`${name}.password`)];
-    await good(run('approvals', 'demand', 'export-private-key', '--reason', 'rule of the house'));
+    await expectSuccess(run('approvals', 'demand', 'export-private-key', '--reason', 'rule of the house'));
     const page = await json<Page<CertificateRow>>(run('keys', '--search', alice, '--json'));
     const id = page.rows.find((row) => row.technology === 'openpgp')?.id ?? '';
     const words = ['certs', 'export', id, '--format', 'openpgp-secret', '--out', path('alice.asc')];
@@ -224,43 +228,52 @@ describe('keys and certificates', () => {
       /password/,
     );
     await refused([...secret, ...as('anna')], /Another operator has to approve/);
-    const [, row = ''] = (await good(run('approvals'))).split('\n');
+    const [, row = ''] = (await expectSuccess(run('approvals'))).split('\n');
     assert.match(row, /^[0-9a-f]{8} +waiting +export-private-key .*operator\/anna +new laptop/);
     const request = row.slice(0, 8);
     assert.equal((await run('status')).code, 1, 'it is an alarm');
     await refused(['approvals', 'approve', request, '--reason', 'seen'], /[Ii]dentify yourself/);
     await refused(['approvals', 'approve', request, '--reason', 'seen', ...as('anna')], /own request/);
-    await good(run('approvals', 'approve', request, '--reason', 'I saw the laptop', ...as('carl')));
-    await good(run(...secret, ...as('anna')));
+    await expectSuccess(run('approvals', 'approve', request, '--reason', 'I saw the laptop', ...as('carl')));
+    await expectSuccess(run(...secret, ...as('anna')));
     assert.match(readFileSync(path('alice.asc'), 'utf8'), /BEGIN PGP PRIVATE KEY BLOCK/);
     await refused([...secret, ...as('anna')], /Another operator has to approve/);
-    const again = (await good(run('approvals'))).split('\n')[1]?.slice(0, 8) ?? '';
-    await good(run('approvals', 'decline', again, '--reason', 'one file is enough'));
-    await good(run('approvals', 'demand', 'none', '--reason', 'end of the test'));
+    const again = (await expectSuccess(run('approvals'))).split('\n')[1]?.slice(0, 8) ?? '';
+    await expectSuccess(run('approvals', 'decline', again, '--reason', 'one file is enough'));
+    await expectSuccess(run('approvals', 'demand', 'none', '--reason', 'end of the test'));
   });
 
   it('trust is withdrawn and granted', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
-    await good(run('certs', 'distrust', id, '--reason', 'phone call'));
-    assert.match(await good(run('certs', '--search', bob)), /distrusted/);
-    await good(run('certs', 'trust', id, '--reason', 'second phone call'));
-    assert.match(await good(run('certs', '--search', bob)), /usable/);
+    await expectSuccess(run('certs', 'distrust', id, '--reason', 'phone call'));
+    assert.match(await expectSuccess(run('certs', '--search', bob)), /distrusted/);
+    await expectSuccess(run('certs', 'trust', id, '--reason', 'second phone call'));
+    assert.match(await expectSuccess(run('certs', '--search', bob)), /usable/);
   });
 
   it('algorithms for an external user are set and shown', async () => {
     const page = await json<Page<CertificateRow>>(run('certs', '--search', bob, '--json'));
     const id = page.rows[0]?.id ?? '';
-    assert.match(await good(run('certs', 'show', id)), /AES-256-CBC, rsa-pkcs1, .*profile automatic/);
-    await good(run('certs', 'profile', bob, 'strong', '--reason', 'contract'));
-    assert.match(await good(run('certs', 'show', id)), /AES-256-GCM, rsa-oaep-sha256, .*profile strong/);
-    await good(run('certs', 'profile', bob, 'automatic', '--reason', 'contract ended'));
+    assert.match(
+      await expectSuccess(run('certs', 'show', id)),
+      /AES-256-CBC, rsa-pkcs1, .*profile automatic/,
+    );
+    await expectSuccess(run('certs', 'profile', bob, 'strong', '--reason', 'contract'));
+    assert.match(
+      await expectSuccess(run('certs', 'show', id)),
+      /AES-256-GCM, rsa-oaep-sha256, .*profile strong/,
+    );
+    await expectSuccess(run('certs', 'profile', bob, 'automatic', '--reason', 'contract ended'));
     await refused(['certs', 'profile', bob, 'unheard-of', '--reason', 'contract'], /^PROFILE is not valid$/m);
   });
 
   it('the internal CAs are listed, and a new one takes over issuing', async () => {
-    assert.match(await good(run('authorities')), /people-1 .* issues for people /);
-    assert.match(await good(run('authorities', 'create', '--reason', 'a trial')), /created: people-2\n/);
+    assert.match(await expectSuccess(run('authorities')), /people-1 .* issues for people /);
+    assert.match(
+      await expectSuccess(run('authorities', 'create', '--reason', 'a trial')),
+      /created: people-2\n/,
+    );
     const rows = await json<{ authorityId: string; issues: string[] }[]>(run('authorities', '--json'));
     assert.deepEqual(
       rows.map(({ authorityId, issues }) => [authorityId, issues.join()]),
@@ -278,18 +291,21 @@ describe('keys and certificates', () => {
   });
 
   it('an internal certificate is permanently revoked and appears in the CRL, which OpenSSL reads', async () => {
-    await good(run('people', 'enroll', 'old@example.org', '--name', 'Old'));
+    await expectSuccess(run('people', 'enroll', 'old@example.org', '--name', 'Old'));
     const ids = await json<string[]>(run('keys', 'create', 'old@example.org', '--json'));
     const id = ids.find((i) => i.startsWith('smime/')) ?? '';
-    const out = await good(run('certs', 'show', id));
+    const out = await expectSuccess(run('certs', 'show', id));
     const serial = /^serial +(\S+)$/m.exec(out)?.[1] ?? '';
-    await good(run('certs', 'revoke', id, '--reason', 'left us', '--why', 'cessationOfOperation'));
-    assert.match(await good(run('certs', '--search', 'old@example.org')), /revoked/);
+    await expectSuccess(run('certs', 'revoke', id, '--reason', 'left us', '--why', 'cessationOfOperation'));
+    assert.match(await expectSuccess(run('certs', '--search', 'old@example.org')), /revoked/);
     await refused(['certs', 'trust', id, '--reason', 'by mistake'], /revoked/);
     await refused(['certs', 'revoke', id, '--reason', 'by mistake', '--why', 'boredom'], /./);
-    assert.match(await good(run('certs', 'crl', '--out', path('ca.crl'))), /valid until/);
+    assert.match(await expectSuccess(run('certs', 'crl', '--out', path('ca.crl'))), /valid until/);
     mkdirSync(path('lists'));
-    assert.match(await good(run('certs', 'crl', '--out', path('lists'))), /internal\.cer .*people-1\.crl /s);
+    assert.match(
+      await expectSuccess(run('certs', 'crl', '--out', path('lists'))),
+      /internal\.cer .*people-1\.crl /s,
+    );
     const text = execFileSync('openssl', [
       'crl',
       '-inform',
@@ -306,8 +322,8 @@ describe('keys and certificates', () => {
 
 describe('policy', () => {
   it('is shown, and explained for a hypothetical message', async () => {
-    assert.match(await good(run('policy')), /^# published [\s\S]*name: Outgoing/);
-    const out = await good(
+    assert.match(await expectSuccess(run('policy')), /^# published [\s\S]*name: Outgoing/);
+    const out = await expectSuccess(
       run('policy', 'explain', '--sender', alice, '--recipient', `${bob},x@none.example`),
     );
     assert.match(out, /bob@partner\.example \(outgoing\)/);
@@ -317,32 +333,34 @@ describe('policy', () => {
   });
   it('is explained for a message file, with its own recipients or others', async () => {
     writeFileSync(path('offer.eml'), mailOf('offer', bob).replaceAll('\r\n', '\n'));
-    const out = await good(run('policy', 'explain', '--mail', path('offer.eml')));
+    const out = await expectSuccess(run('policy', 'explain', '--mail', path('offer.eml')));
     assert.match(out, /^bob@partner\.example \(outgoing\): encrypted and signed with S\/MIME$/m);
     const other = ['--mail', path('offer.eml'), '--recipient', alice, '--zone', 'outside'];
-    assert.match(await good(run('policy', 'explain', ...other)), /^alice@example\.org \(incoming\)/);
+    assert.match(await expectSuccess(run('policy', 'explain', ...other)), /^alice@example\.org \(incoming\)/);
     writeFileSync(path('notes.txt'), 'no mail');
     await refused(['policy', 'explain', '--mail', path('notes.txt')], /not a message file/);
   });
   it('predicts that mail from a withdrawn user is bounced, as the pipeline does', async () => {
     const explained = (sender: string): Promise<string> =>
-      good(run('policy', 'explain', '--sender', sender, '--recipient', bob));
+      expectSuccess(run('policy', 'explain', '--sender', sender, '--recipient', bob));
     for (const sender of ['withdrawn@example.org', 'Withdrawn@Example.org']) {
       assert.match(await explained(sender), /signed with S\/MIME/); // The first message would assign a seat.
-      await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W'));
+      await expectSuccess(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W'));
       assert.match(await explained(sender), /signed with S\/MIME/);
-      await good(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
+      await expectSuccess(run('people', 'withdraw', 'withdrawn@example.org', '--reason', 'left'));
       const out = await explained(sender);
       assert.match(out, /bounced: no signing key for the sender\n[\s\S]*has no seat/);
       assert.doesNotMatch(out, /signed with/);
-      await good(run('people', 'enroll', 'withdrawn@example.org', '--name', 'W', '--reason', 'is back'));
+      await expectSuccess(
+        run('people', 'enroll', 'withdrawn@example.org', '--name', 'W', '--reason', 'is back'),
+      );
     }
   });
   it('a draft with an error reports the line, and a valid one is saved and published with a reason', async () => {
-    const book = (await good(run('policy'))).replace(/^#.*\n/, '');
-    const lines = book.split('\n');
+    const rulesYaml = (await expectSuccess(run('policy'))).replace(/^#.*\n/, '');
+    const lines = rulesYaml.split('\n');
     const at = lines.findIndex((line) => line.includes('direction: outgoing'));
-    writeFileSync(path('bad.yaml'), book.replace('direction: outgoing', 'direction: sideways'));
+    writeFileSync(path('bad.yaml'), rulesYaml.replace('direction: outgoing', 'direction: sideways'));
     const bad = await run('policy', 'draft', path('bad.yaml'));
     assert.equal(bad.code, 1);
     assert.match(
@@ -351,14 +369,14 @@ describe('policy', () => {
     );
     writeFileSync(path('broken.yaml'), 'rules: [');
     assert.equal((await run('policy', 'draft', path('broken.yaml'))).code, 1);
-    writeFileSync(path('good.yaml'), book.replace('name: Outgoing', 'name: Everything outgoing'));
-    assert.match(await good(run('policy', 'draft', path('good.yaml'), '--dry-run')), /valid/);
+    writeFileSync(path('good.yaml'), rulesYaml.replace('name: Outgoing', 'name: Everything outgoing'));
+    assert.match(await expectSuccess(run('policy', 'draft', path('good.yaml'), '--dry-run')), /valid/);
     await refused(['policy', 'publish', '--reason', 'by mistake'], /no draft/);
-    await good(run('policy', 'draft', path('good.yaml')));
-    assert.match(await good(run('policy', '--draft')), /Everything outgoing/);
-    await good(run('policy', 'publish', '--reason', 'a better name'));
+    await expectSuccess(run('policy', 'draft', path('good.yaml')));
+    assert.match(await expectSuccess(run('policy', '--draft')), /Everything outgoing/);
+    await expectSuccess(run('policy', 'publish', '--reason', 'a better name'));
     assert.match(
-      await good(run('policy')),
+      await expectSuccess(run('policy')),
       /^# published .* by cli: a better name\n[\s\S]*Everything outgoing/,
     );
   });
@@ -381,11 +399,11 @@ describe('messages', () => {
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    const out = await good(run('trace', rows[0]?.spoolId ?? ''));
+    const out = await expectSuccess(run('trace', rows[0]?.spoolId ?? ''));
     assert.match(out, /received on inside/);
     assert.match(out, /Everything outgoing/);
     assert.match(out, /→ bob@partner\.example: smime signed and encrypted/);
-    assert.match(await good(run('trace')), /alice@example\.org/);
+    assert.match(await expectSuccess(run('trace')), /alice@example\.org/);
     await refused(['trace', 'nothing'], /No message has the ID/);
   });
 
@@ -402,22 +420,22 @@ describe('messages', () => {
       () => JSON.stringify(rows),
     );
     const { queueId, attempts } = rows[0]!;
-    assert.match(await good(run('queue')), /carol@down\.example/);
+    assert.match(await expectSuccess(run('queue')), /carol@down\.example/);
     assert.equal((await run('status')).code, 0);
-    await good(run('queue', 'retry', queueId));
+    await expectSuccess(run('queue', 'retry', queueId));
     await until(
       async () => ((await listed())[0]?.attempts ?? 0) > attempts,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    await good(run('queue', 'stop', queueId, '--reason', 'their server moves'));
+    await expectSuccess(run('queue', 'stop', queueId, '--reason', 'their server moves'));
     await until(
       async () => (await listed())[0]?.nextAttemptMs === null,
       WAIT_MS,
       () => JSON.stringify(rows),
     );
-    assert.match(await good(run('queue')), /carol@down\.example +\d+ +on hold/);
-    await good(run('queue', 'delete', queueId, '--reason', 'sent by accident'));
+    assert.match(await expectSuccess(run('queue')), /carol@down\.example +\d+ +on hold/);
+    await expectSuccess(run('queue', 'delete', queueId, '--reason', 'sent by accident'));
     await until(
       async () => (await listed()).length === 0,
       WAIT_MS,
@@ -431,13 +449,13 @@ describe('messages', () => {
     const late = 'late@partner.example';
     for (const to of [late, 'never@partner.example'])
       await submit(gateway.insidePort, { from: '', to: [to], mail: mailOf('cli-held', to) });
-    let rows: HeldRow[] = [];
-    const held = async (): Promise<HeldRow[]> => {
-      rows = await json<HeldRow[]>(run('queue', 'held', '--json'));
+    let rows: QuarantineRow[] = [];
+    const listQuarantined = async (): Promise<QuarantineRow[]> => {
+      rows = await json<QuarantineRow[]>(run('queue', 'held', '--json'));
       return rows;
     };
     await until(
-      async () => (await held()).length === 2,
+      async () => (await listQuarantined()).length === 2,
       WAIT_MS,
       () => JSON.stringify(rows) + gateway.output(),
     );
@@ -446,10 +464,10 @@ describe('messages', () => {
     assert.match(status.out, /2 quarantined messages need a decision/);
     const never = rows.find((row) => row.recipients.includes('never@partner.example'))!;
     assert.match(
-      await good(run('queue', 'held')),
+      await expectSuccess(run('queue', 'held')),
       new RegExp(`${never.holdId} .*never@partner.example +\\S`),
     );
-    await good(run('queue', 'drop', never.holdId, '--reason', 'a bounce'));
+    await expectSuccess(run('queue', 'drop', never.holdId, '--reason', 'a bounce'));
     await refused(['queue', 'drop', never.holdId, '--reason', 'again'], /not in quarantine/);
     await refused(['queue', 'release', '../../ledger/identity'], /not in quarantine/);
 
@@ -466,14 +484,14 @@ describe('messages', () => {
       () => gateway.output(),
     );
     assert.ok(
-      (await held()).some((row) => row.holdId === holdId),
+      (await listQuarantined()).some((row) => row.holdId === holdId),
       'nothing had changed for it',
     );
 
     // Once the key arrives, the message is released automatically.
     const lateKey = opensslPartner(late);
     try {
-      await good(run('certs', 'import', lateKey.file('cert.pem')));
+      await expectSuccess(run('certs', 'import', lateKey.file('cert.pem')));
     } finally {
       lateKey.remove();
     }
@@ -482,7 +500,7 @@ describe('messages', () => {
       WAIT_MS,
       () => gateway.output(),
     );
-    assert.deepEqual(await held(), []);
+    assert.deepEqual(await listQuarantined(), []);
     assert.equal((await run('status')).code, 0);
   });
 });
@@ -497,13 +515,13 @@ describe('audit', () => {
   }
 
   it('lists the newest events, and searches', async () => {
-    assert.match(await good(run('audit', '--search', 'RuleBookPublished')), /a better name/);
+    assert.match(await expectSuccess(run('audit', '--search', 'RuleBookPublished')), /a better name/);
   });
 
   it('an export verifies, and one flipped byte is reported with its position', async () => {
     const key = await json<{ fingerprint: string }>(run('audit', 'key', '--json'));
-    assert.match(await good(run('audit', 'export', path('log.jsonl'))), /\d+ events written/);
-    const verdict = await good(run('audit', 'verify', path('log.jsonl')));
+    assert.match(await expectSuccess(run('audit', 'export', path('log.jsonl'))), /\d+ events written/);
+    const verdict = await expectSuccess(run('audit', 'verify', path('log.jsonl')));
     assert.match(verdict, /^complete and unchanged: \d+ events/);
     assert.ok(verdict.includes(key.fingerprint));
     const octets = readFileSync(path('log.jsonl'));
@@ -528,7 +546,7 @@ describe('audit', () => {
       now.mailDomains.map((d) => d.id),
       ['example.org'],
     );
-    const text = await good(run('audit', 'state'));
+    const text = await expectSuccess(run('audit', 'state'));
     assert.match(text, /^certificates: \d+$/m);
     assert.match(text, /Everything outgoing/);
     assert.doesNotMatch(text + JSON.stringify(now), /argon2|ciphertext/);
@@ -553,20 +571,20 @@ describe('audit', () => {
   it('shows what changed between two moments: who, when, why, and the rules line by line', async () => {
     const events = await json<{ kind: string; position: string }[]>(run('audit', '--json'));
     const added = events.filter((e) => e.kind === 'MailDomainAdded').at(-1)!;
-    const out = await good(run('audit', 'diff', '--from', String(Number(added.position) - 1)));
+    const out = await expectSuccess(run('audit', 'diff', '--from', String(Number(added.position) - 1)));
     assert.match(out, /^\+ mail domains: example\.org$/m);
     assert.match(out, /^\+ users: alice@example\.org$/m);
     assert.match(out, /^~ rules\n(.*\n)*? +- +- name: Outgoing\n +\+ +- name: Everything outgoing$/m);
     assert.match(out, /MailDomainAdded +cli +first day/);
     assert.match(out, /CertificateDistrusted +cli +phone call/);
     const distrusted = events.find((e) => e.kind === 'CertificateDistrusted')!.position;
-    const one = ['audit', 'diff', '--from', String(Number(distrusted) - 1), '--to', distrusted];
+    const diffArgs = ['audit', 'diff', '--from', String(Number(distrusted) - 1), '--to', distrusted];
     assert.match(
-      await good(run(...one)),
+      await expectSuccess(run(...diffArgs)),
       /^~ certificates: smime\/[0-9a-f]{64}\n +trust: "trusted" → "distrusted"/m,
     );
     assert.match(
-      await good(run('audit', 'diff', '--from', distrusted, '--to', distrusted)),
+      await expectSuccess(run('audit', 'diff', '--from', distrusted, '--to', distrusted)),
       /no differences/,
     );
     await refused(['audit', 'diff', '--from', distrusted, '--to', '1'], /before/);

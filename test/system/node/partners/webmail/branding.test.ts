@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { screenLogo } from '#node/formats/pdf/image/screen-logo.ts';
+import { scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
 import { testBrowser } from '../../../../support/e2e/browser.ts';
 import { accessible, fitsWidth } from '../../../../support/e2e/look.ts';
 import { type Visitor, visitorAt } from '../../../../support/gateway/webmail-stage.ts';
@@ -50,7 +50,7 @@ before(async () => {
     {
       organisation: 'Kanzlei Kern',
       colour: '#7a1428',
-      logo: screenLogo(largeLogo()),
+      logo: scaleLogoForScreen(largeLogo()),
       domains: ['kern.example'],
       url: `${stage.url}/`,
       footers,

@@ -138,8 +138,8 @@ describe('a mailbox', () => {
       mailOf('Files', `Content-Type: multipart/mixed; boundary=x\n\n${files.join('')}--x--\n`),
     );
     const page = await get(`/letters/${name}`);
-    for (const said of ['etc_passwd', 'invoicefdp.exe', '>a.pdf<', '>a (2).pdf<'])
-      assert.ok(page.includes(said), said);
+    for (const expected of ['etc_passwd', 'invoicefdp.exe', '>a.pdf<', '>a (2).pdf<'])
+      assert.ok(page.includes(expected), expected);
     const first = await stage.visitor.get(`/letters/${name}/files/0`);
     assert.match(first.headers.get('content-disposition') ?? '', /^attachment; filename="[^/"]+"/);
     assert.equal(first.headers.get('x-content-type-options'), 'nosniff');
@@ -210,8 +210,8 @@ describe('a mailbox', () => {
     );
     const later = await stage.signIn();
     const found = await (await later.get('/inbox?q=letter+199')).text();
-    const [, letter = ''] = /name="letter" value="([^"]+)"/.exec(found) ?? [];
-    await later.post('/delete', { token: await later.token('/inbox'), letter, sure: '1' });
+    const [, messageName = ''] = /name="letter" value="([^"]+)"/.exec(found) ?? [];
+    await later.post('/delete', { token: await later.token('/inbox'), letter: messageName, sure: '1' });
     assert.deepEqual(await catalogues(), []);
     assert.match(await (await later.get('/inbox?q=letter+199')).text(), /Found: 0/);
   });
@@ -222,7 +222,7 @@ describe('a mailbox', () => {
     for (const place of places) {
       const name = await stage.put(mail);
       const row = (await stage.store.item(stage.mailbox, name)) ?? assert.fail();
-      const path = stage.store.fileOf(stage.mailbox, row);
+      const path = stage.store.filePath(stage.mailbox, row);
       const octets = readFileSync(path);
       const at = (octets.length + place) % octets.length;
       octets.writeUInt8(octets.readUInt8(at) ^ 1, at);
@@ -252,8 +252,8 @@ describe('a mailbox', () => {
       const answer = await stage.visitor.get(`/letters/${name}`);
       const page = await answer.text();
       assert.equal(answer.status, 200, what);
-      const said = what === 'too deep' ? 'cannot be displayed here' : what;
-      assert.ok(page.includes(said) && page.length < 1_000_000, `${what}: ${page.length}`);
+      const expected = what === 'too deep' ? 'cannot be displayed here' : what;
+      assert.ok(page.includes(expected) && page.length < 1_000_000, `${what}: ${page.length}`);
     }
   });
 });

@@ -13,9 +13,9 @@ import { after, before, describe, it, mock } from 'node:test';
 import type { FastifyInstance } from 'fastify';
 import { SESSION_METHODS, type SessionPort } from '#node/partners/webmail/session/session-calls.ts';
 import { serveSession } from '#node/partners/webmail/session/session-server.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { Visitor } from '../../../../support/gateway/webmail-stage.ts';
 import { testServer } from '../../../../support/node/partners/webmail/link-stage.ts';
 import {
@@ -32,7 +32,7 @@ interface Route {
 
 const ODD = 'plimbavor';
 const OTHER = 'tom@elsewhere.example';
-const LETTER = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
+const MESSAGE = `From: "${ODD}" <anna@example.org>\nSubject: ${ODD}\nContent-Type: text/plain; name="${ODD}.txt"\n\n${ODD}\n`;
 
 /** The routes of all servers that `start` starts in this process. */
 async function routesOf(
@@ -44,7 +44,7 @@ async function routesOf(
     const { fastify } = message as { fastify: FastifyInstance };
     apps.push(fastify);
     fastify.addHook('onRoute', ({ method, url }) => {
-      for (const one of [method].flat()) routes.push({ method: one, url });
+      for (const verb of [method].flat()) routes.push({ method: verb, url });
     });
   };
   subscribe('fastify.initialization', follow);
@@ -60,12 +60,12 @@ describe('a webmail server', () => {
   let stage: MailboxStage;
   let routes: Route[] = [];
   let session: FastifyInstance;
-  let letter = '';
+  let messageName = '';
   let draft = '';
   const folder = storeFolder();
 
   before(async () => {
-    const door = await routesOf(async () => {
+    const frontEnd = await routesOf(async () => {
       stage = await mailboxStage();
     });
     // This mirrors a session process, whose timers would keep the test process alive.
@@ -76,13 +76,13 @@ describe('a webmail server', () => {
       serveSession(
         start as never,
         portClient<SessionPort>(SESSION_METHODS, () => assert.fail('asked')),
-        processLog('test'),
+        createProcessLog('test'),
       ),
     );
     mock.timers.reset();
     session = own.apps[0] ?? assert.fail();
-    routes = [...door.routes, ...own.routes];
-    letter = await stage.put(LETTER);
+    routes = [...frontEnd.routes, ...own.routes];
+    messageName = await stage.put(MESSAGE);
     await stage.visitor.get('/inbox');
     const page = await (await stage.visitor.get('/write')).text();
     const form = new FormData();
@@ -108,33 +108,33 @@ describe('a webmail server', () => {
   async function stand(): Promise<unknown> {
     const { store, mailbox, notes } = stage;
     const items = await store.items(mailbox);
-    const files = items.map((row) => readFileSync(store.fileOf(mailbox, row)).toString('base64'));
+    const files = items.map((row) => readFileSync(store.filePath(mailbox, row)).toString('base64'));
     return {
       owner: await store.mailbox(mailbox),
       items,
       files,
-      notes: notes.filter((one) => one.mailbox === mailbox),
+      notes: notes.filter((entry) => entry.mailbox === mailbox),
     };
   }
 
   const placeOf = (url: string): string =>
     url
       .replace(/:colour\([^)]*\)/, '123456')
-      .replace(':name', letter)
-      .replace(':letter', letter)
+      .replace(':name', messageName)
+      .replace(':letter', messageName)
       .replace(':mailbox', stage.mailbox)
-      .replace(':id', letter.slice(2))
+      .replace(':id', messageName.slice(2))
       .replace(/:\w+/, '0')
       .replace('*', '');
 
   /** Form bodies that refer to the mailbox in every possible way. */
   function bodiesOf(token: string): (URLSearchParams | FormData)[] {
     const id = String(1);
-    const said = {
+    const defaultFields = {
       token,
-      letter,
-      name: letter,
-      about: letter,
+      letter: messageName,
+      name: messageName,
+      about: messageName,
       draft,
       version: '1',
       id,
@@ -143,8 +143,8 @@ describe('a webmail server', () => {
     };
     const typed = { to: 'anna@example.org', message: 'x', password: `not ${PASSWORD}` };
     const form = new FormData();
-    for (const [name, value] of Object.entries({ ...said, ...typed })) form.append(name, value);
-    return [new URLSearchParams({ ...said, ...typed }), form];
+    for (const [name, value] of Object.entries({ ...defaultFields, ...typed })) form.append(name, value);
+    return [new URLSearchParams({ ...defaultFields, ...typed }), form];
   }
 
   async function askAll(
@@ -223,7 +223,7 @@ describe('a webmail server', () => {
     const link = await routesOf(async () => {
       server = await testServer();
     });
-    const { certificate, key } = await makeTlsIdentity('stranger', Date.now());
+    const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     try {
       for (const shown of [{}, { cert: certificate, key }])
         for (const { method, url } of link.routes) {

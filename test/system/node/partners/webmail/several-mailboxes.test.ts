@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { signInOrder } from '#node/partners/webmail/find-mailbox.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { accessChanger } from '#node/partners/webmail/recall.ts';
+import { createAccessChanger } from '#node/partners/webmail/recall.ts';
 import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
 import {
   ADDRESS,
@@ -61,7 +61,7 @@ describe('an address with two mailboxes', () => {
     assert.match(await pageAfterSignIn(address, PASSWORD), /Newer/);
     assert.match(await pageAfterSignIn(address, PASSWORD, `letters/${older}`), /Older/);
     const notes: Note[] = [];
-    const changeAccess = accessChanger(stage.store, (note) => void notes.push(note));
+    const changeAccess = createAccessChanger(stage.store, (note) => void notes.push(note));
     const recall = { server: 'dmz', requestedAtMs: Date.now(), change: { action: 'recall' } } as const;
     await changeAccess({ ...recall, mailbox: second.mailbox, name: older });
     await changeAccess({ ...recall, mailbox: first.mailbox, name: newer });

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { canonicalAddress, mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
+import { canonicalAddress, deriveMailboxName } from '#node/partners/webmail/front-end/visitor.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { visitorAt } from '../../../../support/gateway/webmail-stage.ts';
@@ -53,7 +53,7 @@ describe('signing in to webmail', () => {
 
   it('accepts an address with an umlaut both as typed and in its ASCII form', () => {
     const typed = ['Rita+case7@MÜLLER.example', 'rita+case7@xn--mller-kva.example'].map(canonicalAddress);
-    assert.equal(...(typed.map((address) => mailboxOf(address, 'a2V5')) as [string, string]));
+    assert.equal(...(typed.map((address) => deriveMailboxName(address, 'a2V5')) as [string, string]));
     assert.equal(canonicalAddress('no address'), 'no address');
   });
 
@@ -95,17 +95,17 @@ describe('signing in to webmail', () => {
   });
 
   it('gives the same response for a wrong password and an unknown account', async () => {
-    const told = async (address: string): Promise<string> => {
+    const failurePage = async (address: string): Promise<string> => {
       const answer = await visitorAt(stage.url).signIn(address, 'wrong');
       assert.equal(answer.status, 403);
       return (await answer.text()).replaceAll(address, '');
     };
-    assert.equal(await told(ADDRESS), await told('nobody@client.example'));
+    assert.equal(await failurePage(ADDRESS), await failurePage('nobody@client.example'));
   });
 
   it("rejects anonymous requests, other methods, other sites and other sessions' forms", async () => {
-    const [one, other] = [await stage.signIn(), await stage.signIn()];
-    const foreign = await other.token('/account');
+    const [first, second] = [await stage.signIn(), await stage.signIn()];
+    const foreign = await second.token('/account');
     const places = [
       'account',
       'account/second',
@@ -118,7 +118,7 @@ describe('signing in to webmail', () => {
     for (const place of places) {
       const page = await (await fetch(`${stage.url}/${place}`, cookieless)).text();
       assert.ok(page.includes('name="password"') && !page.includes(ADDRESS), place);
-      const posted = await one.post(`/${place}`, { token: foreign, password: PASSWORD });
+      const posted = await first.post(`/${place}`, { token: foreign, password: PASSWORD });
       assert.ok([403, 404].includes(posted.status) || place === 'second', `${place} ${posted.status}`);
       assert.equal((await fetch(`${stage.url}/${place}`, { method: 'DELETE' })).status, 404, place);
     }
@@ -129,19 +129,19 @@ describe('signing in to webmail', () => {
       body: new URLSearchParams(),
     });
     assert.equal(posted.status, 403);
-    assert.equal((await one.get('/account')).status, 200);
+    assert.equal((await first.get('/account')).status, 200);
   });
 
   it("lists the user's other sessions and ends them", async () => {
-    const [one, other] = [await stage.signIn(), await stage.signIn()];
-    const page = await (await one.get('/account')).text();
+    const [first, second] = [await stage.signIn(), await stage.signIn()];
+    const page = await (await first.get('/account')).text();
     const token = /name="token" value="([^"]+)"/.exec(page)?.[1] ?? '';
     for (const [, id = ''] of page.matchAll(/name="id" value="([^"]+)"/g))
-      await one.post('/account/end', { token, id });
-    assert.equal((await other.get('/inbox')).status, 401);
-    assert.equal((await one.get('/inbox')).status, 200);
-    assert.equal((await one.post('/sign-out', { token })).headers.get('location'), './signed-out');
-    assert.equal((await one.get('/inbox')).status, 401);
+      await first.post('/account/end', { token, id });
+    assert.equal((await second.get('/inbox')).status, 401);
+    assert.equal((await first.get('/inbox')).status, 200);
+    assert.equal((await first.post('/sign-out', { token })).headers.get('location'), './signed-out');
+    assert.equal((await first.get('/inbox')).status, 401);
   });
 
   it('asks for an authenticator code, accepts each one once, and accepts a recovery code', async () => {
@@ -183,17 +183,17 @@ describe('signing in to webmail', () => {
   });
 
   it('ends the other sessions when the password is changed', async () => {
-    const [one, other] = [await stage.signIn(), await stage.signIn()];
+    const [first, second] = [await stage.signIn(), await stage.signIn()];
     const chosen = 'seven hills under a green piano';
-    const token = await one.token('/password');
+    const token = await first.token('/password');
     const form = { token, password: chosen, again: chosen };
-    assert.equal((await one.post('/password', { ...form, current: 'not hers' })).status, 422);
-    assert.equal((await other.get('/inbox')).status, 200);
-    assert.equal((await one.post('/password', { ...form, current: PASSWORD })).status, 303);
-    assert.equal((await other.get('/inbox')).status, 401);
-    assert.equal((await one.get('/inbox')).status, 200);
+    assert.equal((await first.post('/password', { ...form, current: 'not hers' })).status, 422);
+    assert.equal((await second.get('/inbox')).status, 200);
+    assert.equal((await first.post('/password', { ...form, current: PASSWORD })).status, 303);
+    assert.equal((await second.get('/inbox')).status, 401);
+    assert.equal((await first.get('/inbox')).status, 200);
     const back = { token, current: chosen, password: PASSWORD, again: PASSWORD };
-    assert.equal((await one.post('/password', back)).status, 303);
+    assert.equal((await first.post('/password', back)).status, 303);
   });
 
   it('is required again after several wrong passwords in an open mailbox', async () => {
@@ -214,8 +214,8 @@ describe('signing in to webmail', () => {
     assert.equal((await visitor.post('/account/delete', { token, password: 'wrong' })).status, 403);
     assert.equal((await visitor.post('/account/delete', { token, password: PASSWORD })).status, 200);
     assert.deepEqual(await stage.store.items(stage.mailbox), []);
-    const told = stage.notes.map(({ note }) => note);
-    const last = new Set(told.slice(told.indexOf('closed')));
+    const notes = stage.notes.map(({ note }) => note);
+    const last = new Set(notes.slice(notes.indexOf('closed')));
     assert.deepEqual([...last], ['closed', 'ended'], 'a sender learns what was never read');
     assert.equal((await visitorAt(stage.url).signIn(ADDRESS, PASSWORD)).status, 403);
   });

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
-import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { openWebmailConnection } from '#node/mail/send/connections/webmail-connection.ts';
 import { NO_REQUIREMENT } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { mailboxOf } from '#node/partners/webmail/front-end/visitor.ts';
+import { deriveMailboxName } from '#node/partners/webmail/front-end/visitor.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
-import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { createTlsIdentity } from '#node/pki/tls/make-identity.ts';
 import type { WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -25,14 +25,14 @@ import {
   type TestCourier,
   testCourier,
 } from '../../../../support/node/partners/webmail/link-stage.ts';
-import { recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+import { mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
 import { commandOf, tracesIn, tracesInFolder, tracesInMemory, withChildren } from './search-traces.ts';
 
 const SOON_MS = 90_000;
 /** One marker occurs in all content, and the other in her passwords. */
 const [ODD, SECRET] = ['plimbavor', 'quornictul'];
 const MIA = `mia.${ODD}@client.example`;
-const TOLD = `told-${SECRET}-7391`;
+const INITIAL_PASSWORD = `told-${SECRET}-7391`;
 const CHOSEN = `green ${SECRET} over seven hills`;
 const WORDS = [ODD, SECRET];
 
@@ -47,13 +47,13 @@ after(async () => {
   await server?.remove();
 });
 
-async function deliver(way: WebmailRoute): Promise<void> {
+async function deliver(route: WebmailRoute): Promise<void> {
   const { privateKey, publicKey } = newBoxKey();
-  const lock = await lockWithPassword(TOLD, privateKey, false);
-  const mailbox = mailboxOf(MIA, settingsNamed().nameKey);
-  const record = recordOf(mailbox, { publicKey: publicKey.toString('base64url'), lock });
+  const lock = await encryptWithPassword(INITIAL_PASSWORD, privateKey, false);
+  const mailbox = deriveMailboxName(MIA, settingsNamed().nameKey);
+  const record = mailboxRecord(mailbox, { publicKey: publicKey.toString('base64url'), lock });
   const item = { name: 'm.1', atMs: Date.now(), expiresAtMs: Date.now() + 86_400_000_000 };
-  const told = Buffer.from(JSON.stringify({ v: 1, record, item } satisfies Delivery));
+  const deliveryJson = Buffer.from(JSON.stringify({ v: 1, record, item } satisfies Delivery));
   const mail = Buffer.from(
     `From: ${ODD} <anna@example.org>\r\nSubject: A ${ODD}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n--x\r\n\r\n` +
       `One ${ODD}.\r\n--x\r\nContent-Disposition: attachment; filename=${ODD}.txt\r\n\r\nIts ${ODD}.\r\n--x--\r\n`,
@@ -70,15 +70,15 @@ async function deliver(way: WebmailRoute): Promise<void> {
   };
   const sealer = new Sealer(publicKey);
   const length = Buffer.alloc(4);
-  length.writeUInt32BE(told.length);
+  length.writeUInt32BE(deliveryJson.length);
   const content = Buffer.concat([
     length,
-    told,
+    deliveryJson,
     ...sealer.begin(header),
     ...sealer.push(mail),
     ...sealer.end(),
   ]);
-  const { host, port } = way;
+  const { host, port } = route;
   const dialled = {
     socket: connect({ host, port }),
     hostname: host,
@@ -86,7 +86,7 @@ async function deliver(way: WebmailRoute): Promise<void> {
     port,
     requirement: NO_REQUIREMENT,
   };
-  const link = await openWebmailConnection(dialled, way, { idleTimeoutMs: 10_000 });
+  const link = await openWebmailConnection(dialled, route, { idleTimeoutMs: 10_000 });
   const { results: answers } = await link.deliver({ addresses: [MIA] } as never, content, content.length);
   link.drop();
   assert.equal(answers[0]?.outcome, 'accepted', JSON.stringify(answers));
@@ -95,15 +95,15 @@ async function deliver(way: WebmailRoute): Promise<void> {
 it('a webmail server keeps nothing readable of a user who has signed out', async () => {
   const token =
     parsePairingToken(/SGW1\.\S+/.exec(server.output())?.[0] ?? '') ?? assert.fail(server.output());
-  const { certificate, key } = await makeTlsIdentity('gateway', Date.now());
-  const way: WebmailRoute = { name: 'dmz', ...token, identity: { certificate, key } };
-  gateway.follow(way);
+  const { certificate, key } = await createTlsIdentity('gateway', Date.now());
+  const route: WebmailRoute = { name: 'dmz', ...token, identity: { certificate, key } };
+  gateway.follow(route);
   const isPaired = async (): Promise<boolean> => (await (await fetch(server.url)).text()).includes('Example');
   await until(isPaired, SOON_MS, server.output);
-  await deliver(way);
+  await deliver(route);
 
   const visitor = visitorAt(server.url);
-  assert.equal((await visitor.signIn(MIA, TOLD)).status, 303);
+  assert.equal((await visitor.signIn(MIA, INITIAL_PASSWORD)).status, 303);
   const form = { token: await visitor.token('/password'), password: CHOSEN, again: CHOSEN };
   assert.equal((await visitor.post('/password', form)).status, 303);
   assert.ok((await (await visitor.get('/inbox')).text()).includes(`A ${ODD}`));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PlannedBackups } from '#domain/admin/backup/backup-plan.ts';
-import { expiredBackups, isBackupOld, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
+import { expiredBackups, isBackupOverdue, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 
 /** A time in March 2027, which starts on a Monday. */
 const at = (day: number, hour: number, minute = 0): number => Date.UTC(2027, 2, day, hour, minute);
@@ -47,10 +47,10 @@ describe('the next backup', () => {
 
 describe('the last backup', () => {
   it('is overdue two hours after the next one was due, even if there has never been one', () => {
-    assert.equal(isBackupOld(every(24), at(2, 2), at(3, 4)), false);
-    assert.equal(isBackupOld(every(24), at(2, 2), at(3, 4, 1)), true);
-    assert.equal(isBackupOld(every(24), null, at(1, 11, 1)), true);
-    assert.equal(isBackupOld(every(0), null, at(30, 0)), false);
+    assert.equal(isBackupOverdue(every(24), at(2, 2), at(3, 4)), false);
+    assert.equal(isBackupOverdue(every(24), at(2, 2), at(3, 4, 1)), true);
+    assert.equal(isBackupOverdue(every(24), null, at(1, 11, 1)), true);
+    assert.equal(isBackupOverdue(every(0), null, at(30, 0)), false);
   });
 });
 

@@ -107,8 +107,8 @@ describe('a method that cannot work', () => {
       rule([encrypt(['smime', 'webmail'])], { when: { possible: 'smime' } }),
       rule([encrypt(['pdf', 'webmail'])]),
     ];
-    for (const each of unused)
-      assert.deepEqual(codes(ruleSet(each), { ...noServer, webmailUrl: LOOPBACK }), [], JSON.stringify(each));
+    for (const item of unused)
+      assert.deepEqual(codes(ruleSet(item), { ...noServer, webmailUrl: LOOPBACK }), [], JSON.stringify(item));
   });
 
   it('includes a sign-in by SMS without a provider, even while the server is missing too', () => {
@@ -251,7 +251,7 @@ describe('a signature from the built-in CA', () => {
       rule([{ ...SIGN, method: 'openpgp' }]),
       rule([{ ...SIGN, onlyIfTrusted: true }]),
     ];
-    for (const each of rules) assert.deepEqual(codes(ruleSet(each)), [], JSON.stringify(each));
+    for (const item of rules) assert.deepEqual(codes(ruleSet(item)), [], JSON.stringify(item));
     assert.deepEqual(codes(ruleSet(rule([SIGN])), { isDemo: true }), []);
   });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { linkProblem } from '#domain/admin/configuration-check/link-host.ts';
+import { findLinkProblem } from '#domain/admin/configuration-check/link-host.ts';
 
 const HOSTS: Readonly<Record<string, string>> = {
   loopback: `127.0.0.1:8445 127.8.9.10 127.1 2130706433 0x7f.1 0177.0.0.1 localhost LOCALHOST. mail.localhost
@@ -16,11 +16,11 @@ const HOSTS: Readonly<Record<string, string>> = {
 for (const [problem, hosts] of Object.entries(HOSTS)) {
   it(`recognises ${problem} hosts in any spelling`, () => {
     for (const host of hosts.split(/\s+/))
-      assert.equal(linkProblem(`https://${host}`) ?? 'public', problem, host);
+      assert.equal(findLinkProblem(`https://${host}`) ?? 'public', problem, host);
   });
 }
 
 it('reports plain HTTP, unless the host is the greater problem', () => {
-  assert.equal(linkProblem('http://secure.clinic.de/'), 'http');
-  assert.equal(linkProblem('http://127.0.0.1:8445/'), 'loopback');
+  assert.equal(findLinkProblem('http://secure.clinic.de/'), 'http');
+  assert.equal(findLinkProblem('http://127.0.0.1:8445/'), 'loopback');
 });

@@ -1,7 +1,7 @@
 /** What users type and paste into address fields. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
+import { splitAddressInput } from '#domain/formats/address/written-addresses.ts';
 
 describe('typed addresses', () => {
   for (const [text, expected] of [
@@ -23,16 +23,16 @@ describe('typed addresses', () => {
     ['localhost', ['localhost']],
     [' , ;', []],
   ] as const) {
-    it(JSON.stringify(text), () => assert.deepEqual(writtenAddresses(text), expected));
+    it(JSON.stringify(text), () => assert.deepEqual(splitAddressInput(text), expected));
   }
 
   it('stay in one piece if they are ambiguous, so that no parser accepts them', () => {
-    assert.deepEqual(writtenAddresses('Jo Doe'), ['Jo Doe']);
-    assert.deepEqual(writtenAddresses('Jo a@example.org'), ['Jo a@example.org']);
-    assert.deepEqual(writtenAddresses('boss@example.org <x@example.net>'), [
+    assert.deepEqual(splitAddressInput('Jo Doe'), ['Jo Doe']);
+    assert.deepEqual(splitAddressInput('Jo a@example.org'), ['Jo a@example.org']);
+    assert.deepEqual(splitAddressInput('boss@example.org <x@example.net>'), [
       'boss@example.org <x@example.net>',
     ]);
-    assert.deepEqual(writtenAddresses('a@exam ple.org'), ['a@exam ple.org']);
-    assert.deepEqual(writtenAddresses('a@example.org <'), ['a@example.org <']);
+    assert.deepEqual(splitAddressInput('a@exam ple.org'), ['a@exam ple.org']);
+    assert.deepEqual(splitAddressInput('a@example.org <'), ['a@example.org <']);
   });
 });

@@ -3,37 +3,37 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { prepareForSigning } from '#domain/formats/mime/canonical.ts';
-import { inspect, isSevenBit } from '#domain/formats/mime/findings.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { contentFields, entityPieces } from '#domain/formats/mime/split-header.ts';
+import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { contentFields, entityChunks } from '#domain/formats/mime/split-header.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import {
-  bytesOf,
   fixture,
   fixtureNames,
-  inPieces,
+  inChunks,
+  joinBytes,
+  joinText,
   mail,
   parsed,
-  textOf,
 } from '../../../../support/domain/formats/mime/fixture.ts';
 
 /** The part as it would be signed. */
 function prepared(bytes: Buffer, purpose: 'smime' | 'openpgp' = 'smime') {
-  const octets = octetsOf(bytes);
+  const octets = toOctets(bytes);
   const root = parsed(octets);
   const body = prepareForSigning(octets, root, purpose);
-  assert.equal(body.sizeBytes(), bytesOf(body.body()).length);
-  return { ...body, part: bytesOf(entityPieces(contentFields(root, body.encoding), body.body())) };
+  assert.equal(body.sizeBytes(), joinBytes(body.body()).length);
+  return { ...body, part: joinBytes(entityChunks(contentFields(root, body.encoding), body.body())) };
 }
 
 /** Types and decoded content of all leaves. */
 function contents(bytes: Buffer, entity: MimeEntity = parsed(bytes)): unknown[] {
-  return [...entitiesOf(entity)]
+  return [...walkEntities(entity)]
     .filter((e) => e.children.length === 0)
     .map((e) => [
       e.contentType.value,
-      bytesOf(decodedBody(octetsOf(bytes), e))
+      joinBytes(decodedBody(toOctets(bytes), e))
         .toString('latin1')
         .trimEnd(),
     ]);
@@ -50,9 +50,9 @@ describe('a body prepared for signing', () => {
     ]) {
       const bytes = fixture(name);
       const root = parsed(bytes);
-      const body = prepareForSigning(octetsOf(bytes), root, 'smime');
+      const body = prepareForSigning(toOctets(bytes), root, 'smime');
       assert.ok(body.unchanged && body.sevenBit && body.encoding === null, name);
-      assert.deepEqual(bytesOf(body.body()), bytes.subarray(root.bodyStart, root.end), name);
+      assert.deepEqual(joinBytes(body.body()), bytes.subarray(root.bodyStart, root.end), name);
     }
   });
   it('converts 8bit text to quoted-printable, and preserves every byte', () => {
@@ -82,10 +82,10 @@ describe('a body prepared for signing', () => {
     assert.deepEqual(contents(prepared(utf16).part), contents(utf16));
   });
   it('converts bare line endings in text to CRLF, and encodes lines longer than 998', () => {
-    assert.equal(textOf(prepared(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
+    assert.equal(joinText(prepared(Buffer.from('A: b\n\none\ntwo\r\n')).body()), 'one\r\ntwo\r\n');
     const long = prepared(mail(`Content-Type: text/html\n\n${'x'.repeat(2_000)}\n`));
     assert.equal(long.encoding, 'quoted-printable');
-    assert.ok(isSevenBit(inspect([long.part])));
+    assert.ok(isSevenBit(inspectForTransport([long.part])));
   });
   it('encodes trailing white space for OpenPGP only (RFC 3156 §5)', () => {
     const bytes = fixture('plain-7bit.eml');
@@ -104,22 +104,22 @@ describe('a body prepared for signing', () => {
   });
   it('escapes 8bit preambles and epilogues in place, and re-encodes 8bit file names', () => {
     const preamble = prepared(fixture('preamble-8bit.eml'));
-    assert.ok(preamble.sevenBit && isSevenBit(inspect([preamble.part])));
+    assert.ok(preamble.sevenBit && isSevenBit(inspectForTransport([preamble.part])));
     assert.match(preamble.part.toString(), /Programme.*\r\n--.*--\r\n.*Nachwort/s);
     assert.deepEqual(contents(preamble.part), contents(fixture('preamble-8bit.eml')));
     const names = prepared(fixture('raw-utf8-names.eml'));
-    assert.ok(names.sevenBit && isSevenBit(inspect([names.part])));
+    assert.ok(names.sevenBit && isSevenBit(inspectForTransport([names.part])));
     assert.equal(parsed(names.part).children[1]?.contentType.parameters.get('name'), 'Übersicht.pdf');
   });
   it('is the same however the message is chunked, and however often it is read', () => {
     for (const name of fixtureNames) {
       const bytes = fixture(name);
-      const octets = inPieces(bytes, 50);
+      const octets = inChunks(bytes, 50);
       const body = prepareForSigning(octets, parsed(octets), 'smime');
-      const once = bytesOf(body.body());
-      assert.deepEqual(bytesOf(body.body()), once, name);
+      const once = joinBytes(body.body());
+      assert.deepEqual(joinBytes(body.body()), once, name);
       assert.deepEqual(
-        bytesOf(prepareForSigning(octetsOf(bytes), parsed(bytes), 'smime').body()),
+        joinBytes(prepareForSigning(toOctets(bytes), parsed(bytes), 'smime').body()),
         once,
         name,
       );
@@ -137,7 +137,7 @@ describe('a body prepared for signing', () => {
       fc.property(mails, fc.constantFrom<'smime' | 'openpgp'>('smime', 'openpgp'), (bytes, purpose) => {
         const { part, sevenBit, unchanged } = prepared(bytes, purpose);
         const root = parsed(bytes);
-        if (sevenBit) assert.ok(isSevenBit(inspect([part.subarray(parsed(part).bodyStart)])));
+        if (sevenBit) assert.ok(isSevenBit(inspectForTransport([part.subarray(parsed(part).bodyStart)])));
         if (unchanged)
           assert.deepEqual(
             part.subarray(part.length - (root.end - root.bodyStart)),
@@ -165,7 +165,7 @@ describe('a base64 file prepared for signing', () => {
         ),
       );
       assert.deepEqual(contents(part), [['application/pdf', content]]);
-      assert.ok(isSevenBit(inspect([part])));
+      assert.ok(isSevenBit(inspectForTransport([part])));
     });
   }
 });

@@ -8,10 +8,16 @@ import {
   pkcs7Mime,
   pkcs7SignaturePart,
 } from '#domain/formats/mime/compose.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
-import { bytesOf, fixture, mail, parsed, textOf } from '../../../../support/domain/formats/mime/fixture.ts';
+import {
+  fixture,
+  joinBytes,
+  joinText,
+  mail,
+  parsed,
+} from '../../../../support/domain/formats/mime/fixture.ts';
 
 const outer = messageFields(parsed(fixture('outlook-mixed.eml')));
 const signed = mail('Content-Type: text/plain\n\nsigned text\n');
@@ -23,7 +29,7 @@ describe('a new structure', () => {
       pgpSignaturePart([Buffer.from('ARMOUR\r\n')]),
     ]) {
       const protocol = 'application/pkcs7-signature';
-      const bytes = bytesOf(
+      const bytes = joinBytes(
         multipartSigned(outer, { protocol, micalg: 'sha-256', boundary: 'b 1' }, [signed], signature),
       );
       const root = parsed(bytes);
@@ -37,28 +43,28 @@ describe('a new structure', () => {
         ],
       );
       assert.deepEqual(bytes.subarray(root.children[0]!.start, root.children[0]!.end), signed);
-      assert.match(textOf(decodedBody(octetsOf(bytes), root.children[1]!)), /^(DER|ARMOUR\r\n)$/);
+      assert.match(joinText(decodedBody(toOctets(bytes), root.children[1]!)), /^(DER|ARMOUR\r\n)$/);
     }
   });
   it("application/pkcs7-mime holds the content in base64, with the message's header fields outside", () => {
     const der = Buffer.alloc(5_000, 7);
-    const bytes = bytesOf(pkcs7Mime(outer, 'enveloped-data', [der]));
+    const bytes = joinBytes(pkcs7Mime(outer, 'enveloped-data', [der]));
     const root = parsed(bytes);
     assert.equal(root.contentType.value, 'application/pkcs7-mime');
     assert.equal(root.contentType.parameters.get('smime-type'), 'enveloped-data');
-    assert.deepEqual(bytesOf(decodedBody(octetsOf(bytes), root)), der);
+    assert.deepEqual(joinBytes(decodedBody(toOctets(bytes), root)), der);
     assert.equal(root.header.fields.filter((f) => f.key === 'content-type').length, 1);
     assert.equal(root.header.fields.filter((f) => f.key === 'mime-version').length, 1);
     assert.ok(root.header.fields.some((f) => f.key === 'subject'));
   });
   it('multipart/encrypted has the two parts of RFC 3156 §4', () => {
-    const bytes = bytesOf(pgpEncrypted(outer, 'xyz', [Buffer.from('-----BEGIN PGP MESSAGE-----\r\n')]));
+    const bytes = joinBytes(pgpEncrypted(outer, 'xyz', [Buffer.from('-----BEGIN PGP MESSAGE-----\r\n')]));
     const root = parsed(bytes);
     assert.deepEqual(
       root.children.map((c) => c.contentType.value),
       ['application/pgp-encrypted', 'application/octet-stream'],
     );
-    assert.equal(textOf(decodedBody(octetsOf(bytes), root.children[0]!)), 'Version: 1\r\n');
+    assert.equal(joinText(decodedBody(toOctets(bytes), root.children[0]!)), 'Version: 1\r\n');
   });
   it('adds a missing MIME-Version, and a missing line ending after the last field', () => {
     assert.equal(

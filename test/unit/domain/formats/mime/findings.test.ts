@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { inspect, isSevenBit, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { bytesOf, inPieces } from '../../../../support/domain/formats/mime/fixture.ts';
+import { inspectForTransport, isSevenBit, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { inChunks, joinBytes } from '../../../../support/domain/formats/mime/fixture.ts';
 
 /** A simple reference implementation that works on the whole text. */
 function simply(text: string) {
@@ -40,7 +40,10 @@ describe('findings', () => {
     await fc.assert(
       fc.property(fc.array(unit, { maxLength: 25 }), fc.integer({ min: 1, max: 600 }), (parts, size) => {
         const text = parts.join('');
-        assert.deepEqual(inspect(inPieces(Buffer.from(text, 'latin1'), size).chunks()), simply(text));
+        assert.deepEqual(
+          inspectForTransport(inChunks(Buffer.from(text, 'latin1'), size).chunks()),
+          simply(text),
+        );
       }),
       { seed: 7, numRuns: 5_000 },
     );
@@ -51,29 +54,35 @@ describe('findings', () => {
       for (let octet = 0; octet < 256; octet++) {
         const bytes = Buffer.from(plain).fill(octet, at, at + 1);
         const text = bytes.toString('latin1');
-        assert.deepEqual(inspect([bytes]), simply(text));
-        assert.equal(bytesOf(lineEndsToCrlf([bytes])).toString('latin1'), text.replace(/\r\n?|\n/g, '\r\n'));
+        assert.deepEqual(inspectForTransport([bytes]), simply(text));
+        assert.equal(
+          joinBytes(lineEndsToCrlf([bytes])).toString('latin1'),
+          text.replace(/\r\n?|\n/g, '\r\n'),
+        );
       }
     }
     for (const length of [997, 998, 999])
-      assert.equal(inspect([Buffer.from(`a\r\n${'x'.repeat(length)}\r\nb\r\n`)]).hasLongLine, length > 998);
+      assert.equal(
+        inspectForTransport([Buffer.from(`a\r\n${'x'.repeat(length)}\r\nb\r\n`)]).hasLongLine,
+        length > 998,
+      );
   });
   it('identify 7bit data (RFC 2045 §2.7)', () => {
-    assert.equal(isSevenBit(inspect([Buffer.from(`${'x'.repeat(998)}\r\n`)])), true);
+    assert.equal(isSevenBit(inspectForTransport([Buffer.from(`${'x'.repeat(998)}\r\n`)])), true);
     for (const text of [`${'x'.repeat(999)}\r\n`, 'ü', 'a\nb', 'a\rb', 'a\u0000', 'a\r']) {
-      assert.equal(isSevenBit(inspect([Buffer.from(text)])), false, text.slice(0, 5));
+      assert.equal(isSevenBit(inspectForTransport([Buffer.from(text)])), false, text.slice(0, 5));
     }
   });
   it('about line endings are repaired without changing anything else', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'words', '\r', '\n', '\r\n'), maxLength: 40 });
     await fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 30 }), (value, size) => {
-        const mended = bytesOf(lineEndsToCrlf(inPieces(Buffer.from(value), size).chunks())).toString();
+        const mended = joinBytes(lineEndsToCrlf(inChunks(Buffer.from(value), size).chunks())).toString();
         assert.equal(mended, value.replace(/\r\n|\r|\n/g, '\r\n'));
       }),
       { seed: 8, numRuns: 3_000 },
     );
     const large = 'a\r\nb\n'.repeat(70_000);
-    assert.equal(bytesOf(lineEndsToCrlf([Buffer.from(large)])).toString(), 'a\r\nb\r\n'.repeat(70_000));
+    assert.equal(joinBytes(lineEndsToCrlf([Buffer.from(large)])).toString(), 'a\r\nb\r\n'.repeat(70_000));
   });
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as fc from 'fast-check';
 import { parseWithKnownBody } from '#domain/formats/mime/known-body.ts';
-import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
-import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { fixture, fixtureNames, mail, parsed } from '../../../../support/domain/formats/mime/fixture.ts';
 
 const plain = ({ header, children, ...rest }: MimeEntity): unknown => ({
@@ -18,7 +18,7 @@ const plain = ({ header, children, ...rest }: MimeEntity): unknown => ({
 
 /** Returns whether the body was left unread. */
 function assertSameTree(header: Uint8Array, bytes: Buffer, known: MimeEntity): boolean {
-  const whole = octetsOf(Buffer.concat([header, bytes.subarray(known.bodyStart, known.end)]));
+  const whole = toOctets(Buffer.concat([header, bytes.subarray(known.bodyStart, known.end)]));
   let readTo = 0;
   const watched: Octets = {
     ...whole,
@@ -66,7 +66,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
   await fc.assert(
     fc.property(mails, fields, fields, (message, before, after) => {
       const bytes = Buffer.from(message);
-      for (const known of entitiesOf(parsed(bytes))) {
+      for (const known of walkEntities(parsed(bytes))) {
         const own = message.slice(known.start, known.headerEnd);
         for (const header of [
           message.slice(known.start, known.bodyStart),
@@ -84,7 +84,7 @@ it('gives the tree of a full parse for any header on the body of any part', asyn
 it('gives the tree of a full parse for real messages', () => {
   for (const name of fixtureNames) {
     const bytes = fixture(name);
-    for (const known of entitiesOf(parsed(bytes)))
+    for (const known of walkEntities(parsed(bytes)))
       assertSameTree(
         Buffer.concat([mail('X-New: 1\n'), bytes.subarray(known.start, known.bodyStart)]),
         bytes,

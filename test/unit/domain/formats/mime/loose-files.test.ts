@@ -1,9 +1,9 @@
 /** Which files can be detached from a message without changing anything else. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fileLabel, fileNameOf } from '#domain/formats/mime/attachment.ts';
-import { detachableFiles, withoutFiles } from '#domain/formats/mime/loose-files.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { fileLabel, getFileName } from '#domain/formats/mime/attachment.ts';
+import { detachFiles, findDetachableFiles } from '#domain/formats/mime/loose-files.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 
 const file = (name: string): string =>
@@ -18,14 +18,14 @@ function multipart(type: string, ...parts: readonly string[]): string {
 
 /** Returns the names of the detachable files, and the message without those in `out`. */
 function without(mail: string, ...out: readonly string[]): { loose: string[]; rest: string } {
-  const octets = octetsOf(Buffer.from(mail));
+  const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const loose = detachableFiles(parsed.mail);
-  const files = new Set(loose.filter((part) => out.includes(fileNameOf(part))));
-  const made = withoutFiles(octets, parsed.mail, files);
+  const loose = findDetachableFiles(parsed.mail);
+  const files = new Set(loose.filter((part) => out.includes(getFileName(part))));
+  const made = detachFiles(octets, parsed.mail, files);
   return {
-    loose: loose.map(fileNameOf).filter((name) => name !== ''),
+    loose: loose.map(getFileName).filter((name) => name !== ''),
     rest: Buffer.concat([...made.octets.chunks()]).toString(),
   };
 }
@@ -53,7 +53,7 @@ describe('a file in a message', () => {
 
   it("gets a name that cannot be mistaken for the gateway's own text", () => {
     const parsed = parseMime(
-      octetsOf(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
+      toOctets(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
     );
     assert.ok(parsed.kind === 'continue');
     assert.match(fileLabel(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { isMbox, type MboxQuoting, mboxMessages } from '#domain/formats/mime/mbox.ts';
+import { isMbox, type MboxQuoting, readMboxMessages } from '#domain/formats/mime/mbox.ts';
 
 const FROM = 'From bob@partner.example Mon Nov 23 10:00:00 2026';
 
@@ -10,7 +10,9 @@ function read(file: string, { quoting = 'mboxrd' as MboxQuoting, chunkBytes = 7,
   const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, i) =>
     bytes.subarray(i * chunkBytes, (i + 1) * chunkBytes),
   );
-  return [...mboxMessages(chunks, quoting, bytesMax)].map((message) => message?.toString('latin1') ?? null);
+  return [...readMboxMessages(chunks, quoting, bytesMax)].map(
+    (message) => message?.toString('latin1') ?? null,
+  );
 }
 
 describe('an mbox file', () => {
@@ -27,7 +29,7 @@ describe('an mbox file', () => {
       for (let i = 0; i < 30; i++) yield chunk;
       grownBytes = process.memoryUsage().heapUsed - before;
     }
-    assert.equal([...mboxMessages(chunks(), 'mboxrd', Infinity)][0]?.length, 3_000_010);
+    assert.equal([...readMboxMessages(chunks(), 'mboxrd', Infinity)][0]?.length, 3_000_010);
     assert.ok(grownBytes < 150_000_000, `${grownBytes} bytes`);
   });
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { endOfPlainLines, viewOf } from '#domain/formats/mime/plain-lines.ts';
+import { endOfPlainLines, toDataView } from '#domain/formats/mime/plain-lines.ts';
 
 /** The text does not start at the beginning of its buffer. */
 const skipped = (text: Buffer): number =>
-  endOfPlainLines(viewOf(Buffer.concat([Buffer.from('\0\n'), text]).subarray(2)), 0, text.length);
+  endOfPlainLines(toDataView(Buffer.concat([Buffer.from('\0\n'), text]).subarray(2)), 0, text.length);
 
 describe('skipping lines of equal length', () => {
   const linesOf = (width: number, count: number) => Buffer.from(`${'A'.repeat(width)}\r\n`.repeat(count));

@@ -70,10 +70,10 @@ describe('a raw field', () => {
       'To: =?UTF-8?B?SsO2cmc=?= <jörg@xn--bcher-kva.example>\r\n'); // biome-ignore format: two texts
   });
   it('is folded if it is too long, with the same content', () => {
-    const people = Array.from({ length: 900 }, (_, i) => `"Last, First ${i}" <user${i}@example.org>`);
+    const mailboxes = Array.from({ length: 900 }, (_, i) => `"Last, First ${i}" <user${i}@example.org>`);
     const cases = [
-      `To: ${people.join(',')}`,
-      `To: ${people.join(', ')}`,
+      `To: ${mailboxes.join(',')}`,
+      `To: ${mailboxes.join(', ')}`,
       `References: ${'<id@example.org>'.repeat(300)}`,
       `Subject: ${'word '.repeat(900).trim()}`,
       `Subject: ${'x'.repeat(5_000)}`,

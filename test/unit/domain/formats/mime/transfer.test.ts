@@ -3,27 +3,27 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { base64Size, decodeBase64, encodeBase64 } from '#domain/formats/mime/base64.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import {
-  bytesOf,
   fixture,
-  inPieces,
+  inChunks,
+  joinBytes,
+  joinText,
   parsed,
-  textOf,
 } from '../../../../support/domain/formats/mime/fixture.ts';
 
 const octets = fc.uint8Array({ maxLength: 700 });
 const pieceBytes = fc.integer({ min: 1, max: 130 });
-const base64Text = (text: string) => textOf(decodeBase64([Buffer.from(text)]));
-const quotedText = (text: string) => textOf(decodeQuotedPrintable([Buffer.from(text)]));
+const base64Text = (text: string) => joinText(decodeBase64([Buffer.from(text)]));
+const quotedText = (text: string) => joinText(decodeQuotedPrintable([Buffer.from(text)]));
 
 describe('base64', () => {
   it("matches Node's output, in lines of 76 characters", async () => {
     await fc.assert(
       fc.property(octets, pieceBytes, (bytes, size) => {
-        const lines = textOf(encodeBase64(inPieces(bytes, size).chunks()));
+        const lines = joinText(encodeBase64(inChunks(bytes, size).chunks()));
         assert.equal(lines.replaceAll('\r\n', ''), Buffer.from(bytes).toString('base64'));
         assert.equal(base64Size(bytes.length), lines.length);
         for (const line of lines.split('\r\n').slice(0, -2)) assert.equal(line.length, 76);
@@ -52,7 +52,7 @@ describe('base64', () => {
             .toString('base64')
             .replace(new RegExp(`.{${chars}}`, 'g'), `$&${end}`);
           assert.deepEqual(
-            bytesOf(decodeBase64(inPieces(Buffer.from(text), size).chunks())),
+            joinBytes(decodeBase64(inChunks(Buffer.from(text), size).chunks())),
             Buffer.from(bytes),
           );
         },
@@ -60,8 +60,11 @@ describe('base64', () => {
       { seed: 65, numRuns: 3_000 },
     );
     const large = Buffer.alloc(300_000, 'large body ');
-    assert.deepEqual(bytesOf(decodeBase64(inPieces(bytesOf(encodeBase64([large])), 65_536).chunks())), large);
-    assert.deepEqual(bytesOf(decodeBase64([Buffer.from(large.toString('base64'))])), large);
+    assert.deepEqual(
+      joinBytes(decodeBase64(inChunks(joinBytes(encodeBase64([large])), 65_536).chunks())),
+      large,
+    );
+    assert.deepEqual(joinBytes(decodeBase64([Buffer.from(large.toString('base64'))])), large);
   });
   it('accepts the deviations found in real mail', () => {
     assert.equal(base64Text('SGFs bG8=\r\n'), 'Hallo');
@@ -88,7 +91,7 @@ describe('base64', () => {
     await fc.assert(
       fc.property(fc.oneof(some, lines), pieceBytes, (list, size) => {
         const bytes = Uint8Array.from(list);
-        assert.deepEqual(bytesOf(decodeBase64(inPieces(bytes, size).chunks())), simple(bytes));
+        assert.deepEqual(joinBytes(decodeBase64(inChunks(bytes, size).chunks())), simple(bytes));
       }),
       { seed: 66, numRuns: 5_000 },
     );
@@ -107,14 +110,14 @@ describe('quoted-printable', () => {
     );
     await fc.assert(
       fc.property(texts, pieceBytes, (bytes, size) => {
-        const encoded = bytesOf(encodeQuotedPrintable(inPieces(bytes, size).chunks()));
+        const encoded = joinBytes(encodeQuotedPrintable(inChunks(bytes, size).chunks()));
         for (const line of encoded.toString('latin1').split('\r\n')) {
           assert.ok(line.length <= 76);
           assert.match(line, /^[\x20-\x7e\t]*$/);
           assert.doesNotMatch(line, /^(From |\.|--)|[ \t]$/);
         }
         assert.deepEqual(
-          bytesOf(decodeQuotedPrintable(inPieces(encoded, size).chunks())),
+          joinBytes(decodeQuotedPrintable(inChunks(encoded, size).chunks())),
           Buffer.from(bytes),
         );
       }),
@@ -140,10 +143,10 @@ describe('the content of a part', () => {
   it('is its body without the transfer encoding', () => {
     const bytes = fixture('outlook-mixed.eml');
     const leaf = parsed(bytes).children[0]!.children[0]!;
-    const text = bytesOf(decodedBody(octetsOf(bytes), leaf)).toString('latin1');
+    const text = joinBytes(decodedBody(toOctets(bytes), leaf)).toString('latin1');
     assert.ok(text.startsWith('Grüße, die Tabelle') && text.includes('weich umbrochen.\r\n'));
     const table = parsed(bytes).children[1]!;
-    assert.equal(bytesOf(decodedBody(octetsOf(bytes), table)).toString('hex', 0, 8), 'd0cf11e0a1b11ae1');
+    assert.equal(joinBytes(decodedBody(toOctets(bytes), table)).toString('hex', 0, 8), 'd0cf11e0a1b11ae1');
   });
 });
 
@@ -153,10 +156,10 @@ describe('the start of a body', () => {
     await fc.assert(
       fc.property(octets, fc.constantFrom('base64', 'binary'), (content, encoding) => {
         const header = Buffer.from(`Content-Transfer-Encoding: ${encoding}\r\n\r\n`);
-        const bytes = Buffer.concat([header, bytesOf(encodings[encoding]([content]))]);
-        const pieces = [...decodedPrefix(octetsOf(bytes), parsed(bytes))];
+        const bytes = Buffer.concat([header, joinBytes(encodings[encoding]([content]))]);
+        const pieces = [...decodedPrefix(toOctets(bytes), parsed(bytes))];
         assert.ok((pieces[0]?.length ?? 0) <= 256);
-        assert.deepEqual(bytesOf(pieces), Buffer.from(content));
+        assert.deepEqual(joinBytes(pieces), Buffer.from(content));
       }),
       { seed: 66, numRuns: 300 },
     );
@@ -167,7 +170,7 @@ describe('uuencode', () => {
   const FILE = 'begin 644 a.bin\r\n#86)C\r\n#_P\r\n`\r\nend\r\n';
   function decoded(body: string, label: string, size: number): string {
     const bytes = Buffer.from(`Content-Transfer-Encoding: ${label}\r\n\r\n${body}`);
-    return bytesOf(decodedBody(inPieces(bytes, size), parsed(bytes))).toString('latin1');
+    return joinBytes(decodedBody(inChunks(bytes, size), parsed(bytes))).toString('latin1');
   }
 
   it('is decoded under each label, also without its trailing spaces', () => {

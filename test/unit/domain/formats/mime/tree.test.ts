@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { DEPTH_MAX, entitiesOf, type MimeEntity, PARTS_MAX, parseMime } from '#domain/formats/mime/tree.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { DEPTH_MAX, type MimeEntity, PARTS_MAX, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import {
   fixture,
   fixtureNames,
-  inPieces,
+  inChunks,
   mail,
   parsed,
 } from '../../../../support/domain/formats/mime/fixture.ts';
@@ -79,7 +79,7 @@ describe('the MIME tree', () => {
     );
     assert.equal(bytes.toString('latin1', root.epilogueStart, root.end), '\r\n\r\n');
     assert.deepEqual(
-      [...entitiesOf(root)].map((e) => e.contentType.value),
+      [...walkEntities(root)].map((e) => e.contentType.value),
       ['multipart/mixed', 'multipart/alternative', 'text/plain', 'text/html', 'application/vnd.ms-excel'],
     );
     assert.equal(root.children[1]?.encoding, 'base64');
@@ -153,7 +153,7 @@ describe('the MIME tree', () => {
 
 describe('the limits of the MIME tree', () => {
   const tooComplex = (bytes: Buffer, detail: RegExp): void => {
-    const result = parseMime(octetsOf(bytes));
+    const result = parseMime(toOctets(bytes));
     assert.ok(result.kind === 'failed' && result.name === 'too-complex');
     assert.match(result.detail, detail);
   };
@@ -163,7 +163,7 @@ describe('the limits of the MIME tree', () => {
       for (let i = 1; i < depth; i += 1) text += `Content-Type: multipart/mixed; boundary=b${i}\n\n--b${i}\n`;
       return mail(`${text}\nleaf\n`);
     };
-    assert.equal([...entitiesOf(parsed(nested(DEPTH_MAX)))].length, DEPTH_MAX);
+    assert.equal([...walkEntities(parsed(nested(DEPTH_MAX)))].length, DEPTH_MAX);
     tooComplex(nested(DEPTH_MAX + 1), /deeper/);
     tooComplex(mail('Content-Type: message/rfc822\n\n'.repeat(DEPTH_MAX + 1)), /deeper/);
   });
@@ -189,8 +189,8 @@ describe('the limits of the MIME tree', () => {
     const hostile = ['\n--', '\n--a', '--a\n', '\n', '-', '\r', '\n--b', '\n--ab\n', '--\n', '\n\n--a\r'];
     for (const piece of hostile) {
       const body = piece.repeat(Math.ceil(2_000_000 / piece.length));
-      parseMime(octetsOf(Buffer.from(`Content-Type: multipart/mixed; boundary=a\r\n\r\n${body}`)));
-      parseMime(inPieces(Buffer.from(`Content-Type: multipart/mixed; boundary=a\r\n\r\n${body}`), 65_536));
+      parseMime(toOctets(Buffer.from(`Content-Type: multipart/mixed; boundary=a\r\n\r\n${body}`)));
+      parseMime(inChunks(Buffer.from(`Content-Type: multipart/mixed; boundary=a\r\n\r\n${body}`), 65_536));
     }
     assert.ok(process.cpuUsage(started).user < 20_000_000);
   });
@@ -220,14 +220,14 @@ describe('properties of the tree', () => {
     ]; // biome-ignore format: a row
     await fc.assert(
       fc.property(mails, fc.integer({ min: 1, max: 50 }), (bytes, pieceBytes) => {
-        assert.deepEqual(offsets(parsed(inPieces(bytes, pieceBytes))), offsets(parsed(bytes)));
+        assert.deepEqual(offsets(parsed(inChunks(bytes, pieceBytes))), offsets(parsed(bytes)));
       }),
       { seed: 24, numRuns: 4_000 },
     );
     for (const name of fixtureNames) {
       const bytes = fixture(name);
       for (const pieceBytes of [1, 2, 3, 7, 64, 1000]) {
-        assert.deepEqual(offsets(parsed(inPieces(bytes, pieceBytes))), offsets(parsed(bytes)), name);
+        assert.deepEqual(offsets(parsed(inChunks(bytes, pieceBytes))), offsets(parsed(bytes)), name);
       }
       assertPartition(parsed(bytes), bytes.length);
     }

@@ -1,17 +1,21 @@
 /** Converts Outlook's `winmail.dat` to ordinary parts, and leaves unreadable content unchanged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
 import { compressRtf } from '../../../../support/domain/formats/tnef/compress-rtf.ts';
 import {
   appointment,
-  tnefOf,
+  simpleTnef,
   unicode,
   writeTnef,
 } from '../../../../support/domain/formats/tnef/tnef-file.ts';
-import { outlookMail, unpackedOf, winmailPart } from '../../../../support/domain/formats/tnef/unpacked.ts';
+import {
+  outlookMail,
+  unpackAndSummarise,
+  winmailPart,
+} from '../../../../support/domain/formats/tnef/unpacked.ts';
 
 const LONG_NAME = 'Preisliste für Möbel 2027 – Größen.pdf';
 const FILES = [
@@ -30,16 +34,16 @@ describe('a winmail.dat', () => {
   it('that holds an encrypted message does not replace the text next to it', () => {
     const files = [{ title: 'smime.p7m', content: Buffer.from('3000', 'hex') }];
     const file = writeTnef({ messageClass: 'IPM.Note.SMIME', files });
-    assert.equal(unpackedOf(outlookMail(file, '')).shape, 'application/pkcs7-mime smime.p7m');
+    assert.equal(unpackAndSummarise(outlookMail(file, '')).shape, 'application/pkcs7-mime smime.p7m');
     assert.equal(
-      unpackedOf(outlookMail(file, 'A disclaimer')).shape,
+      unpackAndSummarise(outlookMail(file, 'A disclaimer')).shape,
       'multipart/mixed(text/plain, application/pkcs7-mime smime.p7m)',
     );
   });
 
   it('is replaced by its files, with their long names, and all other bytes are unchanged', () => {
-    const mail = outlookMail(tnefOf('See the list.', FILES), 'See the list.');
-    const seen = unpackedOf(mail);
+    const mail = outlookMail(simpleTnef('See the list.', FILES), 'See the list.');
+    const seen = unpackAndSummarise(mail);
     assert.equal(
       seen.shape,
       `multipart/mixed(text/plain, application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
@@ -47,11 +51,11 @@ describe('a winmail.dat', () => {
     assert.equal(seen.content(LONG_NAME).toString(), '%PDF the list');
     assert.deepEqual(seen.notes, UNPACKED);
     const head = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
-    assert.deepEqual(Buffer.from(gather(seen.octets.chunks(0, head))), mail.subarray(0, head));
+    assert.deepEqual(Buffer.from(concatChunks(seen.octets.chunks(0, head))), mail.subarray(0, head));
   });
 
   it('that is the whole message becomes its text and files, under the same header', () => {
-    const seen = unpackedOf(outlookMail(tnefOf('Grüße aus Köln', FILES.slice(1)), null));
+    const seen = unpackAndSummarise(outlookMail(simpleTnef('Grüße aus Köln', FILES.slice(1)), null));
     assert.equal(seen.shape, 'multipart/mixed(text/plain, image/jpeg photo.jpg)');
     assert.equal(seen.content('text/plain').toString(), 'Grüße aus Köln');
     assert.equal(seen.field('multipart/mixed', 'subject'), 'Prices');
@@ -65,7 +69,7 @@ describe('a winmail.dat', () => {
       content: Buffer.from('PNG'),
     };
     const file = writeTnef({ rtf: Buffer.from(FROM_HTML, 'latin1'), files: [logo, ...FILES] });
-    const seen = unpackedOf(outlookMail(file, 'Grüße при €5& more [cid:logo@1]'));
+    const seen = unpackAndSummarise(outlookMail(file, 'Grüße при €5& more [cid:logo@1]'));
     assert.equal(
       seen.shape,
       `multipart/mixed(multipart/alternative(text/plain, multipart/related(text/html, image/png logo.png)), application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
@@ -80,7 +84,7 @@ describe('a winmail.dat', () => {
 
   it('yields natively stored HTML in its own code page', () => {
     const html = Buffer.concat([Buffer.from('<p>'), Buffer.from([0xcf, 0xf0, 0xe8]), Buffer.from('</p>')]);
-    const seen = unpackedOf(outlookMail(writeTnef({ html, codePage: 1251 }), null));
+    const seen = unpackAndSummarise(outlookMail(writeTnef({ html, codePage: 1251 }), null));
     assert.equal(seen.shape, 'text/html');
     assert.deepEqual(seen.content('text/html'), html);
     assert.match(seen.field('text/html', 'content-type') ?? '', /charset=windows-1251/);
@@ -90,7 +94,7 @@ describe('a winmail.dat', () => {
     const rtf = String.raw`{\rtf1\ansi{\colortbl;\red255\green0\blue0;}\pard\b Bold\b0  and \cf1 red\cf0  a<b\par
 {\field{\*\fldinst HYPERLINK "https://example.org/"}{\fldrslt link}}{\field{\*\fldinst HYPERLINK "javascript:x"}{\fldrslt bad}}\par
 \trowd\intbl one\cell two\cell\row\pard end\par}`;
-    const html = unpackedOf(outlookMail(writeTnef({ rtf: Buffer.from(rtf) }), null))
+    const html = unpackAndSummarise(outlookMail(writeTnef({ rtf: Buffer.from(rtf) }), null))
       .content('text/html')
       .toString();
     assert.match(html, /<div><b>Bold<\/b> and <span style="color:#ff0000">red<\/span> a&lt;b<\/div>/);
@@ -100,15 +104,17 @@ describe('a winmail.dat', () => {
 
   it('ignores an unknown RTF control word that is also the name of an object member', () => {
     const rtf = Buffer.from(String.raw`{\rtf1\ansi\b one\b0 \constructor  two\par}`);
-    const html = unpackedOf(outlookMail(writeTnef({ rtf }), null)).content('text/html');
+    const html = unpackAndSummarise(outlookMail(writeTnef({ rtf }), null)).content('text/html');
     assert.match(html.toString(), /<b>one<\/b> two/);
   });
 
   it('keeps a text that differs, so that nothing the author wrote is hidden', () => {
-    const seen = unpackedOf(outlookMail(tnefOf('The text in Outlook', []), 'A note of another server'));
+    const seen = unpackAndSummarise(
+      outlookMail(simpleTnef('The text in Outlook', []), 'A note of another server'),
+    );
     assert.equal(seen.shape, 'multipart/mixed(text/plain, text/plain)');
     assert.equal(
-      unpackedOf(outlookMail(tnefOf('Only here', []), ' \r\n')).shape,
+      unpackAndSummarise(outlookMail(simpleTnef('Only here', []), ' \r\n')).shape,
       'multipart/mixed(text/plain)',
     );
   });
@@ -121,7 +127,7 @@ describe('a winmail.dat', () => {
       properties: [unicode(0x0042, 'Lee Müller'), unicode(0x5d02, 'lee@example.org')],
       files: FILES.slice(0, 1),
     };
-    const seen = unpackedOf(
+    const seen = unpackAndSummarise(
       outlookMail(writeTnef({ messages: [{ name: 'Fwd', message: inner }] }), 'See below'),
     );
     assert.equal(
@@ -129,7 +135,7 @@ describe('a winmail.dat', () => {
       `multipart/mixed(text/plain, message/rfc822 Fwd.eml(multipart/mixed(text/plain, application/pdf ${LONG_NAME})))`,
     );
     assert.match(
-      Buffer.from(gather(seen.octets.chunks())).toString(),
+      Buffer.from(concatChunks(seen.octets.chunks())).toString(),
       /From: =\?UTF-8\?B\?TGVlIE3DvGxsZXI=\?= <lee@example.org>/,
     );
   });
@@ -147,7 +153,7 @@ describe('a meeting in winmail.dat', () => {
     });
 
   it('becomes a standard calendar part', () => {
-    const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'));
+    const seen = unpackAndSummarise(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq'), 'Bring the list'));
     assert.equal(seen.shape, 'multipart/mixed(multipart/alternative(text/plain, text/calendar))');
     const calendar = seen.content('text/calendar').toString().replaceAll('\r\n ', '');
     for (const line of [
@@ -165,7 +171,7 @@ describe('a meeting in winmail.dat', () => {
   });
 
   it('may be a reply', () => {
-    const calendar = unpackedOf(outlookMail(meeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
+    const calendar = unpackAndSummarise(outlookMail(meeting('IPM.Schedule.Meeting.Resp.Pos'), 'x'))
       .content('text/calendar')
       .toString();
     assert.match(
@@ -175,7 +181,9 @@ describe('a meeting in winmail.dat', () => {
   });
 
   it('stays in winmail.dat next to its text if it is recurring, and the trace says so', () => {
-    const seen = unpackedOf(outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'));
+    const seen = unpackAndSummarise(
+      outlookMail(meeting('IPM.Microsoft Schedule.MtgReq', true), 'Bring the list'),
+    );
     assert.equal(seen.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
     assert.match(
       seen.notes[0] ?? '',
@@ -186,11 +194,11 @@ describe('a meeting in winmail.dat', () => {
 
 describe('unreadable content', () => {
   const kept = (mail: Buffer): readonly string[] => {
-    const seen = unpackedOf(mail);
-    assert.deepEqual(Buffer.from(gather(seen.octets.chunks())), mail);
+    const seen = unpackAndSummarise(mail);
+    assert.deepEqual(Buffer.from(concatChunks(seen.octets.chunks())), mail);
     return seen.notes;
   };
-  const whole = tnefOf('x', FILES);
+  const whole = simpleTnef('x', FILES);
 
   it('is preserved byte for byte, and the trace says why', () => {
     assert.match(
@@ -219,14 +227,14 @@ describe('unreadable content', () => {
   });
 
   it('stays next to the readable content: an embedded object or a task', () => {
-    const object = unpackedOf(
+    const object = unpackAndSummarise(
       outlookMail(writeTnef({ text: Buffer.from('x'), files: FILES.slice(1), objects: 1 }), 'x'),
     );
     assert.equal(
       object.shape,
       'multipart/mixed(text/plain, image/jpeg photo.jpg, application/ms-tnef winmail.dat)',
     );
-    const task = unpackedOf(
+    const task = unpackAndSummarise(
       outlookMail(writeTnef({ messageClass: 'IPM.TaskRequest', text: Buffer.from('Do it') }), null),
     );
     assert.equal(task.shape, 'multipart/mixed(text/plain, application/ms-tnef winmail.dat)');
@@ -260,9 +268,9 @@ describe('unreadable content', () => {
       for (let i = random(6); i >= 0; i -= 1)
         broken[6 + random(broken.length - 6)] = [0, 0xff, random(256)][random(3)]!;
       const cut = random(4) === 0 ? broken.subarray(0, random(broken.length)) : broken;
-      const seen = unpackedOf(outlookMail(cut, 'a text'));
+      const seen = unpackAndSummarise(outlookMail(cut, 'a text'));
       assert.ok(
-        seen.notes.length > 0 && seen.octets.sizeBytes < 10 * octetsOf(broken).sizeBytes + 100_000,
+        seen.notes.length > 0 && seen.octets.sizeBytes < 10 * toOctets(broken).sizeBytes + 100_000,
         `seed ${seed}, run ${run}`,
       );
     }

@@ -47,7 +47,7 @@ const { expression } = fc.letrec<{ expression: string; sequence: string; part: s
       ),
       quantifier,
     )
-    .map(([one, times]) => (isPlace(one) ? one : one + times)),
+    .map(([term, times]) => (isPlace(term) ? term : term + times)),
 }));
 const text = fc.array(
   fc.constantFrom('a', 'b', 'A', 's', 'k', 'ß', '1', ' ', '-', '.', ']', '_', '😀', '\n'),
@@ -64,7 +64,7 @@ describe('a linear regular expression', () => {
 
   it('supports named groups and characters from all planes', () => {
     for (const source of ['(?<year>\\d{4})-(?:0[1-9]|1[0-2])', '\\ud83d\\ude00', '[😀-😂]$', '\\/x\\/', ''])
-      for (const one of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) same(source, one);
+      for (const sample of ['in 2026-12', '2026-13', 'x 😀', '😁', '/x/']) same(source, sample);
   });
 
   it('stays fast on expressions that cause catastrophic backtracking elsewhere', () => {

@@ -10,7 +10,7 @@ import type { ExchangeSetup } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { powerShellValue } from '#domain/mail/cloud-setup/powershell-value.ts';
 import { exchangeTenant, type Tenant } from '../../../../support/domain/mail/cloud-setup/exchange-tenant.ts';
-import { runPowerShell, valueIn } from '../../../../support/domain/mail/cloud-setup/powershell.ts';
+import { evaluateExpression, runPowerShell } from '../../../../support/domain/mail/cloud-setup/powershell.ts';
 
 const TENANT = 'a32d39e2-3702-4ff5-9628-31358774c091';
 const SETUP: ExchangeSetup = {
@@ -21,7 +21,7 @@ const SETUP: ExchangeSetup = {
   tlsName: '*.contoso.example',
   certificateName: 'contoso.gateway.example',
   arcDomains: ['contoso.example', 'contoso.test'],
-  words: { outgoing: 'k3j4h5', incoming: 'p9o8i7' },
+  tokens: { outgoing: 'k3j4h5', incoming: 'p9o8i7' },
   mx: 'cloud',
   choices: { meetingsPass: true, noTnef: true, onlyFromGateway: false },
 };
@@ -100,7 +100,7 @@ describe('the Exchange Online setup script', () => {
     const before = stateOf(tenant);
     assert.equal(run(exchangeScript(SETUP), tenant).error, null);
     assert.deepEqual(stateOf(tenant), before);
-    run(exchangeScript({ ...SETUP, words: { ...SETUP.words, outgoing: 'new1' } }), tenant);
+    run(exchangeScript({ ...SETUP, tokens: { ...SETUP.tokens, outgoing: 'new1' } }), tenant);
     const out = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
     assert.deepEqual([out?.State, out?.ExceptIfHeaderContainsWords], ['Enabled', ['new1']]);
   });
@@ -235,7 +235,7 @@ describe('a string in a script', () => {
       fc.property(written, (given) => {
         const literal = powerShellValue(given);
         assert.match(literal, /^[\x20-\x7e]*$/);
-        assert.equal(valueIn(literal), given);
+        assert.equal(evaluateExpression(literal), given);
       }),
       { seed: 1, numRuns: 200 },
     );

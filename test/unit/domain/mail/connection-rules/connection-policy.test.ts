@@ -7,8 +7,8 @@ import {
   connectionPolicyDecider,
 } from '#domain/mail/connection-rules/connection-policy.ts';
 import { readConnectionRules } from '#domain/mail/connection-rules/connection-rule.ts';
-import { checksOf } from '#domain/mail/connection-rules/receive-limits.ts';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { resolveDnsChecks } from '#domain/mail/connection-rules/receive-limits.ts';
+import { createPeerMatcher } from '#node/platform/auth/peer-list.ts';
 
 const visit: ClientConnection = {
   peer: '192.0.2.7',
@@ -22,7 +22,7 @@ function rulesOf(input: unknown) {
   assert.ok('rules' in read, JSON.stringify(read));
   return read.rules;
 }
-const find = (input: unknown) => compileRules(rulesOf(input), peersIn);
+const find = (input: unknown) => compileRules(rulesOf(input), createPeerMatcher);
 const problems = (input: unknown): string[] => {
   const read = readConnectionRules(input);
   return 'problems' in read ? read.problems.map(({ path, message }) => `${path}: ${message}`) : [];
@@ -60,16 +60,16 @@ describe('connection rules', () => {
         recipients: { refused: '/^ceo@/' },
       },
     ])(visit);
-    assert.equal(rule?.ofSender('Scan@example.org'), null);
-    assert.equal(rule?.ofSender('x@new.devices.example.org'), null);
-    assert.equal(rule?.ofSender('x@old.devices.example.org')?.code, 550);
-    assert.equal(rule?.ofSender('eve@example.org')?.status, '5.7.1');
-    assert.equal(rule?.ofSender(null), null, 'a report has no sender');
-    assert.equal(rule?.ofRecipient('ceo@example.org')?.code, 550);
-    assert.equal(rule?.ofRecipient('all@example.org'), null);
+    assert.equal(rule?.checkSender('Scan@example.org'), null);
+    assert.equal(rule?.checkSender('x@new.devices.example.org'), null);
+    assert.equal(rule?.checkSender('x@old.devices.example.org')?.code, 550);
+    assert.equal(rule?.checkSender('eve@example.org')?.status, '5.7.1');
+    assert.equal(rule?.checkSender(null), null, 'a report has no sender');
+    assert.equal(rule?.checkRecipient('ceo@example.org')?.code, 550);
+    assert.equal(rule?.checkRecipient('all@example.org'), null);
     const noReports = find([{ name: 'x', senders: { refused: '<>' } }])(visit);
-    assert.equal(noReports?.ofSender(null)?.code, 550);
-    assert.equal(noReports?.ofSender('a@example.org'), null);
+    assert.equal(noReports?.checkSender(null)?.code, 550);
+    assert.equal(noReports?.checkSender('a@example.org'), null);
   });
 
   it('test the route that a message has taken', () => {
@@ -77,14 +77,14 @@ describe('connection rules', () => {
       { name: 'x', received: { most: 2, forbidden: ['relay.bad.example', '203.0.113.9'] } },
     ])(visit);
     const line = 'from a.example ([192.0.2.1]) by b.example';
-    assert.equal(rule?.ofReceived([line, line]), null);
-    assert.equal(rule?.ofReceived([line, line, line])?.status, '5.4.6');
-    assert.equal(rule?.ofReceived([line, 'from Relay.Bad.example by c'])?.status, '5.7.1');
+    assert.equal(rule?.checkReceived([line, line]), null);
+    assert.equal(rule?.checkReceived([line, line, line])?.status, '5.4.6');
+    assert.equal(rule?.checkReceived([line, 'from Relay.Bad.example by c'])?.status, '5.7.1');
   });
 
   it('disable related SMTP extensions together', () => {
     const rule = find([{ name: 'x', without: ['bdat', 'DSN'] }])(visit);
-    assert.deepEqual([...(rule?.without ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
+    assert.deepEqual([...(rule?.disabledFeatures ?? [])], ['BDAT', 'CHUNKING', 'BINARYMIME', 'DSN']);
   });
 
   it('are rejected with the location and the reason', () => {
@@ -102,7 +102,10 @@ describe('connection rules', () => {
 
   it('override the global checks, and can disable them', () => {
     assert.deepEqual(
-      checksOf({ peerName: 'off', heloName: 'later' }, { peerName: 'refuse', senderDomain: 'refuse' }),
+      resolveDnsChecks(
+        { peerName: 'off', heloName: 'later' },
+        { peerName: 'refuse', senderDomain: 'refuse' },
+      ),
       [
         ['senderDomain', 'refuse'],
         ['heloName', 'later'],
@@ -113,10 +116,10 @@ describe('connection rules', () => {
 
 describe('the connection policy', () => {
   const after = (...commands: readonly ConnectionPolicyCommand[]) =>
-    commands.reduce((door, command) => {
-      const decision = connectionPolicyDecider.decide(command, door);
+    commands.reduce((policy, command) => {
+      const decision = connectionPolicyDecider.decide(command, policy);
       assert.ok(decision.kind === 'accepted', JSON.stringify(decision));
-      return decision.events.reduce(connectionPolicyDecider.evolve, door);
+      return decision.events.reduce(connectionPolicyDecider.evolve, policy);
     }, connectionPolicyDecider.zero);
   const set = (name: string, version: number): ConnectionPolicyCommand => {
     return { type: 'SetConnectionRules', rules: [{ name, connect: 'refuse' }], version, at: 1 };
@@ -127,7 +130,7 @@ describe('the connection policy', () => {
     const decision = connectionPolicyDecider.decide(set('b', 0), after(set('a', 0)));
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
     const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
-    const door = after(set('a', 0), limits, limits);
-    assert.deepEqual([door.version, door.limits, door.rules.length], [1, { recipientsMax: 5 }, 1]);
+    const policy = after(set('a', 0), limits, limits);
+    assert.deepEqual([policy.version, policy.limits, policy.rules.length], [1, { recipientsMax: 5 }, 1]);
   });
 });

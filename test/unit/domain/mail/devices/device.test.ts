@@ -36,7 +36,7 @@ const refusal = (command: DeviceCommand, state: Device): string => {
   return decision.kind === 'refused' ? decision.refusal : `accepted ${decision.events.length}`;
 };
 const passwordsOf = (device: Device): unknown =>
-  device.status === 'here' ? device.passwords.map((one) => [one.verifier, one.untilMs]) : null;
+  device.status === 'here' ? device.passwords.map((password) => [password.verifier, password.untilMs]) : null;
 
 describe('the password of a device', () => {
   it('expires immediately when it is changed, or stays valid alongside the new one until a given time', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { checkRecord, dkimRecord, zoneText } from '#domain/mail/dkim/dkim-record.ts';
+import { checkDkimRecord, dkimRecord, formatZoneRecord } from '#domain/mail/dkim/dkim-record.ts';
 
 const der = (key: { export(options: { format: 'der'; type: 'spki' }): Buffer }): string =>
   toBase64Url(key.export({ format: 'der', type: 'spki' }));
@@ -27,7 +27,7 @@ describe('the record of a DKIM key', () => {
   });
 
   it('is split into sufficiently short strings in a zone file', () => {
-    const strings = zoneText(dkimRecord(rsa))
+    const strings = formatZoneRecord(dkimRecord(rsa))
       .split(' "')
       .map((part) => part.replace(/^"|"$/g, ''));
     assert.equal(strings.join(''), dkimRecord(rsa));
@@ -36,7 +36,7 @@ describe('the record of a DKIM key', () => {
 
   it('is recognised however it is formatted', () => {
     const record = dkimRecord(rsa);
-    const found = (...texts: string[]): string => checkRecord(texts, rsa);
+    const found = (...texts: string[]): string => checkDkimRecord(texts, rsa);
     assert.equal(found(record), 'ours');
     assert.equal(found(record.replaceAll('; ', ';').replace('k=rsa;', ''), 'v=spf1 -all'), 'ours');
     assert.equal(found(`${record.slice(0, 100)} ${record.slice(100)};`), 'ours');

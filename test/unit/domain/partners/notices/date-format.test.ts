@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { formatDateField, formatZonedTime, timeOfDateField } from '#domain/partners/notices/date-format.ts';
+import { formatDateField, formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
 
 const zone = process.env.TZ;
 after(() => {
@@ -25,9 +25,9 @@ describe('the formatted date of a message', () => {
   });
 
   it("is converted to the gateway's time zone for notices, which name it", () => {
-    const atMs = timeOfDateField('Sat, 26 Dec 2026 16:22:28 +0000')!;
+    const atMs = parseDateFieldMs('Sat, 26 Dec 2026 16:22:28 +0000')!;
     assert.equal(formatZonedTime(atMs, 'en', 'Europe/Berlin'), '26 December 2026 at 17:22 CET');
     assert.equal(formatZonedTime(atMs, 'de', 'Europe/Berlin'), '26. Dezember 2026 um 17:22 MEZ');
-    assert.equal(timeOfDateField('yesterday'), null);
+    assert.equal(parseDateFieldMs('yesterday'), null);
   });
 });

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  comparable,
   generatePassword,
+  groupDigits,
+  normalizePassword,
   randomBytesNeeded,
-  spokenDigits,
   validateChosenPassword,
 } from '#domain/partners/pdf/password-form.ts';
 
@@ -18,9 +18,9 @@ describe('a generated password', () => {
       Uint8Array.from({ length: 50 }, (_, i) => i * 5),
     );
     assert.match(password, /^\d{25}$/);
-    assert.match(spokenDigits(password) ?? '', /^\d{5}(?: \d{5}){4}$/);
-    assert.equal(comparable(spokenDigits(password) ?? '', true), password);
-    assert.equal(spokenDigits('k7qm-2xwd-9hta-0vbe'), null);
+    assert.match(groupDigits(password) ?? '', /^\d{5}(?: \d{5}){4}$/);
+    assert.equal(normalizePassword(groupDigits(password) ?? '', true), password);
+    assert.equal(groupDigits('k7qm-2xwd-9hta-0vbe'), null);
   });
   it('in digits uses all digits equally often', () => {
     const counts = new Map<string, number>();
@@ -68,16 +68,16 @@ describe('a generated password', () => {
     assert.equal(randomBytesNeeded('words', 81), 12);
   });
   it('is compared ignoring case and separators, because it is passed on by telephone', () => {
-    assert.equal(comparable('K7QM 2xwd–9HTA', true), comparable('k7qm-2xwd-9hta', true));
-    assert.notEqual(comparable('Schöner Tag', false), comparable('schöner tag', false));
-    assert.equal(comparable('Scho\u0308ner', false), comparable('Schöner', false));
+    assert.equal(normalizePassword('K7QM 2xwd–9HTA', true), normalizePassword('k7qm-2xwd-9hta', true));
+    assert.notEqual(normalizePassword('Schöner Tag', false), normalizePassword('schöner tag', false));
+    assert.equal(normalizePassword('Scho\u0308ner', false), normalizePassword('Schöner', false));
   });
 });
 
 describe('a chosen password', () => {
-  const people = ['alice.miller@example.org', 'bo@partner.example'];
+  const addresses = ['alice.miller@example.org', 'bo@partner.example'];
   const problem = (password: string, min = 12): string | null =>
-    validateChosenPassword(password, { charactersMin: min, encryption: 'aes-256' }, people);
+    validateChosenPassword(password, { charactersMin: min, encryption: 'aes-256' }, addresses);
   it('is accepted if it is long and varied', () => {
     assert.equal(problem('correct horse battery'), null);
     assert.equal(problem('Über-den-Wölken-7'), null);
@@ -95,7 +95,7 @@ describe('a chosen password', () => {
     assert.equal(problem('correct horse \ud800 battery'), 'odd-character');
     assert.equal(problem(`${'Wölken'.repeat(18)} and an end`), 'too-long');
     const old = { charactersMin: 12, encryption: 'aes-128' } as const;
-    assert.equal(validateChosenPassword('correct horse battery and more of it', old, people), 'too-long');
-    assert.equal(validateChosenPassword('правильный конь', old, people), 'odd-character');
+    assert.equal(validateChosenPassword('correct horse battery and more of it', old, addresses), 'too-long');
+    assert.equal(validateChosenPassword('правильный конь', old, addresses), 'odd-character');
   });
 });

@@ -7,7 +7,7 @@ import {
   isRenewal,
   OFFLINE_NUMBER_MIN,
   type PdfPairEvent,
-  type PdfPasswordFacts,
+  type PdfPasswordDetails,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
@@ -15,7 +15,7 @@ import { specification } from '../../specification.ts';
 
 const { given } = specification(pdfPairDecider);
 const secret = { v: 1, subject: 'partner/bob@partner.example', nonce: 'AQI', ciphertext: '_wA' } as const;
-const facts: PdfPasswordFacts = {
+const facts: PdfPasswordDetails = {
   sender: 'alice@example.org',
   recipient: 'bob@partner.example',
   origin: 'made',
@@ -23,7 +23,7 @@ const facts: PdfPasswordFacts = {
   expiresAt: null,
   spoolId: 'gw.1.a',
 };
-const set = (at: number, change: Partial<PdfPasswordFacts> = {}): PdfPairEvent => ({
+const set = (at: number, change: Partial<PdfPasswordDetails> = {}): PdfPairEvent => ({
   type: 'PdfPasswordSet',
   ...facts,
   ...change,

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { withoutCommands } from '#domain/formats/mime/subject.ts';
-import { numberSourceOf, recordOfOthers } from '#domain/partners/sms/number-source.ts';
-import { maskedNumber, parsePhoneNumber } from '#domain/partners/sms/phone-number.ts';
+import { removeCommands } from '#domain/formats/mime/subject.ts';
+import { findNumberSource, recordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
+import { maskPhoneNumber, parsePhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import { type PhoneRecord, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
 import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
-import { numberInSubject, SMS_COMMAND_WORDS } from '#domain/partners/sms/subject-command.ts';
+import { parseSubjectNumber, SMS_COMMAND_WORDS } from '#domain/partners/sms/subject-command.ts';
 import { UNLISTED } from '#domain/policy/facts.ts';
 
 const NUMBER = '+41791234567';
@@ -28,7 +28,7 @@ it('reads the usual ways of writing a number', () => {
   assert.equal(parsePhoneNumber('+225 07 12 34 56 78', null), '+2250712345678');
   assert.equal(parsePhoneNumber('06 20 123 4567', '36'), '+36201234567');
   assert.equal(parsePhoneNumber('612 34 56 78', '34'), '+34612345678');
-  assert.equal(maskedNumber(NUMBER), '+41 ••• ••67');
+  assert.equal(maskPhoneNumber(NUMBER), '+41 ••• ••67');
 });
 
 it('does not guess', () => {
@@ -59,29 +59,29 @@ it('finds the number in a subject, and removes it', () => {
     '[SMS: +41 (0)79 123 45 67]',
   ]) {
     assert.deepEqual(
-      numberInSubject(`Will ${command}`, settings),
+      parseSubjectNumber(`Will ${command}`, settings),
       { kind: 'number', number: NUMBER },
       command,
     );
-    assert.equal(withoutCommands(`Will ${command}`, new Set(SMS_COMMAND_WORDS)), 'Will');
+    assert.equal(removeCommands(`Will ${command}`, new Set(SMS_COMMAND_WORDS)), 'Will');
   }
-  assert.equal(numberInSubject('Fax, SMS: 079 123 45 67', settings), null);
-  assert.deepEqual(numberInSubject('{sms=0791234567} [sms:0781234567]', settings), { kind: 'invalid' });
-  assert.deepEqual(numberInSubject('{sms=+447700900123}', settings), { kind: 'country-not-allowed' });
+  assert.equal(parseSubjectNumber('Fax, SMS: 079 123 45 67', settings), null);
+  assert.deepEqual(parseSubjectNumber('{sms=0791234567} [sms:0781234567]', settings), { kind: 'invalid' });
+  assert.deepEqual(parseSubjectNumber('{sms=+447700900123}', settings), { kind: 'country-not-allowed' });
 });
 
 it("prefers an operator's number to the directory's, and that to a sender's", () => {
   const record = (givenBy: PhoneRecord['givenBy']) => ({ country: '41', givenBy }) as PhoneRecord;
   const given = record({ sender: 'alice@example.org', spoolId: '1' });
   const listed = { attributes: { Mobile: ['none', '079 123 45 67'] }, groups: [] };
-  assert.equal(numberSourceOf(settings, record(null), listed).kind, 'record');
-  assert.deepEqual(numberSourceOf(settings, given, listed), {
+  assert.equal(findNumberSource(settings, record(null), listed).kind, 'record');
+  assert.deepEqual(findNumberSource(settings, given, listed), {
     kind: 'directory',
     number: NUMBER,
     country: '41',
   });
-  assert.equal(numberSourceOf(settings, given, UNLISTED).kind, 'record');
-  assert.equal(numberSourceOf(settings, null, UNLISTED).kind, 'no-number');
+  assert.equal(findNumberSource(settings, given, UNLISTED).kind, 'record');
+  assert.equal(findNumberSource(settings, null, UNLISTED).kind, 'no-number');
 });
 
 it("uses a sender's number only for the senders who gave it, and an operator's for all", () => {
@@ -102,7 +102,9 @@ it("uses a sender's number only for the senders who gave it, and an operator's f
   }
   const [alice, bob] = ['Alice@example.org', 'bob@example.org'];
   const users = () =>
-    [alice, bob, null].filter((one) => !recordOfOthers(numberSourceOf(settings, record, UNLISTED), one));
+    [alice, bob, null].filter(
+      (sender) => !recordFromOtherSenders(findNumberSource(settings, record, UNLISTED), sender),
+    );
   give(alice.toLowerCase(), 'first');
   assert.equal(give(bob, 'other'), 'already-known');
   assert.deepEqual(users(), [alice]);

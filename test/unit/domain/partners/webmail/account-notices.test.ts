@@ -26,10 +26,10 @@ for (const language of LANGUAGES) {
   describe(`emails to external users, ${language}`, () => {
     it('say who provides the password, until the user has chosen one', () => {
       const facts = { sender: alice, link, address: mia };
-      const told = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
+      const notice = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });
       assert.ok(
-        [link, mia, alice, 'bob@example.org'].every((part) => textOf(told).includes(part)),
-        textOf(told),
+        [link, mia, alice, 'bob@example.org'].every((part) => textOf(notice).includes(part)),
+        textOf(notice),
       );
       for (const password of ['own', 'separately'] as const) {
         const text = textOf(newMessageNotice(language, { ...facts, password }));
@@ -62,17 +62,19 @@ for (const language of LANGUAGES) {
 }
 
 describe('the notice to a sender', () => {
-  const told = (text: string, isRenewed = false) => ({ kind: 'told', text, isRenewed }) as const;
+  const sentPassword = (text: string, isRenewed = false) => ({ kind: 'told', text, isRenewed }) as const;
   const notice = (recipients: Parameters<typeof senderNotice>[0]['recipients']): string =>
     senderNotice({ language: 'en', subject: 'Offer', writtenAt: 'today', recipients, stated: null }).text;
 
   it('distinguishes statements about PDFs from those about mailboxes', () => {
     const both = notice([
-      { address: 'pat@client.example', outcome: { kind: 'pdf', password: told('12345') } },
-      { address: mia, outcome: { kind: 'webmail', password: told('67890') } },
+      { address: 'pat@client.example', outcome: { kind: 'pdf', password: sentPassword('12345') } },
+      { address: mia, outcome: { kind: 'webmail', password: sentPassword('67890') } },
     ]);
     assert.ok(both.includes('future messages to this recipient') && both.includes('first sign in'), both);
-    const mailbox = notice([{ address: mia, outcome: { kind: 'webmail', password: told('67890', true) } }]);
+    const mailbox = notice([
+      { address: mia, outcome: { kind: 'webmail', password: sentPassword('67890', true) } },
+    ]);
     assert.ok(mailbox.includes('The old one no longer works'), mailbox);
     assert.ok(!mailbox.includes('Older messages') && !mailbox.includes('future messages'), mailbox);
   });

@@ -12,7 +12,7 @@ import {
 } from '#domain/partners/webmail/message-status.ts';
 import { specification } from '../../specification.ts';
 
-const letter = specification(messageStatusDecider);
+const statusSpec = specification(messageStatusDecider);
 const facts = { recipient: 'mia@client.example', sender: 'alice@example.org', by: 'operator' } as const;
 const servers = ['one', 'two'];
 const recalled: MessageStatusEvent = { type: 'WebmailLetterRecalled', ...facts, servers, at: 1 };
@@ -22,12 +22,13 @@ const answer = (server: string, found: 'unread' | 'read' | 'gone') =>
 describe('a recall', () => {
   it('is requested once', () => {
     const command = { type: 'TakeLetterBack', ...facts, servers, at: 1 } as const;
-    letter.given().when(command).records(recalled);
-    letter.given(recalled).when(command).recordsNothing();
+    statusSpec.given().when(command).records(recalled);
+    statusSpec.given(recalled).when(command).recordsNothing();
   });
 
   it('succeeds only when every server has hidden the message', () => {
-    const endOf = (...events: MessageStatusEvent[]) => letter.given(recalled, ...events).state().recall?.end;
+    const endOf = (...events: MessageStatusEvent[]) =>
+      statusSpec.given(recalled, ...events).state().recall?.end;
     assert.equal(endOf(answer('one', 'unread')), null);
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'unread')), 'unread');
     assert.equal(endOf(answer('one', 'unread'), answer('two', 'gone')), 'unread');
@@ -35,8 +36,8 @@ describe('a recall', () => {
   });
 
   it('reports the message as read if any server has shown it', () => {
-    assert.equal(letter.given(recalled, answer('two', 'read')).state().recall?.end, 'read');
-    letter
+    assert.equal(statusSpec.given(recalled, answer('two', 'read')).state().recall?.end, 'read');
+    statusSpec
       .given(recalled, answer('two', 'read'))
       .when({ type: 'AnswerForLetter', server: 'one', found: 'unread', node: 'b', at: 3 })
       .recordsNothing();
@@ -58,9 +59,9 @@ describe('a withdrawal or an expiry', () => {
   it('has no result while one server may still show the message', () => {
     const withdrawn = { type: 'WebmailAccessWithdrawn', ...facts, servers, at: 1 } as const;
     const events = [withdrawn, confirmed('withdraw', 'one')];
-    assert.equal(combinedResult([letter.given(...events).state()], 'withdraw'), null);
+    assert.equal(combinedResult([statusSpec.given(...events).state()], 'withdraw'), null);
     assert.equal(
-      combinedResult([letter.given(...events, confirmed('withdraw', 'two')).state()], 'withdraw'),
+      combinedResult([statusSpec.given(...events, confirmed('withdraw', 'two')).state()], 'withdraw'),
       'withdrawn',
     );
   });
@@ -68,11 +69,11 @@ describe('a withdrawal or an expiry', () => {
   it('is not confirmed by the response to an earlier expiry', () => {
     const set = (at: number) =>
       ({ type: 'WebmailExpirySet', ...facts, servers, untilMs: 100 * at, at }) as const;
-    letter
+    statusSpec
       .given(set(1), set(2))
       .when({ ...confirmed('expire', 'one', 1), type: 'ConfirmAccessChange' })
       .recordsNothing();
-    letter
+    statusSpec
       .given(set(2))
       .when({ ...set(1), type: 'SetExpiry' })
       .recordsNothing();
@@ -80,25 +81,28 @@ describe('a withdrawal or an expiry', () => {
 });
 
 it('a recipient with two copies has read the message if either was read', () => {
-  const unread = letter.given(recalled, answer('one', 'unread'), answer('two', 'unread')).state();
-  assert.equal(combinedResult([unread, letter.given(recalled).state()], 'recall'), null);
+  const unread = statusSpec.given(recalled, answer('one', 'unread'), answer('two', 'unread')).state();
+  assert.equal(combinedResult([unread, statusSpec.given(recalled).state()], 'recall'), null);
   assert.equal(
-    combinedResult([unread, letter.given(recalled, answer('one', 'read')).state()], 'recall'),
+    combinedResult([unread, statusSpec.given(recalled, answer('one', 'read')).state()], 'recall'),
     'was-read',
   );
 });
 
 describe('a notification about a message', () => {
   it('is sent by the gateway that recorded it', () => {
-    const told: MessageStatusEvent = { type: 'WebmailSenderTold', what: 'read', node: 'a', at: 5 };
-    letter.given().when({ type: 'TellOfLetter', what: 'read', node: 'a', at: 5 }).records(told);
-    letter.given(told).when({ type: 'TellOfLetter', what: 'read', node: 'b', at: 6 }).recordsNothing();
-    assert.equal(letter.given(told).state().notifiedBy.read, 'a');
+    const senderNotified: MessageStatusEvent = { type: 'WebmailSenderTold', what: 'read', node: 'a', at: 5 };
+    statusSpec.given().when({ type: 'TellOfLetter', what: 'read', node: 'a', at: 5 }).records(senderNotified);
+    statusSpec
+      .given(senderNotified)
+      .when({ type: 'TellOfLetter', what: 'read', node: 'b', at: 6 })
+      .recordsNothing();
+    assert.equal(statusSpec.given(senderNotified).state().notifiedBy.read, 'a');
   });
 });
 
 describe('combined notifications for several messages', () => {
-  const news = specification(mailboxNotificationsDecider);
+  const notificationsSpec = specification(mailboxNotificationsDecider);
   const first: NotificationEvent = {
     type: 'WebmailPartnerTold',
     what: 'letters',
@@ -106,19 +110,19 @@ describe('combined notifications for several messages', () => {
     node: 'a',
     at: 100,
   };
-  const tell = (item: string, at: number) =>
+  const notify = (item: string, at: number) =>
     ({ type: 'TellPartner', what: 'letters', item, node: 'b', everyMs: 60, at }) as const;
 
   it('are sent once per period', () => {
-    news.given(first).when(tell('two', 159)).recordsNothing();
-    const { type: _, everyMs: __, ...second } = tell('two', 160);
-    news
+    notificationsSpec.given(first).when(notify('two', 159)).recordsNothing();
+    const { type: _, everyMs: __, ...second } = notify('two', 160);
+    notificationsSpec
       .given(first)
-      .when(tell('two', 160))
+      .when(notify('two', 160))
       .records({ type: 'WebmailPartnerTold', ...second });
   });
 
   it('are not sent twice for one message', () => {
-    news.given(first).when(tell('one', 500)).recordsNothing();
+    notificationsSpec.given(first).when(notify('one', 500)).recordsNothing();
   });
 });

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { expiryDaysIn } from '#domain/partners/webmail/expiry-command.ts';
-import { recalledTopic, topicOf } from '#domain/partners/webmail/outlook-recall.ts';
-import { requestedChange, withoutMarkup } from '#domain/partners/webmail/recall-request.ts';
+import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
+import { findRecalledTopic, subjectTopic } from '#domain/partners/webmail/outlook-recall.ts';
+import { parseRequestedChange, stripMarkup } from '#domain/partners/webmail/recall-request.ts';
 
 describe('a reply recalls a message', () => {
   for (const text of [
@@ -24,14 +24,17 @@ describe('a reply recalls a message', () => {
     'Merci de reprendre ce message',
     ' « reprendre »',
   ])
-    it(`with ${JSON.stringify(text)}`, () => assert.deepEqual(requestedChange(text), { action: 'recall' }));
+    it(`with ${JSON.stringify(text)}`, () =>
+      assert.deepEqual(parseRequestedChange(text), { action: 'recall' }));
   it('in HTML', () => {
     const html =
       '<html><head><style>p{margin:0}</style></head><body><p>Zur&uuml;ckholen</p><p>Alice</p></body>';
-    assert.deepEqual(requestedChange(withoutMarkup(html)), { action: 'recall' });
+    assert.deepEqual(parseRequestedChange(stripMarkup(html)), { action: 'recall' });
     for (const text of ['Zur&#252;ckholen', 'I&#39;d like to recall it', '&#xA0;Recall'])
-      assert.deepEqual(requestedChange(withoutMarkup(`<p>${text}</p>`)), { action: 'recall' }, text);
-    assert.deepEqual(requestedChange(withoutMarkup('Retirer l&rsquo;acc&egrave;s')), { action: 'withdraw' });
+      assert.deepEqual(parseRequestedChange(stripMarkup(`<p>${text}</p>`)), { action: 'recall' }, text);
+    assert.deepEqual(parseRequestedChange(stripMarkup('Retirer l&rsquo;acc&egrave;s')), {
+      action: 'withdraw',
+    });
   });
   for (const text of [
     'Thank you!',
@@ -49,28 +52,28 @@ describe('a reply recalls a message', () => {
     'expires 31.12.',
     'expire 0',
   ])
-    it(`not with ${JSON.stringify(text)}`, () => assert.equal(requestedChange(text), null));
+    it(`not with ${JSON.stringify(text)}`, () => assert.equal(parseRequestedChange(text), null));
 });
 
 it('a reply withdraws access or sets an expiry', () => {
   for (const text of ['Please withdraw access', 'Bitte den Zugriff entziehen', 'Toegang intrekken'])
-    assert.deepEqual(requestedChange(text), { action: 'withdraw' }, text);
+    assert.deepEqual(parseRequestedChange(text), { action: 'withdraw' }, text);
   for (const text of ['expire 7', 'Expire in 7 days, please', 'Ablauf: 7 Tage', 'expire 7\r\n\r\nAlice'])
-    assert.deepEqual(requestedChange(text), { action: 'expire', days: 7 }, text);
+    assert.deepEqual(parseRequestedChange(text), { action: 'expire', days: 7 }, text);
 });
 
 it('the expiry command takes a number of days', () => {
   const subjects = ['A {expires=7}', '{Ablauf = 3 Tage} B', '{expires=2 weeks}', '{expires=0}', 'expires=7'];
-  assert.deepEqual(subjects.map(expiryDaysIn), [7, 3, 'invalid', 'invalid', null]);
+  assert.deepEqual(subjects.map(parseExpiryDays), [7, 3, 'invalid', 'invalid', null]);
 });
 
 describe('a recall from Outlook', () => {
   const topic = (subject: string, text: string, fields = 'To: mia@client.example\r\n') =>
-    recalledTopic(parseHeader(Buffer.from(`${fields}\r\n`), 0)!, subject, () => text);
+    findRecalledTopic(parseHeader(Buffer.from(`${fields}\r\n`), 0)!, subject, () => text);
 
   it('names the original without its reply prefix', () => {
     const text = 'Lee, Ann would like to recall the message, "Case: 17".';
-    assert.equal(topic('Recall: Case: 17', text), topicOf('RE: AW: Case:  17'));
+    assert.equal(topic('Recall: Case: 17', text), subjectTopic('RE: AW: Case:  17'));
     assert.equal(topic('Rückruf: Akte', 'Ann Lee möchte die Nachricht "Akte" zurückrufen.'), 'akte');
   });
 
@@ -86,6 +89,7 @@ describe('a recall from Outlook', () => {
 });
 
 it('ignores the subject prefixes that Outlook drops from a recall', () => {
-  for (const subject of ['SV: March', 'VAT: March', 'AW: WG: March']) assert.equal(topicOf(subject), 'march');
-  assert.equal(topicOf('Lease: March'), 'lease: march');
+  for (const subject of ['SV: March', 'VAT: March', 'AW: WG: March'])
+    assert.equal(subjectTopic(subject), 'march');
+  assert.equal(subjectTopic('Lease: March'), 'lease: march');
 });

@@ -1,12 +1,12 @@
 /** The visible author of a message written in webmail. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
 import { MessageBuilder } from '#node/partners/page-kit/message-builder.ts';
 
 const writtenBy = (from: string) =>
-  octetsOf(
+  toOctets(
     new MessageBuilder('b').begin(
       {
         from,
@@ -23,16 +23,16 @@ const writtenBy = (from: string) =>
   );
 
 it("a webmail message must name the mailbox's owner as its author, and no one else", () => {
-  const people = [
+  const addresses = [
     'mia@client.example',
     'jörg.müller@client.example',
     '"a b"@client.example',
     `${'l'.repeat(64)}@${'d'.repeat(60)}.example`,
   ];
-  for (const address of people) assert.ok(isWrittenBy(writtenBy(address), address), address);
+  for (const address of addresses) assert.ok(isWrittenBy(writtenBy(address), address), address);
   assert.ok(isWrittenBy(writtenBy('MIA@Client.example'), 'mia@client.example'), 'as she has typed it');
   assert.ok(!isWrittenBy(writtenBy('chief@example.org'), 'mia@client.example'));
   assert.ok(!isWrittenBy(writtenBy('mia@client.example>, <chief@example.org'), 'mia@client.example'));
   const two = 'From: <mia@client.example>\r\nFrom: <chief@example.org>\r\n\r\n';
-  assert.ok(!isWrittenBy(octetsOf(Buffer.from(two)), 'mia@client.example'));
+  assert.ok(!isWrittenBy(toOctets(Buffer.from(two)), 'mia@client.example'));
 });

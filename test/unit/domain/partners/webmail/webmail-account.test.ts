@@ -111,9 +111,13 @@ describe('a closed webmail account', () => {
       .refuses('unknown');
   });
   it('is reported to the servers once', () => {
-    const told = { type: 'WebmailChangeTold', change: 2, at: 41 } as const;
-    given(opened, closed).when({ type: 'RecordWebmailChangeTold', change: 2, at: 41 }).records(told);
-    given(opened, closed, told).when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 }).recordsNothing();
+    const changePublished = { type: 'WebmailChangeTold', change: 2, at: 41 } as const;
+    given(opened, closed)
+      .when({ type: 'RecordWebmailChangeTold', change: 2, at: 41 })
+      .records(changePublished);
+    given(opened, closed, changePublished)
+      .when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 })
+      .recordsNothing();
     // A change made in the meantime still has to be reported.
     given(opened, reset, closed)
       .when({ type: 'RecordWebmailChangeTold', change: 2, at: 42 })

@@ -3,21 +3,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
-import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
+import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 
-const base: Parameters<typeof webmailFactsOf>[0] = {
+const base: Parameters<typeof computeWebmailFacts>[0] = {
   ...{ sender: 'alice@example.org', senderIsOurs: true, zone: 'inside', servers: 1, receivedAt: 100 },
   account: webmailAccountDecider.zero,
   policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' },
 };
-const whyNot = (change: Partial<typeof base>): string =>
-  formatReason(webmailFactsOf({ ...base, ...change }).whyNot);
+const refusalReason = (change: Partial<typeof base>): string =>
+  formatReason(computeWebmailFacts({ ...base, ...change }).unavailableReason);
 
 describe('a mailbox', () => {
   it('is possible for an external user who has none yet', () => {
-    assert.deepEqual(webmailFactsOf(base), { hasAccount: false, whyNot: '' });
+    assert.deepEqual(computeWebmailFacts(base), { hasAccount: false, unavailableReason: '' });
   });
   it('accepts mail from internal users only, and none before webmail is set up', () => {
     for (const change of [
@@ -27,14 +27,14 @@ describe('a mailbox', () => {
       { servers: 0 },
       { policy: DEFAULT_WEBMAIL_POLICY },
     ])
-      assert.notEqual(whyNot(change), '', JSON.stringify(change));
+      assert.notEqual(refusalReason(change), '', JSON.stringify(change));
   });
   it('is not possible for messages whose invitation expired; later messages send a new invitation', () => {
     const closed = (by: 'gateway' | 'operator') => {
       return { ...webmailAccountDecider.zero, status: 'closed' as const, closed: { by, at: 100 } };
     };
-    assert.equal(whyNot({ account: closed('gateway') }), 'the recipient did not register in time');
-    assert.equal(whyNot({ account: closed('gateway'), receivedAt: 101 }), '');
-    assert.equal(whyNot({ account: closed('operator') }), '');
+    assert.equal(refusalReason({ account: closed('gateway') }), 'the recipient did not register in time');
+    assert.equal(refusalReason({ account: closed('gateway'), receivedAt: 101 }), '');
+    assert.equal(refusalReason({ account: closed('operator') }), '');
   });
 });

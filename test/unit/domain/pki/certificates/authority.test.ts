@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  type AuthorityEvent,
-  type AuthorityFacts,
-  authorityDecider,
+  type CaDetails,
+  type CaEvent,
+  caDecider,
   crlEntries,
   nextCrlNumber,
 } from '#domain/pki/certificates/authority.ts';
 import {
+  type AnchorDetails,
   type AnchorEvent,
-  type AnchorFacts,
   trustAnchorDecider,
 } from '#domain/pki/certificates/trust-anchor.ts';
 import { specification } from '../../specification.ts';
 
-const facts: AuthorityFacts = {
+const facts: CaDetails = {
   authorityId: 'internal',
   keyId: 'k1',
   der: 'MAA',
@@ -24,15 +24,15 @@ const facts: AuthorityFacts = {
   notAfter: 9_000,
   crlUrl: 'http://gateway.example.org/ca.crl',
 };
-const created: AuthorityEvent = { type: 'AuthorityCreated', ...facts, at: 1 };
-const revoked: AuthorityEvent = {
+const created: CaEvent = { type: 'AuthorityCreated', ...facts, at: 1 };
+const revoked: CaEvent = {
   type: 'SerialRevoked',
   serial: '0a',
   reason: 'superseded',
   notAfter: 500,
   at: 2,
 };
-const crl: AuthorityEvent = {
+const crl: CaEvent = {
   type: 'CrlIssued',
   number: 1,
   thisUpdate: 3,
@@ -42,7 +42,7 @@ const crl: AuthorityEvent = {
 };
 
 describe('the built-in CA', () => {
-  const { given } = specification(authorityDecider);
+  const { given } = specification(caDecider);
   it('is created once', () => {
     given()
       .when({ type: 'CreateAuthority', ...facts, at: 1 })
@@ -77,14 +77,14 @@ describe('the built-in CA', () => {
     assert.equal(nextCrlNumber(given().state()), 1);
   });
   it('needs a new CRL after its creation and after each revocation', () => {
-    const due = (...events: AuthorityEvent[]) => {
+    const due = (...events: CaEvent[]) => {
       const state = given(...events).state();
       return state.status === 'active' && state.crlIsDue;
     };
     assert.deepEqual([due(created), due(created, crl), due(created, crl, revoked)], [true, false, true]);
   });
   it('lists a serial number until its certificate has expired (RFC 5280 §3.3)', () => {
-    const other: AuthorityEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };
+    const other: CaEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };
     const state = given(created, revoked, other).state();
     assert.deepEqual(
       crlEntries(state, 500).map((line) => line.serial),
@@ -96,9 +96,9 @@ describe('the built-in CA', () => {
     assert.deepEqual(crlEntries(given().state(), 1), []);
   });
   it('folds 20,000 revocations quickly', () => {
-    let state = authorityDecider.evolve(authorityDecider.zero, created);
+    let state = caDecider.evolve(caDecider.zero, created);
     for (let i = 0; i < 20_000; i++) {
-      state = authorityDecider.evolve(state, { ...revoked, serial: i.toString(16) });
+      state = caDecider.evolve(state, { ...revoked, serial: i.toString(16) });
     }
     assert.equal(crlEntries(state, 1).length, 20_000);
   });
@@ -106,7 +106,7 @@ describe('the built-in CA', () => {
 
 describe('a trust anchor', () => {
   const { given } = specification(trustAnchorDecider);
-  const anchor: AnchorFacts = { sha256: 'ab', der: 'MAA', subject: 'CN=Root', notAfter: 100 };
+  const anchor: AnchorDetails = { sha256: 'ab', der: 'MAA', subject: 'CN=Root', notAfter: 100 };
   const added: AnchorEvent = { type: 'TrustAnchorAdded', ...anchor, at: 5 };
   const removed: AnchorEvent = { type: 'TrustAnchorRemoved', at: 6 };
   it('is added by an operator, once', () => {

@@ -20,11 +20,11 @@ const first: Candidate = {
 };
 const second: Candidate = { ...first, id: 'second', publicKeyId: 'key-2', trustSince: 20, firstSeen: 2 };
 const choose = (candidates: readonly Candidate[], at = 50, pathIsGood = (_: Candidate) => true) => {
-  const { inUse, conflicts, unfit } = chooseCandidate(candidates, 'encrypt', at, pathIsGood);
+  const { inUse, conflicts, unusable } = chooseCandidate(candidates, 'encrypt', at, pathIsGood);
   return {
     inUse: inUse?.id ?? null,
     conflicts: conflicts.map((c) => c.id),
-    unfit: unfit.map((u) => `${u.candidate.id}: ${u.why}`),
+    unfit: unusable.map((u) => `${u.candidate.id}: ${u.why}`),
   };
 };
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
+  type CertificateDetails,
   type CertificateEvent,
-  type CertificateFacts,
   certificateDecider,
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
@@ -11,7 +11,7 @@ import { specification } from '../../specification.ts';
 
 const monday = 1_000;
 const saturday = 6_000;
-const facts: CertificateFacts = {
+const facts: CertificateDetails = {
   sha256: 'ab',
   der: 'MAA',
   addresses: ['alice@example.org'],
@@ -29,7 +29,7 @@ const issued: CertificateEvent = { type: 'CertificateIssued', authorityId: 'inte
 const trusted: CertificateEvent = { type: 'CertificateTrusted', at: monday };
 const revoked: CertificateEvent = { type: 'CertificateRevoked', reason: 'keyCompromise', at: 700 };
 const { given } = specification(certificateDecider);
-const importFrom = (origin: 'operator' | 'signed-mail', change: Partial<CertificateFacts> = {}) => ({
+const importFrom = (origin: 'operator' | 'signed-mail', change: Partial<CertificateDetails> = {}) => ({
   type: 'ImportCertificate' as const,
   origin,
   keyKnownFor: [],

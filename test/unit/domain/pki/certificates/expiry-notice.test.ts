@@ -10,14 +10,14 @@ const [first, next] = [
 ];
 
 it('is recorded with its new items, and not at all if there are none', () => {
-  const told = { type: 'EndingsTold', things: [first], at: 1 } as const;
+  const notified = { type: 'EndingsTold', things: [first], at: 1 } as const;
   given()
     .when({ type: 'TellEndings', things: [first], at: 1 })
-    .records(told);
-  given(told)
+    .records(notified);
+  given(notified)
     .when({ type: 'TellEndings', things: [first], at: 2 })
     .recordsNothing();
-  given(told)
+  given(notified)
     .when({ type: 'TellEndings', things: [first, next], at: 2 })
     .records({ type: 'EndingsTold', things: [next], at: 2 });
   given().when({ type: 'TellEndings', things: [], at: 1 }).recordsNothing();

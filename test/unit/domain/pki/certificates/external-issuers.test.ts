@@ -6,7 +6,7 @@ import {
   type ExternalIssuerCommand,
   type ExternalIssuers,
   externalIssuersDecider,
-  issuerOfAddress,
+  findIssuerForAddress,
 } from '#domain/pki/certificates/external-issuers.ts';
 import {
   type ExternalRequest,
@@ -48,10 +48,10 @@ const issuers = (...commands: readonly ExternalIssuerCommand[]): [ExternalIssuer
 describe('an external issuer', () => {
   it('is for one mail domain, or for all others', () => {
     const [both] = issuers(set(), set({ domain: 'example.org', url: `${url}/own` }));
-    assert.equal(issuerOfAddress(both, 'a@Example.org')?.url, `${url}/own`);
-    assert.equal(issuerOfAddress(both, 'a@sub.example.org')?.url, url);
-    const [one] = issuers(set({ domain: 'example.org' }));
-    assert.equal(issuerOfAddress(one, 'a@example.com'), null);
+    assert.equal(findIssuerForAddress(both, 'a@Example.org')?.url, `${url}/own`);
+    assert.equal(findIssuerForAddress(both, 'a@sub.example.org')?.url, url);
+    const [first] = issuers(set({ domain: 'example.org' }));
+    assert.equal(findIssuerForAddress(first, 'a@example.com'), null);
   });
 
   it('is recorded once when it is set twice, and can be removed', () => {
@@ -92,7 +92,7 @@ describe('a request to an external issuer', () => {
       askAt: 7,
       why: '',
       resume: 'x',
-      instead: '',
+      expectedResume: '',
       at: 2,
     } as const;
     const { request, keyId, issuer } = begin;

@@ -8,14 +8,14 @@ const early = { owner: 'ann@example.org', thing: 'smime/a', endsAt: 90, days: 30
 const late = { ...early, days: 7 };
 
 it('is recorded once for each stage', () => {
-  const told = { type: 'OwnersTold', things: [early], at: 1 } as const;
+  const notified = { type: 'OwnersTold', things: [early], at: 1 } as const;
   given()
     .when({ type: 'TellOwners', things: [early], at: 1 })
-    .records(told);
-  given(told)
+    .records(notified);
+  given(notified)
     .when({ type: 'TellOwners', things: [early], at: 2 })
     .recordsNothing();
-  given(told)
+  given(notified)
     .when({ type: 'TellOwners', things: [late], at: 2 })
     .records({ type: 'OwnersTold', things: [late], at: 2 });
 });

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { type KeyEvent, type KeyFacts, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
-import { isMadeInHsm, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
+import { type KeyDetails, type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import { isGeneratedInHsm, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import {
+  type PartnerKeyDetails,
   type PartnerKeyEvent,
-  type PartnerKeyFacts,
   partnerKeyDecider,
 } from '#domain/pki/keys/partner-key.ts';
-import { recordSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
+import { fromRecordedSecret, toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { specification } from '../../specification.ts';
 
-const secret = recordSecret({
+const secret = toRecordedSecret({
   v: 1,
   subject: 'person/alice@example.org',
   nonce: new Uint8Array([1, 2]),
@@ -22,13 +22,13 @@ const secret = recordSecret({
 describe('a sealed secret', () => {
   it('round-trips through an event as text', () => {
     assert.deepEqual(secret, { v: 1, subject: 'person/alice@example.org', nonce: 'AQI', ciphertext: '_wA' });
-    assert.deepEqual(secretOfRecord(secret).ciphertext, new Uint8Array([255, 0]));
+    assert.deepEqual(fromRecordedSecret(secret).ciphertext, new Uint8Array([255, 0]));
   });
 });
 
 describe('a key record', () => {
   const { given } = specification(keyRecordDecider);
-  const facts: KeyFacts = {
+  const facts: KeyDetails = {
     keyId: 'k1',
     technology: 'smime',
     usage: 'sign',
@@ -112,19 +112,19 @@ describe('the storage location for new keys', () => {
       .records({ type: 'KeyResidenceChosen', ...recommended, at: 1 });
   });
   it('treats a key that both signs and decrypts as a decryption key', () => {
-    const person = { kind: 'person', address: 'alice@example.org' } as const;
+    const user = { kind: 'person', address: 'alice@example.org' } as const;
     const inHsm = (['authority', 'sign', 'encrypt', 'both'] as const).filter((usage) =>
-      isMadeInHsm(recommended, { usage, owner: person }),
+      isGeneratedInHsm(recommended, { usage, owner: user }),
     );
     assert.deepEqual(inHsm, ['authority', 'sign']);
     const owner = { kind: 'authority', id: 'dkim-example.org' } as const;
-    assert.equal(isMadeInHsm(recommended, { usage: 'sign', owner }), false);
+    assert.equal(isGeneratedInHsm(recommended, { usage: 'sign', owner }), false);
   });
 });
 
 describe("a partner's OpenPGP key", () => {
   const { given } = specification(partnerKeyDecider);
-  const facts: PartnerKeyFacts = {
+  const facts: PartnerKeyDetails = {
     publicKey: 'AAAA',
     addresses: ['bob@partner.example'],
     userIds: ['Bob <bob@partner.example>'],

@@ -1,7 +1,7 @@
 /** Assigning keys to addresses that they do not name, and subaddress tags. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { keyAssignmentDecider, withoutTag } from '#domain/pki/partners/key-assignments.ts';
+import { keyAssignmentDecider, stripSubaddress } from '#domain/pki/partners/key-assignments.ts';
 import { KeyAssignmentsProjection } from '#projections/reach.ts';
 import { recorded } from '../../../../support/projections/history.ts';
 import { specification } from '../../specification.ts';
@@ -30,26 +30,28 @@ describe('a domain key', () => {
       { reach: 'anna@company.example', event: own },
     );
     for (const event of history) projection.apply(event);
-    assert.deepEqual(projection.keysFor('anna@company.example', true), [
+    assert.deepEqual(projection.listAssignedKeys('anna@company.example', true), [
       { key: 'smime/cd', since: 5 },
       { key, since: 0 },
     ]);
-    assert.deepEqual(projection.keysFor('anna@company.example', false), [{ key: 'smime/cd', since: 5 }]);
-    assert.deepEqual(projection.targetsOf(key), [target]);
+    assert.deepEqual(projection.listAssignedKeys('anna@company.example', false), [
+      { key: 'smime/cd', since: 5 },
+    ]);
+    assert.deepEqual(projection.listTargets(key), [target]);
   });
 });
 
 describe('an address without its tag', () => {
   it("is the part before its domain's separator", () => {
-    assert.equal(withoutTag('bob.miller+invoice@x.example', '+'), 'bob.miller@x.example');
-    assert.equal(withoutTag('bob+a+b@x.example', '+'), 'bob@x.example');
-    assert.equal(withoutTag('bob-list@x.example', '-'), 'bob@x.example');
+    assert.equal(stripSubaddress('bob.miller+invoice@x.example', '+'), 'bob.miller@x.example');
+    assert.equal(stripSubaddress('bob+a+b@x.example', '+'), 'bob@x.example');
+    assert.equal(stripSubaddress('bob-list@x.example', '-'), 'bob@x.example');
   });
 
   it('does not exist if there is no tag, nothing before it, or no separator for the domain', () => {
     for (const address of ['bob@x.example', '+tag@x.example', '"a+b c"@x.example', 'bob@x+y.example'])
-      assert.equal(withoutTag(address, '+'), null, address);
-    assert.equal(withoutTag('bob+tag@x.example', 'none'), null);
-    assert.equal(withoutTag('anna-maria@x.example', '+'), null);
+      assert.equal(stripSubaddress(address, '+'), null, address);
+    assert.equal(stripSubaddress('bob+tag@x.example', 'none'), null);
+    assert.equal(stripSubaddress('anna-maria@x.example', '+'), null);
   });
 });

@@ -4,7 +4,7 @@ import {
   DEFAULT_KEY_SEARCH,
   keySearchSchema,
   keySearchSetting,
-  sourcesFor,
+  selectKeySources,
 } from '#domain/pki/partners/key-search.ts';
 
 const directory = {
@@ -24,7 +24,7 @@ const set = (given: unknown) => {
 
 describe('the sources of a key lookup', () => {
   const names = (address: string, methods: ('smime' | 'openpgp')[] = ['smime', 'openpgp']) =>
-    sourcesFor(search, address, methods).map(({ name }) => name);
+    selectKeySources(search, address, methods).map(({ name }) => name);
 
   it('are those that may know the address and serve that kind of key, in order', () => {
     assert.deepEqual(names('ann@tax.gov.example'), ['Directory', 'WKD']);
@@ -36,7 +36,7 @@ describe('the sources of a key lookup', () => {
   it('are empty for addresses marked as private, and until sources are configured', () => {
     assert.deepEqual(names('ann@secret.gov.example'), []);
     assert.deepEqual(names('Boss@Partner.example'), []);
-    assert.deepEqual(sourcesFor(DEFAULT_KEY_SEARCH, 'bob@partner.example', ['smime', 'openpgp']), []);
+    assert.deepEqual(selectKeySources(DEFAULT_KEY_SEARCH, 'bob@partner.example', ['smime', 'openpgp']), []);
   });
 });
 

@@ -7,7 +7,7 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { changesBetween } from '#node/admin/audit/past-state.ts';
 import { STATE_SECTIONS } from '#projections/gateway-state.ts';
-import { formsWritten } from '../../../../support/domain/forms-written.ts';
+import { listEventSchemas } from '../../../../support/domain/forms-written.ts';
 
 /** Why these events produce no row. They are still in the log, and `sealgate audit diff` lists them with all other events. */
 const NO_STATE = {
@@ -56,7 +56,7 @@ describe('the diff between two points in time', () => {
     const without = Object.values(NO_STATE).flatMap((kinds) => kinds.split(/\s+/));
     assert.deepEqual(
       [...new Set(events.map(({ kind }) => kind)), ...without].sort(),
-      [...new Set((await formsWritten()).map(({ kind }) => kind))].sort(),
+      [...new Set((await listEventSchemas()).map(({ kind }) => kind))].sort(),
     );
   });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { type ChangedLine, lineDifference } from '#node/admin/audit/line-difference.ts';
+import { type ChangedLine, diffTextLines } from '#node/admin/audit/line-difference.ts';
 
 const marked = (lines: readonly ChangedLine[]): string[] =>
   lines.map(({ kind, text }) => `${kind === 'added' ? '+' : '-'}${text}`);
@@ -13,22 +13,22 @@ const addedTo = (lines: readonly ChangedLine[]): string[] =>
   lines.filter((l) => l.kind === 'added').map((l) => l.text);
 
 describe('the diff of two texts', () => {
-  it('is empty for equal texts', () => assert.deepEqual(lineDifference('a\nb\n', 'a\nb\n'), []));
+  it('is empty for equal texts', () => assert.deepEqual(diffTextLines('a\nb\n', 'a\nb\n'), []));
   it('shows a changed line among equal ones', () => {
-    assert.deepEqual(marked(lineDifference('a\nb\nc\n', 'a\nB\nc\n')), ['-b', '+B']);
+    assert.deepEqual(marked(diffTextLines('a\nb\nc\n', 'a\nB\nc\n')), ['-b', '+B']);
   });
   it('is the whole text if the other is empty', () => {
-    assert.deepEqual(marked(lineDifference('', 'a\nb\n')), ['+a', '+b']);
-    assert.deepEqual(marked(lineDifference('a\n', '')), ['-a']);
+    assert.deepEqual(marked(diffTextLines('', 'a\nb\n')), ['+a', '+b']);
+    assert.deepEqual(marked(diffTextLines('a\n', '')), ['-a']);
   });
   it('is minimal for a moved line', () => {
-    assert.deepEqual(marked(lineDifference('a\nb\nc\nd\n', 'b\nc\nd\na\n')), ['-a', '+a']);
+    assert.deepEqual(marked(diffTextLines('a\nb\nc\nd\n', 'b\nc\nd\na\n')), ['-a', '+a']);
   });
   it('leaves the same unchanged lines on both sides, in order', async () => {
     const text = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { maxLength: 12 });
     await fc.assert(
       fc.property(text, text, (before, after) => {
-        const lines = lineDifference(before.join('\n'), after.join('\n'));
+        const lines = diffTextLines(before.join('\n'), after.join('\n'));
         const rest = (whole: readonly string[], named: readonly string[]): number =>
           whole.length - named.length;
         assert.equal(rest(before, removedFrom(lines)), rest(after, addedTo(lines)));
@@ -41,7 +41,7 @@ describe('the diff of two texts', () => {
   });
   it('is still computed for very long texts', () => {
     const long = (mark: string): string => Array.from({ length: 3000 }, (_, n) => `${mark}${n}`).join('\n');
-    assert.equal(lineDifference(long('a'), long('b')).length, 6000);
+    assert.equal(diffTextLines(long('a'), long('b')).length, 6000);
   });
 });
 

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { it } from 'node:test';
-import { dataFiles } from '#node/admin/backup/data-files.ts';
-import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { listDataFiles } from '#node/admin/backup/data-files.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 
 const MESSAGE = 'message.sgf';
 const RECORD = 'adopted.jsonl';
@@ -26,7 +26,7 @@ const enqueue: Step = ({ spoolReady, queueReady }) =>
 
 /** Returns the names of the files read, if `steps[n]` happens just before file number `moments[n]` is opened. */
 function walk(before: readonly Step[], steps: readonly Step[], moments: readonly number[]): string[] {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-walk-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-walk-')));
   try {
     const { shadow, spoolReady, queueReady, queueState, keys } = layout;
     for (const folder of [join(shadow, 'gw-1', '1'), spoolReady, queueReady, queueState, keys])
@@ -34,7 +34,7 @@ function walk(before: readonly Step[], steps: readonly Step[], moments: readonly
     for (const step of before) step(layout);
     const read: string[] = [];
     let moment = 0;
-    for (const path of dataFiles(layout)) {
+    for (const path of listDataFiles(layout)) {
       for (const [n, step] of steps.entries()) if (moments[n] === moment) step(layout);
       if (existsSync(path)) read.push(basename(path));
       moment++;

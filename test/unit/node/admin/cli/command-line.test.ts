@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import { resolveCommand } from '#node/admin/cli/command-line.ts';
 import { parseArguments } from '#node/admin/cli/parse.ts';
 import { TOPICS } from '#node/admin/cli/topics.ts';
-import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
 
 const sealgate = cli();
 
@@ -50,7 +50,7 @@ describe('released commands', () => {
   });
 
   it('are all in `sealgate help`', async () => {
-    const listing = await good(sealgate('help'));
+    const listing = await expectSuccess(sealgate('help'));
     for (const [released] of rows.filter(([name]) => name !== '*'))
       assert.match(listing, new RegExp(`^sealgate ${released}(?: [^a-z]|$| \\S+\\|)`, 'm'));
   });
@@ -66,7 +66,7 @@ describe('released commands', () => {
 
 describe('help', () => {
   it('fits one screen, and lists every topic but no former name', async () => {
-    const text = await good(sealgate('--help'));
+    const text = await expectSuccess(sealgate('--help'));
     const lines = text.trimEnd().split('\n');
     assert.ok(lines.length <= 40 && lines.every((line) => line.length <= 100), text);
     for (const topic of TOPICS.keys()) assert.ok(text.includes(`  ${topic} `), topic);
@@ -75,7 +75,10 @@ describe('help', () => {
 
   it('has an example for each topic, which parses', async () => {
     for (const [topic, { example }] of TOPICS) {
-      assert.ok((await good(sealgate(topic, '--help'))).includes(`Example:\n  sealgate ${example}`), topic);
+      assert.ok(
+        (await expectSuccess(sealgate(topic, '--help'))).includes(`Example:\n  sealgate ${example}`),
+        topic,
+      );
       await parse(...(example.match(/"[^"]*"|\S+/g) ?? []));
     }
   });

@@ -6,36 +6,36 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { formatHsmStatus } from '#node/admin/cli/commands/hsm.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
-import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
+import { cli, expectSuccess } from '../../../../support/node/admin/cli/cli-run.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-hsm-words-'));
 const file = join(folder, 'pin');
 after(() => rmSync(folder, { recursive: true }));
 
-const said = (state: HsmState, pin?: { file: string } | { credential: string }): string =>
+const format = (state: HsmState, pin?: { file: string } | { credential: string }): string =>
   formatHsmStatus(
     { state, token: null, lacks: [], sessions: { inUse: 0, max: 8 } },
     { token: 'gw-1', pin },
   ).join('\n');
 
 describe('hsm status', () => {
-  it('names the missing token', () => assert.match(said('absent'), /^gw-1: token not found/));
+  it('names the missing token', () => assert.match(format('absent'), /^gw-1: token not found/));
 
   it('explains why the configured PIN is unavailable, and never shows it', () => {
-    assert.match(said('no-pin', { credential: 'hsm-pin' }), /no PIN from the credential hsm-pin/);
+    assert.match(format('no-pin', { credential: 'hsm-pin' }), /no PIN from the credential hsm-pin/);
     writeFileSync(file, '123456\nmore\n');
-    assert.match(said('no-pin', { file }), /pin has several lines/);
+    assert.match(format('no-pin', { file }), /pin has several lines/);
     writeFileSync(file, '123456\n');
-    assert.match(said('no-pin', { file }), /user of the gateway must be able to read/);
-    assert.doesNotMatch(said('no-pin', { file }), /123456/);
+    assert.match(format('no-pin', { file }), /user of the gateway must be able to read/);
+    assert.doesNotMatch(format('no-pin', { file }), /123456/);
   });
 
   it('says where the rejected PIN is configured', () =>
-    assert.ok(said('wrong-pin', { file }).includes(`correct the PIN in ${file}`)));
+    assert.ok(format('wrong-pin', { file }).includes(`correct the PIN in ${file}`)));
 
   it('gives no advice on a PIN that is typed in or correct', () => {
-    assert.doesNotMatch(said('no-pin'), /!/);
-    assert.doesNotMatch(said('ready', { file }), /!/);
+    assert.doesNotMatch(format('no-pin'), /!/);
+    assert.doesNotMatch(format('ready', { file }), /!/);
   });
 });
 
@@ -50,6 +50,9 @@ describe('config check', () => {
     assert.equal(code, 1);
     assert.match(out, /every user may read the PIN: chmod 600/);
     chmodSync(file, 0o600);
-    assert.equal(await good(cli('--config', config)('config', 'check')), `No problems found in ${config}.\n`);
+    assert.equal(
+      await expectSuccess(cli('--config', config)('config', 'check')),
+      `No problems found in ${config}.\n`,
+    );
   });
 });

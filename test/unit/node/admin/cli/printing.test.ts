@@ -17,7 +17,7 @@ describe('a table', () => {
           ['a', 'x'],
           ['bbbb', ''],
         ],
-        { id: ([id]) => id, why: ([, why]) => why },
+        { id: ([id]) => id, why: ([, reason]) => reason },
       ),
       ['id    why', 'a     x', 'bbbb'],
     );

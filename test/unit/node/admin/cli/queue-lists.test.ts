@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { queueRow } from '#node/admin/features/mail/queue/queued-messages.ts';
+import { toQueuedRow } from '#node/admin/features/mail/queue/queued-messages.ts';
 import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
 
 const pageOf = (row: object, silent: string[] = []): object => ({
@@ -12,7 +12,14 @@ const pageOf = (row: object, silent: string[] = []): object => ({
   silent,
   partial: [],
 });
-const HELD = { holdId: 'h', heldAtMs: 1, sender: '', recipients: [], reason: 'held by rule', rule: 'Review' };
+const QUARANTINED = {
+  holdId: 'h',
+  heldAtMs: 1,
+  sender: '',
+  recipients: [],
+  reason: 'held by rule',
+  rule: 'Review',
+};
 
 it('lists only the recipients that a message still waits for', async () => {
   const recipients = (['delivered', 'waiting', 'failed'] as const).map((state) => ({
@@ -20,7 +27,7 @@ it('lists only the recipients that a message still waits for', async () => {
     state,
     answer: '',
   }));
-  const row = queueRow({
+  const row = toQueuedRow({
     queueId: 'q',
     spoolId: 's',
     sender: null,
@@ -43,11 +50,11 @@ it('lists only the recipients that a message still waits for', async () => {
 });
 
 it('names the rule that has quarantined a message', async () => {
-  const { text } = await runWith(() => pageOf(HELD), 'quarantine');
+  const { text } = await runWith(() => pageOf(QUARANTINED), 'quarantine');
   assert.match(text, /quarantined by a rule \(Review\)/);
 });
 
 it('does not call the messages of a failed gateway missing', async () => {
-  const { text } = await runWith(() => pageOf(HELD, ['gw-1']), 'quarantine');
+  const { text } = await runWith(() => pageOf(QUARANTINED, ['gw-1']), 'quarantine');
   assert.match(text, /gw-1 is not responding: .* only after another gateway has taken them over/);
 });

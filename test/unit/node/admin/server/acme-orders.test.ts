@@ -5,10 +5,13 @@ import { describe, it } from 'node:test';
 import { pino } from 'pino';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { acmeOrderer, retryAskedAt } from '#node/admin/features/system/server-certificates/order-by-acme.ts';
+import {
+  createAcmeOrderer,
+  requestedRetryTime,
+} from '#node/admin/features/system/server-certificates/order-by-acme.ts';
 import {
   certificateId,
-  renewalAdvice,
+  createRenewalAdvice,
 } from '#node/admin/features/system/server-certificates/renewal-advice.ts';
 import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 
@@ -58,7 +61,7 @@ describe('renewal information', () => {
   it('is polled as the CA asks, and followed at most twice a day', async () => {
     let reply: Reply = [200, windowAt(20_060 * DAY_MS), { 'retry-after': ['7200'] }];
     const { state, ports } = stage(() => reply);
-    const isAdvised = renewalAdvice(ports);
+    const isAdvised = createRenewalAdvice(ports);
     const after = (hours: number): Promise<boolean> => {
       state.nowMs += hours * HOUR_MS;
       return isAdvised(terms, PEM);
@@ -77,7 +80,7 @@ describe('renewal information', () => {
     ];
     for (const reply of replies) {
       const { state, ports } = stage(() => reply);
-      const isAdvised = renewalAdvice(ports);
+      const isAdvised = createRenewalAdvice(ports);
       assert.deepEqual([await isAdvised(terms, PEM), await isAdvised(terms, PEM)], [false, false]);
       assert.equal(state.asked.length, 1);
     }
@@ -95,13 +98,13 @@ describe('an order', () => {
       const order = { status, authorizations: [], finalize: `${CA}/finalize`, error: { detail: 'CAA' } };
       return [200, order, { location: [`${CA}/order`], 'retry-after': ['3600'] }];
     });
-    const order = acmeOrderer(ports, async () => ({
+    const order = createAcmeOrderer(ports, async () => ({
       add: async () => {},
       problems: () => [],
       close: async () => {},
     }));
     const attempt = () => order(terms, new AbortController().signal, PEM);
-    await assert.rejects(attempt(), (error) => retryAskedAt(error) === state.nowMs + HOUR_MS);
+    await assert.rejects(attempt(), (error) => requestedRetryTime(error) === state.nowMs + HOUR_MS);
     assert.deepEqual(orders, [ID, undefined]);
     state.asked.length = 0;
     status = 'invalid';

@@ -1,7 +1,7 @@
 /** Without a majority, exactly one of the gateways that reach each other sends the cluster-wide alerts. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { leadsAlerts } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
+import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const report = { hasQuorum: false, isDiskFull: false, runLevel: 'running' } as const;
@@ -16,8 +16,8 @@ it('is the reachable gateway with the lowest ID', async () => {
         return { node, responds, clockOffsetMs: null, report: responds ? report : null };
       });
     const view = async () => ({ mode: 'voter', self, quorum: false }) as ClusterView;
-    return leadsAlerts(
-      { view, leads: () => assert.fail('there is no lock') },
+    return isAlertLeader(
+      { view, isLeader: () => assert.fail('there is no lock') },
       { probes: async () => probes },
     );
   };

@@ -1,10 +1,10 @@
 /** Searching the traces of all gateways: merged by time and paginated, with a report of which gateways responded. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { buildTrace, timeKeyOf } from '#node/admin/features/mail/messages/build-trace.ts';
+import { buildTrace, toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import {
   type ClusterTraces,
-  clusterTraces,
+  createClusterTraces,
   type GatewayResponse,
   type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -43,7 +43,7 @@ function source(
   const { state, before, limit, isOldestFirst } = question;
   const fits = Object.entries(mails)
     .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
-    .map(([id, parts]) => timeKeyOf(parts, id))
+    .map(([id, parts]) => toTimeKey(parts, id))
     .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
     .sort();
   if (!isOldestFirst) fits.reverse();
@@ -62,7 +62,7 @@ interface World {
 const nodeOf = (name: string): string => `${name}-0000000a`;
 
 function tracesOf(world: World): ClusterTraces {
-  return clusterTraces(async (question) =>
+  return createClusterTraces(async (question) =>
     Object.entries(world).map(([name, gateway]): GatewayResponse => {
       if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
         return { node: nodeOf(name), name, sources: null };
@@ -101,15 +101,15 @@ async function pages(traces: ClusterTraces, state: MailState | null, order: stri
 
 describe('a search across all gateways', () => {
   it('merges by time, page by page, and omits nothing', async () => {
-    const [one, two]: Record<string, MailParts>[] = [{}, {}];
+    const [first, second]: Record<string, MailParts>[] = [{}, {}];
     const all: string[] = [];
     for (let n = 0; n < 20; n++) {
       const id = `mail-${String(n).padStart(2, '0')}`;
       // Unequal shares, so that the busier gateway's page ends earlier.
-      (n % 5 === 0 ? two : one)[id] = received(id, START + n * 1000);
+      (n % 5 === 0 ? second : first)[id] = received(id, START + n * 1000);
       all.unshift(id);
     }
-    const traces = tracesOf({ 'gw-1': { own: one }, 'gw-2': { own: two } });
+    const traces = tracesOf({ 'gw-1': { own: first }, 'gw-2': { own: second } });
     assert.deepEqual(await walk(traces), all);
     const { rows, silent } = await traces.search({ ...ALL, limit: 100 });
     assert.deepEqual(

@@ -1,21 +1,21 @@
 /** Merging the results of testing a draft on several gateways. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { mergeTrials } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { mergeDraftResults } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
-import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
 
-const told = (effect: Change['effect']): Change => ({
+const change = (effect: Change['effect']): Change => ({
   effect,
   from: { rule: 'Outgoing', result: 'encrypted by smime' },
   to: { rule: 'New', result: effect },
 });
 
 /** One message to one recipient at each of the times, all with the same change. */
-function tried(change: Change, ...times: number[]): TriedMails {
+function trialResult(expected: Change, ...times: number[]): DraftTestResult {
   return {
     mails: times.map((atMs) => [atMs, 1, `mail-${atMs}`]),
-    changes: [change],
+    changes: [expected],
     changed: times.map((atMs) => ({
       ...{ atMs, spoolId: `mail-${atMs}`, recipient: 'bob@partner.example' },
       ...{ change: 0, looksForKey: false },
@@ -27,7 +27,10 @@ function tried(change: Change, ...times: number[]): TriedMails {
 }
 
 it('counts the newest messages of all gateways together, and lists first those that would be sent unencrypted', () => {
-  const all = mergeTrials([tried(told('held'), 9, 7, 5, 1), tried(told('in-clear'), 8, 2)], 4);
+  const all = mergeDraftResults(
+    [trialResult(change('held'), 9, 7, 5, 1), trialResult(change('in-clear'), 8, 2)],
+    4,
+  );
   assert.deepEqual([all.mails, all.recipients, all.sinceMs, all.changed], [4, 4, 5, 4]);
   assert.deepEqual(
     all.groups.map(({ effect, recipients, examples }) => [effect, recipients, examples[0]?.spoolId]),
@@ -40,7 +43,10 @@ it('counts the newest messages of all gateways together, and lists first those t
 });
 
 it('counts a message once if two gateways have its record', () => {
-  const all = mergeTrials([tried(told('held'), 9, 7), tried(told('held'), 9, 7, 5)], 10);
+  const all = mergeDraftResults(
+    [trialResult(change('held'), 9, 7), trialResult(change('held'), 9, 7, 5)],
+    10,
+  );
   assert.deepEqual([all.mails, all.recipients, all.changed, all.unknown[0]?.recipients], [3, 3, 3, 3]);
   assert.deepEqual(
     all.groups[0]?.examples.map(({ spoolId }) => spoolId),
@@ -49,6 +55,6 @@ it('counts a message once if two gateways have its record', () => {
 });
 
 it('reports when there are no messages at all', () => {
-  const { mails, sinceMs, groups } = mergeTrials([], 10);
+  const { mails, sinceMs, groups } = mergeDraftResults([], 10);
   assert.deepEqual([mails, sinceMs, groups], [0, null, []]);
 });

@@ -8,14 +8,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { clusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
-import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { queuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
+import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { buildQueuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 
@@ -34,21 +34,21 @@ const mailOf = (n: number) => ({
 
 /** A gateway whose queue and quarantine hold whatever is currently in `mails`. */
 function gateway(mails: number[]): LocalQueue {
-  const layout = layoutOf(mkdtempSync(join(root, 'gateway-')));
+  const layout = dataLayout(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
   const states = mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
     ...{ ...mail, queueId: mail.spoolId, queuedAtMs: atMs, held: false, lastAnswer: '451 later' },
     recipients: [{ address: to, state: 'waiting' }],
   }));
   writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
-  const held = (): HeldRow[] =>
+  const held = (): QuarantineRow[] =>
     mails.map(mailOf).map(({ atMs, to, ...mail }) => ({
       ...{ ...mail, holdId: mail.spoolId, heldAtMs: atMs, recipients: [to], sizeBytes: 1 },
       ...{ reason: 'held by rule', rule: 'Look', kind: 'rule' },
     }));
   const lists: Pick<LocalQueue, 'held' | 'queued'> = {
     held,
-    queued: async (asked) => queuedList(listQueue(layout), asked),
+    queued: async (asked) => buildQueuedList(listQueue(layout), asked),
   };
   return lists as LocalQueue;
 }
@@ -75,15 +75,15 @@ const earlier =
 function cluster(own: LocalQueue, other: Answers) {
   const gateways: OtherGateways = {
     self: () => ({ node: 'one', name: 'gw-1' }),
-    isAlone: false,
+    isStandalone: false,
     isMember: true,
-    ask: async (question) => [{ node: 'two', name: 'gw-2', answer: await question('two') }],
+    queryAll: async (question) => [{ node: 'two', name: 'gw-2', response: await question('two') }],
     close: () => {},
   };
-  const all = clusterQueue(own, gateways, (_, question) => other(question));
+  const all = createClusterQueue(own, gateways, (_, question) => other(question));
   return {
-    held: (asked: object) => all.heldEverywhere(heldQuerySchema.parse(asked)),
-    queued: (asked: object) => all.queuedEverywhere(queuedQuerySchema.parse(asked)),
+    held: (asked: object) => all.listQuarantinedEverywhere(quarantineQuerySchema.parse(asked)),
+    queued: (asked: object) => all.listQueuedEverywhere(queuedQuerySchema.parse(asked)),
   };
 }
 

@@ -5,17 +5,17 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { listCertificates } from '#node/admin/features/pki/certificates/certificate-list.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+import { root, userCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 const CERTIFICATES = 500;
 const idOf = (n: number): string => n.toString(16).padStart(64, '0');
 
 function knowing(certificates: number): ServiceDeps {
-  const der = toBase64Url(person(root()).certificate.der);
+  const der = toBase64Url(userCertificate(root()).certificate.der);
   const models = new ReadModels();
   const arrivals = Array.from({ length: certificates }, (_, n) =>
-    certificateArrives(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
+    certificateImported(idOf(n), { der, subject: `CN=Person ${n}`, addresses: [`p${n}@partner.example`] }),
   );
   for (const event of recorded(...arrivals)) models.apply(event);
   return { models } as unknown as ServiceDeps; // No other field is read.
@@ -25,7 +25,7 @@ describe('the certificate list', () => {
   const parts = knowing(CERTIFICATES);
   const asked: string[] = [];
   const validator = {
-    mayEncrypt: async (known: { facts: { sha256: string } }) => {
+    canEncrypt: async (known: { facts: { sha256: string } }) => {
       asked.push(known.facts.sha256);
       return true;
     },
@@ -69,7 +69,7 @@ describe('the certificate list', () => {
   });
 
   it('shows a certificate that its CA has revoked as revoked', async () => {
-    const revoked = { mayEncrypt: async () => false, isRevoked: async () => true };
+    const revoked = { canEncrypt: async () => false, isRevoked: async () => true };
     const request = { search: 'p1@', kind: null, technology: null, page: 0, pageRows: 1 };
     const rows = {
       nowMs: 1000,

@@ -1,8 +1,8 @@
 /** Classifying the trace of a test message between a cloud and the gateway into a result that has an explanation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
-import { findingOf } from '#node/admin/features/mail/cloud/test-message.ts';
+import { findReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
+import { evaluateTestMessage } from '#node/admin/features/mail/cloud/test-message.ts';
 import type { MailState } from '#node/admin/features/mail/messages/message-status.ts';
 import type { DeliveryAttempt, MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
@@ -34,32 +34,32 @@ function mail(
 
 describe('a test message', () => {
   it('passes when it is delivered', () => {
-    const found = findingOf('out', [mail('sent', [attempt('delivered', '250 ok')])]);
+    const found = evaluateTestMessage('out', [mail('sent', [attempt('delivered', '250 ok')])]);
     assert.deepEqual([found.state, found.answer, found.hint], ['passed', '250 ok', null]);
   });
 
   it("has not arrived, or was not recognised as this customer's", () => {
-    assert.equal(findingOf('out', []).state, 'nothing');
-    assert.equal(findingOf('out', [mail('sent', [], { zone: 'outside' })]).state, 'not-proven');
-    assert.equal(findingOf('in', [mail('sent', [], { zone: 'outside' })]).state, 'passed');
+    assert.equal(evaluateTestMessage('out', []).state, 'nothing');
+    assert.equal(evaluateTestMessage('out', [mail('sent', [], { zone: 'outside' })]).state, 'not-proven');
+    assert.equal(evaluateTestMessage('in', [mail('sent', [], { zone: 'outside' })]).state, 'passed');
   });
 
   it("looped back, because the cloud's rules do not see the gateway's secret", () => {
     const twice = [mail('sent', [], { spoolId: 'b' }), mail('sent')];
-    assert.equal(findingOf('out', twice).state, 'again');
+    assert.equal(evaluateTestMessage('out', twice).state, 'again');
     const other = mail('sent', [], { messageId: '<two@x>' });
-    assert.equal(findingOf('out', [mail('sent'), other]).state, 'passed');
+    assert.equal(evaluateTestMessage('out', [mail('sent'), other]).state, 'passed');
   });
 
   it('was rejected or deferred, with the meaning of the last reply', () => {
     const denied = '550 5.7.64 TenantAttribution; Relay Access Denied SMTP';
     const first = attempt('deferred', '451 4.7.500 Server busy', 1);
-    const refused = findingOf('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
+    const refused = evaluateTestMessage('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
     assert.deepEqual([refused.state, refused.hint], ['returned', 'not-attributed']);
-    const waits = findingOf('out', [mail('sending', [first])]);
+    const waits = evaluateTestMessage('out', [mail('sending', [first])]);
     assert.deepEqual([waits.state, waits.hint], ['waits', 'busy']);
-    assert.equal(findingOf('out', [mail('in-line')]).state, 'on-its-way');
-    assert.equal(findingOf('out', [mail('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
+    assert.equal(evaluateTestMessage('out', [mail('in-line')]).state, 'on-its-way');
+    assert.equal(evaluateTestMessage('out', [mail('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
   });
 });
 
@@ -78,6 +78,6 @@ describe("a cloud's reply", () => {
     ['550 something else', 'other'],
   ];
   for (const [answer, hint] of answers) {
-    it(`is recognised: ${hint}`, () => assert.equal(hintOf(answer), hint));
+    it(`is recognised: ${hint}`, () => assert.equal(findReplyHint(answer), hint));
   }
 });

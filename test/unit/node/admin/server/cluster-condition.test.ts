@@ -109,13 +109,13 @@ describe('health in a cluster', () => {
 
   for (const [word, cluster] of Object.entries(degraded)) {
     it(`has one alert: ${word}`, () => {
-      const alarms = statusAlerts(statusOf(cluster), Date.now());
+      const alerts = statusAlerts(statusOf(cluster), Date.now());
       const code = word === 'changes-stopped' ? 'log-not-writable' : word;
       assert.deepEqual(
-        alarms.map((alarm) => alarm.code),
+        alerts.map((alert) => alert.code),
         [code],
       );
-      assert.equal(alarms[0]?.facts.reason, cluster.reason);
+      assert.equal(alerts[0]?.facts.reason, cluster.reason);
     });
 
     it(`is ready as long as mail is accepted: ${word}`, () => {
@@ -125,17 +125,17 @@ describe('health in a cluster', () => {
 
   it('reports when etcd retains too many events, and for which gateway', () => {
     const room = { ...pairWithWitness.room!, bytes: 700 * 1024 * 1024, isLarge: true, heldBy: 'gw-2 at 12' };
-    const [alarm] = statusAlerts(statusOf({ ...pairWithWitness, room }), Date.now());
-    assert.equal(alarm?.code, 'engine-large');
-    assert.deepEqual(alarm?.facts, { megabytes: 700, quota: 2048, heldBy: 'gw-2 at 12' });
+    const [alert] = statusAlerts(statusOf({ ...pairWithWitness, room }), Date.now());
+    assert.equal(alert?.code, 'engine-large');
+    assert.deepEqual(alert?.facts, { megabytes: 700, quota: 2048, heldBy: 'gw-2 at 12' });
   });
 
   it('reports a notice from the log in addition to the condition, in a cluster and standalone', () => {
     const notice = 'the standby is away; 3 events are stored on this gateway only';
     for (const cluster of [degraded['one-copy'], single]) {
       const status = statusOf(cluster);
-      const alarms = statusAlerts({ ...status, log: { ...status.log, notice } }, Date.now());
-      const { code, severity, facts } = alarms.at(-1)!;
+      const alerts = statusAlerts({ ...status, log: { ...status.log, notice } }, Date.now());
+      const { code, severity, facts } = alerts.at(-1)!;
       assert.deepEqual(
         { code, severity, facts },
         { code: 'log-notice', severity: 'amber', facts: { notice } },
@@ -154,9 +154,9 @@ describe('health in a cluster', () => {
 
   it('reports what is waiting in the pipeline, by reason, and that a departing gateway is not ready', () => {
     const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
-    const alarms = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
+    const alerts = statusAlerts({ ...statusOf(pairWithWitness), line }, Date.now());
     assert.deepEqual(
-      alarms.map(({ code, facts }) => [code, facts.count]),
+      alerts.map(({ code, facts }) => [code, facts.count]),
       [
         ['mails-waiting', 3],
         ['facts-waiting', 2],

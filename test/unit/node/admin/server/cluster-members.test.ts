@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
-import { memberRows as rowsOf } from '#node/admin/features/system/cluster/cluster-members.ts';
+import { buildMemberRows as rowsOf } from '#node/admin/features/system/cluster/cluster-members.ts';
 import type { EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 

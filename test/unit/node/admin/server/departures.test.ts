@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
-import { departures } from '#node/admin/features/system/cluster/departures.ts';
+import { createDrainService } from '#node/admin/features/system/cluster/departures.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type RecordedCluster, recordedCluster, WHY } from '../../cluster/membership/recorded-cluster.ts';
+import { REASON, type RecordedCluster, recordedCluster } from '../../cluster/membership/recorded-cluster.ts';
 
-const by = { actor: 'operator/ada', reason: WHY, requestId: 'request', atMs: 5 };
+const by = { actor: 'operator/ada', reason: REASON, requestId: 'request', atMs: 5 };
 const STAYS: DrainState = {
   ...{ draining: false, left: 0, inLine: 0, queued: 0, held: 0, handedOver: 0, waitsFor: '' },
 };
@@ -22,13 +22,13 @@ afterEach(() => cluster.close());
 async function replace(node: string): Promise<void> {
   const parts = { node, name: node, role: 'gateway', voters: 1, known: ['a', 'b', 'c'], withoutDrain: false };
   const command = { type: 'BeginReplacement', ...parts, at: 2 } as never;
-  const meta = { requestId: 'replace', actor: 'operator/ada', reason: WHY, atMs: 2 };
+  const meta = { requestId: 'replace', actor: 'operator/ada', reason: REASON, atMs: 2 };
   await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
 }
 
 function leaving() {
   const members = ['a', 'b', 'c'].map((node) => ({ node, name: node }));
-  return departures(
+  return createDrainService(
     { ledger: cluster.ledger } as never,
     { view: async () => ({ members, self: 'a' }) } as never,
     { drain: async () => STAYS },

@@ -15,7 +15,7 @@ for (const [freeBytes, freeBytesMin, severity, ready] of [
 ] as const) {
   it(`with ${freeBytes / GB} GB free and a minimum of ${freeBytesMin / GB}: ${severity ?? 'no alert'}`, () => {
     const status = { ...healthy, spool: { ...healthy.spool, freeBytes, freeBytesMin } };
-    const alarm = statusAlerts(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
-    assert.deepEqual([alarm?.severity, isReady(status)], [severity, ready]);
+    const alert = statusAlerts(status, Date.now()).find(({ code }) => code === 'spool-nearly-full');
+    assert.deepEqual([alert?.severity, isReady(status)], [severity, ready]);
   });
 }

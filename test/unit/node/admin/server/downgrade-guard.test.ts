@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { keepingLogFormat, willRecord, withDowngradeGuard } from '#node/admin/server/api/downgrade-guard.ts';
+import {
+  checkLogFormatFor,
+  runKeepingLogFormat,
+  withDowngradeGuard,
+} from '#node/admin/server/api/downgrade-guard.ts';
 
 const OLD = 'MailDomainAdded';
 const NEW = 'FailoverDrillFinished';
@@ -20,28 +24,28 @@ describe('the downgrade guard', () => {
     const run = async (): Promise<void> => {
       for (const kind of [NEW, OLD]) await append(kind).catch(() => {});
     };
-    await assert.rejects(keepingLogFormat(run), REFUSAL);
+    await assert.rejects(runKeepingLogFormat(run), REFUSAL);
     assert.deepEqual(recorded, []);
   });
 
   it('refuses an announced event in advance', async () => {
-    await keepingLogFormat(async () => willRecord({ models }, OLD));
+    await runKeepingLogFormat(async () => checkLogFormatFor({ models }, OLD));
     await assert.rejects(
-      keepingLogFormat(async () => willRecord({ models }, NEW)),
+      runKeepingLogFormat(async () => checkLogFormatFor({ models }, NEW)),
       REFUSAL,
     );
   });
 
   it('does not leave a change half made', async () => {
     const { append, recorded } = guardedLog();
-    await keepingLogFormat(() => append(OLD).then(() => append(NEW)));
+    await runKeepingLogFormat(() => append(OLD).then(() => append(NEW)));
     assert.deepEqual(recorded, [OLD, NEW]);
   });
 
   it('does not affect a job that outlives the call', async () => {
     const { append, recorded } = guardedLog();
     const due = Promise.withResolvers<void>();
-    const { job } = await keepingLogFormat(async () => ({ job: due.promise.then(() => append(NEW)) }));
+    const { job } = await runKeepingLogFormat(async () => ({ job: due.promise.then(() => append(NEW)) }));
     due.resolve();
     await job;
     assert.deepEqual(recorded, [NEW]);

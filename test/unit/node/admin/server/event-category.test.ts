@@ -1,7 +1,7 @@
 /** The audit log's default view has what people changed, and nothing that the gateway did by itself. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { categoryOf } from '#node/admin/audit/event-category.ts';
+import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 
 it('sorts events by who caused them', () => {
   for (const [kind, actor, category] of [
@@ -15,5 +15,5 @@ it('sorts events by who caused them', () => {
     ['KeyGenerated', 'node/gateway-1', 'system'],
     ['BackupBegun', 'system', 'system'],
   ] as const)
-    assert.equal(categoryOf({ kind, actor }), category, kind);
+    assert.equal(categorizeEvent({ kind, actor }), category, kind);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { countedLine } from '#node/admin/features/mail/messages/flow-counts.ts';
+import { countLine } from '#node/admin/features/mail/messages/flow-counts.ts';
 
 it('the log line of a delivery attempt has a code only where a server replied', () => {
   const codes: [string, string | undefined][] = [
@@ -21,7 +21,7 @@ it('the log line of a delivery attempt has a code only where a server replied', 
       tls: null,
       attempts: 1,
     });
-    assert.deepEqual(countedLine('send', line, () => false)?.logEntry?.facts, {
+    assert.deepEqual(countLine('send', line, () => false)?.logEntry?.facts, {
       spoolId: 't',
       queueId: 'q',
       code,
@@ -38,7 +38,7 @@ it('does not count the result of a decryption request as unprotected outgoing ma
       { recipient: 'x@gateway.example.org', end: 'delivered', reasonCodes: [{ code }], copies },
     ];
     const line = JSON.stringify({ event: 'decided', atMs: 0, zone: 'inside', recipients });
-    return countedLine('protect', line, () => false)?.keys;
+    return countLine('protect', line, () => false)?.keys;
   };
   assert.deepEqual(keysOf('decrypt.requested'), ['decided internal clear passed']);
   assert.deepEqual(keysOf('step.rule'), ['decided outgoing clear passed']);

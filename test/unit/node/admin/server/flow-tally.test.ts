@@ -8,17 +8,17 @@ import { it, type TestContext } from 'node:test';
 import pino from 'pino';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { clusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { flowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
+import { createClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { createFlowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { openFlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { traceQuerySchema, traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const NOW = Date.now();
 
 function stage(t: TestContext) {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-flow-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-flow-')));
   mkdirSync(layout.trace, { recursive: true });
   const file = (journal: string): string => join(layout.trace, `${journal}.jsonl`);
   const opened: { close(): Promise<void> }[] = [];
@@ -48,8 +48,12 @@ const to = (recipient: string, protection: string) => ({
 
 it('counts each recipient by how the message was sent or received', async (t) => {
   const { write, open, file } = stage(t);
-  const held = { recipient: 'd@x.example', end: 'hold', copies: [] };
-  const recipients = [to('b@x.example', 'smime signed and encrypted'), to('c@example.org', 'clear'), held];
+  const quarantined = { recipient: 'd@x.example', end: 'hold', copies: [] };
+  const recipients = [
+    to('b@x.example', 'smime signed and encrypted'),
+    to('c@example.org', 'clear'),
+    quarantined,
+  ];
   write('protect', { event: 'decided', zone: 'inside', verdict: NO_PROTECTION, recipients });
   appendFileSync(file('protect'), '{"atMs":1,"event":"dec\n');
   const inward = { event: 'decided', zone: 'outside', recipients: [to('a@example.org', 'clear')] };
@@ -93,8 +97,8 @@ it('sums the gateways per interval, and names one that does not respond', async 
   for (const hours of [0, 2, 2, 30])
     write('receive', { event: 'received', zone: 'inside', atMs: NOW - hours * HOUR_MS });
   const tally = open();
-  for (const ageMs of [5, 9, 2]) tally.noteQueueAge(NOW, ageMs);
-  const question = flowQuery('24h', NOW, 0);
+  for (const ageMs of [5, 9, 2]) tally.recordQueueAge(NOW, ageMs);
+  const question = createFlowQuery('24h', NOW, 0);
   // In the form in which they are sent between gateways.
   const flow = await tally.steps(traceQuerySchema.parse(question) as typeof question);
   const { sources } = traceResponseSchema.parse(
@@ -105,7 +109,7 @@ it('sums the gateways per interval, and names one that does not respond', async 
     name,
     sources: name === 'c' ? null : sources,
   }));
-  const { rows, silent } = await clusterTraces(async () => answers).flow(question);
+  const { rows, silent } = await createClusterTraces(async () => answers).flow(question);
   assert.deepEqual(silent, ['c']);
   assert.deepEqual(
     rows.map(({ fromInside }) => fromInside),
@@ -118,6 +122,6 @@ it('sums the gateways per interval, and names one that does not respond', async 
 });
 
 it("starts days at the viewer's local midnight", () => {
-  const { firstHour } = flowQuery('30d', Date.parse('2026-03-30T22:30Z'), 120);
+  const { firstHour } = createFlowQuery('30d', Date.parse('2026-03-30T22:30Z'), 120);
   assert.equal(new Date(firstHour * HOUR_MS).toISOString(), '2026-03-01T22:00:00.000Z');
 });

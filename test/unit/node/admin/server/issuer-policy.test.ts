@@ -5,16 +5,16 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import {
   type ExternalIssuer,
   externalIssuersDecider,
-  issuerOfAddress,
+  findIssuerForAddress,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { policyFrom } from '#node/admin/features/pki/authorities/issuer-policy.ts';
+import { resolveOrderPolicy } from '#node/admin/features/pki/authorities/issuer-policy.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
 const est = { domain: '*', protocol: 'est', url: 'https://ca.example/est', user: null, trust: null } as const;
 
 it('an EST connection stays readable for an earlier release unless a new setting is used', () => {
   const schemaWith = (change: object): number => {
-    const policy = policyFrom(new ReadModels(), { ...est, ...change });
+    const policy = resolveOrderPolicy(new ReadModels(), { ...est, ...change });
     const decision = externalIssuersDecider.decide(
       { type: 'SetExternalIssuer', ...est, ...policy, at: 1 },
       [],
@@ -34,9 +34,9 @@ it('an EST connection stays readable for an earlier release unless a new setting
 it("a vendor's limit applies from the start, and does not come back once it is removed", () => {
   const models = new ReadModels();
   const digicert = { ...est, protocol: 'digicert' } as const;
-  assert.equal(policyFrom(models, digicert).ordersPerMonth, 100);
+  assert.equal(resolveOrderPolicy(models, digicert).ordersPerMonth, 100);
   models.externalIssuing.issuers = [digicert];
-  assert.equal(policyFrom(models, digicert).ordersPerMonth, undefined);
+  assert.equal(resolveOrderPolicy(models, digicert).ordersPerMonth, undefined);
 });
 
 it("a group's connection comes first, then the domain's", () => {
@@ -49,8 +49,8 @@ it("a group's connection comes first, then the domain's", () => {
   ];
   for (const [index, expected] of all.entries())
     assert.equal(
-      issuerOfAddress(all.slice(index).reverse(), 'a@example.org', ['Doctors', 'board']),
+      findIssuerForAddress(all.slice(index).reverse(), 'a@example.org', ['Doctors', 'board']),
       expected,
     );
-  assert.equal(issuerOfAddress(all, 'a@example.org', ['nurses']), all[3]);
+  assert.equal(findIssuerForAddress(all, 'a@example.org', ['nurses']), all[3]);
 });

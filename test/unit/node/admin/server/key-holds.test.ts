@@ -1,7 +1,7 @@
 /** Which queued messages are put on hold for a withdrawn key, and what is reported. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { holdForKey } from '#node/admin/features/mail/queue/key-holds.ts';
+import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
 
 const KEY = { id: 'smime/aa', owners: ['bob@partner.example'] };
 const BY = { actor: 'cli', reason: 'stolen', requestId: 'request', atMs: 0 };
@@ -15,7 +15,7 @@ const traces = { get: async () => ({ mail: { decision: { recipients: [{ copies }
 
 /** Lists one row per page. */
 const queueOf = (rows: object[], gaps = {}) => ({
-  async queuedEverywhere({ after }: { after: string | null }) {
+  async listQueuedEverywhere({ after }: { after: string | null }) {
     const at = Number(after);
     const next = at + 1 < rows.length ? String(at + 1) : null;
     return { rows: [rows[at]], next, fresh: 0, silent: [], partial: [], ...gaps };
@@ -30,13 +30,13 @@ it('selects by key, and by technology if an earlier version queued the message',
     { queueId: 'shared', encryptedTo: ['smime/bb', KEY.id] },
     ...['earlier', 'earlier-signed', 'earlier-openpgp'].map((queueId) => ({ queueId })),
   ]);
-  assert.deepEqual((await holdForKey(queue, traces, KEY, BY)).onHold, ['shared', 'earlier']);
+  assert.deepEqual((await holdMessagesForKey(queue, traces, KEY, BY)).onHold, ['shared', 'earlier']);
 });
 
 it('reports what it could not check or put on hold', async () => {
   const gaps = { fresh: 2, silent: ['gw-2'], partial: ['gw-3'] };
   const queue = queueOf([{ queueId: 'gone', encryptedTo: [KEY.id] }], gaps);
-  assert.deepEqual(await holdForKey(queue, traces, KEY, BY), {
+  assert.deepEqual(await holdMessagesForKey(queue, traces, KEY, BY), {
     onHold: [],
     failed: [{ id: 'gone', problem: 'Too late' }],
     unread: 2,

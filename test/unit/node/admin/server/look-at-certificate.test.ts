@@ -5,14 +5,14 @@ import { previewCertificate } from '#node/admin/features/pki/certificates/import
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
-  make,
+  type CertificateShape,
+  makeCertificate,
   NOW,
   root,
-  type Shape,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const parts = { models: new ReadModels() } as unknown as ServiceDeps;
-const look = (shape: Shape) => previewCertificate(parts, make(shape).certificate, NOW);
+const look = (shape: CertificateShape) => previewCertificate(parts, makeCertificate(shape).certificate, NOW);
 const mail = ['bob@partner.example'];
 
 it('treats a self-signed certificate whose key may not sign certificates as a personal one', () => {

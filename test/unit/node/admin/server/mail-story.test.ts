@@ -4,33 +4,46 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { describeReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
-import { explainOutcome, type PlainAnswer } from '#node/admin/features/mail/messages/explain-outcome.ts';
-import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
+import {
+  explainOutcome,
+  type OutcomeExplanation,
+} from '#node/admin/features/mail/messages/explain-outcome.ts';
+import { buildTimeline } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
-import { HELD_ID, journals } from '../../../../support/node/admin/server/trace-fixture.ts';
+import { journals, QUARANTINED_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
 
-const [, held] = journals.protect;
-const [recipient] = held?.recipients ?? [];
+const [, quarantined] = journals.protect;
+const [recipient] = quarantined?.recipients ?? [];
 const otto = 'otto@old.example';
-const atMs = held?.atMs ?? 0;
+const atMs = quarantined?.atMs ?? 0;
 const act = {
   event: 'acted',
   act: 'released',
   atMs: atMs + 9_000,
-  spoolId: HELD_ID,
+  spoolId: QUARANTINED_ID,
   holdId: 'h',
   recipients: [otto],
 };
 const copies = [{ queueId: 'q9', deliverTo: otto, protection: 'smime encrypted' }];
-const sent = { traceId: HELD_ID, queueId: 'q9', recipients: [otto], nextHop: 'mx.old.example', tls: null };
+const sent = {
+  traceId: QUARANTINED_ID,
+  queueId: 'q9',
+  recipients: [otto],
+  nextHop: 'mx.old.example',
+  tls: null,
+};
 const LINES = [
   ['receive', journals.receive[1]],
-  ['protect', held],
+  ['protect', quarantined],
   ['web', { ...act, by: 'operator/olga', reason: 'key is here' }],
   [
     'protect',
-    { ...held, atMs: atMs + 10_000, recipients: [{ ...recipient, end: 'delivered', why: '', copies }] },
+    {
+      ...quarantined,
+      atMs: atMs + 10_000,
+      recipients: [{ ...recipient, end: 'delivered', why: '', copies }],
+    },
   ],
   ['send', { ...sent, event: 'deferred', atMs: atMs + 11_000, reply: '451 later' }],
   ['send', { ...sent, event: 'delivered', atMs: atMs + 71_000, reply: '250 Ok' }],
@@ -45,17 +58,20 @@ const partsOf = (lines: readonly (typeof LINES)[number][]): MailParts =>
 
 describe('a message in webmail', () => {
   const inMailbox = [{ queueId: 'q9', deliverTo: otto, protection: 'webmail' }];
-  const decided = { ...held, recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }] };
-  const told = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
+  const decided = {
+    ...quarantined,
+    recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }],
+  };
+  const notification = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
   const mark = (what: string, after: number) =>
     [
       'protect',
-      { event: 'mailbox', act: what, atMs: atMs + after, spoolId: HELD_ID, recipient: otto },
+      { event: 'mailbox', act: what, atMs: atMs + after, spoolId: QUARANTINED_ID, recipient: otto },
     ] as const;
   const lines = [
     ['protect', decided],
     ['send', { ...sent, event: 'delivered', atMs: atMs + 1_000, reply: 'kept' }],
-    ['send', told],
+    ['send', notification],
     mark('answered', 9_000),
     mark('read', 8_000),
     mark('read', 4_000),
@@ -63,7 +79,7 @@ describe('a message in webmail', () => {
   const parts = partsOf(lines as unknown as typeof LINES);
 
   it('shows once each when its recipient was notified, read it and replied, as first reported by any server', () => {
-    const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
+    const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
     assert.deepEqual(
       first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
       [
@@ -73,25 +89,26 @@ describe('a message in webmail', () => {
       ],
     );
     assert.deepEqual(
-      timelineOf(parts).flatMap(({ what }) => (what.startsWith('mailbox') ? [what] : [])),
+      buildTimeline(parts).flatMap(({ what }) => (what.startsWith('mailbox') ? [what] : [])),
       ['mailbox-read', 'mailbox-answered'],
     );
   });
 
   const marksIn = (known: typeof parts) =>
-    buildTrace(HELD_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)?.mailbox;
+    buildTrace(QUARANTINED_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)
+      ?.mailbox;
 
   it('is the same from two gateways, in any order', () => {
     const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
-    const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((one) =>
-      marksIn(one)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+    const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((merged) =>
+      marksIn(merged)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
     );
     assert.deepEqual(marks[0], marks[1]);
     assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
   });
 
   it('is summarised in one sentence, which no other message gets', () => {
-    const [first] = buildTrace(HELD_ID, parts).decision?.recipients ?? [];
+    const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
     assert.ok(first);
     assert.equal(explainOutcome(first).kind, 'mailbox');
     assert.equal(marksIn(partsOf(LINES)), undefined);
@@ -100,8 +117,8 @@ describe('a message in webmail', () => {
 
 describe('the history of a message', () => {
   it('shows the quarantine, who released it and each delivery attempt, with the time in between', () => {
-    const told = timelineOf(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
-    assert.deepEqual(told, [
+    const timeline = buildTimeline(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
+    assert.deepEqual(timeline, [
       ['received', 0],
       ['hold', 50],
       ['act-released', 9_000],
@@ -112,14 +129,14 @@ describe('the history of a message', () => {
   });
 
   it('is the same if lines are read twice, or if two gateways each know a part of it', () => {
-    const whole = timelineOf(partsOf(LINES));
-    assert.deepEqual(timelineOf(partsOf([...LINES, ...LINES])), whole);
-    assert.deepEqual(timelineOf(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
+    const whole = buildTimeline(partsOf(LINES));
+    assert.deepEqual(buildTimeline(partsOf([...LINES, ...LINES])), whole);
+    assert.deepEqual(buildTimeline(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
   });
 });
 
 describe("the reason for a recipient's protection", () => {
-  const answer = (over: object): PlainAnswer =>
+  const answer = (over: object): OutcomeExplanation =>
     explainOutcome({
       rule: 'R',
       reasons: ['direction: outgoing'],

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
-import { hopsOf } from '#node/admin/features/mail/messages/hops.ts';
-import { rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import { buildHops } from '#node/admin/features/mail/messages/hops.ts';
+import { toMailRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
   NO_PARTS,
@@ -22,9 +22,9 @@ const decided = (atMs: number, ...recipients: object[]): TraceRecord =>
   read('protect', {
     ...journals.protect[0],
     atMs,
-    recipients: recipients.map((one) => ({
+    recipients: recipients.map((recipient) => ({
       ...{ recipient: ANN, rule: null, reasons: [], end: 'delivered', why: '', copies: [copy(ANN)] },
-      ...one,
+      ...recipient,
     })),
   });
 const sent = (atMs: number, event: string, more = {}, to = ANN): TraceRecord =>
@@ -52,12 +52,12 @@ const acted = (atMs: number, act: string): TraceRecord =>
   });
 
 const partsOf = (...records: TraceRecord[]) => withRecords(NO_PARTS, records);
-const rowFor = (...records: TraceRecord[]) => rowOf(buildTrace(MAIL_ID, partsOf(...records)));
+const rowFor = (...records: TraceRecord[]) => toMailRow(buildTrace(MAIL_ID, partsOf(...records)));
 
 describe('the status of a recipient', () => {
   const queued = decided(1, {});
   const quarantine = { end: 'hold', why: 'held by rule', copies: [] };
-  const held = decided(1, quarantine);
+  const quarantined = decided(1, quarantine);
   const recalled = { event: 'mailbox', act: 'taken-back', atMs: 3, spoolId: MAIL_ID, recipient: ANN };
   const cases: [string, string, string, TraceRecord[]][] = [
     [
@@ -94,10 +94,15 @@ describe('the status of a recipient', () => {
       'sending',
       [queued, sent(2, 'removed', { by: 'cluster' })],
     ],
-    ['when a rule holds it', 'quarantined', 'held', [held]],
-    ['after its release', 'processing', 'in-line', [held, acted(2, 'released')]],
-    ['when it is held again', 'quarantined', 'held', [held, acted(2, 'released'), decided(3, quarantine)]],
-    ['when deleted from the quarantine', 'deleted', 'deleted', [held, acted(2, 'dropped')]],
+    ['when a rule holds it', 'quarantined', 'held', [quarantined]],
+    ['after its release', 'processing', 'in-line', [quarantined, acted(2, 'released')]],
+    [
+      'when it is held again',
+      'quarantined',
+      'held',
+      [quarantined, acted(2, 'released'), decided(3, quarantine)],
+    ],
+    ['when deleted from the quarantine', 'deleted', 'deleted', [quarantined, acted(2, 'dropped')]],
     ['during a lookup', 'processing', 'in-line', [decided(1, { ...quarantine, why: 'lookup-pending' })]],
     [
       'when recalled from webmail',
@@ -135,11 +140,11 @@ describe('the status of a recipient', () => {
 
 it('lists the TLS of the incoming connection and of each delivery, but not of deferrals or reports', () => {
   const tls = 'TLSv1.3 TLS_AES_256_GCM_SHA384';
-  const recipients = [copy(ANN), copy(BOB, 'webmail'), copy(ARCHIVE)].map((one) => ({
-    recipient: one.deliverTo,
-    copies: [one],
+  const recipients = [copy(ANN), copy(BOB, 'webmail'), copy(ARCHIVE)].map((recipient) => ({
+    recipient: recipient.deliverTo,
+    copies: [recipient],
   }));
-  const hops = hopsOf(
+  const hops = buildHops(
     partsOf(
       read('receive', { ...journals.receive[0], tls: null }),
       decided(1, ...recipients),

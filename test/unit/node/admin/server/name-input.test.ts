@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import { invalidField } from '#node/admin/server/api/invalid-field.ts';
+import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
 
 function problems(procedure: string, field: string, value: string): string[] {
   const { input } = ADMIN_PROCEDURES.find(({ name }) => name === procedure) ?? assert.fail(procedure);
   return (input?.safeParse({ [field]: value }).error?.issues ?? [])
-    .map(invalidField)
+    .map(toInvalidField)
     .filter((invalid) => invalid.field === field)
     .map((invalid) => describeInvalid({ ...invalid, value }));
 }

@@ -1,16 +1,16 @@
 /** A user-maintained table that maps files to their passwords. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { passwordTable } from '#node/admin/features/pki/imports/file-table.ts';
+import { parsePasswordTable } from '#node/admin/features/pki/imports/file-table.ts';
 
-const asked = (text: string, file: string): string[] => passwordTable(Buffer.from(text))(file);
+const asked = (text: string, file: string): string[] => parsePasswordTable(Buffer.from(text))(file);
 
 it('finds a file by its name, however it is written', () => {
   const text = 'file;password\r\nStaff\\B\u00dcRO.p12;one\r\nanna.p12;two\n';
   assert.deepEqual(asked(text, 'staff/bu\u0308ro.p12'), ['one']);
   assert.deepEqual(asked(text, 'old/Anna.P12'), ['two']);
   assert.deepEqual(asked(text, 'eve.p12'), []);
-  assert.deepEqual(passwordTable(new Uint8Array())('anna.p12'), []);
+  assert.deepEqual(parsePasswordTable(new Uint8Array())('anna.p12'), []);
 });
 
 it('finds the password column, and also tries the password without surrounding spaces', () => {

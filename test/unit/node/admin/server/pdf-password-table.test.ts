@@ -1,12 +1,16 @@
 /** Tables of PDF passwords and of domains, as spreadsheets save them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { domainTable, matchDomains, passwordTable } from '#node/admin/features/pki/imports/file-table.ts';
-import { pdfPasswordTable } from '#node/admin/features/pki/imports/pdf-password-table.ts';
+import {
+  matchDomains,
+  parseDomainTable,
+  parsePasswordTable,
+} from '#node/admin/features/pki/imports/file-table.ts';
+import { parsePdfPasswordTable } from '#node/admin/features/pki/imports/pdf-password-table.ts';
 import { seededRandom } from '../../../../support/fault/seeded-random.ts';
 
 const read = (text: string): string[] =>
-  pdfPasswordTable(Buffer.from(text)).map((row) => row.problem || `${row.recipient} ${row.password}`);
+  parsePdfPasswordTable(Buffer.from(text)).map((row) => row.problem || `${row.recipient} ${row.password}`);
 
 it('finds the columns by their headings, below a title, or by position', () => {
   assert.deepEqual(read('\ufeffExport;;\r\nKennwort;Name;E-Mail\r\n007,x;Pat;Pat@P.example\r\n;;\r\n'), [
@@ -19,15 +23,18 @@ it('reads tables that Excel saved as Windows-1252, and marks the passwords that 
   const ansi = (text: string): Buffer => Buffer.from(text, 'latin1');
   const text = 'Empfänger;Kennwort\r\na@p.example;Grüße\x80\r\nb@p.example;secret\r\n';
   assert.deepEqual(
-    pdfPasswordTable(ansi(text)).map(({ password, isAssumed }) => [password, isAssumed]),
+    parsePdfPasswordTable(ansi(text)).map(({ password, isAssumed }) => [password, isAssumed]),
     [
       ['Grüße€', true],
       ['secret', false],
     ],
   );
-  assert.deepEqual(passwordTable(ansi('müller.p12;Grüße'))('Müller.p12'), ['Grüße']);
-  assert.deepEqual([...domainTable(ansi('Datei;Domäne\r\nä.cer;a.example'))], [['ä.cer', ['a.example']]]);
-  assert.throws(() => pdfPasswordTable(Buffer.concat([Buffer.from('ü'), ansi(text)])), /not UTF-8/);
+  assert.deepEqual(parsePasswordTable(ansi('müller.p12;Grüße'))('Müller.p12'), ['Grüße']);
+  assert.deepEqual(
+    [...parseDomainTable(ansi('Datei;Domäne\r\nä.cer;a.example'))],
+    [['ä.cer', ['a.example']]],
+  );
+  assert.throws(() => parsePdfPasswordTable(Buffer.concat([Buffer.from('ü'), ansi(text)])), /not UTF-8/);
 });
 
 it('rejects a table whose password column is uncertain', () => {
@@ -66,7 +73,7 @@ it('reads any quoted password exactly', () => {
 it('finds the domains of a file, and reports lines that match no file or several', () => {
   const text =
     'Domain;File\r\nA.example, @b.example;Our.p12\r\nc.example;typo.cer\r\nd.example;key.cer\r\ne.example;e\\key.cer';
-  const { byFile, problems } = matchDomains(domainTable(Buffer.from(text)), [
+  const { byFile, problems } = matchDomains(parseDomainTable(Buffer.from(text)), [
     'keys/our.P12',
     'd/key.cer',
     'e/key.cer',
@@ -79,5 +86,5 @@ it('finds the domains of a file, and reports lines that match no file or several
     problems.map(({ name }) => name),
     ['typo.cer', 'key.cer'],
   );
-  assert.throws(() => domainTable(Buffer.from('bob.cer,bob@c.example')), /Line 1 /);
+  assert.throws(() => parseDomainTable(Buffer.from('bob.cer,bob@c.example')), /Line 1 /);
 });

@@ -10,8 +10,8 @@ import { requireValidRuleSet } from '#node/admin/features/policy/rules/valid-rul
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
-import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
-import { describeObstacle, obstaclesIn } from '#node/host/upgrade/gateway-facts.ts';
+import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import { describeObstacle, findUpgradeObstacles } from '#node/host/upgrade/gateway-facts.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { reasonText } from '../../../../../admin-ui/src/api/reasons.ts';
 
@@ -58,7 +58,7 @@ it('translates a refusal inside another, and quotes any other error', () => {
 
 it("translates a decider's refusal, also one that another process reports as text", () => {
   assert.deepEqual(bothTexts(refusal('not-a-ca')), ['not a ca.', 'Dies ist keine CA.']);
-  assert.deepEqual(bothTexts(quotedText(refusedBecause('last-gateway').message)), [
+  assert.deepEqual(bothTexts(quotedText(clusterRefusalError('last-gateway').message)), [
     'The cluster cannot continue without this gateway.',
     'Ohne dieses Gateway kann der Cluster nicht weiterarbeiten.',
   ]);
@@ -99,7 +99,7 @@ it("translates another gateway's refusal, and quotes it if its code is missing, 
 
 it('translates the obstacles to an upgrade', () => {
   const members = [{ name: 'gw-2', role: 'voter', alive: false, facts: null }];
-  const [found] = obstaclesIn({ members, busy: '' });
+  const [found] = findUpgradeObstacles({ members, busy: '' });
   assert.deepEqual(bothTexts({ message: describeObstacle(found), messageCode: found }), [
     'gw-2 is not responding',
     'gw-2 antwortet nicht',

@@ -11,11 +11,11 @@ import {
 } from '#domain/admin/system/shared-certificates.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import {
-  problemOf,
+  createSharedRenewalJob,
+  lastOrderProblem,
   type SharedRenewalDeps,
-  sharedRenewal,
 } from '#node/admin/features/system/server-certificates/renew-shared.ts';
-import { sharedStatus } from '#node/admin/features/system/server-certificates/shared-status.ts';
+import { createSharedStatus } from '#node/admin/features/system/server-certificates/shared-status.ts';
 import type { ServerIdentity } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -44,7 +44,7 @@ async function pair() {
     return { certificate } as ServerIdentity;
   };
   function gateway(name: string, order = issue, aheadMs = 0): () => Promise<void> {
-    const job = sharedRenewal({
+    const job = createSharedRenewalJob({
       ...{
         ledger,
         models,
@@ -61,7 +61,7 @@ async function pair() {
             chain: `${state.orders.length}`,
           }) as SharedCertificate,
       },
-      isAdvised: async (_, chain) => chain === state.advised,
+      isRenewalAdvised: async (_, chain) => chain === state.advised,
       order() {
         state.orders.push(name);
         return order();
@@ -78,12 +78,12 @@ async function pair() {
     { type: 'Order', server: 'portal', terms, at: state.nowMs },
     meta,
   );
-  const status = sharedStatus({ models, ledger } as Parameters<typeof sharedStatus>[0], {
+  const status = createSharedStatus({ models, ledger } as Parameters<typeof createSharedStatus>[0], {
     poll: async () => {},
-    stateOf: () => ({ sha256: null, problem: '' }),
+    getState: () => ({ sha256: null, problem: '' }),
   });
   const alerts = async (): Promise<string[]> => (await status.alerts(state.nowMs)).map(({ code }) => code);
-  return { state, gateway, issue, alerts, shared: () => models.sharedCertificates.of('portal') };
+  return { state, gateway, issue, alerts, shared: () => models.sharedCertificates.get('portal') };
 }
 
 /** Starts an order that never ends. */
@@ -126,7 +126,7 @@ describe('the ACME order of a shared certificate', () => {
     await other();
     state.nowMs += 14 * MINUTE_MS;
     await other();
-    assert.equal(problemOf(shared().order!, state.nowMs), 'a did not complete the order');
+    assert.equal(lastOrderProblem(shared().order!, state.nowMs), 'a did not complete the order');
     assert.deepEqual(await stage.alerts(), ['acme-failed']);
     state.nowMs += MINUTE_MS;
     await other();

@@ -16,7 +16,7 @@ const parsed = parseRuleSet({
 });
 assert.ok('book' in parsed);
 const { book } = parsed;
-const ruleBook = { organisation: 'first', position: '1' };
+const ruleSetRef = { organisation: 'first', position: '1' };
 const recipient = {
   ...partner,
   possible: { smime: false, openpgp: false, pdf: false },
@@ -27,9 +27,9 @@ const { view, plans } = decideAndRecord(() => compileRuleSet(book), facts, []);
 const plan = plans[0]!;
 
 function differences(recorded: RecipientPlan, trace: Pick<TracedDecision, 'reasons' | 'reasonCodes'>) {
-  const record = { spoolId: 'a', atMs: 1, position: '1', words: 1, ruleBooks: [ruleBook] };
+  const record = { spoolId: 'a', atMs: 1, position: '1', words: 1, ruleBooks: [ruleSetRef] };
   const line = serialiseDecision({ ...record, view, plans: [recorded] });
-  const traced = [{ recipient: recipient.address, rule: 'All', ruleBook, ...trace }];
+  const traced = [{ recipient: recipient.address, rule: 'All', ruleBook: ruleSetRef, ...trace }];
   const [replayed] = replayDecision(parseDecision(line), new Map([['1', book]]), traced);
   return replayed?.differences.map(({ what }) => what);
 }

@@ -26,7 +26,7 @@ function row(number: number, isHolder: boolean, more: Partial<AddressReport> = {
 const SILENT: ReportRow = { name: 'gw-2', isThis: false, report: null };
 
 async function codes(now: ReportRow[], before = now): Promise<string[]> {
-  return (await addressAlerts({ recentSurveys: () => [now, before] })(0)).map(({ code }) => code);
+  return (await addressAlerts({ recentPolls: () => [now, before] })(0)).map(({ code }) => code);
 }
 
 test('no holder and two holders are reported, but not during a move', async () => {
@@ -78,8 +78,8 @@ test('neither of two listeners with the same port and subnet takes the address',
 });
 
 test("a proposal may keep the virtual address, but not take a gateway's own", () => {
-  const warned = (one: ReportRow, ...addresses: string[]) =>
-    gatewayWarnings(one, { addresses }).map(({ code }) => code);
+  const warned = (report: ReportRow, ...addresses: string[]) =>
+    gatewayWarnings(report, { addresses }).map(({ code }) => code);
   assert.deepEqual(warned(row(1, true), ADDRESS), []);
   assert.throws(() => warned(row(1, true), '192.0.2.1/24'), /192\.0\.2\.1\/24 is already assigned to gw-1/);
   assert.deepEqual(warned(row(1, true), '198.51.100.10/24'), ['no-interface']);

@@ -1,7 +1,7 @@
 /** The `sealgate.yaml` entries in the admin UI, and the answers given at first run. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
+import { listSettingsEntries } from '#node/admin/features/system/settings/settings-entries.ts';
 import { settingsFromAnswers } from '#node/admin/features/system/setup/answer-settings.ts';
 import { createFinding, type Finding } from '#node/admin/features/system/setup/findings.ts';
 import {
@@ -46,14 +46,14 @@ describe('the entries that operators may change', () => {
   });
 
   it('give sizes and durations to forms as numbers', () => {
-    const entries = entriesOf('send: {lifetimeMs: 2d, retryAfterMs: [1m, 5000]}');
+    const entries = listSettingsEntries('send: {lifetimeMs: 2d, retryAfterMs: [1m, 5000]}');
     const jsonOf = (name: string) => entries.find((entry) => entry.name === name)?.json;
     assert.deepEqual([jsonOf('send.lifetimeMs'), jsonOf('send.retryAfterMs')], ['172800000', '[60000,5000]']);
   });
 
   it('do not reveal a password embedded in a URL', () => {
     const text = 'send: {routes: [{domain: "*", host: "smtp://jo:hunter2@relay.example"}]}';
-    const shown = JSON.stringify(entriesOf(text));
+    const shown = JSON.stringify(listSettingsEntries(text));
     assert.match(shown, /relay\.example/);
     assert.doesNotMatch(shown, /hunter2/);
   });
@@ -62,8 +62,8 @@ describe('the entries that operators may change', () => {
 describe('the first-run answers', () => {
   const situation = {
     domains: ['acme.example'],
-    staysTryOut: false,
-    namesAuthority: false,
+    staysInDemo: false,
+    renamesCa: false,
     httpPort: 80,
     webmail: null,
   };

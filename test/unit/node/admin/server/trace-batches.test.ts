@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { type Checkpoints, traceBatches } from '#node/admin/features/mail/messages/trace-batches.ts';
+import { type Checkpoints, readTraceBatches } from '#node/admin/features/mail/messages/trace-batches.ts';
 import { journals } from '../../../../support/node/admin/server/trace-fixture.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-batches-'));
@@ -20,7 +20,7 @@ function writeBacklog(messages: number): void {
 }
 
 const read = (from: Checkpoints) =>
-  [...traceBatches(folder, ['receive', 'send'], from)].map(({ records, checkpoints }) => ({
+  [...readTraceBatches(folder, ['receive', 'send'], from)].map(({ records, checkpoints }) => ({
     names: records.map(({ of, spoolId }) => `${of} ${spoolId}`),
     messages: new Set(records.map(({ spoolId }) => spoolId)).size,
     checkpoints,

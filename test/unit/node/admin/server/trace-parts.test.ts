@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
-import { timelineOf } from '#node/admin/features/mail/messages/timeline.ts';
+import { buildTimeline } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
   type MailParts,
@@ -12,8 +12,8 @@ import {
 } from '#node/admin/features/mail/messages/trace-records.ts';
 import { journals, MAIL_ID } from '../../../../support/node/admin/server/trace-fixture.ts';
 
-const PEOPLE = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);
-const [FIRST = '', ...OTHERS] = PEOPLE;
+const USERS = Array.from({ length: 150 }, (_, n) => `person-${n}@partner-${n}.example`);
+const [FIRST = '', ...OTHERS] = USERS;
 
 function read(journal: 'protect' | 'send', record: object): TraceRecord {
   const found = readTraceLine(journal, JSON.stringify(record));
@@ -22,7 +22,7 @@ function read(journal: 'protect' | 'send', record: object): TraceRecord {
 }
 
 function decided(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
-  const recipients = PEOPLE.map((recipient) => ({
+  const recipients = USERS.map((recipient) => ({
     ...{ recipient, rule: null, reasons: [], end, why: '' },
     copies: [{ queueId: queueIdOf(recipient), deliverTo: recipient, protection: 'clear' }],
   }));
@@ -62,7 +62,7 @@ describe('the trace of a message with many recipients', () => {
   });
 
   it('has all transactions of one copy that end in the same millisecond', () => {
-    const ends = PEOPLE.map((address) => sent('q', 'delivered', 2, [address]));
+    const ends = USERS.map((address) => sent('q', 'delivered', 2, [address]));
     assert.equal(
       stateOf(
         partsOf(
@@ -95,17 +95,14 @@ describe('the trace of a message with many recipients', () => {
 
   it('shows for each recipient that the message was quarantined before it was sent', () => {
     const parts = partsOf(decided(String, 'hold', 1), decided(String, 'delivered', 2));
-    assert.deepEqual(timelineOf(parts).find(({ what }) => what === 'hold')?.recipients, PEOPLE);
+    assert.deepEqual(buildTimeline(parts).find(({ what }) => what === 'hold')?.recipients, USERS);
   });
 });
 
 it('the timeline shows a message as queued before it is delivered, even if the decision was recorded later', () => {
-  const parts = withRecords(NO_PARTS, [
-    decided(() => 'q', 'delivered', 6),
-    sent('q', 'delivered', 5, PEOPLE),
-  ]);
+  const parts = withRecords(NO_PARTS, [decided(() => 'q', 'delivered', 6), sent('q', 'delivered', 5, USERS)]);
   assert.deepEqual(
-    timelineOf(parts).map(({ what }) => what),
+    buildTimeline(parts).map(({ what }) => what),
     ['queued', 'attempt-delivered'],
   );
 });

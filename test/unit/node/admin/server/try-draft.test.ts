@@ -4,15 +4,15 @@ import { it } from 'node:test';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import type { DecisionView } from '#domain/policy/decide.ts';
 import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
-import type { PersonFacts } from '#domain/policy/facts.ts';
+import type { UserFacts } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
-import { lossesOf } from '#node/admin/features/policy/records/changed-decision.ts';
+import { getLosses } from '#node/admin/features/policy/records/changed-decision.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import {
-  type DraftTrial,
-  draftEvaluator,
-  type TriedMails,
+  createDraftEvaluator,
+  type DraftTestRequest,
+  type DraftTestResult,
 } from '#node/admin/features/policy/records/try-draft.ts';
 
 const bob = 'bob@partner.example';
@@ -20,7 +20,7 @@ const alice = 'alice@example.org';
 const possible = { smime: true, openpgp: false, pdf: false };
 const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
 
-function bookOf(...actions: object[]): RuleSet {
+function createRuleSet(...actions: object[]): RuleSet {
   const read = parseRuleSet({
     version: 1,
     rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
@@ -29,13 +29,13 @@ function bookOf(...actions: object[]): RuleSet {
   return read.book;
 }
 
-function tried(
+function trialResult(
   zone: 'inside' | 'outside',
   draft: RuleSet,
-  senderPerson?: PersonFacts,
-  trial: Partial<DraftTrial> = {},
-): TriedMails {
-  const { published = bookOf(encrypt) } = trial;
+  senderFacts?: UserFacts,
+  trial: Partial<DraftTestRequest> = {},
+): DraftTestResult {
+  const { published = createRuleSet(encrypt) } = trial;
   const inside = zone === 'inside';
   const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
   const mail = {
@@ -45,7 +45,7 @@ function tried(
     commands: new Set(),
     header: () => [],
     attachments: [],
-    ...(senderPerson && { senderPerson }),
+    ...(senderFacts && { senderPerson: senderFacts }),
   };
   const view = {
     mail,
@@ -54,51 +54,57 @@ function tried(
   } as unknown as DecisionView;
   const compiled = compileRuleSet(published);
   const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA };
-  const ruleBooks = [{ organisation: 'first', position: '1' }];
-  const line = serialiseDecision({ ...name, ruleBooks, ...decideAndRecord(() => compiled, view, []) });
-  const trier = draftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0, ...trial });
-  trier.take(line);
+  const ruleSets = [{ organisation: 'first', position: '1' }];
+  const line = serialiseDecision({
+    ...name,
+    ruleBooks: ruleSets,
+    ...decideAndRecord(() => compiled, view, []),
+  });
+  const trier = createDraftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0, ...trial });
+  trier.add(line);
   return trier.result();
 }
 
 it('reports that a message would be sent unencrypted, and nothing if nothing changes', () => {
   assert.deepEqual(
-    tried('inside', bookOf({ do: 'nothing' })).changes.map(({ effect }) => effect),
+    trialResult('inside', createRuleSet({ do: 'nothing' })).changes.map(({ effect }) => effect),
     ['in-clear'],
   );
-  assert.deepEqual(tried('inside', bookOf(encrypt)).changed, []);
-  assert.notEqual(tried('outside', bookOf({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
+  assert.deepEqual(trialResult('inside', createRuleSet(encrypt)).changed, []);
+  assert.notEqual(trialResult('outside', createRuleSet({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
 });
 
 it('names the protection that a delivered message would lose, also from the report of an older gateway', () => {
   const sign = { do: 'sign' };
-  const published = bookOf(sign, encrypt);
+  const published = createRuleSet(sign, encrypt);
   for (const [draft, lost] of [
-    [bookOf(encrypt), ['signature']],
-    [bookOf(sign), ['encryption']],
-    [bookOf({ do: 'nothing' }), ['encryption', 'signature']],
-    [bookOf({ do: 'hold', reason: 'signed by nobody' }), []],
-    [bookOf(sign, { ...encrypt, headers: 'hidden' }), []],
+    [createRuleSet(encrypt), ['signature']],
+    [createRuleSet(sign), ['encryption']],
+    [createRuleSet({ do: 'nothing' }), ['encryption', 'signature']],
+    [createRuleSet({ do: 'hold', reason: 'signed by nobody' }), []],
+    [createRuleSet(sign, { ...encrypt, headers: 'hidden' }), []],
   ] as const) {
-    const [change] = tried('inside', draft, undefined, { published }).changes;
+    const [change] = trialResult('inside', draft, undefined, { published }).changes;
     const { loses, ...older } = change!;
-    assert.deepEqual([loses, lossesOf(older)], [lost, lost]);
+    assert.deepEqual([loses, getLosses(older)], [lost, lost]);
   }
 });
 
 it('warns if TLS would replace encryption, or if a scan would be dropped', () => {
   const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
   const losses = (draft: RuleSet) =>
-    tried('inside', draft, undefined, { published: bookOf(scan, encrypt) }).changes.map(({ loses }) => loses);
-  assert.deepEqual(losses(bookOf(scan, { ...encrypt, methods: ['tls', 'smime'] })), [['encryption']]);
-  assert.deepEqual(losses(bookOf(encrypt)), [['scan']]);
-  assert.deepEqual(losses(bookOf({ do: 'hold' })), [[]]);
-  assert.deepEqual(losses(bookOf(scan, encrypt)), []);
+    trialResult('inside', draft, undefined, { published: createRuleSet(scan, encrypt) }).changes.map(
+      ({ loses }) => loses,
+    );
+  assert.deepEqual(losses(createRuleSet(scan, { ...encrypt, methods: ['tls', 'smime'] })), [['encryption']]);
+  assert.deepEqual(losses(createRuleSet(encrypt)), [['scan']]);
+  assert.deepEqual(losses(createRuleSet({ do: 'hold' })), [[]]);
+  assert.deepEqual(losses(createRuleSet(scan, encrypt)), []);
 });
 
 it('examines and counts only the messages that the rule set governs', () => {
-  const counts = (trial: Partial<DraftTrial>): number[] => {
-    const { mails, changed } = tried('inside', bookOf({ do: 'nothing' }), undefined, trial);
+  const counts = (trial: Partial<DraftTestRequest>): number[] => {
+    const { mails, changed } = trialResult('inside', createRuleSet({ do: 'nothing' }), undefined, trial);
     return [mails.length, changed.length];
   };
   assert.deepEqual(counts({ organisation: 'first', others: ['first'] }), [1, 1]);
@@ -107,7 +113,7 @@ it('examines and counts only the messages that the rule set governs', () => {
 });
 
 it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
-  const book = bookOf(encrypt, { do: 'forward', to: ['carol@partner.example'] });
+  const ruleSet = createRuleSet(encrypt, { do: 'forward', to: ['carol@partner.example'] });
   const facts = (address: string) => ({ address, isOurs: false, possible, impossibleBecause: {} });
   const view = {
     mail: {
@@ -121,26 +127,26 @@ it('has facts about a forwarding target who is also a recipient, as the replay d
     recipients: [facts(bob), facts('carol@partner.example')],
     ...{ past: [], isPortalCopy: false, wordsGiven: [] },
   } as unknown as DecisionView;
-  const compiled = compileRuleSet(book);
+  const compiled = compileRuleSet(ruleSet);
   const place = { organisation: 'first', position: '1' };
   const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA, ruleBooks: [place, place] };
   const line = serialiseDecision({ ...name, ...decideAndRecord(() => compiled, view, []) });
   const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
-  const [replayed] = replayDecision(parseDecision(line), new Map([['1', book]]), traced);
+  const [replayed] = replayDecision(parseDecision(line), new Map([['1', ruleSet]]), traced);
   assert.deepEqual(replayed?.differences, []);
-  const trier = draftEvaluator({
-    published: bookOf(encrypt),
-    draft: book,
+  const trier = createDraftEvaluator({
+    published: createRuleSet(encrypt),
+    draft: ruleSet,
     others: [],
     mailsMax: 10,
     sinceMs: 0,
   });
-  trier.take(line);
+  trier.add(line);
   assert.deepEqual(trier.result().unknown, []);
 });
 
 it('does not report a message as quarantined just because its sender needed no directory lookup', () => {
-  const byGroup = bookOf(encrypt);
+  const byGroup = createRuleSet(encrypt);
   const when = { group: { of: 'sender', is: 'Board' } } as const;
   const draft = parseRuleSet({
     version: 1,
@@ -149,7 +155,7 @@ it('does not report a message as quarantined just because its sender needed no d
   assert.ok('book' in draft, JSON.stringify(draft));
   const asked = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
   const found = (because: 'not-asked' | 'silent') =>
-    tried('inside', draft.book, { attributes: {}, groups: [], unknown: { ...asked, because } });
+    trialResult('inside', draft.book, { attributes: {}, groups: [], unknown: { ...asked, because } });
   const { changed, unknown } = found('not-asked');
   assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['*people']]);
   assert.equal(found('silent').changes[0]?.effect, 'held');
@@ -157,6 +163,6 @@ it('does not report a message as quarantined just because its sender needed no d
 
 it('does not guess whether a new forwarding target has a key', () => {
   const forward = { do: 'forward', to: ['eve@else.example'] };
-  const { changed, unknown } = tried('outside', bookOf(encrypt, forward));
+  const { changed, unknown } = trialResult('outside', createRuleSet(encrypt, forward));
   assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['eve@else.example']]);
 });

@@ -4,12 +4,12 @@ import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { GatewayResponse } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-service.ts';
-import { undecidedMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { make, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate, NOW } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
-const { certificate } = make({ name: 'Their CA' });
+const { certificate } = makeCertificate({ name: 'Their CA' });
 
 const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority => ({
   sha256: certificate.sha256,
@@ -34,7 +34,7 @@ it('are merged into one row, whichever gateway received the messages, even if on
     gateway('c', null),
   ];
   const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
-  const [row, ...others] = await undecidedMethods(parts).undecided();
+  const [row, ...others] = await createTrustDecisionMethods(parts).undecided();
   assert.deepEqual(others, []);
   assert.deepEqual(
     [row?.addresses, row?.mails, row?.firstAtMs, row?.lastAtMs],

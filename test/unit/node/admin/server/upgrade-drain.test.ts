@@ -13,13 +13,13 @@ import {
   upgradeDecider,
 } from '#domain/cluster/upgrade.ts';
 import {
+  createDrainStep,
   type DrainDeps,
-  drainFor,
   endOwnDrain,
   gatewayActor,
 } from '#node/admin/features/system/upgrade/upgrade-drain.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
 import { UpgradeProjection } from '#projections/upgrade.ts';
@@ -32,7 +32,7 @@ const status = {
 /** Sets up an upgrade in which `b` is at the `drain` step. */
 async function inItsTurn(t: TestContext, drain: DrainMode) {
   const cluster = await recordedCluster('a', 'b');
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-drain-')));
   t.after(() => cluster.close().then(() => rmSync(layout.root, { recursive: true })));
   const models = { gateways: new GatewaysProjection(), upgrade: new UpgradeProjection() };
   async function reached(): Promise<void> {
@@ -59,7 +59,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
   return {
     layout,
     byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(reached),
-    drained: () => drainFor(parts, status as never, 'b')(drain, models.upgrade.last!),
+    drained: () => createDrainStep(parts, status as never, 'b')(drain, models.upgrade.last!),
     callOff: () => record({ type: 'CallOffUpgrade', at: 4 }),
     /** The drained gateways and the run level, after the gateway has polled. */
     async left() {
@@ -89,7 +89,7 @@ it('does not overrule an operator who cancels the drain', async (t) => {
   const { drained, byOperator } = await inItsTurn(t, 'hand-over');
   await drained();
   await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
-  assert.deepEqual(await drained(), { kind: 'fault', why: 'an operator has cancelled its drain' });
+  assert.deepEqual(await drained(), { kind: 'fault', reason: 'an operator has cancelled its drain' });
 });
 
 it('does not end a drain or a run level that an operator has set', async (t) => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
-import { webmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
+import { readWebmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
 import { OUTDATED_SERVER, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
 
@@ -20,7 +20,7 @@ const troubled = (kind: NonNullable<WebmailServerState['problem']>['kind'], minu
   problem: { kind, text: 'no answer', sinceMs: NOW - minutes * MINUTE },
 });
 
-const alarmsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] => {
+const alertsWith = (servers: WebmailServerState[], refusedPosts = 0): string[] => {
   const status = { ...healthy, webmail: { servers, mails: 4, refusedPosts } };
   assert.equal(isReady(status), true);
   return statusAlerts(status, NOW).map(({ severity, code }) => `${severity} ${code}`);
@@ -56,12 +56,12 @@ for (const [what, servers, expected] of [
   ['mails that it has lacked for a moment', [{ ...well, behindSinceMs: NOW - MINUTE }], []],
 ] as const) {
   it(`${what}: ${expected.join(', ') || 'no alert'}`, () => {
-    assert.deepEqual(alarmsWith([...servers]), expected);
+    assert.deepEqual(alertsWith([...servers]), expected);
   });
 }
 
 it('replies that could not be accepted raise their own alert', () => {
-  assert.deepEqual(alarmsWith([well], 1), ['amber webmail-answers']);
+  assert.deepEqual(alertsWith([well], 1), ['amber webmail-answers']);
 });
 
 it('a message that an older server does not understand raises an alert', () => {
@@ -69,7 +69,10 @@ it('a message that an older server does not understand raises an alert', () => {
   const webmailState = join(folder, 'webmail.json');
   writeFileSync(webmailState, JSON.stringify({ v: 1, servers: [well], refusedPosts: 0 }));
   const deferred = [{ unreachable: null, lastAnswer: `451 4.3.3 ${OUTDATED_SERVER}` }] as never;
-  const alerts = statusAlerts({ ...healthy, webmail: webmailHealth({ webmailState }, { deferred }) }, NOW);
+  const alerts = statusAlerts(
+    { ...healthy, webmail: readWebmailHealth({ webmailState }, { deferred }) },
+    NOW,
+  );
   assert.deepEqual(
     alerts.map(({ code }) => code),
     ['webmail-outdated'],
@@ -81,6 +84,6 @@ it('a state file from another version is ignored', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-state-'));
   const webmailState = join(folder, 'webmail.json');
   writeFileSync(webmailState, JSON.stringify({ v: 2, servers: [{ name: 'dmz' }] }));
-  assert.equal(webmailHealth({ webmailState }, { deferred: [] }), null);
+  assert.equal(readWebmailHealth({ webmailState }, { deferred: [] }), null);
   rmSync(folder, { recursive: true });
 });

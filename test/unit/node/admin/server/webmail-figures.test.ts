@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailboxMark } from '#node/admin/features/mail/messages/trace-model.ts';
-import { messageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import type { MailboxEvent } from '#node/admin/features/mail/messages/trace-model.ts';
+import { loadMessageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);
-const mail = (...mailboxes: (readonly [MailboxMark['act'], number])[][]) =>
+const mail = (...mailboxes: (readonly [MailboxEvent['act'], number])[][]) =>
   ({
     atMs: NOW,
     mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR }))),
@@ -39,6 +39,10 @@ it('counts each recipient once, and counts a reply as a read', async () => {
     asked.push(request.left);
     return pages[request.before ?? 'first'] as MailPage;
   };
-  assert.deepEqual(await messageStatistics({ search }, NOW), { letters: 4, readWithinDay: 2, answered: 1 });
+  assert.deepEqual(await loadMessageStatistics({ search }, NOW), {
+    letters: 4,
+    readWithinDay: 2,
+    answered: 1,
+  });
   assert.deepEqual(asked, ['webmail', 'webmail']);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
-import { onlyCopyOn } from '#node/admin/features/partners/webmail/only-copy.ts';
+import { findOnlyCopyProblem } from '#node/admin/features/partners/webmail/only-copy.ts';
 import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
 const counts = { mailboxes: 1, items: 2, itemsBytes: 9, posts: 0, freeBytes: 9, freeBytesMin: 0 };
@@ -19,34 +19,37 @@ const server = (name: string, change: Partial<WebmailServerState> = {}): Webmail
 
 it('a server may leave if it is empty, or a remaining one has all its mailboxes', () => {
   assert.equal(
-    onlyCopyOn('old', [], [server('old', { counts: { ...counts, mailboxes: 0, items: 0 } })]),
+    findOnlyCopyProblem('old', [], [server('old', { counts: { ...counts, mailboxes: 0, items: 0 } })]),
     null,
   );
-  assert.equal(onlyCopyOn('old', ['new'], [server('old'), server('new', { hasAllOf: ['old'] })]), null);
+  assert.equal(
+    findOnlyCopyProblem('old', ['new'], [server('old'), server('new', { hasAllOf: ['old'] })]),
+    null,
+  );
 });
 
 it('a copy does not count if it is incomplete, unreachable or leaving too', () => {
   const copy = server('new', { hasAllOf: ['old'] });
   assert.match(
-    onlyCopyOn('old', ['new'], [server('old'), server('new')])?.message ?? '',
+    findOnlyCopyProblem('old', ['new'], [server('old'), server('new')])?.message ?? '',
     /No other webmail server/,
   );
   assert.match(
-    onlyCopyOn('old', ['new'], [server('old'), { ...copy, problem: away }])?.message ?? '',
+    findOnlyCopyProblem('old', ['new'], [server('old'), { ...copy, problem: away }])?.message ?? '',
     /No other/,
   );
-  assert.match(onlyCopyOn('old', [], [server('old'), copy])?.message ?? '', /the only copy/);
+  assert.match(findOnlyCopyProblem('old', [], [server('old'), copy])?.message ?? '', /the only copy/);
 });
 
 it('a server that is silent or has uncollected replies is never known to be copied', () => {
   const copy = server('new', { hasAllOf: ['old'] });
-  assert.match(onlyCopyOn('old', ['new'], [copy])?.message ?? '', /not responding/);
+  assert.match(findOnlyCopyProblem('old', ['new'], [copy])?.message ?? '', /not responding/);
   assert.match(
-    onlyCopyOn('old', ['new'], [server('old', { problem: away }), copy])?.message ?? '',
+    findOnlyCopyProblem('old', ['new'], [server('old', { problem: away }), copy])?.message ?? '',
     /not responding/,
   );
   const withReply = server('old', { counts: { ...counts, posts: 1 } });
-  assert.match(onlyCopyOn('old', ['new'], [withReply, copy])?.message ?? '', /replies/);
+  assert.match(findOnlyCopyProblem('old', ['new'], [withReply, copy])?.message ?? '', /replies/);
 });
 
 it('gateways with long, similar names get distinct and valid server names', () => {

@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import {
+  CLUSTER_FILE_DEFAULTS,
   type ClusterFile,
-  NOTHING_PENDING,
   readClusterFile,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-cluster-'));
-const layout = layoutOf(root);
+const layout = dataLayout(root);
 after(() => rmSync(root, { recursive: true }));
 
 const content: ClusterFile = {
@@ -28,7 +28,7 @@ const content: ClusterFile = {
   admittedAt: '12',
   forming: true,
   members: [],
-  ...NOTHING_PENDING,
+  ...CLUSTER_FILE_DEFAULTS,
 };
 
 describe('cluster.json', () => {

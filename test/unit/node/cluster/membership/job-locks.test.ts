@@ -5,11 +5,11 @@ import { OwnLease } from '#node/cluster/membership/member/own-lease.ts';
 import { FakeQuorum } from '../../../../support/consensus/fake-quorum.ts';
 
 it('has one holder, is only read while it is held, and is taken over from a non-member', async (t) => {
-  const engine = new FakeQuorum();
+  const etcd = new FakeQuorum();
   const members = new Set(['a', 'b']);
   let writing = 0;
   const leaseOf = (node: string): OwnLease => {
-    const quorum = engine.client();
+    const quorum = etcd.client();
     const txn = quorum.txn.bind(quorum);
     quorum.txn = (request, ...rest) => {
       if (request.success.some(({ type }) => type !== 'range')) writing += 1;

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { it } from 'node:test';
 import { KEY_STORE_STREAM, type KeyStoreCommand, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { type AdmissionPorts, admitMember } from '#node/cluster/membership/join/admission.ts';
-import { issueToken, readToken } from '#node/cluster/membership/join/join-token.ts';
+import { issueToken, parseJoinToken } from '#node/cluster/membership/join/join-token.ts';
 import { joinRequestSchema } from '#node/cluster/membership/join-protocol.ts';
 import { RELEASE } from '#node/platform/runtime/version.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -35,7 +35,7 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
   }
   const quorum = new FakeQuorum().client();
   const wanted = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;
-  const token = readToken((await issueToken(quorum, 'a'.repeat(64), wanted)).text)!;
+  const token = parseJoinToken((await issueToken(quorum, 'a'.repeat(64), wanted)).text)!;
   const ports = {
     quorum,
     ledger,

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
-import type { Departure, DepartureAim } from '#domain/cluster/departure.ts';
+import type { Departure, DepartureGoal } from '#domain/cluster/departure.ts';
 import { OwnDeparture } from '#node/cluster/membership/member/own-departure.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
-import { type RecordedCluster, recordedCluster, WHY } from './recorded-cluster.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
+import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluster.ts';
 
 const MINUTE_MS = 60_000;
 const EMPTY: DrainState = {
@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-async function told(aim: DepartureAim): Promise<Departure> {
+async function beginDeparture(aim: DepartureGoal): Promise<Departure> {
   const { departure } = await cluster.change({
     type: 'BeginDeparture',
     node: 'b',
@@ -34,13 +34,13 @@ async function told(aim: DepartureAim): Promise<Departure> {
   return departure!;
 }
 
-const chore = (): OwnDeparture =>
+const createJob = (): OwnDeparture =>
   new OwnDeparture({
     ...{
       node: 'b',
       ledger: cluster.ledger,
-      log: processLog('test'),
-      drained: async () => mails,
+      log: createProcessLog('test'),
+      getDrainState: async () => mails,
       nowMs: () => nowMs,
     },
   });
@@ -49,8 +49,8 @@ const kinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 
 describe('a gateway that is asked to leave', () => {
   it("removes itself once, with the operator's reason, when it has no messages left", async () => {
-    const departure = await told('out');
-    const gateway = chore();
+    const departure = await beginDeparture('out');
+    const gateway = createJob();
     mails = { ...EMPTY, left: 2, queued: 2 };
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun']);
@@ -58,22 +58,22 @@ describe('a gateway that is asked to leave', () => {
     await gateway.poll(departure);
     await gateway.poll(departure); // It has not seen its own event yet.
     assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
-    assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
+    assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
 
   it('does not leave until its messages are known and it has begun to hand them over', async () => {
-    const departure = await told('out');
+    const departure = await beginDeparture('out');
     for (const unknown of [null, { ...EMPTY, draining: false }]) {
       mails = unknown;
       nowMs += 10 * MINUTE_MS;
-      await chore().poll(departure);
+      await createJob().poll(departure);
     }
     assert.deepEqual(await kinds(), ['DepartureBegun']);
   });
 
   it('gives up after a minute without progress, and reports why', async () => {
-    const departure = await told('out');
-    const gateway = chore();
+    const departure = await beginDeparture('out');
+    const gateway = createJob();
     for (const left of [3, 2, 1]) {
       mails = { ...EMPTY, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
       await gateway.poll(departure);
@@ -91,8 +91,8 @@ describe('a gateway that is asked to leave', () => {
   });
 
   it('continues while its message count grows through a takeover from a dead gateway', async () => {
-    const departure = await told('out');
-    const gateway = chore();
+    const departure = await beginDeparture('out');
+    const gateway = createJob();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
       mails = { ...EMPTY, left, queued: left };
       await gateway.poll(departure);
@@ -102,8 +102,8 @@ describe('a gateway that is asked to leave', () => {
   });
 
   it('stays a member, without messages, if it was only drained', async () => {
-    const departure = await told('empty');
-    const gateway = chore();
+    const departure = await beginDeparture('empty');
+    const gateway = createJob();
     await gateway.poll(departure);
     nowMs += 10 * MINUTE_MS;
     mails = { ...EMPTY, left: 1, held: 1 }; // Messages taken over from a dead gateway.

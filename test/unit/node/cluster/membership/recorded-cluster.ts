@@ -1,16 +1,16 @@
 /** A standalone gateway's real log that describes a cluster, for testing reactions to cluster events. */
 import assert from 'node:assert/strict';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
-import type { ClusterCommand, MemberFacts } from '#domain/cluster/cluster-messages.ts';
+import type { ClusterCommand, MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { all, openLog, removeFolder, scratchFolder } from '../../../../support/consensus/scratch-log.ts';
 
 const ca = { series: 1, certificate: 'Z3c' };
 const authorities = { gateway: ca, peer: ca, client: ca };
-export const WHY = 'old machine';
+export const REASON = 'old machine';
 
-const factsOf = (node: string): MemberFacts => ({
+const factsOf = (node: string): MemberDetails => ({
   ...{ node, name: node, publicKey: node, nodeKey: node, site: '', peerAddress: `${node}:1` },
   ...{ etcdClient: `https://${node}:2`, etcdPeer: `https://${node}:3` },
 });
@@ -35,7 +35,7 @@ export async function recordedCluster(...nodes: readonly string[]): Promise<Reco
   let requests = 0;
   const change: RecordedCluster['change'] = async (command) => {
     requests += 1;
-    const meta = { requestId: String(requests), actor: 'operator/ada', reason: WHY, atMs: command.at };
+    const meta = { requestId: String(requests), actor: 'operator/ada', reason: REASON, atMs: command.at };
     const done = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     assert.ok(done.kind === 'done' && done.state.status === 'formed');
     return done.state;

@@ -6,9 +6,9 @@ import type { Departure } from '#domain/cluster/departure.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { ReplacementJob } from '#node/cluster/membership/member/replacement-job.ts';
 import type { ObservedCluster, ObservedMember } from '#node/cluster/membership/member/seen-members.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { type RecordedCluster, recordedCluster, WHY } from './recorded-cluster.ts';
+import { REASON, type RecordedCluster, recordedCluster } from './recorded-cluster.ts';
 
 let cluster: RecordedCluster;
 let nowMs: number;
@@ -40,22 +40,22 @@ async function asked(withoutDrain = false): Promise<void> {
     known: ['a', 'b'],
     withoutDrain,
   } as const;
-  const meta = { requestId: `replace-${withoutDrain}`, actor: 'operator/ada', reason: WHY, atMs: 2 };
+  const meta = { requestId: `replace-${withoutDrain}`, actor: 'operator/ada', reason: REASON, atMs: 2 };
   const command = { type: 'BeginReplacement', ...parts, at: 2 } as const;
   await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, command, meta);
 }
 
 /** Locks that a gateway holds, by job. */
 const locks = new Map<string, string>();
-const chore = (node = 'a', look = async () => seen): ReplacementJob =>
+const createJob = (node = 'a', observe = async () => seen): ReplacementJob =>
   new ReplacementJob({
-    ...{ node, ledger: cluster.ledger, log: processLog('test'), nowMs: () => nowMs },
+    ...{ node, ledger: cluster.ledger, log: createProcessLog('test'), nowMs: () => nowMs },
     gateways: {
       get departure() {
         return departure;
       },
     },
-    seen: look,
+    observeCluster: observe,
     async leads(job) {
       if (!locks.has(job)) locks.set(job, node);
       return locks.get(job) === node;
@@ -68,42 +68,42 @@ describe('a replacement', () => {
   it('asks the old gateway to leave once the new one has caught up; one gateway does this, and not the old one', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('b'), member('c', { behind: 5000 })] };
-    await chore().poll();
+    await createJob().poll();
     seen = { ...seen, members: [founder, member('b'), member('c')] };
     locks.set('replacement/b', 'c');
-    await chore('a').poll();
+    await createJob('a').poll();
     locks.clear();
-    await chore('b').poll();
+    await createJob('b').poll();
     assert.deepEqual(await changes(), []);
-    await chore().poll();
+    await createJob().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
-    assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, WHY);
+    assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
 
   it('does not hurry a departing gateway, and needs an operator if the departure fails', async () => {
     await asked();
     for (const givenUp of ['', 'nothing has moved for a minute']) {
       departure = { node: 'b', aim: 'out', toPair: false, at: 3, givenUp };
-      await chore().poll();
+      await createJob().poll();
     }
     assert.deepEqual(await changes(), []);
     await asked(true);
-    await chore().poll();
+    await createJob().poll();
     assert.deepEqual(await changes(), ['GatewayRemoved']);
   });
 
   it('asks a gateway that was already drained to leave', async () => {
     await asked();
     departure = { node: 'b', aim: 'empty', toPair: false, at: 1, givenUp: '' };
-    await chore().poll();
+    await createJob().poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
   it('does nothing more if it was cancelled while the members were being checked', async () => {
     await asked();
     const members = seen;
-    const slow = chore('a', async () => {
-      const meta = { requestId: 'end', actor: 'operator/ada', reason: WHY, atMs: 3 };
+    const slow = createJob('a', async () => {
+      const meta = { requestId: 'end', actor: 'operator/ada', reason: REASON, atMs: 3 };
       const end = { type: 'EndReplacement', node: null, at: 3 } as const;
       await execute(cluster.ledger, replacementDecider, REPLACEMENT_STREAM, end, meta);
       return members;
@@ -115,15 +115,15 @@ describe('a replacement', () => {
   it('proceeds if the gateway that ran the last replacement is the next to go', async () => {
     locks.set('replacement/c', 'b'); // It has replaced `c`, and keeps that lock for as long as it runs.
     await asked();
-    await chore('b').poll();
-    await chore('a').poll();
+    await createJob('b').poll();
+    await createJob('a').poll();
     assert.deepEqual(await changes(), ['DepartureBegun']);
   });
 
   it('removes an unresponsive gateway only after a minute, because one that is restarting has messages to hand over', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('b', { alive: false }), member('c')] };
-    const going = chore();
+    const going = createJob();
     await going.poll();
     nowMs = 60_000;
     await going.poll();
@@ -136,11 +136,11 @@ describe('a replacement', () => {
   it('ends when there are as many voters as before', async () => {
     await asked();
     seen = { ...seen, members: [founder, member('c')], settling: 'a new voter is copying the etcd data' };
-    await chore().poll();
+    await createJob().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun']);
     seen = { ...seen, settling: '' };
-    await chore().poll();
-    await chore().poll();
+    await createJob().poll();
+    await createJob().poll();
     assert.deepEqual(await cluster.kinds(REPLACEMENT_STREAM), ['ReplacementBegun', 'ReplacementEnded']);
   });
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import {
+  planReplacement,
   type ReplacementStage,
-  replacementPlan,
   replacementProgress,
 } from '#node/cluster/membership/member/replacement-steps.ts';
 import {
@@ -39,7 +39,7 @@ describe('the replacement of a voter', () => {
   };
 
   it('needs a token, waits until the new gateway has started and caught up, then removes the lost one', () => {
-    assert.deepEqual(replacementPlan(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
+    assert.deepEqual(planReplacement(threeVoters, lost), { steps: ['token', 'out', 'votes'], spare: '' });
     assert.deepEqual(seen(threeVoters), [0, { stage: 'token', joins: 'gateway' }]);
     const joined = (over: Partial<ClusterMemberRow>) =>
       seen(withMember(threeVoters, { ...follower, ...over }));
@@ -76,12 +76,12 @@ describe('the replacement of a voter', () => {
 
   it('uses an existing follower that has caught up', () => {
     const before = withMember(threeVoters, follower);
-    const plan = replacementPlan(before, lost);
+    const plan = planReplacement(before, lost);
     assert.deepEqual(plan, { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const { steps, at, now } = replacementProgress(before, replacementOf(before, lost, 0));
     assert.deepEqual([steps, at, now], [plan.steps, 1, { stage: 'remove' }]);
     const late = withMember(threeVoters, { ...follower, behind: 1000 });
-    assert.equal(replacementPlan(late, lost).spare, '');
+    assert.equal(planReplacement(late, lost).spare, '');
   });
 
   it('replaces a follower only with a new gateway', () => {
@@ -90,7 +90,7 @@ describe('the replacement of a voter', () => {
       node: 'gw-5-0000000a',
       name: 'gw-5',
     });
-    assert.equal(replacementPlan(before, follower).spare, '');
+    assert.equal(planReplacement(before, follower).spare, '');
     const progress = replacementProgress(before, replacementOf(before, follower, 0));
     assert.deepEqual(progress.now, { stage: 'token', joins: 'gateway' });
   });
@@ -102,7 +102,7 @@ describe('the replacement of a witness', () => {
 
   it('removes the old witness first; one gateway votes until the new one has joined', () => {
     const steps = ['free', 'witness-token', 'votes'];
-    assert.deepEqual(replacementPlan(pairWithWitness, witness), { steps, spare: '' });
+    assert.deepEqual(planReplacement(pairWithWitness, witness), { steps, spare: '' });
     const first = replacementProgress(pairWithWitness, asked);
     assert.deepEqual([first.at, first.now], [0, { stage: 'remove' }]);
     const pair = withoutMember(pairWithWitness, witness.node);
@@ -115,15 +115,15 @@ describe('the replacement of a witness', () => {
     assert.equal(unsettled.at, 0);
     const free = replacementProgress(pair, asked);
     assert.deepEqual([free.at, free.now], [1, { stage: 'token', joins: 'witness' }]);
-    const [one, two] = pair.members as [ClusterMemberRow, ClusterMemberRow];
+    const [memberA, memberB] = pair.members as [ClusterMemberRow, ClusterMemberRow];
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
-    const full = { ...pair, members: [one, { ...two, role: 'voter' as const }, again] };
+    const full = { ...pair, members: [memberA, { ...memberB, role: 'voter' as const }, again] };
     assert.deepEqual(replacementProgress(full, asked), { steps, spare: '', at: 3, now: { stage: 'done' } });
   });
 
   it('is complete immediately if a follower takes its vote', () => {
     const before = withMember(pairWithWitness, follower);
-    assert.deepEqual(replacementPlan(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
+    assert.deepEqual(planReplacement(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const after = allVote(withoutMember(before, witness.node));
     const { at, now } = replacementProgress(after, replacementOf(before, witness, 0));
     assert.deepEqual([at, now], [3, { stage: 'done' }]);

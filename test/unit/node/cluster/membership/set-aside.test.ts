@@ -8,11 +8,11 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { archivedEtcdFolder, archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { archiveEtcdData, latestArchivedEtcdFolder } from '#node/cluster/membership/etcd/archive-data.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-aside-'));
-const layout = layoutOf(root);
+const layout = dataLayout(root);
 after(() => rmSync(root, { recursive: true }));
 
 const leave = (name: string): void => void mkdirSync(join(layout.etcd, name), { recursive: true });
@@ -20,7 +20,7 @@ const leave = (name: string): void => void mkdirSync(join(layout.etcd, name), { 
 describe('etcd data that was set aside', () => {
   it('is initially empty', () => {
     assert.equal(archiveEtcdData(layout, 1), null);
-    assert.equal(archivedEtcdFolder(layout, 1), null);
+    assert.equal(latestArchivedEtcdFolder(layout, 1), null);
   });
 
   it('from the previous generation is not evicted by attempts in the current one', () => {
@@ -32,7 +32,7 @@ describe('etcd data that was set aside', () => {
     assert.ok(left.includes('left-gen1-1000'));
     assert.ok(!left.includes('left-gen2-2002'), 'the oldest attempts are gone');
     assert.ok(left.includes('left-gen2-2007'));
-    assert.equal(archivedEtcdFolder(layout, 2), newest);
-    assert.equal(archivedEtcdFolder(layout, 1), join(layout.etcd, 'left-gen1-1000'));
+    assert.equal(latestArchivedEtcdFolder(layout, 2), newest);
+    assert.equal(latestArchivedEtcdFolder(layout, 1), join(layout.etcd, 'left-gen1-1000'));
   });
 });

@@ -6,28 +6,28 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { it } from 'node:test';
 import pino from 'pino';
-import { adoption } from '#node/cluster/shadow/adoption.ts';
+import { createAdoption } from '#node/cluster/shadow/adoption.ts';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
 import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 it('is registered before the pipeline can finish it, or it would be copied and sent again', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
-  const layout = layoutOf(folder);
+  const layout = dataLayout(folder);
   const store = new CopyStore(layout.shadow, 0);
-  const notes = new OwnerNotes(store.folderOf('a'));
+  const notes = new OwnerNotes(store.ownerFolder('a'));
   const id = newSpoolId('a', 1, Date.now());
   const inLine = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
   const known: { ids: readonly string[]; inLine: boolean }[] = [];
-  const adopting = adoption({
+  const adopting = createAdoption({
     layout,
     self: () => 'b',
     store,
-    notesOf: () => notes,
+    getOwnerNotes: () => notes,
     requestGrant: async () => null,
     admit: async (ids) => ({ ready: ids, owned: [] }),
-    actsOn: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
+    getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
     onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: inLine() }),
     log: pino({ level: 'silent' }),
   });

@@ -11,7 +11,7 @@ import {
   type PeerRequestOptions,
   type PeerResponse,
 } from '#node/cluster/peer/link/peer-client.ts';
-import { copyRequests } from '#node/cluster/shadow/copy-requests.ts';
+import { createCopySender } from '#node/cluster/shadow/copy-requests.ts';
 import { type CopyRoutesPorts, copyRoutes } from '#node/cluster/shadow/copy-routes.ts';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
 import {
@@ -39,14 +39,14 @@ function holderOf(t: TestContext, ownId = '') {
   });
   const routes = copyRoutes({
     store,
-    standby: { heardFrom: () => {} },
+    standby: { recordContact: () => {} },
     takeover: {
       admitCopy: () => true,
       refusalOf: (_: string, epoch: number) => (epoch < 1 ? { epoch: 1, owner: 'c' } : null),
     },
     self: () => 'b',
-    notesOf: () => ({ adopterOf: () => null }),
-    isHere: (id: string) => id === ownId,
+    getOwnerNotes: () => ({ getAdopter: () => null }),
+    isInLocalSpool: (id: string) => id === ownId,
   } as unknown as CopyRoutesPorts);
   const answer: Answering = async ({ method, path, headers = {}, body }) => {
     const given = await routes
@@ -62,7 +62,7 @@ function holderOf(t: TestContext, ownId = '') {
 
 function ownerOf(answer: Answering) {
   const methods: string[] = [];
-  const request = copyRequests({
+  const request = createCopySender({
     request(_, options) {
       methods.push(options.method);
       return answer(options);
@@ -95,7 +95,7 @@ describe('concurrent copies', () => {
     assert.deepEqual(await copy(mails), [204, 410, 204]);
     assert.deepEqual([methods, store.count], [['POST'], 2]);
     for (const { id, bytes } of [mails[0]!, mails[2]!])
-      assert.deepEqual(readFileSync(store.pathOf('a', 1, id)), bytes);
+      assert.deepEqual(readFileSync(store.copyPath('a', 1, id)), bytes);
   });
 
   it('are split into several requests if there are too many for one', async (t) => {

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import pino from 'pino';
-import { deliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
-import { bootId, fencePublisher } from '#node/cluster/shadow/fence-file.ts';
+import { createDeliveryFence } from '#node/cluster/shadow/delivery-fence.ts';
+import { createFencePublisher, readBootId } from '#node/cluster/shadow/fence-file.ts';
 import type { Verdict } from '#node/cluster/shadow/local-wire.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
@@ -15,13 +15,13 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  fencePublisher(path, bootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
+  createFencePublisher(path, readBootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
   let answer: Verdict = 'go';
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
-  const fence = deliveryFence({
+  const fence = createDeliveryFence({
     path,
-    news: {
+    progress: {
       verdicts: async (ids) => ids.map(() => answer),
       extension: async () => null,
     },
@@ -45,10 +45,10 @@ it('is rewritten at the next renewal if its file was lost', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  const teller = fencePublisher(path, bootId());
-  teller.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
+  const publisher = createFencePublisher(path, readBootId());
+  publisher.publish({ openUntilNs: 10n, askUnless: '', graceMs: 60_000 });
   rmSync(path);
-  teller.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
+  publisher.publish({ openUntilNs: 20n, askUnless: '', graceMs: 60_000 });
   assert.equal(JSON.parse(readFileSync(path, 'utf8')).openUntilNs, '20');
 });
 
@@ -56,18 +56,18 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-fence-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
-  const teller = fencePublisher(path, bootId());
+  const publisher = createFencePublisher(path, readBootId());
   const openUntil = (openUntilNs: bigint): void =>
-    teller.publish({ openUntilNs, askUnless: '', graceMs: 60_000 });
+    publisher.publish({ openUntilNs, askUnless: '', graceMs: 60_000 });
   let nowNs = 20n;
   let isAnswering = true;
   openUntil(10n);
   const written = readFileSync(path, 'utf8');
-  const fence = deliveryFence({
+  const fence = createDeliveryFence({
     path,
-    news: {
+    progress: {
       verdicts: async () => null,
-      extension: async () => (isAnswering ? teller.extension() : null),
+      extension: async () => (isAnswering ? publisher.extension() : null),
     },
     nowNs: () => nowNs,
     log: pino({ level: 'silent' }),

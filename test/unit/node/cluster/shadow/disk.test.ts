@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import { takeoverPromises } from '#node/cluster/shadow/promises.ts';
-import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { createTakeoverPromises } from '#node/cluster/shadow/promises.ts';
+import { createSecondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { PROMISE_MS_MAX } from '#node/cluster/shadow/timing.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-disk-'));
@@ -19,21 +19,25 @@ describe('a promise file emptied by a power failure', () => {
   it('expires after the maximum duration, like one from another boot', () => {
     let nowNs = 0n;
     writeFileSync(join(folder, 'promise.json'), '');
-    const promises = takeoverPromises({ folderOf: () => folder, bootId: 'this', nowNs: () => nowNs });
-    assert.equal(promises.mayClaim('a'), false);
+    const promises = createTakeoverPromises({
+      ownerFolder: () => folder,
+      bootId: 'this',
+      nowNs: () => nowNs,
+    });
+    assert.equal(promises.canClaim('a'), false);
     nowNs = BigInt(PROMISE_MS_MAX) * 1_000_000n;
-    assert.equal(promises.mayClaim('a'), true);
+    assert.equal(promises.canClaim('a'), true);
   });
 });
 
 describe('a policy file emptied by a power failure', () => {
   it('accepts no message with a single copy until the policy is published again', () => {
-    const layout = layoutOf(join(folder, 'gateway'));
+    const layout = dataLayout(join(folder, 'gateway'));
     mkdirSync(dirname(layout.spoolPolicy), { recursive: true });
     writeFileSync(layout.spoolPolicy, '');
-    const copies = secondCopy(layout, 'a', pino({ level: 'silent' }));
+    const copies = createSecondCopy(layout, 'a', pino({ level: 'silent' }));
     assert.equal(copies.accepting(), false);
-    assert.notEqual(copies.whileSpooling(newSpoolId('a', 1, 0)), null);
+    assert.notEqual(copies.spoolingHook(newSpoolId('a', 1, 0)), null);
     copies.close();
   });
 });

@@ -15,17 +15,17 @@ const [first, second] = [newSpoolId('a', 1, Date.now()), newSpoolId('a', 1, Date
 describe('grant notifications', () => {
   it('are resent until acknowledged, including after a restart and those added during a call', async () => {
     const path = join(folder, 'grants.json');
-    const told: string[][] = [];
+    const notified: string[][] = [];
     const before = new GrantNotifier(path);
-    before.note([{ node: 'b', ids: [first] }]);
+    before.record([{ node: 'b', ids: [first] }]);
     assert.equal(await before.notify('b', async () => false), false);
     const again = new GrantNotifier(path);
     const knowsAll = await again.notify('b', async (ids) => {
-      if (told.push([...ids]) === 1) again.note([{ node: 'b', ids: [second] }]);
+      if (notified.push([...ids]) === 1) again.record([{ node: 'b', ids: [second] }]);
       return true;
     });
     assert.equal(knowsAll, true);
-    assert.deepEqual(told, [[first], [first, second]]);
+    assert.deepEqual(notified, [[first], [first, second]]);
     assert.equal(await new GrantNotifier(path).notify('b', async () => assert.fail('told again')), true);
   });
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Departure } from '#domain/cluster/departure.ts';
-import { holdersFor } from '#node/cluster/shadow/holder-choice.ts';
+import { rankHolders } from '#node/cluster/shadow/holder-choice.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const member = (node: string, site: string): ClusterMember => ({
@@ -19,16 +19,16 @@ const rested = (): boolean => false;
 
 describe('a copy', () => {
   it('goes to another site first, and to a recently failed gateway only as a last resort', () => {
-    assert.deepEqual(holdersFor(view, rested), ['c', 'b']);
+    assert.deepEqual(rankHolders(view, rested), ['c', 'b']);
     assert.deepEqual(
-      holdersFor(view, (node) => node === 'c'),
+      rankHolders(view, (node) => node === 'c'),
       ['b', 'c'],
     );
   });
 
   it('does not go to a departing gateway while there is another', () => {
-    assert.deepEqual(holdersFor({ ...view, departure }, rested), ['b', 'c']);
+    assert.deepEqual(rankHolders({ ...view, departure }, rested), ['b', 'c']);
     const stays = { ...departure, givenUp: 'nothing has moved' };
-    assert.deepEqual(holdersFor({ ...view, departure: stays }, rested), ['c', 'b']);
+    assert.deepEqual(rankHolders({ ...view, departure: stays }, rested), ['c', 'b']);
   });
 });

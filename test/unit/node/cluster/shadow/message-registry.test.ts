@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
-import { boundMarker } from '#node/cluster/shadow/progress.ts';
-import { fallbackIdOf } from '#node/storage/queue/tls-fallback.ts';
+import { tlsBoundMarker } from '#node/cluster/shadow/progress.ts';
+import { fallbackId } from '#node/storage/queue/tls-fallback.ts';
 
 const spoolId = 'message';
 
 /** The registry's answers as a queue entry and then its report leave the queue. */
 function answersOf(registry: MessageRegistry) {
-  registry.note(spoolId, 'holder');
+  registry.register(spoolId, 'holder');
   registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], held: false });
   registry.apply({ type: 'reported', spoolId, queueId: 'report' });
   return ['entry', 'report'].map((queueId) => registry.apply({ type: 'gone', spoolId, queueId }));
@@ -24,7 +24,7 @@ describe('the registry of messages', () => {
     const registry = new MessageRegistry(() => 0n);
     const recipient = 'bob@partner.example';
     const recipients = [{ recipient, copies: [{ queueId: 'entry', deliverTo: recipient }], open: false }];
-    registry.note(spoolId, 'holder');
+    registry.register(spoolId, 'holder');
     registry.apply({
       type: 'decided',
       spoolId,
@@ -36,13 +36,13 @@ describe('the registry of messages', () => {
     registry.apply({
       type: 'reported',
       spoolId,
-      queueId: fallbackIdOf({ queueId: 'entry', recipients: [0], error: '' }),
+      queueId: fallbackId({ queueId: 'entry', recipients: [0], error: '' }),
     });
     assert.equal(registry.apply({ type: 'gone', spoolId, queueId: 'entry' }), 'progress');
-    assert.deepEqual(registry.progressOf(spoolId), {
+    assert.deepEqual(registry.unsentProgress(spoolId), {
       spoolId,
       recipients: [],
-      left: [boundMarker(recipient)],
+      left: [tlsBoundMarker(recipient)],
     });
   });
 
@@ -54,21 +54,21 @@ describe('the registry of messages', () => {
       const queued = copies.map(({ queueId }) => queueId);
       registry.apply({ type: 'decided', spoolId, recipients, queued, held: false });
     };
-    registry.note(spoolId, 'holder');
+    registry.register(spoolId, 'holder');
     decide(
       { queueId: 'archive', deliverTo: 'archive@example.org' },
       { queueId: 'tls', deliverTo: recipient },
     );
     decide({ queueId: 'pdf', deliverTo: recipient });
     registry.apply({ type: 'delivered', spoolId, queueId: 'pdf', to: [recipient] });
-    assert.deepEqual(registry.progressOf(spoolId)?.recipients ?? [], []);
+    assert.deepEqual(registry.unsentProgress(spoolId)?.recipients ?? [], []);
     registry.apply({ type: 'delivered', spoolId, queueId: 'archive', to: ['archive@example.org'] });
-    assert.deepEqual(registry.progressOf(spoolId)?.recipients, [recipient]);
+    assert.deepEqual(registry.unsentProgress(spoolId)?.recipients, [recipient]);
   });
 
   it('leaves a message that was first found on disk to the next comparison', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.found(spoolId);
+    registry.registerFromDisk(spoolId);
     assert.deepEqual(answersOf(registry), ['progress', 'progress']);
   });
 });

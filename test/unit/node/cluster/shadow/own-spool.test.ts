@@ -6,7 +6,7 @@ import type { HolderNotifier } from '#node/cluster/shadow/holder-notifier.ts';
 import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnSpool, type OwnSpoolPorts } from '#node/cluster/shadow/own-spool.ts';
 import type { OwnState } from '#node/cluster/shadow/own-state.ts';
-import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
+import { CopyReconciler, type CopyReconcilerPorts } from '#node/cluster/shadow/reconcile.ts';
 import { FOREVER_NS } from '#node/cluster/shadow/timing.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
@@ -25,7 +25,7 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
   const spool = new OwnSpool({
     cluster: { renewSpool: async (epoch) => ({ renewed: true, epoch: epoch + 1, owner: 'a' }) },
     registry: new MessageRegistry(nowNs),
-    mayBeHeld: () => false,
+    mayHaveUnknownCopy: () => false,
     registryComplete: () => true,
     pendingHolders: () => [],
     nowNs,
@@ -47,11 +47,11 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
     messagesOnDisk: async () => [MAIL],
     dropMessages: async () => {},
     takeOver: async () => false,
-    keepFrom: async () => {},
-    onDoubtful: () => {},
+    retainMessages: async () => {},
+    onPossibleDuplicates: () => {},
     onReturned: () => {},
-    copiesOff: () => false,
-    onEpoch: () => {},
+    isCopyingDisabled: () => false,
+    onEpochChanged: () => {},
     log: pino({ level: 'silent' }),
     ...ports,
   });
@@ -61,16 +61,16 @@ function ownSpool(ports: Partial<OwnSpoolPorts>): { spool: OwnSpool; state: () =
 describe('a gateway without a lease', () => {
   it('delivers a message that has no copy, unless an unreachable holder may still have one', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.note(MAIL, 'b');
+    registry.register(MAIL, 'b');
     const notifier = { hasPending: () => false } as unknown as HolderNotifier;
     const log = pino({ level: 'silent' });
-    const reconcile = new Reconcile({ registry, notifier, log } as unknown as ReconcilePorts);
-    const { spool } = ownSpool({ registry, mayBeHeld: (id) => reconcile.mayBeHeld(id) });
+    const reconcile = new CopyReconciler({ registry, notifier, log } as unknown as CopyReconcilerPorts);
+    const { spool } = ownSpool({ registry, mayHaveUnknownCopy: (id) => reconcile.mayHaveUnknownCopy(id) });
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
-    reconcile.holderLost('b'); // The holder may return and claim the message.
+    reconcile.onHolderLost('b'); // The holder may return and claim the message.
     assert.deepEqual([registry.get(MAIL)?.holder, spool.verdict(MAIL)], [null, 'wait']);
-    reconcile.begin();
+    reconcile.reset();
     assert.equal(spool.verdict(MAIL), 'go');
   });
 });
@@ -89,10 +89,14 @@ describe("the gateway's own notifications", () => {
 describe('possible duplicates', () => {
   it('are the messages delivered without a lease that another gateway can have, each counted once', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.note(MAIL, 'b');
-    registry.acceptedAlone('a.1.02');
+    registry.register(MAIL, 'b');
+    registry.registerWithoutCopy('a.1.02');
     let count = 0;
-    const { spool } = ownSpool({ registry, registryComplete: () => false, onDoubtful: (n) => (count += n) });
+    const { spool } = ownSpool({
+      registry,
+      registryComplete: () => false,
+      onPossibleDuplicates: (n) => (count += n),
+    });
     spool.onView(viewOf(1, 'a'));
     spool.onDelivered(MAIL);
     assert.equal(count, 0);
@@ -105,14 +109,14 @@ describe('possible duplicates', () => {
 
 describe('a returning gateway', () => {
   it('does not reclaim its spool from an owner it does not know of, because it must ask who adopted what', async () => {
-    const engine = { epoch: 3, owner: 'c' };
+    const etcd = { epoch: 3, owner: 'c' };
     const asked: string[] = [];
     const { spool, state } = ownSpool({
       cluster: {
         async renewSpool(epoch) {
-          const renewed = engine.epoch === epoch;
-          if (renewed) Object.assign(engine, { epoch: epoch + 1, owner: 'a' });
-          return { renewed, ...engine };
+          const renewed = etcd.epoch === epoch;
+          if (renewed) Object.assign(etcd, { epoch: epoch + 1, owner: 'a' });
+          return { renewed, ...etcd };
         },
       },
       queryAdopted: async (node) => {
@@ -122,7 +126,7 @@ describe('a returning gateway', () => {
     });
     spool.onView(viewOf(2, 'b')); // `c` has already taken over from `b`.
     await spool.tick();
-    assert.deepEqual([engine.owner, spool.verdict(MAIL)], ['c', 'wait']);
+    assert.deepEqual([etcd.owner, spool.verdict(MAIL)], ['c', 'wait']);
     spool.onView(viewOf(3, 'c'));
     await spool.tick();
     assert.deepEqual([asked, state().epoch, state().returning], [['b', 'c'], 4, null]);

@@ -10,9 +10,9 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
 import { OwnerNotes } from '#node/cluster/shadow/owner-notes.ts';
 import {
-  bouncedIn,
-  mergedProgress,
-  onHoldIn,
+  extractBouncedAddresses,
+  extractOnHoldParts,
+  mergeProgress,
   onHoldMarker,
   releasedMarker,
   waitingMarkers,
@@ -26,14 +26,14 @@ const queueId = `${spoolId}.0.0123456789ab`;
 describe('progress at the holder', () => {
   it('is not lost when the owner has forgotten it', () => {
     const before = { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['y', 'z'])] };
-    const merged = mergedProgress(before, { spoolId, recipients: [], left: waitingMarkers(['z']) });
+    const merged = mergeProgress(before, { spoolId, recipients: [], left: waitingMarkers(['z']) });
     assert.deepEqual(merged, { spoolId, recipients: ['x'], left: [queueId, ...waitingMarkers(['z'])] });
   });
 
   it('does not count a recipient as done whom the owner still waits for', () => {
     const before = { spoolId, recipients: ['x', 'y'], left: [] };
     assert.deepEqual(
-      mergedProgress(before, { spoolId, recipients: [], left: waitingMarkers(['y']) }).recipients,
+      mergeProgress(before, { spoolId, recipients: [], left: waitingMarkers(['y']) }).recipients,
       ['x'],
     );
   });
@@ -46,14 +46,14 @@ describe('a report of an earlier release', () => {
     const earlier = { spoolId, recipients: ['delivered', 'deferred'], left: [queueId] };
     writeFileSync(join(folder, 'progress.jsonl'), `${JSON.stringify(earlier)}\n`);
     const notes = new OwnerNotes(folder);
-    assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
+    assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
     await notes.addProgress([earlier]);
-    assert.deepEqual(notes.progressOf(spoolId), { ...earlier, recipients: [] });
+    assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
     const registry = new MessageRegistry(() => 0n);
-    registry.note(spoolId, 'b');
-    registry.learn({ spoolId, recipients: ['delivered'], left: [] });
-    await notes.addProgress([registry.progressOf(spoolId)!]);
-    assert.deepEqual(notes.progressOf(spoolId)?.recipients, ['delivered']);
+    registry.register(spoolId, 'b');
+    registry.addProgress({ spoolId, recipients: ['delivered'], left: [] });
+    await notes.addProgress([registry.unsentProgress(spoolId)!]);
+    assert.deepEqual(notes.getProgress(spoolId)?.recipients, ['delivered']);
     await notes.close();
   });
 });
@@ -80,34 +80,34 @@ describe('the recipients of a message', () => {
 describe('a queue entry on hold', () => {
   it('is on hold for the holder until the owner reports otherwise', () => {
     const report = (...left: string[]) => ({ spoolId, recipients: [], left });
-    const stopped = mergedProgress(report(onHoldMarker(['x', 'y'])), report(...waitingMarkers(['x', 'y'])));
-    assert.deepEqual([...onHoldIn(stopped.left)], ['x', 'y']);
-    assert.deepEqual([...onHoldIn(mergedProgress(stopped, report(onHoldMarker([]))).left)], []);
+    const stopped = mergeProgress(report(onHoldMarker(['x', 'y'])), report(...waitingMarkers(['x', 'y'])));
+    assert.deepEqual([...extractOnHoldParts(stopped.left)], ['x', 'y']);
+    assert.deepEqual([...extractOnHoldParts(mergeProgress(stopped, report(onHoldMarker([]))).left)], []);
   });
 });
 
 describe('a queue entry that an operator has bounced', () => {
   it('is bounced by the next owner while its report is queued', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.note(spoolId, 'b');
+    registry.register(spoolId, 'b');
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.b0`, bounced: ['x'] });
     registry.apply({ type: 'gone', spoolId, queueId });
-    const { left } = registry.progressOf(spoolId)!;
-    assert.deepEqual([bouncedIn(left), left.includes(queueId)], [['x'], false]);
+    const { left } = registry.unsentProgress(spoolId)!;
+    assert.deepEqual([extractBouncedAddresses(left), left.includes(queueId)], [['x'], false]);
   });
 });
 
 describe('a queue entry that the next hop has rejected', () => {
   it('counts as done only when its bounce has left', () => {
     const registry = new MessageRegistry(() => 0n);
-    registry.note(spoolId, 'b');
+    registry.register(spoolId, 'b');
     const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], open: false }];
     registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], held: true });
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.f1.0` });
     registry.apply({ type: 'gone', spoolId, queueId });
-    assert.equal(registry.progressOf(spoolId), null);
+    assert.equal(registry.unsentProgress(spoolId), null);
     registry.apply({ type: 'gone', spoolId, queueId: `${queueId}.f1.0` });
-    assert.deepEqual(registry.progressOf(spoolId)?.recipients, ['x']);
+    assert.deepEqual(registry.unsentProgress(spoolId)?.recipients, ['x']);
   });
 });
 

@@ -15,8 +15,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
-import { retainedOriginals } from '#node/cluster/shadow/kept-originals.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createRetainedOriginals } from '#node/cluster/shadow/kept-originals.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
@@ -30,7 +30,7 @@ describe('the file of a discarded copy', () => {
   async function put(store: CopyStore, text: string) {
     const id = newSpoolId('a', 1, 0);
     await store.put('a', 1, id, Promise.resolve(Buffer.from(text)), text.length);
-    const path = store.pathOf('a', 1, id);
+    const path = store.copyPath('a', 1, id);
     assert.equal(readFileSync(path, 'utf8'), text);
     return { id, path, inode: statSync(path).ino };
   }
@@ -80,15 +80,15 @@ describe('the file of a discarded copy', () => {
 
 describe('the file of a finished original', () => {
   it('becomes a spare of the spool after a sync, unless it may still be read', async () => {
-    const layout = layoutOf(folder);
+    const layout = dataLayout(folder);
     const { spoolKept, spoolSpare } = layout;
     mkdirSync(spoolKept, { recursive: true });
     for (const name of ['done.sgf', 'read.sgf', 'open.sgf', '7.tmp'])
       writeFileSync(join(spoolKept, name), name);
-    const kept = retainedOriginals(layout, pino({ level: 'silent' }));
-    kept.end('done', false);
-    kept.end('read', true);
-    kept.end('unknown', false);
+    const kept = createRetainedOriginals(layout, pino({ level: 'silent' }));
+    kept.release('done', false);
+    kept.release('read', true);
+    kept.release('unknown', false);
     assert.deepEqual(readdirSync(spoolSpare), []);
     await kept.stop();
     const spares = readdirSync(spoolSpare).map((name) => readFileSync(join(spoolSpare, name), 'utf8'));

@@ -16,10 +16,10 @@ it("is recorded with the previous owner, even if etcd's response is lost", async
         throw new Error('disconnected');
       },
     },
-    store: { owners: () => ['a'], epochsOf: () => [{ epoch: 1, ids: new Set(['a.1.01']) }] },
-    promises: { give: assert.fail, mayClaim: () => true },
+    store: { owners: () => ['a'], listEpochs: () => [{ epoch: 1, ids: new Set(['a.1.01']) }] },
+    promises: { grant: assert.fail, canClaim: () => true },
     adopt: async () => {},
-    onFollowed: async (...told) => void followed.push(told),
+    recordPreviousClaimant: async (...args) => void followed.push(args),
     log: pino({ level: 'silent' }),
   });
   await takeover.poll({ self: 'c', quorum: true, members: gone, former: [] } as unknown as ClusterView);

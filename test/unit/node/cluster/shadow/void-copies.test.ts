@@ -7,12 +7,12 @@ import { PassThrough, Readable } from 'node:stream';
 import { describe, it } from 'node:test';
 import pino from 'pino';
 import { PeerError } from '#node/cluster/peer/link/peer-client.ts';
-import { type CopyMaker, copyMaker } from '#node/cluster/shadow/copy-maker.ts';
+import { type Copier, createCopier } from '#node/cluster/shadow/copy-maker.ts';
 import { CopyStore } from '#node/cluster/shadow/copy-store.ts';
 import type { HolderNotifier } from '#node/cluster/shadow/holder-notifier.ts';
 import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
-import { Reconcile, type ReconcilePorts } from '#node/cluster/shadow/reconcile.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { CopyReconciler, type CopyReconcilerPorts } from '#node/cluster/shadow/reconcile.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
@@ -48,23 +48,23 @@ describe('a copy that is to be discarded', () => {
   it('is not counted by the comparison, although its holder still lists it', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const layout = layoutOf(folder);
+    const layout = dataLayout(folder);
     mkdirSync(layout.spoolReady, { recursive: true });
     writeFileSync(join(layout.spoolReady, `${ID}.sgf`), 'mail');
     const nowNs = (): bigint => process.hrtime.bigint();
     const registry = new MessageRegistry(nowNs);
     let discarding = true;
-    const reconcile = new Reconcile({
+    const reconcile = new CopyReconciler({
       layout,
       registry,
       notifier: { isDiscarding: () => discarding, discard: assert.fail } as unknown as HolderNotifier,
-      kept: { end: () => assert.fail('not done') },
-      copies: {} as CopyMaker,
+      originals: { release: () => assert.fail('not done') },
+      copies: {} as Copier,
       ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain: async () => {} }),
       drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       isUnclaimed: () => false,
-      async heldBy() {
+      async listRemoteCopies() {
         discarding = false; // The discard is acknowledged while the listing request is in flight.
         return [ID];
       },
@@ -82,29 +82,29 @@ describe('a message that finishes during the comparison', () => {
   it('is not registered again as one without a copy', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-copies-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const layout = layoutOf(folder);
+    const layout = dataLayout(folder);
     const path = join(layout.spoolReady, `${ID}.sgf`);
     mkdirSync(layout.spoolReady, { recursive: true });
     writeFileSync(path, 'mail');
     const nowNs = (): bigint => process.hrtime.bigint();
     const registry = new MessageRegistry(nowNs);
-    registry.note(ID, 'b');
+    registry.register(ID, 'b');
     /** Runs just after the first scan. */
     async function dropAgain(): Promise<void> {
       rmSync(path);
       reconcile.done(ID);
     }
-    const reconcile: Reconcile = new Reconcile({
+    const reconcile: CopyReconciler = new CopyReconciler({
       layout,
       registry,
       notifier: { isDiscarding: () => false, discard() {} } as unknown as HolderNotifier,
-      kept: { end() {} },
-      copies: {} as CopyMaker,
+      originals: { release() {} },
+      copies: {} as Copier,
       ownSpool: () => ({ isDropped: () => false, isInDoubt: () => false, dropAgain }),
       drain: () => ({ isHandingOver: () => false, isHolding: () => false }),
       view: () => VIEW,
       isUnclaimed: () => false,
-      heldBy: async () => [],
+      listRemoteCopies: async () => [],
       nowNs,
       log: pino({ level: 'silent' }),
     });
@@ -116,12 +116,12 @@ describe('a message that finishes during the comparison', () => {
 describe('a holder that failed partway', () => {
   it('is told to discard what it may have kept', async () => {
     const discarded: string[] = [];
-    const copies = copyMaker({
+    const copies = createCopier({
       client: { request: async () => ({ status: 500, headers: {}, body: Buffer.alloc(0) }) },
       view: () => VIEW,
       epoch: () => 1,
       nowNs: () => process.hrtime.bigint(),
-      mayHold: () => true,
+      canHold: () => true,
       discard: (node, id) => discarded.push(`${node} ${id}`),
       isDiscarding: () => false,
       hasPendingDiscards: () => false,
@@ -140,7 +140,7 @@ describe('a holder that timed out', () => {
     it(`gets the message again only after it has discarded the first copy: ${purpose}`, async () => {
       let discarding = false;
       let asked = 0;
-      const copies = copyMaker({
+      const copies = createCopier({
         client: {
           async request() {
             assert.ok(!discarding);
@@ -152,7 +152,7 @@ describe('a holder that timed out', () => {
         view: () => VIEW,
         epoch: () => 1,
         nowNs: () => process.hrtime.bigint(),
-        mayHold: () => true,
+        canHold: () => true,
         discard() {
           discarding = true;
           setTimeout(() => {
@@ -174,7 +174,7 @@ describe('a holder that timed out', () => {
     it(`is waited for once, for ${waitMs} ms, where a copy is only preferred, and gets copies again as soon as it responds`, async () => {
       let nowMs = 0;
       let isSilent = true;
-      const copies = copyMaker({
+      const copies = createCopier({
         client: {
           async request(_node, { timeoutMs }) {
             if (!isSilent) return { status: 204, headers: {}, body: Buffer.alloc(0) };
@@ -185,7 +185,7 @@ describe('a holder that timed out', () => {
         view: () => VIEW,
         epoch: () => 1,
         nowNs: () => BigInt(nowMs) * 1_000_000n,
-        mayHold: () => true,
+        canHold: () => true,
         discard: () => {},
         isDiscarding: () => false,
         hasPendingDiscards: () => isSilent,
@@ -205,10 +205,10 @@ describe('a message whose holder is gone', () => {
     const nowNs = (): bigint => 0n;
     const registry = new MessageRegistry(nowNs);
     const ports = { registry, nowNs, view: () => null, log: pino({ level: 'silent' }) };
-    const reconcile = new Reconcile(ports as unknown as ReconcilePorts);
-    registry.note(ID, 'b');
+    const reconcile = new CopyReconciler(ports as unknown as CopyReconcilerPorts);
+    registry.register(ID, 'b');
     assert.deepEqual(reconcile.uncopied(), [ID]);
-    reconcile.holderLost('b');
+    reconcile.onHolderLost('b');
     assert.deepEqual(reconcile.uncopied(), [ID]);
   });
 });
@@ -221,20 +221,20 @@ describe('a kept original that the registry does not know', () => {
     it(
       isStopped ? 'stays if the gateway is stopped during the scan' : 'is removed by the scan',
       async (t) => {
-        const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-copies-')));
+        const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-copies-')));
         t.after(() => rmSync(layout.root, { recursive: true }));
         mkdirSync(layout.spoolKept, { recursive: true });
         writeFileSync(join(layout.spoolKept, `${ID}.sgf`), 'mail');
         const nowNs = (): bigint => process.hrtime.bigint();
         const removed: string[] = [];
-        const reconcile = new Reconcile({
+        const reconcile = new CopyReconciler({
           layout,
           registry: new MessageRegistry(nowNs),
           kept: { end: (id: string) => removed.push(id) },
           ownSpool: () => ({ dropAgain: async () => {} }),
           view: () => null,
           nowNs,
-        } as unknown as ReconcilePorts);
+        } as unknown as CopyReconcilerPorts);
         const comparison = reconcile.compare();
         if (isStopped) reconcile.stop();
         await comparison;

@@ -4,22 +4,27 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { partsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { type HeldMail, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
+import { listPartsOnHold } from '#node/cluster/shadow/waiting-messages.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import {
+  buildHoldId,
+  type QuarantineMetadata,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const recipients = ['bob@partner.example'];
 
 function onHoldWith(
   t: TestContext,
-  why: Pick<HeldMail, 'reason' | 'rule' | 'waitsFor'>,
+  cause: Pick<QuarantineMetadata, 'reason' | 'rule' | 'waitsFor'>,
 ): string[] | undefined {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-waiting-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-waiting-')));
   t.after(() => rmSync(layout.root, { recursive: true }));
-  mkdirSync(layout.spoolHold, { recursive: true });
+  mkdirSync(layout.spoolQuarantine, { recursive: true });
   const spoolId = newSpoolId('a', 1, Date.now());
-  const holdId = holdIdOf(spoolId, recipients);
+  const holdId = buildHoldId(spoolId, recipients);
   writeSidecar(layout, {
     v: 1,
     holdId,
@@ -28,10 +33,10 @@ function onHoldWith(
     recipients,
     sizeBytes: 1,
     heldAtMs: 1,
-    ...why,
+    ...cause,
   });
-  writeFileSync(heldFileOf(layout, holdId), '');
-  return partsOnHold(layout, () => false).get(spoolId);
+  writeFileSync(quarantineFilePath(layout, holdId), '');
+  return listPartsOnHold(layout, () => false).get(spoolId);
 }
 
 it('reports a message that a rule has quarantined as on hold', (t) => {

@@ -19,8 +19,8 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import pino from 'pino';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClosableRoute } from '#node/cluster/peer/link/peer-route.ts';
-import { type PushTraces, pushTraces } from '#node/cluster/trace-replication/push-traces.ts';
-import { traceCopies } from '#node/cluster/trace-replication/trace-copies.ts';
+import { startTracePusher, type TracePusher } from '#node/cluster/trace-replication/push-traces.ts';
+import { traceCopiesRoute } from '#node/cluster/trace-replication/trace-copies.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
 const log = pino({ level: 'silent' });
@@ -31,7 +31,7 @@ describe('the replica of a trace journal', () => {
   const holders = new Map<string, ClosableRoute>();
   let alive: string[];
   let asks: number;
-  let pushing: PushTraces;
+  let pushing: TracePusher;
 
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), 'sealgate-trace-copies-'));
@@ -39,7 +39,7 @@ describe('the replica of a trace journal', () => {
     mkdirSync(journals);
     alive = ['b'];
     asks = 0;
-    pushing = pushTraces({ folder: journals, client, view: () => view(), log });
+    pushing = startTracePusher({ folder: journals, client, view: () => view(), log });
   });
   afterEach(async () => {
     await pushing.stop();
@@ -55,7 +55,7 @@ describe('the replica of a trace journal', () => {
     }) as unknown as ClusterView;
 
   function holder(node: string): ClosableRoute {
-    const known = holders.get(node) ?? traceCopies(join(root, node));
+    const known = holders.get(node) ?? traceCopiesRoute(join(root, node));
     holders.set(node, known);
     return known;
   }
@@ -96,7 +96,7 @@ describe('the replica of a trace journal', () => {
     holder('b').close();
     holders.delete('b');
     await pushing.stop();
-    pushing = pushTraces({ folder: journals, client, view: () => view(), log });
+    pushing = startTracePusher({ folder: journals, client, view: () => view(), log });
     write('5\n');
     await pushing.push();
     assert.equal(copied(), '1\n2\nhalf\n4\n5\n');

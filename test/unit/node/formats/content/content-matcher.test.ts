@@ -9,14 +9,14 @@ import {
   DETECTORS,
   type Detector,
 } from '#domain/policy/content/content-query.ts';
-import { namedLists } from '#domain/policy/named-lists.ts';
-import { contentQuery, contentQueryProblems } from '#domain/policy/written-content-query.ts';
+import { compileNamedLists } from '#domain/policy/named-lists.ts';
+import { contentQueryProblems, resolveContentQuery } from '#domain/policy/written-content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 
 const SEED = 4711;
-const NO_LISTS = namedLists(undefined);
-const queryOf = (written: Parameters<typeof contentQuery>[0]): ContentQuery =>
-  contentQuery(written, NO_LISTS);
+const NO_LISTS = compileNamedLists(undefined);
+const queryOf = (written: Parameters<typeof resolveContentQuery>[0]): ContentQuery =>
+  resolveContentQuery(written, NO_LISTS);
 
 async function counts(query: ContentQuery, ...chunks: string[]): Promise<ContentCounts> {
   const scan = (await loadContentMatcher(query)).scan();
@@ -69,11 +69,11 @@ describe('words', () => {
   }
 
   it('count each entry once, under its list', async () => {
-    const lists = namedLists({
+    const lists = compileNamedLists({
       health: ['biopsy', 'Biopsy', 'Ärztin', 'Aerztin', '/PAT-\\d+/'],
       unused: ['the'],
     });
-    const query = contentQuery({ words: ['list:health', 'tumour'] }, lists);
+    const query = resolveContentQuery({ words: ['list:health', 'tumour'] }, lists);
     const text = 'The biopsy, the BIOPSY, the tumour; Aerztin; PAT-1 and PAT-2';
     assert.deepEqual(await counts(query, text), { words: 1, 'list:health': 4 });
   });
@@ -88,7 +88,7 @@ describe('words', () => {
       fc.array(word, { maxLength: 5 }),
       async (words, parts) => {
         const text = parts.join(' ');
-        const expected = words.filter((one) => ` ${text} `.includes(` ${one} `.replace(/ \*|\* /g, '')));
+        const expected = words.filter((word) => ` ${text} `.includes(` ${word} `.replace(/ \*|\* /g, '')));
         assert.equal((await counts(queryOf({ words }), text)).words ?? 0, expected.length);
       },
     );
@@ -117,9 +117,9 @@ describe('patterns', () => {
     const part = fc.constantFrom(...'a b+ a?b [ab]{2} . \\s \\W (a|bb) \\ba b\\b ^a b$ .*b'.split(' '));
     const source = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(''));
     const text = fc.string({ unit: fc.constantFrom(...'aAb \n😀'), maxLength: 10 });
-    const property = fc.property(source, text, async (one, characters) => {
-      const found = await counts(queryOf({ patterns: [`/${one}/`] }), characters);
-      assert.equal('pattern:1' in found, new RegExp(one, 'imu').test(characters));
+    const property = fc.property(source, text, async (pattern, characters) => {
+      const found = await counts(queryOf({ patterns: [`/${pattern}/`] }), characters);
+      assert.equal('pattern:1' in found, new RegExp(pattern, 'imu').test(characters));
     });
     await fc.assert(property, { seed: SEED, numRuns: 1000 });
   });
@@ -269,7 +269,7 @@ describe('a scan', () => {
 
 describe('a written query', () => {
   it('is refused if a part of it could never match, or would always', () => {
-    const lists = namedLists({ terms: ['fine', 'a*b'] });
+    const lists = compileNamedLists({ terms: ['fine', 'a*b'] });
     const written = {
       words: ['list:missing', 'list:terms', '*'],
       patterns: ['PAT', '/\\d*/', '/(?=a)/', '/a+/'],

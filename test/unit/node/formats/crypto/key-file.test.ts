@@ -25,7 +25,7 @@ const lines = (text: string, change: (line: string) => string): string =>
   text.split('\n').map(change).join('\n');
 
 /** The ways in which programs and users alter the text. */
-const WAYS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
+const VARIANTS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
   'as it was': (text) => text,
   'by Notepad, with a byte-order mark': (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`,
   'by PowerShell, in UTF-16': (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
@@ -44,8 +44,8 @@ const WAYS: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
 };
 
 describe('a certificate or key in text', () => {
-  for (const [way, change] of Object.entries(WAYS)) {
-    it(`is found ${way}`, () => {
+  for (const [variant, change] of Object.entries(VARIANTS)) {
+    it(`is found ${variant}`, () => {
       assert.deepEqual(partsOf(change(pem(der))), [{ kind: 'certificates', octets: der }]);
       assert.deepEqual(partsOf(change(armour)), [{ kind: 'openpgp', octets: key }]);
     });

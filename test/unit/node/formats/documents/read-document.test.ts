@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { isArchive, signatureType } from '#node/formats/documents/file-type.ts';
+import { isArchive, sniffMediaType } from '#node/formats/documents/file-type.ts';
 import { compoundFile } from '../../../../support/node/formats/documents/compound-file.ts';
 import { read } from '../../../../support/node/formats/documents/read.ts';
 
@@ -33,7 +33,7 @@ describe('text', () => {
       '<5 patients',
       'From: Anna\nSubject: x\n\n',
     ])
-      assert.equal(signatureType(Buffer.from(start.padEnd(300, ' text'))), 'text/plain', start);
+      assert.equal(sniffMediaType(Buffer.from(start.padEnd(300, ' text'))), 'text/plain', start);
   });
 
   it('is unreadable in another script without a charset', async () => {
@@ -171,7 +171,7 @@ it('recognises the archive formats of Unix', () => {
     'V7 tar': `${'notes.txt'.padEnd(100, '\0')}${'0000644\0'.repeat(3)}${'00000000005\0'.repeat(2)}006543\0 `,
   };
   for (const [format, header] of Object.entries(headers))
-    assert.ok(isArchive(signatureType(Buffer.from(header.padEnd(512, '\0'), 'latin1'))), format);
+    assert.ok(isArchive(sniffMediaType(Buffer.from(header.padEnd(512, '\0'), 'latin1'))), format);
 });
 
 it('reads a gzip file that is followed by line breaks', async () => {

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { PlacedQuery } from '#domain/policy/content/inspection.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { parsed } from '../../../../support/domain/formats/mime/fixture.ts';
-import { tnefOf, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { simpleTnef, writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import {
   encodedPart,
   file,
@@ -176,10 +176,10 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   'uuencode without its end': [text(UUENCODED.replace('end', '')), 'body unsupported'],
   'prose that resembles uuencode': [text('begin 2024 with a plan\r\nand carry on\r\n')],
   'winmail.dat': [
-    withFiles(winmail(tnefOf(ONE, [{ title: 'a.txt', content: Buffer.from(TWO) }]))),
+    withFiles(winmail(simpleTnef(ONE, [{ title: 'a.txt', content: Buffer.from(TWO) }]))),
     ...['body 1', 'attachments 1'],
   ],
-  'winmail.dat under another name': [withFiles(file('ATT0001.bin', tnefOf(ONE, []))), 'attachments 1'],
+  'winmail.dat under another name': [withFiles(file('ATT0001.bin', simpleTnef(ONE, []))), 'attachments 1'],
   'winmail.dat with an OLE object': [withFiles(winmail(writeTnef({ objects: 1 }))), 'body unsupported'],
   'ASCII in an unknown code page': [
     withFiles(winmail(writeTnef({ codePage: 850, text: Buffer.from(ONE) }))),
@@ -197,7 +197,7 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     withFiles(winmail(writeTnef({ rtf: Buffer.from("{\\rtf1\\ansicpg850 \\'81}") }))),
     'body unsupported',
   ],
-  'a truncated winmail.dat': [withFiles(winmail(tnefOf(ONE, []).subarray(0, -9))), 'body damaged'],
+  'a truncated winmail.dat': [withFiles(winmail(simpleTnef(ONE, []).subarray(0, -9))), 'body damaged'],
   'opaque-signed S/MIME': [
     smime(signed(multipart('mixed', text(ONE), file('a.txt', TWO)))),
     'body 1',
@@ -302,13 +302,13 @@ describe('inspecting a message', () => {
 
 describe('detecting the types of attachments', () => {
   async function typesIn(message: string): Promise<string[]> {
-    const octets = octetsOf(Buffer.from(message));
+    const octets = toOctets(Buffer.from(message));
     const files = await detectFiles(octets, parsed(octets), noProcess);
     return files.map(({ name, detectedType }) => `${name}: ${detectedType}`);
   }
 
   it('goes by content, also in attached messages and winmail.dat, and ignores pictures in the text', async () => {
-    const packed = winmail(tnefOf('', [{ title: 'b.txt', content: png(1, 1) }]));
+    const packed = winmail(simpleTnef('', [{ title: 'b.txt', content: png(1, 1) }]));
     const message = multipart(
       'mixed',
       shown(png(1280, 720)),
@@ -323,14 +323,14 @@ describe('detecting the types of attachments', () => {
   });
 
   it('marks a wrapper that cannot be opened', async () => {
-    assert.deepEqual(await typesIn(withFiles(winmail(tnefOf(ONE, []).subarray(0, -9)))), [': ']);
+    assert.deepEqual(await typesIn(withFiles(winmail(simpleTnef(ONE, []).subarray(0, -9)))), [': ']);
   });
 });
 
 describe('several queries', () => {
   it('share a search, and each gets the counts that it would get alone', async () => {
     const body = `Diagnosis for ${ONE}, case K-12. BSN 111222333, DE89 3704 0044 0532 0130 00.`;
-    const octets = octetsOf(Buffer.from(`Subject: Diagnosis\r\n${text(body)}`));
+    const octets = toOctets(Buffer.from(`Subject: Diagnosis\r\n${text(body)}`));
     const words = (name: string | null, ...entries: string[]) => [{ name, entries }];
     const queries: PlacedQuery[] = [
       {

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { MARK } from '#domain/policy/conversation-marks.ts';
-import { outlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
+import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import { findConversation } from '#node/mail/protect/requests/conversations.ts';
 
 it('counts an attached Outlook message as protected if the reader gives up', async () => {
-  const octets = octetsOf(Buffer.from('Content-Type: application/vnd.ms-outlook\r\n\r\nMessage\r\n'));
+  const octets = toOctets(Buffer.from('Content-Type: application/vnd.ms-outlook\r\n\r\nMessage\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const keys = await outlookThreadKeys(octets, parsed.mail, async ({ limits }) => ({
+  const keys = await readOutlookThreadKeys(octets, parsed.mail, async ({ limits }) => ({
     unreadable: ['too-large'],
     left: limits,
     tookMs: 1,

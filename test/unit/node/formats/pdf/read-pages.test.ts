@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
+import { importedPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import { readPages } from '#node/formats/pdf/read/read-pages.ts';
 
 /** A PDF as Chromium writes it, with a cross-reference table and uncompressed objects. */
@@ -35,7 +35,7 @@ const OBJECTS = [
 describe('a PDF from Chromium', () => {
   it('yields its pages in order, with their resources and without active content', () => {
     const read = readPages(pdf(OBJECTS), 10)!;
-    assert.deepEqual(foreignPagesSchema.parse(read), read, 'it passes the socket');
+    assert.deepEqual(importedPagesSchema.parse(read), read, 'it passes the socket');
     const [page] = read.pages;
     assert.deepEqual([page?.width, page?.height], [200, 300]);
     assert.equal(Buffer.from(page!.content).toString().trim(), CONTENT);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
-import { templatePreview } from '#node/formats/pdf/preview/template-preview.ts';
+import { renderTemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
 import { pdfFixture } from '../../../../support/node/formats/pdf/pdf-tools.ts';
 
 const NOW = Date.UTC(2026, 10, 28);
@@ -14,7 +14,7 @@ describe('the preview of a template', () => {
     const logo = { type: 'image/png', base64: pdfFixture('logo.png').toString('base64') } as const;
     const template = templateSchema.parse({ accent: '#123456', page: 'a4', logo });
     for (const sheet of ['cover', 'last'] as const) {
-      const made = templatePreview({ ...base, template, sheet }, NOW);
+      const made = renderTemplatePreview({ ...base, template, sheet }, NOW);
       assert.ok(made.kind === 'picture');
       assert.match(made.svg, /^<svg [^>]*viewBox="0 0 595\.28 841\.89">/);
       assert.match(made.svg, /fill="#123456"/);
@@ -26,7 +26,7 @@ describe('the preview of a template', () => {
   it('reflects the typed text, and never treats it as markup', () => {
     const typed = (coverTitle: string): string => {
       const template = templateSchema.parse({ texts: { en: { coverTitle } } });
-      const made = templatePreview({ ...base, template, sheet: 'cover' }, NOW);
+      const made = renderTemplatePreview({ ...base, template, sheet: 'cover' }, NOW);
       return made.kind === 'picture' ? made.svg : assert.fail();
     };
     assert.notEqual(typed('one'), typed('two'));
@@ -44,7 +44,7 @@ describe('the preview of a template', () => {
   it('shows the accompanying emails in each language, without any real password', () => {
     for (const language of LANGUAGES) {
       for (const sheet of ['mail', 'notice', 'invitation'] as const) {
-        const made = templatePreview({ ...base, language, sheet }, NOW);
+        const made = renderTemplatePreview({ ...base, language, sheet }, NOW);
         assert.ok(
           made.kind === 'text' && made.text.length > 100 && made.subject.length > 5,
           `${language} ${sheet}`,
@@ -53,7 +53,7 @@ describe('the preview of a template', () => {
       }
     }
     const template = templateSchema.parse({ texts: { en: { mailText: 'From the house by the lake.' } } });
-    const mail = templatePreview({ ...base, template, sheet: 'mail' }, NOW);
+    const mail = renderTemplatePreview({ ...base, template, sheet: 'mail' }, NOW);
     assert.ok(mail.kind === 'text' && mail.text.startsWith('From the house by the lake.\n\n'));
   });
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { vrrpPriority } from '#node/host/address/address-holder.ts';
-import { place } from '#node/host/address/placement.ts';
+import { placeAddresses } from '#node/host/address/placement.ts';
 import { serviceSettings } from '#node/platform/config/service-settings.ts';
 
 const LOCAL = [
@@ -13,7 +13,7 @@ const LOCAL = [
 ];
 
 test('each address goes to its subnet, and VRRP uses IPv4 from an address that is not virtual', () => {
-  assert.deepEqual(place({ addresses: ['2001:DB8:0::10/64', '192.0.2.10/24'] }, LOCAL), {
+  assert.deepEqual(placeAddresses({ addresses: ['2001:DB8:0::10/64', '192.0.2.10/24'] }, LOCAL), {
     addresses: [
       { device: 'eth1', cidr: '192.0.2.10/32' },
       { device: 'eth2', cidr: '2001:DB8:0::10/64' },
@@ -30,19 +30,19 @@ test("an IPv4 address takes a host prefix, and an IPv6 address that or its subne
     ['2001:db8::10/32', '2001:db8::10/64'],
     ['2001:db8::10/128', '2001:db8::10/128'],
   ] as const) {
-    const placement = place({ addresses: [written] }, LOCAL);
+    const placement = placeAddresses({ addresses: [written] }, LOCAL);
     assert.equal('addresses' in placement && placement.addresses[0].cidr, assigned);
   }
 });
 
 test('an address of another subnet needs a named interface that has an address of its family', () => {
   const addresses = ['203.0.113.5/29'];
-  assert.deepEqual(place({ addresses, interface: 'eth0' }, LOCAL), {
+  assert.deepEqual(placeAddresses({ addresses, interface: 'eth0' }, LOCAL), {
     addresses: [{ device: 'eth0', cidr: addresses[0] }],
     source: '198.51.100.1/24',
   });
   for (const device of [undefined, 'eth2', 'eth9'])
-    assert.deepEqual(place({ addresses, interface: device }, LOCAL), { unplaced: addresses[0] });
+    assert.deepEqual(placeAddresses({ addresses, interface: device }, LOCAL), { unplaced: addresses[0] });
 });
 
 test('only host addresses with a prefix are accepted', () => {

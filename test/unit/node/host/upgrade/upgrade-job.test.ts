@@ -4,10 +4,10 @@ import { describe, it, type TestContext } from 'node:test';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import {
+  checkVersionAvailable,
   commonVersions,
   describeObstacle,
   type GatewayFacts,
-  lacksVersion,
   outdatedGateways,
   type Survey,
   upgradeOrder,
@@ -22,7 +22,7 @@ const WELL: GatewayFacts = {
   ...{ makesCopies: true, offers: ['2.0'], isInstalling: false },
 };
 
-class Played {
+class FakeGateway {
   readonly name: string;
   readonly role: GatewayRole;
   facts = { ...WELL };
@@ -44,7 +44,7 @@ class Played {
   }
 }
 
-const surveyOf = (all: readonly Played[]): Survey => ({
+const surveyOf = (all: readonly FakeGateway[]): Survey => ({
   members: all.map(({ name, role, isUp, facts }) => ({
     ...{ node: name, name, role, alive: isUp },
     facts: isUp && role !== 'witness' ? facts : null,
@@ -53,7 +53,7 @@ const surveyOf = (all: readonly Played[]): Survey => ({
   hasDeparture: all.some(({ facts }) => facts.isDrained),
 });
 
-function upgrading(t: TestContext, ...all: Played[]) {
+function upgrading(t: TestContext, ...all: FakeGateway[]) {
   t.mock.timers.enable({ apis: ['Date'] });
   let upgrade: Upgrade | null = null;
   const acts: string[] = [];
@@ -62,25 +62,26 @@ function upgrading(t: TestContext, ...all: Played[]) {
     assert.ok(decision.kind === 'accepted');
     upgrade = decision.events.reduce(upgradeDecider.evolve, upgrade);
   }
-  const portsOf = (one: Played): JobPorts => ({
-    ...{ node: one.name, name: one.name, version: one.facts.version, record, nowMs: Date.now },
+  const createPorts = (gateway: FakeGateway): JobPorts => ({
+    ...{ node: gateway.name, name: gateway.name, version: gateway.facts.version, record, nowMs: Date.now },
     installer: {
       isAvailable: () => true,
       offers: async () => [],
-      last: async () => one.last,
+      last: async () => gateway.last,
       async install(version) {
-        acts.push(`${one.name} installs`);
-        one.last = { version, begunAtMs: Date.now(), end: 'done', problem: '', ...one.installs() };
+        acts.push(`${gateway.name} installs`);
+        gateway.last = { version, begunAtMs: Date.now(), end: 'done', problem: '', ...gateway.installs() };
       },
     },
     survey: async () => surveyOf(all),
-    async drain(way) {
-      acts.push(`${one.name} ${way}`);
+    async drain(method) {
+      acts.push(`${gateway.name} ${method}`);
       return DONE;
     },
-    unwell: async () => one.facts.unwell,
-    refusesMail: async () => (one.facts.acceptsMail || one.facts.isDrained ? '' : 'it accepts no mail'),
-    answers: async (node) => all.some(({ name, isUp }) => name === node && isUp),
+    healthProblem: async () => gateway.facts.unwell,
+    mailRefusalReason: async () =>
+      gateway.facts.acceptsMail || gateway.facts.isDrained ? '' : 'it accepts no mail',
+    isResponding: async (node) => all.some(({ name, isUp }) => name === node && isUp),
   });
   const gateways = upgradeOrder(surveyOf(all), '2.0').map(({ node, name }) => ({ node, name }));
   void record({
@@ -104,8 +105,9 @@ function upgrading(t: TestContext, ...all: Played[]) {
     async after(looks = 100): Promise<string> {
       for (let look = 0; look < looks; look++) {
         t.mock.timers.tick(POLL_MS);
-        for (const one of all)
-          if (one.isUp && one.role !== 'witness') await one.chore.poll(upgrade, portsOf(one));
+        for (const gateway of all)
+          if (gateway.isUp && gateway.role !== 'witness')
+            await gateway.chore.poll(upgrade, createPorts(gateway));
       }
       const { state, done, step, cause } = upgrade!;
       return state === 'complete' ? state : `${state} ${gateways[done]?.name} ${step} ${cause}`.trim();
@@ -113,14 +115,18 @@ function upgrading(t: TestContext, ...all: Played[]) {
   };
 }
 
-const two = (): [Played, Played] => [new Played('a'), new Played('b')];
+const two = (): [FakeGateway, FakeGateway] => [new FakeGateway('a'), new FakeGateway('b')];
 
 describe('the turns of an upgrade', () => {
   it('run one at a time, non-voters first, and skip witnesses and gateways that already have the version', async (t) => {
-    const has = new Played('has');
+    const has = new FakeGateway('has');
     has.restarts('2.0');
-    const others = [new Played('w', 'witness'), new Played('s', 'standby'), new Played('f', 'gateway')];
-    const { acts, after } = upgrading(t, new Played('v'), has, ...others);
+    const others = [
+      new FakeGateway('w', 'witness'),
+      new FakeGateway('s', 'standby'),
+      new FakeGateway('f', 'gateway'),
+    ];
+    const { acts, after } = upgrading(t, new FakeGateway('v'), has, ...others);
     assert.equal(await after(), 'complete');
     assert.deepEqual(
       acts,
@@ -129,7 +135,7 @@ describe('the turns of an upgrade', () => {
   });
 
   it('install nothing while a member is down, even one that went down during the drain', async (t) => {
-    const witness = new Played('w', 'witness');
+    const witness = new FakeGateway('w', 'witness');
     const { acts, after, goOn } = upgrading(t, ...two(), witness);
     assert.equal(await after(1), 'running a drain');
     witness.isUp = false;
@@ -196,7 +202,7 @@ describe('the turns of an upgrade', () => {
   it('request a manual installation only while the other members are up', async (t) => {
     const [a, b] = two();
     a.facts.offers = null;
-    const { after } = upgrading(t, a, b, new Played('c'));
+    const { after } = upgrading(t, a, b, new FakeGateway('c'));
     assert.equal(await after(), 'running a install');
     assert.equal(a.chore.waitsFor, '');
     b.isUp = false;
@@ -207,7 +213,7 @@ describe('the turns of an upgrade', () => {
 
   it('leave a drained gateway as it is, pause the others, and do not drain the last that accepts mail', async (t) => {
     const [a, b] = two();
-    const c = new Played('c');
+    const c = new FakeGateway('c');
     Object.assign(a.facts, { isDrained: true, acceptsMail: false });
     b.installs = () => {
       Object.assign(b.facts, { isDrained: true, acceptsMail: false });
@@ -222,12 +228,15 @@ describe('the turns of an upgrade', () => {
   });
 
   it('do not allow a manual downgrade', () => {
-    const [member] = surveyOf([new Played('a')]).members;
+    const [member] = surveyOf([new FakeGateway('a')]).members;
     const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
-    assert.match(describeObstacle(lacksVersion({ ...member!, facts }, '1.9.0')), /which is newer/);
-    assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+6.gdef'), '');
-    assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+10.gdef'), '');
-    assert.match(describeObstacle(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef')), /which is newer/);
+    assert.match(describeObstacle(checkVersionAvailable({ ...member!, facts }, '1.9.0')), /which is newer/);
+    assert.equal(checkVersionAvailable({ ...member!, facts }, '1.10.0+6.gdef'), '');
+    assert.equal(checkVersionAvailable({ ...member!, facts }, '1.10.0+10.gdef'), '');
+    assert.match(
+      describeObstacle(checkVersionAvailable({ ...member!, facts }, '1.10.0+4.gdef')),
+      /which is newer/,
+    );
   });
 
   it('name a gateway that joined with an older version, but none that is ahead or unresponsive', () => {

@@ -11,12 +11,12 @@ import { after, before, describe, it } from 'node:test';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
-import { demoPartner } from '#node/mail/demo/demo-partner.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { all, openLog } from '../../../../support/consensus/scratch-log.ts';
 
 describe('the demo partner at the first start', () => {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-first-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-first-')));
   const now = Date.now();
   let log: Awaited<ReturnType<typeof openLog>>;
   const ledger = () => ({
@@ -38,7 +38,7 @@ describe('the demo partner at the first start', () => {
   });
 
   it('is trusted as if by an operator, with the first start as the reason', async () => {
-    const { smime } = await demoPartner(layout, now);
+    const { smime } = await loadDemoPartner(layout, now);
     assert.equal(await importDemoPartner(ledger(), layout, now), true);
     const stored = await all(log.readStream(certificateStream(smime.certificate.sha256)));
     const certificate = foldStream(certificateDecider, stored);

@@ -1,9 +1,9 @@
 /** Only a DKIM signature by the sender's own domain, over the whole message, vouches for a first key. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { alignedSignature } from '#node/mail/dkim/aligned-signature.ts';
+import { findAlignedSignature } from '#node/mail/dkim/aligned-signature.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { DKIM_RECORD, withDkim } from '../../../../support/gateway/dkim-sender.ts';
 
@@ -13,13 +13,13 @@ const mailOf = (preamble = ''): string =>
   `${preamble}--x\r\n\r\nhello\r\n--x--\r\n`;
 
 async function resultOf(mail: string, record: string | null = DKIM_RECORD): Promise<string> {
-  const octets = octetsOf(Buffer.from(mail));
+  const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const response =
     record === null ? { kind: 'failed', detail: 'timeout' } : { kind: 'ok', records: [[record]] };
   const fetch = { dnsRecords: async () => response } as unknown as FetchPort;
-  const result = await alignedSignature({ octets, entity: parsed.mail }, `bob@${DOMAIN}`, fetch);
+  const result = await findAlignedSignature({ octets, entity: parsed.mail }, `bob@${DOMAIN}`, fetch);
   return 'fault' in result ? result.fault : result.signingDomain;
 }
 

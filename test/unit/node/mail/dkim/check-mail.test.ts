@@ -1,9 +1,9 @@
 /** Authentication checks on incoming mail when DNS does not respond, the peer is an internal server, or the input is malformed. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { ReceivedMail } from '#domain/mail/stages.ts';
-import { checkMail } from '#node/mail/dkim/check-mail.ts';
+import { checkMessageAuthentication } from '#node/mail/dkim/check-mail.ts';
 import type { FetchPort, RecordsResult } from '#node/platform/fetch/port.ts';
 
 const HOST = 'gateway.example.org';
@@ -13,7 +13,7 @@ function received(
   peerAddress = '198.51.100.7',
   sender: string | null = 'bob@partner.example',
 ): ReceivedMail {
-  const octets = octetsOf(Buffer.from(text));
+  const octets = toOctets(Buffer.from(text));
   const session = { zone: 'outside', listener: 'outside', helo: 'mx.partner.example', peerAddress };
   const header = { envelope: { sender, recipients: [] }, session } as unknown as ReceivedMail['header'];
   return { header, octets };
@@ -33,11 +33,15 @@ const REJECTS = {
 
 describe('the authentication check of an incoming message', () => {
   it('fails a forgery', async () => {
-    const { words, results, chain } = await checkMail(received(MAIL, '8.8.8.8'), HOST, dns(REJECTS));
+    const { words, results, chain } = await checkMessageAuthentication(
+      received(MAIL, '8.8.8.8'),
+      HOST,
+      dns(REJECTS),
+    );
     assert.deepEqual(words, { spf: 'fail', dkim: 'none', dmarc: 'fail', arc: 'none' });
     assert.match(results, /^gateway\.example\.org;\r\n\t/);
     assert.equal(chain, 'none');
-    const good = await checkMail(received(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
+    const good = await checkMessageAuthentication(received(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
     assert.deepEqual([good.words.spf, good.words.dmarc], ['pass', 'pass']);
   });
 
@@ -77,13 +81,17 @@ describe('the authentication check of an incoming message', () => {
         'other.example': 'v=spf1 ip4:8.8.8.8 -all',
       };
       const mail = received(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
-      const { words, results } = await checkMail(mail, HOST, dns(records));
+      const { words, results } = await checkMessageAuthentication(mail, HOST, dns(records));
       assert.equal(words.dmarc, expected);
       assert.equal(/dmarc=(\w+)/.exec(results)?.[1] ?? 'none', expected);
     });
 
   it('does not fail a sender that only an internal server has seen', async () => {
-    const { words, results } = await checkMail(received(MAIL, '10.0.0.5'), HOST, dns(REJECTS));
+    const { words, results } = await checkMessageAuthentication(
+      received(MAIL, '10.0.0.5'),
+      HOST,
+      dns(REJECTS),
+    );
     assert.deepEqual([words.spf, words.dmarc], ['none', 'none']);
     assert.doesNotMatch(results, /fail/);
   });
@@ -93,7 +101,7 @@ describe('the authentication check of an incoming message', () => {
       dnsRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
     const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
-    const { words, chain } = await checkMail(received(signed, '8.8.8.8'), HOST, silent);
+    const { words, chain } = await checkMessageAuthentication(received(signed, '8.8.8.8'), HOST, silent);
     assert.deepEqual([words.spf, words.dmarc], ['temperror', 'temperror']);
     assert.equal(chain, null);
   });
@@ -110,7 +118,11 @@ describe('the authentication check of an incoming message', () => {
       { length: 400 },
       (_, n) => `DKIM-Signature: v=1; a=rsa-sha256; d=d${n}.example; s=s; h=from; bh=eA==; b=eA==\r\n`,
     );
-    const { results } = await checkMail(received(fields.join('') + MAIL, '8.8.8.8'), HOST, counting);
+    const { results } = await checkMessageAuthentication(
+      received(fields.join('') + MAIL, '8.8.8.8'),
+      HOST,
+      counting,
+    );
     assert.ok(asked <= 80, `${asked} questions`);
     assert.ok(Math.max(...results.split('\r\n').map((line) => line.length)) <= 998);
   });
@@ -125,7 +137,7 @@ describe('the authentication check of an incoming message', () => {
     ];
     for (const text of odd) {
       const mail = received(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
-      const { results } = await checkMail(mail, HOST, dns(REJECTS));
+      const { results } = await checkMessageAuthentication(mail, HOST, dns(REJECTS));
       for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);
     }
   });

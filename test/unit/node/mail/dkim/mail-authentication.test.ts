@@ -1,7 +1,7 @@
 /** Which incoming messages are checked with SPF, DKIM and DMARC. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { mailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
+import { createMailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
 
 /** Whether the message gets as far as the configuration of the checks, which is the first step. */
 async function isConsidered(listener: string, authenticatedAs: string | null): Promise<boolean> {
@@ -11,7 +11,7 @@ async function isConsidered(listener: string, authenticatedAs: string | null): P
     return { checks: { listeners: [] } };
   };
   const mail = { header: { session: { zone: 'outside', listener, authenticatedAs } } };
-  await mailAuthentication({ signing } as never).check(mail as never);
+  await createMailAuthentication({ signing } as never).check(mail as never);
   return isAsked;
 }
 

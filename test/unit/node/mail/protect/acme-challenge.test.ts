@@ -1,18 +1,18 @@
 /** The cost of checking an ordinary message for an ACME challenge. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import type { OpenedMail } from '#domain/mail/stages.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import type { DecryptedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import { answerChallenge } from '#node/mail/protect/pipeline/plan/acme-challenge.ts';
 
 it('the header is read once, not once for each of a thousand recipients', async () => {
   const recipients = Array.from({ length: 1000 }, (_, i) => `p${i}@example.org`);
   const text = `From: bob@partner.example\r\nTo: ${recipients.join(', ')}\r\n\r\nhello\r\n`;
-  const { octets, entity } = entityOf(octetsOf(Buffer.from(text))) ?? assert.fail();
+  const { octets, entity } = parseContent(toOctets(Buffer.from(text))) ?? assert.fail();
   let looks = 0;
   const header = {
     ...entity.header,
@@ -27,7 +27,7 @@ it('the header is read once, not once for each of a thousand recipients', async 
     from: 'bob@partner.example',
     facts: { zone: 'outside' },
     versions: new Map(recipients.map((recipient) => [recipient, version])),
-  } as unknown as OpenedMail;
+  } as unknown as DecryptedMail;
   const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
   const { notices } = await answerChallenge(mail, plans, {} as PipelinePorts);
   assert.deepEqual(notices, []);

@@ -4,7 +4,7 @@ import { it, mock } from 'node:test';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
-import { noteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
+import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { memoryLedger } from '../../../../support/node/pki/keys/running-keys.ts';
@@ -15,15 +15,15 @@ const atMs = Date.UTC(2026, 6, 3);
 
 /** Each note is its kind, its item and what its metadata adds. */
 async function emailsAfter(account: WebmailAccount | null, ...notes: [string, string, object][]) {
-  const { people, pdf, notices, policy, erasures } = new ReadModels();
-  mock.method(people, 'domainOf', (address: string) =>
+  const { users, pdf, notices, policy, erasures } = new ReadModels();
+  mock.method(users, 'findDomain', (address: string) =>
     address === sender ? { settings: { language: 'en' } } : null,
   );
   const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
   const emails: SystemMail[] = [];
-  const handle = noteHandler({
+  const handle = createNoteHandler({
     ...{ node: 'gateway-1', hostname: 'gateway.example.org', nowMs: () => atMs, settings: {} },
-    models: { people, pdf, notices, policy, erasures, webmail },
+    models: { people: users, pdf, notices, policy, erasures, webmail },
     ledger: memoryLedger(),
     journal: { write() {} },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },

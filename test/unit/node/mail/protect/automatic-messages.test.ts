@@ -1,10 +1,10 @@
 /** What leaves the gateway of a bounce, a read receipt, an automatic reply or a journal report under the ready-made rules. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { gather } from '#domain/formats/mime/text.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { topicKeyOf } from '#domain/mail/thread-keys.ts';
+import { subjectTopicKey } from '#domain/mail/thread-keys.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { MARK } from '#domain/policy/conversation-marks.ts';
@@ -16,7 +16,7 @@ import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMail } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
 import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import {
@@ -58,24 +58,24 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
     pastRules,
   } as unknown as SpoolHeader;
   const original = text.replaceAll('\n', '\r\n');
-  const parsed = parseMail({ header, octets: octetsOf(Buffer.from(original)) });
+  const parsed = parseMail({ header, octets: toOctets(Buffer.from(original)) });
   assert.ok(parsed.kind === 'continue');
   const policy = { book: compileRuleSet(ruleSet) };
   const requestFacts = async (input: object) => {
     const request = input as FactsRequest;
     const isAnswer = request.thread?.referenced.some((key) =>
-      [ORIGINAL_ID, topicKeyOf(SUBJECT)].includes(key),
+      [ORIGINAL_ID, subjectTopicKey(SUBJECT)].includes(key),
     );
-    const author = { address: request.claim.isBounce ? null : request.claim.from, whyNot: '' };
+    const author = { address: request.claim.isBounce ? null : request.claim.from, missingReason: '' };
     const facts = { ...factsAbout(request), author, conversationMarks: isAnswer ? marks : 0 };
-    return { facts, policy, policyOf: () => policy };
+    return { facts, policy, getPolicy: () => policy };
   };
   const callMain = (() => assert.fail('the main thread is not needed')) as CallMain;
   const { mail: classified } = await classify(parsed.mail, requestFacts, () => assert.fail('no directory'));
   const tls = { level: hasVerifiedTls ? ('dane' as const) : null, cause: '' };
   const recipientFacts = new Map([[to, { ...classified.recipientFacts.get(to)!, tls }]]);
   const mail = await withContentFindings({ ...classified, recipientFacts }, () => policy.book, callMain);
-  const plans = planMail(mail, () => policy.book);
+  const plans = planMessage(mail, () => policy.book);
   const {
     end,
     copies: [copy],
@@ -89,7 +89,7 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
     { commands: new Set(['[secure]']), autocrypt: null, detachKeys: false, language: 'en', files: [] },
     { callMain, keys: { mac: () => assert.fail('no status') } },
   );
-  const sent = Buffer.from(gather(octets.chunks())).toString().replaceAll('=\r\n', '');
+  const sent = Buffer.from(concatChunks(octets.chunks())).toString().replaceAll('=\r\n', '');
   return { end, method: copy.protection.encrypt ?? copy.protection.sign, original, sent };
 }
 

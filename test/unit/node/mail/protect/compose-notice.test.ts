@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { composeNotice } from '#node/mail/protect/pipeline/notify/compose-notice.ts';
 
 function compose(code: string): Promise<Uint8Array[]> {
   const callMain = async (method: string) => {
     if (method === 'signingKeys') throw Object.assign(new Error(code), { code });
-    return letterheadFrom(EMPTY_TEMPLATE, undefined, 'example.org', 'en');
+    return buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en');
   };
   return composeNotice({ header: { session: { receivedAtMs: 0 } } } as never, { callMain } as never, {
     ...{ kind: 'newMessage', language: 'en', from: 'alice@example.org', to: 'mia@client.example' },

@@ -1,16 +1,16 @@
 /** A key file is detached only if it contains nothing else, which would otherwise be lost. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { detachKeyFiles } from '#node/mail/protect/pipeline/rewrite/detach-key-files.ts';
-import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const DAY = 86_400_000;
 const from = 'bob@partner.example';
-const { der } = make({
+const { der } = makeCertificate({
   name: 'Bob',
   mail: [from],
   notBefore: Date.now() - DAY,
@@ -27,7 +27,7 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
     '--x\r\n\r\nhello\r\n--x\r\nContent-Type: application/pkix-cert; name=bob.cer\r\n',
     `Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(file).toString('base64')}\r\n--x--\r\n`,
   ];
-  const made = entityOf(octetsOf(Buffer.from(mail.join('')))) ?? assert.fail();
+  const made = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
   const version = { ...made, verdict: NO_PROTECTION, opened: false };
   return (await detachKeyFiles(version, from, ask)).takenOut !== undefined;
 }

@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { enqueueMail } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import { enqueueMessage } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
@@ -33,7 +33,7 @@ function gateway() {
   mkdirSync(dirname(layout.spoolPublicKey), { recursive: true });
   writeFileSync(layout.spoolPublicKey, newBoxKey().publicKey);
   const settings = { layout, node: 'gateway-1', hostname: 'gw.example' };
-  const callMain = async () => letterheadFrom(EMPTY_TEMPLATE, undefined, 'x.example', 'en');
+  const callMain = async () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'x.example', 'en');
   const ports = { settings, callMain, queue: writer, left: new Set<string>() } as unknown as PipelinePorts;
   return { folder, ports };
 }
@@ -41,7 +41,7 @@ function gateway() {
 const rcpt = (name: string) => ({ address: `${name}@o.example` });
 
 function mail(ends: { leave?: string[]; hold?: [string, string][]; back?: string[] }): ProtectedMail {
-  const octets = octetsOf(Buffer.from('From: a@x.example\r\n\r\nhello\r\n'));
+  const octets = toOctets(Buffer.from('From: a@x.example\r\n\r\nhello\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const names = [...(ends.leave ?? []), ...(ends.hold ?? []).map(([name]) => name), ...(ends.back ?? [])];
@@ -88,12 +88,12 @@ describe('an additional copy', () => {
     const headers: QueueHeader[] = [];
     const queue = { write: async (copies: QueueCopy[]) => headers.push(...copies.map((c) => c.header)) };
     const whole = mail({ leave: ['b', 'archive'] });
-    const outgoing = whole.outgoing.map((one, i) => ({
-      ...one,
-      recipients: one.recipients.map((r) => ({ ...r, notify: ['SUCCESS', 'FAILURE'] as const })),
-      ...(i === 1 && { beside: true as const }),
+    const outgoing = whole.outgoing.map((copy, i) => ({
+      ...copy,
+      recipients: copy.recipients.map((r) => ({ ...r, notify: ['SUCCESS', 'FAILURE'] as const })),
+      ...(i === 1 && { isExtraCopy: true as const }),
     }));
-    await enqueueMail({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
+    await enqueueMessage({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
     const asked = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
     assert.deepEqual(asked, [
       ['mail', ['SUCCESS', 'FAILURE']],
@@ -117,7 +117,7 @@ describe('recipients who share a queue entry', () => {
       reasons: [],
       end: {},
     }));
-    const { recipients } = await enqueueMail(
+    const { recipients } = await enqueueMessage(
       { ...whole, outgoing: [shared], plans } as unknown as ProtectedMail,
       false,
       gateway().ports,
@@ -132,9 +132,9 @@ describe('recipients who share a queue entry', () => {
 describe('a message that is quarantined for some recipients', () => {
   it('is not sent to the others if quarantining fails, because each retry would send it again', async () => {
     const { folder, ports } = gateway();
-    mkdirSync(dirname(folder.layout.spoolHold), { recursive: true });
-    writeFileSync(folder.layout.spoolHold, 'in the way');
-    await assert.rejects(enqueueMail(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
+    mkdirSync(dirname(folder.layout.spoolQuarantine), { recursive: true });
+    writeFileSync(folder.layout.spoolQuarantine, 'in the way');
+    await assert.rejects(enqueueMessage(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
     assert.deepEqual(folder.queued(), []);
   });
 
@@ -145,11 +145,11 @@ describe('a message that is quarantined for some recipients', () => {
       ['c', 'no key'],
       ['d', 'by rule'],
     ];
-    for (let run = 0; run < 2; run++) await enqueueMail(mail({ hold }), false, ports);
-    const { spoolHold } = folder.layout;
-    const files = readdirSync(spoolHold).filter((name) => name.endsWith('.sgf'));
+    for (let run = 0; run < 2; run++) await enqueueMessage(mail({ hold }), false, ports);
+    const { spoolQuarantine } = folder.layout;
+    const files = readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf'));
     const recipients = files.map((name) => {
-      const sidecar = join(spoolHold, name.replace(/sgf$/, 'json'));
+      const sidecar = join(spoolQuarantine, name.replace(/sgf$/, 'json'));
       assert.ok(existsSync(sidecar));
       return (JSON.parse(readFileSync(sidecar, 'utf8')) as { recipients: string[] }).recipients;
     });
@@ -160,9 +160,9 @@ describe('a message that is quarantined for some recipients', () => {
 describe('a retried message', () => {
   it('clears the quarantine entries of recipients it can now be sent to, and no others', async () => {
     const { folder, ports } = gateway();
-    const { spoolHold } = folder.layout;
-    const holds = (): number => readdirSync(spoolHold).filter((name) => name.endsWith('.sgf')).length;
-    await enqueueMail(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
+    const { spoolQuarantine } = folder.layout;
+    const holds = (): number => readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf')).length;
+    await enqueueMessage(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
     const full = { write: () => Promise.reject(new Error('the queue is full')) };
     const first = mail({
       leave: ['b'],
@@ -171,9 +171,9 @@ describe('a retried message', () => {
         ['d', 'by rule'],
       ],
     });
-    await assert.rejects(enqueueMail(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
+    await assert.rejects(enqueueMessage(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
     assert.equal(holds(), 3);
-    await enqueueMail(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
+    await enqueueMessage(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
     assert.equal(holds(), 2);
     assert.equal(folder.queued().length, 2);
   });
@@ -182,10 +182,10 @@ describe('a retried message', () => {
 describe('a bounced message', () => {
   it('is reported for all recipients if its second run bounces more of them', async () => {
     const { folder, ports } = gateway();
-    await enqueueMail(mail({ back: ['b'] }), false, ports);
-    await enqueueMail(mail({ back: ['b'] }), false, ports);
+    await enqueueMessage(mail({ back: ['b'] }), false, ports);
+    await enqueueMessage(mail({ back: ['b'] }), false, ports);
     assert.equal(folder.queued().length, 1);
-    await enqueueMail(mail({ back: ['b', 'c'] }), false, ports);
+    await enqueueMessage(mail({ back: ['b', 'c'] }), false, ports);
     assert.equal(folder.queued().length, 2);
   });
 });
@@ -193,13 +193,13 @@ describe('a bounced message', () => {
 describe('a message whose attachments go to webmail', () => {
   const split = (): ProtectedMail => {
     const whole = mail({ leave: ['mia', 'mia'] });
-    const [text, letter] = whole.outgoing as [OutgoingMail, OutgoingMail];
+    const [text, mailboxCopy] = whole.outgoing as [OutgoingMail, OutgoingMail];
     const mailbox = { servers: ['dmz'], delivery: { record: {} }, headerBytes: 0, announcement: null };
     return {
       ...whole,
       outgoing: [
         { ...text, follows: 1 },
-        { ...letter, mailbox },
+        { ...mailboxCopy, mailbox },
       ],
     };
   };
@@ -207,22 +207,22 @@ describe('a message whose attachments go to webmail', () => {
     const ports = { ...gateway().ports, keys: { mac: async () => new Uint8Array(32) } as never };
     const written: OutgoingCopy[] = [];
     const queue = { write: async (copies: readonly OutgoingCopy[]) => void written.push(...copies) };
-    await enqueueMail(split(), false, { ...ports, queue });
+    await enqueueMessage(split(), false, { ...ports, queue });
     const again = new Set(left(written));
     written.length = 0;
-    await enqueueMail(split(), true, { ...ports, queue, left: again });
+    await enqueueMessage(split(), true, { ...ports, queue, progressEntries: again });
     return written;
   };
 
   it('is queued behind them', async () => {
-    const [letter, ...others] = await run(() => []);
+    const [mailboxCopy, ...others] = await run(() => []);
     assert.equal(others.length, 0);
-    assert.equal(letter?.header.webmail?.server, 'dmz');
-    assert.equal(letter?.followedBy?.length, 1);
+    assert.equal(mailboxCopy?.header.webmail?.server, 'dmz');
+    assert.equal(mailboxCopy?.followedBy?.length, 1);
   });
 
   it('is not lost with a gateway that has sent only the files', async () => {
-    const [next, ...others] = await run(([letter]) => [letter?.header.queueId ?? '']);
+    const [next, ...others] = await run(([mailboxCopy]) => [mailboxCopy?.header.queueId ?? '']);
     assert.equal(others.length, 0);
     assert.equal(next?.header.webmail, undefined);
     assert.match(Buffer.concat([...(next?.pieces ?? [])]).toString(), /hello/);

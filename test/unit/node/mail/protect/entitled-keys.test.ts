@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { idKey } from '#domain/users/aliases.ts';
-import { packed } from '#domain/users/list-entry.ts';
-import { peopleListDecider } from '#domain/users/people-list.ts';
+import { packEntries } from '#domain/users/list-entry.ts';
+import { userListDecider } from '#domain/users/people-list.ts';
 import { entitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
-import { namesOfUser } from '#node/pki/keyring/user-names.ts';
+import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Deliveries } from '#node/storage/trace/deliveries.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -47,10 +47,10 @@ function synchronise(at: number, accounts: Record<string, string[]>, gone: strin
     groups: [],
   }));
   const change = { list: 'staff', kind: 'people', directory: 'ldap', gone, size: set.length, at } as const;
-  const event = encodeEvent(peopleListDecider, {
+  const event = encodeEvent(userListDecider, {
     type: 'PeopleListImported',
     ...change,
-    ...packed(set, Infinity)[0]!,
+    ...packEntries(set, Infinity)[0]!,
   });
   const meta = { position: BigInt(at), version: at, atMs: at, actor: 'cli', reason: '' };
   directory.apply({ ...event, ...meta, stream: 'people-list/staff' });
@@ -64,16 +64,16 @@ synchronise(CAROL_JOINED_MS, { anna: [anna], first: [renamed], second: [carol], 
 const models = {
   ownKeys: {
     get: (keyId: string) => KEYS.find(({ facts }) => facts.keyId === keyId),
-    ofFingerprint: (fingerprint: string) => KEYS.find(({ facts }) => facts.keyId === fingerprint),
+    findByFingerprint: (fingerprint: string) => KEYS.find(({ facts }) => facts.keyId === fingerprint),
     ofAddress: (address: string) => KEYS.filter(({ facts }) => facts.owner.address === address),
   },
   certificates: { withAddress: () => [] },
   reach: {
     of: (domain: string) => ({ mark: domain === 'example.org' ? '-' : '+' }),
     keysFor: (address: string) => (address === renamed ? [{ key: 'openpgp/predecessor' }] : []),
-    namesOf: (address: string) => [...new Set([address, address.replace(/[+-]\w+/, '')])],
+    listAddressVariants: (address: string) => [...new Set([address, address.replace(/[+-]\w+/, '')])],
   },
-  people: { organisationOf: () => 'first', person: (address: string) => ENROLLED[address] ?? null },
+  people: { findOrganisation: () => 'first', person: (address: string) => ENROLLED[address] ?? null },
   directory,
 } as unknown as ReadModels;
 
@@ -131,8 +131,8 @@ describe('the keys for an old message', () => {
 describe('an address with a separator', () => {
   it('is a subaddress unless it is known as another user', () => {
     for (const address of [annaMaria, 'anna-lena@example.org', 'ben+jerry@plus.example'])
-      assert.deepEqual(namesOfUser(models, address), [address]);
-    assert.equal(namesOfUser(models, 'anna-lab@example.org')[1], anna);
-    assert.equal(namesOfUser(models, 'ben+lab@plus.example')[1], 'ben@plus.example');
+      assert.deepEqual(userAddressVariants(models, address), [address]);
+    assert.equal(userAddressVariants(models, 'anna-lab@example.org')[1], anna);
+    assert.equal(userAddressVariants(models, 'ben+lab@plus.example')[1], 'ben@plus.example');
   });
 });

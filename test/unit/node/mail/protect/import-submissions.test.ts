@@ -23,10 +23,10 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     { note: 'language', ...about, language: 'de' },
     { note: 'code', ...about, code: '12345678', language: 'de' },
   ];
-  for (const [i, told] of notes.entries())
+  for (const [i, note] of notes.entries())
     writeFileSync(
       join(folder, `n.${`${i}`.repeat(26)}.sgf`),
-      Buffer.concat(new Sealer(publicKey).whole({ v: 1, told }, [])),
+      Buffer.concat(new Sealer(publicKey).sealAll({ v: 1, told: note }, [])),
     );
   const asked: string[] = [];
   let isAway = true;
@@ -34,7 +34,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
   const stop = startSubmissionImport({
     ...{ layout: { webmailSubmissions: folder }, log: pino({ level: 'silent' }) },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
-    models: { webmail: { accountNamed: () => ({}) } },
+    models: { webmail: { findAccountByName: () => ({}) } },
     async handleNote({ note }: Note) {
       asked.push(note);
       if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });

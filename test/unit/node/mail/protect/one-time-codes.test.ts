@@ -19,7 +19,7 @@ async function issue(ports: ReturnType<typeof gateway>): Promise<string> {
 /** Returns the results of the attempts that got one. */
 async function concurrently<T>(count: number, attempt: () => Promise<T>): Promise<T[]> {
   const settled = await Promise.allSettled(Array.from({ length: count }, attempt));
-  return settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  return settled.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 }
 
 it('tells only five of many concurrent guesses that they are wrong', async () => {
@@ -54,7 +54,7 @@ it("refuses a portal code once the recipient's number has been replaced", async 
   let number = '+41791234567';
   let code = '';
   const sms = {
-    phoneNumberOf: async () => number,
+    findPhoneNumber: async () => number,
     async sendSms({ text }: { text: string }) {
       code = /\d{8}/.exec(text)?.[0] ?? '';
       return { kind: 'sent' };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { MessageRegistry } from '#node/cluster/shadow/message-registry.ts';
-import { mergedProgress, noticesIn } from '#node/cluster/shadow/progress.ts';
+import { extractNotices, mergeProgress } from '#node/cluster/shadow/progress.ts';
 import { unfinishedOutcomes } from '#node/mail/protect/pipeline/handover/outcome.ts';
 import {
   openOutcomes,
@@ -62,15 +62,15 @@ describe('notices', () => {
     const header = newHeader();
     const notices = [notice('password', 'Passwort für Bob'), notice('alert', 'logo'.repeat(20_000))];
     const markers = sealNotices(header, notices);
-    assert.ok(!Buffer.from(noticesIn(markers)[0], 'base64').includes('Passwort'));
+    assert.ok(!Buffer.from(extractNotices(markers)[0], 'base64').includes('Passwort'));
     const registry = new MessageRegistry(() => 0n);
-    registry.note('id', 'holder');
+    registry.register('id', 'holder');
     let atHolder = null;
     const report = (notification) => {
       registry.apply({ spoolId: 'id', ...notification });
-      const progress = registry.progressOf('id');
-      registry.progressSent(progress);
-      atHolder = mergedProgress(atHolder, progress);
+      const progress = registry.unsentProgress('id');
+      registry.markProgressSent(progress);
+      atHolder = mergeProgress(atHolder, progress);
       return unsentNotices(header, new Set(atHolder.left));
     };
     const decided = { type: 'decided', recipients: [], queued: ['own', 'password', 'alert'], held: false };
@@ -80,6 +80,6 @@ describe('notices', () => {
     );
     assert.deepEqual(report({ type: 'gone', queueId: 'alert' }), [notices[0]]);
     report({ type: 'gone', queueId: 'password' });
-    assert.deepEqual(noticesIn(atHolder.left), []);
+    assert.deepEqual(extractNotices(atHolder.left), []);
   });
 });

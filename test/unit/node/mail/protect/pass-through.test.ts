@@ -1,7 +1,7 @@
 /** Which messages without a sender bypass the rules when they come from a cloud mail server. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { MARK } from '#domain/policy/conversation-marks.ts';
@@ -47,13 +47,13 @@ async function bypassReason(ruleSet: RuleSet, text: string, conversationMarks = 
     envelope: { sender: null, recipients: [{ address: OUTSIDER }], dsn: {} },
     session: { zone: 'inside', listener: 'cloud', receivedAtMs: 0, tls: null, cloud },
   } as unknown as SpoolHeader;
-  const parsed = parseMail({ header, octets: octetsOf(Buffer.from(text.replaceAll('\n', '\r\n'))) });
+  const parsed = parseMail({ header, octets: toOctets(Buffer.from(text.replaceAll('\n', '\r\n'))) });
   assert.ok(parsed.kind === 'continue');
   const policy = { book: compileRuleSet(ruleSet) };
   const requestFacts = async (request: object) => ({
     facts: { ...factsAbout(request as FactsRequest), conversationMarks },
     policy,
-    policyOf: () => policy,
+    getPolicy: () => policy,
   });
   const context = await classify(parsed.mail, requestFacts, () => assert.fail('no directory'));
   const queued: unknown[] = [];

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { letterheadFrom } from '#domain/partners/pdf/template-letterhead.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
-import { pdfProtector } from '#node/mail/protect/pipeline/protect/pdf.ts';
-import { tnefOf } from '../../../../support/domain/formats/tnef/tnef-file.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
+import { createPdfProtector } from '#node/mail/protect/pipeline/protect/pdf.ts';
+import { simpleTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 
 const RECIPIENT = 'bob@example.net';
 
 /** Whether the PDF is complete when the protector returns, so that nothing refers to its input any more. */
 async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolean> {
-  const version = entityOf(octetsOf(Buffer.from(`From: alice@example.org\r\n${text}\r\n`)));
+  const version = parseContent(toOctets(Buffer.from(`From: alice@example.org\r\n${text}\r\n`)));
   const answer = { kind: 'ready', template: EMPTY_TEMPLATE, partnerLanguage: 'en', reply: null };
   const mail = {
     ...version,
@@ -28,11 +28,11 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
   }
   const ports = {
     settings: { layout: { scratch: tmpdir() } },
-    makePdf: async () => ({ pieces: pieces(), notRendered: null }),
-    callMain: async () => letterheadFrom(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
+    makePdf: async () => ({ pieces: pieces(), fallbackReason: null }),
+    callMain: async () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
   };
   const copy = { protection: { encrypt: 'pdf', sign: null }, headerEdits: [], keys: [] };
-  const protect = pdfProtector(mail as never, { pdfPolicy: {} } as never, ports as never, {} as never);
+  const protect = createPdfProtector(mail as never, { pdfPolicy: {} } as never, ports as never, {} as never);
   const result = await protect(version as never, { encryptTo: [RECIPIENT], copy, filesLink } as never, []);
   assert.ok('pieces' in result);
   return isWritten;
@@ -40,7 +40,7 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
 
 describe('an unsigned PDF', () => {
   it('waits for the queue unless it would occupy memory for every recipient meanwhile', async () => {
-    const winmail = tnefOf('Hello', [{ title: 'a.txt', content: Buffer.from('a') }]).toString('base64');
+    const winmail = simpleTnef('Hello', [{ title: 'a.txt', content: Buffer.from('a') }]).toString('base64');
     const fields = 'Content-Type: application/ms-tnef; name=winmail.dat\r\nContent-Transfer-Encoding: base64';
     assert.equal(await isWrittenAtOnce('\r\nHello'), false);
     assert.equal(await isWrittenAtOnce(`${fields}\r\n\r\n${winmail}`), true);

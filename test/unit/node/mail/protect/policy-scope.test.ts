@@ -1,31 +1,31 @@
 /** Whose rules apply when a hospital and a town hall share the gateway. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { plainClaim } from '#domain/mail/author.ts';
+import { directClaim } from '#domain/mail/author.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { ruleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
+import { createRuleSetCache } from '#node/mail/protect/pipeline/classify/rule-set-cache.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { type PolicyScope, policyScopeOf } from '#node/mail/protect/requests/policy-scope.ts';
+import { type PolicyScope, resolvePolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type Happening, recorded } from '../../../../support/projections/history.ts';
+import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
-const bookNamed = (name: string): RuleSet => ({
+const ruleSetNamed = (name: string): RuleSet => ({
   version: 1,
   commands: {},
   rules: [{ name, when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] }],
 });
 
 const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-const domain = (name: string, organisation?: string): Happening[] => [
+const domain = (name: string, organisation?: string): TestEvent[] => [
   { domain: name, event: { type: 'MailDomainAdded', domain: name, settings, at: 1 } },
   ...(organisation
     ? [{ domain: name, event: { type: 'OrganisationChosen', organisation, at: 1 } } as const]
     : []),
 ];
 
-const HISTORY: Happening[] = [
-  { rules: true, event: { type: 'RuleBookPublished', book: bookNamed('common'), at: 1 } },
-  { rules: true, of: 'town', event: { type: 'RuleBookPublished', book: bookNamed('town'), at: 1 } },
+const HISTORY: TestEvent[] = [
+  { rules: true, event: { type: 'RuleBookPublished', book: ruleSetNamed('common'), at: 1 } },
+  { rules: true, of: 'town', event: { type: 'RuleBookPublished', book: ruleSetNamed('town'), at: 1 } },
   { organisation: 'town', event: { type: 'OrganisationAdded', name: 'town', at: 1 } },
   { organisation: 'school', event: { type: 'OrganisationAdded', name: 'school', at: 1 } },
   ...domain('hospital.example'),
@@ -40,12 +40,12 @@ function rulingFor(question: Partial<FactsRequest>, boundTo: string | null = nul
   for (const event of recorded(...HISTORY)) models.apply(event);
   const base = {
     sender: null,
-    claim: plainClaim(null),
+    claim: directClaim(null),
     zone: 'inside',
     receivedAtMs: 1,
-    ruleBooks: [],
+    cachedRuleSets: [],
   } as const;
-  return policyScopeOf(models, { ...base, recipients: [], ...question }, boundTo);
+  return resolvePolicyScope(models, { ...base, recipients: [], ...question }, boundTo);
 }
 
 describe('the owners of mail domains', () => {
@@ -55,14 +55,14 @@ describe('the owners of mail domains', () => {
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
     const sent: number[] = [];
     const answer = async (_: 'facts', question: FactsRequest): Promise<object> => {
-      const { ruleBook, newRuleBooks, owners } = policyScopeOf(models, question, null);
+      const { ruleBook, newRuleBooks, owners } = resolvePolicyScope(models, question, null);
       sent.push(Object.keys(owners.domainOwners).length);
       return { ruleBook, newRuleBooks, ...owners, recipients: [] };
     };
-    const askFacts = ruleSetCache(answer as CallMain);
+    const askFacts = createRuleSetCache(answer as CallMain);
     const mail = {
       sender: null,
-      claim: plainClaim(null),
+      claim: directClaim(null),
       zone: 'inside',
       receivedAtMs: 1,
       recipients: [],
@@ -82,18 +82,18 @@ describe('the applicable rule set', () => {
     const recipients = ['x@partner.example', 'nurse@hospital.example', 'clerk@town.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients });
     for (const recipient of recipients)
-      assert.deepEqual(ruling.of(recipient), { organisation: 'town', position: TOWN });
-    assert.deepEqual(recipients.map(ruling.isOurs), [false, false, true]);
+      assert.deepEqual(ruling.forRecipient(recipient), { organisation: 'town', position: TOWN });
+    assert.deepEqual(recipients.map(ruling.isInternal), [false, false, true]);
   });
   it("is each recipient's for mail from outside", () => {
     const recipients = ['nurse@hospital.example', 'clerk@town.example', 'pupil@school.example'];
     const ruling = rulingFor({ sender: 'mayor@town.example', zone: 'outside', recipients });
-    assert.deepEqual(recipients.map(ruling.of), [
+    assert.deepEqual(recipients.map(ruling.forRecipient), [
       { organisation: 'first', position: COMMON },
       { organisation: 'town', position: TOWN },
       { organisation: 'school', position: COMMON }, // This organisation has no rule set of its own.
     ]);
-    assert.deepEqual(recipients.map(ruling.isOther), [true, false, true]);
+    assert.deepEqual(recipients.map(ruling.isSenderInOtherOrganisation), [true, false, true]);
     assert.deepEqual(
       ruling.newRuleBooks.map(({ owner }) => owner),
       [null, 'town'],
@@ -101,7 +101,7 @@ describe('the applicable rule set', () => {
   });
   it('is sent only to a worker that lacks it', () => {
     const recipients = ['clerk@town.example', 'nurse@hospital.example'];
-    const { newRuleBooks } = rulingFor({ zone: 'outside', recipients, ruleBooks: [TOWN] });
+    const { newRuleBooks } = rulingFor({ zone: 'outside', recipients, cachedRuleSets: [TOWN] });
     assert.deepEqual(
       newRuleBooks.map(({ position }) => position),
       [COMMON],
@@ -110,11 +110,11 @@ describe('the applicable rule set', () => {
   it('is found from any sender information in a message from inside', () => {
     const of = (question: Partial<FactsRequest>): string => rulingFor(question).ruleBook.organisation;
     assert.equal(of({ sender: 'invoice-17@bounces.town.example' }), 'town');
-    assert.equal(of({ claim: plainClaim('postmaster@town.example') }), 'town');
+    assert.equal(of({ claim: directClaim('postmaster@town.example') }), 'town');
     assert.equal(of({ sender: 'x@partner.example' }), 'first');
     const passedOn = {
-      ...plainClaim('mayor@town.example'),
-      passedOn: true,
+      ...directClaim('mayor@town.example'),
+      isForwarded: true,
       addressedTo: ['a@school.example'],
     };
     assert.equal(of({ sender: 'x@partner.example', claim: passedOn }), 'school'); // The From address is external.
@@ -122,6 +122,6 @@ describe('the applicable rule set', () => {
   it("is that of the listener's organisation, whoever the message claims to be from", () => {
     const ruling = rulingFor({ sender: 'mayor@town.example', recipients: ['clerk@town.example'] }, 'first');
     assert.equal(ruling.ruleBook.organisation, 'first');
-    assert.equal(ruling.isOurs('mayor@town.example'), false);
+    assert.equal(ruling.isInternal('mayor@town.example'), false);
   });
 });

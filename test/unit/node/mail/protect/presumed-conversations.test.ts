@@ -7,8 +7,8 @@ const gatewayThatIsBehind = {
   hasOtherGateways: () => true,
   conversations: { state: () => 'incomplete' },
   models: {
-    policy: { allInForce: () => [{ book: ruleSetTemplate('where-possible') }] },
-    people: { domainOf: (address: string) => (address.endsWith('@clinic.co.uk') ? {} : null) },
+    policy: { allPublished: () => [{ book: ruleSetTemplate('where-possible') }] },
+    people: { findDomain: (address: string) => (address.endsWith('@clinic.co.uk') ? {} : null) },
   },
 };
 
@@ -30,5 +30,5 @@ it("presumes that a follow-up to a user's own message is protected", () => {
 it("presumes nothing about a reply to an outsider's message", () => {
   assert.ok(!isPresumed('clinic.co.uk', 'other.co.uk'));
   assert.ok(!isPresumed('clinic.co.uk', 'mail.gmail.com'));
-  assert.ok(!isPresumed('partner.example', 'partner.example', { claim: { passedOn: true } }));
+  assert.ok(!isPresumed('partner.example', 'partner.example', { claim: { isForwarded: true } }));
 });

@@ -2,15 +2,19 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingMail } from '#domain/mail/stages.ts';
-import { recipientResults } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { indexRecipientResults } from '#node/mail/protect/pipeline/contracts/report.ts';
 
 describe("a recipient's outcome", () => {
   it('is the first quarantine or bounce, and each copy once, in order', () => {
     const copies = [['a', 'b', 'a'], ['b'], ['a']];
     const outgoing = copies.map((plannedFor, index) => ({ index, plannedFor }) as unknown as OutgoingMail);
-    const held = ['first', 'second'].map((reason) => ({ recipient: { address: 'c' }, reason, waitsFor: [] }));
-    const returned = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
-    const fates = ['a', 'b', 'c'].map(recipientResults({ outgoing, held, returned }));
+    const quarantined = ['first', 'second'].map((reason) => ({
+      recipient: { address: 'c' },
+      reason,
+      waitsFor: [],
+    }));
+    const bounced = [{ recipient: { address: 'b' }, failure: 'recipient-key-missing', text: '' } as const];
+    const fates = ['a', 'b', 'c'].map(indexRecipientResults({ outgoing, quarantined, bounced }));
     assert.deepEqual(
       fates.map((fate) => [fate.copies.map(({ index }) => index), fate.held?.reason, fate.returned?.failure]),
       [

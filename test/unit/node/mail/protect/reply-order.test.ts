@@ -34,15 +34,15 @@ it('waits only briefly for other gateways and for a message that is never parsed
   let nowMs = 0;
   const order = new ReplyOrder(() => nowMs);
   const members = [{ node: 'other', role: 'gateway', alive: true } as ClusterMember];
-  order.noteCluster({ self: 'gw', quorum: true, members });
+  order.updateCluster({ self: 'gw', quorum: true, members });
   order.enter(original);
   assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
   assert.equal(await order.reasonToWait(reply, []), null);
   nowMs = 5000;
   for (const quorum of [true, false]) {
-    order.noteCluster({ self: 'gw', quorum, members });
+    order.updateCluster({ self: 'gw', quorum, members });
     assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
   }
-  order.noteCluster({ self: 'gw', quorum: true, members });
+  order.updateCluster({ self: 'gw', quorum: true, members });
   assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
 });

@@ -1,7 +1,7 @@
 /** The header of a message as it is sent. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { CopyGroup } from '#domain/mail/groups.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
@@ -14,9 +14,9 @@ async function stamped(
   zone: 'inside' | 'outside',
   text: string,
   untouched = false,
-  toOurs = false,
+  allRecipientsInternal = false,
 ): Promise<string> {
-  const octets = octetsOf(Buffer.from(text));
+  const octets = toOctets(Buffer.from(text));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const version = { octets, entity: parsed.mail, verdict: NO_PROTECTION, opened: false };
@@ -28,7 +28,14 @@ async function stamped(
   const made = await rewriteVersion(
     group,
     mail,
-    { commands: new Set(['secure']), language: 'en', files: [], autocrypt: null, detachKeys: false, toOurs },
+    {
+      commands: new Set(['secure']),
+      language: 'en',
+      files: [],
+      autocrypt: null,
+      detachKeys: false,
+      allRecipientsInternal,
+    },
     {} as PipelinePorts,
   );
   return Buffer.concat([...made.octets.chunks()]).toString();

@@ -7,7 +7,7 @@ import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
 import {
   boxPrivateKey,
-  boxSecretOf,
+  deriveBoxSecret,
   newBoxKey,
   openWithPrivateKey,
   openWithSecret,
@@ -24,7 +24,7 @@ function asked(keptMs?: number) {
     {
       async sealedKeySecret({ box }) {
         questions += 1;
-        const { shared, recipient } = boxSecretOf(privateKey, box);
+        const { shared, recipient } = deriveBoxSecret(privateKey, box);
         return { shared: Uint8Array.from(shared), recipient };
       },
     },
@@ -61,18 +61,18 @@ describe('the keys of spooled messages', () => {
         } catch {
           throw new KeysError('malformed', 'not sealed to this cluster');
         }
-        const { shared, recipient } = boxSecretOf(privateKey, box);
+        const { shared, recipient } = deriveBoxSecret(privateKey, box);
         return { shared: Uint8Array.from(shared), recipient };
       },
     });
     const key = randomBytes(32);
-    const [one, two, whole] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
+    const [first, second, whole] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
       Buffer,
       Buffer,
       Buffer,
     ];
-    for (const box of [one, two]) box[60] = (box[60] as number) ^ 1;
-    const ends = await Promise.allSettled([one, two, whole, whole].map(open));
+    for (const box of [first, second]) box[60] = (box[60] as number) ^ 1;
+    const ends = await Promise.allSettled([first, second, whole, whole].map(open));
     assert.deepEqual(
       ends.map(({ status }) => status),
       ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
@@ -88,7 +88,7 @@ describe('the keys of spooled messages', () => {
       sealToPublicKey(other, Buffer.alloc(1)); // The next one starts a new key agreement.
       return sealToPublicKey(pair.publicKey, Buffer.from([n]));
     });
-    const secrets = await Promise.all(boxes.map((box) => keys.secretOf(box)));
+    const secrets = await Promise.all(boxes.map((box) => keys.deriveBoxSecret(box)));
     assert.deepEqual(
       boxes.map((box, n) => openWithSecret(secrets[n]!, box)[0]),
       boxes.map((_, n) => n),

@@ -6,8 +6,8 @@ import { unsentCopies } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 
 const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
   ({ header: { queueId }, pieces: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
-const told = copy('told');
-const copies = [copy('one', [told]), copy('two', [told]), copy('notice')];
+const notification = copy('told');
+const copies = [copy('one', [notification]), copy('two', [notification]), copy('notice')];
 const idsOf = (...left: string[]): string[] =>
   unsentCopies(copies, new Set(left)).map(
     ({ header, followedBy = [] }) => header.queueId + followedBy.map((next) => `+${next.header.queueId}`),

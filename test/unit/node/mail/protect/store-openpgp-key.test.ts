@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import pino from 'pino';
-import type { PartnerKeyFacts } from '#domain/pki/keys/partner-key.ts';
-import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
+import { createOpenPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { type Happening, recorded } from '../../../../support/projections/history.ts';
+import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
 const bob = 'bob@partner.example';
-const facts = (address = bob): PartnerKeyFacts => ({
+const facts = (address = bob): PartnerKeyDetails => ({
   publicKey: 'AAAA',
   addresses: [address],
   userIds: [`<${address}>`],
@@ -18,7 +18,7 @@ const facts = (address = bob): PartnerKeyFacts => ({
   expiresAt: null,
   usages: ['sign', 'encrypt'],
 });
-const known = (fingerprint: string, address = bob, atMs = 1000): Happening => ({
+const known = (fingerprint: string, address = bob, atMs = 1000): TestEvent => ({
   openpgp: fingerprint,
   atMs,
   event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
@@ -35,9 +35,9 @@ const sent = (change: Partial<SentKey> = {}): SentKey => ({
   ...change,
 });
 
-const keptOf = (key: SentKey, ...history: Happening[]): string[] => keptOfAll([key], ...history);
+const keptOf = (key: SentKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
 
-function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] {
+function keptOfAll(keys: readonly SentKey[], ...history: TestEvent[]): string[] {
   const models = new ReadModels();
   for (const event of recorded(...history)) models.apply(event);
   const kept: string[] = [];
@@ -48,7 +48,7 @@ function keptOfAll(keys: readonly SentKey[], ...history: Happening[]): string[] 
   const log = pino({ level: 'silent' });
   const pendingImports = new Map<string, Promise<void>>();
   const ports = { models, outbox: { record }, pendingImports, node: 'n', log, nowMs: () => 3000 };
-  const keep = openPgpKeyImporter(ports);
+  const keep = createOpenPgpKeyImporter(ports);
   for (const key of keys) keep(key);
   return kept;
 }
@@ -76,7 +76,7 @@ describe('a key received in a message', () => {
 
   it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
     const copy = (publicKey: string): SentKey => sent({ facts: { ...facts(), publicKey } });
-    const trusted: Happening = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
+    const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
     assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
     assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b'), trusted).length, 1);
     assert.equal(keptOf({ ...copy('AAAB'), revoked: true }, known('b0b')).length, 1);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { onHoldMarker } from '#node/cluster/shadow/progress.ts';
 import {
+  listUnsentSystemMail,
   packSystemMail,
   systemMailId,
-  unsentSystemMail,
 } from '#node/mail/protect/pipeline/handover/system-mail.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const PATIENT = 'pat@client.example';
 const header = (queueId: string, kind: string) =>
@@ -29,8 +29,8 @@ const [firstId, secondId] = file.entries.map((entry) => entry.header.queueId) as
 const invitationId = file.entries[0]!.header.then![0]!.header.queueId;
 
 const remaining = (left: string[], bounced: string[] = []) =>
-  unsentSystemMail(
-    { header: file.header, octets: octetsOf(file.content) },
+  listUnsentSystemMail(
+    { header: file.header, octets: toOctets(file.content) },
     { recipients: new Set(), waiting: [], left: new Set(left), bounced: new Set(bounced) },
     1000,
   );
@@ -38,7 +38,7 @@ const unsent = (left: string[]) => remaining(left).entries;
 const unsentIds = (left: string[]) => unsent(left).map((entry) => entry.header.queueId);
 
 it('names all entries after the spool file, and a repeated invitation alike', () => {
-  assert.deepEqual([firstId, secondId, invitationId].map(spoolIdIn), [spoolId, spoolId, spoolId]);
+  assert.deepEqual([firstId, secondId, invitationId].map(extractSpoolId), [spoolId, spoolId, spoolId]);
   assert.equal(systemMailId(invitation(2)), systemMailId(invitation(1)));
   assert.equal(file.entries[0]!.header.traceId, 'message');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { announce } from '#node/mail/protect/pipeline/decrypt/report-signer.ts';
+import { announceSigner } from '#node/mail/protect/pipeline/decrypt/report-signer.ts';
 import { validateSigner } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import type { SignerResult } from '#node/pki/validation/port.ts';
 
@@ -54,23 +54,23 @@ test('an announcement is reported again only if it contains something new', asyn
     capabilities: [{ oid: '2.16.840.1.101.3.4.1.46', parameters: null }],
     certificate: 'ab',
     signedAtMs: 1,
-    forAnswers: null,
+    replyCertificate: null,
     mail: { spoolId: 'a', messageId: null },
   };
-  await announce(ask, announced);
-  await announce(ask, { ...announced, signedAtMs: 2 });
+  await announceSigner(ask, announced);
+  await announceSigner(ask, { ...announced, signedAtMs: 2 });
   assert.equal(count(), 1);
-  await announce(ask, { ...announced, certificate: 'cd' });
-  await announce(ask, { ...announced, certificate: 'cd', capabilities: [] });
-  await announce(ask, { ...announced, address: 'eve@partner.example' });
+  await announceSigner(ask, { ...announced, certificate: 'cd' });
+  await announceSigner(ask, { ...announced, certificate: 'cd', capabilities: [] });
+  await announceSigner(ask, { ...announced, address: 'eve@partner.example' });
   assert.equal(count(), 4);
   // A different encryption certificate is new; another message with the same one is not.
   const eve = {
     ...announced,
     address: 'eve@partner.example',
-    forAnswers: { certificate: Buffer.from('encryption'), others: [] },
+    replyCertificate: { certificate: Buffer.from('encryption'), others: [] },
   };
-  await announce(ask, eve);
-  await announce(ask, { ...eve, mail: { spoolId: 'b', messageId: null } });
+  await announceSigner(ask, eve);
+  await announceSigner(ask, { ...eve, mail: { spoolId: 'b', messageId: null } });
   assert.equal(count(), 5);
 });

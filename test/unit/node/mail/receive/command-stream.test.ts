@@ -13,7 +13,7 @@ it('lets other connections run while a large message arrives, and keeps its orde
     bareLineFeed: () => false,
   });
   stream.divertTo({
-    take(chunk) {
+    consume(chunk) {
       taken.push(chunk);
       return NEEDS_MORE;
     },

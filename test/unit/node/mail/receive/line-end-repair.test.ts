@@ -22,7 +22,7 @@ function repaired(
   let isRejected = false;
   const sink: MessageSink = {
     push: (piece) => void pieces.push(piece),
-    refuse: () => {
+    reject: () => {
       isRejected = true;
       return undefined;
     },
@@ -33,7 +33,7 @@ function repaired(
   const ended = async (): Promise<void> => {};
   const taker =
     by === 'DATA' ? dataConsumer(sink, lines, ended) : chunkConsumer(sink, lines, text.length, ended);
-  for (let at = 0; at < text.length; at += size) void taker.take(Buffer.from(text.slice(at, at + size)));
+  for (let at = 0; at < text.length; at += size) void taker.consume(Buffer.from(text.slice(at, at + size)));
   if (by === 'BDAT') endChunks(sink, lines);
   return isRejected ? null : Buffer.concat(pieces).toString();
 }

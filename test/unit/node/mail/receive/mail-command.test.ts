@@ -141,9 +141,11 @@ describe('RCPT TO', () => {
       ' ENVID=',
       '=',
     );
-    const said = fc.array(fc.oneof(part, fc.string({ unit: 'binary', maxLength: 4 })), { maxLength: 12 });
+    const parameters = fc.array(fc.oneof(part, fc.string({ unit: 'binary', maxLength: 4 })), {
+      maxLength: 12,
+    });
     await fc.assert(
-      fc.property(said, (parts) => {
+      fc.property(parameters, (parts) => {
         const text = parts.join('');
         for (const parsed of [parseMail(text, CLEAR), parseRecipient(text, true, HOST)]) {
           if (parsed.ok) assert.doesNotMatch(JSON.stringify(parsed.value), /\\u00|\\[rnt]/);

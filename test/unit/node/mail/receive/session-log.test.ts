@@ -17,7 +17,7 @@ function logged(kind: 'sessions' | 'commands', commands: readonly string[]): str
 
 describe('the log of a session', () => {
   const secret = 'AGFsaWNlAHNlY3JldA==';
-  const said = [
+  const commands = [
     'EHLO client.example',
     `AUTH PLAIN ${secret}`,
     secret,
@@ -26,7 +26,7 @@ describe('the log of a session', () => {
   ];
 
   it("has commands and replies, without the client's credentials", () => {
-    const text = logged('commands', said);
+    const text = logged('commands', commands);
     assert.match(
       text,
       /"command":"EHLO client\.example"[\s\S]*"command":"AUTH PLAIN"[\s\S]*MAIL FROM:<a@x\.example>/,
@@ -36,7 +36,7 @@ describe('the log of a session', () => {
   });
 
   it('has one line per session if no more detail is configured', () => {
-    const lines = logged('sessions', said).trimEnd().split('\n');
+    const lines = logged('sessions', commands).trimEnd().split('\n');
     assert.equal(lines.length, 1);
     assert.match(lines[0] ?? '', /"peer":"192\.0\.2\.1".*"mails":1,"refused":1/);
   });

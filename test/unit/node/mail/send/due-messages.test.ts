@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Destination } from '#node/mail/send/destinations/destination.ts';
-import { dueMessages } from '#node/mail/send/due-messages.ts';
+import { createDueIndex } from '#node/mail/send/due-messages.ts';
 import type { DeferredMessage } from '#node/mail/send/queue/state-journal.ts';
 
 const NOW = 1_800_000_000_000;
@@ -25,8 +25,8 @@ const mailOf = (given: Partial<DeferredMessage>): DeferredMessage => ({
 function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
   const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, mailOf(given)]));
   const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
-  const destinations = { known: () => place as Destination };
-  const calendar = dueMessages({ journal: { waiting }, destinations, longestWaitMs: HOUR });
+  const destinations = { find: () => place as Destination };
+  const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: HOUR });
   const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
   /** The number of messages examined in ten seconds of ticks. */
   const looksFrom = (afterMs: number): number => {
@@ -53,7 +53,7 @@ describe('a queued message', () => {
     const { waiting, calendar, due } = queueOf({ a: { nextAtMs: NOW + HOUR } });
     due(0);
     waiting.set('a', mailOf({})).set('b', mailOf({ nextAtMs: NOW + 5000 }));
-    for (const id of ['a', 'b']) calendar.note(id);
+    for (const id of ['a', 'b']) calendar.reschedule(id);
     assert.deepEqual([TICK, 5000].map(due), [['a'], ['a', 'b']]);
   });
 

@@ -1,7 +1,7 @@
 /** Rows of `send.routes` that rules choose by name. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { routeNamesFor } from '#node/admin/features/policy/rules/named-routes.ts';
+import { listRouteNames } from '#node/admin/features/policy/rules/named-routes.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
@@ -23,7 +23,7 @@ it('uses a named route, with its TLS level, user and lifetime, only when it is c
 
 it('offers a reserved route only to its organisation', () => {
   assert.deepEqual(
-    [null, 'north', 'south'].map((owner) => routeNamesFor(settings, owner)),
+    [null, 'north', 'south'].map((owner) => listRouteNames(settings, owner)),
     [['clinic'], ['clinic', 'north'], ['clinic']],
   );
 });

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
-import { providersBy } from '#node/mail/send/destinations/throttle.ts';
-import { hostAddresses } from '#node/mail/smtp-client/dial-host.ts';
+import { createProviderLookup } from '#node/mail/send/destinations/throttle.ts';
+import { createHostResolver } from '#node/mail/smtp-client/dial-host.ts';
 
 describe('the addresses of a host in the mailer table', () => {
   it('are looked up once for all connections, and served from the cache while DNS does not respond', async () => {
     let questions = 0;
     let isSilent = false;
-    const addressesOf = hostAddresses(() => {
+    const addressesOf = createHostResolver(() => {
       questions += 1;
       return isSilent ? new Promise(() => {}) : Promise.resolve(['192.0.2.1']);
     }, 50);
@@ -28,16 +28,16 @@ describe('a provider', () => {
       { exchange: domain === 'own.example' ? 'mx.own.example' : 'aspmx.l.google.com', priority: 1 },
     ];
     const rows = [{ mx: ['*.google.com'], mailsPerMinute: 60, connectionsMax: 3 }];
-    const providerOf = providersBy(rows, 20, resolve, () => 1_000_000);
+    const providerOf = createProviderLookup(rows, 20, resolve, () => 1_000_000);
     const route = createRouter([]);
-    const [one, two, own] = await Promise.all(
+    const [first, second, own] = await Promise.all(
       ['a@one.example', 'a@two.example', 'a@own.example'].map((address) => providerOf(route(address, false))),
     );
-    assert.ok(one);
-    assert.equal(one, two);
+    assert.ok(first);
+    assert.equal(first, second);
     assert.equal(own, null);
-    assert.equal(one.connectionsMax, 3);
-    one.begins();
-    assert.equal(one.mayBegin(), false);
+    assert.equal(first.connectionsMax, 3);
+    first.countMessage();
+    assert.equal(first.canStart(), false);
   });
 });

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import pino from 'pino';
 import { openTlsStatistics } from '#node/mail/send/tls/tls-statistics.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { daysWithResults, tlsResultsFile, tlsResultsFolder } from '#node/storage/queue/tls-results.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { listResultDays, tlsResultsFile, tlsResultsFolder } from '#node/storage/queue/tls-results.ts';
 
 it('deletes TLS results after 30 days, however few there are, but not because of a wrong year', async (t) => {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-tls-results-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-tls-results-')));
   t.after(() => rmSync(layout.root, { recursive: true }));
   mkdirSync(tlsResultsFolder(layout), { recursive: true });
   for (const day of ['2030-02-28', '2030-03-01']) writeFileSync(tlsResultsFile(layout, day), '{}');
   for (const today of ['2030-03-31', '2031-03-31']) {
     await openTlsStatistics(layout, () => Date.parse(today), pino({ level: 'silent' })).stop();
-    assert.deepEqual(daysWithResults(layout), ['2030-03-01'], today);
+    assert.deepEqual(listResultDays(layout), ['2030-03-01'], today);
   }
 });

@@ -1,7 +1,7 @@
 /** How MTA-STS combines with TLSA records that SMTP cannot use. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { requirementAt } from '#node/mail/send/tls/find-tlsa.ts';
+import { resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
 async function requirement(usage: number, mode: 'enforce' | 'testing', host = 'mx.partner.example') {
@@ -12,7 +12,7 @@ async function requirement(usage: number, mode: 'enforce' | 'testing', host = 'm
     records: type === 'TLSA' ? [tlsa] : [],
   });
   const policy = { mode, maxAgeS: 86_400, mx: ['mx.partner.example'] };
-  return (await requirementAt(host, ['partner.example'], { port: 25, policy, dns }))?.kind;
+  return (await resolveTlsRequirement(host, ['partner.example'], { port: 25, policy, dns }))?.kind;
 }
 
 it('applies an enforced policy, with its list of hosts, if no record is usable', async () => {

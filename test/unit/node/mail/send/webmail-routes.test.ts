@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
+import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts';
 import { asRedundantCopy, newAttempt } from '#node/mail/send/attempts/attempt.ts';
 import { queueFollowUps } from '#node/mail/send/attempts/follow-up.ts';
 import { openWebmailRoutes, waitsForWebmail } from '#node/mail/send/webmail-routes.ts';
-import { resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
-import type { FollowingMail, QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { parseReplyResult } from '#node/mail/smtp-client/delivery-result.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
+import type { FollowUpMessage, QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { WebmailFile } from '#node/storage/queue/webmail-state.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -24,14 +24,14 @@ const headerFor = (server: string): QueueHeader =>
 
 describe('the route of a message for a mailbox', () => {
   const { privateKey, publicKey } = newBoxKey();
-  const others: RouteOf = () => assert.fail('it never goes by the mailer table');
+  const others: Router = () => assert.fail('it never goes by the mailer table');
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-ways-'));
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  async function wayTo(
+  async function routeTo(
     server: string,
     names: readonly string[] | null,
     change: object = {},
@@ -40,34 +40,34 @@ describe('the route of a message for a mailbox', () => {
     const about = { host: '127.0.0.1', port: 1, secret: '', identity: { certificate: '', key: '' } };
     const servers = (names ?? []).map((name) => ({ name, fingerprint: name.repeat(9), ...about, ...change }));
     const file: WebmailFile = { v: 1, servers, settings: {} };
-    if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).whole(file, [])));
+    if (names) writeFileSync(path, Buffer.concat(new Sealer(publicKey).sealAll(file, [])));
     const key = boxPrivateKey(privateKey);
-    const ways = await openWebmailRoutes(
+    const routes = await openWebmailRoutes(
       path,
       async (box) => openWithPrivateKey(key, box),
-      processLog('test'),
+      createProcessLog('test'),
     );
-    ways.stop();
-    return ways.before(others)('mia@client.example', false, false, headerFor(server));
+    routes.stop();
+    return routes.wrapRouter(others)('mia@client.example', false, false, headerFor(server));
   }
 
   it('waits as long as no server is known', async () => {
     for (const names of [null, []]) {
-      const { notKnown, key } = await wayTo('one', names);
-      assert.match(notKnown ?? '', /not known/);
+      const { deferralReason, key } = await routeTo('one', names);
+      assert.match(deferralReason ?? '', /not known/);
       assert.ok(waitsForWebmail(key, 'one'));
     }
   });
 
   it('leads to its server immediately, and to another if that one is removed', async () => {
-    assert.match((await wayTo('two', ['one', 'two'])).key, /^webmail\/two\//);
-    assert.match((await wayTo('gone', ['one', 'two'])).key, /^webmail\/one\//);
+    assert.match((await routeTo('two', ['one', 'two'])).key, /^webmail\/two\//);
+    assert.match((await routeTo('gone', ['one', 'two'])).key, /^webmail\/one\//);
   });
 
   it('is another destination once the server has another address or other credentials', async () => {
-    const { key } = await wayTo('one', ['one']);
+    const { key } = await routeTo('one', ['one']);
     for (const change of [{ host: '192.0.2.1' }, { port: 2 }, { identity: { certificate: 'new', key: '' } }])
-      assert.notEqual((await wayTo('one', ['one'], change)).key, key);
+      assert.notEqual((await routeTo('one', ['one'], change)).key, key);
   });
 });
 
@@ -75,14 +75,14 @@ describe('a message that follows one for a mailbox', () => {
   it('gets its full queue lifetime, however long the first has waited', async () => {
     const queued: QueueHeader[] = [];
     const ports = {
-      follow: async (mails: readonly FollowingMail[]) =>
+      enqueueFollowUps: async (mails: readonly FollowUpMessage[]) =>
         void queued.push(...mails.map(({ header }) => header)),
-      ...{ progress: { notify() {} }, now: () => END_MS, log: processLog('test') },
+      ...{ progress: { notify() {} }, now: () => END_MS, log: createProcessLog('test') },
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'word' }, mail: '' }];
     const round = newAttempt({ ...headerFor('one'), envelope: { recipients: [] } as never, then }, null, 1);
     assert.ok(
-      await queueFollowUps(ports, round, [resultOfReply('250 2.0.0 delivered to the mailbox', false)]),
+      await queueFollowUps(ports, round, [parseReplyResult('250 2.0.0 delivered to the mailbox', false)]),
     );
     assert.deepEqual(
       queued.map(({ queueId, createdAtMs }) => [queueId, createdAtMs]),

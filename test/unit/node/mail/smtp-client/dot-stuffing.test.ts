@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { dotStuffing } from '#node/mail/smtp-client/dot-stuffing.ts';
+import { createDotStuffer } from '#node/mail/smtp-client/dot-stuffing.ts';
 
 function onTheWire(pieces: readonly string[]): string {
-  const stuffing = dotStuffing();
-  const octets = pieces.map((piece) => stuffing.take(Buffer.from(piece, 'latin1')));
+  const stuffing = createDotStuffer();
+  const octets = pieces.map((piece) => stuffing.encode(Buffer.from(piece, 'latin1')));
   return Buffer.concat([...octets, stuffing.end()]).toString('latin1');
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import { type ContentFacts, transmissionFor } from '#node/mail/smtp-client/transmission.ts';
+import { type ContentFacts, planTransmission } from '#node/mail/smtp-client/transmission.ts';
 
 const OLD_SERVER = {
   dsn: false,
@@ -23,7 +23,7 @@ function sent(to: string, header: Partial<ContentFacts>, offer = OLD_SERVER) {
     sevenBitForm: () => null,
     ...header,
   };
-  return transmissionFor(envelope as unknown as Envelope, [{ address: to }], content, offer);
+  return planTransmission(envelope as unknown as Envelope, [{ address: to }], content, offer);
 }
 
 describe('a message with raw UTF-8 in its header', () => {

@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import pino from 'pino';
 import { formatReason } from '#domain/policy/reasons.ts';
 import type { DomainTlsPorts } from '#node/mail/tls-method/domain-tls.ts';
-import { tlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 /** Each domain's first label says what it publishes. */
@@ -28,10 +28,10 @@ function lookup(send: object = {}) {
     },
   };
   const settings = settingsSchema.parse({ send });
-  const lookUp = tlsLookup({
+  const lookUp = createTlsLookup({
     settings,
     fetch,
-    layout: layoutOf('/nonexistent'),
+    layout: dataLayout('/nonexistent'),
     log: pino({ level: 'silent' }),
   });
   const of = async (domain: string, isThroughCloud = false): Promise<string> => {

@@ -46,9 +46,9 @@ describe('a key request', () => {
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
     const { lookUp, waited } = asked();
-    const person = async () => ({ openPgp: null });
+    const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
-      const answer = await lookUp('192.0.2.1', person, ({ openPgp }) => openPgp);
+      const answer = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
       assert.deepEqual(answer, { kind: 'nothing' });
     }
     assert.deepEqual(waited, Array(200).fill(50));

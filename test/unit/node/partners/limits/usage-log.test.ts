@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type SendingLimits, sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
-import { messageQuota } from '#node/partners/limits/usage-log.ts';
+import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
 
 const MB = 1024 * 1024;
 
 function quota(limits: Partial<SendingLimits> = {}) {
-  const admit = messageQuota();
+  const admit = createMessageQuota();
   let count = 0;
   return (message: Partial<Parameters<typeof admit>[1]> = {}) => {
     const usual = {

@@ -6,10 +6,14 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { telUrl } from '#domain/partners/notices/contact-details.ts';
 import { templateDecider, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { scopedPdf } from '#node/admin/features/access/organisations/scoped-users.ts';
-import { SCREEN_LOGO_CHARS_MAX, screenLogo } from '#node/formats/pdf/image/screen-logo.ts';
+import { SCREEN_LOGO_CHARS_MAX, scaleLogoForScreen } from '#node/formats/pdf/image/screen-logo.ts';
 import { brandFooter } from '#node/partners/page-kit/brand-parts.ts';
-import { brandingOfTemplate } from '#node/partners/page-kit/branding.ts';
-import { brandingFor, ownDomainIn, siteUrlAt } from '#node/partners/webmail/protocol/site-branding.ts';
+import { toBranding } from '#node/partners/page-kit/branding.ts';
+import {
+  findOwnDomain,
+  selectBranding,
+  siteUrlForHost,
+} from '#node/partners/webmail/protocol/site-branding.ts';
 import { largeLogo } from '../../../../support/node/formats/pdf/large-logo.ts';
 
 describe('a template', () => {
@@ -79,7 +83,7 @@ describe('the footer of a page', () => {
       legalUrl: 'https://a.example/legal',
     };
     const template = templateSchema.parse({ contact, texts: { nl: { footer } } });
-    const { text } = brandFooter(brandingOfTemplate(template, 'a.example', 'de'), 'de');
+    const { text } = brandFooter(toBranding(template, 'a.example', 'de'), 'de');
     assert.match(text, /Quay &lt;4&gt;<br>Hamburg/);
     assert.match(text, /a\.example &lt;b&gt;LLP&lt;\/b&gt;<br>Privacy: /);
     assert.deepEqual(
@@ -96,8 +100,8 @@ describe('the footer of a page', () => {
 });
 
 describe('a logo on screen', () => {
-  function shown(logo: Parameters<typeof screenLogo>[0]) {
-    const base64 = screenLogo(logo)?.base64 ?? assert.fail();
+  function shown(logo: Parameters<typeof scaleLogoForScreen>[0]) {
+    const base64 = scaleLogoForScreen(logo)?.base64 ?? assert.fail();
     assert.ok(base64.length <= SCREEN_LOGO_CHARS_MAX);
     const { width, height, data } = decode(Buffer.from(base64, 'base64'));
     const colourAt = (x: number, y: number) => {
@@ -126,8 +130,11 @@ describe('a logo on screen', () => {
 
   it('is unchanged if it is small, and left out if it is large and damaged', () => {
     const small = { type: 'image/png', base64: 'AAAA' } as const;
-    assert.equal(screenLogo(small), small);
-    assert.equal(screenLogo({ type: 'image/png', base64: largeLogo().base64.slice(0, 50_000) }), null);
+    assert.equal(scaleLogoForScreen(small), small);
+    assert.equal(
+      scaleLogoForScreen({ type: 'image/png', base64: largeLogo().base64.slice(0, 50_000) }),
+      null,
+    );
   });
 });
 
@@ -146,19 +153,19 @@ describe('the branding of a webmail page', () => {
 
   it("is the sender's, else the host's, else the default", () => {
     const footer = (host: string, domain?: string) =>
-      brandingFor(shared, { language: 'en', host, domain }).footer;
+      selectBranding(shared, { language: 'en', host, domain }).footer;
     assert.equal(footer('secure.kern.example', 'ann@b.example'), 'By b.example');
     assert.equal(footer('Secure.Kern.example:443'), 'By Kern');
     for (const host of ['mail.a.example', 'unknown.example', '', '['])
       assert.equal(footer(host), 'By a.example');
     assert.equal(
-      brandingFor({ ...shared, sites: undefined }, { language: 'en', domain: 'kern.example' }),
+      selectBranding({ ...shared, sites: undefined }, { language: 'en', domain: 'kern.example' }),
       look,
     );
   });
 
   it('trusts neither the Host field nor a display name', () => {
-    assert.equal(siteUrlAt(shared, 'unknown.example'), shared.url);
-    assert.equal(ownDomainIn(shared, '"x@kern.example" <ann@B.example>'), 'b.example');
+    assert.equal(siteUrlForHost(shared, 'unknown.example'), shared.url);
+    assert.equal(findOwnDomain(shared, '"x@kern.example" <ann@B.example>'), 'b.example');
   });
 });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
-import { attachmentsOf } from '#domain/formats/mime/attachment.ts';
+import { listAttachments } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { type HeaderFields, MessageBuilder } from '#node/partners/page-kit/message-builder.ts';
@@ -29,10 +29,10 @@ function mailOf(changes: Partial<HeaderFields>, message: string, files: readonly
   const mail = new MessageBuilder('b0undary');
   const parts = [mail.begin({ ...head, ...changes }, message)];
   for (const { name, type, pieces } of files) {
-    parts.push(mail.beginFile(name, type), ...pieces.map((piece) => mail.piece(piece)), mail.endFile());
+    parts.push(mail.beginFile(name, type), ...pieces.map((piece) => mail.encodeChunk(piece)), mail.endFile());
   }
   parts.push(mail.end());
-  const octets = octetsOf(Buffer.concat(parts));
+  const octets = toOctets(Buffer.concat(parts));
   const parsed = parseMime(octets);
   assert.equal(parsed.kind, 'continue');
   return { octets, entity: parsed.kind === 'continue' ? parsed.mail : assert.fail() };
@@ -53,7 +53,7 @@ describe('the message built for a reply', () => {
     assert.deepEqual(jpeg, photo);
     assert.equal(empty!.length, 0);
     assert.deepEqual(
-      attachmentsOf(entity).map((a) => [a.name, a.type]),
+      listAttachments(entity).map((a) => [a.name, a.type]),
       [
         ['Foto 1.jpg', 'image/jpeg'],
         ['leer.txt', 'text/plain'],
@@ -68,7 +68,7 @@ describe('the message built for a reply', () => {
     ]);
     assert.equal(firstValue(entity.header, 'bcc'), null);
     assert.equal(firstValue(entity.header, 'in-reply-to'), null);
-    const [file] = attachmentsOf(entity);
+    const [file] = listAttachments(entity);
     assert.equal(file?.type, 'application/octet-stream');
     assert.equal(firstValue(entity.children[1]!.header, 'x-evil'), null);
   });
@@ -80,7 +80,7 @@ describe('the message built for a reply', () => {
       pieces: [],
     }));
     assert.deepEqual(
-      attachmentsOf(mailOf({}, '', files).entity).map(({ name }) => name),
+      listAttachments(mailOf({}, '', files).entity).map(({ name }) => name),
       ['image.jpg', 'Image (2).jpg', 'image (3).jpg'],
     );
   });
@@ -90,7 +90,7 @@ describe('the message built for a reply', () => {
       const list = parseAddressList(
         firstValue(mailOf({ fromName: name }, '', []).entity.header, 'from') ?? '',
       );
-      assert.deepEqual(list.ok && list.mailboxes.map((one) => [one.name, one.address.text]), [
+      assert.deepEqual(list.ok && list.mailboxes.map((mailbox) => [mailbox.name, mailbox.address.text]), [
         [name.replace('\r\n', ' '), head.from],
       ]);
     }
@@ -104,7 +104,7 @@ describe('the message built for a reply', () => {
       names.map((name) => ({ name, type: 'text/plain', pieces: [] })),
     );
     assert.deepEqual(
-      attachmentsOf(entity).map((a) => a.name),
+      listAttachments(entity).map((a) => a.name),
       ['passwd', 'b.txt', 'file', 'file (2)', 'agpj.exe'],
     );
   });

@@ -20,15 +20,15 @@ import {
   serialiseDraft,
 } from '#node/partners/webmail/compose/compose-form.ts';
 import {
-  authorIn,
+  findAuthorSpelling,
   knownContacts,
   otherRecipients,
   unreachableRecipients,
 } from '#node/partners/webmail/compose/contacts.ts';
 import { htmlToText } from '#node/partners/webmail/compose/html-to-text.ts';
 import { quotedText } from '#node/partners/webmail/compose/original-message.ts';
-import { ownKeyProblem } from '#node/partners/webmail/compose/own-key.ts';
-import { submissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
+import { checkOwnKey } from '#node/partners/webmail/compose/own-key.ts';
+import { createSubmissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { type Outbox, openOutbox } from '#node/partners/webmail/store/outbox.ts';
 
@@ -114,23 +114,23 @@ describe('the author of a reply', () => {
     const outlook = { ...header, to: "'mia@client.example' <mia@client.example>" };
     const named = { ...header, to: 'Leo <leo@client.example>', cc: 'Lopez, Mia <Mia@client.example>' };
     const typed = 'MIA@client.example';
-    assert.deepEqual(authorIn([outlook, named], typed), {
+    assert.deepEqual(findAuthorSpelling([outlook, named], typed), {
       address: 'Mia@client.example',
       name: 'Lopez, Mia',
     });
-    assert.deepEqual(authorIn([outlook], typed), { address: 'mia@client.example', name: '' });
-    assert.deepEqual(authorIn([], typed), { address: 'mia@client.example', name: '' });
+    assert.deepEqual(findAuthorSpelling([outlook], typed), { address: 'mia@client.example', name: '' });
+    assert.deepEqual(findAuthorSpelling([], typed), { address: 'mia@client.example', name: '' });
   });
 });
 
 describe('quoted text', () => {
-  const letter = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
+  const original = { from: 'Alice', to: 'Mia', subject: 'S', date: '3 May', text: 'One\r\n\r\n> old\r\n' };
   it('appears below a reply, as mail clients format it', () => {
-    assert.equal(quotedText('en', false, letter), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
+    assert.equal(quotedText('en', false, original), '\n\nOn 3 May, Alice wrote:\n> One\n>\n>> old\n');
   });
   it('is included in full in a forwarded message', () => {
     assert.match(
-      quotedText('de', true, letter),
+      quotedText('de', true, original),
       /Weitergeleitete Nachricht[\s\S]*Von: Alice\nAn: Mia[\s\S]*One\n\n> old\n$/,
     );
   });
@@ -165,7 +165,7 @@ describe('HTML quoted as text', () => {
 describe("an external user's certificate or key", () => {
   const pem = (label: string, der: Uint8Array): Buffer =>
     Buffer.from(`-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----\n`);
-  const read = (octets: Uint8Array) => ownKeyProblem(octets, own.address, Date.now());
+  const read = (octets: Uint8Array) => checkOwnKey(octets, own.address, Date.now());
 
   it('is rejected if the file contains a private key, in any format', async () => {
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -190,7 +190,7 @@ describe('a message sealed by a session', () => {
   let store: MailboxStore;
   let outbox: Outbox;
   let limits = UNSET_SENDING_LIMITS;
-  let calls: ReturnType<ReturnType<typeof submissionReceiver>>;
+  let calls: ReturnType<ReturnType<typeof createSubmissionReceiver>>;
 
   before(async () => {
     root = mkdtempSync(join(tmpdir(), 'sealgate-writing-'));
@@ -206,7 +206,7 @@ describe('a message sealed by a session', () => {
       limits: () => limits,
       log: pino({ level: 'silent' }),
     };
-    calls = submissionReceiver(ports)({ mailbox, folder: session, keepDays: 90, network: 'n' });
+    calls = createSubmissionReceiver(ports)({ mailbox, folder: session, keepDays: 90, network: 'n' });
   });
   after(async () => {
     await store.close();
@@ -217,7 +217,7 @@ describe('a message sealed by a session', () => {
   const uploaded = (text: string, to: readonly string[] = ['post', 'own']): string => {
     uploads += 1;
     const upload = `01JD8Z3V4YQ6T5N2K7M9P0R${String(uploads).padStart(3, '0')}`;
-    for (const one of to) writeFileSync(join(session, one, 'ready', `${upload}.sgf`), text);
+    for (const name of to) writeFileSync(join(session, name, 'ready', `${upload}.sgf`), text);
     return upload;
   };
 
@@ -225,7 +225,7 @@ describe('a message sealed by a session', () => {
     const both = [calls.send({ id, upload: uploaded('x') }), calls.send({ id, upload: uploaded('x') })];
     while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.waiting({}), [id]);
-    for (const { name } of outbox.list()) outbox.taken(name);
+    for (const { name } of outbox.list()) outbox.markCollected(name);
     assert.deepEqual(await Promise.all(both), [true, true]);
     assert.deepEqual(calls.waiting({}), []);
     assert.equal((await store.items(mailbox)).length, 1);

@@ -6,9 +6,9 @@ import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import {
   chosenLock,
   MAILBOX,
+  mailboxRecord,
   mailNamed,
   octets,
-  recordOf,
   storeFolder,
 } from '../../../../support/node/partners/webmail/store-folder.ts';
 
@@ -29,7 +29,7 @@ it('a message is marked as read only once its sender is sure to be notified', as
     null as never,
   );
   try {
-    await store.putMailbox(recordOf());
+    await store.putMailbox(mailboxRecord());
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('a letter'));
     const read = { name: 'm.1', what: 'read' } as const;
     await assert.rejects(calls.mark(read), /no space left/);
@@ -58,7 +58,7 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
   };
   const calls = mailboxCalls(parts as never, session as never, new Map(), null as never);
   try {
-    await store.putMailbox(recordOf());
+    await store.putMailbox(mailboxRecord());
     await calls.opened({ about: '', methods: ['password'] });
     assert.equal(notes.length, 0, 'the password is still the one from inside');
     await calls.choose({ lock: chosenLock });

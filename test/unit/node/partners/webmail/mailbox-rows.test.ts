@@ -17,7 +17,7 @@ const isKept = (
 ): boolean => afterRemoval >= secondRemoved;
 
 const time = fc.integer({ min: 1, max: 4 });
-const maybe = <T>(one: fc.Arbitrary<T>) => fc.option(one, { nil: undefined });
+const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined });
 const lockOf = (box: number) => ({
   ...{ v: 1, salt: 'A'.repeat(22), memoryKib: 65_536, passes: 3, lanes: 1, isMade: true },
   box: String(box).padStart(40, 'x'),
@@ -56,7 +56,7 @@ const mailboxes: fc.Arbitrary<MailboxRow> = fc
   });
 
 async function convergesWith<Row>(
-  merged: (one: Row, other: Row) => Row,
+  merged: (left: Row, right: Row) => Row,
   rows: fc.Arbitrary<Row>,
 ): Promise<void> {
   await fc.assert(

@@ -13,13 +13,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { RowsDamaged } from '#node/partners/webmail/store/row-store.ts';
-import { compareFiles, purgeMetadata, removeDue } from '#node/partners/webmail/store/sweep.ts';
+import { purgeMetadata, reconcileFiles, removeExpiredItems } from '#node/partners/webmail/store/sweep.ts';
 import {
   chosenLock,
   MAILBOX,
+  mailboxRecord,
   mailNamed,
   octets,
-  recordOf,
   type StoreFolder,
   storeFolder,
 } from '../../../../support/node/partners/webmail/store-folder.ts';
@@ -31,7 +31,7 @@ let store: MailboxStore;
 beforeEach(async () => {
   place = storeFolder();
   store = await place.open();
-  await store.putMailbox(recordOf());
+  await store.putMailbox(mailboxRecord());
 });
 afterEach(async () => {
   await store.close().catch(() => {});
@@ -40,7 +40,7 @@ afterEach(async () => {
 
 const textOf = async (name: string): Promise<string> => {
   const row = (await store.item(MAILBOX, name)) ?? assert.fail(`no ${name}`);
-  return readFileSync(store.fileOf(MAILBOX, row), 'utf8');
+  return readFileSync(store.filePath(MAILBOX, row), 'utf8');
 };
 const names = async (): Promise<string[]> => (await store.items(MAILBOX)).map(({ name }) => name).sort();
 
@@ -48,12 +48,12 @@ describe('a message in the store', () => {
   it('is present exactly once after a restart, however often it was delivered', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sea', 'led'));
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('another try'));
-    const { id, last } = store;
+    const { id, lastChangeNumber } = store;
     await store.close();
     store = await place.open();
     assert.deepEqual(await names(), ['m.1']);
     assert.equal(await textOf('m.1'), 'sealed');
-    assert.deepEqual([store.id, store.last], [id, last]);
+    assert.deepEqual([store.id, store.lastChangeNumber], [id, lastChangeNumber]);
     assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
   });
 
@@ -80,19 +80,19 @@ describe('a message in the store', () => {
     await store.mergeItem(MAILBOX, { ...row, goneAtMs: 5 });
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     assert.deepEqual(await names(), []);
-    assert.ok(!existsSync(store.fileOf(MAILBOX, row)));
+    assert.ok(!existsSync(store.filePath(MAILBOX, row)));
   });
 
   it('is deleted when it expires, and its row when no server can still have it', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1', { expiresAtMs: 5000 }), octets('sealed'));
     await store.putItem(MAILBOX, mailNamed('m.2', { expiresAtMs: 2 * DAY_MS }), octets('sealed'));
-    await removeDue(store, DAY_MS);
+    await removeExpiredItems(store, DAY_MS);
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.item(MAILBOX, 'm.1'))?.goneAtMs, 5000);
-    await removeDue(store, 42 * DAY_MS);
-    await removeDue(store, 42 * DAY_MS);
+    await removeExpiredItems(store, 42 * DAY_MS);
+    await removeExpiredItems(store, 42 * DAY_MS);
     assert.equal(await store.item(MAILBOX, 'm.1'), null);
-    assert.deepEqual(readdirSync(store.folderOf(MAILBOX)), []);
+    assert.deepEqual(readdirSync(store.folderPath(MAILBOX)), []);
   });
 });
 
@@ -102,15 +102,15 @@ describe('a draft in the store', () => {
       await store.putItem(MAILBOX, mailNamed('d.1', { version }), octets(`text ${version}`));
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('late'));
     assert.equal(await textOf('d.1'), 'text 3');
-    assert.equal(readdirSync(store.folderOf(MAILBOX)).length, 1);
+    assert.equal(readdirSync(store.folderPath(MAILBOX)).length, 1);
   });
 });
 
 describe('a mailbox with a new key', () => {
   it('loses only what can no longer be decrypted', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('to the old key'));
-    await store.choose(MAILBOX, chosenLock, 7);
-    await store.putMailbox(recordOf(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
+    await store.setChosenPassword(MAILBOX, chosenLock, 7);
+    await store.putMailbox(mailboxRecord(MAILBOX, { publicKey: 'n'.repeat(43), series: 9, changes: 9 }));
     await store.putItem(MAILBOX, mailNamed('m.2'), octets('to the new one'));
     assert.deepEqual(await names(), ['m.2']);
     assert.equal((await store.mailbox(MAILBOX))?.chosen, null);
@@ -129,21 +129,21 @@ describe('a damaged disk', () => {
 
   it('loses no message when the rows are rebuilt from the files', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
-    const file = store.fileOf(MAILBOX, { name: 'm.1', version: 1 });
+    const file = store.filePath(MAILBOX, { name: 'm.1', version: 1 });
     await store.close();
     rmSync(join(place.folder, 'rows'), { recursive: true });
     store = await place.open();
-    await store.putMailbox(recordOf());
+    await store.putMailbox(mailboxRecord());
     const old = new Date(Date.now() - DAY_MS);
     utimesSync(file, old, old);
-    assert.deepEqual(await compareFiles(store, Date.now(), 90 * DAY_MS), []);
+    assert.deepEqual(await reconcileFiles(store, Date.now(), 90 * DAY_MS), []);
     assert.deepEqual(await names(), ['m.1']);
   });
 
   it('causes messages with missing files to be reported and accepted again', async () => {
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
-    rmSync(store.fileOf(MAILBOX, { name: 'm.1', version: 1 }));
-    const [lost] = await compareFiles(store, Date.now(), DAY_MS);
+    rmSync(store.filePath(MAILBOX, { name: 'm.1', version: 1 }));
+    const [lost] = await reconcileFiles(store, Date.now(), DAY_MS);
     assert.equal(lost?.row.name, 'm.1');
     await store.putItem(MAILBOX, mailNamed('m.1'), octets('sealed'));
     assert.equal(await textOf('m.1'), 'sealed');
@@ -151,10 +151,10 @@ describe('a damaged disk', () => {
 
   it('is cleared of files that a crash left behind', async () => {
     await store.putItem(MAILBOX, mailNamed('d.1', { version: 2 }), octets('new'));
-    const left = store.fileOf(MAILBOX, { name: 'd.1', version: 1 });
+    const left = store.filePath(MAILBOX, { name: 'd.1', version: 1 });
     writeFileSync(left, 'old');
     utimesSync(left, 1, 1);
-    await compareFiles(store, Date.now(), DAY_MS);
+    await reconcileFiles(store, Date.now(), DAY_MS);
     assert.ok(!existsSync(left));
     assert.equal(await textOf('d.1'), 'new');
   });
@@ -163,7 +163,7 @@ describe('a damaged disk', () => {
 describe('a closed store', () => {
   it('rejects a write from a request that was still in flight, without crashing the process', async () => {
     await store.close();
-    await assert.rejects(store.putMailbox(recordOf('b'.repeat(32))), /closed/);
+    await assert.rejects(store.putMailbox(mailboxRecord('b'.repeat(32))), /closed/);
   });
 });
 
@@ -178,7 +178,7 @@ it("an expired message's metadata leaves the disk, and another server does not b
   await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), octets('a'));
   await store.putItem(MAILBOX, mailNamed('m.2', { about: current, expiresAtMs: 9 * DAY_MS }), octets('b'));
   const replica = (await store.item(MAILBOX, 'm.1'))!;
-  await removeDue(store, 2 * DAY_MS);
+  await removeExpiredItems(store, 2 * DAY_MS);
   await purgeMetadata(store, 2 * DAY_MS);
   await store.mergeItem(MAILBOX, replica);
   await store.close();

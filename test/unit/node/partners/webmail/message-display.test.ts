@@ -1,7 +1,7 @@
 /** Message search, download names and date formatting. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { textLines } from '#domain/kernel/text/text-lines.ts';
+import { parseTextLines } from '#domain/kernel/text/text-lines.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { messageFilter } from '#node/partners/webmail/mailbox/search.ts';
@@ -40,9 +40,9 @@ describe('an attachment', () => {
   });
   it('is never served as a page of the site', () => {
     for (const type of ['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml']) {
-      const told = of('a.html', type, true);
-      assert.match(told['content-disposition'] ?? '', /^attachment/);
-      assert.match(told['content-security-policy'] ?? '', /sandbox/);
+      const headers = of('a.html', type, true);
+      assert.match(headers['content-disposition'] ?? '', /^attachment/);
+      assert.match(headers['content-security-policy'] ?? '', /sandbox/);
     }
   });
   it('can be viewed inline if it is an image or a PDF', () => {
@@ -55,18 +55,18 @@ describe('an attachment', () => {
 
 describe('a date', () => {
   const now = Date.UTC(2026, 11, 20, 12);
-  const said = (atMs: number): string => formatRelativeDay('en', atMs, now, 'UTC');
+  const format = (atMs: number): string => formatRelativeDay('en', atMs, now, 'UTC');
   it('is formatted naturally', () => {
-    assert.equal(said(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
-    assert.equal(said(Date.UTC(2026, 11, 19, 23)), 'yesterday');
-    assert.equal(said(Date.UTC(2026, 11, 17)), 'Thursday');
-    assert.equal(said(Date.UTC(2026, 2, 3)), '3 March');
-    assert.equal(said(Date.UTC(2025, 2, 3)), '3 March 2025');
+    assert.equal(format(Date.UTC(2026, 11, 20, 9, 5)), '09:05');
+    assert.equal(format(Date.UTC(2026, 11, 19, 23)), 'yesterday');
+    assert.equal(format(Date.UTC(2026, 11, 17)), 'Thursday');
+    assert.equal(format(Date.UTC(2026, 2, 3)), '3 March');
+    assert.equal(format(Date.UTC(2025, 2, 3)), '3 March 2025');
   });
 });
 
 describe('plain text', () => {
-  const htmlOf = (text: string): string => textHtml(textLines(text, false, false)).text;
+  const htmlOf = (text: string): string => textHtml(parseTextLines(text, false, false)).text;
   it('stays text, with quotations and links', () => {
     const html = htmlOf('<b>See https://example.org/a?b=1&c=2.\n\n> earlier\n>> first');
     assert.ok(html.includes('&lt;b&gt;See <a href="https://example.org/a?b=1&amp;c=2"'), html);

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { ChangeAccess } from '#node/partners/webmail/link/link-server.ts';
-import { type MessageTimers, messageTimers } from '#node/partners/webmail/message-timers.ts';
+import { createMessageTimers, type MessageTimers } from '#node/partners/webmail/message-timers.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
-import { accessChanger } from '#node/partners/webmail/recall.ts';
-import { type ItemRow, mergeItemRows, removalOf } from '#node/partners/webmail/store/mailbox-rows.ts';
+import { createAccessChanger } from '#node/partners/webmail/recall.ts';
+import { type ItemRow, mergeItemRows, removalReason } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { NO_OWNER_ROW } from '#node/partners/webmail/store/owner-row.ts';
-import { recordOf } from '../../../../support/node/partners/webmail/store-folder.ts';
+import { mailboxRecord } from '../../../../support/node/partners/webmail/store-folder.ts';
 
 const DAY_MS = 86_400_000;
 const MAILBOX = 'a'.repeat(32);
@@ -31,8 +31,8 @@ describe('the message timers', () => {
     store = await MailboxStore.open(folder, 0);
     notes = [];
     const write = (note: Note): void => void notes.push(note);
-    clock = messageTimers(store, write);
-    changeAccess = accessChanger(store, write);
+    clock = createMessageTimers(store, write);
+    changeAccess = createAccessChanger(store, write);
   });
   afterEach(async () => {
     await store.close();
@@ -49,7 +49,7 @@ describe('the message timers', () => {
       })(),
     );
   }
-  const said = async (nowMs: number): Promise<string[]> => {
+  const notesAt = async (nowMs: number): Promise<string[]> => {
     notes = [];
     await clock.tick(nowMs);
     return notes.map((note) => ('item' in note ? `${note.note} ${note.item}` : note.note));
@@ -60,20 +60,20 @@ describe('the message timers', () => {
     await keep('m.two', { announceAtMs: 60, atMs: 2 });
     await keep('m.read', { announceAtMs: 60, atMs: 3, readAtMs: 4 });
     await keep('m.at-once');
-    assert.deepEqual(await said(59), []);
-    assert.deepEqual(await said(60), ['waiting m.two']);
-    assert.deepEqual(await said(61), []);
-    clock = messageTimers(store, (note) => void notes.push(note));
-    assert.deepEqual(await said(62), [], 'after a restart');
+    assert.deepEqual(await notesAt(59), []);
+    assert.deepEqual(await notesAt(60), ['waiting m.two']);
+    assert.deepEqual(await notesAt(61), []);
+    clock = createMessageTimers(store, (note) => void notes.push(note));
+    assert.deepEqual(await notesAt(62), [], 'after a restart');
   });
 
   it("report only the expiry of a PDF's copy, and only if it has metadata", async () => {
-    const record = recordOf(MAILBOX, { ofPdf: true });
+    const record = mailboxRecord(MAILBOX, { ofPdf: true });
     await store.mergeMailbox({ record, chosen: null });
     await keep('m.described', { about: 'x'.repeat(64) });
     await keep('m.older');
-    assert.deepEqual(await said(89 * DAY_MS), []);
-    assert.deepEqual(await said(90 * DAY_MS), ['ended m.described']);
+    assert.deepEqual(await notesAt(89 * DAY_MS), []);
+    assert.deepEqual(await notesAt(90 * DAY_MS), ['ended m.described']);
   });
 
   it('warn about unread messages before they expire, combining several days in one warning', async () => {
@@ -81,41 +81,41 @@ describe('the message timers', () => {
     await keep('m.next', { expiresAtMs: 92 * DAY_MS });
     await keep('m.later', { expiresAtMs: 120 * DAY_MS });
     await keep('m.read', { readAtMs: 5 });
-    assert.deepEqual(await said(82 * DAY_MS), []);
-    assert.deepEqual(await said(83 * DAY_MS), ['ending m.one']);
-    assert.deepEqual(await said(85 * DAY_MS), []);
+    assert.deepEqual(await notesAt(82 * DAY_MS), []);
+    assert.deepEqual(await notesAt(83 * DAY_MS), ['ending m.one']);
+    assert.deepEqual(await notesAt(85 * DAY_MS), []);
   });
 
   it('delete expired messages, and report those that were never read', async () => {
     await keep('m.one', { expiresAtMs: 100 });
     await keep('m.read', { expiresAtMs: 100, readAtMs: 5 });
     await keep('s.sent', { expiresAtMs: 100 });
-    const file = store.fileOf(MAILBOX, { name: 'm.one', version: 1 });
+    const file = store.filePath(MAILBOX, { name: 'm.one', version: 1 });
     assert.ok(existsSync(file));
-    assert.deepEqual(await said(100), ['ended m.one']);
+    assert.deepEqual(await notesAt(100), ['ended m.one']);
     assert.deepEqual(await store.items(MAILBOX), []);
     assert.ok(!existsSync(file));
-    assert.deepEqual(await said(101), []);
+    assert.deepEqual(await notesAt(101), []);
   });
 
   it('report messages that arrived in a closed mailbox, or that a new account cannot decrypt', async () => {
     const closed = { ...NO_OWNER_ROW, closedSeries: 1 };
-    await store.putMailbox(recordOf());
+    await store.putMailbox(mailboxRecord());
     await keep('m.before');
-    assert.deepEqual(await said(0), []);
-    await store.mergeMailbox({ record: recordOf(), chosen: null, owner: closed });
+    assert.deepEqual(await notesAt(0), []);
+    await store.mergeMailbox({ record: mailboxRecord(), chosen: null, owner: closed });
     await keep('m.late');
-    assert.deepEqual(await said(1), [], 'another server may know that it was read, or of a new password');
-    assert.deepEqual(await said(600_001), ['ended m.before', 'ended m.late']);
+    assert.deepEqual(await notesAt(1), [], 'another server may know that it was read, or of a new password');
+    assert.deepEqual(await notesAt(600_001), ['ended m.before', 'ended m.late']);
     assert.deepEqual(await store.items(MAILBOX), []);
-    await store.putMailbox(recordOf(MAILBOX, { series: 2 }));
+    await store.putMailbox(mailboxRecord(MAILBOX, { series: 2 }));
     await keep('m.next');
-    assert.deepEqual(await said(2_000_000), []);
+    assert.deepEqual(await notesAt(2_000_000), []);
     const unreadable: string[] = [];
     store.onUnreadable = (_mailbox, { name }) => void unreadable.push(name);
-    await store.putMailbox(recordOf(MAILBOX, { series: 3, publicKey: 'n'.repeat(43) }));
+    await store.putMailbox(mailboxRecord(MAILBOX, { series: 3, publicKey: 'n'.repeat(43) }));
     assert.deepEqual(unreadable, ['m.next']);
-    assert.deepEqual(await said(2_000_001), []);
+    assert.deepEqual(await notesAt(2_000_001), []);
   });
 
   it('hide a recalled message, and delete it a day later', async () => {
@@ -123,8 +123,8 @@ describe('the message timers', () => {
     await request('m.one', { action: 'recall' });
     assert.equal(notes[0]?.note === 'recalled' && notes[0].found, 'unread');
     assert.deepEqual(await store.items(MAILBOX), []);
-    assert.deepEqual(await said(Date.now() + 2 * DAY_MS), []);
-    assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.one', version: 1 })));
+    assert.deepEqual(await notesAt(Date.now() + 2 * DAY_MS), []);
+    assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
   it('do not recall a message that was read, on this or another server', async () => {
@@ -142,7 +142,7 @@ describe('the message timers', () => {
     await request('m.one', { action: 'recall' });
     await keep('m.one');
     assert.deepEqual(await store.items(MAILBOX), []);
-    assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.one', version: 1 })));
+    assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
   it('delete a withdrawn message at once, and give the same finding when asked again', async () => {
@@ -154,8 +154,8 @@ describe('the message timers', () => {
     await keep('m.late');
     assert.deepEqual(findings(), ['read', 'unread', 'unread', 'gone', 'unread']);
     assert.deepEqual(await store.items(MAILBOX), []);
-    assert.ok(!existsSync(store.fileOf(MAILBOX, { name: 'm.read', version: 1 })));
-    assert.equal(removalOf((await store.item(MAILBOX, 'm.read')) as ItemRow), 'withdrawn');
+    assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.read', version: 1 })));
+    assert.equal(removalReason((await store.item(MAILBOX, 'm.read')) as ItemRow), 'withdrawn');
   });
 
   it('delete a message at the expiry that was requested last, in whatever order the rows meet', async () => {
@@ -167,9 +167,9 @@ describe('the message timers', () => {
     await keep('m.one');
     const row = (await store.item(MAILBOX, 'm.one')) as ItemRow;
     assert.deepEqual(mergeItemRows(original, row), row);
-    await said(2 * DAY_MS - 1);
+    await notesAt(2 * DAY_MS - 1);
     assert.equal((await store.items(MAILBOX)).length, 1);
-    await said(2 * DAY_MS);
-    assert.equal(removalOf((await store.item(MAILBOX, 'm.one')) as ItemRow), 'expired');
+    await notesAt(2 * DAY_MS);
+    assert.equal(removalReason((await store.item(MAILBOX, 'm.one')) as ItemRow), 'expired');
   });
 });

@@ -79,9 +79,9 @@ describe('the HTML of a message', () => {
 
   it('shows embedded images, and remote images only on request', () => {
     const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
-    const held = clean(html);
-    assert.match(textOf(held), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
-    assert.ok(held.blocksImages && held.pictures.has(logo));
+    const blocked = clean(html);
+    assert.match(textOf(blocked), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
+    assert.ok(blocked.blocksImages && blocked.pictures.has(logo));
     const shown = clean(html, true);
     assert.match(textOf(shown), /src="https:\/\/example\.com\/a\.png"/);
     assert.ok(!shown.blocksImages);
@@ -106,7 +106,7 @@ describe('the HTML of a message', () => {
 
   it('is truncated with a note if it is too long', () => {
     const long = clean(`<p>${'a '.repeat(400_000)}</p>`);
-    assert.ok(long.isCut && textOf(long).length < 700_000);
+    assert.ok(long.isTruncated && textOf(long).length < 700_000);
     assert.ok(clean('<b>'.repeat(50_000)).pieces.length < 1_000);
   });
 });

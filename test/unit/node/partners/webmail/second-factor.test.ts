@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { newPasskey, relyingPartyOf, signingPasskey } from '#node/platform/auth/passkey.ts';
-import { totpCode, totpStepOf } from '#node/platform/auth/totp.ts';
+import { toRelyingParty, verifyAssertion, verifyRegistration } from '#node/platform/auth/passkey.ts';
+import { findTotpStep, totpCode } from '#node/platform/auth/totp.ts';
 
 const SECRET = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ'; // `12345678901234567890`, as in RFC 6238, appendix B.
 
@@ -15,16 +15,16 @@ describe('authenticator app codes', () => {
   });
 
   it('work once, with a tolerance of half a minute either way', () => {
-    const step = totpStepOf(SECRET, '287 082', 0, 59_000);
+    const step = findTotpStep(SECRET, '287 082', 0, 59_000);
     assert.equal(step, 1);
-    assert.equal(totpStepOf(SECRET, '287082', 1, 59_000), null);
-    assert.equal(totpStepOf(SECRET, '287082', 0, 89_000), 1);
-    assert.equal(totpStepOf(SECRET, '287082', 0, 120_000), null);
+    assert.equal(findTotpStep(SECRET, '287082', 1, 59_000), null);
+    assert.equal(findTotpStep(SECRET, '287082', 0, 89_000), 1);
+    assert.equal(findTotpStep(SECRET, '287082', 0, 120_000), null);
   });
 });
 
 describe('a passkey', () => {
-  const place = relyingPartyOf('https://mail.example.org/webmail');
+  const place = toRelyingParty('https://mail.example.org/webmail');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const text = (octets: Uint8Array | string): string => Buffer.from(octets).toString('base64url');
   const client = (type: string, challenge: string, origin = place.origin): string =>
@@ -34,29 +34,30 @@ describe('a passkey', () => {
     Buffer.from([1, 0, 0, 0, 0]),
   ]);
   const spki = text(publicKey.export({ format: 'der', type: 'spki' }));
-  const made = (said: string): string =>
-    JSON.stringify({ id: 'abc', client: said, publicKey: spki, data: text(data) });
-  const used = (said: string): string => {
+  const made = (clientData: string): string =>
+    JSON.stringify({ id: 'abc', client: clientData, publicKey: spki, data: text(data) });
+  const used = (clientData: string): string => {
     const signed = Buffer.concat([
       data,
-      createHash('sha256').update(Buffer.from(said, 'base64url')).digest(),
+      createHash('sha256').update(Buffer.from(clientData, 'base64url')).digest(),
     ]);
     const signature = text(sign('sha256', signed, privateKey));
-    return JSON.stringify({ id: 'abc', client: said, data: text(data), signature });
+    return JSON.stringify({ id: 'abc', client: clientData, data: text(data), signature });
   };
 
   it('signs in only on the site where it was created, and for the issued challenge', () => {
-    const passkey = newPasskey(made(client('webauthn.create', 'q1')), 'q1', place, 5) ?? assert.fail();
-    assert.equal(signingPasskey(used(client('webauthn.get', 'q2')), [passkey], 'q2', place), passkey);
-    assert.equal(signingPasskey(used(client('webauthn.get', 'q2')), [passkey], 'q3', place), null);
+    const passkey =
+      verifyRegistration(made(client('webauthn.create', 'q1')), 'q1', place, 5) ?? assert.fail();
+    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [passkey], 'q2', place), passkey);
+    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [passkey], 'q3', place), null);
     const elsewhere = client('webauthn.get', 'q2', 'https://mail.example.com');
-    assert.equal(signingPasskey(used(elsewhere), [passkey], 'q2', place), null);
-    assert.equal(signingPasskey(used(client('webauthn.get', 'q2')), [], 'q2', place), null);
+    assert.equal(verifyAssertion(used(elsewhere), [passkey], 'q2', place), null);
+    assert.equal(verifyAssertion(used(client('webauthn.get', 'q2')), [], 'q2', place), null);
     const changed = JSON.parse(used(client('webauthn.get', 'q2')));
     assert.equal(
-      signingPasskey(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', place),
+      verifyAssertion(JSON.stringify({ ...changed, signature: text('no') }), [passkey], 'q2', place),
       null,
     );
-    for (const odd of ['', '{}', 'null', '[']) assert.equal(newPasskey(odd, 'q1', place, 5), null);
+    for (const odd of ['', '{}', 'null', '[']) assert.equal(verifyRegistration(odd, 'q1', place, 5), null);
   });
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { signInKeys } from '#node/formats/crypto/sign-in-keys.ts';
-import { messageAccess } from '#node/mail/protect/pipeline/protect/mailbox-access.ts';
+import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
+import { buildMessageAccess } from '#node/mail/protect/pipeline/protect/mailbox-access.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import { isAuthentic, openCard } from '#node/partners/webmail/protocol/message-link.ts';
 import { type ItemRow, mergeItemRows } from '#node/partners/webmail/store/mailbox-rows.ts';
@@ -16,7 +16,7 @@ import {
 } from '#node/storage/spool/sealed-box.ts';
 
 const account = newBoxKey();
-const keys = signInKeys('password', account.privateKey);
+const keys = deriveSignInKeys('password', account.privateKey);
 const linkKey = randomBytes(32);
 
 function sessionWith(...methods: SignInMethod[]): Keyring {
@@ -41,11 +41,11 @@ function readersOf(publicKey: Uint8Array): SignInMethod[] {
 
 function deliver(signIn: SignInMethod[], key: Uint8Array | null = linkKey) {
   const all = sessionWith('password');
-  const publicKeys = { sms: rawPublicKey(all.keyOf('sms')), email: rawPublicKey(all.keyOf('email')) };
+  const publicKeys = { sms: rawPublicKey(all.getKey('sms')), email: rawPublicKey(all.getKey('email')) };
   const record = { mailbox: 'a'.repeat(32), publicKey: account.publicKey.toString('base64url') };
   const answer = { record, linkKey: key, opened: 1, numericPassword: 0, codes: { publicKeys } };
   const names = { address: 'mia@client.example', sender: 'anna@example.org', senderName: 'Anna Berg' };
-  return messageAccess(answer as never, { item: 'm.1', signIn, ...names });
+  return buildMessageAccess(answer as never, { item: 'm.1', signIn, ...names });
 }
 
 describe('a message', () => {

@@ -7,28 +7,28 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import {
   type ExpiryRow,
-  expiringSoon,
+  isAutoRenewed,
   isRoutine,
   listExpiries,
-  renewsItself,
+  summarizeExpiring,
 } from '#node/pki/ca/expiries.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { make } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { certificateArrives, type Happening, recorded } from '../../../../support/projections/history.ts';
+import { makeCertificate } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { certificateImported, recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
 const DAY = 86_400_000;
 const NOW = 1000 * DAY;
 const until = (days: number) => ({ notAfter: NOW + days * DAY });
 
-function endings(...happenings: Happening[]) {
+function endings(...testEvents: TestEvent[]) {
   const models = new ReadModels();
-  for (const event of recorded(...happenings)) models.apply(event);
+  for (const event of recorded(...testEvents)) models.apply(event);
   const root = '/no-such-data-folder';
   return listExpiries(
-    { models, settings: settingsSchema.parse({ data: root }), layout: layoutOf(root) },
+    { models, settings: settingsSchema.parse({ data: root }), layout: dataLayout(root) },
     NOW,
     Number.POSITIVE_INFINITY,
   );
@@ -43,7 +43,7 @@ describe('the list of upcoming expiries', () => {
 
   it('tells what the gateway renews from what needs an operator', () => {
     const renews = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
-      renewsItself({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
+      isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
     const ordered = { beginsAtMs: NOW - 60 * DAY };
     assert.deepEqual([renews('own-list', 5), renews('own-list', 1)], [true, false]);
     assert.deepEqual([renews('own-certificate', 40), renews('own-certificate', 9)], [true, false]);
@@ -70,7 +70,7 @@ describe('the list of upcoming expiries', () => {
     const warns = (lifetime: number, left: number): boolean => {
       const endsAtMs = NOW + left * DAY;
       const row = { what: 'server-file', id: null, name: 'web', endsAtMs } as const;
-      return expiringSoon([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
+      return summarizeExpiring([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
     };
     assert.deepEqual([warns(6, 6), warns(6, 1.9), warns(6, 0.9)], [false, false, true]);
     assert.deepEqual([warns(398, 15), warns(398, 13)], [false, true]);
@@ -86,7 +86,7 @@ describe('the list of upcoming expiries', () => {
     t.mock.method(models.certificates, 'get', (status: string) => ({ status }));
     const root = '/no-such-data-folder';
     const rows = listExpiries(
-      { models, settings: settingsSchema.parse({ data: root }), layout: layoutOf(root) },
+      { models, settings: settingsSchema.parse({ data: root }), layout: dataLayout(root) },
       NOW,
       0,
     );
@@ -98,10 +98,10 @@ describe('the list of upcoming expiries', () => {
 
   it('omits a certificate that has a successor', () => {
     const rows = endings(
-      certificateArrives('aa', until(5)),
-      certificateArrives('bb', until(400)),
-      certificateArrives('cc', { ...until(9), addresses: ['carol@partner.example'] }),
-      certificateArrives('dd', { ...until(-90), addresses: ['dora@partner.example'] }),
+      certificateImported('aa', until(5)),
+      certificateImported('bb', until(400)),
+      certificateImported('cc', { ...until(9), addresses: ['carol@partner.example'] }),
+      certificateImported('dd', { ...until(-90), addresses: ['dora@partner.example'] }),
     );
     assert.deepEqual(
       rows.map(({ id, name }) => [id, name]),
@@ -114,7 +114,7 @@ describe('the list of upcoming expiries', () => {
 
   it('needs an operator for a trusted CA, but not for a partner', () => {
     const anchor = { type: 'TrustAnchorAdded', sha256: 'ca', der: 'MAA', subject: 'CN=CA', at: 1 } as const;
-    const rows = endings(certificateArrives('aa', until(2)), {
+    const rows = endings(certificateImported('aa', until(2)), {
       anchor: 'ca',
       event: { ...anchor, ...until(20) },
     });
@@ -122,15 +122,15 @@ describe('the list of upcoming expiries', () => {
       rows.map(({ what }) => what),
       ['partner-certificate', 'trust-anchor'],
     );
-    assert.deepEqual(expiringSoon(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
-    assert.equal(expiringSoon(rows, NOW - 30 * DAY), null);
+    assert.deepEqual(summarizeExpiring(rows, NOW), { count: 1, name: 'CN=CA', endsAtMs: NOW + 20 * DAY });
+    assert.equal(summarizeExpiring(rows, NOW - 30 * DAY), null);
   });
 
   it('includes the TLS certificates that this gateway generates for itself', (test) => {
     const root = mkdtempSync(join(tmpdir(), 'sealgate-endings-'));
     test.after(() => rmSync(root, { recursive: true, force: true }));
-    const layout = layoutOf(root);
-    const { certificate } = make({ notAfter: NOW + 5 * DAY });
+    const layout = dataLayout(root);
+    const { certificate } = makeCertificate({ notAfter: NOW + 5 * DAY });
     for (const folder of [layout.webTls, layout.publishTls]) {
       mkdirSync(folder, { recursive: true });
       writeFileSync(certificatePath(folder), new NodeCertificate(certificate.der).toString());

@@ -10,7 +10,7 @@ import { formatReason } from '#domain/policy/reasons.ts';
 import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
 import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { createPartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
 const HOUR = 3_600_000;
@@ -55,32 +55,37 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
     log: { warn: () => assert.fail('the history was not saved') },
     models: {
       keySearch: { search },
-      reach: { namesOf: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
+      reach: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
     } as never,
     fetch: { exchange, askDns } as unknown as FetchPort,
     keys: { openToken: async () => new Uint8Array() },
     nowMs: () => stage.nowMs,
   };
   const alerts = async () => (await keySearchAlerts(ports as never)(stage.nowMs)).length;
-  return { stage, found: partnerKeySearch(ports), restart: () => partnerKeySearch(ports), alerts };
+  return {
+    stage,
+    found: createPartnerKeySearch(ports),
+    restart: () => createPartnerKeySearch(ports),
+    alerts,
+  };
 }
 const methods = ['openpgp'] as const;
 
 describe('a key server', () => {
   it('without a result is queried again after an hour, also for an address with a tag', async () => {
     const { stage, found } = searched();
-    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
-    await found.ask('Server', 'bob+news@partner.example', 1000);
-    assert.deepEqual(found.sourcesFor(bob, methods), []);
-    assert.equal(formatReason(found.summaryFor(bob)), 'Server: no key found');
+    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
+    await found.query('Server', 'bob+news@partner.example', 1000);
+    assert.deepEqual(found.listDueSources(bob, methods), []);
+    assert.equal(formatReason(found.getSummary(bob)), 'Server: no key found');
     stage.nowMs += HOUR;
-    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
+    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
   });
 
   it('is queried once for many concurrent messages to the same person', async () => {
     const { stage, found } = searched();
     stage.answer = async () => has('key');
-    const answers = await Promise.all([1, 2, 3].map(() => found.ask('Server', bob, 1000)));
+    const answers = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
     assert.equal(stage.asked, 1);
     assert.ok(answers.every(({ kind }) => kind === 'answered'));
   });
@@ -89,15 +94,15 @@ describe('a key server', () => {
     const { stage, found } = searched();
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
     for (const address of [bob, bob, 'ann@other.example']) {
-      assert.deepEqual(found.sourcesFor(address, methods), ['Server']);
-      assert.equal((await found.ask('Server', address, 1000)).kind, 'silent');
+      assert.deepEqual(found.listDueSources(address, methods), ['Server']);
+      assert.equal((await found.query('Server', address, 1000)).kind, 'silent');
       assert.equal(await found.hasNewKeys(address, methods), false);
-      found.used('Server', address);
+      found.markUsed('Server', address);
     }
     assert.equal(stage.asked, 1);
     stage.nowMs += 60_000;
     stage.answer = async () => has('key');
-    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
   });
 
   it('that limits the rate is queried again as Retry-After says, within an hour', async () => {
@@ -108,14 +113,14 @@ describe('a key server', () => {
     ] as const) {
       const { stage, found } = searched();
       stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + afterMs });
-      await found.ask('Server', bob, 1000);
+      await found.query('Server', bob, 1000);
       stage.answer = async () => nothing;
       stage.nowMs += pauseMs - 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.ask('Server', address, 1000)).kind, 'silent');
+        assert.equal((await found.query('Server', address, 1000)).kind, 'silent');
       stage.nowMs += 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.ask('Server', address, 1000)).kind, 'answered');
+        assert.equal((await found.query('Server', address, 1000)).kind, 'answered');
       assert.equal(stage.asked, 3);
     }
   });
@@ -124,40 +129,40 @@ describe('a key server', () => {
     const { stage, found } = searched();
     const slow = Promise.withResolvers<ExchangeResult>();
     stage.answer = () => slow.promise;
-    const first = found.ask('Server', bob, 1000);
+    const first = found.query('Server', bob, 1000);
     stage.answer = async () => ({ ...nothing, status: 429, retryAtMs: stage.nowMs + 60_000 });
-    await found.ask('Server', 'ann@other.example', 1000);
+    await found.query('Server', 'ann@other.example', 1000);
     slow.resolve(nothing);
     await first;
-    await found.ask('Server', 'ben@other.example', 1000);
+    await found.query('Server', 'ben@other.example', 1000);
     assert.equal(stage.asked, 2);
   });
 
   it('with an internal error for one address is still queried for others', async () => {
     const { stage, found } = searched();
     stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
-    assert.equal((await found.ask('Server', bob, 1000)).kind, 'silent');
-    assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'silent');
+    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
   it('of one partner being down does not affect those of others', async () => {
     const { stage, found } = searched('wkd');
     stage.answer = async () => ({ kind: 'timeout', detail: 'no answer within 1000 ms' });
-    await found.ask('Server', bob, 1000);
+    await found.query('Server', bob, 1000);
     stage.answer = async () => nothing;
-    assert.equal((await found.ask('Server', 'ben@partner.example', 1000)).kind, 'silent');
-    assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, 'silent');
+    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
   });
 
   it('has its result cached until the key is recorded, however often the message is retried', async () => {
     const { stage, found } = searched();
     stage.answer = async () => has('key');
     for (const attempt of [1, 2]) {
-      assert.deepEqual(found.sourcesFor(bob, methods), ['Server'], `attempt ${attempt}`);
-      assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+      assert.deepEqual(found.listDueSources(bob, methods), ['Server'], `attempt ${attempt}`);
+      assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
     }
-    found.used('Server', bob);
-    assert.deepEqual(found.sourcesFor(bob, methods), []);
+    found.markUsed('Server', bob);
+    assert.deepEqual(found.listDueSources(bob, methods), []);
     assert.equal(stage.asked, 1);
   });
 
@@ -168,10 +173,10 @@ describe('a key server', () => {
       new Promise((resolve) => {
         answer = resolve;
       });
-    assert.equal((await found.ask('Server', bob, 1)).kind, 'silent');
+    assert.equal((await found.query('Server', bob, 1)).kind, 'silent');
     answer(has('key'));
-    assert.deepEqual(found.sourcesFor(bob, methods), ['Server']);
-    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
     assert.equal(stage.asked, 1);
   });
 });
@@ -181,13 +186,13 @@ it('a slow key server may finish its response, and gets no further requests mean
   const { stage, found } = searched();
   const slow = Promise.withResolvers<ExchangeResult>();
   stage.answer = () => slow.promise;
-  const news = found.hasNewKeys(bob, methods);
+  const hasNewKeys = found.hasNewKeys(bob, methods);
   assert.ok(stage.timeoutMs >= 60_000);
   t.mock.timers.tick(1000);
-  assert.equal(await news, false);
-  assert.equal((await found.ask('Server', 'ann@other.example', 1000)).kind, 'silent');
+  assert.equal(await hasNewKeys, false);
+  assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'silent');
   slow.resolve(has('key'));
-  assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+  assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
   assert.equal(stage.asked, 1);
 });
 
@@ -200,7 +205,7 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     { ...nothing, status: 401 },
   ]) {
     const { stage, restart } = searched('wkd', 'roots.example');
-    const lookUp = async (address: string) => (await restart().ask('Server', address, 1000)).kind;
+    const lookUp = async (address: string) => (await restart().query('Server', address, 1000)).kind;
     stage.answer = async () => has('key');
     for (const address of [bob, 'jo@control.example']) await lookUp(address);
     stage.answer = async () => (/roots|control/.test(stage.url) ? nothing : result);
@@ -213,7 +218,7 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
 
 it('a closed port is a failure while web servers that used to respond refuse too', async () => {
   const { stage, restart, alerts } = searched('wkd');
-  const lookUp = async (name: string) => (await restart().ask('Server', `jo@${name}.example`, 1000)).kind;
+  const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
   stage.answer = async () => REFUSED;
   assert.deepEqual([await lookUp('third'), await alerts()], ['silent', 1]);
@@ -239,7 +244,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
       const { stage, found, alerts } = searched('wkd', publicHost);
       stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
       for (let n = 1; n <= firstFailure; n++) {
-        const { kind } = await found.ask('Server', `jo@partner${n}.example`, 1000);
+        const { kind } = await found.query('Server', `jo@partner${n}.example`, 1000);
         assert.equal(kind, n < firstFailure ? 'answered' : 'silent');
         assert.equal(await alerts(), 1);
       }
@@ -254,12 +259,12 @@ it('the home page means no key at a directory that serves its policy file, but a
   ] as const) {
     const { stage, found } = searched('wkd');
     stage.answer = async () => has('key');
-    await found.ask('Server', bob, 1000);
+    await found.query('Server', bob, 1000);
     stage.answer = async () => {
       if (stage.url.endsWith('/policy')) return body('');
       return body(stage.url.includes('/hu/') ? page : '<html>Welcome');
     };
-    assert.equal((await found.ask('Server', 'ben@partner.example', 1000)).kind, kind);
+    assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, kind);
   }
 });
 
@@ -268,11 +273,11 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
     const { stage, found } = searched();
     stage.answer = async () => response;
     const handlers: Record<string, (params: { problem?: string }) => unknown> = {
-      keySources: () => ({ sources: found.sourcesFor(bob, methods), waitMs: 60_000 }),
-      askKeySource: () => found.ask('Server', bob, 60_000),
+      keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
+      askKeySource: () => found.query('Server', bob, 60_000),
       openPgpSigners: () => ({ keys: [] }),
       foundKeys({ problem }) {
-        found.used('Server', bob, problem);
+        found.markUsed('Server', bob, problem);
         return { possible: [] };
       },
     };
@@ -294,10 +299,10 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
 it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
   const { found } = searched('dane');
   const answers: Record<string, () => unknown> = {
-    keySources: () => ({ sources: found.sourcesFor(bob, methods), waitMs: 60_000 }),
-    askKeySource: () => found.ask('Server', bob, 60_000),
+    keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
+    askKeySource: () => found.query('Server', bob, 60_000),
     foundKeys() {
-      found.used('Server', bob);
+      found.markUsed('Server', bob);
       return { possible: [] };
     },
   };
@@ -318,7 +323,7 @@ describe('a key in use', () => {
     assert.equal((await refresh()).length, 1);
     assert.equal(stage.url, `https://keys.example/vks/v1/by-fingerprint/${'AB'.repeat(20)}`);
     const [again] = await refresh(); // The first result was not recorded.
-    again?.done();
+    again?.markRecorded();
     stage.nowMs += 19 * HOUR;
     assert.deepEqual([await refresh(), stage.asked], [[], 2]);
     stage.nowMs += HOUR;
@@ -347,10 +352,10 @@ describe('a key in use', () => {
   it('is fetched again after a failure, which does not hold up lookups by address', async () => {
     const { stage, found } = searched();
     stage.answer = async () => ({ ...nothing, status: 429 });
-    for (const one of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(one, [bob]), []);
+    for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(id, [bob]), []);
     assert.equal(stage.asked, 1);
     stage.answer = async () => has('key');
-    assert.equal((await found.ask('Server', bob, 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
     stage.nowMs += 60_000;
     assert.equal((await found.refresh(fingerprint, [bob])).length, 1);
   });
@@ -359,13 +364,13 @@ describe('a key in use', () => {
 describe('a mail that waits for a key', () => {
   it('is notified of a newly published key, and not of the same key again', async () => {
     const { stage, found } = searched();
-    await found.ask('Server', bob, 1000);
+    await found.query('Server', bob, 1000);
     stage.answer = async () => has('key');
     assert.equal(await found.hasNewKeys(bob, methods), false, 'within the hour nobody is asked');
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), true);
-    await found.ask('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.
-    found.used('Server', bob);
+    await found.query('Server', bob, 1000); // The message is retried, and the key turns out to be unusable.
+    found.markUsed('Server', bob);
     stage.nowMs += HOUR;
     assert.equal(await found.hasNewKeys(bob, methods), false);
     stage.answer = async () => has('another key');

@@ -19,7 +19,7 @@ function source(fields: object): KeySource {
 
 /** `answers` is keyed by URL prefix. Any other URL gets a 404. */
 async function ask(
-  one: KeySource,
+  keySource: KeySource,
   answers: Readonly<Record<string, ExchangeResult | Buffer>>,
   address: string,
 ) {
@@ -32,7 +32,7 @@ async function ask(
       return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
     },
   } as unknown as FetchPort;
-  return { asked, answer: await querySource(one, keys, { fetch, address, timeoutMs: 1000 }) };
+  return { asked, answer: await querySource(keySource, keys, { fetch, address, timeoutMs: 1000 }) };
 }
 
 describe('a Web Key Directory', () => {
@@ -84,7 +84,7 @@ describe('a key server', () => {
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
     const { asked, answer } = await ask(vks, { 'https://': busy }, 'a@example.org');
     assert.deepEqual(asked, ['https://keys.example/vks/v1/by-email/a%40example.org']);
-    assert.deepEqual(answer, { kind: 'silent', why: 'HTTP status 503' });
+    assert.deepEqual(answer, { kind: 'silent', reason: 'HTTP status 503' });
   });
 });
 

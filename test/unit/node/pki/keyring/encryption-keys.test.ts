@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
+import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { PartnersProjection } from '#projections/partners.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -31,7 +31,7 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
   ({
     certificates: { ofAddress: () => certificates },
     partnerKeys: { ofAddress: () => [] },
-    reach: { namesOf: (address: string) => [address], keysFor: () => [] },
+    reach: { listAddressVariants: (address: string) => [address], keysFor: () => [] },
     partners: new PartnersProjection(),
     uploadedKeys: { uploads: () => [] },
   }) as unknown as ReadModels;
@@ -41,10 +41,10 @@ it('never encrypts to a revoked certificate, whoever trusts it', async () => {
   const revoked = new Set<string>();
   const validator = {
     isRevoked: async ({ facts }: KnownCertificate) => revoked.has(facts.sha256),
-    mayEncrypt: async () => true,
+    canEncrypt: async () => true,
   };
   const chosen = async (): Promise<string | null> => {
-    const { found } = await certificateFor(modelsWith([imported, other]), bob, validator, nowMs);
+    const { found } = await findEncryptionCertificate(modelsWith([imported, other]), bob, validator, nowMs);
     return found && Buffer.from(found).toString();
   };
   assert.equal(await chosen(), 'imported');
@@ -53,7 +53,12 @@ it('never encrypts to a revoked certificate, whoever trusts it', async () => {
 });
 
 it('reports it as revoked by its CA, not as untrusted', async () => {
-  const validator = { isRevoked: async () => true, mayEncrypt: async () => false };
-  const { why } = await certificateFor(modelsWith([known('one', 'by-path')]), bob, validator, nowMs);
-  assert.deepEqual(why, { code: 'unusable.revoked', params: { id: 'one' } });
+  const validator = { isRevoked: async () => true, canEncrypt: async () => false };
+  const { reason } = await findEncryptionCertificate(
+    modelsWith([known('one', 'by-path')]),
+    bob,
+    validator,
+    nowMs,
+  );
+  assert.deepEqual(reason, { code: 'unusable.revoked', params: { id: 'one' } });
 });

@@ -9,19 +9,19 @@ const STREAM = 'pdf-pair/alice@example.org/bob@partner.example';
 const gateway = (dataKey = 1): PdfMailboxes =>
   new PdfMailboxes(
     { open: async (_, version) => ({ password: `1234 ${version}`, made: true, subject: 'partner/bob' }) },
-    { existingDataKey: async () => Buffer.alloc(32, dataKey) },
+    { getDataKey: async () => Buffer.alloc(32, dataKey) },
     { nameKey: async () => Buffer.alloc(32, 2) },
   );
 
 describe('the mailbox of a PDF password', () => {
   it('is the same on each gateway, and opens with the password', async () => {
-    const [one, other] = await Promise.all([gateway().mailbox(STREAM, 1), gateway().mailbox(STREAM, 1)]);
-    assert.equal(one.name, other.name);
-    assert.match(one.name, /^[0-9a-f]{32}$/);
-    assert.deepEqual(one.publicKey, other.publicKey);
-    const key = await openWithPassword('12341', one.lock);
-    assert.deepEqual(key && rawPublicKey(boxPrivateKey(key)), one.publicKey);
-    assert.equal(await openWithPassword('12342', one.lock), null);
+    const [first, second] = await Promise.all([gateway().mailbox(STREAM, 1), gateway().mailbox(STREAM, 1)]);
+    assert.equal(first.name, second.name);
+    assert.match(first.name, /^[0-9a-f]{32}$/);
+    assert.deepEqual(first.publicKey, second.publicKey);
+    const key = await openWithPassword('12341', first.lock);
+    assert.deepEqual(key && rawPublicKey(boxPrivateKey(key)), first.publicKey);
+    assert.equal(await openWithPassword('12342', first.lock), null);
   });
 
   it('differs for the next password, and for an external user who was erased and has returned', async () => {

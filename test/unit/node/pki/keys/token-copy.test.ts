@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import pino from 'pino';
-import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/master-key-store.ts';
+import {
+  findUnmetTokenPrerequisites,
+  KEY_STORE_STREAM,
+  keyStoreDecider,
+} from '#domain/cluster/master-key-store.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import {
   MasterKeyJob,
@@ -26,27 +30,30 @@ it('a gateway with such a copy reports which trust is missing while it lacks the
   const ledger = memoryLedger();
   const gateways = ['original', 'copy'];
   const missing = async () =>
-    missingForTokens(foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM)), gateways);
+    findUnmetTokenPrerequisites(
+      foldStream(keyStoreDecider, await ledger.readStream(KEY_STORE_STREAM)),
+      gateways,
+    );
   let hasKey = false;
-  const chore = new MasterKeyJob({
+  const job = new MasterKeyJob({
     ...{ node: 'copy', ledger, log: pino({ level: 'silent' }), leads: async () => false },
     token: new OwnToken({ node: 'copy', ledger, hsm }),
     clusterKey: { settle: async () => hasKey },
   } as unknown as MasterKeyJobPorts);
   await new OwnToken({ node: 'original', ledger, hsm }).publish();
-  await chore.poll();
+  await job.poll();
   assert.deepEqual(await missing(), []);
   const meta = { requestId: 'move', actor: 'operator/admin', reason: 'a test', atMs: 1 };
   const begin = { type: 'BeginKeyMove', to: 'token', gateways, at: 1 } as const;
   await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, begin, meta);
 
-  for (let look = 0; look < 2; look++) await chore.poll();
+  for (let look = 0; look < 2; look++) await job.poll();
   assert.deepEqual(await missing(), [
     { node: 'original', missing: 'trust', of: 'copy' },
     { node: 'copy', missing: 'trust', of: 'original' },
   ]);
   // Devices in a group replicate the key automatically, shortly afterwards.
   hasKey = true;
-  for (let look = 0; look < 2; look++) await chore.poll();
+  for (let look = 0; look < 2; look++) await job.poll();
   assert.deepEqual(await missing(), []);
 });

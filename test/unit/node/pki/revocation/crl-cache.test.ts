@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { crlCache } from '#node/pki/revocation/crl-cache.ts';
-import { crlStore } from '#node/pki/revocation/crl-store.ts';
+import { createCrlCache } from '#node/pki/revocation/crl-cache.ts';
+import { createCrlStore } from '#node/pki/revocation/crl-store.ts';
 import type { FetchResult, GetRequest } from '#node/platform/fetch/port.ts';
 import { root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
@@ -36,49 +36,49 @@ function server(): { asked: string[]; away: boolean; get(request: { url: string 
 
 it('a CRL is still available after a restart, and while its server is down', async () => {
   const path = join(place, 'restart');
-  const folder = crlStore(path, fail);
+  const folder = createCrlStore(path, fail);
   const web = server();
   let nowMs = Date.now();
-  await crlCache(web, folder, () => nowMs).refresh([ONE]);
+  await createCrlCache(web, folder, () => nowMs).refresh([ONE]);
   await folder.write('http://lists.example/other.crl', octets); // Queued behind the first.
 
-  const restarted = crlCache(web, folder, () => nowMs);
+  const restarted = createCrlCache(web, folder, () => nowMs);
   await restarted.refresh([ONE]);
-  assert.equal(restarted.at([ONE]).length, 1);
+  assert.equal(restarted.getCached([ONE]).length, 1);
   assert.deepEqual(web.asked, [ONE]); // It was fetched within the last hour.
 
   nowMs += 2 * 3_600_000;
   web.away = true;
-  const later = crlCache(web, folder, () => nowMs);
+  const later = createCrlCache(web, folder, () => nowMs);
   await later.refresh([ONE]);
-  assert.equal(later.at([ONE]).length, 1);
+  assert.equal(later.getCached([ONE]).length, 1);
   assert.deepEqual(later.problems([ONE]), [`${ONE}: away`]);
 
   for (const name of readdirSync(path)) writeFileSync(join(path, name), 'damaged');
-  const damaged = crlCache(web, folder, () => nowMs);
+  const damaged = createCrlCache(web, folder, () => nowMs);
   await damaged.refresh([ONE]);
-  assert.equal(damaged.at([ONE]).length, 0);
+  assert.equal(damaged.getCached([ONE]).length, 0);
 });
 
 it('the most recently used CRLs stay in memory, and the others are reloaded from disk', async () => {
   const web = server();
   const urls = [1, 2, 3].map((n) => `http://lists.example/${n}.crl`);
-  const folder = crlStore(join(place, 'memory'), fail);
-  const lists = crlCache(web, folder, () => Date.now(), octets.length * 2);
+  const folder = createCrlStore(join(place, 'memory'), fail);
+  const lists = createCrlCache(web, folder, () => Date.now(), octets.length * 2);
   for (const url of urls) await lists.refresh([url]);
   assert.deepEqual(
-    lists.at(urls).map(({ url }) => url),
+    lists.getCached(urls).map(({ url }) => url),
     urls.slice(1),
   );
   await folder.write(ONE, octets); // Queued behind all the others.
   await lists.refresh(urls.slice(0, 1));
-  assert.equal(lists.at(urls.slice(0, 1)).length, 1);
+  assert.equal(lists.getCached(urls.slice(0, 1)).length, 1);
   assert.equal(web.asked.length, 3);
 });
 
 it('the folder does not grow beyond its limit', async () => {
   const path = join(place, 'small');
-  const folder = crlStore(path, fail, 250);
+  const folder = createCrlStore(path, fail, 250);
   for (const [i, url] of ['a', 'b', 'c'].entries()) {
     await folder.write(url, new Uint8Array(100));
     for (const name of readdirSync(path)) {
@@ -102,21 +102,21 @@ it('a CRL is fetched again at its nextUpdate, conditionally, also after a restar
     sent.push(request.validators);
     return response;
   };
-  const folder = crlStore(join(place, 'expiring'), fail);
-  const running = crlCache({ get }, folder, () => nowMs);
+  const folder = createCrlStore(join(place, 'expiring'), fail);
+  const running = createCrlCache({ get }, folder, () => nowMs);
   await running.refresh([ONE]);
   nowMs = nextUpdateMs + 1;
   response = served(new Uint8Array(), { notModified: true }); // The CA is late.
   for (const _ of [1, 2]) await running.refresh([ONE]);
   assert.match(running.problems([ONE]).join(), /the CRL expired at/);
 
-  await folder.written();
+  await folder.flush();
   response = served(octets);
-  const restarted = crlCache({ get }, folder, () => nowMs);
+  const restarted = createCrlCache({ get }, folder, () => nowMs);
   await restarted.refresh([ONE]);
   assert.deepEqual(sent, [undefined, validators, validators]);
-  assert.ok(Buffer.from(octets).equals(restarted.at([ONE])[0]!.crl.der));
-  await folder.written();
+  assert.ok(Buffer.from(octets).equals(restarted.getCached([ONE])[0]!.crl.der));
+  await folder.flush();
 });
 
 it('a slow download continues in the background, and is started once', async () => {
@@ -126,12 +126,12 @@ it('a slow download continues in the background, and is started once', async () 
     requests += 1;
     return download.promise;
   };
-  const lists = crlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
+  const lists = createCrlCache({ get }, NO_FOLDER, Date.now, undefined, 1);
   for (const _ of [1, 2]) await lists.refresh([ONE]);
   assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
   download.resolve(served(octets));
   await new Promise(setImmediate);
-  assert.deepEqual([lists.at([ONE]).length, lists.problems([ONE]), requests], [1, [], 1]);
+  assert.deepEqual([lists.getCached([ONE]).length, lists.problems([ONE]), requests], [1, [], 1]);
 });
 
 it('a rate-limited CRL server is queried again as Retry-After says', async () => {
@@ -139,7 +139,7 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
   const retryAtMs = nowMs + 600_000;
   const get = async (): Promise<FetchResult> =>
     nowMs < retryAtMs - 1 ? { kind: 'failed', detail: 'status 429', retryAtMs } : served(octets);
-  const lists = crlCache({ get }, NO_FOLDER, () => nowMs);
+  const lists = createCrlCache({ get }, NO_FOLDER, () => nowMs);
   for (const [atMs, count] of [
     [nowMs, 0],
     [retryAtMs - 1, 0],
@@ -147,6 +147,6 @@ it('a rate-limited CRL server is queried again as Retry-After says', async () =>
   ] as const) {
     nowMs = atMs;
     await lists.refresh([ONE]);
-    assert.equal(lists.at([ONE]).length, count);
+    assert.equal(lists.getCached([ONE]).length, count);
   }
 });

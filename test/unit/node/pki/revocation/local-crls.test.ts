@@ -9,17 +9,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import pino from 'pino';
-import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { crlCache } from '#node/pki/revocation/crl-cache.ts';
-import { KnownAuthorities } from '#node/pki/revocation/known-authorities.ts';
-import { localCrls } from '#node/pki/revocation/local-crls.ts';
-import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
+import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { createCrlCache } from '#node/pki/revocation/crl-cache.ts';
+import { KnownCas } from '#node/pki/revocation/known-authorities.ts';
+import { createLocalCrls } from '#node/pki/revocation/local-crls.ts';
+import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
   DAY,
   NOW,
   pem,
-  person,
   root,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { type CrlShape, makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
 import { NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
@@ -30,19 +30,19 @@ let nowMs = NOW;
 const clock = (): number => nowMs;
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 const ports = {
-  authorities: new KnownAuthorities(),
-  local: localCrls(folder, pino({ level: 'silent' }), clock),
-  lists: crlCache({ get: nobody }, NO_FOLDER, clock),
-  responders: ocspClient({ exchange: nobody }, clock),
+  authorities: new KnownCas(),
+  local: createLocalCrls(folder, pino({ level: 'silent' }), clock),
+  crls: createCrlCache({ get: nobody }, NO_FOLDER, clock),
+  responders: createOcspClient({ exchange: nobody }, clock),
   nowMs: clock,
 };
 const ca = root();
-const { certificate } = person(ca);
+const { certificate } = userCertificate(ca);
 
 async function status(): Promise<string> {
   nowMs += 10_000;
   const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
-  return (await certificateStatus(ports, question, 0)).kind;
+  return (await checkCertificateStatus(ports, question, 0)).kind;
 }
 const put = (octets: Uint8Array | string): void => writeFileSync(join(folder, 'ca.crl'), octets);
 const list = (shape: CrlShape, by = ca): Uint8Array => makeCrl(by, shape);

@@ -4,13 +4,18 @@ import { describe, it } from 'node:test';
 import { deserialize, serialize } from 'node:v8';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { LogIndex, type SavedLogIndex } from '#node/pki/revocation/log-index.ts';
-import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  NOW,
+  root,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { makeCrl } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { certificateArrives, recorded } from '../../../../support/projections/history.ts';
+import { certificateImported, recorded } from '../../../../support/projections/history.ts';
 
 const PARTNERS = 5_000;
 const ca = root();
-const [ann, ben] = [person(ca).certificate, person(ca).certificate];
+const [ann, ben] = [userCertificate(ca).certificate, userCertificate(ca).certificate];
 const { sha256, der, notAfterMs } = ca.certificate;
 const facts = {
   authorityId: 'internal',
@@ -49,7 +54,7 @@ function ofHistory(): LogIndex {
     list(1),
     list(2),
     { authority: 'internal', event: revoked },
-    ...Array.from({ length: PARTNERS }, (_, i) => certificateArrives(`c${i}`, { serial: i.toString(16) })),
+    ...Array.from({ length: PARTNERS }, (_, i) => certificateImported(`c${i}`, { serial: i.toString(16) })),
   );
   for (const event of history) knowledge.apply(event);
   return knowledge;
@@ -64,10 +69,11 @@ function restored(knowledge: LogIndex): LogIndex {
 describe('the index of the log', () => {
   for (const [how, knowledge] of Object.entries({ followed: ofHistory(), restored: restored(ofHistory()) })) {
     it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
-      const status = (one: typeof ann) => knowledge.authorities.statusOf(one, ca.certificate, NOW);
+      const status = (certificate: typeof ann) =>
+        knowledge.authorities.getStatus(certificate, ca.certificate, NOW);
       assert.equal(status(ann)?.kind, 'good');
       assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
-      assert.equal(knowledge.authorities.statusOf(ann, root().certificate, NOW), null);
+      assert.equal(knowledge.authorities.getStatus(ann, root().certificate, NOW), null);
     });
     it(`finds each certificate by its serial number: ${how}`, () => {
       for (let i = 0; i < PARTNERS; i++) {

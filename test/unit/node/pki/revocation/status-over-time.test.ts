@@ -4,27 +4,32 @@ import { describe, it } from 'node:test';
 import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
-import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
-import { crlCache } from '#node/pki/revocation/crl-cache.ts';
+import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { createCrlCache } from '#node/pki/revocation/crl-cache.ts';
 import type { CrlStore, StoredCrl } from '#node/pki/revocation/crl-store.ts';
-import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
-import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
+import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
+import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import type { ExchangeRequest, ExchangeResult, FetchResult } from '#node/platform/fetch/port.ts';
-import { DAY, NOW, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  NOW,
+  root,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import {
   type CrlShape,
   distributionPoints,
   makeCrl,
 } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { NO_FOLDER, statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { localStatusPorts, NO_FOLDER } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const HOUR = 3_600_000;
 const CRL = 'http://ca.example/ca.crl';
 const CERTIFICATE_HOLD = 6;
 const ca = root();
-const access = accessTo({ ocsp: 'http://ca.example/ocsp', issuer: 'http://ca.example/ca.cer' });
-const { certificate } = person(ca, { more: [access, distributionPoints({ at: CRL })] });
+const access = aiaExtension({ ocsp: 'http://ca.example/ocsp', issuer: 'http://ca.example/ca.cer' });
+const { certificate } = userCertificate(ca, { more: [access, distributionPoints({ at: CRL })] });
 const GOOD = { kind: 'good' } as const;
 const REVOKED = { kind: 'revoked', atMs: NOW - HOUR, reason: 'keyCompromise' } as const;
 
@@ -51,8 +56,8 @@ function setUp(waitMs?: number) {
   }
   const clock = (): number => nowMs;
   const start = () => ({
-    ...statusPortsHere(lists, clock),
-    responders: ocspClient({ exchange }, clock, folder, waitMs),
+    ...localStatusPorts(lists, clock),
+    responders: createOcspClient({ exchange }, clock, folder, waitMs),
   });
   let ports = start();
   return {
@@ -65,7 +70,7 @@ function setUp(waitMs?: number) {
     async statusAfter(ms: number, timeoutMs = 2000) {
       nowMs += ms;
       const question = { certificate, issuer: ca.certificate, anchor: ca.certificate, others: [] };
-      return (await certificateStatus(ports, question, timeoutMs)).kind;
+      return (await checkCertificateStatus(ports, question, timeoutMs)).kind;
     },
   };
 }
@@ -156,7 +161,7 @@ describe('a response that arrives after the wait', { timeout: 30_000 }, () => {
 
   it('with a CA certificate is used for the next query', async () => {
     const slow = Promise.withResolvers<FetchResult>();
-    const issuersOf = issuerCache({ get: () => slow.promise }, () => NOW, 1);
+    const issuersOf = createIssuerCache({ get: () => slow.promise }, () => NOW, 1);
     await assert.rejects(issuersOf(certificate.der), /no answer within/);
     slow.resolve({ kind: 'ok', bytes: ca.certificate.der, mediaType: '' });
     await new Promise(setImmediate);
@@ -169,8 +174,8 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
     ['ldap://ca.example/cn=ca?cACertificate', { kind: 'timeout', detail: 'silent' }],
     ['http://ca.example/ca.cer', { kind: 'failed', detail: 'status 202', status: 202 }],
   ] as const) {
-    const { der } = person(ca, { more: [accessTo({ issuer })] }).certificate;
-    await assert.rejects(issuerCache({ get: async () => end }, () => NOW)(der), {
+    const { der } = userCertificate(ca, { more: [aiaExtension({ issuer })] }).certificate;
+    await assert.rejects(createIssuerCache({ get: async () => end }, () => NOW)(der), {
       code: 'issuer-unavailable',
     });
   }
@@ -178,17 +183,17 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
 
 describe('a CRL that is published by LDAP and by HTTP', () => {
   const LDAP = 'ldap://ca.example/cn=CA?certificateRevocationList';
-  const both = person(ca, { more: [distributionPoints({ at: LDAP }, { at: CRL })] }).certificate;
+  const both = userCertificate(ca, { more: [distributionPoints({ at: LDAP }, { at: CRL })] }).certificate;
   const served = async (shape: CrlShape): Promise<FetchResult> => ({
     kind: 'ok',
     bytes: makeCrl(ca, shape),
     mediaType: '',
   });
   async function statusWith(ldap: Promise<FetchResult>, http: Promise<FetchResult>): Promise<string> {
-    const lists = crlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
+    const crls = createCrlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
     const question = { certificate: both, issuer: ca.certificate, anchor: ca.certificate, others: [] };
-    const ports = { ...statusPortsHere(new Map(), () => NOW), lists };
-    return (await certificateStatus(ports, question, 60_000)).kind;
+    const ports = { ...localStatusPorts(new Map(), () => NOW), crls };
+    return (await checkCertificateStatus(ports, question, 60_000)).kind;
   }
 
   it('does not delay a message when a firewall drops LDAP', { timeout: 8000 }, async (t) => {

@@ -2,41 +2,46 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { encryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
-import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { selectEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
+import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { DAY, make, person, root } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
-import { type Happening, recorded } from '../../../../support/projections/history.ts';
+import {
+  DAY,
+  makeCertificate,
+  root,
+  userCertificate,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
 const at = Date.now();
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
 const top = root({ name: 'Root', ...years });
-const below = make({ name: 'Issuing', ca: true, issuer: top, ...years });
-const bob = person(below, { mail: ['bob@partner.example'], ...years });
+const below = makeCertificate({ name: 'Issuing', ca: true, issuer: top, ...years });
+const bob = userCertificate(below, { mail: ['bob@partner.example'], ...years });
 
 for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
   it(`no signature under an intermediate CA of a trusted root is valid after ${type}`, async () => {
     const { sha256, der, notAfterMs: notAfter } = top.certificate;
     const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter, at };
-    const known = factsOfCertificate(below.certificate, null);
+    const known = toCertificateFacts(below.certificate, null);
     const certificate = known.sha256;
-    const said = type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
-    const history: Happening[] = [
+    const fields = type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
+    const history: TestEvent[] = [
       { anchor: sha256, event: { type: 'TrustAnchorAdded', ...anchor } },
       { certificate, event: { type: 'CertificateImported', origin: 'operator', ...known, at } },
-      { certificate, event: said },
+      { certificate, event: fields },
     ];
     const models = new ReadModels();
     const [last, ...before] = recorded(...history).reverse();
     for (const event of before.reverse()) models.apply(event);
-    const validator = certificateValidator(
+    const validator = createCertificateValidator(
       models,
-      validationHere(() => at),
+      localValidation(() => at),
       () => at,
     );
     const question = { certificate: bob.certificate.der, others: [below.certificate.der], atMs: at };
@@ -47,17 +52,21 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
 }
 
 it('checks the revocation of a certificate from a directory, although its CA was never imported', async () => {
-  const { certificate } = person(below, { mail: ['paula@example.org'], usage: ['keyAgreement'], ...years });
-  const facts = factsOfCertificate(certificate, null);
+  const { certificate } = userCertificate(below, {
+    mail: ['paula@example.org'],
+    usage: ['keyAgreement'],
+    ...years,
+  });
+  const facts = toCertificateFacts(certificate, null);
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
   const models = new ReadModels();
-  for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
+  for (const stored of recorded({ certificate: facts.sha256, event })) models.apply(stored);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   const isRevokedWith = (fetched: Uint8Array): Promise<boolean> =>
-    certificateValidator(
+    createCertificateValidator(
       models,
       {
-        ...validationHere(() => at),
+        ...localValidation(() => at),
         issuersOf: async () => [fetched],
         statusOf: async () => [{ kind: 'revoked', atMs: at - DAY, reason: 'keyCompromise' }],
       },
@@ -68,11 +77,16 @@ it('checks the revocation of a certificate from a directory, although its CA was
 });
 
 it('a CA certificate that cannot be downloaded is a failed lookup, and a missing one is not', async () => {
-  const more = [accessTo({ issuer: 'http://ca.example/issuing.cer' })];
-  const ann = person(below, { mail: ['ann@partner.example'], usage: ['keyAgreement'], more, ...years });
-  const signer = person(below, { mail: ['ann@partner.example'], more, ...years }).certificate.der;
+  const more = [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })];
+  const ann = userCertificate(below, {
+    mail: ['ann@partner.example'],
+    usage: ['keyAgreement'],
+    more,
+    ...years,
+  });
+  const signer = userCertificate(below, { mail: ['ann@partner.example'], more, ...years }).certificate.der;
   const { sha256, der, notAfterMs: notAfter } = top.certificate;
-  const facts = factsOfCertificate(ann.certificate, null);
+  const facts = toCertificateFacts(ann.certificate, null);
   const models = new ReadModels();
   const history = recorded(
     {
@@ -85,16 +99,20 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   let nowMs = at;
   const clock = (): number => nowMs;
   let response: FetchResult;
-  const fetchIssuers = issuerCache({ get: async () => response }, clock);
-  const validator = certificateValidator(
+  const fetchIssuers = createIssuerCache({ get: async () => response }, clock);
+  const validator = createCertificateValidator(
     models,
-    { ...validationHere(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
+    { ...localValidation(clock), issuersOf: ({ certificate }) => fetchIssuers(certificate) },
     clock,
   );
   const chosenAfter = (end: FetchResult) => {
     response = end;
     nowMs += 301_000;
-    return encryptionCertificate(models.certificates.ofAddress('ann@partner.example'), validator, nowMs);
+    return selectEncryptionCertificate(
+      models.certificates.listByAddress('ann@partner.example'),
+      validator,
+      nowMs,
+    );
   };
   const signatureProblem = async () =>
     (await validator.validateSigner({ certificate: signer, others: [], atMs: nowMs })).problem;
@@ -108,16 +126,19 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
 });
 
 it('checks a trusted certificate again soon if its CA did not respond in time', async () => {
-  const facts = factsOfCertificate(person(below, { usage: ['keyAgreement'], ...years }).certificate, null);
+  const facts = toCertificateFacts(
+    userCertificate(below, { usage: ['keyAgreement'], ...years }).certificate,
+    null,
+  );
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
   const models = new ReadModels();
-  for (const one of recorded({ certificate: facts.sha256, event })) models.apply(one);
+  for (const stored of recorded({ certificate: facts.sha256, event })) models.apply(stored);
   const listed = { ...models.certificates.get(facts.sha256)!, trust: 'trusted' } as const;
   let nowMs = at;
-  const validator = certificateValidator(
+  const validator = createCertificateValidator(
     models,
     {
-      ...validationHere(() => nowMs),
+      ...localValidation(() => nowMs),
       issuersOf: async () => [below.certificate.der],
       statusOf: async () => [
         nowMs === at

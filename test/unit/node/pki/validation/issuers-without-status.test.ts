@@ -2,30 +2,30 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
-import { issuersWithoutStatus } from '#node/pki/validation/issuers-without-status.ts';
+import { createNoStatusCache } from '#node/pki/validation/issuers-without-status.ts';
 import {
   DAY,
-  type Made,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { distributionPoints } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const at = Date.now();
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
 const issuer = root({ name: 'Company', ...years });
-const partner = (name: string, more: object = {}): Made =>
-  person(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
+const partner = (name: string, more: object = {}): TestCertificate =>
+  userCertificate(issuer, { mail: [`${name}@partner.example`], ...years, ...more });
 
 it('an issuer that publishes no CRL is checked once a minute', async () => {
   let nowMs = at;
   let asked = 0;
-  const validate = validationHere(() => nowMs);
-  const issuers = issuersWithoutStatus(() => nowMs);
-  const statusOf = async ({ certificate }: Made): Promise<CertificateStatus | undefined> => {
+  const validate = localValidation(() => nowMs);
+  const issuers = createNoStatusCache(() => nowMs);
+  const statusOf = async ({ certificate }: TestCertificate): Promise<CertificateStatus | undefined> => {
     const path = [certificate, issuer.certificate];
-    const statuses = await issuers.statusOf(path, () => {
+    const statuses = await issuers.getStatuses(path, () => {
       asked += 1;
       return validate.statusOf({ path: path.map(({ der }) => der), others: [], timeoutMs: 0 });
     });

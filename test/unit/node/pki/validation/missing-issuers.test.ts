@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
-import { chainOf } from '#node/pki/validation/missing-issuers.ts';
+import { buildIssuerChain } from '#node/pki/validation/missing-issuers.ts';
 
 it('a hundred CAs with the same name, each signed by the next, are not all tried', () => {
   let verified = 0;
@@ -19,7 +19,9 @@ it('a hundred CAs with the same name, each signed by the next, are not all tried
       return issuer.place === place + 1;
     },
   })) as unknown as (X509Certificate & { readonly place: number })[];
-  const top = chainOf(all[0]!, new CertificatePool([...all].reverse())).at(-1) as (typeof all)[number];
+  const top = buildIssuerChain(all[0]!, new CertificatePool([...all].reverse())).at(
+    -1,
+  ) as (typeof all)[number];
   assert.ok(verified <= 64, `${verified} signatures`);
   assert.ok(all.includes(top));
 });

@@ -5,68 +5,72 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import {
-  authority,
   DAY,
   extension,
-  type Made,
-  make,
+  intermediateCa,
+  makeCertificate,
   NOW,
-  person,
   reencoded,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
-import { listOf, rootStore } from '../../../../support/node/pki/root-store.ts';
-import { type Happening, recorded } from '../../../../support/projections/history.ts';
+import { aiaExtension } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { localValidation } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { rootStore, toRootList } from '../../../../support/node/pki/root-store.ts';
+import { recorded, type TestEvent } from '../../../../support/projections/history.ts';
 
 const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
 const top = root({ name: 'Public Root', ...years });
 const other = root({ name: 'Other Root', ...years });
-const issuing = authority(top, 'Issuing', { extendedUsage: [OID.emailProtection], ...years });
-const cross = authority(other, 'Public Root', { key: top.key, ...years });
-const bob = person(issuing, { notBefore: NOW - 10 * DAY });
+const issuing = intermediateCa(top, 'Issuing', { extendedUsage: [OID.emailProtection], ...years });
+const cross = intermediateCa(other, 'Public Root', { key: top.key, ...years });
+const bob = userCertificate(issuing, { notBefore: NOW - 10 * DAY });
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 
-function stage(...roots: Parameters<typeof listOf>) {
+function stage(...roots: Parameters<typeof toRootList>) {
   const store = rootStore();
-  const update = (...list: Parameters<typeof listOf>): void =>
-    void store.run({ type: 'UpdatePublicRoots', ...listOf(...list), force: true, at: NOW });
+  const update = (...list: Parameters<typeof toRootList>): void =>
+    void store.run({ type: 'UpdatePublicRoots', ...toRootList(...list), force: true, at: NOW });
   update(...roots);
   store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
   const unknown: string[] = [];
   const download = { issuers: async () => [issuing.certificate.der] };
-  const validate = { ...validationHere(() => NOW), issuersOf: () => download.issuers() };
-  const validator = certificateValidator(
+  const validate = { ...localValidation(() => NOW), issuersOf: () => download.issuers() };
+  const validator = createCertificateValidator(
     store.models,
     validate,
     () => NOW,
     (_, { sha256 }) => unknown.push(sha256),
   );
-  const problemOf = async (signer: Made, others: readonly Made[] = [issuing], more = {}) => {
+  const problemOf = async (
+    signer: TestCertificate,
+    others: readonly TestCertificate[] = [issuing],
+    more = {},
+  ) => {
     const query = { certificate: signer.certificate.der, others: others.map((item) => item.certificate.der) };
     return (await validator.validateSigner({ ...query, atMs: NOW, ...more })).problem;
   };
-  const record = (...happenings: Happening[]): void => {
-    for (const event of recorded(...happenings)) store.models.applyProvisional(event);
+  const record = (...testEvents: TestEvent[]): void => {
+    for (const event of recorded(...testEvents)) store.models.applyProvisional(event);
   };
   return { ...store, update, validate, validator, problemOf, unknown, record, download };
 }
 
-const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: Made): Happening => ({
+const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: TestCertificate): TestEvent => ({
   anchor: sha256,
   event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at: NOW },
 });
-const distrusted = ({ certificate }: Made): Happening[] =>
+const distrusted = ({ certificate }: TestCertificate): TestEvent[] =>
   [
     {
       type: 'CertificateImported',
       origin: 'operator',
-      ...factsOfCertificate(certificate, null),
+      ...toCertificateFacts(certificate, null),
       at: NOW,
     } as const,
     { type: 'CertificateDistrusted', at: NOW } as const,
@@ -77,8 +81,11 @@ describe('a public root', () => {
   it('validates signatures and encryption certificates, until it is turned off or removed', async () => {
     const { problemOf, validator, run, update } = stage(top, other);
     assert.equal(await problemOf(bob), null);
-    const forEncryption = person(issuing, { usage: ['keyAgreement'] }).certificate.der;
-    assert.equal((await validator.pathToEncrypt(forEncryption, [issuing.certificate.der])).problem, null);
+    const forEncryption = userCertificate(issuing, { usage: ['keyAgreement'] }).certificate.der;
+    assert.equal(
+      (await validator.buildEncryptionPath(forEncryption, [issuing.certificate.der])).problem,
+      null,
+    );
     run({ type: 'ConfigurePublicRoots', enabled: false, at: NOW });
     assert.notEqual(await problemOf(bob), null);
     run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
@@ -89,41 +96,47 @@ describe('a public root', () => {
 
   it('is reached through a cross-certificate, past a useless one, and through a downloaded issuer', async () => {
     assert.equal(await stage(other).problemOf(bob, [issuing, cross]), null);
-    const expired = authority(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
+    const expired = intermediateCa(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
     assert.equal(await stage(other, top).problemOf(bob, [expired, issuing]), null);
-    const bare = person(issuing, { more: [accessTo({ issuer: 'http://ca.example/issuing.cer' })] });
+    const bare = userCertificate(issuing, {
+      more: [aiaExtension({ issuer: 'http://ca.example/issuing.cer' })],
+    });
     assert.equal(await stage(top).problemOf(bare, []), null);
   });
 
   it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
-    const more = [accessTo({ issuer: 'http://ca.example/issuer.cer' })];
+    const more = [aiaExtension({ issuer: 'http://ca.example/issuer.cer' })];
     const { problemOf, download } = stage(other);
-    const linked = authority(top, 'Linked', { more, ...years });
+    const linked = intermediateCa(top, 'Linked', { more, ...years });
     download.issuers = async () => [cross.certificate.der];
-    assert.equal(await problemOf(person(linked), [linked, top]), null);
-    const expired = authority(top, 'Issuing', { key: issuing.key, ...years, notAfter: NOW - DAY });
+    assert.equal(await problemOf(userCertificate(linked), [linked, top]), null);
+    const expired = intermediateCa(top, 'Issuing', { key: issuing.key, ...years, notAfter: NOW - DAY });
     download.issuers = async () => [issuing.certificate.der];
-    assert.equal(await problemOf(person(issuing, { more }), [expired, cross]), null);
+    assert.equal(await problemOf(userCertificate(issuing, { more }), [expired, cross]), null);
     // A download that does not help leaves the verdict as it was.
-    const expiredCross = authority(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
+    const expiredCross = intermediateCa(other, 'Public Root', {
+      key: top.key,
+      ...years,
+      notAfter: NOW - DAY,
+    });
     download.issuers = async () => [expiredCross.certificate.der];
-    assert.equal(await problemOf(person(linked), [linked, top]), 'not-trusted');
+    assert.equal(await problemOf(userCertificate(linked), [linked, top]), 'not-trusted');
     download.issuers = () => Promise.reject(Object.assign(new Error('down'), { code: ISSUER_UNAVAILABLE }));
-    assert.equal(await problemOf(person(linked), [linked, top]), 'not-trusted');
+    assert.equal(await problemOf(userCertificate(linked), [linked, top]), 'not-trusted');
   });
 
   it('requires emailProtection wherever there is an extended key usage', async () => {
     const { problemOf } = stage(top);
     for (const usage of [SERVER_AUTH, OID.anyExtendedKeyUsage]) {
-      const notForEmail = authority(top, 'TLS', { extendedUsage: [usage], ...years });
-      assert.equal(await problemOf(person(notForEmail), [notForEmail]), 'wrong-usage');
-      assert.equal(await problemOf(person(issuing, { extendedUsage: [usage] })), 'wrong-usage');
+      const notForEmail = intermediateCa(top, 'TLS', { extendedUsage: [usage], ...years });
+      assert.equal(await problemOf(userCertificate(notForEmail), [notForEmail]), 'wrong-usage');
+      assert.equal(await problemOf(userCertificate(issuing, { extendedUsage: [usage] })), 'wrong-usage');
     }
   });
 
   it('does not vouch for time stamps, unlike the same root as a private CA', async () => {
     const usage = extension('2.5.29.37', sequence(oid(OID.timeStamping)), true);
-    const stamper = make({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
+    const stamper = makeCertificate({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
     const { problemOf, record } = stage(top);
     assert.notEqual(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
     record(anchored(top));
@@ -133,7 +146,7 @@ describe('a public root', () => {
   it("compares its distrust date with the start of the signer's validity, also on a cross-certified path", async () => {
     const { problemOf, unknown } = stage({ ...top, distrustAfter: NOW - 10 * DAY }, other);
     assert.equal(await problemOf(bob), null);
-    const later = person(issuing, { notBefore: NOW - 10 * DAY + 1000 });
+    const later = userCertificate(issuing, { notBefore: NOW - 10 * DAY + 1000 });
     assert.equal(await problemOf(later), 'not-trusted');
     assert.equal(await problemOf(later, [issuing, cross]), 'not-trusted');
     assert.deepEqual(unknown, []);
@@ -150,8 +163,8 @@ describe('a public root', () => {
 
   it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
     const { models, run } = stage(top);
-    const isTrusted = ({ certificate }: Made): boolean => {
-      const facts = factsOfCertificate(certificate, null);
+    const isTrusted = ({ certificate }: TestCertificate): boolean => {
+      const facts = toCertificateFacts(certificate, null);
       return isTrustedAuthority(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
     };
     assert.deepEqual([top, issuing, other].map(isTrusted), [true, true, false]);

@@ -7,10 +7,10 @@ import { describe, it } from 'node:test';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
-  type AuthorityWatch,
   readSeenAuthorities,
   type SeenAuthority,
-  watchAuthorities,
+  trackUntrustedCas,
+  type UntrustedCaTracker,
 } from '#node/pki/validation/untrusted-authorities.ts';
 
 const DAY_MS = 86_400_000;
@@ -31,16 +31,16 @@ const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict =
   ...change,
 });
 
-type Mails = (watch: AuthorityWatch, later: (ms: number) => void) => void;
+type Mails = (watch: UntrustedCaTracker, later: (ms: number) => void) => void;
 
 /** The file's content after these messages and a restart. */
 function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
-  const layout = { seenAuthorities: join(folder, 'authorities.json') };
+  const layout = { seenCas: join(folder, 'authorities.json') };
   let nowMs = 1_000_000_000_000;
   try {
     for (const run of runs) {
-      const watch = watchAuthorities(layout, () => nowMs);
+      const watch = trackUntrustedCas(layout, () => nowMs);
       run(watch, (ms) => {
         nowMs += ms;
       });
@@ -52,9 +52,9 @@ function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
   }
 }
 
-const mailOf = (watch: AuthorityWatch, signer: string, authority: X509Certificate): void => {
-  watch.untrusted(certificate(signer, false), authority);
-  watch.mail(signedBy(signer));
+const mailOf = (watch: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
+  watch.recordUntrusted(certificate(signer, false), authority);
+  watch.recordMessage(signedBy(signer));
 };
 
 describe('the list of CAs awaiting a trust decision', () => {
@@ -62,8 +62,8 @@ describe('the list of CAs awaiting a trust decision', () => {
     const mails: Mails = (watch) => {
       for (const signer of ['ann', 'bob', 'ann']) mailOf(watch, signer, certificate('a'));
     };
-    const [one, ...others] = seenAfter(mails, mails);
-    assert.deepEqual([one?.mails, one?.addresses, others], [6, ['ann@x.example', 'bob@x.example'], []]);
+    const [first, ...others] = seenAfter(mails, mails);
+    assert.deepEqual([first?.mails, first?.addresses, others], [6, ['ann@x.example', 'bob@x.example'], []]);
   });
 
   it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {
@@ -93,11 +93,11 @@ describe('the list of CAs awaiting a trust decision', () => {
 
   it('ignores a modified message, a self-signed certificate and an oversized certificate', () => {
     const seen = seenAfter((watch) => {
-      watch.untrusted(certificate('ann', false), certificate('a'));
-      watch.mail(signedBy('ann', { problem: 'bytes-altered' }));
+      watch.recordUntrusted(certificate('ann', false), certificate('a'));
+      watch.recordMessage(signedBy('ann', { problem: 'bytes-altered' }));
       const own = certificate('self');
-      watch.untrusted(own, own);
-      watch.mail(signedBy('self'));
+      watch.recordUntrusted(own, own);
+      watch.recordMessage(signedBy('self'));
       mailOf(watch, 'leaf', certificate('no-authority', false));
       mailOf(watch, 'huge', certificate('huge', true, 100_000));
     });
@@ -105,10 +105,7 @@ describe('the list of CAs awaiting a trust decision', () => {
   });
 
   it('works without its file if that cannot be written, as on a full disk', () => {
-    const watch = watchAuthorities(
-      { seenAuthorities: '/dev/null/authorities.json' },
-      () => 1_000_000_000_000,
-    );
+    const watch = trackUntrustedCas({ seenCas: '/dev/null/authorities.json' }, () => 1_000_000_000_000);
     mailOf(watch, 'ann', certificate('a'));
     assert.doesNotThrow(() => watch.stop());
   });

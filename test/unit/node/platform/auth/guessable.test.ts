@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 
-const people = ['alice.miller@example.org', 'bo@blumenhaus.example'];
+const addresses = ['alice.miller@example.org', 'bo@blumenhaus.example'];
 
 describe('a chosen password', () => {
   it('is rejected if it is common, a pattern, a date or derived from the addresses', async () => {
@@ -26,7 +26,7 @@ describe('a chosen password', () => {
     const ofTheDay = ['Sommer2026!!', 'Dezember2026!', 'januari2026januari', 'Mercredi-2026'];
     const ofThePair = ['Blumenhaus2026', 'blumenhaus-example'];
     for (const password of [...common, ...patterns, ...ofTheDay, ...ofThePair]) {
-      assert.equal(await isGuessable(password, people), true, password);
+      assert.equal(await isGuessable(password, addresses), true, password);
     }
   });
   it('is accepted if it is strong, in any language and at any length', async () => {
@@ -37,7 +37,7 @@ describe('a chosen password', () => {
       'vier kleine wörter hier',
     ];
     for (const password of [...good, 'правильный конь', `${'Wölken und Regen '.repeat(7)}x`]) {
-      assert.equal(await isGuessable(password, people), false, password);
+      assert.equal(await isGuessable(password, addresses), false, password);
     }
   });
 });

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { clockWatch } from '#node/platform/clock/clock-watch.ts';
+import { createClockWatch } from '#node/platform/clock/clock-watch.ts';
 
 const START_MS = Date.UTC(2027, 0, 1);
 
 function stage(offsetsMs: number[] | null, comparedAtMs: number | null = null) {
   const time = { wallMs: START_MS, elapsedMs: 0 };
-  const watch = clockWatch(
+  const watch = createClockWatch(
     () => offsetsMs && { atMs: comparedAtMs ?? time.wallMs, offsetsMs },
     () => time.wallMs,
     () => time.elapsedMs,
@@ -23,31 +23,31 @@ function stage(offsetsMs: number[] | null, comparedAtMs: number | null = null) {
 it('trusts a clock that is alone or agrees with the others', () => {
   for (const offsets of [null, [], [900, -30_000]]) {
     const { watch } = stage(offsets);
-    assert.deepEqual([watch.doubt(), watch.slackMs(START_MS)], [null, 0]);
+    assert.deepEqual([watch.uncertainty(), watch.slackMs(START_MS)], [null, 0]);
   }
 });
 
 it('doubts both clocks of a pair, but only the odd one of three', () => {
-  assert.deepEqual(stage([HOUR_MS]).watch.doubt(), { earlierMs: 0, laterMs: HOUR_MS });
-  assert.deepEqual(stage([-HOUR_MS]).watch.doubt(), { earlierMs: HOUR_MS, laterMs: 0 });
-  assert.deepEqual(stage([-HOUR_MS, -HOUR_MS]).watch.doubt(), { earlierMs: HOUR_MS, laterMs: 0 });
+  assert.deepEqual(stage([HOUR_MS]).watch.uncertainty(), { earlierMs: 0, laterMs: HOUR_MS });
+  assert.deepEqual(stage([-HOUR_MS]).watch.uncertainty(), { earlierMs: HOUR_MS, laterMs: 0 });
+  assert.deepEqual(stage([-HOUR_MS, -HOUR_MS]).watch.uncertainty(), { earlierMs: HOUR_MS, laterMs: 0 });
   const { watch } = stage([0, -HOUR_MS]);
-  assert.equal(watch.doubt(), null);
+  assert.equal(watch.uncertainty(), null);
   assert.equal(watch.slackMs(START_MS), HOUR_MS); // The message may have been taken over from that gateway.
 });
 
 it('doubts a clock for a while after it was set, and never counts the step towards an age', () => {
   const { time, watch, pass } = stage(null);
   time.wallMs += 6 * DAY_MS;
-  assert.deepEqual(watch.doubt(), { earlierMs: 6 * DAY_MS, laterMs: 0 });
+  assert.deepEqual(watch.uncertainty(), { earlierMs: 6 * DAY_MS, laterMs: 0 });
   pass(HOUR_MS);
-  assert.equal(watch.doubt(), null);
+  assert.equal(watch.uncertainty(), null);
   assert.deepEqual([watch.slackMs(START_MS), watch.slackMs(time.wallMs)], [6 * DAY_MS, 0]);
 });
 
 it('doubts the clock after a start until it has been compared, but not for ever', () => {
   const { watch, pass } = stage([0], START_MS + HOUR_MS);
-  assert.deepEqual(watch.doubt(), { earlierMs: 0, laterMs: HOUR_MS });
+  assert.deepEqual(watch.uncertainty(), { earlierMs: 0, laterMs: HOUR_MS });
   pass(60_000);
-  assert.equal(watch.doubt(), null);
+  assert.equal(watch.uncertainty(), null);
 });

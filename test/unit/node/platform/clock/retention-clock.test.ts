@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type RetentionClock, retentionClock } from '#node/platform/clock/retention-clock.ts';
+import { createRetentionClock, type RetentionClock } from '#node/platform/clock/retention-clock.ts';
 
 describe('the retention clock', () => {
   let folder: string;
@@ -12,7 +12,7 @@ describe('the retention clock', () => {
   let clock: RetentionClock;
   const day = (days: number): number => 1_900_000_000_000 + days * DAY_MS;
   const restarted = (): RetentionClock =>
-    retentionClock(join(folder, 'clock.json'), () => elapsedDays * DAY_MS);
+    createRetentionClock(join(folder, 'clock.json'), () => elapsedDays * DAY_MS);
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
     elapsedDays = 0;

@@ -159,9 +159,9 @@ describe('sealgate.yaml', () => {
   });
 
   it('starts despite entries that have no effect, and reports each with its line', () => {
-    const toldOf = (text: string | Uint8Array): string =>
+    const ignoredSettings = (text: string | Uint8Array): string =>
       (load(text).ignored ?? []).map(({ place, problem }) => `${place}: ${problem}`).join('\n');
-    const route = (fields: string): string => toldOf(`send:\n  routes:\n    - {${fields}}\n`);
+    const route = (fields: string): string => ignoredSettings(`send:\n  routes:\n    - {${fields}}\n`);
     for (const domain of [
       '*jo@example.org',
       'exa mple.org',
@@ -179,14 +179,17 @@ describe('sealgate.yaml', () => {
       );
     assert.match(route("domain: '*', host: 'a:26', port: 27"), /has a different port from `port`, 27/);
     assert.match(
-      toldOf('web:\n  trustedProxies:\n    - 10.0.0.0/8\n    - proxy.example\n'),
+      ignoredSettings('web:\n  trustedProxies:\n    - 10.0.0.0/8\n    - proxy.example\n'),
       /yaml:4: web\.trustedProxies\.1: 'proxy\.example' is not an IP/,
     );
     assert.match(
-      toldOf('portal:\n  tlsCertificate: a.pem\n'),
+      ignoredSettings('portal:\n  tlsCertificate: a.pem\n'),
       /yaml:2: portal\.tlsCertificate: needs tlsKey/,
     );
-    assert.match(toldOf('fetch: {allowPrivate: 10.0.0/8}\n'), /yaml:1: fetch\.allowPrivate: '10\.0\.0\/8'/);
+    assert.match(
+      ignoredSettings('fetch: {allowPrivate: 10.0.0/8}\n'),
+      /yaml:1: fetch\.allowPrivate: '10\.0\.0\/8'/,
+    );
   });
 
   it('skips an invalid host in a list, and reports it', () => {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { currentlyIgnored } from '#node/platform/config/ignored-entries.ts';
-import { settingsOfText } from '#node/platform/config/load-settings.ts';
+import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { storedPasswordFile, withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -15,8 +15,8 @@ it('uses a password as it was entered, and stops reporting it as missing without
   test.after(() => rmSync(data, { recursive: true }));
   const route = { domain: '*', host: '[2001:DB8::1]:587', tls: 'verified', user: 'gateway' } as const;
   const shared = [{ name: 'send.routes', scope: 'cluster', value: JSON.stringify([route]) }] as const;
-  const text = { text: 'hostname: mail.example.org', lossIn: () => null };
-  const settings = settingsOfText(text, join(data, 'sealgate.yaml'), 'sealgate.yaml', data, shared);
+  const text = { text: 'hostname: mail.example.org', findEncodingLoss: () => null };
+  const settings = parseSettingsText(text, join(data, 'sealgate.yaml'), 'sealgate.yaml', data, shared);
   assert.match(currentlyIgnored(settings)[0]?.problem ?? '', /no password/);
 
   const password = ' ]o$u<:b\\"#ß€ ';

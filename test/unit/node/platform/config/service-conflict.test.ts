@@ -1,11 +1,17 @@
 /** Settings that would work only on the gateway that holds the service address. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { settingsOfText } from '#node/platform/config/load-settings.ts';
+import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 
 const SERVICE = 'service: { name: mail.example.org, addresses: [192.0.2.10/24, "2001:db8::10/64"] }\n';
 const load = (text: string) =>
-  settingsOfText({ text, lossIn: () => null }, '/nowhere/sealgate.yaml', 'sealgate.yaml', undefined, []);
+  parseSettingsText(
+    { text, findEncodingLoss: () => null },
+    '/nowhere/sealgate.yaml',
+    'sealgate.yaml',
+    undefined,
+    [],
+  );
 const listener = (address: string): string =>
   `receive: { listeners: [{ name: mx, address: "${address}", port: 25, zone: outside }] }`;
 

@@ -7,7 +7,7 @@ import { GET_OUTLINE } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import { peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
-import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/others-client.ts';
 import type { callGateway } from '#node/cluster/shadow/call-gateway.ts';
 import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { ProtectPool } from '#node/mail/protect/protect-pool.ts';
@@ -25,7 +25,7 @@ import {
   portClient,
   withOverrides,
 } from '#node/platform/ipc/port.ts';
-import { ipcServer } from '#node/platform/ipc/server.ts';
+import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import type { LedgerCalls, LedgerStreams } from '#node/storage/ledger/wire.ts';
 
@@ -52,11 +52,14 @@ async function sockets(ledger: IpcClient<LedgerCalls, LedgerStreams>, keys: Keys
   ({ ...keys, sign: keys.mac }) satisfies Handlers<KeysPort>;
   const onFault = (): void => {};
   // @ts-expect-error: a server must name its port.
-  await ipcServer('socket', { calls: { count: () => 1 }, onFault });
+  await startIpcServer('socket', { calls: { count: () => 1 }, onFault });
   // @ts-expect-error: a handler is missing.
-  await ipcServer<Greeter>('socket', { calls: { count: () => 1 }, onFault });
+  await startIpcServer<Greeter>('socket', { calls: { count: () => 1 }, onFault });
   // @ts-expect-error: a handler that the port does not allow.
-  await ipcServer<Greeter>('socket', { calls: { greet: () => '', count: () => 1, erase() {} }, onFault });
+  await startIpcServer<Greeter>('socket', {
+    calls: { greet: () => '', count: () => 1, erase() {} },
+    onFault,
+  });
 }
 
 function tables(): void {
@@ -97,7 +100,7 @@ async function signIn(call: typeof callSession, session: SessionHandle): Promise
   await call(session, 'open', { address: 'a' });
 }
 
-async function gateways(others: OthersClient): Promise<void> {
+async function gateways(others: PeerProxyClient): Promise<void> {
   // @ts-expect-error: no such field.
   await sendRequest(others, 'node', GET_OUTLINE, { id: 'a' });
   // @ts-expect-error: the response of another request.

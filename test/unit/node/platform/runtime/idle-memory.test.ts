@@ -8,13 +8,13 @@ import { AFTER_START_MS, releaseMemoryWhenIdle } from '#node/platform/runtime/id
  */
 function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10) {
   mock.timers.enable({ apis: ['setTimeout'] });
-  let [second, usedMs, heldMb] = [0, 0, needsMb + 10];
+  let [second, usedMs, allocatedMb] = [0, 0, needsMb + 10];
   const given: number[] = [];
   releaseMemoryWhenIdle(earlyMs, {
     usedMs: () => usedMs,
-    heldBytes: () => heldMb * 1e6,
+    memoryBytes: () => allocatedMb * 1e6,
     release() {
-      heldMb = needsMb;
+      allocatedMb = needsMb;
       given.push(second);
     },
   });
@@ -22,7 +22,7 @@ function watched({ mock }: TestContext, earlyMs: readonly number[], needsMb = 10
     for (let i = 0; i < seconds; i++) {
       second += 1;
       usedMs += busyMs;
-      heldMb += growsMb;
+      allocatedMb += growsMb;
       mock.timers.tick(1000);
     }
     return given.splice(0);

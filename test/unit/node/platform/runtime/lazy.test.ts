@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { faultOf } from '#node/mail/protect/workers/fault.ts';
+import { classifyFault } from '#node/mail/protect/workers/fault.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
 describe('a lazily loaded function', () => {
@@ -20,7 +20,7 @@ describe('a lazily loaded function', () => {
     await assert.rejects(base('a/b'), ({ code, message }: NodeJS.ErrnoException) => {
       assert.match(message, /restart Sealgate.*no-such-file/);
       assert.doesNotMatch(code ?? '', /^ERR_/); // Such a code is not passed to another process.
-      return faultOf(code) === 'elsewhere';
+      return classifyFault(code) === 'elsewhere';
     });
     file = 'node:path';
     assert.equal(await base('a/b'), 'b');

@@ -3,13 +3,13 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { dataFiles } from '#node/admin/backup/data-files.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { listDataFiles } from '#node/admin/backup/data-files.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { keyDigest, newFileName, searchFiles, toEntry } from '#node/storage/conversations/mark-files.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 
 function setUp(t: TestContext) {
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-marks-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-marks-')));
   const clock = { nowMs: Date.parse('2030-03-15') };
   const store = openMarkStore(layout.conversations, () => clock.nowMs);
   t.after(async () => {
@@ -29,7 +29,7 @@ it('unites the marks of a key, and keeps them for a restart, a dry run and a bac
   assert.deepEqual(await openMarkStore(folder, Date.now).find(wanted), expected);
   assert.deepEqual(await searchFiles(folder, wanted), expected);
   assert.deepEqual(
-    [...dataFiles(layout)].filter((path) => path.startsWith(folder)),
+    [...listDataFiles(layout)].filter((path) => path.startsWith(folder)),
     [join(folder, readdirSync(folder)[0]!)],
   );
 });

@@ -3,8 +3,12 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, beforeEach, describe, it } from 'node:test';
-import { linesOfRecords, recordFilesIn } from '#node/storage/decisions/record-file.ts';
-import { expireRecords, type RecordWriter, recordWriter } from '#node/storage/decisions/record-writer.ts';
+import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
+import {
+  createRecordWriter,
+  expireRecords,
+  type RecordWriter,
+} from '#node/storage/decisions/record-writer.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -31,9 +35,9 @@ beforeEach(() => {
 });
 
 const writer = (
-  options: { allBytesMax?: number; fileBytesMax?: number; publicKey?: string } = {},
+  options: { totalBytesMax?: number; fileBytesMax?: number; publicKey?: string } = {},
 ): RecordWriter =>
-  recordWriter({
+  createRecordWriter({
     folder,
     publicKey: join(root, 'decisions.pub'),
     nowMs: () => nowMs,
@@ -48,7 +52,7 @@ async function written(...lines: string[]): Promise<void> {
 }
 
 async function all(): Promise<string[]> {
-  const files = recordFilesIn(folder).map(({ path }) => linesOfRecords(path, openBox));
+  const files = listRecordFiles(folder).map(({ path }) => readRecordLines(path, openBox));
   return (await Promise.all(files)).flat();
 }
 
@@ -57,16 +61,16 @@ describe('decision records', () => {
     await written('first: Grüße', 'second');
     await written('third');
     assert.deepEqual((await all()).sort(), ['first: Grüße', 'second', 'third']);
-    const [file] = recordFilesIn(folder);
+    const [file] = listRecordFiles(folder);
     assert.ok(!readFileSync(file!.path).includes('first'));
     const other = boxPrivateKey(newBoxKey().privateKey);
-    await assert.rejects(linesOfRecords(file!.path, async (box) => openWithPrivateKey(other, box)));
+    await assert.rejects(readRecordLines(file!.path, async (box) => openWithPrivateKey(other, box)));
     assert.deepEqual(errors, []);
   });
 
   it('are read up to a truncation by a crash, and not at all if they were modified', async () => {
     await written('whole');
-    const [file] = recordFilesIn(folder);
+    const [file] = listRecordFiles(folder);
     appendFileSync(file!.path, Buffer.from([0, 0, 1, 0, 7, 7]));
     assert.deepEqual(await all(), ['whole']);
     const octets = readFileSync(file!.path);
@@ -97,8 +101,8 @@ describe('decision records', () => {
       await written(`${name} ${long}`);
       nowMs += 1000;
     }
-    const bytes = readFileSync(recordFilesIn(folder)[0]!.path).length;
-    await writer({ allBytesMax: bytes * 2.5 }).close();
+    const bytes = readFileSync(listRecordFiles(folder)[0]!.path).length;
+    await writer({ totalBytesMax: bytes * 2.5 }).close();
     assert.deepEqual(
       (await all()).map((line) => line.slice(0, 3)),
       ['two', 'thr'],

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { openQueuedMessage } from '#node/mail/send/queue/queued-message.ts';
-import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { queueFileOf, queueIdOf, queueIdOfFile } from '#node/storage/queue/queue-header.ts';
+import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { buildQueueId, parseQueueFileName, queueFileName } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { queueWriter } from '#node/storage/queue/queue-writer.ts';
+import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { newCopy, type SendFolder, sendFolder } from '../../../../support/node/mail/send/running-send.ts';
 
 let folder: SendFolder;
@@ -21,7 +21,7 @@ afterEach(async () => {
 });
 
 async function contentOf(queueId: string): Promise<string> {
-  const path = join(folder.layout.queueReady, queueFileOf(queueId));
+  const path = join(folder.layout.queueReady, queueFileName(queueId));
   const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
   const content = mail.content();
   assert.ok(Buffer.isBuffer(content));
@@ -37,7 +37,7 @@ describe('a queued message', () => {
       assert.ok(!readFileSync(join(name.parentPath, name.name)).includes('canary-7391'), name.name);
     }
     const stranger = sendFolder();
-    const path = join(folder.layout.queueReady, queueFileOf(queueId));
+    const path = join(folder.layout.queueReady, queueFileName(queueId));
     await assert.rejects(openQueuedMessage(path, openQueueKey(stranger.layout)));
     stranger.remove();
   });
@@ -47,7 +47,7 @@ describe('a queued message', () => {
     const again = { header: first.header, pieces: [Buffer.from('second\r\n')] };
     await folder.writer.write([first]);
     await folder.writer.write([again]);
-    await Promise.all([folder.writer.write([again]), queueWriter(folder.layout).write([again])]);
+    await Promise.all([folder.writer.write([again]), createQueueWriter(folder.layout).write([again])]);
     assert.deepEqual(folder.queued(), [first.header.queueId]);
     assert.equal(await contentOf(first.header.queueId), 'first\r\n');
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
@@ -66,7 +66,7 @@ describe('a queued message', () => {
     const { header } = newCopy({}, 0);
     const pieces = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
     await folder.writer.write([{ header, pieces }]);
-    const path = join(folder.layout.queueReady, queueFileOf(header.queueId));
+    const path = join(folder.layout.queueReady, queueFileName(header.queueId));
     const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
     const got: Buffer[] = [];
     for await (const piece of mail.content() as AsyncIterable<Buffer>) got.push(piece);
@@ -121,19 +121,19 @@ describe('a queued message', () => {
 
 describe('the name of a copy', () => {
   it('is the same for the same message, group and recipients, and different otherwise', () => {
-    const id = queueIdOf('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']);
-    assert.equal(queueIdOf('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']), id);
-    assert.notEqual(queueIdOf('gateway-1.1.x', 0, ['a@x.example']), id);
-    assert.notEqual(queueIdOf('gateway-1.1.x', 1, ['a@x.example', 'b@x.example']), id);
-    assert.equal(queueIdOfFile(queueFileOf(id)), id);
+    const id = buildQueueId('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']);
+    assert.equal(buildQueueId('gateway-1.1.x', 0, ['a@x.example', 'b@x.example']), id);
+    assert.notEqual(buildQueueId('gateway-1.1.x', 0, ['a@x.example']), id);
+    assert.notEqual(buildQueueId('gateway-1.1.x', 1, ['a@x.example', 'b@x.example']), id);
+    assert.equal(parseQueueFileName(queueFileName(id)), id);
   });
 
   it('is never a path', () => {
     for (const name of ['../x.sgf', '.x.sgf', 'a/b.sgf', 'x.tmp', '.sgf', 'x\n.sgf']) {
-      assert.equal(queueIdOfFile(name), null, name);
+      assert.equal(parseQueueFileName(name), null, name);
     }
     const command = { command: 'delete', queueId: '../../etc/passwd', by: 'x' } as const;
-    assert.throws(() => dropQueueCommand(folder.layout, command, 0));
+    assert.throws(() => submitQueueCommand(folder.layout, command, 0));
   });
 });
 
@@ -144,12 +144,12 @@ describe('the listing', () => {
   });
 
   it('lists untried messages by ID, and omits delivered messages and damaged lines', async () => {
-    const [one, two] = [await folder.queue(), await folder.queue()];
+    const [first, second] = [await folder.queue(), await folder.queue()];
     const path = journalPath(folder.layout);
     rmSync(folder.layout.queueState, { recursive: true, force: true });
-    assert.deepEqual([...listQueue(folder.layout).fresh].sort(), [one, two].sort());
+    assert.deepEqual([...listQueue(folder.layout).fresh].sort(), [first, second].sort());
     mkdirSync(folder.layout.queueState);
-    writeFileSync(path, `{"gone":"${one}"}\nnot json\n{"queueId":"torn`);
-    assert.deepEqual(listQueue(folder.layout).fresh, [two]);
+    writeFileSync(path, `{"gone":"${first}"}\nnot json\n{"queueId":"torn`);
+    assert.deepEqual(listQueue(folder.layout).fresh, [second]);
   });
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { noteGarbage } from '#node/storage/spool/minor-gc.ts';
+import { trackGarbage } from '#node/storage/spool/minor-gc.ts';
 
 const PIECE_BYTES = 64 * 1024;
 const PIECES = 3200; // 200 MB.
@@ -22,6 +22,6 @@ function peakOf(after: () => void): number {
 }
 
 test('the garbage from processing a large message is collected while it is still small', () => {
-  const peak = peakOf(() => noteGarbage(PIECE_BYTES));
+  const peak = peakOf(() => trackGarbage(PIECE_BYTES));
   assert.ok(peak < PEAK_BYTES_MAX, `${peak} octets`);
 });

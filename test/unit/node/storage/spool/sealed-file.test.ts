@@ -41,11 +41,11 @@ function sealed(header: object, pieces: readonly Uint8Array[]): Buffer {
 
 function sealedLate(header: object, headerBytesMax: number, pieces: readonly Uint8Array[]): Buffer {
   const sealer = new Sealer(key.publicKey);
-  const at = sealer.beginLate(headerBytesMax);
+  const at = sealer.beginWithoutHeader(headerBytesMax);
   const out: Buffer[] = [];
   for (const piece of pieces) out.push(...sealer.push(piece));
   out.push(...sealer.end());
-  const front = Buffer.concat(sealer.front(header));
+  const front = Buffer.concat(sealer.sealHeader(header));
   assert.equal(front.length, at);
   return Buffer.concat([front, ...out]);
 }
@@ -66,7 +66,7 @@ const sealedLateIn100 = (header: object, pieces: readonly Uint8Array[]): Buffer 
   sealedLate(header, 100, pieces);
 
 function sealedWhole(header: object, pieces: readonly Uint8Array[]): Buffer {
-  const file = Buffer.concat(new Sealer(key.publicKey).whole(header, pieces));
+  const file = Buffer.concat(new Sealer(key.publicKey).sealAll(header, pieces));
   assert.equal(file.length % FILE_STEP_BYTES, 0);
   return file;
 }

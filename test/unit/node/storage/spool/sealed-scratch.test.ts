@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import * as fc from 'fast-check';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 const MIB = 1024 * 1024;
 let folder: string;
@@ -37,7 +37,7 @@ describe('a sealed scratch file', () => {
         fc.array(fc.tuple(fc.nat(5 * MIB), fc.nat(5 * MIB)), { minLength: 1, maxLength: 8 }),
         (sizeBytes, pieceBytes, ranges) => {
           const content = randomBytes(sizeBytes);
-          const scratch = sealedScratch(folder);
+          const scratch = createSealedScratch(folder);
           for (let at = 0; at < sizeBytes; at += pieceBytes) {
             const piece = Buffer.from(content.subarray(at, at + pieceBytes));
             scratch.write(piece);
@@ -63,7 +63,7 @@ describe('a sealed scratch file', () => {
   });
 
   it('frees its memory when it is closed, and then fails rather than return less', () => {
-    const scratch = sealedScratch(folder);
+    const scratch = createSealedScratch(folder);
     scratch.write(Buffer.alloc(MIB, 'x'));
     const octets = scratch.octets();
     const [first] = octets.chunks();
@@ -73,7 +73,11 @@ describe('a sealed scratch file', () => {
   });
 
   it('keeps the copies of a message with an attachment out of memory, unless asked to', () => {
-    const scratches = [sealedScratch(folder), sealedScratch(folder), sealedScratch(folder, 4 * MIB)];
+    const scratches = [
+      createSealedScratch(folder),
+      createSealedScratch(folder),
+      createSealedScratch(folder, 4 * MIB),
+    ];
     for (const scratch of scratches) scratch.write(Buffer.alloc(3 * MIB));
     const fileCount = openFiles().length;
     for (const scratch of scratches) scratch.close();
@@ -81,7 +85,7 @@ describe('a sealed scratch file', () => {
   });
 
   it('fails after it is closed, rather than read another file', () => {
-    const [closed, next] = [sealedScratch(folder), sealedScratch(folder)];
+    const [closed, next] = [createSealedScratch(folder), createSealedScratch(folder)];
     closed.write(Buffer.alloc(2 * MIB));
     const octets = closed.octets();
     closed.close();
@@ -91,7 +95,7 @@ describe('a sealed scratch file', () => {
   });
 
   it('has no name on disk, and its file reveals nothing', () => {
-    const scratch = sealedScratch(folder);
+    const scratch = createSealedScratch(folder);
     scratch.write(Buffer.from('canary '.repeat(700_000)));
     scratch.octets();
     assert.deepEqual(readdirSync(folder), []);
@@ -107,13 +111,13 @@ describe('a sealed scratch file', () => {
     setFlagsFromString('--expose_gc');
     const collect = runInNewContext('gc') as () => void;
     const half = (): Iterator<Uint8Array> => {
-      const scratch = sealedScratch(folder);
+      const scratch = createSealedScratch(folder);
       scratch.write(Buffer.alloc(5 * MIB, 'x'));
       return scratch.octets().chunks()[Symbol.iterator]();
     };
     let reader: Iterator<Uint8Array> | null = half();
     reader.next();
-    sealedScratch(folder).write(Buffer.alloc(5 * MIB)); // Abandoned halfway, as after an exception.
+    createSealedScratch(folder).write(Buffer.alloc(5 * MIB)); // Abandoned halfway, as after an exception.
     const untilOpen = async (count: number): Promise<void> => {
       for (let i = 0; i < 100 && openFiles().length > count; i++) {
         collect();

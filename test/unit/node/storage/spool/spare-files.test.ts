@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { FolderSync } from '#node/storage/spool/folder-sync.ts';
-import { type FileRecycler, fileRecycler, SpareFiles } from '#node/storage/spool/spare-files.ts';
+import { createFileRecycler, type FileRecycler, SpareFiles } from '#node/storage/spool/spare-files.ts';
 import { writeSynced } from '#node/storage/spool/synced-file.ts';
 
 let root: string;
@@ -33,7 +33,7 @@ beforeEach(async () => {
   ready = join(root, 'ready');
   spare = join(root, 'spare');
   mkdirSync(ready);
-  keeper = fileRecycler(spare);
+  keeper = createFileRecycler(spare);
   spares = new SpareFiles(spare);
   sync = await FolderSync.open(ready, spares);
 });
@@ -49,7 +49,7 @@ async function ended(name: string, sizeBytes: number): Promise<number> {
   const path = join(ready, name);
   writeFileSync(path, randomBytes(sizeBytes));
   const { ino } = statSync(path);
-  await keeper.end(path);
+  await keeper.recycle(path);
   return ino;
 }
 
@@ -98,7 +98,7 @@ describe('a spare file', () => {
     const octets = randomBytes(8192);
     writeFileSync(join(ready, 'a'), octets);
     linkSync(join(ready, 'a'), kept);
-    await keeper.end(join(ready, 'a'));
+    await keeper.recycle(join(ready, 'a'));
     await sync.sync();
     await written('b', randomBytes(8192));
     assert.ok(readFileSync(kept).equals(octets));
@@ -118,7 +118,7 @@ describe('finishing a message', () => {
     await ended('a', 1_000_000);
     assert.deepEqual(readdirSync(ready), []);
     assert.deepEqual(readdirSync(spare), []);
-    await keeper.end(join(ready, 'a'));
+    await keeper.recycle(join(ready, 'a'));
   });
 
   it('keeps a limited number of spares, and none from an earlier run', async () => {
@@ -126,7 +126,7 @@ describe('finishing a message', () => {
     assert.deepEqual(readdirSync(ready), []);
     assert.equal(readdirSync(spare).length, 1024);
     keeper.stop();
-    keeper = fileRecycler(spare);
+    keeper = createFileRecycler(spare);
     assert.deepEqual(readdirSync(spare), []);
   });
 
@@ -135,6 +135,6 @@ describe('finishing a message', () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'inside'), '');
     rmSync(spare, { recursive: true });
-    await assert.rejects(keeper.end(folder));
+    await assert.rejects(keeper.recycle(folder));
   });
 });

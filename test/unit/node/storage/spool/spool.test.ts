@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { MEMORY_BYTES_MAX } from '#node/storage/spool/incoming-mail.ts';
-import { newSpoolId, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
-import { type SpooledFile, spoolReader } from '#node/storage/spool/spool-reader.ts';
+import { newSpoolId, parseSpoolFileName } from '#node/storage/spool/spool-id.ts';
+import { createSpoolReader, type SpooledFile } from '#node/storage/spool/spool-reader.ts';
 import { SpoolError, SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import { type SpoolFolder, spoolFolder } from '../../../../support/node/mail/receive/running-receive.ts';
 
@@ -105,10 +105,10 @@ describe('the spool', () => {
   });
 
   it('reports when there is too little space, including for an announced message size', async () => {
-    assert.equal(writer.stateFor(0), 'ready');
-    assert.equal(writer.stateFor(Number.MAX_SAFE_INTEGER), 'full');
+    assert.equal(writer.getState(0), 'ready');
+    assert.equal(writer.getState(Number.MAX_SAFE_INTEGER), 'full');
     const greedy = await open(Number.MAX_SAFE_INTEGER);
-    assert.equal(greedy.stateFor(0), 'full');
+    assert.equal(greedy.getState(0), 'full');
     await greedy.close();
   });
 
@@ -138,26 +138,26 @@ describe('the spool', () => {
     mock.timers.enable({ apis: ['setTimeout'] }); // There is no second scan: new messages are announced by notification.
     const first = [await put(randomBytes(10), 10), await put(randomBytes(10), 10)];
     writeFileSync(join(folder.layout.spoolReady, 'no-mail.txt'), '');
-    const told: SpooledFile[] = [];
+    const notified: SpooledFile[] = [];
     let wake = (): void => {};
-    const reader = spoolReader(folder.layout, (mail) => {
-      told.push(mail);
+    const reader = createSpoolReader(folder.layout, (mail) => {
+      notified.push(mail);
       wake();
     });
     const until = async (count: number): Promise<void> => {
-      while (told.length < count) await new Promise<void>((resolve) => (wake = resolve));
+      while (notified.length < count) await new Promise<void>((resolve) => (wake = resolve));
     };
     await until(2);
     assert.deepEqual(
-      told.map((mail) => mail.spoolId),
+      notified.map((mail) => mail.spoolId),
       first.sort(),
     );
     const late = await put(randomBytes(10), 10);
     await until(3);
     const path = join(folder.layout.spoolReady, `${late}.sgf`);
-    assert.deepEqual(told.at(-1), { spoolId: late, path, sizeBytes: 4096, again: false });
+    assert.deepEqual(notified.at(-1), { spoolId: late, path, sizeBytes: 4096, isRetry: false });
     assert.deepEqual(
-      told.slice(0, 2).map((mail) => mail.again),
+      notified.slice(0, 2).map((mail) => mail.isRetry),
       [true, true],
     );
     reader.stop();
@@ -173,7 +173,7 @@ describe('the name of a spooled message', () => {
 
   it('is parsed strictly from file names', () => {
     const id = newSpoolId('gateway-1', 1, 0);
-    assert.equal(spoolIdOfFile(`${id}.sgf`), id);
+    assert.equal(parseSpoolFileName(`${id}.sgf`), id);
     for (const name of [
       id,
       `${id}.tmp`,
@@ -182,7 +182,7 @@ describe('the name of a spooled message', () => {
       '.sgf',
       `${id.toLowerCase()}.sgf`,
     ]) {
-      assert.equal(spoolIdOfFile(name), null, name);
+      assert.equal(parseSpoolFileName(name), null, name);
     }
   });
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { newLines } from '#node/storage/trace/journal-tail.ts';
+import { readNewLines } from '#node/storage/trace/journal-tail.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-tail-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -12,11 +12,11 @@ test("a journal is read in small chunks, and reading resumes exactly from each c
   const lines = Array.from({ length: 1500 }, (_, n) => `${n} ${'ä'.repeat(n === 700 ? 700_000 : n % 900)}`);
   writeFileSync(join(folder, 'x.jsonl'), `${lines.join('\n')}\ncut off`);
   let taken = 0;
-  for (const piece of newLines(folder, 'x', null)) {
+  for (const piece of readNewLines(folder, 'x', null)) {
     assert.ok(piece.lines.length <= 256);
     assert.deepEqual(piece.lines, lines.slice(taken, taken + piece.lines.length));
     taken += piece.lines.length;
-    const rest = [...newLines(folder, 'x', piece.checkpoint)].flatMap((next) => next.lines);
+    const rest = [...readNewLines(folder, 'x', piece.checkpoint)].flatMap((next) => next.lines);
     assert.deepEqual(rest, lines.slice(taken));
   }
   assert.equal(taken, lines.length);

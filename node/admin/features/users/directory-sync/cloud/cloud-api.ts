@@ -1,22 +1,22 @@
 /**
  * Calls a cloud directory's JSON API through `fetch`: obtains and renews the access token, waits when throttled, and
- * retries passing failures. Any other failure throws `CloudFailure` and ends the whole read, so a partial result is never
+ * retries transient failures. Any other failure throws `CloudFailure` and ends the whole read, so a partial result is never
  * used.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { Lock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { oneLine } from '#domain/users/cell-values.ts';
+import { toSingleLine } from '#domain/users/cell-values.ts';
 import type { ExchangeRequest, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 
-const REQUESTS_AT_ONCE = 4;
-const REQUEST_MS = 60_000;
+const CONCURRENT_REQUESTS_MAX = 4;
+const REQUEST_TIMEOUT_MS = 60_000;
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024; // A batch of twenty pages.
 const ATTEMPTS_MAX = 7; // The pauses add up to 63 seconds, and Google's quota is per minute.
-const CONNECTIONS_MAX = 3; // Attempts that get no response at all.
+const FAILED_CONNECTIONS_MAX = 3; // Attempts that get no response at all.
 const PAUSE_MS_MAX = 3 * MINUTE_MS; // Other directories wait for this one. A longer pause ends the read.
 const READ_MS_MAX = 60 * MINUTE_MS;
 const RENEW_EARLY_MS = 5 * MINUTE_MS;
@@ -25,12 +25,12 @@ export type CloudFinding = 'sign-in' | 'secret-expired' | 'permission' | 'thrott
 
 export class CloudFailure extends Error {
   /** The network failure, if there was no response. */
-  readonly why: CloudFinding | FetchFailure;
+  readonly reason: CloudFinding | FetchFailure;
   readonly retryAtMs: number | undefined;
 
-  constructor(why: CloudFinding | FetchFailure, message: string, retryAtMs?: number) {
+  constructor(reason: CloudFinding | FetchFailure, message: string, retryAtMs?: number) {
     super(message);
-    this.why = why;
+    this.reason = reason;
     this.retryAtMs = retryAtMs;
   }
 }
@@ -48,7 +48,7 @@ export interface ApiResponse {
   readonly body: unknown;
 }
 
-/** What differs between the providers. */
+/** The provider-specific parts of the protocol. */
 export interface CloudProtocol {
   readonly apiUrl: string;
   readonly tokenUrl: string;
@@ -64,7 +64,7 @@ export interface CloudApi {
   /** `url` is absolute, or a path. Returns status 200 or an `expected` one; anything else throws. */
   call(url: string, options?: { body?: object; expected?: readonly number[] }): Promise<ApiResponse>;
   /** Delays all further calls as a `Retry-After` field asks. */
-  holdOff(retryAfter: string | undefined): void;
+  backOff(retryAfter: string | undefined): void;
   /** Fails the calls that are still waiting. */
   close(): void;
 }
@@ -90,16 +90,17 @@ const isThrottled = ({ status, body }: ApiResponse): boolean =>
     ));
 
 /** The provider's text is untrusted, and ends up in alerts. */
-export const quoted = (text: string): string => oneLine(text.split(/[\r\n]| Trace ID:/)[0]!).slice(0, 200);
+export const sanitiseProviderText = (text: string): string =>
+  toSingleLine(text.split(/[\r\n]| Trace ID:/)[0]!).slice(0, 200);
 
-export function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
+export function parseApiResponse<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body);
   if (result.success) return result.data;
   const path = result.error.issues[0]?.path.join('.');
   throw new CloudFailure('other', `the response is not in the expected format${path ? ` (${path})` : ''}`);
 }
 
-function jsonOf(bytes: Uint8Array): unknown {
+function parseJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch {
@@ -114,20 +115,20 @@ export interface CloudApiOptions {
   readonly retries: boolean;
 }
 
-/** Serves one read. */
-export function cloudApi(
+/** Creates a client for one read of the directory. */
+export function createCloudApi(
   { fetch, nowMs, pause = sleep }: CloudPorts,
   protocol: CloudProtocol,
   { authority, retries }: CloudApiOptions,
 ): CloudApi {
   const deadlineMs = nowMs() + READ_MS_MAX;
-  const limited = concurrencyLimit(REQUESTS_AT_ONCE);
+  const limitConcurrency = concurrencyLimit(CONCURRENT_REQUESTS_MAX);
   const tokenLock = new Lock();
   let paused: Promise<unknown> = Promise.resolve();
   let token: { readonly text: string; readonly renewAtMs: number } | null = null;
   let isClosed = false;
 
-  function holdOff(retryAfter: string | undefined, attempt = 1): void {
+  function backOff(retryAfter: string | undefined, attempt = 1): void {
     const retryAtMs = parseRetryAfter(retryAfter, nowMs());
     const ms = retryAtMs === null ? 1000 * 2 ** (attempt - 1) : Math.max(0, retryAtMs - nowMs());
     if (ms > PAUSE_MS_MAX) {
@@ -141,35 +142,35 @@ export function cloudApi(
 
   /** `request` is built for each attempt, because a token or an assertion may expire during a pause. */
   async function send(url: string, request: () => Promise<Request>): Promise<ApiResponse> {
-    let unanswered = 0;
+    let failedConnections = 0;
     for (let attempt = 1; ; attempt += 1) {
       await paused;
       if (isClosed) throw new CloudFailure('other', 'the read has ended');
       if (nowMs() > deadlineMs)
         throw new CloudFailure('other', 'reading took more than an hour: set a filter');
       const result = await fetch.exchange({
-        ...{ url, redirects: 'none', timeoutMs: REQUEST_MS, bytesMax: RESPONSE_BYTES_MAX },
+        ...{ url, redirects: 'none', timeoutMs: REQUEST_TIMEOUT_MS, bytesMax: RESPONSE_BYTES_MAX },
         ...(authority !== null && { trust: authority }),
         ...(await request()),
       });
       if (result.kind !== 'ok') {
-        const mayPass = result.kind === 'timeout' || result.kind === 'failed';
-        unanswered += 1;
-        if (!retries || !mayPass || unanswered >= CONNECTIONS_MAX)
+        const isTransient = result.kind === 'timeout' || result.kind === 'failed';
+        failedConnections += 1;
+        if (!retries || !isTransient || failedConnections >= FAILED_CONNECTIONS_MAX)
           throw new CloudFailure(result, `${new URL(url).host}: ${result.detail}`);
-        holdOff(undefined, attempt);
+        backOff(undefined, attempt);
         continue;
       }
-      const response = { status: result.status, body: jsonOf(result.bytes) };
+      const response = { status: result.status, body: parseJson(result.bytes) };
       const isLast = !retries || attempt >= ATTEMPTS_MAX;
       if (isThrottled(response)) {
         if (isLast) throw new CloudFailure('throttled', 'the provider is throttling requests');
       } else if (response.status < 500 || isLast) return response;
-      holdOff(result.headers['retry-after']?.[0], attempt);
+      backOff(result.headers['retry-after']?.[0], attempt);
     }
   }
 
-  const accessToken = (): Promise<string> =>
+  const getAccessToken = (): Promise<string> =>
     tokenLock.run(async () => {
       if (token && nowMs() < token.renewAtMs) return token.text;
       const { status, body } = await send(protocol.tokenUrl, async () => ({
@@ -182,7 +183,7 @@ export function cloudApi(
         if (refusal) throw protocol.signInFailure(refusal.error, refusal.error_description);
         throw new CloudFailure('other', `${new URL(protocol.tokenUrl).host}: status ${status}`);
       }
-      const { access_token: text, expires_in: seconds } = parsed(tokenSchema, body);
+      const { access_token: text, expires_in: seconds } = parseApiResponse(tokenSchema, body);
       token = { text, renewAtMs: nowMs() + Math.max(seconds * 1000 - RENEW_EARLY_MS, seconds * 500) };
       return text;
     });
@@ -191,10 +192,10 @@ export function cloudApi(
     const url = URL.parse(link, protocol.apiUrl);
     if (url?.origin !== protocol.apiUrl)
       throw new CloudFailure('other', 'the link to the next page leads to another server');
-    let used = '';
+    let usedToken = '';
     const request = async (): Promise<Request> => {
-      used = await accessToken();
-      const headers = { authorization: `Bearer ${used}`, accept: 'application/json' };
+      usedToken = await getAccessToken();
+      const headers = { authorization: `Bearer ${usedToken}`, accept: 'application/json' };
       if (body === undefined) return { method: 'GET', headers };
       const json = Buffer.from(JSON.stringify(body));
       return { method: 'POST', headers: { ...headers, 'content-type': 'application/json' }, body: json };
@@ -202,20 +203,20 @@ export function cloudApi(
     let response = await send(url.href, request);
     // A token can be revoked before it expires.
     if (response.status === 401) {
-      if (token?.text === used) token = null;
+      if (token?.text === usedToken) token = null;
       response = await send(url.href, request);
     }
     const { status } = response;
     if (status === 200 || expected.includes(status)) return response;
-    const message = quoted(apiErrorSchema.safeParse(response.body).data?.error.message ?? '');
+    const message = sanitiseProviderText(apiErrorSchema.safeParse(response.body).data?.error.message ?? '');
     const detail = `status ${status} for ${url.pathname}${message && `: ${message}`}`;
     if (status !== 401 && status !== 403) throw new CloudFailure('other', detail);
     throw new CloudFailure('permission', `access is denied: ${protocol.permissions} (${detail})`);
   };
 
   return {
-    holdOff,
-    call: (url, options) => limited(() => call(url, options)),
+    backOff,
+    call: (url, options) => limitConcurrency(() => call(url, options)),
     close() {
       isClosed = true;
     },
@@ -230,8 +231,8 @@ export interface Page<T> {
   readonly next: string | undefined;
 }
 
-/** Reads on from `first` to the last page. A page may be empty without being the last. */
-export async function allPages<T>(first: Page<T>, read: (url: string) => Promise<Page<T>>): Promise<T[]> {
+/** Reads from `first` to the last page. A page may be empty without being the last. */
+export async function readAllPages<T>(first: Page<T>, read: (url: string) => Promise<Page<T>>): Promise<T[]> {
   const items = [...first.items];
   const seen = new Set<string>();
   for (let { next } = first; next !== undefined; ) {

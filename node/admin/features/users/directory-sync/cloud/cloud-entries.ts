@@ -1,5 +1,5 @@
 /** Presents a cloud directory's users and groups as Active Directory would, so that one sync serves both. Pure. */
-import { oneLine } from '#domain/users/cell-values.ts';
+import { toSingleLine } from '#domain/users/cell-values.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 
@@ -44,16 +44,19 @@ export interface CloudContents {
 const ACCOUNT_DISABLED = 514;
 
 /** RFC 4514 §2.4, and the characters that lists treat as separators. */
-const escaped = (value: string): string =>
-  oneLine(value).replace(/[,+"\\<>;=#|@]/g, (sign) => `\\${sign.charCodeAt(0).toString(16)}`);
+const escapeDnValue = (value: string): string =>
+  toSingleLine(value).replace(/[,+"\\<>;=#|@]/g, (character) => `\\${character.charCodeAt(0).toString(16)}`);
 
-const userDn = ({ id }: CloudUser): string => `CN=${escaped(id)},OU=Users,DC=cloud`;
-const groupDn = ({ id, name }: CloudGroup): string => `CN=${escaped(name ?? '')},OU=${escaped(id)},DC=cloud`;
+const userDn = ({ id }: CloudUser): string => `CN=${escapeDnValue(id)},OU=Users,DC=cloud`;
+const groupDn = ({ id, name }: CloudGroup): string =>
+  `CN=${escapeDnValue(name ?? '')},OU=${escapeDnValue(id)},DC=cloud`;
 
-function entryOf(dn: string, addresses: readonly string[], values: Record<string, unknown>): DirectoryEntry {
+function toEntry(dn: string, addresses: readonly string[], values: Record<string, unknown>): DirectoryEntry {
   const proxyAddresses = addresses.map((address, index) => `${index === 0 ? 'SMTP' : 'smtp'}:${address}`);
   const attributes = Object.entries({ ...values, proxyAddresses }).flatMap(([name, value]) => {
-    const texts = [value].flat().filter((one) => typeof one === 'number' || (typeof one === 'string' && one));
+    const texts = [value]
+      .flat()
+      .filter((item) => typeof item === 'number' || (typeof item === 'string' && item));
     return texts.length === 0 ? [] : [[name.toLowerCase(), texts.map((text) => Buffer.from(String(text)))]];
   });
   return { dn, attributes: Object.fromEntries(attributes) };
@@ -61,16 +64,16 @@ function entryOf(dn: string, addresses: readonly string[], values: Record<string
 
 /** Lists keep users and groups under one kind of key, so the members of a group named `jo@example.org` would get Jo's groups. */
 function withDistinctName(group: CloudGroup): CloudGroup {
-  const key = entryKey(oneLine(group.name ?? ''));
+  const key = entryKey(toSingleLine(group.name ?? ''));
   const isForeignAddress = /@\S+\.\S+$/.test(key) && !group.addresses.map(entryKey).includes(key);
   return isForeignAddress ? { ...group, name: `${group.name} (group)` } : group;
 }
 
 /** `sameNames` lists the names that several groups have. Rules cannot tell such groups apart. */
-export function cloudEntries({ users, groups }: CloudContents) {
+export function toDirectoryEntries({ users, groups }: CloudContents) {
   const usersById = new Map(users.map((user) => [user.id, user]));
   const groupsById = new Map(groups.map((group) => [group.id, withDistinctName(group)]));
-  const nameKey = ({ name }: CloudGroup): string => entryKey(oneLine(name ?? ''));
+  const nameKey = ({ name }: CloudGroup): string => entryKey(toSingleLine(name ?? ''));
   const named = [...groupsById.values()].filter((group) => nameKey(group) !== '');
   const byName = Map.groupBy(named, nameKey);
   // Lists refer to a nested group by name. If that could mean another group or a user, its members take its place.
@@ -92,50 +95,50 @@ export function cloudEntries({ users, groups }: CloudContents) {
         addresses.push(...nested.addresses);
       }
     }
-    return entryOf(groupDn(group), addresses, { member: dns });
+    return toEntry(groupDn(group), addresses, { member: dns });
   });
-  const people = [...usersById.values()]
+  const userEntries = [...usersById.values()]
     .filter((user) => user.state !== 'external' || inGroups.has(user))
     .map((user) =>
-      entryOf(userDn(user), user.addresses, {
+      toEntry(userDn(user), user.addresses, {
         ...user.attributes,
         ...{ entryUUID: user.id, displayName: user.name },
         userAccountControl: user.state === 'active' ? null : ACCOUNT_DISABLED,
       }),
     );
   const sameNames = [...byName.values()].flatMap(([first, second]) => (second ? [first!.name!] : []));
-  return { people, groups: groupEntries, sameNames };
+  return { people: userEntries, groups: groupEntries, sameNames };
 }
 
 export interface Member {
   readonly id: string;
   readonly isGroup: boolean;
-  /** Set if it may be a contact or an outsider, whom the list of users does not contain. */
+  /** Set if it may be a contact or an external member, whom the list of users does not contain. */
   readonly address?: string | undefined;
 }
 
 /** Adds the members to `listed`, and the groups nested in them that a filter left out, whose members would be lost. */
 export async function withMembers(
   listed: readonly Omit<CloudGroup, 'members'>[],
-  read: (ids: readonly string[]) => Promise<readonly (readonly Member[])[]>,
-): Promise<{ groups: CloudGroup[]; outsiders: CloudUser[] }> {
+  readMembers: (ids: readonly string[]) => Promise<readonly (readonly Member[])[]>,
+): Promise<{ groups: CloudGroup[]; externalMembers: CloudUser[] }> {
   const groups: CloudGroup[] = [];
-  const outsiders = new Map<string, CloudUser>();
+  const externalMembers = new Map<string, CloudUser>();
   const seen = new Set(listed.map(({ id }) => id));
   for (let level = listed; level.length > 0; ) {
-    const found = await read(level.map(({ id }) => id));
+    const memberLists = await readMembers(level.map(({ id }) => id));
     const nested: Omit<CloudGroup, 'members'>[] = [];
     for (const [index, group] of level.entries()) {
-      const members = found[index] ?? [];
+      const members = memberLists[index] ?? [];
       groups.push({ ...group, members: members.map(({ id }) => id) });
       for (const { id, isGroup, address } of members) {
         if (isGroup && !seen.has(id)) nested.push({ id, name: null, addresses: [] });
         if (isGroup) seen.add(id);
-        else if (address && !outsiders.has(id))
-          outsiders.set(id, { id, name: '', addresses: [address], state: 'external', attributes: {} });
+        else if (address && !externalMembers.has(id))
+          externalMembers.set(id, { id, name: '', addresses: [address], state: 'external', attributes: {} });
       }
     }
     level = nested;
   }
-  return { groups, outsiders: [...outsiders.values()] };
+  return { groups, externalMembers: [...externalMembers.values()] };
 }

@@ -7,9 +7,9 @@ import { CloudFailure } from './cloud-api.ts';
 const SECRET_BYTES_MAX = 20_000; // The most that `keys` seals.
 const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
-const unusable = (message: string): CloudFailure => new CloudFailure('sign-in', message);
+const invalidSecret = (message: string): CloudFailure => new CloudFailure('sign-in', message);
 
-function attempt<T>(read: () => T): T | null {
+function tryOrNull<T>(read: () => T): T | null {
   try {
     return read();
   } catch {
@@ -17,24 +17,24 @@ function attempt<T>(read: () => T): T | null {
   }
 }
 
-function rsaKeyIn(pem: string): KeyObject | null {
-  const key = attempt(() => createPrivateKey(pem));
+function parseRsaKey(pem: string): KeyObject | null {
+  const key = tryOrNull(() => createPrivateKey(pem));
   return key?.asymmetricKeyType === 'rsa' ? key : null;
 }
 
 export type EntraCredential =
   { readonly clientSecret: string } | { readonly certificate: X509Certificate; readonly key: KeyObject };
 
-export function entraCredential(secret: string): EntraCredential {
+export function parseEntraCredential(secret: string): EntraCredential {
   const text = secret.trim();
-  if (GUID.test(text)) throw unusable('This is the ID of the client secret. Enter its value instead.');
+  if (GUID.test(text)) throw invalidSecret('This is the ID of the client secret. Enter its value instead.');
   if (/^[\x21-\x7e]+$/.test(text)) return { clientSecret: text };
-  const key = rsaKeyIn(text);
+  const key = parseRsaKey(text);
   const certificate = (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [])
-    .map((pem) => attempt(() => new X509Certificate(pem)))
-    .find((one) => key && one?.checkPrivateKey(key));
+    .map((pem) => tryOrNull(() => new X509Certificate(pem)))
+    .find((candidate) => key && candidate?.checkPrivateKey(key));
   if (key && certificate) return { certificate, key };
-  throw unusable(
+  throw invalidSecret(
     'Enter the value of a client secret, or a PEM file with a certificate and its unencrypted RSA key.',
   );
 }
@@ -46,17 +46,17 @@ const keyFileSchema = z.object({
 });
 
 /** The file's `token_uri` is ignored: only the directory's settings say where an assertion is sent. */
-export function googleCredential(secret: string) {
-  const file = attempt(() => keyFileSchema.parse(JSON.parse(secret.trim())));
-  const key = file && rsaKeyIn(file.private_key);
-  if (!file || !key) throw unusable('This is not the JSON key of a Google service account.');
+export function parseGoogleCredential(secret: string) {
+  const file = tryOrNull(() => keyFileSchema.parse(JSON.parse(secret.trim())));
+  const key = file && parseRsaKey(file.private_key);
+  if (!file || !key) throw invalidSecret('This is not the JSON key of a Google service account.');
   return { account: file.client_email, keyId: file.private_key_id, key };
 }
 
 /** Throws `CloudFailure` unless the plaintext secret is usable. Returns the day on which it expires, if that is known. */
 export function checkSecret({ provider, secret, expiresOn }: CloudDirectory): string | null {
-  if (Buffer.byteLength(secret) > SECRET_BYTES_MAX) throw unusable('The secret is larger than 20 kB.');
-  const credential = provider === 'entra' ? entraCredential(secret) : googleCredential(secret);
+  if (Buffer.byteLength(secret) > SECRET_BYTES_MAX) throw invalidSecret('The secret is larger than 20 kB.');
+  const credential = provider === 'entra' ? parseEntraCredential(secret) : parseGoogleCredential(secret);
   return 'certificate' in credential
     ? credential.certificate.validToDate.toISOString().slice(0, 10)
     : expiresOn;
@@ -65,7 +65,7 @@ export function checkSecret({ provider, secret, expiresOn }: CloudDirectory): st
 const ASSERTION_SECONDS = 600;
 
 /** A JSON Web Token that is valid for ten minutes. */
-export function assertion(
+export function signAssertion(
   key: KeyObject,
   header: { readonly alg: 'RS256' | 'PS256' } & Record<string, string | undefined>,
   claims: object,

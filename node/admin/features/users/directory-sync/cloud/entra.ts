@@ -1,16 +1,16 @@
 /** Reads users and groups from Microsoft Entra ID, through Microsoft Graph v1.0 and the client credentials grant. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { type CloudDirectory, endpointsOf } from '#domain/users/cloud-directory.ts';
+import { type CloudDirectory, resolveEndpoints } from '#domain/users/cloud-directory.ts';
 import {
   type ApiResponse,
-  allPages,
   type CloudApi,
   CloudFailure,
   type CloudProtocol,
   type Page,
-  parsed,
-  quoted,
+  parseApiResponse,
+  readAllPages,
+  sanitiseProviderText,
 } from './cloud-api.ts';
 import {
   type CloudContents,
@@ -19,13 +19,13 @@ import {
   type Member,
   withMembers,
 } from './cloud-entries.ts';
-import { assertion, entraCredential } from './credentials.ts';
+import { parseEntraCredential, signAssertion } from './credentials.ts';
 
 type Entra = Extract<CloudDirectory, { provider: 'entra' }>;
 
 const PAGE_SIZE = 999;
 const BATCH_SIZE = 20;
-const PROBES = 5;
+const PROBE_ACCOUNTS = 5;
 const PERMISSIONS =
   'grant the application permissions User.Read.All and GroupMember.Read.All, with admin consent';
 
@@ -42,25 +42,30 @@ const SIGN_IN_CAUSES: Readonly<Record<string, string>> = {
 
 /** `cloud.secret` is plaintext. */
 export function entraProtocol(cloud: Entra): CloudProtocol {
-  const { signInUrl, apiUrl } = endpointsOf(cloud);
+  const { signInUrl, apiUrl } = resolveEndpoints(cloud);
   const { tenant, clientId } = cloud;
   const tokenUrl = `${signInUrl}/${tenant}/oauth2/v2.0/token`;
-  const credential = entraCredential(cloud.secret);
-  const proof = (nowMs: number): Record<string, string> => {
+  const credential = parseEntraCredential(cloud.secret);
+  const clientAuthentication = (nowMs: number): Record<string, string> => {
     if ('clientSecret' in credential) return { client_secret: credential.clientSecret };
     const thumbprint = createHash('sha256').update(credential.certificate.raw).digest('base64url');
     const nbf = Math.floor(nowMs / 1000);
     const claims = { aud: tokenUrl, iss: clientId, sub: clientId, jti: randomUUID(), nbf };
     return {
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-      client_assertion: assertion(credential.key, { alg: 'PS256', 'x5t#S256': thumbprint }, claims, nowMs),
+      client_assertion: signAssertion(
+        credential.key,
+        { alg: 'PS256', 'x5t#S256': thumbprint },
+        claims,
+        nowMs,
+      ),
     };
   };
   return {
     ...{ apiUrl, tokenUrl, permissions: PERMISSIONS },
     grant: (nowMs) => ({
       ...{ grant_type: 'client_credentials', client_id: clientId, scope: `${apiUrl}/.default` },
-      ...proof(nowMs),
+      ...clientAuthentication(nowMs),
     }),
     signInFailure(error, description) {
       const code = /^AADSTS(\d+)/.exec(description)?.[1] ?? '';
@@ -72,7 +77,7 @@ export function entraProtocol(cloud: Entra): CloudProtocol {
       const cause = SIGN_IN_CAUSES[code];
       return new CloudFailure(
         'sign-in',
-        cause ? `${cause} (AADSTS${code})` : `sign-in failed: ${quoted(description || error)}`,
+        cause ? `${cause} (AADSTS${code})` : `sign-in failed: ${sanitiseProviderText(description || error)}`,
       );
     },
   };
@@ -90,13 +95,13 @@ const PROPERTIES = new Map([
 ]);
 
 const text = z.string().nullish();
-const addressed = { id: z.string().min(1), mail: text, proxyAddresses: z.array(z.string()).nullish() };
+const addressFields = { id: z.string().min(1), mail: text, proxyAddresses: z.array(z.string()).nullish() };
 const userSchema = z.looseObject({
-  ...{ ...addressed, displayName: text, userType: text, accountEnabled: z.boolean().nullish() },
+  ...{ ...addressFields, displayName: text, userType: text, accountEnabled: z.boolean().nullish() },
   onPremisesExtensionAttributes: z.record(z.string(), z.unknown()).nullish(),
   employeeOrgData: z.object({ division: text, costCenter: text }).nullish(),
 });
-const groupSchema = z.object({ ...addressed, displayName: text, visibility: text });
+const groupSchema = z.object({ ...addressFields, displayName: text, visibility: text });
 const memberSchema = z.object({ id: z.string().min(1), '@odata.type': z.string(), mail: text });
 // Graph's reference shows the purpose both as a string and as an object.
 const mailboxSchema = z.object({
@@ -113,19 +118,20 @@ const batchSchema = z.object({
   ),
 });
 
-function pager<T>(api: CloudApi, item: z.ZodType<T>, isSample: boolean) {
+function createPager<T>(api: CloudApi, item: z.ZodType<T>, isSample: boolean) {
   const schema = z.object({ value: z.array(item), '@odata.nextLink': text });
-  const pageOf = ({ body }: ApiResponse): Page<T> => {
-    const page = parsed(schema, body);
+  const toPage = ({ body }: ApiResponse): Page<T> => {
+    const page = parseApiResponse(schema, body);
     return { items: page.value, next: isSample ? undefined : (page['@odata.nextLink'] ?? undefined) };
   };
-  return (first: ApiResponse): Promise<T[]> => allPages(pageOf(first), (url) => api.call(url).then(pageOf));
+  return (first: ApiResponse): Promise<T[]> =>
+    readAllPages(toPage(first), (url) => api.call(url).then(toPage));
 }
 
 /** `SMTP:` marks the primary address. The sign-in name is never used, since it may merely look like an address. */
-function addressesOf({ mail, proxyAddresses }: z.infer<typeof groupSchema>): string[] {
+function collectAddresses({ mail, proxyAddresses }: z.infer<typeof groupSchema>): string[] {
   const withPrefix = (prefix: string): string[] =>
-    (proxyAddresses ?? []).flatMap((one) => (one.startsWith(prefix) ? [one.slice(prefix.length)] : []));
+    (proxyAddresses ?? []).flatMap((item) => (item.startsWith(prefix) ? [item.slice(prefix.length)] : []));
   return [...new Set([...withPrefix('SMTP:'), ...(mail ? [mail] : []), ...withPrefix('smtp:')])];
 }
 
@@ -139,27 +145,38 @@ async function getAll<T>(
   const getBatch = async (from: number): Promise<T[]> => {
     const requests = paths
       .slice(from, from + BATCH_SIZE)
-      .map((url, n) => ({ id: `${n}`, method: 'GET', url }));
-    const { responses } = parsed(batchSchema, (await api.call('/v1.0/$batch', { body: { requests } })).body);
+      .map((url, offset) => ({ id: `${offset}`, method: 'GET', url }));
+    const { responses } = parseApiResponse(
+      batchSchema,
+      (await api.call('/v1.0/$batch', { body: { requests } })).body,
+    );
     for (const { status, headers } of responses) {
       const [, retryAfter] =
         Object.entries(headers ?? {}).find(([name]) => /^retry-after$/i.test(name)) ?? [];
-      if (status === 429 || retryAfter !== undefined) api.holdOff(retryAfter);
+      if (status === 429 || retryAfter !== undefined) api.backOff(retryAfter);
     }
     return Promise.all(
-      requests.map(async ({ id, url }, n) => {
+      requests.map(async ({ id, url }, offset) => {
         const { status = 500, body } = responses.find((response) => response.id === id) ?? {};
         const isFinal = status === 200 || (status < 500 && expected.includes(status));
-        return read(isFinal ? { status, body } : await api.call(`/v1.0${url}`, { expected }), from + n);
+        return read(isFinal ? { status, body } : await api.call(`/v1.0${url}`, { expected }), from + offset);
       }),
     );
   };
-  const starts = Array.from({ length: Math.ceil(paths.length / BATCH_SIZE) }, (_, n) => n * BATCH_SIZE);
+  const starts = Array.from(
+    { length: Math.ceil(paths.length / BATCH_SIZE) },
+    (_, offset) => offset * BATCH_SIZE,
+  );
   return (await Promise.all(starts.map(getBatch))).flat();
 }
 
-const listPath = (what: string, properties: readonly string[], filter: string, size = PAGE_SIZE): string =>
-  `/v1.0/${what}?$select=${[...new Set(properties)].join(',')}&$top=${size}` +
+const listPath = (
+  resource: string,
+  properties: readonly string[],
+  filter: string,
+  size = PAGE_SIZE,
+): string =>
+  `/v1.0/${resource}?$select=${[...new Set(properties)].join(',')}&$top=${size}` +
   (filter && `&$filter=${encodeURIComponent(filter)}`);
 
 async function readUsers(
@@ -174,23 +191,23 @@ async function readUsers(
   const attributes = Object.entries({ ...Object.fromEntries(additional), ...ATTRIBUTES });
   const properties = [...Object.keys(userSchema.shape), ...attributes.map(([, property]) => property)];
   const first = await api.call(listPath('users', properties, peopleFilter));
-  const users = await pager(api, userSchema, sampleSize !== undefined)(first);
+  const users = await createPager(api, userSchema, sampleSize !== undefined)(first);
   // With only User.ReadBasic.All, Graph omits the state instead of refusing.
   if (users.length > 0 && users.every(({ accountEnabled }) => typeof accountEnabled !== 'boolean'))
     throw new CloudFailure('permission', `the state of the accounts is not visible: ${PERMISSIONS}`);
   return users.flatMap((user): CloudUser[] => {
-    const addresses = addressesOf(user);
+    const addresses = collectAddresses(user);
     if (addresses.length === 0) return [];
     const state =
       user.userType === 'Guest' ? 'external' : user.accountEnabled === false ? 'disabled' : 'active';
     const byLowerCase = new Map(Object.entries(user).map(([name, value]) => [name.toLowerCase(), value]));
     const values = attributes.map(([name, property]) => [name, byLowerCase.get(property.toLowerCase())]);
-    const all = {
+    const allAttributes = {
       ...user.onPremisesExtensionAttributes,
       ...user.employeeOrgData,
       ...Object.fromEntries(values),
     };
-    return [{ id: user.id, name: user.displayName ?? '', addresses, state, attributes: all }];
+    return [{ id: user.id, name: user.displayName ?? '', addresses, state, attributes: allAttributes }];
   });
 }
 
@@ -201,8 +218,10 @@ const MAILBOXES_IN_USE = ['shared', 'room', 'equipment', 'linked'];
 async function withSharedMailboxes(api: CloudApi, users: readonly CloudUser[]) {
   const disabled = users.filter(({ state }) => state === 'disabled');
   // A few other accounts show whether a refusal concerns one mailbox or all. A tenant without Exchange Online gets 401.
-  const asked = [...disabled, ...users.filter(({ state }) => state === 'active').slice(0, PROBES)];
-  const paths = asked.map(({ id }) => `/users/${encodeURIComponent(id)}/mailboxSettings?$select=userPurpose`);
+  const queried = [...disabled, ...users.filter(({ state }) => state === 'active').slice(0, PROBE_ACCOUNTS)];
+  const paths = queried.map(
+    ({ id }) => `/users/${encodeURIComponent(id)}/mailboxSettings?$select=userPurpose`,
+  );
   const responses = await getAll(api, paths, [401, 403, 404, 500, 502, 503, 504], (response) => response);
   const statuses = new Set(responses.map(({ status }) => status));
   if ((statuses.has(401) || statuses.has(403)) && !statuses.has(200))
@@ -215,41 +234,50 @@ async function withSharedMailboxes(api: CloudApi, users: readonly CloudUser[]) {
   for (const [index, user] of disabled.entries()) {
     const { status, body } = responses[index]!;
     if (status === 404) continue;
-    const purpose = status === 200 ? parsed(mailboxSchema, body).userPurpose : null;
+    const purpose = status === 200 ? parseApiResponse(mailboxSchema, body).userPurpose : null;
     if (!purpose) unknownMailboxes.push(user);
     else if (MAILBOXES_IN_USE.includes(purpose)) inUse.add(user);
   }
-  const all = users.map((user): CloudUser => (inUse.has(user) ? { ...user, state: 'active' } : user));
-  return { users: all, unknownMailboxes };
+  const updatedUsers = users.map(
+    (user): CloudUser => (inUse.has(user) ? { ...user, state: 'active' } : user),
+  );
+  return { users: updatedUsers, unknownMailboxes };
 }
 
 async function readGroups(api: CloudApi, { groupsFilter, sampleSize }: CloudQuery) {
   const isSample = sampleSize !== undefined;
   const first = await api.call(listPath('groups', Object.keys(groupSchema.shape), groupsFilter, sampleSize));
-  const listed = await pager(api, groupSchema, isSample)(first);
+  const listed = await createPager(api, groupSchema, isSample)(first);
   const hidden = new Map(
-    listed.filter((one) => one.visibility?.toLowerCase() === 'hiddenmembership').map((one) => [one.id, one]),
+    listed
+      .filter((item) => item.visibility?.toLowerCase() === 'hiddenmembership')
+      .map((item) => [item.id, item]),
   );
   const hiddenGroups: string[] = [];
-  const allMembers = pager(api, memberSchema, isSample);
-  const membersOf = async (id: string, response: ApiResponse): Promise<Member[]> => {
+  const readAllMembers = createPager(api, memberSchema, isSample);
+  const readMembers = async (id: string, response: ApiResponse): Promise<Member[]> => {
     if (response.status === 403 && !hidden.has(id))
       throw new CloudFailure('permission', `the members of a group are not visible: ${PERMISSIONS}`);
     // With 404, the group has been deleted since it was listed.
-    const members = response.status === 200 ? await allMembers(response) : [];
+    const members = response.status === 200 ? await readAllMembers(response) : [];
     if (members.length === 0 && hidden.has(id)) hiddenGroups.push(hidden.get(id)?.displayName ?? id);
     return members.map(({ id, mail, '@odata.type': type }) => ({
       ...{ id, isGroup: type === '#microsoft.graph.group' },
       address: (type === '#microsoft.graph.orgContact' && mail) || undefined,
     }));
   };
-  const pathOf = (id: string): string =>
+  const membersPath = (id: string): string =>
     `/groups/${encodeURIComponent(id)}/members?$select=id,mail&$top=${sampleSize ?? PAGE_SIZE}`;
-  const found = await withMembers(
-    listed.map((group) => ({ id: group.id, name: group.displayName ?? null, addresses: addressesOf(group) })),
-    (ids) => getAll(api, ids.map(pathOf), [403, 404], (response, index) => membersOf(ids[index]!, response)),
+  const result = await withMembers(
+    listed.map((group) => ({
+      id: group.id,
+      name: group.displayName ?? null,
+      addresses: collectAddresses(group),
+    })),
+    (ids) =>
+      getAll(api, ids.map(membersPath), [403, 404], (response, index) => readMembers(ids[index]!, response)),
   );
-  return { ...found, hiddenGroups };
+  return { ...result, hiddenGroups };
 }
 
 export async function readEntra(api: CloudApi, cloud: Entra, query: CloudQuery): Promise<CloudContents> {
@@ -257,6 +285,6 @@ export async function readEntra(api: CloudApi, cloud: Entra, query: CloudQuery):
   const { users, unknownMailboxes } = cloud.readsMailboxes
     ? await withSharedMailboxes(api, accounts)
     : { users: accounts, unknownMailboxes: [] };
-  const { groups, outsiders, hiddenGroups } = await readGroups(api, query);
-  return { users: [...outsiders, ...users], groups, hiddenGroups, unknownMailboxes };
+  const { groups, externalMembers, hiddenGroups } = await readGroups(api, query);
+  return { users: [...externalMembers, ...users], groups, hiddenGroups, unknownMailboxes };
 }

@@ -1,6 +1,6 @@
 /** Reads a whole cloud directory, or nothing. */
 import type { CloudDirectory } from '#domain/users/cloud-directory.ts';
-import { CloudFailure, type CloudPorts, cloudApi } from './cloud-api.ts';
+import { CloudFailure, type CloudPorts, createCloudApi } from './cloud-api.ts';
 import type { CloudContents, CloudQuery } from './cloud-entries.ts';
 import { entraProtocol, readEntra } from './entra.ts';
 import { googleProtocol, readGoogle } from './google.ts';
@@ -12,7 +12,7 @@ export async function readCloud(
   query: CloudQuery & { readonly authority: string | null },
 ): Promise<CloudContents | CloudFailure> {
   const options = { authority: query.authority, retries: query.sampleSize === undefined };
-  const api = cloudApi(
+  const api = createCloudApi(
     ports,
     cloud.provider === 'entra' ? entraProtocol(cloud) : googleProtocol(cloud),
     options,

@@ -5,9 +5,9 @@ import { generateKey } from 'openpgp';
 import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import {
+  findSamplePartners,
+  findSampleUsers,
   removeSampleData,
-  samplePartners,
-  sampleUsers,
 } from '#node/admin/features/system/setup/sample-data.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
@@ -40,21 +40,21 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, issued, by('olga'));
   await awaitReadModels(parts);
   const keysOf = (address: string) => [
-    models.ownKeys.ofAddress(address),
-    models.certificates.ofAddress(address),
+    models.ownKeys.listByAddress(address),
+    models.certificates.listByAddress(address),
   ];
   const kept = () => ['ann@acme.example', 'own@example.org'].map(keysOf);
   const before = kept();
   assert.ok(before.flat().every(({ length }) => length > 0));
-  assert.deepEqual([sampleUsers(models), samplePartners(models)], [[DEMO_USER], [DEMO_PARTNER_PGP]]);
+  assert.deepEqual([findSampleUsers(models), findSamplePartners(models)], [[DEMO_USER], [DEMO_PARTNER_PGP]]);
 
-  await removeSampleData(parts, sampleUsers(models), by('olga'));
+  await removeSampleData(parts, findSampleUsers(models), by('olga'));
 
   assert.deepEqual(keysOf(DEMO_USER), [[], []]);
-  assert.equal(models.people.person(DEMO_USER), null);
+  assert.equal(models.users.findEnrolled(DEMO_USER), null);
   assert.deepEqual(kept(), before);
   assert.deepEqual(
-    models.partnerKeys.ofAddress(DEMO_PARTNER_PGP).map(({ importedBy }) => importedBy),
+    models.partnerKeys.listByAddress(DEMO_PARTNER_PGP).map(({ importedBy }) => importedBy),
     ['operator/olga'],
   );
   const authorities = await authoritiesService({ ...parts, queryGateways: async () => [] }).list();
@@ -70,6 +70,6 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   );
 
   const { position } = models;
-  await removeSampleData(parts, sampleUsers(models), by('olga'));
+  await removeSampleData(parts, findSampleUsers(models), by('olga'));
   assert.equal(models.position, position, 'a second call records nothing');
 });

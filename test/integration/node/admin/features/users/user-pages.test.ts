@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { scopeOf } from '#node/admin/features/access/organisations/scope.ts';
+import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { createOrganisationScope } from '#node/admin/features/access/organisations/scope.ts';
 import { scopedUsers } from '#node/admin/features/access/organisations/scoped-users.ts';
-import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import { readFile } from '#node/admin/features/users/directory/read-file.ts';
+import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
 import {
   EXTERNAL_SOURCES,
   externalUsersService,
@@ -36,7 +36,7 @@ before(async () => {
   real = await realParts();
   const { parts, by } = real;
   const [users, certificates] = [usersService(parts), certificatesService(parts)];
-  await organisationsService(parts).add({ name: 'town' }, by('cli'));
+  await createOrganisationsService(parts).add({ name: 'town' }, by('cli'));
   await users.addDomain({ domain: 'town.example', organisation: 'town' }, by('cli'));
   for (const address of ['a.muster@example.org', 'anna@example.org', 'joanna@example.org'])
     await users.enroll({ address, name: '' }, by('cli'));
@@ -82,7 +82,7 @@ describe('the table of users', () => {
   });
 
   it("shows an organisation's operators only their own users and domains", async () => {
-    const town = scopedUsers(usersService(real.parts), scopeOf(real.parts.models, 'town'));
+    const town = scopedUsers(usersService(real.parts), createOrganisationScope(real.parts.models, 'town'));
     assert.deepEqual(await addresses({}, town.search), ['tom@town.example']);
     assert.equal((await town.search({ ...ALL, search: 'radio' })).total, 0);
     await assert.rejects(town.get({ address: 'anna@example.org' }), { code: 'unknown' });
@@ -134,7 +134,10 @@ it('finds a group member by display name within a full export', async () => {
     'dn: cn=Board,dc=example\nobjectClass: groupOfNames\ncn: Board\nmember: anna muster\n',
   ].join('\n');
   const file = { bytes: Buffer.from(ldif), encoding: null, columns: [] };
-  const { entries } = await readFile(file, async () => ({ peopleNamed: () => [], isGroup: () => false }));
+  const { entries } = await parseListFile(file, async () => ({
+    findUsersByName: () => [],
+    isGroup: () => false,
+  }));
   assert.deepEqual(
     entries.map(({ groups }) => groups),
     [['Board']],
@@ -142,7 +145,7 @@ it('finds a group member by display name within a full export', async () => {
 });
 
 it('has the history of a domain', async () => {
-  const { history } = auditService(real.parts.ledger, real.parts.models);
+  const { history } = createAuditService(real.parts.ledger, real.parts.models);
   const kinds = (await history({ of: 'domain', id: 'Town.example' })).map(({ kind }) => kind);
   assert.deepEqual(kinds, ['MailDomainAdded', 'OrganisationChosen']);
 });

@@ -12,7 +12,7 @@ import { after, before, it } from 'node:test';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
-import { ldifOfPerson, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
+import { type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { fakeHost } from '#test/support/node/admin/server/fake-host.ts';
 import {
@@ -88,7 +88,7 @@ async function seed(): Promise<void> {
   await addWebmailAccount(web, pair.recipient);
   await publishRules(web, HOLD_FOR_OTTO);
   ids.held = (await addHeldMessage(web)).holdId;
-  slapd.add(ldifOfPerson('Anna', address, []));
+  slapd.add(userLdif('Anna', address, []));
   const key = await identityToRecipient(await generateX25519Identity());
   const calls = {
     'alarms.setChannel': { name: 'chat', kind: 'webhook', target: 'https://chat.example' },
@@ -112,14 +112,14 @@ async function seed(): Promise<void> {
     },
   };
   for (const [procedure, input] of Object.entries(calls))
-    await web.admin.change(procedure, { ...input, reason });
-  await web.admin.change('mailbox.send', { from: 'ben@example.org', to: [address] });
+    await web.admin.mutate(procedure, { ...input, reason });
+  await web.admin.mutate('mailbox.send', { from: 'ben@example.org', to: [address] });
   ids.demoMessage = (await eventually('no message', async () => (await web.services.mailbox!.list())[0])).id;
   ids.key = (
     await web.services.residentKeys.plan({ step: 'import', select: [address], force: false })
   )[0]!.keyId;
   const { version, published } = await policyState(web);
-  await web.admin.change('policy.saveDraft', { book: { ...published!.book, detachKeys: true }, version });
+  await web.admin.mutate('policy.saveDraft', { book: { ...published!.book, detachKeys: true }, version });
 }
 
 /** Calls for data that a new gateway lacks, or would fetch from other servers. */

@@ -6,9 +6,9 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createOrganisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
@@ -19,38 +19,38 @@ import { serveServices } from '#test/support/node/admin/server/serve-services.ts
 import type { RunningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 
 const DAY_MS = 86_400_000;
-let one: RunningWeb;
+let serverA: RunningWeb;
 let other: WebServer;
 /** Runs before and after an enrolment is recorded. */
 let around: { before?: () => Promise<void>; after?: () => void } = {};
 
 before(async () => {
-  one = await runningWeb();
-  const { services, deps } = one;
+  serverA = await runningWeb();
+  const { services, deps } = serverA;
   const { enroll } = services.people;
   services.people.enroll = async (request, by) => {
     await around.before?.();
     await enroll(request, by);
     around.after?.();
   };
-  for (const id of ['anna', 'otto']) await one.addOperator(id, ['administrator']);
+  for (const id of ['anna', 'otto']) await serverA.addOperator(id, ['administrator']);
   other = await serveServices(deps, { ...services, tokens: tokensService(deps) }, deps);
 });
 after(async () => {
   await other?.stop();
-  await one?.dispose();
+  await serverA?.dispose();
 });
 
-const by = (name: string) => one.by(name === 'cli' ? name : `operator/${name}`);
+const by = (name: string) => serverA.by(name === 'cli' ? name : `operator/${name}`);
 
 const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensService(one.deps).make({ name: 'test', scope, days: 30, organisation }, by(maker));
+  tokensService(serverA.deps).make({ name: 'test', scope, days: 30, organisation }, by(maker));
 
 async function call(
   token: string,
   path: string,
   input?: unknown,
-  { key = '', at = one as Pick<WebServer, 'url'> } = {},
+  { key = '', at = serverA as Pick<WebServer, 'url'> } = {},
 ) {
   const response = await fetch(`${at.url}/api/v1/${path}`, {
     method: 'POST',
@@ -65,17 +65,17 @@ async function call(
   return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
 }
 const endOf = async (...words: Parameters<typeof call>): Promise<string> => (await call(...words)).end;
-const events = () => one.deps.ledger.read(1n, 1000);
+const events = () => serverA.deps.ledger.read(1n, 1000);
 const wholeLog = async (): Promise<string> =>
   (await events()).map(({ payload }) => Buffer.from(payload)).join();
 const count = async (kind: string): Promise<number> =>
   (await events()).filter((event) => event.kind === kind).length;
-const person = (name: string) => ({ address: `${name}@example.org`, name });
+const userInput = (name: string) => ({ address: `${name}@example.org`, name });
 
 describe('a token', () => {
   it('can call what its scope allows, and the log names it and its creator without containing it', async () => {
     const { token, id } = await make(['people.enroll', 'people:read']);
-    assert.equal((await call(token, 'people/enroll', person('alice'))).body, null);
+    assert.equal((await call(token, 'people/enroll', userInput('alice'))).body, null);
     assert.equal((await call(token, 'people/list', undefined, { at: other })).body.rows[0].name, 'alice');
     assert.equal(
       await endOf(token, 'people/withdraw', { address: 'alice@example.org', reason: 'left' }),
@@ -92,19 +92,19 @@ describe('a token', () => {
       'tokens/make operators/create operators/resetPassword approvals/decide approvals/setPolicy session/signIn cluster/token';
     for (const path of closed.split(' ')) assert.equal(await endOf(token, path, {}), '403 for-persons', path);
     assert.equal(await endOf(token, 'certificates/exportPrivate', {}), '403 out-of-scope');
-    const page = await fetch(`${one.url}/trpc/people.domains`, {
+    const page = await fetch(`${serverA.url}/trpc/people.domains`, {
       headers: { authorization: `Bearer ${token}` },
     });
     assert.equal(page.status, 401);
   });
 
   it("never exceeds its creator's current rights, and becomes permanently invalid when the creator is disabled", async () => {
-    const operators = operatorsService(one.deps);
-    await one.addOperator('mia', ['administrator']);
+    const operators = createOperatorsService(serverA.deps);
+    await serverA.addOperator('mia', ['administrator']);
     const { token } = await make(['all'], 'mia');
-    assert.equal(await endOf(token, 'people/enroll', person('bob')), 'done');
+    assert.equal(await endOf(token, 'people/enroll', userInput('bob')), 'done');
     await operators.setRoles({ id: 'mia', roles: ['auditor'] }, by('anna'));
-    assert.equal(await endOf(token, 'people/enroll', person('carl')), '403 out-of-scope');
+    assert.equal(await endOf(token, 'people/enroll', userInput('carl')), '403 out-of-scope');
     assert.equal(await endOf(token, 'people/list'), 'done');
     for (const enabled of [false, true]) {
       await operators.setEnabled({ id: 'mia', enabled }, by('anna'));
@@ -113,8 +113,9 @@ describe('a token', () => {
   });
 
   it("is confined to its own organisation and its creator's", async () => {
-    for (const name of ['town', 'port']) await organisationsService(one.deps).add({ name }, by('anna'));
-    await one.addOperator('tom', ['administrator']);
+    for (const name of ['town', 'port'])
+      await createOrganisationsService(serverA.deps).add({ name }, by('anna'));
+    await serverA.addOperator('tom', ['administrator']);
     const [ofTown, ofAll] = [await make(['all'], 'tom', 'town'), await make(['all'], 'tom')];
     assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
@@ -125,7 +126,7 @@ describe('a token', () => {
       await endOf(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
       '404 unknown',
     );
-    await operatorsService(one.deps).setScope({ id: 'tom', organisation: 'port' }, by('anna'));
+    await createOperatorsService(serverA.deps).setScope({ id: 'tom', organisation: 'port' }, by('anna'));
     assert.equal(await endOf(ofAll.token, 'operators/list'), '403 out-of-scope');
     assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
   });
@@ -136,21 +137,21 @@ describe('a token', () => {
         'x-forwarded-for': '192.0.2.7',
         authorization: `Bearer ${(await make([scope])).token}`,
       };
-      return (await fetch(`${one.url}/metrics`, { headers })).status;
+      return (await fetch(`${serverA.url}/metrics`, { headers })).status;
     };
     assert.deepEqual([await statusWith('metrics'), await statusWith('people')], [200, 403]);
   });
 
   it('requests an approval that another operator can give, but its creator cannot', async () => {
-    const approvals = approvalsService(one.deps, ACCESS_RULES);
+    const approvals = createApprovalsService(serverA.deps, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, by('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
     const { token } = await make(scope);
     const [id] = (
       await call(token, 'certificates/createKeys', { address: 'alice@example.org', technology: 'openpgp' })
     ).body;
-    const wish = { id, password: 'export password', reason: 'new laptop' };
-    const exporting = () => call(token, 'certificates/exportPrivate', wish, { key: 'export' });
+    const request = { id, password: 'export password', reason: 'new laptop' };
+    const exporting = () => call(token, 'certificates/exportPrivate', request, { key: 'export' });
     const asked = await exporting();
     assert.equal(asked.end, '412 needs-consent');
     const approval = {
@@ -164,7 +165,7 @@ describe('a token', () => {
     await approvals.decide(approval, by('otto'));
     assert.equal((await exporting()).end, 'done');
     assert.equal(
-      await endOf((await make(scope, 'cli')).token, 'certificates/exportPrivate', wish),
+      await endOf((await make(scope, 'cli')).token, 'certificates/exportPrivate', request),
       '412 not-allowed',
     );
   });
@@ -186,7 +187,7 @@ describe('an error', () => {
     assert.equal(await endOf('sgt_unknown', 'people/list'), '401 no-token');
     const statusOf = async (init: RequestInit, type = 'application/json'): Promise<number> =>
       (
-        await fetch(`${one.url}/api/v1/people/list`, {
+        await fetch(`${serverA.url}/api/v1/people/list`, {
           ...init,
           headers: { authorization: `Bearer ${token}`, 'content-type': type },
         })
@@ -217,18 +218,18 @@ describe('an idempotency key', () => {
     assert.deepEqual([again.body, again.headers.get('idempotent-replayed')], [first.body, 'true']);
     assert.equal((await events()).length, length);
     assert.equal(
-      await endOf(token, 'people/enroll', person('emil'), { key: 'a', at: other }),
+      await endOf(token, 'people/enroll', userInput('emil'), { key: 'a', at: other }),
       '422 key-reused',
     );
     assert.equal(
-      await endOf((await make(['all'])).token, 'people/enroll', person('emil'), { key: 'a' }),
+      await endOf((await make(['all'])).token, 'people/enroll', userInput('emil'), { key: 'a' }),
       'done',
     );
   });
 
   it('is not consumed by invalid input', async () => {
     assert.equal(await endOf(token, 'people/enroll', {}, { key: 'b' }), '400 invalid-input');
-    assert.equal(await endOf(token, 'people/enroll', person('fred'), { key: 'b' }), 'done');
+    assert.equal(await endOf(token, 'people/enroll', userInput('fred'), { key: 'b' }), 'done');
   });
 
   it('generates one password, and keeps it out of the log', async () => {
@@ -242,11 +243,11 @@ describe('an idempotency key', () => {
     );
     const ask = (at: Pick<WebServer, 'url'>) =>
       call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', at });
-    const first = await ask(one);
+    const first = await ask(serverA);
     assert.equal(first.end, 'done');
     const made = await count('DevicePasswordSet');
     assert.match(Buffer.from((await events()).at(-1)!.payload).toString(), /"answer":null/);
-    assert.deepEqual((await ask(one)).body, first.body);
+    assert.deepEqual((await ask(serverA)).body, first.body);
     assert.equal((await ask(other)).end, '409 answer-not-kept');
     assert.equal(await count('DevicePasswordSet'), made);
   });
@@ -259,10 +260,10 @@ describe('an idempotency key', () => {
         return mayGoOn.promise;
       },
     };
-    const first = endOf(token, 'people/enroll', person('gina'), { key: 'd' });
+    const first = endOf(token, 'people/enroll', userInput('gina'), { key: 'd' });
     await inside.promise;
     assert.equal(
-      await endOf(token, 'people/enroll', person('gina'), { key: 'd', at: other }),
+      await endOf(token, 'people/enroll', userInput('gina'), { key: 'd', at: other }),
       '409 under-way',
     );
     mayGoOn.resolve();
@@ -278,9 +279,9 @@ describe('an idempotency key', () => {
       ['after', '409 outcome-unknown'],
     ] as const) {
       around = { [when]: fail };
-      assert.equal(await endOf(token, 'people/enroll', person(when), { key: when }), '503 unavailable');
+      assert.equal(await endOf(token, 'people/enroll', userInput(when), { key: when }), '503 unavailable');
       around = {};
-      assert.equal(await endOf(token, 'people/enroll', person(when), { key: when, at: other }), then);
+      assert.equal(await endOf(token, 'people/enroll', userInput(when), { key: when, at: other }), then);
     }
   });
 });
@@ -288,11 +289,11 @@ describe('an idempotency key', () => {
 describe('the validity of a token', () => {
   it('ends when it is revoked or expires', async () => {
     const [revoked, expiring] = [await make(['read']), await make(['read'])];
-    await tokensService(one.deps).revoke({ id: revoked.id }, by('otto'));
+    await tokensService(serverA.deps).revoke({ id: revoked.id }, by('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
-    one.advance(29 * DAY_MS);
+    serverA.advance(29 * DAY_MS);
     assert.equal(await endOf(expiring.token, 'people/list'), 'done');
-    one.advance(DAY_MS);
+    serverA.advance(DAY_MS);
     assert.match((await call(expiring.token, 'people/list')).body.detail, /expired/);
   });
 });

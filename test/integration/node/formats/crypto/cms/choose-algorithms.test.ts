@@ -11,10 +11,10 @@ import {
   chooseScheme,
 } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { PROFILE_CAPABILITIES } from '#node/formats/crypto/cms/sending-profiles.ts';
-import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
-const people = new People();
-const rsa = people.person('rsa-2048').certificate;
+const users = new CmsUsers();
+const rsa = users.person('rsa-2048').certificate;
 const list = (...capabilities: DerNode[]) =>
   capabilities.map((capability) => readAlgorithm(new BerCursor(encodeDer(capability))));
 const plain = (...oids: string[]) => list(...oids.map((dotted) => algorithm(dotted, 'absent')));
@@ -73,8 +73,8 @@ describe('the choice of algorithms (RFC 8551 §2.7)', () => {
       hash: 'sha256',
       saltBytes: 32,
     });
-    const scheme = (kind: Parameters<People['person']>[0]) =>
-      chooseScheme(people.person(kind).certificate, []);
+    const scheme = (kind: Parameters<CmsUsers['person']>[0]) =>
+      chooseScheme(users.person(kind).certificate, []);
     assert.deepEqual(scheme('p-384'), { scheme: 'ecdsa', hash: 'sha384' });
     assert.deepEqual(scheme('ed25519'), { scheme: 'ed25519' });
     assert.equal(scheme('x25519'), null);

@@ -18,15 +18,15 @@ import {
   sequence,
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
+import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { cpuMs } from '../../../../../support/cpu-clock.ts';
 import { fuzzCases, fuzzSeed } from '../../../../../support/fault/mutation.ts';
-import { contentOf, MAIL, open } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People, type PersonKind } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { chunkedContent, MAIL, open } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const CASES = 250;
 const SEED = fuzzSeed(5652);
@@ -35,8 +35,8 @@ const CASE_MS_MAX = 3000;
 /** Inflating is bounded by the budget, everything else by its input. */
 const INFLATED_BYTES_MAX = 100_000;
 
-const people = new People();
-writeFileSync(people.path('mail'), MAIL);
+const users = new CmsUsers();
+writeFileSync(users.path('mail'), MAIL);
 
 /** Mulberry32. */
 function randomOf(seed: number): (below: number) => number {
@@ -92,10 +92,10 @@ function mutated(original: Buffer, other: Buffer, random: (below: number) => num
   return bytes;
 }
 
-function enveloped(kind: PersonKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
-  const { certificate } = people.person(kind);
+function enveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
+  const { certificate } = users.person(kind);
   const recipients = [{ certificate, transport: 'rsa-oaep-sha256', namedBy: 'issuer-and-serial' }] as const;
-  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: cipher }));
+  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: cipher }));
 }
 
 function compressed(): Buffer {
@@ -105,16 +105,16 @@ function compressed(): Buffer {
 }
 
 function corpus(): Buffer[] {
-  people.person('rsa-1024');
-  people.person('p-256');
+  users.person('rsa-1024');
+  users.person('p-256');
   const sign = 'cms -sign -binary -in mail -outform DER -signer';
   const encrypt = 'cms -encrypt -binary -in mail -outform DER -aes-256-cbc';
   return [
-    people.openssl(`${sign} rsa-1024.pem -inkey rsa-1024.key`),
-    people.openssl(`${sign} p-256.pem -inkey p-256.key -nodetach -stream -indef`),
-    people.openssl(`${sign} rsa-1024.pem -inkey rsa-1024.key -signer p-256.pem -inkey p-256.key -nodetach`),
-    people.openssl(`${encrypt} -stream -indef rsa-1024.pem p-256.pem`),
-    people.openssl(`${encrypt} -keyid -recip rsa-1024.pem -keyopt rsa_padding_mode:oaep`),
+    users.openssl(`${sign} rsa-1024.pem -inkey rsa-1024.key`),
+    users.openssl(`${sign} p-256.pem -inkey p-256.key -nodetach -stream -indef`),
+    users.openssl(`${sign} rsa-1024.pem -inkey rsa-1024.key -signer p-256.pem -inkey p-256.key -nodetach`),
+    users.openssl(`${encrypt} -stream -indef rsa-1024.pem p-256.pem`),
+    users.openssl(`${encrypt} -keyid -recip rsa-1024.pem -keyopt rsa_padding_mode:oaep`),
     enveloped('p-256', 'aes-256-cbc'),
     enveloped('rsa-1024', 'aes-128-gcm'),
     compressed(),
@@ -122,12 +122,12 @@ function corpus(): Buffer[] {
 }
 
 async function feed(cms: Buffer, pieceBytes: number): Promise<void> {
-  cmsTypeOf(contentOf(cms, pieceBytes).chunks());
-  const chunks = () => contentOf(cms, pieceBytes).chunks();
+  detectCmsType(chunkedContent(cms, pieceBytes).chunks());
+  const chunks = () => chunkedContent(cms, pieceBytes).chunks();
   readSigned({ cms: chunks(), detached: [MAIL], onContent: () => {} });
   readSigned({ cms: chunks() });
   for (const kind of ['rsa-1024', 'p-256'] as const) {
-    const opened = await open(people, people.person(kind), cms, { weakCiphers: WEAK_CIPHERS, pieceBytes });
+    const opened = await open(users, users.person(kind), cms, { weakCiphers: WEAK_CIPHERS, pieceBytes });
     assert.ok(opened.content.length <= cms.length);
   }
   let inflated = 0;

@@ -9,9 +9,9 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { noteGarbage } from '#node/storage/spool/minor-gc.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
-import { signerOf } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { trackGarbage } from '#node/storage/spool/minor-gc.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createKeySigner } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const [keyFile, certificateFile, sizeText, cipher] = process.argv.slice(2) as [
   string,
@@ -43,7 +43,7 @@ function* watched(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let count = 0;
   for (const piece of pieces) {
     if (count++ % 16 === 0) watch();
-    noteGarbage(PIECE_BYTES); // As reading and writing sealed files does in the gateway.
+    trackGarbage(PIECE_BYTES); // As reading and writing sealed files does in the gateway.
     yield piece;
   }
 }
@@ -51,7 +51,7 @@ function* watched(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
 const request = {
   certificate,
   scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
-  sign: signerOf(key),
+  sign: createKeySigner(key),
   signingTimeMs: Date.now(),
   otherCertificates: [],
   encryptionCertificate: null,
@@ -74,7 +74,7 @@ async function run(): Promise<void> {
       deriveSharedSecret: () => Promise.reject(new Error('not asked for')),
       decapsulate: () => Promise.reject(new Error('not asked for')),
     },
-    newStore: () => sealedScratch(dirname(keyFile)),
+    newStore: () => createSealedScratch(dirname(keyFile)),
     weakCiphers: [],
   });
   for (const piece of watched(opened.content?.chunks() ?? [])) {

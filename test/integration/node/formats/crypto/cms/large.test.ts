@@ -3,19 +3,19 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
 const MB = 1024 * 1024;
 /** 20 to 30 MB is typical at any size. Buffering the whole message in any step would exceed this. */
 const GROWN_BYTES_MAX = 64 * MB;
 
-const people = new People();
+const users = new CmsUsers();
 const child = fileURLToPath(new URL('large.child.ts', import.meta.url));
 
 function assertFlat(sizeBytes: number, cipher: string): void {
-  const { keyPem } = people.person('rsa-2048');
-  people.openssl('x509 -in rsa-2048.pem -outform DER -out large.der');
-  const args = [child, keyPem, people.path('large.der'), String(sizeBytes), cipher];
+  const { keyPem } = users.person('rsa-2048');
+  users.openssl('x509 -in rsa-2048.pem -outform DER -out large.der');
+  const args = [child, keyPem, users.path('large.der'), String(sizeBytes), cipher];
   const result = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
   assert.equal(result.right, true);
   assert.equal(result.contentBytes, sizeBytes);

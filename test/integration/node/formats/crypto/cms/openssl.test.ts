@@ -10,18 +10,18 @@ import type { SendTransport } from '#node/formats/crypto/cms/key-transport.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import {
-  contentOf,
+  chunkedContent,
   MAIL,
   open,
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People, type PersonKind } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsKeyKind, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
-const people = new People();
-writeFileSync(people.path('mail'), MAIL);
+const users = new CmsUsers();
+writeFileSync(users.path('mail'), MAIL);
 
-const SCHEMES: [PersonKind, SignatureScheme, string][] = [
+const SCHEMES: [CmsKeyKind, SignatureScheme, string][] = [
   ['rsa-2048', { scheme: 'rsa-pkcs1', hash: 'sha256' }, 'RSA with SHA-256'],
   ['rsa-2048', { scheme: 'rsa-pkcs1', hash: 'sha384' }, 'RSA with SHA-384'],
   ['rsa-3072', { scheme: 'rsa-pkcs1', hash: 'sha512' }, 'RSA with SHA-512'],
@@ -36,15 +36,15 @@ const SCHEMES: [PersonKind, SignatureScheme, string][] = [
 describe('signatures made here', () => {
   for (const [kind, scheme, text] of SCHEMES) {
     it(`are verified by openssl: ${kind}, ${text}`, async () => {
-      const person = people.person(kind);
-      const asked = { ...request(person, scheme), otherCertificates: [people.caDer] };
-      writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
-      people.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
-      assert.deepEqual(readFileSync(people.path('out')), MAIL);
-      const opaque = toBuffer(await signOpaque(contentOf(MAIL, 11), asked));
-      writeFileSync(people.path('p7m'), opaque);
-      people.openssl('cms -verify -binary -inform DER -in p7m -CAfile ca.pem -out out');
-      assert.deepEqual(readFileSync(people.path('out')), MAIL);
+      const user = users.person(kind);
+      const asked = { ...request(user, scheme), otherCertificates: [users.caDer] };
+      writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
+      users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
+      assert.deepEqual(readFileSync(users.path('out')), MAIL);
+      const opaque = toBuffer(await signOpaque(chunkedContent(MAIL, 11), asked));
+      writeFileSync(users.path('p7m'), opaque);
+      users.openssl('cms -verify -binary -inform DER -in p7m -CAfile ca.pem -out out');
+      assert.deepEqual(readFileSync(users.path('out')), MAIL);
       const report = read(opaque);
       assert.equal(report.problem, null);
       assert.deepEqual(report.content, MAIL);
@@ -54,21 +54,21 @@ describe('signatures made here', () => {
 
 describe('separate certificates for signature and encryption', () => {
   it('are both sent, and the second is marked as preferred for replies (RFC 8551 §2.5.3)', async () => {
-    const [signer, answers] = [people.person('p-256'), people.person('rsa-2048').certificate];
+    const [signer, answers] = [users.person('p-256'), users.person('rsa-2048').certificate];
     const asked = {
       ...request(signer, { scheme: 'ecdsa', hash: 'sha256' }),
-      otherCertificates: [answers.der, people.caDer, answers.der],
+      otherCertificates: [answers.der, users.caDer, answers.der],
       encryptionCertificate: answers,
     } as const;
     const cms = await signDetached([MAIL], asked);
-    writeFileSync(people.path('p7s'), cms);
-    people.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
+    writeFileSync(users.path('p7s'), cms);
+    users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
     const report = read(cms, MAIL);
     assert.equal(report.problem, null);
     assert.equal(report.certificates.length, 3, 'each certificate once');
     assert.equal(report.signers[0]?.encryptionCertificate?.sha256, answers.sha256);
     assert.equal(report.signers[0]?.certificate?.sha256, signer.certificate.sha256);
-    const printed = people.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
+    const printed = users.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
     const forOutlook =
       /object: [^\n]*1\.3\.6\.1\.4\.1\.311\.16\.4\)?\n[\s\S]{0,80}SEQUENCE[\s\S]*?INTEGER\s*:([0-9A-F]+)/;
     assert.equal(BigInt(`0x${forOutlook.exec(printed)?.[1]}`), BigInt(`0x${answers.serial}`));
@@ -77,35 +77,35 @@ describe('separate certificates for signature and encryption', () => {
 
 describe('algorithms that openssl 3.0 lacks in CMS', () => {
   it('Ed25519: openssl pkeyutl verifies the signature over the attributes (RFC 8419)', async () => {
-    const person = people.person('ed25519');
-    const asked = { ...request(person, { scheme: 'ed25519' }), otherCertificates: [people.caDer] };
+    const user = users.person('ed25519');
+    const asked = { ...request(user, { scheme: 'ed25519' }), otherCertificates: [users.caDer] };
     let signed: Uint8Array = new Uint8Array(0);
     const sign: typeof asked.sign = (scheme, tbs) => {
       signed = tbs;
       return asked.sign(scheme, tbs);
     };
-    const cms = await signDetached(contentOf(MAIL).chunks(), { ...asked, sign });
-    writeFileSync(people.path('tbs'), signed);
-    writeFileSync(people.path('value'), cms.subarray(-64));
-    people.openssl('pkeyutl -verify -rawin -pubin -inkey ed25519.pub -in tbs -sigfile value');
+    const cms = await signDetached(chunkedContent(MAIL).chunks(), { ...asked, sign });
+    writeFileSync(users.path('tbs'), signed);
+    writeFileSync(users.path('value'), cms.subarray(-64));
+    users.openssl('pkeyutl -verify -rawin -pubin -inkey ed25519.pub -in tbs -sigfile value');
     const report = read(cms, MAIL);
     assert.equal(report.problem, null);
     assert.deepEqual(report.signers[0]?.algorithms, ['SHA-512', 'Ed25519']);
   });
 
   it('X25519: decrypts what was encrypted here (RFC 8418)', async () => {
-    const person = people.person('x25519');
-    const { certificate } = person;
+    const user = users.person('x25519');
+    const { certificate } = user;
     const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
-    const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-    const opened = await open(people, person, cms);
+    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const opened = await open(users, user, cms);
     assert.equal(opened.outcome, 'opened');
     assert.deepEqual(opened.content, MAIL);
     assert.deepEqual(opened.algorithms, ['AES-256-GCM', 'ECDH-HKDF, AES-256 key wrap']);
   });
 });
 
-const OPENSSL_SIGN: [PersonKind, string, string][] = [
+const OPENSSL_SIGN: [CmsKeyKind, string, string][] = [
   ['rsa-2048', '-md sha256', 'RSA with SHA-256'],
   ['rsa-2048', '-md sha224', 'RSA with SHA-224'],
   ['rsa-3072', '-md sha512', 'RSA with SHA-512'],
@@ -122,15 +122,15 @@ describe('signatures made by openssl', () => {
   for (const [kind, options, text] of OPENSSL_SIGN) {
     it(`are verified here: ${kind} ${options}`, () => {
       const sign = `cms -sign -binary -in mail -signer ${kind}.pem -inkey ${kind}.key ${options} -outform DER`;
-      people.person(kind);
-      const detached = read(people.openssl(sign), MAIL);
+      users.person(kind);
+      const detached = read(users.openssl(sign), MAIL);
       assert.equal(detached.problem, null);
       assert.equal(detached.embedded, false);
       assert.ok(detached.signers[0]?.algorithms.includes(text), detached.signers[0]?.algorithms.join());
       // OpenSSL 3.0 cannot write PSS parameters while streaming.
       const streamed = options.includes('pss') ? [] : ['-nodetach -stream', '-nodetach -stream -indef'];
       for (const more of ['-nodetach', ...streamed]) {
-        const opaque = read(people.openssl(`${sign} ${more}`));
+        const opaque = read(users.openssl(`${sign} ${more}`));
         assert.equal(opaque.problem, null, more);
         assert.deepEqual(opaque.content, MAIL);
       }
@@ -138,18 +138,18 @@ describe('signatures made by openssl', () => {
   }
 
   it('report the signer and the signing time', () => {
-    const person = people.person('rsa-2048');
-    const cms = people.openssl(
+    const user = users.person('rsa-2048');
+    const cms = users.openssl(
       'cms -sign -binary -in mail -signer rsa-2048.pem -inkey rsa-2048.key -outform DER',
     );
     const [signer] = read(cms, MAIL).signers;
-    assert.equal(signer?.certificate?.sha256, person.certificate.sha256);
+    assert.equal(signer?.certificate?.sha256, user.certificate.sha256);
     assert.ok(Math.abs((signer?.signingTimeMs ?? 0) - Date.now()) < 60_000);
     assert.ok((signer?.capabilities?.length ?? 0) > 3);
   });
 });
 
-const ENVELOPES: [PersonKind, SendTransport, ContentAlgorithm][] = [
+const ENVELOPES: [CmsKeyKind, SendTransport, ContentAlgorithm][] = [
   ['rsa-2048', 'rsa-pkcs1', 'aes-256-cbc'],
   ['rsa-3072', 'rsa-pkcs1', 'aes-192-cbc'],
   ['rsa-2048', 'rsa-pkcs1', 'aes-128-cbc'],
@@ -169,15 +169,15 @@ describe('messages encrypted here', () => {
   for (const [kind, transport, algorithm] of ENVELOPES) {
     for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
       it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${namedBy}`, async () => {
-        const person = people.person(kind);
-        const recipients = [{ certificate: person.certificate, transport, namedBy }];
-        const content = envelop(contentOf(MAIL, 13), { recipients, algorithm });
+        const user = users.person(kind);
+        const recipients = [{ certificate: user.certificate, transport, namedBy }];
+        const content = envelop(chunkedContent(MAIL, 13), { recipients, algorithm });
         const cms = toBuffer(content);
         assert.deepEqual(toBuffer(content), cms, 'walked over again, the same');
-        writeFileSync(people.path('p7m'), cms);
-        people.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
-        assert.deepEqual(readFileSync(people.path('out')), MAIL);
-        const opened = await open(people, person, cms);
+        writeFileSync(users.path('p7m'), cms);
+        users.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
+        assert.deepEqual(readFileSync(users.path('out')), MAIL);
+        const opened = await open(users, user, cms);
         assert.equal(opened.outcome, 'opened');
         assert.equal(opened.authenticated, algorithm.endsWith('gcm'));
         assert.deepEqual(opened.content, MAIL);
@@ -187,24 +187,24 @@ describe('messages encrypted here', () => {
   }
 
   it('are decrypted by each of several recipients', async () => {
-    const kinds: PersonKind[] = ['rsa-2048', 'p-256', 'rsa-3072'];
+    const kinds: CmsKeyKind[] = ['rsa-2048', 'p-256', 'rsa-3072'];
     const recipients = kinds.map((kind) => ({
-      certificate: people.person(kind).certificate,
+      certificate: users.person(kind).certificate,
       transport: 'rsa-pkcs1' as const,
       namedBy: 'issuer-and-serial' as const,
     }));
-    const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
-    writeFileSync(people.path('p7m'), cms);
+    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
+    writeFileSync(users.path('p7m'), cms);
     for (const kind of kinds) {
-      people.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
-      assert.deepEqual(readFileSync(people.path('out')), MAIL);
-      assert.deepEqual((await open(people, people.person(kind), cms)).content, MAIL);
+      users.openssl(`cms -decrypt -inform DER -in p7m -recip ${kind}.pem -inkey ${kind}.key -out out`);
+      assert.deepEqual(readFileSync(users.path('out')), MAIL);
+      assert.deepEqual((await open(users, users.person(kind), cms)).content, MAIL);
     }
-    assert.equal((await open(people, people.person('p-384'), cms)).outcome, 'no-key');
+    assert.equal((await open(users, users.person('p-384'), cms)).outcome, 'no-key');
   });
 });
 
-const OPENSSL_ENCRYPT: [PersonKind, string, string[], string[]][] = [
+const OPENSSL_ENCRYPT: [CmsKeyKind, string, string[], string[]][] = [
   ['rsa-2048', '-aes-256-cbc', ['AES-256-CBC', 'RSA'], []],
   ['rsa-2048', '-aes-192-cbc -keyid', ['AES-192-CBC', 'RSA'], []],
   ['rsa-3072', '-aes-128-cbc -stream', ['AES-128-CBC', 'RSA'], []],
@@ -235,7 +235,7 @@ const OPENSSL_ENCRYPT: [PersonKind, string, string[], string[]][] = [
 describe('messages encrypted by openssl', () => {
   for (const [kind, options, algorithms, weak] of OPENSSL_ENCRYPT) {
     it(`are decrypted here: ${kind} ${options}`, async () => {
-      const person = people.person(kind);
+      const user = users.person(kind);
       const command =
         options.includes('-keyopt') || options.includes('-keyid') ? `-recip ${kind}.pem` : `${kind}.pem`;
       const [cipher, ...others] = options.split(' ');
@@ -264,7 +264,7 @@ describe('messages encrypted by openssl', () => {
             ...others,
             command,
           ];
-      const opened = await open(people, person, people.run(args));
+      const opened = await open(users, user, users.run(args));
       assert.equal(opened.outcome, 'opened');
       assert.deepEqual(opened.content, MAIL);
       assert.deepEqual(opened.algorithms, algorithms);
@@ -282,14 +282,14 @@ describe('messages encrypted by openssl', () => {
     ['-rc4', 'RC4'],
   ] as const) {
     it(`are decrypted only if legacy ciphers are enabled: ${cipher}`, async () => {
-      const person = people.person('rsa-2048');
+      const user = users.person('rsa-2048');
       const legacy = ['-provider', 'legacy', '-provider', 'default'];
       const args = ['cms', '-encrypt', '-binary', '-in', 'mail', '-outform', 'DER', cipher, ...legacy];
-      const cms = people.run([...args, person.certificatePem]);
-      const refused = await open(people, person, cms);
+      const cms = users.run([...args, user.certificatePem]);
+      const refused = await open(users, user, cms);
       assert.deepEqual([refused.outcome, refused.reason], ['failed', 'weak-cipher']);
       assert.equal(refused.content.length, 0);
-      const opened = await open(people, person, cms, { weakCiphers: WEAK_CIPHERS });
+      const opened = await open(users, user, cms, { weakCiphers: WEAK_CIPHERS });
       assert.equal(opened.outcome, 'opened');
       assert.deepEqual(opened.content, MAIL);
       assert.deepEqual(opened.weak, [name]);

@@ -9,26 +9,26 @@ import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import {
-  contentOf,
+  chunkedContent,
   MAIL,
   open,
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
-const people = new People();
-const alice = people.person('rsa-2048');
+const users = new CmsUsers();
+const alice = users.person('rsa-2048');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
-const asked = { ...request(alice, RSA), otherCertificates: [people.caDer] };
+const asked = { ...request(alice, RSA), otherCertificates: [users.caDer] };
 const CIPHERS: ContentAlgorithm[] = ['aes-256-cbc', 'aes-192-cbc', 'aes-128-cbc'];
 
-writeFileSync(people.path('mail'), MAIL);
+writeFileSync(users.path('mail'), MAIL);
 // gpgsm 2.2 reads the old PKCS#12 encryption only.
 const pkcs12 =
   'pkcs12 -export -inkey rsa-2048.key -in rsa-2048.pem -certfile ca.pem -name alice -out alice.p12';
 const makePkcs12 = () =>
-  people.openssl(`${pkcs12} -passout pass:secret -certpbe PBE-SHA1-3DES -keypbe PBE-SHA1-3DES -macalg sha1`);
+  users.openssl(`${pkcs12} -passout pass:secret -certpbe PBE-SHA1-3DES -keypbe PBE-SHA1-3DES -macalg sha1`);
 
 function run(
   program: string,
@@ -36,7 +36,7 @@ function run(
   options: { input?: string; env?: object } = {},
 ): Buffer {
   return execFileSync(program, args, {
-    cwd: people.folder,
+    cwd: users.folder,
     stdio: ['pipe', 'pipe', 'pipe'],
     env: { ...process.env, ...options.env },
     ...(options.input !== undefined && { input: options.input }),
@@ -47,18 +47,18 @@ function enveloped(algorithm: ContentAlgorithm): Buffer {
   const recipients = [
     { certificate: alice.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm }));
+  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm }));
 }
 
 describe('gpgsm', () => {
-  const home = people.path('gpg');
+  const home = users.path('gpg');
   const env = { GNUPGHOME: home };
   const options = ['--batch', '--yes', '--disable-crl-checks', '--no-common-certs-import'];
   const gpgsm = (...args: string[]) => run('gpgsm', [...options, ...args], { env });
 
   mkdirSync(home, { mode: 0o700 });
   writeFileSync(`${home}/gpg-agent.conf`, 'allow-loopback-pinentry\n');
-  const fingerprint = people
+  const fingerprint = users
     .openssl('x509 -in ca.pem -noout -fingerprint -sha1')
     .toString()
     .replace(/.*=/, '')
@@ -81,27 +81,27 @@ describe('gpgsm', () => {
   after(() => run('gpgconf', ['--homedir', home, '--kill', 'all']));
 
   it('verifies what was signed here, detached and opaque', async () => {
-    writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
+    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
     gpgsm('--verify', 'p7s', 'mail');
-    writeFileSync(people.path('p7m'), toBuffer(await signOpaque(contentOf(MAIL), asked)));
+    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), asked)));
     gpgsm('--output', 'out', '--verify', 'p7m');
-    assert.deepEqual(readFileSync(people.path('out')), MAIL);
+    assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
 
   it('signs what is verified here, detached and opaque', () => {
     withSecret('--output', 'p7s', '--detach-sign', 'mail');
-    assert.equal(read(readFileSync(people.path('p7s')), MAIL).problem, null);
+    assert.equal(read(readFileSync(users.path('p7s')), MAIL).problem, null);
     withSecret('--output', 'p7m', '--sign', 'mail');
-    const opaque = read(readFileSync(people.path('p7m')));
+    const opaque = read(readFileSync(users.path('p7m')));
     assert.equal(opaque.problem, null);
     assert.deepEqual(opaque.content, MAIL);
   });
 
   for (const algorithm of CIPHERS) {
     it(`decrypts what was encrypted here, and vice versa: ${algorithm}`, async () => {
-      writeFileSync(people.path('p7m'), enveloped(algorithm));
+      writeFileSync(users.path('p7m'), enveloped(algorithm));
       withSecret('--output', 'out', '--decrypt', 'p7m');
-      assert.deepEqual(readFileSync(people.path('out')), MAIL);
+      assert.deepEqual(readFileSync(users.path('out')), MAIL);
       const cipher = algorithm.slice(0, 7).replaceAll('-', '').toUpperCase();
       gpgsm(
         '--cipher-algo',
@@ -113,7 +113,7 @@ describe('gpgsm', () => {
         '--encrypt',
         'mail',
       );
-      const opened = await open(people, alice, readFileSync(people.path('enc')));
+      const opened = await open(users, alice, readFileSync(users.path('enc')));
       assert.deepEqual(opened.content, MAIL);
       assert.equal(opened.outcome, 'opened');
       assert.deepEqual(opened.algorithms, [algorithm.toUpperCase(), 'RSA']);
@@ -122,52 +122,52 @@ describe('gpgsm', () => {
 });
 
 describe('NSS cmsutil', () => {
-  const database = `sql:${people.path('nss')}`;
-  mkdirSync(people.path('nss'));
+  const database = `sql:${users.path('nss')}`;
+  mkdirSync(users.path('nss'));
   run('certutil', ['-N', '-d', database, '--empty-password']);
   run('certutil', ['-A', '-d', database, '-n', 'ca', '-t', 'C,C,C', '-i', 'ca.pem']);
   run('pk12util', ['-i', 'alice.p12', '-d', database, '-W', 'secret', '-K', '']);
   const cmsutil = (...args: string[]) => run('cmsutil', ['-d', database, ...args]);
 
   it('verifies what was signed here, detached and opaque', async () => {
-    writeFileSync(people.path('p7s'), await signDetached(contentOf(MAIL).chunks(), asked));
+    writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), asked));
     cmsutil('-D', '-i', 'p7s', '-c', 'mail', '-u', '4', '-o', 'out');
-    writeFileSync(people.path('p7m'), toBuffer(await signOpaque(contentOf(MAIL), asked)));
+    writeFileSync(users.path('p7m'), toBuffer(await signOpaque(chunkedContent(MAIL), asked)));
     cmsutil('-D', '-i', 'p7m', '-u', '4', '-o', 'out');
-    assert.deepEqual(readFileSync(people.path('out')), MAIL);
+    assert.deepEqual(readFileSync(users.path('out')), MAIL);
   });
 
   it('signs what is verified here, detached and opaque, and announces its capabilities', () => {
     for (const hash of ['SHA256', 'SHA512']) {
       cmsutil('-S', '-N', 'alice', '-H', hash, '-G', '-P', '-Y', 'alice', '-i', 'mail', '-o', 'p7m');
-      const opaque = read(readFileSync(people.path('p7m')));
+      const opaque = read(readFileSync(users.path('p7m')));
       assert.equal(opaque.problem, null);
       assert.deepEqual(opaque.content, MAIL);
       assert.ok((opaque.signers[0]?.capabilities?.length ?? 0) > 0);
       assert.equal(opaque.signers[0]?.encryptionCertificate?.sha256, alice.certificate.sha256);
       cmsutil('-S', '-T', '-N', 'alice', '-H', hash, '-i', 'mail', '-o', 'p7s');
-      assert.equal(read(readFileSync(people.path('p7s')), MAIL).problem, null);
+      assert.equal(read(readFileSync(users.path('p7s')), MAIL).problem, null);
     }
   });
 
   for (const algorithm of CIPHERS) {
     it(`decrypts what was encrypted here: ${algorithm}`, () => {
-      writeFileSync(people.path('p7m'), enveloped(algorithm));
+      writeFileSync(users.path('p7m'), enveloped(algorithm));
       cmsutil('-D', '-i', 'p7m', '-o', 'out');
-      assert.deepEqual(readFileSync(people.path('out')), MAIL);
+      assert.deepEqual(readFileSync(users.path('out')), MAIL);
     });
   }
 
   it('sends certs-only messages that are read here', () => {
     run('cmsutil', ['-d', database, '-O', '-r', 'rsa-2048@example.org', '-o', 'p7c']);
-    const report = read(readFileSync(people.path('p7c')));
+    const report = read(readFileSync(users.path('p7c')));
     assert.deepEqual([report.complete, report.problem, report.embedded], [true, 'no-signer', false]);
     assert.ok(report.certificates.some((der) => Buffer.compare(der, alice.certificate.der) === 0));
   });
 
   it('encrypts what is decrypted here', async () => {
     cmsutil('-E', '-r', 'rsa-2048@example.org', '-i', 'mail', '-o', 'enc');
-    const opened = await open(people, alice, readFileSync(people.path('enc')));
+    const opened = await open(users, alice, readFileSync(users.path('enc')));
     assert.equal(opened.outcome, 'opened');
     assert.deepEqual(opened.content, MAIL);
   });

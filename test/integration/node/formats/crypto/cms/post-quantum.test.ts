@@ -16,19 +16,19 @@ import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-env
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
-import { contentOf, MAIL, read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { chunkedContent, MAIL, read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 import {
   DAY,
-  type Made,
-  make,
+  makeCertificate,
   root,
+  type TestCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { eventRefOf, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
+import { keyEventRef, runningKeys } from '../../../../../support/node/pki/keys/running-keys.ts';
 
 const top = root();
 const KEMS = ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024'] as const;
-const kemPerson = (type: (typeof KEMS)[number]): Made =>
-  make({
+const kemRecipient = (type: (typeof KEMS)[number]): TestCertificate =>
+  makeCertificate({
     name: 'Alice',
     issuer: top,
     key: generateKeyPairSync(type as 'ml-kem-512').privateKey,
@@ -37,7 +37,7 @@ const kemPerson = (type: (typeof KEMS)[number]): Made =>
 
 async function opened(
   cms: Uint8Array,
-  { certificate, key }: Made,
+  { certificate, key }: TestCertificate,
 ): Promise<Omit<OpenReport, 'content'> & { text: string }> {
   const never = () => Promise.reject(new Error('not asked for'));
   const port: UnwrapPort = {
@@ -57,11 +57,11 @@ async function opened(
 describe('a message to an ML-KEM key', () => {
   for (const type of KEMS) {
     it(`is decrypted with it: ${type}`, async () => {
-      const person = kemPerson(type);
+      const recipient = kemRecipient(type);
       for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
-        const recipients = [{ certificate: person.certificate, transport: 'rsa-pkcs1', namedBy } as const];
-        const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-        const report = await opened(cms, person);
+        const recipients = [{ certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy } as const];
+        const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+        const report = await opened(cms, recipient);
         assert.equal(report.text, MAIL.toString());
         assert.deepEqual(report.algorithms, ['AES-256-GCM', `${type.toUpperCase()}, AES-256 key wrap`]);
         assert.deepEqual(report.weak, []);
@@ -70,20 +70,20 @@ describe('a message to an ML-KEM key', () => {
   }
 
   it('fails in the same way whatever is wrong with the wrapped key', async () => {
-    const person = kemPerson('ml-kem-768');
+    const recipient = kemRecipient('ml-kem-768');
     const recipients = [
-      { certificate: person.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
+      { certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
     ];
-    const cms = toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
-    const whole = await opened(cms, person);
+    const cms = toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+    const whole = await opened(cms, recipient);
     const at = cms.length - MAIL.length - 400; // Within the KEM ciphertext.
     for (const place of [at, cms.length - MAIL.length - 70]) {
       const altered = Uint8Array.from(cms);
       altered[place] = (altered[place] as number) ^ 1;
-      const report = await opened(altered, person);
+      const report = await opened(altered, recipient);
       assert.deepEqual(report, { ...whole, outcome: 'failed', text: '' });
     }
-    const another = { ...kemPerson('ml-kem-768'), certificate: person.certificate };
+    const another = { ...kemRecipient('ml-kem-768'), certificate: recipient.certificate };
     assert.deepEqual(await opened(cms, another), { ...whole, outcome: 'failed', text: '' });
   });
 
@@ -115,7 +115,7 @@ describe('the keys process', () => {
         await keys.importPrivateKey({
           pkcs8,
           subject: 'person/alice@example.org',
-          eventRef: eventRefOf(keyId),
+          eventRef: keyEventRef(keyId),
         });
       };
       const kem = pair('ml-kem-768');
@@ -143,7 +143,7 @@ describe('a signature by an ML-DSA key', () => {
       const scheme = { scheme: 'ml-dsa', set } as const;
       const pair = () => generateKeyPairSync(`ml-dsa-${set}` as 'ml-dsa-44').privateKey;
       const authority = root({ key: pair(), scheme });
-      const signer = make({
+      const signer = makeCertificate({
         name: 'Alice',
         issuer: authority,
         key: pair(),

@@ -10,22 +10,22 @@ import { envelop } from '#node/formats/crypto/cms/envelope.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
-import { contentOf, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People, type Person } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { chunkedContent, MAIL } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
-const people = new People();
-const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => people.person(kind));
-const stranger = people.person('p-384');
+const users = new CmsUsers();
+const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));
+const stranger = users.person('p-384');
 
 function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
   const recipients = named.map(
     ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
   );
-  return toBuffer(envelop(contentOf(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
+  return toBuffer(envelop(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
 }
 
-async function opened(cms: Buffer, { decryption }: Person, seen: RecipientCache) {
-  const request = { cms: () => [cms], keys: [decryption], port: people.port, weakCiphers: [], seen };
+async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: RecipientCache) {
+  const request = { cms: () => [cms], keys: [decryption], port: users.port, weakCiphers: [], recipientCache };
   const report = await openEnvelope(request);
   return { ...report, content: report.content && toBuffer(report.content) };
 }
@@ -34,15 +34,18 @@ describe('a message that was already parsed for another recipient', () => {
   for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
     it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
       const [cms, seen]: [Buffer, RecipientCache] = [enveloped(namedBy), {}];
-      const told: unknown[] = [];
-      for (const one of [...named, stranger])
-        told.push([(await opened(cms, one, seen)).keyId, seen.list?.entriesFor([one.decryption]).length]);
-      assert.deepEqual(told, [...named.map(({ name }) => [name, 1]), [null, 0]]);
+      const results: unknown[] = [];
+      for (const recipient of [...named, stranger])
+        results.push([
+          (await opened(cms, recipient, seen)).keyId,
+          seen.list?.findEntries([recipient.decryption]).length,
+        ]);
+      assert.deepEqual(results, [...named.map(({ name }) => [name, 1]), [null, 0]]);
     });
 
   it('is decrypted if the sender computed the key identifier from the public key', async () => {
-    const [person] = named as [Person];
-    const { spki, publicKey, extensions } = person.certificate;
+    const [user] = named as [CmsUser];
+    const { spki, publicKey, extensions } = user.certificate;
     const keyBits = publicKey?.export({ type: 'pkcs1', format: 'der' }) ?? assert.fail();
     const outcomes: string[] = [];
     for (const [hash, hashed] of [
@@ -56,7 +59,7 @@ describe('a message that was already parsed for another recipient', () => {
       createHash(hash).update(hashed).digest().copy(cms, at, 0, 20);
       const seen: RecipientCache = {};
       // The second pass uses the list that the first one cached.
-      for (const _ of [1, 2]) outcomes.push((await opened(cms, person, seen)).outcome);
+      for (const _ of [1, 2]) outcomes.push((await opened(cms, user, seen)).outcome);
     }
     assert.deepEqual(outcomes, [...Array(6).fill('opened'), 'no-key', 'no-key']);
   });
@@ -69,9 +72,9 @@ describe('a message that was already parsed for another recipient', () => {
       cms[cms.indexOf(certificate.serialOctets) - 2] = 0x04; // Not an INTEGER.
       const seen: RecipientCache = {};
       const outcomes = new Set<string>();
-      for (const one of [...named, stranger, ...named]) {
-        const report = await opened(cms, one, seen);
-        assert.deepEqual(report, await opened(cms, one, {}));
+      for (const recipient of [...named, stranger, ...named]) {
+        const report = await opened(cms, recipient, seen);
+        assert.deepEqual(report, await opened(cms, recipient, {}));
         outcomes.add(report.outcome);
       }
       if (outcomes.size > 1) differing += 1;

@@ -21,7 +21,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { contextTag } from '#node/formats/crypto/asn1/tags.ts';
-import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
+import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { type ContentAlgorithm, newSendCipher } from '#node/formats/crypto/cms/content-cipher.ts';
@@ -32,28 +32,28 @@ import { RecipientKeyError, recipientInfo } from '#node/formats/crypto/cms/recip
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import {
-  contentOf,
+  chunkedContent,
   MAIL,
   open,
   read,
   request,
 } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People, type Person } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { type CmsUser, CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 
-const people = new People();
-writeFileSync(people.path('mail'), MAIL);
-const alice = people.person('rsa-2048');
-const bob = people.person('p-256');
+const users = new CmsUsers();
+writeFileSync(users.path('mail'), MAIL);
+const alice = users.person('rsa-2048');
+const bob = users.person('p-256');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
 const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
 
-function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, person: Person = alice): Buffer {
+function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
   const recipients = [
-    { certificate: person.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
+    { certificate: user.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
   ] as const;
-  return toBuffer(envelop(contentOf(content, 60_000), { recipients, algorithm: cipher }));
+  return toBuffer(envelop(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
 }
 
 function flipped(bytes: Uint8Array, at: number): Buffer {
@@ -65,7 +65,7 @@ function flipped(bytes: Uint8Array, at: number): Buffer {
 describe('altered ciphertext', () => {
   it('may decrypt in CBC mode, but never counts as authenticated', async () => {
     const cms = enveloped('aes-256-cbc');
-    const opened = await open(people, alice, flipped(cms, cms.length - 60));
+    const opened = await open(users, alice, flipped(cms, cms.length - 60));
     assert.equal(opened.outcome, 'opened');
     assert.equal(opened.authenticated, false);
     assert.notDeepEqual(opened.content, MAIL);
@@ -86,17 +86,17 @@ describe('altered ciphertext', () => {
         integer(0),
         set(recipientInfo(recipient, cipher.key)),
         sequence(oid(OID.data), cipher.identifier, tlv(contextTag(0, false), encrypted)),
-        ...attributes.map((one) => tlv(contextTag(1, true), one)),
+        ...attributes.map((attribute) => tlv(contextTag(1, true), attribute)),
         octetString(encrypting.getAuthTag()),
       );
       let stores = 0;
       const { content } = await openEnvelope({
         cms: () => [encodeDer(sequence(oid(OID.authEnvelopedData), explicit(0, body)))],
         keys: [alice.decryption],
-        port: people.port,
+        port: users.port,
         newStore() {
           stores += 1;
-          return { ...sealedScratch(people.path('scratch')), close: () => void stores-- };
+          return { ...createSealedScratch(users.path('scratch')), close: () => void stores-- };
         },
         weakCiphers: [],
       });
@@ -113,11 +113,11 @@ describe('altered ciphertext', () => {
   ] as const) {
     it(`in GCM mode releases nothing at all: ${name}`, async () => {
       const cms = enveloped('aes-256-gcm', content);
-      const right = await open(people, alice, cms, { pieceBytes: 50_000 });
+      const right = await open(users, alice, cms, { pieceBytes: 50_000 });
       assert.equal(right.outcome, 'opened');
       assert.equal(Buffer.compare(right.content, content), 0);
       for (const at of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
-        const opened = await open(people, alice, flipped(cms, at), { pieceBytes: 50_000 });
+        const opened = await open(users, alice, flipped(cms, at), { pieceBytes: 50_000 });
         assert.deepEqual([opened.outcome, opened.content.length], ['failed', 0]);
       }
     });
@@ -128,7 +128,7 @@ describe('tricks with signers', () => {
   const sign = 'cms -sign -binary -in mail -outform DER -signer rsa-2048.pem -inkey rsa-2048.key';
 
   it('several signers: all are listed, and none is verified', () => {
-    const cms = people.openssl(`${sign} -signer p-256.pem -inkey p-256.key -nodetach`);
+    const cms = users.openssl(`${sign} -signer p-256.pem -inkey p-256.key -nodetach`);
     const report = read(cms);
     assert.equal(report.problem, 'several-signers');
     assert.deepEqual(
@@ -141,7 +141,7 @@ describe('tricks with signers', () => {
   });
 
   it('no signer', () => {
-    const cms = people.openssl('crl2pkcs7 -nocrl -certfile rsa-2048.pem -certfile ca.pem -outform DER');
+    const cms = users.openssl('crl2pkcs7 -nocrl -certfile rsa-2048.pem -certfile ca.pem -outform DER');
     const report = read(cms);
     assert.deepEqual(
       [report.problem, report.signers.length, report.certificates.length],
@@ -151,7 +151,7 @@ describe('tricks with signers', () => {
   });
 
   it('embedded and detached content together, even if both are correct', async () => {
-    const cms = toBuffer(await signOpaque(contentOf(MAIL), request(alice, RSA)));
+    const cms = toBuffer(await signOpaque(chunkedContent(MAIL), request(alice, RSA)));
     assert.equal(read(cms).problem, null);
     assert.equal(read(cms, MAIL).problem, 'embedded-and-detached');
   });
@@ -161,7 +161,7 @@ describe('tricks with signers', () => {
   });
 
   it('a signer without a certificate, unless it is known here', () => {
-    const cms = people.openssl(`${sign} -nocerts`);
+    const cms = users.openssl(`${sign} -nocerts`);
     assert.equal(read(cms, MAIL).problem, 'signer-certificate-missing');
     const known = readSigned({ cms: [cms], detached: [MAIL], findCertificate: () => alice.certificate.der });
     assert.equal(known.problem, null);
@@ -191,11 +191,11 @@ describe('tricks with signers', () => {
   });
 
   it('no signed attributes', () => {
-    assert.equal(read(people.openssl(`${sign} -noattr`), MAIL).problem, 'unsupported');
+    assert.equal(read(users.openssl(`${sign} -noattr`), MAIL).problem, 'unsupported');
   });
 
   it('a content type other than the signed one', async () => {
-    const cms = toBuffer(await signOpaque(contentOf(MAIL), request(alice, RSA)));
+    const cms = toBuffer(await signOpaque(chunkedContent(MAIL), request(alice, RSA)));
     const typeAt = cms.indexOf(encodeDer(oid(OID.data)));
     assert.equal(read(flipped(cms, typeAt + 10)).problem, 'bytes-altered');
   });
@@ -203,9 +203,9 @@ describe('tricks with signers', () => {
 
 describe('legacy algorithms', () => {
   const sign = (kind: 'rsa-2048' | 'rsa-1024' | 'dsa', options: string) => {
-    people.person(kind);
+    users.person(kind);
     const command = `cms -sign -binary -in mail -outform DER -signer ${kind}.pem -inkey ${kind}.key`;
-    return read(people.openssl(`${command} ${options}`), MAIL);
+    return read(users.openssl(`${command} ${options}`), MAIL);
   };
 
   it('SHA-1 verifies but is never valid', () => {
@@ -228,15 +228,15 @@ describe('legacy algorithms', () => {
 
   it('RSA below 1,024 bits is rejected, and above 4,096 bits is not attempted', () => {
     const made = (bits: number) => {
-      people.openssl(
+      users.openssl(
         `req -x509 -newkey rsa:${bits} -nodes -keyout odd.key -out odd.pem -subj /CN=odd -days 3`,
       );
       const command = 'cms -sign -binary -in mail -outform DER -signer odd.pem -inkey odd.key -md sha256';
-      return read(people.openssl(command), MAIL);
+      return read(users.openssl(command), MAIL);
     };
     assert.equal(made(4104).problem, 'unsupported');
     assert.equal(made(768).problem, 'forbidden-algorithm');
-    const certificate = readCertificate(people.openssl('x509 -in odd.pem -outform DER'));
+    const certificate = readCertificate(users.openssl('x509 -in odd.pem -outform DER'));
     assert.throws(() => enveloped('aes-256-cbc', MAIL, { ...alice, certificate }), RecipientKeyError);
   });
 });
@@ -263,13 +263,13 @@ describe('CompressedData', () => {
   const unpack = async (cms: Uint8Array, bytesMax: number) => {
     const pieces: Buffer[] = [];
     const onContent = (piece: Uint8Array) => pieces.push(Buffer.from(piece));
-    const report = await readCompressed({ cms: contentOf(cms).chunks(), bytesMax, onContent });
+    const report = await readCompressed({ cms: chunkedContent(cms).chunks(), bytesMax, onContent });
     return { ...report, content: Buffer.concat(pieces) };
   };
 
   it('is read', async () => {
     const cms = compressed(deflateSync(MAIL));
-    assert.equal(cmsTypeOf([cms]), 'compressed');
+    assert.equal(detectCmsType([cms]), 'compressed');
     const report = await unpack(cms, MAIL.length);
     assert.deepEqual(
       [report.outcome, report.contentBytes, report.contentType],
@@ -330,14 +330,14 @@ describe('failures after a key is used are indistinguishable', () => {
 
   it('AuthEnvelopedData: one outcome, no reason, no output', async () => {
     const reports = [];
-    for (const [, cms] of failing(enveloped('aes-256-gcm'))) reports.push(await open(people, alice, cms));
+    for (const [, cms] of failing(enveloped('aes-256-gcm'))) reports.push(await open(users, alice, cms));
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
   });
 
   it('EnvelopedData: one outcome, no reason, and a random key yields noise at most', async () => {
     for (const [name, cms] of failing(enveloped('aes-128-cbc'))) {
-      const report = await open(people, alice, cms);
+      const report = await open(users, alice, cms);
       assert.equal(report.reason, null, name);
       assert.equal(report.keyId, 'rsa-2048', name);
       assert.notDeepEqual(report.content, MAIL, name);
@@ -350,7 +350,7 @@ describe('failures after a key is used are indistinguishable', () => {
     const wrappedAt = cms.indexOf(Buffer.from('0428', 'hex'), pointAt + 65) + 10;
     const reports = [];
     for (const at of [pointAt + 5, wrappedAt, cms.length - 1]) {
-      reports.push(await open(people, bob, flipped(cms, at)));
+      reports.push(await open(users, bob, flipped(cms, at)));
     }
     for (const report of reports) assert.deepEqual(report, reports[0]);
     assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
@@ -359,28 +359,28 @@ describe('failures after a key is used are indistinguishable', () => {
   it('an unavailable keys process does not count as a failed decryption', async () => {
     const away = Object.assign(new Error('away'), { code: 'unavailable' });
     const cms = enveloped('aes-256-cbc');
-    const port = { ...people.port, unwrapRsa: () => Promise.reject(away) };
-    await assert.rejects(open(Object.create(people, { port: { value: port } }), alice, cms), away);
+    const port = { ...users.port, unwrapRsa: () => Promise.reject(away) };
+    await assert.rejects(open(Object.create(users, { port: { value: port } }), alice, cms), away);
   });
 });
 
 describe('messages that are not addressed to us, or to anyone', () => {
   it('are reported as such without using a key', async () => {
-    const report = await open(people, bob, enveloped('aes-256-cbc'));
+    const report = await open(users, bob, enveloped('aes-256-cbc'));
     assert.deepEqual([report.outcome, report.keyId, report.algorithms], ['no-key', null, ['AES-256-CBC']]);
   });
 
   it('are rejected if they are not CMS, or are truncated before the content', async () => {
     const cms = enveloped('aes-256-cbc');
     for (const broken of [MAIL, Buffer.alloc(0), cms.subarray(0, 100), Buffer.alloc(1000, 0x30)]) {
-      const report = await open(people, alice, broken);
+      const report = await open(users, alice, broken);
       assert.deepEqual([report.outcome, report.reason], ['failed', 'malformed']);
       assert.deepEqual([read(broken).complete, read(broken).problem], [false, 'malformed']);
-      assert.equal(cmsTypeOf([Buffer.alloc(1000, 0x30)]), 'other');
+      assert.equal(detectCmsType([Buffer.alloc(1000, 0x30)]), 'other');
     }
   });
 
   it('a certificate that cannot encrypt is rejected when sending', () => {
-    assert.throws(() => enveloped('aes-256-cbc', MAIL, people.person('ed25519')), RecipientKeyError);
+    assert.throws(() => enveloped('aes-256-cbc', MAIL, users.person('ed25519')), RecipientKeyError);
   });
 });

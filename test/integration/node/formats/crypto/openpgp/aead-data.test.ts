@@ -5,7 +5,7 @@ import { createMessage, decrypt, encrypt, enums, generateKey, type PrivateKey, r
 import { decryptAead, encryptAead } from '#node/formats/crypto/openpgp/aead-data.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
-import { PieceReader } from '#node/formats/crypto/openpgp/pieces.ts';
+import { ChunkReader } from '#node/formats/crypto/openpgp/pieces.ts';
 import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
@@ -74,10 +74,10 @@ describe('SEIPDv2 data', () => {
   const plain = randomBytes(3 * CHUNK + 100);
   const suite = { cipher: enums.symmetric.aes256, aead: enums.aead.ocb };
   const sealed = Buffer.concat([
-    ...encryptAead(new PieceReader([plain]), plain.length, suite, createSecretKey(key)),
+    ...encryptAead(new ChunkReader([plain]), plain.length, suite, createSecretKey(key)),
   ]);
   const decrypted = (body: Buffer, sessionKey: Buffer): Buffer =>
-    Buffer.concat([...decryptAead(new PieceReader([body]), body.length, createSecretKey(sessionKey))]);
+    Buffer.concat([...decryptAead(new ChunkReader([body]), body.length, createSecretKey(sessionKey))]);
   const head = 36;
   const sealedChunk = CHUNK + 16;
 

@@ -1,8 +1,8 @@
 /** Our key certifications, checked by GnuPG. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { type Certification, certifiedKey } from '#node/formats/crypto/openpgp/certify-key.ts';
-import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { type Certification, certifyKey } from '#node/formats/crypto/openpgp/certify-key.ts';
+import { splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { type OurKey, OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
@@ -22,7 +22,7 @@ after(async () => {
 });
 
 const certified = (publicKey: Uint8Array, word: Certification): Promise<Uint8Array> =>
-  certifiedKey(publicKey, ours.signer(company), word, Date.now());
+  certifyKey(publicKey, ours.signer(company), word, Date.now());
 
 /** The `--check-sigs` lines for third-party signatures on user IDs: type, validity and class. */
 function seen(publicKey: Uint8Array, address: string, options: readonly string[] = []): string[] {
@@ -63,8 +63,8 @@ describe('a key that we certify', () => {
     const key = gpg.mustRun(['--export', 'carol@example.org']);
     const foreign = [packet(TAG.userId, Buffer.from('Eve <eve@example.org>'))];
     const whole = await certified(Buffer.concat([key, ...foreign]), 'public');
-    const signed = keyParts(whole).map(({ tag, signatures }) => [tag, signatures.length]);
-    const before = keyParts(key).map(({ signatures }) => signatures.length);
+    const signed = splitKeyParts(whole).map(({ tag, signatures }) => [tag, signatures.length]);
+    const before = splitKeyParts(key).map(({ signatures }) => signatures.length);
     assert.deepEqual(signed, [
       [TAG.publicKey, before[0]],
       [TAG.userId, before[1]! + 1],
@@ -76,7 +76,7 @@ describe('a key that we certify', () => {
   it('is not certified by an expired key', async () => {
     const { publicKey } = await ours.make('curve25519');
     const nextWeek = Date.now() + 7 * 86_400_000;
-    const late = certifiedKey(publicKey, ours.signer(company), 'public', nextWeek);
+    const late = certifyKey(publicKey, ours.signer(company), 'public', nextWeek);
     await assert.rejects(late, { code: 'signing-key-unusable' });
   });
 });

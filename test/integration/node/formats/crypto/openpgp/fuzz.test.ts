@@ -10,8 +10,8 @@ import { encryptCfb } from '#node/formats/crypto/openpgp/cfb-data.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
-import { packet, packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { PieceReader } from '#node/formats/crypto/openpgp/pieces.ts';
+import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { ChunkReader } from '#node/formats/crypto/openpgp/pieces.ts';
 import { armourKeys, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { chooseSigner, signDetached, signedFrame } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
@@ -54,7 +54,7 @@ describe('OpenPGP parsers', () => {
     ];
     const feed = async (input: Buffer): Promise<void> => {
       try {
-        for (const _packet of packetsOf(input));
+        for (const _packet of scanPackets(input));
       } catch (error) {
         if (!(error instanceof OpenPgpError)) throw error;
       }
@@ -88,7 +88,7 @@ describe('OpenPGP parsers', () => {
     const zipped = (inside: Buffer): Buffer =>
       packet(TAG.compressed, Buffer.of(enums.compression.zip), deflateRawSync(inside));
     const sealed = (inside: Buffer, isAead: boolean): Buffer => {
-      const plain = new PieceReader([inside]);
+      const plain = new ChunkReader([inside]);
       const body = isAead
         ? encryptAead(plain, inside.length, suite, key)
         : encryptCfb(plain, inside.length, key);

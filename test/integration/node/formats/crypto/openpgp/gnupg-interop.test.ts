@@ -8,7 +8,7 @@ import { signCleartext, signDetached } from '#node/formats/crypto/openpgp/sign.t
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
-  knowing,
+  knownSigners,
   type OurKey,
   OurSide,
   trusted,
@@ -110,7 +110,12 @@ describe('OpenPGP with GnuPG 2', () => {
 
       it('makes detached signatures that verify until a byte changes', async () => {
         const signature = gpg.mustRun(['--local-user', address, '--armor', '--detach-sign'], MAIL);
-        const request = { signature, findSigners: knowing(trusted(partner)), atMs: Date.now(), whole: true };
+        const request = {
+          signature,
+          findSigners: knownSigners(trusted(partner)),
+          atMs: Date.now(),
+          whole: true,
+        };
         assert.equal((await verifyDetached({ ...request, content: MAIL })).outcome, 'valid');
         const changed = Buffer.from(MAIL);
         changed[40] = 0x21;

@@ -24,7 +24,7 @@ import { MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/pieces.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import {
-  knowing,
+  knownSigners,
   type OurKey,
   OurSide,
   trusted,
@@ -210,7 +210,7 @@ describe('a hostile OpenPGP signature', () => {
       const report = await verifyDetached({
         ...request,
         signature: Buffer.concat(pair),
-        findSigners: knowing(...keys),
+        findSigners: knownSigners(...keys),
       });
       assert.equal(report.problem, 'several-signers');
       assert.equal(report.signer, null);
@@ -219,19 +219,23 @@ describe('a hostile OpenPGP signature', () => {
 
   it('by a key that is unknown, untrusted or impersonated is reported as such', async () => {
     const made = await signature();
-    const unknown = await verifyDetached({ ...request, signature: made, findSigners: knowing() });
+    const unknown = await verifyDetached({ ...request, signature: made, findSigners: knownSigners() });
     assert.equal(unknown.problem, 'signer-key-unknown');
     const untrusted = { publicKey: own.publicKey, trusted: false };
-    const report = await verifyDetached({ ...request, signature: made, findSigners: knowing(untrusted) });
+    const report = await verifyDetached({
+      ...request,
+      signature: made,
+      findSigners: knownSigners(untrusted),
+    });
     assert.equal(report.problem, 'not-trusted');
     assert.deepEqual(report.signer?.addresses, ['alice@example.org']);
     const wrongKey = trusted(other.toPublic().write());
-    const wrong = await verifyDetached({ ...request, signature: made, findSigners: knowing(wrongKey) });
+    const wrong = await verifyDetached({ ...request, signature: made, findSigners: knownSigners(wrongKey) });
     assert.equal(wrong.problem, 'signer-key-unknown');
   });
 
   it('that is empty, not a signature, or a flood of signatures is malformed', async () => {
-    const findSigners = knowing(trusted(own.publicKey));
+    const findSigners = knownSigners(trusted(own.publicKey));
     const bad = [
       Buffer.alloc(0),
       Buffer.from('no packets'),
@@ -262,7 +266,7 @@ describe('a hostile OpenPGP signature', () => {
       date: during,
     })) as Uint8Array;
     const valid = trusted(privateKey.toPublic().write());
-    const expired = await verifyDetached({ ...request, signature: made, findSigners: knowing(valid) });
+    const expired = await verifyDetached({ ...request, signature: made, findSigners: knownSigners(valid) });
     assert.equal(expired.outcome, 'valid'); // Made while the key was valid.
     const { revokeKey } = await import('openpgp');
     const { publicKey } = await revokeKey({
@@ -273,7 +277,7 @@ describe('a hostile OpenPGP signature', () => {
     const revoked = await verifyDetached({
       ...request,
       signature: made,
-      findSigners: knowing(trusted(publicKey.write())),
+      findSigners: knownSigners(trusted(publicKey.write())),
     });
     assert.equal(revoked.problem, 'revoked');
   });

@@ -4,16 +4,21 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
 import { createMessage, enums, generateKey, sign } from 'openpgp';
-import { gather } from '#domain/formats/mime/text.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { openOpenPgp, openToScratch } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
-import { KEPT_BYTES_MAX, memoryScratch, RUN_BYTES, runsOf } from '#node/formats/crypto/openpgp/pieces.ts';
+import {
+  BLOCK_BYTES_MAX,
+  createMemoryScratch,
+  IN_MEMORY_BYTES_MAX,
+  splitIntoBlocks,
+} from '#node/formats/crypto/openpgp/pieces.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
-import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
-  knowing,
+  knownSigners,
   type OurKey,
   OurSide,
   trusted,
@@ -58,10 +63,10 @@ describe('a large OpenPGP message', () => {
       [huge, '-a -u eddsa@example.net -z 0'],
     ] as const) {
       const message = encrypted(content, options);
-      const request = { ...ours.opening(own, partners), message: () => runsOf([message]) };
-      const result = await openToScratch(request, () => sealedScratch(gpg.home));
+      const request = { ...ours.opening(own, partners), message: () => splitIntoBlocks([message]) };
+      const result = await openToScratch(request, () => createSealedScratch(gpg.home));
       assert.ok(result.kind === 'opened', options);
-      assert.ok(content.equals(gather(result.content.chunks())), options);
+      assert.ok(content.equals(concatChunks(result.content.chunks())), options);
       const layer = result.layers.at(-1);
       assert.ok(layer?.kind === 'signed' && layer.outcome === 'valid', options);
     }
@@ -77,7 +82,7 @@ describe('a large OpenPGP message', () => {
         const publicKey = other.makeKey('bob@example.net', program === 'gpg1' ? rsa : curve);
         other.mustRun(['--import'], signer.publicKey);
         const { message } = await encryptOpenPgp({
-          content: () => runsOf([MAIL]),
+          content: () => splitIntoBlocks([MAIL]),
           recipients: [{ publicKey, hidden: false }],
           signer: ours.signer(signer),
           atMs: Date.now(),
@@ -99,11 +104,11 @@ describe('a large OpenPGP message', () => {
       contents: Buffer[],
       keys = partners,
     ): Promise<unknown[]> => {
-      const request = { signature, findSigners: knowing(...keys), atMs: Date.now(), whole: true };
+      const request = { signature, findSigners: knownSigners(...keys), atMs: Date.now(), whole: true };
       const reports = await Promise.all(contents.map((content) => verifyDetached({ ...request, content })));
       return reports.map(({ outcome, problem }) => problem ?? outcome);
     };
-    const text = Buffer.from(MAIL).fill('\r\n', RUN_BYTES - 1, RUN_BYTES + 1);
+    const text = Buffer.from(MAIL).fill('\r\n', BLOCK_BYTES_MAX - 1, BLOCK_BYTES_MAX + 1);
     const forms = [
       text,
       Buffer.from(text.toString().replaceAll('\r', '')),
@@ -154,14 +159,14 @@ describe('a large OpenPGP message', () => {
     assert.equal((await openOpenPgp({ ...ours.opening(own), message: changed })).kind, 'not-opened');
     for (const [sent, failing] of [
       [message, 2],
-      [encrypted(Buffer.alloc(KEPT_BYTES_MAX), '-z 0'), 1],
+      [encrypted(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
     ] as const) {
       let [made, closed] = [0, 0];
       const write = (): never => {
         throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
       };
       const newScratch = () => ({
-        ...memoryScratch(),
+        ...createMemoryScratch(),
         close: () => void closed++,
         ...(++made === failing && { write }),
       });

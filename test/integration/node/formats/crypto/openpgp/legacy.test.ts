@@ -7,7 +7,7 @@ import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
-  knowing,
+  knownSigners,
   type OurKey,
   OurSide,
   trusted,
@@ -109,7 +109,7 @@ describe('OpenPGP with GnuPG 1', () => {
       const report = await verifyDetached({
         content: MAIL,
         signature,
-        findSigners: knowing(trusted(partner)),
+        findSigners: knownSigners(trusted(partner)),
         atMs: Date.now(),
         whole: true,
       });
@@ -122,7 +122,7 @@ describe('OpenPGP with GnuPG 1', () => {
   it('version 3 signatures are reported as unsupported', async () => {
     const args = ['-u', 'rsa@example.net', '--force-v3-sigs', '--digest-algo', 'SHA256', '--detach-sign'];
     const signature = gpg1.mustRun(args, MAIL);
-    const findSigners = knowing(trusted(partner));
+    const findSigners = knownSigners(trusted(partner));
     const report = await verifyDetached({
       content: MAIL,
       signature,
@@ -172,7 +172,7 @@ it('an Ed25519 signature over SHA-1 is reported as such, not as an altered messa
     const key = gpg.makeKey('carol@example.net', ['Key-Type: EDDSA', 'Key-Curve: ed25519']);
     const signature = gpg.mustRun(['--digest-algo', 'SHA1', '--detach-sign'], MAIL);
     const request = { content: MAIL, signature, atMs: Date.now(), whole: true };
-    const report = await verifyDetached({ ...request, findSigners: knowing(trusted(key)) });
+    const report = await verifyDetached({ ...request, findSigners: knownSigners(trusted(key)) });
     assert.equal(report.problem, 'forbidden-algorithm');
   } finally {
     gpg.close();

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { keyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
 import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { describeKey, type OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
@@ -79,9 +79,9 @@ describe('a copy that someone else has modified', () => {
   const joined = (...packets: Uint8Array[]): Buffer => Buffer.concat(packets);
 
   it('adds nothing: neither a subkey, nor a revocation, nor a later binding', async () => {
-    const ours = keyParts(first);
-    const theirs = keyParts(eve);
-    const foreign = theirs.at(-1)!;
+    const ours = splitKeyParts(first);
+    const eveParts = splitKeyParts(eve);
+    const foreign = eveParts.at(-1)!;
     assert.equal(await added(joined(first, foreign.packet, ...foreign.signatures)), null);
     const binding = Buffer.from(ours.at(-1)!.signatures[0]!);
     binding[binding.length - 1] ^= 1;

@@ -31,15 +31,15 @@ describe('our own OpenPGP key', () => {
   it('is rejected if it is not a key, is public only, or has mismatched public and private parts', async () => {
     const make = async () =>
       (await generateKey({ userIDs: [{ email: 'alice@example.org' }], format: 'object' })).privateKey;
-    const [one, two] = [await make(), await make()];
+    const [keyA, keyB] = [await make(), await make()];
     await assert.rejects(ours.import(randomBytes(50)), { code: 'malformed' });
-    await assert.rejects(ours.import(one.toPublic().write()), { code: 'malformed' });
-    const packets = one.toPacketList();
+    await assert.rejects(ours.import(keyA.toPublic().write()), { code: 'malformed' });
+    const packets = keyA.toPacketList();
     const mixed = new PacketList();
     mixed.push(...packets);
     const [first] = packets;
     const secret = first as unknown as { privateParams: object };
-    secret.privateParams = (two.keyPacket as unknown as { privateParams: object }).privateParams;
+    secret.privateParams = (keyB.keyPacket as unknown as { privateParams: object }).privateParams;
     await assert.rejects(ours.import(mixed.write()), { code: 'malformed' });
   });
 

@@ -5,9 +5,9 @@ import * as fc from 'fast-check';
 import { generateKey, type PrivateKey, revokeKey } from 'openpgp';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
 import { KEY_BYTES_MAX, KEY_SIGNATURES_MAX } from '#node/formats/crypto/openpgp/key-cache.ts';
-import { packet, packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { armourKeys, describeKey, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
-import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
 import { cpuMs } from '../../../../../support/cpu-clock.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 
@@ -105,7 +105,7 @@ describe('public OpenPGP keys', () => {
 
   it('bind no address through a user ID that they did not sign', async () => {
     const key = publicOf(await made());
-    const places = [...packetsOf(key)];
+    const places = [...scanPackets(key)];
     const userId = places.find(({ tag }) => tag === TAG.userId);
     assert.ok(userId);
     const forged = Buffer.concat([
@@ -125,20 +125,20 @@ describe('public OpenPGP keys', () => {
   it('are rejected if flooded, and keep only their self-signatures if they come from a key server', async () => {
     const key = publicOf(await made());
     const stranger = publicOf(await made());
-    const foreign = [...packetsOf(stranger)].find(({ tag }) => tag === TAG.signature);
+    const foreign = [...scanPackets(stranger)].find(({ tag }) => tag === TAG.signature);
     assert.ok(foreign);
-    const one = stranger.subarray(foreign.start, foreign.end);
+    const foreignPacket = stranger.subarray(foreign.start, foreign.end);
     const flooded = (count: number): Buffer => {
-      const places = [...packetsOf(key)];
+      const places = [...scanPackets(key)];
       const at = places.findIndex(({ tag }) => tag === TAG.signature);
       const cut = places[at]?.end as number;
-      const many = Array.from({ length: count }, () => one);
+      const many = Array.from({ length: count }, () => foreignPacket);
       return Buffer.concat([key.subarray(0, cut), ...many, key.subarray(cut)]);
     };
     const file = flooded(KEY_SIGNATURES_MAX + 1);
     const started = cpuMs();
     assert.equal((await importPublicKeys(file, now)).refused[0]?.reason, 'too-large');
-    const large = flooded(Math.ceil(KEY_BYTES_MAX / one.length) * 3);
+    const large = flooded(Math.ceil(KEY_BYTES_MAX / foreignPacket.length) * 3);
     const { keys } = await importPublicKeys(large, { ...now, selfSignaturesOnly: true });
     assert.deepEqual(Buffer.from(keys[0]?.publicKey as Uint8Array), Buffer.from(key));
     assert.deepEqual(keys[0]?.usages, ['sign', 'encrypt']);
@@ -183,6 +183,6 @@ describe('the address of a user id', () => {
       ['Alice', null],
       ['', null],
     ];
-    for (const [userId, address] of cases) assert.equal(addressOfUserId(userId), address, userId);
+    for (const [userId, address] of cases) assert.equal(parseUserIdAddress(userId), address, userId);
   });
 });

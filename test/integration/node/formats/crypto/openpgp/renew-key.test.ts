@@ -1,7 +1,7 @@
 /** Our keys after extension or revocation, as GnuPG reads them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { revokedKey, withExtendedExpiry } from '#node/formats/crypto/openpgp/renew-key.ts';
+import { revokeOpenPgpKey, withExtendedExpiry } from '#node/formats/crypto/openpgp/renew-key.ts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import { OurSide } from '../../../../../support/node/formats/crypto/openpgp/our-side.ts';
 
@@ -47,9 +47,9 @@ describe('our own key', () => {
   it('carries its own revocation, with the reason', async () => {
     const key = await ours.make('curve25519', 'gone@example.org');
     gpg.mustRun(['--import'], key.publicKey);
-    gpg.mustRun(['--import'], await revokedKey(ours.signer(key), 'superseded', Date.now()));
+    gpg.mustRun(['--import'], await revokeOpenPgpKey(ours.signer(key), 'superseded', Date.now()));
     assert.equal(seen('gone@example.org')[0]?.[0], 'r');
-    const why = gpg.mustRun(['--with-colons', '--list-sigs', 'gone@example.org']).toString();
-    assert.match(why, /^rev:.*:20x,01/m);
+    const listing = gpg.mustRun(['--with-colons', '--list-sigs', 'gone@example.org']).toString();
+    assert.match(listing, /^rev:.*:20x,01/m);
   });
 });

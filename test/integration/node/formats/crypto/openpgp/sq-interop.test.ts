@@ -11,7 +11,7 @@ import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { mustRun } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
-  knowing,
+  knownSigners,
   type OurKey,
   OurSide,
   trusted,
@@ -58,10 +58,10 @@ describe('OpenPGP with sq', () => {
       const args = ['--recipient-key', secret, '--signer-cert', oursFile, '--signatures', '1'];
       assert.deepEqual(mustRun('sq', ['decrypt', ...args], message), MAIL);
 
-      const theirs = mustRun('sq', ['encrypt', '--recipient-cert', oursFile, '--signer-key', secret], MAIL);
+      const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', oursFile, '--signer-key', secret], MAIL);
       const opening = await openOpenPgp({
         ...ours.opening(own, [trusted(partner.publicKey)]),
-        message: theirs,
+        message: fromSq,
       });
       assert.ok(opening.kind === 'opened', JSON.stringify(opening));
       assert.deepEqual(Buffer.from(opening.content), MAIL);
@@ -69,7 +69,7 @@ describe('OpenPGP with sq', () => {
       assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(opening.layers));
 
       const signature = mustRun('sq', ['sign', '--detached', '--signer-key', secret], MAIL);
-      const findSigners = knowing(trusted(partner.publicKey));
+      const findSigners = knownSigners(trusted(partner.publicKey));
       const report = await verifyDetached({
         content: MAIL,
         signature,
@@ -118,7 +118,7 @@ describe('RFC 9580 OpenPGP', () => {
         assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(signed));
       }
       const { signature } = await signDetached(MAIL, ours.signer(key), Date.now());
-      const findSigners = knowing(trusted(key.publicKey));
+      const findSigners = knownSigners(trusted(key.publicKey));
       const report = await verifyDetached({
         content: MAIL,
         signature,

@@ -12,22 +12,22 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { contentOf } from '../../../../../support/node/formats/crypto/cms/messages.ts';
+import { chunkedContent } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 import {
+  type CertificateShape,
   extension,
-  type Made,
-  make,
-  type Shape,
+  makeCertificate,
   softwareSigner,
+  type TestCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 /** A time-stamping certificate. */
-export const clockOf = (issuer: Made, shape: Shape = {}): Made => {
+export const clockOf = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate => {
   const usage = extension(OID.extendedKeyUsage, sequence(oid(OID.timeStamping)), true);
-  return make({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });
+  return makeCertificate({ name: 'Clock', issuer, usage: ['digitalSignature'], more: [usage], ...shape });
 };
 
-export async function madeStamp(clock: Made, over: Uint8Array, atMs: number): Promise<Uint8Array> {
+export async function madeStamp(clock: TestCertificate, over: Uint8Array, atMs: number): Promise<Uint8Array> {
   const imprint = createHash('sha256').update(over).digest();
   const info = sequence(
     integer(1),
@@ -36,7 +36,7 @@ export async function madeStamp(clock: Made, over: Uint8Array, atMs: number): Pr
     integer(randomBytes(8)),
     generalizedTime(atMs),
   );
-  const signed = await signOpaque(contentOf(encodeDer(info)), {
+  const signed = await signOpaque(chunkedContent(encodeDer(info)), {
     certificate: clock.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
     sign: softwareSigner(clock.key),

@@ -7,22 +7,22 @@ import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { readTimeStampResponse, writeTimeStampQuery } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import { MAIL, read, request } from '../../../../../support/node/formats/crypto/cms/messages.ts';
-import { People } from '../../../../../support/node/formats/crypto/cms/people.ts';
+import { CmsUsers } from '../../../../../support/node/formats/crypto/cms/people.ts';
 import {
-  CLOCK_POLICY,
-  opensslClock,
+  opensslTsa,
+  TSA_POLICY,
 } from '../../../../../support/node/formats/crypto/time-stamp/openssl-clock.ts';
 
-const clock = opensslClock();
+const clock = opensslTsa();
 after(() => clock.remove());
-const people = new People();
+const users = new CmsUsers();
 
 const queryFor = (over: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
   writeTimeStampQuery({ imprint: createHash('sha256').update(over).digest(), nonce, policy });
 
 function stampOver(over: Uint8Array, policy?: string): Uint8Array {
   const answer = readTimeStampResponse(clock.answer(queryFor(over, policy)));
-  if (answer.kind === 'refused') throw new Error(answer.why);
+  if (answer.kind === 'refused') throw new Error(answer.reason);
   return answer.token;
 }
 
@@ -32,7 +32,7 @@ describe('a time stamp', () => {
     const stamp = readTimeStamp(stampOver(text), text);
     assert.ok(stamp);
     assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
-    assert.equal(stamp.policy, CLOCK_POLICY);
+    assert.equal(stamp.policy, TSA_POLICY);
     assert.equal(stamp.nonce, 0xfedcba9876543210n);
     assert.equal(stamp.certificate.subject.relative.at(-1)?.[0]?.value, 'Clock');
     assert.equal(stamp.certificates.length, 2);
@@ -43,13 +43,14 @@ describe('a time stamp', () => {
     const refusal = (query: Uint8Array) => readTimeStampResponse(clock.answer(query));
     assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
       kind: 'refused',
-      why: 'the server does not support the requested policy; server message: Requested policy is not supported.',
+      reason:
+        'the server does not support the requested policy; server message: Requested policy is not supported.',
     });
     assert.equal(refusal(Buffer.from('nonsense')).kind, 'refused');
     const page = readTimeStampResponse(Buffer.from('<html>Please sign in</html>'));
     assert.deepEqual(page, {
       kind: 'refused',
-      why: 'the response is not a time stamp response',
+      reason: 'the response is not a time stamp response',
     });
   });
 
@@ -74,7 +75,7 @@ describe('a signature with a time stamp', () => {
   it('carries it over the signature value, as openssl verifies', async () => {
     let value: Uint8Array = new Uint8Array(0);
     const cms = await signDetached([MAIL], {
-      ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
+      ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
       stamp: async (signature) => {
         value = signature;
         return stampOver(signature);
@@ -92,16 +93,16 @@ describe('a signature with a time stamp', () => {
     writeFileSync(`${clock.folder}/value`, value);
     const check = ['ts', '-verify', '-data', 'value', '-in', 'token', '-token_in', '-CAfile', 'root.pem'];
     assert.match(clock.run(check).toString(), /OK/);
-    writeFileSync(people.path('p7s'), cms);
-    writeFileSync(people.path('mail'), MAIL);
-    people.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
-    const printed = people.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
+    writeFileSync(users.path('p7s'), cms);
+    writeFileSync(users.path('mail'), MAIL);
+    users.openssl('cms -verify -binary -inform DER -in p7s -content mail -CAfile ca.pem -out out');
+    const printed = users.openssl('cms -cmsout -inform DER -in p7s -print -noout').toString();
     assert.match(printed, /unsignedAttrs:\s+object: id-smime-aa-timeStampToken/);
   });
 
   it('counts as one without a stamp if its unsigned attributes cannot be parsed', async () => {
     const cms = await signDetached([MAIL], {
-      ...request(people.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
+      ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
       stamp: async () => Buffer.from('0400', 'hex'),
     });
     const report = read(cms, MAIL);

@@ -19,26 +19,26 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { addressesOf, allowsMailUsage, bindsAddress } from '#node/formats/crypto/x509/mail-usage.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { allowsMailUsage, bindsAddress, certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import {
+  type CertificateShape,
   extension,
   inFolder,
-  make,
+  makeCertificate,
   NOW,
   openssl,
   pem,
-  person,
   rfc822,
   root,
-  type Shape,
   smtpUtf8,
   softwareSigner,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
-const bound = (shape: Shape): string[] => addressesOf(make(shape).certificate);
-const named = (...names: readonly DerNode[]): Shape => ({
+const bound = (shape: CertificateShape): string[] => certificateAddresses(makeCertificate(shape).certificate);
+const named = (...names: readonly DerNode[]): CertificateShape => ({
   more: [extension(OID.subjectAltName, sequence(...names))],
 });
 
@@ -85,7 +85,7 @@ describe('the addresses of a certificate', () => {
     assert.deepEqual(bound({ email: 'old@example.org', ...dns }), ['old@example.org']);
   });
   it('match an address ignoring ASCII case, and nothing else', () => {
-    const { certificate } = make({ mail: ['Alice@Example.ORG'] });
+    const { certificate } = makeCertificate({ mail: ['Alice@Example.ORG'] });
     assert.equal(bindsAddress(certificate, 'alice@example.org'), true);
     assert.equal(bindsAddress(certificate, 'alice@example.org.'), false);
     assert.equal(bindsAddress(certificate, 'alic\u0435@example.org'), false);
@@ -123,13 +123,13 @@ describe('a certificate', () => {
       );
       const octets = readFileSync(der);
       const ours = readCertificate(octets);
-      const theirs = new NodeCertificate(octets);
-      assert.equal(ours.sha256, theirs.fingerprint256.replaceAll(':', '').toLowerCase());
-      assert.equal(ours.serial, theirs.serialNumber.toLowerCase());
-      assert.equal(ours.notAfterMs, Date.parse(theirs.validTo));
-      assert.equal(ours.notBeforeMs, Date.parse(theirs.validFrom));
-      assert.equal(nameText(ours.subject), 'CN=Alice\\, \\"A/B\\", O=Beispiel GmbH, C=DE');
-      assert.deepEqual(addressesOf(ours), ['alice@example.org']);
+      const reference = new NodeCertificate(octets);
+      assert.equal(ours.sha256, reference.fingerprint256.replaceAll(':', '').toLowerCase());
+      assert.equal(ours.serial, reference.serialNumber.toLowerCase());
+      assert.equal(ours.notAfterMs, Date.parse(reference.validTo));
+      assert.equal(ours.notBeforeMs, Date.parse(reference.validFrom));
+      assert.equal(formatDn(ours.subject), 'CN=Alice\\, \\"A/B\\", O=Beispiel GmbH, C=DE');
+      assert.deepEqual(certificateAddresses(ours), ['alice@example.org']);
       assert.deepEqual([...ours.extensions.keyUsage!], ['digitalSignature', 'nonRepudiation']);
       assert.deepEqual(ours.extensions.crlUrls, ['http://ca.example.org/a.crl']);
       assert.deepEqual(ours.extensions.ocspUrls, ['http://ocsp.example.org/']);
@@ -169,13 +169,13 @@ describe('a certificate', () => {
     });
   }
   it('shows its name without control characters', () => {
-    const { certificate } = make({ name: 'Alice\r\nBcc: x\u202e\0' });
-    assert.equal(nameText(certificate.subject), 'CN=Alice??Bcc: x??');
+    const { certificate } = makeCertificate({ name: 'Alice\r\nBcc: x\u202e\0' });
+    assert.equal(formatDn(certificate.subject), 'CN=Alice??Bcc: x??');
   });
   it('compares names without regard to case and white space (RFC 5280 §7.1)', () => {
-    const one = make({ name: 'Test  CA ' }).certificate.subject.key;
-    assert.equal(one, make({ name: 'test ca' }).certificate.subject.key);
-    assert.notEqual(one, make({ name: 'testca' }).certificate.subject.key);
+    const subjectKey = makeCertificate({ name: 'Test  CA ' }).certificate.subject.key;
+    assert.equal(subjectKey, makeCertificate({ name: 'test ca' }).certificate.subject.key);
+    assert.notEqual(subjectKey, makeCertificate({ name: 'testca' }).certificate.subject.key);
   });
 });
 
@@ -186,7 +186,7 @@ const bundleIn = (octets: Uint8Array) =>
 
 describe('a bundle of certificates', () => {
   const ca = root();
-  const alice = person(ca);
+  const alice = userCertificate(ca);
   const both = [ca.certificate.sha256, alice.certificate.sha256];
   const found = (octets: Uint8Array): string[] =>
     bundleIn(octets).map((entry) => (entry.ok ? entry.certificate.sha256 : `bad ${entry.entry}`));
@@ -225,10 +225,10 @@ describe('hostile input', () => {
     const ca = root();
     const line = { serial: '4a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW } as const;
     const dates = { thisUpdateMs: NOW, nextUpdateMs: NOW + 1000, number: 1 };
-    const crl = await issueCrl({ issuer: ca.certificate, lines: [line], ...dates }, softwareSigner(ca.key));
-    const alice = person(ca, { more: [extension(OID.nameConstraints, sequence(), true)] });
+    const crl = await issueCrl({ issuer: ca.certificate, entries: [line], ...dates }, softwareSigner(ca.key));
+    const alice = userCertificate(ca, { more: [extension(OID.nameConstraints, sequence(), true)] });
     const uses = [
-      (octets: Uint8Array) => addressesOf(readCertificate(octets)),
+      (octets: Uint8Array) => certificateAddresses(readCertificate(octets)),
       (octets: Uint8Array) =>
         readCrl(octets).find({ serialOctets: Buffer.from([0x4a]), issuer: ca.certificate.subject }),
       (octets: Uint8Array) => bundleIn(octets),

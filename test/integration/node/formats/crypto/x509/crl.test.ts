@@ -19,13 +19,13 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, type VerifiedCrl, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { checkCrlStatus, toVerifiedCrl, type VerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import {
-  LARGE_LIST_ENTRIES,
-  manyLines,
-  serialsIn,
+  LARGE_CRL_ENTRIES,
+  manyCrlEntries,
+  sampleSerials,
 } from '../../../../../support/node/formats/crypto/x509/large-crl.ts';
 import {
   DAY,
@@ -35,14 +35,14 @@ import {
   openssl,
   opensslVerdict,
   pem,
-  person,
   root,
   softwareSigner,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const ca = root();
-const alice = person(ca);
-const bob = person(ca, { name: 'Bob', mail: ['bob@example.org'] });
+const alice = userCertificate(ca);
+const bob = userCertificate(ca, { name: 'Bob', mail: ['bob@example.org'] });
 const line = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSerial => ({
   serial,
   reason: 'unspecified',
@@ -50,15 +50,15 @@ const line = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSeria
   notAfter: NOW + DAY,
   ...change,
 });
-const issue = (lines: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1) =>
+const issue = (entries: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1) =>
   issueCrl(
-    { issuer: ca.certificate, lines, number, thisUpdateMs, nextUpdateMs: thisUpdateMs + 7 * DAY },
+    { issuer: ca.certificate, entries, number, thisUpdateMs, nextUpdateMs: thisUpdateMs + 7 * DAY },
     softwareSigner(ca.key),
   );
 const listsOf = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
-  ders.map((der) => verifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
+  ders.map((der) => toVerifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
 const ask = (lists: readonly VerifiedCrl[], who = alice, atMs = NOW) =>
-  crlVerdict(lists, who.certificate, atMs).kind;
+  checkCrlStatus(lists, who.certificate, atMs).kind;
 
 const entryOf = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
@@ -117,13 +117,13 @@ describe('our own CRL', () => {
 
 describe('a CRL of twenty megabytes', () => {
   it('is read and verified, and every entry is found', () => {
-    const lines = manyLines(NOW - DAY);
+    const lines = manyCrlEntries(NOW - DAY);
     const der = bareCrl([extension(OID.crlNumber, integer(1))], lines);
     assert.ok(der.length > 20_000_000, String(der.length));
     const crl = readCrl(der);
     assert.equal(crl.isSignedBy(ca.certificate), true);
-    assert.equal(crl.entryCount, LARGE_LIST_ENTRIES);
-    for (const serialOctets of serialsIn(lines, 97)) {
+    assert.equal(crl.entryCount, LARGE_CRL_ENTRIES);
+    for (const serialOctets of sampleSerials(lines, 97)) {
       assert.ok(crl.find({ serialOctets, issuer: ca.certificate.subject }));
     }
     assert.equal(entryOf(crl, '01'), null);
@@ -218,8 +218,8 @@ describe('what CRLs say about a certificate', () => {
   });
   it('a CRL signed by another key, or by a CA that may not sign CRLs, is ignored', async () => {
     const list = readCrl(await issue([]));
-    assert.equal(verifiedCrl(list, root().certificate), null);
-    assert.equal(verifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
+    assert.equal(toVerifiedCrl(list, root().certificate), null);
+    assert.equal(toVerifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
   it('a CRL with a limited scope says nothing outside it', () => {
     const scope = (...fields: DerNode[]) =>

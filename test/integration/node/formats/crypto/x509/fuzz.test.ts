@@ -7,18 +7,18 @@ import { readPkcs12 } from '#node/formats/crypto/pkcs12/read-pkcs12.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { addressesOf, allowsMailUsage } from '#node/formats/crypto/x509/mail-usage.ts';
+import { allowsMailUsage, certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
 import {
-  authority,
   inFolder,
+  intermediateCa,
   NOW,
   openssl,
   pem,
-  person,
   root,
   softwareSigner,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const CASES = 2000;
@@ -48,11 +48,11 @@ function onlyDocumented(read: () => unknown): void {
 describe('certificate parsers', () => {
   it(`survive mutated input, seed ${SEED}`, async () => {
     const top = root();
-    const issuing = authority(top, 'Issuing');
-    const leaf = person(issuing, { mail: ['a@x.example'] });
-    const lines = [{ serial: '0a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW + 1 }] as const;
+    const issuing = intermediateCa(top, 'Issuing');
+    const leaf = userCertificate(issuing, { mail: ['a@x.example'] });
+    const entries = [{ serial: '0a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW + 1 }] as const;
     const times = { number: 1, thisUpdateMs: NOW, nextUpdateMs: NOW + 1_000_000 };
-    const crl = await issueCrl({ issuer: top.certificate, lines, ...times }, softwareSigner(top.key));
+    const crl = await issueCrl({ issuer: top.certificate, entries, ...times }, softwareSigner(top.key));
     const p12 = inFolder((folder) => {
       const at = (name: string): string => join(folder, name);
       writeFileSync(at('c.pem'), pem(leaf.certificate.der));
@@ -65,7 +65,7 @@ describe('certificate parsers', () => {
     const feed = (input: Buffer): void => {
       onlyDocumented(() => {
         const certificate = readCertificate(input);
-        addressesOf(certificate);
+        certificateAddresses(certificate);
         allowsMailUsage(certificate, 'sign');
         certificate.isSignedBy(top.certificate);
       });

@@ -17,7 +17,7 @@ interface KnownChain {
 export function gpgsmVerdicts(chains: readonly KnownChain[], atMs: number): string[] {
   return inFolder((home) => {
     const anchors = new Set(chains.map(({ anchor }) => fingerprint(anchor)));
-    writeFileSync(join(home, 'trustlist.txt'), [...anchors].map((one) => `${one} S relax\n`).join(''));
+    writeFileSync(join(home, 'trustlist.txt'), [...anchors].map((anchor) => `${anchor} S relax\n`).join(''));
     const time = new Date(atMs).toISOString().slice(0, 19).replace(/[-:]/g, '');
     const options = ['--batch', '--disable-dirmngr', '--disable-crl-checks', '--faked-system-time', time];
     const run = (args: readonly string[], input = ''): string => {
@@ -29,10 +29,10 @@ export function gpgsmVerdicts(chains: readonly KnownChain[], atMs: number): stri
     const blocks = run(['--with-validation', '--list-keys']).split(/\n\s*\n/);
     spawnSync('gpgconf', ['--homedir', home, '--kill', 'all']);
     return chains.map(({ leaf }) => {
-      const block = blocks.find((one) => one.includes(fingerprint(leaf)));
+      const block = blocks.find((candidate) => candidate.includes(fingerprint(leaf)));
       if (!block) return 'not imported';
-      const said = (block.match(/^ {2}\[.*\]$/gm) ?? []).join(' ');
-      return said.endsWith('[certificate is good]') ? 'OK' : said;
+      const notes = (block.match(/^ {2}\[.*\]$/gm) ?? []).join(' ');
+      return notes.endsWith('[certificate is good]') ? 'OK' : notes;
     });
   });
 }

@@ -17,12 +17,12 @@ import {
   type MailCertificateRequest,
 } from '#node/formats/crypto/x509/issue-certificate.ts';
 import { mailProfileViolations } from '#node/formats/crypto/x509/mail-profile.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import {
   extension,
   inFolder,
-  make,
+  makeCertificate,
   NOW,
   openssl,
   opensslVerdict,
@@ -167,7 +167,7 @@ describe('the built-in CA', () => {
     assert.match(shown, /CRL Distribution Points:\s+Full Name:\s+URI:http:\/\/gateway.example.org\/ca.crl/);
     assert.match(shown, /Authority Key Identifier/);
     assert.match(shown, /Subject Key Identifier/);
-    assert.deepEqual(addressesOf(leaf), ['alice@example.org']);
+    assert.deepEqual(certificateAddresses(leaf), ['alice@example.org']);
     const serials = new Set([leaf.serial]);
     for (let i = 0; i < 20; i++) {
       serials.add((await issueMailCertificate(request(ca), softwareSigner(keys.rsa!))).serial);
@@ -195,7 +195,7 @@ describe('the built-in CA', () => {
       request(ca, { address: 'δοκιμή@example.org' }),
       softwareSigner(keys['P-256']!),
     );
-    assert.deepEqual(addressesOf(leaf), ['δοκιμή@example.org']);
+    assert.deepEqual(certificateAddresses(leaf), ['δοκιμή@example.org']);
     assert.equal(opensslVerdict({ leaf, roots: [ca] }), 'OK');
   });
 
@@ -274,7 +274,7 @@ describe('the built-in CA', () => {
     const stranger = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
     const rejected = { code: 'profile-violation' };
     await assert.rejects(issueMailCertificate(request(ca), softwareSigner(stranger)), rejected);
-    const crl = { issuer: ca, lines: [], number: 1, thisUpdateMs: NOW, nextUpdateMs: NOW + 1 };
+    const crl = { issuer: ca, entries: [], number: 1, thisUpdateMs: NOW, nextUpdateMs: NOW + 1 };
     await assert.rejects(issueCrl(crl, softwareSigner(stranger)), rejected);
     const name = { commonName: 'X', organization: 'Y', country: 'NL', validityDays: 3650, atMs: NOW };
     const other = issueRoot({ ...name, publicKey: publicDer(keys['P-256']!) }, softwareSigner(stranger));
@@ -285,7 +285,7 @@ describe('the built-in CA', () => {
 describe('the profile check', () => {
   it('detects each violation in a third-party certificate', () => {
     const ca = root();
-    const flawed = make({
+    const flawed = makeCertificate({
       issuer: ca,
       name: 'Alice',
       ca: true,

@@ -6,20 +6,20 @@ import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import type { PathProblem } from '#node/formats/crypto/x509/path-validation.ts';
 import {
-  type Made,
   NOW,
   opensslVerdict,
+  type TestCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { gpgsmVerdicts } from './gpgsm-verdicts.ts';
 
 export interface Chain {
-  readonly leaf: Made;
+  readonly leaf: TestCertificate;
   /** In any order. */
-  readonly others: readonly Made[];
-  readonly anchor: Made;
+  readonly others: readonly TestCertificate[];
+  readonly anchor: TestCertificate;
 }
 
-const certificatesOf = (made: readonly Made[]): X509Certificate[] =>
+const certificatesOf = (made: readonly TestCertificate[]): X509Certificate[] =>
   made.map(({ certificate }) => certificate);
 
 function ourVerdict({ leaf, others, anchor }: Chain): 'ok' | PathProblem {
@@ -54,10 +54,10 @@ export type Row = readonly [
 ];
 
 /** One test per row. A disagreement that no longer occurs also fails. `gpgsm` is consulted where it implements such rules. */
-export function judgeEach(rows: readonly Row[], judges: { readonly gpgsm: boolean }): void {
+export function testChains(rows: readonly Row[], validators: { readonly gpgsm: boolean }): void {
   let gpgsm: readonly string[] = [];
   before(() => {
-    if (!judges.gpgsm) return;
+    if (!validators.gpgsm) return;
     const chains = rows.map(([, , { leaf, others, anchor }]) => ({
       leaf: leaf.certificate,
       others: certificatesOf(others),
@@ -68,10 +68,10 @@ export function judgeEach(rows: readonly Row[], judges: { readonly gpgsm: boolea
   for (const [index, [rule, verdict, chain, otherwise = {}]] of rows.entries()) {
     it(`${verdict}: ${rule}`, () => {
       assert.equal(ourVerdict(chain), verdict);
-      const others = { openssl: opensslSays(chain), ...(judges.gpgsm && { gpgsm: gpgsm[index] }) };
-      for (const [judge, said] of Object.entries(others)) {
-        const agrees = (said === 'OK') === (verdict === 'ok');
-        assert.equal(agrees, !(judge in otherwise), `${judge}: ${said}`);
+      const others = { openssl: opensslSays(chain), ...(validators.gpgsm && { gpgsm: gpgsm[index] }) };
+      for (const [validator, result] of Object.entries(others)) {
+        const agrees = (result === 'OK') === (verdict === 'ok');
+        assert.equal(agrees, !(validator in otherwise), `${validator}: ${result}`);
       }
     });
   }

@@ -14,17 +14,17 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import {
-  authority,
+  type CertificateShape,
   constraints,
   extension,
-  make,
-  person,
+  intermediateCa,
+  makeCertificate,
   rfc822,
   root,
-  type Shape,
   smtpUtf8,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { type Chain, judgeEach, type Row } from './judged-chains.ts';
+import { type Chain, type Row, testChains } from './judged-chains.ts';
 
 const dns = (name: string): DerNode => implicit(2, ia5String(name));
 const uri = (text: string): DerNode => implicit(6, ia5String(text));
@@ -38,17 +38,19 @@ function named(
   permitted: readonly DerNode[],
   excluded: readonly DerNode[],
   names: readonly DerNode[],
-  shape: Shape = {},
+  shape: CertificateShape = {},
 ): Chain {
-  const ca = authority(top, 'Constrained', { more: [constraints(permitted, excluded)] });
+  const ca = intermediateCa(top, 'Constrained', { more: [constraints(permitted, excluded)] });
   const more = names.length > 0 ? [extension(OID.subjectAltName, sequence(...names))] : [];
-  return { leaf: make({ name: 'Alice', issuer: ca, more, ...shape }), others: [ca], anchor: top };
+  return { leaf: makeCertificate({ name: 'Alice', issuer: ca, more, ...shape }), others: [ca], anchor: top };
 }
 const permits = (base: DerNode, ...names: DerNode[]): Chain => named([base], [], names);
 const excludes = (base: DerNode, ...names: DerNode[]): Chain => named([], [base], names);
 const withMinimum = (minimum: number): Chain => {
-  const ca = authority(top, 'Constrained', { more: [constraints([rfc822('example.org')], [], minimum)] });
-  return { leaf: person(ca), others: [ca], anchor: top };
+  const ca = intermediateCa(top, 'Constrained', {
+    more: [constraints([rfc822('example.org')], [], minimum)],
+  });
+  return { leaf: userCertificate(ca), others: [ca], anchor: top };
 };
 const NO = 'name-constraints';
 
@@ -142,5 +144,5 @@ const OTHERS: readonly Row[] = [
   ],
 ];
 
-describe('addresses that a CA may certify', () => judgeEach(MAIL, { gpgsm: false }));
-describe('other names that a CA may certify', () => judgeEach(OTHERS, { gpgsm: false }));
+describe('addresses that a CA may certify', () => testChains(MAIL, { gpgsm: false }));
+describe('other names that a CA may certify', () => testChains(OTHERS, { gpgsm: false }));

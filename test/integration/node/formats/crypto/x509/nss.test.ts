@@ -10,8 +10,8 @@ import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-nss-'));
@@ -45,13 +45,13 @@ before(() => {
 
 it('certificates from certutil have a valid path, and the CRL from crlutil lists the revoked one', () => {
   const ca = certificateOf('ca');
-  const list = verifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
+  const list = toVerifiedCrl(readCrl(readFileSync(join(folder, 'crl'))), ca) ?? assert.fail('not by the CA');
   const [anchors, intermediates] = [new CertificatePool([ca]), new CertificatePool()];
   for (const [name, status] of Object.entries({ alice: 'good', bob: 'revoked' })) {
     const certificate = certificateOf(name);
-    assert.deepEqual(addressesOf(certificate), [`${name}@partner.example`]);
+    assert.deepEqual(certificateAddresses(certificate), [`${name}@partner.example`]);
     assert.equal(findPath(certificate, { usage: 'sign', atMs: Date.now(), anchors, intermediates }).ok, true);
-    assert.equal(crlVerdict([list], certificate, Date.now()).kind, status);
+    assert.equal(checkCrlStatus([list], certificate, Date.now()).kind, status);
   }
 });
 

@@ -15,19 +15,19 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import {
-  authority,
+  type CertificateShape,
   constraints,
   DAY,
   extension,
-  type Made,
-  make,
+  intermediateCa,
+  makeCertificate,
   NOW,
-  person,
   rfc822,
   root,
-  type Shape,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { type Chain, judgeEach, type Row } from './judged-chains.ts';
+import { type Chain, type Row, testChains } from './judged-chains.ts';
 
 const [GOLD, SILVER] = ['1.2.3.1', '1.2.3.2'];
 const policies = (...types: string[]): DerNode =>
@@ -57,12 +57,12 @@ const odd = (critical: boolean): DerNode =>
 const home = root({ name: 'Home', more: [policies(OID.anyPolicy)] });
 
 /** A chain under one or more nested CAs of these shapes. */
-function under(authorities: readonly Shape[], leaf: Shape = {}, anchor = home): Chain {
-  const others: Made[] = [];
+function under(authorities: readonly CertificateShape[], leaf: CertificateShape = {}, anchor = home): Chain {
+  const others: TestCertificate[] = [];
   for (const [depth, shape] of authorities.entries()) {
-    others.push(authority(others.at(-1) ?? anchor, shape.name ?? `CA ${depth}`, shape));
+    others.push(intermediateCa(others.at(-1) ?? anchor, shape.name ?? `CA ${depth}`, shape));
   }
-  return { leaf: person(others.at(-1) ?? anchor, leaf), others, anchor };
+  return { leaf: userCertificate(others.at(-1) ?? anchor, leaf), others, anchor };
 }
 /** The same, specified by extensions only. */
 const having = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
@@ -73,23 +73,27 @@ const having = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Ch
 
 /** Signed with the key of `home`, but with this issuer name. */
 const calling = (name: string): Chain => ({
-  leaf: person({ certificate: make({ name }).certificate, key: home.key }),
+  leaf: userCertificate({ certificate: makeCertificate({ name }).certificate, key: home.key }),
   others: [],
   anchor: home,
 });
 
 /** Home → bridge → partner. `back` adds the reverse certificates, which form loops. */
-function bridged(shape: Shape, back: boolean): Chain {
+function bridged(shape: CertificateShape, back: boolean): Chain {
   const bridge = root({ name: 'Bridge' });
   const partner = root({ name: 'Partner' });
-  const certified = (issuer: Made, name: string, { key }: Made, more: Shape = {}): Made =>
-    authority(issuer, name, { key, ...more });
+  const certified = (
+    issuer: TestCertificate,
+    name: string,
+    { key }: TestCertificate,
+    more: CertificateShape = {},
+  ): TestCertificate => intermediateCa(issuer, name, { key, ...more });
   const others = [
     ...(back ? [certified(partner, 'Bridge', bridge), certified(bridge, 'Home', home)] : []),
     certified(home, 'Bridge', bridge, shape),
     certified(bridge, 'Partner', partner),
   ];
-  return { leaf: person(partner), others, anchor: home };
+  return { leaf: userCertificate(partner), others, anchor: home };
 }
 
 const BASIC: readonly Row[] = [
@@ -225,7 +229,7 @@ const POLICIES: readonly Row[] = [
   ],
 ];
 
-describe('a path', () => judgeEach(BASIC, { gpgsm: true }));
-describe('an anchor', () => judgeEach(ANCHORS, { gpgsm: false }));
-describe('a path over cross-certificates', () => judgeEach(CROSSED, { gpgsm: true }));
-describe('policies along a path', () => judgeEach(POLICIES, { gpgsm: false }));
+describe('a path', () => testChains(BASIC, { gpgsm: true }));
+describe('an anchor', () => testChains(ANCHORS, { gpgsm: false }));
+describe('a path over cross-certificates', () => testChains(CROSSED, { gpgsm: true }));
+describe('policies along a path', () => testChains(POLICIES, { gpgsm: false }));

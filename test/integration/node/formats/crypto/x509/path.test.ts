@@ -8,14 +8,14 @@ import type { MailUsage } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { cpuMs } from '../../../../../support/cpu-clock.ts';
 import {
-  authority,
   DAY,
-  type Made,
-  make,
+  intermediateCa,
+  makeCertificate,
   NOW,
   opensslVerdict,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 interface Ask {
@@ -23,17 +23,28 @@ interface Ask {
   readonly atMs?: number;
 }
 
-function ours(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}) {
-  const pool = (made: readonly Made[]) => new CertificatePool(made.map((m) => m.certificate));
+function ours(
+  leaf: TestCertificate,
+  roots: readonly TestCertificate[],
+  others: readonly TestCertificate[] = [],
+  ask: Ask = {},
+) {
+  const pool = (made: readonly TestCertificate[]) => new CertificatePool(made.map((m) => m.certificate));
   const { usage = 'sign', atMs = NOW } = ask;
   const request = { anchors: pool(roots), intermediates: pool(others), usage, atMs } as const;
   return findPath(leaf.certificate, request);
 }
 
-function theirs(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}): string {
+function verifyWithOpenssl(
+  leaf: TestCertificate,
+  roots: readonly TestCertificate[],
+  others: readonly TestCertificate[] = [],
+  ask: Ask = {},
+): string {
   const purpose = { sign: 'smimesign', encrypt: 'smimeencrypt' } as const;
   const { usage = 'sign', atMs = NOW } = ask;
-  const certificates = (made: readonly Made[]): X509Certificate[] => made.map((m) => m.certificate);
+  const certificates = (made: readonly TestCertificate[]): X509Certificate[] =>
+    made.map((m) => m.certificate);
   return opensslVerdict({
     leaf: leaf.certificate,
     roots: certificates(roots),
@@ -43,28 +54,33 @@ function theirs(leaf: Made, roots: readonly Made[], others: readonly Made[] = []
   });
 }
 
-function holds(leaf: Made, roots: readonly Made[], others: readonly Made[] = [], ask: Ask = {}): void {
+function holds(
+  leaf: TestCertificate,
+  roots: readonly TestCertificate[],
+  others: readonly TestCertificate[] = [],
+  ask: Ask = {},
+): void {
   const result = ours(leaf, roots, others, ask);
   assert.equal(result.ok, true, result.ok ? '' : result.problem);
-  assert.equal(theirs(leaf, roots, others, ask), 'OK');
+  assert.equal(verifyWithOpenssl(leaf, roots, others, ask), 'OK');
 }
 
 function fails(
   problem: string,
-  leaf: Made,
-  roots: readonly Made[],
-  others: readonly Made[] = [],
+  leaf: TestCertificate,
+  roots: readonly TestCertificate[],
+  others: readonly TestCertificate[] = [],
   ask: Ask = {},
 ): void {
   const result = ours(leaf, roots, others, ask);
   assert.equal(result.ok ? 'ok' : result.problem, problem);
-  assert.notEqual(theirs(leaf, roots, others, ask), 'OK');
+  assert.notEqual(verifyWithOpenssl(leaf, roots, others, ask), 'OK');
 }
 
 const top = root();
-const middle = authority(top, 'Middle');
-const issuing = authority(middle, 'Issuing');
-const alice = person(issuing);
+const middle = intermediateCa(top, 'Middle');
+const issuing = intermediateCa(middle, 'Issuing');
+const alice = userCertificate(issuing);
 const chain = [middle, issuing];
 
 describe('a path to a trust anchor', () => {
@@ -82,25 +98,28 @@ describe('a path to a trust anchor', () => {
     fails('no-path', alice, [root({ name: 'Other Root' })], chain);
   });
   it('needs a valid signature, not just a matching name', () => {
-    const forged = person({ certificate: issuing.certificate, key: make({}).key }, { keyIds: false });
+    const forged = userCertificate(
+      { certificate: issuing.certificate, key: makeCertificate({}).key },
+      { keyIds: false },
+    );
     fails('bad-signature', forged, [top], chain);
-    fails('bad-signature', person(issuing, { signature: new Uint8Array(70) }), [top], chain);
+    fails('bad-signature', userCertificate(issuing, { signature: new Uint8Array(70) }), [top], chain);
   });
   it('finds the right one of two CAs with the same name', () => {
-    const twin = authority(top, 'Issuing', { notAfter: NOW - DAY });
+    const twin = intermediateCa(top, 'Issuing', { notAfter: NOW - DAY });
     holds(alice, [top], [twin, middle, issuing]);
-    holds(person(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
+    holds(userCertificate(issuing, { keyIds: false }), [top], [twin, middle, issuing]);
   });
   it('terminates quickly in a mesh with loops', () => {
-    const a = authority(top, 'A');
-    const b = authority(a, 'B');
+    const a = intermediateCa(top, 'A');
+    const b = intermediateCa(a, 'B');
     const mesh = [a, b];
     for (let i = 0; i < 60; i++) {
-      mesh.push(authority(b, 'A', { key: a.key }), authority(a, 'B', { key: b.key }));
+      mesh.push(intermediateCa(b, 'A', { key: a.key }), intermediateCa(a, 'B', { key: b.key }));
     }
     const lost = root({ name: 'Nobody' });
     const started = cpuMs();
-    assert.equal(ours(person(b), [lost], mesh).ok, false);
+    assert.equal(ours(userCertificate(b), [lost], mesh).ok, false);
     assert.ok(cpuMs() - started < 2_000);
   });
 });
@@ -113,15 +132,15 @@ describe('validity', () => {
     fails('not-yet-valid', alice, [top], chain, { atMs: alice.certificate.notBeforeMs - 1_000 });
   });
   it('is checked for each certificate', () => {
-    const old = authority(top, 'Old', { notAfter: NOW - DAY });
-    fails('expired', person(old), [top], [old]);
+    const old = intermediateCa(top, 'Old', { notAfter: NOW - DAY });
+    fails('expired', userCertificate(old), [top], [old]);
     const oldRoot = root({ name: 'Old Root', notAfter: NOW - DAY });
-    fails('expired', person(oldRoot), [oldRoot]);
+    fails('expired', userCertificate(oldRoot), [oldRoot]);
   });
 });
 
 describe('usage for mail (RFC 8550 §4.4)', () => {
-  const encrypts = person(issuing, { usage: ['keyEncipherment'] });
+  const encrypts = userCertificate(issuing, { usage: ['keyEncipherment'] });
   it('separates signature and encryption', () => {
     fails('wrong-usage', alice, [top], chain, { usage: 'encrypt' });
     fails('wrong-usage', encrypts, [top], chain, { usage: 'sign' });
@@ -129,13 +148,13 @@ describe('usage for mail (RFC 8550 §4.4)', () => {
     assert.equal(ours(encrypts, [top], chain, { usage: null }).ok, true);
   });
   it('is unrestricted if the certificate does not specify it', () => {
-    const free = make({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
+    const free = makeCertificate({ name: 'Free', issuer: issuing, ca: 'absent', mail: ['a@example.org'] });
     holds(free, [top], chain, { usage: 'sign' });
     holds(free, [top], chain, { usage: 'encrypt' });
   });
   it('needs emailProtection or any', () => {
-    fails('wrong-usage', person(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
-    const any = person(issuing, { extendedUsage: [OID.anyExtendedKeyUsage] });
+    fails('wrong-usage', userCertificate(issuing, { extendedUsage: [OID.serverAuth] }), [top], chain);
+    const any = userCertificate(issuing, { extendedUsage: [OID.anyExtendedKeyUsage] });
     assert.equal(ours(any, [top], chain).ok, true);
   });
 });

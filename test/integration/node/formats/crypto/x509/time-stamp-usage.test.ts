@@ -6,22 +6,22 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import {
-  authority,
+  type CertificateShape,
   extension,
-  type Made,
-  make,
+  intermediateCa,
+  makeCertificate,
   NOW,
   opensslVerdict,
   root,
-  type Shape,
+  type TestCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const top = root();
 const usage = (critical: boolean, ...types: readonly string[]) =>
   extension(OID.extendedKeyUsage, sequence(...types.map(oid)), critical);
 
-const clock = (issuer: Made, shape: Shape = {}): Made =>
-  make({
+const clock = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate =>
+  makeCertificate({
     name: 'Clock',
     issuer,
     usage: ['digitalSignature'],
@@ -30,37 +30,41 @@ const clock = (issuer: Made, shape: Shape = {}): Made =>
   });
 
 /** `otherwise`: OpenSSL's verdict, if it differs from ours. */
-function judged(leaf: Made, others: readonly Made[] = [], otherwise?: 'OK'): string {
-  const pool = (made: readonly Made[]) => new CertificatePool(made.map((m) => m.certificate));
+function verdictFor(
+  leaf: TestCertificate,
+  others: readonly TestCertificate[] = [],
+  otherwise?: 'OK',
+): string {
+  const pool = (made: readonly TestCertificate[]) => new CertificatePool(made.map((m) => m.certificate));
   const found = findPath(leaf.certificate, {
     usage: 'time-stamp',
     atMs: NOW,
     anchors: pool([top]),
     intermediates: pool(others),
   });
-  const theirs = opensslVerdict({
+  const opensslResult = opensslVerdict({
     leaf: leaf.certificate,
     roots: [top.certificate],
     others: others.map((m) => m.certificate),
     purpose: 'timestampsign',
   });
-  assert.equal(theirs === 'OK', otherwise === 'OK' || found.ok, theirs);
+  assert.equal(opensslResult === 'OK', otherwise === 'OK' || found.ok, opensslResult);
   return found.ok ? 'ok' : found.problem;
 }
 
 describe('a time-stamping certificate', () => {
   it('has no other purpose, in a critical extension', () => {
-    assert.equal(judged(clock(top)), 'ok');
-    assert.equal(judged(clock(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
+    assert.equal(verdictFor(clock(top)), 'ok');
+    assert.equal(verdictFor(clock(top, { more: [usage(false, OID.timeStamping)] })), 'wrong-usage');
     const mail = usage(true, OID.timeStamping, OID.emailProtection);
-    assert.equal(judged(clock(top, { more: [mail] })), 'wrong-usage');
-    assert.equal(judged(clock(top, { more: [] })), 'wrong-usage');
-    assert.equal(judged(clock(top, { usage: ['digitalSignature', 'keyEncipherment'] })), 'wrong-usage');
+    assert.equal(verdictFor(clock(top, { more: [mail] })), 'wrong-usage');
+    assert.equal(verdictFor(clock(top, { more: [] })), 'wrong-usage');
+    assert.equal(verdictFor(clock(top, { usage: ['digitalSignature', 'keyEncipherment'] })), 'wrong-usage');
   });
   it('comes from a CA that is not restricted to other purposes', () => {
-    const clocks = authority(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
-    assert.equal(judged(clock(clocks), [clocks]), 'ok');
-    const mail = authority(top, 'Mail', { extendedUsage: [OID.emailProtection] });
-    assert.equal(judged(clock(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
+    const clocks = intermediateCa(top, 'Clocks', { extendedUsage: [OID.timeStamping] });
+    assert.equal(verdictFor(clock(clocks), [clocks]), 'ok');
+    const mail = intermediateCa(top, 'Mail', { extendedUsage: [OID.emailProtection] });
+    assert.equal(verdictFor(clock(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
   });
 });

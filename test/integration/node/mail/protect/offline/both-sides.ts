@@ -11,8 +11,8 @@ import {
   registerPartner,
   setPassword,
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { keyProvisioner } from '#node/pki/keyring/provision-keys.ts';
-import { signingKeys } from '#node/pki/keyring/signing-keys.ts';
+import { createKeyProvisioner } from '#node/pki/keyring/provision-keys.ts';
+import { ensureSigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { CutPair } from '../../../../../support/node/mail/protect/offline/cut-pair.ts';
 
@@ -37,8 +37,8 @@ export function bothSides(pair: CutPair) {
     async sign(side: Side, address: string, method: 'smime' | 'openpgp') {
       await this.caughtUp(side);
       const gateway = pair[side];
-      const keys = await signingKeys(
-        { ...gateway, provision: keyProvisioner(gateway as never) },
+      const keys = await ensureSigningKeys(
+        { ...gateway, provision: createKeyProvisioner(gateway as never) },
         address,
         method,
       );

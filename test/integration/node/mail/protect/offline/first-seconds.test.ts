@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
-import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
-import { awaitingOffline } from '#node/mail/protect/requests/await-offline.ts';
+import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { retryUntilOffline } from '#node/mail/protect/requests/await-offline.ts';
 import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { boxPrivateKey, newBoxKey, rawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import {
@@ -36,12 +36,12 @@ afterEach(() => pair.heal());
 after(() => pair?.stop());
 
 it('gets a first PDF password and a first account without being put aside', async () => {
-  const [pdf, mailbox] = [pdfPasswordHandler(ports()), mailboxHandler(ports())];
+  const [pdf, mailbox] = [createPdfPasswordHandler(ports()), mailboxHandler(ports())];
   await pair.cut({ isFresh: true });
   assert.equal((await pdf(firstMessage())).kind, 'waits');
   const responses = await Promise.all([
-    awaitingOffline(pair.standby, pdf)(firstMessage()),
-    awaitingOffline(pair.standby, mailbox)(firstMessage()),
+    retryUntilOffline(pair.standby, pdf)(firstMessage()),
+    retryUntilOffline(pair.standby, mailbox)(firstMessage()),
   ]);
   assert.deepEqual(
     responses.map((response) => response.kind === 'ready' && response.isNew),
@@ -53,9 +53,9 @@ it('is put aside at once if offline operation has ended', async () => {
   await pair.cut();
   pair.real.advance(LIMIT_MS);
   let calls = 0;
-  const response = await awaitingOffline(pair.standby, () => {
+  const response = await retryUntilOffline(pair.standby, () => {
     calls++;
-    return pdfPasswordHandler(ports())(firstMessage());
+    return createPdfPasswordHandler(ports())(firstMessage());
   })(null);
   assert.deepEqual([response.kind, calls], ['waits', 1]);
 });

@@ -8,7 +8,7 @@ import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.t
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { recordIpAttempt } from '#node/partners/pdf-passwords/pair-login.ts';
 import { isInvitationUsed } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ClusterKey } from '#node/pki/keys/process/cluster-key.ts';
 import { ClusterSecrets } from '#node/pki/keys/process/cluster-secrets.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
@@ -48,7 +48,7 @@ async function invite(side: Side, recipient: string): Promise<() => Promise<bool
   return () => isInvitationUsed(pair.voter.ledger, { sender: SENDER, recipient }, invitedAt);
 }
 
-const certificatesOf = (address: string) => certifiedKeys(pair.voter.models, address);
+const certificatesOf = (address: string) => listCertifiedKeys(pair.voter.models, address);
 
 describe('keys made offline', () => {
   it('sign at once, are unknown to the rest until the merge, and are then marked in the log', async () => {
@@ -56,7 +56,7 @@ describe('keys made offline', () => {
     const keyId = await on.sign('standby', 'ann@example.org', 'smime');
     assert.ok(keyId);
     assert.deepEqual(await pair.standby.ledger.offline.status().then(({ changes }) => changes), 1);
-    assert.equal(pair.voter.models.people.person('ann@example.org'), null);
+    assert.equal(pair.voter.models.users.findEnrolled('ann@example.org'), null);
     await pair.restartStandby();
     assert.equal(await on.sign('standby', 'ann@example.org', 'smime'), keyId);
     await heal();
@@ -79,7 +79,7 @@ describe('keys made offline', () => {
     await heal();
     assert.equal(await on.sign('standby', 'ben@example.org', 'smime'), online);
     assert.equal(await on.sign('standby', 'ben@example.org', 'openpgp'), onlinePgp);
-    const known = pair.voter.models.ownKeys.ofAddress('ben@example.org').map(({ facts }) => facts.keyId);
+    const known = pair.voter.models.ownKeys.listByAddress('ben@example.org').map(({ facts }) => facts.keyId);
     for (const keyId of [offline, online, offlinePgp, onlinePgp]) assert.ok(known.includes(keyId!));
     assert.ok(certificatesOf('ben@example.org').some(({ key }) => key.facts.keyId === offline));
   });
@@ -108,11 +108,11 @@ describe('keys made offline', () => {
     await on.sign('voter', 'eva@example.org', 'openpgp');
     await pair.cut();
     const keyId = await on.sign('standby', 'eva@example.org', 'smime');
-    const issued = certifiedKeys(pair.standby.models, 'eva@example.org');
+    const issued = listCertifiedKeys(pair.standby.models, 'eva@example.org');
     await on.erase('eva@example.org');
     await heal();
     assert.deepEqual(await pair.voter.ledger.vault.names('data-key/person/eva'), []);
-    assert.deepEqual(pair.standby.models.ownKeys.ofAddress('eva@example.org'), []);
+    assert.deepEqual(pair.standby.models.ownKeys.listByAddress('eva@example.org'), []);
     for (const { certificate } of issued)
       assert.equal(pair.voter.models.certificates.get(certificate.facts.sha256)?.status, 'revoked');
     const request = {
@@ -299,7 +299,7 @@ describe('a merge', () => {
     await pair.cut();
     const first = await on.pdf('standby', 'stuck@partner.example');
     await usersService(pair.voter).withdraw({ address: 'gus@example.org' }, pair.real.by('cli'));
-    const knowsGus = (): boolean => pair.standby.models.people.person('gus@example.org') !== null;
+    const knowsGus = (): boolean => pair.standby.models.users.findEnrolled('gus@example.org') !== null;
     await pair.heal(0);
     assert.equal(knowsGus(), true);
     pair.real.advance(60_000);

@@ -60,7 +60,7 @@ async function simulate(seed: number): Promise<void> {
     const keyId = await on.sign(side, address, pick(['smime', 'openpgp']));
     if (keyId === null) return;
     const isUsable = async (at: Side) => {
-      const key = pair[at].models.ownKeys.ofAddress(address).find(({ facts }) => facts.keyId === keyId);
+      const key = pair[at].models.ownKeys.listByAddress(address).find(({ facts }) => facts.keyId === keyId);
       return (
         key !== undefined &&
         (await pair.voter.ledger.vault.get(`data-key/${key.facts.secret?.subject}`)) !== null
@@ -114,8 +114,8 @@ async function simulate(seed: number): Promise<void> {
   const { models } = pair.standby;
   assert.equal(models.position, replayed.position);
   for (const address of users) {
-    assert.deepEqual(models.people.stateOf(address), replayed.people.stateOf(address));
-    assert.deepEqual(models.ownKeys.ofAddress(address), replayed.ownKeys.ofAddress(address));
+    assert.deepEqual(models.users.getState(address), replayed.users.getState(address));
+    assert.deepEqual(models.ownKeys.listByAddress(address), replayed.ownKeys.listByAddress(address));
   }
   for (const address of recipients) {
     const { passwords } = replayed.pdf.pair(SENDER, address);

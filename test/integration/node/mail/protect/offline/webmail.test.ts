@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
 import { messageStatusDecider, messageStatusStream } from '#domain/partners/webmail/message-status.ts';
-import { streamOfAccount, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { accountStream, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
@@ -14,7 +14,7 @@ import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.t
 import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
-import { noteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
+import { createNoteHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import { mailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { recallHandler } from '#node/mail/protect/webmail/sender-requests.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
@@ -26,7 +26,7 @@ import {
   reopenAccount,
   resetAccount,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
-import { changeAccess, statusOf } from '#node/partners/webmail-accounts/recall-message.ts';
+import { changeAccess, loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
@@ -117,12 +117,12 @@ async function destination(side: Side, recipient: string, reset = false): Promis
 
 async function open(side: Side, recipient: string): Promise<WebmailAccount> {
   await send(side, recipient);
-  return currentAccount(pair[side].models.webmail.accountsOf(recipient));
+  return currentAccount(pair[side].models.webmail.listAccounts(recipient));
 }
 
 async function report(side: Side, account: WebmailAccount, note: object): Promise<void> {
   pair.real.advance(1);
-  await noteHandler(portsOf(side))(
+  await createNoteHandler(portsOf(side))(
     { ...note, mailbox: account.name, atMs: pair.voter.nowMs() } as Note,
     account,
   );
@@ -160,13 +160,13 @@ async function heal() {
 }
 
 const passwordOf = (account: WebmailAccount) =>
-  pair.voter.pdfKeys.webmailPassword({ stream: streamOfAccount(account), version: account.password });
+  pair.voter.pdfKeys.webmailPassword({ stream: accountStream(account), version: account.password });
 const latest = ({ name }: WebmailAccount) =>
-  pair.voter.models.webmail.accountNamed(name) ?? assert.fail(name);
+  pair.voter.models.webmail.findAccountByName(name) ?? assert.fail(name);
 const keyOf = (account: WebmailAccount, password: string) =>
   openWithPassword(password, latest(account).lock ?? assert.fail('no lock'));
 const rowsOf = (address: string) =>
-  listAccounts(pair.voter.models, pair.voter.models.webmail.accountsOf(address))
+  listAccounts(pair.voter.models, pair.voter.models.webmail.listAccounts(address))
     .map(({ state, isSuperseded }) => `${state}${isSuperseded ? ', superseded' : ''}`)
     .sort();
 
@@ -175,7 +175,7 @@ describe('a webmail account that was opened offline', () => {
     const address = await begin(true);
     await pair.cut();
     assert.equal(await destination('standby', address), 'registration');
-    const account = currentAccount(pair.standby.models.webmail.accountsOf(address));
+    const account = currentAccount(pair.standby.models.webmail.listAccounts(address));
     const invited = (await publish('standby')).map(({ record, emails }) => [record.mailbox, emails]);
     assert.deepEqual(invited, [[account.name, 1]]);
     await choose('standby', account);
@@ -184,7 +184,7 @@ describe('a webmail account that was opened offline', () => {
     assert.deepEqual(await heal(), []);
     assert.equal(await destination('voter', address), account.name);
     assert.deepEqual(rowsOf(address), ['chosen']);
-    for (const { reason } of await pair.voter.ledger.readStream(streamOfAccount(account)))
+    for (const { reason } of await pair.voter.ledger.readStream(accountStream(account)))
       assert.match(reason, /^made offline on standby/);
   });
 
@@ -193,10 +193,10 @@ describe('a webmail account that was opened offline', () => {
     await pair.cut();
     const account = await open('standby', address);
     for (let change = 0; change < 110; change++) await choose('standby', account);
-    const { length } = await pair.standby.ledger.readStream(streamOfAccount(account));
+    const { length } = await pair.standby.ledger.readStream(accountStream(account));
     assert.ok(length > 100);
     await heal();
-    const recorded = await pair.voter.ledger.readStream(streamOfAccount(account));
+    const recorded = await pair.voter.ledger.readStream(accountStream(account));
     assert.equal(recorded.filter(({ reason }) => reason.startsWith('made offline')).length, length);
   });
 
@@ -255,11 +255,14 @@ describe('a webmail account that was opened offline', () => {
     const reset = await resetAccount(pair.voter, address, DEFAULT_PDF_POLICY, { ...by(), atMs: Date.now() });
     assert.ok(reset.kind === 'done');
     await removeTwoFactor(pair.voter, address, by());
-    const told = await publish('voter'); // legacy name
-    assert.deepEqual(told.map(({ record, emails }) => [record.secondRemoved !== undefined, emails]).sort(), [
-      [true, 0],
-      [true, 1],
-    ]);
+    const published = await publish('voter');
+    assert.deepEqual(
+      published.map(({ record, emails }) => [record.secondRemoved !== undefined, emails]).sort(),
+      [
+        [true, 0],
+        [true, 1],
+      ],
+    );
     for (const [i, account] of both.entries())
       assert.deepEqual(await keyOf(account, reset.password), keys[i]);
 
@@ -285,7 +288,7 @@ describe('a webmail account that was opened offline', () => {
     assert.deepEqual(waits, ['registration', 'registration']);
     await caughtUp('voter');
     assert.deepEqual(rowsOf(address), ['chosen, superseded', 'chosen, superseded', 'invited']);
-    const third = currentAccount(pair.voter.models.webmail.accountsOf(address));
+    const third = currentAccount(pair.voter.models.webmail.listAccounts(address));
     await choose('voter', third);
     assert.equal(await destination('standby', address), third.name);
   });
@@ -314,7 +317,7 @@ describe('a webmail account that was opened offline', () => {
     await publish('standby');
     const closed = (await heal()).map(({ record }) => [record.mailbox, record.isClosed]);
     assert.deepEqual(closed, [[earlier.name, true]]);
-    assert.equal(currentAccount(pair.voter.models.webmail.accountsOf(address)).name, later.name);
+    assert.equal(currentAccount(pair.voter.models.webmail.listAccounts(address)).name, later.name);
   });
 
   it('is closed on the servers if an operator closed the account of its address meanwhile', async () => {
@@ -340,8 +343,8 @@ describe('a webmail account that was opened offline', () => {
     const [{ record } = assert.fail(), ...more] = await heal();
     assert.deepEqual([record.mailbox, record.isClosed, record.lock, more], [offline.name, true, null, []]);
     assert.ok(record.publicKey !== offline.publicKey && record.series > offline.password);
-    assert.deepEqual(await pair.voter.ledger.readStream(streamOfAccount(offline)), []);
-    const discarded = streamOfAccount({ ...offline, address: 'erased@invalid' });
+    assert.deepEqual(await pair.voter.ledger.readStream(accountStream(offline)), []);
+    const discarded = accountStream({ ...offline, address: 'erased@invalid' });
     const kinds = (await pair.voter.ledger.readStream(discarded)).map(({ kind }) => kind);
     assert.deepEqual(kinds, ['WebmailAccountDiscarded', 'WebmailAccountErased', 'WebmailChangeTold']);
   });
@@ -484,7 +487,7 @@ describe('an existing webmail account without a majority', () => {
     }
     assert.equal((await publish('standby')).filter((delivery) => 'change' in delivery).length, 2);
     await heal();
-    const { expire, withdraw } = await statusOf(pair.voter, copy.item);
+    const { expire, withdraw } = await loadMessageStatus(pair.voter, copy.item);
     assert.deepEqual([expire?.untilMs, expire?.end, withdraw?.end], [atMs + 1000, 'read', 'read']);
   });
 });
@@ -501,7 +504,7 @@ describe('seeded runs of both sides', () => {
         if (response.kind === 'ready') used.push(response.record);
       }
       async function signIn(side: Side, address: string): Promise<void> {
-        const account = pick(pair[side].models.webmail.accountsOf(address));
+        const account = pick(pair[side].models.webmail.listAccounts(address));
         if (account) await choose(side, account);
       }
       const toggleLine = () => (pair.isCut() ? heal() : caughtUp('standby').then(() => pair.cut()));
@@ -513,14 +516,14 @@ describe('seeded runs of both sides', () => {
       const [{ webmail }, other] = [pair.voter.models, pair.standby.models.webmail];
       assert.ok(used.length > 0);
       for (const { mailbox, publicKey, series } of used) {
-        const account = webmail.accountNamed(mailbox);
+        const account = webmail.findAccountByName(mailbox);
         assert.ok(
           account?.status === 'open' && account.publicKey === publicKey && account.password >= series,
         );
       }
       for (const address of addresses) {
-        const accounts = webmail.accountsOf(address);
-        assert.deepEqual(other.accountsOf(address), accounts);
+        const accounts = webmail.listAccounts(address);
+        assert.deepEqual(other.listAccounts(address), accounts);
         assert.ok(
           accounts.filter(({ status, isSuperseded }) => status === 'open' && !isSuperseded).length <= 1,
         );

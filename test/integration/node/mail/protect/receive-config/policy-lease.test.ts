@@ -11,7 +11,7 @@ import { after, describe, it } from 'node:test';
 import type { LogStatus } from '#consensus/event-log.ts';
 import { servePolicyLease } from '#node/mail/protect/receive-config/policy-lease.ts';
 import { readValue } from '#node/platform/ipc/value-socket.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { until } from '../../../../../support/gateway/until.ts';
 
 process.env.SEALGATE_LOG_LEVEL = 'silent';
@@ -32,39 +32,39 @@ const MEMBER: LogStatus = {
   damagedAt: null,
 };
 
-async function toldFor(status: LogStatus, position: bigint): Promise<boolean> {
+async function grantsLease(status: LogStatus, position: bigint): Promise<boolean> {
   let asked = 0;
   const ask = async (): Promise<LogStatus> => {
     asked += 1;
     return status;
   };
-  const stop = await servePolicyLease(layout, { position }, ask, async () => {}, processLog('test'));
+  const stop = await servePolicyLease(layout, { position }, ask, async () => {}, createProcessLog('test'));
   await until(
     () => asked > 1,
     20_000,
     () => 'no second look',
   );
-  const isTold = Number(await readValue(layout.policyUntilSocket)) > Date.now();
+  const isGranted = Number(await readValue(layout.policyUntilSocket)) > Date.now();
   await stop();
-  return isTold;
+  return isGranted;
 }
 
 describe('a gateway in a cluster', () => {
   it('may reject permanently while it has all the events of the quorum', async () => {
-    assert.equal(await toldFor(MEMBER, 7n), true);
+    assert.equal(await grantsLease(MEMBER, 7n), true);
     assert.equal(await readValue(layout.policyUntilSocket), null, 'after its end it may not');
   });
 
   it('may not while it lacks events, or cannot find out whether it does', async () => {
     rmSync(path); // As after a join or an upgrade: `receive` would take that for a standalone gateway.
-    assert.equal(await toldFor(MEMBER, 6n), false);
+    assert.equal(await grantsLease(MEMBER, 6n), false);
     assert.equal(readFileSync(path, 'utf8'), '0');
-    assert.equal(await toldFor({ ...MEMBER, quorumHead: null }, 7n), false);
-    assert.equal(await toldFor({ ...MEMBER, writable: false, obstacle: 'no-quorum' }, 7n), false);
+    assert.equal(await grantsLease({ ...MEMBER, quorumHead: null }, 7n), false);
+    assert.equal(await grantsLease({ ...MEMBER, writable: false, obstacle: 'no-quorum' }, 7n), false);
   });
 
   it('leaves no lease on a standalone gateway', async () => {
-    await toldFor({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
+    await grantsLease({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
     assert.equal(existsSync(path), false);
   });
 });

@@ -8,13 +8,13 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SpooledJob } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import {
+  createDispatcher,
   type Dispatcher,
-  dispatcher,
-  isSmallMail,
+  isSmallMessage,
   openInFlight,
 } from '#node/mail/protect/spool/dispatcher.ts';
-import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 
 process.env.SEALGATE_LOG_LEVEL = 'silent';
 const marks = mkdtempSync(join(tmpdir(), 'sealgate-dispatch-'));
@@ -27,7 +27,7 @@ after(async () => {
 const ROUGH = new URL('../rough-worker.ts', import.meta.url);
 
 function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => false) {
-  const made = workerPool<SpooledJob, string>({
+  const made = createWorkerPool<SpooledJob, string>({
     entry,
     workers: 2,
     perWorkerMax: 4,
@@ -35,7 +35,7 @@ function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => fa
     memoryMb: 48,
     timeoutMs,
     workerData: null,
-    answer: async (question) => {
+    onRequest: async (question) => {
       if (question !== 'facts') throw new Error('?');
       return 'answered';
     },
@@ -49,26 +49,26 @@ let isWaiting = false;
 function gateway(
   timeoutMs?: number,
   suspects: ReadonlySet<string> = new Set(),
-  isHere = () => true,
+  isInLocalSpool = () => true,
   { entry = ROUGH, onWait = () => {} }: { entry?: URL; onWait?: () => void } = {},
 ) {
   const settled: string[] = [];
   const held: string[] = [];
   const reasons: string[] = [];
-  const dispatch = dispatcher<string>(
+  const dispatch = createDispatcher<string>(
     {
       pool: pool(timeoutMs, entry),
       settle: async (job, report) => void settled.push(`${job.spoolId}: ${report}`),
-      async hold(job, reason) {
+      async quarantine(job, reason) {
         held.push(job.spoolId);
         reasons.push(reason);
       },
-      isHere,
+      isInLocalSpool,
       onWait(_, reason) {
         isWaiting = reason !== null;
         onWait();
       },
-      log: processLog('test'),
+      log: createProcessLog('test'),
     },
     marks,
     suspects,
@@ -79,7 +79,7 @@ function gateway(
 /** The clock advances only while a message waits, so that no job ever times out. */
 async function withoutWaits(dispatch: Dispatcher, job: SpooledJob): Promise<void> {
   mock.timers.enable({ apis: ['setTimeout'] });
-  dispatch.take(job);
+  dispatch.submit(job);
   while (dispatch.inProgress > 0) {
     if (isWaiting) mock.timers.tick(30_000);
     isWaiting = false;
@@ -107,7 +107,7 @@ describe('the worker pool', () => {
     ['small', 'large', 20e3, 20e6],
   ] as const)
     it(`completes ${passing} messages while ${blocking} ones block their workers and more are waiting`, async () => {
-      const p = pool(undefined, undefined, isSmallMail);
+      const p = pool(undefined, undefined, isSmallMessage);
       let ended = 0;
       for (let n = 0; n < 12; n++)
         void p.run({ spoolId: 'x', path: 'block', sizeBytes: blockingBytes }, 'together').then(() => ended++);
@@ -135,7 +135,7 @@ describe('the worker pool', () => {
 describe('a message that needs something that is unavailable', () => {
   it('waits and is retried, without using up an attempt', async () => {
     const { settled, held, dispatch } = gateway();
-    dispatch.take({ spoolId: 'l', path: 'later' });
+    dispatch.submit({ spoolId: 'l', path: 'later' });
     await dispatch.idle();
     assert.deepEqual(held, []);
     assert.equal(settled.length, 1);
@@ -150,7 +150,7 @@ describe('a message that arrives while an upgrade replaces the program', () => {
     };
     const more = { entry: pathToFileURL(file), onWait };
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => true, more);
-    dispatch.take({ spoolId: 'u', path: 'a' });
+    dispatch.submit({ spoolId: 'u', path: 'a' });
     await dispatch.idle();
     assert.deepEqual([settled, held], [['u: did a'], []]);
   });
@@ -159,7 +159,7 @@ describe('a message that arrives while an upgrade replaces the program', () => {
 describe('a message that another gateway took over', () => {
   it('is not waited for, and nothing is settled or quarantined', async () => {
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => false);
-    dispatch.take({ spoolId: 't', path: 'later' });
+    dispatch.submit({ spoolId: 't', path: 'later' });
     await dispatch.idle();
     assert.deepEqual([settled, held], [[], []]);
   });
@@ -169,7 +169,7 @@ describe('the messages that were in progress at an unclean exit', () => {
   it('run one after the other in the same worker, until one of them crashes it', async () => {
     const paths = { u1: 'thread', u2: 'thread', u3: 'die', u4: 'thread', u5: 'thread' };
     const { settled, held, dispatch } = gateway(undefined, new Set(Object.keys(paths)));
-    for (const [spoolId, path] of Object.entries(paths)) dispatch.take({ spoolId, path });
+    for (const [spoolId, path] of Object.entries(paths)) dispatch.submit({ spoolId, path });
     await dispatch.idle();
     const threads = settled.map((line) => line.split(': ')[1]);
     assert.deepEqual(held, ['u3']);
@@ -185,7 +185,7 @@ describe('a suspect message that has to wait', () => {
     const mark = join(marks, 's.attempt');
     const deferred = Promise.withResolvers<void>();
     const { held, dispatch } = gateway(undefined, new Set(['s']), () => true, { onWait: deferred.resolve });
-    dispatch.take({ spoolId: 's', path: 'later' });
+    dispatch.submit({ spoolId: 's', path: 'later' });
     await setImmediate();
     assert.ok(existsSync(mark));
     await deferred.promise;
@@ -215,8 +215,8 @@ describe('a message on which another process always fails', () => {
 describe('a shutdown', () => {
   it('settles finished messages, so that they are not sent again, and starts no new ones', async () => {
     const { settled, held, dispatch } = gateway();
-    for (let i = 0; i < 8; i++) dispatch.take({ spoolId: `s${i}`, path: 'slow' });
-    for (let i = 0; i < 50; i++) dispatch.take({ spoolId: `w${i}`, path: 'slow' });
+    for (let i = 0; i < 8; i++) dispatch.submit({ spoolId: `s${i}`, path: 'slow' });
+    for (let i = 0; i < 50; i++) dispatch.submit({ spoolId: `w${i}`, path: 'slow' });
     await setImmediate();
     dispatch.stop();
     await dispatch.idle();
@@ -232,7 +232,7 @@ describe('a message that crashes its worker', () => {
   for (const path of ['die', 'throw', 'eat']) {
     it(`is tried twice and then quarantined, and other messages complete (${path})`, async () => {
       const { settled, held, dispatch } = gateway();
-      for (const id of ['n1', path, 'n2']) dispatch.take({ spoolId: id, path: id });
+      for (const id of ['n1', path, 'n2']) dispatch.submit({ spoolId: id, path: id });
       await dispatch.idle();
       assert.deepEqual(held, [path]);
       assert.deepEqual(settled.sort(), ['n1: did n1', 'n2: did n2']);
@@ -242,7 +242,7 @@ describe('a message that crashes its worker', () => {
 
   it('is stopped when it takes too long', async () => {
     const { settled, held, dispatch } = gateway(2_000); // On a busy machine, another message needs part of this time to start.
-    for (const id of ['hang', 'n']) dispatch.take({ spoolId: id, path: id });
+    for (const id of ['hang', 'n']) dispatch.submit({ spoolId: id, path: id });
     await dispatch.idle();
     assert.deepEqual(held, ['hang']);
     assert.deepEqual(settled, ['n: did n']);
@@ -251,8 +251,8 @@ describe('a message that crashes its worker', () => {
   it('is recognised by its marker after it has crashed the whole process twice', async () => {
     writeFileSync(join(marks, 'bad.attempt'), '2');
     const { settled, held, dispatch } = gateway(undefined, new Set(['bad']));
-    dispatch.take({ spoolId: 'bad', path: 'x' });
-    dispatch.take({ spoolId: 'good', path: 'y' });
+    dispatch.submit({ spoolId: 'bad', path: 'x' });
+    dispatch.submit({ spoolId: 'good', path: 'y' });
     await dispatch.idle();
     assert.deepEqual(held, ['bad']);
     assert.deepEqual(settled, ['good: did y']);

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import pino from 'pino';
-import { systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
-import { reportUris, sendTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';
+import { createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { parseReportUris, sendTlsReports } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -42,7 +42,7 @@ async function start(script: HopScript): Promise<void> {
     },
     blockLocalAddresses: false,
     dns: null,
-    policies: { policyOf: async () => policy },
+    policies: { getPolicy: async () => policy },
   });
   send = await runningSend(
     [],
@@ -73,7 +73,7 @@ async function reportTo(rua: string, takesPosts = true): Promise<void> {
         : { kind: 'failed', detail: '503' };
     },
   };
-  const write = systemMailWriter({ layout: send.layout, hostname: settings.hostname, nowMs });
+  const write = createSystemMailWriter({ layout: send.layout, hostname: settings.hostname, nowMs });
   const ports = { settings, layout: send.layout, fetch, write, nowMs, log: pino({ level: 'silent' }) };
   await sendTlsReports(ports);
   await sendTlsReports(ports); // It is sent once.
@@ -91,7 +91,7 @@ const unpacked = (octets: Uint8Array): Report => JSON.parse(gunzipSync(octets).t
 
 describe('the reporting policy of a domain', () => {
   it('is a single record with addresses', () => {
-    const both = reportUris([
+    const both = parseReportUris([
       'v=TLSRPTv1; rua=mailto:tls%2Bx@o.example?subject=x, https://o.example/r ;x=y',
       'other',
     ]);
@@ -99,14 +99,14 @@ describe('the reporting policy of a domain', () => {
       { kind: 'mail', address: 'tls+x@o.example' },
       { kind: 'https', url: 'https://o.example/r' },
     ]);
-    const one = 'v=TLSRPTv1;rua=mailto:a@o.example';
+    const record = 'v=TLSRPTv1;rua=mailto:a@o.example';
     for (const wrong of [
       [],
-      [one, one],
+      [record, record],
       ['v=TLSRPTv2;rua=mailto:a@o.example'],
       ['v=TLSRPTv1;rua=http://o.example'],
     ]) {
-      assert.deepEqual(reportUris(wrong), [], wrong.join());
+      assert.deepEqual(parseReportUris(wrong), [], wrong.join());
     }
   });
 });

@@ -44,7 +44,7 @@ interface Wanted {
 
 async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
   const { blockLocalAddresses = false, avoid = [], policy, own, source } = wanted;
-  const policies = policy ? { policyOf: async () => policy } : null;
+  const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
     { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, own },
     source,

@@ -5,32 +5,32 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from 'ldapts';
 import { Gnupg } from '../../../../../support/node/formats/crypto/openpgp/gnupg.ts';
 import {
-  type Ran,
+  type ProgramResult,
   type RunningDirectory,
-  ran,
   runningDirectory,
+  runProgram,
 } from '../../../../../support/node/partners/key-server/ldap/running-directory.ts';
 import {
   ALICE,
   BERT,
-  type PublishedPeople,
-  publishedPeople,
+  type PublishedUsers,
+  publishedUsers,
 } from '../../../../../support/node/partners/key-server/published-people.ts';
 
-let people: PublishedPeople;
+let users: PublishedUsers;
 let directory: RunningDirectory;
 before(async () => {
-  people = await publishedPeople();
-  directory = await runningDirectory(people.keys);
+  users = await publishedUsers();
+  directory = await runningDirectory(users.keys);
 });
 after(async () => {
   await directory?.stop();
-  await people?.gateway.stop();
+  await users?.gateway.stop();
 });
 
 const url = (): string => `ldap://127.0.0.1:${directory.port}`;
-const ldapsearch = (...args: string[]): Promise<Ran> =>
-  ran('ldapsearch', ['-x', '-LLL', '-H', url(), ...args]);
+const ldapsearch = (...args: string[]): Promise<ProgramResult> =>
+  runProgram('ldapsearch', ['-x', '-LLL', '-H', url(), ...args]);
 /** The addresses of the entries that a filter finds, under any base. */
 async function found(filter: string, base = ''): Promise<string[]> {
   const { output } = await ldapsearch('-b', base, filter, 'mail');
@@ -50,7 +50,7 @@ describe('the directory', () => {
     ];
     for (const filter of filters) assert.deepEqual(await found(filter), [ALICE], filter);
     const { output } = await ldapsearch('-b', '', `(mail=${ALICE})`, 'userCertificate;binary', 'cn');
-    const known = await people.keys.ofAddress({ address: ALICE });
+    const known = await users.keys.ofAddress({ address: ALICE });
     const values = [...output.replace(/\n /g, '').matchAll(/^userCertificate;binary:: (.*)$/gm)];
     assert.deepEqual(
       values.map(([, value]) => value),
@@ -103,8 +103,8 @@ describe('the directory', () => {
   it('supports implicit TLS and StartTLS', async () => {
     const env = { LDAPTLS_CACERT: directory.authority };
     const rest = ['-b', '', `(mail=${ALICE})`, 'mail'];
-    const later = await ran('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
-    const start = await ran(
+    const later = await runProgram('ldapsearch', ['-x', '-LLL', '-ZZ', '-H', url(), ...rest], env);
+    const start = await runProgram(
       'ldapsearch',
       ['-x', '-LLL', '-H', `ldaps://127.0.0.1:${directory.tlsPort}`, ...rest],
       env,
@@ -117,9 +117,9 @@ describe('the directory', () => {
       'name and password': [await ldapsearch('-D', 'cn=admin', '-w', 'x'), 49],
       'version 2': [await ldapsearch('-P', '2', '-b', '', `(mail=${ALICE})`), 2],
       'a critical control': [await ldapsearch('-E', '!sss=cn', '-b', '', `(mail=${ALICE})`), 12],
-      delete: [await ran('ldapdelete', ['-x', '-H', url(), `mail=${ALICE},o=keys`]), 53],
-      rename: [await ran('ldapmodrdn', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn=x']), 53],
-      compare: [await ran('ldapcompare', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn:x']), 53],
+      delete: [await runProgram('ldapdelete', ['-x', '-H', url(), `mail=${ALICE},o=keys`]), 53],
+      rename: [await runProgram('ldapmodrdn', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn=x']), 53],
+      compare: [await runProgram('ldapcompare', ['-x', '-H', url(), `mail=${ALICE},o=keys`, 'cn:x']), 53],
     } as const;
     for (const [what, [{ code, output }, wanted]] of Object.entries(results))
       assert.equal(code, wanted, `${what}: ${output}`);
@@ -140,10 +140,10 @@ describe('the directory', () => {
 
   it('gives GnuPG its keys, by address, fingerprint and key id', async () => {
     const gnupg = new Gnupg('gpg');
-    const gpg = (...args: string[]): Promise<Ran> =>
-      ran('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', '--keyserver', url(), ...args]);
+    const gpg = (...args: string[]): Promise<ProgramResult> =>
+      runProgram('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', '--keyserver', url(), ...args]);
     try {
-      const { openPgp } = people.models.people.person(ALICE) ?? assert.fail();
+      const { openPgp } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
       const fingerprint = openPgp?.fingerprint.toUpperCase() ?? '';
       assert.match((await gpg('--search-keys', ALICE)).output, /Alice Adams <alice@example\.org>/);
       assert.match((await gpg('--recv-keys', fingerprint)).output, /imported: 1/);

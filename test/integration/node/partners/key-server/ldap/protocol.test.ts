@@ -15,17 +15,17 @@ import {
   sequence,
   tlv,
 } from '#node/formats/crypto/asn1/der-writer.ts';
-import { readMessage, sizeOfMessage } from '#node/partners/key-server/ldap/message.ts';
+import { peekMessageSize, readMessage } from '#node/partners/key-server/ldap/message.ts';
 import { directorySearch } from '#node/partners/key-server/ldap/search.ts';
 import { START_TLS } from '#node/partners/key-server/ldap/server-entries.ts';
-import type { PublicKeysPort, PublishedPerson } from '#node/partners/key-server/lookup/port.ts';
+import type { PublicKeysPort, PublishedUser } from '#node/partners/key-server/lookup/port.ts';
 import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
 import {
   type RunningDirectory,
   runningDirectory,
 } from '../../../../../support/node/partners/key-server/ldap/running-directory.ts';
 
-const ALICE: PublishedPerson = {
+const ALICE: PublishedUser = {
   address: 'alice@example.org',
   name: 'Alice',
   certificates: [{ der: Buffer.from('der'), chain: [] }],
@@ -63,15 +63,15 @@ function answersTo(port: number, pieces: readonly Buffer[]): Promise<string[]> {
       octets = Buffer.concat([octets, piece]);
     });
     socket.on('error', reject);
-    socket.on('close', () => resolve(told(octets)));
+    socket.on('close', () => resolve(describeResponses(octets)));
     socket.setNoDelay(true);
     for (const piece of pieces) socket.write(piece);
   });
 }
 
-function told(octets: Buffer): string[] {
+function describeResponses(octets: Buffer): string[] {
   const found: string[] = [];
-  for (let rest = octets; rest.length > 0; rest = rest.subarray(sizeOfMessage(rest) ?? rest.length)) {
+  for (let rest = octets; rest.length > 0; rest = rest.subarray(peekMessageSize(rest) ?? rest.length)) {
     const parts = new BerCursor(rest).sequence();
     parts.number();
     const operation = parts.next();
@@ -153,7 +153,7 @@ describe('the LDAP protocol', () => {
     let read = 0;
     const feed = async (input: Buffer): Promise<void> => {
       try {
-        const size = sizeOfMessage(input);
+        const size = peekMessageSize(input);
         if (size === null || size > input.length) return;
         const { request } = readMessage(input.subarray(0, size));
         read += 1;

@@ -56,7 +56,7 @@ export const apiError = (status: number, reason: string, headers = {}): CloudRep
 const grantError = (error: string, description: string): CloudReply => {
   return { status: 400, body: { error, error_description: `${description}\r\nTrace ID: 1` } };
 };
-const only = (item: object, names: string): object =>
+const pickFields = (item: object, names: string): object =>
   Object.fromEntries(
     Object.entries(item).filter(([name]) => ['@odata.type', ...names.split(',')].includes(name)),
   );
@@ -83,7 +83,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
   };
 
   /** Null unless it is signed with the registered key, current, and meant for this endpoint. */
-  function claimsOf(jwt: string, url: URL, alg: string): Record<string, string> | null {
+  function verifyJwt(jwt: string, url: URL, alg: string): Record<string, string> | null {
     const [head = '', payload = '', signature = ''] = jwt.split('.');
     const [header, claims] = [head, payload].map((part) =>
       JSON.parse(Buffer.from(part, 'base64url').toString()),
@@ -113,7 +113,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
       return grantError('unauthorized_client', 'AADSTS700016: Application');
     const jwt = form.get('client_assertion');
     if (jwt)
-      return claimsOf(jwt, url, 'PS256')?.sub === CLIENT_ID
+      return verifyJwt(jwt, url, 'PS256')?.sub === CLIENT_ID
         ? issue()
         : grantError('invalid_client', 'AADSTS700027: Key');
     if (form.get('client_secret') !== state.clientSecret)
@@ -122,13 +122,13 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
   }
 
   function googleToken(url: URL, form: URLSearchParams): CloudReply {
-    const claims = claimsOf(form.get('assertion') ?? '', url, 'RS256');
+    const claims = verifyJwt(form.get('assertion') ?? '', url, 'RS256');
     if (claims?.iss !== SERVICE_ACCOUNT || state.isSecretExpired)
       return grantError('invalid_grant', 'Invalid JWT Signature.');
     if (claims.sub !== ADMIN) return grantError('invalid_grant', 'Invalid email or User ID');
     const isDelegated = claims.scope
       ?.split(' ')
-      .every((one) => one.endsWith('.readonly') && !state.denied.has(one));
+      .every((scope) => scope.endsWith('.readonly') && !state.denied.has(scope));
     return isDelegated ? issue() : grantError('unauthorized_client', 'Client is unauthorized');
   }
 
@@ -137,14 +137,14 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
     state.groups.filter((group) => !(filter && group.isFilteredOut));
 
   function graph(url: URL): CloudReply {
-    const [, , what, id, part] = url.pathname.split('/');
+    const [, , resource, id, part] = url.pathname.split('/');
     const page = (items: readonly object[]): CloudReply => {
       const from = Number(url.searchParams.get('$skiptoken')?.split('_')[0] ?? 0);
       const next = new URL(url);
       next.searchParams.set('$skiptoken', `${from + PAGE_SIZE}_${'X'.repeat(2100)}`);
       const value = items
         .slice(from, from + PAGE_SIZE)
-        .map((item) => only(item, url.searchParams.get('$select') ?? ''));
+        .map((item) => pickFields(item, url.searchParams.get('$select') ?? ''));
       return ok({ value, ...(from + PAGE_SIZE < items.length && { '@odata.nextLink': next.href }) });
     };
     if (part === 'mailboxSettings') {
@@ -152,7 +152,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
       if (state.denied.has('MailboxSettings.Read')) return apiError(403, 'ErrorAccessDenied');
       return typeof mailbox === 'number' ? apiError(mailbox, 'MailboxError') : ok({ userPurpose: mailbox });
     }
-    if (what === 'users')
+    if (resource === 'users')
       return page(
         state.users.map(({ id, mail, aliases = [], department = null, isDisabled, isGuest }) => ({
           ...{
@@ -163,7 +163,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
             userPrincipalName: `login-${id}@example.org`,
           },
           proxyAddresses: mail
-            ? [...aliases.map((one) => `smtp:${one}`), `SIP:sip-${mail}`, `SMTP:${mail}`]
+            ? [...aliases.map((alias) => `smtp:${alias}`), `SIP:sip-${mail}`, `SMTP:${mail}`]
             : [],
           accountEnabled: state.denied.has('User.Read.All') ? null : !isDisabled,
           ...{ userType: isGuest ? 'Guest' : 'Member', mobilePhone: '+49 170 1234567' },
@@ -177,7 +177,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
           ...{ id, mail, displayName: name, visibility: isHidden ? 'HiddenMembership' : null },
         })),
       );
-    const group = state.groups.find((one) => one.id === id);
+    const group = state.groups.find((candidate) => candidate.id === id);
     if (!group) return apiError(404, 'Request_ResourceNotFound');
     if (group.isHidden) return apiError(403, 'Authorization_RequestDenied');
     return page(
@@ -189,22 +189,22 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
   }
 
   function google(url: URL): CloudReply {
-    const [what = '', id, part] = url.pathname.split('/').slice(4);
+    const [resource = '', id, part] = url.pathname.split('/').slice(4);
     const page = (items: readonly object[]): CloudReply => {
       const from = Number(url.searchParams.get('pageToken')?.split('+/=')[0] ?? 0);
       const fields = /\((.*)\)/.exec(url.searchParams.get('fields') ?? '')?.[1] ?? '';
-      const some = items.slice(from, from + PAGE_SIZE).map((item) => only(item, fields));
+      const some = items.slice(from, from + PAGE_SIZE).map((item) => pickFields(item, fields));
       return ok({
-        kind: `admin#directory#${part ?? what}`,
-        ...(some.length > 0 && { [part ?? what]: some }),
+        kind: `admin#directory#${part ?? resource}`,
+        ...(some.length > 0 && { [part ?? resource]: some }),
         ...(from + PAGE_SIZE < items.length && { nextPageToken: `${from + PAGE_SIZE}+/=` }),
       });
     };
-    if (Number(url.searchParams.get('maxResults')) > (what === 'users' ? 500 : 200))
+    if (Number(url.searchParams.get('maxResults')) > (resource === 'users' ? 500 : 200))
       return apiError(400, 'invalid');
     if (id === undefined && url.searchParams.get('customer') !== 'my_customer')
       return apiError(400, 'badRequest');
-    if (what === 'users')
+    if (resource === 'users')
       return page(
         state.users
           .filter(({ mail, isGuest }) => mail && !isGuest)
@@ -220,7 +220,7 @@ export async function cloudDirectoryServer(nowMs: () => number = Date.now) {
           ...{ id, name, email: mail ?? `${id}@example.org` },
         })),
       );
-    const group = state.groups.find((one) => one.id === id);
+    const group = state.groups.find((candidate) => candidate.id === id);
     if (!group) return apiError(404, 'notFound');
     return page(
       group.members.map((id) => {

@@ -1,15 +1,15 @@
 /** A pair of gateways with a witness, and its possible states, as the admin API on the first gateway sees them. */
-import type { DepartureAim } from '#domain/cluster/departure.ts';
+import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
 import type { ClusterCondition } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type {
-  ClusterGlance,
   ClusterMemberRow,
   ClusterStatus,
+  ClusterSummary,
 } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { votersOf } from '#node/cluster/membership/member/replacement-steps.ts';
+import { countVoters } from '#node/cluster/membership/member/replacement-steps.ts';
 
 const member = (name: string, over: Partial<ClusterMemberRow> = {}): ClusterMemberRow => ({
   node: `${name}-0000000a`,
@@ -161,18 +161,21 @@ export const degraded: Readonly<Record<Exclude<ClusterCondition, 'well' | 'alone
 export function replacementOf(cluster: ClusterStatus, lost: ClusterMemberRow, atMs: number): Replacement {
   const { node, name, role } = lost;
   const known = cluster.members.map((m) => m.node);
-  return { node, name, role, voters: votersOf(cluster), known, withoutDrain: false, at: atMs };
+  return { node, name, role, voters: countVoters(cluster), known, withoutDrain: false, at: atMs };
 }
 
 /** After the removal, with the roles that follow from it. */
 export function withoutMember(cluster: ClusterStatus, node: string): ClusterStatus {
-  const leaving = cluster.members.find((one) => one.node === node);
+  const leaving = cluster.members.find((member) => member.node === node);
   if (!leaving) return cluster;
   const changes = rolesAfterRemoval(cluster.members, leaving, leaving.role === 'witness');
   if (typeof changes === 'string') throw new Error(changes);
   const members = cluster.members
-    .filter((one) => one !== leaving)
-    .map((one) => ({ ...one, role: changes.find((change) => change.node === one.node)?.role ?? one.role }));
+    .filter((member) => member !== leaving)
+    .map((member) => ({
+      ...member,
+      role: changes.find((change) => change.node === member.node)?.role ?? member.role,
+    }));
   return { ...cluster, condition: 'well', members, departure: null };
 }
 
@@ -180,10 +183,10 @@ export function withoutMember(cluster: ClusterStatus, node: string): ClusterStat
 export function leaving(
   cluster: ClusterStatus,
   node: string,
-  aim: DepartureAim,
+  aim: DepartureGoal,
   { reason, atMs: sinceMs }: Pick<Actor, 'reason' | 'atMs'>,
 ): ClusterStatus {
-  const name = cluster.members.find((one) => one.node === node)?.name ?? node;
+  const name = cluster.members.find((member) => member.node === node)?.name ?? node;
   return { ...cluster, departure: { node, name, aim, reason, sinceMs, givenUp: '' } };
 }
 
@@ -191,7 +194,7 @@ export function leaving(
 export const newcomer = member('gw-4', { role: 'gateway', site: 'Bremen', version: '0.2.0' });
 
 /** The same, as the health endpoint reports it. */
-export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterGlance | null {
+export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterSummary | null {
   const offline = { active: false, untilMs: null, changes: 0, isStuck: false };
   return condition && { condition, generation, members, room, engineFault: '', offline };
 }

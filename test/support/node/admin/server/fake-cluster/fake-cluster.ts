@@ -8,7 +8,7 @@ import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-
 import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { replacementPlan, replacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
+import { planReplacement, toReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import type { RunningWeb } from '../running-web.ts';
 import { leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
@@ -57,7 +57,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
   return {
     status: async () => {
       const { cluster, replacing } = advance(state);
-      return { ...cluster, replacement: replacing && replacementRow(cluster, replacing) };
+      return { ...cluster, replacement: replacing && toReplacementRow(cluster, replacing) };
     },
     plan: async () => ['etcd 3.5.33 is started on 127.0.0.1:2379 and 127.0.0.1:2380'],
     init: async (by) => {
@@ -90,7 +90,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
       done(cancel ? 'recovery called off' : `recover ${dead.join(' ')}`, by),
     replacePlan: async ({ member }) => {
       const lost = findMember(member);
-      return { node: lost.node, name: lost.name, ...replacementPlan(state.cluster, lost) };
+      return { node: lost.node, name: lost.name, ...planReplacement(state.cluster, lost) };
     },
     replace: async ({ member, withoutDrain }, by) => {
       const lost = findMember(member);
@@ -131,7 +131,7 @@ function advance(state: FakeCluster): FakeCluster {
   if (isReady) state.cluster = withoutMember(state.cluster, departure.node);
   const { replacing } = state;
   if (!replacing) return state;
-  const { now } = replacementRow(state.cluster, replacing);
+  const { now } = toReplacementRow(state.cluster, replacing);
   if (now.stage === 'done') state.replacing = null;
   if (now.stage !== 'remove' || state.cluster.departure !== null) return state;
   const { node, role, withoutDrain, reason, at: atMs } = replacing;

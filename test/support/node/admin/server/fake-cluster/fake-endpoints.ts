@@ -1,9 +1,12 @@
 /** The endpoints of two gateways, and the configuration generated from them. */
-import { type Gateway, ownEndpoints } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
-import { haproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
-import { mailServerSettings } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
+import {
+  describeOwnEndpoints,
+  type Gateway,
+} from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
+import { generateHaproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
+import { buildMailServerSettings } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 const open = { address: '0.0.0.0', proxyProtocol: ['10.1.0.5'] };
@@ -20,7 +23,7 @@ export function gatewayOf(n: number, settings: object = {}): Gateway {
     ...settings,
   });
   return {
-    ...ownEndpoints({ settings: parsed, layout: layoutOf('/nonexistent') }),
+    ...describeOwnEndpoints({ settings: parsed, layout: dataLayout('/nonexistent') }),
     name: `gateway-${n}`,
     host: `10.1.0.1${n}`,
     isAssumed: false,
@@ -30,6 +33,6 @@ export function gatewayOf(n: number, settings: object = {}): Gateway {
 const PAIR = [gatewayOf(1), gatewayOf(2)];
 
 export const fakeEndpoints: AdminServices['endpoints'] = {
-  haproxy: async ({ bind }) => haproxyConfig(PAIR, bind),
-  mailSettings: async () => mailServerSettings(PAIR, ['example.org'], 'mail.example.org'),
+  haproxy: async ({ bind }) => generateHaproxyConfig(PAIR, bind),
+  mailSettings: async () => buildMailServerSettings(PAIR, ['example.org'], 'mail.example.org'),
 };

@@ -44,7 +44,7 @@ export function fakeUpgrade(
       };
       done(`upgrade to ${version}`, by);
     },
-    async goOn({ withoutDrain }, by) {
+    async resume({ withoutDrain }, by) {
       change({ state: 'running', detail: '' });
       done(`upgrade goes on${withoutDrain ? ' without drain' : ''}`, by);
     },

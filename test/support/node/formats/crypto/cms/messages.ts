@@ -6,14 +6,14 @@ import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-env
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SignRequest } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { People, Person } from './people.ts';
+import type { CmsUser, CmsUsers } from './people.ts';
 
 export const MAIL = Buffer.from(
   'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, and a line of text.\r\nAnd another one.\r\n',
 );
 
 /** In chunks of odd sizes, as a stream delivers them. */
-export function contentOf(bytes: Uint8Array, pieceBytes = 1000): Content {
+export function chunkedContent(bytes: Uint8Array, pieceBytes = 1000): Content {
   return {
     sizeBytes: bytes.length,
     *chunks() {
@@ -22,11 +22,11 @@ export function contentOf(bytes: Uint8Array, pieceBytes = 1000): Content {
   };
 }
 
-export function request(person: Person, scheme: SignatureScheme): SignRequest {
+export function request(user: CmsUser, scheme: SignatureScheme): SignRequest {
   return {
-    certificate: person.certificate,
+    certificate: user.certificate,
     scheme,
-    sign: person.sign,
+    sign: user.sign,
     signingTimeMs: Date.now(),
     otherCertificates: [],
     encryptionCertificate: null,
@@ -37,23 +37,23 @@ export function request(person: Person, scheme: SignatureScheme): SignRequest {
 export function read(cms: Uint8Array, detached?: Uint8Array): SignedReport & { content: Buffer } {
   const pieces: Buffer[] = [];
   const report = readSigned({
-    cms: contentOf(cms, 700).chunks(),
-    ...(detached && { detached: contentOf(detached).chunks() }),
+    cms: chunkedContent(cms, 700).chunks(),
+    ...(detached && { detached: chunkedContent(detached).chunks() }),
     onContent: (piece) => pieces.push(Buffer.from(piece)),
   });
   return { ...report, content: Buffer.concat(pieces) };
 }
 
 export async function open(
-  people: People,
-  person: Person,
+  users: CmsUsers,
+  user: CmsUser,
   cms: Uint8Array,
   options: { weakCiphers?: readonly WeakCipher[]; pieceBytes?: number } = {},
 ): Promise<Omit<OpenReport, 'content'> & { content: Buffer }> {
   const report = await openEnvelope({
-    cms: () => contentOf(cms, options.pieceBytes ?? 700).chunks(),
-    keys: [person.decryption],
-    port: people.port,
+    cms: () => chunkedContent(cms, options.pieceBytes ?? 700).chunks(),
+    keys: [user.decryption],
+    port: users.port,
     weakCiphers: options.weakCiphers ?? [],
   });
   return { ...report, content: report.content ? toBuffer(report.content) : Buffer.alloc(0) };

@@ -17,7 +17,7 @@ import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 
-export interface Person {
+export interface CmsUser {
   readonly name: string;
   readonly certificate: X509Certificate;
   readonly key: KeyObject;
@@ -41,12 +41,12 @@ const KEY_ARGUMENTS = {
   dsa: ['genpkey', '-paramfile', 'dsa.params'],
 } as const;
 
-export type PersonKind = keyof typeof KEY_ARGUMENTS;
+export type CmsKeyKind = keyof typeof KEY_ARGUMENTS;
 
 /** Uses one folder per test file, which is removed afterwards. */
-export class People {
+export class CmsUsers {
   readonly folder = mkdtempSync(join(tmpdir(), 'sealgate-cms-'));
-  readonly #known = new Map<PersonKind, Person>();
+  readonly #known = new Map<CmsKeyKind, CmsUser>();
 
   constructor() {
     after(() => rmSync(this.folder, { recursive: true, force: true }));
@@ -81,13 +81,13 @@ export class People {
     return execFileSync('openssl', args, { cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] });
   }
 
-  person(kind: PersonKind): Person {
+  person(kind: CmsKeyKind): CmsUser {
     const known = this.#known.get(kind) ?? this.#make(kind);
     this.#known.set(kind, known);
     return known;
   }
 
-  #make(kind: PersonKind): Person {
+  #make(kind: CmsKeyKind): CmsUser {
     if (kind === 'dsa') {
       this.openssl('genpkey -genparam -algorithm DSA -pkeyopt dsa_paramgen_bits:1024 -out dsa.params');
     }
@@ -116,7 +116,7 @@ export class People {
       key,
       certificatePem: this.path(`${kind}.pem`),
       keyPem: this.path(`${kind}.key`),
-      sign: signerOf(key),
+      sign: createKeySigner(key),
       decryption: { keyId: kind, certificate },
     };
   }
@@ -129,9 +129,9 @@ export class People {
   readonly port: UnwrapPort = {
     decapsulate: () => Promise.reject(new Error('no key for this')),
     unwrapRsa: async ({ keyId, transport, ciphertext, lengthBytes }) =>
-      unwrapRsa(this.person(keyId as PersonKind).key, transport, ciphertext, lengthBytes),
+      unwrapRsa(this.person(keyId as CmsKeyKind).key, transport, ciphertext, lengthBytes),
     deriveSharedSecret: async ({ keyId, peerPublicKey }) => {
-      const privateKey = this.person(keyId as PersonKind).key;
+      const privateKey = this.person(keyId as CmsKeyKind).key;
       try {
         const publicKey = createPublicKey({ key: Buffer.from(peerPublicKey), format: 'der', type: 'spki' });
         return diffieHellman({ privateKey, publicKey });
@@ -142,7 +142,7 @@ export class People {
   };
 }
 
-export function signerOf(key: KeyObject): Signer {
+export function createKeySigner(key: KeyObject): Signer {
   return async (scheme, tbs) => {
     switch (scheme.scheme) {
       case 'rsa-pkcs1':

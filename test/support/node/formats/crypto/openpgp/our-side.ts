@@ -4,7 +4,7 @@ import type { OpenRequest, OwnKey } from '#node/formats/crypto/openpgp/open.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import type { FindSigners, VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import {
-  eventRefOf,
+  keyEventRef,
   memoryLedger,
   type RunningKeys,
   recordKey,
@@ -31,28 +31,28 @@ export class OurSide {
   }
 
   async make(algorithm: 'curve25519' | 'rsa3072', address = 'alice@example.org'): Promise<OurKey> {
-    const eventRef = eventRefOf(`ours-${++this.#count}`);
-    const made = await this.gateway.keys.generateOpenPgp({
+    const eventRef = keyEventRef(`ours-${++this.#count}`);
+    const generated = await this.gateway.keys.generateOpenPgp({
       userId: { name: 'Alice', address },
       algorithm,
       subject: `person/${address}`,
       eventRef,
       expiresInSeconds: 86_400,
     });
-    recordKey(this.#ledger, eventRef, made.secret);
-    return made;
+    recordKey(this.#ledger, eventRef, generated.secret);
+    return generated;
   }
 
   async import(secretKey: Uint8Array, passphrase = ''): Promise<OurKey> {
-    const eventRef = eventRefOf(`ours-${++this.#count}`);
-    const made = await this.gateway.keys.importOpenPgp({
+    const eventRef = keyEventRef(`ours-${++this.#count}`);
+    const imported = await this.gateway.keys.importOpenPgp({
       secretKey,
       passphrase,
       subject: 'person/alice@example.org',
       eventRef,
     });
-    recordKey(this.#ledger, eventRef, made.secret);
-    return made;
+    recordKey(this.#ledger, eventRef, imported.secret);
+    return imported;
   }
 
   signer(key: OurKey): OpenPgpSigner {
@@ -68,7 +68,7 @@ export class OurSide {
     return {
       ownKeys: key ? [key] : [],
       keys: this.gateway.keys,
-      findSigners: knowing(...signers),
+      findSigners: knownSigners(...signers),
       budget,
       atMs: Date.now(),
     };
@@ -77,7 +77,7 @@ export class OurSide {
 
 export const trusted = (publicKey: Uint8Array): VerificationKey => ({ publicKey, trusted: true });
 
-export const knowing =
+export const knownSigners =
   (...keys: readonly VerificationKey[]): FindSigners =>
   async () =>
     keys;

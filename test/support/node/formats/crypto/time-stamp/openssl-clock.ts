@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 
-export const CLOCK_POLICY = '1.2.3.4.1';
+export const TSA_POLICY = '1.2.3.4.1';
 
 const CONFIG = `
 [tsa]
@@ -18,14 +18,14 @@ signer_cert = clock.pem
 signer_key = clock.key
 certs = root.pem
 signer_digest = sha256
-default_policy = ${CLOCK_POLICY}
+default_policy = ${TSA_POLICY}
 other_policies = 1.2.3.4.5
 digests = sha256, sha384, sha512
 accuracy = secs:1
 ess_cert_id_chain = no
 `;
 
-export interface Clock {
+export interface TestTsa {
   readonly folder: string;
   /** The root above the time-stamping certificate, as PEM. */
   readonly root: Buffer;
@@ -36,7 +36,7 @@ export interface Clock {
 }
 
 /** `usage`: the extended key usage of its certificate, as OpenSSL writes it. */
-export function opensslClock(usage = 'critical,timeStamping'): Clock {
+export function opensslTsa(usage = 'critical,timeStamping'): TestTsa {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
   const run = (args: readonly string[], input?: Uint8Array): Buffer =>
     execFileSync('openssl', args, { cwd: folder, input, stdio: ['pipe', 'pipe', 'pipe'] });
@@ -76,7 +76,7 @@ export function opensslClock(usage = 'critical,timeStamping'): Clock {
   };
 }
 
-export interface ClockServer {
+export interface TsaServer {
   readonly url: string;
   readonly asked: readonly IncomingMessage[];
   /** Overrides its responses from now on; null restores the normal ones. */
@@ -85,9 +85,9 @@ export interface ClockServer {
 }
 
 /** RFC 3161 §3.4. A `null` response is served as status 503. */
-export async function serveClock(clock: Clock, tls?: { cert: string; key: string }): Promise<ClockServer> {
+export async function serveTsa(tsa: TestTsa, tls?: { cert: string; key: string }): Promise<TsaServer> {
   const asked: IncomingMessage[] = [];
-  let answer: (query: Buffer) => Buffer | null = clock.answer;
+  let answer: (query: Buffer) => Buffer | null = tsa.answer;
   const server = (tls ? createSecureServer(tls) : createServer()).on('request', async (request, response) => {
     asked.push(request);
     const body = answer(await buffer(request));
@@ -99,7 +99,7 @@ export async function serveClock(clock: Clock, tls?: { cert: string; key: string
     url: `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/tsa`,
     asked,
     answerWith(other) {
-      answer = other ?? clock.answer;
+      answer = other ?? tsa.answer;
     },
     close: () => new Promise((resolve) => server.close(() => resolve())),
   };

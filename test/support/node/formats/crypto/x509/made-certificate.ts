@@ -30,15 +30,15 @@ import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-alg
 export const NOW = Date.UTC(2030, 0, 15);
 export const DAY = 86_400_000;
 
-export interface Made {
+export interface TestCertificate {
   readonly certificate: X509Certificate;
   readonly key: KeyObject;
 }
 
-export interface Shape {
+export interface CertificateShape {
   readonly name?: string;
   readonly email?: string;
-  readonly issuer?: Made;
+  readonly issuer?: TestCertificate;
   readonly key?: KeyObject;
   readonly notBefore?: number;
   readonly notAfter?: number;
@@ -85,7 +85,7 @@ export const constraints = (
   return extension(OID.nameConstraints, sequence(...fields), true);
 };
 
-export function make(shape: Shape): Made {
+export function makeCertificate(shape: CertificateShape): TestCertificate {
   const key = shape.key ?? newKey();
   const signer = shape.issuer?.key ?? key;
   const name = writeName([
@@ -102,7 +102,7 @@ export function make(shape: Shape): Made {
       sequence(time(shape.notBefore ?? NOW - 10 * DAY), time(shape.notAfter ?? NOW + 10 * DAY)),
       name,
       publicDer(key),
-      explicit(3, sequence(...extensionsOf(shape, key, signer))),
+      explicit(3, sequence(...buildExtensions(shape, key, signer))),
     ),
   );
   const hash = 'hash' in scheme ? scheme.hash : null;
@@ -111,7 +111,7 @@ export function make(shape: Shape): Made {
   return { certificate: readCertificate(der), key };
 }
 
-function extensionsOf(shape: Shape, key: KeyObject, signer: KeyObject): DerNode[] {
+function buildExtensions(shape: CertificateShape, key: KeyObject, signer: KeyObject): DerNode[] {
   const keyId = (of: KeyObject): Buffer => publicDer(of).subarray(-20);
   const { ca = false, pathLength, usage, extendedUsage, mail, more = [], keyIds = true } = shape;
   const basic = [...(ca ? [boolean(true)] : []), ...(pathLength === undefined ? [] : [integer(pathLength)])];
@@ -131,14 +131,18 @@ function extensionsOf(shape: Shape, key: KeyObject, signer: KeyObject): DerNode[
   ];
 }
 
-export const root = (shape: Shape = {}): Made =>
-  make({ name: 'Test Root', ca: true, usage: ['keyCertSign', 'cRLSign'], ...shape });
+export const root = (shape: CertificateShape = {}): TestCertificate =>
+  makeCertificate({ name: 'Test Root', ca: true, usage: ['keyCertSign', 'cRLSign'], ...shape });
 
-export const authority = (issuer: Made, name: string, shape: Shape = {}): Made =>
-  make({ name, issuer, ca: true, usage: ['keyCertSign', 'cRLSign'], ...shape });
+export const intermediateCa = (
+  issuer: TestCertificate,
+  name: string,
+  shape: CertificateShape = {},
+): TestCertificate =>
+  makeCertificate({ name, issuer, ca: true, usage: ['keyCertSign', 'cRLSign'], ...shape });
 
-export const person = (issuer: Made, shape: Shape = {}): Made =>
-  make({
+export const userCertificate = (issuer: TestCertificate, shape: CertificateShape = {}): TestCertificate =>
+  makeCertificate({
     name: 'Alice',
     issuer,
     usage: ['digitalSignature'],
@@ -173,7 +177,7 @@ export function inFolder<T>(use: (folder: string) => T): T {
 export const openssl = (...args: readonly string[]): string =>
   execFileSync('openssl', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
-export interface OpensslQuestion {
+export interface OpensslVerifyOptions {
   readonly leaf: X509Certificate;
   readonly roots: readonly X509Certificate[];
   readonly others?: readonly X509Certificate[];
@@ -186,7 +190,7 @@ export interface OpensslQuestion {
 }
 
 /** The verdict of `openssl verify`: `OK` or its error line. */
-export function opensslVerdict(question: OpensslQuestion): string {
+export function opensslVerdict(options: OpensslVerifyOptions): string {
   return inFolder((folder) => {
     const file = (name: string, text: string): string => {
       writeFileSync(join(folder, name), text);
@@ -194,7 +198,7 @@ export function opensslVerdict(question: OpensslQuestion): string {
     };
     const pems = (certificates: readonly X509Certificate[]): string =>
       certificates.map(({ der }) => pem(der)).join('');
-    const { leaf, roots, others = [], crl, purpose, atMs = NOW } = question;
+    const { leaf, roots, others = [], crl, purpose, atMs = NOW } = options;
     const args = [
       'verify',
       '-policy_check',
@@ -207,10 +211,10 @@ export function opensslVerdict(question: OpensslQuestion): string {
       `${atMs / 1000}`,
     ];
     if (others.length > 0) args.push('-untrusted', file('others.pem', pems(others)));
-    if (question.strict) args.push('-x509_strict');
+    if (options.strict) args.push('-x509_strict');
     if (purpose) args.push('-purpose', purpose);
     if (crl) {
-      const lists = (crl instanceof Uint8Array ? [crl] : crl).map((one) => pem(one, 'X509 CRL')).join('');
+      const lists = (crl instanceof Uint8Array ? [crl] : crl).map((der) => pem(der, 'X509 CRL')).join('');
       args.push('-crl_check', '-extended_crl', '-use_deltas', '-CRLfile', file('crl.pem', lists));
     }
     const { stdout, stderr } = spawnSync('openssl', [...args, file('leaf.pem', pem(leaf.der))], {
@@ -223,8 +227,8 @@ export function opensslVerdict(question: OpensslQuestion): string {
 }
 
 /** The same certificate with another fingerprint: its outer length, which is not signed, has a leading zero. */
-export function reencoded(made: Made): Made {
-  const { der } = made.certificate;
+export function reencoded(original: TestCertificate): TestCertificate {
+  const { der } = original.certificate;
   const padded = Buffer.concat([Buffer.of(der[0]!, der[1]! + 1, 0), der.subarray(2)]);
-  return { ...made, certificate: readCertificate(padded) };
+  return { ...original, certificate: readCertificate(padded) };
 }

@@ -17,7 +17,7 @@ import {
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import { DAY, extension, type Made, NOW } from './made-certificate.ts';
+import { DAY, extension, NOW, type TestCertificate } from './made-certificate.ts';
 
 export interface CrlShape {
   readonly revoked?: readonly X509Certificate[];
@@ -72,7 +72,7 @@ export const distributionPoints = (...points: readonly PointShape[]): DerNode =>
     ),
   );
 
-export function makeCrl(issuer: Made, shape: CrlShape): Uint8Array {
+export function makeCrl(issuer: TestCertificate, shape: CrlShape): Uint8Array {
   const { revoked = [], released = [], number = 1, thisUpdateMs = NOW - DAY, only, reason = 1 } = shape;
   const { nextUpdateMs = thisUpdateMs + 2 * DAY, lines } = shape;
   const scope = [
@@ -82,19 +82,22 @@ export function makeCrl(issuer: Made, shape: CrlShape): Uint8Array {
     ...(shape.indirect ? [implicit(4, boolean(true))] : []),
     ...(only === 'attributes' ? [implicit(ONLY[only], boolean(true))] : []),
   ];
-  const entry = (certificate: X509Certificate, why: number): DerNode =>
+  const entry = (certificate: X509Certificate, reasonCode: number): DerNode =>
     sequence(
       integer(certificate.serialOctets),
       time(thisUpdateMs),
       sequence(
-        extension(OID.reasonCode, enumerated(why)),
+        extension(OID.reasonCode, enumerated(reasonCode)),
         ...(shape.indirect
           ? [extension(OID.certificateIssuer, sequence(explicit(4, certificate.issuer.der)), true)]
           : []),
         ...(shape.moreOfEntry ?? []),
       ),
     );
-  const entries = [...revoked.map((one) => entry(one, reason)), ...released.map((one) => entry(one, 8))];
+  const entries = [
+    ...revoked.map((certificate) => entry(certificate, reason)),
+    ...released.map((certificate) => entry(certificate, 8)),
+  ];
   const algorithm = writeSignatureAlgorithm({ scheme: 'ecdsa', hash: 'sha256' });
   const tbs = encodeDer(
     sequence(

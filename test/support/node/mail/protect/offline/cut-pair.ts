@@ -9,10 +9,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { LogError, type LogStatus } from '#consensus/event-log.ts';
 import { openOfflineJournal } from '#node/cluster/ledger-process/offline-journal.ts';
 import { followLog } from '#node/mail/protect/offline/start-offline.ts';
-import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { realParts } from '../../../admin/server/real-parts.ts';
@@ -26,7 +26,7 @@ export async function cutPair() {
   const real = await realParts();
   const { ledger: eventLog, log, nowMs } = real.parts;
   await real.parts.authority.ensure(real.by('cli'));
-  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-standby-')));
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-standby-')));
   cpSync(real.parts.layout.keys, layout.keys, { recursive: true });
   mkdirSync(layout.ledger, { recursive: true });
 
@@ -34,18 +34,18 @@ export async function cutPair() {
     null;
   /** The number of writes that succeed before the line fails again, without the standby noticing a cut. */
   let writesLeft = Number.POSITIVE_INFINITY;
-  let seen = await eventLog.status();
+  let lastStatus = await eventLog.status();
   const status = (): LogStatus =>
     cut
       ? {
-          ...seen,
+          ...lastStatus,
           mode: 'client',
           localHead: cut.at,
           writable: false,
           obstacle: 'no-quorum',
           reason: 'no quorum',
         }
-      : { ...seen, mode: 'client' };
+      : { ...lastStatus, mode: 'client' };
   const isVisible = ({ position }: { position: bigint }): boolean => cut === null || position <= cut.at;
   /** The last write before a failure takes effect, but its response is lost. */
   async function write<T>(run: () => Promise<T>): Promise<T> {
@@ -95,10 +95,10 @@ export async function cutPair() {
     const local = { ...line, offline: journal };
     const keysProcess = await runKeys(layout, { ...local, readStream: journal.readStream }, log);
     while (!(await eventLog.vault.get('webmail-names'))) await wait(10); // The last key that `keys` prepares.
-    const [keys, pdfKeys] = [keysClient(layout), pdfKeysClient(layout)];
+    const [keys, pdfKeys] = [createKeysClient(layout), createPdfKeysClient(layout)];
     const ports = { keys, layout, node: 'standby', models: new ReadModels(), nowMs, log };
     const { ledger, feed, mergeJob } = await followLog({ ...ports, ledger: local });
-    const authority = certificateAuthority({ ledger, keys }, SETTINGS);
+    const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
     return {
       ...{ ...ports, pdfKeys, ledger, feed, authority, journal, mergeJob },
       async stop() {
@@ -117,7 +117,7 @@ export async function cutPair() {
     real.advance(3000);
   }
 
-  const voterPdfKeys = pdfKeysClient(real.parts.layout);
+  const voterPdfKeys = createPdfKeysClient(real.parts.layout);
   const pair = {
     real,
     voter: { ...real.parts, node: 'voter', pdfKeys: voterPdfKeys },
@@ -128,8 +128,8 @@ export async function cutPair() {
       await pair.standby.journal.poll();
       const vault = new Map<string, Uint8Array | null>();
       for (const name of await eventLog.vault.names('')) vault.set(name, await eventLog.vault.get(name));
-      seen = await eventLog.status();
-      cut = { at: seen.localHead, vault, healed: Promise.withResolvers() };
+      lastStatus = await eventLog.status();
+      cut = { at: lastStatus.localHead, vault, healed: Promise.withResolvers() };
       await (isFresh ? pair.standby.journal.poll() : noticeOutage());
     },
     /** Restores the line and lets the standby merge. With `writes`, the merge is interrupted after that many. */

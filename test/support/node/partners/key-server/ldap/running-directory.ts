@@ -40,17 +40,17 @@ export async function runningDirectory(keys: PublicKeysPort): Promise<RunningDir
   };
 }
 
-export interface Ran {
+export interface ProgramResult {
   readonly code: number;
   readonly output: string;
 }
 
 /** Asynchronous, because the server runs in this process and must keep responding. */
-export function ran(
+export function runProgram(
   program: string,
   args: readonly string[],
   env: Record<string, string> = {},
-): Promise<Ran> {
+): Promise<ProgramResult> {
   return new Promise((resolve) => {
     const options = { env: { ...process.env, ...env } };
     const child = execFile(program, args, options, (_error, stdout, stderr) =>

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import {
-  alertMessage,
-  headline,
-  linesOf,
-  testMessage,
+  createTestMessage,
+  formatAlertBody,
+  formatSubject,
+  toAlertMessage,
 } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -12,21 +12,21 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 const sinceMs = Date.UTC(2026, 11, 26, 16, 22, 28);
 const local = settingsSchema.parse({ timeZone: 'Europe/Berlin' });
 const settings = { ...local, alarms: { ...local.alarms, pageUrl: 'https://admin.example.org/' } };
-const raised = (alarm: ReturnType<typeof createAlert>) =>
-  alertMessage('raised', { alarm, sinceMs, endedAtMs: null }, settings);
+const raised = (alert: ReturnType<typeof createAlert>) =>
+  toAlertMessage('raised', { alarm: alert, sinceMs, endedAtMs: null }, settings);
 
 it('an alert email has a sentence as its subject, local times and a link', () => {
   const expiring = raised(createAlert('amber', 'authority-ending', { name: 'Mail CA', day: '2027-01-07' }));
   const offline = raised(createAlert('red', 'offline-limit', { time: '2026-12-27 08:00:00 UTC' }));
   assert.equal(
-    headline([expiring]),
+    formatSubject([expiring]),
     '[Sealgate gateway-1] Warning: The CA Mail CA expires on 7 January 2027',
   );
   assert.equal(
-    headline([expiring, offline]),
+    formatSubject([expiring, offline]),
     '[Sealgate gateway-1] Critical: This gateway works offline until 27 December 2026 at 09:00 CET (and 1 more)',
   );
-  assert.deepEqual(linesOf([expiring], settings).slice(1), [
+  assert.deepEqual(formatAlertBody([expiring], settings).slice(1), [
     'Alert authority-ending on gateway-1, since 26 December 2026 at 17:22 CET',
     'https://admin.example.org/certificates/authorities',
     '',
@@ -35,7 +35,7 @@ it('an alert email has a sentence as its subject, local times and a link', () =>
 });
 
 it('says so if the link works only on the gateway', () => {
-  const test = testMessage('team', local, sinceMs);
-  assert.equal(headline([test]), '[Sealgate gateway-1] Test: Alerts reach this channel');
-  assert.match(linesOf([test], local).at(-1) ?? '', /only on the gateway.*alarms\.pageUrl/);
+  const test = createTestMessage('team', local, sinceMs);
+  assert.equal(formatSubject([test]), '[Sealgate gateway-1] Test: Alerts reach this channel');
+  assert.match(formatAlertBody([test], local).at(-1) ?? '', /only on the gateway.*alarms\.pageUrl/);
 });

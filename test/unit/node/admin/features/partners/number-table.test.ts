@@ -1,10 +1,10 @@
 /** Tables of mobile numbers, as address books and spreadsheets save them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { numberTable } from '#node/admin/features/partners/sms/number-table.ts';
+import { parseNumberTable } from '#node/admin/features/partners/sms/number-table.ts';
 
 const read = (text: string): string[] =>
-  numberTable(Buffer.from(text)).map(({ line, address, number }) => `${line} ${address} ${number}`);
+  parseNumberTable(Buffer.from(text)).map(({ line, address, number }) => `${line} ${address} ${number}`);
 
 it('finds the columns among others, and below a title', () => {
   const tables = {

@@ -5,27 +5,30 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   CCADB_TLS_URL,
   CCADB_URL,
-  concernsAbout,
+  findListConcerns,
   ROOT_PURPOSES,
   type RootList,
   type RootPurpose,
 } from '#domain/pki/certificates/public-roots.ts';
 import { countLosingTrust } from '#node/admin/features/pki/public-roots/lost-trust.ts';
-import { enablePublicRoots, rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
-import { shippedList, shippedSummary } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import {
+  createRootMaintenance,
+  enablePublicRoots,
+} from '#node/admin/features/pki/public-roots/maintain-roots.ts';
+import { loadShippedList, loadShippedSummary } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { markForApproval } from '#node/admin/features/pki/public-roots/root-stores.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import {
-  authority,
-  type Made,
+  intermediateCa,
   NOW,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { ccadbReport, ccadbTlsReport } from '../../../../../support/node/pki/root-lists.ts';
-import { listOf, rootStore } from '../../../../../support/node/pki/root-store.ts';
-import { type Happening, recorded } from '../../../../../support/projections/history.ts';
+import { rootStore, toRootList } from '../../../../../support/node/pki/root-store.ts';
+import { recorded, type TestEvent } from '../../../../../support/projections/history.ts';
 
 /** Oldest first. */
 const ROOTS = Array.from({ length: 11 }, (_, i) =>
@@ -44,9 +47,9 @@ function storeWith(list: RootList) {
 
 describe('a new list', () => {
   it('applies removals and distrust dates at once, while additions await approval', () => {
-    const { run, update, state } = storeWith(listOf(...TEN));
+    const { run, update, state } = storeWith(toRootList(...TEN));
     run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
-    const next = listOf({ ...ROOTS[1]!, distrustAfter: NOW }, ...ROOTS.slice(2));
+    const next = toRootList({ ...ROOTS[1]!, distrustAfter: NOW }, ...ROOTS.slice(2));
     assert.equal(update(next), 1);
     assert.deepEqual(
       state().roots.map((item) => [item.subject, item.distrustAfter, item.needsApproval]),
@@ -56,9 +59,9 @@ describe('a new list', () => {
   });
 
   it('does not add a removed or very old root without approval', () => {
-    const { update, state } = storeWith(listOf(...TEN));
-    update(listOf(...TEN.slice(1)));
-    update(listOf(...ROOTS, root({ name: 'Old', notBefore: NOW - 4000 * DAY_MS })));
+    const { update, state } = storeWith(toRootList(...TEN));
+    update(toRootList(...TEN.slice(1)));
+    update(toRootList(...ROOTS, root({ name: 'Old', notBefore: NOW - 4000 * DAY_MS })));
     const pending = state().roots.filter(({ needsApproval }) => needsApproval);
     assert.deepEqual(
       pending.map(({ subject }) => subject),
@@ -68,16 +71,16 @@ describe('a new list', () => {
 
   it('is refused if it looks truncated or older, unless it is forced; an empty one always', () => {
     const dated = { ...TEN[0]!, distrustAfter: NOW };
-    const earlier = listOf(dated, ...ROOTS.slice(1));
+    const earlier = toRootList(dated, ...ROOTS.slice(1));
     const cases: [RootList, string][] = [
-      [listOf(...TEN.slice(3)), 'much-shorter'],
-      [listOf(dated, ...TEN.slice(1, 9)), 'older'],
-      [listOf(...TEN), 'older'],
+      [toRootList(...TEN.slice(3)), 'much-shorter'],
+      [toRootList(dated, ...TEN.slice(1, 9)), 'older'],
+      [toRootList(...TEN), 'older'],
       [{ ...earlier, origin: { ...earlier.origin, asOf: NOW - 1 } }, 'older'],
     ];
     for (const [list, concern] of cases) {
-      const { update, state } = storeWith(listOf(dated, ...TEN.slice(1)));
-      assert.deepEqual(concernsAbout(state(), list), [concern]);
+      const { update, state } = storeWith(toRootList(dated, ...TEN.slice(1)));
+      assert.deepEqual(findListConcerns(state(), list), [concern]);
       assert.equal(update(list), 'doubtful-root-list');
       assert.equal(update({ ...list, roots: [] }, true), 'malformed');
       assert.equal(update(list, true), 1);
@@ -85,12 +88,12 @@ describe('a new list', () => {
   });
 
   it('treats two times on one day as the same distrust date', () => {
-    const { update } = storeWith(listOf({ ...TEN[0]!, distrustAfter: NOW }));
-    assert.equal(update(listOf({ ...TEN[0]!, distrustAfter: NOW + DAY_MS - 1000 })), 0);
+    const { update } = storeWith(toRootList({ ...TEN[0]!, distrustAfter: NOW }));
+    assert.equal(update(toRootList({ ...TEN[0]!, distrustAfter: NOW + DAY_MS - 1000 })), 0);
   });
 });
 
-const served = (roots: readonly Made[]): FetchResult => ({
+const served = (roots: readonly TestCertificate[]): FetchResult => ({
   kind: 'ok',
   mediaType: 'text/csv',
   bytes: Buffer.from(ccadbReport(...roots.map(({ certificate }) => ({ certificate: certificate.der })))),
@@ -98,14 +101,14 @@ const served = (roots: readonly Made[]): FetchResult => ({
 
 function maintained(store: ReturnType<typeof rootStore>, mayDownload = true, purpose: RootPurpose = 'smime') {
   const world = { nowMs: NOW, leads: true, response: served(TEN), requests: [] as string[] };
-  const { job, alerts } = rootMaintenance(
+  const { job, alerts } = createRootMaintenance(
     {
       ...store,
       mayDownload,
-      caughtUp: async () => {},
+      waitForCatchUp: async () => {},
       log: { warn() {} },
       nowMs: () => world.nowMs,
-      leads: async () => world.leads,
+      isLeader: async () => world.leads,
       fetch: {
         async get({ url, redirects }) {
           world.requests.push(`${url} ${redirects}`);
@@ -132,7 +135,7 @@ describe('the background job', () => {
   });
 
   it('downloads daily, and records an unchanged list once a month', async () => {
-    const store = storeWith(listOf(...TEN));
+    const store = storeWith(toRootList(...TEN));
     const { world, pass } = maintained(store);
     assert.deepEqual(await pass(65 * DAY_MS), []);
     assert.deepEqual(world.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
@@ -143,26 +146,26 @@ describe('the background job', () => {
   });
 
   it("raises an alert for a week if an update removes the root of an external user's certificate", async () => {
-    const store = storeWith(listOf(...TEN));
-    const issuing = authority(TEN[1]!, 'Issuing');
-    const [bob, pinned] = [person(issuing), person(TEN[0]!)];
-    const imported = [issuing, bob, pinned, person(TEN[2]!)].map(
-      ({ certificate }): Happening => ({
+    const store = storeWith(toRootList(...TEN));
+    const issuing = intermediateCa(TEN[1]!, 'Issuing');
+    const [bob, pinned] = [userCertificate(issuing), userCertificate(TEN[0]!)];
+    const imported = [issuing, bob, pinned, userCertificate(TEN[2]!)].map(
+      ({ certificate }): TestEvent => ({
         certificate: certificate.sha256,
         event: {
           type: 'CertificateImported',
           origin: 'signed-mail',
-          ...factsOfCertificate(certificate, null),
+          ...toCertificateFacts(certificate, null),
           at: NOW,
         },
       }),
     );
-    const trusted: Happening = {
+    const trusted: TestEvent = {
       certificate: pinned.certificate.sha256,
       event: { type: 'CertificateTrusted', at: NOW },
     };
     for (const event of recorded(...imported, trusted)) store.models.applyProvisional(event);
-    assert.equal(countLosingTrust(store.models, listOf(...TEN.slice(3)), NOW), 2);
+    assert.equal(countLosingTrust(store.models, toRootList(...TEN.slice(3)), NOW), 2);
     const { world, pass } = maintained(store);
     world.response = served(TEN.slice(1));
     assert.deepEqual(await pass(2 * HOUR_MS), []);
@@ -176,7 +179,7 @@ describe('the background job', () => {
   });
 
   it('downloads nothing on other gateways of a cluster, in demo mode, or without a URL', async () => {
-    const stores = [0, 1, 2].map(() => storeWith(listOf(...TEN)));
+    const stores = [0, 1, 2].map(() => storeWith(toRootList(...TEN)));
     stores[2]!.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
     for (const [index, store] of stores.entries()) {
       const { world, pass } = maintained(store, index !== 1);
@@ -195,7 +198,7 @@ describe('the background job', () => {
       [served(TEN.slice(5)), 1],
     ];
     for (const [response, days] of cases) {
-      const store = storeWith(listOf(...TEN));
+      const store = storeWith(toRootList(...TEN));
       const { world, pass } = maintained(store);
       world.response = response;
       if (days > 1) assert.deepEqual(await pass(6 * DAY_MS), []);
@@ -207,7 +210,7 @@ describe('the background job', () => {
   });
 
   it('reports roots that await approval until they are decided', async () => {
-    const store = storeWith(listOf(...TEN));
+    const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
     const { world, pass } = maintained(store);
     world.response = served(ROOTS);
@@ -217,12 +220,12 @@ describe('the background job', () => {
   });
 
   it('installs the shipped snapshot over an older list, and never over a newer one', async () => {
-    const shipped = await shippedList();
+    const shipped = await loadShippedList();
     for (const [offset, count] of [
       [-1, shipped.roots.length],
       [1, TEN.length],
     ] as const) {
-      const list = listOf(...TEN);
+      const list = toRootList(...TEN);
       const store = storeWith({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf + offset } });
       await maintained(store, false).pass(HOUR_MS);
       assert.equal(store.state().roots.length, count);
@@ -230,9 +233,9 @@ describe('the background job', () => {
   });
 
   it('does not put the snapshot back over an older file that an operator has forced', async () => {
-    const shipped = await shippedList();
+    const shipped = await loadShippedList();
     const store = storeWith(shipped);
-    const list = listOf(...TEN);
+    const list = toRootList(...TEN);
     store.update({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf - 1 } }, true);
     await maintained(store, false).pass(HOUR_MS);
     assert.equal(store.state().roots.length, TEN.length);
@@ -249,8 +252,8 @@ describe('the background job', () => {
 
 describe('a root that Mozilla has removed', () => {
   async function outdatedList(): Promise<RootList> {
-    const { asOf, removed } = await shippedSummary('smime');
-    const { origin, roots } = listOf(...TEN);
+    const { asOf, removed } = await loadShippedSummary('smime');
+    const { origin, roots } = toRootList(...TEN);
     return {
       origin: { ...origin, asOf: asOf + DAY_MS },
       roots: roots.with(0, { ...roots[0]!, sha256: removed[0]! }),
@@ -259,7 +262,7 @@ describe('a root that Mozilla has removed', () => {
 
   it('is in neither shipped list', async () => {
     for (const purpose of ROOT_PURPOSES) {
-      const subjects = (await shippedList(purpose)).roots.map(({ subject }) => subject);
+      const subjects = (await loadShippedList(purpose)).roots.map(({ subject }) => subject);
       assert.doesNotMatch(subjects.join(), /emSign (ECC Root CA - [GC]3|Root CA - C1)/);
     }
   });
@@ -267,9 +270,9 @@ describe('a root that Mozilla has removed', () => {
   it('is marked as removed for the purpose that it lost in NSS 3.134', async () => {
     const lost = { smime: /^(40f6af03|5d56499b|9bea11c9)/, tls: /^(9a114025|edf7ebbc|d48d3d23)/ };
     for (const purpose of ROOT_PURPOSES) {
-      const { removed } = await shippedSummary(purpose);
+      const { removed } = await loadShippedSummary(purpose);
       assert.equal(removed.filter((sha256) => lost[purpose].test(sha256)).length, 3);
-      assert.ok((await shippedList(purpose)).roots.every(({ sha256 }) => !removed.includes(sha256)));
+      assert.ok((await loadShippedList(purpose)).roots.every(({ sha256 }) => !removed.includes(sha256)));
     }
   });
 
@@ -297,16 +300,16 @@ describe('the background job for TLS', () => {
   it('reports an old list, but writes and fetches nothing, while the S/MIME roots are off', async () => {
     const store = rootStore();
     const { world, pass } = maintained(store, true, 'tls');
-    world.nowMs = (await shippedSummary('tls')).asOf + 179 * DAY_MS;
+    world.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
     assert.deepEqual(await pass(HOUR_MS), []);
     assert.deepEqual([await pass(DAY_MS), world.requests, store.events], [['tls-roots-stale'], [], []]);
   });
 
   it('compares the first download with the shipped list, and follows the shared settings', async () => {
-    const store = storeWith(listOf(...TEN));
+    const store = storeWith(toRootList(...TEN));
     store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
     const { world, pass } = maintained(store, true, 'tls');
-    const shipped = (await shippedList('tls')).roots.map(({ der, distrustAfter }) => ({
+    const shipped = (await loadShippedList('tls')).roots.map(({ der, distrustAfter }) => ({
       distrustAfter: distrustAfter === null ? '' : new Date(distrustAfter).toISOString().slice(0, 10),
       certificate: Buffer.from(der, 'base64url'),
     }));

@@ -6,14 +6,18 @@ import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { seededRandom } from '../../../../../support/fault/seeded-random.ts';
 import {
-  type Made,
   pem,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
 
-const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [Made, Made, Made];
+const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [
+  TestCertificate,
+  TestCertificate,
+  TestCertificate,
+];
 const read = (text: string) => readRoots(Buffer.from(text)).map((item) => [item.subject, item.distrustAfter]);
 const EXPECTED = [
   ['CN=A', null],
@@ -23,7 +27,11 @@ const EXPECTED = [
 const octal = (bytes: Uint8Array): string =>
   `MULTILINE_OCTAL\n${[...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')}\nEND`;
 
-const objects = ({ certificate: { der } }: Made, trust: string, date?: string): string => `# A comment
+const objects = (
+  { certificate: { der } }: TestCertificate,
+  trust: string,
+  date?: string,
+): string => `# A comment
 CKA_CLASS CK_OBJECT_CLASS CKO_CERTIFICATE
 CKA_VALUE ${octal(der)}
 CKA_NSS_SERVER_DISTRUST_AFTER ${octal(Buffer.from('200101000000Z'))}
@@ -42,7 +50,7 @@ const REPORT = reportWith('2024.11.30');
 it('reads only the roots and distrust dates for the purpose', () => {
   assert.deepEqual(read(CERTDATA), EXPECTED);
   assert.deepEqual(read(`\ufeff${REPORT.replaceAll('\n', '\r\n')}`), EXPECTED);
-  const row = ({ certificate }: Made, bits: string, date = '') =>
+  const row = ({ certificate }: TestCertificate, bits: string, date = '') =>
     `"x","${bits}","2020.01.01","${date}","'${pem(certificate.der)}'"\n`;
   const header =
     '"Owner","Trust Bits","Distrust for TLS After Date","Distrust for S/MIME After Date","PEM Info"\n';
@@ -67,7 +75,7 @@ it('rejects other lists, ambiguous dates and certificates that are no CAs', () =
   assert.throws(() => read(ccadbReport()), /no root/);
   for (const date of ['01/02/2024', '2024.02.30', 'soon'])
     assert.throws(() => read(reportWith(date)), /line \d+: write the date/);
-  assert.throws(() => read(ccadbReport({ certificate: person(a).certificate.der })), /not a CA/);
+  assert.throws(() => read(ccadbReport({ certificate: userCertificate(a).certificate.der })), /not a CA/);
 });
 
 it('never drops a distrust date or invents a root when a file is cut short', () => {

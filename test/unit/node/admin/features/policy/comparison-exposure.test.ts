@@ -7,7 +7,7 @@ const { when } = comparisonExposure as unknown as {
   when(request: object, services: object): Promise<boolean>;
 };
 
-const book = (name: string, terms: string[]) => ({
+const createRuleSet = (name: string, terms: string[]) => ({
   lists: { terms },
   rules: [{ name, when: { all: [{ content: { words: ['list:terms'], unreadable: 'match' } }] } }],
 });
@@ -15,7 +15,10 @@ const exposes = (published: object, draft: object): Promise<boolean> =>
   when({}, { policy: { state: async () => ({ published: { book: published }, draft: { book: draft } }) } });
 
 it('a comparison exposes content if the draft searches for something new', async () => {
-  assert.equal(await exposes({ rules: [] }, book('Health', ['biopsy'])), true);
-  assert.equal(await exposes(book('Health', ['biopsy']), book('Health', ['merger'])), true);
-  assert.equal(await exposes(book('Health', ['biopsy']), book('Renamed', ['biopsy'])), false);
+  assert.equal(await exposes({ rules: [] }, createRuleSet('Health', ['biopsy'])), true);
+  assert.equal(await exposes(createRuleSet('Health', ['biopsy']), createRuleSet('Health', ['merger'])), true);
+  assert.equal(
+    await exposes(createRuleSet('Health', ['biopsy']), createRuleSet('Renamed', ['biopsy'])),
+    false,
+  );
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Answers, answersSchema, firstRunDecider } from '#domain/admin/setup/first-run.ts';
 import { withDefaults } from '#node/admin/features/system/setup/default-answers.ts';
-import { forwardedPorts } from '#node/admin/features/system/setup/plan-ports.ts';
+import { findForwardedPorts } from '#node/admin/features/system/setup/plan-ports.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 const UNPRIVILEGED = { smtp: 2526, http: 8088, https: 8445 };
@@ -49,7 +49,7 @@ describe('a gateway that may not open ports below 1024', () => {
     ca: { crlUrl: 'http://gw.acme.example/crl/internal.crl' },
   });
   const tasks = (answers: object, url: string): string[] =>
-    forwardedPorts(settings, answersSchema.parse(answers), url, UNPRIVILEGED).map(
+    findForwardedPorts(settings, answersSchema.parse(answers), url, UNPRIVILEGED).map(
       ({ name, detail }) => `${name} > ${detail}`,
     );
 

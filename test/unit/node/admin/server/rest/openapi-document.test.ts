@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { describeApi } from '#node/admin/server/describe-api.ts';
-import { isOpenToTokens, scopesFor } from '#node/admin/server/rest/token-scope.ts';
+import { isOpenToTokens, scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
 
 const text = JSON.stringify(describeApi());
 const document = JSON.parse(text);
@@ -19,7 +19,7 @@ it('lists each procedure that a token may call, with a unique ID', () => {
 it('gives the scopes as a plain list, which scripts read', () => {
   for (const procedure of ADMIN_PROCEDURES.filter(isOpenToTokens)) {
     const { description } = document.paths[`/${procedure.name.replaceAll('.', '/')}`].post;
-    assert.ok(description.includes(` Scopes: ${scopesFor(procedure).join(', ')}. `), description);
+    assert.ok(description.includes(` Scopes: ${scopesAllowing(procedure).join(', ')}. `), description);
   }
 });
 

@@ -9,10 +9,10 @@ import {
   boolean,
   type Der,
   encodeDer,
+  encodeDerHeader,
   enumerated,
   explicit,
   generalizedTime,
-  headerOf,
   ia5String,
   implicit,
   integer,
@@ -27,7 +27,7 @@ import {
   tlv,
   utf8String,
 } from '#node/formats/crypto/asn1/der-writer.ts';
-import { decodedOid, encodedOid } from '#node/formats/crypto/asn1/oid.ts';
+import { decodeOid, encodeOid } from '#node/formats/crypto/asn1/oid.ts';
 import { OID, oidName } from '#node/formats/crypto/asn1/oid-table.ts';
 import { TAG } from '#node/formats/crypto/asn1/tags.ts';
 
@@ -55,7 +55,7 @@ describe('the DER writer', () => {
       [256, '04820100'],
       [65536, '0483010000'],
     ] as const) {
-      assert.equal(headerOf(TAG.octetString, bytes).toString('hex'), header);
+      assert.equal(encodeDerHeader(TAG.octetString, bytes).toString('hex'), header);
       const node = octetString(new Uint8Array(bytes));
       assert.equal(encodeDer(node).length, sizeOf(node));
       assert.ok(hex(node).startsWith(header));
@@ -63,7 +63,7 @@ describe('the DER writer', () => {
   });
 
   it('computes the length of a 5 GB value without holding it in memory', () => {
-    assert.equal(headerOf(TAG.sequence, 5 * 2 ** 30).toString('hex'), '30850140000000');
+    assert.equal(encodeDerHeader(TAG.sequence, 5 * 2 ** 30).toString('hex'), '30850140000000');
   });
 
   it('orders a SET OF by encoding (X.690 §11.6)', () => {
@@ -200,9 +200,9 @@ function tolerate(action: () => unknown): void {
 
 describe('object identifiers', () => {
   it('round-trip', () => {
-    for (const dotted of Object.values(OID)) assert.equal(decodedOid(encodedOid(dotted)), dotted);
+    for (const dotted of Object.values(OID)) assert.equal(decodeOid(encodeOid(dotted)), dotted);
     for (const dotted of ['0.39', '1.0', '2.47', '2.999.1', '2.5.29.17']) {
-      assert.equal(decodedOid(encodedOid(dotted)), dotted);
+      assert.equal(decodeOid(encodeOid(dotted)), dotted);
     }
   });
 
@@ -213,7 +213,7 @@ describe('object identifiers', () => {
 
   it('are rejected if the encoding is invalid', () => {
     for (const wrong of ['', '80', '8001', 'ff']) {
-      assert.throws(() => decodedOid(Buffer.from(wrong, 'hex')), fails('malformed'));
+      assert.throws(() => decodeOid(Buffer.from(wrong, 'hex')), fails('malformed'));
     }
   });
 });

@@ -7,8 +7,8 @@ import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
-import { crlVerdict, verifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
-import { checkedPrivateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
+import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
+import { parseAndValidateKey } from '#node/pki/keys/process/pkcs8-keys.ts';
 import { decapsulateWith } from '#node/pki/keys/process/private-operations.ts';
 import { read } from '../../../../../support/node/formats/crypto/cms/messages.ts';
 
@@ -26,14 +26,14 @@ describe('Bouncy Castle', () => {
   });
 
   it('its ML-DSA CRL is accepted', () => {
-    const list = verifiedCrl(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
+    const list = toVerifiedCrl(readCrl(file('list.crl')), authority) ?? assert.fail('not by the authority');
     const atMs = Date.UTC(2027, 0, 1);
-    assert.equal(crlVerdict([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
-    assert.equal(crlVerdict([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
+    assert.equal(checkCrlStatus([list], readCertificate(file('revoked.der')), atMs).kind, 'revoked');
+    assert.equal(checkCrlStatus([list], readCertificate(file('recipient.der')), atMs).kind, 'good');
   });
 
   it('its ML-KEM messages are decrypted', async () => {
-    const { pkcs8 } = checkedPrivateKey(file('recipient.p8'));
+    const { pkcs8 } = parseAndValidateKey(file('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
     const never = () => Promise.reject(new Error('not asked for'));
     const report = await openEnvelope({

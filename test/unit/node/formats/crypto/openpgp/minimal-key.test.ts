@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateKey, readKey } from 'openpgp';
-import { minimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+import { getMinimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
 
 const ADDRESS = 'alice@example.org';
 const MINUTE_MS = 60_000;
@@ -15,7 +15,7 @@ describe('the minimal form of a key', () => {
   it("is that of the address's current key, even directly after another key", async () => {
     const nowMs = Date.now();
     for (const key of [await newKey(), await newKey()]) {
-      const minimal = await minimalKey(key, ADDRESS, nowMs);
+      const minimal = await getMinimalKey(key, ADDRESS, nowMs);
       assert.ok(minimal);
       const [given, read] = await Promise.all([key, minimal].map((binaryKey) => readKey({ binaryKey })));
       assert.equal(read?.getFingerprint(), given?.getFingerprint());
@@ -25,8 +25,8 @@ describe('the minimal form of a key', () => {
   it('is absent for another address, and once the key has expired', async () => {
     const nowMs = Date.now();
     const key = await newKey({ keyExpirationTime: 3600 });
-    assert.ok(await minimalKey(key, ADDRESS, nowMs));
-    assert.equal(await minimalKey(key, 'bob@example.org', nowMs), null);
-    assert.equal(await minimalKey(key, ADDRESS, nowMs + 61 * MINUTE_MS), null);
+    assert.ok(await getMinimalKey(key, ADDRESS, nowMs));
+    assert.equal(await getMinimalKey(key, 'bob@example.org', nowMs), null);
+    assert.equal(await getMinimalKey(key, ADDRESS, nowMs + 61 * MINUTE_MS), null);
   });
 });

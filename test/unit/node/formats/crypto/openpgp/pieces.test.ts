@@ -1,14 +1,18 @@
-/** The code that works on pieces, compared with the plain way for any division of the input. */
+/** Compares the chunked code with a simple implementation, for any split of the input. */
 import assert from 'node:assert/strict';
 import { createCipheriv, createDecipheriv, createSecretKey, hash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
 import { armouredMessage, writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
-import { binaryOf, binaryPieces, IrregularArmour } from '#node/formats/crypto/openpgp/armoured-message.ts';
+import {
+  dearmour,
+  dearmourChunks,
+  IrregularArmourError,
+} from '#node/formats/crypto/openpgp/armoured-message.ts';
 import { cfbBodyBytes, decryptCfb, encryptCfb } from '#node/formats/crypto/openpgp/cfb-data.ts';
 import { splitPackets } from '#node/formats/crypto/openpgp/packet-splitter.ts';
-import { packetsOf } from '#node/formats/crypto/openpgp/packets.ts';
-import { PieceReader, RUN_BYTES } from '#node/formats/crypto/openpgp/pieces.ts';
+import { scanPackets } from '#node/formats/crypto/openpgp/packets.ts';
+import { BLOCK_BYTES_MAX, ChunkReader } from '#node/formats/crypto/openpgp/pieces.ts';
 
 const seed = 9580;
 const noise = (sizeBytes: number): Buffer =>
@@ -25,7 +29,7 @@ function* borrowed(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array>
 }
 
 const joined = (pieces: Iterable<Uint8Array>): Buffer => Buffer.concat([...pieces]);
-const pieceSizes = fc.constantFrom(1, 7, 66, 1000, 4097, RUN_BYTES + 1);
+const pieceSizes = fc.constantFrom(1, 7, 66, 1000, 4097, BLOCK_BYTES_MAX + 1);
 
 describe('armour in pieces', () => {
   it('has the checksum of RFC 9580 §6.1.1', () => {
@@ -39,7 +43,7 @@ describe('armour in pieces', () => {
       const written = joined(armouredMessage(borrowed(noise(size), 21), true));
       assert.ok(written.includes(line));
       assert.ok(writeArmour('MESSAGE', noise(size), true).includes(line));
-      assert.deepEqual(binaryOf(written), noise(size));
+      assert.deepEqual(dearmour(written), noise(size));
     }
   });
 
@@ -54,7 +58,7 @@ describe('armour in pieces', () => {
       fc.property(forms, pieceSizes, ([size, checksum, lineEnd, field], pieceBytes) => {
         const text = writeArmour('MESSAGE', noise(size), checksum).toString().replace('\n', `\n${field}`);
         const message = Buffer.from(text.replaceAll('\r\n', lineEnd));
-        assert.deepEqual(joined(binaryPieces(borrowed(message, pieceBytes))), noise(size));
+        assert.deepEqual(joined(dearmourChunks(borrowed(message, pieceBytes))), noise(size));
       }),
       { seed, numRuns: 100 },
     );
@@ -77,13 +81,13 @@ describe('armour in pieces', () => {
         const message = Buffer.from(text, 'latin1');
         let read: Buffer;
         try {
-          read = joined(binaryPieces(borrowed(message, Math.max(66, pieceBytes))));
+          read = joined(dearmourChunks(borrowed(message, Math.max(66, pieceBytes))));
         } catch (error) {
-          assert.ok(error instanceof IrregularArmour);
+          assert.ok(error instanceof IrregularArmourError);
           return;
         }
         accepted += 1;
-        assert.deepEqual(read, binaryOf(message));
+        assert.deepEqual(read, dearmour(message));
       }),
       { seed, numRuns: 1500 },
     );
@@ -93,12 +97,18 @@ describe('armour in pieces', () => {
 
 describe('SEIPDv1 data in pieces', () => {
   // The digest at the end lies before, across and after the end of a run.
-  const sizes = [0, 1, 15, ...[41, 40, 39, 30, 20, 19, 18, 17].map((n) => RUN_BYTES - n), 2 * RUN_BYTES + 5];
+  const sizes = [
+    0,
+    1,
+    15,
+    ...[41, 40, 39, 30, 20, 19, 18, 17].map((n) => BLOCK_BYTES_MAX - n),
+    2 * BLOCK_BYTES_MAX + 5,
+  ];
 
   it('is what OpenSSL makes of it in one piece, and is decrypted only unchanged', () => {
     for (const [i, size] of sizes.entries()) {
       const key = createSecretKey(noise(16 + 8 * (i % 3)));
-      const body = joined(encryptCfb(new PieceReader(borrowed(noise(size), 1000)), size, key));
+      const body = joined(encryptCfb(new ChunkReader(borrowed(noise(size), 1000)), size, key));
       assert.equal(body.length, cfbBodyBytes(size));
       const plain = createDecipheriv(`aes-${128 + 64 * (i % 3)}-cfb`, key, Buffer.alloc(16)).update(
         body.subarray(1),
@@ -107,7 +117,7 @@ describe('SEIPDv1 data in pieces', () => {
       assert.ok(plain.subarray(18, -22).equals(noise(size)));
       assert.equal(plain.subarray(-20).toString('hex'), hash('sha1', plain.subarray(0, -20)));
       const decrypted = (data: Buffer): Buffer =>
-        joined(decryptCfb(new PieceReader(borrowed(data, 777)), data.length, key));
+        joined(decryptCfb(new ChunkReader(borrowed(data, 777)), data.length, key));
       assert.ok(decrypted(body).equals(noise(size)));
       assert.throws(() => decrypted(body.subarray(0, -1)), { code: 'malformed' });
       for (const at of [0, 1, 18, body.length >> 1, body.length - 21, body.length - 20, body.length - 1]) {
@@ -185,7 +195,7 @@ describe('packets in pieces', () => {
         if (Array.isArray(found)) accepted += 1;
         assert.deepEqual(
           found,
-          tagsOrCode(() => [...packetsOf(message)]),
+          tagsOrCode(() => [...scanPackets(message)]),
         );
       }),
       { seed, numRuns: 1000 },

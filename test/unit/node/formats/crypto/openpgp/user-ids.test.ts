@@ -1,18 +1,19 @@
 /** Extracting the address from a user ID, as people and programs write them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { addressOfUserId } from '#node/formats/crypto/openpgp/user-id-address.ts';
+import { parseUserIdAddress } from '#node/formats/crypto/openpgp/user-id-address.ts';
 
 describe('the address in a user ID', () => {
   it('is in angle brackets, or is the whole ID', () => {
     const bob = ['Bob <bob@a.example>', 'Bob (work) <bob@a.example>', '<bob@a.example>', 'bob@a.example'];
     const noted = ['Bob <bob@a.example> (old key)', 'Bob <bob@a.example> ', ' bob@a.example '];
-    for (const userId of [...bob, ...noted]) assert.equal(addressOfUserId(userId), 'bob@a.example', userId);
+    for (const userId of [...bob, ...noted])
+      assert.equal(parseUserIdAddress(userId), 'bob@a.example', userId);
   });
 
   it('is absent if the ID is ambiguous or has none', () => {
     for (const userId of ['<bob@a.example> <eve@b.example>', 'Bob', 'Bob bob@a.example', 'Bob <bob>']) {
-      assert.equal(addressOfUserId(userId), null, userId);
+      assert.equal(parseUserIdAddress(userId), null, userId);
     }
   });
 });

@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { sign } from 'node:crypto';
 import { it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import { octetString, oid, printableString, sequence, set } from '#node/formats/crypto/asn1/der-writer.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { signOpaque } from '#node/formats/crypto/cms/sign.ts';
-import { readCertRep, SCEP_OID, transactionFor } from '#node/formats/crypto/scep/pki-message.ts';
+import { createTransaction, readCertRep, SCEP_OID } from '#node/formats/crypto/scep/pki-message.ts';
 import { fuzz, fuzzSeed } from '../../../../../support/fault/mutation.ts';
 import { NOW, root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 it('a damaged CertRep is invalid, or says exactly what the CA signed', async () => {
   const { certificate, key } = root();
-  const transaction = transactionFor(certificate.spki);
+  const transaction = createTransaction(certificate.spki);
   const envelope = Buffer.from('the encrypted certificate');
   const text = (type: string, value: string) => sequence(oid(type), set(printableString(value)));
-  const response = await signOpaque(octetsOf(envelope), {
+  const response = await signOpaque(toOctets(envelope), {
     certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
     sign: async (_, tbs) => sign('sha256', tbs, key),

@@ -1,7 +1,7 @@
 /** The certificates parsed for a message to a thousand recipients are still cached for the next message. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 describe('the certificates of a thousand recipients', () => {
@@ -12,7 +12,7 @@ describe('the certificates of a thousand recipients', () => {
       another.writeUInt16BE(n, der.length - 2); // Changes the signature, which parsing does not check.
       return another;
     });
-    const first = all.map(cachedCertificate);
-    assert.ok(all.every((one, n) => cachedCertificate(one) === first[n]));
+    const first = all.map(readCertificateCached);
+    assert.ok(all.every((der, n) => readCertificateCached(der) === first[n]));
   });
 });

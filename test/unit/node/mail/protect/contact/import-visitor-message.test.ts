@@ -1,7 +1,7 @@
 /** What a gateway accepts from a webmail server in a visitor's name. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { ContactPorts } from '#node/mail/protect/contact/contact-ports.ts';
 import { importVisitorMessage } from '#node/mail/protect/contact/import-visitor-message.ts';
 import { sealVisitorToken } from '#node/mail/protect/contact/visitor-tokens.ts';
@@ -22,7 +22,7 @@ const keys: ContactPorts['keys'] = {
 const ports = {
   keys,
   nowMs: () => 1000,
-  models: { people: { domainOf: () => ({}) } },
+  models: { people: { findDomain: () => ({}) } },
 } as unknown as ContactPorts;
 
 /** Rejects with the envelope if the message gets as far as the spool. */
@@ -33,7 +33,7 @@ const importWith = (
   importVisitorMessage(
     ports,
     id,
-    { header: { v: 1, permit: token }, octets: octetsOf(Buffer.from(text)) },
+    { header: { v: 1, permit: token }, octets: toOctets(Buffer.from(text)) },
     (mail) => Promise.reject(new Error(`spooled from ${mail.author} to ${mail.recipients}`)),
   );
 

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { certificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createCertificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import {
   INACTIVE_MAX,
   InactiveCertificates,
@@ -17,22 +17,27 @@ import {
 import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,
-  make,
-  person,
+  makeCertificate,
   reencoded,
   root,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { validationHere } from '../../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../../support/projections/history.ts';
 
 const at = Date.now();
 const address = 'bob@partner.example';
 const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
 const top = root({ name: 'Root', ...years });
-const issuing = make({ name: 'Issuing', ca: true, issuer: top, ...years });
+const issuing = makeCertificate({ name: 'Issuing', ca: true, issuer: top, ...years });
 const forger = root({ name: 'Issuing', ...years });
 const leaf = (issuer: typeof top, notBefore = years.notBefore) =>
-  person(issuer, { mail: [address], usage: ['digitalSignature', 'keyAgreement'], ...years, notBefore });
+  userCertificate(issuer, {
+    mail: [address],
+    usage: ['digitalSignature', 'keyAgreement'],
+    ...years,
+    notBefore,
+  });
 const bob = leaf(issuing);
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-inactive-'));
@@ -48,9 +53,9 @@ function gateway(layout = newLayout()) {
     if (state.isWritable && 'sha256' in command) state.imported.push(command.sha256);
     return state.isWritable ? 'recorded' : 'waits';
   };
-  const activation = certificateActivation({
+  const activation = createCertificateActivation({
     ...{ node: 'a', models, layout, nowMs, outbox: { record } },
-    validator: certificateValidator(models, validationHere(nowMs), nowMs),
+    validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
     learnCapabilities: async ({ capabilities }) =>
       void state.learnt.push(...capabilities.map(({ oid }) => oid)),
     ledger: { head: async () => ({ position: 0n }) as never },
@@ -64,7 +69,11 @@ function gateway(layout = newLayout()) {
     run: () => activation.job.run(new AbortController().signal),
     signed(signer: typeof bob, chain: readonly (typeof bob)[], oid = '1.1') {
       const untrustedSigner = signer.certificate.der;
-      const message = { signedAtMs: state.nowMs, forAnswers: null, mail: { spoolId: 's', messageId: null } };
+      const message = {
+        signedAtMs: state.nowMs,
+        replyCertificate: null,
+        mail: { spoolId: 's', messageId: null },
+      };
       const announced = {
         address,
         capabilities: [{ oid, parameters: null }],
@@ -86,7 +95,7 @@ function gateway(layout = newLayout()) {
         notAfter,
         at,
       } as const;
-      for (const one of recorded({ anchor: sha256, event })) models.apply(one);
+      for (const stored of recorded({ anchor: sha256, event })) models.apply(stored);
     },
   };
 }
@@ -146,7 +155,7 @@ it('drops it after 90 days without a message', async () => {
 it('is bounded in total and per CA, and evicts nothing that was seen in the last 14 days', () => {
   const inactive = new InactiveCertificates(newLayout());
   const keep = (name: string, issuer: string, lastAtMs = at): boolean =>
-    inactive.keep({
+    inactive.add({
       ...{ address: `${name}@x.example`, sha256: name, certificate: name, issuers: [issuer], lastAtMs },
       ...{ notBeforeMs: 0, notAfterMs: 0, announced: null, reason: '' },
     });
@@ -157,16 +166,16 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
   assert.equal(inactive.all().length, INACTIVE_MAX);
   assert.ok(keep('real', 'real', at + 13 * DAY));
   assert.ok(keep('late', 'late', at + 15 * DAY));
-  const counts = ['real', 'a0', 'a1'].map((name) => inactive.ofAddress(`${name}@x.example`).length);
+  const counts = ['real', 'a0', 'a1'].map((name) => inactive.findByAddress(`${name}@x.example`).length);
   assert.deepEqual([inactive.all().length, counts], [INACTIVE_MAX, [1, 0, 1]]);
   assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
 });
 
 it('does not import another encoding of a stored certificate', async () => {
   const { models, signed, trustRoot, run, state } = gateway();
-  const facts = factsOfCertificate(bob.certificate, null);
+  const facts = toCertificateFacts(bob.certificate, null);
   const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
-  for (const one of recorded({ certificate: facts.sha256, event })) models.applyProvisional(one);
+  for (const stored of recorded({ certificate: facts.sha256, event })) models.applyProvisional(stored);
   signed(bob, [reencoded(bob), issuing]);
   trustRoot();
   await run();

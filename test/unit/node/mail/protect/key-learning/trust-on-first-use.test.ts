@@ -4,28 +4,28 @@ import { it } from 'node:test';
 import { LogError, type NewEvent } from '#consensus/event-log.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { firstUseHandler, PER_DOMAIN_MAX } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
-import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
+import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createFirstUseHandler, PER_DOMAIN_MAX } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
+import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
   DAY,
-  type Made,
-  person,
   root,
+  type TestCertificate,
+  userCertificate,
 } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { validationHere } from '../../../../../support/node/pki/revocation/validation-here.ts';
+import { localValidation } from '../../../../../support/node/pki/revocation/validation-here.ts';
 
 const at = Date.now();
 const bob = 'bob@partner.example';
-const theirs = root({ name: 'Theirs', notBefore: at - DAY, notAfter: at + 900 * DAY });
-const certificateOf = (mail = [bob], days = 30): Made =>
-  person(theirs, {
+const partnerRoot = root({ name: 'Theirs', notBefore: at - DAY, notAfter: at + 900 * DAY });
+const certificateOf = (mail = [bob], days = 30): TestCertificate =>
+  userCertificate(partnerRoot, {
     mail,
     usage: ['digitalSignature', 'keyAgreement'],
     notBefore: at - DAY,
@@ -57,13 +57,13 @@ function gateway() {
     },
   } as unknown as LedgerPort;
   const validate = {
-    ...validationHere(nowMs),
-    issuersOf: async () => [theirs.certificate.der],
+    ...localValidation(nowMs),
+    issuersOf: async () => [partnerRoot.certificate.der],
     statusOf: async () => [state.status],
   };
-  const validator = certificateValidator(models, validate, nowMs);
+  const validator = createCertificateValidator(models, validate, nowMs);
   const feed = { reached: async () => {} };
-  const handle = firstUseHandler({
+  const handle = createFirstUseHandler({
     node: 'a',
     models,
     ledger,
@@ -74,16 +74,20 @@ function gateway() {
   });
   return {
     ...{ models, state, ledger },
-    offer: ({ certificate: { sha256, der } }: Made, address = bob, signingDomain = 'partner.example') =>
+    offer: (
+      { certificate: { sha256, der } }: TestCertificate,
+      address = bob,
+      signingDomain = 'partner.example',
+    ) =>
       handle({
         address,
         signingDomain,
         key: { technology: 'smime', fingerprint: sha256, certificate: der },
         mail: { spoolId: 's', messageId: null },
       }),
-    isUsed: async ({ certificate }: Made): Promise<boolean> =>
+    isUsed: async ({ certificate }: TestCertificate): Promise<boolean> =>
       Buffer.from(certificate.der).equals(
-        (await certificateFor(models, bob, validator, nowMs())).found ?? Buffer.alloc(0),
+        (await findEncryptionCertificate(models, bob, validator, nowMs())).found ?? Buffer.alloc(0),
       ),
   };
 }
@@ -93,7 +97,7 @@ const meta = (requestId: string) => ({ requestId, actor: 'operator/anna', reason
 it('accepts one of two certificates that arrive at once', async () => {
   const { offer, isUsed } = gateway();
   const both = [certificateOf(), certificateOf()];
-  assert.deepEqual(await Promise.all(both.map((one) => offer(one))), ['accepted', 'has-key']);
+  assert.deepEqual(await Promise.all(both.map((candidate) => offer(candidate))), ['accepted', 'has-key']);
   assert.deepEqual(await Promise.all(both.map(isUsed)), [true, false]);
 });
 
@@ -111,7 +115,7 @@ it('is not used once its CA is distrusted', async () => {
   const { offer, isUsed, ledger } = gateway();
   const first = certificateOf();
   await offer(first);
-  const facts = factsOfCertificate(theirs.certificate, null);
+  const facts = toCertificateFacts(partnerRoot.certificate, null);
   const stream = certificateStream(facts.sha256);
   await execute(
     ledger,
@@ -135,7 +139,7 @@ it('is not replaced when it expires, and at most three successors await review',
   assert.deepEqual(outcomes, ['changed', 'changed', 'changed', 'rate-limited']);
   assert.deepEqual([await isUsed(first), await isUsed(second)], [false, false]);
   assert.deepEqual(
-    undecidedKeys(models, state.nowMs).map(({ inUse }) => inUse),
+    listUndecidedKeys(models, state.nowMs).map(({ inUse }) => inUse),
     [null, null, null],
   );
 });
@@ -154,7 +158,7 @@ it('records nothing for a certificate with other addresses, a webmail user, or w
   state.hasMajority = false;
   assert.equal(await offer(certificateOf()), 'log-unavailable');
   state.hasMajority = true;
-  t.mock.method(models.webmail, 'accountsOf', () => [{ status: 'open' }]);
+  t.mock.method(models.webmail, 'listAccounts', () => [{ status: 'open' }]);
   assert.equal(await offer(certificateOf()), 'has-password');
   assert.equal(models.position, 0n);
 });

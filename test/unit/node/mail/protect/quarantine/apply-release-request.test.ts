@@ -4,13 +4,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
-import { queueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
+import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
+import { buildQueueHeader } from '#node/mail/protect/pipeline/enqueue/queue-header.ts';
 import { applyReleaseRequest } from '#node/mail/protect/quarantine/release-watcher.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { heldFileOf, heldMails } from '#node/storage/spool/hold-folder.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/hold-folder.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -20,7 +20,7 @@ import {
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
-const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
+const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-wish-')));
 after(() => rmSync(layout.root, { recursive: true, force: true }));
 
 it('bounces a message, or processes it after all if that is requested later', async () => {
@@ -34,11 +34,11 @@ it('bounces a message, or processes it after all if that is requested later', as
     envelope: { sender: 'ann@example.org', recipients: [{ address: 'bob@partner.example' }] },
     session: { zone: 'inside', receivedAtMs: 0 },
   } as unknown as SpoolHeader;
-  const why = { reason: 'held by rule', waitsFor: [], rule: 'Boss' };
-  const octets = octetsOf(Buffer.from('Subject: x\r\n\r\nhello\r\n'));
-  const { holdId } = await holdMail(layout, header, octets, header.envelope.recipients, why);
+  const cause = { reason: 'held by rule', waitsFor: [], rule: 'Boss' };
+  const octets = toOctets(Buffer.from('Subject: x\r\n\r\nhello\r\n'));
+  const { holdId } = await writeToQuarantine(layout, header, octets, header.envelope.recipients, cause);
   const now = async (): Promise<SpoolHeader> => {
-    const file = await openSealedFile<SpoolHeader>(heldFileOf(layout, holdId), (box) =>
+    const file = await openSealedFile<SpoolHeader>(quarantineFilePath(layout, holdId), (box) =>
       keys.openSealedKey({ box }),
     );
     file.close();
@@ -50,7 +50,7 @@ it('bounces a message, or processes it after all if that is requested later', as
   assert.equal((await now()).sendBack, undefined);
   const beforeMs = Date.now();
   await applyReleaseRequest(layout, keys, holdId, { pastRule: 'Boss' });
-  const queued = queueHeader(
+  const queued = buildQueueHeader(
     { header: await now(), domainOwners: {} },
     'id',
     header.envelope,
@@ -59,5 +59,5 @@ it('bounces a message, or processes it after all if that is requested later', as
   );
   assert.ok(queued.createdAtMs >= beforeMs, 'its lifetime counts from the release');
   assert.deepEqual((await now()).pastRules, ['Boss']);
-  assert.equal(heldMails(layout).length, 1);
+  assert.equal(listQuarantineEntries(layout).length, 1);
 });

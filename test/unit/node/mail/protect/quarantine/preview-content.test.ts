@@ -1,8 +1,8 @@
 /** What the preview of a quarantined message shows, and what it leaves out. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { octetsOf } from '#domain/formats/mime/octets.ts';
-import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import {
   type PreviewOptions,
   previewContent,
@@ -14,9 +14,9 @@ const asText: PreviewOptions['readFile'] = async (bytes) => ({
   isCut: false,
   unreadable: [],
 });
-const octets = (source: string) => octetsOf(Buffer.from(source.replaceAll('\n', '\r\n')));
+const octets = (source: string) => toOctets(Buffer.from(source.replaceAll('\n', '\r\n')));
 const preview = (source: string, readFile = asText) =>
-  previewContent(entityOf(octets(source))!, { readFile, secretCommands: new Set(['pdf-password=']) });
+  previewContent(parseContent(octets(source))!, { readFile, secretCommands: new Set(['pdf-password=']) });
 const multipart = (type: string, ...parts: string[]): string =>
   `Content-Type: multipart/${type}; boundary=${type}\n\n${parts.map((part) => `--${type}\n${part}\n`).join('')}--${type}--\n`;
 const file = (name: string, text: string): string =>

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
-import { mayHaveBeenSent, smsSender } from '#node/mail/protect/sms/sms.ts';
+import { createSmsSender, mayHaveBeenSent } from '#node/mail/protect/sms/sms.ts';
 import type { ExchangeRequest } from '#node/platform/fetch/port.ts';
 
 const to = '+41791234567';
@@ -34,7 +34,7 @@ function stage(t: TestContext, settings: object, response: object = {}) {
     nowMs: () => clock.nowMs,
     log: { warn: () => {} },
   };
-  return { requests, records, clock, start: () => smsSender(ports as never) };
+  return { requests, records, clock, start: () => createSmsSender(ports as never) };
 }
 
 it('escapes each value for its place in the request', async (t) => {
@@ -134,7 +134,7 @@ it('limits concurrent SMS to one number for an hour', async (t) => {
   const { clock, start } = stage(t, { provider: GET, perNumberPerHour: 2 });
   const sms = start();
   const results = await Promise.all(
-    [to, to, to, '+41780000000'].map((one) => sms.sendSms({ to: one, text })),
+    [to, to, to, '+41780000000'].map((number) => sms.sendSms({ to: number, text })),
   );
   assert.deepEqual(
     results.map(({ kind }) => kind),

@@ -11,13 +11,13 @@ describe('messages waiting in the pipeline', () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = { pipelineState: join(folder, 'state.json') };
-    const { mail } = pipelineStateWriter(layout);
+    const { setWaitReason } = pipelineStateWriter(layout);
     const waits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
-    for (const id of ['a', 'b', 'c', 'a']) mail(id, 'no keys');
-    mail('b', 'no disk');
-    mail('never waited', null);
+    for (const id of ['a', 'b', 'c', 'a']) setWaitReason(id, 'no keys');
+    setWaitReason('b', 'no disk');
+    setWaitReason('never waited', null);
     assert.deepEqual(waits(), ['2 no keys', '1 no disk']);
-    for (const id of ['b', 'c']) mail(id, null);
+    for (const id of ['b', 'c']) setWaitReason(id, null);
     assert.deepEqual(waits(), ['1 no keys']);
   });
 });

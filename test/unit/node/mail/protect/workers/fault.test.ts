@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { faultOf, waitReason } from '#node/mail/protect/workers/fault.ts';
+import { classifyFault, waitReason } from '#node/mail/protect/workers/fault.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 
 describe('an exception in the pipeline', () => {
   it("is not the message's fault if the queue is full: the message waits indefinitely", () => {
-    assert.equal(faultOf(new QueueWriteError('queue-full', '').code), 'elsewhere');
-    assert.equal(faultOf(new QueueWriteError('queue-broken', '').code), 'elsewhere');
-    assert.equal(faultOf('unavailable'), 'elsewhere');
+    assert.equal(classifyFault(new QueueWriteError('queue-full', '').code), 'elsewhere');
+    assert.equal(classifyFault(new QueueWriteError('queue-broken', '').code), 'elsewhere');
+    assert.equal(classifyFault('unavailable'), 'elsewhere');
   });
 
   it("is not the message's fault if another process still runs the previous version", () => {
-    assert.equal(faultOf('no-such-method'), 'elsewhere');
+    assert.equal(classifyFault('no-such-method'), 'elsewhere');
   });
 
   it("may be the message's fault if another process fails, and is its fault otherwise", () => {
-    assert.equal(faultOf('internal'), 'doubtful');
-    assert.equal(faultOf('no-such-key'), 'mail');
-    assert.equal(faultOf(undefined), 'mail');
+    assert.equal(classifyFault('internal'), 'doubtful');
+    assert.equal(classifyFault('no-such-key'), 'mail');
+    assert.equal(classifyFault(undefined), 'mail');
   });
 
   it("is never the message's fault if the log accepts no changes, and operators see what it waits for", () => {
     for (const code of ['no-quorum', 'fenced', 'quota-full', 'log-damaged']) {
-      assert.equal(faultOf(code), 'elsewhere');
+      assert.equal(classifyFault(code), 'elsewhere');
       assert.match(waitReason(Object.assign(new Error(code), { code })), /has to be recorded first/);
     }
     assert.equal(waitReason(new Error('keys are away')), 'Error: keys are away');

@@ -18,20 +18,20 @@ describe('replies that arrive while a checkpoint is being written', () => {
     const mark = attemptCheckpoints({ put }, () => 0);
     const recipients = Array.from({ length: 50 }, (_, n) => `r@outside-${n}.example`);
     const round = newAttempt(newCopy({ recipients }, 0).header, null, 1000);
-    let told = 0;
+    let resolvedCount = 0;
     const answer = (index: number): void => {
       recordResult(round, index, localResult('refused', '5.1.1', 'unknown'));
-      void mark(round).then(() => told++);
+      void mark(round).then(() => resolvedCount++);
     };
-    const toldAfter = async (write: number): Promise<number> => {
+    const resolvedAfter = async (write: number): Promise<number> => {
       writes[write]?.end();
       await nextTurn();
-      return told;
+      return resolvedCount;
     };
     for (let index = 0; index < 48; index++) answer(index);
-    assert.equal(await toldAfter(0), 1);
+    assert.equal(await resolvedAfter(0), 1);
     answer(48);
-    assert.deepEqual([await toldAfter(1), await toldAfter(2)], [48, 49]);
+    assert.deepEqual([await resolvedAfter(1), await resolvedAfter(2)], [48, 49]);
     answer(49);
     assert.deepEqual(
       writes.map(({ marked }) => marked),

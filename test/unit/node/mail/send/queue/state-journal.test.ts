@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { newAttempt, stateAfter } from '#node/mail/send/attempts/attempt.ts';
 import { openStateJournal } from '#node/mail/send/queue/state-journal.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
-import { processLog } from '#node/platform/runtime/log.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { goneFromQueue } from '#node/storage/queue/queue-listing.ts';
+import { departedQueueIds } from '#node/storage/queue/queue-listing.ts';
 
 describe('the queue state journal', () => {
   it('writes a line that is appended right after the previous write is acknowledged', {
@@ -17,11 +17,11 @@ describe('the queue state journal', () => {
   }, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
     try {
-      const journal = await openStateJournal(layoutOf(folder), processLog('test'), assert.fail);
+      const journal = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
       for (let n = 0; n < 50; n++) await journal.gone(`mail-${n}`);
       await journal.close();
-      const again = await openStateJournal(layoutOf(folder), processLog('test'), assert.fail);
-      assert.equal(again.hasLeft('mail-49'), true);
+      const again = await openStateJournal(dataLayout(folder), createProcessLog('test'), assert.fail);
+      assert.equal(again.isFinished('mail-49'), true);
       await again.close();
     } finally {
       rmSync(folder, { recursive: true, force: true });
@@ -31,14 +31,14 @@ describe('the queue state journal', () => {
   it('bounds the ids of delivered messages, in the sender and in readers of the queue', async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
-    const layout = layoutOf(folder);
+    const layout = dataLayout(folder);
     mkdirSync(layout.queueReady, { recursive: true });
-    const journal = await openStateJournal(layout, processLog('test'), assert.fail);
+    const journal = await openStateJournal(layout, createProcessLog('test'), assert.fail);
     const ids = Array.from({ length: 180_000 }, (_, n) => `mail-${n}`);
     for (let end = 30_000; end <= ids.length; end += 30_000) {
       await Promise.all(ids.slice(end - 30_000, end).map(journal.gone));
       await journal.gone('last'); // Waits for a compaction that the others have started.
-      for (const { size } of [new Set(ids.filter(journal.hasLeft)), goneFromQueue(layout)])
+      for (const { size } of [new Set(ids.filter(journal.isFinished)), departedQueueIds(layout)])
         assert.ok(size >= Math.min(end, 49_999) && size <= 100_000, `${size} ids after ${end} messages`);
     }
     await journal.close();
@@ -48,10 +48,10 @@ describe('the queue state journal', () => {
     timeout: 60_000,
   }, async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-journal-'));
-    const layout = layoutOf(folder);
+    const layout = dataLayout(folder);
     mkdirSync(layout.queueReady, { recursive: true });
     try {
-      const journal = await openStateJournal(layout, processLog('test'), assert.fail);
+      const journal = await openStateJournal(layout, createProcessLog('test'), assert.fail);
       const header = (queueId: string, more: Partial<QueueHeader> = {}): QueueHeader => ({
         ...{ v: 1, queueId, spoolId: queueId, createdAtMs: 0, zone: 'outside', kind: 'mail', traceId: '' },
         envelope: { sender: null, recipients: [{ address: 'mia@client.example' }] } as never,
@@ -68,8 +68,8 @@ describe('the queue state journal', () => {
       await Promise.all(['for-first', 'announcement', ...others].map((id) => journal.gone(id)));
       await journal.gone('last');
       await journal.close();
-      const again = await openStateJournal(layout, processLog('test'), assert.fail);
-      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => again.hasLeft(id));
+      const again = await openStateJournal(layout, createProcessLog('test'), assert.fail);
+      const known = ['for-first', 'announcement', 'mail-0', 'last'].filter((id) => again.isFinished(id));
       assert.deepEqual(known, ['for-first', 'announcement', 'last']);
       await again.close();
     } finally {

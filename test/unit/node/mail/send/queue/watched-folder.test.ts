@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import pino from 'pino';
-import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
+import { watchFolder } from '#node/mail/send/queue/watched-folder.ts';
 
 const FILES = 300;
 
@@ -18,7 +18,7 @@ describe('a long queue', () => {
     t.mock.timers.enable({ apis: ['setTimeout'] });
     const timers = t.mock.method(globalThis, 'setTimeout');
     const names: string[] = [];
-    const watched = await watchedFolder(folder, (name) => names.push(name), pino({ level: 'silent' }));
+    const watched = await watchFolder(folder, (name) => names.push(name), pino({ level: 'silent' }));
     t.after(watched.stop);
     const namesUntilNextWait = async (): Promise<string[]> => {
       const before = timers.mock.callCount();

@@ -1,10 +1,10 @@
 /** Names for certificates that certify a person. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { personalName } from '#node/pki/ca/connectors/personal-name.ts';
+import { parsePersonalName } from '#node/pki/ca/connectors/personal-name.ts';
 
 it('splits a name only where that is unambiguous', () => {
-  const split = (commonName: string): string => Object.values(personalName({ commonName })).join('|');
+  const split = (commonName: string): string => Object.values(parsePersonalName({ commonName })).join('|');
   assert.equal(split(' Zoë  O’Neill-Müller'), 'Zoë|O’Neill-Müller');
   assert.equal(split('van der Berg, Jan Peter'), 'Jan Peter|van der Berg');
   for (const name of ['', 'Reception', 'Dr. Keller', 'Anna Maria Keller', 'Keller, Anna (IT)', 'Ward 7'])
@@ -13,5 +13,5 @@ it('splits a name only where that is unambiguous', () => {
 
 it("prefers the directory's names", () => {
   const names = { givenName: 'Anna Maria', surname: 'Keller' };
-  assert.deepEqual(personalName({ commonName: 'Keller Anna', ...names }), names);
+  assert.deepEqual(parsePersonalName({ commonName: 'Keller Anna', ...names }), names);
 });

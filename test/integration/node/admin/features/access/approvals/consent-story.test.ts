@@ -13,9 +13,9 @@ import { after, before, describe, it } from 'node:test';
 import { REQUEST_LIFETIME_MS } from '#domain/admin/approvals/approval.ts';
 import {
   type ApprovalsService,
-  approvalsService,
+  createApprovalsService,
 } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import {
   type CertificatesService,
   certificatesService,
@@ -35,7 +35,7 @@ let openpgp = '';
 before(async () => {
   stage = await realParts();
   certificates = certificatesService(stage.parts);
-  approvals = approvalsService(stage.parts, ACCESS_RULES);
+  approvals = createApprovalsService(stage.parts, ACCESS_RULES);
   await stage.addOperator('anna', 'ca-operator');
   const alice = 'alice@example.org';
   [smime = ''] = await certificates.createKeys({ address: alice, technology: 'smime' }, stage.by('anna'));
@@ -45,7 +45,8 @@ after(() => stage?.stop());
 
 const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
   certificates.exportPrivate({ id, password: PASSWORD }, stage.by(who, 'new mail program'));
-const listFor = (who: string) => approvals.list({ actor: `operator/${who}`, acts: OFFICER, seesAll: false });
+const listFor = (who: string) =>
+  approvals.list({ actor: `operator/${who}`, acts: OFFICER, canViewAll: false });
 const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
   approvals.decide({ id, decision, acts: OFFICER }, stage.by(who, 'spoke with Alice'));
 const NEEDED = { code: 'needs-consent' };
@@ -143,7 +144,7 @@ describe('with four-eyes approval', () => {
   });
 
   it('an approval expires when its approver loses a role or is disabled, but not on gaining a role', async () => {
-    const operators = operatorsService(stage.parts);
+    const operators = createOperatorsService(stage.parts);
     await stage.addOperator('vera', 'ca-operator');
     const setRoles = (...roles: ('ca-operator' | 'auditor')[]) =>
       operators.setRoles({ id: 'vera', roles, ownRoles: [] }, stage.by('cli'));

@@ -9,14 +9,17 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { accessAlerts, guardService } from '#node/admin/features/access/approvals/guard-service.ts';
-import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import {
-  clusterQueue,
-  guardedRelease,
+  createAccessAlertSource,
+  createGuardService,
+} from '#node/admin/features/access/approvals/guard-service.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import {
+  createClusterQueue,
   queueHandlers,
+  withReleaseApproval,
 } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -29,10 +32,10 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import { make } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { makeCertificate } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const RIGHTS = { roles: ['administrator'], permissions: [], organisation: null } as const;
-const ALL = ACCESS_RULES.allowedFor(RIGHTS);
+const ALL = ACCESS_RULES.allowedProcedures(RIGHTS);
 const NEEDED = { code: 'needs-consent' };
 
 let stage: RealParts;
@@ -55,18 +58,18 @@ function twoQueues(): QueueService {
       { node: 'two', name: 'gw-2', answer: await query('two') },
     ],
   } as unknown as OtherGateways;
-  return clusterQueue(queueOf('here'), gateways, async (_, query) =>
+  return createClusterQueue(queueOf('here'), gateways, async (_, query) =>
     JSON.stringify(await peerRequestTable(queueHandlers(queueOf('there')))(JSON.parse(query))),
   ) as QueueService;
 }
 
 const servicesOf = ({ parts }: RealParts) => ({
-  approvals: approvalsService(parts, ACCESS_RULES),
+  approvals: createApprovalsService(parts, ACCESS_RULES),
   certificates: certificatesService(parts),
-  guard: guardService(parts),
-  operators: operatorsService(parts),
+  guard: createGuardService(parts),
+  operators: createOperatorsService(parts),
   people: usersService(parts),
-  queue: guardedRelease(twoQueues(), parts),
+  queue: withReleaseApproval(twoQueues(), parts),
 });
 
 before(async () => {
@@ -77,14 +80,21 @@ before(async () => {
 after(() => stage?.stop());
 
 function call(who: string, name: string, input: object, procedures = ALL): Promise<unknown> {
-  const caller = { ...stage.by(who), procedures, areas: ACCESS_RULES.areasOf(RIGHTS), organisation: null };
+  const caller = {
+    ...stage.by(who),
+    procedures,
+    areas: ACCESS_RULES.changeableAreas(RIGHTS),
+    organisation: null,
+  };
   const context = { caller, services, access: ACCESS_RULES, log: stage.parts.log };
   const procedure = ACCESS_RULES.procedures.find((item) => item.name === name)!;
   return procedure.call(context, name === 'approvals.carryOut' ? input : { ...input, reason: 'a test' });
 }
-const requests = () => services.approvals.list({ actor: 'operator/otto', acts: [], seesAll: true });
+const requests = () => services.approvals.list({ actor: 'operator/otto', acts: [], canViewAll: true });
 const alerts = async (): Promise<string> =>
-  (await accessAlerts(stage.parts, ACCESS_RULES)(Date.now())).map(({ sentence }) => sentence).join('\n');
+  (await createAccessAlertSource(stage.parts, ACCESS_RULES)(Date.now()))
+    .map(({ sentence }) => sentence)
+    .join('\n');
 async function approveNewest(): Promise<void> {
   await call('otto', 'approvals.decide', { id: (await requests())[0]?.id, decision: 'approve' });
 }
@@ -132,7 +142,7 @@ it('counts no administrator who still has an initial password', async () => {
 
 it("takes a recipient's key out of use at once, and raises the alert", async () => {
   const validity = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + DAY_MS };
-  const { certificate } = make({ mail: ['bob@partner.example'], ...validity });
+  const { certificate } = makeCertificate({ mail: ['bob@partner.example'], ...validity });
   const file = { fileName: 'bob.der', bytes: certificate.der, password: '' };
   await services.certificates.import(file, stage.by('cli'));
   const id = `smime/${certificate.sha256}`;
@@ -224,7 +234,7 @@ it('leaves it to the requester to apply what may concern one gateway of a cluste
     await approveNewest();
     return (await requests())[0]!.id;
   }
-  const asApprover = (id: string) => services.guard.approvedCall(id, 'operator/otto', true);
+  const asApprover = (id: string) => services.guard.getApprovedCall(id, 'operator/otto', true);
   await assert.rejects(call('anna', 'people.addDomain', { domain }), /has to approve/);
   await approveNewest();
   const mailFlow = (await requests())[0]!.id;
@@ -257,9 +267,9 @@ it('leaves it to the requester to apply what may concern one gateway of a cluste
   );
   for (const id of local) {
     await assert.rejects(asApprover(id), /The requester must apply it/);
-    assert.equal((await services.guard.approvedCall(id, 'operator/anna')).requester, 'operator/anna');
+    assert.equal((await services.guard.getApprovedCall(id, 'operator/anna')).requester, 'operator/anna');
   }
   assert.equal((await asApprover(shared)).requester, 'operator/anna');
   await call('anna', 'approvals.carryOut', { id: mailFlow });
-  assert.ok(stage.parts.models.people.domainOf(`jo@${domain}`));
+  assert.ok(stage.parts.models.users.findDomain(`jo@${domain}`));
 });

@@ -9,13 +9,13 @@ import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { ApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
-import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import {
   type PolicyService,
   policyService,
-  publishDue,
+  publishDueDrafts,
 } from '#node/admin/features/policy/rules/policy-service.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
@@ -32,18 +32,18 @@ let approvals: ApprovalsService;
 before(async () => {
   stage = await realParts();
   policy = policyService(stage.parts, { run: () => assert.fail('nothing is tried here') });
-  approvals = approvalsService(stage.parts, ACCESS_RULES);
+  approvals = createApprovalsService(stage.parts, ACCESS_RULES);
   for (const id of ['paul', 'pia']) await stage.addOperator(id, 'policy-operator', 'network-operator');
 });
 after(() => stage?.stop());
 
-const bookOf = (name: string): RuleSet => ({
+const createRuleSet = (name: string): RuleSet => ({
   ...DEFAULT_RULE_SET,
   rules: [{ ...DEFAULT_RULE_SET.rules[0]!, name }],
 });
 const now = async () => ({ version: (await policy.state()).version });
 const draft = async (name: string) =>
-  policy.saveDraft({ book: bookOf(name), ...(await now()) }, stage.by('paul'));
+  policy.saveDraft({ book: createRuleSet(name), ...(await now()) }, stage.by('paul'));
 const publish = async () => policy.publish(await now(), stage.by('paul'));
 const schedule = async (fromMs: number | null) =>
   policy.schedule({ ...(await now()), fromMs }, stage.by('paul', 'new year'));
@@ -53,7 +53,7 @@ async function names(): Promise<(string | undefined)[]> {
   return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
 }
 async function approveNewest(): Promise<void> {
-  const [row] = await approvals.list({ actor: 'operator/pia', acts: APPROVABLE_ACTIONS, seesAll: false });
+  const [row] = await approvals.list({ actor: 'operator/pia', acts: APPROVABLE_ACTIONS, canViewAll: false });
   await approvals.decide({ id: row!.id, decision: 'approve', acts: APPROVABLE_ACTIONS }, stage.by('pia'));
 }
 
@@ -74,11 +74,11 @@ describe('rules', () => {
     await assert.rejects(schedule(stage.parts.nowMs() - 1), /This time is in the past/);
     await schedule(stage.parts.nowMs() + HOUR_MS);
     await assert.rejects(draft('slipped in'), /scheduled for publication/);
-    await publishDue(stage.parts);
+    await publishDueDrafts(stage.parts);
     assert.deepEqual(await names(), ['first', 'third']);
     stage.advance(HOUR_MS);
     const { version } = await now();
-    await Promise.all([publishDue(stage.parts), publishDue(stage.parts)]); // As two gateways would.
+    await Promise.all([publishDueDrafts(stage.parts), publishDueDrafts(stage.parts)]); // As two gateways would.
     assert.deepEqual(await names(), ['third', undefined]);
     const { published, version: then } = await policy.state();
     assert.deepEqual([published?.by, published?.reason, then], ['operator/paul', 'new year', version + 1]);
@@ -89,7 +89,7 @@ describe('rules', () => {
     await schedule(stage.parts.nowMs() + HOUR_MS);
     await schedule(null);
     stage.advance(2 * HOUR_MS);
-    await publishDue(stage.parts);
+    await publishDueDrafts(stage.parts);
     assert.deepEqual(await names(), ['third', 'fourth']);
   });
 });
@@ -106,7 +106,7 @@ describe('with four-eyes approval', () => {
 
   it('each of those requests shows the rules before and after', async () => {
     await awaitReadModels(stage.parts);
-    const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], seesAll: false });
+    const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], canViewAll: false });
     const changes = rows.map(({ about }) => about.change?.match(/^. \w+ rule '\w+'/gm)?.join());
     const toDraft = "+ New rule 'fourth',- Deleted rule 'third'";
     assert.deepEqual(changes.slice(1), [toDraft, toDraft]);
@@ -127,8 +127,8 @@ describe('with four-eyes approval', () => {
 
   it('requests are shown to those who could approve them', async () => {
     const viewer = { actor: 'operator/carl', acts: ['export-private-key'] as const };
-    assert.deepEqual(await approvals.list({ ...viewer, seesAll: false }), []);
-    assert.ok((await approvals.list({ ...viewer, seesAll: true })).every((row) => !row.mayApprove));
+    assert.deepEqual(await approvals.list({ ...viewer, canViewAll: false }), []);
+    assert.ok((await approvals.list({ ...viewer, canViewAll: true })).every((row) => !row.mayApprove));
   });
 
   it('one operator cannot admit a gateway while key exports need approval, but can admit a witness', async () => {
@@ -152,7 +152,7 @@ describe('with four-eyes approval', () => {
       actOnMany: async ({ act, ids }) =>
         ids.map((id) => ({ id, problem: done.push(`${act} ${id}`) ? null : '' })),
     };
-    const queue = guardedRelease(acting as QueueService, stage.parts);
+    const queue = withReleaseApproval(acting as QueueService, stage.parts);
     const many = (act: 'release' | 'pastRule', ...ids: string[]) =>
       queue.actOnMany({ act, ids, text: '' }, stage.by('paul'));
     await queue.act({ act: 'sendBack', id: 'c' }, stage.by('paul'));

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { createApprovalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { RecoverableKey } from '#node/admin/features/pki/certificates/certificates-types.ts';
@@ -128,12 +128,12 @@ describe("a user's decryption keys", () => {
   });
 
   it('need four-eyes approval, if required, for exactly these keys', async () => {
-    const approvals = approvalsService(stage.parts, ACCESS_RULES);
+    const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
     const acts = ['export-private-key'] as const;
-    const [request] = await approvals.list({ actor: 'operator/otto', acts, seesAll: false });
+    const [request] = await approvals.list({ actor: 'operator/otto', acts, canViewAll: false });
     await approvals.decide({ id: request?.id ?? '', decision: 'approve', acts }, stage.by('otto'));
     await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
     assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');

@@ -43,5 +43,5 @@ it('a key is renewed, and can be revoked', async () => {
   const all = { ...parts, ledger: { ...old, head } } as unknown as ServiceDeps;
   await revokeOpenPgp(all, made.fingerprint, 'keyCompromise', { ...meta({ atMs }), roles: [] } as never);
   for (const event of (await gateway.events()).slice(-1)) models.apply(event);
-  assert.equal(models.ownKeys.ofFingerprint(made.fingerprint)?.status, 'revoked');
+  assert.equal(models.ownKeys.findByFingerprint(made.fingerprint)?.status, 'revoked');
 });

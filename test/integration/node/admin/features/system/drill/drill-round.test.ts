@@ -7,11 +7,11 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { runRound } from '#node/admin/features/system/drill/drill-round.ts';
 import { type Endpoint, probe } from '#node/admin/features/system/drill/probe.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
-import { drillResponder } from '#node/platform/http/drill-responder.ts';
+import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import { followRunLevel, readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
-const TIMING = { intervalMs: 10, answers: 4, limitMs: 1500 };
+const TIMING = { intervalMs: 10, requiredResponses: 4, limitMs: 1500 };
 
 let real: RealParts;
 let self: string;
@@ -22,7 +22,7 @@ let answerer: (nth: number) => string | null;
 const counts = { smtp: 0, http: 0 };
 
 const respond = (name: string, headers: IncomingHttpHeaders) =>
-  drillResponder(name, real.parts.layout, real.parts.log)(headers);
+  createDrillResponder(name, real.parts.layout, real.parts.log)(headers);
 const smtp = createServer((socket) => {
   const name = answerer(counts.smtp++);
   const isDraining = name === self && readRunLevel(real.parts.layout)?.level === 'draining';

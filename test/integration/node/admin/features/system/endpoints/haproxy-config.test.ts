@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import { haproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
+import { generateHaproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import { freePort } from '../../../../../../support/free-port.ts';
 import { until } from '../../../../../../support/gateway/until.ts';
@@ -25,7 +25,7 @@ it("closes a browser's open connection to a gateway that has fallen silent", asy
   const web = { address: HOST, port, proxyProtocol: [HOST] };
   const front = await freePort();
   const haproxy = await runHaproxy(
-    haproxyConfig([gatewayOf(1, { web })], [HOST])
+    generateHaproxyConfig([gatewayOf(1, { web })], [HOST])
       .text.split('\n\n')
       .filter((block) => /^(global|defaults)/.test(block) || block.includes(`:${port}\n`))
       .join('\n\n')

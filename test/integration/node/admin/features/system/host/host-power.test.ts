@@ -7,7 +7,7 @@ import {
   changePower,
   isNeededForMajority,
   type PowerDeps,
-  powerState,
+  readPowerState,
 } from '#node/admin/features/system/host/host-power.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import { endPowerDrain, readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
@@ -85,8 +85,8 @@ describe('a reboot or shutdown', () => {
 
   it('is neither offered nor accepted without the privileged service', async () => {
     const stopped = { ...daemon, trials: () => Promise.reject(new Error('disconnected')) };
-    assert.deepEqual(await powerState(host({ daemon: null })), {});
-    assert.equal((await powerState(host({ daemon: stopped }))).power, 'disabled');
+    assert.deepEqual(await readPowerState(host({ daemon: null })), {});
+    assert.equal((await readPowerState(host({ daemon: stopped }))).power, 'disabled');
     await assert.rejects(changePower(host({ daemon: null }), REBOOT, real.by('sam'), idle), /Debian package/);
     await assert.rejects(
       changePower(host({ daemon: stopped }), REBOOT, real.by('sam'), idle),

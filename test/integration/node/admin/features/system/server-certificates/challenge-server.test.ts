@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { pino } from 'pino';
-import { challengeServer } from '#node/admin/features/system/server-certificates/challenge-server.ts';
+import { createChallengeServer } from '#node/admin/features/system/server-certificates/challenge-server.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { startPublicServer } from '#node/admin/server/publications.ts';
-import { publicKeys } from '#node/partners/key-server/backend/public-keys.ts';
+import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
 import { start as startPublish } from '#node/partners/key-server/start.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -25,17 +25,17 @@ const address = '127.0.0.1';
 async function gatewayWith(t: TestContext, written: object) {
   const settings = settingsSchema.parse(written);
   const folder = mkdtempSync(join(tmpdir(), 'acme-'));
-  const layout = layoutOf(folder);
+  const layout = dataLayout(folder);
   mkdirSync(dirname(layout.publishSocket), { recursive: true });
-  const challenges = challengeServer({
+  const challenges = createChallengeServer({
     settings,
-    gateways: { ask: async () => [] },
+    gateways: { queryAll: async () => [] },
     others: { waiting: () => assert.fail('there is no other gateway') },
   });
   const { keyAuthorization } = challenges;
   const backend = await servePublicKeys(
     layout,
-    { ...publicKeys(new ReadModels(), Date.now), keyAuthorization },
+    { ...createPublicKeysBackend(new ReadModels(), Date.now), keyAuthorization },
     log,
   );
   const crl = await startPublicServer({ settings, log }, () => null, challenges);

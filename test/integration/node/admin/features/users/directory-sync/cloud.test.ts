@@ -10,8 +10,8 @@ import {
   directoriesService,
 } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
@@ -37,7 +37,7 @@ let directories: DirectoriesService;
 
 const deps = () => ({
   ...stage.parts,
-  readings: readings(),
+  readings: createReadScheduler(),
   pause: async (ms: number) => stage.advance(ms),
   fetch: {
     searchDirectory: () => assert.fail('LDAP is not used here'),
@@ -91,10 +91,10 @@ const finding = async (...given: Parameters<typeof settings>): Promise<string> =
   const [server] = (await directories.test({ settings: settings(...given) })).servers;
   return `${server?.finding}: ${server?.detail}`;
 };
-const about = (address: string) => stage.parts.models.directory.about([address]);
+const about = (address: string) => stage.parts.models.directory.getUserFacts([address]);
 const seats = (): string[] =>
-  [...stage.parts.models.people.people()].map(({ address }) => address.split('@')[0]!).sort();
-const user = (id: string) => cloud.users.find((one) => one.id === id)!;
+  [...stage.parts.models.users.people()].map(({ address }) => address.split('@')[0]!).sort();
+const user = (id: string) => cloud.users.find((account) => account.id === id)!;
 const EVERYBODY = ['anna.berg', 'bert', 'carl', 'dora', 'emil'];
 const isLaterPage = (url: URL): boolean => /skiptoken|pageToken/.test(url.search);
 const isMembers = (url: URL): boolean => url.pathname.endsWith('/g2/members');
@@ -119,7 +119,7 @@ for (const provider of ['entra', 'google'] as const)
       for (const address of ['board@example.org', 'guest@partner.example'])
         assert.deepEqual(about(address).groups, groups);
       for (const address of ['login-anna@example.org', 'login-admin@example.org', 'visitor@partner.example'])
-        assert.equal(stage.parts.models.directory.personOf(address), null);
+        assert.equal(stage.parts.models.directory.findPrimaryAddress(address), null);
     });
 
     it('follows leavers and new addresses, and halts before it removes many', async () => {
@@ -239,7 +239,7 @@ for (const provider of ['entra', 'google'] as const)
 
     it('never returns the secret, and reuses it only for the same endpoints', async () => {
       await connect(provider);
-      const stored = stage.parts.models.directories.named('Cloud')?.settings.cloud?.secret ?? '';
+      const stored = stage.parts.models.directories.find('Cloud')?.settings.cloud?.secret ?? '';
       assert.doesNotMatch(Buffer.from(stored, 'base64url').toString() + stored, /\.secret|PRIVATE KEY/);
       assert.equal((await directories.list())[0]?.settings.cloud?.secret, '');
       await set(provider, { secret: '' }, { everyMinutes: 15 });
@@ -301,7 +301,7 @@ describe('Entra ID', () => {
   it('is not read again before a long Retry-After has passed', async () => {
     await connect('entra');
     replyFirst(isLaterPage, apiError(429, 'TooManyRequests', { 'retry-after': '1800' }));
-    const job = directorySyncJob({ ...deps(), leads: async () => true });
+    const job = createDirectorySyncJob({ ...deps(), isLeader: async () => true });
     const requestsAfter = async (minutes: number): Promise<number> => {
       stage.advance(minutes * MINUTE_MS);
       cloud.requests = [];

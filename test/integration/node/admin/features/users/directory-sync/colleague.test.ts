@@ -16,10 +16,10 @@ import { exportMany } from '#node/admin/features/pki/certificates/certificate-ex
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { planSync } from '#node/admin/features/users/directory-sync/plan-sync.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PendingKeys } from '#node/mail/protect/key-learning/pending-keys.ts';
-import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
+import { createCertificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -27,16 +27,16 @@ import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectoryEntry, DirectorySearch } from '#node/platform/fetch/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { undecidedKeys } from '#projections/pending-keys.ts';
+import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../../../support/gateway/openssl.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd } from '../../../../../../support/gateway/slapd.ts';
 import { readByPython } from '../../../../../../support/mail-reader.ts';
 import {
+  type CertificateShape,
   DAY,
-  make,
+  makeCertificate,
   root,
-  type Shape,
 } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { meta } from '../../../../../../support/node/pki/ca/scratch-gateway.ts';
 import { type SendingStage, sendingStage } from '../../../../mail/protect/sending-stage.ts';
@@ -63,7 +63,7 @@ before(async () => {
   const head = async () => ({ position: BigInt((await stage.gateway.events()).length) });
   const ledger = { ...stage.gateway.ports.ledger, head } as unknown as LedgerPort;
   directories = directoriesService({
-    ...{ ledger, keys, models: stage.models, readings: readings(), nowMs: Date.now },
+    ...{ ledger, keys, models: stage.models, readings: createReadScheduler(), nowMs: Date.now },
     ...{ layout: stage.gateway.layout, settings: settingsSchema.parse({}), log: pino({ level: 'silent' }) },
     feed: {
       reached: () => stage.refresh(),
@@ -126,14 +126,15 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
   hire('nina');
   staff(`add: member\nmember: ${dnOf('nina')}`);
   await sync();
-  const letter = (from: string) => `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
-  const first = await stage.send(letter(nina), [bob], nina);
+  const messageFrom = (from: string) =>
+    `From: ${from}\nTo: ${bob}\nSubject: [encrypt] plan\n\nthe first draft\n`;
+  const first = await stage.send(messageFrom(nina), [bob], nina);
   const opened = partner.run(
     ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
     first.mails[0]!.octets,
   );
   assert.match(opened.toString(), /the first draft/);
-  const certificate = stage.models.people.person(nina)!.smime!.encryption.certificate;
+  const certificate = stage.models.users.findEnrolled(nina)!.smime!.encryption.certificate;
 
   slapd.modify(`dn: ${dnOf('nina')}\nchangetype: modify\nreplace: mail\nmail: ${married}\n`);
   await sync();
@@ -142,8 +143,8 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
 
   staff(`delete: member\nmember: ${dnOf('nina')}`);
   await sync();
-  const last = await stage.send(letter(married), [bob], married);
-  assert.equal(stage.models.people.person(married), null, 'no certificate is made for her any more');
+  const last = await stage.send(messageFrom(married), [bob], married);
+  assert.equal(stage.models.users.findEnrolled(married), null, 'no certificate is made for her any more');
   assert.ok(
     last.mails.every(({ to }) => to !== bob),
     'and no mail leaves as hers',
@@ -156,9 +157,10 @@ it('an employee joins, sends encrypted mail, changes her name and leaves, and he
 describe('mail client certificates in the directory', () => {
   const paula = 'paula@example.org';
   const valid = { notBefore: Date.now() - 2 * DAY, notAfter: Date.now() + DAY };
-  const made = (address: string, shape: Shape = {}) =>
-    make({ ...valid, mail: [address], usage: ['keyAgreement'], ...shape });
-  const derOf = (address: string, shape: Shape = {}): Uint8Array => made(address, shape).certificate.der;
+  const made = (address: string, shape: CertificateShape = {}) =>
+    makeCertificate({ ...valid, mail: [address], usage: ['keyAgreement'], ...shape });
+  const derOf = (address: string, shape: CertificateShape = {}): Uint8Array =>
+    made(address, shape).certificate.der;
   const write = (uid: string, values: readonly Uint8Array[], attribute = 'userCertificate;binary'): void => {
     const lines = values.map((value) => `${attribute}:: ${Buffer.from(value).toString('base64')}\n`);
     slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: ${attribute}\n${lines.join('')}`);
@@ -240,7 +242,7 @@ describe('mail client certificates in the directory', () => {
   });
 
   it("exclude the gateway's own and unusable certificates, and the preview says why", async () => {
-    const published = stage.models.people.person(omar)!.smime!.encryption.certificate;
+    const published = stage.models.users.findEnrolled(omar)!.smime!.encryption.certificate;
     write('omar', [fromBase64Url(stage.models.certificates.get(published)!.facts.der)]);
     write('quinn', [
       derOf(paula),
@@ -273,8 +275,8 @@ describe('mail client certificates in the directory', () => {
     assert.ok(await arriving(rosa));
     assert.equal(await arriving(omar), null);
     assert.equal(await arriving(carl, omar), null);
-    assert.deepEqual(undecidedKeys(stage.models, Date.now()), []);
-    assert.deepEqual(stage.models.certificates.addressesOfKey(certificate.publicKeySha256), []);
+    assert.deepEqual(listUndecidedKeys(stage.models, Date.now()), []);
+    assert.deepEqual(stage.models.certificates.listAddressesByKey(certificate.publicKeySha256), []);
     program.file(
       'rosa.pem',
       `${new X509Certificate(certificate.der)}${key.export({ format: 'pem', type: 'pkcs8' })}`,
@@ -339,9 +341,9 @@ describe('mail client certificates in the directory', () => {
       for (const event of await stage.gateway.events()) {
         models.apply(event);
         if (event.position < position) continue;
-        assert.equal(models.clientCertificates.of(before, models.directory).length, 1, event.kind);
-        if (models.directory.personOf(later))
-          assert.deepEqual(models.directory.about([later]).groups, ['Staff']);
+        assert.equal(models.clientCertificates.listByAddress(before, models.directory).length, 1, event.kind);
+        if (models.directory.findPrimaryAddress(later))
+          assert.deepEqual(models.directory.getUserFacts([later]).groups, ['Staff']);
       }
       assert.ok(await arriving(later));
     });
@@ -396,23 +398,23 @@ describe('mail client certificates in the directory', () => {
       enter('xaver', [address, 'xaver@example.org'], certificate.der);
       await sync(true);
       const { position } = models;
-      assert.deepEqual(models.certificates.ofAddress(address), []);
+      assert.deepEqual(models.certificates.listByAddress(address), []);
       const pendingImports: PendingKeys = new Map();
-      const learn = certificateImporter({
+      const learn = createCertificateImporter({
         keepInactive: () => {},
         ...{ models, pendingImports, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
-        validator: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
+        validator: { buildEncryptionPath: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },
         ledger: { head: async () => ({ position }) } as unknown as LedgerPort,
         feed: { reached: refresh },
       });
       learn({
         ...{ address, capabilities: null, certificate: certificate.sha256, signedAtMs: null },
-        forAnswers: { certificate: certificate.der, others: [] },
+        replyCertificate: { certificate: certificate.der, others: [] },
         mail: { spoolId: 'mail', messageId: null },
       });
       await Promise.all(pendingImports.values());
-      const [kept] = models.certificates.ofAddress(address);
+      const [kept] = models.certificates.listByAddress(address);
       assert.deepEqual([kept?.origin, kept?.trust], ['signed-mail', 'by-path']);
       assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
     });
@@ -435,7 +437,7 @@ describe('mail client certificates in the directory', () => {
       const { seats } = planSync(
         models,
         { settings: directorySchema.parse(given), isStarted: true, condition: { kind: 'well' } },
-        { server: slapd.url, people: entries, groups: [], certificates: [], notAsked: [] },
+        { server: slapd.url, users: entries, groups: [], certificates: [], notAsked: [] },
         Date.now(),
       ).preview;
       assert.deepEqual(seats?.given.first, ['yara@example.org']);

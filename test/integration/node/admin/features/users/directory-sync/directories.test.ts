@@ -10,8 +10,8 @@ import type { DirectoryService } from '#node/admin/features/users/directory/dire
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
@@ -29,12 +29,12 @@ let slapd: Slapd;
 let directories: DirectoriesService;
 let files: DirectoryService;
 let look: () => Promise<void>;
-const network = { isUp: true, isHere: true, questions: 0 };
+const network = { isUp: true, isInLocalSpool: true, questions: 0 };
 
 const ou = (name: string): string =>
   `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
 const dnOf = (uid: string): string => `uid=${uid},ou=People,${LDAP_BASE}`;
-const person = (uid: string): string =>
+const userLdif = (uid: string): string =>
   `dn: ${dnOf(uid)}\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: ${uid}\nsn: ${uid}\nmail: ${uid}@example.org\n\n`;
 const group = (name: string, members: readonly string[]): string =>
   [
@@ -54,14 +54,14 @@ const settings = () =>
   });
 const sync = (confirmed = false) => directories.sync({ name: 'Office', confirmed }, stage.by('uwe'));
 const headNow = async () => (await stage.parts.ledger.head()).position;
-const personAt = (address: string) => stage.parts.models.people.person(address);
+const findUser = (address: string) => stage.parts.models.users.findEnrolled(address);
 
 before(async () => {
   [stage, slapd] = await Promise.all([realParts(), startSlapd()]);
   const staff = Array.from({ length: STAFF }, (_, n) => `p${n}`);
   slapd.add(
     [
-      ...[ou('People'), ou('Groups'), ...staff.map(person), person('guest')],
+      ...[ou('People'), ou('Groups'), ...staff.map(userLdif), userLdif('guest')],
       group('Team', staff.slice(1).map(dnOf)),
       group('Mail', [dnOf('p0'), `cn=Team,ou=Groups,${LDAP_BASE}`]),
     ].join(''),
@@ -71,15 +71,15 @@ before(async () => {
     exchange: () => assert.fail('only LDAP is used here'),
     async searchDirectory(wanted: DirectorySearch) {
       network.questions += 1;
-      if (!network.isHere) throw new Error('fetch is not there');
+      if (!network.isInLocalSpool) throw new Error('fetch is not there');
       if (!network.isUp) return { kind: 'timeout', detail: 'no answer' } as const;
       return searchDirectory(wanted, allowedRanges(['127.0.0.0/8']));
     },
   };
-  const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
+  const parts = { ...stage.parts, fetch, readings: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
-  look = directorySyncJob(parts);
-  files = directoryService({ ...stage.parts, fetch, people: createDirectoryCache(parts) });
+  look = createDirectorySyncJob(parts);
+  files = directoryService({ ...stage.parts, fetch, directoryCache: createDirectoryCache(parts) });
 });
 after(async () => {
   await stage?.stop();
@@ -153,11 +153,11 @@ describe('a company directory', () => {
     await directories.set({ settings: settings() }, stage.by('uwe'));
     await look();
     await assert.rejects(sync(), /not been synchronised before/);
-    assert.equal(personAt('p0@example.org'), null);
+    assert.equal(findUser('p0@example.org'), null);
     await sync(true);
-    assert.equal(personAt('p0@example.org')?.name, 'p0');
-    assert.equal(personAt('p9@example.org')?.name, 'p9', 'by way of another group');
-    assert.equal(personAt('guest@example.org'), null);
+    assert.equal(findUser('p0@example.org')?.name, 'p0');
+    assert.equal(findUser('p9@example.org')?.name, 'p9', 'by way of another group');
+    assert.equal(findUser('guest@example.org'), null);
     const [row] = await directories.list();
     assert.deepEqual([row?.seats, row?.settings.user], [STAFF, { dn: LDAP_ADMIN.dn, password: '' }]);
   });
@@ -174,15 +174,15 @@ describe('a company directory', () => {
     changeMember('add', 'guest');
     changeMember('delete', 'p0');
     assert.deepEqual((await sync()).seats?.operators.first, ['guest@example.org']);
-    assert.equal(personAt('p0@example.org'), null);
-    assert.equal(stage.parts.models.people.mayHaveSeat('p0@example.org'), false);
+    assert.equal(findUser('p0@example.org'), null);
+    assert.equal(stage.parts.models.users.mayHaveSeat('p0@example.org'), false);
     changeMember('delete', 'guest');
     changeMember('add', 'p0');
     await sync();
-    assert.ok(personAt('p0@example.org') && personAt('guest@example.org'));
+    assert.ok(findUser('p0@example.org') && findUser('guest@example.org'));
     await usersService(stage.parts).withdraw({ address: 'p0@example.org' }, stage.by('uwe'));
     await sync();
-    assert.equal(personAt('p0@example.org'), null, 'the word of the operator counts');
+    assert.equal(findUser('p0@example.org'), null, 'the word of the operator counts');
   });
 
   it('recognises a user after a change of name and address', async () => {
@@ -194,8 +194,8 @@ describe('a company directory', () => {
     assert.deepEqual((await sync()).seats?.renamed.first, [
       { from: 'p1@example.org', to: 'ann.new@example.org' },
     ]);
-    assert.equal(personAt('ann.new@example.org')?.name, 'Ann New');
-    assert.deepEqual([...stage.parts.models.people.formerAddresses()], ['p1@example.org']);
+    assert.equal(findUser('ann.new@example.org')?.name, 'Ann New');
+    assert.deepEqual([...stage.parts.models.users.formerAddresses()], ['p1@example.org']);
   });
 
   it('does not confuse a user with the previous owner of the address, and keeps seats that operators assigned', async () => {
@@ -205,10 +205,10 @@ describe('a company directory', () => {
       slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\nmail: ${to}@example.org\n`);
     await sync();
     const names = ['p12', 'p13', 'p14', 'p15', 'p15.new', 'p16', 'boss'].map(
-      (one) => personAt(`${one}@example.org`)?.name,
+      (uid) => findUser(`${uid}@example.org`)?.name,
     );
     assert.deepEqual(names, ['p13', 'p12', undefined, 'p14', 'p15', undefined, 'Boss']);
-    assert.equal(personAt('boss@example.org')?.link, undefined);
+    assert.equal(findUser('boss@example.org')?.link, undefined);
     const before = await headNow();
     await sync();
     assert.equal(await headNow(), before);
@@ -221,10 +221,10 @@ describe('a company directory', () => {
     const [row] = await directories.list();
     const reasons = row?.condition.kind === 'halted' ? row.condition.reasons.map(({ what }) => what) : [];
     assert.deepEqual(reasons, ['people', 'group', 'seats']);
-    assert.ok(personAt('p2@example.org'));
+    assert.ok(findUser('p2@example.org'));
     await assert.rejects(sync(), /remove too much/);
     await sync(true);
-    assert.equal(personAt('p2@example.org'), null);
+    assert.equal(findUser('p2@example.org'), null);
     assert.equal((await directories.list())[0]?.condition.kind, 'well');
   });
 
@@ -253,7 +253,7 @@ describe('a company directory', () => {
     const pauses = tries.slice(1).map((minute, n) => minute - tries[n]!);
     assert.deepEqual(pauses.slice(0, 7), [1, 2, 4, 8, 16, 32, 60]);
     assert.equal(await headNow(), before + 1n, 'told once');
-    assert.ok(personAt('p20@example.org'));
+    assert.ok(findUser('p20@example.org'));
     const stale = async () => (await directories.list())[0]?.isStale;
     assert.equal(await stale(), false);
     stage.advance(72 * HOUR_MS);
@@ -262,13 +262,13 @@ describe('a company directory', () => {
     network.isUp = true;
     await look();
     assert.equal(await condition(), 'well');
-    network.isHere = false;
+    network.isInLocalSpool = false;
     for (let hour = 1; hour <= 2; hour++) {
       stage.advance(HOUR_MS);
       await look();
     }
     assert.equal(await condition(), 'silent', 'whatever the fault is');
-    network.isHere = true;
+    network.isInLocalSpool = true;
     stage.advance(HOUR_MS);
     await look();
     assert.equal(await condition(), 'well');
@@ -290,7 +290,7 @@ describe('imported files alongside a directory', () => {
       { bytes: Buffer.from(text), encoding: null, columns: [], list, isPartial: false, confirmed: true },
       stage.by('uwe'),
     );
-  const groupsOf = (address: string) => stage.parts.models.directory.about([address]).groups;
+  const groupsOf = (address: string) => stage.parts.models.directory.getUserFacts([address]).groups;
   const members = ['p23', 'p24', 'p25', 'p26'].map((uid) => `Mail;${uid}@example.org\n`);
   const groupsFile = `Group;Member\n${members.join('')}`;
 

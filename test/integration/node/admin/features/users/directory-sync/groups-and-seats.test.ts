@@ -12,7 +12,7 @@ import { directorySchema } from '#domain/users/directories.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
@@ -20,7 +20,7 @@ import { lookUpUsers } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { FactsRequest, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { receiveConfigJob } from '#node/mail/protect/receive-config/publish-config.ts';
 import type { PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
-import { absenceOf } from '#node/mail/protect/requests/recipient-facts.ts';
+import { findAbsence } from '#node/mail/protect/requests/recipient-facts.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';
@@ -62,7 +62,7 @@ const fetch = {
 const entry = (dn: string, kind: string, ...lines: readonly string[]): string =>
   [`dn: ${dn}`, `objectClass: ${kind}`, ...lines, '\n'].join('\n');
 const dnOf = (uid: string): string => `uid=${uid},${STAFF}`;
-const person = (uid: string, ...lines: readonly string[]): string =>
+const userLdif = (uid: string, ...lines: readonly string[]): string =>
   entry(
     dnOf(uid),
     'inetOrgPerson',
@@ -71,7 +71,7 @@ const person = (uid: string, ...lines: readonly string[]): string =>
     ...lines,
   );
 const group = (dn: string, ...members: readonly string[]): string =>
-  entry(dn, 'groupOfNames', ...members.map((one) => `member: ${one}`));
+  entry(dn, 'groupOfNames', ...members.map((member) => `member: ${member}`));
 
 const settings = (over: object = {}) =>
   directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN, base: STAFF, ...over });
@@ -80,7 +80,7 @@ async function connect(over: object = {}) {
   await directories.set({ settings: settings(over) }, stage.by('uwe'));
   return sync(true);
 }
-const groupsOf = (uid: string) => stage.parts.models.directory.about([`${uid}@example.org`]).groups;
+const groupsOf = (uid: string) => stage.parts.models.directory.getUserFacts([`${uid}@example.org`]).groups;
 /** Checks both the synchronised groups and those from an on-demand lookup. */
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
@@ -96,14 +96,14 @@ before(async () => {
       ...['narrow', 'refused', 'limited'].map((name) =>
         entry(userOf(name).dn, 'person', 'sn: x\nuserPassword: secret'),
       ),
-      person('jo'),
-      person('kim'),
+      userLdif('jo'),
+      userLdif('kim'),
       group(`cn=Local,${STAFF}`, dnOf('jo')),
       group(`cn=Mid,${GROUPS}`, `cn=Local,${STAFF}`),
       group(`cn=Top,${GROUPS}`, `cn=Mid,${GROUPS}`),
     ].join(''),
   );
-  directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
+  directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
 });
 after(async () => {
   await stage?.stop();
@@ -145,7 +145,7 @@ describe('groups outside the user search base', () => {
 it('the primary group of a Unix account counts, with its parent groups', async () => {
   const unix = `cn=Unix,${GROUPS}`;
   slapd.add(
-    person('lee', 'gidNumber: 700') +
+    userLdif('lee', 'gidNumber: 700') +
       entry(unix, 'posixGroup', 'gidNumber: 700') +
       group(`cn=Lab,${GROUPS}`, unix),
   );
@@ -156,7 +156,7 @@ it('the primary group of a Unix account counts, with its parent groups', async (
 it('a dynamic group counts if the server lists its members, and is named in the preview otherwise', async () => {
   const dynamic = `cn=Chiefs,${GROUPS}`;
   slapd.add(
-    person('max', 'title: chief') +
+    userLdif('max', 'title: chief') +
       entry(dynamic, 'groupOfURLs', `memberURL: ldap:///${STAFF}??sub?(title=chief)`) +
       group(`cn=Leaders,${GROUPS}`, dynamic) +
       entry(`cn=All nurses,${GROUPS}`, 'msExchDynamicDistributionList'),
@@ -169,13 +169,13 @@ it('a dynamic group counts if the server lists its members, and is named in the 
 it('a linked mailbox has a seat although its account is disabled', async () => {
   const types = { linked: 2, leaver: 1, folders: 68719476736 };
   const entries = Object.entries(types).map(([uid, type]) =>
-    person(uid, 'userAccountControl: 514', `msExchRecipientTypeDetails: ${type}`),
+    userLdif(uid, 'userAccountControl: 514', `msExchRecipientTypeDetails: ${type}`),
   );
   slapd.add(entries.join(''));
   await connect({ seats: {} });
-  const { people, directory } = stage.parts.models;
-  const seated = Object.keys(types).filter((uid) => people.person(`${uid}@example.org`));
-  assert.deepEqual([seated, directory.personOf('folders@example.org')], [['linked'], null]);
+  const { users, directory } = stage.parts.models;
+  const seated = Object.keys(types).filter((uid) => users.findEnrolled(`${uid}@example.org`));
+  assert.deepEqual([seated, directory.findPrimaryAddress('folders@example.org')], [['linked'], null]);
 });
 
 it('an expired or permanently locked account has no seat', async () => {
@@ -193,11 +193,12 @@ it('an expired or permanently locked account has no seat', async () => {
   };
   slapd.add(
     Object.entries(states)
-      .map(([uid, state]) => person(uid, state, 'title: Temp'))
+      .map(([uid, state]) => userLdif(uid, state, 'title: Temp'))
       .join(''),
   );
   const over = { peopleFilter: '(title=Temp)', seats: {} };
-  const uids = (addresses: readonly string[] = []) => addresses.map((one) => one.split('@')[0]).sort();
+  const uids = (addresses: readonly string[] = []) =>
+    addresses.map((address) => address.split('@')[0]).sort();
   const { people } = await directories.test({ settings: settings(over) });
   const disabled = people.filter(({ isDisabled }) => isDisabled).map(({ address }) => address);
   assert.deepEqual(uids(disabled), ['off1', 'off2', 'off3', 'off4']);
@@ -210,7 +211,7 @@ describe('seats assigned by a group file', () => {
   async function importing(name: string, ...uids: readonly string[]): Promise<void> {
     const parts = { ...stage.parts, fetch };
     const bytes = Buffer.from(`Group;Member\n${uids.map((uid) => `${name};${uid}@example.org\n`).join('')}`);
-    await directoryService({ ...parts, people: createDirectoryCache(parts) }).import(
+    await directoryService({ ...parts, directoryCache: createDirectoryCache(parts) }).import(
       { bytes, encoding: null, columns: [], list: 'filed', isPartial: false, confirmed: true },
       stage.by('uwe'),
     );
@@ -223,7 +224,7 @@ describe('seats assigned by a group file', () => {
   }
 
   it('follow a user to a new address, as do the groups, until the file says otherwise', async () => {
-    slapd.add(person('ann') + person('bea'));
+    slapd.add(userLdif('ann') + userLdif('bea'));
     await importing('Filed', 'ann', 'bea');
     await connect({ groupsFilter: '(cn=none)', groupsList: 'filed', seats: { groups: ['Filed'] } });
     await rename('ann', 'ann.berg', 'ann');
@@ -251,7 +252,7 @@ it('a small group with seats halts the synchronisation when it disappears, but n
   await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
   slapd.add(group(`cn=Mail,${GROUPS}`, `uid=stranger,${GROUPS}`));
   await assert.rejects(sync(), /group Mail: 2 → 0/, 'a namesake does not stand in for it');
-  assert.ok(stage.parts.models.people.person('jo@example.org'));
+  assert.ok(stage.parts.models.users.findEnrolled('jo@example.org'));
   slapd.modify(
     [
       `dn: cn=Mail,${GROUPS}\nchangetype: delete\n`,
@@ -266,7 +267,7 @@ describe('former addresses', () => {
   const at = (name: string): string => `${name}@example.org`;
   const mails = (uid: string, ...names: readonly string[]) =>
     slapd.modify(
-      `dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${names.map((one) => `mail: ${at(one)}\n`).join('')}`,
+      `dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${names.map((name) => `mail: ${at(name)}\n`).join('')}`,
     );
   const appoint = (name: string) =>
     delegatesService(stage.parts).appoint(
@@ -282,22 +283,22 @@ describe('former addresses', () => {
     const ruling = { isOurs: () => true } as unknown as PolicyScope;
     const keys = async () => ({}) as RecipientKeys;
     const found = await Promise.all(
-      names.map((name) => absenceOf(stage.parts.models, at(name), question, ruling, keys)),
+      names.map((name) => findAbsence(stage.parts.models, at(name), question, ruling, keys)),
     );
     return names.filter((_, n) => found[n] !== undefined);
   }
 
   it('keep their groups and attributes, even without a seat, until they are reassigned', async () => {
-    slapd.add(person('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, dnOf('hal')));
+    slapd.add(userLdif('hal', 'title: Clerk') + group(`cn=HR,${GROUPS}`, dnOf('hal')));
     await connect();
     for (const name of ['hal.b', 'hal.c']) {
       mails('hal', name);
       await sync();
     }
-    const about = (name: string) => stage.parts.models.directory.about([at(name)]);
+    const about = (name: string) => stage.parts.models.directory.getUserFacts([at(name)]);
     const clerk = { attributes: { title: ['Clerk'] }, groups: ['HR'] };
     assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(about), [clerk, clerk, clerk]);
-    slapd.add(person('hal2').replace('mail: hal2@', 'mail: hal@'));
+    slapd.add(userLdif('hal2').replace('mail: hal2@', 'mail: hal@'));
     await sync();
     assert.deepEqual([groupsOf('hal'), groupsOf('hal.b')], [[], ['HR']]);
     slapd.modify(`dn: ${dnOf('hal2')}\nchangetype: delete\n`);
@@ -307,7 +308,7 @@ describe('former addresses', () => {
 
   it('lead to the delegate, even for a deleted user, until they are reassigned', async () => {
     const all = ['eva', 'eva.old', 'eva.first', 'eva.desk'];
-    slapd.add(person('eva').replace('mail: eva@', 'mail: eva.first@'));
+    slapd.add(userLdif('eva').replace('mail: eva@', 'mail: eva.first@'));
     await sync();
     mails('eva', 'eva', 'eva.old', 'eva.desk');
     await sync();

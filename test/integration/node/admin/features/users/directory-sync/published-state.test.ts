@@ -8,8 +8,8 @@ import { directorySchema } from '#domain/users/directories.ts';
 import type { DirectoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { directorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -47,9 +47,9 @@ before(async () => {
         ? searchDirectory(wanted, allowedRanges(['127.0.0.0/8']))
         : ({ kind: 'timeout', detail: 'no answer' } as const),
   };
-  const parts = { ...stage.parts, fetch, readings: readings(), leads: async () => true };
+  const parts = { ...stage.parts, fetch, readings: createReadScheduler(), isLeader: async () => true };
   directories = directoriesService(parts);
-  look = directorySyncJob(parts);
+  look = createDirectorySyncJob(parts);
   const settings = directorySchema.parse({ name: 'Office', servers: [slapd.url], user: LDAP_ADMIN });
   await directories.set({ settings }, stage.by('uwe'));
   await sync(true);

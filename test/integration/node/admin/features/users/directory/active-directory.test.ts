@@ -15,16 +15,16 @@ import type {
   CertificatesPreview,
   ImportPreview,
 } from '#node/admin/features/users/directory/directory-types.ts';
-import { fileOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import { entriesToLdif } from '#node/admin/features/users/directory/exported-entries.ts';
 import {
   type ServerRequest,
   searchServer,
-  serverOf,
+  toDirectoryServer,
 } from '#node/admin/features/users/directory/read-server.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import { directoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
-import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
-import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
@@ -39,7 +39,11 @@ import type {
 } from '#node/platform/fetch/port.ts';
 import { AD_ADMIN, AD_BASE, type Samba, startSamba } from '../../../../../../support/gateway/samba.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
-import { DAY, person, root } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  root,
+  userCertificate,
+} from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 
 const STAFF = `OU=Staff,${AD_BASE}`;
 const MEMBERS = 350; // Requested 100 at a time; Active Directory returns 1,500 at a time.
@@ -59,11 +63,11 @@ const group = (rdn: string, account: string, ...members: string[]): string =>
     ...members.map((name) => `member: ${name.startsWith('<') ? name : `CN=${name},${STAFF}`}`),
   );
 
-const addresses = (...all: string[]): string[] => all.map((one) => `proxyAddresses: ${one}`);
+const addresses = (...all: string[]): string[] => all.map((address) => `proxyAddresses: ${address}`);
 /** Another CA has issued a certificate to Alice. */
 const valid = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
 const OTHER = Buffer.from(
-  person(root({ name: 'Company CA', ...valid }), {
+  userCertificate(root({ name: 'Company CA', ...valid }), {
     name: 'Alice',
     mail: [ALICE],
     usage: ['keyAgreement'],
@@ -114,7 +118,7 @@ before(async () => {
   directory = directoryService({
     ...stage.parts,
     fetch,
-    people: createDirectoryCache({ ...stage.parts, fetch }),
+    directoryCache: createDirectoryCache({ ...stage.parts, fetch }),
   });
 });
 after(() => Promise.all([samba?.stop(), stage?.stop()]));
@@ -226,7 +230,12 @@ describe('Exchange mailboxes', () => {
     });
     const fetch = { searchDirectory: async () => ({ kind: 'ok', entries }) as const };
     const end = await searchServer(fetch, asked({ base: AD_BASE }));
-    const file = fileOf(end.kind === 'ok' ? end.entries : [], 'people', [], stage.parts.models.directory);
+    const file = entriesToLdif(
+      end.kind === 'ok' ? end.entries : [],
+      'people',
+      [],
+      stage.parts.models.directory,
+    );
     const preview = await directory.preview({
       ...{ bytes: file, encoding: null, columns: [], list: 'exchange', isPartial: false },
     });
@@ -246,11 +255,13 @@ describe("users' certificates in Active Directory", () => {
     assert.equal(answer.kind, 'answered');
     const certificates = answer.kind === 'answered' ? answer.found.certificates : [];
     const ours = certificates.filter((file) => !OTHER.equals(file));
-    return [certificates.length - ours.length, ours.flatMap((file) => certificatesInFile(file)).length];
+    return [certificates.length - ours.length, ours.flatMap((file) => readCertificateFile(file)).length];
   }
   function gatewayCertificate(): Uint8Array {
-    const { people, certificates } = stage.parts.models;
-    return fromBase64Url(certificates.get(people.person(ALICE)!.smime!.encryption.certificate)!.facts.der);
+    const { users, certificates } = stage.parts.models;
+    return fromBase64Url(
+      certificates.get(users.findEnrolled(ALICE)!.smime!.encryption.certificate)!.facts.der,
+    );
   }
   const request = (over: Partial<ServerRequest> = {}) => ({ ...asked(over), alsoSmime: false });
   const counts = ({ added, removed, refused }: CertificatesPreview) =>
@@ -286,7 +297,7 @@ describe("users' certificates in Active Directory", () => {
   it('are written at each synchronisation, and never read back as mail client certificates', async () => {
     const { models } = stage.parts;
     const fetch = { searchDirectory: search, changeDirectory: change, exchange: () => assert.fail() };
-    const directories = directoriesService({ ...stage.parts, fetch, readings: readings() });
+    const directories = directoriesService({ ...stage.parts, fetch, readings: createReadScheduler() });
     const { server, authority } = asked();
     const set = (over: object) => {
       const given = { name: 'AD', servers: [server], authority, user: AD_ADMIN, readsCertificates: true };
@@ -296,7 +307,7 @@ describe("users' certificates in Active Directory", () => {
     const sync = () => directories.sync({ name: 'AD', confirmed: true }, stage.by('uwe'));
     const concerns = () => directoryProblems(models.directories.all(), Date.now()).map(({ code }) => code);
     const values = [{ attribute: 'userCertificate', add: [], remove: [gatewayCertificate()] }];
-    await change({ ...serverOf(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
+    await change({ ...toDirectoryServer(asked()), changes: [{ dn: `CN=Alice,${STAFF}`, values }] });
     await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);
     await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
     assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
@@ -305,7 +316,9 @@ describe("users' certificates in Active Directory", () => {
     assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 0], []]);
     const { published, certificates } = await sync();
     assert.deepEqual([counts(published!), certificates?.passedOver.count], [[0, 0, 0], 0]);
-    assert.deepEqual(models.clientCertificates.of(ALICE, models.directory), [readCertificate(OTHER).sha256]);
+    assert.deepEqual(models.clientCertificates.listByAddress(ALICE, models.directory), [
+      readCertificate(OTHER).sha256,
+    ]);
   });
 
   it('are removed when they have expired', async () => {

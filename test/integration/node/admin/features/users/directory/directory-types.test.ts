@@ -26,8 +26,8 @@ before(async () => {
     searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, allowedRanges(['127.0.0.0/8'])),
     changeDirectory: async () => assert.fail(),
   };
-  const people = createDirectoryCache({ ...stage.parts, fetch });
-  directory = directoryService({ ...stage.parts, fetch, people });
+  const directoryCache = createDirectoryCache({ ...stage.parts, fetch });
+  directory = directoryService({ ...stage.parts, fetch, directoryCache });
 });
 after(() => stage?.stop());
 
@@ -74,7 +74,7 @@ describe('the user directory', () => {
   });
 
   it('reports which users move, and which published rule would no longer match anyone', async () => {
-    const book = {
+    const ruleSet = {
       version: 1 as const,
       commands: {},
       rules: [
@@ -87,7 +87,7 @@ describe('the user directory', () => {
     };
     const at = Date.now();
     for (const command of [
-      { type: 'SaveRuleBookDraft', book, at },
+      { type: 'SaveRuleBookDraft', book: ruleSet, at },
       { type: 'PublishRuleBookDraft', at },
     ] as const)
       await perform(stage.parts, ruleSetDecider, RULE_SET_STREAM, command, stage.by('uwe'));
@@ -133,10 +133,10 @@ describe('the user directory', () => {
 });
 
 describe('users from an LDAP server', () => {
-  const PEOPLE = 1200; // More than a server returns at once.
+  const USER_COUNT = 1200; // More than a server returns at once.
   const ou = (name: string): string =>
     `dn: ou=${name},${LDAP_BASE}\nobjectClass: organizationalUnit\nou: ${name}\n\n`;
-  const person = (uid: string, ...more: string[]): string => {
+  const userLdif = (uid: string, ...more: string[]): string => {
     const dn = `dn: uid=${uid},ou=People,${LDAP_BASE}`;
     return [dn, 'objectClass: inetOrgPerson', `uid: ${uid}`, `cn: ${uid}`, `sn: ${uid}`, ...more, '\n'].join(
       '\n',
@@ -153,21 +153,26 @@ describe('users from an LDAP server', () => {
   it('are read with their groups, including nested ones, and entries without an address are skipped', async () => {
     const slapd = await startSlapd();
     try {
-      const others = Array.from({ length: PEOPLE }, (_, n) => person(`p${n}`, `mail: p${n}@staff.example`));
+      const others = Array.from({ length: USER_COUNT }, (_, n) =>
+        userLdif(`p${n}`, `mail: p${n}@staff.example`),
+      );
       slapd.add(
         [
           ...[ou('People'), ou('Groups'), ...others],
-          person(
+          userLdif(
             'zoë'.normalize('NFC'),
             'mail: Zoe@staff.example',
             'title:: Q2hlZsOkcnp0aW4=',
             'roomNumber: 7',
           ),
-          person('backup'),
-          person('eve', 'mail: eve@staff.example', `displayName: uid=p1,ou=People,${LDAP_BASE}`),
-          person('al', 'mail: al@staff.example').replace('uid=al,', 'mail=al@staff.example,'),
-          person('bo', 'mail: bo@staff.example', 'employeeNumber: 7').replace('uid=bo,', 'employeeNumber=7,'),
-          person('Clinic').replace('uid=Clinic,', 'cn=Clinic,'),
+          userLdif('backup'),
+          userLdif('eve', 'mail: eve@staff.example', `displayName: uid=p1,ou=People,${LDAP_BASE}`),
+          userLdif('al', 'mail: al@staff.example').replace('uid=al,', 'mail=al@staff.example,'),
+          userLdif('bo', 'mail: bo@staff.example', 'employeeNumber: 7').replace(
+            'uid=bo,',
+            'employeeNumber=7,',
+          ),
+          userLdif('Clinic').replace('uid=Clinic,', 'cn=Clinic,'),
           group('Physicians', 'uid=zoë,ou=People', 'uid=backup,ou=People').replace(
             /\n$/,
             'objectClass: extensibleObject\nmail: physicians@staff.example\n\n',
@@ -196,7 +201,7 @@ describe('users from an LDAP server', () => {
             ? []
             : [`no user is known as cn=Clinic,ou=People,${LDAP_BASE}; the group Clinic is a different entry`],
         );
-        assert.equal(done.size, what === 'people' ? PEOPLE + 4 : 6);
+        assert.equal(done.size, what === 'people' ? USER_COUNT + 4 : 6);
       }
       for (const who of ['p1', 'al', 'bo'])
         assert.deepEqual(await groupsOf(`${who}@staff.example`), ['Night']);

@@ -1,11 +1,11 @@
 /** Importing a file, with the worker thread and a real event log. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { scopeOf } from '#node/admin/features/access/organisations/scope.ts';
+import { createOrganisationScope } from '#node/admin/features/access/organisations/scope.ts';
 import { scopedImport } from '#node/admin/features/access/organisations/scoped-users.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { importFile } from '#node/admin/features/users/directory/import-file.ts';
-import { enrolledEntries } from '#node/admin/features/users/users/import-rows.ts';
+import { toEnrolledEntries } from '#node/admin/features/users/users/import-rows.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 
@@ -23,7 +23,7 @@ const fileOf = (text: string, list = '') => ({
   isPartial: false,
 });
 const commit = (confirmed = false) => ({ by: stage.by('cli'), confirmed });
-const nameOf = (address: string) => stage.parts.models.people.person(address)?.name;
+const nameOf = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
 
 describe('a file of users', () => {
   it('has a result for each row, which the preview predicts', async () => {
@@ -66,13 +66,13 @@ e3@example.org;;Service;True;
       (user) => nameOf(`${user}@example.org`) ?? '-',
     );
     assert.deepEqual(names, ['Jo Doe', '-', '-', '-', 'Ida Kühn', 'Rex', '-']);
-    assert.deepEqual(stage.parts.models.directory.about(['jo@example.org']).groups, ['Board', 'IT']);
+    assert.deepEqual(stage.parts.models.directory.getUserFacts(['jo@example.org']).groups, ['Board', 'IT']);
     const imported = stage.parts.models.position;
     const again = await importFile(stage.parts, request, commit());
     assert.equal(stage.parts.models.position, imported);
     assert.equal(again.rows[0]?.outcome, 'unchanged');
     assert.deepEqual(
-      enrolledEntries(again)
+      toEnrolledEntries(again)
         .slice(0, 2)
         .map(({ outcome }) => outcome),
       ['already-known', 'refused'],
@@ -80,7 +80,7 @@ e3@example.org;;Service;True;
   });
 
   it("gives an organisation's operator only seats in that organisation", async () => {
-    const scope = scopeOf(stage.parts.models, 'town');
+    const scope = createOrganisationScope(stage.parts.models, 'town');
     const town = scopedImport(directoryService(stage.parts as never), scope);
     const file = {
       ...fileOf('mail,name\nnew@example.org,New\nnew@unknown.example,New'),

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { it } from 'node:test';
-import { readFile } from '#node/admin/features/users/directory/read-file.ts';
+import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
 
 /** `script` writes a workbook to `out`. */
 async function readWritten(script: string) {
   const program = `import io, sys\nout = io.BytesIO()\n${script}\nsys.stdout.buffer.write(out.getvalue())`;
   const bytes = execFileSync('/usr/bin/python3', ['-c', program]);
-  const { entries, rows, file } = await readFile({ bytes, encoding: null, columns: [] }, () =>
+  const { entries, rows, file } = await parseListFile({ bytes, encoding: null, columns: [] }, () =>
     assert.fail('not a list of groups'),
   );
   const warnings = file.warnings.map(({ message }) => message).join('\n');

@@ -3,18 +3,22 @@ import { describe, it } from 'node:test';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { findDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
-import { type Decided, type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
+import {
+  type DecisionRecord,
+  type MailParts,
+  NO_PARTS,
+} from '#node/admin/features/mail/messages/trace-records.ts';
 
 const DIGEST = 'ab'.repeat(32);
 
-const decided = (recipient: string, deliverTo: string[], ciphertexts?: string[]): Decided =>
+const decided = (recipient: string, deliverTo: string[], ciphertexts?: string[]): DecisionRecord =>
   ({
     atMs: 5,
     ciphertexts,
     recipients: [{ recipient, copies: deliverTo.map((to) => ({ deliverTo: to })) }],
-  }) as Decided;
+  }) as DecisionRecord;
 
-const partsOf = (...records: Decided[]): MailParts =>
+const partsOf = (...records: DecisionRecord[]): MailParts =>
   withRecords(
     NO_PARTS,
     records.map((record) => ({ of: 'protect', spoolId: '', record })),

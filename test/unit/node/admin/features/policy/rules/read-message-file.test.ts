@@ -42,7 +42,7 @@ describe('a message file', () => {
       } as const;
       const request = {
         mail,
-        tried: { owner: null, book: DEFAULT_RULE_SET },
+        candidate: { owner: null, book: DEFAULT_RULE_SET },
         hostname: 'gw.example',
         atMs: 0,
       };

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { googleHostFields } from '#domain/mail/cloud-setup/google-steps.ts';
 import type { Gateway } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
-import { haproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
+import { generateHaproxyConfig } from '#node/admin/features/system/endpoints/haproxy-config.ts';
 import {
-  mailServerSettings,
+  buildMailServerSettings,
   sharedTlsName,
 } from '#node/admin/features/system/endpoints/mail-server-settings.ts';
 import { gatewayOf } from '../../../../../../support/node/admin/server/fake-cluster/fake-endpoints.ts';
@@ -15,7 +15,7 @@ const withListeners = (n: number, ...listeners: object[]) => gatewayOf(n, { rece
 describe('mail server settings', () => {
   const textsOf = (gateways: Gateway[], serviceName?: string): Record<string, string> =>
     Object.fromEntries(
-      mailServerSettings(gateways, ['ours.example'], serviceName).products.map(({ product, text }) => [
+      buildMailServerSettings(gateways, ['ours.example'], serviceName).products.map(({ product, text }) => [
         product,
         text,
       ]),
@@ -59,7 +59,7 @@ describe('mail server settings', () => {
     const twins = [gatewayOf(1), gatewayOf(2, { hostname: 'gw1.example.org' })];
     assert.match(textsOf(twins).postfix!, /\[10.1.0.11\]:2525, \[10.1.0.12\]:2525/);
     assert.match(
-      mailServerSettings(twins, [], undefined).warnings.join(),
+      buildMailServerSettings(twins, [], undefined).warnings.join(),
       /gateway-2 has the same hostname as gateway-1/,
     );
   });
@@ -75,7 +75,7 @@ describe('mail server settings', () => {
   it('keep a host name that is none out of the commands', () => {
     const gateways = [gatewayOf(1), gatewayOf(2, { hostname: "a'; reboot; '" })];
     assert.doesNotMatch(JSON.stringify(textsOf(gateways)), /reboot/);
-    assert.match(mailServerSettings(gateways, [], undefined).warnings.join(), /host name of gateway-2/);
+    assert.match(buildMailServerSettings(gateways, [], undefined).warnings.join(), /host name of gateway-2/);
   });
 
   it('expect the service name only of gateways whose own certificates have no domain in common', () => {
@@ -109,7 +109,7 @@ describe('mail server settings', () => {
 
 describe('the HAProxy configuration', () => {
   it('leaves out loopback listeners, and names those that lack the PROXY protocol', () => {
-    const { text, warnings } = haproxyConfig(
+    const { text, warnings } = generateHaproxyConfig(
       [gatewayOf(1), withListeners(2, { name: 'inside', zone: 'inside', address: '2001:db8::2', port: 26 })],
       [],
     );
@@ -128,7 +128,7 @@ describe('the HAProxy configuration', () => {
       { name: 'a\n b', zone: 'inside', address: '10.0.0.1', port: 25 },
       { name: 'a##b', zone: 'outside', address: '10.0.0.2', port: 25 },
     );
-    const { text } = haproxyConfig([gateway], ['192.0.2.1']);
+    const { text } = generateHaproxyConfig([gateway], ['192.0.2.1']);
     assert.deepEqual(text.match(/^listen .*|bind .*/gm), [
       'listen smtp-a__b',
       'bind 192.0.2.1:25',
@@ -142,7 +142,7 @@ describe('the HAProxy configuration', () => {
   it('leads port 80 to whatever answers ACME challenges', () => {
     const open = { address: '0.0.0.0', proxyProtocol: ['10.1.0.5'] };
     const configOf = (settings: object) =>
-      haproxyConfig([gatewayOf(1, settings), gatewayOf(2, settings)], []);
+      generateHaproxyConfig([gatewayOf(1, settings), gatewayOf(2, settings)], []);
     const onPort80 = (settings: object): string =>
       configOf(settings)
         .text.split('\n\n')
@@ -163,7 +163,7 @@ describe('the HAProxy configuration', () => {
   it('makes the portal follow readiness only if every gateway exposes it', () => {
     const open = { address: '0.0.0.0' };
     const both = (health: object) =>
-      haproxyConfig(
+      generateHaproxyConfig(
         [gatewayOf(1, { portal: open, health: open }), gatewayOf(2, { portal: open, health })],
         [],
       ).text;

@@ -29,7 +29,7 @@ function createGateway() {
       },
     },
   };
-  const procedures = ACCESS_RULES.allowedFor({ roles: ['administrator'], organisation: null });
+  const procedures = ACCESS_RULES.allowedProcedures({ roles: ['administrator'], organisation: null });
   const context = {
     services,
     access: ACCESS_RULES,

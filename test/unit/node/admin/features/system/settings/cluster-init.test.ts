@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
-import { settingsSharing } from '#node/admin/features/system/settings/share-settings.ts';
+import { createSettingsSharing } from '#node/admin/features/system/settings/share-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { writeSettings } from '#node/platform/config/edit-settings.ts';
@@ -34,14 +34,14 @@ async function initFailingAt(step: Step, keepSettings = false): Promise<[string,
   const ledger = { ...memory, append, head: async () => ({ position: 1n }) };
   const current = () => loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
   const cluster = { view: async () => ({ mode: 'cluster', quorum: true, members: [{ role: 'voter' }] }) };
-  const applier: Partial<Parameters<typeof settingsSharing>[1]> = {
-    exclusively: (work) => work(),
+  const applier: Partial<Parameters<typeof createSettingsSharing>[1]> = {
+    runExclusive: (work) => work(),
     async writeFile(draft) {
       if (step === 'reload') writeSettings(draft);
       throw new Error('No space left.');
     },
   };
-  const sharing = settingsSharing(
+  const sharing = createSettingsSharing(
     { settings: loadSettings(file, undefined), ledger, cluster, feed: { reached() {} } } as never,
     applier as never,
     { follower: { current, save() {} } } as never,

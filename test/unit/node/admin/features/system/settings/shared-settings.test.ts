@@ -10,15 +10,18 @@ import {
   type SharedValue,
   sharedSettingsDecider,
 } from '#domain/admin/setup/shared-settings.ts';
-import { dataFiles } from '#node/admin/backup/data-files.ts';
-import { differencesIn, reportOf } from '#node/admin/features/system/settings/compare-gateways.ts';
-import { inPlace, planChange } from '#node/admin/features/system/settings/plan-change.ts';
+import { listDataFiles } from '#node/admin/backup/data-files.ts';
+import {
+  buildSettingsReport,
+  findDifferences,
+} from '#node/admin/features/system/settings/compare-gateways.ts';
+import { planChange, scopeToSource } from '#node/admin/features/system/settings/plan-change.ts';
 import { planShare } from '#node/admin/features/system/settings/plan-share.ts';
-import { valuesOf } from '#node/admin/features/system/settings/settings-entries.ts';
-import { layoutOf } from '#node/platform/config/layout.ts';
+import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { sharedFileText } from '#node/platform/config/shared-file.ts';
+import { formatSharedFile } from '#node/platform/config/shared-file.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-shared-'));
 after(() => rmSync(root, { recursive: true }));
@@ -33,10 +36,10 @@ const stateOf = (values: readonly SharedValue[], isDefault = true): SharedSettin
 /** A cluster member with this file and these shared values. */
 function gateway(text: string, values: readonly SharedValue[] = []): Settings {
   const folder = mkdtempSync(join(root, 'gateway-'));
-  const layout = layoutOf(join(folder, 'data'));
+  const layout = dataLayout(join(folder, 'data'));
   for (const path of [layout.levels, layout.cluster]) mkdirSync(path, { recursive: true });
   writeFileSync(layout.clusterFile, '');
-  writeFileSync(layout.sharedSettings, sharedFileText({ revision: 1, values }));
+  writeFileSync(layout.sharedSettings, formatSharedFile({ revision: 1, values }));
   writeFileSync(join(folder, 'sealgate.yaml'), text);
   return loadSettings(join(folder, 'sealgate.yaml'), undefined);
 }
@@ -122,8 +125,8 @@ describe('the merged settings', () => {
 
   it('are part of a backup, and are not skipped if their file is damaged', () => {
     const { file, data } = gateway('', SHARED_RELAY);
-    const layout = layoutOf(data);
-    assert.ok([...dataFiles(layout)].includes(layout.sharedSettings));
+    const layout = dataLayout(data);
+    assert.ok([...listDataFiles(layout)].includes(layout.sharedSettings));
     writeFileSync(layout.sharedSettings, '{');
     assert.throws(() => loadSettings(file, undefined), /it is damaged/);
   });
@@ -150,7 +153,12 @@ describe('a change', () => {
       { path: ['send', 'routes'], value: [] },
       { path: ['hostname'], value: 'a.example' },
     ];
-    const scoped = inPlace(changes, valuesOf(text, shared.values), shared, gateway(text, shared.values));
+    const scoped = scopeToSource(
+      changes,
+      createValueLookup(text, shared.values),
+      shared,
+      gateway(text, shared.values),
+    );
     assert.deepEqual(
       scoped.map(({ scope }) => scope),
       ['file', 'cluster', 'file'],
@@ -243,9 +251,14 @@ function differing(...gateways: readonly (readonly [string, readonly SharedValue
   const progress = { revision: 1, state: 'applied', problem: '' } as const;
   const reports = gateways.map(([text, values]) => {
     const running = gateway(text, values);
-    return { name: running.node, site: '', isDown: false, report: reportOf(running, values, progress) };
+    return {
+      name: running.node,
+      site: '',
+      isDown: false,
+      report: buildSettingsReport(running, values, progress),
+    };
   });
-  return differencesIn(reports, 1).map(({ name }) => name);
+  return findDifferences(reports, 1).map(({ name }) => name);
 }
 
 describe('sharing the settings of a gateway', () => {

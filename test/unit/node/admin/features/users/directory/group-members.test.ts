@@ -1,9 +1,9 @@
 /** Group members as OpenLDAP and similar servers name them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fileOf, tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
+import { entriesToLdif, entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
 import type { KnownNames } from '#node/admin/features/users/directory/known-names.ts';
-import { ldifReader } from '#node/admin/features/users/directory/ldif-rows.ts';
+import { createLdifReader } from '#node/admin/features/users/directory/ldif-rows.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 
@@ -13,26 +13,26 @@ const entry = (dn: string, values: Record<string, string[]>): DirectoryEntry => 
     Object.entries(values).map(([name, texts]) => [name, texts.map((text) => Buffer.from(text))]),
   ),
 });
-const person = (rdn: string, uid: string, more = {}) =>
+const userEntry = (rdn: string, uid: string, more = {}) =>
   entry(`${rdn},ou=People,o=x`, { uid: [uid], mail: [`${uid}@example.org`], ...more });
 const group = (name: string, values = {}) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
 
-const nobody: KnownNames = { peopleNamed: () => [], isGroup: () => false };
-const peopleOf = (people: DirectoryEntry[], columns: string[] = []) =>
-  readRows(tableOf(people, 'people', columns, nobody), columns, nobody).entries;
+const nobody: KnownNames = { findUsersByName: () => [], isGroup: () => false };
+const toUserList = (users: DirectoryEntry[], columns: string[] = []) =>
+  readRows(entriesToTable(users, 'people', columns, nobody), columns, nobody).entries;
 
 /** Returns `member group` pairs, which must be the same for a connected directory and for an import. */
-function membersOf(people: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
-  const listed = peopleOf(people);
+function membersOf(users: DirectoryEntry[], groups: DirectoryEntry[]): string[] {
+  const listed = toUserList(users);
   const known: KnownNames = {
     isGroup: () => false,
-    peopleNamed: (key) =>
+    findUsersByName: (key) =>
       listed.filter(({ also }) => also.includes(key.toLowerCase())).map(({ name }) => name),
   };
-  const { entries, problems } = readRows(tableOf(groups, 'groups', [], known), [], known);
+  const { entries, problems } = readRows(entriesToTable(groups, 'groups', [], known), [], known);
   const titles: string[] = [];
-  const exported = ldifReader(titles, () => assert.fail())(
-    fileOf(groups, 'groups', [], known).toString(),
+  const exported = createLdifReader(titles, () => assert.fail())(
+    entriesToLdif(groups, 'groups', [], known).toString(),
     true,
   );
   assert.deepEqual(readRows([{ line: 0, cells: titles }, ...exported], [], known).entries, entries);
@@ -42,9 +42,13 @@ function membersOf(people: DirectoryEntry[], groups: DirectoryEntry[]): string[]
 
 describe('a group member', () => {
   it('is the account named by memberUid, even if a group or another user has that name', () => {
-    const people = [person('uid=jo', 'jo'), person('uid=max', 'max'), person('uid=m', 'm', { cn: ['Max'] })];
+    const users = [
+      userEntry('uid=jo', 'jo'),
+      userEntry('uid=max', 'max'),
+      userEntry('uid=m', 'm', { cn: ['Max'] }),
+    ];
     const groups = [group('jo'), group('HR'), group('staff', { memberuid: ['jo', 'max', 'hr'] })];
-    assert.deepEqual(membersOf(people, groups), ['jo@example.org staff', 'max@example.org staff']);
+    assert.deepEqual(membersOf(users, groups), ['jo@example.org staff', 'max@example.org staff']);
   });
 
   for (const [rdn, member] of [
@@ -57,27 +61,27 @@ describe('a group member', () => {
     ['cn=Müller\\, Jo', 'cn=M\\C3\\BCller\\2c Jo,ou=People,o=x'],
   ] as const) {
     it(`is found as ${member}`, () => {
-      const people = [person(rdn, 'jo')];
-      assert.deepEqual(membersOf(people, [group('Board', { uniquemember: [member] })]), [
+      const users = [userEntry(rdn, 'jo')];
+      assert.deepEqual(membersOf(users, [group('Board', { uniquemember: [member] })]), [
         'jo@example.org Board',
       ]);
-      assert.ok(peopleOf(people)[0]?.also.includes(people[0]!.dn.toLowerCase()), 'a seat needs this name');
+      assert.ok(toUserList(users)[0]?.also.includes(users[0]!.dn.toLowerCase()), 'a seat needs this name');
     });
   }
 
   it('is in a renamed group under its new name if the group has kept the old one', () => {
     const renamed = group('Legal', { cn: ['Recht', 'Legal'], member: ['uid=jo,ou=People,o=x'] });
-    assert.deepEqual(membersOf([person('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
+    assert.deepEqual(membersOf([userEntry('uid=jo', 'jo')], [renamed]), ['jo@example.org Legal']);
   });
 
   it('does not get its account name as an address', () => {
-    const [jo] = peopleOf([
-      person('uid=1', 'jo', { uid: ['boss@example.org'], cn: ['a=b,cn=c@example.org'] }),
+    const [jo] = toUserList([
+      userEntry('uid=1', 'jo', { uid: ['boss@example.org'], cn: ['a=b,cn=c@example.org'] }),
     ]);
     assert.deepEqual(jo?.also, ['uid=1,ou=people,o=x', 'uid=boss\\40example.org']);
   });
 
   it('has its uid as an attribute on request', () => {
-    assert.deepEqual(peopleOf([person('uid=jo', 'jo')], ['uid'])[0]?.attributes, { uid: ['jo'] });
+    assert.deepEqual(toUserList([userEntry('uid=jo', 'jo')], ['uid'])[0]?.attributes, { uid: ['jo'] });
   });
 });

@@ -4,14 +4,17 @@ import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { isAddress } from '#domain/users/aliases.ts';
 import type { ListFile } from '#node/admin/features/users/directory/import-types.ts';
-import { readFile } from '#node/admin/features/users/directory/read-file.ts';
-import { sheetOf, workbookOf, zipOf } from '../../../../../../support/node/admin/workbook.ts';
+import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
+import { buildSheet, buildWorkbook, buildZip } from '../../../../../../support/node/admin/workbook.ts';
 
 const read = (content: string | Buffer, choices: Partial<ListFile> = {}) =>
-  readFile({ bytes: Buffer.from(content as string), encoding: null, columns: [], ...choices }, async () => ({
-    peopleNamed: () => [],
-    isGroup: () => false,
-  }));
+  parseListFile(
+    { bytes: Buffer.from(content as string), encoding: null, columns: [], ...choices },
+    async () => ({
+      findUsersByName: () => [],
+      isGroup: () => false,
+    }),
+  );
 const rowsIn = async (content: string | Buffer, choices: Partial<ListFile> = {}) =>
   (await read(content, choices)).rows.map(({ line, kind, address, name }) =>
     `${line} ${kind} ${address} ${name}`.trim(),
@@ -79,7 +82,7 @@ describe('an export of users', () => {
         Buffer.from(`\ufeff${text}`, 'utf16le'),
         Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
       ]);
-      const workbook = await workbookOf({ Staff: sheetOf(table) });
+      const workbook = await buildWorkbook({ Staff: buildSheet(table) });
       for (const file of [...files, workbook, gzipSync(workbook)]) {
         assert.deepEqual(await rowsIn(file), [
           '2 user zoe@example.org Zoë de Wit',
@@ -258,7 +261,10 @@ describe('a workbook', () => {
     const row =
       '<x:c r="A7" t="str"><x:f>B7&amp;"@"</x:f><x:v>jo@example.org</x:v></x:c><c r="B7" s="1"/><c r="C7" t="s"><v>2</v></c><c r="D7"><v>4711</v></c><c r="E7" t="b"><v>0</v></c>';
     const sheet = `<sheetData><row r="2">${header}</row><row r="7" hidden="1">${row}</row></sheetData><mergeCells><mergeCell ref="A1:E1"/><mergeCell ref="D7:D8"/></mergeCells>`;
-    const file = await workbookOf({ Staff: sheet, Old: sheetOf([['Mail'], ['old@example.org']]) }, strings);
+    const file = await buildWorkbook(
+      { Staff: sheet, Old: buildSheet([['Mail'], ['old@example.org']]) },
+      strings,
+    );
     assert.deepEqual(await rowsIn(file), ["7 disabled jo@example.org Jo O'Doe"]);
     assert.deepEqual((await read(file)).entries[0]?.attributes, { costCenter: ['4711'] });
     assert.match(await warningsOf(file), /also has: Old.*\nRow 7 is hidden.*\nThe cells D7:D8/);
@@ -268,8 +274,8 @@ describe('a workbook', () => {
 
   it('has numbers as Excel shows them, and causes warnings for formulas that failed or never ran', async () => {
     const fileWith = (cell: string) =>
-      workbookOf({
-        Staff: sheetOf([['Mail', 'Department'], ['jo@example.org']]).replace(
+      buildWorkbook({
+        Staff: buildSheet([['Mail', 'Department'], ['jo@example.org']]).replace(
           '</row></sheetData>',
           `${cell}$&`,
         ),
@@ -290,7 +296,7 @@ describe('a workbook', () => {
   });
 
   it('is refused if it is damaged, too large or something else', async () => {
-    const file = await workbookOf({ Staff: sheetOf([['Mail'], ['jo@example.org']]) });
+    const file = await buildWorkbook({ Staff: buildSheet([['Mail'], ['jo@example.org']]) });
     const withField = (offset: number, value: number): Buffer => {
       const copy = Buffer.from(file);
       copy.writeUInt32LE(value, copy.lastIndexOf('PK\x01\x02') + offset);
@@ -300,7 +306,7 @@ describe('a workbook', () => {
     for (const damaged of [file.subarray(0, -30), withField(checksum, 1), withField(unpackedSize, 10)])
       await assert.rejects(read(damaged), /it is damaged/);
     await assert.rejects(read(withField(unpackedSize, 2 ** 30)), /larger than 200 MB/);
-    await assert.rejects(read(await zipOf({ 'content.xml': '' })), /not an Excel workbook/);
+    await assert.rejects(read(await buildZip({ 'content.xml': '' })), /not an Excel workbook/);
     await assert.rejects(read(Buffer.from('d0cf11e0a1b11ae1', 'hex')), /\.xls file or a password-protected/);
   });
 });

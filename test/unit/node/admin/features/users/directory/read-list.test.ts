@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { KnownNames } from '#node/admin/features/users/directory/known-names.ts';
-import { readFile } from '#node/admin/features/users/directory/read-file.ts';
+import { parseListFile } from '#node/admin/features/users/directory/read-file.ts';
 
-const nobody: KnownNames = { peopleNamed: () => [], isGroup: () => false };
+const nobody: KnownNames = { findUsersByName: () => [], isGroup: () => false };
 const read = (text: string | Buffer, { columns = [] as string[], known = nobody } = {}) =>
-  readFile({ bytes: Buffer.from(text as string), encoding: null, columns }, async () => known);
-const peopleIn = async (text: string | Buffer) =>
+  parseListFile({ bytes: Buffer.from(text as string), encoding: null, columns }, async () => known);
+const readUsers = async (text: string | Buffer) =>
   (await read(text)).entries.map(({ name, attributes, groups }) => ({ name, ...attributes, groups }));
 
 const jo = { name: 'jo@example.org', department: ['Geschäftsführung'], groups: ['Board', 'Köln'] };
@@ -47,10 +47,10 @@ describe('a user list', () => {
   ] as const) {
     it(`is read as ${what} writes it, in every encoding`, async () => {
       const wanted = [jo, ann];
-      assert.deepEqual(await peopleIn(text), wanted);
-      assert.deepEqual(await peopleIn(`\ufeff${text}`), wanted);
-      assert.deepEqual(await peopleIn(Buffer.from(`\ufeff${text}`, 'utf16le')), wanted);
-      assert.deepEqual(await peopleIn(gzipSync(text)), wanted);
+      assert.deepEqual(await readUsers(text), wanted);
+      assert.deepEqual(await readUsers(`\ufeff${text}`), wanted);
+      assert.deepEqual(await readUsers(Buffer.from(`\ufeff${text}`, 'utf16le')), wanted);
+      assert.deepEqual(await readUsers(gzipSync(text)), wanted);
       const ansi = await read(Buffer.from(text, 'latin1'));
       assert.deepEqual(ansi.entries, (await read(text)).entries);
       assert.equal(ansi.isEncodingAssumed, /[^\x00-\x7f]/.test(text), 'other letters could be meant');
@@ -60,13 +60,13 @@ describe('a user list', () => {
   it("has all of a user's addresses, the primary one first", async () => {
     const text =
       'mail;proxyAddresses\n;"smtp:j.doe@example.org;X400:c=de;a= ;s=Doe;SMTP:Jo@example.org;X400:c=de"\n';
-    const [person] = (await read(text)).entries;
-    assert.deepEqual([person?.name, person?.also], ['jo@example.org', ['j.doe@example.org']]);
+    const [user] = (await read(text)).entries;
+    assert.deepEqual([user?.name, user?.also], ['jo@example.org', ['j.doe@example.org']]);
   });
 
   it('needs no addresses other than those from Exchange', async () => {
     const file = 'dn: CN=Jo,DC=example,DC=org\nproxyAddresses: SMTP:jo@example.org\n';
-    assert.deepEqual([...(await peopleIn(file))].length, 1);
+    assert.deepEqual([...(await readUsers(file))].length, 1);
     assert.equal(
       (await read('Name,EmailAddresses\nJo,SMTP:jo@example.org\n')).entries[0]?.name,
       'jo@example.org',
@@ -123,7 +123,7 @@ describe('a user list', () => {
 });
 
 describe('a directory export', () => {
-  const person = (uid: string) =>
+  const userLdif = (uid: string) =>
     `dn: uid=${uid},o=x\nobjectClass: inetOrgPerson\nuid: ${uid}\ncn: Mr ${uid}\nmail: ${uid}@example.org\n\n`;
 
   it('with users and groups becomes a user list, each user with all their groups', async () => {
@@ -132,9 +132,9 @@ describe('a directory export', () => {
       'dn: cn=All,o=x\nobjectClass: groupOfNames\nmail: all@example.org\nmember: cn=Board,o=x\n',
       'dn: cn=staff,o=x\nobjectClass: posixGroup\nmemberUid: ann\n',
     ];
-    const text = `dn: o=x\nobjectClass: organization\n\n${person('jo')}${person('ann')}${groups.join('\n')}`;
+    const text = `dn: o=x\nobjectClass: organization\n\n${userLdif('jo')}${userLdif('ann')}${groups.join('\n')}`;
     assert.deepEqual([(await read(text)).kind, (await read(text)).problems], ['people', []]);
-    assert.deepEqual(await peopleIn(text), [
+    assert.deepEqual(await readUsers(text), [
       { name: 'jo@example.org', groups: ['All', 'Board'] },
       { name: 'ann@example.org', groups: ['staff'] },
       { name: 'all@example.org', groups: ['All'] },
@@ -143,11 +143,11 @@ describe('a directory export', () => {
 
   it('separates entries even if the empty line between them has a space or is missing', async () => {
     for (const between of ['\n \n', '\n'])
-      assert.equal((await read(`${person('jo').trim()}${between}${person('ann')}`)).entries.length, 2);
+      assert.equal((await read(`${userLdif('jo').trim()}${between}${userLdif('ann')}`)).entries.length, 2);
   });
 
   it('is rejected if ldapsearch marks it as incomplete, or if it has change records', async () => {
-    const ending = (result: string) => `${person('jo')}# search result\nsearch: 2\nresult: ${result}\n`;
+    const ending = (result: string) => `${userLdif('jo')}# search result\nsearch: 2\nresult: ${result}\n`;
     assert.equal((await read(ending('0 Success'))).withoutAddress, 0);
     await assert.rejects(() => read(ending('4 Size limit exceeded')), /line 9: .*Size limit exceeded/);
     const change = 'dn: uid=jo,o=x\nchangetype: modify\ndelete: mail\nmail: jo@example.org\n';
@@ -182,8 +182,8 @@ describe('a group list', () => {
     ]);
   });
   it('is read as csvde writes it, using the names from a user list', async () => {
-    const people: Record<string, string[]> = { 'cn=jo doe,ou=staff,dc=x': ['jo@example.org'] };
-    const known = { peopleNamed: (key: string) => people[key] ?? [], isGroup: () => false };
+    const addressesByDn: Record<string, string[]> = { 'cn=jo doe,ou=staff,dc=x': ['jo@example.org'] };
+    const known = { findUsersByName: (key: string) => addressesByDn[key] ?? [], isGroup: () => false };
     const text =
       'DN,cn,member,memberOf\n"CN=Board,OU=G,DC=x",Board,"CN=Jo Doe,OU=Staff,DC=x;CN=HR,OU=G,DC=x","CN=All,OU=G,DC=x"\n"CN=HR,OU=G,DC=x",HR,"CN=Nobody,DC=x",\n';
     assert.deepEqual(await membersIn(text, known), [

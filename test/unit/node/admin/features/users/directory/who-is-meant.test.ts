@@ -1,13 +1,13 @@
 /** How ambiguous member names in a group list are resolved, as rules see the result. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { namesIn } from '#domain/users/cell-values.ts';
+import { parseCellNames } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
-import { tableOf } from '#node/admin/features/users/directory/exported-entries.ts';
-import { isLdif, ldifReader } from '#node/admin/features/users/directory/ldif-rows.ts';
+import { entriesToTable } from '#node/admin/features/users/directory/exported-entries.ts';
+import { createLdifReader, isLdif } from '#node/admin/features/users/directory/ldif-rows.ts';
 import { directoryWith } from '#node/admin/features/users/directory/plan-import.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
-import { rowsOf, type TableRow } from '#node/admin/server/api/read-table.ts';
+import { parseCsvRows, type TableRow } from '#node/admin/server/api/read-table.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 
@@ -18,32 +18,32 @@ const entry = (dn: string, values: Values): DirectoryEntry => ({
     Object.entries(values).map(([name, texts]) => [name, texts.map((text) => Buffer.from(text))]),
   ),
 });
-const person = (uid: string, more: Values = {}, dn = `uid=${uid},o=x`) =>
+const userEntry = (uid: string, more: Values = {}, dn = `uid=${uid},o=x`) =>
   entry(dn, { uid: [uid], mail: [`${uid}@example.org`], ...more });
 const group = (name: string, values: Values) => entry(`cn=${name},ou=Groups,o=x`, { cn: [name], ...values });
 const none = new DirectoryProjection();
 const withList = (lists: DirectoryProjection, name: string, entries: readonly ListEntry[]) =>
-  directoryWith(lists, name, new Map(entries.map((one) => [entryKey(one.name), one])));
-const listOf = (...people: DirectoryEntry[]) =>
-  withList(none, 'people', readRows(tableOf(people, 'people', [], none), [], none).entries);
+  directoryWith(lists, name, new Map(entries.map((entry) => [entryKey(entry.name), entry])));
+const listOf = (...users: DirectoryEntry[]) =>
+  withList(none, 'people', readRows(entriesToTable(users, 'people', [], none), [], none).entries);
 
 function rowsIn(text: string): TableRow[] {
-  if (!isLdif(text)) return rowsOf(text);
+  if (!isLdif(text)) return parseCsvRows(text);
   const titles: string[] = [];
-  return [{ line: 0, cells: titles }, ...ldifReader(titles, () => assert.fail())(text, true)];
+  return [{ line: 0, cells: titles }, ...createLdifReader(titles, () => assert.fail())(text, true)];
 }
 
 /** `groups` is either the entries from a server or the text of a file. */
-function after(people: DirectoryProjection, groups: DirectoryEntry[] | string) {
+function after(users: DirectoryProjection, groups: DirectoryEntry[] | string) {
   const { entries, problems } =
     typeof groups === 'string'
-      ? readRows(rowsIn(groups), [], people)
-      : readRows(tableOf(groups, 'groups', [], people), [], people);
-  const lists = withList(people, 'groups', entries);
+      ? readRows(rowsIn(groups), [], users)
+      : readRows(entriesToTable(groups, 'groups', [], users), [], users);
+  const lists = withList(users, 'groups', entries);
   return {
     lists,
     told: problems.map(({ message }) => message).join('\n'),
-    of: (...who: string[]) => who.map((one) => lists.about([`${one}@example.org`]).groups.join()),
+    of: (...uids: string[]) => uids.map((uid) => lists.getUserFacts([`${uid}@example.org`]).groups.join()),
   };
 }
 
@@ -64,42 +64,42 @@ describe('a name that a user has chosen', () => {
     SID,
   ]) {
     it(`neither removes nor grants groups as ${JSON.stringify(name)}`, () => {
-      const eve = person('eve', { displayname: [name], cn: [name] });
-      assert.deepEqual(after(listOf(person('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
+      const eve = userEntry('eve', { displayname: [name], cn: [name] });
+      assert.deepEqual(after(listOf(userEntry('jo'), eve), groups).of('jo', 'eve'), ['A,B', '']);
     });
   }
 
   it('has lower priority than accounts and groups in a file', () => {
-    const people = listOf(
-      person('jo'),
-      person('ann', { memberof: ['cn=HR,o=x'] }),
-      person('eve', { cn: ['jo', 'HR'] }),
+    const users = listOf(
+      userEntry('jo'),
+      userEntry('ann', { memberof: ['cn=HR,o=x'] }),
+      userEntry('eve', { cn: ['jo', 'HR'] }),
     );
-    const { of, told } = after(people, 'Group,Member\nA,jo\nA,HR\n');
+    const { of, told } = after(users, 'Group,Member\nA,jo\nA,HR\n');
     assert.deepEqual(of('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
     assert.match(told, /^HR is both a group and a user/);
   });
 
   it('identifies a user in a file, and is reported if several have it', () => {
-    const people = listOf(
-      person('jo', { cn: ['Jo Doe'] }),
-      person('eve', { displayname: ['Jo Doe'] }),
-      person('ann', { cn: ['Ann Lee'] }),
+    const users = listOf(
+      userEntry('jo', { cn: ['Jo Doe'] }),
+      userEntry('eve', { displayname: ['Jo Doe'] }),
+      userEntry('ann', { cn: ['Ann Lee'] }),
     );
-    const { of, told } = after(people, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    const { of, told } = after(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
     assert.deepEqual(of('jo', 'eve', 'ann'), ['', '', 'A']);
     assert.match(told, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
   it('for a group does not displace a user', () => {
     const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
-    assert.deepEqual(after(listOf(person('jo')), file).of('jo'), ['B']);
+    assert.deepEqual(after(listOf(userEntry('jo')), file).of('jo'), ['B']);
   });
 });
 
 describe('a member', () => {
   it('whose account name several users share means all of them, and is reported', () => {
-    const { of, told } = after(listOf(person('jo'), person('jo2', { uid: ['jo'] })), [
+    const { of, told } = after(listOf(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })), [
       group('A', { memberuid: ['jo'] }),
     ]);
     assert.deepEqual(of('jo', 'jo2'), ['A', 'A']);
@@ -120,20 +120,20 @@ describe('a member', () => {
     'uid=jo,o=a@example.org',
   ]) {
     it(`is found as ${dn}, which is not an address`, () => {
-      const people = listOf(person('jo', {}, dn), person('ann', { uid: ['a@b'] }));
-      const { of, told, lists } = after(people, [group('A', { memberuid: ['a@b'], member: [dn] })]);
+      const users = listOf(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
+      const { of, told, lists } = after(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
       assert.deepEqual([of('jo', 'ann'), told], [['A', 'A'], '']);
-      assert.deepEqual([...new Set(lists.addressesOf('jo@example.org'))], ['jo@example.org']);
+      assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
     });
   }
 
   it('stays intact next to others in a cell', () => {
     const names = ['HR', 'jo@example.org', 'employeeNumber=7,ou=P,dc=x', 'mail=a@b,ou=P,dc=x'];
-    for (const between of [';', ' | ', '\n']) assert.deepEqual(namesIn(names.join(between)), names);
-    assert.deepEqual(namesIn(names.slice(2).join()), names.slice(2));
+    for (const between of [';', ' | ', '\n']) assert.deepEqual(parseCellNames(names.join(between)), names);
+    assert.deepEqual(parseCellNames(names.slice(2).join()), names.slice(2));
   });
 
-  const board = listOf(person('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), person('ann'));
+  const board = listOf(userEntry('jo', { memberof: ['cn=Board,ou=Groups,o=x'] }), userEntry('ann'));
 
   it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
@@ -155,14 +155,17 @@ describe('the address of a group', () => {
 
   it('belongs to the group and its parents, from a server and from a file', () => {
     const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
-    assert.deepEqual(after(listOf(person('jo')), groups).of('board', 'chiefs'), ['All,Board', 'All,Board']);
+    assert.deepEqual(after(listOf(userEntry('jo')), groups).of('board', 'chiefs'), [
+      'All,Board',
+      'All,Board',
+    ]);
     const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
     assert.deepEqual(after(none, file).of('board', 'jo'), ['All,Board', 'All,Board']);
   });
 
   it('does not hide that the group has become empty', () => {
     assert.deepEqual(
-      after(listOf(person('jo')), [group('Board', addresses), all])
+      after(listOf(userEntry('jo')), [group('Board', addresses), all])
         .lists.names()
         .groups.includes('Board'),
       false,
@@ -170,7 +173,7 @@ describe('the address of a group', () => {
   });
 
   it('does not add a user who shares the address to the group', () => {
-    const people = listOf(person('jo', { mail: ['jo@example.org', 'board@example.org'] }));
-    assert.deepEqual(after(people, [group('Board', addresses), all]).of('jo', 'board'), ['', 'All,Board']);
+    const users = listOf(userEntry('jo', { mail: ['jo@example.org', 'board@example.org'] }));
+    assert.deepEqual(after(users, [group('Board', addresses), all]).of('jo', 'board'), ['', 'All,Board']);
   });
 });
